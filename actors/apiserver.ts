@@ -25,9 +25,9 @@ import {
   type ServerTimer,
   type ServiceRanges
 } from '../lib/kubernetes/apiserver/index.js'
-import { type GateChoice, gatesOf } from '../lib/kubernetes/gates/index.js'
-import { kindsWith } from '../lib/kubernetes/kinds/index.js'
-import { type Actor, machineOf, type Ref, refuse } from '../lib/runtime/actor/index.js'
+import { type GateConfig, gatesOf } from '../lib/kubernetes/gates/index.js'
+import { kindsForGates } from '../lib/kubernetes/kinds/index.js'
+import { type Actor, machineOf, type Ref, reject } from '../lib/runtime/actor/index.js'
 import type { SupervisorProtocol } from './supervisor.js'
 
 export type ApiserverRef = Ref<ServerProtocol>
@@ -39,7 +39,7 @@ export interface ApiserverArgs
   readonly supervisor?: string
   readonly ranges?: ServiceRanges
   /** The feature gates. By default, the same gates are enabled as upstream. */
-  readonly gates?: GateChoice
+  readonly gates?: GateConfig
   /** The fault rules that are active when this incarnation starts. The supervisor sets this. */
   readonly faults?: ApiFaults
 }
@@ -62,7 +62,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     const findStores = supervisor === undefined ? undefined : () => discoverStores(supervisor as Ref<SupervisorProtocol>)
     const clientCaPem = args.listen?.tls?.clientCaPem
     const gates = gatesOf(args.gates)
-    const server = new ApiServer(ctx, { ...args, kinds: kindsWith(gates), gates, findStores, ranges, signingKeyPem, clientCaPem })
+    const server = new ApiServer(ctx, { ...args, kinds: kindsForGates(gates), gates, findStores, ranges, signingKeyPem, clientCaPem })
     server.start()
     if (args.faults !== undefined) server.setFaults(args.faults)
     ctx.timer('expiry', 'cluster', expireEveryMs)
@@ -74,7 +74,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     request: (ctx, { server }, request) => server.request(ctx.from, request, ctx.leftMs),
     watch: (ctx, { server }, request) => server.watch(ctx, ctx.from, request),
     httpRequest: (_ctx, { server }, request) => server.httpRequest(request),
-    httpClosed: (_ctx, { server }, { id }) => server.httpGone(id),
+    httpClosed: (_ctx, { server }, { id }) => server.cancelHttpRequest(id),
     httpStalled: (_ctx, { server }, { id }) => server.httpStalled(id),
 
     // The server's flows send these messages to their own actor, to wait for the watch cache, a queue or another flow.
@@ -90,29 +90,29 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     },
     seat(ctx, { server }, { id }) {
       const reply = ctx.defer()
-      server.parts.flowControl.announce(id, reply)
+      server.components.flowControl.registerWaiter(id, reply)
       return reply
     },
     slice(ctx, { server }, { id, flow }) {
       const reply = ctx.defer()
-      server.parts.flowControl.slices.announce(id, flow, reply)
+      server.components.flowControl.slices.registerWaiter(id, flow, reply)
       return reply
     },
     turn(ctx, { server }, ticket) {
       const reply = ctx.defer()
-      server.parts.keyedQueue.announce(ticket, reply)
+      server.components.keyedQueue.registerWaiter(ticket, reply)
       return reply
     },
-    join: (ctx, { server }, id) => server.parts.joins.join(id, () => ctx.defer()),
+    join: (ctx, { server }, id) => server.components.joins.join(id, () => ctx.defer()),
 
     // Control and inspection, by the supervisor, the main thread and the dashboard.
     *revise(_ctx, { server }, { nameServer, hasNodes = true }) {
-      return (yield* server.followNodes({ nameServer, hasNodes })) ? {} : refuse('unavailable', 'it is starting')
+      return (yield* server.bootstrapForNodes({ nameServer, hasNodes })) ? {} : reject('unavailable', 'it is starting')
     },
-    leave: (_ctx, { server }) => server.leave(),
-    watches: (_ctx, { server }) => ({ revision: server.parts.storage.cache.revision, watches: server.broadcast.asked() }),
+    leave: (_ctx, { server }) => server.releaseLease(),
+    watches: (_ctx, { server }) => ({ revision: server.components.storage.cache.revision, watches: server.broadcast.watchRequests() }),
     *open(_ctx, { server: { recorder } }) {
-      return { requests: recorder === undefined ? [] : yield* recorder.report() }
+      return { requests: recorder === undefined ? [] : yield* recorder.listOpenRequests() }
     },
     setFaults(_ctx, { server }, { faults }) {
       server.setFaults(faults)
@@ -120,19 +120,19 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     },
     reveal: (ctx, { server }, values) =>
       machineOf(ctx.from) === 'root'
-        ? server.parts.storage.transformer.revealed(values)
-        : refuse('forbidden', 'only the root machine may ask')
+        ? server.components.storage.transformer.decryptHistorical(values)
+        : reject('forbidden', 'only the root machine may ask')
   },
   settled(_ctx, { server }) {
-    server.feed.settled()
-    server.parts.flowControl.slices.settled()
+    server.feed.endBatch()
+    server.components.flowControl.slices.endBatch()
     server.recorder?.send()
   },
   timers: {
     bookmarks: (_ctx, { server }) => server.sendBookmarks(),
     expiry(ctx, { server }) {
       ctx.timer('expiry', 'cluster', expireEveryMs)
-      ctx.run(server.parts.expiry.expire())
+      ctx.run(server.components.expiry.expire())
     }
   }
 }

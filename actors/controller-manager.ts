@@ -11,7 +11,7 @@
 // The logic is in lib/kubernetes/controllers/leader-elected-controllers.ts.
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
-import { type ControllerManagerConfig, controllersOf, LeaderElectedControllers } from '../lib/kubernetes/controllers/index.js'
+import { type ControllerManagerConfig, LeaderElectedControllers, selectControllers } from '../lib/kubernetes/controllers/index.js'
 import type { Actor } from '../lib/runtime/actor/index.js'
 import { controller } from './controller.js'
 import type { NestedSupervisor } from './supervisor.js'
@@ -35,7 +35,7 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
   ports: [cryptoPort],
   init(ctx, args) {
     const { apiservers, options } = args
-    const selection = controllersOf(args.controllers ?? ['*'])
+    const selection = selectControllers(args.controllers ?? ['*'])
     const controllers = new LeaderElectedControllers(ctx, args, selection, (address, name, spawnOptions) =>
       ctx.spawn(address, controller, { name, apiservers, manager: ctx.self, ...(options && { options }) }, spawnOptions)
     )

@@ -9,10 +9,10 @@ import {
   type ControllerOptions,
   ControllerScope,
   controllerDefaults,
-  controllerNamed,
+  createScopeState,
+  findController,
   type ScopeState,
-  scopeHandlers,
-  scopeStateOf
+  scopeHandlers
 } from '../lib/kubernetes/controllers/index.js'
 import type { Actor, Clock, JoinProtocol } from '../lib/runtime/actor/index.js'
 import { assert } from '../lib/runtime/std/index.js'
@@ -34,12 +34,12 @@ export const controller: Actor<ControllerProtocol, ControllerArgs, ScopeState, C
   name: 'controller',
   ports: [cryptoPort],
   init(ctx, { name, apiservers, options, manager }) {
-    const definition = controllerNamed(name)
+    const definition = findController(name)
     assert(definition !== undefined, 'no such controller', { name })
-    const scope = new ControllerScope(ctx, apiservers, { ...controllerDefaults, ...options }, reply => ctx.answer(reply, undefined))
+    const scope = new ControllerScope(ctx, apiservers, { ...controllerDefaults, ...options }, reply => ctx.reply(reply, undefined))
     definition.start(scope)
     if (manager !== undefined) ctx.monitor(manager)
-    return scopeStateOf(scope)
+    return createScopeState(scope)
   },
   ...scopeHandlers,
   down: (ctx, _, actor, reason) => ctx.stop(`${actor}: ${reason}`)

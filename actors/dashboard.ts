@@ -5,7 +5,7 @@
 // down. It sends the user's actions to the API servers and the control socket. The logic and its guarantees are in
 // lib/dashboard/live.
 
-import { type ApiPlace, bodyBytesMax, PageServer, Witness } from '../lib/dashboard/live/index.js'
+import { type ApiEndpoint, bodyBytesMax, ClusterRecorder, DashboardServer } from '../lib/dashboard/live/index.js'
 import { controlPort } from '../lib/io/control/index.js'
 import { type HttpOwner, httpPort } from '../lib/io/http/index.js'
 import { resourcesPort } from '../lib/io/resources/index.js'
@@ -13,7 +13,7 @@ import type { SocketAddress } from '../lib/io/sockets/index.js'
 import { tracePort } from '../lib/io/trace/index.js'
 import { discoverStores, StoreClient } from '../lib/kubernetes/apiserver/index.js'
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
-import { type Actor, ask, type Context, type Flow, type Later, type Ref, sleep } from '../lib/runtime/actor/index.js'
+import { type Actor, ask, type Context, type DeferredReply, type Flow, type Ref, sleep } from '../lib/runtime/actor/index.js'
 import type { ActionRecord } from '../lib/runtime/trace/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
 import type { ApiserverRef } from './apiserver.js'
@@ -38,15 +38,15 @@ export interface DashboardArgs {
   readonly supervisor?: string
   readonly apiservers: readonly ApiRef[]
   /** The API server's HTTPS endpoint, which is used for container logs and terminals. */
-  readonly api?: ApiPlace
+  readonly api?: ApiEndpoint
 }
 
 interface DashboardState {
-  readonly recorder: Witness
-  readonly server: PageServer
+  readonly recorder: ClusterRecorder
+  readonly server: DashboardServer
   listenAddress: SocketAddress | undefined
   /** The `place` requests that arrived before the server was listening. */
-  readonly pendingReplies: Later<SocketAddress>[]
+  readonly pendingReplies: DeferredReply<SocketAddress>[]
 }
 
 const listenTimeoutMs = 5_000
@@ -61,10 +61,10 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 
   init(ctx, args) {
     const { stores, supervisor, apiservers } = args
     const findStores = supervisor === undefined ? undefined : () => discoverStores(supervisor as Ref<SupervisorProtocol>)
-    const recorder = new Witness(ctx, new StoreClient(stores, ctx, findStores), apiservers as readonly ApiserverRef[])
-    const server = new PageServer(ctx, args, recorder, new ApiClient(ctx, { apiservers, fieldManager: 'kabuki-page' }))
+    const recorder = new ClusterRecorder(ctx, new StoreClient(stores, ctx, findStores), apiservers as readonly ApiserverRef[])
+    const server = new DashboardServer(ctx, args, recorder, new ApiClient(ctx, { apiservers, fieldManager: 'kabuki-page' }))
     const state: DashboardState = { recorder, server, listenAddress: undefined, pendingReplies: [] }
-    recorder.look()
+    recorder.poll()
     ctx.run(listen(ctx, state))
     ctx.run(loadEarlierActions(ctx, state, args.controlSocket))
     return state
@@ -76,14 +76,14 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 
       state.pendingReplies.push(reply)
       return reply
     },
-    expect: (_ctx, { server }, { ticket }) => server.expect(ticket),
-    done: (_ctx, { recorder }, action) => recorder.tell([action]),
-    httpRequest: (_ctx, { server }, request) => server.request(request),
-    httpClosed: (_ctx, { server }, { id }) => server.gone(id),
+    expect: (_ctx, { server }, { ticket }) => server.addTicket(ticket),
+    done: (_ctx, { recorder }, action) => recorder.addRecords([action]),
+    httpRequest: (_ctx, { server }, request) => server.handleRequest(request),
+    httpClosed: (_ctx, { server }, { id }) => server.handleClosed(id),
     httpStalled: () => undefined // The server already waits for each chunk to be consumed before it sends more.
   },
   timers: {
-    look: (_ctx, { recorder }) => recorder.look()
+    look: (_ctx, { recorder }) => recorder.poll()
   }
 }
 
@@ -91,14 +91,14 @@ function* listen(ctx: Context<DashboardProtocol, 'look'>, state: DashboardState)
   const listener = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', { address, port: 0, bodyBytesMax, upgrades: true })
   if (!listener.ok) return ctx.stop(`cannot listen: ${listener.error.code} ${listener.error.detail}`)
   state.listenAddress = { address, port: listener.value.port }
-  for (const reply of state.pendingReplies.splice(0)) ctx.answer(reply, state.listenAddress)
+  for (const reply of state.pendingReplies.splice(0)) ctx.reply(reply, state.listenAddress)
   ctx.show({ ready: true, pages: 0 })
 }
 
 /** Fetches the actions that were performed on the cluster before this actor started. */
 function* loadEarlierActions(ctx: Context<DashboardProtocol, 'look'>, { recorder }: DashboardState, socket: string): Flow<void> {
-  while (!recorder.hasLooked) yield* sleep('real', pollIntervalMs)
+  while (!recorder.hasPolled) yield* sleep('real', pollIntervalMs)
   const call = { socket, method: 'deeds', params: {}, timeoutMs: controlTimeoutMs }
   const reply = yield* ask(ctx.port(controlPort), controlTimeoutMs, 'request', call)
-  if (reply.ok) recorder.tell(reply.value as readonly ActionRecord[])
+  if (reply.ok) recorder.addRecords(reply.value as readonly ActionRecord[])
 }

@@ -9,7 +9,7 @@ import { type DnsOwner, dnsPort } from '../lib/io/dns/index.js'
 import type { SocketAddress } from '../lib/io/sockets/index.js'
 import { ApiClient, type ApiRef, Informer, resources } from '../lib/kubernetes/client/index.js'
 import type { EndpointSlice, Service } from '../lib/kubernetes/kinds/index.js'
-import { answerTo, isForeign, serviceOf } from '../lib/kubernetes/proxy/index.js'
+import { resolveClusterName, serviceOf, shouldForward } from '../lib/kubernetes/proxy/index.js'
 import { type Actor, ask, type Context, type Flow, sleep } from '../lib/runtime/actor/index.js'
 
 export interface ClusterDnsProtocol extends DnsOwner {
@@ -48,13 +48,13 @@ export const dns: Actor<ClusterDnsProtocol, DnsArgs, DnsState> = {
   on: {
     isListening: (_ctx, { phase }) => phase === 'listening',
     question(_ctx, { args, services, slices }, query) {
-      const response = answerTo(query, {
+      const response = resolveClusterName(query, {
         hasHostAlias: args.hasHostAlias === true,
         service: key => services.store.get(key),
         slices: key => slices.store.byIndex('service', key),
         services: () => services.store.values()
       })
-      return isForeign(query, response) ? { ...response, isForeign: true } : response
+      return shouldForward(query, response) ? { ...response, isForeign: true } : response
     }
   },
   settled(ctx, state) {

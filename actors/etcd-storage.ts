@@ -7,8 +7,8 @@
 
 import { grpcClientPort } from '../lib/io/grpc-client/index.js'
 import { resourcesPort } from '../lib/io/resources/index.js'
-import { type Actor, ask, type Flow, Refusal, refuse } from '../lib/runtime/actor/index.js'
-import { descriptorOf } from '../lib/runtime/protobuf/index.js'
+import { type Actor, ask, type Flow, Rejection, reject } from '../lib/runtime/actor/index.js'
+import { parseDescriptor } from '../lib/runtime/protobuf/index.js'
 import {
   compactionLoop,
   EtcdConnection,
@@ -16,11 +16,11 @@ import {
   type EtcdHeader,
   type EtcdRangeResponse,
   type EtcdStorageArgs,
+  EtcdTranslator,
   type EtcdTxnResponse,
   EtcdWatches,
   etcdMethods,
-  KeyPrefix,
-  Translation
+  KeyPrefix
 } from '../lib/store/etcd-storage/index.js'
 import type { StorageProtocol } from '../lib/store/storage/index.js'
 
@@ -31,7 +31,7 @@ interface EtcdClient {
 
 interface EtcdStorageState {
   readonly prefix: KeyPrefix
-  readonly translation: Translation
+  readonly translation: EtcdTranslator
   /** This is undefined until etcd's protobuf descriptor has been loaded and the connection has started. */
   client: EtcdClient | undefined
 }
@@ -39,7 +39,7 @@ interface EtcdStorageState {
 const resourceTimeoutMs = 10_000
 /** This matches the default of kube-apiserver's `--etcd-compaction-interval`. */
 const compactEveryMsDefault = 5 * 60_000
-const rejectWhileStarting = (): Refusal => refuse('unavailable', 'etcd storage is starting')
+const rejectWhileStarting = (): Rejection => reject('unavailable', 'etcd storage is starting')
 
 export const etcdStorage: Actor<StorageProtocol, EtcdStorageArgs, EtcdStorageState> = {
   name: 'etcd-storage',
@@ -48,7 +48,7 @@ export const etcdStorage: Actor<StorageProtocol, EtcdStorageArgs, EtcdStorageSta
   ports: [grpcClientPort, resourcesPort],
   init(ctx, args) {
     const prefix = new KeyPrefix(args.prefix)
-    const state: EtcdStorageState = { prefix, translation: new Translation(prefix), client: undefined }
+    const state: EtcdStorageState = { prefix, translation: new EtcdTranslator(prefix), client: undefined }
     ctx.show({ ready: false, problem: 'starting' })
     ctx.run(start(ctx, state, args))
     return state
@@ -56,31 +56,31 @@ export const etcdStorage: Actor<StorageProtocol, EtcdStorageArgs, EtcdStorageSta
   on: {
     *range(ctx, { client, translation }, query) {
       const request = translation.rangeRequest(query)
-      if (request instanceof Refusal) return request
+      if (request instanceof Rejection) return request
       if (client === undefined) return rejectWhileStarting()
       const response = yield* client.connection.call<EtcdRangeResponse>(etcdMethods.range, request, ctx.leftMs, true)
-      return response instanceof Refusal ? response : translation.rangeAnswer(response, query.packed)
+      return response instanceof Rejection ? response : translation.rangeResponse(response, query.packed)
     },
     *revision(ctx, { client, prefix }) {
       if (client === undefined) return rejectWhileStarting()
       const request = { key: prefix.healthKey, keysOnly: true }
       const response = yield* client.connection.call<EtcdRangeResponse>(etcdMethods.range, request, ctx.leftMs, true)
-      if (response instanceof Refusal) return response
+      if (response instanceof Rejection) return response
       const { revision } = response.header as EtcdHeader
-      client.watches.reached(revision)
+      client.watches.advanceTo(revision)
       return { revision }
     },
     *txn(ctx, { client, translation }, txn) {
       const request = translation.txnRequest(txn)
-      if (request instanceof Refusal) return request
+      if (request instanceof Rejection) return request
       if (client === undefined) return rejectWhileStarting()
       const response = yield* client.connection.call<EtcdTxnResponse>(etcdMethods.txn, request, ctx.leftMs, false)
-      return response instanceof Refusal ? response : translation.txnAnswer(response)
+      return response instanceof Rejection ? response : translation.txnResponse(response)
     },
     *compact(ctx, { client }, { revision }) {
       if (client === undefined) return rejectWhileStarting()
       const response = yield* client.connection.call<{ header?: EtcdHeader }>(etcdMethods.compact, { revision }, ctx.leftMs, false)
-      return response instanceof Refusal ? response : { revision: response.header?.revision ?? 0 }
+      return response instanceof Rejection ? response : { revision: response.header?.revision ?? 0 }
     },
     *watch(ctx, { client }, watch) {
       return client === undefined ? rejectWhileStarting() : yield* client.watches.serve(ctx, watch)
@@ -91,7 +91,7 @@ export const etcdStorage: Actor<StorageProtocol, EtcdStorageArgs, EtcdStorageSta
 function* start(ctx: EtcdContext, state: EtcdStorageState, args: EtcdStorageArgs): Flow<void> {
   const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: 'etcd.json' })
   if (!file.ok) return ctx.stop(`no description of etcd's messages: ${file.error.detail}`)
-  const descriptor = descriptorOf(file.value)
+  const descriptor = parseDescriptor(file.value)
   const connection = new EtcdConnection(ctx, args, descriptor)
   if (!(yield* connection.start())) return
   state.client = { connection, watches: new EtcdWatches(ctx, connection, state.translation, descriptor.methods) }

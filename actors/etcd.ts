@@ -7,13 +7,13 @@
 import { grpcPort } from '../lib/io/grpc/index.js'
 import { resourcesPort } from '../lib/io/resources/index.js'
 import { type Actor, ask, type Flow, machineOf, open, type Ref, sleep } from '../lib/runtime/actor/index.js'
-import { type Descriptor, descriptorOf } from '../lib/runtime/protobuf/index.js'
+import { type ProtobufDescriptor, parseDescriptor } from '../lib/runtime/protobuf/index.js'
 import {
   type EtcdProtocol,
   type EtcdTimer,
   Gateway,
   indexOfMachine,
-  leaderlessMs,
+  leaderlessTimeoutMs,
   requestBytesMax,
   requestOverheadBytes
 } from '../lib/store/etcd/index.js'
@@ -57,22 +57,22 @@ export const etcd: Actor<EtcdProtocol, EtcdArgs, EtcdState, EtcdTimer> = {
     return state
   },
   on: {
-    grpcCall: (_ctx, { gateway }, call) => gateway?.called(call),
-    grpcMessage: (_ctx, { gateway }, { id, message }) => gateway?.message(id, message),
+    grpcCall: (_ctx, { gateway }, call) => gateway?.handleCall(call),
+    grpcMessage: (_ctx, { gateway }, { id, message }) => gateway?.handleMessage(id, message),
     grpcHalfClosed: (_ctx, { gateway }, { id }) => gateway?.halfClosed(id),
     grpcClosed: (_ctx, { gateway }, { id }) => gateway?.closed(id),
     grpcStalled: (_ctx, { gateway }, { id }) => gateway?.stalled(id),
     grpcDrained: (_ctx, { gateway }, { id }) => gateway?.drained(id)
   },
   timers: {
-    leader: (_ctx, { gateway }) => gateway?.leaderLost()
+    leader: (_ctx, { gateway }) => gateway?.handleLeaderLost()
   }
 }
 
 function* start(ctx: EtcdContext, state: EtcdState, args: EtcdArgs): Flow<void> {
   const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: 'etcd.json' })
   if (!file.ok) return ctx.stop(`no description of etcd's messages: ${file.error.detail}`)
-  const descriptor = descriptorOf(file.value)
+  const descriptor = parseDescriptor(file.value)
   const scheme = args.listen.tls === undefined ? 'http' : 'https'
   const gateway = new Gateway(ctx, {
     store: `${machineOf(ctx.self)}/store` as string as Ref<StoreMemberProtocol>,
@@ -89,7 +89,7 @@ function* start(ctx: EtcdContext, state: EtcdState, args: EtcdArgs): Flow<void> 
 
 const portOf = (address: string, { listen: { firstPort } }: EtcdArgs): number => firstPort + Number(indexOfMachine(machineOf(address)))
 
-function* listen(ctx: EtcdContext, args: EtcdArgs, descriptor: Descriptor): Flow<number | undefined> {
+function* listen(ctx: EtcdContext, args: EtcdArgs, descriptor: ProtobufDescriptor): Flow<number | undefined> {
   const { address, tls } = args.listen
   const port = portOf(ctx.self, args)
   const methods = Object.fromEntries(Object.entries(descriptor.methods).map(([path, { requestStream }]) => [path, { requestStream }]))
@@ -122,11 +122,11 @@ function* watchMemberStatus(ctx: EtcdContext, gateway: Gateway): Flow<void> {
       if (batch.kind === 'idle') continue
       const status = batch.kind === 'items' ? batch.items.at(-1) : undefined
       if (status === undefined) break
-      gateway.isAway = false
+      gateway.isMemberDown = false
       gateway.isLearner = status.isLearner
       updateLeader(ctx, gateway, status.term, status.leader)
     }
-    gateway.isAway = true
+    gateway.isMemberDown = true
     updateLeader(ctx, gateway, gateway.term, null)
     yield* sleep('real', statusRetryMs)
   }
@@ -134,7 +134,7 @@ function* watchMemberStatus(ctx: EtcdContext, gateway: Gateway): Flow<void> {
 
 function updateLeader(ctx: EtcdContext, gateway: Gateway, term: number, leader: string | null): void {
   if (leader !== null) ctx.cancel('leader')
-  else if (gateway.leader !== null) ctx.timer('leader', 'real', leaderlessMs)
+  else if (gateway.leader !== null) ctx.timer('leader', 'real', leaderlessTimeoutMs)
   gateway.term = term
   gateway.leader = leader
 }

@@ -21,7 +21,7 @@ import {
 } from '../lib/kubernetes/fabric/index.js'
 import { type RouterProtocol, type RouteTable, routerPort } from '../lib/kubernetes/network/index.js'
 import { DnsRoutes, type ProxyMode, type ReportedListener } from '../lib/kubernetes/proxy/index.js'
-import { type Actor, ask, type Ref, refuse } from '../lib/runtime/actor/index.js'
+import { type Actor, ask, type Ref, reject } from '../lib/runtime/actor/index.js'
 import type { ApiserverRef } from './apiserver.js'
 import type { DashboardProtocol } from './dashboard.js'
 import type { ClusterDnsProtocol } from './dns.js'
@@ -112,11 +112,11 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
     *fence(ctx, _state, firewall) {
       const reply = yield* ask(ctx.port(socketsPort), portTimeoutMs, 'fence', firewall)
       if (!reply.ok) ctx.log('network policies are not in force', { detail: reply.error.detail })
-      return reply.ok ? undefined : refuse(reply.error.code, reply.error.detail)
+      return reply.ok ? undefined : reject(reply.error.code, reply.error.detail)
     },
     *route(ctx, _state, table) {
       const reply = yield* ask(ctx.port(routerPort), portTimeoutMs, 'route', table)
-      return reply.ok ? reply.value : refuse(reply.error.code, reply.error.detail)
+      return reply.ok ? reply.value : reject(reply.error.code, reply.error.detail)
     }
   },
   timers: { retry: (_ctx, { listeners }) => listeners.startReconcile() }

@@ -5,31 +5,31 @@
 // It watches Services and EndpointSlices through the API servers, and reports to the fabric which listeners should
 // exist. Its logic is in lib/kubernetes/proxy, starting with service-tracker.ts and rule-table.ts.
 
-import { type SocketAddress, type SocketsHearer, socketsPort } from '../lib/io/sockets/index.js'
-import { ApiClient, type ApiRef, Recorder } from '../lib/kubernetes/client/index.js'
+import { type SocketAddress, type SocketDataHandler, socketsPort } from '../lib/io/sockets/index.js'
+import { ApiClient, type ApiRef, EventRecorder } from '../lib/kubernetes/client/index.js'
 import {
-  type Explanation,
   formatPortMove,
   NatWriter,
-  type NodeView,
   type ProxiedConnection,
+  type ProxyExplanation,
   ProxyHealthServer,
   type ProxyMode,
+  type ProxyNodeView,
   type ProxyRoute,
   type ReportedListener,
   RuleTable,
-  reportedText,
+  reportedFingerprint,
   type ServiceListener,
   ServiceTracker
 } from '../lib/kubernetes/proxy/index.js'
-import { type Actor, type Context, type Ref, refuse } from '../lib/runtime/actor/index.js'
+import { type Actor, type Context, type Ref, reject } from '../lib/runtime/actor/index.js'
 import type { FabricProtocol } from './fabric.js'
 
-export interface KubeProxyProtocol extends SocketsHearer {
+export interface KubeProxyProtocol extends SocketDataHandler {
   /** Returns the endpoints for a new connection, in the order in which to try them. */
   endpointsFor(connection: ProxiedConnection): ProxyRoute
   /** Returns a Service's rules and recent routing decisions. The target is a name such as `shop/web`, or an address. */
-  explain(query: { readonly target: string }): Explanation
+  explain(query: { readonly target: string }): ProxyExplanation
   /** Returns all listeners that should exist for this node. It is rejected until the informers have synced. */
   listeners(): readonly ReportedListener[]
   /**
@@ -38,7 +38,7 @@ export interface KubeProxyProtocol extends SocketsHearer {
   servedAt(moved: { readonly listener: ServiceListener; readonly at: SocketAddress }): void
 }
 
-export interface KubeProxyArgs extends NodeView {
+export interface KubeProxyArgs extends ProxyNodeView {
   readonly apiservers: readonly ApiRef[]
   readonly fabric: Ref<FabricProtocol>
   /** The address of the node. */
@@ -54,7 +54,7 @@ interface KubeProxyState {
   readonly services: ServiceTracker
   readonly rules: RuleTable
   readonly nat: NatWriter | undefined
-  readonly recorder: Recorder
+  readonly recorder: EventRecorder
   readonly healthServer: ProxyHealthServer
   /** The listeners that were last reported to the fabric, as text for comparison. */
   lastReport: string
@@ -69,7 +69,7 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState> 
     const services = new ServiceTracker(ctx, client, args)
     const rules = new RuleTable(node, mode, ctx.random)
     const nat = podRange === undefined ? undefined : new NatWriter(ctx, { node, nodeAddress: address, podRange, mode }, rules.byService)
-    const recorder = new Recorder(ctx, client, { component: 'kube-proxy', host: node })
+    const recorder = new EventRecorder(ctx, client, { component: 'kube-proxy', host: node })
     const healthServer = new ProxyHealthServer({ ctx, client, services, node, address, mode })
     services.start()
     healthServer.start()
@@ -79,7 +79,7 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState> 
     endpointsFor: (ctx, { rules }, connection) => rules.route(connection, ctx.clusterMs),
     explain: (_ctx, { rules, services }, { target }) => rules.explain(target, services.list()),
     listeners: (_ctx, { rules, services }) =>
-      services.isSynced ? rules.listListeners() : refuse('not ready', 'services are not known yet'),
+      services.isSynced ? rules.listListeners() : reject('not ready', 'services are not known yet'),
     servedAt(_ctx, { rules, services, recorder }, { listener, at }) {
       const service = services.get(rules.find(listener)?.service ?? '')
       if (service !== undefined) recorder.event(service, 'Normal', 'PortMoved', formatPortMove(listener, at))
@@ -102,7 +102,7 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState> 
 
 function reportListeners(ctx: Context<KubeProxyProtocol>, state: KubeProxyState): void {
   const listeners = state.rules.listListeners()
-  const report = listeners.map(reportedText).sort().join(' ')
+  const report = listeners.map(reportedFingerprint).sort().join(' ')
   if (report === state.lastReport) return
   state.lastReport = report
   ctx.tell(state.args.fabric, 'listeners', { listeners })

@@ -24,14 +24,19 @@ import {
   type StarvedResource
 } from '../lib/kubernetes/kubelet/index.js'
 import { type Actor, machineOf, type Ref, type Stream } from '../lib/runtime/actor/index.js'
-import type { Breakable, Revisable, SupervisorProtocol } from './supervisor.js'
+import type { FaultInjectable, Revisable, SupervisorProtocol } from './supervisor.js'
 
 export interface KubeletArgs extends KubeletOptions, NodeRuntimesOptions {
   /** The supervisor that starts a runtime's actor when it is first needed. The default is `root/<machine>`. */
   readonly supervisor?: string
 }
 
-export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner, Breakable<readonly PodFault[]>, Revisable<KubeletArgs> {
+export interface KubeletProtocol
+  extends ContainerEvents,
+    HttpOwner,
+    GrpcOwner,
+    FaultInjectable<readonly PodFault[]>,
+    Revisable<KubeletArgs> {
   /**
    * Streams a container's log in the format of `pods/log`. It is rejected with `not found` if the pod is not on this
    * node, and with `bad request` if the requested run of the container does not exist or has not started.
@@ -83,7 +88,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     logs: (ctx, { containerRequests }, query) => containerRequests.streamLogs(query, () => ctx.stream()),
     exec: (_ctx, { containerRequests }, query) => containerRequests.exec(query),
     usage: (_ctx, { measureUsage }) => measureUsage(),
-    containerExited: (_ctx, { workers }, report) => workers.exited(report),
+    containerExited: (_ctx, { workers }, report) => workers.handleExit(report),
     revise(_ctx, state, { images }) {
       state.images = images
       for (const worker of [...state.workers.values()]) worker.containers.imagesChanged()
@@ -110,11 +115,11 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
 
     // The http port sends these events for the kubelet's HTTPS server.
     httpRequest: (_ctx, { server }, request) => server.request(request),
-    httpClosed: (_ctx, { server }, { id }) => server.gone(id),
+    httpClosed: (_ctx, { server }, { id }) => server.handleDisconnect(id),
     httpStalled: (ctx, _state, { id }) => ctx.tell(ctx.port(httpPort), 'abort', { ids: [id] }),
 
     // Plugins call the kubelet over gRPC. All of their calls are unary, so the streaming events are ignored.
-    grpcCall: (_ctx, { plugins }, call) => plugins?.called(call),
+    grpcCall: (_ctx, { plugins }, call) => plugins?.handleCall(call),
     grpcMessage: () => undefined,
     grpcHalfClosed: () => undefined,
     grpcClosed: () => undefined,

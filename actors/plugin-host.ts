@@ -8,16 +8,16 @@
 
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
 import {
-  faultCode,
-  filterBy,
   type Plugin,
   type PluginHostProtocol,
-  type PluginQuestion,
+  type PluginRequest,
+  pluginErrorCode,
+  runPluginFilter,
+  runPluginScore,
   Scheduler,
-  SchedulerInformers,
-  scoresBy
+  SchedulerInformers
 } from '../lib/kubernetes/scheduler/index.js'
-import { type Actor, type Flow, type Refusal, refuse, sleep } from '../lib/runtime/actor/index.js'
+import { type Actor, type Flow, type Rejection, reject, sleep } from '../lib/runtime/actor/index.js'
 
 export interface PluginHostArgs {
   readonly apiservers: readonly ApiRef[]
@@ -34,13 +34,13 @@ const catchUpPollMs = 2
 
 export const pluginHostOf = (plugin: Plugin): Actor<PluginHostProtocol, PluginHostArgs, PluginHostState> => {
   /** Each handler waits until this actor's cache has caught up with the scheduler's, and then calls the plugin. */
-  const createHandler = <R>(run: (plugin: Plugin, core: Scheduler, request: PluginQuestion, podOf: SchedulerInformers['podOf']) => R) =>
-    function* (_ctx: unknown, { core, informers }: PluginHostState, request: PluginQuestion): Flow<R | Refusal> {
+  const createHandler = <R>(run: (plugin: Plugin, core: Scheduler, request: PluginRequest, podOf: SchedulerInformers['podOf']) => R) =>
+    function* (_ctx: unknown, { core, informers }: PluginHostState, request: PluginRequest): Flow<R | Rejection> {
       while (!informers.hasSeen(request.seen)) yield* sleep('real', catchUpPollMs)
       try {
         return run(plugin, core, request, key => informers.podOf(key))
       } catch (error) {
-        return refuse(faultCode, error instanceof Error ? error.message : String(error))
+        return reject(pluginErrorCode, error instanceof Error ? error.message : String(error))
       }
     }
   return {
@@ -54,8 +54,8 @@ export const pluginHostOf = (plugin: Plugin): Actor<PluginHostProtocol, PluginHo
       *ready(_ctx, { informers }) {
         while (!informers.synced) yield* sleep('real', syncPollMs)
       },
-      filter: createHandler(filterBy),
-      score: createHandler(scoresBy)
+      filter: createHandler(runPluginFilter),
+      score: createHandler(runPluginScore)
     }
   }
 }

@@ -8,31 +8,31 @@ import {
   backendsOf,
   type ClientSockets,
   callService,
-  commandTarget,
-  failure,
-  judgeCommand,
+  chooseCommandTarget,
+  evaluateCommandResult,
+  failedCall,
   type Probe,
-  type ProbeAnswer,
+  type ProbeCallResult,
   policyWarnings,
-  portOf,
   probeTimeoutMs,
+  resolveProbePort,
   type ServiceView,
-  timedOut
+  timedOutCall
 } from '../lib/chaos/probe/index.js'
 import { clientSocketsPort } from '../lib/containers/pod-network/index.js'
 import { socketsPort } from '../lib/io/sockets/index.js'
 import { ApiClient, type ApiRef, Informer, resources } from '../lib/kubernetes/client/index.js'
 import type { EndpointSlice, NetworkPolicy, Pod, Service } from '../lib/kubernetes/kinds/index.js'
 import { serviceOf } from '../lib/kubernetes/proxy/index.js'
-import { type Actor, ask, type Context, type Flow, type Later, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
+import { type Actor, ask, type Context, type DeferredReply, type Flow, type Ref, reject, sleep } from '../lib/runtime/actor/index.js'
 import type { KubeletProtocol } from './kubelet.js'
 
 export interface ProberProtocol {
   /** Returns whether the prober is ready. With real pods, it first attaches a client at `address` to its node. */
   prepare(client: { readonly address?: string }): boolean
-  callService(call: { readonly probe: Probe; readonly address: string }): ProbeAnswer
+  callService(call: { readonly probe: Probe; readonly address: string }): ProbeCallResult
   /** `withoutKubelet` names the nodes whose kubelet is down or paused. */
-  runCommand(call: { readonly probe: Probe; readonly withoutKubelet: readonly string[] }): ProbeAnswer
+  runCommand(call: { readonly probe: Probe; readonly withoutKubelet: readonly string[] }): ProbeCallResult
 }
 
 export interface ProberArgs {
@@ -69,17 +69,17 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
     *prepare(ctx, { args, ...informers }, { address }) {
       if (args.hasRealPods && address !== undefined) {
         const attached = yield* ask(ctx.port(clientSocketsPort), attachTimeoutMs, 'attach', { address })
-        if (!attached.ok) return refuse('no client', attached.error.detail)
+        if (!attached.ok) return reject('no client', attached.error.detail)
       }
       return Object.values(informers).every(({ synced }) => synced)
     },
     callService(ctx, { args, services, slices, pods, policies }, { probe, address }) {
       const key = `${probe.namespace}/${probe.name}`
       const view: ServiceView = { service: services.store.get(key), slices: slices.store.byIndex('service', key) }
-      const servicePort = portOf(probe, view)
+      const servicePort = resolveProbePort(probe, view)
       // A node with stale rules may still serve a Service that was deleted.
       const port = view.service === undefined ? (probe.port ?? servicePort) : servicePort
-      if (typeof port === 'string') return failure(port)
+      if (typeof port === 'string') return failedCall(port)
       const backends = backendsOf(view.service ? [view.service] : [], [...pods.store.values()], args.hasRealPods, port)
       const warnings = policyWarnings([...policies.store.values()].some(({ metadata }) => metadata.namespace === probe.namespace))
       const sockets: ClientSockets = args.hasRealPods ? ctx.port(clientSocketsPort) : ctx.port(socketsPort)
@@ -93,12 +93,12 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
     runCommand(ctx, { args, services, pods }, { probe, withoutKubelet }) {
       const { namespace, command: argv = [], timeoutMs = probeTimeoutMs } = probe
       const allPods = [...pods.store.values()]
-      const target = commandTarget(probe, allPods, withoutKubelet)
-      if (typeof target === 'string') return failure(target)
+      const target = chooseCommandTarget(probe, allPods, withoutKubelet)
+      if (typeof target === 'string') return failedCall(target)
       const { node, warnings, ...container } = target
-      function* run(): Flow<ProbeAnswer> {
+      function* run(): Flow<ProbeCallResult> {
         const kubelet = `${node}/kubelet` as Ref<KubeletProtocol>
-        return judgeCommand(probe, yield* ask(kubelet, 2 * timeoutMs, 'exec', { namespace, ...container, argv, timeoutMs }))
+        return evaluateCommandResult(probe, yield* ask(kubelet, 2 * timeoutMs, 'exec', { namespace, ...container, argv, timeoutMs }))
       }
       // The command may call any Service.
       return replyWithinTimeout(ctx, probe, run(), {
@@ -112,20 +112,20 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
 
 /** Runs `call`, and replies with its result and `details`. A call that exceeds the probe's timeout is cancelled. */
 function replyWithinTimeout(
-  ctx: Context<ProberProtocol> & { defer(): Later<ProbeAnswer> },
+  ctx: Context<ProberProtocol> & { defer(): DeferredReply<ProbeCallResult> },
   { timeoutMs = probeTimeoutMs }: Probe,
-  call: Flow<ProbeAnswer>,
-  details: Partial<ProbeAnswer>,
+  call: Flow<ProbeCallResult>,
+  details: Partial<ProbeCallResult>,
   awaited?: () => string
-): Later<ProbeAnswer> {
+): DeferredReply<ProbeCallResult> {
   const reply = ctx.defer()
   const startedAtMs = ctx.nowMs
-  const respond = (result: ProbeAnswer): void =>
-    ctx.answer(reply, { ...details, ...result, warnings: [...(details.warnings ?? []), ...(result.warnings ?? [])] })
+  const respond = (result: ProbeCallResult): void =>
+    ctx.reply(reply, { ...details, ...result, warnings: [...(details.warnings ?? []), ...(result.warnings ?? [])] })
   function* expire(): Flow<void> {
     yield* sleep('real', timeoutMs)
     callFlow.cancel()
-    respond(timedOut(timeoutMs, awaited?.()))
+    respond(timedOutCall(timeoutMs, awaited?.()))
   }
   function* complete(): Flow<void> {
     const result = yield* call

@@ -5,10 +5,16 @@
 // again and reconciles every object.
 
 import type { ApiRef, Resource } from '../lib/kubernetes/client/index.js'
-import { ControllerScope, controllerDefaults, type ScopeState, scopeHandlers, scopeStateOf } from '../lib/kubernetes/controllers/index.js'
+import {
+  ControllerScope,
+  controllerDefaults,
+  createScopeState,
+  type ScopeState,
+  scopeHandlers
+} from '../lib/kubernetes/controllers/index.js'
 import { type Actor, type Clock, type JoinProtocol, machineOf } from '../lib/runtime/actor/index.js'
 import { Reconciler } from '../lib/user-actors/controller/index.js'
-import type { Compiled } from '../lib/user-actors/index.js'
+import type { CompiledModule } from '../lib/user-actors/index.js'
 
 export interface ReconcilerProtocol extends JoinProtocol {
   /** Returns whether the controller has finished the initial list of every kind that it watches. */
@@ -21,12 +27,12 @@ export interface ReconcilerArgs {
   readonly watched: readonly Resource[]
 }
 
-export const reconcilerOf = (compiled: Compiled): Actor<ReconcilerProtocol, ReconcilerArgs, ScopeState, Clock> => ({
+export const reconcilerOf = (compiled: CompiledModule): Actor<ReconcilerProtocol, ReconcilerArgs, ScopeState, Clock> => ({
   name: 'reconciler',
   init(ctx, { apiservers, watched }) {
-    const scope = new ControllerScope(ctx, apiservers, controllerDefaults, reply => ctx.answer(reply, undefined), machineOf(ctx.self))
+    const scope = new ControllerScope(ctx, apiservers, controllerDefaults, reply => ctx.reply(reply, undefined), machineOf(ctx.self))
     new Reconciler(scope, compiled, watched)
-    return scopeStateOf(scope)
+    return createScopeState(scope)
   },
   ...scopeHandlers,
   on: { ...scopeHandlers.on, synced: (_ctx, { scope }) => scope.synced }

@@ -2,7 +2,7 @@
 // actor's module on demand, so a thread loads only the code of the actors that it runs.
 
 import type { AnyActor } from '../lib/runtime/actor/index.js'
-import type { PlannedArgs } from '../lib/topology/index.js'
+import type { ActorArgsByName } from '../lib/topology/index.js'
 import type { pluginHostOf } from './plugin-host.js'
 
 // The protocols of the actors that the launcher talks to.
@@ -35,7 +35,7 @@ const loaders = {
 }
 
 // This line compiles only if the topology passes each actor all of its required arguments, and no unknown ones.
-null as unknown as PlannedArgs satisfies { [Name in keyof PlannedArgs]: Exactly<ArgsOf<Name>, PlannedArgs[Name]> }
+null as unknown as ActorArgsByName satisfies { [Name in keyof ActorArgsByName]: Exactly<ArgsOf<Name>, ActorArgsByName[Name]> }
 type ArgsOf<Name extends keyof typeof loaders> = Parameters<Awaited<ReturnType<(typeof loaders)[Name]>>['init']>[1]
 type Exactly<Expected, Actual> = Expected & Record<Exclude<keyof Actual, keyof Expected>, never>
 

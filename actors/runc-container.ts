@@ -20,5 +20,5 @@ export const runcContainer: Actor<LimitedContainer, RuncContainerArgs, RuncConta
     resize: (_ctx, state, resources) => state.resize(resources)
   },
   settled: (_ctx, { logWriter }) => logWriter.flush(),
-  sink: (_ctx, state, sink) => state.heardOf(sink as Sink<never>)
+  sink: (_ctx, state, sink) => state.handleSinkEvent(sink as Sink<never>)
 }

@@ -8,7 +8,7 @@
 import { HostPorts } from '../lib/containers/pod-network/index.js'
 import {
   askRuncPort,
-  type ContainerNews,
+  type ContainerNotifications,
   PendingOperations,
   RuncContainers,
   type RuncOwner,
@@ -18,10 +18,10 @@ import {
 import { podDiskPort, type RuntimeProtocol } from '../lib/containers/runtime/index.js'
 import { type SocketsOwner, socketsPort } from '../lib/io/sockets/index.js'
 import type { SandboxConfig, SandboxReport } from '../lib/kubernetes/kubelet/index.js'
-import { type Actor, type Context, type Flow, passOn, Refusal } from '../lib/runtime/actor/index.js'
+import { type Actor, type Context, type Flow, propagateFailure, Rejection } from '../lib/runtime/actor/index.js'
 import { runcContainer } from './runc-container.js'
 
-type Protocol = RuntimeProtocol & ContainerNews & RuncOwner & SocketsOwner
+type Protocol = RuntimeProtocol & ContainerNotifications & RuncOwner & SocketsOwner
 
 interface RuncState {
   readonly containers: RuncContainers
@@ -75,7 +75,7 @@ export const runc: Actor<Protocol, Record<never, never>, RuncState> = {
 
     // Messages from the containers and the ports.
     changed: (_ctx, { containers }, report) => containers.handleReport(report),
-    refused: (_ctx, { containers }, { id, error }) => containers.remove(id, passOn(error)),
+    refused: (_ctx, { containers }, { id, error }) => containers.remove(id, propagateFailure(error)),
     connection: (_ctx, { hostPorts }, connection) => hostPorts.endpointsFor(connection),
     nodeEnded: (ctx, _state, { reason }) => ctx.stop(reason)
   },
@@ -84,8 +84,8 @@ export const runc: Actor<Protocol, Record<never, never>, RuncState> = {
 }
 
 /** Creates a pod's sandbox, then opens its host ports. The report includes the events of both steps. */
-function* runSandbox(ctx: Context<Protocol>, hostPorts: HostPorts, config: SandboxConfig): Flow<SandboxReport | Refusal> {
+function* runSandbox(ctx: Context<Protocol>, hostPorts: HostPorts, config: SandboxConfig): Flow<SandboxReport | Rejection> {
   const sandbox = yield* askRuncPort(ctx, 'runSandbox', config)
-  if (sandbox instanceof Refusal) return sandbox
+  if (sandbox instanceof Rejection) return sandbox
   return { ...sandbox, events: [...(sandbox.events ?? []), ...(yield* hostPorts.open(config))] }
 }

@@ -6,18 +6,18 @@
 // lib/kubernetes/scheduler: scheduler.ts makes the decisions, and loop/scheduling-loop.ts executes them.
 
 import { socketsPort } from '../lib/io/sockets/index.js'
-import { ApiClient, type ApiRef, Elector, identityOf } from '../lib/kubernetes/client/index.js'
-import { type GateChoice, gatesOf } from '../lib/kubernetes/gates/index.js'
+import { ApiClient, type ApiRef, electionIdentityOf, LeaderElector } from '../lib/kubernetes/client/index.js'
+import { type GateConfig, gatesOf } from '../lib/kubernetes/gates/index.js'
 import {
   createExtenders,
   type ElectionSettings,
   type PodInfo,
+  parseSchedulerSettings,
   Scheduler,
   SchedulerInformers,
   type SchedulerSettings,
   SchedulingLoop,
   type SchedulingTimer,
-  schedulerSettings,
   type UserPlugin
 } from '../lib/kubernetes/scheduler/index.js'
 import type { Actor } from '../lib/runtime/actor/index.js'
@@ -25,7 +25,7 @@ import { assert } from '../lib/runtime/std/index.js'
 
 export interface SchedulerArgs {
   readonly apiservers: readonly ApiRef[]
-  readonly gates?: GateChoice
+  readonly gates?: GateConfig
   /** A valid KubeSchedulerConfiguration as plain data. The default has one profile with all plugins. */
   readonly configuration?: unknown
   /** The user's plugins. The plugin at index N runs in the actor `scheduler-plugin-N` of this machine. */
@@ -45,7 +45,7 @@ interface SchedulerState {
   /** The pure core, which holds the cluster cache and the scheduling queue. */
   readonly core: Scheduler
   readonly loop: SchedulingLoop
-  readonly elector: Elector
+  readonly elector: LeaderElector
   readonly informers: SchedulerInformers
 }
 
@@ -60,15 +60,15 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
     const core = new Scheduler({ random: ctx.random, profiles, backOff, hasExtenders, gates: gatesOf(args.gates) })
     const extenders = createExtenders({ ctx, client, core, seenRevisions: () => informers.seen }, args.plugins ?? [], settings.extenders)
     const loop = new SchedulingLoop({ ctx, client, core, extenders, schedulerNames: profiles.map(profile => profile.schedulerName) })
-    const elector: Elector = new Elector(ctx, client, {
+    const elector: LeaderElector = new LeaderElector(ctx, client, {
       name: 'kube-scheduler',
       ...settings.election,
       ...args.election,
       namespace: 'kube-system',
-      identity: identityOf(ctx.self, args.startId),
-      started: () => ctx.show({ leader: true, holder: ctx.self }),
-      stopped: reason => ctx.stop(`leadership lost: ${reason}`),
-      observed: holder => ctx.show({ leader: elector.leading, holder })
+      identity: electionIdentityOf(ctx.self, args.startId),
+      onStartedLeading: () => ctx.show({ leader: true, holder: ctx.self }),
+      onStoppedLeading: reason => ctx.stop(`leadership lost: ${reason}`),
+      onNewLeader: holder => ctx.show({ leader: elector.leading, holder })
     })
     const informers = new SchedulerInformers(ctx, client, core)
     ctx.show({ leader: false, holder: '' })
@@ -94,7 +94,7 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
 const defaultConfiguration = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration' }
 
 function parseSettings({ configuration = defaultConfiguration, plugins, gates }: SchedulerArgs): SchedulerSettings {
-  const parsed = schedulerSettings(configuration, plugins, gatesOf(gates))
-  assert(parsed.ok, 'the configuration of the scheduler has faults', { faults: parsed.ok ? '' : parsed.faults.join('; ') })
+  const parsed = parseSchedulerSettings(configuration, plugins, gatesOf(gates))
+  assert(parsed.ok, 'the configuration of the scheduler has faults', { faults: parsed.ok ? '' : parsed.errors.join('; ') })
   return parsed.settings
 }

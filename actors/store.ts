@@ -5,7 +5,7 @@
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
 import { disk } from '../lib/io/disk/index.js'
-import { type Actor, type Flow, refuse } from '../lib/runtime/actor/index.js'
+import { type Actor, type Flow, reject } from '../lib/runtime/actor/index.js'
 import {
   createMember,
   describeRaft,
@@ -25,7 +25,7 @@ import {
   type StoreMemberProtocol,
   schedulePeriodic
 } from '../lib/store/member/index.js'
-import type { Decided } from '../lib/store/raft/index.js'
+import type { CommittedPosition } from '../lib/store/raft/index.js'
 
 export type StoreArgs = MemberConfig
 
@@ -107,8 +107,8 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     promoteMember: (ctx, { member }, body) => member?.membership.handle(ctx, { request: 'promoteMember', body }) ?? recovering(),
     replaceMembers: (ctx, { member }, body) => member?.membership.handle(ctx, { request: 'replaceMembers', body }) ?? recovering(),
     decideMembers: (ctx, { member }, request) => member?.membership.handleAsLeader(ctx, request) ?? notLeader(),
-    rejoin: (ctx, { member }) => member?.membership.readmit(ctx, ctx.from) ?? refuse('no leader', 'it recovers'),
-    decided: (_ctx, { member }, entry) => member?.raft.learn(entry),
+    rejoin: (ctx, { member }) => member?.membership.readmit(ctx, ctx.from) ?? reject('no leader', 'it recovers'),
+    decided: (_ctx, { member }, entry) => member?.raft.learnCommitted(entry),
     removed(ctx, state, { decided }) {
       if (state.member === undefined) return state.peers.addContact(ctx.from)
       ctx.log('removed', { toldBy: ctx.from })
@@ -222,7 +222,7 @@ function* start(ctx: MemberContext, state: StoreState): Flow<void> {
 }
 
 /** Shuts down a member that was removed. `committed` is the entry that came with a peer's `removed` message. */
-function leave(ctx: MemberContext, state: StoreState, committed?: Decided): void {
+function leave(ctx: MemberContext, state: StoreState, committed?: CommittedPosition): void {
   const removal = state.member?.removal
   state.member = undefined
   ctx.show({ role: 'removed', term: 0, leader: '' })

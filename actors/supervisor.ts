@@ -7,7 +7,7 @@
 
 import { type Actor, type AnyActor, type RestartPolicy, restartPolicyDefault } from '../lib/runtime/actor/index.js'
 import {
-  type Boot,
+  type BootMode,
   type ChildSpec,
   type ChildStatus,
   type HoldTarget,
@@ -15,7 +15,7 @@ import {
   SupervisedChildren
 } from '../lib/runtime/supervisor/index.js'
 
-export type { Boot, Breakable, NestedSupervisor, Revisable } from '../lib/runtime/supervisor/index.js'
+export type { BootMode, FaultInjectable, NestedSupervisor, Revisable } from '../lib/runtime/supervisor/index.js'
 
 export interface SupervisorProtocol {
   children(): readonly ChildStatus[]
@@ -31,10 +31,10 @@ export interface SupervisorProtocol {
   /** Prevents the selected children from being restarted until they are released. */
   hold(target: HoldTarget): void
   release(target: HoldTarget): void
-  /** Sets the faults of a `Breakable` child, for its current and later incarnations. Undefined clears them. */
+  /** Sets the faults of a `FaultInjectable` child, for its current and later incarnations. Undefined clears them. */
   setFaults(child: { readonly address: string; readonly faults: unknown }): void
   /** Announces that the child's machine is about to go down. The next incarnation gets `boot` in its arguments. */
-  setBoot(child: { readonly address: string; readonly boot: Boot }): void
+  setBoot(child: { readonly address: string; readonly boot: BootMode }): void
 
   /** Asks the cluster's supervisor to run an actor on the machine in its address, starting the machine if necessary. */
   place(child: Omit<ChildSpec, 'onDemand'>): void

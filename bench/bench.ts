@@ -6,8 +6,8 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { report } from './report.js'
-import { resultOf, type Scenario } from './scenario.js'
+import { printResults } from './report.js'
+import { compareWithTargets, type Scenario } from './scenario.js'
 
 const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   start: async () => (await import('./start.js')).start,
@@ -42,30 +42,30 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   starvation: async () => (await import('./starvation.js')).starvation
 }
 /** The wire benchmark is a separate program that measures its own baseline and prints its own report. */
-const wire = fileURLToPath(new URL('./wire.js', import.meta.url))
+const wireScript = fileURLToPath(new URL('./wire.js', import.meta.url))
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { only: { type: 'string' }, long: { type: 'boolean', default: false }, against: { type: 'string' } }
 })
-const named = [...positionals, ...(values.only?.split(',') ?? [])]
-const usual = values.against === undefined ? ['wire', ...Object.keys(scenarios).filter(name => name !== 'checkout')] : ['checkout']
-const wanted = named.length > 0 ? named : usual
-const unknown = wanted.filter(name => name !== 'wire' && scenarios[name] === undefined)
+const requestedNames = [...positionals, ...(values.only?.split(',') ?? [])]
+const defaultNames = values.against === undefined ? ['wire', ...Object.keys(scenarios).filter(name => name !== 'checkout')] : ['checkout']
+const selectedNames = requestedNames.length > 0 ? requestedNames : defaultNames
+const unknown = selectedNames.filter(name => name !== 'wire' && scenarios[name] === undefined)
 if (unknown.length > 0) throw new Error(`no scenario is called ${unknown.join(', ')}; there are wire, ${Object.keys(scenarios).join(', ')}`)
 
-for (const name of wanted) {
+for (const name of selectedNames) {
   if (name === 'wire') {
-    if (existsSync(wire)) spawnSync(process.execPath, [wire], { stdio: 'inherit' })
+    if (existsSync(wireScript)) spawnSync(process.execPath, [wireScript], { stdio: 'inherit' })
     continue
   }
   const scenario = await (scenarios[name] as () => Promise<Scenario>)()
-  console.log(`\n${scenario.name}: ${scenario.what}`)
+  console.log(`\n${scenario.name}: ${scenario.description}`)
   try {
-    const figures = await scenario.run({ long: values.long === true, against: values.against })
-    report(
+    const measurements = await scenario.run({ long: values.long === true, against: values.against })
+    printResults(
       scenario.name,
-      figures.map(figure => resultOf(scenario, figure))
+      measurements.map(measurement => compareWithTargets(scenario, measurement))
     )
   } catch (error) {
     process.exitCode = 1

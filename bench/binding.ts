@@ -10,25 +10,25 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterProcess } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { createNamespace } from './objects.js'
-import { processorMs } from './processor.js'
-import type { Figure, Scenario } from './scenario.js'
-import { end, isInstalled, startScheduler, Upstream, upstreamScheduler } from './upstream.js'
+import { processCpuMs } from './processor.js'
+import type { Measurement, Scenario } from './scenario.js'
+import { isInstalled, killAndWait, startScheduler, UpstreamControlPlane, upstreamScheduler } from './upstream.js'
 
-const sizes = [100, 1000]
+const nodeCounts = [100, 1000]
 const pods = 2000
-const warmUp = 1000
+const warmUpPods = 1000
 const inFlight = 32
-const lookMs = 50
+const pollMs = 50
 const timeoutMs = 120_000
 const namespace = 'binding'
 const path = `/api/v1/namespaces/${namespace}/pods`
 
 /** A control plane whose scheduler can be stopped and restarted. */
-interface Stage {
+interface ControlPlane {
   readonly kubeconfig: string
   readonly cpuMs: () => number
-  readonly halt: () => Promise<void>
-  readonly schedule: () => Promise<void>
+  readonly stopScheduler: () => Promise<void>
+  readonly startScheduler: () => Promise<void>
   readonly stop: () => Promise<void>
 }
 
@@ -39,112 +39,115 @@ interface Rate {
 
 export const binding: Scenario = {
   name: 'binding',
-  what: `${pods} pods that wait for a node, through the API: by processor time, of all; beside upstream's etcd, kube-apiserver and ${upstreamScheduler}`,
-  marks: sizes.map(nodes => ({ figure: `at ${nodes} nodes`, at: 'least', value: 3, of: 'ratio' })),
+  description: `${pods} pods that wait for a node, through the API: by processor time, of all; beside upstream's etcd, kube-apiserver and ${upstreamScheduler}`,
+  targets: nodeCounts.map(nodes => ({ measurement: `at ${nodes} nodes`, at: 'least', value: 3, of: 'ratio' })),
   async run() {
-    const figures: Figure[] = []
-    for (const nodes of sizes) {
-      const ours = (await measured(nodes, own)) as Rate
+    const measurements: Measurement[] = []
+    for (const nodes of nodeCounts) {
+      const ours = (await measureBindingRate(nodes, startKabuki)) as Rate
       const peers = [
-        { name: `at ${nodes} nodes`, peer: await measured(nodes, upstreams) },
-        { name: `at ${nodes} nodes, ${upstreamScheduler} on our API`, peer: await measured(nodes, borrowed) }
+        { name: `at ${nodes} nodes`, peer: await measureBindingRate(nodes, startUpstream) },
+        {
+          name: `at ${nodes} nodes, ${upstreamScheduler} on our API`,
+          peer: await measureBindingRate(nodes, startKabukiWithUpstreamScheduler)
+        }
       ]
       for (const [index, { name, peer }] of peers.entries()) {
         if (index > 0 && peer === undefined) continue
-        const also = { perSecond: ours.perSecond, ...(peer && { peerPerSecond: peer.perSecond }) }
-        figures.push({ name, unit: 'pods/s', value: ours.perCpuSecond, ...(peer && { peer: peer.perCpuSecond }), also })
+        const details = { perSecond: ours.perSecond, ...(peer && { peerPerSecond: peer.perSecond }) }
+        measurements.push({ name, unit: 'pods/s', value: ours.perCpuSecond, ...(peer && { peer: peer.perCpuSecond }), also: details })
       }
     }
-    return figures
+    return measurements
   }
 }
 
 /** The node grace period is long, because no kubelet sends heartbeats for the benchmark's nodes. */
-const startOurs = (): Promise<ClusterProcess> => ClusterProcess.start('--ephemeral', '--nodes', '0', '--node-grace', '1h')
+const startKabukiProcess = (): Promise<ClusterProcess> => ClusterProcess.start('--ephemeral', '--nodes', '0', '--node-grace', '1h')
 const ourScheduler = 'control-0/scheduler'
 
-async function own(): Promise<Stage> {
-  const cluster = await startOurs()
+async function startKabuki(): Promise<ControlPlane> {
+  const cluster = await startKabukiProcess()
   return {
     kubeconfig: cluster.kubeconfig,
     cpuMs: () => cluster.cpuMs(),
-    halt: () => cluster.kill(ourScheduler, { stayDown: true }),
-    schedule: () => cluster.resume(ourScheduler),
+    stopScheduler: () => cluster.kill(ourScheduler, { stayDown: true }),
+    startScheduler: () => cluster.resume(ourScheduler),
     stop: () => cluster.stop()
   }
 }
 
-async function borrowed(): Promise<Stage | undefined> {
+async function startKabukiWithUpstreamScheduler(): Promise<ControlPlane | undefined> {
   if (!isInstalled(upstreamScheduler)) return undefined
-  const stage = await own()
+  const controlPlane = await startKabuki()
   let peer: ChildProcess | undefined
   return {
-    ...stage,
-    cpuMs: () => stage.cpuMs() + (peer?.pid === undefined ? 0 : processorMs(peer.pid)),
-    async schedule() {
-      peer = startScheduler(stage.kubeconfig)
+    ...controlPlane,
+    cpuMs: () => controlPlane.cpuMs() + (peer?.pid === undefined ? 0 : processCpuMs(peer.pid)),
+    async startScheduler() {
+      peer = startScheduler(controlPlane.kubeconfig)
     },
     async stop() {
-      if (peer !== undefined) await end(peer)
-      await stage.stop()
+      if (peer !== undefined) await killAndWait(peer)
+      await controlPlane.stop()
     }
   }
 }
 
-async function upstreams(): Promise<Stage | undefined> {
-  const upstream = isInstalled(upstreamScheduler) ? await Upstream.start() : undefined
+async function startUpstream(): Promise<ControlPlane | undefined> {
+  const upstream = isInstalled(upstreamScheduler) ? await UpstreamControlPlane.start() : undefined
   if (upstream === undefined) return undefined
   let scheduler = upstream.startScheduler()
   return {
     kubeconfig: upstream.kubeconfig,
     cpuMs: () => upstream.cpuMs(),
-    halt: () => end(scheduler),
-    async schedule() {
+    stopScheduler: () => killAndWait(scheduler),
+    async startScheduler() {
       scheduler = upstream.startScheduler()
     },
     stop: () => upstream.stop()
   }
 }
 
-async function measured(nodes: number, start: () => Promise<Stage | undefined>): Promise<Rate | undefined> {
-  const stage = await start()
-  if (stage === undefined) return undefined
-  const load = new HttpLoad(credentialsOf(stage.kubeconfig))
+async function measureBindingRate(nodes: number, start: () => Promise<ControlPlane | undefined>): Promise<Rate | undefined> {
+  const controlPlane = await start()
+  if (controlPlane === undefined) return undefined
+  const load = new HttpLoad(credentialsOf(controlPlane.kubeconfig))
   try {
     await createNamespace(load, namespace)
-    await many(load, nodes, createNode)
+    await runConcurrently(load, nodes, createNode)
     // The warm-up is not measured, because the JIT compiles code during it.
-    await many(load, warmUp, index => create(load, path, pod(pods + index)))
-    await until(async () => (await some(load, 'spec.nodeName=')) === 0)
-    await stage.halt()
-    await many(load, pods, index => create(load, path, pod(index)))
-    await stage.schedule()
-    await until(async () => (await some(load, 'spec.nodeName!=', '&labelSelector=counts')) > 0)
-    const [startMs, startCpuMs] = [performance.now(), stage.cpuMs()]
-    await until(async () => (await some(load, 'spec.nodeName=')) === 0)
+    await runConcurrently(load, warmUpPods, index => create(load, path, pod(pods + index)))
+    await until(async () => (await countPodsUpToOne(load, 'spec.nodeName=')) === 0)
+    await controlPlane.stopScheduler()
+    await runConcurrently(load, pods, index => create(load, path, pod(index)))
+    await controlPlane.startScheduler()
+    await until(async () => (await countPodsUpToOne(load, 'spec.nodeName!=', '&labelSelector=counts')) > 0)
+    const [startMs, startCpuMs] = [performance.now(), controlPlane.cpuMs()]
+    await until(async () => (await countPodsUpToOne(load, 'spec.nodeName=')) === 0)
     return {
-      perCpuSecond: Math.round((pods * 1000) / (stage.cpuMs() - startCpuMs)),
+      perCpuSecond: Math.round((pods * 1000) / (controlPlane.cpuMs() - startCpuMs)),
       perSecond: Math.round((pods * 1000) / (performance.now() - startMs))
     }
   } finally {
     load.close()
-    await stage.stop()
+    await controlPlane.stop()
   }
 }
 
-async function some(load: HttpLoad, fieldSelector: string, more = ''): Promise<number> {
-  const { status, body } = await load.request('GET', `${path}?limit=1&fieldSelector=${encodeURIComponent(fieldSelector)}${more}`)
+async function countPodsUpToOne(load: HttpLoad, fieldSelector: string, extraQuery = ''): Promise<number> {
+  const { status, body } = await load.request('GET', `${path}?limit=1&fieldSelector=${encodeURIComponent(fieldSelector)}${extraQuery}`)
   if (status !== 200) throw new Error(`pods are not listed: ${status} ${body}`)
   return (JSON.parse(body.toString()) as { readonly items: readonly unknown[] }).items.length
 }
 
-async function until(isSo: () => Promise<boolean>): Promise<void> {
-  for (const endMs = performance.now() + timeoutMs; !(await isSo()); await sleep(lookMs)) {
+async function until(condition: () => Promise<boolean>): Promise<void> {
+  for (const endMs = performance.now() + timeoutMs; !(await condition()); await sleep(pollMs)) {
     if (performance.now() > endMs) throw new Error(`the pods have no nodes after ${timeoutMs / 1000} s`)
   }
 }
 
-async function many(load: HttpLoad, count: number, make: (index: number, load: HttpLoad) => Promise<unknown>): Promise<void> {
+async function runConcurrently(load: HttpLoad, count: number, make: (index: number, load: HttpLoad) => Promise<unknown>): Promise<void> {
   let next = 0
   const work = async (): Promise<void> => {
     for (let index = next++; index < count; index = next++) await make(index, load)
@@ -152,9 +155,9 @@ async function many(load: HttpLoad, count: number, make: (index: number, load: H
   await Promise.all(Array.from({ length: inFlight }, work))
 }
 
-async function create(load: HttpLoad, at: string, object: object): Promise<{ readonly spec?: { readonly taints?: readonly unknown[] } }> {
+async function create(load: HttpLoad, url: string, object: object): Promise<{ readonly spec?: { readonly taints?: readonly unknown[] } }> {
   for (let tries = 1; ; tries++) {
-    const { status, body } = await load.request('POST', at, object)
+    const { status, body } = await load.request('POST', url, object)
     if (status === 201) return JSON.parse(body.toString())
     // Pods are rejected until the default ServiceAccount exists, which is shortly after the namespace is created.
     if (tries === 100) throw new Error(`not made: ${status} ${body}`)

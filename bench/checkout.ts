@@ -5,11 +5,11 @@
 // and take short turns. Each turn yields one ratio, and the result is the median ratio. Each round starts new clusters,
 // because the JIT compiles the code a little differently in each process.
 
-import { targetOf } from './api.js'
-import { ClusterProcess, commandOf } from './cluster-process.js'
-import { type Answer, credentialsOf, HttpLoad } from './http-load.js'
-import { inTurn, median, type Pair } from './measure.js'
-import type { Figure, Scenario } from './scenario.js'
+import { prepareApiTarget } from './api.js'
+import { ClusterProcess, commandOfCheckout } from './cluster-process.js'
+import { credentialsOf, HttpLoad, type HttpResponse } from './http-load.js'
+import { median, type Pair, runAlternating } from './measure.js'
+import type { Measurement, Scenario } from './scenario.js'
 
 const rounds = 8
 const turnsPerRound = 10
@@ -19,57 +19,62 @@ const listsPerTurn = 20
 const inFlight = 32
 const turnMsMax = 30_000
 
-type Target = Awaited<ReturnType<typeof targetOf>>
+type Target = Awaited<ReturnType<typeof prepareApiTarget>>
 
-const verbs: Readonly<Record<string, { readonly count: number; ask(target: Target, n: number): Promise<Answer> }>> = {
-  create: { count: requestsPerTurn, ask: (target, n) => target.create(n) },
-  get: { count: requestsPerTurn, ask: (target, n) => target.get(n) },
-  'merge-patch': { count: requestsPerTurn, ask: (target, n) => target.patch(n) },
-  apply: { count: requestsPerTurn, ask: (target, n) => target.apply(n) },
-  'list of 2 MB': { count: listsPerTurn, ask: target => target.list() }
+const verbs: Readonly<Record<string, { readonly count: number; sendRequest(target: Target, n: number): Promise<HttpResponse> }>> = {
+  create: { count: requestsPerTurn, sendRequest: (target, n) => target.create(n) },
+  get: { count: requestsPerTurn, sendRequest: (target, n) => target.get(n) },
+  'merge-patch': { count: requestsPerTurn, sendRequest: (target, n) => target.patch(n) },
+  apply: { count: requestsPerTurn, sendRequest: (target, n) => target.apply(n) },
+  'list of 2 MB': { count: listsPerTurn, sendRequest: target => target.list() }
 }
 
 export const checkout: Scenario = {
   name: 'checkout',
-  what: 'starts and requests in short turns; peer: the checkout of --against',
-  marks: [],
+  description: 'starts and requests in short turns; peer: the checkout of --against',
+  targets: [],
   async run({ against }) {
     if (against === undefined) throw new Error('name a checkout that is built: npm run bench -- --against ../before')
-    return sideBySide([() => ClusterProcess.start(), () => ClusterProcess.startBy(commandOf(against), [])])
+    return compareClusters([() => ClusterProcess.start(), () => ClusterProcess.startWithCommand(commandOfCheckout(against), [])])
   }
 }
 
 export const versions: Scenario = {
   name: 'versions',
-  what: 'starts and requests of the latest Kubernetes, in short turns; peer: 1.34',
-  marks: [],
+  description: 'starts and requests of the latest Kubernetes, in short turns; peer: 1.34',
+  targets: [],
   run: () =>
-    sideBySide([() => ClusterProcess.start('--kubernetes-version=latest'), () => ClusterProcess.start('--kubernetes-version=1.34')])
+    compareClusters([() => ClusterProcess.start('--kubernetes-version=latest'), () => ClusterProcess.start('--kubernetes-version=1.34')])
 }
 
-async function sideBySide(starts: Pair<() => Promise<ClusterProcess>>): Promise<Figure[]> {
+async function compareClusters(starts: Pair<() => Promise<ClusterProcess>>): Promise<Measurement[]> {
   const turns = new Map<string, Pair<number>[]>(['start', ...Object.keys(verbs)].map(name => [name, []]))
   for (let round = 0; round < rounds; round++) {
-    for (let turn = 0; turn < startsPerRound; turn++) turns.get('start')?.push(await inTurn(starts, round + turn, readyMs))
-    await requestRound(await inTurn(starts, round, start => start()), turns)
+    for (let turn = 0; turn < startsPerRound; turn++) turns.get('start')?.push(await runAlternating(starts, round + turn, measureReadyMs))
+    await runRequestRound(await runAlternating(starts, round, start => start()), turns)
   }
-  return [...turns].map(([name, pairs]) => figureOf(name, pairs))
+  return [...turns].map(([name, pairs]) => summarizePairs(name, pairs))
 }
 
-async function readyMs(start: () => Promise<ClusterProcess>): Promise<number> {
+async function measureReadyMs(start: () => Promise<ClusterProcess>): Promise<number> {
   const cluster = await start()
   await cluster.stop()
   return cluster.readyMs
 }
 
-async function requestRound(clusters: Pair<ClusterProcess>, turns: ReadonlyMap<string, Pair<number>[]>): Promise<void> {
-  const loads = await inTurn(clusters, 0, async ({ kubeconfig }) => new HttpLoad(credentialsOf(kubeconfig)))
+async function runRequestRound(clusters: Pair<ClusterProcess>, turns: ReadonlyMap<string, Pair<number>[]>): Promise<void> {
+  const loads = await runAlternating(clusters, 0, async ({ kubeconfig }) => new HttpLoad(credentialsOf(kubeconfig)))
   try {
-    const targets = await inTurn(loads, 0, load => targetOf(load, () => Number.NaN))
-    for (const [name, { count, ask }] of Object.entries(verbs))
+    const targets = await runAlternating(loads, 0, load => prepareApiTarget(load, () => Number.NaN))
+    for (const [name, { count, sendRequest }] of Object.entries(verbs))
       for (let turn = 0; turn < turnsPerRound; turn++) {
-        const rates = await inTurn(targets, turn, async target => {
-          const { perSecond, failed } = await target.load.pump(inFlight, turnMsMax, n => ask(target, turn * count + n), count)
+        const rates = await runAlternating(targets, turn, async target => {
+          const { perSecond, failed } = await target.load.runRequests(
+            inFlight,
+            turnMsMax,
+            n => sendRequest(target, turn * count + n),
+            count
+          )
           if (failed > 0) throw new Error(`${failed} of ${count} requests failed: ${name}`)
           return perSecond
         })
@@ -82,7 +87,7 @@ async function requestRound(clusters: Pair<ClusterProcess>, turns: ReadonlyMap<s
 }
 
 /** The peer's value is derived so that the printed ratio equals the median of the per-turn ratios. */
-function figureOf(name: string, pairs: readonly Pair<number>[]): Figure {
+function summarizePairs(name: string, pairs: readonly Pair<number>[]): Measurement {
   const value = median(pairs.map(([ours]) => ours))
   const ratio = median(pairs.map(([ours, theirs]) => ours / theirs))
   return {

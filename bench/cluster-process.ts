@@ -9,17 +9,17 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { callControl, controlSocketPath } from '../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../lib/kubernetes/health/index.js'
-import { processorMs } from './processor.js'
+import { processCpuMs } from './processor.js'
 
-export const ownCommand = fileURLToPath(new URL('../bundle/kabuki.js', import.meta.url))
-export const commandOf = (checkout: string): string => path.resolve(checkout, 'dist/bundle/kabuki.js')
+export const kabukiCommand = fileURLToPath(new URL('../bundle/kabuki.js', import.meta.url))
+export const commandOfCheckout = (checkout: string): string => path.resolve(checkout, 'dist/bundle/kabuki.js')
 const warmUpMs = 3_000
 const portFirst = 21_000
 const portSpan = 8_000
 const stopTimeoutMs = 10_000
 const controlTimeoutMs = 600_000 // On a busy machine, an advance of the clock can take minutes.
 
-interface Started {
+interface UpOutput {
   readonly kubeconfig: string
   readonly page: string
 }
@@ -33,7 +33,7 @@ export class ClusterProcess {
   readonly pid: number
   readonly #child: ChildProcess
 
-  private constructor(child: ChildProcess, { kubeconfig, page }: Started, dataDir: string, readyMs: number) {
+  private constructor(child: ChildProcess, { kubeconfig, page }: UpOutput, dataDir: string, readyMs: number) {
     this.#child = child
     this.kubeconfig = kubeconfig
     this.pageUrl = page
@@ -43,11 +43,11 @@ export class ClusterProcess {
   }
 
   static start(...options: readonly string[]): Promise<ClusterProcess> {
-    return ClusterProcess.startBy(ownCommand, options)
+    return ClusterProcess.startWithCommand(kabukiCommand, options)
   }
 
   /** Starts a cluster with the `kabuki` command of any checkout, using the Node.js binary that runs the benchmark. */
-  static async startBy(
+  static async startWithCommand(
     command: string | readonly string[],
     options: readonly string[],
     env = process.env,
@@ -57,9 +57,9 @@ export class ClusterProcess {
     const startedMs = performance.now()
     const args = ['up', '--output', 'json', '--data-dir', dataDir, '--port', port, ...options]
     const PATH = [path.dirname(process.execPath), env.PATH].join(path.delimiter) // The command looks up Node.js on the PATH.
-    const [program = '', ...words] = [command, args].flat()
-    const child = spawn(program, words, { env: { ...env, PATH }, stdio: ['ignore', 'pipe', 'inherit'] })
-    const said = await new Promise<string>((resolve, reject) => {
+    const [program = '', ...programArgs] = [command, args].flat()
+    const child = spawn(program, programArgs, { env: { ...env, PATH }, stdio: ['ignore', 'pipe', 'inherit'] })
+    const output = await new Promise<string>((resolve, reject) => {
       let text = ''
       child.on('error', reject)
       child.on('exit', code => reject(new Error(`kabuki up ended with ${code}: ${text}`)))
@@ -69,7 +69,7 @@ export class ClusterProcess {
       })
     })
     const readyMs = performance.now() - startedMs
-    return new ClusterProcess(child, JSON.parse(said) as Started, dataDir, readyMs)
+    return new ClusterProcess(child, JSON.parse(output) as UpOutput, dataDir, readyMs)
   }
 
   status(): Promise<ClusterStatus> {
@@ -77,8 +77,8 @@ export class ClusterProcess {
   }
 
   /** Runs a `kabuki` command against this cluster, and returns its output. */
-  async command(...words: readonly string[]): Promise<string> {
-    return (await promisify(execFile)(process.execPath, [ownCommand, ...words, '--data-dir', this.dataDir])).stdout
+  async command(...args: readonly string[]): Promise<string> {
+    return (await promisify(execFile)(process.execPath, [kabukiCommand, ...args, '--data-dir', this.dataDir])).stdout
   }
 
   async kill(target: string, options: { readonly stayDown?: boolean } = {}): Promise<void> {
@@ -95,7 +95,7 @@ export class ClusterProcess {
 
   /** CPU time of all threads since the process started. NaN if the system does not report it. */
   cpuMs(): number {
-    return processorMs(this.pid)
+    return processCpuMs(this.pid)
   }
 
   signal(signal: NodeJS.Signals): void {
@@ -126,9 +126,9 @@ export class ClusterProcess {
 export async function withCluster<R>(
   options: readonly string[],
   use: (cluster: ClusterProcess) => Promise<R>,
-  command = ownCommand
+  command = kabukiCommand
 ): Promise<R> {
-  const cluster = await ClusterProcess.startBy(command, options)
+  const cluster = await ClusterProcess.startWithCommand(command, options)
   try {
     return await use(cluster)
   } finally {

@@ -4,39 +4,40 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Client } from '../lib/testing/index.js'
 import { type ClusterProcess, withCluster } from './cluster-process.js'
 import { residentBytes } from './processor.js'
-import { type Figure, inRounds, type Scenario } from './scenario.js'
-import { web } from './week-workload.js'
+import { type Measurement, measureInRounds, type Scenario } from './scenario.js'
+import { webDeployment } from './week-workload.js'
 
 const rounds = 3
 const replicas = 100
 /** After this time, the controllers that start with a delay are running, and V8 has collected the garbage from their startup. */
-const restMs = 20_000
+const settleMs = 20_000
 const timeoutMs = 300_000
 
 export const controllerThreads: Scenario = {
   name: 'controller-threads',
-  what: 'a default cluster with a Deployment and a Service, and a thread for each controller; peer: the same with one thread for all',
-  marks: [],
+  description:
+    'a default cluster with a Deployment and a Service, and a thread for each controller; peer: the same with one thread for all',
+  targets: [],
   run() {
-    const side = (how: string) => () => withCluster(['--ephemeral', '--controller-threads', how], measure)
-    return inRounds(rounds, side('each'), side('one'))
+    const measureWith = (mode: string) => () => withCluster(['--ephemeral', '--controller-threads', mode], measure)
+    return measureInRounds(rounds, measureWith('each'), measureWith('one'))
   }
 }
 
-async function measure(cluster: ClusterProcess): Promise<Figure[]> {
+async function measure(cluster: ClusterProcess): Promise<Measurement[]> {
   const startCpuMs = cluster.cpuMs()
   const client = new Client(cluster.kubeconfig)
   const cpuMsToScale = async (count: number): Promise<number> => {
     const beforeMs = cluster.cpuMs()
-    await client.apply({ ...web(0), spec: { ...web(0).spec, replicas: count } })
-    await client.until(web(0), now => now?.status?.readyReplicas === count, { timeoutMs })
+    await client.apply({ ...webDeployment(0), spec: { ...webDeployment(0).spec, replicas: count } })
+    await client.until(webDeployment(0), current => current?.status?.readyReplicas === count, { timeoutMs })
     return cluster.cpuMs() - beforeMs
   }
   try {
     const spec = { selector: { app: 'web' }, ports: [{ port: 80 }] }
     await client.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec })
     const firstCpuMs = await cpuMsToScale(3)
-    await sleep(restMs)
+    await sleep(settleMs)
     const { actors } = await cluster.status()
     return [
       { name: 'running controllers', unit: 'count', value: actors.filter(({ actor }) => actor === 'controller').length },

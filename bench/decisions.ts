@@ -6,26 +6,26 @@ import { Scheduler } from '../lib/kubernetes/scheduler/index.js'
 import { seededRandom } from '../lib/runtime/std/index.js'
 import type { Scenario } from './scenario.js'
 
-const warmUp = 300
+const warmUpPods = 300
 const pods = 2000
 const workloads = 20
 
 export const decisions: Scenario = {
   name: 'decisions',
-  what: `${pods} pods of ${workloads} workloads that spread over zones, each placed on its node: by processor time, without the API`,
-  marks: [
-    { figure: 'at 100 nodes', at: 'least', value: 1000 },
-    { figure: 'at 1000 nodes', at: 'least', value: 500 }
+  description: `${pods} pods of ${workloads} workloads that spread over zones, each placed on its node: by processor time, without the API`,
+  targets: [
+    { measurement: 'at 100 nodes', at: 'least', value: 1000 },
+    { measurement: 'at 1000 nodes', at: 'least', value: 500 }
   ],
-  run: async () => [100, 1000].map(nodes => ({ name: `at ${nodes} nodes`, unit: 'pods/s', value: rateAt(nodes) }))
+  run: async () => [100, 1000].map(nodes => ({ name: `at ${nodes} nodes`, unit: 'pods/s', value: measureRate(nodes) }))
 }
 
-function rateAt(nodes: number): number {
+function measureRate(nodes: number): number {
   const scheduler = new Scheduler({ random: seededRandom(1) })
   for (let i = 0; i < nodes; i++) scheduler.nodeSet(node(i), 0)
   let beforeMicros = 0
-  for (let i = 0; i < warmUp + pods; i++) {
-    if (i === warmUp) beforeMicros = processorMicros()
+  for (let i = 0; i < warmUpPods + pods; i++) {
+    if (i === warmUpPods) beforeMicros = cpuMicros()
     const object = pod(i)
     scheduler.podSet(object, 0)
     const decision = scheduler.next(0)
@@ -33,10 +33,10 @@ function rateAt(nodes: number): number {
     scheduler.bound(decision.pod.uid)
     scheduler.podSet({ ...object, spec: { ...object.spec, nodeName: decision.nodeName } }, 0)
   }
-  return Math.round(pods / ((processorMicros() - beforeMicros) / 1e6))
+  return Math.round(pods / ((cpuMicros() - beforeMicros) / 1e6))
 }
 
-function processorMicros(): number {
+function cpuMicros(): number {
   const { user, system } = process.cpuUsage()
   return user + system
 }

@@ -4,16 +4,16 @@
 
 import { integerBelow, seededRandom } from '../lib/runtime/std/index.js'
 
-export const definitionBytes = 1_000_000
-export const definitionGroup = 'cloud.example.com'
+export const crdBytes = 1_000_000
+export const crdGroup = 'cloud.example.com'
 
 const fieldBytes = 330 // The size of one field, including its description.
-const parts = ['forProvider', 'initProvider', 'atProvider'] as const
+const sections = ['forProvider', 'initProvider', 'atProvider'] as const
 const versions = ['v1beta1', 'v1beta2'] as const
-const fields = Math.floor(definitionBytes / (fieldBytes * parts.length * versions.length))
-const fieldsOfObject = 12
-const wordsOfVocabulary = 1500
-const wordsOfDescription = 34
+const fieldCount = Math.floor(crdBytes / (fieldBytes * sections.length * versions.length))
+const fieldsPerObject = 12
+const vocabularySize = 1500
+const wordsPerDescription = 34
 const syllables = [
   'net',
   'ac',
@@ -39,32 +39,37 @@ const syllables = [
 
 type Json = Readonly<Record<string, unknown>>
 
-export const definitionName = (n: number): string => `kind${n}s.${definitionGroup}`
+export const crdName = (n: number): string => `kind${n}s.${crdGroup}`
 
 /** Generates the n-th CustomResourceDefinition deterministically. */
-export function definition(n: number): Json {
+export function generateCrd(n: number): Json {
   const random = seededRandom(n + 1)
-  const below = (limit: number): number => integerBelow(random, limit)
-  const vocabulary = Array.from({ length: wordsOfVocabulary }, () =>
-    Array.from({ length: 1 + below(3) }, () => syllables[below(syllables.length)]).join('')
+  const randomBelow = (limit: number): number => integerBelow(random, limit)
+  const vocabulary = Array.from({ length: vocabularySize }, () =>
+    Array.from({ length: 1 + randomBelow(3) }, () => syllables[randomBelow(syllables.length)]).join('')
   )
-  const text = (words: number): string => Array.from({ length: words }, () => vocabulary[below(1 + below(vocabulary.length))]).join(' ')
+  const text = (words: number): string =>
+    Array.from({ length: words }, () => vocabulary[randomBelow(1 + randomBelow(vocabulary.length))]).join(' ')
   const object = (count: number): Json => {
     const properties: Record<string, Json> = {}
-    for (let left = count; left > 0; ) {
-      const size = left > fieldsOfObject && below(3) === 0 ? Math.min(left - 1, fieldsOfObject + below(left >> 1)) : 0
-      const name = `${vocabulary[below(1 + below(vocabulary.length))]}${left}`
-      const inner = size === 0 ? { type: ['string', 'string', 'number', 'boolean'][below(4)] } : object(size)
-      const isList = below(4) === 0
-      properties[name] = { description: text(wordsOfDescription), ...(isList ? { type: 'array', items: inner } : inner) }
-      left -= size + 1
+    for (let remaining = count; remaining > 0; ) {
+      const size =
+        remaining > fieldsPerObject && randomBelow(3) === 0 ? Math.min(remaining - 1, fieldsPerObject + randomBelow(remaining >> 1)) : 0
+      const name = `${vocabulary[randomBelow(1 + randomBelow(vocabulary.length))]}${remaining}`
+      const inner = size === 0 ? { type: ['string', 'string', 'number', 'boolean'][randomBelow(4)] } : object(size)
+      const isList = randomBelow(4) === 0
+      properties[name] = { description: text(wordsPerDescription), ...(isList ? { type: 'array', items: inner } : inner) }
+      remaining -= size + 1
     }
     return { type: 'object', properties }
   }
-  const settings = object(fields)
-  const [forProvider, initProvider, atProvider] = parts.map(part => ({ description: `${part}: ${text(wordsOfDescription)}`, ...settings }))
+  const settings = object(fieldCount)
+  const [forProvider, initProvider, atProvider] = sections.map(section => ({
+    description: `${section}: ${text(wordsPerDescription)}`,
+    ...settings
+  }))
   const schemaOf = (version: string): Json => ({
-    description: `${version}: ${text(wordsOfDescription)}`,
+    description: `${version}: ${text(wordsPerDescription)}`,
     type: 'object',
     required: ['spec'],
     properties: {
@@ -78,15 +83,15 @@ export function definition(n: number): Json {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: { name: definitionName(n), annotations: { 'controller-gen.kubebuilder.io/version': 'v0.14.0' } },
+    metadata: { name: crdName(n), annotations: { 'controller-gen.kubebuilder.io/version': 'v0.14.0' } },
     spec: {
-      group: definitionGroup,
+      group: crdGroup,
       names: { plural: `kind${n}s`, singular: `kind${n}`, kind: `Kind${n}`, listKind: `Kind${n}List`, categories: ['managed'] },
       scope: 'Cluster',
-      versions: versions.map((name, at) => ({
+      versions: versions.map((name, index) => ({
         name,
         served: true,
-        storage: at === 0,
+        storage: index === 0,
         subresources: { status: {} },
         additionalPrinterColumns: [{ name: 'AGE', type: 'date', jsonPath: '.metadata.creationTimestamp' }],
         schema: { openAPIV3Schema: schemaOf(name) }

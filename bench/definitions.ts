@@ -3,42 +3,47 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { withCluster } from './cluster-process.js'
-import { definition, definitionGroup, definitionName } from './definition.js'
+import { crdGroup, crdName, generateCrd } from './definition.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { residentBytes } from './processor.js'
 import type { Scenario } from './scenario.js'
 
 const count = 200
 const inFlight = 8
-const untilMs = 300_000
+const timeoutMs = 300_000
 const settleMs = 20_000
 const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 
 export const definitions: Scenario = {
   name: 'definitions',
-  what: `${count} CustomResourceDefinitions of 1 MB, ${inFlight} at a time, until the last kind is served; memory ${settleMs / 1000} s later`,
-  marks: [
-    { figure: 'install', at: 'most', value: 10 },
-    { figure: 'memory', at: 'most', value: 150 }
+  description: `${count} CustomResourceDefinitions of 1 MB, ${inFlight} at a time, until the last kind is served; memory ${settleMs / 1000} s later`,
+  targets: [
+    { measurement: 'install', at: 'most', value: 10 },
+    { measurement: 'memory', at: 'most', value: 150 }
   ],
   run: () =>
     withCluster(['--ephemeral'], async cluster => {
-      const bodies = Array.from({ length: count }, (_, n) => JSON.stringify(definition(n)))
+      const bodies = Array.from({ length: count }, (_, n) => JSON.stringify(generateCrd(n)))
       const load = new HttpLoad(credentialsOf(cluster.kubeconfig))
       await sleep(settleMs)
       const before = residentBytes(cluster.pid)
       const [cpuMs, startMs] = [cluster.cpuMs(), performance.now()]
-      const { failed } = await load.pump(inFlight, untilMs, n => load.request('POST', path, bodies[n]), count)
-      const served = (n: number): Promise<{ readonly status: number }> =>
-        load.request('GET', `/apis/${definitionGroup}/v1beta1/${definitionName(n).split('.', 1)[0]}`)
-      while ((await served(count - 1)).status !== 200) await sleep(10)
+      const { failed } = await load.runRequests(inFlight, timeoutMs, n => load.request('POST', path, bodies[n]), count)
+      const listKind = (n: number): Promise<{ readonly status: number }> =>
+        load.request('GET', `/apis/${crdGroup}/v1beta1/${crdName(n).split('.', 1)[0]}`)
+      while ((await listKind(count - 1)).status !== 200) await sleep(10)
       const [tookMs, usedMs] = [performance.now() - startMs, cluster.cpuMs() - cpuMs]
-      const most = residentBytes(cluster.pid)
+      const bytesAfterInstall = residentBytes(cluster.pid)
       await sleep(settleMs)
       load.close()
       return [
         { name: 'install', unit: 's', value: tookMs / 1e3, also: { cpuS: usedMs / 1e3, failed } },
-        { name: 'memory', unit: 'MB more', value: (residentBytes(cluster.pid) - before) / 1e6, also: { atOnceMB: (most - before) / 1e6 } }
+        {
+          name: 'memory',
+          unit: 'MB more',
+          value: (residentBytes(cluster.pid) - before) / 1e6,
+          also: { atOnceMB: (bytesAfterInstall - before) / 1e6 }
+        }
       ]
     })
 }

@@ -13,8 +13,8 @@ const deleteLag = 400
 
 export const elections: Scenario = {
   name: 'elections',
-  what: `unprovoked elections in ${minutesDefault} minute (--long: ${minutesLong}) of creates, patches and deletes, ${inFlight} in flight`,
-  marks: [{ figure: 'unprovoked elections', at: 'most', value: 0 }],
+  description: `unprovoked elections in ${minutesDefault} minute (--long: ${minutesLong}) of creates, patches and deletes, ${inFlight} in flight`,
+  targets: [{ measurement: 'unprovoked elections', at: 'most', value: 0 }],
   run: ({ long }) =>
     withCluster([], async cluster => {
       const load = new HttpLoad(credentialsOf(cluster.kubeconfig))
@@ -30,14 +30,14 @@ export const elections: Scenario = {
         return load.request('DELETE', path(deleteLag))
       }
       const minutes = long ? minutesLong : minutesDefault
-      const { perSecond, p99Ms, done, failed } = await load.pump(inFlight, minutes * 60_000, write)
-      const elected = (await termOf(cluster)) - before
+      const { perSecond, p99Ms, done, failed } = await load.runRequests(inFlight, minutes * 60_000, write)
+      const electionCount = (await termOf(cluster)) - before
       load.close()
       return [
         {
           name: 'unprovoked elections',
           unit: `in ${minutes} min`,
-          value: elected,
+          value: electionCount,
           also: { requestsPerSecond: perSecond, p99Ms, done, failed }
         }
       ]

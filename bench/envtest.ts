@@ -13,49 +13,49 @@ import { fileURLToPath } from 'node:url'
 import { ensurePki, freePort } from '../lib/cluster/index.js'
 import { median } from './measure.js'
 import { residentBytes } from './processor.js'
-import type { Figure, Scenario } from './scenario.js'
+import type { Measurement, Scenario } from './scenario.js'
 
 const rounds = 5
-const together = 10
-const lookEveryMs = 10
-const limitMs = 60_000
+const concurrentCount = 10
+const pollMs = 10
+const timeoutMs = 60_000
 const portFirst = 21_000
 
 export const envtest: Scenario = {
   name: 'envtest',
-  what: `etcd and kube-apiserver as envtest starts them; ${together} such environments at once`,
-  marks: [
-    { figure: 'start to ready', at: 'most', value: 800 },
-    { figure: 'stop', at: 'most', value: 200 },
-    { figure: 'memory', at: 'most', value: 130 },
-    { figure: `${together} at once`, at: 'most', value: 8_000 }
+  description: `etcd and kube-apiserver as envtest starts them; ${concurrentCount} such environments at once`,
+  targets: [
+    { measurement: 'start to ready', at: 'most', value: 800 },
+    { measurement: 'stop', at: 'most', value: 200 },
+    { measurement: 'memory', at: 'most', value: 130 },
+    { measurement: `${concurrentCount} at once`, at: 'most', value: 8_000 }
   ],
   async run() {
     const command = fileURLToPath(new URL('../bundle/kabuki.js', import.meta.url))
     const ours = await measure(execFileSync(process.execPath, [command, 'envtest'], { encoding: 'utf8' }).trim())
     const upstream = process.env.KUBEBUILDER_ASSETS
     const peers = upstream === undefined ? undefined : await measure(upstream)
-    return ours.map((figure, index) => ({ ...figure, ...(peers && { peer: (peers[index] as Figure).value }) }))
+    return ours.map((measurement, index) => ({ ...measurement, ...(peers && { peer: (peers[index] as Measurement).value }) }))
   }
 }
 
-async function measure(assets: string): Promise<readonly Figure[]> {
-  const alone: Environment[] = []
-  for (let each = 0; each < rounds; each++) {
+async function measure(assets: string): Promise<readonly Measurement[]> {
+  const sequential: Environment[] = []
+  for (let round = 0; round < rounds; round++) {
     const environment = await Environment.start(assets)
     await environment.stop()
-    alone.push(environment)
+    sequential.push(environment)
   }
   const startedMs = performance.now()
-  const all = await Promise.all(Array.from({ length: together }, () => Environment.start(assets)))
-  const togetherMs = performance.now() - startedMs
+  const all = await Promise.all(Array.from({ length: concurrentCount }, () => Environment.start(assets)))
+  const concurrentMs = performance.now() - startedMs
   await Promise.all(all.map(environment => environment.stop()))
-  const middle = (of: (environment: Environment) => number): number => median(alone.map(of))
+  const medianOf = (select: (environment: Environment) => number): number => median(sequential.map(select))
   return [
-    { name: 'start to ready', unit: 'ms', value: middle(({ readyMs }) => readyMs) },
-    { name: 'stop', unit: 'ms', value: middle(({ stopMs }) => stopMs) },
-    { name: 'memory', unit: 'MB resident', value: middle(({ bytes }) => bytes) / 1e6 },
-    { name: `${together} at once`, unit: 'ms', value: togetherMs }
+    { name: 'start to ready', unit: 'ms', value: medianOf(({ readyMs }) => readyMs) },
+    { name: 'stop', unit: 'ms', value: medianOf(({ stopMs }) => stopMs) },
+    { name: 'memory', unit: 'MB resident', value: medianOf(({ bytes }) => bytes) / 1e6 },
+    { name: `${concurrentCount} at once`, unit: 'ms', value: concurrentMs }
   ]
 }
 
@@ -80,35 +80,38 @@ class Environment {
     writeFileSync(file('ca.crt'), caPem)
     writeFileSync(file('apiserver.crt'), server.certPem)
     writeFileSync(file('apiserver.key'), server.keyPem)
-    const etcdPort = await anyPort()
-    const port = await anyPort()
+    const etcdPort = await nextFreePort()
+    const port = await nextFreePort()
     const etcdUrl = `http://127.0.0.1:${etcdPort}`
-    const peerUrl = `http://127.0.0.1:${await anyPort()}`
+    const peerUrl = `http://127.0.0.1:${await nextFreePort()}`
     const data = ['--data-dir', path.join(this.#directory, 'etcd'), '--unsafe-no-fsync=true']
     const urls = [`--listen-client-urls=${etcdUrl}`, `--advertise-client-urls=${etcdUrl}`, `--listen-peer-urls=${peerUrl}`]
     const startedMs = performance.now()
     this.#spawn(path.join(assets, 'etcd'), [...data, ...urls])
-    await answers(done => http.get(`${etcdUrl}/health`, done))
-    const tokens = [`--service-account-key-file=${file('apiserver.crt')}`, `--service-account-signing-key-file=${file('apiserver.key')}`]
-    const own = [
+    await waitUntilHealthy(done => http.get(`${etcdUrl}/health`, done))
+    const tokenFlags = [
+      `--service-account-key-file=${file('apiserver.crt')}`,
+      `--service-account-signing-key-file=${file('apiserver.key')}`
+    ]
+    const certificateFlags = [
       `--cert-dir=${certs}`,
       `--client-ca-file=${file('ca.crt')}`,
-      ...tokens,
+      ...tokenFlags,
       `--service-account-issuer=https://127.0.0.1:${port}/`
     ]
-    const where = [
+    const addressFlags = [
       '--bind-address=127.0.0.1',
       `--secure-port=${port}`,
       `--etcd-servers=${etcdUrl}`,
       '--service-cluster-ip-range=10.0.0.0/24'
     ]
     this.#spawn(path.join(assets, 'kube-apiserver'), [
-      ...where,
-      ...own,
+      ...addressFlags,
+      ...certificateFlags,
       '--authorization-mode=RBAC',
       '--disable-admission-plugins=ServiceAccount'
     ])
-    await answers(done => https.get({ port, path: '/readyz', rejectUnauthorized: false, agent: false }, done))
+    await waitUntilHealthy(done => https.get({ port, path: '/readyz', rejectUnauthorized: false, agent: false }, done))
     this.readyMs = performance.now() - startedMs
     this.bytes = this.#children.reduce((sum, { pid }) => sum + residentBytes(pid as number), 0)
   }
@@ -130,17 +133,17 @@ class Environment {
 }
 
 let portLast = portFirst
-async function anyPort(): Promise<number> {
+async function nextFreePort(): Promise<number> {
   portLast = await freePort('127.0.0.1', portLast + 1)
   return portLast
 }
 
-async function answers(ask: (done: (response: http.IncomingMessage) => void) => http.ClientRequest): Promise<void> {
-  for (const untilMs = performance.now() + limitMs; performance.now() < untilMs; await sleep(lookEveryMs)) {
+async function waitUntilHealthy(sendRequest: (done: (response: http.IncomingMessage) => void) => http.ClientRequest): Promise<void> {
+  for (const untilMs = performance.now() + timeoutMs; performance.now() < untilMs; await sleep(pollMs)) {
     const isReady = await new Promise<boolean>(resolve => {
-      ask(response => resolve(response.resume().statusCode === 200)).on('error', () => resolve(false))
+      sendRequest(response => resolve(response.resume().statusCode === 200)).on('error', () => resolve(false))
     })
     if (isReady) return
   }
-  throw new Error(`not ready after ${limitMs / 1000} s`)
+  throw new Error(`not ready after ${timeoutMs / 1000} s`)
 }

@@ -4,7 +4,7 @@
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 
-export interface Written {
+export interface EtcdWrite {
   readonly key: string
   /** The combined size of the key and the value. */
   readonly bytes: number
@@ -20,15 +20,15 @@ const nul = 'AA==' // A NUL byte in base64. Used as both the key and the range e
 const post = (url: string, body: object): Promise<Response> =>
   fetch(url, { method: 'POST', body: JSON.stringify(body), signal: AbortSignal.timeout(timeoutMs) })
 
-export async function revisionOf(url: string): Promise<number> {
+export async function readRevision(url: string): Promise<number> {
   const { header } = (await (await post(`${url}/v3/kv/range`, { key: nul })).json()) as { header: { revision: string } }
   return Number(header.revision)
 }
 
 /** Returns the writes after revision `from`, up to and including revision `to`. */
-export async function writtenBetween(url: string, from: number, to: number): Promise<Written[]> {
-  const written: Written[] = []
-  if (to <= from) return written
+export async function readWritesBetween(url: string, from: number, to: number): Promise<EtcdWrite[]> {
+  const writes: EtcdWrite[] = []
+  if (to <= from) return writes
   const { body } = await post(`${url}/v3/watch`, { create_request: { key: nul, range_end: nul, start_revision: from + 1 } })
   const input = Readable.from(body as AsyncIterable<Uint8Array>)
   try {
@@ -36,9 +36,9 @@ export async function writtenBetween(url: string, from: number, to: number): Pro
       const events: readonly Event[] = JSON.parse(line).result.events ?? []
       for (const { kv } of events.filter(({ kv }) => Number(kv.mod_revision) <= to)) {
         const key = Buffer.from(kv.key, 'base64').toString()
-        written.push({ key, bytes: key.length + Buffer.byteLength(kv.value ?? '', 'base64') })
+        writes.push({ key, bytes: key.length + Buffer.byteLength(kv.value ?? '', 'base64') })
       }
-      if (Number(events.at(-1)?.kv.mod_revision) >= to) return written
+      if (Number(events.at(-1)?.kv.mod_revision) >= to) return writes
     }
     throw new Error(`etcd ended the watch before revision ${to}`)
   } finally {
@@ -46,4 +46,4 @@ export async function writtenBetween(url: string, from: number, to: number): Pro
   }
 }
 
-export const bytesOf = (written: readonly Written[]): number => written.reduce((sum, { bytes }) => sum + bytes, 0)
+export const totalBytes = (writes: readonly EtcdWrite[]): number => writes.reduce((sum, { bytes }) => sum + bytes, 0)

@@ -6,13 +6,13 @@
 import * as fs from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Plan } from '../lib/explore/analysis/index.js'
-import { exploreWith, Pool, type Progress, readWorkload, Search, type SearchOptions } from '../lib/explore/runner/index.js'
+import { ClusterPool, type ExploreProgress, readWorkload, runExploration, Search, type SearchOptions } from '../lib/explore/runner/index.js'
 import { median } from './measure.js'
-import { processorMs, residentBytes } from './processor.js'
+import { processCpuMs, residentBytes } from './processor.js'
 import type { Scenario } from './scenario.js'
 
 const jobs = 4
-const patienceMs = 5_000
+const timeoutMs = 5_000
 const example = (path: string): string => fileURLToPath(new URL(`../../examples/explore/${path}`, import.meta.url))
 
 interface Sample {
@@ -23,15 +23,16 @@ interface Sample {
 
 export const explore: Scenario = {
   name: 'explore',
-  what: `the mended operator of examples/explore on ${jobs} clusters: 200 plans, or 1,000 with --long`,
-  marks: [
-    { figure: 'a plan', at: 'most', value: 500 },
-    { figure: 'memory, last quarter to third', at: 'most', value: 1.05 }
+  description: `the mended operator of examples/explore on ${jobs} clusters: 200 plans, or 1,000 with --long`,
+  targets: [
+    { measurement: 'a plan', at: 'most', value: 500 },
+    { measurement: 'memory, last quarter to third', at: 'most', value: 1.05 }
   ],
   async run({ long }) {
-    const samples = await play(long ? 1_000 : 200)
-    const quarter = (which: number): Sample[] => samples.slice((samples.length * (which - 1)) / 4, (samples.length * which) / 4)
-    const megabytes = (which: number): number => median(quarter(which).map(sample => sample.megabytes))
+    const samples = await runPlans(long ? 1_000 : 200)
+    const quarter = (quarterNumber: number): Sample[] =>
+      samples.slice((samples.length * (quarterNumber - 1)) / 4, (samples.length * quarterNumber) / 4)
+    const megabytes = (quarterNumber: number): number => median(quarter(quarterNumber).map(sample => sample.megabytes))
     const costOf = (name: string, plans: number) => {
       const { clustersMs, runnerMs } = samples[plans - 1] as Sample
       const also = { clustersMs: clustersMs / plans, runnerMs: runnerMs / plans }
@@ -52,27 +53,27 @@ export const explore: Scenario = {
 }
 
 /** Runs `count` plans, and samples CPU time and memory after each one. */
-async function play(count: number): Promise<Sample[]> {
+async function runPlans(count: number): Promise<Sample[]> {
   const options: SearchOptions = {
     steps: readWorkload(example('steps')).steps,
     command: [process.execPath, example('operator.mjs'), '--mended'],
     program: { crds: example('crd.yaml') },
     jobs
   }
-  const { reference, plans } = await exploreWith({ ...options, isListOnly: true })
+  const { reference, plans } = await runExploration({ ...options, isListOnly: true })
   if (reference === undefined) throw new Error('nothing was learnt')
   const samples: Sample[] = []
-  const beforeMs = processorMs(process.pid)
-  const onProgress = (progress: Progress): void => {
+  const beforeMs = processCpuMs(process.pid)
+  const onProgress = (progress: ExploreProgress): void => {
     if (progress.type === 'found') throw new Error(`the mended operator has a finding: ${progress.finding.title}`)
     if (progress.type === 'played' && progress.done > samples.length) samples.push(sample(beforeMs))
   }
-  const pool = new Pool(options, jobs)
+  const pool = new ClusterPool(options, jobs)
   const setting = {
     pool,
     options: { ...options, onProgress },
     signal: new AbortController().signal,
-    patienceMs,
+    patienceMs: timeoutMs,
     deadlineMs: Infinity,
     notice: console.log
   }
@@ -95,8 +96,8 @@ function sample(beforeMs: number): Sample {
   const children = fs.readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').match(/\d+/g) ?? []
   const clusters = children.map(Number).filter(isCluster)
   return {
-    clustersMs: clusters.reduce((sum, pid) => sum + processorMs(pid), 0),
-    runnerMs: processorMs(process.pid) - beforeMs,
+    clustersMs: clusters.reduce((sum, pid) => sum + processCpuMs(pid), 0),
+    runnerMs: processCpuMs(process.pid) - beforeMs,
     megabytes: [process.pid, ...clusters].reduce((sum, pid) => sum + residentBytes(pid), 0) / 1e6
   }
 }

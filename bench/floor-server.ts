@@ -5,14 +5,14 @@ import { createSecureServer, type ServerHttp2Stream } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import { parentPort, workerData } from 'node:worker_threads'
 
-export interface FloorSetup {
+export interface BaselineServerSetup {
   readonly certPem: string
   readonly keyPem: string
   readonly object: Uint8Array
   readonly list: Uint8Array
 }
 
-const { certPem, keyPem, object, list } = workerData as FloorSetup
+const { certPem, keyPem, object, list } = workerData as BaselineServerSetup
 const headers = { ':status': 200, 'content-type': 'application/json' }
 const event = Buffer.concat([Buffer.from('{"type":"ADDED","object":'), object, Buffer.from('}\n')])
 const watchers = new Set<ServerHttp2Stream>()
@@ -23,8 +23,8 @@ const server = createSecureServer({
   settings: { maxConcurrentStreams: 4096, initialWindowSize: 1 << 20 }
 })
 
-server.on('stream', (stream, head) => {
-  const path = head[':path'] as string
+server.on('stream', (stream, requestHeaders) => {
+  const path = requestHeaders[':path'] as string
   stream.on('error', () => undefined)
   if (path.includes('watch')) {
     stream.respond(headers)
@@ -32,7 +32,7 @@ server.on('stream', (stream, head) => {
     stream.on('close', () => watchers.delete(stream))
     return
   }
-  if (head[':method'] === 'GET') {
+  if (requestHeaders[':method'] === 'GET') {
     stream.respond(headers)
     stream.end(path.includes('list') ? list : object)
     return

@@ -7,7 +7,7 @@ import { etcdApi } from './grpc-load.js'
 
 const header = { cluster_id: 1, member_id: 1, revision: 1, raft_term: 1 }
 const kv = { key: Buffer.alloc(12, 107), value: Buffer.alloc(256, 120), create_revision: 1, mod_revision: 1, version: 1 }
-type Done = (error: null, answer: object) => void
+type Callback = (error: null, response: object) => void
 type WatchStream = ServerDuplexStream<object, Buffer>
 
 const watch = etcdApi.Watch.service.Watch as MethodDefinition<object, object>
@@ -17,11 +17,11 @@ const watchers = new Set<WatchStream>()
 
 const server = new Server()
 server.addService(etcdApi.KV.service, {
-  Put(_call: unknown, done: Done) {
+  Put(_call: unknown, done: Callback) {
     done(null, { header })
     for (const watcher of watchers) watcher.write(event)
   },
-  Range: (_call: unknown, done: Done) => done(null, { header, kvs: [kv], count: 1 })
+  Range: (_call: unknown, done: Callback) => done(null, { header, kvs: [kv], count: 1 })
 })
 server.addService(
   { Watch: { ...watch, responseSerialize: (bytes: Buffer) => bytes } },
@@ -31,7 +31,7 @@ server.addService(
         watchers.add(call)
         call.write(created)
       })
-      for (const ending of ['cancelled', 'close', 'error']) call.on(ending, () => watchers.delete(call))
+      for (const endEvent of ['cancelled', 'close', 'error']) call.on(endEvent, () => watchers.delete(call))
     }
   }
 )

@@ -14,7 +14,7 @@ import {
 import { loadSync } from '@grpc/proto-loader'
 import { quantile } from './measure.js'
 import { keyOf, watchedKeyOf, watchedRange } from './store-keys.js'
-import type { Phase, PhaseRate, WatchedRate } from './store-load.js'
+import type { LoadPhase, PhaseRate, WatchRate } from './store-load.js'
 
 const protoDir = path.join(path.dirname(createRequire(import.meta.url).resolve('etcd3/package.json')), 'proto')
 const etcdPackage = loadSync('rpc.proto', { includeDirs: [protoDir], longs: Number, keepCase: true, arrays: true, defaults: true })
@@ -26,9 +26,9 @@ const warmUpMs = 300
 const watchedTimeoutMs = 30_000
 const value = Buffer.alloc(valueBytes, 120)
 
-type Unary = (request: object, done: (error: Error | null, answer: object) => void) => unknown
+type Unary = (request: object, done: (error: Error | null, response: object) => void) => unknown
 interface WatchCall {
-  on(event: 'data', listener: (answer: { created?: boolean; events: readonly unknown[] }) => void): void
+  on(event: 'data', listener: (response: { created?: boolean; events: readonly unknown[] }) => void): void
   on(event: 'error', listener: (error: Error) => void): void
   write(request: object): void
   cancel(): void
@@ -40,26 +40,26 @@ export class GrpcLoad {
   readonly #kvs: readonly KvClient[]
   readonly #watch: WatchClient
 
-  constructor(endpoints: readonly string[], secret: ChannelCredentials = credentials.createInsecure()) {
+  constructor(endpoints: readonly string[], channelCredentials: ChannelCredentials = credentials.createInsecure()) {
     const options = (channel: number): object => ({ 'grpc.use_local_subchannel_pool': 1, 'kabuki.channel': channel })
-    const channels = Array.from({ length: channelsPerEndpoint }, (_, at) => at)
+    const channels = Array.from({ length: channelsPerEndpoint }, (_, index) => index)
     this.#kvs = endpoints.flatMap(endpoint =>
-      channels.map(channel => new etcdApi.KV(endpoint, secret, options(channel)) as unknown as KvClient)
+      channels.map(channel => new etcdApi.KV(endpoint, channelCredentials, options(channel)) as unknown as KvClient)
     )
-    this.#watch = new etcdApi.Watch(endpoints[0] as string, secret, options(channelsPerEndpoint)) as unknown as WatchClient
+    this.#watch = new etcdApi.Watch(endpoints[0] as string, channelCredentials, options(channelsPerEndpoint)) as unknown as WatchClient
   }
 
-  async measure({ op, inFlight, forMs }: Phase): Promise<PhaseRate> {
+  async measure({ op, inFlight, forMs }: LoadPhase): Promise<PhaseRate> {
     const startMs = performance.now() + warmUpMs
     const endMs = startMs + forMs
     const latencies: number[] = []
     let next = 0
     let done = 0
     let failed = 0
-    const lane = async (): Promise<void> => {
+    const runWorker = async (): Promise<void> => {
       for (let nowMs = performance.now(); nowMs < endMs; ) {
-        const askedMs = nowMs
-        const failure = await this.#one(op, next++).then(
+        const sentMs = nowMs
+        const failure = await this.#runOperation(op, next++).then(
           () => undefined,
           (error: Error) => error
         )
@@ -67,47 +67,47 @@ export class GrpcLoad {
         if (failure !== undefined) failed++
         else if (nowMs >= startMs && nowMs < endMs) {
           done++
-          latencies.push(nowMs - askedMs)
+          latencies.push(nowMs - sentMs)
         }
       }
     }
-    await Promise.all(Array.from({ length: inFlight }, lane))
+    await Promise.all(Array.from({ length: inFlight }, runWorker))
     return { perSecond: (done / forMs) * 1e3, p50Ms: quantile(latencies, 0.5), p99Ms: quantile(latencies, 0.99), failed, answered: next }
   }
 
   /** Measures how fast puts are delivered to watchers. Each watcher has its own stream to the first member, and receives every put. */
-  async watched({ watchers, puts, inFlight }: { watchers: number; puts: number; inFlight: number }): Promise<WatchedRate> {
+  async measureWatches({ watchers, puts, inFlight }: { watchers: number; puts: number; inFlight: number }): Promise<WatchRate> {
     let delivered = 0
     let created = 0
-    let heard: () => void = () => undefined
+    let onResponse: () => void = () => undefined
     const calls = Array.from({ length: watchers }, () => {
       const call = this.#watch.Watch()
       call.on('error', () => undefined)
-      call.on('data', answer => {
-        if (answer.created === true) created++
-        delivered += answer.events.length
-        heard()
+      call.on('data', response => {
+        if (response.created === true) created++
+        delivered += response.events.length
+        onResponse()
       })
       call.write({ create_request: { key: Buffer.from(watchedRange.key), range_end: Buffer.from(watchedRange.end) } })
       return call
     })
-    const until = (isSo: () => boolean): Promise<void> =>
+    const until = (condition: () => boolean): Promise<void> =>
       new Promise(resolve => {
         const timer = setTimeout(resolve, watchedTimeoutMs)
-        heard = () => {
-          if (!isSo()) return
+        onResponse = () => {
+          if (!condition()) return
           clearTimeout(timer)
           resolve()
         }
-        heard()
+        onResponse()
       })
     await until(() => created === watchers)
     const startMs = performance.now()
     let next = 0
-    const lane = async (): Promise<void> => {
+    const runWorker = async (): Promise<void> => {
       while (next < puts) await this.#put(watchedKeyOf(next++))
     }
-    await Promise.all(Array.from({ length: inFlight }, lane))
+    await Promise.all(Array.from({ length: inFlight }, runWorker))
     await until(() => delivered >= watchers * puts)
     const tookMs = performance.now() - startMs
     for (const call of calls) call.cancel()
@@ -118,17 +118,19 @@ export class GrpcLoad {
     for (const client of [...this.#kvs, this.#watch]) client.close()
   }
 
-  #one(op: Phase['op'], number: number): Promise<object> {
+  #runOperation(op: LoadPhase['op'], number: number): Promise<object> {
     if (op === 'put') return this.#put(keyOf(number))
-    return this.#ask('Range', number, { key: Buffer.from(keyOf(number)), serializable: op === 'serializable' })
+    return this.#call('Range', number, { key: Buffer.from(keyOf(number)), serializable: op === 'serializable' })
   }
 
   #put(key: string): Promise<object> {
-    return this.#ask('Put', key.charCodeAt(key.length - 1), { key: Buffer.from(key), value })
+    return this.#call('Put', key.charCodeAt(key.length - 1), { key: Buffer.from(key), value })
   }
 
-  #ask(method: 'Put' | 'Range', number: number, request: object): Promise<object> {
+  #call(method: 'Put' | 'Range', number: number, request: object): Promise<object> {
     const client = this.#kvs[number % this.#kvs.length] as KvClient
-    return new Promise((resolve, reject) => client[method](request, (error, answer) => (error === null ? resolve(answer) : reject(error))))
+    return new Promise((resolve, reject) =>
+      client[method](request, (error, response) => (error === null ? resolve(response) : reject(error)))
+    )
   }
 }

@@ -10,11 +10,11 @@ import { setImmediate } from 'node:timers/promises'
 import { isMainThread } from 'node:worker_threads'
 
 /** Memory use in bytes, keyed by the last segment of the thread's name. Threads with the same last segment are summed. */
-export type Heaps = Record<string, number>
+export type HeapSizes = Record<string, number>
 
 const expression = '(({ heapUsed, external }) => heapUsed + external)(process.memoryUsage())'
 
-async function probe(): Promise<Heaps> {
+async function probe(): Promise<HeapSizes> {
   const session = new Session()
   const threads = new Map<string, string>()
   const waiting = new Map<string, (value: number) => void>()
@@ -31,7 +31,7 @@ async function probe(): Promise<Heaps> {
   )
   await session.post('NodeWorker.enable', { waitForDebuggerOnStart: false })
   /** Calls an inspector method in a worker thread. Resolves to 0 if the thread has exited. */
-  const ask = (sessionId: string, method: string, params = {}) =>
+  const callWorker = (sessionId: string, method: string, params = {}) =>
     new Promise<number>(resolve => {
       if (!threads.has(sessionId)) return resolve(0)
       waiting.set(sessionId, resolve)
@@ -39,10 +39,10 @@ async function probe(): Promise<Heaps> {
     })
   await session.post('HeapProfiler.collectGarbage')
   await setImmediate() // The inspector holds a lock while it responds, and disconnecting would wait for it.
-  const heaps: Heaps = { main: (await session.post('Runtime.evaluate', { expression })).result.value }
+  const heaps: HeapSizes = { main: (await session.post('Runtime.evaluate', { expression })).result.value }
   for (const [sessionId, name] of [...threads]) {
-    await ask(sessionId, 'HeapProfiler.collectGarbage')
-    heaps[name] = (heaps[name] ?? 0) + (await ask(sessionId, 'Runtime.evaluate', { expression }))
+    await callWorker(sessionId, 'HeapProfiler.collectGarbage')
+    heaps[name] = (heaps[name] ?? 0) + (await callWorker(sessionId, 'Runtime.evaluate', { expression }))
   }
   session.disconnect()
   return heaps

@@ -12,12 +12,12 @@ export interface Credentials {
   readonly key?: string
 }
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number
   readonly body: Buffer
 }
 
-export interface Load {
+export interface LoadResult {
   readonly perSecond: number
   readonly p50Ms: number
   readonly p99Ms: number
@@ -44,9 +44,9 @@ export function credentialsOf(kubeconfig: string): Credentials {
 }
 
 /** Returns the response, or throws if its status is not a success. */
-export function answered(answer: Answer): Answer {
-  if (answer.status >= 300) throw new Error(`answered with ${answer.status}: ${answer.body}`)
-  return answer
+export function requireSuccess(response: HttpResponse): HttpResponse {
+  if (response.status >= 300) throw new Error(`answered with ${response.status}: ${response.body}`)
+  return response
 }
 
 export class HttpLoad {
@@ -56,15 +56,15 @@ export class HttpLoad {
 
   constructor(credentials: Credentials, sessions = 4) {
     this.credentials = credentials
-    for (let each = 0; each < sessions; each++) this.#sessions.push(this.#open())
+    for (let index = 0; index < sessions; index++) this.#sessions.push(this.#open())
   }
 
-  request(method: string, path: string, body?: object | string, type = 'application/json'): Promise<Answer> {
+  request(method: string, path: string, body?: object | string, type = 'application/json'): Promise<HttpResponse> {
     const session = this.#sessions[this.#next++ % this.#sessions.length] as ClientHttp2Session
     const payload = body === undefined ? undefined : Buffer.from(typeof body === 'string' ? body : JSON.stringify(body))
     return new Promise((resolve, reject) => {
-      const sent = payload === undefined ? {} : { 'content-type': type, 'content-length': payload.length }
-      const stream = session.request({ ':method': method, ':path': path, accept: 'application/json', ...sent })
+      const bodyHeaders = payload === undefined ? {} : { 'content-type': type, 'content-length': payload.length }
+      const stream = session.request({ ':method': method, ':path': path, accept: 'application/json', ...bodyHeaders })
       const chunks: Buffer[] = []
       let status = 0
       stream.on('response', headers => {
@@ -77,23 +77,31 @@ export class HttpLoad {
     })
   }
 
-  /** Keeps `inFlight` requests running until `forMs` has passed or `countMax` requests have been sent. `ask` sends the n-th request. */
-  async pump(inFlight: number, forMs: number, ask: (n: number) => Promise<Answer>, countMax = Number.POSITIVE_INFINITY): Promise<Load> {
+  /**
+   * Keeps `inFlight` requests running until `durationMs` has passed or `countMax` requests have been sent.
+   * `sendRequest` sends the n-th request.
+   */
+  async runRequests(
+    inFlight: number,
+    durationMs: number,
+    sendRequest: (n: number) => Promise<HttpResponse>,
+    countMax = Number.POSITIVE_INFINITY
+  ): Promise<LoadResult> {
     const latencies: number[] = []
     let next = 0
     let failed = 0
     let bytes = 0
     const startMs = performance.now()
-    const one = async (): Promise<void> => {
-      while (next < countMax && performance.now() - startMs < forMs) {
-        const askedMs = performance.now()
-        const { status, body } = await ask(next++)
-        latencies.push(performance.now() - askedMs)
+    const runWorker = async (): Promise<void> => {
+      while (next < countMax && performance.now() - startMs < durationMs) {
+        const sentMs = performance.now()
+        const { status, body } = await sendRequest(next++)
+        latencies.push(performance.now() - sentMs)
         bytes += body.length
         if (status < 200 || status > 299) failed++
       }
     }
-    await Promise.all(Array.from({ length: inFlight }, one))
+    await Promise.all(Array.from({ length: inFlight }, runWorker))
     const tookMs = performance.now() - startMs
     const done = latencies.length
     return { perSecond: (done / tookMs) * 1e3, p50Ms: median(latencies), p99Ms: quantile(latencies, 0.99), done, failed, bytes }
@@ -129,13 +137,13 @@ export class HttpLoad {
 /** Counts the total number of lines received on many watch streams. */
 export class Watchers {
   lines = 0
-  #awaited: { readonly lines: number; readonly reached: () => void } | undefined
+  #waiter: { readonly lines: number; readonly reached: () => void } | undefined
 
   add(stream: ReturnType<ClientHttp2Session['request']>): Promise<void> {
     stream.on('error', () => undefined)
     stream.on('data', (chunk: Buffer) => {
       for (let at = chunk.indexOf(newline); at >= 0; at = chunk.indexOf(newline, at + 1)) this.lines++
-      if (this.#awaited !== undefined && this.lines >= this.#awaited.lines) this.#awaited.reached()
+      if (this.#waiter !== undefined && this.lines >= this.#waiter.lines) this.#waiter.reached()
     })
     return new Promise((resolve, reject) => {
       stream.once('response', () => resolve())
@@ -144,7 +152,7 @@ export class Watchers {
   }
 
   /** Waits for the given number of lines. Resolves to false on timeout. */
-  reach(lines: number, timeoutMs: number): Promise<boolean> {
+  waitForLines(lines: number, timeoutMs: number): Promise<boolean> {
     if (this.lines >= lines) return Promise.resolve(true)
     return new Promise(resolve => {
       const timer = setTimeout(() => resolve(false), timeoutMs)
@@ -152,7 +160,7 @@ export class Watchers {
         clearTimeout(timer)
         resolve(true)
       }
-      this.#awaited = { lines, reached }
+      this.#waiter = { lines, reached }
     })
   }
 }

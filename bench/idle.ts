@@ -1,52 +1,53 @@
 // The `idle` benchmark measures the memory and CPU use of a cluster that has no work.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type ClusterProcess, commandOf, withCluster } from './cluster-process.js'
+import { type ClusterProcess, commandOfCheckout, withCluster } from './cluster-process.js'
 import { residentBytes } from './processor.js'
-import type { Figure, Scenario } from './scenario.js'
+import type { Measurement, Scenario } from './scenario.js'
 
-const settleMs = 5_000
+const firstSampleMs = 5_000
 /** After this time, V8 has compiled the code that an idle cluster runs, and has released the memory used during startup. */
-const settledMs = 60_000
+const secondSampleMs = 60_000
 const measureMs = 20_000
 
 export const idle: Scenario = {
   name: 'idle',
-  what: `3 stores, 3 nodes, no work: over ${measureMs / 1000} s, ${settleMs / 1000} s and ${settledMs / 1000} s after it was ready; peer: the checkout of --against`,
-  marks: [
-    { figure: '--node-threads one: memory', at: 'most', value: 200 },
-    { figure: 'processor', at: 'most', value: 3 }
+  description: `3 stores, 3 nodes, no work: over ${measureMs / 1000} s, ${firstSampleMs / 1000} s and ${secondSampleMs / 1000} s after it was ready; peer: the checkout of --against`,
+  targets: [
+    { measurement: '--node-threads one: memory', at: 'most', value: 200 },
+    { measurement: 'processor', at: 'most', value: 3 }
   ],
   // The clusters are measured concurrently, because idle clusters do not compete for resources.
   async run({ against }) {
     const [ours, shared, theirs] = await Promise.all([
       measure([]),
       measure(['--node-threads', 'one']),
-      against === undefined ? undefined : measure([], commandOf(against))
+      against === undefined ? undefined : measure([], commandOfCheckout(against))
     ])
     return [
       ...ours.map(
-        (figure, index): Figure => (theirs?.[index] === undefined ? figure : { ...figure, peer: theirs[index].value, isCost: true })
+        (measurement, index): Measurement =>
+          theirs?.[index] === undefined ? measurement : { ...measurement, peer: theirs[index].value, isCost: true }
       ),
-      ...shared.map(figure => ({ ...figure, name: `--node-threads one: ${figure.name}` }))
+      ...shared.map(measurement => ({ ...measurement, name: `--node-threads one: ${measurement.name}` }))
     ]
   }
 }
 
-const measure = (options: readonly string[], command?: string): Promise<Figure[]> =>
-  withCluster(['--ephemeral', ...options], figuresOf, command)
+const measure = (options: readonly string[], command?: string): Promise<Measurement[]> =>
+  withCluster(['--ephemeral', ...options], measureIdle, command)
 
-async function figuresOf(cluster: ClusterProcess): Promise<Figure[]> {
+async function measureIdle(cluster: ClusterProcess): Promise<Measurement[]> {
   const readyMs = performance.now()
-  const shareAfter = async (afterMs: number): Promise<number> => {
+  const cpuPercentAfter = async (afterMs: number): Promise<number> => {
     await sleep(readyMs + afterMs - performance.now())
     const [cpuMs, startMs] = [cluster.cpuMs(), performance.now()]
     await sleep(measureMs)
     return (100 * (cluster.cpuMs() - cpuMs)) / (performance.now() - startMs)
   }
-  const first = await shareAfter(settleMs)
+  const first = await cpuPercentAfter(firstSampleMs)
   const firstBytes = residentBytes(cluster.pid)
-  const settled = await shareAfter(settledMs)
+  const settled = await cpuPercentAfter(secondSampleMs)
   return [
     { name: 'memory, at first', unit: 'MB resident', value: firstBytes / 1e6 },
     { name: 'memory', unit: 'MB resident', value: residentBytes(cluster.pid) / 1e6 },

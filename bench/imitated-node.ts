@@ -5,8 +5,8 @@
 // watch the config maps of kube-proxy's pod, and would need that pod. It uses JSON, whereas the real programs use
 // protobuf.
 
-import { certifyClient, type Pki } from '../lib/cluster/index.js'
-import { type Answer, answered, HttpLoad, type Watchers } from './http-load.js'
+import { issueClientCertificate, type Pki } from '../lib/cluster/index.js'
+import { HttpLoad, type HttpResponse, requireSuccess, type Watchers } from './http-load.js'
 
 const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
 
@@ -33,7 +33,7 @@ export class ImitatedNode {
 
   constructor(name: string, server: string, pki: Pki) {
     const connect = (user: string, groups: readonly string[]): HttpLoad => {
-      const { certPem: cert, keyPem: key } = certifyClient(pki, { user, groups }, Date.now())
+      const { certPem: cert, keyPem: key } = issueClientCertificate(pki, { user, groups }, Date.now())
       return new HttpLoad({ server, ca: pki.caPem, cert, key }, 1)
     }
     this.#name = name
@@ -49,9 +49,9 @@ export class ImitatedNode {
   async register(): Promise<void> {
     const name = this.#name
     const status = { conditions: [{ type: 'Ready', status: 'True' }] }
-    answered(await this.#kubelet.request('POST', '/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name }, status }))
+    requireSuccess(await this.#kubelet.request('POST', '/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name }, status }))
     const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec: { holderIdentity: name } }
-    this.#lease = JSON.parse(answered(await this.#kubelet.request('POST', leases, lease)).body.toString())
+    this.#lease = JSON.parse(requireSuccess(await this.#kubelet.request('POST', leases, lease)).body.toString())
     await Promise.all([
       ...kubeletWatches(name).map(path => this.#kubelet.watch(1, `${path}&watch=1`)),
       ...proxyWatches(name).map(path => this.#proxy.watch(1, `${path}&watch=1`))
@@ -59,11 +59,11 @@ export class ImitatedNode {
     this.#slices = await this.#proxy.watch(1, `${slicesWatch}&watch=1`)
   }
 
-  async renew(): Promise<Answer> {
+  async renewLease(): Promise<HttpResponse> {
     const spec = { ...this.#lease.spec, leaseDurationSeconds: 40, renewTime: new Date().toISOString().replace('Z', '000Z') }
-    const answer = answered(await this.#kubelet.request('PUT', `${leases}/${this.#name}`, { ...this.#lease, spec }))
-    this.#lease = JSON.parse(answer.body.toString())
-    return answer
+    const response = requireSuccess(await this.#kubelet.request('PUT', `${leases}/${this.#name}`, { ...this.#lease, spec }))
+    this.#lease = JSON.parse(response.body.toString())
+    return response
   }
 
   close(): void {

@@ -8,12 +8,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ActorLine } from '../lib/kubernetes/health/index.js'
 import { machineOf } from '../lib/runtime/actor/index.js'
 import { Client } from '../lib/testing/index.js'
-import { ClusterProcess, ownCommand } from './cluster-process.js'
-import { heapsOf, probing } from './heaps.js'
+import { ClusterProcess, kabukiCommand } from './cluster-process.js'
+import { heapProbeEnv, measureHeaps } from './heaps.js'
 import { median } from './measure.js'
 import { residentBytes } from './processor.js'
-import type { Figure, Scenario } from './scenario.js'
-import { web, workload } from './week-workload.js'
+import type { Measurement, Scenario } from './scenario.js'
+import { steadyWorkload, webDeployment } from './week-workload.js'
 
 const killsTotal = 3_000
 const killsPerPeriod = 500
@@ -26,34 +26,36 @@ const spared = /^(control-0\/(store|apiserver)$|worker-1\/)/
 const kinds =
   'store apiserver controller controller-manager scheduler container kubelet kube-proxy containers dns fabric dashboard node'.split(' ')
 /** The `kabuki` command configures the C library to return freed memory to the system, which `node kabuki.js` cannot do. */
-const launches = { kabuki: [ownCommand], node: [process.execPath, ownCommand] }
-const growth = 'growth in the last third'
+const launchCommands = { kabuki: [kabukiCommand], node: [process.execPath, kabukiCommand] }
+const growthLabel = 'growth in the last third'
 
 export const kills: Scenario = {
   name: 'kills',
-  what: `${killsTotal} kills of all kinds of component, in a cluster started by \`kabuki\` and in one started by \`node kabuki.js\``,
-  marks: Object.keys(launches).map(name => ({ figure: `${name}: ${growth}`, at: 'most', value: 3 })),
+  description: `${killsTotal} kills of all kinds of component, in a cluster started by \`kabuki\` and in one started by \`node kabuki.js\``,
+  targets: Object.keys(launchCommands).map(name => ({ measurement: `${name}: ${growthLabel}`, at: 'most', value: 3 })),
   async run() {
-    const figures: Figure[] = []
-    for (const [name, command] of Object.entries(launches)) {
+    const measurements: Measurement[] = []
+    for (const [name, command] of Object.entries(launchCommands)) {
       if (process.env.KABUKI_BENCH_PARTS?.split(',').includes(name) === false) continue
-      const cluster = await ClusterProcess.startBy(command, flags, { ...process.env, ...probing })
+      const cluster = await ClusterProcess.startWithCommand(command, flags, { ...process.env, ...heapProbeEnv })
       const client = new Client(cluster.kubeconfig)
       try {
-        figures.push(...(await measure(cluster, client)).map(figure => ({ ...figure, name: `${name}: ${figure.name}` })))
+        measurements.push(
+          ...(await measure(cluster, client)).map(measurement => ({ ...measurement, name: `${name}: ${measurement.name}` }))
+        )
       } finally {
         client.close()
         await cluster.stop()
       }
     }
-    return figures
+    return measurements
   }
 }
 
-async function measure(cluster: ClusterProcess, client: Client): Promise<Figure[]> {
+async function measure(cluster: ClusterProcess, client: Client): Promise<Measurement[]> {
   const killer = new Killer(cluster)
-  const [samples, heaps]: [number[], Figure[]] = [[], []]
-  for (const object of workload) await client.apply(object)
+  const [samples, heaps]: [number[], Measurement[]] = [[], []]
+  for (const object of steadyWorkload) await client.apply(object)
   await (await fetch(cluster.pageUrl)).arrayBuffer() // The dashboard starts at its first request.
   await rollOut(client, 0)
   for (let done = 1; done <= killsTotal; done++) {
@@ -65,14 +67,14 @@ async function measure(cluster: ClusterProcess, client: Client): Promise<Figure[
     await retry(async () => void (await client.request('DELETE', '/api/v1/namespaces/default/events')))
     // Heaps are measured only at the first and last rollout, because the probe collects garbage, which would hide growth.
     if (done !== killsPerRollout && done !== killsTotal) continue
-    for (const [thread, bytes] of Object.entries(await heapsOf(cluster)))
+    for (const [thread, bytes] of Object.entries(await measureHeaps(cluster)))
       heaps.push({ name: `heaps of ${thread} after ${done} kills`, unit: 'MB', value: bytes / 1e6 })
   }
-  const levelAt = (end: number): number => median(samples.slice(end - killsPerPeriod, end))
+  const medianMemoryAt = (end: number): number => median(samples.slice(end - killsPerPeriod, end))
   const ends = Array.from({ length: killsTotal / killsPerPeriod }, (_, period) => (period + 1) * killsPerPeriod)
   return [
-    ...ends.map(end => ({ name: `kills ${end - killsPerPeriod + 1} to ${end}`, unit: 'MB resident', value: levelAt(end) })),
-    { name: growth, unit: '%', value: 100 * (levelAt(killsTotal) / levelAt((killsTotal * 2) / 3) - 1) },
+    ...ends.map(end => ({ name: `kills ${end - killsPerPeriod + 1} to ${end}`, unit: 'MB resident', value: medianMemoryAt(end) })),
+    { name: growthLabel, unit: '%', value: 100 * (medianMemoryAt(killsTotal) / medianMemoryAt((killsTotal * 2) / 3) - 1) },
     ...heaps.sort((a, b) => a.name.localeCompare(b.name)),
     ...kinds.map(kind => ({ name: `kills of ${kind}`, unit: 'count', value: killer.counts.get(kind) ?? 0 }))
   ]
@@ -119,8 +121,8 @@ interface Target {
 
 function targetsOf({ actor, address }: ActorLine): Target[] {
   const machine = machineOf(address)
-  const own = { kind: actor, target: address, key: actor === 'container' ? `${machine}/container` : address }
-  return actor === 'kubelet' ? [own, { kind: 'node', target: machine, key: machine }] : [own]
+  const component = { kind: actor, target: address, key: actor === 'container' ? `${machine}/container` : address }
+  return actor === 'kubelet' ? [component, { kind: 'node', target: machine, key: machine }] : [component]
 }
 
 const isTarget = ({ actor, address, state, turns, ready, leader }: ActorLine): boolean =>
@@ -129,10 +131,12 @@ const isTarget = ({ actor, address, state, turns, ready, leader }: ActorLine): b
 /** Each rollout must complete, because memory would also level off in a cluster that has stopped working. */
 function rollOut(client: Client, version: number): Promise<void> {
   return retry(async () => {
-    const { metadata, spec } = await client.apply(web(version)).then(() => client.read(web(version)))
-    await client.until(web(version), now => {
-      const { observedGeneration, replicas, updatedReplicas, readyReplicas } = now?.status ?? {}
-      return observedGeneration === metadata.generation && [replicas, updatedReplicas, readyReplicas].every(one => one === spec.replicas)
+    const { metadata, spec } = await client.apply(webDeployment(version)).then(() => client.read(webDeployment(version)))
+    await client.until(webDeployment(version), current => {
+      const { observedGeneration, replicas, updatedReplicas, readyReplicas } = current?.status ?? {}
+      return (
+        observedGeneration === metadata.generation && [replicas, updatedReplicas, readyReplicas].every(count => count === spec.replicas)
+      )
     })
   })
 }

@@ -10,27 +10,27 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ensurePki } from '../lib/cluster/index.js'
-import { ClusterProcess, ownCommand } from './cluster-process.js'
-import { bytesOf, revisionOf, writtenBetween } from './etcd-history.js'
-import { heapsOf, probing } from './heaps.js'
-import { answered, credentialsOf, HttpLoad } from './http-load.js'
+import { ClusterProcess, kabukiCommand } from './cluster-process.js'
+import { readRevision, readWritesBetween, totalBytes } from './etcd-history.js'
+import { heapProbeEnv, measureHeaps } from './heaps.js'
+import { credentialsOf, HttpLoad, requireSuccess } from './http-load.js'
 import { ImitatedNode } from './imitated-node.js'
-import { deployed } from './nodes.js'
-import { residentBytes, threadMs } from './processor.js'
+import { deployAndWait } from './nodes.js'
+import { residentBytes, threadCpuMs } from './processor.js'
 import { RealEtcd } from './real-etcd.js'
-import type { Figure, Settings } from './scenario.js'
+import type { BenchmarkSettings, Measurement } from './scenario.js'
 
 const inFlight = 32
 const timeoutMs = 600_000
 const pollMs = 5
-const nodesUncounted = 100
-const renewalsUncounted = 2_000
-const renewalsCounted = 2_000
+const warmUpNodes = 100
+const warmUpRenewals = 2_000
+const measuredRenewals = 2_000
 const sliceChanges = 20
 const sliceEndpoints = 20
 const podsPerNode = 4
 /** While these unmeasured pods start, V8 compiles our code and the watch cache's event history fills up. */
-const podsUncounted = 600
+const warmUpPods = 600
 const lists = 300
 /** The interval at which a kubelet renews its Lease. */
 const renewMs = 10_000
@@ -52,51 +52,60 @@ interface Meter {
   read(): number | Promise<number>
 }
 
-const nodeCount = ({ long }: Settings): number => (long ? 5_000 : 300)
-const thread = (name: string, { pid }: ClusterProcess, of = 'apiserver'): Meter => ({
+const nodeCount = ({ long }: BenchmarkSettings): number => (long ? 5_000 : 300)
+const threadCpuMeter = (name: string, { pid }: ClusterProcess, threadName = 'apiserver'): Meter => ({
   name,
   unit: 'µs',
-  read: () => threadMs(pid, of) * 1e3
+  read: () => threadCpuMs(pid, threadName) * 1e3
 })
-const resident = (name: string, { pid }: ClusterProcess): Meter => ({ name, unit: 'kB', read: () => residentBytes(pid) / 1e3 })
-const heap = (name: string, member: ClusterProcess, of = 'apiserver'): Meter => ({
+const residentMemoryMeter = (name: string, { pid }: ClusterProcess): Meter => ({ name, unit: 'kB', read: () => residentBytes(pid) / 1e3 })
+const heapMeter = (name: string, member: ClusterProcess, threadName = 'apiserver'): Meter => ({
   name,
   unit: 'kB',
-  read: async () => Number((await heapsOf(member))[of]) / 1e3
+  read: async () => Number((await measureHeaps(member))[threadName]) / 1e3
 })
 
-async function until(what: string, holds: () => boolean): Promise<void> {
-  for (const untilMs = performance.now() + timeoutMs; !holds(); await sleep(pollMs))
-    if (performance.now() > untilMs) throw new Error(`not within ${timeoutMs / 1000} s: ${what}`)
+async function until(label: string, condition: () => boolean): Promise<void> {
+  for (const untilMs = performance.now() + timeoutMs; !condition(); await sleep(pollMs))
+    if (performance.now() > untilMs) throw new Error(`not within ${timeoutMs / 1000} s: ${label}`)
 }
 
-/** Returns the change of each meter during `act`, divided by `count`. */
-async function metered(what: string, count: number, meters: readonly Meter[], act: () => Promise<unknown>): Promise<Figure[]> {
+/** Returns the change of each meter during `action`, divided by `count`. */
+async function measurePerItem(
+  label: string,
+  count: number,
+  meters: readonly Meter[],
+  action: () => Promise<unknown>
+): Promise<Measurement[]> {
   const read = async (): Promise<number[]> => {
     const values: number[] = []
     for (const meter of meters) values.push(await meter.read())
     return values
   }
   const before = await read()
-  await act()
+  await action()
   const after = await read()
-  return meters.map(({ name, unit }, at) => ({ name: `${what}: ${name}`, unit, value: (Number(after[at]) - Number(before[at])) / count }))
+  return meters.map(({ name, unit }, index) => ({
+    name: `${label}: ${name}`,
+    unit,
+    value: (Number(after[index]) - Number(before[index])) / count
+  }))
 }
 
-async function withMembers(use: (members: Members) => Promise<Figure[]>): Promise<Figure[]> {
+async function withMembers(use: (members: Members) => Promise<Measurement[]>): Promise<Measurement[]> {
   const etcd = await RealEtcd.start(1)
   if (etcd === undefined) throw new Error('not on the PATH: etcd')
   const etcdUrl = `http://${etcd.endpoints[0]}`
   const started: ClusterProcess[] = []
   const start = async (...options: readonly string[]): Promise<ClusterProcess> => {
     const shared = ['--etcd-servers', etcdUrl, '--service-cluster-ip-range', '10.96.0.0/16', '--runtime', 'simulated']
-    started.push(await ClusterProcess.startBy(ownCommand, [...shared, ...options], { ...process.env, ...probing }))
+    started.push(await ClusterProcess.startWithCommand(kabukiCommand, [...shared, ...options], { ...process.env, ...heapProbeEnv }))
     return started.at(-1) as ClusterProcess
   }
   try {
     const first = await start('--nodes', '0')
     const keys = path.join(first.dataDir, 'handed-over')
-    execFileSync(ownCommand, ['member', 'keys', keys, '--data-dir', first.dataDir], { stdio: 'pipe' })
+    execFileSync(kabukiCommand, ['member', 'keys', keys, '--data-dir', first.dataDir], { stdio: 'pipe' })
     const add = (...options: readonly string[]) => start('--member-keys', keys, ...options)
     return await use({ etcdUrl, first, follower: await add('--nodes', '0'), add })
   } finally {
@@ -105,7 +114,7 @@ async function withMembers(use: (members: Members) => Promise<Figure[]>): Promis
   }
 }
 
-export const measureImitated = (settings: Settings): Promise<Figure[]> =>
+export const measureImitatedNodes = (settings: BenchmarkSettings): Promise<Measurement[]> =>
   withMembers(async ({ first, follower }) => {
     const count = nodeCount(settings)
     const credentials = credentialsOf(first.kubeconfig)
@@ -118,27 +127,31 @@ export const measureImitated = (settings: Settings): Promise<Figure[]> =>
       const node = new ImitatedNode(`far-${nodes.length}`, credentials.server, pki)
       nodes.push(node)
       await node.register()
-      return node.renew()
+      return node.renewLease()
     }
-    const renew = (times: number) => admin.pump(inFlight, timeoutMs, n => (nodes[n % count] as ImitatedNode).renew(), times)
-    const serving = thread('API thread', first)
+    const renew = (times: number) => admin.runRequests(inFlight, timeoutMs, n => (nodes[n % count] as ImitatedNode).renewLease(), times)
+    const apiThreadMeter = threadCpuMeter('API thread', first)
     try {
-      await admin.pump(inFlight, timeoutMs, register, nodesUncounted)
-      const held = [heap('heap of the API thread', first), resident('resident memory', first)]
-      const arriving: Figure[] = []
-      const holding = await metered('it stays', count - nodesUncounted, held, async () => {
-        const act = () => admin.pump(inFlight, timeoutMs, register, count - nodesUncounted)
-        arriving.push(...(await metered('an imitated node arrives', count - nodesUncounted, [serving], act)))
+      await admin.runRequests(inFlight, timeoutMs, register, warmUpNodes)
+      const memoryMeters = [heapMeter('heap of the API thread', first), residentMemoryMeter('resident memory', first)]
+      const registrationCosts: Measurement[] = []
+      const memoryCosts = await measurePerItem('it stays', count - warmUpNodes, memoryMeters, async () => {
+        const action = () => admin.runRequests(inFlight, timeoutMs, register, count - warmUpNodes)
+        registrationCosts.push(...(await measurePerItem('an imitated node arrives', count - warmUpNodes, [apiThreadMeter], action)))
       })
-      await renew(renewalsUncounted)
-      const meters = [serving, thread('etcd thread', first, 'etcd-storage'), thread('API thread of a follower', follower)]
-      const renewing = await metered('it renews its Lease', renewalsCounted, meters, () => renew(renewalsCounted))
-      answered(await admin.request('POST', slices, sliceOf(0)))
+      await renew(warmUpRenewals)
+      const meters = [
+        apiThreadMeter,
+        threadCpuMeter('etcd thread', first, 'etcd-storage'),
+        threadCpuMeter('API thread of a follower', follower)
+      ]
+      const renewalCosts = await measurePerItem('it renews its Lease', measuredRenewals, meters, () => renew(measuredRenewals))
+      requireSuccess(await admin.request('POST', slices, sliceOf(0)))
       await changeSlice(admin, nodes, 1)
-      const told = await metered('it is told of an EndpointSlice', count * sliceChanges, [serving], () =>
+      const sliceEventCosts = await measurePerItem('it is told of an EndpointSlice', count * sliceChanges, [apiThreadMeter], () =>
         changeSlice(admin, nodes, 1 + sliceChanges)
       )
-      return [...arriving, ...holding, ...renewing, ...told]
+      return [...registrationCosts, ...memoryCosts, ...renewalCosts, ...sliceEventCosts]
     } finally {
       for (const load of [admin, ...nodes]) load.close()
     }
@@ -163,63 +176,72 @@ const sliceOf = (change: number) => ({
 async function changeSlice(admin: HttpLoad, nodes: readonly ImitatedNode[], firstChange: number): Promise<void> {
   for (let change = firstChange; change < firstChange + sliceChanges; change++) {
     const before = nodes.map(node => node.sliceEvents)
-    answered(await admin.request('PUT', `${slices}/web`, sliceOf(change)))
-    await until('all nodes are told', () => nodes.every((node, at) => node.sliceEvents !== before[at]))
+    requireSuccess(await admin.request('PUT', `${slices}/web`, sliceOf(change)))
+    await until('all nodes are told', () => nodes.every((node, index) => node.sliceEvents !== before[index]))
   }
 }
 
-export const measureSimulated = (settings: Settings): Promise<Figure[]> =>
+export const measureSimulatedNodes = (settings: BenchmarkSettings): Promise<Measurement[]> =>
   withMembers(async members => {
     const { etcdUrl, first, follower, add } = members
     const count = nodeCount(settings)
-    const own = await add('--nodes', String(count))
-    const memory = (residentBytes(own.pid) - residentBytes(follower.pid)) / count / 1e3
-    await deployed(first, podsUncounted, 'uncounted')
-    const pods = await podCosts(members, own, count * podsPerNode)
-    const meters = [thread('API thread', own), { name: 'its whole process', unit: 'µs', read: () => own.cpuMs() * 1e3 }]
-    const idle = await withWrites(etcdUrl, /\/leases\/kube-node-lease\//, 'a simulated node, in 10 s', count, meters, () => sleep(renewMs))
+    const nodeHost = await add('--nodes', String(count))
+    const memory = (residentBytes(nodeHost.pid) - residentBytes(follower.pid)) / count / 1e3
+    await deployAndWait(first, warmUpPods, 'uncounted')
+    const pods = await measurePodCosts(members, nodeHost, count * podsPerNode)
+    const meters = [threadCpuMeter('API thread', nodeHost), { name: 'its whole process', unit: 'µs', read: () => nodeHost.cpuMs() * 1e3 }]
+    const idle = await measureWithWrites(etcdUrl, /\/leases\/kube-node-lease\//, 'a simulated node, in 10 s', count, meters, () =>
+      sleep(renewMs)
+    )
     return [{ name: 'a simulated node: resident memory', unit: 'kB', value: memory }, ...idle, ...pods]
   })
 
-/** `own` is the member that runs the nodes. */
-async function podCosts({ etcdUrl, first, follower }: Members, own: ClusterProcess, count: number): Promise<Figure[]> {
+/** `nodeHost` is the member that runs the nodes. */
+async function measurePodCosts({ etcdUrl, first, follower }: Members, nodeHost: ClusterProcess, count: number): Promise<Measurement[]> {
   const threads = [
-    thread("API thread of its node's member", own),
-    thread('API thread of the leaders', first),
-    thread('API thread of a follower', follower),
-    thread('scheduler', first, 'scheduler'),
-    thread('controller manager', first, 'controller-manager')
+    threadCpuMeter("API thread of its node's member", nodeHost),
+    threadCpuMeter('API thread of the leaders', first),
+    threadCpuMeter('API thread of a follower', follower),
+    threadCpuMeter('scheduler', first, 'scheduler'),
+    threadCpuMeter('controller manager', first, 'controller-manager')
   ]
   const heaps = [
-    heap('heap of the API thread', first),
-    heap('heap of the scheduler', first, 'scheduler'),
-    heap('heap of the controller manager', first, 'controller-manager')
+    heapMeter('heap of the API thread', first),
+    heapMeter('heap of the scheduler', first, 'scheduler'),
+    heapMeter('heap of the controller manager', first, 'controller-manager')
   ]
-  const figures: Figure[] = []
-  const running = await metered('a pod runs', count, heaps, async () => {
-    figures.push(...(await withWrites(etcdUrl, /\/(pods|events)\//, 'a pod starts', count, threads, () => deployed(first, count))))
+  const measurements: Measurement[] = []
+  const running = await measurePerItem('a pod runs', count, heaps, async () => {
+    measurements.push(
+      ...(await measureWithWrites(etcdUrl, /\/(pods|events)\//, 'a pod starts', count, threads, () => deployAndWait(first, count)))
+    )
   })
   const load = new HttpLoad(credentialsOf(first.kubeconfig), 1)
-  const list = () => load.pump(inFlight, timeoutMs, () => load.request('GET', podsOfNoNode).then(answered), lists)
+  const list = () => load.runRequests(inFlight, timeoutMs, () => load.request('GET', podsOfNoNode).then(requireSuccess), lists)
   try {
     await list()
-    const thousands = (lists * (count + podsUncounted)) / 1e3
-    const listing = await metered('a node lists its pods, for each 1,000 of the cluster', thousands, [thread('API thread', first)], list)
-    return [...figures, ...running, ...listing]
+    const thousands = (lists * (count + warmUpPods)) / 1e3
+    const listing = await measurePerItem(
+      'a node lists its pods, for each 1,000 of the cluster',
+      thousands,
+      [threadCpuMeter('API thread', first)],
+      list
+    )
+    return [...measurements, ...running, ...listing]
   } finally {
     load.close()
   }
 }
 
-/** Like `metered`, but also measures the writes to the etcd keys that match `keys`. */
-async function withWrites(etcdUrl: string, keys: RegExp, ...measured: Parameters<typeof metered>): Promise<Figure[]> {
-  const [what, count] = measured
-  const from = await revisionOf(etcdUrl)
-  const figures = await metered(...measured)
-  const written = (await writtenBetween(etcdUrl, from, await revisionOf(etcdUrl))).filter(({ key }) => keys.test(key))
+/** Like `measurePerItem`, but also measures the writes to the etcd keys that match `keys`. */
+async function measureWithWrites(etcdUrl: string, keys: RegExp, ...args: Parameters<typeof measurePerItem>): Promise<Measurement[]> {
+  const [label, count] = args
+  const from = await readRevision(etcdUrl)
+  const measurements = await measurePerItem(...args)
+  const written = (await readWritesBetween(etcdUrl, from, await readRevision(etcdUrl))).filter(({ key }) => keys.test(key))
   return [
-    { name: `${what}: writes to etcd`, unit: 'keys', value: written.length / count },
-    { name: `${what}: bytes to etcd`, unit: 'bytes', value: bytesOf(written) / count },
-    ...figures
+    { name: `${label}: writes to etcd`, unit: 'keys', value: written.length / count },
+    { name: `${label}: bytes to etcd`, unit: 'bytes', value: totalBytes(written) / count },
+    ...measurements
   ]
 }

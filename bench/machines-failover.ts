@@ -5,11 +5,11 @@
 // instances connect to.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ControlPlane, type Lab, type Member } from '../build/lab/index.js'
-import { answered, type HttpLoad } from './http-load.js'
-import { clientOf, readUntil } from './lab-client.js'
+import { ControlPlane, type ControlPlaneMember, type Lab } from '../build/lab/index.js'
+import { type HttpLoad, requireSuccess } from './http-load.js'
+import { createAdminClient, readUntil } from './lab-client.js'
 import { configMap, createNamespace } from './objects.js'
-import type { Figure } from './scenario.js'
+import type { Measurement } from './scenario.js'
 
 const attemptEveryMs = 50
 const timeoutMs = 60_000
@@ -18,48 +18,48 @@ const pods = '/api/v1/namespaces/default/pods'
 const replicaSets = '/apis/apps/v1/namespaces/default/replicasets'
 const podSpec = { containers: [{ name: 'web', image: 'nginx' }] }
 
-export async function measureFailover(lab: Lab): Promise<Figure[]> {
-  const plane = await ControlPlane.start(lab, { words: ['--nodes', '1'] })
-  const [victim, survivor] = plane.members as [Member, Member]
-  const load = clientOf(survivor)
+export async function measureFailover(lab: Lab): Promise<Measurement[]> {
+  const controlPlane = await ControlPlane.start(lab, { args: ['--nodes', '1'] })
+  const [victim, survivor] = controlPlane.members as [ControlPlaneMember, ControlPlaneMember]
+  const load = createAdminClient(survivor)
   const base = await createNamespace(load, 'failover')
   for (const name of ['kube-controller-manager', 'kube-scheduler'])
     await readUntil<{ spec: { holderIdentity?: string } }>(load, `${leases}/${name}`, ({ spec }) =>
       /^control-0\//.test(spec.holderIdentity ?? '')
     )
-  await leadEtcd(plane, victim)
+  await moveEtcdLeader(controlPlane, victim)
   victim.machine.cut()
   const lostMs = performance.now()
-  const [writtenMs] = await Promise.all([firstWrite(load, base), victim.machine.kill()])
+  const [writtenMs] = await Promise.all([waitForFirstWrite(load, base), victim.machine.kill()])
   const labels = { app: 'web' }
   const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } }
-  answered(await load.request('POST', replicaSets, { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'web' }, spec }))
-  answered(await load.request('POST', pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'alone' }, spec: podSpec }))
-  const [controlledMs, scheduledMs] = await Promise.all([
+  requireSuccess(await load.request('POST', replicaSets, { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'web' }, spec }))
+  requireSuccess(await load.request('POST', pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'alone' }, spec: podSpec }))
+  const [podCreatedMs, scheduledMs] = await Promise.all([
     readUntil<{ items: unknown[] }>(load, `${pods}?labelSelector=app%3Dweb`, ({ items }) => items.length > 0),
     readUntil<{ spec: { nodeName?: string } }>(load, `${pods}/alone`, pod => pod.spec.nodeName !== undefined)
   ])
   load.close()
-  const figure = (what: string, atMs: number): Figure => ({
-    name: `a machine is lost, until ${what}`,
+  const timeUntil = (milestone: string, atMs: number): Measurement => ({
+    name: `a machine is lost, until ${milestone}`,
     unit: 's',
     value: (atMs - lostMs) / 1e3
   })
   return [
-    figure('a write succeeds', writtenMs),
-    figure('another controller manager makes a pod', controlledMs),
-    figure('another scheduler binds one', scheduledMs)
+    timeUntil('a write succeeds', writtenMs),
+    timeUntil('another controller manager makes a pod', podCreatedMs),
+    timeUntil('another scheduler binds one', scheduledMs)
   ]
 }
 
-async function leadEtcd({ etcdUrls }: ControlPlane, { machine }: Member): Promise<void> {
-  const etcdctl = (...words: string[]) => machine.run(['etcdctl', '--endpoints', etcdUrls.join(), ...words])
+async function moveEtcdLeader({ etcdUrls }: ControlPlane, { machine }: ControlPlaneMember): Promise<void> {
+  const etcdctl = (...args: string[]) => machine.run(['etcdctl', '--endpoints', etcdUrls.join(), ...args])
   const id = new RegExp(`^(\\w+), started, ${machine.name},`, 'm').exec(await etcdctl('member', 'list'))?.[1]
   await etcdctl('move-leader', id ?? '')
 }
 
 /** Returns the time of the first successful write. Attempts overlap, because each may hang until its deadline. */
-async function firstWrite(load: HttpLoad, base: string): Promise<number> {
+async function waitForFirstWrite(load: HttpLoad, base: string): Promise<number> {
   let writtenMs: number | undefined
   for (let n = 0; writtenMs === undefined; n++) {
     if (n * attemptEveryMs > timeoutMs) throw new Error(`no write succeeded in ${timeoutMs / 1000} s`)

@@ -9,52 +9,56 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Lab, missingOf } from '../build/lab/index.js'
-import { measureImitated, measureSimulated } from './machines-costs.js'
-import { measureWrites, writes } from './machines-writes.js'
-import type { Figure, Scenario, Settings } from './scenario.js'
+import { Lab, missingProgramsMessage } from '../build/lab/index.js'
+import { measureImitatedNodes, measureSimulatedNodes } from './machines-costs.js'
+import { measureWrites, writeLoads } from './machines-writes.js'
+import type { BenchmarkSettings, Measurement, Scenario } from './scenario.js'
 
-interface Part {
+interface SubBenchmark {
   /** Returns the reason why this part cannot run on this machine, or undefined if it can. */
-  obstacle(): string | undefined
-  run(settings: Settings): readonly Figure[] | Promise<readonly Figure[]>
+  skipReason(): string | undefined
+  run(settings: BenchmarkSettings): readonly Measurement[] | Promise<readonly Measurement[]>
 }
 
-const withoutThreadTimes = (): string | undefined => (process.platform === 'linux' ? missingOf(['etcd']) : 'times of threads need Linux')
+const threadTimesSkipReason = (): string | undefined =>
+  process.platform === 'linux' ? missingProgramsMessage(['etcd']) : 'times of threads need Linux'
 
-const parts: Readonly<Record<string, Part>> = {
-  join: { obstacle: () => Lab.obstacle(['etcd', 'etcdctl', 'kubeadm', 'kube-proxy']) ?? Lab.nodeObstacle(), run: () => inLab('join') },
-  failover: { obstacle: () => Lab.obstacle(['etcd', 'etcdctl']), run: () => inLab('failover') },
-  writes: { obstacle: () => missingOf(['etcd', 'kube-apiserver']), run: measureWrites },
-  imitated: { obstacle: withoutThreadTimes, run: measureImitated },
-  simulated: { obstacle: withoutThreadTimes, run: measureSimulated }
+const parts: Readonly<Record<string, SubBenchmark>> = {
+  join: {
+    skipReason: () => Lab.unavailableReason(['etcd', 'etcdctl', 'kubeadm', 'kube-proxy']) ?? Lab.nodeUnavailableReason(),
+    run: () => runInLab('join')
+  },
+  failover: { skipReason: () => Lab.unavailableReason(['etcd', 'etcdctl']), run: () => runInLab('failover') },
+  writes: { skipReason: () => missingProgramsMessage(['etcd', 'kube-apiserver']), run: measureWrites },
+  imitated: { skipReason: threadTimesSkipReason, run: measureImitatedNodes },
+  simulated: { skipReason: threadTimesSkipReason, run: measureSimulatedNodes }
 }
 
 export const machines: Scenario = {
   name: 'machines',
-  what: 'joining and failing over on machines made of namespaces, and what nodes cost; peer: kube-apiserver on the same etcd',
-  marks: writes.map(({ name }) => ({ figure: name, at: 'least', value: 1, of: 'ratio' })),
+  description: 'joining and failing over on machines made of namespaces, and what nodes cost; peer: kube-apiserver on the same etcd',
+  targets: writeLoads.map(({ name }) => ({ measurement: name, at: 'least', value: 1, of: 'ratio' })),
   async run(settings) {
-    const wanted = process.env.KABUKI_BENCH_PARTS?.split(',') ?? Object.keys(parts)
-    const unknown = wanted.filter(name => parts[name] === undefined)
+    const selected = process.env.KABUKI_BENCH_PARTS?.split(',') ?? Object.keys(parts)
+    const unknown = selected.filter(name => parts[name] === undefined)
     if (unknown.length > 0) throw new Error(`no part is called ${unknown.join(', ')}; there are ${Object.keys(parts).join(', ')}`)
-    const figures: Figure[] = []
-    for (const [name, part] of Object.entries(parts).filter(([name]) => wanted.includes(name))) {
-      const obstacle = part.obstacle()
-      if (obstacle !== undefined) console.log(`the part ${name} cannot run: ${obstacle}`)
+    const measurements: Measurement[] = []
+    for (const [name, part] of Object.entries(parts).filter(([name]) => selected.includes(name))) {
+      const skipReason = part.skipReason()
+      if (skipReason !== undefined) console.log(`the part ${name} cannot run: ${skipReason}`)
       else
         try {
-          figures.push(...(await part.run(settings)))
+          measurements.push(...(await part.run(settings)))
         } catch (error) {
           process.exitCode = 1
           console.error(`the part ${name} was not measured:`, error)
         }
     }
-    return figures
+    return measurements
   }
 }
 
-function inLab(part: string): Figure[] {
+function runInLab(part: string): Measurement[] {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
   const file = path.join(directory, 'figures.json')
   try {

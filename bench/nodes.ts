@@ -2,10 +2,10 @@
 // rollout of ten pods per node, and the cost when idle.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type ClusterProcess, commandOf, warmUp, withCluster } from './cluster-process.js'
+import { type ClusterProcess, commandOfCheckout, warmUp, withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
-import { peakBytes, residentBytes } from './processor.js'
-import { type Figure, inRounds, type Scenario } from './scenario.js'
+import { peakResidentBytes, residentBytes } from './processor.js'
+import { type Measurement, measureInRounds, type Scenario } from './scenario.js'
 
 const podsPerNode = 10
 const rounds = 3
@@ -16,48 +16,51 @@ const path = '/apis/apps/v1/namespaces/default/deployments'
 
 export const nodes: Scenario = {
   name: 'nodes',
-  what: `1,000 simulated nodes until all are Ready; a Deployment of ${podsPerNode} pods a node until all run; then nothing. Median of ${rounds} clusters, and with --long one of 5,000 nodes; peer: the checkout of --against`,
-  marks: [
-    { figure: 'start to ready', at: 'most', value: 20 },
-    { figure: 'pods running', at: 'most', value: 30 },
-    { figure: 'pods running', at: 'least', value: 3, of: 'ratio' },
-    { figure: 'processor time a pod', at: 'least', value: 3, of: 'ratio' },
-    { figure: 'peak memory', at: 'most', value: 1000 },
-    { figure: 'processor', at: 'most', value: 50 },
-    { figure: '5,000 nodes: start to ready', at: 'most', value: 20 },
-    { figure: '5,000 nodes: peak memory', at: 'most', value: 4000 },
-    { figure: '5,000 nodes: processor time a pod, to that of 1,000', at: 'most', value: 1.3 }
+  description: `1,000 simulated nodes until all are Ready; a Deployment of ${podsPerNode} pods a node until all run; then nothing. Median of ${rounds} clusters, and with --long one of 5,000 nodes; peer: the checkout of --against`,
+  targets: [
+    { measurement: 'start to ready', at: 'most', value: 20 },
+    { measurement: 'pods running', at: 'most', value: 30 },
+    { measurement: 'pods running', at: 'least', value: 3, of: 'ratio' },
+    { measurement: 'processor time a pod', at: 'least', value: 3, of: 'ratio' },
+    { measurement: 'peak memory', at: 'most', value: 1000 },
+    { measurement: 'processor', at: 'most', value: 50 },
+    { measurement: '5,000 nodes: start to ready', at: 'most', value: 20 },
+    { measurement: '5,000 nodes: peak memory', at: 'most', value: 4000 },
+    { measurement: '5,000 nodes: processor time a pod, to that of 1,000', at: 'most', value: 1.3 }
   ],
   async run({ long, against }) {
     await warmUp()
-    const theirs = against === undefined ? undefined : () => measure(1000, false, commandOf(against))
-    const figures = await inRounds(rounds, round => measure(1000, round === 0), theirs)
-    if (!long) return figures
+    const theirs = against === undefined ? undefined : () => measure(1000, false, commandOfCheckout(against))
+    const measurements = await measureInRounds(rounds, round => measure(1000, round === 0), theirs)
+    if (!long) return measurements
     const large = await measure(5000, true)
-    const cost = (all: readonly Figure[]): number => all.find(({ name }) => name === 'processor time a pod')?.value ?? Number.NaN
-    large.push({ name: 'processor time a pod, to that of 1,000', unit: 'times', value: cost(large) / cost(figures) })
-    return [...figures, ...large.map(figure => ({ ...figure, name: `5,000 nodes: ${figure.name}` }))]
+    const cost = (all: readonly Measurement[]): number => all.find(({ name }) => name === 'processor time a pod')?.value ?? Number.NaN
+    large.push({ name: 'processor time a pod, to that of 1,000', unit: 'times', value: cost(large) / cost(measurements) })
+    return [...measurements, ...large.map(measurement => ({ ...measurement, name: `5,000 nodes: ${measurement.name}` }))]
   }
 }
 
-/** If `idles` is set, the cluster is also measured while idle, which takes a minute. */
-function measure(count: number, idles: boolean, command?: string): Promise<Figure[]> {
-  const use = async (cluster: ClusterProcess): Promise<Figure[]> => {
+/** If `includesIdle` is set, the cluster is also measured while idle, which takes a minute. */
+function measure(count: number, includesIdle: boolean, command?: string): Promise<Measurement[]> {
+  const use = async (cluster: ClusterProcess): Promise<Measurement[]> => {
     const [startCpuMs, bytes] = [cluster.cpuMs(), residentBytes(cluster.pid)]
-    const pods = await deployed(cluster, count * podsPerNode)
-    const costs: Figure[] = [
+    const pods = await deployAndWait(cluster, count * podsPerNode)
+    const costs: Measurement[] = [
       { name: 'start to ready', unit: 's', value: cluster.readyMs / 1e3, also: { cpuUs: startCpuMs * 1e3 } },
       { name: 'memory', unit: 'MB resident', value: bytes / 1e6 },
       pods,
       { name: 'processor time a pod', unit: 'µs', value: ((cluster.cpuMs() - startCpuMs) * 1e3) / (count * podsPerNode) },
-      { name: 'peak memory', unit: 'MB resident', value: peakBytes(cluster.pid) / 1e6 }
+      { name: 'peak memory', unit: 'MB resident', value: peakResidentBytes(cluster.pid) / 1e6 }
     ]
-    return [...costs.map((figure): Figure => ({ ...figure, isCost: true })), ...(idles ? await atRest(cluster) : [])]
+    return [
+      ...costs.map((measurement): Measurement => ({ ...measurement, isCost: true })),
+      ...(includesIdle ? await measureIdle(cluster) : [])
+    ]
   }
   return withCluster(['--runtime', 'simulated', '--nodes', String(count)], use, command)
 }
 
-async function atRest(cluster: ClusterProcess): Promise<Figure[]> {
+async function measureIdle(cluster: ClusterProcess): Promise<Measurement[]> {
   await sleep(settleMs)
   const [cpuMs, startMs] = [cluster.cpuMs(), performance.now()]
   await sleep(measureMs)
@@ -67,7 +70,7 @@ async function atRest(cluster: ClusterProcess): Promise<Figure[]> {
   ]
 }
 
-export async function deployed(cluster: ClusterProcess, replicas: number, name = 'web', pollMs = 250): Promise<Figure> {
+export async function deployAndWait(cluster: ClusterProcess, replicas: number, name = 'web', pollMs = 250): Promise<Measurement> {
   const load = new HttpLoad(credentialsOf(cluster.kubeconfig), 1)
   const labels = { app: name }
   const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }

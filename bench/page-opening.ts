@@ -6,10 +6,10 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { type Browser, chromium, type Request } from 'playwright-core'
 import { median } from './measure.js'
-import type { Figure, Mark } from './scenario.js'
+import type { Measurement, PerformanceTarget } from './scenario.js'
 
 /** All times are in milliseconds since the page was requested. */
-interface Opening {
+interface PageLoadTimes {
   /** The time of the first render. */
   readonly shownMs: number
   /** The time at which the page responded to a click on another tab, made right after the first render. */
@@ -18,16 +18,16 @@ interface Opening {
   readonly playingMs: number
 }
 
-const openings = 7
+const rounds = 7
 const idleMs = 15_000 // This is longer than the playground's recording takes to play.
 const kabuki = fileURLToPath(new URL('../bundle/kabuki.js', import.meta.url))
 
-export const openingMarks: readonly Mark[] = [
-  { figure: 'playground, compressed', at: 'most', value: 350 },
-  { figure: 'playground, interactive', at: 'most', value: 1_000 }
+export const playgroundTargets: readonly PerformanceTarget[] = [
+  { measurement: 'playground, compressed', at: 'most', value: 350 },
+  { measurement: 'playground, interactive', at: 'most', value: 1_000 }
 ]
 
-export async function pageOpening(): Promise<Figure[]> {
+export async function measurePlaygroundLoad(): Promise<Measurement[]> {
   const executablePath = pathOf('chromium')
   if (executablePath === undefined) {
     console.log('there is no chromium on PATH: how soon the page answers is not measured')
@@ -35,20 +35,20 @@ export async function pageOpening(): Promise<Figure[]> {
   }
   const server = spawn(process.execPath, [kabuki, 'playground', '--no-open'], { stdio: ['ignore', 'pipe', 'inherit'] })
   try {
-    const address = await addressOf(server)
+    const address = await readServerUrl(server)
     const browser = await chromium.launch({ executablePath, args: ['--disable-background-networking', '--no-first-run'] })
     try {
-      await opened(browser, address) // A browser loads its first page more slowly, so that load is not measured.
-      const all: Opening[] = []
-      for (let opening = 0; opening < openings; opening++) all.push(await opened(browser, address))
-      const of = (what: keyof Opening): number => median(all.map(times => times[what]))
+      await timePageLoad(browser, address) // A browser loads its first page more slowly, so that load is not measured.
+      const all: PageLoadTimes[] = []
+      for (let round = 0; round < rounds; round++) all.push(await timePageLoad(browser, address))
+      const medianOf = (field: keyof PageLoadTimes): number => median(all.map(times => times[field]))
       return [
-        { name: 'playground, compressed', unit: 'kB', value: (await bytesOf(browser, address)) / 1000 },
+        { name: 'playground, compressed', unit: 'kB', value: (await measureDownloadBytes(browser, address)) / 1000 },
         {
           name: 'playground, interactive',
           unit: 'ms',
-          value: of('answeredMs'),
-          also: { shownMs: of('shownMs'), playingMs: of('playingMs') }
+          value: medianOf('answeredMs'),
+          also: { shownMs: medianOf('shownMs'), playingMs: medianOf('playingMs') }
         }
       ]
     } finally {
@@ -59,13 +59,13 @@ export async function pageOpening(): Promise<Figure[]> {
   }
 }
 
-async function opened(browser: Browser, address: string): Promise<Opening> {
+async function timePageLoad(browser: Browser, address: string): Promise<PageLoadTimes> {
   // A new context shares no cache with earlier loads.
   const context = await browser.newContext({ viewport: { width: 1280, height: 800 } })
   const page = await context.newPage()
-  await page.addInitScript({ content: `globalThis.opening = (${watchOpening})()` })
+  await page.addInitScript({ content: `globalThis.opening = (${timingScript})()` })
   await page.goto(address)
-  const times = (await page.evaluate('opening')) as Opening
+  const times = (await page.evaluate('opening')) as PageLoadTimes
   await context.close()
   return times
 }
@@ -74,7 +74,7 @@ async function opened(browser: Browser, address: string): Promise<Opening> {
  * Returns the compressed size of everything that a browser fetches without user interaction, including workers and
  * response headers.
  */
-async function bytesOf(browser: Browser, address: string): Promise<number> {
+async function measureDownloadBytes(browser: Browser, address: string): Promise<number> {
   const page = await browser.newPage()
   const requests: Request[] = []
   page.on('requestfinished', request => requests.push(request))
@@ -86,7 +86,7 @@ async function bytesOf(browser: Browser, address: string): Promise<number> {
 }
 
 /** This script runs in the page before the page's own scripts. */
-const watchOpening = `async () => {
+const timingScript = `async () => {
   const until = async isSo => {
     while (!isSo()) await new Promise(requestAnimationFrame)
     return performance.now()
@@ -99,7 +99,7 @@ const watchOpening = `async () => {
   return { shownMs, answeredMs, playingMs }
 }`
 
-async function addressOf({ stdout }: ChildProcess): Promise<string> {
+async function readServerUrl({ stdout }: ChildProcess): Promise<string> {
   if (stdout === null) throw new Error('the playground says nothing')
   for await (const line of createInterface(stdout)) {
     const [address] = /http:\/\/127\.0\.0\.1:\d+\//.exec(line) ?? []

@@ -11,23 +11,24 @@ const waitMsMax = 120_000
 const pollMs = 100
 
 const isReady = ({ status }: KubernetesObject): boolean =>
-  status?.conditions?.some((one: { type: string; status: string }) => one.type === 'Ready' && one.status === 'True') === true
+  status?.conditions?.some((condition: { type: string; status: string }) => condition.type === 'Ready' && condition.status === 'True') ===
+  true
 
 /** Creates pods, and returns the milliseconds until all are Ready. The namespace must have no other pods. */
 export async function startPods(client: Client, image: string, count: number): Promise<number> {
   const { resourceVersion } = (await client.request('GET', podsPath)).metadata
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'bench-' }, spec: { containers: [{ name: 'main', image }] } }
   const create = async (): Promise<void> => {
-    for (let each = 0; each < count; each++) await client.request('POST', podsPath, pod)
+    for (let index = 0; index < count; index++) await client.request('POST', podsPath, pod)
   }
   const watch = async (): Promise<void> => {
     const ready = new Set<unknown>()
     const options = { namespace: 'default', resourceVersion, signal: AbortSignal.timeout(waitMsMax) }
     for await (const { object } of client.watch('v1', 'Pod', options))
       if (isReady(object) && ready.add(object.metadata.name).size === count) return
-    const late = (await client.list('v1', 'Pod', { namespace: 'default' })).find(one => !isReady(one))
+    const notReady = (await client.list('v1', 'Pod', { namespace: 'default' })).find(candidate => !isReady(candidate))
     throw new Error(
-      `${ready.size} of ${count} pods are Ready after ${waitMsMax / 1000} s. One that is not: ${JSON.stringify(late?.status)}`
+      `${ready.size} of ${count} pods are Ready after ${waitMsMax / 1000} s. One that is not: ${JSON.stringify(notReady?.status)}`
     )
   }
   const startMs = performance.now()

@@ -1,6 +1,6 @@
 // Builds a pod of typical size, which is 755 bytes as JSON.
 
-export const pod = (n: number): Record<string, unknown> => ({
+export const samplePod = (n: number): Record<string, unknown> => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: {

@@ -6,7 +6,7 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { freePort } from '../lib/cluster/index.js'
-import { processorMs } from './processor.js'
+import { processCpuMs } from './processor.js'
 
 const portFirst = 31_000
 const portSpan = 1_000
@@ -34,16 +34,16 @@ export class RealEtcd {
     const ports: number[] = []
     for (let port = portFirst + Math.floor(Math.random() * portSpan); ports.length < 2 * members; port = (ports.at(-1) as number) + 1)
       ports.push(await freePort('127.0.0.1', port))
-    const url = (at: number): string => `http://127.0.0.1:${ports[at]}`
-    const names = Array.from({ length: members }, (_, at) => `member-${at}`)
-    const cluster = names.map((name, at) => `${name}=${url(members + at)}`).join(',')
-    const children = names.map((name, at) =>
+    const url = (index: number): string => `http://127.0.0.1:${ports[index]}`
+    const names = Array.from({ length: members }, (_, index) => `member-${index}`)
+    const cluster = names.map((name, index) => `${name}=${url(members + index)}`).join(',')
+    const children = names.map((name, index) =>
       spawn(
         'etcd',
         [
           ['--name', name, '--data-dir', path.join(dataDir, name), '--log-level', 'error', '--initial-cluster', cluster],
-          ['--listen-client-urls', url(at), '--advertise-client-urls', url(at)],
-          ['--listen-peer-urls', url(members + at), '--initial-advertise-peer-urls', url(members + at)]
+          ['--listen-client-urls', url(index), '--advertise-client-urls', url(index)],
+          ['--listen-peer-urls', url(members + index), '--initial-advertise-peer-urls', url(members + index)]
         ].flat(),
         { stdio: 'ignore' }
       )
@@ -54,7 +54,7 @@ export class RealEtcd {
       dataDir
     )
     try {
-      for (let at = 0; at < members; at++) await isHealthy(url(at))
+      for (let index = 0; index < members; index++) await waitUntilHealthy(url(index))
       return etcd
     } catch (error) {
       await etcd.stop()
@@ -64,7 +64,7 @@ export class RealEtcd {
 
   /** Total CPU time of all members. */
   cpuMs(): number {
-    return this.#children.reduce((sum, { pid }) => sum + processorMs(pid as number), 0)
+    return this.#children.reduce((sum, { pid }) => sum + processCpuMs(pid as number), 0)
   }
 
   async stop(): Promise<void> {
@@ -80,11 +80,11 @@ export class RealEtcd {
   }
 }
 
-async function isHealthy(url: string): Promise<void> {
+async function waitUntilHealthy(url: string): Promise<void> {
   const untilMs = performance.now() + readyTimeoutMs
   for (;;) {
     const body = await fetch(`${url}/health`)
-      .then(answer => answer.json() as Promise<{ health?: string }>)
+      .then(response => response.json() as Promise<{ health?: string }>)
       .catch((): { health?: string } => ({}))
     if (body.health === 'true') return
     if (performance.now() > untilMs) throw new Error(`etcd at ${url} is not healthy after ${readyTimeoutMs / 1000} s`)

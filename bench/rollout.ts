@@ -14,16 +14,16 @@ const timeoutMs = 30_000
 
 export const rollout: Scenario = {
   name: 'rollout',
-  what: `a deployment of ${replicas} by API, cold controllers, until every replica is available; median of ${rounds} clusters`,
-  marks: [{ figure: 'create to rolled out', at: 'most', value: 1000 }],
+  description: `a deployment of ${replicas} by API, cold controllers, until every replica is available; median of ${rounds} clusters`,
+  targets: [{ measurement: 'create to rolled out', at: 'most', value: 1000 }],
   async run() {
     const tookMs: number[] = []
-    for (let round = 0; round < rounds; round++) tookMs.push(await withCluster(['--ephemeral'], rolledOutMs))
+    for (let round = 0; round < rounds; round++) tookMs.push(await withCluster(['--ephemeral'], measureRolloutMs))
     return [{ name: 'create to rolled out', unit: 'ms', value: median(tookMs), also: { leastMs: Math.min(...tookMs) } }]
   }
 }
 
-async function rolledOutMs({ kubeconfig }: ClusterProcess): Promise<number> {
+async function measureRolloutMs({ kubeconfig }: ClusterProcess): Promise<number> {
   const load = new HttpLoad(credentialsOf(kubeconfig), 1)
   const path = '/apis/apps/v1/namespaces/default/deployments'
   const labels = { app: 'web' }

@@ -4,18 +4,18 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { type Registry, startRegistry } from '../build/images/registry.js'
-import { folderOf } from '../build/lab/index.js'
-import { ClusterProcess, ownCommand } from './cluster-process.js'
+import { findProgramFolder } from '../build/lab/index.js'
+import { ClusterProcess, kabukiCommand } from './cluster-process.js'
 
 export async function withRuncCluster<R>(
   options: readonly string[],
   use: (cluster: ClusterProcess, registry: Registry) => Promise<R>
 ): Promise<R> {
-  const PATH = [process.env.PATH, folderOf('runc', 'runc', 'usr/sbin')].join(path.delimiter)
+  const PATH = [process.env.PATH, findProgramFolder('runc', 'runc', 'usr/sbin')].join(path.delimiter)
   const registry = await startRegistry(['busybox', 'nginx'])
   const cache = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-cache-'))
   try {
-    const cluster = await ClusterProcess.startBy(ownCommand, ['--runtime', 'runc', ...options], {
+    const cluster = await ClusterProcess.startWithCommand(kabukiCommand, ['--runtime', 'runc', ...options], {
       ...process.env,
       PATH,
       XDG_CACHE_HOME: cache

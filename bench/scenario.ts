@@ -4,9 +4,9 @@
 // most regressions. The results are printed and stored for people to review. On a busy machine, compare the CPU time
 // per operation.
 
-import { inTurn, median, type Result } from './measure.js'
+import { type BenchmarkResult, median, runAlternating } from './measure.js'
 
-export interface Figure {
+export interface Measurement {
   readonly name: string
   readonly unit: string
   readonly value: number
@@ -18,15 +18,15 @@ export interface Figure {
   readonly also?: Readonly<Record<string, number>>
 }
 
-export interface Mark {
-  readonly figure: string
+export interface PerformanceTarget {
+  readonly measurement: string
   readonly at: 'least' | 'most'
   readonly value: number
   /** Set if the target applies to the ratio against the peer instead of the value itself. */
   readonly of?: 'ratio'
 }
 
-export interface Settings {
+export interface BenchmarkSettings {
   /** Selects a longer run, such as ten minutes of full load instead of one. */
   readonly long: boolean
   /** The path of another checkout to compare with. It must already be built. */
@@ -35,44 +35,47 @@ export interface Settings {
 
 export interface Scenario {
   readonly name: string
-  readonly what: string
-  readonly marks: readonly Mark[]
-  readonly run: (settings: Settings) => Promise<readonly Figure[]>
+  readonly description: string
+  readonly targets: readonly PerformanceTarget[]
+  readonly run: (settings: BenchmarkSettings) => Promise<readonly Measurement[]>
 }
 
-export function resultOf({ marks }: Scenario, { name, unit, value, peer, isCost, also }: Figure): Result {
-  const own = marks.filter(({ figure }) => figure === name)
+export function compareWithTargets({ targets }: Scenario, { name, unit, value, peer, isCost, also }: Measurement): BenchmarkResult {
+  const applicable = targets.filter(({ measurement }) => measurement === name)
   const ratio = peer === undefined ? undefined : isCost === true ? peer / value : value / peer
-  const target = own.map(mark => `${mark.at === 'least' ? '>=' : '<='} ${mark.value}${mark.of === 'ratio' ? 'x' : ''}`).join(', ')
-  const verdicts = own.flatMap(mark => {
-    const held = mark.of === 'ratio' ? ratio : value
-    return held === undefined ? [] : [mark.at === 'least' ? held >= mark.value : held <= mark.value]
+  const target = applicable.map(goal => `${goal.at === 'least' ? '>=' : '<='} ${goal.value}${goal.of === 'ratio' ? 'x' : ''}`).join(', ')
+  const verdicts = applicable.flatMap(goal => {
+    const actual = goal.of === 'ratio' ? ratio : value
+    return actual === undefined ? [] : [goal.at === 'least' ? actual >= goal.value : actual <= goal.value]
   })
   const reached = verdicts.length === 0 ? undefined : verdicts.every(Boolean)
   return { name, unit, ours: value, peer, ratio, target, reached, ...(also === undefined ? {} : { also }) }
 }
 
-type Side = (round: number) => Promise<readonly Figure[]>
+type MeasureRound = (round: number) => Promise<readonly Measurement[]>
 
 /** Measures both sides alternately. Each value is the median over the rounds that reported it. */
-export async function inRounds(rounds: number, ours: Side, theirs: Side = async () => []): Promise<Figure[]> {
-  const [own, peers]: [Figure[], Figure[]] = [[], []]
+export async function measureInRounds(rounds: number, ours: MeasureRound, theirs: MeasureRound = async () => []): Promise<Measurement[]> {
+  const [ourMeasurements, peers]: [Measurement[], Measurement[]] = [[], []]
   for (let round = 0; round < rounds; round++) {
-    const figures = await inTurn([ours, theirs], round, side => side(round))
-    own.push(...figures[0])
-    peers.push(...figures[1])
+    const measurements = await runAlternating([ours, theirs], round, side => side(round))
+    ourMeasurements.push(...measurements[0])
+    peers.push(...measurements[1])
   }
-  return [...new Set(own.map(({ name }) => name))].map(name => {
-    const [figure, peer] = [own, peers].map(all => medianOf(all.filter(one => one.name === name))) as [Figure, Figure | undefined]
-    if (peer === undefined) return figure
+  return [...new Set(ourMeasurements.map(({ name }) => name))].map(name => {
+    const [measurement, peer] = [ourMeasurements, peers].map(all => medianOf(all.filter(item => item.name === name))) as [
+      Measurement,
+      Measurement | undefined
+    ]
+    if (peer === undefined) return measurement
     const peerCpuUs = peer.also?.cpuUs
-    return { ...figure, peer: peer.value, also: { ...figure.also, ...(peerCpuUs === undefined ? {} : { peerCpuUs }) } }
+    return { ...measurement, peer: peer.value, also: { ...measurement.also, ...(peerCpuUs === undefined ? {} : { peerCpuUs }) } }
   })
 }
 
-function medianOf(figures: readonly Figure[]): Figure | undefined {
-  const [first] = figures
-  const names = new Set(figures.flatMap(({ also = {} }) => Object.keys(also)))
-  const also = Object.fromEntries([...names].map(name => [name, median(figures.flatMap(one => one.also?.[name] ?? []))]))
-  return first && { ...first, value: median(figures.map(({ value }) => value)), also }
+function medianOf(measurements: readonly Measurement[]): Measurement | undefined {
+  const [first] = measurements
+  const names = new Set(measurements.flatMap(({ also = {} }) => Object.keys(also)))
+  const also = Object.fromEntries([...names].map(name => [name, median(measurements.flatMap(item => item.also?.[name] ?? []))]))
+  return first && { ...first, value: median(measurements.map(({ value }) => value)), also }
 }

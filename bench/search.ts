@@ -9,16 +9,16 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { SeedPool } from '../lib/runtime/threads/seed-pool.js'
-import { searchAny } from '../lib/seed-search/index.js'
-import { guidedRunsPerSeed, guidedSearch, seedPoolUrl, stagedRunner, systemSeedsUrlOf } from '../lib/simulation/node/index.js'
+import { searchSeeds } from '../lib/seed-search/index.js'
+import { guidedRunsPerSeedDefault, guidedSearch, seedPoolUrl, stagedRunner, systemSeedModuleUrlOf } from '../lib/simulation/node/index.js'
 import { type LoadedSystem, loadSystem } from '../lib/user-actors/index.js'
 import { compile, importCompiled } from '../lib/user-actors/node/index.js'
-import { boundsOf } from '../lib/user-actors/search/index.js'
+import { computeSearchBounds } from '../lib/user-actors/search/index.js'
 import { median } from './measure.js'
 import { bugs } from './protocols/index.js'
-import type { Figure, Scenario } from './scenario.js'
+import type { Measurement, Scenario } from './scenario.js'
 
-interface Subject {
+interface SystemUnderTest {
   readonly pool: SeedPool
   readonly module: string
   readonly system: LoadedSystem
@@ -27,38 +27,38 @@ interface Subject {
 const trials = 10
 const seedsDefault = 1_000
 const limitS = 60
-const peerS = 30
+const unguidedLimitS = 30
 const sources = fileURLToPath(new URL('../../bench/protocols', import.meta.url))
 const nameOf = ({ protocol, bug }: (typeof bugs)[number]): string => `${protocol} ${bug}`
-const sinceS = (startedMs: number): number => (performance.now() - startedMs) / 1000
+const secondsSince = (startedMs: number): number => (performance.now() - startedMs) / 1000
 
 export const search: Scenario = {
   name: 'search',
-  what: `the median time to find each planted bug from ${trials} starting seeds; the peer is seeds alone`,
-  marks: [
-    ...bugs.map(bug => ({ figure: nameOf(bug), at: 'most', value: limitS }) as const),
-    ...[...new Set(bugs.map(({ protocol }) => protocol))].map(name => ({ figure: `${name} twin`, at: 'most', value: 0 }) as const)
+  description: `the median time to find each planted bug from ${trials} starting seeds; the peer is seeds alone`,
+  targets: [
+    ...bugs.map(bug => ({ measurement: nameOf(bug), at: 'most', value: limitS }) as const),
+    ...[...new Set(bugs.map(({ protocol }) => protocol))].map(name => ({ measurement: `${name} twin`, at: 'most', value: 0 }) as const)
   ],
   async run({ long }) {
     const chosen = bugs.filter(bug => nameOf(bug).includes(process.env.ONLY ?? ''))
-    const figures: Figure[] = []
+    const measurements: Measurement[] = []
     for (const protocol of new Set(chosen.map(({ protocol }) => protocol))) {
-      const own: Figure[] = []
-      for (const bug of chosen.filter(one => one.protocol === protocol))
-        own.push(await withSubject(protocol, bug.bug, subject => measure(subject, nameOf(bug), long)))
-      const forS = 10 * (long ? limitS : Math.max(1, ...own.map(({ value }) => value).filter(Number.isFinite)))
-      const failures = await withSubject(protocol, undefined, subject => twinFailures(subject, forS))
-      figures.push(...own, { name: `${protocol} twin`, unit: `failures in ${Math.round(forS)} s`, value: failures })
-      console.error(`${protocol} twin: ${failures} failures in ${Math.round(forS)} s`)
+      const bugMeasurements: Measurement[] = []
+      for (const bug of chosen.filter(entry => entry.protocol === protocol))
+        bugMeasurements.push(await withSubject(protocol, bug.bug, subject => measure(subject, nameOf(bug), long)))
+      const durationS = 10 * (long ? limitS : Math.max(1, ...bugMeasurements.map(({ value }) => value).filter(Number.isFinite)))
+      const failures = await withSubject(protocol, undefined, subject => countFalsePositives(subject, durationS))
+      measurements.push(...bugMeasurements, { name: `${protocol} twin`, unit: `failures in ${Math.round(durationS)} s`, value: failures })
+      console.error(`${protocol} twin: ${failures} failures in ${Math.round(durationS)} s`)
     }
-    return figures
+    return measurements
   }
 }
 
 async function withSubject<Result>(
   protocol: string,
   bug: string | undefined,
-  work: (subject: Subject) => Promise<Result>
+  work: (subject: SystemUnderTest) => Promise<Result>
 ): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), 'kabuki-search-'))
   const pool = new SeedPool({ worker: seedPoolUrl })
@@ -66,7 +66,7 @@ async function withSubject<Result>(
     const [file, source] = [join(folder, 'system.ts'), JSON.stringify(relative(folder, join(sources, `${protocol}.js`)))]
     writeFileSync(file, `import { systemOf } from ${source}\nexport default systemOf(${JSON.stringify(bug)})\n`)
     const text = compile(file)
-    return await work({ pool, module: systemSeedsUrlOf(text), system: loadSystem(await importCompiled(text)) })
+    return await work({ pool, module: systemSeedModuleUrlOf(text), system: loadSystem(await importCompiled(text)) })
   } finally {
     await pool.close()
     rmSync(folder, { recursive: true })
@@ -74,60 +74,67 @@ async function withSubject<Result>(
 }
 
 /** Stops after two trials have missed the bug, because the target can no longer be met. With `--long`, all trials run. */
-async function measure(subject: Subject, name: string, long: boolean): Promise<Figure> {
+async function measure(subject: SystemUnderTest, name: string, long: boolean): Promise<Measurement> {
   const timesS: number[] = []
   const misses = (): number => timesS.filter(seconds => seconds > limitS).length
   while (timesS.length < trials && (long || misses() < 2)) timesS.push(await timeToFindS(subject, 1 + timesS.length * seedsDefault, limitS))
-  const peer = await peerMedianS(subject)
+  const peer = await unguidedMedianS(subject)
   console.error(`${name}: ${timesS.map(seconds => seconds.toFixed(1)).join(' ')}; seeds alone: ${peer?.toFixed(1) ?? 'none'}`)
-  const also = { found: timesS.length - misses(), trials: timesS.length, ...(peer === undefined && { peerMissedS: peerS }) }
-  return { name, unit: 's', value: median(timesS), isCost: true, also, ...(peer !== undefined && { peer }) }
+  const details = { found: timesS.length - misses(), trials: timesS.length, ...(peer === undefined && { peerMissedS: unguidedLimitS }) }
+  return { name, unit: 's', value: median(timesS), isCost: true, also: details, ...(peer !== undefined && { peer }) }
 }
 
 /** Resolves to infinity if no run fails. */
-async function timeToFindS({ pool, module, system }: Subject, seed: number, secondsMax: number): Promise<number> {
+async function timeToFindS({ pool, module, system }: SystemUnderTest, seed: number, secondsMax: number): Promise<number> {
   const startedMs = performance.now()
   let foundS = Number.POSITIVE_INFINITY
-  const isStopped = (): boolean => Number.isFinite(foundS) || sinceS(startedMs) > secondsMax
+  const isStopped = (): boolean => Number.isFinite(foundS) || secondsSince(startedMs) > secondsMax
   const runner = stagedRunner(pool, async () => {
-    const setting = { pool, module, options: {}, bounds: boundsOf(system, seed, {}), ran: new Set<string>(), isStopped }
-    if ((await guidedSearch(setting, guidedRunsPerSeed * seedsDefault)).failing !== undefined) foundS = sinceS(startedMs)
+    const setting = {
+      pool,
+      module,
+      options: {},
+      bounds: computeSearchBounds(system, seed, {}),
+      coveredHandlers: new Set<string>(),
+      isStopped
+    }
+    if ((await guidedSearch(setting, guidedRunsPerSeedDefault * seedsDefault)).failing !== undefined) foundS = secondsSince(startedMs)
   })
-  const tell = ({ failing }: { readonly failing: number }): void => {
-    if (failing > 0) foundS = Math.min(foundS, sinceS(startedMs))
+  const onProgress = ({ failing }: { readonly failing: number }): void => {
+    if (failing > 0) foundS = Math.min(foundS, secondsSince(startedMs))
   }
-  await searchAny(runner, () => module, [lotOf(seed, seedsDefault)], tell, isStopped)
+  await searchSeeds(runner, () => module, [seedBatch(seed, seedsDefault)], onProgress, isStopped)
   return foundS
 }
 
 /** Seeds are independent, so the median time to the first failure follows from the rate of failures. */
-async function peerMedianS({ pool, module }: Subject): Promise<number | undefined> {
+async function unguidedMedianS({ pool, module }: SystemUnderTest): Promise<number | undefined> {
   const startedMs = performance.now()
   let failures = 0
-  const tell = ({ failing }: { readonly failing: number }): void => {
+  const onProgress = ({ failing }: { readonly failing: number }): void => {
     failures = failing
   }
-  await searchAny(
+  await searchSeeds(
     pool,
     () => module,
-    [lotOf(1, 20_000)],
-    tell,
-    () => failures >= trials || sinceS(startedMs) > peerS
+    [seedBatch(1, 20_000)],
+    onProgress,
+    () => failures >= trials || secondsSince(startedMs) > unguidedLimitS
   )
-  return failures === 0 ? undefined : (Math.LN2 * sinceS(startedMs)) / failures
+  return failures === 0 ? undefined : (Math.LN2 * secondsSince(startedMs)) / failures
 }
 
-async function twinFailures(subject: Subject, forS: number): Promise<number> {
+async function countFalsePositives(subject: SystemUnderTest, durationS: number): Promise<number> {
   const startedMs = performance.now()
   let failures = 0
-  for (let seed = 1; sinceS(startedMs) < forS; seed += seedsDefault)
-    if (Number.isFinite(await timeToFindS(subject, seed, forS - sinceS(startedMs)))) failures++
+  for (let seed = 1; secondsSince(startedMs) < durationS; seed += seedsDefault)
+    if (Number.isFinite(await timeToFindS(subject, seed, durationS - secondsSince(startedMs)))) failures++
   return failures
 }
 
-const lotOf = (first: number, count: number) => ({
+const seedBatch = (first: number, count: number) => ({
   workload: 'system',
-  seeds: Array.from({ length: count }, (_, at) => first + at),
+  seeds: Array.from({ length: count }, (_, index) => first + index),
   twice: 0,
   options: {}
 })

@@ -2,27 +2,27 @@
 // without faults, including their recording and checking, in the same kind of pool thread that the command uses.
 
 import { SeedPool } from '../lib/runtime/threads/seed-pool.js'
-import { seedsUrlOf } from '../lib/simulation/node/index.js'
+import { seedModuleUrlOf } from '../lib/simulation/node/index.js'
 import {
-  type ClusterRunPlan,
-  type SeedAnswer,
-  type SeedOrder,
-  type StorePlan,
+  type ClusterRunConfig,
+  type SeedRequest,
+  type SeedResponse,
+  type StoreRunConfig,
   type WorkloadName,
   workloads
 } from '../lib/workloads/index.js'
 import { median } from './measure.js'
-import type { Figure, Scenario } from './scenario.js'
+import type { Measurement, Scenario } from './scenario.js'
 
 const rounds = 7 // Each round has its own seed, because seeds generate different work.
 const repeats = 2 // The fastest repeat counts. Other processes can slow a run down through shared CPU caches, but never speed it up.
 /** In a real search, V8 has long since optimized the code. That takes about ten runs, and the first runs at a third of full speed. */
 const warmUps = 12
-const storeForMs = 60_000
-const clusterForMs = 60_000
+const storeDurationMs = 60_000
+const clusterDurationMs = 60_000
 
 /** The requested rate is slightly above the intended rate, because clients wait for a response between requests. */
-const storePlan: Partial<StorePlan> = {
+const storePlan: Partial<StoreRunConfig> = {
   members: ['control-0/store', 'control-1/store', 'control-2/store'],
   clients: 8,
   readers: 0,
@@ -37,7 +37,7 @@ const storePlan: Partial<StorePlan> = {
  * Runs six Deployments of five pods, which change occasionally. Most writes go to config maps. The stores use their
  * production limits.
  */
-const clusterPlan: Partial<ClusterRunPlan> = {
+const clusterPlan: Partial<ClusterRunConfig> = {
   users: 6,
   deploymentsMax: 1,
   replicasMin: 5,
@@ -48,7 +48,7 @@ const clusterPlan: Partial<ClusterRunPlan> = {
   syncUs: 500,
   args: {}
 }
-const shape: Partial<ClusterRunPlan['shape']> = {
+const clusterConfig: Partial<ClusterRunConfig['shape']> = {
   nodes: 3,
   stores: 3,
   apiservers: 1,
@@ -61,60 +61,71 @@ const shape: Partial<ClusterRunPlan['shape']> = {
 
 interface Round {
   readonly ratio: number
-  readonly answer: SeedAnswer
-  readonly events: number
+  readonly seedResult: SeedResponse
+  readonly eventsPerSecond: number
 }
 
-async function roundsOf(workload: WorkloadName, forMs: number, plan: object): Promise<Round[]> {
-  const module = seedsUrlOf(workloads[workload].cast)
-  const order: SeedOrder = { workload, options: { forMs, faults: [], plan } }
+async function runRounds(workload: WorkloadName, durationMs: number, plan: object): Promise<Round[]> {
+  const module = seedModuleUrlOf(workloads[workload].scope)
+  const request: SeedRequest = { workload, options: { forMs: durationMs, faults: [], plan } }
   const pool = new SeedPool({ threads: 1 })
-  const one = async (seed: number): Promise<Round> => {
+  const runSeed = async (seed: number): Promise<Round> => {
     const before = process.cpuUsage()
-    const answer = await pool.run<SeedAnswer>({ module, seed, order })
+    const seedResult = await pool.run<SeedResponse>({ module, seed, order: request })
     const { user, system } = process.cpuUsage(before)
     const seconds = (user + system) / 1e6 // This is the CPU time of all threads.
-    if (answer.violations.length > 0) throw new Error(`seed ${seed} breaks a promise: ${answer.violations[0]?.guarantee}`)
-    return { answer, ratio: answer.virtualMs / 1e3 / seconds, events: answer.envelopes / seconds }
+    if (seedResult.violations.length > 0) throw new Error(`seed ${seed} breaks a promise: ${seedResult.violations[0]?.guarantee}`)
+    return { seedResult, ratio: seedResult.virtualMs / 1e3 / seconds, eventsPerSecond: seedResult.envelopes / seconds }
   }
-  const done: Round[] = []
-  for (let seed = 1; seed <= warmUps; seed++) await one(seed)
+  const results: Round[] = []
+  for (let seed = 1; seed <= warmUps; seed++) await runSeed(seed)
   for (let seed = warmUps + 1; seed <= warmUps + rounds; seed++) {
-    let best = await one(seed)
-    for (let again = 1; again < repeats; again++) {
-      const round = await one(seed)
+    let best = await runSeed(seed)
+    for (let repeat = 1; repeat < repeats; repeat++) {
+      const round = await runSeed(seed)
       if (round.ratio > best.ratio) best = round
     }
-    done.push(best)
+    results.push(best)
   }
   await pool.close()
-  return done
+  return results
 }
 
-const figureOf = (name: string, all: readonly Round[], also: (answer: SeedAnswer, seconds: number) => Record<string, number>): Figure => {
-  const { answer } = all.at(-1) as Round
-  return { name, unit: ': 1', value: median(all.map(({ ratio }) => ratio)), also: also(answer, answer.virtualMs / 1e3) }
+const toMeasurement = (
+  name: string,
+  all: readonly Round[],
+  detailsOf: (seedResult: SeedResponse, seconds: number) => Record<string, number>
+): Measurement => {
+  const { seedResult } = all.at(-1) as Round
+  return { name, unit: ': 1', value: median(all.map(({ ratio }) => ratio)), also: detailsOf(seedResult, seedResult.virtualMs / 1e3) }
 }
 
 export const simulator: Scenario = {
   name: 'simulator',
-  what: 'virtual time to processor time, one core: kv at 200 operations, a whole cluster at 20 writes a virtual second and 30 pods',
-  marks: [
-    { figure: 'kv', at: 'least', value: 100 },
-    { figure: 'whole cluster', at: 'least', value: 30 }
+  description: 'virtual time to processor time, one core: kv at 200 operations, a whole cluster at 20 writes a virtual second and 30 pods',
+  targets: [
+    { measurement: 'kv', at: 'least', value: 100 },
+    { measurement: 'whole cluster', at: 'least', value: 30 }
   ],
   async run() {
-    const kv = await roundsOf('kv', storeForMs, storePlan)
-    const cluster = await roundsOf('kubernetes', clusterForMs, { ...clusterPlan, shape })
+    const kv = await runRounds('kv', storeDurationMs, storePlan)
+    const cluster = await runRounds('kubernetes', clusterDurationMs, { ...clusterPlan, shape: clusterConfig })
     return [
-      figureOf('kv', kv, answer => ({ operationsPerVirtualSecond: answer.operations / (storeForMs / 1e3), members: answer.members })),
-      { name: 'events of kv', unit: 'per s of processor', value: median(kv.map(({ events }) => events)) },
-      figureOf('whole cluster', cluster, (answer, seconds) => ({
-        userWritesPerVirtualSecond: answer.acknowledged / seconds,
-        storeWritesPerVirtualSecond: answer.revisionLast / seconds,
-        pods: answer.podsMax
+      toMeasurement('kv', kv, seedResult => ({
+        operationsPerVirtualSecond: seedResult.operations / (storeDurationMs / 1e3),
+        members: seedResult.members
       })),
-      { name: 'events of a whole cluster', unit: 'per s of processor', value: median(cluster.map(({ events }) => events)) }
+      { name: 'events of kv', unit: 'per s of processor', value: median(kv.map(({ eventsPerSecond }) => eventsPerSecond)) },
+      toMeasurement('whole cluster', cluster, (seedResult, seconds) => ({
+        userWritesPerVirtualSecond: seedResult.acknowledged / seconds,
+        storeWritesPerVirtualSecond: seedResult.revisionLast / seconds,
+        pods: seedResult.podsMax
+      })),
+      {
+        name: 'events of a whole cluster',
+        unit: 'per s of processor',
+        value: median(cluster.map(({ eventsPerSecond }) => eventsPerSecond))
+      }
     ]
   }
 }

@@ -15,19 +15,19 @@ export interface StoreLoadArgs {
 }
 
 export interface LoadProtocol {
-  measure(phase: Phase): PhaseRate
+  measure(phase: LoadPhase): PhaseRate
   /** Measures how fast puts are delivered to the given number of watchers on one member. */
-  watched(run: { readonly watchers: number; readonly puts: number; readonly inFlight: number }): WatchedRate
-  leader(): Lead
+  watched(run: { readonly watchers: number; readonly puts: number; readonly inFlight: number }): WatchRate
+  leader(): LeaderInfo
   /** Replies once a member other than the lost leader has acknowledged a write. */
-  writtenWithout(lost: Lead): void
+  writtenWithout(lost: LeaderInfo): void
 }
 
-export interface Lead {
+export interface LeaderInfo {
   readonly leader: string
 }
 
-export interface Phase {
+export interface LoadPhase {
   readonly op: 'put' | 'read' | 'serializable'
   readonly inFlight: number
   readonly forMs: number
@@ -42,7 +42,7 @@ export interface PhaseRate {
   readonly answered: number
 }
 
-export interface WatchedRate {
+export interface WatchRate {
   readonly deliveriesPerSecond: number
   readonly delivered: number
 }
@@ -70,13 +70,13 @@ const load: Actor<LoadProtocol, StoreLoadArgs, StoreLoadArgs> = {
       return yield* measure(ctx, yield* findLeader(members), phase)
     },
     *watched(ctx, { members }, run) {
-      return yield* watched(ctx, yield* findLeader(members), run)
+      return yield* measureWatches(ctx, yield* findLeader(members), run)
     },
     *leader(_ctx, { members }) {
       return { leader: yield* findLeader(members) }
     },
     *writtenWithout(_ctx, { members }, { leader }) {
-      yield* writeAtAny(members.filter(member => member !== leader))
+      yield* writeToAnyMember(members.filter(member => member !== leader))
     }
   }
 }
@@ -93,23 +93,23 @@ function* findLeader(members: readonly string[]): Flow<StoreRef> {
 }
 
 /** Tries the members in turn until one accepts a write. The timeout is short, as for a client that wants to fail over quickly. */
-function* writeAtAny(members: readonly string[]): Flow<void> {
+function* writeToAnyMember(members: readonly string[]): Flow<void> {
   for (let tries = 0; ; tries++) {
     const store = members[tries % members.length] as string as StoreRef
-    const answer = yield* ask(store, attemptTimeoutMs, 'txn', put(keyOf(tries)))
-    if (answer.ok) return
+    const reply = yield* ask(store, attemptTimeoutMs, 'txn', put(keyOf(tries)))
+    if (reply.ok) return
     yield* sleep('real', attemptPauseMs)
   }
 }
 
 const put = (key: string) => ({ compares: [], success: [{ type: 'put' as const, key, value }], failure: [] })
 
-function one(store: StoreRef, op: Phase['op'], number: number): Flow<Outcome<unknown>> {
+function runOperation(store: StoreRef, op: LoadPhase['op'], number: number): Flow<Outcome<unknown>> {
   if (op === 'put') return ask(store, askTimeoutMs, 'txn', put(keyOf(number)))
   return ask(store, askTimeoutMs, 'range', { key: keyOf(number), ...(op === 'serializable' ? { serializable: true } : {}) })
 }
 
-function* measure(ctx: LoadContext, store: StoreRef, { op, inFlight, forMs }: Phase): Flow<PhaseRate> {
+function* measure(ctx: LoadContext, store: StoreRef, { op, inFlight, forMs }: LoadPhase): Flow<PhaseRate> {
   const startMs = ctx.nowMs + warmUpMs
   const endMs = startMs + forMs
   const latencies: number[] = []
@@ -117,39 +117,39 @@ function* measure(ctx: LoadContext, store: StoreRef, { op, inFlight, forMs }: Ph
   let done = 0
   let failed = 0
   let running = inFlight
-  const lane = function* (): Flow<void> {
+  const runWorker = function* (): Flow<void> {
     for (let nowMs = ctx.nowMs; nowMs < endMs; ) {
       const number = next++
-      const askedMs = nowMs
-      const answer = yield* one(store, op, number)
+      const sentMs = nowMs
+      const reply = yield* runOperation(store, op, number)
       nowMs = ctx.nowMs
-      if (!answer.ok) failed++
+      if (!reply.ok) failed++
       else if (nowMs >= startMs && nowMs < endMs) {
         done++
-        if (inFlight === 1 || number % sampleEvery === 0) latencies.push(nowMs - askedMs)
+        if (inFlight === 1 || number % sampleEvery === 0) latencies.push(nowMs - sentMs)
       }
     }
     running--
   }
-  for (let each = 0; each < inFlight; each++) ctx.run(lane())
+  for (let index = 0; index < inFlight; index++) ctx.run(runWorker())
   while (running > 0) yield* sleep('real', pollMs)
   return { perSecond: (done / forMs) * 1000, p50Ms: quantile(latencies, 0.5), p99Ms: quantile(latencies, 0.99), failed, answered: next }
 }
 
-function* watched(
+function* measureWatches(
   ctx: LoadContext,
   store: StoreRef,
   { watchers, puts, inFlight }: { readonly watchers: number; readonly puts: number; readonly inFlight: number }
-): Flow<WatchedRate> {
+): Flow<WatchRate> {
   const counts = { delivered: 0, closing: false }
   const startRevision = (yield* revisionOf(store)) + 1
-  for (let each = 0; each < watchers; each++) ctx.run(watcher(store, startRevision, counts))
+  for (let index = 0; index < watchers; index++) ctx.run(watcher(store, startRevision, counts))
   const startMs = ctx.nowMs
   let next = 0
-  const lane = function* (): Flow<void> {
+  const runWorker = function* (): Flow<void> {
     while (next < puts) yield* ask(store, askTimeoutMs, 'txn', put(watchedKeyOf(next++)))
   }
-  for (let each = 0; each < inFlight; each++) ctx.run(lane())
+  for (let index = 0; index < inFlight; index++) ctx.run(runWorker())
   while (counts.delivered < watchers * puts && ctx.nowMs < startMs + watchedTimeoutMs) yield* sleep('real', 1)
   const tookMs = ctx.nowMs - startMs
   counts.closing = true
@@ -158,8 +158,8 @@ function* watched(
 }
 
 function* revisionOf(store: StoreRef): Flow<number> {
-  const answer = yield* ask(store, askTimeoutMs, 'revision')
-  return answer.ok ? answer.value.revision : 0
+  const reply = yield* ask(store, askTimeoutMs, 'revision')
+  return reply.ok ? reply.value.revision : 0
 }
 
 /** Counts watch events until the final put of the run wakes the watcher and it sees `closing`. */
@@ -167,16 +167,16 @@ function* watcher(store: StoreRef, startRevision: number, counts: { delivered: n
   const opened = yield* open(store, askTimeoutMs, 'watch', { ...watchedRange, startRevision }, watchWindow)
   if (!opened.ok) return
   for (;;) {
-    const got = yield* opened.value.next(watchedTimeoutMs)
-    if (got.kind !== 'items') return
+    const received = yield* opened.value.next(watchedTimeoutMs)
+    if (received.kind !== 'items') return
     if (counts.closing) return opened.value.close()
-    for (const { events } of got.items) counts.delivered += events.length
+    for (const { events } of received.items) counts.delivered += events.length
   }
 }
 
 export async function loadActor(name: string): Promise<AnyActor> {
   if (name === 'load') return load as unknown as AnyActor
-  const product: { load(actor: string): Promise<AnyActor> } = await import(new URL('../bundle/roster.js', import.meta.url).href)
-  return product.load(name)
+  const productCatalog: { load(actor: string): Promise<AnyActor> } = await import(new URL('../bundle/roster.js', import.meta.url).href)
+  return productCatalog.load(name)
 }
 export { loadActor as load }

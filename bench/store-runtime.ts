@@ -8,8 +8,8 @@ import { Chaos } from '../lib/faults/threads/index.js'
 import { machineOf, type Ref } from '../lib/runtime/actor/index.js'
 import type { LoadProtocol, StoreLoadArgs } from './store-load.js'
 
-export const members = ['control-0/store', 'control-1/store', 'control-2/store']
-export const loader = 'client-0/load' as string as Ref<LoadProtocol>
+export const storeMembers = ['control-0/store', 'control-1/store', 'control-2/store']
+export const loadGenerator = 'client-0/load' as string as Ref<LoadProtocol>
 
 export interface StoreRuntime {
   readonly runtime: ClusterRuntime
@@ -30,16 +30,16 @@ export async function startStore(): Promise<StoreRuntime> {
     fs.rmSync(dataDir, { recursive: true, force: true })
   }
   try {
-    for (const member of members) await startMember(runtime, member)
-    const args: StoreLoadArgs = { members }
-    await runtime.startActor(loader, 'load', args, loader)
+    for (const member of storeMembers) await startMember(runtime, member)
+    const args: StoreLoadArgs = { members: storeMembers }
+    await runtime.startActor(loadGenerator, 'load', args, loadGenerator)
   } catch (error) {
     await stop()
     throw error
   }
   const chaos = new Chaos({
     runtime,
-    machines: [...members.map(machineOf), machineOf(loader)],
+    machines: [...storeMembers.map(machineOf), machineOf(loadGenerator)],
     supervisorOf: machine => `root/${machine}`,
     components: []
   })
@@ -47,4 +47,4 @@ export async function startStore(): Promise<StoreRuntime> {
 }
 
 export const startMember = (runtime: ClusterRuntime, member: string): Promise<void> =>
-  runtime.startActor(member, 'store', { clusterId: 'bench', members, leaseReads: true }, member)
+  runtime.startActor(member, 'store', { clusterId: 'bench', members: storeMembers, leaseReads: true }, member)

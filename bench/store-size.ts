@@ -13,32 +13,32 @@ import { Journal, syncedBytes } from '../lib/runtime/threads/index.js'
 import { createRestoredMember, encodeSnapshot, type StoreMemberProtocol } from '../lib/store/member/index.js'
 import { CommandWriter, Mvcc } from '../lib/store/mvcc/index.js'
 import { type WalEntry, WalWriter } from '../lib/store/wal/index.js'
-import type { Figure, Scenario } from './scenario.js'
+import type { Measurement, Scenario } from './scenario.js'
 
 const clusterId = 'bench'
 const member = 'control-0/store' as string as Ref<StoreMemberProtocol>
 const logBytes = 1 << 30
 /** The store takes snapshots at this interval. Here the older segments are kept, as if deleting them had failed. */
-const markEveryBytes = 32 << 20
+const snapshotEveryBytes = 32 << 20
 const putsPerEntry = 64
 const entriesPerSave = 64
 const valueBytes = 256
 const hotKeys = 10_000
-const keysMany = 1_000_000
+const largeKeyCount = 1_000_000
 const appendBytes = 16 << 10
 const appends = 2000
-const partBytes = 1 << 20
+const chunkBytes = 1 << 20
 const startTimeoutMs = 120_000
 const askTimeoutMs = 1000
 
 export const storeSize: Scenario = {
   name: 'store-size',
-  what: `a member that begins over 1 GiB of log, and over ${keysMany} keys of ${valueBytes} bytes`,
-  marks: [{ figure: 'start over 1 GiB of log', at: 'most', value: 10 }],
-  run: async () => [await startOverLog(), ...(await startOverKeys()), zeroFilling()]
+  description: `a member that begins over 1 GiB of log, and over ${largeKeyCount} keys of ${valueBytes} bytes`,
+  targets: [{ measurement: 'start over 1 GiB of log', at: 'most', value: 10 }],
+  run: async () => [await measureStartWithLongLog(), ...(await measureStartWithManyKeys()), measureZeroFilling()]
 }
 
-async function inDirectory<T>(body: (dataDir: string) => Promise<T>): Promise<T> {
+async function withTempDirectory<T>(body: (dataDir: string) => Promise<T>): Promise<T> {
   const dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
   try {
     return await body(dataDir)
@@ -53,20 +53,20 @@ function writeFile(journal: Journal, name: string, pieces: Iterable<Uint8Array>)
   journal.beginFile(name)
   let offset = 0
   for (const piece of pieces) {
-    for (let at = 0; at < piece.length; at += partBytes) {
-      const part = piece.subarray(at, at + partBytes)
-      journal.appendFile(name, offset, part)
-      offset += part.length
+    for (let at = 0; at < piece.length; at += chunkBytes) {
+      const chunk = piece.subarray(at, at + chunkBytes)
+      journal.appendFile(name, offset, chunk)
+      offset += chunk.length
     }
   }
   journal.commitFile(name, offset)
   return offset
 }
 
-const startOverLog = (): Promise<Figure> =>
-  inDirectory(async dataDir => {
+const measureStartWithLongLog = (): Promise<Measurement> =>
+  withTempDirectory(async dataDir => {
     writeLog(journalOf(dataDir))
-    const { seconds, cpuSeconds } = await secondsToBegin(dataDir)
+    const { seconds, cpuSeconds } = await measureStartup(dataDir)
     return { name: 'start over 1 GiB of log', unit: 's', value: seconds, also: { cpuSeconds } }
   })
 
@@ -76,7 +76,7 @@ function writeLog(journal: Journal): void {
   const state = new Mvcc()
   const entries: WalEntry[] = []
   let written = 0
-  let unmarked = 0
+  let bytesSinceSnapshot = 0
   for (let index = 1, key = 0; written < logBytes; index++) {
     for (let i = 0; i < putsPerEntry; i++, key++) {
       const value = new Uint8Array(valueBytes).fill(key)
@@ -90,29 +90,29 @@ function writeLog(journal: Journal): void {
     const save = wal.encode({ entries: entries.splice(0), hardState: { term: 1, vote: null, commit: index } })
     journal.append(save.bytes, save.sequence)
     written += save.bytes.length
-    unmarked += save.bytes.length
-    if (unmarked < markEveryBytes) continue
-    unmarked = 0
+    bytesSinceSnapshot += save.bytes.length
+    if (bytesSinceSnapshot < snapshotEveryBytes) continue
+    bytesSinceSnapshot = 0
     const fileName = `snapshot-${String(index).padStart(16, '0')}`
     const membership = { voters: [member], learners: [], removed: [] }
     writeFile(journal, fileName, encodeSnapshot({ clusterId, index, term: 1, membership }, state))
-    const mark = wal.encode({ snapshot: { index, term: 1, fileName } })
-    journal.append(mark.bytes, mark.sequence)
+    const snapshotRecord = wal.encode({ snapshot: { index, term: 1, fileName } })
+    journal.append(snapshotRecord.bytes, snapshotRecord.sequence)
   }
   journal.close()
 }
 
-function collect(): void {
+function collectGarbage(): void {
   setFlagsFromString('--expose-gc')
   ;(runInNewContext('gc') as () => void)()
 }
 
-const startOverKeys = (): Promise<Figure[]> =>
-  inDirectory(async dataDir => {
-    collect()
+const measureStartWithManyKeys = (): Promise<Measurement[]> =>
+  withTempDirectory(async dataDir => {
+    collectGarbage()
     const before = process.memoryUsage()
     const state = new Mvcc()
-    for (let i = 0; i < keysMany; i++) {
+    for (let i = 0; i < largeKeyCount; i++) {
       const value = new Uint8Array(valueBytes).fill(i)
       state.apply({
         type: 'txn',
@@ -122,7 +122,7 @@ const startOverKeys = (): Promise<Figure[]> =>
       })
     }
     state.apply({ type: 'compact', revision: state.revision })
-    collect()
+    collectGarbage()
     const after = process.memoryUsage()
     const bytes = after.heapUsed + after.arrayBuffers - before.heapUsed - before.arrayBuffers
     const { pieces, fileName, log } = createRestoredMember(clusterId, [member], member, state)
@@ -130,15 +130,15 @@ const startOverKeys = (): Promise<Figure[]> =>
     const fileBytes = writeFile(journal, fileName, pieces)
     journal.append(log.bytes, log.sequence)
     journal.close()
-    const { seconds, cpuSeconds } = await secondsToBegin(dataDir)
+    const { seconds, cpuSeconds } = await measureStartup(dataDir)
     return [
-      { name: 'memory of a key', unit: 'bytes', value: bytes / keysMany, also: { fileMegabytes: fileBytes / 1e6 } },
-      { name: `start over ${keysMany} keys`, unit: 's', value: seconds, also: { cpuSeconds } }
+      { name: 'memory of a key', unit: 'bytes', value: bytes / largeKeyCount, also: { fileMegabytes: fileBytes / 1e6 } },
+      { name: `start over ${largeKeyCount} keys`, unit: 's', value: seconds, also: { cpuSeconds } }
     ]
   })
 
 /** Measures the time until the member has recovered, become leader and served a read. */
-async function secondsToBegin(dataDir: string): Promise<{ seconds: number; cpuSeconds: number }> {
+async function measureStartup(dataDir: string): Promise<{ seconds: number; cpuSeconds: number }> {
   const bundle = new URL('../bundle/', import.meta.url)
   const runtime = await ClusterRuntime.start({
     dataDir,
@@ -151,9 +151,9 @@ async function secondsToBegin(dataDir: string): Promise<{ seconds: number; cpuSe
     const startedMs = performance.now()
     await runtime.startActor(member, 'store', { clusterId, members: [member] }, member)
     for (;;) {
-      const answer = await runtime.call(member, askTimeoutMs, 'revision')
-      if (answer.ok) break
-      if (performance.now() - startedMs > startTimeoutMs) throw new Error(`it did not begin: ${answer.error.detail}`)
+      const reply = await runtime.call(member, askTimeoutMs, 'revision')
+      if (reply.ok) break
+      if (performance.now() - startedMs > startTimeoutMs) throw new Error(`it did not begin: ${reply.error.detail}`)
     }
     const { user, system } = process.cpuUsage(cpu)
     return { seconds: (performance.now() - startedMs) / 1000, cpuSeconds: (user + system) / 1e6 }
@@ -163,7 +163,7 @@ async function secondsToBegin(dataDir: string): Promise<{ seconds: number; cpuSe
 }
 
 /** Compares the CPU time of a synced append to a zero-filled segment with that of overwriting an existing segment. */
-function zeroFilling(): Figure {
+function measureZeroFilling(): Measurement {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
   try {
     const bytes = new Uint8Array(appendBytes).fill(7)

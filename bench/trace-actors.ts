@@ -9,7 +9,7 @@ export interface WatcherProtocol {
   watch(): void
 }
 
-const lookMs = 150 // The dashboard's server polls at the same interval.
+const pollMs = 150 // The dashboard's server polls at the same interval.
 const recordsMax = 10_000
 const timeoutMs = 5_000
 
@@ -21,13 +21,13 @@ const watcher: Actor<WatcherProtocol, void, null> = {
     watch(ctx) {
       const trace = ctx.port(tracePort)
       ctx.tell(trace, 'watch', { isWatched: true })
-      function* watching(): Flow<void> {
+      function* pollTrace(): Flow<void> {
         for (;;) {
           yield* ask(trace, timeoutMs, 'next', { recordsMax })
-          yield* sleep('real', lookMs)
+          yield* sleep('real', pollMs)
         }
       }
-      ctx.run(watching())
+      ctx.run(pollTrace())
     }
   }
 }

@@ -13,24 +13,24 @@ import { startCluster } from '../lib/testing/index.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { median } from './measure.js'
 import { configMap, createNamespace } from './objects.js'
-import { openingMarks, pageOpening } from './page-opening.js'
-import { processorMs } from './processor.js'
-import type { Figure, Mark, Scenario } from './scenario.js'
+import { measurePlaygroundLoad, playgroundTargets } from './page-opening.js'
+import { processCpuMs } from './processor.js'
+import type { Measurement, PerformanceTarget, Scenario } from './scenario.js'
 import type { WatcherProtocol } from './trace-actors.js'
 import type { DriverProtocol } from './wire-actors.js'
 
-const ways = ['not traced', 'traced', 'watched'] as const
-type Way = (typeof ways)[number]
+const modes = ['not traced', 'traced', 'watched'] as const
+type TraceMode = (typeof modes)[number]
 
 /** One load in one tracing mode. */
 interface Contender {
-  readonly way: Way
+  readonly mode: TraceMode
   /** Runs and measures one turn. */
-  readonly run: () => Promise<Turn>
+  readonly run: () => Promise<TurnResult>
   readonly stop: () => Promise<void>
 }
 
-interface Turn {
+interface TurnResult {
   readonly perSecond: number
   readonly done: number
   readonly cpuMs: number
@@ -46,77 +46,82 @@ const createsMs = 1_000
 const createsInFlight = 32
 const timeoutMs = 60_000
 const settleMs = 1_000
-const pagePort = 21_400
+const dashboardPort = 21_400
 
-const marks: readonly Mark[] = [
-  ...['asks', 'creates'].flatMap((what): Mark[] => [
-    { figure: `${what}, traced`, at: 'least', value: 0.95, of: 'ratio' },
-    { figure: `${what}, watched`, at: 'least', value: 0.9, of: 'ratio' }
+const targets: readonly PerformanceTarget[] = [
+  ...['asks', 'creates'].flatMap((operation): PerformanceTarget[] => [
+    { measurement: `${operation}, traced`, at: 'least', value: 0.95, of: 'ratio' },
+    { measurement: `${operation}, watched`, at: 'least', value: 0.9, of: 'ratio' }
   ]),
-  ...openingMarks
+  ...playgroundTargets
 ]
 
 export const trace: Scenario = {
   name: 'trace',
-  what: `asks between two threads, ${inFlight} in flight, and creates over the API, ${createsInFlight} in flight; peer: the same without traces; the playground in a browser`,
-  marks,
+  description: `asks between two threads, ${inFlight} in flight, and creates over the API, ${createsInFlight} in flight; peer: the same without traces; the playground in a browser`,
+  targets,
   run: async () => [
-    ...(await compared('asks', asking, askWarmUps, askRounds)),
-    ...(await compared('creates', creating, createWarmUps, createRounds)),
-    ...(await pageOpening())
+    ...(await compareModes('asks', startAskContender, askWarmUps, askRounds)),
+    ...(await compareModes('creates', startCreateContender, createWarmUps, createRounds)),
+    ...(await measurePlaygroundLoad())
   ]
 }
 
-async function compared(what: string, start: (way: Way) => Promise<Contender>, warmUps: number, rounds: number): Promise<Figure[]> {
+async function compareModes(
+  operation: string,
+  start: (mode: TraceMode) => Promise<Contender>,
+  warmUps: number,
+  rounds: number
+): Promise<Measurement[]> {
   const contenders: Contender[] = []
   try {
-    for (const way of ways) contenders.push(await start(way))
+    for (const mode of modes) contenders.push(await start(mode))
     await sleep(settleMs)
-    const turns = new Map(ways.map((way): [Way, Turn[]] => [way, []]))
+    const turns = new Map(modes.map((mode): [TraceMode, TurnResult[]] => [mode, []]))
     for (let round = -warmUps; round < rounds; round++) {
-      for (const { way, run } of shuffled(contenders)) {
+      for (const { mode, run } of shuffled(contenders)) {
         const turn = await run()
-        if (round >= 0) turns.get(way)?.push(turn)
+        if (round >= 0) turns.get(mode)?.push(turn)
       }
     }
-    const rateOf = (way: Way): number => median((turns.get(way) ?? []).map(({ perSecond }) => perSecond))
-    const cpuUsOf = (way: Way): number => (sumOf(turns.get(way), 'cpuMs') / sumOf(turns.get(way), 'done')) * 1e3
-    return (['traced', 'watched'] as const).map(way => ({
-      name: `${what}, ${way}`,
+    const rateOf = (mode: TraceMode): number => median((turns.get(mode) ?? []).map(({ perSecond }) => perSecond))
+    const cpuUsOf = (mode: TraceMode): number => (sumOf(turns.get(mode), 'cpuMs') / sumOf(turns.get(mode), 'done')) * 1e3
+    return (['traced', 'watched'] as const).map(mode => ({
+      name: `${operation}, ${mode}`,
       unit: 'per s',
-      value: rateOf(way),
+      value: rateOf(mode),
       peer: rateOf('not traced'),
-      also: { cpuUs: cpuUsOf(way), peerCpuUs: cpuUsOf('not traced') }
+      also: { cpuUs: cpuUsOf(mode), peerCpuUs: cpuUsOf('not traced') }
     }))
   } finally {
     for (const { stop } of contenders) await stop()
   }
 }
 
-const sumOf = (turns: readonly Turn[] = [], of: keyof Turn): number => turns.reduce((sum, turn) => sum + turn[of], 0)
+const sumOf = (turns: readonly TurnResult[] = [], field: keyof TurnResult): number => turns.reduce((sum, turn) => sum + turn[field], 0)
 
 /** The order is randomized, because each run leaves the CPU caches in a state that affects the next. */
 const shuffled = <V>(values: readonly V[]): V[] =>
   values
-    .map(value => ({ value, place: Math.random() }))
-    .sort((a, b) => a.place - b.place)
+    .map(value => ({ value, sortKey: Math.random() }))
+    .sort((a, b) => a.sortKey - b.sortKey)
     .map(({ value }) => value)
 
-async function asking(way: Way): Promise<Contender> {
+async function startAskContender(mode: TraceMode): Promise<Contender> {
   const runtime = await ClusterRuntime.start({
     rosterUrl: new URL('./trace-actors.js', import.meta.url).href,
-    isTraced: way !== 'not traced'
+    isTraced: mode !== 'not traced'
   })
   const driver = 'm1/driver' as Ref<DriverProtocol>
   const watcher = 'm3/watcher' as Ref<WatcherProtocol>
   await runtime.startActor(driver, 'driver', undefined, driver)
   await runtime.startActor('m2/peer', 'peer', undefined, 'm2/peer')
-  if (way === 'watched') {
+  if (mode === 'watched') {
     await runtime.startActor(watcher, 'watcher', undefined, watcher)
     await runtime.call(watcher, timeoutMs, 'watch')
   }
   return {
-    way,
+    mode,
     async run() {
       const before = process.cpuUsage()
       const took = await runtime.call(driver, timeoutMs, 'asks', { to: 'm2/peer', count: asks, inFlight })
@@ -128,23 +133,23 @@ async function asking(way: Way): Promise<Contender> {
   }
 }
 
-async function creating(way: Way): Promise<Contender> {
-  const cluster = await startCluster({ stores: 3, nodes: 3, ...(way === 'not traced' ? {} : { pagePort }) })
+async function startCreateContender(mode: TraceMode): Promise<Contender> {
+  const cluster = await startCluster({ stores: 3, nodes: 3, ...(mode === 'not traced' ? {} : { pagePort: dashboardPort }) })
   const { pid } = (await callControl(controlSocketPath(cluster.dataDir), { method: 'ping', params: {} }, timeoutMs)) as { pid: number }
   const load = new HttpLoad(credentialsOf(cluster.kubeconfig))
   const base = await createNamespace(load, 'load')
-  const page = new AbortController()
-  if (way === 'watched') void read(`${cluster.page}stream`, page.signal)
+  const dashboardAbort = new AbortController()
+  if (mode === 'watched') void drainStream(`${cluster.page}stream`, dashboardAbort.signal)
   let created = 0
   return {
-    way,
+    mode,
     async run() {
-      const beforeMs = processorMs(pid)
-      const { perSecond, done } = await load.pump(createsInFlight, createsMs, () => load.request('POST', base, configMap(created++)))
-      return { perSecond, done, cpuMs: processorMs(pid) - beforeMs }
+      const beforeMs = processCpuMs(pid)
+      const { perSecond, done } = await load.runRequests(createsInFlight, createsMs, () => load.request('POST', base, configMap(created++)))
+      return { perSecond, done, cpuMs: processCpuMs(pid) - beforeMs }
     },
     async stop() {
-      page.abort()
+      dashboardAbort.abort()
       load.close()
       await cluster.stop()
     }
@@ -152,7 +157,7 @@ async function creating(way: Way): Promise<Contender> {
 }
 
 /** Reads the dashboard's stream like a browser, and discards the data. */
-async function read(url: string, signal: AbortSignal): Promise<void> {
+async function drainStream(url: string, signal: AbortSignal): Promise<void> {
   try {
     const { body } = await fetch(url, { signal })
     for await (const _ of body ?? []);

@@ -3,33 +3,33 @@
 import { once } from 'node:events'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { folderOf, Lab, type Machine, type Program } from '../build/lab/index.js'
+import { findProgramFolder, Lab, type LabProgram, type Machine } from '../build/lab/index.js'
 
-export type Order = { readonly start: number } | 'remove'
-export type Answer = { readonly ms: number } | { readonly error: string }
+export type MachineRequest = { readonly start: number } | 'remove'
+export type MachineResponse = { readonly ms: number } | { readonly error: string }
 
-const ofKubernetes = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubelet']
+const requiredPrograms = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubelet']
 
 export class UpstreamMachine {
   readonly #lab: Lab
   readonly #node: Machine
-  readonly #program: Program
+  readonly #program: LabProgram
 
   private constructor(lab: Lab, node: Machine) {
     this.#lab = lab
     this.#node = node
-    const PATH = [process.env.PATH, folderOf('etcd', 'etcd-server', 'usr/bin')].join(path.delimiter)
+    const PATH = [process.env.PATH, findProgramFolder('etcd', 'etcd-server', 'usr/bin')].join(path.delimiter)
     this.#program = node.fork(fileURLToPath(new URL('./upstream-node.js', import.meta.url)), [], { PATH })
   }
 
   /** Resolves when the node accepts pods. Throws an error with the reason if it cannot run on this host. */
   static async start(): Promise<UpstreamMachine> {
-    const obstacle = Lab.obstacle(ofKubernetes)
-    if (obstacle !== undefined) throw new Error(obstacle)
+    const skipReason = Lab.unavailableReason(requiredPrograms)
+    if (skipReason !== undefined) throw new Error(skipReason)
     const lab = await Lab.start()
     try {
       const machine = new UpstreamMachine(lab, await lab.node('upstream'))
-      await machine.#answer()
+      await machine.#nextResponse()
       return machine
     } catch (error) {
       await lab.stop()
@@ -43,19 +43,19 @@ export class UpstreamMachine {
   }
 
   /** Resolves to the milliseconds until the pods were Ready. */
-  ask(order: Order): Promise<number> {
-    this.#program.child.send(order)
-    return this.#answer()
+  request(request: MachineRequest): Promise<number> {
+    this.#program.child.send(request)
+    return this.#nextResponse()
   }
 
   stop(): Promise<void> {
     return this.#lab.stop()
   }
 
-  async #answer(): Promise<number> {
+  async #nextResponse(): Promise<number> {
     const ended = this.#program.ended.then(() => [{ error: 'the machine of upstream’s kubelet ended' }])
-    const [answer] = (await Promise.race([once(this.#program.child, 'message'), ended])) as [Answer]
-    if ('error' in answer) throw new Error(answer.error)
-    return answer.ms
+    const [response] = (await Promise.race([once(this.#program.child, 'message'), ended])) as [MachineResponse]
+    if ('error' in response) throw new Error(response.error)
+    return response.ms
   }
 }

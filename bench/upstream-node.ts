@@ -8,8 +8,8 @@ import { hostname } from 'node:os'
 import { nodeImage } from '../build/lab/index.js'
 import { Client } from '../lib/testing/index.js'
 import { removePods, startPods } from './pod-starts.js'
-import { Upstream, unlimitedRate } from './upstream.js'
-import type { Answer, Order } from './upstream-machine.js'
+import { UpstreamControlPlane, unlimitedRate } from './upstream.js'
+import type { MachineRequest, MachineResponse } from './upstream-machine.js'
 
 const startTimeoutMs = 60_000
 
@@ -25,24 +25,24 @@ const kubeletConfig = {
   eventBurst: unlimitedRate
 }
 
-async function start(): Promise<(order: Order) => Promise<number>> {
-  const upstream = await Upstream.start({ hasControllers: true })
+async function start(): Promise<(request: MachineRequest) => Promise<number>> {
+  const upstream = await UpstreamControlPlane.start({ hasControllers: true })
   if (upstream === undefined) throw new Error('etcd or kube-apiserver does not run')
   upstream.startScheduler()
   fs.symlinkSync(upstream.kubeconfig, '/etc/kubernetes/kubelet.conf')
   fs.mkdirSync('/var/lib/kubelet')
   fs.writeFileSync('/var/lib/kubelet/config.yaml', JSON.stringify(kubeletConfig))
   const client = new Client(upstream.kubeconfig)
-  const bound = { timeoutMs: startTimeoutMs }
-  await client.until({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' } }, account => account, bound)
-  await client.until({ apiVersion: 'v1', kind: 'Node', metadata: { name: hostname() } }, node => node && !node.spec.taints, bound)
-  return order => (order === 'remove' ? removePods(client).then(() => 0) : startPods(client, nodeImage('pause'), order.start))
+  const waitOptions = { timeoutMs: startTimeoutMs }
+  await client.until({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' } }, account => account, waitOptions)
+  await client.until({ apiVersion: 'v1', kind: 'Node', metadata: { name: hostname() } }, node => node && !node.spec.taints, waitOptions)
+  return request => (request === 'remove' ? removePods(client).then(() => 0) : startPods(client, nodeImage('pause'), request.start))
 }
 
-const answer = (value: Answer): void => void process.send?.(value)
-const fail = (error: unknown): void => answer({ error: error instanceof Error ? error.message : String(error) })
+const respond = (value: MachineResponse): void => void process.send?.(value)
+const fail = (error: unknown): void => respond({ error: error instanceof Error ? error.message : String(error) })
 
-start().then(obey => {
-  process.on('message', (order: Order) => obey(order).then(ms => answer({ ms }), fail))
-  answer({ ms: performance.now() })
+start().then(handleRequest => {
+  process.on('message', (request: MachineRequest) => handleRequest(request).then(ms => respond({ ms }), fail))
+  respond({ ms: performance.now() })
 }, fail)

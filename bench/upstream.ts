@@ -11,7 +11,7 @@ import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ensurePki, freePort, type Pki, writeKubeconfig } from '../lib/cluster/index.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
-import { processorMs } from './processor.js'
+import { processCpuMs } from './processor.js'
 
 export const upstreamScheduler = 'kube-scheduler'
 const upstreamServer = 'kube-apiserver'
@@ -40,7 +40,7 @@ export const hasUpstream = (): boolean => isInstalled('etcd') && isInstalled(ups
 /** Starts kube-scheduler with its client rate limit effectively disabled. */
 export const startScheduler = (kubeconfig: string): ChildProcess => spawn(upstreamScheduler, clientOptions(kubeconfig), { stdio: 'ignore' })
 
-export class Upstream {
+export class UpstreamControlPlane {
   readonly kubeconfig: string
   /** The time from launching the processes until the API server reported that it was ready. */
   readyMs = Number.NaN
@@ -56,7 +56,7 @@ export class Upstream {
   }
 
   /** Returns undefined if the binaries are not on the PATH. If `etcdServers` is set, no etcd is started. */
-  static async start({ hasControllers = false, etcdServers = '' } = {}): Promise<Upstream | undefined> {
+  static async start({ hasControllers = false, etcdServers = '' } = {}): Promise<UpstreamControlPlane | undefined> {
     if (!hasUpstream()) return undefined
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-upstream-'))
     const ports: number[] = []
@@ -70,13 +70,13 @@ export class Upstream {
     const admission = hasControllers ? [] : ['--disable-admission-plugins=ServiceAccount']
     const etcd = etcdServers || `http://127.0.0.1:${client}`
     const startedMs = performance.now()
-    const upstream = new Upstream(directory, [
+    const upstream = new UpstreamControlPlane(directory, [
       ...(etcdServers === '' ? [spawn('etcd', etcdOptions(directory, etcd, `http://127.0.0.1:${peer}`), { stdio: 'ignore' })] : []),
       spawn(upstreamServer, [...serverOptions(directory, pki, api, etcd), ...admission], { stdio })
     ])
     writeKubeconfig(upstream.kubeconfig, { cluster: 'upstream', user: 'admin', server, caPem: pki.caPem, client: pki.admin })
     try {
-      await upstream.#ready()
+      await upstream.#waitUntilReady()
       upstream.readyMs = performance.now() - startedMs
       if (hasControllers) upstream.#startControllers()
       return upstream
@@ -89,7 +89,7 @@ export class Upstream {
   /** Total CPU time of the processes that are still running. */
   cpuMs(): number {
     return this.#children.reduce((sum, { pid, exitCode, signalCode }) => {
-      return pid === undefined || exitCode !== null || signalCode !== null ? sum : sum + processorMs(pid)
+      return pid === undefined || exitCode !== null || signalCode !== null ? sum : sum + processCpuMs(pid)
     }, 0)
   }
 
@@ -105,7 +105,7 @@ export class Upstream {
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#children.map(end))
+    await Promise.all(this.#children.map(killAndWait))
     process.off('exit', this.#kill)
     fs.rmSync(this.#directory, { recursive: true, force: true })
   }
@@ -115,7 +115,7 @@ export class Upstream {
     this.#children.push(spawn('kube-controller-manager', options, { stdio: 'ignore' }))
   }
 
-  async #ready(): Promise<void> {
+  async #waitUntilReady(): Promise<void> {
     const server = this.#children.at(-1)
     for (
       const untilMs = performance.now() + readyTimeoutMs;
@@ -124,7 +124,7 @@ export class Upstream {
     ) {
       const load = new HttpLoad(credentialsOf(this.kubeconfig), 1)
       const status = await load.request('GET', '/readyz').then(
-        answer => answer.status,
+        response => response.status,
         () => 0 // The server is not listening yet.
       )
       load.close()
@@ -136,8 +136,8 @@ export class Upstream {
 }
 
 /** Runs `use` on a new API server, and stops the server even if `use` throws. Check `hasUpstream` first. */
-export async function withUpstream<R>(use: (upstream: Upstream) => Promise<R>): Promise<R> {
-  const upstream = (await Upstream.start()) as Upstream
+export async function withUpstream<R>(use: (upstream: UpstreamControlPlane) => Promise<R>): Promise<R> {
+  const upstream = (await UpstreamControlPlane.start()) as UpstreamControlPlane
   try {
     return await use(upstream)
   } finally {
@@ -145,7 +145,7 @@ export async function withUpstream<R>(use: (upstream: Upstream) => Promise<R>): 
   }
 }
 
-export async function end(child: ChildProcess): Promise<void> {
+export async function killAndWait(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null || child.pid === undefined) return
   const ended = new Promise(resolve => child.once('exit', resolve))
   child.kill('SIGKILL')
@@ -163,9 +163,9 @@ const etcdOptions = (directory: string, clients: string, peers: string): string[
 
 function serverOptions(directory: string, { caPem, server }: Pki, port: number, etcd: string): string[] {
   const file = (name: string, text: string): string => {
-    const full = path.join(directory, name)
-    fs.writeFileSync(full, text, { mode: 0o600 })
-    return full
+    const filePath = path.join(directory, name)
+    fs.writeFileSync(filePath, text, { mode: 0o600 })
+    return filePath
   }
   const [certificate, key] = [file('server.crt', server.certPem), file('server.key', server.keyPem)]
   return [

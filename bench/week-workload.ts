@@ -3,7 +3,7 @@
 
 import type { KubernetesObject } from '../lib/testing/index.js'
 
-const shell = (script: string) => ({ name: 'main', image: 'busybox', command: ['sh', '-c', script] })
+const shellContainer = (script: string) => ({ name: 'main', image: 'busybox', command: ['sh', '-c', script] })
 
 const cronJob = (name: string, schedule: string, script: string): KubernetesObject => ({
   apiVersion: 'batch/v1',
@@ -11,7 +11,7 @@ const cronJob = (name: string, schedule: string, script: string): KubernetesObje
   metadata: { name },
   spec: {
     schedule,
-    jobTemplate: { spec: { backoffLimit: 1, template: { spec: { restartPolicy: 'Never', containers: [shell(script)] } } } }
+    jobTemplate: { spec: { backoffLimit: 1, template: { spec: { restartPolicy: 'Never', containers: [shellContainer(script)] } } } }
   }
 })
 
@@ -23,7 +23,7 @@ const deployment = (name: string, replicas: number, spec: object): KubernetesObj
 })
 
 /** Applying this Deployment with a new version starts a rollout. */
-export const web = (version: number): KubernetesObject =>
+export const webDeployment = (version: number): KubernetesObject =>
   deployment('web', 3, {
     containers: [
       {
@@ -37,9 +37,9 @@ export const web = (version: number): KubernetesObject =>
     volumes: [{ name: 'cache', emptyDir: {} }]
   })
 
-export const workload: readonly KubernetesObject[] = [
+export const steadyWorkload: readonly KubernetesObject[] = [
   cronJob('succeeds', '*/5 * * * *', 'wget -qO- http://web'),
   cronJob('fails', '30 * * * *', 'echo failed; exit 1'),
-  deployment('crashes', 2, { containers: [shell('echo crashed; exit 1')] }),
+  deployment('crashes', 2, { containers: [shellContainer('echo crashed; exit 1')] }),
   { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } }
 ]

@@ -1,7 +1,7 @@
 // The wire benchmark has two actors. The driver sends asks and tells, and the peer replies to the asks and counts the tells.
 
-import { type Actor, type AnyActor, ask, type Flow, type Later, type Ref } from '../lib/runtime/actor/index.js'
-import { pod } from './pod.js'
+import { type Actor, type AnyActor, ask, type DeferredReply, type Flow, type Ref } from '../lib/runtime/actor/index.js'
+import { samplePod } from './pod.js'
 
 export interface PeerProtocol {
   range(query: { readonly n: number }): { readonly ok: number; readonly n: number }
@@ -18,7 +18,7 @@ export interface DriverProtocol {
 }
 
 export const creditEvery = 4096
-const ahead = 4 * creditEvery
+const creditWindow = 4 * creditEvery
 const tellsPerTurn = 256
 const askTimeoutMs = 5000
 
@@ -34,8 +34,8 @@ export const peer: Actor<PeerProtocol, void, { received: number }> = {
   }
 }
 
-interface Run {
-  readonly later: Later<number>
+interface TellRun {
+  readonly later: DeferredReply<number>
   readonly startMs: number
   readonly to: string
   readonly items: readonly unknown[]
@@ -45,50 +45,58 @@ interface Run {
 }
 
 const items = {
-  bytes: [new TextEncoder().encode(JSON.stringify(pod(0)))],
-  object: Array.from({ length: 1024 }, (_, i) => pod(i))
+  bytes: [new TextEncoder().encode(JSON.stringify(samplePod(0)))],
+  object: Array.from({ length: 1024 }, (_, i) => samplePod(i))
 }
 
-export const driver: Actor<DriverProtocol, void, { run: Run | undefined }> = {
+export const driver: Actor<DriverProtocol, void, { run: TellRun | undefined }> = {
   name: 'driver',
   init: () => ({ run: undefined }),
   on: {
     asks(ctx, _state, { to, count, inFlight }) {
-      const later = ctx.defer()
+      const deferredReply = ctx.defer()
       const startMs = ctx.nowMs
-      let begun = 0
+      let started = 0
       let ended = 0
-      function* asking(): Flow<void> {
-        while (begun < count) {
-          yield* ask(to as Ref<PeerProtocol>, askTimeoutMs, 'range', { n: begun++ })
-          if (++ended === count) ctx.answer(later, ctx.nowMs - startMs)
+      function* sendAsks(): Flow<void> {
+        while (started < count) {
+          yield* ask(to as Ref<PeerProtocol>, askTimeoutMs, 'range', { n: started++ })
+          if (++ended === count) ctx.reply(deferredReply, ctx.nowMs - startMs)
         }
       }
-      for (let i = 0; i < inFlight; i++) ctx.run(asking())
-      return later
+      for (let i = 0; i < inFlight; i++) ctx.run(sendAsks())
+      return deferredReply
     },
     tells(ctx, state, { to, count, as }) {
-      const later = ctx.defer()
-      state.run = { later, startMs: ctx.nowMs, to, items: items[as], toSend: count, credit: ahead, unacknowledged: count }
+      const deferredReply = ctx.defer()
+      state.run = {
+        later: deferredReply,
+        startMs: ctx.nowMs,
+        to,
+        items: items[as],
+        toSend: count,
+        credit: creditWindow,
+        unacknowledged: count
+      }
       ctx.tell(ctx.self, 'more')
-      return later
+      return deferredReply
     },
     more(ctx, { run }) {
       if (run === undefined) return
-      const sending = Math.min(tellsPerTurn, run.toSend, run.credit)
-      for (let i = 0; i < sending; i++) ctx.tell(run.to as Ref<PeerProtocol>, 'event', run.items[(run.toSend - i) % run.items.length])
-      run.toSend -= sending
-      run.credit -= sending
+      const batchSize = Math.min(tellsPerTurn, run.toSend, run.credit)
+      for (let i = 0; i < batchSize; i++) ctx.tell(run.to as Ref<PeerProtocol>, 'event', run.items[(run.toSend - i) % run.items.length])
+      run.toSend -= batchSize
+      run.credit -= batchSize
       if (run.toSend > 0 && run.credit > 0) ctx.tell(ctx.self, 'more')
     },
     credit(ctx, state, count) {
       const { run } = state
       if (run === undefined) return
-      const waits = run.credit === 0
+      const wasBlocked = run.credit === 0
       run.credit += count
       run.unacknowledged -= count
-      if (run.unacknowledged === 0) ctx.answer(run.later, ctx.nowMs - run.startMs)
-      else if (waits) ctx.tell(ctx.self, 'more')
+      if (run.unacknowledged === 0) ctx.reply(run.later, ctx.nowMs - run.startMs)
+      else if (wasBlocked) ctx.tell(ctx.self, 'more')
     }
   }
 }

@@ -3,16 +3,16 @@
 
 import { isMainThread, MessageChannel, type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads'
 import { Packr, Unpackr } from 'msgpackr'
-import { pod } from './pod.js'
+import { samplePod } from './pod.js'
 import { creditEvery } from './wire-actors.js'
 
-export type BareRun =
+export type BaselineRun =
   | { readonly mode: 'pingPong'; readonly count: number }
   | { readonly mode: 'asks'; readonly count: number; readonly inFlight: number }
   | { readonly mode: 'tells'; readonly count: number; readonly as: 'bytes' | 'object' }
 
 const perBatch = 16
-const ahead = 4 * creditEvery
+const creditWindow = 4 * creditEvery
 
 interface Envelope {
   readonly from: string
@@ -25,73 +25,73 @@ interface Envelope {
 const envelope = (type: string, body: unknown, id: number): Envelope => ({ from: 'm1/a', to: 'm2/b', type, body, id })
 
 /** Sends envelopes in batches of at most 16, and flushes after each message event of the port. */
-class BareLink {
+class BaselineLink {
   readonly #port: MessagePort
   readonly #packr = new Packr({ sequential: true })
   readonly #unpackr = new Unpackr({ sequential: true, structures: [] })
-  #out: Envelope[] = []
+  #outgoing: Envelope[] = []
   receive: (envelope: Envelope) => void = () => undefined
 
   constructor(port: MessagePort) {
     this.#port = port
   }
 
-  take(bytes: Uint8Array): void {
+  receiveBatch(bytes: Uint8Array): void {
     for (const envelope of this.#unpackr.unpack(bytes) as Envelope[]) this.receive(envelope)
     this.flush()
   }
 
   send(envelope: Envelope): void {
-    this.#out.push(envelope)
-    if (this.#out.length >= perBatch) this.flush()
+    this.#outgoing.push(envelope)
+    if (this.#outgoing.length >= perBatch) this.flush()
   }
 
   flush(): void {
-    if (this.#out.length === 0) return
-    const packed = this.#packr.pack(this.#out)
-    this.#out = []
-    const own = new Uint8Array(packed.length)
-    own.set(packed)
-    this.#port.postMessage(own, [own.buffer])
+    if (this.#outgoing.length === 0) return
+    const packed = this.#packr.pack(this.#outgoing)
+    this.#outgoing = []
+    const copy = new Uint8Array(packed.length)
+    copy.set(packed)
+    this.#port.postMessage(copy, [copy.buffer])
   }
 }
 
-function answering(port: MessagePort): void {
-  const link = new BareLink(port)
+function runPeer(port: MessagePort): void {
+  const link = new BaselineLink(port)
   let received = 0
   link.receive = ({ type, body, id }) => {
     if (type === 'range') link.send(envelope('answer', { ok: 1, n: (body as { n: number }).n + 1 }, id))
     else if (++received % creditEvery === 0) link.send(envelope('credit', creditEvery, 0))
   }
-  port.on('message', message => (message === 1 ? port.postMessage(1) : link.take(message)))
+  port.on('message', message => (message === 1 ? port.postMessage(1) : link.receiveBatch(message)))
 }
 
-function driving(port: MessagePort, commands: MessagePort): void {
-  const link = new BareLink(port)
-  const bytes = new TextEncoder().encode(JSON.stringify(pod(0)))
-  const pods = Array.from({ length: 1024 }, (_, i) => pod(i))
-  let ponged = (): void => undefined
-  port.on('message', message => (message === 1 ? ponged() : link.take(message)))
-  commands.on('message', (run: BareRun) => {
+function runDriver(port: MessagePort, commands: MessagePort): void {
+  const link = new BaselineLink(port)
+  const bytes = new TextEncoder().encode(JSON.stringify(samplePod(0)))
+  const pods = Array.from({ length: 1024 }, (_, i) => samplePod(i))
+  let onPong = (): void => undefined
+  port.on('message', message => (message === 1 ? onPong() : link.receiveBatch(message)))
+  commands.on('message', (run: BaselineRun) => {
     const startMs = performance.now()
     const done = (): void => commands.postMessage(performance.now() - startMs)
     if (run.mode === 'pingPong') {
-      let left = run.count
-      ponged = () => (--left === 0 ? done() : port.postMessage(1))
+      let remaining = run.count
+      onPong = () => (--remaining === 0 ? done() : port.postMessage(1))
       port.postMessage(1)
     } else if (run.mode === 'asks') {
-      let begun = 0
+      let started = 0
       let ended = 0
-      const next = (): void => link.send(envelope('range', { n: begun }, ++begun))
+      const next = (): void => link.send(envelope('range', { n: started }, ++started))
       link.receive = () => {
         if (++ended === run.count) done()
-        else if (begun < run.count) next()
+        else if (started < run.count) next()
       }
       for (let i = 0; i < run.inFlight; i++) next()
       link.flush()
     } else {
       let sent = 0
-      let credit = ahead
+      let credit = creditWindow
       let acknowledged = 0
       const step = (): void => {
         for (let i = 0; i < 256 && sent < run.count && credit > 0; i++, credit--, sent++) {
@@ -101,18 +101,18 @@ function driving(port: MessagePort, commands: MessagePort): void {
         if (sent < run.count && credit > 0) setImmediate(step)
       }
       link.receive = () => {
-        const waits = credit === 0
+        const wasBlocked = credit === 0
         credit += creditEvery
         acknowledged += creditEvery
         if (acknowledged === run.count) done()
-        else if (waits) setImmediate(step)
+        else if (wasBlocked) setImmediate(step)
       }
       step()
     }
   })
 }
 
-export class Bare {
+export class WireBaseline {
   readonly #driver: Worker
   readonly #peer: Worker
 
@@ -123,7 +123,7 @@ export class Bare {
   }
 
   /** Resolves to the duration of the run in milliseconds. */
-  run(run: BareRun): Promise<number> {
+  run(run: BaselineRun): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#driver.removeAllListeners('error')
       this.#driver.once('message', resolve)
@@ -137,5 +137,5 @@ export class Bare {
   }
 }
 
-if (!isMainThread && workerData?.role === 'peer') answering(workerData.port)
-if (!isMainThread && workerData?.role === 'driver') driving(workerData.port, parentPort as MessagePort)
+if (!isMainThread && workerData?.role === 'peer') runPeer(workerData.port)
+if (!isMainThread && workerData?.role === 'driver') runDriver(workerData.port, parentPort as MessagePort)

@@ -5,42 +5,42 @@
 
 import { ClusterRuntime } from '../lib/cluster/index.js'
 import type { Ref } from '../lib/runtime/actor/index.js'
-import { type Comparison, measure, type Result } from './measure.js'
-import { report } from './report.js'
+import { type BenchmarkResult, type Comparison, measureComparisons } from './measure.js'
+import { printResults } from './report.js'
 import { creditEvery, type DriverProtocol } from './wire-actors.js'
-import { Bare, type BareRun } from './wire-bare.js'
+import { type BaselineRun, WireBaseline } from './wire-bare.js'
 
 const driver = 'm1/driver' as Ref<DriverProtocol>
 const peer = 'm2/peer'
 const timeoutMs = 120_000
 const asks = 40_000
 const tells = 16 * creditEvery
-const loneAsks = 3_000
+const sequentialAsks = 3_000
 
-const numberAfter = (flag: string, otherwise: number): number => {
-  const at = process.argv.indexOf(flag)
-  return at < 0 ? otherwise : Number(process.argv[at + 1])
+const numericFlag = (flag: string, fallback: number): number => {
+  const index = process.argv.indexOf(flag)
+  return index < 0 ? fallback : Number(process.argv[index + 1])
 }
 
-export async function wire(rounds: number): Promise<Result[]> {
+export async function measureWire(rounds: number): Promise<BenchmarkResult[]> {
   const runtime = await ClusterRuntime.start({ rosterUrl: new URL('./wire-actors.js', import.meta.url).href })
   await runtime.startActor(driver, 'driver', undefined, driver)
   await runtime.startActor(peer, 'peer', undefined, peer)
-  const bare = new Bare()
+  const baseline = new WireBaseline()
   const tookMs = async <K extends 'asks' | 'tells'>(type: K, body: Parameters<DriverProtocol[K]>[0]): Promise<number> => {
-    const took = await runtime.call(driver, timeoutMs, type as 'asks', body as Parameters<DriverProtocol['asks']>[0])
-    if (!took.ok) throw new Error(took.error.detail)
-    return took.value
+    const reply = await runtime.call(driver, timeoutMs, type as 'asks', body as Parameters<DriverProtocol['asks']>[0])
+    if (!reply.ok) throw new Error(reply.error.detail)
+    return reply.value
   }
-  const bareRate = async (run: BareRun): Promise<number> => (run.count / (await bare.run(run))) * 1e3
-  const bareUs = async (run: BareRun): Promise<number> => ((await bare.run(run)) / run.count) * 1e3
-  const told = (as: 'bytes' | 'object'): Comparison => ({
+  const baselineRate = async (run: BaselineRun): Promise<number> => (run.count / (await baseline.run(run))) * 1e3
+  const baselineUs = async (run: BaselineRun): Promise<number> => ((await baseline.run(run)) / run.count) * 1e3
+  const tellComparison = (as: 'bytes' | 'object'): Comparison => ({
     ours: {
       name: `pod-sized messages one way, as ${as}`,
       unit: 'per s',
       run: async () => (tells / (await tookMs('tells', { to: peer, count: tells, as }))) * 1e3
     },
-    peer: { name: 'msgpackr batches', unit: 'per s', run: () => bareRate({ mode: 'tells', count: tells, as }) },
+    peer: { name: 'msgpackr batches', unit: 'per s', run: () => baselineRate({ mode: 'tells', count: tells, as }) },
     target: as === 'bytes' ? { least: 800_000 } : { leastRatio: 0.75 }
   })
   const comparisons: Comparison[] = [
@@ -50,27 +50,27 @@ export async function wire(rounds: number): Promise<Result[]> {
         unit: 'per s',
         run: async () => (asks / (await tookMs('asks', { to: peer, count: asks, inFlight: 64 }))) * 1e3
       },
-      peer: { name: 'msgpackr batches', unit: 'per s', run: () => bareRate({ mode: 'asks', count: asks, inFlight: 64 }) },
+      peer: { name: 'msgpackr batches', unit: 'per s', run: () => baselineRate({ mode: 'asks', count: asks, inFlight: 64 }) },
       target: { least: 400_000 }
     },
-    told('bytes'),
-    told('object'),
+    tellComparison('bytes'),
+    tellComparison('object'),
     {
       ours: {
         name: 'a lone ask',
         unit: 'µs',
-        run: async () => ((await tookMs('asks', { to: peer, count: loneAsks, inFlight: 1 })) / loneAsks) * 1e3
+        run: async () => ((await tookMs('asks', { to: peer, count: sequentialAsks, inFlight: 1 })) / sequentialAsks) * 1e3
       },
-      peer: { name: 'ping-pong', unit: 'µs', run: () => bareUs({ mode: 'pingPong', count: loneAsks }) },
+      peer: { name: 'ping-pong', unit: 'µs', run: () => baselineUs({ mode: 'pingPong', count: sequentialAsks }) },
       target: { overPeer: 15 }
     }
   ]
   try {
-    return await measure(comparisons, rounds)
+    return await measureComparisons(comparisons, rounds)
   } finally {
-    await bare.close()
+    await baseline.close()
     await runtime.stop()
   }
 }
 
-report('wire', await wire(numberAfter('--rounds', 9)))
+printResults('wire', await measureWire(numericFlag('--rounds', 9)))

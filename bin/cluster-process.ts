@@ -2,12 +2,12 @@
 // the pipe that is its standard input.
 
 import { Cluster, ClusterStopped } from '../lib/cluster/index.js'
-import { isInner, joinOuter } from '../lib/cluster/namespaces/index.js'
-import type { StartOptions, Told } from '../lib/testing/index.js'
+import { connectToOuterProcess, isInnerProcess } from '../lib/cluster/namespaces/index.js'
+import type { StartOptions, StartupReport } from '../lib/testing/index.js'
 import { readStartOptions } from './commands/up/start-options.js'
-import { failureText } from './output.js'
+import { describeError } from './output.js'
 
-const tell = (told: Told): void => void process.stdout.write(`${JSON.stringify(told)}\n`)
+const sendToParent = (message: StartupReport): void => void process.stdout.write(`${JSON.stringify(message)}\n`)
 
 const stopping = new AbortController()
 const stop = (): void => stopping.abort()
@@ -17,15 +17,15 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal
 
 let cluster: Cluster | undefined
 try {
-  if (isInner()) await joinOuter()
+  if (isInnerProcess()) await connectToOuterProcess()
   const options = await readStartOptions(JSON.parse(process.argv[2] as string) as StartOptions)
   cluster = await Cluster.start({ ...options, keepsHistory: true, signal: stopping.signal })
   await cluster.ready()
-  const { apiUrl: api, pageUrl: page, kubeconfig, dataDir } = cluster
-  tell({ api, ...(page === undefined ? {} : { page }), kubeconfig, dataDir })
+  const { apiUrl: api, dashboardUrl: page, kubeconfig, dataDir } = cluster
+  sendToParent({ api, ...(page === undefined ? {} : { page }), kubeconfig, dataDir })
   await cluster.ended
 } catch (error) {
-  if (!(error instanceof ClusterStopped)) tell({ error: failureText(error) })
+  if (!(error instanceof ClusterStopped)) sendToParent({ error: describeError(error) })
   await cluster?.stop()
 }
 process.exit()

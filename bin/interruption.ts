@@ -6,20 +6,20 @@ import { constants } from 'node:os'
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 export class Interruption {
-  readonly #asked = new AbortController()
+  readonly #abortController = new AbortController()
 
   constructor() {
-    for (const name of signals) process.on(name, () => this.#interrupted(128 + constants.signals[name]))
+    for (const name of signals) process.on(name, () => this.#handleSignal(128 + constants.signals[name]))
   }
 
   get signal(): AbortSignal {
-    return this.#asked.signal
+    return this.#abortController.signal
   }
 
   /** Sets the exit code that shells use for the signal. A command that stops cleanly overrides it. */
-  #interrupted(exitCode: number): void {
+  #handleSignal(exitCode: number): void {
     process.exitCode = exitCode
-    if (this.#asked.signal.aborted) process.exit()
-    this.#asked.abort()
+    if (this.#abortController.signal.aborted) process.exit()
+    this.#abortController.abort()
   }
 }

@@ -2,11 +2,12 @@
 
 import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { yieldDirectories } from '../lib/cluster/namespaces/index.js'
+import { makeDirectoriesRemovable } from '../lib/cluster/namespaces/index.js'
 
 const dataDir = process.argv[2] as string
 const passesMax = 20
 const pauseMs = 100
 
 // Containers may write until they die, so repeat until a pass after the first finds nothing.
-for (let pass = 0; pass < passesMax && existsSync(dataDir) && (yieldDirectories(dataDir) || pass === 0); pass++) await sleep(pauseMs)
+for (let pass = 0; pass < passesMax && existsSync(dataDir) && (makeDirectoriesRemovable(dataDir) || pass === 0); pass++)
+  await sleep(pauseMs)

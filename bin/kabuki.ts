@@ -3,22 +3,31 @@
 
 import { readFileSync } from 'node:fs'
 import { Command, Option } from 'commander'
-import { refuseWindows } from '../lib/cluster/index.js'
-import { advanceMsMax, count, dataDir, duration, filePath, kubernetesVersion, output, scale } from './arguments.js'
+import { rejectWindows } from '../lib/cluster/index.js'
+import {
+  advanceMsMax,
+  dataDirOption,
+  durationParser,
+  integerParser,
+  kubernetesVersionOption,
+  outputOption,
+  parseFilePath,
+  parseTimeScale
+} from './arguments.js'
 import { define as defineStore } from './commands/store/definition.js'
 import { define as defineUp } from './commands/up/definition.js'
-import { helpLayout, pointToHelp } from './format/help.js'
-import { fail, forgiveReaders, usageFault, writeError } from './output.js'
+import { addHelpHint, helpLayout } from './format/help.js'
+import { formatUsageError, handleOutputErrors, printError, writeError } from './output.js'
 
 const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string }
 
 /** Returns whether the subcommand appears anywhere on the command line, so it also matches `kabuki help sim`. */
-const isCalled = (command: string): boolean => process.argv.includes(command)
+const isInvoked = (command: string): boolean => process.argv.includes(command)
 
 const program = new Command('kabuki')
   .description('A whole Kubernetes in one process. Start it, use it with kubectl, and break any component on purpose.')
   .version(version)
-  .configureOutput({ outputError: text => writeError(usageFault(text)) })
+  .configureOutput({ outputError: text => writeError(formatUsageError(text)) })
   .enablePositionalOptions()
   .configureHelp(helpLayout)
   .addHelpText(
@@ -37,8 +46,8 @@ defineUp(program.command('up').description('start a cluster and run it until Ctr
 program
   .command('down')
   .description('stop the cluster')
-  .addOption(dataDir())
-  .addOption(output())
+  .addOption(dataDirOption())
+  .addOption(outputOption())
   .action(async options => (await import('./commands/down.js')).down(options))
 
 program
@@ -46,22 +55,22 @@ program
   .description('show leaders, problems and what runs where')
   .addOption(new Option('--all', 'show every thread and actor, with statistics').conflicts('watch'))
   .option('--watch', 'keep the status up to date and report changes')
-  .addOption(dataDir())
-  .addOption(output())
+  .addOption(dataDirOption())
+  .addOption(outputOption())
   .action(async options => (await import('./commands/status/status.js')).status(options))
 
 program
   .command('dashboard')
   .description('open the dashboard; anyone with its URL controls the cluster')
   .option('--no-open', 'print the URL without opening a browser')
-  .addOption(dataDir())
-  .addOption(output())
+  .addOption(dataDirOption())
+  .addOption(outputOption())
   .action(async options => (await import('./commands/dashboard.js')).dashboard(options))
 
 program
   .command('kubectl')
   .description('run your kubectl against the cluster; put --data-dir before kubectl’s arguments')
-  .addOption(dataDir())
+  .addOption(dataDirOption())
   .argument('[arguments...]', 'passed to kubectl unchanged')
   .allowUnknownOption()
   .passThroughOptions()
@@ -69,39 +78,39 @@ program
   .action(async (args, options) => (await import('./commands/kubectl.js')).kubectl(args, options))
 
 const node = program.command('node').description('add or remove nodes, or join real machines')
-if (isCalled('node')) (await import('./commands/node/definition.js')).define(node)
+if (isInvoked('node')) (await import('./commands/node/definition.js')).define(node)
 
 const image = program.command('image').description('add, load, list and remove container images')
-if (isCalled('image')) (await import('./commands/image/definition.js')).define(image)
+if (isInvoked('image')) (await import('./commands/image/definition.js')).define(image)
 
 const controller = program.command('controller').description('add your own controller to the cluster, or remove it')
-if (isCalled('controller')) (await import('./commands/controller/definition.js')).define(controller)
+if (isInvoked('controller')) (await import('./commands/controller/definition.js')).define(controller)
 
 defineStore(program.command('store').description('manage the store’s members, and back it up or restore it'))
 
 const member = program.command('member').description('manage kabuki processes that share one cluster on a real etcd')
-if (isCalled('member')) (await import('./commands/member/definition.js')).define(member)
+if (isInvoked('member')) (await import('./commands/member/definition.js')).define(member)
 
 program.commandsGroup('Break it:')
 const chaos = program.command('chaos').description('inject and heal faults in components, machines, links or pods')
-if (isCalled('chaos')) await (await import('./commands/chaos/definition.js')).define(chaos)
+if (isInvoked('chaos')) await (await import('./commands/chaos/definition.js')).define(chaos)
 
-const time = program.command('clock').description('advance the cluster’s clock or change its speed')
-time
+const clockCommand = program.command('clock').description('advance the cluster’s clock or change its speed')
+clockCommand
   .command('advance')
-  .argument('<duration>', 'such as 5m or 13d; above 1h the clock moves in larger steps', duration(advanceMsMax))
+  .argument('<duration>', 'such as 5m or 13d; above 1h the clock moves in larger steps', durationParser(advanceMsMax))
   .description('advance the cluster’s clock, running every timer that comes due')
-  .addOption(dataDir())
-  .addOption(output())
+  .addOption(dataDirOption())
+  .addOption(outputOption())
   .action(async (advanceMs, options) => (await import('./commands/clock.js')).advanceClock(advanceMs, options))
-time
+clockCommand
   .command('scale')
-  .argument('<factor>', 'above 0 and up to 60; 1 is real time', scale)
+  .argument('<factor>', 'above 0 and up to 60; 1 is real time', parseTimeScale)
   .description('make the cluster’s clock run faster or slower')
-  .addOption(dataDir())
-  .addOption(output())
-  .action(async (factor, options) => (await import('./commands/clock.js')).clock({ scale: factor }, options))
-time
+  .addOption(dataDirOption())
+  .addOption(outputOption())
+  .action(async (factor, options) => (await import('./commands/clock.js')).scaleClock({ scale: factor }, options))
+clockCommand
   .command('go-flag')
   .description('print the flag that makes a Go program or test follow the cluster’s clock: go build "$(npx kabuki clock go-flag)"')
   .action(async () => (await import('./commands/go-flag.js')).printGoFlag())
@@ -111,50 +120,50 @@ program
   .description('save a cluster’s recent history for the playground')
   .command('save')
   .description('write the last few minutes of a running cluster to a file for `kabuki playground`')
-  .argument('<file>', 'the file to write; a .gz file is compressed', filePath)
-  .option('--for <duration>', 'keep recording for this long before saving, up to 10m', duration(10 * 60_000))
-  .addOption(dataDir())
-  .addOption(output())
+  .argument('<file>', 'the file to write; a .gz file is compressed', parseFilePath)
+  .option('--for <duration>', 'keep recording for this long before saving, up to 10m', durationParser(10 * 60_000))
+  .addOption(dataDirOption())
+  .addOption(outputOption())
   .action(async (file, options) => (await import('./commands/trace.js')).saveTrace(file, options))
 
 program.commandsGroup('Test your software:')
 const explore = program.command('explore').description('find bugs in an unmodified operator with API faults')
-if (isCalled('explore')) (await import('./commands/explore/definition.js')).define(explore)
+if (isInvoked('explore')) (await import('./commands/explore/definition.js')).define(explore)
 
 program
   .command('envtest')
   .description('provide a control plane for envtest suites: KUBEBUILDER_ASSETS=$(npx kabuki envtest) go test ./...')
-  .addOption(kubernetesVersion())
+  .addOption(kubernetesVersionOption())
   .option('--plain', 'like the real envtest, run no garbage collection, namespace deletion or other controllers')
   .option('--clock', 'fail at startup unless the test was built with the flag from `kabuki clock go-flag`')
-  .option('--tar <file>', 'write an archive for `setup-envtest sideload` instead; - writes to standard output', filePath)
+  .option('--tar <file>', 'write an archive for `setup-envtest sideload` instead; - writes to standard output', parseFilePath)
   .action(async options => (await import('./commands/envtest.js')).envtest(options))
 
 const sim = program.command('sim').description('check workloads or your own actors in a deterministic simulation with faults')
-if (isCalled('sim')) (await import('./commands/sim/definition.js')).define(sim)
+if (isInvoked('sim')) (await import('./commands/sim/definition.js')).define(sim)
 
 program
   .command('run')
   .description('run and check your own actors on real threads')
-  .argument('<file>', 'a TypeScript or JavaScript file that exports a kabuki/actors system', filePath)
-  .option('--for <duration>', 'how long to run before all faults are healed; default: the system’s forMs', duration(10 * 60_000, 1))
+  .argument('<file>', 'a TypeScript or JavaScript file that exports a kabuki/actors system', parseFilePath)
+  .option('--for <duration>', 'how long to run before all faults are healed; default: the system’s forMs', durationParser(10 * 60_000, 1))
   .option(
     '--faults <names>',
     'all (chosen by the seed), none, or comma-separated `kabuki chaos` faults such as kill,cut; default: none, or all with --seed'
   )
-  .option('--seed <n>', 'seed for choosing the faults, as in `kabuki sim`; default: 1', count(0, 2 ** 32 - 1))
+  .option('--seed <n>', 'seed for choosing the faults, as in `kabuki sim`; default: 1', integerParser(0, 2 ** 32 - 1))
   .option('--show-changes', 'print the facts that an actor shows whenever they change')
-  .option('--trace <file>', 'write a trace for `kabuki playground`; a .gz file is compressed', filePath)
-  .addOption(output())
+  .option('--trace <file>', 'write a trace for `kabuki playground`; a .gz file is compressed', parseFilePath)
+  .addOption(outputOption())
   .action(async (file, options) => (await import('./commands/run.js')).run(file, options))
 
 program
   .command('check')
   .description('check a recorded history; exit codes: 0 passed, 1 violated, 2 unreadable history, 3 undecided')
-  .argument('<file>', 'a history in JSON Lines (docs/reference/checking.md); - reads standard input', filePath)
-  .option('--html <file>', 'write an HTML page that shows the history and its violations', filePath)
-  .option('--trace <file>', 'write the history as a trace for `kabuki playground`; a .gz file is compressed', filePath)
-  .addOption(output())
+  .argument('<file>', 'a history in JSON Lines (docs/reference/checking.md); - reads standard input', parseFilePath)
+  .option('--html <file>', 'write an HTML page that shows the history and its violations', parseFilePath)
+  .option('--trace <file>', 'write the history as a trace for `kabuki playground`; a .gz file is compressed', parseFilePath)
+  .addOption(outputOption())
   .action(async (file, options) => (await import('./commands/check.js')).check(file, options))
 
 program.commandsGroup('Learn:')
@@ -169,37 +178,37 @@ program
   .argument(
     '[shown]',
     'a link to a run (the part from # is enough), a trace file, or a .ts or .js file with a kabuki/actors system',
-    filePath
+    parseFilePath
   )
   .argument('[link]', 'after a system’s file: a link to one of its runs, as printed by `kabuki sim`')
-  .option('--seed <n>', 'the seed to run', count(0, 2 ** 32 - 1))
-  .option('--out <directory>', 'write the playground to this directory as a static site instead of serving it', filePath)
-  .option('--port <port>', 'the local port to serve on; if it is taken, the next free port is used', count(1, 65535), 7500)
+  .option('--seed <n>', 'the seed to run', integerParser(0, 2 ** 32 - 1))
+  .option('--out <directory>', 'write the playground to this directory as a static site instead of serving it', parseFilePath)
+  .option('--port <port>', 'the local port to serve on; if it is taken, the next free port is used', integerParser(1, 65535), 7500)
   .option('--no-open', 'print the URL without opening a browser')
-  .addOption(output())
-  .action(async (shown, link, options) => (await import('./commands/playground/playground.js')).playground(shown, link, options))
+  .addOption(outputOption())
+  .action(async (source, link, options) => (await import('./commands/playground/playground.js')).playground(source, link, options))
 
 program
   .command('route')
   .description('explain how connections to a service are routed')
   .argument('<service>', 'a name or address with an optional port, such as web, web.shop, 127.9.0.10 or web:80')
-  .addOption(dataDir())
-  .addOption(output())
+  .addOption(dataDirOption())
+  .addOption(outputOption())
   .action(async (target, options) => (await import('./commands/route.js')).route(target, options))
 
 program.helpCommand('help [command]', 'show the help for a command')
 
-const needNoCluster = ['sim', 'check', 'playground', 'run']
+const commandsWithoutCluster = ['sim', 'check', 'playground', 'run']
 program.hook('preSubcommand', (_, command) => {
-  if (!needNoCluster.includes(command.name())) refuseWindows(process.platform)
+  if (!commandsWithoutCluster.includes(command.name())) rejectWindows(process.platform)
 })
 
-pointToHelp(program)
-forgiveReaders()
+addHelpHint(program)
+handleOutputErrors()
 try {
   await program.parseAsync()
 } catch (error) {
   process.exitCode ||= 1
   // Exit even if the failed command left handles open.
-  fail(error, () => process.exit())
+  printError(error, () => process.exit())
 }

@@ -3,48 +3,48 @@
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
-import { folded, printable } from '../lib/runtime/std/index.js'
+import { toPrintable, wrapText } from '../lib/runtime/std/index.js'
 
 const widthDefault = 80 // Some terminals report no width.
-const unread = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO means that the terminal was closed.
+const closedOutputCodes = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO means that the terminal was closed.
 
-export const write = (text: string): void => void process.stdout.write(printable(text))
-export const writeError = (text: string, written?: () => void): void => void process.stderr.write(printable(text), written)
+export const write = (text: string): void => void process.stdout.write(toPrintable(text))
+export const writeError = (text: string, onWritten?: () => void): void => void process.stderr.write(toPrintable(text), onWritten)
 
 export const exitWhenWritten = (): void => void process.stdout.write('', () => writeError('', () => process.exit()))
 
 /** Call this once, before anything is printed. */
-export function forgiveReaders(): void {
+export function handleOutputErrors(): void {
   process.stderr.on('error', () => undefined)
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (unread.includes(error.code ?? '')) return
+    if (closedOutputCodes.includes(error.code ?? '')) return
     writeError(`kabuki: the output cannot be written (${error.code})\n`)
     process.exitCode = 1
   })
 }
 
 /** Adds `npx` to suggested commands if `npx` or `npm start` started kabuki, because it is then not on the PATH. */
-export const asStarted = (text: string): string =>
+export const withNpxPrefix = (text: string): string =>
   /^kabuki\b|kabuki\.js up/.test(process.env.npm_lifecycle_script ?? '') ? text.replace(/(`|^ +)kabuki (?=[a-z])/gm, '$1npx kabuki ') : text
 
 /** Text stays unwrapped in a pipe, so that it can be searched. */
-export const foldedOnTerminal = (text: string, { isTTY, columns }: NodeJS.WriteStream = process.stdout): string =>
-  isTTY ? folded(text, columns || widthDefault) : text
+export const wrapOnTerminal = (text: string, { isTTY, columns }: NodeJS.WriteStream = process.stdout): string =>
+  isTTY ? wrapText(text, columns || widthDefault) : text
 
 /** Prints an error on stderr. */
-export function fail(error: unknown, told?: () => void): void {
-  const text = printable(asStarted(`kabuki: ${failureText(error)}`))
-  writeError(`${foldedOnTerminal(text, process.stderr)}\n`, told)
+export function printError(error: unknown, onWritten?: () => void): void {
+  const text = toPrintable(withNpxPrefix(`kabuki: ${describeError(error)}`))
+  writeError(`${wrapOnTerminal(text, process.stderr)}\n`, onWritten)
 }
 
-export const usageFault = (text: string): string =>
+export const formatUsageError = (text: string): string =>
   text.replace(/ is invalid( for argument '[^']*')?\. (?=[a-z])/, ' is invalid$1: expected ')
 
-export const unreadable = (file: string, error: unknown): string =>
-  (error as NodeJS.ErrnoException).code === 'ENOENT' ? `${file} does not exist` : failureText(error)
+export const describeReadError = (file: string, error: unknown): string =>
+  (error as NodeJS.ErrnoException).code === 'ENOENT' ? `${file} does not exist` : describeError(error)
 
 /** Describes an error in one sentence. Node's own text (`ENOENT: no such file or directory, open 'x'`) does not say what to do. */
-export function failureText(error: unknown): string {
+export function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   const { code, path: file, dest = file, message } = error as NodeJS.ErrnoException & { readonly dest?: string }
   if (code === 'ENOSPC') return `no space left${dest === undefined ? '' : ` for ${dest}`}: free some space or choose another location`

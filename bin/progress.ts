@@ -1,23 +1,23 @@
 // Shows a long command's progress on stderr: one updating line on a terminal, and occasional plain lines elsewhere.
 
-import { fitted, printableLine } from '../lib/runtime/std/index.js'
+import { toPrintableLine, truncateToWidth } from '../lib/runtime/std/index.js'
 import { writeError } from './output.js'
 
-const everyMs = 10_000
+const printIntervalMs = 10_000
 const widthDefault = 80
 
 export class Progress {
-  #toldMs = performance.now()
+  #lastPrintedMs = performance.now()
 
   /** On a terminal the text appears at once, cut to one line. Elsewhere it prints at most every 10 s. */
-  tell(text: string): void {
+  update(text: string): void {
     if (process.stderr.isTTY) {
       // A wrapped line cannot be overwritten. The last column stays free, because some terminals wrap there.
-      process.stderr.write(`\r\x1b[K${fitted(printableLine(text), (process.stderr.columns || widthDefault) - 1)}`)
+      process.stderr.write(`\r\x1b[K${truncateToWidth(toPrintableLine(text), (process.stderr.columns || widthDefault) - 1)}`)
       return
     }
-    if (performance.now() - this.#toldMs < everyMs) return
-    this.#toldMs = performance.now()
+    if (performance.now() - this.#lastPrintedMs < printIntervalMs) return
+    this.#lastPrintedMs = performance.now()
     writeError(`${text}\n`)
   }
 

@@ -3,11 +3,11 @@
 import type { Cluster } from '../lib/cluster/index.js'
 import { versionHint } from '../lib/kubernetes/health/index.js'
 
-export function sayVersionHints(cluster: Cluster, say: (text: string) => void): void {
-  let said = ''
+export function printVersionHints(cluster: Cluster, print: (text: string) => void): void {
+  let lastHintedVersion = ''
   cluster.runtime.facts.listen((_, facts) => {
-    if (typeof facts.laterVersion !== 'string' || facts.laterVersion <= said) return
-    said = facts.laterVersion
-    say(`hint: ${versionHint([facts])}`)
+    if (typeof facts.laterVersion !== 'string' || facts.laterVersion <= lastHintedVersion) return
+    lastHintedVersion = facts.laterVersion
+    print(`hint: ${versionHint([facts])}`)
   })
 }

@@ -10,19 +10,19 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const branch = 'refs/heads/built'
-const top = fileURLToPath(new URL('../../', import.meta.url))
+const checkout = fileURLToPath(new URL('../../', import.meta.url))
 const folder = mkdtempSync(join(tmpdir(), 'kabuki-branch-'))
 const files = join(folder, 'package')
 const run = (command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): string =>
-  execFileSync(command, args, { cwd: top, encoding: 'utf8', env: { ...process.env, ...env }, maxBuffer: 1 << 26 }).trim()
+  execFileSync(command, args, { cwd: checkout, encoding: 'utf8', env: { ...process.env, ...env }, maxBuffer: 1 << 26 }).trim()
 
 try {
   const [{ filename }] = JSON.parse(run('npm', ['pack', '--ignore-scripts', '--json', '--pack-destination', folder])) as [
     { filename: string }
   ]
   run('tar', ['-xzf', join(folder, filename), '-C', folder])
-  const { scripts: _, devDependencies: __, overrides: ___, ...kept } = JSON.parse(readFileSync(join(files, 'package.json'), 'utf8'))
-  writeFileSync(join(files, 'package.json'), `${JSON.stringify(kept, null, 2)}\n`)
+  const { scripts: _, devDependencies: __, overrides: ___, ...manifest } = JSON.parse(readFileSync(join(files, 'package.json'), 'utf8'))
+  writeFileSync(join(files, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   const git = (...args: string[]): string =>
     run('git', args, {
       GIT_DIR: run('git', ['rev-parse', '--absolute-git-dir']),

@@ -5,22 +5,22 @@ import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
-import { actorNames as roster } from '../actors/roster.js'
+import { actorNames as catalog } from '../actors/roster.js'
 import { sharedBundles } from '../lib/cluster/index.js'
-import { apart, filesApart } from './bundles/apart.js'
-import { makeCommand } from './bundles/command.js'
-import { besideTheBundles, bundleLibraries } from './bundles/libraries.js'
+import { lazyModules, lazyModulesPlugin } from './bundles/apart.js'
+import { addShellLauncher } from './bundles/command.js'
+import { bundleLibraries, externalLibrariesPlugin } from './bundles/libraries.js'
 import { writeLicenses } from './bundles/licenses.js'
-import { coldCacheName, loaderOf } from './bundles/loader.js'
+import { coldCacheName, loaderSource } from './bundles/loader.js'
 import { warmCaches } from './bundles/warm.js'
-import { doorsFor } from './dashboard/doors.js'
-import { buildPage } from './dashboard/page.js'
+import { directImportsPlugin } from './dashboard/doors.js'
+import { buildDashboard } from './dashboard/page.js'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 const checkout = fileURLToPath(new URL('../../', import.meta.url))
 
 /** Supervisors run in the main thread. Controllers, containers and the prober use the bundle of another actor. */
-const threadStarters = roster.filter(name => !['supervisor', 'controller', 'container', 'prober'].includes(name))
+const threadStarters = catalog.filter(name => !['supervisor', 'controller', 'container', 'prober'].includes(name))
 /** The actors in each thread's bundle, by the bundle's name. */
 const threadBundles: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(threadStarters.map(actor => [actor, [actor]])),
@@ -34,7 +34,7 @@ const common = {
   bundle: true,
   platform: 'node',
   target: 'node20',
-  plugins: [besideTheBundles] as [typeof besideTheBundles],
+  plugins: [externalLibrariesPlugin] as [typeof externalLibrariesPlugin],
   metafile: true,
   absWorkingDir: checkout,
   sourcemap: hasSourceMaps,
@@ -54,7 +54,7 @@ const upFile = 'command-up.cjs'
  * No thread can start until `kabuki up` has loaded. So, like a thread's code, the command is one precompiled file
  * instead of thirty ES modules.
  */
-const compiledUp: Plugin = {
+const precompiledUpPlugin: Plugin = {
   name: 'up',
   setup({ onLoad, onResolve }) {
     onLoad({ filter: /\/bin\/commands\/up\/up\.js$/ }, () => ({ contents: `export const { up } = require('./${upFile}')` }))
@@ -75,7 +75,7 @@ export async function bundle(): Promise<void> {
     entryPoints: [
       { in: `${root}bin/kabuki.js`, out: 'kabuki' },
       { in: `${root}actors/roster.js`, out: 'roster' },
-      ...Object.entries(filesApart).map(([out, file]) => ({ in: `${root}${file}`, out })),
+      ...Object.entries(lazyModules).map(([out, file]) => ({ in: `${root}${file}`, out })),
       // The worker entry point for programs that supply their own actor catalog.
       { in: `${root}lib/cluster/worker-main.js`, out: 'worker-main' },
       ...['cluster', 'outer', 'janitor'].map(name => ({ in: `${root}bin/${name}-process.js`, out: `${name}-process` })),
@@ -89,22 +89,22 @@ export async function bundle(): Promise<void> {
     ],
     outdir,
     // Bypassing the index modules lets each command load only the code that it calls.
-    plugins: [...common.plugins, compiledUp, doorsFor(/\/dist\/(bin|lib\/faults|lib\/user-actors\/threads)\/.*\.js$/)],
+    plugins: [...common.plugins, precompiledUpPlugin, directImportsPlugin(/\/dist\/(bin|lib\/faults|lib\/user-actors\/threads)\/.*\.js$/)],
     splitting: true,
     format: 'esm',
     banner: { js: requireBanner }
   }).then(({ metafile }) => {
     for (const file of Object.keys(metafile.outputs)) {
       const text = readFileSync(`${checkout}${file}`, 'utf8')
-      if (text !== inAscii(text)) writeFileSync(`${checkout}${file}`, inAscii(text))
+      if (text !== escapeNonAscii(text)) writeFileSync(`${checkout}${file}`, escapeNonAscii(text))
     }
     if (hasSourceMaps) chmodSync(`${outdir}/kabuki.js`, 0o755)
-    else makeCommand(`${outdir}/kabuki.js`)
+    else addShellLauncher(`${outdir}/kabuki.js`)
     return metafile
   })
   const compiled = [
     ...Object.entries(threadBundles).map(([name, actors]) =>
-      compile({ name, file: `thread-${name}.cjs`, contents: threadOf(actors), actors }, outdir)
+      compile({ name, file: `thread-${name}.cjs`, contents: threadEntrySource(actors), actors }, outdir)
     ),
     compile({ name: 'up', file: upFile, contents: "export { up } from './bin/commands/up/up.js'", actors: [] }, outdir),
     // The envtest programs are precompiled because tests start them many times.
@@ -120,11 +120,20 @@ export async function bundle(): Promise<void> {
       )
     )
   ]
-  const doors = [library('lib/index.js', 'index', outdir), library('lib/user-actors/entry-point/index.js', 'actors', outdir)]
-  const metafiles = await Promise.all([main, ...doors, ...compiled, bundleLibraries(outdir, checkout, requireBanner), buildPage()])
+  const entryPoints = [
+    bundleEntryPoint('lib/index.js', 'index', outdir),
+    bundleEntryPoint('lib/user-actors/entry-point/index.js', 'actors', outdir)
+  ]
+  const metafiles = await Promise.all([
+    main,
+    ...entryPoints,
+    ...compiled,
+    bundleLibraries(outdir, checkout, requireBanner),
+    buildDashboard()
+  ])
   writeLicenses(metafiles.flat(), checkout, `${outdir}/LICENSES.txt`)
   if (hasSourceMaps) return writeFileSync(`${outdir}/thread-container.cjs`, "require('./thread-containers.cjs')\n")
-  containerThread(outdir)
+  writeContainerThread(outdir)
   await warmCaches(outdir)
 }
 
@@ -133,11 +142,11 @@ export async function bundle(): Promise<void> {
  * cannot load an ES module that way. The ES module entry re-exports the same bundle, so both share classes such as
  * `ApiError`. Code that only a server needs is not loaded into the caller's process.
  */
-async function library(door: string, name: string, outdir: string): Promise<Metafile> {
+async function bundleEntryPoint(entryPoint: string, name: string, outdir: string): Promise<Metafile> {
   const { metafile } = await build({
     ...common,
-    entryPoints: [`${root}${door}`],
-    plugins: [...common.plugins, await apart([])],
+    entryPoints: [`${root}${entryPoint}`],
+    plugins: [...common.plugins, await lazyModulesPlugin([])],
     outfile: `${outdir}/${name}.cjs`,
     format: 'cjs',
     define: { 'import.meta.url': '__moduleUrl' },
@@ -148,7 +157,7 @@ async function library(door: string, name: string, outdir: string): Promise<Meta
   return metafile
 }
 
-interface Program {
+interface CompiledProgram {
   readonly name: string
   /** The name of the output file to run. */
   readonly file: string
@@ -157,11 +166,11 @@ interface Program {
   readonly actors: readonly string[]
 }
 
-async function compile({ name, file, contents, actors }: Program, outdir: string): Promise<Metafile> {
+async function compile({ name, file, contents, actors }: CompiledProgram, outdir: string): Promise<Metafile> {
   const built = await build({
     ...common,
     stdin: { contents, resolveDir: root },
-    plugins: [...common.plugins, await apart(actors)],
+    plugins: [...common.plugins, await lazyModulesPlugin(actors)],
     write: hasSourceMaps,
     outfile: hasSourceMaps ? `${outdir}/${file}` : `${outdir}/code-${name}.js`,
     format: 'cjs',
@@ -169,11 +178,11 @@ async function compile({ name, file, contents, actors }: Program, outdir: string
     banner: { js: urlBanner }
   })
   if (hasSourceMaps) return built.metafile
-  const text = inAscii(built.outputFiles?.[0]?.text ?? '').replace(/\bimport\(/g, '__import(')
+  const text = escapeNonAscii(built.outputFiles?.[0]?.text ?? '').replace(/\bimport\(/g, '__import(')
   const code = `(function (exports, require, module, __filename, __dirname, __import) {${text}\n})`
   writeFileSync(`${outdir}/code-${name}.js`, code)
   writeFileSync(`${outdir}/${coldCacheName(name)}`, new Script(code, { filename: `code-${name}.js` }).createCachedData())
-  writeFileSync(`${outdir}/${file}`, loaderOf(name))
+  writeFileSync(`${outdir}/${file}`, loaderSource(name))
   return built.metafile
 }
 
@@ -181,30 +190,30 @@ async function compile({ name, file, contents, actors }: Program, outdir: string
  * A container that runs a JS module has its own thread. That thread uses the `containers` bundle with a separate code
  * cache, because the usual cache holds much code that it never calls.
  */
-function containerThread(outdir: string): void {
+function writeContainerThread(outdir: string): void {
   const cache = new Script(readFileSync(`${outdir}/code-containers.js`, 'latin1'), { filename: 'code-containers.js' }).createCachedData()
   writeFileSync(`${outdir}/${coldCacheName('container')}`, cache)
-  writeFileSync(`${outdir}/thread-container.cjs`, loaderOf('container', 'containers'))
+  writeFileSync(`${outdir}/thread-container.cjs`, loaderSource('container', 'containers'))
 }
 
 /**
  * Escapes non-ASCII characters, which esbuild leaves in regular expressions. V8 stores a whole string with two bytes
  * per character if one is outside Latin-1, so a single Greek letter would cost each thread megabytes.
  */
-const inAscii = (text: string): string =>
+const escapeNonAscii = (text: string): string =>
   text.replace(/[^\0-\x7f]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
 
 /**
  * Generates the entry module of a thread. It relies on each file in actors/ being named after its export, as
  * `kube-proxy.ts` is after `kubeProxy`. Other actors are loaded from the actor catalog on demand.
  */
-function threadOf(actors: readonly string[]): string {
-  const own = actors.map(actor => ({ actor, name: actor.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()) }))
+function threadEntrySource(actors: readonly string[]): string {
+  const bundled = actors.map(actor => ({ actor, name: actor.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()) }))
   return `
     import { workerData } from 'node:worker_threads'
     import { ports } from './lib/cluster/ports.js'
     import { runWorker } from './lib/runtime/threads/index.js'
-    ${own.map(({ actor, name }) => `import { ${name} } from './actors/${actor}.js'`).join('\n')}
-    const own = { ${own.map(({ actor, name }) => `'${actor}': ${name}`).join(', ')} }
+    ${bundled.map(({ actor, name }) => `import { ${name} } from './actors/${actor}.js'`).join('\n')}
+    const own = { ${bundled.map(({ actor, name }) => `'${actor}': ${name}`).join(', ')} }
     runWorker({ load: async name => own[name] ?? (await import(workerData.rosterUrl)).load(name) }, () => ports)`
 }

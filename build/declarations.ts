@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 
 const relativeImport = /(?:from |import |import\()["'](\.[^"']+)\.js["']/g
 /** Maps each entry point to the bundle that holds its runtime exports. */
-const doors = { 'lib/index': 'index.cjs', 'lib/user-actors/entry-point/index': 'actors.cjs' }
+const entryPoints = { 'lib/index': 'index.cjs', 'lib/user-actors/entry-point/index': 'actors.cjs' }
 
 /** Writes `types/` into `dist`, the folder that holds the output of `tsc` and the bundles. */
 export function writeDeclarations(dist: string): void {
@@ -16,17 +16,17 @@ export function writeDeclarations(dist: string): void {
     writeFileSync(join(dist, 'types', path), text)
   }
   rmSync(join(dist, 'types'), { recursive: true, force: true })
-  const reached = new Set(Object.keys(doors).map(door => `${door}.d.ts`))
+  const reached = new Set(Object.keys(entryPoints).map(entryPoint => `${entryPoint}.d.ts`))
   for (const path of reached) {
     const text = readFileSync(join(dist, path), 'utf8')
     write(path, text)
     for (const [, module] of text.matchAll(relativeImport)) reached.add(join(dirname(path), `${module}.d.ts`))
   }
-  for (const [door, bundle] of Object.entries(doors))
-    write(`${door}.d.cts`, forRequire(Object.keys(createRequire(import.meta.url)(join(dist, 'bundle', bundle)))))
+  for (const [entryPoint, bundle] of Object.entries(entryPoints))
+    write(`${entryPoint}.d.cts`, commonJsDeclarations(Object.keys(createRequire(import.meta.url)(join(dist, 'bundle', bundle)))))
 }
 
-function forRequire(values: readonly string[]): string {
+function commonJsDeclarations(values: readonly string[]): string {
   const module = `import('./index.js', { with: { 'resolution-mode': 'import' } })`
   const types = `export type * from './index.js' with { 'resolution-mode': 'import' }`
   const constants = values.map(name => `export declare const ${name}: typeof ${module}.${name}`)

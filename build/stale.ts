@@ -6,14 +6,14 @@ import { join } from 'node:path'
 
 const folders = ['lib', 'actors', 'bin', 'build', 'bench', 'test']
 
-export function removeStale(checkout: string): void {
+export function removeStaleOutput(checkout: string): void {
   for (const folder of folders) {
-    const made = join(checkout, 'dist', folder)
-    if (!existsSync(made)) continue
-    for (const path of readdirSync(made, { recursive: true, encoding: 'utf8' })) {
+    const outputFolder = join(checkout, 'dist', folder)
+    if (!existsSync(outputFolder)) continue
+    for (const path of readdirSync(outputFolder, { recursive: true, encoding: 'utf8' })) {
       const source = /^(.*)\.(js|js\.map|d\.ts)$/.exec(path)?.[1]
       if (source === undefined || ['ts', 'tsx'].some(type => existsSync(join(checkout, folder, `${source}.${type}`)))) continue
-      rmSync(join(made, path))
+      rmSync(join(outputFolder, path))
     }
   }
 }

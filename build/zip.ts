@@ -14,7 +14,7 @@ const stored = 0
 const deflated = 8
 
 /** Returns the uncompressed contents of the named member. */
-export function readMember(archive: Buffer, name: string): Buffer {
+export function readZipMember(archive: Buffer, name: string): Buffer {
   for (const entry of entries(archive)) if (entry.name === name) return extract(archive, entry)
   throw new Error(`zip: no member ${name}`)
 }

@@ -22,44 +22,46 @@ if (values.parts) {
 }
 
 const { default: t } = await import('tap')
-const { filesOf, ownProcess } = await import('./suites/shelf.js')
+const { findTestFiles, ownProcessPrefixes } = await import('./suites/shelf.js')
 const timeoutMs = 1_200_000
 
-function run(test, files: readonly string[], lanes: number, variables = {}): void {
-  const [command, ...words] = node
+function run(test, files: readonly string[], concurrency: number, variables = {}): void {
+  const [command, ...nodeArgs] = node
   const env = { ...process.env, TAP_TIMEOUT: String(timeoutMs / 1000), ...variables }
-  test.jobs = lanes
+  test.jobs = concurrency
   if (files.length === 0) test.fail('no test file matches')
   for (const file of files) {
-    const args = [...words, fileURLToPath(new URL(file, import.meta.url))]
+    const args = [...nodeArgs, fileURLToPath(new URL(file, import.meta.url))]
     test.spawn(command, args, { buffered: true, env, timeout: timeoutMs }, `dist/test/${file}`)
   }
 }
 
 /** Orders the files so that tests that mostly wait always run alongside CPU-heavy tests. */
-function interleaved(files: readonly string[]): string[] {
-  const waits = (file: string): boolean => /^(docs|e2e|kubernetes)\//.test(file)
+function interleave(files: readonly string[]): string[] {
+  const mostlyWaits = (file: string): boolean => /^(docs|e2e|kubernetes)\//.test(file)
   // These slow files sort last by name. If they also ran last, they would leave a core idle.
   const startsFirst = (file: string): boolean => /^(e2e\/workloads|mutation\/)/.test(file)
-  return [files.filter(waits), files.filter(file => !waits(file))]
-    .flatMap(sort => sort.map((file, at) => ({ file, place: startsFirst(file) ? 0 : (at + 0.5) / sort.length })))
-    .sort((a, b) => a.place - b.place)
+  return [files.filter(mostlyWaits), files.filter(file => !mostlyWaits(file))]
+    .flatMap(group => group.map((file, at) => ({ file, position: startsFirst(file) ? 0 : (at + 0.5) / group.length })))
+    .sort((a, b) => a.position - b.position)
     .map(({ file }) => file)
 }
 
 t.setTimeout(0)
 if (values.long) {
-  const files = filesOf([''], ['suites/']).filter(hasLongTests)
+  const files = findTestFiles([''], ['suites/']).filter(hasLongTests)
   for (const name of chosen.length === 0 ? names : chosen) {
-    const named = jobs.filter(job => job.name === name || job.part.name === name)
-    if (named.length === 0) t.fail(`there is no part "${name}": use ${names.join(', ')}`)
-    for (const { name, part, variables } of named) {
-      const own = files.filter(file => partOf(file) === part)
-      await t.test(name, { timeout: 0 }, async t => run(t, own, part.lanes, { KABUKI_LONG: '1', ...variables }))
+    const matchingJobs = jobs.filter(job => job.name === name || job.part.name === name)
+    if (matchingJobs.length === 0) t.fail(`there is no part "${name}": use ${names.join(', ')}`)
+    for (const { name, part, variables } of matchingJobs) {
+      const partFiles = files.filter(file => partOf(file) === part)
+      await t.test(name, { timeout: 0 }, async t => run(t, partFiles, part.concurrency, { KABUKI_LONG: '1', ...variables }))
     }
   }
 } else {
-  const files = filesOf(['suites/', ...ownProcess]).filter(file => chosen.length === 0 || chosen.some(path => file.startsWith(path)))
+  const files = findTestFiles(['suites/', ...ownProcessPrefixes]).filter(
+    file => chosen.length === 0 || chosen.some(path => file.startsWith(path))
+  )
   // Run one more file than a small machine has cores, because tests that start clusters wait for a third of the time.
-  run(t, interleaved(files), 3)
+  run(t, interleave(files), 3)
 }

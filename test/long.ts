@@ -3,4 +3,4 @@
 export const isLong = process.env.KABUKI_LONG === '1'
 
 /** The value for tap's `skip` option on tests that run only in `test:long`. */
-export const unlessLong = isLong ? false : 'only in test:long'
+export const skipUnlessLong = isLong ? false : 'only in test:long'

@@ -9,7 +9,7 @@ interface Part {
   readonly name: string
   readonly files: RegExp
   /** How many files run at a time. */
-  readonly lanes: number
+  readonly concurrency: number
   /**
    * Splits the part into shards named `name-1`, `name-2` and so on. Each shard runs the same files with a variable such
    * as `SHARE=1/4`, which the files use to select their tests.
@@ -18,26 +18,26 @@ interface Part {
 }
 
 export const parts: readonly Part[] = [
-  { name: 'seeds', files: /^(seed-search|runtime\/sim|store\/raft)\//, lanes: 2 },
-  { name: 'mutation', files: /^mutation\//, lanes: 1 },
-  { name: 'planted', files: /^e2e\/planted\.test/, lanes: 1, shares: 4 },
-  { name: 'explore-command', files: /^e2e\/explore-command/, lanes: 1 },
-  { name: 'explore', files: /^(e2e|docs)\/explore/, lanes: 1 },
-  { name: 'fault-table', files: /^e2e\/fault-table/, lanes: 1 },
-  { name: 'fault-effects', files: /^e2e\/fault-effects/, lanes: 1, shares: 2 },
-  { name: 'chaos', files: /^(e2e\/(chaos|story|experiments|probes)|docs\/chaos|chaos\/experiment)/, lanes: 3 },
-  { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-ends))/, lanes: 3 },
-  { name: 'containers', files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|namespaces|own-images|programs))/, lanes: 2 },
-  { name: 'machines', files: /^e2e\/(advertised|joining|lab|own-components|three-kabukis)/, lanes: 2 },
-  { name: 'real-nodes', files: /^e2e\/real-nodes/, lanes: 1 },
-  { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watchers))/, lanes: 2 },
-  { name: 'full-store', files: /^e2e\/full-store/, lanes: 1 },
-  { name: 'dashboard', files: /^(dashboard\/|e2e\/page|docs\/lessons)/, lanes: 2 },
-  { name: 'clients', files: /^e2e\/(examples|envtest)/, lanes: 2 },
-  { name: 'clock', files: /^e2e\/clock/, lanes: 1 },
-  { name: 'actors', files: /^(user-actors\/|docs\/actors)/, lanes: 1 },
-  { name: 'package', files: /^(docs\/|e2e\/package)/, lanes: 2 },
-  { name: 'other', files: /^/, lanes: 3 }
+  { name: 'seeds', files: /^(seed-search|runtime\/sim|store\/raft)\//, concurrency: 2 },
+  { name: 'mutation', files: /^mutation\//, concurrency: 1 },
+  { name: 'planted', files: /^e2e\/planted\.test/, concurrency: 1, shares: 4 },
+  { name: 'explore-command', files: /^e2e\/explore-command/, concurrency: 1 },
+  { name: 'explore', files: /^(e2e|docs)\/explore/, concurrency: 1 },
+  { name: 'fault-table', files: /^e2e\/fault-table/, concurrency: 1 },
+  { name: 'fault-effects', files: /^e2e\/fault-effects/, concurrency: 1, shares: 2 },
+  { name: 'chaos', files: /^(e2e\/(chaos|story|experiments|probes)|docs\/chaos|chaos\/experiment)/, concurrency: 3 },
+  { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-ends))/, concurrency: 3 },
+  { name: 'containers', files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|namespaces|own-images|programs))/, concurrency: 2 },
+  { name: 'machines', files: /^e2e\/(advertised|joining|lab|own-components|three-kabukis)/, concurrency: 2 },
+  { name: 'real-nodes', files: /^e2e\/real-nodes/, concurrency: 1 },
+  { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watchers))/, concurrency: 2 },
+  { name: 'full-store', files: /^e2e\/full-store/, concurrency: 1 },
+  { name: 'dashboard', files: /^(dashboard\/|e2e\/page|docs\/lessons)/, concurrency: 2 },
+  { name: 'clients', files: /^e2e\/(examples|envtest)/, concurrency: 2 },
+  { name: 'clock', files: /^e2e\/clock/, concurrency: 1 },
+  { name: 'actors', files: /^(user-actors\/|docs\/actors)/, concurrency: 1 },
+  { name: 'package', files: /^(docs\/|e2e\/package)/, concurrency: 2 },
+  { name: 'other', files: /^/, concurrency: 3 }
 ]
 
 /** Each job runs one part, or one shard of a part. */

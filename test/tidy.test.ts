@@ -9,35 +9,35 @@ import { join, resolve as resolvePath } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import { banned, functionLinesMax } from './tidy/layout.js'
-import { strictMatchers } from './tidy/matchers.js'
-import { ownKeysOnly } from './tidy/own-keys.js'
+import { checkStrictMatchers } from './tidy/matchers.js'
+import { checkOwnKeyLookups } from './tidy/own-keys.js'
 import {
-  actorsShareTypesOnly,
-  compilerIsObeyed,
-  everyFolderHasADoor,
-  exceptionsAreUsed,
+  checkActorImports,
+  checkEntryPointImports,
+  checkEntryPointsExist,
+  checkExceptionsAreUsed,
+  checkFolderImports,
+  checkLayoutOrder,
+  checkNoCompilerOverrides,
+  checkNoEmptyStringPatterns,
+  checkPackageImports,
+  checkPartImports,
   headerComment,
-  importsGoDown,
   kebabNames,
-  matchesCanFail,
   noBannedWords,
   noCycles,
   noOfComments,
-  packagesWhereAllowed,
-  partsGoDown,
   ratchet,
   type Source,
   shortFiles,
   shortFunctions,
-  sourceOf,
-  tableIsOrdered,
-  throughTheDoor
+  sourceOf
 } from './tidy/rules.js'
-import { functionsOf, importsOf, tokensOf } from './tidy/tokens.js'
+import { functionsOf, importsOf, tokenize } from './tidy/tokens.js'
 
 const root = resolvePath(process.argv[2] ?? fileURLToPath(new URL('../../', import.meta.url)))
-const tops = ['lib', 'actors', 'bin', 'build', 'bench', 'test', 'examples']
-const sources = tops.filter(top => existsSync(join(root, top))).flatMap(readSources)
+const topFolders = ['lib', 'actors', 'bin', 'build', 'bench', 'test', 'examples']
+const sources = topFolders.filter(top => existsSync(join(root, top))).flatMap(readSources)
 
 function readSources(top: string): Source[] {
   return readdirSync(join(root, top), { recursive: true, encoding: 'utf8' })
@@ -55,12 +55,12 @@ interface Rule {
   readonly good: readonly [path: string, text: string]
 }
 
-const long = (lines: number, first: string): string => `${first}\n${'  work()\n'.repeat(lines)}}\n`
+const functionWithLines = (lines: number, first: string): string => `${first}\n${'  work()\n'.repeat(lines)}}\n`
 
 const rules: readonly Rule[] = [
   {
     name: 'tests use strict assertions that can fail',
-    check: strictMatchers,
+    check: checkStrictMatchers,
     bad: ['same(a, b)', 'has(a, b)', 'match(a, [])', 'match(a, {}, "why")', 'hasStrict(a, { b: [1, []] })'].map(call => [
       'test/a.test.ts',
       `t.${call}`
@@ -69,13 +69,13 @@ const rules: readonly Rule[] = [
   },
   {
     name: 'lookups by a user-supplied key ignore inherited properties',
-    check: ownKeysOnly,
+    check: checkOwnKeyLookups,
     bad: ['labels[key]', 'a.labels?.[term.topologyKey]', 'annotations[name] = b'].map(text => ['lib/a.ts', text]),
     good: ['lib/a.ts', 'getOwn(labels, key); labels[hashLabel]; for (const key in labels) use(labels[key] as string)']
   },
   {
     name: 'folders import only from lower layers',
-    check: sources => importsGoDown(sources),
+    check: sources => checkFolderImports(sources),
     bad: [
       ['lib/runtime/std/heap.ts', "import { Cell } from '../actor/index.js'"],
       ['lib/store/raft/raft.ts', "export { type Mvcc } from '../mvcc/index.js'"],
@@ -91,7 +91,7 @@ const rules: readonly Rule[] = [
   },
   {
     name: 'other folders are imported only through their index file',
-    check: sources => throughTheDoor(sources),
+    check: sources => checkEntryPointImports(sources),
     bad: [
       ['lib/runtime/actor/cell.ts', "import { Heap } from '../std/heap.js'"],
       ['bin/up.ts', "import { store } from '../actors/store.js'"]
@@ -103,19 +103,19 @@ const rules: readonly Rule[] = [
   },
   {
     name: 'every folder has an index file',
-    check: sources => everyFolderHasADoor(sources),
+    check: sources => checkEntryPointsExist(sources),
     bad: [['lib/kubernetes/proxy/rules.ts', '// rules']],
     good: ['lib/kubernetes/proxy/index.ts', '// door']
   },
   {
     name: 'actors import only types from each other',
-    check: actorsShareTypesOnly,
+    check: checkActorImports,
     bad: [['actors/apiserver.ts', "import { store } from './store.js'"]],
     good: ['actors/apiserver.ts', "import type { StoreArgs } from './store.js'"]
   },
   {
     name: 'npm packages and node:* modules are imported only where the layout allows them',
-    check: sources => packagesWhereAllowed(sources),
+    check: sources => checkPackageImports(sources),
     bad: [
       ['lib/store/raft/log.ts', "import BTree from 'sorted-btree'"],
       ['lib/kubernetes/apiserver/http.ts', "import { createServer } from 'node:http'"],
@@ -141,7 +141,7 @@ const rules: readonly Rule[] = [
   },
   {
     name: "pure code does not bypass the compiler's checks",
-    check: sources => compilerIsObeyed(sources),
+    check: sources => checkNoCompilerOverrides(sources),
     bad: [
       ['lib/store/raft/raft.ts', '/// <reference types="node" />'],
       ['lib/store/raft/raft.ts', '// @ts-ignore: it is there'],
@@ -172,7 +172,7 @@ const rules: readonly Rule[] = [
   },
   {
     name: 'no test matches against an empty string, which would always pass',
-    check: matchesCanFail,
+    check: checkNoEmptyStringPatterns,
     bad: [['test/dashboard/views.test.ts', "t.match(say('', 1), { told: [{ reason: '' }] }, 'nothing')"]],
     good: ['test/dashboard/views.test.ts', "t.match(say(''), { reason: /^$/, of: [`${a}`, `${b} is`] }, '')\nt.equal(say('a'), '')"]
   },
@@ -203,32 +203,32 @@ const rules: readonly Rule[] = [
 ]
 
 t.test('the layout table has no cycle', async t => {
-  t.strictSame(tableIsOrdered(), [])
-  t.equal(tableIsOrdered({ a: { imports: ['b'] }, b: { imports: [] } }, ['a', 'b']).length, 1)
-  t.equal(tableIsOrdered({ a: { imports: [], types: ['b'] }, b: { imports: [] } }, ['a', 'b']).length, 1)
+  t.strictSame(checkLayoutOrder(), [])
+  t.equal(checkLayoutOrder({ a: { imports: ['b'] }, b: { imports: [] } }, ['a', 'b']).length, 1)
+  t.equal(checkLayoutOrder({ a: { imports: [], types: ['b'] }, b: { imports: [] } }, ['a', 'b']).length, 1)
   t.equal(
-    tableIsOrdered({ 'b/c': { imports: [] }, 'a/d': { imports: ['b/c'] } }, ['a', 'b']).length,
+    checkLayoutOrder({ 'b/c': { imports: [] }, 'a/d': { imports: ['b/c'] } }, ['a', 'b']).length,
     1,
     'a cycle between layers is detected'
   )
 })
 
 t.test('the subfolders of a large folder import only from lower subfolders', async t => {
-  const complaintsOf = (file: string, text: string, more = {}): number =>
-    partsGoDown([sourceOf(`lib/store/raft/${file}`, text)], { 'lib/store/raft': { imports: [], parts: ['a', 'b'], ...more } }).length
-  t.equal(complaintsOf('b/x.ts', "import { y } from '../a/y.js'"), 0)
-  t.equal(complaintsOf('top.ts', "import { y } from './b/y.js'"), 0)
-  t.equal(complaintsOf('a/x.ts', "import { y } from '../b/y.js'"), 1)
-  t.equal(complaintsOf('b/x.ts', "import type { Y } from '../top.js'"), 1)
-  t.equal(complaintsOf('b/x.ts', "import type { Y } from '../top.js'", { partsShareTypes: true }), 0)
-  t.equal(complaintsOf('c/x.ts', ''), 1)
-  report(t, partsGoDown(sources))
+  const countViolations = (file: string, text: string, more = {}): number =>
+    checkPartImports([sourceOf(`lib/store/raft/${file}`, text)], { 'lib/store/raft': { imports: [], parts: ['a', 'b'], ...more } }).length
+  t.equal(countViolations('b/x.ts', "import { y } from '../a/y.js'"), 0)
+  t.equal(countViolations('top.ts', "import { y } from './b/y.js'"), 0)
+  t.equal(countViolations('a/x.ts', "import { y } from '../b/y.js'"), 1)
+  t.equal(countViolations('b/x.ts', "import type { Y } from '../top.js'"), 1)
+  t.equal(countViolations('b/x.ts', "import type { Y } from '../top.js'", { partsShareTypes: true }), 0)
+  t.equal(countViolations('c/x.ts', ''), 1)
+  report(t, checkPartImports(sources))
 })
 
 /** Reports each violation as a separate failure. */
-function report(t: Test, complaints: readonly string[]): void {
-  for (const complaint of complaints) t.fail(complaint, { stack: '', at: null })
-  t.equal(complaints.length, 0, 'the checkout has no violations of this rule')
+function report(t: Test, violations: readonly string[]): void {
+  for (const violation of violations) t.fail(violation, { stack: '', at: null })
+  t.equal(violations.length, 0, 'the checkout has no violations of this rule')
 }
 
 for (const { name, check, bad, good } of rules) {
@@ -246,8 +246,8 @@ t.test('an exception to a size limit cannot grow, and must be removed once it is
     t.equal(ratchet('file', 400, new Map(Object.entries(now)), list).length, 1, JSON.stringify(now))
   }
   t.equal(shortFiles([sourceOf('lib/runtime/std/a.ts', 'x\n'.repeat(401))], 400, []).length, 1)
-  t.equal(shortFunctions([sourceOf('lib/runtime/std/a.ts', long(59, 'function f() {'))], functionLinesMax, []).length, 1)
-  t.strictSame(shortFunctions([sourceOf('lib/runtime/std/a.ts', long(58, 'function f() {'))], functionLinesMax, []), [])
+  t.equal(shortFunctions([sourceOf('lib/runtime/std/a.ts', functionWithLines(59, 'function f() {'))], functionLinesMax, []).length, 1)
+  t.strictSame(shortFunctions([sourceOf('lib/runtime/std/a.ts', functionWithLines(58, 'function f() {'))], functionLinesMax, []), [])
 })
 
 t.test('comments and imports do not count toward the length of a file or function', async t => {
@@ -265,13 +265,13 @@ t.test('comments and imports do not count toward the length of a file or functio
 })
 
 t.test('every listed exception is still in use', async t => {
-  report(t, exceptionsAreUsed(sources))
-  t.equal(exceptionsAreUsed([sourceOf('a.ts', 'x')], [{ file: 'a.ts', words: ['Date'], reason: '' }]).length, 1)
+  report(t, checkExceptionsAreUsed(sources))
+  t.equal(checkExceptionsAreUsed([sourceOf('a.ts', 'x')], [{ file: 'a.ts', words: ['Date'], reason: '' }]).length, 1)
 })
 
 t.test('the tokenizer separates code from comments, strings, templates and regular expressions', async t => {
   const words = (text: string): string =>
-    tokensOf(text)
+    tokenize(text)
       .filter(({ kind }) => kind === 'word')
       .map(({ text }) => text)
       .join(' ')
@@ -283,7 +283,7 @@ t.test('the tokenizer separates code from comments, strings, templates and regul
     ['#a.b @c', '#a b @c']
   ]
   for (const [text, expected] of cases) t.equal(words(text), expected, text)
-  t.equal(tokensOf("'a'\n`b\n${c}\n`\nd").at(-1)?.line, 5, 'tokens have the correct line numbers')
+  t.equal(tokenize("'a'\n`b\n${c}\n`\nd").at(-1)?.line, 5, 'tokens have the correct line numbers')
 })
 
 t.test('the import scanner finds every import and recognizes type-only ones', async t => {
@@ -298,7 +298,7 @@ t.test('the import scanner finds every import and recognizes type-only ones', as
     ["await import('a'); import.meta.url", 'a']
   ]
   for (const [text, expected] of cases) {
-    const found = importsOf(tokensOf(text)).map(({ from, typeOnly }) => (typeOnly ? `${from} (types)` : from))
+    const found = importsOf(tokenize(text)).map(({ from, typeOnly }) => (typeOnly ? `${from} (types)` : from))
     t.equal(found.join(', '), expected, text)
   }
 })
@@ -316,7 +316,7 @@ t.test("the function scanner finds each function's name and line count", async t
     ['const f = x => {\n}\nconst g = (): A => {\n}', 'f 2, g 2']
   ]
   for (const [text, expected] of cases) {
-    const found = functionsOf(tokensOf(text)).map(({ name, lines }) => `${name} ${lines}`)
+    const found = functionsOf(tokenize(text)).map(({ name, lines }) => `${name} ${lines}`)
     t.equal(found.join(', '), expected, text)
   }
 })

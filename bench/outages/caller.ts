@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import * as http from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { probeEveryMs, probeTimeoutMs } from '../../lib/chaos/probe/index.js'
+import { probeIntervalMs, probeTimeoutMs } from '../../lib/chaos/probe/index.js'
 import type { Trial } from './disruptions.js'
 
 const [host, windowMs, firstPort] = process.argv.slice(2)
@@ -28,11 +28,11 @@ console.log('ready')
 await once(process.stdin.resume(), 'end')
 
 const calls: Promise<boolean>[] = []
-for (const startMs = performance.now(); calls.length * probeEveryMs < Number(windowMs); ) {
+for (const startMs = performance.now(); calls.length * probeIntervalMs < Number(windowMs); ) {
   calls.push(call())
-  await sleep(Math.max(0, startMs + calls.length * probeEveryMs - performance.now()))
+  await sleep(Math.max(0, startMs + calls.length * probeIntervalMs - performance.now()))
 }
 const results = await Promise.all(calls)
-const failed = results.filter(isAnswered => !isAnswered).length
-const outageMs = failed === 0 ? 0 : (results.lastIndexOf(false) - results.indexOf(false) + 1) * probeEveryMs
+const failed = results.filter(isSuccess => !isSuccess).length
+const outageMs = failed === 0 ? 0 : (results.lastIndexOf(false) - results.indexOf(false) + 1) * probeIntervalMs
 console.log(JSON.stringify({ calls: calls.length, failed, outageMs, warnings: [] } satisfies Trial))

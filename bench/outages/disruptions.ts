@@ -15,7 +15,7 @@ export interface Disruption {
   readonly stopsHeartbeats?: true
   /** The step that causes the disruption in a kabuki experiment. */
   readonly step: object
-  readonly inUpstream: (cluster: UpstreamCluster) => unknown
+  readonly applyToUpstream: (cluster: UpstreamCluster) => unknown
 }
 
 export interface Trial {
@@ -30,9 +30,9 @@ export interface Trial {
 export type RunTrial = (disruption: Disruption, round: number, rounds: number) => Promise<Trial>
 
 /** Starts a cluster, lets `use` run trials on it, and stops it. */
-export type Side = (use: (runTrial: RunTrial) => Promise<void>) => Promise<void>
+export type TrialCluster = (use: (runTrial: RunTrial) => Promise<void>) => Promise<void>
 
-type Kubectl = (...words: string[]) => Promise<string>
+type Kubectl = (...args: string[]) => Promise<string>
 
 const newTemplate = { spec: { template: { metadata: { annotations: { revision: '2' } } } } }
 
@@ -42,32 +42,32 @@ export const disruptions: readonly Disruption[] = [
     windowMs: 65_000,
     stopsHeartbeats: true,
     step: { fault: { action: 'kill', targets: [targetNode], power: true, stayDown: true } },
-    inUpstream: cluster => cluster.powerOff(targetNode)
+    applyToUpstream: cluster => cluster.powerOff(targetNode)
   },
   {
     name: 'A node is partitioned',
     windowMs: 65_000,
     stopsHeartbeats: true,
     step: { fault: { action: 'partition', targets: [targetNode] } },
-    inUpstream: cluster => cluster.node(targetNode).cut()
+    applyToUpstream: cluster => cluster.node(targetNode).cut()
   },
   {
     name: 'A pod is killed',
     windowMs: 15_000,
     step: { fault: { action: 'kill', targets: ['pod/app=web'], pick: 1 } },
-    inUpstream: cluster => cluster.killContainer(targetNode, 'web')
+    applyToUpstream: cluster => cluster.killContainer(targetNode, 'web')
   },
   {
     name: 'A node is drained',
     windowMs: 15_000,
     step: { drain: targetNode },
-    inUpstream: cluster => cluster.kubectl('drain', targetNode)
+    applyToUpstream: cluster => cluster.kubectl('drain', targetNode)
   },
   {
     name: 'A rollout without preStop',
     windowMs: 15_000,
     step: { patch: 'deployment/web', with: newTemplate },
-    inUpstream: cluster => cluster.kubectl('patch', 'deployment/web', '--patch', JSON.stringify(newTemplate))
+    applyToUpstream: cluster => cluster.kubectl('patch', 'deployment/web', '--patch', JSON.stringify(newTemplate))
   }
 ]
 

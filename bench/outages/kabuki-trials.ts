@@ -6,9 +6,9 @@ import * as os from 'node:os'
 import * as path from 'node:path'
 import { promisify } from 'node:util'
 import { kubectlPath } from '../../build/kubectl-layer.js'
-import type { Report } from '../../lib/chaos/experiment/index.js'
+import type { ExperimentReport } from '../../lib/chaos/experiment/index.js'
 import { probeTimeoutMs } from '../../lib/chaos/probe/index.js'
-import { type ClusterProcess, ownCommand, withCluster } from '../cluster-process.js'
+import { type ClusterProcess, kabukiCommand, withCluster } from '../cluster-process.js'
 import { withRuncCluster } from '../runc-cluster.js'
 import {
   clientNode,
@@ -17,29 +17,30 @@ import {
   manifestsOf,
   type RunTrial,
   resetWorkload,
-  type Side,
   settleMs,
   type Trial,
+  type TrialCluster,
   untilMidHeartbeat
 } from './disruptions.js'
 
 const standInImage = 'nginx:1.27'
 const run = promisify(execFile)
 
-export const standIns: Side = use => withCluster([], cluster => use(onThreads(cluster, standInImage)))
+export const withStandIns: TrialCluster = use => withCluster([], cluster => use(trialRunnerFor(cluster, standInImage)))
 
-export const runc: Side = use => withRuncCluster([], (cluster, registry) => use(onThreads(cluster, registry.image('nginx'))))
+export const withRunc: TrialCluster = use =>
+  withRuncCluster([], (cluster, registry) => use(trialRunnerFor(cluster, registry.image('nginx'))))
 
 /** A shell command cannot watch heartbeats in the simulator, so the rounds are spread evenly over one heartbeat period. */
-export const simulator: Side = use =>
+export const withSimulator: TrialCluster = use =>
   use((disruption, round, rounds) => {
     const wait = `${Math.round((heartbeatMs * (round + 0.5)) / rounds)}ms`
     return runExperiment(disruption, standInImage, [{ wait }], ['--sim', '--seed', String(round + 1)])
   })
 
-function onThreads({ kubeconfig, dataDir }: ClusterProcess, image: string): RunTrial {
+function trialRunnerFor({ kubeconfig, dataDir }: ClusterProcess, image: string): RunTrial {
   return async disruption => {
-    await resetWorkload(async (...words) => (await run(kubectlPath(), ['--kubeconfig', kubeconfig, ...words])).stdout)
+    await resetWorkload(async (...args) => (await run(kubectlPath(), ['--kubeconfig', kubeconfig, ...args])).stdout)
     return runExperiment(disruption, image, disruption.stopsHeartbeats ? [{ run: untilMidHeartbeat }] : [], ['--data-dir', dataDir])
   }
 }
@@ -55,7 +56,7 @@ async function runExperiment(disruption: Disruption, image: string, before: read
   try {
     const file = path.join(folder, 'experiment.json')
     fs.writeFileSync(file, JSON.stringify(experiment))
-    const { stdout } = await run(process.execPath, [ownCommand, 'chaos', 'run', file, '-o', 'json', ...flags])
+    const { stdout } = await run(process.execPath, [kabukiCommand, 'chaos', 'run', file, '-o', 'json', ...flags])
     return trialOf(JSON.parse(stdout), disruption)
   } finally {
     fs.rmSync(folder, { recursive: true })
@@ -63,7 +64,7 @@ async function runExperiment(disruption: Disruption, image: string, before: read
 }
 
 /** A probe runs during the whole experiment, so this leaves out its calls before and after the window. */
-function trialOf({ checks, probes: [probe], tookMs, warnings }: Report, { name, windowMs }: Disruption): Trial {
+function trialOf({ checks, probes: [probe], tookMs, warnings }: ExperimentReport, { name, windowMs }: Disruption): Trial {
   const startMs = checks.find(check => check.name === name)?.atMs
   if (startMs === undefined || probe === undefined || probe.outages.length < probe.outageCount) throw new Error('the report is incomplete')
   if (probe.outages.some(({ atMs }) => atMs < startMs - probeTimeoutMs))

@@ -3,41 +3,45 @@
 //
 // The clusters mostly wait, so they run concurrently. Each result is the mean over its rounds.
 
-import type { Figure, Mark, Scenario } from '../scenario.js'
-import { type Disruption, disruptions, type Side, type Trial } from './disruptions.js'
-import { runc, simulator, standIns } from './kabuki-trials.js'
+import type { Measurement, PerformanceTarget, Scenario } from '../scenario.js'
+import { type Disruption, disruptions, type Trial, type TrialCluster } from './disruptions.js'
+import { withRunc, withSimulator, withStandIns } from './kabuki-trials.js'
 import { UpstreamCluster } from './upstream-cluster.js'
-import { upstream } from './upstream-trials.js'
+import { withUpstreamCluster } from './upstream-trials.js'
 
-const hosts = { 'stand-ins': standIns, runc, simulator }
+const hosts = { 'stand-ins': withStandIns, runc: withRunc, simulator: withSimulator }
 /** The shorter disruptions lose calls in races, so their results vary more. */
 const roundsOf = ({ stopsHeartbeats }: Disruption, long: boolean): number => (stopsHeartbeats ? 2 : 3) * (long ? 3 : 1)
 
-const shareMark: Mark = { figure: 'node faults: largest difference in failed calls', at: 'most', value: 10 }
-const outageMark: Mark = { figure: 'node faults: largest difference in the outage', at: 'most', value: 20 }
-const silenceMark: Mark = { figure: 'no failure and no warning, though most upstream runs lose calls', at: 'most', value: 0 }
+const failedShareTarget: PerformanceTarget = { measurement: 'node faults: largest difference in failed calls', at: 'most', value: 10 }
+const outageTarget: PerformanceTarget = { measurement: 'node faults: largest difference in the outage', at: 'most', value: 20 }
+const missedFailureTarget: PerformanceTarget = {
+  measurement: 'no failure and no warning, though most upstream runs lose calls',
+  at: 'most',
+  value: 0
+}
 
 type Results = ReadonlyMap<Disruption, readonly Trial[]>
 
 export const outages: Scenario = {
   name: 'outages',
-  what: 'failed calls to a Service with two pods, beside upstream’s control plane, kubelets and kube-proxies',
-  marks: [shareMark, outageMark, silenceMark],
+  description: 'failed calls to a Service with two pods, beside upstream’s control plane, kubelets and kube-proxies',
+  targets: [failedShareTarget, outageTarget, missedFailureTarget],
   async run({ long }) {
-    const obstacle = UpstreamCluster.obstacle()
-    if (obstacle !== undefined) throw new Error(obstacle)
-    const sides = Object.entries({ upstream, ...hosts })
+    const skipReason = UpstreamCluster.skipReason()
+    if (skipReason !== undefined) throw new Error(skipReason)
+    const sides = Object.entries({ upstream: withUpstreamCluster, ...hosts })
     const running = sides.map(([name, side]) => measure(name, side, long))
     await Promise.allSettled(running) // Every cluster stops before a failure is reported.
     const results = await Promise.all(running)
-    const rows = disruptions.map(one => [one.name, ...results.map(result => cellOf(result.get(one) ?? []))])
+    const rows = disruptions.map(disruption => [disruption.name, ...results.map(result => formatCell(result.get(disruption) ?? []))])
     const titles = ['disruption', ...sides.map(([name]) => name)]
     console.log(`\n${[titles, titles.map(() => '---'), ...rows].map(row => `| ${row.join(' | ')} |\n`).join('')}`)
     return differences(results[0] as Results, results.slice(1))
   }
 }
 
-async function measure(name: string, side: Side, long: boolean): Promise<Results> {
+async function measure(name: string, side: TrialCluster, long: boolean): Promise<Results> {
   const results = new Map(disruptions.map(disruption => [disruption, [] as Trial[]]))
   await side(async runTrial => {
     for (const [disruption, trials] of results) {
@@ -55,23 +59,25 @@ const mean = (values: readonly number[]): number => values.reduce((sum, value) =
 const failedPercent = (trials: readonly Trial[]): number => mean(trials.map(({ failed, calls }) => (100 * failed) / calls))
 const outageSeconds = (trials: readonly Trial[]): number => mean(trials.map(({ outageMs }) => outageMs / 1000))
 
-function cellOf(trials: readonly Trial[]): string {
+function formatCell(trials: readonly Trial[]): string {
   const warned = trials.filter(({ warnings }) => warnings.length > 0).length
   const warning = warned === 0 ? '' : warned === trials.length ? ', warns' : `, warns in ${warned} of ${trials.length}`
   return `${failedPercent(trials).toFixed(1)}%, ${outageSeconds(trials).toFixed(1)} s${warning}`
 }
 
-function differences(peer: Results, own: readonly Results[]): Figure[] {
-  const pairs = own.flatMap(results => [...results].map(([disruption, ours]) => ({ disruption, ours, theirs: peer.get(disruption) ?? [] })))
-  const ofNodes = pairs.filter(({ disruption }) => disruption.stopsHeartbeats)
-  const shares = ofNodes.map(({ ours, theirs }) => Math.abs(failedPercent(ours) - failedPercent(theirs)))
-  const lengths = ofNodes.map(({ ours, theirs }) => 100 * Math.abs(outageSeconds(ours) / outageSeconds(theirs) - 1))
+function differences(upstreamResults: Results, kabukiResults: readonly Results[]): Measurement[] {
+  const pairs = kabukiResults.flatMap(results =>
+    [...results].map(([disruption, ours]) => ({ disruption, ours, theirs: upstreamResults.get(disruption) ?? [] }))
+  )
+  const nodeFaults = pairs.filter(({ disruption }) => disruption.stopsHeartbeats)
+  const shares = nodeFaults.map(({ ours, theirs }) => Math.abs(failedPercent(ours) - failedPercent(theirs)))
+  const lengths = nodeFaults.map(({ ours, theirs }) => 100 * Math.abs(outageSeconds(ours) / outageSeconds(theirs) - 1))
   const silent = pairs
     .filter(({ theirs }) => theirs.filter(({ failed }) => failed > 0).length > theirs.length / 2)
     .flatMap(({ ours }) => ours.filter(({ failed, warnings }) => failed === 0 && warnings.length === 0))
   return [
-    { name: shareMark.figure, unit: 'points', value: Math.max(...shares) },
-    { name: outageMark.figure, unit: '%', value: Math.max(...lengths) },
-    { name: silenceMark.figure, unit: 'runs', value: silent.length }
+    { name: failedShareTarget.measurement, unit: 'points', value: Math.max(...shares) },
+    { name: outageTarget.measurement, unit: '%', value: Math.max(...lengths) },
+    { name: missedFailureTarget.measurement, unit: 'runs', value: silent.length }
   ]
 }

@@ -5,9 +5,9 @@
 
 import * as path from 'node:path'
 import { parse } from 'yaml'
-import { folderOf, Lab, type Machine } from '../../build/lab/index.js'
+import { findProgramFolder, Lab, type Machine } from '../../build/lab/index.js'
 
-const controlPlane = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']
+const controlPlanePrograms = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']
 const podSubnet = '10.244.0.0/16'
 const etcdUrl = 'http://127.0.0.1:2379'
 const kubeletKubeconfig = '/etc/kubernetes/kubelet.conf'
@@ -15,23 +15,23 @@ const kubeletConfig = { apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'Kube
 
 export class UpstreamCluster {
   /** The control plane's machine, on which kubectl has administrator credentials. */
-  readonly plane: Machine
+  readonly controlPlaneMachine: Machine
   readonly #nodes = new Map<string, Machine>()
 
-  private constructor(plane: Machine) {
-    this.plane = plane
+  private constructor(controlPlaneMachine: Machine) {
+    this.controlPlaneMachine = controlPlaneMachine
   }
 
   /** Returns the reason why the cluster cannot run on this host, or undefined if it can. */
-  static obstacle(): string | undefined {
-    return Lab.obstacle([...controlPlane, 'kubeadm', 'kubectl', 'kube-proxy', 'iptables']) ?? Lab.nodeObstacle()
+  static skipReason(): string | undefined {
+    return Lab.unavailableReason([...controlPlanePrograms, 'kubeadm', 'kubectl', 'kube-proxy', 'iptables']) ?? Lab.nodeUnavailableReason()
   }
 
   /** Resolves when the nodes have registered. Stopping the lab stops the cluster. */
   static async start(lab: Lab, nodeNames: readonly string[]): Promise<UpstreamCluster> {
     const cluster = new UpstreamCluster(await lab.machine('plane'))
     await cluster.#startControlPlane()
-    const kubeconfig = await cluster.plane.run('cat .kube/config')
+    const kubeconfig = await cluster.controlPlaneMachine.run('cat .kube/config')
     for (const name of nodeNames) {
       const node = await lab.node(name)
       cluster.#nodes.set(name, node)
@@ -40,13 +40,15 @@ export class UpstreamCluster {
       startProxy(node)
     }
     for (const [name, node] of cluster.#nodes) {
-      const range = await cluster.plane.run(`until kubectl get node ${name} -o 'jsonpath={.spec.podCIDR}' | grep .; do sleep 1; done`)
+      const range = await cluster.controlPlaneMachine.run(
+        `until kubectl get node ${name} -o 'jsonpath={.spec.podCIDR}' | grep .; do sleep 1; done`
+      )
       for (const other of cluster.#nodes.values()) if (other !== node) other.route(range.trim(), node)
     }
     return cluster
   }
 
-  readonly kubectl = (...words: string[]): Promise<string> => this.plane.run(['kubectl', ...words])
+  readonly kubectl = (...args: string[]): Promise<string> => this.controlPlaneMachine.run(['kubectl', ...args])
 
   node(name: string): Machine {
     return this.#nodes.get(name) as Machine
@@ -66,34 +68,35 @@ export class UpstreamCluster {
   }
 
   async #startControlPlane(): Promise<void> {
-    const { plane } = this
+    const { controlPlaneMachine } = this
     const config = {
       apiVersion: 'kubeadm.k8s.io/v1beta4',
       kind: 'ClusterConfiguration',
-      kubernetesVersion: (await plane.run('kubeadm version -o short')).trim(),
+      kubernetesVersion: (await controlPlaneMachine.run('kubeadm version -o short')).trim(),
       encryptionAlgorithm: 'ECDSA-P256',
       etcd: { external: { endpoints: [etcdUrl] } },
       networking: { podSubnet }
     }
-    await plane.run(
+    await controlPlaneMachine.run(
       `cat >kubeadm.json
       for phase in certs kubeconfig control-plane; do kubeadm init phase $phase all --config kubeadm.json; done
       mkdir .kube; cp /etc/kubernetes/super-admin.conf .kube/config`,
       { input: JSON.stringify(config) }
     )
-    plane.start([
-      path.join(folderOf('etcd', 'etcd-server', 'usr/bin'), 'etcd'),
+    controlPlaneMachine.start([
+      path.join(findProgramFolder('etcd', 'etcd-server', 'usr/bin'), 'etcd'),
       '--listen-client-urls',
       etcdUrl,
       '--advertise-client-urls',
       etcdUrl
     ])
-    for (const program of controlPlane) {
-      const command: string[] = parse(await plane.run(`cat /etc/kubernetes/manifests/${program}.yaml`)).spec.containers[0].command
-      plane.start(command.map(word => word.replace('--leader-elect=true', '--leader-elect=false')))
-      await plane.run('until kubectl get --raw /readyz; do sleep 1; done')
+    for (const program of controlPlanePrograms) {
+      const command: string[] = parse(await controlPlaneMachine.run(`cat /etc/kubernetes/manifests/${program}.yaml`)).spec.containers[0]
+        .command
+      controlPlaneMachine.start(command.map(arg => arg.replace('--leader-elect=true', '--leader-elect=false')))
+      await controlPlaneMachine.run('until kubectl get --raw /readyz; do sleep 1; done')
     }
-    await plane.run('until kubectl get serviceaccount default; do sleep 1; done')
+    await controlPlaneMachine.run('until kubectl get serviceaccount default; do sleep 1; done')
   }
 }
 

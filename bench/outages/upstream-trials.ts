@@ -9,20 +9,20 @@ import {
   manifestsOf,
   nodeNames,
   resetWorkload,
-  type Side,
   settleMs,
   type Trial,
+  type TrialCluster,
   targetNode,
   untilMidHeartbeat
 } from './disruptions.js'
 import { UpstreamCluster } from './upstream-cluster.js'
 
-const caller = fileURLToPath(new URL('./caller.js', import.meta.url))
+const callerScript = fileURLToPath(new URL('./caller.js', import.meta.url))
 const portsPerTrial = 1_024
 /** The glob matches a single namespace, because the client is the only pod on its node. */
 const inClientPod = ['sh', '-c', 'exec nsenter --net="$(echo /run/netns/cni-*)" "$@"', 'sh']
 
-export const upstream: Side = async use => {
+export const withUpstreamCluster: TrialCluster = async use => {
   const lab = await Lab.start()
   try {
     const cluster = await UpstreamCluster.start(lab, nodeNames)
@@ -37,21 +37,23 @@ export const upstream: Side = async use => {
 
 async function runTrial(
   cluster: UpstreamCluster,
-  { windowMs, stopsHeartbeats, inUpstream }: Disruption,
+  { windowMs, stopsHeartbeats, applyToUpstream }: Disruption,
   firstPort: number
 ): Promise<Trial> {
-  const { plane, kubectl } = cluster
+  const { controlPlaneMachine, kubectl } = cluster
   await resetWorkload(kubectl)
   const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: manifestsOf(nodeImage('nginx')) })
-  await plane.run('kubectl apply -f -; kubectl rollout status deployment/web', { input })
+  await controlPlaneMachine.run('kubectl apply -f -; kubectl rollout status deployment/web', { input })
   await sleep(settleMs)
   const address = await kubectl('get', 'service/web', '-o=jsonpath={.spec.clusterIP}')
-  const client = cluster.node(clientNode).start([...inClientPod, process.execPath, caller, address, String(windowMs), String(firstPort)])
-  await client.printed(/^ready$/m)
-  if (stopsHeartbeats) await plane.run(untilMidHeartbeat)
+  const client = cluster
+    .node(clientNode)
+    .start([...inClientPod, process.execPath, callerScript, address, String(windowMs), String(firstPort)])
+  await client.waitForOutput(/^ready$/m)
+  if (stopsHeartbeats) await controlPlaneMachine.run(untilMidHeartbeat)
   client.child.stdin?.end()
-  await inUpstream(cluster)
-  const [trial] = await client.printed(/^\{.*\}$/m)
+  await applyToUpstream(cluster)
+  const [trial] = await client.waitForOutput(/^\{.*\}$/m)
   cluster.node(targetNode).reconnect()
   await kubectl('uncordon', targetNode)
   return JSON.parse(trial)

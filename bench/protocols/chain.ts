@@ -50,7 +50,7 @@ interface Replica {
   copy(body: { epoch: number; history: string[] }): void
 }
 
-const masterAt: Address<Master> = 'control/master'
+const masterAddress: Address<Master> = 'control/master'
 const replicas: Address<Replica>[] = ['r1/replica', 'r2/replica', 'r3/replica']
 const clients = ['ann/client', 'bob/client']
 
@@ -70,14 +70,14 @@ const master: Actor<Master, void, MasterState, 'check'> = {
     const config = saved?.config ?? { epoch: 1, chain: replicas, joiner: null }
     ctx.show({ ...config })
     ctx.timer('check', heartbeatMs)
-    return { config, heardMs: Object.fromEntries(replicas.map(at => [at, ctx.nowMs])) }
+    return { config, heardMs: Object.fromEntries(replicas.map(address => [address, ctx.nowMs])) }
   },
   timers: {
     check(ctx, state) {
       const { chain, joiner } = state.config
-      const hasFailed = (at: string): boolean => ctx.nowMs - (state.heardMs[at] ?? 0) > failedAfterMs
+      const hasFailed = (address: string): boolean => ctx.nowMs - (state.heardMs[address] ?? 0) > failedAfterMs
       const failed = chain.length > 1 ? chain.find(hasFailed) : undefined
-      const others = chain.filter(at => at !== failed)
+      const others = chain.filter(address => address !== failed)
       if (failed !== undefined || (joiner !== null && hasFailed(joiner))) reconfigure(ctx, state, others, null)
       ctx.timer('check', heartbeatMs)
     }
@@ -114,7 +114,7 @@ function neighbour(ctx: Ctx, { config: { chain } }: State, offset: 1 | -1): Addr
 
 const isTail = (ctx: Ctx, { config }: State): boolean => config.chain.at(-1) === ctx.self && config.joiner === null
 
-const show = (ctx: Ctx, { config, history, committed }: State): void =>
+const publishFacts = (ctx: Ctx, { config, history, committed }: State): void =>
   ctx.show({ epoch: config.epoch, updates: history.length, committed, value: history.at(-1) })
 
 function forward(ctx: Ctx, state: State): void {
@@ -129,7 +129,7 @@ function acknowledge(ctx: Ctx, state: State): void {
   const predecessor = neighbour(ctx, state, -1)
   if (predecessor !== undefined)
     ctx.tell(predecessor, 'acknowledge', { epoch: state.config.epoch, received: state.history.length, committed: state.committed })
-  show(ctx, state)
+  publishFacts(ctx, state)
 }
 
 function append(ctx: Ctx, state: State, updates: string[]): void {
@@ -142,7 +142,7 @@ function append(ctx: Ctx, state: State, updates: string[]): void {
   if (state.bug !== 'forward-before-save') forward(ctx, state)
 }
 
-function adopt(ctx: Ctx, state: State, config: Config): void {
+function adoptConfig(ctx: Ctx, state: State, config: Config): void {
   state.config = config
   // Section 3, "Failure of Other Servers", requires that a new successor gets the updates that the tail has not
   // acknowledged. With the bug, r2 receives x and fails before x reaches r3. r1 sends r3 only the updates after x, so
@@ -154,10 +154,10 @@ function adopt(ctx: Ctx, state: State, config: Config): void {
 function* sendHeartbeats(ctx: Ctx, state: State): Flow {
   for (;;) {
     const sentMs = ctx.nowMs
-    const outcome = yield* ask(masterAt, requestMs, 'heartbeat', { copiedIn: state.copiedIn })
+    const outcome = yield* ask(masterAddress, requestMs, 'heartbeat', { copiedIn: state.copiedIn })
     if (outcome.ok) {
       state.leaseUntilMs = sentMs + leaseMs
-      if (outcome.value.epoch > state.config.epoch) adopt(ctx, state, outcome.value)
+      if (outcome.value.epoch > state.config.epoch) adoptConfig(ctx, state, outcome.value)
     }
     const { epoch, chain, joiner } = state.config
     if (joiner !== null && chain.at(-1) === ctx.self) ctx.tell(joiner, 'copy', { epoch, history: state.history })
@@ -181,7 +181,7 @@ const replica: Actor<Replica, { bug: Bug | undefined }, State> = {
       // write of x is lost, bob reads x and writes y, and ann's retry then writes x again.
       if (state.bug === 'retry-applied-twice' || !state.history.includes(value)) append(ctx, state, [value])
       if (isTail(ctx, state)) state.committed = state.history.length
-      show(ctx, state)
+      publishFacts(ctx, state)
       const index = state.history.lastIndexOf(value)
       yield* until(() => state.committed > index, requestMs)
       return state.committed > index && state.history[index] === value ? undefined : doubt('not committed')
@@ -209,7 +209,7 @@ const replica: Actor<Replica, { bug: Bug | undefined }, State> = {
       if (epoch !== state.config.epoch || state.copiedIn === epoch) return
       Object.assign(state, { history, copiedIn: epoch, received: state.committed })
       ctx.save({ history })
-      show(ctx, state)
+      publishFacts(ctx, state)
     }
   }
 }
@@ -220,27 +220,31 @@ interface ClientState {
 }
 
 /** Repeats a request until it succeeds, and asks the master for the chain after each failure. */
-function* retried<Value>(state: ClientState, end: 0 | -1, request: (to: Address<Replica>) => Flow<Outcome<Value>>): Flow<Outcome<Value>> {
+function* withRetries<Value>(
+  state: ClientState,
+  end: 0 | -1,
+  request: (to: Address<Replica>) => Flow<Outcome<Value>>
+): Flow<Outcome<Value>> {
   for (;;) {
     const outcome = yield* request(state.chain.at(end) as Address<Replica>)
     if (outcome.ok) return outcome
     yield* sleep(heartbeatMs)
-    const located = yield* ask(masterAt, requestMs, 'locate')
+    const located = yield* ask(masterAddress, requestMs, 'locate')
     if (located.ok) state.chain = located.value.chain
   }
 }
 
-function* work(ctx: Context<ClientState>, state: ClientState): Flow {
+function* runClient(ctx: Context<ClientState>, state: ClientState): Flow {
   for (;;) {
     ctx.show({ writes: state.writes })
     yield* sleep(50 + ctx.random() * 100)
     if (ctx.random() < 0.5) {
-      const read = retried(state, -1, tail => ask(tail, requestMs, 'read'))
+      const read = withRetries(state, -1, tail => ask(tail, requestMs, 'read'))
       yield* record({ read: 'x' }, read)
     } else {
       const value = `${ctx.self.split('/')[0]}-${++state.writes}`
       ctx.save({ writes: state.writes })
-      const write = retried(state, 0, head => ask(head, requestMs, 'write', { value }))
+      const write = withRetries(state, 0, head => ask(head, requestMs, 'write', { value }))
       yield* record({ write: 'x', value }, write)
     }
   }
@@ -249,7 +253,7 @@ function* work(ctx: Context<ClientState>, state: ClientState): Flow {
 const client: Actor<object, void, ClientState> = {
   init(ctx, _args, saved) {
     const state = { writes: 0, chain: replicas, ...saved }
-    ctx.run(work(ctx, state))
+    ctx.run(runClient(ctx, state))
     return state
   },
   on: {}
@@ -267,6 +271,7 @@ export const systemOf = (bug?: Bug): System =>
     },
     faults: ['kill', 'pause', 'cut', 'slow', 'lose', 'duplicate', 'reorder', 'slow-disk', 'fill-disk', 'fail-disk'],
     eventually: {
-      'both clients write again': (facts, atHealing) => clients.every(at => facts[at]?.writes > (atHealing[at]?.writes ?? 0) + 1)
+      'both clients write again': (facts, atHealing) =>
+        clients.every(address => facts[address]?.writes > (atHealing[address]?.writes ?? 0) + 1)
     }
   })

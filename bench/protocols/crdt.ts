@@ -40,9 +40,10 @@ type Ctx = Context<State, 'update' | 'retransmit'>
 
 const replicas: Address<Replica>[] = ['r1/set', 'r2/set', 'r3/set']
 const countOf = (clock: number[], replica: string): number => clock[replicas.indexOf(replica)] ?? 0
-const peersOf = (ctx: Ctx): Address<Replica>[] => replicas.filter(at => at !== ctx.self)
+const peersOf = (ctx: Ctx): Address<Replica>[] => replicas.filter(address => address !== ctx.self)
 const save = (ctx: Ctx, { tags, clock, outbox }: State): void => ctx.save({ tags, clock, outbox })
-const show = (ctx: Ctx, { tags, clock }: State): void => ctx.show({ clock, elements: elements.filter(one => tags[one]?.length) })
+const publishFacts = (ctx: Ctx, { tags, clock }: State): void =>
+  ctx.show({ clock, elements: elements.filter(element => tags[element]?.length) })
 const scheduleUpdate = (ctx: Ctx): void => ctx.timer('update', 100 + ctx.random() * 200)
 
 function apply(state: State, origin: string, { kind, element, tags, clock }: Operation): void {
@@ -59,7 +60,7 @@ function isDeliverable(state: State, origin: string, { clock }: Operation): bool
   // Specification 15 requires causal delivery, so per-sender order is not enough. With the bug, r2 removes an element
   // that r1 added. r3 gets the remove before the add, and keeps the element.
   if (state.bug === 'remove-overtakes-add') return isNext
-  return isNext && replicas.every(at => at === origin || countOf(clock, at) <= countOf(state.clock, at))
+  return isNext && replicas.every(address => address === origin || countOf(clock, address) <= countOf(state.clock, address))
 }
 
 /** Returns whether anything was applied. */
@@ -90,7 +91,7 @@ function update(ctx: Ctx, state: State): void {
   if (state.outbox.length >= outboxMax) return
   const element = elements[Math.floor(ctx.random() * elements.length)] as string
   const observed = state.tags[element] ?? []
-  const clock = replicas.map(at => countOf(state.clock, at) + (at === ctx.self ? 1 : 0))
+  const clock = replicas.map(address => countOf(state.clock, address) + (address === ctx.self ? 1 : 0))
   const operation: Operation =
     observed.length > 0
       ? { kind: 'remove', element, tags: observed, clock }
@@ -101,14 +102,14 @@ function update(ctx: Ctx, state: State): void {
   // next operation has the same number, so the other replicas ignore it.
   if (state.bug === 'tag-reused') send(ctx, state)
   save(ctx, state)
-  show(ctx, state)
+  publishFacts(ctx, state)
   if (state.bug !== 'tag-reused') send(ctx, state)
 }
 
 const replica: Actor<Replica, { bug: Bug | undefined }, State, 'update' | 'retransmit'> = {
   init(ctx, { bug }, saved) {
     const state: State = { bug, tags: {}, clock: replicas.map(() => 0), outbox: [], inbox: {}, acknowledged: {}, ...saved }
-    show(ctx, state)
+    publishFacts(ctx, state)
     scheduleUpdate(ctx)
     ctx.timer('retransmit', retransmitMs)
     return state
@@ -124,18 +125,18 @@ const replica: Actor<Replica, { bug: Bug | undefined }, State, 'update' | 'retra
     deliver(ctx, state, { operations }) {
       state.inbox[ctx.from] = operations
       if (applyInbox(state)) save(ctx, state)
-      show(ctx, state)
+      publishFacts(ctx, state)
       ctx.tell(ctx.from, 'acknowledge', { count: countOf(state.clock, ctx.from) })
     },
     acknowledge(ctx, state, { count }) {
       state.acknowledged[ctx.from] = Math.max(state.acknowledged[ctx.from] ?? 0, count)
-      const everywhere = Math.min(...peersOf(ctx).map(peer => state.acknowledged[peer] ?? 0))
-      state.outbox = state.outbox.filter(({ clock }) => countOf(clock, ctx.self) > everywhere)
+      const acknowledgedByAll = Math.min(...peersOf(ctx).map(peer => state.acknowledged[peer] ?? 0))
+      state.outbox = state.outbox.filter(({ clock }) => countOf(clock, ctx.self) > acknowledgedByAll)
     }
   }
 }
 
-const clockIn = (facts: Facts, at: string): number[] => facts[at]?.clock ?? []
+const clockIn = (facts: Facts, address: string): number[] => facts[address]?.clock ?? []
 
 export const systemOf = (bug?: Bug): System =>
   defineSystem({
@@ -146,12 +147,14 @@ export const systemOf = (bug?: Bug): System =>
     },
     always: {
       'replicas that have applied the same operations have the same elements': facts => {
-        const shown = replicas.map(at => ({ clock: String(facts[at]?.clock), elements: String(facts[at]?.elements) }))
-        return shown.every(a => shown.every(b => a.clock !== b.clock || a.elements === b.elements))
+        const published = replicas.map(address => ({ clock: String(facts[address]?.clock), elements: String(facts[address]?.elements) }))
+        return published.every(a => published.every(b => a.clock !== b.clock || a.elements === b.elements))
       }
     },
     eventually: {
       'new operations reach every replica': (facts, atHealing) =>
-        replicas.every(origin => replicas.every(at => countOf(clockIn(facts, at), origin) > countOf(clockIn(atHealing, origin), origin)))
+        replicas.every(origin =>
+          replicas.every(address => countOf(clockIn(facts, address), origin) > countOf(clockIn(atHealing, origin), origin))
+        )
     }
   })

@@ -38,7 +38,7 @@ interface Client {
   recall(body: { lease: number }): void
 }
 
-const serverAt: Address<Server> = 'storage/server'
+const serverAddress: Address<Server> = 'storage/server'
 
 interface ServerState {
   bug: Bug | undefined
@@ -52,7 +52,7 @@ interface ServerState {
 }
 
 const save = (ctx: Context<ServerState>, { value, sequences, lastLease }: ServerState): void => ctx.save({ value, sequences, lastLease })
-const show = (ctx: Context<ServerState>, { value, leases }: ServerState): void =>
+const publishFacts = (ctx: Context<ServerState>, { value, leases }: ServerState): void =>
   ctx.show({ value, holders: leases.map(({ holder }) => holder) })
 
 function* recallLeases(ctx: Context<ServerState>, state: ServerState): Flow {
@@ -71,7 +71,7 @@ const server: Actor<Server, { bug: Bug | undefined }, ServerState> = {
     // ann gets a lease and the server restarts. bob writes at once, and ann reads a stale value from her cache.
     const recoveredMs = ctx.nowMs + (saved === undefined || bug === 'restart-forgets-leases' ? 0 : leaseMs)
     const state: ServerState = { bug, value: null, sequences: {}, lastLease: 0, leases: [], recoveredMs, waitingWrites: 0, ...saved }
-    show(ctx, state)
+    publishFacts(ctx, state)
     return state
   },
   on: {
@@ -80,7 +80,7 @@ const server: Actor<Server, { bug: Bug | undefined }, ServerState> = {
       const lease = { holder: ctx.from, id: ++state.lastLease, untilMs: ctx.nowMs + leaseMs }
       state.leases = [...state.leases.filter(({ holder }) => holder !== ctx.from), lease]
       save(ctx, state)
-      show(ctx, state)
+      publishFacts(ctx, state)
       return { value: state.value, lease: lease.id }
     },
     *write(ctx, state, { sequence, value }) {
@@ -91,14 +91,14 @@ const server: Actor<Server, { bug: Bug | undefined }, ServerState> = {
       state.sequences[ctx.from] = sequence
       state.value = value
       save(ctx, state)
-      show(ctx, state)
+      publishFacts(ctx, state)
     },
     release(ctx, state, { lease }) {
       // A release must name its lease, as an unlock must name its lock's token. With the bug, ann's delayed release
       // ends her next lease. bob then writes without a recall, and ann reads a stale value from her cache.
-      const isAny = state.bug === 'late-release'
-      state.leases = state.leases.filter(({ holder, id }) => holder !== ctx.from || !(isAny || id === lease))
-      show(ctx, state)
+      const matchesAnyLease = state.bug === 'late-release'
+      state.leases = state.leases.filter(({ holder, id }) => holder !== ctx.from || !(matchesAnyLease || id === lease))
+      publishFacts(ctx, state)
     }
   }
 }
@@ -114,7 +114,7 @@ interface ClientState {
 function* read(ctx: Context<ClientState>, state: ClientState): Flow<Outcome<string | null>> {
   if (state.cache !== null && ctx.nowMs < state.cache.untilMs) return { ok: true, value: state.cache.value }
   const sentMs = ctx.nowMs
-  const outcome = yield* ask(serverAt, requestMs, 'read')
+  const outcome = yield* ask(serverAddress, requestMs, 'read')
   if (!outcome.ok) return outcome
   const { value, lease } = outcome.value
   // The time that a grant takes to arrive must shorten the term (section 3.1). With the bug, ann's grant is delayed and
@@ -131,13 +131,13 @@ function* read(ctx: Context<ClientState>, state: ClientState): Flow<Outcome<stri
 
 function* write(sequence: number, value: string): Flow<Outcome<void>> {
   for (;;) {
-    const outcome = yield* ask(serverAt, leaseMs + requestMs, 'write', { sequence, value })
+    const outcome = yield* ask(serverAddress, leaseMs + requestMs, 'write', { sequence, value })
     if (outcome.ok) return outcome
     yield* sleep(recallMs)
   }
 }
 
-function* work(ctx: Context<ClientState>, state: ClientState): Flow {
+function* runClient(ctx: Context<ClientState>, state: ClientState): Flow {
   for (;;) {
     ctx.show({ writes: state.writes, lease: state.cache?.lease, value: state.cache?.value })
     yield* sleep(30 + ctx.random() * 60)
@@ -152,14 +152,14 @@ function* work(ctx: Context<ClientState>, state: ClientState): Flow {
 const client: Actor<Client, { bug: Bug | undefined }, ClientState> = {
   init(ctx, { bug }, saved) {
     const state: ClientState = { bug, writes: 0, cache: null, recalled: 0, ...saved }
-    ctx.run(work(ctx, state))
+    ctx.run(runClient(ctx, state))
     return state
   },
   on: {
     recall(ctx, state, { lease }) {
       state.recalled = Math.max(state.recalled, lease)
       if (state.cache !== null && state.cache.lease <= lease) state.cache = null
-      ctx.tell(serverAt, 'release', { lease })
+      ctx.tell(serverAddress, 'release', { lease })
     }
   }
 }
@@ -174,6 +174,6 @@ export const systemOf = (bug?: Bug): System =>
     },
     faults: ['kill', 'pause', 'cut', 'slow', 'lose', 'duplicate', 'reorder', 'slow-disk', 'fill-disk', 'fail-disk'],
     eventually: {
-      'writes complete again': (facts, atHealing) => facts[serverAt]?.value !== atHealing[serverAt]?.value
+      'writes complete again': (facts, atHealing) => facts[serverAddress]?.value !== atHealing[serverAddress]?.value
     }
   })

@@ -59,26 +59,26 @@ const acceptor: Actor<Acceptor, { bug: Bug | undefined }, AcceptorState> = {
   init: (_ctx, { bug }, saved) => ({ bug, slots: [], ...saved }),
   on: {
     prepare(ctx, state, { slot, ballot }) {
-      const known = slotAt(state, slot)
-      if (ballot < known.promised) return ctx.tell(ctx.from, 'rejected', { slot, promised: known.promised })
-      known.promised = ballot
+      const slotState = slotAt(state, slot)
+      if (ballot < slotState.promised) return ctx.tell(ctx.from, 'rejected', { slot, promised: slotState.promised })
+      slotState.promised = ballot
       // An acceptor must remember its promise across restarts (section 2.2). With the bug, a1 and a2 promise ballot 1
       // to p1, then a2 and a3 promise ballot 2 to p2. a2 restarts and accepts p1's value, as does a1. a2 and a3 then
       // accept p2's value.
       if (state.bug !== 'promise-not-saved') ctx.save({ slots: state.slots })
-      ctx.show({ slot, ...known })
-      ctx.tell(ctx.from, 'promise', { slot, ballot, accepted: known.accepted })
+      ctx.show({ slot, ...slotState })
+      ctx.tell(ctx.from, 'promise', { slot, ballot, accepted: slotState.accepted })
     },
     accept(ctx, state, { slot, ballot, value }) {
-      const known = slotAt(state, slot)
-      if (ballot < known.promised) return ctx.tell(ctx.from, 'rejected', { slot, promised: known.promised })
+      const slotState = slotAt(state, slot)
+      if (ballot < slotState.promised) return ctx.tell(ctx.from, 'rejected', { slot, promised: slotState.promised })
       // This bug is a known misreading of phase 2(b) in section 2.2. Suppose that a1 and a2 promise ballots 1 and 2. a2
       // and a3 accept p2's value, but a3 has missed the prepare, so it then accepts p1's value with ballot 1. p1
       // retries with a1 and a3, and finds only its own value.
-      if (state.bug !== 'accept-keeps-promise') known.promised = ballot
-      known.accepted = { ballot, value }
+      if (state.bug !== 'accept-keeps-promise') slotState.promised = ballot
+      slotState.accepted = { ballot, value }
       ctx.save({ slots: state.slots })
-      ctx.show({ slot, ...known })
+      ctx.show({ slot, ...slotState })
       ctx.tell(ctx.from, 'accepted', { slot, ballot })
     }
   }
@@ -104,7 +104,7 @@ function save(ctx: Context<ProposerState>, { bug, chosen, ballot }: ProposerStat
 }
 
 /** Runs both phases once. Returns the slot's value, or undefined if the ballot failed. */
-function* runBallot(ctx: Context<ProposerState>, state: ProposerState, own: number): Flow<number | undefined> {
+function* runBallot(ctx: Context<ProposerState>, state: ProposerState, ownValue: number): Flow<number | undefined> {
   const slot = state.chosen.length
   const round = Math.ceil(Math.max(state.ballot, state.highest) / proposers.length)
   const ballot = round * proposers.length + proposers.indexOf(ctx.self) + 1
@@ -115,7 +115,7 @@ function* runBallot(ctx: Context<ProposerState>, state: ProposerState, own: numb
   yield* until(() => state.promises.length >= majority || state.highest > ballot, phaseMs)
   if (state.promises.length < majority) return undefined
   const [latest] = state.promises.flatMap(({ accepted }) => accepted ?? []).sort((a, b) => b.ballot - a.ballot)
-  const value = latest?.value ?? own
+  const value = latest?.value ?? ownValue
   for (const to of acceptors) ctx.tell(to, 'accept', { slot, ballot, value })
   yield* until(() => state.accepts.length >= majority || state.highest > ballot, phaseMs)
   return state.accepts.length >= majority ? value : undefined
@@ -124,9 +124,9 @@ function* runBallot(ctx: Context<ProposerState>, state: ProposerState, own: numb
 function* propose(ctx: Context<ProposerState>, state: ProposerState): Flow {
   while (state.chosen.length < slotsMax) {
     yield* sleep(200 + ctx.random() * 200)
-    const own = Math.floor(ctx.random() * 1e6)
-    for (let value: number | undefined; value !== own; ) {
-      value = yield* runBallot(ctx, state, own)
+    const ownValue = Math.floor(ctx.random() * 1e6)
+    for (let value: number | undefined; value !== ownValue; ) {
+      value = yield* runBallot(ctx, state, ownValue)
       if (value === undefined) yield* sleep(10 + ctx.random() * 40)
       else {
         state.chosen.push(value)
@@ -165,7 +165,7 @@ const proposer: Actor<Proposer, { bug: Bug | undefined }, ProposerState> = {
   }
 }
 
-const chosenIn = (facts: Facts): number[][] => proposers.map(at => facts[at]?.chosen ?? [])
+const chosenIn = (facts: Facts): number[][] => proposers.map(address => facts[address]?.chosen ?? [])
 
 export const systemOf = (bug?: Bug): System =>
   defineSystem({

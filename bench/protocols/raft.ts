@@ -54,9 +54,9 @@ type Ctx = Context<State, 'election' | 'heartbeat'>
 
 const servers: Address<Server>[] = ['n1/raft', 'n2/raft', 'n3/raft']
 const majority = 2
-const peersOf = (ctx: Ctx): Address<Server>[] => servers.filter(at => at !== ctx.self)
+const peersOf = (ctx: Ctx): Address<Server>[] => servers.filter(address => address !== ctx.self)
 const termAt = (state: State, index: number): number => state.log[index - 1]?.term ?? 0
-const show = (ctx: Ctx, { role, term, log, applied }: State): void => ctx.show({ role, term, entries: log.length, applied })
+const publishFacts = (ctx: Ctx, { role, term, log, applied }: State): void => ctx.show({ role, term, entries: log.length, applied })
 const resetElection = (ctx: Ctx): void => ctx.timer('election', electionMs * (1 + ctx.random()))
 
 function save(ctx: Ctx, { bug, term, votedFor, log, applied }: State): void {
@@ -73,7 +73,7 @@ function observeTerm(ctx: Ctx, state: State, term: number): void {
   state.votedFor = null
   state.role = 'follower'
   save(ctx, state)
-  show(ctx, state)
+  publishFacts(ctx, state)
 }
 
 function replicate(ctx: Ctx, state: State, to: Address<Server>): void {
@@ -104,12 +104,12 @@ function advanceCommit(ctx: Ctx, state: State): void {
   const mayCommit = state.bug === 'old-term-commit' || termAt(state, index) === state.term
   if (!mayCommit || !applyUpTo(state, index)) return
   save(ctx, state)
-  show(ctx, state)
+  publishFacts(ctx, state)
 }
 
 /** Returns whether the log changed. */
 function merge(state: State, prevIndex: number, entries: Entry[]): boolean {
-  const firstNew = entries.findIndex(({ term }, at) => termAt(state, prevIndex + at + 1) !== term)
+  const firstNew = entries.findIndex(({ term }, offset) => termAt(state, prevIndex + offset + 1) !== term)
   // Only a conflict may remove entries (figure 2, AppendEntries, step 3). With the bug, n2 acknowledges x and n1
   // commits it. An earlier append then reaches n2 and removes x. n1 fails before it sends x again, and n3, which never
   // got x, commits another entry in its place.
@@ -123,7 +123,7 @@ const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heart
   init(ctx, { bug }, saved) {
     const state: State = { bug, term: 0, votedFor: null, log: [], applied: [], role: 'follower', votes: [], followers: {}, ...saved }
     resetElection(ctx)
-    show(ctx, state)
+    publishFacts(ctx, state)
     return state
   },
   timers: {
@@ -135,7 +135,7 @@ const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heart
       state.votedFor = ctx.self
       state.votes = [ctx.self]
       save(ctx, state)
-      show(ctx, state)
+      publishFacts(ctx, state)
       const lastIndex = state.log.length
       for (const peer of peersOf(ctx)) ctx.tell(peer, 'requestVote', { term: state.term, lastIndex, lastTerm: termAt(state, lastIndex) })
       resetElection(ctx)
@@ -160,7 +160,7 @@ const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heart
       if (state.votes.push(ctx.from) < majority) return
       state.role = 'leader'
       for (const peer of peersOf(ctx)) state.followers[peer] = { prevIndex: state.log.length, matchIndex: 0 }
-      show(ctx, state)
+      publishFacts(ctx, state)
       heartbeat(ctx, state)
     },
     append(ctx, state, { term, prevIndex, prevTerm, entries, commit }) {
@@ -181,7 +181,7 @@ const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heart
         if (hasMerged || hasApplied) save(ctx, state)
         if (state.bug !== 'ack-before-save') respond(true, index)
       }
-      show(ctx, state)
+      publishFacts(ctx, state)
     },
     appended(ctx, state, { term, ok, index }) {
       observeTerm(ctx, state, term)
@@ -202,7 +202,7 @@ const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heart
       const { term } = state
       const index = state.log.push({ term, value })
       save(ctx, state)
-      show(ctx, state)
+      publishFacts(ctx, state)
       for (const peer of peersOf(ctx)) replicate(ctx, state, peer)
       yield* until(() => state.applied.length >= index || state.term !== term, requestMs)
       return state.applied[index - 1] === value ? undefined : doubt('not committed')
@@ -211,17 +211,17 @@ const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heart
 }
 
 function* write(ctx: Context): Flow {
-  for (let at = 0; ; ) {
+  for (let serverIndex = 0; ; ) {
     const value = Math.floor(ctx.random() * 1e6)
-    const outcome = yield* ask(servers[at] as Address<Server>, requestMs, 'propose', { value })
-    if (!outcome.ok) at = (at + 1) % servers.length
+    const outcome = yield* ask(servers[serverIndex] as Address<Server>, requestMs, 'propose', { value })
+    if (!outcome.ok) serverIndex = (serverIndex + 1) % servers.length
     yield* sleep(outcome.ok ? 100 + ctx.random() * 100 : 20)
   }
 }
 
 const client: Actor = { init: ctx => ctx.run(write(ctx)), on: {} }
 
-const appliedIn = (facts: Facts): number[][] => servers.map(at => facts[at]?.applied ?? [])
+const appliedIn = (facts: Facts): number[][] => servers.map(address => facts[address]?.applied ?? [])
 
 export const systemOf = (bug?: Bug): System =>
   defineSystem({

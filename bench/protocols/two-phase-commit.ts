@@ -20,7 +20,7 @@ type Bug = BugOf<'two-phase-commit'>
 
 const votingMs = 200
 const retryMs = 250
-const refusedShare = 0.1
+const noVoteProbability = 0.1
 const transactionsMax = 2_000 // Participants keep every outcome. This is enough for a run of four minutes.
 
 interface Coordinator {
@@ -35,7 +35,7 @@ interface Participant {
   abort(body: { id: number }): void
 }
 
-const coordinatorAt: Address<Coordinator> = 'tm/coordinator'
+const coordinatorAddress: Address<Coordinator> = 'tm/coordinator'
 const participants: Address<Participant>[] = ['east/participant', 'west/participant']
 
 interface CoordinatorState {
@@ -60,7 +60,7 @@ function* transact(ctx: Context<CoordinatorState>, state: CoordinatorState): Flo
     for (const to of participants) ctx.tell(to, type, { id })
   }
   announce('prepare')
-  const isUnanimous = (): boolean => participants.every(at => votes[at] === true)
+  const isUnanimous = (): boolean => participants.every(address => votes[address] === true)
   yield* until(() => isUnanimous() || Object.values(votes).includes(false), votingMs)
   state.votes = null
   if (!isUnanimous()) return announce('abort')
@@ -72,7 +72,7 @@ function* transact(ctx: Context<CoordinatorState>, state: CoordinatorState): Flo
   if (state.bug !== 'commit-before-save') announce('commit')
 }
 
-function* work(ctx: Context<CoordinatorState>, state: CoordinatorState): Flow {
+function* runTransactions(ctx: Context<CoordinatorState>, state: CoordinatorState): Flow {
   while (state.lastId < transactionsMax) {
     yield* sleep(100 + ctx.random() * 100)
     yield* transact(ctx, state)
@@ -82,7 +82,7 @@ function* work(ctx: Context<CoordinatorState>, state: CoordinatorState): Flow {
 const coordinator: Actor<Coordinator, { bug: Bug | undefined }, CoordinatorState, 'retry'> = {
   init(ctx, { bug }, saved) {
     const state: CoordinatorState = { bug, lastId: 0, committing: [], votes: null, ...saved }
-    ctx.run(work(ctx, state))
+    ctx.run(runTransactions(ctx, state))
     ctx.timer('retry', 0)
     return state
   },
@@ -97,11 +97,11 @@ const coordinator: Actor<Coordinator, { bug: Bug | undefined }, CoordinatorState
       if (id === state.lastId && state.votes !== null) state.votes[ctx.from] = isYes
     },
     acknowledge(ctx, state, { id }) {
-      const transaction = state.committing.find(one => one.id === id)
+      const transaction = state.committing.find(entry => entry.id === id)
       if (transaction === undefined) return
-      transaction.waitingFor = transaction.waitingFor.filter(at => at !== ctx.from)
+      transaction.waitingFor = transaction.waitingFor.filter(address => address !== ctx.from)
       if (transaction.waitingFor.length > 0) return
-      state.committing = state.committing.filter(one => one !== transaction)
+      state.committing = state.committing.filter(entry => entry !== transaction)
       saveCoordinator(ctx, state)
     },
     inquire(ctx, state, { id }) {
@@ -109,7 +109,7 @@ const coordinator: Actor<Coordinator, { bug: Bug | undefined }, CoordinatorState
       // votes yes, restarts and inquires while west's vote is in flight. The coordinator tells east to abort, and then
       // commits.
       const isUndecided = state.bug !== 'abort-presumed-early' && id === state.lastId && state.votes !== null
-      if (!isUndecided) ctx.tell(ctx.from, state.committing.some(one => one.id === id) ? 'commit' : 'abort', { id })
+      if (!isUndecided) ctx.tell(ctx.from, state.committing.some(entry => entry.id === id) ? 'commit' : 'abort', { id })
     }
   }
 }
@@ -127,8 +127,8 @@ interface ParticipantState {
 
 const stageOf = ({ ids }: ParticipantState, id: number): Stage | undefined => stages.find(stage => ids[stage].includes(id))
 
-function enter(ctx: Context<ParticipantState>, { ids }: ParticipantState, id: number, stage: Stage): void {
-  for (const other of stages) ids[other] = ids[other].filter(one => one !== id)
+function enterStage(ctx: Context<ParticipantState>, { ids }: ParticipantState, id: number, stage: Stage): void {
+  for (const other of stages) ids[other] = ids[other].filter(entry => entry !== id)
   ids[stage].push(id)
   ctx.save({ ids })
   ctx.show(ids)
@@ -144,7 +144,7 @@ const participant: Actor<Participant, { bug: Bug | undefined }, ParticipantState
   },
   timers: {
     inquire(ctx, state) {
-      for (const id of state.overdue) if (stageOf(state, id) === 'prepared') ctx.tell(coordinatorAt, 'inquire', { id })
+      for (const id of state.overdue) if (stageOf(state, id) === 'prepared') ctx.tell(coordinatorAddress, 'inquire', { id })
       state.overdue = [...state.ids.prepared]
       ctx.timer('inquire', retryMs)
     }
@@ -155,24 +155,24 @@ const participant: Actor<Participant, { bug: Bug | undefined }, ParticipantState
       // A decision is final (section 2.1). With the bug, a duplicate prepare reaches east after the commit, and east
       // prepares again. The coordinator has forgotten the transaction, so it replies "abort" to east's inquiry.
       const isNew = stage === undefined || (state.bug === 'late-prepare' && stage === 'committed')
-      const isYes = isNew ? stage !== undefined || ctx.random() >= refusedShare : stage !== 'aborted'
+      const isYes = isNew ? stage !== undefined || ctx.random() >= noVoteProbability : stage !== 'aborted'
       // The prepare record must be forced to disk first (section 2.1). With the bug, east votes yes and crashes before
       // it saves. It mistakes the commit for a duplicate of an old one and acknowledges it, so only west has committed.
-      if (state.bug === 'vote-before-save') ctx.tell(coordinatorAt, 'vote', { id, isYes })
-      if (isNew) enter(ctx, state, id, isYes ? 'prepared' : 'aborted')
-      if (state.bug !== 'vote-before-save') ctx.tell(coordinatorAt, 'vote', { id, isYes })
+      if (state.bug === 'vote-before-save') ctx.tell(coordinatorAddress, 'vote', { id, isYes })
+      if (isNew) enterStage(ctx, state, id, isYes ? 'prepared' : 'aborted')
+      if (state.bug !== 'vote-before-save') ctx.tell(coordinatorAddress, 'vote', { id, isYes })
     },
     commit(ctx, state, { id }) {
-      if (stageOf(state, id) === 'prepared') enter(ctx, state, id, 'committed')
-      ctx.tell(coordinatorAt, 'acknowledge', { id })
+      if (stageOf(state, id) === 'prepared') enterStage(ctx, state, id, 'committed')
+      ctx.tell(coordinatorAddress, 'acknowledge', { id })
     },
     abort(ctx, state, { id }) {
-      if ((stageOf(state, id) ?? 'prepared') === 'prepared') enter(ctx, state, id, 'aborted')
+      if ((stageOf(state, id) ?? 'prepared') === 'prepared') enterStage(ctx, state, id, 'aborted')
     }
   }
 }
 
-const idsIn = (facts: Facts, stage: Stage): number[][] => participants.map(at => facts[at]?.[stage] ?? [])
+const idsIn = (facts: Facts, stage: Stage): number[][] => participants.map(address => facts[address]?.[stage] ?? [])
 
 export const systemOf = (bug?: Bug): System =>
   defineSystem({

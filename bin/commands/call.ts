@@ -1,8 +1,8 @@
 // Sends one request to the running cluster and prints the result.
 
-import { kabukiCommand, located } from '../../lib/cluster/index.js'
+import { addDataDirToCommands, kabukiCommand } from '../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../lib/io/control/node/index.js'
-import { asStarted, write } from '../output.js'
+import { withNpxPrefix, write } from '../output.js'
 
 export interface CommandOptions {
   readonly dataDir: string
@@ -11,20 +11,27 @@ export interface CommandOptions {
 
 const timeoutMsDefault = 15_000
 
-export const notRunning = (dataDir: string): string =>
+export const notRunningMessage = (dataDir: string): string =>
   `no cluster is running in ${dataDir}: start one with \`${kabukiCommand('up', dataDir)}\``
 
-export async function call<R>({ dataDir }: CommandOptions, method: string, params: unknown, timeoutMs = timeoutMsDefault): Promise<R> {
+export async function callCluster<R>(
+  { dataDir }: CommandOptions,
+  method: string,
+  params: unknown,
+  timeoutMs = timeoutMsDefault
+): Promise<R> {
   try {
     return (await callControl(controlSocketPath(dataDir), { method, params }, timeoutMs)) as R
   } catch (error) {
-    if (!(error instanceof NotRunning)) throw new Error(located((error as Error).message, dataDir))
-    throw new Error(notRunning(dataDir))
+    if (!(error instanceof NotRunning)) throw new Error(addDataDirToCommands((error as Error).message, dataDir))
+    throw new Error(notRunningMessage(dataDir))
   }
 }
 
-export const print = (options: CommandOptions, data: unknown, text: string): void =>
-  write(options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${asStarted(located(text, options.dataDir))}\n`)
+export const printResult = (options: CommandOptions, data: unknown, text: string): void =>
+  write(
+    options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${withNpxPrefix(addDataDirToCommands(text, options.dataDir))}\n`
+  )
 
 export const isRunning = (dataDir: string, timeoutMs: number): Promise<boolean> =>
   callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, timeoutMs).then(

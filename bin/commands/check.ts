@@ -4,9 +4,10 @@ import { createReadStream, existsSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import {
+  buildStoreCheckInput,
   checkHistory,
   countViolations,
-  type Decoded,
+  type DecodedHistory,
   encodeApiHistory,
   encodeAuthHistory,
   encodeHistory,
@@ -15,16 +16,15 @@ import {
   HistoryDecoder,
   type HistoryVerdict,
   historyRecords,
+  renderViolationReport,
   shrinkAuth,
   shrinkHistory,
   shrinkLeases,
-  shrinkRegisters,
-  storeQuestion,
-  violationPage
+  shrinkRegisters
 } from '../../lib/checkers/index.js'
-import { encodingOf } from '../../lib/runtime/std/index.js'
+import { detectEncoding } from '../../lib/runtime/std/index.js'
 import { writeTrace } from '../format/trace-file.js'
-import { fail, failureText, write } from '../output.js'
+import { describeError, printError, write } from '../output.js'
 
 export interface CheckOptions {
   readonly html?: string
@@ -33,93 +33,93 @@ export interface CheckOptions {
 }
 
 const exitCodes = { passed: 0, violated: 1, unknown: 3 } as const
-const badInput = 2
+const badInputExitCode = 2
 const linesMax = 200 // Text output shows at most this many lines of the shrunk history. JSON output has all of them.
 
 export async function check(file: string, options: CheckOptions): Promise<void> {
-  const decoded = await read(file)
+  const decoded = await readHistory(file)
   if (typeof decoded === 'string') {
-    fail(`${file === '-' ? 'standard input' : file}: ${decoded}`)
-    process.exitCode = badInput
+    printError(`${file === '-' ? 'standard input' : file}: ${decoded}`)
+    process.exitCode = badInputExitCode
     return
   }
   const verdict = checkHistory(decoded)
   const shrunk = verdict.verdict === 'violated' ? shrink(decoded, verdict) : undefined
-  write(options.output === 'json' ? json(decoded, verdict, shrunk) : text(decoded, verdict, shrunk))
+  write(options.output === 'json' ? formatJson(decoded, verdict, shrunk) : formatText(decoded, verdict, shrunk))
   if (options.html !== undefined) {
     const { violations, unknown } = verdict
-    writeFileSync(options.html, violationPage({ title: titleOf(file, decoded), violations, unknown, history: decoded.history }))
+    writeFileSync(options.html, renderViolationReport({ title: titleOf(file, decoded), violations, unknown, history: decoded.history }))
   }
   if (options.trace !== undefined) writeTrace(options.trace, titleOf(file, decoded), historyRecords(decoded.history, verdict.violations))
   process.exitCode = exitCodes[verdict.verdict]
 }
 
-async function read(file: string): Promise<Decoded | string> {
+async function readHistory(file: string): Promise<DecodedHistory | string> {
   if (file !== '-' && !existsSync(file)) return 'no such file'
   const decoder = new HistoryDecoder()
   try {
-    const input = Readable.from(textOf(file === '-' ? process.stdin : createReadStream(file)))
+    const input = Readable.from(decodeText(file === '-' ? process.stdin : createReadStream(file)))
     for await (const line of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
-      const wrong = decoder.take(line)
-      if (wrong !== undefined) return wrong
+      const problem = decoder.decodeLine(line)
+      if (problem !== undefined) return problem
     }
   } catch (error) {
-    return failureText(error)
+    return describeError(error)
   }
   return decoder.finish()
 }
 
 /** Decodes in chunks, because a history may exceed the maximum string length. The first chunk decides the encoding. */
-async function* textOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+async function* decodeText(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
-  for await (const piece of pieces) {
-    decoder ??= new TextDecoder(encodingOf(piece))
-    yield decoder.decode(piece, { stream: true })
+  for await (const chunk of chunks) {
+    decoder ??= new TextDecoder(detectEncoding(chunk))
+    yield decoder.decode(chunk, { stream: true })
   }
   yield decoder?.decode() ?? ''
 }
 
 /** API histories are not shrunk, because a subset is not informative and their violations already name the conflicting requests. */
-function shrink(decoded: Decoded, { violations }: HistoryVerdict): Decoded | undefined {
+function shrink(decoded: DecodedHistory, { violations }: HistoryVerdict): DecodedHistory | undefined {
   const [first] = violations
   if (first === undefined || decoded.kind === 'api') return undefined
   if (decoded.kind === 'lease') return { ...decoded, history: shrinkLeases(decoded.history, first) }
   if (decoded.kind === 'auth') return { ...decoded, history: shrinkAuth(decoded.history, first) }
   if (decoded.kind === 'register') return { ...decoded, history: shrinkRegisters(decoded.history) }
-  return { ...decoded, history: shrinkHistory(storeQuestion(decoded.history, decoded.header), first) }
+  return { ...decoded, history: shrinkHistory(buildStoreCheckInput(decoded.history, decoded.header), first) }
 }
 
-const titleOf = (file: string, { header }: Decoded): string => header.about ?? (file === '-' ? 'a history' : file)
+const titleOf = (file: string, { header }: DecodedHistory): string => header.about ?? (file === '-' ? 'a history' : file)
 
-function linesOf({ kind, history, header }: Decoded): string[] {
+function encodeLines({ kind, history, header }: DecodedHistory): string[] {
   if (kind === 'api') return [...encodeApiHistory(history, header)]
   if (kind === 'lease') return [...encodeLeaseHistory(history, header)]
   if (kind === 'auth') return [...encodeAuthHistory(history, header)]
   return [...(kind === 'store' ? encodeHistory(history, header) : encodeRegisterHistory(history, header))]
 }
 
-function watchesOf({ kind, history }: Decoded): number {
+function countWatches({ kind, history }: DecodedHistory): number {
   if (kind === 'api') return history.sessions.reduce((sum, { watches }) => sum + watches.length, 0)
   return kind === 'store' ? history.watches.length : 0
 }
 
-const sizeOf = (decoded: Decoded): { operations: number; watches: number } => ({
+const sizeOf = (decoded: DecodedHistory): { operations: number; watches: number } => ({
   operations: decoded.history.operations.length,
-  watches: watchesOf(decoded)
+  watches: countWatches(decoded)
 })
 
-function json(decoded: Decoded, { verdict, violations, unknown }: HistoryVerdict, shrunk: Decoded | undefined): string {
-  const smallest = shrunk === undefined ? undefined : linesOf(shrunk).map(line => JSON.parse(line) as unknown)
+function formatJson(decoded: DecodedHistory, { verdict, violations, unknown }: HistoryVerdict, shrunk: DecodedHistory | undefined): string {
+  const smallest = shrunk === undefined ? undefined : encodeLines(shrunk).map(line => JSON.parse(line) as unknown)
   return `${JSON.stringify({ verdict, ...sizeOf(decoded), violationCount: countViolations(violations), violations, unknown, smallest }, null, 2)}\n`
 }
 
-function text(decoded: Decoded, { verdict, violations, unknown }: HistoryVerdict, shrunk: Decoded | undefined): string {
+function formatText(decoded: DecodedHistory, { verdict, violations, unknown }: HistoryVerdict, shrunk: DecodedHistory | undefined): string {
   const { operations, watches } = sizeOf(decoded)
   const lines = [`${verdict}: ${operations} operations${watches === 0 ? '' : `, ${watches} watches`}`]
   for (const { guarantee, excerpt } of violations) lines.push('', guarantee, `  ${excerpt.replaceAll('\n', '\n  ')}`)
   if (unknown !== undefined) lines.push('', `undecided: ${unknown}`)
   if (shrunk !== undefined) {
-    const smallest = linesOf(shrunk)
+    const smallest = encodeLines(shrunk)
     lines.push('', `smallest failing history found (${smallest.length} lines, valid input for kabuki check):`)
     lines.push(...smallest.slice(0, linesMax))
     if (smallest.length > linesMax) lines.push(`... ${smallest.length - linesMax} more: -o json has all of them`)

@@ -1,34 +1,38 @@
 // `kabuki clock` advances the cluster's time or changes its speed.
 
-import { advance, type ClockParams } from '../../lib/cluster/index.js'
+import { advanceClockInSteps, type ClockParams } from '../../lib/cluster/index.js'
 import { formatDuration } from '../../lib/runtime/std/index.js'
 import { Interruption } from '../interruption.js'
 import { Progress } from '../progress.js'
-import { type CommandOptions, call, print } from './call.js'
+import { type CommandOptions, callCluster, printResult } from './call.js'
 
-interface ClockAnswer {
+interface ClockResponse {
   readonly clusterTime: string
   readonly timeScale: number
 }
 
 const timeoutMs = 120_000
 
-export async function clock({ scale }: { readonly scale: number }, options: CommandOptions): Promise<void> {
-  tell(await call<ClockAnswer>(options, 'clock', { scale }), options)
+export async function scaleClock({ scale }: { readonly scale: number }, options: CommandOptions): Promise<void> {
+  printClock(await callCluster<ClockResponse>(options, 'clock', { scale }), options)
 }
 
 /** Ctrl-C stops the clock advance at the time it has reached. */
 export async function advanceClock(advanceMs: number, options: CommandOptions): Promise<void> {
   const { signal } = new Interruption()
   const progress = new Progress()
-  const ask = (params: ClockParams): Promise<ClockAnswer> => call(options, 'clock', params, timeoutMs)
-  const answer = await advance(ask, advanceMs, doneMs => {
-    progress.tell(`${formatDuration(doneMs)} of ${formatDuration(advanceMs)}`)
+  const sendRequest = (params: ClockParams): Promise<ClockResponse> => callCluster(options, 'clock', params, timeoutMs)
+  const response = await advanceClockInSteps(sendRequest, advanceMs, doneMs => {
+    progress.update(`${formatDuration(doneMs)} of ${formatDuration(advanceMs)}`)
     return !signal.aborted
   })
   progress.end()
-  tell(answer, options)
+  printClock(response, options)
 }
 
-const tell = (answer: ClockAnswer, options: CommandOptions): void =>
-  print(options, answer, `cluster time is ${answer.clusterTime}${answer.timeScale === 1 ? '' : `, at ${answer.timeScale} times real time`}`)
+const printClock = (response: ClockResponse, options: CommandOptions): void =>
+  printResult(
+    options,
+    response,
+    `cluster time is ${response.clusterTime}${response.timeScale === 1 ? '' : `, at ${response.timeScale} times real time`}`
+  )

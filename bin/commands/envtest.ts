@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { versionInEnvironment } from '../../lib/cluster/index.js'
-import { archiveOf, envtestFolder, envtestPrograms } from '../../lib/testing/index.js'
+import { createEnvtestArchive, envtestFolder, envtestScripts } from '../../lib/testing/index.js'
 import { write } from '../output.js'
 
 interface EnvtestOptions {
@@ -13,8 +13,8 @@ interface EnvtestOptions {
 }
 
 export function envtest({ tar, plain = false, clock = false, kubernetesVersion }: EnvtestOptions): void {
-  const programs = envtestPrograms(plain, kubernetesVersion ?? versionInEnvironment(), clock)
+  const programs = envtestScripts(plain, kubernetesVersion ?? versionInEnvironment(), clock)
   if (tar === undefined) write(`${envtestFolder(programs)}\n`)
-  else if (tar === '-') process.stdout.write(archiveOf(programs))
-  else writeFileSync(tar, archiveOf(programs))
+  else if (tar === '-') process.stdout.write(createEnvtestArchive(programs))
+  else writeFileSync(tar, createEnvtestArchive(programs))
 }

@@ -3,20 +3,20 @@
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import { kabukiCommand } from '../../lib/cluster/index.js'
-import { runGuest } from '../guest.js'
-import { isRunning, notRunning } from './call.js'
+import { runUserProgram } from '../guest.js'
+import { isRunning, notRunningMessage } from './call.js'
 
 const pingTimeoutMs = 2_000
-const local = ['completion', 'config', 'help', 'kustomize', 'options', 'plugin']
-const elsewhere = /^(-h|--help|--client(=true)?|--kubeconfig(=.*)?|-s|--server(=.*)?)$/
+const offlineVerbs = ['completion', 'config', 'help', 'kustomize', 'options', 'plugin']
+const clusterlessFlags = /^(-h|--help|--client(=true)?|--kubeconfig(=.*)?|-s|--server(=.*)?)$/
 
 export async function kubectl(args: readonly string[], { dataDir }: { readonly dataDir: string }): Promise<void> {
   const kubeconfig = path.resolve(dataDir, 'kubeconfig')
   if (needsCluster(args) && !existsSync(kubeconfig))
     throw new Error(`${kubeconfig} does not exist: \`${kabukiCommand('up', dataDir)}\` starts a cluster and writes it`)
   // Otherwise kubectl would report a connection error, or reach whatever uses the port now.
-  if (needsCluster(args) && !(await isRunning(dataDir, pingTimeoutMs))) throw new Error(notRunning(dataDir))
-  process.exitCode = await runGuest('kubectl', args, kubeconfig).catch((error: NodeJS.ErrnoException) => {
+  if (needsCluster(args) && !(await isRunning(dataDir, pingTimeoutMs))) throw new Error(notRunningMessage(dataDir))
+  process.exitCode = await runUserProgram('kubectl', args, kubeconfig).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error
     throw new Error(
       'kubectl was not found on PATH. To install it, see https://kubernetes.io/docs/tasks/tools/. ' +
@@ -28,7 +28,7 @@ export async function kubectl(args: readonly string[], { dataDir }: { readonly d
 /** Only the arguments before `--` belong to kubectl. */
 function needsCluster(args: readonly string[]): boolean {
   const end = args.indexOf('--')
-  const own = end < 0 ? args : args.slice(0, end)
-  const verb = own.find(arg => !arg.startsWith('-'))
-  return verb !== undefined && !local.includes(verb) && !own.some(arg => elsewhere.test(arg))
+  const kubectlArgs = end < 0 ? args : args.slice(0, end)
+  const verb = kubectlArgs.find(arg => !arg.startsWith('-'))
+  return verb !== undefined && !offlineVerbs.includes(verb) && !kubectlArgs.some(arg => clusterlessFlags.test(arg))
 }

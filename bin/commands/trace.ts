@@ -8,8 +8,8 @@ import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { Interruption } from '../interruption.js'
-import { type CommandOptions, print } from './call.js'
-import { pageOf } from './dashboard.js'
+import { type CommandOptions, printResult } from './call.js'
+import { requestDashboardUrls } from './dashboard.js'
 
 export interface TraceOptions extends CommandOptions {
   /** How long to keep recording before the trace is saved, in milliseconds. */
@@ -17,27 +17,32 @@ export interface TraceOptions extends CommandOptions {
 }
 
 export async function saveTrace(file: string, options: TraceOptions): Promise<void> {
-  const { page } = await pageOf(options)
-  const counts = await downloadTrace(page, file, options.for ?? 0, new Interruption().signal)
+  const { page: dashboardUrl } = await requestDashboardUrls(options)
+  const counts = await downloadTrace(dashboardUrl, file, options.for ?? 0, new Interruption().signal)
   const saved = { file: path.resolve(file), bytes: fs.statSync(file).size, records: counts }
   const { message: messages = 0, object: objects = 0 } = counts
-  print(options, saved, `saved ${messages} messages and ${objects} object states, ${saved.bytes} bytes, ${file}`)
+  printResult(options, saved, `saved ${messages} messages and ${objects} object states, ${saved.bytes} bytes, ${file}`)
 }
 
-export async function downloadTrace(page: string, file: string, forMs: number, signal?: AbortSignal): Promise<Record<string, number>> {
-  const answer = await fetch(new URL(`trace?for=${forMs}`, page), { signal: signal ?? null })
-  if (!answer.ok || answer.body === null) throw new Error((await answer.text()).trim() || `HTTP status ${answer.status}`)
+export async function downloadTrace(
+  dashboardUrl: string,
+  file: string,
+  forMs: number,
+  signal?: AbortSignal
+): Promise<Record<string, number>> {
+  const response = await fetch(new URL(`trace?for=${forMs}`, dashboardUrl), { signal: signal ?? null })
+  if (!response.ok || response.body === null) throw new Error((await response.text()).trim() || `HTTP status ${response.status}`)
   const temporary = `${file}.part`
   const counts: Record<string, number> = {}
   const reader = new TraceReader()
-  const count = (records: ReturnType<TraceReader['take']>): void => {
+  const count = (records: ReturnType<TraceReader['parseChunk']>): void => {
     for (const { what } of records) counts[what] = (counts[what] ?? 0) + 1
   }
-  const text = Readable.fromWeb(answer.body as Parameters<typeof Readable.fromWeb>[0]).setEncoding('utf8')
-  const read = async function* (pieces: AsyncIterable<string>): AsyncGenerator<string> {
-    for await (const piece of pieces) {
-      count(reader.take(piece))
-      yield piece
+  const text = Readable.fromWeb(response.body as Parameters<typeof Readable.fromWeb>[0]).setEncoding('utf8')
+  const read = async function* (chunks: AsyncIterable<string>): AsyncGenerator<string> {
+    for await (const chunk of chunks) {
+      count(reader.parseChunk(chunk))
+      yield chunk
     }
     count(reader.end())
   }

@@ -2,13 +2,13 @@
 
 import * as path from 'node:path'
 import { type ClusterOptions, versionInEnvironment } from '../../lib/cluster/index.js'
-import { decideGates, defaultVersion, type GateChoice, parseVersion, switchesOf } from '../../lib/kubernetes/gates/index.js'
-import { textOf } from '../settings/file-text.js'
+import { defaultVersion, type GateConfig, parseBooleanSettings, parseVersion, resolveGates } from '../../lib/kubernetes/gates/index.js'
+import { readOptionFile } from '../settings/file-text.js'
 import { settingFlags } from '../settings/flags.js'
-import { isServiceRange, rangeForm } from '../settings/service-range.js'
-import { type FlagForms, type Flags, last, listed } from './flags.js'
+import { isServiceRange, serviceRangeDescription } from '../settings/service-range.js'
+import { type FlagKinds, lastValue, listValues, type ParsedFlags } from './flags.js'
 
-export const apiserverForms: FlagForms = {
+export const apiserverFlagKinds: FlagKinds = {
   ...Object.fromEntries(Object.entries(settingFlags).map(([name, { value }]) => [name, value === undefined ? 'switch' : 'text'])),
   'advertise-address': 'idle',
   'allow-privileged': 'idle switch',
@@ -83,27 +83,27 @@ const controllersDefault = [
 ]
 const pluginsOptional = ['OwnerReferencesPermissionEnforcement']
 /** These admission plugins are off by default upstream, and not implemented here. All other plugins are on or have no effect. */
-const pluginsAbsent = new Set([
+const unsupportedPlugins = new Set([
   ...['AlwaysDeny', 'AlwaysPullImages', 'DenyServiceExternalIPs', 'EventRateLimit', 'ExtendedResourceToleration', 'ImagePolicyWebhook'],
   ...['LimitPodHardAntiAffinityTopology', 'NamespaceAutoProvision', 'PodNodeSelector', 'PodTolerationRestriction']
 ])
 const nodesMax = 100
 
 /** Covers everything except the store's location and the token file. */
-export function clusterOptionsOf(flags: Flags, environment: Readonly<Record<string, string | undefined>>): ClusterOptions {
-  if ((last(flags, 'insecure-port') ?? '0') !== '0') throw new Error('--insecure-port: the API is served over TLS only')
-  const nodes = countOf(last(flags, 'nodes') ?? environment.KABUKI_NODES ?? '0', 'nodes (KABUKI_NODES)', nodesMax)
-  const asked = last(flags, 'controllers') ?? environment.KABUKI_CONTROLLERS ?? ''
-  const controllers = asked === 'all' ? ['*'] : asked.split(',').filter(name => name !== '')
-  const isPlain = last(flags, 'plain') === 'true'
+export function clusterOptionsOf(flags: ParsedFlags, environment: Readonly<Record<string, string | undefined>>): ClusterOptions {
+  if ((lastValue(flags, 'insecure-port') ?? '0') !== '0') throw new Error('--insecure-port: the API is served over TLS only')
+  const nodes = parseCount(lastValue(flags, 'nodes') ?? environment.KABUKI_NODES ?? '0', 'nodes (KABUKI_NODES)', nodesMax)
+  const requested = lastValue(flags, 'controllers') ?? environment.KABUKI_CONTROLLERS ?? ''
+  const controllers = requested === 'all' ? ['*'] : requested.split(',').filter(name => name !== '')
+  const isPlain = lastValue(flags, 'plain') === 'true'
   if (isPlain && (nodes > 0 || controllers.length > 0)) {
     throw new Error('--plain runs no controllers and no nodes: unset KABUKI_CONTROLLERS and KABUKI_NODES, or remove --plain')
   }
-  const modes = listed(flags, 'authorization-mode')
-  const serviceCidr = last(flags, 'service-cluster-ip-range') ?? '10.0.0.0/24'
-  if (!isServiceRange(serviceCidr)) throw new Error(`--service-cluster-ip-range: ${serviceCidr} is not ${rangeForm}`)
-  const plugins = listed(flags, 'enable-admission-plugins')
-  const absent = plugins.find(name => pluginsAbsent.has(name))
+  const modes = listValues(flags, 'authorization-mode')
+  const serviceCidr = lastValue(flags, 'service-cluster-ip-range') ?? '10.0.0.0/24'
+  if (!isServiceRange(serviceCidr)) throw new Error(`--service-cluster-ip-range: ${serviceCidr} is not ${serviceRangeDescription}`)
+  const plugins = listValues(flags, 'enable-admission-plugins')
+  const absent = plugins.find(name => unsupportedPlugins.has(name))
   if (absent !== undefined) throw new Error(`--enable-admission-plugins: ${absent} is not supported`)
   return {
     nodes,
@@ -112,46 +112,46 @@ export function clusterOptionsOf(flags: Flags, environment: Readonly<Record<stri
     schedulers: nodes > 0 ? 1 : 0,
     controllers: controllers.length > 0 ? controllers : nodes > 0 ? ['*'] : controllersDefault,
     threads: nodes > 0 ? 'each' : 'one',
-    apiHost: last(flags, 'bind-address') ?? '127.0.0.1',
-    port: countOf(last(flags, 'secure-port') ?? '6443', 'secure-port', 65_535),
+    apiHost: lastValue(flags, 'bind-address') ?? '127.0.0.1',
+    port: parseCount(lastValue(flags, 'secure-port') ?? '6443', 'secure-port', 65_535),
     isPortFixed: true,
     serviceCidr,
     allowsAll: modes.length === 0 || modes.includes('AlwaysAllow'), // Upstream's default is AlwaysAllow.
     admissionPlugins: plugins.filter(name => pluginsOptional.includes(name)),
-    disabledAdmissionPlugins: listed(flags, 'disable-admission-plugins'),
+    disabledAdmissionPlugins: listValues(flags, 'disable-admission-plugins'),
     // With nodes, the cluster needs its own client credentials, because it issues the kubelets' certificates.
     credentials: { ...credentialsOf(flags), hasAdministrator: nodes > 0 }
   }
 }
 
 /** Settings without effect are reported and dropped, because test suites pass flags that they can do without. */
-export function gateChoiceOf(flags: Flags, say: (text: string) => void): GateChoice {
-  const wanted = {
-    kubernetesVersion: parseVersion(last(flags, 'kubernetes-version') ?? versionInEnvironment() ?? defaultVersion),
-    featureGates: switchesOf(listed(flags, 'feature-gates').join()),
-    runtimeConfig: switchesOf(listed(flags, 'runtime-config').join(), 'true')
+export function readFeatureGates(flags: ParsedFlags, warn: (text: string) => void): GateConfig {
+  const requested = {
+    kubernetesVersion: parseVersion(lastValue(flags, 'kubernetes-version') ?? versionInEnvironment() ?? defaultVersion),
+    featureGates: parseBooleanSettings(listValues(flags, 'feature-gates').join()),
+    runtimeConfig: parseBooleanSettings(listValues(flags, 'runtime-config').join(), 'true')
   }
-  const { refused, idle, effective } = decideGates(wanted)
-  for (const why of refused) throw new Error(why)
-  for (const why of idle) say(why)
+  const { errors, ignored, effective } = resolveGates(requested)
+  for (const reason of errors) throw new Error(reason)
+  for (const reason of ignored) warn(reason)
   return effective
 }
 
-function credentialsOf(flags: Flags): NonNullable<ClusterOptions['credentials']> {
-  const directory = last(flags, 'cert-dir') ?? '/var/run/kubernetes'
-  const certPem = textOf(last(flags, 'tls-cert-file') ?? path.join(directory, 'apiserver.crt'))
-  const keyPem = textOf(last(flags, 'tls-private-key-file') ?? path.join(directory, 'apiserver.key'))
-  const clientCaFile = last(flags, 'client-ca-file')
-  const signingKeyFile = last(flags, 'service-account-signing-key-file')
+function credentialsOf(flags: ParsedFlags): NonNullable<ClusterOptions['credentials']> {
+  const directory = lastValue(flags, 'cert-dir') ?? '/var/run/kubernetes'
+  const certPem = readOptionFile(lastValue(flags, 'tls-cert-file') ?? path.join(directory, 'apiserver.crt'))
+  const keyPem = readOptionFile(lastValue(flags, 'tls-private-key-file') ?? path.join(directory, 'apiserver.key'))
+  const clientCaFile = lastValue(flags, 'client-ca-file')
+  const signingKeyFile = lastValue(flags, 'service-account-signing-key-file')
   const issuers = [...new Set(flags.values.get('service-account-issuer'))]
   return {
     server: { certPem, keyPem },
-    ...(clientCaFile === undefined ? {} : { clientCaPem: textOf(clientCaFile) }),
-    ...(signingKeyFile === undefined || issuers.length === 0 ? {} : { tokens: { signingKeyPem: textOf(signingKeyFile), issuers } })
+    ...(clientCaFile === undefined ? {} : { clientCaPem: readOptionFile(clientCaFile) }),
+    ...(signingKeyFile === undefined || issuers.length === 0 ? {} : { tokens: { signingKeyPem: readOptionFile(signingKeyFile), issuers } })
   }
 }
 
-function countOf(text: string, name: string, most: number): number {
-  if (/^\d+$/.test(text) && Number(text) <= most) return Number(text)
-  throw new Error(`--${name}: ${JSON.stringify(text)} is not a number from 0 to ${most}`)
+function parseCount(text: string, name: string, max: number): number {
+  if (/^\d+$/.test(text) && Number(text) <= max) return Number(text)
+  throw new Error(`--${name}: ${JSON.stringify(text)} is not a number from 0 to ${max}`)
 }

@@ -1,7 +1,7 @@
 // Offers the cluster's clock to the Go test that started this API server, if that was built with the flag from `kabuki clock go-flag`.
 
 import { appendFileSync, rmSync } from 'node:fs'
-import { answerControl, type Cluster, type FollowParams } from '../../lib/cluster/index.js'
+import { type Cluster, type FollowParams, handleControlRequest } from '../../lib/cluster/index.js'
 
 /** Returns the socket to which the test connects when it sleeps. */
 export function testClockSocket(isRequired: boolean): string | undefined {
@@ -21,7 +21,7 @@ export function testClockSocket(isRequired: boolean): string | undefined {
 export async function offerClock(cluster: Cluster, socket: string): Promise<void> {
   // envtest's administrator is in this group.
   const params: FollowParams = { action: 'listen', socket, user: 'the test', group: 'system:masters', relays: [] }
-  await answerControl(cluster, { method: 'follow', params }).catch(error => {
+  await handleControlRequest(cluster, { method: 'follow', params }).catch(error => {
     throw error.code === 'EADDRINUSE' ? new Error('the test already follows the clock of another API server') : error
   })
   process.on('exit', () => rmSync(socket, { force: true }))

@@ -5,10 +5,10 @@
 import { createServer, type Socket } from 'node:net'
 import * as path from 'node:path'
 import { write, writeError } from '../output.js'
-import { type FlagForms, last, parseFlags, usage } from './flags.js'
-import { endWhenTold, endWithParent } from './parent.js'
+import { type FlagKinds, formatUsage, lastValue, parseFlags } from './flags.js'
+import { exitOnSignal, exitWithParent } from './parent.js'
 
-const forms: FlagForms = {
+const flagKinds: FlagKinds = {
   'advertise-client-urls': 'idle',
   'auto-compaction-mode': 'idle',
   'auto-compaction-retention': 'idle',
@@ -43,20 +43,20 @@ const dataDirPath = '/kabuki/data-dir'
 const urlDefault = 'http://127.0.0.1:2379'
 const headCharsMax = 64 << 10
 
-function main(words: readonly string[]): void {
-  const flags = parseFlags(forms, words)
-  if (last(flags, 'help') === 'true') return write(usage('etcd', forms))
-  const dataDir = path.resolve(last(flags, 'data-dir') ?? 'default.etcd')
-  const answers: Readonly<Record<string, object>> = {
+function main(args: readonly string[]): void {
+  const flags = parseFlags(flagKinds, args)
+  if (lastValue(flags, 'help') === 'true') return write(formatUsage('etcd', flagKinds))
+  const dataDir = path.resolve(lastValue(flags, 'data-dir') ?? 'default.etcd')
+  const responses: Readonly<Record<string, object>> = {
     '/health': { health: 'true', reason: '' },
     '/version': { etcdserver: '3.6.0', etcdcluster: '3.6.0', kabuki: true },
     [dataDirPath]: { dataDir }
   }
-  endWithParent()
-  endWhenTold()
-  const server = createServer(socket => serve(socket, answers))
+  exitWithParent()
+  exitOnSignal()
+  const server = createServer(socket => serve(socket, responses))
   server.on('error', fail)
-  for (const url of (last(flags, 'listen-client-urls') ?? urlDefault).split(',').slice(0, 1)) {
+  for (const url of (lastValue(flags, 'listen-client-urls') ?? urlDefault).split(',').slice(0, 1)) {
     const { hostname, port, protocol } = new URL(url)
     if (protocol !== 'http:') throw new Error(`${url}: only http is supported`)
     server.listen(Number(port), hostname)
@@ -64,19 +64,19 @@ function main(words: readonly string[]): void {
 }
 
 /** Serves one request per connection. */
-function serve(socket: Socket, answers: Readonly<Record<string, object>>): void {
+function serve(socket: Socket, responses: Readonly<Record<string, object>>): void {
   let head = ''
   socket.setEncoding('latin1')
   socket.on('error', () => socket.destroy())
-  socket.on('data', (piece: string) => {
+  socket.on('data', (chunk: string) => {
     if (socket.writableEnded) return
-    head += piece
+    head += chunk
     if (!head.includes('\r\n\r\n') && head.length < headCharsMax) return
-    const { asked = '' } = /^\S+ (?<asked>\S+) HTTP/.exec(head)?.groups ?? {}
-    const answer = Object.hasOwn(answers, asked) ? answers[asked] : undefined
-    const body = JSON.stringify(answer ?? { error: "this is kabuki's stand-in for envtest: etcd's API is not served here" })
+    const { asked: requestPath = '' } = /^\S+ (?<asked>\S+) HTTP/.exec(head)?.groups ?? {}
+    const response = Object.hasOwn(responses, requestPath) ? responses[requestPath] : undefined
+    const body = JSON.stringify(response ?? { error: "this is kabuki's stand-in for envtest: etcd's API is not served here" })
     const fields = ['content-type: application/json', `content-length: ${Buffer.byteLength(body)}`, 'connection: close']
-    socket.end([`HTTP/1.1 ${answer === undefined ? '404 Not Found' : '200 OK'}`, ...fields, '', body].join('\r\n'))
+    socket.end([`HTTP/1.1 ${response === undefined ? '404 Not Found' : '200 OK'}`, ...fields, '', body].join('\r\n'))
   })
 }
 
@@ -85,9 +85,9 @@ function fail(error: Error): void {
   process.exit(1)
 }
 
-export function run(words: readonly string[]): void {
+export function run(args: readonly string[]): void {
   try {
-    main(words)
+    main(args)
   } catch (error) {
     fail(error as Error)
   }

@@ -3,45 +3,45 @@
 // Every flag takes effect, is listed as having no effect, or is rejected.
 
 /**
- * A `text` flag needs a value, and a `switch` may have one after `=`. `idle` and `idle switch` flags are parsed in the
- * same two ways, but are ignored.
+ * A `text` flag needs a value, and a `switch` may have one after `=`. `ignored` and `idle switch` flags are parsed in
+ * the same two ways, but are ignored.
  */
-export type FlagForm = 'text' | 'switch' | 'idle' | 'idle switch'
-export type FlagForms = Readonly<Record<string, FlagForm>>
+export type FlagKind = 'text' | 'switch' | 'idle' | 'idle switch'
+export type FlagKinds = Readonly<Record<string, FlagKind>>
 
-export interface Flags {
+export interface ParsedFlags {
   readonly values: ReadonlyMap<string, readonly string[]>
-  readonly idle: readonly string[]
+  readonly ignored: readonly string[]
 }
 
-export function parseFlags(forms: FlagForms, words: readonly string[]): Flags {
+export function parseFlags(kinds: FlagKinds, args: readonly string[]): ParsedFlags {
   const values = new Map<string, string[]>()
-  const idle: string[] = []
-  for (let index = 0; index < words.length; index++) {
-    const word = words[index] as string
-    if (word === '') continue // The argument templates of older envtest callers can expand to empty arguments.
-    const { name = '', value } = /^--?(?<name>[\w-]+)(?:=(?<value>.*))?$/s.exec(word)?.groups ?? {}
-    const form = Object.hasOwn(forms, name) ? forms[name] : undefined
-    if (form === undefined) throw new Error(`${word.split('=')[0]} is not supported by this stand-in; --help lists the supported flags`)
-    const given = value ?? (form.endsWith('switch') ? 'true' : words[++index])
-    if (given === undefined) throw new Error(`--${name} needs a value`)
-    if (form.startsWith('idle')) idle.push(name)
-    values.set(name, [...(values.get(name) ?? []), given])
+  const ignored: string[] = []
+  for (let index = 0; index < args.length; index++) {
+    const arg = args[index] as string
+    if (arg === '') continue // The argument templates of older envtest callers can expand to empty arguments.
+    const { name = '', value } = /^--?(?<name>[\w-]+)(?:=(?<value>.*))?$/s.exec(arg)?.groups ?? {}
+    const kind = Object.hasOwn(kinds, name) ? kinds[name] : undefined
+    if (kind === undefined) throw new Error(`${arg.split('=')[0]} is not supported by this stand-in; --help lists the supported flags`)
+    const flagValue = value ?? (kind.endsWith('switch') ? 'true' : args[++index])
+    if (flagValue === undefined) throw new Error(`--${name} needs a value`)
+    if (kind.startsWith('idle')) ignored.push(name)
+    values.set(name, [...(values.get(name) ?? []), flagValue])
   }
-  return { values, idle }
+  return { values, ignored }
 }
 
-export const last = ({ values }: Flags, name: string): string | undefined => values.get(name)?.at(-1)
+export const lastValue = ({ values }: ParsedFlags, name: string): string | undefined => values.get(name)?.at(-1)
 
-export const listed = ({ values }: Flags, name: string): readonly string[] =>
+export const listValues = ({ values }: ParsedFlags, name: string): readonly string[] =>
   (values.get(name) ?? []).flatMap(value => value.split(',')).filter(value => value !== '')
 
-export const usage = (program: string, forms: FlagForms): string =>
+export const formatUsage = (program: string, kinds: FlagKinds): string =>
   [
     `${program}: kabuki's stand-in, for envtest`,
     '',
-    ...Object.keys(forms)
+    ...Object.keys(kinds)
       .sort()
-      .map(name => `      --${name}${forms[name]?.startsWith('idle') ? '  (has no effect)' : ''}`),
+      .map(name => `      --${name}${kinds[name]?.startsWith('idle') ? '  (has no effect)' : ''}`),
     ''
   ].join('\n')

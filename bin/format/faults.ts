@@ -1,65 +1,67 @@
 // Formats the output of `kabuki chaos list`: a cluster's targets and its active faults.
 
 import {
+  type ComponentInfo,
   type FaultList,
   type FaultRecord,
-  hitsInWords,
-  namesOf,
-  type PartInfo,
-  type Topology,
+  type FaultTopology,
+  formatHitCount,
+  formatNames,
   warningLine
 } from '../../lib/faults/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
-import { firstLines, folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
+import { firstLines, formatDuration, formatWrappedList, toPrintableLine, wrapText } from '../../lib/runtime/std/index.js'
 
 const labelWidth = 13
-const shownMax = 40 // Limits the machines and pods shown; `-o json` lists all.
+const listedMax = 40 // Limits the machines and pods shown; `-o json` lists all.
 
-export function renderFaults({ faults, ended }: FaultList, topology: Topology, nowMs: number, width = 80): string {
+export function renderFaults({ faults, ended }: FaultList, topology: FaultTopology, nowMs: number, width = 80): string {
   const block = (label: string, lines: readonly string[]): string[] =>
     lines.map((line, at) => (at === 0 ? label : '').padEnd(labelWidth) + line)
   const linesOf = (record: FaultRecord): string[] => faultLines(record, nowMs, width - labelWidth)
   const unfired = ended.filter(({ hits }) => hits === 0)
   return [
-    ...targetLines(topology).flatMap(([label, words]) => (words.length === 0 ? [] : [listed(label.padEnd(labelWidth), words, width)])),
+    ...targetLines(topology).flatMap(([label, items]) =>
+      items.length === 0 ? [] : [formatWrappedList(label.padEnd(labelWidth), items, width)]
+    ),
     '',
     ...block('active', faults.length === 0 ? ['none'] : faults.flatMap(linesOf)),
     ...block('ended', unfired.flatMap(linesOf))
   ].join('\n')
 }
 
-const some = (words: readonly string[]): readonly string[] => firstLines(words, shownMax, ' (-o json)')
+const truncateList = (items: readonly string[]): readonly string[] => firstLines(items, listedMax, ' (-o json)')
 
 function targetLines({
   machines,
-  parts,
+  parts: components,
   pods,
   podsProblem,
-  foreign = []
-}: Topology): (readonly [label: string, words: readonly string[]])[] {
-  const own = parts.filter(({ address, role }) => machineOf(address) !== 'root' || role === 'dns')
-  const rolesOf = (its: readonly PartInfo[]): string[] => [...new Set(its.map(({ role }) => role))]
-  const components = own.filter(({ manager, role }) => manager === undefined && role !== 'container')
-  const real = foreign.filter(({ isOfKabuki }) => !isOfKabuki).map(({ name }) => name)
+  foreign: external = []
+}: FaultTopology): (readonly [label: string, words: readonly string[]])[] {
+  const targetable = components.filter(({ address, role }) => machineOf(address) !== 'root' || role === 'dns')
+  const rolesOf = (list: readonly ComponentInfo[]): string[] => [...new Set(list.map(({ role }) => role))]
+  const topLevel = targetable.filter(({ manager, role }) => manager === undefined && role !== 'container')
+  const real = external.filter(({ isOfKabuki }) => !isOfKabuki).map(({ name }) => name)
   const podNames = pods
     .filter(({ isForeign }) => isForeign !== true)
     .map(({ namespace, name }) => `pod/${namespace === 'default' ? '' : `${namespace}/`}${name}`)
   return [
-    ['machines', some(machines.map(({ name }) => name))],
-    ['real nodes', real.length === 0 ? [] : [...some(real), 'only for `partition` and `cut` (from the API), and `api`']],
+    ['machines', truncateList(machines.map(({ name }) => name))],
+    ['real nodes', real.length === 0 ? [] : [...truncateList(real), 'only for `partition` and `cut` (from the API), and `api`']],
     ['zones', [...new Set(machines.flatMap(({ zone }) => (zone === undefined ? [] : [`zone/${zone}`])))]],
-    ['roles', rolesOf(components).flatMap(role => roleWords(components.filter(part => part.role === role)))],
-    ['controllers', rolesOf(own.filter(({ manager }) => manager !== undefined)).sort()],
-    ['pods', podsProblem === undefined ? some(podNames) : ['unknown: no API server can list them']]
+    ['roles', rolesOf(topLevel).flatMap(role => roleTargets(topLevel.filter(component => component.role === role)))],
+    ['controllers', rolesOf(targetable.filter(({ manager }) => manager !== undefined)).sort()],
+    ['pods', podsProblem === undefined ? truncateList(podNames) : ['unknown: no API server can list them']]
   ]
 }
 
 /** The target names for a role, each with the machine that it currently refers to. */
-function roleWords(parts: readonly PartInfo[]): string[] {
-  const { role, address, leads } = parts[0] as PartInfo
-  if (parts.length === 1) return [`${role} (${machineOf(address)})`]
-  if (leads === undefined) return [`'*/${role}' (${parts.length})`]
-  const leader = parts.find(part => part.leads === true)
+function roleTargets(components: readonly ComponentInfo[]): string[] {
+  const { role, address, leads } = components[0] as ComponentInfo
+  if (components.length === 1) return [`${role} (${machineOf(address)})`]
+  if (leads === undefined) return [`'*/${role}' (${components.length})`]
+  const leader = components.find(component => component.leads === true)
   return [`${role}:leader (${leader === undefined ? 'none' : machineOf(leader.address)})`, `${role}:follower`]
 }
 
@@ -68,14 +70,14 @@ function faultLines(
   nowMs: number,
   width: number
 ): string[] {
-  const isSaid = targets.every(target => fault.targets.includes(target))
+  const areTargetsLiteral = targets.every(target => fault.targets.includes(target))
   const notes = [
-    ...(isSaid ? [] : [`hit ${namesOf(targets)}`]),
-    ...(hits === undefined ? [] : [hitsInWords(hits)]),
+    ...(areTargetsLiteral ? [] : [`hit ${formatNames(targets)}`]),
+    ...(hits === undefined ? [] : [formatHitCount(hits)]),
     ...(held === 0 ? [] : [`holding ${held}`]),
     ...(untilMs === undefined || endedMs !== undefined ? [] : [`ends in ${formatDuration(Math.max(0, untilMs - nowMs))}`]),
     ...warnings.map(warningLine)
   ]
-  const [first = '', ...rest] = folded(printableLine([`${id}: ${text}`, ...notes].join('; ')), width - 2).split('\n')
+  const [first = '', ...rest] = wrapText(toPrintableLine([`${id}: ${text}`, ...notes].join('; ')), width - 2).split('\n')
   return [first, ...rest.map(line => `  ${line}`)]
 }

@@ -1,7 +1,7 @@
 // Lays out `--help` to fit the terminal, or 80 columns without one, however long a flag is.
 
 import type { Argument, Command, HelpConfiguration } from 'commander'
-import { asStarted } from '../output.js'
+import { withNpxPrefix } from '../output.js'
 
 const termColumnsMax = 30 // The description of a longer flag starts on the next line.
 const indent = 2
@@ -11,9 +11,9 @@ const argumentTerm = (argument: Argument): string => {
   return argument.required ? `<${name}>` : `[${name}]`
 }
 
-export function pointToHelp(command: Command, called = command.name()): void {
-  command.showHelpAfterError(asStarted(`Run \`${called} --help\` for usage.`))
-  for (const sub of command.commands) pointToHelp(sub, `${called} ${sub.name()}`)
+export function addHelpHint(command: Command, commandPath = command.name()): void {
+  command.showHelpAfterError(withNpxPrefix(`Run \`${commandPath} --help\` for usage.`))
+  for (const sub of command.commands) addHelpHint(sub, `${commandPath} ${sub.name()}`)
 }
 
 export const helpLayout: HelpConfiguration = {

@@ -1,68 +1,72 @@
 // Prints one line for each event of a system that runs on threads.
 // Actors' output is rate-limited, with a count of the omitted lines. Faults and crashes are always printed.
 
-import { printableLine } from '../../lib/runtime/std/index.js'
-import { secondsOf } from '../../lib/user-actors/index.js'
-import type { Sighting } from '../../lib/user-actors/threads/index.js'
+import { toPrintableLine } from '../../lib/runtime/std/index.js'
+import { formatSeconds } from '../../lib/user-actors/index.js'
+import type { LoggedRunEvent } from '../../lib/user-actors/threads/index.js'
 
 const linesPerSecondMax = 100
 const timeWidth = 9
-const ofFaults = 'fault'
+const faultLabel = 'fault'
 
-export class SightingLines {
-  readonly #say: (line: string) => void
+export class RunEventPrinter {
+  readonly #print: (line: string) => void
   readonly #width: number
   readonly #showsChanges: boolean
-  readonly #shown = new Map<string, string>()
+  readonly #lastFacts = new Map<string, string>()
   readonly #started = new Set<string>()
   #second = 0
   #count = 0
 
-  constructor(addresses: readonly string[], say: (line: string) => void, { showChanges = false }: { readonly showChanges?: boolean } = {}) {
-    this.#say = say
+  constructor(
+    addresses: readonly string[],
+    print: (line: string) => void,
+    { showChanges = false }: { readonly showChanges?: boolean } = {}
+  ) {
+    this.#print = print
     this.#showsChanges = showChanges
-    this.#width = Math.max(ofFaults.length, ...addresses.map(({ length }) => length))
+    this.#width = Math.max(faultLabel.length, ...addresses.map(({ length }) => length))
   }
 
-  readonly see = (sighting: Sighting): void => {
-    const text = this.#textOf(sighting)
+  readonly printEvent = (event: LoggedRunEvent): void => {
+    const text = this.#textOf(event)
     if (text === undefined) return
-    const second = Math.floor(sighting.atUs / 1e6)
+    const second = Math.floor(event.atUs / 1e6)
     if (second !== this.#second) this.end()
     this.#second = second
-    if ((sighting.what === 'shown' || sighting.what === 'logged') && ++this.#count > linesPerSecondMax) return
-    const time = secondsOf(sighting.atUs).padStart(timeWidth)
-    this.#say(`${time}  ${('address' in sighting ? sighting.address : ofFaults).padEnd(this.#width)}  ${printableLine(text)}`)
+    if ((event.what === 'shown' || event.what === 'logged') && ++this.#count > linesPerSecondMax) return
+    const time = formatSeconds(event.atUs).padStart(timeWidth)
+    this.#print(`${time}  ${('address' in event ? event.address : faultLabel).padEnd(this.#width)}  ${toPrintableLine(text)}`)
   }
 
   /** Reports the lines omitted in the second that just ended. */
   end(): void {
     if (this.#count > linesPerSecondMax)
-      this.#say(`${'…'.padStart(timeWidth)}  and ${this.#count - linesPerSecondMax} more in that second; all of them were checked`)
+      this.#print(`${'…'.padStart(timeWidth)}  and ${this.#count - linesPerSecondMax} more in that second; all of them were checked`)
     this.#count = 0
   }
 
-  #textOf(sighting: Sighting): string | undefined {
-    switch (sighting.what) {
+  #textOf(event: LoggedRunEvent): string | undefined {
+    switch (event.what) {
       case 'logged':
-        return sighting.text
+        return event.text
       case 'fault':
-        return sighting.stage === 'begins' ? sighting.text : `${sighting.stage}: ${sighting.text}`
+        return event.stage === 'begins' ? event.text : `${event.stage}: ${event.text}`
       case 'started': {
-        const isBack = this.#started.has(sighting.address)
-        this.#started.add(sighting.address)
-        this.#shown.set(sighting.address, '')
-        return isBack ? 'restarted' : undefined
+        const isRestart = this.#started.has(event.address)
+        this.#started.add(event.address)
+        this.#lastFacts.set(event.address, '')
+        return isRestart ? 'restarted' : undefined
       }
       case 'down': // Both the actor's thread and the main thread report this. The verdict has the details.
-        return this.#shown.delete(sighting.address) ? `is down: ${sighting.reason.replace(/^(failed): .*/s, 'it $1')}` : undefined
+        return this.#lastFacts.delete(event.address) ? `is down: ${event.reason.replace(/^(failed): .*/s, 'it $1')}` : undefined
       case 'shown': {
         if (!this.#showsChanges) return undefined
-        const words = Object.entries(sighting.facts).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
-        const before = this.#shown.get(sighting.address)
-        if (before === undefined || before === words.join(' ')) return undefined
-        this.#shown.set(sighting.address, words.join(' '))
-        return `shows ${words.join(' ') || 'nothing'}`
+        const fields = Object.entries(event.facts).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
+        const before = this.#lastFacts.get(event.address)
+        if (before === undefined || before === fields.join(' ')) return undefined
+        this.#lastFacts.set(event.address, fields.join(' '))
+        return `shows ${fields.join(' ') || 'nothing'}`
       }
       default:
         return undefined

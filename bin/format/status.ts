@@ -1,16 +1,16 @@
 // Formats the output of `kabuki status --all`: tables of every machine, thread and actor.
 
 import { warningLines } from '../../lib/faults/index.js'
-import type { ActorLine, JudgedStatus } from '../../lib/kubernetes/health/index.js'
-import { formatDuration, printableLine } from '../../lib/runtime/std/index.js'
-import { renderForeignNodes } from './foreign-nodes.js'
-import { memberWords } from './overview.js'
-import { table } from './table.js'
+import type { ActorLine, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
+import { formatDuration, toPrintableLine } from '../../lib/runtime/std/index.js'
+import { renderExternalNodes } from './foreign-nodes.js'
+import { formatMembers } from './overview.js'
+import { formatTable } from './table.js'
 
-const ownColumns = new Set(['address', 'actor', 'thread', 'state', 'restarts', 'mailbox', 'turns', 'busyMs'])
+const dedicatedColumns = new Set(['address', 'actor', 'thread', 'state', 'restarts', 'mailbox', 'turns', 'busyMs'])
 const mib = 1 << 20
 
-export function renderStatus(status: JudgedStatus): string {
+export function renderStatus(status: ClusterStatusReport): string {
   const { machines, threads, actors, leaders, cuts } = status
   const sections = [
     [
@@ -19,20 +19,20 @@ export function renderStatus(status: JudgedStatus): string {
       `api          ${status.api}${status.advertised === undefined ? '' : `   ${status.advertised}`}`,
       ...(status.etcd.length === 0 ? [] : [`etcd         ${status.etcd.join(',')}`]),
       ...(status.keptIn === '' ? [] : [`stored in    ${status.keptIn}`]),
-      ...(status.members === undefined ? [] : [`members      ${memberWords(status).join(', ')}`]),
+      ...(status.members === undefined ? [] : [`members      ${formatMembers(status).join(', ')}`]),
       `kubeconfig   ${status.kubeconfig}`,
       `cluster time ${status.clusterTime}${status.timeScale === 1 ? '' : `   at ${status.timeScale} times real time`}`,
       `leaders      ${Object.entries(leaders)
         .map(([component, address]) => `${component} ${address}`)
         .join(', ')}`,
-      ...(status.faults ?? []).map(({ id, text }) => `fault        ${printableLine(`${id}: ${text}`)}`),
-      ...warningLines(status.faults ?? []).map(line => `             ${printableLine(line)}`)
+      ...(status.faults ?? []).map(({ id, text }) => `fault        ${toPrintableLine(`${id}: ${text}`)}`),
+      ...warningLines(status.faults ?? []).map(line => `             ${toPrintableLine(line)}`)
     ].join('\n'),
-    table(
+    formatTable(
       ['MACHINE', 'STATE', 'THREADS'],
       machines.map(({ name, state, threads: count }) => [name, state, String(count)])
     ),
-    table(
+    formatTable(
       ['THREAD', 'ID', 'STATE', 'ACTORS', 'HEAP', 'DEAD LETTERS', 'REFUSED'],
       threads.map(thread => [
         thread.name,
@@ -44,7 +44,7 @@ export function renderStatus(status: JudgedStatus): string {
         String(thread.refused)
       ])
     ),
-    table(
+    formatTable(
       ['ACTOR', 'STATE', 'RESTARTS', 'MAILBOX', 'TURNS', 'BUSY', 'FACTS'],
       actors.map(actor => [
         actor.address,
@@ -57,16 +57,16 @@ export function renderStatus(status: JudgedStatus): string {
       ])
     )
   ]
-  if (status.foreignNodes !== undefined) sections.push(renderForeignNodes(status.foreignNodes))
+  if (status.foreignNodes !== undefined) sections.push(renderExternalNodes(status.foreignNodes))
   if (cuts.length > 0) sections.push(`CUT\n${cuts.join('\n')}`)
-  const wrong = status.problems.map(({ text, detail }) => printableLine(detail === undefined ? text : `${text}: ${detail}`))
-  if (wrong.length > 0) sections.push(`PROBLEMS\n${wrong.join('\n')}`)
-  if (status.missing?.length) sections.push(`MISSING\n${status.missing.map(printableLine).join('\n')}`)
+  const problems = status.problems.map(({ text, detail }) => toPrintableLine(detail === undefined ? text : `${text}: ${detail}`))
+  if (problems.length > 0) sections.push(`PROBLEMS\n${problems.join('\n')}`)
+  if (status.missing?.length) sections.push(`MISSING\n${status.missing.map(toPrintableLine).join('\n')}`)
   return sections.join('\n\n')
 }
 
 const factsOf = (actor: ActorLine): string =>
   Object.entries(actor)
-    .filter(([name, value]) => !ownColumns.has(name) && value !== '')
-    .map(([name, value]) => printableLine(`${name}=${value}`))
+    .filter(([name, value]) => !dedicatedColumns.has(name) && value !== '')
+    .map(([name, value]) => toPrintableLine(`${name}=${value}`))
     .join(' ')

@@ -1,6 +1,6 @@
 // Formats rows of text in aligned columns, three spaces apart, as kubectl does.
 
-export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+export function formatTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [head, ...rows]
   const widths = head.map((_, column) => Math.max(...all.map(row => (row[column] ?? '').length)))
   const line = (row: readonly string[]): string =>

@@ -3,11 +3,11 @@
 
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
-import { ObjectTeller } from '../../lib/dashboard/cluster-history/index.js'
-import type { Onlooker } from '../../lib/runtime/sim/index.js'
-import { type TraceHead, type TraceRecord, traceLine, traceVersion } from '../../lib/runtime/trace/index.js'
+import { ObjectRecorder } from '../../lib/dashboard/cluster-history/index.js'
+import type { WorldObserver } from '../../lib/runtime/sim/index.js'
+import { formatTraceLine, type TraceHeader, type TraceRecord, traceVersion } from '../../lib/runtime/trace/index.js'
 
-const pieceLength = 1 << 20
+const chunkLength = 1 << 20
 
 export function writeTrace(name: string, title: string, records: readonly TraceRecord[]): void {
   const file = new TraceFile(name, title)
@@ -16,7 +16,7 @@ export function writeTrace(name: string, title: string, records: readonly TraceR
 }
 
 export class TraceFile {
-  readonly onlooker: Onlooker
+  readonly observer: WorldObserver
   readonly #file: number
   readonly #isCompressed: boolean
   #text: string
@@ -24,15 +24,15 @@ export class TraceFile {
   constructor(name: string, title: string) {
     this.#file = openSync(name, 'w')
     this.#isCompressed = name.endsWith('.gz')
-    const head: TraceHead = { what: 'trace', version: traceVersion, source: 'simulator', title, beganMs: 0 }
-    this.#text = traceLine(head)
+    const head: TraceHeader = { what: 'trace', version: traceVersion, source: 'simulator', title, beganMs: 0 }
+    this.#text = formatTraceLine(head)
     const write = (record: TraceRecord): void => this.write(record)
-    this.onlooker = { record: write, message: new ObjectTeller(write).message }
+    this.observer = { record: write, message: new ObjectRecorder(write).handleMessage }
   }
 
   write(record: TraceRecord): void {
-    this.#text += traceLine(record)
-    if (this.#text.length >= pieceLength) this.#flush()
+    this.#text += formatTraceLine(record)
+    if (this.#text.length >= chunkLength) this.#flush()
   }
 
   close(): void {

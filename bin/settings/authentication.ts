@@ -2,59 +2,59 @@
 
 import * as path from 'node:path'
 import type { ApiserverSettings, IssuerSettings } from '../../lib/kubernetes/apiserver/index.js'
-import { textOf } from './file-text.js'
-import type { Given } from './given.js'
-import { faulty, plainOf } from './plain.js'
-import { serverOf } from './server-file.js'
+import { readOptionFile } from './file-text.js'
+import type { FlagValues } from './given.js'
+import { invalidConfigError, readConfigFile } from './plain.js'
+import { readWebhookKubeconfig } from './server-file.js'
 
 type Settings = Pick<ApiserverSettings, 'authentication' | 'tokenWebhook' | 'proxies'>
 
-const webhookKeptMs = 120_000
+const webhookCacheTtlMs = 120_000
 
-export async function identityOf(given: Given): Promise<Settings> {
-  const [authentication, tokenWebhook, proxies] = [await authenticationOf(given), webhookOf(given), proxiesOf(given)]
+export async function readAuthenticationSettings(flags: FlagValues): Promise<Settings> {
+  const [authentication, tokenWebhook, proxies] = [await authenticationOf(flags), readTokenWebhook(flags), readProxySettings(flags)]
   return { ...(authentication && { authentication }), ...(tokenWebhook && { tokenWebhook }), ...(proxies && { proxies }) }
 }
 
-async function authenticationOf(given: Given): Promise<Settings['authentication']> {
+async function authenticationOf(flags: FlagValues): Promise<Settings['authentication']> {
   const flag = 'authentication-config'
-  const file = given.text(flag)
-  const issuer = issuerOf(given)
-  const anonymous = given.choice('anonymous-auth', ['true', 'false'])
+  const file = flags.text(flag)
+  const issuer = readOidcIssuer(flags)
+  const anonymous = flags.choice('anonymous-auth', ['true', 'false'])
   const anonymity = anonymous === undefined ? undefined : { isAllowed: anonymous === 'true' }
   if (file === undefined)
     return issuer === undefined && anonymity === undefined ? undefined : { issuers: issuer === undefined ? [] : [issuer], anonymity }
   if (issuer !== undefined) throw new Error(`--${flag} and --oidc-* flags are mutually exclusive`)
-  const { authenticationOf: read } = await import('../../lib/kubernetes/apiserver/index.js')
-  const found = read(plainOf(flag, file))
-  if (!found.ok) throw faulty(flag, file, found.faults)
-  const { configuration } = found
+  const { parseAuthenticationConfig: read } = await import('../../lib/kubernetes/apiserver/index.js')
+  const parsed = read(readConfigFile(flag, file))
+  if (!parsed.ok) throw invalidConfigError(flag, file, parsed.faults)
+  const { configuration } = parsed
   if (configuration.anonymity !== undefined && anonymity !== undefined)
     throw new Error(`anonymous access is set by both --anonymous-auth and ${file}: remove one of the two`)
   return { ...configuration, anonymity: configuration.anonymity ?? anonymity, file: path.resolve(file) }
 }
 
-function issuerOf(given: Given): IssuerSettings | undefined {
-  const [url, clientId] = [given.text('oidc-issuer-url'), given.text('oidc-client-id')]
+function readOidcIssuer(flags: FlagValues): IssuerSettings | undefined {
+  const [url, clientId] = [flags.text('oidc-issuer-url'), flags.text('oidc-client-id')]
   if (url === undefined && clientId === undefined) return undefined
   if (url === undefined || clientId === undefined) throw new Error('--oidc-issuer-url and --oidc-client-id must be specified together')
   if (!url.startsWith('https://')) throw new Error(`--oidc-issuer-url: ${url} must be an https URL`)
-  const claim = given.text('oidc-username-claim') ?? 'sub'
+  const claim = flags.text('oidc-username-claim') ?? 'sub'
   // As in upstream, the default prefix is the issuer's URL, except for email addresses. `-` means no prefix.
-  const usual = claim === 'email' ? '' : `${url}#`
-  const prefix = given.text('oidc-username-prefix') ?? usual
-  const groups = given.text('oidc-groups-claim')
-  const caFile = given.text('oidc-ca-file')
+  const defaultPrefix = claim === 'email' ? '' : `${url}#`
+  const prefix = flags.text('oidc-username-prefix') ?? defaultPrefix
+  const groups = flags.text('oidc-groups-claim')
+  const caFile = flags.text('oidc-ca-file')
   return {
     url,
     discoveryUrl: '',
-    caPem: caFile === undefined ? '' : textOf(caFile),
+    caPem: caFile === undefined ? '' : readOptionFile(caFile),
     audiences: [clientId],
-    algorithms: given.has('oidc-signing-algs') ? given.list('oidc-signing-algs') : ['RS256'],
+    algorithms: flags.has('oidc-signing-algs') ? flags.list('oidc-signing-algs') : ['RS256'],
     username: { claim, prefix: prefix === '-' ? '' : prefix },
-    groups: groups === undefined ? undefined : { claim: groups, prefix: given.text('oidc-groups-prefix') ?? '' },
+    groups: groups === undefined ? undefined : { claim: groups, prefix: flags.text('oidc-groups-prefix') ?? '' },
     extra: [],
-    requiredClaims: given.list('oidc-required-claim').map(pair => {
+    requiredClaims: flags.list('oidc-required-claim').map(pair => {
       const at = pair.indexOf('=')
       if (at < 1) throw new Error(`--oidc-required-claim: ${JSON.stringify(pair)} is not key=value`)
       return { claim: pair.slice(0, at), value: pair.slice(at + 1) }
@@ -64,26 +64,26 @@ function issuerOf(given: Given): IssuerSettings | undefined {
   }
 }
 
-function webhookOf(given: Given): Settings['tokenWebhook'] {
+function readTokenWebhook(flags: FlagValues): Settings['tokenWebhook'] {
   const flag = 'authentication-token-webhook-config-file'
-  const file = given.text(flag)
+  const file = flags.text(flag)
   if (file === undefined) return undefined
   return {
-    server: serverOf(flag, file),
-    version: given.choice('authentication-token-webhook-version', ['v1', 'v1beta1']) ?? 'v1beta1', // Upstream also defaults to v1beta1.
-    keptMs: given.durationMs('authentication-token-webhook-cache-ttl', webhookKeptMs)
+    server: readWebhookKubeconfig(flag, file),
+    version: flags.choice('authentication-token-webhook-version', ['v1', 'v1beta1']) ?? 'v1beta1', // Upstream also defaults to v1beta1.
+    keptMs: flags.durationMs('authentication-token-webhook-cache-ttl', webhookCacheTtlMs)
   }
 }
 
-function proxiesOf(given: Given): Settings['proxies'] {
-  const file = given.text('requestheader-client-ca-file')
+function readProxySettings(flags: FlagValues): Settings['proxies'] {
+  const file = flags.text('requestheader-client-ca-file')
   if (file === undefined) return undefined
   return {
-    caPem: textOf(file),
-    allowedNames: given.list('requestheader-allowed-names'),
-    userHeaders: given.list('requestheader-username-headers'),
-    uidHeaders: given.list('requestheader-uid-headers'),
-    groupHeaders: given.list('requestheader-group-headers'),
-    extraPrefixes: given.list('requestheader-extra-headers-prefix')
+    caPem: readOptionFile(file),
+    allowedNames: flags.list('requestheader-allowed-names'),
+    userHeaders: flags.list('requestheader-username-headers'),
+    uidHeaders: flags.list('requestheader-uid-headers'),
+    groupHeaders: flags.list('requestheader-group-headers'),
+    extraPrefixes: flags.list('requestheader-extra-headers-prefix')
   }
 }

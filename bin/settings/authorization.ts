@@ -1,9 +1,9 @@
 // Reads kube-apiserver's authorization flags (kubernetes, pkg/kubeapiserver/options/authorization.go).
 
 import type { ApiserverSettings } from '../../lib/kubernetes/apiserver/index.js'
-import type { Given } from './given.js'
-import { faulty, plainOf } from './plain.js'
-import { serverOf } from './server-file.js'
+import type { FlagValues } from './given.js'
+import { invalidConfigError, readConfigFile } from './plain.js'
+import { readWebhookKubeconfig } from './server-file.js'
 
 type Authorizers = NonNullable<ApiserverSettings['authorizers']>
 type BuiltIn = Exclude<Authorizers[number]['type'], 'Webhook'>
@@ -14,37 +14,41 @@ const webhookFile = 'authorization-webhook-config-file'
 const [allowedMs, deniedMs, timeoutMs] = [300_000, 30_000, 30_000]
 
 /** Returns undefined for the default authorizers. */
-export async function authorizersOf(given: Given): Promise<Authorizers | undefined> {
+export async function readAuthorizers(flags: FlagValues): Promise<Authorizers | undefined> {
   const flag = 'authorization-config'
-  const file = given.text(flag)
-  const wanted = given.list('authorization-mode')
-  const unknown = wanted.find(mode => !modes.includes(mode))
+  const file = flags.text(flag)
+  const requestedModes = flags.list('authorization-mode')
+  const unknown = requestedModes.find(mode => !modes.includes(mode))
   if (unknown !== undefined) throw new Error(`--authorization-mode ${unknown} is not supported: use ${modes.join(', ')}`)
   if (file === undefined) {
-    if (wanted.includes('Webhook') !== given.has(webhookFile))
+    if (requestedModes.includes('Webhook') !== flags.has(webhookFile))
       throw new Error(`--authorization-mode=Webhook and --${webhookFile} must be used together`)
     // RBAC and Node are the default, because kubelets need both.
-    return wanted.every(mode => mode === 'RBAC' || mode === 'Node') ? undefined : wanted.map(mode => byMode(given, mode))
+    return requestedModes.every(mode => mode === 'RBAC' || mode === 'Node')
+      ? undefined
+      : requestedModes.map(mode => authorizerForMode(flags, mode))
   }
-  if (wanted.length > 0 || given.has(webhookFile))
+  if (requestedModes.length > 0 || flags.has(webhookFile))
     throw new Error(`--${flag} can not be specified with --authorization-mode or --authorization-webhook-*`)
-  const { authorizationOf } = await import('../../lib/kubernetes/apiserver/index.js')
-  const read = authorizationOf(plainOf(flag, file))
-  if (!read.ok) throw faulty(flag, file, read.faults)
-  return read.authorizers.map(one => (one.type === 'Webhook' ? { ...one, server: serverOf(flag, one.file) } : one))
+  const { parseAuthorizationConfig } = await import('../../lib/kubernetes/apiserver/index.js')
+  const parsed = parseAuthorizationConfig(readConfigFile(flag, file))
+  if (!parsed.ok) throw invalidConfigError(flag, file, parsed.faults)
+  return parsed.authorizers.map(authorizer =>
+    authorizer.type === 'Webhook' ? { ...authorizer, server: readWebhookKubeconfig(flag, authorizer.file) } : authorizer
+  )
 }
 
-function byMode(given: Given, mode: string): Authorizers[number] {
+function authorizerForMode(flags: FlagValues, mode: string): Authorizers[number] {
   if (mode !== 'Webhook') return { type: mode as BuiltIn }
   return {
     type: 'Webhook',
     name: 'default',
-    version: given.choice('authorization-webhook-version', ['v1', 'v1beta1']) ?? 'v1beta1',
+    version: flags.choice('authorization-webhook-version', ['v1', 'v1beta1']) ?? 'v1beta1',
     timeoutMs,
-    allowedMs: given.durationMs('authorization-webhook-cache-authorized-ttl', allowedMs),
-    deniedMs: given.durationMs('authorization-webhook-cache-unauthorized-ttl', deniedMs),
+    allowedMs: flags.durationMs('authorization-webhook-cache-authorized-ttl', allowedMs),
+    deniedMs: flags.durationMs('authorization-webhook-cache-unauthorized-ttl', deniedMs),
     onFailure: 'NoOpinion',
     conditions: [],
-    server: serverOf(webhookFile, given.text(webhookFile) ?? '')
+    server: readWebhookKubeconfig(webhookFile, flags.text(webhookFile) ?? '')
   }
 }

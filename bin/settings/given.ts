@@ -2,7 +2,7 @@
 
 import { parseDuration } from '../../lib/runtime/std/index.js'
 
-export class Given {
+export class FlagValues {
   readonly #values: Readonly<Record<string, readonly string[]>>
 
   /** Maps each flag, without `--`, to all its values. A switch has `true` or `false`. */
@@ -28,11 +28,11 @@ export class Given {
     return this.choice(name, ['true', 'false']) === 'true'
   }
 
-  count(name: string, fallback: number, [least, most]: readonly [number, number]): number {
+  count(name: string, fallback: number, [min, max]: readonly [number, number]): number {
     const text = this.text(name)
     if (text === undefined) return fallback
-    if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text)
-    throw new Error(`--${name}: ${JSON.stringify(text)} is not a whole number from ${least} to ${most}`)
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text)
+    throw new Error(`--${name}: ${JSON.stringify(text)} is not a whole number from ${min} to ${max}`)
   }
 
   durationMs(name: string, fallbackMs: number): number {

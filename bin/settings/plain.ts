@@ -1,10 +1,10 @@
 // Parses a YAML or JSON file that an option names, with Go's rules: `no` is false.
 
 import { readSettings } from '../../lib/kubernetes/yaml/index.js'
-import { textOf } from './file-text.js'
+import { readOptionFile } from './file-text.js'
 
-export function plainOf(flag: string, file: string): unknown {
-  const text = textOf(file)
+export function readConfigFile(flag: string, file: string): unknown {
+  const text = readOptionFile(file)
   try {
     return readSettings(text)
   } catch (error) {
@@ -12,5 +12,5 @@ export function plainOf(flag: string, file: string): unknown {
   }
 }
 
-export const faulty = (flag: string, file: string, faults: readonly string[]): Error =>
-  new Error(`--${flag} ${file}:\n${faults.map(fault => `  ${fault}`).join('\n')}`)
+export const invalidConfigError = (flag: string, file: string, problems: readonly string[]): Error =>
+  new Error(`--${flag} ${file}:\n${problems.map(problem => `  ${problem}`).join('\n')}`)

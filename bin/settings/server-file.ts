@@ -2,8 +2,8 @@
 
 import * as path from 'node:path'
 import type { ConfiguredServer } from '../../lib/kubernetes/apiserver/index.js'
-import { textOf } from './file-text.js'
-import { plainOf } from './plain.js'
+import { readOptionFile } from './file-text.js'
+import { readConfigFile } from './plain.js'
 
 type Values = Readonly<Record<string, unknown>>
 
@@ -14,28 +14,28 @@ interface Config {
   readonly 'current-context'?: string
 }
 
-const known = {
+const supportedFields = {
   cluster: ['server', 'certificate-authority', 'certificate-authority-data', 'insecure-skip-tls-verify', 'tls-server-name'],
   user: ['client-certificate', 'client-certificate-data', 'client-key', 'client-key-data', 'token', 'tokenFile', 'username', 'password']
 }
 
-export function serverOf(flag: string, file: string): ConfiguredServer {
-  const fail = (why: string): Error => new Error(`--${flag} ${file}: ${why}`)
-  const config = (plainOf(flag, file) ?? {}) as Config
+export function readWebhookKubeconfig(flag: string, file: string): ConfiguredServer {
+  const fail = (reason: string): Error => new Error(`--${flag} ${file}: ${reason}`)
+  const config = (readConfigFile(flag, file) ?? {}) as Config
   const context = config.contexts?.find(({ name }) => name === config['current-context'])?.context
   if (context === undefined) throw fail('current-context is missing or does not name a context')
   const cluster = config.clusters?.find(({ name }) => name === context.cluster)?.cluster
   if (cluster === undefined) throw fail(`cluster ${JSON.stringify(context.cluster)} is not defined`)
   const user = config.users?.find(({ name }) => name === context.user)?.user ?? {}
-  for (const [what, values] of Object.entries({ cluster, user })) {
-    const unknown = Object.keys(values).find(name => !known[what as keyof typeof known].includes(name))
-    if (unknown !== undefined) throw fail(`${what}: ${unknown} is not supported`)
+  for (const [section, values] of Object.entries({ cluster, user })) {
+    const unknown = Object.keys(values).find(name => !supportedFields[section as keyof typeof supportedFields].includes(name))
+    if (unknown !== undefined) throw fail(`${section}: ${unknown} is not supported`)
   }
   /** The PEM text is either inline or in a file relative to the kubeconfig. */
   const pemOf = (values: Values, name: string): string | undefined => {
-    const [data, named] = [values[`${name}-data`], values[name]]
+    const [data, fileName] = [values[`${name}-data`], values[name]]
     if (typeof data === 'string') return Buffer.from(data, 'base64').toString()
-    return typeof named === 'string' ? textOf(path.resolve(path.dirname(file), named)) : undefined
+    return typeof fileName === 'string' ? readOptionFile(path.resolve(path.dirname(file), fileName)) : undefined
   }
   let url: URL
   try {
@@ -61,7 +61,7 @@ export function serverOf(flag: string, file: string): ConfiguredServer {
 }
 
 function authorizationOf({ token, tokenFile, username, password }: Values, file: string): string | undefined {
-  if (typeof tokenFile === 'string') return `Bearer ${textOf(path.resolve(path.dirname(file), tokenFile)).trim()}`
+  if (typeof tokenFile === 'string') return `Bearer ${readOptionFile(path.resolve(path.dirname(file), tokenFile)).trim()}`
   if (typeof token === 'string') return `Bearer ${token}`
   return typeof username === 'string' ? `Basic ${Buffer.from(`${username}:${password ?? ''}`).toString('base64')}` : undefined
 }

@@ -5,7 +5,7 @@ import { familyOf, parseIpRange } from '../../lib/runtime/std/index.js'
 const sizeBitsMax = 20 // As in upstream, a range can have at most about a million addresses.
 const sizeBitsMin = 3
 
-export const rangeForm =
+export const serviceRangeDescription =
   'a range such as 10.0.0.0/24 (/12 to /29) or fd00::/112 (/108 to /125), or one of each with the primary family first: 10.0.0.0/24,fd00::/112'
 
 export function isServiceRange(text: string): boolean {

@@ -1,11 +1,11 @@
 // Reads the static tokens of `--token-auth-file users.csv`.
 
-import type { ListedToken } from '../../lib/kubernetes/apiserver/index.js'
-import { textOf } from './file-text.js'
+import type { StaticToken } from '../../lib/kubernetes/apiserver/index.js'
+import { readOptionFile } from './file-text.js'
 
-export async function tokensOf(file: string | undefined): Promise<readonly ListedToken[]> {
+export async function readTokenFile(file: string | undefined): Promise<readonly StaticToken[]> {
   if (file === undefined) return []
-  const text = textOf(file)
+  const text = readOptionFile(file)
   const { parseTokenFile } = await import('../../lib/kubernetes/apiserver/index.js')
   const parsed = parseTokenFile(text)
   if (!parsed.ok) throw new Error(`--token-auth-file ${file}, ${parsed.fault}`)

@@ -12,7 +12,7 @@ import type { Plugin } from 'esbuild'
 import { load } from '../../actors/roster.js'
 
 /** Maps the name of each separate file to its source module in `dist`. */
-export const filesApart = {
+export const lazyModules = {
   ports: 'lib/cluster/ports.js',
   server: 'lib/kubernetes/apiserver/index.js',
   images: 'lib/containers/images/index.js',
@@ -25,7 +25,7 @@ export const filesApart = {
 } as const
 
 /** The pattern that matches the import specifier of each of these modules. */
-const importsApart: readonly (readonly [RegExp, keyof typeof filesApart])[] = [
+const lazyImports: readonly (readonly [RegExp, keyof typeof lazyModules])[] = [
   [/^\.\/ports\.js$/, 'ports'],
   [/\/apiserver\/index\.js$/, 'server'],
   [/\/containers\/images\/index\.js$/, 'images'],
@@ -40,22 +40,23 @@ const importsApart: readonly (readonly [RegExp, keyof typeof filesApart])[] = [
 const portLoader = /^( *'?([\w-]+)'?: .*?)async \(\) => \(await import\('[^']+'\)\)\.\w+(?:\(\))?/gm
 
 /** `actors` are the actors that run in the bundle. */
-export async function apart(actors: readonly string[]): Promise<Plugin> {
-  const named = await Promise.all(actors.map(async actor => (await load(actor)).ports ?? []))
-  const own = new Set(named.flat().map(({ name }) => name))
+export async function lazyModulesPlugin(actors: readonly string[]): Promise<Plugin> {
+  const portLists = await Promise.all(actors.map(async actor => (await load(actor)).ports ?? []))
+  const usedPorts = new Set(portLists.flat().map(({ name }) => name))
   return {
     name: 'apart',
     setup({ onLoad, onResolve }) {
       onLoad({ filter: /\/lib\/cluster\/ports\.js$/ }, ({ path }) => {
         const text = readFileSync(path, 'utf8')
-        const odd = /^.*await import\(.*$/m.exec(text.replace(portLoader, ''))
-        if (odd !== null) throw new Error(`every thread would hold this port; write it in one line, as the others are: ${odd[0].trim()}`)
+        const unmatched = /^.*await import\(.*$/m.exec(text.replace(portLoader, ''))
+        if (unmatched !== null)
+          throw new Error(`every thread would hold this port; write it in one line, as the others are: ${unmatched[0].trim()}`)
         const contents = text.replace(portLoader, (line: string, before: string, kind: string) =>
-          own.has(kind) ? line : `${before}async () => (await import('./ports.js')).ports['${kind}']()`
+          usedPorts.has(kind) ? line : `${before}async () => (await import('./ports.js')).ports['${kind}']()`
         )
         return { contents }
       })
-      for (const [filter, file] of importsApart)
+      for (const [filter, file] of lazyImports)
         onResolve({ filter }, ({ kind }) => (kind === 'dynamic-import' ? { path: `./${file}.js`, external: true } : undefined))
     }
   }

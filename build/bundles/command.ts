@@ -7,11 +7,11 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { launchText } from '../../lib/runtime/threads/index.js'
 
-const head = '#!/usr/bin/env node\n'
+const shebang = '#!/usr/bin/env node\n'
 
-export function makeCommand(file: string): void {
+export function addShellLauncher(file: string): void {
   const text = readFileSync(file, 'utf8')
-  if (!text.startsWith(head)) throw new Error(`${file} does not begin with ${head}`)
-  writeFileSync(file, `#!/bin/sh\n":" /*\nset -- "$0" "$@"\n${launchText('node')}\n*/\n${text.slice(head.length)}`)
+  if (!text.startsWith(shebang)) throw new Error(`${file} does not begin with ${shebang}`)
+  writeFileSync(file, `#!/bin/sh\n":" /*\nset -- "$0" "$@"\n${launchText('node')}\n*/\n${text.slice(shebang.length)}`)
   chmodSync(file, 0o755)
 }

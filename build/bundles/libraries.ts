@@ -16,21 +16,21 @@ interface Library {
    * If set, a static `import` of the library is deferred until one of its exports is used. This suits libraries that
    * many threads import but few use. It is not meant for `import()`.
    */
-  readonly isLate?: true
+  readonly isLazy?: true
 }
 
 const modules: readonly Library[] = [{ name: 'just-bash', file: 'libraries/just-bash.js' }]
 // These libraries are CommonJS. Piscina expects its worker script in the same folder as its own bundle.
 const commonJs: readonly Library[] = [
   { name: 'piscina', file: 'libraries/commonjs/piscina.js' },
-  { name: 'yaml', file: 'libraries/commonjs/yaml.js', isLate: true },
-  { name: 're2js', file: 'libraries/commonjs/re2js.js', isLate: true },
+  { name: 'yaml', file: 'libraries/commonjs/yaml.js', isLazy: true },
+  { name: 're2js', file: 'libraries/commonjs/re2js.js', isLazy: true },
   { name: 'ws', file: 'libraries/commonjs/ws.js' }
 ]
 const libraries = [...modules, ...commonJs]
 
 /** Node modules to load lazily. Each takes a few milliseconds, and most threads do not need them before the cluster is ready. */
-const lateOfNode: ReadonlySet<string> = new Set(
+const lazyNodeModules: ReadonlySet<string> = new Set(
   ['crypto', 'dgram', 'http', 'http2', 'https', 'tls', 'v8', 'zlib'].map(name => `node:${name}`)
 )
 
@@ -38,7 +38,7 @@ const lateOfNode: ReadonlySet<string> = new Set(
  * Optional packages that the simulated shell never loads: SQLite, a JavaScript engine, and two compression libraries
  * that need native code. A command that needs one reports that it is missing.
  */
-const absent = ['sql.js', 'quickjs-emscripten', '@mongodb-js/zstd', 'node-liblzma', '@napi-rs/nice']
+const omittedPackages = ['sql.js', 'quickjs-emscripten', '@mongodb-js/zstd', 'node-liblzma', '@napi-rs/nice']
 
 const common = {
   bundle: true,
@@ -54,13 +54,13 @@ const common = {
  * Redirects imports of these libraries to their separate files. The relative paths work because all bundles are
  * directly in `dist/bundle`.
  */
-export const besideTheBundles: Plugin = {
+export const externalLibrariesPlugin: Plugin = {
   name: 'libraries',
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^[@a-z]/ }, ({ path, namespace }) => {
-      if (lateOfNode.has(path)) return namespace === 'late' ? { path, external: true } : { path, namespace: 'late' }
+      if (lazyNodeModules.has(path)) return namespace === 'late' ? { path, external: true } : { path, namespace: 'late' }
       const library = libraries.find(({ name }) => name === path)
-      if (library?.isLate) return { path, namespace: 'late' }
+      if (library?.isLazy) return { path, namespace: 'late' }
       return library === undefined ? undefined : { path: `./${library.file}`, external: true }
     })
     onResolve({ filter: /^\.\/libraries\//, namespace: 'late' }, ({ path }) => ({ path, external: true }))
@@ -70,7 +70,7 @@ export const besideTheBundles: Plugin = {
       const contents = [
         `let library; const used = () => (library ??= require('${file}'))`,
         "Object.defineProperty(exports, '__esModule', { value: true })",
-        `for (const name of ${JSON.stringify(await namesOf(path))})`,
+        `for (const name of ${JSON.stringify(await exportNamesOf(path))})`,
         '  Object.defineProperty(exports, name, { enumerable: true, get: () => used()[name] })'
       ]
       return { contents: contents.join('\n') }
@@ -98,12 +98,12 @@ async function withoutUnusedCommands(root: string): Promise<Plugin> {
 }
 
 /** Returns the named exports of a library. */
-const namesOf = async (library: string): Promise<readonly string[]> =>
+const exportNamesOf = async (library: string): Promise<readonly string[]> =>
   Object.keys(await import(library)).filter(key => key !== 'default' && key !== 'module.exports')
 
 /** Writes the library bundles below `outdir`. Returns their metafiles, from which the licenses are collected. */
 export async function bundleLibraries(outdir: string, root: string, requireBanner: string): Promise<readonly Metafile[]> {
-  const shared = { ...common, external: absent, absWorkingDir: root }
+  const shared = { ...common, external: omittedPackages, absWorkingDir: root }
   const folder = `${outdir}/libraries/commonjs`
   mkdirSync(folder, { recursive: true })
   writeFileSync(`${folder}/package.json`, '{"type":"commonjs"}\n')
@@ -123,7 +123,7 @@ export async function bundleLibraries(outdir: string, root: string, requireBanne
     ),
     ...commonJs.map(async ({ name, file }) => {
       // List the exports explicitly, so that an ES module can import them by name.
-      const contents = `export { ${(await namesOf(name)).join(', ')} } from '${name}'`
+      const contents = `export { ${(await exportNamesOf(name)).join(', ')} } from '${name}'`
       return build({ ...shared, stdin: { contents, resolveDir: root }, outfile: `${outdir}/${file}`, format: 'cjs' })
     }),
     build({ ...shared, entryPoints: [`${root}node_modules/piscina/dist/worker.js`], outfile: `${folder}/worker.js`, format: 'cjs' })

@@ -11,36 +11,36 @@
 
 import { statSync } from 'node:fs'
 
-const warmMs = 2_000
+const cacheWriteDelayMs = 2_000
 /** Limit on the code caches that one program writes at run time. The build's cache does not count. */
-const ownMax = 8
+const runtimeCachesMax = 8
 
 /**
  * Returns an id for this exact build of Node. V8's own check is not enough: it accepts a cache from another patch
  * release of Node, whose built-in objects are laid out differently, and crashes (nodejs/node#62781). This function is
  * copied into the loader as text, so it must not refer to anything else in this file. Threads inherit its result.
  */
-function nodeBuild(stat: typeof statSync): string {
+function nodeBuildId(stat: typeof statSync): string {
   const bytes = stat(process.execPath, { throwIfNoEntry: false })?.size
-  const facts = JSON.stringify([process.versions, process.config.variables, process.platform, bytes])
+  const buildInfo = JSON.stringify([process.versions, process.config.variables, process.platform, bytes])
   let hash = 0
-  for (let at = 0; at < facts.length; at++) hash = (Math.imul(hash, 31) + facts.charCodeAt(at)) >>> 0
+  for (let at = 0; at < buildInfo.length; at++) hash = (Math.imul(hash, 31) + buildInfo.charCodeAt(at)) >>> 0
   return `${process.version}-${hash.toString(16)}`
 }
 
 /** File name of the code cache that the build writes after running the code. */
-export const cacheName = (name: string): string => `code-${name}.${nodeBuild(statSync)}.cache`
+export const cacheName = (name: string): string => `code-${name}.${nodeBuildId(statSync)}.cache`
 /** File name of the code cache for code that has not run, which holds few compiled functions. */
-export const coldCacheName = (name: string): string => `code-${name}.cold-${nodeBuild(statSync)}.cache`
+export const coldCacheName = (name: string): string => `code-${name}.cold-${nodeBuildId(statSync)}.cache`
 
 /** `name` selects the cache files, and `code` selects the bundle. */
-export const loaderOf = (
+export const loaderSource = (
   name: string,
   code = name
 ): string => `const fs = require('node:fs'), vm = require('node:vm'), path = require('node:path'), v8 = require('node:v8')
 const file = path.join(__dirname, 'code-${code}.js')
 const threads = require('node:worker_threads')
-const node = threads.getEnvironmentData('kabuki-node') ?? (${nodeBuild.toString()})(fs.statSync)
+const node = threads.getEnvironmentData('kabuki-node') ?? (${nodeBuildId.toString()})(fs.statSync)
 threads.setEnvironmentData('kabuki-node', node)
 const read = name => {
   try { return fs.readFileSync(path.join(__dirname, name)) } catch {}
@@ -54,13 +54,13 @@ const keep = () => {
   const cache = path.join(__dirname, own), part = cache + '.' + process.pid + '-' + threads.threadId
   try {
     if (!isOwned && fs.existsSync(cache)) return
-    if (fs.readdirSync(__dirname).filter(name => name.startsWith('code-${name}.own-')).length > ${ownMax}) return
+    if (fs.readdirSync(__dirname).filter(name => name.startsWith('code-${name}.own-')).length > ${runtimeCachesMax}) return
     fs.writeFileSync(part, script.createCachedData())
     fs.renameSync(part, cache)
   } catch {
     fs.rmSync(part, { force: true })
   }
 }
-if (warm === undefined || script.cachedDataRejected) setTimeout(keep, ${warmMs}).unref()
+if (warm === undefined || script.cachedDataRejected) setTimeout(keep, ${cacheWriteDelayMs}).unref()
 script.runInThisContext()(exports, require, module, file, __dirname, specifier => import(specifier))
 `

@@ -12,13 +12,13 @@ import { pathToFileURL } from 'node:url'
 import { BroadcastChannel } from 'node:worker_threads'
 import { bundleOf, Cluster, type ClusterOptions } from '../../lib/cluster/index.js'
 import { Client } from '../../lib/testing/index.js'
-import { cacheName, coldCacheName, loaderOf } from './loader.js'
+import { cacheName, coldCacheName, loaderSource } from './loader.js'
 
 const channelName = 'kabuki-warm'
 const waitMsMax = 30_000
-const lookMs = 50
+const pollIntervalMs = 50
 
-const shapes: readonly Partial<ClusterOptions>[] = [
+const clusterConfigs: readonly Partial<ClusterOptions>[] = [
   { nodes: 1, stores: 3 },
   { nodes: 0, stores: 1, threads: 'one' } // This is the configuration that envtest uses.
 ]
@@ -26,7 +26,7 @@ const shapes: readonly Partial<ClusterOptions>[] = [
 /** Returns false if no cluster could run on this machine. `outdir` is the folder with the bundles. */
 export async function warmCaches(outdir: string): Promise<boolean> {
   try {
-    for (const shape of shapes) await warm(outdir, shape)
+    for (const config of clusterConfigs) await warm(outdir, config)
     return true
   } catch (error) {
     console.error(`build: the threads' code is not compiled ahead: ${error instanceof Error ? error.message : error}`)
@@ -36,27 +36,27 @@ export async function warmCaches(outdir: string): Promise<boolean> {
   }
 }
 
-async function warm(outdir: string, shape: Partial<ClusterOptions>): Promise<void> {
+async function warm(outdir: string, config: Partial<ClusterOptions>): Promise<void> {
   const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-build-'))
   const channel = new BroadcastChannel(channelName)
   const running = new Set<string>()
   const workerUrl = (actor: string): string => {
-    const name = bundleOf(actor, shape)
+    const name = bundleOf(actor, config)
     running.add(name)
-    writeFileSync(join(outdir, `warm-${name}.cjs`), `${loaderOf(name)}${writerOf(name)}`)
+    writeFileSync(join(outdir, `warm-${name}.cjs`), `${loaderSource(name)}${cacheWriterSource(name)}`)
     return pathToFileURL(join(outdir, `warm-${name}.cjs`)).href
   }
-  const rosterUrl = pathToFileURL(join(outdir, 'roster.js')).href
+  const catalogUrl = pathToFileURL(join(outdir, 'roster.js')).href
   try {
-    const cluster = await Cluster.start({ ...shape, dataDir, rosterUrl, workerUrl })
+    const cluster = await Cluster.start({ ...config, dataDir, rosterUrl: catalogUrl, workerUrl })
     try {
       await cluster.ready()
-      if (shape.nodes !== 0) {
+      if (config.nodes !== 0) {
         await runPod(cluster.kubeconfig)
         await until(() => cluster.runtime.facts.of('root/dns')?.ready === true, 'its DNS server did not start')
       }
       channel.postMessage('write')
-      for (const name of running) await until(() => written(outdir, name).length > 0, `the thread of ${name} wrote nothing`)
+      for (const name of running) await until(() => writtenCaches(outdir, name).length > 0, `the thread of ${name} wrote nothing`)
     } finally {
       await cluster.stop()
     }
@@ -68,7 +68,7 @@ async function warm(outdir: string, shape: Partial<ClusterOptions>): Promise<voi
 }
 
 /** Several threads may run the same bundle, so each writes its own cache file, atomically. */
-const writerOf = (name: string): string => `const { BroadcastChannel, threadId } = require('node:worker_threads')
+const cacheWriterSource = (name: string): string => `const { BroadcastChannel, threadId } = require('node:worker_threads')
 const channel = new BroadcastChannel('${channelName}')
 channel.onmessage = () => {
   const made = path.join(__dirname, '${cacheName(name)}.' + threadId)
@@ -78,12 +78,12 @@ channel.onmessage = () => {
 channel.unref()
 `
 
-const written = (outdir: string, name: string): string[] =>
+const writtenCaches = (outdir: string, name: string): string[] =>
   readdirSync(outdir).filter(file => file.startsWith(`${cacheName(name)}.`) && !file.endsWith('.part'))
 
 /** Keeps the largest cache, which comes from the thread that ran the most code. */
 function keepLargest(outdir: string, name: string): void {
-  const [largest] = written(outdir, name)
+  const [largest] = writtenCaches(outdir, name)
     .map(file => ({ file, bytes: statSync(join(outdir, file)).size }))
     .sort((a, b) => b.bytes - a.bytes)
   if (largest === undefined) return
@@ -115,8 +115,8 @@ interface Deployment {
   readonly status?: { readonly availableReplicas?: number }
 }
 
-async function until(isSo: () => boolean | Promise<boolean>, failure: string): Promise<void> {
-  for (const endMs = performance.now() + waitMsMax; !(await isSo()); await sleep(lookMs)) {
+async function until(condition: () => boolean | Promise<boolean>, failure: string): Promise<void> {
+  for (const endMs = performance.now() + waitMsMax; !(await condition()); await sleep(pollIntervalMs)) {
     if (performance.now() > endMs) throw new Error(failure)
   }
 }

@@ -7,38 +7,39 @@ import { dirname, join } from 'node:path'
 import type { Plugin } from 'esbuild'
 
 /** `filter` selects the modules whose imports are rewritten. */
-export const doorsFor = (filter: RegExp): Plugin => ({
+export const directImportsPlugin = (filter: RegExp): Plugin => ({
   name: 'doors',
-  setup: ({ onLoad }) => onLoad({ filter }, ({ path }) => ({ contents: behindDoors(path) }))
+  setup: ({ onLoad }) => onLoad({ filter }, ({ path }) => ({ contents: rewriteIndexImports(path) }))
 })
-export const doors = doorsFor(/\/dist\/(lib|actors)\/.*\.js$/)
+export const directImports = directImportsPlugin(/\/dist\/(lib|actors)\/.*\.js$/)
 
 /** Returns the source of a module, with its index imports replaced by direct imports. */
-function behindDoors(path: string): string {
+function rewriteIndexImports(path: string): string {
   return readFileSync(path, 'utf8').replace(
     /^import \{([^}]+)\} from '(\.[^']*\/index\.js)';$/gm,
-    (line, names: string, door: string) => behind(path, names, door) ?? line
+    (line, names: string, indexPath: string) => rewriteImport(path, names, indexPath) ?? line
   )
 }
 
-function behind(importer: string, names: string, door: string): string | undefined {
-  const files = filesBehind(join(dirname(importer), door))
-  const folder = door.slice(0, -'index.js'.length)
-  const imports = names.split(',').map(one => {
-    const file = files.get(one.trim().split(' as ')[0] ?? '')
-    return file === undefined ? undefined : `import {${one}} from '${folder}${file}';`
+function rewriteImport(importer: string, names: string, indexPath: string): string | undefined {
+  const files = readIndexExports(join(dirname(importer), indexPath))
+  const folder = indexPath.slice(0, -'index.js'.length)
+  const imports = names.split(',').map(specifier => {
+    const file = files.get(specifier.trim().split(' as ')[0] ?? '')
+    return file === undefined ? undefined : `import {${specifier}} from '${folder}${file}';`
   })
   return imports.includes(undefined) ? undefined : imports.join(' ')
 }
 
-const known = new Map<string, ReadonlyMap<string, string>>()
+const exportsByIndex = new Map<string, ReadonlyMap<string, string>>()
 
 /** Maps each name that an index module exports to the file that defines it. */
-function filesBehind(door: string): ReadonlyMap<string, string> {
-  const files = known.get(door) ?? new Map<string, string>()
-  if (known.has(door)) return files
-  known.set(door, files)
-  for (const [, names = '', file = ''] of readFileSync(door, 'utf8').matchAll(/^export \{([^}]+)\} from '\.\/([^']+)';$/gm))
-    for (const name of names.split(',').map(one => one.trim())) if (!name.includes(' as ')) (files as Map<string, string>).set(name, file)
+function readIndexExports(indexPath: string): ReadonlyMap<string, string> {
+  const files = exportsByIndex.get(indexPath) ?? new Map<string, string>()
+  if (exportsByIndex.has(indexPath)) return files
+  exportsByIndex.set(indexPath, files)
+  for (const [, names = '', file = ''] of readFileSync(indexPath, 'utf8').matchAll(/^export \{([^}]+)\} from '\.\/([^']+)';$/gm))
+    for (const name of names.split(',').map(specifier => specifier.trim()))
+      if (!name.includes(' as ')) (files as Map<string, string>).set(name, file)
   return files
 }

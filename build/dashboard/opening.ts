@@ -3,37 +3,43 @@
 
 import { readFileSync } from 'node:fs'
 import { find, loadAll } from '../../actors/roster.js'
-import { Conductor, type Frame, playgroundShape, playgroundsOf, seedDefault } from '../../lib/dashboard/playground/index.js'
+import {
+  PlaygroundPlayer,
+  playgroundClusterConfig,
+  playgroundFactory,
+  type RecordedFrame,
+  seedDefault
+} from '../../lib/dashboard/playground/index.js'
 import { firstStopUs } from '../../lib/dashboard/views/index.js'
-import { controllersOf } from '../../lib/kubernetes/controllers/index.js'
-import { defaultShape, plan, simulatedGround } from '../../lib/topology/index.js'
+import { selectControllers } from '../../lib/kubernetes/controllers/index.js'
+import { buildTopology, defaultClusterConfig, simulatedEnvironment } from '../../lib/topology/index.js'
 
 /** The recording runs slightly past the tour's first stop, so that it includes every message that is in flight at that stop. */
 const untilUs = firstStopUs + 10_000
 
-export async function recordOpening(schemasFile: string): Promise<readonly Frame[]> {
+export async function recordPlaygroundIntro(schemasFile: string): Promise<readonly RecordedFrame[]> {
   await loadAll()
-  const cast = {
-    controllersOf,
+  const actors = {
+    controllersOf: selectControllers,
     supervisor: find('supervisor'),
     resources: new Map([['schemas.json', new Uint8Array(readFileSync(schemasFile))]]),
-    machines: plan({ ...defaultShape, ...playgroundShape }, simulatedGround).machines
+    machines: buildTopology({ ...defaultClusterConfig, ...playgroundClusterConfig }, simulatedEnvironment).machines
   }
-  const frames: Frame[] = []
-  let paced: { readonly speed?: number } = {}
-  const conductor = new Conductor(
-    playgroundsOf(cast),
+  const frames: RecordedFrame[] = []
+  let speedChange: { readonly speed?: number } = {}
+  const conductor = new PlaygroundPlayer(
+    playgroundFactory(actors),
     { seed: seedDefault, deeds: [] },
     {
-      paced: speed => (paced = { speed }),
-      batch: (records, nowUs) => frames.push({ ...paced, records, nowUs }),
-      told() {},
-      did() {},
-      answered() {}
+      onSpeedChange: speed => (speedChange = { speed }),
+      onBatch: (records, nowUs) => frames.push({ ...speedChange, records, nowUs }),
+      onStatus() {},
+      onActions() {},
+      onActionResult() {}
     }
   )
   while (conductor.nowUs < untilUs) {
-    paced = {}
+    speedChange = {}
     conductor.skip(1)
   }
   return frames

@@ -9,8 +9,8 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile } from 'esbuild'
-import { doors } from './doors.js'
-import { recordOpening } from './opening.js'
+import { directImports } from './doors.js'
+import { recordPlaygroundIntro } from './opening.js'
 
 const root = fileURLToPath(new URL('../../', import.meta.url))
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))
@@ -22,7 +22,7 @@ const common = {
   format: 'esm',
   splitting: true,
   chunkNames: 'part-[hash]',
-  plugins: [doors] as [typeof doors],
+  plugins: [directImports] as [typeof directImports],
   platform: 'browser',
   target: 'es2022',
   metafile: true,
@@ -31,7 +31,7 @@ const common = {
   logLevel: 'warning'
 } as const satisfies BuildOptions
 
-export async function buildPage(outdir = `${root}resources/page`): Promise<readonly Metafile[]> {
+export async function buildDashboard(outdir = `${root}resources/page`): Promise<readonly Metafile[]> {
   mkdirSync(outdir, { recursive: true })
   for (const name of readdirSync(outdir)) if (name.startsWith('part-')) rmSync(join(outdir, name))
   const { metafile } = await build({
@@ -46,9 +46,9 @@ export async function buildPage(outdir = `${root}resources/page`): Promise<reado
     outdir,
     define: { 'import.meta.experiments': JSON.stringify(exampleExperiments()) }
   })
-  const parts = partsOf(metafile)
-  writeFileSync(join(outdir, 'index.html'), withParts(readFileSync(join(web, 'index.html'), 'utf8'), parts))
-  for (const name of ['page.js', ...parts]) compileAtOnce(join(outdir, name))
+  const chunks = staticChunksOf(metafile)
+  writeFileSync(join(outdir, 'index.html'), withPreloadLinks(readFileSync(join(web, 'index.html'), 'utf8'), chunks))
+  for (const name of ['page.js', ...chunks]) addEagerCompileHint(join(outdir, name))
   const schemas = `${root}resources/schemas.json`
   copyFileSync(schemas, join(outdir, 'schemas.json'))
   // The workers are built separately from the dashboard, because shared chunks would make the dashboard load code that
@@ -61,7 +61,7 @@ export async function buildPage(outdir = `${root}resources/page`): Promise<reado
       { in: `${root}lib/simulation/web/experiment-worker.js`, out: 'experiment' }
     ],
     outdir,
-    define: { 'import.meta.opening': JSON.stringify(await recordOpening(schemas)) }
+    define: { 'import.meta.opening': JSON.stringify(await recordPlaygroundIntro(schemas)) }
   })
   // This worker is built as a single file, because chunks shared with the other workers would contain much of the cluster's code.
   const system = await build({
@@ -81,14 +81,14 @@ function exampleExperiments(): Record<string, string> {
 }
 
 /** The chunks that the dashboard's script imports statically. */
-function partsOf({ outputs }: Metafile): string[] {
+function staticChunksOf({ outputs }: Metafile): string[] {
   const page = Object.entries(outputs).find(([path]) => basename(path) === 'page.js')?.[1]
   return page?.imports.filter(({ kind }) => kind === 'import-statement').map(({ path }) => basename(path)) ?? []
 }
 
 /** Adds a preload link for each chunk, so that the browser fetches them in parallel instead of discovering them one by one. */
-function withParts(document: string, parts: readonly string[]): string {
-  const links = parts.map(part => `<link rel="modulepreload" href="${part}">`)
+function withPreloadLinks(document: string, chunks: readonly string[]): string {
+  const links = chunks.map(chunk => `<link rel="modulepreload" href="${chunk}">`)
   return document.replace('<script type="module" src', `${links.join('\n    ')}\n    $&`)
 }
 
@@ -96,6 +96,6 @@ function withParts(document: string, parts: readonly string[]): string {
  * This hint makes Chromium compile the whole file on a background thread while it loads. Otherwise it compiles each
  * function at its first call, which takes half of the script time before the first paint.
  */
-function compileAtOnce(file: string): void {
+function addEagerCompileHint(file: string): void {
   writeFileSync(file, `//# allFunctionsCalledOnLoad\n${readFileSync(file, 'utf8')}`)
 }

@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { kubernetesVersions } from '../../lib/kubernetes/gates/index.js'
-import { unpacked } from '../debian.js'
+import { unpackDebianPackage } from '../debian.js'
 
 export interface TestImage {
   /** Uncompressed tar archives. */
@@ -88,32 +88,32 @@ const recipes = {
 export type ImageName = keyof typeof recipes
 
 const users = { root: 0, nginx: 101, postgres: 998, redis: 999 }
-const base = `mkdir -p bin etc root tmp; chmod 1777 tmp; cp "$(find "$FILES" -path '*bin/busybox')" bin
+const baseLayerScript = `mkdir -p bin etc root tmp; chmod 1777 tmp; cp "$(find "$FILES" -path '*bin/busybox')" bin
   for name in $(bin/busybox --list); do [ -e bin/$name ] || ln -s busybox bin/$name; done
   ${Object.entries(users)
     .map(([name, id]) => `echo ${name}:x:${id}:${id}::/:/bin/sh >>etc/passwd; echo ${name}:x:${id}: >>etc/group`)
     .join('\n')}`
 
 const isNeeded = (name: string): boolean => /^(lib(?!llvm|perl|pam-)|zlib|postgresql(-client)?-\d)/.test(name)
-const unread = ['doc', 'man', 'locale', 'gconv', 'bitcode'].map(name => `--exclude=./usr/*/${name}`)
+const excludeFlags = ['doc', 'man', 'locale', 'gconv', 'bitcode'].map(name => `--exclude=./usr/*/${name}`)
 
-export function imageOf(name: ImageName, scratch: string): TestImage {
+export function buildImage(name: ImageName, scratch: string): TestImage {
   const recipe: Recipe = recipes[name]
-  const made = (script: string, files: string, owner = 0): Buffer => {
+  const buildLayer = (script: string, files: string, owner = 0): Buffer => {
     const cwd = fs.mkdtempSync(path.join(scratch, 'layer-'))
     fs.chmodSync(cwd, 0o755)
     execFileSync('sh', ['-ec', script], { cwd, env: { ...process.env, FILES: files } })
     return tarOf(cwd, owner)
   }
-  const layers = [made(base, unpacked('busybox-static'))]
-  const folders = recipe.packages?.map(one => unpacked(one, isNeeded)) ?? []
+  const layers = [buildLayer(baseLayerScript, unpackDebianPackage('busybox-static'))]
+  const folders = recipe.packages?.map(packageName => unpackDebianPackage(packageName, isNeeded)) ?? []
   layers.push(...folders.map(folder => tarOf(folder, 0)))
-  if (recipe.script !== '') layers.push(made(recipe.script, folders[0] ?? '', recipe.owner))
+  if (recipe.script !== '') layers.push(buildLayer(recipe.script, folders[0] ?? '', recipe.owner))
   const { Env = [], ...config } = recipe.config as { Env?: string[] }
   return { layers, tags: recipe.tags ?? [], config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin', ...Env], ...config } }
 }
 
 function tarOf(cwd: string, owner: number): Buffer {
-  const words = ['c', '--sort=name', '--mtime=@0', '--numeric-owner', `--owner=${owner}`, `--group=${owner}`, ...unread]
-  return execFileSync('tar', [...words, ...fs.readdirSync(cwd).map(name => `./${name}`)], { cwd, maxBuffer: 1 << 30 })
+  const args = ['c', '--sort=name', '--mtime=@0', '--numeric-owner', `--owner=${owner}`, `--group=${owner}`, ...excludeFlags]
+  return execFileSync('tar', [...args, ...fs.readdirSync(cwd).map(name => `./${name}`)], { cwd, maxBuffer: 1 << 30 })
 }

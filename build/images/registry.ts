@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
-import { cached, unpacked } from '../debian.js'
-import { type ImageName, imageOf, type TestImage } from './images.js'
+import { ensureCacheFolder, unpackDebianPackage } from '../debian.js'
+import { buildImage, type ImageName, type TestImage } from './images.js'
 
 export type { ImageName }
 
@@ -34,34 +34,34 @@ export const imageAt = (host: string, name: ImageName): string => `${host}/test/
  * listens on all addresses. The images are built once per version of their recipes. Throws if the Debian packages
  * cannot be downloaded.
  */
-export function registryOf(names: readonly ImageName[], host: string): { program: string; config: string } {
+export function prepareRegistry(names: readonly ImageName[], host: string): { program: string; config: string } {
   const version = digestOf(fs.readFileSync(new URL('images.js', import.meta.url))).slice(-8)
-  const make = (folder: string): void => {
+  const populate = (folder: string): void => {
     const scratch = fs.mkdtempSync(path.join(folder, 'scratch-'))
-    for (const name of names) store(path.join(folder, 'docker/registry/v2'), name, imageOf(name, scratch))
+    for (const name of names) storeImage(path.join(folder, 'docker/registry/v2'), name, buildImage(name, scratch))
     fs.rmSync(scratch, { recursive: true })
   }
-  const rootdirectory = cached(`images-${names.join('-')}-${version}`, make)
+  const rootdirectory = ensureCacheFolder(`images-${names.join('-')}-${version}`, populate)
   const log = { level: 'error', accesslog: { disabled: true } }
   return {
-    program: path.join(unpacked('docker-registry'), 'usr/bin/docker-registry'),
+    program: path.join(unpackDebianPackage('docker-registry'), 'usr/bin/docker-registry'),
     config: JSON.stringify({ version: 0.1, log, storage: { filesystem: { rootdirectory } }, http: { addr: host, secret: 'test' } })
   }
 }
 
 /** Throws if the Debian packages cannot be downloaded. */
 export async function startRegistry(names: readonly ImageName[]): Promise<Registry> {
-  registryOf(names, '') // Build the images before choosing a port, because building may take minutes.
+  prepareRegistry(names, '') // Build the images before choosing a port, because building may take minutes.
   const probe = createServer().listen(0, '127.0.0.1')
   await once(probe, 'listening')
   const host = `127.0.0.1:${(probe.address() as AddressInfo).port}`
   await once(probe.close(), 'close')
-  const { program, config } = registryOf(names, host)
+  const { program, config } = prepareRegistry(names, host)
   const folder = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-registry-'))
   fs.writeFileSync(`${folder}/config.yml`, config)
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', program, 'serve', `${folder}/config.yml`], { stdio: 'ignore' })
   const ended = once(child, 'close')
-  await answered(host).finally(() => fs.rmSync(folder, { recursive: true }))
+  await waitUntilServing(host).finally(() => fs.rmSync(folder, { recursive: true }))
   return {
     host,
     image: name => imageAt(host, name),
@@ -72,14 +72,14 @@ export async function startRegistry(names: readonly ImageName[]): Promise<Regist
   }
 }
 
-async function answered(host: string): Promise<void> {
+async function waitUntilServing(host: string): Promise<void> {
   for (const endMs = performance.now() + startMsMax; !(await fetch(`http://${host}/v2/`).catch(() => false)); await sleep(pollMs)) {
     if (performance.now() > endMs) throw new Error(`the registry does not answer after ${startMsMax / 1000} s`)
   }
 }
 
 /** Writes an image directly in the registry's storage layout, as if it had been pushed. */
-function store(root: string, name: string, { layers, config, tags }: TestImage): void {
+function storeImage(root: string, name: string, { layers, config, tags }: TestImage): void {
   const write = (file: string, content: string | Buffer): void => {
     fs.mkdirSync(path.dirname(path.join(root, file)), { recursive: true })
     fs.writeFileSync(path.join(root, file), content)

@@ -9,15 +9,15 @@ import * as fs from 'node:fs'
 import { Socket } from 'node:net'
 import * as path from 'node:path'
 import { createInterface } from 'node:readline'
-import { shellWord } from '../../lib/cluster/index.js'
+import { quoteShellArg } from '../../lib/cluster/index.js'
 import { Lab, type Machine } from './index.js'
 
-const [folder, ...wanted] = process.argv.slice(2)
-if (folder === undefined || wanted.length === 0) throw new Error('usage: by-hand.js FOLDER [node:]NAME…')
+const [folder, ...machineSpecs] = process.argv.slice(2)
+if (folder === undefined || machineSpecs.length === 0) throw new Error('usage: by-hand.js FOLDER [node:]NAME…')
 const machines = new Map<string, Machine>()
 const fileOf = (name: string): string => path.join(folder, name)
 const writeScript = (machine: Machine): void =>
-  fs.writeFileSync(fileOf(machine.name), `#!/bin/sh\nexec ${machine.command([]).map(shellWord).join(' ')} "$@"\n`, { mode: 0o755 })
+  fs.writeFileSync(fileOf(machine.name), `#!/bin/sh\nexec ${machine.command([]).map(quoteShellArg).join(' ')} "$@"\n`, { mode: 0o755 })
 
 fs.mkdirSync(folder, { recursive: true })
 execFileSync('mkfifo', [fileOf('orders')])
@@ -27,8 +27,8 @@ process.once('exit', () => {
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit())
 
 const lab = await Lab.start()
-for (const word of wanted) {
-  const machine = await (word.startsWith('node:') ? lab.node(word.slice('node:'.length)) : lab.machine(word))
+for (const spec of machineSpecs) {
+  const machine = await (spec.startsWith('node:') ? lab.node(spec.slice('node:'.length)) : lab.machine(spec))
   machines.set(machine.name, machine)
   writeScript(machine)
   console.log(`${fileOf(machine.name)}: ${machine.address}, at home in ${machine.directory}`)
@@ -37,11 +37,11 @@ console.log(`ready; to end it: kill ${process.pid}`)
 
 // Open the FIFO for writing too, so that it does not reach EOF whenever a writer closes it.
 for await (const line of createInterface(new Socket({ fd: fs.openSync(fileOf('orders'), 'r+'), writable: false }))) {
-  const [order, name = ''] = line.split(' ')
+  const [command, name = ''] = line.split(' ')
   const machine = machines.get(name)
-  if (machine === undefined || (order !== 'cut' && order !== 'reconnect' && order !== 'kill')) console.error(`not an order: ${line}`)
+  if (machine === undefined || (command !== 'cut' && command !== 'reconnect' && command !== 'kill')) console.error(`not an order: ${line}`)
   else {
-    await machine[order]()
+    await machine[command]()
     writeScript(machine)
   }
 }

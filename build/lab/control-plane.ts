@@ -10,9 +10,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { Lab } from './lab.js'
 import type { Machine } from './machine.js'
-import type { Program } from './program.js'
+import type { LabProgram } from './program.js'
 
-export interface Member {
+export interface ControlPlaneMember {
   readonly machine: Machine
   readonly dataDir: string
   /** The API server's URL. */
@@ -20,14 +20,14 @@ export interface Member {
   /** How far the member's wall clock is ahead. */
   readonly skewMs: number
   /** The member's most recent `kabuki up` process. */
-  kabuki?: Program
+  kabuki?: LabProgram
 }
 
-interface Options {
+interface ControlPlaneOptions {
   /** The clock skew of each machine. The default is three machines without skew. */
   readonly skewsMs?: readonly number[]
   /** Extra arguments for each `kabuki up`, which runs in its machine's directory. */
-  readonly words?: readonly string[]
+  readonly args?: readonly string[]
 }
 
 const bundle = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
@@ -40,28 +40,29 @@ const pollMs = 200
  * A time namespace does not affect the wall clock, so every thread preloads a module that shifts `Date.now`. OpenSSL
  * still sees the real time.
  */
-const skewing = (ms: number): string => `--import=data:text/javascript,${encodeURIComponent(`const{now}=Date;Date.now=()=>now()+${ms}`)}`
+const clockSkewFlag = (ms: number): string =>
+  `--import=data:text/javascript,${encodeURIComponent(`const{now}=Date;Date.now=()=>now()+${ms}`)}`
 
 export class ControlPlane {
-  readonly members: readonly Member[]
-  readonly #words: readonly string[]
+  readonly members: readonly ControlPlaneMember[]
+  readonly #args: readonly string[]
 
-  private constructor(members: readonly Member[], words: readonly string[]) {
+  private constructor(members: readonly ControlPlaneMember[], args: readonly string[]) {
     this.members = members
-    this.#words = words
+    this.#args = args
   }
 
   /** Resolves when all members are ready. They stop when the lab does. This needs `etcd` and `etcdctl` on the PATH. */
-  static async start(lab: Lab, { skewsMs = [0, 0, 0], words = [] }: Options = {}): Promise<ControlPlane> {
-    const members: Member[] = []
+  static async start(lab: Lab, { skewsMs = [0, 0, 0], args = [] }: ControlPlaneOptions = {}): Promise<ControlPlane> {
+    const members: ControlPlaneMember[] = []
     for (const [index, skewMs] of skewsMs.entries()) {
       const machine = await lab.machine(`plane-${index}`)
       members.push({ machine, dataDir: path.join(machine.directory, 'data'), url: `https://${machine.address}:${apiPort}`, skewMs })
     }
-    const plane = new ControlPlane(members, words)
-    const [first, ...others] = members as [Member, ...Member[]]
+    const plane = new ControlPlane(members, args)
+    const [first, ...others] = members as [ControlPlaneMember, ...ControlPlaneMember[]]
     for (const member of members) plane.#startEtcd(member)
-    await plane.#etcdAnswers(first)
+    await plane.#waitForEtcd(first)
     await plane.startKabuki(first)
     await first.machine.run(plane.command(first, 'member', 'keys', keysFile))
     for (const member of others) {
@@ -76,36 +77,36 @@ export class ControlPlane {
   }
 
   /** Restarts a member's etcd and kabuki after `machine.kill()`, and resolves when kabuki is ready. */
-  async boot(member: Member): Promise<void> {
+  async boot(member: ControlPlaneMember): Promise<void> {
     this.#startEtcd(member)
     await this.startKabuki(member)
   }
 
-  async startKabuki(member: Member, ...more: string[]): Promise<void> {
+  async startKabuki(member: ControlPlaneMember, ...extraArgs: string[]): Promise<void> {
     const { machine, skewMs } = member
-    const words = ['up', '--etcd-servers', this.etcdUrls.join(), '--advertise-address', machine.address, '--port', String(apiPort)]
-    const env = skewMs === 0 ? {} : { NODE_OPTIONS: skewing(skewMs) }
-    member.kabuki = machine.start(this.command(member, ...words, ...this.#words, ...more), { env })
-    await member.kabuki.printed(/kabuki is up/)
+    const args = ['up', '--etcd-servers', this.etcdUrls.join(), '--advertise-address', machine.address, '--port', String(apiPort)]
+    const env = skewMs === 0 ? {} : { NODE_OPTIONS: clockSkewFlag(skewMs) }
+    member.kabuki = machine.start(this.command(member, ...args, ...this.#args, ...extraArgs), { env })
+    await member.kabuki.waitForOutput(/kabuki is up/)
   }
 
   /** Returns the command line that runs a kabuki command against this member. */
-  command({ dataDir }: Member, ...words: string[]): string[] {
-    return [process.execPath, bundle, ...words, '--data-dir', dataDir]
+  command({ dataDir }: ControlPlaneMember, ...args: string[]): string[] {
+    return [process.execPath, bundle, ...args, '--data-dir', dataDir]
   }
 
-  #startEtcd({ machine }: Member): void {
+  #startEtcd({ machine }: ControlPlaneMember): void {
     const peer = ({ address }: Machine): string => `http://${address}:2380`
     const client = `http://${machine.address}:2379`
     machine.start([
       ...['etcd', '--name', machine.name, '--data-dir', 'etcd', '--logger', 'zap', '--log-level', 'error'],
       ...['--listen-client-urls', client, '--advertise-client-urls', client],
       ...['--listen-peer-urls', peer(machine), '--initial-advertise-peer-urls', peer(machine)],
-      ...['--initial-cluster', this.members.map(one => `${one.machine.name}=${peer(one.machine)}`).join()]
+      ...['--initial-cluster', this.members.map(member => `${member.machine.name}=${peer(member.machine)}`).join()]
     ])
   }
 
-  async #etcdAnswers({ machine }: Member): Promise<void> {
+  async #waitForEtcd({ machine }: ControlPlaneMember): Promise<void> {
     for (const endMs = performance.now() + etcdMsMax; ; await sleep(pollMs)) {
       const { status, stderr } = await machine.attempt(['etcdctl', '--endpoints', this.etcdUrls.join(), 'endpoint', 'health'])
       if (status === 0) return

@@ -5,7 +5,7 @@ import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from 'node:c
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 
-export class Keeper {
+export class NamespaceHolder {
   readonly pid: number
   readonly #name: string
   readonly #child: ChildProcessWithoutNullStreams
@@ -20,14 +20,14 @@ export class Keeper {
     this.pid = this.#child.pid as number
     this.#closed = once(this.#child, 'close')
     this.#lines = createInterface(this.#child.stdout)[Symbol.asyncIterator]()
-    this.#child.stdin.on('error', () => {}) // Write errors are ignored, because `line` reports why the script exited.
+    this.#child.stdin.on('error', () => {}) // Write errors are ignored, because `readLine` reports why the script exited.
     this.#child.stderr.on('data', chunk => {
       this.#errors += chunk
     })
   }
 
   /** Returns the next line that the script prints. Throws if the script exits first. */
-  async line(): Promise<string> {
+  async readLine(): Promise<string> {
     const { done, value } = await this.#lines.next()
     if (!done) return value
     await this.#closed

@@ -12,17 +12,17 @@ import { once } from 'node:events'
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
-import { shellWord } from '../../lib/cluster/index.js'
-import { Keeper } from './keeper.js'
-import { Program } from './program.js'
+import { quoteShellArg } from '../../lib/cluster/index.js'
+import { NamespaceHolder } from './keeper.js'
+import { LabProgram } from './program.js'
 
-export interface RunOptions {
+export interface MachineRunOptions {
   readonly env?: NodeJS.ProcessEnv
   readonly input?: string
   readonly timeoutMs?: number
 }
 
-export interface Ran {
+export interface CommandResult {
   /** The exit code, or null if a signal killed the command. */
   readonly status: number | null
   readonly stdout: string
@@ -30,7 +30,7 @@ export interface Ran {
 }
 
 /** The port on the lab's switch to which a machine is connected. */
-export interface Port {
+export interface SwitchPort {
   readonly name: string
   readonly address: string
   readonly gateway: string
@@ -39,7 +39,7 @@ export interface Port {
 }
 
 /** The additional setup for a special kind of machine, such as a Kubernetes node. */
-export interface Equipment {
+export interface MachineSetup {
   /** Folders to prepend to PATH. */
   readonly folders?: readonly string[]
   /** The parent cgroups under which the machine's own cgroups are created. */
@@ -54,7 +54,7 @@ const runMsMax = 120_000
  * This script stays in the host's mount namespace, so that it can clean up. It reboots the machine whenever the init
  * process exits with 0.
  */
-const keeperScript = (cgroups: string, directory: string): string => `while (
+const holderScript = (cgroups: string, directory: string): string => `while (
   for group in ${cgroups}; do
     mkdir -p "$group" || exit
     for file in cpuset.cpus cpuset.mems; do [ ! -e "$group/$file" ] || cat "$group/../$file" >"$group/$file"; done
@@ -66,7 +66,7 @@ for group in ${cgroups}; do find "$group" -depth -type d -delete; done
 rm -rf ${directory}`
 
 /** The machine's init process. It prints its pid on the host, and then reaps orphans while it waits for a line on stdin. */
-const initScript = ({ name, address }: Port, boot: string): string => `cd "$HOME"
+const initScript = ({ name, address }: SwitchPort, boot: string): string => `cd "$HOME"
 read -r pid _ </proc/self/stat
 mount -t proc proc /proc
 # A user namespace may mount /proc only if some mount of it has no covered parts. No path leads to this one.
@@ -90,13 +90,13 @@ export class Machine {
    * when the lab stops.
    */
   readonly directory: string
-  readonly #port: Port
+  readonly #port: SwitchPort
   readonly #env: NodeJS.ProcessEnv
-  readonly #keeper: Keeper
+  readonly #holder: NamespaceHolder
   readonly #programs = new Set<ChildProcess>()
   #pid = 0
 
-  private constructor(port: Port, { folders = [], cgroups = [], boot = '' }: Equipment) {
+  private constructor(port: SwitchPort, { folders = [], cgroups = [], boot = '' }: MachineSetup) {
     this.name = port.name
     this.address = port.address
     this.#port = port
@@ -104,16 +104,21 @@ export class Machine {
     this.directory = HOME
     const PATH = [...folders, path.dirname(process.execPath), process.env.PATH].join(path.delimiter)
     this.#env = { PATH, HOME, TMPDIR: path.join(HOME, 'tmp') }
-    const own = cgroups.map(parent => shellWord(path.join(parent, path.basename(HOME)))).join(' ')
-    this.#keeper = new Keeper(`machine ${port.name}`, keeperScript(own, shellWord(HOME)), [initScript(port, boot)], this.#env)
+    const machineCgroups = cgroups.map(parent => quoteShellArg(path.join(parent, path.basename(HOME)))).join(' ')
+    this.#holder = new NamespaceHolder(
+      `machine ${port.name}`,
+      holderScript(machineCgroups, quoteShellArg(HOME)),
+      [initScript(port, boot)],
+      this.#env
+    )
   }
 
-  static async start(port: Port, equipment: Equipment): Promise<Machine> {
-    const machine = new Machine(port, equipment)
+  static async start(port: SwitchPort, setup: MachineSetup): Promise<Machine> {
+    const machine = new Machine(port, setup)
     try {
-      machine.#pid = Number(await machine.#keeper.line())
-      port.configure(`link add name ${port.name} up master lan type veth peer name eth0 netns ${machine.#keeper.pid}`)
-      machine.#keeper.ip(linkLines(port))
+      machine.#pid = Number(await machine.#holder.readLine())
+      port.configure(`link add name ${port.name} up master lan type veth peer name eth0 netns ${machine.#holder.pid}`)
+      machine.#holder.ip(linkSetupCommands(port))
       return machine
     } catch (error) {
       await machine.stop()
@@ -126,32 +131,35 @@ export class Machine {
     return this.#pid
   }
 
-  /** Returns a command line that runs `words` on the machine, for callers that spawn it themselves. It is valid until `kill`. */
-  command(words: readonly string[], env: NodeJS.ProcessEnv = {}): [string, ...string[]] {
+  /** Returns a command line that runs `argv` on the machine, for callers that spawn it themselves. It is valid until `kill`. */
+  command(argv: readonly string[], env: NodeJS.ProcessEnv = {}): [string, ...string[]] {
     const variables = Object.entries({ ...this.#env, ...env }).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`))
     const namespaces = ['--net', '--mount', '--uts', '--ipc', '--pid', '--cgroup']
-    return ['nsenter', `--target=${this.#pid}`, ...namespaces, '--wd', 'env', ...variables, ...words]
+    return ['nsenter', `--target=${this.#pid}`, ...namespaces, '--wd', 'env', ...variables, ...argv]
   }
 
   /** The program inherits only PATH from this process's environment. */
-  start(words: readonly string[], { env, stdio = 'pipe' }: { env?: NodeJS.ProcessEnv | undefined; stdio?: StdioOptions } = {}): Program {
-    const [program, ...args] = this.command(words, env)
+  start(argv: readonly string[], { env, stdio = 'pipe' }: { env?: NodeJS.ProcessEnv | undefined; stdio?: StdioOptions } = {}): LabProgram {
+    const [program, ...args] = this.command(argv, env)
     const child = spawn(program, args, { env: { PATH: process.env.PATH }, stdio })
     this.#programs.add(child)
     child.once('exit', () => this.#programs.delete(child))
-    return new Program(child)
+    return new LabProgram(child)
   }
 
   /**
    * Runs a Node module with an IPC channel, for `program.child.send` and `process.send`. The module inherits this
    * process's stdout and stderr.
    */
-  fork(module: string, args: readonly string[] = [], env?: NodeJS.ProcessEnv): Program {
+  fork(module: string, args: readonly string[] = [], env?: NodeJS.ProcessEnv): LabProgram {
     return this.start([process.execPath, module, ...args], { env, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
   }
 
   /** Runs a command and resolves regardless of its exit status. A string is run by the shell. The command is killed if it times out. */
-  async attempt(command: string | readonly string[], { env, input = '', timeoutMs = runMsMax }: RunOptions = {}): Promise<Ran> {
+  async attempt(
+    command: string | readonly string[],
+    { env, input = '', timeoutMs = runMsMax }: MachineRunOptions = {}
+  ): Promise<CommandResult> {
     const program = this.start(typeof command === 'string' ? ['sh', '-ec', command] : command, { env })
     program.child.stdin?.on('error', () => {}).end(input)
     const timer = setTimeout(() => program.abandon(), timeoutMs)
@@ -160,7 +168,7 @@ export class Machine {
   }
 
   /** Runs a command and resolves to its stdout. Throws if the command fails. */
-  async run(command: string | readonly string[], options?: RunOptions): Promise<string> {
+  async run(command: string | readonly string[], options?: MachineRunOptions): Promise<string> {
     const { status, stdout, stderr } = await this.attempt(command, options)
     if (status !== 0) throw new Error(`on ${this.name}, ${[command].flat().join(' ')} ended with ${status}: ${stderr || stdout}`)
     return stdout
@@ -171,9 +179,9 @@ export class Machine {
    * from `start` are not restarted.
    */
   async kill(): Promise<void> {
-    this.#keeper.send()
+    this.#holder.send()
     this.#resume()
-    this.#pid = Number(await this.#keeper.line())
+    this.#pid = Number(await this.#holder.readLine())
   }
 
   /** Makes the switch silently drop the machine's packets. */
@@ -186,11 +194,11 @@ export class Machine {
   }
 
   route(range: string, via: Machine): void {
-    this.#keeper.ip(`route replace ${range} via ${via.address}`)
+    this.#holder.ip(`route replace ${range} via ${via.address}`)
   }
 
   async stop(): Promise<void> {
-    const stopped = this.#keeper.stop()
+    const stopped = this.#holder.stop()
     this.#resume()
     await stopped
   }
@@ -208,5 +216,5 @@ export class Machine {
  * Returns the `ip` commands that configure a machine's network. Without the default route, a kubelet finds no address,
  * and packets for a Service never reach kube-proxy's rules.
  */
-export const linkLines = ({ address, gateway }: Port): string =>
+export const linkSetupCommands = ({ address, gateway }: SwitchPort): string =>
   `link set lo up\nlink set eth0 up\naddress add ${address}/24 dev eth0\nroute add default via ${gateway}`

@@ -10,10 +10,10 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { shellWord } from '../../lib/cluster/index.js'
-import { type ImageName, imageAt, registryOf } from '../images/registry.js'
-import type { Equipment } from './machine.js'
-import { folderOf, missingOf, onPath } from './programs.js'
+import { quoteShellArg } from '../../lib/cluster/index.js'
+import { type ImageName, imageAt, prepareRegistry } from '../images/registry.js'
+import type { MachineSetup } from './machine.js'
+import { findOnPath, findProgramFolder, missingProgramsMessage } from './programs.js'
 
 /** The registry listens on each node's loopback address, from which containerd pulls without TLS. */
 const registryHost = '127.0.0.1:5000'
@@ -25,7 +25,7 @@ export const nodeImage = (name: 'busybox' | 'nginx' | 'pause'): string => imageA
 const kernelSettings =
   'vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000'
 
-const network = {
+const cniConfig = {
   cniVersion: '1.0.0',
   name: 'pods',
   plugins: [
@@ -79,36 +79,36 @@ case "$*" in
   *) echo "Loaded: not-found (the lab knows only the kubelet): $*"; exit 1 ;;
 esac`
 
-interface Hierarchy {
+interface CgroupHierarchy {
   readonly folder: string
   /** Arguments for `mount`. */
   readonly options: string
   /** The cgroup of this process. The machine's cgroup is created below it, so that a benchmark's limits also apply to the machine. */
-  readonly own: string
+  readonly currentCgroup: string
 }
 
-const hierarchies = (): Hierarchy[] =>
+const hierarchies = (): CgroupHierarchy[] =>
   [...fs.readFileSync('/proc/self/cgroup', 'utf8').matchAll(/^\d+:(.*?):(.*)$/gm)]
-    .map(([, controllers = '', own = '']) => ({
+    .map(([, controllers = '', currentCgroup = '']) => ({
       folder: `/sys/fs/cgroup/${controllers.replace('name=', '') || 'unified'}`,
       options: controllers === '' ? '-t cgroup2' : `-t cgroup -o ${controllers.replace('name=', 'none,name=')}`,
-      own
+      currentCgroup
     }))
     .filter(({ folder }) => fs.existsSync(folder))
 
 /** The first call downloads Debian packages and builds the images. Throws if this host cannot run a node. */
-export function nodeEquipment(): Equipment {
-  const missing = missingOf(['kubelet'])
+export function prepareNodeSetup(): MachineSetup {
+  const missing = missingProgramsMessage(['kubelet'])
   if (missing !== undefined) throw new Error(missing)
   const all = hierarchies()
   if (!all.some(({ folder }) => folder.endsWith('/memory')))
     throw new Error('the cgroups of a node are set up only where the controllers are of cgroup v1')
-  const images: ImageName[] = ['busybox', 'nginx', 'pause', ...(onPath('kube-proxy') === undefined ? [] : ['kube-proxy' as const])]
-  const registry = registryOf(images, registryHost)
+  const images: ImageName[] = ['busybox', 'nginx', 'pause', ...(findOnPath('kube-proxy') === undefined ? [] : ['kube-proxy' as const])]
+  const registry = prepareRegistry(images, registryHost)
   const files = {
     'bin/systemctl': systemctl,
-    'cni.json': JSON.stringify(network),
-    'containerd.toml': containerdConfig(folderOf('host-local', 'containernetworking-plugins', 'usr/lib/cni')),
+    'cni.json': JSON.stringify(cniConfig),
+    'containerd.toml': containerdConfig(findProgramFolder('host-local', 'containernetworking-plugins', 'usr/lib/cni')),
     'kubelet/lab.conf': JSON.stringify(kubeletConfig),
     'registry.yml': registry.config
   }
@@ -122,16 +122,16 @@ done
 echo 1 >/proc/sys/net/ipv4/ip_forward
 mount -o remount,bind,ro /; mount --make-rshared /
 ${Object.entries(files)
-  .map(([name, text]) => `printf %s ${shellWord(text)} >/run/lab/${name}`)
+  .map(([name, text]) => `printf %s ${quoteShellArg(text)} >/run/lab/${name}`)
   .join('\n')}
 chmod +x /run/lab/bin/*
-${shellWord(registry.program)} serve /run/lab/registry.yml >>log/registry.log 2>&1 &
+${quoteShellArg(registry.program)} serve /run/lab/registry.yml >>log/registry.log 2>&1 &
 containerd --config /run/lab/containerd.toml >>log/containerd.log 2>&1 &
 until [ -S /run/containerd/containerd.sock ]; do kill -0 $! || { tail -1 log/containerd.log >&2; exit 1; }; sleep 0.05; done
-sh -c ${shellWord(kubeletUnit)} >>log/kubelet.log 2>&1 &`
+sh -c ${quoteShellArg(kubeletUnit)} >>log/kubelet.log 2>&1 &`
   return {
-    folders: ['/run/lab/bin', folderOf('runc', 'runc', 'usr/sbin'), folderOf('containerd', 'containerd', 'usr/bin')],
-    cgroups: all.map(({ folder, own }) => path.join(folder, own)),
+    folders: ['/run/lab/bin', findProgramFolder('runc', 'runc', 'usr/sbin'), findProgramFolder('containerd', 'containerd', 'usr/bin')],
+    cgroups: all.map(({ folder, currentCgroup }) => path.join(folder, currentCgroup)),
     boot
   }
 }

@@ -9,7 +9,7 @@ const outputCharsMax = 16 << 20
 const printMsMax = 120_000
 const pollMs = 10
 
-export class Program {
+export class LabProgram {
   /** The nsenter process. It passes through the program's input, output and exit status, but does not forward signals. */
   readonly child: ChildProcess
   /** Resolves to the exit code, or to null if a signal killed the program. */
@@ -43,7 +43,7 @@ export class Program {
    * Waits until stdout or stderr matches the pattern. If the program exits or the timeout passes first, throws an error
    * with both outputs.
    */
-  async printed(pattern: RegExp, timeoutMs = printMsMax): Promise<RegExpExecArray> {
+  async waitForOutput(pattern: RegExp, timeoutMs = printMsMax): Promise<RegExpExecArray> {
     for (const endMs = performance.now() + timeoutMs; ; await sleep(pollMs)) {
       const found = pattern.exec(this.stdout) ?? pattern.exec(this.stderr)
       if (found !== null) return found

@@ -6,7 +6,7 @@ import { readSource } from './source.js'
 
 const featuresFile = 'k8s.io/kubernetes/pkg/features/kube_features.go'
 
-interface Spec {
+interface GateSpec {
   readonly default: boolean
   readonly lockToDefault: boolean
   readonly preRelease: string
@@ -15,11 +15,11 @@ interface Spec {
 
 /** Returns the state of each gate in the format of the history table, such as `beta on needs ImageVolume`. */
 export function readGates(version: KubernetesVersion): Map<string, string> {
-  const needs = readNeeds(version)
+  const dependencies = readDependencies(version)
   return new Map(
     [...listedGates(version), ...libraryGates(version)].map(([name, spec]) => {
       const stage = spec.preRelease === 'GA' ? 'stable' : spec.preRelease.toLowerCase()
-      const needed = needs.get(name)
+      const needed = dependencies.get(name)
       return [name, [stage, spec.default && 'on', spec.lockToDefault && 'locked', needed && `needs ${needed}`].filter(Boolean).join(' ')]
     })
   )
@@ -29,19 +29,19 @@ export function readGates(version: KubernetesVersion): Map<string, string> {
  * By default, a component stays compatible with the previous release. So we ignore a gate's spec if its minimum
  * compatibility version rules that out.
  */
-function* listedGates(version: KubernetesVersion): Generator<[string, Spec]> {
+function* listedGates(version: KubernetesVersion): Generator<[string, GateSpec]> {
   const list = readSource(version, 'k8s.io/kubernetes/test/compatibility_lifecycle/reference/versioned_feature_list.yaml')
   // The list in 1.34 uses the names of the Go constants, which sometimes differ from the names of the gates.
   const constants = readSource(version, featuresFile).matchAll(/(\w+) featuregate\.Feature = "(\w+)"/g)
   const names = new Map([...constants].map(([, constant, name]) => [constant, name]))
-  for (const { name, versionedSpecs } of parse(list) as { name: string; versionedSpecs: Spec[] }[]) {
-    const spec = versionedSpecs.findLast(one => minorOf(one.minCompatibilityVersion ?? '1.0') < minorOf(version))
+  for (const { name, versionedSpecs } of parse(list) as { name: string; versionedSpecs: GateSpec[] }[]) {
+    const spec = versionedSpecs.findLast(candidate => minorOf(candidate.minCompatibilityVersion ?? '1.0') < minorOf(version))
     if (spec !== undefined) yield [names.get(name) ?? name, spec]
   }
 }
 
 /** Upstream's list omits the gates of these two libraries. If a gate has several versioned specs, the last one wins. */
-function* libraryGates(version: KubernetesVersion): Generator<[string, Spec]> {
+function* libraryGates(version: KubernetesVersion): Generator<[string, GateSpec]> {
   for (const file of ['k8s.io/client-go/features/known_features.go', 'k8s.io/component-base/logs/api/v1/kube_features.go']) {
     let name = ''
     for (const line of readSource(version, file).split('\n')) {
@@ -53,11 +53,14 @@ function* libraryGates(version: KubernetesVersion): Generator<[string, Spec]> {
   }
 }
 
-function readNeeds(version: KubernetesVersion): Map<string, string> {
+function readDependencies(version: KubernetesVersion): Map<string, string> {
   const code = readSource(version, featuresFile).replace(/\/\/.*/g, '')
   const table = /^var defaultKubernetesFeatureGateDependencies .*?\n(.*?)^\}/ms.exec(code)?.[1]?.replace(/\w+[.(]/g, '') ?? ''
   return new Map(
-    [...table.matchAll(/(\w+): +\{([^}]*)\}/g)].map(([, name = '', needs = '']) => [name, needs.match(/\w+/g)?.join(' ') ?? ''])
+    [...table.matchAll(/(\w+): +\{([^}]*)\}/g)].map(([, name = '', dependencies = '']) => [
+      name,
+      dependencies.match(/\w+/g)?.join(' ') ?? ''
+    ])
   )
 }
 

@@ -7,47 +7,53 @@ import { writeFileSync } from 'node:fs'
 import { parse } from 'yaml'
 import { type KubernetesVersion, kubernetesVersions, parseVersion } from '../../lib/kubernetes/gates/index.js'
 import type { ClusterRole } from '../../lib/kubernetes/kinds/index.js'
-import { apiTableFile, apiTableText, factsText, typeName } from '../schemas/api-table.js'
+import { apiTableFile, formatApiTable, formatAttributes, typeName } from '../schemas/api-table.js'
 import { metaModels, namedKinds } from '../schemas/served.js'
 import { historySource, readGates } from './gates.js'
 import { readSource } from './source.js'
 import { readTypes } from './structs.js'
 
-const shown = parseVersion(process.argv[2] ?? 'latest')
+const selectedVersion = parseVersion(process.argv[2] ?? 'latest')
 const roots = [...namedKinds.flatMap(({ schemaName }) => [schemaName, `${schemaName}List`]), ...metaModels].map(typeName)
 const gates = new Map(kubernetesVersions.map(version => [version, readGates(version)]))
 const types = new Map(kubernetesVersions.map(version => [version, readTypes(version, roots)]))
 writeFileSync(new URL('../../../lib/kubernetes/gates/history.ts', import.meta.url), historySource(gates))
-writeFileSync(apiTableFile, apiTableText(types))
+writeFileSync(apiTableFile, formatApiTable(types))
 
-const ofKubernetes = (version: KubernetesVersion, path: string): string => readSource(version, `k8s.io/kubernetes/${path}`)
+const readKubernetesFile = (version: KubernetesVersion, path: string): string => readSource(version, `k8s.io/kubernetes/${path}`)
 
 const topics: Readonly<Record<string, (version: KubernetesVersion) => readonly string[]>> = {
   'Gates that are on by default': version => [...(gates.get(version) ?? [])].flatMap(([name, state]) => (/ on\b/.test(state) ? name : [])),
   'Stable resources': version =>
-    Object.keys(JSON.parse(ofKubernetes(version, 'api/openapi-spec/swagger.json')).paths).filter(path =>
+    Object.keys(JSON.parse(readKubernetesFile(version, 'api/openapi-spec/swagger.json')).paths).filter(path =>
       /\/v\d\/(?!watch).*\{name\}/.test(path)
     ),
   'Types and fields': version =>
-    [...(types.get(version) ?? [])].flatMap(([name, { facts, fields }]) => [
-      name + factsText(facts),
-      ...[...fields].map(([field, own]) => `${name}.${field}${factsText(own)}`)
+    [...(types.get(version) ?? [])].flatMap(([name, { attributes, fields }]) => [
+      name + formatAttributes(attributes),
+      ...[...fields].map(([field, fieldAttributes]) => `${name}.${field}${formatAttributes(fieldAttributes)}`)
     ]),
   'Rules of default roles': version =>
     ['cluster-roles', 'controller-roles', 'namespace-roles']
       .flatMap(
-        file => parse(ofKubernetes(version, `plugin/pkg/auth/authorizer/rbac/bootstrappolicy/testdata/${file}.yaml`)).items as ClusterRole[]
+        file =>
+          parse(readKubernetesFile(version, `plugin/pkg/auth/authorizer/rbac/bootstrappolicy/testdata/${file}.yaml`)).items as ClusterRole[]
       )
       .flatMap(({ metadata, rules }) => (rules ?? []).map(rule => `${metadata.name} ${Object.values(rule).join(' ')}`)),
-  'Admission plugins': version => ofKubernetes(version, 'pkg/kubeapiserver/options/plugins.go').match(/\w+(?=\.PluginName,)/g) ?? [],
-  Controllers: version => ofKubernetes(version, 'cmd/kube-controller-manager/names/controller_names.go').match(/(?<= = ")[\w-]+/g) ?? [],
+  'Admission plugins': version => readKubernetesFile(version, 'pkg/kubeapiserver/options/plugins.go').match(/\w+(?=\.PluginName,)/g) ?? [],
+  Controllers: version =>
+    readKubernetesFile(version, 'cmd/kube-controller-manager/names/controller_names.go').match(/(?<= = ")[\w-]+/g) ?? [],
   'Conformance specs': version =>
-    (parse(ofKubernetes(version, 'test/conformance/testdata/conformance.yaml')) as { codename: string }[]).map(({ codename }) => codename)
+    (parse(readKubernetesFile(version, 'test/conformance/testdata/conformance.yaml')) as { codename: string }[]).map(
+      ({ codename }) => codename
+    )
 }
 
-const before = kubernetesVersions[kubernetesVersions.indexOf(shown) - 1] ?? shown
+const before = kubernetesVersions[kubernetesVersions.indexOf(selectedVersion) - 1] ?? selectedVersion
 for (const [topic, read] of Object.entries(topics)) {
-  const [old, now] = [new Set(read(before)), new Set(read(shown))]
+  const [old, now] = [new Set(read(before)), new Set(read(selectedVersion))]
   const changed = [...old, ...now].filter(line => old.has(line) !== now.has(line)).sort()
-  console.log([`${topic}, from ${before} to ${shown}:`, ...changed.map(line => `${now.has(line) ? '+' : '-'} ${line}`), ''].join('\n'))
+  console.log(
+    [`${topic}, from ${before} to ${selectedVersion}:`, ...changed.map(line => `${now.has(line) ? '+' : '-'} ${line}`), ''].join('\n')
+  )
 }

@@ -7,12 +7,12 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { KubernetesVersion } from '../../lib/kubernetes/gates/index.js'
-import { type ApiType, type ApiTypes, type Facts, modelName, packagePath, shortPackage } from '../schemas/api-table.js'
-import { inlinedFields, ownForms } from '../schemas/models.js'
+import { type ApiType, type ApiTypes, modelName, packagePath, shortPackage, type TypeAttributes } from '../schemas/api-table.js'
+import { customJsonSchemas, inlinedFields } from '../schemas/models.js'
 import { readSource, sourcePath } from './source.js'
 
-interface Documented {
-  readonly properties?: Readonly<Record<string, Documented>>
+interface OpenApiSchema {
+  readonly properties?: Readonly<Record<string, OpenApiSchema>>
   readonly required?: readonly string[]
   readonly default?: unknown
   readonly 'x-kubernetes-list-type'?: string
@@ -33,16 +33,17 @@ export function readTypes(version: KubernetesVersion, roots: readonly string[]):
   const types = new Map<string, ApiType>()
   // Returns the name, or that of the type for which it is an alias.
   const visit = (name: string): string => {
-    if (types.has(name) || ownForms[modelName(name)] !== undefined) return name
+    if (types.has(name) || customJsonSchemas[modelName(name)] !== undefined) return name
     const type = declared(name)
     if (type === undefined) throw new Error(`releases: ${version} does not declare ${name}`)
-    if (type.facts.type?.startsWith('= ')) return visit(type.facts.type.slice(2))
+    if (type.attributes.type?.startsWith('= ')) return visit(type.attributes.type.slice(2))
     types.set(name, type)
-    for (const facts of [type.facts, ...type.fields.values()]) Object.assign(facts, { type: facts.type?.replace(/[\w/]+\.\w+/g, visit) })
+    for (const attributes of [type.attributes, ...type.fields.values()])
+      Object.assign(attributes, { type: attributes.type?.replace(/[\w/]+\.\w+/g, visit) })
     return name
   }
   for (const root of roots) if (declared(root) !== undefined) visit(root)
-  addDocumented(types, readDocuments(version))
+  addOpenApiAttributes(types, readDocuments(version))
   dropUnpublishedEnums(types, version)
   return types
 }
@@ -50,9 +51,9 @@ export function readTypes(version: KubernetesVersion, roots: readonly string[]):
 /** Upstream's generator overlooks the markers of some types, so its server does not publish their values. */
 function dropUnpublishedEnums(types: ApiTypes, version: KubernetesVersion): void {
   const generated = readSource(version, 'k8s.io/kubernetes/pkg/generated/openapi/zz_generated.openapi.go')
-  for (const { facts } of types.values())
-    if (facts.enum !== undefined && !generated.includes(`{"${facts.enum.replaceAll('|', '", "')}"}`))
-      Object.assign(facts, { enum: undefined })
+  for (const { attributes } of types.values())
+    if (attributes.enum !== undefined && !generated.includes(`{"${attributes.enum.replaceAll('|', '", "')}"}`))
+      Object.assign(attributes, { enum: undefined })
 }
 
 function readPackage(version: KubernetesVersion, short: string): ApiTypes {
@@ -66,7 +67,7 @@ function readPackage(version: KubernetesVersion, short: string): ApiTypes {
       /^((?:\/\/.*\n)*)type (\w+) (?:struct ?\{(?:\}|([\s\S]*?)^\})|((?:= )?\S+))/gm
     )) {
       const values = /^\/\/ \+(k8s:)?enum$/m.test(comment) ? enumOf(name, codes.join(), version) : undefined
-      types.set(`${short}.${name}`, { facts: { type: other && qualify(other), enum: values }, fields: fieldsOf(body ?? '', qualify) })
+      types.set(`${short}.${name}`, { attributes: { type: other && qualify(other), enum: values }, fields: fieldsOf(body ?? '', qualify) })
     }
   }
   return types
@@ -76,23 +77,24 @@ function readPackage(version: KubernetesVersion, short: string): ApiTypes {
  * Returns a function that qualifies the names in a Go type expression from this file with their short package, as in
  * `core/v1.PodSpec`.
  */
-function qualifierOf(code: string, own: string): (type: string) => string {
+function qualifierOf(code: string, currentPackage: string): (type: string) => string {
   const imported = code.matchAll(/^(?:import |\t)(?:(\w+) )?"(k8s\.io\/.*?(\w+))"/gm)
   const imports = new Map([...imported].map(([, alias, path = '', last]) => [alias ?? last, shortPackage(path)]))
-  return type => type.replace(/\b(?:(\w+)\.)?([A-Z]\w*)/g, (_, from, name) => `${from === undefined ? own : imports.get(from)}.${name}`)
+  return type =>
+    type.replace(/\b(?:(\w+)\.)?([A-Z]\w*)/g, (_, from, name) => `${from === undefined ? currentPackage : imports.get(from)}.${name}`)
 }
 
 /** Returns the values of an enum type. Each constant is either a string literal or a reference to a constant of the core group. */
 function enumOf(name: string, code: string, version: KubernetesVersion): string {
   const constants = code.matchAll(new RegExp(`^\\s*(?:const )?\\w+ +(?:${name} += |= ${name}\\()(?:"(.*?)"|v1\\.(\\w+))`, 'gm'))
-  const ofCore = (other = '') => new RegExp(`\\t${other} .*= "(.*?)"`).exec(readSource(version, 'k8s.io/api/core/v1/types.go'))?.[1]
-  return [...new Set([...constants].map(([, value, other]) => value ?? ofCore(other)))].sort().join('|')
+  const coreConstant = (other = '') => new RegExp(`\\t${other} .*= "(.*?)"`).exec(readSource(version, 'k8s.io/api/core/v1/types.go'))?.[1]
+  return [...new Set([...constants].map(([, value, other]) => value ?? coreConstant(other)))].sort().join('|')
 }
 
-function fieldsOf(body: string, qualify: (type: string) => string): Map<string, Facts> {
-  const fields = new Map<string, Facts>()
+function fieldsOf(body: string, qualify: (type: string) => string): Map<string, TypeAttributes> {
+  const fields = new Map<string, TypeAttributes>()
   for (const [, comment = '', declared = '', text = ''] of body.matchAll(/^((?:\t\/\/.*\n)*)\t(?:\w+ +)?([^\s/]+) +`(.*?)`/gm)) {
-    const tags: Facts = Object.fromEntries([...text.matchAll(/(\w+):"(.*?)"/g)].map(([, name, value]) => [name, value]))
+    const tags: TypeAttributes = Object.fromEntries([...text.matchAll(/(\w+):"(.*?)"/g)].map(([, name, value]) => [name, value]))
     const [json, ...options] = (tags.json ?? '').split(',')
     const type = qualify(declared)
     if (json === '-') continue
@@ -109,7 +111,7 @@ function fieldsOf(body: string, qualify: (type: string) => string): Map<string, 
   return fields
 }
 
-function readDocuments(version: KubernetesVersion): Record<string, Documented> {
+function readDocuments(version: KubernetesVersion): Record<string, OpenApiSchema> {
   const directory = sourcePath(version, 'k8s.io/kubernetes/api/openapi-spec/v3')
   return Object.assign(
     {},
@@ -118,7 +120,7 @@ function readDocuments(version: KubernetesVersion): Record<string, Documented> {
 }
 
 /** Adds the attributes from the OpenAPI documents. Those of an inlined field are recorded on the struct that declares the field. */
-function addDocumented(types: ApiTypes, documents: Readonly<Record<string, Documented>>): void {
+function addOpenApiAttributes(types: ApiTypes, documents: Readonly<Record<string, OpenApiSchema>>): void {
   for (const [name, type] of types) {
     const document = documents[modelName(name)]
     if (document === undefined) continue
@@ -126,9 +128,9 @@ function addDocumented(types: ApiTypes, documents: Readonly<Record<string, Docum
     const fields = inlinedFields(type, types)
     if ([...fields.keys()].join() !== Object.keys(properties).sort().join())
       throw new Error(`releases: ${name} has ${[...fields.keys()]} in Go, but ${Object.keys(properties)} in OpenAPI`)
-    Object.assign(type.facts, { map: document['x-kubernetes-map-type'] })
+    Object.assign(type.attributes, { map: document['x-kubernetes-map-type'] })
     for (const [json, property] of Object.entries(properties)) {
-      Object.assign(fields.get(json) as Facts, {
+      Object.assign(fields.get(json) as TypeAttributes, {
         required: flag(required?.includes(json)),
         list: property['x-kubernetes-list-type'],
         listKeys: property['x-kubernetes-list-map-keys']?.join(),

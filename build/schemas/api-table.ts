@@ -8,12 +8,12 @@ import { readFileSync } from 'node:fs'
 import { type KubernetesVersion, kubernetesVersions, latestVersion, minorOf } from '../../lib/kubernetes/gates/index.js'
 
 /** An attribute without a value maps to the empty string. */
-export type Facts = Readonly<Record<string, string | undefined>>
+export type TypeAttributes = Readonly<Record<string, string | undefined>>
 
 export interface ApiType {
-  readonly facts: Facts
+  readonly attributes: TypeAttributes
   /** The fields by JSON name, in declaration order. The key of an inlined struct is `+` followed by its type name. */
-  readonly fields: Map<string, Facts>
+  readonly fields: Map<string, TypeAttributes>
 }
 
 /** The API types, keyed by short name, such as `core/v1.PodSpec`. */
@@ -45,31 +45,29 @@ export const typeName = (model: string): string =>
 
 export function readApiTable(version: KubernetesVersion, text = readFileSync(apiTableFile, 'utf8')): ApiTypes {
   const types = new Map<string, ApiType>()
-  let fields = new Map<string, Facts>()
+  let fields = new Map<string, TypeAttributes>()
   for (const [, indent, name = '', rest = ''] of text.matchAll(/^( *)([^#\s]+)(.*)$/gm)) {
-    const said = [...rest.matchAll(/(\w+)(?:=(?:'([^']*)'|(\S+)))?/g)].map(([, word, quoted, plain]) => [word, quoted ?? plain ?? ''])
-    const { since = version, until = version, ...facts } = Object.fromEntries(said)
-    const holds = minorOf(since) <= minorOf(version) && minorOf(version) <= minorOf(until)
-    if (holds && indent === '') {
+    const pairs = [...rest.matchAll(/(\w+)(?:=(?:'([^']*)'|(\S+)))?/g)].map(([, key, quoted, plain]) => [key, quoted ?? plain ?? ''])
+    const { since = version, until = version, ...attributes } = Object.fromEntries(pairs)
+    const applies = minorOf(since) <= minorOf(version) && minorOf(version) <= minorOf(until)
+    if (applies && indent === '') {
       fields = new Map()
-      types.set(name, { facts, fields })
-    } else if (holds) fields.set(name, facts)
+      types.set(name, { attributes, fields })
+    } else if (applies) fields.set(name, attributes)
   }
   return types
 }
 
-export const factsText = (facts: Facts): string =>
-  Object.entries(facts)
-    .map(([word, value]) =>
-      value === undefined ? '' : value === '' ? ` ${word}` : ` ${word}=${value.includes(' ') ? `'${value}'` : value}`
-    )
+export const formatAttributes = (attributes: TypeAttributes): string =>
+  Object.entries(attributes)
+    .map(([key, value]) => (value === undefined ? '' : value === '' ? ` ${key}` : ` ${key}=${value.includes(' ') ? `'${value}'` : value}`))
     .join('')
 
-export function apiTableText(releases: ReadonlyMap<KubernetesVersion, ApiTypes>): string {
+export function formatApiTable(releases: ReadonlyMap<KubernetesVersion, ApiTypes>): string {
   const lines = ["# The Go types of upstream's API. `npm run releases` writes this file, and api-table.ts explains it."]
   const newestFirst = [...releases.values()].reverse()
   for (const name of [...new Set(newestFirst.flatMap(types => [...types.keys()]))].sort()) {
-    lines.push(...linesOf(name, version => releases.get(version)?.get(name)?.facts))
+    lines.push(...linesOf(name, version => releases.get(version)?.get(name)?.attributes))
     for (const field of new Set(newestFirst.flatMap(types => [...(types.get(name)?.fields.keys() ?? [])])))
       lines.push(...linesOf(`  ${field}`, version => releases.get(version)?.get(name)?.fields.get(field)))
   }
@@ -77,15 +75,15 @@ export function apiTableText(releases: ReadonlyMap<KubernetesVersion, ApiTypes>)
 }
 
 /** Returns one line for each range of consecutive versions with the same attributes. */
-function linesOf(name: string, factsIn: (version: KubernetesVersion) => Facts | undefined): string[] {
+function linesOf(name: string, attributesIn: (version: KubernetesVersion) => TypeAttributes | undefined): string[] {
   const runs: { readonly text: string | undefined; readonly since: string | undefined; until?: string | undefined }[] = []
   for (const version of kubernetesVersions) {
-    const facts = factsIn(version)
-    const text = facts && factsText(facts)
+    const attributes = attributesIn(version)
+    const text = attributes && formatAttributes(attributes)
     const last = runs.at(-1)
     const until = version === latestVersion ? undefined : version
     if (last !== undefined && last.text === text) last.until = until
     else runs.push({ text, since: last && version, until })
   }
-  return runs.flatMap(({ text, since, until }) => (text === undefined ? [] : name + text + factsText({ since, until })))
+  return runs.flatMap(({ text, since, until }) => (text === undefined ? [] : name + text + formatAttributes({ since, until })))
 }

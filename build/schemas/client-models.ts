@@ -34,7 +34,7 @@ function readModel(name: string, code: string, declaration: string): ClientModel
   if (attributes === undefined || start < 0) throw new Error(`client models: cannot read ${name}`)
   const declared = new Map([...declaration.slice(start).matchAll(propertyPattern)].map(([, comment, property]) => [property, comment]))
   const properties = JSON.parse(attributes) as { name: string; baseName: string }[]
-  const descriptions = new Map(properties.map(one => [one.baseName, unescapeComment(declared.get(one.name) ?? '')]))
+  const descriptions = new Map(properties.map(property => [property.baseName, unescapeComment(declared.get(property.name) ?? '')]))
   const comment = /\/\*\*\s*\n\s*\* ([^\n]*)\n\s*\*\/\s*$/.exec(declaration.slice(0, start))?.[1]
   return { description: unescapeComment(comment ?? ''), descriptions }
 }

@@ -30,7 +30,7 @@ interface ProtoMessage {
 }
 
 /** Fields of etcd 3.5 that the server must know, and that the client's files lack (api/etcdserverpb/rpc.proto). */
-const newer: Readonly<Record<string, readonly WireField[]>> = {
+const addedFields: Readonly<Record<string, readonly WireField[]>> = {
   'etcdserverpb.AuthUserAddRequest': [[4, 'hashedPassword', 'string', 0]],
   'etcdserverpb.AuthUserChangePasswordRequest': [[3, 'hashedPassword', 'string', 0]]
 }
@@ -52,13 +52,13 @@ export function readEtcdProtos(): EtcdDescriptor {
     }
     for (const { path, requestType, responseType, requestStream, responseStream } of Object.values(definition)) {
       const packageName = name.slice(0, name.lastIndexOf('.'))
-      const named = (type: object): string => `${packageName}.${(type as unknown as { type: ProtoMessage }).type.name}`
-      methods[path] = { request: named(requestType), response: named(responseType), requestStream, responseStream }
+      const qualifiedName = (type: object): string => `${packageName}.${(type as unknown as { type: ProtoMessage }).type.name}`
+      methods[path] = { request: qualifiedName(requestType), response: qualifiedName(responseType), requestStream, responseStream }
     }
   }
-  for (const [name, fields] of Object.entries(newer)) {
-    const known = messages[name] ?? []
-    messages[name] = [...known, ...fields.filter(([number]) => known.every(field => field[0] !== number))]
+  for (const [name, fields] of Object.entries(addedFields)) {
+    const existing = messages[name] ?? []
+    messages[name] = [...existing, ...fields.filter(([number]) => existing.every(field => field[0] !== number))]
   }
   return { messages: Object.fromEntries(Object.entries(messages).sort()), methods }
 }
@@ -77,13 +77,15 @@ const types: Readonly<Record<string, string>> = {
 }
 
 function fieldOf(message: string, { name, number, label, type, typeName }: ProtoField): WireField {
-  const known = types[type]
-  if (known === undefined) throw new Error(`etcd protos: ${message}.${name} is ${type}, of which there is no wire form here`)
+  const wireType = types[type]
+  if (wireType === undefined) throw new Error(`etcd protos: ${message}.${name} is ${type}, of which there is no wire form here`)
   const repeated = label === 'LABEL_REPEATED' ? 1 : 0
   const json = name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase())
-  return known === 'message' ? [number, json, known, repeated, resolved(message, typeName)] : [number, json, known, repeated]
+  return wireType === 'message'
+    ? [number, json, wireType, repeated, resolveTypeName(message, typeName)]
+    : [number, json, wireType, repeated]
 }
 
 /** Returns the full name of a message type. Proto files omit the package for messages of the same package. */
-const resolved = (message: string, typeName: string): string =>
+const resolveTypeName = (message: string, typeName: string): string =>
   typeName.startsWith('.') ? typeName.slice(1) : typeName.includes('.') ? typeName : `${message.split('.')[0]}.${typeName}`

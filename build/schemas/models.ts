@@ -7,14 +7,14 @@
 import type { KubernetesVersion } from '../../lib/kubernetes/gates/index.js'
 import type { Schema } from '../../lib/kubernetes/object/index.js'
 import type { Model, Models } from '../../lib/kubernetes/openapi/index.js'
-import { type ApiType, type ApiTypes, type Facts, modelName } from './api-table.js'
+import { type ApiType, type ApiTypes, modelName, type TypeAttributes } from './api-table.js'
 import type { ClientModel } from './client-models.js'
 
 const meta = 'io.k8s.apimachinery.pkg.apis.meta.v1.'
 const extensions = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.'
 
 /** The types that have a custom JSON encoding (Go's json.Unmarshaler). */
-export const ownForms: Readonly<Record<string, Schema>> = {
+export const customJsonSchemas: Readonly<Record<string, Schema>> = {
   'io.k8s.apimachinery.pkg.api.resource.Quantity': { type: 'string', format: 'quantity' },
   'io.k8s.apimachinery.pkg.util.intstr.IntOrString': { format: 'int-or-string', intOrString: true },
   'io.k8s.apimachinery.pkg.runtime.RawExtension': { type: 'object', preserveUnknownFields: true },
@@ -31,21 +31,22 @@ export const ownForms: Readonly<Record<string, Schema>> = {
 export function buildModels(version: KubernetesVersion, types: ApiTypes, classes: ReadonlyMap<string, ClientModel>): Models {
   const byName = new Map<string, Model>()
   const nameOfClass = new Map<string, string>()
-  for (const [name, schema] of Object.entries(ownForms)) byName.set(name, { name, description: '', schema, descriptions: {}, zeros: {} })
+  for (const [name, schema] of Object.entries(customJsonSchemas))
+    byName.set(name, { name, description: '', schema, descriptions: {}, zeros: {} })
   for (const [short, type] of types) {
-    if (type.facts.type !== undefined) continue
+    if (type.attributes.type !== undefined) continue
     const name = modelName(short)
-    const clientClass = classNames(short).find(one => classes.has(one))
+    const clientClass = classNames(short).find(candidate => classes.has(candidate))
     byName.set(name, buildModel(name, type, types, classes.get(clientClass ?? '')))
     nameOfClass.set(name, name)
     if (clientClass !== undefined && classNames(short).indexOf(clientClass) < 2) nameOfClass.set(clientClass, name)
   }
-  for (const { schema } of byName.values()) for (const list of Object.values(schema.properties ?? {})) defaultKeys(list, byName)
+  for (const { schema } of byName.values()) for (const list of Object.values(schema.properties ?? {})) addListKeyDefaults(list, byName)
   return { version, byName, nameOfClass }
 }
 
 /** Gives each key field of a map-type list its default, which identifies a list item that omits the key. */
-function defaultKeys({ listMapKeys = [], items }: Schema, models: ReadonlyMap<string, Model>): void {
+function addListKeyDefaults({ listMapKeys = [], items }: Schema, models: ReadonlyMap<string, Model>): void {
   const model = models.get(items?.ref ?? '')
   const properties = model?.schema.properties as Record<string, Schema> | undefined
   for (const key of listMapKeys) {
@@ -57,36 +58,36 @@ function defaultKeys({ listMapKeys = [], items }: Schema, models: ReadonlyMap<st
 
 function buildModel(name: string, type: ApiType, types: ApiTypes, client: ClientModel | undefined): Model {
   const fields = [...inlinedFields(type, types)]
-  const ofFields = <T>(get: (field: Facts, json: string) => T | undefined): Record<string, T> =>
+  const mapFields = <T>(get: (field: TypeAttributes, json: string) => T | undefined): Record<string, T> =>
     Object.fromEntries(fields.map(([json, field]) => [json, get(field, json)]).filter(([, value]) => value !== undefined))
-  const written = ofFields(field => writtenZero(field, types))
-  const required = Object.keys(ofFields(field => field.required))
+  const zeros = mapFields(field => encodedZeroValue(field, types))
+  const required = Object.keys(mapFields(field => field.required))
   const schema = {
     type: 'object',
-    properties: ofFields(field => propertySchema(field, types)),
-    ...(Object.keys(written).length > 0 && { zeros: written }),
+    properties: mapFields(field => propertySchema(field, types)),
+    ...(Object.keys(zeros).length > 0 && { zeros: zeros }),
     ...(required.length > 0 && { required }),
-    ...(type.facts.map && { mapType: type.facts.map })
+    ...(type.attributes.map && { mapType: type.attributes.map })
   } as Schema
-  const descriptions = ofFields((_, json) => client?.descriptions.get(json) || undefined)
+  const descriptions = mapFields((_, json) => client?.descriptions.get(json) || undefined)
   return {
     name,
     description: client?.description ?? '',
     schema,
     descriptions,
-    zeros: ofFields(field => field.default && JSON.parse(field.default))
+    zeros: mapFields(field => field.default && JSON.parse(field.default))
   }
 }
 
 /** Returns the fields as encoding/json sees them, sorted: those of inlined structs count as the struct's own. */
-export function inlinedFields({ fields }: ApiType, types: ApiTypes): Map<string, Facts> {
+export function inlinedFields({ fields }: ApiType, types: ApiTypes): Map<string, TypeAttributes> {
   const all = [...fields].flatMap(([json, field]) =>
     json.startsWith('+') ? [...inlinedFields(types.get(field.type?.replace('*', '') ?? '') as ApiType, types)] : [[json, field] as const]
   )
   return new Map(all.sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-function propertySchema({ type = '', omitempty, patch, patchKey, list, listKeys, map }: Facts, types: ApiTypes): Schema {
+function propertySchema({ type = '', omitempty, patch, patchKey, list, listKeys, map }: TypeAttributes, types: ApiTypes): Schema {
   const base = typeSchema(type, types)
   // For encoding/json, a struct is never empty, and a pointer is empty only if it is nil.
   const keepsEmpty = type.startsWith('*') || base.type === undefined
@@ -122,14 +123,14 @@ export function typeSchema(type: string, types: ApiTypes): Schema {
   const [, key, value] = /^map\[(.*?)\](.*)/.exec(type) ?? []
   if (value !== undefined)
     return { type: 'object', additionalProperties: typeSchema(value, types), ...(key !== 'string' && { goType: goTypeOf(type) }) }
-  const named = types.get(type)?.facts
-  if (named === undefined && ownForms[modelName(type)] === undefined) throw new Error(`models: the type ${type} is unknown`)
+  const named = types.get(type)?.attributes
+  if (named === undefined && customJsonSchemas[modelName(type)] === undefined) throw new Error(`models: the type ${type} is unknown`)
   if (named?.type === undefined) return { ref: modelName(type) }
   return { ...typeSchema(named.type, types), goType: goTypeOf(type), ...(named.enum && { enum: named.enum.split('|') }) }
 }
 
 /** Zero values of the types that have a custom JSON encoding, where that value is not null. */
-const ownZeros: Readonly<Record<string, unknown>> = { 'resource.Quantity': '0', 'intstr.IntOrString': 0, 'meta/v1.Duration': '0s' }
+const customJsonZeros: Readonly<Record<string, unknown>> = { 'resource.Quantity': '0', 'intstr.IntOrString': 0, 'meta/v1.Duration': '0s' }
 const scalarZeros: Readonly<Record<string, unknown>> = { string: '', boolean: false, integer: 0, number: 0 }
 
 /** Whether a value of the type can be nil. */
@@ -139,11 +140,11 @@ export function isNullable(type: string, types: ApiTypes): boolean {
 }
 
 /** Returns the value that encoding/json writes for an unset field, or undefined if it omits the field. */
-function writtenZero({ type = '', omitempty, omitzero }: Facts, types: ApiTypes): unknown {
+function encodedZeroValue({ type = '', omitempty, omitzero }: TypeAttributes, types: ApiTypes): unknown {
   if (omitzero !== undefined) return undefined
   if (isNullable(type, types)) return omitempty === undefined ? null : undefined
   const schema = typeSchema(type, types)
-  if (schema.ref !== undefined) return ownForms[schema.ref] ? (ownZeros[type] ?? null) : {}
+  if (schema.ref !== undefined) return customJsonSchemas[schema.ref] ? (customJsonZeros[type] ?? null) : {}
   return omitempty === undefined ? scalarZeros[schema.type ?? ''] : undefined
 }
 

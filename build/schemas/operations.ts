@@ -22,17 +22,17 @@ const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 function readApi(code: string): Operation[] {
   const end = code.indexOf('ResponseProcessor {')
   if (end < 0) throw new Error('operations: an API of the client has no response processor')
-  const answers = readAnswers(code.slice(end))
+  const responses = readResponses(code.slice(end))
   const operations: Operation[] = []
   // Matches a method of the request factory, and captures its comment, its name, and its body up to the return statement.
   const pattern = /\/\*\*\n((?:\s+\* [^\n]*\n)+)\s+\*\/\n\s+async (\w+)\([^)]*\) \{\n([\s\S]*?)\n\s+return requestContext;/g
   for (const [, comment, name, body] of code.slice(0, end).matchAll(pattern)) {
-    operations.push(readOperation(comment as string, name as string, body as string, answers))
+    operations.push(readOperation(comment as string, name as string, body as string, responses))
   }
   return operations
 }
 
-function readOperation(comment: string, name: string, body: string, answers: ReadonlyMap<string, Record<string, string>>): Operation {
+function readOperation(comment: string, name: string, body: string, responses: ReadonlyMap<string, Record<string, string>>): Operation {
   const path = /localVarPath = '([^']+)'/.exec(body)?.[1]
   const method = /HttpMethod\.(\w+)/.exec(body)?.[1]?.toLowerCase() as Method | undefined
   if (path === undefined || method === undefined) throw new Error(`operations: cannot read ${name}`)
@@ -54,20 +54,20 @@ function readOperation(comment: string, name: string, body: string, answers: Rea
     })),
     queryParameters: query.map(([, parameter = '', type = '']) => ({ name: parameter, description: describe(parameter), type })),
     ...(bodyClass === undefined ? {} : { body: bodyClass }),
-    answers: answers.get(name) ?? {}
+    answers: responses.get(name) ?? {}
   }
 }
 
-function readAnswers(code: string): Map<string, Record<string, string>> {
-  const answers = new Map<string, Record<string, string>>()
-  for (const part of code.split(/\n\s+async /).slice(1)) {
-    const name = /^(\w+)WithHttpInfo\(/.exec(part)?.[1]
+function readResponses(code: string): Map<string, Record<string, string>> {
+  const responses = new Map<string, Record<string, string>>()
+  for (const methodSource of code.split(/\n\s+async /).slice(1)) {
+    const name = /^(\w+)WithHttpInfo\(/.exec(methodSource)?.[1]
     if (name === undefined) continue
     const byCode: Record<string, string> = {}
-    for (const [, status, type] of part.matchAll(/isCodeInRange\("(\d+)"[^{]*\{\s*const body = [\s\S]*?, "([^"]+)", ""\);/g)) {
+    for (const [, status, type] of methodSource.matchAll(/isCodeInRange\("(\d+)"[^{]*\{\s*const body = [\s\S]*?, "([^"]+)", ""\);/g)) {
       byCode[status as string] = type as string
     }
-    answers.set(name, byCode)
+    responses.set(name, byCode)
   }
-  return answers
+  return responses
 }

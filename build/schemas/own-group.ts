@@ -1,10 +1,10 @@
 // Builds the OpenAPI document of the API group kabuki.dev, which `kubectl explain` prints. The spec of a Fault is
 // derived from the fault catalogue.
 
-import { camelCase, catalogue, type FaultOption, optionsOf } from '../../lib/faults/index.js'
-import { type OwnPlural, ownGroup, ownNames, ownVersion } from '../../lib/kubernetes/names/index.js'
+import { camelCase, catalogue, type FaultOption, faultOptionsOf } from '../../lib/faults/index.js'
+import { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from '../../lib/kubernetes/names/index.js'
 import type { Schema } from '../../lib/kubernetes/object/index.js'
-import { type CustomKind, customDocuments, type Json, type Machinery } from '../../lib/kubernetes/openapi/index.js'
+import { type CustomKind, type CustomKindTemplate, customDocuments, type Json } from '../../lib/kubernetes/openapi/index.js'
 
 const text = (description: string, more: Json = {}): Json => ({ type: 'string', description, ...more })
 const integer = (description: string): Json => ({ type: 'integer', description })
@@ -24,26 +24,27 @@ function typeOf({ type }: FaultOption, isFlag: boolean): Json {
  * description lists what the option means for each action.
  */
 function optionProperties(): Json {
-  const found = new Map<string, { readonly type: Json; readonly meanings: Map<string, string[]> }>()
-  const faults = catalogue.filter(({ mends }) => mends !== true)
+  const byName = new Map<string, { readonly type: Json; readonly meanings: Map<string, string[]> }>()
+  const faults = catalogue.filter(({ endsFaults }) => endsFaults !== true)
   for (const kind of faults) {
-    for (const [field, option] of Object.entries(optionsOf(kind))) {
+    for (const [field, option] of Object.entries(faultOptionsOf(kind))) {
       const flag = camelCase(option.flag)
       for (const name of new Set([flag, field])) {
         const help = option.type === 'choice' ? `${option.help} (${option.choices.join(', ')})` : option.help
         const meaning = name === flag ? help : `the same as ${flag}${option.type === 'duration' ? ', in milliseconds' : ''}`
-        const property = found.get(name) ?? { type: typeOf(option, name === flag), meanings: new Map<string, string[]>() }
+        const property = byName.get(name) ?? { type: typeOf(option, name === flag), meanings: new Map<string, string[]>() }
         property.meanings.set(meaning, [...(property.meanings.get(meaning) ?? []), kind.name])
-        found.set(name, property)
+        byName.set(name, property)
       }
     }
   }
-  const said = (meanings: Map<string, string[]>): string => [...meanings].map(([help, names]) => `${names.join(', ')}: ${help}`).join('\n')
-  return Object.fromEntries([...found].map(([name, { type, meanings }]) => [name, { ...type, description: said(meanings) }]))
+  const formatMeanings = (meanings: Map<string, string[]>): string =>
+    [...meanings].map(([help, names]) => `${names.join(', ')}: ${help}`).join('\n')
+  return Object.fromEntries([...byName].map(([name, { type, meanings }]) => [name, { ...type, description: formatMeanings(meanings) }]))
 }
 
 function faultSpec(): Json {
-  const faults = catalogue.filter(({ mends }) => mends !== true)
+  const faults = catalogue.filter(({ endsFaults }) => endsFaults !== true)
   const properties = {
     action: text(faults.map(({ name, summary }) => `${name}: ${summary}`).join('\n'), { enum: faults.map(({ name }) => name) }),
     targets: texts('The arguments of its command: worker-1, scheduler, store:leader, worker-*/kubelet, pod/web-0, zone/a.'),
@@ -54,7 +55,7 @@ function faultSpec(): Json {
   })
 }
 
-export const ownSchemas: Readonly<Record<OwnPlural, Json>> = {
+export const kabukiGroupSchemas: Readonly<Record<KabukiPlural, Json>> = {
   actors: object('One life of an actor. To delete it kills the actor, and its supervisor starts another of the same name.', {
     status: object('How it is now.', {
       address: text('What `kabuki chaos` calls it.'),
@@ -93,15 +94,15 @@ const header: Schema = {
 const verbOfAction: Readonly<Record<string, string>> = { post: 'create', put: 'update' }
 
 /** Returns the group's OpenAPI v3 documents by name. The OpenAPI v2 document contains only upstream's groups. */
-export function ownDocuments(machinery: Machinery): Map<string, Json> {
-  const kinds = Object.entries(ownNames).map(([plural, { kind }]): CustomKind => {
-    const names = { group: ownGroup, version: ownVersion, kind, plural, schemaName: `dev.kabuki.${ownVersion}.${kind}` }
-    return { ...names, namespaced: false, subresources: [], schema: header, openApi: ownSchemas[plural as OwnPlural] }
+export function kabukiGroupDocuments(machinery: CustomKindTemplate): Map<string, Json> {
+  const kinds = Object.entries(kabukiResourceNames).map(([plural, { kind }]): CustomKind => {
+    const names = { group: kabukiGroup, version: kabukiGroupVersion, kind, plural, schemaName: `dev.kabuki.${kabukiGroupVersion}.${kind}` }
+    return { ...names, namespaced: false, subresources: [], schema: header, openApi: kabukiGroupSchemas[plural as KabukiPlural] }
   })
   const documents = customDocuments(machinery, kinds)
   for (const { paths } of documents.values()) {
     for (const [path, item] of Object.entries(paths as Record<string, Record<string, Json>>)) {
-      const verbs: readonly string[] = ownNames[path.split('/')[4] as OwnPlural].verbs
+      const verbs: readonly string[] = kabukiResourceNames[path.split('/')[4] as KabukiPlural].verbs
       for (const [method, { 'x-kubernetes-action': action }] of Object.entries(item))
         if (typeof action === 'string' && !verbs.includes(verbOfAction[action] ?? action)) delete item[method]
     }

@@ -25,7 +25,7 @@ export type WireField = readonly [number: number, json: string, type: string, pr
 
 const meta = 'io.k8s.apimachinery.pkg.apis.meta.v1.'
 const extensions = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.'
-const ownForms: Readonly<Record<string, string>> = {
+const customWireTypes: Readonly<Record<string, string>> = {
   'io.k8s.apimachinery.pkg.api.resource.Quantity': 'q',
   'io.k8s.apimachinery.pkg.util.intstr.IntOrString': 'x',
   'io.k8s.apimachinery.pkg.runtime.RawExtension': 'r',
@@ -65,7 +65,7 @@ function wireType({ type = 'object', format, ref, items, additionalProperties, g
   // A named list of strings, such as Verbs or ExtraValue, is encoded as a separate message.
   if (items !== undefined) return items.type === 'string' && goType !== undefined ? 'l' : `[]${wireType(items)}`
   if (additionalProperties !== undefined) return `{}${wireType(additionalProperties)}`
-  if (ref !== undefined && ref !== `${meta}Duration`) return ownForms[ref] ?? `m:${ref}`
+  if (ref !== undefined && ref !== `${meta}Duration`) return customWireTypes[ref] ?? `m:${ref}`
   if (scalars[type] === undefined) throw new Error(`protobuf: no wire form of ${ref ?? goType}`)
   return format === 'byte' ? 'y' : scalars[type]
 }

@@ -4,13 +4,13 @@
 
 import type { KindNames } from '../../lib/kubernetes/names/index.js'
 import type { Schema } from '../../lib/kubernetes/object/index.js'
-import { closure, type Models } from '../../lib/kubernetes/openapi/index.js'
+import { type Models, reachableModels } from '../../lib/kubernetes/openapi/index.js'
 import { metaModels } from './served.js'
 
 /** Returns the schemas of all models that the kinds use, and of the API machinery's models. */
 export function buildSchemas(models: Models, kinds: readonly KindNames[]): Record<string, Schema> {
   const schemas: Record<string, Schema> = {}
-  for (const model of closure(models, rootsOf(models, kinds))) schemas[model.name] = model.schema
+  for (const model of reachableModels(models, rootsOf(models, kinds))) schemas[model.name] = model.schema
   // Enum values appear only in the OpenAPI documents. The server validates them with each kind's own rules, so we drop them here.
   return JSON.parse(JSON.stringify(schemas, (key, value) => (key === 'enum' && Array.isArray(value) ? undefined : value)))
 }

@@ -2,13 +2,13 @@
 // OpenAPI documents list only the kinds that the server serves.
 
 import { gatesOf, type KubernetesVersion } from '../../lib/kubernetes/gates/index.js'
-import { type Kind, kindsWith } from '../../lib/kubernetes/kinds/index.js'
-import { bodies, type KindNames, names } from '../../lib/kubernetes/names/index.js'
+import { type Kind, kindsForGates } from '../../lib/kubernetes/kinds/index.js'
+import { type KindNames, names, subresourceBodyKinds } from '../../lib/kubernetes/names/index.js'
 
-export const namedKinds: readonly KindNames[] = [...Object.values(names), ...Object.values(bodies)]
+export const namedKinds: readonly KindNames[] = [...Object.values(names), ...Object.values(subresourceBodyKinds)]
 
 /** The kinds that clients can create but that are never stored. */
-const questions = [
+const unstoredKinds = [
   names.bindings,
   names.localSubjectAccessReviews,
   names.selfSubjectAccessReviews,
@@ -19,10 +19,12 @@ const questions = [
 ]
 
 /** Returns the kinds that a cluster of this version serves by default. */
-export const servedKinds = (kubernetesVersion: KubernetesVersion): readonly Kind[] => kindsWith(gatesOf({ kubernetesVersion }))
+export const servedKinds = (kubernetesVersion: KubernetesVersion): readonly Kind[] => kindsForGates(gatesOf({ kubernetesVersion }))
 
 export function publishedKinds(version: KubernetesVersion): readonly KindNames[] {
-  const served = new Set([...servedKinds(version), ...questions, ...Object.values(bodies)].map(({ schemaName }) => schemaName))
+  const served = new Set(
+    [...servedKinds(version), ...unstoredKinds, ...Object.values(subresourceBodyKinds)].map(({ schemaName }) => schemaName)
+  )
   return namedKinds.filter(({ schemaName }) => served.has(schemaName))
 }
 

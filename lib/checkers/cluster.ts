@@ -5,7 +5,7 @@
 
 import { firstViolations, guarantees, type Violation, violation } from './guarantee.js'
 
-export interface LeaderFact {
+export interface LeaderObservation {
   readonly term: number
   readonly member: string
   readonly atUs: number
@@ -19,7 +19,7 @@ export interface MemberState {
   readonly compactRevision: number
 }
 
-export interface LogEntryFact {
+export interface SampledLogEntry {
   readonly index: number
   readonly term: number
   /** A hash of the entry's kind and bytes. */
@@ -27,7 +27,7 @@ export interface LogEntryFact {
 }
 
 /** A segment of a member's log, sampled at one instant. */
-export interface LogFact {
+export interface LogSample {
   readonly member: string
   readonly atUs: number
   /** The member's term when the sample was taken. */
@@ -36,31 +36,31 @@ export interface LogFact {
   readonly commit: number
   readonly lastIndex: number
   /** Consecutive entries. The log may hold earlier and later entries that were not sampled. */
-  readonly entries: readonly LogEntryFact[]
+  readonly entries: readonly SampledLogEntry[]
 }
 
-export interface ClusterFacts {
-  readonly leaders: readonly LeaderFact[]
+export interface RaftObservations {
+  readonly leaders: readonly LeaderObservation[]
   readonly states: readonly MemberState[]
-  readonly logs?: readonly LogFact[]
+  readonly logs?: readonly LogSample[]
 }
 
-export function checkCluster({ leaders, states, logs = [] }: ClusterFacts): Violation[] {
-  return firstViolations([...checkLeaders(leaders), ...checkStates(states), ...new Logs(logs).check()])
+export function checkRaftInvariants({ leaders, states, logs = [] }: RaftObservations): Violation[] {
+  return firstViolations([...checkLeaders(leaders), ...checkStates(states), ...new LogChecker(logs).check()])
 }
 
-function checkLeaders(leaders: readonly LeaderFact[]): Violation[] {
-  const wrong: Violation[] = []
-  const ofTerm = new Map<number, LeaderFact>()
-  for (const fact of leaders) {
-    const other = ofTerm.get(fact.term)
-    if (other === undefined) ofTerm.set(fact.term, fact)
+function checkLeaders(leaders: readonly LeaderObservation[]): Violation[] {
+  const violations: Violation[] = []
+  const leaderByTerm = new Map<number, LeaderObservation>()
+  for (const leader of leaders) {
+    const other = leaderByTerm.get(leader.term)
+    if (other === undefined) leaderByTerm.set(leader.term, leader)
     else
-      wrong.push(
-        violation(guarantees.oneLeader, `term ${fact.term}: ${other.member} at ${other.atUs} us, ${fact.member} at ${fact.atUs} us`)
+      violations.push(
+        violation(guarantees.oneLeader, `term ${leader.term}: ${other.member} at ${other.atUs} us, ${leader.member} at ${leader.atUs} us`)
       )
   }
-  return wrong
+  return violations
 }
 
 function checkStates([first, ...rest]: readonly MemberState[]): Violation[] {
@@ -72,84 +72,93 @@ function checkStates([first, ...rest]: readonly MemberState[]): Violation[] {
     .map(state => violation(guarantees.equalStates, `${JSON.stringify(first)}\n${JSON.stringify(state)}`))
 }
 
-interface Told {
-  readonly entry: LogEntryFact
-  readonly by: LogFact
+interface ObservedEntry {
+  readonly entry: SampledLogEntry
+  readonly sample: LogSample
 }
 
-class Logs {
-  readonly #facts: readonly LogFact[]
+class LogChecker {
+  readonly #samples: readonly LogSample[]
   /** The first observation of each entry, together with the preceding entry, keyed by index and term. */
-  readonly #told = new Map<string, Told & { before: LogEntryFact | undefined }>()
-  readonly #committed = new Map<number, Told>()
-  readonly #lastOfTerm = new Map<number, Told>() // For each term, the last entry that a member in that term knew to be committed.
+  readonly #observed = new Map<string, ObservedEntry & { before: SampledLogEntry | undefined }>()
+  readonly #committed = new Map<number, ObservedEntry>()
+  /** For each term, the last entry that a member in that term knew to be committed. */
+  readonly #lastCommittedByTerm = new Map<number, ObservedEntry>()
 
-  constructor(facts: readonly LogFact[]) {
-    this.#facts = [...facts].sort((a, b) => a.atUs - b.atUs)
+  constructor(samples: readonly LogSample[]) {
+    this.#samples = [...samples].sort((a, b) => a.atUs - b.atUs)
   }
 
   check(): Violation[] {
-    const wrong: Violation[] = []
-    for (const fact of this.#facts) {
-      const found = this.#matching(fact) ?? this.#complete(fact) ?? this.#safe(fact)
-      if (found !== undefined) wrong.push(found)
+    const violations: Violation[] = []
+    for (const sample of this.#samples) {
+      const found = this.#checkLogMatching(sample) ?? this.#checkLeaderCompleteness(sample) ?? this.#checkStateMachineSafety(sample)
+      if (found !== undefined) violations.push(found)
     }
-    return wrong
+    return violations
   }
 
   /** Checks log matching (Raft §5.3): entries with the same index and term are identical, and so are all entries before them. */
-  #matching(fact: LogFact): Violation | undefined {
-    for (const [at, entry] of fact.entries.entries()) {
-      const before = at === 0 ? undefined : fact.entries[at - 1]
+  #checkLogMatching(sample: LogSample): Violation | undefined {
+    for (const [index, entry] of sample.entries.entries()) {
+      const before = index === 0 ? undefined : sample.entries[index - 1]
       const name = `${entry.index} ${entry.term}`
-      const other = this.#told.get(name)
+      const other = this.#observed.get(name)
       if (other === undefined) {
-        this.#told.set(name, { entry, before, by: fact })
+        this.#observed.set(name, { entry, before, sample: sample })
         continue
       }
       const isSame = other.entry.hash === entry.hash
       const isBeforeSame = other.before === undefined || before === undefined || equalEntries(other.before, before)
       if (!isSame || !isBeforeSame)
-        return violation(guarantees.logMatching, `${describe(other.by, other.entry, other.before)}\n${describe(fact, entry, before)}`)
+        return violation(
+          guarantees.logMatching,
+          `${describeSample(other.sample, other.entry, other.before)}\n${describeSample(sample, entry, before)}`
+        )
       other.before ??= before
     }
     return undefined
   }
 
   /** Checks leader completeness (Raft §5.4): an entry committed in a term is in the log of the leader of every later term. */
-  #complete(fact: LogFact): Violation | undefined {
-    if (!fact.isLeader) return undefined
-    const missing = (told: Told, mine: LogEntryFact | undefined): Violation =>
-      violation(guarantees.leaderCompleteness, `committed: ${describe(told.by, told.entry)}\nleads without it: ${describe(fact, mine)}`)
-    for (const told of this.#lastOfTerm.values())
-      if (told.by.term < fact.term && told.entry.index > fact.lastIndex) return missing(told, undefined)
-    for (const mine of fact.entries) {
-      const told = this.#committed.get(mine.index)
+  #checkLeaderCompleteness(sample: LogSample): Violation | undefined {
+    if (!sample.isLeader) return undefined
+    const missing = (committed: ObservedEntry, leaderEntry: SampledLogEntry | undefined): Violation =>
+      violation(
+        guarantees.leaderCompleteness,
+        `committed: ${describeSample(committed.sample, committed.entry)}\nleads without it: ${describeSample(sample, leaderEntry)}`
+      )
+    for (const committed of this.#lastCommittedByTerm.values())
+      if (committed.sample.term < sample.term && committed.entry.index > sample.lastIndex) return missing(committed, undefined)
+    for (const leaderEntry of sample.entries) {
+      const committed = this.#committed.get(leaderEntry.index)
       // The entry was committed no later than the term of the member that reported it, so only leaders of later terms must have it.
-      if (told !== undefined && told.by.term < fact.term && !equalEntries(told.entry, mine)) return missing(told, mine)
+      if (committed !== undefined && committed.sample.term < sample.term && !equalEntries(committed.entry, leaderEntry))
+        return missing(committed, leaderEntry)
     }
     return undefined
   }
 
   /** Checks state machine safety (Raft §5.4.3): all members commit the same entry at an index. */
-  #safe(fact: LogFact): Violation | undefined {
-    for (const entry of fact.entries) {
-      if (entry.index > fact.commit) break
+  #checkStateMachineSafety(sample: LogSample): Violation | undefined {
+    for (const entry of sample.entries) {
+      if (entry.index > sample.commit) break
       const other = this.#committed.get(entry.index)
-      const last = this.#lastOfTerm.get(fact.term)
-      if (last === undefined || last.entry.index < entry.index) this.#lastOfTerm.set(fact.term, { entry, by: fact })
-      if (other === undefined) this.#committed.set(entry.index, { entry, by: fact })
+      const last = this.#lastCommittedByTerm.get(sample.term)
+      if (last === undefined || last.entry.index < entry.index) this.#lastCommittedByTerm.set(sample.term, { entry, sample: sample })
+      if (other === undefined) this.#committed.set(entry.index, { entry, sample: sample })
       else if (!equalEntries(other.entry, entry))
-        return violation(guarantees.committedSame, `${describe(other.by, other.entry)}\n${describe(fact, entry)}`)
+        return violation(guarantees.committedSame, `${describeSample(other.sample, other.entry)}\n${describeSample(sample, entry)}`)
     }
     return undefined
   }
 }
 
-const equalEntries = (a: LogEntryFact, b: LogEntryFact): boolean => a.index === b.index && a.term === b.term && a.hash === b.hash
+const equalEntries = (a: SampledLogEntry, b: SampledLogEntry): boolean => a.index === b.index && a.term === b.term && a.hash === b.hash
 
-function describe({ member, atUs, term, commit, lastIndex }: LogFact, entry?: LogEntryFact, before?: LogEntryFact): string {
-  const show = (one: LogEntryFact): string => `${one.index} of term ${one.term}, hash ${one.hash}`
-  const has = entry === undefined ? 'nothing there' : `entry ${show(entry)}${before === undefined ? '' : `, after ${show(before)}`}`
-  return `${member} at ${atUs} us, in term ${term}, committed to ${commit}, last ${lastIndex}: ${has}`
+function describeSample({ member, atUs, term, commit, lastIndex }: LogSample, entry?: SampledLogEntry, before?: SampledLogEntry): string {
+  const formatEntry = (logEntry: SampledLogEntry): string => `${logEntry.index} of term ${logEntry.term}, hash ${logEntry.hash}`
+  const contents =
+    entry === undefined ? 'nothing there' : `entry ${formatEntry(entry)}${before === undefined ? '' : `, after ${formatEntry(before)}`}`
+  return `${member} at ${atUs} us, in term ${term}, committed to ${commit}, last ${lastIndex}: ${contents}`
 }

@@ -54,18 +54,18 @@ export const violation = (guarantee: Guarantee, excerpt: string): Violation => (
 
 const violationsMax = 20
 
-interface Listed {
+interface ListedViolation {
   readonly excerpt: string
   /** How many violations after this one are not listed. */
   readonly omitted?: number
 }
 
 /** Keeps the first few violations. The last of them gives the total, so every report shows it. */
-export function firstViolations<V extends Listed>(all: readonly V[], max = violationsMax): V[] {
+export function firstViolations<V extends ListedViolation>(all: readonly V[], max = violationsMax): V[] {
   const [last, omitted] = [all[max - 1], all.length - max]
   if (last === undefined || omitted === 0) return [...all]
   return [...all.slice(0, max - 1), { ...last, omitted, excerpt: `${last.excerpt}\n(${max} of ${all.length} such violations are listed)` }]
 }
 
 /** Counts the violations, including those that `firstViolations` omitted. */
-export const countViolations = (listed: readonly Listed[]): number => listed.reduce((sum, { omitted = 0 }) => sum + 1 + omitted, 0)
+export const countViolations = (listed: readonly ListedViolation[]): number => listed.reduce((sum, { omitted = 0 }) => sum + 1 + omitted, 0)

@@ -3,34 +3,34 @@
 export { checkApi } from './api/api.js'
 export { type ApiGuarantee, type ApiViolation, apiGuarantees } from './api/guarantee.js'
 export {
-  type ApiAsked,
   type ApiChange,
   type ApiEvent,
   type ApiHistory,
+  type ApiInvocation,
   type ApiOperation,
   type ApiOutcome,
   type ApiSelector,
   type ApiState,
   type ApiWatch,
   type ApiWatchSession,
-  isInDoubt
+  isIndeterminate
 } from './api/history.js'
-export { ApiRecorder, markAnnotation, tallyField } from './api/recorder.js'
+export { ApiRecorder, counterField, markAnnotation } from './api/recorder.js'
 export { type AuthVerdict, checkAuth } from './auth/auth.js'
-export { type AuthCaller, type AuthHistory, type AuthNeed, type AuthOperation, refusalOf } from './auth/history.js'
+export { type AuthCaller, type AuthHistory, type AuthOperation, type RequiredPermission, rejectionCodeOf } from './auth/history.js'
 export { shrinkAuth } from './auth/shrink.js'
-export { checkCluster, type LeaderFact, type LogFact, type MemberState } from './cluster.js'
+export { checkRaftInvariants, type LeaderObservation, type LogSample, type MemberState } from './cluster.js'
 export { countViolations, firstViolations, type Guarantee, guarantees, type Violation, violation } from './guarantee.js'
-export { violationPage } from './html-report/page.js'
+export { renderViolationReport } from './html-report/page.js'
 export type { AnyHistory } from './html-report/timeline.js'
 export { historyRecords } from './html-report/trace.js'
-export { brokenNow, type Laws, Past } from './invariants/laws.js'
+export { checkInvariants, InvariantChecker, type Invariants } from './invariants/laws.js'
 export type { StoredChange } from './invariants/moment.js'
-export { standing } from './invariants/standing.js'
-export { type Shown, StoredHistory } from './invariants/stored-history.js'
+export { builtInInvariants } from './invariants/standing.js'
+export { type ObservedResponse, StoredHistory } from './invariants/stored-history.js'
 export { encodeApiHistory } from './jsonl/api.js'
 export { encodeAuthHistory } from './jsonl/auth.js'
-export { type Decoded, decodeHistory, HistoryDecoder } from './jsonl/decoder.js'
+export { type DecodedHistory, decodeHistory, HistoryDecoder } from './jsonl/decoder.js'
 export { encodeHistory, encodeRegisterHistory } from './jsonl/jsonl.js'
 export { encodeLeaseHistory } from './jsonl/lease.js'
 export { checkLeases, type LeaseHistory, type LeaseOperation, leaseEndsWithinUs } from './lease/lease.js'
@@ -40,18 +40,18 @@ export { searchRegister } from './register/search.js'
 export { shrinkHistory, shrinkLeases, shrinkRegisters } from './shrink.js'
 export {
   comparesOf,
-  type History,
+  executedOps,
   hasWritten,
-  type Operation,
-  opsOf,
-  performed,
+  possibleOpsOf,
   type RangeOperation,
+  type StoreHistory,
+  type StoreOperation,
   type TxnOperation,
   type WatchRecord
 } from './store/history.js'
 export { checkOperations } from './store/linearizability.js'
-export { Model } from './store/model.js'
+export { StoreModel } from './store/model.js'
 export { sampleHistory } from './store/sample.js'
-export { checkStore, type StoreQuestion, type StoreVerdict } from './store/store.js'
-export { type Observed, observe } from './store/watch.js'
-export { checkHistory, type HistoryVerdict, storeQuestion } from './verdict.js'
+export { checkStore, type StoreCheckInput, type StoreVerdict } from './store/store.js'
+export { collectWatchObservations, type WatchObservations } from './store/watch.js'
+export { buildStoreCheckInput, checkHistory, type HistoryVerdict } from './verdict.js'

@@ -4,13 +4,13 @@ import { checkApi } from './api/api.js'
 import type { ApiViolation } from './api/guarantee.js'
 import { checkAuth } from './auth/auth.js'
 import type { Violation } from './guarantee.js'
-import type { Decoded } from './jsonl/decoder.js'
+import type { DecodedHistory } from './jsonl/decoder.js'
 import type { HistoryHeader, Verdict } from './jsonl/jsonl.js'
 import { checkLeases } from './lease/lease.js'
 import { checkRegisters } from './register/registers.js'
-import { type History, opsOf, type WatchRecord } from './store/history.js'
-import { isIn } from './store/model.js'
-import { checkStore, type StoreQuestion } from './store/store.js'
+import { possibleOpsOf, type StoreHistory, type WatchRecord } from './store/history.js'
+import { rangeContains } from './store/model.js'
+import { checkStore, type StoreCheckInput } from './store/store.js'
 
 export interface HistoryVerdict {
   readonly verdict: Verdict
@@ -19,18 +19,18 @@ export interface HistoryVerdict {
   readonly unknown: string | undefined
 }
 
-export function checkHistory(decoded: Decoded): HistoryVerdict {
-  const found = checkKind(decoded)
-  if (found.verdict !== 'passed' || hasEvidence(decoded)) return found
-  const why = decoded.history.operations.length === 0 ? 'the history has no operations' : 'no operation succeeded'
-  return { ...found, verdict: 'unknown', unknown: `nothing was checked, because ${why}` }
+export function checkHistory(decoded: DecodedHistory): HistoryVerdict {
+  const result = checkByKind(decoded)
+  if (result.verdict !== 'passed' || hasEvidence(decoded)) return result
+  const reason = decoded.history.operations.length === 0 ? 'the history has no operations' : 'no operation succeeded'
+  return { ...result, verdict: 'unknown', unknown: `nothing was checked, because ${reason}` }
 }
 
 /**
  * Whether any response revealed something about the system's state. A history of only failures and timeouts is
  * consistent with every system.
  */
-function hasEvidence({ kind, history }: Decoded): boolean {
+function hasEvidence({ kind, history }: DecodedHistory): boolean {
   if (kind === 'register') return history.operations.some(({ outcome }) => outcome === 'ok' || outcome === 'differed')
   if (kind === 'api')
     return (
@@ -41,7 +41,7 @@ function hasEvidence({ kind, history }: Decoded): boolean {
   return isWatched || history.operations.some(({ outcome }) => outcome?.ok === true)
 }
 
-function checkKind(decoded: Decoded): HistoryVerdict {
+function checkByKind(decoded: DecodedHistory): HistoryVerdict {
   if (decoded.kind === 'api') {
     const violations = checkApi(decoded.history, decoded.header.quiet === true)
     return { verdict: violations.length > 0 ? 'violated' : 'passed', violations, unknown: undefined }
@@ -50,40 +50,50 @@ function checkKind(decoded: Decoded): HistoryVerdict {
     const violations = checkLeases(decoded.history)
     return { verdict: violations.length > 0 ? 'violated' : 'passed', violations, unknown: undefined }
   }
-  const { violations, unknown } = searched(decoded)
+  const { violations, unknown } = checkBySearch(decoded)
   return { verdict: violations.length > 0 ? 'violated' : unknown === undefined ? 'passed' : 'unknown', violations, unknown }
 }
 
-function searched(decoded: Decoded & { readonly kind: 'store' | 'register' | 'auth' }): Omit<HistoryVerdict, 'verdict'> {
+function checkBySearch(decoded: DecodedHistory & { readonly kind: 'store' | 'register' | 'auth' }): Omit<HistoryVerdict, 'verdict'> {
   if (decoded.kind === 'auth') return checkAuth(decoded.history)
-  return decoded.kind === 'store' ? checkStore(storeQuestion(decoded.history, decoded.header)) : checkRegisters(decoded.history)
+  return decoded.kind === 'store' ? checkStore(buildStoreCheckInput(decoded.history, decoded.header)) : checkRegisters(decoded.history)
 }
 
 /** Builds the store checker's input from only a history and its header. */
-export function storeQuestion(history: History, { quiet = false, compactsByItself = false }: HistoryHeader = {}): StoreQuestion {
-  const asked = history.operations.reduce((most, one) => (one.kind === 'compact' ? Math.max(most, one.revision) : most), 0)
+export function buildStoreCheckInput(
+  history: StoreHistory,
+  { quiet = false, compactsByItself = false }: HistoryHeader = {}
+): StoreCheckInput {
+  const requestedCompactionMax = history.operations.reduce(
+    (max, operation) => (operation.kind === 'compact' ? Math.max(max, operation.revision) : max),
+    0
+  )
   return {
     history,
-    isWhole: wholeWatches(history),
-    compactedMax: compactsByItself ? Number.POSITIVE_INFINITY : asked,
-    isQuiet: quiet
+    coversAllKeys: fullRangeWatchPredicate(history),
+    compactedMax: compactsByItself ? Number.POSITIVE_INFINITY : requestedCompactionMax,
+    isSettled: quiet
   }
 }
 
 /** Returns a predicate for the watches that cover every key that any client wrote or saw. */
-function wholeWatches({ operations, watches }: History): (watch: WatchRecord) => boolean {
+function fullRangeWatchPredicate({ operations, watches }: StoreHistory): (watch: WatchRecord) => boolean {
   let first: string | undefined
   let last = ''
-  const note = (key: string): void => {
+  const includeKey = (key: string): void => {
     if (first === undefined || key < first) first = key
     if (key > last) last = key
   }
   for (const operation of operations) {
-    if (operation.kind === 'range' && operation.outcome?.ok === true) for (const { key } of operation.outcome.value.kvs) note(key)
+    if (operation.kind === 'range' && operation.outcome?.ok === true) for (const { key } of operation.outcome.value.kvs) includeKey(key)
     if (operation.kind !== 'txn') continue
-    for (const op of opsOf(operation.txn)) if (op.type === 'put') note(op.key)
+    for (const op of possibleOpsOf(operation.txn)) if (op.type === 'put') includeKey(op.key)
   }
-  for (const { batches } of watches) for (const { events } of batches) for (const { kv } of events) note(kv.key)
+  for (const { batches } of watches) for (const { events } of batches) for (const { kv } of events) includeKey(kv.key)
   return ({ request }) =>
-    request.noPut !== true && request.noDelete !== true && first !== undefined && isIn(request, first) && isIn(request, last)
+    request.noPut !== true &&
+    request.noDelete !== true &&
+    first !== undefined &&
+    rangeContains(request, first) &&
+    rangeContains(request, last)
 }

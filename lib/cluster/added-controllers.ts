@@ -7,15 +7,15 @@ import { pathToFileURL } from 'node:url'
 import type { AddedController } from '../topology/index.js'
 
 const folderIn = (dataDir: string): string => path.join(dataDir, 'controllers')
-const fileOf = (dataDir: string, name: string, ending: 'json' | 'mjs'): string => path.join(folderIn(dataDir), `${name}.${ending}`)
+const fileOf = (dataDir: string, name: string, extension: 'json' | 'mjs'): string => path.join(folderIn(dataDir), `${name}.${extension}`)
 
 /** If a file is damaged, throws an error that tells the user how to fix it. */
 export function readAddedControllers(dataDir: string): AddedController[] {
   const files = fs.existsSync(folderIn(dataDir)) ? fs.readdirSync(folderIn(dataDir)).sort() : []
-  return files.filter(file => file.endsWith('.json')).map(file => read(dataDir, path.basename(file, '.json')))
+  return files.filter(file => file.endsWith('.json')).map(file => readController(dataDir, path.basename(file, '.json')))
 }
 
-function read(dataDir: string, name: string): AddedController {
+function readController(dataDir: string, name: string): AddedController {
   const [file, module] = [fileOf(dataDir, name, 'json'), fileOf(dataDir, name, 'mjs')]
   try {
     const { watched } = JSON.parse(fs.readFileSync(file, 'utf8')) as AddedController
@@ -37,5 +37,5 @@ export function writeAddedController(dataDir: string, { name, watched }: Omit<Ad
 }
 
 export function removeAddedController(dataDir: string, name: string): void {
-  for (const ending of ['json', 'mjs'] as const) fs.rmSync(fileOf(dataDir, name, ending), { force: true })
+  for (const extension of ['json', 'mjs'] as const) fs.rmSync(fileOf(dataDir, name, extension), { force: true })
 }

@@ -3,7 +3,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { ProgramImage } from '../containers/program/index.js'
-import type { ClusterShape } from '../topology/index.js'
+import type { ClusterConfig } from '../topology/index.js'
 
 /** The added programs, keyed by full image name. */
 export type AddedImages = Readonly<Record<string, ProgramImage>>
@@ -30,7 +30,7 @@ export function writeAddedImages(dataDir: string, images: AddedImages): void {
 }
 
 /** An added image takes precedence over an image of the same name in the cluster's startup options. */
-export function withAddedImages(shape: ClusterShape, dataDir: string): ClusterShape {
+export function withAddedImages(config: ClusterConfig, dataDir: string): ClusterConfig {
   const added = Object.entries(readAddedImages(dataDir)).map(([name, program]) => ({ name, url: '', program }))
-  return { ...shape, images: [...added, ...shape.images] }
+  return { ...config, images: [...added, ...config.images] }
 }

@@ -11,7 +11,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { octetFirst, octetLast } from '../io/network/index.js'
 import { nodeAddressIn } from '../kubernetes/network/index.js'
-import { type Listen, listenAlone } from './claim.js'
+import { type Listen, listenExclusively } from './claim.js'
 
 export interface ClaimedAddresses {
   /** This is 'many' if every address in 127.0.0.0/8 can be bound, and 'one' if only 127.0.0.1 can. */
@@ -35,11 +35,11 @@ const claimPort = 40_404
 const claimHost = '255.254'
 
 /** Rejects only if no /16 range is free. */
-export async function claimAddresses({ dataDir, startAt, tryListen = listenAlone }: ClaimOptions): Promise<ClaimedAddresses> {
+export async function claimAddresses({ dataDir, startAt, tryListen = listenExclusively }: ClaimOptions): Promise<ClaimedAddresses> {
   const file = path.join(dataDir, fileName)
-  const before = readClaim(file)
-  if (!(await isManyLoopback(tryListen))) {
-    const octets = before ?? { podOctet: octetFirst, serviceOctet: octetFirst + 1 }
+  const previous = readClaim(file)
+  if (!(await hasFullLoopbackRange(tryListen))) {
+    const octets = previous ?? { podOctet: octetFirst, serviceOctet: octetFirst + 1 }
     return { loopback: 'one', ...octets, changed: false, release: async () => undefined }
   }
   const held = new Map<number, () => Promise<void>>()
@@ -63,9 +63,9 @@ export async function claimAddresses({ dataDir, startAt, tryListen = listenAlone
     await release()
     throw new Error(`no /16 of 127.0.0.0/8 is left: ${count} are claimed by other clusters`)
   }
-  const podOctet = await next(before?.podOctet)
-  const serviceOctet = await next(before?.serviceOctet)
-  const changed = before !== undefined && (before.podOctet !== podOctet || before.serviceOctet !== serviceOctet)
+  const podOctet = await next(previous?.podOctet)
+  const serviceOctet = await next(previous?.serviceOctet)
+  const changed = previous !== undefined && (previous.podOctet !== podOctet || previous.serviceOctet !== serviceOctet)
   writeClaim(file, { podOctet, serviceOctet })
   return { loopback: 'many', podOctet, serviceOctet, changed, release }
 }
@@ -95,7 +95,7 @@ function writeClaim(file: string, octets: Octets): void {
   fs.renameSync(`${file}.new`, file)
 }
 
-async function isManyLoopback(tryListen: Listen): Promise<boolean> {
+async function hasFullLoopbackRange(tryListen: Listen): Promise<boolean> {
   try {
     const stop = await tryListen(`127.${octetLast}.${claimHost}`, 0)
     await stop()

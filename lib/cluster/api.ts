@@ -5,7 +5,7 @@ import type { Ref } from '../runtime/actor/index.js'
 import { escapeForYaml } from '../runtime/std/index.js'
 import type { ClusterActors } from './cluster-info.js'
 
-export interface ApiAnswer<T> {
+export interface ApiCallResponse<T> {
   /** The HTTP status. It is 0 if no API server responded, in which case a write may or may not have happened. */
   readonly status: number
   /** The response body, which has a `message` if the request failed. */
@@ -14,37 +14,42 @@ export interface ApiAnswer<T> {
 
 type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'APPLY' | 'DELETE'
 
-const attemptMs = 5_000
+const attemptTimeoutMs = 5_000
 const contentTypes: Partial<Record<Method, string>> = {
   PATCH: 'application/strategic-merge-patch+json',
   APPLY: 'application/apply-patch+yaml'
 }
 
 /** Tries each running API server in turn. PATCH sends a strategic merge patch, and APPLY does a server-side apply. */
-export async function askApi<T>({ plan, runtime }: ClusterActors, method: Method, path: string, sent?: object): Promise<ApiAnswer<T>> {
+export async function callApi<T>(
+  { topology, runtime }: ClusterActors,
+  method: Method,
+  path: string,
+  payload?: object
+): Promise<ApiCallResponse<T>> {
   const contentType = contentTypes[method] ?? 'application/json'
   const request = {
     method: method === 'APPLY' ? 'PATCH' : method,
     path,
     contentType,
-    ...(sent && { body: new TextEncoder().encode(escapeForYaml(JSON.stringify(sent))) })
+    ...(payload && { body: new TextEncoder().encode(escapeForYaml(JSON.stringify(payload))) })
   }
-  for (const { actor, address } of plan.machines.flatMap(({ children }) => children)) {
+  for (const { actor, address } of topology.machines.flatMap(({ children }) => children)) {
     if (actor !== 'apiserver' || runtime.threadOf(address) === undefined) continue
-    const answer = await runtime.call(address as Ref<ServerProtocol>, attemptMs, 'request', request)
-    if (answer.ok) return { status: answer.value.status, body: JSON.parse(new TextDecoder().decode(answer.value.body)) }
+    const reply = await runtime.call(address as Ref<ServerProtocol>, attemptTimeoutMs, 'request', request)
+    if (reply.ok) return { status: reply.value.status, body: JSON.parse(new TextDecoder().decode(reply.value.body)) }
   }
-  return { status: 0, body: { message: 'the API does not respond' } as ApiAnswer<T>['body'] }
+  return { status: 0, body: { message: 'the API does not respond' } as ApiCallResponse<T>['body'] }
 }
 
 /**
  * Returns the body, or throws if the request failed. A 404 counts as success, because the Node of a terminated instance
  * is already gone.
  */
-export function answered<T>({ status, body }: ApiAnswer<T>, otherwise: string): Partial<T> {
+export function requireSuccess<T>({ status, body }: ApiCallResponse<T>, errorPrefix: string): Partial<T> {
   if ((status >= 200 && status < 300) || status === 404) return body
-  throw new Error(`${otherwise}: ${body.message}${status === 0 || status >= 500 ? '; run `kabuki status` to see why' : ''}`)
+  throw new Error(`${errorPrefix}: ${body.message}${status === 0 || status >= 500 ? '; run `kabuki status` to see why' : ''}`)
 }
 
 /** Formats a time as in API objects, which use RFC 3339 with whole seconds. */
-export const secondsText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')
+export const formatApiTime = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')

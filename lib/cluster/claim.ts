@@ -11,10 +11,12 @@ export type Release = () => Promise<void>
 export type Listen = (address: string, port: number) => Promise<Release>
 
 /** Listens in the host's network, even if the cluster runs in its own network namespace. */
-export const listenAlone = async (address: string, port: number, isAdvertised = false): Promise<Release> =>
-  hasOwnNetwork() ? (await listenOnHost({ transport: 'TCP', places: [{ address, port }], isAdvertised })).close : listenHere(address, port)
+export const listenExclusively = async (address: string, port: number, isAdvertised = false): Promise<Release> =>
+  hasOwnNetwork()
+    ? (await listenOnHost({ transport: 'TCP', places: [{ address, port }], isAdvertised })).close
+    : listenLocally(address, port)
 
-const listenHere: Listen = (host, port) =>
+const listenLocally: Listen = (host, port) =>
   new Promise((resolve, reject) => {
     const server = net.createServer(socket => socket.destroy())
     server.once('error', reject)
@@ -25,21 +27,21 @@ const listenHere: Listen = (host, port) =>
   })
 
 const retryMs = 5
-const patienceMs = 5_000
+const lockTimeoutMs = 5_000
 const portFirst = 1024
 
 /**
  * Runs `work` while holding the named lock. A process that dies releases the lock. After waiting for 5 s we proceed
  * without it, because then either an unrelated program uses the socket, or the holder is waiting for a hung cluster.
  */
-export async function exclusively<V>(name: string, work: () => Promise<V>): Promise<V> {
+export async function withProcessLock<V>(name: string, work: () => Promise<V>): Promise<V> {
   const digest = createHash('sha256').update(name).digest()
   const port = portFirst + (digest.readUInt16BE(0) % (65_536 - portFirst))
   let address = `127.252.${digest[2]}.${(digest[3] as number) % 255}`
   let release: Release | undefined
-  for (const untilMs = performance.now() + patienceMs; release === undefined && performance.now() < untilMs; ) {
+  for (const untilMs = performance.now() + lockTimeoutMs; release === undefined && performance.now() < untilMs; ) {
     try {
-      release = await listenAlone(address, port)
+      release = await listenExclusively(address, port)
     } catch (error) {
       // macOS has only 127.0.0.1.
       if ((error as NodeJS.ErrnoException).code === 'EADDRNOTAVAIL') address = '127.0.0.1'

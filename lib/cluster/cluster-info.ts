@@ -1,15 +1,15 @@
 // The read-only views of a running cluster that its request handlers take. A handler that needs more declares it in its own file.
 
-import type { ClusterPlan, ClusterShape } from '../topology/index.js'
+import type { ClusterConfig, ClusterTopology } from '../topology/index.js'
 import type { ClusterRuntime } from './host.js'
 import type { Membership } from './members/membership.js'
 
 /** The state that is needed to find and call the cluster's actors. */
 export interface ClusterActors {
   readonly runtime: ClusterRuntime
-  readonly shape: ClusterShape
+  readonly config: ClusterConfig
   /** Which actors run where. This changes when nodes are added or removed. */
-  readonly plan: ClusterPlan
+  readonly topology: ClusterTopology
   readonly isStopping: boolean
 }
 
@@ -21,7 +21,7 @@ export interface ClusterInfo extends ClusterActors {
   /** The API's URL for other machines, if it is advertised. */
   readonly advertisedUrl: string | undefined
   /** The dashboard's URL, if there is one. Anyone who knows it has full control of the cluster. */
-  readonly pageUrl: string | undefined
+  readonly dashboardUrl: string | undefined
   /** The endpoints and prefix of the external etcd. Empty if the cluster has its own store. */
   readonly keptIn: string
   /** This process's membership in a cluster on an external etcd, and its number there. */

@@ -1,9 +1,9 @@
 // The options for starting a cluster, such as its size, data directory and ports.
 
-import { type ClusterShape, defaultShape } from '../topology/index.js'
-import type { BroughtCredentials } from './pki/credentials.js'
+import { type ClusterConfig, defaultClusterConfig } from '../topology/index.js'
+import type { ProvidedCredentials } from './pki/credentials.js'
 
-export interface ClusterOptions extends Partial<ClusterShape> {
+export interface ClusterOptions extends Partial<ClusterConfig> {
   /** If undefined, a temporary directory is used and removed with the cluster. */
   readonly dataDir?: string
   /** The first port to try for the API. If it is taken, the next free port is used. */
@@ -12,7 +12,7 @@ export interface ClusterOptions extends Partial<ClusterShape> {
   readonly isPortFixed?: boolean
   /** The address on which the API listens. The default is 127.0.0.1. */
   readonly apiHost?: string
-  readonly credentials?: BroughtCredentials
+  readonly credentials?: ProvidedCredentials
   /** Join the cluster whose keys `kabuki member keys` wrote to this file. */
   readonly memberKeys?: string
   /** Use an external etcd as kube-apiserver does, without a membership record. */
@@ -31,12 +31,15 @@ export interface ClusterOptions extends Partial<ClusterShape> {
   readonly signal?: AbortSignal
 }
 
-export const etcdPortsOf = ({ etcdPort, etcd, stores }: ClusterShape): readonly number[] =>
+export const etcdPortsOf = ({ etcdPort, etcd, stores }: ClusterConfig): readonly number[] =>
   etcdPort === 0 || etcd !== undefined ? [] : Array.from({ length: stores }, (_, index) => etcdPort + index)
 
 /** The endpoints and prefix of the external etcd. Empty if the cluster has its own store. */
-export const keptInOf = ({ etcd }: ClusterShape): string => (etcd === undefined ? '' : `${etcd.servers.join(',')} under ${etcd.prefix}`)
+export const describeExternalEtcd = ({ etcd }: ClusterConfig): string =>
+  etcd === undefined ? '' : `${etcd.servers.join(',')} under ${etcd.prefix}`
 
-export function definedOf(options: ClusterOptions): Partial<ClusterShape> {
-  return Object.fromEntries(Object.entries(options).filter(([name, value]) => Object.hasOwn(defaultShape, name) && value !== undefined))
+export function pickConfigOptions(options: ClusterOptions): Partial<ClusterConfig> {
+  return Object.fromEntries(
+    Object.entries(options).filter(([name, value]) => Object.hasOwn(defaultClusterConfig, name) && value !== undefined)
+  )
 }

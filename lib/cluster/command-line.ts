@@ -3,17 +3,17 @@
 export const dataDirDefault = './.kabuki'
 
 /** Quotes text, if needed, so that a POSIX shell reads it as a single argument. */
-export const shellWord = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
+export const quoteShellArg = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
 
 /** Turns `status` into `kabuki status --data-dir '/my data'`. The option is omitted for the default directory. */
 export const kabukiCommand = (command: string, dataDir: string): string =>
-  dataDir === dataDirDefault ? `kabuki ${command}` : `kabuki ${command} --data-dir ${shellWord(dataDir)}`
+  dataDir === dataDirDefault ? `kabuki ${command}` : `kabuki ${command} --data-dir ${quoteShellArg(dataDir)}`
 
 /**
  * Adds `--data-dir` to each backticked kabuki command in a message. Without it, the suggested command would address a
  * different cluster.
  */
-export const located = (text: string, dataDir: string): string =>
+export const addDataDirToCommands = (text: string, dataDir: string): string =>
   text.replace(/`kabuki ([^`]+)`/g, (whole, command: string) =>
     command.includes('--data-dir') ? whole : `\`${kabukiCommand(command, dataDir)}\``
   )

@@ -13,16 +13,16 @@ import {
   controlSocketPath,
   NotRunning,
   removeControlSocket,
-  serveControlOf
+  serveControlInDataDir
 } from '../io/control/node/index.js'
 import { hasOwnNetwork } from '../io/network/index.js'
 import { removeScratch, unlockDirectories } from '../runtime/threads/index.js'
 import type { NodeChanges } from '../topology/index.js'
-import { exclusively } from './claim.js'
+import { withProcessLock } from './claim.js'
 import { kabukiCommand } from './command-line.js'
 
 /** Removal is retried because threads and containers that are shutting down may still write files. */
-const removal = { maxRetries: 3, retryDelay: 20 }
+const removalRetries = { maxRetries: 3, retryDelay: 20 }
 
 export interface ClusterFacts {
   readonly id: string
@@ -51,20 +51,23 @@ export interface ClusterFacts {
   readonly isClockMoved?: true
 }
 
-const factsFile = 'cluster.json'
+const metadataFile = 'cluster.json'
 const writableByAll = 0o002
 const sticky = 0o1000
 const probeTimeoutMs = 2_000
 const freeBytesMin = 16 * 2 ** 20 // This is about what a new cluster writes in its first minutes.
 
 /**
- * Creates and locks the directory, and resolves to a function that releases it. Until then, `answer` serves the control
- * socket and no other process can use the directory. Errors include advice for the user.
+ * Creates and locks the directory, and resolves to a function that releases it. Until then, `handleRequest` serves the
+ * control socket and no other process can use the directory. Errors include advice for the user.
  */
-export async function holdDataDir(dataDir: string, answer: (request: ControlRequest) => Promise<unknown>): Promise<() => Promise<void>> {
+export async function holdDataDir(
+  dataDir: string,
+  handleRequest: (request: ControlRequest) => Promise<unknown>
+): Promise<() => Promise<void>> {
   return withDirectory(dataDir, async () => {
     removeScratch(dataDir)
-    const close = await serveControlOf(dataDir, answer)
+    const close = await serveControlInDataDir(dataDir, handleRequest)
     return async () => {
       try {
         removeScratch(dataDir)
@@ -78,12 +81,12 @@ export async function holdDataDir(dataDir: string, answer: (request: ControlRequ
 /** Creates the directory and checks that no cluster currently uses it. Errors include advice for the user. */
 export const claimDataDir = (dataDir: string): Promise<void> => withDirectory(dataDir, async () => undefined)
 
-async function withDirectory<V>(dataDir: string, then: () => Promise<V>): Promise<V> {
-  const identity = usableDirectory(dataDir)
-  return exclusively(identity, async () => {
-    await refuseRunning(dataDir)
-    refuseFull(dataDir)
-    return then()
+async function withDirectory<V>(dataDir: string, action: () => Promise<V>): Promise<V> {
+  const identity = prepareDirectory(dataDir)
+  return withProcessLock(identity, async () => {
+    await checkNotRunning(dataDir)
+    checkFreeSpace(dataDir)
+    return action()
   })
 }
 
@@ -91,7 +94,7 @@ async function withDirectory<V>(dataDir: string, then: () => Promise<V>): Promis
  * Creates the directory and checks that it is writable. Returns a lock name based on its device and inode, which is the
  * same for every path to it.
  */
-function usableDirectory(dataDir: string): string {
+function prepareDirectory(dataDir: string): string {
   if (dataDir === '') throw new Error('the data directory is an empty string: set it with --data-dir, or use --ephemeral')
   try {
     makeDirectory(path.resolve(dataDir))
@@ -99,7 +102,7 @@ function usableDirectory(dataDir: string): string {
     const probe = path.join(dataDir, `.probe-${process.pid}`)
     fs.writeFileSync(probe, '')
     fs.unlinkSync(probe)
-    closeToOthers(dataDir)
+    restrictPermissions(dataDir)
     const { dev, ino } = fs.statSync(dataDir)
     return `data directory ${dev} ${ino}`
   } catch (error) {
@@ -112,25 +115,25 @@ function usableDirectory(dataDir: string): string {
  * Restricts a world-writable directory to its owner, because anyone with write access could replace the certificates. A
  * directory that holds unrelated files, such as /tmp, is left unchanged.
  */
-function closeToOthers(dataDir: string): void {
+function restrictPermissions(dataDir: string): void {
   const { mode, uid } = fs.statSync(dataDir)
   if ((mode & writableByAll) === 0 || (mode & sticky) !== 0 || uid !== process.getuid?.()) return
   const names = fs.readdirSync(dataDir)
-  if (names.length === 0 || names.includes(factsFile)) fs.chmodSync(dataDir, 0o700)
+  if (names.length === 0 || names.includes(metadataFile)) fs.chmodSync(dataDir, 0o700)
 }
 
 /** Fails early on a full disk. Otherwise the store members would restart endlessly without the user seeing an error. */
-function refuseFull(dataDir: string): void {
+function checkFreeSpace(dataDir: string): void {
   const { blocks, bavail, bsize } = fs.statfsSync(dataDir)
   const freeBytes = bavail * bsize
   if (blocks === 0 || freeBytes >= freeBytesMin) return // Some file systems report a size of 0.
-  const [free, least] = [freeBytes, freeBytesMin].map(bytes => `${Math.floor(bytes / 2 ** 20)} MiB`)
+  const [free, required] = [freeBytes, freeBytesMin].map(bytes => `${Math.floor(bytes / 2 ** 20)} MiB`)
   throw new Error(
-    `the disk of ${dataDir} has ${free} left, and a cluster needs ${least}: free some space, or choose another with --data-dir`
+    `the disk of ${dataDir} has ${free} left, and a cluster needs ${required}: free some space, or choose another with --data-dir`
   )
 }
 
-async function refuseRunning(dataDir: string): Promise<void> {
+async function checkNotRunning(dataDir: string): Promise<void> {
   const socket = controlSocketPath(dataDir)
   if (!fs.existsSync(socket)) return removeControlSocket(dataDir)
   const running = await callControl(socket, { method: 'ping', params: {} }, probeTimeoutMs).catch((error: Error) => error)
@@ -156,17 +159,17 @@ function makeDirectory(directory: string): void {
 
 export function readFacts(dataDir: string): ClusterFacts | undefined {
   try {
-    const facts = JSON.parse(fs.readFileSync(path.join(dataDir, factsFile), 'utf8')) as Partial<ClusterFacts>
-    return typeof facts.id === 'string' ? { clockOffsetMs: 0, clusterMs: 0, ...facts, id: facts.id } : undefined
+    const metadata = JSON.parse(fs.readFileSync(path.join(dataDir, metadataFile), 'utf8')) as Partial<ClusterFacts>
+    return typeof metadata.id === 'string' ? { clockOffsetMs: 0, clusterMs: 0, ...metadata, id: metadata.id } : undefined
   } catch {
     return undefined
   }
 }
 
 /** The new file is synced before it replaces the old one, so that a power loss leaves one of them intact. */
-export function writeFacts(dataDir: string, facts: ClusterFacts): void {
-  const file = path.join(dataDir, factsFile)
-  fs.writeFileSync(`${file}.tmp`, `${JSON.stringify(facts)}\n`, { mode: 0o600, flush: true })
+export function writeFacts(dataDir: string, metadata: ClusterFacts): void {
+  const file = path.join(dataDir, metadataFile)
+  fs.writeFileSync(`${file}.tmp`, `${JSON.stringify(metadata)}\n`, { mode: 0o600, flush: true })
   fs.renameSync(`${file}.tmp`, file)
 }
 
@@ -174,8 +177,8 @@ export function writeFacts(dataDir: string, facts: ClusterFacts): void {
  * Returns the cluster time at which to resume. It keeps the previous offset from the machine's clock, but is never
  * earlier than the last saved time.
  */
-export function resumeClusterMs(facts: ClusterFacts | undefined, realMs: number): number {
-  return facts === undefined ? realMs : Math.max(realMs + facts.clockOffsetMs, facts.clusterMs)
+export function resumeClusterMs(metadata: ClusterFacts | undefined, realMs: number): number {
+  return metadata === undefined ? realMs : Math.max(realMs + metadata.clockOffsetMs, metadata.clusterMs)
 }
 
 /** Deletes the disk of a machine. No actor may be running on that machine. */
@@ -185,22 +188,22 @@ export const wipeDisk = (dataDir: string, machine: string): void => removeTree(p
  * With real containers we use the system's `rm`. Containers outlive their node by a moment, and Node's path-based `rm`
  * would follow a symlink that one of them puts in place of a directory.
  */
-export function removeTree(top: string): void {
-  if (!hasOwnNetwork()) return removeByPath(top)
+export function removeTree(root: string): void {
+  if (!hasOwnNetwork()) return removeByPath(root)
   for (let tries = 0; ; tries++) {
-    const { status, stderr, error } = spawnSync('rm', ['-rf', '--', top], { encoding: 'utf8' })
+    const { status, stderr, error } = spawnSync('rm', ['-rf', '--', root], { encoding: 'utf8' })
     if (status === 0) return
-    if (tries === removal.maxRetries) throw error ?? new Error(stderr.trim())
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, removal.retryDelay << tries)
+    if (tries === removalRetries.maxRetries) throw error ?? new Error(stderr.trim())
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, removalRetries.retryDelay << tries)
   }
 }
 
-function removeByPath(top: string): void {
-  const options = { recursive: true, force: true, ...removal }
+function removeByPath(root: string): void {
+  const options = { recursive: true, force: true, ...removalRetries }
   try {
-    fs.rmSync(top, options)
+    fs.rmSync(root, options)
   } catch {
-    unlockDirectories(top)
-    fs.rmSync(top, options)
+    unlockDirectories(root)
+    fs.rmSync(root, options)
   }
 }

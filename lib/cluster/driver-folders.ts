@@ -2,11 +2,11 @@
 
 import { mkdirSync } from 'node:fs'
 import * as path from 'node:path'
-import type { ClusterPlan } from '../topology/index.js'
+import type { ClusterTopology } from '../topology/index.js'
 
 const folders = ['plugins_registry', 'plugins', 'cdi', 'device-plugins']
 
-export function makeDriverFolders({ machines }: ClusterPlan, root: string | undefined): void {
+export function makeDriverFolders({ machines }: ClusterTopology, root: string | undefined): void {
   if (root === undefined) return
   for (const { name, children } of machines)
     if (children.some(({ actor }) => actor === 'kubelet'))

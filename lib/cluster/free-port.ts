@@ -3,8 +3,8 @@
 // A free port may be taken before it is bound. A reservation keeps other clusters away until this process exits, even while an API server
 // restarts. Port N is reserved by a socket on port N of a dedicated address, which also keeps away programs that listen on all addresses.
 
-import { type ClaimedPort, holdDatagrams } from '../io/network/index.js'
-import { type Listen, listenAlone, type Release } from './claim.js'
+import { type ClaimedPort, holdUdpPort } from '../io/network/index.js'
+import { type Listen, listenExclusively, type Release } from './claim.js'
 
 export type { ClaimedPort }
 
@@ -15,7 +15,7 @@ const claimAddress = '127.251.255.254'
 /** Returns the first free port, starting at `first`. Throws if the next hundred ports are all taken. */
 export async function freePort(address: string, first: number): Promise<number> {
   for (let port = first; port < Math.min(first + triesMax, 65_536); port++) if (await canListen(address, port)) return port
-  throw noneFree(address, first)
+  throw noFreePortError(address, first)
 }
 
 /** Reserves the first port that is free on 127.0.0.1, starting at `first`. Throws if it finds none. */
@@ -24,15 +24,15 @@ export async function claimFreePort(first: number): Promise<ClaimedPort> {
     const release = await claimPort(port)
     if (release !== undefined) return { port, release }
   }
-  throw noneFree('127.0.0.1', first)
+  throw noFreePortError('127.0.0.1', first)
 }
 
 /** Returns undefined if the port is already reserved, or in use on 127.0.0.1. Throws if this user is not allowed to bind it. */
-export async function claimPort(port: number, listen: Listen = listenAlone): Promise<Release | undefined> {
+export async function claimPort(port: number, listen: Listen = listenExclusively): Promise<Release | undefined> {
   let release: Release
   try {
     release = await listen(claimAddress, port).catch(error => {
-      if (error.code === 'EADDRNOTAVAIL') return holdDatagrams(port)
+      if (error.code === 'EADDRNOTAVAIL') return holdUdpPort(port)
       throw error
     })
   } catch (error) {
@@ -45,10 +45,10 @@ export async function claimPort(port: number, listen: Listen = listenAlone): Pro
 }
 
 export const canListen = (host: string, port: number, isAdvertised = false): Promise<boolean> =>
-  listenAlone(host, port, isAdvertised).then(
+  listenExclusively(host, port, isAdvertised).then(
     release => release().then(() => true),
     () => false
   )
 
-const noneFree = (address: string, first: number): Error =>
+const noFreePortError = (address: string, first: number): Error =>
   new Error(`none of the ports ${first} to ${Math.min(first + triesMax, 65_536) - 1} of ${address} is free: choose another with --port`)

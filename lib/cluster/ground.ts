@@ -13,7 +13,7 @@ import { claimFreePort, claimPort } from './free-port.js'
 import { janitorUrl } from './modules.js'
 import { type Janitor, startJanitor } from './namespaces/index.js'
 
-export interface GroundOptions {
+export interface HostResourceOptions {
   /** If this is undefined, a temporary directory is used. */
   readonly dataDir: string | undefined
   readonly port: number // The first port to try for the API.
@@ -21,7 +21,7 @@ export interface GroundOptions {
   readonly pagePort: number | undefined // The first port to try for the dashboard, or undefined for no dashboard.
   readonly etcdPorts: readonly number[] // Exactly these ports must be free, because etcd clients are configured with them.
   /** Handles requests on the control socket, from the moment the directory is locked. */
-  answer(request: ControlRequest): Promise<unknown>
+  handleControl(request: ControlRequest): Promise<unknown>
   /**
    * Called after the directory is locked and before anything is written to it. If it throws, a newly created directory
    * is removed again.
@@ -31,7 +31,7 @@ export interface GroundOptions {
 
 type Release = () => unknown
 
-export interface Ground {
+export interface HostResources {
   readonly dataDir: string
   readonly port: number
   readonly pagePort: number | undefined
@@ -43,50 +43,50 @@ export interface Ground {
 }
 
 /** On failure, this releases everything and throws an error with advice for the user. */
-export async function claimGround(options: GroundOptions): Promise<Ground> {
+export async function claimHostResources(options: HostResourceOptions): Promise<HostResources> {
   const { port: first, isPortFixed, etcdPorts } = options
-  const held: Release[] = []
+  const releasers: Release[] = []
   const release = async (): Promise<void> => {
-    for (const one of held.toReversed()) await one()
+    for (const releaseOne of releasers.toReversed()) await releaseOne()
   }
   try {
     const temporary = options.dataDir === undefined ? new TemporaryDirectory() : undefined
     let janitor: Janitor | undefined
-    held.push(() => janitor?.dismiss())
-    if (temporary !== undefined) held.push(() => temporary.remove())
+    releasers.push(() => janitor?.dismiss())
+    if (temporary !== undefined) releasers.push(() => temporary.remove())
     const dataDir = temporary?.path ?? (options.dataDir as string)
     // `rmdir` removes the directory only if it is empty.
-    if (!fs.existsSync(dataDir)) held.push(() => fs.promises.rmdir(dataDir).catch(() => undefined))
-    held.push(await holdDataDir(dataDir, options.answer))
+    if (!fs.existsSync(dataDir)) releasers.push(() => fs.promises.rmdir(dataDir).catch(() => undefined))
+    releasers.push(await holdDataDir(dataDir, options.handleControl))
     await options.beforeWriting()
-    if (hasOwnNetwork()) janitor = await janitorOf(path.resolve(dataDir), temporary !== undefined)
-    held.push(() => janitor?.tidy())
+    if (hasOwnNetwork()) janitor = await startJanitorFor(path.resolve(dataDir), temporary !== undefined)
+    releasers.push(() => janitor?.cleanUp())
     const addresses = await claimAddresses({ dataDir, startAt: Math.random() })
-    held.push(() => addresses.release())
-    const api = isPortFixed ? { port: first, release: await claimOnly(first) } : await claimFreePort(first)
-    held.push(api.release)
-    const page = options.pagePort === undefined ? undefined : await claimFreePort(options.pagePort)
-    if (page !== undefined) held.push(page.release)
-    for (const etcdPort of etcdPorts) held.push(await claimEtcdPort(etcdPort, etcdPorts))
+    releasers.push(() => addresses.release())
+    const api = isPortFixed ? { port: first, release: await claimFixedPort(first) } : await claimFreePort(first)
+    releasers.push(api.release)
+    const dashboard = options.pagePort === undefined ? undefined : await claimFreePort(options.pagePort)
+    if (dashboard !== undefined) releasers.push(dashboard.release)
+    for (const etcdPort of etcdPorts) releasers.push(await claimEtcdPort(etcdPort, etcdPorts))
     const logs = path.resolve(dataDir, 'logs')
     const keepLogs = (): string => {
       fs.mkdirSync(logs, { recursive: true })
-      if (temporary !== undefined) temporary.kept = path.basename(logs)
+      if (temporary !== undefined) temporary.preservedEntry = path.basename(logs)
       return logs
     }
-    return { dataDir: path.resolve(dataDir), port: api.port, pagePort: page?.port, addresses, keepLogs, release }
+    return { dataDir: path.resolve(dataDir), port: api.port, pagePort: dashboard?.port, addresses, keepLogs, release }
   } catch (error) {
     await release()
     throw error
   }
 }
 
-function janitorOf(dataDir: string, isTemporary: boolean): Promise<Janitor> {
+function startJanitorFor(dataDir: string, isTemporary: boolean): Promise<Janitor> {
   const folders = [path.dirname(controlSocketPath(dataDir))].filter(folder => folder !== dataDir && isControlFolder(folder))
   return startJanitor({ dataDir, isTemporary, folders, program: fileURLToPath(janitorUrl) })
 }
 
-async function claimOnly(port: number): Promise<Release> {
+async function claimFixedPort(port: number): Promise<Release> {
   const release = await claimPort(port)
   if (release === undefined) throw new Error(`port ${port} of 127.0.0.1 is taken`)
   return release
@@ -96,8 +96,8 @@ async function claimEtcdPort(port: number, ports: readonly number[]): Promise<Re
   const release = port < 65_536 ? await claimPort(port) : undefined
   if (release !== undefined) return release
   const range = ports.length === 1 ? `port ${port}` : `ports ${ports[0]} to ${ports.at(-1)}`
-  const why = port < 65_536 ? `${port} is taken` : 'the highest port is 65535'
-  throw new Error(`etcd's API needs ${range} of 127.0.0.1, and ${why}: choose others with --etcd-port`)
+  const reason = port < 65_536 ? `${port} is taken` : 'the highest port is 65535'
+  throw new Error(`etcd's API needs ${range} of 127.0.0.1, and ${reason}: choose others with --etcd-port`)
 }
 
 const temporaryDirectories = new Set<TemporaryDirectory>()
@@ -107,10 +107,10 @@ function removeTemporaryDirectories(): void {
   for (const directory of temporaryDirectories) directory.remove()
 }
 
-/** Removed when the process exits, except for the entry named `kept`. */
+/** Removed when the process exits, except for the entry named `preservedEntry`. */
 class TemporaryDirectory {
   readonly path = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-'))
-  kept: string | undefined
+  preservedEntry: string | undefined
 
   constructor() {
     if (temporaryDirectories.add(this).size === 1) process.on('exit', removeTemporaryDirectories)
@@ -118,7 +118,7 @@ class TemporaryDirectory {
 
   remove(): void {
     if (temporaryDirectories.delete(this) && temporaryDirectories.size === 0) process.off('exit', removeTemporaryDirectories)
-    const gone = this.kept === undefined ? [''] : fs.readdirSync(this.path).filter(name => name !== this.kept)
-    for (const name of gone) removeTree(path.join(this.path, name))
+    const toRemove = this.preservedEntry === undefined ? [''] : fs.readdirSync(this.path).filter(name => name !== this.preservedEntry)
+    for (const name of toRemove) removeTree(path.join(this.path, name))
   }
 }

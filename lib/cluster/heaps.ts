@@ -3,12 +3,12 @@
 
 import type { HeapLimits } from '../runtime/threads/index.js'
 import { quotaBytesDefault } from '../store/member/index.js'
-import type { ClusterShape } from '../topology/index.js'
+import type { ClusterConfig } from '../topology/index.js'
 
 const mib = 2 ** 20
 
 /** The actors that may hold every object, or every object of a kind, in memory. */
-const keepers = [
+const objectHolders = [
   'store',
   'apiserver',
   'controller-manager',
@@ -21,7 +21,7 @@ const keepers = [
   'dashboard'
 ]
 /** This is enough for the maximum number of pods in a cluster. */
-const keeperBudgetBytesMin = 4096 * mib
+const holderBudgetBytesMin = 4096 * mib
 /** The memory that a thread needs in addition to the objects. */
 const threadBaseBytes = 256 * mib
 /**
@@ -41,30 +41,31 @@ const quotaBytesMin = 64 * mib
  * These actors get a larger young generation. They have so much data in flight that each minor garbage collection would
  * otherwise copy much of it. The larger size makes a write a seventh cheaper.
  */
-const busy = ['apiserver', 'scheduler', 'dashboard']
+const allocationHeavyActors = ['apiserver', 'scheduler', 'dashboard']
 /** Doubling the young generation makes an idle API server use 10 MB more. */
 const youngBytes = { small: 12 << 20, large: 24 << 20 }
 
 /** These actors also get a larger young generation in large clusters, where a hundred or more kubelets share a thread. */
-const busyIfLarge = ['store', 'controller-manager', 'kubelet']
+const allocationHeavyIfLarge = ['store', 'controller-manager', 'kubelet']
 const smallNodesMax = 100
 
-export function heapLimitsOf(shape: ClusterShape, actor: string): Partial<HeapLimits> {
-  const isLarge = shape.runtime === 'simulated' && shape.nodes > smallNodesMax
-  const isBusy = busy.includes(actor) || (isLarge && busyIfLarge.includes(actor))
-  const budgetBytes = shape.threadMemoryBytes || (keepers.includes(actor) ? Math.max(keeperBudgetBytesMin, neededBudgetOf(shape)) : 0)
+export function heapLimitsOf(config: ClusterConfig, actor: string): Partial<HeapLimits> {
+  const isLarge = config.runtime === 'simulated' && config.nodes > smallNodesMax
+  const isAllocationHeavy = allocationHeavyActors.includes(actor) || (isLarge && allocationHeavyIfLarge.includes(actor))
+  const budgetBytes =
+    config.threadMemoryBytes || (objectHolders.includes(actor) ? Math.max(holderBudgetBytesMin, neededBudgetOf(config)) : 0)
   return {
     ...(budgetBytes > 0 && { budgetBytes }),
-    ...(isBusy && { youngBytes: isLarge ? youngBytes.large : youngBytes.small })
+    ...(isAllocationHeavy && { youngBytes: isLarge ? youngBytes.large : youngBytes.small })
   }
 }
 
 /** Returns the quota that was asked for, or else the largest that fits, up to the default. Throws an Error if it does not fit the budget. */
-export function storeQuotaOf(shape: ClusterShape, memoryBytes: number): number {
-  const { storeQuotaBytes, threadMemoryBytes, threads, stores, apiservers } = shape
-  if (storeQuotaBytes > 0 && threadMemoryBytes > 0 && threadMemoryBytes < neededBudgetOf(shape))
+export function storeQuotaOf(config: ClusterConfig, memoryBytes: number): number {
+  const { storeQuotaBytes, threadMemoryBytes, threads, stores, apiservers } = config
+  if (storeQuotaBytes > 0 && threadMemoryBytes > 0 && threadMemoryBytes < neededBudgetOf(config))
     throw new Error(
-      `--store-quota-bytes ${storeQuotaBytes} needs --thread-memory-bytes ${neededBudgetOf(shape)} or more: raise it, or leave out one of the two`
+      `--store-quota-bytes ${storeQuotaBytes} needs --thread-memory-bytes ${neededBudgetOf(config)} or more: raise it, or leave out one of the two`
     )
   if (storeQuotaBytes > 0) return storeQuotaBytes
   const inThread = threadMemoryBytes > 0 ? (threadMemoryBytes - threadBaseBytes) / budgetPerQuota[threads] : quotaBytesDefault
@@ -72,5 +73,5 @@ export function storeQuotaOf(shape: ClusterShape, memoryBytes: number): number {
   return Math.floor(Math.min(quotaBytesDefault, inThread, inProcess) / mib) * mib
 }
 
-const neededBudgetOf = ({ storeQuotaBytes, threads }: ClusterShape): number =>
+const neededBudgetOf = ({ storeQuotaBytes, threads }: ClusterConfig): number =>
   Math.ceil(threadBaseBytes + budgetPerQuota[threads] * (storeQuotaBytes || quotaBytesDefault))

@@ -8,7 +8,7 @@ import {
   bypassName,
   firewallName,
   hostNetworkName,
-  movedName,
+  movedListenersPrefix,
   Network,
   natName,
   setFirewall,
@@ -16,7 +16,7 @@ import {
 } from '../io/network/index.js'
 import {
   type AddressAssignment,
-  type Bypass,
+  type FaultBypass,
   type Firewall,
   type MovedListener,
   type NatUpdate,
@@ -25,12 +25,12 @@ import {
 } from '../io/sockets/index.js'
 import { machineOf } from '../runtime/actor/index.js'
 import {
-  linksOf,
+  type ActorCatalog,
+  linkConditionsOf,
   type NetworkFaults,
   type PortLoader,
   type PortServices,
   type PortTable,
-  type Roster,
   Runtime,
   type RuntimeOptions,
   runWorker
@@ -49,8 +49,8 @@ export class ClusterRuntime extends Runtime {
   /** Applies the active link faults to an address whose pod has changed. The fault host sets it. */
   onAssigned: ((address: string) => Promise<void>) | undefined
   /** Called when a pod, or the node with this name, turns out to have traffic that link faults cannot reach. */
-  onBypass: ((source: Bypass | string) => void) | undefined
-  readonly #moved = new Map<string, readonly MovedListener[]>()
+  onBypass: ((source: FaultBypass | string) => void) | undefined
+  readonly #movedListeners = new Map<string, readonly MovedListener[]>()
 
   static start(options: RuntimeOptions): Promise<ClusterRuntime> {
     const workerUrl = new URL('./worker-main.js', import.meta.url)
@@ -65,7 +65,9 @@ export class ClusterRuntime extends Runtime {
   readonly wipe = (machine: string): void => wipeDisk(this.dataDir, machine)
   /** Returns the actors of that machine that share a thread with other machines. */
   readonly lodgersOf = (machine: string): string[] =>
-    this.where.parts.filter(part => machineOf(part.address) === machine && machineOf(part.thread) !== machine).map(part => part.address)
+    this.where.parts
+      .filter(component => machineOf(component.address) === machine && machineOf(component.thread) !== machine)
+      .map(component => component.address)
 
   useKernel(kernel: KernelRules): void {
     this.kernel = kernel
@@ -77,7 +79,7 @@ export class ClusterRuntime extends Runtime {
   }
 
   override async setFaults(faults: NetworkFaults): Promise<void> {
-    await Promise.all([super.setFaults(faults), this.kernel?.set({ links: linksOf(faults) })])
+    await Promise.all([super.setFaults(faults), this.kernel?.set({ links: linkConditionsOf(faults) })])
   }
 
   /** After publishing the traffic rules we resend the network faults, which makes the threads re-evaluate their open connections. */
@@ -93,12 +95,12 @@ export class ClusterRuntime extends Runtime {
     await this.onAssigned?.(served)
   }
 
-  #addBypass(bypass: Bypass): void {
+  #addBypass(bypass: FaultBypass): void {
     const { address, traffic, actions } = bypass
     const served = this.addresses.twinOf(address)
-    const known = this.bypasses.get(served) ?? new Set<string>()
-    if (known.has(traffic)) return
-    if (actions === undefined) this.bypasses.set(served, known.add(traffic))
+    const existing = this.bypasses.get(served) ?? new Set<string>()
+    if (existing.has(traffic)) return
+    if (actions === undefined) this.bypasses.set(served, existing.add(traffic))
     this.onBypass?.({ ...bypass, address: served })
   }
 
@@ -108,56 +110,56 @@ export class ClusterRuntime extends Runtime {
   }
 
   override async publish(name: string, value: unknown): Promise<void> {
-    if (name === bypassName) return this.#addBypass(value as Bypass)
+    if (name === bypassName) return this.#addBypass(value as FaultBypass)
     if (name === assignmentName) return this.#assign(value as AddressAssignment)
     if (name === hostNetworkName) return this.#addHostNetwork(value as HostNetworkNode)
     if (name === natName) return this.kernel?.services.update(value as NatUpdate)
-    if (name.startsWith(movedName)) {
-      this.#moved.set(name, value as readonly MovedListener[])
-      return this.kernel?.set({ moved: [...this.#moved.values()].flat() })
+    if (name.startsWith(movedListenersPrefix)) {
+      this.#movedListeners.set(name, value as readonly MovedListener[])
+      return this.kernel?.set({ moved: [...this.#movedListeners.values()].flat() })
     }
-    const told = name === firewallName ? this.kernel?.set({ firewall: (value as Firewall | undefined) ?? noFirewall }) : undefined
-    await Promise.all([super.publish(name, value), told])
+    const kernelUpdate = name === firewallName ? this.kernel?.set({ firewall: (value as Firewall | undefined) ?? noFirewall }) : undefined
+    await Promise.all([super.publish(name, value), kernelUpdate])
   }
 }
 
-export interface RosterModule extends Roster {
+export interface RosterModule extends ActorCatalog {
   /** Custom ports by kind. They add to or replace the cluster's ports. */
-  readonly ports?: Readonly<Record<string, PortLoader<ReleasedServices>>>
+  readonly ports?: Readonly<Record<string, PortLoader<LegacyPortServices>>>
 }
 
-const portsOf = ({ ports: own = {} }: RosterModule): PortTable => ({
+const portsOf = ({ ports: customPorts = {} }: RosterModule): PortTable => ({
   ...ports,
-  ...Object.fromEntries(Object.entries(own).map(([kind, load]) => [kind, asReleased(load)]))
+  ...Object.fromEntries(Object.entries(customPorts).map(([kind, load]) => [kind, adaptLegacyLoader(load)]))
 })
 
 /** Call this once, from the entry module of the worker thread. */
-export const runClusterWorker = (roster: RosterModule | Promise<RosterModule>): void => runWorker(roster, portsOf)
+export const runClusterWorker = (catalog: RosterModule | Promise<RosterModule>): void => runWorker(catalog, portsOf)
 
 /** For compatibility with earlier releases, the custom ports of an actor catalog also receive the network as part of their services. */
-type ReleasedServices = PortServices & {
+type LegacyPortServices = PortServices & {
   readonly addresses: AddressTable
   readonly fences: Firewall
   readonly directory: { fence(firewall: Firewall): Promise<void> }
 }
 
-function asReleased(load: PortLoader<ReleasedServices>): PortLoader {
+function adaptLegacyLoader(load: PortLoader<LegacyPortServices>): PortLoader {
   const loader = async () => {
-    const make = await load()
-    return (services: PortServices) => make(releasedServices(services))
+    const createPort = await load()
+    return (services: PortServices) => createPort(toLegacyServices(services))
   }
   return Object.assign(loader, load) // This copies the `isImmediate` marker.
 }
 
-function releasedServices(services: PortServices): ReleasedServices {
+function toLegacyServices(services: PortServices): LegacyPortServices {
   const { dataDir, published, portMemory, clock, directory } = services
   const network = new Network(services)
   return {
     ...{ dataDir, published, portMemory, clock, addresses: network.addresses },
     journal: owner => services.journal(owner),
     clusterMsOf: machine => services.clusterMsOf(machine),
-    onFaults: changed => services.onFaults(changed),
-    onPause: changed => services.onPause(changed),
+    onFaults: listener => services.onFaults(listener),
+    onPause: listener => services.onPause(listener),
     log: (address, event, fields) => services.log(address, event, fields),
     directory: {
       publish: (name, value) => directory.publish(name, value),

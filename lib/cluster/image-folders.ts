@@ -3,12 +3,12 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { ClusterShape } from '../topology/index.js'
+import type { ClusterConfig } from '../topology/index.js'
 
 const bytesMax = 16 << 20 // The size is limited because each node holds a copy.
 
 /** Images that are JS modules are returned unchanged. Throws if a directory is too large. */
-export const withFolders = (images: ClusterShape['images']): ClusterShape['images'] =>
+export const loadDirectoryImages = (images: ClusterConfig['images']): ClusterConfig['images'] =>
   images.map(image => {
     const root = image.url.startsWith('file:') ? fileURLToPath(image.url) : ''
     return root !== '' && statSync(root).isDirectory() ? { ...image, files: filesOf(root) } : image

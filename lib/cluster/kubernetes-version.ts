@@ -1,6 +1,6 @@
 // Chooses the Kubernetes version to start: the option first, then the environment, then the data directory.
 
-import { defaultVersion, type KubernetesVersion, parseVersion, upgradeRefusal, versionVariable } from '../kubernetes/gates/index.js'
+import { defaultVersion, type KubernetesVersion, parseVersion, upgradeError, versionVariable } from '../kubernetes/gates/index.js'
 import type { ClusterOptions } from './cluster-options.js'
 import { readFacts } from './data-dir.js'
 
@@ -16,12 +16,12 @@ export function versionInEnvironment(): KubernetesVersion | undefined {
 
 /** This writes nothing. It throws if the data directory cannot be used with the requested version. */
 export function versionToStart({ kubernetesVersion, dataDir, etcd }: ClusterOptions): KubernetesVersion {
-  const wanted = kubernetesVersion ?? versionInEnvironment()
-  const facts = dataDir === undefined ? undefined : readFacts(dataDir)
-  if (facts === undefined) return wanted ?? defaultVersion
-  const stored = String(facts.kubernetesVersion ?? defaultVersion)
+  const requested = kubernetesVersion ?? versionInEnvironment()
+  const metadata = dataDir === undefined ? undefined : readFacts(dataDir)
+  if (metadata === undefined) return requested ?? defaultVersion
+  const stored = String(metadata.kubernetesVersion ?? defaultVersion)
   // With an external etcd, the data is not in this directory, so the cluster record in etcd decides instead (see `members/record.ts`).
-  const refusal = etcd === undefined ? upgradeRefusal(stored, wanted ?? stored) : undefined
-  if (refusal !== undefined) throw new Error(`${dataDir} ${refusal}. For a new cluster, choose another --data-dir`)
-  return wanted ?? parseVersion(stored)
+  const problem = etcd === undefined ? upgradeError(stored, requested ?? stored) : undefined
+  if (problem !== undefined) throw new Error(`${dataDir} ${problem}. For a new cluster, choose another --data-dir`)
+  return requested ?? parseVersion(stored)
 }

@@ -7,19 +7,19 @@ import type { ServerProtocol } from '../kubernetes/apiserver/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import type { ClusterActors } from './cluster-info.js'
 
-const leavingMs = 2_000
-const elected = ['scheduler', 'controller-manager']
+const releaseTimeoutMs = 2_000
+const leaderElectedActors = ['scheduler', 'controller-manager']
 
-export async function giveLeasesBack({ plan, runtime }: ClusterActors): Promise<void> {
-  const children = plan.machines.flatMap(({ name, children }) => children.map(child => ({ ...child, machine: name })))
+export async function releaseLeases({ topology, runtime }: ClusterActors): Promise<void> {
+  const children = topology.machines.flatMap(({ name, children }) => children.map(child => ({ ...child, machine: name })))
   const resign = async ({ machine, address }: (typeof children)[number]): Promise<void> => {
-    await runtime.call(`root/${machine}` as Ref<SupervisorProtocol>, leavingMs, 'drop', { address })
+    await runtime.call(`root/${machine}` as Ref<SupervisorProtocol>, releaseTimeoutMs, 'drop', { address })
     await runtime.stopActor(address, 'the cluster stops')
   }
   const leave = async (): Promise<void> => {
-    await Promise.all(children.filter(({ actor }) => elected.includes(actor)).map(resign))
+    await Promise.all(children.filter(({ actor }) => leaderElectedActors.includes(actor)).map(resign))
     const apiservers = children.filter(({ actor }) => actor === 'apiserver')
-    await Promise.all(apiservers.map(({ address }) => runtime.call(address as Ref<ServerProtocol>, leavingMs, 'leave')))
+    await Promise.all(apiservers.map(({ address }) => runtime.call(address as Ref<ServerProtocol>, releaseTimeoutMs, 'leave')))
   }
-  await Promise.race([leave().catch(() => undefined), sleep(leavingMs, undefined, { ref: false })])
+  await Promise.race([leave().catch(() => undefined), sleep(releaseTimeoutMs, undefined, { ref: false })])
 }

@@ -1,17 +1,17 @@
 // Locates the bundles that threads load.
 
-import type { ClusterShape } from '../topology/index.js'
+import type { ClusterConfig } from '../topology/index.js'
 
 const bundle = import.meta.url.includes('/bundle/') ? './' : '../../bundle/'
 
 /** The script that `startCluster` runs as a child process. */
-export const processUrl = new URL(`${bundle}cluster-process.js`, import.meta.url)
+export const clusterProcessUrl = new URL(`${bundle}cluster-process.js`, import.meta.url)
 /** The script that `startCluster` runs first if the cluster has real containers. */
-export const outerUrl = new URL(`${bundle}outer-process.js`, import.meta.url)
+export const outerProcessUrl = new URL(`${bundle}outer-process.js`, import.meta.url)
 export const janitorUrl = new URL(`${bundle}janitor-process.js`, import.meta.url)
 /** The module that a Node program preloads to follow the cluster's clock. */
 export const clockPreloadUrl = new URL(`${bundle}clock-preload.js`, import.meta.url)
-export const rosterUrl = new URL(`${bundle}roster.js`, import.meta.url).href
+export const catalogUrl = new URL(`${bundle}roster.js`, import.meta.url).href
 
 /** The bundles that hold the code of several actors. Every other actor has a bundle named after it. kube-proxy has both kinds. */
 export const sharedBundles = {
@@ -22,7 +22,7 @@ export const sharedBundles = {
   'control-plane': ['store', 'apiserver', 'controller-manager', 'controller']
 } as const
 
-type Layout = Partial<Pick<ClusterShape, 'threads' | 'nodeThreads'>>
+type Layout = Partial<Pick<ClusterConfig, 'threads' | 'nodeThreads'>>
 
 /** Returns the bundle of a thread that starts for this actor. It also holds the actors that will share the thread. */
 export function bundleOf(actor: string, { threads, nodeThreads }: Layout): string {

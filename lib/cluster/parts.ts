@@ -4,130 +4,160 @@ import { existsSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { controlSocketPath } from '../io/control/node/index.js'
 import { allowHostPorts } from '../io/network/index.js'
-import { decideGates, defaultVersion } from '../kubernetes/gates/index.js'
-import { type ClusterPlan, type ClusterShape, defaultShape, type NodeChanges, noNodeChanges, plan } from '../topology/index.js'
+import { defaultVersion, resolveGates } from '../kubernetes/gates/index.js'
+import {
+  buildTopology,
+  type ClusterConfig,
+  type ClusterTopology,
+  defaultClusterConfig,
+  type NodeChanges,
+  noNodeChanges
+} from '../topology/index.js'
 import { readAddedControllers } from './added-controllers.js'
 import { withAddedImages } from './added-images.js'
 import { checkAllowedPorts } from './allowed-ports.js'
-import { type ClusterOptions, definedOf } from './cluster-options.js'
-import { pageToken } from './control/page.js'
+import { type ClusterOptions, pickConfigOptions } from './cluster-options.js'
+import { dashboardToken } from './control/page.js'
 import { type ClusterFacts, readFacts, resumeClusterMs } from './data-dir.js'
 import { makeDriverFolders } from './driver-folders.js'
-import type { Ground } from './ground.js'
+import type { HostResources } from './ground.js'
 import { heapLimitsOf, storeQuotaOf } from './heaps.js'
 import { ClusterRuntime } from './host.js'
-import { withFolders } from './image-folders.js'
+import { loadDirectoryImages } from './image-folders.js'
 import { versionToStart } from './kubernetes-version.js'
 import type { Membership } from './members/membership.js'
-import { rosterUrl, workerUrl } from './modules.js'
+import { catalogUrl, workerUrl } from './modules.js'
 import { checkMounts, grantMounts } from './mounts.js'
-import { apiAddressesOf, checkAdvertised, openNetwork, relayAdvertised, routedOf, withServiceRange } from './network.js'
-import { type Credentials, credentialsOf, sharedKeysFile } from './pki/credentials.js'
+import { apiAddressesOf, checkAdvertised, openNetwork, relayAdvertised, routedRangesOf, withServiceRange } from './network.js'
+import { type ClusterCredentials, resolveCredentials, sharedKeysFile } from './pki/credentials.js'
 import { writeKubeconfigs } from './pki/kubeconfig.js'
 import type { Pki } from './pki/pki.js'
 import { nodeChangeLines, readStoredCluster, type StoredCluster, withRuntime } from './stored-cluster.js'
-import { checkSettings } from './versioned-settings.js'
+import { checkVersionedSettings } from './versioned-settings.js'
 
-export interface Parts {
+export interface ClusterAssembly {
   readonly stored: StoredCluster
-  readonly ground: Ground
+  readonly resources: HostResources
   readonly pki: Pki | undefined
   readonly signingKeyPem: string
   readonly token: string
   readonly membership: Membership | undefined
   readonly runtime: ClusterRuntime
-  readonly shape: ClusterShape
-  readonly plan: ClusterPlan
-  readonly planOf: (nodes: NodeChanges) => ClusterPlan
+  readonly config: ClusterConfig
+  readonly topology: ClusterTopology
+  readonly buildTopology: (nodes: NodeChanges) => ClusterTopology
 }
 
 export const portDefault = 6443
 export const historyAddress = 'root/history'
 
 /** Applies defaults to the options and validates them. Errors include advice for the user. */
-export function shapeOf(options: ClusterOptions): ClusterShape {
-  const given: ClusterShape = {
-    ...defaultShape,
-    ...definedOf(options),
+export function resolveClusterConfig(options: ClusterOptions): ClusterConfig {
+  const requested: ClusterConfig = {
+    ...defaultClusterConfig,
+    ...pickConfigOptions(options),
     kubernetesVersion: versionToStart(options)
   }
-  if (given.etcd === undefined && options.dataDir !== undefined && existsSync(sharedKeysFile(options.dataDir)))
+  if (requested.etcd === undefined && options.dataDir !== undefined && existsSync(sharedKeysFile(options.dataDir)))
     throw new Error(
       `${options.dataDir} belongs to a member of a cluster on an external etcd: pass its --etcd-servers, or choose another --data-dir`
     )
-  const founded = options.dataDir === undefined || given.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)
-  const shape: ClusterShape = { ...given, stores: founded || given.stores, images: withFolders(given.images) }
-  if (shape.stores !== given.stores)
-    options.onProgress?.(`this store was created with --stores ${founded} and keeps its size: \`kabuki store\` adds and removes members`)
-  const { refused, idle } = decideGates(shape)
-  for (const why of [...refused, ...idle]) throw new Error(why)
-  checkMounts(shape, options.dataDir)
-  checkAllowedPorts(shape)
-  checkSettings(shape, options.credentials?.clientCaPem)
-  return shape.etcd === undefined ? { ...shape, storeQuotaBytes: storeQuotaOf(shape, memoryBytes()) } : shape
+  const initialStores = options.dataDir === undefined || requested.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)
+  const config: ClusterConfig = { ...requested, stores: initialStores || requested.stores, images: loadDirectoryImages(requested.images) }
+  if (config.stores !== requested.stores)
+    options.onProgress?.(
+      `this store was created with --stores ${initialStores} and keeps its size: \`kabuki store\` adds and removes members`
+    )
+  const { errors, ignored } = resolveGates(config)
+  for (const reason of [...errors, ...ignored]) throw new Error(reason)
+  checkMounts(config, options.dataDir)
+  checkAllowedPorts(config)
+  checkVersionedSettings(config, options.credentials?.clientCaPem)
+  return config.etcd === undefined ? { ...config, storeQuotaBytes: storeQuotaOf(config, memoryBytes()) } : config
 }
 
 /** Returns the machine's memory, or the limit of this process's cgroup if that is lower. */
 const memoryBytes = (): number => Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
 
 /** Prepares everything that the cluster's actors need. Errors include advice for the user. */
-export async function partsOf(
-  ground: Ground,
-  shape: ClusterShape,
+export async function assembleCluster(
+  resources: HostResources,
+  config: ClusterConfig,
   options: ClusterOptions,
   signal: AbortSignal,
   membership?: Membership
-): Promise<Parts> {
-  const { dataDir, port } = ground
+): Promise<ClusterAssembly> {
+  const { dataDir, port } = resources
   const progress = options.onProgress ?? (() => undefined)
   if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
-  if (ground.addresses.loopback === 'one')
+  if (resources.addresses.loopback === 'one')
     progress('this system has no loopback address but 127.0.0.1: NodePorts listen there, and events show where pods and services are')
-  await checkAdvertised(shape, port)
-  const read = readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0)
-  const { kubernetesVersion: before = defaultVersion, isNew } = read.facts
-  if (isNew !== true && before !== shape.kubernetesVersion) progress(`upgrading from Kubernetes ${before} to ${shape.kubernetesVersion}`)
-  const stored = withRuntime(withServiceRange(read, shape), shape, dataDir)
-  const addresses = { ...ground.addresses, routed: routedOf(stored.facts, shape), isAdvertised: shape.advertiseAddress !== undefined }
+  await checkAdvertised(config, port)
+  const onDisk = readStoredCluster(dataDir, config.etcd === undefined ? config.stores : 0)
+  const { kubernetesVersion: previousVersion = defaultVersion, isNew } = onDisk.facts
+  if (isNew !== true && previousVersion !== config.kubernetesVersion)
+    progress(`upgrading from Kubernetes ${previousVersion} to ${config.kubernetesVersion}`)
+  const stored = withRuntime(withServiceRange(onDisk, config), config, dataDir)
+  const addresses = {
+    ...resources.addresses,
+    routed: routedRangesOf(stored.facts, config),
+    isAdvertised: config.advertiseAddress !== undefined
+  }
   const [credentials, kernel, runc] = await Promise.all([
-    credentialsOf(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, shape), membership?.keys),
-    openNetwork(addresses, shape),
-    shape.runtime === 'runc' ? import('./runc-facts.js').then(({ runcFacts }) => runcFacts()) : undefined
+    resolveCredentials(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, config), membership?.keys),
+    openNetwork(addresses, config),
+    config.runtime === 'runc' ? import('./runc-facts.js').then(({ readRuncNodeInfo }) => readRuncNodeInfo()) : undefined
   ])
   progress('certificates ready')
   signal.throwIfAborted()
   const { pki, signingKeyPem } = credentials
-  const facts = (await membership?.enter(dataDir, stored.facts, port, credentials)) ?? stored.facts
-  const token = pki === undefined ? '' : pageToken(pki)
+  const metadata = (await membership?.join(dataDir, stored.facts, port, credentials)) ?? stored.facts
+  const token = pki === undefined ? '' : dashboardToken(pki)
   const provided = {
-    ...providedBy(ground, options, credentials, token),
-    clusterId: facts.id,
-    ...(shape.mounts.length > 0 && { mounts: grantMounts(shape, dataDir) }),
+    ...environmentOf(resources, options, credentials, token),
+    clusterId: metadata.id,
+    ...(config.mounts.length > 0 && { mounts: grantMounts(config, dataDir) }),
     knownMembers: stored.knownMembers,
     ...(membership && { member: membership.number, startId: membership.startId }),
     routed: addresses.routed,
     isAdvertised: addresses.isAdvertised,
     ...(runc !== undefined && { runc })
   }
-  const planOf = (nodeChanges: NodeChanges): ClusterPlan =>
-    plan(withAddedImages(shape, dataDir), { ...provided, nodeChanges, controllers: readAddedControllers(dataDir) })
-  const made = planOf(facts.nodes ?? noNodeChanges)
-  for (const line of nodeChangeLines(shape, facts.nodes)) progress(line)
-  makeDriverFolders(made, shape.kubeletRoot)
-  writeKubeconfigs(dataDir, `https://127.0.0.1:${port}`, credentials, shape)
-  const runtime = await startRuntime(ground, shape, options, facts)
+  const topologyOf = (nodeChanges: NodeChanges): ClusterTopology =>
+    buildTopology(withAddedImages(config, dataDir), { ...provided, nodeChanges, controllers: readAddedControllers(dataDir) })
+  const topology = topologyOf(metadata.nodes ?? noNodeChanges)
+  for (const line of nodeChangeLines(config, metadata.nodes)) progress(line)
+  makeDriverFolders(topology, config.kubeletRoot)
+  writeKubeconfigs(dataDir, `https://127.0.0.1:${port}`, credentials, config)
+  const runtime = await startRuntime(resources, config, options, metadata)
   if (addresses.loopback === 'one') runtime.addresses.confine()
   if (kernel !== undefined) runtime.useKernel(kernel)
-  for (const place of made.places) runtime.addresses.place(place)
+  for (const place of topology.addressRanges) runtime.addresses.place(place)
   // Register the API's port, so that no pod binds it and pods are allowed to reach it.
-  for (const host of [options.apiHost === undefined ? '127.0.0.1' : undefined, shape.advertiseAddress])
+  for (const host of [options.apiHost === undefined ? '127.0.0.1' : undefined, config.advertiseAddress])
     if (host !== undefined) runtime.addresses.note('TCP', host, port, port)
-  await relayAdvertised(shape, port, runtime.addresses)
-  if (shape.allowHostPorts.length > 0) await allowHostPorts(runtime, shape.allowHostPorts)
-  return { stored: { ...stored, facts }, ground, pki, signingKeyPem, token, membership, runtime, shape, plan: made, planOf }
+  await relayAdvertised(config, port, runtime.addresses)
+  if (config.allowHostPorts.length > 0) await allowHostPorts(runtime, config.allowHostPorts)
+  return {
+    stored: { ...stored, facts: metadata },
+    resources,
+    pki,
+    signingKeyPem,
+    token,
+    membership,
+    runtime,
+    config,
+    topology: topology,
+    buildTopology: topologyOf
+  }
 }
 
-function providedBy({ dataDir, port, pagePort, addresses }: Ground, options: ClusterOptions, credentials: Credentials, token: string) {
+function environmentOf(
+  { dataDir, port, pagePort, addresses }: HostResources,
+  options: ClusterOptions,
+  credentials: ClusterCredentials,
+  token: string
+) {
   const { tls, rootCaPem, signingKeyPem, issuers, pki } = credentials
   return {
     podOctet: addresses.podOctet,
@@ -149,17 +179,17 @@ function providedBy({ dataDir, port, pagePort, addresses }: Ground, options: Clu
 }
 
 function startRuntime(
-  { dataDir, pagePort }: Ground,
-  shape: ClusterShape,
+  { dataDir, pagePort }: HostResources,
+  config: ClusterConfig,
   options: ClusterOptions,
-  facts: ClusterFacts
+  metadata: ClusterFacts
 ): Promise<ClusterRuntime> {
   return ClusterRuntime.start({
     dataDir,
-    rosterUrl: options.rosterUrl ?? rosterUrl,
-    workerUrl: options.workerUrl ?? (actor => workerUrl(actor, shape)),
-    heapLimitsOf: actor => heapLimitsOf(shape, actor),
-    clusterMs: resumeClusterMs(facts, Date.now()),
+    rosterUrl: options.rosterUrl ?? catalogUrl,
+    workerUrl: options.workerUrl ?? (actor => workerUrl(actor, config)),
+    heapLimitsOf: actor => heapLimitsOf(config, actor),
+    clusterMs: resumeClusterMs(metadata, Date.now()),
     scale: options.timeScale ?? 1,
     isTraced: pagePort !== undefined, // Only the dashboard reads the trace.
     ...(options.seed === undefined ? {} : { seed: options.seed })

@@ -2,7 +2,7 @@
 
 import { KernelRules, loadRules, setUpNetwork, throwUnsupported } from '../containers/pod-network/node/index.js'
 import {
-  type AddressGround,
+  type AddressConfig,
   balancerRange,
   hostAlias,
   machineRanges,
@@ -10,18 +10,18 @@ import {
   serviceRanges,
   uplinkRange
 } from '../kubernetes/network/index.js'
-import { type ClusterShape, nodesMax, worker } from '../topology/index.js'
+import { type ClusterConfig, nodesMax, workerMachineName } from '../topology/index.js'
 import { allowedPortRules } from './allowed-ports.js'
 
 /** Throws an error with advice for the user if this host cannot set up the network. */
-export async function openRoutedNetwork(ground: AddressGround, shape: ClusterShape): Promise<KernelRules> {
-  const { serviceCidr: given, apiservers, allowHostPorts } = shape
-  const ranges = [ground.routed?.pods ?? routedRanges.pods, balancerRange(ground), ...serviceRanges(ground, given)]
+export async function openRoutedNetwork(addressing: AddressConfig, config: ClusterConfig): Promise<KernelRules> {
+  const { serviceCidr: configuredCidr, apiservers, allowHostPorts } = config
+  const ranges = [addressing.routed?.pods ?? routedRanges.pods, balancerRange(addressing), ...serviceRanges(addressing, configuredCidr)]
   if (allowHostPorts.length > 0) ranges.push(`${hostAlias.address}/32`)
   // The API also listens on the advertised address inside this namespace.
-  if (shape.advertiseAddress !== undefined) ranges.push(`${shape.advertiseAddress}/32`)
+  if (config.advertiseAddress !== undefined) ranges.push(`${config.advertiseAddress}/32`)
   const isLoopback = (range: string): boolean => range.startsWith('127.')
-  const rules = new KernelRules(serviceRanges(ground, given))
+  const rules = new KernelRules(serviceRanges(addressing, configuredCidr))
   const routes = setUpNetwork({
     routed: ranges.filter(range => !isLoopback(range)),
     loopback: ranges.filter(isLoopback),
@@ -33,9 +33,9 @@ export async function openRoutedNetwork(ground: AddressGround, shape: ClusterSha
   if (allowHostPorts.length > 0) await loadRules(allowedPortRules(allowHostPorts))
   const proxied = [
     '127.0.0.0/8',
-    ...serviceRanges(ground, given),
-    ...(shape.advertiseAddress === undefined ? [] : [shape.advertiseAddress])
+    ...serviceRanges(addressing, configuredCidr),
+    ...(config.advertiseAddress === undefined ? [] : [config.advertiseAddress])
   ]
-  await rules.set({ proxied, machines: machineRanges(ground, controls, names(nodesMax.runc, worker)) })
+  await rules.set({ proxied, machines: machineRanges(addressing, controls, names(nodesMax.runc, workerMachineName)) })
   return rules
 }

@@ -7,10 +7,10 @@ const timeoutMs = 10_000
 /** Maps Node's architecture names to Go's, where they differ. */
 const architectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' }
 
-export const runcFacts = (): Promise<Record<'version' | 'architecture' | 'kernelVersion', string>> =>
+export const readRuncNodeInfo = (): Promise<Record<'version' | 'architecture' | 'kernelVersion', string>> =>
   new Promise(resolve => {
-    execFile('runc', ['--version'], { timeout: timeoutMs }, (_error, said) => {
-      const version = /version (\S+)/.exec(said)?.[1] ?? 'unknown'
+    execFile('runc', ['--version'], { timeout: timeoutMs }, (_error, stdout) => {
+      const version = /version (\S+)/.exec(stdout)?.[1] ?? 'unknown'
       resolve({ version, architecture: architectures[process.arch] ?? process.arch, kernelVersion: release() })
     })
   })

@@ -8,7 +8,7 @@ import * as path from 'node:path'
 import { nanoid } from 'nanoid'
 import { markFileOf, marksFolder } from '../runtime/threads/index.js'
 import { clusterIdOf, segmentHeaderBytes } from '../store/wal/index.js'
-import { type ClusterShape, noNodeChanges, workerIndex } from '../topology/index.js'
+import { type ClusterConfig, noNodeChanges, workerIndex } from '../topology/index.js'
 import { kabukiCommand } from './command-line.js'
 import { type ClusterFacts, readFacts } from './data-dir.js'
 
@@ -20,39 +20,39 @@ export interface StoredCluster {
   readonly knownMembers: readonly string[]
 }
 
-export const foundersOf = (stores: number): string[] => Array.from({ length: stores }, (_, at) => `control-${at}/store`)
+export const initialMembersOf = (stores: number): string[] => Array.from({ length: stores }, (_, at) => `control-${at}/store`)
 
 /**
- * `asked` is the number of members for a new store. It is 0 for an external etcd, and undefined if the caller does not
- * specify one. An existing store keeps its initial members, because members that disagree about them would compute
- * different quorums. Throws if the directory has store files but no metadata.
+ * `requestedSize` is the number of members for a new store. It is 0 for an external etcd, and undefined if the caller
+ * does not specify one. An existing store keeps its initial members, because members that disagree about them would
+ * compute different quorums. Throws if the directory has store files but no metadata.
  */
-export function readStoredCluster(dataDir: string, asked?: number): StoredCluster {
-  const found = readFacts(dataDir)
+export function readStoredCluster(dataDir: string, requestedSize?: number): StoredCluster {
+  const existing = readFacts(dataDir)
   const marked = membersIn(marksFolder(dataDir)).filter(member => fs.existsSync(markFileOf(dataDir, member)))
   const withFiles = membersIn(path.join(dataDir, 'disks')).filter(member => filesOf(dataDir, member).length > 0)
-  if (found === undefined && marked.length + withFiles.length > 0) throw new Error(withoutFacts(dataDir, withFiles))
-  if (found === undefined || found.stores === 0) {
-    const stores = asked ?? 0
-    const facts = { ...(found ?? { id: nanoid(12), clockOffsetMs: 0, clusterMs: 0 }), stores, isNew: true } as const
-    return { facts, founders: foundersOf(stores), knownMembers: [] }
+  if (existing === undefined && marked.length + withFiles.length > 0) throw new Error(missingMetadataMessage(dataDir, withFiles))
+  if (existing === undefined || existing.stores === 0) {
+    const stores = requestedSize ?? 0
+    const facts = { ...(existing ?? { id: nanoid(12), clockOffsetMs: 0, clusterMs: 0 }), stores, isNew: true } as const
+    return { facts, founders: initialMembersOf(stores), knownMembers: [] }
   }
-  if (asked === 0) return { facts: found, founders: [], knownMembers: [] }
-  const founders = foundersOf(found.stores ?? asked ?? foundersGuessed(dataDir))
-  if (found.stores !== undefined)
-    return { facts: found, founders, knownMembers: [...new Set([...(found.isNew === true ? [] : founders), ...marked])] }
+  if (requestedSize === 0) return { facts: existing, founders: [], knownMembers: [] }
+  const founders = initialMembersOf(existing.stores ?? requestedSize ?? guessInitialSize(dataDir))
+  if (existing.stores !== undefined)
+    return { facts: existing, founders, knownMembers: [...new Set([...(existing.isNew === true ? [] : founders), ...marked])] }
   // Earlier releases wrote neither marker files nor the number of initial members. We record that number once the files
   // on disk confirm it.
   const knownMembers = [...new Set([...founders, ...marked, ...withFiles])]
   const isCertain = withFiles.length === founders.length && knownMembers.length === founders.length
-  return { facts: isCertain ? { ...found, stores: founders.length } : found, founders, knownMembers }
+  return { facts: isCertain ? { ...existing, stores: founders.length } : existing, founders, knownMembers }
 }
 
 /**
  * Infers the number of initial members from their folders and from their threads' log files, which outlive the folders.
  * If members were added later, this errs towards a larger quorum.
  */
-function foundersGuessed(dataDir: string): number {
+function guessInitialSize(dataDir: string): number {
   const traces = (machine: string): string[] => [
     path.join(dataDir, 'disks', machine, 'store'),
     path.join(dataDir, 'logs', machine, 'store.log')
@@ -66,15 +66,15 @@ function foundersGuessed(dataDir: string): number {
 
 /** Returns advice for the user when the store's members cannot form a quorum. */
 export function storeAdvice(dataDir: string, { facts }: StoredCluster): string {
-  const founded = facts.stores === undefined ? 'If this cluster was made with another --stores, give that. Otherwise put' : 'Put'
+  const prefix = facts.stores === undefined ? 'If this cluster was made with another --stores, give that. Otherwise put' : 'Put'
   return (
-    `${founded} the files under ${path.join(dataDir, 'disks')} back, or start from a backup (\`kabuki store restore\`). ` +
+    `${prefix} the files under ${path.join(dataDir, 'disks')} back, or start from a backup (\`kabuki store restore\`). ` +
     `\`${kabukiCommand('store save FILE --accept-loss', dataDir)}\` makes a backup of what is left. To start an empty cluster, delete ${dataDir}`
   )
 }
 
 /** Returns startup messages that explain why the cluster's nodes differ from the `--nodes` count. */
-export function nodeChangeLines({ nodes }: ClusterShape, { added, removed } = noNodeChanges): string[] {
+export function nodeChangeLines({ nodes }: ClusterConfig, { added, removed } = noNodeChanges): string[] {
   const more = added.map(({ name }) => name).filter(name => workerIndex(name) >= nodes)
   const fewer = removed.filter(name => workerIndex(name) < nodes)
   return [
@@ -97,20 +97,20 @@ function namesIn(folder: string): string[] {
   }
 }
 
-function withoutFacts(dataDir: string, members: readonly string[]): string {
+function missingMetadataMessage(dataDir: string, members: readonly string[]): string {
   const files = members.flatMap(member => filesOf(dataDir, member).map(name => path.join(dataDir, 'disks', member, name)))
-  const id = files.map(file => clusterIdOf(headOf(file))).find(one => one !== undefined)
-  const mend =
+  const id = files.map(file => clusterIdOf(readSegmentHeader(file))).find(candidate => candidate !== undefined)
+  const repairHint =
     id === undefined
       ? ''
       : `, or write {"id":"${id}"} into it, which sets the cluster's clock to this machine's (add "kubernetesVersion" unless it was 1.34)`
   return (
     `${path.join(dataDir, 'cluster.json')} is missing or damaged, but the directory has held a store${id === undefined ? '' : ` of cluster ${id}`}. ` +
-    `Put the file back${mend}. To start an empty cluster, or to repeat a restore that did not finish, delete ${dataDir}`
+    `Put the file back${repairHint}. To start an empty cluster, or to repeat a restore that did not finish, delete ${dataDir}`
   )
 }
 
-function headOf(file: string): Uint8Array {
+function readSegmentHeader(file: string): Uint8Array {
   const head = new Uint8Array(segmentHeaderBytes)
   const descriptor = fs.openSync(file, 'r')
   try {
@@ -124,7 +124,7 @@ function headOf(file: string): Uint8Array {
  * The volumes of real containers use real file ownership, while those of stand-ins keep it in an index, so the two are
  * incompatible. This throws if the runtime changes between the two while the directory has any volume.
  */
-export function withRuntime(stored: StoredCluster, { runtime }: ClusterShape, dataDir: string): StoredCluster {
+export function withRuntime(stored: StoredCluster, { runtime }: ClusterConfig, dataDir: string): StoredCluster {
   const isReal = runtime === 'runc'
   if (runtime === 'simulated' || isReal === (stored.facts.hasRealVolumes === true)) return stored
   const namesIn = (...parts: string[]): readonly string[] => {
@@ -133,6 +133,6 @@ export function withRuntime(stored: StoredCluster, { runtime }: ClusterShape, da
   }
   if (!namesIn().some(machine => namesIn(machine, 'volumes').length > 0))
     return { ...stored, facts: { ...stored.facts, hasRealVolumes: isReal || undefined } }
-  const [whose, how] = isReal ? ['stand-ins', 'without'] : ['real containers', 'with']
-  throw new Error(`${dataDir} holds volumes of ${whose}: start it ${how} --runtime runc, or choose another --data-dir`)
+  const [owners, preposition] = isReal ? ['stand-ins', 'without'] : ['real containers', 'with']
+  throw new Error(`${dataDir} holds volumes of ${owners}: start it ${preposition} --runtime runc, or choose another --data-dir`)
 }

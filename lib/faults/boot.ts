@@ -1,7 +1,7 @@
 // Distinguishes a restart of a node from a restart of only its kubelet. Simulated containers survive a kubelet restart,
 // but not a node restart.
 
-import type { Act } from './host.js'
+import type { HostAction } from './host.js'
 
 interface Machine {
   readonly name: string
@@ -9,8 +9,11 @@ interface Machine {
 }
 
 /** Returns the body of the supervisor's `setBoot` message, if the action takes a whole node down. */
-export function bootAfter(act: Act, machines: readonly Machine[]): { address: string; boot: 'restarted' | 'replaced' } | undefined {
-  const target = act.act === 'kill' ? act.target : act.act === 'terminate' ? act.machine : undefined
+export function bootRequestFor(
+  action: HostAction,
+  machines: readonly Machine[]
+): { address: string; boot: 'restarted' | 'replaced' } | undefined {
+  const target = action.act === 'kill' ? action.target : action.act === 'terminate' ? action.machine : undefined
   const kubelet = machines.find(({ name }) => name === target)?.children.find(({ actor }) => actor === 'kubelet')
-  return kubelet && { address: kubelet.address, boot: act.act === 'kill' ? 'restarted' : 'replaced' }
+  return kubelet && { address: kubelet.address, boot: action.act === 'kill' ? 'restarted' : 'replaced' }
 }

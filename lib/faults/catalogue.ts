@@ -60,7 +60,7 @@ const kinds = [
 
 type Kind = (typeof kinds)[number]
 type OptionsIn<K> = K extends FaultKind<string, infer Options> ? Options : never
-type AllOf<Union> = (Union extends unknown ? (one: Union) => void : never) extends (all: infer All) => void ? All : never
+type UnionToIntersection<Union> = (Union extends unknown ? (member: Union) => void : never) extends (all: infer All) => void ? All : never
 
 export type FaultName = Kind['name']
 
@@ -68,10 +68,10 @@ export type FaultName = Kind['name']
 export type OptionsOf<Name extends FaultName> = Partial<OptionsIn<Extract<Kind, { readonly name: Name }>>>
 
 /** A fault as plain JSON. Only the options of its `action` are allowed. */
-export type Fault = Omit<FaultBase, 'action'> & { readonly action: FaultName } & Partial<AllOf<OptionsIn<Kind>>>
+export type Fault = Omit<FaultBase, 'action'> & { readonly action: FaultName } & Partial<UnionToIntersection<OptionsIn<Kind>>>
 
 export const catalogue = kinds as readonly FaultKind<FaultName>[]
 
-export const kindNamed = (name: unknown): FaultKind<FaultName> | undefined => catalogue.find(kind => kind.name === name)
+export const findFaultKind = (name: unknown): FaultKind<FaultName> | undefined => catalogue.find(kind => kind.name === name)
 
-export const kindOf = ({ action }: Pick<Fault, 'action'>): FaultKind<FaultName> => kindNamed(action) as FaultKind<FaultName>
+export const faultKindOf = ({ action }: Pick<Fault, 'action'>): FaultKind<FaultName> => findFaultKind(action) as FaultKind<FaultName>

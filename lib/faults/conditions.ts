@@ -5,10 +5,10 @@
 import type { ApiRule } from '../kubernetes/apiserver/index.js'
 import type { PodFault, ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
 import type { ClockCondition, DiskCondition, LinkCondition, TrafficRule } from '../runtime/actor/index.js'
-import type { PartConditions } from './part-conditions.js'
+import type { ComponentConditions } from './part-conditions.js'
 
-export interface Conditions {
-  readonly parts: PartConditions
+export interface FaultConditions {
+  readonly parts: ComponentConditions
   readonly unpowered: string[]
   /** The nodes whose instances are terminated. */
   readonly gone: string[]
@@ -33,7 +33,7 @@ export interface Conditions {
   readonly api: ApiRule[]
 }
 
-export const noConditions = (): Conditions => ({
+export const emptyConditions = (): FaultConditions => ({
   parts: {},
   unpowered: [],
   gone: [],
@@ -48,6 +48,6 @@ export const noConditions = (): Conditions => ({
 })
 
 /** Returns the probability that at least one of two independent events occurs. */
-export const eitherShare = (one: number | undefined, other: number): number => (one ?? 0) + other * (1 - (one ?? 0))
+export const combineProbabilities = (a: number | undefined, b: number): number => (a ?? 0) + b * (1 - (a ?? 0))
 
-export const clamped = (value: number, min: number, max: number): number => Math.min(max, Math.max(min, value))
+export const clamp = (value: number, min: number, max: number): number => Math.min(max, Math.max(min, value))

@@ -1,16 +1,16 @@
 // FaultSet holds the active faults and computes their conditions. Faults stack: starting or ending one never changes another.
 
-import { type Fault, kindOf } from './catalogue.js'
-import { type Conditions, noConditions } from './conditions.js'
-import { isEmpty, unitsOf } from './hit.js'
-import type { Aimed, Hit } from './kind.js'
+import { type Fault, faultKindOf } from './catalogue.js'
+import { emptyConditions, type FaultConditions } from './conditions.js'
+import { hasNoTargets, healableUnitsOf } from './hit.js'
+import type { AffectedTargets, ResolvedFault } from './kind.js'
 
-export interface InForce extends Aimed {
+export interface ActiveFault extends ResolvedFault {
   readonly fault: Fault
   /** The affected targets. This shrinks when some of them are healed or resumed. */
-  hit: Hit
+  hit: AffectedTargets
   /** True if the fault keeps components down or paused. `resume` ends such a fault, and a plain `heal` does not. */
-  readonly holds: boolean
+  readonly holdsComponents: boolean
   /** More warnings are added if traffic that bypasses the fault is discovered later. */
   warnings?: readonly string[]
   readonly sinceMs: number
@@ -18,55 +18,57 @@ export interface InForce extends Aimed {
 }
 
 export class FaultSet {
-  readonly #faults = new Map<string, InForce>()
+  readonly #faults = new Map<string, ActiveFault>()
 
   /** All active faults, oldest first. */
-  get all(): readonly InForce[] {
+  get all(): readonly ActiveFault[] {
     return [...this.#faults.values()]
   }
 
-  get conditions(): Conditions {
-    const conditions = noConditions()
-    for (const one of this.#faults.values()) kindOf(one.fault).impose?.(conditions, one)
+  get conditions(): FaultConditions {
+    const conditions = emptyConditions()
+    for (const active of this.#faults.values()) faultKindOf(active.fault).addConditions?.(conditions, active)
     return conditions
   }
 
-  get(id: string): InForce | undefined {
+  get(id: string): ActiveFault | undefined {
     return this.#faults.get(id)
   }
 
-  has(one: InForce): boolean {
-    return this.#faults.get(one.id) === one
+  has(active: ActiveFault): boolean {
+    return this.#faults.get(active.id) === active
   }
 
-  add(one: InForce): void {
-    this.#faults.set(one.id, one)
+  add(active: ActiveFault): void {
+    this.#faults.set(active.id, active)
   }
 
-  delete(one: InForce): boolean {
-    return this.has(one) && this.#faults.delete(one.id)
+  delete(active: ActiveFault): boolean {
+    return this.has(active) && this.#faults.delete(active.id)
   }
 
   /**
    * Returns the other faults that overlap with this one. They keep one of the same actors down or paused, or are of the
    * same kind and share a link, machine or pod selection.
    */
-  beneath(later: InForce): InForce[] {
-    const placesOf = ({ hit, holds, fault }: InForce): string[] =>
-      holds && hit.selections.length === 0 ? hit.held.map(({ address }) => address) : unitsOf(hit).map(unit => `${fault.action} ${unit}`)
-    const places = new Set(placesOf(later))
-    return this.all.filter(one => one !== later && placesOf(one).some(place => places.has(place)))
+  overlapping(newer: ActiveFault): ActiveFault[] {
+    const keysOf = ({ hit, holdsComponents, fault }: ActiveFault): string[] =>
+      holdsComponents && hit.selections.length === 0
+        ? hit.held.map(({ address }) => address)
+        : healableUnitsOf(hit).map(unit => `${fault.action} ${unit}`)
+    const keys = new Set(keysOf(newer))
+    return this.all.filter(active => active !== newer && keysOf(active).some(key => keys.has(key)))
   }
 
   /**
-   * Reduces each fault's targets to the result of `restOf`. Faults that would have no targets left are returned
+   * Reduces each fault's targets to the result of `remainingOf`. Faults that would have no targets left are returned
    * unchanged, and the caller must end them.
    */
-  narrow(restOf: (one: InForce) => Hit): InForce[] {
-    return this.all.filter(one => {
-      const rest = restOf(one)
-      if (rest !== one.hit && isEmpty(rest)) return true
-      one.hit = rest
+  narrow(remainingOf: (active: ActiveFault) => AffectedTargets): ActiveFault[] {
+    return this.all.filter(active => {
+      const remaining = remainingOf(active)
+      if (remaining !== active.hit && hasNoTargets(remaining)) return true
+      active.hit = remaining
       return false
     })
   }

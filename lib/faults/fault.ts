@@ -28,7 +28,7 @@ export class FaultError extends Error {
 }
 
 /** There is no leader right now. The same fault may be accepted after the election. */
-export class NobodyLeads extends FaultError {}
+export class NoLeaderError extends FaultError {}
 
 /** How long a fault that targets a leader waits for an election. */
 export const electionMsMax = 5_000

@@ -1,20 +1,20 @@
 // Formats a fault as a command line or as a sentence.
 
-import { type Fault, kindOf } from './catalogue.js'
-import { optionsOf } from './form.js'
+import { type Fault, faultKindOf } from './catalogue.js'
+import { faultOptionsOf } from './form.js'
 import { formatOption } from './options.js'
 
-const word = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
+const quoteArg = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
 
 /** Formats a fault as the arguments of `kabuki chaos`, such as `cut worker-1 --one-way --for 10s`. */
 export function formatFault(fault: Fault): string {
-  const flags = Object.entries(optionsOf(kindOf(fault))).flatMap(([field, option]) => {
+  const flags = Object.entries(faultOptionsOf(faultKindOf(fault))).flatMap(([field, option]) => {
     const value = (fault as Readonly<Record<string, unknown>>)[field]
     if (value === undefined || value === false) return []
     return option.type === 'flag' ? [`--${option.flag}`] : [`--${option.flag}`, formatOption(option, value)]
   })
-  return [fault.action, ...fault.targets, ...flags].map(word).join(' ')
+  return [fault.action, ...fault.targets, ...flags].map(quoteArg).join(' ')
 }
 
 /** Describes the fault to the user who injected it: `You kill worker-1`. */
-export const sentenceOf = (fault: Fault): string => kindOf(fault).sentence(fault)
+export const describeFault = (fault: Fault): string => faultKindOf(fault).sentence(fault)

@@ -2,24 +2,28 @@
 // unchanged if nothing is removed.
 
 import { machineOf } from '../runtime/actor/index.js'
-import type { Hit, NamedPart } from './kind.js'
-import { isWithin, type Placed } from './part-conditions.js'
-import { keyOf } from './targets/pods.js'
+import type { AffectedTargets, ComponentTarget } from './kind.js'
+import { isCoveredBy, type PlacedComponent } from './part-conditions.js'
+import { podKeyOf } from './targets/pods.js'
 
 /** Returns the units that `heal` can remove individually: one-way links, machines and the keys of pod selections. */
-export const unitsOf = ({ ways, machines, selections }: Hit): string[] => [...ways, ...machines, ...selections.map(keyOf)]
+export const healableUnitsOf = ({ ways, machines, selections }: AffectedTargets): string[] => [
+  ...ways,
+  ...machines,
+  ...selections.map(podKeyOf)
+]
 
-export const isEmpty = (hit: Hit): boolean => unitsOf(hit).length === 0 && hit.held.length === 0
+export const hasNoTargets = (hit: AffectedTargets): boolean => healableUnitsOf(hit).length === 0 && hit.held.length === 0
 
-export function withoutUnits(hit: Hit, units: ReadonlySet<string>): Hit {
-  const stays = (unit: string): boolean => !units.has(unit)
-  if (unitsOf(hit).every(stays)) return hit
+export function withoutUnits(hit: AffectedTargets, units: ReadonlySet<string>): AffectedTargets {
+  const remains = (unit: string): boolean => !units.has(unit)
+  if (healableUnitsOf(hit).every(remains)) return hit
   return {
     ...hit,
-    ways: hit.ways.filter(stays),
-    machines: hit.machines.filter(stays),
-    selections: hit.selections.filter(selection => stays(keyOf(selection))),
-    pods: hit.pods.filter(pod => stays(keyOf(pod)))
+    ways: hit.ways.filter(remains),
+    machines: hit.machines.filter(remains),
+    selections: hit.selections.filter(selection => remains(podKeyOf(selection))),
+    pods: hit.pods.filter(pod => remains(podKeyOf(pod)))
   }
 }
 
@@ -27,16 +31,20 @@ export function withoutUnits(hit: Hit, units: ReadonlySet<string>): Hit {
  * Removes the held actors that belong to the named machines, threads or actors. If only some actors of a target are
  * released, it is replaced by its remaining actors.
  */
-export function withoutParts(hit: Hit, names: ReadonlySet<string>, mayGo = (_actor: Placed): boolean => true): Hit {
-  const isFreed = (actor: Placed): boolean => isWithin(actor, names) && mayGo(actor)
-  const freed = hit.held.filter(isFreed)
-  const held = hit.held.filter(actor => !isFreed(actor))
-  const touched = new Set(freed.flatMap(({ address, thread }) => [address, thread, machineOf(address)]))
+export function withoutComponents(
+  hit: AffectedTargets,
+  names: ReadonlySet<string>,
+  canRelease = (_actor: PlacedComponent): boolean => true
+): AffectedTargets {
+  const isReleased = (actor: PlacedComponent): boolean => isCoveredBy(actor, names) && canRelease(actor)
+  const released = hit.held.filter(isReleased)
+  const held = hit.held.filter(actor => !isReleased(actor))
+  const touched = new Set(released.flatMap(({ address, thread }) => [address, thread, machineOf(address)]))
   const stillHeld = new Set(held.map(({ address }) => machineOf(address)))
   const isNamed = (machine: string): boolean => names.has(machine) || touched.has(machine)
   const machines = hit.machines.filter(machine => stillHeld.has(machine) || !isNamed(machine))
-  if (freed.length === 0 && machines.length === hit.machines.length) return hit
+  if (released.length === 0 && machines.length === hit.machines.length) return hit
   const split = new Set(hit.parts.map(({ name }) => name).filter(name => touched.has(name)))
-  const rest = held.filter(actor => isWithin(actor, split)).map(({ address }): NamedPart => ({ kind: 'actor', name: address }))
+  const rest = held.filter(actor => isCoveredBy(actor, split)).map(({ address }): ComponentTarget => ({ kind: 'actor', name: address }))
   return { ...hit, held, machines, parts: [...hit.parts.filter(({ name }) => !split.has(name)), ...rest] }
 }

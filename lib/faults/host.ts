@@ -1,12 +1,12 @@
 // The interface that a cluster, on threads or in the simulator, implements for the injector.
 
-import type { Conditions } from './conditions.js'
+import type { FaultConditions } from './conditions.js'
 import type { FaultBase } from './fault.js'
-import type { Answer, Steps } from './steps.js'
-import type { Topology, Wanted } from './targets/topology.js'
+import type { FaultSteps, HostResult } from './steps.js'
+import type { FaultTopology, TopologyQuery } from './targets/topology.js'
 
 /** A one-time action at the start of a fault. Lasting effects are conditions instead. */
-export type Act =
+export type HostAction =
   /** Kills the target immediately. `stayDown` and `forMs` specify how long the conditions keep it down. */
   | {
       readonly act: 'kill'
@@ -15,7 +15,7 @@ export type Act =
       readonly stayDown: boolean
       readonly forMs?: number | undefined
     }
-  | PodAct
+  | PodAction
   /** Corrupts the data that a store member has saved. */
   | { readonly act: 'corrupt'; readonly member: string }
   /** Releases the requests that this API rule holds, or that all rules hold. */
@@ -29,37 +29,37 @@ export type Act =
   | { readonly act: 'terminate'; readonly machine: string; readonly forMs?: number | undefined }
 
 /** `killPod` makes the node's kubelet send SIGKILL to the containers. `pausePod` waits until the kubelet has paused them. */
-export interface PodAct {
+export interface PodAction {
   readonly act: 'killPod' | 'pausePod'
   readonly node: string
   readonly pod: { readonly namespace: string; readonly name: string; readonly container?: string }
 }
 
 /** Returns whether an action needs a running target to have its full effect. */
-export const needsRunning = (act: Act): act is Extract<Act, { readonly act: 'kill' | 'pause' }> =>
-  act.act === 'pause' || (act.act === 'kill' && !act.stayDown && act.forMs === undefined)
+export const needsRunningTarget = (action: HostAction): action is Extract<HostAction, { readonly act: 'kill' | 'pause' }> =>
+  action.act === 'pause' || (action.act === 'kill' && !action.stayDown && action.forMs === undefined)
 
 export interface FaultHost {
   /** Returns the current time on the real clock. */
   nowMs(): number
   /** Runs the steps after a delay. Returns a function that cancels them. */
-  after(delayMs: number, steps: () => Steps<unknown>): () => void
-  topology(wanted: Wanted): Answer<Topology>
+  after(delayMs: number, steps: () => FaultSteps<unknown>): () => void
+  topology(query: TopologyQuery): HostResult<FaultTopology>
   /** Returns warnings about limits of the fault that the topology does not reveal. Called after `topology`. */
-  warnings?(fault: FaultBase): Answer<readonly string[]>
+  warnings?(fault: FaultBase): HostResult<readonly string[]>
   /** Returns the reason to reject an action, if any. All actions of a fault are checked before the first is performed. */
-  refusalOf(act: Act): Answer<string | undefined>
+  rejectionOf(action: HostAction): HostResult<string | undefined>
   /** Ensures that the action's target is running, by starting a lazily started controller or waiting for a restart. */
-  prepare(act: Act): Answer<void>
+  prepare(action: HostAction): HostResult<void>
   /** Applies the conditions. It returns promptly even if components are down, and they receive the conditions when they restart. */
-  impose(conditions: Conditions): Answer<void>
+  applyConditions(conditions: FaultConditions): HostResult<void>
   /** Performs an action after the fault's conditions have been applied. Returns a description of what was done. */
-  perform(act: Act): Answer<string>
-  hits(): Answer<Hits>
+  perform(action: HostAction): HostResult<string>
+  hitCounts(): HostResult<FaultHitCounts>
 }
 
 /**
  * For each fault ID, how often the fault has fired, how many requests it currently holds, and how many watches missed
  * an event because of it.
  */
-export type Hits = Readonly<Record<string, { readonly hits: number; readonly held?: number; readonly missed?: number }>>
+export type FaultHitCounts = Readonly<Record<string, { readonly hits: number; readonly held?: number; readonly missed?: number }>>

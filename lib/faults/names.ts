@@ -4,11 +4,11 @@
 // narrower variants, such as `kill-thread`. Every command accepts all of these names, and maps each to the variants
 // that it supports.
 
-import { type FaultName, kindNamed } from './catalogue.js'
+import { type FaultName, findFaultKind } from './catalogue.js'
 import { FaultError } from './fault.js'
 
 /** A fault from the catalogue, optionally restricted to one kind of target or one flag. */
-interface Meaning {
+interface FaultVariant {
   readonly action: FaultName
   readonly on?: 'actor' | 'thread' | 'machine' | 'pod' | 'group'
   readonly flag?: 'power' | 'one-way'
@@ -19,7 +19,7 @@ interface Meaning {
 export const powerLossName = 'kill --power'
 
 // biome-ignore format: a table
-const forms: readonly (readonly [Meaning, ...names: string[]])[] = [
+const variants: readonly (readonly [FaultVariant, ...names: string[]])[] = [
   [{ action: 'kill', flag: 'power' }, powerLossName, 'power-off', 'powerLoss'],
   [{ action: 'kill', on: 'actor' }, 'hold', 'crashActor'],
   [{ action: 'kill', on: 'thread' }, 'kill-thread', 'crashThread'],
@@ -47,44 +47,45 @@ const forms: readonly (readonly [Meaning, ...names: string[]])[] = [
   [{ action: 'corrupt-disk' }, 'corrupt']
 ]
 
-function meaningOf(name: string): Meaning | undefined {
-  const kind = kindNamed(name)
-  const form = forms.find(([, ...names]) => names.includes(name))?.[0]
-  return form ?? (kind === undefined || kind.mends === true ? undefined : { action: kind.name })
+function variantOf(name: string): FaultVariant | undefined {
+  const kind = findFaultKind(name)
+  const variant = variants.find(([, ...names]) => names.includes(name))?.[0]
+  return variant ?? (kind === undefined || kind.endsFaults === true ? undefined : { action: kind.name })
 }
 
-const covers = (wide: Meaning, narrow: Meaning | undefined): boolean =>
-  narrow !== undefined && (Object.keys(wide) as (keyof Meaning)[]).every(field => wide[field] === narrow[field])
+const covers = (wide: FaultVariant, narrow: FaultVariant | undefined): boolean =>
+  narrow !== undefined && (Object.keys(wide) as (keyof FaultVariant)[]).every(field => wide[field] === narrow[field])
 
 /** Converts a command's fault names to the names shown to users. These are catalogue names wherever one exists. */
-export function catalogueNamesOf(own: readonly string[]): string[] {
-  const names = own.flatMap(name => {
-    const meaning = kindNamed(name) === undefined ? meaningOf(name) : undefined
-    return meaning?.flag === 'power' ? [meaning.action, powerLossName] : [meaning?.action ?? name]
+export function catalogueNamesOf(supported: readonly string[]): string[] {
+  const names = supported.flatMap(name => {
+    const variant = findFaultKind(name) === undefined ? variantOf(name) : undefined
+    return variant?.flag === 'power' ? [variant.action, powerLossName] : [variant?.action ?? name]
   })
   return [...new Set(names)]
 }
 
-export interface Drawer {
+export interface FaultGeneratorInfo {
   /** The names of the variants that the command can generate. These names are never reinterpreted. */
-  readonly own: readonly string[]
+  readonly supported: readonly string[]
   /** Explains why the command cannot generate a fault that exists in the catalogue. */
-  whyNot(name: string): string
+  unsupportedReason(name: string): string
 }
 
 /**
  * Parses a comma-separated list into the names that the command supports. For any other name, it throws a `FaultError`
  * that lists the choices.
  */
-export function readFaultNames(text: string, { own, whyNot }: Drawer): string[] {
-  return text.split(',').flatMap(given => {
-    const name = given.trim().replace(/\s+/g, ' ')
-    if (own.includes(name)) return [name]
-    const meaning = meaningOf(name)
-    const found = meaning === undefined ? [] : own.filter(one => covers(meaning, meaningOf(one)))
+export function readFaultNames(text: string, { supported, unsupportedReason }: FaultGeneratorInfo): string[] {
+  return text.split(',').flatMap(rawName => {
+    const name = rawName.trim().replace(/\s+/g, ' ')
+    if (supported.includes(name)) return [name]
+    const variant = variantOf(name)
+    const found = variant === undefined ? [] : supported.filter(candidate => covers(variant, variantOf(candidate)))
     if (found.length > 0) return found
-    const ends = kindNamed(name) === undefined ? `there is no fault ${JSON.stringify(name)}` : `${name} is not a fault: it ends faults`
-    const choices = catalogueNamesOf(own).map(one => (one.includes(' ') ? `'${one}'` : one))
-    throw new FaultError(`${meaning === undefined ? ends : whyNot(name)}. Use a list of ${choices.join(', ')}`)
+    const notAFaultMessage =
+      findFaultKind(name) === undefined ? `there is no fault ${JSON.stringify(name)}` : `${name} is not a fault: it ends faults`
+    const choices = catalogueNamesOf(supported).map(candidate => (candidate.includes(' ') ? `'${candidate}'` : candidate))
+    throw new FaultError(`${variant === undefined ? notAFaultMessage : unsupportedReason(name)}. Use a list of ${choices.join(', ')}`)
   })
 }

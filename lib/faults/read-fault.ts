@@ -1,12 +1,12 @@
 // Parses and validates a fault from untrusted input. It needs no cluster, so a file can be checked before anything starts.
 
 import { getOwn } from '../runtime/std/index.js'
-import { catalogue, type Fault, kindNamed } from './catalogue.js'
+import { catalogue, type Fault, findFaultKind } from './catalogue.js'
 import { FaultError } from './fault.js'
-import { optionsOf, slotsOf } from './form.js'
+import { faultOptionsOf, targetParametersOf } from './form.js'
 import type { FaultKind } from './kind.js'
 import { camelCase, defaultOf, type FaultOption, readOption } from './options.js'
-import { atTarget } from './targets/aim.js'
+import { withTargetPath } from './targets/aim.js'
 import { parseTarget } from './targets/syntax.js'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -21,12 +21,12 @@ const quotedLengthMax = 64
  */
 export function readFault(value: unknown): Fault {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new FaultError('a fault must be an object with an action')
-  const { action, targets = [], id, ...given } = value as Fields
-  const kind = kindNamed(action)
+  const { action, targets = [], id, ...rawOptions } = value as Fields
+  const kind = findFaultKind(action)
   const names = catalogue.map(({ name }) => name).join(', ')
   if (action === undefined) throw new FaultError(`a fault needs an action: ${names}`)
-  if (kind === undefined) throw new FaultError(`there is no fault ${quoted(action)}: ${names}`, ['action'])
-  const fault = { action, targets: readTargets(kind, targets), ...readOptions(kind, given), ...readId(id) } as Fault
+  if (kind === undefined) throw new FaultError(`there is no fault ${quoteInput(action)}: ${names}`, ['action'])
+  const fault = { action, targets: readTargets(kind, targets), ...readOptions(kind, rawOptions), ...readId(id) } as Fault
   if (!('seed' in kind.options) && fault.seed !== undefined && fault.pick === undefined)
     throw new FaultError('seed has no effect without pick: add pick, or remove seed', ['seed'])
   if (fault.pick !== undefined && fault.targets.length === 0) throw new FaultError('there is no target to pick from', ['pick'])
@@ -34,7 +34,8 @@ export function readFault(value: unknown): Fault {
   return fault
 }
 
-const quoted = (value: unknown): string => (typeof value === 'string' ? JSON.stringify(value.slice(0, quotedLengthMax)) : 'of that kind')
+const quoteInput = (value: unknown): string =>
+  typeof value === 'string' ? JSON.stringify(value.slice(0, quotedLengthMax)) : 'of that kind'
 
 function readId(id: unknown): { readonly id?: string } {
   if (id === undefined) return {}
@@ -43,24 +44,24 @@ function readId(id: unknown): { readonly id?: string } {
 }
 
 function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
-  const { name, takes, mends } = kind
+  const { name, targetType, endsFaults } = kind
   if (!Array.isArray(targets)) throw new FaultError('targets: expected a list of names', ['targets'])
-  const slots = slotsOf(kind)
-  if (targets.length > slots.length) {
-    const most = slots.length === 1 ? 'one target' : 'two targets'
-    throw new FaultError(`${name} takes ${most} at most: to name several, separate them with commas`, ['targets', slots.length])
+  const parameters = targetParametersOf(kind)
+  if (targets.length > parameters.length) {
+    const limit = parameters.length === 1 ? 'one target' : 'two targets'
+    throw new FaultError(`${name} takes ${limit} at most: to name several, separate them with commas`, ['targets', parameters.length])
   }
-  for (const [at, { isRequired, choices, help }] of slots.entries()) {
-    const text: unknown = targets[at]
-    if (at >= targets.length && !isRequired) break
-    const path = at < targets.length ? ['targets', at] : ['targets']
+  for (const [index, { isRequired, choices, help }] of parameters.entries()) {
+    const text: unknown = targets[index]
+    if (index >= targets.length && !isRequired) break
+    const path = index < targets.length ? ['targets', index] : ['targets']
     if (choices?.some(choice => choice === text) === false)
       throw new FaultError(`${name} ${targets[0]} needs one of: ${choices.join(', ')}`, path)
     if (typeof text !== 'string') throw new FaultError(`${name} needs a target: name ${help}`, path)
-    const isPod = atTarget(at, () => parseTarget(text)).of === 'pods'
-    if (isPod && !takes.includes('pod') && takes !== 'link' && !(mends === true && targets.length === 1))
+    const isPod = withTargetPath(index, () => parseTarget(text)).of === 'pods'
+    if (isPod && !targetType.includes('pod') && targetType !== 'link' && !(endsFaults === true && targets.length === 1))
       throw new FaultError(`${name} does not hit pods: name the node of ${text}, which \`kubectl get pods -o wide\` shows`, path)
-    if (!isPod && (takes === 'pod' || takes === 'future pod')) throw new FaultError(`${name} hits only pods: name ${help}`, path)
+    if (!isPod && (targetType === 'pod' || targetType === 'future pod')) throw new FaultError(`${name} hits only pods: name ${help}`, path)
   }
   return [...targets]
 }
@@ -69,24 +70,24 @@ function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
  * A flag that belongs to another kind of fault is tolerated if it is false, because callers pass the same flags to
  * different faults.
  */
-const isFlagOfAny = (field: string): boolean => catalogue.some(kind => getOwn(optionsOf(kind), field)?.type === 'flag')
+const isFlagOfAny = (field: string): boolean => catalogue.some(kind => getOwn(faultOptionsOf(kind), field)?.type === 'flag')
 
-function readOptions(kind: FaultKind, given: Fields): Fields {
-  const options = Object.entries(optionsOf(kind))
-  const read = new Map<string, unknown>()
-  for (const [key, value] of Object.entries(given)) {
+function readOptions(kind: FaultKind, rawOptions: Fields): Fields {
+  const options = Object.entries(faultOptionsOf(kind))
+  const parsed = new Map<string, unknown>()
+  for (const [key, value] of Object.entries(rawOptions)) {
     const [field, option] = options.find(([field, { flag }]) => key === field || key === camelCase(flag)) ?? []
     if (value === undefined || (value === false && option === undefined && isFlagOfAny(key))) continue
     if (field === undefined || option === undefined) {
-      const known = options.map(([field, { flag }]) => (key.endsWith('Ms') ? field : camelCase(flag)))
-      const has = known.length === 0 ? '' : `: it has ${known.join(', ')}`
-      throw new FaultError(`${kind.name} has no option ${key.slice(0, quotedLengthMax)}${has}`, [key])
+      const optionNames = options.map(([field, { flag }]) => (key.endsWith('Ms') ? field : camelCase(flag)))
+      const hint = optionNames.length === 0 ? '' : `: it has ${optionNames.join(', ')}`
+      throw new FaultError(`${kind.name} has no option ${key.slice(0, quotedLengthMax)}${hint}`, [key])
     }
-    if (read.has(field)) throw new FaultError(`${camelCase(option.flag)} and ${field} are the same option: remove one`, [key])
-    read.set(field, readField(key, key === field, option, value))
+    if (parsed.has(field)) throw new FaultError(`${camelCase(option.flag)} and ${field} are the same option: remove one`, [key])
+    parsed.set(field, readField(key, key === field, option, value))
   }
   const fields = options.map(([field, option]) => {
-    const value = read.get(field) ?? defaultOf(option)
+    const value = parsed.get(field) ?? defaultOf(option)
     if (value === undefined && option.isRequired === true)
       throw new FaultError(`${kind.name} needs ${camelCase(option.flag)}: ${option.help}`)
     return [field, value] as const

@@ -1,10 +1,10 @@
 // The record in which a fault is listed and reported, both while it is active and after it has ended.
 
-import { type Fault, kindOf } from './catalogue.js'
-import type { InForce } from './fault-set.js'
-import { formatFault, sentenceOf } from './format-fault.js'
-import type { Hits } from './host.js'
-import { namesHit, namesOf } from './words.js'
+import { type Fault, faultKindOf } from './catalogue.js'
+import type { ActiveFault } from './fault-set.js'
+import { describeFault, formatFault } from './format-fault.js'
+import type { FaultHitCounts } from './host.js'
+import { affectedNames, formatNames } from './words.js'
 
 export interface FaultRecord {
   readonly id: string
@@ -36,21 +36,21 @@ export interface FaultList {
   readonly ended: readonly FaultRecord[]
 }
 
-export function recordOf({ id, fault, hit, warnings = [], sinceMs, untilMs }: InForce, hits?: Hits): FaultRecord {
-  const names = [namesHit(hit), hit.sides[1]]
-  const said = fault.targets.map((text, at) => namesOf(names[at] ?? []) || text)
+export function faultRecordOf({ id, fault, hit, warnings = [], sinceMs, untilMs }: ActiveFault, hits?: FaultHitCounts): FaultRecord {
+  const names = [affectedNames(hit), hit.sides[1]]
+  const displayTargets = fault.targets.map((text, at) => formatNames(names[at] ?? []) || text)
   return {
     id,
     fault,
     targets: names.flat(),
     text: formatFault(fault),
-    sentence: sentenceOf({ ...fault, targets: said }),
+    sentence: describeFault({ ...fault, targets: displayTargets }),
     ...(warnings.length > 0 && { warnings }),
     sinceMs,
     ...(untilMs !== undefined && { untilMs }),
-    ...(hits !== undefined && kindOf(fault).counts === true && { hits: 0, ...hits[id] })
+    ...(hits !== undefined && faultKindOf(fault).countsHits === true && { hits: 0, ...hits[id] })
   }
 }
 
 /** Returns text such as `never fired` or `fired 3 times`. */
-export const hitsInWords = (hits: number): string => (hits === 0 ? 'never fired' : `fired ${hits === 1 ? 'once' : `${hits} times`}`)
+export const formatHitCount = (hits: number): string => (hits === 0 ? 'never fired' : `fired ${hits === 1 ? 'once' : `${hits} times`}`)

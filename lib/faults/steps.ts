@@ -1,19 +1,19 @@
 // The injector is written as generators, so that it can wait for either host. On threads, results arrive as promises.
 // In the simulator, they arrive through callbacks in virtual time.
 
-export type Answer<T> = T | PromiseLike<T> | Later<T>
+export type HostResult<T> = T | PromiseLike<T> | DeferredResult<T>
 
-export interface Later<T> {
-  later(answer: (value: T) => void): void
+export interface DeferredResult<T> {
+  later(callback: (value: T) => void): void
 }
 
 /** A generator that yields a list of pending results, and is resumed with their values once all are available. */
-export type Steps<T> = Generator<readonly unknown[], T, readonly unknown[]>
+export type FaultSteps<T> = Generator<readonly unknown[], T, readonly unknown[]>
 
-export function* answersOf<T>(answers: readonly Answer<T>[]): Steps<readonly T[]> {
-  return (yield answers) as readonly T[]
+export function* awaitAll<T>(results: readonly HostResult<T>[]): FaultSteps<readonly T[]> {
+  return (yield results) as readonly T[]
 }
 
-export function* answerOf<T>(answer: Answer<T>): Steps<T> {
-  return (yield [answer])[0] as T
+export function* awaitResult<T>(result: HostResult<T>): FaultSteps<T> {
+  return (yield [result])[0] as T
 }

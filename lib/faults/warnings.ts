@@ -2,14 +2,18 @@
 // and this file adds those that follow from the target alone. They are computed when the fault starts, and are included
 // in every report of it.
 
-import type { Aimed, FaultKind, Hit } from './kind.js'
-import { isMeant, keyOf } from './targets/pods.js'
+import type { AffectedTargets, FaultKind, ResolvedFault } from './kind.js'
+import { matchesPodTerm, podKeyOf } from './targets/pods.js'
 import { parseTarget } from './targets/syntax.js'
-import type { PodInfo, RuntimeName, Topology } from './targets/topology.js'
-import { namesOf } from './words.js'
+import type { FaultTopology, PodInfo, RuntimeName } from './targets/topology.js'
+import { formatNames } from './words.js'
 
-export function warningsOf(kind: FaultKind, aimed: Aimed, topology: Topology): string[] {
-  return [...(kind.warnings?.(aimed, topology) ?? []), ...foreignPodWarnings(aimed, topology), ...foreignNodeWarnings(aimed, topology)]
+export function warningsOf(kind: FaultKind, resolved: ResolvedFault, topology: FaultTopology): string[] {
+  return [
+    ...(kind.warnings?.(resolved, topology) ?? []),
+    ...externalPodWarnings(resolved, topology),
+    ...externalNodeWarnings(resolved, topology)
+  ]
 }
 
 export const warningLine = (warning: string): string => `warning: ${warning}`
@@ -27,40 +31,42 @@ const runtimeNouns: Readonly<Record<RuntimeName, string>> = {
 }
 
 /** Describes the containers of the given runtimes, such as `real containers and JS modules`. */
-export const containersOf = (runtimes: readonly RuntimeName[], nouns: Partial<typeof runtimeNouns> = {}): string =>
+export const describeRuntimes = (runtimes: readonly RuntimeName[], nouns: Partial<typeof runtimeNouns> = {}): string =>
   runtimes
     .map(runtime => nouns[runtime] ?? runtimeNouns[runtime])
     .join(', ')
     .replace(/, ([^,]+)$/, ' and $1')
 
 /**
- * Returns a warning if the fault targets a node or a pod and the cluster uses any of the `missed` runtimes. It does not
- * depend on which pods are running, because more may start later and a fault must also work while the API is down.
+ * Returns a warning if the fault targets a node or a pod and the cluster uses any of the `unaffected` runtimes. It does
+ * not depend on which pods are running, because more may start later and a fault must also work while the API is down.
  */
 export function runtimeWarnings(
-  hit: Hit,
-  { machines, runtimes = [] }: Topology,
-  missed: readonly RuntimeName[],
+  hit: AffectedTargets,
+  { machines, runtimes = [] }: FaultTopology,
+  unaffected: readonly RuntimeName[],
   describe: (containers: string) => string
 ): string[] {
   const names = new Set([...hit.machines, ...hit.sides.flat(), ...hit.parts.map(({ name }) => name)])
-  const hitsPods = hit.selections.length + hit.pods.length > 0 || machines.some(({ name, isNode }) => isNode && names.has(name))
-  const present = missed.filter(runtime => runtimes.includes(runtime))
-  return hitsPods && present.length > 0 ? [describe(containersOf(present))] : []
+  const affectsPods = hit.selections.length + hit.pods.length > 0 || machines.some(({ name, isNode }) => isNode && names.has(name))
+  const present = unaffected.filter(runtime => runtimes.includes(runtime))
+  return affectsPods && present.length > 0 ? [describe(describeRuntimes(present))] : []
 }
 
-export const podWarnings = (missed: readonly PodInfo[], reason: string): string[] =>
-  missed.length === 0 ? [] : [`the fault misses pods that ${reason}: ${namesOf(missed.map(keyOf))}`]
+export const podWarnings = (unaffected: readonly PodInfo[], reason: string): string[] =>
+  unaffected.length === 0 ? [] : [`the fault misses pods that ${reason}: ${formatNames(unaffected.map(podKeyOf))}`]
 
-function foreignPodWarnings({ fault }: Aimed, { pods }: Topology): string[] {
-  const foreign = pods.filter(({ isForeign }) => isForeign === true)
-  if (foreign.length === 0 || fault.pick !== undefined) return []
+function externalPodWarnings({ fault }: ResolvedFault, { pods }: FaultTopology): string[] {
+  const externalPods = pods.filter(({ isForeign }) => isForeign === true)
+  if (externalPods.length === 0 || fault.pick !== undefined) return []
   const terms = fault.targets.map(parseTarget).flatMap(target => (target.of === 'pods' ? target.pods : []))
-  const matched = foreign.filter(pod => terms.some(term => isMeant(term, pod)))
+  const matched = externalPods.filter(pod => terms.some(term => matchesPodTerm(term, pod)))
   return podWarnings(matched, 'run outside this process')
 }
 
-function foreignNodeWarnings({ hit }: Aimed, { foreign = [] }: Topology): string[] {
+function externalNodeWarnings({ hit }: ResolvedFault, { foreign = [] }: FaultTopology): string[] {
   const names = hit.sides.flat().filter(name => foreign.some(node => node.name === name))
-  return names.length === 0 ? [] : [`only the link to the API is cut: the pods of ${namesOf(names)} go on, and other machines reach them`]
+  return names.length === 0
+    ? []
+    : [`only the link to the API is cut: the pods of ${formatNames(names)} go on, and other machines reach them`]
 }

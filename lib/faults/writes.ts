@@ -2,8 +2,8 @@
 
 import type { ApiRule } from '../kubernetes/apiserver/index.js'
 import { machineOf } from '../runtime/actor/index.js'
-import { kindOf } from './catalogue.js'
-import type { Placed } from './part-conditions.js'
+import { faultKindOf } from './catalogue.js'
+import type { PlacedComponent } from './part-conditions.js'
 import type { FaultRecord } from './record.js'
 
 const administrator = { user: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
@@ -15,13 +15,13 @@ const writeActors = ['apiserver', 'store', 'etcd-storage']
  * match only some writes are ignored.
  */
 export function writeDelayMs(rules: readonly ApiRule[]): number {
-  return rules.filter(hitsEveryWrite).reduce((sum, { effect }) => {
+  return rules.filter(matchesEveryWrite).reduce((sum, { effect }) => {
     if (effect.is === 'watch' || effect.is === 'stale') return sum
     return sum + ((effect.is === 'wait' ? effect.delayMs : undefined) ?? Number.POSITIVE_INFINITY)
   }, 0)
 }
 
-const hitsEveryWrite = ({ from, user, group, verbs, resource, namespace, name, nth, times, share = 1 }: ApiRule): boolean =>
+const matchesEveryWrite = ({ from, user, group, verbs, resource, namespace, name, nth, times, share = 1 }: ApiRule): boolean =>
   [from, namespace, name, nth, times].every(limit => limit === undefined) &&
   share === 1 &&
   (user === undefined || user === administrator.user) &&
@@ -30,17 +30,17 @@ const hitsEveryWrite = ({ from, user, group, verbs, resource, namespace, name, n
   (resource === undefined || resource.split(',').every(text => text.startsWith('-')))
 
 /** Returns whether a fault, or the healing of one, affects a component through which every write passes. */
-export function concernsWrites(
+export function affectsWritePath(
   { id, fault, targets }: Pick<FaultRecord, 'id' | 'fault' | 'targets'>,
-  parts: readonly (Placed & { readonly actor: string })[],
+  components: readonly (PlacedComponent & { readonly actor: string })[],
   rules: readonly ApiRule[]
 ): boolean {
   if (fault.action === 'api') return writeDelayMs(rules.filter(rule => rule.id === id)) > 0
   if (targets.length === 0) return true
-  const passed = parts
+  const writePath = components
     .filter(({ actor }) => writeActors.includes(actor))
     .flatMap(({ address, thread }) => [address, thread, machineOf(address)])
-  const hit = new Set(targets.filter(name => passed.includes(name)))
+  const affected = new Set(targets.filter(name => writePath.includes(name)))
   // A link fault counts only if every end that it names is on the write path. A user's writes do not cross the link to a node.
-  return hit.size >= (kindOf(fault).takes === 'link' ? fault.targets.length : 1)
+  return affected.size >= (faultKindOf(fault).targetType === 'link' ? fault.targets.length : 1)
 }

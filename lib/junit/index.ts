@@ -1,3 +1,3 @@
 // Formats results as JUnit XML for CI systems. This folder does no I/O.
 
-export { junitXml, type TestCase } from './junit.js'
+export { formatJunitXml, type TestCase } from './junit.js'

@@ -1,6 +1,6 @@
 // Formats one suite of test cases as JUnit XML. All text is escaped.
 
-import { printable } from '../runtime/std/index.js'
+import { toPrintable } from '../runtime/std/index.js'
 
 export interface TestCase {
   /** The XML attributes, which must include `classname` and `name`. CI systems merge test cases that have the same name. */
@@ -13,34 +13,34 @@ export interface TestCase {
 
 type Attributes = Readonly<Record<string, string | number>>
 
-export function junitXml(name: string, tookMs: number, cases: readonly TestCase[], output = ''): string {
-  const count = (result: TestCase['result']): number => cases.filter(one => one.result === result).length
+export function formatJunitXml(name: string, tookMs: number, cases: readonly TestCase[], output = ''): string {
+  const count = (result: TestCase['result']): number => cases.filter(testCase => testCase.result === result).length
   const totals = { tests: cases.length, failures: count('failure'), errors: count('error'), time: tookMs / 1000 }
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuites${attributesOf(totals)}>`,
-    `  <testsuite${attributesOf({ name, ...totals, skipped: count('skipped') })}>`,
-    ...cases.map(one => `    <testcase${attributesOf(one.attributes)}>${insideOf(one)}</testcase>`),
-    ...(output === '' ? [] : [`    <system-out>${escaped(output)}</system-out>`]),
+    `<testsuites${formatAttributes(totals)}>`,
+    `  <testsuite${formatAttributes({ name, ...totals, skipped: count('skipped') })}>`,
+    ...cases.map(testCase => `    <testcase${formatAttributes(testCase.attributes)}>${formatCaseBody(testCase)}</testcase>`),
+    ...(output === '' ? [] : [`    <system-out>${escapeXml(output)}</system-out>`]),
     '  </testsuite>',
     '</testsuites>',
     ''
   ].join('\n')
 }
 
-function insideOf({ result, message, text = '' }: TestCase): string {
-  if (result === 'passed') return text === '' ? '' : `<system-out>${escaped(text)}</system-out>`
-  const head = `${result}${message === undefined ? '' : attributesOf({ message })}`
-  return text === '' ? `<${head}/>` : `<${head}>${escaped(text)}</${result}>`
+function formatCaseBody({ result, message, text = '' }: TestCase): string {
+  if (result === 'passed') return text === '' ? '' : `<system-out>${escapeXml(text)}</system-out>`
+  const head = `${result}${message === undefined ? '' : formatAttributes({ message })}`
+  return text === '' ? `<${head}/>` : `<${head}>${escapeXml(text)}</${result}>`
 }
 
-const attributesOf = (values: Attributes): string =>
+const formatAttributes = (values: Attributes): string =>
   Object.entries(values)
-    .map(([name, value]) => ` ${name}="${escaped(String(value))}"`)
+    .map(([name, value]) => ` ${name}="${escapeXml(String(value))}"`)
     .join('')
 
 /** XML 1.0 has no way to write most control characters, a lone surrogate, U+FFFE or U+FFFF. */
-const escaped = (text: string): string =>
-  printable(text)
+const escapeXml = (text: string): string =>
+  toPrintable(text)
     .replace(/[\ud800-\udfff\ufffe\uffff]/gu, '\ufffd')
     .replace(/[<>&"\n]/g, character => `&#${character.charCodeAt(0)};`)

@@ -1,19 +1,19 @@
 // Runs seeds one after another in this thread, so that a single long run can report its progress.
 
-import type { Onlooker } from '../runtime/sim/index.js'
+import type { WorldObserver } from '../runtime/sim/index.js'
 import type { SeedFailure, SeedTask } from '../runtime/threads/seed-pool.js'
-import type { RunListener, SeedAnswer, SeedOrder } from '../workloads/index.js'
+import type { RunListener, SeedRequest, SeedResponse } from '../workloads/index.js'
 import type { SeedRunner } from './search.js'
 
-const everyMs = 2_000
+const progressIntervalMs = 2_000
 
-export class Here implements SeedRunner {
-  readonly #tell: (virtualMs: number) => void
-  readonly #onlooker: Onlooker | undefined
+export class InThreadSeedRunner implements SeedRunner {
+  readonly #onProgress: (virtualMs: number) => void
+  readonly #observer: WorldObserver | undefined
 
-  constructor(tell: (virtualMs: number) => void, onlooker?: Onlooker) {
-    this.#tell = tell
-    this.#onlooker = onlooker
+  constructor(onProgress: (virtualMs: number) => void, observer?: WorldObserver) {
+    this.#onProgress = onProgress
+    this.#observer = observer
   }
 
   async runAll<R>(tasks: Iterable<SeedTask>, onResult: (result: R, task: SeedTask) => void): Promise<readonly SeedFailure[]> {
@@ -28,14 +28,14 @@ export class Here implements SeedRunner {
     return failures
   }
 
-  async #run({ module, seed, order }: SeedTask): Promise<SeedAnswer> {
-    const { runSeed } = (await import(module)) as { runSeed: (seed: number, order: SeedOrder, listener: RunListener) => SeedAnswer }
-    let toldMs = performance.now()
+  async #run({ module, seed, order }: SeedTask): Promise<SeedResponse> {
+    const { runSeed } = (await import(module)) as { runSeed: (seed: number, order: SeedRequest, listener: RunListener) => SeedResponse }
+    let lastReportMs = performance.now()
     const logged = ({ atUs }: { readonly atUs: number }): void => {
-      if (performance.now() - toldMs < everyMs) return
-      toldMs = performance.now()
-      this.#tell(atUs / 1000)
+      if (performance.now() - lastReportMs < progressIntervalMs) return
+      lastReportMs = performance.now()
+      this.#onProgress(atUs / 1000)
     }
-    return runSeed(seed, order as SeedOrder, { logged, ...(this.#onlooker === undefined ? {} : { onlooker: this.#onlooker }) })
+    return runSeed(seed, order as SeedRequest, { logged, ...(this.#observer === undefined ? {} : { observer: this.#observer }) })
   }
 }

@@ -3,6 +3,7 @@
 
 import {
   type AnyHistory,
+  buildStoreCheckInput,
   checkAuth,
   checkLeases,
   checkStore,
@@ -10,33 +11,35 @@ import {
   encodeAuthHistory,
   encodeHistory,
   encodeLeaseHistory,
+  renderViolationReport,
   shrinkAuth,
   shrinkHistory,
-  shrinkLeases,
-  storeQuestion,
-  violationPage
+  shrinkLeases
 } from '../checkers/index.js'
-import type { SeedAnswer } from '../workloads/index.js'
+import type { SeedResponse } from '../workloads/index.js'
 
-type Seen = Pick<SeedAnswer, 'violations' | 'unknown' | 'history' | 'api' | 'leases' | 'auth' | 'isQuiet' | 'compactsByItself'>
+type RecordedHistories = Pick<
+  SeedResponse,
+  'violations' | 'unknown' | 'history' | 'api' | 'leases' | 'auth' | 'isQuiet' | 'compactsByItself'
+>
 
 /** Returns the extension and the contents of each file. */
-export function historyFiles(seen: Seen & { readonly title: string }): [ending: string, text: string][] {
-  const { title, violations, unknown, history, api, leases, auth, isQuiet = false, compactsByItself = false } = seen
-  const files = (lines: Iterable<string>, shown: AnyHistory): [string, string][] => [
+export function historyFiles(recorded: RecordedHistories & { readonly title: string }): [ending: string, text: string][] {
+  const { title, violations, unknown, history, api, leases, auth, isQuiet = false, compactsByItself = false } = recorded
+  const files = (lines: Iterable<string>, displayed: AnyHistory): [string, string][] => [
     ['.jsonl', [...lines, ''].join('\n')],
-    ['.html', violationPage({ title, violations, unknown, history: shown })]
+    ['.html', renderViolationReport({ title, violations, unknown, history: displayed })]
   ]
   if (api !== undefined) return files(encodeApiHistory(api, { about: title, quiet: isQuiet }), api)
   if (leases !== undefined) {
-    const broken = checkLeases(leases)[0]
-    return files(encodeLeaseHistory(leases, { about: title }), broken === undefined ? leases : shrinkLeases(leases, broken))
+    const violation = checkLeases(leases)[0]
+    return files(encodeLeaseHistory(leases, { about: title }), violation === undefined ? leases : shrinkLeases(leases, violation))
   }
-  const broken = auth === undefined ? undefined : checkAuth(auth).violations[0]
-  if (auth !== undefined && broken !== undefined) return files(encodeAuthHistory(auth, { about: title }), shrinkAuth(auth, broken))
+  const violation = auth === undefined ? undefined : checkAuth(auth).violations[0]
+  if (auth !== undefined && violation !== undefined) return files(encodeAuthHistory(auth, { about: title }), shrinkAuth(auth, violation))
   if (history === undefined) return []
   const header = { about: title, compactsByItself }
-  const question = storeQuestion(history, header)
-  const [found] = checkStore(question).violations
-  return files(encodeHistory(history, header), found === undefined ? history : shrinkHistory(question, found))
+  const checkInput = buildStoreCheckInput(history, header)
+  const [storeViolation] = checkStore(checkInput).violations
+  return files(encodeHistory(history, header), storeViolation === undefined ? history : shrinkHistory(checkInput, storeViolation))
 }

@@ -1,6 +1,17 @@
 // Runs many seeds, and shrinks those that fail.
 
-export { writeFailure } from './failure-files.js'
-export { Here } from './here.js'
-export { type Done, type Found, isSound, type Lot, type LotFound, nothingChecked, rareText, search, searchAny, shareOf } from './search.js'
-export { brokenOf, type Failing, type Shrunk, shrunk, shrunkAny } from './shrinking.js'
+export { writeFailureFiles } from './failure-files.js'
+export { InThreadSeedRunner } from './here.js'
+export {
+  type BatchResult,
+  formatRareEvent,
+  hasSearchPassed,
+  nothingCheckedMessage,
+  type SearchProgress,
+  type SearchResult,
+  type SeedBatch,
+  searchSeeds,
+  searchWorkloads,
+  shareOf
+} from './search.js'
+export { type FailingCase, failureReasonsOf, type ShrinkResult, shrinkFailure, shrinkWorkloadFailure } from './shrinking.js'

@@ -2,15 +2,15 @@
 
 import type { SeedPool } from '../runtime/threads/seed-pool.js'
 import {
-  type Case,
   isFailing,
-  type Judged,
   type RunResult,
-  type SeedAnswer,
-  type Shrinkage,
+  type RunVerdict,
+  type SeedResponse,
   type ShrinkLimits,
+  type ShrinkTrial,
+  type ShrunkCase,
+  type SimCase,
   shrink,
-  type Trial,
   type WorkloadName,
   workloads
 } from '../workloads/index.js'
@@ -18,88 +18,91 @@ import {
 /** Runs seeds, either in a thread pool or in the current thread. */
 type Runner = Pick<SeedPool, 'threads' | 'run'>
 
-export interface Shrunk<Name extends string = WorkloadName, Answer = SeedAnswer> extends Shrinkage<Name> {
+export interface ShrinkResult<Name extends string = WorkloadName, Result = SeedResponse> extends ShrunkCase<Name> {
   /** The result of rerunning the smallest case, including the clients' history. */
-  readonly answer: Answer
+  readonly finalResult: Result
   readonly runs: number
   /** True if shrinking ended because no smaller case fails, and false if it reached the limit on runs. */
   readonly isDone: boolean
 }
 
 /** A failing case, and the result that shows its violation. */
-export interface Failing<Name extends string = WorkloadName, Answer = RunResult> {
-  readonly case: Case<Name>
-  readonly result: Answer
+export interface FailingCase<Name extends string = WorkloadName, Result = RunResult> {
+  readonly case: SimCase<Name>
+  readonly result: Result
 }
 
 /** The duration limits of a workload, and a function that counts the faults, clients and operations that shrinking can remove. */
-export interface Sizes<Answer> extends ShrinkLimits {
-  readonly sizeOf: (answer: Answer) => Omit<Trial, 'fails'>
+export interface ShrinkDimensions<Result> extends ShrinkLimits {
+  readonly sizeOf: (finalResult: Result) => Omit<ShrinkTrial, 'fails'>
 }
 
 /** The failure reason of a run that the checkers could not decide, as opposed to one that violated a guarantee. */
 export const undecided = 'undecided'
-export const brokenOf = ({ violations, unknown }: Judged): readonly string[] => [
+export const failureReasonsOf = ({ violations, unknown }: RunVerdict): readonly string[] => [
   ...violations.map(({ guarantee }) => guarantee),
   ...(unknown === undefined ? [] : [undecided])
 ]
 
 /** Shrinks a failure of a built-in workload. */
-export function shrunk(
+export function shrinkWorkloadFailure(
   pool: Runner,
   module: string,
-  failing: Failing,
+  failing: FailingCase,
   runsMax: number,
-  tell: (runs: number, best: Case) => void
-): Promise<Shrunk> {
+  onProgress: (runs: number, best: SimCase) => void
+): Promise<ShrinkResult> {
   const { forMs, forMsMin } = workloads[failing.case.workload]
-  const sizeOf = ({ strikes, clients, watchers, operations }: RunResult): Omit<Trial, 'fails'> => ({
+  const sizeOf = ({ strikes, clients, watchers, operations }: RunResult): Omit<ShrinkTrial, 'fails'> => ({
     strikes: strikes.map(({ number }) => number),
     clients,
     watchers,
     operations
   })
-  return shrunkAny<WorkloadName, SeedAnswer>(pool, module, failing, runsMax, tell, { forMs, forMsMin, sizeOf })
+  return shrinkFailure<WorkloadName, SeedResponse>(pool, module, failing, runsMax, onProgress, { forMs, forMsMin, sizeOf })
 }
 
-export async function shrunkAny<Name extends string, Answer extends Judged>(
+export async function shrinkFailure<Name extends string, Result extends RunVerdict>(
   pool: Runner,
   module: string,
-  failing: Failing<Name, Answer>,
+  failing: FailingCase<Name, Result>,
   runsMax: number,
-  tell: (runs: number, best: Case<Name>) => void,
-  sizes: Sizes<Answer>
-): Promise<Shrunk<Name, Answer>> {
-  const broken = brokenOf(failing.result)[0] as string
-  const trialOf = (result: Answer): Trial => ({ fails: isFailing(result) && brokenOf(result).includes(broken), ...sizes.sizeOf(result) })
+  onProgress: (runs: number, best: SimCase<Name>) => void,
+  dimensions: ShrinkDimensions<Result>
+): Promise<ShrinkResult<Name, Result>> {
+  const failureReason = failureReasonsOf(failing.result)[0] as string
+  const trialOf = (result: Result): ShrinkTrial => ({
+    fails: isFailing(result) && failureReasonsOf(result).includes(failureReason),
+    ...dimensions.sizeOf(result)
+  })
   // A run that throws has hit a different problem, so it does not count as reproducing this failure.
-  const attempt = ({ workload, seed, options }: Case<Name>): Promise<Trial> =>
-    pool.run<Answer>({ module, seed, order: { workload, options } }).then(trialOf, () => none)
-  const trying = shrink(failing.case, trialOf(failing.result), sizes)
+  const attempt = ({ workload, seed, options }: SimCase<Name>): Promise<ShrinkTrial> =>
+    pool.run<Result>({ module, seed, order: { workload, options } }).then(trialOf, () => passingTrial)
+  const shrinker = shrink(failing.case, trialOf(failing.result), dimensions)
   let runs = 0
-  let best: Shrinkage<Name> = { case: failing.case, trial: trialOf(failing.result) }
-  let next = trying.next()
+  let best: ShrunkCase<Name> = { case: failing.case, trial: trialOf(failing.result) }
+  let next = shrinker.next()
   while (next.done !== true && runs < runsMax) {
-    const trials: Trial[] = next.value.map(() => none)
+    const trials: ShrinkTrial[] = next.value.map(() => passingTrial)
     // Run one case per thread at a time. The cases are sorted smallest first, so the rest can be skipped once one fails.
     for (let from = 0; from < next.value.length && runs < runsMax; from += pool.threads) {
       const cases = next.value.slice(from, from + pool.threads)
-      const got = await Promise.all(cases.map(attempt))
-      got.forEach((trial, at) => {
-        trials[from + at] = trial
+      const batchTrials = await Promise.all(cases.map(attempt))
+      batchTrials.forEach((trial, index) => {
+        trials[from + index] = trial
       })
       runs += cases.length
-      const at = got.findIndex(({ fails }) => fails)
-      if (at < 0) continue
-      best = { case: cases[at] as Case<Name>, trial: got[at] as Trial }
+      const index = batchTrials.findIndex(({ fails }) => fails)
+      if (index < 0) continue
+      best = { case: cases[index] as SimCase<Name>, trial: batchTrials[index] as ShrinkTrial }
       break
     }
-    tell(runs, best.case)
-    next = trying.next(trials)
+    onProgress(runs, best.case)
+    next = shrinker.next(trials)
   }
-  const order = { workload: best.case.workload, options: best.case.options, history: true }
-  const answer = await pool.run<Answer>({ module, seed: best.case.seed, order })
-  return { ...best, answer, runs, isDone: next.done === true }
+  const request = { workload: best.case.workload, options: best.case.options, history: true }
+  const finalResult = await pool.run<Result>({ module, seed: best.case.seed, order: request })
+  return { ...best, finalResult, runs, isDone: next.done === true }
 }
 
-const none: Trial = { fails: false, strikes: [], clients: 0, watchers: 0, operations: 0 }
+const passingTrial: ShrinkTrial = { fails: false, strikes: [], clients: 0, watchers: 0, operations: 0 }

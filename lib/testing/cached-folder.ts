@@ -6,18 +6,18 @@ import * as os from 'node:os'
 import * as path from 'node:path'
 
 /** `key` is everything that the files depend on. `filesIn` gets the folder's path, and returns the text of each file by its name. */
-export function cachedFolder(name: string, key: unknown, filesIn: (folder: string) => Readonly<Record<string, string>>): string {
+export function ensureCachedFolder(name: string, key: unknown, filesIn: (folder: string) => Readonly<Record<string, string>>): string {
   const digest = createHash('sha256').update(JSON.stringify(key)).digest('hex').slice(0, 12)
   const parent = path.join(process.env.XDG_CACHE_HOME || path.join(os.homedir(), '.cache'), 'kabuki')
   const folder = path.join(parent, `${name}-${digest}`)
   if (fs.existsSync(folder)) return folder
   fs.mkdirSync(parent, { recursive: true })
-  const making = fs.mkdtempSync(`${folder}-`)
-  for (const [file, text] of Object.entries(filesIn(folder))) fs.writeFileSync(path.join(making, file), text, { mode: 0o755 })
+  const tempFolder = fs.mkdtempSync(`${folder}-`)
+  for (const [file, text] of Object.entries(filesIn(folder))) fs.writeFileSync(path.join(tempFolder, file), text, { mode: 0o755 })
   try {
-    fs.renameSync(making, folder)
+    fs.renameSync(tempFolder, folder)
   } catch (error) {
-    fs.rmSync(making, { recursive: true, force: true })
+    fs.rmSync(tempFolder, { recursive: true, force: true })
     if (!fs.existsSync(folder)) throw error // If the folder exists, another process has just created it.
   }
   return folder

@@ -19,7 +19,7 @@ type Targets = readonly (string | undefined)[]
 /** Each method takes targets, optionally followed by options, and resolves to a description of what it did. */
 type FaultMethods = {
   readonly [Name in Exclude<FaultName, 'api'> as CamelCase<Name>]: (
-    ...said: Targets | readonly [...Targets, Options<Name>]
+    ...args: Targets | readonly [...Targets, Options<Name>]
   ) => Promise<string>
 }
 
@@ -33,20 +33,20 @@ export type ChaosMethods = FaultMethods & {
   list(): Promise<FaultList>
 }
 
-export function chaosMethods(ask: (method: string, params: unknown) => Promise<unknown>): ChaosMethods {
-  const inject = (fault: object) => ask('chaos', fault) as Promise<Injected>
+export function createChaosMethods(callCluster: (method: string, params: unknown) => Promise<unknown>): ChaosMethods {
+  const inject = (fault: object) => callCluster('chaos', fault) as Promise<Injected>
   const methodOf =
     (action: FaultName) =>
-    async (...said: readonly unknown[]): Promise<string> => {
-      const given = said.slice(0, said.findLastIndex(one => one !== undefined) + 1)
-      const options = typeof given.at(-1) === 'object' ? (given.pop() as object) : {}
+    async (...args: readonly unknown[]): Promise<string> => {
+      const targets = args.slice(0, args.findLastIndex(arg => arg !== undefined) + 1)
+      const options = typeof targets.at(-1) === 'object' ? (targets.pop() as object) : {}
       // For backward compatibility, `slow` also accepts the delay as its first argument.
-      const delay = action === 'slow' && typeof given[0] === 'number' ? { delayMs: given.shift() } : {}
-      while (given.length > 0 && given.at(-1) === undefined) given.pop()
-      return (await inject({ ...delay, ...options, action, targets: given })).done
+      const delay = action === 'slow' && typeof targets[0] === 'number' ? { delayMs: targets.shift() } : {}
+      while (targets.length > 0 && targets.at(-1) === undefined) targets.pop()
+      return (await inject({ ...delay, ...options, action, targets: targets })).done
     }
   const methods = Object.fromEntries(catalogue.map(({ name }) => [camelCase(name), methodOf(name)]))
-  const list = () => ask('faults', {}) as Promise<FaultList>
+  const list = () => callCluster('faults', {}) as Promise<FaultList>
   const api = async (rule: object) => new RuleHandle((await inject({ ...rule, action: 'api' })).id, { inject, list })
   return { ...methods, api, inject, list } as unknown as ChaosMethods
 }

@@ -3,8 +3,16 @@
 // The check reads the store's own history, so it covers the writes of every client, whether or not anyone was watching.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { brokenNow, type Laws, Past, type Shown, type StoredChange, StoredHistory, standing } from '../checkers/index.js'
-import type { PastParams, PastReply } from '../cluster/index.js'
+import {
+  builtInInvariants,
+  checkInvariants,
+  InvariantChecker,
+  type Invariants,
+  type ObservedResponse,
+  type StoredChange,
+  StoredHistory
+} from '../checkers/index.js'
+import type { StoreChangesParams, StoreChangesReply } from '../cluster/index.js'
 import type { KubernetesObject, ObjectReference } from './client.js'
 
 /** A snapshot of all stored objects. A kind with several versions appears in its storage version. */
@@ -50,51 +58,51 @@ export interface Verdict {
 const withinDefaultMs = 60_000
 const pollMs = 100
 
-/** `shown` holds the responses that the test's own client received. */
-export async function judge(
-  ask: (params: PastParams) => Promise<PastReply>,
+/** `observations` holds the responses that the test's own client received. */
+export async function checkCluster(
+  fetchChanges: (params: StoreChangesParams) => Promise<StoreChangesReply>,
   options: CheckOptions,
-  shown: readonly Shown[] = []
+  observations: readonly ObservedResponse[] = []
 ): Promise<Verdict> {
   const { always = {}, eventually = {}, withinMs = withinDefaultMs } = options
-  const past = new Past<KubernetesObject>(always)
+  const checker = new InvariantChecker<KubernetesObject>(always)
   const history = new StoredHistory()
-  const began = await ask({})
-  const first = changesOf(began)
-  past.begin(first, began.revision)
-  history.begin(first, began.revision)
+  const initialReply = await fetchChanges({})
+  const initialChanges = changesOf(initialReply)
+  checker.initialize(initialChanges, initialReply.revision)
+  history.initialize(initialChanges, initialReply.revision)
   let changes = 0
-  const goOn = async (): Promise<void> => {
+  const catchUp = async (): Promise<void> => {
     for (let more = true; more; ) {
-      const reply = await ask({ after: past.now.revision })
+      const reply = await fetchChanges({ after: checker.snapshot.revision })
       const next = changesOf(reply)
-      past.take(next, reply.revision)
-      history.take(next)
+      checker.applyChanges(next, reply.revision)
+      history.applyChanges(next)
       changes += next.length
       more = reply.more
     }
   }
-  const atLast: Laws<KubernetesObject> = { ...(standing as Laws<KubernetesObject>), ...eventually }
-  let open: readonly Violation[] = []
+  const eventualInvariants: Invariants<KubernetesObject> = { ...(builtInInvariants as Invariants<KubernetesObject>), ...eventually }
+  let unmet: readonly Violation[] = []
   for (const untilMs = performance.now() + withinMs; ; await sleep(pollMs)) {
-    await goOn()
+    await catchUp()
     // Once an `always` invariant is violated, there is no point in waiting for the others.
-    open = past.broken.length > 0 ? [] : brokenNow(atLast, past.now)
-    if (open.length === 0 || performance.now() >= untilMs) break
+    unmet = checker.violations.length > 0 ? [] : checkInvariants(eventualInvariants, checker.snapshot)
+    if (unmet.length === 0 || performance.now() >= untilMs) break
   }
-  const late = open.map(({ guarantee, excerpt }) => ({ guarantee, excerpt: `${excerpt}\nafter ${withinMs / 1_000} s` }))
-  const violations = [...past.broken, ...late, ...history.violations(shown)]
-  return { ok: violations.length === 0, violations, changes, text: textOf(violations, changes) }
+  const timedOut = unmet.map(({ guarantee, excerpt }) => ({ guarantee, excerpt: `${excerpt}\nafter ${withinMs / 1_000} s` }))
+  const violations = [...checker.violations, ...timedOut, ...history.violations(observations)]
+  return { ok: violations.length === 0, violations, changes, text: formatVerdict(violations, changes) }
 }
 
 /** Skips store entries that are not API objects. */
-export const changesOf = ({ changes }: PastReply): StoredChange<KubernetesObject>[] =>
+export const changesOf = ({ changes }: StoreChangesReply): StoredChange<KubernetesObject>[] =>
   changes.flatMap(({ key, revision, object: text }) => {
     const object = text === undefined ? undefined : (JSON.parse(text) as KubernetesObject)
     return object !== undefined && (object.kind === undefined || object.metadata?.name === undefined) ? [] : [{ key, revision, object }]
   })
 
-function textOf(violations: readonly Violation[], changes: number): string {
+function formatVerdict(violations: readonly Violation[], changes: number): string {
   if (violations.length === 0) return `all guarantees held across ${changes} changes`
   return violations.map(({ guarantee, excerpt }) => `broken: ${guarantee}\n${excerpt.replaceAll(/^/gm, '    ')}`).join('\n')
 }

@@ -7,9 +7,9 @@ import type { IncomingMessage } from 'node:http'
 import * as https from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { readKubeconfig } from '../cluster/index.js'
-import { objectsIn, readDocuments } from '../kubernetes/yaml/index.js'
+import { flattenManifestLists, readDocuments } from '../kubernetes/yaml/index.js'
 import { escapeForYaml } from '../runtime/std/index.js'
-import { Sightings } from './sightings.js'
+import { ResponseRecorder } from './sightings.js'
 
 /** Any API object. Its other fields depend on its kind. */
 export interface KubernetesObject {
@@ -67,7 +67,7 @@ interface Resource {
   readonly namespaced: boolean
 }
 
-const answerTimeoutMs = 30_000
+const responseTimeoutMs = 30_000
 const untilTimeoutMs = 30_000
 const retryMs = 20
 /** The server closes a connection after 90 s without a request. A request sent at that moment would fail. */
@@ -80,7 +80,7 @@ export class Client {
   readonly #resources = new Map<string, readonly Resource[]>()
   readonly #watches = new Set<AbortController>()
   /** The responses that this client received, which `check` verifies. */
-  readonly sightings = new Sightings()
+  readonly sightings = new ResponseRecorder()
 
   /** Takes the path of a kubeconfig that kabuki wrote. Those are JSON files. */
   constructor(kubeconfig: string) {
@@ -90,11 +90,11 @@ export class Client {
   }
 
   create<T extends KubernetesObject>(object: T): Promise<T> {
-    return this.#at(object, false).then(path => this.request('POST', path, object))
+    return this.#objectPath(object, false).then(path => this.request('POST', path, object))
   }
 
   read<T extends KubernetesObject = KubernetesObject>(reference: ObjectReference): Promise<T> {
-    return this.#at(reference).then(path => this.request('GET', path))
+    return this.#objectPath(reference).then(path => this.request('GET', path))
   }
 
   async list<T extends KubernetesObject = KubernetesObject>(apiVersion: string, kind: string, options: ListOptions = {}): Promise<T[]> {
@@ -105,12 +105,12 @@ export class Client {
   }
 
   replace<T extends KubernetesObject>(object: T): Promise<T> {
-    return this.#at(object).then(path => this.request('PUT', path, object))
+    return this.#objectPath(object).then(path => this.request('PUT', path, object))
   }
 
   /** Sends a merge patch. Pass the fields that identify the object, and the fields to change. */
   patch<T extends KubernetesObject = KubernetesObject>(change: KubernetesObject): Promise<T> {
-    return this.#at(change).then(path => this.request('PATCH', path, change, 'application/merge-patch+json'))
+    return this.#objectPath(change).then(path => this.request('PATCH', path, change, 'application/merge-patch+json'))
   }
 
   /** Applies one object, an array of objects, or YAML or JSON text, in order, with server-side apply. */
@@ -118,14 +118,14 @@ export class Client {
     const applied: KubernetesObject[] = []
     for (const object of objectsOf(manifests)) {
       const query = `?fieldManager=${fieldManager}&force=true`
-      applied.push(await this.request('PATCH', `${await this.#at(object)}${query}`, object, 'application/apply-patch+yaml'))
+      applied.push(await this.request('PATCH', `${await this.#objectPath(object)}${query}`, object, 'application/apply-patch+yaml'))
     }
     return applied
   }
 
   /** Requests deletion, which a finalizer can delay. To wait for it, call `until(reference, object => object === undefined)`. */
   async delete(reference: ObjectReference, options: { readonly propagationPolicy?: string; readonly gracePeriodSeconds?: number } = {}) {
-    await this.request('DELETE', await this.#at(reference), options)
+    await this.request('DELETE', await this.#objectPath(reference), options)
   }
 
   /** Resolves to the object once `isWanted` accepts it. A missing object is `undefined`. A timeout error shows the last state. */
@@ -137,7 +137,7 @@ export class Client {
     const { apiVersion, kind, metadata } = reference
     const untilMs = performance.now() + timeoutMs
     const path = await this.#pathOf(apiVersion, kind, metadata.namespace ?? 'default', undefined)
-    const query = `fieldSelector=${encodeURIComponent(`metadata.name=${nameIn(reference)}`)}`
+    const query = `fieldSelector=${encodeURIComponent(`metadata.name=${requireName(reference)}`)}`
     let last: T | undefined
     for (;;) {
       const listed = await this.request('GET', `${path}?${query}`).catch(error => {
@@ -148,15 +148,15 @@ export class Client {
         last = listed.items[0] && { ...listed.items[0], apiVersion, kind }
         if (isWanted(last)) return last
         const from = `${query}&watch=true&resourceVersion=${listed.metadata.resourceVersion}`
-        for await (const { type, object } of this.#events(`${path}?${from}`, AbortSignal.timeout(leftMs(untilMs)))) {
+        for await (const { type, object } of this.#events(`${path}?${from}`, AbortSignal.timeout(remainingMs(untilMs)))) {
           if (type === 'ERROR') break
           last = type === 'DELETED' ? undefined : object
           if (isWanted(last)) return last
         }
       }
       if (performance.now() >= untilMs) {
-        const how = last === undefined ? 'it does not exist' : JSON.stringify(last.status ?? last)
-        throw new Error(`${kind} ${metadata.name} did not meet the condition within ${timeoutMs / 1_000} s: ${how}`)
+        const lastState = last === undefined ? 'it does not exist' : JSON.stringify(last.status ?? last)
+        throw new Error(`${kind} ${metadata.name} did not meet the condition within ${timeoutMs / 1_000} s: ${lastState}`)
       }
       await sleep(retryMs)
     }
@@ -172,36 +172,37 @@ export class Client {
     kind: string,
     { namespace, resourceVersion, signal, ...selectors }: WatchOptions = {}
   ): AsyncGenerator<WatchEvent<T>, void> {
-    const ending = new AbortController()
-    const end = (): void => ending.abort()
+    const abortController = new AbortController()
+    const end = (): void => abortController.abort()
     if (signal?.aborted) return
     signal?.addEventListener('abort', end)
-    this.#watches.add(ending)
+    this.#watches.add(abortController)
     try {
       const path = `${await this.#pathOf(apiVersion, kind, namespace, undefined)}?${queryOf(selectors)}`
       // A watch's initial events are not ordered by version, so it could not resume from one of them.
       const listed =
         resourceVersion && resourceVersion !== '0' ? { items: [], metadata: { resourceVersion } } : await this.request('GET', path)
-      for (const item of listed.items) if (!ending.signal.aborted) yield { type: 'ADDED', object: { ...item, apiVersion, kind } }
-      yield* this.#changes<T>(path, listed.metadata.resourceVersion, ending.signal)
+      for (const item of listed.items) if (!abortController.signal.aborted) yield { type: 'ADDED', object: { ...item, apiVersion, kind } }
+      yield* this.#changes<T>(path, listed.metadata.resourceVersion, abortController.signal)
     } catch (error) {
-      if (!ending.signal.aborted) throw error
+      if (!abortController.signal.aborted) throw error
     } finally {
       signal?.removeEventListener('abort', end)
-      this.#watches.delete(ending)
+      this.#watches.delete(abortController)
     }
   }
 
   /** Sends a request to any API path. Resolves to the response's JSON, or else its text. */
   async request(method: string, path: string, body?: unknown, contentType = 'application/json'): Promise<any> {
-    const asked = this.sightings.begin(method, path)
+    const observedRequest = this.sightings.begin(method, path)
     const response = await this.#send(method, path, body, contentType)
     let text = ''
-    for await (const piece of response.setEncoding('utf8')) text += piece
-    const answer = /json/.test(response.headers['content-type'] ?? '') ? JSON.parse(text) : text
-    if (asked !== undefined && typeof answer === 'object') this.sightings.end(asked, response.statusCode ?? 0, answer)
-    if ((response.statusCode ?? 0) >= 400) throw new ApiError(response.statusCode ?? 0, answer)
-    return answer
+    for await (const chunk of response.setEncoding('utf8')) text += chunk
+    const responseBody = /json/.test(response.headers['content-type'] ?? '') ? JSON.parse(text) : text
+    if (observedRequest !== undefined && typeof responseBody === 'object')
+      this.sightings.end(observedRequest, response.statusCode ?? 0, responseBody)
+    if ((response.statusCode ?? 0) >= 400) throw new ApiError(response.statusCode ?? 0, responseBody)
+    return responseBody
   }
 
   close(): void {
@@ -220,8 +221,8 @@ export class Client {
       }
       failingSinceMs = failure && (failingSinceMs ?? performance.now())
       if (failure === undefined) continue
-      const mayPass = failure.status >= 500 || failure.status === 429
-      if (!mayPass || performance.now() - (failingSinceMs ?? 0) > answerTimeoutMs) throw failure
+      const isTransient = failure.status >= 500 || failure.status === 429
+      if (!isTransient || performance.now() - (failingSinceMs ?? 0) > responseTimeoutMs) throw failure
     }
   }
 
@@ -234,8 +235,8 @@ export class Client {
     let rest = ''
     try {
       response = await this.#send('GET', path, undefined, '', signal)
-      for await (const piece of response.setEncoding('utf8')) {
-        const lines = response.statusCode === 200 ? (rest + piece).split('\n') : [rest + piece]
+      for await (const chunk of response.setEncoding('utf8')) {
+        const lines = response.statusCode === 200 ? (rest + chunk).split('\n') : [rest + chunk]
         rest = lines.pop() ?? ''
         for (const line of lines) if (line !== '') yield JSON.parse(line)
       }
@@ -256,7 +257,10 @@ export class Client {
         clearTimeout(timer)
         resolve(response)
       })
-      const timer = setTimeout(() => request.destroy(new Error(`${method} ${path}: no response in ${answerTimeoutMs} ms`)), answerTimeoutMs)
+      const timer = setTimeout(
+        () => request.destroy(new Error(`${method} ${path}: no response in ${responseTimeoutMs} ms`)),
+        responseTimeoutMs
+      )
       request.on('error', error => {
         clearTimeout(timer)
         reject(error)
@@ -265,9 +269,9 @@ export class Client {
     })
   }
 
-  #at(reference: ObjectReference, isNamed = true): Promise<string> {
+  #objectPath(reference: ObjectReference, isNamed = true): Promise<string> {
     const { apiVersion, kind, metadata } = reference
-    return this.#pathOf(apiVersion, kind, metadata?.namespace ?? 'default', isNamed ? nameIn(reference) : undefined)
+    return this.#pathOf(apiVersion, kind, metadata?.namespace ?? 'default', isNamed ? requireName(reference) : undefined)
   }
 
   async #pathOf(apiVersion: string, kind: string, namespace: string | undefined, name: string | undefined): Promise<string> {
@@ -284,9 +288,10 @@ export class Client {
 
   /** Kinds can be added at any time, so an unknown kind triggers discovery again. */
   async #resourceOf(root: string, apiVersion: string, kind: string): Promise<Resource> {
-    const find = (): Resource | undefined => this.#resources.get(root)?.find(one => one.kind === kind && !one.name.includes('/'))
-    const known = find()
-    if (known !== undefined) return known
+    const find = (): Resource | undefined =>
+      this.#resources.get(root)?.find(resource => resource.kind === kind && !resource.name.includes('/'))
+    const cached = find()
+    if (cached !== undefined) return cached
     this.#resources.set(root, (await this.request('GET', root)).resources)
     const found = find()
     if (found === undefined) throw new Error(`this cluster has no kind ${kind} in ${apiVersion}`)
@@ -294,7 +299,7 @@ export class Client {
   }
 }
 
-function nameIn({ kind, metadata }: ObjectReference): string {
+function requireName({ kind, metadata }: ObjectReference): string {
   if (metadata?.name === undefined) throw new TypeError(`metadata.name is missing from the ${kind}`)
   return metadata.name
 }
@@ -304,7 +309,7 @@ const queryOf = (parameters: Readonly<Record<string, string | undefined>>): URLS
   new URLSearchParams(Object.entries(parameters).filter((entry): entry is [string, string] => entry[1] !== undefined))
 
 const timerMaxMs = 2 ** 31 - 1
-const leftMs = (untilMs: number): number => Math.min(Math.max(0, Math.ceil(untilMs - performance.now())), timerMaxMs)
+const remainingMs = (untilMs: number): number => Math.min(Math.max(0, Math.ceil(untilMs - performance.now())), timerMaxMs)
 
 /** A long number in YAML becomes a bigint, which JSON.stringify rejects. */
 const bigintAsNumber = (_name: string, value: unknown): unknown => (typeof value === 'bigint' ? Number(value) : value)
@@ -312,5 +317,5 @@ const bigintAsNumber = (_name: string, value: unknown): unknown => (typeof value
 /** Throws if the text is not valid YAML. */
 export function objectsOf(manifests: string | KubernetesObject | readonly KubernetesObject[]): readonly KubernetesObject[] {
   if (typeof manifests !== 'string') return 'kind' in manifests ? [manifests] : manifests
-  return objectsIn(readDocuments(manifests)) as readonly KubernetesObject[]
+  return flattenManifestLists(readDocuments(manifests)) as readonly KubernetesObject[]
 }

@@ -12,12 +12,12 @@ export interface ImageMethods {
   list(): Promise<readonly ListedProgram[]>
 }
 
-export const imageMethods = (ask: (method: string, params: unknown) => Promise<unknown>): ImageMethods => ({
+export const createImageMethods = (callCluster: (method: string, params: unknown) => Promise<unknown>): ImageMethods => ({
   async add(name, command, { cwd = '.', env, ...options } = {}) {
-    await ask('addProgram', { ...options, name, command, cwd: path.resolve(cwd), env: { PATH: process.env.PATH ?? '', ...env } })
+    await callCluster('addProgram', { ...options, name, command, cwd: path.resolve(cwd), env: { PATH: process.env.PATH ?? '', ...env } })
   },
   async remove(name) {
-    if ((await ask('removeProgram', { name })) === null) throw new Error(`no program was added as ${name}`)
+    if ((await callCluster('removeProgram', { name })) === null) throw new Error(`no program was added as ${name}`)
   },
-  list: () => ask('programs', {}) as Promise<readonly ListedProgram[]>
+  list: () => callCluster('programs', {}) as Promise<readonly ListedProgram[]>
 })

@@ -1,7 +1,7 @@
 // The testing API: `startCluster`, its client, `check`, and the binaries folder for envtest.
 
 export type { HistoryOptions, NamedProgram, NodeOptions, ProgramOptions, ResetOptions } from '../cluster/index.js'
-export type { Exit } from '../io/process/node/index.js'
+export type { ProcessExit } from '../io/process/node/index.js'
 export type { HistoryEntry } from '../kubernetes/apiserver/index.js'
 export type { ExecAnswer } from '../kubernetes/exec/index.js'
 export type { Account } from './accounts.js'
@@ -17,13 +17,13 @@ export {
   type WatchOptions
 } from './client.js'
 export { goClockFlag } from './clock/go-overlay.js'
-export { archiveOf } from './envtest/archive.js'
-export { envtestFolder, envtestPrograms } from './envtest/folder.js'
-export { openRequests } from './history.js'
+export { createEnvtestArchive } from './envtest/archive.js'
+export { envtestFolder, envtestScripts } from './envtest/folder.js'
+export { fetchOpenRequests } from './history.js'
 export type { RuleHandle } from './rule-handle.js'
 export { readInstallation } from './run/installation.js'
 export { canIsolate } from './run/namespaces.js'
 export type { Program } from './run/program.js'
 export { type RunOptions, readCommand } from './run/run.js'
 export type { SettledOptions } from './settled.js'
-export { RunningCluster, type StartOptions, startCluster, type Told } from './start-cluster.js'
+export { RunningCluster, type StartOptions, type StartupReport, startCluster } from './start-cluster.js'

@@ -5,8 +5,8 @@
 
 import * as fs from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { objectsIn, readDocuments } from '../kubernetes/yaml/index.js'
-import { savedText } from '../runtime/std/index.js'
+import { flattenManifestLists, readDocuments } from '../kubernetes/yaml/index.js'
+import { decodeTextFile } from '../runtime/std/index.js'
 import type { KubernetesObject } from './client.js'
 
 export interface ManifestFile {
@@ -21,10 +21,10 @@ const kustomizations = ['kustomization.yaml', 'kustomization.yml', 'Kustomizatio
 const depthMax = 8 // The depth is limited because a kustomization may list itself.
 
 /** Throws an Error that names the option and the file. Without `customize`, resources are taken as they are. */
-export function manifestFilesIn(option: string, paths: string | readonly string[], customize?: Customize): readonly ManifestFile[] {
+export function readManifestFiles(option: string, paths: string | readonly string[], customize?: Customize): readonly ManifestFile[] {
   try {
     return [paths].flat().flatMap(path => {
-      const files = filesAt(path, depthMax, customize)
+      const files = readPath(path, depthMax, customize)
       if (files.every(({ objects }) => objects.length === 0)) throw new Error(`no manifests found in ${path}`)
       return files
     })
@@ -33,42 +33,43 @@ export function manifestFilesIn(option: string, paths: string | readonly string[
   }
 }
 
-function filesAt(path: string, depthLeft: number, customize: Customize | undefined): readonly ManifestFile[] {
-  const found = fs.statSync(path, { throwIfNoEntry: false })
-  if (found === undefined) throw new Error(`${path} not found in ${process.cwd()}`)
+function readPath(path: string, depthLeft: number, customize: Customize | undefined): readonly ManifestFile[] {
+  const stats = fs.statSync(path, { throwIfNoEntry: false })
+  if (stats === undefined) throw new Error(`${path} not found in ${process.cwd()}`)
   // Each cluster of an exploration reads the file again, and a pipe can be read only once.
-  if (!found.isDirectory() && !found.isFile()) throw new Error(`${path} is not a regular file: save the manifests to a file first`)
-  if (found.isFile())
-    return kustomizations.includes(basename(path)) ? listedBy(path, depthLeft, customize) : [{ path, objects: readObjects(path) }]
+  if (!stats.isDirectory() && !stats.isFile()) throw new Error(`${path} is not a regular file: save the manifests to a file first`)
+  if (stats.isFile())
+    return kustomizations.includes(basename(path)) ? readKustomization(path, depthLeft, customize) : [{ path, objects: readObjects(path) }]
   const names = fs
     .readdirSync(path)
     .filter(name => !name.startsWith('.'))
     .sort()
   const kustomization = kustomizations.find(name => names.includes(name))
-  if (kustomization !== undefined) return listedBy(join(path, kustomization), depthLeft, customize)
+  if (kustomization !== undefined) return readKustomization(join(path, kustomization), depthLeft, customize)
   if (names.includes('Chart.yaml')) throw new Error(`${path} is a Helm chart: pass the output of \`helm template --include-crds\``)
   const files = names.filter(name => /\.(ya?ml|json)$/i.test(name))
   const isFolder = (name: string): boolean => name !== 'node_modules' && fs.lstatSync(join(path, name)).isDirectory()
-  const taken = files.length > 0 || depthLeft === 0 ? files : names.filter(isFolder)
-  return taken.flatMap(name => filesAt(join(path, name), depthLeft - 1, customize))
+  const selected = files.length > 0 || depthLeft === 0 ? files : names.filter(isFolder)
+  return selected.flatMap(name => readPath(join(path, name), depthLeft - 1, customize))
 }
 
-function listedBy(path: string, depthLeft: number, customize: Customize | undefined): readonly ManifestFile[] {
+function readKustomization(path: string, depthLeft: number, customize: Customize | undefined): readonly ManifestFile[] {
   if (depthLeft <= 0) throw new Error(`${dirname(path)}: kustomizations are nested too deeply`)
-  return documentsOf(path).flatMap(kustomization => {
+  return readYamlFile(path).flatMap(kustomization => {
     const listed: readonly string[] = [kustomization.bases ?? [], kustomization.resources ?? []].flat().map(String)
     const remote = listed.find(resource => /^(\w+:\/\/|git@|github\.com\/)/.test(resource))
     if (remote !== undefined)
       throw new Error(`${path} lists ${remote}, which kabuki does not download: pass the output of \`kustomize build\``)
-    const files = listed.flatMap(resource => filesAt(join(dirname(path), resource), depthLeft - 1, customize))
+    const files = listed.flatMap(resource => readPath(join(dirname(path), resource), depthLeft - 1, customize))
     return customize?.(files, kustomization, path) ?? files
   })
 }
 
-const readObjects = (file: string): readonly KubernetesObject[] => objectsIn(documentsOf(file).flat()).map(one => manifestOf(file, one))
+const readObjects = (file: string): readonly KubernetesObject[] =>
+  flattenManifestLists(readYamlFile(file).flat()).map(object => toManifest(file, object))
 
 /** Strips the metadata that `kubectl get -o yaml` saves and other clusters reject. Error messages start with `source`. */
-export function manifestOf(source: string, value: unknown): KubernetesObject {
+export function toManifest(source: string, value: unknown): KubernetesObject {
   const object = value as KubernetesObject | null
   if (typeof object?.kind !== 'string' || typeof object.apiVersion !== 'string')
     throw new Error(`${source}: an object has no apiVersion or kind`)
@@ -76,9 +77,9 @@ export function manifestOf(source: string, value: unknown): KubernetesObject {
   return { ...object, metadata }
 }
 
-export function documentsOf(file: string): readonly KubernetesObject[] {
+export function readYamlFile(file: string): readonly KubernetesObject[] {
   try {
-    return readDocuments(savedText(fs.readFileSync(file))) as readonly KubernetesObject[]
+    return readDocuments(decodeTextFile(fs.readFileSync(file))) as readonly KubernetesObject[]
   } catch (error) {
     throw new Error(`${file}: ${(error as Error).message}`)
   }

@@ -14,13 +14,13 @@ export interface SettledOptions {
 }
 
 /** Each call to the cluster is kept short, because a call in progress cannot learn of an abort or of a program's new pid. */
-const questionMs = 1_000
+const callMsMax = 1_000
 const quietMsMax = 30_000
-const shownMax = 5
+const reasonsMax = 5
 
 /** Resolves to the store's revision. Rejects with a `TimeoutError`, whose `busy` field lists what was still active. */
-export async function settled(
-  ask: (params: SettleParams) => Promise<SettleReply>,
+export async function waitUntilSettled(
+  callCluster: (params: SettleParams) => Promise<SettleReply>,
   programs: () => SettleParams['programs'],
   { quietMs = 100, timeoutMs = 30_000, skipWaits = true, signal }: SettledOptions
 ): Promise<number> {
@@ -28,14 +28,14 @@ export async function settled(
   if (!(timeoutMs >= 0)) throw new RangeError(`timeoutMs must be a number of milliseconds, not ${timeoutMs}`)
   for (const untilMs = performance.now() + timeoutMs; ; ) {
     signal?.throwIfAborted()
-    const forMs = Math.min(questionMs, untilMs - performance.now())
-    const known = programs()
-    const reply = await unlessAborted(ask({ quietMs, forMs, skipWaits, programs: known }), signal)
-    const started = programs().filter(({ pid }) => !known.some(one => one.pid === pid))
+    const forMs = Math.min(callMsMax, untilMs - performance.now())
+    const programsBefore = programs()
+    const reply = await unlessAborted(callCluster({ quietMs, forMs, skipWaits, programs: programsBefore }), signal)
+    const started = programs().filter(({ pid }) => !programsBefore.some(program => program.pid === pid))
     if (reply.busy === undefined && started.length === 0) return reply.revision
     if (performance.now() < untilMs) continue
     const busy = [...new Set(reply.busy ?? started.map(({ user }) => `${user} has just started`))]
-    const error = new Error(`the cluster has not settled after ${timeoutMs / 1_000} s: ${firstLines(busy, shownMax).join('; ')}`)
+    const error = new Error(`the cluster has not settled after ${timeoutMs / 1_000} s: ${firstLines(busy, reasonsMax).join('; ')}`)
     throw Object.assign(error, { name: 'TimeoutError', busy })
   }
 }
@@ -43,8 +43,8 @@ export async function settled(
 function unlessAborted<V>(work: Promise<V>, signal: AbortSignal | undefined): Promise<V> {
   if (signal === undefined) return work
   return new Promise((resolve, reject) => {
-    const aborted = (): void => reject(signal.reason)
-    signal.addEventListener('abort', aborted)
-    void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', aborted))
+    const onAbort = (): void => reject(signal.reason)
+    signal.addEventListener('abort', onAbort)
+    void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort))
   })
 }

@@ -11,36 +11,36 @@ import type {
   NamedProgram,
   NodeChanged,
   NodeOptions,
-  PastReply,
   ResetOptions,
-  SettleReply
+  SettleReply,
+  StoreChangesReply
 } from '../cluster/index.js'
-import { advance, outerUrl, processUrl, refuseWindows } from '../cluster/index.js'
+import { advanceClockInSteps, clusterProcessUrl, outerProcessUrl, rejectWindows } from '../cluster/index.js'
 import type { Fault } from '../faults/index.js'
 import { callControl, controlSocketPath } from '../io/control/node/index.js'
 import type { HistoryEntry } from '../kubernetes/apiserver/index.js'
 import type { ExecAnswer } from '../kubernetes/exec/index.js'
 import { launchEnv, launchOptions } from '../runtime/threads/index.js'
-import type { ClusterShape } from '../topology/index.js'
+import type { ClusterConfig } from '../topology/index.js'
 import { type Account, kubeconfigFor } from './accounts.js'
-import { type ChaosMethods, chaosMethods } from './chaos.js'
-import { type CheckOptions, judge, type Verdict } from './check.js'
+import { type ChaosMethods, createChaosMethods } from './chaos.js'
+import { type CheckOptions, checkCluster, type Verdict } from './check.js'
 import { Client } from './client.js'
-import { define } from './define.js'
-import { storeAnswers } from './exec-answers.js'
-import { history } from './history.js'
-import { type ImageMethods, imageMethods } from './images.js'
-import { type ManifestFile, manifestFilesIn } from './manifest-files.js'
+import { applyPrerequisite } from './define.js'
+import { storeExecResponses } from './exec-answers.js'
+import { fetchRequestHistory } from './history.js'
+import { createImageMethods, type ImageMethods } from './images.js'
+import { type ManifestFile, readManifestFiles } from './manifest-files.js'
 import type { Program, Programs } from './run/program.js'
 import type { RunOptions } from './run/run.js'
-import { type SettledOptions, settled } from './settled.js'
+import { type SettledOptions, waitUntilSettled } from './settled.js'
 
 /** The defaults match `kabuki up`, except that the cluster has one store member and one node. */
-export interface StartOptions extends Partial<Omit<ClusterShape, 'images' | 'kubernetesVersion'>> {
+export interface StartOptions extends Partial<Omit<ClusterConfig, 'images' | 'kubernetesVersion'>> {
   /** For example `'1.36'` or `'latest'`. Default: KABUKI_KUBERNETES_VERSION, then the version stored in `dataDir`, then 1.34. */
   readonly kubernetesVersion?: string | undefined
   /** Extra images. Use `url` for a JS module or folder, and `command` for a local program. */
-  readonly images?: readonly (Omit<ClusterShape['images'][number], 'program'> | NamedProgram)[]
+  readonly images?: readonly (Omit<ClusterConfig['images'][number], 'program'> | NamedProgram)[]
   /** Where to keep the cluster's data for a later start. Default: a temporary directory that is deleted when the cluster stops. */
   readonly dataDir?: string
   /** The first port to try for the API. */
@@ -60,7 +60,7 @@ export interface StartOptions extends Partial<Omit<ClusterShape, 'images' | 'kub
 }
 
 /** The single line of JSON that the cluster's process prints. */
-export type Told =
+export type StartupReport =
   | { readonly api: string; readonly page?: string; readonly kubeconfig: string; readonly dataDir: string; readonly error?: never }
   | { readonly error: string }
 
@@ -78,38 +78,38 @@ export class RunningCluster {
   readonly dataDir: string
   readonly client: Client
   readonly #process: ChildProcess
-  readonly #ended: Promise<unknown>
+  readonly #exited: Promise<unknown>
   readonly #programs: Programs = new Map()
   readonly #counts = { groups: 0, users: 0 }
 
-  constructor(told: Extract<Told, { api: string }>, process: ChildProcess, ended: Promise<unknown>) {
-    this.api = told.api
-    this.kubeconfig = told.kubeconfig
-    this.page = told.page
-    this.dataDir = told.dataDir
-    this.client = new Client(told.kubeconfig)
+  constructor(report: Extract<StartupReport, { api: string }>, process: ChildProcess, exited: Promise<unknown>) {
+    this.api = report.api
+    this.kubeconfig = report.kubeconfig
+    this.page = report.page
+    this.dataDir = report.dataDir
+    this.client = new Client(report.kubeconfig)
     this.#process = process
-    this.#ended = ended
+    this.#exited = exited
   }
 
   /** Injects or heals a fault, like `kabuki chaos`: `break({ action: 'kill', targets: ['control-0/store'] })`. Resolves to a summary. */
-  async break(what: Fault): Promise<string> {
-    return (await this.chaos.inject(what)).done
+  async break(fault: Fault): Promise<string> {
+    return (await this.chaos.inject(fault)).done
   }
 
   /** Saves the current state as the one that `reset()` restores. Call it after creating what all tests need. */
   async remember(): Promise<void> {
-    await this.#ask('remember', {})
+    await this.#call('remember', {})
   }
 
   /** Issues a certificate for a server on this machine, such as a webhook. `ca` is the issuer, for the webhook's `caBundle`. */
   certificate(): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }> {
-    return this.#ask('certify', {}) as Promise<{ cert: string; key: string; ca: string }>
+    return this.#call('certify', {}) as Promise<{ cert: string; key: string; ca: string }>
   }
 
   /** Resolves to the path of a kubeconfig for a service account, such as `'shop/till'`, or for any user. RBAC applies to it. */
   kubeconfigFor(account: Account): Promise<string> {
-    return kubeconfigFor(this, account, client => this.#ask('certify', { client }) as Promise<{ cert: string; key: string }>)
+    return kubeconfigFor(this, account, client => this.#call('certify', { client }) as Promise<{ cert: string; key: string }>)
   }
 
   /**
@@ -125,10 +125,10 @@ export class RunningCluster {
       count: (what: 'groups' | 'users') => ++this.#counts[what],
       kubeconfigFor: (account: Account) => this.kubeconfigFor(account),
       certificate: () => this.certificate(),
-      tokenFor: (client: object) => this.#ask('programToken', client) as Promise<string>,
-      follow: (params: FollowParams) => this.#ask('follow', params) as Promise<boolean>,
+      tokenFor: (client: object) => this.#call('programToken', client) as Promise<string>,
+      follow: (params: FollowParams) => this.#call('follow', params) as Promise<boolean>,
       history: (options: HistoryOptions) => this.history(options),
-      leaseWriters: () => this.#ask('leaseWriters', {}) as Promise<Record<string, string>>
+      leaseWriters: () => this.#call('leaseWriters', {}) as Promise<Record<string, string>>
     }
     return run(host, command, options)
   }
@@ -138,7 +138,7 @@ export class RunningCluster {
    * ones are restored. Resolves to the revision after which the next test begins.
    */
   async reset({ clock, faults }: ResetOptions = {}): Promise<number> {
-    const { revision } = (await this.#ask('reset', { clock, faults })) as { revision: number }
+    const { revision } = (await this.#call('reset', { clock, faults })) as { revision: number }
     this.client.sightings.clear()
     return revision
   }
@@ -150,7 +150,7 @@ export class RunningCluster {
   settled(options: SettledOptions = {}): Promise<number> {
     const programs = () =>
       [...this.#programs].flatMap(([{ user, pid }, others]) => (pid === undefined ? [] : [pid, ...others].map(pid => ({ user, pid }))))
-    return settled(params => this.#ask('settle', params) as Promise<SettleReply>, programs, options)
+    return waitUntilSettled(params => this.#call('settle', params) as Promise<SettleReply>, programs, options)
   }
 
   /**
@@ -160,8 +160,8 @@ export class RunningCluster {
   async check(options: CheckOptions = {}): Promise<Verdict> {
     await this.chaos.heal() // We do not pass `all`, so that a terminated node is not brought back.
     await this.chaos.resume()
-    await this.#ask('ready', {})
-    return judge(params => this.#ask('past', params) as Promise<PastReply>, options, this.client.sightings.all)
+    await this.#call('ready', {})
+    return checkCluster(params => this.#call('past', params) as Promise<StoreChangesReply>, options, this.client.sightings.all)
   }
 
   /**
@@ -169,36 +169,36 @@ export class RunningCluster {
    * wins. Each call replaces the previous list, and `reset()` undoes it.
    */
   answerExec(answers: readonly ExecAnswer[]): Promise<void> {
-    return storeAnswers(this.client, answers)
+    return storeExecResponses(this.client, answers)
   }
 
   /** Lists the writes since the start or the last `reset()`, in order of completion, with their user and whether they changed anything. */
   history(options: HistoryOptions = {}): Promise<HistoryEntry[]> {
-    return history(this, options)
+    return fetchRequestHistory(this, options)
   }
 
   /** Has one method for each fault: `chaos.kill('store:leader', { forMs: 5_000 })`. */
-  readonly chaos: ChaosMethods = chaosMethods((method, params) => this.#ask(method, params))
+  readonly chaos: ChaosMethods = createChaosMethods((method, params) => this.#call(method, params))
 
   /** Registers local programs as images: `images.add('shop:1', ['node', 'server.js'])`. */
-  readonly images: ImageMethods = imageMethods((method, params) => this.#ask(method, params))
+  readonly images: ImageMethods = createImageMethods((method, params) => this.#call(method, params))
 
   /** Adds and removes nodes, like `kabuki node`. `reset()` undoes both. */
   readonly nodes = {
     /** Resolves to the node's name once it is ready. */
-    add: async (options: NodeOptions = {}): Promise<string> => ((await this.#ask('addNode', options)) as NodeChanged).name,
-    remove: async (name: string): Promise<void> => void (await this.#ask('removeNode', { name }))
+    add: async (options: NodeOptions = {}): Promise<string> => ((await this.#call('addNode', options)) as NodeChanged).name,
+    remove: async (name: string): Promise<void> => void (await this.#call('removeNode', { name }))
   }
 
   readonly clock = {
     advance: (advanceMs: number) => this.advance(advanceMs),
     /** Sets the speed of the cluster's clock. */
-    scale: (scale: number) => this.#ask('clock', { scale })
+    scale: (scale: number) => this.#call('clock', { scale })
   }
 
   /** Moves the cluster's clock forward, running every timer that comes due on the way, also in programs that follow the clock. */
   async advance(advanceMs: number): Promise<void> {
-    await advance(params => this.#ask('clock', params, advanceTimeoutMs), advanceMs)
+    await advanceClockInSteps(params => this.#call('clock', params, advanceTimeoutMs), advanceMs)
   }
 
   /** Stops the cluster and waits until it is cleaned up. It is safe to call this more than once. */
@@ -209,7 +209,7 @@ export class RunningCluster {
     this.client.close()
     this.#process.stdin?.end()
     const timer = setTimeout(() => this.#process.kill('SIGKILL'), stopTimeoutMs)
-    await this.#ended
+    await this.#exited
     clearTimeout(timer)
   }
 
@@ -217,28 +217,28 @@ export class RunningCluster {
     return this.stop()
   }
 
-  #ask(method: string, params: unknown, timeoutMs = answerTimeoutMs): Promise<unknown> {
+  #call(method: string, params: unknown, timeoutMs = responseTimeoutMs): Promise<unknown> {
     return callControl(controlSocketPath(this.dataDir), { method, params }, timeoutMs)
   }
 }
 
-const answerTimeoutMs = 60_000
+const responseTimeoutMs = 60_000
 /** Advancing the clock can take long, because it waits for the work of the programs that follow the clock. */
 const advanceTimeoutMs = 540_000
 
 /** Starts a cluster. Resolves when the API is serving and every node is Ready. If that fails, it cleans up and rejects. */
 export async function startCluster({ crds = [], ...options }: StartOptions = {}): Promise<RunningCluster> {
-  refuseWindows(process.platform)
-  const definitions = manifestFilesIn('crds', crds) // Report bad files before a cluster starts.
+  rejectWindows(process.platform)
+  const definitions = readManifestFiles('crds', crds) // Report bad files before a cluster starts.
   // Keep the test runner's loaders and coverage out of the cluster's process.
   const { NODE_OPTIONS: _, NODE_V8_COVERAGE: __, ...env } = process.env
-  const given = JSON.stringify({ historyMs: historyDefaultMs, ...options })
-  const files = [...(asksForRunc(options) ? [outerUrl] : []), processUrl].map(url => fileURLToPath(url))
-  const child = spawn(process.execPath, [...launchOptions(), ...files, given], {
+  const optionsJson = JSON.stringify({ historyMs: historyDefaultMs, ...options })
+  const files = [...(usesRunc(options) ? [outerProcessUrl] : []), clusterProcessUrl].map(url => fileURLToPath(url))
+  const child = spawn(process.execPath, [...launchOptions(), ...files, optionsJson], {
     stdio: 'pipe',
     env: launchEnv(env)
   })
-  const ended = new Promise(resolve => child.once('close', resolve))
+  const exited = new Promise(resolve => child.once('close', resolve))
   let errors = ''
   child.stderr.setEncoding('utf8').on('data', text => {
     errors = (errors + text).slice(-errorBytesMax)
@@ -246,25 +246,25 @@ export async function startCluster({ crds = [], ...options }: StartOptions = {})
   child.stdin.on('error', () => undefined) // The process has already exited.
   const line = await new Promise<string>(resolve => {
     let text = ''
-    child.stdout.setEncoding('utf8').on('data', piece => {
-      text += piece
+    child.stdout.setEncoding('utf8').on('data', chunk => {
+      text += chunk
       if (text.endsWith('\n')) resolve(text)
     })
     child.once('error', error => resolve(JSON.stringify({ error: error.message })))
-    void ended.then(() => resolve(text))
+    void exited.then(() => resolve(text))
   })
-  const told: Told = line === '' ? { error: errors.trim() || 'its process exited immediately' } : JSON.parse(line)
-  if (told.error !== undefined) {
-    await ended
-    throw new Error(`the cluster did not start: ${told.error}`)
+  const report: StartupReport = line === '' ? { error: errors.trim() || 'its process exited immediately' } : JSON.parse(line)
+  if (report.error !== undefined) {
+    await exited
+    throw new Error(`the cluster did not start: ${report.error}`)
   }
   child.unref()
   for (const stream of [child.stdin, child.stdout, child.stderr]) (stream as unknown as Socket).unref()
-  const cluster = new RunningCluster(told, child, ended)
+  const cluster = new RunningCluster(report, child, exited)
   try {
     for (const image of options.images ?? []) if ('command' in image) await cluster.images.add(image.name, image.command, image)
-    for (const file of definitions) await defineAll(cluster.client, file)
-    await callControl(controlSocketPath(told.dataDir), { method: 'remember', params: {} }, answerTimeoutMs)
+    for (const file of definitions) await applyDefinitions(cluster.client, file)
+    await callControl(controlSocketPath(report.dataDir), { method: 'remember', params: {} }, responseTimeoutMs)
   } catch (error) {
     await cluster.stop()
     throw error
@@ -273,14 +273,14 @@ export async function startCluster({ crds = [], ...options }: StartOptions = {})
 }
 
 /** The last flag wins, as on a command line. */
-function asksForRunc({ runtime, flags = [] }: StartOptions): boolean {
-  const named = flags.flatMap((word, at) => (word === '--runtime' ? [flags[at + 1]] : (/^--runtime=(.*)/.exec(word)?.[1] ?? [])))
-  return (named.at(-1) ?? runtime) === 'runc'
+function usesRunc({ runtime, flags = [] }: StartOptions): boolean {
+  const runtimes = flags.flatMap((flag, at) => (flag === '--runtime' ? [flags[at + 1]] : (/^--runtime=(.*)/.exec(flag)?.[1] ?? [])))
+  return (runtimes.at(-1) ?? runtime) === 'runc'
 }
 
-async function defineAll(client: Client, { path, objects }: ManifestFile): Promise<void> {
+async function applyDefinitions(client: Client, { path, objects }: ManifestFile): Promise<void> {
   try {
-    for (const object of objects) await define(client, object)
+    for (const object of objects) await applyPrerequisite(client, object)
   } catch (error) {
     throw new Error(`crds: ${path}: ${(error as Error).message}`, { cause: error })
   }

@@ -2,30 +2,34 @@
 
 import { dnsAddress } from '../kubernetes/network/index.js'
 import type { Ref } from '../runtime/actor/index.js'
-import type { ClusterGround } from './ground.js'
+import type { ClusterEnvironment } from './ground.js'
 import { hasNodes } from './nodes.js'
-import type { ClusterShape } from './shape.js'
+import type { ClusterConfig } from './shape.js'
 
 /** A cluster has a DNS server if any pod can look up a name, whether on a built-in node or on a node that may join later. */
-export const hasDns = (shape: ClusterShape, ground: ClusterGround): boolean =>
-  ground.isAdvertised === true || (shape.runtime !== 'simulated' && hasNodes(shape, ground))
+export const hasDns = (config: ClusterConfig, environment: ClusterEnvironment): boolean =>
+  environment.isAdvertised === true || (config.runtime !== 'simulated' && hasNodes(config, environment))
 
 /**
  * The DNS server starts on demand unless there can be real pods. Their lookups bypass the fabric, and so could not
  * trigger its start.
  */
-export const dnsDemand = ({ runtime }: ClusterShape, { isAdvertised }: ClusterGround): { readonly onDemand?: true } =>
+export const dnsStartMode = ({ runtime }: ClusterConfig, { isAdvertised }: ClusterEnvironment): { readonly onDemand?: true } =>
   runtime === 'runc' || isAdvertised === true ? {} : { onDemand: true }
 
-export const dnsArgs = ({ serviceCidr, allowHostPorts }: ClusterShape, ground: ClusterGround, apiservers: readonly Ref<never>[]) => ({
+export const dnsArgs = (
+  { serviceCidr, allowHostPorts }: ClusterConfig,
+  environment: ClusterEnvironment,
+  apiservers: readonly Ref<never>[]
+) => ({
   apiservers,
   ...(allowHostPorts.length > 0 && { hasHostAlias: true }),
-  listen: { address: dnsAddress(ground, serviceCidr), port: 53 }
+  listen: { address: dnsAddress(environment, serviceCidr), port: 53 }
 })
 
 /** Returns the address that API servers publish as the endpoint of `kube-dns`. */
-export const nameServerOf = ({ serviceCidr, advertiseAddress }: ClusterShape, ground: ClusterGround) => ({
-  address: dnsAddress(ground, serviceCidr),
-  member: ground.member ?? 0,
+export const nameServerOf = ({ serviceCidr, advertiseAddress }: ClusterConfig, environment: ClusterEnvironment) => ({
+  address: dnsAddress(environment, serviceCidr),
+  member: environment.member ?? 0,
   ...(advertiseAddress !== undefined && { advertised: advertiseAddress })
 })

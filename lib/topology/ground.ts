@@ -1,11 +1,11 @@
 // Describes the environment that the host process provides to a cluster, such as addresses, certificates and saved state.
 
 import type { HostMount } from '../kubernetes/kubelet/index.js'
-import type { AddressGround } from '../kubernetes/network/index.js'
+import type { AddressConfig } from '../kubernetes/network/index.js'
 import type { AddedController } from './controllers.js'
 import type { NodeChanges } from './nodes.js'
 
-export interface ClusterGround extends AddressGround {
+export interface ClusterEnvironment extends AddressConfig {
   readonly clusterId: string
   /** The store members that already have saved data. */
   readonly knownMembers?: readonly string[]
@@ -49,7 +49,7 @@ export interface ClusterGround extends AddressGround {
 }
 
 /** The environment of a simulated cluster. It needs no real certificates, because it cannot be reached from outside. */
-export const simulatedGround: ClusterGround = {
+export const simulatedEnvironment: ClusterEnvironment = {
   clusterId: 'simulated',
   podOctet: 10,
   serviceOctet: 96,

@@ -1,10 +1,10 @@
 // Defines a cluster's configuration, and turns it into a topology of actors, threads and machines. This module has no side effects.
 
 export { type AddedController, controllerMachine } from './controllers.js'
-export { simulatedGround } from './ground.js'
+export { simulatedEnvironment } from './ground.js'
 export {
   type AddedNode,
-  control,
+  controlMachineName,
   type NodeChanges,
   nextNodeName,
   nodeIndexes,
@@ -12,10 +12,10 @@ export {
   noNodeChanges,
   withNode,
   withoutNode,
-  worker,
   workerIndex,
+  workerMachineName,
   zoneLabel
 } from './nodes.js'
-export type { ChildSpec, ClusterPlan, MachinePlan, PlannedArgs } from './plan.js'
-export { clusterSupervisor, dashboard, isShared, plan, rootSupervisor, supervisorSpec } from './plan.js'
-export { type ClusterShape, defaultShape } from './shape.js'
+export type { ActorArgsByName, ChildSpec, ClusterTopology, MachineSpec } from './plan.js'
+export { buildTopology, clusterSupervisor, dashboard, isSharedCluster, rootSupervisor, supervisorSpec } from './plan.js'
+export { type ClusterConfig, defaultClusterConfig } from './shape.js'

@@ -3,19 +3,19 @@
 // This file refers to actors by name and imports none. The actor catalog checks at compile time that each actor accepts
 // the arguments built here.
 
-import type { RangePlace } from '../io/sockets/index.js'
+import type { AddressRangeSpec } from '../io/sockets/index.js'
 import type { ControllerOptions } from '../kubernetes/controllers/index.js'
-import { choiceOf } from '../kubernetes/gates/index.js'
+import { withGateDefaults } from '../kubernetes/gates/index.js'
 import { clusterDnsIndex, dnsActor, standInLabel } from '../kubernetes/names/index.js'
 import {
   apiserverAddress,
-  apiserverName,
+  apiserverClusterAddress,
   balancerPrefixes,
+  clusterRanges,
   dnsAddress,
   nodeAddressIn,
   nodePrefix,
   nodePrefixes,
-  rangePlaces,
   realNodesMax,
   serviceAddress,
   serviceRanges,
@@ -26,29 +26,38 @@ import type { Ref } from '../runtime/actor/index.js'
 import { familyOf } from '../runtime/std/index.js'
 import type { ChildSpec } from '../runtime/supervisor/index.js'
 import { type AddedController, controllerMachine } from './controllers.js'
-import { dnsArgs, dnsDemand, hasDns, nameServerOf } from './dns.js'
-import type { ClusterGround } from './ground.js'
-import { addedNode, control, hasNodes, nodeIndexes, nodesMax, wiredNodes, worker, zoneLabel } from './nodes.js'
-import type { ClusterShape } from './shape.js'
-import { matesOf, shared } from './shared-threads.js'
+import { dnsArgs, dnsStartMode, hasDns, nameServerOf } from './dns.js'
+import type { ClusterEnvironment } from './ground.js'
+import {
+  addedNode,
+  controlMachineName,
+  hasNodes,
+  networkedNodeIndexes,
+  nodeIndexes,
+  nodesMax,
+  workerMachineName,
+  zoneLabel
+} from './nodes.js'
+import type { ClusterConfig } from './shape.js'
+import { threadGroupOf, withSharedThread } from './shared-threads.js'
 
 export type { ChildSpec }
 
-export interface MachinePlan {
+export interface MachineSpec {
   readonly name: string
   /** The machine's zone, if it runs in a simulated cloud. */
   readonly zone?: string
   readonly children: readonly ChildSpec[]
 }
 
-export interface ClusterPlan {
-  readonly machines: readonly MachinePlan[] // The machines are listed in the order in which they start.
+export interface ClusterTopology {
+  readonly machines: readonly MachineSpec[] // The machines are listed in the order in which they start.
   /** The cluster's address ranges, which must be known before anything listens or dials. */
-  readonly places: readonly RangePlace[]
+  readonly addressRanges: readonly AddressRangeSpec[]
 }
 
 /** The type of each actor's start arguments, by its name in the actor catalog. */
-export interface PlannedArgs {
+export interface ActorArgsByName {
   apiserver: ReturnType<typeof apiserverArgs>
   containers: ReturnType<typeof containersArgs>
   'controller-manager': ReturnType<typeof controllerManagerArgs>
@@ -67,272 +76,300 @@ const leaseRenewMsMax = 10_000
  * Limits how many nodes renew their leases at once. With a thousand, many temporary objects would survive the garbage
  * collector's young generation.
  */
-const leasesTogetherMax = 100
+const leaseRenewalGroupMax = 100
 const monitorPeriodMsMax = 5_000
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
-const etcdStorage = (index: number, { member }: ClusterGround): string => `${control(index, member)}/etcd-storage`
+const etcdStorage = (index: number, { member }: ClusterEnvironment): string => `${controlMachineName(index, member)}/etcd-storage`
 /** The topology knows an actor's address but not its protocol, so this reference fits any protocol. */
 const refTo = (address: string) => address as Ref<never>
-const own = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
+const inOwnThread = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
 
-export function plan(shape: ClusterShape, ground: ClusterGround): ClusterPlan {
-  const controls = Math.max(storesOf(shape).length, shape.apiservers, shape.controllerManagers, shape.schedulers)
-  const machines: MachinePlan[] = [
-    ...upTo(controls).map(index => ({ name: control(index, ground.member), children: controlPlane(shape, ground, index) })),
-    ...nodeIndexes(shape, ground.nodeChanges).map(index => ({
-      name: worker(index, ground.member),
-      ...(shape.zones.length > 0 && {
-        zone: addedNode(ground, index)?.labels[zoneLabel] ?? (shape.zones[index % shape.zones.length] as string)
-      }),
-      children: workerMachine(shape, ground, index)
+export function buildTopology(config: ClusterConfig, environment: ClusterEnvironment): ClusterTopology {
+  const controlMachineCount = Math.max(storesOf(config).length, config.apiservers, config.controllerManagers, config.schedulers)
+  const machines: MachineSpec[] = [
+    ...upTo(controlMachineCount).map(index => ({
+      name: controlMachineName(index, environment.member),
+      children: controlPlaneActors(config, environment, index)
     })),
-    ...(ground.controllers ?? []).map(controller => controllerPlan(controller, apiserversOf(shape, ground)))
+    ...nodeIndexes(config, environment.nodeChanges).map(index => ({
+      name: workerMachineName(index, environment.member),
+      ...(config.zones.length > 0 && {
+        zone: addedNode(environment, index)?.labels[zoneLabel] ?? (config.zones[index % config.zones.length] as string)
+      }),
+      children: workerActors(config, environment, index)
+    })),
+    ...(environment.controllers ?? []).map(controller => controllerMachineSpec(controller, apiserversOf(config, environment)))
   ]
-  return { machines: [...machines, { name: 'root', children: root(shape, ground) }], places: placesOf(shape, ground) }
+  return {
+    machines: [...machines, { name: 'root', children: rootActors(config, environment) }],
+    addressRanges: addressRangesOf(config, environment)
+  }
 }
 
-const placesOf = (shape: ClusterShape, ground: ClusterGround): readonly RangePlace[] =>
-  rangePlaces(
-    ground,
-    shape.serviceCidr,
-    upTo((wiredNodes(shape, ground).at(-1) ?? -1) + 1).map(index => worker(index, ground.member)),
-    shape.apiservers === 1 ? apiHost(ground) : undefined
+const addressRangesOf = (config: ClusterConfig, environment: ClusterEnvironment): readonly AddressRangeSpec[] =>
+  clusterRanges(
+    environment,
+    config.serviceCidr,
+    upTo((networkedNodeIndexes(config, environment).at(-1) ?? -1) + 1).map(index => workerMachineName(index, environment.member)),
+    config.apiservers === 1 ? apiHost(environment) : undefined
   )
 
 /** A shorter grace period needs proportionally more frequent checks. */
-const nodeTiming = ({ nodeGraceMs }: ClusterShape): Partial<ControllerOptions> => ({
+const nodeTiming = ({ nodeGraceMs }: ClusterConfig): Partial<ControllerOptions> => ({
   nodeMonitorGracePeriodMs: nodeGraceMs,
   nodeMonitorPeriodMs: Math.min(monitorPeriodMsMax, nodeGraceMs / 8)
 })
 
-const zonesOf = ({ nodes, zones }: ClusterShape): Record<string, string> =>
-  Object.fromEntries(upTo(nodes).map(index => [worker(index), zones[index % zones.length] ?? '']))
+const zonesOf = ({ nodes, zones }: ClusterConfig): Record<string, string> =>
+  Object.fromEntries(upTo(nodes).map(index => [workerMachineName(index), zones[index % zones.length] ?? '']))
 
 /** The supervisor of all machines' supervisors. */
 export const clusterSupervisor = refTo('root/cluster')
-export const supervisorSpec = ({ name, children }: MachinePlan): ChildSpec => ({
+export const supervisorSpec = ({ name, children }: MachineSpec): ChildSpec => ({
   address: `root/${name}`,
   actor: 'supervisor',
   args: { children },
   thread: 'root/main'
 })
 
-const storesOf = (shape: ClusterShape): string[] =>
-  upTo(shape.etcd === undefined ? shape.stores : 0).map(index => `${control(index, 0)}/store`)
-const apiserversOf = (shape: ClusterShape, ground: ClusterGround): Ref<never>[] =>
-  upTo(shape.apiservers).map(index => refTo(`${control(index, ground.member)}/apiserver`))
+const storesOf = (config: ClusterConfig): string[] =>
+  upTo(config.etcd === undefined ? config.stores : 0).map(index => `${controlMachineName(index, 0)}/store`)
+const apiserversOf = (config: ClusterConfig, environment: ClusterEnvironment): Ref<never>[] =>
+  upTo(config.apiservers).map(index => refTo(`${controlMachineName(index, environment.member)}/apiserver`))
 
-function controlPlane(shape: ClusterShape, ground: ClusterGround, index: number): ChildSpec[] {
-  const machine = control(index, ground.member)
+function controlPlaneActors(config: ClusterConfig, environment: ClusterEnvironment, index: number): ChildSpec[] {
+  const machine = controlMachineName(index, environment.member)
   const children: ChildSpec[] = []
-  if (index < storesOf(shape).length) {
-    const args = storeArgs(shape, ground)
-    children.push(own(`${machine}/store`, 'store', args))
-    for (const { actor, args: its } of args.beside)
-      children.push({ address: `${machine}/${actor}`, actor, args: its, thread: `${machine}/store` })
+  if (index < storesOf(config).length) {
+    const args = storeArgs(config, environment)
+    children.push(inOwnThread(`${machine}/store`, 'store', args))
+    for (const { actor, args: actorArgs } of args.beside)
+      children.push({ address: `${machine}/${actor}`, actor, args: actorArgs, thread: `${machine}/store` })
   }
   // Each API server has its own connection to a real etcd, so a fault in one does not affect the others.
-  if (shape.etcd !== undefined && index < shape.apiservers) children.push(own(etcdStorage(index, ground), 'etcd-storage', shape.etcd))
-  if (index < shape.apiservers) children.push(own(`${machine}/apiserver`, 'apiserver', apiserverArgs(shape, ground, index)))
-  if (index < shape.controllerManagers)
-    children.push(own(`${machine}/controller-manager`, 'controller-manager', controllerManagerArgs(shape, ground)))
-  if (index < shape.schedulers) children.push(own(`${machine}/scheduler`, 'scheduler', schedulerArgs(shape, ground)))
-  const placed = shape.threads === 'one' ? children.map(child => ({ ...child, thread: `${machine}/main` })) : children
-  const plugins = index < shape.schedulers ? shape.schedulerPlugins : []
-  const apiservers = apiserversOf(shape, ground)
+  if (config.etcd !== undefined && index < config.apiservers)
+    children.push(inOwnThread(etcdStorage(index, environment), 'etcd-storage', config.etcd))
+  if (index < config.apiservers) children.push(inOwnThread(`${machine}/apiserver`, 'apiserver', apiserverArgs(config, environment, index)))
+  if (index < config.controllerManagers)
+    children.push(inOwnThread(`${machine}/controller-manager`, 'controller-manager', controllerManagerArgs(config, environment)))
+  if (index < config.schedulers) children.push(inOwnThread(`${machine}/scheduler`, 'scheduler', schedulerArgs(config, environment)))
+  const placed = config.threads === 'one' ? children.map(child => ({ ...child, thread: `${machine}/main` })) : children
+  const plugins = index < config.schedulers ? config.schedulerPlugins : []
+  const apiservers = apiserversOf(config, environment)
   // A scheduler plugin is user code that may hang, so it always gets its own thread.
-  return [...placed, ...plugins.map(({ url }, at) => own(`${machine}/scheduler-plugin-${at}`, `judge:${url}`, { apiservers }))]
+  return [...placed, ...plugins.map(({ url }, at) => inOwnThread(`${machine}/scheduler-plugin-${at}`, `judge:${url}`, { apiservers }))]
 }
 
-const storeArgs = (shape: ClusterShape, ground: ClusterGround) => ({
-  clusterId: ground.clusterId,
-  members: storesOf(shape),
-  knownMembers: ground.knownMembers ?? [],
+const storeArgs = (config: ClusterConfig, environment: ClusterEnvironment) => ({
+  clusterId: environment.clusterId,
+  members: storesOf(config),
+  knownMembers: environment.knownMembers ?? [],
   supervisor: clusterSupervisor,
-  beside: shape.etcdPort > 0 ? [{ actor: 'etcd', args: etcdArgs(shape, ground) }] : [],
-  leaseReads: ground.hasOneClock === true,
-  ...(shape.storeQuotaBytes > 0 && { quotaBytes: shape.storeQuotaBytes }),
-  ...(shape.historyMs > 0 && { compactEveryMs: shape.historyMs })
+  beside: config.etcdPort > 0 ? [{ actor: 'etcd', args: etcdArgs(config, environment) }] : [],
+  leaseReads: environment.hasOneClock === true,
+  ...(config.storeQuotaBytes > 0 && { quotaBytes: config.storeQuotaBytes }),
+  ...(config.historyMs > 0 && { compactEveryMs: config.historyMs })
 })
 
 /** All etcd API actors get the same arguments. Each derives its store member and port from its machine's name. */
-const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterShape, { clusterId, tls }: ClusterGround) => ({
+const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterConfig, { clusterId, tls }: ClusterEnvironment) => ({
   cluster: clusterId,
   listen: { address: '127.0.0.1', firstPort: etcdPort, ...(etcdInsecure ? {} : { tls }) }
 })
 
 /** Whether other kabuki processes may join this cluster. They cannot share Services on this process's loopback addresses. */
-export const isShared = ({ etcd, advertiseAddress, serviceCidr }: ClusterShape): boolean =>
+export const isSharedCluster = ({ etcd, advertiseAddress, serviceCidr }: ClusterConfig): boolean =>
   etcd !== undefined && (advertiseAddress !== undefined || serviceCidr !== '')
 /** Adds this process's unique start ID if a process on another machine could be using the same member names. */
-const startIdOf = ({ etcd }: ClusterShape, { isAdvertised, startId }: ClusterGround) =>
+const startIdOf = ({ etcd }: ClusterConfig, { isAdvertised, startId }: ClusterEnvironment) =>
   etcd !== undefined && isAdvertised === true && startId !== undefined ? { startId } : {}
 
-function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
-  const hasFabric = shape.runtime !== 'simulated' && hasNodes(shape, ground)
+function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnvironment) {
+  const hasFabric = config.runtime !== 'simulated' && hasNodes(config, environment)
   // The cluster can have pods without local nodes, because the leading controller manager also manages the nodes on other machines.
-  const hasPods = hasNodes(shape, ground) || ground.isAdvertised === true || isShared(shape)
+  const hasPods = hasNodes(config, environment) || environment.isAdvertised === true || isSharedCluster(config)
   const options: Partial<ControllerOptions> = {
-    ...nodeTiming(shape),
-    gates: choiceOf(shape),
-    nodeRangeFamilies: hasPods ? shape.serviceCidr.split(',').map(familyOf) : [], // A cluster without nodes has no pod network.
+    ...nodeTiming(config),
+    gates: withGateDefaults(config),
+    nodeRangeFamilies: hasPods ? config.serviceCidr.split(',').map(familyOf) : [], // A cluster without nodes has no pod network.
     ...(hasFabric && { fabric: refTo('root/fabric') }),
-    ...((hasFabric || isShared(shape)) && { balancerPrefixes: balancerPrefixes(ground, shape.serviceCidr) }),
-    ...(isShared(shape) && { isShared: true }),
-    ...(ground.isAdvertised === true && { nodeRangesMax: realNodesMax }),
-    rootCaPem: ground.rootCaPem ?? ground.tls.clientCaPem,
-    ...(shape.zones.length > 0 && { cloud: { zones: zonesOf(shape) } }),
-    ...(ground.isAdvertised && { isAdvertised: true }),
-    ...(ground.authority && { authority: ground.authority })
+    ...((hasFabric || isSharedCluster(config)) && { balancerPrefixes: balancerPrefixes(environment, config.serviceCidr) }),
+    ...(isSharedCluster(config) && { isShared: true }),
+    ...(environment.isAdvertised === true && { nodeRangesMax: realNodesMax }),
+    rootCaPem: environment.rootCaPem ?? environment.tls.clientCaPem,
+    ...(config.zones.length > 0 && { cloud: { zones: zonesOf(config) } }),
+    ...(environment.isAdvertised && { isAdvertised: true }),
+    ...(environment.authority && { authority: environment.authority })
   }
-  const threads = ground.hasThreads === true && shape.controllerThreads === 'each' && { controllerThreads: shape.controllerThreads }
-  return { apiservers: apiserversOf(shape, ground), controllers: shape.controllers, options, ...threads, ...startIdOf(shape, ground) }
+  const threads = environment.hasThreads === true && config.controllerThreads === 'each' && { controllerThreads: config.controllerThreads }
+  return {
+    apiservers: apiserversOf(config, environment),
+    controllers: config.controllers,
+    options,
+    ...threads,
+    ...startIdOf(config, environment)
+  }
 }
 
-const schedulerArgs = (shape: ClusterShape, ground: ClusterGround) => ({
-  apiservers: apiserversOf(shape, ground),
-  gates: choiceOf(shape),
-  ...startIdOf(shape, ground),
-  ...(shape.schedulerConfiguration !== undefined && { configuration: shape.schedulerConfiguration }),
-  ...(shape.schedulerPlugins.length > 0 && { plugins: shape.schedulerPlugins })
+const schedulerArgs = (config: ClusterConfig, environment: ClusterEnvironment) => ({
+  apiservers: apiserversOf(config, environment),
+  gates: withGateDefaults(config),
+  ...startIdOf(config, environment),
+  ...(config.schedulerConfiguration !== undefined && { configuration: config.schedulerConfiguration }),
+  ...(config.schedulerPlugins.length > 0 && { plugins: config.schedulerPlugins })
 })
 
-const apiHost = ({ apiHost = '127.0.0.1' }: ClusterGround): string => apiHost
+const apiHost = ({ apiHost = '127.0.0.1' }: ClusterEnvironment): string => apiHost
 
 /**
  * A single apiserver listens directly on the address that clients use. If there are several, each has its own address
  * and the fabric forwards connections to them.
  */
-function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number) {
-  const address = shape.apiservers === 1 ? apiHost(ground) : apiserverAddress(ground, index)
-  const isRouted = ground.routed?.pods !== undefined
+function apiserverArgs(config: ClusterConfig, environment: ClusterEnvironment, index: number) {
+  const address = config.apiservers === 1 ? apiHost(environment) : apiserverAddress(environment, index)
+  const isRouted = environment.routed?.pods !== undefined
   return {
-    stores: (shape.etcd === undefined ? storesOf(shape) : [etcdStorage(index, ground)]).map(refTo),
-    ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
-    listen: { address, port: ground.apiPort, tls: ground.tls },
-    advertised: shape.advertiseAddress ?? (isRouted ? apiserverAddress(ground, index) : apiserverName(shape.serviceCidr, address, index)),
+    stores: (config.etcd === undefined ? storesOf(config) : [etcdStorage(index, environment)]).map(refTo),
+    ...(config.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
+    listen: { address, port: environment.apiPort, tls: environment.tls },
+    advertised:
+      config.advertiseAddress ??
+      (isRouted ? apiserverAddress(environment, index) : apiserverClusterAddress(config.serviceCidr, address, index)),
     isRouted,
-    ...(isShared(shape) && { isShared: true }),
-    ...(shape.advertiseAddress !== undefined && { network: { isListening: shape.apiservers === 1, member: ground.member ?? 0 } }),
-    ranges: { serviceCidrs: serviceRanges(ground, shape.serviceCidr), nodePortFirst: 30000, nodePortLast: 32767 },
-    hasNodes: hasNodes(shape, ground),
-    ...(shape.runtime === 'runc' && { runtimeClasses: ['runc', 'stand-in'] }),
-    ...(ground.rootCaPem !== undefined && { rootCaPem: ground.rootCaPem }),
-    ...(ground.kubelets && {
-      kubeletClient: { ...ground.kubelets.client, caPem: ground.tls.clientCaPem, isAdvertised: shape.advertiseAddress !== undefined }
+    ...(isSharedCluster(config) && { isShared: true }),
+    ...(config.advertiseAddress !== undefined && { network: { isListening: config.apiservers === 1, member: environment.member ?? 0 } }),
+    ranges: { serviceCidrs: serviceRanges(environment, config.serviceCidr), nodePortFirst: 30000, nodePortLast: 32767 },
+    hasNodes: hasNodes(config, environment),
+    ...(config.runtime === 'runc' && { runtimeClasses: ['runc', 'stand-in'] }),
+    ...(environment.rootCaPem !== undefined && { rootCaPem: environment.rootCaPem }),
+    ...(environment.kubelets && {
+      kubeletClient: {
+        ...environment.kubelets.client,
+        caPem: environment.tls.clientCaPem,
+        isAdvertised: config.advertiseAddress !== undefined
+      }
     }),
-    ...(ground.frontProxy && { frontProxy: ground.frontProxy }),
-    ...(ground.controlSocket !== undefined && { controlSocket: ground.controlSocket }),
-    ...(ground.history !== undefined && { history: refTo(ground.history) }),
-    ...(hasDns(shape, ground) && { nameServer: nameServerOf(shape, ground) }),
-    listedTokens: shape.listedTokens,
-    admissionPlugins: ground.isAdvertised ? [...shape.admissionPlugins, 'StandIns'] : shape.admissionPlugins,
-    disabledAdmissionPlugins: shape.disabledAdmissionPlugins,
-    settings: { ...settingsOf(shape), ...(ground.isAdvertised && { bootstrapTokens: true }) },
-    gates: choiceOf(shape),
-    allowsAll: shape.allowsAll,
-    signingKeyPem: ground.signingKeyPem,
-    issuers: ground.issuers
+    ...(environment.frontProxy && { frontProxy: environment.frontProxy }),
+    ...(environment.controlSocket !== undefined && { controlSocket: environment.controlSocket }),
+    ...(environment.history !== undefined && { history: refTo(environment.history) }),
+    ...(hasDns(config, environment) && { nameServer: nameServerOf(config, environment) }),
+    listedTokens: config.listedTokens,
+    admissionPlugins: environment.isAdvertised ? [...config.admissionPlugins, 'StandIns'] : config.admissionPlugins,
+    disabledAdmissionPlugins: config.disabledAdmissionPlugins,
+    settings: { ...settingsOf(config), ...(environment.isAdvertised && { bootstrapTokens: true }) },
+    gates: withGateDefaults(config),
+    allowsAll: config.allowsAll,
+    signingKeyPem: environment.signingKeyPem,
+    issuers: environment.issuers
   }
 }
 
-function settingsOf({ settings, schedulerConfiguration }: ClusterShape): ClusterShape['settings'] {
+function settingsOf({ settings, schedulerConfiguration }: ClusterConfig): ClusterConfig['settings'] {
   const { leaderElection } = (schedulerConfiguration ?? {}) as { readonly leaderElection?: { readonly resourceName?: string } | null }
   return leaderElection?.resourceName ? { ...settings, schedulerLease: leaderElection.resourceName } : settings
 }
 
 /** The address prefixes of a node and its pods, one for each IP family. */
-function prefixesOf({ runtime, loopbackPods, serviceCidr }: ClusterShape, ground: ClusterGround, index: number): readonly string[] {
-  const isLoopback = runtime !== 'simulated' || (loopbackPods && ground.isAdvertised !== true && index < nodesMax['stand-in'])
-  const four = isLoopback ? nodePrefix(ground, index) : simulatedPrefix(ground.member ?? 0, index)
-  return nodePrefixes(serviceCidr, four, index)
+function prefixesOf(
+  { runtime, loopbackPods, serviceCidr }: ClusterConfig,
+  environment: ClusterEnvironment,
+  index: number
+): readonly string[] {
+  const isLoopback = runtime !== 'simulated' || (loopbackPods && environment.isAdvertised !== true && index < nodesMax['stand-in'])
+  const ipv4Prefix = isLoopback ? nodePrefix(environment, index) : simulatedPrefix(environment.member ?? 0, index)
+  return nodePrefixes(serviceCidr, ipv4Prefix, index)
 }
 
-const nodeIp = (shape: ClusterShape, ground: ClusterGround, index: number): string =>
-  nodeAddressIn(prefixesOf(shape, ground, index)[0] as string)
+const nodeIp = (config: ClusterConfig, environment: ClusterEnvironment, index: number): string =>
+  nodeAddressIn(prefixesOf(config, environment, index)[0] as string)
 
-function workerMachine(shape: ClusterShape, ground: ClusterGround, index: number): ChildSpec[] {
-  const machine = worker(index, ground.member)
-  const mates = matesOf(shape, ground, index)
-  const kubelet = shared(own(`${machine}/kubelet`, 'kubelet', kubeletArgs(shape, ground, index)), mates)
-  if (shape.runtime === 'simulated') return [kubelet]
+function workerActors(config: ClusterConfig, environment: ClusterEnvironment, index: number): ChildSpec[] {
+  const machine = workerMachineName(index, environment.member)
+  const threadGroup = threadGroupOf(config, environment, index)
+  const kubelet = withSharedThread(inOwnThread(`${machine}/kubelet`, 'kubelet', kubeletArgs(config, environment, index)), threadGroup)
+  if (config.runtime === 'simulated') return [kubelet]
   return [
     kubelet,
-    { ...own(`${machine}/containers`, 'containers', containersArgs(shape)), onDemand: true },
-    ...(shape.runtime === 'runc' ? [{ ...own(`${machine}/runc`, 'runc', {}), onDemand: true as const }] : []),
-    shared(own(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(shape, ground, index)), mates)
+    { ...inOwnThread(`${machine}/containers`, 'containers', containersArgs(config)), onDemand: true },
+    ...(config.runtime === 'runc' ? [{ ...inOwnThread(`${machine}/runc`, 'runc', {}), onDemand: true as const }] : []),
+    withSharedThread(inOwnThread(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(config, environment, index)), threadGroup)
   ]
 }
 
-const containersArgs = ({ images }: ClusterShape) => ({ modules: images, dns: dnsStart })
+const containersArgs = ({ images }: ClusterConfig) => ({ modules: images, dns: dnsStart })
 
-function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) {
-  const machine = worker(index, ground.member)
-  const [podPrefix = '', twinPrefix] = prefixesOf(shape, ground, index)
-  const mates = matesOf(shape, ground, index)
+function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironment, index: number) {
+  const machine = workerMachineName(index, environment.member)
+  const [podPrefix = '', twinPrefix] = prefixesOf(config, environment, index)
+  const threadGroup = threadGroupOf(config, environment, index)
   // A kubelet renews its lease several times per grace period, as it does upstream.
-  const leaseRenewMs = Math.min(leaseRenewMsMax, shape.nodeGraceMs / 4)
-  const added = addedNode(ground, index)
+  const leaseRenewMs = Math.min(leaseRenewMsMax, config.nodeGraceMs / 4)
+  const added = addedNode(environment, index)
   return {
     node: machine,
     ...(added && { labels: added.labels, taints: added.taints, capacity: added.capacity }),
-    ...(ground.isAdvertised && { labels: { ...added?.labels, [standInLabel]: 'true' } }),
+    ...(environment.isAdvertised && { labels: { ...added?.labels, [standInLabel]: 'true' } }),
     podPrefix,
     twinPrefix,
-    ...(shape.allowHostPorts.length > 0 && { hasHostAlias: true }),
-    clusterDns: serviceAddress(ground, shape.serviceCidr, clusterDnsIndex),
-    ...(shape.runtime === 'runc' && { nodeDns: dnsAddress(ground, shape.serviceCidr) }),
-    apiservers: apiserversOf(shape, ground),
-    runtime: shape.runtime,
-    ...(ground.runc !== undefined && { runc: ground.runc }),
-    ...(ground.mounts !== undefined && { mounts: ground.mounts }),
-    ...(shape.podDelayMs > 0 && { podDelayMs: shape.podDelayMs }),
-    images: shape.images,
-    unknownImages: shape.unknownImages === 'fail' ? ('refuse' as const) : ('simulate' as const),
+    ...(config.allowHostPorts.length > 0 && { hasHostAlias: true }),
+    clusterDns: serviceAddress(environment, config.serviceCidr, clusterDnsIndex),
+    ...(config.runtime === 'runc' && { nodeDns: dnsAddress(environment, config.serviceCidr) }),
+    apiservers: apiserversOf(config, environment),
+    runtime: config.runtime,
+    ...(environment.runc !== undefined && { runc: environment.runc }),
+    ...(environment.mounts !== undefined && { mounts: environment.mounts }),
+    ...(config.podDelayMs > 0 && { podDelayMs: config.podDelayMs }),
+    images: config.images,
+    unknownImages: config.unknownImages === 'fail' ? ('refuse' as const) : ('simulate' as const),
     supervisor: `root/${machine}`,
-    ...(shape.zones.length > 0 && { isOfCloud: true }),
-    gates: choiceOf(shape),
-    ...(shape.podManifests !== undefined && { manifests: shape.podManifests }),
-    ...(shape.manifestUrl !== undefined && { manifestUrl: { url: shape.manifestUrl, headers: shape.manifestUrlHeaders } }),
-    ...(shape.kubeletRoot !== undefined && { root: `${shape.kubeletRoot}/${machine}` }),
-    ...(ground.kubelets !== undefined &&
-      shape.runtime !== 'simulated' && { tls: { ...ground.kubelets.server, clientCaPem: ground.tls.clientCaPem } }),
+    ...(config.zones.length > 0 && { isOfCloud: true }),
+    gates: withGateDefaults(config),
+    ...(config.podManifests !== undefined && { manifests: config.podManifests }),
+    ...(config.manifestUrl !== undefined && { manifestUrl: { url: config.manifestUrl, headers: config.manifestUrlHeaders } }),
+    ...(config.kubeletRoot !== undefined && { root: `${config.kubeletRoot}/${machine}` }),
+    ...(environment.kubelets !== undefined &&
+      config.runtime !== 'simulated' && { tls: { ...environment.kubelets.server, clientCaPem: environment.tls.clientCaPem } }),
     leaseRenewMs,
     // Groups of nodes renew their leases in turn.
-    ...(mates !== undefined && {
-      togetherAtMs: Math.round((leaseRenewMs * (index - ((index - mates.first) % leasesTogetherMax))) / shape.nodes)
+    ...(threadGroup !== undefined && {
+      togetherAtMs: Math.round((leaseRenewMs * (index - ((index - threadGroup.first) % leaseRenewalGroupMax))) / config.nodes)
     })
   }
 }
 
-function kubeProxyArgs(shape: ClusterShape, ground: ClusterGround, index: number) {
-  const own = nodeIp(shape, ground, index)
+function kubeProxyArgs(config: ClusterConfig, environment: ClusterEnvironment, index: number) {
+  const ownAddress = nodeIp(config, environment, index)
   return {
-    node: worker(index, ground.member),
-    nodeAddresses: ground.manyLoopbacks ? ['127.0.0.1', own] : ['127.0.0.1'],
-    apiservers: apiserversOf(shape, ground),
+    node: workerMachineName(index, environment.member),
+    nodeAddresses: environment.manyLoopbacks ? ['127.0.0.1', ownAddress] : ['127.0.0.1'],
+    apiservers: apiserversOf(config, environment),
     fabric: refTo('root/fabric'),
-    address: own,
-    mode: shape.proxyMode,
-    ...(ground.routed?.pods !== undefined && { podRange: ground.routed.pods })
+    address: ownAddress,
+    mode: config.proxyMode,
+    ...(environment.routed?.pods !== undefined && { podRange: environment.routed.pods })
   }
 }
 
 /** A controller gets its own machine, so that it can be cut off alone. */
-function controllerPlan({ name, url, watched }: AddedController, apiservers: readonly Ref<never>[]): MachinePlan {
+function controllerMachineSpec({ name, url, watched }: AddedController, apiservers: readonly Ref<never>[]): MachineSpec {
   const machine = controllerMachine(name)
-  return { name: machine, children: [own(`${machine}/reconciler`, `reconciler:${url}`, { apiservers, watched })] }
+  return { name: machine, children: [inOwnThread(`${machine}/reconciler`, `reconciler:${url}`, { apiservers, watched })] }
 }
 
 /** Returns the actors of the root machine, which cannot fail: the network fabric, the DNS server and the dashboard. */
-function root(shape: ClusterShape, ground: ClusterGround): ChildSpec[] {
-  const { page } = ground
-  const hasWire = hasDns(shape, ground) || (shape.runtime !== 'simulated' && shape.apiservers > 1)
-  const dns = { ...own(dnsActor, 'dns', dnsArgs(shape, ground, apiserversOf(shape, ground))), ...dnsDemand(shape, ground) }
+function rootActors(config: ClusterConfig, environment: ClusterEnvironment): ChildSpec[] {
+  const { page } = environment
+  const needsFabric = hasDns(config, environment) || (config.runtime !== 'simulated' && config.apiservers > 1)
+  const dns = {
+    ...inOwnThread(dnsActor, 'dns', dnsArgs(config, environment, apiserversOf(config, environment))),
+    ...dnsStartMode(config, environment)
+  }
   return [
-    ...(hasWire || page !== undefined ? [own('root/fabric', 'fabric', fabricArgs(shape, ground))] : []),
-    ...(hasDns(shape, ground) ? [dns] : []),
-    ...(page === undefined ? [] : [{ ...own(dashboard, 'dashboard', dashboardArgs(shape, ground, page)), onDemand: true as const }])
+    ...(needsFabric || page !== undefined ? [inOwnThread('root/fabric', 'fabric', fabricArgs(config, environment))] : []),
+    ...(hasDns(config, environment) ? [dns] : []),
+    ...(page === undefined
+      ? []
+      : [{ ...inOwnThread(dashboard, 'dashboard', dashboardArgs(config, environment, page)), onDemand: true as const }])
   ]
 }
 
@@ -340,48 +377,54 @@ export const dashboard = refTo('root/dashboard')
 export const rootSupervisor = refTo('root/root')
 const dnsStart = { actor: refTo(dnsActor), supervisor: rootSupervisor }
 
-function dashboardArgs(shape: ClusterShape, ground: ClusterGround, { token, controlSocket, client }: NonNullable<ClusterGround['page']>) {
+function dashboardArgs(
+  config: ClusterConfig,
+  environment: ClusterEnvironment,
+  { token, controlSocket, client }: NonNullable<ClusterEnvironment['page']>
+) {
   const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`
-  const stores = storesOf(shape)
+  const stores = storesOf(config)
   return {
     token,
-    title: `kabuki up: ${count(shape.nodes, 'node')}, ${shape.etcd === undefined ? count(stores.length, 'store') : 'stored in etcd'}`,
+    title: `kabuki up: ${count(config.nodes, 'node')}, ${config.etcd === undefined ? count(stores.length, 'store') : 'stored in etcd'}`,
     controlSocket,
-    stores: (shape.etcd === undefined ? stores : upTo(shape.apiservers).map(index => etcdStorage(index, ground))).map(refTo),
-    ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
-    apiservers: apiserversOf(shape, ground),
+    stores: (config.etcd === undefined ? stores : upTo(config.apiservers).map(index => etcdStorage(index, environment))).map(refTo),
+    ...(config.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
+    apiservers: apiserversOf(config, environment),
     ...(client && {
       api: {
-        address: apiHost(ground),
-        port: ground.apiPort,
-        trust: { serverName: 'kubernetes.default', caPem: ground.rootCaPem ?? ground.tls.clientCaPem, client }
+        address: apiHost(environment),
+        port: environment.apiPort,
+        trust: { serverName: 'kubernetes.default', caPem: environment.rootCaPem ?? environment.tls.clientCaPem, client }
       }
     })
   }
 }
 
-function fabricArgs(shape: ClusterShape, ground: ClusterGround) {
+function fabricArgs(config: ClusterConfig, environment: ClusterEnvironment) {
   return {
-    proxyMode: shape.proxyMode,
-    nodes: wiredNodes(shape, ground).map(index => ({
-      proxy: refTo(`${worker(index, ground.member)}/kube-proxy`),
-      prefix: prefixesOf(shape, ground, index)[0] as string
+    proxyMode: config.proxyMode,
+    nodes: networkedNodeIndexes(config, environment).map(index => ({
+      proxy: refTo(`${workerMachineName(index, environment.member)}/kube-proxy`),
+      prefix: prefixesOf(config, environment, index)[0] as string
     })),
-    ...(shape.apiservers === 1 ? {} : { api: apiListeners(shape, ground) }),
-    ...(ground.isAdvertised === true && shape.runtime !== 'runc' && { exposed: standInRange(ground.member ?? 0) }),
-    ...(hasDns(shape, ground) && { dns: { ...dnsStart, address: dnsAddress(ground, shape.serviceCidr) } }),
-    ...(ground.page && { page: { listen: { address: '127.0.0.1', port: ground.page.port }, dashboard, supervisor: rootSupervisor } })
+    ...(config.apiservers === 1 ? {} : { api: apiListeners(config, environment) }),
+    ...(environment.isAdvertised === true && config.runtime !== 'runc' && { exposed: standInRange(environment.member ?? 0) }),
+    ...(hasDns(config, environment) && { dns: { ...dnsStart, address: dnsAddress(environment, config.serviceCidr) } }),
+    ...(environment.page && {
+      page: { listen: { address: '127.0.0.1', port: environment.page.port }, dashboard, supervisor: rootSupervisor }
+    })
   }
 }
 
-function apiListeners(shape: ClusterShape, ground: ClusterGround) {
-  const port = ground.apiPort
+function apiListeners(config: ClusterConfig, environment: ClusterEnvironment) {
+  const port = environment.apiPort
   return {
     listen: { address: '127.0.0.1', port },
-    ...(shape.advertiseAddress !== undefined && { advertised: { address: shape.advertiseAddress, port } }),
-    apiservers: upTo(shape.apiservers).map(index => ({
-      actor: refTo(`${control(index, ground.member)}/apiserver`),
-      at: { address: apiserverAddress(ground, index), port }
+    ...(config.advertiseAddress !== undefined && { advertised: { address: config.advertiseAddress, port } }),
+    apiservers: upTo(config.apiservers).map(index => ({
+      actor: refTo(`${controlMachineName(index, environment.member)}/apiserver`),
+      at: { address: apiserverAddress(environment, index), port }
     }))
   }
 }

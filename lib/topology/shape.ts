@@ -1,13 +1,13 @@
 // Defines the options that decide what a cluster consists of, and their defaults.
 
 import type { ModuleImage } from '../containers/images/index.js'
-import type { ApiserverSettings, ListedToken } from '../kubernetes/apiserver/index.js'
-import { defaultVersion, type KubernetesVersion, type Switches } from '../kubernetes/gates/index.js'
+import type { ApiserverSettings, StaticToken } from '../kubernetes/apiserver/index.js'
+import { type BooleanSettings, defaultVersion, type KubernetesVersion } from '../kubernetes/gates/index.js'
 import type { ProxyMode } from '../kubernetes/proxy/index.js'
 import type { UserPlugin } from '../kubernetes/scheduler/index.js'
 import type { EtcdStorageArgs } from '../store/etcd-storage/index.js'
 
-export interface ClusterShape {
+export interface ClusterConfig {
   readonly kubernetesVersion: KubernetesVersion
   readonly nodes: number
   /** The zones of a simulated cloud, over which the nodes are spread in order. If the list is empty, there is no cloud. */
@@ -59,16 +59,16 @@ export interface ClusterShape {
   /** Serves etcd's API without TLS, to every user of this machine. */
   readonly etcdInsecure: boolean
   /** Static tokens, as in `--token-auth-file`. */
-  readonly listedTokens: readonly ListedToken[]
+  readonly listedTokens: readonly StaticToken[]
   /** Admission plugins to enable that are off by default. */
   readonly admissionPlugins: readonly string[]
   readonly proxyMode: ProxyMode
   readonly disabledAdmissionPlugins: readonly string[]
   readonly settings: ApiserverSettings
   /** Kubernetes feature gates, such as `{ ImageVolume: true }`. */
-  readonly featureGates: Switches
+  readonly featureGates: BooleanSettings
   /** API versions to enable or disable, such as `{ 'api/beta': true }`. */
-  readonly runtimeConfig: Switches
+  readonly runtimeConfig: BooleanSettings
   /** Allows every request that is not explicitly denied, even from users without a role. */
   readonly allowsAll: boolean
   /**
@@ -88,7 +88,7 @@ export interface ClusterShape {
   readonly controllerThreads: 'each' | 'one'
 }
 
-export const defaultShape: ClusterShape = {
+export const defaultClusterConfig: ClusterConfig = {
   kubernetesVersion: defaultVersion,
   nodes: 3,
   zones: [],

@@ -3,7 +3,7 @@
 // threads, because each thread takes about 13 MB and 60 ms to start. The actors that run containers never share a thread: a paused
 // machine must stop its containers' programs, which are not actors.
 
-import type { ClusterShape } from './shape.js'
+import type { ClusterConfig } from './shape.js'
 
 /** Users mostly inspect the first nodes and inject faults into them, so the other nodes never share a thread with these. */
 const firstNodes = 8
@@ -14,17 +14,17 @@ const firstNodes = 8
 const nodesPerThread = { simulated: 1000, others: 100 } as const
 
 /** An inclusive range of zero-based node indexes that share threads. */
-interface Mates {
+interface ThreadGroup {
   readonly first: number
   readonly last: number
 }
 
 /** Returns the nodes that share threads with this one, or undefined if it has its own threads. An added node always has its own. */
-export function matesOf(
-  { nodes, runtime, nodeThreads }: ClusterShape,
+export function threadGroupOf(
+  { nodes, runtime, nodeThreads }: ClusterConfig,
   { hasThreads }: { readonly hasThreads?: boolean },
   index: number
-): Mates | undefined {
+): ThreadGroup | undefined {
   if (index >= nodes || hasThreads !== true) return undefined
   if (index < firstNodes) return nodeThreads === 'one' ? { first: 0, last: Math.min(firstNodes, nodes) - 1 } : undefined
   const count = runtime === 'simulated' ? nodesPerThread.simulated : nodesPerThread.others
@@ -32,7 +32,7 @@ export function matesOf(
   return { first, last: Math.min(first + count, nodes) - 1 }
 }
 
-export function shared<Child extends { readonly actor: string }>(child: Child, mates: Mates | undefined): Child {
-  if (mates === undefined) return child
-  return { ...child, thread: `root/${mates.first === 0 ? 'nodes' : child.actor}-${mates.first + 1}-${mates.last + 1}` }
+export function withSharedThread<Child extends { readonly actor: string }>(child: Child, group: ThreadGroup | undefined): Child {
+  if (group === undefined) return child
+  return { ...child, thread: `root/${group.first === 0 ? 'nodes' : child.actor}-${group.first + 1}-${group.last + 1}` }
 }

@@ -5,12 +5,12 @@
  * The name of the compiled module in stack frames. It is the module's `sourceURL`, and the file name under which it
  * must be served to a browser.
  */
-export const compiledName = 'kabuki-system.js'
+export const compiledModuleName = 'kabuki-system.js'
 
-export const doorName = 'kabuki/actors'
+export const entryPointName = 'kabuki/actors'
 
 /** The hooks that the compiler inserts into the user's code. */
-export interface Probes {
+export interface CodeProbes {
   /** Called at every function call and every loop iteration. */
   step(): undefined
   /** Called instead of the body of an async function. */
@@ -29,19 +29,19 @@ export interface CompiledFile {
   readonly imports: Readonly<Record<string, number>>
   /** The names of the file's top-level variables. */
   readonly variables: readonly string[]
-  readonly bind: (globals: object, probes: Probes) => FileBody
+  readonly bind: (globals: object, probes: CodeProbes) => FileBody
 }
 
-export interface Compiled {
+export interface CompiledModule {
   /** The first file is the entry file that the user specified. */
   readonly files: readonly [CompiledFile, ...CompiledFile[]]
 }
 
-const frame = new RegExp(`${compiledName.replace('.', '\\.')}[^\\s:)]*:(\\d+):\\d+`, 'g')
+const stackFramePattern = new RegExp(`${compiledModuleName.replace('.', '\\.')}[^\\s:)]*:(\\d+):\\d+`, 'g')
 
 /** Returns the locations in the user's files that appear in a stack trace, as `file:line`, innermost first. */
-export function placesIn({ files }: Compiled, stack: string): string[] {
-  return [...stack.matchAll(frame)].flatMap(([, text]) => {
+export function sourceLocationsIn({ files }: CompiledModule, stack: string): string[] {
+  return [...stack.matchAll(stackFramePattern)].flatMap(([, text]) => {
     const file = files.findLast(({ line }) => line <= Number(text))
     return file === undefined ? [] : [`${file.name}:${Number(text) - file.line + 1}`]
   })

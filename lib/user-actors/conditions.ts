@@ -3,9 +3,9 @@
 // Guarantee: a flow resumes before any other turn can make its condition false again, and its effects follow all effects of the turn that
 // made the condition true, including that turn's response. While no flow waits, this adds no timers and no turns.
 
-import { type Context, type Flow, type Running, sleep } from '../runtime/actor/index.js'
+import { type Context, type Flow, type FlowHandle, sleep } from '../runtime/actor/index.js'
 
-export interface Waiter {
+export interface ConditionWaiter {
   /** Evaluates the condition. */
   isMet(): boolean
   /** Continues the flow in a turn of its own. */
@@ -20,10 +20,10 @@ export interface Waiter {
  */
 export const resumesMax = 20_000
 
-export class Conditions {
+export class ConditionWaiters {
   readonly #ctx: Context<unknown>
   /** Maps each waiter to the flow that times it out, oldest waiter first. */
-  readonly #waiters = new Map<Waiter, Running | undefined>()
+  readonly #waiters = new Map<ConditionWaiter, FlowHandle | undefined>()
   #isDue = false
   #isResuming = false
 
@@ -31,7 +31,7 @@ export class Conditions {
     this.#ctx = ctx
   }
 
-  add(waiter: Waiter, timeoutMs: number): void {
+  add(waiter: ConditionWaiter, timeoutMs: number): void {
     this.#waiters.set(waiter, this.#ctx.run(this.#timeOut(waiter, timeoutMs)))
   }
 
@@ -74,7 +74,7 @@ export class Conditions {
     this.resumeDue()
   }
 
-  *#timeOut(waiter: Waiter, timeoutMs: number): Flow<void> {
+  *#timeOut(waiter: ConditionWaiter, timeoutMs: number): Flow<void> {
     yield* sleep('real', timeoutMs)
     this.#waiters.set(waiter, undefined) // A generator cannot be cancelled while it runs.
     this.resumeDue()

@@ -1,197 +1,214 @@
 // The `ctx` that a user's handlers receive. It validates each argument, because JavaScript callers and casts bypass the type checker, and
 // then calls the internal context.
 
-import { type Flow, isFlow, type Outcome, type Ref, type Step, type Turn } from '../runtime/actor/index.js'
+import { type Flow, type FlowStep, type HandlerContext, isFlow, type Outcome, type Ref } from '../runtime/actor/index.js'
 import type { Context } from './entry-point/index.js'
-import { textOf } from './globals.js'
-import type { Instance } from './instance.js'
+import { formatUserValue } from './globals.js'
+import type { ModuleInstance } from './instance.js'
 import type { LoadedSystem, UserActor } from './loaded-system.js'
-import { plainCopy } from './plain.js'
+import { copyPlainData } from './plain.js'
 import { rules } from './rules.js'
-import type { Report } from './run.js'
-import type { Saves } from './saves.js'
-import { isUnchanged, type Shown, scalarsOf } from './shown.js'
+import type { ActorReport } from './run.js'
+import type { SavedStateJournal } from './saves.js'
+import { isUnchanged, toScalarFacts, type UserFacts } from './shown.js'
 
 /** The members of an actor's incarnation that its context needs. */
 export interface ContextHost {
   readonly system: LoadedSystem
-  readonly ours: Turn<any, string, any>
-  readonly instance: Instance
+  readonly runtimeCtx: HandlerContext<any, string, any>
+  readonly instance: ModuleInstance
   readonly actor: UserActor
-  readonly saves: Saves
-  readonly occasion: { readonly from: string }
+  readonly saves: SavedStateJournal
+  readonly origin: { readonly from: string }
   run(flow: Flow<unknown>): void
-  report(report: Report): void
+  report(report: ActorReport): void
 }
 
 /** A recorded operation that has not returned yet. */
-interface Invoked {
+interface PendingOperation {
   readonly id: string
   readonly isRead: boolean
 }
 
 const effectsPerTurnMax = 2_000 // This is less than the capacity of a mailbox.
 const logLengthMax = 1_000
-const loggedMax = 5
+const recentLogsMax = 5
 
 /** The methods are arrow functions, so that a destructured `{ tell }` works as well as `ctx.tell`. */
 export class UserContext implements Context {
   /** The most recent log lines of the current turn. */
-  logged: readonly string[] = []
-  readonly #life: ContextHost
-  #shown: Shown | undefined
-  #effects = 0
-  #operations = 0
+  recentLogs: readonly string[] = []
+  readonly #incarnation: ContextHost
+  #publishedFacts: UserFacts | undefined
+  #effectCount = 0
+  #operationCount = 0
 
-  constructor(life: ContextHost) {
-    this.#life = life
+  constructor(incarnation: ContextHost) {
+    this.#incarnation = incarnation
   }
 
   get self(): string {
-    return this.#life.ours.self
+    return this.#incarnation.runtimeCtx.self
   }
   get from(): string {
-    return this.#life.occasion.from
+    return this.#incarnation.origin.from
   }
   get nowMs(): number {
-    return this.#life.ours.nowMs
+    return this.#incarnation.runtimeCtx.nowMs
   }
 
-  readonly random = (): number => this.#life.ours.random()
+  readonly random = (): number => this.#incarnation.runtimeCtx.random()
 
   readonly tell = (to: string, type: string, ...[body]: unknown[]): void =>
-    this.#life.ours.tell(to as Ref<Record<string, (body: unknown) => void>>, type, this.#sent(to, type, body))
+    this.#incarnation.runtimeCtx.tell(
+      to as Ref<Record<string, (body: unknown) => void>>,
+      type,
+      this.#validateAndCopyMessage(to, type, body)
+    )
 
   readonly timer = (name: string, delayMs: number): void =>
-    this.#life.ours.timer(this.#timerName(name), 'real', this.#duration(delayMs, `set the timer ${name} to`))
+    this.#incarnation.runtimeCtx.timer(this.#validateTimerName(name), 'real', this.#validateDuration(delayMs, `set the timer ${name} to`))
 
   readonly run = (flow: unknown): void =>
     isFlow(flow)
-      ? this.#life.run(flow)
-      : this.#breach('called ctx.run without a flow', 'Call a generator function: ctx.run(work(ctx, state))')
+      ? this.#incarnation.run(flow)
+      : this.#throwViolation('called ctx.run without a flow', 'Call a generator function: ctx.run(work(ctx, state))')
 
-  readonly save = (state: unknown): void => this.#life.saves.save(this.#copy(state, 'called ctx.save'))
+  readonly save = (state: unknown): void => this.#incarnation.saves.save(this.#copy(state, 'called ctx.save'))
 
-  readonly show = (given: unknown): void => {
-    if (this.#shown !== undefined && isUnchanged(given, this.#shown)) return this.#count()
-    const facts = this.#copy(given, 'called ctx.show') as Shown
+  readonly show = (input: unknown): void => {
+    if (this.#publishedFacts !== undefined && isUnchanged(input, this.#publishedFacts)) return this.#countEffect()
+    const facts = this.#copy(input, 'called ctx.show') as UserFacts
     if (typeof facts !== 'object' || facts === null || Array.isArray(facts))
-      this.#breach(`showed ${textOf(facts)}`, 'Facts must be an object of named values, such as { term, log }; undefined omits a fact')
-    this.#life.ours.show(scalarsOf(facts, this.#life.instance.breach))
-    this.#shown = facts
-    this.#life.report({ what: 'shown', address: this.self, facts })
+      this.#throwViolation(
+        `showed ${formatUserValue(facts)}`,
+        'Facts must be an object of named values, such as { term, log }; undefined omits a fact'
+      )
+    this.#incarnation.runtimeCtx.show(toScalarFacts(facts, this.#incarnation.instance.throwViolation))
+    this.#publishedFacts = facts
+    this.#incarnation.report({ what: 'shown', address: this.self, facts })
   }
 
-  readonly log = (given: unknown): void => {
-    this.#count()
-    const text = textOf(given).slice(0, logLengthMax)
-    this.logged = [...this.logged, text].slice(-loggedMax)
-    this.#life.ours.log('log', { text })
+  readonly log = (input: unknown): void => {
+    this.#countEffect()
+    const text = formatUserValue(input).slice(0, logLengthMax)
+    this.recentLogs = [...this.recentLogs, text].slice(-recentLogsMax)
+    this.#incarnation.runtimeCtx.log('log', { text })
   }
 
   // The following methods are called by the adapter, not by the user's code.
 
-  turnBegins(): void {
-    this.#effects = 0
-    this.logged = []
+  startTurn(): void {
+    this.#effectCount = 0
+    this.recentLogs = []
   }
 
   /**
    * Publishes empty facts if `init` published none, because the checker considers an actor running only once it has
    * published facts.
    */
-  started(): void {
-    if (this.#shown === undefined) this.show({})
+  markStarted(): void {
+    if (this.#publishedFacts === undefined) this.show({})
   }
 
-  checked(step: Step & { readonly step: 'ask' | 'sleep' }): Step {
-    if (step.step === 'sleep') return { step: 'sleep', clock: 'real', delayMs: this.#duration(step.delayMs, 'slept for') }
+  validateStep(step: FlowStep & { readonly step: 'ask' | 'sleep' }): FlowStep {
+    if (step.step === 'sleep') return { step: 'sleep', clock: 'real', delayMs: this.#validateDuration(step.delayMs, 'slept for') }
     const { to, type, timeoutMs, body } = step
     if (!(Number.isFinite(timeoutMs) && timeoutMs > 0))
-      this.#breach(
-        `asked ${textOf(to)} with a timeout of ${textOf(timeoutMs)}`,
+      this.#throwViolation(
+        `asked ${formatUserValue(to)} with a timeout of ${formatUserValue(timeoutMs)}`,
         'Write ask(to, timeoutMs, type, body), with a timeout above 0'
       )
-    return { step: 'ask', to, type, timeoutMs, body: this.#sent(to, type, body) }
+    return { step: 'ask', to, type, timeoutMs, body: this.#validateAndCopyMessage(to, type, body) }
   }
 
-  invoked(
+  recordInvocation(
     operation: { readonly read?: unknown; readonly write?: unknown; readonly value?: unknown } | undefined,
     request: unknown
-  ): Invoked {
+  ): PendingOperation {
     const isRead = operation?.read !== undefined
     const key = isRead ? operation?.read : operation?.write
     if (typeof key !== 'string' || isRead === (operation?.value !== undefined) || !isFlow(request))
-      this.#breach(`recorded ${textOf(operation)}`, 'Write record({ read: key }, ask(…)) or record({ write: key, value }, ask(…))')
-    const id = `${this.#life.ours.life}.${++this.#operations}`
-    this.#life.report({
+      this.#throwViolation(
+        `recorded ${formatUserValue(operation)}`,
+        'Write record({ read: key }, ask(…)) or record({ write: key, value }, ask(…))'
+      )
+    const id = `${this.#incarnation.runtimeCtx.incarnation}.${++this.#operationCount}`
+    this.#incarnation.report({
       what: 'invoked',
       address: this.self,
       id,
       kind: isRead ? 'read' : 'write',
       key,
-      value: this.#json(operation?.value)
+      value: this.#toCanonicalJson(operation?.value)
     })
     return { id, isRead }
   }
 
-  returned({ id, isRead }: Invoked, got: Outcome<unknown> | undefined): void {
-    if (got?.ok !== true && typeof got?.error?.definite !== 'boolean')
-      this.#breach(`recorded a request that returned ${textOf(got)}`, 'The request must return the outcome of an ask')
-    const outcome = got.ok ? 'ok' : got.error.definite ? 'failed' : 'unknown'
-    this.#life.report({ what: 'returned', address: this.self, id, outcome, value: this.#json(isRead && got.ok ? got.value : null) })
+  recordReturn({ id, isRead }: PendingOperation, result: Outcome<unknown> | undefined): void {
+    if (result?.ok !== true && typeof result?.error?.definite !== 'boolean')
+      this.#throwViolation(`recorded a request that returned ${formatUserValue(result)}`, 'The request must return the outcome of an ask')
+    const outcome = result.ok ? 'ok' : result.error.definite ? 'failed' : 'unknown'
+    this.#incarnation.report({
+      what: 'returned',
+      address: this.self,
+      id,
+      outcome,
+      value: this.#toCanonicalJson(isRead && result.ok ? result.value : null)
+    })
   }
 
   // Checks ---------------------------------------------------------------------------------------------
 
   /** Serializes a value with sorted keys, so that equal values produce equal JSON. */
-  #json(value: unknown): string {
-    const sorted = (_: string, part: unknown): unknown =>
-      typeof part !== 'object' || part === null || Array.isArray(part)
-        ? part
-        : Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))
+  #toCanonicalJson(value: unknown): string {
+    const sortKeys = (_: string, child: unknown): unknown =>
+      typeof child !== 'object' || child === null || Array.isArray(child)
+        ? child
+        : Object.fromEntries(Object.entries(child).sort(([a], [b]) => (a < b ? -1 : 1)))
     const copy = this.#copy(value ?? null, 'recorded an operation')
-    return typeof copy === 'object' ? JSON.stringify(copy, sorted) : JSON.stringify(copy)
+    return typeof copy === 'object' ? JSON.stringify(copy, sortKeys) : JSON.stringify(copy)
   }
 
-  #sent(to: string, type: string, body: unknown): unknown {
-    const { actors } = this.#life.system
+  #validateAndCopyMessage(to: string, type: string, body: unknown): unknown {
+    const { actors } = this.#incarnation.system
     const receiver = actors.get(to)
-    const deed = `sent ${textOf(type)} to ${textOf(to)}`
-    if (receiver === undefined) this.#breach(`${deed}, where there is no actor,`, `The addresses are ${[...actors.keys()].join(', ')}`)
+    const action = `sent ${formatUserValue(type)} to ${formatUserValue(to)}`
+    if (receiver === undefined)
+      this.#throwViolation(`${action}, where there is no actor,`, `The addresses are ${[...actors.keys()].join(', ')}`)
     const { on = {} } = receiver
     if (!Object.hasOwn(on, type))
-      this.#breach(`${deed}, which has no such handler,`, `It handles ${Object.keys(on).join(', ') || 'nothing'}`)
-    return this.#copy(body, deed)
+      this.#throwViolation(`${action}, which has no such handler,`, `It handles ${Object.keys(on).join(', ') || 'nothing'}`)
+    return this.#copy(body, action)
   }
 
-  #timerName(name: string): string {
-    const { timers = {} } = this.#life.actor
+  #validateTimerName(name: string): string {
+    const { timers = {} } = this.#incarnation.actor
     if (Object.hasOwn(timers, name)) return name
-    return this.#breach(
-      `named a timer ${textOf(name)}, which it does not have,`,
+    return this.#throwViolation(
+      `named a timer ${formatUserValue(name)}, which it does not have,`,
       `Its timers are ${Object.keys(timers).join(', ') || 'none'}`
     )
   }
 
   /** A negative duration counts as zero, because `deadlineMs - ctx.nowMs` is negative once the deadline has passed. */
-  #duration(ms: number, deed: string): number {
+  #validateDuration(ms: number, action: string): number {
     return Number.isFinite(ms)
       ? Math.max(0, ms)
-      : this.#breach(`${deed} ${textOf(ms)}`, 'A duration must be a finite number of milliseconds')
+      : this.#throwViolation(`${action} ${formatUserValue(ms)}`, 'A duration must be a finite number of milliseconds')
   }
 
-  #copy(value: unknown, deed: string): unknown {
-    this.#count()
-    return plainCopy(value, deed, this.#life.instance.breach)
+  #copy(value: unknown, action: string): unknown {
+    this.#countEffect()
+    return copyPlainData(value, action, this.#incarnation.instance.throwViolation)
   }
 
-  #count(): void {
-    if (++this.#effects > effectsPerTurnMax)
-      this.#breach(`sent, saved, showed or logged over ${effectsPerTurnMax} times in one turn`, rules.returns)
+  #countEffect(): void {
+    if (++this.#effectCount > effectsPerTurnMax)
+      this.#throwViolation(`sent, saved, showed or logged over ${effectsPerTurnMax} times in one turn`, rules.returns)
   }
 
-  #breach(deed: string, rule: string): never {
-    return this.#life.instance.breach(deed, rule)
+  #throwViolation(action: string, rule: string): never {
+    return this.#incarnation.instance.throwViolation(action, rule)
   }
 }

@@ -1,8 +1,8 @@
 // Collects the reads and writes that a user's clients record, and checks that they are linearizable.
 
 import { type RegisterOperation, searchRegister } from '../checkers/index.js'
-import { addTo } from '../runtime/std/index.js'
-import type { Failure } from './judge.js'
+import { addToMultimap } from '../runtime/std/index.js'
+import type { RunFailure } from './judge.js'
 import type { RunEvent } from './run.js'
 
 /**
@@ -15,31 +15,31 @@ interface Operation extends RegisterOperation {
 }
 
 const operationsMax = 200_000
-const beforeMax = 3
+const precedingOperationsMax = 3
 const neverWritten = 'null'
 
-export const secondsOf = (us: number): string => `${(us / 1e6).toFixed(3)}s`
+export const formatSeconds = (us: number): string => `${(us / 1e6).toFixed(3)}s`
 
-export class Operations {
+export class OperationHistory {
   /** Whether at least one operation succeeded. */
-  hasAnswer = false
-  readonly #all = new Map<string, Operation>()
-  #events = 0
-  #isCutShort = false
+  hasSuccess = false
+  readonly #operations = new Map<string, Operation>()
+  #eventCount = 0
+  #isTruncated = false
 
   get count(): number {
-    return this.#all.size
+    return this.#operations.size
   }
 
-  hear(event: RunEvent & { readonly what: 'invoked' | 'returned' }): void {
+  handleEvent(event: RunEvent & { readonly what: 'invoked' | 'returned' }): void {
     const { address: client, atUs, value } = event
     const name = `${client} ${event.id}`
-    this.#isCutShort ||= this.#all.size >= operationsMax
-    if (this.#isCutShort) return
+    this.#isTruncated ||= this.#operations.size >= operationsMax
+    if (this.#isTruncated) return
     if (event.what === 'invoked') {
       const { key, kind } = event
-      const [invokedUs, returnedUs] = [++this.#events, Number.POSITIVE_INFINITY]
-      this.#all.set(name, {
+      const [invokedUs, returnedUs] = [++this.#eventCount, Number.POSITIVE_INFINITY]
+      this.#operations.set(name, {
         client,
         key,
         kind,
@@ -53,32 +53,32 @@ export class Operations {
       })
       return
     }
-    const begun = this.#all.get(name)
-    if (begun === undefined || event.outcome === 'unknown') return
-    this.hasAnswer ||= event.outcome === 'ok'
-    Object.assign(begun, { outcome: event.outcome, returnedUs: ++this.#events, untilUs: atUs }, begun.kind === 'read' && { value })
+    const started = this.#operations.get(name)
+    if (started === undefined || event.outcome === 'unknown') return
+    this.hasSuccess ||= event.outcome === 'ok'
+    Object.assign(started, { outcome: event.outcome, returnedUs: ++this.#eventCount, untilUs: atUs }, started.kind === 'read' && { value })
   }
 
-  check(): { readonly failure: Failure | undefined; readonly unknown: string | undefined } {
+  check(): { readonly failure: RunFailure | undefined; readonly unknown: string | undefined } {
     const byKey = new Map<string, Operation[]>()
-    for (const operation of this.#all.values()) addTo(byKey, operation.key, operation)
-    let unknown = this.#isCutShort ? `only the first ${operationsMax} operations were checked: record fewer` : undefined
-    let failure: Failure | undefined
+    for (const operation of this.#operations.values()) addToMultimap(byKey, operation.key, operation)
+    let unknown = this.#isTruncated ? `only the first ${operationsMax} operations were checked: record fewer` : undefined
+    let failure: RunFailure | undefined
     for (const [key, operations] of byKey) {
       const { verdict, stuck, placedLast } = searchRegister(operations, neverWritten)
       if (verdict === 'unknown')
         unknown ??= `the ${operations.length} operations on ${key} have too many orders to try: use more keys, or fewer clients`
       const last = stuck as Operation | undefined
       if (verdict !== 'violated' || last === undefined || (failure !== undefined && failure.atUs <= last.untilUs)) continue
-      const before = (placedLast as readonly Operation[]).slice(-beforeMax).map(lineOf)
-      const excerpt = [...before, `${lineOf(last)}: no order of the operations explains this`].join('\n')
+      const before = (placedLast as readonly Operation[]).slice(-precedingOperationsMax).map(formatOperation)
+      const excerpt = [...before, `${formatOperation(last)}: no order of the operations explains this`].join('\n')
       failure = { atUs: last.untilUs, guarantee: 'reads and writes are linearizable', excerpt }
     }
     return { failure, unknown }
   }
 }
 
-function lineOf({ client, kind, key, value, outcome, fromUs, untilUs }: Operation): string {
-  const until = outcome === 'unknown' ? 'no response' : secondsOf(untilUs)
-  return `${secondsOf(fromUs)} to ${until}  ${client} ${kind === 'read' ? 'read' : 'wrote'} ${key} = ${value}`
+function formatOperation({ client, kind, key, value, outcome, fromUs, untilUs }: Operation): string {
+  const until = outcome === 'unknown' ? 'no response' : formatSeconds(untilUs)
+  return `${formatSeconds(fromUs)} to ${until}  ${client} ${kind === 'read' ? 'read' : 'wrote'} ${key} = ${value}`
 }

@@ -4,60 +4,60 @@
 // Guarantee: traces and the dashboard get an array, an object or null as compact JSON text, and invariants get the
 // original value.
 
-import type { Facts } from '../runtime/actor/index.js'
-import type { Breach } from './rules.js'
+import type { ActorFacts } from '../runtime/actor/index.js'
+import type { ThrowViolation } from './rules.js'
 
 /** The facts that one actor publishes with `ctx.show`. Each is a JSON value. */
-export type Shown = Readonly<Record<string, unknown>>
+export type UserFacts = Readonly<Record<string, unknown>>
 
 /** The maximum JSON length of one array or object. It is limited because every change of a fact is copied, checked and traced. */
 const factLengthMax = 16_384
 
 /** Scalar facts keep the original values under this key, which is not enumerable and so does not reach a trace or another thread. */
-const source = Symbol('shown')
+const sourceKey = Symbol('shown')
 
-export function scalarsOf(shown: Shown, breach: Breach): Facts {
+export function toScalarFacts(facts: UserFacts, throwViolation: ThrowViolation): ActorFacts {
   let scalars: Record<string, unknown> | undefined
-  for (const name of Object.keys(shown)) {
-    if (typeof shown[name] !== 'object') continue
-    const text = JSON.stringify(shown[name])
+  for (const name of Object.keys(facts)) {
+    if (typeof facts[name] !== 'object') continue
+    const text = JSON.stringify(facts[name])
     if (text.length > factLengthMax)
-      breach(
+      throwViolation(
         `showed ${name} with ${text.length} characters of JSON`,
         `An array or object in ctx.show can have at most ${factLengthMax}: show a part of it, such as the last entries`
       )
-    scalars ??= { ...shown }
+    scalars ??= { ...facts }
     scalars[name] = text
   }
-  return (scalars === undefined ? shown : Object.defineProperty(scalars, source, { value: shown })) as Facts
+  return (scalars === undefined ? facts : Object.defineProperty(scalars, sourceKey, { value: facts })) as ActorFacts
 }
 
-/** Reverses `scalarsOf`, for the same object on the same thread. */
-export const shownOf = (scalars: Facts): Shown => (scalars as { readonly [source]?: Shown })[source] ?? scalars
+/** Reverses `toScalarFacts`, for the same object on the same thread. */
+export const toUserFacts = (scalars: ActorFacts): UserFacts => (scalars as { readonly [sourceKey]?: UserFacts })[sourceKey] ?? scalars
 
 /**
- * Returns whether a plain copy of `given` would equal `copy`, with keys in the same order. Most turns change no fact,
+ * Returns whether a plain copy of `value` would equal `copy`, with keys in the same order. Most turns change no fact,
  * so this check usually saves a copy.
  */
-export function isUnchanged(given: any, copy: any): boolean {
-  if (typeof copy !== 'object' || copy === null) return given === copy
+export function isUnchanged(value: any, copy: any): boolean {
+  if (typeof copy !== 'object' || copy === null) return value === copy
   if (Array.isArray(copy)) {
-    if (!Array.isArray(given) || given.length !== copy.length) return false
-    for (let at = 0; at < copy.length; at++) if (!isUnchanged(given[at], copy[at])) return false
+    if (!Array.isArray(value) || value.length !== copy.length) return false
+    for (let at = 0; at < copy.length; at++) if (!isUnchanged(value[at], copy[at])) return false
     return true
   }
-  if (typeof given !== 'object' || given === null) return false
-  const prototype: unknown = Object.getPrototypeOf(given)
+  if (typeof value !== 'object' || value === null) return false
+  const prototype: unknown = Object.getPrototypeOf(value)
   if (prototype !== Object.prototype && prototype !== null) return false
   const keys = Object.keys(copy)
   let count = 0
-  for (const key of Object.keys(given))
-    if (given[key] !== undefined && (key !== keys[count++] || !isUnchanged(given[key], copy[key]))) return false
+  for (const key of Object.keys(value))
+    if (value[key] !== undefined && (key !== keys[count++] || !isUnchanged(value[key], copy[key]))) return false
   return count === keys.length
 }
 
-export function deepFrozen<Value>(value: Value): Value {
+export function deepFreeze<Value>(value: Value): Value {
   if (typeof value !== 'object' || value === null) return value
-  for (const part of Array.isArray(value) ? value : Object.values(value)) if (typeof part === 'object') deepFrozen(part)
+  for (const child of Array.isArray(value) ? value : Object.values(value)) if (typeof child === 'object') deepFreeze(child)
   return Object.freeze(value)
 }

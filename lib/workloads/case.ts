@@ -3,7 +3,7 @@
 import type { RunOptions } from './run.js'
 import type { WorkloadName } from './workloads.js'
 
-export interface Case<Name extends string = WorkloadName> {
+export interface SimCase<Name extends string = WorkloadName> {
   /** The name of a built-in workload, or the file of a user's system. */
   readonly workload: Name
   readonly seed: number
@@ -11,11 +11,11 @@ export interface Case<Name extends string = WorkloadName> {
 }
 
 /** Returns the command that reruns the case. Omitted options are derived from the seed or take the workload's defaults. */
-export const commandOf = (one: Case): string => `kabuki sim --workload ${one.workload} ${flagsOf(one)}`
+export const replayCommandOf = (simCase: SimCase): string => `kabuki sim --workload ${simCase.workload} ${replayFlagsOf(simCase)}`
 
-export function flagsOf({ seed, options }: Case<string>): string {
+export function replayFlagsOf({ seed, options }: SimCase<string>): string {
   const { forMs, faults, strikes, steps, clients, watchers, operations } = options
-  const list = (of: readonly unknown[]): string => (of.length === 0 ? 'none' : of.join(','))
+  const list = (items: readonly unknown[]): string => (items.length === 0 ? 'none' : items.join(','))
   return [
     `--seed ${seed}`,
     ...(forMs === undefined ? [] : [`--for ${forMs % 1000 === 0 ? `${forMs / 1000}s` : `${forMs}ms`}`]),

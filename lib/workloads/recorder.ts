@@ -1,24 +1,24 @@
 // Records the clients' operations as they happen, using the simulator's clock, which no client sees.
 
-import type { History, Operation, WatchRecord } from '../checkers/index.js'
+import type { StoreHistory, StoreOperation, WatchRecord } from '../checkers/index.js'
 import { ask, type Flow, type Outcome, type Ref } from '../runtime/actor/index.js'
 import type { World } from '../runtime/sim/index.js'
 import type {
   StoreCaller,
   StoreProtocol,
   StoreRange,
-  StoreRangeAnswer,
+  StoreRangeResponse,
   StoreTxn,
-  StoreTxnAnswer,
+  StoreTxnResponse,
   StoreWatch
 } from '../store/storage/index.js'
 
-export type Member = Ref<StoreProtocol>
+export type StoreMemberRef = Ref<StoreProtocol>
 
 const never = Number.POSITIVE_INFINITY
 
-export class Recorder implements History {
-  readonly operations: Operation[] = []
+export class StoreHistoryRecorder implements StoreHistory {
+  readonly operations: StoreOperation[] = []
   readonly watches: WatchRecord[] = []
   readonly #world: World
 
@@ -30,13 +30,27 @@ export class Recorder implements History {
     return this.#world.timeline.nowUs
   }
 
-  *txn(client: string, to: Member, timeoutMs: number, txn: StoreTxn, caller?: StoreCaller): Flow<Outcome<StoreTxnAnswer>> {
-    const operation = this.#begin({ client, to, invokedUs: this.nowUs, returnedUs: never, kind: 'txn' as const, txn, outcome: undefined })
-    return this.#end(operation, yield* ask(to, timeoutMs, 'txn', asked(txn, caller)))
+  *txn(client: string, to: StoreMemberRef, timeoutMs: number, txn: StoreTxn, caller?: StoreCaller): Flow<Outcome<StoreTxnResponse>> {
+    const operation = this.#recordInvocation({
+      client,
+      to,
+      invokedUs: this.nowUs,
+      returnedUs: never,
+      kind: 'txn' as const,
+      txn,
+      outcome: undefined
+    })
+    return this.#recordOutcome(operation, yield* ask(to, timeoutMs, 'txn', withCaller(txn, caller)))
   }
 
-  *range(client: string, to: Member, timeoutMs: number, query: StoreRange, caller?: StoreCaller): Flow<Outcome<StoreRangeAnswer>> {
-    const operation = this.#begin({
+  *range(
+    client: string,
+    to: StoreMemberRef,
+    timeoutMs: number,
+    query: StoreRange,
+    caller?: StoreCaller
+  ): Flow<Outcome<StoreRangeResponse>> {
+    const operation = this.#recordInvocation({
       client,
       to,
       invokedUs: this.nowUs,
@@ -45,16 +59,23 @@ export class Recorder implements History {
       query,
       outcome: undefined
     })
-    return this.#end(operation, yield* ask(to, timeoutMs, 'range', asked(query, caller)))
+    return this.#recordOutcome(operation, yield* ask(to, timeoutMs, 'range', withCaller(query, caller)))
   }
 
-  *revision(client: string, to: Member, timeoutMs: number): Flow<Outcome<{ readonly revision: number }>> {
-    const operation = this.#begin({ client, to, invokedUs: this.nowUs, returnedUs: never, kind: 'revision' as const, outcome: undefined })
-    return this.#end(operation, yield* ask(to, timeoutMs, 'revision'))
+  *revision(client: string, to: StoreMemberRef, timeoutMs: number): Flow<Outcome<{ readonly revision: number }>> {
+    const operation = this.#recordInvocation({
+      client,
+      to,
+      invokedUs: this.nowUs,
+      returnedUs: never,
+      kind: 'revision' as const,
+      outcome: undefined
+    })
+    return this.#recordOutcome(operation, yield* ask(to, timeoutMs, 'revision'))
   }
 
-  *compact(client: string, to: Member, timeoutMs: number, revision: number): Flow<Outcome<{ readonly revision: number }>> {
-    const operation = this.#begin({
+  *compact(client: string, to: StoreMemberRef, timeoutMs: number, revision: number): Flow<Outcome<{ readonly revision: number }>> {
+    const operation = this.#recordInvocation({
       client,
       to,
       invokedUs: this.nowUs,
@@ -63,22 +84,22 @@ export class Recorder implements History {
       revision,
       outcome: undefined
     })
-    return this.#end(operation, yield* ask(to, timeoutMs, 'compact', { revision }))
+    return this.#recordOutcome(operation, yield* ask(to, timeoutMs, 'compact', { revision }))
   }
 
-  watch(client: string, to: Member, request: StoreWatch): WatchRecord {
+  watch(client: string, to: StoreMemberRef, request: StoreWatch): WatchRecord {
     const record: WatchRecord = { client, to, request, openedUs: this.nowUs, batches: [], ended: undefined }
     this.watches.push(record)
     return record
   }
 
-  #begin<O extends Operation>(operation: O): O {
+  #recordInvocation<O extends StoreOperation>(operation: O): O {
     this.operations.push(operation)
     return operation
   }
 
   /** An indeterminate operation gets no return time, because it may still take effect at any later time. */
-  #end<V>(operation: { outcome: Outcome<V> | undefined; returnedUs: number }, outcome: Outcome<V>): Outcome<V> {
+  #recordOutcome<V>(operation: { outcome: Outcome<V> | undefined; returnedUs: number }, outcome: Outcome<V>): Outcome<V> {
     operation.outcome = outcome
     if (outcome.ok || outcome.error.definite) operation.returnedUs = this.nowUs
     return outcome
@@ -86,4 +107,4 @@ export class Recorder implements History {
 }
 
 /** Adds the caller to the request that is sent. The history omits the caller, which is irrelevant to the key-value checks. */
-const asked = <Q extends object>(query: Q, caller: StoreCaller | undefined): Q => (caller === undefined ? query : { ...query, caller })
+const withCaller = <Q extends object>(query: Q, caller: StoreCaller | undefined): Q => (caller === undefined ? query : { ...query, caller })

@@ -1,8 +1,8 @@
 // The options and the result of a run, as plain data that can cross threads.
 
-import type { ApiHistory, AuthHistory, History, LeaseHistory } from '../checkers/index.js'
+import type { ApiHistory, AuthHistory, LeaseHistory, StoreHistory } from '../checkers/index.js'
 import type { AnyActor } from '../runtime/actor/index.js'
-import type { Handover, Injection, LogRecord, Onlooker } from '../runtime/sim/index.js'
+import type { Injection, LogRecord, MessagePassingOptions, WorldObserver } from '../runtime/sim/index.js'
 
 /**
  * The options of a run. Except for the duration, they only remove faults, clients or operations, and leave the rest as
@@ -61,9 +61,9 @@ export interface RunResult {
 }
 
 /** The result of a run, with the histories that the clients of the store or of the Kubernetes API recorded. */
-export interface Run {
+export interface WorkloadRun {
   readonly result: RunResult
-  readonly history: History | undefined
+  readonly history: StoreHistory | undefined
   readonly api?: ApiHistory
   readonly leases?: LeaseHistory
   readonly auth?: AuthHistory
@@ -76,20 +76,20 @@ export interface Run {
 /** Callbacks that observe a run. They do not affect its result. */
 export interface RunListener {
   readonly logged?: (record: LogRecord) => void
-  readonly onlooker?: Onlooker
+  readonly observer?: WorldObserver
 }
 
 /** The actors under test. They are passed in, because pure modules such as this one must not import the actor catalog. */
-export interface StoreCast extends Handover {
+export interface StoreActors extends MessagePassingOptions {
   readonly store: AnyActor
 }
 
 /** The fields of a result that a seed search needs. */
-export type Judged = Pick<RunResult, 'seed' | 'violations' | 'unknown' | 'virtualMs' | 'traceHash'>
+export type RunVerdict = Pick<RunResult, 'seed' | 'violations' | 'unknown' | 'virtualMs' | 'traceHash'>
 
-export const isFailing = ({ violations, unknown }: Judged): boolean => violations.length > 0 || unknown !== undefined
+export const isFailing = ({ violations, unknown }: RunVerdict): boolean => violations.length > 0 || unknown !== undefined
 
-export function kindsOf(strikes: readonly Injection[]): Record<string, number> {
+export function countFaultsByKind(strikes: readonly Injection[]): Record<string, number> {
   const counts: Record<string, number> = {}
   for (const { kind } of strikes) counts[kind] = (counts[kind] ?? 0) + 1
   return counts

@@ -4,12 +4,12 @@
 //
 // Guarantee: it returns the original case, or one that was tried and violates the same guarantee.
 
-import type { Case } from './case.js'
+import type { SimCase } from './case.js'
 import type { RunOptions } from './run.js'
 import type { WorkloadName } from './workloads.js'
 
 /** The result of running one candidate case. */
-export interface Trial {
+export interface ShrinkTrial {
   readonly fails: boolean
   /** The sequence numbers of the faults that were injected. */
   readonly strikes: readonly number[]
@@ -18,16 +18,16 @@ export interface Trial {
   readonly operations: number
 }
 
-export interface Shrinkage<Name extends string = WorkloadName> {
-  readonly case: Case<Name>
-  readonly trial: Trial
+export interface ShrunkCase<Name extends string = WorkloadName> {
+  readonly case: SimCase<Name>
+  readonly trial: ShrinkTrial
 }
 
 /**
  * Yields batches of cases that are smaller than the best so far, smallest first. The caller passes back their results
  * in the same order.
  */
-export type Shrinking<Name extends string> = Generator<readonly Case<Name>[], Shrinkage<Name>, readonly Trial[]>
+export type Shrinker<Name extends string> = Generator<readonly SimCase<Name>[], ShrunkCase<Name>, readonly ShrinkTrial[]>
 
 export interface ShrinkLimits {
   readonly forMs: number
@@ -35,71 +35,71 @@ export interface ShrinkLimits {
 }
 
 const roundMs = 100
-const all = Number.POSITIVE_INFINITY
+const unlimited = Number.POSITIVE_INFINITY
 
-export function* shrink<Name extends string>(start: Case<Name>, trial: Trial, { forMs, forMsMin }: ShrinkLimits): Shrinking<Name> {
-  let best: Shrinkage<Name> = { case: start, trial }
+export function* shrink<Name extends string>(start: SimCase<Name>, trial: ShrinkTrial, { forMs, forMsMin }: ShrinkLimits): Shrinker<Name> {
+  let best: ShrunkCase<Name> = { case: start, trial }
   /** Tries smaller cases, and makes the first that fails the new best. Returns its index, or -1 if none fails. */
-  function* take(options: readonly RunOptions[]): Taking<Name> {
-    const cases = options.map(own => ({ ...best.case, options: { ...best.case.options, ...own } }))
+  function* tryVariants(options: readonly RunOptions[]): ShrinkAttempt<Name> {
+    const cases = options.map(overrides => ({ ...best.case, options: { ...best.case.options, ...overrides } }))
     if (cases.length === 0) return -1
     const trials = yield cases
-    const at = trials.findIndex(({ fails }) => fails)
-    if (at >= 0) best = { case: cases[at] as Case<Name>, trial: trials[at] as Trial }
-    return at
+    const index = trials.findIndex(({ fails }) => fails)
+    if (index >= 0) best = { case: cases[index] as SimCase<Name>, trial: trials[index] as ShrinkTrial }
+    return index
   }
-  let any = false
-  function* shorter(shares: readonly number[]): Taking<Name> {
-    const lengths = parts(best.case.options.forMs ?? forMs, forMsMin, shares)
-    return yield* take(lengths.map(ms => ({ forMs: ms })))
+  let hasShrunk = false
+  function* tryShorter(fractions: readonly number[]): ShrinkAttempt<Name> {
+    const lengths = shorterDurations(best.case.options.forMs ?? forMs, forMsMin, fractions)
+    return yield* tryVariants(lengths.map(ms => ({ forMs: ms })))
   }
   do {
-    any = false
-    while ((yield* shorter([0.25, 0.5, 0.75])) >= 0) any = true
+    hasShrunk = false
+    while ((yield* tryShorter([0.25, 0.5, 0.75])) >= 0) hasShrunk = true
     if (
-      yield* fewerStrikes(
-        take,
+      yield* reduceStrikes(
+        tryVariants,
         () => best.trial.strikes,
-        () => shorter([0.5, 0.75])
+        () => tryShorter([0.5, 0.75])
       )
     )
-      any = true
-    for (const part of ['clients', 'watchers', 'operations'] as const) {
-      const least = part === 'operations' ? 1 : 0
-      const now = (): number => Math.min(best.trial[part], best.case.options[part] ?? all)
-      while ((yield* take(fewer(now(), least).map(count => ({ [part]: count })))) >= 0) any = true
+      hasShrunk = true
+    for (const dimension of ['clients', 'watchers', 'operations'] as const) {
+      const minimum = dimension === 'operations' ? 1 : 0
+      const currentCount = (): number => Math.min(best.trial[dimension], best.case.options[dimension] ?? unlimited)
+      while ((yield* tryVariants(smallerCounts(currentCount(), minimum).map(count => ({ [dimension]: count })))) >= 0) hasShrunk = true
     }
-    while ((yield* shorter([0.8, 0.9])) >= 0) any = true
-  } while (any)
+    while ((yield* tryShorter([0.8, 0.9])) >= 0) hasShrunk = true
+  } while (hasShrunk)
   return best
 }
 
-type Taking<Name extends string> = Generator<readonly Case<Name>[], number, readonly Trial[]>
+type ShrinkAttempt<Name extends string> = Generator<readonly SimCase<Name>[], number, readonly ShrinkTrial[]>
 
 /**
  * Removes ever smaller chunks of faults (delta debugging). After each successful removal it tries a shorter run, which
  * also has fewer faults.
  */
-function* fewerStrikes<Name extends string>(
-  take: (options: readonly RunOptions[]) => Taking<Name>,
-  left: () => readonly number[],
-  shorter: () => Taking<Name>
-): Generator<readonly Case<Name>[], boolean, readonly Trial[]> {
-  if (left().length === 0) return false
-  if ((yield* take([{ strikes: [] }])) >= 0) return true
+function* reduceStrikes<Name extends string>(
+  tryVariants: (options: readonly RunOptions[]) => ShrinkAttempt<Name>,
+  remaining: () => readonly number[],
+  tryShorter: () => ShrinkAttempt<Name>
+): Generator<readonly SimCase<Name>[], boolean, readonly ShrinkTrial[]> {
+  if (remaining().length === 0) return false
+  if ((yield* tryVariants([{ strikes: [] }])) >= 0) return true
   let shrunk = false
-  let size = Math.ceil(left().length / 2)
+  let size = Math.ceil(remaining().length / 2)
   let from = 0 // The chunks before this index could not be removed in the last attempt, so they are tried last.
-  while (size >= 1 && left().length > 1) {
-    const strikes = left()
-    const starts = Array.from({ length: Math.ceil(strikes.length / size) }, (_, at) => at * size)
-    const inTurn = [...starts.filter(start => start >= from), ...starts.filter(start => start < from)]
-    const at = yield* take(inTurn.map(start => ({ strikes: [...strikes.slice(0, start), ...strikes.slice(start + size)] })))
-    if (at >= 0) {
+  while (size >= 1 && remaining().length > 1) {
+    const strikes = remaining()
+    const starts = Array.from({ length: Math.ceil(strikes.length / size) }, (_, index) => index * size)
+    const rotated = [...starts.filter(start => start >= from), ...starts.filter(start => start < from)]
+    const index = yield* tryVariants(rotated.map(start => ({ strikes: [...strikes.slice(0, start), ...strikes.slice(start + size)] })))
+    if (index >= 0) {
       shrunk = true
-      from = inTurn[at] as number
-      while ((yield* shorter()) >= 0);
-      size = Math.min(size, Math.ceil(left().length / 2))
+      from = rotated[index] as number
+      while ((yield* tryShorter()) >= 0);
+      size = Math.min(size, Math.ceil(remaining().length / 2))
     } else {
       from = 0
       if (size === 1) break
@@ -110,13 +110,13 @@ function* fewerStrikes<Name extends string>(
 }
 
 /** Returns candidate durations below `ms`, in ascending order. */
-function parts(ms: number, least: number, shares: readonly number[]): number[] {
-  const lengths = shares.map(share => Math.max(least, Math.round((ms * share) / roundMs) * roundMs))
+function shorterDurations(ms: number, minimum: number, fractions: readonly number[]): number[] {
+  const lengths = fractions.map(fraction => Math.max(minimum, Math.round((ms * fraction) / roundMs) * roundMs))
   return [...new Set(lengths)].filter(length => length < ms)
 }
 
 /** Returns candidate counts below `count`, in ascending order. */
-const fewer = (count: number, least: number): number[] =>
-  [...new Set([least, count >> 2, count >> 1, count - (count >> 2), count - 1])]
-    .filter(less => less >= least && less < count)
+const smallerCounts = (count: number, minimum: number): number[] =>
+  [...new Set([minimum, count >> 2, count >> 1, count - (count >> 2), count - 1])]
+    .filter(candidate => candidate >= minimum && candidate < count)
     .sort((a, b) => a - b)

@@ -3,9 +3,9 @@
 export interface Workload {
   readonly name: string
   /** A one-line description for the list of workloads. */
-  readonly what: string
+  readonly description: string
   /** Whether the workload runs only the store or a whole cluster. */
-  readonly cast: 'store' | 'cluster'
+  readonly scope: 'store' | 'cluster'
   /** The default duration of fault injection. `forMsMin` is the shortest useful duration. */
   readonly forMs: number
   readonly forMsMin: number
@@ -14,5 +14,5 @@ export interface Workload {
   /** The coverage events that runs count. A passing workload proves little if they never occur. */
   readonly events: readonly string[]
   /** Each of these events, like each fault, must occur in a minimum fraction of seeds. */
-  readonly wanted: readonly string[]
+  readonly requiredEvents: readonly string[]
 }

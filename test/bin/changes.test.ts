@@ -3,11 +3,11 @@
 import t from 'tap'
 import { changesBetween } from '../../bin/format/changes.js'
 
-const none = { restarts: 0, mailbox: 0, turns: 0, busyMs: 0, state: 'running' }
-const actor = (address, facts = {}) => ({ address, actor: address.slice(address.indexOf('/') + 1), thread: address, ...none, ...facts })
+const defaults = { restarts: 0, mailbox: 0, turns: 0, busyMs: 0, state: 'running' }
+const actor = (address, facts = {}) => ({ address, actor: address.slice(address.indexOf('/') + 1), thread: address, ...defaults, ...facts })
 const container = address => actor(address, { actor: 'container' })
 const machines = (...states) => ['a', 'b', 'c'].map((name, at) => ({ name, state: states[at] ?? 'up', threads: 1 }))
-const well = {
+const healthy = {
   machines: machines(),
   actors: [actor('a/store', { term: 1 }), actor('b/store')],
   leaders: { store: 'a/store' },
@@ -15,15 +15,15 @@ const well = {
   problems: []
 }
 const cut = ['a>b', 'b>a']
-const alone = [...cut, 'b>c', 'c>b']
+const isolated = [...cut, 'b>c', 'c>b']
 
-const pressed = { subject: 'nodes/b', text: 'Node b: DiskPressure' }
-const blind = { subject: 'api', text: 'nodes and workloads cannot be checked' }
+const diskPressure = { subject: 'nodes/b', text: 'Node b: DiskPressure' }
+const apiUnavailable = { subject: 'api', text: 'nodes and workloads cannot be checked' }
 
 const cases = [
-  [{}, { problems: [pressed] }, ['Node b: DiskPressure']],
-  [{ problems: [pressed] }, {}, ['resolved: Node b: DiskPressure']],
-  [{ problems: [pressed] }, { problems: [blind] }, [blind.text]],
+  [{}, { problems: [diskPressure] }, ['Node b: DiskPressure']],
+  [{ problems: [diskPressure] }, {}, ['resolved: Node b: DiskPressure']],
+  [{ problems: [diskPressure] }, { problems: [apiUnavailable] }, [apiUnavailable.text]],
   [{}, { machines: machines('up', 'down'), problems: [{ subject: 'b', text: 'b is down' }] }, ['b is down']],
   [{}, {}, []],
   [{}, { machines: machines('down') }, ['a is down']],
@@ -37,11 +37,13 @@ const cases = [
   [{}, { leaders: {} }, ['store has no leader']],
   [{}, { leaders: { store: 'b/store' }, actors: [actor('a/store'), actor('b/store', { term: 2 })] }, ['b/store is the leader, term 2']],
   [{}, { cuts: cut }, ['a and b are cut off from each other']],
-  [{}, { cuts: alone }, ['b is cut off from all others']],
-  [{ cuts: alone }, {}, ['b can reach the others again']],
+  [{}, { cuts: isolated }, ['b is cut off from all others']],
+  [{ cuts: isolated }, {}, ['b can reach the others again']],
   [{ cuts: cut }, {}, ['a and b can reach each other again']],
-  [{}, { actors: [...well.actors, container('c/x'), container('c/y')] }, ['c runs 2 containers (was 0)']]
+  [{}, { actors: [...healthy.actors, container('c/x'), container('c/y')] }, ['c runs 2 containers (was 0)']]
 ]
 
-for (const [before, after, says] of cases)
-  t.test(says.join(', ') || 'nothing', async t => t.strictSame(changesBetween({ ...well, ...before }, { ...well, ...after }), says))
+for (const [before, after, expected] of cases)
+  t.test(expected.join(', ') || 'nothing', async t =>
+    t.strictSame(changesBetween({ ...healthy, ...before }, { ...healthy, ...after }), expected)
+  )

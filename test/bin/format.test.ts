@@ -1,8 +1,8 @@
 import t from 'tap'
 import { renderOverview } from '../../bin/format/overview.js'
-import { kabukiCommand, located, shellWord } from '../../lib/cluster/index.js'
-import type { ActorLine, JudgedStatus } from '../../lib/kubernetes/health/index.js'
-import { fitted, folded, formatDuration, listed, parseDuration } from '../../lib/runtime/std/index.js'
+import { addDataDirToCommands, kabukiCommand, quoteShellArg } from '../../lib/cluster/index.js'
+import type { ActorLine, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
+import { formatDuration, formatWrappedList, parseDuration, truncateToWidth, wrapText } from '../../lib/runtime/std/index.js'
 
 t.test('durations are parsed and formatted', async t => {
   const cases: [text: string, ms: number | undefined, again?: string][] = [
@@ -14,14 +14,14 @@ t.test('durations are parsed and formatted', async t => {
     ['', undefined],
     ['-5s', undefined]
   ]
-  for (const [text, ms, again] of cases) {
+  for (const [text, ms, formatted] of cases) {
     t.equal(parseDuration(text), ms, text)
-    if (ms !== undefined) t.equal(formatDuration(ms), again, text)
+    if (ms !== undefined) t.equal(formatDuration(ms), formatted, text)
   }
 })
 
 t.test('suggested commands are shell-quoted and include the data directory', async t => {
-  const words = [
+  const cases = [
     ['/tmp/a-b_c.1', '/tmp/a-b_c.1'],
     ['my data', "'my data'"],
     ["it's", "'it'\\''s'"],
@@ -29,31 +29,31 @@ t.test('suggested commands are shell-quoted and include the data directory', asy
     ['$(rm)', "'$(rm)'"],
     ['~', "'~'"]
   ] as const
-  for (const [text, word] of words) t.equal(shellWord(text), word)
+  for (const [text, quoted] of cases) t.equal(quoteShellArg(text), quoted)
   t.equal(kabukiCommand('down', './.kabuki'), 'kabuki down')
   t.equal(kabukiCommand('down', 'a b'), "kabuki down --data-dir 'a b'")
-  t.equal(located('see `kabuki status`, `kubectl get`', 'x'), 'see `kabuki status --data-dir x`, `kubectl get`')
-  t.equal(located('`kabuki down --data-dir y`', 'x'), '`kabuki down --data-dir y`')
+  t.equal(addDataDirToCommands('see `kabuki status`, `kubectl get`', 'x'), 'see `kabuki status --data-dir x`, `kubectl get`')
+  t.equal(addDataDirToCommands('`kabuki down --data-dir y`', 'x'), '`kabuki down --data-dir y`')
 })
 
 t.test('text is truncated or wrapped to the given width', async t => {
-  t.equal(fitted('12345', 5), '12345')
-  t.equal(fitted('123456', 5), '1234…')
-  t.equal(folded('one two three', 8), 'one two\nthree')
-  t.equal(folded('try `kabuki status --all`, or not', 12), 'try\n`kabuki status --all`,\nor not')
-  t.equal(folded('a lone ` stays', 80), 'a lone ` stays')
-  t.equal(folded('one\ntwo\n', 80), 'one\ntwo\n')
-  t.equal(listed('runs  ', ['one', 'two', 'three'], 14), 'runs  one,\n      two,\n      three')
-  t.equal(listed('runs  ', ['one', 'two', 'three'], 15), 'runs  one, two,\n      three')
-  t.equal(listed('runs  ', [], 15), 'runs')
+  t.equal(truncateToWidth('12345', 5), '12345')
+  t.equal(truncateToWidth('123456', 5), '1234…')
+  t.equal(wrapText('one two three', 8), 'one two\nthree')
+  t.equal(wrapText('try `kabuki status --all`, or not', 12), 'try\n`kabuki status --all`,\nor not')
+  t.equal(wrapText('a lone ` stays', 80), 'a lone ` stays')
+  t.equal(wrapText('one\ntwo\n', 80), 'one\ntwo\n')
+  t.equal(formatWrappedList('runs  ', ['one', 'two', 'three'], 14), 'runs  one,\n      two,\n      three')
+  t.equal(formatWrappedList('runs  ', ['one', 'two', 'three'], 15), 'runs  one, two,\n      three')
+  t.equal(formatWrappedList('runs  ', [], 15), 'runs')
 })
 
-const none = { restarts: 0, mailbox: 0, turns: 0, busyMs: 0 }
+const zeroCounters = { restarts: 0, mailbox: 0, turns: 0, busyMs: 0 }
 const actor = (address: string, state: ActorLine['state'] = 'running', facts: object = {}): ActorLine =>
-  ({ address, actor: address.slice(address.indexOf('/') + 1), thread: address, state, ...none, ...facts }) as ActorLine
+  ({ address, actor: address.slice(address.indexOf('/') + 1), thread: address, state, ...zeroCounters, ...facts }) as ActorLine
 const machine = (name: string, state: 'up' | 'down' | 'paused' = 'up') => ({ name, state, threads: 1 })
 
-const well: JudgedStatus = {
+const healthy: ClusterStatusReport = {
   id: 'x',
   pid: 7,
   dataDir: '/d',
@@ -82,7 +82,7 @@ const well: JudgedStatus = {
 
 t.test('the status overview shows leaders, problems and what runs on each machine', async t => {
   t.equal(
-    renderOverview(well),
+    renderOverview(healthy),
     `cluster      x, up 1m1s, pid 7, 300 MiB
 api          https://127.0.0.1:6443
 kubeconfig   /d/kubeconfig
@@ -99,9 +99,9 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
     { subject: '', level: 'bad', text: 'worker-1/kube-proxy is held down', resume: 'worker-1/kube-proxy' },
     { subject: '', level: 'bad', text: 'Pod default/web: \x1b[2J', detail: `one\nwrong  nothing ${'word '.repeat(12)}${'x'.repeat(200)}` }
   ] as const
-  const wrong = renderOverview({ ...well, problems })
+  const withProblems = renderOverview({ ...healthy, problems })
   t.equal(
-    wrong.slice(wrong.indexOf('problems'), wrong.indexOf('\n\n')),
+    withProblems.slice(withProblems.indexOf('problems'), withProblems.indexOf('\n\n')),
     `problems     worker-1/kube-proxy is held down:
                \`kabuki chaos resume worker-1/kube-proxy\`
              Pod default/web: \\u001b[2J
@@ -112,14 +112,14 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
   )
   const fabric = actor('root/fabric', 'running', { moved: 'TCP 127.9.0.5:8080 at 127.9.0.5:58080, TCP 127.9.0.5:80 at 127.9.0.5:50080' })
   t.match(
-    renderOverview({ ...well, actors: [fabric] }),
+    renderOverview({ ...healthy, actors: [fabric] }),
     'moved ports  TCP 127.9.0.5:8080 at 127.9.0.5:58080,\n             TCP 127.9.0.5:80 at 127.9.0.5:50080\n'
   )
   const many = Array.from({ length: 100 }, (_, at) => machine(`worker-${at + 1}`))
-  const text = renderOverview({ ...well, machines: many, actors: many.map(({ name }) => actor(`${name}/kubelet`)) })
+  const text = renderOverview({ ...healthy, machines: many, actors: many.map(({ name }) => actor(`${name}/kubelet`)) })
   t.match(text, /^worker-1 to worker-100 +up +kubelet$/m, 'identical machines share one line')
   const simulated = many.map(({ name }, at) => actor(`${name}/kubelet`, 'running', { runtime: 'simulated', pods: at % 3 }))
-  t.match(renderOverview({ ...well, machines: many, actors: simulated }), /^worker-1 to worker-100 +up +kubelet, 0 to 2 pods$/m)
-  const down = renderOverview({ ...well, problems: many.map(({ name }) => ({ subject: name, level: 'bad', text: `${name} is down` })) })
+  t.match(renderOverview({ ...healthy, machines: many, actors: simulated }), /^worker-1 to worker-100 +up +kubelet, 0 to 2 pods$/m)
+  const down = renderOverview({ ...healthy, problems: many.map(({ name }) => ({ subject: name, level: 'bad', text: `${name} is down` })) })
   t.match(down, 'worker-20 is down\n             and 80 more: `kabuki status --all`\n', 'a long list of problems is truncated')
 })

@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { withJunit } from '../../bin/commands/sim/junit.js'
-import { commandOf } from '../../lib/workloads/index.js'
-import { fileOf, register } from '../user-actors/systems.js'
+import { replayCommandOf } from '../../lib/workloads/index.js'
+import { registerSource, writeSystemFile } from '../user-actors/systems.js'
 
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 const sim = (...args: string[]): { status: number | null; stdout: string; stderr: string } =>
@@ -23,8 +23,8 @@ t.test('an unknown fault or workload is rejected with a list of valid names', as
 })
 
 t.test('the same command line produces the same simulation', async t => {
-  const line = ['--workload', 'txn', '--seed', '5', '--for', '2s', '--faults', 'isolate,powerLoss', '--clients', '3', '-o', 'json']
-  const [first, second] = [sim(...line), sim(...line)]
+  const args = ['--workload', 'txn', '--seed', '5', '--for', '2s', '--faults', 'isolate,powerLoss', '--clients', '3', '-o', 'json']
+  const [first, second] = [sim(...args), sim(...args)]
   t.equal(first.status, 0, first.stderr)
   const resultOf = ({ stdout }: { stdout: string }): { clients: number; troubles: string[]; traceHash: string } =>
     JSON.parse(stdout).workloads[0].results[0]
@@ -48,7 +48,7 @@ t.test('several seeds run in parallel and are summarized', async t => {
 })
 
 t.test("a failure in a user's file is shrunk, and the printed command reproduces it", async t => {
-  const file = fileOf(register({ saves: false, faults: ['kill'] }))
+  const file = writeSystemFile(registerSource({ saves: false, faults: ['kill'] }))
   const found = sim(file, '--seeds', '6', '--jobs', '1', '-o', 'json')
   t.equal(found.status, 1, found.stderr)
   const [{ repeat, playground, failure, strikes }] = JSON.parse(found.stdout).shrunk
@@ -64,14 +64,14 @@ t.test("a failure in a user's file is shrunk, and the printed command reproduces
 })
 
 t.test("workload options and Kubernetes-only faults are rejected for a user's file", async t => {
-  const file = fileOf(register({ saves: true, faults: [] }))
+  const file = writeSystemFile(registerSource({ saves: true, faults: [] }))
   t.match(sim(file, '--clients', '2'), { status: 1, stderr: /--clients only applies to built-in workloads/ })
   t.match(sim(file, '--faults', 'cut,shutdown'), { status: 1, stderr: /shutdown needs Kubernetes\. Use a list of kill, pause/ })
 })
 
 t.test('--junit reports a failing seed as a failure, with a command that repeats it', async t => {
   const report = join(t.testdir(), 'report.xml')
-  const file = fileOf(register({ saves: false, faults: ['kill'] }))
+  const file = writeSystemFile(registerSource({ saves: false, faults: ['kill'] }))
   t.equal(sim(file, '--seeds', '6', '--jobs', '1', '--junit', report).status, 1)
   const xml = readFileSync(report, 'utf8')
   t.match(xml, /<testsuites tests="6" failures="[1-6]" errors="0"/)
@@ -87,7 +87,7 @@ t.test('--junit reports a workload’s seeds, replaces a stale report after bad 
   t.match(readFileSync(report, 'utf8'), /tests="2" failures="0" errors="0".*<testcase classname="kv" name="seed 2"><\/testcase>/s)
   t.match(sim('--workload', 'kv', '--faults', 'help', '--junit', report), { status: 1, stderr: /kill, 'kill --power', pause/ })
   t.match(readFileSync(report, 'utf8'), /tests="1" failures="0" errors="1".*<error message="[^"]*help/s)
-  const file = fileOf('export default 1')
+  const file = writeSystemFile('export default 1')
   t.match(sim('--junit', file), { status: 1, stderr: /something other than XML/ })
   t.equal(readFileSync(file, 'utf8'), 'export default 1')
 })
@@ -101,7 +101,11 @@ t.test('--junit distinguishes violations, undecided seeds, crashed seeds, low co
   ]
   const lot = { workload: 'kv', seeds: [1, 2, 3, 4], twice: 1, options: { clients: 2 } }
   const lots = [{ lot, results, crashed: [{ seed: 3, error: 'boom' }], rare: ['election'] }]
-  await withJunit(report, async () => ({ found: { lots, virtualMs: 0, processorMs: 0, tookMs: 0 }, told: [], commandOf }))
+  await withJunit(report, async () => ({
+    searchResult: { lots, virtualMs: 0, processorMs: 0, tookMs: 0 },
+    failureReports: [],
+    commandOf: replayCommandOf
+  }))
   const xml = readFileSync(report, 'utf8')
   t.match(xml, '<failure message="a &#60; b">repeat it: kabuki sim --workload kv --seed 1 --clients 2 --twice 1&#10;')
   t.match(xml, '<error message="undecided: too large">repeat it: kabuki sim --workload kv --seed 2 --clients 2</error>')
@@ -111,5 +115,5 @@ t.test('--junit distinguishes violations, undecided seeds, crashed seeds, low co
 })
 
 t.test('a printed command quotes a fault name that contains a space', async t => {
-  t.match(commandOf({ workload: 'kv', seed: 1, options: { faults: ['kill --power', 'cut'] } }), /--faults 'kill --power,cut'$/)
+  t.match(replayCommandOf({ workload: 'kv', seed: 1, options: { faults: ['kill --power', 'cut'] } }), /--faults 'kill --power,cut'$/)
 })

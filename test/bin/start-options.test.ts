@@ -6,7 +6,7 @@ import t from 'tap'
 import { readStartOptions } from '../../bin/commands/up/start-options.js'
 import { objectsOf } from '../../lib/testing/client.js'
 import type { StartOptions } from '../../lib/testing/index.js'
-import { manifestFilesIn } from '../../lib/testing/manifest-files.js'
+import { readManifestFiles } from '../../lib/testing/manifest-files.js'
 
 const definition = (name: string): string =>
   `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: ${name}}}`
@@ -35,7 +35,7 @@ const folder = t.testdir({
   }
 })
 
-const taken: readonly (readonly [given: unknown, read: object])[] = [
+const accepted: readonly (readonly [given: unknown, read: object])[] = [
   [{}, { nodes: 1, stores: 1, zones: undefined, pagePort: undefined, dataDir: undefined }],
   [
     { nodes: 0, zones: [], serviceCidr: '', etcdPort: 0, controllers: ['*', '-job-controller'] },
@@ -65,7 +65,7 @@ const taken: readonly (readonly [given: unknown, read: object])[] = [
   [{ flags: ['--token-auth-file', `${folder}/users.csv`] }, { listedTokens: [{ token: 'token' }] }]
 ]
 
-const refused: readonly (readonly [given: unknown, why: RegExp])[] = [
+const rejected: readonly (readonly [given: unknown, why: RegExp])[] = [
   [{ node: 2 }, /unknown option '--node=2'.*Did you mean --nodes/],
   [{ stores: 2 }, /'--stores <n>' argument '2' is invalid.*an odd number/],
   [{ nodes: 1.5 }, /a whole number from 0 to 5000/],
@@ -85,11 +85,11 @@ const refused: readonly (readonly [given: unknown, why: RegExp])[] = [
 ]
 
 t.test('startCluster accepts valid options', async t => {
-  for (const [given, read] of taken) t.match(await readStartOptions(given as StartOptions), read, JSON.stringify(given))
+  for (const [options, expected] of accepted) t.match(await readStartOptions(options as StartOptions), expected, JSON.stringify(options))
 })
 
 t.test('startCluster rejects invalid options with the messages of kabuki up', async t => {
-  for (const [given, why] of refused) await t.rejects(readStartOptions(given as StartOptions), why, JSON.stringify(given))
+  for (const [options, error] of rejected) await t.rejects(readStartOptions(options as StartOptions), error, JSON.stringify(options))
 })
 
 const definitions: readonly (readonly [paths: string | readonly string[], names: readonly string[]])[] = [
@@ -102,7 +102,7 @@ const definitions: readonly (readonly [paths: string | readonly string[], names:
   ]
 ]
 
-const faults: readonly (readonly [path: string, why: RegExp])[] = [
+const invalidPaths: readonly (readonly [path: string, why: RegExp])[] = [
   ['crds', /^crds: .*crds not found in /],
   ['empty', /^crds: no manifests found in .*empty$/],
   ['round', /nested too deeply/],
@@ -111,16 +111,16 @@ const faults: readonly (readonly [path: string, why: RegExp])[] = [
 ]
 
 t.test('initial CRDs are found in kustomize layouts, and missing or invalid files are reported', async t => {
-  const at = (path: string): string => `${folder}/config/${path}`
+  const configPath = (path: string): string => `${folder}/config/${path}`
   for (const [paths, names] of definitions) {
-    const objects = manifestFilesIn('crds', [paths].flat().map(at)).flatMap(file => file.objects)
+    const objects = readManifestFiles('crds', [paths].flat().map(configPath)).flatMap(file => file.objects)
     t.strictSame(
       objects.map(({ metadata }) => metadata.name),
       names,
       String(paths)
     )
   }
-  for (const [path, why] of faults) t.throws(() => manifestFilesIn('crds', at(path)), why, path)
+  for (const [path, error] of invalidPaths) t.throws(() => readManifestFiles('crds', configPath(path)), error, path)
 })
 
 t.test('manifests are parsed the same way as in kubectl', async t => {

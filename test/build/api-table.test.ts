@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { apiTableFile, apiTableText, modelName, readApiTable } from '../../build/schemas/api-table.js'
-import { gatedFields, kubernetesVersions, stateOf } from '../../lib/kubernetes/gates/index.js'
+import { apiTableFile, formatApiTable, modelName, readApiTable } from '../../build/schemas/api-table.js'
+import { gatedFields, gateStateOf, kubernetesVersions } from '../../lib/kubernetes/gates/index.js'
 
 t.test('the API table is unchanged after being parsed and written again', async t => {
-  t.equal(apiTableText(new Map(kubernetesVersions.map(version => [version, readApiTable(version)]))), readFileSync(apiTableFile, 'utf8'))
+  t.equal(formatApiTable(new Map(kubernetesVersions.map(version => [version, readApiTable(version)]))), readFileSync(apiTableFile, 'utf8'))
 })
 
 t.test('a field in the API table exists only between its since and until versions', async t => {
@@ -22,14 +22,14 @@ const notInTable =
 
 t.test('every field behind a disabled feature gate is listed as a gated field', async t => {
   for (const version of kubernetesVersions) {
-    const closed = [...readApiTable(version)].flatMap(([type, { fields }]) =>
+    const disabledFields = [...readApiTable(version)].flatMap(([type, { fields }]) =>
       [...fields].flatMap(([name, { gate = '' }]) =>
-        gate.split(',').some(one => stateOf(one, version)?.isOn === false) ? `${type}.${name}` : []
+        gate.split(',').some(gateName => gateStateOf(gateName, version)?.isOn === false) ? `${type}.${name}` : []
       )
     )
-    t.ok(closed.length > 10)
+    t.ok(disabledFields.length > 10)
     t.strictSame(
-      closed.filter(field => !gatedFields.has(modelName(field)) && !notInTable.test(field)),
+      disabledFields.filter(field => !gatedFields.has(modelName(field)) && !notInTable.test(field)),
       [],
       version
     )

@@ -1,9 +1,9 @@
 // Small API histories for testing the checker. Each is either valid or violates one guarantee.
 
 import {
-  type ApiAsked,
   type ApiEvent,
   type ApiGuarantee,
+  type ApiInvocation,
   type ApiOutcome,
   type ApiState,
   type ApiWatchSession,
@@ -11,7 +11,7 @@ import {
 } from '../../lib/checkers/index.js'
 
 export const prefix = 'configmaps/default/'
-export const state = (name: string, revision: number, more: Partial<ApiState> = {}): ApiState => ({
+export const state = (name: string, revision: number, overrides: Partial<ApiState> = {}): ApiState => ({
   key: `${prefix}${name}`,
   uid: `${name}-uid`,
   revision,
@@ -24,18 +24,29 @@ export const state = (name: string, revision: number, more: Partial<ApiState> = 
   deleting: false,
   mark: '',
   tally: undefined,
-  ...more
+  ...overrides
 })
 
-const refused = (code: number, reason: string): ApiOutcome => ({ kind: 'failed', code, reason, definite: true })
+const rejected = (code: number, reason: string): ApiOutcome => ({ kind: 'failed', code, reason, definite: true })
 export const lost: ApiOutcome = { kind: 'failed', code: 0, reason: 'closed', definite: false }
 
 /** An operation by client `c`, with its start and end time. A write's `mark` is its position in the list, counted from 1. */
-export type Op = [verb: ApiAsked['verb'], name: string, from: number, to: number, outcome: ApiOutcome | ApiState, more?: Partial<ApiAsked>]
+export type Op = [
+  verb: ApiInvocation['verb'],
+  name: string,
+  from: number,
+  to: number,
+  outcome: ApiOutcome | ApiState,
+  more?: Partial<ApiInvocation>
+]
 const list = (revision: number, states: ApiState[], more = false): ApiOutcome => ({ kind: 'list', revision, states, more })
-export const told = (type: 'ADDED' | 'MODIFIED' | 'DELETED', of: ApiState, atUs = 1000): ApiEvent => ({ type, state: of, atUs })
+export const watchEvent = (type: 'ADDED' | 'MODIFIED' | 'DELETED', objectState: ApiState, atUs = 1000): ApiEvent => ({
+  type,
+  state: objectState,
+  atUs
+})
 const bookmark = (revision: number): ApiEvent => ({ type: 'BOOKMARK', revision, atUs: 1000 })
-const watching = (
+const watchSession = (
   revision: number,
   known: ApiState[],
   events: readonly ApiEvent[][],
@@ -46,10 +57,10 @@ const watching = (
   selector,
   known,
   revision,
-  watches: events.map((some, at) => {
-    const before = events.slice(0, at).flat().at(-1)
+  watches: events.map((batch, index) => {
+    const before = events.slice(0, index).flat().at(-1)
     const from = before === undefined ? revision : before.type === 'BOOKMARK' ? before.revision : before.state.revision
-    return { from, openedUs: 0, events: [...some], ended: at === events.length - 1 ? undefined : 'closed' }
+    return { from, openedUs: 0, events: [...batch], ended: index === events.length - 1 ? undefined : 'closed' }
   })
 })
 
@@ -58,41 +69,41 @@ const a2 = state('a', 2, { mark: '2', tally: 1 })
 const a3 = state('a', 3, { mark: '3', tally: 2 })
 const b2 = state('b', 2, { mark: '2' })
 const created: Op = ['create', 'a', 0, 10, a1]
-const increased: Op = ['update', 'a', 20, 30, a2, { sentRevision: 1 }]
+const incremented: Op = ['update', 'a', 20, 30, a2, { sentRevision: 1 }]
 const front = { tier: 'front' }
 
 interface Case {
   readonly name: string
   readonly ops?: readonly Op[]
   readonly sessions?: readonly ApiWatchSession[]
-  readonly broken?: ApiGuarantee
+  readonly violates?: ApiGuarantee
   /** The store's history, if the checker should use it. */
   readonly store?: readonly (ApiState | [gone: string, revision: number])[]
 }
 
 export const cases: Case[] = [
   { name: 'nothing' },
-  { name: 'incrementing a counter is valid', ops: [created, increased, ['get', 'a', 40, 50, a2, { version: '' }]] },
+  { name: 'incrementing a counter is valid', ops: [created, incremented, ['get', 'a', 40, 50, a2, { version: '' }]] },
 
   // Optimistic concurrency.
   {
     name: 'two successful updates of the same revision are a violation',
-    ops: [created, increased, ['update', 'a', 20, 30, a3, { sentRevision: 1 }]],
-    broken: apiGuarantees.optimistic
+    ops: [created, incremented, ['update', 'a', 20, 30, a3, { sentRevision: 1 }]],
+    violates: apiGuarantees.optimistic
   },
   {
     name: 'a no-op update may return the current state',
-    ops: [created, increased, ['update', 'a', 40, 50, a2, { sentRevision: 2 }]]
+    ops: [created, incremented, ['update', 'a', 40, 50, a2, { sentRevision: 2 }]]
   },
   {
     name: 'a successful update with the wrong UID is a violation',
     ops: [created, ['update', 'a', 20, 30, a2, { sentUid: 'x' }]],
-    broken: apiGuarantees.precondition
+    violates: apiGuarantees.precondition
   },
   {
     name: 'an increment that overwrites another is a violation',
-    ops: [created, increased, ['update', 'a', 40, 50, state('a', 3, { mark: '3', tally: 1 })]],
-    broken: apiGuarantees.noLostUpdate
+    ops: [created, incremented, ['update', 'a', 40, 50, state('a', 3, { mark: '3', tally: 1 })]],
+    violates: apiGuarantees.noLostUpdate
   },
   {
     name: 'a spec change that no client requested is a violation',
@@ -100,13 +111,13 @@ export const cases: Case[] = [
       ['create', 'a', 0, 10, state('a', 1, { mark: '1', desired: 'x' })],
       ['get', 'a', 20, 30, state('a', 2, { mark: '1', desired: 'y' }), { version: '' }]
     ],
-    broken: apiGuarantees.noOverwrite
+    violates: apiGuarantees.noOverwrite
   },
   {
     name: 'a write that is reverted is a violation',
     ops: [created],
     store: [a1, state('a', 2)],
-    broken: apiGuarantees.noOverwrite
+    violates: apiGuarantees.noOverwrite
   },
   {
     name: 'a status update that keeps the spec is valid',
@@ -115,34 +126,34 @@ export const cases: Case[] = [
   },
   {
     name: 'a conflict after a change is valid',
-    ops: [created, increased, ['update', 'a', 40, 50, refused(409, 'Conflict'), { sentRevision: 1 }]]
+    ops: [created, incremented, ['update', 'a', 40, 50, rejected(409, 'Conflict'), { sentRevision: 1 }]]
   },
   {
     name: 'a conflict without a change is a violation',
-    ops: [created, ['update', 'a', 20, 30, refused(409, 'Conflict'), { sentRevision: 1 }]],
-    broken: apiGuarantees.conflictOnlyIfChanged
+    ops: [created, ['update', 'a', 20, 30, rejected(409, 'Conflict'), { sentRevision: 1 }]],
+    violates: apiGuarantees.conflictOnlyIfChanged
   },
   {
     name: 'a conflict with a later write is a violation',
     ops: [
       created,
       ['update', 'a', 40, 50, a2, { sentRevision: 1 }],
-      ['update', 'a', 20, 30, refused(409, 'Conflict'), { sentRevision: 1 }]
+      ['update', 'a', 20, 30, rejected(409, 'Conflict'), { sentRevision: 1 }]
     ],
-    broken: apiGuarantees.conflictOnlyIfChanged
+    violates: apiGuarantees.conflictOnlyIfChanged
   },
   {
     name: 'a conflict with an indeterminate write is valid',
     ops: [
       created,
       ['update', 'a', 12, 14, lost, { sentRevision: 1 }],
-      ['update', 'a', 20, 30, refused(409, 'Conflict'), { sentRevision: 1 }]
+      ['update', 'a', 20, 30, rejected(409, 'Conflict'), { sentRevision: 1 }]
     ]
   },
   {
     name: 'creating an existing object successfully is a violation',
     ops: [created, ['create', 'a', 20, 30, a2]],
-    broken: apiGuarantees.createOnce
+    violates: apiGuarantees.createOnce
   },
   {
     name: 'a create after a deletion is valid',
@@ -154,14 +165,14 @@ export const cases: Case[] = [
   },
   {
     name: 'an AlreadyExists error for an object that was never created is a violation',
-    ops: [['create', 'a', 20, 30, refused(409, 'AlreadyExists')]],
-    broken: apiGuarantees.existsOnlyIfCreated
+    ops: [['create', 'a', 20, 30, rejected(409, 'AlreadyExists')]],
+    violates: apiGuarantees.existsOnlyIfCreated
   },
-  { name: 'AlreadyExists', ops: [created, ['create', 'a', 20, 30, refused(409, 'AlreadyExists')]] },
+  { name: 'AlreadyExists', ops: [created, ['create', 'a', 20, 30, rejected(409, 'AlreadyExists')]] },
   {
     name: 'a successful delete with a stale revision is a violation',
-    ops: [created, increased, ['delete', 'a', 40, 50, { kind: 'gone', uid: 'a-uid' }, { sentRevision: 1 }]],
-    broken: apiGuarantees.optimistic
+    ops: [created, incremented, ['delete', 'a', 40, 50, { kind: 'gone', uid: 'a-uid' }, { sentRevision: 1 }]],
+    violates: apiGuarantees.optimistic
   },
   {
     name: 'an indeterminate write may take effect',
@@ -169,19 +180,25 @@ export const cases: Case[] = [
   },
   {
     name: 'a rejected write that takes effect is a violation',
-    ops: [created, ['patch', 'a', 12, 14, refused(409, 'Conflict')], ['get', 'a', 20, 30, a2, { version: '' }]],
-    broken: apiGuarantees.noInvention
+    ops: [created, ['patch', 'a', 12, 14, rejected(409, 'Conflict')], ['get', 'a', 20, 30, a2, { version: '' }]],
+    violates: apiGuarantees.noInvention
   },
   {
     name: 'an indeterminate write that takes effect twice is a violation',
     ops: [created, ['patch', 'a', 12, 14, lost], ['patch', 'a', 16, 18, a3]],
-    sessions: [watching(1, [a1], [[told('MODIFIED', a2), told('MODIFIED', a3), told('MODIFIED', state('a', 4, { mark: '2', tally: 3 }))]])],
-    broken: apiGuarantees.atMostOnce
+    sessions: [
+      watchSession(
+        1,
+        [a1],
+        [[watchEvent('MODIFIED', a2), watchEvent('MODIFIED', a3), watchEvent('MODIFIED', state('a', 4, { mark: '2', tally: 3 }))]]
+      )
+    ],
+    violates: apiGuarantees.atMostOnce
   },
   {
     name: 'reading a state that no client wrote is a violation',
     ops: [created, ['get', 'a', 20, 30, state('a', 2, { mark: '9', tally: 7 }), { version: '' }]],
-    broken: apiGuarantees.noInvention
+    violates: apiGuarantees.noInvention
   },
   {
     name: 'a write with a lower revision than an earlier write is a violation',
@@ -189,14 +206,14 @@ export const cases: Case[] = [
       ['create', 'b', 0, 10, state('b', 5, { mark: '1' })],
       ['create', 'a', 20, 30, a2]
     ],
-    broken: apiGuarantees.writeOrder
+    violates: apiGuarantees.writeOrder
   },
 
   // Objects.
   {
     name: 'two objects with the same UID are a violation',
     ops: [created, ['create', 'b', 20, 30, state('b', 2, { uid: 'a-uid', mark: '2' })]],
-    broken: apiGuarantees.uidOnce
+    violates: apiGuarantees.uidOnce
   },
   {
     name: 'a UID that reappears after deletion is a violation',
@@ -206,12 +223,12 @@ export const cases: Case[] = [
       ['create', 'a', 20, 30, state('a', 4, { uid: 'x', mark: '3' })],
       ['get', 'a', 40, 50, state('a', 5), { version: '0' }]
     ],
-    broken: apiGuarantees.uidOnce
+    violates: apiGuarantees.uidOnce
   },
   {
     name: 'a changed creation time is a violation',
     ops: [created, ['update', 'a', 20, 30, { ...a2, created: '2027' }]],
-    broken: apiGuarantees.immutable
+    violates: apiGuarantees.immutable
   },
   {
     name: 'a cleared deletion timestamp is a violation',
@@ -221,227 +238,234 @@ export const cases: Case[] = [
       ['patch', 'a', 14, 15, { ...a3, deleting: true }],
       ['patch', 'a', 20, 30, state('a', 4, { mark: '4', tally: 3 })]
     ],
-    broken: apiGuarantees.deletionStays
+    violates: apiGuarantees.deletionStays
   },
   {
     name: 'two states with the same revision are a violation',
-    ops: [created, increased, ['get', 'a', 40, 50, { ...a2, content: '?' }, { version: '' }]],
-    broken: apiGuarantees.agreement
+    ops: [created, incremented, ['get', 'a', 40, 50, { ...a2, content: '?' }, { version: '' }]],
+    violates: apiGuarantees.agreement
   },
-  { name: 'a spec change without a new generation is a violation', ops: generations([1, 'x'], [1, 'y']), broken: apiGuarantees.generation },
-  { name: 'a decreasing generation is a violation', ops: generations([2, 'x'], [1, 'x']), broken: apiGuarantees.generation },
+  {
+    name: 'a spec change without a new generation is a violation',
+    ops: generations([1, 'x'], [1, 'y']),
+    violates: apiGuarantees.generation
+  },
+  { name: 'a decreasing generation is a violation', ops: generations([2, 'x'], [1, 'x']), violates: apiGuarantees.generation },
   { name: 'generations', ops: generations([1, 'x'], [1, 'x'], [2, 'y']) },
   {
     name: 'a new generation without a spec change is a violation',
-    ...stored(generations([1, 'x'], [2, 'x'])),
-    broken: apiGuarantees.generation
+    ...withStoreHistory(generations([1, 'x'], [2, 'x'])),
+    violates: apiGuarantees.generation
   },
-  { name: 'a skipped generation is a violation', ...stored(generations([1, 'x'], [3, 'y'])), broken: apiGuarantees.generation },
+  { name: 'a skipped generation is a violation', ...withStoreHistory(generations([1, 'x'], [3, 'y'])), violates: apiGuarantees.generation },
   {
     name: 'an acknowledged write that is missing from the store is a violation',
-    ops: [created, increased],
+    ops: [created, incremented],
     store: [a1],
-    broken: apiGuarantees.noLostWrite
+    violates: apiGuarantees.noLostWrite
   },
   {
     name: 'an acknowledged deletion that is missing from the store is a violation',
     ops: [created, ['delete', 'a', 20, 30, { kind: 'gone', uid: 'a-uid' }]],
     store: [a1],
-    broken: apiGuarantees.noLostWrite
+    violates: apiGuarantees.noLostWrite
   },
   {
     name: 'a deletion that no client requested is a violation',
     ops: [created],
     store: [a1, [`${prefix}a`, 2]],
-    broken: apiGuarantees.noInvention
+    violates: apiGuarantees.noInvention
   },
 
   // Reads.
   {
     name: 'a stale consistent read is a violation',
-    ops: [created, increased, ['get', 'a', 40, 50, a1, { version: '', client: 'd' }]],
-    broken: apiGuarantees.consistent
+    ops: [created, incremented, ['get', 'a', 40, 50, a1, { version: '', client: 'd' }]],
+    violates: apiGuarantees.consistent
   },
   {
     name: 'a read older than an earlier result of the same client is a violation',
-    ops: [created, increased, ['get', 'a', 40, 50, a1, { version: '' }]],
-    broken: apiGuarantees.monotonic
+    ops: [created, incremented, ['get', 'a', 40, 50, a1, { version: '' }]],
+    violates: apiGuarantees.monotonic
   },
-  { name: 'a read with resourceVersion 0 may be stale', ops: [created, increased, ['get', 'a', 40, 50, a1, { version: '0' }]] },
+  { name: 'a read with resourceVersion 0 may be stale', ops: [created, incremented, ['get', 'a', 40, 50, a1, { version: '0' }]] },
   {
     name: 'a read that is concurrent with a write may return the old state',
-    ops: [created, increased, ['get', 'a', 25, 50, a1, { version: '' }]]
+    ops: [created, incremented, ['get', 'a', 25, 50, a1, { version: '' }]]
   },
   {
     name: 'a read older than the requested version is a violation',
-    ops: [created, increased, ['get', 'a', 40, 50, a1, { version: '2' }]],
-    broken: apiGuarantees.notOlderThan
+    ops: [created, incremented, ['get', 'a', 40, 50, a1, { version: '2' }]],
+    violates: apiGuarantees.notOlderThan
   },
   {
     name: 'a NotFound error for an existing object is a violation',
-    ops: [created, ['get', 'a', 20, 30, refused(404, 'NotFound'), { version: '' }]],
-    broken: apiGuarantees.consistent
+    ops: [created, ['get', 'a', 20, 30, rejected(404, 'NotFound'), { version: '' }]],
+    violates: apiGuarantees.consistent
   },
   {
     name: 'a NotFound error after an indeterminate delete is valid',
-    ops: [created, ['delete', 'a', 11, 12, lost], ['get', 'a', 20, 30, refused(404, 'NotFound'), { version: '' }]]
+    ops: [created, ['delete', 'a', 11, 12, lost], ['get', 'a', 20, 30, rejected(404, 'NotFound'), { version: '' }]]
   },
   {
     name: 'reading a deleted object is a violation',
     ops: [created, ['delete', 'a', 11, 12, { kind: 'gone', uid: 'a-uid' }], ['get', 'a', 20, 30, a1, { version: '' }]],
-    broken: apiGuarantees.consistent
+    violates: apiGuarantees.consistent
   },
   {
     name: 'a stale consistent list is a violation',
-    ops: [created, increased, ['list', '', 40, 50, list(1, [a1]), { version: '', client: 'd' }]],
-    broken: apiGuarantees.consistent
+    ops: [created, incremented, ['list', '', 40, 50, list(1, [a1]), { version: '', client: 'd' }]],
+    violates: apiGuarantees.consistent
   },
-  { name: 'a list with resourceVersion 0 may be stale', ops: [created, increased, ['list', '', 40, 50, list(1, [a1]), { version: '0' }]] },
+  {
+    name: 'a list with resourceVersion 0 may be stale',
+    ops: [created, incremented, ['list', '', 40, 50, list(1, [a1]), { version: '0' }]]
+  },
   {
     name: 'a list whose items do not match its revision is a violation',
-    ops: [created, increased, ['list', '', 40, 50, list(2, [a1]), { version: '0' }]],
-    broken: apiGuarantees.snapshot
+    ops: [created, incremented, ['list', '', 40, 50, list(2, [a1]), { version: '0' }]],
+    violates: apiGuarantees.snapshot
   },
   {
     name: 'a list older than the requested version is a violation',
-    ops: [created, increased, ['list', '', 40, 50, list(1, [a1]), { version: '2' }]],
-    broken: apiGuarantees.notOlderThan
+    ops: [created, incremented, ['list', '', 40, 50, list(1, [a1]), { version: '2' }]],
+    violates: apiGuarantees.notOlderThan
   },
   {
     name: 'an exact list at another revision is a violation',
-    ops: [created, increased, ['list', '', 40, 50, list(2, [a2]), { version: '1', exact: true }]],
-    broken: apiGuarantees.exact
+    ops: [created, incremented, ['list', '', 40, 50, list(2, [a2]), { version: '1', exact: true }]],
+    violates: apiGuarantees.exact
   },
   {
     name: 'a list that omits an object is a violation',
     ops: [created, ['create', 'b', 20, 30, b2], ['list', '', 40, 50, list(2, [b2]), { version: '' }]],
-    broken: apiGuarantees.snapshot
+    violates: apiGuarantees.snapshot
   },
   {
     name: 'a list with a duplicate object is a violation',
     ops: [created, ['list', '', 40, 50, list(1, [a1, a1]), { version: '' }]],
-    broken: apiGuarantees.snapshot
+    violates: apiGuarantees.snapshot
   },
   {
     name: 'a list with an object that does not match the selector is a violation',
     ops: [created, ['list', '', 40, 50, list(1, [a1]), { version: '', selector: front }]],
-    broken: apiGuarantees.snapshot
+    violates: apiGuarantees.snapshot
   },
   { name: 'pages', ops: pages(2, b2) },
-  { name: 'pages from different snapshots are a violation', ops: pages(3, b2), broken: apiGuarantees.chunks },
-  { name: 'pagination that ends too early is a violation', ops: pages(2), broken: apiGuarantees.snapshot },
+  { name: 'pages from different snapshots are a violation', ops: pages(3, b2), violates: apiGuarantees.chunks },
+  { name: 'pagination that ends too early is a violation', ops: pages(2), violates: apiGuarantees.snapshot },
 
   // Watches.
   {
     name: 'a watch that delivers every change is valid',
-    ops: [created, increased],
-    sessions: [watching(1, [a1], [[told('MODIFIED', a2)]])]
+    ops: [created, incremented],
+    sessions: [watchSession(1, [a1], [[watchEvent('MODIFIED', a2)]])]
   },
   {
     name: 'a watch that skips an event is a violation',
-    ops: [created, increased, ['update', 'a', 40, 50, a3]],
-    sessions: [watching(1, [a1], [[told('MODIFIED', a3)]])],
-    broken: apiGuarantees.watchReliable
+    ops: [created, incremented, ['update', 'a', 40, 50, a3]],
+    sessions: [watchSession(1, [a1], [[watchEvent('MODIFIED', a3)]])],
+    violates: apiGuarantees.watchReliable
   },
   {
     name: 'a watch that never catches up is a violation',
-    ops: [created, increased],
-    sessions: [watching(1, [a1], [[]])],
-    broken: apiGuarantees.watchCaughtUp
+    ops: [created, incremented],
+    sessions: [watchSession(1, [a1], [[]])],
+    violates: apiGuarantees.watchCaughtUp
   },
   {
     name: 'a resumed watch that skips an event is a violation',
-    ops: [created, increased, ['update', 'a', 40, 50, a3]],
-    sessions: [watching(0, [], [[told('ADDED', a1)], [told('MODIFIED', a3)]])],
-    broken: apiGuarantees.watchReliable
+    ops: [created, incremented, ['update', 'a', 40, 50, a3]],
+    sessions: [watchSession(0, [], [[watchEvent('ADDED', a1)], [watchEvent('MODIFIED', a3)]])],
+    violates: apiGuarantees.watchReliable
   },
   {
     name: 'a watch that repeats an event is a violation',
-    ops: [created, increased],
-    sessions: [watching(1, [a1], [[told('MODIFIED', a2), told('MODIFIED', a2)]])],
-    broken: apiGuarantees.watchUnique
+    ops: [created, incremented],
+    sessions: [watchSession(1, [a1], [[watchEvent('MODIFIED', a2), watchEvent('MODIFIED', a2)]])],
+    violates: apiGuarantees.watchUnique
   },
   {
     name: 'a watch event from before the start revision is a violation',
     ops: [created],
-    sessions: [watching(1, [a1], [[told('ADDED', a1)]])],
-    broken: apiGuarantees.watchOrdered
+    sessions: [watchSession(1, [a1], [[watchEvent('ADDED', a1)]])],
+    violates: apiGuarantees.watchOrdered
   },
   {
     name: 'watch events that are out of order are a violation',
     ops: [created, ['create', 'b', 20, 30, b2]],
-    sessions: [watching(0, [], [[told('ADDED', b2), told('ADDED', a1)]])],
-    broken: apiGuarantees.watchReliable
+    sessions: [watchSession(0, [], [[watchEvent('ADDED', b2), watchEvent('ADDED', a1)]])],
+    violates: apiGuarantees.watchReliable
   },
   {
     name: 'an ADDED event for a known object is a violation',
-    ops: [created, increased],
-    sessions: [watching(1, [a1], [[told('ADDED', a2)]])],
-    broken: apiGuarantees.watchTypes
+    ops: [created, incremented],
+    sessions: [watchSession(1, [a1], [[watchEvent('ADDED', a2)]])],
+    violates: apiGuarantees.watchTypes
   },
   {
     name: 'a MODIFIED event for an unknown object is a violation',
     ops: [created],
-    sessions: [watching(0, [], [[told('MODIFIED', a1)]])],
-    broken: apiGuarantees.watchTypes
+    sessions: [watchSession(0, [], [[watchEvent('MODIFIED', a1)]])],
+    violates: apiGuarantees.watchTypes
   },
   {
     name: 'a DELETED event for an existing object is a violation',
-    ops: [created, increased],
-    sessions: [watching(1, [a1], [[told('DELETED', a2)]])],
-    broken: apiGuarantees.agreement
+    ops: [created, incremented],
+    sessions: [watchSession(1, [a1], [[watchEvent('DELETED', a2)]])],
+    violates: apiGuarantees.agreement
   },
   {
     name: 'a watch event for a change that never happened is a violation',
     store: [a1],
     ops: [created],
-    sessions: [watching(1, [a1], [[told('MODIFIED', state('a', 2, { mark: '1', tally: 0 }))]])],
-    broken: apiGuarantees.noInvention
+    sessions: [watchSession(1, [a1], [[watchEvent('MODIFIED', state('a', 2, { mark: '1', tally: 0 }))]])],
+    violates: apiGuarantees.noInvention
   },
   {
     name: 'a watch event from another namespace is a violation',
     ops: [created],
-    sessions: [watching(1, [], [[told('ADDED', state('x', 2, { key: 'configmaps/other/x' }))]])],
-    broken: apiGuarantees.watchTrue
+    sessions: [watchSession(1, [], [[watchEvent('ADDED', state('x', 2, { key: 'configmaps/other/x' }))]])],
+    violates: apiGuarantees.watchTrue
   },
   {
     name: 'bookmarks at or after the last event are valid',
-    ops: [created, increased],
-    sessions: [watching(1, [a1], [[told('MODIFIED', a2), bookmark(2), bookmark(7)]])]
+    ops: [created, incremented],
+    sessions: [watchSession(1, [a1], [[watchEvent('MODIFIED', a2), bookmark(2), bookmark(7)]])]
   },
   {
     name: 'a bookmark ahead of an undelivered event is a violation',
-    ops: [created, increased],
-    sessions: [watching(1, [a1], [[bookmark(2), told('MODIFIED', a2)]])],
-    broken: apiGuarantees.bookmark
+    ops: [created, incremented],
+    sessions: [watchSession(1, [a1], [[bookmark(2), watchEvent('MODIFIED', a2)]])],
+    violates: apiGuarantees.bookmark
   },
   {
     name: 'a bookmark older than the last event is a violation',
-    ops: [created, increased],
-    sessions: [watching(1, [a1], [[told('MODIFIED', a2), bookmark(1)]])],
-    broken: apiGuarantees.bookmark
+    ops: [created, incremented],
+    sessions: [watchSession(1, [a1], [[watchEvent('MODIFIED', a2), bookmark(1)]])],
+    violates: apiGuarantees.bookmark
   },
-  { name: 'an object is ADDED when it starts matching a selector, and DELETED when it stops', ...selected(['ADDED', 'DELETED']) },
+  { name: 'an object is ADDED when it starts matching a selector, and DELETED when it stops', ...selectorCase(['ADDED', 'DELETED']) },
   {
     name: 'a MODIFIED event for an object that starts matching a selector is a violation',
-    ...selected(['MODIFIED', 'DELETED']),
-    broken: apiGuarantees.watchTypes
+    ...selectorCase(['MODIFIED', 'DELETED']),
+    violates: apiGuarantees.watchTypes
   },
   {
     name: 'a missing event for an object that stops matching a selector is a violation',
-    ...selected(['ADDED']),
-    broken: apiGuarantees.watchCaughtUp
+    ...selectorCase(['ADDED']),
+    violates: apiGuarantees.watchCaughtUp
   }
 ]
 
 function generations(...states: readonly [generation: number, desired: string][]): Op[] {
-  return states.map(([generation, desired], at): Op => {
-    const mark = String(at + 1)
-    return [at === 0 ? 'create' : 'patch', 'a', at * 10, at * 10 + 5, state('a', at + 1, { mark, generation, desired })]
+  return states.map(([generation, desired], index): Op => {
+    const mark = String(index + 1)
+    return [index === 0 ? 'create' : 'patch', 'a', index * 10, index * 10 + 5, state('a', index + 1, { mark, generation, desired })]
   })
 }
 
-function stored(ops: Op[]): { ops: Op[]; store: ApiState[] } {
+function withStoreHistory(ops: Op[]): { ops: Op[]; store: ApiState[] } {
   return { ops, store: ops.map(([, , , , result]) => result as ApiState) }
 }
 
@@ -451,9 +475,11 @@ function pages(revision: number, ...rest: ApiState[]): Op[] {
 }
 
 /** Builds a case in which an object starts matching the watch's selector and then stops matching it. */
-function selected(types: readonly ('ADDED' | 'MODIFIED' | 'DELETED')[]): Pick<Case, 'ops' | 'sessions'> {
+function selectorCase(types: readonly ('ADDED' | 'MODIFIED' | 'DELETED')[]): Pick<Case, 'ops' | 'sessions'> {
   const enters = { ...a2, labels: front }
-  const left = { ...enters, revision: 3, content: '3' }
-  const events = [enters, left].flatMap((of, at) => (types[at] === undefined ? [] : [told(types[at], of)]))
-  return { ops: [created, ['patch', 'a', 20, 30, enters], ['patch', 'a', 40, 50, a3]], sessions: [watching(1, [], [events], front)] }
+  const leaves = { ...enters, revision: 3, content: '3' }
+  const events = [enters, leaves].flatMap((objectState, index) =>
+    types[index] === undefined ? [] : [watchEvent(types[index], objectState)]
+  )
+  return { ops: [created, ['patch', 'a', 20, 30, enters], ['patch', 'a', 40, 50, a3]], sessions: [watchSession(1, [], [events], front)] }
 }

@@ -1,25 +1,32 @@
 // Tests the API checkers on small histories that each violate one guarantee, and then on a model API server with and without bugs.
 
 import t from 'tap'
-import { type ApiHistory, type ApiOperation, type ApiOutcome, apiGuarantees, checkApi, violationPage } from '../../lib/checkers/index.js'
+import {
+  type ApiHistory,
+  type ApiOperation,
+  type ApiOutcome,
+  apiGuarantees,
+  checkApi,
+  renderViolationReport
+} from '../../lib/checkers/index.js'
 import { cases, lost, type Op, prefix } from './api-cases.js'
-import { type ApiFault, apiFaults, runModel } from './api-model.js'
+import { type ApiBug, apiBugs, runModel } from './api-model.js'
 
 function operations(ops: readonly Op[]): ApiOperation[] {
-  return ops.map(([verb, name, invokedUs, to, result, more], at) => {
+  return ops.map(([verb, name, invokedUs, to, result, overrides], index) => {
     const outcome: ApiOutcome = 'key' in result ? { kind: 'object', state: result } : result
     const returnedUs = outcome === lost ? Number.POSITIVE_INFINITY : to
-    const mark = verb === 'get' || verb === 'list' || verb === 'delete' ? {} : { mark: String(at + 1) }
-    return { id: at + 1, client: 'c', verb, key: `${prefix}${name}`, ...mark, ...more, invokedUs, returnedUs, outcome }
+    const mark = verb === 'get' || verb === 'list' || verb === 'delete' ? {} : { mark: String(index + 1) }
+    return { id: index + 1, client: 'c', verb, key: `${prefix}${name}`, ...mark, ...overrides, invokedUs, returnedUs, outcome }
   })
 }
 
 t.test('each invalid history violates its expected guarantee, and valid histories violate none', async t => {
-  for (const { name, ops = [], sessions = [], broken, store } of cases) {
-    const changes = store?.map(one =>
-      Array.isArray(one)
-        ? { key: one[0] as string, revision: one[1] as number, state: undefined }
-        : { key: one.key, revision: one.revision, state: one }
+  for (const { name, ops = [], sessions = [], violates, store } of cases) {
+    const changes = store?.map(entry =>
+      Array.isArray(entry)
+        ? { key: entry[0] as string, revision: entry[1] as number, state: undefined }
+        : { key: entry.key, revision: entry.revision, state: entry }
     )
     const history: ApiHistory = {
       operations: operations(ops),
@@ -29,21 +36,21 @@ t.test('each invalid history violates its expected guarantee, and valid historie
       lived: []
     }
     const violations = checkApi(history, true)
-    if (broken === undefined) {
+    if (violates === undefined) {
       t.strictSame(violations, [], name)
       continue
     }
     t.ok(
-      violations.some(({ guarantee }) => guarantee === broken),
+      violations.some(({ guarantee }) => guarantee === violates),
       `${name}: ${JSON.stringify(violations)}`
     )
-    t.match(violationPage({ title: name, violations, history }), / marked/, 'the HTML report highlights the offending operations')
+    t.match(renderViolationReport({ title: name, violations, history }), / marked/, 'the HTML report highlights the offending operations')
   }
 })
 
 t.test('every API guarantee has a history that violates it', async t => {
-  const broken = new Set(cases.map(one => one.broken))
-  for (const guarantee of Object.values(apiGuarantees)) t.ok(broken.has(guarantee), guarantee)
+  const violates = new Set(cases.map(entry => entry.violates))
+  for (const guarantee of Object.values(apiGuarantees)) t.ok(violates.has(guarantee), guarantee)
 })
 
 t.test('a correct server violates no guarantee, with or without the history of its store', async t => {
@@ -59,17 +66,17 @@ t.test('a correct server violates no guarantee, with or without the history of i
 })
 
 t.test('the checker detects each planted server bug', async t => {
-  for (const fault of Object.keys(apiFaults) as ApiFault[]) {
+  for (const bug of Object.keys(apiBugs) as ApiBug[]) {
     for (const withStore of [true, false]) {
-      let found = 0
+      let failingSeeds = 0
       const guarantees = new Set<string>()
-      for (let seed = 1; seed <= 20 && !guarantees.has(apiFaults[fault]); seed++) {
-        const { violations } = runModel(seed, fault, withStore)
-        if (violations.length > 0) found++
+      for (let seed = 1; seed <= 20 && !guarantees.has(apiBugs[bug]); seed++) {
+        const { violations } = runModel(seed, bug, withStore)
+        if (violations.length > 0) failingSeeds++
         for (const { guarantee } of violations) guarantees.add(guarantee)
       }
-      t.ok(found > 0, `${fault}${withStore ? '' : ' without the store'}: ${found} seeds: ${[...guarantees].join('; ')}`)
-      t.ok(guarantees.has(apiFaults[fault]), `the bug "${fault}" violates "${apiFaults[fault]}" (reported: ${[...guarantees].join('; ')})`)
+      t.ok(failingSeeds > 0, `${bug}${withStore ? '' : ' without the store'}: ${failingSeeds} seeds: ${[...guarantees].join('; ')}`)
+      t.ok(guarantees.has(apiBugs[bug]), `the bug "${bug}" violates "${apiBugs[bug]}" (reported: ${[...guarantees].join('; ')})`)
     }
   }
 })

@@ -23,8 +23,13 @@ t.test('a recorded auth history round-trips through JSON Lines and still passes'
 
 t.test('indeterminate changes are resolved in whatever order they took effect', async t => {
   const base = { client: 'a', to: 'm', returnedUs: Number.POSITIVE_INFINITY, outcome: undefined }
-  const lost = (us: number, name: string): AuthOperation => ({ ...base, kind: 'change', change: { type: 'addRole', name }, invokedUs: us })
-  const told = (us: number, authRevision: number, roles: readonly string[]): AuthOperation => ({
+  const indeterminateAdd = (us: number, name: string): AuthOperation => ({
+    ...base,
+    kind: 'change',
+    change: { type: 'addRole', name },
+    invokedUs: us
+  })
+  const rolesQuery = (us: number, authRevision: number, roles: readonly string[]): AuthOperation => ({
     ...base,
     kind: 'query',
     query: { type: 'roles' },
@@ -32,12 +37,16 @@ t.test('indeterminate changes are resolved in whatever order they took effect', 
     returnedUs: us + 1,
     outcome: { ok: true, value: { revision: 1, authRevision, isEnabled: false, roles } }
   })
-  const names = Array.from({ length: 9 }, (_, at) => `r${at}`)
+  const names = Array.from({ length: 9 }, (_, index) => `r${index}`)
   const history = (roles: readonly string[]): AuthHistory => ({
     kind: 'auth',
-    operations: [...names.map((name, at) => lost(at, name)), told(100, 1 + roles.length, roles), told(200, 10, names)]
+    operations: [
+      ...names.map((name, index) => indeterminateAdd(index, name)),
+      rolesQuery(100, 1 + roles.length, roles),
+      rolesQuery(200, 10, names)
+    ]
   })
-  t.strictSame(checkAuth(history(['r1', 'r4', 'r7', 'r8'])), { violations: [], unknown: undefined, doubtsResolved: 9 })
+  t.strictSame(checkAuth(history(['r1', 'r4', 'r7', 'r8'])), { violations: [], unknown: undefined, indeterminateResolved: 9 })
   const { violations, unknown } = checkAuth(history(['r1', 'r4', 'x']))
   t.equal(unknown, undefined)
   t.match(violations, [{ guarantee: /^what is told of users and roles/, excerpt: /"type":"roles"/ }])

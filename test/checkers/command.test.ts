@@ -23,16 +23,16 @@ t.test('the exit code reflects the verdict', async t => {
     // Reaching the search limit takes half a minute, so this case runs only in `npm run test:long`.
     ...(isLong ? ([['store-odd-puts-unknown.jsonl', 3, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]] as const) : [])
   ]
-  for (const [file, code, says] of cases) {
+  for (const [file, code, expectedOutput] of cases) {
     const { status, stdout, stderr } = check([path.join(histories, file)])
     t.equal(status, code, file)
-    t.match(stdout, says)
+    t.match(stdout, expectedOutput)
     t.equal(stderr, '')
   }
 })
 
 t.test('invalid input exits with code 2 and an error message', async t => {
-  for (const [args, input, says] of [
+  for (const [args, input, expectedOutput] of [
     [['/nowhere/x.jsonl'], '', /x\.jsonl: no such file/],
     [['-'], 'hello\n', /standard input: line 1: invalid JSON/],
     [['-'], '', /there is no header/],
@@ -45,7 +45,7 @@ t.test('invalid input exits with code 2 and an error message', async t => {
   ] as const) {
     const { status, stdout, stderr } = check(args, input)
     t.equal(status, 2)
-    t.match(stderr, says)
+    t.match(stderr, expectedOutput)
     t.equal(stdout, '')
   }
 })
@@ -62,16 +62,16 @@ t.test('files with Windows encodings are accepted, and control characters are es
 })
 
 t.test('a history from standard input can be reported as JSON, as HTML and as a trace', async t => {
-  const page = path.join(t.testdir(), 'page.html')
-  const trace = path.join(path.dirname(page), 'history.trace')
+  const reportPath = path.join(t.testdir(), 'page.html')
+  const trace = path.join(path.dirname(reportPath), 'history.trace')
   const input = readFileSync(path.join(histories, 'store-stale-read-paused.jsonl'), 'utf8')
-  const { status, stdout } = check(['-', '-o', 'json', '--html', page, '--trace', trace], input)
+  const { status, stdout } = check(['-', '-o', 'json', '--html', reportPath, '--trace', trace], input)
   t.match(readFileSync(trace, 'utf8'), /^\{"what":"trace"[\s\S]*\{"what":"verdict"/)
   t.equal(status, 1)
   const { verdict, operations, violations, smallest } = JSON.parse(stdout)
   t.hasStrict({ verdict, operations }, { verdict: 'violated', operations: 3 })
   t.equal(violations.length, 1)
-  const again = check(['-'], smallest.map((line: unknown) => JSON.stringify(line)).join('\n'))
-  t.equal(again.status, 1, 'the minimized history is valid input and still fails')
-  t.match(readFileSync(page, 'utf8'), /^<!doctype html>[\s\S]*etcd issue 20418[\s\S]*<\/html>\n$/)
+  const recheck = check(['-'], smallest.map((line: unknown) => JSON.stringify(line)).join('\n'))
+  t.equal(recheck.status, 1, 'the minimized history is valid input and still fails')
+  t.match(readFileSync(reportPath, 'utf8'), /^<!doctype html>[\s\S]*etcd issue 20418[\s\S]*<\/html>\n$/)
 })

@@ -1,10 +1,19 @@
 // Tests that a history without evidence does not pass, and that a shortened list of violations gives its total.
 
 import t from 'tap'
-import { brokenNow, checkHistory, countViolations, type Decoded, decodeHistory, Past } from '../../lib/checkers/index.js'
+import {
+  checkHistory,
+  checkInvariants,
+  countViolations,
+  type DecodedHistory,
+  decodeHistory,
+  InvariantChecker
+} from '../../lib/checkers/index.js'
 
 const check = (kind: string, lines: readonly object[] = []) =>
-  checkHistory(decodeHistory([{ format: 'kabuki history', version: 1, kind }, ...lines].map(line => JSON.stringify(line))) as Decoded)
+  checkHistory(
+    decodeHistory([{ format: 'kabuki history', version: 1, kind }, ...lines].map(line => JSON.stringify(line))) as DecodedHistory
+  )
 const write = { op: 'write', client: 'a', key: 'k', from: 1, until: 2, value: 'v' }
 
 t.test('a history passes only if an operation succeeded', async t => {
@@ -14,7 +23,7 @@ t.test('a history passes only if an operation succeeded', async t => {
 })
 
 t.test('an async invariant is rejected', async t => {
-  t.throws(() => brokenNow({ late: (async () => 'wrong') as never }, new Past({}).now), /must not be async/)
+  t.throws(() => checkInvariants({ late: (async () => 'wrong') as never }, new InvariantChecker({}).snapshot), /must not be async/)
 })
 
 t.test('a shortened list of violations gives the total', async t => {

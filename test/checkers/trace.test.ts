@@ -5,13 +5,13 @@ import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { checkHistory, HistoryDecoder, historyRecords } from '../../lib/checkers/index.js'
-import { TraceReader, type TraceRecord, traceLine, traceVersion } from '../../lib/runtime/trace/index.js'
+import { formatTraceLine, TraceReader, type TraceRecord, traceVersion } from '../../lib/runtime/trace/index.js'
 
 const histories = fileURLToPath(new URL('../../../test/checkers/histories/', import.meta.url))
 
 function recordsOf(file: string): TraceRecord[] {
   const decoder = new HistoryDecoder()
-  for (const line of readFileSync(path.join(histories, file), 'utf8').split('\n')) t.equal(decoder.take(line), undefined)
+  for (const line of readFileSync(path.join(histories, file), 'utf8').split('\n')) t.equal(decoder.decodeLine(line), undefined)
   const decoded = decoder.finish()
   if (typeof decoded === 'string') throw new Error(decoded)
   return historyRecords(decoded.history, checkHistory(decoded).violations)
@@ -30,7 +30,7 @@ t.test('every kind of history converts to a trace with messages and a verdict', 
     const records = recordsOf(`${kind}.jsonl`)
     const reader = new TraceReader()
     const head = { what: 'trace', version: traceVersion, source: 'cluster', title: kind, beganMs: 0 } as const
-    t.strictSame(reader.take([head, ...records].map(traceLine).join('')), records, `the trace of ${kind} can be read back`)
+    t.strictSame(reader.parseChunk([head, ...records].map(formatTraceLine).join('')), records, `the trace of ${kind} can be read back`)
     const verdicts = records.filter(({ what }) => what === 'verdict')
     const messages = records.filter(record => record.what === 'message')
     t.ok(verdicts.length > 0 && messages.length > 2, kind)

@@ -6,16 +6,16 @@ import { historyFiles } from '../../lib/seed-search/history-files.js'
 import { runSeed as runCluster } from '../../lib/simulation/node/cluster-seed.js'
 import { runSeed as runStore } from '../../lib/simulation/node/store-seed.js'
 import { workloads } from '../../lib/workloads/index.js'
-import { isLong, unlessLong } from '../long.js'
+import { isLong, skipUnlessLong } from '../long.js'
 
 const seeds = isLong ? [1, 2, 3, 4] : [1]
 
-for (const [workload, { cast }] of Object.entries(workloads))
-  t.test(workload, { skip: cast === 'store' && unlessLong }, async t => {
+for (const [workload, { scope }] of Object.entries(workloads))
+  t.test(workload, { skip: scope === 'store' && skipUnlessLong }, async t => {
     for (const seed of seeds) {
-      const answer = (cast === 'store' ? runStore : runCluster)(seed, { workload, options: { forMs: 4_000 }, history: true })
-      t.strictSame(answer.violations, [])
-      const [[, text]] = historyFiles({ title: workload, ...answer })
+      const result = (scope === 'store' ? runStore : runCluster)(seed, { workload, options: { forMs: 4_000 }, history: true })
+      t.strictSame(result.violations, [])
+      const [[, text]] = historyFiles({ title: workload, ...result })
       const decoded = decodeHistory(text.split('\n'))
       t.equal(typeof decoded === 'string' ? decoded : checkHistory(decoded).verdict, 'passed', `seed ${seed}`)
     }

@@ -7,7 +7,7 @@ import { canListen, claimFreePort, claimPort, freePort } from '../../lib/cluster
 import { AddressTable, addressTableBytes } from '../../lib/io/network/address-table.js'
 
 // Simulates a loopback interface, and tracks which addresses are in use.
-function system(allowed = (_: string): boolean => true) {
+function fakeLoopback(allowed = (_: string): boolean => true) {
   const taken = new Set<string>()
   const tryListen = async (address: string, port: number) => {
     if (!allowed(address)) throw Object.assign(new Error(address), { code: 'EADDRNOTAVAIL' })
@@ -19,7 +19,7 @@ function system(allowed = (_: string): boolean => true) {
 }
 
 t.test('a cluster claims free loopback ranges and keeps them across restarts', async t => {
-  const { taken, tryListen } = system()
+  const { taken, tryListen } = fakeLoopback()
   const claim = (name: string) => claimAddresses({ dataDir: path.join(dir, name), startAt: 0.5, tryListen })
   const dir = t.testdir()
   const a = await claim('a')
@@ -38,8 +38,8 @@ t.test('a cluster claims free loopback ranges and keeps them across restarts', a
   t.hasStrict(await claim('a'), { changed: false }, 'an unreadable addresses.json is treated as missing')
   for (let octet = 2; octet <= 250; octet++) taken.add(`127.${octet}.255.254`)
   await t.rejects(claim('c'), /no \/16/)
-  const only = system(address => address === '127.0.0.1')
-  t.hasStrict(await claimAddresses({ dataDir: path.join(dir, 'd'), startAt: 0, tryListen: only.tryListen }), { loopback: 'one' })
+  const singleAddress = fakeLoopback(address => address === '127.0.0.1')
+  t.hasStrict(await claimAddresses({ dataDir: path.join(dir, 'd'), startAt: 0, tryListen: singleAddress.tryListen }), { loopback: 'one' })
 })
 
 t.test(
@@ -69,16 +69,16 @@ t.test('concurrent claims get distinct ports, which stay reserved until they are
   const release = await claimPort(ports[0] as number)
   t.type(release, 'function')
   await release?.()
-  const stranger = net.createServer().listen(ports[0], '127.0.0.1')
-  await new Promise(resolve => stranger.once('listening', resolve))
+  const otherServer = net.createServer().listen(ports[0], '127.0.0.1')
+  await new Promise(resolve => otherServer.once('listening', resolve))
   t.equal(await claimPort(ports[0] as number), undefined, 'a port that another server listens on cannot be claimed')
-  await new Promise(resolve => stranger.close(resolve))
+  await new Promise(resolve => otherServer.close(resolve))
   for (const claim of claims.slice(1)) await claim.release()
-  const refusing = (code: string) => () => Promise.reject(Object.assign(new Error(code), { code }))
-  const [one, two] = [await claimPort(first, refusing('EADDRNOTAVAIL')), await claimPort(first, refusing('EADDRNOTAVAIL'))]
+  const failingWith = (code: string) => () => Promise.reject(Object.assign(new Error(code), { code }))
+  const [one, two] = [await claimPort(first, failingWith('EADDRNOTAVAIL')), await claimPort(first, failingWith('EADDRNOTAVAIL'))]
   t.strictSame([typeof one, two], ['function', undefined], 'claims are also exclusive on a host with one loopback address')
   await one?.()
-  await t.rejects(claimPort(443, refusing('EACCES')), /port 443 needs root: choose 1024 or higher/)
+  await t.rejects(claimPort(443, failingWith('EACCES')), /port 443 needs root: choose 1024 or higher/)
 })
 
 t.test('the address table maps the IPv6 addresses of pods to loopback addresses', async t => {
@@ -93,10 +93,10 @@ t.test('the address table maps the IPv6 addresses of pods to loopback addresses'
   )
   t.strictSame([table.standIn('fd00:10:244:1::5'), table.standIn('fd00:10:244::a')], ['127.9.1.5', '127.0.0.1'])
   table.note('TCP', 'fd00:10:244:1::5', 8080, 58_080)
-  const place = { address: '127.9.1.5', port: 58_080 }
+  const hostAddress = { address: '127.9.1.5', port: 58_080 }
   t.strictSame(
     ['fd00:10:244:1::5', '127.9.1.5'].map(address => table.wayTo('TCP', address, 8080)),
-    [place, place],
+    [hostAddress, hostAddress],
     'the listener is reachable through both addresses'
   )
   t.equal(table.placeOf('TCP', '127.9.1.5', 8080), undefined, 'a listener on the IPv6 address is not registered for the IPv4 address')

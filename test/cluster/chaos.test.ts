@@ -3,13 +3,13 @@
 import t from 'tap'
 import { Chaos } from '../../lib/faults/threads/index.js'
 import { noFaults } from '../../lib/runtime/threads/index.js'
-import { Whereabouts } from '../../lib/runtime/threads/main/whereabouts.js'
+import { ThreadRegistry } from '../../lib/runtime/threads/main/whereabouts.js'
 
 /** Creates a cluster with one kubelet thread per node. `reads` counts how often a component's address is read. */
-function clusterOf(nodes: number) {
-  const where = new Whereabouts()
+function fakeCluster(nodes: number) {
+  const where = new ThreadRegistry()
   const machines = Array.from({ length: nodes }, (_, at) => `worker-${at + 1}`)
-  const seen = { reads: 0, onRelease: (): void => {} }
+  const spy = { reads: 0, onRelease: (): void => {} }
   const components = machines.map((machine, ordinal) => {
     const thread = `${machine}/kubelet`
     const handle: any = { ordinal, name: thread, actors: new Map(), paused: false }
@@ -19,60 +19,60 @@ function clusterOf(nodes: number) {
       actor: 'kubelet',
       thread,
       get address() {
-        seen.reads++
+        spy.reads++
         return thread
       }
     }
   })
   const runtime: any = { where, faults: noFaults, deliver() {}, killThread() {}, setFaults: faults => Object.assign(runtime, { faults }) }
-  const chaos = new Chaos({ runtime, machines, components, supervisorOf: machine => `root/${machine}`, released: () => seen.onRelease() })
+  const chaos = new Chaos({ runtime, machines, components, supervisorOf: machine => `root/${machine}`, released: () => spy.onRelease() })
   // A fault's timer does not keep the process alive, so this timer has to.
-  const timeIsUp = (): Promise<void> =>
+  const waitForRelease = (): Promise<void> =>
     new Promise((resolve, reject) => {
-      const bound = setTimeout(() => reject(new Error('no fault ended')), 30_000)
-      seen.onRelease = () => resolve(clearTimeout(bound))
+      const timeout = setTimeout(() => reject(new Error('no fault ended')), 30_000)
+      spy.onRelease = () => resolve(clearTimeout(timeout))
     })
-  return { chaos, runtime, machines, seen, timeIsUp }
+  return { chaos, runtime, machines, seen: spy, timeIsUp: waitForRelease }
 }
 
 t.test('killing every node does not scan all components once per node', async t => {
-  const { chaos, machines, seen } = clusterOf(200)
+  const { chaos, machines, seen: spy } = fakeCluster(200)
   await Promise.all(machines.map(machine => chaos.kill(machine, { stayDown: true })))
   t.equal(chaos.held.length, 200)
-  t.ok(seen.reads <= 10 * 200, `the number of reads is linear in the number of nodes (${seen.reads} reads)`)
+  t.ok(spy.reads <= 10 * 200, `the number of reads is linear in the number of nodes (${spy.reads} reads)`)
 })
 
 t.test('a target reflects the actors that started or exited since it was last resolved', async t => {
-  const { chaos, runtime } = clusterOf(2)
+  const { chaos, runtime } = fakeCluster(2)
   const [handle, address] = [runtime.where.named('worker-1/kubelet'), 'worker-1/web']
-  const parts = (): number => chaos.targets.named('worker-1').parts.length
-  t.equal(parts(), 1)
+  const componentCount = (): number => chaos.targets.named('worker-1').parts.length
+  t.equal(componentCount(), 1)
   runtime.where.place(handle, address, 'container', 'worker-1/kubelet')
-  t.equal(parts(), 2)
+  t.equal(componentCount(), 2)
   runtime.where.forget(handle, address)
-  t.equal(parts(), 1)
+  t.equal(componentCount(), 1)
 })
 
 t.test('the timer of a healed kill does not end a later kill with the same ID', async t => {
-  const { chaos, timeIsUp } = clusterOf(1)
+  const { chaos, timeIsUp: waitForRelease } = fakeCluster(1)
   await chaos.kill('worker-1', { forMs: 50 }, 'mine')
-  const isUp = timeIsUp()
+  const released = waitForRelease()
   await Promise.all([chaos.release('mine'), chaos.kill('worker-1', { stayDown: true }, 'mine')])
-  await isUp
+  await released
   t.ok(chaos.isHeld('worker-1/kubelet'))
 })
 
 t.test('machines killed under one fault ID each stay down for their own duration', async t => {
-  const { chaos, timeIsUp } = clusterOf(2)
+  const { chaos, timeIsUp: waitForRelease } = fakeCluster(2)
   t.teardown(() => chaos.stop())
-  const isUp = timeIsUp()
+  const released = waitForRelease()
   await Promise.all([chaos.kill('worker-1', { forMs: 1 }, 'mine'), chaos.kill('worker-2', { forMs: 600_000 }, 'mine')])
-  await isUp
+  await released
   t.strictSame([chaos.isHeld('worker-1/kubelet'), chaos.isHeld('worker-2/kubelet')], [false, true])
 })
 
 t.test('links can be cut, slowed and healed on a standalone runtime', async t => {
-  const { chaos, runtime } = clusterOf(3)
+  const { chaos, runtime } = fakeCluster(3)
   await chaos.cut('worker-1', 'worker-2')
   await chaos.slow('worker-3', undefined, 5)
   await chaos.heal('worker-3', 'worker-1')

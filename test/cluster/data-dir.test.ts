@@ -17,7 +17,7 @@ const newDirectory = (): string => {
 }
 const timeoutMs = 60_000
 
-async function serving(
+async function startControlServer(
   dataDir: string,
   handle = async ({ method, params }: { method: string; params: unknown }): Promise<unknown> => {
     if (method === 'fail') throw new Error('it failed')
@@ -29,7 +29,11 @@ async function serving(
 }
 
 /** Sends raw bytes, and collects the response until `until` is true or the connection closes. */
-const raw = (socket: string, text: string | Buffer, until: (received: string) => boolean): Promise<{ received: string; closed: boolean }> =>
+const sendRaw = (
+  socket: string,
+  text: string | Buffer,
+  until: (received: string) => boolean
+): Promise<{ received: string; closed: boolean }> =>
   new Promise((resolve, reject) => {
     const connection = net.connect(socket)
     let received = ''
@@ -49,19 +53,19 @@ const raw = (socket: string, text: string | Buffer, until: (received: string) =>
   })
 
 t.test('the control socket is private to its owner and responds to each line', async t => {
-  const { socket, close } = await serving(newDirectory())
+  const { socket, close } = await startControlServer(newDirectory())
   t.equal(fs.statSync(socket).mode & 0o777, 0o600)
   t.strictSame(await callControl(socket, { method: 'ping', params: { a: 1 } }, timeoutMs), { method: 'ping', params: { a: 1 }, pid: 4711 })
   await t.rejects(callControl(socket, { method: 'fail', params: {} }, timeoutMs), /^it failed$/)
   const lines = (count: number) => (received: string) => received.split('\n').length > count
-  const { received } = await raw(socket, 'garbage\n{"method":"one"}\nnull\n{"met', lines(3))
-  const answers = received
+  const { received } = await sendRaw(socket, 'garbage\n{"method":"one"}\nnull\n{"met', lines(3))
+  const responses = received
     .trim()
     .split('\n')
     .map(line => JSON.parse(line))
-  t.match(answers.filter(answer => 'error' in answer).length, 2)
+  t.match(responses.filter(response => 'error' in response).length, 2)
   t.hasStrict(
-    answers.find(answer => 'result' in answer),
+    responses.find(response => 'result' in response),
     { result: { method: 'one' } }
   )
   await close()
@@ -69,13 +73,13 @@ t.test('the control socket is private to its owner and responds to each line', a
 
 t.test('concurrent clients get their own responses, and an oversized request closes only its connection', async t => {
   const waiting: (() => void)[] = []
-  const { socket, close } = await serving(newDirectory(), async ({ method }) => {
+  const { socket, close } = await startControlServer(newDirectory(), async ({ method }) => {
     if (method === 'second') for (const go of waiting.splice(0)) go()
     else await new Promise<void>(resolve => waiting.push(resolve))
     return method
   })
   const first = callControl(socket, { method: 'first', params: {} }, timeoutMs)
-  const huge = raw(socket, Buffer.alloc((1 << 20) + 2, 'x'), () => false)
+  const huge = sendRaw(socket, Buffer.alloc((1 << 20) + 2, 'x'), () => false)
   t.match(await huge, { closed: true, received: /^$/ })
   while (waiting.length === 0) await new Promise(resolve => setImmediate(resolve))
   t.equal(await callControl(socket, { method: 'second', params: {} }, timeoutMs), 'second')
@@ -87,7 +91,7 @@ t.test('concurrent clients get their own responses, and an oversized request clo
 t.test('a control socket path that is too long is replaced by a short one that is unique to the cluster', async t => {
   const long = path.join(newDirectory(), 'x'.repeat(60), 'y'.repeat(60))
   fs.mkdirSync(long, { recursive: true })
-  const { socket, close } = await serving(long)
+  const { socket, close } = await startControlServer(long)
   t.ok(socket.length <= 100)
   t.equal(path.dirname(socket), os.tmpdir())
   t.not(socket, controlSocketPath(`${long}2`))
@@ -105,10 +109,10 @@ t.test("a cluster leaves nothing in the temporary directory, and other users' fi
     if (before === undefined) delete process.env.TMPDIR
     else process.env.TMPDIR = before
   })
-  const foreseen = controlSocketPath(long)
+  const predictedPath = controlSocketPath(long)
   if (process.getuid?.() === 0) {
-    fs.mkdirSync(foreseen)
-    fs.chownSync(foreseen, 65_534, 65_534)
+    fs.mkdirSync(predictedPath)
+    fs.chownSync(predictedPath, 65_534, 65_534)
   }
   const others = fs.readdirSync(temporary)
   const scratch = path.join(long, 'scratch.tmp', 'mounts')
@@ -126,7 +130,7 @@ t.test('only one cluster can run in a data directory', async t => {
   const dataDir = path.join(newDirectory(), 'new')
   await claimDataDir(dataDir)
   t.equal(fs.statSync(dataDir).mode & 0o777, 0o700)
-  const { socket, close } = await serving(dataDir)
+  const { socket, close } = await startControlServer(dataDir)
   await t.rejects(claimDataDir(dataDir), {
     message: new RegExp(`a cluster already runs on ${dataDir} \\(pid 4711\\): .*kabuki status --data-dir.*kabuki down --data-dir`)
   })
@@ -145,11 +149,11 @@ t.test('only one cluster can run in a data directory', async t => {
 t.test('exactly one of several concurrent claims gets a data directory, and the others are rejected', async t => {
   const dataDir = path.join(newDirectory(), 'below', 'it')
   for (const state of ['new', 'exactly one claim succeeds after a killed cluster']) {
-    const asked = await Promise.allSettled(Array.from({ length: 8 }, (_, at) => holdDataDir(dataDir, async () => ({ pid: at }))))
-    const held = asked.flatMap((one, at) => (one.status === 'fulfilled' ? [{ at, release: one.value }] : []))
+    const attempts = await Promise.allSettled(Array.from({ length: 8 }, (_, at) => holdDataDir(dataDir, async () => ({ pid: at }))))
+    const held = attempts.flatMap((attempt, at) => (attempt.status === 'fulfilled' ? [{ at, release: attempt.value }] : []))
     t.equal(held.length, 1, state)
-    const refusal = new RegExp(`a cluster already runs on .* \\(pid ${held[0]?.at}\\)`)
-    for (const one of asked) if (one.status === 'rejected') t.match(one.reason.message, refusal)
+    const rejection = new RegExp(`a cluster already runs on .* \\(pid ${held[0]?.at}\\)`)
+    for (const attempt of attempts) if (attempt.status === 'rejected') t.match(attempt.reason.message, rejection)
     // An open client connection must not delay the release.
     const socket = controlSocketPath(dataDir)
     const waiting = net.connect(socket)

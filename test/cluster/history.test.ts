@@ -1,10 +1,10 @@
 // Tests the size limits of a cluster's request history. A read returns either all matching entries or an error.
 
 import t from 'tap'
-import { History } from '../../lib/cluster/control/history.js'
+import { RequestHistory } from '../../lib/cluster/control/history.js'
 import type { RecordedRequest } from '../../lib/kubernetes/apiserver/index.js'
 
-const newHistory = () => new History({ plan: { machines: [] } } as never)
+const newHistory = () => new RequestHistory({ plan: { machines: [] } } as never)
 const many = (count: number, more: Partial<RecordedRequest>): RecordedRequest[] =>
   Array(count).fill({ user: 'ann', groups: [], code: 200, changes: [], subresource: '', ...more })
 

@@ -19,7 +19,7 @@ t.test('mounts are checked before anything starts', async t => {
     { host: `${home}/data2`, node: '/a', isReadOnly: false },
     { host: `${home}/a:b`, node: '/a/b', isReadOnly: true }
   ])
-  const refused = {
+  const rejected = {
     '~': /expected HOST:NODE/,
     '~:src': /expected HOST:NODE/,
     '~:/src:readonly': /expected HOST:NODE/,
@@ -34,7 +34,7 @@ t.test('mounts are checked before anything starts', async t => {
     '~:/a:ro ~/data2:/a/new': /create .*new first/,
     '~:/a ~/link:/b': /could redirect the link/
   }
-  for (const [texts, error] of Object.entries(refused)) t.throws(() => check(texts), error, texts)
+  for (const [texts, error] of Object.entries(rejected)) t.throws(() => check(texts), error, texts)
   t.throws(() => check('~:/a', 'link/new'), /could redirect the link/)
   t.throws(() => checkMounts({ runtime: 'stand-in', mounts: [`${home}:/a`] }, undefined), /needs --runtime runc/)
 })

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { missingToolsText } from '../../lib/cluster/namespaces/index.js'
-import { restrictionText, subordinateRange } from '../../lib/io/namespace/node/index.js'
+import { explainUnshareFailure, subordinateRange } from '../../lib/io/namespace/node/index.js'
 
 t.test('one error lists all missing programs and their packages', async t => {
   const lacking =
@@ -30,7 +30,7 @@ t.test('the error for unavailable user namespaces names the setting to change', 
   ]
   for (const [files, isRoot, expected] of rows)
     t.match(
-      restrictionText('denied', isRoot, file => files[file]),
+      explainUnshareFailure('denied', isRoot, file => files[file]),
       expected
     )
 })

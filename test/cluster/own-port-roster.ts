@@ -4,7 +4,7 @@ import type { RosterModule } from '../../lib/index.js'
 import { type AnyActor, ask } from '../../lib/runtime/actor/index.js'
 
 const kind = { name: 'own' }
-const asker: AnyActor = {
+const client: AnyActor = {
   name: 'asker',
   ports: [kind],
   init: () => undefined,
@@ -18,7 +18,7 @@ const asker: AnyActor = {
   }
 }
 
-export const load: RosterModule['load'] = async () => asker
+export const load: RosterModule['load'] = async () => client
 
 export const ports: RosterModule['ports'] = {
   own: async () => services => () => ({

@@ -1,16 +1,16 @@
 // Tests the API server flags that only some Kubernetes versions accept.
 
 import t from 'tap'
-import { checkSettings } from '../../lib/cluster/versioned-settings.js'
-import { auditPolicyOf } from '../../lib/kubernetes/apiserver/index.js'
-import { type ClusterShape, defaultShape } from '../../lib/topology/index.js'
+import { checkVersionedSettings } from '../../lib/cluster/versioned-settings.js'
+import { parseAuditPolicy } from '../../lib/kubernetes/apiserver/index.js'
+import { type ClusterConfig, defaultClusterConfig } from '../../lib/topology/index.js'
 
 const pem = (text: string): string => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`
 const check = (kubernetesVersion: string, settings: object) => () =>
-  checkSettings({ ...defaultShape, kubernetesVersion, settings } as ClusterShape, pem('AAAA') + pem('BBBB'))
+  checkVersionedSettings({ ...defaultClusterConfig, kubernetesVersion, settings } as ClusterConfig, pem('AAAA') + pem('BBBB'))
 
 t.test('a wildcard group in an audit policy requires Kubernetes 1.36', async t => {
-  const audit = auditPolicyOf({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ level: 'None', resources: [{ group: '*' }] }] })
+  const audit = parseAuditPolicy({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ level: 'None', resources: [{ group: '*' }] }] })
   t.throws(check('1.35', { audit }), /1\.36 or later/)
   t.doesNotThrow(check('1.36', { audit }))
 })

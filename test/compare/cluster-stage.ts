@@ -4,93 +4,95 @@
 // A pod's image selects its behaviour. `succeeds` and `fails` exit accordingly, `unready` runs but never becomes ready,
 // and any other image is ready immediately.
 
-import { Mirror } from './mirror.js'
+import { ClusterMirror } from './mirror.js'
 import type { Report } from './report.js'
-import { type Answer, onBoth, type Pair, type Server } from './server.js'
-import { Stage } from './stage.js'
+import { onBoth, type Pair, type Server, type ServerResponse } from './server.js'
+import { ScenarioContext } from './stage.js'
 
 const nodes = ['a', 'b']
 const heartbeatMs = 5000
-const asKubelet = { 'content-type': 'application/strategic-merge-patch+json', 'user-agent': 'kubelet' }
+const kubeletHeaders = { 'content-type': 'application/strategic-merge-patch+json', 'user-agent': 'kubelet' }
 
-export class ClusterStage extends Stage {
-  readonly #mirrors: Pair<Mirror>
+export class ClusterScenarioContext extends ScenarioContext {
+  readonly #mirrors: Pair<ClusterMirror>
 
-  constructor(mirrors: Pair<Mirror>, report: Report, namespace: string) {
+  constructor(mirrors: Pair<ClusterMirror>, report: Report, namespace: string) {
     super([mirrors[0].server, mirrors[1].server], report, namespace)
     this.#mirrors = mirrors
   }
 
-  override async begin(): Promise<void> {
+  override async setUp(): Promise<void> {
     await this.post('namespaces', { metadata: { name: this.namespace } })
     await this.until('serviceaccounts/default', ({ kind }) => kind === 'ServiceAccount')
   }
 
   /** Compares all objects in the namespace once the controllers have settled. The kubelets do nothing in the meantime. */
-  look(step: string): Promise<void> {
+  compareState(step: string): Promise<void> {
     return this.#settle(step, false)
   }
 
-  /** Like `look`, but the kubelets start new pods and terminate deleted ones in the meantime. */
-  run(step: string): Promise<void> {
+  /** Like `snapshot`, but the kubelets start new pods and terminate deleted ones in the meantime. */
+  runPodsAndCompare(step: string): Promise<void> {
     return this.#settle(step, true)
   }
 
-  #settle(step: string, isTended: boolean): Promise<void> {
+  #settle(step: string, runsKubelets: boolean): Promise<void> {
     const { namespace } = this
-    const look = async (mirror: Mirror): Promise<unknown> => {
-      for (const pod of isTended ? mirror.objects(namespace, 'Pod') : []) await tend(mirror.server, pod)
+    const snapshot = async (mirror: ClusterMirror): Promise<unknown> => {
+      for (const pod of runsKubelets ? mirror.objects(namespace, 'Pod') : []) await actAsKubelet(mirror.server, pod)
       return mirror.view(namespace)
     }
-    const isBehind = (): boolean => this.#mirrors.some(mirror => mirror.isBehind(namespace))
-    return this.agree(step, () => onBoth(this.#mirrors, look), isBehind)
+    const isBehind = (): boolean => this.#mirrors.some(mirror => mirror.hasUnreconciledObjects(namespace))
+    return this.compareWhenStable(step, () => onBoth(this.#mirrors, snapshot), isBehind)
   }
 
   /**
    * Successful responses are compared only by status code, because controllers write concurrently. The next state
    * comparison checks the request's effect.
    */
-  protected override comparable([real, own]: Pair<Answer>): Pair<unknown> {
-    return real.status < 300 && own.status < 300 ? [real.status, own.status] : super.comparable([real, own])
+  protected override comparable([real, ours]: Pair<ServerResponse>): Pair<unknown> {
+    return real.status < 300 && ours.status < 300 ? [real.status, ours.status] : super.comparable([real, ours])
   }
 }
 
 /** Creates the nodes, and keeps them ready until this process exits. */
-export async function prepareCluster(server: Server): Promise<Mirror> {
+export async function prepareCluster(server: Server): Promise<ClusterMirror> {
   const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
   for (const name of nodes) {
-    const room = { cpu: '64', memory: '256Gi', pods: '500' }
+    const capacity = { cpu: '64', memory: '256Gi', pods: '500' }
     const ready = { type: 'Ready', status: 'True', reason: 'KubeletReady', lastHeartbeatTime: now(), lastTransitionTime: now() }
     const labels = { 'kubernetes.io/hostname': name, 'kubernetes.io/os': 'linux', 'topology.kubernetes.io/zone': `zone-${name}` }
-    const body = { metadata: { name, labels }, status: { capacity: room, allocatable: room, conditions: [ready] } }
+    const body = { metadata: { name, labels }, status: { capacity: capacity, allocatable: capacity, conditions: [ready] } }
     await server.send({ method: 'POST', path: '/api/v1/nodes', body })
     const spec = () => ({ holderIdentity: name, renewTime: new Date().toISOString().replace('Z', '000Z') })
     await server.send({ method: 'POST', path: leases, body: { metadata: { name }, spec: spec() } })
     const renew = () =>
-      server.send({ method: 'PATCH', path: `${leases}/${name}`, body: { spec: spec() }, headers: asKubelet }).catch(() => undefined)
+      server.send({ method: 'PATCH', path: `${leases}/${name}`, body: { spec: spec() }, headers: kubeletHeaders }).catch(() => undefined)
     setInterval(renew, heartbeatMs).unref()
   }
-  return await Mirror.of(server)
+  return await ClusterMirror.of(server)
 }
 
 const now = (): string => new Date().toISOString().replace(/\.\d+/, '')
 
 let addresses = 0
 
-async function tend(server: Server, pod: any): Promise<void> {
+async function actAsKubelet(server: Server, pod: any): Promise<void> {
   const { metadata, spec, status } = pod
   if (spec.nodeName === undefined) return
   const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`
-  const tell = (body: object) => server.send({ method: 'PATCH', path: `${path}/status`, body, headers: asKubelet })
+  const patchStatus = (body: object) => server.send({ method: 'PATCH', path: `${path}/status`, body, headers: kubeletHeaders })
   const [{ image }] = spec.containers
-  const isOver = status.phase === 'Succeeded' || status.phase === 'Failed'
+  const isFinished = status.phase === 'Succeeded' || status.phase === 'Failed'
   if (metadata.deletionTimestamp !== undefined) {
-    if (!isOver) await tell({ status: statusOf(pod, 'Failed') })
+    if (!isFinished) await patchStatus({ status: statusOf(pod, 'Failed') })
     else if (metadata.deletionGracePeriodSeconds > 0) await server.send({ method: 'DELETE', path: `${path}?gracePeriodSeconds=0` })
   } else if (status.phase === 'Pending') {
     addresses++
     const podIP = `10.244.${addresses >> 8}.${addresses & 255}`
-    await tell({ status: { ...statusOf(pod, image === 'succeeds' ? 'Succeeded' : image === 'fails' ? 'Failed' : 'Running'), podIP } })
+    await patchStatus({
+      status: { ...statusOf(pod, image === 'succeeds' ? 'Succeeded' : image === 'fails' ? 'Failed' : 'Running'), podIP }
+    })
   }
 }
 

@@ -10,16 +10,16 @@
 // compared. To add a scenario, add an entry to a list in test/compare/stories.
 
 import { parseArgs } from 'node:util'
-import { ClusterStage, prepareCluster } from './cluster-stage.js'
-import { compareDrawn, type Drawing } from './drawn-objects.js'
+import { ClusterScenarioContext, prepareCluster } from './cluster-stage.js'
+import { compareRandomObjects, type RandomObjectOptions } from './drawn-objects.js'
 import { compareFields } from './fields/fields.js'
 import { fieldTrials, rolloutTrials } from './fields/plan.js'
 import type { Trial } from './fields/trial.js'
-import { Planes, requirePrograms } from './planes.js'
+import { ControlPlanes, requirePrograms } from './planes.js'
 import { Report } from './report.js'
 import { onBoth, Server } from './server.js'
-import { Stage, type Story } from './stage.js'
-import { controllerStories, requestStories } from './stories/index.js'
+import { type Scenario, ScenarioContext } from './stage.js'
+import { controllerScenarios, requestScenarios } from './stories/index.js'
 
 const options = {
   count: { type: 'string', default: '3000' },
@@ -32,32 +32,33 @@ const options = {
 
 async function run(): Promise<boolean> {
   const { values, positionals } = parseArgs({ allowPositionals: true, options })
-  const drawing: Drawing = { count: Number(values.count), seed: Number(values.seed), kind: values.kind }
-  if (!(drawing.count > 0) || !Number.isInteger(drawing.seed)) throw new Error('--count and --seed take whole numbers')
+  const randomOptions: RandomObjectOptions = { count: Number(values.count), seed: Number(values.seed), kind: values.kind }
+  if (!(randomOptions.count > 0) || !Number.isInteger(randomOptions.seed)) throw new Error('--count and --seed take whole numbers')
   const report = new Report()
   if (positionals.length > 0) {
-    const [real, own, ...more] = positionals
-    if (real === undefined || own === undefined || more.length > 0 || values.only !== undefined) {
+    const [real, ours, ...more] = positionals
+    if (real === undefined || ours === undefined || more.length > 0 || values.only !== undefined) {
       throw new Error('name no kubeconfig, or two and no --only: that of a real kube-apiserver, and that of kabuki')
     }
-    await compareDrawn(await onBoth([real, own], Server.of), report, drawing)
+    await compareRandomObjects(await onBoth([real, ours], Server.of), report, randomOptions)
     return report.finish(false)
   }
   const only = values.only?.split(',')
-  const chosen = <S>(group: string, stories: readonly Story<S>[]) =>
-    stories.filter(({ name }) => only === undefined || only.some(word => word === group || name.startsWith(word)))
-  const [requests, controllers] = [chosen('requests', requestStories), chosen('controllers', controllerStories)]
-  const draws = only === undefined || only.includes('drawn')
+  const select = <S>(group: string, scenarios: readonly Scenario<S>[]) =>
+    scenarios.filter(({ name }) => only === undefined || only.some(word => word === group || name.startsWith(word)))
+  const [requests, controllers] = [select('requests', requestScenarios), select('controllers', controllerScenarios)]
+  const includesRandom = only === undefined || only.includes('drawn')
   const selection = {
-    ...drawing,
+    ...randomOptions,
     isExhaustive: values.exhaustive,
     field: values.field === undefined ? undefined : new RegExp(values.field)
   }
   const fields = only?.includes('fields') === false ? [] : fieldTrials(selection)
   const rollouts = only?.includes('rollouts') === false ? [] : rolloutTrials(selection)
-  if (!draws && [requests, controllers, fields, rollouts].flat().length === 0) throw new Error('--only, --kind and --field select nothing')
+  if (!includesRandom && [requests, controllers, fields, rollouts].flat().length === 0)
+    throw new Error('--only, --kind and --field select nothing')
   requirePrograms(controllers.length + rollouts.length > 0)
-  if (draws || requests.length > 0) await compareApiServers(report, requests, draws ? drawing : undefined)
+  if (includesRandom || requests.length > 0) await compareApiServers(report, requests, includesRandom ? randomOptions : undefined)
   if (controllers.length > 0) await compareClusters(report, controllers)
   if (fields.length > 0) await compareTrials(report, fields, 'startApiServers')
   if (rollouts.length > 0) await compareTrials(report, rollouts, 'startClusters')
@@ -65,36 +66,42 @@ async function run(): Promise<boolean> {
 }
 
 async function compareTrials(report: Report, trials: readonly Trial[], start: 'startApiServers' | 'startClusters'): Promise<void> {
-  const planes = new Planes()
+  const planes = new ControlPlanes()
   await compareFields(await planes[start](), report, trials)
   planes.stop()
 }
 
 /** Runs the scenarios in sequence, because the first ones inspect the complete state of a fresh server. */
-async function compareApiServers(report: Report, stories: readonly Story[], drawing: Drawing | undefined): Promise<void> {
-  const planes = new Planes()
+async function compareApiServers(
+  report: Report,
+  scenarios: readonly Scenario[],
+  randomOptions: RandomObjectOptions | undefined
+): Promise<void> {
+  const planes = new ControlPlanes()
   const servers = await planes.startApiServers()
-  for (const story of stories) await play(report, story, new Stage(servers, report, story.name))
-  if (drawing !== undefined) await compareDrawn(servers, report, drawing)
+  for (const scenario of scenarios) await runScenario(report, scenario, new ScenarioContext(servers, report, scenario.name))
+  if (randomOptions !== undefined) await compareRandomObjects(servers, report, randomOptions)
   planes.stop()
 }
 
 /** Runs all scenarios concurrently, because they spend most of their time waiting. */
-async function compareClusters(report: Report, stories: readonly Story<ClusterStage>[]): Promise<void> {
-  const planes = new Planes()
+async function compareClusters(report: Report, scenarios: readonly Scenario<ClusterScenarioContext>[]): Promise<void> {
+  const planes = new ControlPlanes()
   const servers = await planes.startClusters()
   const mirrors = await onBoth(servers, prepareCluster)
-  await new Stage(servers, report, 'default').until('nodes', ({ items }) => items.every((node: any) => node.spec.taints === undefined))
-  await Promise.all(stories.map(story => play(report, story, new ClusterStage(mirrors, report, story.name))))
+  await new ScenarioContext(servers, report, 'default').until('nodes', ({ items }) =>
+    items.every((node: any) => node.spec.taints === undefined)
+  )
+  await Promise.all(scenarios.map(scenario => runScenario(report, scenario, new ClusterScenarioContext(mirrors, report, scenario.name))))
   planes.stop()
 }
 
-async function play<S extends Stage>(report: Report, story: Story<S>, stage: S): Promise<void> {
+async function runScenario<S extends ScenarioContext>(report: Report, scenario: Scenario<S>, context: S): Promise<void> {
   try {
-    await stage.begin()
-    await story.play(stage)
+    await context.setUp()
+    await scenario.play(context)
   } catch (error) {
-    report.fail(story.name, (error as Error).message)
+    report.fail(scenario.name, (error as Error).message)
   }
 }
 

@@ -1,25 +1,25 @@
 // Tests which values the comparison treats as equal, to prove that it can fail.
 
 import t from 'tap'
-import { differences, plain, textOf } from './difference.js'
+import { differences, formatDifference, normalize } from './difference.js'
 import { Report } from './report.js'
 
-const between = (real: unknown, own: unknown): string[] => differences(plain(real), plain(own)).map(textOf)
+const diff = (real: unknown, ours: unknown): string[] => differences(normalize(real), normalize(ours)).map(formatDifference)
 
 t.test('server-generated values compare as equal if both sides have them', async t => {
-  const of = (digit: number) => ({ resourceVersion: `${digit}`, at: `2030-01-01T00:00:0${digit}Z`, ip: `10.96.0.${digit}` })
-  t.strictSame(between(of(1), of(2)), [])
-  t.strictSame(between({ at: of(1).at }, {}), ['at: "TIME" | absent'])
+  const sample = (digit: number) => ({ resourceVersion: `${digit}`, at: `2030-01-01T00:00:0${digit}Z`, ip: `10.96.0.${digit}` })
+  t.strictSame(diff(sample(1), sample(2)), [])
+  t.strictSame(diff({ at: sample(1).at }, {}), ['at: "TIME" | absent'])
 })
 
 t.test('null, empty and absent values differ, and conditions are matched by type', async t => {
-  t.strictSame(between({ a: null, b: {}, c: [] }, { c: {} }), ['a: null | absent', 'b: {} | absent', 'c: [] | {}'])
+  t.strictSame(diff({ a: null, b: {}, c: [] }, { c: {} }), ['a: null | absent', 'b: {} | absent', 'c: [] | {}'])
   const conditions = (status: string) => [{ type: 'A' }, { type: 'B', status }]
-  t.strictSame(between({ conditions: conditions('x') }, { conditions: conditions('y').reverse() }), ['conditions[B].status: "x" | "y"'])
+  t.strictSame(diff({ conditions: conditions('x') }, { conditions: conditions('y').reverse() }), ['conditions[B].status: "x" | "y"'])
 })
 
 t.test('only listed differences count as known', async t => {
-  const unknown = (real: object, own: object) => new Report().unknown('story: step', [real, own]).length
+  const unknown = (real: object, ours: object) => new Report().unknown('story: step', [real, ours]).length
   t.strictSame(
     [unknown({ order: 'a, b' }, { order: 'b, a' }), unknown({ rules: null }, { rules: [] }), unknown({ answer: '201' }, { answer: '422' })],
     [0, 1, 1]

@@ -9,45 +9,49 @@ import { seededRandom } from '../../lib/runtime/std/index.js'
 import { basesOf, Mutator, modelsOf } from '../kubernetes/kinds/drawn.js'
 import type { Report } from './report.js'
 import { onBoth, type Pair, type Server } from './server.js'
-import { briefly, collectionOf } from './stage.js'
+import { collectionOf, toComparable } from './stage.js'
 import { kinds, version } from './version.js'
 
-const together = 8
+const concurrency = 8
 const namespace = 'compare'
 
 const kindOf = (apiVersion: string, name: string) => kinds.find(kind => kind.kind === name && apiVersionOf(kind) === apiVersion)
 
-export interface Drawing {
+export interface RandomObjectOptions {
   readonly count: number
   readonly seed: number
   /** If undefined, all kinds are used. */
   readonly kind: string | undefined
 }
 
-export async function compareDrawn(servers: Pair<Server>, report: Report, { count, seed, kind: only }: Drawing): Promise<void> {
+export async function compareRandomObjects(
+  servers: Pair<Server>,
+  report: Report,
+  { count, seed, kind: only }: RandomObjectOptions
+): Promise<void> {
   const create = (path: string, body: object) => onBoth(servers, server => server.send({ method: 'POST', path, body }))
   await create('/api/v1/namespaces', { metadata: { name: namespace } })
   // Pods need the default service account, and a server without controllers does not create it.
   await create(`/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name: 'default' }, automountServiceAccountToken: false })
-  const drawn = basesOf(version).filter(
+  const bases = basesOf(version).filter(
     ({ apiVersion, kind }) => kindOf(apiVersion, kind) !== undefined && (only === undefined || kind === only)
   )
-  if (drawn.length === 0) throw new Error(`--kind: no kind is called ${only}`)
+  if (bases.length === 0) throw new Error(`--kind: no kind is called ${only}`)
   const mutator = new Mutator(seededRandom(seed), modelsOf(version))
   const compare = async ({ apiVersion, kind, ...fields }: ApiObject): Promise<void> => {
     const served = kindOf(apiVersion, kind) as Kind
     const change = mutator.change({ ...fields, metadata: { name: 'x' } }, { ref: served.schemaName }) as object
     const object = { ...change, apiVersion, kind }
-    const answers = await create(`${collectionOf(served, namespace)}?dryRun=All`, object)
-    report.compare(`drawn: ${kind}`, briefly(answers, gistOf), `of ${JSON.stringify(object)}`)
+    const responses = await create(`${collectionOf(served, namespace)}?dryRun=All`, object)
+    report.compare(`drawn: ${kind}`, toComparable(responses, normalizeError), `of ${JSON.stringify(object)}`)
   }
-  for (let index = 0; index < count; index += together) {
-    await Promise.all(Array.from({ length: together }, (_, at) => compare(drawn[(index + at) % drawn.length] as ApiObject)))
+  for (let index = 0; index < count; index += concurrency) {
+    await Promise.all(Array.from({ length: concurrency }, (_, at) => compare(bases[(index + at) % bases.length] as ApiObject)))
   }
 }
 
 /** Normalizes how an error message prints structs, control characters, empty keys and syntax errors. */
-const gistOf = (text: string): string =>
+const normalizeError = (text: string): string =>
   text
     .replace(/ value: (null|[[{].*[\]}])(?=:|$)/, ' value')
     .replaceAll('\\x00', '\\u0000')

@@ -1,7 +1,7 @@
 // Watches the objects in each namespace of a cluster, and presents them under names that are the same on both clusters.
 
 import type { Server } from './server.js'
-import { collectionOf, kindCalled } from './stage.js'
+import { collectionOf, kindByPlural } from './stage.js'
 
 const mirrored = [
   ...['configmaps', 'controllerrevisions', 'cronjobs', 'daemonsets', 'deployments', 'endpoints', 'endpointslices', 'events', 'jobs'],
@@ -9,7 +9,7 @@ const mirrored = [
   ...['resourcequotas', 'secrets', 'serviceaccounts', 'services', 'statefulsets']
 ]
 
-const observing = ['DaemonSet', 'Deployment', 'PodDisruptionBudget', 'ReplicaSet', 'ReplicationController', 'StatefulSet']
+const kindsWithObservedGeneration = ['DaemonSet', 'Deployment', 'PodDisruptionBudget', 'ReplicaSet', 'ReplicationController', 'StatefulSet']
 
 /** Lists whose order is arbitrary, because controllers fill them in map or hash order. */
 const unordered = new Set(['endpoints', 'addresses', 'notReadyAddresses', 'subsets'])
@@ -24,20 +24,22 @@ interface Namespace {
   readonly generated: Map<string, string>
 }
 
-export class Mirror {
+export class ClusterMirror {
   readonly server: Server
   readonly #namespaces = new Map<string, Namespace>()
 
-  #broken: string | undefined
+  #watchError: string | undefined
 
   private constructor(server: Server) {
     this.server = server
   }
 
-  static async of(server: Server): Promise<Mirror> {
-    const mirror = new Mirror(server)
+  static async of(server: Server): Promise<ClusterMirror> {
+    const mirror = new ClusterMirror(server)
     for (const plural of mirrored) {
-      await server.watch(`${collectionOf(kindCalled(plural))}?watch=1&resourceVersion=0`, ({ type, object }) => mirror.#learn(type, object))
+      await server.watch(`${collectionOf(kindByPlural(plural))}?watch=1&resourceVersion=0`, ({ type, object }) =>
+        mirror.#handleEvent(type, object)
+      )
     }
     return mirror
   }
@@ -47,11 +49,11 @@ export class Mirror {
   }
 
   /** Returns true if a controller or the scheduler has not yet processed some object. */
-  isBehind(namespace: string): boolean {
+  hasUnreconciledObjects(namespace: string): boolean {
     return [...this.#namespace(namespace).objects.values()].some(({ kind, metadata, status }) => {
       if (kind === 'Pod') return status.conditions === undefined
       if (kind === 'Job' || kind === 'ResourceQuota') return Object.keys(status).length === 0
-      return observing.includes(kind) && status.observedGeneration !== metadata.generation
+      return kindsWithObservedGeneration.includes(kind) && status.observedGeneration !== metadata.generation
     })
   }
 
@@ -60,32 +62,33 @@ export class Mirror {
    * Events are compared by presence and not by count.
    */
   view(namespace: string): Record<string, Record<string, unknown>> {
-    if (this.#broken !== undefined) throw new Error(this.#broken)
+    if (this.#watchError !== undefined) throw new Error(this.#watchError)
     const { objects, hashes, generated } = this.#namespace(namespace)
     let text = JSON.stringify([...objects.values()])
-    for (const [name, word] of [...generated, ...hashes].sort(([a], [b]) => b.length - a.length)) text = text.replaceAll(name, word)
+    for (const [name, placeholder] of [...generated, ...hashes].sort(([a], [b]) => b.length - a.length))
+      text = text.replaceAll(name, placeholder)
     const all: any[] = JSON.parse(text, (field, value) =>
       unordered.has(field) && Array.isArray(value) ? sorted(value, endpointKey) : value
     )
     const view: Record<string, Record<string, unknown>> = { Event: {} }
-    for (const kind of mirrored) view[kindCalled(kind).kind] = {}
+    for (const kind of mirrored) view[kindByPlural(kind).kind] = {}
     for (const object of sorted(all, objectKey)) {
-      const shelf = view[object.kind] ?? {}
+      const byName = view[object.kind] ?? {}
       const isEvent = object.kind === 'Event'
       const name = isEvent ? eventText(object) : object.metadata.name
       let count = 1
-      while (!isEvent && `[${name}#${count}]` in shelf) count++
-      shelf[object.metadata.generateName?.endsWith('-') && name.endsWith('*') ? `[${name}#${count}]` : `[${name}]`] = isEvent
+      while (!isEvent && `[${name}#${count}]` in byName) count++
+      byName[object.metadata.generateName?.endsWith('-') && name.endsWith('*') ? `[${name}#${count}]` : `[${name}]`] = isEvent
         ? true
         : object
     }
     return view
   }
 
-  #learn(type: string, object: any): void {
+  #handleEvent(type: string, object: any): void {
     const { metadata, kind } = object
     if (metadata?.uid === undefined) {
-      this.#broken ??= `a watch ended: ${type} ${JSON.stringify(object)}`
+      this.#watchError ??= `a watch ended: ${type} ${JSON.stringify(object)}`
       return
     }
     const { objects, hashes, generated } = this.#namespace(metadata.namespace ?? metadata.name)

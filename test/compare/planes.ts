@@ -31,7 +31,7 @@ export function requirePrograms(hasControllers: boolean): void {
   }
 }
 
-export class Planes {
+export class ControlPlanes {
   readonly #directory = mkdtempSync(join(tmpdir(), 'kabuki-compare-'))
   readonly #children = new Map<string, ChildProcess>()
   readonly #token = randomUUID()
@@ -57,10 +57,10 @@ export class Planes {
 
   /** Starts both control planes with all controllers and a scheduler, but without nodes. */
   async startClusters(): Promise<Pair<Server>> {
-    const [real, own] = [await this.#startApiServer('real', ''), await port()]
-    const shape = ['--nodes=0', '--stores=1', '--data-dir=kabuki-data', `--port=${own}`, `--page-port=${await port()}`]
-    this.#start('kabuki', process.execPath, [kabuki, 'up', ...shape, ...credentials, serviceRange])
-    const servers = await this.#ready([real, own])
+    const [real, ours] = [await this.#startApiServer('real', ''), await nextPort()]
+    const sizeFlags = ['--nodes=0', '--stores=1', '--data-dir=kabuki-data', `--port=${ours}`, `--page-port=${await nextPort()}`]
+    this.#start('kabuki', process.execPath, [kabuki, 'up', ...sizeFlags, ...credentials, serviceRange])
+    const servers = await this.#ready([real, ours])
     const cluster = { server: `https://127.0.0.1:${real}`, 'certificate-authority': 'ca.crt' }
     const kubeconfig = {
       apiVersion: 'v1',
@@ -87,7 +87,7 @@ export class Planes {
 
   /** Starts etcd and an API server, and returns the API server's port. */
   async #startApiServer(name: string, folder: string): Promise<number> {
-    const [clients, peers, secure] = [`http://127.0.0.1:${await port()}`, `http://127.0.0.1:${await port()}`, await port()]
+    const [clients, peers, secure] = [`http://127.0.0.1:${await nextPort()}`, `http://127.0.0.1:${await nextPort()}`, await nextPort()]
     this.#start(`${name}-etcd`, `${folder}etcd`, [
       ...[`--data-dir=${name}-etcd`, '--unsafe-no-fsync=true', `--listen-client-urls=${clients}`, `--advertise-client-urls=${clients}`],
       ...[`--listen-peer-urls=${peers}`, `--initial-advertise-peer-urls=${peers}`, `--initial-cluster=default=${peers}`]
@@ -120,11 +120,11 @@ export class Planes {
     return this.#wait(path, async () => (await server.send({ method: 'GET', path })).status === 200)
   }
 
-  async #wait(what: string, holds: () => Promise<boolean>): Promise<void> {
-    for (const deadline = Date.now() + startMsMax; !(await holds().catch(() => false)); await sleep(200)) {
+  async #wait(description: string, condition: () => Promise<boolean>): Promise<void> {
+    for (const deadline = Date.now() + startMsMax; !(await condition().catch(() => false)); await sleep(200)) {
       const [dead] = [...this.#children].find(([, child]) => child.exitCode !== null || child.signalCode !== null) ?? []
       if (dead !== undefined) throw new Error(`${dead} ended:\n${readFileSync(join(this.#directory, `${dead}.log`), 'utf8').slice(-2000)}`)
-      if (Date.now() > deadline) throw new Error(`no answer from ${what} within ${startMsMax / 1000} s`)
+      if (Date.now() > deadline) throw new Error(`no answer from ${description} within ${startMsMax / 1000} s`)
     }
   }
 }
@@ -136,7 +136,7 @@ const ports = { claims: 21_400, first: 21_500, perRun: 20 }
 let lastPort: number | undefined
 
 /** A port looks free until its program has started. So each run claims a range, and runs side by side do not collide. */
-async function port(): Promise<number> {
+async function nextPort(): Promise<number> {
   lastPort ??= ports.first + ((await claimFreePort(ports.claims)).port - ports.claims) * ports.perRun
   lastPort = await freePort('127.0.0.1', lastPort + 1)
   return lastPort

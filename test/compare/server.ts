@@ -12,7 +12,7 @@ export interface Request {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-export interface Answer {
+export interface ServerResponse {
   readonly status: number
   readonly body: any
   readonly warnings: readonly string[]
@@ -42,10 +42,10 @@ export class Server {
     return new Server(config.getCurrentCluster()?.server ?? '', options)
   }
 
-  async send(request: Request): Promise<Answer> {
+  async send(request: Request): Promise<ServerResponse> {
     const response = await this.#open(request)
     let text = ''
-    for await (const piece of response.setEncoding('utf8')) text += piece
+    for await (const chunk of response.setEncoding('utf8')) text += chunk
     const isJson = response.headers['content-type']?.startsWith('application/json') === true && text !== ''
     const warnings = (response.headersDistinct.warning ?? []).flatMap(line => line.split(/(?:^|, )299 - /).slice(1))
     return { status: response.statusCode ?? 0, body: isJson ? JSON.parse(text) : text, warnings }
@@ -55,11 +55,11 @@ export class Server {
    * Starts a watch, and resolves when the response starts. A rejection is reported as a REFUSED event, and the end of
    * the stream as an END event.
    */
-  async watch(path: string, told: (event: WatchEvent) => void): Promise<void> {
+  async watch(path: string, onEvent: (event: WatchEvent) => void): Promise<void> {
     const response = await this.#open({ method: 'GET', path })
     createInterface({ input: response })
-      .on('line', line => told(response.statusCode === 200 ? JSON.parse(line) : { type: 'REFUSED', object: line }))
-      .on('close', () => told({ type: 'END', object: {} }))
+      .on('line', line => onEvent(response.statusCode === 200 ? JSON.parse(line) : { type: 'REFUSED', object: line }))
+      .on('close', () => onEvent({ type: 'END', object: {} }))
       .on('error', () => undefined) // Watches stay open until their server is stopped, so errors are ignored.
   }
 
@@ -79,4 +79,5 @@ export class Server {
 /** A value for the real server, followed by one for kabuki. */
 export type Pair<T> = readonly [T, T]
 
-export const onBoth = <T, R>([real, own]: Pair<T>, act: (one: T) => Promise<R>): Promise<Pair<R>> => Promise.all([act(real), act(own)])
+export const onBoth = <T, R>([real, ours]: Pair<T>, action: (side: T) => Promise<R>): Promise<Pair<R>> =>
+  Promise.all([action(real), action(ours)])

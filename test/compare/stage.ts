@@ -6,32 +6,32 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Kind } from '../../lib/kubernetes/kinds/index.js'
 import type { Report } from './report.js'
-import { type Answer, onBoth, type Pair, type Request, type Server, type WatchEvent } from './server.js'
+import { onBoth, type Pair, type Request, type Server, type ServerResponse, type WatchEvent } from './server.js'
 import { kinds } from './version.js'
 
-export interface Story<S = Stage> {
+export interface Scenario<S = ScenarioContext> {
   /** This is also the name of the scenario's namespace. */
   readonly name: string
-  play(stage: S): Promise<unknown>
+  play(context: S): Promise<unknown>
 }
 
 /** Reads an object from the server for which a request body is being built. */
-export type Read = (path: string) => Promise<any>
+export type ObjectReader = (path: string) => Promise<any>
 /** A function builds the body separately for each server, because UIDs and resource versions differ. */
-type Body = object | string | ((read: Read) => Promise<object>)
+type Body = object | string | ((read: ObjectReader) => Promise<object>)
 type Headers = NonNullable<Request['headers']>
 
 const pollMs = 250
 /** A state that is equal on both servers counts as final once it has not changed for this long. */
-const quietMs = 1500
+const stableMs = 1500
 /**
  * A difference counts as final once it has not changed for this long. Upstream's controllers batch their work and back
  * off for ten seconds, and the machine may be busy.
  */
-const patienceMs = 30_000
+const mismatchTimeoutMs = 30_000
 const waitMsMax = 120_000
 
-export class Stage {
+export class ScenarioContext {
   readonly namespace: string
   protected readonly servers: Pair<Server>
   protected readonly report: Report
@@ -43,7 +43,7 @@ export class Stage {
   }
 
   /** Creates the namespace and its default service account. */
-  async begin(): Promise<void> {
+  async setUp(): Promise<void> {
     await this.post('namespaces', { metadata: { name: this.namespace } })
     await this.post('serviceaccounts', { metadata: { name: 'default' } })
   }
@@ -56,20 +56,23 @@ export class Stage {
   apply = (path: string, manager: string, body: Body, force = false) =>
     this.patch(`${path}?fieldManager=${manager}${force ? '&force=true' : ''}`, body, 'apply-patch+yaml')
 
-  async send(method: Request['method'], path: string, body?: Body, headers: Headers = {}): Promise<Pair<Answer>> {
-    const answers = await onBoth(this.servers, async server => {
-      const made = typeof body === 'function' ? await body((at: string) => this.read(server, at)) : body
-      return await server.send({ method, path: this.pathOf(path), body: made, headers })
+  async send(method: Request['method'], path: string, body?: Body, headers: Headers = {}): Promise<Pair<ServerResponse>> {
+    const responses = await onBoth(this.servers, async server => {
+      const resolvedBody = typeof body === 'function' ? await body((at: string) => this.read(server, at)) : body
+      return await server.send({ method, path: this.pathOf(path), body: resolvedBody, headers })
     })
     const sent = body === undefined || typeof body === 'function' ? '' : `of ${JSON.stringify(body)}`
-    this.report.compare(`${this.namespace}: ${method} ${path}`, this.comparable(answers), sent)
-    return answers
+    this.report.compare(`${this.namespace}: ${method} ${path}`, this.comparable(responses), sent)
+    return responses
   }
 
   /** Compares a projection of each server's response, instead of the whole body. */
-  async view(path: string, shown: (body: any) => unknown, headers: Headers = {}): Promise<void> {
+  async view(path: string, project: (body: any) => unknown, headers: Headers = {}): Promise<void> {
     const request: Request = { method: 'GET', path: this.pathOf(path), headers }
-    this.report.compare(`${this.namespace}: GET ${path}`, await onBoth(this.servers, async one => shown((await one.send(request)).body)))
+    this.report.compare(
+      `${this.namespace}: GET ${path}`,
+      await onBoth(this.servers, async server => project((await server.send(request)).body))
+    )
   }
 
   /** Runs a function against each server, and compares the results. */
@@ -83,19 +86,20 @@ export class Stage {
    */
   async watch(path: string): Promise<() => Promise<void>> {
     const events = await onBoth(this.servers, async server => {
-      const told: WatchEvent[] = []
-      await server.watch(`${this.pathOf(path)}${path.includes('?') ? '&' : '?'}watch=1&resourceVersion=0`, event => told.push(event))
-      return told
+      const received: WatchEvent[] = []
+      await server.watch(`${this.pathOf(path)}${path.includes('?') ? '&' : '?'}watch=1&resourceVersion=0`, event => received.push(event))
+      return received
     })
-    return () => this.agree(`WATCH ${path}`, async () => events)
+    return () => this.compareWhenStable(`WATCH ${path}`, async () => events)
   }
 
   /** Waits until a condition holds for an object on both servers. If the object is missing, the condition receives a Status. */
-  async until(path: string, holds: (object: any) => boolean): Promise<void> {
+  async until(path: string, condition: (object: any) => boolean): Promise<void> {
     const deadline = Date.now() + waitMsMax
     await onBoth(this.servers, async server => {
-      while (!holds(await this.read(server, path))) {
-        if (Date.now() > deadline) throw new Error(`${server === this.servers[0] ? 'upstream' : 'kabuki'} never had ${path} so: ${holds}`)
+      while (!condition(await this.read(server, path))) {
+        if (Date.now() > deadline)
+          throw new Error(`${server === this.servers[0] ? 'upstream' : 'kabuki'} never had ${path} so: ${condition}`)
         await sleep(pollMs)
       }
     })
@@ -105,28 +109,29 @@ export class Stage {
    * Polls an asynchronous result and compares it once it is stable. `isBehind` returns true if it is only stable
    * because a controller has not started its work.
    */
-  protected async agree(step: string, look: () => Promise<Pair<unknown>>, isBehind = () => false): Promise<void> {
-    const place = `${this.namespace}: ${step}`
+  protected async compareWhenStable(step: string, snapshot: () => Promise<Pair<unknown>>, isBehind = () => false): Promise<void> {
+    const location = `${this.namespace}: ${step}`
     const deadline = Date.now() + waitMsMax
     let [before, changedMs] = ['', 0]
     for (; ; await sleep(pollMs)) {
-      const views = await look()
+      const views = await snapshot()
       const text = JSON.stringify(views)
       if (text !== before) [before, changedMs] = [text, Date.now()]
-      const restMs = Date.now() - changedMs
-      const isFinal = restMs > patienceMs || (restMs > quietMs && !isBehind() && this.report.unknown(place, views).length === 0)
-      if (isFinal || Date.now() > deadline) return this.report.compare(place, views)
+      const unchangedMs = Date.now() - changedMs
+      const isFinal =
+        unchangedMs > mismatchTimeoutMs || (unchangedMs > stableMs && !isBehind() && this.report.unknown(location, views).length === 0)
+      if (isFinal || Date.now() > deadline) return this.report.compare(location, views)
     }
   }
 
-  protected comparable(answers: Pair<Answer>): Pair<unknown> {
-    return briefly(answers)
+  protected comparable(responses: Pair<ServerResponse>): Pair<unknown> {
+    return toComparable(responses)
   }
 
   protected pathOf(path: string): string {
     if (path.startsWith('/')) return path
     const [plural = ''] = path.split(/[/?]/)
-    return collectionOf(kindCalled(plural), this.namespace) + path.slice(plural.length)
+    return collectionOf(kindByPlural(plural), this.namespace) + path.slice(plural.length)
   }
 
   private async read(server: Server, path: string): Promise<any> {
@@ -134,8 +139,8 @@ export class Stage {
   }
 }
 
-export function kindCalled(plural: string): Kind {
-  const kind = kinds.find(one => one.plural === plural)
+export function kindByPlural(plural: string): Kind {
+  const kind = kinds.find(candidate => candidate.plural === plural)
   if (kind === undefined) throw new Error(`no resource is called ${plural}`)
   return kind
 }
@@ -147,24 +152,26 @@ export function collectionOf({ group, version, namespaced, plural }: Kind, names
 }
 
 /**
- * Prepares two responses for comparison. If the status codes differ, each is reduced to one line. `gistOf` returns the
- * key of a validation error.
+ * Prepares two responses for comparison. If the status codes differ, each is reduced to one line. `errorKey` returns
+ * the key of a validation error.
  */
-export function briefly(answers: Pair<Answer>, gistOf = (text: string) => text): Pair<unknown> {
-  const [real, own] = answers
-  const brief = ({ status, body }: Answer) => ({ answer: `${status} ${body?.message ?? (typeof body === 'string' ? body : '')}`.trim() })
-  return real.status === own.status ? [byFaults(real, gistOf), byFaults(own, gistOf)] : [brief(real), brief(own)]
+export function toComparable(responses: Pair<ServerResponse>, errorKey = (text: string) => text): Pair<unknown> {
+  const [real, ours] = responses
+  const brief = ({ status, body }: ServerResponse) => ({
+    answer: `${status} ${body?.message ?? (typeof body === 'string' ? body : '')}`.trim()
+  })
+  return real.status === ours.status ? [withKeyedErrors(real, errorKey), withKeyedErrors(ours, errorKey)] : [brief(real), brief(ours)]
 }
 
 /**
  * Keys the validation errors of a 422 response by their text, and records their order separately. They are removed from
  * the message, which repeats them.
  */
-function byFaults(answer: Answer, gistOf: (text: string) => string): object {
-  const { message, details, ...body } = answer.body ?? {}
-  if (answer.status !== 422 || !(details?.causes?.length > 0)) return answer
+function withKeyedErrors(response: ServerResponse, errorKey: (text: string) => string): object {
+  const { message, details, ...body } = response.body ?? {}
+  if (response.status !== 422 || !(details?.causes?.length > 0)) return response
   const texts: string[] = details.causes.map((cause: any) => `${cause.field}: ${cause.message}`)
-  const faults = Object.fromEntries(texts.map((text, index) => [`[${gistOf(text)}]`, { reason: details.causes[index].reason, text }]))
+  const faults = Object.fromEntries(texts.map((text, index) => [`[${errorKey(text)}]`, { reason: details.causes[index].reason, text }]))
   const head = message.slice(0, message.indexOf(' is invalid: '))
-  return { ...answer, body: { ...body, head, details: { ...details, causes: null } }, faults, order: texts.join(', ') }
+  return { ...response, body: { ...body, head, details: { ...details, causes: null } }, faults, order: texts.join(', ') }
 }

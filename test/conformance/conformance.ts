@@ -13,7 +13,7 @@ import { parseArgs } from 'node:util'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { kubectlEnv, portStart, run, TestCluster } from '../e2e/cluster.js'
 
-const together = 12
+const parallelSpecs = 12
 const serialClusters = 3
 /** Starting e2e.test takes seconds of CPU time, so each process runs several specs. */
 const specsPerProcess = 12
@@ -29,7 +29,7 @@ interface SpecReport {
 }
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { focus: { type: 'string', default: '' } } })
-if (positionals.length !== 1) refuse('usage: npm run conformance -- PATH/e2e.test [--focus REGEXP]')
+if (positionals.length !== 1) exitWithError('usage: npm run conformance -- PATH/e2e.test [--focus REGEXP]')
 const program = path.resolve(process.env.INIT_CWD ?? '', positionals[0] as string)
 const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-conformance-'))
 const startedMs = performance.now()
@@ -37,15 +37,15 @@ const specs = await listSpecs()
 const failed: string[] = []
 let passed = 0
 let processes = 0
-let hasEnded = false
+let hasClusterFailed = false
 
 const serial = specs.filter(spec => spec.includes('[Serial]'))
 const others = specs.filter(spec => !serial.includes(spec))
-const alone = others.filter(spec => slow.test(spec)).map(spec => [spec])
+const slowBatches = others.filter(spec => slow.test(spec)).map(spec => [spec])
 const serialBatches = batchesOf(serial, 4)
 await Promise.all([
-  runAll(0, together, [
-    ...alone,
+  runAll(0, parallelSpecs, [
+    ...slowBatches,
     ...batchesOf(
       others.filter(spec => !slow.test(spec)),
       specsPerProcess
@@ -56,11 +56,11 @@ await Promise.all([
 const seconds = Math.round((performance.now() - startedMs) / 1000)
 console.log(`${passed} of ${specs.length} specs passed, in ${Math.floor(seconds / 60)} min ${seconds % 60} s`)
 for (const spec of failed) console.log(`failed: ${spec}`)
-if (passed === specs.length && !hasEnded) rmSync(folder, { recursive: true, force: true })
-else refuse(`logs of the specs and of the clusters: ${folder}`)
+if (passed === specs.length && !hasClusterFailed) rmSync(folder, { recursive: true, force: true })
+else exitWithError(`logs of the specs and of the clusters: ${folder}`)
 
-function refuse(why: string): never {
-  console.error(why)
+function exitWithError(message: string): never {
+  console.error(message)
   process.exit(1)
 }
 
@@ -70,7 +70,7 @@ async function listSpecs(): Promise<readonly string[]> {
   const chosen = all.filter(spec => new RegExp(values.focus).test(spec))
   if (chosen.length > 0) return chosen
   rmSync(folder, { recursive: true })
-  return refuse(
+  return exitWithError(
     code === 0 ? 'there is no such spec' : `${program} lists no specs: docs/contributing/testing.md says how to get it\n${stderr}`
   )
 }
@@ -81,16 +81,16 @@ function batchesOf(all: readonly string[], size: number): (readonly string[])[] 
   return Array.from({ length: count }, (_, batch) => all.filter((_, at) => at % count === batch))
 }
 
-/** Starts a cluster, and takes batches from `waiting` until there are none. */
-async function runAll(number: number, lanes: number, waiting: (readonly string[])[]): Promise<void> {
-  if (waiting.length === 0) return
+/** Starts a cluster, and takes batches from `queue` until there are none. */
+async function runAll(number: number, concurrency: number, queue: (readonly string[])[]): Promise<void> {
+  if (queue.length === 0) return
   const cluster = await TestCluster.up({ dataDir: path.join(folder, `cluster-${number}`), port: portStart + 10 * number })
-  const lane = async (): Promise<void> => {
-    for (let batch = waiting.shift(); batch !== undefined; batch = waiting.shift()) await runBatch(cluster, batch)
+  const worker = async (): Promise<void> => {
+    for (let batch = queue.shift(); batch !== undefined; batch = queue.shift()) await runBatch(cluster, batch)
   }
-  await Promise.all(Array.from({ length: lanes }, lane))
+  await Promise.all(Array.from({ length: concurrency }, worker))
   if ((await cluster.end()) === 0) return
-  hasEnded = true
+  hasClusterFailed = true
   console.log(`cluster ${number} ended badly:\n${cluster.output}`)
 }
 
@@ -102,7 +102,7 @@ async function runBatch({ kubeconfig, dataDir }: TestCluster, batch: readonly st
     ...batch.map(spec => `--ginkgo.focus=${spec.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`)
   ]
   const { stdout, stderr } = await run(program, args, { ...kubectlEnv(dataDir), GOGC: '100' }, processTimeoutMs)
-  const reports = reportsIn(`${file}.json`)
+  const reports = readReports(`${file}.json`)
   for (const spec of batch) {
     const report = reports.get(spec)
     if (report?.State === 'passed') passed++
@@ -116,7 +116,7 @@ async function runBatch({ kubeconfig, dataDir }: TestCluster, batch: readonly st
 }
 
 /** Returns the reports by spec name. The result is empty if the process exited before writing them. */
-function reportsIn(file: string): ReadonlyMap<string, SpecReport> {
+function readReports(file: string): ReadonlyMap<string, SpecReport> {
   try {
     const [{ SpecReports }] = JSON.parse(readFileSync(file, 'utf8')) as [{ readonly SpecReports: readonly SpecReport[] }]
     return new Map(SpecReports.map(report => [[...(report.ContainerHierarchyTexts ?? []), report.LeafNodeText].join(' '), report]))

@@ -2,16 +2,16 @@
 // accepts every action.
 
 import t from 'tap'
-import { choicesFor, faultsFor, readAction } from '../../lib/dashboard/actions/index.js'
+import { faultButtonsFor, faultsFor, readAction } from '../../lib/dashboard/actions/index.js'
 import { catalogue } from '../../lib/faults/index.js'
 
-const manner = { stayDown: false, other: undefined, delayMs: 200 }
-const machine = { target: 'worker-1', isMachine: true, state: 'running', leads: false, isHindered: false }
-const titles = (subject, how = manner) => choicesFor(subject, how).map(({ title }) => title)
+const defaultOptions = { stayDown: false, peer: undefined, delayMs: 200 }
+const machine = { target: 'worker-1', isMachine: true, state: 'running', isLeader: false, hasLinkFaults: false }
+const titles = (subject, options = defaultOptions) => faultButtonsFor(subject, options).map(({ title }) => title)
 
 t.test("the offered actions depend on the target's current state", async t => {
   t.strictSame(titles(machine), ['Cut the power', 'Kill', 'Pause', 'Partition', 'Slow down'])
-  t.strictSame(titles({ ...machine, state: 'paused', isHindered: true }), [
+  t.strictSame(titles({ ...machine, state: 'paused', hasLinkFaults: true }), [
     'Cut the power',
     'Kill',
     'Resume',
@@ -26,7 +26,7 @@ t.test("the offered actions depend on the target's current state", async t => {
 
 t.test('every offered action is valid and uses the chosen options', async t => {
   const choices = ['running', 'paused', 'down'].flatMap(state =>
-    choicesFor({ ...machine, state, isHindered: true }, { stayDown: true, other: 'worker-2', delayMs: 20 })
+    faultButtonsFor({ ...machine, state, hasLinkFaults: true }, { stayDown: true, peer: 'worker-2', delayMs: 20 })
   )
   for (const { fault, hint } of choices) {
     t.hasStrict(readAction(fault), fault)
@@ -37,22 +37,24 @@ t.test('every offered action is valid and uses the chosen options', async t => {
 })
 
 t.test('every fault in the catalogue is offered, and only for targets that it can affect', async t => {
-  const namesAt = victim => faultsFor(victim).map(({ name }) => name)
-  const offered = ['machine', 'member', 'node', 'pod', 'api'].flatMap(namesAt)
+  const faultNamesFor = targetKind => faultsFor(targetKind).map(({ name }) => name)
+  const offered = ['machine', 'member', 'node', 'pod', 'api'].flatMap(faultNamesFor)
   t.strictSame(
-    catalogue.filter(({ name, mends }) => mends !== true && !offered.includes(name)),
+    catalogue.filter(({ name, endsFaults }) => endsFaults !== true && !offered.includes(name)),
     []
   )
   t.strictSame(
-    ['machine', 'node', 'pod'].map(victim => ['kill', 'cut', 'shutdown', 'crash'].filter(name => namesAt(victim).includes(name))),
+    ['machine', 'node', 'pod'].map(targetKind =>
+      ['kill', 'cut', 'shutdown', 'crash'].filter(name => faultNamesFor(targetKind).includes(name))
+    ),
     [
       ['kill', 'cut'],
       ['kill', 'cut', 'shutdown'],
       ['kill', 'crash']
     ]
   )
-  const ofDisks = victim => namesAt(victim).filter(name => name.endsWith('-disk')).length
-  t.strictSame(['machine', 'member', 'node'].map(ofDisks), [0, 4, 0], 'disk faults are offered only for store members')
+  const countDiskFaults = targetKind => faultNamesFor(targetKind).filter(name => name.endsWith('-disk')).length
+  t.strictSame(['machine', 'member', 'node'].map(countDiskFaults), [0, 4, 0], 'disk faults are offered only for store members')
 })
 
 t.test('the action route accepts both the current and the originally released request format', async t => {

@@ -3,12 +3,12 @@
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type Browser, chromium, type Page } from 'playwright-core'
-import { pageFolder, serveFolder } from '../../bin/commands/playground/page-folder.js'
-import { unlessLong } from '../long.js'
+import { playgroundSite, serveSite } from '../../bin/commands/playground/page-folder.js'
+import { skipUnlessLong } from '../long.js'
 
 const names = ['chromium', 'chromium-browser', 'google-chrome']
 
-function isProgram(file: string): boolean {
+function isExecutable(file: string): boolean {
   try {
     accessSync(file, constants.X_OK)
     return true
@@ -20,39 +20,43 @@ function isProgram(file: string): boolean {
 export const chromiumPath = (process.env.PATH ?? '')
   .split(delimiter)
   .flatMap(directory => names.map(name => join(directory, name)))
-  .find(isProgram)
+  .find(isExecutable)
 
 /** Options for `t.test` that skip the test unless long tests are enabled and Chromium is installed. */
 export const unlessChromium = {
-  skip: unlessLong || (chromiumPath === undefined && `there is no ${names.join(', ')} on PATH`)
+  skip: skipUnlessLong || (chromiumPath === undefined && `there is no ${names.join(', ')} on PATH`)
 }
 
 /** These flags keep Chromium from contacting anything but the dashboard. */
-const quiet = ['background-networking', 'component-update', 'sync', 'gpu', 'quic'].map(name => `--disable-${name}`)
+const disableFlags = ['background-networking', 'component-update', 'sync', 'gpu', 'quic'].map(name => `--disable-${name}`)
 
 export const openChromium = (): Promise<Browser> =>
-  chromium.launch({ executablePath: chromiumPath as string, args: [...quiet, '--no-first-run'] })
+  chromium.launch({ executablePath: chromiumPath as string, args: [...disableFlags, '--no-first-run'] })
 
 interface Test {
   teardown(end: () => Promise<void>): void
 }
 
-/** Opens the dashboard with a trace until the test ends. `faults` collects uncaught errors and the messages of any dialogs. */
-export async function openTrace(t: Test, trace: string, timeoutMs: number): Promise<{ readonly page: Page; readonly faults: string[] }> {
-  const server = await serveFolder(new Map([...pageFolder(), ['it.trace', { text: trace }]]), 0)
+/** Opens the dashboard with a trace until the test ends. `pageErrors` collects uncaught errors and the messages of any dialogs. */
+export async function openTrace(
+  t: Test,
+  trace: string,
+  timeoutMs: number
+): Promise<{ readonly page: Page; readonly pageErrors: string[] }> {
+  const server = await serveSite(new Map([...playgroundSite(), ['it.trace', { text: trace }]]), 0)
   const browser = await openChromium()
   t.teardown(async () => {
     await browser.close()
     server.close()
   })
   const page = await (await browser.newContext({ viewport: { width: 1280, height: 800 } })).newPage()
-  const faults: string[] = []
-  page.on('pageerror', error => faults.push(error.message))
+  const pageErrors: string[] = []
+  page.on('pageerror', error => pageErrors.push(error.message))
   page.on('dialog', dialog => {
-    faults.push(dialog.message())
+    pageErrors.push(dialog.message())
     void dialog.dismiss()
   })
   page.setDefaultTimeout(timeoutMs)
   await page.goto(`http://127.0.0.1:${(server.address() as { port: number }).port}/?trace=it.trace`)
-  return { page, faults }
+  return { page, pageErrors }
 }

@@ -4,47 +4,47 @@
 import t from 'tap'
 import { dashboard } from '../../actors/dashboard.js'
 import { StreamReader } from '../../lib/dashboard/stream/index.js'
-import { refuse } from '../../lib/runtime/actor/index.js'
+import { reject } from '../../lib/runtime/actor/index.js'
 import { until } from '../e2e/cluster.js'
 import { TestHost } from '../kubernetes/apiserver/fixture-host.js'
 import { MemoryStore, memberActor } from '../kubernetes/apiserver/fixture-store.js'
 
 const token = 'a-token-of-32-characters-exactly'
-const sent = new Map<number, any>()
-const deeds: any[] = []
+const responses = new Map<number, any>()
+const controlCalls: any[] = []
 const stuck = new Set<number>()
 let owner = ''
-const told: any[] = [{ what: 'clock', atUs: 5_000_000, clusterMs: Date.now(), scale: 1 }]
+const traceRecords: any[] = [{ what: 'clock', atUs: 5_000_000, clusterMs: Date.now(), scale: 1 }]
 
 /** Builds a fake port. The fakes below record the messages that they receive. */
-const port = (name: string, on: object) => (its: string) => {
-  if (name === 'http') owner = its
+const fakePort = (name: string, on: object) => (portOwner: string) => {
+  if (name === 'http') owner = portOwner
   return { name, init: () => null, on } as any
 }
 const host = new TestHost({
-  http: port('http', {
+  http: fakePort('http', {
     listen: () => ({ port: 4_444 }),
     respond: (_ctx: any, _state: any, { id, status, headers, body }: any) =>
-      void sent.set(id, { status, headers, text: Buffer.from(body).toString() }),
-    begin: (_ctx: any, _state: any, { id, status, headers }: any) => void sent.set(id, { status, headers, text: '' }),
+      void responses.set(id, { status, headers, text: Buffer.from(body).toString() }),
+    begin: (_ctx: any, _state: any, { id, status, headers }: any) => void responses.set(id, { status, headers, text: '' }),
     write(ctx: any, _state: any, { ids: [id], bytes }: any) {
-      sent.get(id).text += Buffer.from(bytes).toString()
+      responses.get(id).text += Buffer.from(bytes).toString()
       return stuck.has(id) ? ctx.defer() : undefined
     },
-    end: (_ctx: any, _state: any, { ids: [id] }: any) => void Object.assign(sent.get(id), { ended: true }),
-    abort: (_ctx: any, _state: any, { ids: [id] }: any) => void Object.assign(sent.get(id), { aborted: true })
+    end: (_ctx: any, _state: any, { ids: [id] }: any) => void Object.assign(responses.get(id), { ended: true }),
+    abort: (_ctx: any, _state: any, { ids: [id] }: any) => void Object.assign(responses.get(id), { aborted: true })
   }),
-  resources: port('resources', {
+  resources: fakePort('resources', {
     read: (_ctx: any, _state: any, { name }: any) =>
-      name === 'page/index.html' ? Buffer.from('<html data-source="trace">') : refuse('not found', name)
+      name === 'page/index.html' ? Buffer.from('<html data-source="trace">') : reject('not found', name)
   }),
-  trace: port('trace', { next: () => ({ records: told.splice(0), isMore: false }), watch: () => undefined }),
-  control: port('control', {
+  trace: fakePort('trace', { next: () => ({ records: traceRecords.splice(0), isMore: false }), watch: () => undefined }),
+  control: fakePort('control', {
     request(_ctx: any, _state: any, call: any) {
       if (call.method === 'deeds')
         return [{ what: 'deed', deed: 'kill', text: 'You did it', targets: ['a'], isHarm: true, atUs: 4_000_000 }]
-      deeds.push(call)
-      return call.params.targets[0] === 'nobody' ? refuse('refused', 'there is no nobody') : { done: 'killed it' }
+      controlCalls.push(call)
+      return call.params.targets[0] === 'nobody' ? reject('refused', 'there is no nobody') : { done: 'killed it' }
     }
   })
 })
@@ -72,7 +72,7 @@ host.start('root/dashboard', dashboard, { token, title: 'a test', controlSocket:
 await until('it listens', async () => owner !== '')
 
 let ids = 0
-const ask = (path: string, more: object = {}): number => {
+const sendRequest = (path: string, more: object = {}): number => {
   const id = ++ids
   const body = {
     id,
@@ -95,12 +95,12 @@ const ask = (path: string, more: object = {}): number => {
     count: 0,
     stamp: 0
   })
-  host.posted()
+  host.scheduleDrain()
   return id
 }
-const answer = async (path: string, more: object = {}): Promise<any> => {
-  const id = ask(path, more)
-  return until(`a response to ${path}`, async () => sent.get(id), 60_000)
+const fetchResponse = async (path: string, more: object = {}): Promise<any> => {
+  const id = sendRequest(path, more)
+  return until(`a response to ${path}`, async () => responses.get(id), 60_000)
 }
 
 t.test("the dashboard checks each request's token, host, origin, method and body", async t => {
@@ -137,7 +137,7 @@ t.test("the dashboard checks each request's token, host, origin, method and body
     [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"timeout","targets":["a"]}') }, 400, /timeout needs a simulated cluster/]
   ]
   for (const [path, request, status, text] of rows) {
-    const reply = await answer(path, request)
+    const reply = await fetchResponse(path, request)
     t.match(reply, { status, text }, `${path} ${JSON.stringify(request)}`)
     t.match(reply.headers, { 'referrer-policy': 'no-referrer', 'content-security-policy': /default-src 'none'.*frame-ancestors 'none'/ })
   }
@@ -155,20 +155,21 @@ t.test('a ticket redirects to the dashboard only once', async t => {
     count: 0,
     stamp: 0
   })
-  t.hasStrict(await answer('/once/', { headers: { host: 'evil.example' } }), { status: 403 })
-  t.hasStrict(await answer('/once/'), { status: 303, headers: { location: `/${token}/` } })
-  t.match(await answer('/once/'), { status: 401, text: /^$/ })
+  t.hasStrict(await fetchResponse('/once/', { headers: { host: 'evil.example' } }), { status: 403 })
+  t.hasStrict(await fetchResponse('/once/'), { status: 303, headers: { location: `/${token}/` } })
+  t.match(await fetchResponse('/once/'), { status: 401, text: /^$/ })
 })
 
 t.test('a stream delivers past and new records, and resumes after an interruption', async t => {
-  const id = ask(`/${token}/stream?after=`)
+  const id = sendRequest(`/${token}/stream?after=`)
   const records = (): any[] => {
-    const wholes = new StreamReader().take(sent.get(id)?.text ?? '')
-    return wholes.flatMap(whole => whole.records)
+    const chunks = new StreamReader().take(responses.get(id)?.text ?? '')
+    return chunks.flatMap(whole => whole.records)
   }
-  const sees = (what: string, pattern: (record: any) => boolean) => until(what, async () => records().some(pattern), 60_000)
-  await sees('the existing object is streamed', ({ key }) => key === 'configmaps/default/old')
-  await sees('the earlier action is streamed', ({ text }) => text === 'You did it')
+  const awaitRecord = (description: string, pattern: (record: any) => boolean) =>
+    until(description, async () => records().some(pattern), 60_000)
+  await awaitRecord('the existing object is streamed', ({ key }) => key === 'configmaps/default/old')
+  await awaitRecord('the earlier action is streamed', ({ text }) => text === 'You did it')
   put('secrets/default/s', {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -177,25 +178,25 @@ t.test('a stream delivers past and new records, and resumes after an interruptio
   })
   host.kill('control-0/store')
   put('configmaps/default/new', configMap('new'))
-  await sees('an object written while a store member is down is streamed', ({ key }) => key === 'configmaps/default/new')
+  await awaitRecord('an object written while a store member is down is streamed', ({ key }) => key === 'configmaps/default/new')
   t.hasStrict(
     records().find(({ key }) => key === 'secrets/default/s'),
     { object: { data: { password: '(not shown)' } } }
   )
-  t.notMatch(sent.get(id).text, /hush|aHVzaA/)
-  const marks = sent.get(id).text.match(/"at":"([^"]+)"/g)
+  t.notMatch(responses.get(id).text, /hush|aHVzaA/)
+  const marks = responses.get(id).text.match(/"at":"([^"]+)"/g)
   const mark = marks.at(-1).slice(6, -1)
-  told.push({ what: 'note', atUs: 6_000_000, address: 'a/b', event: 'later', fields: {} })
-  const again = ask(`/${token}/stream?after=${mark}`)
-  await until('the records after the mark are streamed', async () => sent.get(again)?.text.includes('later'), 60_000)
-  t.notMatch(sent.get(again).text, /isAnew|configmaps/, 'a resumed stream repeats no records')
-  const other = ask(`/${token}/stream?after=1-other.3`)
-  await until('the whole history is streamed', async () => sent.get(other)?.text.includes('later'), 60_000)
-  t.match(sent.get(other).text, /isAnew.*configmaps/s, 'a mark from another incarnation restarts the stream from the beginning')
+  traceRecords.push({ what: 'note', atUs: 6_000_000, address: 'a/b', event: 'later', fields: {} })
+  const again = sendRequest(`/${token}/stream?after=${mark}`)
+  await until('the records after the mark are streamed', async () => responses.get(again)?.text.includes('later'), 60_000)
+  t.notMatch(responses.get(again).text, /isAnew|configmaps/, 'a resumed stream repeats no records')
+  const other = sendRequest(`/${token}/stream?after=1-other.3`)
+  await until('the whole history is streamed', async () => responses.get(other)?.text.includes('later'), 60_000)
+  t.match(responses.get(other).text, /isAnew.*configmaps/s, 'a mark from another incarnation restarts the stream from the beginning')
 })
 
 t.test('under heavy load each object is streamed once and in order', async t => {
-  const id = ask(`/${token}/stream?after=`)
+  const id = sendRequest(`/${token}/stream?after=`)
   const names = Array.from({ length: 400 }, (_, n) => `many-${n}`)
   for (const [n, name] of names.entries()) {
     put(`configmaps/default/${name}`, configMap(name))
@@ -203,7 +204,7 @@ t.test('under heavy load each object is streamed once and in order', async t => 
   }
   const found = (): any[] =>
     new StreamReader()
-      .take(sent.get(id)?.text ?? '')
+      .take(responses.get(id)?.text ?? '')
       .flatMap(whole => whole.records as any[])
       .filter(({ key = '' }) => key.startsWith('configmaps/default/many-'))
   await until('all objects are streamed', async () => found().length >= names.length, 60_000)
@@ -219,20 +220,22 @@ t.test('under heavy load each object is streamed once and in order', async t => 
 })
 
 t.test('a stream can start at the present, and the past comes in a second request', async t => {
-  const wholesOf = (id: number) => new StreamReader().take(sent.get(id)?.text ?? '')
+  const chunksOf = (id: number) => new StreamReader().take(responses.get(id)?.text ?? '')
   const versionsIn = (id: number): number[] =>
-    wholesOf(id).flatMap(({ records }) => records.flatMap((one: any) => (one.key === 'configmaps/default/busy' ? [one.object.n] : [])))
-  const whole = ask(`/${token}/stream`)
+    chunksOf(id).flatMap(({ records }) =>
+      records.flatMap((record: any) => (record.key === 'configmaps/default/busy' ? [record.object.n] : []))
+    )
+  const whole = sendRequest(`/${token}/stream`)
   put('configmaps/default/busy', configMap('busy', { n: 3 }))
   await until('all versions', async () => versionsIn(whole).length === 3)
-  const present = ask(`/${token}/stream?since=now`)
-  const { mark } = await until('the snapshot', async () => wholesOf(present).find(({ untilUs }) => untilUs !== undefined))
+  const present = sendRequest(`/${token}/stream?since=now`)
+  const { mark } = await until('the snapshot', async () => chunksOf(present).find(({ untilUs }) => untilUs !== undefined))
   t.strictSame(versionsIn(present), [3])
-  const [past, unknown] = [ask(`/${token}/stream?before=${mark}`), ask(`/${token}/stream?before=other.1`)]
-  await until('the past', async () => sent.get(past)?.ended && sent.get(unknown)?.aborted)
-  t.strictSame([versionsIn(past), wholesOf(past).at(-1)?.mark], [[1, 2, 3], mark])
+  const [past, unknown] = [sendRequest(`/${token}/stream?before=${mark}`), sendRequest(`/${token}/stream?before=other.1`)]
+  await until('the past', async () => responses.get(past)?.ended && responses.get(unknown)?.aborted)
+  t.strictSame([versionsIn(past), chunksOf(past).at(-1)?.mark], [[1, 2, 3], mark])
   t.strictSame(
-    [present, past].map(id => sent.get(id).text.includes('events/default/old')),
+    [present, past].map(id => responses.get(id).text.includes('events/default/old')),
     [false, true],
     'earlier Events are sent with the past and not with the snapshot'
   )
@@ -241,25 +244,29 @@ t.test('a stream can start at the present, and the past comes in a second reques
 t.test('a client that stops reading gets only one chunk and does not block other clients', async t => {
   const slow = ids + 1
   stuck.add(slow)
-  ask(`/${token}/stream`)
-  await until('the slow stream starts', async () => sent.get(slow)?.text !== '' && sent.get(slow) !== undefined, 60_000)
-  const { length } = sent.get(slow).text
-  const quick = ask(`/${token}/trace`)
+  sendRequest(`/${token}/stream`)
+  await until('the slow stream starts', async () => responses.get(slow)?.text !== '' && responses.get(slow) !== undefined, 60_000)
+  const { length } = responses.get(slow).text
+  const quick = sendRequest(`/${token}/trace`)
   put('configmaps/default/third', configMap('third'))
-  await until('the trace download ends', async () => sent.get(quick)?.ended, 60_000)
-  t.match(sent.get(quick).text, /third/)
-  t.notMatch(sent.get(quick).text, /"what":"mark"/, 'a downloaded trace contains no marks')
-  t.equal(sent.get(slow).text.length, length)
-  for (let id = 0; id < 20; id++) ask(`/${token}/stream`)
-  t.match(await answer(`/${token}/stream`), { status: 503, text: /already open/ })
+  await until('the trace download ends', async () => responses.get(quick)?.ended, 60_000)
+  t.match(responses.get(quick).text, /third/)
+  t.notMatch(responses.get(quick).text, /"what":"mark"/, 'a downloaded trace contains no marks')
+  t.equal(responses.get(slow).text.length, length)
+  for (let id = 0; id < 20; id++) sendRequest(`/${token}/stream`)
+  t.match(await fetchResponse(`/${token}/stream`), { status: 503, text: /already open/ })
 })
 
 t.test('a dashboard action is sent as a kabuki chaos request, and its result is returned', async t => {
-  const post = (deed: object) => answer(`/${token}/deed`, { method: 'POST', body: Buffer.from(JSON.stringify(deed)) })
+  const post = (action: object) => fetchResponse(`/${token}/deed`, { method: 'POST', body: Buffer.from(JSON.stringify(action)) })
   t.hasStrict(await post({ deed: 'kill', target: 'control-0/store', power: true }), { status: 200, text: 'killed it\n' })
-  t.hasStrict(deeds.at(-1), { socket: '/nowhere', method: 'chaos', params: { action: 'kill', targets: ['control-0/store'], power: true } })
+  t.hasStrict(controlCalls.at(-1), {
+    socket: '/nowhere',
+    method: 'chaos',
+    params: { action: 'kill', targets: ['control-0/store'], power: true }
+  })
   t.hasStrict(await post({ deed: 'slow', target: 'a', other: 'b', delayMs: 50 }), { status: 200 })
-  t.hasStrict(deeds.at(-1).params, { action: 'slow', targets: ['a', 'b'], delayMs: 50 })
+  t.hasStrict(controlCalls.at(-1).params, { action: 'slow', targets: ['a', 'b'], delayMs: 50 })
   t.hasStrict(await post({ deed: 'pause', target: 'nobody' }), { status: 409, text: 'there is no nobody\n' })
   t.match(await post({ deed: 'remove', key: 'pods/default/none' }), { status: 422, text: /none does not exist/ })
 })

@@ -2,7 +2,7 @@
 // shortcuts and layout.
 
 import t from 'tap'
-import { traceLine, traceVersion } from '../../lib/runtime/trace/index.js'
+import { formatTraceLine, traceVersion } from '../../lib/runtime/trace/index.js'
 import { openTrace, unlessChromium } from './browser.js'
 
 const timeout = 60_000
@@ -31,31 +31,31 @@ const records = [
   ...[5, 6, 7, 8].map(s => ({ what: 'deed', atUs: s * 1_000_000, deed: 'cut', text: `You cut wire ${s}`, targets: [], isHarm: true })),
   { what: 'deed', atUs: 9_000_000, deed: 'kill', text: 'You kill <img src=x onerror=alert(1)>', targets: [], isHarm: true }
 ]
-const trace = [head, ...records].map(traceLine).join('')
+const trace = [head, ...records].map(formatTraceLine).join('')
 
 /** Runs in the browser, and returns the pairs of selectors whose elements overlap. */
-function covered(parts) {
-  const boxes = parts.map(part => document.querySelector(part).getBoundingClientRect())
+function findOverlaps(selectors) {
+  const boxes = selectors.map(selector => document.querySelector(selector).getBoundingClientRect())
   const overlap = (a, b) =>
     Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1
-  return boxes.flatMap((a, at) => boxes.slice(0, at).flatMap((b, other) => (overlap(a, b) ? [`${parts[at]} ${parts[other]}`] : [])))
+  return boxes.flatMap((a, at) => boxes.slice(0, at).flatMap((b, other) => (overlap(a, b) ? [`${selectors[at]} ${selectors[other]}`] : [])))
 }
 
 t.test("the dashboard's frame works in Chromium", { ...unlessChromium, timeout: 3 * timeout }, async t => {
-  const { page, faults } = await openTrace(t, trace, timeout)
-  const moment = () => page.getByLabel('Displayed time').first().textContent()
+  const { page, pageErrors } = await openTrace(t, trace, timeout)
+  const displayedTime = () => page.getByLabel('Displayed time').first().textContent()
 
   await t.test('clicking a story entry shows the state at its time', async t => {
     await page.getByRole('button', { name: /store becomes leader in term 2 6 ms after its predecessor died/ }).click()
-    t.match(await moment(), /^4\.006/)
+    t.match(await displayedTime(), /^4\.006/)
     await page.getByRole('button', { name: /'s store, leader$/ }).waitFor()
     await page.getByRole('button', { name: /'s store, down$/ }).waitFor()
     await page.keyboard.press('ArrowLeft')
-    t.match(await moment(), /^4\.000/)
+    t.match(await displayedTime(), /^4\.000/)
     await page.keyboard.press('Home')
-    t.match(await moment(), /^0\.00/)
+    t.match(await displayedTime(), /^0\.00/)
     await page.keyboard.press('End')
-    t.match(await moment(), /^9\.0/)
+    t.match(await displayedTime(), /^9\.0/)
   })
 
   await t.test("an actor's details open by keyboard, and a trace file offers no fault actions", async t => {
@@ -83,7 +83,7 @@ t.test("the dashboard's frame works in Chromium", { ...unlessChromium, timeout: 
     const live = trace.replace('"simulator"', '"cluster"').replace('"beganMs":0', `"beganMs":${new Date(2026, 5, 1, 14, 3, 0).getTime()}`)
     await page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from(live) })
     await page.getByRole('button', { name: /^14:03:04\.006 .*store becomes leader/ }).waitFor()
-    t.equal(await moment(), '14:03:09.000')
+    t.equal(await displayedTime(), '14:03:09.000')
   })
 
   await t.test('markup in a trace is shown as text, and the layout neither overflows nor overlaps', async t => {
@@ -101,13 +101,13 @@ t.test("the dashboard's frame works in Chromium", { ...unlessChromium, timeout: 
     for (const width of [1280, 800, 390]) {
       await page.setViewportSize({ width, height: 800 })
       t.strictSame(
-        await page.evaluate(covered, ['#stage', '#view', '#side', '.notice', '.tabs', 'footer']),
+        await page.evaluate(findOverlaps, ['#stage', '#view', '#side', '.notice', '.tabs', 'footer']),
         [],
         `no sections overlap at ${width} pixels`
       )
     }
     await page.keyboard.press('2') // On a phone, selecting a view in any way shows it in place of the stage.
     await page.getByRole('tabpanel', { name: 'Raft' }).waitFor()
-    t.strictSame(faults, [])
+    t.strictSame(pageErrors, [])
   })
 })

@@ -1,7 +1,7 @@
 // Tests applying manifests that a user enters in the dashboard, and the errors for invalid ones.
 
 import t from 'tap'
-import { applyText, changeObjects, removeObject } from '../../lib/dashboard/manifests/index.js'
+import { applyText, performObjectAction, removeObject } from '../../lib/dashboard/manifests/index.js'
 import { ApiClient } from '../../lib/kubernetes/client/index.js'
 import { TestCluster } from '../kubernetes/apiserver/fixture-cluster.js'
 
@@ -9,7 +9,7 @@ const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
 
 /** Runs a flow with an API client and returns its result. */
-const performed = (flow: (client: ApiClient) => Generator<any, any, any>): Promise<any> =>
+const runWithClient = (flow: (client: ApiClient) => Generator<any, any, any>): Promise<any> =>
   new Promise(resolve => {
     const performer = {
       name: 'performer',
@@ -24,7 +24,7 @@ const performed = (flow: (client: ApiClient) => Generator<any, any, any>): Promi
     cluster.host.start(`root/performer-${++performers}`, performer)
   })
 let performers = 0
-const apply = (text: string) => performed(client => applyText(client, text))
+const apply = (text: string) => runWithClient(client => applyText(client, text))
 
 t.test('the objects of a manifest are applied in order', async t => {
   const two =
@@ -33,8 +33,8 @@ t.test('the objects of a manifest are applied in order', async t => {
   t.hasStrict(await cluster.get('/api/v1/namespaces/default/configmaps/a'), { body: { data: { at: '9:30' } } })
   const items = ['b', 'c'].map(name => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'shop' } }))
   t.hasStrict(await apply(JSON.stringify({ apiVersion: 'v1', kind: 'List', items })), { ok: true })
-  t.hasStrict(await performed(client => removeObject(client, items[0])), { ok: true })
-  t.match(await performed(client => removeObject(client, items[0])), { ok: false, text: /was already deleted/ })
+  t.hasStrict(await runWithClient(client => removeObject(client, items[0])), { ok: true })
+  t.match(await runWithClient(client => removeObject(client, items[0])), { ok: false, text: /was already deleted/ })
 })
 
 t.test('an invalid manifest reports the error and the objects that were applied before it', async t => {
@@ -50,7 +50,7 @@ t.test('an invalid manifest reports the error and the objects that were applied 
     ['apiVersion: ../../x\nkind: Cat\nmetadata: {name: tom}', /no kind Cat/],
     [good.repeat(1001), /the limit is 1000/]
   ] as const
-  for (const [text, says] of rows) t.match(await apply(text), { ok: false, text: says }, text.slice(0, 60))
+  for (const [text, expected] of rows) t.match(await apply(text), { ok: false, text: expected }, text.slice(0, 60))
 })
 
 t.test('each workload kind can be scaled and restarted exactly when kubectl allows it', async t => {
@@ -60,7 +60,7 @@ t.test('each workload kind can be scaled and restarted exactly when kubectl allo
     spec: { selector: { matchLabels: { app: 'a' } }, template, ...more }
   })
   const change = (object: any, action: object) =>
-    performed(client => changeObjects(client, { key: 'it', ...action } as never, object, 1_500))
+    runWithClient(client => performObjectAction(client, { key: 'it', ...action } as never, object, 1_500))
   const rows = [
     [workload('Deployment', 'a'), /was scaled to 3/, /was restarted/],
     [workload('Deployment', 'paused', { paused: true }), /was scaled to 3/, /is paused and cannot/],

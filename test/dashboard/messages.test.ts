@@ -2,54 +2,55 @@
 // the containers that it caused.
 
 import t from 'tap'
-import { Chronicle } from '../../lib/dashboard/cluster-history/index.js'
+import { ClusterHistory } from '../../lib/dashboard/cluster-history/index.js'
 import { Playground } from '../../lib/dashboard/playground/index.js'
-import { makerOf, saying, topics, wisher } from '../../lib/dashboard/views/index.js'
-import { traceLine, traceVersion } from '../../lib/runtime/trace/index.js'
+import { compileMessageFilter, describeMessage, findCreatingRequest, topics } from '../../lib/dashboard/views/index.js'
+import { formatTraceLine, traceVersion } from '../../lib/runtime/trace/index.js'
 import { openTrace, unlessChromium } from './browser.js'
-import { cast, web } from './playground/cast.js'
+import { playgroundActors, webManifest } from './playground/cast.js'
 
 const timeout = 60_000
 const second = 1_000_000
 
-function played() {
+function recordTrace() {
   const records = []
-  const playground = new Playground({ cast, seed: 7, record: record => record.what === 'detail' || records.push(record) })
+  const playground = new Playground({ cast: playgroundActors, seed: 7, record: record => record.what === 'detail' || records.push(record) })
   playground.run(2 * second)
-  playground.perform({ action: 'apply', text: web })
+  playground.perform({ action: 'apply', text: webManifest })
   playground.run(3 * second)
-  const chronicle = new Chronicle()
-  chronicle.add(records)
+  const history = new ClusterHistory()
+  history.add(records)
   const head = { what: 'trace', version: traceVersion, source: 'simulator', title: 'a deployment', beganMs: 0 }
-  return { chronicle, trace: [head, ...records].map(traceLine).join('') }
+  return { chronicle: history, trace: [head, ...records].map(formatTraceLine).join('') }
 }
 
 t.test('the Messages and Raft views work in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
-  const { chronicle, trace } = played()
-  const { page, faults } = await openTrace(t, trace, timeout)
+  const { chronicle: history, trace } = recordTrace()
+  const { page, pageErrors } = await openTrace(t, trace, timeout)
   await page.getByRole('tab', { name: 'Messages' }).click()
-  const lookAt = us => page.getByRole('slider', { name: 'Displayed time' }).fill(String(us))
+  const seekTo = us => page.getByRole('slider', { name: 'Displayed time' }).fill(String(us))
   /** Selects the timeline range. With a shorter range, the slider can get closer to a mark without snapping to it. */
-  const show = label => page.getByRole('combobox', { name: 'Timeline range' }).selectOption({ label })
-  const maker = makerOf(chronicle, 'deployments/default/web')
+  const selectRange = label => page.getByRole('combobox', { name: 'Timeline range' }).selectOption({ label })
+  const createRequest = findCreatingRequest(history, 'deployments/default/web')
 
   await t.test("the message list and its summary match the trace's messages in the displayed time span", async t => {
     const diagram = page.getByRole('application', { name: 'Messages over time' })
     await diagram.focus()
     for (let presses = 0; presses < 9; presses++) await page.keyboard.press('+')
-    await show('1 s')
-    await lookAt(maker.atUs + 2_000)
+    await selectRange('1 s')
+    await seekTo(createRequest.atUs + 2_000)
     const summary = page.locator('.message-list summary')
     await summary.filter({ hasText: 'in 3.9 ms' }).click()
     const spanUs = (2 * second) / 2 ** 9
-    const seen = chronicle
-      .messagesBetween(maker.atUs + 2_000 - spanUs, maker.atUs + 2_000)
-      .filter(wisher({ topics: new Set(topics), text: '' }))
-    t.ok(seen.length > 5, `${seen.length} messages`)
-    t.match(await summary.textContent(), new RegExp(`^${seen.length} messages in 3.9 ms`))
+    const expected = history
+      .messagesBetween(createRequest.atUs + 2_000 - spanUs, createRequest.atUs + 2_000)
+      .filter(compileMessageFilter({ topics: new Set(topics), text: '' }))
+    t.ok(expected.length > 5, `${expected.length} messages`)
+    t.match(await summary.textContent(), new RegExp(`^${expected.length} messages in 3.9 ms`))
     const lines = await page.locator('.message-list li').allTextContents()
-    t.equal(lines.length, seen.length)
-    for (const [at, message] of seen.entries()) t.ok(lines[at].includes(`${message.from} → ${message.to} ${saying(message)}`), lines[at])
+    t.equal(lines.length, expected.length)
+    for (const [at, message] of expected.entries())
+      t.ok(lines[at].includes(`${message.from} → ${message.to} ${describeMessage(message)}`), lines[at])
   })
 
   await t.test('a request can be followed to the containers that it started', async t => {
@@ -67,8 +68,8 @@ t.test('the Messages and Raft views work in Chromium', { ...unlessChromium, time
 
   await t.test('search finds a message outside the displayed time span', async t => {
     const search = page.getByRole('searchbox', { name: 'Search messages' })
-    await show('all')
-    await lookAt(second)
+    await selectRange('all')
+    await seekTo(second)
     await search.fill('root/you deployments web')
     await page.getByRole('button', { name: 'Find the nearest match' }).click()
     await page.locator('.message-list').getByText('root/you → control-0/apiserver asks to patch deployments/default/web').waitFor()
@@ -87,5 +88,5 @@ t.test('the Messages and Raft views work in Chromium', { ...unlessChromium, time
     await page.getByText(/To drop a message or make a member time out, use kabuki playground/).waitFor()
     await page.getByRole('heading', { name: /is elected in term 1/ }).waitFor()
   })
-  t.strictSame(faults, [])
+  t.strictSame(pageErrors, [])
 })

@@ -27,11 +27,11 @@ const deployment = `2500:apply:${[
   .map(line => line.replaceAll(':', '%3A').replaceAll(',', '%2C').replaceAll('+', '%20'))
   .join('%0A')}`
 
-const silence = '450:kill:control-0:power:down'
+const powerCut = '450:kill:control-0:power:down'
 
 const pictures = [
-  { name: 'election', link: `seed=7&deeds=${silence}&at=922.3&view=raft`, scheme: 'light' },
-  { name: 'raft', link: `seed=7&deeds=${silence},550:timeout:control-1%2Fstore:control-2%2Fstore&at=551.156&view=raft`, scheme: 'dark' },
+  { name: 'election', link: `seed=7&deeds=${powerCut}&at=922.3&view=raft`, scheme: 'light' },
+  { name: 'raft', link: `seed=7&deeds=${powerCut},550:timeout:control-1%2Fstore:control-2%2Fstore&at=551.156&view=raft`, scheme: 'dark' },
   { name: 'deployment', link: `seed=7&deeds=${deployment}&at=2520&span=20&view=messages`, scheme: 'dark' }
 ] as const
 
@@ -44,10 +44,10 @@ async function addressOf(server: ChildProcess): Promise<string> {
 }
 
 /** Waits until the playground has reached the link's time and rendered it. */
-async function atRest(page: Page, link: string): Promise<void> {
+async function waitUntilRendered(page: Page, link: string): Promise<void> {
   const at = Number(/at=([\d.]+)/.exec(link)?.[1]) / 1000
   await page.waitForFunction(
-    wanted => Math.abs(Number.parseFloat(document.querySelector('output')?.textContent ?? '') - wanted) < 0.001,
+    seconds => Math.abs(Number.parseFloat(document.querySelector('output')?.textContent ?? '') - seconds) < 0.001,
     at,
     {
       timeout: 90_000
@@ -68,7 +68,7 @@ try {
     const context = await browser.newContext({ viewport: { width: 1280, height: 760 }, colorScheme: scheme })
     const page = await context.newPage()
     await page.goto(`${address}#${link}`)
-    await atRest(page, link)
+    await waitUntilRendered(page, link)
     await page.screenshot({ path: `${folder}/${name}.png` })
     await context.close()
   }

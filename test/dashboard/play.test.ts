@@ -2,7 +2,7 @@
 // each advances time by a tenth of a second.
 
 import t from 'tap'
-import { Play } from '../../lib/dashboard/web/play.js'
+import { DashboardState } from '../../lib/dashboard/web/play.js'
 
 const second = 1_000_000
 const frames = new Map()
@@ -13,7 +13,7 @@ Object.assign(globalThis, {
   cancelAnimationFrame: id => frames.delete(id)
 })
 
-function pass(count = 1) {
+function runFrames(count = 1) {
   for (; count > 0; count--) {
     nowMs += 10_000 // This exceeds the maximum step per frame, so every frame advances by exactly that maximum.
     const due = [...frames.values()]
@@ -22,36 +22,36 @@ function pass(count = 1) {
   }
 }
 
-const deed = atUs => ({ what: 'deed', atUs, deed: 'kill', text: `deed at ${atUs}`, targets: [], isHarm: true })
+const action = atUs => ({ what: 'deed', atUs, deed: 'kill', text: `deed at ${atUs}`, targets: [], isHarm: true })
 
 function open(source) {
-  const done = []
-  const pace = { setSpeed: speed => done.push(speed), goOnFrom: us => done.push(`from ${us}`) }
-  const own = { kind: 'file', title: '', ...source, ...(source.kind === 'playground' ? { pace } : {}) }
+  const calls = []
+  const pace = { setSpeed: speed => calls.push(speed), goOnFrom: us => calls.push(`from ${us}`) }
+  const fullSource = { kind: 'file', title: '', ...source, ...(source.kind === 'playground' ? { pace } : {}) }
   const listeners = []
-  const play = new Play({
-    ...own,
+  const play = new DashboardState({
+    ...fullSource,
     start: listener => void listeners.push(listener),
-    perform: async ({ targets }) => `${done.push(targets[0])} done`
+    perform: async ({ targets }) => `${calls.push(targets[0])} done`
   })
   play.start()
   const [listener] = listeners
-  listener.records([deed(second), deed(2 * second)])
-  pass()
-  return { play, listener, done }
+  listener.records([action(second), action(2 * second)])
+  runFrames()
+  return { play, listener, done: calls }
 }
 
 t.test('a trace file opens at its end, and plays from the beginning when a speed is set', async t => {
   const { play, listener } = open({})
   listener.ended('')
-  pass()
-  t.strictSame([play.momentUs.value, play.speed.value], [2 * second, 0])
+  runFrames()
+  t.strictSame([play.displayedUs.value, play.speed.value], [2 * second, 0])
   play.setSpeed(10)
-  t.equal(play.momentUs.value, 0)
-  pass()
-  t.equal(play.momentUs.value, second)
-  pass()
-  t.strictSame([play.momentUs.value, play.heldUs.value, play.speed.value], [2 * second, undefined, 0])
+  t.equal(play.displayedUs.value, 0)
+  runFrames()
+  t.equal(play.displayedUs.value, second)
+  runFrames()
+  t.strictSame([play.displayedUs.value, play.playheadUs.value, play.speed.value], [2 * second, undefined, 0])
 })
 
 t.test('a live cluster keeps running while the user looks back or plays it slowly', async t => {
@@ -59,39 +59,39 @@ t.test('a live cluster keeps running while the user looks back or plays it slowl
   play.setSpeed(10)
   t.equal(play.speed.value, 1, 'playback cannot be faster than a live cluster')
   play.setSpeed(0.25)
-  pass(3)
-  t.equal(play.momentUs.value, 2 * second, 'playback does not advance past the latest record')
-  listener.records([deed(9 * second)])
-  pass(2)
-  t.equal(play.momentUs.value, 2 * second + 50_000)
+  runFrames(3)
+  t.equal(play.displayedUs.value, 2 * second, 'playback does not advance past the latest record')
+  listener.records([action(9 * second)])
+  runFrames(2)
+  t.equal(play.displayedUs.value, 2 * second + 50_000)
   play.step(-1)
-  t.strictSame([play.momentUs.value, play.speed.value], [2 * second, 0])
+  t.strictSame([play.displayedUs.value, play.speed.value], [2 * second, 0])
   play.follow()
-  t.strictSame([play.momentUs.value, play.speed.value], [9 * second, 1])
+  t.strictSame([play.displayedUs.value, play.speed.value], [9 * second, 1])
 })
 
 t.test('a playground pauses while the user looks back, and an action rewinds it to that time', async t => {
-  const { play, listener, done } = open({ kind: 'playground' })
+  const { play, listener, done: calls } = open({ kind: 'playground' })
   play.setSpeed(0.05)
-  play.lookAt(second)
-  t.strictSame(done.splice(0), [0.05, 0])
+  play.seekTo(second)
+  t.strictSame(calls.splice(0), [0.05, 0])
   await play.perform({ action: 'kill', targets: ['a'] })
-  t.strictSame(done.splice(0), [0.05, `from ${second}`, 'a'])
+  t.strictSame(calls.splice(0), [0.05, `from ${second}`, 'a'])
   listener.rewound(second)
-  pass()
-  t.strictSame([play.momentUs.value, play.heldUs.value, play.speed.value], [second, undefined, 0.05])
+  runFrames()
+  t.strictSame([play.displayedUs.value, play.playheadUs.value, play.speed.value], [second, undefined, 0.05])
   t.strictSame(
     play.story.sentences().map(({ text }) => text),
     [`Deed at ${second}`]
   )
-  t.match(play.notice.value, { text: /done/, isBad: false })
+  t.match(play.notice.value, { text: /done/, isError: false })
 })
 
 t.test('the displayed span shrinks in slow motion and grows to fit a selected interval', async t => {
   const { play } = open({ kind: 'playground' })
   play.setSpeed(0.001)
   t.equal(play.spanUs.value, 8000)
-  play.lookAt(second, second - 40_000)
+  play.seekTo(second, second - 40_000)
   t.equal(play.spanUs.value, 50_000)
   play.spanUs.value = 123_456
   play.setSpeed(1)

@@ -1,7 +1,7 @@
 // Tests the sequence diagram in a real browser. A trace of a failing system opens on its last steps, and the controls work.
 
 import t from 'tap'
-import { type TraceRecord, traceLine, traceVersion } from '../../lib/runtime/trace/index.js'
+import { formatTraceLine, type TraceRecord, traceVersion } from '../../lib/runtime/trace/index.js'
 import { openTrace, unlessChromium } from './browser.js'
 import { message } from './views/records.js'
 
@@ -10,31 +10,31 @@ const markup = '<img src=x onerror=alert(1)>'
 const sentence = `${'b crashes right after it saves its vote, '.repeat(3)}and restarts at once`
 const endUs = 1_000_000_000
 
-const shows = (atUs: number, address: string, facts: Record<string, string | number>): TraceRecord => ({
+const actorRecord = (atUs: number, address: string, facts: Record<string, string | number>): TraceRecord => ({
   ...{ what: 'actor', atUs, address, actor: `own:${address}`, thread: '', state: 'running', reason: '' },
   facts
 })
 
 function failingTrace(): string {
   const records: TraceRecord[] = [
-    ...['a/x', 'b/x'].flatMap(address => [shows(0, address, {}), shows(0, address, {})]),
+    ...['a/x', 'b/x'].flatMap(address => [actorRecord(0, address, {}), actorRecord(0, address, {})]),
     ...Array.from({ length: 100_000 }, (_, n) => message(1000 * n + 1, 'a/x', 'b/x', 'tell', `round ${n}`, { type: 'beat' })),
-    ...Array.from({ length: 200 }, (_, n) => shows(200_000_000 + n, 'a/x', { n })),
+    ...Array.from({ length: 200 }, (_, n) => actorRecord(200_000_000 + n, 'a/x', { n })),
     ...Array.from({ length: 10 }, (_, n) => message(300_000_000 + n, 'b/x', 'a/x', 'tell', '', { type: 'ping' })),
     { what: 'deed', atUs: endUs - 2000, deed: 'kill', text: sentence, targets: ['b'], isHarm: true },
     message(endUs, 'a/x', 'b/x', 'tell', markup, { type: 'vote', sentUs: endUs - 500 }),
-    shows(endUs, 'b/x', { votedFor: markup }),
+    actorRecord(endUs, 'b/x', { votedFor: markup }),
     { what: 'verdict', atUs: endUs, guarantee: 'always: one vote', excerpt: 'a/x  n=199\nb/x  votedFor' }
   ]
   const head = { what: 'trace', version: traceVersion, source: 'simulator', title: 'a failure', beganMs: 0 } as const
-  return [head, ...records].map(traceLine).join('')
+  return [head, ...records].map(formatTraceLine).join('')
 }
 
 t.test(
   'the sequence diagram opens on the last steps of a failure, and its controls work in Chromium',
   { ...unlessChromium, timeout: 2 * timeout },
   async t => {
-    const { page, faults } = await openTrace(t, failingTrace(), timeout)
+    const { page, pageErrors } = await openTrace(t, failingTrace(), timeout)
     const diagram = page.getByRole('region', { name: 'Messages in order' })
     const rows = diagram.getByRole('listitem')
     const hasRows = (count: number) => page.waitForFunction(n => document.querySelectorAll('.sequence li').length === n, count)
@@ -56,6 +56,6 @@ t.test(
     await page.getByRole('button', { name: 'By time' }).click()
     await page.getByRole('application', { name: 'Messages over time' }).waitFor()
     await page.getByRole('alert').getByText('always: one vote').waitFor()
-    t.strictSame(faults, [])
+    t.strictSame(pageErrors, [])
   }
 )

@@ -1,8 +1,8 @@
 // Tests the recent history that a running cluster retains, what it drops, and how a browser resumes after an interruption.
 
 import t from 'tap'
-import { fairShare, History, Lag, markLine, StreamReader } from '../../lib/dashboard/stream/index.js'
-import { TraceReader, traceLine } from '../../lib/runtime/trace/index.js'
+import { HistoryBuffer, LagTracker, markLine, StreamReader, sampleMessages } from '../../lib/dashboard/stream/index.js'
+import { formatTraceLine, TraceReader } from '../../lib/runtime/trace/index.js'
 
 const head = { what: 'trace', version: 1, source: 'cluster', title: 'a test', beganMs: 0 }
 const message = (id: number, more: object = {}): any => {
@@ -27,22 +27,22 @@ const object = (key: string, atUs: number, data: unknown = {}): any => ({
   key,
   object: data === null ? null : { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: key }, data }
 })
-const readBack = (text: string): any[] => new TraceReader().take(traceLine(head as any) + text)
+const readBack = (text: string): any[] => new TraceReader().parseChunk(formatTraceLine(head as any) + text)
 
 t.test('sampling too many messages keeps the most informative ones', async t => {
   const beats = Array.from({ length: 1_000 }, (_, at) => message(at + 1))
-  t.equal(fairShare(beats, 1_000), beats, 'all messages are kept if they fit')
+  t.equal(sampleMessages(beats, 1_000), beats, 'all messages are kept if they fit')
   const vote = [message(2_001, { type: 'vote' }), message(2_002, { cause: 2_001, kind: 'answer', type: '' })]
-  const kept = fairShare([...beats, ...vote], 100)
-  t.equal(kept.length, 100)
-  t.strictSame(kept.slice(-2), vote, 'a rare message is kept with its reply')
-  t.ok(kept[0].id < 100 && kept[97].id > 900, 'common messages are sampled across the whole interval')
+  const sampled = sampleMessages([...beats, ...vote], 100)
+  t.equal(sampled.length, 100)
+  t.strictSame(sampled.slice(-2), vote, 'a rare message is kept with its reply')
+  t.ok(sampled[0].id < 100 && sampled[97].id > 900, 'common messages are sampled across the whole interval')
   const chain = Array.from({ length: 500 }, (_, at) => message(at + 1, { cause: at }))
-  t.hasStrict(fairShare([...chain, ...vote], 100).slice(-2), vote, 'an endless causal chain does not crowd out rare messages')
+  t.hasStrict(sampleMessages([...chain, ...vote], 100).slice(-2), vote, 'an endless causal chain does not crowd out rare messages')
 })
 
 t.test('the history drops old records but keeps the current state', async t => {
-  const history = new History({ lengthMax: 5_000, ageMsMax: 1_000, messagesPerSecondMax: 100 })
+  const history = new HistoryBuffer({ lengthMax: 5_000, ageMsMax: 1_000, messagesPerSecondMax: 100 })
   history.add(0, [object('a', 1), object('b', 1), message(1), message(2)])
   history.add(10, [object('b', 2, null), message(3)])
   t.hasStrict(readBack(history.read(1, 1e6, false).text), [
@@ -85,7 +85,7 @@ t.test('the history drops old records but keeps the current state', async t => {
 })
 
 t.test("Events come last in the history's base state", async t => {
-  const history = new History({ lengthMax: 5_000, ageMsMax: 1_000, messagesPerSecondMax: 100 })
+  const history = new HistoryBuffer({ lengthMax: 5_000, ageMsMax: 1_000, messagesPerSecondMax: 100 })
   history.add(0, [object('events/default/a', 1), object('pods/default/a', 2), object('events/default/b', 3), object('pods/default/b', 4)])
   history.add(2_000, [])
   t.strictSame(
@@ -95,7 +95,7 @@ t.test("Events come last in the history's base state", async t => {
 })
 
 t.test('a snapshot has the state at one moment and all later changes, however long the past is', async t => {
-  const history = new History({ lengthMax: 1e6, ageMsMax: 50, messagesPerSecondMax: 100 })
+  const history = new HistoryBuffer({ lengthMax: 1e6, ageMsMax: 50, messagesPerSecondMax: 100 })
   const down = (actor: string): any => ({ what: 'actor', atUs: 0, address: actor, actor, thread: '', state: 'down', reason: '', facts: {} })
   history.add(0, [down('store'), down('container'), object('gone', 0)])
   for (let at = 1; at <= 100; at++) history.add(at, [object('a', at), message(at), ...(at === 70 ? [object('gone', at, null)] : [])], at)
@@ -107,12 +107,12 @@ t.test('a snapshot has the state at one moment and all later changes, however lo
 })
 
 t.test('a reader measures its lag whether the server, the reader or the connection is slow', async t => {
-  const lag = new Lag()
+  const lag = new LagTracker()
   const take = (sentMs: number, untilMs: number, nowMs: number): number | undefined => {
-    lag.take({ isAnew: false, sentUs: sentMs * 1000, untilUs: untilMs * 1000 }, nowMs)
+    lag.handleMark({ isAnew: false, sentUs: sentMs * 1000, untilUs: untilMs * 1000 }, nowMs)
     return lag.msAt(nowMs)
   }
-  lag.take({ isAnew: true, sentUs: 1_000_000 }, 0)
+  lag.handleMark({ isAnew: true, sentUs: 1_000_000 }, 0)
   t.equal(lag.msAt(0), undefined, 'the lag is unknown while the snapshot loads')
   t.equal(take(2_000, 2_000, 1_000), 0)
   t.equal(take(6_000, 2_000, 5_000), 4_000, 'a slow server counts as lag')
@@ -123,13 +123,18 @@ t.test('a reader measures its lag whether the server, the reader or the connecti
 t.test('the records before a stream mark are delivered together or not at all', async t => {
   const reader = new StreamReader()
   const text =
-    traceLine(head as any) + markLine('x.1', true) + traceLine(message(1)) + traceLine(message(2)) + markLine('x.2') + traceLine(message(3))
-  const wholes = [...text].flatMap(letter => reader.take(letter))
-  t.match(wholes, [
+    formatTraceLine(head as any) +
+    markLine('x.1', true) +
+    formatTraceLine(message(1)) +
+    formatTraceLine(message(2)) +
+    markLine('x.2') +
+    formatTraceLine(message(3))
+  const chunks = [...text].flatMap(letter => reader.take(letter))
+  t.match(chunks, [
     { isAnew: true, mark: 'x.1', records: { length: 0 } },
     { isAnew: false, mark: 'x.2', records: [{ id: 1 }, { id: 2 }] }
   ])
-  t.equal(wholes.length, 2)
+  t.equal(chunks.length, 2)
   t.equal(reader.head.title, 'a test')
   t.throws(() => reader.take(`{"what":"nonsense"}\n${markLine('x.3')}`), /line/)
   t.throws(() => new StreamReader().take(`<html>\n${markLine('')}`), /not a trace/)

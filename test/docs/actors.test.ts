@@ -10,23 +10,23 @@ import t, { type Test } from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { openChromium, unlessChromium } from '../dashboard/browser.js'
 import { kubectlEnv, portStart } from '../e2e/cluster.js'
-import { unlessLong } from '../long.js'
-import { readPage } from './page.js'
-import { sight } from './sighting.js'
+import { skipUnlessLong } from '../long.js'
+import { parsePage } from './page.js'
+import { matchOutput } from './sighting.js'
 
-const long = { skip: unlessLong, timeout: 1_200_000 }
+const long = { skip: skipUnlessLong, timeout: 1_200_000 }
 const commandMsMax = 600_000
 const pageMsMax = 60_000
 const turnMsMax = 0.05
-const nothing = /(?!)/g
+const neverMatches = /(?!)/g
 const guide = 'docs/guides/write-actors.md'
 
 t.test('the commands in write-actors.md work with the packed tarball', long, async t => {
   const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-actors-'))
   const project = path.join(folder, 'project')
   mkdirSync(project)
-  const { NODE_OPTIONS: _, ...own } = process.env
-  const env = { ...own, ...kubectlEnv(project), PATH: [path.dirname(kubectlPath()), own.PATH].join(path.delimiter) }
+  const { NODE_OPTIONS: _, ...inheritedEnv } = process.env
+  const env = { ...inheritedEnv, ...kubectlEnv(project), PATH: [path.dirname(kubectlPath()), inheritedEnv.PATH].join(path.delimiter) }
   const shell = (script: string, cwd = project) =>
     new Promise<{ readonly fails: boolean; readonly output: string }>(resolve =>
       execFile('sh', ['-ec', `exec 2>&1\n${script}`], { cwd, env, timeout: commandMsMax }, (error, output) =>
@@ -47,24 +47,29 @@ t.test('the commands in write-actors.md work with the packed tarball', long, asy
   for (const [at, block] of code.entries()) writeFileSync(path.join(project, at === 0 ? 'counter.ts' : `printed-${at}.ts`), block)
 
   let printed = ''
-  for (const { line, lines, shown, fails } of readPage(pages[0]).blocks) {
+  for (const { line, lines, shown, fails } of parsePage(pages[0]).blocks) {
     const script = lines.join('\n').replace(/kabuki up .*/, `$& --port ${portStart} --page-port ${portStart + 5}`)
     if (script.startsWith('npx kabuki playground')) {
       t.ok(printed.includes(script.slice('npx '.length)), 'the guide opens the link that was printed')
-      await t.test('the playground opens at the failure', unlessChromium, t => opens(t, script, { cwd: project, env }))
+      await t.test('the playground opens at the failure', unlessChromium, t => checkPlayground(t, script, { cwd: project, env }))
       continue
     }
     const ran = await shell(script)
     printed = ran.output
     t.equal(ran.fails, fails, `${guide}:${line} ${fails ? 'fails' : 'succeeds'}`, ran)
-    const wanted = shown.flatMap(block => block.lines)
-    t.equal(sight(wanted, printed.split('\n'), { free: nothing }).missing, undefined, `${guide}:${line} prints what the guide shows`, ran)
+    const expected = shown.flatMap(block => block.lines)
+    t.equal(
+      matchOutput(expected, printed.split('\n'), { free: neverMatches }).missing,
+      undefined,
+      `${guide}:${line} prints what the guide shows`,
+      ran
+    )
   }
 
   t.strictSame(await shell('npx tsc --strict --noEmit --module nodenext *.ts'), { fails: false, output: '' })
 })
 
-async function opens(t: Test, command: string, options: object): Promise<void> {
+async function checkPlayground(t: Test, command: string, options: object): Promise<void> {
   // npx does not forward signals, so the server gets its own process group.
   const server = spawn('sh', ['-c', `${command} --no-open --port ${portStart + 10}`], { ...options, detached: true })
   t.teardown(() => void process.kill(-server.pid))
@@ -72,17 +77,17 @@ async function opens(t: Test, command: string, options: object): Promise<void> {
   const browser = await openChromium()
   t.teardown(() => browser.close())
   const page = await browser.newPage()
-  const faults: string[] = []
-  page.on('pageerror', error => faults.push(error.message))
+  const pageErrors: string[] = []
+  page.on('pageerror', error => pageErrors.push(error.message))
   page.setDefaultTimeout(pageMsMax)
   await page.goto(address)
   await page.getByRole('alert').getByText('always: every write adds one').waitFor()
   // The playground stops at the end of the failing turn, which takes a few microseconds. The URL is updated shortly afterwards.
   const failureMs = Number(/&at=([\d.]+)/.exec(command)[1])
-  const isThere = ([fromMs, untilMs]: number[]): boolean => {
+  const isAtFailure = ([fromMs, untilMs]: number[]): boolean => {
     const shownMs = Number(/&at=([\d.]+)&span=/.exec(location.hash)?.[1])
     return shownMs >= fromMs && shownMs < untilMs
   }
-  await page.waitForFunction(isThere, [failureMs, failureMs + turnMsMax])
-  t.strictSame(faults, [])
+  await page.waitForFunction(isAtFailure, [failureMs, failureMs + turnMsMax])
+  t.strictSame(pageErrors, [])
 }

@@ -2,9 +2,9 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { runGuide } from './guide.js'
-import { readPage } from './page.js'
+import { parsePage } from './page.js'
 
 const guide = 'docs/guides/chaos-test-a-service.md'
 
@@ -17,7 +17,7 @@ t.test('experiments.md links to every chaos example', async t => {
 t.test('the CI workflow in the guide uses a tested command', async t => {
   const text = readFileSync(guide, 'utf8')
   const [, command] = /^- run: (npx .+)$/m.exec(text)
-  t.ok(readPage(text).blocks.some(({ lines }) => lines.includes(command)))
+  t.ok(parsePage(text).blocks.some(({ lines }) => lines.includes(command)))
 })
 
-t.test('the commands in chaos-test-a-service.md print what the guide shows', { skip: unlessLong }, t => runGuide(t, guide))
+t.test('the commands in chaos-test-a-service.md print what the guide shows', { skip: skipUnlessLong }, t => runGuide(t, guide))

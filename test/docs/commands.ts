@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { type Argument, Command, type Option } from 'commander'
 
-const opening = `# Commands and flags
+const introduction = `# Commands and flags
 
 <!-- \`npm run docs\` generates this page. To change it, edit bin/ or test/docs/commands.ts. -->
 
@@ -12,7 +12,7 @@ This page lists every \`kabuki\` command and flag, including the flags that \`--
 Write durations as \`500ms\`, \`30s\`, \`5m\` or \`1h30m\`. See also the [options of \`startCluster\`](start-cluster.md#options) and the [environment variables](annotations.md#environment-variables).`
 
 /** Most commands have these flags, so the page describes them once. */
-const shared = ['--data-dir', '--output']
+const commonFlags = ['--data-dir', '--output']
 
 /** Flags of envtest's programs that `kabuki up` lacks or that mean something else there. Their `--help` only names them. */
 const envtestFlags: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -45,10 +45,10 @@ const envtestFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
 }
 
 export async function commandsPage(): Promise<string> {
-  const { commands } = await program()
+  const { commands } = await loadProgram()
   const up = commands.find(command => command.name() === 'up') as Command
   const sections = [
-    opening,
+    introduction,
     table(['command', 'what it does'], commands.map(indexRowOf)),
     '`kabuki --version` prints the version, and `kabuki help COMMAND` prints a command’s help. The last two sections describe the programs that `kabuki envtest` provides.',
     '## Common flags',
@@ -60,7 +60,7 @@ export async function commandsPage(): Promise<string> {
 }
 
 /** The program runs as soon as it is imported, so this intercepts it just before it parses its arguments. */
-export async function program(): Promise<Command> {
+export async function loadProgram(): Promise<Command> {
   const [{ parseAsync }, { argv }] = [Command.prototype, process]
   let caught: Command | undefined
   Command.prototype.parseAsync = async function () {
@@ -77,11 +77,11 @@ export async function program(): Promise<Command> {
 
 const leavesOf = (command: Command): Command[] => (command.commands.length === 0 ? [command] : command.commands.flatMap(leavesOf))
 const nameOf = (command: Command): string => (command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`)
-const isShared = (option: Option): boolean => shared.includes(option.long ?? '')
+const isShared = (option: Option): boolean => commonFlags.includes(option.long ?? '')
 
 function indexRowOf(command: Command): string[] {
   const links = leavesOf(command).map(leaf => `[${leaf.name()}](#${nameOf(leaf).replaceAll(' ', '-')})`)
-  return [`${command.commands.length === 0 ? '' : `${command.name()} `}${links.join(', ')}`, plain(command.description())]
+  return [`${command.commands.length === 0 ? '' : `${command.name()} `}${links.join(', ')}`, escapeMarkdown(command.description())]
 }
 
 function sectionOf(command: Command): string[] {
@@ -91,14 +91,14 @@ function sectionOf(command: Command): string[] {
   const headings = [...new Set(own.map(option => option.helpGroupHeading))]
   const common = options.filter(isShared).map(option => code(option.long))
   const described = registeredArguments.filter(argument => argument.description !== '' || argument.argChoices !== undefined)
-  const sentence = plain(command.description())
+  const sentence = escapeMarkdown(command.description())
     .replace(/^./, first => first.toUpperCase())
     .replace(/[^.]$/, '$&.')
   return [
     `## ${nameOf(command)}`,
     `\`\`\`\n${usage}\n\`\`\``,
     common.length === 0 ? sentence : `${sentence}\n\n[Common flags](#common-flags): ${common.join(', ')}.`,
-    ...(described.length === 0 ? [] : [described.map(argument => `- ${code(termOf(argument))}: ${wordsOf(argument)}`).join('\n')]),
+    ...(described.length === 0 ? [] : [described.map(argument => `- ${code(termOf(argument))}: ${describe(argument)}`).join('\n')]),
     ...headings.flatMap(heading => [
       ...(heading === undefined ? [] : [`### ${heading.replace(/:$/, '')}`]),
       flagTable(own.filter(option => option.helpGroupHeading === heading))
@@ -111,15 +111,15 @@ function termOf(argument: Argument): string {
   return argument.required ? `<${name}>` : `[${name}]`
 }
 
-const wordsOf = ({ description, argChoices }: Argument | Option): string =>
-  [plain(description), argChoices?.map(code).join(', ')].filter(Boolean).join(': ')
+const describe = ({ description, argChoices }: Argument | Option): string =>
+  [escapeMarkdown(description), argChoices?.map(code).join(', ')].filter(Boolean).join(': ')
 
 function flagTable(options: readonly Option[]): string {
   const rows = options.map(option => {
-    const [description = '', said] = option.description.split('; default: ')
-    const given = option.defaultValueDescription ?? (option.required ? option.defaultValue : undefined)
-    const usual = given === undefined ? plain(said ?? '') : code(given)
-    return [code(option.flags), wordsOf({ ...option, description }) + rangeOf(option), usual]
+    const [description = '', documentedDefault] = option.description.split('; default: ')
+    const defaultValue = option.defaultValueDescription ?? (option.required ? option.defaultValue : undefined)
+    const defaultText = defaultValue === undefined ? escapeMarkdown(documentedDefault ?? '') : code(defaultValue)
+    return [code(option.flags), describe({ ...option, description }) + rangeOf(option), defaultText]
   })
   return table(['flag', 'what it does', 'default'], rows)
 }
@@ -138,14 +138,16 @@ function envtestSection(name: string, up: Command): string[] {
   const file = fileURLToPath(new URL(`../../bundle/envtest-${name.replace('kube-', '')}.cjs`, import.meta.url))
   const help = execFileSync(process.execPath, [file, '--help'], { encoding: 'utf8', env: {} })
   const listed = [...help.matchAll(/^ +(--\S+)(.*)$/gm)].filter(([, flag]) => flag !== '--help')
-  const [working, idle] = [false, true].map(isIdle => listed.filter(([, , note]) => (note !== '') === isIdle).map(([, flag]) => flag))
+  const [working, ignored] = [false, true].map(isIgnored =>
+    listed.filter(([, , note]) => (note !== '') === isIgnored).map(([, flag]) => flag)
+  )
   const own = envtestFlags[name]
   const likeUp = working.filter(flag => own[flag] === undefined)
-  const astray = [
+  const mismatched = [
     ...Object.keys(own).filter(flag => !working.includes(flag)),
     ...likeUp.filter(flag => !up.options.some(({ long }) => long === flag))
   ]
-  if (astray.length > 0) throw new Error(`${name} and envtestFlags in test/docs/commands.ts disagree about ${astray.join(', ')}`)
+  if (mismatched.length > 0) throw new Error(`${name} and envtestFlags in test/docs/commands.ts disagree about ${mismatched.join(', ')}`)
   return [
     `## ${name} for envtest`,
     `[envtest](envtest.md) starts this program. It rejects any flag that is not listed here, except \`--help\`.`,
@@ -154,14 +156,14 @@ function envtestSection(name: string, up: Command): string[] {
       Object.entries(own).map(([flag, text]) => [code(flag), ...`${text}; default: `.split('; default: ', 2)])
     ),
     ...(likeUp.length === 0 ? [] : [`**The same as in [\`kabuki up\`](#kabuki-up):** ${likeUp.map(code).join(', ')}.`]),
-    `**Accepted but ignored:** ${idle.map(code).join(', ')}.`
+    `**Accepted but ignored:** ${ignored.map(code).join(', ')}.`
   ]
 }
 
 const code = (text: unknown): string => `\`${text}\``
 
 /** Escapes Markdown characters outside code spans, because help is plain text. */
-const plain = (text: string): string => text.replace(/`[^`]*`|[*<$_]/g, found => (found.length > 1 ? found : `\\${found}`))
+const escapeMarkdown = (text: string): string => text.replace(/`[^`]*`|[*<$_]/g, found => (found.length > 1 ? found : `\\${found}`))
 
 const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
   [head, head.map(() => '---'), ...rows].map(cells => `| ${cells.map(cell => cell.replaceAll('|', '\\|')).join(' | ')} |`).join('\n')

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { runGuide } from './guide.js'
 
 const text = readFileSync('docs/reference/explore.md', 'utf8')
@@ -13,6 +13,6 @@ t.test('explore.md has a row for each kind of plan', async t => {
   t.strictSame(rows.sort(), kinds.match(/[\w-]+/g).sort())
 })
 
-t.test('the commands in find-operator-bugs.md print what the guide shows', { skip: unlessLong }, t =>
+t.test('the commands in find-operator-bugs.md print what the guide shows', { skip: skipUnlessLong }, t =>
   runGuide(t, 'docs/guides/find-operator-bugs.md')
 )

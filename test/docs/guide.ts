@@ -2,15 +2,15 @@
 
 import { readFileSync } from 'node:fs'
 import type { Test } from 'tap'
-import { shellWord } from '../../lib/cluster/index.js'
-import { readPage } from './page.js'
-import { typeBlocks } from './terminal.js'
+import { quoteShellArg } from '../../lib/cluster/index.js'
+import { parsePage } from './page.js'
+import { runCommandBlocks } from './terminal.js'
 
 export function runGuide(t: Test, name: string): Promise<void> {
-  const install = { line: 0, lines: [`mkdir node_modules && ln -s ${shellWord(process.cwd())} node_modules/kabuki`], shown: [] }
+  const install = { line: 0, lines: [`mkdir node_modules && ln -s ${quoteShellArg(process.cwd())} node_modules/kabuki`], shown: [] }
   // npx would bypass the `kabuki` on the test's PATH, which assigns the test's own ports.
-  const { blocks } = readPage(readFileSync(name, 'utf8').replaceAll('npx kabuki', 'kabuki'))
-  return typeBlocks(
+  const { blocks } = parsePage(readFileSync(name, 'utf8').replaceAll('npx kabuki', 'kabuki'))
+  return runCommandBlocks(
     t,
     [install, ...blocks].map(block => ({ ...block, name }))
   )

@@ -10,28 +10,28 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { isLong } from '../long.js'
-import { figureOf, readPage, unfounded } from './page.js'
-import { recorded } from './record.js'
-import { linesOf } from './run.js'
-import { hashToken, sight } from './sighting.js'
-import { typeBlocks } from './terminal.js'
+import { evaluateSource, findUnsourcedValues, parsePage } from './page.js'
+import { updatePage } from './record.js'
+import { playgroundOutput } from './run.js'
+import { hashToken, matchOutput } from './sighting.js'
+import { runCommandBlocks } from './terminal.js'
 
 const folder = 'docs/lessons'
 const views = 'lib/dashboard/web/views'
-const records = process.env.KABUKI_RECORD === '1'
-const nothing = /(?!)/g
+const isRecording = process.env.KABUKI_RECORD === '1'
+const neverMatches = /(?!)/g
 const only = process.env.KABUKI_SHOW
 const names = readdirSync(folder).sort()
 const pages = names
   .map(name => ({ name, text: readFileSync(join(folder, name), 'utf8') }))
-  .map(page => ({ ...page, ...readPage(page.text) }))
+  .map(page => ({ ...page, ...parsePage(page.text) }))
 const lessons = pages.filter(({ name }) => name !== 'README.md')
 
 t.test('numbers and names in the prose are reported unless an output block has them', t => {
-  const page = readPage(
+  const page = parsePage(
     "```sh\nkabuki playground '#seed=7'\n```\n```text\n1.500 s  control-1 dies, 6 ms later\n```\nIn 6 ms control-1 and control-2 …, in 7 ms, term 1, two seconds later."
   )
-  t.strictSame(unfounded(page), ['control-2', '7 ms', '1', 'two seconds'])
+  t.strictSame(findUnsourcedValues(page), ['control-2', '7 ms', '1', 'two seconds'])
   t.end()
 })
 
@@ -47,30 +47,30 @@ t.test("a lesson's lines match a run even if times and generated names differ", 
     '2.014 s  worker-2 leads, term 2, 1.2 ms later, status 409'
   ]
   t.strictSame(
-    sight(page, run).found.map(({ text }) => text),
+    matchOutput(page, run).found.map(({ text }) => text),
     [run[1], run[3]]
   )
   const other = run[1].replace('worker-2', 'worker-1')
   t.equal(
-    sight(page.slice(0, 1), [run[1], other], { known: 'worker-1' }).found[0].text,
+    matchOutput(page.slice(0, 1), [run[1], other], { known: 'worker-1' }).found[0].text,
     other,
     'a machine that the link names keeps its name if possible'
   )
-  t.hasStrict(sight(page, run.slice(0, 3)), { missing: page[1] }, 'status codes and small numbers must match exactly')
-  t.hasStrict(sight(page, run.toReversed()), { missing: page[1] }, 'lines in a different order do not match')
-  t.hasStrict(sight(page, run, { free: hashToken }), { missing: page[0] }, 'in command output, only hashes may differ')
-  t.equal(sight(['2.001 s  … → control-0  revision 41…'], run).found[0].text, '2.000 s  … → control-0  revision 40…')
+  t.hasStrict(matchOutput(page, run.slice(0, 3)), { missing: page[1] }, 'status codes and small numbers must match exactly')
+  t.hasStrict(matchOutput(page, run.toReversed()), { missing: page[1] }, 'lines in a different order do not match')
+  t.hasStrict(matchOutput(page, run, { free: hashToken }), { missing: page[0] }, 'in command output, only hashes may differ')
+  t.equal(matchOutput(['2.001 s  … → control-0  revision 41…'], run).found[0].text, '2.000 s  … → control-0  revision 40…')
   t.end()
 })
 
 t.test('recording copies changed values from the output blocks into the prose', t => {
-  const page = (first, last, took, who) =>
-    `\`\`\`sh\nkabuki playground '#at=${3}'\n\`\`\`\n\n\`\`\`text\n1.000 s  a\n${first}  ${who} dies\n${last}  back\n\`\`\`\n\n` +
-    `At ${first} \`${who}\` died, for ${took}. Not 4 s.\n<!-- ${took}: ${last} - ${first} -->\n<!-- 4 s: graceMs in a.ts -->\n`
+  const page = (first, last, took, machine) =>
+    `\`\`\`sh\nkabuki playground '#at=${3}'\n\`\`\`\n\n\`\`\`text\n1.000 s  a\n${first}  ${machine} dies\n${last}  back\n\`\`\`\n\n` +
+    `At ${first} \`${machine}\` died, for ${took}. Not 4 s.\n<!-- ${took}: ${last} - ${first} -->\n<!-- 4 s: graceMs in a.ts -->\n`
   const text = page('1.500 s', '1.504 s', '4 ms', 'worker-1')
-  const [block] = readPage(text).blocks[0].shown
-  const { found } = sight(block.lines, ['1.000 s  a', '1.600 s  worker-2 dies', '1.612 s  back'])
-  t.equal(recorded(text, [{ block, found }]), page('1.600 s', '1.612 s', '12 ms', 'worker-2'))
+  const [block] = parsePage(text).blocks[0].shown
+  const { found } = matchOutput(block.lines, ['1.000 s  a', '1.600 s  worker-2 dies', '1.612 s  back'])
+  t.equal(updatePage(text, [{ block, found }]), page('1.600 s', '1.612 s', '12 ms', 'worker-2'))
   t.end()
 })
 
@@ -95,7 +95,7 @@ t.test("numbers with a source comment match the code or the lesson's timestamps"
     const shown = blocks.flatMap(block => block.shown.flatMap(({ lines }) => lines)).join('\n')
     for (const source of sources) {
       t.equal(
-        figureOf(source, path => readFileSync(path, 'utf8')),
+        evaluateSource(source, path => readFileSync(path, 'utf8')),
         source.time,
         `${name}: ${source.time} matches its source`
       )
@@ -108,36 +108,40 @@ t.test("numbers with a source comment match the code or the lesson's timestamps"
 
 t.test('every playground link opens an existing view', t => {
   const files = readdirSync(views, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.tsx'))
-  const known = files.flatMap(name => /: View = \{ name: '(\w+)'/.exec(readFileSync(join(views, name), 'utf8'))?.[1] ?? [])
+  const viewNames = files.flatMap(name => /: View = \{ name: '(\w+)'/.exec(readFileSync(join(views, name), 'utf8'))?.[1] ?? [])
   for (const { name, blocks } of lessons)
     for (const { link = '', line } of blocks) {
       const view = /&view=(\w+)/.exec(link)?.[1]
-      t.ok(view === undefined || known.includes(view), `${name}:${line}: the view ${view} exists`)
+      t.ok(view === undefined || viewNames.includes(view), `${name}:${line}: the view ${view} exists`)
     }
   t.end()
 })
 
 t.test('every playground link produces the output that its lesson shows', async t => {
   for (const { name, text, blocks } of lessons.filter(({ name }) => name.startsWith(only ?? ''))) {
-    const renewals = []
+    const updates = []
     for (const { link, file, line, shown, never } of blocks) {
       if (link === undefined) continue
-      const lines = await linesOf(link, file)
+      const lines = await playgroundOutput(link, file)
       if (only !== undefined) t.comment(`${name}:${line}\n${lines.join('\n')}`)
       for (const text of never)
-        t.match(sight([`…  ${text}`], lines), { missing: /./ }, `${name}:${line}: the output does not contain "${text}"`)
+        t.match(matchOutput([`…  ${text}`], lines), { missing: /./ }, `${name}:${line}: the output does not contain "${text}"`)
       const before = []
       for (const block of shown) {
-        const { missing, found } = sight(block.lines, lines, { known: `${link} control-0`, before })
+        const { missing, found } = matchOutput(block.lines, lines, { known: `${link} control-0`, before })
         if (found === undefined) t.fail(`${name}:${line}: the output should contain "${missing}"`)
-        else renewals.push({ block, found })
+        else updates.push({ block, found })
         before.push(...(found ?? []))
       }
     }
-    const now = recorded(text, renewals)
-    if (records) writeFileSync(join(folder, name), now)
-    else t.equal(text, now, `${name}: the numbers match the current runs; KABUKI_RECORD=1 updates them`)
-    t.strictSame(unfounded(readPage(now)), [], `${name}: every number in the prose comes from an output block or a source comment`)
+    const updated = updatePage(text, updates)
+    if (isRecording) writeFileSync(join(folder, name), updated)
+    else t.equal(text, updated, `${name}: the numbers match the current runs; KABUKI_RECORD=1 updates them`)
+    t.strictSame(
+      findUnsourcedValues(parsePage(updated)),
+      [],
+      `${name}: every number in the prose comes from an output block or a source comment`
+    )
   }
 })
 
@@ -145,7 +149,9 @@ t.test('every playground link produces the output that its lesson shows', async 
 
 t.test("the lessons' commands run in order on one cluster and print the documented output", async t => {
   const [start, ...end] = pages.find(({ name }) => name === 'README.md').blocks.filter(({ link }) => link === undefined)
-  const own = lessons.flatMap(({ name, blocks }) => blocks.filter(({ link }) => link === undefined).map(block => ({ ...block, name })))
-  const blocks = [start, ...own.filter(block => isLong || !block.isLong), ...end]
-  await typeBlocks(t, blocks, records ? hashToken : nothing)
+  const lessonBlocks = lessons.flatMap(({ name, blocks }) =>
+    blocks.filter(({ link }) => link === undefined).map(block => ({ ...block, name }))
+  )
+  const blocks = [start, ...lessonBlocks.filter(block => isLong || !block.isLong), ...end]
+  await runCommandBlocks(t, blocks, isRecording ? hashToken : neverMatches)
 })

@@ -3,11 +3,11 @@
 
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { deadLinks, deadPaths, existsIn, pagesOf, textsOf } from './links.js'
+import { deadLinks, deadPaths, existsIn, readMarkdownPages, readTextFiles } from './links.js'
 
 const root = fileURLToPath(new URL('../../../', import.meta.url))
-const sourceTops = ['lib', 'actors', 'bin', 'build', 'bench', 'test']
-const pages = pagesOf(root)
+const sourceFolders = ['lib', 'actors', 'bin', 'build', 'bench', 'test']
+const pages = readMarkdownPages(root)
 
 t.test('a link is dead if its file or its heading is missing', async t => {
   const other = { path: 'b.md', text: '# CRDs (and `CEL`)\n## Differs\n## Differs\n```\n# a comment\n```' }
@@ -36,9 +36,9 @@ t.test('every link, anchor and image in the documentation exists', async t => {
 })
 
 t.test('every path that the documentation mentions exists', async t => {
-  t.strictSame(deadPaths(pages, [...sourceTops, 'docs', 'examples'], existsIn(root)), [])
+  t.strictSame(deadPaths(pages, [...sourceFolders, 'docs', 'examples'], existsIn(root)), [])
 })
 
 t.test('every documentation page that a message or comment mentions exists', async t => {
-  t.strictSame(deadPaths(textsOf(root, sourceTops, /\.tsx?$/), ['docs'], existsIn(root)), [])
+  t.strictSame(deadPaths(readTextFiles(root, sourceFolders, /\.tsx?$/), ['docs'], existsIn(root)), [])
 })

@@ -4,7 +4,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 
-export interface Text {
+export interface TextFile {
   readonly path: string
   readonly text: string
 }
@@ -13,7 +13,7 @@ export interface Text {
 export type Exists = (path: string) => boolean
 
 /** Reads the files whose paths match `name`, directly in the root and recursively in the given folders. */
-export function textsOf(root: string, folders: readonly string[], name: RegExp): Text[] {
+export function readTextFiles(root: string, folders: readonly string[], name: RegExp): TextFile[] {
   const below = (folder: string): string[] =>
     readdirSync(posix.join(root, folder), { recursive: true, encoding: 'utf8' }).map(path => posix.join(folder, path))
   return [...readdirSync(root), ...folders.flatMap(below)]
@@ -21,7 +21,7 @@ export function textsOf(root: string, folders: readonly string[], name: RegExp):
     .map(path => ({ path, text: readFileSync(posix.join(root, path), 'utf8') }))
 }
 
-export const pagesOf = (root: string): Text[] => textsOf(root, ['docs', 'examples'], /\.md$/)
+export const readMarkdownPages = (root: string): TextFile[] => readTextFiles(root, ['docs', 'examples'], /\.md$/)
 
 export const existsIn =
   (root: string): Exists =>
@@ -45,14 +45,14 @@ function anchorsOf(text: string): string[] {
 }
 
 /** Returns a message for each relative link or image whose file or heading is missing. */
-export function deadLinks(pages: readonly Text[], exists: Exists): string[] {
+export function deadLinks(pages: readonly TextFile[], exists: Exists): string[] {
   const anchors = new Map(pages.map(({ path, text }) => [path, anchorsOf(text)]))
   return pages.flatMap(({ path, text }) =>
     [...proseOf(text).matchAll(/\]\((?![a-z]+:)([^)\s]+)\)/g)].flatMap(([, target = '']) => {
       const [file = '', anchor] = target.split('#')
       const to = file === '' ? path : posix.join(posix.dirname(path), file)
-      const isThere = !to.startsWith('..') && exists(to) && (anchor === undefined || anchors.get(to)?.includes(anchor))
-      return isThere ? [] : [`${path} links to ${target}, which is not there`]
+      const isValid = !to.startsWith('..') && exists(to) && (anchor === undefined || anchors.get(to)?.includes(anchor))
+      return isValid ? [] : [`${path} links to ${target}, which is not there`]
     })
   )
 }
@@ -61,12 +61,12 @@ export function deadLinks(pages: readonly Text[], exists: Exists): string[] {
  * Returns a message for each missing path that a text mentions under the given top-level folders. A path to a compiled
  * file is checked against its source.
  */
-export function deadPaths(texts: readonly Text[], tops: readonly string[], exists: Exists): string[] {
-  const paths = new RegExp(`(?<![\\w./-])(?:dist/)?((?:${tops.join('|')})/[\\w./*<-]*[\\w*<])`, 'g')
+export function deadPaths(texts: readonly TextFile[], topFolders: readonly string[], exists: Exists): string[] {
+  const paths = new RegExp(`(?<![\\w./-])(?:dist/)?((?:${topFolders.join('|')})/[\\w./*<-]*[\\w*<])`, 'g')
   return texts.flatMap(({ path, text }) =>
-    [...text.matchAll(paths)].flatMap(([named, source = '']) => {
+    [...text.matchAll(paths)].flatMap(([mention, source = '']) => {
       const fixed = source.replace(/[^/]*[*<].*/, '') // For a pattern, only its folder is checked.
-      return exists(fixed.replace(/\.js$/, '.ts')) ? [] : [`${path} names ${named}, which is not there`]
+      return exists(fixed.replace(/\.js$/, '.ts')) ? [] : [`${path} names ${mention}, which is not there`]
     })
   )
 }

@@ -2,22 +2,22 @@
 
 import type { Command } from 'commander'
 import t from 'tap'
-import { program } from './commands.js'
-import { pagesOf } from './links.js'
+import { loadProgram } from './commands.js'
+import { readMarkdownPages } from './links.js'
 
-const pages = pagesOf(process.cwd()).filter(({ path }) => path !== 'CHANGELOG.md')
+const pages = readMarkdownPages(process.cwd()).filter(({ path }) => path !== 'CHANGELOG.md')
 const docs = pages.filter(({ path }) => path.startsWith('docs/'))
 const generated = ['docs/reference/commands.md', 'docs/contributing/zoo.md']
-const wordsOf = ({ text }): number => text.match(/\S+/g).length
+const countWords = ({ text }): number => text.match(/\S+/g).length
 
 t.test('the guides and the manual stay within their word limits', async t => {
   const guides = docs.filter(({ path }) => path.startsWith('docs/guides/'))
   t.ok(guides.length >= 6)
-  for (const guide of guides) t.ok(wordsOf(guide) <= 1_000, `${guide.path} has at most 1,000 words (${wordsOf(guide)})`)
-  const written = docs.filter(({ path }) => !generated.includes(path) && !path.startsWith('docs/lessons/'))
+  for (const guide of guides) t.ok(countWords(guide) <= 1_000, `${guide.path} has at most 1,000 words (${countWords(guide)})`)
+  const handWritten = docs.filter(({ path }) => !generated.includes(path) && !path.startsWith('docs/lessons/'))
   // The README counts too. Words are counted as by `wc -w`, which includes code blocks and table borders.
   const readme = pages.find(({ path }) => path === 'README.md')
-  const words = [readme, ...written].reduce((sum, page) => sum + wordsOf(page), 0)
+  const words = [readme, ...handWritten].reduce((sum, page) => sum + countWords(page), 0)
   t.ok(words <= 60_000, `the manual has at most 60,000 words (${words})`)
 })
 
@@ -51,17 +51,17 @@ function problemOf(command: Command, [word, ...rest]: string[]): string | undefi
   if (word === undefined || word === '--' || command.name() === 'kubectl') return undefined
   if (word.startsWith('-')) {
     const flag = word.split('=')[0]
-    const has = (one: Command): boolean => one.options.some(({ long, short }) => [long, short].includes(flag))
+    const has = (subcommand: Command): boolean => subcommand.options.some(({ long, short }) => [long, short].includes(flag))
     const isKnown = ['-', '--help'].includes(flag) || has(command) || command.commands.some(has)
     return isKnown ? problemOf(command, rest) : `no flag ${flag}`
   }
   if (command.commands.length === 0) return problemOf(command, rest)
   if (/^([A-Z]+|…|help|\[.*|<.*)$/.test(word)) return undefined // This argument is a placeholder.
-  const inner = command.commands.find(one => [one.name(), ...one.aliases()].includes(word))
+  const inner = command.commands.find(subcommand => [subcommand.name(), ...subcommand.aliases()].includes(word))
   return inner === undefined ? `no command ${word}` : problemOf(inner, rest)
 }
 
-const kabuki = await program()
+const kabuki = await loadProgram()
 const problemsIn = (text: string): string[] =>
   commandsIn(text).flatMap(words => (problemOf(kabuki, words) ? `kabuki ${words.join(' ')}: ${problemOf(kabuki, words)}` : []))
 

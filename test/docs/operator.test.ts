@@ -1,9 +1,9 @@
 // Runs the commands of docs/guides/test-an-operator.md, and compares their output with the guide.
 
 import t from 'tap'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { runGuide } from './guide.js'
 
-t.test('the commands in test-an-operator.md print what the guide shows', { skip: unlessLong }, t =>
+t.test('the commands in test-an-operator.md print what the guide shows', { skip: skipUnlessLong }, t =>
   runGuide(t, 'docs/guides/test-an-operator.md')
 )

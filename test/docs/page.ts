@@ -12,15 +12,15 @@
 // - `<!-- not measured: 404, a minute -->` lists all other numbers, and all durations that are written in words.
 // - `<!-- never: Deployment web is created -->` names a line that the preceding `sh` block must not print.
 
-import { duration } from '../../lib/dashboard/views/index.js'
-import { token } from './sighting.js'
+import { formatDurationUs } from '../../lib/dashboard/views/index.js'
+import { variableToken } from './sighting.js'
 
 const fence = /^((?:<!-- (?:long|fails) -->\n)*)```(\w*)\n([\s\S]*?)^```$/gm
 const source = /<!-- (.+?): (?:(\w+) in (\S+)|([\d.]+) s - ([\d.]+) s) -->/g
 const never = /<!-- never: (.+?) -->/g
 const link = /^kabuki playground (?:(\S+) )?'(#[^']*)'$/
 
-export function readPage(text) {
+export function parsePage(text) {
   const blocks = []
   for (const { 0: whole, 1: marks, 2: language, 3: body, index } of text.matchAll(fence)) {
     const line = text.slice(0, index).split('\n').length
@@ -43,26 +43,26 @@ const number = String.raw`(?<![\w.-])\d+(?:\.\d+)?\b`
 const amount = 'an?|one|two|three|four|five|six|seven|eight|nine|ten'
 /** Matches a duration in words, but not a phrase such as "a second member". */
 const timeInWords = String.raw`\b(?:${amount}) (?:(?:micro|milli)seconds?|seconds|second(?= later|[.,:;])|minutes?)\b`
-const figure = new RegExp(`${token.source}|${number}|${timeInWords}`, 'gi')
+const figure = new RegExp(`${variableToken.source}|${number}|${timeInWords}`, 'gi')
 
 /**
  * Returns the times, names and numbers in the prose that appear in no block or source comment. Whole seconds are
  * exempt, because they only tell the reader where to look.
  */
-export function unfounded({ blocks, prose, sources, others }) {
-  const founded = blocks.flatMap(({ lines, shown }) => [...lines, ...shown.flatMap(text => text.lines)]).join('\n')
+export function findUnsourcedValues({ blocks, prose, sources, others }) {
+  const blockText = blocks.flatMap(({ lines, shown }) => [...lines, ...shown.flatMap(text => text.lines)]).join('\n')
   const known = new Set([...sources.map(({ time }) => time), ...others])
-  const stands = name => new RegExp(`(?<![\\w.]|[a-z]-)${name.replaceAll('.', '\\.')}(?!\\w|\\.\\d)`).test(founded)
-  return (prose.match(figure) ?? []).filter(name => !/\.000 s$/.test(name) && !known.has(name) && !stands(name))
+  const appearsInBlocks = name => new RegExp(`(?<![\\w.]|[a-z]-)${name.replaceAll('.', '\\.')}(?!\\w|\\.\\d)`).test(blockText)
+  return (prose.match(figure) ?? []).filter(name => !/\.000 s$/.test(name) && !known.has(name) && !appearsInBlocks(name))
 }
 
 /**
  * Returns the value of a source comment as a page would write it, or undefined if its constant is missing. `read`
  * returns a file's text.
  */
-export function figureOf({ name, path, until, since }, read) {
-  if (name === undefined) return duration(Math.round((until - since) * 1e6))
+export function evaluateSource({ name, path, until, since }, read) {
+  if (name === undefined) return formatDurationUs(Math.round((until - since) * 1e6))
   const value = new RegExp(`\\b${name}\\b\\W+(\\d[\\d_]*)`).exec(read(path))?.[1].replaceAll('_', '')
   const unitUs = name.endsWith('Seconds') ? 1e6 : /Ms([A-Z]|$)/.test(name) ? 1e3 : undefined
-  return value === undefined || unitUs === undefined ? value : duration(value * unitUs)
+  return value === undefined || unitUs === undefined ? value : formatDurationUs(value * unitUs)
 }

@@ -7,20 +7,20 @@ import { readStartOptions } from '../../bin/commands/up/start-options.js'
 import { camelCase, catalogue } from '../../lib/faults/index.js'
 import { versionVariable } from '../../lib/kubernetes/gates/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
-import { defaultShape } from '../../lib/topology/index.js'
+import { defaultClusterConfig } from '../../lib/topology/index.js'
 import { effectsTable } from '../faults/effects/outcomes.js'
-import { zooPage } from '../mutation/table.js'
+import { renderMutationTestsPage } from '../mutation/table.js'
 import { commandsPage } from './commands.js'
 
 const read = (path: string): string => readFileSync(path, 'utf8')
 const sorted = (names: Iterable<string>): string[] => [...new Set(names)].sort()
-const found = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(match => match[1])
-const codeIn = (text: string): string[] => found(text, /`([^`]+)`/g)
+const captures = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(match => match[1])
+const codeIn = (text: string): string[] => captures(text, /`([^`]+)`/g)
 
 /** Returns the cells of each table row under a heading that contains a code span. */
 function rowsOf(page: string, heading: string): string[][] {
   const sections = page.split(/^## /m).filter(section => section.startsWith(heading))
-  const rows = found(sections.join('\n'), /^\|(.*`.*)\|$/gm)
+  const rows = captures(sections.join('\n'), /^\|(.*`.*)\|$/gm)
   return rows.map(row => row.split('|').map(cell => cell.trim()))
 }
 
@@ -43,8 +43,8 @@ t.test('docs/reference/commands.md matches the command definitions', async t => 
 })
 
 t.test('docs/contributing/zoo.md lists the planted bugs', async t => {
-  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/contributing/zoo.md', zooPage())
-  t.equal(read('docs/contributing/zoo.md'), zooPage(), 'the page is up to date; `npm run docs` regenerates it')
+  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/contributing/zoo.md', renderMutationTestsPage())
+  t.equal(read('docs/contributing/zoo.md'), renderMutationTestsPage(), 'the page is up to date; `npm run docs` regenerates it')
 })
 
 t.test('docs/reference/faults.md shows the observed effects of faults', async t => {
@@ -55,20 +55,23 @@ t.test('docs/reference/faults.md shows the observed effects of faults', async t 
 
 // startCluster ---------------------------------------------------------------------------------------
 
-const inATest = read('docs/reference/start-cluster.md')
+const startClusterPage = read('docs/reference/start-cluster.md')
 
 t.test('docs/reference/start-cluster.md has every option of startCluster, with its default and a flag that exists', async t => {
   const source = read('lib/testing/start-cluster.ts')
-  const own = found(/^export interface StartOptions .*?^}/ms.exec(source)[0], /^ {2}readonly (\w+)/gm)
+  const declaredOptions = captures(/^export interface StartOptions .*?^}/ms.exec(source)[0], /^ {2}readonly (\w+)/gm)
   const historyMs = Number(/historyDefaultMs = ([\d_]+)/.exec(source)[1].replaceAll('_', ''))
   // Parsing flags lists disabled settings explicitly, which is equivalent to omitting them.
-  const usual = { ...defaultShape, ...(await readStartOptions({ historyMs })), settings: defaultShape.settings }
-  const defaults = [...own, ...Object.keys(defaultShape)].map(name => [name, JSON.stringify(usual[name]) ?? '-'])
-  const rows = rowsOf(inATest, 'Options').map(row => row.map(cell => cell.replaceAll('`', '')))
+  const defaultOptions = { ...defaultClusterConfig, ...(await readStartOptions({ historyMs })), settings: defaultClusterConfig.settings }
+  const defaults = [...declaredOptions, ...Object.keys(defaultClusterConfig)].map(name => [
+    name,
+    JSON.stringify(defaultOptions[name]) ?? '-'
+  ])
+  const rows = rowsOf(startClusterPage, 'Options').map(row => row.map(cell => cell.replaceAll('`', '')))
   t.strictSame(Object.fromEntries(rows.map(row => row.slice(0, 2))), Object.fromEntries(defaults))
   const flags = rowsOf(read('docs/reference/commands.md'), 'kabuki up\n').map(([flag]) => /--[\w-]+/.exec(flag)[0])
-  const strange = rows.map(([, , flag]) => flag).filter(flag => !['', '--data-dir', ...flags].includes(flag))
-  t.strictSame(strange, [])
+  const unknownFlags = rows.map(([, , flag]) => flag).filter(flag => !['', '--data-dir', ...flags].includes(flag))
+  t.strictSame(unknownFlags, [])
 })
 
 t.test('docs/reference/start-cluster.md has every member of the cluster and of its client', async t => {
@@ -79,12 +82,13 @@ t.test('docs/reference/start-cluster.md has every member of the cluster and of i
   const fields = Object.keys(cluster).flatMap(name =>
     ['chaos', 'clock', 'images', 'nodes'].includes(name) ? Object.keys(cluster[name]).map(inner => `${name}.${inner}`) : name
   )
-  const named = (heading: string) => sorted(rowsOf(inATest, heading).flatMap(([cell]) => found(cell, /`([\w.]+)[^`]*`/g)))
+  const documentedIn = (heading: string) =>
+    sorted(rowsOf(startClusterPage, heading).flatMap(([cell]) => captures(cell, /`([\w.]+)[^`]*`/g)))
   // A single row documents the methods of all faults.
-  const ofFaults = catalogue.map(({ name }) => `chaos.${camelCase(name)}`)
-  const folded = (names: string[]) => sorted(names.map(name => (ofFaults.includes(name) ? 'chaos.FAULT' : name)))
-  t.strictSame(folded(named('The cluster')), folded([...fields, ...methodsOf(cluster)]))
-  t.strictSame(named('The client'), sorted(methodsOf(cluster.client)))
+  const faultMethods = catalogue.map(({ name }) => `chaos.${camelCase(name)}`)
+  const folded = (names: string[]) => sorted(names.map(name => (faultMethods.includes(name) ? 'chaos.FAULT' : name)))
+  t.strictSame(folded(documentedIn('The cluster')), folded([...fields, ...methodsOf(cluster)]))
+  t.strictSame(documentedIn('The client'), sorted(methodsOf(cluster.client)))
 })
 
 // Annotations and variables --------------------------------------------------------------------------
@@ -92,7 +96,7 @@ t.test('docs/reference/start-cluster.md has every member of the cluster and of i
 const annotations = read('docs/reference/annotations.md')
 
 /** Names that look like annotations or labels of an object, but are not. */
-const others = {
+const notAnnotations = {
   'API groups and their resources':
     /\/v\d|^(apiextensions|apiregistration|apiserver\.config|authentication|meta|metrics|registry)\.k8s\.io/,
   'annotations of audit events': /^(apiserver|audit|authorization|.*\.admission)\.k8s\.io/,
@@ -109,20 +113,21 @@ const others = {
 t.test('docs/reference/annotations.md has the annotations and labels of the source, and no others', async t => {
   const source = sourcesOf('lib/kubernetes', 'lib/containers', 'actors')
   const inSource = [
-    ...found(source, /['`]((?:\w[\w.-]*\.)?(?:kubernetes\.io|k8s\.io|kabuki\.dev|cert-manager\.io)\/[\w.-]*)/g),
-    ...found(source, /(?:const \w*(?:[aA]nnotation|Label) = |(?:annotations|labels)\?\.\[)'([\w.-]+)'/g)
-  ].filter(name => !Object.values(others).some(pattern => pattern.test(name)))
+    ...captures(source, /['`]((?:\w[\w.-]*\.)?(?:kubernetes\.io|k8s\.io|kabuki\.dev|cert-manager\.io)\/[\w.-]*)/g),
+    ...captures(source, /(?:const \w*(?:[aA]nnotation|Label) = |(?:annotations|labels)\?\.\[)'([\w.-]+)'/g)
+  ].filter(name => !Object.values(notAnnotations).some(pattern => pattern.test(name)))
   // The names are in the first column, except in two-column tables, where they are in the second.
   const rows = ["kabuki's", "Kubernetes'"].flatMap(heading => rowsOf(annotations, heading))
   const onPage = rows.flatMap(row => codeIn(row.length === 2 ? row[1].split(': ')[0] : row[0]))
-  const covers = (written: string, name: string) => (written.endsWith('*') ? name.startsWith(written.slice(0, -1)) : name === written)
+  const covers = (documented: string, name: string) =>
+    documented.endsWith('*') ? name.startsWith(documented.slice(0, -1)) : name === documented
   t.strictSame(
-    sorted(inSource.filter(name => !onPage.some(written => covers(written, name)))),
+    sorted(inSource.filter(name => !onPage.some(documented => covers(documented, name)))),
     [],
     'every name in the source is documented'
   )
   t.strictSame(
-    sorted(onPage.filter(written => !inSource.some(name => covers(written, name)))),
+    sorted(onPage.filter(documented => !inSource.some(name => covers(documented, name)))),
     [],
     'every documented name is in the source'
   )
@@ -141,8 +146,8 @@ t.test('docs/reference/annotations.md has the variables that the source reads, a
   )
   const inSource = [
     versionVariable,
-    ...found(source, /\b(?:env|environment)\.([A-Z]\w+|npm_\w+)/g),
-    ...found(source, /\{([^{}]*)\} = \w+\.env(?:ironment)?\b/g).flatMap(names => found(names, /\b([A-Z][A-Z\d_]+)\b/g))
+    ...captures(source, /\b(?:env|environment)\.([A-Z]\w+|npm_\w+)/g),
+    ...captures(source, /\{([^{}]*)\} = \w+\.env(?:ironment)?\b/g).flatMap(names => captures(names, /\b([A-Z][A-Z\d_]+)\b/g))
   ]
   /** Variables that the system reads on kabuki's behalf, or that kabuki sets for other programs. */
   const indirect = {

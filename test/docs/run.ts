@@ -2,73 +2,73 @@
 // object changes and scheduling decisions.
 
 import { supervisorOf } from '../../actors/supervisor.js'
-import { Chronicle } from '../../lib/dashboard/cluster-history/index.js'
+import { ClusterHistory } from '../../lib/dashboard/cluster-history/index.js'
 import { Playground, readLink, SystemPlayground } from '../../lib/dashboard/playground/index.js'
-import { accountOf, historyOf, momentText, Story, stepBeside } from '../../lib/dashboard/views/index.js'
-import { saying } from '../../lib/dashboard/views/messages/message-words.js'
+import { changeHistoryOf, explainScheduling, findAdjacentStep, formatMoment, Story } from '../../lib/dashboard/views/index.js'
+import { describeMessage } from '../../lib/dashboard/views/messages/message-words.js'
 import { runSeed as runCluster } from '../../lib/simulation/node/cluster-seed.js'
 import { runSeed as runStore } from '../../lib/simulation/node/store-seed.js'
 import { loadSystem } from '../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
 import { workloads } from '../../lib/workloads/index.js'
-import { cast } from '../dashboard/playground/cast.js'
+import { playgroundActors } from '../dashboard/playground/cast.js'
 
 const stepUs = 1_000_000
-const steppedUs = 2_500_000 // The Raft view opens before the events of interest, and the reader steps forward from there.
+const raftLookaheadUs = 2_500_000 // The Raft view opens before the events of interest, and the reader steps forward from there.
 
 /** Throws if the link is invalid or one of its actions is rejected. `file` names a user's actors to run instead of a cluster. */
-export async function linesOf(text, file) {
+export async function playgroundOutput(text, file) {
   const link = readLink(text)
   if (typeof link === 'string') throw new Error(link)
   if ('sim' in link) return linesOfSim(link.sim)
-  const chronicle = new Chronicle()
-  const story = new Story(chronicle)
-  const refusals = []
+  const history = new ClusterHistory()
+  const story = new Story(history)
+  const rejections = []
   const options = {
     seed: link.seed,
     script: link.deeds,
     record: record => {
-      chronicle.add([record])
+      history.add([record])
       story.add([record])
     },
-    refused: (_what, reason) => refusals.push(reason)
+    onRejected: (_what, reason) => rejections.push(reason)
   }
   const system = file && loadSystem(await importCompiled(compile(file)))
   const playground = system
     ? new SystemPlayground({ ...options, system, supervisorOf, steps: link.steps })
-    : new Playground({ ...options, cast })
-  while (link.at !== undefined && !playground.reach(link.at, playground.nowUs + stepUs));
+    : new Playground({ ...options, cast: playgroundActors })
+  while (link.at !== undefined && !playground.runToCue(link.at, playground.nowUs + stepUs));
   const openedUs = playground.nowUs
-  if (link.view === 'raft') playground.run(openedUs + steppedUs)
-  if (refusals.length > 0) throw new Error(refusals.join(' '))
+  if (link.view === 'raft') playground.run(openedUs + raftLookaheadUs)
+  if (rejections.length > 0) throw new Error(rejections.join(' '))
   const { nowUs } = playground
-  const lines = [...sentencesIn(story), ...messagesIn(chronicle, nowUs), ...objectsIn(chronicle, nowUs)]
-  if (link.view === 'raft') lines.push(...stepsAfter(chronicle, openedUs))
-  return lines.sort((a, b) => a.atUs - b.atUs).map(({ atUs, text }) => `${momentText(atUs)}  ${text}`)
+  const lines = [...sentencesIn(story), ...messagesIn(history, nowUs), ...objectsIn(history, nowUs)]
+  if (link.view === 'raft') lines.push(...stepsAfter(history, openedUs))
+  return lines.sort((a, b) => a.atUs - b.atUs).map(({ atUs, text }) => `${formatMoment(atUs)}  ${text}`)
 }
 
 const sentencesIn = story => story.sentences().map(({ atUs, text, after }) => ({ atUs, text: after === '' ? text : `${text}, ${after}` }))
 
-function* stepsAfter(chronicle, us) {
-  for (let step = stepBeside(chronicle, us, 1); step !== undefined; step = stepBeside(chronicle, step.atUs, 1)) yield step
+function* stepsAfter(history, us) {
+  for (let step = findAdjacentStep(history, us, 1); step !== undefined; step = findAdjacentStep(history, step.atUs, 1)) yield step
 }
 
 /** Lists each message twice, as a description and in its raw form. */
-const messagesIn = (chronicle, untilUs) =>
-  chronicle.messagesBetween(0, untilUs).flatMap(message =>
-    [saying(message), message.text].map(text => ({
+const messagesIn = (history, untilUs) =>
+  history.messagesBetween(0, untilUs).flatMap(message =>
+    [describeMessage(message), message.text].map(text => ({
       atUs: message.sentUs,
       text: `${message.from} → ${message.to}  ${message.isLost ? '(lost) ' : ''}${text}`
     }))
   )
 
-function objectsIn(chronicle, untilUs) {
+function objectsIn(history, untilUs) {
   const lines = []
-  for (const { key, object } of chronicle.objectRecordsAt(untilUs)) {
-    const versions = chronicle.objectVersions(key)
+  for (const { key, object } of history.objectRecordsAt(untilUs)) {
+    const versions = history.objectVersions(key)
     const { kind, metadata } = object ?? versions.findLast(version => version.object !== null).object
     if (kind === 'Event' || kind === 'Lease') continue
-    for (const { atUs, what, differences } of historyOf(versions, untilUs)) {
+    for (const { atUs, what, differences } of changeHistoryOf(versions, untilUs)) {
       if (what !== 'changed') lines.push({ atUs, text: `${kind} ${metadata.name} is ${what}` })
       for (const { path, before, after } of differences)
         lines.push({
@@ -76,14 +76,14 @@ function objectsIn(chronicle, untilUs) {
           text: `${kind} ${metadata.name}: ${path} ${before === '' ? '' : `${before} → `}${after === '' ? 'removed' : after}`
         })
     }
-    const account = kind === 'Pod' ? accountOf(chronicle, key, untilUs) : undefined
-    for (const text of account === undefined ? [] : [...account.sentences, ...pointsIn(account)])
-      lines.push({ atUs: account.boundUs ?? untilUs, text: `${metadata.name}: ${text}` })
+    const scheduling = kind === 'Pod' ? explainScheduling(history, key, untilUs) : undefined
+    for (const text of scheduling === undefined ? [] : [...scheduling.sentences, ...formatScores(scheduling)])
+      lines.push({ atUs: scheduling.boundUs ?? untilUs, text: `${metadata.name}: ${text}` })
   }
   return lines
 }
 
-const pointsIn = ({ candidates, rows }) =>
+const formatScores = ({ candidates, rows }) =>
   rows
     .filter(({ decides }) => decides)
     .map(({ name, cells }) => `${name} gives ${cells.map(({ points }, at) => `${candidates[at].name} ${points ?? 'none'}`).join(', ')}`)

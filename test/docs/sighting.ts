@@ -2,37 +2,37 @@
 // may differ, but a name must be the same in all lines. Everything else must match exactly.
 // If several lines match, it picks the one whose delay after the previous line is closest to the page's.
 
-const chance = '[bcdfghjklmnpqrstvwxz2456789]' // Kubernetes uses these characters in generated names.
+const randomCharacter = '[bcdfghjklmnpqrstvwxz2456789]' // Kubernetes uses these characters in generated names.
 const time = String.raw`\d+(?:\.\d+)? (?:µs|ms|s|min)\b(?: \d+ s\b)?`
 const stamp = String.raw`\d{4}-\d\d-\d\dT[\d:.]+Z`
 const machine = String.raw`\b(?:control|worker)-\d\b`
-const generated = String.raw`\b[a-z]+(?:-${chance}{8,10})?-${chance}{5,10}\b`
+const generated = String.raw`\b[a-z]+(?:-${randomCharacter}{8,10})?-${randomCharacter}{5,10}\b`
 const hash = String.raw`\b(?=\w*\d)[0-9a-f]{16}\b`
 const count = String.raw`(?<!status |[\w.])\d{2,}\b`
 
 /** The kinds of token that vary between runs, in the order in which they are matched. */
 const kinds = { time, stamp, machine, generated, hash, count }
-const named = ['machine', 'generated', 'hash']
+const nameKinds = ['machine', 'generated', 'hash']
 const anyOf = sources => new RegExp(sources.join('|'), 'g')
 
 /** Matches every variable token in a text. */
-export const token = anyOf(Object.values(kinds))
+export const variableToken = anyOf(Object.values(kinds))
 export const hashToken = anyOf([hash])
 
 /** Converts text to a pattern in which any run of spaces matches, because column widths vary. */
-const escaped = text =>
+const toPattern = text =>
   text
     .replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
     .replaceAll('…', '.*')
     .replace(/ +/g, ' +')
 
-function shapeOf(wanted, free) {
-  const tokens = wanted.match(free) ?? []
-  const parts = wanted.split(free)
+function compileLine(expected, free) {
+  const tokens = expected.match(free) ?? []
+  const parts = expected.split(free)
   const kindOf = text => Object.keys(kinds).find(kind => new RegExp(`^(?:${kinds[kind]})$`).test(text))
-  const pattern = parts.map((part, at) => escaped(part) + (at < tokens.length ? `(${kinds[kindOf(tokens[at])]})` : '')).join('')
+  const pattern = parts.map((part, at) => toPattern(part) + (at < tokens.length ? `(${kinds[kindOf(tokens[at])]})` : '')).join('')
   const isOf = kinds => tokens.map(text => kinds.includes(kindOf(text)))
-  return { parts, tokens, names: isOf(named), anyones: isOf(['generated', 'hash']), pattern: new RegExp(`^${pattern}$`) }
+  return { parts, tokens, names: isOf(nameKinds), anyones: isOf(['generated', 'hash']), pattern: new RegExp(`^${pattern}$`) }
 }
 
 const secondsOf = line => Number(/^[\d.]+(?= s )/.exec(line)?.[0] ?? 0)
@@ -46,8 +46,8 @@ const triesMax = 20_000
  * may have swapped roles, so any machine name is accepted. `before` holds earlier matches from the same run, whose
  * generated names must stay consistent.
  */
-export function sight(wanted, lines, { free = token, known = '', before = [] } = {}) {
-  const shapes = wanted.map(text => shapeOf(text, free))
+export function matchOutput(expected, lines, { free = variableToken, known = '', before = [] } = {}) {
+  const shapes = expected.map(text => compileLine(text, free))
   const candidates = shapes.map(({ pattern }) =>
     lines.flatMap((line, at) => {
       const found = pattern.exec(line)?.slice(1)
@@ -56,29 +56,29 @@ export function sight(wanted, lines, { free = token, known = '', before = [] } =
   )
   const renamed = before.flatMap(({ tokens, found, anyones }) => tokens.flatMap((name, at) => (anyones[at] ? [[name, found[at]]] : [])))
   const fixed = new Map([...renamed, ...(known.match(new RegExp(machine, 'g')) ?? []).map(name => [name, name])])
-  const strict = search(wanted, { shapes, candidates }, fixed)
+  const strict = search(expected, { shapes, candidates }, fixed)
   if (strict.found !== undefined) return strict
-  return search(wanted, { shapes: shapes.map(shape => ({ ...shape, names: shape.anyones })), candidates }, new Map(renamed))
+  return search(expected, { shapes: shapes.map(shape => ({ ...shape, names: shape.anyones })), candidates }, new Map(renamed))
 }
 
-function search(wanted, { shapes, candidates }, fixed) {
+function search(expected, { shapes, candidates }, fixed) {
   let [tries, furthest] = [0, 0]
-  const follow = (place, after, names, shift) => {
-    furthest = Math.max(furthest, place)
-    const text = wanted[place]
+  const matchFrom = (index, after, names, shift) => {
+    furthest = Math.max(furthest, index)
+    const text = expected[index]
     if (text === undefined) return []
-    const off = ({ line, seconds }) => (line === text ? -1 : Math.abs(seconds - secondsOf(text) - shift))
-    const next = candidates[place].filter(({ at }) => at > after).sort((a, b) => off(a) - off(b) || a.at - b.at)
-    for (const one of next) {
+    const distance = ({ line, seconds }) => (line === text ? -1 : Math.abs(seconds - secondsOf(text) - shift))
+    const next = candidates[index].filter(({ at }) => at > after).sort((a, b) => distance(a) - distance(b) || a.at - b.at)
+    for (const candidate of next) {
       if (++tries > triesMax) return undefined
-      const renamed = withNames(names, shapes[place], one.found)
-      const rest = renamed && follow(place + 1, one.at, renamed, one.seconds - secondsOf(text))
-      if (rest !== undefined) return [{ ...shapes[place], ...one, text: renewed(text, shapes[place], one) }, ...rest]
+      const renamed = withNames(names, shapes[index], candidate.found)
+      const rest = renamed && matchFrom(index + 1, candidate.at, renamed, candidate.seconds - secondsOf(text))
+      if (rest !== undefined) return [{ ...shapes[index], ...candidate, text: updateLine(text, shapes[index], candidate) }, ...rest]
     }
     return undefined
   }
-  const found = follow(0, -1, fixed, 0)
-  return found === undefined ? { missing: wanted[furthest] } : { found }
+  const found = matchFrom(0, -1, fixed, 0)
+  return found === undefined ? { missing: expected[furthest] } : { found }
 }
 
 /** Extends the mapping from the page's names to this run's names. Returns undefined if it would no longer be one-to-one. */
@@ -94,5 +94,5 @@ function withNames(names, { tokens, names: isName }, found) {
 }
 
 /** Returns the page's line with this run's values. Parts that the page elides with `…` stay elided. */
-const renewed = (wanted, { parts, tokens }, { line, found }) =>
-  wanted.includes('…') ? parts.map((part, at) => part + (found[at] ?? '')).join('') : tokens.length === 0 ? wanted : line
+const updateLine = (expected, { parts, tokens }, { line, found }) =>
+  expected.includes('…') ? parts.map((part, at) => part + (found[at] ?? '')).join('') : tokens.length === 0 ? expected : line

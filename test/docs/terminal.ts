@@ -6,33 +6,35 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { command, kubectlEnv, portStart } from '../e2e/cluster.js'
-import { hashToken, sight } from './sighting.js'
+import { hashToken, matchOutput } from './sighting.js'
 
-const mark = '\x1e'
-const flaw = '\x1f'
+const blockSeparator = '\x1e'
+const failureMarker = '\x1f'
 const shellMsMax = 500_000
 
-/** `free` matches the tokens that may differ from the page. */
-export async function typeBlocks(t, blocks, free = hashToken) {
-  const outputs = (await shell(t, blocks.map(({ lines }) => `printf '\\n${mark}\\n'\n${lines.join('\n')}`).join('\n'))).split(`\n${mark}\n`)
+/** `variablePattern` matches the tokens that may differ from the page. */
+export async function runCommandBlocks(t, blocks, variablePattern = hashToken) {
+  const outputs = (
+    await runInShell(t, blocks.map(({ lines }) => `printf '\\n${blockSeparator}\\n'\n${lines.join('\n')}`).join('\n'))
+  ).split(`\n${blockSeparator}\n`)
   t.equal(outputs.length, blocks.length + 1, 'every block was run')
   for (const [at, { name = 'README.md', line, shown, fails }] of blocks.entries()) {
     const lines = (outputs[at + 1] ?? '').split('\n')
-    const wanted = shown.flatMap(text => text.lines)
-    const mayFail = fails || wanted.some(text => /^(Error|error|Unable)/.test(text))
+    const expected = shown.flatMap(text => text.lines)
+    const mayFail = fails || expected.some(text => /^(Error|error|Unable)/.test(text))
     if (!mayFail)
       t.strictSame(
-        lines.filter(text => text.startsWith(flaw)),
+        lines.filter(text => text.startsWith(failureMarker)),
         [],
         `${name}:${line}: no command fails`
       )
-    const { missing } = sight(wanted, lines, { free })
+    const { missing } = matchOutput(expected, lines, { free: variablePattern })
     if (missing !== undefined) t.fail(`${name}:${line}: the output should contain "${missing}"`, { lines })
   }
 }
 
 /** Runs a script and returns all its output. The kabuki on its PATH is the current build, with this test's own ports. */
-async function shell(t, script) {
+async function runInShell(t, script) {
   const directory = mkdtempSync(join(tmpdir(), 'kabuki-lessons-'))
   const kabuki = join(directory, 'kabuki')
   const ports = `--port ${portStart} --page-port ${portStart + 5}`
@@ -42,7 +44,7 @@ async function shell(t, script) {
   const { NODE_OPTIONS: _, ...env } = process.env
   const PATH = [directory, dirname(kubectlPath()), env.PATH].join(delimiter)
   const run = text => {
-    const script = `exec 2>&1\nset -E\ntrap 'echo "${flaw}$BASH_COMMAND"' ERR\n${text}`
+    const script = `exec 2>&1\nset -E\ntrap 'echo "${failureMarker}$BASH_COMMAND"' ERR\n${text}`
     const stdio = ['ignore', 'pipe', 'inherit']
     const child = spawn('bash', ['-c', script], { cwd: directory, env: { ...env, ...kubectlEnv(directory), PATH }, stdio, detached: true })
     // Kill the whole process group, including the command that hangs.

@@ -10,14 +10,14 @@ import * as net from 'node:net'
 import * as path from 'node:path'
 import t from 'tap'
 import { Lab, type Machine, rerunInOwnNetwork } from '../../build/lab/index.js'
-import { strangerLimits } from '../../lib/io/http/node/strangers.js'
-import { unlessLong } from '../long.js'
+import { unauthenticatedLimits } from '../../lib/io/http/node/strangers.js'
+import { skipUnlessLong } from '../long.js'
 import { command, run, until } from './cluster.js'
 import { isReady, pod, service } from './real-nodes/site.js'
 
-const obstacle = unlessLong || Lab.obstacle(['etcd', 'kubectl', 'curl', 'setpriv', 'ss'])
-if (obstacle !== undefined) {
-  t.plan(0, obstacle)
+const skipReason = skipUnlessLong || Lab.unavailableReason(['etcd', 'kubectl', 'curl', 'setpriv', 'ss'])
+if (skipReason !== undefined) {
+  t.plan(0, skipReason)
   process.exit()
 }
 rerunInOwnNetwork()
@@ -31,29 +31,29 @@ const lab = await Lab.start()
 t.teardown(() => lab.stop())
 lab.attachSelf()
 const [a, b] = [await lab.machine('a'), await lab.machine('b')]
-const soon = <T>(what: string, ask: () => Promise<T | undefined | false>) => until(what, ask, 60_000)
+const eventually = <T>(description: string, poll: () => Promise<T | undefined | false>) => until(description, poll, 60_000)
 
 const dataOf = (machine: Machine): string => path.join(machine.directory, 'data')
-const words = (machine: Machine, ...args: string[]): string[] => [process.execPath, command, ...args, '--data-dir', dataOf(machine)]
-const kabuki = (machine: Machine, ...args: string[]): Promise<string> => machine.run(words(machine, ...args))
-const kubectlWords = ['kubectl', `--kubeconfig=${dataOf(a)}/kubeconfig`]
-const kubectl = (...args: string[]): Promise<string> => a.run([...kubectlWords, ...args])
+const kabukiArgv = (machine: Machine, ...args: string[]): string[] => [process.execPath, command, ...args, '--data-dir', dataOf(machine)]
+const kabuki = (machine: Machine, ...args: string[]): Promise<string> => machine.run(kabukiArgv(machine, ...args))
+const kubectlArgv = ['kubectl', `--kubeconfig=${dataOf(a)}/kubeconfig`]
+const kubectl = (...args: string[]): Promise<string> => a.run([...kubectlArgv, ...args])
 const get = async (...args: string[]): Promise<any> => JSON.parse(await kubectl('get', ...args, '-o', 'json'))
 const apply = (...items: object[]) =>
-  a.run([...kubectlWords, 'apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) })
+  a.run([...kubectlArgv, 'apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) })
 const addressOf = (name: string): Promise<string> =>
-  soon(`${name} is Ready`, async () => {
+  eventually(`${name} is Ready`, async () => {
     const found = await get('pod', name)
     return isReady(found) && found.status.podIP
   })
 /** Fetches a URL from a machine's shell pod, through the API of the kabuki that runs that pod. */
 const fetchFrom = (machine: Machine, host: string): Promise<string> =>
   machine.run(['kubectl', `--kubeconfig=${dataOf(machine)}/kubeconfig`, 'exec', `shell-${machine.name}`, '--', 'wget', '-T3', '-qO-', host])
-const seenAs = (answer: string): string | undefined => /^RemoteAddr: ([\d.]+)/m.exec(answer)?.[1]
+const sourceAddressOf = (response: string): string | undefined => /^RemoteAddr: ([\d.]+)/m.exec(response)?.[1]
 const curl = async (...args: string[]): Promise<string> => (await run('curl', ['-sSm5', ...args], {})).stdout
 
 t.test('an unusable --advertise-address is rejected', { timeout }, async t => {
-  for (const [why, ...args] of [
+  for (const [error, ...args] of [
     [/does not have that address/, b.address],
     [/unspecified/, '0.0.0.0'],
     [/loopback/, '127.0.0.1'],
@@ -61,7 +61,7 @@ t.test('an unusable --advertise-address is rejected', { timeout }, async t => {
     [/all rights/, a.address, '--authorization-mode', 'AlwaysAllow'],
     [/cannot reach Services/, a.address, '--service-cluster-ip-range', '127.30.0.0/16']
   ] as const)
-    t.match(await a.attempt(words(a, 'up', '--ephemeral', '--advertise-address', ...args)), { status: 1, stderr: why })
+    t.match(await a.attempt(kabukiArgv(a, 'up', '--ephemeral', '--advertise-address', ...args)), { status: 1, stderr: error })
   const old = [process.execPath, command, 'up', '--nodes', '0', '--stores', '1', '--data-dir', 'old']
   await a.run([...old, '--', 'true'])
   t.match(await a.attempt([...old, '--advertise-address', a.address]), { status: 1, stderr: /have permanent loopback addresses/ })
@@ -70,14 +70,16 @@ t.test('an unusable --advertise-address is rejected', { timeout }, async t => {
 t.test('two members start without routes, and each serves its own pods', { timeout }, async t => {
   const etcd = `http://${a.address}:2379`
   a.start(['etcd', '--data-dir=etcd', `--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`])
-  await soon('etcd answers', async () => (await curl(`${etcd}/health`)).includes('true'))
+  await eventually('etcd answers', async () => (await curl(`${etcd}/health`)).includes('true'))
   const [keys, tokens] = [path.join(a.directory, 'keys'), path.join(a.directory, 'tokens')]
   fs.writeFileSync(tokens, `${token},tester,1,system:masters\n`)
   const up = (machine: Machine, ...more: string[]) => {
     const flags = ['--etcd-servers', etcd, '--advertise-address', machine.address, '--nodes', '1', '--token-auth-file', tokens]
     // Drop the capability to bind ports below 1024, like an ordinary user.
-    const plain = machine === a ? ['setpriv', '--bounding-set=-net_bind_service'] : []
-    return machine.start([...plain, ...words(machine, 'up', ...flags, '--node-grace', '10s', ...more)]).printed(/kabuki is up/)
+    const unprivileged = machine === a ? ['setpriv', '--bounding-set=-net_bind_service'] : []
+    return machine
+      .start([...unprivileged, ...kabukiArgv(machine, 'up', ...flags, '--node-grace', '10s', ...more)])
+      .waitForOutput(/kabuki is up/)
   }
   await a.run(`echo nameserver ${self} >/etc/resolv.conf`)
   await up(a)
@@ -95,7 +97,7 @@ t.test('two members start without routes, and each serves its own pods', { timeo
     )
     t.ok((await addressOf(who)).startsWith(`${range}.1.`))
     const client = await addressOf(shell)
-    t.equal(seenAs(await soon('its own Service answers', () => fetchFrom(machine, who))), client)
+    t.equal(sourceAddressOf(await eventually('its own Service answers', () => fetchFrom(machine, who))), client)
     t.match(await kabuki(machine, 'status'), new RegExp(`^missing +the local route ${range}.0.0/16`, 'm'))
     const trust = ['--cacert', path.join(dataOf(a), 'pki/ca.crt')]
     t.match(
@@ -110,21 +112,26 @@ t.test('two members start without routes, and each serves its own pods', { timeo
 
 t.test('pods of both members reach each other once the printed routes are added, without a restart', { timeout }, async t => {
   await a.run((await kabuki(a, 'node', 'routes', a.address)).replace(/^sysctl.*/m, ''))
-  await soon('status asks for low ports', async () => /^missing +the right to ports below 1024/m.test(await kabuki(a, 'status')))
+  await eventually('status asks for low ports', async () => /^missing +the right to ports below 1024/m.test(await kabuki(a, 'status')))
   for (const machine of [a, b]) await machine.run(await kabuki(a, 'node', 'routes', machine.address))
   for (const [from, to] of [
     [a, b],
     [b, a]
   ] as const) {
     for (const host of [await addressOf(`who-${to.name}`), `who-${to.name}`])
-      t.equal(seenAs(await soon(`${host} answers`, () => fetchFrom(from, host))), await addressOf(`shell-${from.name}`), host)
-    t.ok(await soon('nothing is missing', async () => !/^missing/m.test(await kabuki(from, 'status'))))
+      t.equal(
+        sourceAddressOf(await eventually(`${host} answers`, () => fetchFrom(from, host))),
+        await addressOf(`shell-${from.name}`),
+        host
+      )
+    t.ok(await eventually('nothing is missing', async () => !/^missing/m.test(await kabuki(from, 'status'))))
   }
   t.match(await kubectl('get', '--raw', '/api/v1/namespaces/default/services/who-b:80/proxy/'), `RemoteAddr: ${a.address}`)
 
   await run('ip', ['route', 'add', '10.208.0.0/16', 'via', a.address], {})
   const { nodePort } = (await get('service', 'who-a')).spec.ports[0]
-  for (const host of [await addressOf('who-a'), `10.208.1.1:${nodePort}`]) t.equal(seenAs(await curl(`http://${host}/`)), self, host)
+  for (const host of [await addressOf('who-a'), `10.208.1.1:${nodePort}`])
+    t.equal(sourceAddressOf(await curl(`http://${host}/`)), self, host)
 })
 
 t.test(
@@ -132,12 +139,12 @@ t.test(
   { timeout },
   async t => {
     // This server refuses every query, so its responses can be told apart from the cluster's.
-    const world = createSocket('udp4').on('message', (query, { address, port }) => {
+    const hostDns = createSocket('udp4').on('message', (query, { address, port }) => {
       query.writeUInt16BE(0x8185, 2) // Set the response code to REFUSED.
-      world.send(query, port, address)
+      hostDns.send(query, port, address)
     })
-    await once(world.bind(53, self), 'listening')
-    t.teardown(() => void world.close())
+    await once(hostDns.bind(53, self), 'listening')
+    t.teardown(() => void hostDns.close())
     const resolver = new Resolver()
     resolver.setServers(['10.208.0.5'])
     t.strictSame(await resolver.resolve4('kubernetes.default.svc.cluster.local'), ['10.96.0.1'])
@@ -151,14 +158,14 @@ t.test('a NetworkPolicy applies to clients on other machines', { timeout }, asyn
   await apply({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'only' }, spec })
   // The address of machine `a` ends in .1 like a node's, but it must not be exempt from the policy.
   const direct = ['curl', '-sSm2', `http://${await addressOf('who-b')}/`]
-  t.ok(await soon('the policy blocks the machine', async () => (await a.attempt(direct)).status !== 0))
+  t.ok(await eventually('the policy blocks the machine', async () => (await a.attempt(direct)).status !== 0))
   t.match(await fetchFrom(a, 'who-b'), /Hostname: who-b/)
 })
 
 t.test('only the API listens on the advertised address, and only pods, nodes and DNS listen in the pod range', { timeout }, async t => {
   const listeners = (await b.run('ss -Hlntu')).split('\n').map(line => line.split(/\s+/)[4] ?? '')
   const nodePorts = (await get('services')).items.flatMap(({ spec }: any) => spec.ports[0].nodePort ?? [])
-  const onNode = [10249, 10250, 10256, ...nodePorts].map(one => `10.209.1.1:${one}`)
+  const onNode = [10249, 10250, 10256, ...nodePorts].map(listenPort => `10.209.1.1:${listenPort}`)
   t.strictSame(
     listeners.filter(address => !/^(127\.|$)/.test(address)).sort(),
     [`${b.address}:${port}`, `${await addressOf('who-b')}:80`, '10.209.0.5:53', '10.209.0.5:53', ...onNode].sort()
@@ -182,31 +189,31 @@ function statusOf(session: http2.ClientHttp2Session, url: string, headers = {}):
 
 t.test('unauthenticated connections are limited and closed, and do not block authenticated clients', { timeout }, async t => {
   const bearer = { authorization: `Bearer ${token}` }
-  const visits = [a, b].map(async machine => {
-    const known = await connect(machine)
-    t.equal(await statusOf(known, '/api/v1/secrets', bearer), 200)
-    const silent = Array.from({ length: strangerLimits.connectionsOfOneMax + 64 }, () => net.connect(port, machine.address))
+  const checks = [a, b].map(async machine => {
+    const authenticated = await connect(machine)
+    t.equal(await statusOf(authenticated, '/api/v1/secrets', bearer), 200)
+    const silent = Array.from({ length: unauthenticatedLimits.connectionsPerAddressMax + 64 }, () => net.connect(port, machine.address))
     for (const socket of silent) socket.on('error', () => undefined).resume()
-    await soon('the oldest connections are closed', async () => silent.filter(({ closed }) => closed).length >= 64)
+    await eventually('the oldest connections are closed', async () => silent.filter(({ closed }) => closed).length >= 64)
     const [anonymous, greedy, late] = [await connect(machine), await connect(machine), await connect(machine)]
     t.equal(await statusOf(late, '/api/v1/secrets', bearer), 200, 'an authenticated client from the same address is served')
     t.equal(await statusOf(anonymous, '/api/v1/secrets'), 403)
-    const askOften = async (session: http2.ClientHttp2Session, headers = {}) => {
+    const sendMany = async (session: http2.ClientHttp2Session, headers = {}) => {
       for (let count = 0; count < 400; count++) await statusOf(session, '/version', headers)
     }
-    await t.rejects(askOften(greedy), 'what one stranger may ask is bounded')
-    await askOften(late, bearer)
-    await soon('all unauthenticated connections are closed', async () => anonymous.destroyed && silent.every(({ closed }) => closed))
-    t.equal(await statusOf(known, '/api/v1/secrets', bearer), 200, 'an authenticated connection stays open')
-    for (const session of [known, late]) session.destroy()
+    await t.rejects(sendMany(greedy), 'what one stranger may ask is bounded')
+    await sendMany(late, bearer)
+    await eventually('all unauthenticated connections are closed', async () => anonymous.destroyed && silent.every(({ closed }) => closed))
+    t.equal(await statusOf(authenticated, '/api/v1/secrets', bearer), 200, 'an authenticated connection stays open')
+    for (const session of [authenticated, late]) session.destroy()
   })
-  await Promise.all(visits)
+  await Promise.all(checks)
 })
 
 t.test('the DNS endpoints of a member that has died become not ready', { timeout }, async t => {
   const isServing = async (name: string) => (await get('-n', 'kube-system', 'endpointslice', name)).endpoints[0].conditions.ready
   t.strictSame([await isServing('kube-dns'), await isServing('kube-dns-m1')], [true, true])
   await b.kill()
-  await soon("the dead member's DNS endpoint is not ready", async () => !(await isServing('kube-dns-m1')))
+  await eventually("the dead member's DNS endpoint is not ready", async () => !(await isServing('kube-dns-m1')))
   t.ok(await isServing('kube-dns'))
 })

@@ -7,13 +7,13 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import t, { type Test } from 'tap'
 import { startCluster } from '../../lib/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 import { startRegistry } from './containers/registry.js'
-import { whyNoContainers } from './containers/system.js'
+import { containerSkipReason } from './containers/system.js'
 
-if (unlessLong) {
-  t.plan(0, unlessLong)
+if (skipUnlessLong) {
+  t.plan(0, skipUnlessLong)
   process.exit()
 }
 t.setTimeout(0)
@@ -46,27 +46,27 @@ async function check(t: Test, runtime: string, pods: Record<string, readonly [st
   await cluster.kubectlOk('create', 'service', 'externalname', 'db', '--external-name', host)
   await until('the module reaches the host', async () => /hello/.test(await cluster.kubectlOk('logs', 'app')))
 
-  const prints = async (line: string, wanted: RegExp, names = Object.keys(pods)): Promise<void> => {
+  const expectOutput = async (line: string, expected: RegExp, names = Object.keys(pods)): Promise<void> => {
     for (const name of names) {
       const isPrinted = async (): Promise<true> => {
         const text = await cluster.kubectlOk('exec', name, '--', 'sh', '-c', `${line} 2>&1; echo " status $?"`)
-        if (!wanted.test(text)) throw new Error(text)
+        if (!expected.test(text)) throw new Error(text)
         return true
       }
-      t.ok(await until(`${name}: ${line}`, isPrinted), `${name}: ${line} prints ${wanted}`)
+      t.ok(await until(`${name}: ${line}`, isPrinted), `${name}: ${line} prints ${expected}`)
     }
   }
   const get = (port: number, name = host): string => `timeout 2 wget -qO- http://${name}:${port}`
-  await prints(get(listed.port), /hello 127\.0\.0\.1 /)
-  await prints(get(listed.port, 'db'), /hello/)
-  await prints(`grep ${host} /etc/hosts`, /^10\.0\.2\.254\t/)
-  await prints(`nslookup ${host}`, /10\.0\.2\.254/)
-  await prints(get(unlisted.port), /refused/)
-  await prints(get(late.port), /refused/)
+  await expectOutput(get(listed.port), /hello 127\.0\.0\.1 /)
+  await expectOutput(get(listed.port, 'db'), /hello/)
+  await expectOutput(`grep ${host} /etc/hosts`, /^10\.0\.2\.254\t/)
+  await expectOutput(`nslookup ${host}`, /10\.0\.2\.254/)
+  await expectOutput(get(unlisted.port), /refused/)
+  await expectOutput(get(late.port), /refused/)
   const { server } = await serve(t, late.port)
-  await prints(get(late.port), /hello/)
+  await expectOutput(get(late.port), /hello/)
   server.close()
-  await prints(get(late.port), /refused/)
+  await expectOutput(get(late.port), /refused/)
 
   await serve(t, late.port)
   const egress = [{ to: [{ ipBlock: { cidr: '10.0.2.254/32' } }], ports: [{ port: late.port }] }]
@@ -75,13 +75,13 @@ async function check(t: Test, runtime: string, pods: Record<string, readonly [st
   fs.writeFileSync(`${folder}/policy.json`, JSON.stringify(policy))
   await cluster.kubectlOk('create', '-f', `${folder}/policy.json`)
   const isolated = Object.keys(pods).filter(name => name !== 'host-network')
-  await prints(get(listed.port), /status (124|143)/, isolated)
-  await prints(get(late.port), /hello/)
+  await expectOutput(get(listed.port), /status (124|143)/, isolated)
+  await expectOutput(get(late.port), /hello/)
 }
 
 t.test('stand-in pods reach only the allowed host ports', { timeout }, t => check(t, 'stand-in', { 'stand-in': ['busybox'] }))
 
-t.test('real containers reach only the allowed host ports', { timeout, skip: whyNoContainers() ?? false }, async t => {
+t.test('real containers reach only the allowed host ports', { timeout, skip: containerSkipReason() ?? false }, async t => {
   const registry = await startRegistry(['busybox'])
   t.teardown(() => registry.stop())
   const image = registry.image('busybox')

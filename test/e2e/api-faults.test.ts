@@ -8,10 +8,10 @@ import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { startCluster } from '../../lib/testing/index.js'
 import { noKubectl } from '../kubernetes/apiserver/fixture-cluster.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
-const skip = unlessLong || noKubectl
+const skip = skipUnlessLong || noKubectl
 
 t.test('API fault rules work on a cluster with two API servers', { skip, timeout: 300_000 }, async t => {
   const cluster = await startCluster({ apiservers: 2 })
@@ -19,22 +19,22 @@ t.test('API fault rules work on a cluster with two API servers', { skip, timeout
   const { chaos, client } = cluster
   const kubectl = (line: string): Promise<string> =>
     new Promise(resolve => {
-      const words = [`--kubeconfig=${cluster.kubeconfig}`, ...line.split(' ')]
-      execFile(kubectlPath(), words, { env: { HOME: cluster.dataDir } }, (_error, out, err) => resolve(out + err))
+      const args = [`--kubeconfig=${cluster.kubeconfig}`, ...line.split(' ')]
+      execFile(kubectlPath(), args, { env: { HOME: cluster.dataDir } }, (_error, out, err) => resolve(out + err))
     })
   const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'default' } })
   const exists = (name: string): Promise<boolean> => client.read(configMap(name)).then(Boolean, () => false)
   const creates = { user: 'kubernetes-admin', verb: 'create', resource: 'configmaps' }
 
   await t.test('kubectl observes each kind of API fault', async t => {
-    for (const [name, effect, said, isStored] of [
+    for (const [name, effect, expectedOutput, isStored] of [
       ['failed', { fail: 500 }, /Internal error occurred/, false],
       ['retried', { fail: 429 }, /configmap\/retried created/, true],
       ['lost', { loseAnswer: true }, /Timeout: request did not complete/, true],
       ['reset', { reset: true }, /connection reset by peer/, true]
     ] as const) {
       const rule = await chaos.api({ ...creates, name, times: 1, ...effect })
-      t.match(await kubectl(`create configmap ${name}`), said)
+      t.match(await kubectl(`create configmap ${name}`), expectedOutput)
       t.equal(await exists(name), isStored, name)
       t.match(await rule.heal(), /fired once/)
     }
@@ -86,7 +86,7 @@ t.test('API fault rules work on a cluster with two API servers', { skip, timeout
     await rule.held()
     t.equal((await client.read(pod)).spec.nodeName, undefined)
     await rule.heal()
-    await client.until(pod, made => made?.spec.nodeName)
+    await client.until(pod, current => current?.spec.nodeName)
     await t.rejects(chaos.api({ targets: ['store'], fail: 500 }), /is not an API client/)
   })
 

@@ -1,23 +1,23 @@
 // Invalid API requests, each with its expected error response.
 
-import type { Sent } from './requests.js'
+import type { RawRequest } from './requests.js'
 
 export const json = { 'content-type': 'application/json' }
 const yaml = { 'content-type': 'application/yaml' }
 export const configMaps = '/api/v1/namespaces/default/configmaps'
 export const deployments = '/apis/apps/v1/namespaces/default/deployments'
-export const kept = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { a: '1' } }
-export const map = (name: string, more: object = {}): string =>
+export const existingConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { a: '1' } }
+export const configMapJson = (name: string, more: object = {}): string =>
   JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, ...more })
 
 const pod = (spec: object): string => JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'bad' }, spec })
 const overLimit = 3 * 1024 * 1024
 
-interface BadRequest extends Sent {
+interface BadRequest extends RawRequest {
   readonly name: string
   readonly status: number
   readonly reason?: string
-  readonly says: RegExp
+  readonly message: RegExp
 }
 
 export const badRequests: BadRequest[] = [
@@ -28,7 +28,7 @@ export const badRequests: BadRequest[] = [
     headers: json,
     body: '{"apiVersion":"v1","kind":',
     status: 400,
-    says: /JSON|unexpected end/
+    message: /JSON|unexpected end/
   },
   {
     name: 'a body that is not JSON',
@@ -37,10 +37,10 @@ export const badRequests: BadRequest[] = [
     headers: json,
     body: '\0\x01garbage',
     status: 400,
-    says: /invalid character|JSON/
+    message: /invalid character|JSON/
   },
-  { name: 'an empty body', method: 'POST', path: configMaps, headers: json, body: '', status: 400, says: /./ },
-  { name: 'a list instead of an object', method: 'POST', path: configMaps, headers: json, body: '[]', status: 400, says: /./ },
+  { name: 'an empty body', method: 'POST', path: configMaps, headers: json, body: '', status: 400, message: /./ },
+  { name: 'a list instead of an object', method: 'POST', path: configMaps, headers: json, body: '[]', status: 400, message: /./ },
   {
     name: 'truncated YAML',
     method: 'POST',
@@ -48,7 +48,7 @@ export const badRequests: BadRequest[] = [
     headers: yaml,
     body: 'a: [1,\nb: {',
     status: 400,
-    says: /must be of type ConfigMap/
+    message: /must be of type ConfigMap/
   },
   {
     name: 'invalid UTF-8',
@@ -57,7 +57,7 @@ export const badRequests: BadRequest[] = [
     headers: json,
     body: Buffer.from([0x7b, 0x22, 0xff, 0xfe, 0x22]),
     status: 400,
-    says: /./
+    message: /./
   },
   {
     name: '100,000 nested lists',
@@ -66,36 +66,36 @@ export const badRequests: BadRequest[] = [
     headers: json,
     body: `{"data":${'['.repeat(100_000)}`,
     status: 400,
-    says: /./
+    message: /./
   },
   {
     name: 'a mismatched kind',
     method: 'POST',
     path: configMaps,
     headers: json,
-    body: map('x').replace('ConfigMap', 'Secret'),
+    body: configMapJson('x').replace('ConfigMap', 'Secret'),
     status: 400,
     reason: 'BadRequest',
-    says: /does not match|Secret/
+    message: /does not match|Secret/
   },
   {
     name: 'a mismatched namespace',
     method: 'POST',
     path: configMaps,
     headers: json,
-    body: JSON.stringify({ ...kept, metadata: { name: 'x', namespace: 'kube-system' } }),
+    body: JSON.stringify({ ...existingConfigMap, metadata: { name: 'x', namespace: 'kube-system' } }),
     status: 400,
     reason: 'BadRequest',
-    says: /namespace of the provided object does not match the namespace sent on the request/
+    message: /namespace of the provided object does not match the namespace sent on the request/
   },
   {
     name: 'a number instead of a string',
     method: 'POST',
     path: configMaps,
     headers: json,
-    body: map('x', { data: { a: 1 } }),
+    body: configMapJson('x', { data: { a: 1 } }),
     status: 400,
-    says: /cannot unmarshal number into Go struct field .*data of type string/
+    message: /cannot unmarshal number into Go struct field .*data of type string/
   },
   {
     name: 'a string instead of a number',
@@ -104,17 +104,17 @@ export const badRequests: BadRequest[] = [
     headers: json,
     body: JSON.stringify({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'x' }, spec: { replicas: 'three' } }),
     status: 400,
-    says: /cannot unmarshal string into Go struct field .*replicas of type int32/
+    message: /cannot unmarshal string into Go struct field .*replicas of type int32/
   },
   {
     name: 'a bad name',
     method: 'POST',
     path: configMaps,
     headers: json,
-    body: map('Bad_Name'),
+    body: configMapJson('Bad_Name'),
     status: 422,
     reason: 'Invalid',
-    says: /RFC 1123 subdomain/
+    message: /RFC 1123 subdomain/
   },
   {
     name: 'a missing field',
@@ -124,108 +124,108 @@ export const badRequests: BadRequest[] = [
     body: pod({ containers: [{ name: 'a' }] }),
     status: 422,
     reason: 'Invalid',
-    says: /spec\.containers\[0\]\.image: Required value/
+    message: /spec\.containers\[0\]\.image: Required value/
   },
   {
     name: 'an unknown field, strict',
     method: 'POST',
     path: `${configMaps}?fieldValidation=Strict`,
     headers: json,
-    body: map('x', { dta: { a: 'b' } }),
+    body: configMapJson('x', { dta: { a: 'b' } }),
     status: 400,
     reason: 'BadRequest',
-    says: /strict decoding error: unknown field \\?"dta\\?"/
+    message: /strict decoding error: unknown field \\?"dta\\?"/
   },
   {
     name: 'a duplicate field, strict',
     method: 'POST',
     path: `${configMaps}?fieldValidation=Strict`,
     headers: json,
-    body: map('x').replace('{', '{"kind":"ConfigMap",'),
+    body: configMapJson('x').replace('{', '{"kind":"ConfigMap",'),
     status: 400,
-    says: /strict decoding error: .*(duplicate|already set)/
+    message: /strict decoding error: .*(duplicate|already set)/
   },
   {
     name: 'a bad fieldValidation',
     method: 'POST',
     path: `${configMaps}?fieldValidation=Maybe`,
     headers: json,
-    body: map('x'),
+    body: configMapJson('x'),
     status: 422,
-    says: /fieldValidation/
+    message: /fieldValidation/
   },
   {
     name: 'over 3 MiB',
     method: 'POST',
     path: configMaps,
     headers: json,
-    body: map('x', { data: { a: 'a'.repeat(overLimit) } }),
+    body: configMapJson('x', { data: { a: 'a'.repeat(overLimit) } }),
     status: 413,
     reason: 'RequestEntityTooLarge',
-    says: /limit is 3145728/
+    message: /limit is 3145728/
   },
   {
     name: 'over 1 MiB of data',
     method: 'POST',
     path: configMaps,
     headers: json,
-    body: map('x', { data: { a: 'a'.repeat(1_100_000) } }),
+    body: configMapJson('x', { data: { a: 'a'.repeat(1_100_000) } }),
     status: 422,
-    says: /may not be more than 1048576/
+    message: /may not be more than 1048576/
   },
-  { name: 'an unknown path', path: '/nowhere', status: 404, says: /404|not found|could not find/ },
+  { name: 'an unknown path', path: '/nowhere', status: 404, message: /404|not found|could not find/ },
   {
     name: 'an unknown resource',
     path: '/api/v1/namespaces/default/gadgets',
     status: 404,
     reason: 'NotFound',
-    says: /could not find the requested resource/
+    message: /could not find the requested resource/
   },
-  { name: 'an unknown group', path: '/apis/example.com/v1/gadgets', status: 404, says: /./ },
-  { name: 'a path with ..', path: '/api/v1/namespaces/default/configmaps/%2e%2e', status: 404, says: /./ },
-  { name: 'a broken escape', path: '/api/v1/namespaces/default/configmaps/%zz', status: 400, says: /./ },
+  { name: 'an unknown group', path: '/apis/example.com/v1/gadgets', status: 404, message: /./ },
+  { name: 'a path with ..', path: '/api/v1/namespaces/default/configmaps/%2e%2e', status: 404, message: /./ },
+  { name: 'a broken escape', path: '/api/v1/namespaces/default/configmaps/%zz', status: 400, message: /./ },
   {
     name: 'a bad label selector',
     path: `${configMaps}?labelSelector=a%20in%20(`,
     status: 400,
     reason: 'BadRequest',
-    says: /unable to parse requirement|found/
+    message: /unable to parse requirement|found/
   },
   {
     name: 'a bad field selector',
     path: `${configMaps}?fieldSelector=spec.nothing%3Da`,
     status: 400,
     reason: 'BadRequest',
-    says: /field label not supported|not a known field selector/
+    message: /field label not supported|not a known field selector/
   },
-  { name: 'a bad limit', path: `${configMaps}?limit=many`, status: 400, says: /./ },
-  { name: 'a bad resourceVersion', path: `${configMaps}?resourceVersion=soon`, status: 400, says: /resource ?[vV]ersion/ },
-  { name: 'a bad continue token', path: `${configMaps}?limit=1&continue=nonsense`, status: 400, says: /continue key is not valid/ },
+  { name: 'a bad limit', path: `${configMaps}?limit=many`, status: 400, message: /./ },
+  { name: 'a bad resourceVersion', path: `${configMaps}?resourceVersion=soon`, status: 400, message: /resource ?[vV]ersion/ },
+  { name: 'a bad continue token', path: `${configMaps}?limit=1&continue=nonsense`, status: 400, message: /continue key is not valid/ },
   {
     name: 'a resourceVersion of the future',
     path: `${configMaps}?resourceVersion=999999999&timeout=1s`,
     status: 504,
-    says: /Too large resource version/
+    message: /Too large resource version/
   },
   {
     name: 'a stale update',
     method: 'PUT',
     path: `${configMaps}/kept`,
     headers: json,
-    body: map('kept', { metadata: { name: 'kept', resourceVersion: '1' } }),
+    body: configMapJson('kept', { metadata: { name: 'kept', resourceVersion: '1' } }),
     status: 409,
     reason: 'Conflict',
-    says: /the object has been modified; please apply your changes to the latest version/
+    message: /the object has been modified; please apply your changes to the latest version/
   },
   {
     name: 'a second create',
     method: 'POST',
     path: configMaps,
     headers: json,
-    body: map('kept'),
+    body: configMapJson('kept'),
     status: 409,
     reason: 'AlreadyExists',
-    says: /configmaps "kept" already exists/
+    message: /configmaps "kept" already exists/
   },
   {
     name: 'a stale delete',
@@ -234,17 +234,17 @@ export const badRequests: BadRequest[] = [
     headers: json,
     body: '{"kind":"DeleteOptions","apiVersion":"v1","preconditions":{"resourceVersion":"1"}}',
     status: 409,
-    says: /the ResourceVersion in the precondition \(1\) does not match/
+    message: /the ResourceVersion in the precondition \(1\) does not match/
   },
   {
     name: 'an unsupported method',
     method: 'POST',
     path: `${configMaps}/kept`,
     headers: json,
-    body: map('kept'),
+    body: configMapJson('kept'),
     status: 405,
     reason: 'MethodNotAllowed',
-    says: /not allow|not supported/
+    message: /not allow|not supported/
   },
   {
     name: 'an unsupported Accept type',
@@ -252,7 +252,7 @@ export const badRequests: BadRequest[] = [
     headers: { accept: 'image/png' },
     status: 406,
     reason: 'NotAcceptable',
-    says: /media types/
+    message: /media types/
   },
   {
     name: 'an unsupported Content-Type',
@@ -262,7 +262,7 @@ export const badRequests: BadRequest[] = [
     body: 'x',
     status: 415,
     reason: 'UnsupportedMediaType',
-    says: /media types|media type/
+    message: /media types|media type/
   },
   {
     name: 'a patch without a patch type',
@@ -271,7 +271,7 @@ export const badRequests: BadRequest[] = [
     headers: json,
     body: '{}',
     status: 415,
-    says: /media type/
+    message: /media type/
   },
   {
     name: 'a malformed merge patch',
@@ -280,7 +280,7 @@ export const badRequests: BadRequest[] = [
     headers: { 'content-type': 'application/merge-patch+json' },
     body: '{',
     status: 400,
-    says: /./
+    message: /./
   },
   {
     name: 'a JSON patch whose test fails',
@@ -289,7 +289,7 @@ export const badRequests: BadRequest[] = [
     headers: { 'content-type': 'application/json-patch+json' },
     body: '[{"op":"test","path":"/data/a","value":"2"}]',
     status: 422,
-    says: /rejected our request due to an error in our request/
+    message: /rejected our request due to an error in our request/
   },
   {
     name: 'a patch that breaks the object',
@@ -299,6 +299,6 @@ export const badRequests: BadRequest[] = [
     body: '{"data":{"a b":"x"}}',
     status: 422,
     reason: 'Invalid',
-    says: /valid config key/
+    message: /valid config key/
   }
 ]

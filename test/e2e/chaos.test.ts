@@ -6,7 +6,7 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
 
 const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 200)
@@ -16,7 +16,7 @@ const roundSeconds = 60
 const roundExtraMs = 180_000
 const timeoutMs = seconds * 1000 + Math.ceil(seconds / roundSeconds) * roundExtraMs
 
-interface Said {
+interface ChaosReport {
   readonly ok: boolean
   readonly seed: number
   readonly operations: number
@@ -32,25 +32,25 @@ t.test('chaos run rejects an unknown fault and lists the valid ones', async t =>
   t.match(stderr, /there is no fault "meteor"\. Use a list of kill, 'kill --power', pause, cut, partition, slow/)
 })
 
-const rarely = { timeout: timeoutMs + 120_000, skip: unlessLong }
-t.test(`${seconds} s of chaos violate no guarantee`, rarely, t => survivesChaos(t, []))
-t.test('chaos violates no guarantee when each controller has its own thread', rarely, t =>
+const longOnly = { timeout: timeoutMs + 120_000, skip: skipUnlessLong }
+t.test(`${seconds} s of chaos violate no guarantee`, longOnly, t => survivesChaos(t, []))
+t.test('chaos violates no guarantee when each controller has its own thread', longOnly, t =>
   survivesChaos(t, ['--controller-threads', 'each'])
 )
 
 async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
-  const twice = ['--apiservers', '2', '--controller-managers', '2', '--schedulers', '2']
-  const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--node-grace', '5s', ...twice, ...flags] })
+  const replicaFlags = ['--apiservers', '2', '--controller-managers', '2', '--schedulers', '2']
+  const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--node-grace', '5s', ...replicaFlags, ...flags] })
   t.teardown(() => cluster.end('SIGKILL'))
   const args = ['chaos', 'run', '--check', '--for', `${seconds}s`, '--seed', String(seed), '--data-dir', cluster.dataDir, '-o', 'json']
   const { code, stdout, stderr } = await runNode([command, ...args], {}, timeoutMs)
   t.equal(code, 0, `chaos run succeeds with seed ${seed}: ${stderr}${stdout.slice(0, 10_000)}`)
-  const said = JSON.parse(stdout) as Said
-  t.ok(said.ok)
-  t.equal(said.seed, seed)
-  t.ok(said.acknowledged > 20, `more than 20 writes were acknowledged (${said.acknowledged} of ${said.operations} operations)`)
-  t.ok(Object.values(said.faults).reduce((sum, count) => sum + count, 0) >= 3, JSON.stringify(said.faults))
-  t.comment(JSON.stringify({ ...said, violations: undefined }))
+  const report = JSON.parse(stdout) as ChaosReport
+  t.ok(report.ok)
+  t.equal(report.seed, seed)
+  t.ok(report.acknowledged > 20, `more than 20 writes were acknowledged (${report.acknowledged} of ${report.operations} operations)`)
+  t.ok(Object.values(report.faults).reduce((sum, count) => sum + count, 0) >= 3, JSON.stringify(report.faults))
+  t.comment(JSON.stringify({ ...report, violations: undefined }))
   const { cuts, actors, timeScale } = await cluster.status()
   t.strictSame(cuts, [], 'all cuts are healed')
   t.equal(timeScale, 1)
@@ -63,7 +63,7 @@ async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
   await cluster.end('SIGKILL') // tap removes the data directory before it runs the teardown.
 }
 
-t.test('an interrupted chaos run heals its faults and deletes its namespace', { timeout: 120_000, skip: unlessLong }, async t => {
+t.test('an interrupted chaos run heals its faults and deletes its namespace', { timeout: 120_000, skip: skipUnlessLong }, async t => {
   const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--zones', 'a,b', '--node-grace', '3s'] })
   t.teardown(() => cluster.end('SIGKILL'))
   t.match(await cluster.kabukiOk('chaos', 'slow', 'worker-1', '--by', '20ms'), /slowed worker-1 and all others by 20ms/)
@@ -86,9 +86,9 @@ t.test('an interrupted chaos run heals its faults and deletes its namespace', { 
   ]
   const child = spawn(process.execPath, [command, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => child.kill('SIGKILL'))
-  let said = ''
+  let output = ''
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
-    said += text
+    output += text
   })
   const exited = new Promise(resolve => child.once('exit', resolve))
   const finalizers = ['get', 'configmaps', '-A', '-o', 'jsonpath={..finalizers}']
@@ -96,7 +96,7 @@ t.test('an interrupted chaos run heals its faults and deletes its namespace', { 
   await until('something is cut', async () => (await cluster.status()).cuts.length > 0)
   child.kill('SIGINT')
   t.equal(await exited, 130)
-  t.match(said, /all faults are healed/)
+  t.match(output, /all faults are healed/)
   t.strictSame((await cluster.status()).cuts, [])
   await until('its namespace is gone', async () => !(await cluster.kubectlOk('get', 'namespaces')).includes('chaos'))
   t.match((await runNode([command, 'check', join(history, 'seed-3.jsonl')])).stdout, /^passed/)

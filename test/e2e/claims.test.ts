@@ -4,7 +4,7 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { run, TestCluster, until } from './cluster.js'
 
 const nobody = 65_534
@@ -26,7 +26,7 @@ const pod = (name: string, claimName: string, container: object = { image: 'busy
   }
 })
 
-t.test('persistent volume claims keep their data and report damage', { timeout: 900_000, skip: unlessLong }, async t => {
+t.test('persistent volume claims keep their data and report damage', { timeout: 900_000, skip: skipUnlessLong }, async t => {
   const folder = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-claims-'))
   const [dataDir, module] = [path.join(folder, 'data'), path.join(folder, 'waits.mjs')]
   fs.writeFileSync(module, 'export default ({ signal }) => new Promise(end => signal.addEventListener("abort", end))')
@@ -44,13 +44,14 @@ t.test('persistent volume claims keep their data and report damage', { timeout: 
     fs.writeFileSync(path.join(folder, 'list.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
     await cluster.kubectlOk('apply', '-f', path.join(folder, 'list.json'))
   }
-  const said = async (name: string, script: string): Promise<string> => {
+  const execInPod = async (name: string, script: string): Promise<string> => {
     await until(`${name} runs`, () => cluster.kubectlOk('exec', name, '--', 'echo', 'ok'))
     return cluster.kubectlOk('exec', name, '--', 'sh', '-ec', script)
   }
-  const told = (what: RegExp): Promise<boolean> => until(String(what), async () => what.test(await cluster.kubectlOk('get', 'events')))
+  const waitForEvent = (pattern: RegExp): Promise<boolean> =>
+    until(String(pattern), async () => pattern.test(await cluster.kubectlOk('get', 'events')))
   const volumes = path.join(dataDir, 'disks/worker-1/volumes')
-  const partsOf = (pattern: RegExp): string[] =>
+  const volumeFiles = (pattern: RegExp): string[] =>
     fs.readdirSync(volumes).flatMap(name => (pattern.test(name) ? path.join(volumes, name) : []))
   const restart = async (between: () => void, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> => {
     await cluster.end(signal)
@@ -59,38 +60,38 @@ t.test('persistent volume claims keep their data and report damage', { timeout: 
   }
 
   await apply(claim('d'), pod('db', 'd'))
-  await said('db', 'cd /data; echo 1 >a; chown 7:8 a; chmod 4040 a; mkdir -m 0 d; echo 2 >d/b; ln -s /etc/shadow l; sync')
-  const [directory = '', index = ''] = [...partsOf(/^pvc-/), ...partsOf(/^volume-/)]
+  await execInPod('db', 'cd /data; echo 1 >a; chown 7:8 a; chmod 4040 a; mkdir -m 0 d; echo 2 >d/b; ln -s /etc/shadow l; sync')
+  const [directory = '', index = ''] = [...volumeFiles(/^pvc-/), ...volumeFiles(/^volume-/)]
 
   await t.test('written data survives killing the cluster', async t => {
     await restart(() => undefined, 'SIGKILL')
-    t.equal(await said('db', 'cd /data; stat -c "%a %u:%g" a d; cat a d/b; cat l || echo none'), '4040 7:8\n0 0:0\n1\n2\nnone\n')
+    t.equal(await execInPod('db', 'cd /data; stat -c "%a %u:%g" a d; cat a d/b; cat l || echo none'), '4040 7:8\n0 0:0\n1\n2\nnone\n')
   })
 
   await t.test("a module container shares the claim's files, and its scratch mounts are removed when the cluster stops", async t => {
     await apply(pod('module', 'd', { image: 'example.com/waits' }))
-    t.equal(await said('module', 'cat /data/d/b; echo 3 >/data/c'), '2\n')
-    t.equal(await said('db', 'cat /data/c'), '3\n')
+    t.equal(await execInPod('module', 'cat /data/d/b; echo 3 >/data/c'), '2\n')
+    t.equal(await execInPod('db', 'cat /data/c'), '3\n')
     t.ok(fs.existsSync(path.join(dataDir, 'scratch.tmp')))
     await cluster.end()
     t.notOk(fs.existsSync(path.join(dataDir, 'scratch.tmp')))
   })
 
   await t.test('a damaged claim is not mounted until it is repaired, and missing files are reported', async t => {
-    const whole = fs.readFileSync(index)
+    const intactIndex = fs.readFileSync(index)
     await restart(() => fs.truncateSync(index, 1000))
-    await told(/FailedMount .* is damaged: it has 1000 bytes instead of/)
+    await waitForEvent(/FailedMount .* is damaged: it has 1000 bytes instead of/)
     t.not((await cluster.kubectl('exec', 'db', '--', 'true')).code, 0)
     t.not((await cluster.get('pod', 'db')).status.conditions.find(({ type }) => type === 'Ready').status, 'True')
     fs.rmSync(path.join(directory, 'd/b'))
-    fs.writeFileSync(index, whole)
-    t.equal(await said('db', 'stat -c %u /data/a'), '7\n')
-    await told(/VolumeDataMissing .* missing on the disk of worker-1: \/d\/b/)
+    fs.writeFileSync(index, intactIndex)
+    t.equal(await execInPod('db', 'stat -c %u /data/a'), '7\n')
+    await waitForEvent(/VolumeDataMissing .* missing on the disk of worker-1: \/d\/b/)
   })
 
   await t.test("a volume's files are deleted with it, unless its reclaim policy is Retain", async t => {
     await apply(claim('kept'), pod('keeper', 'kept'))
-    await said('keeper', 'echo precious >/data/a')
+    await execInPod('keeper', 'echo precious >/data/a')
     const { volumeName } = (await cluster.get('pvc', 'kept')).spec
     await cluster.kubectlOk('patch', 'pv', volumeName, '-p', '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}')
     const { claimRef: _, ...spec } = (await cluster.get('pv', volumeName)).spec
@@ -99,6 +100,6 @@ t.test('persistent volume claims keep their data and report damage', { timeout: 
     await until('the files of the unretained volume are deleted', async () => !fs.existsSync(directory) && !fs.existsSync(index))
     const again = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'again' }, spec }
     await apply(again, claim('again', { volumeName: 'again' }), pod('heir', 'again'))
-    t.equal(await said('heir', 'cat /data/a'), 'precious\n')
+    t.equal(await execInPod('heir', 'cat /data/a'), 'precious\n')
   })
 })

@@ -10,19 +10,19 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { readKubeconfig } from '../../lib/cluster/index.js'
 import { explore, type RunningCluster, startCluster } from '../../lib/index.js'
-import { unlessLong } from '../long.js'
-import { commandOf, crds, type Planted, planted, stepsOf, whyMissing } from '../planted/operators.js'
+import { skipUnlessLong } from '../long.js'
+import { commandOf, crds, type PlantedOperator, plantedOperators, skipReasonFor, stepsOf } from '../planted/operators.js'
 
-const long = { skip: unlessLong, timeout: 600_000 }
-const withGo = { ...long, skip: unlessLong || whyMissing('go') }
+const long = { skip: skipUnlessLong, timeout: 600_000 }
+const withGo = { ...long, skip: skipUnlessLong || skipReasonFor('go') }
 const hourMs = 3_600_000
 const dayMs = 24 * hourMs
 
 t.setTimeout(0)
 
-const kabuki = (...words: string[]): string =>
-  execFileSync(process.execPath, ['dist/bundle/kabuki.js', ...words], { encoding: 'utf8' }).trim()
-const plantedOf = (wanted: string): Planted => planted.find(({ name }) => name === wanted) as Planted
+const kabuki = (...args: string[]): string =>
+  execFileSync(process.execPath, ['dist/bundle/kabuki.js', ...args], { encoding: 'utf8' }).trim()
+const plantedOf = (bugName: string): PlantedOperator => plantedOperators.find(({ name }) => name === bugName) as PlantedOperator
 
 async function clusterFor(t: Test): Promise<RunningCluster> {
   const cluster = await startCluster()
@@ -30,7 +30,7 @@ async function clusterFor(t: Test): Promise<RunningCluster> {
   return cluster
 }
 
-async function logOf(program: { readonly log: string }, end: string): Promise<string[]> {
+async function waitForLog(program: { readonly log: string }, end: string): Promise<string[]> {
   while (!program.log.includes(end)) await sleep(20)
   return program.log.trim().split('\n')
 }
@@ -55,10 +55,10 @@ async function followsTheClock(t: Test, command: string[], options: { readonly c
   const { metadata } = await cluster.client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'now' } })
   const url = `http://127.0.0.1:${(slow.address() as AddressInfo).port}`
   const program = await cluster.run([...command, url], { ...options, env: { TZ: 'UTC' } })
-  await logOf(program, 'year')
+  await waitForLog(program, 'year')
   await cluster.advance(dayMs)
   t.strictSame(
-    await logOf(program, 'tick 12'),
+    await waitForLog(program, 'tick 12'),
     [`year ${metadata.creationTimestamp?.slice(0, 4)}`, 'computed true 60', 'fetched true 60', 'tick 660', 'tick 1260'],
     "the program's timers fire on time, and no time is skipped while it computes or waits for a response"
   )
@@ -66,7 +66,7 @@ async function followsTheClock(t: Test, command: string[], options: { readonly c
   program.pause()
   await cluster.advance(8 * hourMs)
   program.resume()
-  t.match((await logOf(program, 'tick 19')).at(-1), /^tick 192\d$/, 'a resumed program sees the time that passed while it was paused')
+  t.match((await waitForLog(program, 'tick 19')).at(-1), /^tick 192\d$/, 'a resumed program sees the time that passed while it was paused')
 }
 
 t.test('a Go program follows the clock, and runs normally without a cluster', withGo, async t => {
@@ -80,7 +80,7 @@ t.test('the timeout of a Go test stays in real time', withGo, async t => {
   const program = join(t.testdir(), 'stuck')
   execFileSync('go', ['test', '-c', kabuki('clock', 'go-flag'), '-o', program, '.'], { cwd: 'test/e2e/clock' })
   const test = await (await clusterFor(t)).run([program, '-test.timeout=30s'])
-  t.match((await logOf(test, 'timed out')).slice(0, 2), ['woke', 'panic: test timed out after 30s'])
+  t.match((await waitForLog(test, 'timed out')).slice(0, 2), ['woke', 'panic: test timed out after 30s'])
 })
 
 t.test('a Node program follows the clock', long, t =>
@@ -94,14 +94,14 @@ t.test("a Node program's socket timeouts follow the clock, and a reset sets its 
       require('node:net').connect(server.address().port, '127.0.0.1', () => console.log('open')).setTimeout(${hourMs}, () => console.log('timeout')))
     process.on('SIGUSR2', () => console.log('days', Math.round((Date.now() - ${Date.now()}) / ${dayMs}) + 0))`
   const program = await cluster.run([process.execPath, '-e', source], { clock: true })
-  await logOf(program, 'open')
+  await waitForLog(program, 'open')
   await cluster.advance(2 * dayMs)
   process.kill(program.pid as number, 'SIGUSR2')
-  t.strictSame(await logOf(program, 'days'), ['open', 'timeout', 'days 2'])
+  t.strictSame(await waitForLog(program, 'days'), ['open', 'timeout', 'days 2'])
   program.clear()
   await cluster.reset({ clock: true })
   process.kill(program.pid as number, 'SIGUSR2')
-  t.strictSame(await logOf(program, 'days'), ['days 0'])
+  t.strictSame(await waitForLog(program, 'days'), ['days 0'])
 })
 
 t.test('a leader keeps its Lease against a standby while the clock advances', long, async t => {
@@ -128,15 +128,15 @@ t.test('a dropped connection ignores pings, and client-go recovers from it', wit
   const { ca, cert, key } = readKubeconfig(cluster.kubeconfig)
   const session = connect(cluster.api, { ca, cert, key })
   t.teardown(() => session.destroy())
-  const heard: string[] = []
+  const events: string[] = []
   const watch = session.request({ ':path': '/api/v1/secrets?watch=true' })
   await once(watch, 'response')
-  watch.on('close', () => heard.push('close')).resume()
+  watch.on('close', () => events.push('close')).resume()
   const rule = await cluster.chaos.api({ user: 'kubernetes-admin', resource: 'secrets', watch: 'drop' })
   await cluster.settled()
-  session.ping(() => heard.push('ping'))
+  session.ping(() => events.push('ping'))
   await cluster.settled()
-  t.strictSame([await rule.hits(), heard], [1, []])
+  t.strictSame([await rule.hits(), events], [1, []])
 
   const operator = plantedOf('early-renewal')
   const report = await explore({ steps: stepsOf(operator), crds, command: commandOf(operator, { isMended: true }), plans: ['silent:*'] })
@@ -145,8 +145,8 @@ t.test('a dropped connection ignores pings, and client-go recovers from it', wit
 
 t.test('a Go test can advance the clock by a day under envtest', withGo, async t => {
   const env = { ...process.env, KUBEBUILDER_ASSETS: kabuki('envtest', '--clock') }
-  const words = ['test', kabuki('clock', 'go-flag'), '-vet=off', '-count=1', '-tags=clock', '-run=ADay', '.']
-  const { status, stdout, stderr } = spawnSync('go', words, { cwd: 'examples/envtest-go', env, encoding: 'utf8' })
+  const args = ['test', kabuki('clock', 'go-flag'), '-vet=off', '-count=1', '-tags=clock', '-run=ADay', '.']
+  const { status, stdout, stderr } = spawnSync('go', args, { cwd: 'examples/envtest-go', env, encoding: 'utf8' })
   t.equal(status, 0, stdout + stderr)
   const plain = spawnSync(join(env.KUBEBUILDER_ASSETS, 'kube-apiserver'), { encoding: 'utf8' })
   t.match([plain.status, plain.stderr], [1, /this test was built without the clock/])

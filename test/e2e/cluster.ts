@@ -43,14 +43,14 @@ export const kubectlEnv = (dataDir: string): Record<string, string> => ({
 })
 
 const running = new Set<ChildProcess>()
-const endAll = (): void => {
+const killAll = (): void => {
   for (const child of running) child.kill('SIGKILL')
 }
-process.once('exit', endAll)
+process.once('exit', killAll)
 // The test runner sends SIGALRM to a test that times out.
 for (const signal of ['SIGALRM', 'SIGHUP', 'SIGTERM'] as const)
   process.once(signal, () => {
-    endAll()
+    killAll()
     process.kill(process.pid, signal)
   })
 
@@ -79,8 +79,8 @@ export class TestCluster {
     const startedMs = performance.now()
     const options =
       uid === undefined ? { env: { ...process.env, ...env } } : { uid, gid: uid, env: { PATH: process.env.PATH, HOME: dataDir, ...env } }
-    const [file, ...words] = node
-    const child = spawn(file, [...words, command, 'up', '--data-dir', dataDir, '--port', String(port), ...args], {
+    const [file, ...nodeArgs] = node
+    const child = spawn(file, [...nodeArgs, command, 'up', '--data-dir', dataDir, '--port', String(port), ...args], {
       stdio: ['ignore', 'pipe', 'pipe'],
       ...options
     })
@@ -108,15 +108,16 @@ export class TestCluster {
   }
 
   /** Pass the kubeconfig as a flag. If the file in KUBECONFIG were missing, kubectl would fall back to localhost:8080. */
-  #config(): string {
+  #kubeconfigFlag(): string {
     return `--kubeconfig=${this.kubeconfig}`
   }
 
   /** Runs kubectl, and returns its output and exit code. It does not reject if the command fails. */
   async kubectl(...args: string[]): Promise<Output> {
-    const patience = verbOf(args) === 'wait' ? [`--timeout=${waitS}s`] : [] // The default timeout of `kubectl wait` is only 30 seconds.
+    // The default timeout of `kubectl wait` is only 30 seconds.
+    const timeoutFlags = verbOf(args) === 'wait' ? [`--timeout=${waitS}s`] : []
     for (let tries = 1; ; tries++) {
-      const output = await run(kubectlPath(), [this.#config(), ...patience, ...args], kubectlEnv(this.dataDir))
+      const output = await run(kubectlPath(), [this.#kubeconfigFlag(), ...timeoutFlags, ...args], kubectlEnv(this.dataDir))
       // kubectl has a fixed ten-second TLS handshake timeout, which a busy machine can exceed. Retrying is safe,
       // because no request was sent.
       if (tries === triesMax || !output.stderr.includes('TLS handshake timeout')) return output
@@ -126,12 +127,12 @@ export class TestCluster {
   /** Runs kubectl and returns its stdout. Throws if it fails. */
   async kubectlOk(...args: string[]): Promise<string> {
     const { code, stdout, stderr } = await this.kubectl(...args)
-    if (code !== 0) throw new Error(`kubectl ${args.join(' ')} ended with ${code}: ${stderr}${stdout}${await this.#situation(args)}`)
+    if (code !== 0) throw new Error(`kubectl ${args.join(' ')} ended with ${code}: ${stderr}${stdout}${await this.#diagnostics(args)}`)
     return stdout
   }
 
   /** Collects the pods, Events and cluster status after a failed `wait` or `rollout`. */
-  async #situation(args: readonly string[]): Promise<string> {
+  async #diagnostics(args: readonly string[]): Promise<string> {
     if (!['wait', 'rollout'].includes(verbOf(args))) return ''
     const views = [
       await this.kubectl('get', 'pods', '-A', '-o', 'wide'),
@@ -143,7 +144,7 @@ export class TestCluster {
 
   kubectlProcess(...args: string[]): ChildProcess {
     const env = { ...process.env, ...kubectlEnv(this.dataDir) }
-    return spawn(kubectlPath(), [this.#config(), ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] })
+    return spawn(kubectlPath(), [this.#kubeconfigFlag(), ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] })
   }
 
   async get(...args: string[]): Promise<any> {
@@ -181,42 +182,42 @@ export class TestCluster {
 const runTimeoutMs = 330_000
 const waitS = 300
 const triesMax = 10
-const overdue = 124 // This is the exit code that timeout(1) uses.
+const timeoutExitCode = 124 // This is the exit code that timeout(1) uses.
 
 export function run(file: string, args: readonly string[], env: Record<string, string>, timeoutMs = runTimeoutMs): Promise<Output> {
   return new Promise(resolve => {
     execFile(file, [...args], { env: { ...process.env, ...env }, maxBuffer: 32 << 20, timeout: timeoutMs }, (error, stdout, stderr) => {
-      const code = error === null ? 0 : typeof error.code === 'number' ? error.code : error.killed === true ? overdue : 1
+      const code = error === null ? 0 : typeof error.code === 'number' ? error.code : error.killed === true ? timeoutExitCode : 1
       resolve({ code, stdout, stderr })
     })
   })
 }
 
 export function runNode(args: readonly string[], env: Record<string, string> = {}, timeoutMs = runTimeoutMs): Promise<Output> {
-  const [file, ...words] = node
-  return run(file, [...words, ...args], env, timeoutMs)
+  const [file, ...nodeArgs] = node
+  return run(file, [...nodeArgs, ...args], env, timeoutMs)
 }
 
 const pauseMs = { first: 50, longest: 400, longestBusy: 5_000, growth: 1.3 }
 
 /**
- * Polls until `ask` returns a result. An error, undefined, null, false and '' all mean "not yet": a running pod's log may still be empty.
+ * Polls until `poll` returns a result. An error, undefined, null, false and '' all mean "not yet": a running pod's log may still be empty.
  * Most polls start kubectl and compete with the cluster for the CPU, so on a busy machine the pause is as long as the poll took.
  */
-export async function until<T>(what: string, ask: () => Promise<T | undefined | null | false>, limitMs = 240_000): Promise<T> {
+export async function until<T>(description: string, poll: () => Promise<T | undefined | null | false>, limitMs = 240_000): Promise<T> {
   const startedMs = performance.now()
   let last: unknown
   for (let pause = pauseMs.first; ; pause = Math.min(pauseMs.longest, pause * pauseMs.growth)) {
-    const askedMs = performance.now()
+    const pollStartMs = performance.now()
     try {
-      const seen = await ask()
-      if (seen !== undefined && seen !== null && seen !== false && seen !== '') return seen
-      last = seen
+      const result = await poll()
+      if (result !== undefined && result !== null && result !== false && result !== '') return result
+      last = result
     } catch (error) {
       last = error
     }
     const nowMs = performance.now()
-    if (nowMs - startedMs > limitMs) throw new Error(`${what}: not so after ${limitMs / 1000} s (${String(last)})`)
-    await sleep(Math.max(pause, Math.min(nowMs - askedMs, pauseMs.longestBusy)))
+    if (nowMs - startedMs > limitMs) throw new Error(`${description}: not so after ${limitMs / 1000} s (${String(last)})`)
+    await sleep(Math.max(pause, Math.min(nowMs - pollStartMs, pauseMs.longestBusy)))
   }
 }

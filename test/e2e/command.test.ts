@@ -71,22 +71,22 @@ t.test('invalid usage fails with an explanation and advice', async t => {
     [['clock', 'advance', 'soon', '--data-dir', nowhere], /a duration such as/],
     [['kubectl', '--data-dir', nowhere, 'get', 'nodes'], /nowhere\/kubeconfig does not exist: `kabuki up/]
   ]
-  const spoiled = t.testdir({ kubeconfig: {} })
-  mistakes.push([['up', '--data-dir', spoiled, '--port', String(portStart)], /kubeconfig is a directory/])
-  const answers = await Promise.all(mistakes.map(([args]) => kabuki(...args)))
-  for (const [at, [args, says]] of mistakes.entries()) {
-    const { code, stdout, stderr } = answers[at] as Output
+  const brokenDataDir = t.testdir({ kubeconfig: {} })
+  mistakes.push([['up', '--data-dir', brokenDataDir, '--port', String(portStart)], /kubeconfig is a directory/])
+  const results = await Promise.all(mistakes.map(([args]) => kabuki(...args)))
+  for (const [at, [args, expectedError]] of mistakes.entries()) {
+    const { code, stdout, stderr } = results[at] as Output
     t.equal(code, 1, args.join(' '))
-    t.match(stderr, says)
-    if (!says.source.startsWith('kubeconfig')) t.equal(stdout, '')
+    t.match(stderr, expectedError)
+    if (!expectedError.source.startsWith('kubeconfig')) t.equal(stdout, '')
     t.notMatch(stderr, /\n\s+at /, 'the error has no stack trace')
   }
 })
 
 /** Returns a result with the times at which the call started and ended. The result reflects some moment in between. */
-async function timed<T>(ask: () => Promise<T>): Promise<{ readonly value: T; readonly beganMs: number; readonly endedMs: number }> {
+async function timed<T>(request: () => Promise<T>): Promise<{ readonly value: T; readonly beganMs: number; readonly endedMs: number }> {
   const beganMs = performance.now()
-  const value = await ask()
+  const value = await request()
   return { value, beganMs, endedMs: performance.now() }
 }
 
@@ -109,7 +109,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
   t.teardown(() => cluster.end('SIGKILL'))
 
   await t.test('status lists the leaders and the actors on each machine', async t => {
-    const said = await until('nothing is wrong', async () => {
+    const overview = await until('nothing is wrong', async () => {
       const text = await cluster.kabukiOk('status')
       return /^problems +none$/m.test(text) && text
     })
@@ -120,7 +120,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     t.strictSame(stores.map(({ role }) => role).sort(), ['follower', 'follower', 'leader'])
     t.ok(stores.every(({ term }) => term === stores[0]?.term && Number(term) >= 1))
     t.match(status.leaders, { store: /control-\d\/store/, scheduler: 'control-0/scheduler' })
-    t.match(said, /^leaders .*store control-\d[\s\S]*^problems +none\n\n[\s\S]*^control-1 +up +store$/m)
+    t.match(overview, /^leaders .*store control-\d[\s\S]*^problems +none\n\n[\s\S]*^control-1 +up +store$/m)
     t.match(await cluster.kabukiOk('status', '--all'), /control-0\/store +running/)
   })
 
@@ -151,12 +151,12 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     const pod = await cluster.get('pod', 'hello')
     await until('the headless service has its endpoint', async () => (await cluster.kubectlOk('get', 'endpointslices')).includes('peers'))
     const names = ['hello', 'hello.default', 'hello.default.svc', 'hello.default.svc.cluster.local']
-    const [four, six] = service.spec.clusterIPs as string[]
-    const urls = [`http://${four}`, `http://[${six}]`, ...names.map(name => `http://${name}`), 'http://peers:8080']
+    const [ipv4, ipv6] = service.spec.clusterIPs as string[]
+    const urls = [`http://${ipv4}`, `http://[${ipv6}]`, ...names.map(name => `http://${name}`), 'http://peers:8080']
     // The module also reaches pods by name, even if their ports are remapped on the host.
     urls.push('http://hello/?to=http://peers:8080')
     const lines = [
-      ...['hello', `[${six}]`].map(host => `until wget -qO- http://${host}/up; do sleep 0.1; done; echo`),
+      ...['hello', `[${ipv6}]`].map(host => `until wget -qO- http://${host}/up; do sleep 0.1; done; echo`),
       ...urls.map(url => `wget -qO- ${url}/x; echo`),
       ...[...names, 'peers', 'nobody'].map(name => `nslookup ${name}`)
     ]
@@ -166,7 +166,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     t.equal(log.match(/^hi hello there \/x$/gm)?.length, urls.length, log)
     const found = [...log.matchAll(/^Name:\t(\S+)\nAddress: (\S+)$/gm)].map(([, name, address]) => `${name} ${address}`)
     t.strictSame(found, [
-      ...names.flatMap(() => [four, six].map(address => `hello.default.svc.cluster.local ${address}`)),
+      ...names.flatMap(() => [ipv4, ipv6].map(address => `hello.default.svc.cluster.local ${address}`)),
       `peers.default.svc.cluster.local ${pod.status.podIP}`
     ])
     t.match(log, /\*\* server can't find nobody: NXDOMAIN/)
@@ -391,8 +391,8 @@ t.test('a cluster of a non-root user serves privileged pod ports', { skip, timeo
   const service = await cluster.get('service', 'web')
   const url = `http://127.0.0.1:${service.spec.ports[0].nodePort}/`
   const page = await until('the NodePort answers', async () => {
-    const answer = await fetch(url)
-    return answer.ok && answer.text()
+    const response = await fetch(url)
+    return response.ok && response.text()
   })
   t.match(page, /Welcome to nginx/)
   const script = `until wget -qO- http://${service.spec.clusterIP}/; do sleep 0.1; done; wget -qO- http://web/`
@@ -415,7 +415,12 @@ function portOf(cluster: TestCluster): number {
 function unprivilegedSkip(): string | false {
   if (process.platform !== 'linux') return 'privileged ports are of Linux'
   if (process.getuid?.() !== 0) return false
-  const [file, ...words] = node
-  const tried = spawnSync(file, [...words, command, '--version'], { uid: nobody, gid: nobody, cwd: '/', env: { PATH: process.env.PATH } })
+  const [file, ...nodeArgs] = node
+  const tried = spawnSync(file, [...nodeArgs, command, '--version'], {
+    uid: nobody,
+    gid: nobody,
+    cwd: '/',
+    env: { PATH: process.env.PATH }
+  })
   return tried.status === 0 ? false : 'nobody cannot read this checkout'
 }

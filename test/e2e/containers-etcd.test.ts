@@ -7,13 +7,13 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, runNode, TestCluster } from './cluster.js'
-import { whyNoContainers } from './containers/system.js'
+import { containerSkipReason } from './containers/system.js'
 
 t.test(
   'a client without a timeout hangs in a partition, but not in a cut',
-  { skip: unlessLong || whyNoContainers(), timeout: 600_000 },
+  { skip: skipUnlessLong || containerSkipReason(), timeout: 600_000 },
   async t => {
     const folder = fs.mkdtempSync(`${tmpdir()}/kabuki-etcd-`)
     t.teardown(() => fs.rmSync(folder, { recursive: true, force: true }))

@@ -4,14 +4,14 @@ import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 import { startRegistry } from './containers/registry.js'
-import { userWithRange, whyNoContainers } from './containers/system.js'
+import { containerSkipReason, findUserWithSubuids } from './containers/system.js'
 
-const missing = unlessLong || whyNoContainers()
-if (missing) {
-  t.plan(0, missing)
+const skipReason = skipUnlessLong || containerSkipReason()
+if (skipReason) {
+  t.plan(0, skipReason)
   process.exit()
 }
 
@@ -34,7 +34,7 @@ function pod(name: string, volumes: Record<string, readonly [source: string | ob
   }
 }
 
-function claimed(name: string, source: object): object[] {
+function volumeAndClaim(name: string, source: object): object[] {
   const [size, common] = [{ storage: '1Gi' }, { accessModes: ['ReadWriteOnce'], storageClassName: '' }]
   const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] }] } }
   return Object.entries({
@@ -55,15 +55,15 @@ const mounts = [
   'build:/build'
 ]
 
-for (const uid of new Set([process.getuid(), userWithRange() ?? process.getuid()]))
+for (const uid of new Set([process.getuid(), findUserWithSubuids() ?? process.getuid()]))
   await t.test(`--mount exposes only the mounted host directories for user ${uid}`, { timeout: 400_000 }, async t => {
     const home = fs.realpathSync(fs.mkdtempSync(`${tmpdir()}/kabuki-mounts-`))
     const user = uid === process.getuid() ? {} : { uid, gid: uid }
     fs.chownSync(home, uid, -1)
     const onHost = (script: string) => execFileSync('sh', ['-ec', script], { cwd: home, encoding: 'utf8', ...user }).trim()
     onHost(files)
-    const untouched = () => onHost("find kept outside 'read only' project/conf -printf '%p %U %G %m %s\\n'")
-    const before = untouched()
+    const snapshotFiles = () => onHost("find kept outside 'read only' project/conf -printf '%p %U %G %m %s\\n'")
+    const before = snapshotFiles()
     const up = (...args: string[]) =>
       TestCluster.up({
         args: ['--runtime', 'runc', '--nodes', '1', '--stores', '1', ...args],
@@ -82,7 +82,7 @@ for (const uid of new Set([process.getuid(), userWithRange() ?? process.getuid()
     }
     const inPod = async (name: string, script: string) =>
       (await until(`${name} runs`, () => cluster.kubectlOk('exec', name, '--', 'sh', '-c', `exec 2>&1; ${script}; echo`))).trim()
-    const event = async (name: string, text: RegExp) =>
+    const expectEvent = async (name: string, text: RegExp) =>
       t.ok(await until(`${name}: ${text}`, async () => text.test(await cluster.kubectlOk('events', '--for', `pod/${name}`))), String(text))
 
     await apply(
@@ -103,8 +103,8 @@ for (const uid of new Set([process.getuid(), userWithRange() ?? process.getuid()
       pod('creates', { v: [{ hostPath: { path: '/mnt/ro/new', type: 'DirectoryOrCreate' } }] }),
       pod('forgot', { v: [{ hostPath: { path: `${home}/kept`, type: 'Directory' } }] }),
       pod('played', { v: ['/mnt/src'] }, { runtimeClassName: 'stand-in' }),
-      ...claimed('a', { local: { path: '/tmp/kept' } }),
-      ...claimed('b', { hostPath: { path: '/tmp/kept' } }),
+      ...volumeAndClaim('a', { local: { path: '/tmp/kept' } }),
+      ...volumeAndClaim('b', { hostPath: { path: '/tmp/kept' } }),
       pod(
         'claims',
         { a: [{ persistentVolumeClaim: { claimName: 'a' } }], b: [{ persistentVolumeClaim: { claimName: 'b' } }] },
@@ -118,17 +118,17 @@ for (const uid of new Set([process.getuid(), userWithRange() ?? process.getuid()
     t.equal(written.match(/Read-only file system/g)?.length, readOnly.split(' ').length, written)
     t.equal(await inPod('all', 'find /far /up /data /src/state/data /above/seen/state/data /src/state/cache/kabuki -mindepth 1'), '')
     t.match(await inPod('all', 'mv /src/state /src/moved'), /busy/)
-    await event('escapes', /a link leads out of the volume/)
-    await event('creates', /\/mnt\/ro\/new: read-only file system/)
-    await event('forgot', /HostPathNotMounted.*--mount \S+kept:/)
-    await event('played', /FailedMount.*comes from --mount/)
-    await event('claims', /FsGroupNotApplied/)
+    await expectEvent('escapes', /a link leads out of the volume/)
+    await expectEvent('creates', /\/mnt\/ro\/new: read-only file system/)
+    await expectEvent('forgot', /HostPathNotMounted.*--mount \S+kept:/)
+    await expectEvent('played', /FailedMount.*comes from --mount/)
+    await expectEvent('claims', /FsGroupNotApplied/)
     t.equal(await inPod('claims', 'cat /a/file /b/file'), 'kept\nkept')
     await cluster.kubectlOk('delete', 'pod/claims', 'pvc/a', 'pvc/b')
 
     onHost('rm -r build; ln -s outside build')
     await apply(pod('built', { v: ['/build'] }))
-    await event('built', /replaced by a link/)
+    await expectEvent('built', /replaced by a link/)
     onHost('rm build; mkdir build; echo again >build/file')
     t.equal(await inPod('built', 'cat /v/file'), 'again')
     t.equal(await inPod('all', 'ls /src/state/data; cat /above/mnt/ro/file'), 'read only', 'a running pod keeps its mounts')
@@ -138,5 +138,5 @@ for (const uid of new Set([process.getuid(), userWithRange() ?? process.getuid()
     await cluster.kabukiOk('down')
     cluster = await up()
     t.equal(await inPod('built', 'ls /v'), '', 'mounts are not remembered after a restart without --mount')
-    t.equal(untouched(), before)
+    t.equal(snapshotFiles(), before)
   })

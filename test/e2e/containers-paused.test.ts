@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
 import { startRegistry } from './containers/registry.js'
-import { whyNoContainers } from './containers/system.js'
+import { containerSkipReason } from './containers/system.js'
 
 const examples = fileURLToPath(new URL('../../../examples/own-images', import.meta.url))
 const agnhost = 'registry.k8s.io/e2e-test-images/agnhost:2.53'
@@ -24,7 +24,7 @@ async function start(t: Test, args: readonly string[], env = {}): Promise<TestCl
 
 /** Each server listens on port 8080. A copy of the first runs as the pod "neighbour", which pod faults do not target. */
 async function checkPauses(t: Test, cluster: TestCluster, busybox: string, servers: Readonly<Record<string, object>>): Promise<void> {
-  const chaos = (...words: string[]) => cluster.kabukiOk('chaos', ...words)
+  const chaos = (...args: string[]) => cluster.kabukiOk('chaos', ...args)
   const run = (name: string, app: string, nodeName: string, container: object = {}) => {
     const containers = [{ name, image: busybox, ports: [{ containerPort: 8080 }], ...container }]
     return cluster.kubectlOk(
@@ -86,7 +86,7 @@ async function checkPauses(t: Test, cluster: TestCluster, busybox: string, serve
   await cluster.kubectlOk('delete', 'pods', '--selector=app=victim', '--grace-period=1')
 }
 
-t.test('stand-ins, shells, modules and programs can be paused and resumed', { skip: unlessLong }, async t => {
+t.test('stand-ins, shells, modules and programs can be paused and resumed', { skip: skipUnlessLong }, async t => {
   const cluster = await start(t, [`--image=plain=${examples}/plain.mjs`])
   await runNode([command, 'image', 'add', 'app:1', '--data-dir', cluster.dataDir, '--cwd', examples, '--', process.execPath, 'server.mjs'])
   await checkPauses(t, cluster, 'busybox:1', {
@@ -98,7 +98,7 @@ t.test('stand-ins, shells, modules and programs can be paused and resumed', { sk
   })
 })
 
-t.test('real containers can be paused and resumed', { skip: unlessLong || (whyNoContainers() ?? false) }, async t => {
+t.test('real containers can be paused and resumed', { skip: skipUnlessLong || (containerSkipReason() ?? false) }, async t => {
   const registry = await startRegistry(['busybox'])
   const cache = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-paused-'))
   t.teardown(async () => {

@@ -5,19 +5,19 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
-import { isLong, unlessLong } from '../long.js'
+import { isLong, skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 import { startRegistry } from './containers/registry.js'
-import { userWithRange, whyNoContainers } from './containers/system.js'
+import { containerSkipReason, findUserWithSubuids } from './containers/system.js'
 
-const missing = whyNoContainers()
-if (missing !== undefined) {
-  t.plan(0, missing)
+const skipReason = containerSkipReason()
+if (skipReason !== undefined) {
+  t.plan(0, skipReason)
   process.exit()
 }
 
-const uid = isLong ? userWithRange() : undefined
-const skip = unlessLong || (uid === undefined && 'no ordinary user has a range in /etc/subuid')
+const uid = isLong ? findUserWithSubuids() : undefined
+const skip = skipUnlessLong || (uid === undefined && 'no ordinary user has a range in /etc/subuid')
 const registry = await startRegistry(skip ? ['busybox'] : ['busybox', 'nginx', 'redis', 'postgres'])
 const home = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-containers-'))
 const dataDir = path.join(home, 'data')
@@ -37,7 +37,7 @@ async function apply(...items: object[]): Promise<void> {
 }
 
 const ready = (...pods: string[]) => cluster.kubectlOk('wait', '--for=create', '--for=condition=Ready', ...pods.map(name => `pod/${name}`))
-const inPod = async (name: string, ...words: string[]) => (await cluster.kubectlOk('exec', name, '--', ...words)).trim()
+const inPod = async (name: string, ...argv: string[]) => (await cluster.kubectlOk('exec', name, '--', ...argv)).trim()
 const pod = (name: string, container: object, spec = {}) => ({
   apiVersion: 'v1',
   kind: 'Pod',
@@ -76,8 +76,8 @@ t.test('a real nginx serves requests through an Ingress', { skip }, async t => {
     'the Ingress has an address',
     async () => (await cluster.get('ingress', 'web')).status.loadBalancer?.ingress?.[0].ip
   )
-  const answer = await until('the Ingress responds', () => fetch(`http://${address}:50080`).then(one => one.ok && one.text()))
-  t.match(answer, /^real web sees /)
+  const body = await until('the Ingress responds', () => fetch(`http://${address}:50080`).then(response => response.ok && response.text()))
+  t.match(body, /^real web sees /)
   t.match(await inPod('web', 'ps', '-o', 'user,args'), /^nginx +nginx: worker/m)
 })
 
@@ -136,15 +136,15 @@ t.test('killing the cluster with SIGKILL leaves no process or mount behind', asy
       return ''
     }
   }
-  const left = () =>
+  const remainingProcesses = () =>
     fs
       .readdirSync('/proc')
       .map(commandOf)
       .filter(line => line.includes(mark) || line.includes(home))
   await apply(pod('sleeper', { image: registry.image('busybox'), command: ['sleep', mark] }))
   await ready('sleeper')
-  t.ok(left().includes(`sleep\0${mark}\0`))
+  t.ok(remainingProcesses().includes(`sleep\0${mark}\0`))
   await cluster.end('SIGKILL')
-  await until('all processes have exited', async () => left().length === 0)
+  await until('all processes have exited', async () => remainingProcesses().length === 0)
   t.notMatch(fs.readFileSync('/proc/self/mountinfo', 'utf8'), home)
 })

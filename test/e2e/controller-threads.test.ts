@@ -5,11 +5,11 @@ import t from 'tap'
 import { type KubernetesObject, startCluster } from '../../lib/index.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, runNode, until } from './cluster.js'
 
 const timeoutMs = 300_000
-const rarely = { timeout: timeoutMs, skip: unlessLong }
+const longOnly = { timeout: timeoutMs, skip: skipUnlessLong }
 const manager = 'control-0/controller-manager'
 const deployments = 'control-0/deployment-controller'
 
@@ -28,14 +28,15 @@ t.setTimeout(4 * timeoutMs)
 for (const threads of ['each', 'one'] as const) {
   await t.test(
     `controllers run in their own threads with threads: '${threads}'`,
-    { timeout: 2 * timeoutMs, skip: threads === 'one' && unlessLong },
+    { timeout: 2 * timeoutMs, skip: threads === 'one' && skipUnlessLong },
     async t => {
       const cluster = await startCluster({ controllerThreads: 'each', threads, runtime: 'simulated' })
       t.teardown(() => cluster.stop())
       const { client, chaos, dataDir } = cluster
       const status = () => callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, timeoutMs) as Promise<ClusterStatus>
-      const controllers = async (state: string) => (await status()).actors.filter(one => one.actor === 'controller' && one.state === state)
-      const threadIdOf = async (name: string) => (await status()).threads.find(one => one.name === name)?.threadId
+      const controllers = async (state: string) =>
+        (await status()).actors.filter(entry => entry.actor === 'controller' && entry.state === state)
+      const threadIdOf = async (name: string) => (await status()).threads.find(entry => entry.name === name)?.threadId
       const settled = () => cluster.settled({ timeoutMs })
       const pods = async () => (await client.list('v1', 'Pod', { namespace: 'default' })).length
       const hasReady = (count: number) => client.until(web(0), now => now?.status?.readyReplicas === count, { timeoutMs })
@@ -46,8 +47,8 @@ for (const threads of ['each', 'one'] as const) {
         await scaleUp()
         await settled()
         t.equal((await client.read(web(0))).status.readyReplicas, 1)
-        const names = [(await status()).actors.find(one => one.address === manager), ...(await controllers('running'))].map(
-          one => one?.thread
+        const names = [(await status()).actors.find(entry => entry.address === manager), ...(await controllers('running'))].map(
+          entry => entry?.thread
         )
         const ids = (await status()).threads.filter(({ name }) => names.includes(name)).map(({ threadId }) => threadId)
         t.ok(names.includes(deployments))
@@ -60,7 +61,7 @@ for (const threads of ['each', 'one'] as const) {
         'a power loss': () => chaos.kill(manager, { stayDown: true, power: true })
       }
       for (const [name, inject] of Object.entries(faults)) {
-        await t.test(`${name} of the manager stops its controllers`, name === 'a pause' ? { timeout: timeoutMs } : rarely, async t => {
+        await t.test(`${name} of the manager stops its controllers`, name === 'a pause' ? { timeout: timeoutMs } : longOnly, async t => {
           await inject()
           t.strictSame(await controllers('running'), [])
           await scaleUp()
@@ -72,7 +73,7 @@ for (const threads of ['each', 'one'] as const) {
         })
       }
 
-      await t.test('a fault on one controller does not affect the others', rarely, async t => {
+      await t.test('a fault on one controller does not affect the others', longOnly, async t => {
         const other = 'control-0/replicaset-controller'
         const before = [await threadIdOf(deployments), await threadIdOf(other)]
         await chaos.kill(deployments)
@@ -86,7 +87,7 @@ for (const threads of ['each', 'one'] as const) {
         await chaos.resume()
       })
 
-      await t.test('controller threads exit when the manager loses its Lease', rarely, async t => {
+      await t.test('controller threads exit when the manager loses its Lease', longOnly, async t => {
         const lease = {
           apiVersion: 'coordination.k8s.io/v1',
           kind: 'Lease',
@@ -104,7 +105,7 @@ for (const threads of ['each', 'one'] as const) {
         await hasReady(replicas)
       })
 
-      await t.test('controllers in their own threads follow clock advances and resets', rarely, async t => {
+      await t.test('controllers in their own threads follow clock advances and resets', longOnly, async t => {
         const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'busybox' }] } }
         const spec = { schedule: '@every 2m', jobTemplate: { spec: { template } } }
         for (let round = 0; round < 2; round++) {
@@ -118,7 +119,7 @@ for (const threads of ['each', 'one'] as const) {
         }
       })
 
-      await t.test("a user's controller works alongside the built-in controller threads", rarely, async t => {
+      await t.test("a user's controller works alongside the built-in controller threads", longOnly, async t => {
         const file = fileURLToPath(new URL('../../../examples/actors/budgets.ts', import.meta.url))
         t.hasStrict(await runNode([command, 'controller', 'add', file, '--data-dir', dataDir]), { code: 0 })
         await client.apply(web(2))

@@ -3,14 +3,14 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
-import { Chronicle } from '../../lib/dashboard/cluster-history/index.js'
-import { stageAt } from '../../lib/dashboard/views/index.js'
+import { ClusterHistory } from '../../lib/dashboard/cluster-history/index.js'
+import { machineListAt } from '../../lib/dashboard/views/index.js'
 import { Client } from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 
-const skip = unlessLong
+const skip = skipUnlessLong
 const example = 'examples/actors/budgets.ts'
 const args = ['--nodes', '0', '--stores', '1']
 
@@ -42,8 +42,8 @@ function fileOf(text: string): string {
 t.test('the example controller creates missing budgets, reverts changes and deletes unneeded budgets', async t => {
   await client.apply(deployment('before', 2))
   t.match(await cluster.kabukiOk('controller', 'add', example), /^added budgets: it runs on controller-budgets/)
-  const made = await hasBudget('before')
-  t.hasStrict(made.metadata.ownerReferences[0], { kind: 'Deployment', name: 'before', controller: true })
+  const created = await hasBudget('before')
+  t.hasStrict(created.metadata.ownerReferences[0], { kind: 'Deployment', name: 'before', controller: true })
   await client.patch({ ...budget('before'), spec: { maxUnavailable: 2 } })
   await client.until(budget('before'), found => found?.spec.maxUnavailable === 1)
   await client.apply(deployment('before', 1))
@@ -51,7 +51,7 @@ t.test('the example controller creates missing budgets, reverts changes and dele
 })
 
 t.test("a user's controller catches up after a pause, a cut and a kill", { skip }, async t => {
-  for (const [fault, mending] of [
+  for (const [fault, recovery] of [
     ['pause', 'resume'],
     ['cut', 'heal']
   ]) {
@@ -59,7 +59,7 @@ t.test("a user's controller catches up after a pause, a cut and a kill", { skip 
     await client.apply(deployment(fault, 2))
     t.match((await cluster.kabuki('status')).stdout, /controller-budgets (is paused|are cut off)/)
     await t.rejects(client.read(budget(fault)), { reason: 'NotFound' })
-    await cluster.kabukiOk('chaos', mending, 'controller-budgets')
+    await cluster.kabukiOk('chaos', recovery, 'controller-budgets')
     await client.apply(deployment(`after-${fault}`, 1)) // A watch only detects lost events when the next event arrives.
     await hasBudget(fault)
   }
@@ -82,9 +82,9 @@ t.test('an invalid controller is rejected with a reason, and the existing one ke
     [`${name}, ${pods}, rules: [{ apiGroups: [''], resources: ['pods'], verbs: [] }], ${flow}`, /no controller was added: .*verbs/s],
     ['machines: {}', /exports a system/]
   ]
-  for (const [fields, why] of rows) {
+  for (const [fields, error] of rows) {
     const { code, stderr } = await cluster.kabuki('controller', 'add', fileOf(`export default defineController({ ${fields} })`))
-    t.match([code, stderr.replace(/\s+/g, ' ')], [1, why], fields)
+    t.match([code, stderr.replace(/\s+/g, ' ')], [1, error], fields)
   }
   t.match((await cluster.kabuki('controller', 'remove', 'other')).stderr, /no controller "other" was added, only budgets/)
   await client.apply(deployment('refused', 2))
@@ -149,10 +149,10 @@ t.test('a controller of a custom kind logs why a reconcile failed, keeps running
     /^widgets, reconciling default\/clock, /.test(String((await reconciler('widgets')).problem))
   )
   const log = readFileSync(path.join(cluster.dataDir, 'logs/controller-widgets/reconciler.log'), 'utf8').split('\n')
-  for (const [name, why] of Object.entries(broken))
+  for (const [name, error] of Object.entries(broken))
     t.match(
       log.find(line => line.includes(`widgets, reconciling default/${name}, `)),
-      why
+      error
     )
   t.equal((await reconciler('widgets')).restarts, 0)
 
@@ -168,11 +168,11 @@ t.test("a user's controller survives a cluster restart, and removing one also re
   t.equal(await reconciler('widgets'), undefined)
   const trace = `${cluster.dataDir}/removed.trace`
   await cluster.kabukiOk('trace', 'save', trace)
-  const chronicle = new Chronicle()
-  chronicle.add(new TraceReader().take(readFileSync(trace, 'utf8')))
-  const onStage = stageAt(chronicle, chronicle.untilUs).control.map(({ name }) => name)
+  const history = new ClusterHistory()
+  history.add(new TraceReader().parseChunk(readFileSync(trace, 'utf8')))
+  const displayed = machineListAt(history, history.untilUs).control.map(({ name }) => name)
   t.strictSame(
-    [onStage.includes('controller-budgets'), onStage.includes('controller-widgets')],
+    [displayed.includes('controller-budgets'), displayed.includes('controller-widgets')],
     [true, false],
     'the dashboard does not show the removed controller as missing'
   )

@@ -14,19 +14,19 @@ import { kubectlPath } from '../../build/kubectl-layer.js'
 import { freePort } from '../../lib/cluster/free-port.js'
 import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/certificates.js'
 import { Server } from '../compare/server.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, kubectlEnv, portStart, until } from './cluster.js'
 
 const assets = execFileSync(process.execPath, [command, 'envtest'], { encoding: 'utf8' }).trim()
-const period = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 3_600_000) }
+const validity = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 3_600_000) }
 const { NODE_OPTIONS: _, ...env } = process.env
 
 const start = (program: string, ...flags: string[]): ChildProcess =>
   spawn(path.join(assets, program), flags, { env, stdio: 'ignore', detached: true })
-const exitOf = (child: ChildProcess): Promise<unknown> =>
+const waitForExit = (child: ChildProcess): Promise<unknown> =>
   child.exitCode !== null || child.signalCode !== null ? Promise.resolve() : new Promise(resolve => child.once('exit', resolve))
 
-const statusOf = (port: number, probe: string): Promise<number> =>
+const getProbeStatus = (port: number, probe: string): Promise<number> =>
   new Promise(resolve => {
     get({ port, path: probe, rejectUnauthorized: false, agent: false }, response => resolve(response.resume().statusCode ?? 0)).on(
       'error',
@@ -34,20 +34,28 @@ const statusOf = (port: number, probe: string): Promise<number> =>
     )
   })
 
-const healthy = (port: number): Promise<unknown> =>
+const waitForEtcdHealth = (port: number): Promise<unknown> =>
   until('etcd is healthy', async () => (await fetch(`http://127.0.0.1:${port}/health`).catch(() => undefined))?.ok === true)
 
-interface Client {
+interface ClientConfig {
   readonly port: number
   readonly cert: string
   readonly key: string
 }
 
-const kubectl = ({ port, cert, key }: Client, ...args: string[]): Promise<string> =>
+const kubectl = ({ port, cert, key }: ClientConfig, ...args: string[]): Promise<string> =>
   new Promise(resolve => {
-    const who = ['--server', `https://127.0.0.1:${port}`, '--insecure-skip-tls-verify', '--client-certificate', cert, '--client-key', key]
-    const its = { ...env, ...kubectlEnv(path.dirname(cert)), KUBECONFIG: '/dev/null' }
-    execFile(kubectlPath(), [...who, ...args], { env: its }, (_error, out, errors) => resolve(out + errors))
+    const connectionFlags = [
+      '--server',
+      `https://127.0.0.1:${port}`,
+      '--insecure-skip-tls-verify',
+      '--client-certificate',
+      cert,
+      '--client-key',
+      key
+    ]
+    const childEnv = { ...env, ...kubectlEnv(path.dirname(cert)), KUBECONFIG: '/dev/null' }
+    execFile(kubectlPath(), [...connectionFlags, ...args], { env: childEnv }, (_error, out, errors) => resolve(out + errors))
   })
 
 t.test(
@@ -55,15 +63,15 @@ t.test(
   async t => {
     const directory = t.testdir({ certs: {}, etcd: {} })
     const file = (name: string): string => path.join(directory, 'certs', name)
-    const authority = makeAuthority(period)
-    const issue = async (name: string, organizations: string[], hosts: string[] = []): Promise<void> => {
-      const { certPem, keyPem } = makeLeaf(authority, { commonName: name, organizations, hosts }, period)
+    const authority = makeAuthority(validity)
+    const issueCertificate = async (name: string, organizations: string[], hosts: string[] = []): Promise<void> => {
+      const { certPem, keyPem } = makeLeaf(authority, { commonName: name, organizations, hosts }, validity)
       writeFileSync(file(`${name}.crt`), certPem)
       writeFileSync(file(`${name}.key`), keyPem)
     }
-    await issue('apiserver', [], ['127.0.0.1', 'localhost'])
-    await issue('admin', ['system:masters'])
-    await issue('sa-signer', [])
+    await issueCertificate('apiserver', [], ['127.0.0.1', 'localhost'])
+    await issueCertificate('admin', ['system:masters'])
+    await issueCertificate('sa-signer', [])
     writeFileSync(file('client-cert-auth-ca.crt'), authority.certPem)
     const etcdPort = await freePort('127.0.0.1', portStart)
     const port = await freePort('127.0.0.1', etcdPort + 1)
@@ -98,15 +106,15 @@ t.test(
       env,
       stdio: ['pipe', 'ignore', 'ignore']
     })
-    await healthy(etcdPort)
+    await waitForEtcdHealth(etcdPort)
     const first = start('kube-apiserver', ...flags)
     t.teardown(() => first.kill('SIGKILL'))
-    await until('the apiserver is healthy', async () => (await statusOf(port, '/healthz')) === 200)
+    await until('the apiserver is healthy', async () => (await getProbeStatus(port, '/healthz')) === 200)
     const admin = { port, cert: file('admin.crt'), key: file('admin.key') }
     t.match(await kubectl(admin, 'get', 'ns', 'default', '-o', 'name'), /^namespace\/default$/m)
     t.match(await kubectl(admin, 'get', 'svc', 'kubernetes', '-o', 'jsonpath={.spec.clusterIP}'), /^10\.0\.0\.1$/)
     t.match(await kubectl(admin, 'run', 'a', '--image=nginx'), /created/, 'a pod needs no service account')
-    await issue('jane', ['testers'])
+    await issueCertificate('jane', ['testers'])
     const jane = { port, cert: file('jane.crt'), key: file('jane.key') }
     t.match(await kubectl(jane, 'get', 'pods'), /User "jane" cannot list resource "pods"/)
     await kubectl(admin, 'create', 'clusterrolebinding', 'testers', '--clusterrole=cluster-admin', '--group=testers')
@@ -119,7 +127,7 @@ t.test(
     await kubectl(admin, 'patch', 'configmap', 'owned', '-p', JSON.stringify({ metadata: { ownerReferences } }))
 
     process.kill(-(first.pid as number), 'SIGTERM')
-    await exitOf(first)
+    await waitForExit(first)
     const second = start('kube-apiserver', ...flags)
     t.teardown(() => second.kill('SIGKILL'))
     await until('the pod is there again', async () => (await kubectl(jane, 'get', 'pods', '-o', 'name')).includes('pod/a'))
@@ -145,8 +153,8 @@ t.test('started as by fabric8, the binaries accept a self-signed client certific
   ] as const) {
     const names = hosts.flatMap(host => ['-addext', `subjectAltName=IP:${host}`])
     const out = ['-keyout', file(`${name}.key`), '-out', file(`${name}.crt`)]
-    const made = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '1', '-subj', '/O=system:masters/CN=kubernetes-admin']
-    execFileSync('openssl', [...made, ...names, ...out], { stdio: 'ignore' })
+    const requestArgs = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '1', '-subj', '/O=system:masters/CN=kubernetes-admin']
+    execFileSync('openssl', [...requestArgs, ...names, ...out], { stdio: 'ignore' })
   }
   const etcdPort = await freePort('127.0.0.1', portStart)
   const port = await freePort('127.0.0.1', etcdPort + 1)
@@ -159,11 +167,11 @@ t.test('started as by fabric8, the binaries accept a self-signed client certific
     '--listen-client-urls',
     `http://127.0.0.1:${etcdPort}`
   )
-  await healthy(etcdPort)
+  await waitForEtcdHealth(etcdPort)
   const issuers = ['--service-account-issuer', 'https://localhost', '--service-account-issuer', file('apiserver.crt')]
   const keys = ['--service-account-signing-key-file', file('apiserver.key'), '--service-account-key-file', file('apiserver.key')]
-  const own = ['--cert-dir', path.join(directory, 'certs'), '--client-ca-file', file('client.crt')]
-  const where = [
+  const certFlags = ['--cert-dir', path.join(directory, 'certs'), '--client-ca-file', file('client.crt')]
+  const addressFlags = [
     '--etcd-servers',
     `http://127.0.0.1:${etcdPort}`,
     '--secure-port',
@@ -171,8 +179,17 @@ t.test('started as by fabric8, the binaries accept a self-signed client certific
     '--service-cluster-ip-range',
     '10.0.0.0/24'
   ]
-  const server = start('kube-apiserver', '--allow-privileged', ...own, ...issuers, ...keys, ...where, '--authorization-mode', 'RBAC')
-  await until('the apiserver is ready', async () => (await statusOf(port, '/readyz')) === 200)
+  const server = start(
+    'kube-apiserver',
+    '--allow-privileged',
+    ...certFlags,
+    ...issuers,
+    ...keys,
+    ...addressFlags,
+    '--authorization-mode',
+    'RBAC'
+  )
+  await until('the apiserver is ready', async () => (await getProbeStatus(port, '/readyz')) === 200)
   const client = { port, cert: file('client.crt'), key: file('client.key') }
   t.match(await kubectl(client, 'get', 'ns', 'default', '-o', 'name'), /^namespace\/default$/m)
   t.equal(
@@ -184,7 +201,7 @@ t.test('started as by fabric8, the binaries accept a self-signed client certific
   t.match(Buffer.from((await kubectl(client, 'create', 'token', 'own')).split('.')[0] ?? '', 'base64').toString(), /"alg":"RS256"/)
   for (const child of [server, etcd]) {
     process.kill(child.pid as number, 'SIGKILL')
-    await exitOf(child)
+    await waitForExit(child)
     t.throws(() => process.kill(-(child.pid as number), 0), 'its group is empty')
   }
 })
@@ -193,8 +210,8 @@ t.test('with --plain there is no garbage collection, namespace finalization or l
   const plain = execFileSync(process.execPath, [command, 'envtest', '--plain'], { encoding: 'utf8' }).trim()
   const directory = t.testdir({ etcd: {} })
   const file = (name: string): string => path.join(directory, name)
-  const authority = makeAuthority(period)
-  const leaf = makeLeaf(authority, { commonName: 'admin', organizations: ['system:masters'], hosts: [] }, period)
+  const authority = makeAuthority(validity)
+  const leaf = makeLeaf(authority, { commonName: 'admin', organizations: ['system:masters'], hosts: [] }, validity)
   writeFileSync(file('apiserver.crt'), leaf.certPem)
   writeFileSync(file('apiserver.key'), leaf.keyPem)
   const etcdPort = await freePort('127.0.0.1', portStart)
@@ -202,16 +219,16 @@ t.test('with --plain there is no garbage collection, namespace finalization or l
   const url = `http://127.0.0.1:${etcdPort}`
   const flags = [`--cert-dir=${directory}`, `--etcd-servers=${url}`, `--secure-port=${port}`, `--token-auth-file=${file('tokens.csv')}`]
   writeFileSync(file('tokens.csv'), 'secret,admin,admin,system:masters\n')
-  const run = (program: string, ...its: string[]): void => {
-    const child = spawn(path.join(plain, program), its, { env, stdio: 'ignore' })
-    t.teardown(() => (child.kill('SIGKILL') ? exitOf(child) : undefined))
+  const run = (program: string, ...programFlags: string[]): void => {
+    const child = spawn(path.join(plain, program), programFlags, { env, stdio: 'ignore' })
+    t.teardown(() => (child.kill('SIGKILL') ? waitForExit(child) : undefined))
   }
   run('etcd', `--listen-client-urls=${url}`, `--data-dir=${file('etcd')}`)
-  await healthy(etcdPort)
+  await waitForEtcdHealth(etcdPort)
   run('kube-apiserver', ...flags)
-  await until('the apiserver is ready', async () => (await statusOf(port, '/readyz')) === 200)
+  await until('the apiserver is ready', async () => (await getProbeStatus(port, '/readyz')) === 200)
   const server = new Server(`https://127.0.0.1:${port}`, { rejectUnauthorized: false, headers: { authorization: 'Bearer secret' } })
-  const read = async (at: string) => (await server.send({ method: 'GET', path: at })).body
+  const read = async (apiPath: string) => (await server.send({ method: 'GET', path: apiPath })).body
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'none', uid: 'none' }]
   await server.send({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name: 'a' } } })
   await server.send({ method: 'POST', path: '/api/v1/namespaces/a/configmaps', body: { metadata: { name: 'owned', ownerReferences } } })
@@ -223,8 +240,8 @@ t.test('with --plain there is no garbage collection, namespace finalization or l
   t.strictSame((await read('/apis/coordination.k8s.io/v1/leases')).items, [])
   t.equal((await read('/apis/rbac.authorization.k8s.io/v1/clusterroles/view')).rules, null)
   t.equal((await read('/apis/metrics.k8s.io')).code, 404)
-  const refused = spawnSync(path.join(plain, 'kube-apiserver'), flags, { env: { ...env, KABUKI_NODES: '1' }, encoding: 'utf8' })
-  t.match(refused.stderr, /--plain runs no controllers and no nodes/)
+  const rejected = spawnSync(path.join(plain, 'kube-apiserver'), flags, { env: { ...env, KABUKI_NODES: '1' }, encoding: 'utf8' })
+  t.match(rejected.stderr, /--plain runs no controllers and no nodes/)
 })
 
 t.test('the assets folder holds the three executables, and errors name the invalid flag', async t => {
@@ -254,11 +271,11 @@ t.test('the assets folder holds the three executables, and errors name the inval
   t.match(execFileSync('tar', ['tzf', archive], { encoding: 'utf8' }), /envtest\/kube-apiserver\n/)
 })
 
-const noGo = unlessLong || (spawnSync('go', ['version']).status !== 0 && 'there is no Go')
+const skipGoTest = skipUnlessLong || (spawnSync('go', ['version']).status !== 0 && 'there is no Go')
 const setupEnvtest = 'sigs.k8s.io/controller-runtime/tools/setup-envtest@v0.25.3'
 t.test(
   'an unmodified controller-runtime operator passes its tests with assets sideloaded through setup-envtest',
-  { skip: noGo },
+  { skip: skipGoTest },
   async t => {
     const folder = t.testdir()
     execFileSync('go', ['install', setupEnvtest], { env: { ...env, GOBIN: folder } })

@@ -8,15 +8,15 @@ import type { Test } from 'tap'
 import { type TestCluster, until } from './cluster.js'
 import type { Etcdctl } from './etcdctl.js'
 
-const empty = 'etcdserver: user name is empty'
-const denied = 'etcdserver: permission denied'
-const wrong = 'etcdserver: authentication failed, invalid user ID or password'
-const management = 'etcdserver: invalid auth management'
+const emptyUserError = 'etcdserver: user name is empty'
+const permissionDeniedError = 'etcdserver: permission denied'
+const authFailedError = 'etcdserver: authentication failed, invalid user ID or password'
+const authManagementError = 'etcdserver: invalid auth management'
 
 /** An etcdctl command and a substring of its expected output. A leading `!` means that the command must fail with that error. */
-type Line = readonly [command: string, says: string]
+type CommandCase = readonly [command: string, says: string]
 
-const before: readonly Line[] = [
+const casesWithAuthDisabled: readonly CommandCase[] = [
   ['put /u/seed 1', 'OK'],
   ['put /secret 1', 'OK'],
   ['user add root:rootpw', 'User root created'],
@@ -47,71 +47,71 @@ const before: readonly Line[] = [
   ['role list', 'r']
 ]
 
-const during: readonly Line[] = [
-  ['auth enable', `!${empty}`],
-  ['get /u/seed', `!${empty}`],
-  ['put /u/seed 2', `!${empty}`],
-  ['user list', `!${empty}`],
-  ['member list', `!${empty}`],
-  ['lease grant 100', `!failed to grant lease (${empty})`],
-  ['watch /u/seed', `!watch was canceled (rpc error: code = InvalidArgument desc = ${empty})`],
+const casesWithAuthEnabled: readonly CommandCase[] = [
+  ['auth enable', `!${emptyUserError}`],
+  ['get /u/seed', `!${emptyUserError}`],
+  ['put /u/seed 2', `!${emptyUserError}`],
+  ['user list', `!${emptyUserError}`],
+  ['member list', `!${emptyUserError}`],
+  ['lease grant 100', `!failed to grant lease (${emptyUserError})`],
+  ['watch /u/seed', `!watch was canceled (rpc error: code = InvalidArgument desc = ${emptyUserError})`],
   ['--user root:rootpw get /secret', '/secret\n1'],
-  ['--user root:bad get /secret', `!${wrong}`],
-  ['--user who:rootpw get /secret', `!${wrong}`],
+  ['--user root:bad get /secret', `!${authFailedError}`],
+  ['--user who:rootpw get /secret', `!${authFailedError}`],
   ['--user nopw:x get /secret', '!auth: authentication failed, password was given for no password user'],
   ['--user u:pw put /u/1 one', 'OK'],
   ['--user u:pw put /u/1 two --prev-kv', 'OK\n/u/1\none'],
   ['--user u:pw get /u/ --prefix --keys-only', '/u/1\n\n/u/seed'],
   ['--user u:pw get /n/a /n/e', ''],
-  ['--user u:pw get /n/a /n/f', `!${denied}`],
-  ['--user u:pw get / --prefix', `!${denied}`],
+  ['--user u:pw get /n/a /n/f', `!${permissionDeniedError}`],
+  ['--user u:pw get / --prefix', `!${permissionDeniedError}`],
   ['--user u:pw put /w 1', 'OK'],
-  ['--user u:pw put /w 1 --prev-kv', `!${denied}`],
-  ['--user u:pw get /w', `!${denied}`],
+  ['--user u:pw put /w 1 --prev-kv', `!${permissionDeniedError}`],
+  ['--user u:pw get /w', `!${permissionDeniedError}`],
   ['--user u:pw del /w', '1'],
-  ['--user u:pw del /w --prev-kv', `!${denied}`],
-  ['--user u:pw watch /secret', `!watch was canceled (rpc error: code = PermissionDenied desc = ${denied})`],
-  ['--user u:pw compact 2', `!${denied}`],
-  ['--user u:pw defrag', `!${denied}`],
-  ['--user u:pw endpoint hashkv', `!${denied}`],
-  ['--user u:pw member remove 1', `!${denied}`],
-  ['--user u:pw user list', `!${denied}`],
+  ['--user u:pw del /w --prev-kv', `!${permissionDeniedError}`],
+  ['--user u:pw watch /secret', `!watch was canceled (rpc error: code = PermissionDenied desc = ${permissionDeniedError})`],
+  ['--user u:pw compact 2', `!${permissionDeniedError}`],
+  ['--user u:pw defrag', `!${permissionDeniedError}`],
+  ['--user u:pw endpoint hashkv', `!${permissionDeniedError}`],
+  ['--user u:pw member remove 1', `!${permissionDeniedError}`],
+  ['--user u:pw user list', `!${permissionDeniedError}`],
   ['--user u:pw user get u', 'User: u\nRoles: r'],
-  ['--user u:pw user get root', `!${denied}`],
+  ['--user u:pw user get root', `!${permissionDeniedError}`],
   ['--user u:pw role get r', 'Role r'],
-  ['--user u:pw auth disable', `!${denied}`],
-  ['--user root:rootpw user delete root', `!${management}`],
-  ['--user root:rootpw user revoke-role root root', `!${management}`],
-  ['--user root:rootpw role delete root', `!${management}`],
+  ['--user u:pw auth disable', `!${permissionDeniedError}`],
+  ['--user root:rootpw user delete root', `!${authManagementError}`],
+  ['--user root:rootpw user revoke-role root root', `!${authManagementError}`],
+  ['--user root:rootpw role delete root', `!${authManagementError}`],
   ['--user root:rootpw user revoke-role u r', 'Role r is revoked from user u'],
-  ['--user u:pw get /u/1', `!${denied}`],
+  ['--user u:pw get /u/1', `!${permissionDeniedError}`],
   ['--user root:rootpw user grant-role u r', 'Role r is granted to user u'],
   ['--user u:pw get /u/1', '/u/1\ntwo'],
   ['--user root:rootpw role delete r', 'Role r deleted'],
-  ['--user u:pw get /u/1', `!${denied}`],
+  ['--user u:pw get /u/1', `!${permissionDeniedError}`],
   ['--user root:rootpw user delete u', 'User u deleted'],
-  ['--user u:pw get /u/1', `!${wrong}`],
+  ['--user u:pw get /u/1', `!${authFailedError}`],
   ['--user root:rootpw endpoint status', '3.5.0+kabuki']
 ]
 
-async function type(t: Test, etcd: Etcdctl, lines: readonly Line[]): Promise<void> {
-  for (const [line, says] of lines) {
+async function runCases(t: Test, etcd: Etcdctl, cases: readonly CommandCase[]): Promise<void> {
+  for (const [line, expected] of cases) {
     const { code, stdout, stderr } = await etcd.run(line.split(' '))
-    t.equal(code === 0, !says.startsWith('!'), `${line}: ${stdout}${stderr}`)
-    if (says.startsWith('!')) t.ok((stdout + stderr).includes(says.slice(1)), `${line}: ${stdout}${stderr}`)
-    else if (/(^|pw )get /.test(line)) t.equal(stdout.trim(), says, line)
-    else t.ok(stdout.includes(says), `${line}: ${stdout}`)
+    t.equal(code === 0, !expected.startsWith('!'), `${line}: ${stdout}${stderr}`)
+    if (expected.startsWith('!')) t.ok((stdout + stderr).includes(expected.slice(1)), `${line}: ${stdout}${stderr}`)
+    else if (/(^|pw )get /.test(line)) t.equal(stdout.trim(), expected, line)
+    else t.ok(stdout.includes(expected), `${line}: ${stdout}`)
   }
 }
 
 /** Tests auth on endpoints that do not require client certificates. There, a client without a token has no user name. */
-export async function usersAndRoles(t: Test, etcd: Etcdctl): Promise<void> {
-  await type(t, etcd, before)
+export async function testUsersAndRoles(t: Test, etcd: Etcdctl): Promise<void> {
+  await runCases(t, etcd, casesWithAuthDisabled)
   t.match(await etcd.ok('auth', 'enable'), 'Authentication Enabled') // etcdctl grants the root role to the root user automatically.
-  await type(t, etcd, during)
+  await runCases(t, etcd, casesWithAuthEnabled)
   const root = ['--user', 'root:rootpw']
-  t.match(await etcd.input('new\n', ...root, 'user', 'passwd', 'root', '--interactive=false'), 'Password updated')
-  t.match(await etcd.error(...root, 'get', '/secret'), wrong)
+  t.match(await etcd.okWithInput('new\n', ...root, 'user', 'passwd', 'root', '--interactive=false'), 'Password updated')
+  t.match(await etcd.expectError(...root, 'get', '/secret'), authFailedError)
   t.match(await etcd.ok('--user', 'root:new', 'auth', 'disable'), 'Authentication Disabled')
   t.equal(await etcd.ok('get', '/secret', '--print-value-only'), '1')
 }
@@ -120,15 +120,15 @@ export async function usersAndRoles(t: Test, etcd: Etcdctl): Promise<void> {
  * Tests auth on endpoints that require client certificates. Without a token, the name in the certificate identifies the
  * user. Enabling auth must not affect the cluster's own components.
  */
-export async function certificatesAndTokens(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<void> {
+export async function testCertificatesAndTokens(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<void> {
   const root = ['--user', 'root:rootpw']
   await etcd.ok('user', 'add', 'root:rootpw')
   t.equal(await etcd.ok('auth', 'enable'), 'Authentication Enabled')
-  t.match(await etcd.error('get', 'flag'), denied, 'kubernetes-admin is denied because it is not an etcd user')
+  t.match(await etcd.expectError('get', 'flag'), permissionDeniedError, 'kubernetes-admin is denied because it is not an etcd user')
   for (const endpoint of etcd.endpoints) t.match(await etcd.okAt([endpoint], ...root, 'get', 'flag', '--print-value-only'), /^\d$/)
   t.equal((await cluster.kubectl('create', 'namespace', 'beside-auth')).code, 0, 'the apiserver needs no etcd credentials')
   await etcd.ok(...root, 'user', 'add', 'kubernetes-admin', '--no-password')
-  t.match(await etcd.error('get', 'flag'), denied, 'a user without a role is denied')
+  t.match(await etcd.expectError('get', 'flag'), permissionDeniedError, 'a user without a role is denied')
   await etcd.ok(...root, 'user', 'grant-role', 'kubernetes-admin', 'root')
   t.match(await etcd.ok('get', 'flag', '--print-value-only'), /^\d$/, 'the certificate is sufficient once its user has a role')
 

@@ -7,23 +7,23 @@ import * as path from 'node:path'
 import { Etcd3 } from 'etcd3'
 import t, { type Test } from 'tap'
 import { canListen } from '../../lib/cluster/free-port.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, type Output, portStart, runNode, TestCluster, until } from './cluster.js'
-import { certificatesAndTokens, usersAndRoles } from './etcd-auth.js'
-import { Etcdctl, etcdctlMissing, freePorts } from './etcdctl.js'
+import { testCertificatesAndTokens, testUsersAndRoles } from './etcd-auth.js'
+import { Etcdctl, etcdctlSkipReason, findFreePortRange } from './etcdctl.js'
 
-const missing = etcdctlMissing()
+const skipReason = etcdctlSkipReason()
 
-const noSpace = 'etcdserver: mvcc: database space exceeded'
+const noSpaceError = 'etcdserver: mvcc: database space exceeded'
 const aHundredKilobytes = 'x'.repeat(100_000) // A command-line argument is limited to 128 KiB.
 
 /** Fills the store, then follows etcd's documented recovery procedure: https://etcd.io/docs/v3.5/op-guide/maintenance/#space-quota */
-async function quotaOf(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<void> {
+async function testSpaceQuota(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<void> {
   const put = (key: string): Promise<Output> => etcd.run(['put', key, aHundredKilobytes])
   let count = 0
   let last = await put('q/0')
   while (last.code === 0 && count < 50) last = await put(`q/${++count}`)
-  t.match(last.stderr, noSpace, `the quota is exceeded after ${count} writes`)
+  t.match(last.stderr, noSpaceError, `the quota is exceeded after ${count} writes`)
   t.ok(count > 5, `more than 5 writes fit within the quota (${count} did)`)
   const alarm = /^memberID:\d+ alarm:NOSPACE/
   t.match(await etcd.ok('alarm', 'list'), alarm)
@@ -36,7 +36,7 @@ async function quotaOf(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<vo
   const { header } = await etcd.json('get', 'flag')
   await etcd.ok('compact', String(header.revision))
   t.match(await etcd.ok('defrag'), 'Finished defragmenting')
-  t.match((await put('q/again')).stderr, noSpace, 'writes fail while the alarm is active, even after space was freed')
+  t.match((await put('q/again')).stderr, noSpaceError, 'writes fail while the alarm is active, even after space was freed')
   t.match(await etcd.ok('alarm', 'disarm'), alarm)
   t.equal(await etcd.ok('alarm', 'list'), '')
   t.equal((await put('q/again')).code, 0)
@@ -45,8 +45,8 @@ async function quotaOf(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<vo
 
 const lines = (text: string): string[] => text.split('\n')
 
-t.test('the etcd API works with real clients', { skip: missing ?? false, timeout: 600_000 }, async t => {
-  const first = await freePorts(4)
+t.test('the etcd API works with real clients', { skip: skipReason ?? false, timeout: 600_000 }, async t => {
+  const first = await findFreePortRange(4)
   const endpoints = [0, 1, 2].map(at => `https://127.0.0.1:${first + at}`)
   const cluster = await TestCluster.up({ args: ['--nodes', '0', '--etcd-port', String(first)] })
   t.teardown(async () => {
@@ -60,8 +60,8 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
     const status = await cluster.status()
     t.strictSame(status.etcd, endpoints)
     t.match(await cluster.kabukiOk('status'), `etcd         ${endpoints.join(',')}`)
-    const taken = await runNode([command, 'up', '--ephemeral', '--port', String(portStart + 5), '--etcd-port', String(first - 1)])
-    t.match(taken, {
+    const portConflict = await runNode([command, 'up', '--ephemeral', '--port', String(portStart + 5), '--etcd-port', String(first - 1)])
+    t.match(portConflict, {
       code: 1,
       stderr: new RegExp(`needs ports ${first - 1} to ${first + 1} of 127.0.0.1, and ${first} is taken: choose others`)
     })
@@ -88,8 +88,8 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
     ])
     t.strictSame(lines(await etcd.ok('get', 'a', '--prefix', '--sort-by', 'VALUE', '--print-value-only')), ['new', 'v7', 'v8'])
     t.equal(await etcd.ok('get', 'a1', '--rev', String(kvs[0].mod_revision), '--print-value-only'), 'v9')
-    t.match(await etcd.error('get', 'a1', '--rev', '1000000'), 'etcdserver: mvcc: required revision is a future revision')
-    t.match(await etcd.error('put', '', 'x'), 'etcdserver: key is not provided')
+    t.match(await etcd.expectError('get', 'a1', '--rev', '1000000'), 'etcdserver: mvcc: required revision is a future revision')
+    t.match(await etcd.expectError('put', '', 'x'), 'etcdserver: key is not provided')
     t.strictSame(lines(await etcd.ok('del', 'a', '--prefix', '--prev-kv')).length, 7)
     t.equal(await etcd.ok('del', 'nothing'), '0')
     t.equal((await etcd.json('get', 'b', '--prefix', '--consistency', 's')).count, 1)
@@ -120,21 +120,24 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
       const seen = interactive.lines().join(' ')
       return seen.includes('w/1 again') && seen.includes('w/2 other')
     })
-    const known = (await etcd.json('get', 'w/1')).header.revision as number
+    const currentRevision = (await etcd.json('get', 'w/1')).header.revision as number
     await until('a progress request returns the current revision', async () => {
       interactive.process.stdin?.write('progress\n')
-      return interactive.lines().some(line => Number(/^progress notify: (\d+)$/.exec(line)?.[1]) >= known)
+      return interactive.lines().some(line => Number(/^progress notify: (\d+)$/.exec(line)?.[1]) >= currentRevision)
     })
     interactive.process.kill()
     const last = await etcd.json('put', 'w/0', 'last')
     t.equal(await etcd.ok('compact', String(last.header.revision)), `compacted revision ${last.header.revision}`)
-    t.match(await etcd.error('get', 'w/0', '--rev', String(header.revision)), 'etcdserver: mvcc: required revision has been compacted')
-    t.match(await etcd.error('compact', String(header.revision)), 'etcdserver: mvcc: required revision has been compacted')
-    t.match(await etcd.error('watch', 'w/0', '--rev', String(header.revision)), 'required revision has been compacted')
+    t.match(
+      await etcd.expectError('get', 'w/0', '--rev', String(header.revision)),
+      'etcdserver: mvcc: required revision has been compacted'
+    )
+    t.match(await etcd.expectError('compact', String(header.revision)), 'etcdserver: mvcc: required revision has been compacted')
+    t.match(await etcd.expectError('watch', 'w/0', '--rev', String(header.revision)), 'required revision has been compacted')
   })
 
   t.test('transactions, leases, locks and elections work through etcdctl', async t => {
-    const txn = (text: string) => etcd.input(text, 'txn')
+    const txn = (text: string) => etcd.okWithInput(text, 'txn')
     await etcd.ok('put', 'flag', '1')
     t.strictSame(lines(await txn('value("flag") = "1"\n\nput flag 2\nget flag\n\nget flag\n\n')), ['SUCCESS', '', 'OK', '', 'flag', '2'])
     t.strictSame(lines(await txn('mod("flag") = "1"\n\nput flag 3\n\nget flag\n\n')), ['FAILURE', '', 'flag', '2'])
@@ -147,8 +150,8 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
     await etcd.ok('lease', 'revoke', id)
     t.equal(await etcd.ok('get', 'leased'), '')
     t.match(await etcd.ok('lease', 'timetolive', id), 'already expired')
-    t.match(await etcd.error('lease', 'revoke', id), 'etcdserver: requested lease not found')
-    t.match(await etcd.error('put', 'leased', 'x', '--lease', id), 'etcdserver: requested lease not found')
+    t.match(await etcd.expectError('lease', 'revoke', id), 'etcdserver: requested lease not found')
+    t.match(await etcd.expectError('put', 'leased', 'x', '--lease', id), 'etcdserver: requested lease not found')
     t.equal(await etcd.ok('lock', 'mutex', 'echo', 'mine'), 'mine')
     const elected = etcd.start('elect', 'office', 'me')
     await until('the candidate is elected', async () => elected.lines().includes('me'))
@@ -166,17 +169,17 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
     t.equal(await etcd.ok('alarm', 'list'), '')
     t.equal(await etcd.ok('alarm', 'disarm'), '')
     t.match(await etcd.ok('defrag'), 'Finished defragmenting')
-    const leads = async (): Promise<any> => {
+    const getLeaderStatus = async (): Promise<any> => {
       const statuses: any[] = await etcd.json('endpoint', 'status')
       return statuses.find(({ Status }) => Status.leader === Status.header.member_id)
     }
     const { members }: { members: { name: string; ID: number }[] } = await etcd.json('member', 'list')
     t.strictSame(members.map(({ name }) => name).sort(), ['control-0', 'control-1', 'control-2'])
     const list = lines(await etcd.ok('member', 'list'))
-    const before = await leads()
+    const before = await getLeaderStatus()
     const next = list.find(line => !line.includes(before.Endpoint)) as string
     t.match(await etcd.ok('move-leader', next.split(',')[0] as string), 'Leadership transferred')
-    await until('the chosen member becomes the leader', async () => next.includes((await leads()).Endpoint))
+    await until('the chosen member becomes the leader', async () => next.includes((await getLeaderStatus()).Endpoint))
   })
 
   t.test('a snapshot saved by etcdctl can be restored as a new cluster', async t => {
@@ -193,7 +196,7 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
       '1'
     ])
     t.equal(restored.code, 0, restored.stderr)
-    const port = await freePorts(1, first + 20)
+    const port = await findFreePortRange(1, first + 20)
     const args = ['--nodes', '0', '--stores', '1', '--etcd-port', String(port), '--etcd-insecure', '--store-quota-bytes', '4000000']
     const other = await TestCluster.up({ dataDir, port: portStart + 7, args })
     t.teardown(() => other.end())
@@ -204,10 +207,10 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
     const found = await copy.json('get', 'flag')
     t.strictSame(found.kvs, saved.kvs, 'restored keys keep their revisions')
     t.not(found.header.cluster_id, saved.header.cluster_id, 'the restored cluster has a different cluster ID')
-    const skip = unlessLong
-    await t.test('the restored cluster enforces users and roles', { skip }, t => usersAndRoles(t, copy))
+    const skip = skipUnlessLong
+    await t.test('the restored cluster enforces users and roles', { skip }, t => testUsersAndRoles(t, copy))
     await t.test('a store over its quota rejects puts until space is freed and the alarm is disarmed', { skip }, t =>
-      quotaOf(t, other, copy)
+      testSpaceQuota(t, other, copy)
     )
   })
 
@@ -215,21 +218,24 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
     const added = await etcd.ok('member', 'add', 'control-3', '--learner', '--peer-urls', 'http://control-3:2380')
     // etcdctl pads a member ID to 16 characters with spaces, and one ID in sixteen has fewer than 16 digits.
     const id = /Member +(\w+) added/.exec(added)?.[1] as string
-    const own = `https://127.0.0.1:${first + 3}`
+    const newEndpoint = `https://127.0.0.1:${first + 3}`
     let listed = ''
     await until('the new member is started', async () => {
       listed = await etcd.ok('member', 'list')
-      return listed.includes(`${id}, started, control-3, http://control-3:2380, ${own}, true`)
+      return listed.includes(`${id}, started, control-3, http://control-3:2380, ${newEndpoint}, true`)
     }).catch(async error => {
       throw new Error(`${error.message}: it is\n${listed}\n${await cluster.kabukiOk('status')}`)
     })
     await until('the learner catches up and is promoted', async () => (await etcd.run(['member', 'promote', id])).code === 0)
-    await until('the promoted member accepts a write', async () => (await etcd.run(['put', 'by', 'the fourth'], [own])).code === 0)
+    await until('the promoted member accepts a write', async () => (await etcd.run(['put', 'by', 'the fourth'], [newEndpoint])).code === 0)
     t.match(await etcd.ok('member', 'remove', id), `${id} removed`)
     t.equal(lines(await etcd.ok('member', 'list')).length, 3)
-    t.match(await etcd.error('member', 'remove', id), 'etcdserver: member not found')
-    t.match(await etcd.error('member', 'add', 'control-3', '--peer-urls', 'http://control-3:2380'), 'etcdserver: member ID already exist')
-    t.match(await etcd.error('member', 'add', 'x', '--peer-urls', 'http://x:2380'), 'etcdserver: given member URLs are invalid')
+    t.match(await etcd.expectError('member', 'remove', id), 'etcdserver: member not found')
+    t.match(
+      await etcd.expectError('member', 'add', 'control-3', '--peer-urls', 'http://control-3:2380'),
+      'etcdserver: member ID already exist'
+    )
+    t.match(await etcd.expectError('member', 'add', 'x', '--peer-urls', 'http://x:2380'), 'etcdserver: given member URLs are invalid')
     await until('the endpoint of the removed member is closed', () => canListen('127.0.0.1', first + 3))
   })
 
@@ -280,12 +286,12 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
     t.equal((health.stdout + health.stderr).match(/is healthy/g)?.length, 3)
     await until('equal hashes', async () => {
       const hashes: any[] = await etcd.json('endpoint', 'hashkv')
-      const [one, ...others] = hashes.map(({ HashKV }) => `${HashKV.header.revision} ${HashKV.hash}`)
-      return others.every(other => other === one)
+      const [firstHash, ...others] = hashes.map(({ HashKV }) => `${HashKV.header.revision} ${HashKV.hash}`)
+      return others.every(other => other === firstHash)
     })
   })
 
-  t.test('auth accepts certificates and tokens, and does not affect the apiserver', t => certificatesAndTokens(t, cluster, etcd))
+  t.test('auth accepts certificates and tokens, and does not affect the apiserver', t => testCertificatesAndTokens(t, cluster, etcd))
 
   t.test('a TLS endpoint closes a plaintext connection and keeps serving other clients', async t => {
     const [endpoint = ''] = endpoints
@@ -299,10 +305,10 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
   })
 
   t.test('clients keep working when the leader is killed', async t => {
-    const leaderOf = async (): Promise<string> => (await cluster.status()).leaders.store as string
-    const leader = await leaderOf()
+    const getStoreLeader = async (): Promise<string> => (await cluster.status()).leaders.store as string
+    const leader = await getStoreLeader()
     const at = Number(/control-(\d)/.exec(leader)?.[1])
-    const rest = endpoints.filter((_, index) => index !== at)
+    const otherEndpoints = endpoints.filter((_, index) => index !== at)
     const watch = new Etcdctl(cluster, [endpoints[at] as string]).start('watch', 'after')
     t.teardown(() => watch.process.kill())
     const seen = (): string => watch.lines().join(' ')
@@ -311,19 +317,19 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
       return seen().includes('PUT after nothing')
     })
     await cluster.kabukiOk('chaos', 'kill', leader, '--for', '3s')
-    t.equal(await etcd.okAt(rest, 'put', 'after', 'death'), 'OK', 'a write waits for the next leader')
+    t.equal(await etcd.okAt(otherEndpoints, 'put', 'after', 'death'), 'OK', 'a write waits for the next leader')
     t.equal(
-      await etcd.okAt([endpoints[at] as string, ...rest], 'get', 'after', '--print-value-only'),
+      await etcd.okAt([endpoints[at] as string, ...otherEndpoints], 'get', 'after', '--print-value-only'),
       'death',
       'the client fails over from the dead member to its other endpoints'
     )
     await until('the watch survives the restart of its member', async () => seen().includes('PUT after death'))
     await cluster.kabukiOk('chaos', 'kill', `control-${at}/etcd`)
     await until('the watch survives the restart of its gateway', async () => {
-      await etcd.okAt(rest, 'put', 'after', 'that')
+      await etcd.okAt(otherEndpoints, 'put', 'after', 'that')
       return seen().includes('PUT after that')
     })
-    await etcd.okAt(rest, 'put', 'after', 'death')
+    await etcd.okAt(otherEndpoints, 'put', 'after', 'death')
     await until('the gateway is back', async () => (await etcd.run(['get', 'after'], [endpoints[at] as string])).code === 0)
   })
 
@@ -341,24 +347,28 @@ t.test('the etcd API works with real clients', { skip: missing ?? false, timeout
     await until('writes succeed again', async () => (await etcd.run(['put', 'all', 'agree'])).code === 0)
   })
 
-  t.test('etcdctl check perf passes', { skip: unlessLong }, async t => {
+  t.test('etcdctl check perf passes', { skip: skipUnlessLong }, async t => {
     const { stdout, stderr } = await etcd.run(['check', 'perf', '--load', 's'])
     t.match(stdout, 'PASS', stderr)
   })
-  t.test('concurrent reads succeed even if together they exceed the memory limit of the serving thread', { skip: unlessLong }, async t => {
-    const client = npmClient(endpoints.slice(1, 2))
-    const value = Buffer.alloc(1 << 20, 'x')
-    for (let at = 0; at < 40; at++) await client.put(`large/${at}`).value(value)
-    const term = (await etcd.json('endpoint', 'status'))[0].Status.raftTerm
-    const read = (): Promise<number> =>
-      client
-        .getAll()
-        .prefix('large/')
-        .exec()
-        .then(({ kvs }) => kvs.length)
-    const counts = await Promise.all(Array.from({ length: 24 }, read)) // The responses total 960 MiB.
-    t.strictSame(new Set(counts), new Set([40]))
-    t.equal((await etcd.json('endpoint', 'status'))[0].Status.raftTerm, term, 'the reads cause no leader election')
-    client.close()
-  })
+  t.test(
+    'concurrent reads succeed even if together they exceed the memory limit of the serving thread',
+    { skip: skipUnlessLong },
+    async t => {
+      const client = npmClient(endpoints.slice(1, 2))
+      const value = Buffer.alloc(1 << 20, 'x')
+      for (let at = 0; at < 40; at++) await client.put(`large/${at}`).value(value)
+      const term = (await etcd.json('endpoint', 'status'))[0].Status.raftTerm
+      const read = (): Promise<number> =>
+        client
+          .getAll()
+          .prefix('large/')
+          .exec()
+          .then(({ kvs }) => kvs.length)
+      const counts = await Promise.all(Array.from({ length: 24 }, read)) // The responses total 960 MiB.
+      t.strictSame(new Set(counts), new Set([40]))
+      t.equal((await etcd.json('endpoint', 'status'))[0].Status.raftTerm, term, 'the reads cause no leader election')
+      client.close()
+    }
+  )
 })

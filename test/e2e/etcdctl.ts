@@ -9,7 +9,7 @@ import { type Output, run, type TestCluster } from './cluster.js'
 let program = 'etcdctl'
 
 /** Returns the reason to skip a test if etcdctl is not available. Returns undefined if it is. */
-export function etcdctlMissing(): string | undefined {
+export function etcdctlSkipReason(): string | undefined {
   const found = findProgram('etcdctl')
   if ('missing' in found) return found.missing
   program = found.path
@@ -20,19 +20,19 @@ export function etcdctlMissing(): string | undefined {
  * Finds `count` consecutive free ports and returns the first. The search starts below the ports that clusters use (from
  * 20,000) and that their Services use (from 30,000).
  */
-export async function freePorts(count: number, from = 19_000 + (process.pid % 90) * 10): Promise<number> {
+export async function findFreePortRange(count: number, from = 19_000 + (process.pid % 90) * 10): Promise<number> {
   for (let first = from; first < 65_000; first += 10) {
     const free = await Promise.all(Array.from({ length: count }, (_, at) => canListen('127.0.0.1', first + at)))
-    if (free.every(one => one)) return first
+    if (free.every(isFree => isFree)) return first
   }
   throw new Error('no free ports')
 }
 
-export interface Started {
+export interface EtcdctlProcess {
   readonly process: ChildProcess
   readonly output: () => string
   readonly lines: () => readonly string[]
-  readonly ended: Promise<number>
+  readonly exited: Promise<number>
 }
 
 export class Etcdctl {
@@ -67,29 +67,29 @@ export class Etcdctl {
   }
 
   /** Like `ok`, but writes `text` to the command's stdin. */
-  async input(text: string, ...args: string[]): Promise<string> {
-    const { process: child, output, ended } = this.start(...args)
+  async okWithInput(text: string, ...args: string[]): Promise<string> {
+    const { process: child, output, exited } = this.start(...args)
     child.stdin?.end(text)
-    if ((await ended) !== 0) throw new Error(`etcdctl ${args.join(' ')} failed: ${output()}`)
+    if ((await exited) !== 0) throw new Error(`etcdctl ${args.join(' ')} failed: ${output()}`)
     return output().trimEnd()
   }
 
   /** Runs a command that must fail, and returns its stderr. */
-  async error(...args: string[]): Promise<string> {
+  async expectError(...args: string[]): Promise<string> {
     const { code, stderr, stdout } = await this.run(args)
     if (code === 0) throw new Error(`etcdctl ${args.join(' ')} succeeded: ${stdout}`)
     return stderr
   }
 
   /** Starts a long-running command. `lines` returns the output so far. */
-  start(...args: string[]): Started {
+  start(...args: string[]): EtcdctlProcess {
     const child = spawn(program, ['--endpoints', this.endpoints.join(','), ...this.#flags, ...args], {
       env: { ...process.env, ETCDCTL_API: '3' },
       stdio: ['pipe', 'pipe', 'pipe']
     })
     let text = ''
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (part: string) => (text += part))
-    const ended = new Promise<number>(resolve => child.on('close', code => resolve(code ?? -1)))
-    return { process: child, output: () => text, lines: () => text.split('\n').slice(0, -1), ended }
+    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (chunk: string) => (text += chunk))
+    const exited = new Promise<number>(resolve => child.on('close', code => resolve(code ?? -1)))
+    return { process: child, output: () => text, lines: () => text.split('\n').slice(0, -1), exited }
   }
 }

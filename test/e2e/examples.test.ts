@@ -6,35 +6,35 @@ import { cpSync } from 'node:fs'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
-import { isLong, unlessLong } from '../long.js'
+import { isLong, skipUnlessLong } from '../long.js'
 import { command } from './cluster.js'
 
-const built = fileURLToPath(new URL('../../', import.meta.url))
-const examples = path.join(built, '../examples')
+const distDir = fileURLToPath(new URL('../../', import.meta.url))
+const examples = path.join(distDir, '../examples')
 const { NODE_OPTIONS: _, NODE_TEST_CONTEXT: __, NODE_V8_COVERAGE: ___, ...env } = process.env
 
-function succeeds(t: Test, program: string, args: readonly string[], cwd: string): void {
+function assertSucceeds(t: Test, program: string, args: readonly string[], cwd: string): void {
   const { status, stdout, stderr } = spawnSync(program, args, { cwd, env, encoding: 'utf8' })
   t.equal(status, 0, `${program} ${args.join(' ')}`, { output: `${stdout}${stderr}`.slice(-4_000) })
 }
 
 /** Runs the program under `kabuki up`, which passes it a cluster through KUBECONFIG. */
-const withCluster = (t: Test, cwd: string, ...program: readonly string[]): void =>
-  succeeds(t, process.execPath, [command, 'up', '--nodes', '1', '--stores', '1', '--', ...program], cwd)
+const runWithCluster = (t: Test, cwd: string, ...program: readonly string[]): void =>
+  assertSucceeds(t, process.execPath, [command, 'up', '--nodes', '1', '--stores', '1', '--', ...program], cwd)
 
-const unless = (...program: readonly [string, ...string[]]): string | false => {
-  if (!isLong) return unlessLong
+const skipUnlessAvailable = (...program: readonly [string, ...string[]]): string | false => {
+  if (!isLong) return skipUnlessLong
   return spawnSync(program[0], program.slice(1)).status === 0 ? false : `there is no ${program[0]}`
 }
 
 t.test('the Node example that tests manifests passes', async t =>
-  succeeds(t, process.execPath, ['--test', path.join(examples, 'node/shop.test.mjs')], examples)
+  assertSucceeds(t, process.execPath, ['--test', path.join(examples, 'node/shop.test.mjs')], examples)
 )
 
 t.test('the TypeScript operator example passes', async t => {
-  cpSync(path.join(examples, 'operator/previews.yaml'), path.join(built, 'examples/operator/previews.yaml'))
-  const few = isLong ? [] : ['--test-name-pattern=what the API knows']
-  succeeds(t, process.execPath, ['--test', ...few, path.join(built, 'examples/operator/operator.test.js')], built)
+  cpSync(path.join(examples, 'operator/previews.yaml'), path.join(distDir, 'examples/operator/previews.yaml'))
+  const filterFlags = isLong ? [] : ['--test-name-pattern=what the API knows']
+  assertSucceeds(t, process.execPath, ['--test', ...filterFlags, path.join(distDir, 'examples/operator/operator.test.js')], distDir)
 })
 
 t.test('kabuki up passes KUBECONFIG to a program and exits with its exit code', async t => {
@@ -50,16 +50,20 @@ t.test('kabuki up passes KUBECONFIG to a program and exits with its exit code', 
   t.equal(status, 7, stderr)
 })
 
-t.test('the Python example passes, connecting through the kubeconfig', { skip: unless('python3', '-m', 'venv', '--help') }, async t => {
-  const folder = t.testdir()
-  succeeds(t, 'python3', ['-m', 'venv', 'venv'], folder)
-  succeeds(t, 'venv/bin/pip', ['install', '--quiet', 'kubernetes', 'pytest'], folder)
-  withCluster(t, folder, 'venv/bin/pytest', '-p', 'no:cacheprovider', path.join(examples, 'python'))
-})
+t.test(
+  'the Python example passes, connecting through the kubeconfig',
+  { skip: skipUnlessAvailable('python3', '-m', 'venv', '--help') },
+  async t => {
+    const folder = t.testdir()
+    assertSucceeds(t, 'python3', ['-m', 'venv', 'venv'], folder)
+    assertSucceeds(t, 'venv/bin/pip', ['install', '--quiet', 'kubernetes', 'pytest'], folder)
+    runWithCluster(t, folder, 'venv/bin/pytest', '-p', 'no:cacheprovider', path.join(examples, 'python'))
+  }
+)
 
-t.test('the Java example passes, connecting through the kubeconfig', { skip: unless('mvn', '--version') }, async t => {
+t.test('the Java example passes, connecting through the kubeconfig', { skip: skipUnlessAvailable('mvn', '--version') }, async t => {
   const folder = t.testdir()
   cpSync(path.join(examples, 'java'), path.join(folder, 'java'), { recursive: true })
   cpSync(path.join(examples, 'shop.yaml'), path.join(folder, 'shop.yaml'))
-  withCluster(t, path.join(folder, 'java'), 'mvn', '-q', '-B', 'test')
+  runWithCluster(t, path.join(folder, 'java'), 'mvn', '-q', '-B', 'test')
 })

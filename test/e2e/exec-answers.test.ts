@@ -4,26 +4,26 @@ import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { type RunningCluster, startCluster } from '../../lib/testing/index.js'
 import { noKubectl } from '../kubernetes/apiserver/fixture-cluster.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { run } from './cluster.js'
 
-const skip = unlessLong || noKubectl
+const skip = skipUnlessLong || noKubectl
 
 const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'db-0' } }
-const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' } }
+const statefulSet = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' } }
 const containers = ['main', 'side'].map(name => ({ name, image: 'example.com/db' }))
 const labels = { app: 'db' }
-const annotated = (object: typeof pod, text: string | null) => ({
+const withExecAnswers = (object: typeof pod, text: string | null) => ({
   ...object,
   metadata: { ...object.metadata, annotations: { 'kabuki.dev/exec-answers': text } }
 })
 
-async function withPod(cluster: RunningCluster): Promise<(line: string, isSpdy?: boolean) => Promise<readonly unknown[]>> {
+async function createPodForExec(cluster: RunningCluster): Promise<(line: string, isSpdy?: boolean) => Promise<readonly unknown[]>> {
   await cluster.client.create({
-    ...set,
+    ...statefulSet,
     spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } }
   })
-  await cluster.client.until(pod, now => now?.status?.containerStatuses?.every(({ ready }: { ready: boolean }) => ready))
+  await cluster.client.until(pod, current => current?.status?.containerStatuses?.every(({ ready }: { ready: boolean }) => ready))
   return async (line, isSpdy = false) => {
     const env = { HOME: cluster.dataDir, KUBECONFIG: cluster.kubeconfig, KUBECTL_REMOTE_COMMAND_WEBSOCKETS: String(!isSpdy) }
     const { code, stdout, stderr } = await run(kubectlPath(), ['exec', ...line.split(' ')], env)
@@ -38,7 +38,7 @@ t.test(
     const cluster = await startCluster({ runtime: 'simulated', loopbackPods: true })
     t.teardown(() => cluster.stop())
     const { client } = cluster
-    const exec = await withPod(cluster)
+    const exec = await createPodForExec(cluster)
     t.match((await client.read(pod)).status.podIP, /^127\./)
     await cluster.remember()
     t.match((await exec('db-0 -c main -- ctl status'))[2], /are simulated/, 'exec fails if no response is configured')
@@ -51,17 +51,17 @@ t.test(
     }
     t.strictSame(await exec('db-0 -c side -- ctl status'), [0, 'yes', ''])
 
-    await client.patch(annotated(set, '- { command: status, stdout: of the owner }'))
+    await client.patch(withExecAnswers(statefulSet, '- { command: status, stdout: of the owner }'))
     t.strictSame(await exec('db-0 -c side -- ctl status'), [0, 'of the owner', ''])
-    await client.patch(annotated(pod, '- { command: status, stdout: of the pod }'))
+    await client.patch(withExecAnswers(pod, '- { command: status, stdout: of the pod }'))
     t.strictSame(await exec('db-0 -c side -- ctl status'), [0, 'of the pod', ''])
-    await client.patch(annotated(pod, '- { output: x }'))
+    await client.patch(withExecAnswers(pod, '- { output: x }'))
     t.match((await exec('db-0 -c side -- ctl status'))[2], /exec-answers of Pod db-0: answer 1: unknown field "output"/)
     await t.rejects(cluster.answerExec([{ exitCode: 256 }]), /answerExec: answer 1: exitCode must be/)
 
     const initContainers = [{ name: 'first', image: 'example.com/db' }]
-    const begun = await client.create({ ...pod, metadata: { name: 'begun' }, spec: { initContainers, containers } })
-    await client.until(begun, now => now?.status?.phase === 'Running')
+    const podWithInit = await client.create({ ...pod, metadata: { name: 'begun' }, spec: { initContainers, containers } })
+    await client.until(podWithInit, current => current?.status?.phase === 'Running')
     t.match((await exec('begun -c first -- ctl status'))[2], /container not found \("first"\)/, 'exec fails in a container that has exited')
 
     await cluster.reset()
@@ -72,7 +72,7 @@ t.test(
 t.test('a command that has no configured response is executed', { skip, timeout: 120_000 }, async t => {
   const cluster = await startCluster({ unknownImages: 'simulate' })
   t.teardown(() => cluster.stop())
-  const exec = await withPod(cluster)
+  const exec = await createPodForExec(cluster)
   await cluster.answerExec([{ command: 'ctl', stdout: 'answered' }])
   t.strictSame(await exec('db-0 -c main -- ctl'), [0, 'answered', ''])
   t.strictSame(await exec('db-0 -c main -- echo ran'), [0, 'ran\n', ''])

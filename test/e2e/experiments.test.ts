@@ -9,12 +9,12 @@ import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { startCluster } from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, node, runNode, until } from './cluster.js'
 
-const options = { skip: unlessLong }
+const options = { skip: skipUnlessLong }
 const folder = 'examples/chaos'
-const kabuki = (...words: string[]) => runNode([command, ...words], { PATH: `${path.dirname(kubectlPath())}:${process.env.PATH}` })
+const kabuki = (...args: string[]) => runNode([command, ...args], { PATH: `${path.dirname(kubectlPath())}:${process.env.PATH}` })
 
 t.test('commands run against the cluster, and the reports are written', options, async t => {
   const directory = t.testdir({
@@ -32,12 +32,12 @@ steps:
   t.strictSame([code, ...checks.map(({ result }) => result)], [1, 'passed', 'passed', 'passed', 'passed', 'failed', 'skipped'])
   t.equal(checks[4].detail, 'it did not exit within 1.0s\nslow')
   t.match(readFileSync(junit, 'utf8'), /tests="6" failures="1"/)
-  const records = new TraceReader().take(readFileSync(trace, 'utf8'))
+  const records = new TraceReader().parseChunk(readFileSync(trace, 'utf8'))
   t.ok(records.some(record => record.what === 'deed' && record.deed === 'kill'))
 
-  const refused = await kabuki('chaos', 'run', file, '--sim', '--junit', junit)
-  t.hasStrict(refused, { code: 2, stdout: '' })
-  t.match(refused.stderr, /x.yaml:3: steps\[0\].run: no outside program/)
+  const rejected = await kabuki('chaos', 'run', file, '--sim', '--junit', junit)
+  t.hasStrict(rejected, { code: 2, stdout: '' })
+  t.match(rejected.stderr, /x.yaml:3: steps\[0\].run: no outside program/)
   t.match(readFileSync(junit, 'utf8'), /errors="1"/)
   t.equal((await kabuki('chaos', 'run', file, '--check')).code, 2)
   t.equal((await kabuki('chaos', 'run', path.join(directory, 'none.yaml'))).code, 2)
@@ -50,9 +50,9 @@ t.test('the cluster uses the options in the experiment file, and host access req
 manifests: [{ apiVersion: v1, kind: Pod, metadata: { name: app }, spec: { restartPolicy: Never, containers: [{ name: app, image: app }] } }]
 steps: [{ wait: { get: pod/app, where: { status.phase: Succeeded } } }]`
   })
-  const refused = await kabuki('chaos', 'run', `${directory}/x.yaml`)
-  t.equal(refused.code, 2)
-  t.match(refused.stderr, /x.yaml:1: cluster.images: runs code.*--allow-host-access/s)
+  const rejected = await kabuki('chaos', 'run', `${directory}/x.yaml`)
+  t.equal(rejected.code, 2)
+  t.match(rejected.stderr, /x.yaml:1: cluster.images: runs code.*--allow-host-access/s)
   t.equal((await kabuki('chaos', 'run', `${directory}/x.yaml`, '--allow-host-access')).code, 0)
 })
 
@@ -67,8 +67,8 @@ t.test('an interrupted experiment heals its own faults and leaves other faults a
   - run: echo $$ > part; mv part pid; exec sleep 600`
   })
   await cluster.chaos.pause('worker-2/kube-proxy')
-  const [program, ...words] = [...node, command, 'chaos', 'run', path.join(directory, 'x.yaml'), '--data-dir', cluster.dataDir]
-  const child = spawn(program, words, { stdio: 'ignore' })
+  const [program, ...args] = [...node, command, 'chaos', 'run', path.join(directory, 'x.yaml'), '--data-dir', cluster.dataDir]
+  const child = spawn(program, args, { stdio: 'ignore' })
   const exit = once(child, 'exit')
   await until('the last step runs', async () => existsSync(path.join(directory, 'pid')), 60_000)
   child.kill('SIGINT')

@@ -7,30 +7,30 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command } from './cluster.js'
 
-const skip = unlessLong
+const skip = skipUnlessLong
 t.setTimeout(900_000)
 
 const { NODE_OPTIONS: _, npm_lifecycle_script: __, ...env } = process.env
-const kill = 'kill:2-change:patch:configmaps:shop:1'
+const killPlan = 'kill:2-change:patch:configmaps:shop:1'
 /**
  * In a run without faults, each step waits for the `--patience` time. 500 ms is enough, because the example retries
  * after 0.2 s and a busy process does not count as idle.
  */
-const quick = ['--crds', 'crd.yaml', '--patience', '500ms', '--jobs', '2']
+const quickFlags = ['--crds', 'crd.yaml', '--patience', '500ms', '--jobs', '2']
 const operator = ['--', 'node', 'operator.mjs']
 
-function project(t: Test, files: Record<string, string> = {}): string {
+function createProject(t: Test, files: Record<string, string> = {}): string {
   const folder = t.testdir({ node_modules: {}, ...files })
   symlinkSync(process.cwd(), join(folder, 'node_modules/kabuki'))
   cpSync('examples/explore', folder, { recursive: true })
   return folder
 }
 
-function start(cwd: string, words: readonly string[]) {
-  const child = spawn(process.execPath, [command, 'explore', ...words], { cwd, env: { ...env, XDG_CACHE_HOME: join(cwd, 'cache') } })
+function start(cwd: string, args: readonly string[]) {
+  const child = spawn(process.execPath, [command, 'explore', ...args], { cwd, env: { ...env, XDG_CACHE_HOME: join(cwd, 'cache') } })
   const output = { stdout: '', stderr: '' }
   for (const name of ['stdout', 'stderr'] as const)
     child[name].setEncoding('utf8').on('data', text => {
@@ -39,11 +39,11 @@ function start(cwd: string, words: readonly string[]) {
   return { child, output, ended: once(child, 'close').then(([code]) => ({ code, ...output })) }
 }
 
-const explore = (cwd: string, ...words: string[]) => start(cwd, words).ended
+const explore = (cwd: string, ...args: string[]) => start(cwd, args).ended
 
 t.test('the bundled command substitutes {port}, and prints the last output of an operator that exits', async t => {
-  const words = ['steps', ...quick, '--', 'sh', '-c', 'echo "listening on $0"; exit 3', '{port}']
-  const { code, stderr } = await explore(project(t), ...words)
+  const args = ['steps', ...quickFlags, '--', 'sh', '-c', 'echo "listening on $0"; exit 3', '{port}']
+  const { code, stderr } = await explore(createProject(t), ...args)
   t.equal(code, 2)
   t.match(stderr, /exited with code 3 at startup.*\| listening on \d{5}/s)
 })
@@ -58,22 +58,22 @@ t.test('an invalid command line exits with code 2, because code 1 means findings
 })
 
 t.test('a run does not pass if its time limit expires before the reference is learned', async t => {
-  const { code, stdout } = await explore(project(t), 'steps', ...quick, '--for', '1s', ...operator)
+  const { code, stdout } = await explore(createProject(t), 'steps', ...quickFlags, '--for', '1s', ...operator)
   t.equal(code, 2)
   t.match(stdout, /^no verdict: stopped before learning/m)
 })
 
 t.test('a finding comes with a log, a trace and a working replay command, and can be accepted', { skip }, async t => {
-  const folder = project(t)
+  const folder = createProject(t)
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8')
-  const first = await explore(folder, 'steps', ...quick, '--plan=kill:2-*', '-ojson', '--junit', 'report.xml', ...operator)
+  const first = await explore(folder, 'steps', ...quickFlags, '--plan=kill:2-*', '-ojson', '--junit', 'report.xml', ...operator)
   const { findings } = JSON.parse(first.stdout)
-  t.strictSame([first.code, findings.map(({ plan }) => plan.id)], [1, [kill]])
+  t.strictSame([first.code, findings.map(({ plan }) => plan.id)], [1, [killPlan]])
   const [{ id, log, trace, replay }] = findings
   t.match(read('report.xml'), `name="${id}"><failure`)
   t.match(read(log), /Step 2-change begins\n.*\nreconciled default\/shop\n/s)
-  t.ok(new TraceReader().take(read(trace)).some(({ key }) => key === 'configmaps/default/shop'))
-  t.equal(replay, ['kabuki explore steps', ...quick, '--plan', kill, ...operator].join(' '))
+  t.ok(new TraceReader().parseChunk(read(trace)).some(({ key }) => key === 'configmaps/default/shop'))
+  t.equal(replay, ['kabuki explore steps', ...quickFlags, '--plan', killPlan, ...operator].join(' '))
   writeFileSync(join(folder, 'accepted.txt'), `${id} # We know.\r\n`)
   const again = await explore(folder, '--accept', 'accepted.txt', ...replay.split(' ').slice(2))
   t.equal(again.code, 0)
@@ -82,71 +82,73 @@ t.test('a finding comes with a log, a trace and a working replay command, and ca
 
 t.test('the steps module from the docs runs, and its invariants are checked', { skip }, async t => {
   const [, module] = /```js\n(const site .*?)```/s.exec(readFileSync('docs/reference/explore.md', 'utf8'))
-  const never = "export const eventually = { 'no site says Good day': now => now.find(site)?.spec.greeting === 'Good day' && 'one does' }"
-  const folder = project(t, { 'steps.mjs': module, 'strict.mjs': `${module}steps.pop()\n${never}` })
-  const listed = await explore(folder, 'steps.mjs', ...quick, '--list', ...operator)
+  const failingInvariant =
+    "export const eventually = { 'no site says Good day': now => now.find(site)?.spec.greeting === 'Good day' && 'one does' }"
+  const folder = createProject(t, { 'steps.mjs': module, 'strict.mjs': `${module}steps.pop()\n${failingInvariant}` })
+  const listed = await explore(folder, 'steps.mjs', ...quickFlags, '--list', ...operator)
   t.equal(listed.code, 0)
   t.match(listed.stdout, /^Steps: start, 1-create, greet, lose-config, delete, again\n.*\n {2}kill:lose-config:patch:configmaps:shop:1\n/s)
-  const strict = await explore(folder, 'strict.mjs', ...quick, '--plan', 'none', ...operator)
+  const strict = await explore(folder, 'strict.mjs', ...quickFlags, '--plan', 'none', ...operator)
   t.equal(strict.code, 1)
   t.match(strict.stdout, 'no site says Good day')
 })
 
 t.test('a setup that fails without any fault is reported with a suggested fix', { skip }, async t => {
   const site = 'apiVersion: example.com/v1\nkind: Site\nmetadata: { name: shop }\n'
-  const watching = `import { Client } from 'kabuki'
+  const watchLoopSource = `import { Client } from 'kabuki'
     const client = new Client(process.env.KUBECONFIG)
     for await (const { type } of client.watch('example.com/v1', 'Site', { namespace: 'default' })) if (type === 'ADDED')`
-  const folder = project(t, {
-    'idle.mjs': `${watching} console.log('seen')`,
+  const folder = createProject(t, {
+    'idle.mjs': `${watchLoopSource} console.log('seen')`,
     // `replicas` indicates progress, so it is never masked in comparisons. Each process writes a different value.
-    'fickle.mjs': `${watching} await client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { replicas: String(process.pid % 10_000) } })`,
+    'fickle.mjs': `${watchLoopSource} await client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { replicas: String(process.pid % 10_000) } })`,
     'typo.yaml': `${site}spec: { greting: Hello }`,
     'other.yaml': 'apiVersion: v1\nkind: Secret\nmetadata: { name: a, namespace: unmade }',
     'typo.mjs': 'export const step = []'
   })
   const cases: [string[], RegExp][] = [
     [['steps', '--jobs', '2', ...operator], /no kind Site in example\.com\/v1.*--crds/s],
-    [['typo.yaml', ...quick, ...operator], /step typo failed.*greting/s],
-    [['other.yaml', ...quick, ...operator], /changes nothing in any step.*sites\.example\.com/s],
-    [['steps', ...quick, '--', 'node', 'idle.mjs'], /in case it polls.*changes nothing in any step.*sites\.example\.com in default/s],
+    [['typo.yaml', ...quickFlags, ...operator], /step typo failed.*greting/s],
+    [['other.yaml', ...quickFlags, ...operator], /changes nothing in any step.*sites\.example\.com/s],
+    [['steps', ...quickFlags, '--', 'node', 'idle.mjs'], /in case it polls.*changes nothing in any step.*sites\.example\.com in default/s],
     [
-      ['steps/1-create.yaml', ...quick, '--', 'node', 'fickle.mjs'],
+      ['steps/1-create.yaml', ...quickFlags, '--', 'node', 'fickle.mjs'],
       /Looking for the reason.* 4 runs without faults ended in different states/s
     ],
     [['typo.mjs', ...operator], /exports step; /]
   ]
-  for (const [words, said] of cases) {
-    const { code, stdout, stderr } = await explore(folder, ...words)
+  for (const [args, expectedError] of cases) {
+    const { code, stdout, stderr } = await explore(folder, ...args)
     t.strictSame([code, stdout], [2, ''])
-    t.match(stderr.replace(/(?<=\S)\n *(?=\S)/g, ' '), said)
+    t.match(stderr.replace(/(?<=\S)\n *(?=\S)/g, ' '), expectedError)
     t.equal(
       stderr.includes('changed nothing so far'),
-      words.includes('idle.mjs'),
+      args.includes('idle.mjs'),
       'explore only waits longer for an operator that watches the objects of the steps'
     )
   }
 })
 
 t.test('an upgrade passes if the new version takes over, and has no verdict if the old one does not work', { skip }, async t => {
-  const folder = project(t)
-  const from = (old: string) => explore(folder, 'steps', ...quick, '--plan', 'upgrade:1-*', '--upgrade-from', old, ...operator)
-  const passed = await from(`sh -c 'exec node operator.mjs'`)
+  const folder = createProject(t)
+  const upgradeFrom = (old: string) => explore(folder, 'steps', ...quickFlags, '--plan', 'upgrade:1-*', '--upgrade-from', old, ...operator)
+  const passed = await upgradeFrom(`sh -c 'exec node operator.mjs'`)
   t.strictSame([passed.code, /1 plan: 1 passed/.test(passed.stdout)], [0, true], passed.stdout)
-  const broken = await from(`sh -c 'echo "no such flag"; exit 1'`)
+  const broken = await upgradeFrom(`sh -c 'echo "no such flag"; exit 1'`)
   t.equal(broken.code, 2)
   t.match(broken.stdout.replace(/\s+/g, ' '), 'the old version exits in step start; its last output was: no such flag')
-  t.match(await from('./gone'), { code: 2, stderr: /program \.\/gone not found/ })
+  t.match(await upgradeFrom('./gone'), { code: 2, stderr: /program \.\/gone not found/ })
 })
 
 t.test('a replay uses the cached reference, unless a module that the operator imports has changed', { skip }, async t => {
-  const folder = project(t, { 'main.mjs': "await import('./operator.mjs')" })
-  const replay = (...more: string[]) => explore(folder, 'steps', ...quick, '--plan', kill, ...more, '--', 'node', 'main.mjs')
+  const folder = createProject(t, { 'main.mjs': "await import('./operator.mjs')" })
+  const replay = (...extraArgs: string[]) =>
+    explore(folder, 'steps', ...quickFlags, '--plan', killPlan, ...extraArgs, '--', 'node', 'main.mjs')
   const outcomeOf = ({ code, stderr }) => [code, /earlier run/.test(stderr), /learning again/.test(stderr)]
   t.strictSame(outcomeOf(await replay()), [1, false, false])
-  const kept = join(folder, 'cache/kabuki/explore')
+  const cacheDir = join(folder, 'cache/kabuki/explore')
   t.strictSame(
-    readdirSync(kept).map(name => statSync(join(kept, name)).mode & 0o777),
+    readdirSync(cacheDir).map(name => statSync(join(cacheDir, name)).mode & 0o777),
     [0o600]
   )
   t.strictSame(outcomeOf(await replay()), [1, true, false])
@@ -158,28 +160,28 @@ t.test('a replay uses the cached reference, unless a module that the operator im
 })
 
 t.test('Ctrl-C reports the findings so far, and leaves no operator process running', { skip }, async t => {
-  const folder = project(t)
-  const noted = ['--', 'sh', '-c', `echo $$ >> pids; exec node operator.mjs`]
-  const { child, output, ended } = start(folder, ['steps', ...quick, ...noted])
+  const folder = createProject(t)
+  const pidLoggingOperator = ['--', 'sh', '-c', `echo $$ >> pids; exec node operator.mjs`]
+  const { child, output, ended } = start(folder, ['steps', ...quickFlags, ...pidLoggingOperator])
   child.stderr.on('data', () => /^found: /m.test(output.stderr) && !child.killed && child.kill('SIGINT'))
   const { code, stdout } = await ended
   t.equal(code, 1)
   t.match(stdout, /^FINDING 1 .*not run.*Interrupted\./ms)
-  const lives = (pid: string): boolean => {
+  const isAlive = (pid: string): boolean => {
     try {
       return process.kill(Number(pid), 0)
     } catch {
       return false
     }
   }
-  t.strictSame(readFileSync(join(folder, 'pids'), 'utf8').match(/\d+/g).filter(lives), [])
+  t.strictSame(readFileSync(join(folder, 'pids'), 'utf8').match(/\d+/g).filter(isAlive), [])
 })
 
 t.test('the exported explore() function passes the fixed operator', { skip }, async t => {
   const report = await createRequire(import.meta.url)('kabuki').explore({
-    ...{ steps: 'examples/explore/steps', crds: 'examples/explore/crd.yaml', plans: [kill], patienceMs: 500, jobs: 2 },
+    ...{ steps: 'examples/explore/steps', crds: 'examples/explore/crd.yaml', plans: [killPlan], patienceMs: 500, jobs: 2 },
     command: [process.execPath, 'examples/explore/operator.mjs', '--mended']
   })
   t.ok(report.ok, report.text)
-  t.hasStrict(report.plans[0], { id: kill, outcome: 'passed' })
+  t.hasStrict(report.plans[0], { id: killPlan, outcome: 'passed' })
 })

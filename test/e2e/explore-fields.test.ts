@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { explore } from '../../lib/index.js'
-import { unlessLong } from '../long.js'
-import { commandOf, crds, type Planted, planted } from '../planted/operators.js'
+import { skipUnlessLong } from '../long.js'
+import { commandOf, crds, type PlantedOperator, plantedOperators } from '../planted/operators.js'
 
-const command = commandOf(planted.find(({ name }) => name === 'stale-label') as Planted)
+const command = commandOf(plantedOperators.find(({ name }) => name === 'stale-label') as PlantedOperator)
 const sample = {
   apiVersion: 'example.com/v1',
   kind: 'Database',
@@ -16,7 +16,7 @@ const sample = {
   spec: { config: 'a', replicas: 1, tls: true }
 }
 const options = { command, steps: { name: 'create', apply: sample }, fields: true, patienceMs: 2_000, jobs: 3 }
-const long = { skip: unlessLong, timeout: 0 }
+const longTest = { skip: skipUnlessLong, timeout: 0 }
 
 const crdWith = (spec: object) => ({
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -34,13 +34,13 @@ const crdWith = (spec: object) => ({
 
 t.setTimeout(0)
 
-t.test('a finding is shrunk to manifests that reproduce it', long, async t => {
+t.test('a finding is shrunk to manifests that reproduce it', longTest, async t => {
   const out = mkdtempSync(join(tmpdir(), 'kabuki-fields-'))
   t.teardown(() => rmSync(out, { recursive: true }))
   const { findings, notes, fields, text } = await explore({ ...options, crds, out, plans: ['*.labels:set', '*.storage:set'] })
   const id = 'left-behind:configmap:default/orders:metadata.labels.example.com/kabuki'
   t.strictSame(
-    [findings.map(one => one.id), notes.map(one => one.differences)],
+    [findings.map(item => item.id), notes.map(item => item.differences)],
     [[id], [['.spec.storage']]],
     'the report has the expected findings and notes',
     {
@@ -52,19 +52,19 @@ t.test('a finding is shrunk to manifests that reproduce it', long, async t => {
     findings[0].manifests?.map(yaml => yaml.slice(yaml.indexOf('spec:'))),
     ['spec: {}\n', 'spec:\n  labels:\n    example.com/kabuki: kabuki-a\n']
   )
-  const again = await explore({ ...options, crds, fields: false, steps: findings[0].steps as string, plans: ['update:*'] })
+  const replayed = await explore({ ...options, crds, fields: false, steps: findings[0].steps as string, plans: ['update:*'] })
   t.strictSame(
-    again.findings.map(one => one.id),
+    replayed.findings.map(item => item.id),
     [id]
   )
 })
 
-t.test('a schema without types is rejected', long, async t => {
+t.test('a schema without types is rejected', longTest, async t => {
   const { error } = await explore({ ...options, crds: [crdWith({ type: 'object', 'x-kubernetes-preserve-unknown-fields': true })] })
   t.equal(error?.message, 'the schema of Database has no field with a type')
 })
 
-t.test('a sample is rejected if every change to a field makes it invalid', long, async t => {
+t.test('a sample is rejected if every change to a field makes it invalid', longTest, async t => {
   const properties = { config: { type: 'string' }, replicas: { type: 'integer' }, tls: { type: 'boolean' } }
   const rules = [{ rule: 'self == oldSelf', message: 'the spec is immutable' }]
   const { error } = await explore({ ...options, crds: [crdWith({ type: 'object', properties, 'x-kubernetes-validations': rules })] })

@@ -5,21 +5,21 @@ import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { explore, startCluster } from '../../lib/index.js'
-import { unlessLong } from '../long.js'
-import { commandOf, crds, planted, stepsOf } from '../planted/operators.js'
+import { skipUnlessLong } from '../long.js'
+import { commandOf, crds, plantedOperators, stepsOf } from '../planted/operators.js'
 
 const canMount = [[], ['--map-root-user']].some(flags => spawnSync('unshare', [...flags, '--mount', 'true']).status === 0)
-const long = { skip: unlessLong || (!canMount && 'there is no unshare for mounts'), timeout: 600_000 }
+const longTest = { skip: skipUnlessLong || (!canMount && 'there is no unshare for mounts'), timeout: 600_000 }
 
-t.test('explore falls back to in-cluster credentials, and its faults still affect the operator', long, async t => {
-  const operator = planted.find(({ name }) => name === 'second-secret')
+t.test('explore falls back to in-cluster credentials, and its faults still affect the operator', longTest, async t => {
+  const operator = plantedOperators.find(({ name }) => name === 'second-secret')
   const command = [...commandOf(operator), '--in-cluster']
   const report = await explore({ steps: stepsOf(operator), crds, command, plans: ['kill:*:orders-ssl:1'], patienceMs: 500, jobs: 2 })
   t.hasStrict(report.findings, [{ id: operator.finding }], report.text)
   t.match(report.notices.join(), 'logs in as it does in a pod')
 })
 
-t.test('the in-cluster token identifies the program, survives a reset, and cannot be altered', long, async t => {
+t.test('the in-cluster token identifies the program, survives a reset, and cannot be altered', longTest, async t => {
   const cluster = await startCluster({ nodes: 0, threads: 'one' })
   t.teardown(() => cluster.stop())
   const program = await cluster.run(['true'], { inCluster: true, start: false })
@@ -28,6 +28,6 @@ t.test('the in-cluster token identifies the program, survives a reset, and canno
     (await cluster.client.request('POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } })).status
   await cluster.reset()
   t.match(await review(token), { authenticated: true, user: { username: program.user, groups: [program.group] } })
-  const other = Buffer.from(JSON.stringify({ user: 'ann', groups: [] })).toString('base64url')
-  t.notOk((await review(token.replace(/\..*\./, `.${other}.`))).authenticated)
+  const forgedClaims = Buffer.from(JSON.stringify({ user: 'ann', groups: [] })).toString('base64url')
+  t.notOk((await review(token.replace(/\..*\./, `.${forgedClaims}.`))).authenticated)
 })

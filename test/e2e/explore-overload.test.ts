@@ -3,16 +3,16 @@
 import t from 'tap'
 import { explore, type RunningCluster } from '../../lib/index.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 
-const long = { skip: unlessLong, timeout: 600_000 }
+const longTest = { skip: skipUnlessLong, timeout: 600_000 }
 const example = {
   ...{ steps: 'examples/explore/steps/1-create.yaml', crds: 'examples/explore/crd.yaml', plans: ['restart:1-create'], patienceMs: 500 },
   ...{ command: [process.execPath, 'examples/explore/operator.mjs'], jobs: 1 }
 }
-const hangUp = (cluster: RunningCluster) => cluster.chaos.api({ user: 'kubernetes-admin', reset: true, times: 1 })
+const resetNextConnection = (cluster: RunningCluster) => cluster.chaos.api({ user: 'kubernetes-admin', reset: true, times: 1 })
 
-t.test('a cluster that dies before the first run is replaced', long, async t => {
+t.test('a cluster that dies before the first run is replaced', longTest, async t => {
   let clusters = 0
   async function setup({ dataDir }: RunningCluster) {
     const { pid } = (await callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, 10_000)) as { pid: number }
@@ -23,16 +23,16 @@ t.test('a cluster that dies before the first run is replaced', long, async t => 
   t.match(report.notices.join(), "kabuki's own cluster failed")
 })
 
-t.test('a step whose connection is always reset is reported as overload, not as an input error', long, async t => {
+t.test('a step whose connection is always reset is reported as overload, not as an input error', longTest, async t => {
   async function run(cluster: RunningCluster) {
-    await hangUp(cluster)
+    await resetNextConnection(cluster)
     await cluster.client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } })
   }
   const { error } = await explore({ ...example, steps: [{ name: 'create', run }] })
   t.match(error, { reason: 'overloaded', message: /failed 4 times, which is not caused by your input/ })
 })
 
-t.test('an error in the setup is reported at once', long, async t => {
+t.test('an error in the setup is reported at once', longTest, async t => {
   let calls = 0
   const { error } = await explore({ ...example, setup: () => Promise.reject(new Error(`mistake ${++calls}`)) })
   t.match(error, { reason: 'input', message: 'mistake 1' })

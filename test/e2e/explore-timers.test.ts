@@ -5,15 +5,15 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
 import { explore } from '../../lib/explore/runner/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 
-const long = { skip: unlessLong, timeout: 600_000 }
+const longTest = { skip: skipUnlessLong, timeout: 600_000 }
 
 /**
  * Explores a generated operator. `reconcile` is the source of a function body that can use `site` and
  * `make(name, data)`. It runs once for each Site that is added.
  */
-function explored(t: Test, reconcile: string, plans: string[], patienceMs: number) {
+function exploreOperator(t: Test, reconcile: string, plans: string[], patienceMs: number) {
   const source = `
     import { setTimeout as sleep } from 'node:timers/promises'
     import { Client } from '${pathToFileURL('dist/lib/testing/client.js')}'
@@ -30,21 +30,21 @@ function explored(t: Test, reconcile: string, plans: string[], patienceMs: numbe
   return explore({ command, steps: 'examples/explore/steps/1-create.yaml', crds: 'examples/explore/crd.yaml', plans, patienceMs, jobs: 4 })
 }
 
-t.test('explore detects a write that follows a long idle period, and injects faults into it', long, async t => {
+t.test('explore detects a write that follows a long idle period, and injects faults into it', longTest, async t => {
   const reconcile = `await make('first'); await sleep(5_000); await make('late')`
-  const report = await explored(t, reconcile, ['refuse:*'], 8_000)
+  const report = await exploreOperator(t, reconcile, ['refuse:*'], 8_000)
   t.hasStrict(report.plans, [{ outcome: 'alarm' }, { id: 'refuse:1-create:patch:configmaps:late:1', outcome: 'alarm' }], report.text)
 })
 
-t.test('an operator that retries slowly causes no finding', long, async t => {
+t.test('an operator that retries slowly causes no finding', longTest, async t => {
   const reconcile = `while (!(await make('first').catch(() => false))) await sleep(9_000)`
-  const report = await explored(t, reconcile, ['refuse:*'], 12_000)
+  const report = await exploreOperator(t, reconcile, ['refuse:*'], 12_000)
   t.ok(report.ok, report.text)
   t.hasStrict(report.plans, [{ outcome: 'passed' }])
 })
 
-t.test('an operator that keeps renewing a timestamp still counts as settled', long, async t => {
+t.test('an operator that keeps renewing a timestamp still counts as settled', longTest, async t => {
   const reconcile = `for (; await lives(); await sleep(700)) await make('first', { seen: new Date().toISOString() }).catch(console.log)`
-  const report = await explored(t, reconcile, ['kill:*:1', 'restart:1-create'], 4_000)
+  const report = await exploreOperator(t, reconcile, ['kill:*:1', 'restart:1-create'], 4_000)
   t.ok(report.ok, report.text)
 })

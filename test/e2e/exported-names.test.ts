@@ -47,11 +47,11 @@ const releases = [
   { release: '45ac9b6c', module: 'kabuki/actors', values: 'until', types: '' }
 ] as const
 
-const wordsOf = (text: string): string[] => text.match(/\S+/g) ?? []
+const splitNames = (text: string): string[] => text.match(/\S+/g) ?? []
 
-const programOf = ({ module, values, types }: (typeof releases)[number]): string => `import * as it from '${module}'
-  export const values = [${wordsOf(values).map(name => `it.${name}`)}]
-  export type Types = [${wordsOf(types).map(name => `it.${name}`)}]`
+const generateProgram = ({ module, values, types }: (typeof releases)[number]): string => `import * as it from '${module}'
+  export const values = [${splitNames(values).map(name => `it.${name}`)}]
+  export type Types = [${splitNames(types).map(name => `it.${name}`)}]`
 
 /** A program that uses the runtime through the API of the first two releases. */
 const earlyProgram = `import { Chaos, type ChaosOptions, Runtime } from 'kabuki'
@@ -65,8 +65,8 @@ const earlyProgram = `import { Chaos, type ChaosOptions, Runtime } from 'kabuki'
   }`
 
 t.test('a program that uses every released export compiles', async t => {
-  const programs = [...releases.map(programOf), earlyProgram]
-  const files = Object.fromEntries(programs.flatMap((text, at) => ['mts', 'cts'].map(ending => [`program-${at}.${ending}`, text])))
+  const programs = [...releases.map(generateProgram), earlyProgram]
+  const files = Object.fromEntries(programs.flatMap((text, at) => ['mts', 'cts'].map(extension => [`program-${at}.${extension}`, text])))
   const compilerOptions = { module: 'nodenext', lib: ['es2023', 'esnext.disposable'], strict: true, noEmit: true, skipLibCheck: true }
   // The folder is inside the package, so importing the package by name resolves to its own exports.
   const folder = t.testdir({
@@ -78,7 +78,7 @@ t.test('a program that uses every released export compiles', async t => {
 
 t.test('every released value is still exported at run time', async t => {
   for (const { release, module, values } of releases) {
-    const missing = wordsOf(values).filter(name => !(name in modules[module]))
+    const missing = splitNames(values).filter(name => !(name in modules[module]))
     t.strictSame(missing, [], `${module} exports all values of release ${release}`)
   }
 })

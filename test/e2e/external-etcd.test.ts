@@ -10,20 +10,20 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
 import { ensurePki } from '../../lib/cluster/pki/pki.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { findEtcd, RealEtcd } from '../store/storage/real-etcd.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
-import { findGears, makeGears } from './gears.js'
-import { oneMember, severalMembers } from './members.js'
-import { connectHttp2, overHttp2 } from './requests.js'
+import { assertGearResourceIntact, createGearResource } from './gears.js'
+import { testSeveralMembers, testSingleMember } from './members.js'
+import { connectHttp2, requestOverHttp2 } from './requests.js'
 
-const found = findEtcd()
+const etcdBinary = findEtcd()
 const timeoutMs = 600_000
-const long = { timeout: timeoutMs, skip: unlessLong }
+const longTest = { timeout: timeoutMs, skip: skipUnlessLong }
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const writes = 120
 
-interface Change {
+interface WatchEvent {
   readonly type: string
   readonly object: { readonly metadata: { readonly name: string; readonly resourceVersion: string } }
 }
@@ -32,13 +32,13 @@ interface Change {
 function watch(cluster: TestCluster, resourceVersion: string) {
   const session = connectHttp2(readKubeconfig(cluster.kubeconfig))
   const stream = session.request({ ':path': `${configMaps}?watch=1&resourceVersion=${resourceVersion}` })
-  const changes: Change[] = []
-  let rest = ''
+  const changes: WatchEvent[] = []
+  let partialLine = ''
   let ended = false
   stream.setEncoding('utf8').on('data', (text: string) => {
-    const lines = (rest + text).split('\n')
-    rest = lines.pop() as string
-    changes.push(...lines.map(line => JSON.parse(line) as Change))
+    const lines = (partialLine + text).split('\n')
+    partialLine = lines.pop() as string
+    changes.push(...lines.map(line => JSON.parse(line) as WatchEvent))
   })
   stream.on('close', () => {
     ended = true
@@ -47,24 +47,24 @@ function watch(cluster: TestCluster, resourceVersion: string) {
 }
 
 /** Creates `count` ConfigMaps sequentially, and retries any write whose outcome is indeterminate. */
-async function create(cluster: TestCluster, count: number, created: (index: number) => void): Promise<void> {
+async function createConfigMaps(cluster: TestCluster, count: number, onCreated: (index: number) => void): Promise<void> {
   const session = connectHttp2(readKubeconfig(cluster.kubeconfig))
   for (let index = 0; index < count; index++) {
     const name = `c-${index}`
     const body = JSON.stringify({ metadata: { name }, data: { index: String(index) } })
     const headers = { 'content-type': 'application/json' }
     await until(`${name} created`, async () => {
-      const { status, text } = await overHttp2(session, { method: 'POST', path: configMaps, headers, body })
+      const { status, text } = await requestOverHttp2(session, { method: 'POST', path: configMaps, headers, body })
       if (status === 201 || status === 409) return true // A 409 means that an earlier, indeterminate attempt succeeded.
       if (status !== 500 && status !== 504) throw new Error(text)
       return false
     })
-    created(index)
+    onCreated(index)
   }
   session.destroy()
 }
 
-const mistakes: readonly (readonly [args: string[], says: RegExp])[] = [
+const usageErrorCases: readonly (readonly [args: string[], says: RegExp])[] = [
   [['--etcd-servers', '127.0.0.1:2379'], /http:\/\/host:port or https:\/\/host:port/],
   [['--etcd-servers', 'http://127.0.0.1:1', '--stores', '3'], /cannot be used with option '--stores/],
   [['--etcd-servers', 'http://127.0.0.1:1', '--etcd-port', '2379'], /cannot be used with option '--etcd-port/],
@@ -77,13 +77,13 @@ const mistakes: readonly (readonly [args: string[], says: RegExp])[] = [
 
 const up = (...args: string[]) => runNode([command, 'up', '--ephemeral', '--nodes', '0', ...args])
 
-if ('missing' in found) t.test('a cluster runs on a real etcd', { skip: found.missing }, async () => undefined)
+if ('missing' in etcdBinary) t.test('a cluster runs on a real etcd', { skip: etcdBinary.missing }, async () => undefined)
 else {
   // One of these cases waits for an unreachable etcd until it times out, so they run in parallel with the other tests.
-  const outcomes = Promise.all(mistakes.map(([args], at) => up('--port', String(portStart + 20 + at), ...args)))
+  const outcomes = Promise.all(usageErrorCases.map(([args], at) => up('--port', String(portStart + 20 + at), ...args)))
 
   t.test('writes, rollouts and watches continue when the leader of a three-member etcd dies', { timeout: timeoutMs }, async t => {
-    const etcd = await RealEtcd.start(found.etcd, 3)
+    const etcd = await RealEtcd.start(etcdBinary.etcd, 3)
     t.teardown(() => etcd.stop())
     const dataDir = t.testdir()
     const cluster = await TestCluster.up({ dataDir: path.join(dataDir, 'data'), args: ['--etcd-servers', etcd.urls.join(',')] })
@@ -102,38 +102,38 @@ else {
     await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx', '--replicas=3')
     await cluster.kubectlOk('rollout', 'status', 'deployment/web')
 
-    await makeGears(t, cluster)
+    await createGearResource(t, cluster)
     const { metadata } = await cluster.get('configmaps')
     const watched = watch(cluster, metadata.resourceVersion)
-    const rolled = (async () => {
+    const rollout = (async () => {
       await cluster.kubectlOk('scale', 'deployment/web', '--replicas=5')
       return cluster.kubectlOk('rollout', 'status', 'deployment/web')
     })()
     let killed: Promise<void> | undefined
-    await create(cluster, writes, index => {
+    await createConfigMaps(cluster, writes, index => {
       if (index === writes / 4) killed = etcd.leader().then(leader => etcd.kill(leader))
     })
     await killed
-    await rolled
+    await rollout
     const { items } = await cluster.get('configmaps')
-    const wanted = (items as Change['object'][])
+    const expectedEvents = (items as WatchEvent['object'][])
       .filter(({ metadata }) => metadata.name.startsWith('c-'))
       .map(({ metadata }) => `${metadata.resourceVersion} ADDED ${metadata.name}`)
       .sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
-    t.equal(wanted.length, writes)
-    const told = () => watched.changes.filter(({ object }) => object.metadata.name.startsWith('c-'))
-    await until('the watch has received all events', async () => told().length >= writes)
+    t.equal(expectedEvents.length, writes)
+    const receivedEvents = () => watched.changes.filter(({ object }) => object.metadata.name.startsWith('c-'))
+    await until('the watch has received all events', async () => receivedEvents().length >= writes)
     t.strictSame(
-      told().map(({ type, object }) => `${object.metadata.resourceVersion} ${type} ${object.metadata.name}`),
-      wanted
+      receivedEvents().map(({ type, object }) => `${object.metadata.resourceVersion} ${type} ${object.metadata.name}`),
+      expectedEvents
     )
     t.equal(watched.ended(), false, 'the watch stays open throughout')
     watched.close()
-    await findGears(t, cluster)
+    await assertGearResourceIntact(t, cluster)
   })
 
-  t.test('requests wait for a paused etcd, and no stale data is served after etcd is restored from a backup', long, async t => {
-    const etcd = await RealEtcd.start(found.etcd, 1)
+  t.test('requests wait for a paused etcd, and no stale data is served after etcd is restored from a backup', longTest, async t => {
+    const etcd = await RealEtcd.start(etcdBinary.etcd, 1)
     t.teardown(() => etcd.stop())
     const args = ['--nodes', '0', '--etcd-servers', await etcd.leader()]
     const cluster = await TestCluster.up({ dataDir: path.join(t.testdir(), 'data'), args })
@@ -142,18 +142,18 @@ else {
     t.teardown(() => session.destroy())
     const headers = { 'content-type': 'application/json' }
     const post = (name: string) =>
-      overHttp2(session, { method: 'POST', path: configMaps, headers, body: JSON.stringify({ metadata: { name } }) })
-    const get = (path: string) => overHttp2(session, { method: 'GET', path })
+      requestOverHttp2(session, { method: 'POST', path: configMaps, headers, body: JSON.stringify({ metadata: { name } }) })
+    const get = (path: string) => requestOverHttp2(session, { method: 'GET', path })
     const [url] = etcd.urls as [string]
     const restore = await etcd.backUp(url)
     await until('the apiserver reconnects to etcd', async () => (await get(configMaps)).status === 200)
 
     etcd.pause(url, true)
-    const asked = Promise.all([post('slow'), get(configMaps)])
+    const pendingRequests = Promise.all([post('slow'), get(configMaps)])
     await sleep(3_500) // This is longer than the timeout for a read or write to a member of kabuki's own store.
     etcd.pause(url, false)
     t.strictSame(
-      (await asked).map(({ status }) => status),
+      (await pendingRequests).map(({ status }) => status),
       [201, 200]
     )
 
@@ -168,13 +168,13 @@ else {
   t.test('a cluster connects to an etcd that requires certificates, and reports wrong certificates', { timeout: timeoutMs }, async t => {
     const directory = t.testdir()
     const nowMs = Date.now()
-    const files = async (name: string) => {
+    const createPkiFiles = async (name: string) => {
       const pki = await ensurePki({ directory: path.join(directory, name), hosts: ['127.0.0.1'], nowMs })
-      const written = path.join(directory, `${name}-files`)
-      mkdirSync(written)
+      const outputDir = path.join(directory, `${name}-files`)
+      mkdirSync(outputDir)
       const file = (name: string, pem: string): string => {
-        writeFileSync(path.join(written, name), pem)
-        return path.join(written, name)
+        writeFileSync(path.join(outputDir, name), pem)
+        return path.join(outputDir, name)
       }
       return {
         server: { caFile: file('ca', pki.caPem), certFile: file('cert', pki.server.certPem), keyFile: file('key', pki.server.keyPem) },
@@ -182,21 +182,21 @@ else {
         client: ['--etcd-certfile', file('client-cert', pki.admin.certPem), '--etcd-keyfile', file('client-key', pki.admin.keyPem)]
       }
     }
-    const [own, other] = [await files('own'), await files('other')]
-    const etcd = await RealEtcd.start(found.etcd, 1, own.server)
+    const [trusted, untrusted] = [await createPkiFiles('own'), await createPkiFiles('other')]
+    const etcd = await RealEtcd.start(etcdBinary.etcd, 1, trusted.server)
     t.teardown(() => etcd.stop())
     const servers = ['--etcd-servers', etcd.urls.join(',')]
     const started = TestCluster.up({
       dataDir: path.join(directory, 'data'),
       port: portStart + 40,
-      args: ['--nodes', '1', ...servers, ...own.ca, ...own.client, '--etcd-prefix', 'elsewhere']
+      args: ['--nodes', '1', ...servers, ...trusted.ca, ...trusted.client, '--etcd-prefix', 'elsewhere']
     })
-    const misfits = await Promise.all(
-      [[...other.ca, ...own.client], [...own.ca, ...other.client], own.ca, []].map((args, at) =>
+    const badCertificateResults = await Promise.all(
+      [[...untrusted.ca, ...trusted.client], [...trusted.ca, ...untrusted.client], trusted.ca, []].map((args, at) =>
         up('--port', String(portStart + 50 + at), ...servers, ...args)
       )
     )
-    for (const { code, stderr } of misfits) {
+    for (const { code, stderr } of badCertificateResults) {
       t.equal(code, 1)
       t.match(stderr, /the certificates do not work with etcd at https:\/\/127\.0\.0\.1:/)
     }
@@ -206,18 +206,18 @@ else {
     t.match(await cluster.kubectlOk('get', 'nodes', '--no-headers'), /^worker-1 +Ready/m)
   })
 
-  t.test('kabuki processes run as cluster members on a shared etcd', long, async t => {
-    const etcd = await RealEtcd.start(found.etcd, 1)
+  t.test('kabuki processes run as cluster members on a shared etcd', longTest, async t => {
+    const etcd = await RealEtcd.start(etcdBinary.etcd, 1)
     t.teardown(() => etcd.stop())
     const url = await etcd.leader()
-    await t.test('several members form one cluster', { timeout: timeoutMs }, t => severalMembers(t, url))
-    await t.test('a single member works alone', { timeout: timeoutMs }, t => oneMember(t, url))
+    await t.test('several members form one cluster', { timeout: timeoutMs }, t => testSeveralMembers(t, url))
+    await t.test('a single member works alone', { timeout: timeoutMs }, t => testSingleMember(t, url))
   })
 
   t.test('invalid etcd flags produce an error that explains the problem', { timeout: timeoutMs }, async t => {
     for (const [at, { code, stderr }] of (await outcomes).entries()) {
-      t.equal(code, 1, String(mistakes[at]?.[0]))
-      t.match(stderr, mistakes[at]?.[1])
+      t.equal(code, 1, String(usageErrorCases[at]?.[0]))
+      t.match(stderr, usageErrorCases[at]?.[1])
       t.notMatch(stderr, /\n\s+at /, 'the error has no stack trace')
     }
   })

@@ -32,20 +32,21 @@ t.test('an IPv6-only cluster gives reachable IPv6 addresses to nodes, pods and S
   ]
   await cluster.kubectlOk('run', 'caller', '--image=busybox', '--restart=Never', '--', 'sh', '-c', lines.join('\n'))
   await cluster.kubectlOk('wait', '--for=jsonpath={.status.containerStatuses[0].state.terminated.reason}', 'pod/caller')
-  const said = await cluster.kubectlOk('logs', 'caller')
-  t.equal(said.match(/Welcome to nginx/g)?.length, urls.length, said)
-  t.match(said, /ip6\.arpa\tname = web\.default\.svc\.cluster\.local[\s\S]*"gitVersion"/)
+  const callerLog = await cluster.kubectlOk('logs', 'caller')
+  t.equal(callerLog.match(/Welcome to nginx/g)?.length, urls.length, callerLog)
+  t.match(callerLog, /ip6\.arpa\tname = web\.default\.svc\.cluster\.local[\s\S]*"gitVersion"/)
   const caller = await cluster.get('pod', 'caller')
   t.ok((await cluster.kubectlOk('logs', 'web')).includes(`${caller.status.podIP} - - `), 'the server sees the pod IP of the client')
 
-  const [place] = Object.values((await cluster.get('pod', 'web')).metadata.annotations) // The first annotation is `kabuki.dev/port-80`.
-  for (const host of [place, `127.0.0.1:${nodePort}`])
+  // The first annotation is `kabuki.dev/port-80`.
+  const [hostAddress] = Object.values((await cluster.get('pod', 'web')).metadata.annotations)
+  for (const host of [hostAddress, `127.0.0.1:${nodePort}`])
     t.match(await (await fetch(`http://${host}/`)).text(), /Welcome to nginx/, `the host reaches the pod at ${host}`)
 
   t.equal(await cluster.end(), 0)
-  const other = TestCluster.up({ dataDir: cluster.dataDir, args: ['--nodes', '1', '--stores', '1'] })
+  const ipv4Start = TestCluster.up({ dataDir: cluster.dataDir, args: ['--nodes', '1', '--stores', '1'] })
   await t.rejects(
-    other,
+    ipv4Start,
     /ended with 1:[\s\S]*start it with --service-cluster-ip-range fd00:10:96::\/112, or begin with another data directory/
   )
 })

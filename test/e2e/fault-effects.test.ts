@@ -4,12 +4,12 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
 import { runtimeNames } from '../../lib/faults/index.js'
-import { runCells } from '../faults/effects/cells.js'
+import { runFaultMatrix } from '../faults/effects/cells.js'
 import { ThreadsBackend } from '../faults/effects/threads-backend.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { portStart } from './cluster.js'
 import { startRegistry } from './containers/registry.js'
-import { whyNoContainers } from './containers/system.js'
+import { containerSkipReason } from './containers/system.js'
 
 const cache = fs.mkdtempSync(`${tmpdir()}/kabuki-cache-`)
 process.env.XDG_CACHE_HOME = cache
@@ -18,10 +18,10 @@ t.teardown(() => fs.rmSync(cache, { recursive: true, force: true }))
 // Each case mostly waits for real time to pass, so the runtimes are tested in parallel.
 t.jobs = runtimeNames.length
 for (const [at, runtime] of runtimeNames.entries()) {
-  const skip = unlessLong || (runtime === 'runc' && whyNoContainers()) || false
+  const skip = skipUnlessLong || (runtime === 'runc' && containerSkipReason()) || false
   t.test(`${runtime}: each fault takes effect, is rejected, or produces a warning`, { skip, timeout: 3_600_000 }, async t => {
     const registry = runtime === 'runc' ? await startRegistry(['node']) : undefined
     t.teardown(() => registry?.stop())
-    await runCells(t, runtime, () => new ThreadsBackend(runtime, registry?.image('node')).start(portStart + 10 * at))
+    await runFaultMatrix(t, runtime, () => new ThreadsBackend(runtime, registry?.image('node')).start(portStart + 10 * at))
   })
 }

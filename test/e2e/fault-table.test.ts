@@ -5,30 +5,30 @@ import t from 'tap'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import type { RunningCluster } from '../../lib/testing/index.js'
-import { type Reply, type Subject, shape } from '../faults/table/subject.js'
+import { type ApiResult, type ClusterUnderTest, clusterConfig } from '../faults/table/subject.js'
 import { rows, runTable } from '../faults/table/table.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { portStart } from './cluster.js'
 
 const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
-const skip = unlessLong
-const patienceMs = 1_500
+const skip = skipUnlessLong
+const requestTimeoutMs = 1_500
 
-function subjectOf(threads: RunningCluster): Subject {
+function createSubject(threads: RunningCluster): ClusterUnderTest {
   const control = (method: string, params: object): Promise<any> =>
     callControl(controlSocketPath(threads.dataDir), { method, params }, 60_000)
   const status = (): Promise<ClusterStatus> => control('status', {})
   let advancedMs = 0
   return {
     threads,
-    patienceMs,
+    timeoutMs: requestTimeoutMs,
     inject: fault => control('chaos', fault),
     request(method, path, body) {
-      const answer = threads.client.request(method, path, body, method === 'PATCH' ? 'application/merge-patch+json' : undefined).then(
-        (body): Reply => ({ code: method === 'POST' ? 201 : 200, body }),
-        (error): Reply => ({ code: error.status ?? 0, body: error.body ?? {} })
+      const response = threads.client.request(method, path, body, method === 'PATCH' ? 'application/merge-patch+json' : undefined).then(
+        (body): ApiResult => ({ code: method === 'POST' ? 201 : 200, body }),
+        (error): ApiResult => ({ code: error.status ?? 0, body: error.body ?? {} })
       )
-      return Promise.race([answer, sleep(patienceMs, { code: 0, body: {} })])
+      return Promise.race([response, sleep(requestTimeoutMs, { code: 0, body: {} })])
     },
     sleep,
     async advance(ms) {
@@ -36,18 +36,19 @@ function subjectOf(threads: RunningCluster): Subject {
       await threads.advance(ms)
     },
     nowMs: () => Date.now() + advancedMs,
-    lives: async () => new Map((await status()).actors.flatMap(one => (one.state === 'running' ? [[one.address, one.restarts]] : []))),
+    incarnations: async () =>
+      new Map((await status()).actors.flatMap(actor => (actor.state === 'running' ? [[actor.address, actor.restarts]] : []))),
     storeLeader: async () => (await status()).leaders.store
   }
 }
 
 // A row mostly waits for real time to pass, so several clusters take the rows from one queue.
-const clusters = 5
+const clusterCount = 5
 const queue = rows.values()
-t.jobs = clusters
-for (let at = 0; at < clusters; at++)
+t.jobs = clusterCount
+for (let at = 0; at < clusterCount; at++)
   t.test(`each fault has its effect, and heals: cluster ${at}`, { skip, timeout: 1_200_000 }, async t => {
-    const cluster = await startCluster({ port: portStart + 10 * at, ...shape })
+    const cluster = await startCluster({ port: portStart + 10 * at, ...clusterConfig })
     t.teardown(() => cluster.stop())
-    await runTable(t, subjectOf(cluster), queue)
+    await runTable(t, createSubject(cluster), queue)
   })

@@ -16,7 +16,7 @@ kind: Pod
 metadata: {name: ${name}}
 spec: {containers: [{name: a, image: pause}], terminationGracePeriodSeconds: 010}
 `
-const listOf = (...names: string[]): string =>
+const podListJson = (...names: string[]): string =>
   JSON.stringify({
     kind: 'PodList',
     items: names.map(name => ({ metadata: { name }, spec: { containers: [{ name: 'a', image: 'pause' }] } }))
@@ -32,11 +32,11 @@ const folder = t.testdir({
   }
 })
 
-let answer = { status: 200, body: listOf('one', 'two') }
+let manifestResponse = { status: 200, body: podListJson('one', 'two') }
 const server = createServer(({ url, headers }, response) => {
   if (headers['x-key'] !== 'open') response.writeHead(403).end()
   else if (url === '/old') response.writeHead(302, { location: '/pods' }).end()
-  else response.writeHead(answer.status).end(answer.body)
+  else response.writeHead(manifestResponse.status).end(manifestResponse.body)
 }).listen(0, '127.0.0.1')
 await once(server, 'listening')
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/old`
@@ -53,14 +53,14 @@ t.teardown(async () => {
   server.close().closeAllConnections()
 })
 
-const running = (names: string): Promise<Map<string, any>> =>
+const untilPodsRun = (names: string): Promise<Map<string, any>> =>
   until(`pods ${names} run`, async () => {
     const { items } = await cluster.get('pods')
-    const pods = new Map<string, any>(items.map((one: any) => [one.metadata.name.replace('-worker-1', ''), one]))
+    const pods = new Map<string, any>(items.map((item: any) => [item.metadata.name.replace('-worker-1', ''), item]))
     return [...pods.keys()].join(' ') === names && items.every(({ status }: any) => status.phase === 'Running') && pods
   })
-const told = (words: string): Promise<boolean> =>
-  until(words, async () => (await cluster.kubectlOk('get', 'events', '--field-selector=reason=FailedStaticPod')).includes(words))
+const untilStaticPodEvent = (message: string): Promise<boolean> =>
+  until(message, async () => (await cluster.kubectlOk('get', 'events', '--field-selector=reason=FailedStaticPod')).includes(message))
 
 t.test('the scheduler uses the Lease named in its configuration for leader election', async t => {
   t.equal((await cluster.get('-n', 'kube-system', 'lease', 'mine')).spec.holderIdentity, 'control-0/scheduler')
@@ -68,16 +68,16 @@ t.test('the scheduler uses the Lease named in its configuration for leader elect
 })
 
 t.test('static pods are kept in sync with the manifest folder and the manifest URL', { timeout: 600_000 }, async t => {
-  const first = await running('closed one two wide')
+  const first = await untilPodsRun('closed one two wide')
   t.equal(first.get('wide').spec.terminationGracePeriodSeconds, 8, 'a number with a leading zero is octal')
-  await told('broken.yaml: yaml: line')
+  await untilStaticPodEvent('broken.yaml: yaml: line')
 
-  answer = { status: 500, body: '' }
+  manifestResponse = { status: 500, body: '' }
   await cluster.kabukiOk('clock', 'advance', '20s')
-  await told('it answers with the status 500')
-  answer = { status: 200, body: listOf('one', 'three') }
+  await untilStaticPodEvent('it answers with the status 500')
+  manifestResponse = { status: 200, body: podListJson('one', 'three') }
   await cluster.kabukiOk('clock', 'advance', '20s')
-  const second = await running('closed one three wide')
+  const second = await untilPodsRun('closed one three wide')
   t.equal(
     second.get('one').metadata.uid,
     first.get('one').metadata.uid,
@@ -86,9 +86,9 @@ t.test('static pods are kept in sync with the manifest folder and the manifest U
 })
 
 t.test('unusual keys and bytes pass unchanged through the API, volumes and environment variables', { timeout: 600_000 }, async t => {
-  const marked = `\ufeff${'long '.repeat(20)}`
+  const textWithBom = `\ufeff${'long '.repeat(20)}`
   const keys = ['__proto__', 'constructor', 'toJSON']
-  const data = Object.fromEntries([...keys.map(key => [key, `of ${key}`]), ['marked', marked], ['short', '\ufeffa']])
+  const data = Object.fromEntries([...keys.map(key => [key, `of ${key}`]), ['marked', textWithBom], ['short', '\ufeffa']])
   const script = [
     ...Object.keys(data).flatMap(key => [`cat /map/${key} /secret/${key}`, `printenv ${key}`, `printenv S${key}`]),
     'cat /map/marked > /dev/termination-log'
@@ -108,7 +108,7 @@ t.test('unusual keys and bytes pass unchanged through the API, volumes and envir
     { kind: 'ConfigMap', data },
     { kind: 'Secret', stringData: data },
     { kind: 'Pod', spec: { restartPolicy: 'Never', containers: [container], volumes } }
-  ].map(one => ({ apiVersion: 'v1', metadata: { name: 'odd' }, ...one }))
+  ].map(item => ({ apiVersion: 'v1', metadata: { name: 'odd' }, ...item }))
   const file = path.join(folder, 'odd.json')
   writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
   await cluster.kubectlOk('create', '-f', file)
@@ -117,7 +117,7 @@ t.test('unusual keys and bytes pass unchanged through the API, volumes and envir
     const state = (await cluster.get('pod', 'odd')).status.containerStatuses?.[0].state
     return state?.terminated !== undefined && state
   })
-  t.equal(terminated.message, marked)
+  t.equal(terminated.message, textWithBom)
   const expected = Object.values<string>(data).map(value => `${value}${value}${value}\n${value}\n`)
   t.equal(await cluster.kubectlOk('logs', 'odd'), expected.join(''))
 })

@@ -8,7 +8,7 @@ import { createServer } from 'node:http'
 const { HOST, KABUKI_ROOT, PORT } = process.env
 const child = spawn('sleep', ['600'], { stdio: 'ignore' })
 
-const answers: Readonly<Record<string, (word: string) => unknown>> = {
+const handlers: Readonly<Record<string, (argument: string) => unknown>> = {
   '/': () => JSON.stringify({ pids: [process.pid, child.pid], args: process.argv.slice(2), env: process.env }),
   '/read': file => readFileSync(`${KABUKI_ROOT}${file}`),
   '/write': file => writeFileSync(`${KABUKI_ROOT}${file}`, 'written'),
@@ -19,9 +19,9 @@ const answers: Readonly<Record<string, (word: string) => unknown>> = {
 
 createServer(async (request, response) => {
   const { pathname: path, searchParams } = new URL(request.url ?? '', 'http://app')
-  const [word = ''] = searchParams.keys()
+  const [argument = ''] = searchParams.keys()
   try {
-    response.end(await answers[path]?.(word))
+    response.end(await handlers[path]?.(argument))
   } catch (error) {
     response.end(`failed: ${error}`)
   }

@@ -32,7 +32,7 @@ const server = https.createServer(certificate, async (incoming, outgoing) => {
   const response = incoming.url?.startsWith('/convert')
     ? {
         result: { status: 'Success' },
-        convertedObjects: request.objects.map(one => ({ ...one, apiVersion: request.desiredAPIVersion, spec: { convertedBy: name } }))
+        convertedObjects: request.objects.map(object => ({ ...object, apiVersion: request.desiredAPIVersion, spec: { convertedBy: name } }))
       }
     : { allowed: true, patchType: 'JSONPatch', patch }
   outgoing

@@ -35,7 +35,7 @@ const configMap = (name: string): KubernetesObject => ({
 const crate = (name: string): KubernetesObject => ({ ...secret(name), apiVersion: 'example.com/v1', kind: 'Crate' })
 
 /** Each of these objects either starts a controller that reads Secrets, or cannot be deleted without a write. */
-const neighbours = `
+const supportingManifests = `
 {apiVersion: v1, kind: Namespace, metadata: {name: ${namespace}}}
 ---
 {apiVersion: v1, kind: ResourceQuota, metadata: {name: many, namespace: ${namespace}}, spec: {hard: {count/crates.example.com: 1M}}}
@@ -64,7 +64,7 @@ t.teardown(async () => {
 t.setTimeout(timeout)
 
 /** Creates objects until one is rejected for the quota. A busy machine may also let a write time out. */
-async function fill(make: (name: string) => KubernetesObject, prefix: string) {
+async function fillStore(make: (name: string) => KubernetesObject, prefix: string) {
   const names: string[] = []
   let rejection: ApiError | undefined
   let next = 0
@@ -84,7 +84,7 @@ async function fill(make: (name: string) => KubernetesObject, prefix: string) {
 }
 
 /** Returns the size of the response that lists all Secrets, without buffering it. */
-function listedBytes(accept: string): Promise<number> {
+function measureListBytes(accept: string): Promise<number> {
   const { server, ...tls } = readKubeconfig(cluster.kubeconfig)
   return new Promise((resolve, reject) => {
     get(`${server.origin}/api/v1/namespaces/${namespace}/secrets?resourceVersion=0`, { ...tls, headers: { accept } }, response => {
@@ -95,7 +95,7 @@ function listedBytes(accept: string): Promise<number> {
   })
 }
 
-async function missingOf(names: readonly string[]): Promise<string[]> {
+async function findMissingSecrets(names: readonly string[]): Promise<string[]> {
   const table = await cluster.kubectlOk('get', 'secrets', '-n', namespace, '--no-headers')
   const listed = new Set(table.split('\n').map(line => line.split(' ')[0]))
   return names.filter(name => !listed.has(name))
@@ -118,9 +118,9 @@ function step(title: string, run: (t: Test) => Promise<void>): void {
 let secrets: string[] = []
 
 step('a full store rejects writes with the error of etcd, and explains how to recover', async t => {
-  await client.apply(neighbours)
+  await client.apply(supportingManifests)
   await cluster.kubectlOk('wait', 'pod/web', '--for=condition=Ready')
-  const { names, rejection } = await fill(secret, 'secret')
+  const { names, rejection } = await fillStore(secret, 'secret')
   secrets = names
   t.equal(rejection?.status, 500)
   t.match(rejection?.message, `etcdserver: mvcc: database space exceeded: the store has reached its quota of ${quotaMib} MiB. Delete`)
@@ -135,9 +135,9 @@ step('a full store rejects writes with the error of etcd, and explains how to re
 })
 
 step('a full store still serves reads, lists and deletes', async t => {
-  t.strictSame(await missingOf(secrets), [])
-  t.ok((await listedBytes('application/json')) > secrets.length * 266_000)
-  t.ok((await listedBytes('application/vnd.kubernetes.protobuf')) > secrets.length * 200_000)
+  t.strictSame(await findMissingSecrets(secrets), [])
+  t.ok((await measureListBytes('application/json')) > secrets.length * 266_000)
+  t.ok((await measureListBytes('application/vnd.kubernetes.protobuf')) > secrets.length * 200_000)
   t.match(await cluster.kubectlOk('delete', 'pod', 'web'), 'deleted', 'a graceful deletion succeeds, although it starts with an update')
 })
 
@@ -151,15 +151,15 @@ step('a full store keeps all acknowledged writes across a restart', async t => {
   cluster = await TestCluster.up({ args, dataDir })
   client = new Client(cluster.kubeconfig)
   t.comment(`up after ${Math.round(cluster.startMs / 1000)} s`)
-  t.strictSame(await missingOf(secrets), [])
+  t.strictSame(await findMissingSecrets(secrets), [])
   await t.rejects(client.create(secret('more')), /database space exceeded/)
 })
 
 step('a full store can be saved and restored', async t => {
   const { keys } = JSON.parse(await cluster.kabukiOk('store', 'save', `${dataDir}.snap`, '-o', 'json'))
   t.ok(keys > secrets.length)
-  const words = ['store', 'restore', `${dataDir}.snap`, '--data-dir', `${dataDir}.restored`, '--stores', '1', '-o', 'json']
-  t.equal(JSON.parse((await runNode([command, ...words])).stdout).keys, keys)
+  const restoreArgs = ['store', 'restore', `${dataDir}.snap`, '--data-dir', `${dataDir}.restored`, '--stores', '1', '-o', 'json']
+  t.equal(JSON.parse((await runNode([command, ...restoreArgs])).stdout).keys, keys)
 })
 
 step('deletes free up space, and objects of other kinds fill it at the same rate', async t => {
@@ -168,7 +168,7 @@ step('deletes free up space, and objects of other kinds fill it at the same rate
     const deleted = secrets.splice(-Math.floor(secrets.length / 8))
     for (const name of deleted) await client.delete({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace } })
     await until('the alarm ends', async () => (await alarms()).length === 0)
-    const { names, rejection } = await fill(make, 'other')
+    const { names, rejection } = await fillStore(make, 'other')
     t.match(rejection?.message, 'database space exceeded', kind)
     t.ok(
       Math.abs(names.length - deleted.length) <= 2 + deleted.length / 10,

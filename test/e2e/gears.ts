@@ -21,21 +21,21 @@ const definition = {
 
 const gear = { apiVersion: 'example.com/v1', kind: 'Gear', metadata: { name: 'small' }, spec: { teeth: 12 } }
 
-export async function makeGears(t: Test, cluster: TestCluster): Promise<void> {
-  const file = (name: string, object: object): string => {
+export async function createGearResource(t: Test, cluster: TestCluster): Promise<void> {
+  const writeManifest = (name: string, object: object): string => {
     const path = join(cluster.dataDir, name)
     writeFileSync(path, JSON.stringify(object))
     return path
   }
-  t.match(await cluster.kubectlOk('apply', '-f', file('definition.json', definition)), /created/)
-  const one = file('gear.json', gear)
-  await until('the Gear kind is served', async () => (await cluster.kubectl('apply', '-f', one)).code === 0)
+  t.match(await cluster.kubectlOk('apply', '-f', writeManifest('definition.json', definition)), /created/)
+  const gearFile = writeManifest('gear.json', gear)
+  await until('the Gear kind is served', async () => (await cluster.kubectl('apply', '-f', gearFile)).code === 0)
 }
 
 /** Asserts that the Gear still exists, has its default values, and is still validated against its schema. */
-export async function findGears(t: Test, cluster: TestCluster): Promise<void> {
+export async function assertGearResourceIntact(t: Test, cluster: TestCluster): Promise<void> {
   const found = await until('the Gear can be read', () => cluster.kubectlOk('get', 'gear', 'small', '-o', 'jsonpath={.spec}'))
   t.strictSame(JSON.parse(found), { kind: 'spur', teeth: 12 })
-  const wrong = await cluster.kubectl('patch', 'gear', 'small', '--type=merge', '-p', '{"spec":{"teeth":2}}')
-  t.match(wrong.stderr, /spec.teeth in body should be greater than or equal to 3/)
+  const invalidPatch = await cluster.kubectl('patch', 'gear', 'small', '--type=merge', '-p', '{"spec":{"teeth":2}}')
+  t.match(invalidPatch.stderr, /spec.teeth in body should be greater than or equal to 3/)
 }

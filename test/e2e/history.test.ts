@@ -5,7 +5,7 @@ import { request } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { type HistoryEntry, startCluster } from '../../lib/index.js'
-import { openRequests } from '../../lib/testing/history.js'
+import { fetchOpenRequests } from '../../lib/testing/history.js'
 
 const listedTokens = [{ token: 'of-ann', user: { name: 'ann', groups: ['devs'] } }]
 const cluster = await startCluster({ runtime: 'simulated', threads: 'one', listedTokens })
@@ -17,17 +17,17 @@ t.afterEach(async () => {
 
 const { client } = cluster
 const user = 'kubernetes-admin'
-const maps = '/api/v1/namespaces/default/configmaps'
+const configMapsPath = '/api/v1/namespaces/default/configmaps'
 const rbac = 'rbac.authorization.k8s.io'
-const map = (metadata: object, data = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data })
-const inShort = ({ verb, name, code, changes }: HistoryEntry): string => [verb, name, code, ...changes.map(({ type }) => type)].join(' ')
+const configMap = (metadata: object, data = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data })
+const summarize = ({ verb, name, code, changes }: HistoryEntry): string => [verb, name, code, ...changes.map(({ type }) => type)].join(' ')
 const ca = Buffer.from(JSON.parse(readFileSync(cluster.kubeconfig, 'utf8')).clusters[0].cluster['certificate-authority-data'], 'base64')
 
 /**
  * Sends a request as the user ann, and resolves to the status code as soon as the headers arrive. A streaming response
  * stays open until `signal` aborts it.
  */
-function asAnn(method: string, path: string, body?: object, signal?: AbortSignal): Promise<number | undefined> {
+function requestAsAnn(method: string, path: string, body?: object, signal?: AbortSignal): Promise<number | undefined> {
   const headers = {
     authorization: 'Bearer of-ann',
     'content-type': method === 'PATCH' ? 'application/apply-patch+yaml' : 'application/json'
@@ -39,9 +39,9 @@ function asAnn(method: string, path: string, body?: object, signal?: AbortSignal
   })
 }
 
-async function until(holds: () => Promise<boolean>): Promise<void> {
-  for (const untilMs = performance.now() + 30_000; !(await holds()); await sleep(20))
-    if (performance.now() > untilMs) throw new Error(`never: ${holds}`)
+async function until(condition: () => Promise<boolean>): Promise<void> {
+  for (const untilMs = performance.now() + 30_000; !(await condition()); await sleep(20))
+    if (performance.now() > untilMs) throw new Error(`never: ${condition}`)
 }
 
 async function allowAnn(...rules: object[]): Promise<void> {
@@ -53,18 +53,18 @@ async function allowAnn(...rules: object[]): Promise<void> {
 }
 
 t.test('the history records each write and whether it changed anything', async t => {
-  const made = await client.create(map({ name: 'a', finalizers: ['example.com/hold'] }))
-  await t.rejects(client.create(map({ name: 'a' })))
-  await client.replace(made)
-  await client.request('POST', `${maps}?dryRun=All`, map({ name: 'dry' }))
-  await client.read(made)
-  await client.delete(made)
-  await client.patch(map({ name: 'a', finalizers: null }))
-  const [applied] = await client.apply(map({ name: 'b', labels: { go: 'yes' } }))
-  const generated = (await client.create(map({ generateName: 'c-', labels: { go: 'yes' } }))) as typeof applied
-  await client.request('DELETE', `${maps}?labelSelector=go`)
+  const created = await client.create(configMap({ name: 'a', finalizers: ['example.com/hold'] }))
+  await t.rejects(client.create(configMap({ name: 'a' })))
+  await client.replace(created)
+  await client.request('POST', `${configMapsPath}?dryRun=All`, configMap({ name: 'dry' }))
+  await client.read(created)
+  await client.delete(created)
+  await client.patch(configMap({ name: 'a', finalizers: null }))
+  const [applied] = await client.apply(configMap({ name: 'b', labels: { go: 'yes' } }))
+  const generated = (await client.create(configMap({ generateName: 'c-', labels: { go: 'yes' } }))) as typeof applied
+  await client.request('DELETE', `${configMapsPath}?labelSelector=go`)
   const history = await cluster.history({ user })
-  t.strictSame(history.map(inShort), [
+  t.strictSame(history.map(summarize), [
     'create a 201 created',
     'create a 409',
     'update a 200',
@@ -80,61 +80,62 @@ t.test('the history records each write and whether it changed anything', async t
   t.hasStrict(history[6], { user, apiGroup: '', resource: 'configmaps', namespace: 'default', changed: true, revision, changes })
   t.strictSame([history[2]?.changed, history[7]?.generateName], [false, 'c-'])
   t.strictSame(await cluster.history({ user, after: history[6]?.sequence as number }), history.slice(7))
-  t.equal((await cluster.history({ user, reads: true })).map(inShort)[4], 'get a 200')
+  t.equal((await cluster.history({ user, reads: true })).map(summarize)[4], 'get a 200')
   await cluster.reset()
   t.strictSame(await cluster.history({ user }), [])
   await t.rejects(cluster.history({ since: 1 } as object), /has no option since: it takes user, group, after, reads/)
 })
 
 t.test('the history records the permission that a denied request lacked', async t => {
-  const reading = { apiGroups: [''], resources: ['secrets'], verbs: ['get'] }
+  const readSecretsRule = { apiGroups: [''], resources: ['secrets'], verbs: ['get'] }
   await allowAnn(
     { apiGroups: ['', rbac], resources: ['configmaps', 'roles'], verbs: ['patch'] },
     { apiGroups: [rbac], resources: ['roles'], verbs: ['create'] }
   )
-  await asAnn('GET', maps)
-  await asAnn('POST', maps, map({ name: 'a' }))
-  await asAnn('PATCH', `${maps}/b?fieldManager=ann`, map({ name: 'b' }))
-  await asAnn('POST', `/apis/${rbac}/v1/namespaces/default/roles`, { metadata: { name: 'more' }, rules: [reading] })
+  await requestAsAnn('GET', configMapsPath)
+  await requestAsAnn('POST', configMapsPath, configMap({ name: 'a' }))
+  await requestAsAnn('PATCH', `${configMapsPath}/b?fieldManager=ann`, configMap({ name: 'b' }))
+  await requestAsAnn('POST', `/apis/${rbac}/v1/namespaces/default/roles`, { metadata: { name: 'more' }, rules: [readSecretsRule] })
   const history = await cluster.history({ group: 'devs' })
   t.strictSame(
-    history.map(entry => `${inShort(entry)}: ${entry.denied?.verb} ${entry.denied?.resource}`),
+    history.map(entry => `${summarize(entry)}: ${entry.denied?.verb} ${entry.denied?.resource}`),
     ['list  403: list configmaps', 'create a 403: create configmaps', 'patch b 403: create configmaps', 'create more 403: escalate roles']
   )
-  t.strictSame(history[3]?.granted, [reading])
+  t.strictSame(history[3]?.granted, [readSecretsRule])
 })
 
 t.test('the history names the fault rule that affected a request, and open requests are listed', async t => {
   await allowAnn({ apiGroups: [''], resources: ['configmaps'], verbs: ['*'] })
-  const open = async (): Promise<string> => (await openRequests(cluster, { user: 'ann' })).map(one => `${one.verb} ${one.state}`).join()
-  const leaving = new AbortController()
-  await asAnn('GET', `${maps}?watch=true&resourceVersion=0`, undefined, leaving.signal)
-  const refusing = await cluster.chaos.api({ user: 'ann', fail: 403, times: 1 })
-  await asAnn('POST', maps, map({ name: 'refused' }))
-  const holding = await cluster.chaos.api({ user: 'ann', changes: true, hold: 'after' })
-  void asAnn('POST', maps, map({ name: 'unanswered' }), leaving.signal)
-  await until(async () => (await open()) === 'watch streaming,create held')
-  leaving.abort()
-  await until(async () => (await open()) === '')
+  const listOpenRequests = async (): Promise<string> =>
+    (await fetchOpenRequests(cluster, { user: 'ann' })).map(entry => `${entry.verb} ${entry.state}`).join()
+  const abortController = new AbortController()
+  await requestAsAnn('GET', `${configMapsPath}?watch=true&resourceVersion=0`, undefined, abortController.signal)
+  const rejectRule = await cluster.chaos.api({ user: 'ann', fail: 403, times: 1 })
+  await requestAsAnn('POST', configMapsPath, configMap({ name: 'refused' }))
+  const holdRule = await cluster.chaos.api({ user: 'ann', changes: true, hold: 'after' })
+  void requestAsAnn('POST', configMapsPath, configMap({ name: 'unanswered' }), abortController.signal)
+  await until(async () => (await listOpenRequests()) === 'watch streaming,create held')
+  abortController.abort()
+  await until(async () => (await listOpenRequests()) === '')
   t.strictSame(
-    (await cluster.history({ user: 'ann', reads: true })).map(entry => [inShort(entry), entry.fault, entry.denied]),
+    (await cluster.history({ user: 'ann', reads: true })).map(entry => [summarize(entry), entry.fault, entry.denied]),
     [
       ['watch  200', undefined, undefined],
-      ['create refused 403', refusing.id, undefined],
-      ['create unanswered 0 created', holding.id, undefined]
+      ['create refused 403', rejectRule.id, undefined],
+      ['create unanswered 0 created', holdRule.id, undefined]
     ]
   )
 })
 
 t.test('a watch gap rule reports whether the watch missed any events', async t => {
   await allowAnn({ apiGroups: [''], resources: ['configmaps'], verbs: ['watch'] })
-  const leaving = new AbortController()
-  t.teardown(() => leaving.abort())
+  const abortController = new AbortController()
+  t.teardown(() => abortController.abort())
   const gap = await cluster.chaos.api({ user: 'ann', watch: 'gap' })
-  await asAnn('GET', `${maps}?watch=true&fieldSelector=metadata.name=unheard`, undefined, leaving.signal)
+  await requestAsAnn('GET', `${configMapsPath}?watch=true&fieldSelector=metadata.name=unheard`, undefined, abortController.signal)
   await gap.held()
   t.equal(await gap.missed(), 0)
-  await client.create(map({ name: 'unheard' }))
+  await client.create(configMap({ name: 'unheard' }))
   await until(async () => (await gap.missed()) > 0)
   await gap.heal()
   t.equal(await gap.missed(), 1)
@@ -143,10 +144,10 @@ t.test('a watch gap rule reports whether the watch missed any events', async t =
 t.test('the history includes the writes of components, and survives an apiserver restart', async t => {
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
   await client.create(pod)
-  await client.until(pod, made => made?.status?.phase === 'Running')
+  await client.until(pod, created => created?.status?.phase === 'Running')
   await cluster.chaos.kill('control-0/apiserver')
-  await client.until(pod, made => made !== undefined)
-  await client.create(map({ name: 'later' }))
+  await client.until(pod, created => created !== undefined)
+  await client.create(configMap({ name: 'later' }))
   const history = await cluster.history()
   const writes = history.filter(({ name, changed }) => changed && ['web', 'later'].includes(name))
   t.strictSame(

@@ -21,7 +21,7 @@ const create = (apiVersion: string, kind: string, fields: object): Promise<Kuber
   client.create({ apiVersion, kind, metadata: { name }, ...fields })
 const createPod = (podName: string, spec: object) =>
   create('v1', 'Pod', { metadata: { name: podName, labels }, spec: { containers: [container], ...spec } })
-const scheduled = (pod: KubernetesObject): Promise<string> =>
+const waitForScheduledStatus = (pod: KubernetesObject): Promise<string> =>
   until(
     'the scheduler decides',
     async () => (await client.read(pod)).status.conditions?.find(({ type }) => type === 'PodScheduled')?.status
@@ -50,7 +50,7 @@ t.test('the topology key "constructor" matches no node', async t => {
     ['affinity', { affinity: { podAffinity: required } }, 'False'],
     ['anti-affinity', { affinity: { podAntiAffinity: required } }, 'True']
   ] as const
-  for (const [what, spec, expected] of table) t.equal(await scheduled(await createPod(what, spec)), expected, what)
+  for (const [caseName, spec, expected] of table) t.equal(await waitForScheduledStatus(await createPod(caseName, spec)), expected, caseName)
 })
 
 t.test('the key "constructor" in the node selector of a RuntimeClass causes no conflict', async t => {

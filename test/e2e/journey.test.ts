@@ -5,19 +5,19 @@ import { get } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
 import { TestCluster, until } from './cluster.js'
-import { findGears, makeGears } from './gears.js'
+import { assertGearResourceIntact, createGearResource } from './gears.js'
 
 const deployment = 'nginx'
 
 /** Opens a new connection for each request, because a Service picks its backend per connection. */
-const page = (url: string): Promise<string | false> =>
+const fetchPage = (url: string): Promise<string | false> =>
   new Promise((resolve, reject) => {
-    const request = get(url, { agent: false, timeout: 10_000 }, answer => {
+    const request = get(url, { agent: false, timeout: 10_000 }, response => {
       let text = ''
-      answer.setEncoding('utf8').on('data', (part: string) => {
-        text += part
+      response.setEncoding('utf8').on('data', (chunk: string) => {
+        text += chunk
       })
-      answer.on('end', () => resolve(answer.statusCode === 200 && text))
+      response.on('end', () => resolve(response.statusCode === 200 && text))
     })
     request.on('timeout', () => request.destroy(new Error('no answer')))
     request.on('error', reject)
@@ -29,7 +29,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
     await cluster.end('SIGKILL')
     cluster.remove()
   })
-  const rolledOut = (): Promise<string> => cluster.kubectlOk('rollout', 'status', `deployment/${deployment}`)
+  const waitForRollout = (): Promise<string> => cluster.kubectlOk('rollout', 'status', `deployment/${deployment}`)
   const leaderOf = async (component: string): Promise<string> =>
     until(`${component} has a leader`, async () => (await cluster.status()).leaders[component])
   let nodePort = 0
@@ -43,8 +43,8 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
   await t.test('each component runs in its own thread, and a controller without work is not started', async t => {
     const { actors, threads } = await cluster.status()
     const expected = ['control-0/store', 'control-1/store', 'control-2/store', 'control-0/apiserver', 'control-0/controller-manager']
-    const ofNodes = [1, 2, 3].flatMap(number => [`worker-${number}/kubelet`, `worker-${number}/kube-proxy`])
-    const components = [...expected, 'control-0/scheduler', ...ofNodes, 'root/fabric']
+    const nodeComponents = [1, 2, 3].flatMap(number => [`worker-${number}/kubelet`, `worker-${number}/kube-proxy`])
+    const components = [...expected, 'control-0/scheduler', ...nodeComponents, 'root/fabric']
     const ids = components.map(address => {
       const thread = actors.find(actor => actor.address === address)?.thread
       return threads.find(({ name }) => name === thread)?.threadId
@@ -58,7 +58,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
 
   await t.test('a new Deployment rolls out', async t => {
     await cluster.kubectlOk('create', 'deployment', deployment, '--image=nginx', '--replicas=3', '--port=80')
-    t.match(await rolledOut(), /successfully rolled out/)
+    t.match(await waitForRollout(), /successfully rolled out/)
     const { actors } = await cluster.status()
     t.ok(
       actors.some(({ address }) => address.includes('deployment')),
@@ -73,10 +73,10 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
     const pods = await cluster.get('pods', '-l', `app=${deployment}`)
     const urls = [`http://127.0.0.1:${nodePort}/`, `http://${service.spec.clusterIP}/`, `http://${pods.items[0].status.podIP}/`]
     const reachable = process.getuid?.() === 0 ? urls : urls.slice(0, 1)
-    for (const url of reachable) t.match(await until(url, () => page(url)), /nginx/i, url)
+    for (const url of reachable) t.match(await until(url, () => fetchPage(url)), /nginx/i, url)
     const seen = new Set<string>()
     await until('all three pods respond', async () => {
-      const text = await page(urls[0] as string)
+      const text = await fetchPage(urls[0] as string)
       for (const pod of pods.items) if (text !== false && text.includes(pod.metadata.name)) seen.add(pod.metadata.name)
       return seen.size === 3
     })
@@ -84,7 +84,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
 
   await t.test('kubectl set image, rollout undo and scale update the pods of a Deployment', async t => {
     await cluster.kubectlOk('set', 'image', `deployment/${deployment}`, 'nginx=nginx:1.27')
-    t.match(await rolledOut(), /successfully rolled out/)
+    t.match(await waitForRollout(), /successfully rolled out/)
     const images = async (): Promise<string[]> =>
       (await cluster.get('pods', '-l', `app=${deployment}`)).items
         .filter((pod: any) => pod.metadata.deletionTimestamp === undefined)
@@ -92,10 +92,10 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
     t.strictSame(await images(), ['nginx:1.27', 'nginx:1.27', 'nginx:1.27'])
     t.match(await cluster.kubectlOk('rollout', 'history', `deployment/${deployment}`), /1[\s\S]*2/)
     await cluster.kubectlOk('rollout', 'undo', `deployment/${deployment}`)
-    await rolledOut()
+    await waitForRollout()
     t.strictSame(await images(), ['nginx', 'nginx', 'nginx'])
     await cluster.kubectlOk('scale', 'deployment', deployment, '--replicas=5')
-    await rolledOut()
+    await waitForRollout()
     t.equal((await images()).length, 5)
     await cluster.kubectlOk('scale', 'deployment', deployment, '--replicas=3')
     await until('3 pods are left', async () => (await images()).length === 3)
@@ -104,7 +104,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
   await t.test('kubectl logs, describe and explain print the expected output', async t => {
     const pods = await cluster.get('pods', '-l', `app=${deployment}`)
     await until('the request is logged', async () => {
-      await page(`http://127.0.0.1:${nodePort}/`)
+      await fetchPage(`http://127.0.0.1:${nodePort}/`)
       return (await cluster.kubectlOk('logs', pods.items[0].metadata.name)).includes('GET /')
     })
     const described = await cluster.kubectlOk('describe', 'pod', pods.items[0].metadata.name)
@@ -140,8 +140,8 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
   await t.test('invalid input produces the same errors as upstream', async t => {
     const unknown = await cluster.kubectl('get', 'pod', 'nobody')
     t.match(unknown.stderr, /Error from server \(NotFound\): pods "nobody" not found/)
-    const twice = await cluster.kubectl('create', 'deployment', deployment, '--image=nginx')
-    t.match(twice.stderr, /AlreadyExists|already exists/)
+    const duplicate = await cluster.kubectl('create', 'deployment', deployment, '--image=nginx')
+    t.match(duplicate.stderr, /AlreadyExists|already exists/)
     const negative = await cluster.kubectl('scale', 'deployment', deployment, '--replicas=-1')
     t.not(negative.code, 0)
     const pending = await cluster.kubectl(
@@ -168,7 +168,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
     t.strictSame((await cluster.get('configmap', 'settings')).data, { a: '1' })
   })
 
-  await t.test('a custom resource can be defined and created', t => makeGears(t, cluster))
+  await t.test('a custom resource can be defined and created', t => createGearResource(t, cluster))
 
   for (const power of [false, true]) {
     await t.test(`writes continue after the store leader is killed${power ? ' with its power' : ''}`, async t => {
@@ -182,7 +182,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
       )
       t.comment(`writes went on ${Math.round(performance.now() - startedMs)} ms after the kill (kubectl's own time included)`)
       t.equal((await cluster.kubectl('get', 'configmap', `before-${power}`)).code, 0, 'the acknowledged write is not lost')
-      await findGears(t, cluster)
+      await assertGearResourceIntact(t, cluster)
       await until(
         'the member is back',
         async () => (await cluster.status()).actors.find(({ address }) => address === leader)?.role === 'follower'
@@ -217,7 +217,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
     }))
     const patch = { spec: { template: { spec: { tolerations: tolerate } } } }
     await cluster.kubectlOk('patch', 'deployment', deployment, '-p', JSON.stringify(patch))
-    await rolledOut()
+    await waitForRollout()
     const pods = await cluster.get('pods', '-l', `app=${deployment}`)
     const victim = pods.items.find((pod: any) => pod.metadata.deletionTimestamp === undefined).spec.nodeName
     await cluster.kabukiOk('chaos', 'kill', victim, '--stay-down')
@@ -229,7 +229,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
       )
       return elsewhere.length >= 3
     })
-    t.match(await until('the NodePort serves the page', () => page(`http://127.0.0.1:${nodePort}/`)), /nginx/i)
+    t.match(await until('the NodePort serves the page', () => fetchPage(`http://127.0.0.1:${nodePort}/`)), /nginx/i)
     await cluster.kabukiOk('chaos', 'resume', victim)
     await until(`${victim} is Ready`, async () => /worker-\d +Ready/.test(await cluster.kubectlOk('get', 'node', victim)))
   })
@@ -242,15 +242,15 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
     }
     const uid = (await cluster.get('deployment', deployment)).metadata.uid
     await cluster.end('SIGKILL')
-    const again = await TestCluster.up({ dataDir: cluster.dataDir })
-    t.teardown(() => again.end('SIGKILL'))
-    for (const name of names) t.equal((await again.kubectl('get', 'configmap', name)).code, 0, name)
-    t.equal((await again.get('deployment', deployment)).metadata.uid, uid)
-    await findGears(t, again)
-    await again.kubectlOk('rollout', 'status', `deployment/${deployment}`)
-    const refused = await cluster.kabuki('up')
-    t.not(refused.code, 0, 'a second cluster on the same data directory is rejected')
-    t.match(refused.stderr, /already runs/)
-    t.equal(await again.end('SIGTERM'), 0, 'the cluster exits cleanly on SIGTERM')
+    const restarted = await TestCluster.up({ dataDir: cluster.dataDir })
+    t.teardown(() => restarted.end('SIGKILL'))
+    for (const name of names) t.equal((await restarted.kubectl('get', 'configmap', name)).code, 0, name)
+    t.equal((await restarted.get('deployment', deployment)).metadata.uid, uid)
+    await assertGearResourceIntact(t, restarted)
+    await restarted.kubectlOk('rollout', 'status', `deployment/${deployment}`)
+    const rejected = await cluster.kabuki('up')
+    t.not(rejected.code, 0, 'a second cluster on the same data directory is rejected')
+    t.match(rejected.stderr, /already runs/)
+    t.equal(await restarted.end('SIGTERM'), 0, 'the cluster exits cleanly on SIGTERM')
   })
 })

@@ -7,36 +7,36 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { Lab } from '../../build/lab/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { until } from './cluster.js'
 
-const obstacle = unlessLong || (Lab.obstacle(['curl']) ?? Lab.nodeObstacle())
-if (obstacle !== undefined) {
-  t.plan(0, obstacle)
+const skipReason = skipUnlessLong || (Lab.unavailableReason(['curl']) ?? Lab.nodeUnavailableReason())
+if (skipReason !== undefined) {
+  t.plan(0, skipReason)
   process.exit()
 }
 
 t.test('a lab machine can be disconnected, stopped and killed', async t => {
   const lab = await Lab.start()
   t.teardown(() => lab.stop())
-  const [one, two] = [await lab.machine('one'), await lab.machine('two')]
+  const [clientMachine, serverMachine] = [await lab.machine('one'), await lab.machine('two')]
   const serve = "http.createServer((_, answer) => answer.end(os.hostname())).listen(80, () => console.log('listens'))"
-  const server = two.start(['node', '-e', serve])
-  await server.printed(/listens/)
+  const server = serverMachine.start(['node', '-e', serve])
+  await server.waitForOutput(/listens/)
   const [timedOut, refused] = [28, 7]
-  const ask = (seconds = 60) => one.attempt(['curl', '-s', `-m${seconds}`, two.address])
-  t.equal((await ask()).stdout, 'two')
-  two.cut()
-  t.equal((await ask(1)).status, timedOut)
-  two.reconnect()
-  t.equal((await ask()).stdout, 'two')
+  const curl = (seconds = 60) => clientMachine.attempt(['curl', '-s', `-m${seconds}`, serverMachine.address])
+  t.equal((await curl()).stdout, 'two')
+  serverMachine.cut()
+  t.equal((await curl(1)).status, timedOut)
+  serverMachine.reconnect()
+  t.equal((await curl()).stdout, 'two')
   server.signal('SIGSTOP')
-  t.equal((await ask(1)).status, timedOut)
-  await two.run('echo kept >/etc/lab-test')
-  await two.kill()
+  t.equal((await curl(1)).status, timedOut)
+  await serverMachine.run('echo kept >/etc/lab-test')
+  await serverMachine.kill()
   t.equal(await server.ended, null)
-  t.equal((await ask()).status, refused)
-  t.equal(await two.run('cat /etc/lab-test'), 'kept\n')
+  t.equal((await curl()).status, refused)
+  t.equal(await serverMachine.run('cat /etc/lab-test'), 'kept\n')
   t.notOk(fs.existsSync('/etc/lab-test'))
 })
 
@@ -50,8 +50,8 @@ t.test('a lab node cannot write kernel settings, and is cleaned up when its owne
   const { pid, directory, writable } = JSON.parse(String(await once(owner.stdout, 'data')))
   t.equal(writable, '')
   const memory = /:memory:(.*)/.exec(fs.readFileSync(`/proc/${pid}/cgroup`, 'utf8'))?.[1] ?? ''
-  const traces = [`/proc/${pid}`, directory, path.join('/sys/fs/cgroup/memory', memory)]
-  t.strictSame(traces.filter(fs.existsSync), traces)
+  const resourcePaths = [`/proc/${pid}`, directory, path.join('/sys/fs/cgroup/memory', memory)]
+  t.strictSame(resourcePaths.filter(fs.existsSync), resourcePaths)
   owner.kill('SIGKILL')
-  await until('the process, directory and cgroup of the node are removed', async () => !traces.some(fs.existsSync))
+  await until('the process, directory and cgroup of the node are removed', async () => !resourcePaths.some(fs.existsSync))
 })

@@ -7,12 +7,12 @@ import * as path from 'node:path'
 import type { Test } from 'tap'
 import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
-import { connectHttp2, overHttp2 } from './requests.js'
+import { connectHttp2, requestOverHttp2 } from './requests.js'
 
-const services = ['--service-cluster-ip-range', '10.96.0.0/16']
+const serviceRangeFlags = ['--service-cluster-ip-range', '10.96.0.0/16']
 
 /** One key prefix in an etcd, together with the data directories of the members that use it. */
-class Site {
+class SharedEtcdFixture {
   readonly #t: Test
   readonly #url: string
   readonly #prefix: string
@@ -37,8 +37,8 @@ class Site {
     return cluster
   }
 
-  async refuses(says: RegExp, name: string, ...args: string[]): Promise<void> {
-    const state = async () => [filesIn(this.path(name)), await this.etcd('range', 'cluster').then(({ kvs }) => kvs)]
+  async assertStartRejected(expectedError: RegExp, name: string, ...args: string[]): Promise<void> {
+    const state = async () => [hashFilesIn(this.path(name)), await this.callEtcd('range', 'cluster').then(({ kvs }) => kvs)]
     const before = await state()
     const { code, stderr } = await runNode([
       command,
@@ -50,12 +50,12 @@ class Site {
       ...this.#args,
       ...args
     ])
-    this.#t.match({ code, stderr }, { code: 1, stderr: says })
+    this.#t.match({ code, stderr }, { code: 1, stderr: expectedError })
     this.#t.strictSame(await state(), before, 'the rejected start changes neither the data directory nor the cluster record')
   }
 
   /** Reads, writes or deletes one of kabuki's keys through etcd's JSON gateway. */
-  async etcd(verb: 'range' | 'put' | 'deleterange', name: string, value?: string): Promise<{ kvs?: { value: string }[] }> {
+  async callEtcd(verb: 'range' | 'put' | 'deleterange', name: string, value?: string): Promise<{ kvs?: { value: string }[] }> {
     const body = JSON.stringify({ key: btoa(`${this.#prefix}/kabuki/${name}`), value: value && btoa(value) })
     return (await fetch(`${this.#url}/v3/kv/${verb}`, { method: 'POST', body })).json() as never
   }
@@ -65,7 +65,7 @@ class Site {
   }
 }
 
-function filesIn(directory: string): string[] | undefined {
+function hashFilesIn(directory: string): string[] | undefined {
   if (!fs.existsSync(directory)) return undefined
   const files = fs.readdirSync(directory, { recursive: true, encoding: 'utf8' }).map(name => path.join(directory, name))
   return files
@@ -73,50 +73,55 @@ function filesIn(directory: string): string[] | undefined {
     .map(file => `${file} ${createHash('sha256').update(fs.readFileSync(file)).digest('hex')}`)
 }
 
-const copy = (from: string, to: string): void =>
+const copyDataDir = (from: string, to: string): void =>
   fs.cpSync(from, to, { recursive: true, filter: file => !path.basename(file).startsWith('control.') })
 const nodesOf = async (cluster: TestCluster): Promise<string[]> =>
   (await cluster.get('nodes')).items.map(({ metadata }: { metadata: { name: string } }) => metadata.name)
-const numberOf = async (cluster: TestCluster) => (await cluster.status()).members?.find(({ isSelf }) => isSelf)?.number
-const exit = ({ process }: TestCluster) =>
+const memberNumberOf = async (cluster: TestCluster) => (await cluster.status()).members?.find(({ isSelf }) => isSelf)?.number
+const waitForExit = ({ process }: TestCluster) =>
   until('the process has exited', async () => process.exitCode !== null && { code: process.exitCode })
 
-function encryption(file: string, secret: string): string[] {
+function encryptionFlags(file: string, secret: string): string[] {
   const providers = [{ aesgcm: { keys: [{ name: 'one', secret: btoa(secret.repeat(32)) }] } }]
   const head = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' }
   fs.writeFileSync(file, JSON.stringify({ ...head, resources: [{ resources: ['secrets'], providers }] }))
   return ['--encryption-provider-config', file]
 }
 
-export async function severalMembers(t: Test, url: string): Promise<void> {
-  const site = new Site(t, url, '/several', portStart + 60)
-  const first = await site.up('a', ...services, ...encryption(site.path('encryption'), 'a'))
+export async function testSeveralMembers(t: Test, url: string): Promise<void> {
+  const fixture = new SharedEtcdFixture(t, url, '/several', portStart + 60)
+  const first = await fixture.up('a', ...serviceRangeFlags, ...encryptionFlags(fixture.path('encryption'), 'a'))
   await first.kubectlOk('create', 'secret', 'generic', 'early', '--from-literal=a=b')
   const token = (await first.kubectlOk('create', 'token', 'default')).trim()
-  await site.refuses(/has not exported its keys/, 'new', ...services)
-  await first.kabukiOk('member', 'keys', site.path('keys'))
-  t.equal(fs.statSync(site.path('keys')).mode & 0o777, 0o600)
-  const joining = [...services, '--member-keys', site.path('keys')]
-  const joined = await Promise.all(['b', 'c'].map(name => site.up(name, ...joining)))
-  const numbers = await Promise.all(joined.map(numberOf))
+  await fixture.assertStartRejected(/has not exported its keys/, 'new', ...serviceRangeFlags)
+  await first.kabukiOk('member', 'keys', fixture.path('keys'))
+  t.equal(fs.statSync(fixture.path('keys')).mode & 0o777, 0o600)
+  const joinFlags = [...serviceRangeFlags, '--member-keys', fixture.path('keys')]
+  const joined = await Promise.all(['b', 'c'].map(name => fixture.up(name, ...joinFlags)))
+  const numbers = await Promise.all(joined.map(memberNumberOf))
   t.strictSame(numbers.toSorted(), [1, 2], 'two members that join concurrently get different numbers')
   const [second, third] = (numbers[0] === 1 ? joined : joined.toReversed()) as [TestCluster, TestCluster]
-  await isOneCluster(t, first, second, token)
+  await assertOneCluster(t, first, second, token)
 
-  copy(second.dataDir, site.path('copy'))
+  copyDataDir(second.dataDir, fixture.path('copy'))
   await Promise.all([
-    site.refuses(/member 1 on .* is already running from a copy of this data directory/, 'copy', ...services),
-    site.refuses(/has a different CA/, 'stranger', ...services),
-    site.refuses(
+    fixture.assertStartRejected(/member 1 on .* is already running from a copy of this data directory/, 'copy', ...serviceRangeFlags),
+    fixture.assertStartRejected(/has a different CA/, 'stranger', ...serviceRangeFlags),
+    fixture.assertStartRejected(
       /--service-cluster-ip-range: the cluster has 10.96.0.0\/16, this kabuki 10.97/,
       'range',
-      ...joining,
-      services[0] as string,
+      ...joinFlags,
+      serviceRangeFlags[0] as string,
       '10.97.0.0/16'
     ),
-    site.refuses(/could not read each other's secrets/, 'encrypted', ...joining, ...encryption(site.path('other'), 'b')),
-    site.refuses(/no cluster is stored there/, 'typo', ...joining, '--etcd-prefix', '/typo'),
-    site.refuses(/does not hold the keys of a cluster/, 'no-keys', '--member-keys', first.kubeconfig)
+    fixture.assertStartRejected(
+      /could not read each other's secrets/,
+      'encrypted',
+      ...joinFlags,
+      ...encryptionFlags(fixture.path('other'), 'b')
+    ),
+    fixture.assertStartRejected(/no cluster is stored there/, 'typo', ...joinFlags, '--etcd-prefix', '/typo'),
+    fixture.assertStartRejected(/does not hold the keys of a cluster/, 'no-keys', '--member-keys', first.kubeconfig)
   ])
   t.match((await second.kabuki('clock', 'advance', '1m')).stderr, /this cluster has 3 members: each uses its machine's clock/)
   t.match((await first.kabuki('member', 'remove', '2')).stderr, /member 2 on .* is running: stop it first/)
@@ -127,14 +132,14 @@ export async function severalMembers(t: Test, url: string): Promise<void> {
   )
   t.equal(await second.kabukiOk('member', 'remove', '2'), 'removed member 2, with its node\n')
   t.strictSame(await nodesOf(second), ['m1-worker-1', 'm1-worker-2', 'worker-1'])
-  await site.refuses(/this data directory was removed from cluster/, path.basename(third.dataDir), ...services)
+  await fixture.assertStartRejected(/this data directory was removed from cluster/, path.basename(third.dataDir), ...serviceRangeFlags)
   await second.end('SIGKILL')
-  const again = await site.up(path.basename(second.dataDir), ...services)
-  t.equal(await numberOf(again), 1)
-  t.notMatch(again.output, /waiting up to/, 'a member that restarts after a crash does not wait for its previous process')
+  const restarted = await fixture.up(path.basename(second.dataDir), ...serviceRangeFlags)
+  t.equal(await memberNumberOf(restarted), 1)
+  t.notMatch(restarted.output, /waiting up to/, 'a member that restarts after a crash does not wait for its previous process')
 }
 
-async function isOneCluster(t: Test, first: TestCluster, second: TestCluster, token: string): Promise<void> {
+async function assertOneCluster(t: Test, first: TestCluster, second: TestCluster, token: string): Promise<void> {
   t.match(await second.kabukiOk('node', 'add'), /^added m1-worker-2/)
   t.strictSame(await nodesOf(first), ['m1-worker-1', 'm1-worker-2', 'm2-worker-1', 'worker-1'])
   const { server } = readKubeconfig(second.kubeconfig)
@@ -142,7 +147,7 @@ async function isOneCluster(t: Test, first: TestCluster, second: TestCluster, to
   t.equal(secret, btoa('b'), 'the kubeconfig of one member works on another member, which can decrypt the Secret')
   const session = connectHttp2(readKubeconfig(second.kubeconfig))
   const review = { method: 'POST', path: '/apis/authentication.k8s.io/v1/tokenreviews', headers: { 'content-type': 'application/json' } }
-  t.match(JSON.parse((await overHttp2(session, { ...review, body: JSON.stringify({ spec: { token } }) })).text).status, {
+  t.match(JSON.parse((await requestOverHttp2(session, { ...review, body: JSON.stringify({ spec: { token } }) })).text).status, {
     authenticated: true
   })
   session.destroy()
@@ -153,28 +158,28 @@ async function isOneCluster(t: Test, first: TestCluster, second: TestCluster, to
   t.match(status, /^leaders +controller-manager control-0, scheduler control-0$/m)
 }
 
-export async function oneMember(t: Test, url: string): Promise<void> {
-  const site = new Site(t, url, '/one', portStart + 80)
-  const first = await site.up('a', '--nodes', '0')
+export async function testSingleMember(t: Test, url: string): Promise<void> {
+  const fixture = new SharedEtcdFixture(t, url, '/one', portStart + 80)
+  const first = await fixture.up('a', '--nodes', '0')
   await first.kubectlOk('create', 'configmap', 'kept')
   await first.kabukiOk('clock', 'advance', '1s')
-  t.match((await first.kabuki('member', 'keys', site.path('keys'))).stderr, /cannot have a second member: its clock was advanced/)
-  t.notOk(fs.existsSync(site.path('keys')))
+  t.match((await first.kabuki('member', 'keys', fixture.path('keys'))).stderr, /cannot have a second member: its clock was advanced/)
+  t.notOk(fs.existsSync(fixture.path('keys')))
   await first.end('SIGKILL')
-  const second = await site.up('b', '--nodes', '0')
+  const second = await fixture.up('b', '--nodes', '0')
   t.match(await second.kubectlOk('get', 'configmaps'), 'kept', 'objects survive the loss of the data directory')
 
   // Simulate what a member can find after a long pause or a partition: its registration has expired and the cluster
   // record was replaced.
-  const record = JSON.parse(atob((await site.etcd('range', 'cluster')).kvs?.[0]?.value ?? ''))
-  await site.etcd('put', 'cluster', JSON.stringify({ ...record, authority: 'other', isShared: true }))
-  await site.etcd('deleterange', 'running/0')
-  t.strictSame(await exit(second), { code: 1 })
+  const record = JSON.parse(atob((await fixture.callEtcd('range', 'cluster')).kvs?.[0]?.value ?? ''))
+  await fixture.callEtcd('put', 'cluster', JSON.stringify({ ...record, authority: 'other', isShared: true }))
+  await fixture.callEtcd('deleterange', 'running/0')
+  t.strictSame(await waitForExit(second), { code: 1 })
   t.match(second.output, /this kabuki has stopped: cluster \S+ has a different CA/)
 
-  await site.etcd('put', 'cluster', JSON.stringify({ format: 2 }))
-  await site.refuses(/has format 2, and this kabuki reads format 1/, 'a')
-  await site.etcd('deleterange', 'cluster')
-  const third = await site.up('a', '--nodes', '0')
+  await fixture.callEtcd('put', 'cluster', JSON.stringify({ format: 2 }))
+  await fixture.assertStartRejected(/has format 2, and this kabuki reads format 1/, 'a')
+  await fixture.callEtcd('deleterange', 'cluster')
+  const third = await fixture.up('a', '--nodes', '0')
   t.match(await third.kubectlOk('get', 'configmaps'), 'kept', 'objects survive the loss of the cluster record')
 }

@@ -12,21 +12,21 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
-import { whyNoContainers } from './containers/system.js'
+import { containerSkipReason } from './containers/system.js'
 
-const missing = whyNoContainers()
-if (missing !== undefined) {
-  t.plan(0, missing)
+const skipReason = containerSkipReason()
+if (skipReason !== undefined) {
+  t.plan(0, skipReason)
   process.exit()
 }
-const skip = unlessLong
+const skip = skipUnlessLong
 const home = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-namespaces-'))
 t.teardown(() => fs.rmSync(home, { recursive: true, force: true }))
 
 const portOf = (server: net.Server): number => (server.address() as net.AddressInfo).port
-const listening = async <S extends net.Server>(server: S, port = 0): Promise<S> => {
+const listen = async <S extends net.Server>(server: S, port = 0): Promise<S> => {
   await once(server.listen(port, '127.0.0.1'), 'listening')
   return server
 }
@@ -36,18 +36,18 @@ async function exchange(host: string, port: number, bytes: Uint8Array | string):
   return Buffer.concat(await net.connect(port, host).end(bytes).toArray())
 }
 
-async function askUdp(port: number, text: string): Promise<string> {
+async function exchangeUdp(port: number, text: string): Promise<string> {
   const socket = createSocket('udp4')
   socket.send(text, port, '127.0.0.1')
-  const [answer] = await once(socket, 'message', { signal: AbortSignal.timeout(2_000) }).finally(() => socket.close())
-  return String(answer)
+  const [response] = await once(socket, 'message', { signal: AbortSignal.timeout(2_000) }).finally(() => socket.close())
+  return String(response)
 }
 
-/** Returns the PIDs of the processes whose environment contains `mark`. */
-const processesWith = (mark: string): string[] =>
+/** Returns the PIDs of the processes whose environment contains `marker`. */
+const processesWith = (marker: string): string[] =>
   fs.readdirSync('/proc').filter(pid => {
     try {
-      return /^\d+$/.test(pid) && fs.readFileSync(`/proc/${pid}/environ`, 'latin1').includes(mark)
+      return /^\d+$/.test(pid) && fs.readFileSync(`/proc/${pid}/environ`, 'latin1').includes(marker)
     } catch {
       return false
     }
@@ -58,11 +58,11 @@ t.teardown(() => cluster.stop())
 const service = (name: string, spec: object) => ({ apiVersion: 'v1', kind: 'Service', metadata: { name }, spec })
 const read = async (object: Parameters<typeof cluster.client.read>[0]): Promise<any> => cluster.client.read(object)
 
-/** Waits for an Event that contains `words` followed by "is served on 127.0.0.1:PORT", and returns the port. */
-const servedPort = (words: string): Promise<string> =>
-  until(words, async () => {
+/** Waits for an Event that contains `prefix` followed by "is served on 127.0.0.1:PORT", and returns the port. */
+const servedPort = (prefix: string): Promise<string> =>
+  until(prefix, async () => {
     const events = JSON.stringify(await cluster.client.list('v1', 'Event'))
-    return new RegExp(`${words} is served on 127.0.0.1:(\\d+)`).exec(events)?.[1]
+    return new RegExp(`${prefix} is served on 127.0.0.1:(\\d+)`).exec(events)?.[1]
   })
 
 t.test('the host reaches load balancers and NodePorts, by TCP and UDP', async t => {
@@ -76,24 +76,24 @@ t.test('the host reaches load balancers and NodePorts, by TCP and UDP', async t 
   await cluster.client.apply([web, { apiVersion: 'v1', kind: 'Pod', metadata, spec: { runtimeClassName: 'stand-in', containers } }])
   const address = await until('the load balancer has an address', async () => (await read(web)).status.loadBalancer.ingress?.[0].ip)
   const [tcp, udp] = (await read(web)).spec.ports.map(({ nodePort }: { nodePort: number }) => nodePort)
-  const get = (at: string) => until(at, async () => (await fetch(`http://${at}/hostname`)).text())
+  const get = (hostAndPort: string) => until(hostAndPort, async () => (await fetch(`http://${hostAndPort}/hostname`)).text())
   t.equal(await get(`${address}:8080`), 'web')
   t.equal(await get(`127.0.0.1:${tcp}`), 'web')
-  t.equal(await until('a UDP response arrives', () => askUdp(udp, 'hostname')), 'web')
+  t.equal(await until('a UDP response arrives', () => exchangeUdp(udp, 'hostname')), 'web')
   await cluster.client.delete(web)
-  t.ok(await until('the NodePort is released on the host', async () => (await listening(net.createServer(), tcp)).close()))
+  t.ok(await until('the NodePort is released on the host', async () => (await listen(net.createServer(), tcp)).close()))
 })
 
 t.test('a NodePort that is in use on the host is served on another port, and can forward to a server on the host', async t => {
   const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
   // The server sends a greeting first, and sends the digest only after the client has half-closed.
   const server = net.createServer({ allowHalfOpen: true }, socket => {
-    const pieces: Buffer[] = []
+    const chunks: Buffer[] = []
     socket.on('error', () => undefined).write('hello ')
-    socket.on('data', piece => pieces.push(piece)).on('end', () => socket.end(digestOf(Buffer.concat(pieces))))
+    socket.on('data', chunk => chunks.push(chunk)).on('end', () => socket.end(digestOf(Buffer.concat(chunks))))
   })
   const nodePort = 30_000 + (portStart % 2_700)
-  await listening(server, nodePort)
+  await listen(server, nodePort)
   t.teardown(() => server.close())
   const slice = {
     apiVersion: 'discovery.k8s.io/v1',
@@ -104,9 +104,9 @@ t.test('a NodePort that is in use on the host is served on another port, and can
     ports: [{ port: nodePort }]
   }
   await cluster.client.apply([service('back', { type: 'NodePort', ports: [{ port: 80, nodePort }] }), slice])
-  const moved = await servedPort(`Port ${nodePort} is taken by another program of this host and`)
+  const fallbackPort = await servedPort(`Port ${nodePort} is taken by another program of this host and`)
   const bytes = randomBytes(8 << 20)
-  t.equal(String(await exchange('127.0.0.1', Number(moved), bytes)), `hello ${digestOf(bytes)}`)
+  t.equal(String(await exchange('127.0.0.1', Number(fallbackPort), bytes)), `hello ${digestOf(bytes)}`)
 })
 
 t.test('a hostPort cannot bind a privileged port or another address of the host', async t => {
@@ -123,11 +123,13 @@ t.test('a hostPort cannot bind a privileged port or another address of the host'
 t.test('the apiserver reaches a webhook on the host, and reports a refused connection once it is down', async t => {
   const { cert, key, ca } = await cluster.certificate()
   const server = https.createServer({ cert, key }, async (request, response) => {
-    const { request: asked, ...review } = JSON.parse(Buffer.concat(await request.toArray()).toString())
+    const { request: admissionRequest, ...review } = JSON.parse(Buffer.concat(await request.toArray()).toString())
     response.setHeader('content-type', 'application/json')
-    response.end(JSON.stringify({ ...review, response: { uid: asked.uid, allowed: false, status: { message: 'the host says no' } } }))
+    response.end(
+      JSON.stringify({ ...review, response: { uid: admissionRequest.uid, allowed: false, status: { message: 'the host says no' } } })
+    )
   })
-  const clientConfig = { url: `https://127.0.0.1:${portOf(await listening(server))}`, caBundle: btoa(ca) }
+  const clientConfig = { url: `https://127.0.0.1:${portOf(await listen(server))}`, caBundle: btoa(ca) }
   const rules = [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['secrets'] }]
   const webhooks = [{ name: 'no.example.com', clientConfig, rules, sideEffects: 'None', admissionReviewVersions: ['v1'] }]
   await cluster.client.apply({
@@ -136,11 +138,11 @@ t.test('the apiserver reaches a webhook on the host, and reports a refused conne
     metadata: { name: 'no' },
     webhooks
   })
-  const refusal = () =>
+  const getRejection = () =>
     cluster.client.create({ apiVersion: 'v1', kind: 'Secret', metadata: { generateName: 's' } }).then(() => undefined, String)
-  t.match(await until('the webhook rejects the request', refusal), /the host says no/)
+  t.match(await until('the webhook rejects the request', getRejection), /the host says no/)
   server.close()
-  t.match(await refusal(), /connection refused/)
+  t.match(await getRejection(), /connection refused/)
 })
 
 t.test(
@@ -177,17 +179,20 @@ t.test(
     const dataDir = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-owners-'))
     fs.chownSync(dataDir, uid, uid)
     const up = () => TestCluster.up({ args: ['--runtime=runc', '--nodes=0', '--stores=1'], dataDir, uid })
-    const other = Number(fs.readFileSync('/etc/subuid', 'utf8').split(':')[1]) + 998
-    const rows = path.join(dataDir, 'rows')
+    const subordinateUid = Number(fs.readFileSync('/etc/subuid', 'utf8').split(':')[1]) + 998
+    const ownedDir = path.join(dataDir, 'rows')
     let running = await up()
     t.teardown(() => running.end().then(() => running.remove()))
-    fs.mkdirSync(rows, { mode: 0o500 })
-    fs.chownSync(rows, other, uid)
+    fs.mkdirSync(ownedDir, { mode: 0o500 })
+    fs.chownSync(ownedDir, subordinateUid, uid)
     for (const signal of ['SIGINT', 'SIGKILL'] as const) {
       t.equal(await running.end(signal), signal === 'SIGINT' ? 0 : null)
-      await until('the host user owns the directory', async () => fs.statSync(rows).uid === uid && fs.statSync(rows).mode === 0o40700)
+      await until(
+        'the host user owns the directory',
+        async () => fs.statSync(ownedDir).uid === uid && fs.statSync(ownedDir).mode === 0o40700
+      )
       running = await up()
-      t.hasStrict(fs.statSync(rows), { uid: other, mode: 0o40500 })
+      t.hasStrict(fs.statSync(ownedDir), { uid: subordinateUid, mode: 0o40500 })
     }
   }
 )

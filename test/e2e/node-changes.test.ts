@@ -2,11 +2,11 @@
 
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { portStart, TestCluster, until } from './cluster.js'
 
-const skip = unlessLong
-const limitMs = 60_000
+const skip = skipUnlessLong
+const waitTimeoutMs = 60_000
 
 t.test('a node can be added to a cluster without nodes, and reset removes it', { skip }, async t => {
   const cluster = await startCluster({ nodes: 0, threads: 'one', port: portStart })
@@ -26,8 +26,8 @@ t.test('a node can be added to a cluster without nodes, and reset removes it', {
     metadata: { name: 'p' },
     spec: { containers: [{ name: 'c', image: 'registry.k8s.io/pause:3.10' }] }
   }
-  await until('the pod is created', () => client.create(pod), limitMs)
-  await client.until(pod, made => made?.status?.phase === 'Running')
+  await until('the pod is created', () => client.create(pod), waitTimeoutMs)
+  await client.until(pod, current => current?.status?.phase === 'Running')
   t.strictSame((await client.list('storage.k8s.io/v1', 'StorageClass')).length, 1)
   await cluster.reset()
   t.strictSame(await client.list('v1', 'Node'), [])
@@ -42,10 +42,10 @@ t.test('added nodes serve traffic, can be removed during a fault, and survive a 
     cluster.remove()
   })
   const nodes = async (): Promise<string[]> => (await cluster.get('nodes')).items.map(({ metadata }) => metadata.name)
-  const webs = async (): Promise<string[]> =>
+  const webPodNodes = async (): Promise<string[]> =>
     (await cluster.get('pods', '-l', 'app=web')).items.filter(({ status }) => status.phase === 'Running').map(({ spec }) => spec.nodeName)
   const fetchFrom = (pod: string) =>
-    until(`${pod} reaches web`, () => cluster.kubectlOk('exec', pod, '--', 'wget', '-qO-', '-T2', 'web'), limitMs)
+    until(`${pod} reaches web`, () => cluster.kubectlOk('exec', pod, '--', 'wget', '-qO-', '-T2', 'web'), waitTimeoutMs)
   const run = async (name: string, spec: object): Promise<void> => {
     await cluster.kubectlOk('run', name, '--image=busybox', `--overrides=${JSON.stringify({ spec })}`, '--', 'sleep', '3600')
     await cluster.kubectlOk('wait', '--for=condition=Ready', `pod/${name}`)
@@ -57,7 +57,7 @@ t.test('added nodes serve traffic, can be removed during a fault, and survive a 
   await cluster.kubectlOk('expose', 'deployment', 'web', '--port=80')
   await cluster.kubectlOk('rollout', 'status', 'deployment/web')
   await cluster.kubectlOk('uncordon', 'worker-1', 'worker-2')
-  t.strictSame(await webs(), ['worker-3'])
+  t.strictSame(await webPodNodes(), ['worker-3'])
   t.equal((await cluster.get('node', 'worker-3')).spec.providerID, 'kabuki://c/worker-3')
   await run('old', { nodeName: 'worker-1' })
   t.match(await fetchFrom('old'), /nginx/, 'a pod on an old node reaches a pod on the new node')
@@ -71,7 +71,7 @@ t.test('added nodes serve traffic, can be removed during a fault, and survive a 
   t.equal(await cluster.kabukiOk('node', 'remove', 'worker-3'), 'removed worker-3, and deleted its pod\n')
   await cluster.kabukiOk('chaos', 'kill', 'worker-2', '--stay-down')
   await cluster.kabukiOk('node', 'remove', 'worker-2')
-  await until('web runs elsewhere', async () => String(await webs()) === 'worker-1', limitMs)
+  await until('web runs elsewhere', async () => String(await webPodNodes()) === 'worker-1', waitTimeoutMs)
   t.match(await fetchFrom('new'), /nginx/)
   const { machines, faults, actors } = await cluster.status()
   t.strictSame([machines.map(({ name }) => name), faults], [['control-0', 'worker-1', 'worker-4'], []])
@@ -98,7 +98,7 @@ t.test('a pod fault also applies on a node added later, and removing the node vi
   const spec = { nodeName, containers: [{ name: 'c', image: 'nginx' }] }
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', labels: { app: 'late' } }, spec }
   await client.create(pod)
-  await client.until(pod, made => /Pull/.test(made?.status?.containerStatuses?.[0]?.state?.waiting?.reason ?? ''))
+  await client.until(pod, current => /Pull/.test(current?.status?.containerStatuses?.[0]?.state?.waiting?.reason ?? ''))
   await cluster.nodes.remove(nodeName)
   t.strictSame(await client.list('v1', 'Pod'), [])
   const verdict = await cluster.check()

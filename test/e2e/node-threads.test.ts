@@ -27,17 +27,17 @@ const threadsOf = async (cluster: TestCluster): Promise<string[]> =>
     .filter(line => /kubelet|kube-proxy|nodes/.test(line))
     .sort()
 
-async function portForwardStalls(t: Test, cluster: TestCluster): Promise<void> {
+async function assertPauseStallsPortForward(t: Test, cluster: TestCluster): Promise<void> {
   const client = new Client(cluster.kubeconfig)
   t.teardown(() => client.close())
   await until('the pod is created', () => client.apply(pod))
   const web = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' } }
-  await client.until<any>(web, now => now?.status?.containerStatuses?.[0].ready === true)
+  await client.until<any>(web, current => current?.status?.containerStatuses?.[0].ready === true)
   const forward = cluster.kubectlProcess('port-forward', 'pod/web', ':80')
   t.teardown(() => void forward.kill())
-  let said = ''
-  forward.stdout?.on('data', text => (said += text))
-  const port = await until('kubectl is forwarding the port', async () => /127\.0\.0\.1:(\d+) ->/.exec(said)?.[1])
+  let output = ''
+  forward.stdout?.on('data', text => (output += text))
+  const port = await until('kubectl is forwarding the port', async () => /127\.0\.0\.1:(\d+) ->/.exec(output)?.[1])
   const socket = connect(Number(port), '127.0.0.1').on('error', () => undefined)
   t.teardown(() => void socket.destroy())
   let received = ''
@@ -56,7 +56,7 @@ async function portForwardStalls(t: Test, cluster: TestCluster): Promise<void> {
 
 t.test('by default each kubelet and kube-proxy has its own thread', { timeout }, async t => {
   const cluster = await up(t)
-  await portForwardStalls(t, cluster)
+  await assertPauseStallsPortForward(t, cluster)
   await cluster.kabukiOk('chaos', 'pause', 'worker-2/kubelet')
   await cluster.kabukiOk('chaos', 'kill', 'worker-1', '--stay-down')
   t.strictSame(await threadsOf(cluster), ['worker-2/kube-proxy running', 'worker-2/kubelet paused'])
@@ -65,5 +65,5 @@ t.test('by default each kubelet and kube-proxy has its own thread', { timeout },
 t.test('with --node-threads one, all nodes share a thread', { timeout }, async t => {
   const cluster = await up(t, '--node-threads', 'one')
   t.strictSame(await threadsOf(cluster), ['root/nodes-1-2 running'])
-  await portForwardStalls(t, cluster)
+  await assertPauseStallsPortForward(t, cluster)
 })

@@ -10,11 +10,11 @@ t.test('killing, pausing or cutting off a machine does not affect other machines
     cluster.remove()
   })
   const [cut, paused, killed] = ['worker-10', 'worker-11', 'worker-12'] as const
-  const struck = [cut, paused, killed]
+  const faultedNodes = [cut, paused, killed]
   const node = (name: string): string => `node/${name}`
-  const restartsOf = async (): Promise<Record<string, number>> =>
+  const getRestartCounts = async (): Promise<Record<string, number>> =>
     Object.fromEntries((await cluster.status()).actors.map(({ address, restarts }) => [address, restarts]))
-  const before = await restartsOf()
+  const restartsBefore = await getRestartCounts()
 
   await cluster.kabukiOk('chaos', 'kill', killed, '--stay-down')
   await cluster.kabukiOk('chaos', 'pause', paused)
@@ -24,17 +24,17 @@ t.test('killing, pausing or cutting off a machine does not affect other machines
   t.strictSame(['worker-9', cut, paused, killed].map(stateOf), ['up', 'up', 'paused', 'down'])
   const threadOf = (address: string): string | undefined => actors.find(actor => actor.address === address)?.thread
   t.equal(threadOf(`${paused}/kubelet`), threadOf('worker-9/kubelet'), 'the paused kubelet shares its thread with a healthy one')
-  await cluster.kubectlOk('wait', '--for=condition=Ready=Unknown', ...struck.map(node))
+  await cluster.kubectlOk('wait', '--for=condition=Ready=Unknown', ...faultedNodes.map(node))
   await cluster.kubectlOk('wait', '--for=condition=Ready', node('worker-9'))
 
   await cluster.kabukiOk('chaos', 'resume', killed)
   await cluster.kabukiOk('chaos', 'resume', paused)
   await cluster.kabukiOk('chaos', 'heal')
   await cluster.kubectlOk('wait', '--for=condition=Ready', '--all', 'nodes')
-  const again = await until('the killed kubelet has restarted', async () => {
-    const after = await restartsOf()
+  const restartsAfter = await until('the killed kubelet has restarted', async () => {
+    const after = await getRestartCounts()
     return (after[`${killed}/kubelet`] ?? 0) > 0 && after
   })
   for (const name of ['worker-9', cut, paused])
-    t.equal(again[`${name}/kubelet`], before[`${name}/kubelet`], `the kubelet of ${name} did not restart`)
+    t.equal(restartsAfter[`${name}/kubelet`], restartsBefore[`${name}/kubelet`], `the kubelet of ${name} did not restart`)
 })

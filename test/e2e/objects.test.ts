@@ -4,24 +4,24 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { isCollectable } from '../../lib/kubernetes/controllers/discovery.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 
-const skip = unlessLong
-const limitMs = 60_000
+const skip = skipUnlessLong
+const waitTimeoutMs = 60_000
 const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
 t.teardown(async () => {
   await cluster.end()
   cluster.remove()
 })
 
-function fileOf(name: string, spec: object): string {
+function writeFaultManifest(name: string, spec: object): string {
   const file = join(cluster.dataDir, `${name}.json`)
   writeFileSync(file, JSON.stringify({ apiVersion: 'kabuki.dev/v1', kind: 'Fault', metadata: { name }, spec }))
   return `--filename=${file}`
 }
-const apply = (name: string, spec: object, ...flags: string[]) => cluster.kubectl('apply', fileOf(name, spec), ...flags)
-const actor = async (address: string) => (await cluster.status()).actors.find(one => one.address === address)
+const apply = (name: string, spec: object, ...flags: string[]) => cluster.kubectl('apply', writeFaultManifest(name, spec), ...flags)
+const getActor = async (address: string) => (await cluster.status()).actors.find(entry => entry.address === address)
 const pause = { action: 'pause', targets: ['scheduler'] }
 
 t.test('kubectl lists actors, and deleting an Actor object kills the actor', async t => {
@@ -29,17 +29,17 @@ t.test('kubectl lists actors, and deleting an Actor object kills the actor', asy
   t.match(table, /^NAME +MACHINE +ROLE +STATE +RESTARTS +MAILBOX\n/)
   t.match(table, /^control-0\.store +control-0 +store:leader +Running +0 +\d+$/m)
   await cluster.kubectlOk('delete', 'actor', 'worker-1.kube-proxy')
-  await until('the actor has restarted', async () => (await actor('worker-1/kube-proxy')).restarts === 1, limitMs)
+  await until('the actor has restarted', async () => (await getActor('worker-1/kube-proxy')).restarts === 1, waitTimeoutMs)
 })
 
 t.test('applying a Fault object injects the fault, and deleting it heals the fault', async t => {
   t.equal((await apply('still', pause)).stdout, 'fault.kabuki.dev/still created\n')
-  t.equal((await actor('control-0/scheduler')).state, 'paused')
+  t.equal((await getActor('control-0/scheduler')).state, 'paused')
   t.match(await cluster.kubectlOk('get', 'faults'), /^still +pause +control-0\/scheduler +Active /m)
   await cluster.kubectlOk('delete', 'fault', 'still')
-  t.equal((await actor('control-0/scheduler')).state, 'running')
+  t.equal((await getActor('control-0/scheduler')).state, 'running')
   const reasons = async () => (await cluster.get('events', '--field-selector=involvedObject.name=still')).items.map(({ reason }) => reason)
-  await until('the Injected and Ended events are recorded', async () => String(await reasons()) === 'Injected,Ended', limitMs)
+  await until('the Injected and Ended events are recorded', async () => String(await reasons()) === 'Injected,Ended', waitTimeoutMs)
 })
 
 t.test('the garbage collector does not watch actors or faults', async t => {
@@ -64,11 +64,11 @@ t.test('an invalid Fault is rejected with the name of the field, and injects not
 
 t.test('only the labels and annotations of a Fault can be changed, and a watch reports its lifecycle', { skip }, async t => {
   await apply('still', pause)
-  const watching = cluster.kubectlProcess('get', 'faults', '-w', '--output-watch-events')
-  t.teardown(() => void watching.kill())
+  const watchProcess = cluster.kubectlProcess('get', 'faults', '-w', '--output-watch-events')
+  t.teardown(() => void watchProcess.kill())
   let seen = ''
-  watching.stdout.on('data', text => (seen += text))
-  await until('the watch reports the existing fault', async () => /^ADDED +still /m.test(seen), limitMs)
+  watchProcess.stdout.on('data', text => (seen += text))
+  await until('the watch reports the existing fault', async () => /^ADDED +still /m.test(seen), waitTimeoutMs)
   t.match((await apply('still', pause)).stdout, /unchanged/)
   t.match((await apply('still', { ...pause, for: '1m' })).stderr, /cannot be changed/)
   await cluster.kubectlOk('label', 'fault', 'still', 'team=a')
@@ -77,13 +77,13 @@ t.test('only the labels and annotations of a Fault can be changed, and a watch r
   await until(
     'the watch reports the fault injected from the command line',
     async () => new RegExp(`^ADDED +${id} +cut +worker-1 +Active`, 'm').test(seen),
-    limitMs
+    waitTimeoutMs
   )
   await cluster.kabukiOk('chaos', 'heal', '--all')
   await until(
     'the watch reports that both faults ended',
     async () => /^MODIFIED +still .*Ended/m.test(seen) && seen.match(/^DELETED +cut/m) !== null,
-    limitMs
+    waitTimeoutMs
   )
   await cluster.kubectlOk('delete', 'faults', '--all')
 })
@@ -102,12 +102,12 @@ t.test('RBAC applies to actors and faults, and the patch verb alone cannot creat
 
 t.test('creating a Fault that kills the apiserver still gets a response, and the fault ends on time', { skip }, async t => {
   t.equal((await apply('dark', { action: 'kill', targets: ['apiserver'], for: '1s' })).code, 0)
-  await until('the fault has ended', async () => (await cluster.get('fault', 'dark')).status.state === 'Ended', limitMs)
-  t.equal((await actor('control-0/apiserver')).restarts, 1)
+  await until('the fault has ended', async () => (await cluster.get('fault', 'dark')).status.state === 'Ended', waitTimeoutMs)
+  t.equal((await getActor('control-0/apiserver')).restarts, 1)
   await until(
     'the events of the fault are recorded after the apiserver is back',
     async () => /Injected.*Ended/s.test(await cluster.kubectlOk('describe', 'fault', 'dark')),
-    limitMs
+    waitTimeoutMs
   )
 })
 

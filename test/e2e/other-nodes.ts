@@ -12,27 +12,27 @@ import { run } from './cluster.js'
 const npmPackage = `node-${process.platform === 'darwin' && process.arch === 'arm64' ? 'bin-' : ''}${process.platform}-${process.arch}`
 
 /** Returns the releases to test, such as `20.19.0`, `21` and `22`. */
-export async function otherReleases(): Promise<readonly string[]> {
+export async function listNodeJsReleases(): Promise<readonly string[]> {
   const { engines } = JSON.parse(readFileSync(path.join(dist, '../package.json'), 'utf8'))
   const [major = 0, minor = 0, patch = 0] = engines.node.replace('>=', '').split('.').map(Number)
-  const versions: string[] = JSON.parse(await output('npm', 'view', npmPackage, 'versions', '--json'))
-  const later = new Set(versions.map(version => Number.parseInt(version, 10)).filter(one => one > major))
-  return [`${major}.${minor}.${patch}`, ...[...later].sort((a, b) => a - b).map(String)]
+  const versions: string[] = JSON.parse(await runOrThrow('npm', 'view', npmPackage, 'versions', '--json'))
+  const laterMajors = new Set(versions.map(version => Number.parseInt(version, 10)).filter(candidate => candidate > major))
+  return [`${major}.${minor}.${patch}`, ...[...laterMajors].sort((a, b) => a - b).map(String)]
 }
 
 /** Installs the release if it is missing, and returns the path of its executable. */
-export async function otherNode(release: string): Promise<string> {
+export async function installNodeJsRelease(release: string): Promise<string> {
   const folder = path.join(dist, 'clients', `node-${release}`)
   const node = path.join(folder, 'bin/node')
   if (!existsSync(node)) await run('micromamba', ['create', '-qy', '-p', folder, '-c', 'conda-forge', `nodejs=${release}`], {})
   if (existsSync(node)) return node
   mkdirSync(folder, { recursive: true })
-  const [{ filename }] = JSON.parse(await output('npm', 'pack', `${npmPackage}@${release}`, '--pack-destination', folder, '--json'))
-  await output('tar', '-xzf', path.join(folder, filename), '-C', folder, '--strip-components=1')
+  const [{ filename }] = JSON.parse(await runOrThrow('npm', 'pack', `${npmPackage}@${release}`, '--pack-destination', folder, '--json'))
+  await runOrThrow('tar', '-xzf', path.join(folder, filename), '-C', folder, '--strip-components=1')
   return node
 }
 
-async function output(program: string, ...args: string[]): Promise<string> {
+async function runOrThrow(program: string, ...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await run(program, args, {})
   if (code !== 0) throw new Error(`${program} ${args.join(' ')} ended with ${code}: ${stderr}`)
   return stdout

@@ -5,15 +5,15 @@ import { spawn, spawnSync } from 'node:child_process'
 import * as path from 'node:path'
 import t, { type Test } from 'tap'
 import { startCluster } from '../../lib/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { portStart, until } from './cluster.js'
 
 const missing = ['kube-scheduler', 'kube-controller-manager'].find(program => spawnSync(program, ['--version']).status !== 0)
-const skip = unlessLong || (missing !== undefined && `${missing} is not on the PATH`)
-const limitMs = 120_000
+const skip = skipUnlessLong || (missing !== undefined && `${missing} is not on the PATH`)
+const waitTimeoutMs = 120_000
 
 /** Starts the program and returns a function that reads its log so far. `--secure-port=0` stops it from listening on any port. */
-function run(t: Test, program: string, flags: readonly string[]): () => string {
+function startComponent(t: Test, program: string, flags: readonly string[]): () => string {
   const child = spawn(program, [...flags, '--secure-port=0'], { stdio: ['ignore', 'ignore', 'pipe'] })
   t.teardown(() => void child.kill('SIGKILL'))
   let log = ''
@@ -25,20 +25,20 @@ function run(t: Test, program: string, flags: readonly string[]): () => string {
 
 t.test(
   'the upstream scheduler and controller-manager become leaders with their own credentials, and roll out a Deployment',
-  { skip, timeout: 3 * limitMs },
+  { skip, timeout: 3 * waitTimeoutMs },
   async t => {
     const cluster = await startCluster({ schedulers: 0, controllerManagers: 0, port: portStart })
     t.teardown(() => cluster.stop())
     const { client } = cluster
     const file = (name: string): string => path.join(cluster.dataDir, name)
-    const holders = async (): Promise<string[]> =>
+    const leaseNames = async (): Promise<string[]> =>
       (await client.list('coordination.k8s.io/v1', 'Lease'))
         .filter(({ metadata }) => metadata.namespace === 'kube-system')
         .map(({ metadata }) => metadata.name ?? '')
-    t.strictSame(await holders(), [], 'kabuki holds no Lease')
+    t.strictSame(await leaseNames(), [], 'kabuki holds no Lease')
     const logs = [
-      run(t, 'kube-scheduler', [`--kubeconfig=${file('scheduler.conf')}`]),
-      run(t, 'kube-controller-manager', [
+      startComponent(t, 'kube-scheduler', [`--kubeconfig=${file('scheduler.conf')}`]),
+      startComponent(t, 'kube-controller-manager', [
         `--kubeconfig=${file('controller-manager.conf')}`,
         '--use-service-account-credentials',
         '--controllers=*,bootstrapsigner,tokencleaner',
@@ -58,10 +58,10 @@ t.test(
       spec: { replicas: 2, selector: { matchLabels: labels }, template }
     }
     await client.create(web)
-    await until('two pods are ready', async () => ((await client.read(web)) as any).status.readyReplicas === 2, limitMs)
-    t.strictSame(await holders(), ['kube-controller-manager', 'kube-scheduler'])
+    await until('two pods are ready', async () => ((await client.read(web)) as any).status.readyReplicas === 2, waitTimeoutMs)
+    t.strictSame(await leaseNames(), ['kube-controller-manager', 'kube-scheduler'])
     await client.delete(web)
-    await until('its pods are collected', async () => (await client.list('v1', 'Pod')).length === 0, limitMs)
+    await until('its pods are collected', async () => (await client.list('v1', 'Pod')).length === 0, waitTimeoutMs)
     for (const log of logs) t.notMatch(log(), /forbidden|Unauthorized/i)
   }
 )

@@ -7,40 +7,43 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { startCluster } from '../../lib/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, run, runNode, TestCluster, until } from './cluster.js'
-import { whyNoContainers } from './containers/system.js'
+import { containerSkipReason } from './containers/system.js'
 
-const onlyLong = { skip: unlessLong }
+const onlyLong = { skip: skipUnlessLong }
 const examples = fileURLToPath(new URL('../../../examples/own-images', import.meta.url))
 const app = fileURLToPath(new URL('fixture-app.js', import.meta.url))
 const hasPython = spawnSync('python3', ['--version']).status === 0
 const modules = [`--image=hello=${examples}/hello.mjs`, `--image=plain=${examples}/plain.mjs`]
-const shape = ['--nodes=3', '--stores=1', ...modules]
+const clusterArgs = ['--nodes=3', '--stores=1', ...modules]
 
-let cluster = await TestCluster.up({ args: shape })
+let cluster = await TestCluster.up({ args: clusterArgs })
 t.teardown(async () => {
   await cluster.end()
   cluster.remove()
 })
 
-const add = (name: string, words: readonly string[], ...options: string[]) =>
-  runNode([command, 'image', 'add', name, '--data-dir', cluster.dataDir, '--cwd', examples, ...options, '--', ...words])
+const addImage = (name: string, argv: readonly string[], ...options: string[]) =>
+  runNode([command, 'image', 'add', name, '--data-dir', cluster.dataDir, '--cwd', examples, ...options, '--', ...argv])
 const get = async (pod: string, path = '/'): Promise<string> =>
   cluster.kubectlOk('get', '--raw', `/api/v1/namespaces/default/pods/${pod}:8080/proxy${path}`)
-const told = (pod: string): Promise<{ pids: number[]; args: string[]; env: Record<string, string> }> =>
+const getAppInfo = (pod: string): Promise<{ pids: number[]; args: string[]; env: Record<string, string> }> =>
   until(`${pod} responds`, async () => JSON.parse(await get(pod)))
 const statusOf = async (pod: string) => (await cluster.get('pod', pod)).status.containerStatuses[0]
-const waitsWith = (pod: string, why: RegExp) => until(`${pod}: ${why}`, async () => why.test((await statusOf(pod)).state.waiting.message))
+const untilWaitingMessage = (pod: string, pattern: RegExp) =>
+  until(`${pod}: ${pattern}`, async () => pattern.test((await statusOf(pod)).state.waiting.message))
 
 /** Returns the ps(1) state letter of each process, omitting processes that have exited. */
-const statesOf = (pids: readonly number[]): string =>
+const processStatesOf = (pids: readonly number[]): string =>
   spawnSync('ps', ['-o', 'state=', '-p', pids.join(',')], { encoding: 'utf8' }).stdout.replace(/[^A-Y]/g, '')
 
 async function runPod(name: string, container: object, spec: object = {}): Promise<void> {
-  const own = { name, image: 'app:1', ports: [{ containerPort: 8080 }], ...container }
-  const overrides = JSON.stringify({ spec: { nodeName: 'worker-1', terminationGracePeriodSeconds: 5, containers: [own], ...spec } })
-  await cluster.kubectlOk('run', name, `--image=${own.image}`, `--overrides=${overrides}`)
+  const containerSpec = { name, image: 'app:1', ports: [{ containerPort: 8080 }], ...container }
+  const overrides = JSON.stringify({
+    spec: { nodeName: 'worker-1', terminationGracePeriodSeconds: 5, containers: [containerSpec], ...spec }
+  })
+  await cluster.kubectlOk('run', name, `--image=${containerSpec.image}`, `--overrides=${overrides}`)
 }
 
 t.test('Node and Python servers run with three replicas each, and probes measure the outage caused by a killed node', onlyLong, async t => {
@@ -49,14 +52,16 @@ t.test('Node and Python servers run with three replicas each, and probes measure
   const names = Object.keys(servers)
   await cluster.kubectlOk('apply', ...names.map(name => `--filename=${examples}/${name}.yaml`))
   await until('pods wait for their image', async () => /ImagePullBackOff/.test(await cluster.kubectlOk('get', 'pods')))
-  for (const [name, words] of Object.entries(servers)) t.match(await add(`${name}:1`, words), { code: 0, stdout: /runs `.*server/ })
+  for (const [name, argv] of Object.entries(servers)) t.match(await addImage(`${name}:1`, argv), { code: 0, stdout: /runs `.*server/ })
   await cluster.kubectlOk('rollout', 'status', 'deployment')
   t.match(await cluster.kubectlOk('logs', 'deployment/node-app'), /^listening on 2\d{4}\n/)
 
   const probes = names.map(name => `--probe=service/${name}`)
-  const said = JSON.parse(await cluster.kabukiOk('chaos', 'run', ...probes, '--faults=kill-machine', '--for=2s', '--seed=1', '-o', 'json'))
-  t.equal(said.probes.length, names.length)
-  for (const { share, outages } of said.probes) {
+  const report = JSON.parse(
+    await cluster.kabukiOk('chaos', 'run', ...probes, '--faults=kill-machine', '--for=2s', '--seed=1', '-o', 'json')
+  )
+  t.equal(report.probes.length, names.length)
+  for (const { share, outages } of report.probes) {
     t.ok(share > 0 && share <= 1, `the share of successful calls (${share}) is above 0 and at most 1`)
     // An outage may have no associated fault. On a busy machine a call can be late before any fault starts, or while
     // the control plane is down.
@@ -84,7 +89,7 @@ t.test('JS modules run as pods, and two copies of an ordinary server can use the
 })
 
 t.test('a host program gets the arguments, environment, volumes, credentials, network and lifecycle of a container', onlyLong, async t => {
-  await add('app:1', [process.execPath, app], '--env=MODE=test')
+  await addImage('app:1', [process.execPath, app], '--env=MODE=test')
   await cluster.kubectlOk('create', 'configmap', 'settings', '--from-literal=colour=red')
   const volumes = [
     { name: 'settings', configMap: { name: 'settings' } },
@@ -98,7 +103,7 @@ t.test('a host program gets the arguments, environment, volumes, credentials, ne
   ]
   const readinessProbe = { exec: { command: ['cat', '/work/ready'] }, periodSeconds: 1 }
   await runPod('app', { args: ['-v'], env, volumeMounts, readinessProbe }, { volumes, initContainers })
-  const first = await told('app')
+  const first = await getAppInfo('app')
   t.hasStrict(first, { args: ['-v'], env: { MODE: 'test', HOSTNAME: 'app' } })
   t.equal(await get('app', '/read?/work/first'), 'made\n')
   await get('app', '/write?/work/ready')
@@ -125,11 +130,11 @@ t.test('a host program gets the arguments, environment, volumes, credentials, ne
 
   await get('app', '/exit?7')
   await until('the container restarts', async () => (await statusOf('app')).lastState.terminated?.exitCode === 7)
-  t.equal(statesOf(first.pids), '', 'the program and its child processes have all exited')
+  t.equal(processStatesOf(first.pids), '', 'the program and its child processes have all exited')
   t.notOk(existsSync(first.env.KABUKI_ROOT as string))
-  await told('app')
+  await getAppInfo('app')
   await cluster.kubectlOk('set', 'image', 'pod/app', 'app=app:2')
-  await waitsWith('app', /app:2: not found/)
+  await untilWaitingMessage('app', /app:2: not found/)
   t.hasStrict((await statusOf('app')).lastState.terminated, { exitCode: 3, message: 'asked to stop' })
 })
 
@@ -141,65 +146,69 @@ t.test('a pod can only override the command or NODE_OPTIONS of a host program if
     { volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }] },
     { volumes: [{ name: 'tmp', hostPath: { path: '/tmp' } }] }
   )
-  await waitsWith('other', /cannot run another command/)
-  await waitsWith('options', /may not set its NODE_OPTIONS/)
-  await waitsWith('node-files', /hostPath volumes, devices/)
+  await untilWaitingMessage('other', /cannot run another command/)
+  await untilWaitingMessage('options', /may not set its NODE_OPTIONS/)
+  await untilWaitingMessage('node-files', /hostPath volumes, devices/)
   await runPod('plain', {})
-  await told('plain')
+  await getAppInfo('plain')
   t.not((await cluster.kubectl('exec', 'plain', '--', 'cat', `${examples}/server.py`)).code, 0, 'exec cannot read files of the host')
 
-  t.match((await add('app:1', [process.execPath, app], '--trust-pods')).stdout, /keep the old command/)
-  await Promise.all([told('other'), told('options')])
+  t.match((await addImage('app:1', [process.execPath, app], '--trust-pods')).stdout, /keep the old command/)
+  await Promise.all([getAppInfo('other'), getAppInfo('options')])
   t.match(await cluster.kubectl('exec', 'other', '--', 'sh', '-c', 'cat server.py; exit 4'), { code: 4, stdout: /ThreadingHTTPServer/ })
 })
 
 t.test('the processes of a host program are paused and killed with their machine, and exit with the cluster', onlyLong, async t => {
-  const { pids } = await told('plain')
+  const { pids } = await getAppInfo('plain')
   await cluster.kabukiOk('chaos', 'pause', 'worker-1')
-  await until('the processes are stopped', async () => statesOf(pids) === 'TT')
+  await until('the processes are stopped', async () => processStatesOf(pids) === 'TT')
   await cluster.kabukiOk('chaos', 'resume', 'worker-1')
-  t.strictSame((await told('plain')).pids, pids)
+  t.strictSame((await getAppInfo('plain')).pids, pids)
   await cluster.kabukiOk('chaos', 'kill', 'worker-1')
-  await until('the processes have exited', async () => statesOf(pids) === '')
+  await until('the processes have exited', async () => processStatesOf(pids) === '')
 
-  const later = (await told('plain')).pids
+  const restartedPids = (await getAppInfo('plain')).pids
   await cluster.kabukiOk('chaos', 'pause', 'worker-1')
   await cluster.end('SIGKILL')
-  await until('the restarted processes have exited', async () => statesOf(later) === '')
-  cluster = await TestCluster.up({ args: shape, dataDir: cluster.dataDir })
-  const last = (await told('plain')).pids
+  await until('the restarted processes have exited', async () => processStatesOf(restartedPids) === '')
+  cluster = await TestCluster.up({ args: clusterArgs, dataDir: cluster.dataDir })
+  const finalPids = (await getAppInfo('plain')).pids
   t.match(await cluster.kabukiOk('image', 'list'), /app:1 .*fixture-app/)
   await cluster.kabukiOk('image', 'remove', 'app:1')
   await cluster.kabukiOk('chaos', 'kill', 'pod/plain')
-  await waitsWith('plain', /no stand-in for image/)
-  t.equal(statesOf(last), '')
+  await untilWaitingMessage('plain', /no stand-in for image/)
+  t.equal(processStatesOf(finalPids), '')
 })
 
 t.test('startCluster accepts host programs through the images option and through images.add', onlyLong, async t => {
-  const own = await startCluster({ images: [{ name: 'first', command: ['sh', '-c', 'exit $CODE'], env: { CODE: '5' } }] })
-  t.teardown(() => own.stop())
-  await own.images.add('second:1', ['sh', '-c', 'kill -9 $$'])
+  const otherCluster = await startCluster({ images: [{ name: 'first', command: ['sh', '-c', 'exit $CODE'], env: { CODE: '5' } }] })
+  t.teardown(() => otherCluster.stop())
+  await otherCluster.images.add('second:1', ['sh', '-c', 'kill -9 $$'])
   for (const [name, image, exitCode] of [
     ['first', 'first', 5],
     ['second', 'second:1', 137]
   ] as const) {
     const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { restartPolicy: 'Never', containers: [{ name, image }] } }
-    await own.client.create(pod)
-    await own.client.until(pod, (now: any) => now?.status.containerStatuses?.[0].state.terminated?.exitCode === exitCode)
+    await otherCluster.client.create(pod)
+    await otherCluster.client.until(pod, (current: any) => current?.status.containerStatuses?.[0].state.terminated?.exitCode === exitCode)
   }
-  await t.rejects(own.images.add('third', ['node server.js']), /pass each argument separately/)
-  await own.images.remove('first')
-  t.match(await own.images.list(), [{ name: 'docker.io/library/second:1' }])
+  await t.rejects(otherCluster.images.add('third', ['node server.js']), /pass each argument separately/)
+  await otherCluster.images.remove('first')
+  t.match(await otherCluster.images.list(), [{ name: 'docker.io/library/second:1' }])
 })
 
-t.test('a host program also runs in a cluster with real containers', { skip: onlyLong.skip || (whyNoContainers() ?? false) }, async t => {
-  const own = await startCluster({
-    runtime: 'runc',
-    images: [{ name: 'node-app:1', command: [process.execPath, 'server.mjs'], cwd: examples }]
-  })
-  t.teardown(() => own.stop())
-  const manifests = readFileSync(`${examples}/node-app.yaml`, 'utf8').replace('spec: { selector:', 'spec: { type: NodePort, selector:')
-  const [, service] = (await own.client.apply(manifests)) as any[]
-  const visit = async (): Promise<string> => (await fetch(`http://127.0.0.1:${service.spec.ports[0].nodePort}`)).text()
-  t.match(await until('the program responds', visit), /^Node on node-app-/)
-})
+t.test(
+  'a host program also runs in a cluster with real containers',
+  { skip: onlyLong.skip || (containerSkipReason() ?? false) },
+  async t => {
+    const otherCluster = await startCluster({
+      runtime: 'runc',
+      images: [{ name: 'node-app:1', command: [process.execPath, 'server.mjs'], cwd: examples }]
+    })
+    t.teardown(() => otherCluster.stop())
+    const manifests = readFileSync(`${examples}/node-app.yaml`, 'utf8').replace('spec: { selector:', 'spec: { type: NodePort, selector:')
+    const [, service] = (await otherCluster.client.apply(manifests)) as any[]
+    const visit = async (): Promise<string> => (await fetch(`http://127.0.0.1:${service.spec.ports[0].nodePort}`)).text()
+    t.match(await until('the program responds', visit), /^Node on node-app-/)
+  }
+)

@@ -10,10 +10,10 @@ import { Script } from 'node:vm'
 import t from 'tap'
 import { cacheName } from '../../build/bundles/loader.js'
 import { kubectlPath } from '../../build/kubectl-layer.js'
-import { deadLinks, existsIn, pagesOf } from '../docs/links.js'
-import { unlessLong } from '../long.js'
+import { deadLinks, existsIn, readMarkdownPages } from '../docs/links.js'
+import { skipUnlessLong } from '../long.js'
 import { kubectlEnv } from './cluster.js'
-import { otherNode, otherReleases } from './other-nodes.js'
+import { installNodeJsRelease, listNodeJsReleases } from './other-nodes.js'
 
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))
 const folder = mkdtempSync(path.join(tmpdir(), 'a package of kabuki '))
@@ -47,12 +47,12 @@ t.test('the package has no dependencies, lists the licenses of bundled code, and
 
 t.test('the packaged docs have no dead links, and exclude the pages for maintainers', async t => {
   const exists = existsIn(installed)
-  t.strictSame(deadLinks(pagesOf(installed), exists), [])
+  t.strictSame(deadLinks(readMarkdownPages(installed), exists), [])
   t.strictSame(['docs/reference/fidelity/auth.md', 'docs/contributing'].map(exists), [true, false])
 })
 
 t.test('a short script can start, use, check, reset and stop a cluster', async t => {
-  const told = await script(
+  const output = await script(
     'few-lines.mjs',
     `import { startCluster } from 'kabuki'
     const cluster = await startCluster({ crds: [${JSON.stringify(path.join(checkout, 'examples/envtest-go/crds'))}] })
@@ -82,12 +82,12 @@ t.test('a short script can start, use, check, reset and stop a cluster', async t
     console.log(cluster.dataDir)
     console.log(judged.map(({ violations }) => violations.map(({ guarantee }) => guarantee)))`
   )
-  const [log, , counted, left, dataDir = '/', judged] = told.split('\n')
+  const [log, , countLine, remaining, dataDir = '/', violations] = output.split('\n')
   t.equal(log, 'hello')
-  t.equal(counted, '1 NotFound')
-  t.equal(left, 'admin default kube-node-lease kube-public kube-system', 'reset restores the initial objects')
+  t.equal(countLine, '1 NotFound')
+  t.equal(remaining, 'admin default kube-node-lease kube-public kube-system', 'reset restores the initial objects')
   t.notOk(existsSync(dataDir), 'stop removes the data directory')
-  t.equal(judged, "[ [], [ 'there is no more' ], [] ]", 'check reports the violated invariant before the reset, and not after it')
+  t.equal(violations, "[ [], [ 'there is no more' ], [] ]", 'check reports the violated invariant before the reset, and not after it')
 })
 
 t.test('the type declarations compile with only the Node types installed', async t => {
@@ -113,8 +113,8 @@ t.test('the type declarations compile with only the Node types installed', async
   }
   writeFileSync(path.join(folder, 'package.json'), '{"type":"module"}')
   writeFileSync(path.join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: ['typed.ts'] }))
-  const said = await run(path.join(checkout, 'node_modules/.bin/tsc'), '-p', '.').catch(error => error)
-  t.equal(said.stdout, '')
+  const tscResult = await run(path.join(checkout, 'node_modules/.bin/tsc'), '-p', '.').catch(error => error)
+  t.equal(tscResult.stdout, '')
 })
 
 t.test('kabuki/actors works with import and require, and its types have no dependencies', async t => {
@@ -126,8 +126,8 @@ t.test('kabuki/actors works with import and require, and its types have no depen
   for (const file of files) writeFileSync(path.join(folder, file), text)
   const compilerOptions = { module: 'nodenext', lib: ['es2022'], strict: true, declaration: true, types: [], outDir: 'out' }
   writeFileSync(path.join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }))
-  const said = await run(path.join(checkout, 'node_modules/.bin/tsc'), '-p', '.').catch(error => error)
-  t.equal(said.stdout, '')
+  const tscResult = await run(path.join(checkout, 'node_modules/.bin/tsc'), '-p', '.').catch(error => error)
+  t.equal(tscResult.stdout, '')
   const both = `import imported from './out/system.mjs'
     import required from './out/system.cjs'
     console.log(Object.keys(imported.machines), Object.keys(required.default.machines))`
@@ -135,13 +135,13 @@ t.test('kabuki/actors works with import and require, and its types have no depen
 })
 
 t.test('a process can start several clusters at once, and they are cleaned up when it is killed', async t => {
-  const told = await script(
+  const output = await script(
     'killed.mjs',
     `import { startCluster } from 'kabuki'
     const clusters = await Promise.all([startCluster(), startCluster()])
     process.stdout.write(clusters.map(({ api, dataDir }) => api + ' ' + dataDir).join(' '), () => process.kill(process.pid, 'SIGKILL'))`
   )
-  const [firstApi, firstDir = '/', secondApi, secondDir = '/'] = told.split(' ')
+  const [firstApi, firstDir = '/', secondApi, secondDir = '/'] = output.split(' ')
   t.match(firstApi, /^https:/)
   t.not(firstApi, secondApi)
   for (let tries = 0; tries < 4_000 && (existsSync(firstDir) || existsSync(secondDir)); tries++)
@@ -160,7 +160,7 @@ t.test('a V8 code cache is saved for the next start if none was shipped for this
   const bundle = path.join(installed, 'dist/bundle')
   const built = readdirSync(bundle).filter(file => /^code-(store|control-plane)\..*\.cache$/.test(file))
   t.ok(built.length > 0)
-  const told = await script(
+  const output = await script(
     'again.mjs',
     `import { readdirSync, rmSync, statSync } from 'node:fs'
     import { startCluster } from 'kabuki'
@@ -172,16 +172,16 @@ t.test('a V8 code cache is saved for the next start if none was shipped for this
     await cluster.stop()
     console.log(kept().every(file => statSync(bundle + file).size > 100_000))`
   )
-  t.equal(told, 'true\n')
+  t.equal(output, 'true\n')
 })
 
 t.test('startCluster explains why a start failed, also when loaded with require', async t => {
-  const told = await script(
+  const output = await script(
     'refused.cjs',
     `const { startCluster } = require('kabuki')
     startCluster({ dataDir: '/dev/null/no' }).catch(error => console.log(error.message))`
   )
-  t.match(told, /the cluster did not start: .*cannot be used as a data directory/)
+  t.match(output, /the cluster did not start: .*cannot be used as a data directory/)
 })
 
 t.test('the simulator finds its worker scripts when started through the bin symlink', async t => {
@@ -199,9 +199,9 @@ t.test('the playground command works when the install path contains a space', as
   t.ok(existsSync(path.join(folder, 'page/index.html')))
 })
 
-const rare = { skip: unlessLong, timeout: 1_800_000 }
+const longTest = { skip: skipUnlessLong, timeout: 1_800_000 }
 
-t.test('the same tarball runs on every supported Node version, before and after its code cache is written', rare, async t => {
+t.test('the same tarball runs on every supported Node version, before and after its code cache is written', longTest, async t => {
   mkdirSync(path.join(folder, 'other'))
   await run('tar', '-xzf', filename, '-C', 'other')
   writeFileSync(
@@ -214,8 +214,8 @@ t.test('the same tarball runs on every supported Node version, before and after 
     process.stdout.write(process.version + ' ' + await cluster.client.request('GET', '/api/v1/namespaces/default/pods/a/log'))
     await cluster.stop()`
   )
-  for (const release of await otherReleases()) {
-    const node = await otherNode(release)
+  for (const release of await listNodeJsReleases()) {
+    const node = await installNodeJsRelease(release)
     for (const start of ['first', 'second'])
       t.match(
         (await run(node, 'other/package/try.mjs')).stdout,
@@ -225,7 +225,7 @@ t.test('the same tarball runs on every supported Node version, before and after 
   }
 })
 
-t.test('the package runs under Yarn Plug’n’Play', rare, async t => {
+t.test('the package runs under Yarn Plug’n’Play', longTest, async t => {
   const app = mkdtempSync(path.join(tmpdir(), 'kabuki-yarn-'))
   t.teardown(() => rmSync(app, { recursive: true, force: true }))
   for (const [file, text] of Object.entries({ 'package.json': '{}', 'yarn.lock': '' })) writeFileSync(path.join(app, file), text)
@@ -237,7 +237,7 @@ t.test('the package runs under Yarn Plug’n’Play', rare, async t => {
   t.equal((await yarn('node', '-e', script)).stdout, 'up\n')
 })
 
-t.test('the examples in the README run unmodified', rare, async t => {
+t.test('the examples in the README run unmodified', longTest, async t => {
   const readme = readFileSync(path.join(installed, 'README.md'), 'utf8')
   const blocksOf = (language: string) =>
     [...readme.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'gms'))].map(([, text]) => text)
@@ -246,8 +246,8 @@ t.test('the examples in the README run unmodified', rare, async t => {
   mkdirSync(app)
   writeFileSync(path.join(app, 'package.json'), '{}')
   writeFileSync(path.join(app, 'web.test.mjs'), test)
-  const [oldest] = await otherReleases()
-  const PATH = [path.dirname(await otherNode(oldest)), path.dirname(kubectlPath()), env.PATH].join(path.delimiter)
+  const [oldest] = await listNodeJsReleases()
+  const PATH = [path.dirname(await installNodeJsRelease(oldest)), path.dirname(kubectlPath()), env.PATH].join(path.delimiter)
   const shell = (text: string) => promisify(execFile)('sh', ['-ec', text], { cwd: app, env: { ...env, ...kubectlEnv(app), PATH } })
   await shell(`npm install ../${filename}`)
   t.teardown(() => shell('test ! -e .kabuki/control.sock || npx kabuki down'))

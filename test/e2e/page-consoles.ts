@@ -8,11 +8,11 @@ import type { Locator, Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { WebSocket } from 'ws'
 import { openChromium, unlessChromium } from '../dashboard/browser.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { type TestCluster, until } from './cluster.js'
 
-const onlyLong = { skip: unlessLong }
-const target = 'namespace=default&pod=talker&container=talker'
+const onlyLong = { skip: skipUnlessLong }
+const targetQuery = 'namespace=default&pod=talker&container=talker'
 const handshake = {
   connection: 'Upgrade',
   upgrade: 'websocket',
@@ -24,25 +24,27 @@ const handshake = {
  * A printf format with untrusted output. It contains HTML markup, and escape sequences that set the title, insert a
  * link, write to the clipboard and change the colour.
  */
-const hostile = String.raw`<img src=x onerror=alert(1)> \033]0;owned\007 \033]8;;http://127.0.0.1:1/\007link\033]8;;\007 \033]52;c;b3duZWQ=\007 \033[38;2;0;0;255mblue\033[0m\n`
+const hostileOutput = String.raw`<img src=x onerror=alert(1)> \033]0;owned\007 \033]8;;http://127.0.0.1:1/\007link\033]8;;\007 \033]52;c;b3duZWQ=\007 \033[38;2;0;0;255mblue\033[0m\n`
 /** A shell script that logs any text written to /tmp/say, and exits once /tmp/exit exists. */
-const talker = `printf '${hostile}'; until [ -e /tmp/exit ]; do [ -e /tmp/say ] && mv /tmp/say /tmp/said && cat /tmp/said; sleep 0.2; done; echo dying; exit 3`
+const loggerScript = `printf '${hostileOutput}'; until [ -e /tmp/exit ]; do [ -e /tmp/say ] && mv /tmp/say /tmp/said && cat /tmp/said; sleep 0.2; done; echo dying; exit 3`
 
-export async function testConsoles(t: Test, cluster: TestCluster, page: string): Promise<void> {
-  await cluster.kubectlOk('run', 'talker', '--image=busybox', '--', 'sh', '-c', talker)
+export async function testConsoles(t: Test, cluster: TestCluster, dashboardUrl: string): Promise<void> {
+  await cluster.kubectlOk('run', 'talker', '--image=busybox', '--', 'sh', '-c', loggerScript)
   await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/talker')
-  await t.test('logs and terminals require the token and the origin of the dashboard', t => testRefusals(t, page))
-  await t.test('the number of sessions is limited, and closing one frees a slot', onlyLong, t => testBounds(t, page))
-  await t.test('a terminal whose output is not read does not block other sessions', onlyLong, t => testUnread(t, cluster, page))
+  await t.test('logs and terminals require the token and the origin of the dashboard', t => testAccessControl(t, dashboardUrl))
+  await t.test('the number of sessions is limited, and closing one frees a slot', onlyLong, t => testSessionLimit(t, dashboardUrl))
+  await t.test('a terminal whose output is not read does not block other sessions', onlyLong, t =>
+    testUnreadTerminal(t, cluster, dashboardUrl)
+  )
   await t.test('logs and terminals work in a browser', unlessChromium, async t => {
     const browser = await openChromium()
     t.teardown(() => browser.close())
     const tab = await browser.newPage({ viewport: { width: 1280, height: 800 } })
-    const faults: string[] = []
-    tab.on('pageerror', error => faults.push(error.message))
-    tab.on('console', message => message.text().includes('Content Security Policy') && faults.push(message.text()))
-    tab.on('dialog', dialog => void (faults.push(dialog.message()) && dialog.dismiss()))
-    await tab.goto(page)
+    const browserErrors: string[] = []
+    tab.on('pageerror', error => browserErrors.push(error.message))
+    tab.on('console', message => message.text().includes('Content Security Policy') && browserErrors.push(message.text()))
+    tab.on('dialog', dialog => void (browserErrors.push(dialog.message()) && dialog.dismiss()))
+    await tab.goto(dashboardUrl)
     await tab.getByRole('tab', { name: 'Objects', exact: true }).click()
     await tab.getByRole('treeitem').filter({ hasText: 'talker' }).first().click()
     const inPod = (script: string) => cluster.kubectlOk('exec', 'talker', '--', 'sh', '-c', script)
@@ -61,52 +63,56 @@ export async function testConsoles(t: Test, cluster: TestCluster, page: string):
       await tab.close()
       await until('the sleep command has exited', async () => !(await inPod('ps')).includes('sleep 4711'))
     })
-    t.strictSame(faults, [])
+    t.strictSame(browserErrors, [])
   })
 }
 
 /** The connection stays open until the test ends. */
 const open = (t: Test, url: URL, headers: Record<string, string> = {}) =>
-  new Promise<{ readonly status: number | undefined; readonly answer: IncomingMessage; close(): void }>((resolve, reject) => {
-    const answered = (answer: IncomingMessage, socket: Duplex = answer.socket): void => {
+  new Promise<{ readonly status: number | undefined; readonly response: IncomingMessage; close(): void }>((resolve, reject) => {
+    const onResponse = (response: IncomingMessage, socket: Duplex = response.socket): void => {
       t.teardown(() => socket.destroy())
-      resolve({ status: answer.statusCode, answer, close: () => socket.destroy() })
+      resolve({ status: response.statusCode, response, close: () => socket.destroy() })
     }
-    get(url, { headers, agent: false }).on('response', answered).on('upgrade', answered).on('error', reject)
+    get(url, { headers, agent: false }).on('response', onResponse).on('upgrade', onResponse).on('error', reject)
   })
 
-async function testRefusals(t: Test, page: string): Promise<void> {
-  const { origin } = new URL(page)
-  for (const [route, usual, status] of [
+async function testAccessControl(t: Test, dashboardUrl: string): Promise<void> {
+  const { origin } = new URL(dashboardUrl)
+  for (const [route, defaultHeaders, status] of [
     ['logs', {}, 200],
     ['terminal', handshake, 101]
   ] as const) {
     const rows: readonly (readonly [path: string, headers: object, status: number])[] = [
-      [`${route}?${target}`, { origin }, status],
-      [`/${route}?${target}`, { origin }, 401],
-      [`/${'x'.repeat(32)}/${route}?${target}`, { origin }, 401],
-      [`${route}?${target}`, { origin: 'http://other.example' }, 403],
-      [`${route}?${target}`, { origin: 'http://127.0.0.1:1' }, 403],
-      [`${route}?${target}`, { origin: 'null' }, 403],
-      [`${route}?${target}`, { host: 'rebound.example', origin: 'http://rebound.example' }, 403],
+      [`${route}?${targetQuery}`, { origin }, status],
+      [`/${route}?${targetQuery}`, { origin }, 401],
+      [`/${'x'.repeat(32)}/${route}?${targetQuery}`, { origin }, 401],
+      [`${route}?${targetQuery}`, { origin: 'http://other.example' }, 403],
+      [`${route}?${targetQuery}`, { origin: 'http://127.0.0.1:1' }, 403],
+      [`${route}?${targetQuery}`, { origin: 'null' }, 403],
+      [`${route}?${targetQuery}`, { host: 'rebound.example', origin: 'http://rebound.example' }, 403],
       [`${route}?namespace=default&pod=../secrets/x&container=c`, {}, 400],
       [`${route}?namespace=default&pod=talker`, {}, 400],
       [`${route}?namespace=default&pod=nobody&container=c`, {}, 404]
     ]
-    for (const [path, headers, wanted] of rows)
-      t.equal((await open(t, new URL(path, page), { ...usual, ...headers })).status, wanted, `${path} ${JSON.stringify(headers)}`)
+    for (const [path, headers, expected] of rows)
+      t.equal(
+        (await open(t, new URL(path, dashboardUrl), { ...defaultHeaders, ...headers })).status,
+        expected,
+        `${path} ${JSON.stringify(headers)}`
+      )
   }
-  t.equal((await open(t, new URL('stream', page), handshake)).status, 400, 'other routes reject a WebSocket upgrade')
-  const { answer } = await open(t, new URL(`logs?${target}`, page))
-  t.hasStrict(answer.headers, { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' })
+  t.equal((await open(t, new URL('stream', dashboardUrl), handshake)).status, 400, 'other routes reject a WebSocket upgrade')
+  const { response } = await open(t, new URL(`logs?${targetQuery}`, dashboardUrl))
+  t.hasStrict(response.headers, { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' })
 }
 
-async function testBounds(t: Test, page: string): Promise<void> {
+async function testSessionLimit(t: Test, dashboardUrl: string): Promise<void> {
   for (const [route, headers] of [
     ['logs', {}],
     ['terminal', handshake]
   ] as const) {
-    const next = () => open(t, new URL(`${route}?${target}`, page), headers)
+    const next = () => open(t, new URL(`${route}?${targetQuery}`, dashboardUrl), headers)
     const first = await next()
     for (let count = 1; count < 16; count++) await until('a session is accepted', async () => (await next()).status !== 429)
     t.equal((await next()).status, 429, route)
@@ -115,11 +121,11 @@ async function testBounds(t: Test, page: string): Promise<void> {
   }
 }
 
-async function testUnread(t: Test, cluster: TestCluster, page: string): Promise<void> {
+async function testUnreadTerminal(t: Test, cluster: TestCluster, dashboardUrl: string): Promise<void> {
   const socket = await until('a terminal session is accepted', async () => {
-    const made = new WebSocket(new URL(`terminal?${target}`, page), 'v5.channel.k8s.io')
-    return once(made, 'open').then(
-      () => made,
+    const candidate = new WebSocket(new URL(`terminal?${targetQuery}`, dashboardUrl), 'v5.channel.k8s.io')
+    return once(candidate, 'open').then(
+      () => candidate,
       () => undefined
     )
   })
@@ -127,17 +133,17 @@ async function testUnread(t: Test, cluster: TestCluster, page: string): Promise<
   socket.pause()
   socket.send(Buffer.from('\0yes unread\n'))
   await until('the yes command is running', async () => (await cluster.kubectlOk('exec', 'talker', '--', 'ps')).includes('yes unread'))
-  t.equal((await open(t, new URL(`logs?${target}`, page))).status, 200)
-  t.equal((await open(t, new URL(`terminal?${target}`, page), handshake)).status, 101)
+  t.equal((await open(t, new URL(`logs?${targetQuery}`, dashboardUrl))).status, 200)
+  t.equal((await open(t, new URL(`terminal?${targetQuery}`, dashboardUrl), handshake)).status, 101)
 }
 
 type InPod = (script: string) => Promise<string>
 
-const say = (inPod: InPod, command: string) => inPod(`${command} > /tmp/next; mv /tmp/next /tmp/say`)
-const lineOf = (place: Locator, text: string): Locator => place.getByText(text, { exact: true })
+const logOutputOf = (inPod: InPod, command: string) => inPod(`${command} > /tmp/next; mv /tmp/next /tmp/say`)
+const lineOf = (parent: Locator, text: string): Locator => parent.getByText(text, { exact: true })
 
 /** Inserts the whole line at once and presses Enter. Typing would take one frame per key. */
-async function enter(tab: Page, line: string): Promise<void> {
+async function enterLine(tab: Page, line: string): Promise<void> {
   await tab.keyboard.insertText(line)
   await tab.keyboard.press('Enter')
 }
@@ -145,7 +151,7 @@ async function enter(tab: Page, line: string): Promise<void> {
 async function testLog(t: Test, tab: Page, inPod: InPod): Promise<void> {
   await tab.getByRole('button', { name: 'Logs', exact: true }).click()
   const log = tab.getByRole('log')
-  await say(inPod, 'echo later')
+  await logOutputOf(inPod, 'echo later')
   await lineOf(log, 'later').waitFor()
   t.strictSame(await log.locator('*').allTextContents(), [
     String.raw`<img src=x onerror=alert(1)> \u001b]0;owned\u0007 \u001b]8;;http://127.0.0.1:1/\u0007link\u001b]8;;\u0007 \u001b]52;c;b3duZWQ=\u0007 blue`,
@@ -160,10 +166,10 @@ async function testTerminal(t: Test, tab: Page): Promise<void> {
   await tab.getByRole('button', { name: 'Terminal', exact: true }).click()
   const pane = tab.getByRole('region', { name: 'Terminal of talker' })
   const rows = pane.locator('.xterm-rows > div')
-  const shows = (text: RegExp) => rows.filter({ hasText: text }).first().waitFor()
-  await shows(/[#$]/)
-  await enter(tab, `printf '${hostile}'`)
-  await shows(/^<img src=x onerror=alert\(1\)>\s+link\s+blue/)
+  const waitForRow = (text: RegExp) => rows.filter({ hasText: text }).first().waitFor()
+  await waitForRow(/[#$]/)
+  await enterLine(tab, `printf '${hostileOutput}'`)
+  await waitForRow(/^<img src=x onerror=alert\(1\)>\s+link\s+blue/)
   t.equal(await pane.locator('img, a, [class*=underline]').count(), 0)
   t.equal(
     await lineOf(rows, 'blue')
@@ -175,20 +181,20 @@ async function testTerminal(t: Test, tab: Page): Promise<void> {
   t.notMatch(await tab.title(), /owned/)
   t.equal(await tab.evaluate('navigator.clipboard.readText()'), 'mine')
 
-  const low = await rows.count()
+  const rowsBefore = await rows.count()
   await pane.getByRole('button', { name: 'Larger' }).click()
-  const high = await until('the terminal has more rows', async () => (await rows.count()) > low && rows.count())
+  const rowsAfter = await until('the terminal has more rows', async () => (await rows.count()) > rowsBefore && rows.count())
   await pane.locator('.xterm').click()
-  await enter(tab, 'stty size')
-  await shows(new RegExp(`^${high}\\s\\d+`))
+  await enterLine(tab, 'stty size')
+  await waitForRow(new RegExp(`^${rowsAfter}\\s\\d+`))
   await pane.getByRole('button', { name: 'Smaller' }).click()
   await pane.locator('.xterm').click()
 
-  await enter(tab, 'echo $((6 * 7)); sleep 1000')
-  await shows(/^42/)
+  await enterLine(tab, 'echo $((6 * 7)); sleep 1000')
+  await waitForRow(/^42/)
   for (const key of ['?', '1', 'Escape', 'Control+c']) await tab.keyboard.press(key)
-  await enter(tab, 'echo code $?')
-  await shows(/code\s130/)
+  await enterLine(tab, 'echo code $?')
+  await waitForRow(/code\s130/)
   t.ok(await tab.getByRole('region', { name: 'Pod talker' }).isVisible(), 'keys pressed in the terminal do not trigger dashboard shortcuts')
   await tab.keyboard.press('Shift+Tab')
   t.equal(await tab.locator(':focus').textContent(), 'Screen reader mode', 'Shift+Tab moves the focus out of the terminal')
@@ -204,7 +210,7 @@ async function testTerminal(t: Test, tab: Page): Promise<void> {
 
 async function testCrash(t: Test, tab: Page, inPod: InPod): Promise<void> {
   const log = tab.getByRole('log')
-  await say(inPod, 'seq 1 1900')
+  await logOutputOf(inPod, 'seq 1 1900')
   await lineOf(log, '1900').waitFor()
   await log.press('PageUp')
   await tab.getByRole('button', { name: 'Follow ↓' }).waitFor()
@@ -217,7 +223,7 @@ async function testCrash(t: Test, tab: Page, inPod: InPod): Promise<void> {
     })
   )
   const before = await lineOf(log, '60').boundingBox()
-  await say(inPod, 'seq 1901 2500')
+  await logOutputOf(inPod, 'seq 1901 2500')
   await until('the new lines are logged', async () => (await inPod('tail -n 1 /tmp/said')).includes('2500'))
   await inPod('touch /tmp/exit')
   await tab.getByText('Container running, 1 restart.').waitFor()

@@ -2,12 +2,12 @@
 
 import type { Page } from 'playwright-core'
 import type { Test } from 'tap'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { type TestCluster, until } from './cluster.js'
 
-const onlyLong = { skip: unlessLong }
+const onlyLong = { skip: skipUnlessLong }
 
-const guest = (name: string): string => `cluster: { nodes: 1 }
+const experimentYaml = (name: string): string => `cluster: { nodes: 1 }
 manifests: { apiVersion: v1, kind: ConfigMap, metadata: { name: ${name} } }
 steps:
   - fault: { action: api, verb: delete, resource: secrets, fail: 500, id: of-the-guest }
@@ -16,34 +16,34 @@ steps:
 `
 
 /** Expects the cluster to have a Deployment named "web" with two pods. */
-export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): Promise<void> {
-  const show = (name: string) => tab.getByRole('tab', { name, exact: true }).click()
+export async function testDashboardActions(t: Test, cluster: TestCluster, tab: Page): Promise<void> {
+  const openTab = (name: string) => tab.getByRole('tab', { name, exact: true }).click()
   const press = (name: string | RegExp) => tab.getByRole('button', { name, exact: true }).click()
-  const line = (text: string) => tab.getByRole('treeitem').filter({ hasText: text })
-  const names = async (resource: string): Promise<string[]> => (await cluster.get(resource)).items.map((one: any) => one.metadata.name)
+  const treeItem = (text: string) => tab.getByRole('treeitem').filter({ hasText: text })
+  const names = async (resource: string): Promise<string[]> => (await cluster.get(resource)).items.map((item: any) => item.metadata.name)
 
   await t.test('the dashboard opens on the workloads of the user, and can scale and restart a Deployment', async t => {
     await cluster.kubectlOk('create', 'deployment', 'machinery', '--image=nginx', '--replicas=0', '-n', 'kube-system')
     await tab.reload()
-    await line('Deployment web').waitFor()
+    await treeItem('Deployment web').waitFor()
     await tab.getByRole('button', { name: "control-0's deployment-controller" }).waitFor()
     await tab.getByLabel('Namespace').selectOption('kube-system')
-    await line('Deployment machinery').waitFor()
-    t.equal(await line('Deployment web').count(), 0)
+    await treeItem('Deployment machinery').waitFor()
+    t.equal(await treeItem('Deployment web').count(), 0)
     await tab.getByLabel('Namespace').selectOption('Your namespaces')
-    await line('Deployment web').click()
-    t.equal(await line('machinery').count(), 0)
+    await treeItem('Deployment web').click()
+    t.equal(await treeItem('machinery').count(), 0)
     await tab.getByRole('spinbutton', { name: 'Replicas' }).fill('1')
     await press('Scale')
     await tab.getByText('Deployment web was scaled to 1.').waitFor()
     await press('Restart')
     await tab.getByText('Deployment web was restarted.').waitFor()
     await cluster.kubectlOk('rollout', 'status', 'deployment', 'web')
-    t.strictSame((await cluster.get('replicasets')).items.map((one: any) => one.spec.replicas).sort(), [0, 1])
+    t.strictSame((await cluster.get('replicasets')).items.map((item: any) => item.spec.replicas).sort(), [0, 1])
   })
 
   await t.test('the dashboard injects an API fault rule, shows how often it fired, releases its request and ends it', async t => {
-    await show('Faults')
+    await openTab('Faults')
     await tab.getByLabel('Fault type').selectOption('api')
     await tab.locator('[name=name]').fill('held')
     await tab.locator('[name=hold]').selectOption('before')
@@ -59,27 +59,27 @@ export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): P
   })
 
   await t.test('an experiment started from the dashboard reaches a verdict and cleans up after itself', onlyLong, async t => {
-    await show('Experiments')
+    await openTab('Experiments')
     const run = async (text: string): Promise<void> => {
       await tab.getByLabel('Experiment as YAML').fill(text)
       await press('Run in this cluster')
     }
-    const left = async () => [...(await names('faults')), ...(await names('configmaps')).filter(name => name === 'visitor')]
+    const listLeftovers = async () => [...(await names('faults')), ...(await names('configmaps')).filter(name => name === 'visitor')]
     await run('steps: [{ run: date }]')
     await tab.getByText('the dashboard cannot run programs').waitFor()
-    await run(guest('held'))
+    await run(experimentYaml('held'))
     await tab.getByText('ConfigMap held already exists').waitFor()
-    await run(guest('visitor'))
+    await run(experimentYaml('visitor'))
     await tab.getByText('Running: wait for configmap/go-on').waitFor()
-    t.strictSame(await left(), ['of-the-guest', 'visitor'])
+    t.strictSame(await listLeftovers(), ['of-the-guest', 'visitor'])
     await press('Run in this cluster')
     await tab.getByText('is still running').waitFor()
     await press('Stop')
     await tab.getByText('interrupted before the verdict').waitFor()
-    await until('the experiment has cleaned up', async () => (await left()).length === 0)
+    await until('the experiment has cleaned up', async () => (await listLeftovers()).length === 0)
     await cluster.kubectlOk('create', 'configmap', 'go-on')
-    await run(guest('visitor'))
+    await run(experimentYaml('visitor'))
     await tab.getByText(/^Passed after/).waitFor()
-    t.strictSame(await left(), [])
+    t.strictSame(await listLeftovers(), [])
   })
 }

@@ -4,11 +4,11 @@ import * as fs from 'node:fs'
 import * as net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 
-if (unlessLong) {
-  t.plan(0, String(unlessLong))
+if (skipUnlessLong) {
+  t.plan(0, String(skipUnlessLong))
   process.exit()
 }
 
@@ -30,8 +30,8 @@ const cluster = await TestCluster.up({
   args: ['--nodes', '3', '--stores', '1', '--node-grace', '10m', '--image', `caller=${folder}/caller.mjs`]
 })
 t.teardown(() => cluster.end())
-const run = (name: string, nodeName: string, image: string, ...more: string[]) =>
-  cluster.kubectlOk('run', name, '--image', image, `--overrides=${JSON.stringify({ spec: { nodeName } })}`, ...more)
+const run = (name: string, nodeName: string, image: string, ...extraArgs: string[]) =>
+  cluster.kubectlOk('run', name, '--image', image, `--overrides=${JSON.stringify({ spec: { nodeName } })}`, ...extraArgs)
 await run('web', 'worker-2', 'nginx')
 await run('caller', 'worker-1', 'caller:1', '--port', '80', '--expose')
 await run('client', 'worker-1', 'busybox', '--', 'sleep', 'infinity')
@@ -39,7 +39,7 @@ await cluster.kubectlOk('expose', 'pod', 'web', '--port', '80', '--type', 'NodeP
 await cluster.kubectlOk('expose', 'pod', 'web', '--name', 'closed', '--port', '81', '--type', 'NodePort')
 await cluster.kubectlOk('create', 'ingress', 'web', '--rule', '/*=web:80')
 await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod', '--all', '--timeout=60s')
-const pod = (await cluster.get('pod', 'web')).status.podIP
+const podIp = (await cluster.get('pod', 'web')).status.podIP
 const nodePortOf = async (name: string) => (await cluster.get('service', name)).spec.ports[0].nodePort
 const ingress = await until(
   'the Ingress has an address',
@@ -54,7 +54,7 @@ const onHost = (url: string) => () =>
     () => false
   )
 const paths = {
-  direct: inPod(`nc -z ${pod} 80`),
+  direct: inPod(`nc -z ${podIp} 80`),
   connect: inPod('nc -z web 80'),
   service: inPod('curl -f web'),
   module: inPod('curl -s caller/web/80 | grep connected'),
@@ -64,7 +64,7 @@ const paths = {
 }
 for (const [name, works] of Object.entries(paths)) await until(`${name} works`, works)
 
-for (const [fault, spared] of [
+for (const [fault, unaffected] of [
   ['worker-2', []],
   ['worker-2 --one-way', []],
   ['pod/web', []],
@@ -79,10 +79,10 @@ for (const [fault, spared] of [
         .then(isOk => (isOk ? 'ok' : name))
         .finally(() => ended.add(name))
     )
-    const [impatient] = await Promise.all([sh('curl -s --connect-timeout 1 web'), sleep(hangMs)])
-    if (!fault.includes('caller')) t.equal(impatient, '28', 'a client with a timeout gives up')
-    await until('the unaffected calls finish', async () => ended.size >= spared.length)
-    t.strictSame([...ended].sort(), [...spared].sort())
+    const [timeoutExitCode] = await Promise.all([sh('curl -s --connect-timeout 1 web'), sleep(hangMs)])
+    if (!fault.includes('caller')) t.equal(timeoutExitCode, '28', 'a client with a timeout gives up')
+    await until('the unaffected calls finish', async () => ended.size >= unaffected.length)
+    t.strictSame([...ended].sort(), [...unaffected].sort())
     await cluster.kabukiOk('chaos', 'heal')
     t.strictSame([...new Set(await Promise.all(calls))], ['ok'])
   })
@@ -118,9 +118,9 @@ t.test('a Service refuses connections until its pod listens', async t => {
       const socket = net.connect(port, '127.0.0.1', () => resolve(socket.destroy() && 'connected'))
       socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code))
     })
-  const tries = async () => [await sh('nc -z closed 81 >/dev/null'), await sh('curl -s caller/closed/81'), await fromHost()]
-  t.strictSame(await tries(), ['1', 'ECONNREFUSED0', 'ECONNREFUSED'])
+  const tryAllClients = async () => [await sh('nc -z closed 81 >/dev/null'), await sh('curl -s caller/closed/81'), await fromHost()]
+  t.strictSame(await tryAllClients(), ['1', 'ECONNREFUSED0', 'ECONNREFUSED'])
   t.strictSame([await sh('curl -s closed:81'), await sh('curl -s https://closed:81')], ['7', '7'])
   await cluster.kubectlOk('exec', 'web', '--', 'sh', '-c', 'nc -lk -p 81 >/dev/null 2>&1 &')
-  await until('all clients connect', async () => (await tries()).join() === '0,connected0,connected')
+  await until('all clients connect', async () => (await tryAllClients()).join() === '0,connected0,connected')
 })

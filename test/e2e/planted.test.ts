@@ -9,8 +9,8 @@
 
 import t from 'tap'
 import { explore } from '../../lib/index.js'
-import { unlessLong } from '../long.js'
-import { commandOf, crds, oldVersionOf, type Planted, planted, stepsOf, whyMissing } from '../planted/operators.js'
+import { skipUnlessLong } from '../long.js'
+import { commandOf, crds, oldVersionOf, type PlantedOperator, plantedOperators, skipReasonFor, stepsOf } from '../planted/operators.js'
 
 /** These operators retry within one second, and client-go relists within four seconds. */
 const patienceMs = 8_000
@@ -19,7 +19,7 @@ t.setTimeout(0)
 t.jobs = 4 // An exploration spends most of its time waiting for an idle operator.
 
 t.test('explore finds the missing Secret, and names the write after which the operator was killed', async t => {
-  const operator = planted.find(({ name }) => name === 'second-secret') as Planted
+  const operator = plantedOperators.find(({ name }) => name === 'second-secret') as PlantedOperator
   const plan = 'kill:database:create:secrets:orders-ssl:1'
   const report = await explore({ steps: stepsOf(operator), crds, command: commandOf(operator), plans: [plan], patienceMs: 300, jobs: 1 })
   t.strictSame(
@@ -30,30 +30,30 @@ t.test('explore finds the missing Secret, and names the write after which the op
   )
 })
 
-const titleOf = ({ language, name }: Planted): string => `${language}: ${name}`
-const matching = planted.filter(operator => titleOf(operator).includes(process.env.ONLY ?? ''))
+const titleOf = ({ language, name }: PlantedOperator): string => `${language}: ${name}`
+const matching = plantedOperators.filter(operator => titleOf(operator).includes(process.env.ONLY ?? ''))
 if (matching.length === 0) t.fail(`no operator matches ONLY=${process.env.ONLY}`)
-const [share, shares] = (process.env.SHARE ?? '1/1').split('/').map(Number)
-const chosen = matching.filter((_, at) => at % shares === share - 1)
+const [shard, shardCount] = (process.env.SHARE ?? '1/1').split('/').map(Number)
+const chosen = matching.filter((_, at) => at % shardCount === shard - 1)
 
 const passedCounts: number[] = []
 const tests = chosen.map(operator => {
   const { language, finding, clock } = operator
   const plans = [process.env.PLANS ?? operator.plans]
-  const run = (isMended: boolean) =>
+  const run = (isFixed: boolean) =>
     explore({
       steps: stepsOf(operator),
       crds,
-      command: commandOf(operator, { isMended }),
+      command: commandOf(operator, { isMended: isFixed }),
       plans,
       patienceMs,
       jobs: 3,
       fields: operator.plans.startsWith('field:'),
       ...(clock && { clock }),
-      ...oldVersionOf(operator, isMended)
+      ...oldVersionOf(operator, isFixed)
     })
 
-  return t.test(titleOf(operator), { skip: unlessLong || whyMissing(language), timeout: 0 }, async t => {
+  return t.test(titleOf(operator), { skip: skipUnlessLong || skipReasonFor(language), timeout: 0 }, async t => {
     const { findings, text } = await run(false)
     const found = findings.find(({ id }) => id.startsWith(finding))
     t.ok(found, `${finding} is found by ${(found?.plan ?? found?.change)?.id}`, { text })
@@ -70,7 +70,7 @@ const tests = chosen.map(operator => {
 })
 
 await Promise.all(tests)
-if (process.env.PLANS === '*' && passedCounts.length === planted.length) {
+if (process.env.PLANS === '*' && passedCounts.length === plantedOperators.length) {
   const total = passedCounts.reduce((sum, count) => sum + count)
   t.ok(total >= 1_000, `the fixed operators pass ${total} plans in all`)
 }

@@ -3,22 +3,22 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import t from 'tap'
 import { Client, type KubernetesObject, type RunningCluster, startCluster } from '../../lib/testing/index.js'
-import { answer, Signer } from '../kubernetes/kinds/fixture-signer.js'
-import { unlessLong } from '../long.js'
+import { Signer, signerCondition } from '../kubernetes/kinds/fixture-signer.js'
+import { skipUnlessLong } from '../long.js'
 import { until } from './cluster.js'
 
-const skip = unlessLong
+const skip = skipUnlessLong
 
 const apiVersion = 'certificates.k8s.io/v1'
-const requests = `/apis/${apiVersion}/namespaces/default/podcertificaterequests`
+const requestsPath = `/apis/${apiVersion}/namespaces/default/podcertificaterequests`
 const signerName = 'example.com/pods'
 /** This is longer than a certificate's lifetime. It also exceeds one hour, because shorter advances move the clock second by second. */
-const longMs = 3_700_000
+const pastExpiryMs = 3_700_000
 const signer = new Signer()
 const spec = { signerName, trustBundle: signer.root.pem }
 const bundle = { apiVersion, kind: 'ClusterTrustBundle', metadata: { name: 'example.com:pods:1' }, spec }
 
-function podOf(name: string, container: object = { image: 'nginx' }, mountPath = '/usr/share/nginx/html') {
+function makePod(name: string, container: object = { image: 'nginx' }, mountPath = '/usr/share/nginx/html') {
   const paths = { credentialBundlePath: 'own', keyPath: 'key', certificateChainPath: 'chain' }
   const sources = [
     { podCertificate: { signerName, keyType: 'ECDSAP256', userAnnotations: { 'example.com/a': 'b' }, ...paths } },
@@ -33,64 +33,65 @@ function podOf(name: string, container: object = { image: 'nginx' }, mountPath =
   }
 }
 
-function toolsOf(cluster: RunningCluster) {
+function createSignerHarness(cluster: RunningCluster) {
   const { client } = cluster
-  const unanswered = async (pod: string) => {
+  const findPendingRequest = async (pod: string) => {
     const all = await client.list(apiVersion, 'PodCertificateRequest', { fieldSelector: `spec.podName=${pod}` })
     return all.find(({ status }) => status.conditions === undefined)
   }
-  const pending = (pod: string) => until(`a request of ${pod}`, () => unanswered(pod))
-  const respond = (request: KubernetesObject, status: object, by = client) =>
-    by.request('PUT', `${requests}/${request.metadata.name}/status`, { ...request, status })
+  const pending = (pod: string) => until(`a request of ${pod}`, () => findPendingRequest(pod))
+  const respond = (request: KubernetesObject, status: object, sender = client) =>
+    sender.request('PUT', `${requestsPath}/${request.metadata.name}/status`, { ...request, status })
   /**
    * Waits for a request from the pod, signs it, and returns the certificate chain. While there is no request, each poll
    * advances the clock by `skipMs`.
    */
-  const issue = (pod: string, by = signer, skipMs = 0): Promise<string> =>
+  const issue = (pod: string, issuer = signer, skipMs = 0): Promise<string> =>
     until(`a certificate of ${pod}`, async () => {
-      const request = await unanswered(pod)
+      const request = await findPendingRequest(pod)
       if (request === undefined) return void (skipMs > 0 && (await cluster.advance(skipMs)))
-      const now = await client.request('POST', '/api/v1/namespaces?dryRun=All', { metadata: { name: 'now' } })
-      const status = by.issue(request.spec.stubPKCS10Request, Date.parse(now.metadata.creationTimestamp) - 60_000)
+      const dryRunNamespace = await client.request('POST', '/api/v1/namespaces?dryRun=All', { metadata: { name: 'now' } })
+      const status = issuer.issue(request.spec.stubPKCS10Request, Date.parse(dryRunNamespace.metadata.creationTimestamp) - 60_000)
       await respond(request, status)
       return status.certificateChain
     })
   const event = (pattern: RegExp) =>
     until(`${pattern}`, async () => (await client.list('v1', 'Event')).find(({ message }) => pattern.test(message)))
-  const running = (name: string) => client.until(podOf(name), pod => pod?.status.phase === 'Running')
+  const running = (name: string) => client.until(makePod(name), pod => pod?.status.phase === 'Running')
   return { client, pending, respond, issue, event, running }
 }
 
 t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 120_000 }, async t => {
   const cluster = await startCluster({ kubernetesVersion: '1.37' })
   t.teardown(() => cluster.stop())
-  const { client, pending, respond, issue, event, running } = toolsOf(cluster)
+  const { client, pending, respond, issue, event, running } = createSignerHarness(cluster)
   const file = (name: string): Promise<string> => client.request('GET', `/api/v1/namespaces/default/pods/web/proxy/${name}`)
-  const shown = (name: string, text: string) => until(`a new ${name}`, async () => (await file(name).catch(() => '')).includes(text))
+  const untilFileContains = (name: string, text: string) =>
+    until(`a new ${name}`, async () => (await file(name).catch(() => '')).includes(text))
   await client.create(bundle)
-  await client.create(podOf('web'))
+  await client.create(makePod('web'))
 
   await t.test('the trust bundle of the apiserver is published, and restored after it is modified', async t => {
     const fieldSelector = 'spec.signerName=kubernetes.io/kube-apiserver-serving'
-    const own = await until('a bundle', async () => (await client.list(apiVersion, bundle.kind, { fieldSelector }))[0])
-    t.match(own.metadata.name, /^kubernetes\.io:kube-apiserver-serving:[0-9a-f]{24}$/)
-    const other = await client.create({ ...bundle, metadata: { name: `${own.metadata.name}x` }, spec: own.spec })
+    const servingBundle = await until('a bundle', async () => (await client.list(apiVersion, bundle.kind, { fieldSelector }))[0])
+    t.match(servingBundle.metadata.name, /^kubernetes\.io:kube-apiserver-serving:[0-9a-f]{24}$/)
+    const other = await client.create({ ...bundle, metadata: { name: `${servingBundle.metadata.name}x` }, spec: servingBundle.spec })
     const changed = await client.replace({
-      ...own,
+      ...servingBundle,
       ...bundle,
-      metadata: own.metadata,
-      spec: { ...own.spec, trustBundle: spec.trustBundle }
+      metadata: servingBundle.metadata,
+      spec: { ...servingBundle.spec, trustBundle: spec.trustBundle }
     })
-    await client.until(other, now => now === undefined)
-    await client.until(changed, now => now?.spec.trustBundle === own.spec.trustBundle)
+    await client.until(other, current => current === undefined)
+    await client.until(changed, current => current?.spec.trustBundle === servingBundle.spec.trustBundle)
   })
 
   await t.test('a node can only request certificates for its own pods', async t => {
     const request = await pending('web')
     t.match(request.spec, { maxExpirationSeconds: 86_400, unverifiedUserAnnotations: { 'example.com/a': 'b' } })
-    const nodeOf = async (name: string) =>
+    const createNodeClient = async (name: string) =>
       new Client(await cluster.kubeconfigFor({ user: `system:node:${name}`, groups: ['system:nodes'] }))
-    const [node, other] = [await nodeOf(request.spec.nodeName), await nodeOf('other')]
+    const [node, other] = [await createNodeClient(request.spec.nodeName), await createNodeClient('other')]
     t.teardown(() => [node.close(), other.close()])
     const forged = Buffer.from(request.spec.stubPKCS10Request, 'base64')
     forged.fill(0, forged.length - 8)
@@ -104,11 +105,11 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
       [{ signerName: 'example.com/x' }, /does not mount a podCertificate/],
       [{ stubPKCS10Request: forged.toString('base64') }, /invalid signature/]
     ]
-    for (const [change, wanted] of table)
-      await t.rejects(node.request('POST', requests, { metadata: { name: 'x' }, spec: { ...request.spec, ...change } }), wanted)
-    await t.resolves(node.request('GET', `${requests}/${request.metadata.name}`))
-    await t.rejects(other.request('GET', `${requests}/${request.metadata.name}`), /no relationship/)
-    await t.rejects(node.request('GET', requests), /nodeName field selector/)
+    for (const [change, expected] of table)
+      await t.rejects(node.request('POST', requestsPath, { metadata: { name: 'x' }, spec: { ...request.spec, ...change } }), expected)
+    await t.resolves(node.request('GET', `${requestsPath}/${request.metadata.name}`))
+    await t.rejects(other.request('GET', `${requestsPath}/${request.metadata.name}`), /no relationship/)
+    await t.rejects(node.request('GET', requestsPath), /nodeName field selector/)
     await t.rejects(respond(request, {}, node), /may not access the status/)
   })
 
@@ -124,17 +125,17 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
       roleRef: { kind: 'ClusterRole', name: 'ann' },
       subjects: [{ kind: 'User', name: 'ann' }]
     })
-    const change = (more: object) => ann.patch({ ...bundle, metadata: { ...bundle.metadata, ...more } })
+    const change = (extraMetadata: object) => ann.patch({ ...bundle, metadata: { ...bundle.metadata, ...extraMetadata } })
     await until('a finalizer can be added without the attest permission', () =>
       change({ finalizers: ['example.com/a'] }).catch(() => undefined)
     )
     await t.rejects(change({ labels: { a: 'b' } }), /not permitted to attest/)
-    await t.rejects(respond(await pending('web'), { conditions: [answer('Denied')] }, ann), /"ann" is not permitted to "sign"/)
-    await t.rejects(respond(await pending('web'), { conditions: [answer('Issued')] }), /at least one certificate/)
+    await t.rejects(respond(await pending('web'), { conditions: [signerCondition('Denied')] }, ann), /"ann" is not permitted to "sign"/)
+    await t.rejects(respond(await pending('web'), { conditions: [signerCondition('Issued')] }), /at least one certificate/)
   })
 
   await t.test('the agnhost mTLS client and server authenticate each other, and reject untrusted peers', { skip }, async () => {
-    const agnhost = (name: string, line: string) => podOf(name, { image: 'registry.k8s.io/agnhost:2.59', args: line.split(' ') }, '/tls')
+    const agnhost = (name: string, line: string) => makePod(name, { image: 'registry.k8s.io/agnhost:2.59', args: line.split(' ') }, '/tls')
     const call = (host: string) =>
       `mtlsclient --fetch-url=https://${host}:8443/spiffe-echo --server-trust-bundle=/tls/roots --client-cred-bundle=/tls/own`
     const pods = [
@@ -147,17 +148,17 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
     ])
     for (const { metadata } of pods) await issue(metadata.name, metadata.name === 'stranger' ? new Signer() : signer)
     for (const { metadata } of pods) await running(metadata.name)
-    const wanted = { client: 'Client Identity: spiffe://test/pod', stranger: 'status 401', misled: 'no trusted server' }
+    const expected = { client: 'Client Identity: spiffe://test/pod', stranger: 'status 401', misled: 'no trusted server' }
     await cluster.settled()
     await cluster.advance(10_000)
-    for (const [name, text] of Object.entries(wanted))
+    for (const [name, text] of Object.entries(expected))
       await until(text, async () => (await client.request('GET', `/api/v1/namespaces/default/pods/${name}/log`))?.includes(text))
     for (const pod of pods) await client.delete(pod)
   })
 
   await t.test('the projected files hold the issued certificate, and are updated when the trust bundles change', async t => {
     const chain = await issue('web')
-    await shown('chain', chain)
+    await untilFileContains('chain', chain)
     const key = await file('key')
     t.ok(new X509Certificate(chain).checkPrivateKey(createPrivateKey(key)))
     t.equal(await file('own'), key + chain)
@@ -167,20 +168,20 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
       metadata: { name: 'example.com:pods:2' },
       spec: { signerName, trustBundle: `a note\n${pem}${spec.trustBundle}` }
     })
-    await shown('roots', pem)
+    await untilFileContains('roots', pem)
     t.equal(await file('roots'), [pem, spec.trustBundle].sort().join(''))
   })
 
   await t.test('certificates are renewed, also by a kubelet that restarts', { skip }, async t => {
-    await cluster.chaos.kill(`${(await client.read(podOf('web'))).spec.nodeName}/kubelet`)
-    await shown('chain', await issue('web'))
+    await cluster.chaos.kill(`${(await client.read(makePod('web'))).spec.nodeName}/kubelet`)
+    await untilFileContains('chain', await issue('web'))
 
-    await cluster.advance(longMs)
+    await cluster.advance(pastExpiryMs)
     await event(/PodCertificate refresh overdue/)
     await event(/PodCertificate expired/)
     t.ok(await file('chain'), 'the pod keeps its expired certificate until a new one is issued')
     const expired = await file('key')
-    await shown('chain', await issue('web', signer, 10_000))
+    await untilFileContains('chain', await issue('web', signer, 10_000))
     t.not(await file('key'), expired, 'each certificate has a new key')
   })
 })
@@ -188,19 +189,19 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
 t.test('simulated pods wait for their certificates too', { skip, timeout: 120_000 }, async t => {
   const cluster = await startCluster({ kubernetesVersion: '1.37', runtime: 'simulated' })
   t.teardown(() => cluster.stop())
-  const { client, pending, respond, issue, event, running } = toolsOf(cluster)
-  await client.apply(['issued', 'denied', 'forgotten'].map(name => podOf(name)))
-  await respond(await pending('denied'), { conditions: [answer('Denied')] })
+  const { client, pending, respond, issue, event, running } = createSignerHarness(cluster)
+  await client.apply(['issued', 'denied', 'forgotten'].map(name => makePod(name)))
+  await respond(await pending('denied'), { conditions: [signerCondition('Denied')] })
   await issue('issued')
   await event(/permanently denied: reason="Because" message="so"/)
   await event(/matched zero ClusterTrustBundles/)
   await client.create(bundle)
   await running('issued')
-  t.equal((await client.read(podOf('denied'))).status.phase, 'Pending')
+  t.equal((await client.read(makePod('denied'))).status.phase, 'Pending')
 
   const forgotten = await pending('forgotten')
-  await cluster.advance(longMs)
-  await client.until({ ...forgotten, apiVersion, kind: 'PodCertificateRequest' }, now => now === undefined)
+  await cluster.advance(pastExpiryMs)
+  await client.until({ ...forgotten, apiVersion, kind: 'PodCertificateRequest' }, current => current === undefined)
   await issue('forgotten', signer, 10_000)
   await running('forgotten')
 })

@@ -2,36 +2,36 @@
 // machine, so lookups keep working.
 
 import t from 'tap'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 
-const skip = unlessLong
+const skip = skipUnlessLong
 
 t.test('cuts, delays and packet loss only affect traffic that crosses the faulty link', { skip, timeout: 900_000 }, async t => {
   const cluster = await TestCluster.up({ args: ['--nodes', '2', '--stores', '1'] })
   t.teardown(() => cluster.end())
-  const run = (name: string, nodeName: string, image: string, ...more: string[]): Promise<string> =>
-    cluster.kubectlOk('run', name, '--image', image, `--overrides=${JSON.stringify({ spec: { nodeName } })}`, ...more)
+  const run = (name: string, nodeName: string, image: string, ...extraArgs: string[]): Promise<string> =>
+    cluster.kubectlOk('run', name, '--image', image, `--overrides=${JSON.stringify({ spec: { nodeName } })}`, ...extraArgs)
   await run('web', 'worker-2', 'nginx', '--port', '80', '--expose')
   await run('client', 'worker-1', 'curlimages/curl', '--command', '--', 'sleep', 'infinity')
   await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod', '--all', '--timeout=60s')
   const web = (await cluster.get('pod', 'web')).status.podIP
 
   const curl = (...args: string[]) => cluster.kubectl('exec', 'client', '--', 'curl', '-sk', ...args)
-  const answers = async (url: string): Promise<boolean> => (await curl('-m', '2', url)).code === 0
-  const reached = async (): Promise<string> => {
-    const ways = {
-      pod: answers(`http://${web}`),
-      service: answers('http://web'),
-      api: answers('https://kubernetes/version'),
+  const responds = async (url: string): Promise<boolean> => (await curl('-m', '2', url)).code === 0
+  const listReachable = async (): Promise<string> => {
+    const checks = {
+      pod: responds(`http://${web}`),
+      service: responds('http://web'),
+      api: responds('https://kubernetes/version'),
       dns: cluster.kubectl('exec', 'client', '--', 'nslookup', 'web.default.svc.cluster.local').then(({ code }) => code === 0)
     }
-    const each = await Promise.all(Object.entries(ways).map(async ([name, isReached]) => ((await isReached) ? [name] : [])))
-    return each.flat().join(' ')
+    const results = await Promise.all(Object.entries(checks).map(async ([name, isReached]) => ((await isReached) ? [name] : [])))
+    return results.flat().join(' ')
   }
-  const all = 'pod service api dns'
-  await until('all destinations are reachable', async () => (await reached()) === all)
-  for (const [fault, left] of [
+  const allDestinations = 'pod service api dns'
+  await until('all destinations are reachable', async () => (await listReachable()) === allDestinations)
+  for (const [fault, stillReachable] of [
     ['slow worker-1 worker-2 --by 1s --jitter 100ms', 'api dns'],
     ['cut worker-2 worker-1 --one-way', 'api dns'],
     ['lose worker-1 worker-2 --share 100%', 'api dns'],
@@ -39,10 +39,10 @@ t.test('cuts, delays and packet loss only affect traffic that crosses the faulty
   ] as const) {
     await cluster.kabukiOk('chaos', ...fault.split(' '))
     await t.resolves(
-      until(`only ${left} is reached`, async () => (await reached()) === left, 60_000),
+      until(`only ${stillReachable} is reached`, async () => (await listReachable()) === stillReachable, 60_000),
       fault
     )
     await cluster.kabukiOk('chaos', 'heal')
-    await until('all destinations are reachable again', async () => (await reached()) === all, 60_000)
+    await until('all destinations are reachable again', async () => (await listReachable()) === allDestinations, 60_000)
   }
 })

@@ -4,36 +4,45 @@
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
-import type { Report } from '../../lib/chaos/experiment/index.js'
-import { during, few, manifestsOf, most, problemsOf, type Scenario, scenarios, web } from '../chaos/probe/scenarios.js'
-import { unlessLong } from '../long.js'
+import type { ExperimentReport } from '../../lib/chaos/experiment/index.js'
+import {
+  faultSteps,
+  fewSucceed,
+  manifestsOf,
+  mostSucceed,
+  problemsOf,
+  type Scenario,
+  scenarios,
+  webProbe
+} from '../chaos/probe/scenarios.js'
+import { skipUnlessLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
 import { startRegistry } from './containers/registry.js'
-import { whyNoContainers } from './containers/system.js'
+import { containerSkipReason } from './containers/system.js'
 
 const root = '/usr/share/nginx/html'
-const page = { call: 'service/web/page', every: '500ms', timeout: '5s' }
-const client = { call: 'pod/web-*', command: ['wget', '-qO-', 'web/page'], body: 'hello', timeout: '3s' }
+const pageProbe = { call: 'service/web/page', every: '500ms', timeout: '5s' }
+const commandProbe = { call: 'pod/web-*', command: ['wget', '-qO-', 'web/page'], body: 'hello', timeout: '3s' }
 const denyAll = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
   metadata: { name: 'deny' },
   spec: { podSelector: {}, policyTypes: ['Ingress', 'Egress'] }
 }
-const some = { answered: { atMost: '80%' } }
+const someCallsFail = { answered: { atMost: '80%' } }
 
-const withServers: readonly Scenario[] = [
+const serverScenarios: readonly Scenario[] = [
   {
     title: 'calls fail without DNS, also if many hang at once',
-    probes: Array(3).fill({ call: 'service/web', timeout: '3s', ...few }),
+    probes: Array(3).fill({ call: 'service/web', timeout: '3s', ...fewSucceed }),
     // Calls made in the last 3 s of the pause have not timed out, so they succeed when DNS resumes.
-    steps: [...during('pause', 'dns'), { wait: '12s' }]
+    steps: [...faultSteps('pause', 'dns'), { wait: '12s' }]
   },
   {
     title: 'a NetworkPolicy blocks a command probe, and causes a warning for other probes',
     probes: [
-      { ...client, ...some },
-      { ...web, ...most }
+      { ...commandProbe, ...someCallsFail },
+      { ...webProbe, ...mostSucceed }
     ],
     steps: [{ apply: [denyAll] }, { wait: '8s' }, { delete: 'networkpolicy/deny' }],
     warnings: /NetworkPolicies do not apply/
@@ -41,23 +50,23 @@ const withServers: readonly Scenario[] = [
   {
     title: 'a deleted page fails probes that check the default status, the body or a command',
     probes: [
-      { ...page, ...some },
-      { ...page, status: [200, 404], ...most },
-      { ...page, status: [200, 404], body: 'hello', ...some },
-      { ...client, ...some }
+      { ...pageProbe, ...someCallsFail },
+      { ...pageProbe, status: [200, 404], ...mostSucceed },
+      { ...pageProbe, status: [200, 404], body: 'hello', ...someCallsFail },
+      { ...commandProbe, ...someCallsFail }
     ],
     steps: [{ run: 'touch begun; until [ -e removed ]; do sleep 0.1; done' }, { wait: '8s' }]
   }
 ]
 
-const inKernel: Scenario = {
+const kernelRulesScenario: Scenario = {
   title: 'Service rules in the kernel keep working after kube-proxy is killed',
-  probes: [{ ...web, node: 'worker-1', ...most }],
-  steps: during('kill', 'worker-1/kube-proxy', { stayDown: true })
+  probes: [{ ...webProbe, node: 'worker-1', ...mostSucceed }],
+  steps: faultSteps('kill', 'worker-1/kube-proxy', { stayDown: true })
 }
 
 for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.env.ONLY ?? '')))
-  t.test(runtime, { skip: unlessLong || (runtime === 'runc' && whyNoContainers()) || false, timeout: 600_000 }, async t => {
+  t.test(runtime, { skip: skipUnlessLong || (runtime === 'runc' && containerSkipReason()) || false, timeout: 600_000 }, async t => {
     const folder = fs.mkdtempSync(`${tmpdir()}/kabuki-probes-`)
     const registry = runtime === 'runc' ? await startRegistry(['busybox']) : undefined
     const cluster = await TestCluster.up({ args: ['--runtime', runtime, '--nodes', '2', '--stores', '1'], env: { XDG_CACHE_HOME: folder } })
@@ -69,26 +78,30 @@ for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.
     const manifests = manifestsOf(registry ? { image: registry.image('busybox'), command: httpd } : { image: 'nginx' })
     const chaosRun = (...args: string[]) =>
       runNode([command, 'chaos', 'run', ...args, '--data-dir', cluster.dataDir, '-o', 'json'], {}, 200_000)
-    const play = async (probes: readonly object[], steps: readonly object[]): Promise<Report> => {
+    const runExperiment = async (probes: readonly object[], steps: readonly object[]): Promise<ExperimentReport> => {
       fs.writeFileSync(`${folder}/x.yaml`, JSON.stringify({ manifests: probes.length === 0 ? manifests : [], probes, steps }))
       return JSON.parse((await chaosRun(`${folder}/x.yaml`)).stdout)
     }
-    const inPods = async (line: string): Promise<void> => {
+    const execInAllPods = async (line: string): Promise<void> => {
       for (const { metadata } of (await cluster.get('pods')).items) await cluster.kubectlOk('exec', metadata.name, '--', 'sh', '-c', line)
     }
-    t.strictSame(problemsOf(await play([], [{ wait: '1s' }])), [])
-    await inPods(`echo hello >${root}/page`)
+    t.strictSame(problemsOf(await runExperiment([], [{ wait: '1s' }])), [])
+    await execInAllPods(`echo hello >${root}/page`)
     const removePage = async (): Promise<void> => {
       await until('the experiment has begun', async () => fs.existsSync(`${folder}/begun`))
-      await inPods(`rm ${root}/page`)
+      await execInAllPods(`rm ${root}/page`)
       fs.writeFileSync(`${folder}/removed`, '')
     }
 
-    const flag = await chaosRun('--for=1s', '--faults=slow', '--probe={ call: service/web, node: worker-2, answered: { atMost: 0% } }')
-    t.hasStrict(JSON.parse(flag.stdout), { ok: false, probes: [{ nodes: ['worker-2'] }] }, '--probe takes options and bounds')
+    const probeFlagResult = await chaosRun(
+      '--for=1s',
+      '--faults=slow',
+      '--probe={ call: service/web, node: worker-2, answered: { atMost: 0% } }'
+    )
+    t.hasStrict(JSON.parse(probeFlagResult.stdout), { ok: false, probes: [{ nodes: ['worker-2'] }] }, '--probe takes options and bounds')
 
-    for (const { title, probes, steps, warnings } of [...withServers, ...(registry ? [inKernel] : []), ...scenarios]) {
-      const [report] = await Promise.all([play(probes, steps), steps.some(step => 'run' in step) && removePage()])
+    for (const { title, probes, steps, warnings } of [...serverScenarios, ...(registry ? [kernelRulesScenario] : []), ...scenarios]) {
+      const [report] = await Promise.all([runExperiment(probes, steps), steps.some(step => 'run' in step) && removePage()])
       t.strictSame(problemsOf(report), [], `${title} (${report.probes.map(({ answered, calls }) => `${answered}/${calls}`).join(', ')})`)
       if (warnings !== undefined) t.match(report.warnings.join(), warnings)
     }

@@ -10,9 +10,9 @@ import t from 'tap'
 import { freePort } from '../../lib/cluster/index.js'
 import { Client, type Program, startCluster } from '../../lib/testing/index.js'
 import { canIsolate } from '../../lib/testing/run/namespaces.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 
-const long = { skip: unlessLong, timeout: 300_000 }
+const longTest = { skip: skipUnlessLong, timeout: 300_000 }
 const version = 'served: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}'
 const folder = t.testdir({
   'install.yaml': `
@@ -60,18 +60,19 @@ spec: {template: {spec: {serviceAccountName: manager}}}
 const manifests = { crds: `${folder}/install.yaml`, rbac: `${folder}/install.yaml` }
 const command = (port: string) => [process.execPath, fileURLToPath(new URL('fixture-program.js', import.meta.url)), port]
 
-async function until(isSo: () => unknown, what: () => string): Promise<void> {
-  for (const untilMs = performance.now() + 60_000; !isSo(); await sleep(20)) if (performance.now() > untilMs) throw new Error(what())
+async function until(condition: () => unknown, describeFailure: () => string): Promise<void> {
+  for (const untilMs = performance.now() + 60_000; !condition(); await sleep(20))
+    if (performance.now() > untilMs) throw new Error(describeFailure())
 }
 
-async function said({ user }: Program, log: () => string, pattern: RegExp): Promise<string> {
+async function waitForLog({ user }: Program, log: () => string, pattern: RegExp): Promise<string> {
   await until(
     () => pattern.test(log()),
     () => `${user} did not say ${pattern}: ${log()}`
   )
   return pattern.exec(log())?.[1] ?? ''
 }
-const leaseOf = (program: Program) => said(program, () => program.log, /lease (\d+)/)
+const waitForLeaseStatus = (program: Program) => waitForLog(program, () => program.log, /lease (\d+)/)
 
 /** Treats a zombie process as dead, because in a container there may be no init process to reap it. */
 function isAlive(pid: number | string): boolean {
@@ -89,7 +90,7 @@ const { client } = cluster
 const createShop = () => client.create({ apiVersion: 'example.com/v1', kind: 'Shop', metadata: { generateName: 'shop-' }, spec: {} })
 const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, labels: { watched: 'yes' } } })
 
-async function outputOf(script: string, options = {}): Promise<Program> {
+async function runScript(script: string, options = {}): Promise<Program> {
   const program = await cluster.run(['sh', '-c', script], options)
   await until(
     () => program.exits.length > 0,
@@ -104,16 +105,16 @@ t.test('an operator run from its release manifest gets its RBAC permissions, web
   const shop = await createShop()
   t.equal(shop.spec.admittedBy, operator.user, 'the first webhook call waits until the operator is listening')
   t.strictSame((await client.read({ ...shop, apiVersion: 'example.com/v2' })).spec, { convertedBy: operator.user })
-  t.strictSame([await leaseOf(operator), operator.skipped, operator.fixedPorts()], ['201', ['Deployment manager'], []])
+  t.strictSame([await waitForLeaseStatus(operator), operator.skipped, operator.fixedPorts()], ['201', ['Deployment manager'], []])
   t.strictSame(await client.list('apps/v1', 'Deployment'), [])
   for (const kubeconfig of [operator.kubeconfig, await cluster.kubeconfigFor('shops/manager')]) {
-    const its = new Client(kubeconfig)
-    t.equal((await its.list('coordination.k8s.io/v1', 'Lease', { namespace: 'shops' })).length, 1)
-    await t.rejects(its.list('coordination.k8s.io/v1', 'Lease'), { status: 403 })
-    its.close()
+    const operatorClient = new Client(kubeconfig)
+    t.equal((await operatorClient.list('coordination.k8s.io/v1', 'Lease', { namespace: 'shops' })).length, 1)
+    await t.rejects(operatorClient.list('coordination.k8s.io/v1', 'Lease'), { status: 403 })
+    operatorClient.close()
   }
 
-  const child = await said(operator, () => operator.log, /child (\d+)/)
+  const child = await waitForLog(operator, () => operator.log, /child (\d+)/)
   await operator.kill()
   await until(
     () => !isAlive(child),
@@ -122,17 +123,17 @@ t.test('an operator run from its release manifest gets its RBAC permissions, web
   await t.rejects(createShop(), /failed calling webhook/)
   operator.clear()
   await operator.start()
-  t.strictSame([await leaseOf(operator), operator.exits], ['201', []], 'the restarted operator acquires the Lease immediately')
+  t.strictSame([await waitForLeaseStatus(operator), operator.exits], ['201', []], 'the restarted operator acquires the Lease immediately')
 
-  await t.test('a second replica serves the webhooks while the first is paused', long, async t => {
+  await t.test('a second replica serves the webhooks while the first is paused', longTest, async t => {
     const second = await operator.replica()
-    t.equal(await leaseOf(second), '409')
+    t.equal(await waitForLeaseStatus(second), '409')
     t.equal(await second.freeLeases(), 0)
     operator.pause()
     t.equal((await createShop()).spec.admittedBy, second.user)
     t.equal(await operator.freeLeases(), 1)
     operator.resume()
-    await Promise.all([second.restart(), second.restart(), second.stop()].map(one => one.catch(() => undefined)))
+    await Promise.all([second.restart(), second.restart(), second.stop()].map(item => item.catch(() => undefined)))
     t.equal(second.pid, undefined)
     t.equal((await createShop()).spec.admittedBy, operator.user)
   })
@@ -143,7 +144,7 @@ t.test('an operator run from its release manifest gets its RBAC permissions, web
 
 t.test('a program starts with a clean environment in which placeholders are substituted', async t => {
   process.env.CLOUD_KEY = 'real'
-  const program = await outputOf('echo "$CLOUD_KEY|$HOME|$KUBECONFIG|$GIVEN|{port}" >&2; exit 3', { env: { GIVEN: '{namespace}:{port}' } })
+  const program = await runScript('echo "$CLOUD_KEY|$HOME|$KUBECONFIG|$GIVEN|{port}" >&2; exit 3', { env: { GIVEN: '{namespace}:{port}' } })
   const [first, second] = program.ports
   t.not(first, second)
   t.equal(program.log, `|${program.dir}|${program.kubeconfig}|default:${second}|${first}\n`)
@@ -156,11 +157,11 @@ t.test('a program starts with a clean environment in which placeholders are subs
   t.equal(dotted.log, 'debug\n', 'an environment variable is passed even if a shell would drop its name')
   await t.rejects(dotted.replica({ env: {} }), /replica has no option env/)
   await dotted.stop()
-  t.equal((await outputOf('yes | head -c 5000000')).log.length, 1 << 20)
+  t.equal((await runScript('yes | head -c 5000000')).log.length, 1 << 20)
 })
 
 t.test('cluster.run and kubeconfigFor reject invalid arguments', async t => {
-  for (const [words, options, why] of [
+  for (const [argv, options, expectedError] of [
     ['./manager --flag', {}, /an array of strings/],
     [['./none'], {}, /program .\/none not found in .*: build it first/],
     [['sh -c true'], {}, /each argument as a separate string/],
@@ -171,7 +172,7 @@ t.test('cluster.run and kubeconfigFor reject invalid arguments', async t => {
     [['sh'], { cwd: 'none' }, /folder .*none not found/],
     [['sh'], { crds: `${folder}/old.yaml` }, /old.yaml: .*olds.example.com: apiextensions.k8s.io\/v1beta1 is not served/]
   ] as const)
-    await t.rejects(cluster.run(words, options), why)
+    await t.rejects(cluster.run(argv, options), expectedError)
   await t.rejects(cluster.kubeconfigFor('manager'), /namespace\/name/)
   await t.rejects(cluster.kubeconfigFor({ user: 'ann', group: 'staff' }), /not group$/)
 })
@@ -185,7 +186,7 @@ t.test('the client accepts an undefined selector, and until returns a complete o
   await watch.return()
   t.strictSame(await client.until(account, Boolean), account)
   await t.rejects(
-    client.until({ ...account, metadata: {} }, one => one === undefined),
+    client.until({ ...account, metadata: {} }, item => item === undefined),
     /metadata.name is missing/
   )
 })
@@ -212,13 +213,13 @@ t.test('a watch reports each change exactly once, even if its stream is reset', 
 
 t.test(
   'two isolated replicas can listen on the same fixed port, as they would in pods',
-  { ...long, skip: long.skip || (!(await canIsolate()) && 'no namespaces here') },
+  { ...longTest, skip: longTest.skip || (!(await canIsolate()) && 'no namespaces here') },
   async t => {
     const port = await freePort('127.0.0.1', 19_443)
     const first = await cluster.run(command(String(port)), { ...manifests, isolate: true })
-    t.equal(await leaseOf(first), '201')
+    t.equal(await waitForLeaseStatus(first), '201')
     const second = await first.replica()
-    t.equal(await leaseOf(second), '409')
+    t.equal(await waitForLeaseStatus(second), '409')
     t.equal((await createShop()).spec.admittedBy, first.user)
     await first.stop()
     t.strictSame(
@@ -228,17 +229,17 @@ t.test(
       []
     )
     t.equal((await createShop()).spec.admittedBy, second.user)
-    const open = await cluster.run(command(String(port)))
-    const uncalled = await cluster.run(command(String(port)), { isolate: true })
-    await Promise.all([open, uncalled].map(leaseOf))
-    t.strictSame([open.fixedPorts(), second.fixedPorts()], [[port], []])
-    await Promise.all([open, uncalled, second].map(program => program.stop()))
-    t.equal((await outputOf('cat /var/run/secrets/kubernetes.io/serviceaccount/namespace', { namespace: 'shops' })).log, 'shops')
-    t.match((await outputOf('cat /tmp/k8s-webhook-server/serving-certs/tls.crt', manifests)).log, /^-----BEGIN CERTIFICATE/)
+    const unisolated = await cluster.run(command(String(port)))
+    const withoutWebhooks = await cluster.run(command(String(port)), { isolate: true })
+    await Promise.all([unisolated, withoutWebhooks].map(waitForLeaseStatus))
+    t.strictSame([unisolated.fixedPorts(), second.fixedPorts()], [[port], []])
+    await Promise.all([unisolated, withoutWebhooks, second].map(program => program.stop()))
+    t.equal((await runScript('cat /var/run/secrets/kubernetes.io/serviceaccount/namespace', { namespace: 'shops' })).log, 'shops')
+    t.match((await runScript('cat /tmp/k8s-webhook-server/serving-certs/tls.crt', manifests)).log, /^-----BEGIN CERTIFICATE/)
   }
 )
 
-t.test('a program is stopped and cleaned up when the test process is killed', long, async t => {
+t.test('a program is stopped and cleaned up when the test process is killed', longTest, async t => {
   const script = `
     const { startCluster } = await import('${new URL('../../lib/testing/index.js', import.meta.url)}')
     const program = await (await startCluster({ nodes: 0, threads: 'one' })).run(['sh', '-c', 'sleep 600 & echo $!; wait'])
@@ -250,28 +251,28 @@ t.test('a program is stopped and cleaned up when the test process is killed', lo
   const [pid, child, dir] = String(await once(test.stdout, 'data'))
     .trim()
     .split(' ')
-  const left = () => [isAlive(pid), isAlive(child), existsSync(dir)]
-  t.strictSame(left(), [true, true, true])
+  const leftovers = () => [isAlive(pid), isAlive(child), existsSync(dir)]
+  t.strictSame(leftovers(), [true, true, true])
   test.kill('SIGKILL')
   await until(
-    () => !left().includes(true),
-    () => `left: ${left()}`
+    () => !leftovers().includes(true),
+    () => `left: ${leftovers()}`
   )
 })
 
-t.test('a client and its watch survive the 90 s idle timeout of the server', long, async t => {
+t.test('a client and its watch survive the 90 s idle timeout of the server', longTest, async t => {
   const watch = client.watch('v1', 'ConfigMap', { fieldSelector: 'metadata.name=late' })
-  const told = watch.next()
+  const nextEvent = watch.next()
   // The server closes idle connections after 90 s, or one second later if Node adds its grace period.
   const clients = Array.from({ length: 40 }, () => new Client(cluster.kubeconfig))
-  const ask = async (one: Client, at: number) => {
-    await one.request('GET', '/version')
+  const requestAfterIdle = async (idleClient: Client, at: number) => {
+    await idleClient.request('GET', '/version')
     await sleep((at < 20 ? 89_990 : 90_970) + at)
-    await one.request('GET', '/version')
-    one.close()
+    await idleClient.request('GET', '/version')
+    idleClient.close()
   }
-  await Promise.all(clients.map(ask))
+  await Promise.all(clients.map(requestAfterIdle))
   await client.create(configMap('late'))
-  t.equal((await told).value?.type, 'ADDED')
+  t.equal((await nextEvent).value?.type, 'ADDED')
   await watch.return()
 })

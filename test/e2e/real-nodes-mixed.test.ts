@@ -3,44 +3,45 @@
 
 import t, { type Test } from 'tap'
 import { Lab, nodeImage } from '../../build/lab/index.js'
-import { unlessLong } from '../long.js'
-import { onStandIn, pod, Site, service } from './real-nodes/site.js'
-import { logs } from './real-nodes/way-in.js'
+import { skipUnlessLong } from '../long.js'
+import { LabCluster, onStandIn, pod, service } from './real-nodes/site.js'
+import { testLogs } from './real-nodes/way-in.js'
 
-const obstacle = unlessLong || (Lab.obstacle(['kubeadm', 'kubectl', 'kube-proxy', 'curl', 'nft', 'sysctl']) ?? Lab.nodeObstacle())
-if (obstacle !== undefined) {
-  t.plan(0, obstacle)
+const skipReason =
+  skipUnlessLong || (Lab.unavailableReason(['kubeadm', 'kubectl', 'kube-proxy', 'curl', 'nft', 'sysctl']) ?? Lab.nodeUnavailableReason())
+if (skipReason !== undefined) {
+  t.plan(0, skipReason)
   process.exit()
 }
 t.setTimeout(0)
 const timeout = 600_000
 
-async function joined(t: Test, ...flags: string[]): Promise<Site> {
-  const site = await Site.startShared()
+async function startAndJoinNodes(t: Test, ...flags: string[]): Promise<LabCluster> {
+  const site = await LabCluster.startShared()
   t.teardown(() => site.lab.stop())
   await site.up(...flags)
-  const line = await site.joinLine()
-  await Promise.all(site.nodes.map(node => node.run(line)))
-  for (const { name } of site.nodes) await site.nodeBecomes(name, 'Ready')
-  await logs(t, site)
+  const joinCommand = await site.joinCommand()
+  await Promise.all(site.nodes.map(node => node.run(joinCommand)))
+  for (const { name } of site.nodes) await site.waitForNode(name, 'Ready')
+  await testLogs(t, site)
   return site
 }
 
-async function cutsByAddress(t: Test, site: Site): Promise<void> {
+async function testCutByAddress(t: Test, site: LabCluster): Promise<void> {
   const [plane, far] = site.nodes
-  const ask = `curl -ksm5 ${site.url}/livez`
+  const curlCommand = `curl -ksm5 ${site.url}/livez`
   for (const { name } of site.nodes) await site.kabuki('chaos', 'cut', name)
-  t.not((await far.attempt(ask)).status, 0, 'a cut affects all clients on a real node')
-  t.equal(await plane.run(ask), 'ok', 'a cut does not affect clients on the machine that runs kabuki')
+  t.not((await far.attempt(curlCommand)).status, 0, 'a cut affects all clients on a real node')
+  t.equal(await plane.run(curlCommand), 'ok', 'a cut does not affect clients on the machine that runs kabuki')
   await site.kabuki('chaos', 'heal', '--all')
 }
 
 t.test('real nodes work alongside built-in nodes that run stand-ins', { timeout }, async t => {
-  const site = await joined(t)
-  await site.plane.run('systemctl stop kubelet')
-  await site.route()
-  t.ok(await site.until('kabuki listens on its routable addresses', () => site.plane.run('curl -sSm5 10.208.1.1:10249/proxyMode')))
-  await site.plane.run('systemctl start kubelet')
+  const site = await startAndJoinNodes(t)
+  await site.controlPlane.run('systemctl stop kubelet')
+  await site.applyRoutes()
+  t.ok(await site.until('kabuki listens on its routable addresses', () => site.controlPlane.run('curl -sSm5 10.208.1.1:10249/proxyMode')))
+  await site.controlPlane.run('systemctl start kubelet')
   t.ok(
     await site.until('the kubelet has its port again', () =>
       site.kubectl('exec', 'box', '--', 'nslookup', '-type=a', 'kubernetes.default.svc.cluster.local.')
@@ -49,62 +50,63 @@ t.test('real nodes work alongside built-in nodes that run stand-ins', { timeout 
 })
 
 t.test('real nodes work alongside built-in nodes that run real containers', { timeout }, async t => {
-  const site = await joined(t, '--runtime', 'runc')
+  const site = await startAndJoinNodes(t, '--runtime', 'runc')
   const [plane, far] = site.nodes
-  const missing = async (): Promise<string> => JSON.parse((await site.tryKabuki('status', '-o', 'json')).stdout).missing.join()
-  t.match(await missing(), /the link to 10\.208\.0\.0\/16.*a route to the pods/)
-  await site.route()
-  t.equal(await missing(), '')
+  const getMissingSetup = async (): Promise<string> => JSON.parse((await site.tryKabuki('status', '-o', 'json')).stdout).missing.join()
+  t.match(await getMissingSetup(), /the link to 10\.208\.0\.0\/16.*a route to the pods/)
+  await site.applyRoutes()
+  t.equal(await getMissingSetup(), '')
 
-  const places = { own: onStandIn, near: { nodeName: plane.name }, far: { nodeName: far.name } }
+  const placements = { own: onStandIn, near: { nodeName: plane.name }, far: { nodeName: far.name } }
   const shell = { image: nodeImage('busybox'), command: ['sh', '-c', 'echo up; exec sleep 100000'] }
-  for (const [name, spec] of Object.entries(places))
+  for (const [name, spec] of Object.entries(placements))
     await site.apply(
       pod(name, shell, spec),
       pod(`${name}-web`, { image: nodeImage('nginx') }, spec),
       service(`${name}-web`, { type: 'NodePort' })
     )
-  const addressOf = async (name: string): Promise<string> => (await site.ready(name))[0].status.podIP
-  const gets = async (name: string, host: string, wanted: string): Promise<void> => {
-    const what = `${name} gets "${wanted}" from ${host}`
-    const ask = async (): Promise<true> => {
+  const addressOf = async (name: string): Promise<string> => (await site.waitForReadyPods(name))[0].status.podIP
+  const assertResponse = async (name: string, host: string, expected: string): Promise<void> => {
+    const description = `${name} gets "${expected}" from ${host}`
+    const tryRequest = async (): Promise<true> => {
       const text = await site.kubectl('exec', name, '--', 'sh', '-c', `timeout 3 wget -qO- http://${host}/ 2>&1 | grep . || echo silence`)
-      if (!text.includes(wanted)) throw new Error(text)
+      if (!text.includes(expected)) throw new Error(text)
       return true
     }
-    t.ok(await site.until(what, ask), what)
+    t.ok(await site.until(description, tryRequest), description)
   }
-  const reaches = async (from: string, to: string): Promise<void> => {
-    for (const host of [await addressOf(`${to}-web`), `${to}-web`]) await gets(from, host, `${to}-web sees ${await addressOf(from)}\n`)
+  const assertReaches = async (from: string, to: string): Promise<void> => {
+    for (const host of [await addressOf(`${to}-web`), `${to}-web`])
+      await assertResponse(from, host, `${to}-web sees ${await addressOf(from)}\n`)
   }
   for (const other of ['near', 'far']) {
-    await reaches('own', other)
-    await reaches(other, 'own')
+    await assertReaches('own', other)
+    await assertReaches(other, 'own')
   }
-  for (const name of Object.keys(places)) {
+  for (const name of Object.keys(placements)) {
     t.equal(await site.kubectl('logs', name), 'up\n')
     t.match(await site.kubectl('get', '--raw', `/api/v1/namespaces/default/pods/${name}-web/proxy/`), /^real/, 'the API reaches the pod')
     const [{ nodePort }] = (await site.get('service', `${name}-web`)).spec.ports
     for (const machine of [plane, far])
       t.match(await machine.run(`curl -sSm9 10.208.1.1:${nodePort}`), /^real/, `the NodePort of ${name} is reachable from ${machine.name}`)
   }
-  await gets('far', `${await addressOf('own-web')}:81`, 'refused')
-  await gets('own', `${far.address}:10250`, '400 Bad Request')
+  await assertResponse('far', `${await addressOf('own-web')}:81`, 'refused')
+  await assertResponse('own', `${far.address}:10250`, '400 Bad Request')
   const bridge = (await addressOf('near')).replace(/\d+$/, '1')
-  for (const host of [plane.address, '10.209.0.2', bridge]) await gets('own', `${host}:10250`, 'refused')
+  for (const host of [plane.address, '10.209.0.2', bridge]) await assertResponse('own', `${host}:10250`, 'refused')
 
   const ingress = [{ from: [{ podSelector: { matchLabels: { app: 'near' } } }] }]
   const spec = { podSelector: { matchLabels: { app: 'own-web' } }, ingress }
   await site.apply({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'only-near' }, spec })
-  await gets('far', 'own-web', 'silence')
-  await reaches('near', 'own')
+  await assertResponse('far', 'own-web', 'silence')
+  await assertReaches('near', 'own')
 
-  await cutsByAddress(t, site)
+  await testCutByAddress(t, site)
 
   await site.up('--runtime', 'runc', '--apiservers', '2')
-  await site.route()
-  await gets('own', 'far-web', 'real far-web')
-  await gets('near', 'own-web', 'real own-web')
+  await site.applyRoutes()
+  await assertResponse('own', 'far-web', 'real far-web')
+  await assertResponse('near', 'own-web', 'real own-web')
   await site.kubectl('delete', 'csr', '--all')
   await plane.run('rm /var/lib/kubelet/pki/kubelet-server*; systemctl restart kubelet')
   const approved = async () => /Approved,Issued/.test(await site.kubectl('get', 'csr'))

@@ -5,14 +5,14 @@ import * as fs from 'node:fs'
 import * as net from 'node:net'
 import { tmpdir } from 'node:os'
 import t from 'tap'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
 import { startRegistry } from './containers/registry.js'
-import { whyNoContainers } from './containers/system.js'
+import { containerSkipReason } from './containers/system.js'
 
-const missing = unlessLong || whyNoContainers()
-if (missing !== undefined) {
-  t.plan(0, missing)
+const skipReason = skipUnlessLong || containerSkipReason()
+if (skipReason !== undefined) {
+  t.plan(0, skipReason)
   process.exit()
 }
 
@@ -24,59 +24,59 @@ t.teardown(async () => {
   fs.rmSync(folder, { recursive: true, force: true })
 })
 
-const serve = 'mkdir /www; hostname >/www/index.html; exec httpd -f -p 8080 -h /www'
+const serverScript = 'mkdir /www; hostname >/www/index.html; exec httpd -f -p 8080 -h /www'
 for (const [name, nodeName] of Object.entries({ a: 'worker-1', b: 'worker-2' })) {
   const overrides = `--overrides=${JSON.stringify({ spec: { nodeName } })}`
-  await cluster.kubectlOk('run', name, '--image', registry.image('busybox'), overrides, '--', 'sh', '-c', serve)
+  await cluster.kubectlOk('run', name, '--image', registry.image('busybox'), overrides, '--', 'sh', '-c', serverScript)
   await cluster.kubectlOk('expose', 'pod', name, '--port', '8080')
 }
 await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/a', 'pod/b')
-const b: string = (await cluster.get('pod', 'b')).status.podIP
-const [toA, toB] = await Promise.all(['a', 'b'].map(async name => (await cluster.get('service', name)).spec.clusterIP))
+const podIpB: string = (await cluster.get('pod', 'b')).status.podIP
+const [serviceIpA, serviceIpB] = await Promise.all(['a', 'b'].map(async name => (await cluster.get('service', name)).spec.clusterIP))
 
 /** Sends an HTTP request from pod "a" to `host`. Returns the output of wget, or "silence" if there is none within a second. */
-const answerOf = async (host: string): Promise<string> =>
+const fetchFromPodA = async (host: string): Promise<string> =>
   (await cluster.kubectlOk('exec', 'a', '--', 'sh', '-c', `timeout 1 wget -qO- ${host}:8080 2>&1 | grep . || echo silence`)).trim()
-const answers = (host: string, wanted: string) =>
-  until(`${host} responds with ${wanted}`, async () => (await answerOf(host)).endsWith(wanted))
+const waitForResponse = (host: string, expected: string) =>
+  until(`${host} responds with ${expected}`, async () => (await fetchFromPodA(host)).endsWith(expected))
 
 t.test('a pod reaches another pod, and reaches itself through its Service', async t => {
-  t.match(b, /^10\.244\.2\./)
-  await Promise.all([answers(b, 'b'), answers(toB, 'b'), answers(toA, 'a')])
+  t.match(podIpB, /^10\.244\.2\./)
+  await Promise.all([waitForResponse(podIpB, 'b'), waitForResponse(serviceIpB, 'b'), waitForResponse(serviceIpA, 'a')])
 })
 
 t.test('a network fault is active as soon as its command returns', async t => {
   await cluster.kabukiOk('chaos', 'cut', 'worker-1', 'worker-2')
-  t.match(await answerOf(b), /No route to host|silence/)
+  t.match(await fetchFromPodA(podIpB), /No route to host|silence/)
   await cluster.kabukiOk('chaos', 'heal')
   await cluster.kabukiOk('chaos', 'slow', 'worker-1', 'worker-2', '--by', '1h')
-  t.strictSame([await answerOf(b), await answerOf(toB)], ['silence', 'silence'])
+  t.strictSame([await fetchFromPodA(podIpB), await fetchFromPodA(serviceIpB)], ['silence', 'silence'])
   await cluster.kabukiOk('chaos', 'heal')
-  await answers(b, 'b')
+  await waitForResponse(podIpB, 'b')
 })
 
 t.test('the rules of a paused or killed kube-proxy keep working but are not updated', async t => {
-  t.match(await cluster.kabukiOk('route', 'b'), new RegExp(`via worker-1 -> ${b}:8080: chosen by the kernel`))
-  const select = (name: string) => cluster.kubectlOk('set', 'selector', 'service', 'b', `run=${name}`)
+  t.match(await cluster.kabukiOk('route', 'b'), new RegExp(`via worker-1 -> ${podIpB}:8080: chosen by the kernel`))
+  const setSelector = (name: string) => cluster.kubectlOk('set', 'selector', 'service', 'b', `run=${name}`)
   for (const [fault, before, after] of [
     [['pause'], 'b', 'a'],
     [['kill', '--stay-down'], 'a', 'b']
   ] as const) {
     await cluster.kabukiOk('chaos', ...fault, 'worker-1/kube-proxy')
-    await select(after)
+    await setSelector(after)
     await until(
       'the other node routes to the newly selected pod',
-      async () => (await cluster.kubectl('exec', 'b', '--', 'wget', '-qO-', `${toB}:8080`)).stdout.trim() === after
+      async () => (await cluster.kubectl('exec', 'b', '--', 'wget', '-qO-', `${serviceIpB}:8080`)).stdout.trim() === after
     )
-    await t.resolves(answers(toB, before))
+    await t.resolves(waitForResponse(serviceIpB, before))
     await cluster.kabukiOk('chaos', 'resume')
-    await answers(toB, after)
+    await waitForResponse(serviceIpB, after)
   }
 })
 
 t.test('a NodePort refuses connections from the host until its pod listens, and opens no extra connection to the pod', async t => {
   await cluster.kubectlOk('expose', 'pod', 'b', '--name', 'once', '--port', '81', '--type', 'NodePort')
-  await until('kube-proxy knows the pod', async () => (await cluster.kabuki('route', 'once')).stdout.includes(`${b}:81`))
+  await until('kube-proxy knows the pod', async () => (await cluster.kabuki('route', 'once')).stdout.includes(`${podIpB}:81`))
   const { nodePort } = (await cluster.get('service', 'once')).spec.ports[0]
   const read = () =>
     net
@@ -92,45 +92,46 @@ t.test('a NetworkPolicy drops traffic between pods until it is deleted', async (
   const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'closed' }, spec: { podSelector: {} } }
   fs.writeFileSync(`${folder}/policy.json`, JSON.stringify(policy))
   await cluster.kubectlOk('create', '-f', `${folder}/policy.json`)
-  await Promise.all([answers(b, 'silence'), answers(toB, 'silence')])
+  await Promise.all([waitForResponse(podIpB, 'silence'), waitForResponse(serviceIpB, 'silence')])
   await cluster.kubectlOk('delete', 'networkpolicy', 'closed')
-  await answers(b, 'b')
+  await waitForResponse(podIpB, 'b')
 })
 
 t.test('name lookups need the DNS server but not kube-proxy, and a pod can replace the DNS server', async t => {
   const name = 'b.default.svc.cluster.local'
   const lookup = async (...pod: string[]) => (await cluster.kubectl('exec', ...pod, '--', 'nslookup', '-type=a', name)).stdout
-  const finds = (wanted: string) => until(`the lookup output contains ${wanted}`, async () => (await lookup('a')).includes(wanted))
-  const select = (selector: object | null) =>
+  const waitForLookup = (expected: string) =>
+    until(`the lookup output contains ${expected}`, async () => (await lookup('a')).includes(expected))
+  const setSelector = (selector: object | null) =>
     cluster.kubectlOk('-n', 'kube-system', 'patch', 'service/kube-dns', '-p', JSON.stringify({ spec: { selector } }))
   await cluster.kabukiOk('chaos', 'pause', 'dns')
-  await finds('timed out')
+  await waitForLookup('timed out')
   await cluster.kabukiOk('chaos', 'resume', 'dns')
   await cluster.kabukiOk('chaos', 'pause', '*/kube-proxy')
-  await finds(toB)
+  await waitForLookup(serviceIpB)
   await cluster.kabukiOk('chaos', 'resume', '*/kube-proxy')
   const flags = ['--image', registry.image('busybox'), '--overrides={"spec":{"dnsPolicy":"Default"}}']
-  await cluster.kubectlOk('-n', 'kube-system', 'run', 'dns', ...flags, '--', 'sh', '-c', serve.replace('8080', '53'))
-  await select({ run: 'dns' })
+  await cluster.kubectlOk('-n', 'kube-system', 'run', 'dns', ...flags, '--', 'sh', '-c', serverScript.replace('8080', '53'))
+  await setSelector({ run: 'dns' })
   await until(
     'port 53 is routed to the pod',
     async () => (await cluster.kubectl('exec', 'a', '--', 'timeout', '2', 'wget', '-qO-', '10.96.0.10:53')).stdout === 'dns\n'
   )
-  t.match(await lookup('-n', 'kube-system', 'dns'), toB, 'queries that the DNS pod forwards do not loop back to the pod')
-  await select(null)
-  await finds(toB)
+  t.match(await lookup('-n', 'kube-system', 'dns'), serviceIpB, 'queries that the DNS pod forwards do not loop back to the pod')
+  await setSelector(null)
+  await waitForLookup(serviceIpB)
 })
 
 t.test('a pod address does not respond on a powered-off node, and refuses connections on a killed node', async t => {
   await cluster.kabukiOk('chaos', 'kill', 'worker-2', '--power', '--stay-down')
-  t.equal(await answerOf('10.244.2.200'), 'silence')
+  t.equal(await fetchFromPodA('10.244.2.200'), 'silence')
   await cluster.kabukiOk('chaos', 'resume', 'worker-2')
   await cluster.kabukiOk('chaos', 'kill', 'worker-2', '--stay-down')
-  await answers(b, 'Connection refused')
+  await waitForResponse(podIpB, 'Connection refused')
 })
 
 /** Returns a PATH on which `tool` fails if its input mentions `feature`. This imitates a kernel that lacks the feature. */
-function pathWithout(tool: string, feature: string): string {
+function pathWithFailingTool(tool: string, feature: string): string {
   const bin = fs.mkdtempSync(`${folder}/bin-`)
   const script = `#!/bin/sh
 PATH='${process.env.PATH}:/usr/sbin'
@@ -143,10 +144,15 @@ echo "$input" | ${tool} "$@"`
 }
 
 t.test('a missing kernel feature is reported before the cluster starts or the fault is injected', async t => {
-  const { code, stderr } = await runNode([command, 'up', '--runtime', 'runc', '--ephemeral'], { PATH: pathWithout('nft', 'numgen') })
+  const { code, stderr } = await runNode([command, 'up', '--runtime', 'runc', '--ephemeral'], {
+    PATH: pathWithFailingTool('nft', 'numgen')
+  })
   t.equal(code, 1)
   t.match(stderr, /cannot set up the pod network: .*not supported\n.*modprobe .*nft_numgen/)
-  const other = await TestCluster.up({ args: ['--runtime', 'runc'], env: { XDG_CACHE_HOME: folder, PATH: pathWithout('ip', 'vxlan') } })
+  const other = await TestCluster.up({
+    args: ['--runtime', 'runc'],
+    env: { XDG_CACHE_HOME: folder, PATH: pathWithFailingTool('ip', 'vxlan') }
+  })
   t.teardown(() => other.end())
   t.match((await other.kabuki('chaos', 'slow', 'worker-1')).stderr, /slow needs a VXLAN device/)
   t.strictSame(JSON.parse(await other.kabukiOk('chaos', 'list', '-o', 'json')).faults, [])

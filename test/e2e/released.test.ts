@@ -21,72 +21,72 @@ import * as kabuki from '../../lib/index.js'
 import { kubernetesVersions, latestVersion } from '../../lib/kubernetes/gates/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import * as actors from '../../lib/user-actors/entry-point/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 
-const released = fileURLToPath(new URL('../../../test/e2e/released/', import.meta.url))
-const read = (file: string): Buffer => readFileSync(path.join(released, file))
-const listIn = (file: string): string[] => read(file).toString().trim().split(/[,\n]/)
+const releasesDir = fileURLToPath(new URL('../../../test/e2e/released/', import.meta.url))
+const read = (file: string): Buffer => readFileSync(path.join(releasesDir, file))
+const readList = (file: string): string[] => read(file).toString().trim().split(/[,\n]/)
 /** The releases whose fixtures also list the fields of `kabuki status` and the exports of `kabuki/actors`. */
 const recentReleases = ['9facf667', '45ac9b6c'] as const
 const laterReleases = ['f9b3146d', ...recentReleases] as const
-const rarely = { timeout: 300_000, skip: unlessLong }
-const exported =
+const longTestOptions = { timeout: 300_000, skip: skipUnlessLong }
+const baseExports =
   'Chaos ClusterClock Codec Journal NotRunning Runtime callControl canListen claimAddresses claimDataDir controlSocketPath ensurePki freePort ' +
   'noFaults nodeAddress podCidr readFacts resumeClusterMs runWorker scaleMax serveControl serviceCidr syncedBytes undoUnsynced writeFacts writeKubeconfig'
 
 t.test('every name that a release exported is still exported', async t => {
-  for (const name of [...exported.split(' '), ...laterReleases.flatMap(release => listIn(`${release}/exports.txt`))])
+  for (const name of [...baseExports.split(' '), ...laterReleases.flatMap(release => readList(`${release}/exports.txt`))])
     t.ok(name in kabuki, name)
-  for (const name of recentReleases.flatMap(release => listIn(`${release}/exports-actors.txt`))) t.ok(name in actors, name)
+  for (const name of recentReleases.flatMap(release => readList(`${release}/exports-actors.txt`))) t.ok(name in actors, name)
 })
 
-t.test('every released command and flag still exists', rarely, async t => {
-  const lines = [...new Set(laterReleases.flatMap(release => listIn(`${release}/commands.txt`)))]
+t.test('every released command and flag still exists', longTestOptions, async t => {
+  const lines = [...new Set(laterReleases.flatMap(release => readList(`${release}/commands.txt`)))]
   for (const name of lines.filter(line => !line.includes(' --'))) {
-    const words = name === 'kabuki' ? [] : name.split(' ')
-    const { stdout } = await runNode([command, ...words, '--help'])
+    const args = name === 'kabuki' ? [] : name.split(' ')
+    const { stdout } = await runNode([command, ...args, '--help'])
     // A "|" follows the name if the command has an alias.
-    t.match(stdout, new RegExp(`^${['Usage: kabuki', ...words].join(' ')}[ |]`), name)
+    t.match(stdout, new RegExp(`^${['Usage: kabuki', ...args].join(' ')}[ |]`), name)
     const flags = lines.filter(line => line.startsWith(`${name} --`)).map(line => line.slice(name.length + 1))
-    const offered: readonly string[] = stdout.match(/--[\w-]+/g) ?? []
+    const flagsInHelp: readonly string[] = stdout.match(/--[\w-]+/g) ?? []
     t.strictSame(
-      flags.filter(flag => !offered.includes(flag)),
+      flags.filter(flag => !flagsInHelp.includes(flag)),
       [],
       `${name} still has all its released flags`
     )
   }
 })
 
-async function started(t: Test, fill: (folder: string) => unknown, args: readonly string[]): Promise<TestCluster> {
+async function startWithData(t: Test, prepareData: (folder: string) => unknown, args: readonly string[]): Promise<TestCluster> {
   const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-released-'))
   let cluster: TestCluster | undefined
   t.teardown(async () => {
     await cluster?.end()
     rmSync(folder, { recursive: true, force: true })
   })
-  await fill(folder)
+  await prepareData(folder)
   cluster = await TestCluster.up({ dataDir: path.join(folder, 'data'), args: ['--nodes', '2', ...args] })
   return cluster
 }
 
-const unpacked = (t: Test, release: string, args: readonly string[] = []): Promise<TestCluster> =>
-  started(t, folder => execFileSync('tar', ['-xzf', path.join(released, release, 'data.tar.gz'), '-C', folder]), args)
+const startFromDataDir = (t: Test, release: string, args: readonly string[] = []): Promise<TestCluster> =>
+  startWithData(t, folder => execFileSync('tar', ['-xzf', path.join(releasesDir, release, 'data.tar.gz'), '-C', folder]), args)
 
-function restored(t: Test, release: string): Promise<TestCluster> {
+function startFromSnapshot(t: Test, release: string): Promise<TestCluster> {
   const restore = async (folder: string): Promise<void> => {
     const file = path.join(folder, 'state.snap')
     writeFileSync(file, gunzipSync(read(`${release}/state.snap.gz`)))
     const { code, stderr } = await runNode([command, 'store', 'restore', file, '--data-dir', path.join(folder, 'data'), '--stores', '1'])
     t.equal(code, 0, stderr)
   }
-  return started(t, restore, ['--stores', '1'])
+  return startWithData(t, restore, ['--stores', '1'])
 }
 
 // Workloads ------------------------------------------------------------------------------------------------
 
 /** Asserts that no workload starts a rollout when the data is opened, or when the workload is replaced unchanged or gets a label. */
-async function nothingRolls(t: Test, cluster: TestCluster, release: string): Promise<void> {
+async function assertNoRollout(t: Test, cluster: TestCluster, release: string): Promise<void> {
   const client = new kabuki.Client(cluster.kubeconfig)
   t.teardown(() => client.close())
   const list = async (types: readonly string[]): Promise<kabuki.KubernetesObject[]> => {
@@ -99,17 +99,17 @@ async function nothingRolls(t: Test, cluster: TestCluster, release: string): Pro
     'a replace': url => until('a replace meets no conflict', async () => client.request('PUT', url, await client.request('GET', url))),
     'a label': url => client.request('PATCH', url, { metadata: { labels: { touched: 'yes' } } }, mergePatch)
   }
-  for (const [what, step] of Object.entries(steps)) {
+  for (const [stepName, step] of Object.entries(steps)) {
     for (const { apiVersion, kind, metadata } of await list(workloads)) {
       const url = `/apis/${apiVersion}/namespaces/shop/${kind.toLowerCase()}s/${metadata.name}`
       await step(url)
-      if (kind !== 'CronJob') await reconciled(client, url)
+      if (kind !== 'CronJob') await waitForReconcile(client, url)
     }
     const found = (await list([...workloads, 'apps/v1/ControllerRevision', 'v1/Pod']))
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
       .filter(({ metadata }) => !metadata.name?.startsWith('yearly-')) // The CronJob creates a new pod after each New Year.
       .map(({ kind, metadata, revision }) => `${kind} ${metadata.name} ${metadata.uid} ${revision ?? metadata.generation ?? '-'}`)
-    t.strictSame(found.sort(), listIn(`${release}/workloads.txt`), `no rollout starts after ${what}`)
+    t.strictSame(found.sort(), readList(`${release}/workloads.txt`), `no rollout starts after ${stepName}`)
   }
 }
 
@@ -119,14 +119,14 @@ const mergePatch = 'application/merge-patch+json'
  * Removes `observedGeneration` and waits until the controller sets it again. If the controller needs a new revision, it
  * has created it by then.
  */
-async function reconciled(client: kabuki.Client, url: string): Promise<void> {
+async function waitForReconcile(client: kabuki.Client, url: string): Promise<void> {
   await client.request('PATCH', `${url}/status`, { status: { observedGeneration: null } }, mergePatch)
   await until(`${url} is reconciled`, async () => (await client.request('GET', url)).status.observedGeneration > 0)
 }
 
 // Release fcfb5f8 ------------------------------------------------------------------------------------------
 
-async function holds(t: Test, cluster: TestCluster): Promise<void> {
+async function assertFirstReleaseObjects(t: Test, cluster: TestCluster): Promise<void> {
   const deployment = await cluster.get('-n', 'shop', 'deployment', 'web')
   t.equal(deployment.spec.replicas, 2)
   const { items } = await cluster.get('-n', 'shop', 'configmaps,secrets,services,pods')
@@ -139,12 +139,12 @@ async function holds(t: Test, cluster: TestCluster): Promise<void> {
     items.some(({ metadata }) => metadata.deletionTimestamp !== undefined && metadata.finalizers?.length > 0),
     'an object whose deletion is blocked by a finalizer still exists'
   )
-  await nothingRolls(t, cluster, 'fcfb5f8')
+  await assertNoRollout(t, cluster, 'fcfb5f8')
 }
 
 t.test('a data directory of release fcfb5f8 opens with its objects and etcd data', { timeout: 300_000 }, async t => {
-  const cluster = await unpacked(t, 'fcfb5f8', ['--etcd-port', String(portStart + 50)])
-  await holds(t, cluster)
+  const cluster = await startFromDataDir(t, 'fcfb5f8', ['--etcd-port', String(portStart + 50)])
+  await assertFirstReleaseObjects(t, cluster)
   const pki = (file: string) => readFileSync(path.join(cluster.dataDir, 'pki', file))
   const [host = ''] = (await cluster.status()).etcd
   const credentials = { rootCertificate: pki('ca.crt'), privateKey: pki('admin.key'), certChain: pki('admin.crt') }
@@ -156,7 +156,9 @@ t.test('a data directory of release fcfb5f8 opens with its objects and etcd data
   t.hasStrict(await client.user('ann').roles(), [{ name: 'reader' }])
 })
 
-t.test('a snapshot of release fcfb5f8 is restored with its objects', rarely, async t => holds(t, await restored(t, 'fcfb5f8')))
+t.test('a snapshot of release fcfb5f8 is restored with its objects', longTestOptions, async t =>
+  assertFirstReleaseObjects(t, await startFromSnapshot(t, 'fcfb5f8'))
+)
 
 // The later releases ---------------------------------------------------------------------------------------
 
@@ -164,7 +166,7 @@ t.test('a snapshot of release fcfb5f8 is restored with its objects', rarely, asy
  * The expected contents of the "shop" namespace, where they differ between releases. Release 45ac9b6c has the same
  * objects as 9facf667.
  */
-const shops = {
+const expectedByRelease = {
   f9b3146d: {
     largeHash: '0c34f6b4fe48ee5cd6fa243176017f148dfa1efb71a22cb1b2068db04a27fd2b',
     objects: {
@@ -185,12 +187,12 @@ const shops = {
   }
 }
 
-async function holdsShop(t: Test, cluster: TestCluster, release: (typeof laterReleases)[number]): Promise<void> {
-  const shop = shops[release === '45ac9b6c' ? '9facf667' : release]
+async function assertShopObjects(t: Test, cluster: TestCluster, release: (typeof laterReleases)[number]): Promise<void> {
+  const expected = expectedByRelease[release === '45ac9b6c' ? '9facf667' : release]
   const { items } = await cluster.get('-n', 'shop', 'tills,secrets,configmaps,cronjobs,statefulsets,rolebindings,roles,pvc,pods')
-  const named = Object.fromEntries(items.map(item => [`${item.kind}/${item.metadata.name}`, item]))
-  t.hasStrict(named, {
-    ...shop.objects,
+  const itemsByName = Object.fromEntries(items.map(item => [`${item.kind}/${item.metadata.name}`, item]))
+  t.hasStrict(itemsByName, {
+    ...expected.objects,
     'Secret/password': { data: { word: btoa('sesame') } },
     'ConfigMap/settings': { data: { colour: 'blue' } },
     'StatefulSet/ledger': { spec: { replicas: 2 } },
@@ -198,39 +200,39 @@ async function holdsShop(t: Test, cluster: TestCluster, release: (typeof laterRe
     'PersistentVolumeClaim/data-ledger-1': { status: { phase: 'Bound' } },
     'Pod/keeper': { spec: { nodeName: 'worker-1' } }
   })
-  const large = createHash('sha256').update(named['ConfigMap/large'].data['big.txt']).digest('hex')
-  t.equal(large, shop.largeHash)
-  await nothingRolls(t, cluster, release)
+  const large = createHash('sha256').update(itemsByName['ConfigMap/large'].data['big.txt']).digest('hex')
+  t.equal(large, expected.largeHash)
+  await assertNoRollout(t, cluster, release)
 }
 
-async function holdsVolumes(t: Test, cluster: TestCluster): Promise<void> {
-  const said = (pod: string, script: string): Promise<string> =>
+async function assertVolumeData(t: Test, cluster: TestCluster): Promise<void> {
+  const execInPod = (pod: string, script: string): Promise<string> =>
     until(`${pod} runs`, () => cluster.kubectlOk('-n', 'shop', 'exec', pod, '--', 'sh', '-c', script))
   const script = 'cd /data; cat latest; readlink latest; stat -c "%a %u:%g" books/first books'
-  for (const at of [0, 1]) t.equal(await said(`ledger-${at}`, script), `entry-${at}\nbooks/first\n640 7:8\n755 0:0\n`)
-  t.equal(await said('keeper', 'cat /h/note'), 'on-the-node\n')
+  for (const ordinal of [0, 1]) t.equal(await execInPod(`ledger-${ordinal}`, script), `entry-${ordinal}\nbooks/first\n640 7:8\n755 0:0\n`)
+  t.equal(await execInPod('keeper', 'cat /h/note'), 'on-the-node\n')
 }
 
 t.test('a data directory of release f9b3146d opens with its objects and volumes', { timeout: 300_000 }, async t => {
-  const cluster = await unpacked(t, 'f9b3146d')
-  await holdsVolumes(t, cluster)
-  await holdsShop(t, cluster, 'f9b3146d')
+  const cluster = await startFromDataDir(t, 'f9b3146d')
+  await assertVolumeData(t, cluster)
+  await assertShopObjects(t, cluster, 'f9b3146d')
 })
 
 t.test('a snapshot of release f9b3146d is restored, and events report that its volumes are empty', { timeout: 300_000 }, async t => {
-  const cluster = await restored(t, 'f9b3146d')
-  await holdsShop(t, cluster, 'f9b3146d')
-  const told = await until('both pods have a VolumeDataMissing event', async () => {
+  const cluster = await startFromSnapshot(t, 'f9b3146d')
+  await assertShopObjects(t, cluster, 'f9b3146d')
+  const events = await until('both pods have a VolumeDataMissing event', async () => {
     const { items } = await cluster.get('-n', 'shop', 'events', '--field-selector', 'reason=VolumeDataMissing')
     return items.length === 2 && items
   })
-  t.match(told[0].message, /^volume "pvc-.*" is missing on the disk of worker-\d, and begins empty/)
+  t.match(events[0].message, /^volume "pvc-.*" is missing on the disk of worker-\d, and begins empty/)
 })
 
 /** Reads a release's trace, and returns a function that counts its records of one kind. */
 function traceCounter(release: string): (kind: string) => number {
   const reader = new TraceReader()
-  const records = [...reader.take(gunzipSync(read(`${release}/run.trace.gz`)).toString()), ...reader.end()]
+  const records = [...reader.parseChunk(gunzipSync(read(`${release}/run.trace.gz`)).toString()), ...reader.end()]
   return kind => records.filter(({ what }) => what === kind).length
 }
 
@@ -241,9 +243,12 @@ t.test('a trace of release f9b3146d can be read', async t => {
 })
 
 /** Returns the path of every field in jq notation, such as `.actors[].state`. */
-function fieldsOf(value: unknown, at = ''): string[] {
-  if (typeof value !== 'object' || value === null) return [at]
-  return [at, ...Object.entries(value).flatMap(([name, part]) => fieldsOf(part, Array.isArray(value) ? `${at}[]` : `${at}.${name}`))]
+function listFieldPaths(value: unknown, prefix = ''): string[] {
+  if (typeof value !== 'object' || value === null) return [prefix]
+  return [
+    prefix,
+    ...Object.entries(value).flatMap(([name, child]) => listFieldPaths(child, Array.isArray(value) ? `${prefix}[]` : `${prefix}.${name}`))
+  ]
 }
 
 for (const release of recentReleases) {
@@ -251,9 +256,9 @@ for (const release of recentReleases) {
     `a data directory of release ${release} opens with its volumes, its added node and all status fields`,
     { timeout: 300_000 },
     async t => {
-      const cluster = await unpacked(t, release)
-      await holdsVolumes(t, cluster)
-      await holdsShop(t, cluster, release)
+      const cluster = await startFromDataDir(t, release)
+      await assertVolumeData(t, cluster)
+      await assertShopObjects(t, cluster, release)
       const status = await cluster.status()
       t.hasStrict(
         status.actors.find(({ address }) => address === 'worker-3/kubelet'),
@@ -262,8 +267,8 @@ for (const release of recentReleases) {
       await until(
         'the status has every field',
         async () => {
-          const fields = new Set(fieldsOf(JSON.parse(await cluster.kabukiOk('status', '-o', 'json'))))
-          const missing = listIn(`${release}/status-fields.txt`).filter(field => !fields.has(field))
+          const fields = new Set(listFieldPaths(JSON.parse(await cluster.kabukiOk('status', '-o', 'json'))))
+          const missing = readList(`${release}/status-fields.txt`).filter(field => !fields.has(field))
           if (missing.length > 0) throw new Error(`it lacks ${missing.join(', ')}`)
           return true
         },
@@ -272,8 +277,8 @@ for (const release of recentReleases) {
     }
   )
 
-  t.test(`a snapshot of release ${release} is restored with its objects`, rarely, async t =>
-    holdsShop(t, await restored(t, release), release)
+  t.test(`a snapshot of release ${release} is restored with its objects`, longTestOptions, async t =>
+    assertShopObjects(t, await startFromSnapshot(t, release), release)
   )
 }
 
@@ -294,11 +299,11 @@ t.test('a trace of release 45ac9b6c can be read', async t => {
 for (const release of ['fcfb5f8', ...laterReleases] as const) {
   t.test(
     `the data of release ${release} survives each upgrade up to the latest Kubernetes version`,
-    { ...rarely, timeout: 600_000 },
+    { ...longTestOptions, timeout: 600_000 },
     async t => {
       const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-released-'))
       t.teardown(() => rmSync(folder, { recursive: true, force: true }))
-      execFileSync('tar', ['-xzf', path.join(released, release, 'data.tar.gz'), '-C', folder])
+      execFileSync('tar', ['-xzf', path.join(releasesDir, release, 'data.tar.gz'), '-C', folder])
       for (const version of kubernetesVersions.slice(1)) {
         await t.test(version, { timeout: 300_000 }, async t => {
           const cluster = await TestCluster.up({
@@ -307,9 +312,9 @@ for (const release of ['fcfb5f8', ...laterReleases] as const) {
           })
           t.teardown(() => cluster.end())
           t.equal((await cluster.get('node', 'worker-1')).status.nodeInfo.kubeletVersion, `v${version}.0-kabuki`)
-          if (release === 'fcfb5f8') return holds(t, cluster)
-          await holdsShop(t, cluster, release)
-          if (version === latestVersion) await holdsVolumes(t, cluster)
+          if (release === 'fcfb5f8') return assertFirstReleaseObjects(t, cluster)
+          await assertShopObjects(t, cluster, release)
+          if (version === latestVersion) await assertVolumeData(t, cluster)
         })
       }
     }

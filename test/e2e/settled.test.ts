@@ -5,9 +5,9 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { startRegistry } from './containers/registry.js'
-import { whyNoContainers } from './containers/system.js'
+import { containerSkipReason } from './containers/system.js'
 
 const minuteMs = 60_000
 // Every delay in this file is longer than the timeout of `settled()`, so no delay can have elapsed in real time.
@@ -37,14 +37,14 @@ async function minutesAhead(): Promise<number> {
 }
 
 t.test('settled() skips the start and stop delays of pods without advancing the clock', async t => {
-  const set = await client.create(workload('StatefulSet'))
+  const statefulSet = await client.create(workload('StatefulSet'))
   await cluster.settled({ skipWaits: false })
   t.strictSame(await phases(), ['Pending'])
   const revision = await cluster.settled()
-  const { metadata, status } = await client.read(set)
+  const { metadata, status } = await client.read(statefulSet)
   t.equal(status.readyReplicas, 2)
   t.ok(revision >= Number(metadata.resourceVersion))
-  await client.delete(set)
+  await client.delete(statefulSet)
   await cluster.settled({ skipWaits: false })
   t.strictSame(await phases(), ['Terminating', 'Terminating'])
   await cluster.settled()
@@ -77,7 +77,7 @@ t.test('settled() advances the clock for minReadySeconds, and reset() can restor
 
 t.test('work that started before reset() causes no writes after it', async t => {
   await client.create(workload('Deployment', { replicas: 30 }))
-  await client.until({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'a' } }, made => made?.status?.observedGeneration)
+  await client.until({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'a' } }, current => current?.status?.observedGeneration)
   await cluster.reset()
   await cluster.settled()
   t.strictSame([await pods(), await client.list('apps/v1', 'ReplicaSet')], [[], []])
@@ -119,55 +119,55 @@ t.test(
   }
 )
 
-const skip = unlessLong
+const skip = skipUnlessLong
 
 t.test('settled() and reset() work with worker threads, stand-ins and three store members', { skip }, async t => {
-  const whole = await startCluster({ stores: 3, nodes: 2 })
-  t.teardown(() => whole.stop())
+  const fullCluster = await startCluster({ stores: 3, nodes: 2 })
+  t.teardown(() => fullCluster.stop())
   const nginx = { name: 'a', image: 'nginx', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 60 } }
-  const set = await whole.client.create(workload('StatefulSet', { template: { ...template, spec: { containers: [nginx] } } }))
-  await whole.settled({ timeoutMs: 50_000 })
-  t.equal((await whole.client.read(set)).status.readyReplicas, 2)
+  const statefulSet = await fullCluster.client.create(workload('StatefulSet', { template: { ...template, spec: { containers: [nginx] } } }))
+  await fullCluster.settled({ timeoutMs: 50_000 })
+  t.equal((await fullCluster.client.read(statefulSet)).status.readyReplicas, 2)
 
-  await whole.chaos.kill('store:leader', { stayDown: true })
-  await whole.reset({ clock: true, faults: true })
-  await whole.advance(120_000)
+  await fullCluster.chaos.kill('store:leader', { stayDown: true })
+  await fullCluster.reset({ clock: true, faults: true })
+  await fullCluster.advance(120_000)
   const isReady = ({ type, status }: { type: string; status: string }): boolean => type === 'Ready' && status === 'True'
-  const nodes = await whole.client.list('v1', 'Node')
+  const nodes = await fullCluster.client.list('v1', 'Node')
   t.strictSame(
     nodes.map(({ status }) => status.conditions.some(isReady)),
     [true, true]
   )
-  t.hasStrict(await whole.check(), { ok: true })
+  t.hasStrict(await fullCluster.check(), { ok: true })
 })
 
 t.test(
   'settled() waits for a real container that fails its first readiness probe',
-  { skip: skip || (whyNoContainers() ?? false) },
+  { skip: skip || (containerSkipReason() ?? false) },
   async t => {
     const cache = mkdtempSync(`${tmpdir()}/kabuki-settled-`)
     process.env.XDG_CACHE_HOME = cache
-    const [registry, real] = await Promise.all([startRegistry(['busybox']), startCluster({ runtime: 'runc', nodes: 1 })])
+    const [registry, runcCluster] = await Promise.all([startRegistry(['busybox']), startCluster({ runtime: 'runc', nodes: 1 })])
     t.teardown(async () => {
-      await Promise.all([registry.stop(), real.stop()])
+      await Promise.all([registry.stop(), runcCluster.stop()])
       rmSync(cache, { recursive: true })
     })
     const command = ['sh', '-c', 'sleep 1; exec httpd -f']
     const server = { name: 'a', image: registry.image('busybox'), command, readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 3 } }
-    const pod = await real.client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [server] } })
-    await real.settled({ timeoutMs: minuteMs })
-    t.hasStrict((await real.client.read(pod)).status, { containerStatuses: [{ ready: true }] })
+    const pod = await runcCluster.client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [server] } })
+    await runcCluster.settled({ timeoutMs: minuteMs })
+    t.hasStrict((await runcCluster.client.read(pod)).status, { containerStatuses: [{ ready: true }] })
   }
 )
 
 t.test("reset() compacts the store's history from before the previous reset", { skip }, async t => {
-  const first = await cluster.reset()
-  const listThen = () => client.request('GET', `/api/v1/configmaps?resourceVersionMatch=Exact&resourceVersion=${first}`)
+  const firstRevision = await cluster.reset()
+  const listAtFirstRevision = () => client.request('GET', `/api/v1/configmaps?resourceVersionMatch=Exact&resourceVersion=${firstRevision}`)
   for (let count = 0; count < 1_100; count++) await minutesAhead()
   await cluster.reset()
-  await t.resolves(listThen())
+  await t.resolves(listAtFirstRevision())
   await cluster.reset()
-  await t.rejects(listThen(), { status: 410 })
+  await t.rejects(listAtFirstRevision(), { status: 410 })
   const files = readdirSync(cluster.dataDir, { recursive: true, encoding: 'utf8' })
   t.equal(files.filter(name => /snapshot-\d+$/.test(name)).length, 1, "a snapshot has replaced the store's log")
   t.hasStrict(await cluster.check(), { ok: true })

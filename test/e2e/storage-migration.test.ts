@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { findCondition } from '../../lib/kubernetes/object/index.js'
 import { type RunningCluster, startCluster } from '../../lib/testing/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { until } from './cluster.js'
 
-const skip = unlessLong
+const skip = skipUnlessLong
 
 const home = fs.mkdtempSync(`${tmpdir()}/kabuki-migration-`)
 let cluster: RunningCluster
@@ -17,9 +17,9 @@ t.teardown(async () => {
   fs.rmSync(home, { recursive: true, force: true })
 })
 
-async function restart(...names: string[]): Promise<void> {
+async function restartWithKeys(...keyNames: string[]): Promise<void> {
   await cluster?.stop()
-  const keys = names.map(name => ({ name, secret: btoa(name.padEnd(32)) }))
+  const keys = keyNames.map(name => ({ name, secret: btoa(name.padEnd(32)) }))
   const resources = [{ resources: ['secrets'], providers: [{ aesgcm: { keys } }] }]
   fs.writeFileSync(
     `${home}/keys.json`,
@@ -31,53 +31,56 @@ async function restart(...names: string[]): Promise<void> {
 
 /** Runs a migration to its end, and returns the message of its final condition. */
 async function migrate(group: string, resource: string, waitMs = 0): Promise<string | undefined> {
-  const head = { apiVersion: 'storagemigration.k8s.io/v1', kind: 'StorageVersionMigration', metadata: { name: '', generateName: 'm-' } }
-  const made = await cluster.client.create({ ...head, spec: { resource: { group, resource } } })
+  const base = { apiVersion: 'storagemigration.k8s.io/v1', kind: 'StorageVersionMigration', metadata: { name: '', generateName: 'm-' } }
+  const migration = await cluster.client.create({ ...base, spec: { resource: { group, resource } } })
   if (waitMs > 0) await cluster.advance(waitMs)
-  const over = await cluster.client.until(made, now => findCondition(now?.status.conditions, 'Running')?.status === 'False')
-  return over?.status.conditions[1].message
+  const finished = await cluster.client.until(
+    migration,
+    current => findCondition(current?.status.conditions, 'Running')?.status === 'False'
+  )
+  return finished?.status.conditions[1].message
 }
 
-t.before(() => restart('old'))
+t.before(() => restartWithKeys('old'))
 
 t.test('the old encryption key can be removed after a migration', { skip, timeout: 120_000 }, async t => {
   await cluster.client.apply(
     Array.from({ length: 20 }, (_, index) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name: `s${index}` } }))
   )
-  await restart('new', 'old')
+  await restartWithKeys('new', 'old')
   t.equal(await migrate('', 'secrets'), 'Migration completed')
-  await restart('new')
+  await restartWithKeys('new')
   t.equal((await cluster.client.list('v1', 'Secret', { namespace: 'default' })).length, 20)
 })
 
 t.test("a CRD's old stored version is removed only after a successful migration", { timeout: 120_000 }, async t => {
   const { client } = cluster
   const crd = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition', metadata: { name: 'gears.example.com' } }
-  const define = (stored: string) => {
+  const applyCrd = (storageVersion: string) => {
     const versions = ['v1', 'v2'].map(name => ({
       name,
       served: true,
-      storage: name === stored,
+      storage: name === storageVersion,
       schema: { openAPIV3Schema: { type: 'object' } }
     }))
     return client.apply({ ...crd, spec: { group: 'example.com', scope: 'Namespaced', names: { plural: 'gears', kind: 'Gear' }, versions } })
   }
-  await define('v1')
+  await applyCrd('v1')
   const gear = await until('a Gear can be created', () =>
     client.create({ apiVersion: 'example.com/v1', kind: 'Gear', metadata: { name: 'a' } }).catch(() => undefined)
   )
-  await define('v2')
-  const patches = {
+  await applyCrd('v2')
+  const migratorPatchRule = {
     user: 'system:serviceaccount:kube-system:storage-version-migrator-controller',
     verb: 'patch',
     resource: 'gears',
     times: 1
   }
-  await cluster.chaos.api({ ...patches, fail: 403 })
+  await cluster.chaos.api({ ...migratorPatchRule, fail: 403 })
   t.match(await migrate('example.com', 'gears'), /^1\/1 not yet migrated/)
   t.strictSame((await client.read(crd)).status.storedVersions, ['v1', 'v2'])
 
-  await cluster.chaos.api({ ...patches, fail: 500 })
+  await cluster.chaos.api({ ...migratorPatchRule, fail: 500 })
   t.strictSame(await Promise.all([1, 2].map(() => migrate('example.com', 'gears'))), ['Migration completed', 'Migration completed'])
   const { metadata } = await client.read(gear)
   t.not(metadata.resourceVersion, gear.metadata.resourceVersion)

@@ -7,15 +7,15 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
 import { SmallDisk } from '../io/disk/small-disk.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, type Output, runNode, TestCluster, until } from './cluster.js'
-import { Etcdctl, etcdctlMissing, freePorts } from './etcdctl.js'
+import { Etcdctl, etcdctlSkipReason, findFreePortRange } from './etcdctl.js'
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'kabuki-store-'))
 t.teardown(() => rmSync(scratch, { recursive: true, force: true }))
 
 /** Creates a ConfigMap from a file, because a command-line argument is limited to 128 KiB. */
-async function create(cluster: TestCluster, name: string, value = 'v'): Promise<Output> {
+async function createConfigMap(cluster: TestCluster, name: string, value = 'v'): Promise<Output> {
   const file = path.join(scratch, `${name}.json`)
   writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { key: value } }))
   return cluster.kubectl('create', '-f', file)
@@ -27,35 +27,35 @@ async function up(t: import('tap').Test, dataDir: string, ...args: string[]): Pr
   return cluster
 }
 
-const names = async (cluster: TestCluster): Promise<string[]> =>
+const listConfigMapNames = async (cluster: TestCluster): Promise<string[]> =>
   (await cluster.get('configmaps')).items.map((item: any) => item.metadata.name as string)
 
 t.test('a running or stopped cluster can be saved, and restored as a new cluster', { timeout: 600_000 }, async t => {
   const directory = scratch
-  const [file, stopped, broken] = ['running.snap', 'stopped.snap', 'broken.snap'].map(name => path.join(directory, name)) as [
+  const [file, stoppedFile, corruptFile] = ['running.snap', 'stopped.snap', 'broken.snap'].map(name => path.join(directory, name)) as [
     string,
     string,
     string
   ]
   const source = await up(t, path.join(directory, 'one'))
-  t.equal((await create(source, 'before', 'x'.repeat(200_000))).code, 0)
+  t.equal((await createConfigMap(source, 'before', 'x'.repeat(200_000))).code, 0)
   const saved = JSON.parse(await source.kabukiOk('store', 'save', file, '-o', 'json'))
   t.hasStrict(saved, { file, bytes: statSync(file).size })
-  t.equal((await create(source, 'after')).code, 0)
+  t.equal((await createConfigMap(source, 'after')).code, 0)
   t.equal((await source.kubectl('delete', 'configmap', 'before')).code, 0)
   const last = Number((await source.get('configmap', 'after')).metadata.resourceVersion)
   t.ok(last > saved.revision)
   await source.end()
-  const again = JSON.parse(await source.kabukiOk('store', 'save', stopped, '-o', 'json'))
+  const again = JSON.parse(await source.kabukiOk('store', 'save', stoppedFile, '-o', 'json'))
   t.ok(again.revision > last, 'the snapshot of a stopped cluster has every acknowledged write')
 
-  const refused = await runNode([command, 'store', 'restore', file, '--data-dir', source.dataDir])
-  t.match([refused.code, refused.stderr], [1, /already holds a cluster/])
+  const rejected = await runNode([command, 'store', 'restore', file, '--data-dir', source.dataDir])
+  t.match([rejected.code, rejected.stderr], [1, /already holds a cluster/])
   const bytes = readFileSync(file)
   bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] as number) ^ 1
-  writeFileSync(broken, bytes)
+  writeFileSync(corruptFile, bytes)
   const dataDir = path.join(directory, 'two')
-  const damaged = await runNode([command, 'store', 'restore', broken, '--data-dir', dataDir])
+  const damaged = await runNode([command, 'store', 'restore', corruptFile, '--data-dir', dataDir])
   t.match([damaged.code, damaged.stderr], [1, /cannot be restored/])
   t.notOk(existsSync(dataDir), 'a corrupt snapshot creates no data directory')
 
@@ -63,10 +63,10 @@ t.test('a running or stopped cluster can be saved, and restored as a new cluster
   t.hasStrict(JSON.parse(restored.stdout), { stores: 1, revision: saved.revision, from: saved.clusterId })
   t.not(JSON.parse(restored.stdout).clusterId, saved.clusterId)
   const copy = await up(t, dataDir, '--stores', '1')
-  const found = await names(copy)
+  const found = await listConfigMapNames(copy)
   t.ok(found.includes('before') && !found.includes('after'), `the restored state is the state at the time of the save: ${found}`)
   t.equal((await copy.get('configmap', 'before')).data.key.length, 200_000)
-  t.equal((await create(copy, 'later')).code, 0)
+  t.equal((await createConfigMap(copy, 'later')).code, 0)
   t.ok(
     Number((await copy.get('configmap', 'later')).metadata.resourceVersion) > saved.revision,
     'revisions continue from the saved revision'
@@ -81,33 +81,33 @@ t.test('a running or stopped cluster can be saved, and restored as a new cluster
     writeFileSync(path.join(dataDir, 'disks/control-0/store'), '')
     await t.rejects(up(t, dataDir), /control-0\/store: the disk cannot be read: EEXIST/, 'the message includes the underlying disk error')
     for (const machine of ['control-0', 'control-2']) rmSync(path.join(source.dataDir, 'disks', machine), { recursive: true })
-    const save = (...flags: string[]) => runNode([command, 'store', 'save', broken, '--data-dir', source.dataDir, ...flags])
-    const whole = await save()
-    t.equal(whole.code, 1)
-    t.match(whole.stderr, /only 1 of 3 members are fully readable \(control-0\/store: the log is missing; control-2/)
+    const save = (...flags: string[]) => runNode([command, 'store', 'save', corruptFile, '--data-dir', source.dataDir, ...flags])
+    const strictSave = await save()
+    t.equal(strictSave.code, 1)
+    t.match(strictSave.stderr, /only 1 of 3 members are fully readable \(control-0\/store: the log is missing; control-2/)
     t.match((await save('--accept-loss')).stdout, /^saved revision .*\nAcknowledged writes may be missing/)
   })
 })
 
-t.test('the store keeps serving while it moves to other machines, and stays on them after a restart', { skip: unlessLong }, async t => {
+t.test('the store keeps serving while it moves to other machines, and stays on them after a restart', { skip: skipUnlessLong }, async t => {
   const dataDir = path.join(scratch, 'moved')
   const cluster = await up(t, dataDir)
-  t.equal((await create(cluster, 'before')).code, 0)
-  const members = (text: string): unknown => JSON.parse(text).members.map(({ address, isLearner }: any) => [address, isLearner])
+  t.equal((await createConfigMap(cluster, 'before')).code, 0)
+  const parseMembers = (text: string): unknown => JSON.parse(text).members.map(({ address, isLearner }: any) => [address, isLearner])
   const voters = (...numbers: number[]): unknown => numbers.map(number => [`control-${number}/store`, false])
   let isMoving = true
   const moving = cluster.kabukiOk('store', 'replace', '--remove', 'control-0,control-1,control-2', '-o', 'json').finally(() => {
     isMoving = false
   })
-  const made = ['before']
+  const created = ['before']
   for (let i = 0; isMoving || i < 2; i++) {
-    const { code, stderr } = await create(cluster, `during-${i}`)
+    const { code, stderr } = await createConfigMap(cluster, `during-${i}`)
     t.equal(code, 0, `a write succeeds during the move: ${stderr}`)
-    made.push(`during-${i}`)
+    created.push(`during-${i}`)
   }
-  t.strictSame(members(await moving), voters(3, 4, 5))
+  t.strictSame(parseMembers(await moving), voters(3, 4, 5))
   t.strictSame(
-    members(await cluster.kabukiOk('store', 'replace', '--remove', 'control-0,control-1,control-2', '-o', 'json')),
+    parseMembers(await cluster.kabukiOk('store', 'replace', '--remove', 'control-0,control-1,control-2', '-o', 'json')),
     voters(3, 4, 5),
     'repeating the command changes nothing'
   )
@@ -125,22 +125,22 @@ t.test('the store keeps serving while it moves to other machines, and stays on t
     'store save reads from the new members'
   )
   await cluster.end()
-  const port = await freePorts(8)
+  const port = await findFreePortRange(8)
   const again = await up(t, dataDir, '--etcd-port', String(port))
   const urls = [3, 4, 5].map(index => `https://127.0.0.1:${port + index}`)
   t.match(again.output, `etcdctl --endpoints ${urls.join(',')} `, 'the etcd gateways run on the machines of the current members')
   t.strictSame((await again.status()).etcd, urls)
-  const found = await names(again)
+  const found = await listConfigMapNames(again)
   t.ok(
-    made.every(name => found.includes(name)),
+    created.every(name => found.includes(name)),
     `every written object exists: ${found}`
   )
   t.strictSame(
-    members(await again.kabukiOk('store', 'replace', '--add', '2', '-o', 'json')),
+    parseMembers(await again.kabukiOk('store', 'replace', '--add', '2', '-o', 'json')),
     voters(3, 4, 5, 6, 7),
     'one command adds two members'
   )
-  t.equal((await create(again, 'after')).code, 0)
+  t.equal((await createConfigMap(again, 'after')).code, 0)
   await again.end()
 })
 
@@ -148,25 +148,25 @@ t.test('a full disk makes the cluster read-only without a crash, and writes resu
   const disk = SmallDisk.mount(64)
   if (disk === undefined) return void t.pass('the cluster survives a full disk', { skip: 'only root can mount a small disk' })
   t.teardown(() => disk.unmount())
-  const missing = etcdctlMissing()
+  const missing = etcdctlSkipReason()
   if (missing !== undefined) t.comment(`alarm list: ${missing}`)
-  const port = await freePorts(3)
+  const port = await findFreePortRange(3)
   const cluster = await up(t, path.join(disk.directory, 'data'), '--etcd-port', String(port))
   const etcd = new Etcdctl(
     cluster,
-    [0, 1, 2].map(at => `https://127.0.0.1:${port + at}`)
+    [0, 1, 2].map(index => `https://127.0.0.1:${port + index}`)
   )
   const alarms = async (): Promise<string[]> => (await etcd.ok('alarm', 'list')).split('\n').filter(line => line !== '')
-  t.equal((await create(cluster, 'kept')).code, 0)
+  t.equal((await createConfigMap(cluster, 'kept')).code, 0)
   const before = await cluster.status()
   const isFull = async (): Promise<boolean> =>
     (await cluster.status()).actors.some(({ actor, alarms }: any) => actor === 'store' && alarms === 'NOSPACE')
   disk.fill(true)
-  const taken: string[] = []
+  const accepted: string[] = []
   for (let i = 0; ; i++) {
     // The data is random, because repetitive data would be compressed.
-    const { code, stderr } = await create(cluster, `filler-${i}`, randomBytes(450_000).toString('hex'))
-    if (code === 0) taken.push(`filler-${i}`)
+    const { code, stderr } = await createConfigMap(cluster, `filler-${i}`, randomBytes(450_000).toString('hex'))
+    if (code === 0) accepted.push(`filler-${i}`)
     else {
       t.match(stderr, /database space exceeded/, 'the write is rejected with an out-of-space error')
       break
@@ -178,20 +178,20 @@ t.test('a full disk makes the cluster read-only without a crash, and writes resu
     await until('all three members are listed', async () => (await alarms()).length === 3)
     for (const line of await alarms()) t.match(line, /^memberID:\d+ alarm:NOSPACE/)
     t.equal(await etcd.ok('alarm', 'disarm'), '', 'a client cannot disarm the alarm of a full disk')
-    t.match(await etcd.error('put', 'a', 'b'), 'database space exceeded')
+    t.match(await etcd.expectError('put', 'a', 'b'), 'database space exceeded')
   }
-  const found = await names(cluster)
+  const found = await listConfigMapNames(cluster)
   t.ok(
-    ['kept', ...taken].every(name => found.includes(name)),
+    ['kept', ...accepted].every(name => found.includes(name)),
     'reads are served, and include every acknowledged write'
   )
   disk.fill(false)
   await until('there is space again', async () => !(await isFull()))
   if (missing === undefined) await until('no alarm is listed', async () => (await alarms()).length === 0)
-  await until('a write is accepted', async () => (await create(cluster, 'after')).code === 0)
+  await until('a write is accepted', async () => (await createConfigMap(cluster, 'after')).code === 0)
   const after = await cluster.status()
-  const lives = ({ actors }: typeof after): unknown =>
+  const storeRestarts = ({ actors }: typeof after): unknown =>
     actors.filter(({ actor }) => actor === 'store').map(({ address, restarts }: any) => [address, restarts])
-  t.strictSame(lives(after), lives(before), 'no store member has restarted')
+  t.strictSame(storeRestarts(after), storeRestarts(before), 'no store member has restarted')
   await cluster.end()
 })

@@ -9,35 +9,35 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { ControlPlane, Lab, type Member, rerunInOwnNetwork } from '../../build/lab/index.js'
-import { credentialsOf } from '../../lib/chaos/runner/credentials.js'
-import { Round } from '../../lib/chaos/runner/round.js'
+import { ControlPlane, type ControlPlaneMember, Lab, rerunInOwnNetwork } from '../../build/lab/index.js'
+import { readAdminCredentials } from '../../lib/chaos/runner/credentials.js'
+import { ChaosRound } from '../../lib/chaos/runner/round.js'
 import { checkApi } from '../../lib/checkers/index.js'
-import { unlessLong } from '../long.js'
-import { Balancer } from './three-kabukis/balancer.js'
-import { actsOf, auditLog, auditPolicy, roles, withoutLease } from './three-kabukis/leaders.js'
+import { skipUnlessLong } from '../long.js'
+import { LoadBalancingClient } from './three-kabukis/balancer.js'
+import { auditLog, auditPolicy, findWritesWithoutLease, leaderRoles, readAuditedWrites } from './three-kabukis/leaders.js'
 
-const obstacle = unlessLong || Lab.obstacle(['etcd', 'etcdctl', 'curl'])
-if (obstacle !== undefined) {
-  t.plan(0, obstacle)
+const skipReason = skipUnlessLong || Lab.unavailableReason(['etcd', 'etcdctl', 'curl'])
+if (skipReason !== undefined) {
+  t.plan(0, skipReason)
   process.exit()
 }
 rerunInOwnNetwork()
 
 const timeout = 900_000
 const waitMsMax = 180_000
-const requestMs = 10_000
+const requestTimeoutMs = 10_000
 const minuteMs = 60_000
 t.setTimeout(0)
 
 const lab = await Lab.start()
 lab.attachSelf()
 const policy = path.join(t.testdir({ 'policy.json': JSON.stringify(auditPolicy) }), 'policy.json')
-const words = ['--nodes', '1', '--audit-policy-file', policy, '--audit-log-path', auditLog]
-const plane = await ControlPlane.start(lab, { skewsMs: [0, 2 * minuteMs, -2 * minuteMs], words })
-const members = plane.members as [Member, Member, Member]
-const credentials = (member: Member) => credentialsOf({ api: member.url, dataDir: members[0].dataDir })
-const clients = new Map(members.map(member => [member, new Balancer([credentials(member)], 'HTTP/1.1')]))
+const upArgs = ['--nodes', '1', '--audit-policy-file', policy, '--audit-log-path', auditLog]
+const controlPlane = await ControlPlane.start(lab, { skewsMs: [0, 2 * minuteMs, -2 * minuteMs], args: upArgs })
+const members = controlPlane.members as [ControlPlaneMember, ControlPlaneMember, ControlPlaneMember]
+const credentials = (member: ControlPlaneMember) => readAdminCredentials({ api: member.url, dataDir: members[0].dataDir })
+const clients = new Map(members.map(member => [member, new LoadBalancingClient([credentials(member)], 'HTTP/1.1')]))
 t.teardown(() => {
   const { LOGS } = process.env
   for (const { machine, dataDir } of members)
@@ -46,44 +46,48 @@ t.teardown(() => {
   return lab.stop()
 })
 
-function ask(member: Member, method: string, path: string, body?: object) {
+function request(member: ControlPlaneMember, method: string, path: string, body?: object) {
   const contentType = method === 'PATCH' ? 'application/merge-patch+json' : undefined
-  return (clients.get(member) as Balancer).request({ method, path, body, contentType }, requestMs)
+  return (clients.get(member) as LoadBalancingClient).request({ method, path, body, contentType }, requestTimeoutMs)
 }
 
-async function must(...args: Parameters<typeof ask>): Promise<any> {
-  const result = await ask(...args)
+async function requestOk(...args: Parameters<typeof request>): Promise<any> {
+  const result = await request(...args)
   if (!result.ok) throw new Error(`${args[0].machine.name}: ${args[1]} ${args[2]}: ${result.error.message}`)
   return result.value
 }
 
 /** Polls until the condition is true. A condition that throws counts as not yet true. */
-async function until(t: Test, what: string, holds: () => Promise<unknown>): Promise<void> {
+async function until(t: Test, description: string, condition: () => Promise<unknown>): Promise<void> {
   const startMs = performance.now()
   for (let last: unknown; ; await sleep(250)) {
-    last = await holds().catch((error: Error) => error)
-    if (last && !(last instanceof Error)) return void t.pass(`${what} (${((performance.now() - startMs) / 1000).toFixed(1)} s)`)
-    if (performance.now() - startMs > waitMsMax) throw new Error(`never: ${what}: ${last}`)
+    last = await condition().catch((error: Error) => error)
+    if (last && !(last instanceof Error)) return void t.pass(`${description} (${((performance.now() - startMs) / 1000).toFixed(1)} s)`)
+    if (performance.now() - startMs > waitMsMax) throw new Error(`never: ${description}: ${last}`)
   }
 }
 
-const own = '/api/v1/namespaces/default'
+const defaultNamespacePath = '/api/v1/namespaces/default'
 const deployments = '/apis/apps/v1/namespaces/default/deployments'
-const without = (member: Member): Member[] => members.filter(one => one !== member)
+const membersExcept = (member: ControlPlaneMember): ControlPlaneMember[] => members.filter(other => other !== member)
 
-async function leaders(through: Member): Promise<(Member | undefined)[]> {
-  const { items } = await must(through, 'GET', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases')
-  const holders: string[] = roles.map(role => items.find(({ metadata }: any) => metadata.name === role).spec.holderIdentity)
+async function getLeaders(viaMember: ControlPlaneMember): Promise<(ControlPlaneMember | undefined)[]> {
+  const { items } = await requestOk(viaMember, 'GET', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases')
+  const holders: string[] = leaderRoles.map(role => items.find(({ metadata }: any) => metadata.name === role).spec.holderIdentity)
   return holders.map(holder => (holder ? members[Number(/^m(\d)-/.exec(holder)?.[1] ?? 0)] : undefined))
 }
 
-async function isServedBy(some: readonly Member[]): Promise<boolean> {
-  const slice = await must(some[0] as Member, 'GET', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes')
-  return slice.endpoints.map(({ addresses }: any) => addresses[0]).join() === some.map(({ machine }) => machine.address).join()
+async function isServedBy(expectedMembers: readonly ControlPlaneMember[]): Promise<boolean> {
+  const slice = await requestOk(
+    expectedMembers[0] as ControlPlaneMember,
+    'GET',
+    '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes'
+  )
+  return slice.endpoints.map(({ addresses }: any) => addresses[0]).join() === expectedMembers.map(({ machine }) => machine.address).join()
 }
 
 async function isRolledOut(): Promise<boolean> {
-  const { metadata, spec, status } = await must(members[0], 'GET', `${deployments}/web`)
+  const { metadata, spec, status } = await requestOk(members[0], 'GET', `${deployments}/web`)
   const counts = [status.replicas, status.updatedReplicas, status.availableReplicas]
   return status.observedGeneration === metadata.generation && counts.every(count => count === spec.replicas)
 }
@@ -93,21 +97,21 @@ async function isRolledOut(): Promise<boolean> {
 t.test('three members with different clocks form one cluster', { timeout }, async t => {
   await until(t, 'the kubernetes Service lists all members', () => isServedBy(members))
   for (const [index, member] of members.entries()) {
-    const made = await must(member, 'POST', `${own}/serviceaccounts`, { metadata: { name: `robot-${index}` } })
+    const created = await requestOk(member, 'POST', `${defaultNamespacePath}/serviceaccounts`, { metadata: { name: `robot-${index}` } })
     t.equal(
-      Math.round((Date.parse(made.metadata.creationTimestamp) - Date.now() - member.skewMs) / minuteMs) || 0,
+      Math.round((Date.parse(created.metadata.creationTimestamp) - Date.now() - member.skewMs) / minuteMs) || 0,
       0,
       'the member takes creationTimestamp from its own clock'
     )
-    const { token } = (await must(member, 'POST', `${own}/serviceaccounts/robot-${index}/token`, { spec: {} })).status
-    for (const other of without(member)) {
-      const { status } = await must(other, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } })
+    const { token } = (await requestOk(member, 'POST', `${defaultNamespacePath}/serviceaccounts/robot-${index}/token`, { spec: {} })).status
+    for (const other of membersExcept(member)) {
+      const { status } = await requestOk(other, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } })
       t.ok(status.authenticated, `${other.machine.name} accepts a token issued by ${member.machine.name}`)
     }
   }
   const template = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
   const spec = { replicas: 4, selector: { matchLabels: { app: 'web' } }, template }
-  await must(members[1], 'POST', deployments, { metadata: { name: 'web' }, spec })
+  await requestOk(members[1], 'POST', deployments, { metadata: { name: 'web' }, spec })
   await until(t, 'a Deployment runs', isRolledOut)
 })
 
@@ -115,24 +119,24 @@ t.test('a pod reaches the API through the kubernetes Service, whichever member s
   const tokens = '/var/run/secrets/kubernetes.io/serviceaccount'
   const call = `curl -sS -m 10 --cacert ${tokens}/ca.crt https://kubernetes.default.svc/livez`
   const containers = [{ name: 'c', image: 'curlimages/curl', command: ['sh', '-c', `for i in 1 2 3 4 5 6 7 8 9; do ${call}; done`] }]
-  await must(members[0], 'POST', `${own}/pods`, {
+  await requestOk(members[0], 'POST', `${defaultNamespacePath}/pods`, {
     metadata: { name: 'caller' },
     spec: { nodeName: 'm1-worker-1', restartPolicy: 'Never', containers }
   })
   await until(t, 'the pod terminates', async () =>
-    /Succeeded|Failed/.test((await must(members[1], 'GET', `${own}/pods/caller`)).status.phase)
+    /Succeeded|Failed/.test((await requestOk(members[1], 'GET', `${defaultNamespacePath}/pods/caller`)).status.phase)
   )
-  t.equal(await must(members[1], 'GET', `${own}/pods/caller/log`), 'ok'.repeat(9))
+  t.equal(await requestOk(members[1], 'GET', `${defaultNamespacePath}/pods/caller/log`), 'ok'.repeat(9))
 })
 
 t.test('the Actor API lists only the actors of the member that serves the request', { timeout }, async t => {
   const actors = '/apis/kabuki.dev/v1/actors'
-  const { metadata, items } = await must(members[1], 'GET', actors)
+  const { metadata, items } = await requestOk(members[1], 'GET', actors)
   t.strictSame(new Set(items.map(({ status }: any) => status.machine)), new Set(['m1-control-0', 'm1-worker-1', 'root']))
   const lines: string[] = []
   const watching = clients
     .get(members[2])
-    ?.watch(`${actors}?watch=1&resourceVersion=${metadata.resourceVersion}`, requestMs, line => !lines.push(line))
+    ?.watch(`${actors}?watch=1&resourceVersion=${metadata.resourceVersion}`, requestTimeoutMs, line => !lines.push(line))
   t.equal(
     (await watching)?.code ?? JSON.parse(lines[0] ?? '{}').object?.code,
     410,
@@ -141,12 +145,15 @@ t.test('the Actor API lists only the actors of the member that serves the reques
 })
 
 t.test('concurrent requests to all members allocate no IP or port twice, and do not exceed a quota', { timeout }, async t => {
-  const space = '/api/v1/namespaces/scarce'
-  await must(members[0], 'POST', '/api/v1/namespaces', { metadata: { name: 'scarce' } })
-  const create = async (count: number, spec: (at: number) => object, prefix: string): Promise<any[]> => {
-    const one = (at: number) =>
-      ask(members[at % 3] as Member, 'POST', `${space}/services`, { metadata: { name: prefix + at }, spec: spec(at) })
-    const results = await Promise.all(Array.from({ length: count }, (_, at) => one(at)))
+  const namespacePath = '/api/v1/namespaces/scarce'
+  await requestOk(members[0], 'POST', '/api/v1/namespaces', { metadata: { name: 'scarce' } })
+  const create = async (count: number, spec: (index: number) => object, prefix: string): Promise<any[]> => {
+    const one = (index: number) =>
+      request(members[index % 3] as ControlPlaneMember, 'POST', `${namespacePath}/services`, {
+        metadata: { name: prefix + index },
+        spec: spec(index)
+      })
+    const results = await Promise.all(Array.from({ length: count }, (_, index) => one(index)))
     t.strictSame(
       results.flatMap(result => (result.ok || [403, 422].includes(result.error.code) ? [] : result.error.message)),
       []
@@ -155,22 +162,29 @@ t.test('concurrent requests to all members allocate no IP or port twice, and do 
   }
   t.equal((await create(6, () => ({ clusterIP: '10.96.0.77', ports: [{ port: 80 }] }), 'address-')).length, 1)
   t.equal((await create(6, () => ({ type: 'NodePort', ports: [{ port: 80, nodePort: 30077 }] }), 'port-')).length, 1)
-  await must(members[1], 'POST', `${space}/resourcequotas`, { metadata: { name: 'few' }, spec: { hard: { services: '14' } } })
+  await requestOk(members[1], 'POST', `${namespacePath}/resourcequotas`, { metadata: { name: 'few' }, spec: { hard: { services: '14' } } })
   for (const member of members)
     await until(
       t,
       'the quota counts the existing Services',
-      async () => (await must(member, 'GET', `${space}/resourcequotas/few`)).status.used.services === '2'
+      async () => (await requestOk(member, 'GET', `${namespacePath}/resourcequotas/few`)).status.used.services === '2'
     )
-  const made = await create(24, () => ({ type: 'NodePort', ports: [{ port: 80 }] }), 'any-')
-  t.strictSame([made.length, new Set(made.map(({ spec }) => spec.ports[0].nodePort)).size], [12, 12])
-  await must(members[2], 'DELETE', space)
+  const created = await create(24, () => ({ type: 'NodePort', ports: [{ port: 80 }] }), 'any-')
+  t.strictSame([created.length, new Set(created.map(({ spec }) => spec.ports[0].nodePort)).size], [12, 12])
+  await requestOk(members[2], 'DELETE', namespacePath)
 })
 
 // Faults --------------------------------------------------------------------------------------------------
 
-const connect = (protocol: 'HTTP/1.1' | 'HTTP/2') => new Balancer(members.map(credentials), protocol)
-const round = new Round({ credentials: credentials(members[0]), namespace: 'round', seed: 32, nodes: 3, isStopped: () => false, connect })
+const connect = (protocol: 'HTTP/1.1' | 'HTTP/2') => new LoadBalancingClient(members.map(credentials), protocol)
+const round = new ChaosRound({
+  credentials: credentials(members[0]),
+  namespace: 'round',
+  seed: 32,
+  nodes: 3,
+  isStopped: () => false,
+  connect
+})
 /**
  * The names of the ConfigMaps whose creation was acknowledged. Unlike the objects of `round`, they are never changed or
  * deleted, so each must exist at the end.
@@ -182,65 +196,75 @@ async function writeLedger(): Promise<void> {
   const client = connect('HTTP/2')
   for (let count = 0; isWriting; await sleep(100, undefined, { ref: false })) {
     const name = `entry-${count++}`
-    if ((await client.request({ method: 'POST', path: `${own}/configmaps`, body: { metadata: { name } } }, 3_000)).ok)
+    if ((await client.request({ method: 'POST', path: `${defaultNamespacePath}/configmaps`, body: { metadata: { name } } }, 3_000)).ok)
       acknowledged.push(name)
   }
   client.close()
 }
 
-async function lostAt(member: Member): Promise<string[]> {
-  const there = new Set((await must(member, 'GET', `${own}/configmaps`)).items.map(({ metadata }: any) => metadata.name))
-  return acknowledged.filter(name => !there.has(name))
+async function findLostWrites(member: ControlPlaneMember): Promise<string[]> {
+  const existing = new Set(
+    (await requestOk(member, 'GET', `${defaultNamespacePath}/configmaps`)).items.map(({ metadata }: any) => metadata.name)
+  )
+  return acknowledged.filter(name => !existing.has(name))
 }
 
-const readyz = ({ machine, dataDir }: Member): Promise<string> =>
+const readyz = ({ machine, dataDir }: ControlPlaneMember): Promise<string> =>
   machine.run(`cd ${dataDir}/pki; curl -sm 10 --cacert ca.crt --cert admin.crt --key admin.key https://127.0.0.1:6443/readyz`)
 
 interface Fault {
   readonly title: string
-  readonly turns: number
-  begin(member: Member): unknown
-  meanwhile?(t: Test, member: Member): Promise<void>
-  end(member: Member): unknown
+  readonly repetitions: number
+  inject(member: ControlPlaneMember): unknown
+  checkWhileActive?(t: Test, member: ControlPlaneMember): Promise<void>
+  heal(member: ControlPlaneMember): unknown
 }
 
-async function standsBack(t: Test, member: Member): Promise<void> {
+async function assertSteppedDown(t: Test, member: ControlPlaneMember): Promise<void> {
   t.match(await readyz(member), '[-]etcd failed', 'the member reports that it is not ready')
-  const { actors } = JSON.parse((await member.machine.attempt(plane.command(member, 'status', '-o', 'json'))).stdout)
+  const { actors } = JSON.parse((await member.machine.attempt(controlPlane.command(member, 'status', '-o', 'json'))).stdout)
   t.notOk(
     actors.some(({ leader }: any) => leader === true),
     'no actor on the member is a leader'
   )
 }
 
-const blackholes = (verb: 'add' | 'delete') => (member: Member) =>
+const blackholes = (verb: 'add' | 'delete') => (member: ControlPlaneMember) =>
   member.machine.run(
-    without(member)
+    membersExcept(member)
       .map(({ machine }) => `ip route ${verb} blackhole ${machine.address}`)
       .join('\n')
   )
 
 const faults: readonly Fault[] = [
-  { title: 'killed', turns: 3, begin: ({ machine }) => machine.kill(), end: member => plane.boot(member) },
-  { title: 'cut off', turns: 3, begin: ({ machine }) => machine.cut(), meanwhile: standsBack, end: ({ machine }) => machine.reconnect() },
+  { title: 'killed', repetitions: 3, inject: ({ machine }) => machine.kill(), heal: member => controlPlane.boot(member) },
+  {
+    title: 'cut off',
+    repetitions: 3,
+    inject: ({ machine }) => machine.cut(),
+    checkWhileActive: assertSteppedDown,
+    heal: ({ machine }) => machine.reconnect()
+  },
   // Clients can still reach an isolated member, so there is a risk that it serves stale data.
-  { title: 'isolated', turns: 1, begin: blackholes('add'), meanwhile: standsBack, end: blackholes('delete') }
+  { title: 'isolated', repetitions: 1, inject: blackholes('add'), checkWhileActive: assertSteppedDown, heal: blackholes('delete') }
 ]
 
-async function play(t: Test, { begin, meanwhile, end }: Fault, victim: Member, stamp: string): Promise<void> {
-  const others = without(victim)
-  const through = others[0] as Member
-  await begin(victim)
+async function runFault(t: Test, { inject, checkWhileActive, heal }: Fault, victim: ControlPlaneMember, stamp: string): Promise<void> {
+  const others = membersExcept(victim)
+  const viaMember = others[0] as ControlPlaneMember
+  await inject(victim)
   const patch = { spec: { template: { metadata: { labels: { stamp } } } } }
-  await until(t, 'the other members accept a write', () => must(through, 'PATCH', `${deployments}/web`, patch))
+  await until(t, 'the other members accept a write', () => requestOk(viaMember, 'PATCH', `${deployments}/web`, patch))
   await until(t, 'the other members hold the leader Leases', async () =>
-    (await leaders(through)).every(one => one !== undefined && one !== victim)
+    (await getLeaders(viaMember)).every(leader => leader !== undefined && leader !== victim)
   )
   await until(t, 'the kubernetes Service lists only the other members', () => isServedBy(others))
-  const pods = `${own}/pods?labelSelector=stamp=${stamp}`
-  await until(t, 'pods are created and bound', async () => (await must(through, 'GET', pods)).items.some(({ spec }: any) => spec.nodeName))
-  await meanwhile?.(t, victim)
-  await end(victim)
+  const pods = `${defaultNamespacePath}/pods?labelSelector=stamp=${stamp}`
+  await until(t, 'pods are created and bound', async () =>
+    (await requestOk(viaMember, 'GET', pods)).items.some(({ spec }: any) => spec.nodeName)
+  )
+  await checkWhileActive?.(t, victim)
+  await heal(victim)
   await until(t, 'the affected member is ready again', async () => (await readyz(victim)) === 'ok')
   await until(t, 'the kubernetes Service lists all members', () => isServedBy(members))
   await until(t, 'the rollout finishes', isRolledOut)
@@ -252,24 +276,26 @@ t.test('the background clients start', { timeout }, async () => {
 })
 
 for (const fault of faults.filter(({ title }) => process.env.ONLY?.split(',').some(text => title.includes(text)) ?? true)) {
-  const spared = new Set(members)
-  for (let turn = 1; turn <= fault.turns; turn++)
-    t.test(`the cluster keeps working while a machine is ${fault.title} (${turn} of ${fault.turns})`, { timeout }, async t => {
+  const notYetTargeted = new Set(members)
+  for (let repetition = 1; repetition <= fault.repetitions; repetition++)
+    t.test(`the cluster keeps working while a machine is ${fault.title} (${repetition} of ${fault.repetitions})`, { timeout }, async t => {
       // Target a leader if there is one that this fault has not targeted yet.
-      const victim = (await leaders(members[0])).findLast(one => one !== undefined && spared.has(one)) ?? ([...spared][0] as Member)
-      spared.delete(victim)
+      const victim =
+        (await getLeaders(members[0])).findLast(one => one !== undefined && notYetTargeted.has(one)) ??
+        ([...notYetTargeted][0] as ControlPlaneMember)
+      notYetTargeted.delete(victim)
       t.comment(victim.machine.name)
-      await play(t, fault, victim, `${fault.title.replace(' ', '-')}-${turn}`)
+      await runFault(t, fault, victim, `${fault.title.replace(' ', '-')}-${repetition}`)
     })
 }
 
 t.test('a member releases its Leases when it is stopped', { timeout }, async t => {
-  const leader = (await leaders(members[0]))[1] as Member
-  const others = without(leader)
+  const leader = (await getLeaders(members[0]))[1] as ControlPlaneMember
+  const others = membersExcept(leader)
   t.equal(await leader.kabuki?.stop('SIGINT'), 0)
-  t.notOk((await leaders(others[0] as Member)).includes(leader), 'the stopped member holds no leader Lease')
+  t.notOk((await getLeaders(others[0] as ControlPlaneMember)).includes(leader), 'the stopped member holds no leader Lease')
   await until(t, 'the kubernetes Service lists only the other members', () => isServedBy(others))
-  await plane.startKabuki(leader)
+  await controlPlane.startKabuki(leader)
 })
 
 // Final checks --------------------------------------------------------------------------------------------
@@ -277,27 +303,31 @@ t.test('a member releases its Leases when it is stopped', { timeout }, async t =
 t.test('the checkers pass, no acknowledged write is lost, and no component wrote without holding its Lease', { timeout }, async t => {
   isWriting = false
   t.strictSame(await round.verdict(), [])
-  const answered = round.recorder.operations.filter(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed')
+  const completed = round.recorder.operations.filter(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed')
   t.ok(
-    answered.length > 100 && acknowledged.length > 20,
-    `the clients made enough progress: ${answered.length} responses and ${acknowledged.length} entries`
+    completed.length > 100 && acknowledged.length > 20,
+    `the clients made enough progress: ${completed.length} responses and ${acknowledged.length} entries`
   )
-  for (const member of members) t.strictSame(await lostAt(member), [], `${member.machine.name} has every entry`)
-  const acts = members.flatMap(actsOf)
-  t.strictSame(withoutLease(acts), [], `all ${acts.length} writes of schedulers and controllers came from the Lease holder`)
-  for (const role of roles) {
-    const actors = new Set(acts.filter(act => act.role === role && !act.isOfLease).map(({ member }) => member))
+  for (const member of members) t.strictSame(await findLostWrites(member), [], `${member.machine.name} has every entry`)
+  const writes = members.flatMap(readAuditedWrites)
+  t.strictSame(findWritesWithoutLease(writes), [], `all ${writes.length} writes of schedulers and controllers came from the Lease holder`)
+  for (const role of leaderRoles) {
+    const actors = new Set(writes.filter(write => write.role === role && !write.isLeaseWrite).map(({ member }) => member))
     t.ok(actors.size > 1, `${actors.size} members have acted as ${role}`)
   }
 })
 
 t.test('each final check detects a planted violation', { timeout }, async t => {
   const name = acknowledged[0] as string
-  await members[0].machine.run(['etcdctl', '--endpoints', plane.etcdUrls.join(), 'del', `/registry/configmaps/default/${name}`])
-  t.strictSame(await lostAt(members[1]), [name], 'an entry that etcd has lost is detected')
-  const acts = members.flatMap(actsOf)
-  const stray = { ...(acts.findLast(({ isOfLease }) => !isOfLease) as (typeof acts)[number]), member: 'another' }
-  t.strictSame(withoutLease([...acts, stray]), [stray], 'a write by a member that is not the leader is detected')
+  await members[0].machine.run(['etcdctl', '--endpoints', controlPlane.etcdUrls.join(), 'del', `/registry/configmaps/default/${name}`])
+  t.strictSame(await findLostWrites(members[1]), [name], 'an entry that etcd has lost is detected')
+  const writes = members.flatMap(readAuditedWrites)
+  const nonLeaderWrite = { ...(writes.findLast(({ isLeaseWrite }) => !isLeaseWrite) as (typeof writes)[number]), member: 'another' }
+  t.strictSame(
+    findWritesWithoutLease([...writes, nonLeaderWrite]),
+    [nonLeaderWrite],
+    'a write by a member that is not the leader is detected'
+  )
   for (const { watches } of round.recorder.sessions) for (const { events } of watches) events.splice(1, 1)
   t.match(
     checkApi(round.recorder, true)

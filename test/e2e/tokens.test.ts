@@ -7,7 +7,7 @@ import { TestCluster, until } from './cluster.js'
 
 const clientUrl = import.meta.resolve('@kubernetes/client-node')
 
-const lister = `import { readFileSync } from 'node:fs'
+const listerSource = `import { readFileSync } from 'node:fs'
 import { CoreV1Api, KubeConfig } from ${JSON.stringify(clientUrl)}
 export default async ({ log, pod, signal }) => {
   const config = new KubeConfig()
@@ -59,7 +59,7 @@ const manifest = {
 
 t.test('clients authenticate with tokens from pods, Secrets and a token file', { timeout: 300_000 }, async t => {
   const directory = t.testdir({
-    'lister.mjs': lister,
+    'lister.mjs': listerSource,
     'all.json': JSON.stringify(manifest),
     'users.csv': '\uFEFFann-token,ann,1,"devs,system:masters"\r\n'
   })
@@ -69,20 +69,20 @@ t.test('clients authenticate with tokens from pods, Secrets and a token file', {
   t.teardown(() => cluster.end('SIGKILL'))
   await cluster.kubectlOk('create', 'rolebinding', 'view', '--clusterrole=view', '--serviceaccount=default:default')
   await cluster.kubectlOk('apply', '-f', file('all.json'))
-  const logged = (pod: string, what: RegExp): Promise<string> =>
-    until(`${pod} logs ${what}`, async () => {
+  const waitForLog = (pod: string, pattern: RegExp): Promise<string> =>
+    until(`${pod} logs ${pattern}`, async () => {
       const { stdout } = await cluster.kubectl('logs', pod)
-      return what.test(stdout) && stdout
+      return pattern.test(stdout) && stdout
     })
 
   await t.test('a module in a pod lists pods with the official client, and sees updates to a mounted ConfigMap', async t => {
-    t.match(await logged('lister', /colour red/), /^pods lister,shell$/m)
+    t.match(await waitForLog('lister', /colour red/), /^pods lister,shell$/m)
     await cluster.kubectlOk('patch', 'configmap', 'settings', '-p', '{"data":{"colour":"blue"}}')
-    await logged('lister', /colour blue/)
+    await waitForLog('lister', /colour blue/)
   })
 
   await t.test('curl in a pod has exactly the permissions of its service account', async t => {
-    const log = await logged('shell', /"code": ?403/)
+    const log = await waitForLog('shell', /"code": ?403/)
     t.match(log, /"kind": ?"PodList"/)
     t.match(log, /User \\"system:serviceaccount:default:default\\" cannot list resource \\"secrets\\"/)
   })
@@ -90,14 +90,14 @@ t.test('clients authenticate with tokens from pods, Secrets and a token file', {
   await t.test('a service account Secret gets a working token, and is deleted if its account does not exist', async t => {
     const token = await until('the token is there', async () => (await cluster.get('secret', 'of-default')).data?.token)
     const server = await cluster.kubectlOk('config', 'view', '-o', 'jsonpath={.clusters[0].cluster.server}')
-    const whoAmI = (text: string) => {
-      const direct = ['--kubeconfig', '/dev/null', '--server', server, '--insecure-skip-tls-verify', '--token', text]
-      return cluster.kubectl(...direct, 'auth', 'whoami')
+    const whoAmI = (bearerToken: string) => {
+      const connectionArgs = ['--kubeconfig', '/dev/null', '--server', server, '--insecure-skip-tls-verify', '--token', bearerToken]
+      return cluster.kubectl(...connectionArgs, 'auth', 'whoami')
     }
-    const text = Buffer.from(token, 'base64').toString()
-    t.match(await whoAmI(text), { code: 0, stdout: /system:serviceaccount:default:default/ })
+    const bearerToken = Buffer.from(token, 'base64').toString()
+    t.match(await whoAmI(bearerToken), { code: 0, stdout: /system:serviceaccount:default:default/ })
     await cluster.kubectlOk('delete', 'secret', 'of-default')
-    t.match(await whoAmI(text), { code: 1, stderr: /Unauthorized/ })
+    t.match(await whoAmI(bearerToken), { code: 1, stderr: /Unauthorized/ })
     await until('the Secret of the missing account is deleted', async () =>
       (await cluster.kubectl('get', 'secret', 'of-nobody')).stderr.includes('NotFound')
     )

@@ -11,29 +11,29 @@ import { workerUrl } from '../../lib/cluster/modules.js'
 import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import type { Ref } from '../../lib/runtime/actor/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 import { command, portStart, runNode, until } from './cluster.js'
-import { connectHttp2, type Kubeconfig, overHttp2 } from './requests.js'
-import type { WatchingArgs, WatchingProtocol } from './watching.js'
+import { connectHttp2, type Kubeconfig, requestOverHttp2 } from './requests.js'
+import type { WatcherActorArgs, WatcherActorProtocol } from './watching.js'
 
 const namespace = 'watched'
 const configMaps = `/api/v1/namespaces/${namespace}/configmaps`
 const json = { 'content-type': 'application/json' }
 const sessions = 2
 const watchersPerSession = 10
-const watchersInside = 200
+const actorWatcherCount = 200
 const askTimeoutMs = 60_000
 const retryMs = 50
-const killsOfReader = 8
+const apiserverKillCount = 8
 
-interface Seen {
+interface ObservedEvent {
   readonly revision: number
   readonly type: string
   readonly name: string
 }
 
 /** An HTTP/2 connection that reconnects after it has been closed. */
-class Connection {
+class ReconnectingConnection {
   readonly #admin: Kubeconfig
   #session: http2.ClientHttp2Session | undefined
 
@@ -53,14 +53,14 @@ class Connection {
 
 /** A watch that resumes from its last seen revision whenever its stream ends. */
 class Watcher {
-  readonly seen: Seen[] = []
-  readonly faults: string[] = []
-  resumed = -1
+  readonly events: ObservedEvent[] = []
+  readonly watchErrors: string[] = []
+  resumeCount = -1
   #revision: number
   #stopped = false
   #stream: http2.ClientHttp2Stream | undefined
 
-  constructor(connection: Connection, revision: number) {
+  constructor(connection: ReconnectingConnection, revision: number) {
     this.#revision = revision
     void this.#run(connection)
   }
@@ -74,51 +74,51 @@ class Watcher {
     this.#stream?.destroy()
   }
 
-  async #run(connection: Connection): Promise<void> {
+  async #run(connection: ReconnectingConnection): Promise<void> {
     while (!this.#stopped) {
-      this.resumed++
-      await this.#follow(connection.session)
+      this.resumeCount++
+      await this.#watchUntilClosed(connection.session)
       if (!this.#stopped) await sleep(retryMs)
     }
   }
 
-  #follow(session: http2.ClientHttp2Session): Promise<void> {
+  #watchUntilClosed(session: http2.ClientHttp2Session): Promise<void> {
     return new Promise(resolve => {
-      let rest = ''
+      let partialLine = ''
       const stream = session.request({ ':path': `${configMaps}?watch=1&resourceVersion=${this.#revision}` })
       this.#stream = stream
       stream.setEncoding('utf8')
       stream.on('data', (text: string) => {
-        const lines = (rest + text).split('\n')
-        rest = lines.pop() ?? ''
-        for (const line of lines) this.#take(JSON.parse(line))
+        const lines = (partialLine + text).split('\n')
+        partialLine = lines.pop() ?? ''
+        for (const line of lines) this.#handleEvent(JSON.parse(line))
       })
       stream.on('error', () => undefined)
       stream.on('close', resolve)
     })
   }
 
-  #take({ type, object }: { type: string; object: any }): void {
+  #handleEvent({ type, object }: { type: string; object: any }): void {
     if (object.kind === 'Status') {
       // An API server may reject a watch while it starts or has lost its store, but it must not report the revision as expired.
-      if (object.code === 410) this.faults.push(`${type}: ${object.message}`)
+      if (object.code === 410) this.watchErrors.push(`${type}: ${object.message}`)
       return
     }
     const revision = Number(object.metadata.resourceVersion)
-    if (revision <= this.#revision) this.faults.push(`${type} ${object.metadata.name} at ${revision} after ${this.#revision}`)
+    if (revision <= this.#revision) this.watchErrors.push(`${type} ${object.metadata.name} at ${revision} after ${this.#revision}`)
     this.#revision = revision
-    this.seen.push({ revision, type, name: object.metadata.name })
+    this.events.push({ revision, type, name: object.metadata.name })
   }
 }
 
 /** Changes ten objects in turn until it is stopped, and records the acknowledged writes. */
 class Writer {
   readonly acknowledged: { readonly revision: number; readonly name: string }[] = []
-  refused = 0
+  failedCount = 0
   #stopped = false
   readonly done: Promise<void>
 
-  constructor(connection: Connection) {
+  constructor(connection: ReconnectingConnection) {
     this.done = this.#run(connection)
   }
 
@@ -127,7 +127,7 @@ class Writer {
     return this.done
   }
 
-  async #run(connection: Connection): Promise<void> {
+  async #run(connection: ReconnectingConnection): Promise<void> {
     for (let i = 0; !this.#stopped; i++) {
       const name = `map-${i % 10}`
       const body = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { i: String(i) } })
@@ -135,20 +135,20 @@ class Writer {
       // Every fourth pass over the ten objects deletes them, and the next pass creates them again.
       const remove = i % 40 >= 30
       const request = remove ? { method: 'DELETE', path } : { method: 'PUT', path, headers: json, body }
-      let answer = await overHttp2(connection.session, request).catch(() => undefined)
-      if (!remove && answer?.status === 404) {
+      let response = await requestOverHttp2(connection.session, request).catch(() => undefined)
+      if (!remove && response?.status === 404) {
         const create = { method: 'POST', path: configMaps, headers: json, body }
-        answer = await overHttp2(connection.session, create).catch(() => undefined)
+        response = await requestOverHttp2(connection.session, create).catch(() => undefined)
       }
-      const revision = Number(answer?.json?.metadata?.resourceVersion)
-      if (answer !== undefined && answer.status < 300 && revision > 0) this.acknowledged.push({ revision, name })
-      else this.refused++
-      await sleep(answer === undefined ? retryMs : 5)
+      const revision = Number(response?.json?.metadata?.resourceVersion)
+      if (response !== undefined && response.status < 300 && revision > 0) this.acknowledged.push({ revision, name })
+      else this.failedCount++
+      await sleep(response === undefined ? retryMs : 5)
     }
   }
 }
 
-function informerOf(kubeconfig: string) {
+function startInformer(kubeconfig: string) {
   const config = new KubeConfig()
   config.loadFromFile(kubeconfig)
   const api = config.makeApiClient(CoreV1Api)
@@ -172,14 +172,14 @@ function informerOf(kubeconfig: string) {
   }
 }
 
-const inside = 'root/watching' as Ref<WatchingProtocol>
+const watchActorRef = 'root/watching' as Ref<WatcherActorProtocol>
 
-type Progress = ReturnType<WatchingProtocol['progress']>
+type Progress = ReturnType<WatcherActorProtocol['progress']>
 
-function untilInside(what: string, { runtime }: Cluster, holds: (progress: Progress) => boolean): Promise<Progress> {
-  return until(what, async () => {
-    const progress = await runtime.call(inside, askTimeoutMs, 'progress')
-    return progress.ok && holds(progress.value) && progress.value
+function waitForActorProgress(description: string, { runtime }: Cluster, condition: (progress: Progress) => boolean): Promise<Progress> {
+  return until(description, async () => {
+    const progress = await runtime.call(watchActorRef, askTimeoutMs, 'progress')
+    return progress.ok && condition(progress.value) && progress.value
   })
 }
 
@@ -200,56 +200,66 @@ t.test('an informer and 220 watchers miss no event when the store leader and the
   t.teardown(() => cluster.stop())
   const kabuki = async (...args: string[]): Promise<string> => (await runNode([command, ...args, '--data-dir', cluster.dataDir])).stdout
   const admin = readKubeconfig(cluster.kubeconfig)
-  const connections = Array.from({ length: sessions }, () => new Connection(admin))
-  const own = new Connection(admin)
+  const connections = Array.from({ length: sessions }, () => new ReconnectingConnection(admin))
+  const writerConnection = new ReconnectingConnection(admin)
   const object = JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
-  t.equal((await overHttp2(own.session, { method: 'POST', path: '/api/v1/namespaces', headers: json, body: object })).status, 201)
-  const first = await overHttp2(own.session, { path: configMaps })
+  t.equal(
+    (await requestOverHttp2(writerConnection.session, { method: 'POST', path: '/api/v1/namespaces', headers: json, body: object })).status,
+    201
+  )
+  const first = await requestOverHttp2(writerConnection.session, { path: configMaps })
   const from = Number(first.json.metadata.resourceVersion)
   const watchers = connections.flatMap(connection => Array.from({ length: watchersPerSession }, () => new Watcher(connection, from)))
-  const args: WatchingArgs = { apiserver: 'control-0/apiserver', namespace, from, watchers: watchersInside }
-  await cluster.runtime.startActor(inside, 'watching', args)
-  const informer = informerOf(cluster.kubeconfig)
-  const writer = new Writer(own)
+  const args: WatcherActorArgs = { apiserver: 'control-0/apiserver', namespace, from, watchers: actorWatcherCount }
+  await cluster.runtime.startActor(watchActorRef, 'watching', args)
+  const informer = startInformer(cluster.kubeconfig)
+  const writer = new Writer(writerConnection)
   t.teardown(() => {
     for (const watcher of watchers) watcher.stop()
-    for (const connection of [own, ...connections]) connection.close()
+    for (const connection of [writerConnection, ...connections]) connection.close()
     return informer.stop()
   })
-  const written = async (more: number): Promise<void> => {
-    const target = writer.acknowledged.length + more
-    await until(`${more} more writes`, async () => writer.acknowledged.length >= target)
+  const waitForWrites = async (count: number): Promise<void> => {
+    const target = writer.acknowledged.length + count
+    await until(`${count} more writes`, async () => writer.acknowledged.length >= target)
   }
 
-  await written(50)
+  await waitForWrites(50)
   const { leaders } = JSON.parse(await kabuki('status', '-o', 'json')) as ClusterStatus
   await kabuki('chaos', 'kill', leaders.store as string)
-  await written(50)
+  await waitForWrites(50)
   await kabuki('chaos', 'kill', 'control-0/apiserver')
-  await written(50)
+  await waitForWrites(50)
   await writer.stop()
 
   // The last write may have been a deletion, which returns no revision. One more write gives us the final revision.
   const end = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'end' } })
-  const ended = await overHttp2(own.session, { method: 'POST', path: configMaps, headers: json, body: end })
-  t.equal(ended.status, 201)
-  const last = Number(ended.json.metadata.resourceVersion)
-  await until('every watcher has seen the last write', async () => watchers.every(({ revision }) => revision >= last))
+  const finalResponse = await requestOverHttp2(writerConnection.session, { method: 'POST', path: configMaps, headers: json, body: end })
+  t.equal(finalResponse.status, 201)
+  const lastRevision = Number(finalResponse.json.metadata.resourceVersion)
+  await until('every watcher has seen the last write', async () => watchers.every(({ revision }) => revision >= lastRevision))
   t.strictSame(
-    watchers.flatMap(({ faults }) => faults),
+    watchers.flatMap(({ watchErrors }) => watchErrors),
     [],
     'events arrive in order and without duplicates'
   )
-  const progress = await untilInside('every watcher in the actor has seen the last write', cluster, ({ revision }) => revision >= last)
-  const seen = await cluster.runtime.call(inside, askTimeoutMs, 'seen')
+  const progress = await waitForActorProgress(
+    'every watcher in the actor has seen the last write',
+    cluster,
+    ({ revision }) => revision >= lastRevision
+  )
+  const seen = await cluster.runtime.call(watchActorRef, askTimeoutMs, 'seen')
   if (!seen.ok) throw new Error(`the watchers inside do not say what they saw: ${seen.error.code}`)
   t.strictSame(seen.value.faults, [])
-  const reference = (watchers[0] as Watcher).seen
-  const told = reference.map(({ revision, type, name }) => `${revision} ${type} ${name}`)
-  const all = [...seen.value.events, ...watchers.map(({ seen }) => seen.map(({ revision, type, name }) => `${revision} ${type} ${name}`))]
+  const reference = (watchers[0] as Watcher).events
+  const expectedEvents = reference.map(({ revision, type, name }) => `${revision} ${type} ${name}`)
+  const all = [
+    ...seen.value.events,
+    ...watchers.map(({ events }) => events.map(({ revision, type, name }) => `${revision} ${type} ${name}`))
+  ]
   t.equal(
-    all.filter(events => JSON.stringify(events) === JSON.stringify(told)).length,
-    watchersInside + watchers.length,
+    all.filter(events => JSON.stringify(events) === JSON.stringify(expectedEvents)).length,
+    actorWatcherCount + watchers.length,
     'all watchers saw the same events'
   )
   const revisions = new Set(reference.map(({ revision }) => revision))
@@ -259,17 +269,20 @@ t.test('an informer and 220 watchers miss no event when the store leader and the
     'the watchers saw every acknowledged write'
   )
   t.ok(
-    [...watchers.map(({ resumed }) => resumed), ...progress.resumed].every(resumed => resumed >= 1),
+    [...watchers.map(({ resumeCount }) => resumeCount), ...progress.resumed].every(resumed => resumed >= 1),
     'every watcher resumed at least once'
   )
-  t.comment(`${reference.length} events each, ${writer.refused} writes refused or unanswered, ${watchers[0]?.resumed} resumptions`)
+  t.comment(`${reference.length} events each, ${writer.failedCount} writes refused or unanswered, ${watchers[0]?.resumeCount} resumptions`)
 
-  const list = await overHttp2(own.session, { path: configMaps })
-  const facts = (items: readonly any[]): string[] =>
+  const list = await requestOverHttp2(writerConnection.session, { path: configMaps })
+  const summarize = (items: readonly any[]): string[] =>
     items.map(({ metadata, data }) => `${metadata.name} ${metadata.resourceVersion} ${JSON.stringify(data)}`).sort()
-  const expected = facts(list.json.items)
-  await until('the cache of the informer matches the list', async () => JSON.stringify(facts(informer.list())) === JSON.stringify(expected))
-  t.strictSame(facts(informer.list()), expected)
+  const expected = summarize(list.json.items)
+  await until(
+    'the cache of the informer matches the list',
+    async () => JSON.stringify(summarize(informer.list())) === JSON.stringify(expected)
+  )
+  t.strictSame(summarize(informer.list()), expected)
   t.ok(informer.state.restarts >= 1, 'the informer was interrupted too')
 })
 
@@ -277,36 +290,41 @@ t.test('an informer and 220 watchers miss no event when the store leader and the
 // sockets before it is killed.
 t.test(
   'the process survives when the API server is killed with many requests in flight',
-  { timeout: 600_000, skip: unlessLong },
+  { timeout: 600_000, skip: skipUnlessLong },
   async t => {
     const cluster = await start()
     t.teardown(() => cluster.stop())
     const admin = readKubeconfig(cluster.kubeconfig)
     const apiserver = 'control-0/apiserver'
-    let answered = 0
+    let responseCount = 0
     let stopped = false
     const data = { ballast: 'x'.repeat(2_000) }
-    const put = async (connection: Connection, name: string): Promise<void> => {
+    const put = async (connection: ReconnectingConnection, name: string): Promise<void> => {
       const body = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data })
-      await overHttp2(connection.session, { method: 'PUT', path: `/api/v1/namespaces/default/configmaps/${name}`, headers: json, body })
-      answered++
+      await requestOverHttp2(connection.session, {
+        method: 'PUT',
+        path: `/api/v1/namespaces/default/configmaps/${name}`,
+        headers: json,
+        body
+      })
+      responseCount++
     }
-    const lanes = Array.from({ length: 6 }, async (_, lane) => {
-      const connection = new Connection(admin)
+    const writers = Array.from({ length: 6 }, async (_, writerIndex) => {
+      const connection = new ReconnectingConnection(admin)
       while (!stopped) {
-        const all = Array.from({ length: 8 }, (_, at) => put(connection, `map-${lane}-${at}`))
+        const all = Array.from({ length: 8 }, (_, index) => put(connection, `map-${writerIndex}-${index}`))
         const failed = (await Promise.allSettled(all)).some(({ status }) => status === 'rejected')
         if (failed) await sleep(5)
       }
       connection.close()
     })
-    for (let kill = 0; kill < killsOfReader; kill++) {
-      const target = answered + 100
-      await until('the API server responds', async () => answered >= target)
+    for (let kill = 0; kill < apiserverKillCount; kill++) {
+      const target = responseCount + 100
+      await until('the API server responds', async () => responseCount >= target)
       const thread = await until('the API server runs', async () => cluster.runtime.threadOf(apiserver))
       t.ok(await cluster.runtime.killThread(thread, 'killed'), `kill number ${kill} succeeds`)
     }
     stopped = true
-    await Promise.all(lanes)
+    await Promise.all(writers)
   }
 )

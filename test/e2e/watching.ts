@@ -6,14 +6,14 @@ import { ApiClient, type ApiRef, resources } from '../../lib/kubernetes/client/i
 import type { ApiObject } from '../../lib/kubernetes/object/index.js'
 import { type Actor, type AnyActor, type Flow, sleep } from '../../lib/runtime/actor/index.js'
 
-export interface WatchingArgs {
+export interface WatcherActorArgs {
   readonly apiserver: string
   readonly namespace: string
   readonly from: number // The revision at which the watches start.
   readonly watchers: number
 }
 
-export interface WatchingProtocol {
+export interface WatcherActorProtocol {
   /** Returns the revision of the slowest watcher, and how often each watcher resumed after its stream ended. */
   progress(): { readonly revision: number; readonly resumed: readonly number[] }
   /**
@@ -29,7 +29,7 @@ interface Watcher {
   readonly events: string[]
 }
 
-interface WatchingState {
+interface WatcherActorState {
   readonly watchers: readonly Watcher[]
   readonly faults: string[]
 }
@@ -38,31 +38,32 @@ const retryMs = 50
 const idleMs = 5_000
 const decoder = new TextDecoder()
 
-const watching: Actor<WatchingProtocol, WatchingArgs, WatchingState> = {
+const watcherActor: Actor<WatcherActorProtocol, WatcherActorArgs, WatcherActorState> = {
   name: 'watching',
   init(ctx, { apiserver, namespace, from, watchers: count }) {
     const watchers = Array.from({ length: count }, () => ({ revision: from, resumed: -1, events: [] }))
-    const faults: string[] = []
-    for (const watcher of watchers) ctx.run(follow(new ApiClient(ctx, { apiservers: [apiserver as ApiRef] }), namespace, watcher, faults))
-    return { watchers, faults }
+    const violations: string[] = []
+    for (const watcher of watchers)
+      ctx.run(watchForever(new ApiClient(ctx, { apiservers: [apiserver as ApiRef] }), namespace, watcher, violations))
+    return { watchers, faults: violations }
   },
   on: {
     progress: (_ctx, { watchers }) => ({
       revision: Math.min(...watchers.map(({ revision }) => revision)),
       resumed: watchers.map(({ resumed }) => resumed)
     }),
-    seen: (_ctx, { watchers, faults }) => ({ faults, events: watchers.map(({ events }) => events) })
+    seen: (_ctx, { watchers, faults: violations }) => ({ faults: violations, events: watchers.map(({ events }) => events) })
   }
 }
 
-function* follow(client: ApiClient, namespace: string, watcher: Watcher, faults: string[]): Flow<void> {
+function* watchForever(client: ApiClient, namespace: string, watcher: Watcher, violations: string[]): Flow<void> {
   for (;;) {
     const opened = yield* client.watch(resources.configMaps, { namespace, resourceVersion: String(watcher.revision) })
     if (opened.ok) {
       watcher.resumed++
       const { source } = opened.value
       for (let batch = yield* source.next(idleMs); batch.kind === 'items' || batch.kind === 'idle'; batch = yield* source.next(idleMs)) {
-        if (batch.kind === 'items') for (const item of batch.items) take(watcher, decoder.decode(item), faults)
+        if (batch.kind === 'items') for (const item of batch.items) recordEvents(watcher, decoder.decode(item), violations)
       }
       source.close()
     }
@@ -70,24 +71,24 @@ function* follow(client: ApiClient, namespace: string, watcher: Watcher, faults:
   }
 }
 
-function take(watcher: Watcher, text: string, faults: string[]): void {
+function recordEvents(watcher: Watcher, text: string, violations: string[]): void {
   for (const line of text.split('\n')) {
     if (line === '') continue
     const { type, object } = JSON.parse(line) as { type: string; object: ApiObject & { code?: number } }
     if (type === 'ERROR') {
       // An API server may reject a watch while it starts or has lost its store, but it must not report the revision as expired.
-      if (object.code === 410) faults.push(line)
+      if (object.code === 410) violations.push(line)
       continue
     }
     const revision = Number(object.metadata.resourceVersion)
     const event = `${revision} ${type} ${object.metadata.name}`
-    if (revision <= watcher.revision) faults.push(`${event} after ${watcher.revision}`)
+    if (revision <= watcher.revision) violations.push(`${event} after ${watcher.revision}`)
     watcher.revision = revision
     watcher.events.push(event)
   }
 }
 
-const product = new URL('../../bundle/roster.js', import.meta.url).href
+const builtinCatalogUrl = new URL('../../bundle/roster.js', import.meta.url).href
 
 export const load: RosterModule['load'] = async name =>
-  name === 'watching' ? (watching as unknown as AnyActor) : ((await import(product)) as RosterModule).load(name)
+  name === 'watching' ? (watcherActor as unknown as AnyActor) : ((await import(builtinCatalogUrl)) as RosterModule).load(name)

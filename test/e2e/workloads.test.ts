@@ -6,29 +6,29 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { TestCluster } from './cluster.js'
-import { driverArgs } from './workloads/driven-volumes.js'
-import { features } from './workloads/features.js'
-import { guards } from './workloads/guarding.js'
-import { topics } from './workloads/index.js'
-import { ownScheduling } from './workloads/places.js'
+import { csiDriverArgs } from './workloads/driven-volumes.js'
+import { featureGateArgs } from './workloads/features.js'
+import { encryptionAndAuditArgs } from './workloads/guarding.js'
+import { scenarios } from './workloads/index.js'
+import { schedulerArgs } from './workloads/places.js'
 
 /**
  * The number of scenarios that run at once. When CPUs are scarce, a higher number does not finish sooner and only
  * delays each response.
  */
-const topicsAtOnce = 7
+const concurrentScenarios = 7
 
-t.test('typical workloads can be deployed with the real kubectl', { timeout: 900_000, jobs: topicsAtOnce }, async t => {
+t.test('typical workloads can be deployed with the real kubectl', { timeout: 900_000, jobs: concurrentScenarios }, async t => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-e2e-'))
   const cluster = await TestCluster.up({
     dataDir,
-    args: [...ownScheduling(dataDir), ...guards(dataDir), ...features(dataDir), ...driverArgs(dataDir)]
+    args: [...schedulerArgs(dataDir), ...encryptionAndAuditArgs(dataDir), ...featureGateArgs(dataDir), ...csiDriverArgs(dataDir)]
   })
   t.teardown(async () => {
     await cluster.end('SIGKILL')
     cluster.remove()
   })
-  for (const { name, play } of topics)
+  for (const { name, run } of scenarios)
     t.test(name, async t => {
       const namespace = name.replaceAll(' ', '-')
       await cluster.kubectlOk('create', 'namespace', namespace)
@@ -38,6 +38,6 @@ t.test('typical workloads can be deployed with the real kubectl', { timeout: 900
         writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
         return kubectl('apply', '-f', file)
       }
-      await play(t, { cluster, namespace, kubectl, apply })
+      await run(t, { cluster, namespace, kubectl, apply })
     })
 })

@@ -1,7 +1,14 @@
 // Tests the field edits that are generated from a schema, and the removal of fields to shrink a finding.
 
 import t from 'tap'
-import { cutsOf, edited, editsOf, mergePatchOf, pathText, withoutCuts } from '../../lib/explore/analysis/index.js'
+import {
+  applyFieldEdit,
+  findRemovablePaths,
+  formatFieldPath,
+  generateFieldEdits,
+  mergePatchOf,
+  removePaths
+} from '../../lib/explore/analysis/index.js'
 import { applyMergePatch } from '../../lib/kubernetes/object/index.js'
 
 const [string, integer, boolean] = ['string', 'integer', 'boolean'].map(type => ({ type }))
@@ -13,8 +20,8 @@ const rootOf = (spec: object): any => object({ metadata: object({ name: string }
 
 /** Formats each generated edit with its first value. */
 const editsFor = (properties: object, spec = {}): string[] =>
-  editsOf(sampleOf(spec), rootOf(object(properties))).map(
-    ({ path, how, values }) => `${how} ${pathText(path.slice(1))} ${JSON.stringify(values[0])}`
+  generateFieldEdits(sampleOf(spec), rootOf(object(properties))).map(
+    ({ path, how, values }) => `${how} ${formatFieldPath(path.slice(1))} ${JSON.stringify(values[0])}`
   )
 
 const table: [string, object, object, string[]][] = [
@@ -62,7 +69,7 @@ t.test('well-known and shallow fields are edited first, and only a few fields of
 t.test('an edit creates a missing parent with its required fields, and does not mutate the sample', async t => {
   const root = rootOf(object({ users: list(object({ name: string, admin: boolean }, 'name')) }))
   const sample = Object.freeze(sampleOf(Object.freeze({})))
-  t.strictSame(edited(sample, root, ['spec', 'users', 0, 'admin'], true), sampleOf({ users: [{ name: 'kabuki-a', admin: true }] }))
+  t.strictSame(applyFieldEdit(sample, root, ['spec', 'users', 0, 'admin'], true), sampleOf({ users: [{ name: 'kabuki-a', admin: true }] }))
 })
 
 t.test('the generated merge patch transforms one version into the other', async t => {
@@ -78,7 +85,7 @@ t.test('shrinking keeps the differing field, required fields and the first list 
   const versions = [sampleOf(spec), sampleOf({ ...spec, tls: { on: false, ca: 'x' } })] as const
   const small = { size: 1, users: [{ name: 'a' }] }
   t.strictSame(
-    withoutCuts(versions, cutsOf(versions, root)),
+    removePaths(versions, findRemovablePaths(versions, root)),
     [true, false].map(on => sampleOf({ ...small, tls: { on } }))
   )
 })

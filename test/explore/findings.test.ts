@@ -1,33 +1,42 @@
 // Tests what is learned from runs without faults, and how anomalies become findings.
 
 import t from 'tap'
-import { fold, learn, type PlanKind, type Reference, type Run, splitOf, stateText, type Trial } from '../../lib/explore/analysis/index.js'
-import { Script } from './scripted-run.js'
+import {
+  type ConfirmationRuns,
+  findDivergingStep,
+  learnReference,
+  mergeIntoFindings,
+  type PlanKind,
+  type RecordedRun,
+  type Reference,
+  stateFingerprint
+} from '../../lib/explore/analysis/index.js'
+import { RunScript } from './scripted-run.js'
 
 /**
  * Builds the run of an operator that creates two Secrets, annotates its widget and runs a command. `flaws` lists the
  * deviations from this behaviour.
  */
-function played(flaws = '', plan?: `${PlanKind}:${string}`, facts = {}): Run {
-  const s = new Script()
+function buildRun(flaws = '', plan?: `${PlanKind}:${string}`, facts = {}): RecordedRun {
+  const script = new RunScript()
   const has = (flaw: string) => flaws.split(' ').includes(flaw)
-  s.step('start')
-  s.step('create', { silenceMs: has('slow') ? 60_000 : 0 })
-  if (plan !== undefined && !has('early')) s.fire()
-  s.user.put('Widget web')
+  script.step('start')
+  script.step('create', { silenceMs: has('slow') ? 60_000 : 0 })
+  if (plan !== undefined && !has('early')) script.fire()
+  script.user.put('Widget web')
   const password = has('wrong') ? 'hunter2-wrong' : 'hunter2-right'
-  if (!has('first')) s.operator.put('Secret first', { data: { salt: btoa(s.word()) } })
-  if (!has('second')) s.operator.put('Secret second', { data: { password: btoa(password) } })
-  s.operator.put('ConfigMap web', { data: { url: `db://${has('second') ? '' : password}`, ...(has('spare') && { spare: '1' }) } })
-  if (!has('mark')) s.operator.put('Widget web', { metadata: { annotations: { markedAt: s.time() } } })
-  if (!has('command')) s.exec('web-0', 'enable')
-  s.operator.put('Widget web', { status: { ready: !has('ready') } })
-  s.step('delete')
-  s.user.remove('Widget web')
-  if (has('back')) s.operator.put('Widget web')
-  for (const key of ['Secret first', 'Secret second', 'ConfigMap web']) if (s.get(key)) s.kubernetes.remove(key)
-  Object.assign(s.facts, facts)
-  return s.run(plan && { id: plan, kind: plan.split(':')[0] as PlanKind, step: 'create' })
+  if (!has('first')) script.operator.put('Secret first', { data: { salt: btoa(script.randomSuffix()) } })
+  if (!has('second')) script.operator.put('Secret second', { data: { password: btoa(password) } })
+  script.operator.put('ConfigMap web', { data: { url: `db://${has('second') ? '' : password}`, ...(has('spare') && { spare: '1' }) } })
+  if (!has('mark')) script.operator.put('Widget web', { metadata: { annotations: { markedAt: script.time() } } })
+  if (!has('command')) script.exec('web-0', 'enable')
+  script.operator.put('Widget web', { status: { ready: !has('ready') } })
+  script.step('delete')
+  script.user.remove('Widget web')
+  if (has('back')) script.operator.put('Widget web')
+  for (const key of ['Secret first', 'Secret second', 'ConfigMap web']) if (script.get(key)) script.kubernetes.remove(key)
+  Object.assign(script.facts, facts)
+  return script.run(plan && { id: plan, kind: plan.split(':')[0] as PlanKind, step: 'create' })
 }
 
 const salt = 'Secret default/first .data.salt'
@@ -52,11 +61,11 @@ t.test('learning a reference masks random values and excludes outlier runs', asy
     ['if the commands never agree, only the states are compared', ['command', '', 'command', '', 'command', ''], [], [salt]]
   ]
   for (const [name, flaws, outliers, masks] of rows) {
-    const runs = flaws.map(one => played(one))
-    const learnt = learn(runs)
-    t.strictSame(learnt.reference && [learnt.outliers.map(run => runs.indexOf(run)), learnt.reference.masks], [outliers, masks], name)
+    const runs = flaws.map(runFlaws => buildRun(runFlaws))
+    const learned = learnReference(runs)
+    t.strictSame(learned.reference && [learned.outliers.map(run => runs.indexOf(run)), learned.reference.masks], [outliers, masks], name)
   }
-  t.strictSame(learn([played(), played('first'), played()]), {
+  t.strictSame(learnReference([buildRun(), buildRun('first'), buildRun()]), {
     differences: [
       'after create: Secret default/first .data.salt is absent (1 of 3 runs)',
       'after create: Secret default/first exists (2 of 3 runs)'
@@ -71,18 +80,18 @@ t.test('the step at which all runs diverge is found if no two runs have the same
     ['two runs are identical', ['', 'first', 'ready', ''], undefined],
     ['two runs differ only in their commands', ['', 'first', 'ready', 'command'], undefined]
   ]
-  for (const [name, flaws, step] of rows) t.equal(splitOf(flaws.map(one => played(one))), step, name)
+  for (const [name, flaws, step] of rows) t.equal(findDivergingStep(flaws.map(runFlaws => buildRun(runFlaws))), step, name)
 })
 
 t.test('a state counts as unchanged if only timestamps change', async t => {
   const after = (status: object) => {
-    const run = played()
+    const run = buildRun()
     const [step] = run.steps.slice(1)
-    return (more: object) =>
-      stateText({
+    return (overrides: object) =>
+      stateFingerprint({
         ...run,
-        steps: [{ ...step, objects: step?.objects.map(object => ({ ...object, status: { ...status, ...more } })) }]
-      } as Run)
+        steps: [{ ...step, objects: step?.objects.map(object => ({ ...object, status: { ...status, ...overrides } })) }]
+      } as RecordedRun)
   }
   const text = after({ seen: '2027-01-01T00:00:00Z' })
   t.equal(text({}), text({ seen: '2027-01-01T00:00:09Z' }))
@@ -90,58 +99,68 @@ t.test('a state counts as unchanged if only timestamps change', async t => {
 })
 
 t.test('a counter that grows on a timer does not count as a state change', async t => {
-  const ticking = (ticks: number, { field = 'checks', everyMs = 2_000, isWorking = false } = {}): Run => {
-    const s = new Script()
-    s.step('start')
-    s.step('create')
-    s.user.put('Widget web')
+  const ticking = (ticks: number, { field = 'checks', everyMs = 2_000, isWorking = false } = {}): RecordedRun => {
+    const script = new RunScript()
+    script.step('start')
+    script.step('create')
+    script.user.put('Widget web')
     for (let count = 0; count <= ticks; count++) {
-      if (isWorking) s.operator.put('ConfigMap web', { data: { count } })
-      s.operator.put('Widget web', { status: { [field]: count } })
+      if (isWorking) script.operator.put('ConfigMap web', { data: { count } })
+      script.operator.put('Widget web', { status: { [field]: count } })
     }
-    const run = s.run()
+    const run = script.run()
     for (const [at, request] of run.history.entries()) Object.assign(request, { atMs: at * everyMs })
     return run
   }
-  const learnt = (more = {}) => learn([ticking(5, more), ticking(5, more), ticking(5, more)]).reference as Reference
-  t.strictSame(learnt().masks, ['Widget default/web .status.checks'], 'the counter is masked even if all runs reached the same value')
-  for (const more of [{ field: 'replicas' }, { everyMs: 50 }, { isWorking: true }])
-    t.strictSame(learnt(more).masks, [], `the counter is not masked with ${JSON.stringify(more)}`)
-  const moves = (ticks: number, options = {}) => {
+  const learned = (overrides = {}) =>
+    learnReference([ticking(5, overrides), ticking(5, overrides), ticking(5, overrides)]).reference as Reference
+  t.strictSame(learned().masks, ['Widget default/web .status.checks'], 'the counter is masked even if all runs reached the same value')
+  for (const overrides of [{ field: 'replicas' }, { everyMs: 50 }, { isWorking: true }])
+    t.strictSame(learned(overrides).masks, [], `the counter is not masked with ${JSON.stringify(overrides)}`)
+  const countsAsChange = (ticks: number, options = {}) => {
     const run = ticking(ticks)
     const [start, step] = run.steps
     const next = { ...step, objects: step?.objects.map(object => ({ ...object, status: { checks: ticks + 1 } })) }
-    return stateText(run, options) !== stateText({ ...run, steps: [start, next] } as Run, options)
+    return stateFingerprint(run, options) !== stateFingerprint({ ...run, steps: [start, next] } as RecordedRun, options)
   }
-  t.equal(moves(1), true, 'the first increments count as changes')
-  t.equal(moves(5), false, 'increments are ignored once the counter is recognized')
-  t.equal(moves(1, { reference: learnt() }), false, 'increments are ignored if the reference masks the counter')
-  t.equal(moves(1, { ignore: ['.status.checks'] }), false, 'increments are ignored if the user ignores the field')
-  t.equal(moves(5, { reference: learnt({ everyMs: 50 }) }), true, 'increments count as changes if the reference has no such counter')
+  t.equal(countsAsChange(1), true, 'the first increments count as changes')
+  t.equal(countsAsChange(5), false, 'increments are ignored once the counter is recognized')
+  t.equal(countsAsChange(1, { reference: learned() }), false, 'increments are ignored if the reference masks the counter')
+  t.equal(countsAsChange(1, { ignore: ['.status.checks'] }), false, 'increments are ignored if the user ignores the field')
+  t.equal(
+    countsAsChange(5, { reference: learned({ everyMs: 50 }) }),
+    true,
+    'increments count as changes if the reference has no such counter'
+  )
 })
 
-const patient = { isPatient: true }
-const once = (flaws: string, plan: `${PlanKind}:${string}`): Trial => ({ first: played(flaws, plan), replays: [], controls: [] })
-const replayed = (flaws: string, plan: `${PlanKind}:${string}`, replays = [flaws], controls = ['']): Trial => ({
-  first: played(flaws, plan),
-  replays: replays.map(one => played(one, plan, patient)),
-  controls: controls.map(one => played(one, undefined, patient))
+const extendedTimeout = { isPatient: true }
+const once = (flaws: string, plan: `${PlanKind}:${string}`): ConfirmationRuns => ({
+  first: buildRun(flaws, plan),
+  replays: [],
+  controls: []
 })
-const referenceWith = (...outliers: string[]) => learn(['', '', '', ...outliers].map(one => played(one))).reference as Reference
+const replayed = (flaws: string, plan: `${PlanKind}:${string}`, replays = [flaws], controls = ['']): ConfirmationRuns => ({
+  first: buildRun(flaws, plan),
+  replays: replays.map(runFlaws => buildRun(runFlaws, plan, extendedTimeout)),
+  controls: controls.map(runFlaws => buildRun(runFlaws, undefined, extendedTimeout))
+})
+const referenceWith = (...outliers: string[]) =>
+  learnReference(['', '', '', ...outliers].map(runFlaws => buildRun(runFlaws))).reference as Reference
 
 t.test('anomalies are grouped into findings by their cause', async t => {
-  const second = 'missing:secret:default/second'
-  const back = 'extra:widget:default/web'
-  const rows: [name: string, trials: Trial[], findings: string[], outliers?: string[]][] = [
+  const missingSecretId = 'missing:secret:default/second'
+  const recreatedId = 'extra:widget:default/web'
+  const rows: [name: string, trials: ConfirmationRuns[], findings: string[], outliers?: string[]][] = [
     [
       'one cause in several plans gives one finding',
       [once('second', 'lose:1'), replayed('second', 'kill:1')],
-      [`finding ${second} kill:1 2/2 0/4 +1`]
+      [`finding ${missingSecretId} kill:1 2/2 0/4 +1`]
     ],
     [
       'an earlier fault with more missing objects joins the same finding',
       [replayed('second', 'kill:2'), once('first second ready', 'kill:1')],
-      [`finding ${second} kill:2 2/2 0/4 +1`]
+      [`finding ${missingSecretId} kill:2 2/2 0/4 +1`]
     ],
     [
       'a consequence on its own joins the finding of its cause',
@@ -159,24 +178,24 @@ t.test('anomalies are grouped into findings by their cause', async t => {
     [
       'a race is attributed to the plan that reproduces it',
       [replayed('back', 'kill:1', ['', '']), replayed('back', 'late:1')],
-      [`finding ${back} late:1 2/2 0/5 +1`]
+      [`finding ${recreatedId} late:1 2/2 0/5 +1`]
     ],
     [
       'a race is attributed to no plan if none reproduces it',
       [replayed('back', 'kill:1', ['', '']), once('back', 'kill:2'), once('back', 'kill:3')],
-      [`finding ${back} - 1/3 0/4 +3`]
+      [`finding ${recreatedId} - 1/3 0/4 +3`]
     ],
     [
       'a race is attributed to no plan if it is as common without faults',
       [replayed('back', 'kill:1', ['back'], ['back', 'back'])],
-      [`finding ${back} - 2/2 2/5 +1`]
+      [`finding ${recreatedId} - 2/2 2/5 +1`]
     ],
-    ['a bug in a reference run is a finding', [], [`finding ${back} - 0/0 1/4 +0`], ['back']],
-    ['an incomplete reference run is only a note', [], [`note ${second} - 0/0 1/4 +0`], ['second']],
+    ['a bug in a reference run is a finding', [], [`finding ${recreatedId} - 0/0 1/4 +0`], ['back']],
+    ['an incomplete reference run is only a note', [], [`note ${missingSecretId} - 0/0 1/4 +0`], ['second']],
     [
       'an anomaly before the fault is not attributed to the fault',
       [replayed('early back', 'kill:1', [''])],
-      [`finding ${back} - 0/1 1/5 +0`]
+      [`finding ${recreatedId} - 0/1 1/5 +0`]
     ],
     [
       'an anomaly that disappears with a longer timeout is dropped',
@@ -186,12 +205,16 @@ t.test('anomalies are grouped into findings by their cause', async t => {
     [
       'clean replays of one fault kind do not clear another kind',
       [replayed('second', 'refuse:1', ['', '']), once('second', 'kill:1')],
-      [`unconfirmed ${second} kill:1 1/1 0/4 +1`]
+      [`unconfirmed ${missingSecretId} kill:1 1/1 0/4 +1`]
     ],
-    ['an anomaly that does not reproduce is only a note', [replayed('second', 'kill:1', ['', ''])], [`note ${second} kill:1 1/3 0/4 +0`]]
+    [
+      'an anomaly that does not reproduce is only a note',
+      [replayed('second', 'kill:1', ['', ''])],
+      [`note ${missingSecretId} kill:1 1/3 0/4 +0`]
+    ]
   ]
   for (const [name, trials, findings, outliers = []] of rows) {
-    const lines = fold(referenceWith(...outliers), trials).map(
+    const lines = mergeIntoFindings(referenceWith(...outliers), trials).map(
       ({ verdict, id, plan, withFault: a, withoutFault: b, otherPlans }) =>
         `${verdict} ${id} ${plan?.id ?? '-'} ${a.times}/${a.of} ${b.times}/${b.of} +${otherPlans.length}`
     )
@@ -200,16 +223,16 @@ t.test('anomalies are grouped into findings by their cause', async t => {
 })
 
 t.test('the same bug for two user objects gives one finding', async t => {
-  const lacking = (lacked?: string) => {
-    const s = new Script()
-    s.step('create')
-    if (lacked !== undefined) s.fire()
-    for (const name of ['web', 'web-two']) s.user.put(`Widget ${name}`)
-    for (const name of ['web-tls', 'web-two-tls', 'web-key']) if (name !== lacked) s.operator.put(`Secret ${name}`)
-    return s.run(lacked === undefined ? undefined : { id: lacked, kind: 'kill', step: 'create' })
+  const runWithout = (missingName?: string) => {
+    const script = new RunScript()
+    script.step('create')
+    if (missingName !== undefined) script.fire()
+    for (const name of ['web', 'web-two']) script.user.put(`Widget ${name}`)
+    for (const name of ['web-tls', 'web-two-tls', 'web-key']) if (name !== missingName) script.operator.put(`Secret ${name}`)
+    return script.run(missingName === undefined ? undefined : { id: missingName, kind: 'kill', step: 'create' })
   }
-  const trials = ['web-tls', 'web-key', 'web-two-tls'].map(name => ({ first: lacking(name), replays: [], controls: [] }))
-  const findings = fold(learn([lacking(), lacking(), lacking()]).reference as Reference, trials)
+  const trials = ['web-tls', 'web-key', 'web-two-tls'].map(name => ({ first: runWithout(name), replays: [], controls: [] }))
+  const findings = mergeIntoFindings(learnReference([runWithout(), runWithout(), runWithout()]).reference as Reference, trials)
   t.strictSame(
     findings.map(({ otherPlans }) => otherPlans),
     [['web-two-tls'], []]
@@ -218,8 +241,8 @@ t.test('the same bug for two user objects gives one finding', async t => {
 
 t.test('findings contain no Secret values, even if they were copied elsewhere', async t => {
   const exits = [{ step: 'create', user: 'operator', code: 2, output: `panic: ${btoa('hunter2-wrong')} is not hunter2-wrong` }]
-  const trials = [replayed('wrong', 'kill:1'), { first: played('wrong', 'kill:2', { exits }), replays: [], controls: [] }]
-  const findings = fold(referenceWith(), trials).map(({ run: _, ...finding }) => finding)
+  const trials = [replayed('wrong', 'kill:1'), { first: buildRun('wrong', 'kill:2', { exits }), replays: [], controls: [] }]
+  const findings = mergeIntoFindings(referenceWith(), trials).map(({ run: _, ...finding }) => finding)
   t.strictSame(findings[0]?.lines, [
     'ConfigMap default/web .data.url: db://<secret>, expected db://<secret>',
     'Secret default/second has the wrong .data.password'

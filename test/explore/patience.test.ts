@@ -1,10 +1,10 @@
 // Tests the timeout for confirming an anomaly when `--for` is about to expire.
 
 import t from 'tap'
-import { patienceFor } from '../../lib/explore/analysis/index.js'
+import { recoveryTimeoutFor } from '../../lib/explore/analysis/index.js'
 
 t.test('the timeout is cut to the remaining time, unless the operator may be waiting for a timer', async t => {
-  const usual = { patienceMs: 65_000, shortPatienceMs: 4_000, leftMs: 40_000, hasHealedLate: false }
+  const defaults = { patienceMs: 65_000, shortPatienceMs: 4_000, leftMs: 40_000, hasHealedLate: false }
   const rows: [name: string, codesOfSteps: number[][], allowance: object, ms: number][] = [
     ['no --for', [[200]], { leftMs: Number.POSITIVE_INFINITY }, 65_000],
     ['all writes succeeded', [[201, 200]], {}, 40_000],
@@ -20,10 +20,10 @@ t.test('the timeout is cut to the remaining time, unless the operator may be wai
     ['less than twice the short timeout remains', [[200]], { shortPatienceMs: 21_000 }, 65_000],
     ['the configured timeout is shorter than the remaining time', [[200]], { patienceMs: 5_000 }, 5_000]
   ]
-  for (const [name, codes, allowance, ms] of rows) {
-    const steps = codes.map(its => ({ requests: its.map(code => ({ code })) }))
-    t.equal(patienceFor({ steps }, { ...usual, ...allowance }), ms, name)
+  for (const [name, codes, overrides, ms] of rows) {
+    const steps = codes.map(stepCodes => ({ requests: stepCodes.map(code => ({ code })) }))
+    t.equal(recoveryTimeoutFor({ steps }, { ...defaults, ...overrides }), ms, name)
   }
   const requests = [{ code: 409, fault: 'api-1' }, { code: 200 }]
-  t.equal(patienceFor({ steps: [{ requests }] }, usual), 65_000, 'an injected conflict was followed by a successful write')
+  t.equal(recoveryTimeoutFor({ steps: [{ requests }] }, defaults), 65_000, 'an injected conflict was followed by a successful write')
 })

@@ -1,34 +1,34 @@
 import t from 'tap'
-import { learn, outlineOf, plainName, plansOf, type Run } from '../../lib/explore/analysis/index.js'
-import { Script } from './scripted-run.js'
+import { generatePlans, learnReference, normalizeObjectName, outlineOf, type RecordedRun } from '../../lib/explore/analysis/index.js'
+import { RunScript } from './scripted-run.js'
 
-const seen = { watched: ['widgets', 'secrets', 'configmaps'], listedAtAnyVersion: ['widgets'] }
+const watchInfo = { watched: ['widgets', 'secrets', 'configmaps'], listedAtAnyVersion: ['widgets'] }
 
 /** Builds the run of an operator that creates a ConfigMap and a Secret with a generated name, and optionally uses a finalizer. */
-function played({ hasFinalizer = false, isSlow = false } = {}): Run {
-  const script = new Script()
+function buildRun({ hasFinalizer = false, isSlow = false } = {}): RecordedRun {
+  const script = new RunScript()
   const { user, operator, kubernetes } = script
-  const make = () => {
-    const secret = `Secret key-${script.word()}`
+  const createObjects = () => {
+    const secret = `Secret key-${script.randomSuffix()}`
     user.put('Widget web')
     operator.put(secret, { metadata: { generateName: 'key-' } })
     operator.put('ConfigMap web', { data: { size: '0' } })
     operator.put('ConfigMap web', { data: { size: '1' } })
     return secret
   }
-  script.step('start', seen)
-  script.step('create', seen)
-  const secret = make()
+  script.step('start', watchInfo)
+  script.step('create', watchInfo)
+  const secret = createObjects()
   if (isSlow) operator.put('ConfigMap web', { data: { size: '1' } })
-  script.step('grow', seen)
+  script.step('grow', watchInfo)
   user.put('Widget web', { spec: { size: 2 } })
   operator.put('ConfigMap web', { data: { size: '2' } })
-  script.step('delete', seen)
+  script.step('delete', watchInfo)
   if (hasFinalizer) user.put('Widget web', { metadata: { deletionTimestamp: script.time() } })
   ;(hasFinalizer ? operator : user).remove('Widget web')
   for (const key of [secret, 'ConfigMap web']) kubernetes.remove(key)
-  script.step('again', seen)
-  make()
+  script.step('again', watchInfo)
+  createObjects()
   const run = script.run()
   // Attribute the Widget writes that are not the operator's to the user who applies the steps.
   for (const entry of run.history as any[])
@@ -37,14 +37,14 @@ function played({ hasFinalizer = false, isSlow = false } = {}): Run {
   return run
 }
 
-function planned(runs: Run[]) {
-  const { reference } = learn(runs)
+function plansFor(runs: RecordedRun[]) {
+  const { reference } = learnReference(runs)
   if (reference === undefined) throw new Error('the runs do not agree')
-  return plansOf(outlineOf(reference.runs, (run, name) => plainName(reference, run, name)))
+  return generatePlans(outlineOf(reference.runs, (run, name) => normalizeObjectName(reference, run, name)))
 }
 
-const idsOf = (runs: Run[], kind: string) => planned(runs).flatMap(plan => (plan.kind === kind ? [plan.id] : []))
-const three = (options = {}) => [played(options), played(options), played(options)]
+const idsOf = (runs: RecordedRun[], kind: string) => plansFor(runs).flatMap(plan => (plan.kind === kind ? [plan.id] : []))
+const threeRuns = (options = {}) => [buildRun(options), buildRun(options), buildRun(options)]
 
 t.test('a write gets one plan with a descriptive id if all reference runs have it', async t => {
   const ids = [
@@ -53,48 +53,48 @@ t.test('a write gets one plan with a descriptive id if all reference runs have i
     'kill:create:update:configmaps:web:1',
     'kill:grow:update:configmaps:web:1'
   ]
-  t.strictSame(idsOf(three(), 'kill'), ids)
-  t.strictSame(idsOf([played({ isSlow: true }), played(), played()], 'kill'), ids, 'a write that occurs in only one run gets no plan')
-  const [first] = planned(three())
+  t.strictSame(idsOf(threeRuns(), 'kill'), ids)
+  t.strictSame(idsOf([buildRun({ isSlow: true }), buildRun(), buildRun()], 'kill'), ids, 'a write that occurs in only one run gets no plan')
+  const [first] = plansFor(threeRuns())
   t.strictSame(first?.write, { verb: 'create', resource: 'secrets', namespace: 'default', name: 'key-*', nth: 1 })
 })
 
 t.test('plan ids are unique, shell-safe and deterministic', async t => {
-  const ids = planned(three()).map(({ id }) => id)
+  const ids = plansFor(threeRuns()).map(({ id }) => id)
   t.equal(new Set(ids).size, ids.length)
   t.match(ids.join(''), /^[\w:.+-]+$/)
   t.strictSame(
-    planned(three()).map(({ id }) => id),
+    plansFor(threeRuns()).map(({ id }) => id),
     ids
   )
 })
 
 t.test('the first plans each have a different fault kind', async t => {
-  const kinds = planned(three()).map(({ kind }) => kind)
+  const kinds = plansFor(threeRuns()).map(({ kind }) => kind)
   t.strictSame(kinds.slice(0, 9), ['kill', 'old-list', 'lose', 'lose-late', 'late', 'gap', 'break', 'down', 'restart'])
 })
 
 t.test('only faults that can occur in a real cluster are planned', async t => {
-  const skipping = (runs: Run[]) => planned(runs).flatMap(({ id, skips }) => (skips ? [id] : []))
-  t.strictSame(skipping(three()), ['gap:delete:and:again', 'down:delete:and:again'])
-  t.strictSame(skipping(three({ hasFinalizer: true })), [], 'a finalizer delays a deletion until the operator has seen it')
-  const resources = planned(three()).flatMap(({ kind, resource }) => (kind === 'old-list' ? [resource] : []))
+  const skipping = (runs: RecordedRun[]) => plansFor(runs).flatMap(({ id, skips }) => (skips ? [id] : []))
+  t.strictSame(skipping(threeRuns()), ['gap:delete:and:again', 'down:delete:and:again'])
+  t.strictSame(skipping(threeRuns({ hasFinalizer: true })), [], 'a finalizer delays a deletion until the operator has seen it')
+  const resources = plansFor(threeRuns()).flatMap(({ kind, resource }) => (kind === 'old-list' ? [resource] : []))
   t.strictSame([...new Set(resources)], ['widgets'], 'a consistent list is never stale')
-  t.strictSame(idsOf(three(), 'leader'), [], 'an operator without a lease gets no leader plan')
+  t.strictSame(idsOf(threeRuns(), 'leader'), [], 'an operator without a lease gets no leader plan')
 })
 
 t.test('a lost response with a lagging watch is planned only for watched kinds, generated names first', async t => {
-  const ids = idsOf(three(), 'lose-late')
+  const ids = idsOf(threeRuns(), 'lose-late')
   t.strictSame([ids[0], ids.length], ['lose-late:create:create:secrets:key-_:1', 4])
-  const runs = three()
+  const runs = threeRuns()
   for (const step of runs.flatMap(({ steps }) => steps)) Object.assign(step, { watched: ['widgets'] })
   t.strictSame(idsOf(runs, 'lose-late'), [])
 })
 
 t.test('only an update, or a patch with a resource version, can conflict', async t => {
-  const withPatch = (more = {}) =>
-    three().map(run => {
-      Object.assign(run.steps[2].requests[0], { verb: 'patch', ...more })
+  const withPatch = (overrides = {}) =>
+    threeRuns().map(run => {
+      Object.assign(run.steps[2].requests[0], { verb: 'patch', ...overrides })
       return run
     })
   const update = 'conflict:create:update:configmaps:web:1'
@@ -103,7 +103,7 @@ t.test('only an update, or a patch with a resource version, can conflict', async
 })
 
 t.test('read faults target the first reads of an object and the first read after a write', async t => {
-  const runs = three().map(run => {
+  const runs = threeRuns().map(run => {
     const [write] = run.steps[2].requests
     const reads = [-4, -3, -2, 1, 2].map(offset => ({ ...write, verb: 'get', sequence: write.sequence + offset }))
     Object.assign(run.steps[2], { reads: [...reads, { ...reads[0], verb: 'list', resource: 'secrets', name: '' }] })
@@ -114,12 +114,12 @@ t.test('read faults target the first reads of an object and the first read after
 })
 
 t.test('a stale list can show a deletion after the object was recreated', async t => {
-  const plan = planned(three({ hasFinalizer: true })).find(({ id }) => id === 'old-list:again:widgets:in:delete')
+  const plan = plansFor(threeRuns({ hasFinalizer: true })).find(({ id }) => id === 'old-list:again:widgets:in:delete')
   t.hasStrict(plan, { step: 'again', asOf: { step: 'delete', moment: 'applied' } })
 })
 
 t.test('a run continues past its fault if the in-memory state of the operator can still be wrong', async t => {
-  const lastSteps = Object.fromEntries(planned(three()).map(({ id, lastStep }) => [id, lastStep]))
+  const lastSteps = Object.fromEntries(plansFor(threeRuns()).map(({ id, lastStep }) => [id, lastStep]))
   t.equal(lastSteps['kill:create:create:configmaps:web:1'], undefined)
   t.equal(lastSteps['lose:create:create:configmaps:web:1'], 'grow')
   t.equal(lastSteps['restart:create'], 'delete')

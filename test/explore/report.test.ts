@@ -1,55 +1,65 @@
 // Tests the report of an exploration: its verdict, and its text, JUnit and trace formats.
 
 import t from 'tap'
-import { junitOf, refusedReport, reportOf, reportText, traceOf } from '../../lib/explore/analysis/index.js'
+import {
+  buildErrorReport,
+  buildExploreReport,
+  buildFindingTrace,
+  formatJunitReport,
+  formatReportText
+} from '../../lib/explore/analysis/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 
 const plan = { id: 'kill:a:create:secrets:s:1', step: 'a', text: 'the operator is killed', why: 'Pods die.' }
-const played = (...outcomes: string[]) => outcomes.map((outcome, at) => ({ plan: { ...plan, id: `p${at}` }, outcome, ms: 5 }))
-const finding = (more = {}) => ({
+const plansWith = (...outcomes: string[]) => outcomes.map((outcome, at) => ({ plan: { ...plan, id: `p${at}` }, outcome, ms: 5 }))
+const finding = (overrides = {}) => ({
   ...{ id: 'missing:x', ids: ['missing:x', 'missing:y'], verdict: 'finding', oracle: 'state', title: 'x is missing', step: 'a' },
   ...{ lines: ['x is missing'], plan, withFault: { times: 2, of: 2 }, withoutFault: { times: 0, of: 4 }, otherPlans: [] },
-  ...more
+  ...overrides
 })
 const reference = { runs: Array(3).fill({ steps: [{ name: 'a' }] }), masks: ['Secret default/s .data.password'] }
 const report = (explored = {}, reporting = {}) =>
-  reportOf(
-    { ended: 'done', reference, plans: played('passed'), findings: [], notices: [], ms: 1_000, ...explored },
-    { accepted: [], asked: 'all', pointers: () => ({}), ...reporting }
+  buildExploreReport(
+    { ended: 'done', reference, plans: plansWith('passed'), findings: [], notices: [], ms: 1_000, ...explored },
+    { accepted: [], selection: 'all', artifactsOf: () => ({}), ...reporting }
   )
 
 t.test('an exploration passes only if a fault fired and nothing is unresolved', async t => {
   const cases = [
     ['all passed', {}, 'passed'],
-    ['time ran out', { ended: 'time', plans: played('passed', 'not-played', 'not-fired') }, 'passed'],
+    ['time ran out', { ended: 'time', plans: plansWith('passed', 'not-played', 'not-fired') }, 'passed'],
     ['a note', { findings: [finding({ verdict: 'note' })] }, 'passed'],
     ['a finding', { findings: [finding()] }, 'failed'],
     ['a finding before Ctrl-C', { ended: 'interrupted', findings: [finding()] }, 'failed'],
     ['Ctrl-C', { ended: 'interrupted' }, 'error'],
     ['time ran out while learning the reference', { ended: 'time', reference: undefined, plans: [] }, 'error'],
-    ['no plan was run', { ended: 'time', plans: played('not-played') }, 'error'],
-    ['no fault fired', { plans: played('not-fired') }, 'error'],
+    ['no plan was run', { ended: 'time', plans: plansWith('not-played') }, 'error'],
+    ['no fault fired', { plans: plansWith('not-fired') }, 'error'],
     ['no plan was generated', { plans: [] }, 'error'],
-    ['an undecided plan', { plans: played('passed', 'undecided') }, 'error'],
+    ['an undecided plan', { plans: plansWith('passed', 'undecided') }, 'error'],
     ['an unconfirmed anomaly', { findings: [finding({ verdict: 'unconfirmed' })] }, 'error']
   ] as const
   for (const [name, explored, result] of cases) t.equal(report(explored).result, result, name)
   t.match(
-    reportText(report({ ended: 'time', plans: played('passed', 'not-played', 'not-fired') })),
+    formatReportText(report({ ended: 'time', plans: plansWith('passed', 'not-played', 'not-fired') })),
     /no findings in 1 of 3 plans \(1.0s\)$/
   )
   t.equal(report({ plans: [] }, { asked: 'none' }).result, 'passed', '--plan none')
   const update = (outcome: string) => ({ plan: { id: 'update:a', text: '' }, outcome, ms: 1 })
   t.equal(report({ plans: [update('passed')] }, { asked: 'some' }).result, 'passed', 'only an update plan was requested')
   t.equal(report({ plans: [update('not-fired')] }, { asked: 'some' }).result, 'error', 'the requested update could not be compared')
-  t.equal(report({ plans: [update('passed'), ...played('not-fired')] }).result, 'error', 'a passing update does not count as a fired fault')
-  t.hasStrict(report({ plans: played('not-played') }, { asked: 'list' }), { result: 'passed', ended: 'listed' })
+  t.equal(
+    report({ plans: [update('passed'), ...plansWith('not-fired')] }).result,
+    'error',
+    'a passing update does not count as a fired fault'
+  )
+  t.hasStrict(report({ plans: plansWith('not-played') }, { asked: 'list' }), { result: 'passed', ended: 'listed' })
 })
 
 t.test('an exploration that runs out of time passes only after half of its plans, or 50', async t => {
-  const cut = (passed: number, notPlayed: number, notFired = 0, more = {}) => {
+  const timedOutReport = (passed: number, notPlayed: number, notFired = 0, overrides = {}) => {
     const outcomes = Object.entries({ passed, 'not-played': notPlayed, 'not-fired': notFired })
-    return report({ ended: 'time', plans: played(...outcomes.flatMap(([outcome, count]) => Array(count).fill(outcome))), ...more })
+    return report({ ended: 'time', plans: plansWith(...outcomes.flatMap(([outcome, count]) => Array(count).fill(outcome))), ...overrides })
   }
   const rows: [passed: number, notPlayed: number, notFired: number, result: string][] = [
     [0, 57, 0, 'error'],
@@ -63,54 +73,65 @@ t.test('an exploration that runs out of time passes only after half of its plans
     [3, 0, 9, 'passed']
   ]
   for (const [passed, notPlayed, notFired, result] of rows)
-    t.equal(cut(passed, notPlayed, notFired).result, result, `${passed} passed, ${notPlayed} not played, ${notFired} did not fire`)
-  t.strictSame(cut(1, 56).doubts, ['time ran out after 1 of 57 plans, and passing requires 29; increase --for'])
-  t.equal(cut(1, 56, 0, { findings: [finding()] }).result, 'failed', 'a finding fails the exploration however few plans ran')
+    t.equal(
+      timedOutReport(passed, notPlayed, notFired).result,
+      result,
+      `${passed} passed, ${notPlayed} not played, ${notFired} did not fire`
+    )
+  t.strictSame(timedOutReport(1, 56).doubts, ['time ran out after 1 of 57 plans, and passing requires 29; increase --for'])
+  t.equal(timedOutReport(1, 56, 0, { findings: [finding()] }).result, 'failed', 'a finding fails the exploration however few plans ran')
 })
 
 t.test('the report lists the fault kinds whose plans were not run', async t => {
   const outcomes = { 'kill:a:1': 'passed', 'lose:a:1': 'passed', 'kill:a:2': 'not-played', 'old-list:a': 'not-played' }
   const plans = Object.entries(outcomes).map(([id, outcome]) => ({ plan: { ...plan, id }, outcome, ms: 5 }))
-  t.match(reportText(report({ ended: 'time', plans })), '\nNot run: 1 of 2 kill, 1 of 1 old-list.\npassed: no findings in 2 of 4 plans')
-  t.notMatch(reportText(report({ plans }, { asked: 'list' })), 'Not run')
+  t.match(
+    formatReportText(report({ ended: 'time', plans })),
+    '\nNot run: 1 of 2 kill, 1 of 1 old-list.\npassed: no findings in 2 of 4 plans'
+  )
+  t.notMatch(formatReportText(report({ plans }, { asked: 'list' })), 'Not run')
 })
 
 t.test('findings come first, and unused permissions take one line unless they are requested', async t => {
   const unused = Array.from({ length: 30 }, (_, at) => ({ role: 'manager', resource: `things${at}`, verbs: ['get', 'list'] }))
   const failed = report({ findings: [finding({ verdict: 'note' }), finding()], rights: { lacked: [], unused } })
-  t.match(reportText(failed), /^FINDING 1 .*\nUnused permissions: 60 \(see --show-unused\)\.\n\n/s)
-  t.notMatch(reportText(failed), 'things')
-  t.equal(reportText(failed, { listsUnused: true }).match(/manager: get, list things/g).length, 30)
+  t.match(formatReportText(failed), /^FINDING 1 .*\nUnused permissions: 60 \(see --show-unused\)\.\n\n/s)
+  t.notMatch(formatReportText(failed), 'things')
+  t.equal(formatReportText(failed, { listsUnused: true }).match(/manager: get, list things/g).length, 30)
 })
 
 t.test('a finding can be accepted by any of its ids, and only a complete exploration reports unused accepted ids', async t => {
   const accepted = ['missing:y', 'gone']
-  const whole = report({ findings: [finding()] }, { accepted })
-  t.strictSame([whole.result, whole.findings, whole.accepted.length, whole.notFound], ['passed', [], 1, ['gone']])
+  const complete = report({ findings: [finding()] }, { accepted })
+  t.strictSame([complete.result, complete.findings, complete.accepted.length, complete.notFound], ['passed', [], 1, ['gone']])
   t.strictSame(report({ ended: 'time' }, { accepted }).notFound, [])
   t.strictSame(report({}, { accepted, asked: 'some' }).notFound, [])
-  const open = { ended: 'time', plans: played('passed', 'undecided'), findings: [finding({ verdict: 'unconfirmed', otherPlans: ['p1'] })] }
-  t.equal(report(open, { accepted }).result, 'passed', 'an accepted finding needs no confirmation')
+  const unconfirmed = {
+    ended: 'time',
+    plans: plansWith('passed', 'undecided'),
+    findings: [finding({ verdict: 'unconfirmed', otherPlans: ['p1'] })]
+  }
+  t.equal(report(unconfirmed, { accepted }).result, 'passed', 'an accepted finding needs no confirmation')
 })
 
 t.test('the report wraps at 80 columns, and escapes user text in both text and XML', async t => {
   const hostile = `\x1b[2J</failure>\n::error::x ${'word '.repeat(40)}`
   const failed = report({ findings: [finding({ title: hostile, lines: [hostile], harm: hostile })] })
-  const refused = refusedReport({ reason: 'exited', message: 'it ended', advice: 'Mend it.', output: '\x1b[2J\n::error::x' }, 0)
-  for (const one of [failed, refused]) {
-    const flawed = (line: string): boolean => line.length > 80 || line.startsWith('::') || line.includes('\x1b')
-    t.strictSame(reportText(one).split('\n').filter(flawed), [])
+  const rejected = buildErrorReport({ reason: 'exited', message: 'it ended', advice: 'Mend it.', output: '\x1b[2J\n::error::x' }, 0)
+  for (const each of [failed, rejected]) {
+    const isUnsafe = (line: string): boolean => line.length > 80 || line.startsWith('::') || line.includes('\x1b')
+    t.strictSame(formatReportText(each).split('\n').filter(isUnsafe), [])
   }
-  t.match(reportText(failed), /\n {2}Secret default\/s \.data\.password\n/)
-  t.equal(junitOf(failed).split('</failure>').length, 2)
-  t.match(junitOf(failed), '<testsuites tests="2" failures="1" errors="0"')
-  t.match(junitOf(refused), '<testsuites tests="1" failures="0" errors="1"')
+  t.match(formatReportText(failed), /\n {2}Secret default\/s \.data\.password\n/)
+  t.equal(formatJunitReport(failed).split('</failure>').length, 2)
+  t.match(formatJunitReport(failed), '<testsuites tests="2" failures="1" errors="0"')
+  t.match(formatJunitReport(rejected), '<testsuites tests="1" failures="0" errors="1"')
 })
 
 t.test('the trace opens at the fault and contains no Secret values', async t => {
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's', namespace: 'default' }, data: { password: 'c2VzYW1l' } }
-  const asked = { user: 'program-1', verb: 'create', apiGroup: '', resource: 'secrets', subresource: '', namespace: 'default', name: 's' }
-  const write = { ...asked, atMs: 6_010, tookMs: 4, code: 201, changed: true, revision: 7, changes: [{ revision: 7 }] }
+  const request = { user: 'program-1', verb: 'create', apiGroup: '', resource: 'secrets', subresource: '', namespace: 'default', name: 's' }
+  const write = { ...request, atMs: 6_010, tookMs: 4, code: 201, changed: true, revision: 7, changes: [{ revision: 7 }] }
   const steps = [
     { name: 'a', requests: [write], changes: [{ revision: 7, key: '/registry/secrets/default/s', type: 'created', object: secret }] }
   ]
@@ -120,9 +141,9 @@ t.test('the trace opens at the fault and contains no Secret values', async t => 
     { atMs: 6_011, what: 'fault', text: 'It is killed' },
     { atMs: 70_000, what: 'ended', text: 'It ends' }
   ]
-  const text = traceOf(finding({ run: { steps, marks, history: [write] } }))
+  const text = buildFindingTrace(finding({ run: { steps, marks, history: [write] } }))
   const reader = new TraceReader()
-  const records = reader.take(text)
+  const records = reader.parseChunk(text)
   t.notMatch(text, 'c2VzYW1l')
   t.hasStrict(
     records.find(({ what }) => what === 'object'),
@@ -140,12 +161,12 @@ t.test('the trace opens at the fault and contains no Secret values', async t => 
 })
 
 t.test('the trace redacts copies of Secret values in other objects', async t => {
-  const object = (kind: string, more: object) => ({ apiVersion: 'v1', kind, metadata: { name: 'web', uid: kind }, ...more })
+  const object = (kind: string, overrides: object) => ({ apiVersion: 'v1', kind, metadata: { name: 'web', uid: kind }, ...overrides })
   const copy = object('ConfigMap', { data: { url: 'db://web:sesame@db', encoded: btoa('sesame') } })
   const steps = [{ name: 'a', requests: [], changes: [{ revision: 7, key: '/registry/configmaps/web', type: 'created', object: copy }] }]
   const secrets = [object('Secret', { data: { password: btoa('sesame') } })]
-  const records = new TraceReader().take(
-    traceOf(finding({ run: { steps, secrets, marks: [{ atMs: 1, what: 'step', text: 'a' }], history: [] } }))
+  const records = new TraceReader().parseChunk(
+    buildFindingTrace(finding({ run: { steps, secrets, marks: [{ atMs: 1, what: 'step', text: 'a' }], history: [] } }))
   )
   t.strictSame(records.find(({ what }) => what === 'object').object.data, { url: 'db://web:<secret>@db', encoded: '<secret>' })
 })

@@ -1,24 +1,24 @@
 // Tests the report of an operator's missing and unused permissions.
 
 import t from 'tap'
-import { Rights } from '../../lib/explore/analysis/index.js'
+import { PermissionTracker } from '../../lib/explore/analysis/index.js'
 import type { HistoryEntry } from '../../lib/kubernetes/apiserver/index.js'
 
 const rbac = 'rbac.authorization.k8s.io'
 
 /** Builds a history entry from text such as "update widgets/status example.com". */
-function entry(words: string, more: Partial<HistoryEntry> = {}): HistoryEntry {
-  const [verb, path = '', apiGroup = ''] = words.split(' ')
+function entry(request: string, overrides: Partial<HistoryEntry> = {}): HistoryEntry {
+  const [verb, path = '', apiGroup = ''] = request.split(' ')
   const [resource, subresource = ''] = path.split('/')
-  return { verb, apiGroup, resource, subresource, namespace: 'shop', name: 'a', changes: [], ...more } as HistoryEntry
+  return { verb, apiGroup, resource, subresource, namespace: 'shop', name: 'a', changes: [], ...overrides } as HistoryEntry
 }
-const denied = (words: string): HistoryEntry => entry(words, { denied: entry(words) })
+const denied = (request: string): HistoryEntry => entry(request, { denied: entry(request) })
 const created = { changes: [{ type: 'created', resource: '', namespace: '', name: '', revision: 1 }] } as const
-const rule = (verbs: string, resource: string, group = '', more = {}) => ({
+const rule = (verbs: string, resource: string, group = '', overrides = {}) => ({
   verbs: verbs.split(','),
   resources: [resource],
   apiGroups: [group],
-  ...more
+  ...overrides
 })
 
 t.test('permissions that no request used are reported', async t => {
@@ -58,21 +58,21 @@ t.test('permissions that no request used are reported', async t => {
       `escalate roles.${rbac}`
     ]
   ]
-  for (const [what, given, entries, expected] of table) {
-    const rights = new Rights()
-    rights.add(entries, undefined)
-    const { unused } = rights.report([{ kind: 'Role', name: 'own', namespace: 'shop', rules: [given] }])
-    t.equal(unused.map(({ verbs, resource }) => `${verbs} ${resource}`).join(), expected, what)
+  for (const [name, grantedRule, entries, expected] of table) {
+    const permissions = new PermissionTracker()
+    permissions.add(entries, undefined)
+    const { unused } = permissions.report([{ kind: 'Role', name: 'own', namespace: 'shop', rules: [grantedRule] }])
+    t.equal(unused.map(({ verbs, resource }) => `${verbs} ${resource}`).join(), expected, name)
   }
 })
 
 t.test('missing permissions are reported, with the plan if they were needed only under a fault', async t => {
-  const rights = new Rights()
-  rights.add([denied('create events'), denied('delete jobs batch')], 'first')
-  rights.add([denied('delete jobs batch')], 'second')
-  rights.add([denied('create events'), denied('get pods/exec'), entry('create pods/exec')], undefined)
-  rights.add([denied('create events')], 'third')
-  t.strictSame(rights.report([]).lacked, [
+  const permissions = new PermissionTracker()
+  permissions.add([denied('create events'), denied('delete jobs batch')], 'first')
+  permissions.add([denied('delete jobs batch')], 'second')
+  permissions.add([denied('create events'), denied('get pods/exec'), entry('create pods/exec')], undefined)
+  permissions.add([denied('create events')], 'third')
+  t.strictSame(permissions.report([]).lacked, [
     { verb: 'create', resource: 'events', namespace: 'shop' },
     { verb: 'delete', resource: 'jobs.batch', namespace: 'shop', plan: 'first' }
   ])

@@ -1,27 +1,27 @@
 // Builds runs from a script instead of a cluster. A test specifies each write and its author, and this file maintains
 // the resulting objects and request history.
 
-import type { Plan, Run } from '../../lib/explore/analysis/index.js'
+import type { Plan, RecordedRun } from '../../lib/explore/analysis/index.js'
 
-let runs = 0
-let uids = 0
+let runCount = 0
+let uidCount = 0
 
 const letters = 'bcdfghjklmnpqrstvwxz'
 const versions = { Widget: 'example.com/v1', Deployment: 'apps/v1', StatefulSet: 'apps/v1', ControllerRevision: 'apps/v1', Job: 'batch/v1' }
 const isMap = value => typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Applies a JSON merge patch. */
-function merged(object, patch) {
+function mergePatch(object, patch) {
   const result = { ...object }
   for (const [name, value] of Object.entries(patch))
     if (value === null) delete result[name]
-    else result[name] = isMap(value) ? merged(object?.[name], value) : value
+    else result[name] = isMap(value) ? mergePatch(object?.[name], value) : value
   return result
 }
 
-export class Script {
+export class RunScript {
   /** A unique run number, which gives each run different names, times and addresses. */
-  readonly number = ++runs
+  readonly number = ++runCount
   readonly user = this.#writer()
   readonly kubernetes = this.#writer()
   readonly operator = this.#writer('operator')
@@ -32,10 +32,10 @@ export class Script {
   readonly #history: any[] = []
   #phase: any
   #revision = 100
-  #words = 0
+  #suffixCount = 0
 
   /** Returns five characters that look like the suffix of a generated name. */
-  word = () => Array.from(String(10_000 + this.number * 37 + ++this.#words).slice(-5), digit => letters[digit]).join('')
+  randomSuffix = () => Array.from(String(10_000 + this.number * 37 + ++this.#suffixCount).slice(-5), digit => letters[digit]).join('')
   time = () => new Date(1_800_000_000_000 + this.number * 1_000).toISOString()
   get = (key: string) => this.#objects.get(key)
 
@@ -44,13 +44,15 @@ export class Script {
     return { ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true }] }
   }
 
-  step(name: string, more = {}) {
+  step(name: string, overrides = {}) {
     const role = ['start', 'delete', 'again'].includes(name) ? name : 'user'
-    this.#steps.push(this.#begin({ name, role, isUnseen: false, watched: ['widgets.example.com'], listedAtAnyVersion: [], ...more }))
+    this.#steps.push(
+      this.#startPhase({ name, role, isUnseen: false, watched: ['widgets.example.com'], listedAtAnyVersion: [], ...overrides })
+    )
   }
 
   restart() {
-    this.#steps.at(-1).restart = this.#begin({})
+    this.#steps.at(-1).restart = this.#startPhase({})
   }
 
   fire() {
@@ -69,15 +71,15 @@ export class Script {
     this.#phase.commands.push({ namespace: 'default', name: pod, command: line.split(' ') })
   }
 
-  run(plan?: Partial<Plan>): Run {
-    this.#begin({})
-    const whole = plan && { id: `${plan.kind}:${plan.step}`, text: '', why: '', ...plan }
-    return { steps: this.#steps, history: this.#history, marks: [], ms: 0, ...this.facts, ...(whole && { plan: whole }) }
+  run(plan?: Partial<Plan>): RecordedRun {
+    this.#startPhase({})
+    const fullPlan = plan && { id: `${plan.kind}:${plan.step}`, text: '', why: '', ...plan }
+    return { steps: this.#steps, history: this.#history, marks: [], ms: 0, ...this.facts, ...(fullPlan && { plan: fullPlan }) }
   }
 
-  #begin(more) {
+  #startPhase(overrides) {
     if (this.#phase) this.#phase.objects = [...this.#objects.values()]
-    this.#phase = { requests: [], changes: [], commands: [], objects: [], isAtRest: true, ms: 0, silenceMs: 0, ...more }
+    this.#phase = { requests: [], changes: [], commands: [], objects: [], isAtRest: true, ms: 0, silenceMs: 0, ...overrides }
     return this.#phase
   }
 
@@ -88,7 +90,7 @@ export class Script {
       if (type === 'deleted') this.#objects.delete(key)
       else this.#objects.set(key, object)
       this.#phase.changes.push({ revision, key, type, object })
-      const about = {
+      const target = {
         apiGroup: '',
         resource: `${object.kind.toLowerCase()}s`,
         subresource: '',
@@ -96,7 +98,7 @@ export class Script {
         name: object.metadata.name
       }
       const entry = {
-        ...about,
+        ...target,
         user,
         verb,
         revision,
@@ -110,23 +112,23 @@ export class Script {
       if (user) this.#phase.requests.push(entry)
     }
     const put = (key: string, patch = {}) => {
-      const [kind = '', place = ''] = key.split(' ')
-      const [name, namespace = 'default'] = place.split('/').reverse()
-      const uid = `${String(++uids).padStart(8, 'a')}-0000-4000-8000-000000000000`
+      const [kind = '', qualifiedName = ''] = key.split(' ')
+      const [name, namespace = 'default'] = qualifiedName.split('/').reverse()
+      const uid = `${String(++uidCount).padStart(8, 'a')}-0000-4000-8000-000000000000`
       const fresh = {
         apiVersion: versions[kind] ?? 'v1',
         kind,
         metadata: { name, namespace, uid, creationTimestamp: this.time() }
       }
       const old = this.get(key)
-      write(old ? 'update' : 'create', old ? 'updated' : 'created', key, merged(old ?? fresh, patch))
+      write(old ? 'update' : 'create', old ? 'updated' : 'created', key, mergePatch(old ?? fresh, patch))
     }
     const remove = (key: string) => write('delete', 'deleted', key, this.get(key))
     const replace = (key: string, patch = {}) => {
       const { uid: _, ...metadata } = this.get(key).metadata
       const object = { ...this.get(key), metadata }
       remove(key)
-      put(key, merged(object, patch))
+      put(key, mergePatch(object, patch))
     }
     return { put, remove, replace }
   }

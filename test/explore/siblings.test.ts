@@ -1,8 +1,8 @@
 // A bug in a loop affects whichever object the fault hits. That must be one finding, while two bugs must stay two.
 
 import t from 'tap'
-import { fold, learn, type Reference, type Run } from '../../lib/explore/analysis/index.js'
-import { Script } from './scripted-run.js'
+import { learnReference, mergeIntoFindings, type RecordedRun, type Reference } from '../../lib/explore/analysis/index.js'
+import { RunScript } from './scripted-run.js'
 
 type Children = Record<string, object>
 /** The kind of defect, followed by the key of the affected child. */
@@ -10,29 +10,29 @@ type Flaw = `${'missing' | 'left' | 'wrong-x' | 'wrong-y'} ${string}`
 
 const spec = { users: ['alice', 'bob'], queues: [{ name: 'in' }, { name: 'out' }], mode: 'tls', store: 'key' }
 
-function played(children: Children, flaw?: Flaw): Run {
-  const s = new Script()
-  s.step('create')
-  if (flaw !== undefined && !flaw.startsWith('left')) s.fire()
-  for (const name of ['team-a', 'team-b']) s.user.put(`Namespace ${name}`, { metadata: { namespace: null } })
-  s.user.put('Widget web', { spec })
-  s.user.put('Widget team-b/shop', { spec })
+function buildRun(children: Children, flaw?: Flaw): RecordedRun {
+  const script = new RunScript()
+  script.step('create')
+  if (flaw !== undefined && !flaw.startsWith('left')) script.fire()
+  for (const name of ['team-a', 'team-b']) script.user.put(`Namespace ${name}`, { metadata: { namespace: null } })
+  script.user.put('Widget web', { spec })
+  script.user.put('Widget team-b/shop', { spec })
   for (const [key, data] of Object.entries(children)) {
     const [x, y] = ['x', 'y'].map(field => (flaw === `wrong-${field} ${key}` ? btoa('wrong') : btoa('right')))
-    if (flaw !== `missing ${key}`) s.operator.put(key, { data: { x, y, ...data } })
+    if (flaw !== `missing ${key}`) script.operator.put(key, { data: { x, y, ...data } })
   }
-  s.step('delete')
-  if (flaw?.startsWith('left')) s.fire()
-  for (const key of Object.keys(children)) if (s.get(key) && flaw !== `left ${key}`) s.operator.remove(key)
-  return s.run(flaw && { id: flaw, kind: 'refuse', step: s.facts.fired.step })
+  script.step('delete')
+  if (flaw?.startsWith('left')) script.fire()
+  for (const key of Object.keys(children)) if (script.get(key) && flaw !== `left ${key}`) script.operator.remove(key)
+  return script.run(flaw && { id: flaw, kind: 'refuse', step: script.facts.fired.step })
 }
 
 /** Returns the flaws that are grouped into each finding. */
-function folded(flaws: readonly Flaw[], data: Children = {}): string[][] {
+function groupFlaws(flaws: readonly Flaw[], data: Children = {}): string[][] {
   const children = { ...Object.fromEntries(flaws.map(flaw => [flaw.replace(/^\S+ /, ''), {}])), ...data }
-  const reference = learn([played(children), played(children), played(children)]).reference as Reference
-  const trials = flaws.map(flaw => ({ first: played(children, flaw), replays: [], controls: [] }))
-  return fold(reference, trials).map(({ plan, otherPlans }) => [plan.id, ...otherPlans])
+  const reference = learnReference([buildRun(children), buildRun(children), buildRun(children)]).reference as Reference
+  const trials = flaws.map(flaw => ({ first: buildRun(children, flaw), replays: [], controls: [] }))
+  return mergeIntoFindings(reference, trials).map(({ plan, otherPlans }) => [plan.id, ...otherPlans])
 }
 
 const [a, b] = ['Secret team-a/copy', 'Secret team-b/copy']
@@ -50,7 +50,7 @@ t.test('the same bug in similar objects is reported as one finding', async t => 
     ['one child named after each namespace', ['missing Secret token-team-a', 'missing Secret token-team-b']],
     ['names with colons', ['wrong-x ConfigMap team-a/web:reader', 'wrong-x ConfigMap team-b/web:reader']]
   ]
-  for (const [name, flaws, data] of rows) t.strictSame(folded(flaws, data), [flaws], name)
+  for (const [name, flaws, data] of rows) t.strictSame(groupFlaws(flaws, data), [flaws], name)
 })
 
 t.test('different bugs are reported as separate findings', async t => {
@@ -73,14 +73,14 @@ t.test('different bugs are reported as separate findings', async t => {
   ]
   for (const [name, flaws, data] of rows)
     t.strictSame(
-      folded(flaws, data),
+      groupFlaws(flaws, data),
       flaws.map(flaw => [flaw]),
       name
     )
 })
 
 t.test('two causes in two namespaces are two findings', async t => {
-  t.strictSame(folded([`missing ${a}`, `left ${a}`, `missing ${b}`, `left ${b}`]), [
+  t.strictSame(groupFlaws([`missing ${a}`, `left ${a}`, `missing ${b}`, `left ${b}`]), [
     [`missing ${a}`, `missing ${b}`],
     [`left ${a}`, `left ${b}`]
   ])

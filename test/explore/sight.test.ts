@@ -1,7 +1,7 @@
 // Tests that explore waits for an idle operator only if the operator can see the steps.
 
 import t from 'tap'
-import { isBlind } from '../../lib/explore/analysis/index.js'
+import { cannotSeeSteps } from '../../lib/explore/analysis/index.js'
 
 /** Parses a request such as "watch sites.example.com shop". A trailing `!` means that it was denied. */
 function entry(text: string) {
@@ -21,5 +21,6 @@ t.test('the requests of an operator show whether it can see a Site in the defaul
     ['the operator falls back to one namespace', ['list sites.example.com!', 'watch sites.example.com default'], false],
     ['the operator is still starting', ['watch customresourcedefinitions.apiextensions.k8s.io', 'get configmaps default'], false]
   ]
-  for (const [name, asked, expected] of rows) t.equal(isBlind(asked.map(entry), [entry('patch sites.example.com default')]), expected, name)
+  for (const [name, requests, expected] of rows)
+    t.equal(cannotSeeSteps(requests.map(entry), [entry('patch sites.example.com default')]), expected, name)
 })

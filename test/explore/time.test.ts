@@ -2,19 +2,19 @@
 
 import t from 'tap'
 import {
-  alarmsOf,
-  firstMs,
-  learn,
+  findAnomalies,
+  findWaitEndMs,
+  generatePlans,
+  learnReference,
   outlineOf,
   type Plan,
-  plansOf,
   type Reference,
   realTimeNotices
 } from '../../lib/explore/analysis/index.js'
-import { Script } from './scripted-run.js'
+import { RunScript } from './scripted-run.js'
 
-function played(atRest?: (s: Script) => void, step = {}) {
-  const s = new Script()
+function buildRun(whileIdle?: (s: RunScript) => void, step = {}) {
+  const s = new RunScript()
   s.step('start')
   s.step('create', step)
   s.user.put('Widget web')
@@ -22,19 +22,19 @@ function played(atRest?: (s: Script) => void, step = {}) {
   s.kubernetes.put('Pod web-0')
   s.operator.put('Pod setup', { status: { phase: 'Succeeded' } })
   s.operator.put('Job setup')
-  if (atRest === undefined) return s.run()
+  if (whileIdle === undefined) return s.run()
   s.fire()
-  atRest(s)
+  whileIdle(s)
   return s.run({ kind: 'rest', step: 'create' })
 }
 
-const reference = learn([played(), played(), played()]).reference as Reference
-const writes = (times: number) => (s: Script) => {
+const reference = learnReference([buildRun(), buildRun(), buildRun()]).reference as Reference
+const writes = (times: number) => (s: RunScript) => {
   for (let count = 1; count <= times; count++) s.operator.put('ConfigMap web', { data: { count: `${count}` } })
 }
 
 t.test('write loops, restarts and deletions in an idle cluster are anomalies', async t => {
-  const rows: [name: string, atRest: (s: Script) => void, title: string | undefined, step?: object][] = [
+  const rows: [name: string, atRest: (s: RunScript) => void, title: string | undefined, step?: object][] = [
     ['a loop', writes(11), 'ConfigMap default/web is written in a loop while nothing changes'],
     ['a restart', s => s.kubernetes.replace('Pod web-0'), 'Pod default/web-0 restarts while nothing changes'],
     ['a deletion', s => s.operator.remove('ConfigMap web'), 'ConfigMap default/web disappears while nothing changes'],
@@ -43,19 +43,19 @@ t.test('write loops, restarts and deletions in an idle cluster are anomalies', a
     ['a backup', s => s.operator.put('Secret backup'), undefined],
     ['finished work is cleaned up', s => ['Job setup', 'Pod setup'].map(s.operator.remove), undefined]
   ]
-  for (const [name, atRest, title, step] of rows)
+  for (const [name, whileIdle, title, step] of rows)
     t.strictSame(
-      alarmsOf(reference, played(atRest, step)).map(alarm => [alarm.title, alarm.isNote]),
+      findAnomalies(reference, buildRun(whileIdle, step)).map(anomaly => [anomaly.title, anomaly.isNote]),
       title === undefined ? [] : [[title, false]],
       name
     )
 })
 
 t.test('a loop that writes only a status is a note', async t => {
-  const run = played(writes(11))
+  const run = buildRun(writes(11))
   for (const request of run.steps[1]?.requests.slice(-11) ?? []) Object.assign(request, { subresource: 'status' })
   t.strictSame(
-    alarmsOf(reference, run).map(({ isNote }) => isNote),
+    findAnomalies(reference, run).map(({ isNote }) => isNote),
     [true]
   )
 })
@@ -63,21 +63,24 @@ t.test('a loop that writes only a status is a note', async t => {
 t.test('an operator whose connection is silent may exit, but not panic', async t => {
   const oraclesOf = (output: string) => {
     const exits = [{ step: 'create', user: 'operator', code: 1, signal: null, output }]
-    const run = played(() => undefined)
-    return alarmsOf(reference, { ...run, exits, plan: { ...(run.plan as Plan), kind: 'silent' } }).map(({ oracle }) => oracle)
+    const run = buildRun(() => undefined)
+    return findAnomalies(reference, { ...run, exits, plan: { ...(run.plan as Plan), kind: 'silent' } }).map(({ oracle }) => oracle)
   }
   t.strictSame([oraclesOf('leader election lost'), oraclesOf('panic: nil map')], [[], ['crash']])
 })
 
 t.test('time is advanced only for an operator that uses the cluster clock, and the report mentions other operators', async t => {
-  const following = reference.runs.map(run => ({ ...run, followsClock: true as const }))
-  const restsOf = (runs: Reference['runs']) => plansOf(outlineOf(runs, (_, name) => name)).filter(({ kind }) => kind === 'rest')
-  t.match(restsOf(following), [{ id: 'rest:create' }])
-  t.strictSame(restsOf(reference.runs), [])
+  const runsWithClock = reference.runs.map(run => ({ ...run, followsClock: true as const }))
+  const idlePlansOf = (runs: Reference['runs']) => generatePlans(outlineOf(runs, (_, name) => name)).filter(({ kind }) => kind === 'rest')
+  t.match(idlePlansOf(runsWithClock), [{ id: 'rest:create' }])
+  t.strictSame(idlePlansOf(reference.runs), [])
   t.match(realTimeNotices(reference.runs, undefined), [/keeps real time/])
-  t.strictSame([realTimeNotices(following, undefined), realTimeNotices(reference.runs, false)], [[], []])
+  t.strictSame([realTimeNotices(runsWithClock, undefined), realTimeNotices(reference.runs, false)], [[], []])
 })
 
 t.test('time is advanced exactly to the end of a wait', async t => {
-  t.strictSame([firstMs(ms => ms >= 4_000, 65_000), firstMs(() => false, 65_000), firstMs(() => true, 65_000)], [4_000, 65_000, 1])
+  t.strictSame(
+    [findWaitEndMs(ms => ms >= 4_000, 65_000), findWaitEndMs(() => false, 65_000), findWaitEndMs(() => true, 65_000)],
+    [4_000, 65_000, 1]
+  )
 })

@@ -1,12 +1,12 @@
 // Tests how an update is compared with a fresh start.
 
 import t from 'tap'
-import { alarmsOf, isOver, learn, verdictOf, wrongDifferences } from '../../lib/explore/analysis/index.js'
-import { Script } from './scripted-run.js'
+import { canLeaveStep, evaluateUpdate, findAnomalies, learnReference, referenceErrorsOf } from '../../lib/explore/analysis/index.js'
+import { RunScript } from './scripted-run.js'
 
-type Work = (script: Script) => unknown
+type Work = (script: RunScript) => unknown
 const steps = { update: 'update', undo: 'undo', fresh: 'create' }
-const nothing: Work = () => {}
+const noop: Work = () => {}
 const put =
   (key: string, patch = {}): Work =>
   ({ operator }) =>
@@ -19,8 +19,8 @@ const status = (...conditions: object[]): Work => put('Widget web', { status: { 
 const pod = (ready: string, spec = {}): Work =>
   put('Pod web-0', { spec, status: { phase: 'Running', conditions: [{ type: 'Ready', status: ready }] } })
 
-function created(size: string, work: Work): Script {
-  const script = new Script()
+function created(size: string, work: Work): RunScript {
+  const script = new RunScript()
   script.step('start')
   script.step('create')
   script.user.put('Widget web', { spec: { size } })
@@ -29,9 +29,9 @@ function created(size: string, work: Work): Script {
   return script
 }
 
-const { reference } = learn([1, 2, 3].map(() => created('small', nothing).run()))
+const { reference } = learnReference([1, 2, 3].map(() => created('small', noop).run()))
 
-interface Story {
+interface Scenario {
   /** What the operator does when an object is created with spec A or spec B. */
   readonly a?: Work
   readonly b?: Work
@@ -40,7 +40,7 @@ interface Story {
   readonly undo?: Work
 }
 
-function verdictFor({ a = nothing, b = nothing, update = nothing, undo = nothing }: Story, more = {}) {
+function verdictFor({ a = noop, b = noop, update = noop, undo = noop }: Scenario, overrides = {}) {
   const script = created('small', a)
   for (const [name, size, work] of [['update', 'large', update] as const, ['undo', 'small', undo] as const]) {
     script.step(name)
@@ -48,20 +48,20 @@ function verdictFor({ a = nothing, b = nothing, update = nothing, undo = nothing
     work(script)
   }
   const fresh = [created('large', b).run(), created('large', b).run()]
-  return verdictOf(reference, { ...steps, ...more }, { fresh, updated: script.run() })
+  return evaluateUpdate(reference, { ...steps, ...overrides }, { fresh, updated: script.run() })
 }
 
-const summary = (story: Story, more = {}): string[] =>
-  verdictFor(story, more).symptoms.map(({ id, excuse }) => `${excuse === undefined ? '' : 'note '}${id}`)
+const summary = (scenario: Scenario, overrides = {}): string[] =>
+  verdictFor(scenario, overrides).symptoms.map(({ id, excuse }) => `${excuse === undefined ? '' : 'note '}${id}`)
 
 const data = (value: string | null): Work => put('ConfigMap web', { data: { key: value } })
 const annotated = (value: unknown): Work => put('ConfigMap web', { metadata: { annotations: { mark: value } } })
 const claims = (size: string): Work => put('StatefulSet web', { spec: { volumeClaimTemplates: [{ size }] } })
 const running = (...images: string[]): Work => pod('True', { containers: images.map(image => ({ name: image[0], image })) })
 const broken = pod('False', { image: 'missing' })
-const refusal = { type: 'Applied', status: 'False', message: 'the size cannot be changed' }
+const rejection = { type: 'Applied', status: 'False', message: 'the size cannot be changed' }
 
-const stories: [string, Story, string[]][] = [
+const scenarios: [string, Scenario, string[]][] = [
   ['a correct operator has no symptoms', { a: data('1'), b: data('2'), update: data('2'), undo: data('1') }, []],
   ['an ignored update is reported', { a: data('1'), b: data('2') }, ['not-applied:configmap:default/web:data.key']],
   ['a leftover field is reported', { a: data(null), b: data('2'), update: data('2') }, ['left-behind:configmap:default/web:data.key']],
@@ -77,7 +77,11 @@ const stories: [string, Story, string[]][] = [
     { a: status({ type: 'Big', status: 'False' }), b: status({ type: 'Big', status: 'True' }) },
     ['not-applied:widget:default/web:status.conditions.Big.status']
   ],
-  ['a random value is ignored', { a: data('1'), b: script => data(script.word())(script), update: data('other'), undo: data('1') }, []],
+  [
+    'a random value is ignored',
+    { a: data('1'), b: script => data(script.randomSuffix())(script), update: data('other'), undo: data('1') },
+    []
+  ],
   ['a restart timestamp is ignored', { a: annotated(null), b: annotated(null), update: script => annotated(script.time())(script) }, []],
   ['a revision number is ignored', { a: annotated('1'), b: annotated('1'), update: annotated('2'), undo: annotated('3') }, []],
   ['a condition that only an update sets is ignored', { update: status({ type: 'Updated', status: 'True' }) }, []],
@@ -104,7 +108,7 @@ const stories: [string, Story, string[]][] = [
   ['an object that only the update creates is only a note', { update: data('backup') }, ['note left-behind:configmap:default/web']],
   [
     'an update that the status rejects is only a note',
-    { a: data('1'), b: data('2'), update: status(refusal) },
+    { a: data('1'), b: data('2'), update: status(rejection) },
     ['note not-applied:configmap:default/web:data.key']
   ],
   [
@@ -144,13 +148,13 @@ const stories: [string, Story, string[]][] = [
     ['unrecovered:widget:default/web:status.conditions.Failed.status']
   ]
 ]
-for (const [title, story, expected] of stories) t.strictSame(summary(story), expected, title)
+for (const [title, scenario, expected] of scenarios) t.strictSame(summary(scenario), expected, title)
 
 t.test('for a guessed or pausing spec, only the state after the undo is checked', async t => {
-  const story = { a: data('1') }
-  t.strictSame(summary(story), ['left-behind:configmap:default/web'])
-  t.strictSame(summary(story, { isGuess: true }), [])
-  t.strictSame(summary(story, { isPausing: true }), [])
+  const scenario = { a: data('1') }
+  t.strictSame(summary(scenario), ['left-behind:configmap:default/web'])
+  t.strictSame(summary(scenario, { isGuess: true }), [])
+  t.strictSame(summary(scenario, { isPausing: true }), [])
 })
 
 t.test('a crash is detected in both the fresh run and the updated run', async t => {
@@ -176,27 +180,30 @@ t.test('symptom descriptions contain no Secret values', async t => {
 })
 
 t.test('only a difference that would be a finding waits for the full timeout', async t => {
-  const waits = (story: Story) => [false, true].map(hasWaited => !isOver(verdictFor(story), 'update', hasWaited))
+  const waits = (scenario: Scenario) => [false, true].map(hasWaited => !canLeaveStep(verdictFor(scenario), 'update', hasWaited))
   t.strictSame(waits({}), [false, false])
   t.strictSame(waits({ a: claims('1'), b: claims('2') }), [true, false])
   t.strictSame(waits({ a: data('1'), b: data('2') }), [true, true])
 })
 
 t.test('a run with a fault is not reported for being correct where the reference is wrong', async t => {
-  const played = (work: Work): Script => {
+  const updateScript = (work: Work): RunScript => {
     const script = created('small', data('1'))
     script.step('update')
     script.user.put('Widget web', { spec: { size: 'large' } })
     work(script)
     return script
   }
-  const wrong = learn([1, 2, 3].map(() => played(nothing).run())).reference
-  const verdict = verdictOf(
-    wrong,
+  const flawedReference = learnReference([1, 2, 3].map(() => updateScript(noop).run())).reference
+  const verdict = evaluateUpdate(
+    flawedReference,
     { update: 'update', fresh: 'create' },
-    { fresh: [created('large', data('2')).run()], updated: wrong.runs[0] }
+    { fresh: [created('large', data('2')).run()], updated: flawedReference.runs[0] }
   )
-  const knowing = { ...wrong, mistakes: new Map([['update', wrongDifferences(verdict)]]) }
-  const alarms = (by, value: string): number => alarmsOf(by, played(data(value)).run()).length
-  t.strictSame([alarms(wrong, '2'), alarms(knowing, '2'), alarms(knowing, '3')], [1, 0, 1])
+  const correctedReference = { ...flawedReference, knownErrors: new Map([['update', referenceErrorsOf(verdict)]]) }
+  const countAnomalies = (baseline, value: string): number => findAnomalies(baseline, updateScript(data(value)).run()).length
+  t.strictSame(
+    [countAnomalies(flawedReference, '2'), countAnomalies(correctedReference, '2'), countAnomalies(correctedReference, '3')],
+    [1, 0, 1]
+  )
 })

@@ -1,39 +1,39 @@
 // Tests the checks that apply when a new version of an operator takes over from the old one.
 
 import t from 'tap'
-import { alarmsOf, learn } from '../../lib/explore/analysis/index.js'
-import { Script } from './scripted-run.js'
+import { findAnomalies, learnReference } from '../../lib/explore/analysis/index.js'
+import { RunScript } from './scripted-run.js'
 
 const pod = (image: string) => ({ spec: { containers: [{ name: 'main', image }] } })
 
-function begun(map: string, image: string): Script {
-  const script = new Script()
+function startScript(configMapName: string, image: string): RunScript {
+  const script = new RunScript()
   script.step('start')
   script.step('create')
   script.user.put('Widget web')
-  script.operator.put(`ConfigMap ${map}`)
+  script.operator.put(`ConfigMap ${configMapName}`)
   script.operator.put('PersistentVolumeClaim web')
   script.operator.put('Pod web-0', pod(image))
   return script
 }
 
-const { reference } = learn([1, 2, 3].map(() => begun('new', 'web:2').run()))
+const { reference } = learnReference([1, 2, 3].map(() => startScript('new', 'web:2').run()))
 
-function keysAfter(map: string, image: string, takeOver: (script: Script) => void): string[] {
-  const script = begun(map, image)
+function keysAfter(configMapName: string, image: string, takeOver: (script: RunScript) => void): string[] {
+  const script = startScript(configMapName, image)
   script.fire()
   script.restart()
   takeOver(script)
-  return alarmsOf(reference, script.run({ kind: 'upgrade', step: 'create' })).map(({ key }) => key)
+  return findAnomalies(reference, script.run({ kind: 'upgrade', step: 'create' })).map(({ key }) => key)
 }
 
 t.test('only the state after the takeover counts, and a migration may replace objects and run commands', async t => {
-  const migrate = (script: Script) => {
+  const migrate = (script: RunScript) => {
     script.operator.put('ConfigMap new')
     script.exec('web-0', 'migrate')
   }
   t.strictSame(keysAfter('old', 'web:2', migrate), ['extra:configmap:default/old'])
-  const cleanUp = (script: Script) => {
+  const cleanUp = (script: RunScript) => {
     migrate(script)
     script.operator.remove('ConfigMap old')
   }
@@ -57,17 +57,17 @@ t.test('a pod that restarts and a claim that is recreated are reported, although
 })
 
 t.test('a shortened list of changed fields says how many it omits', async t => {
-  const script = begun('new', 'web:1')
+  const script = startScript('new', 'web:1')
   script.operator.put('Pod web-0', { spec: { containers: [{ name: 'main', image: 'web:1', tty: true, stdin: true, workingDir: '/' }] } })
   script.fire()
   script.restart()
   script.operator.put('Pod web-0', pod('web:2'))
-  const alarms = alarmsOf(reference, script.run({ kind: 'upgrade', step: 'create' }))
-  t.match(JSON.stringify(alarms.find(({ key }) => key === 'restarted:pod:default/web-N')), /changes in [^"]* and 1 more/)
+  const anomalies = findAnomalies(reference, script.run({ kind: 'upgrade', step: 'create' }))
+  t.match(JSON.stringify(anomalies.find(({ key }) => key === 'restarted:pod:default/web-N')), /changes in [^"]* and 1 more/)
 })
 
 t.test('a shortened list of differences between references says how many it omits', async t => {
-  const scripts = [1, 2, 3].map(() => begun('new', 'web:2'))
+  const scripts = [1, 2, 3].map(() => startScript('new', 'web:2'))
   for (const [at, { operator }] of scripts.entries()) for (let index = 0; index < 30 * at; index++) operator.put(`Secret s-${index}`)
-  t.match(JSON.stringify(learn(scripts.map(script => script.run()))), /"and \d+ more"\]/)
+  t.match(JSON.stringify(learnReference(scripts.map(script => script.run()))), /"and \d+ more"\]/)
 })

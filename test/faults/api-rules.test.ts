@@ -6,11 +6,11 @@ import { supervisorOf } from '../../actors/supervisor.js'
 import { apiserversOf, RuleCounter, ruleCounterAddress } from '../../lib/faults/index.js'
 import type { ApiRule } from '../../lib/kubernetes/apiserver/index.js'
 import { type Actor, type AnyActor, ask, type Flow, sleep } from '../../lib/runtime/actor/index.js'
-import { cast } from '../../lib/simulation/node/cluster-seed.js'
-import { type ClusterCast, workloads } from '../../lib/workloads/index.js'
-import { unlessLong } from '../long.js'
+import { clusterActors } from '../../lib/simulation/node/cluster-seed.js'
+import { type ClusterActors, workloads } from '../../lib/workloads/index.js'
+import { skipUnlessLong } from '../long.js'
 
-const skip = unlessLong
+const skip = skipUnlessLong
 const seeds = Number(process.env.RULE_SEEDS ?? 20)
 const forMs = 30_000
 const roundMs = 2_000
@@ -34,10 +34,10 @@ const effects: readonly ApiRule['effect'][] = [
 function* enforce(counter: RuleCounter, apiservers: readonly string[], seed: number, hits: number[]): Flow<void> {
   yield* sleep('real', roundMs)
   for (let round = 0; (round + 2) * roundMs <= forMs - 10_000; round++) {
-    const rules = effects.flatMap((effect, at) =>
+    const rules = effects.flatMap((effect, index) =>
       [undefined, 'system:root'].map(user => {
         const share = effect.is === 'stale' ? 1 : effect.is === 'watch' ? 0.08 : 0.03
-        return { id: `${at} ${round} ${user}`, user, effect, share, seed: seed * 10_000 + round * 100 + at * 2 + (user ? 1 : 0) }
+        return { id: `${index} ${round} ${user}`, user, effect, share, seed: seed * 10_000 + round * 100 + index * 2 + (user ? 1 : 0) }
       })
     )
     yield* ask(ruleCounterAddress, 60_000, 'enforce', { rules, apiservers })
@@ -47,22 +47,27 @@ function* enforce(counter: RuleCounter, apiservers: readonly string[], seed: num
   yield* ask(ruleCounterAddress, 60_000, 'enforce', { rules: [], apiservers })
 }
 
-function castWithRules(seed: number, hits: number[]): ClusterCast {
+function actorsWithRules(seed: number, hits: number[]): ClusterActors {
   const counter = new RuleCounter()
-  const drawer: Actor<object, { readonly addresses: readonly string[] }, unknown> = {
+  const ruleGenerator: Actor<object, { readonly addresses: readonly string[] }, unknown> = {
     name: 'drawer',
     init: (ctx, { addresses }) => ctx.run(enforce(counter, addresses, seed, hits)),
     on: {}
   }
-  const own: Readonly<Record<string, unknown>> = { 'api-rules': counter.actor, drawer }
+  const extraActors: Readonly<Record<string, unknown>> = { 'api-rules': counter.actor, drawer: ruleGenerator }
   return {
-    ...cast,
-    supervisor: supervisorOf(name => (own[name] ?? find(name)) as AnyActor) as unknown as AnyActor,
-    plan(shape) {
-      const machines = cast.plan(shape)
+    ...clusterActors,
+    supervisor: supervisorOf(name => (extraActors[name] ?? find(name)) as AnyActor) as unknown as AnyActor,
+    topology(shape) {
+      const machines = clusterActors.topology(shape)
       const addresses = apiserversOf(machines)
-      const children = Object.keys(own).map(actor => ({ address: `root/${actor}`, actor, args: { addresses }, thread: 'root/main' }))
-      return machines.map(one => (one.name === 'root' ? { ...one, children: [...one.children, ...children] } : one))
+      const children = Object.keys(extraActors).map(actor => ({
+        address: `root/${actor}`,
+        actor,
+        args: { addresses },
+        thread: 'root/main'
+      }))
+      return machines.map(machine => (machine.name === 'root' ? { ...machine, children: [...machine.children, ...children] } : machine))
     }
   }
 }
@@ -72,8 +77,8 @@ t.test('the API keeps its guarantees under every kind of API fault rule', { skip
   for (let seed = 1; seed <= seeds; seed++) {
     // Even seeds also inject the workload's usual faults. Odd seeds only kill apiservers, which must not lose the rules.
     const options = seed % 2 === 0 ? { forMs } : { forMs, faults: ['killApiserver'], plan: { thinkMs: 200 } }
-    const { result } = workloads.kubernetes.run(seed, castWithRules(seed, hits), options)
+    const { result } = workloads.kubernetes.run(seed, actorsWithRules(seed, hits), options)
     t.strictSame(result.violations, [], `seed ${seed} has no violations`)
   }
-  for (const [at, effect] of effects.entries()) t.ok((hits[at] as number) > 0, `${JSON.stringify(effect)} fired ${hits[at]} times`)
+  for (const [index, effect] of effects.entries()) t.ok((hits[index] as number) > 0, `${JSON.stringify(effect)} fired ${hits[index]} times`)
 })

@@ -1,7 +1,7 @@
 // Tests which rules the `api` fault rejects, and how it describes the others.
 
 import t from 'tap'
-import { readFault, sentenceOf } from '../../lib/faults/index.js'
+import { describeFault, readFault } from '../../lib/faults/index.js'
 
 const read = (rule: object) => readFault({ action: 'api', ...rule })
 
@@ -48,5 +48,5 @@ t.test('an API rule is described by an English sentence', async t => {
     [{ targets: ['scheduler'], watch: 'hold', delay: '2s' }, 'watches of scheduler be 2s late'],
     [{ group: 'devs', share: '30%', seed: 7, stale: 2 }, 'lists of the group devs, with a probability of 30%, lack the last 2 changes']
   ] as const)
-    t.equal(sentenceOf(read(rule)), `You make ${sentence}`)
+    t.equal(describeFault(read(rule)), `You make ${sentence}`)
 })

@@ -1,28 +1,28 @@
 // A fake cluster topology, and a host that only records what it is asked to do.
 
 import {
-  type Act,
-  type Conditions,
+  type ComponentInfo,
+  emptyConditions,
+  type FaultConditions,
   type FaultHost,
+  type FaultSteps,
+  type FaultTopology,
+  type HostAction,
   type Injected,
   Injector,
-  noConditions,
-  type PartInfo,
-  type PodInfo,
-  type Steps,
-  type Topology
+  type PodInfo
 } from '../../lib/faults/index.js'
 
-const part = (address: string, more: Partial<PartInfo> = {}): PartInfo => ({
+const component = (address: string, overrides: Partial<ComponentInfo> = {}): ComponentInfo => ({
   address,
   role: address.split('/')[1],
   thread: address,
   state: 'running',
-  ...more
+  ...overrides
 })
 
-const controller = (machine: string, name: string, more: Partial<PartInfo>): PartInfo =>
-  part(`${machine}/${name}`, { thread: `${machine}/controller-manager`, manager: `${machine}/controller-manager`, ...more })
+const controller = (machine: string, name: string, overrides: Partial<ComponentInfo>): ComponentInfo =>
+  component(`${machine}/${name}`, { thread: `${machine}/controller-manager`, manager: `${machine}/controller-manager`, ...overrides })
 
 const pod = (namespace: string, name: string, labels: Record<string, string>): PodInfo => ({
   namespace,
@@ -33,22 +33,22 @@ const pod = (namespace: string, name: string, labels: Record<string, string>): P
   containers: [{ name: 'c', probes: [], isInit: false, isRunning: true }]
 })
 
-export const topology: Topology = {
+export const topology: FaultTopology = {
   machines: [
-    ...[0, 1, 2].map(at => ({ name: `control-${at}`, isNode: false })),
-    ...['a', 'b', 'a', 'b'].map((zone, at) => ({ name: `worker-${at + 1}`, isNode: true, zone }))
+    ...[0, 1, 2].map(index => ({ name: `control-${index}`, isNode: false })),
+    ...['a', 'b', 'a', 'b'].map((zone, index) => ({ name: `worker-${index + 1}`, isNode: true, zone }))
   ],
   parts: [
-    ...[0, 1, 2].map(at => part(`control-${at}/store`, { leads: at === 1 })),
-    ...[0, 1].flatMap(at => [
-      part(`control-${at}/apiserver`),
-      part(`control-${at}/scheduler`, { leads: at === 1 }),
-      part(`control-${at}/controller-manager`, { leads: at === 0 }),
-      controller(`control-${at}`, 'deployment-controller', { leads: at === 0, state: 'not started' }),
-      controller(`control-${at}`, 'job-controller', { leads: at === 0, state: at === 0 ? 'running' : 'not started' })
+    ...[0, 1, 2].map(index => component(`control-${index}/store`, { leads: index === 1 })),
+    ...[0, 1].flatMap(index => [
+      component(`control-${index}/apiserver`),
+      component(`control-${index}/scheduler`, { leads: index === 1 }),
+      component(`control-${index}/controller-manager`, { leads: index === 0 }),
+      controller(`control-${index}`, 'deployment-controller', { leads: index === 0, state: 'not started' }),
+      controller(`control-${index}`, 'job-controller', { leads: index === 0, state: index === 0 ? 'running' : 'not started' })
     ]),
-    ...[1, 2, 3, 4].map(at => part(`worker-${at}/kubelet`, at === 4 ? { state: 'down' } : {})),
-    part('root/fabric')
+    ...[1, 2, 3, 4].map(index => component(`worker-${index}/kubelet`, index === 4 ? { state: 'down' } : {})),
+    component('root/fabric')
   ],
   pods: [
     pod('default', 'web-0', { app: 'web' }),
@@ -57,67 +57,67 @@ export const topology: Topology = {
   ]
 }
 
-export function atOnce<T>(steps: Steps<T>): T {
+export function runSync<T>(steps: FaultSteps<T>): T {
   let step = steps.next()
   while (step.done !== true) step = steps.next(step.value)
   return step.value
 }
 
-export class NotingHost implements FaultHost {
+export class RecordingHost implements FaultHost {
   readonly injector = new Injector(this)
-  readonly performed: Act[] = []
-  conditions: Conditions = noConditions()
-  seen = topology
+  readonly performed: HostAction[] = []
+  conditions: FaultConditions = emptyConditions()
+  currentTopology = topology
   #nowMs = 0
-  #timers: { atMs: number; steps: () => Steps<void> }[] = []
+  #timers: { atMs: number; steps: () => FaultSteps<void> }[] = []
 
   inject(fault: unknown): Injected {
-    return atOnce(this.injector.inject(fault))
+    return runSync(this.injector.inject(fault))
   }
 
   get ids(): string[] {
-    return this.injector.inForce.map(({ id }) => id)
+    return this.injector.activeFaults.map(({ id }) => id)
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     this.#nowMs += ms
     const due = this.#timers.filter(({ atMs }) => atMs <= this.#nowMs)
     this.#timers = this.#timers.filter(timer => !due.includes(timer))
-    for (const { steps } of due) atOnce(steps())
+    for (const { steps } of due) runSync(steps())
   }
 
   nowMs(): number {
     return this.#nowMs
   }
 
-  after(delayMs: number, steps: () => Steps<void>): () => void {
+  after(delayMs: number, steps: () => FaultSteps<void>): () => void {
     const timer = { atMs: this.#nowMs + delayMs, steps }
     this.#timers.push(timer)
     return () => {
-      this.#timers = this.#timers.filter(one => one !== timer)
+      this.#timers = this.#timers.filter(other => other !== timer)
     }
   }
 
-  topology(): Topology {
-    return this.seen
+  topology(): FaultTopology {
+    return this.currentTopology
   }
 
-  refusalOf(act: Act): string | undefined {
-    return act.act === 'pause' && act.target === 'root/fabric' ? `${act.target} cannot be paused` : undefined
+  rejectionOf(action: HostAction): string | undefined {
+    return action.act === 'pause' && action.target === 'root/fabric' ? `${action.target} cannot be paused` : undefined
   }
 
   prepare(): void {}
 
-  perform(act: Act): string {
-    this.performed.push(act)
-    return act.act
+  perform(action: HostAction): string {
+    this.performed.push(action)
+    return action.act
   }
 
-  impose(conditions: Conditions): void {
+  applyConditions(conditions: FaultConditions): void {
     this.conditions = conditions
   }
 
-  hits(): Record<string, never> {
+  hitCounts(): Record<string, never> {
     return {}
   }
 }

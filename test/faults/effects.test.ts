@@ -3,17 +3,17 @@
 import t from 'tap'
 import { catalogue } from '../../lib/faults/index.js'
 import { isLong } from '../long.js'
-import { runCells } from './effects/cells.js'
+import { runFaultMatrix } from './effects/cells.js'
 import { variants } from './effects/expectations.js'
 import { simulatorBackend } from './effects/simulator-backend.js'
 
 t.test('every fault of the catalogue has expectations', async t => {
   t.strictSame(
     Object.keys(variants),
-    catalogue.flatMap(({ name, mends }) => (mends ? [] : name))
+    catalogue.flatMap(({ name, endsFaults }) => (endsFaults ? [] : name))
   )
 })
 
 t.test('each fault shows its effect, is rejected, or warns', { timeout: 600_000 }, t =>
-  runCells(t, 'simulator', async () => simulatorBackend(), isLong ? /^/ : /(down|pause|partition|slow) on (node|pod)$/)
+  runFaultMatrix(t, 'simulator', async () => simulatorBackend(), isLong ? /^/ : /(down|pause|partition|slow) on (node|pod)$/)
 )

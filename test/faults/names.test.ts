@@ -3,21 +3,23 @@
 import t from 'tap'
 import { liveFaultKinds } from '../../lib/chaos/runner/index.js'
 import { catalogue, catalogueNamesOf, readFaultNames } from '../../lib/faults/index.js'
-import { faultsOf } from '../../lib/user-actors/index.js'
+import { parseFaultsFlag } from '../../lib/user-actors/index.js'
 import { workloads } from '../../lib/workloads/index.js'
 
-const read = (text: string, own: readonly string[]): string[] => readFaultNames(text, { own, whyNot: name => `not ${name}` })
-const drawers = [liveFaultKinds, ...Object.values(workloads).map(({ faults }) => faults)]
+const read = (text: string, supported: readonly string[]): string[] =>
+  readFaultNames(text, { supported, unsupportedReason: name => `not ${name}` })
+const faultListsByCommand = [liveFaultKinds, ...Object.values(workloads).map(({ faults }) => faults)]
 
 t.test('released fault names keep their meaning, so existing seeds generate the same faults', async t => {
-  for (const own of drawers) t.strictSame(read(own.join(','), own), own)
+  for (const supported of faultListsByCommand) t.strictSame(read(supported.join(','), supported), supported)
 })
 
 t.test('a catalogue name covers each fault that a command can generate', async t => {
   const known = [...catalogue.map(({ name }) => name), 'kill --power']
-  const others = new Set(drawers.flatMap(catalogueNamesOf).filter(name => !known.includes(name)))
+  const others = new Set(faultListsByCommand.flatMap(catalogueNamesOf).filter(name => !known.includes(name)))
   t.strictSame([...others], ['clock-jump', 'clock-drift', 'loseFiles', 'strand'], 'the catalogue has no such faults')
-  for (const own of drawers.slice(1)) t.strictSame(new Set(read(catalogueNamesOf(own).join(','), own)), new Set(own))
+  for (const supported of faultListsByCommand.slice(1))
+    t.strictSame(new Set(read(catalogueNamesOf(supported).join(','), supported)), new Set(supported))
 })
 
 t.test('each name of power loss means power loss in each command', async t => {
@@ -25,7 +27,7 @@ t.test('each name of power loss means power loss in each command', async t => {
     t.strictSame(read(name, liveFaultKinds), ['power-off'])
     t.strictSame(read(name, workloads.kv.faults), ['powerLoss'])
     t.strictSame(read(name, workloads.kubernetes.faults), ['powerOffStoreLeader'])
-    t.strictSame(faultsOf(name), ['kill --power'])
+    t.strictSame(parseFaultsFlag(name), ['kill --power'])
   }
 })
 
@@ -36,6 +38,9 @@ t.test('a command rejects a fault that it cannot generate, and lists those that 
 })
 
 t.test('every command can generate partitions, and in the simulator `cut` includes them', async t => {
-  t.strictSame([read('partition', liveFaultKinds), read('cut', liveFaultKinds), faultsOf('partition')], [['partition'], ['cut'], ['cut']])
+  t.strictSame(
+    [read('partition', liveFaultKinds), read('cut', liveFaultKinds), parseFaultsFlag('partition')],
+    [['partition'], ['cut'], ['cut']]
+  )
   t.strictSame(read('cut', workloads.kv.faults), ['isolate', 'partition', 'oneWay'])
 })

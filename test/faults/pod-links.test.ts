@@ -1,22 +1,22 @@
 // Tests which links between pods, machines and the outside a link fault affects.
 
 import t from 'tap'
-import { noConditions, routeBetween } from '../../lib/faults/index.js'
+import { emptyConditions, routeBetween } from '../../lib/faults/index.js'
 import { outside } from '../../lib/runtime/actor/index.js'
-import { NotingHost, topology } from './cluster.js'
+import { RecordingHost, topology } from './cluster.js'
 
 const [web0, web1, db] = topology.pods
 const later = { ...web0, name: 'web-2', node: 'worker-2' }
 const peers = { web1, db, later, node: 'worker-1', api: 'control-0', outside }
 
-function after(commands: string, host = new NotingHost()): NotingHost {
-  for (const [action, ...words] of commands.split('; ').map(text => text.split(' ')))
-    host.inject({ action, targets: words.filter(word => word !== '--one-way'), oneWay: words.includes('--one-way') })
+function hostAfter(commands: string, host = new RecordingHost()): RecordingHost {
+  for (const [action, ...args] of commands.split('; ').map(text => text.split(' ')))
+    host.inject({ action, targets: args.filter(word => word !== '--one-way'), oneWay: args.includes('--one-way') })
   return host
 }
 
 t.test('each link fault separates a pod from exactly the expected peers', async t => {
-  for (const [commands, wanted] of Object.entries({
+  for (const [commands, expected] of Object.entries({
     'partition pod/web-0': 'web1 db later node api outside',
     'partition pod/web-1': 'web1',
     'cut pod/app=web': 'db node api outside',
@@ -33,27 +33,27 @@ t.test('each link fault separates a pod from exactly the expected peers', async 
     'cut pod/web-0 pod/web-1,pod/shop/db-0; heal pod/shop/db-0 pod/web-0': 'web1',
     'cut pod/web-0 worker-2,control-0; heal worker-2': 'api'
   })) {
-    const { conditions } = after(commands)
+    const { conditions } = hostAfter(commands)
     const cut = Object.entries(peers).filter(([, peer]) => routeBetween(conditions, web0, peer).out.cut)
-    t.equal(cut.map(([name]) => name).join(' '), wanted, commands)
+    t.equal(cut.map(([name]) => name).join(' '), expected, commands)
   }
 })
 
 t.test('the delay of each pod link fault applies once, and adds to the delay of the node', async t => {
-  const { conditions } = after('slow pod/app=web pod/app=web; slow worker-1; slow pod/web-0 --one-way')
+  const { conditions } = hostAfter('slow pod/app=web pod/app=web; slow worker-1; slow pod/web-0 --one-way')
   t.strictSame(routeBetween(conditions, web0, later), { out: { delayMs: 150 }, back: { delayMs: 100 } })
 })
 
 t.test('healing a pod ends its faults', async t => {
-  const host = after('cut pod/web-0; slow pod/app=web; lose worker-2 pod/web-0; heal pod/web-0')
-  t.strictSame([host.ids, host.conditions], [[], noConditions()])
-  t.throws(() => after('cut pod/web-0; heal pod/web-0 worker-2'), /no active fault names both/)
+  const host = hostAfter('cut pod/web-0; slow pod/app=web; lose worker-2 pod/web-0; heal pod/web-0')
+  t.strictSame([host.ids, host.conditions], [[], emptyConditions()])
+  t.throws(() => hostAfter('cut pod/web-0; heal pod/web-0 worker-2'), /no active fault names both/)
 })
 
 t.test('a link fault is rejected or gives a warning for traffic that it cannot affect', async t => {
-  const host = new NotingHost()
+  const host = new RecordingHost()
   const bypasses = [{ node: db.node, pod: db, traffic: 'datagrams' }]
-  host.seen = { ...topology, pods: [web0, { ...web1, hostNetwork: true }, db], bypasses }
+  host.currentTopology = { ...topology, pods: [web0, { ...web1, hostNetwork: true }, db], bypasses }
   const warningsOf = (...targets: string[]) => host.inject({ action: 'cut', targets }).warnings
   t.throws(() => warningsOf('pod/web-1'), /hostNetwork.*name its node/)
   t.throws(() => warningsOf('pod/web-0', 'pod/web-0'), /no link to itself/)
@@ -63,11 +63,11 @@ t.test('a link fault is rejected or gives a warning for traffic that it cannot a
 })
 
 t.test('an active link fault gains a warning when traffic is found to bypass it', async t => {
-  const { injector } = after('cut worker-1; slow worker-1; cut worker-2 worker-3')
+  const { injector } = hostAfter('cut worker-1; slow worker-1; cut worker-2 worker-3')
   injector.warnOfBypasses({ bypasses: [{ node: 'worker-1', traffic: 'datagrams' }] })
   injector.warnOfBypasses({ bypasses: [{ node: 'worker-1', traffic: 'connections' }] }, ['slow'])
   t.strictSame(
-    injector.inForce.map(({ warnings = [] }) => warnings.length),
+    injector.activeFaults.map(({ warnings = [] }) => warnings.length),
     [1, 2, 0]
   )
 })

@@ -1,28 +1,28 @@
 // Tests the effects of pod and disk faults, and when they are rejected.
 
 import t from 'tap'
-import type { PartInfo, PodInfo } from '../../lib/faults/index.js'
-import { NotingHost, topology } from './cluster.js'
+import type { ComponentInfo, PodInfo } from '../../lib/faults/index.js'
+import { RecordingHost, topology } from './cluster.js'
 
-function withPod(change: Partial<PodInfo>): NotingHost {
-  const host = new NotingHost()
-  host.seen = { ...topology, pods: topology.pods.map(pod => (pod.name === 'web-0' ? { ...pod, ...change } : pod)) }
+function withPod(change: Partial<PodInfo>): RecordingHost {
+  const host = new RecordingHost()
+  host.currentTopology = { ...topology, pods: topology.pods.map(pod => (pod.name === 'web-0' ? { ...pod, ...change } : pod)) }
   return host
 }
 
 /** Builds a host with one store member per listed status. `down` means a follower that is not running. */
-function withStore(standings: string): NotingHost {
-  const host = new NotingHost()
-  const parts = standings.split(' ').map((standing, at): PartInfo => {
-    const member = { address: `control-${at}/store`, role: 'store', thread: `control-${at}/store` }
-    return standing === 'down' ? { ...member, state: 'down', standing: 'follower' } : { ...member, state: 'running', standing }
+function withStore(statuses: string): RecordingHost {
+  const host = new RecordingHost()
+  const parts = statuses.split(' ').map((status, index): ComponentInfo => {
+    const member = { address: `control-${index}/store`, role: 'store', thread: `control-${index}/store` }
+    return status === 'down' ? { ...member, state: 'down', standing: 'follower' } : { ...member, state: 'running', standing: status }
   })
-  host.seen = { ...topology, parts }
+  host.currentTopology = { ...topology, parts }
   return host
 }
 
 t.test('a pod fault keeps a label selector, but resolves a glob to pod names', async t => {
-  const host = new NotingHost()
+  const host = new RecordingHost()
   host.inject({ action: 'crash', targets: ['pod/app=web'], exitCode: 3, container: 'c' })
   host.inject({ action: 'kill', targets: ['pod/web-*'], forMs: 1000 })
   host.inject({ action: 'fail-pull', targets: ['pod/shop/later'] })
@@ -38,7 +38,7 @@ t.test('a pod fault keeps a label selector, but resolves a glob to pod names', a
 })
 
 t.test('resume ends the pause of a pod and no other fault, and heal ends both', async t => {
-  const host = new NotingHost()
+  const host = new RecordingHost()
   host.inject({ action: 'pause', targets: ['pod/web-*'], container: 'c' })
   host.inject({ action: 'fail-pull', targets: ['pod/web-0'] })
   host.inject({ action: 'resume', targets: ['pod/web-0'] })
@@ -82,8 +82,8 @@ t.test('corrupt-disk requires a healthy majority of other members, or --accept-l
       /wait until the others are running and voting/
     ])
   ]
-  for (const [standings, target, message] of rows) {
-    const host = withStore(standings)
+  for (const [statuses, target, message] of rows) {
+    const host = withStore(statuses)
     const fault = { action: 'corrupt-disk', targets: [target] }
     if (message !== undefined) t.throws(() => host.inject(fault), message)
     t.strictSame(host.performed, [])
@@ -94,9 +94,9 @@ t.test('corrupt-disk requires a healthy majority of other members, or --accept-l
 
 t.test('a replacement pod can be healed by name', async t => {
   for (const action of ['crash', 'pause', 'cut']) {
-    const host = new NotingHost()
+    const host = new RecordingHost()
     host.inject({ action, targets: ['pod/app=web'] })
-    host.seen = withPod({ name: 'web-2' }).seen
+    host.currentTopology = withPod({ name: 'web-2' }).currentTopology
     t.throws(() => host.inject({ action: 'heal', targets: ['pod/shop/db-0'] }), /no fault is active/)
     host.inject({ action: 'heal', targets: ['pod/web-2'] })
     t.strictSame(host.ids, [], action)
@@ -104,13 +104,13 @@ t.test('a replacement pod can be healed by name', async t => {
 })
 
 t.test('resuming a pod warns if its kubelet stays paused', async t => {
-  const warningsOf = (mending: object) => {
-    const host = new NotingHost()
+  const warningsOf = (healCommand: object) => {
+    const host = new RecordingHost()
     for (const target of ['pod/web-0', 'worker-1/kubelet']) host.inject({ action: 'pause', targets: [target] })
     host.topology = () => {
       throw new Error('the cluster was queried')
     }
-    return host.inject(mending).warnings
+    return host.inject(healCommand).warnings
   }
   t.match(warningsOf({ action: 'resume', targets: ['pod/web-0'] }), [/web-0 cannot continue.*resume worker-1/])
   t.equal(warningsOf({ action: 'heal', all: true }), undefined)

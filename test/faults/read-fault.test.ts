@@ -1,7 +1,7 @@
 // Tests that readFault accepts both ways to write a fault, and reports the path of each invalid field.
 
 import t from 'tap'
-import { catalogue, type FieldPath, formatFault, optionsOf, readFault } from '../../lib/faults/index.js'
+import { catalogue, type FieldPath, faultOptionsOf, formatFault, readFault } from '../../lib/faults/index.js'
 
 t.test('readFault accepts human-readable and normalized options, and formatFault prints them as a command', async t => {
   const table: [object, object, string][] = [
@@ -16,11 +16,11 @@ t.test('readFault accepts human-readable and normalized options, and formatFault
     [{ action: 'shutdown', targets: ['a'], grace: '0=1m' }, { graces: [{ priority: 0, seconds: 60 }] }, 'shutdown a --grace 0=60s'],
     [{ action: 'heal', all: true }, { all: true }, 'heal --all']
   ]
-  for (const [written, options, command] of table) {
-    const { action, targets: _, ...read } = readFault(written)
+  for (const [input, options, command] of table) {
+    const { action, targets: _, ...read } = readFault(input)
     t.strictSame(read, options, action)
-    t.equal(formatFault(readFault(written)), command)
-    t.strictSame(readFault(readFault(written)), readFault(written))
+    t.equal(formatFault(readFault(input)), command)
+    t.strictSame(readFault(readFault(input)), readFault(input))
   }
 })
 
@@ -69,8 +69,8 @@ t.test('readFault reports the reason and the field path for an invalid fault', a
 t.test('every fault accepts a duration, and each option has the same type in all faults', async t => {
   const types = new Map<string, string>()
   for (const kind of catalogue) {
-    t.equal('forMs' in optionsOf(kind), kind.mends !== true, kind.name)
-    for (const [field, { type }] of Object.entries(optionsOf(kind))) {
+    t.equal('forMs' in faultOptionsOf(kind), kind.endsFaults !== true, kind.name)
+    for (const [field, { type }] of Object.entries(faultOptionsOf(kind))) {
       t.equal(types.get(field) ?? type, type, `the option ${field} of ${kind.name} has the same type as in other faults`)
       types.set(field, type)
     }

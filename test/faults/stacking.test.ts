@@ -4,59 +4,59 @@
 import t from 'tap'
 import { isLong } from '../long.js'
 import { bundle } from '../runtime/threads/bundle.js'
-import { type Host, simulatedHost, threadsHost } from './stacking/hosts.js'
-import { hourMs, Model, stepMs } from './stacking/model.js'
+import { type StackingHost, simulatedHost, threadsHost } from './stacking/hosts.js'
+import { FaultModel, hourMs, stepMs } from './stacking/model.js'
 
 const seedsOf = (count: number): number[] =>
-  process.env.SEED === undefined ? Array.from({ length: count }, (_, at) => at + 1) : [Number(process.env.SEED)]
+  process.env.SEED === undefined ? Array.from({ length: count }, (_, index) => index + 1) : [Number(process.env.SEED)]
 
-/** An actor that must not reply is given `silenceMs`. An actor that must reply is retried for up to `boundMs`. */
+/** An actor that must not reply is given `silenceMs`. An actor that must reply is retried for up to `retryTimeoutMs`. */
 const silenceMs = 100
 const attemptMs = 2_000
-const boundMs = 60_000
+const retryTimeoutMs = 60_000
 /** A kill without a duration keeps a machine down for at most a second. */
 const restartMs = 2_000
 const simulatedTrips = 7
 
 /** Returns how the effects differ from the model's. */
-async function differences(host: Host, model: Model): Promise<string[]> {
-  const answerOf = async (address: string, type: string, body?: unknown, isFinal = (_: unknown) => true) => {
-    for (const untilMs = host.nowMs() + boundMs; host.nowMs() < untilMs; await host.sleep(10)) {
-      const beganMs = host.nowMs()
-      const answer = await host.ask(address, attemptMs, type, body)
-      if (answer.ok && isFinal(answer.value)) return { value: answer.value, tookMs: host.nowMs() - beganMs }
+async function differences(host: StackingHost, model: FaultModel): Promise<string[]> {
+  const askUntilReply = async (address: string, type: string, body?: unknown, isFinal = (_: unknown) => true) => {
+    for (const untilMs = host.nowMs() + retryTimeoutMs; host.nowMs() < untilMs; await host.sleep(10)) {
+      const startMs = host.nowMs()
+      const reply = await host.ask(address, attemptMs, type, body)
+      if (reply.ok && isFinal(reply.value)) return { value: reply.value, tookMs: host.nowMs() - startMs }
     }
     return undefined
   }
-  const ofActor = async (address: string): Promise<string | undefined> => {
-    if (!model.works(address)) return (await host.ask(address, silenceMs, 'time')).ok ? `${address} works` : undefined
-    const time = await answerOf(address, 'time')
+  const checkActor = async (address: string): Promise<string | undefined> => {
+    if (!model.isRunning(address)) return (await host.ask(address, silenceMs, 'time')).ok ? `${address} works` : undefined
+    const time = await askUntilReply(address, 'time')
     if (time === undefined) return `${address} does not work`
     const hours = Math.round((Number(time.value) - host.nowMs()) / hourMs)
     if (hours * hourMs !== model.offsetMs(address)) return `the clock of ${address} is off by ${hours} h`
-    const wrote = (await answerOf(address, 'write'))?.value
+    const wrote = (await askUntilReply(address, 'write'))?.value
     return wrote === model.canWrite(address) ? undefined : `a write of ${address} came to ${wrote}`
   }
-  const ofLink = async (one: string, other: string): Promise<string | undefined> => {
-    const leastMs = model.roundTripMs(one, other)
-    if (leastMs === undefined) {
-      const answer = await host.ask(one, silenceMs, 'reach', other)
-      return answer.ok && answer.value === true ? `${one} reaches ${other}` : undefined
+  const checkLink = async (one: string, other: string): Promise<string | undefined> => {
+    const expectedMs = model.roundTripMs(one, other)
+    if (expectedMs === undefined) {
+      const reply = await host.ask(one, silenceMs, 'reach', other)
+      return reply.ok && reply.value === true ? `${one} reaches ${other}` : undefined
     }
     const timesMs: number[] = []
     while (timesMs.length < (host.isSimulated ? simulatedTrips : 1)) {
-      const answer = await answerOf(one, 'reach', other, value => value === true)
-      if (answer === undefined) return `${one} does not reach ${other}`
-      timesMs.push(answer.tookMs)
+      const reply = await askUntilReply(one, 'reach', other, value => value === true)
+      if (reply === undefined) return `${one} does not reach ${other}`
+      timesMs.push(reply.tookMs)
     }
     const tookMs = Math.min(...timesMs)
     // A busy machine can make a real trip slower, but never faster. A simulated delay varies around its mean.
-    const isRight = host.isSimulated ? tookMs >= 0.4 * leastMs && tookMs <= 1.2 * leastMs + 5 : tookMs >= 0.9 * leastMs
-    return isRight ? undefined : `${one} reaches ${other} in ${tookMs} ms, and not in ${leastMs}`
+    const isRight = host.isSimulated ? tookMs >= 0.4 * expectedMs && tookMs <= 1.2 * expectedMs + 5 : tookMs >= 0.9 * expectedMs
+    return isRight ? undefined : `${one} reaches ${other} in ${tookMs} ms, and not in ${expectedMs}`
   }
   const addresses = host.actors.map(({ address }) => address)
-  const looks = [
-    ...addresses.map(address => () => ofActor(address)),
+  const checks = [
+    ...addresses.map(address => () => checkActor(address)),
     ...[
       ['a/one', 'b/one'],
       ['b/two', 'c/one'],
@@ -64,32 +64,32 @@ async function differences(host: Host, model: Model): Promise<string[]> {
     ].map(
       ([one = '', other = '']) =>
         () =>
-          ofLink(one, other)
+          checkLink(one, other)
     )
   ]
   const found: (string | undefined)[] = []
   // The simulator only advances during a request, so its checks must run one at a time.
-  if (host.isSimulated) for (const look of looks) found.push(await look())
-  else found.push(...(await Promise.all(looks.map(look => look()))))
+  if (host.isSimulated) for (const check of checks) found.push(await check())
+  else found.push(...(await Promise.all(checks.map(check => check()))))
   return found.filter(one => one !== undefined)
 }
 
 /** On the first mismatch, returns the commands so far and the wrong effects. Returns an empty list on success. */
-async function play(host: Host, seed: number, steps: number): Promise<string[]> {
-  const model = new Model(host.actors, seed)
+async function runScenario(host: StackingHost, seed: number, steps: number): Promise<string[]> {
+  const model = new FaultModel(host.actors, seed)
   const commands: string[] = []
   try {
     for (let step = 0; step <= steps; step++) {
-      await host.passUntil(step * stepMs)
+      await host.advanceTo(step * stepMs)
       if (step > 0) {
         const command = model.next()
         commands.push(JSON.stringify(command))
         await host.sleep(host.isSimulated ? 100 : 0)
         await host.inject(command)
       }
-      await host.passUntil(step * stepMs + restartMs)
-      const wrong = await differences(host, model)
-      if (wrong.length > 0) return [...commands, ...wrong]
+      await host.advanceTo(step * stepMs + restartMs)
+      const mismatches = await differences(host, model)
+      if (mismatches.length > 0) return [...commands, ...mismatches]
     }
     return []
   } catch (error) {
@@ -101,11 +101,11 @@ async function play(host: Host, seed: number, steps: number): Promise<string[]> 
 
 t.test('overlapping faults have the effects that the model predicts, in the simulator', { timeout: 600_000 }, async t => {
   for (const seed of seedsOf(isLong ? 1_000 : 30))
-    t.strictSame(await play(simulatedHost(seed), seed, 40), [], `seed ${seed} matches the model`)
+    t.strictSame(await runScenario(simulatedHost(seed), seed, 40), [], `seed ${seed} matches the model`)
 })
 
 t.test('overlapping faults have the effects that the model predicts, on threads', { timeout: 3_600_000 }, async t => {
   const bundled = await bundle('../../faults/stacking/roster.js')
   for (const seed of seedsOf(isLong ? 20 : 1))
-    t.strictSame(await play(await threadsHost(bundled), seed, 40), [], `seed ${seed} matches the model`)
+    t.strictSame(await runScenario(await threadsHost(bundled), seed, 40), [], `seed ${seed} matches the model`)
 })

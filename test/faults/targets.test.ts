@@ -1,24 +1,24 @@
 // Tests what each form of target resolves to, and the errors for targets that do not exist.
 
 import t from 'tap'
-import { catalogue, kindNamed, type Takes } from '../../lib/faults/index.js'
-import { aim } from '../../lib/faults/targets/aim.js'
-import { namesHit } from '../../lib/faults/words.js'
+import { catalogue, findFaultKind, type TargetType } from '../../lib/faults/index.js'
+import { resolveTargets } from '../../lib/faults/targets/aim.js'
+import { affectedNames } from '../../lib/faults/words.js'
 import { matchesGlob } from '../../lib/runtime/std/index.js'
 import { topology } from './cluster.js'
 
 /** Resolves targets for a fault that, like a plain `kill`, only stays active if it has a duration. */
-const hitOf = (takes: Takes, targets: string[], more = {}, seen = topology) =>
-  aim({ takes, lasts: () => false }, { action: 'any', targets, ...more }, seen)
-const named = (takes: Takes, target: string, more = {}): string => namesHit(hitOf(takes, [target], more)).join(' ')
+const hitOf = (targetType: TargetType, targets: string[], options = {}, cluster = topology) =>
+  resolveTargets({ targetType, staysActive: () => false }, { action: 'any', targets, ...options }, cluster)
+const resolveNames = (takes: TargetType, target: string, options = {}): string => affectedNames(hitOf(takes, [target], options)).join(' ')
 
 t.test('a fault with a duration also targets components that are down, unless it uses --pick', async t => {
-  t.match(named('part', 'worker-*/kubelet', { forMs: 1 }), /worker-4/)
-  t.notMatch(named('part', 'worker-*/kubelet', { forMs: 1, pick: '100%' }), /worker-4/)
+  t.match(resolveNames('part', 'worker-*/kubelet', { forMs: 1 }), /worker-4/)
+  t.notMatch(resolveNames('part', 'worker-*/kubelet', { forMs: 1, pick: '100%' }), /worker-4/)
 })
 
 t.test('each form of target resolves to the expected machines, components or pods', async t => {
-  const table: [Takes, string, string][] = [
+  const table: [TargetType, string, string][] = [
     ['part', 'worker-1', 'worker-1'],
     ['part', 'node/worker-1', 'worker-1'],
     ['part', 'control-0/store', 'control-0/store'],
@@ -43,7 +43,7 @@ t.test('each form of target resolves to the expected machines, components or pod
     ['pod', 'pod/shop/app in (db,web)', 'pod/shop/db-0'],
     ['future pod', 'pod/app=next', 'pod/default/app=next']
   ]
-  for (const [takes, target, names] of table) t.equal(named(takes, target), names, target)
+  for (const [takes, target, names] of table) t.equal(resolveNames(takes, target), names, target)
   t.strictSame(
     hitOf('pod', ['pod/app=web']).selections,
     [{ namespace: 'default', selector: 'app=web' }],
@@ -57,32 +57,33 @@ t.test('each form of target resolves to the expected machines, components or pod
 })
 
 t.test('an external node is only targeted by its exact name, and only on its link to the API', async t => {
-  const far = { ...topology.pods[0], name: 'web-far', node: 'far-1', isForeign: true }
+  const externalPod = { ...topology.pods[0], name: 'web-far', node: 'far-1', isForeign: true }
   const foreign = [
     { name: 'far-1', isOfKabuki: false },
     { name: 'm1-worker-1', isOfKabuki: true }
   ]
-  const seen = { ...topology, foreign, pods: [...topology.pods, far] }
-  const hit = (action: string, ...targets: string[]) => aim(kindNamed(action), { action, targets }, seen)
+  const cluster = { ...topology, foreign, pods: [...topology.pods, externalPod] }
+  const resolveFault = (action: string, ...targets: string[]) => resolveTargets(findFaultKind(action), { action, targets }, cluster)
   const servers = topology.parts.filter(({ role }) => role === 'apiserver').map(({ address }) => address.split('/')[0])
   t.strictSame(
-    hit('cut', 'far-1').ways,
+    resolveFault('cut', 'far-1').ways,
     servers.flatMap(server => [`far-1>${server}`, `${server}>far-1`])
   )
-  t.strictSame(hit('api', 'far-1').parts, [{ kind: 'machine', name: 'far-1' }])
+  t.strictSame(resolveFault('api', 'far-1').parts, [{ kind: 'machine', name: 'far-1' }])
   for (const [action, target] of [
     ['cut', 'control-0'],
     ['cut', 'worker-*'],
     ['api', '*'],
     ['kill', 'pod/app=web']
   ])
-    t.notMatch(JSON.stringify(hit(action, target)), /far/, `${action} ${target} skips the external node and its pods`)
-  for (const { name, takes } of catalogue.filter(({ name }) => !['partition', 'cut', 'api', 'heal', 'release'].includes(name))) {
-    if (takes.endsWith('pod')) t.throws(() => hit(name, 'pod/web-far'), /web-far is on far-1, whose kubelet runs outside/, name)
-    t.throws(() => hit(name, 'far-1'), new RegExp(`^${name} cannot hit far-1`), name)
+    t.notMatch(JSON.stringify(resolveFault(action, target)), /far/, `${action} ${target} skips the external node and its pods`)
+  for (const { name, targetType } of catalogue.filter(({ name }) => !['partition', 'cut', 'api', 'heal', 'release'].includes(name))) {
+    if (targetType.endsWith('pod'))
+      t.throws(() => resolveFault(name, 'pod/web-far'), /web-far is on far-1, whose kubelet runs outside/, name)
+    t.throws(() => resolveFault(name, 'far-1'), new RegExp(`^${name} cannot hit far-1`), name)
   }
-  t.throws(() => hit('cut', 'worker-1', 'far-1'), /only the link from far-1 to the API/)
-  t.throws(() => hit('cut', 'm1-worker-1'), /belongs to another kabuki process/)
+  t.throws(() => resolveFault('cut', 'worker-1', 'far-1'), /only the link from far-1 to the API/)
+  t.throws(() => resolveFault('cut', 'm1-worker-1'), /belongs to another kabuki process/)
 })
 
 t.test('a link target resolves to links in one direction, to all other machines, or between groups', async t => {
@@ -91,23 +92,24 @@ t.test('a link target resolves to links in one direction, to all other machines,
   const { ways } = hitOf('link', ['zone/a'])
   t.equal(ways.length, 2 * 5 * 2)
   t.notOk(ways.includes('worker-1>worker-3'), 'links within a group are not affected')
-  const many = { ...topology, machines: Array.from({ length: 500 }, (_, at) => ({ name: `worker-${at}`, isNode: true })) }
+  const many = { ...topology, machines: Array.from({ length: 500 }, (_, index) => ({ name: `worker-${index}`, isNode: true })) }
   t.throws(() => hitOf('link', ['*', '*'], {}, many), /the limit is 100000/)
 })
 
 t.test('a seed picks the same targets regardless of the order in which the host lists components', async t => {
   const reversed = { ...topology, parts: topology.parts.toReversed() }
   const seeds = Array.from({ length: 20 }, (_, seed) => seed)
-  const drawn = (target: string, seen = topology) => seeds.map(seed => namesHit(hitOf('part', [target], { pick: 1, seed }, seen)).join())
-  t.strictSame(drawn('kubelet', reversed), drawn('kubelet'))
-  t.strictSame(new Set(drawn('kubelet').sort()), new Set(['worker-1/kubelet', 'worker-2/kubelet', 'worker-3/kubelet']))
-  t.strictSame(new Set(drawn('store:follower').sort()), new Set(['control-0/store', 'control-2/store']))
+  const picksOf = (target: string, cluster = topology) =>
+    seeds.map(seed => affectedNames(hitOf('part', [target], { pick: 1, seed }, cluster)).join())
+  t.strictSame(picksOf('kubelet', reversed), picksOf('kubelet'))
+  t.strictSame(new Set(picksOf('kubelet').sort()), new Set(['worker-1/kubelet', 'worker-2/kubelet', 'worker-3/kubelet']))
+  t.strictSame(new Set(picksOf('store:follower').sort()), new Set(['control-0/store', 'control-2/store']))
   t.equal(hitOf('node', ['worker-*'], { pick: '50%' }).machines.length, 2)
   t.equal(hitOf('node', ['worker-*'], { pick: '1%' }).machines.length, 1)
 })
 
 t.test('the error for an invalid target explains it and suggests the closest matches', async t => {
-  const table: [Takes, string, RegExp, object?][] = [
+  const table: [TargetType, string, RegExp, object?][] = [
     ['part', 'schedular', /"schedular": the nearest is scheduler;/],
     ['part', 'deployment', /the nearest is deployment-controller/],
     ['part', 'store:lead', /the nearest is store:leader/],
@@ -124,7 +126,7 @@ t.test('the error for an invalid target explains it and suggests the closest mat
     ['pod', 'pod/db-0', /there is no pod\/db-0: the nearest .*pod\/shop\/db-0/],
     ['pod', 'pod/app=wbe', /the nearest .*pod\/app=web/]
   ]
-  for (const [takes, target, says, more] of table) t.throws(() => named(takes, target, more), says, target)
+  for (const [takes, target, message, options] of table) t.throws(() => resolveNames(takes, target, options), message, target)
   t.throws(() => hitOf('link', ['worker-1', 'nobody']), { path: ['targets', 1] })
   const electing = { ...topology, parts: topology.parts.map(part => (part.leads === true ? { ...part, leads: false } : part)) }
   t.throws(() => hitOf('part', ['leader'], {}, electing), /no store leader now/)

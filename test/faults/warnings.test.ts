@@ -1,7 +1,7 @@
 // Tests that a fault warns about the parts of its target that it cannot affect.
 
 import t from 'tap'
-import { NotingHost, topology } from './cluster.js'
+import { RecordingHost, topology } from './cluster.js'
 
 const [first, second] = topology.pods
 const withSecondPod = change => ({ pods: [first, { ...second, ...change }] })
@@ -62,8 +62,8 @@ const cases: [string, object, object, string?][] = [
 
 for (const [title, fault, cluster, warning] of cases)
   t.test(title, async t => {
-    const host = new NotingHost()
-    host.seen = { ...topology, ...cluster }
+    const host = new RecordingHost()
+    host.currentTopology = { ...topology, ...cluster }
     const records = []
     host.injector.listen(({ record }) => records.push(record))
     const { done, warnings } = host.inject(fault)

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import type { LogRotation } from '../../lib/io/named-files/index.js'
-import { namedFiles } from '../../lib/io/named-files/node/port.js'
+import { createNamedFilesPort } from '../../lib/io/named-files/node/port.js'
 import { PortHarness } from './port-harness.js'
 
-const harness = await PortHarness.start('named-files', async () => namedFiles, {})
+const harness = await PortHarness.start('named-files', async () => createNamedFilesPort, {})
 t.teardown(() => harness.kill())
 
 t.test('a log is rotated before it exceeds its size limit', async t => {

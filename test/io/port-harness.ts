@@ -8,12 +8,12 @@ import {
   type AnyActor,
   ask,
   Dispatcher,
+  type DispatcherHost,
   type Effect,
   type Envelope,
   type Outcome,
   type PortFactory,
-  type Ref,
-  type Shell
+  type Ref
 } from '../../lib/runtime/actor/index.js'
 import { seededRandom } from '../../lib/runtime/std/index.js'
 import { ClusterClock, clockBytes } from '../../lib/runtime/threads/clocks/clock.js'
@@ -27,7 +27,7 @@ type Untyped = Record<string, (body: unknown) => unknown>
 const dataDir = path.join(os.tmpdir(), `kabuki-test-${process.pid}`)
 process.once('exit', () => fs.rmSync(dataDir, { recursive: true, force: true }))
 
-export class PortHarness implements Shell, PortServices {
+export class PortHarness implements DispatcherHost, PortServices {
   readonly dispatcher = new Dispatcher(this)
   readonly addresses: AddressTable
   readonly clock: ClusterClock
@@ -38,9 +38,9 @@ export class PortHarness implements Shell, PortServices {
   readonly #kind: string
   readonly #owner: string
   readonly #shared = new SharedArrayBuffer(clockBytes)
-  readonly #changed = new Set<() => void>()
+  readonly #faultListeners = new Set<() => void>()
   #factory!: PortFactory
-  #lifeLast = 0
+  #lastIncarnation = 0
   #timer: NodeJS.Timeout | undefined
   #pumping = false
 
@@ -92,7 +92,7 @@ export class PortHarness implements Shell, PortServices {
   /** Starts another actor. If it uses the port, it gets its own instance. */
   startActor(address: string, actor: AnyActor, args?: unknown): void {
     this.dispatcher.start(address, actor, args, undefined)
-    this.posted()
+    this.scheduleDrain()
   }
 
   /** Sends a message to any actor, from outside the actor system. */
@@ -101,7 +101,7 @@ export class PortHarness implements Shell, PortServices {
   }
 
   /** Works like `ask`, but throws if the request fails. */
-  async must<T = unknown>(type: string, body?: unknown): Promise<T> {
+  async askOrThrow<T = unknown>(type: string, body?: unknown): Promise<T> {
     const outcome = await this.ask<T>(type, body)
     if (!outcome.ok) throw new Error(`${type}: ${outcome.error.code} ${outcome.error.detail}`)
     return outcome.value
@@ -115,12 +115,12 @@ export class PortHarness implements Shell, PortServices {
 
   setFaults(faults: NetworkFaults): void {
     this.faults = faults
-    for (const changed of this.#changed) changed()
+    for (const changed of this.#faultListeners) changed()
   }
 
   setClock(clusterMs: number, scale: number): void {
     this.clock.set(clusterMs, scale)
-    this.posted()
+    this.scheduleDrain()
   }
 
   kill(): void {
@@ -128,7 +128,7 @@ export class PortHarness implements Shell, PortServices {
     clearTimeout(this.#timer)
   }
 
-  // The members below implement `PortServices` and `Shell`.
+  // The members below implement `PortServices` and `DispatcherHost`.
   journal(owner: string): Journal {
     return new Journal(path.join(dataDir, 'disks', owner), new SharedArrayBuffer(syncedBytes))
   }
@@ -137,24 +137,24 @@ export class PortHarness implements Shell, PortServices {
   }
 
   onFaults(changed: () => void): () => void {
-    this.#changed.add(changed)
-    return () => this.#changed.delete(changed)
+    this.#faultListeners.add(changed)
+    return () => this.#faultListeners.delete(changed)
   }
   nowMs = (): number => performance.now()
   clusterMs = (): number => this.clock.nowMs()
   clusterMsOf = (): number => this.clock.nowMs()
-  newLife = (): number => ++this.#lifeLast
+  nextIncarnation = (): number => ++this.#lastIncarnation
   random = () => seededRandom(1)
   send = (_: Envelope): boolean => false
   save = (): boolean => true
   spawn = (_: string, __: Effect): void => undefined
-  ended = (): void => undefined
+  onActorExited = (): void => undefined
   log = (address: string, event: string, fields: unknown): void => {
     if (event === 'failed') throw new Error(`${address} ${JSON.stringify(fields)}`)
   }
   beforeTurn = (): void => undefined
   port = (kind: string): PortFactory | undefined => (kind === this.#kind ? this.#factory : undefined)
-  posted(): void {
+  scheduleDrain(): void {
     if (this.#pumping) return
     this.#pumping = true
     setImmediate(() => {
@@ -165,12 +165,12 @@ export class PortHarness implements Shell, PortServices {
 
   #deliver(envelope: Envelope): void {
     this.dispatcher.deliver(envelope)
-    this.posted()
+    this.scheduleDrain()
   }
 
   #pump(): void {
-    this.dispatcher.wake('real', performance.now())
-    this.dispatcher.wake('cluster', this.clock.nowMs())
+    this.dispatcher.fireDueTimers('real', performance.now())
+    this.dispatcher.fireDueTimers('cluster', this.clock.nowMs())
     this.dispatcher.drain()
     this.dispatcher.settle()
     clearTimeout(this.#timer)

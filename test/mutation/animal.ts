@@ -5,9 +5,9 @@
 // bundle for each mutation in a temporary directory. The text to replace must occur exactly once, so an outdated
 // mutation fails.
 
-import type { HabitatName } from './habitats.js'
+import type { MutationWorkloadName } from './habitats.js'
 
-export interface Animal {
+export interface Mutation {
   /** Describes what the mutated code does wrong. */
   readonly name: string
   /** The published bug that this mutation imitates, or the statement in a paper that it violates, with a URL. */
@@ -15,7 +15,7 @@ export interface Animal {
   readonly file: string
   /** The text replacements. Each applies to the mutation's `file` unless it names another. */
   readonly replace: readonly (readonly [from: string, to: string, file?: string])[]
-  readonly habitat: HabitatName
+  readonly habitat: MutationWorkloadName
   /** The detection rate that `census.ts` measured: the mutation was caught in `seeds` out of `of` seeds. */
   readonly caught: { readonly seeds: number; readonly of: number }
   /** The mutation must be caught within this many seeds, starting at 0. This is at least five times the average number needed. */

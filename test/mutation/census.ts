@@ -5,33 +5,34 @@
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import type { Animal } from './animal.js'
-import { type HabitatName, habitats } from './habitats.js'
-import { hunt } from './hunt.js'
-import { zoo } from './index.js'
+import type { Mutation } from './animal.js'
+import { type MutationWorkloadName, mutationWorkloads } from './habitats.js'
+import { searchSeeds } from './hunt.js'
+import { mutations } from './index.js'
 import { bundleRunner } from './mutant.js'
 
-const [count = '40', part = '', elsewhere] = process.argv.slice(2)
+const [seedCount = '40', filter = '', workloadOverride] = process.argv.slice(2)
 const directory = mkdtempSync(fileURLToPath(new URL('../../zoo-', import.meta.url)))
 
-async function counted(animal: Animal): Promise<void> {
-  const habitat = habitats[(elsewhere ?? animal.habitat) as HabitatName]
-  const module = await bundleRunner(habitat.runner, `${directory}/${zoo.indexOf(animal)}.mjs`, animal)
-  const seeds = Array.from({ length: Number(count) }, (_, seed) => seed)
+async function printDetectionRate(mutation: Mutation): Promise<void> {
+  const workload = mutationWorkloads[(workloadOverride ?? mutation.habitat) as MutationWorkloadName]
+  const module = await bundleRunner(workload.runner, `${directory}/${mutations.indexOf(mutation)}.mjs`, mutation)
+  const seeds = Array.from({ length: Number(seedCount) }, (_, seed) => seed)
   const before = process.cpuUsage()
-  const { seen, runs, crashes } = await hunt(module, habitat, seeds, false)
+  const { failures, runs, crashes } = await searchSeeds(module, workload, seeds, false)
   const { user, system } = process.cpuUsage(before)
-  const by = new Map<string, number>()
-  for (const { guarantees } of seen) for (const guarantee of guarantees) by.set(guarantee, (by.get(guarantee) ?? 0) + 1)
+  const countsByGuarantee = new Map<string, number>()
+  for (const { guarantees } of failures)
+    for (const guarantee of guarantees) countsByGuarantee.set(guarantee, (countsByGuarantee.get(guarantee) ?? 0) + 1)
   console.log(
-    `${animal.name} (${elsewhere ?? animal.habitat}): ${seen.length} of ${runs}, first ${seen[0]?.seed}, ${((user + system) / 1e6 / runs).toFixed(2)} s each`
+    `${mutation.name} (${workloadOverride ?? mutation.habitat}): ${failures.length} of ${runs}, first ${failures[0]?.seed}, ${((user + system) / 1e6 / runs).toFixed(2)} s each`
   )
-  for (const [guarantee, times] of [...by].sort(([, a], [, b]) => b - a)) console.log(`  ${times} ${guarantee}`)
+  for (const [guarantee, times] of [...countsByGuarantee].sort(([, a], [, b]) => b - a)) console.log(`  ${times} ${guarantee}`)
   for (const { seed, error } of crashes.slice(0, 2)) console.log(`  seed ${seed} crashed: ${error}`)
 }
 
 try {
-  for (const animal of zoo) if (animal.name.includes(part) || animal.habitat === part) await counted(animal)
+  for (const mutation of mutations) if (mutation.name.includes(filter) || mutation.habitat === filter) await printDetectionRate(mutation)
 } finally {
   rmSync(directory, { recursive: true })
 }

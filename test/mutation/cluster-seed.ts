@@ -1,8 +1,8 @@
 // Runs one seed of a whole simulated cluster for the mutation tests.
 
 import { runSeed as run } from '../../lib/simulation/node/cluster-seed.js'
-import type { ClusterRunPlan } from '../../lib/workloads/index.js'
-import type { Finding } from './habitats.js'
+import type { ClusterRunConfig } from '../../lib/workloads/index.js'
+import type { RunnerResult } from './habitats.js'
 
-export const runSeed = (seed: number, plan: Partial<ClusterRunPlan>): Finding =>
+export const runSeed = (seed: number, plan: Partial<ClusterRunConfig>): RunnerResult =>
   run(seed, { workload: 'kubernetes', options: { plan: { defines: false, ...plan } } })

@@ -4,16 +4,16 @@
 // A workload combines load, limits and faults so that one class of bugs appears quickly. The unmodified code passes
 // every workload.
 
-import type { ClusterRunPlan, StoreMix, StorePlan } from '../../lib/workloads/index.js'
-import type { StormPlan } from '../store/raft/storm.js'
-import type { TalkPlan } from './talk-seed.js'
+import type { ClusterRunConfig, StoreMix, StoreRunConfig } from '../../lib/workloads/index.js'
+import type { RaftFuzzOptions } from '../store/raft/storm.js'
+import type { RequestReplyPlan } from './talk-seed.js'
 
 /** The part of a runner's result that the mutation tests read. */
-export interface Finding {
+export interface RunnerResult {
   readonly violations: readonly { readonly guarantee: string; readonly excerpt: string }[]
 }
 
-/** The runner modules. Each exports `runSeed`, which takes a seed and overrides and returns a `Finding`. */
+/** The runner modules. Each exports `runSeed`, which takes a seed and overrides and returns a `RunnerResult`. */
 export const runners = {
   raft: 'test/mutation/raft-seed.ts',
   talk: 'test/mutation/talk-seed.ts',
@@ -23,23 +23,23 @@ export const runners = {
   cluster: 'test/mutation/cluster-seed.ts'
 } as const
 
-interface HabitatOf<R extends keyof typeof runners, Overrides> {
+interface WorkloadFor<R extends keyof typeof runners, Overrides> {
   readonly runner: R
   readonly overrides: Partial<Overrides>
   /** Describes the workload in the generated documentation. */
-  readonly what: string
+  readonly description: string
 }
-export type Habitat =
-  | HabitatOf<'raft', StormPlan>
-  | HabitatOf<'talk', TalkPlan>
-  | HabitatOf<'store', StorePlan>
-  | HabitatOf<'lease', StorePlan>
-  | HabitatOf<'auth', StorePlan>
-  | HabitatOf<'cluster', ClusterRunPlan>
+export type MutationWorkload =
+  | WorkloadFor<'raft', RaftFuzzOptions>
+  | WorkloadFor<'talk', RequestReplyPlan>
+  | WorkloadFor<'store', StoreRunConfig>
+  | WorkloadFor<'lease', StoreRunConfig>
+  | WorkloadFor<'auth', StoreRunConfig>
+  | WorkloadFor<'cluster', ClusterRunConfig>
 
-const impatient = { heartbeatTicks: 1, electionTicks: 3, electionJitterTicks: 4, retryTicks: 2 }
+const shortTimeouts = { heartbeatTicks: 1, electionTicks: 3, electionJitterTicks: 4, retryTicks: 2 }
 
-const compacting: StoreMix = {
+const compactionMix: StoreMix = {
   put: 4,
   compareAndSwap: 0,
   txn: 1,
@@ -55,7 +55,7 @@ const compacting: StoreMix = {
   alarm: 0
 }
 
-const querying: StoreMix = {
+const queryMix: StoreMix = {
   put: 2,
   compareAndSwap: 0,
   txn: 0,
@@ -71,9 +71,9 @@ const querying: StoreMix = {
   alarm: 0
 }
 
-const alarming: StoreMix = { ...querying, put: 3, delete: 3, range: 1, nested: 0, sortedRange: 0, alarm: 0.3 }
+const alarmMix: StoreMix = { ...queryMix, put: 3, delete: 3, range: 1, nested: 0, sortedRange: 0, alarm: 0.3 }
 
-const small = {
+const smallCluster = {
   nodes: 1,
   stores: 3,
   controllerManagers: 1,
@@ -83,19 +83,19 @@ const small = {
   nodeGraceMs: 10_000
 } as const
 
-const deploying: ClusterRunPlan['mix'] = { deployment: 100, service: 0, own: 0, count: 0, share: 0, list: 0, get: 0 }
+const deploymentMix: ClusterRunConfig['mix'] = { deployment: 100, service: 0, own: 0, count: 0, share: 0, list: 0, get: 0 }
 
-const keeping: ClusterRunPlan['mix'] = { ...deploying, deployment: 0, managed: 100 }
+const managedKindsMix: ClusterRunConfig['mix'] = { ...deploymentMix, deployment: 0, managed: 100 }
 
 /** Makes the controllers lag by connecting them to a remote API server over links that reorder messages. */
-const behind: Partial<ClusterRunPlan> = {
-  shape: { ...small, nodes: 2, stores: 1, apiservers: 2 },
+const laggingControllers: Partial<ClusterRunConfig> = {
+  shape: { ...smallCluster, nodes: 2, stores: 1, apiservers: 2 },
   args: { 'controller-manager': { apiservers: ['control-1/apiserver', 'control-0/apiserver'] } },
   holds: false,
   stranded: 0,
   evictEveryMs: 0,
   users: 3,
-  mix: keeping,
+  mix: managedKindsMix,
   thinkMs: 200,
   timeoutMs: 2000,
   forMs: 7000,
@@ -106,7 +106,7 @@ const behind: Partial<ClusterRunPlan> = {
 }
 
 /** The base settings of the lease and auth workloads, with three members and clients that are never partitioned. */
-const three = {
+const threeMembers = {
   members: ['control-0/store', 'control-1/store', 'control-2/store'],
   stranded: 0,
   safetyMs: 12_000,
@@ -116,7 +116,7 @@ const three = {
   timeoutMs: 1000
 }
 
-export const habitats = {
+export const mutationWorkloads = {
   talk: {
     runner: 'talk',
     overrides: {
@@ -125,13 +125,13 @@ export const habitats = {
       troubleEveryMs: 100,
       troubleLastsMsMax: 200
     },
-    what: 'actors that send requests, reply late, crash and restart'
+    description: 'actors that send requests, reply late, crash and restart'
   },
-  storm: { runner: 'raft', overrides: {}, what: 'Raft nodes under random faults, checked after every event' },
+  storm: { runner: 'raft', overrides: {}, description: 'Raft nodes under random faults, checked after every event' },
   elections: {
     runner: 'raft',
-    overrides: { size: 3, crashes: 0, restarts: 0.5, cuts: 0, hints: 0.3, loss: 0, disorder: 1, tears: 0.3, limits: impatient },
-    what: 'Raft nodes that hold constant elections, crash while saving and restart immediately'
+    overrides: { size: 3, crashes: 0, restarts: 0.5, cuts: 0, hints: 0.3, loss: 0, disorder: 1, tears: 0.3, limits: shortTimeouts },
+    description: 'Raft nodes that hold constant elections, crash while saving and restart immediately'
   },
   coups: {
     runner: 'raft',
@@ -144,24 +144,24 @@ export const habitats = {
       coups: 0.03,
       loss: 0.02,
       disorder: 1,
-      limits: { ...impatient, appendBytesMax: 1, inflightMessagesMax: 1 }
+      limits: { ...shortTimeouts, appendBytesMax: 1, inflightMessagesMax: 1 }
     },
-    what: 'Raft nodes that send one entry at a time and whose leaders soon crash or are isolated, as in figure 8 of the Raft paper'
+    description: 'Raft nodes that send one entry at a time and whose leaders soon crash or are isolated, as in figure 8 of the Raft paper'
   },
   migrations: {
     runner: 'raft',
     overrides: { size: 3, spares: 8, changes: 0.1, losses: 0.01, transfers: 0.01, coups: 0.002 },
-    what: 'Raft nodes with membership changes, lost disks and leadership transfers'
+    description: 'Raft nodes with membership changes, lost disks and leadership transfers'
   },
   replacements: {
     runner: 'raft',
     overrides: { size: 3, spares: 8, changes: 0.2, joints: 0.8, transfers: 0.01, coups: 0.005, leaves: true },
-    what: 'Raft nodes that replace several members at once while leaders crash or are isolated'
+    description: 'Raft nodes that replace several members at once while leaders crash or are isolated'
   },
   replacers: {
     runner: 'store',
     overrides: { movesEveryMs: 100, replaceShare: 0.8, safetyMs: 8000 },
-    what: 'stores that repeatedly replace several members at once'
+    description: 'stores that repeatedly replace several members at once'
   },
   leaseReads: {
     runner: 'store',
@@ -178,14 +178,14 @@ export const habitats = {
       timeoutMs: 1000,
       args: { clusterId: 'zoo', leaseReads: true }
     },
-    what: 'stores with lease reads, whose leaders are paused, or isolated from their peers but not from readers'
+    description: 'stores with lease reads, whose leaders are paused, or isolated from their peers but not from readers'
   },
   movers: {
     runner: 'store',
     overrides: { movesEveryMs: 100, safetyMs: 8000 },
-    what: 'stores whose members are added, promoted and removed, ten times a second'
+    description: 'stores whose members are added, promoted and removed, ten times a second'
   },
-  store: { runner: 'store', overrides: { safetyMs: 8000 }, what: 'the default store workloads, for 8 s' },
+  store: { runner: 'store', overrides: { safetyMs: 8000 }, description: 'the default store workloads, for 8 s' },
   leaders: {
     runner: 'store',
     overrides: {
@@ -199,7 +199,7 @@ export const habitats = {
       remoteClients: false,
       timeoutMs: 1000
     },
-    what: 'stores whose leaders are repeatedly isolated, lose power or have slow clocks'
+    description: 'stores whose leaders are repeatedly isolated, lose power or have slow clocks'
   },
   disks: {
     runner: 'store',
@@ -212,7 +212,7 @@ export const habitats = {
       syncUs: 20_000,
       args: { clusterId: 'zoo', snapshots: { entriesMax: 5, bytesMax: 4096 }, segmentBytesMax: 1024, raft: { tailEntriesMax: 0 } }
     },
-    what: 'stores that lose power on slow disks, with a snapshot every few entries'
+    description: 'stores that lose power on slow disks, with a snapshot every few entries'
   },
   fullDisks: {
     runner: 'store',
@@ -225,7 +225,7 @@ export const habitats = {
       valueBytesMax: 1024,
       args: { clusterId: 'zoo', roomBytes: 8192 }
     },
-    what: 'stores that crash and whose disks are sometimes full'
+    description: 'stores that crash and whose disks are sometimes full'
   },
   manyFullDisks: {
     runner: 'store',
@@ -239,7 +239,7 @@ export const habitats = {
       valueBytesMax: 1024,
       args: { clusterId: 'zoo', roomBytes: 8192 }
     },
-    what: 'three store members whose disks fill up, often all at once, and one of which is never healed'
+    description: 'three store members whose disks fill up, often all at once, and one of which is never healed'
   },
   outages: {
     runner: 'store',
@@ -253,7 +253,7 @@ export const habitats = {
       syncUs: 20_000,
       valueBytesMax: 1024
     },
-    what: 'stores that lose power on slow disks, often in the middle of a large save'
+    description: 'stores that lose power on slow disks, often in the middle of a large save'
   },
   deposed: {
     runner: 'store',
@@ -269,7 +269,7 @@ export const habitats = {
       remoteClients: false,
       timeoutMs: 1000
     },
-    what: 'stores whose leaders have slow clocks and are isolated from their peers but not from readers'
+    description: 'stores whose leaders have slow clocks and are isolated from their peers but not from readers'
   },
   schisms: {
     runner: 'store',
@@ -284,17 +284,17 @@ export const habitats = {
       remoteClients: false,
       timeoutMs: 1000
     },
-    what: 'five store members with clock drift, partitioned from each other but not from readers'
+    description: 'five store members with clock drift, partitioned from each other but not from readers'
   },
   compactions: {
     runner: 'store',
-    overrides: { safetyMs: 6000, keys: 4, watchers: 6, mix: compacting, troubles: ['crashActor', 'isolate', 'slow'] },
-    what: 'stores whose clients delete and compact a lot, and read and watch what was just compacted'
+    overrides: { safetyMs: 6000, keys: 4, watchers: 6, mix: compactionMix, troubles: ['crashActor', 'isolate', 'slow'] },
+    description: 'stores whose clients delete and compact a lot, and read and watch what was just compacted'
   },
   queries: {
     runner: 'store',
-    overrides: { safetyMs: 4000, keys: 5, mix: querying, troubles: ['crashActor'], perSecond: 100 },
-    what: 'stores whose clients nest transactions and read ranges in various sort orders'
+    overrides: { safetyMs: 4000, keys: 5, mix: queryMix, troubles: ['crashActor'], perSecond: 100 },
+    description: 'stores whose clients nest transactions and read ranges in various sort orders'
   },
   alarms: {
     runner: 'store',
@@ -303,7 +303,7 @@ export const habitats = {
       stranded: 0,
       safetyMs: 6000,
       clients: 6,
-      mix: alarming,
+      mix: alarmMix,
       troubles: ['crashActor', 'crashMachine'],
       troubleEveryMs: 200,
       troubleLastsMsMax: 500,
@@ -311,7 +311,7 @@ export const habitats = {
       perSecond: 200,
       args: { clusterId: 'zoo', snapshots: { entriesMax: 5, bytesMax: 4096 }, raft: { tailEntriesMax: 0 } }
     },
-    what: 'stores that crash often, take a snapshot every few entries, and raise and clear alarms'
+    description: 'stores that crash often, take a snapshot every few entries, and raise and clear alarms'
   },
   decay: {
     runner: 'store',
@@ -325,7 +325,7 @@ export const habitats = {
       troubleLastsMsMax: 1000,
       restartMs: 50
     },
-    what: 'stores with disk corruption on one member, while members crash or are isolated'
+    description: 'stores with disk corruption on one member, while members crash or are isolated'
   },
   losses: {
     runner: 'store',
@@ -339,12 +339,12 @@ export const habitats = {
       troubleLastsMsMax: 1000,
       restartMs: 50
     },
-    what: 'stores with lost files on one member, while members crash or are isolated'
+    description: 'stores with lost files on one member, while members crash or are isolated'
   },
   leases: {
     runner: 'lease',
     overrides: {
-      ...three,
+      ...threeMembers,
       troubles: ['slow', 'crashActor', 'isolate'],
       troubleEveryMs: 400,
       troubleLastsMsMax: 4000,
@@ -360,12 +360,12 @@ export const habitats = {
         meddle: 0.15
       }
     },
-    what: 'stores with one-second leases, whose leaders are slow, crash or are isolated'
+    description: 'stores with one-second leases, whose leaders are slow, crash or are isolated'
   },
   deposedLeases: {
     runner: 'lease',
     overrides: {
-      ...three,
+      ...threeMembers,
       troubles: ['isolate', 'drift'],
       troubleEveryMs: 400,
       troubleLastsMsMax: 5000,
@@ -382,12 +382,13 @@ export const habitats = {
       },
       timeoutMs: 300
     },
-    what: 'stores with one-second leases, whose leaders have slow clocks and are isolated from their peers but not from lease holders'
+    description:
+      'stores with one-second leases, whose leaders have slow clocks and are isolated from their peers but not from lease holders'
   },
   checkpoints: {
     runner: 'lease',
     overrides: {
-      ...three,
+      ...threeMembers,
       troubles: ['crashActor', 'powerLoss'],
       safetyMs: 24_000,
       troubleEveryMs: 4000,
@@ -405,12 +406,12 @@ export const habitats = {
       },
       args: { clusterId: 'zoo', leaseCheckpointEveryMs: 2500 }
     },
-    what: 'stores whose leaders die every few seconds, after a checkpoint of every lease'
+    description: 'stores whose leaders die every few seconds, after a checkpoint of every lease'
   },
   rights: {
     runner: 'auth',
     overrides: {
-      ...three,
+      ...threeMembers,
       safetyMs: 8_000,
       troubles: ['slow', 'crashMachine', 'isolate'],
       troubleEveryMs: 400,
@@ -429,12 +430,12 @@ export const habitats = {
       },
       args: { clusterId: 'zoo', snapshots: { entriesMax: 20, bytesMax: 65_536 }, raft: { tailEntriesMax: 0 } }
     },
-    what: 'stores whose administrators constantly grant and revoke permissions, and whose members recover from snapshots'
+    description: 'stores whose administrators constantly grant and revoke permissions, and whose members recover from snapshots'
   },
   apiservers: {
     runner: 'cluster',
     overrides: {
-      shape: { ...small, apiservers: 2 },
+      shape: { ...smallCluster, apiservers: 2 },
       holds: false,
       stranded: 0,
       users: 6,
@@ -449,12 +450,12 @@ export const habitats = {
       troubles: ['isolate', 'oneWay', 'slow'],
       troubleEveryMs: 1500
     },
-    what: 'two apiservers, one node and many users; apiservers and store leaders die, and all are cut off now and then'
+    description: 'two apiservers, one node and many users; apiservers and store leaders die, and all are cut off now and then'
   },
   sharers: {
     runner: 'cluster',
     overrides: {
-      shape: { ...small, stores: 1, apiservers: 1 },
+      shape: { ...smallCluster, stores: 1, apiservers: 1 },
       holds: false,
       stranded: 0,
       users: 6,
@@ -466,12 +467,12 @@ export const habitats = {
       journey: [],
       troubles: []
     },
-    what: 'one API server, and many users who update, delete and create shared objects'
+    description: 'one API server, and many users who update, delete and create shared objects'
   },
   definitions: {
     runner: 'cluster',
     overrides: {
-      shape: { ...small, stores: 1, apiservers: 1 },
+      shape: { ...smallCluster, stores: 1, apiservers: 1 },
       holds: false,
       defines: true,
       stranded: 0,
@@ -481,12 +482,12 @@ export const habitats = {
       journey: [],
       troubles: []
     },
-    what: 'a cluster without faults, with custom resource definitions that are deleted immediately or cannot be converted'
+    description: 'a cluster without faults, with custom resource definitions that are deleted immediately or cannot be converted'
   },
   owners: {
     runner: 'cluster',
     overrides: {
-      shape: { ...small, stores: 1, apiservers: 1 },
+      shape: { ...smallCluster, stores: 1, apiservers: 1 },
       holds: false,
       stranded: 0,
       users: 4,
@@ -498,19 +499,19 @@ export const habitats = {
       journey: [],
       troubles: []
     },
-    what: 'one API server, and many users who create objects whose owner references are often wrong'
+    description: 'one API server, and many users who create objects whose owner references are often wrong'
   },
   holders: {
     runner: 'cluster',
     overrides: {
-      shape: { ...small, stores: 1, apiservers: 1 },
+      shape: { ...smallCluster, stores: 1, apiservers: 1 },
       args: { store: { compactEveryMs: 500 } },
       holds: true,
       stranded: 0,
       users: 2,
       replicasMax: 3,
       deploymentsMax: 2,
-      mix: deploying,
+      mix: deploymentMix,
       thinkMs: 200,
       timeoutMs: 2000,
       forMs: 5000,
@@ -519,12 +520,12 @@ export const habitats = {
       journeyEveryMs: 700,
       troubles: []
     },
-    what: 'informers, with an API server that crashes repeatedly and a store that compacts often'
+    description: 'informers, with an API server that crashes repeatedly and a store that compacts often'
   },
   schedulers: {
     runner: 'cluster',
     overrides: {
-      shape: { ...small, nodes: 2, stores: 1, apiservers: 1, schedulers: 2 },
+      shape: { ...smallCluster, nodes: 2, stores: 1, apiservers: 1, schedulers: 2 },
       // RBAC allows a scheduler only one Lease, but this workload needs two leading schedulers with a Lease each.
       args: { apiserver: { allowsAll: true }, 'control-1/scheduler': { election: { name: 'another' } } },
       holds: false,
@@ -532,7 +533,7 @@ export const habitats = {
       users: 2,
       deploymentsMax: 1,
       replicasMax: 3,
-      mix: deploying,
+      mix: deploymentMix,
       thinkMs: 300,
       timeoutMs: 10_000,
       forMs: 5000,
@@ -540,12 +541,12 @@ export const habitats = {
       journey: [],
       troubles: []
     },
-    what: 'two schedulers that both lead and bind the same pods'
+    description: 'two schedulers that both lead and bind the same pods'
   },
   rollouts: {
     runner: 'cluster',
     overrides: {
-      shape: { ...small, stores: 1, apiservers: 2 },
+      shape: { ...smallCluster, stores: 1, apiservers: 2 },
       args: { 'controller-manager': { apiservers: ['control-1/apiserver', 'control-0/apiserver'] } },
       holds: false,
       stranded: 0,
@@ -553,7 +554,7 @@ export const habitats = {
       deploymentsMax: 2,
       replicasMin: 3,
       replicasMax: 3,
-      mix: deploying,
+      mix: deploymentMix,
       thinkMs: 200,
       timeoutMs: 2000,
       forMs: 4500,
@@ -562,37 +563,37 @@ export const habitats = {
       troubles: ['reorder'],
       troubleEveryMs: 150
     },
-    what: 'controllers that reach their API server over links that reorder messages, and users who constantly change Deployments'
+    description: 'controllers that reach their API server over links that reorder messages, and users who constantly change Deployments'
   },
   drains: {
     runner: 'cluster',
     overrides: {
-      ...behind,
+      ...laggingControllers,
       users: 2,
       forMs: 5000,
-      mix: { ...keeping, deployment: 40 },
+      mix: { ...managedKindsMix, deployment: 40 },
       kept: ['named', 'budget'],
       replicasMin: 3,
       deploymentsMax: 1,
       evictEveryMs: 200
     },
-    what: 'two clients that constantly evict pods covered by disruption budgets, with a lagging disruption controller'
+    description: 'two clients that constantly evict pods covered by disruption budgets, with a lagging disruption controller'
   },
   works: {
     runner: 'cluster',
-    overrides: { ...behind, users: 2, recoveryMs: 60_000, kept: ['work', 'errand', 'everywhere'] },
-    what: 'Jobs and DaemonSets with lagging controllers'
+    overrides: { ...laggingControllers, users: 2, recoveryMs: 60_000, kept: ['work', 'errand', 'everywhere'] },
+    description: 'Jobs and DaemonSets with lagging controllers'
   },
   shelves: {
     runner: 'cluster',
-    overrides: { ...behind, kept: ['volume', 'claim'], thinkMs: 100, forMs: 4000 },
-    what: 'PersistentVolumeClaims that compete for a few volumes'
+    overrides: { ...laggingControllers, kept: ['volume', 'claim'], thinkMs: 100, forMs: 4000 },
+    description: 'PersistentVolumeClaims that compete for a few volumes'
   },
   absences: {
     runner: 'cluster',
     overrides: {
-      ...behind,
-      shape: { ...small, nodes: 4, stores: 1, apiservers: 1 },
+      ...laggingControllers,
+      shape: { ...smallCluster, nodes: 4, stores: 1, apiservers: 1 },
       args: {},
       kept: ['named'],
       users: 4,
@@ -603,22 +604,22 @@ export const habitats = {
       journeyEveryMs: 8000,
       troubles: []
     },
-    what: 'nodes that run StatefulSet pods and are down for longer than their grace period'
+    description: 'nodes that run StatefulSet pods and are down for longer than their grace period'
   },
   crowds: {
     runner: 'cluster',
     overrides: {
-      ...behind,
+      ...laggingControllers,
       args: { apiserver: { ranges: { serviceCidrs: ['10.96.0.0/28'], nodePortFirst: 30_000, nodePortLast: 32_767 } } },
       users: 6,
       deploymentsMax: 2,
-      mix: { ...deploying, deployment: 0, service: 100 },
+      mix: { ...deploymentMix, deployment: 0, service: 100 },
       thinkMs: 50,
       forMs: 5000
     },
-    what: 'two apiservers, and as many services as there are addresses'
+    description: 'two apiservers, and as many services as there are addresses'
   },
-  cluster: { runner: 'cluster', overrides: { forMs: 40_000 }, what: 'ordinary runs of a whole cluster, for 40 s' }
-} as const satisfies Record<string, Habitat>
+  cluster: { runner: 'cluster', overrides: { forMs: 40_000 }, description: 'ordinary runs of a whole cluster, for 40 s' }
+} as const satisfies Record<string, MutationWorkload>
 
-export type HabitatName = keyof typeof habitats
+export type MutationWorkloadName = keyof typeof mutationWorkloads

@@ -1,32 +1,32 @@
 // Lists all mutations. To add a group, create a file for it and add it to this list.
 
-import type { Animal } from './animal.js'
-import { actorAnimals } from './mutations/actor.js'
-import { apiAnimals } from './mutations/api.js'
-import { authAnimals } from './mutations/auth.js'
-import { controllerAnimals } from './mutations/controllers.js'
-import { diskAnimals } from './mutations/disk.js'
-import { leaseAnimals } from './mutations/lease.js'
-import { logAnimals } from './mutations/log.js'
-import { managedKindAnimals } from './mutations/managed-kinds.js'
-import { membershipAnimals } from './mutations/membership.js'
-import { mvccAnimals } from './mutations/mvcc.js'
-import { raftAnimals } from './mutations/raft.js'
-import { storeAnimals } from './mutations/store.js'
-import { watchAnimals } from './mutations/watch.js'
+import type { Mutation } from './animal.js'
+import { actorMutations } from './mutations/actor.js'
+import { apiMutations } from './mutations/api.js'
+import { authMutations } from './mutations/auth.js'
+import { controllerMutations } from './mutations/controllers.js'
+import { diskMutations } from './mutations/disk.js'
+import { leaseMutations } from './mutations/lease.js'
+import { logMutations } from './mutations/log.js'
+import { managedKindMutations } from './mutations/managed-kinds.js'
+import { membershipMutations } from './mutations/membership.js'
+import { mvccMutations } from './mutations/mvcc.js'
+import { raftMutations } from './mutations/raft.js'
+import { storeMutations } from './mutations/store.js'
+import { watchMutations } from './mutations/watch.js'
 
-export const zoo: readonly Animal[] = [
-  ...raftAnimals,
-  ...storeAnimals,
-  ...membershipAnimals,
-  ...logAnimals,
-  ...diskAnimals,
-  ...mvccAnimals,
-  ...watchAnimals,
-  ...leaseAnimals,
-  ...authAnimals,
-  ...apiAnimals,
-  ...controllerAnimals,
-  ...managedKindAnimals,
-  ...actorAnimals
+export const mutations: readonly Mutation[] = [
+  ...raftMutations,
+  ...storeMutations,
+  ...membershipMutations,
+  ...logMutations,
+  ...diskMutations,
+  ...mvccMutations,
+  ...watchMutations,
+  ...leaseMutations,
+  ...authMutations,
+  ...apiMutations,
+  ...controllerMutations,
+  ...managedKindMutations,
+  ...actorMutations
 ]

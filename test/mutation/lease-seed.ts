@@ -1,7 +1,8 @@
 // Runs one seed of the `lease` workload for the mutation tests.
 
-import type { StorePlan } from '../../lib/workloads/index.js'
-import type { Finding } from './habitats.js'
-import { run } from './on-store.js'
+import type { StoreRunConfig } from '../../lib/workloads/index.js'
+import type { RunnerResult } from './habitats.js'
+import { runStoreWorkload } from './on-store.js'
 
-export const runSeed = (seed: number, plan: Partial<StorePlan>): Finding => run(seed, { workload: 'lease', options: { plan } })
+export const runSeed = (seed: number, plan: Partial<StoreRunConfig>): RunnerResult =>
+  runStoreWorkload(seed, { workload: 'lease', options: { plan } })

@@ -4,7 +4,7 @@
 import { store } from '../../actors/store.js'
 import type { AnyActor } from '../../lib/runtime/actor/index.js'
 import { wireCopy } from '../../lib/simulation/node/wire-copy.js'
-import { perform, type SeedAnswer, type SeedOrder } from '../../lib/workloads/index.js'
+import { runSeedRequest, type SeedRequest, type SeedResponse } from '../../lib/workloads/index.js'
 
-export const run = (seed: number, order: SeedOrder): SeedAnswer =>
-  perform({ store: { store: store as unknown as AnyActor, wireCopy } }, seed, order)
+export const runStoreWorkload = (seed: number, order: SeedRequest): SeedResponse =>
+  runSeedRequest({ store: { store: store as unknown as AnyActor, wireCopy } }, seed, order)

@@ -1,11 +1,11 @@
 // Runs one seed of the Raft fuzzer. The message of a failed assertion is reported as the violated guarantee.
 
-import { type StormPlan, storm, stuck } from '../store/raft/storm.js'
-import type { Finding } from './habitats.js'
+import { checkConvergence, fuzzRaft, type RaftFuzzOptions } from '../store/raft/storm.js'
+import type { RunnerResult } from './habitats.js'
 
-export function runSeed(seed: number, plan?: StormPlan): Finding {
+export function runSeed(seed: number, plan?: RaftFuzzOptions): RunnerResult {
   try {
-    const problem = stuck(storm(seed, plan))
+    const problem = checkConvergence(fuzzRaft(seed, plan))
     return { violations: problem === undefined ? [] : [{ guarantee: 'a healed cluster converges', excerpt: problem }] }
   } catch (error) {
     if (!(error instanceof Error)) throw error

@@ -1,13 +1,13 @@
 // Generates docs/contributing/zoo.md.
 
-import type { Animal } from './animal.js'
-import { habitats } from './habitats.js'
-import { zoo } from './index.js'
+import type { Mutation } from './animal.js'
+import { mutationWorkloads } from './habitats.js'
+import { mutations } from './index.js'
 
-const lineOf = ({ name, modelledOn, habitat, caught, seedsMax, caughtBy }: Animal): string =>
+const formatRow = ({ name, modelledOn, habitat, caught, seedsMax, caughtBy }: Mutation): string =>
   `| ${[name, modelledOn, habitat, `${caught.seeds} of ${caught.of}`, String(seedsMax), caughtBy.join('; ')].join(' | ')} |`
 
-export const zooPage = (): string => `# The zoo of planted bugs
+export const renderMutationTestsPage = (): string => `# The zoo of planted bugs
 
 <!-- \`npm run docs\` generates this page from test/mutation. -->
 
@@ -24,7 +24,7 @@ A bug is a text replacement that [\`test/mutation/mutant.ts\`](./mutant.ts) appl
 
 | Bug | Modelled on | Habitat | Caught | Within | By |
 |---|---|---|---|---|---|
-${zoo.map(lineOf).join('\n')}
+${mutations.map(formatRow).join('\n')}
 
 The zoo leaves out stale reads at \`resourceVersion=0\` (Kubernetes [#59848](https://github.com/kubernetes/kubernetes/issues/59848)), because the API [allows](https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions) such a read to be of any age.
 
@@ -32,7 +32,7 @@ The zoo leaves out stale reads at \`resourceVersion=0\` (Kubernetes [#59848](htt
 
 | Habitat | Runner | Settings |
 |---|---|---|
-${Object.entries(habitats)
-  .map(([name, { runner, what }]) => `| ${name} | ${runner} | ${what} |`)
+${Object.entries(mutationWorkloads)
+  .map(([name, { runner, description }]) => `| ${name} | ${runner} | ${description} |`)
   .join('\n')}
 `

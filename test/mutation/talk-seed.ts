@@ -3,63 +3,63 @@
 
 import { storePorts } from '../../lib/io/simulated/index.js'
 import { type Actor, ask, type Context, type Flow, type Ref, sleep } from '../../lib/runtime/actor/index.js'
-import { Nemesis, type Trouble, World } from '../../lib/runtime/sim/index.js'
-import type { Finding } from './habitats.js'
+import { Nemesis, type NemesisFaultKind, World } from '../../lib/runtime/sim/index.js'
+import type { RunnerResult } from './habitats.js'
 
-export interface TalkPlan {
+export interface RequestReplyPlan {
   readonly forMs: number
   readonly troubleEveryMs: number
   readonly troubleLastsMsMax: number
-  readonly troubles: readonly Trouble[]
+  readonly troubles: readonly NemesisFaultKind[]
 }
 
-interface TalkProtocol {
+interface EchoProtocol {
   question(question: string): string
 }
 
-const answersTheQuestion = 'an answer is to the question that this life asked'
-const askers = ['asker-0/talker', 'asker-1/talker']
-const answerer = 'answerer-0/talker' as Ref<TalkProtocol>
-const answersWithinMs = 100
+const replyMatchesRequest = 'an answer is to the question that this life asked'
+const clients = ['asker-0/talker', 'asker-1/talker']
+const server = 'answerer-0/talker' as Ref<EchoProtocol>
+const replyDelayMsMax = 100
 const askTimeoutMs = 300
 const restartMs = 10
 
-const talker: Actor<TalkProtocol, boolean, void> = {
+const echoActor: Actor<EchoProtocol, boolean, void> = {
   name: 'talker',
-  init(ctx, asks) {
-    if (asks) ctx.run(asking(ctx))
+  init(ctx, isClient) {
+    if (isClient) ctx.run(sendRequests(ctx))
   },
   on: {
     *question(ctx, _state, question): Flow<string> {
-      yield* sleep('real', ctx.random() * answersWithinMs)
+      yield* sleep('real', ctx.random() * replyDelayMsMax)
       return question
     }
   }
 }
 
-function* asking(ctx: Context<TalkProtocol>): Flow<void> {
+function* sendRequests(ctx: Context<EchoProtocol>): Flow<void> {
   for (let count = 1; ; count++) {
-    const question = `${ctx.self} ${ctx.life} ${count}`
-    const answer = yield* ask(answerer, askTimeoutMs, 'question', question)
-    if (answer.ok && answer.value !== question) ctx.log('wrong answer', { question, answer: answer.value })
+    const question = `${ctx.self} ${ctx.incarnation} ${count}`
+    const reply = yield* ask(server, askTimeoutMs, 'question', question)
+    if (reply.ok && reply.value !== question) ctx.log('wrong answer', { question, answer: reply.value })
   }
 }
 
-export function runSeed(seed: number, plan: TalkPlan): Finding {
+export function runSeed(seed: number, plan: RequestReplyPlan): RunnerResult {
   const world = new World({ seed, ports: storePorts })
   const violations: { guarantee: string; excerpt: string }[] = []
   world.onLog(({ atUs, address, event, fields }) => {
     if (event === 'wrong answer')
-      violations.push({ guarantee: answersTheQuestion, excerpt: `${address} at ${atUs} us: ${JSON.stringify(fields)}` })
+      violations.push({ guarantee: replyMatchesRequest, excerpt: `${address} at ${atUs} us: ${JSON.stringify(fields)}` })
   })
-  world.start(answerer, talker, false)
-  for (const asker of askers) world.start(asker, talker, true)
+  world.start(server, echoActor, false)
+  for (const client of clients) world.start(client, echoActor, true)
   const supervise = (): void => {
     world.restart(() => true)
     world.at(world.nowMs + restartMs, supervise)
   }
   supervise()
-  const { troubles, troubleEveryMs: everyMs, troubleLastsMsMax: lastsMsMax } = plan
-  new Nemesis(world, { seed, troubles, kindsMin: troubles.length, everyMs, lastsMsMax }).run(plan.forMs, 0)
+  const { troubles: faultKinds, troubleEveryMs: everyMs, troubleLastsMsMax: durationMsMax } = plan
+  new Nemesis(world, { seed, faultKinds, kindsMin: faultKinds.length, everyMs, durationMsMax }).run(plan.forMs, 0)
   return { violations }
 }

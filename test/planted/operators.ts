@@ -8,7 +8,7 @@ import { goClockFlag } from '../../lib/testing/index.js'
 
 export type Language = 'typescript' | 'go' | 'python'
 
-export interface Planted {
+export interface PlantedOperator {
   readonly name: string
   readonly language: Language
   /** The name of a folder in `steps/`. */
@@ -21,7 +21,7 @@ export interface Planted {
   readonly clock?: true
 }
 
-export const planted: readonly Planted[] = [
+export const plantedOperators: readonly PlantedOperator[] = [
   { name: 'second-secret', language: 'typescript', steps: 'one', plans: 'kill:*', finding: 'missing:secret:default/orders-ssl-internal' },
   { name: 'forgotten-restart', language: 'typescript', steps: 'configure', plans: 'kill:*', finding: 'kept:pod' },
   {
@@ -58,42 +58,42 @@ export const planted: readonly Planted[] = [
   { name: 'early-renewal', language: 'go', steps: 'one', plans: 'rest:*', finding: 'lost-at-rest:pod', clock: true }
 ]
 
-const built = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
-const source = (path: string): string => built(`../../../test/planted/${path}`)
+const buildPath = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
+const sourcePath = (path: string): string => buildPath(`../../../test/planted/${path}`)
 
-export const crds = source('databases.yaml')
-export const stepsOf = ({ steps }: Planted): string => source(`steps/${steps}`)
+export const crds = sourcePath('databases.yaml')
+export const stepsOf = ({ steps }: PlantedOperator): string => sourcePath(`steps/${steps}`)
 
 /** Returns the reason why operators in this language cannot run here, or false if they can. The value is for tap's `skip` option. */
-export function whyMissing(language: Language): string | false {
+export function skipReasonFor(language: Language): string | false {
   if (language === 'go' && spawnSync('go', ['version']).status !== 0) return 'there is no go'
   if (language === 'python' && spawnSync('python3', ['-c', 'import ssl']).status !== 0) return 'there is no python3 with ssl'
   return false
 }
 
 const programs: Record<Language, (hasClock: boolean) => string[]> = {
-  typescript: () => [process.execPath, built('typescript/main.js')],
+  typescript: () => [process.execPath, buildPath('typescript/main.js')],
   go(hasClock) {
-    const program = built(hasClock ? 'go/planted-with-clock' : 'go/planted')
-    execFileSync('go', ['build', '-buildvcs=false', ...(hasClock ? [goClockFlag()] : []), '-o', program, '.'], { cwd: source('go') })
+    const program = buildPath(hasClock ? 'go/planted-with-clock' : 'go/planted')
+    execFileSync('go', ['build', '-buildvcs=false', ...(hasClock ? [goClockFlag()] : []), '-o', program, '.'], { cwd: sourcePath('go') })
     return [program]
   },
   // Resolve the interpreter itself. The `python3` on the PATH may be a version manager's shim, which is slow and needs
   // the user's home directory.
   python() {
     const python = execFileSync('python3', ['-c', 'import sys; print(sys.executable)'], { encoding: 'utf8' }).trim()
-    return [python, '-S', '-X', `pycache_prefix=${built('python')}`, source('python/main.py')]
+    return [python, '-S', '-X', `pycache_prefix=${buildPath('python')}`, sourcePath('python/main.py')]
   }
 }
-const prepared: Record<string, string[]> = {}
+const commandCache: Record<string, string[]> = {}
 
 /** The option of `explore` that names the old version, for an operator that has one. */
-export const oldVersionOf = (operator: Planted, isMended: boolean) =>
-  operator.plans.startsWith('upgrade:') ? { upgradeFrom: [...commandOf(operator, { isMended }), '--old'] } : {}
+export const oldVersionOf = (operator: PlantedOperator, isFixed: boolean) =>
+  operator.plans.startsWith('upgrade:') ? { upgradeFrom: [...commandOf(operator, { isMended: isFixed }), '--old'] } : {}
 
 /** The first call for Go builds the program, which may download client-go. */
-export function commandOf({ name, language, clock }: Planted, { isMended = false } = {}): string[] {
+export function commandOf({ name, language, clock }: PlantedOperator, { isMended = false } = {}): string[] {
   const key = `${language} ${clock}`
-  prepared[key] ??= programs[language](clock === true)
-  return [...prepared[key], name, ...(isMended ? ['--mended'] : [])]
+  commandCache[key] ??= programs[language](clock === true)
+  return [...commandCache[key], name, ...(isMended ? ['--mended'] : [])]
 }

@@ -69,22 +69,22 @@ const timers: NonNullable<LeaseActor['timers']> = { expiry: () => {} }
 const rest = { name: 'lease', init: () => null }
 
 export const good: LeaseActor = { ...rest, timers, on }
-export const answersWrongly: LeaseActor['on'] = {
+export const wrongReplyType: LeaseActor['on'] = {
   ...on,
   // @ts-expect-error an answer of the wrong shape
   inspect: () => ({ holder: 7 })
 }
-export const promises: LeaseActor['on'] = {
+export const asyncHandler: LeaseActor['on'] = {
   ...on,
   // @ts-expect-error a promise is no answer
   inspect: async () => ({ holder: null })
 }
-export const answersStream: LeaseActor['on'] = {
+export const valueForStream: LeaseActor['on'] = {
   ...on,
   // @ts-expect-error a stream is not answered with a value
   watch: () => 'x'
 }
-export const pushesWrongly = (sink: Sink<string>): void => {
+export const pushWrongType = (sink: Sink<string>): void => {
   // @ts-expect-error an item of the wrong type
   sink.push(7)
 }

@@ -1,7 +1,7 @@
 // Runs a whole cluster with a planted bug: gets and writes return the same uid for every ConfigMap, unlike lists and watches.
 
-import { cast } from '../../lib/simulation/node/cluster-seed.js'
-import { perform, type SeedAnswer, type SeedOrder } from '../../lib/workloads/index.js'
+import { clusterActors } from '../../lib/simulation/node/cluster-seed.js'
+import { runSeedRequest, type SeedRequest, type SeedResponse } from '../../lib/workloads/index.js'
 
 const uid = '00000000-0000-4000-8000-000000000000'
 const decoder = new TextDecoder()
@@ -16,5 +16,5 @@ function wireCopy(message: unknown): unknown {
   return { ...(message as object), body: encoder.encode(text.replace(/"uid":"[^"]*"/, `"uid":"${uid}"`)) }
 }
 
-export const runSeed = (seed: number, order: SeedOrder): SeedAnswer =>
-  perform({ cluster: { ...cast, wireCopy, wireCopyShare: 1 } }, seed, order)
+export const runSeed = (seed: number, order: SeedRequest): SeedResponse =>
+  runSeedRequest({ cluster: { ...clusterActors, wireCopy, wireCopyShare: 1 } }, seed, order)

@@ -5,7 +5,7 @@ import type { SeedFailure, SeedTask } from '../../lib/runtime/threads/seed-pool.
 
 type RunSeed = (seed: number, order: unknown) => unknown
 
-export const here = {
+export const inlineRunner = {
   threads: 1,
 
   async run<R>({ module, seed, order }: SeedTask): Promise<R> {
@@ -17,7 +17,7 @@ export const here = {
     const failures: SeedFailure[] = []
     for (const task of tasks) {
       try {
-        onResult(await here.run<R>(task), task)
+        onResult(await inlineRunner.run<R>(task), task)
       } catch (error) {
         failures.push({ task, error: String((error as Error).stack) })
       }

@@ -4,20 +4,20 @@
 
 import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
-import { exercised } from '../../bin/commands/sim/summary.js'
-import { type Lot, type LotFound, rareText, search } from '../../lib/seed-search/search.js'
-import { commandOf, type RunOptions, type WorkloadName, workloads } from '../../lib/workloads/index.js'
+import { coverageTables } from '../../bin/commands/sim/summary.js'
+import { type BatchResult, formatRareEvent, type SeedBatch, searchWorkloads } from '../../lib/seed-search/search.js'
+import { type RunOptions, replayCommandOf, type WorkloadName, workloads } from '../../lib/workloads/index.js'
 import { isLong } from '../long.js'
-import { here } from './here.js'
+import { inlineRunner } from './here.js'
 
 const seedsCount = Number(process.env.KABUKI_SIM_SEEDS ?? (isLong ? 96 : 10))
 const firstSeed = 1000
-const twiceShare = 0.1 // The fraction of seeds that run a second time, in any thread.
+const rerunFraction = 0.1 // The fraction of seeds that run a second time, in any thread.
 const names = Object.keys(workloads) as WorkloadName[]
-const isCluster = (workload: WorkloadName): boolean => workloads[workload].cast === 'cluster'
+const isCluster = (workload: WorkloadName): boolean => workloads[workload].scope === 'cluster'
 /** Relative numbers of seeds. A whole cluster runs everything, so it has the most that can go wrong. */
-const partOf = (workload: WorkloadName): number => (isCluster(workload) ? 2 : 1)
-const partsSum = names.reduce((sum, name) => sum + partOf(name), 0)
+const weightOf = (workload: WorkloadName): number => (isCluster(workload) ? 2 : 1)
+const totalWeight = names.reduce((sum, name) => sum + weightOf(name), 0)
 interface Regression {
   readonly workload: WorkloadName
   readonly seed: number
@@ -28,40 +28,44 @@ const modules = {
   store: new URL('../../lib/simulation/node/store-seed.js', import.meta.url).href,
   cluster: new URL('../../lib/simulation/node/cluster-seed.js', import.meta.url).href
 }
-const moduleOf = (workload: WorkloadName): string => modules[workloads[workload].cast]
+const moduleOf = (workload: WorkloadName): string => modules[workloads[workload].scope]
 
-function lotOf(workload: WorkloadName): Lot {
-  const count = Math.ceil((seedsCount * partOf(workload)) / partsSum)
-  const own = regressions.filter(row => row.workload === workload && row.options === undefined).map(({ seed }) => seed)
+function batchOf(workload: WorkloadName): SeedBatch {
+  const count = Math.ceil((seedsCount * weightOf(workload)) / totalWeight)
+  const regressionSeeds = regressions.filter(row => row.workload === workload && row.options === undefined).map(({ seed }) => seed)
   return {
     workload,
-    seeds: [...new Set([...Array.from({ length: count }, (_, at) => firstSeed + at), ...own])],
-    twice: Math.ceil(twiceShare * count),
+    seeds: [...new Set([...Array.from({ length: count }, (_, at) => firstSeed + at), ...regressionSeeds])],
+    twice: Math.ceil(rerunFraction * count),
     options: {}
   }
 }
 
 /** The regression seeds that need specific options. */
-const others = regressions.flatMap(({ workload, seed, options }): Lot[] =>
+const regressionBatches = regressions.flatMap(({ workload, seed, options }): SeedBatch[] =>
   options === undefined ? [] : [{ workload, seeds: [seed], twice: 0, options }]
 )
 
-function judge(t: Test, { lot, results, crashed, rare }: LotFound): void {
-  const { workload, options } = lot
-  const say = (seed: number): string => commandOf({ workload, seed, options })
-  t.equal(results.length + crashed.length, lot.seeds.length, 'every seed has exactly one result')
+function assertBatchPassed(t: Test, { lot: batch, results, crashed, rare }: BatchResult): void {
+  const { workload, options } = batch
+  const commandFor = (seed: number): string => replayCommandOf({ workload, seed, options })
+  t.equal(results.length + crashed.length, batch.seeds.length, 'every seed has exactly one result')
   for (const { seed, violations, unknown } of results) {
-    for (const { guarantee, excerpt } of violations) t.fail(`${say(seed)}: ${guarantee}\n${excerpt}`)
-    if (unknown !== undefined) t.fail(`${say(seed)} is not decided: ${unknown}`)
+    for (const { guarantee, excerpt } of violations) t.fail(`${commandFor(seed)}: ${guarantee}\n${excerpt}`)
+    if (unknown !== undefined) t.fail(`${commandFor(seed)} is not decided: ${unknown}`)
   }
-  for (const { seed, error } of crashed) t.fail(`${say(seed)}: ${error}`)
-  for (const line of exercised({ lot, results, crashed, rare })) t.comment(line)
-  t.strictSame(rare.map(rareText), [])
+  for (const { seed, error } of crashed) t.fail(`${commandFor(seed)}: ${error}`)
+  for (const line of coverageTables({ lot: batch, results, crashed, rare })) t.comment(line)
+  t.strictSame(rare.map(formatRareEvent), [])
 }
 
 t.test('no seed violates a guarantee, runs are deterministic, and the seeds cover the intended events', { timeout: 1_800_000 }, async t => {
-  const { lots, processorMs, tookMs } = await search(here, moduleOf, [...names.map(lotOf), ...others], () => {})
+  const {
+    lots: batches,
+    processorMs,
+    tookMs
+  } = await searchWorkloads(inlineRunner, moduleOf, [...names.map(batchOf), ...regressionBatches], () => {})
   t.comment(`${Math.round(processorMs / 1000)} s of processor time, ${Math.round(tookMs / 1000)} s`)
-  t.equal(lots.length, names.length + others.length)
-  for (const found of lots) await t.test(found.lot.workload, async t => judge(t, found))
+  t.equal(batches.length, names.length + regressionBatches.length)
+  for (const result of batches) await t.test(result.lot.workload, async t => assertBatchPassed(t, result))
 })

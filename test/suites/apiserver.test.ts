@@ -1,3 +1,3 @@
-import { shelf } from './shelf.js'
+import { runSuite } from './shelf.js'
 
-await shelf(['kubernetes/apiserver/'])
+await runSuite(['kubernetes/apiserver/'])

@@ -1,8 +1,8 @@
 // Runs every test file that has neither a suite nor its own process, so that no file is left out.
 
-import { shelf } from './shelf.js'
+import { runSuite } from './shelf.js'
 
-await shelf([''], {
+await runSuite([''], {
   without: [
     'containers/',
     'io/',

@@ -1,3 +1,3 @@
-import { shelf } from './shelf.js'
+import { runSuite } from './shelf.js'
 
-await shelf(['dashboard/'])
+await runSuite(['dashboard/'])

@@ -1,3 +1,3 @@
-import { shelf } from './shelf.js'
+import { runSuite } from './shelf.js'
 
-await shelf(['checkers/', 'workloads/', 'chaos/', 'explore/'])
+await runSuite(['checkers/', 'workloads/', 'chaos/', 'explore/'])

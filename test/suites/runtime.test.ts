@@ -1,3 +1,3 @@
-import { shelf } from './shelf.js'
+import { runSuite } from './shelf.js'
 
-await shelf(['runtime/'], { without: ['runtime/sim/'] })
+await runSuite(['runtime/'], { without: ['runtime/sim/'] })

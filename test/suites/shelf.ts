@@ -11,23 +11,30 @@ import t from 'tap'
 delete process.env.NODE_OPTIONS
 
 /** These files run in their own processes, because they start clusters, use all cores, or exit the process. */
-export const ownProcess = ['docs/', 'e2e/', 'mutation/', 'tidy.test.js', 'kubernetes/kubelet/real-host.test.js', 'containers/contract/']
+export const ownProcessPrefixes = [
+  'docs/',
+  'e2e/',
+  'mutation/',
+  'tidy.test.js',
+  'kubernetes/kubelet/real-host.test.js',
+  'containers/contract/'
+]
 
 const root = new URL('../', import.meta.url)
 const names = readdirSync(root, { recursive: true, encoding: 'utf8' })
 const files = names.filter(name => name.endsWith('.test.js')).sort()
 
-/** Returns the test files whose path below `test` starts with one of `beginnings` and with none of `without`. */
-export function filesOf(beginnings: readonly string[], without: readonly string[] = []): string[] {
-  const isIn = (list: readonly string[]) => (file: string) => list.some(beginning => file.startsWith(beginning))
-  return files.filter(isIn(beginnings)).filter(file => !isIn(without)(file))
+/** Returns the test files whose path below `test` starts with one of `prefixes` and with none of `without`. */
+export function findTestFiles(prefixes: readonly string[], without: readonly string[] = []): string[] {
+  const isIn = (list: readonly string[]) => (file: string) => list.some(prefix => file.startsWith(prefix))
+  return files.filter(isIn(prefixes)).filter(file => !isIn(without)(file))
 }
 
-export async function shelf(beginnings: readonly string[], { without = [] }: { readonly without?: readonly string[] } = {}) {
+export async function runSuite(prefixes: readonly string[], { without = [] }: { readonly without?: readonly string[] } = {}) {
   const { test, teardown } = t
-  const own = filesOf(beginnings, [...without, ...ownProcess, 'suites/'])
-  if (own.length === 0) t.fail(`there should be tests in ${beginnings.join(', ')}`)
-  for (const file of own)
+  const suiteFiles = findTestFiles(prefixes, [...without, ...ownProcessPrefixes, 'suites/'])
+  if (suiteFiles.length === 0) t.fail(`there should be tests in ${prefixes.join(', ')}`)
+  for (const file of suiteFiles)
     await test(file, async subtest => {
       t.test = (...args) => subtest.test(...args)
       t.teardown = (...args) => subtest.teardown(...args)

@@ -1,3 +1,3 @@
-import { shelf } from './shelf.js'
+import { runSuite } from './shelf.js'
 
-await shelf(['runtime/sim/', 'seed-search/'])
+await runSuite(['runtime/sim/', 'seed-search/'])

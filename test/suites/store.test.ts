@@ -1,3 +1,3 @@
-import { shelf } from './shelf.js'
+import { runSuite } from './shelf.js'
 
-await shelf(['store/'], { without: ['store/storage/'] })
+await runSuite(['store/'], { without: ['store/storage/'] })

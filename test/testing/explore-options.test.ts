@@ -3,7 +3,7 @@
 import t from 'tap'
 import { explore } from '../../lib/explore/runner/index.js'
 
-const refused: [options: object, message: RegExp][] = [
+const invalidOptions: [options: object, message: RegExp][] = [
   [{ plan: 'kill:*' }, /unknown option plan;/],
   [{ command: 'manager' }, /command must be the program and its arguments/],
   [{ ignore: 'Site' }, /ignore and plans must be arrays of strings/],
@@ -14,7 +14,7 @@ const refused: [options: object, message: RegExp][] = [
 ]
 
 t.test('explore rejects malformed options', async t => {
-  for (const [options, message] of refused) {
+  for (const [options, message] of invalidOptions) {
     const { ok, text } = await explore({ command: ['manager'], steps: [], ...options })
     t.match({ ok, text: text.replace(/\s+/g, ' ') }, { ok: false, text: message }, JSON.stringify(options))
   }

@@ -1,17 +1,17 @@
 // Tests which errors `explore` attributes to kabuki instead of to the user's input.
 
 import t from 'tap'
-import { isOwnFailure, ownFailure } from '../../lib/explore/runner/overload.js'
+import { internalFailureError, isInternalFailure } from '../../lib/explore/runner/overload.js'
 import { ApiError } from '../../lib/testing/client.js'
 
 const inFile = (cause: Error): Error => new Error(`crds: crd.yaml: ${cause.message}`, { cause })
 
 t.test('timeouts and broken connections count as internal failures, and do not blame the file being applied', async t => {
   const hangUp = inFile(new Error('socket hang up'))
-  t.ok(isOwnFailure(hangUp))
-  t.notMatch(ownFailure(hangUp, 4).message, 'crd.yaml')
-  t.ok(isOwnFailure(new Error("the store's history cannot be read: control-0/store: it does not respond")))
-  t.ok(isOwnFailure(new ApiError(429, { message: 'Too many requests, please try again later.' })))
+  t.ok(isInternalFailure(hangUp))
+  t.notMatch(internalFailureError(hangUp, 4).message, 'crd.yaml')
+  t.ok(isInternalFailure(new Error("the store's history cannot be read: control-0/store: it does not respond")))
+  t.ok(isInternalFailure(new ApiError(429, { message: 'Too many requests, please try again later.' })))
 })
 
 t.test("API rejections and a step's own timeout are attributed to the user's input", async t => {
@@ -21,5 +21,5 @@ t.test("API rejections and a step's own timeout are attributed to the user's inp
     new ApiError(429, { message: "Cannot evict pod as it would violate the pod's disruption budget." }),
     new Error('Site shop did not meet the condition within 30 s: it does not exist')
   ]
-  t.strictSame(errors.filter(isOwnFailure), [])
+  t.strictSame(errors.filter(isInternalFailure), [])
 })

@@ -2,14 +2,14 @@
 
 import { join } from 'node:path'
 import t from 'tap'
-import { excerptOf } from '../../lib/explore/runner/explore-error.js'
+import { excerptLog } from '../../lib/explore/runner/explore-error.js'
 import { explore } from '../../lib/explore/runner/index.js'
 import { readWorkload } from '../../lib/explore/runner/steps.js'
 
 const object = (kind: string, name: string, more = {}) => ({ apiVersion: 'v1', kind, metadata: { name, ...more } })
-const text = (...objects: object[]): string => objects.map(one => JSON.stringify(one)).join('\n---\n')
+const text = (...objects: object[]): string => objects.map(item => JSON.stringify(item)).join('\n---\n')
 const a = text(object('ConfigMap', 'a'))
-const outline = (given): string[] => readWorkload(given).steps.map(step => `${step.name}: ${step.objects.map(one => one.metadata.name)}`)
+const outline = (input): string[] => readWorkload(input).steps.map(step => `${step.name}: ${step.objects.map(item => item.metadata.name)}`)
 
 t.test("a folder's manifests become steps in the order of their names, each with a shell-safe name", async t => {
   const files = { '10-b.yml': a, '9-a.YAML': a, 'web.yaml': a, 'web-2.json': a, 'delete.yaml': a, 'für $(x).yaml': a }
@@ -97,7 +97,7 @@ t.test('bad input produces an error report that locates the problem', async t =>
 t.test('the excerpt of a long output has its beginning, any panic, and its end', async t => {
   const numbered = (word: string, count: number): string[] => Array.from({ length: count }, (_, at) => `${word} ${at}`)
   const log = [...numbered('info', 9), '\x1b[31mpanic: no map\x1b[0m', '', ...numbered('stack', 30), 'again', 'again'].join('\r\n')
-  t.strictSame(excerptOf(log).split('\n'), [
+  t.strictSame(excerptLog(log).split('\n'), [
     ...numbered('info', 3),
     '…',
     'panic: no map',

@@ -1,23 +1,25 @@
 // A Go toolchain with which the clock cannot work is rejected with advice.
 
 import t from 'tap'
-import { overlayOf } from '../../lib/testing/clock/go-overlay.js'
+import { buildOverlay } from '../../lib/testing/clock/go-overlay.js'
 import { goEdits } from '../../lib/testing/clock/go-sources.js'
 
-const usual = { GOVERSION: 'go1.26.8', GOROOT: '/go', GOMODCACHE: '/home/go/pkg/mod' }
+const toolchain = { GOVERSION: 'go1.26.8', GOROOT: '/go', GOMODCACHE: '/home/go/pkg/mod' }
 const read = (path: string): string => goEdits.flatMap(({ file, old }) => (path === `/go/src/${file}` ? old : [])).join('\n')
 
 t.test('the Go overlay applies every edit to a file', async t => {
-  t.match(overlayOf({ ...usual, GOVERSION: 'go1.27rc1' }, read)['/go/src/runtime/time.go'], /kabukiNow.*kabukiOnSleep/s)
+  t.match(buildOverlay({ ...toolchain, GOVERSION: 'go1.27rc1' }, read)['/go/src/runtime/time.go'], /kabukiNow.*kabukiOnSleep/s)
 })
 
 t.test('unsupported Go toolchains are rejected', async t => {
   for (const GOVERSION of ['go1.25.10', 'go1.260.0', 'devel go1.28-abc'])
-    t.throws(() => overlayOf({ ...usual, GOVERSION }, read), { message: `the clock needs Go 1.26 or 1.27, but this is ${GOVERSION}` })
+    t.throws(() => buildOverlay({ ...toolchain, GOVERSION }, read), {
+      message: `the clock needs Go 1.26 or 1.27, but this is ${GOVERSION}`
+    })
   t.throws(
-    () => overlayOf({ ...usual, GOROOT: '/home/go/pkg/mod/golang.org/toolchain@v0.0.1' }, read),
+    () => buildOverlay({ ...toolchain, GOROOT: '/home/go/pkg/mod/golang.org/toolchain@v0.0.1' }, read),
     /module cache.*install that release/
   )
   for (const changed of [() => '', (path: string) => read(path).repeat(2)])
-    t.throws(() => overlayOf(usual, changed), /time_nofake.go is not the file that kabuki knows/)
+    t.throws(() => buildOverlay(toolchain, changed), /time_nofake.go is not the file that kabuki knows/)
 })

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { webhooksOf } from '../../lib/testing/run/install.js'
-import { type InstallOptions, nameOf, readInstallation } from '../../lib/testing/run/installation.js'
+import { type InstallOptions, kindAndName, readInstallation } from '../../lib/testing/run/installation.js'
 
 const documents = (...objects: readonly object[]): string => objects.map(object => JSON.stringify(object)).join('\n---\n')
 const object = (kind: string, name: string, namespace?: string, more = {}) => ({
@@ -147,15 +147,15 @@ const table: readonly (readonly [InstallOptions, namespace: string, grants: stri
 t.test("the operator's namespace, roles and webhooks are found in each project layout", async t => {
   for (const [options, ...expected] of table) {
     const { namespace, grants, objects } = read(options)
-    const rights = grants?.map(grant => [grant.name, grant.namespace ?? []].flat().join('@')).join(' ')
-    t.strictSame([namespace, rights, objects.flatMap(({ object }) => webhooksOf(object))], expected, JSON.stringify(options))
+    const roles = grants?.map(grant => [grant.name, grant.namespace ?? []].flat().join('@')).join(' ')
+    t.strictSame([namespace, roles, objects.flatMap(({ object }) => webhooksOf(object))], expected, JSON.stringify(options))
   }
 })
 
 t.test("a release file is installed without the operator's Deployment, and with its webhooks last", async t => {
   const { objects, skipped, env } = read({ crds: 'install.yaml', rbac: 'install.yaml', namespace: 'here' })
   t.strictSame(
-    objects.map(({ object }) => nameOf(object)),
+    objects.map(({ object }) => kindAndName(object)),
     [
       ...['Namespace here', 'CustomResourceDefinition shops', 'ClusterRole manager-role'],
       ...['ClusterRoleBinding manager-role', 'ClusterRoleBinding cluster-admin', 'MutatingWebhookConfiguration hooks']
@@ -198,7 +198,7 @@ t.test('a custom kind is not mistaken for a built-in kind of the same name', asy
 })
 
 t.test('invalid manifests and options are rejected with a helpful message', async t => {
-  for (const [options, why] of [
+  for (const [options, message] of [
     [{ rbac: 'none' }, /^rbac: .*none not found in /],
     [{ rbac: 'bare/config/crd' }, /^rbac: there is no Role, ClusterRole or binding in .*crd$/],
     [{ rbac: [] }, /^rbac: there is no Role/],
@@ -215,5 +215,5 @@ t.test('invalid manifests and options are rejected with a helpful message', asyn
     [{ rbac: [null] }, /^rbac: an object has no apiVersion or kind/],
     [{ namespace: 'A b' }, /not a valid namespace name/]
   ] as const)
-    t.throws(() => read(options), why, JSON.stringify(options))
+    t.throws(() => read(options), message, JSON.stringify(options))
 })

@@ -1,12 +1,12 @@
 // Tests how the anomalies of update plans are confirmed and grouped, with scripted runs instead of clusters.
 
 import t from 'tap'
-import { learn } from '../../lib/explore/analysis/index.js'
+import { learnReference } from '../../lib/explore/analysis/index.js'
 import { UpdateTrials } from '../../lib/explore/runner/updates/update-trials.js'
-import { Script } from '../explore/scripted-run.js'
+import { RunScript } from '../explore/scripted-run.js'
 
 function runOf(created: string, updated?: object) {
-  const script = new Script()
+  const script = new RunScript()
   script.step('start')
   script.step('create')
   script.user.put('Widget web')
@@ -16,7 +16,7 @@ function runOf(created: string, updated?: object) {
   return script.run()
 }
 
-const { reference } = learn([1, 2, 3].map(() => runOf('old')))
+const { reference } = learnReference([1, 2, 3].map(() => runOf('old')))
 const ignores = {}
 const touches = { data: { key: 'old' } }
 const applies = { data: { key: 'new' } }
@@ -27,12 +27,15 @@ async function findingsOf(...plans: object[][]): Promise<string[]> {
     const [{ name }] = spec().route.steps
     return name === 'fresh' ? runOf('new') : runOf('old', plans[Number(name)].shift())
   }
-  const trials = new UpdateTrials({ trials: { reference, setMistakes() {} }, shortPatienceMs: 1, patienceFor: () => 2, run }, [])
+  const trials = new UpdateTrials(
+    { trials: { reference, setReferenceErrors() {} }, shortTimeoutMs: 1, confirmTimeoutFor: () => 2, run },
+    []
+  )
   await Promise.all(
     plans.map(async (_, at) => {
       const routes = { fresh: [{ name: 'fresh' }], updated: [{ name: String(at) }], steps: { update: 'update', fresh: 'create' } }
       const plan: any = { id: `field:${at}`, text: '', step: 'create', field: `.f${at}`, routes: () => routes }
-      await trials.judge(plan, await trials.try(plan))
+      await trials.confirmAnomalies(plan, await trials.runPlan(plan))
     })
   )
   t.strictSame(plans.flat(), [], 'every scripted run is used')

@@ -25,10 +25,10 @@ export interface Folder {
 }
 
 /** Lists folders of one layer, as in `of('store', 'raft wal')`. */
-const of = (district: string, names: string): string[] => names.match(/\S+/g)?.map(name => `lib/${district}/${name}`) ?? []
+const of = (layer: string, names: string): string[] => names.match(/\S+/g)?.map(name => `lib/${layer}/${name}`) ?? []
 
 /** The layers, from the bottom up. The rows of `layout` follow this order, so no layer imports a higher one. */
-export const districts: readonly string[] = [
+export const layers: readonly string[] = [
   ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'topology', 'faults'].map(name => `lib/${name}`),
   ...['junit', 'checkers', 'workloads', 'seed-search', 'chaos', 'user-actors', 'dashboard'].map(name => `lib/${name}`),
   'actors',
@@ -72,7 +72,7 @@ const protocols = {
   ...port('local-grpc')
 }
 
-const realForms: Record<string, Folder> = {
+const nodeImplementations: Record<string, Folder> = {
   'lib/io/network': { imports: [...base, 'lib/runtime/threads', 'lib/io/sockets'], node: true },
   'lib/io/namespace/node': { imports: [], node: true },
   'lib/io/crypto/node/x509': { imports: [...base, 'lib/io/crypto'], node: true },
@@ -96,7 +96,7 @@ const realForms: Record<string, Folder> = {
 }
 
 const ports = [...base, ...Object.keys(protocols)]
-const realPorts = [...ports, 'lib/runtime/threads', ...Object.keys(realForms)]
+const realPorts = [...ports, 'lib/runtime/threads', ...Object.keys(nodeImplementations)]
 const api = of('kubernetes', 'gates names object usage kinds')
 const component = [...ports, ...api, ...of('kubernetes', 'network volumes devices client')]
 const state = of('store', 'storage mvcc member')
@@ -119,7 +119,7 @@ export const layout: Readonly<Record<string, Folder>> = {
 
   ...protocols,
   'lib/io/simulated': { imports: ports, types: ['lib/runtime/sim'] },
-  ...realForms,
+  ...nodeImplementations,
 
   'lib/store/storage': { imports: base },
   'lib/store/raft': { imports: ['lib/runtime/std'] },
@@ -579,7 +579,7 @@ export const layout: Readonly<Record<string, Folder>> = {
  * The files that other folders may import, for folders that have no `index.ts` or have further entry points. Tests may
  * import any file.
  */
-export const otherDoors: Readonly<Record<string, { readonly files: readonly string[]; readonly reason: string }>> = {
+export const otherEntryPoints: Readonly<Record<string, { readonly files: readonly string[]; readonly reason: string }>> = {
   actors: {
     files: ['roster', 'supervisor'],
     reason: 'actors are loaded by name through the actor catalog, and a user’s system needs only the supervisor'

@@ -10,11 +10,11 @@ const stricter: Readonly<Record<string, string>> = { same: 'strictSame', notSame
 const partial = ['match', 'matchStrict', 'hasStrict']
 const [opening, closing] = [new Set('([{'), new Set(')]}')]
 
-export function strictMatchers(sources: readonly Source[]): string[] {
+export function checkStrictMatchers(sources: readonly Source[]): string[] {
   return sources.flatMap(({ path, tokens }) => {
     const code = tokens.filter(({ kind }) => kind !== 'comment')
     return code.flatMap(({ kind, text, line }, at) => {
-      if (kind !== 'word' || code[at - 2]?.text !== 't' || !is(code[at - 1], '.') || !is(code[at + 1], '(')) return []
+      if (kind !== 'word' || code[at - 2]?.text !== 't' || !isPunctuation(code[at - 1], '.') || !isPunctuation(code[at + 1], '(')) return []
       if (Object.hasOwn(stricter, text)) return [`${path}:${line} t.${text} takes '1' for 1: write t.${stricter[text]}`]
       if (!partial.includes(text) || !hasEmpty(patternAt(code, at + 2))) return []
       return [`${path}:${line} anything meets an empty pattern of t.${text}: use t.strictSame, or { length: 0 } in t.match`]
@@ -22,7 +22,7 @@ export function strictMatchers(sources: readonly Source[]): string[] {
   })
 }
 
-const is = (token: Token | undefined, marks: string): boolean => token?.kind === 'punctuation' && marks.includes(token.text)
+const isPunctuation = (token: Token | undefined, marks: string): boolean => token?.kind === 'punctuation' && marks.includes(token.text)
 
 /** Returns the tokens of a call's second argument, including the comma before it and excluding anything in parentheses. */
 function patternAt(code: readonly Token[], from: number): readonly Token[] {
@@ -40,6 +40,8 @@ function patternAt(code: readonly Token[], from: number): readonly Token[] {
 }
 
 function hasEmpty(pattern: readonly Token[]): boolean {
-  if (pattern.length === 3 && is(pattern[1], '{')) return true
-  return pattern.some((token, at) => is(pattern[at - 1], ':,[') && is(token, '[') && is(pattern[at + 1], ']'))
+  if (pattern.length === 3 && isPunctuation(pattern[1], '{')) return true
+  return pattern.some(
+    (token, at) => isPunctuation(pattern[at - 1], ':,[') && isPunctuation(token, '[') && isPunctuation(pattern[at + 1], ']')
+  )
 }

@@ -8,7 +8,7 @@ import type { Source } from './rules.js'
 const userMaps = new Set(['labels', 'matchLabels', 'annotations', 'nodeSelector', 'binaryData', 'stringData'])
 const userKeys = new Set(['key', 'name', 'label', 'topologyKey'])
 
-export function ownKeysOnly(sources: readonly Source[]): string[] {
+export function checkOwnKeyLookups(sources: readonly Source[]): string[] {
   return sources
     .filter(({ path }) => /^(lib|actors|bin)\//.test(path))
     .flatMap(({ path, tokens }) =>

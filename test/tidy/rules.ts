@@ -7,21 +7,21 @@ import {
   bannedExceptions,
   bannedNounExceptions,
   bannedNouns,
-  districts,
   type Exception,
   type Folder,
   fileLinesMax,
   functionLinesMax,
   globalsFile,
   headerless,
+  layers,
   layout,
   longFiles,
   longFunctions,
-  otherDoors,
+  otherEntryPoints,
   type Ratchet,
   spawned
 } from './layout.js'
-import { functionsOf, type Import, importsOf, type Token, tokensOf } from './tokens.js'
+import { functionsOf, type Import, importsOf, type Token, tokenize } from './tokens.js'
 
 export interface Source {
   readonly path: string // The path from the repository's root, with forward slashes, such as `lib/store/raft/log.ts`.
@@ -31,7 +31,7 @@ export interface Source {
 }
 
 export function sourceOf(path: string, text: string): Source {
-  const tokens = tokensOf(text.replace(/^#!.*/, '')) // Strip the shebang line.
+  const tokens = tokenize(text.replace(/^#!.*/, '')) // Strip the shebang line.
   return { path, text, tokens, imports: importsOf(tokens) }
 }
 
@@ -68,65 +68,65 @@ const isPure = (path: string, table: Layout): boolean => table[folderOf(path)] !
  * Checks the layout table itself. The layers must be in order and every folder may import only earlier ones, which
  * rules out cycles.
  */
-export function tableIsOrdered(table: Layout = layout, order: readonly string[] = districts): string[] {
+export function checkLayoutOrder(table: Layout = layout, order: readonly string[] = layers): string[] {
   const seen = new Set<string>()
-  const complaints: string[] = []
-  let lastDistrict = 0
+  const problems: string[] = []
+  let lastLayer = 0
   for (const [name, { imports, types = [] }] of Object.entries(table)) {
-    const district = order.findIndex(one => name === one || (one !== 'lib' && name.startsWith(`${one}/`)))
-    if (district < lastDistrict) complaints.push(`layout: ${name} stands outside its district; move its line, or add the district`)
-    lastDistrict = Math.max(district, lastDistrict)
+    const layer = order.findIndex(candidate => name === candidate || (candidate !== 'lib' && name.startsWith(`${candidate}/`)))
+    if (layer < lastLayer) problems.push(`layout: ${name} stands outside its district; move its line, or add the district`)
+    lastLayer = Math.max(layer, lastLayer)
     for (const below of [...imports, ...types]) {
-      if (below !== '*' && !seen.has(below)) complaints.push(`layout: ${name} may not import ${below}, which does not stand before it`)
+      if (below !== '*' && !seen.has(below)) problems.push(`layout: ${name} may not import ${below}, which does not stand before it`)
     }
     seen.add(name)
   }
-  return complaints
+  return problems
 }
 
 /** Checks that, within a folder that lists `parts`, each part imports only earlier parts. */
-export function partsGoDown(sources: readonly Source[], table: Layout = layout): string[] {
-  const complaints: string[] = []
+export function checkPartImports(sources: readonly Source[], table: Layout = layout): string[] {
+  const problems: string[] = []
   for (const { path, imports } of sources) {
     const folder = folderOf(path)
     const { parts, partsShareTypes } = table[folder] ?? {}
     if (parts === undefined) continue
     const partOf = (file: string): string => file.slice(folder.length + 1).replace(/\/.*|\.tsx?$/, '')
-    const placeOf = (part: string): number => (parts.includes(part) ? parts.indexOf(part) : parts.length)
-    const own = partOf(path)
-    if (!parts.includes(own) && path.startsWith(`${folder}/${own}/`))
-      complaints.push(`${path}: add ${own} to the parts of ${folder} in test/tidy/layout.ts`)
+    const rankOf = (part: string): number => (parts.includes(part) ? parts.indexOf(part) : parts.length)
+    const ownPart = partOf(path)
+    if (!parts.includes(ownPart) && path.startsWith(`${folder}/${ownPart}/`))
+      problems.push(`${path}: add ${ownPart} to the parts of ${folder} in test/tidy/layout.ts`)
     for (const { from, typeOnly, line } of imports) {
       const target = resolve(path, from)
       if (!isRelative(from) || folderOf(target) !== folder || (typeOnly && partsShareTypes)) continue
-      if (placeOf(partOf(target)) > placeOf(own))
-        complaints.push(`${path}:${line} imports ${from}, which stands above ${own}; move the code down`)
+      if (rankOf(partOf(target)) > rankOf(ownPart))
+        problems.push(`${path}:${line} imports ${from}, which stands above ${ownPart}; move the code down`)
     }
   }
-  return complaints
+  return problems
 }
 
-export function importsGoDown(sources: readonly Source[], table: Layout = layout): string[] {
-  const complaints = new Set<string>()
+export function checkFolderImports(sources: readonly Source[], table: Layout = layout): string[] {
+  const problems = new Set<string>()
   for (const { path, imports } of sources) {
     const folder = folderOf(path)
     const row = table[folder]
     if (row === undefined) {
-      complaints.add(`${folder} is not in the layout: add a line for it in test/tidy/layout.ts`)
+      problems.add(`${folder} is not in the layout: add a line for it in test/tidy/layout.ts`)
       continue
     }
     for (const { from, typeOnly, line } of imports.filter(({ from }) => isRelative(from))) {
       const target = folderOf(resolve(path, from))
       if (target === folder || allows(row.imports, target) || (typeOnly && allows(row.types, target))) continue
       const why = allows(row.types, target) ? `only types of ${target} (write \`import type\`)` : `nothing of ${target}`
-      complaints.add(`${path}:${line} imports ${from}: ${folder} may import ${why}; move the code down, or weigh a change of the layout`)
+      problems.add(`${path}:${line} imports ${from}: ${folder} may import ${why}; move the code down, or weigh a change of the layout`)
     }
   }
-  return [...complaints]
+  return [...problems]
 }
 
-export function throughTheDoor(sources: readonly Source[], doors: typeof otherDoors = otherDoors): string[] {
-  const complaints: string[] = []
+export function checkEntryPointImports(sources: readonly Source[], entryPoints: typeof otherEntryPoints = otherEntryPoints): string[] {
+  const problems: string[] = []
   for (const { path, imports } of sources) {
     const folder = folderOf(path)
     if (folder === 'test') continue // Tests may import a folder's internal files.
@@ -134,36 +134,34 @@ export function throughTheDoor(sources: readonly Source[], doors: typeof otherDo
       const resolved = resolve(path, from)
       const target = folderOf(resolved)
       if (target === folder) continue
-      const files = doors[target]?.files ?? ['index']
+      const files = entryPoints[target]?.files ?? ['index']
       if (files.some(file => resolved === `${target}/${file}`)) continue
-      complaints.push(
-        `${path}:${line} imports ${from}: go through the door, ${target}/${files[0] ?? '(none)'}.js, and export the name there`
-      )
+      problems.push(`${path}:${line} imports ${from}: go through the door, ${target}/${files[0] ?? '(none)'}.js, and export the name there`)
     }
   }
-  return complaints
+  return problems
 }
 
-export function everyFolderHasADoor(sources: readonly Source[], doors: typeof otherDoors = otherDoors): string[] {
+export function checkEntryPointsExist(sources: readonly Source[], entryPoints: typeof otherEntryPoints = otherEntryPoints): string[] {
   const paths = new Set(sources.map(({ path }) => path))
   return [...new Set(sources.map(({ path }) => folderOf(path)))]
-    .filter(folder => doors[folder] === undefined && !paths.has(`${folder}/index.ts`))
+    .filter(folder => entryPoints[folder] === undefined && !paths.has(`${folder}/index.ts`))
     .map(folder => `${folder} has no door: write ${folder}/index.ts with the names others may use`)
 }
 
 /** Checks that actors import only types, such as protocols, from each other. */
-export function actorsShareTypesOnly(sources: readonly Source[]): string[] {
-  const complaints: string[] = []
+export function checkActorImports(sources: readonly Source[]): string[] {
+  const problems: string[] = []
   for (const { path, imports } of sources) {
     if (folderOf(path) !== 'actors' || path === 'actors/roster.ts') continue
     for (const { from, typeOnly, line } of imports) {
       if (!from.startsWith('./') || typeOnly || spawned[path]?.some(name => from === `./${name}.js`)) continue
-      complaints.push(
+      problems.push(
         `${path}:${line} imports ${from}: an actor imports of another only types (but for a child it starts: see spawned in layout.ts); move what both need to lib/`
       )
     }
   }
-  return complaints
+  return problems
 }
 
 const packageOf = (from: string): string =>
@@ -172,21 +170,21 @@ const packageOf = (from: string): string =>
     .slice(0, from.startsWith('@') ? 2 : 1)
     .join('/')
 
-export function packagesWhereAllowed(sources: readonly Source[], table: Layout = layout): string[] {
-  const complaints: string[] = []
+export function checkPackageImports(sources: readonly Source[], table: Layout = layout): string[] {
+  const problems: string[] = []
   for (const { path, imports } of sources) {
     const folder = folderOf(path)
     const row = table[folder]
     for (const { from, line } of imports) {
       if (isRelative(from) || row === undefined) continue
       if (from.startsWith('node:')) {
-        if (row.node !== true) complaints.push(`${path}:${line} imports ${from}: ${folder} is pure; put it behind a port in lib/io`)
+        if (row.node !== true) problems.push(`${path}:${line} imports ${from}: ${folder} is pure; put it behind a port in lib/io`)
       } else if (!allows(row.packages, packageOf(from))) {
-        complaints.push(`${path}:${line} imports ${from}: ${folder} may not; name the package in its line of the layout if it was weighed`)
+        problems.push(`${path}:${line} imports ${from}: ${folder} may not; name the package in its line of the layout if it was weighed`)
       }
     }
   }
-  return complaints
+  return problems
 }
 
 export function noBannedWords(
@@ -196,16 +194,16 @@ export function noBannedWords(
   exceptions: readonly Exception[] = bannedExceptions
 ): string[] {
   const instead = new Map(words.map(({ word, instead }) => [word, instead]))
-  const complaints: string[] = []
+  const problems: string[] = []
   for (const { path, tokens } of sources) {
     if (!isPure(path, table)) continue
     const excused = exceptions.find(({ file }) => file === path)?.words ?? []
     for (const { word, line } of wordsUsed(tokens)) {
       const advice = instead.get(word)
-      if (advice !== undefined && !excused.includes(word)) complaints.push(`${path}:${line} names ${word}; use ${advice}`)
+      if (advice !== undefined && !excused.includes(word)) problems.push(`${path}:${line} names ${word}; use ${advice}`)
     }
   }
-  return complaints
+  return problems
 }
 
 /**
@@ -227,35 +225,34 @@ function* wordsUsed(tokens: readonly Token[]): Generator<{ word: string; line: n
 }
 
 /** Checks that pure code has no directives that silence the compiler, and no ambient declarations. */
-export function compilerIsObeyed(sources: readonly Source[], table: Layout = layout): string[] {
-  const complaints: string[] = []
+export function checkNoCompilerOverrides(sources: readonly Source[], table: Layout = layout): string[] {
+  const problems: string[] = []
   for (const { path, tokens } of sources) {
     if (path === globalsFile || !isPure(path, table)) continue
     const code = tokens.filter(({ kind }) => kind !== 'comment')
     for (const { kind, text, line } of tokens) {
       if (kind === 'comment' && /^\/\/\/\s*<reference|@ts-(ignore|nocheck|expect-error)/.test(text))
-        complaints.push(`${path}:${line} has a directive for the compiler: pure code has none; fix the type instead`)
+        problems.push(`${path}:${line} has a directive for the compiler: pure code has none; fix the type instead`)
     }
     code.forEach(({ kind, text, line }, i) => {
       if (kind !== 'word' || text !== 'declare' || code[i + 1]?.kind !== 'word') return
       const symbol = code[i + 1]?.text === 'const' && code[i + 4]?.text === 'unique'
-      if (!symbol) complaints.push(`${path}:${line} declares a global: what pure code may name of the host stands in ${globalsFile}`)
+      if (!symbol) problems.push(`${path}:${line} declares a global: what pure code may name of the host stands in ${globalsFile}`)
     })
   }
-  return complaints
+  return problems
 }
 
 /** Reports exceptions that are no longer needed, because they would hide a future violation. */
-export function exceptionsAreUsed(sources: readonly Source[], exceptions: readonly Exception[] = bannedExceptions): string[] {
-  const complaints: string[] = []
+export function checkExceptionsAreUsed(sources: readonly Source[], exceptions: readonly Exception[] = bannedExceptions): string[] {
+  const problems: string[] = []
   for (const { file, words } of exceptions) {
     const source = sources.find(({ path }) => path === file)
     if (source === undefined) continue
     const used = new Set([...wordsUsed(source.tokens)].map(({ word }) => word))
-    for (const word of words)
-      if (!used.has(word)) complaints.push(`${file} does not name ${word} any more: remove it from bannedExceptions`)
+    for (const word of words) if (!used.has(word)) problems.push(`${file} does not name ${word} any more: remove it from bannedExceptions`)
   }
-  return complaints
+  return problems
 }
 
 export function headerComment(sources: readonly Source[]): string[] {
@@ -267,8 +264,8 @@ export function headerComment(sources: readonly Source[]): string[] {
 }
 
 /** Reports empty strings in `t.match` patterns. They always pass, because `t.match` looks for a substring. */
-export function matchesCanFail(sources: readonly Source[]): string[] {
-  const complaints: string[] = []
+export function checkNoEmptyStringPatterns(sources: readonly Source[]): string[] {
+  const problems: string[] = []
   for (const { path, tokens } of sources) {
     for (const [start, { text }] of tokens.entries()) {
       if (text !== 'match' || tokens[start - 1]?.text !== '.' || tokens[start - 2]?.text !== 't') continue
@@ -278,7 +275,7 @@ export function matchesCanFail(sources: readonly Source[]): string[] {
         if (kind === 'string') {
           // Ignore the empty parts of template literals.
           const isWhole = ':,(['.includes(tokens[at - 1]?.text ?? ' ') && ',]})'.includes(tokens[at + 1]?.text ?? ' ')
-          if (text === '' && argument === 1 && isWhole) complaints.push(`${path}:${line}: every text matches an empty one: say /^$/`)
+          if (text === '' && argument === 1 && isWhole) problems.push(`${path}:${line}: every text matches an empty one: say /^$/`)
           continue
         }
         if ('([{'.includes(text)) depth++
@@ -287,40 +284,40 @@ export function matchesCanFail(sources: readonly Source[]): string[] {
       }
     }
   }
-  return complaints
+  return problems
 }
 
 export function kebabNames(sources: readonly Source[], nouns = bannedNouns, exceptions = bannedNounExceptions): string[] {
-  const complaints: string[] = []
+  const problems: string[] = []
   for (const { path } of sources) {
     const parts = path.split('/')
     const name = (parts.pop() as string).replace(/(\.test|\.d)?\.tsx?$/, '')
     for (const part of [...parts, name]) {
-      if (!/^[a-z0-9]+(-[a-z0-9]+)*$/.test(part)) complaints.push(`${path}: ${part} is not kebab-case`)
+      if (!/^[a-z0-9]+(-[a-z0-9]+)*$/.test(part)) problems.push(`${path}: ${part} is not kebab-case`)
     }
     if (exceptions.some(exception => exception.name === name)) continue
     const noun = name.split('-').at(-1) as string
-    if (nouns.includes(noun)) complaints.push(`${path}: ${noun} says nothing; name the file after what it exports`)
+    if (nouns.includes(noun)) problems.push(`${path}: ${noun} says nothing; name the file after what it exports`)
   }
-  return complaints
+  return problems
 }
 
 /** Compares the measured line counts with the limit, and with the list of known exceptions. */
 export function ratchet(what: string, max: number, measured: ReadonlyMap<string, number>, list: readonly Ratchet[]): string[] {
-  const complaints: string[] = []
-  const known = new Map(list.map(entry => [entry.name, entry.lines]))
+  const problems: string[] = []
+  const limits = new Map(list.map(entry => [entry.name, entry.lines]))
   for (const [name, lines] of measured) {
-    const allowed = known.get(name)
+    const allowed = limits.get(name)
     if (lines > (allowed ?? max))
-      complaints.push(`${name} has ${lines} lines, over ${allowed ?? max}: split it; the list of long ${what}s only shrinks`)
+      problems.push(`${name} has ${lines} lines, over ${allowed ?? max}: split it; the list of long ${what}s only shrinks`)
     else if (allowed !== undefined && lines <= max)
-      complaints.push(`${name} has ${lines} lines now: remove it from the list of long ${what}s`)
+      problems.push(`${name} has ${lines} lines now: remove it from the list of long ${what}s`)
   }
-  for (const name of known.keys()) if (!measured.has(name)) complaints.push(`${name} is gone: remove it from the list of long ${what}s`)
-  return complaints
+  for (const name of limits.keys()) if (!measured.has(name)) problems.push(`${name} is gone: remove it from the list of long ${what}s`)
+  return problems
 }
 
-const measuredPath = (path: string): boolean => ['actors', 'bin', 'build'].includes(folderOf(path)) || path.startsWith('lib/')
+const isMeasured = (path: string): boolean => ['actors', 'bin', 'build'].includes(folderOf(path)) || path.startsWith('lib/')
 
 /** Returns the numbers of the lines that hold only a comment. */
 function commentLinesOf({ text, tokens }: Source): number[] {
@@ -340,7 +337,7 @@ export function shortFiles(sources: readonly Source[], max = fileLinesMax, list 
   const lines = new Map<string, number>()
   for (const source of sources) {
     const { path, text } = source
-    if (measuredPath(path)) lines.set(path, text.split('\n').length - 1 - commentLinesOf(source).length - importLineCount(text))
+    if (isMeasured(path)) lines.set(path, text.split('\n').length - 1 - commentLinesOf(source).length - importLineCount(text))
   }
   return ratchet('file', max, lines, list)
 }
@@ -349,7 +346,7 @@ export function shortFunctions(sources: readonly Source[], max = functionLinesMa
   const lines = new Map<string, number>()
   for (const source of sources) {
     const { path, tokens } = source
-    if (!measuredPath(path)) continue
+    if (!isMeasured(path)) continue
     const commentLines = commentLinesOf(source)
     for (const span of functionsOf(tokens)) {
       const name = `${path}: ${span.name}`
@@ -370,9 +367,9 @@ export function noOfComments(sources: readonly Source[]): string[] {
 
 /** Type imports count too, because no file in a cycle can be understood on its own. */
 export function noCycles(sources: readonly Source[], folder: string): string[] {
-  const own = sources.filter(({ path }) => path.startsWith(folder))
-  const targets = new Map(own.map(({ path, imports }) => [path, imports.map(({ from }) => `${resolve(path, from)}.ts`)]))
-  return own.flatMap(({ path }) => {
+  const folderSources = sources.filter(({ path }) => path.startsWith(folder))
+  const targets = new Map(folderSources.map(({ path, imports }) => [path, imports.map(({ from }) => `${resolve(path, from)}.ts`)]))
+  return folderSources.flatMap(({ path }) => {
     const reached = new Set(targets.get(path))
     for (const file of reached) for (const next of targets.get(file) ?? []) reached.add(next)
     return reached.has(path) ? [`${path} is in an import cycle: give the function an interface with only what it needs`] : []

@@ -15,7 +15,7 @@ const pattern =
   /\s+|\/\/[^\n]*|\/\*[\s\S]*?\*\/|'(?:[^'\\\n]|\\[\s\S])*'|"(?:[^"\\\n]|\\[\s\S])*"|[\p{ID_Start}$_#@][\p{ID_Continue}$]*|\d[\w.]*|=>|\?\.|\.\.\.|[\s\S]/uy
 const regularExpression = /\/(?:[^/\\[\n]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/[a-z]*/y
 
-export function tokensOf(source: string): Token[] {
+export function tokenize(source: string): Token[] {
   const tokens: Token[] = []
   const templates: number[] = [] // For each open `${`, the depth of braces inside it.
   let line = 1
@@ -132,7 +132,7 @@ function typesOnly(code: readonly Token[], start: number): boolean {
   return true
 }
 
-export interface Span {
+export interface FunctionSpan {
   readonly name: string
   readonly line: number
   readonly lines: number
@@ -141,10 +141,10 @@ export interface Span {
 const notFunctions = new Set(['if', 'for', 'while', 'switch', 'catch', 'with'])
 
 /** Returns every function that has a body in braces, with its length in lines including nested functions. */
-export function functionsOf(tokens: readonly Token[]): Span[] {
+export function functionsOf(tokens: readonly Token[]): FunctionSpan[] {
   const code = tokens.filter(token => token.kind !== 'comment')
   const pairs = bracketPairs(code)
-  const spans: Span[] = []
+  const spans: FunctionSpan[] = []
   for (let i = 0; i < code.length; i++) {
     if (code[i]?.text === '=>' && code[i - 1]?.kind === 'word' && code[i + 1]?.text === '{') {
       const end = pairs.get(i + 1)

@@ -2,49 +2,53 @@
 
 import t from 'tap'
 import {
-  defaultShape,
+  buildTopology,
+  defaultClusterConfig,
   type NodeChanges,
   nextNodeName,
   nodeIndexes,
   noNodeChanges,
-  plan,
-  simulatedGround,
+  simulatedEnvironment,
   withNode,
   withoutNode
 } from '../../lib/topology/index.js'
 
 const node = (name: string) => ({ name, labels: {}, taints: [], capacity: {} })
-const three = { nodes: 3, runtime: 'stand-in' } as const
+const threeNodes = { nodes: 3, runtime: 'stand-in' } as const
 
 t.test('added and removed nodes are applied on top of the configured node count', async t => {
-  const changes = withoutNode(three, withNode(noNodeChanges, node('worker-5')), 'worker-2')
-  t.strictSame(nodeIndexes(three, changes), [0, 2, 4])
-  t.strictSame(nodeIndexes({ ...three, nodes: 1 }, changes), [0, 4])
-  t.strictSame(nodeIndexes({ ...three, nodes: 6 }, changes), [0, 2, 3, 4, 5])
-  t.strictSame(nodeIndexes(three, withNode(changes, node('worker-2'))), [0, 1, 2, 4], 'the name of a removed node can be reused')
-  t.strictSame(withoutNode(three, changes, 'worker-5'), { added: [], removed: ['worker-2'] }, 'removing an added node cancels the addition')
+  const changes = withoutNode(threeNodes, withNode(noNodeChanges, node('worker-5')), 'worker-2')
+  t.strictSame(nodeIndexes(threeNodes, changes), [0, 2, 4])
+  t.strictSame(nodeIndexes({ ...threeNodes, nodes: 1 }, changes), [0, 4])
+  t.strictSame(nodeIndexes({ ...threeNodes, nodes: 6 }, changes), [0, 2, 3, 4, 5])
+  t.strictSame(nodeIndexes(threeNodes, withNode(changes, node('worker-2'))), [0, 1, 2, 4], 'the name of a removed node can be reused')
   t.strictSame(
-    nodeIndexes(three, withNode(noNodeChanges, node('worker-300'))),
+    withoutNode(threeNodes, changes, 'worker-5'),
+    { added: [], removed: ['worker-2'] },
+    'removing an added node cancels the addition'
+  )
+  t.strictSame(
+    nodeIndexes(threeNodes, withNode(noNodeChanges, node('worker-300'))),
     [0, 1, 2],
     'a node beyond the address range of stand-ins is ignored'
   )
 })
 
 t.test('a new node gets the next number, or the first free one after the maximum', async t => {
-  const all = Array.from({ length: 254 }, (_, at) => `worker-${at + 1}`)
+  const all = Array.from({ length: 254 }, (_, index) => `worker-${index + 1}`)
   const cases = [
     [[], 'worker-1'],
     [['worker-1', 'worker-3', 'other'], 'worker-4'],
     [['worker-1', 'worker-254'], 'worker-2'],
     [all, undefined]
   ] as const
-  for (const [taken, name] of cases) t.equal(nextNodeName(three, taken), name)
+  for (const [taken, name] of cases) t.equal(nextNodeName(threeNodes, taken), name)
 })
 
 t.test('a node change alters only the spec of the fabric, so no other actor restarts', async t => {
   const argsOf = (nodeChanges: NodeChanges) =>
     new Map(
-      plan({ ...defaultShape, nodes: 12, zones: ['a', 'b'] }, { ...simulatedGround, hasThreads: true, nodeChanges })
+      buildTopology({ ...defaultClusterConfig, nodes: 12, zones: ['a', 'b'] }, { ...simulatedEnvironment, hasThreads: true, nodeChanges })
         .machines.flatMap(({ children }) => children)
         .map(child => [child.address, JSON.stringify(child)])
     )

@@ -2,19 +2,19 @@
 
 import t from 'tap'
 import { heapLimitsOf, storeQuotaOf } from '../../lib/cluster/heaps.js'
-import { Readiness } from '../../lib/cluster/start/readiness.js'
-import type { Facts } from '../../lib/runtime/actor/index.js'
-import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../lib/topology/index.js'
+import { ClusterReadiness } from '../../lib/cluster/start/readiness.js'
+import type { ActorFacts } from '../../lib/runtime/actor/index.js'
+import { buildTopology, type ClusterConfig, defaultClusterConfig, simulatedEnvironment } from '../../lib/topology/index.js'
 
-const planned = (shape: Partial<ClusterShape>, hasThreads = true) =>
-  plan({ ...defaultShape, ...shape }, { ...simulatedGround, ...(hasThreads && { hasThreads: true }) })
+const topologyFor = (config: Partial<ClusterConfig>, hasThreads = true) =>
+  buildTopology({ ...defaultClusterConfig, ...config }, { ...simulatedEnvironment, ...(hasThreads && { hasThreads: true }) })
 
 t.test('nodes share threads depending on the cluster size and the thread options', async t => {
-  const threadOf = (shape: Partial<ClusterShape>, address: string, hasThreads = true): string | undefined =>
-    planned(shape, hasThreads)
+  const threadOf = (config: Partial<ClusterConfig>, address: string, hasThreads = true): string | undefined =>
+    topologyFor(config, hasThreads)
       .machines.flatMap(({ children }) => children)
       .find(child => child.address === address)?.thread
-  const cases: [shape: Partial<ClusterShape>, address: string, thread: string][] = [
+  const cases: [shape: Partial<ClusterConfig>, address: string, thread: string][] = [
     [{ nodes: 3 }, 'worker-3/kubelet', 'worker-3/kubelet'],
     [{ nodes: 3 }, 'worker-1/kube-proxy', 'worker-1/kube-proxy'],
     [{ nodes: 3, threads: 'one' }, 'worker-1/kubelet', 'worker-1/kubelet'],
@@ -35,8 +35,8 @@ t.test('nodes share threads depending on the cluster size and the thread options
     [{ nodes: 1200, runtime: 'simulated' }, 'worker-1009/kubelet', 'root/kubelet-1009-1200'],
     [{ nodes: 254 }, 'worker-109/kubelet', 'root/kubelet-109-208']
   ]
-  for (const [shape, address, thread] of cases)
-    t.equal(threadOf(shape, address), thread, `the thread of ${address} with ${shape.nodes} nodes`)
+  for (const [config, address, thread] of cases)
+    t.equal(threadOf(config, address), thread, `the thread of ${address} with ${config.nodes} nodes`)
   t.equal(threadOf({ nodes: 20 }, 'worker-20/kubelet', false), 'worker-20/kubelet', 'the simulator gives every node its own thread')
 })
 
@@ -52,17 +52,17 @@ t.test('the heap limits of a thread depend on its actor and the cluster size', a
     [large, 'kubelet', ['budgetBytes', 'youngBytes']],
     [large, 'containers', []]
   ]
-  for (const [shape, actor, more] of cases)
+  for (const [config, actor, limitNames] of cases)
     t.strictSame(
-      Object.keys(heapLimitsOf({ ...defaultShape, ...shape }, actor)),
-      more,
-      `the limits of ${actor} with ${JSON.stringify(shape)}`
+      Object.keys(heapLimitsOf({ ...defaultClusterConfig, ...config }, actor)),
+      limitNames,
+      `the limits of ${actor} with ${JSON.stringify(config)}`
     )
 })
 
 t.test('the store quota and the heap budget are sized to fit each other', async t => {
   const [mib, gib] = [2 ** 20, 2 ** 30]
-  const cases: [shape: Partial<ClusterShape>, memoryGib: number, quotaMib: number, budgetMib: number][] = [
+  const cases: [shape: Partial<ClusterConfig>, memoryGib: number, quotaMib: number, budgetMib: number][] = [
     [{}, 16, 2048, 7424],
     [{}, 8, 1433, 5271.5],
     [{ stores: 1 }, 8, 2048, 7424],
@@ -72,32 +72,32 @@ t.test('the store quota and the heap budget are sized to fit each other', async 
     [{ threadMemoryBytes: gib, threads: 'one' }, 16, 109, 1024],
     [{ threadMemoryBytes: 64 * gib }, 128, 2048, 65_536]
   ]
-  for (const [given, memoryGib, ...expected] of cases) {
-    const shape = { ...defaultShape, ...given }
-    const storeQuotaBytes = storeQuotaOf(shape, memoryGib * gib)
-    const { budgetBytes = 0 } = heapLimitsOf({ ...shape, storeQuotaBytes }, 'store')
-    t.strictSame([storeQuotaBytes / mib, budgetBytes / mib], expected, `${JSON.stringify(given)} in ${memoryGib} GiB`)
+  for (const [overrides, memoryGib, ...expected] of cases) {
+    const config = { ...defaultClusterConfig, ...overrides }
+    const storeQuotaBytes = storeQuotaOf(config, memoryGib * gib)
+    const { budgetBytes = 0 } = heapLimitsOf({ ...config, storeQuotaBytes }, 'store')
+    t.strictSame([storeQuotaBytes / mib, budgetBytes / mib], expected, `${JSON.stringify(overrides)} in ${memoryGib} GiB`)
   }
-  const tooSmall = { ...defaultShape, storeQuotaBytes: gib, threadMemoryBytes: gib }
+  const tooSmall = { ...defaultClusterConfig, storeQuotaBytes: gib, threadMemoryBytes: gib }
   t.throws(() => storeQuotaOf(tooSmall, 16 * gib), /needs --thread-memory-bytes 4026531840 or more/)
 })
 
 t.test('startup reports each ready component, and summarizes the nodes of a large cluster', async t => {
   const start = (nodes: number) => {
-    const facts = new Map<string, Facts>()
-    const readiness = new Readiness(
-      planned({ nodes, stores: 1, runtime: 'simulated' }),
+    const facts = new Map<string, ActorFacts>()
+    const readiness = new ClusterReadiness(
+      topologyFor({ nodes, stores: 1, runtime: 'simulated' }),
       address => facts.get(address),
       () => ['control-0/store']
     )
-    const show = (address: string, shown: Facts): readonly string[] => {
-      facts.set(address, shown)
-      readiness.changed(address)
-      return readiness.news()
+    const publish = (address: string, published: ActorFacts): readonly string[] => {
+      facts.set(address, published)
+      readiness.handleFactsChange(address)
+      return readiness.takeNewMilestones()
     }
     const ready = (from: number, to: number): string[] =>
-      Array.from({ length: to - from + 1 }, (_, at) => show(`worker-${from + at}/kubelet`, { ready: true })).flat()
-    return { readiness, show, ready, facts }
+      Array.from({ length: to - from + 1 }, (_, at) => publish(`worker-${from + at}/kubelet`, { ready: true })).flat()
+    return { readiness, show: publish, ready, facts }
   }
   const few = start(2)
   t.strictSame(few.show('control-0/store', { role: 'leader' }), ['the store has a leader'])
@@ -105,11 +105,11 @@ t.test('startup reports each ready component, and summarizes the nodes of a larg
   t.match(few.readiness.missing, 'not yet: control-0/apiserver is ready, not yet: the controller-manager leads')
   few.show('control-0/apiserver', { ready: true })
   few.show('control-0/controller-manager', { leader: true })
-  t.notOk(few.readiness.isWhole)
+  t.notOk(few.readiness.isClusterReady)
   t.strictSame(few.show('control-0/scheduler', { leader: true }), ['the scheduler leads'])
-  t.ok(few.readiness.isWhole)
+  t.ok(few.readiness.isClusterReady)
   few.facts.delete('worker-1/kubelet')
-  t.notOk(few.readiness.isWhole, 'startup waits again for a node that has died')
+  t.notOk(few.readiness.isClusterReady, 'startup waits again for a node that has died')
 
   const many = start(1000)
   t.strictSame(many.ready(1, 99), [])
@@ -120,15 +120,15 @@ t.test('startup reports each ready component, and summarizes the nodes of a larg
 
 t.test('loading a large store counts as startup progress', async t => {
   let loadedBytes = 0
-  const readiness = new Readiness(
-    planned({ stores: 1 }),
+  const readiness = new ClusterReadiness(
+    topologyFor({ stores: 1 }),
     () => ({ loadedBytes }),
     () => ['control-0/store']
   )
   for (const address of ['control-0/store', 'control-0/apiserver']) {
     const progress = [0, 1, 2, 2, 1, 2, 3].map(bytes => {
       loadedBytes = bytes
-      return readiness.changed(address)
+      return readiness.handleFactsChange(address)
     })
     t.strictSame(progress, [false, true, true, false, false, false, true], address)
   }

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import * as door from '../../lib/user-actors/entry-point/index.js'
+import * as entryPoint from '../../lib/user-actors/entry-point/index.js'
 import {
   type Actor,
   type Address,
@@ -16,7 +16,7 @@ import {
 } from '../../lib/user-actors/entry-point/index.js'
 
 t.test('kabuki/actors exports exactly its released names', async t => {
-  t.strictSame(Object.keys(door), ['ask', 'defineController', 'defineSystem', 'doubt', 'record', 'refuse', 'sleep', 'start', 'until'])
+  t.strictSame(Object.keys(entryPoint), ['ask', 'defineController', 'defineSystem', 'doubt', 'record', 'refuse', 'sleep', 'start', 'until'])
   const declared = readFileSync(new URL('../../lib/user-actors/entry-point/index.d.ts', import.meta.url), 'utf8')
   const types = [...declared.matchAll(/^export (?:type )?\{(.*)\}/gm)].flatMap(([, names]) => names.match(/\b[A-Z]\w+/g) ?? []).sort()
   t.strictSame(types, 'Actor Address Client Context Controller Facts Flow KubernetesObject Outcome Refusal System'.split(' '))
@@ -43,8 +43,8 @@ t.test('messages, replies, arguments and timers are type-checked', async t => {
     }
   }
   function* client(ctx: Context, to: Address<Store>): Flow {
-    const got = yield* record({ read: 'x' }, ask(to, 100, 'get'))
-    if (got.ok === true) ctx.show({ value: got.value satisfies number })
+    const outcome = yield* record({ read: 'x' }, ask(to, 100, 'get'))
+    if (outcome.ok === true) ctx.show({ value: outcome.value satisfies number })
     // @ts-expect-error: there is no such message.
     yield* ask(to, 100, 'remove')
     // @ts-expect-error: its body is another.

@@ -6,7 +6,7 @@ import { supervisorOf } from '../../actors/supervisor.js'
 import { loadSystem, simulate } from '../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
 import { command, runNode } from '../e2e/cluster.js'
-import { isLong, unlessLong } from '../long.js'
+import { isLong, skipUnlessLong } from '../long.js'
 
 const findingSeedsMax = 36
 const passingSeeds = isLong ? 1_000 : 3
@@ -36,21 +36,21 @@ for (const { name, broken, work } of examples) {
   t.test(`${name}-mended passes ${passingSeeds} seeds, and makes progress during faults`, async t => {
     const system = await load(`${name}-mended`)
     t.strictSame(system.faults, (await load(name)).faults)
-    const play = (seed: number, faults?: readonly string[]) => {
+    const runSeed = (seed: number, faults?: readonly string[]) => {
       let done = 0
       const record = record => {
         if (record.what === 'actor' && record.address === work[0] && record.atUs <= system.forMs * 1000)
           done = record.facts[work[1]] ?? done
       }
-      const { failure, unknown } = simulate(system, supervisorOf, seed, { faults, onlooker: { record } }).verdict
+      const { failure, unknown } = simulate(system, supervisorOf, seed, { faults, observer: { record } }).verdict
       return { seed, done, fault: failure?.guarantee ?? unknown }
     }
-    const runs = seedsTo(passingSeeds).map(seed => play(seed))
+    const runs = seedsTo(passingSeeds).map(seed => runSeed(seed))
     t.strictSame(
       runs.filter(({ fault }) => fault !== undefined),
       []
     )
-    const share = runs.reduce((sum, { done }) => sum + done, 0) / runs.length / play(1, []).done
+    const share = runs.reduce((sum, { done }) => sum + done, 0) / runs.length / runSeed(1, []).done
     t.ok(share > 0.25 && share < 1, `faults reduce progress but do not stop it (${Math.round(share * 100)} % of a run without faults)`)
   })
 }
@@ -65,7 +65,7 @@ t.test(`raft passes without faults, and raft-fixed passes ${passingSeeds} seeds`
   )
 })
 
-t.test('each example passes on worker threads without faults', { skip: unlessLong }, async t => {
+t.test('each example passes on worker threads without faults', { skip: skipUnlessLong }, async t => {
   for (const name of examples.flatMap(({ name }) => [name, `${name}-mended`])) {
     const { code, stdout } = await runNode([command, 'run', fileOf(name), '--for', '1s'])
     t.equal(code, 0, name, { stdout: stdout.slice(-2_000) })

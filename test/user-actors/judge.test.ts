@@ -1,14 +1,14 @@
 // Tests the verdict on a run, given only its events.
 
 import t from 'tap'
-import { Judge, type RunEvent } from '../../lib/user-actors/index.js'
-import { door, loaded } from './systems.js'
+import { RunChecker, type RunEvent } from '../../lib/user-actors/index.js'
+import { actorsImport, loadSource } from './systems.js'
 
 const systemOf = (fields: string) =>
-  loaded(`${door} const idle = start({ init() {}, on: {} })
+  loadSource(`${actorsImport} const idle = start({ init() {}, on: {} })
     export default defineSystem({ machines: { a: { x: idle }, b: { x: idle } }, settleMs: 1, ${fields} })`)
 
-const shown = (atUs: number, address: string, facts = {}): RunEvent => ({ what: 'shown', atUs, address, facts })
+const published = (atUs: number, address: string, facts = {}): RunEvent => ({ what: 'shown', atUs, address, facts })
 const down = (atUs: number, address: string, reason = 'killed'): RunEvent => ({ what: 'down', atUs, address, reason })
 const healed: RunEvent = { what: 'healed', atUs: 1000 }
 const operation = (
@@ -28,37 +28,49 @@ const operation = (
 /** The expected verdict is the time of the failure, or 'passes' or 'unknown'. */
 type Row = readonly [name: string, events: readonly RunEvent[], verdict: number | 'passes' | 'unknown']
 
-const table = (name: string, fields: string, rows: readonly Row[]) =>
+const testVerdicts = (name: string, fields: string, rows: readonly Row[]) =>
   t.test(name, async t => {
     const system = await systemOf(fields)
     for (const [name, events, expected] of rows) {
-      const judge = new Judge(system)
-      for (const event of events.toSorted((a, b) => a.atUs - b.atUs)) judge.hear(event)
-      const { failure, unknown } = judge.verdict(2000)
+      const checker = new RunChecker(system)
+      for (const event of events.toSorted((a, b) => a.atUs - b.atUs)) checker.handleEvent(event)
+      const { failure, unknown } = checker.verdict(2000)
       t.equal(failure?.atUs ?? (unknown === undefined ? 'passes' : 'unknown'), expected, name)
     }
   })
 
 const leads = { leads: true }
-table('always', 'always: { one: facts => Object.values(facts).filter(one => one.leads).length < 2 }', [
-  ['two leaders for a single moment violate the invariant', [shown(3, 'a/x'), shown(1, 'a/x', leads), shown(2, 'b/x', leads)], 2],
-  ["an actor's facts are cleared when it dies", [shown(1, 'a/x', leads), down(2, 'a/x'), shown(3, 'b/x', leads)], 'passes'],
-  ['a broken rule fails the run', [shown(1, 'a/x', leads), down(2, 'a/x', 'failed: it threw')], 2],
-  ['a run without any facts is inconclusive', [shown(1, 'a/x')], 'unknown']
+testVerdicts('always', 'always: { one: facts => Object.values(facts).filter(one => one.leads).length < 2 }', [
+  [
+    'two leaders for a single moment violate the invariant',
+    [published(3, 'a/x'), published(1, 'a/x', leads), published(2, 'b/x', leads)],
+    2
+  ],
+  ["an actor's facts are cleared when it dies", [published(1, 'a/x', leads), down(2, 'a/x'), published(3, 'b/x', leads)], 'passes'],
+  ['a broken rule fails the run', [published(1, 'a/x', leads), down(2, 'a/x', 'failed: it threw')], 2],
+  ['a run without any facts is inconclusive', [published(1, 'a/x')], 'unknown']
 ])
 
 const [busy, done] = [{ isBusy: true }, { isBusy: false }]
-const begun = [shown(1, 'a/x', busy), shown(1, 'b/x'), healed]
-table('eventually', `eventually: { done: facts => !facts['a/x'].isBusy }`, [
-  ['a condition that never holds fails', begun, 2000],
-  ['a condition that holds briefly in the second half passes', [...begun, shown(1600, 'a/x', done), shown(1700, 'a/x', busy)], 'passes'],
-  ['a condition that holds only in the first half fails', [...begun, shown(1100, 'a/x', done), shown(1200, 'a/x', busy)], 2000],
-  ['a condition that holds from the first half on passes', [...begun, shown(1100, 'a/x', done)], 'passes'],
-  ['a condition that holds only because an actor is down fails', [...begun, down(1100, 'a/x')], 2000],
-  ['a fault after the healing makes the run inconclusive', [...begun, { what: 'struck', atUs: 1100 }], 'unknown']
+const initialEvents = [published(1, 'a/x', busy), published(1, 'b/x'), healed]
+testVerdicts('eventually', `eventually: { done: facts => !facts['a/x'].isBusy }`, [
+  ['a condition that never holds fails', initialEvents, 2000],
+  [
+    'a condition that holds briefly in the second half passes',
+    [...initialEvents, published(1600, 'a/x', done), published(1700, 'a/x', busy)],
+    'passes'
+  ],
+  [
+    'a condition that holds only in the first half fails',
+    [...initialEvents, published(1100, 'a/x', done), published(1200, 'a/x', busy)],
+    2000
+  ],
+  ['a condition that holds from the first half on passes', [...initialEvents, published(1100, 'a/x', done)], 'passes'],
+  ['a condition that holds only because an actor is down fails', [...initialEvents, down(1100, 'a/x')], 2000],
+  ['a fault after the healing makes the run inconclusive', [...initialEvents, { what: 'struck', atUs: 1100 }], 'unknown']
 ])
 
-table('operations', '', [
+testVerdicts('operations', '', [
   ['a run without operations is inconclusive', [], 'unknown'],
   ['a stale read fails', [...operation(1, 2, 'write', '1'), ...operation(3, 4, 'read', 'null')], 4],
   [

@@ -1,15 +1,15 @@
 // Tests the error for a broken rule: one message that names the actor, what it was handling, the line, and what to do instead.
 
 import t from 'tap'
-import { door, loaded, runOf, short } from './systems.js'
+import { actorsImport, loadSource, simulateSeed, stripTempDir } from './systems.js'
 
 /** Builds a system with `top` on line 1 and the handler on line 2. The actor b/client calls the handler once. */
-const systemOf = (handler: string, top = '', fields = ''): string => `${door} ${top}
+const systemOf = (handler: string, top = '', fields = ''): string => `${actorsImport} ${top}
   const server = { init: () => ({}), timers: { tick: ctx => ctx.timer('tick', 0) }, on: { echo() {}, ${handler} } }
   const client = { init: ctx => ctx.run(function* () { ctx.show(yield* ask('a/server', 100, 'go', { list: [1] })) }()), on: {} }
   export default defineSystem({ machines: { a: { server: start(server) }, b: { client: start(client) } }, faults: [], ${fields} })`
 
-const broken: readonly (readonly [handler: string, said: string, top?: string])[] = [
+const violations: readonly (readonly [handler: string, said: string, top?: string])[] = [
   ['go: () => Date.now()', 'read the real clock (Date.now) at system.ts:2. An actor can only read its machine’s clock: use ctx.nowMs.'],
   ['go() { new Date(0); new Date() }', 'read the real clock (new Date()) at system.ts:2.'],
   ['go: () => now()', 'read the real clock (Date.now) at system.ts:2.', 'const { now } = Date'],
@@ -66,16 +66,19 @@ const broken: readonly (readonly [handler: string, said: string, top?: string])[
 ]
 
 t.test('a rule violation in a handler is reported with the actor, the message and the line', async t => {
-  for (const [handler, said, top] of broken) {
-    const { failure } = runOf(await loaded(systemOf(handler, top))).verdict
-    const expected = `a/server, handling go from b/client, ${said}`
-    t.equal(short(failure?.excerpt ?? 'nothing').slice(0, expected.length), expected, handler)
+  for (const [handler, message, top] of violations) {
+    const { failure } = simulateSeed(await loadSource(systemOf(handler, top))).verdict
+    const expected = `a/server, handling go from b/client, ${message}`
+    t.equal(stripTempDir(failure?.excerpt ?? 'nothing').slice(0, expected.length), expected, handler)
   }
 })
 
 t.test('a system that is never idle breaks a rule', async t => {
   for (const handler of [`go: ctx => ctx.timer('tick', 0)`, `go: ctx => ctx.tell(ctx.self, 'go')`])
-    t.match(runOf(await loaded(systemOf(handler))).verdict.failure?.excerpt, /^a\/server, .* kept the system busy: .* Let time pass/)
+    t.match(
+      simulateSeed(await loadSource(systemOf(handler))).verdict.failure?.excerpt,
+      /^a\/server, .* kept the system busy: .* Let time pass/
+    )
 })
 
 t.test("a rule violation in an invariant is reported with the invariant's name", async t => {
@@ -84,12 +87,15 @@ t.test("a rule violation in an invariant is reported with the invariant's name",
     [`facts => !facts['b/clint']?.ok`, /^“always: it” read the facts of b\/clint, where there is no actor, at system.ts:4/],
     ['() => {}', /^“always: it” returned undefined\. An invariant must return true or false/]
   ] as const
-  for (const [invariant, said] of table)
-    t.match(short(runOf(await loaded(systemOf('go() {}', '', `always: { it: ${invariant} }`))).verdict.failure?.excerpt ?? ''), said)
+  for (const [invariant, message] of table)
+    t.match(
+      stripTempDir(simulateSeed(await loadSource(systemOf('go() {}', '', `always: { it: ${invariant} }`))).verdict.failure?.excerpt ?? ''),
+      message
+    )
 })
 
 t.test('messages are copied, and each actor incarnation has its own module instance', async t => {
-  const system = await loaded(`${door}
+  const system = await loadSource(`${actorsImport}
     const next = (count => () => ++count)(0)
     const server = { init() { next() }, on: { add(ctx, state, list) { list.push(next()); return list } } }
     function* work(ctx) {
@@ -103,5 +109,5 @@ t.test('messages are copied, and each actor incarnation has its own module insta
       machines: { a: { server: start(server), client: start(client) } }, faults: [],
       eventually: { it: facts => facts['a/client'].said === '[[1,"late"],[1,"late",3]]' }
     })`)
-  for (const seed of [1, 2, 3]) t.strictSame(runOf(system, seed).verdict, { operations: 0 })
+  for (const seed of [1, 2, 3]) t.strictSame(simulateSeed(system, seed).verdict, { operations: 0 })
 })

@@ -7,17 +7,17 @@ import t from 'tap'
 import { supervisorOf } from '../../actors/supervisor.js'
 import { loadSystem } from '../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
-import { boundsOf, Planner, planRunner } from '../../lib/user-actors/search/index.js'
-import { States } from '../../lib/user-actors/search/states.js'
+import { computeSearchBounds, createPlanRunner, SearchPlanner } from '../../lib/user-actors/search/index.js'
+import { AbstractStates } from '../../lib/user-actors/search/states.js'
 import { command, runNode } from '../e2e/cluster.js'
-import { unlessLong } from '../long.js'
-import { door, fileOf } from './systems.js'
+import { skipUnlessLong } from '../long.js'
+import { actorsImport, writeSystemFile } from './systems.js'
 
 const raft = loadSystem(await importCompiled(compile('examples/actors/raft-fixed.ts')))
 const timeout = 600_000
 
 /** The sender announces a number to two listeners before it saves it, or after. Only a crash within that turn tells them apart. */
-const announcer = (savesFirst: boolean): string => `${door}
+const announcer = (savesFirst: boolean): string => `${actorsImport}
   const listeners = ['b/listener', 'c/listener']
   const sender = {
     init(ctx, _, saved) {
@@ -46,27 +46,27 @@ const withoutTimes = (text: string): string => text.replace(/ in [\d.]+m?s$/gm, 
 
 t.test('abstract states ignore absolute values and actor names, but not how the actors compare', t => {
   const stateOf = (...actors: object[]): string => {
-    const states = new States(new Map(actors.map((_, at) => [`n${at}/raft`, 'raft'])))
+    const states = new AbstractStates(new Map(actors.map((_, at) => [`n${at}/raft`, 'raft'])))
     for (const [at, facts] of actors.entries()) for (const [name, value] of Object.entries(facts)) states.set(`n${at}/raft`, name, value)
     const hashes = new Set<number>()
     states.report(hash => hashes.add(hash))
     return [...hashes].sort().join()
   }
-  const usual = stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 2, log: '[1]' })
-  t.equal(stateOf({ role: 'follower', term: 7, log: '[5,6]' }, { role: 'leader', term: 7, log: '[5,6,7,8]' }), usual)
+  const baseline = stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 2, log: '[1]' })
+  t.equal(stateOf({ role: 'follower', term: 7, log: '[5,6]' }, { role: 'leader', term: 7, log: '[5,6,7,8]' }), baseline)
   t.not(
     stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 3, log: '[1]' }),
-    usual,
+    baseline,
     'a follower in a later term gives a different state'
   )
   t.not(
     stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 2, log: '[9]' }),
-    usual,
+    baseline,
     'diverged logs give a different state'
   )
   t.not(
     stateOf({ role: 'leader', term: 2, log: '[1]' }, { role: 'follower', term: 2, log: '[1,2]' }),
-    usual,
+    baseline,
     'a leader that is behind gives a different state'
   )
   t.end()
@@ -81,16 +81,16 @@ t.test('the search takes only steps that the faults allow, and each run replays 
     [['duplicate', 'reorder'], 'duplicate hold repeat'],
     [undefined, 'cut drop duplicate hold kill pause power repeat']
   ] as const
-  const run = planRunner(raft, supervisorOf)
+  const run = createPlanRunner(raft, supervisorOf)
   for (const [faults, expected] of rows) {
     const options = { faults, forMs: 1_000 }
-    const planner = new Planner(boundsOf(raft, 1, options))
+    const planner = new SearchPlanner(computeSearchBounds(raft, 1, options))
     const actions = new Set<string>()
     const differing: number[] = []
     for (let count = 0; count < (faults === undefined ? 150 : 25); count++) {
       const plan = planner.next()
       const result = run(plan, options)
-      planner.hear(result)
+      planner.recordResult(result)
       for (const { step } of result.taken) actions.add(step.action)
       const replay = run({ ...plan, rules: [], steps: result.taken.map(({ step }) => step) }, options)
       if (JSON.stringify(replay) !== JSON.stringify(result)) differing.push(count)
@@ -104,7 +104,7 @@ t.test(
   'a crash within a turn is found, shrunk to at most two steps, and reported identically on any number of cores',
   { timeout },
   async t => {
-    const file = fileOf(announcer(false))
+    const file = writeSystemFile(announcer(false))
     t.equal((await sim(file, '--seeds', '50', '--search', '0')).code, 0, 'unguided seeds miss the bug')
     const [one, three] = [await sim(file, '--seeds', '50', '--jobs', '1'), await sim(file, '--seeds', '50', '--jobs', '3')]
     t.equal(one.code, 1)
@@ -114,13 +114,13 @@ t.test(
     const again = await sim(file, ...flags.split(' '))
     const violationIn = (text: string) => /violated at .*\n.*\n.*\n/.exec(text)[0]
     t.strictSame([again.code, violationIn(again.stdout)], [1, violationIn(one.stdout)])
-    const fixed = await sim(fileOf(announcer(true)), ...flags.split(' '))
+    const fixed = await sim(writeSystemFile(announcer(true)), ...flags.split(' '))
     t.match(fixed, { code: 0, stdout: /To check a fix, search again/ })
   }
 )
 
 t.test('JSON and JUnit list every seed beside a guided failure', { timeout }, async t => {
-  const file = fileOf(announcer(false))
+  const file = writeSystemFile(announcer(false))
   const junit = join(dirname(file), 'junit.xml')
   const { code, stdout } = await sim(file, '--seeds', '220', '-o', 'json', '--junit', junit)
   const { ok, workloads, shrunk, search } = JSON.parse(stdout)
@@ -131,7 +131,7 @@ t.test('JSON and JUnit list every seed beside a guided failure', { timeout }, as
 })
 
 t.test('a passing search reports its coverage, and says that it is not a proof', { timeout }, async t => {
-  const { code, stdout } = await sim(fileOf(announcer(true)), '--seeds', '30')
+  const { code, stdout } = await sim(writeSystemFile(announcer(true)), '--seeds', '30')
   t.equal(code, 0)
   t.match(stdout, /\nNever ran in a\/sender: on\.unused\.\nThe search reached \d+ distinct states, /)
   t.match(stdout, /\nNo invariant was violated in 30 seeds and 300 guided runs\.\nThis is not a proof/)
@@ -145,7 +145,7 @@ t.test('a passing search reports its coverage, and says that it is not a proof',
 })
 
 t.test('invalid combinations of search flags are rejected', { timeout }, async t => {
-  const file = fileOf(announcer(true))
+  const file = writeSystemFile(announcer(true))
   for (const [args, stderr] of [
     [['--search', '5'], /--search only applies to your own actors/],
     [[file, '--search', '5', '--faults', 'drift'], /--search needs one of the faults/],
@@ -159,7 +159,7 @@ t.test('invalid combinations of search flags are rejected', { timeout }, async t
 
 t.test(
   'the search finds the unsaved vote in the Raft example, and the fixed examples pass',
-  { skip: unlessLong, timeout: 2 * timeout },
+  { skip: skipUnlessLong, timeout: 2 * timeout },
   async t => {
     t.match(await sim('examples/actors/raft.ts'), { code: 1, stdout: /votedFor=null\s+\(last.*a term has at most one leader/s })
     for (const name of ['raft-fixed', 'lock-mended', 'failover-mended', 'commit-mended'])

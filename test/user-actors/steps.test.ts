@@ -2,12 +2,12 @@
 
 import t from 'tap'
 import { supervisorOf } from '../../actors/supervisor.js'
-import { linkText, type PlaygroundLink, readLink, SystemPlayground } from '../../lib/dashboard/playground/index.js'
-import { parseSteps, stepsRefusal, stepsText } from '../../lib/user-actors/steps/index.js'
-import { door, loaded, register, runOf } from './systems.js'
+import { formatLink, type PlaygroundLink, readLink, SystemPlayground } from '../../lib/dashboard/playground/index.js'
+import { formatSteps, parseSteps, validateSteps } from '../../lib/user-actors/steps/index.js'
+import { actorsImport, loadSource, registerSource, simulateSeed } from './systems.js'
 
 /** In each of two rounds, `a` sends to `b`, saves, and sends to `c`. Each actor logs what it receives or recovers. */
-const rounds = `${door}
+const rounds = `${actorsImport}
   const sender = {
     init(ctx, _, saved) {
       if (saved !== undefined) ctx.log('found ' + saved.round)
@@ -39,7 +39,7 @@ t.test('steps round-trip through their text form with any message name, and inva
     'drop:a/x@send.get-response.1,duplicate:a/x@send.a%2eb%2c%3a%20%C3%A9%27.1',
     'hold:a/x@send.vote.1:900ms:b/y@start.2,repeat:a/x@send.vote.2:50ms'
   ])
-    t.equal(stepsText(parseSteps(text)), text)
+    t.equal(formatSteps(parseSteps(text)), text)
   t.equal(parseSteps('drop:a/x@send.a%2eb%2c%3a%20%C3%A9.1')[0].at.name, 'a.b,: é')
   for (const text of [
     'kill',
@@ -55,15 +55,15 @@ t.test('steps round-trip through their text form with any message name, and inva
   ])
     t.throws(() => parseSteps(text), /is not a step such as/, text)
   t.throws(() => parseSteps(Array(101).fill('drop:a/x@send.v.1').join()), /at most 100 steps/)
-  const refusal = (text: string) => stepsRefusal(parseSteps(text), ['a/x', 'b/y'])
-  t.equal(refusal('cut:a/x@start.1:5ms:b'), undefined)
-  t.match(refusal('hold:a/x@send.v.1:5ms:c/z@start.1'), /names c\/z, but the actors are a\/x, b\/y/)
-  for (const machine of ['a', 'root', 'c']) t.match(refusal(`cut:a/x@start.1:5ms:${machine}`), /other machines/)
+  const validate = (text: string) => validateSteps(parseSteps(text), ['a/x', 'b/y'])
+  t.equal(validate('cut:a/x@start.1:5ms:b'), undefined)
+  t.match(validate('hold:a/x@send.v.1:5ms:c/z@start.1'), /names c\/z, but the actors are a\/x, b\/y/)
+  for (const machine of ['a', 'root', 'c']) t.match(validate(`cut:a/x@start.1:5ms:${machine}`), /other machines/)
   t.end()
 })
 
 t.test('each step affects its target event and nothing else', async t => {
-  const system = await loaded(rounds)
+  const system = await loadSource(rounds)
   const rows = [
     ['', 'b1 c1 b2 c2', undefined],
     ['kill:a/one@send.note.1:1ms', 'b1 b1 c1 b2 c2', 'a crashes right after it sends note (round=1) to b, and restarts at once'],
@@ -83,19 +83,22 @@ t.test('each step affects its target event and nothing else', async t => {
   for (const [text, effect, sentence] of rows) {
     const lines: { slot: number; text: string }[] = []
     // The two messages of a round race each other, so we ignore their order.
-    const logged = ({ address, event, fields, atUs }) =>
+    const onLog = ({ address, event, fields, atUs }) =>
       event === 'log' && lines.push({ slot: Math.floor(atUs / 50_000), text: address[0] + fields.text })
-    const { stepper } = runOf(system, 1, { steps: parseSteps(text), logged })
+    const { stepper } = simulateSeed(system, 1, { steps: parseSteps(text), onLog })
     const seen = lines.sort((a, b) => a.slot - b.slot || (a.text < b.text ? -1 : 1)).map(({ text }) => text)
     t.strictSame([seen.join(' '), stepper?.storyUntil(1e9).find(({ isFault }) => isFault)?.text], [effect, sentence], text)
   }
 })
 
 t.test('a pause delays a timer, and a held message waits for its release event', async t => {
-  const system = await loaded(rounds)
+  const system = await loadSource(rounds)
   const tenthsOf = (text: string): number[] => {
     const times: number[] = []
-    runOf(system, 1, { steps: parseSteps(text), logged: ({ event, atUs }) => event === 'log' && times.push(Math.floor(atUs / 100_000)) })
+    simulateSeed(system, 1, {
+      steps: parseSteps(text),
+      onLog: ({ event, atUs }) => event === 'log' && times.push(Math.floor(atUs / 100_000))
+    })
     return times
   }
   t.strictSame(tenthsOf('pause:a/one@timer.round.2:700ms'), [1, 1, 9, 9])
@@ -103,7 +106,7 @@ t.test('a pause delays a timer, and a held message waits for its release event',
 })
 
 t.test('the description of a run lists the changes of facts, and the state that a restart lost', async t => {
-  const { stepper } = runOf(await loaded(rounds), 1, { steps: parseSteps('kill:a/one@saving.2:1ms') })
+  const { stepper } = simulateSeed(await loadSource(rounds), 1, { steps: parseSteps('kill:a/one@saving.2:1ms') })
   t.strictSame(
     stepper.storyUntil(300_000).map(({ text }) => text),
     [
@@ -116,13 +119,13 @@ t.test('the description of a run lists the changes of facts, and the state that 
 })
 
 t.test('the failure of a duplicated request is never definite, because its copy may take effect', async t => {
-  const system = await loaded(`${door}
+  const system = await loadSource(`${actorsImport}
     const server = { init: () => ({ calls: 0 }), on: { put: (ctx, state) => (state.calls++ === 0 ? refuse('not yet') : ctx.log('done')) } }
     function* call(ctx) { yield* sleep(100); ctx.log((yield* ask('a/server', 50, 'put')).error.definite) }
     export default defineSystem({ machines: { a: { server: start(server) }, b: { client: start({ init: ctx => ctx.run(call(ctx)), on: {} }) } }, faults: [] })`)
   const logsOf = (text: string): string[] => {
     const lines: string[] = []
-    runOf(system, 1, { steps: parseSteps(text), logged: ({ event, fields }) => event === 'log' && lines.push(String(fields.text)) })
+    simulateSeed(system, 1, { steps: parseSteps(text), onLog: ({ event, fields }) => event === 'log' && lines.push(String(fields.text)) })
     return lines
   }
   t.strictSame(logsOf(''), ['true'])
@@ -130,22 +133,22 @@ t.test('the failure of a duplicated request is never definite, because its copy 
 })
 
 t.test('steps that match no event do not change the run', async t => {
-  const system = await loaded(register({ saves: true, faults: ['kill', 'cut', 'pause', 'duplicate', 'fail-disk'] }))
+  const system = await loadSource(registerSource({ saves: true, faults: ['kill', 'cut', 'pause', 'duplicate', 'fail-disk'] }))
   for (const seed of [1, 2, 3])
-    t.equal(runOf(system, seed, { steps: parseSteps('drop:a/store@send.none.1') }).traceHash, runOf(system, seed).traceHash)
+    t.equal(simulateSeed(system, seed, { steps: parseSteps('drop:a/store@send.none.1') }).traceHash, simulateSeed(system, seed).traceHash)
 })
 
 t.test('a playground link replays the steps, and the playground describes each', async t => {
-  const system = await loaded(rounds)
+  const system = await loadSource(rounds)
   const steps = 'kill:a/one@saved.1:1ms,hold:a/one@send.note.2:9000ms'
-  const run = runOf(system, 3, { steps: parseSteps(steps) })
-  const link = readLink(linkText({ seed: 3, deeds: run.strikes, steps })) as PlaygroundLink
-  const deeds: string[] = []
-  const record = one => one.what === 'deed' && one.deed !== 'heal' && deeds.push(one.text)
+  const run = simulateSeed(system, 3, { steps: parseSteps(steps) })
+  const link = readLink(formatLink({ seed: 3, deeds: run.strikes, steps })) as PlaygroundLink
+  const actions: string[] = []
+  const record = entry => entry.what === 'deed' && entry.deed !== 'heal' && actions.push(entry.text)
   const playground = new SystemPlayground({ system, supervisorOf, seed: link.seed, script: link.deeds, steps: link.steps, record })
   playground.run(run.endUs)
   t.equal(playground.hash, run.traceHash)
-  t.strictSame(deeds, [
+  t.strictSame(actions, [
     'a crashes right after it saves round=1, and restarts at once',
     "a's note (round=2) to b is held back for 9.0s",
     'the held note from a goes on to b'

@@ -11,10 +11,10 @@ const root = mkdtempSync(path.join(tmpdir(), 'kabuki-systems-'))
 process.once('exit', () => rmSync(root, { recursive: true, force: true }))
 
 /** This import has no newline, so that the first line of a test's source text is still line 1. */
-export const door = `import { ask, defineSystem, doubt, record, refuse, sleep, start, until } from 'kabuki/actors';`
+export const actorsImport = `import { ask, defineSystem, doubt, record, refuse, sleep, start, until } from 'kabuki/actors';`
 
 /** Writes `system.ts`, and the other files beside it. */
-export function fileOf(text: string | Uint8Array, others: Readonly<Record<string, string>> = {}): string {
+export function writeSystemFile(text: string | Uint8Array, others: Readonly<Record<string, string>> = {}): string {
   const folder = mkdtempSync(path.join(root, 'system-'))
   for (const [name, content] of Object.entries({ 'system.ts': text, ...others })) {
     mkdirSync(path.dirname(path.join(folder, name)), { recursive: true })
@@ -23,20 +23,20 @@ export function fileOf(text: string | Uint8Array, others: Readonly<Record<string
   return path.join(folder, 'system.ts')
 }
 
-export const loaded = async (...files: Parameters<typeof fileOf>): Promise<LoadedSystem> =>
-  loadSystem(await importCompiled(compile(fileOf(...files))))
+export const loadSource = async (...files: Parameters<typeof writeSystemFile>): Promise<LoadedSystem> =>
+  loadSystem(await importCompiled(compile(writeSystemFile(...files))))
 
-export const runOf = (system: LoadedSystem, seed = 1, options: Parameters<typeof simulate>[3] = {}) =>
+export const simulateSeed = (system: LoadedSystem, seed = 1, options: Parameters<typeof simulate>[3] = {}) =>
   simulate(system, supervisorOf, seed, options)
 
 /** Removes the path of the test's temporary folder from a message. */
-export const short = (text: string): string => text.replace(/\S*kabuki-systems-\w+\/system-\w+\//g, '')
+export const stripTempDir = (text: string): string => text.replace(/\S*kabuki-systems-\w+\/system-\w+\//g, '')
 
 /**
  * The source of a system with a register at a/store and two clients. Unless `saves` is set, the register loses its
  * value when it dies.
  */
-export const register = ({
+export const registerSource = ({
   saves,
   faults,
   padding = 0
@@ -44,7 +44,7 @@ export const register = ({
   saves: boolean
   faults: readonly string[]
   padding?: number
-}): string => `${door}
+}): string => `${actorsImport}
   const store = {
     init: (ctx, args, saved) => ({ value: null, ...saved }),
     on: {

@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { SightingLines } from '../../bin/format/sighting-lines.js'
-import { rosterUrl } from '../../lib/cluster/index.js'
+import { RunEventPrinter } from '../../bin/format/sighting-lines.js'
+import { catalogUrl } from '../../lib/cluster/index.js'
 import type { Fault } from '../../lib/faults/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { loadSystem } from '../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
 import { runOnThreads } from '../../lib/user-actors/threads/index.js'
-import { unlessLong } from '../long.js'
+import { skipUnlessLong } from '../long.js'
 
 const timeout = 120_000
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
@@ -57,7 +57,7 @@ function systemFile(name: string, handler = '', always = 'true'): string {
   return file
 }
 
-const onlyLong = { skip: unlessLong, timeout: 3 * timeout }
+const onlyLong = { skip: skipUnlessLong, timeout: 3 * timeout }
 
 t.test('each kind of fault has its effect, and none is mistaken for a rule violation', onlyLong, async t => {
   const compiled = compile(systemFile('counter.js'))
@@ -75,14 +75,25 @@ t.test('each kind of fault has its effect, and none is mistaken for a rule viola
   ]
   for (const [faults, effects] of rows) {
     // Repeat the faults at growing intervals until all effects have been seen, because a thread may be slow to start.
-    const schedule = Array.from({ length: 7 }, (_, round) => faults.map(deed => ({ atUs: 200_000 * (2 ** (round + 1) - 1), deed }))).flat()
+    const schedule = Array.from({ length: 7 }, (_, round) =>
+      faults.map(fault => ({ atUs: 200_000 * (2 ** (round + 1) - 1), deed: fault }))
+    ).flat()
     const enough = new AbortController()
     let unseen = effects
-    const { see } = new SightingLines(system.addresses, line => {
+    const { printEvent } = new RunEventPrinter(system.addresses, line => {
       unseen = unseen.filter(effect => !effect.test(line))
       if (unseen.length === 0) enough.abort()
     })
-    const { verdict } = await runOnThreads({ system, compiled, rosterUrl, seed: 1, schedule, settleMs: 0, signal: enough.signal, see })
+    const { verdict } = await runOnThreads({
+      system,
+      compiled,
+      rosterUrl: catalogUrl,
+      seed: 1,
+      schedule,
+      settleMs: 0,
+      signal: enough.signal,
+      onEvent: printEvent
+    })
     t.strictSame([unseen, verdict.failure], [[], undefined], faults[0]?.action)
   }
 })
@@ -116,16 +127,16 @@ t.test(
     })
     t.teardown(() => child.kill('SIGKILL'))
     const ended = new Promise(resolve => child.once('exit', resolve))
-    let said = ''
-    for await (const piece of child.stdout.setEncoding('utf8')) {
-      said += piece
-      if (said.includes('finds what it saved') && !child.killed) child.kill('SIGINT')
+    let output = ''
+    for await (const chunk of child.stdout.setEncoding('utf8')) {
+      output += chunk
+      if (output.includes('finds what it saved') && !child.killed) child.kill('SIGINT')
     }
     t.equal(await ended, 130)
-    t.match(said, /it was interrupted\.\nNo invariant was violated/)
-    t.match(said, /fault +kill a .*counter +is down.*counter +restarted/s)
+    t.match(output, /it was interrupted\.\nNo invariant was violated/)
+    t.match(output, /fault +kill a .*counter +is down.*counter +restarted/s)
     t.strictSame(readdirSync(scratch), [])
-    const records = new TraceReader().take(readFileSync(trace, 'utf8'))
+    const records = new TraceReader().parseChunk(readFileSync(trace, 'utf8'))
     t.ok(records.some(record => record.what === 'message' && record.type === 'add' && record.text.startsWith('number')))
   }
 )
@@ -142,8 +153,8 @@ t.test('changes of facts are printed only with --show-changes', { timeout }, asy
 
 t.test('a flood of log lines is truncated, with a count of the omitted lines', async t => {
   const lines: string[] = []
-  const printer = new SightingLines(['a/x'], line => lines.push(line))
-  for (let atUs = 0; atUs < 150; atUs++) printer.see({ what: 'logged', atUs, address: 'a/x', text: 'two\nlines' })
+  const printer = new RunEventPrinter(['a/x'], line => lines.push(line))
+  for (let atUs = 0; atUs < 150; atUs++) printer.printEvent({ what: 'logged', atUs, address: 'a/x', text: 'two\nlines' })
   printer.end()
   t.equal(lines.join('\n').split('\n').length, 101)
   t.match(lines.at(-1), 'and 50 more')

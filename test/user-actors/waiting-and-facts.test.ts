@@ -1,25 +1,34 @@
 // Tests `until`, and arrays and objects in `ctx.show`, in the simulator and on threads.
 
 import t from 'tap'
-import { rosterUrl } from '../../lib/cluster/index.js'
+import { catalogUrl } from '../../lib/cluster/index.js'
 import { loadSystem } from '../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
 import { runOnThreads } from '../../lib/user-actors/threads/index.js'
-import { door, fileOf, loaded, runOf, short } from './systems.js'
+import { actorsImport, loadSource, simulateSeed, stripTempDir, writeSystemFile } from './systems.js'
 
 /** Builds a system with one actor at a/x, which runs `main`. `main` is on line 2. */
-const systemOf = (main: string, on = '', fields = ''): string => `${door}
+const systemOf = (main: string, on = '', fields = ''): string => `${actorsImport}
   function* main(ctx, state) { ${main} }
   const actor = { init(ctx) { const state = { n: 0 }; ctx.run(main(ctx, state)); return state }, on: { ${on} } }
   export default defineSystem({ machines: { a: { x: start(actor) } }, faults: [], forMs: 100, settleMs: 1000, ${fields} })`
 
 /** Runs the system in the simulator and on threads until the actor publishes the fact `result`, and returns its JSON from each run. */
 async function resultsOf(main: string, on = ''): Promise<(string | undefined)[]> {
-  const compiled = compile(fileOf(systemOf(main, on, `always: { runs: facts => facts['a/x'].result === undefined }`)))
+  const compiled = compile(writeSystemFile(systemOf(main, on, `always: { runs: facts => facts['a/x'].result === undefined }`)))
   const system = loadSystem(await importCompiled(compiled))
   const { signal } = new AbortController()
-  const real = await runOnThreads({ system, compiled, rosterUrl, seed: 1, schedule: [], settleMs: 20_000, signal, see() {} })
-  return [runOf(system), real].map(({ verdict }) => short(verdict.failure?.excerpt ?? '').replace('a/x  result=', ''))
+  const real = await runOnThreads({
+    system,
+    compiled,
+    rosterUrl: catalogUrl,
+    seed: 1,
+    schedule: [],
+    settleMs: 20_000,
+    signal,
+    onEvent() {}
+  })
+  return [simulateSeed(system), real].map(({ verdict }) => stripTempDir(verdict.failure?.excerpt ?? '').replace('a/x  result=', ''))
 }
 
 const rows: readonly (readonly [title: string, main: string, on: string, result: unknown])[] = [
@@ -77,8 +86,8 @@ t.test('flows that wake each other forever break a rule', async t => {
 
 t.test('finished waits do not count towards the limit of flows', async t => {
   const main = `for (let i = 0; i < 11000; i++) { yield* until(() => false, 1); yield* sleep(1) } ctx.show({ done: true })`
-  const system = await loaded(systemOf(main, '', `settleMs: 60000, eventually: { done: facts => facts['a/x'].done === true }`))
-  t.strictSame(runOf(system).verdict, { operations: 0 })
+  const system = await loadSource(systemOf(main, '', `settleMs: 60000, eventually: { done: facts => facts['a/x'].done === true }`))
+  t.strictSame(simulateSeed(system).verdict, { operations: 0 })
 })
 
 t.test('invariants get copies of arrays and objects, and the trace gets JSON text', async t => {
@@ -91,7 +100,7 @@ t.test('invariants get copies of arrays and objects, and the trace gets JSON tex
   const holds = `({ 'a/x': { log, leader } }) => log[0].term === 2 && leader === null && Object.isFrozen(log[0])`
   const traced: unknown[] = []
   const record = record => void (record.what === 'actor' && record.facts.log !== undefined && traced.push(record.facts))
-  const { verdict } = runOf(await loaded(systemOf(main, '', `eventually: { it: ${holds} }`)), 1, { onlooker: { record } })
+  const { verdict } = simulateSeed(await loadSource(systemOf(main, '', `eventually: { it: ${holds} }`)), 1, { observer: { record } })
   t.strictSame(verdict, { operations: 0 })
   t.strictSame(
     traced,
@@ -100,6 +109,9 @@ t.test('invariants get copies of arrays and objects, and the trace gets JSON tex
 })
 
 t.test('an invariant cannot change a fact', async t => {
-  const system = await loaded(systemOf('ctx.show({ log: [2, 1] })', '', `always: { it: facts => facts['a/x'].log.sort()[0] === 1 }`))
-  t.match(short(runOf(system).verdict.failure?.excerpt ?? ''), /^“always: it” changed a fact .* at system.ts:4\. .* copy an array/)
+  const system = await loadSource(systemOf('ctx.show({ log: [2, 1] })', '', `always: { it: facts => facts['a/x'].log.sort()[0] === 1 }`))
+  t.match(
+    stripTempDir(simulateSeed(system).verdict.failure?.excerpt ?? ''),
+    /^“always: it” changed a fact .* at system.ts:4\. .* copy an array/
+  )
 })

@@ -2,8 +2,14 @@
 
 import t from 'tap'
 import type { ClusterHistory } from '../../lib/workloads/cluster/history.js'
-import { asMany, checkHistory, keepOwned, keepReplicas, owned } from '../../lib/workloads/cluster/invariants/index.js'
-import { checkQuotas, type LawState, lawsMissing, withinQuota } from '../../lib/workloads/cluster/laws.js'
+import {
+  checkClusterInvariants,
+  checkGarbageCollection,
+  checkReplicaSetPodCounts,
+  liveOwnerGuarantee,
+  replicaCountGuarantee
+} from '../../lib/workloads/cluster/invariants/index.js'
+import { checkQuotas, findPolicyProblems, type PolicyState, quotaGuarantee } from '../../lib/workloads/cluster/laws.js'
 
 /**
  * Either the ReplicaSet with this UID requests a number of replicas ('asks'), or one of its pods starts running
@@ -13,18 +19,18 @@ type Step = readonly [what: 'asks', uid: string, replicas: number] | readonly [w
 
 function historyOf(steps: readonly Step[]): Pick<ClusterHistory, 'objects'> {
   const changes = steps.map((step, at) => {
-    const [what, uid, of] = step
+    const [type, uid, value] = step
     const namespace = 'default'
     const revision = at + 1
-    if (what === 'asks')
-      return { key: 'replicasets/default/web', revision, state: { metadata: { name: 'web', namespace, uid }, spec: { replicas: of } } }
+    if (type === 'asks')
+      return { key: 'replicasets/default/web', revision, state: { metadata: { name: 'web', namespace, uid }, spec: { replicas: value } } }
     const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid, controller: true }]
     const state = {
-      metadata: { name: of, namespace, ownerReferences },
+      metadata: { name: value, namespace, ownerReferences },
       spec: {},
-      status: { phase: what === 'ends' ? 'Failed' : 'Running' }
+      status: { phase: type === 'ends' ? 'Failed' : 'Running' }
     }
-    return { key: `pods/default/${of}`, revision, state: what === 'gone' ? undefined : state }
+    return { key: `pods/default/${value}`, revision, state: type === 'gone' ? undefined : state }
   })
   const objects = (resource: string) => changes.filter(({ key }) => key.startsWith(`${resource}/`))
   return { objects } as unknown as Pick<ClusterHistory, 'objects'>
@@ -34,60 +40,63 @@ interface Case {
   readonly name: string
   readonly steps: readonly Step[]
   readonly until?: number
-  readonly inDoubt?: number
-  readonly broken: boolean
+  readonly indeterminateCreates?: number
+  readonly violates: boolean
 }
 
-const two: readonly Step[] = [
+const twoPods: readonly Step[] = [
   ['asks', 'r', 2],
   ['lives', 'r', 'a'],
   ['lives', 'r', 'b']
 ]
-const three: readonly Step[] = [...two, ['lives', 'r', 'c']]
+const threePods: readonly Step[] = [...twoPods, ['lives', 'r', 'c']]
 
-const facts = { firstLifeOf: () => Number.POSITIVE_INFINITY, inDoubt: new Map<string, number>() }
+const facts = { firstRestartOf: () => Number.POSITIVE_INFINITY, indeterminateCreates: new Map<string, number>() }
 
 const cases: readonly Case[] = [
-  { name: 'the desired number of pods is valid', steps: two, broken: false },
-  { name: 'an extra pod is a violation', steps: three, broken: true },
-  { name: 'an extra pod is allowed after an indeterminate create', steps: three, inDoubt: 1, broken: false },
-  { name: 'an extra pod is allowed after the controller restarts', steps: three, until: 3, broken: false },
-  { name: 'a deleted pod may be replaced', steps: [...two, ['gone', 'r', 'a'], ['lives', 'r', 'c']], broken: false },
-  { name: 'a failed pod may be replaced', steps: [...two, ['ends', 'r', 'a'], ['lives', 'r', 'c']], broken: false },
-  { name: 'pods for an earlier, higher replica count may still appear', steps: [['asks', 'r', 3], ...three], broken: false },
+  { name: 'the desired number of pods is valid', steps: twoPods, violates: false },
+  { name: 'an extra pod is a violation', steps: threePods, violates: true },
+  { name: 'an extra pod is allowed after an indeterminate create', steps: threePods, indeterminateCreates: 1, violates: false },
+  { name: 'an extra pod is allowed after the controller restarts', steps: threePods, until: 3, violates: false },
+  { name: 'a deleted pod may be replaced', steps: [...twoPods, ['gone', 'r', 'a'], ['lives', 'r', 'c']], violates: false },
+  { name: 'a failed pod may be replaced', steps: [...twoPods, ['ends', 'r', 'a'], ['lives', 'r', 'c']], violates: false },
+  { name: 'pods for an earlier, higher replica count may still appear', steps: [['asks', 'r', 3], ...threePods], violates: false },
   {
     name: 'a pod of an earlier ReplicaSet with the same name allows an extra pod',
-    steps: [['asks', 'old', 1], ['lives', 'old', 'z'], ...three],
-    broken: false
+    steps: [['asks', 'old', 1], ['lives', 'old', 'z'], ...threePods],
+    violates: false
   }
 ]
 
 t.test('the checker reports a ReplicaSet with more pods than desired', async t => {
-  for (const { name, steps, until = Number.POSITIVE_INFINITY, inDoubt, broken } of cases) {
-    const facts = { firstLifeOf: () => until, inDoubt: new Map(inDoubt === undefined ? [] : [['default/web', inDoubt]]) }
-    const violations = keepReplicas(historyOf(steps), facts)
+  for (const { name, steps, until = Number.POSITIVE_INFINITY, indeterminateCreates, violates } of cases) {
+    const facts = {
+      firstRestartOf: () => until,
+      indeterminateCreates: new Map(indeterminateCreates === undefined ? [] : [['default/web', indeterminateCreates]])
+    }
+    const violations = checkReplicaSetPodCounts(historyOf(steps), facts)
     t.strictSame(
       violations.map(({ guarantee }) => guarantee),
-      broken ? [asMany] : [],
+      violates ? [replicaCountGuarantee] : [],
       name
     )
   }
 })
 
 t.test('the checker reports the deletion of an object whose owner still exists', async t => {
-  const right = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'o' }
-  const dying = { deletionTimestamp: 'now', finalizers: ['foregroundDeletion'] }
+  const valid = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'o' }
+  const deleting = { deletionTimestamp: 'now', finalizers: ['foregroundDeletion'] }
   const table: [string, owner: object | undefined, reference: object, broken: boolean, namespace?: string | undefined][] = [
     ['the owner exists', {}, {}, true],
     ['the owner is deleted', undefined, {}, false],
-    ['the owner is being deleted in the foreground', dying, {}, false],
+    ['the owner is being deleted in the foreground', deleting, {}, false],
     ['the owner was recreated with another UID', { uid: 'p' }, {}, false],
     ['the reference names another object', {}, { name: 'nobody' }, false],
     ['the owner is in another namespace', {}, {}, false, 'other'],
     ['the kind of the owner is unknown', undefined, { kind: 'Nothing' }, true],
     ['a cluster-scoped object has a namespaced owner', undefined, {}, true, undefined]
   ]
-  for (const [name, owner, reference, broken, ...namespaces] of table) {
+  for (const [name, owner, reference, violates, ...namespaces] of table) {
     const namespace = namespaces.length === 0 ? 'default' : namespaces[0]
     const key = namespace === undefined ? 'namespaces/child' : `secrets/${namespace}/child`
     const child = {
@@ -95,8 +104,8 @@ t.test('the checker reports the deletion of an object whose owner still exists',
         name: 'child',
         namespace,
         ownerReferences: [
-          { ...right, uid: 'gone' },
-          { ...right, ...reference }
+          { ...valid, uid: 'gone' },
+          { ...valid, ...reference }
         ]
       }
     }
@@ -107,11 +116,11 @@ t.test('the checker reports the deletion of an object whose owner still exists',
       { key, revision: 4, state: undefined },
       { key: 'configmaps/default/owner', revision: 5, state: undefined }
     ]
-    const objects = (resource: string) => changes.filter(one => one.key.startsWith(`${resource}/`))
-    const violations = keepOwned({ objects } as unknown as Pick<ClusterHistory, 'objects'>, facts)
+    const objects = (resource: string) => changes.filter(change => change.key.startsWith(`${resource}/`))
+    const violations = checkGarbageCollection({ objects } as unknown as Pick<ClusterHistory, 'objects'>, facts)
     t.strictSame(
       violations.map(({ guarantee }) => guarantee),
-      broken ? [owned] : [],
+      violates ? [liveOwnerGuarantee] : [],
       name
     )
   }
@@ -128,16 +137,16 @@ t.test('the checker reports an object that is created beyond its quota', async t
     ['exceeding the quota is a violation', 3, 3, true],
     ['an excess that is counted later than the create is valid', 4, 3, false]
   ]
-  for (const [name, revision, used, broken] of table) {
+  for (const [name, revision, used, violates] of table) {
     const changes = [
       { revision: 3, ...secret('a') },
       { revision, ...quota(used) }
     ]
     const objects = (resource: string) => changes.filter(({ key }) => key.startsWith(`${resource}/`))
-    const found = checkQuotas({ objects } as unknown as Pick<ClusterHistory, 'objects'>)
+    const violations = checkQuotas({ objects } as unknown as Pick<ClusterHistory, 'objects'>)
     t.strictSame(
-      found.map(({ guarantee }) => guarantee),
-      broken ? [withinQuota] : [],
+      violations.map(({ guarantee }) => guarantee),
+      violates ? [quotaGuarantee] : [],
       name
     )
   }
@@ -151,7 +160,7 @@ t.test('the checker reports CRDs, quotas and aggregated roles that have not conv
   const rules = [{ apiGroups: ['chaos.kabuki.dev'], resources: ['gears1'] }]
   const role = { metadata: { name: 'user-0', labels: { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' } }, rules }
   const view = { metadata: { name: 'view' }, rules }
-  const right = { definitions: [definition], quotas: [quota], roles: [role, view], secrets: 1, kinds: [kind] } as unknown as LawState
+  const valid = { definitions: [definition], quotas: [quota], roles: [role, view], secrets: 1, kinds: [kind] } as unknown as PolicyState
   const table: [change: object, missing: RegExp | undefined][] = [
     [{}, undefined],
     [{ definitions: [{ ...definition, status: {} }] }, /is not established/],
@@ -164,17 +173,17 @@ t.test('the checker reports CRDs, quotas and aggregated roles that have not conv
     [{ roles: [view] }, /role view has gathered "gears1" of ""/]
   ]
   for (const [change, missing] of table) {
-    const found = lawsMissing({ ...right, ...change })
-    if (missing === undefined) t.strictSame(found, [])
-    else t.match(found, [missing])
-    t.ok(found.length <= 1, found.join('; '))
+    const violations = findPolicyProblems({ ...valid, ...change })
+    if (missing === undefined) t.strictSame(violations, [])
+    else t.match(violations, [missing])
+    t.ok(violations.length <= 1, violations.join('; '))
   }
 })
 
 type Change = readonly [key: string, state: object | undefined]
 
 /** Builds a history with one revision per change. Each object's name and UID default to the name in its key. */
-function storyOf(changes: readonly Change[]): Pick<ClusterHistory, 'objects'> {
+function historyFromChanges(changes: readonly Change[]): Pick<ClusterHistory, 'objects'> {
   const all = changes.map(([key, state], at) => {
     const [, namespace = '', name = namespace] = key.split('/')
     const { metadata = {}, ...rest } = (state ?? {}) as { metadata?: object }
@@ -189,8 +198,8 @@ function storyOf(changes: readonly Change[]): Pick<ClusterHistory, 'objects'> {
 
 const owner = (kind: string, uid = 'o') => ({ ownerReferences: [{ apiVersion: 'apps/v1', kind, name: 'web', uid, controller: true }] })
 const bound = { metadata: owner('StatefulSet'), spec: { nodeName: 'n' } }
-const runs = { containerStatuses: [{ name: 'c', state: { running: {} } }] }
-const ended = { containerStatuses: [{ name: 'c', state: { terminated: {} } }] }
+const runningStatus = { containerStatuses: [{ name: 'c', state: { running: {} } }] }
+const terminatedStatus = { containerStatuses: [{ name: 'c', state: { terminated: {} } }] }
 const onNode = (nodeName: string) => ({
   metadata: owner('DaemonSet'),
   spec: {
@@ -199,13 +208,13 @@ const onNode = (nodeName: string) => ({
     }
   }
 })
-const over = (seconds: number, deletionTimestamp?: string) => ({
+const finishedJob = (seconds: number, deletionTimestamp?: string) => ({
   metadata: { deletionTimestamp },
   spec: { ttlSecondsAfterFinished: seconds },
   status: { succeeded: 0, conditions: [{ type: 'Failed', status: 'True', lastTransitionTime: '2026-01-01T00:00:10Z' }] }
 })
 const healthy = { metadata: { labels: { app: 'web' } }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
-const going = { ...healthy, metadata: { ...healthy.metadata, deletionTimestamp: '2026-01-01T00:00:01Z' } }
+const terminating = { ...healthy, metadata: { ...healthy.metadata, deletionTimestamp: '2026-01-01T00:00:01Z' } }
 const budget = (disruptionsAllowed: number, disrupted?: string) => ({
   spec: { minAvailable: 1, selector: { matchLabels: { app: 'web' } } },
   status: { disruptionsAllowed, disruptedPods: disrupted === undefined ? {} : { [disrupted]: '2026-01-01T00:00:01Z' } }
@@ -215,11 +224,11 @@ const twoHealthy: readonly Change[] = [
   ['pods/default/b', healthy],
   ['poddisruptionbudgets/default/k', budget(1)]
 ]
-const evicted: readonly Change[] = [...twoHealthy, ['poddisruptionbudgets/default/k', budget(0, 'a')], ['pods/default/a', going]]
+const evicted: readonly Change[] = [...twoHealthy, ['poddisruptionbudgets/default/k', budget(0, 'a')], ['pods/default/a', terminating]]
 const volumeOf = (uid: string) => ({ spec: { claimRef: { uid } }, status: { phase: 'Bound' } })
 const claimOf = (volumeName: string) => ({ spec: { volumeName } })
 
-const stories: readonly [name: string, changes: readonly Change[], broken: RegExp | undefined][] = [
+const historyCases: readonly [name: string, changes: readonly Change[], broken: RegExp | undefined][] = [
   [
     'binding a pod is valid',
     [
@@ -240,7 +249,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     'removing a pod after its containers ended is valid',
     [
       ['minions/n', {}],
-      ['pods/default/a', { ...bound, status: ended }],
+      ['pods/default/a', { ...bound, status: terminatedStatus }],
       ['pods/default/a', undefined]
     ],
     undefined
@@ -249,7 +258,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     'removing a running pod is a violation',
     [
       ['minions/n', {}],
-      ['pods/default/a', { ...bound, status: runs }],
+      ['pods/default/a', { ...bound, status: runningStatus }],
       ['pods/default/a', undefined]
     ],
     /containers have ended/
@@ -258,7 +267,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
     'removing a running pod after its node is valid',
     [
       ['minions/n', {}],
-      ['pods/default/a', { ...bound, status: runs }],
+      ['pods/default/a', { ...bound, status: runningStatus }],
       ['minions/n', undefined],
       ['pods/default/a', undefined]
     ],
@@ -285,16 +294,16 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
   [
     'deleting a Job after its TTL is valid',
     [
-      ['jobs/default/j', over(5)],
-      ['jobs/default/j', over(5, '2026-01-01T00:00:15Z')]
+      ['jobs/default/j', finishedJob(5)],
+      ['jobs/default/j', finishedJob(5, '2026-01-01T00:00:15Z')]
     ],
     undefined
   ],
   [
     'deleting a Job before its TTL is a violation',
     [
-      ['jobs/default/j', over(5)],
-      ['jobs/default/j', over(5, '2026-01-01T00:00:14Z')]
+      ['jobs/default/j', finishedJob(5)],
+      ['jobs/default/j', finishedJob(5, '2026-01-01T00:00:14Z')]
     ],
     /stays for as long/
   ],
@@ -374,9 +383,9 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
 ]
 
 t.test('each cluster invariant accepts valid histories and reports invalid ones', async t => {
-  for (const [name, changes, broken] of stories) {
-    const found = checkHistory(storyOf(changes), facts).map(({ guarantee }) => guarantee)
-    if (broken === undefined) t.strictSame(found, [], name)
-    else t.match(found, [broken], name)
+  for (const [name, changes, violates] of historyCases) {
+    const violations = checkClusterInvariants(historyFromChanges(changes), facts).map(({ guarantee }) => guarantee)
+    if (violates === undefined) t.strictSame(violations, [], name)
+    else t.match(violations, [violates], name)
   }
 })

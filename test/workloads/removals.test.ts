@@ -2,36 +2,36 @@
 // where the member that committed the removal was paused before it could announce it.
 
 import t from 'tap'
-import { Removals } from '../../lib/workloads/store/removals.js'
+import { RemovedMembers } from '../../lib/workloads/store/removals.js'
 
-const said = (address: string, fields: Record<string, string>) => ({ atUs: 0, address, event: 'membership changed', fields })
+const membershipLog = (address: string, fields: Record<string, string>) => ({ atUs: 0, address, event: 'membership changed', fields })
 
 t.test('a removed member may lead until it or a majority of the remaining voters applies the removal', async t => {
-  const removals = new Removals()
+  const removals = new RemovedMembers()
   const voters = ['a', 'b', 'c']
-  t.notOk(removals.isOver('d', voters), 'a member that was not removed may lead')
-  removals.heard(said('a', { kind: 'remove', member: 'd' }))
+  t.notOk(removals.isBarredFromLeading('d', voters), 'a member that was not removed may lead')
+  removals.handleLogRecord(membershipLog('a', { kind: 'remove', member: 'd' }))
   t.strictSame([...removals.all()], ['d'])
-  t.notOk(removals.isOver('d', voters), 'one of three voters has applied the removal')
-  removals.heard(said('a', { kind: 'remove', member: 'd' }))
-  t.notOk(removals.isOver('d', voters), 'a voter that applies it again after a restart counts once')
-  removals.heard(said('b', { kind: 'remove', member: 'd' }))
-  t.ok(removals.isOver('d', voters), 'two of three voters have applied the removal')
-  t.notOk(removals.isOver('a', voters), 'a remaining member may still lead')
+  t.notOk(removals.isBarredFromLeading('d', voters), 'one of three voters has applied the removal')
+  removals.handleLogRecord(membershipLog('a', { kind: 'remove', member: 'd' }))
+  t.notOk(removals.isBarredFromLeading('d', voters), 'a voter that applies it again after a restart counts once')
+  removals.handleLogRecord(membershipLog('b', { kind: 'remove', member: 'd' }))
+  t.ok(removals.isBarredFromLeading('d', voters), 'two of three voters have applied the removal')
+  t.notOk(removals.isBarredFromLeading('a', voters), 'a remaining member may still lead')
 })
 
 t.test('a member that has applied its own removal must not lead', async t => {
-  const removals = new Removals()
-  removals.heard(said('d', { kind: 'remove', member: 'd' }))
-  t.ok(removals.isOver('d', ['a', 'b', 'c']))
+  const removals = new RemovedMembers()
+  removals.handleLogRecord(membershipLog('d', { kind: 'remove', member: 'd' }))
+  t.ok(removals.isBarredFromLeading('d', ['a', 'b', 'c']))
 })
 
 t.test('leaving a joint configuration removes all outgoing members', async t => {
-  const removals = new Removals()
-  removals.heard(said('e', { kind: 'leave', gone: 'a b' }))
-  removals.heard(said('f', { kind: 'promote', member: 'e' }))
+  const removals = new RemovedMembers()
+  removals.handleLogRecord(membershipLog('e', { kind: 'leave', gone: 'a b' }))
+  removals.handleLogRecord(membershipLog('f', { kind: 'promote', member: 'e' }))
   t.strictSame([...removals.all()], ['a', 'b'])
-  t.notOk(removals.isOver('a', ['e', 'f']))
-  removals.heard(said('f', { kind: 'leave', gone: 'a b' }))
-  t.ok(removals.isOver('a', ['e', 'f']))
+  t.notOk(removals.isBarredFromLeading('a', ['e', 'f']))
+  removals.handleLogRecord(membershipLog('f', { kind: 'leave', gone: 'a b' }))
+  t.ok(removals.isBarredFromLeading('a', ['e', 'f']))
 })

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type Case, commandOf, type Shrinkage, shrink, type Trial } from '../../lib/workloads/index.js'
+import { replayCommandOf, type ShrinkTrial, type ShrunkCase, type SimCase, shrink } from '../../lib/workloads/index.js'
 
 const limits = { forMs: 12_000, forMsMin: 500 }
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
@@ -12,15 +12,15 @@ interface Bug {
   readonly operations: number
 }
 
-function trialOf({ options }: Case, bug: Bug): Trial {
+function trialOf({ options }: SimCase, bug: Bug): ShrinkTrial {
   const forMs = options.forMs ?? limits.forMs
   const strikes = (options.strikes ?? range(40)).filter(strike => strike * 100 <= forMs)
   const clients = Math.min(options.clients ?? 9, 9)
   const watchers = Math.min(options.watchers ?? 4, 4)
   const operations = Math.min(options.operations ?? 2000, forMs / 6)
-  const all = bug.strikes.every(strike => strikes.includes(strike))
+  const hasAllStrikes = bug.strikes.every(strike => strikes.includes(strike))
   return {
-    fails: all && forMs >= bug.forMs && clients >= bug.clients && operations >= bug.operations,
+    fails: hasAllStrikes && forMs >= bug.forMs && clients >= bug.clients && operations >= bug.operations,
     strikes,
     clients,
     watchers,
@@ -28,12 +28,12 @@ function trialOf({ options }: Case, bug: Bug): Trial {
   }
 }
 
-function smallest(bug: Bug): Shrinkage & { rounds: number } {
-  const start: Case = { workload: 'kv', seed: 7, options: {} }
-  const trying = shrink(start, trialOf(start, bug), limits)
+function shrinkFully(bug: Bug): ShrunkCase & { rounds: number } {
+  const start: SimCase = { workload: 'kv', seed: 7, options: {} }
+  const shrinker = shrink(start, trialOf(start, bug), limits)
   let rounds = 0
-  let next = trying.next()
-  for (; next.done !== true; rounds++) next = trying.next(next.value.map(one => trialOf(one, bug)))
+  let next = shrinker.next()
+  for (; next.done !== true; rounds++) next = shrinker.next(next.value.map(candidate => trialOf(candidate, bug)))
   return { ...next.value, rounds }
 }
 
@@ -46,29 +46,32 @@ t.test('shrinking removes everything that the failure does not need', async t =>
     ['the whole run', { strikes: range(40), forMs: 12_000, clients: 9, operations: 2000 }]
   ]
   for (const [name, bug] of bugs) {
-    const { case: small, trial, rounds } = smallest(bug)
-    t.ok(trial.fails && trialOf(small, bug).fails, `${name}: the shrunk case still fails`)
+    const { case: minimized, trial, rounds } = shrinkFully(bug)
+    t.ok(trial.fails && trialOf(minimized, bug).fails, `${name}: the shrunk case still fails`)
     t.strictSame(trial.strikes, bug.strikes, `${name}: only the required strikes remain`)
     t.equal(trial.clients, bug.clients, name)
     t.equal(trial.watchers, 0, name)
     t.ok(trial.operations <= Math.max(1, bug.operations), `${name}: ${trial.operations} operations`)
-    const least = Math.max(bug.forMs, 500, 100 * Math.max(0, ...bug.strikes))
-    t.ok((small.options.forMs ?? limits.forMs) <= least * 1.3, `${name}: ${small.options.forMs} ms is close to the minimum of ${least} ms`)
+    const minimumMs = Math.max(bug.forMs, 500, 100 * Math.max(0, ...bug.strikes))
+    t.ok(
+      (minimized.options.forMs ?? limits.forMs) <= minimumMs * 1.3,
+      `${name}: ${minimized.options.forMs} ms is close to the minimum of ${minimumMs} ms`
+    )
     t.ok(rounds < 200, `${name}: ${rounds} rounds`)
   }
 })
 
 t.test('a case is unchanged if no smaller version fails', async t => {
-  const start: Case = { workload: 'kv', seed: 7, options: {} }
+  const start: SimCase = { workload: 'kv', seed: 7, options: {} }
   const trial = trialOf(start, { strikes: [], forMs: 0, clients: 0, operations: 0 })
-  const trying = shrink(start, trial, limits)
-  let next = trying.next()
-  while (next.done !== true) next = trying.next(next.value.map(() => ({ ...trial, fails: false })))
+  const shrinker = shrink(start, trial, limits)
+  let next = shrinker.next()
+  while (next.done !== true) next = shrinker.next(next.value.map(() => ({ ...trial, fails: false })))
   t.strictSame(next.value, { case: start, trial })
 })
 
 t.test('a case is formatted as a single command line', async t => {
-  const rows: [Case, string][] = [
+  const rows: [SimCase, string][] = [
     [{ workload: 'kv', seed: 7, options: {} }, 'kabuki sim --workload kv --seed 7'],
     [
       { workload: 'txn', seed: 0, options: { forMs: 4000, faults: ['crashThread', 'isolate'], strikes: [3, 9, 14], clients: 2 } },
@@ -79,5 +82,5 @@ t.test('a case is formatted as a single command line', async t => {
       'kabuki sim --workload watch --seed 1 --for 1500ms --faults none --strikes none --watchers 0 --operations 12'
     ]
   ]
-  for (const [one, line] of rows) t.equal(commandOf(one), line)
+  for (const [candidate, line] of rows) t.equal(replayCommandOf(candidate), line)
 })

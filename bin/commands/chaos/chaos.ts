@@ -1,14 +1,14 @@
 // `kabuki chaos` injects a fault into the running cluster, or ends one.
 
 import type { Fault, Injected } from '../../../lib/faults/index.js'
-import { foldedOnTerminal } from '../../output.js'
-import { call, print } from '../call.js'
+import { wrapOnTerminal } from '../../output.js'
+import { callCluster, printResult } from '../call.js'
 import type { WaitOptions } from './wait.js'
 
 export async function chaos(fault: Fault, options: WaitOptions & { readonly wait?: boolean }): Promise<void> {
-  const inject = (): Promise<Injected> => call(options, 'chaos', fault)
+  const inject = (): Promise<Injected> => callCluster(options, 'chaos', fault)
   if (options.wait === true) return (await import('./wait.js')).injectAndWait(fault, options, inject)
   if (options.timeout !== undefined) throw new Error('--timeout only applies to --wait: add --wait, or use --for to limit the fault')
-  const answer = await inject()
-  print(options, answer, foldedOnTerminal(answer.done))
+  const response = await inject()
+  printResult(options, response, wrapOnTerminal(response.done))
 }

@@ -8,20 +8,20 @@ import {
   FaultError,
   type FaultKind,
   type FaultOption,
+  faultOptionsOf,
   formatOption,
-  optionsOf,
   readFault,
   readOption,
-  slotsOf
+  targetParametersOf
 } from '../../../lib/faults/index.js'
-import { dataDir, duration, output } from '../../arguments.js'
+import { dataDirOption, durationParser, outputOption } from '../../arguments.js'
 
 export async function define(chaos: Command): Promise<void> {
   chaos
     .command('list')
     .description('list the possible targets and the active faults')
-    .addOption(dataDir())
-    .addOption(output())
+    .addOption(dataDirOption())
+    .addOption(outputOption())
     .action(async options => (await import('./list.js')).list(options))
   for (const kind of catalogue) defineFault(chaos.command(kind.name).description(kind.summary), kind)
   const run = chaos.command('run').description('inject random faults for a while, then heal them; starts a cluster if none is running')
@@ -29,12 +29,13 @@ export async function define(chaos: Command): Promise<void> {
 }
 
 function defineFault(command: Command, kind: FaultKind): void {
-  for (const { name, help, isRequired, choices } of slotsOf(kind)) {
+  for (const { name, help, isRequired, choices } of targetParametersOf(kind)) {
     const argument = new Argument(isRequired ? `<${name}>` : `[${name}]`, help)
     command.addArgument(choices === undefined ? argument : argument.choices(choices))
   }
-  const options = Object.entries(optionsOf(kind))
-  for (const option of [...options.map(([, option]) => flagOf(option)), ...waiting(), dataDir(), output()]) command.addOption(option)
+  const options = Object.entries(faultOptionsOf(kind))
+  for (const option of [...options.map(([, option]) => flagOf(option)), ...waitOptions(), dataDirOption(), outputOption()])
+    command.addOption(option)
   command.action(async () => {
     const fields = Object.fromEntries(options.map(([field, { flag }]) => [field, command.getOptionValue(camelCase(flag))]))
     const fault = readFault({ action: kind.name, targets: command.args, ...fields })
@@ -42,17 +43,17 @@ function defineFault(command: Command, kind: FaultKind): void {
   })
 }
 
-const waiting = (): Option[] => [
+const waitOptions = (): Option[] => [
   new Option('--wait', 'report the effects until the cluster recovers; exit with 1 if it does not recover in time'),
-  new Option('--timeout <duration>', 'time limit for --wait, up to 1h; default: 1m more than --for').argParser(duration(3_600_000))
+  new Option('--timeout <duration>', 'time limit for --wait, up to 1h; default: 1m more than --for').argParser(durationParser(3_600_000))
 ]
 
 function flagOf(option: FaultOption): Option {
   if (option.type === 'flag') return new Option(`--${option.flag}`, option.help)
   const placeholders = { duration: 'duration', integer: 'n', number: 'number', share: 'share', choice: 'word', text: 'name' }
   const flag = new Option(`--${option.flag} <${option.type === 'other' ? option.placeholder : placeholders[option.type]}>`, option.help)
-  const usual = defaultOf(option)
-  if (usual !== undefined) flag.default(usual, formatOption(option, usual))
+  const defaultValue = defaultOf(option)
+  if (defaultValue !== undefined) flag.default(defaultValue, formatOption(option, defaultValue))
   flag.makeOptionMandatory(option.isRequired === true)
   if (option.type === 'choice') return flag.choices(option.choices)
   return flag.argParser(text => {

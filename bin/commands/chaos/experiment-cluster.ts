@@ -2,14 +2,14 @@
 
 import * as path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { type ClusterOptionName, type Experiment, ExperimentError, problemAt } from '../../../lib/chaos/experiment/index.js'
-import type { Target } from '../../../lib/chaos/runner/index.js'
+import { type ClusterOptionName, type Experiment, ExperimentError, formatProblemAt } from '../../../lib/chaos/experiment/index.js'
+import type { TargetCluster } from '../../../lib/chaos/runner/index.js'
 import type { ClusterOptions } from '../../../lib/cluster/index.js'
 import { type StartOptions, startCluster } from '../../../lib/testing/index.js'
-import { defaultShape } from '../../../lib/topology/index.js'
-import { failureText } from '../../output.js'
+import { defaultClusterConfig } from '../../../lib/topology/index.js'
+import { describeError } from '../../output.js'
 import { readStartOptions } from '../up/start-options.js'
-import { startTarget, targetAt } from './target.js'
+import { remoteTarget, startTarget } from './target.js'
 
 /** This fails to compile if an option of `startCluster` has no row in lib/chaos/experiment/cluster-options.ts. */
 type FileOptions<Names extends ClusterOptionName = keyof StartOptions> = Pick<StartOptions, Names & keyof StartOptions>
@@ -20,37 +20,37 @@ export async function validateCluster(experiment: Experiment): Promise<ClusterOp
     const { crds: _, ...options } = startOptionsOf(experiment)
     return await readStartOptions(options)
   } catch (error) {
-    throw new ExperimentError(problemAt(experiment, 'cluster', failureText(error)))
+    throw new ExperimentError(formatProblemAt(experiment, 'cluster', describeError(error)))
   }
 }
 
-export async function startOwnCluster(
+export async function startExperimentCluster(
   experiment: Experiment,
-  { signal, seed, ...page }: { readonly signal: AbortSignal; readonly seed: number; readonly pagePort?: number }
-): Promise<Target> {
+  { signal, seed, ...dashboardOptions }: { readonly signal: AbortSignal; readonly seed: number; readonly pagePort?: number }
+): Promise<TargetCluster> {
   const validated = await validateCluster(experiment)
   const options = startOptionsOf(experiment)
   // A separate process is needed for real containers, which require new namespaces, and for CRDs and images, which
   // `startCluster` installs.
   const needsProcess = validated.runtime === 'runc' || options.crds !== undefined || options.images !== undefined
-  if (!needsProcess) return startTarget({ ...page, ...validated, seed, signal })
-  const cluster = await startCluster({ ...page, ...options, seed })
-  return targetAt(cluster.dataDir, () => cluster.stop())
+  if (!needsProcess) return startTarget({ ...dashboardOptions, ...validated, seed, signal })
+  const cluster = await startCluster({ ...dashboardOptions, ...options, seed })
+  return remoteTarget(cluster.dataDir, () => cluster.stop())
 }
 
 /** The defaults are those of `kabuki up`, and paths are relative to the experiment. */
 function startOptionsOf({ file, cluster }: Experiment): StartOptions {
-  const given: FileOptions = cluster ?? {}
+  const fileOptions: FileOptions = cluster ?? {}
   const resolve = (relative: string): string => path.resolve(path.dirname(file), relative)
-  const withUrl = <T extends { readonly url: string }>(one: T): T =>
-    URL.canParse(one.url) ? one : { ...one, url: pathToFileURL(resolve(one.url)).href }
-  const { crds, dataDir, podManifests, kubeletRoot, mounts, images, schedulerPlugins } = given
-  const { nodes, stores, historyMs } = defaultShape
+  const withUrl = <T extends { readonly url: string }>(entry: T): T =>
+    URL.canParse(entry.url) ? entry : { ...entry, url: pathToFileURL(resolve(entry.url)).href }
+  const { crds, dataDir, podManifests, kubeletRoot, mounts, images, schedulerPlugins } = fileOptions
+  const { nodes, stores, historyMs } = defaultClusterConfig
   return {
     nodes,
     historyMs,
-    ...(given.etcd === undefined && { stores }),
-    ...given,
+    ...(fileOptions.etcd === undefined && { stores }),
+    ...fileOptions,
     ...(crds && { crds: [crds].flat().map(resolve) }),
     ...(dataDir && { dataDir: resolve(dataDir) }),
     ...(podManifests && { podManifests: resolve(podManifests) }),

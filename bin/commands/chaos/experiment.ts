@@ -5,29 +5,29 @@ import * as path from 'node:path'
 import {
   type Experiment,
   ExperimentError,
+  type ExperimentReport,
   fileBytesMax,
-  junitOf,
-  type Report,
+  formatJunitReport,
   readExperiment,
-  refuseCommands,
-  refusedReport,
-  refuseHostAccess,
-  refuseUnsimulated,
+  rejectCommands,
+  rejectedReport,
+  rejectHostAccess,
+  rejectUnsimulatedOptions,
   reportLines,
   seedDefault
 } from '../../../lib/chaos/experiment/index.js'
 import { runOnThreads } from '../../../lib/chaos/runner/index.js'
-import { advance } from '../../../lib/cluster/index.js'
+import { advanceClockInSteps } from '../../../lib/cluster/index.js'
 import { loadSimulatedExperiment } from '../../../lib/simulation/node/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { Interruption } from '../../interruption.js'
-import { exitWhenWritten, fail, failureText, write } from '../../output.js'
+import { describeError, exitWhenWritten, printError, write } from '../../output.js'
 import { Progress } from '../../progress.js'
-import { textOf } from '../../settings/file-text.js'
+import { readOptionFile } from '../../settings/file-text.js'
 import type { CommandOptions } from '../call.js'
 import { downloadTrace } from '../trace.js'
-import { startOwnCluster, validateCluster } from './experiment-cluster.js'
-import { findTarget } from './target.js'
+import { startExperimentCluster, validateCluster } from './experiment-cluster.js'
+import { findOrStartTarget } from './target.js'
 
 export interface ExperimentOptions extends CommandOptions {
   readonly seed?: number
@@ -37,103 +37,106 @@ export interface ExperimentOptions extends CommandOptions {
   readonly trace?: string
 }
 
-interface Setting {
+interface RunContext {
   readonly seed: number
   readonly signal: AbortSignal
-  onProgress(doing: string): void
+  onProgress(activity: string): void
 }
 
 const exitCodes = { passed: 0, failed: 1, error: 2 } as const
 const reportWidth = 80
-const pagePortFirst = 7400
+const dashboardPortFirst = 7400
 
 export async function runExperiment(file: string, options: ExperimentOptions): Promise<void> {
   const { signal } = new Interruption()
   const progress = new Progress()
   let seed = options.seed ?? seedDefault
-  let report: Report
+  let report: ExperimentReport
   try {
     // Fail early if an output file cannot be written, and leave no stale report behind.
-    for (const output of [options.junit, options.trace]) if (output !== undefined) emptyOutput(output, file)
-    const experiment = readExperiment(file, limitedText(file), name => limitedText(path.resolve(path.dirname(file), name)))
+    for (const output of [options.junit, options.trace]) if (output !== undefined) truncateOutput(output, file)
+    const experiment = readExperiment(file, readTextWithLimit(file), name => readTextWithLimit(path.resolve(path.dirname(file), name)))
     seed = options.seed ?? experiment.seed ?? seedDefault
-    const run = options.sim === true ? inSimulator : onThreads
-    report = await run(experiment, options, { seed, signal, onProgress: doing => progress.tell(doing) })
+    const run = options.sim === true ? executeInSimulator : executeOnThreads
+    report = await run(experiment, options, { seed, signal, onProgress: activity => progress.update(activity) })
   } catch (error) {
-    report = refusedReport({ file, host: options.sim === true ? 'simulator' : 'threads', seed }, failureText(error))
+    report = rejectedReport({ file, host: options.sim === true ? 'simulator' : 'threads', seed }, describeError(error))
   }
   progress.end()
-  tell(report, options)
+  printReport(report, options)
   exitWhenWritten() // Interrupted connections may keep the process alive.
 }
 
-function tell(report: Report, { output, junit }: ExperimentOptions): void {
+function printReport(report: ExperimentReport, { output, junit }: ExperimentOptions): void {
   process.exitCode = exitCodes[report.result]
-  const hasBegun = report.checks.some(({ result }) => result !== 'skipped') || report.tookMs > 0
+  const hasStarted = report.checks.some(({ result }) => result !== 'skipped') || report.tookMs > 0
   if (output === 'json') write(`${JSON.stringify(report, null, 2)}\n`)
-  else if (hasBegun) write(`${reportLines(report, reportWidth).join('\n')}\n`)
-  for (const error of report.errors) fail(error)
+  else if (hasStarted) write(`${reportLines(report, reportWidth).join('\n')}\n`)
+  for (const error of report.errors) printError(error)
   try {
-    if (junit !== undefined && path.resolve(junit) !== path.resolve(report.file)) writeFileSync(junit, junitOf(report))
+    if (junit !== undefined && path.resolve(junit) !== path.resolve(report.file)) writeFileSync(junit, formatJunitReport(report))
   } catch (error) {
-    if (report.result !== 'error') fail(error)
+    if (report.result !== 'error') printError(error)
     process.exitCode = exitCodes.error
   }
 }
 
-function emptyOutput(output: string, file: string): void {
+function truncateOutput(output: string, file: string): void {
   if (path.resolve(output) === path.resolve(file))
     throw new ExperimentError(`${output} is the experiment file itself: choose another output file`)
   writeFileSync(output, '')
 }
 
-function limitedText(file: string): string {
+function readTextWithLimit(file: string): string {
   const stats = statSync(file, { throwIfNoEntry: false })
   const tooLarge = new ExperimentError(`${file} is larger than ${fileBytesMax >> 20} MiB, the limit for experiment files`)
   if (stats?.isDirectory() === true) throw new ExperimentError(`${file} is a directory, not a file`)
   if (stats?.isFile() === false) throw new ExperimentError(`${file} is not a regular file`)
   if ((stats?.size ?? 0) > fileBytesMax) throw tooLarge
-  return textOf(file)
+  return readOptionFile(file)
 }
 
-async function inSimulator(experiment: Experiment, { trace }: ExperimentOptions, setting: Setting): Promise<Report> {
-  refuseCommands(experiment)
-  refuseUnsimulated(experiment, 'command')
+async function executeInSimulator(experiment: Experiment, { trace }: ExperimentOptions, context: RunContext): Promise<ExperimentReport> {
+  rejectCommands(experiment)
+  rejectUnsimulatedOptions(experiment, 'command')
   await validateCluster(experiment)
   const { runInSimulator } = await loadSimulatedExperiment()
-  const title = `kabuki chaos run ${experiment.file} --sim --seed ${setting.seed}`
+  const title = `kabuki chaos run ${experiment.file} --sim --seed ${context.seed}`
   const file = trace === undefined ? undefined : new TraceFile(trace, title)
   try {
-    return await runInSimulator(experiment, { ...setting, record: file && (record => file.write(record)) })
+    return await runInSimulator(experiment, { ...context, record: file && (record => file.write(record)) })
   } finally {
     file?.close()
   }
 }
 
-async function onThreads(
+async function executeOnThreads(
   experiment: Experiment,
   { dataDir, trace, allowHostAccess }: ExperimentOptions,
-  setting: Setting
-): Promise<Report> {
-  const { seed, signal } = setting
-  if (allowHostAccess !== true) refuseHostAccess(experiment, 'if you trust the file, pass --allow-host-access')
-  const own = { seed, signal, ...(trace !== undefined && { pagePort: pagePortFirst }) }
-  const target = experiment.cluster === undefined ? await findTarget(dataDir, own) : await startOwnCluster(experiment, own)
+  context: RunContext
+): Promise<ExperimentReport> {
+  const { seed, signal } = context
+  if (allowHostAccess !== true) rejectHostAccess(experiment, 'if you trust the file, pass --allow-host-access')
+  const clusterOptions = { seed, signal, ...(trace !== undefined && { pagePort: dashboardPortFirst }) }
+  const target =
+    experiment.cluster === undefined
+      ? await findOrStartTarget(dataDir, clusterOptions)
+      : await startExperimentCluster(experiment, clusterOptions)
   const control = (method: string, params: object): Promise<unknown> => target.call({ method, params })
   try {
     // The dashboard's server starts recording when it is first requested.
     const { page } = trace === undefined ? { page: '' } : ((await control('page', {})) as { page: string })
     const advanceClock = (byMs: number) =>
-      advance(
+      advanceClockInSteps(
         params => control('clock', params),
         byMs,
         () => !signal.aborted
       )
-    const report = await runOnThreads(experiment, { ...setting, control, advanceClock, directory: path.dirname(experiment.file) })
+    const report = await runOnThreads(experiment, { ...context, control, advanceClock, directory: path.dirname(experiment.file) })
     if (trace === undefined) return report
     return await downloadTrace(page, trace, 0).then(
       () => report,
-      error => ({ ...report, result: 'error', errors: [...report.errors, `no trace was written: ${failureText(error)}`] })
+      error => ({ ...report, result: 'error', errors: [...report.errors, `no trace was written: ${describeError(error)}`] })
     )
   } finally {
     await target.stop()

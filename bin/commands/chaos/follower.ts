@@ -3,30 +3,30 @@
 
 import { get, type IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Lag, lagMsMax, StreamReader } from '../../../lib/dashboard/stream/index.js'
-import { Aftermath } from '../../../lib/dashboard/views/index.js'
+import { LagTracker, lagMsMax, StreamReader } from '../../../lib/dashboard/stream/index.js'
+import { FaultImpactTracker } from '../../../lib/dashboard/views/index.js'
 import { lagLine } from '../../format/story.js'
 
 const retryMs = 200
 
-export class Follower {
-  aftermath = new Aftermath()
+export class StreamFollower {
+  aftermath = new FaultImpactTracker()
   /** Why the stream is failing; empty while it works. */
   failure = ''
   readonly #stopping = new AbortController()
-  readonly #lag = new Lag()
-  #mark = ''
+  readonly #lag = new LagTracker()
+  #cursor = ''
   #sinceUs: number | undefined
   #wasLagging = false
 
   /** `sinceUs` is the trace time to start from; the default is now. */
-  constructor(page: string, sinceUs?: number) {
+  constructor(dashboardUrl: string, sinceUs?: number) {
     this.#sinceUs = sinceUs
-    void this.#follow(page)
+    void this.#follow(dashboardUrl)
   }
 
   /** The trace time up to which all state has arrived. Undefined while the snapshot is loading. */
-  get knownUs(): number | undefined {
+  get receivedUntilUs(): number | undefined {
     return this.#lag.untilUs
   }
 
@@ -46,10 +46,10 @@ export class Follower {
     this.#stopping.abort()
   }
 
-  async #follow(page: string): Promise<void> {
+  async #follow(dashboardUrl: string): Promise<void> {
     const { signal } = this.#stopping
     while (!signal.aborted) {
-      const url = new URL(`stream?since=${this.#sinceUs ?? 'now'}&after=${encodeURIComponent(this.#mark)}`, page)
+      const url = new URL(`stream?since=${this.#sinceUs ?? 'now'}&after=${encodeURIComponent(this.#cursor)}`, dashboardUrl)
       await this.#read(url, signal).catch((error: Error) => {
         this.failure = error.message
       })
@@ -58,22 +58,24 @@ export class Follower {
   }
 
   async #read(url: URL, signal: AbortSignal): Promise<void> {
-    const answer = await new Promise<IncomingMessage>((resolve, reject) => get(url, { signal, agent: false }, resolve).on('error', reject))
-    answer.setEncoding('utf8')
-    if (answer.statusCode !== 200) throw new Error((await answer.toArray()).join('').trim())
+    const response = await new Promise<IncomingMessage>((resolve, reject) =>
+      get(url, { signal, agent: false }, resolve).on('error', reject)
+    )
+    response.setEncoding('utf8')
+    if (response.statusCode !== 200) throw new Error((await response.toArray()).join('').trim())
     this.failure = ''
     const reader = new StreamReader()
-    for await (const text of answer as AsyncIterable<string>) {
-      for (const whole of reader.take(text)) {
-        const { records, mark, isAnew, sinceUs } = whole
+    for await (const text of response as AsyncIterable<string>) {
+      for (const batch of reader.take(text)) {
+        const { records, mark, isAnew, sinceUs } = batch
         if (isAnew) {
-          this.aftermath = new Aftermath()
-          this.aftermath.chronicle.startAt(sinceUs ?? 0)
+          this.aftermath = new FaultImpactTracker()
+          this.aftermath.history.startAt(sinceUs ?? 0)
           this.#sinceUs ??= sinceUs
         }
         this.aftermath.add(records)
-        this.#lag.take(whole, performance.now())
-        this.#mark = mark
+        this.#lag.handleMark(batch, performance.now())
+        this.#cursor = mark
       }
     }
   }

@@ -1,23 +1,23 @@
 // Finds or starts the cluster that `kabuki chaos run` injects faults into.
 
-import type { Target } from '../../../lib/chaos/runner/index.js'
-import { answerControl, Cluster, type ClusterOptions } from '../../../lib/cluster/index.js'
+import type { TargetCluster } from '../../../lib/chaos/runner/index.js'
+import { Cluster, type ClusterOptions, handleControlRequest } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
 import { writeError } from '../../output.js'
 
 const controlTimeoutMs = 60_000 // Advancing the clock can be slow.
 
 /** Returns a target for a cluster that runs in another process. */
-export const targetAt = (dataDir: string, stop: Target['stop']): Target => ({
+export const remoteTarget = (dataDir: string, stop: TargetCluster['stop']): TargetCluster => ({
   call: call => callControl(controlSocketPath(dataDir), call, controlTimeoutMs),
   stop
 })
 
-export async function findTarget(dataDir: string, options: ClusterOptions): Promise<Target> {
+export async function findOrStartTarget(dataDir: string, options: ClusterOptions): Promise<TargetCluster> {
   const socket = controlSocketPath(dataDir)
   try {
     await callControl(socket, { method: 'ready', params: {} }, controlTimeoutMs)
-    return targetAt(dataDir, async () => undefined)
+    return remoteTarget(dataDir, async () => undefined)
   } catch (error) {
     if (!(error instanceof NotRunning)) throw error
   }
@@ -25,11 +25,11 @@ export async function findTarget(dataDir: string, options: ClusterOptions): Prom
   return startTarget(options)
 }
 
-export async function startTarget(options: ClusterOptions): Promise<Target> {
+export async function startTarget(options: ClusterOptions): Promise<TargetCluster> {
   const cluster = await Cluster.start(options)
   await cluster.ready().catch(async error => {
     await cluster.stop()
     throw error
   })
-  return { call: call => answerControl(cluster, call), stop: () => cluster.stop() }
+  return { call: call => handleControlRequest(cluster, call), stop: () => cluster.stop() }
 }

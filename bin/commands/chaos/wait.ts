@@ -3,14 +3,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FirstWrite } from '../../../lib/cluster/index.js'
 import { lagMsMax } from '../../../lib/dashboard/stream/index.js'
-import { type FaultAccount, isSettled } from '../../../lib/dashboard/views/index.js'
+import { type FaultImpact, isSettled } from '../../../lib/dashboard/views/index.js'
 import type { Fault, FaultList, Injected } from '../../../lib/faults/index.js'
-import { milestoneLines, StoryLines, storyJson, verdictLines } from '../../format/story.js'
+import { FaultReportLines, faultReportJson, milestoneLines, verdictLines } from '../../format/story.js'
 import { Interruption } from '../../interruption.js'
-import { foldedOnTerminal } from '../../output.js'
-import { type CommandOptions, call, print } from '../call.js'
-import { pageOf } from '../dashboard.js'
-import { Follower } from './follower.js'
+import { wrapOnTerminal } from '../../output.js'
+import { type CommandOptions, callCluster, printResult } from '../call.js'
+import { requestDashboardUrls } from '../dashboard.js'
+import { StreamFollower } from './follower.js'
 
 export interface WaitOptions extends CommandOptions {
   readonly timeout?: number
@@ -18,38 +18,38 @@ export interface WaitOptions extends CommandOptions {
 
 /** How long to wait for recovery after the fault's `--for` has passed, unless `--timeout` is set. */
 const recoveryMs = 60_000
-const lookMs = 100
+const pollMs = 100
 const catchUpMs = 60_000
 
 export async function injectAndWait(fault: Fault, options: WaitOptions, inject: () => Promise<Injected>): Promise<void> {
-  const { page } = await pageOf(options).catch((error: Error) => {
+  const { page } = await requestDashboardUrls(options).catch((error: Error) => {
     throw /has no (page|dashboard)/.test(error.message)
       ? new Error(`no fault was injected: --wait needs the dashboard: ${error.message}`)
       : error
   })
-  const follower = new Follower(page)
+  const follower = new StreamFollower(page)
   try {
-    await call(options, 'firstWrite', {})
-    await caughtUp(follower)
+    await callCluster(options, 'firstWrite', {})
+    await waitUntilCaughtUp(follower)
     const { signal } = new Interruption()
     const injected = await inject()
-    const say = (lines: readonly string[]): void =>
-      void (options.output !== 'json' && lines.length > 0 && print(options, {}, lines.join('\n')))
-    say([foldedOnTerminal(injected.done)])
-    const lines = new StoryLines()
+    const printLines = (lines: readonly string[]): void =>
+      void (options.output !== 'json' && lines.length > 0 && printResult(options, {}, lines.join('\n')))
+    printLines([wrapOnTerminal(injected.done)])
+    const lines = new FaultReportLines()
     const timeoutMs = options.timeout ?? (fault.forMs ?? 0) + recoveryMs
     const untilMs = performance.now() + timeoutMs + lagMsMax
-    for (let write: FirstWrite | null = null; ; await sleep(lookMs)) {
-      if (write?.atUs === undefined) write = (await call<FirstWrite | null>(options, 'firstWrite', { id: injected.id })) ?? write
+    for (let write: FirstWrite | null = null; ; await sleep(pollMs)) {
+      if (write?.atUs === undefined) write = (await callCluster<FirstWrite | null>(options, 'firstWrite', { id: injected.id })) ?? write
       if (write === null) throw new Error(`${injected.id} began too long ago to report on it: try \`kabuki status\``)
-      const account = await accountOf(follower, write, injected.id, options)
-      const isTimeUp = account.untilUs - account.fromUs >= timeoutMs * 1000 || performance.now() > untilMs
-      const isLast = isSettled(account) || signal.aborted || isTimeUp
-      say([...lines.next(account, isLast), ...follower.lagLines(isLast)])
+      const report = await buildFaultReport(follower, write, injected.id, options)
+      const isTimeUp = report.untilUs - report.fromUs >= timeoutMs * 1000 || performance.now() > untilMs
+      const isLast = isSettled(report) || signal.aborted || isTimeUp
+      printLines([...lines.next(report, isLast), ...follower.lagLines(isLast)])
       if (!isLast) continue
-      const text = [...milestoneLines(account), ...verdictLines(account, account.isInForce ? [injected.id] : [])].join('\n')
-      print(options, { ...injected, ...storyJson(account), isInForce: account.isInForce, lagMs: follower.lagMs ?? null }, text)
-      if (account.wellUs === undefined) process.exitCode ||= 1
+      const text = [...milestoneLines(report), ...verdictLines(report, report.isInForce ? [injected.id] : [])].join('\n')
+      printResult(options, { ...injected, ...faultReportJson(report), isInForce: report.isInForce, lagMs: follower.lagMs ?? null }, text)
+      if (report.recoveredUs === undefined) process.exitCode ||= 1
       return
     }
   } finally {
@@ -58,23 +58,23 @@ export async function injectAndWait(fault: Fault, options: WaitOptions, inject: 
 }
 
 /** Waits until the follower has caught up. If it keeps lagging, the fault is injected anyway and the report mentions the lag. */
-async function caughtUp(follower: Follower): Promise<void> {
-  for (const untilMs = performance.now() + catchUpMs; performance.now() < untilMs; await sleep(lookMs / 2))
+async function waitUntilCaughtUp(follower: StreamFollower): Promise<void> {
+  for (const untilMs = performance.now() + catchUpMs; performance.now() < untilMs; await sleep(pollMs / 2))
     if (follower.lagMs !== undefined && follower.lagMs <= lagMsMax) return
-  if (follower.knownUs !== undefined) return
+  if (follower.receivedUntilUs !== undefined) return
   const reason = follower.failure === '' ? '' : ` (${follower.failure})`
   throw new Error(`no fault was injected: the cluster's state did not load in ${catchUpMs / 1000} s${reason}: try \`kabuki status\``)
 }
 
-async function accountOf(
-  follower: Follower,
+async function buildFaultReport(
+  follower: StreamFollower,
   write: FirstWrite,
   id: string,
   options: CommandOptions
-): Promise<FaultAccount & { readonly isInForce: boolean }> {
-  const { faults, ended } = await call<FaultList>(options, 'faults', {})
-  const isInForce = faults.some(record => record.id === id)
+): Promise<FaultImpact & { readonly isInForce: boolean }> {
+  const { faults, ended } = await callCluster<FaultList>(options, 'faults', {})
+  const isActive = faults.some(record => record.id === id)
   const { sinceMs = 0, endedMs = sinceMs } = ended.findLast(record => record.id === id) ?? {}
-  const endUs = isInForce ? undefined : write.action.atUs + (endedMs - sinceMs) * 1000
-  return { ...follower.aftermath.accountOf(write.action, endUs, write, follower.knownUs ?? 0), isInForce }
+  const endUs = isActive ? undefined : write.action.atUs + (endedMs - sinceMs) * 1000
+  return { ...follower.aftermath.impactOf(write.action, endUs, write, follower.receivedUntilUs ?? 0), isInForce: isActive }
 }

@@ -2,10 +2,10 @@
 // here. The cluster receives the code and never reads the file.
 
 import type { ControllerChanged, NewController } from '../../../lib/cluster/index.js'
-import { checkedController } from '../../../lib/user-actors/controller/index.js'
-import { Instance } from '../../../lib/user-actors/index.js'
+import { validateController } from '../../../lib/user-actors/controller/index.js'
+import { ModuleInstance } from '../../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../../lib/user-actors/node/index.js'
-import { type CommandOptions, call, print } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../call.js'
 
 const timeoutMs = 120_000
 /** The control socket accepts requests of up to 1 MiB. */
@@ -13,25 +13,25 @@ const requestBytesMax = 1_000_000
 
 export async function add(file: string, options: CommandOptions): Promise<void> {
   const module = compile(file)
-  const { exported } = new Instance(await importCompiled(module), () => undefined)
-  const asked: NewController = { ...declaredIn(file, exported), module }
-  if (Buffer.byteLength(JSON.stringify(asked)) > requestBytesMax)
+  const { exported } = new ModuleInstance(await importCompiled(module), () => undefined)
+  const request: NewController = { ...readDeclaration(file, exported), module }
+  if (Buffer.byteLength(JSON.stringify(request)) > requestBytesMax)
     throw new Error(`${file} is larger than ${requestBytesMax / 1e6} MB with its imports: move large data into cluster objects`)
-  await change('addController', asked, options)
+  await requestChange('addController', request, options)
 }
 
-export const remove = (name: string, options: CommandOptions): Promise<void> => change('removeController', { name }, options)
+export const remove = (name: string, options: CommandOptions): Promise<void> => requestChange('removeController', { name }, options)
 
-function declaredIn(file: string, exported: unknown): Omit<NewController, 'module'> {
+function readDeclaration(file: string, exported: unknown): Omit<NewController, 'module'> {
   try {
-    const { reconcile: _, ...declared } = checkedController(exported)
+    const { reconcile: _, ...declared } = validateController(exported)
     return declared
   } catch (error) {
     throw new Error(`${file}: ${(error as Error).message}`)
   }
 }
 
-async function change(method: string, params: object, options: CommandOptions): Promise<void> {
-  const changed = await call<ControllerChanged>(options, method, params, timeoutMs)
-  print(options, changed, changed.done)
+async function requestChange(method: string, params: object, options: CommandOptions): Promise<void> {
+  const changed = await callCluster<ControllerChanged>(options, method, params, timeoutMs)
+  printResult(options, changed, changed.done)
 }

@@ -3,30 +3,39 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { jobsMax } from '../../../lib/explore/runner/index.js'
 import { getOwn } from '../../../lib/runtime/std/index.js'
-import { advanceMsMax, count, duration, filePath, kubernetesVersion, output, timerMsMax } from '../../arguments.js'
+import {
+  advanceMsMax,
+  durationParser,
+  integerParser,
+  kubernetesVersionOption,
+  outputOption,
+  parseFilePath,
+  timerMsMax
+} from '../../arguments.js'
 import { type ExploreFlags, exitCodes, runExploration } from './explore.js'
 
-const repeated =
-  (read: (text: string) => string) =>
-  (text: string, before: readonly string[] = []): readonly string[] => [...before, read(text)]
+const repeatable =
+  (parse: (text: string) => string) =>
+  (text: string, previous: readonly string[] = []): readonly string[] => [...previous, parse(text)]
 
-const filled = (text: string): string => {
+const parseNonEmpty = (text: string): string => {
   if (text.trim() === '') throw new InvalidArgumentError('a value that is not empty')
   return text
 }
 
-function variables(text: string, before: Readonly<Record<string, string>> = {}): Record<string, string> {
+function parseEnvVariable(text: string, previous: Readonly<Record<string, string>> = {}): Record<string, string> {
   const [, name, value = getOwn(process.env, name ?? '')] = /^([^=\s]+)(?:=(.*))?$/s.exec(text) ?? []
   if (name === undefined) throw new InvalidArgumentError('NAME=VALUE, or the NAME of a variable in your environment')
   if (value === undefined) throw new InvalidArgumentError(`a variable that is set, or ${name}=VALUE`)
-  return { ...before, [name]: value }
+  return { ...previous, [name]: value }
 }
 
 /** Splits at spaces outside quotes. No shell runs the command, so nothing is expanded. */
-function commandLine(text: string): string[] {
-  const word = /(?:[^\s'"]|'[^']*'|"[^"]*")+/g
-  if (filled(text).replace(word, '').trim() !== '') throw new InvalidArgumentError('a command in which every quote is closed')
-  return (text.match(word) ?? []).map(one => one.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'))
+function parseCommandLine(text: string): string[] {
+  const tokenPattern = /(?:[^\s'"]|'[^']*'|"[^"]*")+/g
+  if (parseNonEmpty(text).replace(tokenPattern, '').trim() !== '')
+    throw new InvalidArgumentError('a command in which every quote is closed')
+  return (text.match(tokenPattern) ?? []).map(token => token.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'))
 }
 
 const example = `
@@ -40,42 +49,46 @@ a private directory. Exit codes: 0 passed, 1 findings, 2 no verdict.\nSee docs/r
 export const define = (command: Command): void =>
   void command
     .usage('[options] <steps> -- <operator...>')
-    .argument('[steps]', 'a directory of manifests (applied in name order), manifest files, or a JS module', filePath)
+    .argument('[steps]', 'a directory of manifests (applied in name order), manifest files, or a JS module', parseFilePath)
     .argument('[operator...]', 'the operator’s command line, after --')
     .optionsGroup('Operator:')
-    .option('--crds <path>', 'a file or directory with its CustomResourceDefinitions; repeatable', repeated(filePath))
-    .option('--rbac <path>', 'a file or directory with its RBAC roles; repeatable; default: full access', repeated(filePath))
+    .option('--crds <path>', 'a file or directory with its CustomResourceDefinitions; repeatable', repeatable(parseFilePath))
+    .option('--rbac <path>', 'a file or directory with its RBAC roles; repeatable; default: full access', repeatable(parseFilePath))
     .option(
       '--webhooks <path>',
       'its webhook configurations; repeatable; default: those found in or next to --crds and --rbac',
-      repeated(filePath)
+      repeatable(parseFilePath)
     )
-    .option('--namespace <name>', 'the operator’s namespace; default: the namespace in its manifests, or default', filled)
-    .option('--env <name[=value]>', 'set an environment variable for the operator, which does not inherit yours; repeatable', variables)
+    .option('--namespace <name>', 'the operator’s namespace; default: the namespace in its manifests, or default', parseNonEmpty)
+    .option(
+      '--env <name[=value]>',
+      'set an environment variable for the operator, which does not inherit yours; repeatable',
+      parseEnvVariable
+    )
     .option(
       '--upgrade-from <command>',
       'the whole command line of its old version, in quotes; adds plans that upgrade from it',
-      commandLine
+      parseCommandLine
     )
     .option('--in-cluster', 'let the operator log in as it does in a pod; default: only if it sends no request otherwise')
     .option('--no-isolate', 'let the operator reach servers other than the API server, even where Linux could block them')
     .option('--clock', 'make a Node operator follow the cluster’s clock, and require it of a Go operator; see `kabuki clock go-flag`')
     .option('--no-clock', 'keep real time, even for an operator that was built with the clock')
     .optionsGroup('Runs:')
-    .option('--for <duration>', 'stop after this long; default: when all plans have run', duration(timerMsMax, 1_000))
-    .option('--plan <id>', 'run only this plan; * is a wildcard, and none runs without faults; repeatable', repeated(filled))
+    .option('--for <duration>', 'stop after this long; default: when all plans have run', durationParser(timerMsMax, 1_000))
+    .option('--plan <id>', 'run only this plan; * is a wildcard, and none runs without faults; repeatable', repeatable(parseNonEmpty))
     .option('--fields', 'instead of injecting faults, set, change and remove each field that the CRD’s schema describes')
     .option('--list', 'observe the operator and print the plan ids without running the plans')
-    .option('--patience <duration>', 'how long an idle operator has to fix a difference; default: 65s', duration(3_600_000, 500))
+    .option('--patience <duration>', 'how long an idle operator has to fix a difference; default: 65s', durationParser(3_600_000, 500))
     .option('--no-cache', 'neither use nor keep a reference in ~/.cache/kabuki/explore')
     .option(
       '--rest <duration>',
       'how much time passes at rest, if the operator follows the clock; default: 1d',
-      duration(advanceMsMax, 60_000)
+      durationParser(advanceMsMax, 60_000)
     )
-    .option('--jobs <n>', 'number of clusters to run in parallel; default: based on cores and memory', count(1, jobsMax))
-    .addOption(kubernetesVersion())
-    .option('--nodes <n>', 'number of nodes in each cluster; default: 1', count(0, 20))
+    .option('--jobs <n>', 'number of clusters to run in parallel; default: based on cores and memory', integerParser(1, jobsMax))
+    .addOption(kubernetesVersionOption())
+    .option('--nodes <n>', 'number of nodes in each cluster; default: 1', integerParser(0, 20))
     .addOption(
       new Option('--runtime <name>', 'container runtime for pods, as in `kabuki up`; default: simulated').choices([
         'simulated',
@@ -84,12 +97,12 @@ export const define = (command: Command): void =>
       ])
     )
     .optionsGroup('Report:')
-    .option('--ignore <pattern>', 'ignore a difference, such as "Widget * .status.retries"; repeatable', repeated(filled))
-    .option('--accept <file>', 'a file of finding ids, one per line, that do not fail the run', filePath)
+    .option('--ignore <pattern>', 'ignore a difference, such as "Widget * .status.retries"; repeatable', repeatable(parseNonEmpty))
+    .option('--accept <file>', 'a file of finding ids, one per line, that do not fail the run', parseFilePath)
     .option('--show-unused', 'list the permissions from --rbac that the operator did not use')
-    .option('--out <directory>', 'where to save each finding’s log and trace', filePath, '.kabuki/explore')
-    .option('--junit <file>', 'also write the report as JUnit XML', filePath)
-    .addOption(output())
+    .option('--out <directory>', 'where to save each finding’s log and trace', parseFilePath, '.kabuki/explore')
+    .option('--junit <file>', 'also write the report as JUnit XML', parseFilePath)
+    .addOption(outputOption())
     .addHelpText('after', example)
     // Commander's usual exit code 1 would mean that there are findings.
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : exitCodes.error))

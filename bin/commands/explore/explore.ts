@@ -3,11 +3,11 @@
 import { writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { junitOf, type Report, refusedReport, reportText } from '../../../lib/explore/analysis/index.js'
-import { type ExploreOptions, isModule, refusalOf, reportFor } from '../../../lib/explore/runner/index.js'
+import { buildErrorReport, formatJunitReport, formatReportText, type Report } from '../../../lib/explore/analysis/index.js'
+import { type ExploreOptions, exploreAndReport, isModule, toErrorDetails } from '../../../lib/explore/runner/index.js'
 import { emptyJunitFile } from '../../format/junit-file.js'
 import { Interruption } from '../../interruption.js'
-import { asStarted, exitWhenWritten, fail, failureText, write, writeError } from '../../output.js'
+import { describeError, exitWhenWritten, printError, withNpxPrefix, write, writeError } from '../../output.js'
 import { ExploreProgress } from './progress.js'
 import { readStepsModule } from './steps-module.js'
 
@@ -45,32 +45,36 @@ export async function runExploration(operands: readonly string[], flags: Explore
   try {
     junit = flags.junit && emptyJunitFile(flags.junit)
     const options = { ...(await optionsOf(operands, flags)), signal }
-    report = await reportFor(options, { isListOnly: flags.list === true, replay, onProgress: event => progress.hear(event) })
+    report = await exploreAndReport(options, {
+      isListOnly: flags.list === true,
+      replay: replayCommand,
+      onProgress: event => progress.handleEvent(event)
+    })
   } catch (error) {
-    report = refusedReport(refusalOf(failureText(error)), 0)
+    report = buildErrorReport(toErrorDetails(describeError(error)), 0)
   }
   progress.end()
-  tell(report, flags, junit)
+  printReport(report, flags, junit)
   exitWhenWritten() // A steps module may keep the process alive.
 }
 
-function tell(report: Report, { output, showUnused = false }: ExploreFlags, junit: string | undefined): void {
+function printReport(report: Report, { output, showUnused = false }: ExploreFlags, junit: string | undefined): void {
   process.exitCode = exitCodes[report.result]
   if (output === 'json') write(`${JSON.stringify(report, null, 2)}\n`)
-  if (report.error !== undefined) writeError(`${reportText(report)}\n`)
-  else if (output === 'text') write(`${reportText(report, { listsUnused: showUnused })}\n`)
+  if (report.error !== undefined) writeError(`${formatReportText(report)}\n`)
+  else if (output === 'text') write(`${formatReportText(report, { listsUnused: showUnused })}\n`)
   try {
-    if (junit !== undefined) writeFileSync(junit, junitOf(report))
+    if (junit !== undefined) writeFileSync(junit, formatJunitReport(report))
   } catch (error) {
-    fail(error)
+    printError(error)
     process.exitCode = exitCodes.error
   }
 }
 
-function typed(): { readonly own: readonly string[]; readonly operator: readonly string[] } {
-  const words = process.argv.slice(process.argv.indexOf('explore', 2) + 1)
-  const at = words.includes('--') ? words.indexOf('--') : words.length
-  return { own: words.slice(0, at), operator: words.slice(at + 1) }
+function splitCommandLine(): { readonly kabukiArgs: readonly string[]; readonly operator: readonly string[] } {
+  const args = process.argv.slice(process.argv.indexOf('explore', 2) + 1)
+  const index = args.includes('--') ? args.indexOf('--') : args.length
+  return { kabukiArgs: args.slice(0, index), operator: args.slice(index + 1) }
 }
 
 async function optionsOf(operands: readonly string[], flags: ExploreFlags): Promise<ExploreOptions> {
@@ -90,17 +94,17 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
     junit: __,
     output: ___,
     showUnused: ____,
-    ...alike
+    ...passthroughFlags
   } = flags
-  const { operator: command } = typed()
+  const { operator: command } = splitCommandLine()
   const paths = operands.slice(0, operands.length - command.length)
   const example = '`kabuki explore steps/ --crds config/crd -- ./bin/manager`'
-  if (command.length === 0) throw new Error(asStarted(`put the operator's command after --, as in ${example}`))
-  if (paths[0] === undefined) throw new Error(asStarted(`put the steps before --, as in ${example}`))
+  if (command.length === 0) throw new Error(withNpxPrefix(`put the operator's command after --, as in ${example}`))
+  if (paths[0] === undefined) throw new Error(withNpxPrefix(`put the steps before --, as in ${example}`))
   const module = paths.length === 1 && isModule(paths[0]) ? await readStepsModule(paths[0]) : { steps: paths }
   return {
     ...module,
-    ...alike,
+    ...passthroughFlags,
     command,
     env: { ...module.env, ...env },
     ignore: [module.ignore ?? [], ignore].flat(),
@@ -123,10 +127,10 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
 const notReplayed = /^(--(plan|for|accept|junit|output)|-o)$/
 
 /** Returns the user's command line, narrowed to one plan. */
-function replay(plan: string): string[] {
-  const { own, operator } = typed()
-  const isDropped = (word: string, at: number): boolean =>
-    notReplayed.test(word.replace(/=.*|(?<=^-o).+/s, '')) || notReplayed.test(own[at - 1] ?? '') || word === '--list'
-  const kept = own.filter((word, at) => !isDropped(word, at))
-  return [...asStarted('kabuki explore').split(' '), ...kept, '--plan', plan, '--', ...operator]
+function replayCommand(plan: string): string[] {
+  const { kabukiArgs, operator } = splitCommandLine()
+  const isDropped = (arg: string, index: number): boolean =>
+    notReplayed.test(arg.replace(/=.*|(?<=^-o).+/s, '')) || notReplayed.test(kabukiArgs[index - 1] ?? '') || arg === '--list'
+  const retainedArgs = kabukiArgs.filter((arg, index) => !isDropped(arg, index))
+  return [...withNpxPrefix('kabuki explore').split(' '), ...retainedArgs, '--plan', plan, '--', ...operator]
 }

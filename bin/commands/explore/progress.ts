@@ -1,7 +1,7 @@
 // Prints the progress of `kabuki explore` on stderr: one status line, with findings and notices above it as they arrive.
 
-import type { Progress as Event } from '../../../lib/explore/runner/index.js'
-import { counted, folded, formatDuration, printableLine } from '../../../lib/runtime/std/index.js'
+import type { ExploreProgress as Event } from '../../../lib/explore/runner/index.js'
+import { formatCount, formatDuration, toPrintableLine, wrapText } from '../../../lib/runtime/std/index.js'
 import { writeError } from '../../output.js'
 import { Progress } from '../../progress.js'
 
@@ -10,67 +10,70 @@ const width = 80
 
 export class ExploreProgress {
   readonly #line = new Progress()
-  readonly #beganMs = performance.now()
-  readonly #timer = setInterval(() => this.#show(), tickMs)
+  readonly #startedMs = performance.now()
+  readonly #timer = setInterval(() => this.#updateStatusLine(), tickMs)
   readonly #signal: AbortSignal
-  readonly #found = new Set<string>()
-  #doing = 'starting'
-  #endsMs: number | undefined
+  readonly #findingIds = new Set<string>()
+  #activity = 'starting'
+  #estimatedEndMs: number | undefined
   #limitAtMs = Number.POSITIVE_INFINITY
-  #hasSaid = false
+  #hasPrinted = false
 
   constructor(signal: AbortSignal) {
     this.#signal = signal
   }
 
-  hear(event: Event): void {
+  handleEvent(event: Event): void {
     switch (event.type) {
       case 'learning':
-        this.#endsMs = undefined
-        if (event.why !== undefined) this.#say(`learning again: ${event.why}`)
-        this.#doing = `learning from runs without faults${event.runs === 0 ? '' : `, ${event.runs} done`}`
+        this.#estimatedEndMs = undefined
+        if (event.why !== undefined) this.#printNotice(`learning again: ${event.why}`)
+        this.#activity = `learning from runs without faults${event.runs === 0 ? '' : `, ${event.runs} done`}`
         break
       case 'planned':
-        this.#say(`learned in ${this.#took()}; ${counted(event.plans, 'plan')}`)
-        this.#doing = `0 of ${counted(event.plans, 'plan')}`
+        this.#printNotice(`learned in ${this.#elapsed()}; ${formatCount(event.plans, 'plan')}`)
+        this.#activity = `0 of ${formatCount(event.plans, 'plan')}`
         break
       case 'played':
-        this.#doing = `${event.done} of ${counted(event.plans, 'plan')}, ${counted(event.alarms, 'alarm')}`
-        if (event.confirming > 0) this.#doing += `, confirming ${event.confirming}`
-        this.#endsMs = performance.now() + event.leftMs
+        this.#activity = `${event.done} of ${formatCount(event.plans, 'plan')}, ${formatCount(event.alarms, 'alarm')}`
+        if (event.confirming > 0) this.#activity += `, confirming ${event.confirming}`
+        this.#estimatedEndMs = performance.now() + event.leftMs
         this.#limitAtMs = performance.now() + event.limitMs
         break
       case 'found':
-        if (event.finding.verdict === 'finding' && !this.#found.has(event.finding.id)) this.#say(`found: ${event.finding.title}`)
-        this.#found.add(event.finding.id)
+        if (event.finding.verdict === 'finding' && !this.#findingIds.has(event.finding.id))
+          this.#printNotice(`found: ${event.finding.title}`)
+        this.#findingIds.add(event.finding.id)
         break
       case 'notice':
-        this.#say(event.text)
+        this.#printNotice(event.text)
     }
-    this.#show()
+    this.#updateStatusLine()
   }
 
   end(): void {
     clearInterval(this.#timer)
     this.#line.end()
-    if (this.#hasSaid) writeError('\n')
+    if (this.#hasPrinted) writeError('\n')
   }
 
-  #took(): string {
-    return formatDuration(performance.now() - this.#beganMs)
+  #elapsed(): string {
+    return formatDuration(performance.now() - this.#startedMs)
   }
 
-  #show(): void {
-    const leftMs = (this.#endsMs ?? 0) - performance.now()
+  #updateStatusLine(): void {
+    const remainingMs = (this.#estimatedEndMs ?? 0) - performance.now()
     const limitMs = Math.max(0, this.#limitAtMs - performance.now())
-    const limit = limitMs < leftMs ? `, stops in ${formatDuration(limitMs)}` : ''
-    const left = leftMs >= tickMs ? `; about ${formatDuration(leftMs)} left${limit}` : ''
-    this.#line.tell(`${this.#took()}: ${this.#signal.aborted ? 'stopping the operators and clusters' : `${this.#doing}${left}`}`)
+    const limit = limitMs < remainingMs ? `, stops in ${formatDuration(limitMs)}` : ''
+    const remainingText = remainingMs >= tickMs ? `; about ${formatDuration(remainingMs)} left${limit}` : ''
+    this.#line.update(
+      `${this.#elapsed()}: ${this.#signal.aborted ? 'stopping the operators and clusters' : `${this.#activity}${remainingText}`}`
+    )
   }
 
-  #say(text: string): void {
+  #printNotice(text: string): void {
     this.#line.end()
-    this.#hasSaid = true
-    writeError(`${folded(printableLine(text), width - 2).replaceAll('\n', '\n  ')}\n`)
+    this.#hasPrinted = true
+    writeError(`${wrapText(toPrintableLine(text), width - 2).replaceAll('\n', '\n  ')}\n`)
   }
 }

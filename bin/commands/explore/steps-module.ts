@@ -13,16 +13,16 @@ export type StepsModule = Pick<ExploreOptions, (typeof exportNames)[number]>
 export async function readStepsModule(file: string): Promise<StepsModule> {
   if (!existsSync(file)) throw new Error(`${file} does not exist`)
   const {
-    default: whole,
+    default: defaultExport,
     'module.exports': _,
-    ...named
+    ...namedExports
   } = await import(pathToFileURL(file).href).catch(error => {
     throw new Error(`${file} cannot be loaded: ${error instanceof Error ? error.message : error}`)
   })
-  const exported: Partial<StepsModule> = { ...(Array.isArray(whole) ? { steps: whole } : whole), ...named }
-  const unknown = Object.keys(exported).find(name => !exportNames.some(known => known === name))
+  const exported: Partial<StepsModule> = { ...(Array.isArray(defaultExport) ? { steps: defaultExport } : defaultExport), ...namedExports }
+  const unknown = Object.keys(exported).find(name => !exportNames.some(allowed => allowed === name))
   if (unknown !== undefined) throw new Error(`${file} exports ${unknown}; a steps module may only export ${exportNames.join(', ')}`)
   if (exported.steps === undefined) throw new Error(`${file} exports no steps: write \`export const steps = [{ name, apply }]\``)
-  const beside = (name: string): string => (path.isAbsolute(name) ? name : path.join(path.dirname(file), name))
-  return { ...exported, steps: [exported.steps].flat().map(step => (typeof step === 'string' ? beside(step) : step)) }
+  const resolveFromModule = (name: string): string => (path.isAbsolute(name) ? name : path.join(path.dirname(file), name))
+  return { ...exported, steps: [exported.steps].flat().map(step => (typeof step === 'string' ? resolveFromModule(step) : step)) }
 }

@@ -11,30 +11,30 @@ import {
 } from '../../../lib/containers/image-store/index.js'
 import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
 import { parseImage } from '../../../lib/containers/registry/index.js'
-import { table } from '../../format/table.js'
+import { formatTable } from '../../format/table.js'
 import { write, writeError } from '../../output.js'
-import { inNamespace, sizeText } from './in-namespace.js'
-import { commandText, listPrograms, removeProgram } from './programs.js'
+import { formatSize, runInUserNamespace } from './in-namespace.js'
+import { formatCommand, listPrograms, removeProgram } from './programs.js'
 
-interface Options {
+interface ImageCommandOptions {
   readonly dataDir: string
   readonly output: 'text' | 'json'
 }
 
-const print = ({ output }: Options, data: object, lines: readonly string[]): void =>
+const print = ({ output }: ImageCommandOptions, data: object, lines: readonly string[]): void =>
   write(`${output === 'json' ? JSON.stringify(data, null, 2) : lines.join('\n')}\n`)
 
 const shortId = (id: string): string => id.replace(/.*:/, '').slice(0, 12)
 
-export async function load(file: string, { tag, ...options }: Options & { readonly tag?: string }): Promise<void> {
+export async function load(file: string, { tag, ...options }: ImageCommandOptions & { readonly tag?: string }): Promise<void> {
   if (tag !== undefined && parseImage(tag)?.digest !== '') throw new Error(`--tag ${tag}: expected a lowercase name, such as myapp:1`)
   if (file === '-' && process.stdin.isTTY) throw new Error('pass an archive, or pipe one in: docker save myapp:1 | kabuki image load')
   if (file !== '-' && /:[\w.-]+$/.test(file) && !fs.existsSync(file))
     throw new Error(`${file} is not a file; to load a Docker image: docker save ${file} | kabuki image load`)
   const input = file === '-' ? 0 : fs.openSync(file, 'r')
   if (fs.fstatSync(input).isDirectory()) throw new Error(`${file} is a directory; for an OCI layout: tar -cC ${file} . | kabuki image load`)
-  const images = await inNamespace<readonly StoredImage[]>({ load: file === '-' ? 'standard input' : file, tag }, input)
-  const lines = images.map(({ name, id, sizeBytes }) => `loaded ${name} (${shortId(id)}, ${sizeText(sizeBytes)})`)
+  const images = await runInUserNamespace<readonly StoredImage[]>({ load: file === '-' ? 'standard input' : file, tag }, input)
+  const lines = images.map(({ name, id, sizeBytes }) => `loaded ${name} (${shortId(id)}, ${formatSize(sizeBytes)})`)
   if (images.some(({ name }) => name.endsWith(':latest')))
     lines.push('pods pull the latest tag from its registry unless they set imagePullPolicy: IfNotPresent')
   print(options, { images: images.map(({ name, id, sizeBytes }) => ({ name, id, sizeBytes })) }, lines)
@@ -45,48 +45,53 @@ function warnIfOverLimit(images: readonly ListedImage[]): void {
   const [bytes, bytesMax] = [cacheBytesOf(images), cacheBytesMaxOf(process.env)]
   if (bytes <= bytesMax) return
   writeError(
-    `warning: the image cache holds ${sizeText(bytes)}, over its limit of ${sizeText(bytesMax)}. Loaded images and those in use are never ` +
+    `warning: the image cache holds ${formatSize(bytes)}, over its limit of ${formatSize(bytesMax)}. Loaded images and those in use are never ` +
       'evicted: run `kabuki image remove`, or raise KABUKI_IMAGE_CACHE_SIZE\n'
   )
 }
 
-export async function list(options: Options): Promise<void> {
+export async function list(options: ImageCommandOptions): Promise<void> {
   const programs = await listPrograms(options)
   const images = new ImageStore().list()
   const rows = images.flatMap(({ id, names, digests, sizeBytes, unpackedBytes, isInUse }) =>
     (names.length > 0 ? names : [digests[0] ?? '<none>']).map(name => [
       name,
       shortId(id),
-      sizeText(sizeBytes),
-      sizeText(unpackedBytes),
+      formatSize(sizeBytes),
+      formatSize(unpackedBytes),
       isInUse ? 'yes' : 'no'
     ])
   )
-  const programRows = programs.map(({ name, command, cwd, trustPods }) => [name, commandText(command), cwd, trustPods ? 'yes' : 'no'])
+  const programRows = programs.map(({ name, command, cwd, trustPods }) => [name, formatCommand(command), cwd, trustPods ? 'yes' : 'no'])
   const tables = [
-    ...(rows.length === 0 ? [] : [table(['NAME', 'ID', 'SIZE', 'UNPACKED', 'IN USE'], rows)]),
-    ...(programs.length === 0 ? [] : [table(['PROGRAM', 'COMMAND', 'DIRECTORY', 'TRUSTS PODS'], programRows)])
+    ...(rows.length === 0 ? [] : [formatTable(['NAME', 'ID', 'SIZE', 'UNPACKED', 'IN USE'], rows)]),
+    ...(programs.length === 0 ? [] : [formatTable(['PROGRAM', 'COMMAND', 'DIRECTORY', 'TRUSTS PODS'], programRows)])
   ]
   print(options, { images, programs }, [tables.join('\n\n') || 'there are no images'])
   warnIfOverLimit(images)
 }
 
-export async function remove(named: readonly string[], { all = false, ...options }: Options & { readonly all?: boolean }): Promise<void> {
-  if (all === named.length > 0) throw new Error('pass either the images to remove or --all')
-  const asPrograms = await Promise.all(named.map(name => removeProgram(options, name)))
-  const programs = asPrograms.filter(name => name !== undefined)
-  const images = all ? new ImageStore().list().map(({ id }) => id) : named.filter((_, index) => asPrograms[index] === undefined)
-  const { removed, resisting } =
+export async function remove(
+  imageNames: readonly string[],
+  { all = false, ...options }: ImageCommandOptions & { readonly all?: boolean }
+): Promise<void> {
+  if (all === imageNames.length > 0) throw new Error('pass either the images to remove or --all')
+  const removedPrograms = await Promise.all(imageNames.map(name => removeProgram(options, name)))
+  const programs = removedPrograms.filter(name => name !== undefined)
+  const images = all ? new ImageStore().list().map(({ id }) => id) : imageNames.filter((_, index) => removedPrograms[index] === undefined)
+  const { removed, resisting: undeletable } =
     images.length === 0 && !all
       ? { removed: [], resisting: [] }
-      : await inNamespace<{ removed: readonly RemovedImage[]; resisting: readonly string[] }>({ remove: images })
-  const kept = {
+      : await runInUserNamespace<{ removed: readonly RemovedImage[]; resisting: readonly string[] }>({ remove: images })
+  const retentionReasons = {
     names: 'the image has another name',
     containers: 'containers still use it, so a later pull, load or remove deletes its files'
   }
-  const lines = removed.map(({ id, names, keptFor }) => `removed ${names[0] ?? shortId(id)}${keptFor ? `; ${kept[keptFor]}` : ''}`)
+  const lines = removed.map(
+    ({ id, names, keptFor }) => `removed ${names[0] ?? shortId(id)}${keptFor ? `; ${retentionReasons[keptFor]}` : ''}`
+  )
   lines.push(...programs.map(name => `removed ${name}; running containers continue, but no new ones start`))
   print(options, { removed, programs }, lines.length > 0 ? lines : ['there are no images'])
-  if (resisting.length > 0)
-    throw new Error(`some files are owned by ids that /etc/subuid no longer assigns to you: sudo rm -r ${resisting.join(' ')}`)
+  if (undeletable.length > 0)
+    throw new Error(`some files are owned by ids that /etc/subuid no longer assigns to you: sudo rm -r ${undeletable.join(' ')}`)
 }

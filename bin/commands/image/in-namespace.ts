@@ -7,18 +7,18 @@ import { addAbortSignal } from 'node:stream'
 import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
 import { unshare } from '../../../lib/io/namespace/node/index.js'
 import { Interruption } from '../../interruption.js'
-import { failureText } from '../../output.js'
+import { describeError } from '../../output.js'
 import { Progress } from '../../progress.js'
 
 /** `load` is the archive's name for messages. Its content arrives on standard input. */
-type Change = { readonly load: string; readonly tag: string | undefined } | { readonly remove: readonly string[] }
+type CacheChange = { readonly load: string; readonly tag: string | undefined } | { readonly remove: readonly string[] }
 
-const tellEveryMs = 100
+const progressIntervalMs = 100
 
-export const sizeText = (bytes: number): string =>
+export const formatSize = (bytes: number): string =>
   bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`
 
-export async function inNamespace<Result>(change: Change, input?: number): Promise<Result> {
+export async function runInUserNamespace<Result>(change: CacheChange, input?: number): Promise<Result> {
   if (process.platform !== 'linux') throw new Error('the image cache is for --runtime runc, which needs Linux')
   const command = [process.execPath, process.argv[1] ?? '', 'image', 'in-namespace', JSON.stringify(change)]
   const { child } = await unshare(command, { stdio: [input ?? 'ignore', 'pipe', 'inherit'] })
@@ -30,30 +30,30 @@ export async function inNamespace<Result>(change: Change, input?: number): Promi
   return result
 }
 
-export async function serve(change: Change): Promise<void> {
+export async function applyCacheChange(change: CacheChange): Promise<void> {
   const [store, stop] = [new ImageStore(), new AbortController()]
   // Ctrl-C causes two signals, one from the terminal and one from the parent process.
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => stop.abort())
-  const answer = await ('remove' in change ? store.remove(change.remove) : load(store, change.load, change.tag, stop.signal)).then(
+  const response = await ('remove' in change ? store.remove(change.remove) : load(store, change.load, change.tag, stop.signal)).then(
     result => ({ result }),
-    error => ({ error: 'remove' in change ? failureText(error) : `${change.load} was not loaded: ${failureText(error)}` })
+    error => ({ error: 'remove' in change ? describeError(error) : `${change.load} was not loaded: ${describeError(error)}` })
   )
-  process.stdout.write(JSON.stringify(answer), () => process.exit())
+  process.stdout.write(JSON.stringify(response), () => process.exit())
 }
 
 async function load(store: ImageStore, name: string, tag: string | undefined, signal: AbortSignal): Promise<unknown> {
   const [progress, input] = [new Progress(), fs.fstatSync(0)]
-  let toldMs = 0
-  const tell = (doing: string, doneBytes: number, totalBytes: number): void => {
-    if (performance.now() - toldMs < tellEveryMs) return
-    toldMs = performance.now()
-    progress.tell(`${doing} ${name}: ${sizeText(doneBytes)}${totalBytes > 0 ? ` of ${sizeText(totalBytes)}` : ''}`)
+  let lastReportedMs = 0
+  const reportProgress = (activity: string, doneBytes: number, totalBytes: number): void => {
+    if (performance.now() - lastReportedMs < progressIntervalMs) return
+    lastReportedMs = performance.now()
+    progress.update(`${activity} ${name}: ${formatSize(doneBytes)}${totalBytes > 0 ? ` of ${formatSize(totalBytes)}` : ''}`)
   }
   async function* archive(): AsyncGenerator<Buffer> {
     let bytes = 0
     for await (const chunk of addAbortSignal(signal, process.stdin)) {
       bytes += chunk.length
-      tell('reading', bytes, input.isFile() ? input.size : 0)
+      reportProgress('reading', bytes, input.isFile() ? input.size : 0)
       yield chunk
     }
   }
@@ -61,7 +61,7 @@ async function load(store: ImageStore, name: string, tag: string | undefined, si
     return await store.load(archive(), {
       tag,
       signal,
-      onProgress: ({ phase, doneBytes, totalBytes }) => tell(phase, doneBytes, totalBytes)
+      onProgress: ({ phase, doneBytes, totalBytes }) => reportProgress(phase, doneBytes, totalBytes)
     })
   } catch (error) {
     throw signal.aborted ? new Error('interrupted') : error

@@ -1,9 +1,9 @@
 // Manages images that are local programs. They are registered in a running cluster, not in the image cache.
 
 import * as path from 'node:path'
-import { type ListedProgram, type NamedProgram, shellWord } from '../../../lib/cluster/index.js'
+import { type ListedProgram, type NamedProgram, quoteShellArg } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
-import { type CommandOptions, call, print } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../call.js'
 
 interface AddOptions extends CommandOptions, Omit<NamedProgram, 'name' | 'command'> {}
 
@@ -12,23 +12,23 @@ const timeoutMs = 60_000
 export async function addProgram(name: string, command: readonly string[], options: AddOptions): Promise<void> {
   const { cwd = '.', env, allowArgs, trustPods } = options
   const params = { name, command, cwd: path.resolve(cwd), env: { PATH: process.env.PATH ?? '', ...env }, allowArgs, trustPods }
-  const added = await call<{ readonly name: string; readonly replaced: boolean }>(options, 'addProgram', params, timeoutMs)
-  const next = added.replaced
+  const added = await callCluster<{ readonly name: string; readonly replaced: boolean }>(options, 'addProgram', params, timeoutMs)
+  const hint = added.replaced
     ? 'Running containers keep the old command until they restart: kubectl rollout restart deployment NAME'
     : `It must listen on 127.0.0.1:$PORT. Try: kubectl create deployment app --image=${name} --port=8080`
-  print(options, added, `${name} runs \`${commandText(command)}\` in ${params.cwd}\n${next}`)
+  printResult(options, added, `${name} runs \`${formatCommand(command)}\` in ${params.cwd}\n${hint}`)
 }
 
-export const commandText = (command: readonly string[]): string => command.map(shellWord).join(' ')
+export const formatCommand = (command: readonly string[]): string => command.map(quoteShellArg).join(' ')
 
 export const listPrograms = async (options: CommandOptions): Promise<readonly ListedProgram[]> =>
-  ((await ifRunning(options, 'programs', {})) ?? []) as readonly ListedProgram[]
+  ((await callIfRunning(options, 'programs', {})) ?? []) as readonly ListedProgram[]
 
 /** Returns the program's full name, or undefined if no cluster is running or it has no such program. */
 export const removeProgram = async (options: CommandOptions, name: string): Promise<string | undefined> =>
-  ((await ifRunning(options, 'removeProgram', { name })) ?? undefined) as string | undefined
+  ((await callIfRunning(options, 'removeProgram', { name })) ?? undefined) as string | undefined
 
-const ifRunning = ({ dataDir }: CommandOptions, method: string, params: unknown): Promise<unknown> =>
+const callIfRunning = ({ dataDir }: CommandOptions, method: string, params: unknown): Promise<unknown> =>
   callControl(controlSocketPath(dataDir), { method, params }, timeoutMs).catch(error => {
     if (!(error instanceof NotRunning)) throw error
   })

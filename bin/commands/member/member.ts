@@ -3,21 +3,21 @@
 import * as fs from 'node:fs'
 import type { MemberRemoved } from '../../../lib/cluster/index.js'
 import type { MemberLine } from '../../../lib/kubernetes/health/index.js'
-import { table } from '../../format/table.js'
-import { type CommandOptions, call, print } from '../call.js'
+import { formatTable } from '../../format/table.js'
+import { type CommandOptions, callCluster, printResult } from '../call.js'
 
 const timeoutMs = 60_000
 const removeTimeoutMs = 600_000 // A member may have thousands of nodes.
 
 /** Creates the file first, so that the cluster does not change if the keys cannot be written. */
-export async function handOver(file: string, options: CommandOptions): Promise<void> {
-  const descriptor = create(file)
+export async function exportKeys(file: string, options: CommandOptions): Promise<void> {
+  const descriptor = createKeyFile(file)
   try {
-    const keys = await call<{ readonly cluster: string }>(options, 'memberKeys', {}, timeoutMs)
+    const keys = await callCluster<{ readonly cluster: string }>(options, 'memberKeys', {}, timeoutMs)
     fs.writeFileSync(descriptor, `${JSON.stringify(keys)}\n`)
-    const next =
+    const hint =
       'Copy it to the next machine and start kabuki there with the same options, its own --advertise-address, and --member-keys FILE'
-    print(options, { file, cluster: keys.cluster }, `wrote ${file}: anyone who has it controls cluster ${keys.cluster}.\n${next}`)
+    printResult(options, { file, cluster: keys.cluster }, `wrote ${file}: anyone who has it controls cluster ${keys.cluster}.\n${hint}`)
   } catch (error) {
     fs.rmSync(file, { force: true })
     throw error
@@ -26,7 +26,7 @@ export async function handOver(file: string, options: CommandOptions): Promise<v
   }
 }
 
-function create(file: string): number {
+function createKeyFile(file: string): number {
   try {
     return fs.openSync(file, 'wx', 0o600)
   } catch (error) {
@@ -36,12 +36,12 @@ function create(file: string): number {
 }
 
 export async function list(options: CommandOptions): Promise<void> {
-  const members = await call<readonly MemberLine[]>(options, 'listMembers', {})
+  const members = await callCluster<readonly MemberLine[]>(options, 'listMembers', {})
   const rows = members.map(({ number, host, api, state, isSelf }) => [String(number), host, api, isSelf ? `${state} (this one)` : state])
-  print(options, { members }, table(['MEMBER', 'HOST', 'API', 'STATE'], rows))
+  printResult(options, { members }, formatTable(['MEMBER', 'HOST', 'API', 'STATE'], rows))
 }
 
 export async function remove(number: number, options: CommandOptions): Promise<void> {
-  const removed = await call<MemberRemoved>(options, 'removeMember', { number }, removeTimeoutMs)
-  print(options, removed, removed.done)
+  const removed = await callCluster<MemberRemoved>(options, 'removeMember', { number }, removeTimeoutMs)
+  printResult(options, removed, removed.done)
 }

@@ -1,9 +1,9 @@
 // Defines the subcommands of `kabuki node`.
 
 import { type Command, InvalidArgumentError } from 'commander'
-import type { NodeChanged, NodeOptions, Routes } from '../../../lib/cluster/index.js'
-import { isOwnNodeName } from '../../../lib/kubernetes/names/index.js'
-import { dataDir, duration, length, output, timerMsMax } from '../../arguments.js'
+import type { MachineRoutes, NodeChanged, NodeOptions } from '../../../lib/cluster/index.js'
+import { isKabukiNodeName } from '../../../lib/kubernetes/names/index.js'
+import { dataDirOption, durationOption, durationParser, outputOption, timerMsMax } from '../../arguments.js'
 import type { CommandOptions } from '../call.js'
 import type { DrainOptions } from './drain.js'
 
@@ -20,24 +20,26 @@ export function define(node: Command): void {
     .command('add')
     .description('start another node and wait until it is ready; it survives cluster restarts')
     .argument('[name]', 'worker-N, or m2-worker-N on member 2; default: the number after the highest in use')
-    .option('--label <key=value>', 'add a label; repeatable or comma-separated', labels)
-    .option('--taint <key=value:effect>', 'add a taint, in the syntax of `kubectl taint`; repeatable or comma-separated', taints)
+    .option('--label <key=value>', 'add a label; repeatable or comma-separated', parseLabels)
+    .option('--taint <key=value:effect>', 'add a taint, in the syntax of `kubectl taint`; repeatable or comma-separated', parseTaints)
     .option('--zone <name>', 'the node’s zone; default: the next zone from `up --zones`')
     .option('--cpu <amount>', 'the CPU capacity that the node reports; default: 8')
     .option('--memory <amount>', 'the memory capacity that the node reports; default: 16Gi')
     .option('--pods <n>', 'maximum number of pods on the node; default: 110')
-    .addOption(dataDir())
-    .addOption(output())
+    .addOption(dataDirOption())
+    .addOption(outputOption())
     .action((name, { label, taint, zone, cpu, memory, pods, ...options }) =>
-      change('addNode', { name, labels: label, taints: taint, zone, capacity: { cpu, memory, pods } }, options)
+      requestChange('addNode', { name, labels: label, taints: taint, zone, capacity: { cpu, memory, pods } }, options)
     )
   node
     .command('join-command')
     .description('print the `kubeadm join` command that adds a real machine as a node; requires `up --advertise-address`')
-    .addOption(length('--ttl <duration>', 'how long the join token is valid', ttlMsDefault).argParser(duration(timerMsMax, ttlMsMin)))
-    .option('--image-repository <name>', 'the registry for kube-proxy; default: the last one used, or registry.k8s.io', repository)
-    .addOption(dataDir())
-    .addOption(output())
+    .addOption(
+      durationOption('--ttl <duration>', 'how long the join token is valid', ttlMsDefault).argParser(durationParser(timerMsMax, ttlMsMin))
+    )
+    .option('--image-repository <name>', 'the registry for kube-proxy; default: the last one used, or registry.k8s.io', parseRepository)
+    .addOption(dataDirOption())
+    .addOption(outputOption())
     .action(async ({ ttl, imageRepository, ...options }) =>
       (await import('./join-command.js')).joinCommand({ ttlMs: ttl, imageRepository }, options)
     )
@@ -45,57 +47,57 @@ export function define(node: Command): void {
     .command('remove')
     .description('permanently remove a kabuki node and delete its pods at once, or drain a real node and delete its Node object')
     .argument('<name>', 'the node’s name, such as worker-2')
-    .addOption(length('--timeout <duration>', 'how long to wait for a real node to drain', drainMsDefault))
+    .addOption(durationOption('--timeout <duration>', 'how long to wait for a real node to drain', drainMsDefault))
     .option('--force', 'on a real node, also evict pods without a controller, and delete pods that remain after --timeout')
-    .addOption(dataDir())
-    .addOption(output())
+    .addOption(dataDirOption())
+    .addOption(outputOption())
     .action(remove)
   node
     .command('routes')
     .description('print the routes that each machine needs so that pods on all machines can reach each other')
     .argument('[machine]', 'a machine’s name or address; prints only its commands, ready to pipe into a shell')
-    .addOption(dataDir())
-    .addOption(output())
+    .addOption(dataDirOption())
+    .addOption(outputOption())
     .action(printRoutes)
 }
 
 async function printRoutes(machine: string | undefined, options: CommandOptions): Promise<void> {
-  const { call, print } = await import('../call.js')
-  const { machines, lines } = await call<Routes>(options, 'routes', { machine })
-  print(options, { machines }, lines.length === 0 ? '# no routes are needed yet' : lines.join('\n'))
+  const { callCluster, printResult } = await import('../call.js')
+  const { machines, lines } = await callCluster<MachineRoutes>(options, 'routes', { machine })
+  printResult(options, { machines }, lines.length === 0 ? '# no routes are needed yet' : lines.join('\n'))
 }
 
 async function remove(name: string, options: DrainOptions, command: Command): Promise<void> {
-  if (!isOwnNodeName(name)) return (await import('./drain.js')).drain(name, options)
+  if (!isKabukiNodeName(name)) return (await import('./drain.js')).drain(name, options)
   const unused = ['timeout', 'force'].find(option => command.getOptionValueSource(option) === 'cli')
   if (unused !== undefined)
     throw new Error(`--${unused} only applies to real nodes: a kabuki node is removed at once, so run \`kubectl drain\` first to drain it`)
-  return change('removeNode', { name }, options)
+  return requestChange('removeNode', { name }, options)
 }
 
-async function change(method: string, params: object, options: CommandOptions): Promise<void> {
-  const { call, print } = await import('../call.js')
-  const changed = await call<NodeChanged>(options, method, params, timeoutMs)
-  print(options, changed, changed.done)
+async function requestChange(method: string, params: object, options: CommandOptions): Promise<void> {
+  const { callCluster, printResult } = await import('../call.js')
+  const changed = await callCluster<NodeChanged>(options, method, params, timeoutMs)
+  printResult(options, changed, changed.done)
 }
 
-function repository(text: string): string {
+function parseRepository(text: string): string {
   if (!/^[a-z0-9][a-z0-9.-]*(:\d+)?(\/[a-z0-9][a-z0-9._-]*)*$/.test(text))
     throw new InvalidArgumentError('a registry with an optional path, such as registry.example.com:5000/kubernetes')
   return text
 }
 
-function labels(text: string, before: Labels = {}): Labels {
+function parseLabels(text: string, previous: Labels = {}): Labels {
   const pairs = text.split(',').map(item => item.split('='))
   if (pairs.some(pair => pair.length !== 2)) throw new InvalidArgumentError('key=value, such as disk=ssd')
-  return { ...before, ...Object.fromEntries(pairs) }
+  return { ...previous, ...Object.fromEntries(pairs) }
 }
 
-function taints(text: string, before: Taints = []): Taints {
-  const read = text.split(',').map(item => {
+function parseTaints(text: string, previous: Taints = []): Taints {
+  const parsed = text.split(',').map(item => {
     const [, key, value, effect] = /^([^=:]+)(?:=([^=:]*))?:([^=:]+)$/.exec(item) ?? []
     if (key === undefined || effect === undefined) throw new InvalidArgumentError('key[=value]:effect, such as gpu=true:NoSchedule')
     return { key, ...(value && { value }), effect }
   })
-  return [...before, ...read]
+  return [...previous, ...parsed]
 }

@@ -1,27 +1,27 @@
 // `kabuki node join-command` prints only the join command on stdout. Instructions for the administrator go to stderr.
 
 import type { JoinCommand, JoinParams } from '../../../lib/cluster/index.js'
-import { located } from '../../../lib/cluster/index.js'
+import { addDataDirToCommands } from '../../../lib/cluster/index.js'
 import { standInLabel } from '../../../lib/kubernetes/names/index.js'
-import { asStarted, writeError } from '../../output.js'
-import { type CommandOptions, call, print } from '../call.js'
+import { withNpxPrefix, writeError } from '../../output.js'
+import { type CommandOptions, callCluster, printResult } from '../call.js'
 
 const timeoutMs = 120_000
 
 export async function joinCommand(params: JoinParams, options: CommandOptions): Promise<void> {
-  const made = await call<JoinCommand>(options, 'joinCommand', params, timeoutMs)
-  print(options, made, made.command)
-  const lines = [...(options.output === 'json' ? [] : adviceOf(made)), ...made.warnings.map(warning => `warning: ${warning}`)]
-  for (const line of lines) writeError(`${asStarted(located(line, options.dataDir))}\n`)
+  const result = await callCluster<JoinCommand>(options, 'joinCommand', params, timeoutMs)
+  printResult(options, result, result.command)
+  const lines = [...(options.output === 'json' ? [] : joinInstructions(result)), ...result.warnings.map(warning => `warning: ${warning}`)]
+  for (const line of lines) writeError(`${withNpxPrefix(addDataDirToCommands(line, options.dataDir))}\n`)
 }
 
-const adviceOf = ({ expires, tainted, kubeProxyImage, routes }: JoinCommand): readonly string[] => [
+const joinInstructions = ({ expires, tainted, kubeProxyImage, routes }: JoinCommand): readonly string[] => [
   '',
   `Run that as root on a machine with kubeadm, a kubelet and a container runtime. The token expires at ${expires}.`,
   ...(kubeProxyImage === undefined ? [] : [`The node will pull ${kubeProxyImage}.`]),
   'The node stays NotReady until it has a CNI configuration for its podCIDR: kubectl get node NAME -o jsonpath={.spec.podCIDR}',
-  ...commands('Routes on the node, as root:', routes.there),
-  ...commands('Routes on this machine, as root:', routes.here),
+  ...commandSection('Routes on the node, as root:', routes.there),
+  ...commandSection('Routes on this machine, as root:', routes.here),
   'To join this machine itself, run kubeadm before you add a `local` route.',
   'After the node joins, the other machines need a route to its pods: `kabuki node routes` prints them.',
   ...(tainted === 0
@@ -32,5 +32,5 @@ const adviceOf = ({ expires, tainted, kubeProxyImage, routes }: JoinCommand): re
       ])
 ]
 
-const commands = (title: string, lines: readonly string[]): readonly string[] =>
+const commandSection = (title: string, lines: readonly string[]): readonly string[] =>
   lines.length === 0 ? [] : [title, ...lines.map(line => `  ${line}`)]

@@ -7,21 +7,24 @@ import * as path from 'node:path'
 import { pipeline, Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { constants, createBrotliCompress, createGzip } from 'node:zlib'
-import { compiledName } from '../../../lib/user-actors/index.js'
+import { compiledModuleName } from '../../../lib/user-actors/index.js'
 
-export type Content = { readonly file: string } | { readonly text: string }
+export type SiteFile = { readonly file: string } | { readonly text: string }
 
-const built = fileURLToPath(new URL(`${import.meta.url.includes('/bundle/') ? '..' : '../../..'}/resources/page/`, import.meta.url))
+const buildDirectory = fileURLToPath(
+  new URL(`${import.meta.url.includes('/bundle/') ? '..' : '../../..'}/resources/page/`, import.meta.url)
+)
 /** Matches the shared script chunks, whose names change with their content. */
-const part = /^part-\w+\.js$/
-const partsUsed = /(?<="\.\/)part-\w+\.js(?=")/g
-const ofPage = ['page.css', 'sequence.css', 'page.js', 'start.js']
-const ofWorkers = { playground: ['world.js', 'sim.js', 'experiment.js', 'schemas.json'], system: ['system.js'] }
-const isOurs = (name: string): boolean => part.test(name) || [...ofPage, ...Object.values(ofWorkers).flat(), compiledName].includes(name)
+const chunkPattern = /^part-\w+\.js$/
+const chunkImportPattern = /(?<="\.\/)part-\w+\.js(?=")/g
+const pageFiles = ['page.css', 'sequence.css', 'page.js', 'start.js']
+const workerFiles = { playground: ['world.js', 'sim.js', 'experiment.js', 'schemas.json'], system: ['system.js'] }
+const isPlaygroundFile = (name: string): boolean =>
+  chunkPattern.test(name) || [...pageFiles, ...Object.values(workerFiles).flat(), compiledModuleName].includes(name)
 const index = 'index.html'
 export const traceName = 'saved.trace'
 
-const types: Readonly<Record<string, string>> = {
+const contentTypes: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
   '.js': 'text/javascript; charset=utf-8',
@@ -34,7 +37,7 @@ const encodings = [
   { name: 'gzip', encoder: () => createGzip({ level: 9 }) }
 ]
 
-const guards: Readonly<Record<string, string>> = {
+const securityHeaders: Readonly<Record<string, string>> = {
   'cache-control': 'no-cache',
   'content-security-policy':
     "default-src 'none'; script-src 'self'; worker-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; " +
@@ -44,37 +47,38 @@ const guards: Readonly<Record<string, string>> = {
 }
 
 /** `title` is the name of the user's system, which the playground cannot determine by itself. */
-export function builtPage(source: keyof typeof ofWorkers, title?: string): Map<string, Content> {
-  const document = path.join(built, index)
+export function loadBuiltSite(source: keyof typeof workerFiles, title?: string): Map<string, SiteFile> {
+  const document = path.join(buildDirectory, index)
   if (!fs.existsSync(document)) throw new Error(`${document} is missing: run \`npm run build\``)
-  const titled = title === undefined ? '' : ` data-title="${title.replace(/[&"<>]/g, sign => `&#${sign.charCodeAt(0)};`)}"`
-  const text = fs.readFileSync(document, 'utf8').replace(/data-source="\w+"/, () => `data-source="${source}"${titled}`)
-  const folder = new Map<string, Content>([[index, { text }]])
-  const names = new Set([...ofPage, ...ofWorkers[source]])
+  const titleAttribute =
+    title === undefined ? '' : ` data-title="${title.replace(/[&"<>]/g, character => `&#${character.charCodeAt(0)};`)}"`
+  const text = fs.readFileSync(document, 'utf8').replace(/data-source="\w+"/, () => `data-source="${source}"${titleAttribute}`)
+  const site = new Map<string, SiteFile>([[index, { text }]])
+  const names = new Set([...pageFiles, ...workerFiles[source]])
   for (const name of names) {
-    const file = path.join(built, name)
-    folder.set(name, { file })
-    if (name.endsWith('.js')) for (const [used] of fs.readFileSync(file, 'latin1').matchAll(partsUsed)) names.add(used)
+    const file = path.join(buildDirectory, name)
+    site.set(name, { file })
+    if (name.endsWith('.js')) for (const [used] of fs.readFileSync(file, 'latin1').matchAll(chunkImportPattern)) names.add(used)
   }
-  return folder
+  return site
 }
 
-export function pageFolder(trace?: string): ReadonlyMap<string, Content> {
-  const folder = builtPage('playground')
-  if (trace === undefined) return folder
+export function playgroundSite(trace?: string): ReadonlyMap<string, SiteFile> {
+  const site = loadBuiltSite('playground')
+  if (trace === undefined) return site
   fs.accessSync(trace, fs.constants.R_OK)
   if (!fs.statSync(trace).isFile()) throw new Error(`${trace} is not a file`)
-  return folder.set(traceName, { file: trace })
+  return site.set(traceName, { file: trace })
 }
 
 /** The directory must be new, empty, or an earlier output of this function. */
-export function writeFolder(folder: ReadonlyMap<string, Content>, directory: string): void {
+export function writeSite(site: ReadonlyMap<string, SiteFile>, directory: string): void {
   fs.mkdirSync(directory, { recursive: true })
-  const there = fs.readdirSync(directory)
-  const other = there.find(name => !isOurs(name) && name !== index && name !== traceName)
+  const existing = fs.readdirSync(directory)
+  const other = existing.find(name => !isPlaygroundFile(name) && name !== index && name !== traceName)
   if (other !== undefined) throw new Error(`${directory} contains ${other}, which is not a playground file: choose a new directory`)
-  for (const name of there.filter(isOurs)) fs.rmSync(path.join(directory, name))
-  for (const [name, content] of folder) {
+  for (const name of existing.filter(isPlaygroundFile)) fs.rmSync(path.join(directory, name))
+  for (const [name, content] of site) {
     const target = path.join(directory, name)
     if ('text' in content) fs.writeFileSync(target, content.text)
     else fs.copyFileSync(content.file, target)
@@ -82,22 +86,22 @@ export function writeFolder(folder: ReadonlyMap<string, Content>, directory: str
 }
 
 /** Listens on loopback only, and rejects requests for any other host name. */
-export async function serveFolder(folder: ReadonlyMap<string, Content>, port: number): Promise<Server> {
+export async function serveSite(site: ReadonlyMap<string, SiteFile>, port: number): Promise<Server> {
   const server = createServer(({ method, url = '/', headers }, response) => {
-    const { port: own } = server.address() as AddressInfo
-    if (headers.host !== `127.0.0.1:${own}` && headers.host !== `localhost:${own}`)
-      return refuse(response, 403, 'the playground only accepts requests from this machine')
-    if (method !== 'GET' && method !== 'HEAD') return refuse(response, 405, 'the playground only accepts GET and HEAD requests')
+    const { port: listeningPort } = server.address() as AddressInfo
+    if (headers.host !== `127.0.0.1:${listeningPort}` && headers.host !== `localhost:${listeningPort}`)
+      return sendError(response, 403, 'the playground only accepts requests from this machine')
+    if (method !== 'GET' && method !== 'HEAD') return sendError(response, 405, 'the playground only accepts GET and HEAD requests')
     const [pathname = '/'] = url.split('?')
     const name = pathname === '/' ? index : pathname.slice(1)
-    const content = folder.get(name)
-    if (content === undefined) return refuse(response, 404, 'no such file')
+    const content = site.get(name)
+    if (content === undefined) return sendError(response, 404, 'no such file')
     // Compress as a web server would, except for traces, which may be large and already compressed.
-    const type = types[path.extname(name)]
+    const type = contentTypes[path.extname(name)]
     const accepted = type === undefined ? [] : String(headers['accept-encoding']).split(/\W+/)
-    const chosen = encodings.find(one => accepted.includes(one.name))
+    const chosen = encodings.find(candidate => accepted.includes(candidate.name))
     const encoding = chosen && { 'content-encoding': chosen.name }
-    response.writeHead(200, { ...guards, ...encoding, 'content-type': type ?? 'application/octet-stream' })
+    response.writeHead(200, { ...securityHeaders, ...encoding, 'content-type': type ?? 'application/octet-stream' })
     if (method === 'HEAD') return response.end()
     const body = 'text' in content ? Readable.from([content.text]) : fs.createReadStream(content.file)
     pipeline([body, ...(chosen ? [chosen.encoder()] : []), response], () => {}) // An error ends the response.
@@ -109,6 +113,6 @@ export async function serveFolder(folder: ReadonlyMap<string, Content>, port: nu
   return server
 }
 
-function refuse(response: ServerResponse, status: number, reason: string): void {
-  response.writeHead(status, { ...guards, 'content-type': 'text/plain; charset=utf-8' }).end(`${reason}\n`)
+function sendError(response: ServerResponse, status: number, reason: string): void {
+  response.writeHead(status, { ...securityHeaders, 'content-type': 'text/plain; charset=utf-8' }).end(`${reason}\n`)
 }

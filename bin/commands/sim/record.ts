@@ -5,51 +5,56 @@ import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { arch, cpus } from 'node:os'
 import * as path from 'node:path'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
-import { brokenOf, type Found, isSound, rareText } from '../../../lib/seed-search/index.js'
-import { commandOf, isFailing } from '../../../lib/workloads/index.js'
-import { exercised, ratioOf, type Told } from './summary.js'
+import { failureReasonsOf, formatRareEvent, hasSearchPassed, type SearchResult } from '../../../lib/seed-search/index.js'
+import { isFailing, replayCommandOf } from '../../../lib/workloads/index.js'
+import { coverageTables, type FailureReport, formatSpeedRatio } from './summary.js'
 
-const head = `# Search record
+const fileHeader = `# Search record
 
 Searches over many seeds, appended by \`kabuki sim --record FILE\`.
 `
 
-export function record(file: string, found: Found, told: readonly Told[], nowMs: number): void {
-  if (!existsSync(file)) writeFileSync(file, head)
-  appendFileSync(file, `\n${section(found, told, nowMs, commitOf(path.dirname(path.resolve(file))))}`)
+export function appendSearchRecord(
+  file: string,
+  searchResult: SearchResult,
+  failureReports: readonly FailureReport[],
+  nowMs: number
+): void {
+  if (!existsSync(file)) writeFileSync(file, fileHeader)
+  appendFileSync(file, `\n${formatSection(searchResult, failureReports, nowMs, commitOf(path.dirname(path.resolve(file))))}`)
 }
 
-function section(found: Found, told: readonly Told[], nowMs: number, commit: string): string {
-  const { lots, virtualMs, processorMs, tookMs } = found
-  const seeds = lots.reduce((sum, { results, crashed }) => sum + results.length + crashed.length, 0)
+function formatSection(searchResult: SearchResult, failureReports: readonly FailureReport[], nowMs: number, commit: string): string {
+  const { lots: batches, virtualMs, processorMs, tookMs } = searchResult
+  const seeds = batches.reduce((sum, { results, crashed }) => sum + results.length + crashed.length, 0)
   const hours = (virtualMs / 3_600_000).toFixed(1)
-  const threads = `Node ${process.version.slice(1)}, ${arch()}, ${cpus().length} × ${cpus()[0]?.model.trim() ?? 'unknown'}`
+  const machine = `Node ${process.version.slice(1)}, ${arch()}, ${cpus().length} × ${cpus()[0]?.model.trim() ?? 'unknown'}`
   const lines = [
     `## ${new Date(nowMs).toISOString().slice(0, 16).replace('T', ' ')} UTC, ${commit}`,
     '',
-    `${seeds} seeds, ${hours} virtual hours in ${formatDuration(tookMs)} (processor time ${formatDuration(processorMs)}, ${ratioOf(found)} on one core). ${threads}.`,
-    `Seeds ${lots.map(({ lot, results }) => `${results[0]?.seed ?? '-'} to ${results.at(-1)?.seed ?? '-'} of ${lot.workload}`).join(', ')}.`,
+    `${seeds} seeds, ${hours} virtual hours in ${formatDuration(tookMs)} (processor time ${formatDuration(processorMs)}, ${formatSpeedRatio(searchResult)} on one core). ${machine}.`,
+    `Seeds ${batches.map(({ lot: batch, results }) => `${results[0]?.seed ?? '-'} to ${results.at(-1)?.seed ?? '-'} of ${batch.workload}`).join(', ')}.`,
     '',
-    isSound(found) ? 'Found: nothing.' : 'Found:',
-    ...findings(found, told),
+    hasSearchPassed(searchResult) ? 'Found: nothing.' : 'Found:',
+    ...findingLines(searchResult, failureReports),
     '',
     '```',
-    lots.map(lot => exercised(lot).join('\n')).join('\n\n'),
+    batches.map(batch => coverageTables(batch).join('\n')).join('\n\n'),
     '```',
     ''
   ]
   return lines.join('\n')
 }
 
-function findings({ lots }: Found, told: readonly Told[]): string[] {
-  return lots.flatMap(({ lot: { workload, options }, results, crashed, rare }) => [
+function findingLines({ lots: batches }: SearchResult, failureReports: readonly FailureReport[]): string[] {
+  return batches.flatMap(({ lot: { workload, options }, results, crashed, rare }) => [
     ...results.filter(isFailing).map(result => {
-      const smaller = told.find(({ original }) => original.workload === workload && original.seed === result.seed)
-      const command = smaller === undefined ? commandOf({ workload, seed: result.seed, options }) : commandOf(smaller.shrunk.case)
-      return `- \`${command}\`: ${brokenOf(result)[0]}`
+      const report = failureReports.find(({ original }) => original.workload === workload && original.seed === result.seed)
+      const command = report === undefined ? replayCommandOf({ workload, seed: result.seed, options }) : replayCommandOf(report.shrunk.case)
+      return `- \`${command}\`: ${failureReasonsOf(result)[0]}`
     }),
-    ...crashed.map(({ seed, error }) => `- \`${commandOf({ workload, seed, options })}\` crashed: ${error.split('\n')[0]}`),
-    ...rare.map(name => `- ${workload}: ${rareText(name)}`)
+    ...crashed.map(({ seed, error }) => `- \`${replayCommandOf({ workload, seed, options })}\` crashed: ${error.split('\n')[0]}`),
+    ...rare.map(name => `- ${workload}: ${formatRareEvent(name)}`)
   ])
 }
 

@@ -7,33 +7,33 @@ import { readFaultNames } from '../../../lib/faults/index.js'
 import { formatDuration, getOwn } from '../../../lib/runtime/std/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import {
-  type Done,
-  type Failing,
-  type Found,
-  Here,
-  isSound,
-  type Lot,
-  nothingChecked,
-  search,
-  shrunk,
-  writeFailure
+  type FailingCase,
+  hasSearchPassed,
+  InThreadSeedRunner,
+  nothingCheckedMessage,
+  type SearchProgress,
+  type SearchResult,
+  type SeedBatch,
+  searchWorkloads,
+  shrinkWorkloadFailure,
+  writeFailureFiles
 } from '../../../lib/seed-search/index.js'
-import { seedPoolUrl, seedsUrlOf } from '../../../lib/simulation/node/index.js'
+import { seedModuleUrlOf, seedPoolUrl } from '../../../lib/simulation/node/index.js'
 import {
-  commandOf,
   isFailing,
   isWorkload,
-  type Judged,
   type RunOptions,
+  type RunVerdict,
+  replayCommandOf,
   type WorkloadName,
   workloads
 } from '../../../lib/workloads/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { write } from '../../output.js'
 import { Progress } from '../../progress.js'
-import type { Outcome } from './junit.js'
-import { record } from './record.js'
-import { summary, type Told } from './summary.js'
+import type { SimOutcome } from './junit.js'
+import { appendSearchRecord } from './record.js'
+import { type FailureReport, formatSummary } from './summary.js'
 
 export interface SimOptions {
   readonly seed: number
@@ -62,8 +62,8 @@ const aliases: Readonly<Record<string, WorkloadName>> = { store: 'kv', cluster: 
 export const workloadNames: readonly string[] = [...Object.keys(workloads), 'all']
 
 export function workloadOf(name: string): WorkloadName | 'all' | undefined {
-  const own = getOwn(aliases, name) ?? name
-  return own === 'all' || isWorkload(own) ? own : undefined
+  const canonical = getOwn(aliases, name) ?? name
+  return canonical === 'all' || isWorkload(canonical) ? canonical : undefined
 }
 
 /** Each workload's share of the seeds in `--workload all`. A cluster seed takes ten times as long as a store seed. */
@@ -76,50 +76,55 @@ const shares: Readonly<Record<WorkloadName, number>> = {
   auth: 0.05,
   kubernetes: 0.2
 }
-export const shrunkMax = 3 // Only this many failing seeds are shrunk; the others are usually similar.
-const moduleOf = (workload: WorkloadName): string => seedsUrlOf(workloads[workload].cast)
+export const shrunkSeedsMax = 3 // Only this many failing seeds are shrunk; the others are usually similar.
+const moduleOf = (workload: WorkloadName): string => seedModuleUrlOf(workloads[workload].scope)
 
-export async function sim(options: SimOptions): Promise<Outcome> {
+export async function sim(options: SimOptions): Promise<SimOutcome> {
   // Fail before a search that may take hours.
   if (options.record !== undefined) accessSync(path.dirname(options.record), constants.W_OK)
   const progress = new Progress()
-  const lots = lotsOf(options)
-  const trace = options.trace === undefined ? undefined : traceOf(options.trace, lots)
+  const batches = planBatches(options)
+  const trace = options.trace === undefined ? undefined : openTrace(options.trace, batches)
   let pool: SeedPool | undefined
-  const inPool = (): SeedPool => {
+  const getPool = (): SeedPool => {
     pool ??= new SeedPool({ threads: options.jobs ?? cpus().length, worker: seedPoolUrl })
     return pool
   }
   try {
-    const found = await searched(lots, inPool, progress, trace)
-    if (trace !== undefined) closeTrace(trace, found)
-    const told = await tellAll(inPool, options, found, progress)
+    const searchResult = await runSearch(batches, getPool, progress, trace)
+    if (trace !== undefined) closeTrace(trace, searchResult)
+    const failureReports = await shrinkFailures(getPool, options, searchResult, progress)
     progress.end()
-    write(options.output === 'json' ? jsonOf(found, told) : summary(found, told))
-    if (options.record !== undefined) record(options.record, found, told, Date.now())
-    if (!isSound(found)) process.exitCode = 1
-    return { found, told, commandOf }
+    write(options.output === 'json' ? formatSearchJson(searchResult, failureReports) : formatSummary(searchResult, failureReports))
+    if (options.record !== undefined) appendSearchRecord(options.record, searchResult, failureReports, Date.now())
+    if (!hasSearchPassed(searchResult)) process.exitCode = 1
+    return { searchResult, failureReports, commandOf: replayCommandOf }
   } finally {
     await pool?.close()
   }
 }
 
-function searched(lots: readonly Lot[], inPool: () => SeedPool, progress: Progress, trace: TraceFile | undefined): Promise<Found> {
-  const first = lots[0] as Lot
-  if (lots.length === 1 && first.seeds.length === 1 && first.twice === 0) {
-    const ofMs = first.options.forMs ?? workloads[first.workload].forMs
-    const tell = (virtualMs: number): void =>
-      progress.tell(`seed ${first.seeds[0]}: ${formatDuration(virtualMs)} of ${formatDuration(ofMs)}`)
-    const here = new Here(tell, trace?.onlooker)
-    return search(here, moduleOf, lots, () => {})
+function runSearch(
+  batches: readonly SeedBatch[],
+  getPool: () => SeedPool,
+  progress: Progress,
+  trace: TraceFile | undefined
+): Promise<SearchResult> {
+  const first = batches[0] as SeedBatch
+  if (batches.length === 1 && first.seeds.length === 1 && first.twice === 0) {
+    const totalMs = first.options.forMs ?? workloads[first.workload].forMs
+    const reportProgress = (virtualMs: number): void =>
+      progress.update(`seed ${first.seeds[0]}: ${formatDuration(virtualMs)} of ${formatDuration(totalMs)}`)
+    const localRunner = new InThreadSeedRunner(reportProgress, trace?.observer)
+    return searchWorkloads(localRunner, moduleOf, batches, () => {})
   }
-  const { tell, isStopped } = followed(progress)
-  return search(inPool(), moduleOf, lots, tell, isStopped)
+  const { reportProgress, isStopped } = trackSearchProgress(progress)
+  return searchWorkloads(getPool(), moduleOf, batches, reportProgress, isStopped)
 }
 
 /** Reports a search's progress. The first Ctrl-C stops the search and keeps its results; the second exits. */
-export function followed(progress: Progress): {
-  readonly tell: (done: Done, otherWorkMs?: number) => void
+export function trackSearchProgress(progress: Progress): {
+  readonly reportProgress: (done: SearchProgress, otherWorkMs?: number) => void
   readonly isStopped: () => boolean
 } {
   const startedMs = performance.now()
@@ -127,29 +132,30 @@ export function followed(progress: Progress): {
   process.once('SIGINT', () => {
     stopped = true
   })
-  const tell = ({ done, count, failing }: Done, otherWorkMs = 0): void => {
-    const leftMs = ((performance.now() - startedMs - otherWorkMs) / done) * (count - done)
-    progress.tell(`${done} of ${count} seeds, ${failing === 0 ? 'none' : failing} failing, ${formatDuration(leftMs)} left`)
+  const reportProgress = ({ done, count, failing }: SearchProgress, otherWorkMs = 0): void => {
+    const remainingMs = ((performance.now() - startedMs - otherWorkMs) / done) * (count - done)
+    progress.update(`${done} of ${count} seeds, ${failing === 0 ? 'none' : failing} failing, ${formatDuration(remainingMs)} left`)
   }
-  return { tell, isStopped: () => stopped }
+  return { reportProgress, isStopped: () => stopped }
 }
 
-function traceOf(file: string, lots: readonly Lot[]): TraceFile {
-  const [first] = lots as readonly [Lot]
+function openTrace(file: string, batches: readonly SeedBatch[]): TraceFile {
+  const [first] = batches as readonly [SeedBatch]
   const [seed = 0] = first.seeds
-  if (lots.length > 1 || first.seeds.length > 1 || first.twice > 0) throw new Error('--trace records a single run: choose one with --seed')
-  return new TraceFile(file, commandOf({ workload: first.workload, seed, options: first.options }))
+  if (batches.length > 1 || first.seeds.length > 1 || first.twice > 0)
+    throw new Error('--trace records a single run: choose one with --seed')
+  return new TraceFile(file, replayCommandOf({ workload: first.workload, seed, options: first.options }))
 }
 
-function closeTrace(trace: TraceFile, { lots }: Found): void {
-  for (const { virtualMs, violations } of lots.flatMap(({ results }) => results)) {
+function closeTrace(trace: TraceFile, { lots: batches }: SearchResult): void {
+  for (const { virtualMs, violations } of batches.flatMap(({ results }) => results)) {
     const atUs = Math.round(virtualMs * 1000)
     for (const { guarantee, excerpt } of violations) trace.write({ what: 'verdict', atUs, guarantee, excerpt })
   }
   trace.close()
 }
 
-function lotsOf(options: SimOptions): Lot[] {
+function planBatches(options: SimOptions): SeedBatch[] {
   const { workload, seeds = 1, seed, twice } = options
   const names = workload === 'all' ? (Object.keys(workloads) as WorkloadName[]) : [workload]
   return names.map(name => {
@@ -157,7 +163,7 @@ function lotsOf(options: SimOptions): Lot[] {
     const count = Math.max(1, Math.round(seeds * share))
     return {
       workload: name,
-      seeds: Array.from({ length: count }, (_, at) => seed + at),
+      seeds: Array.from({ length: count }, (_, index) => seed + index),
       twice: Math.min(count, Math.round(twice * share)),
       options: runOptionsOf(name, options)
     }
@@ -177,41 +183,54 @@ function runOptionsOf(workload: WorkloadName, { faults, for: forMs, strikes, cli
 
 function faultsOf(workload: WorkloadName, text: string): readonly string[] {
   if (text === 'none') return []
-  const whyNot = (name: string): string => `the ${workload} workload does not support ${name}`
-  return [...new Set(readFaultNames(text, { own: workloads[workload].faults, whyNot }))]
+  const unsupportedReason = (name: string): string => `the ${workload} workload does not support ${name}`
+  return [...new Set(readFaultNames(text, { supported: workloads[workload].faults, unsupportedReason }))]
 }
 
-async function tellAll(inPool: () => SeedPool, options: SimOptions, { lots }: Found, progress: Progress): Promise<Told[]> {
-  const failing: Failing[] = lots.flatMap(({ lot: { workload, options: own }, results }) =>
+async function shrinkFailures(
+  getPool: () => SeedPool,
+  options: SimOptions,
+  { lots: batches }: SearchResult,
+  progress: Progress
+): Promise<FailureReport[]> {
+  const failing: FailingCase[] = batches.flatMap(({ lot: { workload, options: runOptions }, results }) =>
     results
-      .filter(result => isFailing(result) && result.unknown !== nothingChecked)
-      .map(result => ({ case: { workload, seed: result.seed, options: own }, result }))
+      .filter(result => isFailing(result) && result.unknown !== nothingCheckedMessage)
+      .map(result => ({ case: { workload, seed: result.seed, options: runOptions }, result }))
   )
-  const told: Told[] = []
-  for (const one of failing.slice(0, shrunkMax)) {
-    const small = await shrunk(inPool(), moduleOf(one.case.workload), one, options.shrink, runs =>
-      progress.tell(`seed ${one.case.seed} of ${one.case.workload} fails; shrinking: run ${runs} of at most ${options.shrink}`)
+  const failureReports: FailureReport[] = []
+  for (const failure of failing.slice(0, shrunkSeedsMax)) {
+    const minimized = await shrinkWorkloadFailure(getPool(), moduleOf(failure.case.workload), failure, options.shrink, runs =>
+      progress.update(`seed ${failure.case.seed} of ${failure.case.workload} fails; shrinking: run ${runs} of at most ${options.shrink}`)
     )
-    told.push({ original: one.case, shrunk: small, files: writeFailure(options.out, small.case, small.answer) })
+    failureReports.push({
+      original: failure.case,
+      shrunk: minimized,
+      files: writeFailureFiles(options.out, minimized.case, minimized.finalResult)
+    })
   }
-  return told
+  return failureReports
 }
 
-export function jsonOf(found: Found<string, Judged>, told: readonly Told<string, Judged>[], more: object = {}): string {
-  const { lots, virtualMs, processorMs, tookMs } = found
-  const workloadsFound = lots.map(({ lot, results, crashed, rare }) => ({
-    workload: lot.workload,
+export function formatSearchJson(
+  searchResult: SearchResult<string, RunVerdict>,
+  failureReports: readonly FailureReport<string, RunVerdict>[],
+  extraFields: object = {}
+): string {
+  const { lots: batches, virtualMs, processorMs, tookMs } = searchResult
+  const workloadResults = batches.map(({ lot: batch, results, crashed, rare }) => ({
+    workload: batch.workload,
     failing: [...results.filter(isFailing).map(({ seed }) => seed), ...crashed.map(({ seed }) => seed)],
     rare,
     crashed,
     results
   }))
-  const shrunkCases = told.map(({ original, shrunk: { case: small, runs, isDone }, ...rest }) => ({
+  const shrunkCases = failureReports.map(({ original, shrunk: { case: small, runs, isDone }, ...rest }) => ({
     original,
     small,
     runs,
     isDone,
     ...rest
   }))
-  return `${JSON.stringify({ ok: isSound(found), virtualMs, processorMs, tookMs, workloads: workloadsFound, shrunk: shrunkCases, ...more }, null, 2)}\n`
+  return `${JSON.stringify({ ok: hasSearchPassed(searchResult), virtualMs, processorMs, tookMs, workloads: workloadResults, shrunk: shrunkCases, ...extraFields }, null, 2)}\n`
 }

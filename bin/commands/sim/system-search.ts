@@ -6,32 +6,38 @@
 
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import type { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
-import { type Done, type Lot, searchAny } from '../../../lib/seed-search/index.js'
-import { type GuidedResult, guidedSearch, type SystemAnswer, shrinkSteps, stagedRunner } from '../../../lib/simulation/node/index.js'
-import { type LoadedSystem, rulesKept } from '../../../lib/user-actors/index.js'
-import { boundsOf, type Failing } from '../../../lib/user-actors/search/index.js'
-import { stepsText } from '../../../lib/user-actors/steps/index.js'
-import type { Case } from '../../../lib/workloads/index.js'
+import { type SearchProgress, type SeedBatch, searchSeeds } from '../../../lib/seed-search/index.js'
+import {
+  type GuidedSearchResult,
+  guidedSearch,
+  type SystemSeedResult,
+  shrinkSteps,
+  stagedRunner
+} from '../../../lib/simulation/node/index.js'
+import { actorRulesGuarantee, type LoadedSystem } from '../../../lib/user-actors/index.js'
+import { computeSearchBounds, type FailingRun } from '../../../lib/user-actors/search/index.js'
+import { formatSteps } from '../../../lib/user-actors/steps/index.js'
+import type { SimCase } from '../../../lib/workloads/index.js'
 import type { Progress } from '../../progress.js'
-import { commandsOf, type SystemFound, type SystemTold } from './system-summary.js'
+import { replayCommandsOf, type SystemFailureReport, type SystemSearchResult } from './system-summary.js'
 
-export interface Session {
+export interface SearchSession {
   readonly pool: SeedPool
   readonly module: string
   readonly system: LoadedSystem
-  readonly lot: Lot<string>
+  readonly batch: SeedBatch<string>
   readonly progress: Progress
   /** The handlers that have run. */
-  readonly ran: Set<string>
+  readonly executedHandlers: Set<string>
   isStopped(): boolean
 }
 
-export interface Searched extends Omit<GuidedResult, 'failing' | 'isHung'> {
+export interface GuidedSearchReport extends Omit<GuidedSearchResult, 'failing' | 'isHung'> {
   readonly runsPlanned: number
-  readonly told: SystemTold | undefined
+  readonly told: SystemFailureReport | undefined
 }
 
-interface Budget {
+interface SearchBudget {
   readonly guidedRuns: number
   readonly shrinkRuns: number
   /** Whether the report lists every seed. If so, all seeds run even after a guided run has failed. */
@@ -39,12 +45,12 @@ interface Budget {
 }
 
 export async function searchSystem(
-  session: Session,
-  tell: (done: Done, otherWorkMs: number) => void,
-  budget: Budget
-): Promise<{ readonly found: SystemFound; readonly search: Searched | undefined }> {
-  const { pool, module, lot } = session
-  let search: Searched | undefined
+  session: SearchSession,
+  reportProgress: (done: SearchProgress, otherWorkMs: number) => void,
+  budget: SearchBudget
+): Promise<{ readonly found: SystemSearchResult; readonly search: GuidedSearchReport | undefined }> {
+  const { pool, module, batch } = session
+  let search: GuidedSearchReport | undefined
   let [hasFailed, isOver, guidedMs] = [false, false, 0]
   const runner = stagedRunner(pool, async () => {
     if (budget.guidedRuns === 0 || hasFailed || session.isStopped()) return
@@ -53,59 +59,61 @@ export async function searchSystem(
     guidedMs = performance.now() - startedMs
     isOver = search.told !== undefined && !budget.listsSeeds
   })
-  const told = (done: Done): void => {
+  const onSeedDone = (done: SearchProgress): void => {
     hasFailed = done.failing > 0
     // Breaking an actor rule is a mistake in the code, and more seeds would only repeat it.
-    isOver ||= done.last.violations[0]?.guarantee === rulesKept
-    tell(done, guidedMs)
+    isOver ||= done.last.violations[0]?.guarantee === actorRulesGuarantee
+    reportProgress(done, guidedMs)
   }
-  const found: SystemFound = await searchAny(
+  const searchResult: SystemSearchResult = await searchSeeds(
     runner,
     () => module,
-    [lot],
-    told,
+    [batch],
+    onSeedDone,
     () => isOver || session.isStopped()
   )
-  return { found: { ...found, tookMs: found.tookMs - guidedMs }, search }
+  return { found: { ...searchResult, tookMs: searchResult.tookMs - guidedMs }, search }
 }
 
-async function searchGuided(session: Session, runsPlanned: number, shrinkRunsMax: number): Promise<Searched> {
-  const { pool, module, system, lot, progress, ran } = session
-  const settingOf = (textOf: (runs: number) => string) => ({
+async function searchGuided(session: SearchSession, runsPlanned: number, shrinkRunsMax: number): Promise<GuidedSearchReport> {
+  const { pool, module, system, batch, progress, executedHandlers } = session
+  const searchOptionsOf = (progressText: (runs: number) => string) => ({
     pool,
     module,
-    ran,
-    options: lot.options,
-    bounds: boundsOf(system, lot.seeds[0] as number, lot.options),
+    coveredHandlers: executedHandlers,
+    options: batch.options,
+    bounds: computeSearchBounds(system, batch.seeds[0] as number, batch.options),
     isStopped(runs: number): boolean {
-      if (runs % 16 === 0) progress.tell(textOf(runs))
+      if (runs % 16 === 0) progress.update(progressText(runs))
       return session.isStopped()
     }
   })
   const startedMs = performance.now()
-  const leftMs = (runs: number): number => ((performance.now() - startedMs) / Math.max(1, runs)) * (runsPlanned - runs)
-  const searching = settingOf(runs => `guided search: ${runs} of ${runsPlanned} runs, none failing, ${formatDuration(leftMs(runs))} left`)
-  const { failing, isHung, ...counts } = await guidedSearch(searching, runsPlanned)
+  const remainingMs = (runs: number): number => ((performance.now() - startedMs) / Math.max(1, runs)) * (runsPlanned - runs)
+  const searchOptions = searchOptionsOf(
+    runs => `guided search: ${runs} of ${runsPlanned} runs, none failing, ${formatDuration(remainingMs(runs))} left`
+  )
+  const { failing, isHung, ...counts } = await guidedSearch(searchOptions, runsPlanned)
   if (failing === undefined) return { ...counts, runsPlanned, told: undefined }
-  const shrinking = settingOf(runs => `a guided run fails; shrinking: run ${runs} of at most ${shrinkRunsMax}`)
-  const { best, runs, isDone } = await shrinkSteps(shrinking, failing, isHung ? 0 : shrinkRunsMax)
-  const small = caseOf(lot, best)
-  const answer = await pool.run<SystemAnswer>({ module, seed: small.seed, order: { options: small.options, history: true } })
-  const { failure, strikes, story } = answer
+  const shrinkOptions = searchOptionsOf(runs => `a guided run fails; shrinking: run ${runs} of at most ${shrinkRunsMax}`)
+  const { best, runs, isDone } = await shrinkSteps(shrinkOptions, failing, isHung ? 0 : shrinkRunsMax)
+  const shrunkCase = caseOf(batch, best)
+  const result = await pool.run<SystemSeedResult>({ module, seed: shrunkCase.seed, order: { options: shrunkCase.options, history: true } })
+  const { failure, strikes, story } = result
   const trial = { fails: true, strikes: best.strikes, clients: 0, watchers: 0, operations: 0 }
-  const shrunk = { case: small, trial, answer, runs, isDone }
-  const told = {
-    original: caseOf(lot, failing),
+  const shrunk = { case: shrunkCase, trial, finalResult: result, runs, isDone }
+  const failureReport = {
+    original: caseOf(batch, failing),
     shrunk,
     files: [],
     failure,
     strikes,
     ...(story && { story }),
-    ...commandsOf(small, answer)
+    ...replayCommandsOf(shrunkCase, result)
   }
-  return { ...counts, runsPlanned, told }
+  return { ...counts, runsPlanned, told: failureReport }
 }
 
-function caseOf({ workload, options }: Lot<string>, { seed, strikes, steps }: Failing): Case<string> {
-  return { workload, seed, options: { ...options, strikes, ...(steps.length > 0 && { steps: stepsText(steps) }) } }
+function caseOf({ workload, options }: SeedBatch<string>, { seed, strikes, steps }: FailingRun): SimCase<string> {
+  return { workload, seed, options: { ...options, strikes, ...(steps.length > 0 && { steps: formatSteps(steps) }) } }
 }

@@ -1,22 +1,24 @@
 // Formats the results of a search of a user's system as text.
 
-import { shellWord } from '../../../lib/cluster/index.js'
-import { linkText } from '../../../lib/dashboard/playground/index.js'
-import { counted, formatDuration } from '../../../lib/runtime/std/index.js'
-import { type Found, isSound, type LotFound } from '../../../lib/seed-search/index.js'
-import type { SystemAnswer } from '../../../lib/simulation/node/index.js'
-import { rulesKept } from '../../../lib/user-actors/index.js'
-import { type Case, flagsOf, isFailing } from '../../../lib/workloads/index.js'
-import { failureLines, type Logged, storyLines } from '../../format/system-failure.js'
-import { asStarted } from '../../output.js'
-import { seedsText, type Told } from './summary.js'
-import { type Coverage, coverageLines, searchLine } from './system-coverage.js'
-import type { Searched } from './system-search.js'
+import { quoteShellArg } from '../../../lib/cluster/index.js'
+import { formatLink } from '../../../lib/dashboard/playground/index.js'
+import { formatCount, formatDuration } from '../../../lib/runtime/std/index.js'
+import { type BatchResult, hasSearchPassed, type SearchResult } from '../../../lib/seed-search/index.js'
+import type { SystemSeedResult } from '../../../lib/simulation/node/index.js'
+import { actorRulesGuarantee } from '../../../lib/user-actors/index.js'
+import { isFailing, replayFlagsOf, type SimCase } from '../../../lib/workloads/index.js'
+import { failureLines, type LogLine, timelineLines } from '../../format/system-failure.js'
+import { withNpxPrefix } from '../../output.js'
+import { type FailureReport, seedsText } from './summary.js'
+import { coverageLines, type SearchCoverage, searchLine } from './system-coverage.js'
+import type { GuidedSearchReport } from './system-search.js'
 
-export type SystemFound = Found<string, SystemAnswer>
-export type SystemTold = Told<string, SystemAnswer> & Pick<SystemAnswer, 'failure' | 'strikes' | 'story'> & Commands
+export type SystemSearchResult = SearchResult<string, SystemSeedResult>
+export type SystemFailureReport = FailureReport<string, SystemSeedResult> &
+  Pick<SystemSeedResult, 'failure' | 'strikes' | 'story'> &
+  ReplayCommands
 
-interface Commands {
+interface ReplayCommands {
   readonly repeat: string
   /** Undefined if the run has too many faults for a link. */
   readonly playground: string | undefined
@@ -26,107 +28,120 @@ interface Commands {
 const logsShownMax = { many: 8, alone: 200 }
 
 /** The playground link opens at the moment of the failure, if there is one. */
-export function commandsOf(one: Case<string>, answer?: SystemAnswer): Commands {
-  const file = shellWord(one.workload)
-  const deeds = answer?.strikes.map(({ atUs, deed }) => ({ atUs, deed })) ?? []
-  const link = linkText({
-    seed: one.seed,
-    deeds,
-    ...(one.options.steps && { steps: one.options.steps }),
-    ...(answer?.failure && { at: { atUs: answer.failure.atUs }, view: 'messages' })
+export function replayCommandsOf(seedCase: SimCase<string>, result?: SystemSeedResult): ReplayCommands {
+  const file = quoteShellArg(seedCase.workload)
+  const actions = result?.strikes.map(({ atUs, deed }) => ({ atUs, deed })) ?? []
+  const link = formatLink({
+    seed: seedCase.seed,
+    deeds: actions,
+    ...(seedCase.options.steps && { steps: seedCase.options.steps }),
+    ...(result?.failure && { at: { atUs: result.failure.atUs }, view: 'messages' })
   })
-  return { repeat: `kabuki sim ${file} ${flagsOf(one)}`, playground: link && `kabuki playground ${file} ${shellWord(`#${link}`)}` }
+  return {
+    repeat: `kabuki sim ${file} ${replayFlagsOf(seedCase)}`,
+    playground: link && `kabuki playground ${file} ${quoteShellArg(`#${link}`)}`
+  }
 }
 
-/** `alone` is set only if a single seed was requested and it passed. */
-export function systemSummary(
-  found: SystemFound,
-  told: readonly SystemTold[],
-  alone: SystemAnswer | undefined,
-  coverage: Coverage
+/** `singleResult` is set only if a single seed was requested and it passed. */
+export function formatSystemSummary(
+  searchResult: SystemSearchResult,
+  failureReports: readonly SystemFailureReport[],
+  singleResult: SystemSeedResult | undefined,
+  coverage: SearchCoverage
 ): string {
   const { search } = coverage
-  const one = found.lots[0] as LotFound<string, SystemAnswer>
-  const { lot, results, crashed } = one
+  const outcome = searchResult.lots[0] as BatchResult<string, SystemSeedResult>
+  const { lot: batch, results, crashed } = outcome
   const count = results.length + crashed.length
-  const sum = (of: (result: SystemAnswer) => number): number => results.reduce((all, result) => all + of(result), 0)
-  const [faults, operations] = [sum(faultsOf), sum(one => one.operations)]
-  const did = `${counted(faults, 'fault')}${operations === 0 ? '' : `, ${counted(operations, 'operation')}`}`
+  const sum = (select: (result: SystemSeedResult) => number): number => results.reduce((all, result) => all + select(result), 0)
+  const [faults, operations] = [sum(countFaults), sum(outcome => outcome.operations)]
+  const activity = `${formatCount(faults, 'fault')}${operations === 0 ? '' : `, ${formatCount(operations, 'operation')}`}`
   const lines = [
-    `${lot.workload}: ${seedsText(count)}, ${did}, ${formatDuration(found.virtualMs)} of virtual time in ${formatDuration(found.tookMs)}`
+    `${batch.workload}: ${seedsText(count)}, ${activity}, ${formatDuration(searchResult.virtualMs)} of virtual time in ${formatDuration(searchResult.tookMs)}`
   ]
-  const logsMax = lot.seeds.length === 1 ? logsShownMax.alone : logsShownMax.many
+  const logsMax = batch.seeds.length === 1 ? logsShownMax.alone : logsShownMax.many
   if (search !== undefined) lines.push(searchLine(search))
-  for (const each of told) lines.push('', ...toldLines(each, one, logsMax))
+  for (const report of failureReports) lines.push('', ...failureReportLines(report, outcome, logsMax))
   if (search?.told !== undefined) lines.push('', ...guidedLines(search.told))
-  if (alone !== undefined) {
-    const commands = commandsOf({ ...lot, seed: alone.seed }, alone)
+  if (singleResult !== undefined) {
+    const commands = replayCommandsOf({ ...batch, seed: singleResult.seed }, singleResult)
     lines.push(
       '',
-      ...storyLines(alone.strikes, logsOf(alone, logsMax), alone.story),
-      ...missedLines(alone),
+      ...timelineLines(singleResult.strikes, logsOf(singleResult, logsMax), singleResult.story),
+      ...missedLines(singleResult),
       ...commandLines(commands).slice(1)
     )
   }
-  const isPass = isSound(found) && search?.told === undefined
+  const isPass = hasSearchPassed(searchResult) && search?.told === undefined
   lines.push(
-    ...otherLines(one),
-    ...(isPass && alone === undefined ? ['', ...coverageLines(coverage)] : []),
+    ...inconclusiveLines(outcome),
+    ...(isPass && singleResult === undefined ? ['', ...coverageLines(coverage)] : []),
     '',
-    verdictOf(found, one, search)
+    verdictOf(searchResult, outcome, search)
   )
-  if (isPass && alone === undefined) lines.push('This is not a proof: a run that was not tried may still fail.')
+  if (isPass && singleResult === undefined) lines.push('This is not a proof: a run that was not tried may still fail.')
   return `${lines.join('\n')}\n`
 }
 
-const faultsOf = ({ strikes, story = [] }: SystemAnswer): number =>
+const countFaults = ({ strikes, story = [] }: SystemSeedResult): number =>
   strikes.filter(({ number }) => number > 0).length + story.filter(({ isFault }) => isFault).length
 
-function toldLines(told: SystemTold, { results }: LotFound<string, SystemAnswer>, logsMax: number): string[] {
-  const { original, shrunk, failure, strikes } = told
+function failureReportLines(report: SystemFailureReport, { results }: BatchResult<string, SystemSeedResult>, logsMax: number): string[] {
+  const { original, shrunk, failure, strikes } = report
   if (failure === undefined) return [`Seed ${original.seed} failed, but passed when it ran again: the system is not deterministic.`]
-  const alike = results.filter(result => result.failure?.guarantee === failure.guarantee).length
-  const who =
-    alike > 1 && failure.guarantee !== rulesKept ? `${alike} seeds fail this way. Seed ${original.seed}` : `Seed ${original.seed} fails`
+  const sameFailureCount = results.filter(result => result.failure?.guarantee === failure.guarantee).length
+  const subject =
+    sameFailureCount > 1 && failure.guarantee !== actorRulesGuarantee
+      ? `${sameFailureCount} seeds fail this way. Seed ${original.seed}`
+      : `Seed ${original.seed} fails`
   const isSmaller = JSON.stringify(shrunk.case) !== JSON.stringify(original)
-  const how = isSmaller ? `, shrunk in ${counted(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (--shrink allows more)'}` : ''
-  return [`${who}${how}:`, ...failureLines(failure, strikes, logsOf(shrunk.answer, logsMax), told.story), ...commandLines(told)]
+  const shrinkNote = isSmaller ? `, shrunk in ${formatCount(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (--shrink allows more)'}` : ''
+  return [
+    `${subject}${shrinkNote}:`,
+    ...failureLines(failure, strikes, logsOf(shrunk.finalResult, logsMax), report.story),
+    ...commandLines(report)
+  ]
 }
 
-function guidedLines(told: SystemTold): string[] {
-  const { shrunk, failure, strikes, story } = told
+function guidedLines(report: SystemFailureReport): string[] {
+  const { shrunk, failure, strikes, story } = report
   if (failure === undefined)
-    return ['A guided run failed, but passed when it ran again: the system is not deterministic.', ...commandLines(told)]
-  const how = shrunk.runs === 0 ? '' : `, shrunk in ${counted(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (--shrink allows more)'}`
+    return ['A guided run failed, but passed when it ran again: the system is not deterministic.', ...commandLines(report)]
+  const shrinkNote =
+    shrunk.runs === 0 ? '' : `, shrunk in ${formatCount(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (--shrink allows more)'}`
   return [
-    `A guided run fails${how}:`,
-    ...failureLines(failure, strikes, logsOf(shrunk.answer, logsShownMax.many), story),
-    ...commandLines(told)
+    `A guided run fails${shrinkNote}:`,
+    ...failureLines(failure, strikes, logsOf(shrunk.finalResult, logsShownMax.many), story),
+    ...commandLines(report)
   ]
 }
 
 /** After a change to the code, a replay may pass only because it no longer tests the same thing. */
-function missedLines({ stepsMissed }: SystemAnswer): string[] {
+function missedLines({ stepsMissed }: SystemSeedResult): string[] {
   if (stepsMissed === undefined) return []
-  const missed = stepsMissed === 0 ? [] : [`${counted(stepsMissed, 'step')} never met ${stepsMissed === 1 ? 'its event' : 'their events'}.`]
+  const missed =
+    stepsMissed === 0 ? [] : [`${formatCount(stepsMissed, 'step')} never met ${stepsMissed === 1 ? 'its event' : 'their events'}.`]
   return [...missed, 'Steps hit other events once the code changes. To check a fix, search again.']
 }
 
-function logsOf({ logs = [], failure }: SystemAnswer, most: number): Logged[] {
+function logsOf({ logs = [], failure }: SystemSeedResult, linesMax: number): LogLine[] {
   const before = logs.filter(({ atUs }) => failure === undefined || atUs <= failure.atUs)
-  const lines = before.slice(-most).map(({ atUs, address, fields }) => ({ atUs, text: `${address}: ${fields.text}` }))
-  const left = before.length - lines.length
-  return left === 0 ? lines : [{ atUs: before[left - 1]?.atUs ?? 0, text: `(${counted(left, 'earlier log line')} omitted)` }, ...lines]
+  const lines = before.slice(-linesMax).map(({ atUs, address, fields }) => ({ atUs, text: `${address}: ${fields.text}` }))
+  const omitted = before.length - lines.length
+  return omitted === 0
+    ? lines
+    : [{ atUs: before[omitted - 1]?.atUs ?? 0, text: `(${formatCount(omitted, 'earlier log line')} omitted)` }, ...lines]
 }
 
-const commandLines = ({ repeat, playground }: Commands): string[] => [
-  `repeat it:     ${started(repeat)}`,
-  `see it happen: ${playground === undefined ? 'too many faults for a link: add --trace FILE and open that file' : started(playground)}`
+const commandLines = ({ repeat, playground }: ReplayCommands): string[] => [
+  `repeat it:     ${formatCommand(repeat)}`,
+  `see it happen: ${playground === undefined ? 'too many faults for a link: add --trace FILE and open that file' : formatCommand(playground)}`
 ]
 
 /** Reports the first seed that was undecided, the first that was not deterministic, and the first that crashed. */
-function otherLines({ lot, results, crashed }: LotFound<string, SystemAnswer>): string[] {
-  const repeat = (seed: number): string => `repeat it:     ${started(commandsOf({ ...lot, seed }).repeat)}`
+function inconclusiveLines({ lot: batch, results, crashed }: BatchResult<string, SystemSeedResult>): string[] {
+  const repeat = (seed: number): string => `repeat it:     ${formatCommand(replayCommandsOf({ ...batch, seed }).repeat)}`
   const unknown = results.filter(result => result.unknown !== undefined)
   const differing = results.find(({ violations, failure }) => violations.length > (failure === undefined ? 0 : 1))
   const [first] = unknown
@@ -139,14 +154,19 @@ function otherLines({ lot, results, crashed }: LotFound<string, SystemAnswer>): 
   ]
 }
 
-function verdictOf(found: SystemFound, { lot, results, crashed }: LotFound<string, SystemAnswer>, search: Searched | undefined): string {
+function verdictOf(
+  searchResult: SystemSearchResult,
+  { lot: batch, results, crashed }: BatchResult<string, SystemSeedResult>,
+  search: GuidedSearchReport | undefined
+): string {
   const count = results.length + crashed.length
-  const isEarly = count < lot.seeds.length || (search !== undefined && search.runs < search.runsPlanned)
-  const planned = `${lot.seeds.length} seeds${search === undefined ? '' : ` and ${search.runsPlanned} guided runs`}`
+  const isEarly = count < batch.seeds.length || (search !== undefined && search.runs < search.runsPlanned)
+  const planned = `${batch.seeds.length} seeds${search === undefined ? '' : ` and ${search.runsPlanned} guided runs`}`
   const stopped = isEarly ? `${search === undefined ? ' ' : '\n'}The search stopped early; ${planned} were planned.` : ''
-  if (!isSound(found)) return `Failed: ${results.filter(isFailing).length + crashed.length} of ${seedsText(count)} did not pass.${stopped}`
+  if (!hasSearchPassed(searchResult))
+    return `Failed: ${results.filter(isFailing).length + crashed.length} of ${seedsText(count)} did not pass.${stopped}`
   if (search?.told !== undefined) return `Failed: ${seedsText(count)} passed, but guided run ${search.runs} did not.`
-  return `No invariant was violated in ${seedsText(count)}${search === undefined ? '' : ` and ${counted(search.runs, 'guided run')}`}.${stopped}`
+  return `No invariant was violated in ${seedsText(count)}${search === undefined ? '' : ` and ${formatCount(search.runs, 'guided run')}`}.${stopped}`
 }
 
-const started = (command: string): string => asStarted(` ${command}`).trim()
+const formatCommand = (command: string): string => withNpxPrefix(` ${command}`).trim()

@@ -4,14 +4,18 @@ import { ObjectReader } from '../../../lib/chaos/runner/index.js'
 import type { ClusterStatus } from '../../../lib/kubernetes/health/index.js'
 import { renderOverview } from '../../format/overview.js'
 import { renderStatus } from '../../format/status.js'
-import { type CommandOptions, call, print } from '../call.js'
-import { judged } from './judgement.js'
+import { type CommandOptions, callCluster, printResult } from '../call.js'
+import { withProblems } from './judgement.js'
 
 export async function status(options: CommandOptions & { readonly all?: boolean; readonly watch?: boolean }): Promise<void> {
   if (options.watch === true) return (await import('./watch.js')).watchStatus(options)
-  const status = await call<ClusterStatus>(options, 'status', {})
+  const status = await callCluster<ClusterStatus>(options, 'status', {})
   const reader = new ObjectReader()
-  const answer = judged(status, await reader.read(status))
+  const result = withProblems(status, await reader.read(status))
   reader.close()
-  print(options, answer, options.all === true ? renderStatus(answer) : renderOverview(answer, process.stdout.columns, options.dataDir))
+  printResult(
+    options,
+    result,
+    options.all === true ? renderStatus(result) : renderOverview(result, process.stdout.columns, options.dataDir)
+  )
 }

@@ -3,48 +3,48 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ObjectReader } from '../../../lib/chaos/runner/index.js'
-import { clusterStops } from '../../../lib/cluster/index.js'
+import { clusterStoppingMessage } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
-import type { ClusterStatus, JudgedStatus } from '../../../lib/kubernetes/health/index.js'
-import { fitted, printable } from '../../../lib/runtime/std/index.js'
+import type { ClusterStatus, ClusterStatusReport } from '../../../lib/kubernetes/health/index.js'
+import { toPrintable, truncateToWidth } from '../../../lib/runtime/std/index.js'
 import { changesBetween } from '../../format/changes.js'
 import { renderOverview } from '../../format/overview.js'
 import { write } from '../../output.js'
-import { type CommandOptions, call } from '../call.js'
-import { judged } from './judgement.js'
+import { type CommandOptions, callCluster } from '../call.js'
+import { withProblems } from './judgement.js'
 
-interface Teller {
-  tell(status: JudgedStatus, news: readonly string[]): void
+interface StatusPrinter {
+  update(status: ClusterStatusReport, changes: readonly string[]): void
   end(): void
 }
 
-const everyMs = 250
+const pollIntervalMs = 250
 const readShareMax = 0.1 // The maximum share of time spent reading objects, so that watching a large cluster does not put load on it.
 const timeoutMs = 5_000
 
 export async function watchStatus(options: CommandOptions): Promise<void> {
   const reader = new ObjectReader()
-  const first = await call<ClusterStatus>(options, 'status', {})
+  const first = await callCluster<ClusterStatus>(options, 'status', {})
   let objects = await reader.read(first)
-  let status = judged(first, objects)
+  let status = withProblems(first, objects)
   let readAtMs = 0
   // Runs in the background, so that component polling continues while the API is down.
   const read = async (now: ClusterStatus): Promise<void> => {
-    const beganMs = performance.now()
+    const startedMs = performance.now()
     readAtMs = Number.POSITIVE_INFINITY
     objects = await reader.read(now)
-    readAtMs = typeof objects === 'string' ? 0 : beganMs + (performance.now() - beganMs) / readShareMax
+    readAtMs = typeof objects === 'string' ? 0 : startedMs + (performance.now() - startedMs) / readShareMax
   }
-  const teller = options.output === 'json' ? asJson() : process.stdout.isTTY ? onScreen(options) : inLines(options)
+  const printer = options.output === 'json' ? jsonPrinter() : process.stdout.isTTY ? screenPrinter(options) : linePrinter(options)
   try {
-    teller.tell(status, [])
+    printer.update(status, [])
     for (;;) {
-      await sleep(everyMs)
-      const parts = await statusNow(options)
-      if (parts === undefined) return
-      if (performance.now() >= readAtMs) void read(parts)
-      const now = judged(parts, objects)
-      teller.tell(
+      await sleep(pollIntervalMs)
+      const latest = await fetchStatus(options)
+      if (latest === undefined) return
+      if (performance.now() >= readAtMs) void read(latest)
+      const now = withProblems(latest, objects)
+      printer.update(
         now,
         changesBetween(status, now).map(text => `${new Date().toTimeString().slice(0, 8)}  ${text}`)
       )
@@ -52,74 +52,76 @@ export async function watchStatus(options: CommandOptions): Promise<void> {
     }
   } finally {
     reader.close()
-    teller.end()
+    printer.end()
   }
 }
 
-async function statusNow({ dataDir }: CommandOptions): Promise<ClusterStatus | undefined> {
+async function fetchStatus({ dataDir }: CommandOptions): Promise<ClusterStatus | undefined> {
   try {
     return (await callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, timeoutMs)) as ClusterStatus
   } catch (error) {
-    if (error instanceof NotRunning || (error as Error).message === clusterStops) return undefined
+    if (error instanceof NotRunning || (error as Error).message === clusterStoppingMessage) return undefined
     throw error
   }
 }
 
-const say = (text: string): void => write(`${text}\n`)
+const printLine = (text: string): void => write(`${text}\n`)
 
-function asJson(): Teller {
+function jsonPrinter(): StatusPrinter {
   let isFirst = true
   return {
-    tell(status, news) {
-      if (isFirst || news.length > 0) say(JSON.stringify(status))
+    update(status, changes) {
+      if (isFirst || changes.length > 0) printLine(JSON.stringify(status))
       isFirst = false
     },
     end: () => undefined
   }
 }
 
-function inLines({ dataDir }: CommandOptions): Teller {
+function linePrinter({ dataDir }: CommandOptions): StatusPrinter {
   let isFirst = true
   return {
-    tell(status, news) {
-      if (isFirst) say(`${renderOverview(status, process.stdout.columns, dataDir)}\n`)
+    update(status, changes) {
+      if (isFirst) printLine(`${renderOverview(status, process.stdout.columns, dataDir)}\n`)
       isFirst = false
-      for (const line of news) say(line)
+      for (const line of changes) printLine(line)
     },
-    end: () => say('the cluster has stopped')
+    end: () => printLine('the cluster has stopped')
   }
 }
 
 const sizeDefault = { columns: 80, rows: 24 }
-const newsKept = 200
+const recentChangesMax = 200
 
 /** Uses the alternate screen, so that the terminal's content is restored afterwards. */
-function onScreen({ dataDir }: CommandOptions): Teller {
-  const kept: string[] = []
-  const leave = (): void => void process.stdout.write('\x1b[?25h\x1b[?1049l')
+function screenPrinter({ dataDir }: CommandOptions): StatusPrinter {
+  const recentChanges: string[] = []
+  const leaveAlternateScreen = (): void => void process.stdout.write('\x1b[?25h\x1b[?1049l')
   process.stdout.write('\x1b[?1049h\x1b[?25l')
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
     process.once(signal, () => {
-      leave()
+      leaveAlternateScreen()
       process.exit(0)
     })
   return {
-    tell(status, news) {
-      kept.push(...news)
-      kept.splice(0, kept.length - newsKept)
+    update(status, changes) {
+      recentChanges.push(...changes)
+      recentChanges.splice(0, recentChanges.length - recentChangesMax)
       const { columns = sizeDefault.columns, rows = sizeDefault.rows } = process.stdout
-      process.stdout.write(`\x1b[H${screenOf(renderOverview(status, columns, dataDir), kept, columns, rows).join('\x1b[K\n')}\x1b[K\x1b[J`)
+      process.stdout.write(
+        `\x1b[H${renderScreen(renderOverview(status, columns, dataDir), recentChanges, columns, rows).join('\x1b[K\n')}\x1b[K\x1b[J`
+      )
     },
     end() {
-      leave()
-      say('the cluster has stopped')
+      leaveAlternateScreen()
+      printLine('the cluster has stopped')
     }
   }
 }
 
-function screenOf(shown: string, kept: readonly string[], columns: number, rows: number): string[] {
-  const overview = shown.split('\n')
-  const news = kept.length === 0 ? ['no changes yet'] : kept.toReversed()
-  const room = Math.max(3, rows - overview.length - 2)
-  return [...overview, '', ...news.slice(0, room)].map(line => fitted(printable(line), columns)).slice(0, rows)
+function renderScreen(overviewText: string, recentChanges: readonly string[], columns: number, rows: number): string[] {
+  const overview = overviewText.split('\n')
+  const changes = recentChanges.length === 0 ? ['no changes yet'] : recentChanges.toReversed()
+  const freeRows = Math.max(3, rows - overview.length - 2)
+  return [...overview, '', ...changes.slice(0, freeRows)].map(line => truncateToWidth(toPrintable(line), columns)).slice(0, rows)
 }

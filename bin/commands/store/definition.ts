@@ -2,7 +2,16 @@
 
 import type { Command } from 'commander'
 import type { MembersParams } from '../../../lib/cluster/index.js'
-import { dataDir, filePath, length, memberAddress, memberAddresses, newMembers, odd, output } from '../../arguments.js'
+import {
+  dataDirOption,
+  durationOption,
+  outputOption,
+  parseFilePath,
+  parseMemberAddress,
+  parseMemberAddresses,
+  parseNewMembers,
+  parseOddCount
+} from '../../arguments.js'
 import type { CommandOptions } from '../call.js'
 
 const storeMembers = async (params: MembersParams, options: CommandOptions): Promise<void> =>
@@ -10,11 +19,11 @@ const storeMembers = async (params: MembersParams, options: CommandOptions): Pro
 
 export function define(store: Command): void {
   const storeCommand = (name: string, description: string): Command =>
-    store.command(name).description(description).addOption(dataDir()).addOption(output())
+    store.command(name).description(description).addOption(dataDirOption()).addOption(outputOption())
 
   storeCommand('members', 'list the store’s members').action(options => storeMembers({ action: 'list' }, options))
   storeCommand('add', 'start a machine with a new store member; an address cannot be reused')
-    .argument('[address]', 'the machine’s name; default: the next control-N', memberAddress)
+    .argument('[address]', 'the machine’s name; default: the next control-N', parseMemberAddress)
     .option('--learner', 'add it as a learner, which receives the log but cannot vote until it is promoted', false)
     .action((address, { learner, ...options }) => storeMembers({ action: 'add', address, isLearner: learner }, options))
   for (const [action, description] of [
@@ -23,29 +32,29 @@ export function define(store: Command): void {
     ['move-leader', 'transfer leadership to a member']
   ] as const)
     storeCommand(action, description)
-      .argument('<address>', 'the member, such as control-1 or control-1/store', memberAddress)
+      .argument('<address>', 'the member, such as control-1 or control-1/store', parseMemberAddress)
       .action((address, options) => storeMembers({ action, address }, options))
 
   storeCommand('replace', 'replace members in one step while the store keeps serving; replace all of them to move it to other machines')
-    .option('--remove <members>', 'comma-separated members to remove, such as control-0,control-1', memberAddresses)
-    .option('--add <members>', 'the new members’ names or count; default: as many as are removed, on the next machines', newMembers)
-    .addOption(length('--timeout <duration>', 'how long new members may take to catch up', 10 * 60_000))
+    .option('--remove <members>', 'comma-separated members to remove, such as control-0,control-1', parseMemberAddresses)
+    .option('--add <members>', 'the new members’ names or count; default: as many as are removed, on the next machines', parseNewMembers)
+    .addOption(durationOption('--timeout <duration>', 'how long new members may take to catch up', 10 * 60_000))
     .action(async options => (await import('./members.js')).replaceStoreMembers(options))
 
   store
     .command('save')
     .description('back up the store of a running or stopped cluster; volumes are not included')
-    .argument('<file>', 'the backup file to write', filePath)
+    .argument('<file>', 'the backup file to write', parseFilePath)
     .option('--accept-loss', 'save what is left even if members of a stopped store have lost files')
-    .addOption(dataDir())
-    .addOption(output())
+    .addOption(dataDirOption())
+    .addOption(outputOption())
     .action(async (file, options) => (await import('./backup.js')).saveStore(file, options))
   store
     .command('restore')
     .description('create a new cluster’s data directory from a backup; revisions continue from the backup')
-    .argument('<file>', 'a file from `store save` or `etcdctl snapshot save`', filePath)
-    .addOption(dataDir())
-    .option('--stores <n>', 'number of members in the new store; must be odd', odd, 3)
-    .addOption(output())
+    .argument('<file>', 'a file from `store save` or `etcdctl snapshot save`', parseFilePath)
+    .addOption(dataDirOption())
+    .option('--stores <n>', 'number of members in the new store; must be odd', parseOddCount, 3)
+    .addOption(outputOption())
     .action(async (file, options) => (await import('./backup.js')).restoreStore(file, options))
 }

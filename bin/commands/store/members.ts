@@ -1,12 +1,12 @@
 // The `kabuki store` subcommands that list or change the members of a running cluster's store.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { MembersParams, Replaced, ReplaceParams } from '../../../lib/cluster/index.js'
-import { located } from '../../../lib/cluster/index.js'
+import type { MembersParams, ReplacementProgress, ReplaceParams } from '../../../lib/cluster/index.js'
+import { addDataDirToCommands } from '../../../lib/cluster/index.js'
 import type { Replacement, StoreMembers, StoreReplacement } from '../../../lib/store/member/index.js'
-import { table } from '../../format/table.js'
+import { formatTable } from '../../format/table.js'
 import { writeError } from '../../output.js'
-import { type CommandOptions, call, print } from '../call.js'
+import { type CommandOptions, callCluster, printResult } from '../call.js'
 
 export interface ReplaceOptions extends CommandOptions {
   /** The names of the new members, or their count. The default is the number of voters being removed. */
@@ -15,53 +15,59 @@ export interface ReplaceOptions extends CommandOptions {
   readonly timeout: number
 }
 
-const askAgainMs = 200
+const pollIntervalMs = 200
 /** How long to retry an error that may be temporary, such as a new leader that has not yet heard from every member. */
-const patienceMs = 10_000
+const retryTimeoutMs = 10_000
 
 export async function storeMembers(params: MembersParams, options: CommandOptions): Promise<void> {
-  show(await call<StoreMembers>(options, 'members', params), options)
+  printMembers(await callCluster<StoreMembers>(options, 'members', params), options)
 }
 
-function show({ members }: StoreMembers, options: CommandOptions): void {
+function printMembers({ members }: StoreMembers, options: CommandOptions): void {
   const rows = members.map(({ address, isLearner, isStarted, isLeaving }) => [
     address,
     isLearner ? 'learner' : isLeaving === true ? 'voter, leaving' : 'voter',
     isStarted ? 'yes' : 'no'
   ])
-  print(options, { members }, table(['MEMBER', 'ROLE', 'STARTED'], rows))
+  printResult(options, { members }, formatTable(['MEMBER', 'ROLE', 'STARTED'], rows))
 }
 
 /** Runs until the replacement is complete. If it is interrupted, the same request resumes where it stopped. */
 export async function replaceStoreMembers(options: ReplaceOptions): Promise<void> {
   const { remove = [], add, timeout } = options
-  let wish: ReplaceParams = { ...(add === undefined ? {} : { add }), remove }
+  let request: ReplaceParams = { ...(add === undefined ? {} : { add }), remove }
   const startedMs = performance.now()
-  let wellMs = startedMs
-  let told = ''
+  let lastSuccessMs = startedMs
+  let lastPrinted = ''
   for (;;) {
-    const replaced: Replaced = await call<Replaced>(options, 'replaceMembers', wish)
+    const replaced: ReplacementProgress = await callCluster<ReplacementProgress>(options, 'replaceMembers', request)
     const { outcome } = replaced
-    wish = replaced.wish
+    request = replaced.wish
     const nowMs = performance.now()
     if ('step' in outcome) {
-      wellMs = nowMs
-      if (outcome.step === 'replaced') return show(outcome, options)
-      const text = progressOf(outcome)
-      if (text !== told && options.output !== 'json') writeError(`  ${text}\n`)
-      told = text
+      lastSuccessMs = nowMs
+      if (outcome.step === 'replaced') return printMembers(outcome, options)
+      const text = formatProgress(outcome)
+      if (text !== lastPrinted && options.output !== 'json') writeError(`  ${text}\n`)
+      lastPrinted = text
     } else {
       const text = `${outcome.code}: ${outcome.detail}${hints[outcome.code] ?? ''}`
-      if (isFinal(outcome.code)) throw new Error(located(text, options.dataDir))
-      if (nowMs - wellMs > patienceMs) throw new Error(located(`${text}. ${goOn(replaced.wish)}`, options.dataDir))
+      if (isFinal(outcome.code)) throw new Error(addDataDirToCommands(text, options.dataDir))
+      if (nowMs - lastSuccessMs > retryTimeoutMs)
+        throw new Error(addDataDirToCommands(`${text}. ${resumeHint(replaced.wish)}`, options.dataDir))
     }
     if (nowMs - startedMs > timeout)
-      throw new Error(located(`not finished after ${Math.round(timeout / 1000)} s: ${told}. ${goOn(replaced.wish)}`, options.dataDir))
-    await sleep(askAgainMs)
+      throw new Error(
+        addDataDirToCommands(
+          `not finished after ${Math.round(timeout / 1000)} s: ${lastPrinted}. ${resumeHint(replaced.wish)}`,
+          options.dataDir
+        )
+      )
+    await sleep(pollIntervalMs)
   }
 }
 
-function progressOf({ step, learning, members }: StoreReplacement): string {
+function formatProgress({ step, learning, members }: StoreReplacement): string {
   if (step === 'joint') {
     const leaving = members.filter(({ isLeaving }) => isLeaving === true).map(({ address }) => address)
     return `${leaving.length === 0 ? 'new members are joining' : `leaving: ${leaving.join(', ')}`}; old and new members vote together`
@@ -79,5 +85,5 @@ const hints: Readonly<Record<string, string>> = {
   'too many learners': ': remove a learner with `kabuki store remove`, or include it in --add'
 }
 
-const goOn = ({ add, remove }: Replacement): string =>
+const resumeHint = ({ add, remove }: Replacement): string =>
   `Progress is saved; to continue, run \`kabuki store replace --add ${add.length === 0 ? '0' : add.join(',')}${remove.length === 0 ? '' : ` --remove ${remove.join(',')}`}\``

@@ -1,7 +1,7 @@
 // Reads the options for the API's certificates and addresses, and for which controllers run. They have upstream's names.
 
 import type { ClusterOptions } from '../../../lib/cluster/index.js'
-import { textOf } from '../../settings/file-text.js'
+import { readOptionFile } from '../../settings/file-text.js'
 
 export interface ApiOptions {
   readonly advertiseAddress?: string
@@ -12,7 +12,9 @@ export interface ApiOptions {
   readonly controllers?: string
 }
 
-export function apiOf(options: ApiOptions): Pick<ClusterOptions, 'advertiseAddress' | 'credentials' | 'serviceCidr' | 'controllers'> {
+export function readApiOptions(
+  options: ApiOptions
+): Pick<ClusterOptions, 'advertiseAddress' | 'credentials' | 'serviceCidr' | 'controllers'> {
   const { clientCaFile, tlsCertFile, tlsPrivateKeyFile, serviceClusterIpRange, controllers } = options
   if ((tlsCertFile === undefined) !== (tlsPrivateKeyFile === undefined))
     throw new Error('--tls-cert-file and --tls-private-key-file must be used together')
@@ -20,8 +22,8 @@ export function apiOf(options: ApiOptions): Pick<ClusterOptions, 'advertiseAddre
   return {
     advertiseAddress: options.advertiseAddress,
     credentials: {
-      ...(clientCaFile === undefined ? {} : { clientCaPem: textOf(clientCaFile) }),
-      ...(hasPair ? { server: { certPem: textOf(tlsCertFile), keyPem: textOf(tlsPrivateKeyFile) } } : {})
+      ...(clientCaFile === undefined ? {} : { clientCaPem: readOptionFile(clientCaFile) }),
+      ...(hasPair ? { server: { certPem: readOptionFile(tlsCertFile), keyPem: readOptionFile(tlsPrivateKeyFile) } } : {})
     },
     ...(serviceClusterIpRange === undefined ? {} : { serviceCidr: serviceClusterIpRange }),
     ...(controllers === undefined ? {} : { controllers: controllers.split(',').filter(name => name !== '') })

@@ -9,11 +9,11 @@ import { callControl, controlSocketPath } from '../../../lib/io/control/node/ind
 import { launchEnv, launchOptions } from '../../../lib/runtime/threads/index.js'
 import { Interruption } from '../../interruption.js'
 import { writeError } from '../../output.js'
-import { print } from '../call.js'
+import { printResult } from '../call.js'
 import type { UpOptions } from './options.js'
-import { etcdAccessOf, summary, type Where } from './where.js'
+import { type ConnectionInfo, etcdAccessOf, formatConnectionInfo } from './where.js'
 
-interface Ready {
+interface ReadyResponse {
   readonly kubernetesVersion: string
   readonly pid: number
   readonly member: number
@@ -28,8 +28,8 @@ interface Ready {
  * The timeout for one attempt. There is no overall limit, because the cluster itself gives up if it makes no progress,
  * and logs why.
  */
-const askTimeoutMs = 60_000
-const lookEveryMs = 10
+const requestTimeoutMs = 60_000
+const pollIntervalMs = 10
 
 export async function detach(options: UpOptions): Promise<void> {
   const { dataDir, port } = options
@@ -39,7 +39,7 @@ export async function detach(options: UpOptions): Promise<void> {
   const log = path.resolve(dataDir, 'logs', 'kabuki.log')
   fs.mkdirSync(path.dirname(log), { recursive: true, mode: 0o700 })
   const output = fs.openSync(log, 'a', 0o600)
-  const before = fs.fstatSync(output).size
+  const logOffset = fs.fstatSync(output).size
   const args = process.argv.slice(2).map(arg => (arg === '--detach' ? '--no-story' : arg))
   const child = spawn(process.execPath, [...launchOptions(), process.argv[1] as string, ...args], {
     detached: true,
@@ -48,15 +48,15 @@ export async function detach(options: UpOptions): Promise<void> {
   })
   const ended = new Promise<undefined>(resolve => child.on('exit', () => resolve(undefined)))
   const stopped = new Promise<undefined>(resolve => signal.addEventListener('abort', () => resolve(undefined)))
-  const ready = await Promise.race([readyOf(child, dataDir), ended, stopped])
-  for (const line of linesIn(log, before)) if (line.trim().startsWith('upgrading ')) writeError(`${line.trim()}\n`)
+  const ready = await Promise.race([waitUntilReady(child, dataDir), ended, stopped])
+  for (const line of readLogLines(log, logOffset)) if (line.trim().startsWith('upgrading ')) writeError(`${line.trim()}\n`)
   if (ready === undefined) {
     child.kill()
     await ended
-    throw signal.aborted ? new ClusterStopped() : new Error(reasonIn(log, before, child))
+    throw signal.aborted ? new ClusterStopped() : new Error(readFailureReason(log, logOffset, child))
   }
   const { api, advertised, page, kubeconfig, etcd, pid, member } = ready
-  const where: Where = {
+  const connectionInfo: ConnectionInfo = {
     kubernetesVersion: ready.kubernetesVersion,
     api,
     advertised,
@@ -67,29 +67,35 @@ export async function detach(options: UpOptions): Promise<void> {
     logs: path.dirname(log),
     pid
   }
-  for (const line of linesIn(log, before)) if (line.startsWith('warning: ')) writeError(`${line}\n`)
-  const taken = new URL(api).port === String(port) ? '' : `  port ${port} is taken: the API is on ${new URL(api).port}\n`
-  print(options, where, taken + summary(`kabuki is up in the background (pid ${pid})`, where, options))
+  for (const line of readLogLines(log, logOffset)) if (line.startsWith('warning: ')) writeError(`${line}\n`)
+  const portNotice = new URL(api).port === String(port) ? '' : `  port ${port} is taken: the API is on ${new URL(api).port}\n`
+  printResult(
+    options,
+    connectionInfo,
+    portNotice + formatConnectionInfo(`kabuki is up in the background (pid ${pid})`, connectionInfo, options)
+  )
   process.exit(0)
 }
 
 /** Waits for this child to be ready. Another cluster that started first in the same directory does not count. */
-async function readyOf({ pid }: ChildProcess, dataDir: string): Promise<Ready> {
+async function waitUntilReady({ pid }: ChildProcess, dataDir: string): Promise<ReadyResponse> {
   for (;;) {
     const socket = controlSocketPath(dataDir) // For a long path, the socket's location is known only after the cluster creates it.
-    const ready = (await callControl(socket, { method: 'ready', params: {} }, askTimeoutMs).catch(() => undefined)) as Ready | undefined
+    const ready = (await callControl(socket, { method: 'ready', params: {} }, requestTimeoutMs).catch(() => undefined)) as
+      | ReadyResponse
+      | undefined
     if (ready !== undefined && ready.pid === pid) return ready
-    await sleep(lookEveryMs)
+    await sleep(pollIntervalMs)
   }
 }
 
-const linesIn = (log: string, before: number): string[] => fs.readFileSync(log).subarray(before).toString().trimEnd().split('\n')
+const readLogLines = (log: string, logOffset: number): string[] => fs.readFileSync(log).subarray(logOffset).toString().trimEnd().split('\n')
 
 /** Returns the child's own error message, which is the last thing that it logged. */
-function reasonIn(log: string, before: number, { signalCode }: ChildProcess): string {
-  const lines = linesIn(log, before)
+function readFailureReason(log: string, logOffset: number, { signalCode }: ChildProcess): string {
+  const lines = readLogLines(log, logOffset)
   const from = lines.findLastIndex(line => line.startsWith('kabuki: '))
   if (from >= 0) return lines.slice(from).join('\n').slice('kabuki: '.length)
-  const how = signalCode === null ? 'did not start' : `was killed by ${signalCode}`
-  return `the cluster ${how}; the last lines of ${log}:\n${lines.slice(-5).join('\n')}`
+  const outcome = signalCode === null ? 'did not start' : `was killed by ${signalCode}`
+  return `the cluster ${outcome}; the last lines of ${log}:\n${lines.slice(-5).join('\n')}`
 }

@@ -1,8 +1,8 @@
 // Reads the options that make a real etcd the cluster's store. They have kube-apiserver's names.
 
 import { InvalidArgumentError } from 'commander'
-import type { ClusterShape } from '../../../lib/topology/index.js'
-import { textOf } from '../../settings/file-text.js'
+import type { ClusterConfig } from '../../../lib/topology/index.js'
+import { readOptionFile } from '../../settings/file-text.js'
 
 export interface EtcdOptions {
   readonly etcdServers?: readonly string[]
@@ -17,16 +17,16 @@ const serversMax = 16
 
 export function etcdServers(text: string): readonly string[] {
   const servers = text.split(',').map(server => server.trim())
-  const fits = servers.every(server => {
+  const isValid = servers.every(server => {
     const url = URL.canParse(server) ? new URL(server) : undefined
     return url !== undefined && /^https?:$/.test(url.protocol) && url.hostname !== '' && url.pathname === '/'
   })
-  if (!fits || servers.length > serversMax)
+  if (!isValid || servers.length > serversMax)
     throw new InvalidArgumentError(`up to ${serversMax} comma-separated URLs of the form http://host:port or https://host:port`)
   return servers
 }
 
-export function etcdOf(options: EtcdOptions): ClusterShape['etcd'] {
+export function readEtcdOptions(options: EtcdOptions): ClusterConfig['etcd'] {
   const { etcdServers, etcdPrefix, etcdCafile, etcdCertfile, etcdKeyfile } = options
   const hasTls = etcdCafile !== undefined || etcdCertfile !== undefined || etcdKeyfile !== undefined
   if (etcdServers === undefined) {
@@ -37,9 +37,9 @@ export function etcdOf(options: EtcdOptions): ClusterShape['etcd'] {
   if ((etcdCertfile === undefined) !== (etcdKeyfile === undefined))
     throw new Error('--etcd-certfile and --etcd-keyfile must be used together')
   const tls = {
-    ...(etcdCafile === undefined ? {} : { caPem: textOf(etcdCafile) }),
-    ...(etcdCertfile === undefined ? {} : { certPem: textOf(etcdCertfile) }),
-    ...(etcdKeyfile === undefined ? {} : { keyPem: textOf(etcdKeyfile) })
+    ...(etcdCafile === undefined ? {} : { caPem: readOptionFile(etcdCafile) }),
+    ...(etcdCertfile === undefined ? {} : { certPem: readOptionFile(etcdCertfile) }),
+    ...(etcdKeyfile === undefined ? {} : { keyPem: readOptionFile(etcdKeyfile) })
   }
   return { servers: etcdServers, prefix: etcdPrefix, ...(hasTls ? { tls } : {}) }
 }

@@ -5,7 +5,7 @@ import * as path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { ModuleImage } from '../../../lib/containers/images/index.js'
 
-export async function moduleImages(texts: readonly string[]): Promise<readonly ModuleImage[]> {
+export async function parseModuleImages(texts: readonly string[]): Promise<readonly ModuleImage[]> {
   if (texts.length === 0) return []
   const { parseImage } = await import('../../../lib/containers/images/index.js')
   return texts.map(text => {

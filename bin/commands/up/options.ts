@@ -4,16 +4,16 @@ import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import { type ClusterOptions, checkMounts, versionToStart } from '../../../lib/cluster/index.js'
 import { cacheBytesMaxOf } from '../../../lib/containers/image-store/index.js'
-import type { KubernetesVersion, Switches } from '../../../lib/kubernetes/gates/index.js'
+import type { BooleanSettings, KubernetesVersion } from '../../../lib/kubernetes/gates/index.js'
 import type { ProxyMode } from '../../../lib/kubernetes/proxy/index.js'
 import { nodesMax } from '../../../lib/topology/index.js'
 import { settingFlags } from '../../settings/flags.js'
-import { settingsOf } from '../../settings/settings.js'
-import { tokensOf } from '../../settings/token-file.js'
+import { readApiserverSettings } from '../../settings/settings.js'
+import { readTokenFile } from '../../settings/token-file.js'
 import type { CommandOptions } from '../call.js'
-import { type ApiOptions, apiOf } from './api-options.js'
-import { type EtcdOptions, etcdOf } from './etcd-options.js'
-import { moduleImages } from './module-images.js'
+import { type ApiOptions, readApiOptions } from './api-options.js'
+import { type EtcdOptions, readEtcdOptions } from './etcd-options.js'
+import { parseModuleImages } from './module-images.js'
 
 const standInNodesMax = nodesMax['stand-in']
 
@@ -49,8 +49,8 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
   readonly mount?: readonly string[]
   readonly tokenAuthFile?: string
   readonly kubernetesVersion?: KubernetesVersion
-  readonly featureGates?: Switches
-  readonly runtimeConfig?: Switches
+  readonly featureGates?: BooleanSettings
+  readonly runtimeConfig?: BooleanSettings
   readonly podManifestPath?: string
   readonly manifestUrl?: string
   readonly manifestUrlHeader?: readonly string[]
@@ -69,13 +69,13 @@ export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptio
       `--nodes ${options.nodes}: at most ${standInNodesMax} nodes can run containers; for more, use --runtime simulated, which only simulates their status`
     )
   if (options.runtime === 'runc') cacheBytesMaxOf(process.env) // Reports a bad value before the first pull.
-  refuseIdleOptions(options)
-  const images = await moduleImages(options.image ?? [])
-  const listedTokens = await tokensOf(options.tokenAuthFile)
-  const settings = await settingsOf(flagsOf(options))
-  const given = { ...shapeOf(options), ...apiOf(options), images, listedTokens, settings }
-  const read = { ...given, kubernetesVersion: versionToStart(given) } // The version decides which scheduler settings are valid.
-  return { ...read, ...(await schedulerOf(options, read)) }
+  rejectIneffectiveOptions(options)
+  const images = await parseModuleImages(options.image ?? [])
+  const listedTokens = await readTokenFile(options.tokenAuthFile)
+  const settings = await readApiserverSettings(flagsOf(options))
+  const provided = { ...basicOptionsOf(options), ...readApiOptions(options), images, listedTokens, settings }
+  const clusterOptions = { ...provided, kubernetesVersion: versionToStart(provided) } // The version decides which scheduler settings are valid.
+  return { ...clusterOptions, ...(await readSchedulerOptions(options, clusterOptions)) }
 }
 
 /** Reports a bad mount before another process is started or the data directory is created. */
@@ -83,35 +83,44 @@ export function checkMountOptions({ mount: mounts = [], runtime, dataDir }: UpOp
   checkMounts({ mounts, runtime }, dataDir)
 }
 
-function refuseIdleOptions({ schedulers, schedulerConfig, schedulerPlugin, controllerManagers, controllers, zones }: UpOptions): void {
-  const idle = [
+function rejectIneffectiveOptions({
+  schedulers,
+  schedulerConfig,
+  schedulerPlugin,
+  controllerManagers,
+  controllers,
+  zones
+}: UpOptions): void {
+  const ineffective = [
     [schedulers === 0 && schedulerConfig, '--scheduler-config', '--schedulers'],
     [schedulers === 0 && schedulerPlugin, '--scheduler-plugin', '--schedulers'],
     [controllerManagers === 0 && controllers !== undefined, '--controllers', '--controller-managers'],
     [controllerManagers === 0 && zones, '--zones', '--controller-managers']
   ].find(([isGiven]) => isGiven)
-  if (idle !== undefined) throw new Error(`${idle[1]} configures a component that ${idle[2]} 0 turns off: remove one of the two options`)
+  if (ineffective !== undefined)
+    throw new Error(`${ineffective[1]} configures a component that ${ineffective[2]} 0 turns off: remove one of the two options`)
 }
 
 function flagsOf(options: UpOptions): Readonly<Record<string, readonly string[]>> {
   const names = Object.keys(settingFlags)
   const values = options as unknown as Readonly<Record<string, string | boolean | readonly string[] | undefined>>
-  const given = names.map(name => [name, values[name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())]] as const)
-  return Object.fromEntries(given.flatMap(([name, value]) => (value === undefined ? [] : [[name, [value].flat().map(String)]])))
+  const provided = names.map(name => [name, values[name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())]] as const)
+  return Object.fromEntries(provided.flatMap(([name, value]) => (value === undefined ? [] : [[name, [value].flat().map(String)]])))
 }
 
 /** Loads the scheduler's code only if an option needs it. */
-async function schedulerOf({ schedulerConfig: file, schedulerPlugin: modules = [] }: UpOptions, read: ClusterOptions) {
-  const plugins = modules.length === 0 ? [] : await (await import('./scheduler-plugins.js')).schedulerPlugins(modules)
-  const configuration = file === undefined ? undefined : (await import('./scheduler-file.js')).schedulerConfigurationOf(file, plugins, read)
+async function readSchedulerOptions({ schedulerConfig: file, schedulerPlugin: modules = [] }: UpOptions, clusterOptions: ClusterOptions) {
+  const plugins = modules.length === 0 ? [] : await (await import('./scheduler-plugins.js')).loadSchedulerPlugins(modules)
+  const configuration =
+    file === undefined ? undefined : (await import('./scheduler-file.js')).readSchedulerConfiguration(file, plugins, clusterOptions)
   return { schedulerPlugins: plugins, schedulerConfiguration: configuration }
 }
 
-const shapeOf = (options: UpOptions): ClusterOptions => ({
+const basicOptionsOf = (options: UpOptions): ClusterOptions => ({
   nodes: options.nodes,
   ...(options.zones === undefined ? {} : { zones: options.zones }),
   stores: options.stores,
-  etcd: etcdOf(options),
+  etcd: readEtcdOptions(options),
   ...(options.memberKeys === undefined ? {} : { memberKeys: options.memberKeys }),
   apiservers: options.apiservers,
   proxyMode: options.proxyMode,

@@ -1,17 +1,17 @@
 // `kabuki up --runtime runc` runs the same command again in new namespaces. A program after `--` runs outside them.
 
 import { constants } from 'node:os'
-import { startInner } from '../../../lib/cluster/namespaces/index.js'
-import { attend } from '../../guest.js'
+import { startInnerProcess } from '../../../lib/cluster/namespaces/index.js'
+import { runUserProgramOrReport } from '../../guest.js'
 import { writeError } from '../../output.js'
 
-export async function upOutside(program: readonly string[]): Promise<void> {
-  const inner = await startInner(process.argv.slice(1), text => writeError(`warning: ${text}\n`))
-  const first = await Promise.race([inner.ready.then(kubeconfig => ({ kubeconfig })), inner.ended])
+export async function upInNamespaces(program: readonly string[]): Promise<void> {
+  const inner = await startInnerProcess(process.argv.slice(1), text => writeError(`warning: ${text}\n`))
+  const first = await Promise.race([inner.ready.then(kubeconfig => ({ kubeconfig })), inner.exited])
   if (typeof first === 'object') {
-    const code = await attend(program, first.kubeconfig)
+    const code = await runUserProgramOrReport(program, first.kubeconfig)
     inner.stop()
-    await inner.ended
+    await inner.exited
     process.exit(code)
   }
   if (typeof first === 'number') process.exit(first)

@@ -6,13 +6,13 @@ import type { ClusterOptions } from '../../../lib/cluster/index.js'
 import { gatesOf } from '../../../lib/kubernetes/gates/index.js'
 import { getOwn } from '../../../lib/runtime/std/index.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
-import { type ClusterShape, defaultShape } from '../../../lib/topology/index.js'
-import { usageFault } from '../../output.js'
+import { type ClusterConfig, defaultClusterConfig } from '../../../lib/topology/index.js'
+import { formatUsageError } from '../../output.js'
 import { addOptions } from './definition.js'
 import { clusterOptionsOf, type UpOptions } from './options.js'
 
 /** These options have no flag, because they are data or only for tests. They are passed through. */
-const plain = [
+const passThroughOptions = [
   'historyMs',
   'podDelayMs',
   'threads',
@@ -35,54 +35,57 @@ const flagOf: Readonly<Record<string, string>> = {
   admissionPlugins: 'enable-admission-plugins'
 }
 
-const notHere = ['detach', 'output', 'ephemeral']
+const commandOnlyFlags = ['detach', 'output', 'ephemeral']
 
 export async function readStartOptions({ flags = [], images = [], mounts = [], ...options }: StartOptions): Promise<ClusterOptions> {
   if (!Array.isArray(mounts) || mounts.some(mount => typeof mount !== 'string'))
     throw new Error("mounts must be an array of strings, such as ['./src:/src:ro']")
-  const passedOn = Object.fromEntries(plain.flatMap(name => (options[name] === undefined ? [] : [[name, options[name]]])))
-  const spoken = Object.entries(options).filter(([name]) => !Object.hasOwn(passedOn, name))
-  const words = [
-    ...spoken.flatMap(([name, value]) => wordsOf(name, value)),
-    ...images.flatMap(image => ('command' in image ? [] : imageWord(image))),
+  const passedThrough = Object.fromEntries(passThroughOptions.flatMap(name => (options[name] === undefined ? [] : [[name, options[name]]])))
+  const flagOptions = Object.entries(options).filter(([name]) => !Object.hasOwn(passedThrough, name))
+  const args = [
+    ...flagOptions.flatMap(([name, value]) => toArgs(name, value)),
+    ...images.flatMap(image => ('command' in image ? [] : imageArg(image))),
     ...mounts.map(mount => `--mount=${mount}`),
     ...flags
   ]
   const { podDelayMs = 0 } = options
   if (!(Number.isFinite(podDelayMs) && podDelayMs >= 0)) throw new Error(`podDelayMs must be a number of milliseconds, not ${podDelayMs}`)
-  const read = await clusterOptionsOf(parse(words))
-  if (options.schedulerConfiguration !== undefined) await judgeScheduler(options, read)
-  if (read.schedulers === 0 && (options.schedulerConfiguration !== undefined || (options.schedulerPlugins ?? []).length > 0))
+  const parsed = await clusterOptionsOf(parse(args))
+  if (options.schedulerConfiguration !== undefined) await validateSchedulerConfig(options, parsed)
+  if (parsed.schedulers === 0 && (options.schedulerConfiguration !== undefined || (options.schedulerPlugins ?? []).length > 0))
     throw new Error('schedulerConfiguration and schedulerPlugins configure the scheduler, which schedulers: 0 turns off')
-  return { ...read, ...passedOn }
+  return { ...parsed, ...passedThrough }
 }
 
-async function judgeScheduler({ schedulerConfiguration, schedulerPlugins = [] }: StartOptions, cluster: ClusterOptions): Promise<void> {
-  const { schedulerSettings } = await import('../../../lib/kubernetes/scheduler/index.js')
-  const read = schedulerSettings(schedulerConfiguration, schedulerPlugins, gatesOf(cluster))
-  if (!read.ok) throw new Error(`schedulerConfiguration: ${read.faults.join('; ')}`)
+async function validateSchedulerConfig(
+  { schedulerConfiguration, schedulerPlugins = [] }: StartOptions,
+  cluster: ClusterOptions
+): Promise<void> {
+  const { parseSchedulerSettings } = await import('../../../lib/kubernetes/scheduler/index.js')
+  const parsed = parseSchedulerSettings(schedulerConfiguration, schedulerPlugins, gatesOf(cluster))
+  if (!parsed.ok) throw new Error(`schedulerConfiguration: ${parsed.errors.join('; ')}`)
 }
 
-function parse(words: readonly string[]): UpOptions {
+function parse(args: readonly string[]): UpOptions {
   const command = new Command('startCluster').helpOption(false).exitOverride()
   command.configureOutput({ writeErr: () => undefined })
   addOptions(command)
   for (const [name, value] of Object.entries({ nodes: 1, stores: 1, pagePort: undefined }))
     command.setOptionValueWithSource(name, value, 'default')
   try {
-    command.parse(words, { from: 'user' })
+    command.parse(args, { from: 'user' })
   } catch (error) {
-    throw new Error(usageFault((error as Error).message.replace(/^error: /, '').replaceAll('\n', ' ')))
+    throw new Error(formatUsageError((error as Error).message.replace(/^error: /, '').replaceAll('\n', ' ')))
   }
-  const other = notHere.find(name => command.getOptionValueSource(name) === 'cli')
+  const other = commandOnlyFlags.find(name => command.getOptionValueSource(name) === 'cli')
   if (other !== undefined) throw new Error(`--${other} only applies to the kabuki command, not to startCluster`)
   return { ...command.opts<UpOptions>(), ephemeral: command.getOptionValueSource('dataDir') === 'default' }
 }
 
-function wordsOf(name: string, value: unknown): readonly string[] {
+function toArgs(name: string, value: unknown): readonly string[] {
   const flag = `--${getOwn(flagOf, name) ?? name.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
-  const isUsual = !value && value === defaultShape[name as keyof ClusterShape] // A default of 0, false or '' needs no flag.
-  if (value === undefined || isUsual) return []
+  const isDefault = !value && value === defaultClusterConfig[name as keyof ClusterConfig] // A default of 0, false or '' needs no flag.
+  if (value === undefined || isDefault) return []
   if (value === true) return [flag]
   if (name === 'nodeGraceMs') return [`${flag}=${value}ms`]
   if (typeof value !== 'object' || value === null) return [`${flag}=${value}`]
@@ -90,5 +93,5 @@ function wordsOf(name: string, value: unknown): readonly string[] {
   return items.length === 0 && name !== 'controllers' ? [] : [`${flag}=${items.join(',')}`]
 }
 
-const imageWord = ({ name, url }: { readonly name: string; readonly url: string }): string =>
+const imageArg = ({ name, url }: { readonly name: string; readonly url: string }): string =>
   `--image=${name}=${url.startsWith('file:') ? fileURLToPath(url) : url}`

@@ -2,38 +2,38 @@
 
 import * as path from 'node:path'
 import { Cluster } from '../../../lib/cluster/index.js'
-import { clusterPid, isInner, joinOuter, tellReady } from '../../../lib/cluster/namespaces/index.js'
-import { folded } from '../../../lib/runtime/std/index.js'
-import { attend } from '../../guest.js'
+import { clusterPid, connectToOuterProcess, isInnerProcess, notifyReady } from '../../../lib/cluster/namespaces/index.js'
+import { wrapText } from '../../../lib/runtime/std/index.js'
+import { runUserProgramOrReport } from '../../guest.js'
 import { Interruption } from '../../interruption.js'
-import { fail, write, writeError } from '../../output.js'
-import { sayVersionHints } from '../../version-hints.js'
-import { print } from '../call.js'
+import { printError, write, writeError } from '../../output.js'
+import { printVersionHints } from '../../version-hints.js'
+import { printResult } from '../call.js'
 import { detach } from './detach.js'
 import { clusterOptionsOf, type UpOptions } from './options.js'
-import type { Storyteller } from './storyteller.js'
-import { etcdAccessOf, summary, type Where } from './where.js'
+import type { FaultReporter } from './storyteller.js'
+import { type ConnectionInfo, etcdAccessOf, formatConnectionInfo } from './where.js'
 
 export async function up(options: UpOptions, program: readonly string[] = []): Promise<void> {
   if (options.detach === true && program.length > 0) throw new Error(`--detach cannot run ${program[0]}: remove one of the two`)
   if (options.detach === true) return detach(options)
-  if (isInner()) await joinOuter()
+  if (isInnerProcess()) await connectToOuterProcess()
   const startedMs = performance.now()
   const quiet = options.output === 'json' || program.length > 0
   const progress = (step: string): void => void (quiet || write(`  ${step}\n`))
   const { signal } = new Interruption()
   const cluster = await Cluster.start({ ...(await clusterOptionsOf(options)), onProgress: progress, signal })
-  sayVersionHints(cluster, text => writeError(`${folded(text, 80)}\n`))
+  printVersionHints(cluster, text => writeError(`${wrapText(text, 80)}\n`))
   await cluster.ready(progress).catch(async error => {
     await cluster.stop()
     throw error
   })
-  if (program.length > 0) return host(cluster, program)
-  const where: Where = {
-    kubernetesVersion: cluster.shape.kubernetesVersion,
+  if (program.length > 0) return runProgram(cluster, program)
+  const connectionInfo: ConnectionInfo = {
+    kubernetesVersion: cluster.config.kubernetesVersion,
     api: cluster.apiUrl,
     advertised: cluster.advertisedUrl,
-    ...(cluster.pageUrl === undefined ? {} : { page: cluster.pageUrl }),
+    ...(cluster.dashboardUrl === undefined ? {} : { page: cluster.dashboardUrl }),
     ...etcdAccessOf(cluster.etcdUrls, cluster.dataDir),
     ...(cluster.keptIn === '' ? {} : { keptIn: cluster.keptIn }),
     ...(cluster.member > 0 && { member: cluster.member }),
@@ -41,29 +41,33 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
     logs: path.join(cluster.dataDir, 'logs'),
     pid: clusterPid()
   }
-  print(options, where, summary(`kabuki is up (${Math.round(performance.now() - startedMs)} ms)`, where, options))
-  if (!quiet && options.story !== false) tellFaults(cluster, options)
+  printResult(
+    options,
+    connectionInfo,
+    formatConnectionInfo(`kabuki is up (${Math.round(performance.now() - startedMs)} ms)`, connectionInfo, options)
+  )
+  if (!quiet && options.story !== false) reportFaults(cluster, options)
   await cluster.ended
-  if (cluster.expelled !== undefined) throw new Error(cluster.expelled)
+  if (cluster.expulsionReason !== undefined) throw new Error(cluster.expulsionReason)
   process.exit(0)
 }
 
 /** The cluster keeps running if reporting fails. */
-function tellFaults(cluster: Cluster, options: UpOptions): void {
-  let teller: Promise<Storyteller> | undefined
+function reportFaults(cluster: Cluster, options: UpOptions): void {
+  let reporter: Promise<FaultReporter> | undefined
   cluster.actions.onAdded = logged => {
-    teller ??= import('./storyteller.js').then(module => new module.Storyteller(cluster, text => print(options, {}, text)))
-    teller.then(loaded => loaded.hear(logged)).catch(error => void (cluster.isStopping || fail(error)))
+    reporter ??= import('./storyteller.js').then(module => new module.FaultReporter(cluster, text => printResult(options, {}, text)))
+    reporter.then(loaded => loaded.handleAction(logged)).catch(error => void (cluster.isStopping || printError(error)))
   }
 }
 
-async function host(cluster: Cluster, program: readonly string[]): Promise<void> {
-  if (isInner()) {
-    await tellReady(cluster.kubeconfig) // The outer process runs the program, and then stops the cluster.
+async function runProgram(cluster: Cluster, program: readonly string[]): Promise<void> {
+  if (isInnerProcess()) {
+    await notifyReady(cluster.kubeconfig) // The outer process runs the program, and then stops the cluster.
     await cluster.ended
     process.exit(0)
   }
-  const code = await attend(program, cluster.kubeconfig)
+  const code = await runUserProgramOrReport(program, cluster.kubeconfig)
   await cluster.stop()
   process.exit(code)
 }

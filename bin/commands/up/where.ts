@@ -1,11 +1,11 @@
 // Describes how to reach a running cluster, as data and as text with commands to paste.
 
 import * as path from 'node:path'
-import { kabukiCommand, shellWord } from '../../../lib/cluster/index.js'
+import { kabukiCommand, quoteShellArg } from '../../../lib/cluster/index.js'
 import { latestVersion } from '../../../lib/kubernetes/gates/index.js'
-import { control } from '../../../lib/topology/index.js'
+import { controlMachineName } from '../../../lib/topology/index.js'
 
-export interface Where {
+export interface ConnectionInfo {
   readonly kubernetesVersion: string
   readonly api: string
   readonly advertised?: string | undefined
@@ -19,7 +19,7 @@ export interface Where {
   readonly pid: number | undefined
 }
 
-export interface WhereOptions {
+export interface ConnectionInfoOptions {
   readonly dataDir: string
   readonly ephemeral?: boolean
   readonly etcdServers?: readonly string[]
@@ -47,16 +47,20 @@ export function etcdAccessOf(urls: readonly string[], dataDir: string): { readon
 function etcdLines(etcd: EtcdAccess | undefined): string[] {
   if (etcd === undefined) return []
   const { endpoints, cacert = '', cert = '', key = '' } = etcd
-  const files = cacert === '' ? '' : ` --cacert ${shellWord(cacert)} --cert ${shellWord(cert)} --key ${shellWord(key)}`
+  const files = cacert === '' ? '' : ` --cacert ${quoteShellArg(cacert)} --cert ${quoteShellArg(cert)} --key ${quoteShellArg(key)}`
   // We strip `http://` because etcdctl 3.4 sends the endpoint of some commands verbatim as the HTTP/2 `:authority`,
   // where a URL is invalid. For an `https:` endpoint it sends only the host.
   return [`  etcd        ETCDCTL_API=3 etcdctl --endpoints ${endpoints.replaceAll('http://', '')}${files}`]
 }
 
-export function summary(headline: string, where: Where, { dataDir, ephemeral, etcdServers }: WhereOptions): string {
-  const { kubernetesVersion, api, advertised, page, etcd, keptIn, member, kubeconfig, logs } = where
-  const here = ephemeral === true ? path.dirname(kubeconfig) : dataDir
-  const victim = etcdServers === undefined ? 'control-0/store' : `${control(0, member)}/etcd-storage`
+export function formatConnectionInfo(
+  headline: string,
+  info: ConnectionInfo,
+  { dataDir, ephemeral, etcdServers }: ConnectionInfoOptions
+): string {
+  const { kubernetesVersion, api, advertised, page, etcd, keptIn, member, kubeconfig, logs } = info
+  const effectiveDataDir = ephemeral === true ? path.dirname(kubeconfig) : dataDir
+  const exampleTarget = etcdServers === undefined ? 'control-0/store' : `${controlMachineName(0, member)}/etcd-storage`
   return [
     headline,
     `  kubernetes  ${kubernetesVersion}${kubernetesVersion === latestVersion ? '' : ` (--kubernetes-version goes up to ${latestVersion})`}`,
@@ -69,8 +73,8 @@ export function summary(headline: string, where: Where, { dataDir, ephemeral, et
     `  kubeconfig  ${kubeconfig}`,
     `  logs        ${logs}`,
     'try these in another terminal:',
-    `  export KUBECONFIG=${shellWord(kubeconfig)}`,
+    `  export KUBECONFIG=${quoteShellArg(kubeconfig)}`,
     '  kubectl get nodes',
-    ...['status', `chaos kill ${victim}`, 'down'].map(command => `  ${kabukiCommand(command, here)}`)
+    ...['status', `chaos kill ${exampleTarget}`, 'down'].map(command => `  ${kabukiCommand(command, effectiveDataDir)}`)
   ].join('\n')
 }

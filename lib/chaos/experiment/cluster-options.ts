@@ -20,11 +20,15 @@ interface Range {
   readonly max: number
 }
 
-const amount = { min: 0, max: Number.MAX_SAFE_INTEGER }
-const port = { min: 0, max: 65_535 }
+const nonNegativeRange = { min: 0, max: Number.MAX_SAFE_INTEGER }
+const portRange = { min: 0, max: 65_535 }
 const threads = { type: ['each', 'one'], simulator: 'always' } as const
-const [files, code, listens] = ['uses files of this machine', 'runs code on this machine', 'opens a port on this machine']
-const [connects, admits] = ['connects to an outside address', 'lets other users of this machine into the cluster']
+const [usesHostFiles, runsHostCode, opensHostPort] = [
+  'uses files of this machine',
+  'runs code on this machine',
+  'opens a port on this machine'
+]
+const [connectsOutside, admitsLocalUsers] = ['connects to an outside address', 'lets other users of this machine into the cluster']
 
 export const clusterOptions = {
   kubernetesVersion: { type: 'version', simulator: 'always' },
@@ -35,8 +39,8 @@ export const clusterOptions = {
   controllerManagers: { type: { min: 0, max: 3 }, simulator: 'always' },
   schedulers: { type: { min: 0, max: 3 }, simulator: 'always' },
   nodeGraceMs: { type: { min: 1_000, max: 3_600_000 }, simulator: 'always' },
-  podDelayMs: { type: amount, simulator: 'always' },
-  historyMs: { type: amount, simulator: 'always' },
+  podDelayMs: { type: nonNegativeRange, simulator: 'always' },
+  historyMs: { type: nonNegativeRange, simulator: 'always' },
   proxyMode: { type: ['userspace', 'iptables', 'ipvs-rr', 'ipvs-lc', 'ipvs-dh', 'ipvs-sh'], simulator: 'always' },
   seed: { type: { min: 0, max: 2 ** 32 - 1 }, simulator: 'always' },
   threads,
@@ -49,34 +53,34 @@ export const clusterOptions = {
   runtimeConfig: { type: 'map', simulator: 'validated' },
   admissionPlugins: { type: 'list', simulator: 'validated' },
   disabledAdmissionPlugins: { type: 'list', simulator: 'validated' },
-  storeQuotaBytes: { type: amount, simulator: 'validated' },
+  storeQuotaBytes: { type: nonNegativeRange, simulator: 'validated' },
   schedulerConfiguration: {
     type: 'map',
     simulator: 'validated',
-    hostAccess: value => (isMap(value) && value.extenders !== undefined ? connects : undefined)
+    hostAccess: value => (isMap(value) && value.extenders !== undefined ? connectsOutside : undefined)
   },
   serviceCidr: { type: 'text' },
   loopbackPods: { type: 'flag' },
-  threadMemoryBytes: { type: amount },
+  threadMemoryBytes: { type: nonNegativeRange },
   timeScale: { type: 'number' },
   crds: { type: 'paths' },
   manifestUrlHeaders: { type: 'list' },
-  mounts: { type: 'list', hostAccess: files },
-  podManifests: { type: 'text', hostAccess: files },
-  kubeletRoot: { type: 'text', hostAccess: files },
-  dataDir: { type: 'text', hostAccess: files },
-  images: { type: 'list', hostAccess: code },
-  schedulerPlugins: { type: 'list', hostAccess: code },
-  port: { type: port, hostAccess: listens },
-  pagePort: { type: port, hostAccess: listens },
-  etcdPort: { type: port, hostAccess: listens },
+  mounts: { type: 'list', hostAccess: usesHostFiles },
+  podManifests: { type: 'text', hostAccess: usesHostFiles },
+  kubeletRoot: { type: 'text', hostAccess: usesHostFiles },
+  dataDir: { type: 'text', hostAccess: usesHostFiles },
+  images: { type: 'list', hostAccess: runsHostCode },
+  schedulerPlugins: { type: 'list', hostAccess: runsHostCode },
+  port: { type: portRange, hostAccess: opensHostPort },
+  pagePort: { type: portRange, hostAccess: opensHostPort },
+  etcdPort: { type: portRange, hostAccess: opensHostPort },
   advertiseAddress: { type: 'text', hostAccess: 'opens the cluster to other machines' },
   allowHostPorts: { type: 'list', hostAccess: 'lets pods reach ports of this machine' },
-  etcd: { type: 'map', hostAccess: connects },
-  manifestUrl: { type: 'text', hostAccess: connects },
-  etcdInsecure: { type: 'flag', hostAccess: admits },
-  allowsAll: { type: 'flag', hostAccess: admits },
-  listedTokens: { type: 'list', hostAccess: admits },
+  etcd: { type: 'map', hostAccess: connectsOutside },
+  manifestUrl: { type: 'text', hostAccess: connectsOutside },
+  etcdInsecure: { type: 'flag', hostAccess: admitsLocalUsers },
+  allowsAll: { type: 'flag', hostAccess: admitsLocalUsers },
+  listedTokens: { type: 'list', hostAccess: admitsLocalUsers },
   settings: { type: 'map', hostAccess: 'can name files and outside addresses' },
   flags: { type: 'list', hostAccess: 'can name files and outside addresses' }
 } as const satisfies Readonly<Record<string, ClusterOption>>

@@ -1,10 +1,10 @@
 // Parses an experiment's `cluster` field, and rejects the options that are not permitted or not supported where the experiment runs.
 
 import { parseVersion } from '../../kubernetes/gates/index.js'
-import { type Fields, isMap } from '../../kubernetes/object/index.js'
+import { type ConfigReader, isMap } from '../../kubernetes/object/index.js'
 import { type ClusterOption, type ClusterOptionName, clusterOptions } from './cluster-options.js'
-import { type Experiment, ExperimentError, problemAt, type Shape } from './experiment.js'
-import { durationOf } from './values.js'
+import { type Experiment, type ExperimentClusterConfig, ExperimentError, formatProblemAt } from './experiment.js'
+import { readDuration } from './values.js'
 
 const isText = (value: unknown): boolean => typeof value === 'string'
 const plainTypes = {
@@ -16,19 +16,19 @@ const plainTypes = {
   map: [isMap, 'a map']
 } as const
 
-export function readCluster(fields: Fields): Shape {
-  const given = Object.entries(clusterOptions).filter(([name]) => fields.has(name))
-  const shape: Shape = Object.fromEntries(given.map(([name, option]) => [name, readValue(fields, name, option)]))
-  if (shape.zones?.every(zone => isText(zone) && /^[a-z0-9]([\w.-]{0,61}[a-z0-9])?$/i.test(zone)) === false)
+export function readCluster(fields: ConfigReader): ExperimentClusterConfig {
+  const specified = Object.entries(clusterOptions).filter(([name]) => fields.has(name))
+  const config: ExperimentClusterConfig = Object.fromEntries(specified.map(([name, option]) => [name, readValue(fields, name, option)]))
+  if (config.zones?.every(zone => isText(zone) && /^[a-z0-9]([\w.-]{0,61}[a-z0-9])?$/i.test(zone)) === false)
     fields.fault('zones', 'must be names of letters and digits')
-  if (Number(shape.stores) % 2 === 0) fields.fault('stores', 'must be an odd number')
-  const nodeGraceMs = durationOf(fields, 'nodeGrace', clusterOptions.nodeGraceMs.type.min)
-  if (nodeGraceMs !== undefined && shape.nodeGraceMs !== undefined) fields.fault('nodeGrace', 'is the same as nodeGraceMs: remove one')
+  if (Number(config.stores) % 2 === 0) fields.fault('stores', 'must be an odd number')
+  const nodeGraceMs = readDuration(fields, 'nodeGrace', clusterOptions.nodeGraceMs.type.min)
+  if (nodeGraceMs !== undefined && config.nodeGraceMs !== undefined) fields.fault('nodeGrace', 'is the same as nodeGraceMs: remove one')
   fields.end('is not an option of startCluster: see docs/reference/start-cluster.md')
-  return { ...shape, ...(nodeGraceMs !== undefined && { nodeGraceMs }) }
+  return { ...config, ...(nodeGraceMs !== undefined && { nodeGraceMs }) }
 }
 
-function readValue(fields: Fields, name: string, { type }: ClusterOption): unknown {
+function readValue(fields: ConfigReader, name: string, { type }: ClusterOption): unknown {
   if (typeof type === 'object') return 'min' in type ? fields.whole(name, type.min, type) : fields.text(name, type)
   const value = fields.raw(name)
   if (type !== 'version') return plainTypes[type][0](value) ? value : fields.fault(name, `must be ${plainTypes[type][1]}`)
@@ -40,16 +40,16 @@ function readValue(fields: Fields, name: string, { type }: ClusterOption): unkno
 }
 
 /** Throws an `ExperimentError` that lists the options that give access outside the cluster, each followed by `advice`. */
-export function refuseHostAccess(experiment: Experiment, advice: string): void {
-  refuseOptions(experiment, (option, value) => {
+export function rejectHostAccess(experiment: Experiment, advice: string): void {
+  rejectOptions(experiment, (option, value) => {
     const access = hostAccessOf(option, value)
     return access && `${access}: ${advice}`
   })
 }
 
 /** Throws an ExperimentError that lists the options that the simulator would ignore. */
-export function refuseUnsimulated(experiment: Experiment, where: 'command' | 'browser'): void {
-  refuseOptions(experiment, (option, value) => {
+export function rejectUnsimulatedOptions(experiment: Experiment, where: 'command' | 'browser'): void {
+  rejectOptions(experiment, (option, value) => {
     const { simulator } = option
     const advice = 'remove it, or use `kabuki chaos run` without --sim'
     if (simulator === undefined || hostAccessOf(option, value) !== undefined) return `the simulator does not support it: ${advice}`
@@ -63,10 +63,10 @@ function hostAccessOf({ hostAccess }: ClusterOption, value: unknown): string | u
   return typeof hostAccess === 'function' ? hostAccess(value) : hostAccess
 }
 
-function refuseOptions(experiment: Experiment, whyNot: (option: ClusterOption, value: unknown) => string | undefined): void {
+function rejectOptions(experiment: Experiment, findProblem: (option: ClusterOption, value: unknown) => string | undefined): void {
   const problems = Object.entries(experiment.cluster ?? {}).flatMap(([name, value]) => {
-    const why = whyNot(clusterOptions[name as ClusterOptionName], value)
-    return why === undefined ? [] : [problemAt(experiment, `cluster.${name}`, why)]
+    const problem = findProblem(clusterOptions[name as ClusterOptionName], value)
+    return problem === undefined ? [] : [formatProblemAt(experiment, `cluster.${name}`, problem)]
   })
   if (problems.length > 0) throw new ExperimentError(problems.join('\n'))
 }

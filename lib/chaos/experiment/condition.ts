@@ -2,14 +2,14 @@
 // selected and all pass, like `kubectl wait`.
 
 import { healthOf } from '../../kubernetes/health/index.js'
-import { type Fields, isMap, type JsonPath, parseJsonPath, parseLabelSelector } from '../../kubernetes/object/index.js'
+import { type ConfigReader, isMap, type JsonPath, parseJsonPath, parseLabelSelector } from '../../kubernetes/object/index.js'
 import { firstNames } from '../../runtime/std/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
 import type { Bounds } from './experiment.js'
-import { boundsOf, countOf, formatBounds, isBounded, isWithin } from './values.js'
+import { formatBounds, isBounded, isWithin, readBounds, readCount } from './values.js'
 
 /** Selects objects in kubectl's syntax, such as `pods` or `deployment/web`. */
-export interface ObjectName {
+export interface ObjectSelection {
   readonly path: string
   readonly resource: string
   readonly name: string | undefined
@@ -18,70 +18,70 @@ export interface ObjectName {
 }
 
 /** Selects components and controllers, by role or by address. */
-export interface PartName {
+export interface ComponentSelection {
   readonly path: string
   readonly parts: string
 }
 
-export interface Condition {
-  readonly of: ObjectName | PartName
-  readonly tests: readonly Test[]
+export interface ExperimentCondition {
+  readonly of: ObjectSelection | ComponentSelection
+  readonly tests: readonly ItemTest[]
   readonly count: Bounds
   readonly text: string
 }
 
-interface Test {
+interface ItemTest {
   readonly text: string
   /** Describes the item's actual state if it fails the test. Returns undefined if it passes. */
-  failure(item: Item): string | undefined
+  failure(item: ConditionItem): string | undefined
 }
 
 /** An API object, or a component of the cluster's topology. */
-export type Item = object
+export type ConditionItem = object
 
-export interface Judgement {
+export interface ConditionResult {
   readonly holds: boolean
   /** A description of the observed state, for the report. */
   readonly text: string
 }
 
-const shownMax = 3
+const listedItemsMax = 3
 const testsMax = 10
 
-export function readCondition(fields: Fields): Condition {
+export function readCondition(fields: ConfigReader): ExperimentCondition {
   const parts = fields.text('parts')
-  const of = parts === '' ? readSelection(fields) : { path: fields.at('parts'), parts }
+  const selection = parts === '' ? readSelection(fields) : { path: fields.at('parts'), parts }
   const tests = [...(parts === '' ? objectTests(fields) : []), ...pathTests(fields, 'where', true), ...pathTests(fields, 'unless', false)]
-  const [exactly, bounds] = [countOf(fields, 'count'), boundsOf(fields, countOf)]
+  const [exactly, bounds] = [readCount(fields, 'count'), readBounds(fields, readCount)]
   if (exactly !== undefined && isBounded(bounds)) fields.fault('count', 'cannot be combined with atLeast or atMost')
   const count = exactly === undefined ? bounds : { atLeast: exactly, atMost: exactly }
-  const subject = 'parts' in of ? parts : formatName(of)
-  const said = tests.map(({ text }) => text).join(', ')
-  const text = isBounded(count) ? `${formatBounds(count, String)} of ${subject} ${said}` : `${subject} ${said || 'exists'}`
-  return { of, tests, count, text: text.trim() }
+  const subject = 'parts' in selection ? parts : formatObjectSelection(selection)
+  const testsText = tests.map(({ text }) => text).join(', ')
+  const text = isBounded(count) ? `${formatBounds(count, String)} of ${subject} ${testsText}` : `${subject} ${testsText || 'exists'}`
+  return { of: selection, tests, count, text: text.trim() }
 }
 
-export const formatName = ({ resource, name, namespace, selector }: ObjectName): string =>
+export const formatObjectSelection = ({ resource, name, namespace, selector }: ObjectSelection): string =>
   [name === undefined ? resource : `${resource}/${name}`, selector && `(${selector})`, namespace !== 'default' && `in ${namespace}`]
     .filter(Boolean)
     .join(' ')
 
-export function readName(fields: Fields, key: string): ObjectName {
-  const faults = fields.faults.length
+export function readObjectName(fields: ConfigReader, key: string): ObjectSelection {
+  const errorsBefore = fields.faults.length
   const [, resource = '', name] = /^([\w.-]+)(?:\/([^\s/]+))?$/.exec(fields.text(key)) ?? []
-  if (resource === '' && fields.faults.length === faults) fields.fault(key, 'must name objects as kubectl does: pods, deployment/web')
+  if (resource === '' && fields.faults.length === errorsBefore) fields.fault(key, 'must name objects as kubectl does: pods, deployment/web')
   return { path: fields.at(key), resource: resource.toLowerCase(), name, namespace: fields.text('namespace') || 'default', selector: '' }
 }
 
-function readSelection(fields: Fields): ObjectName {
-  const [name, selector] = [readName(fields, 'get'), fields.text('selector')]
+function readSelection(fields: ConfigReader): ObjectSelection {
+  const [name, selector] = [readObjectName(fields, 'get'), fields.text('selector')]
   const parsed = parseLabelSelector(selector)
   if (!parsed.ok) fields.fault('selector', parsed.fault)
   return { ...name, selector }
 }
 
-function objectTests(fields: Fields): Test[] {
-  const tests: Test[] = []
+function objectTests(fields: ConfigReader): ItemTest[] {
+  const tests: ItemTest[] = []
   const condition = fields.text('condition')
   if (condition !== '') {
     const [, type, status = 'True'] = /^([\w./-]+)(?:=(True|False|Unknown))?$/.exec(condition) ?? []
@@ -91,10 +91,10 @@ function objectTests(fields: Fields): Test[] {
     else tests.push({ ...valueTest(type, path, status, true), text: condition })
   }
   if (fields.raw('healthy') !== undefined) {
-    const isWanted = fields.flag('healthy', true)
-    const failure = (item: Item) =>
-      isHealthy(item as TracedObject) === isWanted ? undefined : healthOf(item as TracedObject).text || 'healthy'
-    tests.push({ text: isWanted ? 'healthy' : 'not healthy', failure })
+    const shouldMatch = fields.flag('healthy', true)
+    const failure = (item: ConditionItem) =>
+      isHealthy(item as TracedObject) === shouldMatch ? undefined : healthOf(item as TracedObject).text || 'healthy'
+    tests.push({ text: shouldMatch ? 'healthy' : 'not healthy', failure })
   }
   return tests
 }
@@ -102,7 +102,7 @@ function objectTests(fields: Fields): Test[] {
 /** Whether an object is healthy, by the same rules as `kabuki status`. */
 export const isHealthy = (object: TracedObject): boolean => ['good', 'over'].includes(healthOf(object).level)
 
-function pathTests(fields: Fields, key: string, isWanted: boolean): Test[] {
+function pathTests(fields: ConfigReader, key: string, shouldMatch: boolean): ItemTest[] {
   const values = fields.raw(key) ?? {}
   if (!isMap(values) || Object.keys(values).length > testsMax) {
     fields.fault(key, `must be a map of up to ${testsMax} paths, such as { spec.nodeName: worker-1 }`)
@@ -113,35 +113,41 @@ function pathTests(fields: Fields, key: string, isWanted: boolean): Test[] {
     if (path === undefined || /^[{$]/.test(name))
       fields.fault(`${key}.${name}`, 'must be a path such as status.phase or spec.taints[*].key')
     else if (typeof value === 'object' && value !== null) fields.fault(`${key}.${name}`, 'must be text, a number, true, false or null')
-    else return [valueTest(name, path, value, isWanted)]
+    else return [valueTest(name, path, value, shouldMatch)]
     return []
   })
 }
 
 /** Builds a test of the value at a path. Null matches a missing field. So do 0 and false, because the API omits most zero values. */
-function valueTest(name: string, path: JsonPath, value: unknown, isWanted: boolean): Test {
+function valueTest(name: string, path: JsonPath, value: unknown, shouldMatch: boolean): ItemTest {
   return {
-    text: `${name}${isWanted ? '=' : '!='}${value}`,
+    text: `${name}${shouldMatch ? '=' : '!='}${value}`,
     failure(item) {
       const found = path.find(item)
-      const isFound = found.length === 0 ? !value : value !== null && found.some(one => String(one) === String(value))
-      const shown = found.map(one => (typeof one === 'string' ? one : JSON.stringify(one)))
-      return isFound === isWanted ? undefined : found.length === 0 ? `no ${name}` : `${name} is ${firstNames(shown, shownMax)}`
+      const isFound = found.length === 0 ? !value : value !== null && found.some(actual => String(actual) === String(value))
+      const formatted = found.map(actual => (typeof actual === 'string' ? actual : JSON.stringify(actual)))
+      return isFound === shouldMatch ? undefined : found.length === 0 ? `no ${name}` : `${name} is ${firstNames(formatted, listedItemsMax)}`
     }
   }
 }
 
-export function judge({ tests, count }: Condition, items: readonly Item[]): Judgement {
-  const judged = items.map(item => ({ name: nameOf(item), why: tests.map(test => test.failure(item)).find(why => why !== undefined) }))
-  const passing = judged.filter(({ why }) => why === undefined).map(({ name }) => name)
-  const failing = judged.flatMap(({ name, why }) => (why === undefined ? [] : [`${name}: ${why}`]))
+export function evaluateCondition({ tests, count }: ExperimentCondition, items: readonly ConditionItem[]): ConditionResult {
+  const results = items.map(item => ({
+    name: nameOf(item),
+    why: tests.map(test => test.failure(item)).find(reason => reason !== undefined)
+  }))
+  const passing = results.filter(({ why: reason }) => reason === undefined).map(({ name }) => name)
+  const failing = results.flatMap(({ name, why: reason }) => (reason === undefined ? [] : [`${name}: ${reason}`]))
   const holds = isBounded(count) ? isWithin(passing.length, count) : passing.length > 0 && failing.length === 0
   if (items.length === 0) return { holds, text: 'none found' }
-  const share = `${passing.length} of ${items.length}`
-  if (holds) return { holds, text: items.length === 1 ? '' : share }
-  const shown = passing.length > (count.atMost ?? passing.length) ? passing : failing
-  const list = [...shown.slice(0, shownMax), ...(shown.length > shownMax ? [`${shown.length - shownMax} more`] : [])].join('; ')
-  return { holds, text: items.length === 1 && failing.length === 1 ? list : `${share}${list && ` (${list})`}` }
+  const ratioText = `${passing.length} of ${items.length}`
+  if (holds) return { holds, text: items.length === 1 ? '' : ratioText }
+  const offending = passing.length > (count.atMost ?? passing.length) ? passing : failing
+  const list = [
+    ...offending.slice(0, listedItemsMax),
+    ...(offending.length > listedItemsMax ? [`${offending.length - listedItemsMax} more`] : [])
+  ].join('; ')
+  return { holds, text: items.length === 1 && failing.length === 1 ? list : `${ratioText}${list && ` (${list})`}` }
 }
 
-const nameOf = (item: Item): string => ('address' in item ? String(item.address) : (item as TracedObject).metadata.name)
+const nameOf = (item: ConditionItem): string => ('address' in item ? String(item.address) : (item as TracedObject).metadata.name)

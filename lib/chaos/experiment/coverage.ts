@@ -1,16 +1,16 @@
 // Detects experiments that check nothing, and so could not have failed.
 
-import { type Experiment, singlesOf } from './experiment.js'
+import { type Experiment, flattenSteps } from './experiment.js'
 
-export const nothingChecked = 'nothing was checked: add `expect`, `always`, `eventually`, a probe with a bound, or a Deployment'
+export const nothingCheckedMessage = 'nothing was checked: add `expect`, `always`, `eventually`, a probe with a bound, or a Deployment'
 
 /** Whether the file has a condition, or a step that fails if the cluster misbehaves. */
 export const hasChecks = ({ always, eventually, steps }: Experiment): boolean =>
-  always.length + eventually.length > 0 || singlesOf(steps).some(({ verb }) => verb !== 'fault' && verb !== 'sleep' && verb !== 'clock')
+  always.length + eventually.length > 0 || flattenSteps(steps).some(({ verb }) => verb !== 'fault' && verb !== 'sleep' && verb !== 'clock')
 
 /**
  * Whether the experiment injects faults but has no probes. Without other checks, a pass would claim that something
  * survived the faults although nothing was measured.
  */
-export const isBlind = ({ steps, probes }: Experiment): boolean =>
-  probes.length === 0 && singlesOf(steps).some(({ verb }) => verb === 'fault')
+export const hasFaultsWithoutProbes = ({ steps, probes }: Experiment): boolean =>
+  probes.length === 0 && flattenSteps(steps).some(({ verb }) => verb === 'fault')

@@ -2,9 +2,9 @@
 
 import type { Fault } from '../../faults/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
-import type { ClusterShape } from '../../topology/index.js'
+import type { ClusterConfig } from '../../topology/index.js'
 import type { Probe, percentiles } from '../probe/index.js'
-import type { Condition, ObjectName } from './condition.js'
+import type { ExperimentCondition, ObjectSelection } from './condition.js'
 
 export interface Experiment {
   readonly file: string
@@ -12,17 +12,17 @@ export interface Experiment {
   readonly answer: string
   readonly seed: number | undefined
   /** If undefined, the experiment can run in any cluster, including a running one. */
-  readonly cluster: Shape | undefined
+  readonly cluster: ExperimentClusterConfig | undefined
   /**
    * A note for the report. It is present if the experiment runs in an existing cluster although it specifies `cluster`
    * (see `guest.ts`).
    */
-  readonly guestNote?: string
+  readonly sharedClusterNote?: string
   readonly manifests: readonly Manifest[]
-  readonly probes: readonly BoundProbe[]
-  readonly always: readonly Claim[]
-  readonly steps: readonly Step[]
-  readonly eventually: readonly (Claim & { readonly withinMs: number })[]
+  readonly probes: readonly ProbeWithBounds[]
+  readonly always: readonly ExperimentAssertion[]
+  readonly steps: readonly ExperimentStep[]
+  readonly eventually: readonly (ExperimentAssertion & { readonly withinMs: number })[]
   /** The line of the field at that path, or of the nearest enclosing field. */
   lineOf(path: string): number
 }
@@ -31,12 +31,12 @@ export interface Experiment {
  * The cluster options in the file. They can also include the options of `cluster-options.ts` that only the CLI reads,
  * such as `crds`.
  */
-export interface Shape extends Partial<ClusterShape> {
+export interface ExperimentClusterConfig extends Partial<ClusterConfig> {
   readonly seed?: number
 }
 
 /** An element of the file: its path, such as `steps[2].together[0]`, and its name in the report. */
-export interface Written {
+export interface ExperimentElement {
   readonly path: string
   readonly name: string
 }
@@ -46,8 +46,8 @@ export interface Manifest {
   readonly object: ApiObject
 }
 
-export interface Claim extends Written {
-  readonly condition: Condition
+export interface ExperimentAssertion extends ExperimentElement {
+  readonly condition: ExperimentCondition
 }
 
 export interface Bounds {
@@ -55,7 +55,7 @@ export interface Bounds {
   readonly atMost: number | undefined
 }
 
-export interface BoundProbe extends Written {
+export interface ProbeWithBounds extends ExperimentElement {
   readonly call: Probe | 'api/read' | 'api/write'
   readonly everyMs: number
   readonly timeoutMs: number
@@ -65,30 +65,32 @@ export interface BoundProbe extends Written {
   readonly longestOutageMs: Bounds
 }
 
-export type Action =
+export type StepAction =
   | { readonly verb: 'fault'; readonly fault: Fault }
   | { readonly verb: 'sleep'; readonly forMs: number }
-  | { readonly verb: 'wait'; readonly condition: Condition; readonly withinMs: number }
-  | { readonly verb: 'expect'; readonly condition: Condition; readonly forMs: number }
+  | { readonly verb: 'wait'; readonly condition: ExperimentCondition; readonly withinMs: number }
+  | { readonly verb: 'expect'; readonly condition: ExperimentCondition; readonly forMs: number }
   | { readonly verb: 'clock'; readonly byMs: number }
   | { readonly verb: 'apply'; readonly manifests: readonly Manifest[] }
-  | { readonly verb: 'patch'; readonly object: ObjectName; readonly patch: object }
-  | { readonly verb: 'delete'; readonly object: ObjectName }
+  | { readonly verb: 'patch'; readonly object: ObjectSelection; readonly patch: object }
+  | { readonly verb: 'delete'; readonly object: ObjectSelection }
   | { readonly verb: 'drain'; readonly node: string; readonly withinMs: number }
   | { readonly verb: 'run'; readonly command: string; readonly exitCode: number; readonly withinMs: number }
 
-export type Single = Written & Action
-export type Step = Single | (Written & { readonly verb: 'together' | 'steps'; readonly steps: readonly Step[] })
+export type ActionStep = ExperimentElement & StepAction
+export type ExperimentStep =
+  | ActionStep
+  | (ExperimentElement & { readonly verb: 'together' | 'steps'; readonly steps: readonly ExperimentStep[] })
 
 /** Flattens nested groups of steps into their single steps, in file order. */
-export const singlesOf = (steps: readonly Step[]): readonly Single[] =>
-  steps.flatMap(step => ('steps' in step ? singlesOf(step.steps) : [step]))
+export const flattenSteps = (steps: readonly ExperimentStep[]): readonly ActionStep[] =>
+  steps.flatMap(step => ('steps' in step ? flattenSteps(step.steps) : [step]))
 
 /** Thrown if the experiment cannot be run as it is written. Each line of the message is one problem, with its file, line and path. */
 export class ExperimentError extends Error {}
 
-export const problemAt = ({ file, lineOf }: Pick<Experiment, 'file' | 'lineOf'>, path: string, why: string): string =>
-  `${file}:${lineOf(path)}: ${path}: ${why}`
+export const formatProblemAt = ({ file, lineOf }: Pick<Experiment, 'file' | 'lineOf'>, path: string, message: string): string =>
+  `${file}:${lineOf(path)}: ${path}: ${message}`
 
 /** The size limit for the experiment file, and for each file of manifests. */
 export const fileBytesMax = 1 << 20
@@ -97,6 +99,6 @@ export const depthMax = 4
 export const objectsMax = 1_000
 export const probesMax = 10
 /** The limit on the number of conditions in each of `always` and `eventually`. */
-export const claimsMax = 20
+export const assertionsMax = 20
 export const durationMsMax = 3_600_000
 export const withinMsDefault = 60_000

@@ -4,13 +4,13 @@
 
 import { isMap } from '../../kubernetes/object/index.js'
 import { getOwn } from '../../runtime/std/index.js'
-import { refuseHostAccess } from './cluster-reader.js'
+import { rejectHostAccess } from './cluster-reader.js'
 import { type Experiment, ExperimentError } from './experiment.js'
 import { readExperiment } from './reader.js'
-import type { Check, Report } from './report.js'
-import { refuseCommands } from './run.js'
+import type { ExperimentCheck, ExperimentReport } from './report.js'
+import { rejectCommands } from './run.js'
 
-export interface GivenExperiment {
+export interface SubmittedExperiment {
   /** The file name to use in error messages and in the report. */
   readonly file: string
   readonly text: string
@@ -18,21 +18,21 @@ export interface GivenExperiment {
   readonly files: Readonly<Record<string, string>>
 }
 
-export interface Progress {
+export interface ExperimentProgress {
   readonly file: string
   readonly doing: string
   /** Checks that have not been evaluated yet have the result `skipped`. */
-  readonly checks: readonly Check[]
+  readonly checks: readonly ExperimentCheck[]
   /** This is set once the experiment has finished. */
-  readonly report?: Report
+  readonly report?: ExperimentReport
 }
 
 export const seedDefault = 1
 const fileLengthMax = 256
 
-/** Validates and parses an untrusted `GivenExperiment`. Throws an `ExperimentError` if it is invalid. */
-export function readGiven(given: unknown): Experiment {
-  const { file = 'experiment.yaml', text, files = {} } = isMap(given) ? given : { text: undefined }
+/** Validates and parses an untrusted `SubmittedExperiment`. Throws an `ExperimentError` if it is invalid. */
+export function readSubmittedExperiment(input: unknown): Experiment {
+  const { file = 'experiment.yaml', text, files = {} } = isMap(input) ? input : { text: undefined }
   if (typeof file !== 'string' || file.length > fileLengthMax || typeof text !== 'string' || !isMap(files))
     throw new ExperimentError('an experiment needs `text`, and may have a `file` name and the contents of its `files`')
   const experiment = readExperiment(file, text, name => {
@@ -40,7 +40,7 @@ export function readGiven(given: unknown): Experiment {
     if (typeof found === 'string') return found
     throw new Error(`the dashboard cannot read files: write the objects of ${name} inline, or use \`kabuki chaos run\``)
   })
-  refuseCommands(experiment, 'the dashboard cannot run programs: use the steps apply, patch, delete and drain, or `kabuki chaos run`')
-  refuseHostAccess(experiment, 'the dashboard does not allow that, so use `kabuki chaos run`')
+  rejectCommands(experiment, 'the dashboard cannot run programs: use the steps apply, patch, delete and drain, or `kabuki chaos run`')
+  rejectHostAccess(experiment, 'the dashboard does not allow that, so use `kabuki chaos run`')
   return experiment
 }

@@ -1,27 +1,27 @@
 // The interface that an experiment needs from a cluster, on threads (lib/chaos/runner) or in the simulator (lib/simulation/node). The
 // runner is a generator that the host resumes on every tick, so it needs no promises or clock, and is deterministic in virtual time.
 
-import type { Fault, FaultList, Injected, Topology, Wanted } from '../../faults/index.js'
-import type { Result, WatchEvent } from '../../kubernetes/client/index.js'
+import type { Fault, FaultList, FaultTopology, Injected, TopologyQuery } from '../../faults/index.js'
+import type { ApiResult, WatchEvent } from '../../kubernetes/client/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
-import type { Probe, ProbeAnswer } from '../probe/index.js'
+import type { Probe, ProbeCallResult } from '../probe/index.js'
 
 export interface ExperimentHost {
   readonly name: 'threads' | 'simulator'
   /** Returns monotonic time, which is not affected by changes to the cluster's clock. */
   nowMs(): number
   /** Sends an API request as the administrator. */
-  request(call: ApiCall, timeoutMs: number): Later<Result<unknown>>
+  request(call: ApiCall, timeoutMs: number): PendingResult<ApiResult<unknown>>
   /** Passes each event to the callback until the watch ends or times out. */
-  watch(path: string, timeoutMs: number, told: (event: WatchEvent<ApiObject>) => void): Later<Result<unknown>>
-  topology(wanted: Wanted): Later<Topology>
-  inject(fault: Fault): Later<Injected>
-  faults(): Later<FaultList>
-  advanceClock(byMs: number): Later<unknown>
+  watch(path: string, timeoutMs: number, onEvent: (event: WatchEvent<ApiObject>) => void): PendingResult<ApiResult<unknown>>
+  topology(query: TopologyQuery): PendingResult<FaultTopology>
+  inject(fault: Fault): PendingResult<Injected>
+  faults(): PendingResult<FaultList>
+  advanceClock(byMs: number): PendingResult<unknown>
   /** Calls a Service once, from inside the cluster. */
-  probe(probe: Probe): Later<ProbeAnswer>
+  probe(probe: Probe): PendingResult<ProbeCallResult>
   /** Starts a shell command. This is absent if no external program can reach the cluster. */
-  run?(command: string): Command
+  run?(command: string): RunningCommand
 }
 
 export interface ApiCall {
@@ -32,14 +32,14 @@ export interface ApiCall {
 }
 
 /** The result of an asynchronous call, which the caller polls. Once `done` is true, it holds either `value` or `error`. */
-export interface Later<V> {
+export interface PendingResult<V> {
   readonly done: boolean
   readonly value: V | undefined
   readonly error?: string | undefined
 }
 
-export interface Command {
-  readonly exitCode: Later<number>
+export interface RunningCommand {
+  readonly exitCode: PendingResult<number>
   /** Returns the tail of the command's output. */
   output(): string
   /** Kills the command and all its child processes. */
@@ -53,7 +53,7 @@ export type Task<R> = Generator<void, R, void>
  * Thrown if a call to the host is rejected or fails, or if the experiment refers to something that the cluster lacks.
  * The run then has no verdict.
  */
-export class Obstacle extends Error {
+export class ExperimentRunError extends Error {
   readonly path: string | undefined
 
   constructor(message: string, path?: string) {
@@ -62,18 +62,18 @@ export class Obstacle extends Error {
   }
 }
 
-export function* answerOf<V>(later: Later<V>, path?: string): Task<V> {
-  while (!later.done) yield
-  if (later.error !== undefined) throw new Obstacle(later.error, path)
-  return later.value as V
+export function* awaitResult<V>(pending: PendingResult<V>, path?: string): Task<V> {
+  while (!pending.done) yield
+  if (pending.error !== undefined) throw new ExperimentRunError(pending.error, path)
+  return pending.value as V
 }
 
 export function* sleep(host: ExperimentHost, forMs: number): Task<void> {
-  for (const untilMs = host.nowMs() + forMs; host.nowMs() < untilMs; ) yield
+  for (const deadlineMs = host.nowMs() + forMs; host.nowMs() < deadlineMs; ) yield
 }
 
 /** Runs tasks concurrently. If one returns false or throws, the others are cancelled, which runs their `finally` blocks. */
-export function* together(tasks: readonly Task<boolean>[]): Task<boolean> {
+export function* runConcurrently(tasks: readonly Task<boolean>[]): Task<boolean> {
   const running = new Set(tasks)
   try {
     for (;;) {

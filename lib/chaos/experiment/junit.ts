@@ -1,20 +1,20 @@
 // Formats an experiment's report as JUnit XML, with one test case per check. Warnings are the suite's output.
 
-import { junitXml, type TestCase } from '../../junit/index.js'
-import type { Check, Report } from './report.js'
+import { formatJunitXml, type TestCase } from '../../junit/index.js'
+import type { ExperimentCheck, ExperimentReport } from './report.js'
 
-export function junitOf({ file, question, tookMs, checks, warnings, errors }: Report): string {
+export function formatJunitReport({ file, question, tookMs, checks, warnings, errors }: ExperimentReport): string {
   const problem: TestCase = { attributes: { classname: file, name: 'the experiment runs' }, result: 'error', message: errors.join('\n') }
   const output = warnings.map(warning => `warning: ${warning}`).join('\n')
-  return junitXml(
+  return formatJunitXml(
     question || file,
     tookMs,
-    [...checks.map(check => caseOf(check, file)), ...(errors.length === 0 ? [] : [problem])],
+    [...checks.map(check => toTestCase(check, file)), ...(errors.length === 0 ? [] : [problem])],
     output
   )
 }
 
-function caseOf({ group, name, line, result, tookMs, detail }: Check, file: string): TestCase {
+function toTestCase({ group, name, line, result, tookMs, detail }: ExperimentCheck, file: string): TestCase {
   // The line number gives identical steps distinct names.
   const attributes = { classname: file, name: `${group}, line ${line}: ${name}`, file, line, time: tookMs / 1000 }
   if (result === 'failed') return { attributes, result: 'failure', message: detail, text: `${file}:${line}: ${detail}` }

@@ -2,101 +2,113 @@
 // hold.
 //
 // `always` checks every change to the selected objects, including changes made while the API was unreachable.
-// Components and all other conditions are polled every `lookEveryMs`, so shorter states can be missed.
+// Components and all other conditions are polled every `pollIntervalMs`, so shorter states can be missed.
 
-import { isExpired, type Result } from '../../kubernetes/client/index.js'
+import { type ApiResult, isExpired } from '../../kubernetes/client/index.js'
 import { objectKey } from '../../kubernetes/object/index.js'
-import { type Condition, type Item, type Judgement, judge, type ObjectName, type PartName } from './condition.js'
-import { answerOf, type ExperimentHost, Obstacle, sleep, type Task } from './host.js'
-import { type Listed, listPath, type Objects, whyOf } from './objects.js'
+import {
+  type ComponentSelection,
+  type ConditionItem,
+  type ConditionResult,
+  type ExperimentCondition,
+  evaluateCondition,
+  type ObjectSelection
+} from './condition.js'
+import { awaitResult, type ExperimentHost, ExperimentRunError, sleep, type Task } from './host.js'
+import { describeApiError, type ExperimentApiClient, type ListedObjects, listPath } from './objects.js'
 
-const lookEveryMs = 100
+const pollIntervalMs = 100
 /** Watches are short, so that a watch on an unresponsive apiserver is soon replaced. */
 const watchSeconds = 1
 const watchTimeoutMs = 3_000
 
-export class Observer {
+export class ConditionObserver {
   readonly #host: ExperimentHost
-  readonly #objects: Objects
+  readonly #client: ExperimentApiClient
 
-  constructor(host: ExperimentHost, objects: Objects) {
+  constructor(host: ExperimentHost, client: ExperimentApiClient) {
     this.#host = host
-    this.#objects = objects
+    this.#client = client
   }
 
-  *look(condition: Condition): Task<Judgement> {
-    const { of } = condition
-    if ('parts' in of) return judge(condition, yield* this.#parts(of))
-    const list = yield* this.#objects.list(of)
-    return list.ok ? judge(condition, list.value.items) : { holds: false, text: whyOf(list.error) }
+  *check(condition: ExperimentCondition): Task<ConditionResult> {
+    const { of: selection } = condition
+    if ('parts' in selection) return evaluateCondition(condition, yield* this.#findComponents(selection))
+    const list = yield* this.#client.list(selection)
+    return list.ok ? evaluateCondition(condition, list.value.items) : { holds: false, text: describeApiError(list.error) }
   }
 
-  /** Polls until the result's `holds` equals `sought`, or the time is up. */
-  *until(look: () => Task<Judgement>, sought: boolean, forMs: number): Task<Judgement> {
-    for (const untilMs = this.#host.nowMs() + forMs; ; yield* sleep(this.#host, lookEveryMs)) {
-      const seen = yield* look()
-      if (seen.holds === sought || this.#host.nowMs() >= untilMs) return seen
+  /** Polls until the result's `holds` equals `expected`, or the time is up. */
+  *pollUntil(check: () => Task<ConditionResult>, expected: boolean, forMs: number): Task<ConditionResult> {
+    for (const deadlineMs = this.#host.nowMs() + forMs; ; yield* sleep(this.#host, pollIntervalMs)) {
+      const result = yield* check()
+      if (result.holds === expected || this.#host.nowMs() >= deadlineMs) return result
     }
   }
 
   /**
    * Reads the initial state, and returns a task that keeps checking the condition from there. That task ends when the
-   * condition fails, or when it has held until `isOver` returned true.
+   * condition fails, or when it has held until `isFinished` returned true.
    */
-  *always(condition: Condition, isOver: () => boolean): Task<Task<Judgement>> {
-    const { of } = condition
-    if ('parts' in of) return this.#poll(condition, isOver)
-    const first = yield* this.#objects.list(of)
-    if (!first.ok) throw new Obstacle(whyOf(first.error), of.path)
-    return this.#follow(condition, of, first, isOver)
+  *always(condition: ExperimentCondition, isFinished: () => boolean): Task<Task<ConditionResult>> {
+    const { of: selection } = condition
+    if ('parts' in selection) return this.#poll(condition, isFinished)
+    const first = yield* this.#client.list(selection)
+    if (!first.ok) throw new ExperimentRunError(describeApiError(first.error), selection.path)
+    return this.#watchChanges(condition, selection, first, isFinished)
   }
 
-  *#poll(condition: Condition, isOver: () => boolean): Task<Judgement> {
-    for (; ; yield* sleep(this.#host, lookEveryMs)) {
-      const seen = yield* this.look(condition)
-      if (!seen.holds || isOver()) return { ...seen, text: seen.holds ? '' : seen.text }
+  *#poll(condition: ExperimentCondition, isFinished: () => boolean): Task<ConditionResult> {
+    for (; ; yield* sleep(this.#host, pollIntervalMs)) {
+      const result = yield* this.check(condition)
+      if (!result.holds || isFinished()) return { ...result, text: result.holds ? '' : result.text }
     }
   }
 
-  *#follow(condition: Condition, of: ObjectName, first: Result<Listed>, isOver: () => boolean): Task<Judgement> {
-    const resource = yield* this.#objects.resourceOf(of)
-    let items: Map<string, Item> | undefined
+  *#watchChanges(
+    condition: ExperimentCondition,
+    selection: ObjectSelection,
+    first: ApiResult<ListedObjects>,
+    isFinished: () => boolean
+  ): Task<ConditionResult> {
+    const resource = yield* this.#client.resolveResource(selection)
+    let items: Map<string, ConditionItem> | undefined
     let [revision, changes] = ['', 0]
-    let seen: Judgement = { holds: true, text: '' }
-    for (let isLast = false; seen.holds && !isLast; ) {
+    let result: ConditionResult = { holds: true, text: '' }
+    for (let isLast = false; result.holds && !isLast; ) {
       if (revision === '') {
-        const list: Result<Listed> = items === undefined ? first : yield* this.#objects.list(of)
+        const list: ApiResult<ListedObjects> = items === undefined ? first : yield* this.#client.list(selection)
         if (!list.ok) {
-          yield* sleep(this.#host, lookEveryMs)
+          yield* sleep(this.#host, pollIntervalMs)
           continue
         }
         items = new Map(list.value.items.map(item => [objectKey(item.metadata), item]))
         revision = list.value.revision
-        seen = judge(condition, list.value.items)
+        result = evaluateCondition(condition, list.value.items)
       }
-      const wasOver = isOver()
+      const wasFinished = isFinished()
       const query = { watch: true, resourceVersion: revision, allowWatchBookmarks: true, timeoutSeconds: watchSeconds }
-      const watch = this.#host.watch(listPath(resource, of, query), watchTimeoutMs, ({ type, object }) => {
+      const watch = this.#host.watch(listPath(resource, selection, query), watchTimeoutMs, ({ type, object }) => {
         revision = type === 'ERROR' ? '' : (object.metadata.resourceVersion ?? '')
-        if (type === 'ERROR' || type === 'BOOKMARK' || !seen.holds || items === undefined) return
+        if (type === 'ERROR' || type === 'BOOKMARK' || !result.holds || items === undefined) return
         if (type === 'DELETED') items.delete(objectKey(object.metadata))
         else items.set(objectKey(object.metadata), object)
         changes++
-        seen = judge(condition, [...items.values()])
+        result = evaluateCondition(condition, [...items.values()])
       })
-      while (!watch.done && seen.holds) yield
+      while (!watch.done && result.holds) yield
       if (watch.value?.ok === false && isExpired(watch.value.error)) revision = ''
-      if (watch.value?.ok === false) yield* sleep(this.#host, lookEveryMs)
-      else isLast = wasOver && revision !== ''
+      if (watch.value?.ok === false) yield* sleep(this.#host, pollIntervalMs)
+      else isLast = wasFinished && revision !== ''
     }
-    return seen.holds ? { holds: true, text: `through ${changes} ${changes === 1 ? 'change' : 'changes'}` } : seen
+    return result.holds ? { holds: true, text: `through ${changes} ${changes === 1 ? 'change' : 'changes'}` } : result
   }
 
-  *#parts({ parts: name, path }: PartName): Task<readonly Item[]> {
-    const { parts } = yield* answerOf(this.#host.topology({ pods: false, zones: false }))
+  *#findComponents({ parts: name, path }: ComponentSelection): Task<readonly ConditionItem[]> {
+    const { parts } = yield* awaitResult(this.#host.topology({ pods: false, zones: false }))
     const found = parts.filter(({ role, address }) => role === name || address === name)
     if (found.length > 0) return found
     const roles = new Set(parts.map(({ role }) => role).filter(role => !role.endsWith('-controller')))
-    throw new Obstacle(`there is no component ${name}: name an address, a controller, or one of ${[...roles].join(', ')}`, path)
+    throw new ExperimentRunError(`there is no component ${name}: name an address, a controller, or one of ${[...roles].join(', ')}`, path)
   }
 }

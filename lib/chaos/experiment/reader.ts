@@ -3,28 +3,28 @@
 // No field is silently ignored. Everything that needs no cluster is validated here, and each error has a line and a
 // path.
 
-import { Fields, isMap } from '../../kubernetes/object/index.js'
-import { linesOfPaths, readSettings } from '../../kubernetes/yaml/index.js'
+import { ConfigReader, isMap } from '../../kubernetes/object/index.js'
+import { lineNumbersByPath, readSettings } from '../../kubernetes/yaml/index.js'
 import { readCluster } from './cluster-reader.js'
 import { readCondition } from './condition.js'
-import { type Claim, claimsMax, type Experiment, ExperimentError, probesMax, withinMsDefault } from './experiment.js'
-import { readBoundProbe } from './probe-reader.js'
-import { type Load, StepReader } from './step-reader.js'
-import { durationOf, listOf } from './values.js'
+import { assertionsMax, type Experiment, type ExperimentAssertion, ExperimentError, probesMax, withinMsDefault } from './experiment.js'
+import { readProbeWithBounds } from './probe-reader.js'
+import { type FileLoader, StepReader } from './step-reader.js'
+import { readDuration, readMapList } from './values.js'
 
 const problemsShownMax = 10
 
 /** Clearer messages for common mistakes, where the YAML parser's own error points to nothing visible in the line. */
-const usualCauses = [
+const invisibleYamlMistakes = [
   [/^ *\t/, 'this line is indented with a tab: YAML allows only spaces'],
   [/^```/, 'this line is a Markdown code fence: remove it'],
   [/\u00a0/, 'this line has a no-break space, perhaps copied from a web page: use a normal space']
 ] as const
 
 /** Parses and validates an experiment. Throws an `ExperimentError` if it is invalid. */
-export function readExperiment(file: string, text: string, load: Load): Experiment {
-  const fields = new Fields(documentOf(file, text))
-  const lines = linesOfPaths(text)
+export function readExperiment(file: string, text: string, load: FileLoader): Experiment {
+  const fields = new ConfigReader(parseDocument(file, text))
+  const lines = lineNumbersByPath(text)
   const lineOf = (path: string): number => nearestLine(lines, path)
   const reader = new StepReader(load)
   const experiment: Experiment = {
@@ -34,12 +34,12 @@ export function readExperiment(file: string, text: string, load: Load): Experime
     seed: fields.has('seed') ? fields.whole('seed', 0, { min: 0, max: 2 ** 32 - 1 }) : undefined,
     cluster: fields.has('cluster') ? readCluster(fields.map('cluster')) : undefined,
     manifests: reader.manifests(fields, 'manifests'),
-    probes: listOf(fields, 'probes', probesMax).map(readBoundProbe),
-    always: listOf(fields, 'always', claimsMax).map(readClaim),
+    probes: readMapList(fields, 'probes', probesMax).map(readProbeWithBounds),
+    always: readMapList(fields, 'always', assertionsMax).map(readAssertion),
     steps: reader.steps(fields, 'steps'),
-    eventually: listOf(fields, 'eventually', claimsMax).map(claim => ({
-      withinMs: durationOf(claim, 'within') ?? withinMsDefault,
-      ...readClaim(claim)
+    eventually: readMapList(fields, 'eventually', assertionsMax).map(assertion => ({
+      withinMs: readDuration(assertion, 'within') ?? withinMsDefault,
+      ...readAssertion(assertion)
     })),
     lineOf
   }
@@ -47,22 +47,22 @@ export function readExperiment(file: string, text: string, load: Load): Experime
   const { seed = experiment.cluster?.seed } = experiment
   if (seed !== (experiment.cluster?.seed ?? seed)) fields.fault('seed', 'differs from the seed in `cluster`: remove one')
   if (fields.faults.length === 0) return { ...experiment, seed }
-  const problems = fields.faults.map(fault => ({ fault, line: lineOf(fault) })).sort((a, b) => a.line - b.line)
-  const shown = problems.slice(0, problemsShownMax).map(({ fault, line }) => `${file}:${line}: ${fault}`)
+  const problems = fields.faults.map(message => ({ fault: message, line: lineOf(message) })).sort((a, b) => a.line - b.line)
+  const listed = problems.slice(0, problemsShownMax).map(({ fault: message, line }) => `${file}:${line}: ${message}`)
   throw new ExperimentError(
-    [...shown, ...(problems.length > shown.length ? [`and ${problems.length - shown.length} more`] : [])].join('\n')
+    [...listed, ...(problems.length > listed.length ? [`and ${problems.length - listed.length} more`] : [])].join('\n')
   )
 }
 
-function documentOf(file: string, text: string): object {
+function parseDocument(file: string, text: string): object {
   let document: unknown
   try {
     document = readSettings(text)
   } catch (error) {
-    const [, line, why] = /^(?:yaml: )?(?:line (\d+): )?([\s\S]*)$/.exec((error as Error).message) ?? []
-    const written = text.split(/\r\n?|\n/)[Number(line) - 1] ?? ''
-    const [, cause] = usualCauses.find(([pattern]) => pattern.test(written)) ?? []
-    throw new ExperimentError(`${file}${line === undefined ? '' : `:${line}`}: ${cause ?? why}`)
+    const [, line, parserMessage] = /^(?:yaml: )?(?:line (\d+): )?([\s\S]*)$/.exec((error as Error).message) ?? []
+    const sourceLine = text.split(/\r\n?|\n/)[Number(line) - 1] ?? ''
+    const [, cause] = invisibleYamlMistakes.find(([pattern]) => pattern.test(sourceLine)) ?? []
+    throw new ExperimentError(`${file}${line === undefined ? '' : `:${line}`}: ${cause ?? parserMessage}`)
   }
   if (!isMap(document)) throw new ExperimentError(`${file}:1: an experiment must be a map with at least \`steps\``)
   if (document.kind === undefined) return document
@@ -78,7 +78,7 @@ function nearestLine(lines: ReadonlyMap<string, number>, text: string): number {
   return 1
 }
 
-function readClaim(fields: Fields): Claim {
+function readAssertion(fields: ConfigReader): ExperimentAssertion {
   const condition = readCondition(fields)
   const name = fields.text('name') || condition.text
   fields.endWithChoices()

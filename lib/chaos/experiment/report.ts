@@ -1,12 +1,12 @@
 // The result of an experiment, as `-o json` prints it and as text.
 
 import { warningLine } from '../../faults/index.js'
-import { folded, formatDuration } from '../../runtime/std/index.js'
-import { type ProbeReport, probeLines } from '../probe/index.js'
-import type { BoundProbe } from './experiment.js'
+import { formatDuration, wrapText } from '../../runtime/std/index.js'
+import { formatProbeReport, type ProbeReport } from '../probe/index.js'
+import type { ProbeWithBounds } from './experiment.js'
 import { formatBounds, isBounded, isWithin } from './values.js'
 
-export interface Report {
+export interface ExperimentReport {
   /** `error` means that there is no verdict; `errors` says why. */
   readonly result: 'passed' | 'failed' | 'error'
   readonly file: string
@@ -16,7 +16,7 @@ export interface Report {
   readonly seed: number
   /** The duration of the run. All times in the report are measured from the first step. */
   readonly tookMs: number
-  readonly checks: readonly Check[]
+  readonly checks: readonly ExperimentCheck[]
   readonly probes: readonly (ProbeReport & { readonly name: string })[]
   readonly notes: readonly string[]
   /** What the run left untested, such as the part of its target that a fault did not reach. */
@@ -26,7 +26,7 @@ export interface Report {
   readonly hash?: string
 }
 
-export interface Check {
+export interface ExperimentCheck {
   readonly group: 'step' | 'always' | 'eventually' | 'probe'
   readonly name: string
   readonly line: number
@@ -38,33 +38,33 @@ export interface Check {
 }
 
 /** Builds the report for an experiment that was rejected before it started. */
-export const refusedReport = (given: Pick<Report, 'file' | 'host' | 'seed'>, why: string): Report => ({
+export const rejectedReport = (base: Pick<ExperimentReport, 'file' | 'host' | 'seed'>, reason: string): ExperimentReport => ({
   result: 'error',
-  ...{ ...given, question: '', answer: '', tookMs: 0, checks: [], probes: [], notes: [], warnings: [] },
-  errors: why.split('\n')
+  ...{ ...base, question: '', answer: '', tookMs: 0, checks: [], probes: [], notes: [], warnings: [] },
+  errors: reason.split('\n')
 })
 
 /** Rounds down, so that 100% is shown only if every call succeeded. */
-const formatShare = (share: number): string => `${Math.floor(share * 10_000 + 1e-6) / 100}%`
+const formatPercentage = (fraction: number): string => `${Math.floor(fraction * 10_000 + 1e-6) / 100}%`
 
 /** Returns one check for each of a probe's bounds. Without a probe report, the checks are marked as skipped. */
-export function boundChecks(probe: BoundProbe, line: number, tally: ProbeReport | undefined): Check[] {
+export function checkProbeBounds(probe: ProbeWithBounds, line: number, probeReport: ProbeReport | undefined): ExperimentCheck[] {
   const measures = [
-    { words: 'answers', bounds: probe.answered, value: tally?.share, format: formatShare },
-    { words: 'has a longest outage of', bounds: probe.longestOutageMs, value: tally?.longestOutageMs, format: formatDuration },
+    { label: 'answers', bounds: probe.answered, value: probeReport?.share, format: formatPercentage },
+    { label: 'has a longest outage of', bounds: probe.longestOutageMs, value: probeReport?.longestOutageMs, format: formatDuration },
     ...probe.latencyMs.map(({ percentile, bounds }) => ({
-      words: `has a ${percentile} latency of`,
+      label: `has a ${percentile} latency of`,
       bounds,
-      value: tally?.latencyMs?.[percentile],
+      value: probeReport?.latencyMs?.[percentile],
       format: (ms: number) => `${ms}ms`
     }))
   ]
   return measures
     .filter(({ bounds }) => isBounded(bounds))
-    .map(({ words, bounds, value, format }) => ({
-      ...{ group: 'probe', name: `${probe.name} ${words} ${formatBounds(bounds, format)}`, line, atMs: 0, tookMs: 0 },
-      result: tally === undefined ? 'skipped' : value !== undefined && isWithin(value, bounds) ? 'passed' : 'failed',
-      detail: tally === undefined ? '' : value === undefined ? 'no call succeeded' : `it was ${format(value)}`
+    .map(({ label, bounds, value, format }) => ({
+      ...{ group: 'probe', name: `${probe.name} ${label} ${formatBounds(bounds, format)}`, line, atMs: 0, tookMs: 0 },
+      result: probeReport === undefined ? 'skipped' : value !== undefined && isWithin(value, bounds) ? 'passed' : 'failed',
+      detail: probeReport === undefined ? '' : value === undefined ? 'no call succeeded' : `it was ${format(value)}`
     }))
 }
 
@@ -74,27 +74,28 @@ const markWidth = 9
 const shownTookMsMin = 200
 
 /** Formats a report as lines of text, without its `errors`. */
-export function reportLines(report: Report, width: number): string[] {
+export function reportLines(report: ExperimentReport, width: number): string[] {
   const { result, file, question, answer, host, seed, hash, checks } = report
   const indented = (mark: string, text: string): string[] =>
-    folded(text, width - markWidth - 2)
+    wrapText(text, width - markWidth - 2)
       .split('\n')
-      .map((line, at) => `  ${(at === 0 ? mark : '').padEnd(markWidth)}${line}`.trimEnd())
+      .map((line, index) => `  ${(index === 0 ? mark : '').padEnd(markWidth)}${line}`.trimEnd())
   const sections = Object.entries(headings).flatMap(([group, heading]) => {
-    const own = checks.filter(check => check.group === group).flatMap(check => indented(marks[check.result], checkText(check, file)))
-    const told = group === 'probe' ? report.probes.flatMap(probe => probeLines(probe.name, probe)).map(line => `  ${line}`) : []
-    return own.length + told.length === 0 ? [] : ['', heading, ...told, ...own]
+    const checkLines = checks.filter(check => check.group === group).flatMap(check => indented(marks[check.result], checkText(check, file)))
+    const summaryLines =
+      group === 'probe' ? report.probes.flatMap(probe => formatProbeReport(probe.name, probe)).map(line => `  ${line}`) : []
+    return checkLines.length + summaryLines.length === 0 ? [] : ['', heading, ...summaryLines, ...checkLines]
   })
   const failed = checks.filter(check => check.result === 'failed').length
   const verdict = { passed: 'passed', failed: `FAILED: ${failed} of ${checks.length} checks`, error: 'no verdict' }[result]
   const where = host === 'threads' ? `on threads, seed ${seed}` : `in the simulator, seed ${seed}, trace ${hash}`
   const closing = [...report.notes, ...(result === 'passed' && answer !== '' ? [answer] : []), ...report.warnings.map(warningLine)].flatMap(
-    text => ['', folded(text, width)]
+    text => ['', wrapText(text, width)]
   )
-  return [folded(question || file, width), ...sections, ...closing, '', `${verdict} after ${formatDuration(report.tookMs)} ${where}`]
+  return [wrapText(question || file, width), ...sections, ...closing, '', `${verdict} after ${formatDuration(report.tookMs)} ${where}`]
 }
 
-function checkText({ group, name, line, result, atMs, tookMs, detail }: Check, file: string): string {
+function checkText({ group, name, line, result, atMs, tookMs, detail }: ExperimentCheck, file: string): string {
   if (result === 'skipped') return name
   const isTimed = group === 'always' ? result === 'failed' : tookMs >= shownTookMsMin
   const time = isTimed ? ` (${group === 'always' ? 'at' : 'took'} ${formatDuration(tookMs)})` : ''

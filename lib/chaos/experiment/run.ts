@@ -8,82 +8,85 @@ import { healthOf } from '../../kubernetes/health/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
 import { callsMin } from '../probe/index.js'
-import { isHealthy, type Judgement } from './condition.js'
-import { hasChecks, isBlind, nothingChecked } from './coverage.js'
+import { type ConditionResult, isHealthy } from './condition.js'
+import { hasChecks, hasFaultsWithoutProbes, nothingCheckedMessage } from './coverage.js'
 import {
   type Experiment,
+  type ExperimentElement,
   ExperimentError,
+  type ExperimentStep,
+  flattenSteps,
+  formatProblemAt,
   type Manifest,
-  problemAt,
-  type Step,
-  singlesOf,
-  type Written,
   withinMsDefault
 } from './experiment.js'
 import { claimObjects, deleteObjects } from './guest.js'
-import { type ExperimentHost, Obstacle, sleep, type Task, together } from './host.js'
-import { everywhere, Objects, whyOf } from './objects.js'
-import { Observer } from './observer.js'
-import { Performer } from './performer.js'
-import { type Crew, prepare } from './preparation.js'
-import { Prober, probeObject } from './prober.js'
-import { boundChecks, type Check, type Report } from './report.js'
+import { type ExperimentHost, ExperimentRunError, runConcurrently, sleep, type Task } from './host.js'
+import { describeApiError, ExperimentApiClient, selectAll } from './objects.js'
+import { ConditionObserver } from './observer.js'
+import { StepExecutor } from './performer.js'
+import { type ExperimentContext, prepare } from './preparation.js'
+import { ExperimentProber, probeObject } from './prober.js'
+import { checkProbeBounds, type ExperimentCheck, type ExperimentReport } from './report.js'
 
 /** How often a host resumes a run. */
 export const tickMs = 10
 
-const catchUpMs = 30_000
+const catchUpTimeoutMs = 30_000
 /**
  * The minimum time between the last action and the final conditions. Right after a fault or a change, an object's stale
  * status still says that it is healthy, so the conditions would pass too early.
  */
-const effectMs = 2_000
-const recovery: Written = { path: '', name: 'the workloads that were healthy are healthy again' }
+const statusLagMs = 2_000
+const recoveryCheck: ExperimentElement = { path: '', name: 'the workloads that were healthy are healthy again' }
 
-const outOfReach = 'no outside program can reach the simulator: remove --sim, or use the steps apply, patch, delete and drain'
+const simulatorCommandMessage = 'no outside program can reach the simulator: remove --sim, or use the steps apply, patch, delete and drain'
 
 /** Throws an ExperimentError if the experiment has a command. */
-export function refuseCommands(experiment: Experiment, why = outOfReach): void {
-  const step = singlesOf(experiment.steps).find(({ verb }) => verb === 'run')
-  if (step !== undefined) throw new ExperimentError(problemAt(experiment, `${step.path}.run`, why))
+export function rejectCommands(experiment: Experiment, reason = simulatorCommandMessage): void {
+  const step = flattenSteps(experiment.steps).find(({ verb }) => verb === 'run')
+  if (step !== undefined) throw new ExperimentError(formatProblemAt(experiment, `${step.path}.run`, reason))
 }
 
 export class ExperimentRun {
   /** The current activity, for the progress line. */
-  doing = 'preparing'
+  activity = 'preparing'
   /** This is set once `tick` has returned false. */
-  report: Report | undefined
+  report: ExperimentReport | undefined
   readonly #experiment: Experiment
-  readonly #crew: Crew
-  readonly #checks: Map<Written, Check>
+  readonly #context: ExperimentContext
+  readonly #checks: Map<ExperimentElement, ExperimentCheck>
   readonly #task: Task<void>
-  #beganMs: number | undefined
+  #startedMs: number | undefined
   #faults: readonly FaultRecord[] | undefined
   /** The objects to delete at the end, if the experiment runs in a shared cluster. */
   #claimed: readonly Manifest[] = []
   #hasWorkloads = false
-  #isOver = false
+  #isFinished = false
   #isInterrupted = false
 
   constructor(experiment: Experiment, host: ExperimentHost, seed: number) {
-    const objects = new Objects(host)
-    const observer = new Observer(host, objects)
-    const probers = experiment.probes.map(probe => new Prober(host, probe))
-    this.#crew = { host, objects, observer, performer: new Performer(host, objects, observer), probers }
+    const client = new ExperimentApiClient(host)
+    const observer = new ConditionObserver(host, client)
+    const probers = experiment.probes.map(probe => new ExperimentProber(host, probe))
+    this.#context = { host, objects: client, observer, executor: new StepExecutor(host, client, observer), probers }
     this.#experiment = experiment
     const { steps, always, eventually, lineOf } = experiment
-    const skipped = (group: Check['group'], all: readonly Written[]): [Written, Check][] =>
-      all.map(one => [one, { group, name: one.name, line: lineOf(one.path), result: 'skipped', atMs: 0, tookMs: 0, detail: '' }])
+    const skipped = (group: ExperimentCheck['group'], all: readonly ExperimentElement[]): [ExperimentElement, ExperimentCheck][] =>
+      all.map(element => [
+        element,
+        { group, name: element.name, line: lineOf(element.path), result: 'skipped', atMs: 0, tookMs: 0, detail: '' }
+      ])
     this.#checks = new Map([
-      ...skipped('step', singlesOf(steps)),
+      ...skipped('step', flattenSteps(steps)),
       ...skipped('always', always),
-      ...skipped('eventually', [...eventually, recovery])
+      ...skipped('eventually', [...eventually, recoveryCheck])
     ])
     this.#task = this.#run(seed)
   }
 
   /** The current state of the checks, excluding those for probe bounds. */
-  get checks(): readonly Check[] {
+  get checks(): readonly ExperimentCheck[] {
     return [...this.#checks.values()]
   }
 
@@ -98,27 +101,32 @@ export class ExperimentRun {
   }
 
   #elapsedMs(): number {
-    return this.#beganMs === undefined ? 0 : Math.round(this.#crew.host.nowMs() - this.#beganMs)
+    return this.#startedMs === undefined ? 0 : Math.round(this.#context.host.nowMs() - this.#startedMs)
   }
 
   *#run(seed: number): Task<void> {
-    const errors = [...(yield* this.#problemsOf(this.#play())), ...(yield* this.#problemsOf(this.#cleanUp(), false))]
-    const { file, question, answer, guestNote } = this.#experiment
-    const { host, performer, probers } = this.#crew
-    const notes = [...this.#idleRules(), ...(guestNote === undefined || this.#beganMs === undefined ? [] : [guestNote])]
-    const probes = this.#beganMs === undefined ? [] : probers.map(({ probe, tally }) => ({ name: probe.name, ...tally.report() }))
-    const bounds = probers.flatMap(({ probe }, at) =>
-      boundChecks(probe, this.#experiment.lineOf(probe.path), errors.length > 0 ? undefined : probes[at])
+    const errors = [...(yield* this.#collectErrors(this.#execute())), ...(yield* this.#collectErrors(this.#cleanUp(), false))]
+    const { file, question, answer, sharedClusterNote } = this.#experiment
+    const { host, executor, probers } = this.#context
+    const notes = [
+      ...this.#unfiredRuleNotes(),
+      ...(sharedClusterNote === undefined || this.#startedMs === undefined ? [] : [sharedClusterNote])
+    ]
+    const probes = this.#startedMs === undefined ? [] : probers.map(({ probe, stats }) => ({ name: probe.name, ...stats.report() }))
+    const bounds = probers.flatMap(({ probe }, index) =>
+      checkProbeBounds(probe, this.#experiment.lineOf(probe.path), errors.length > 0 ? undefined : probes[index])
     )
-    const steps = singlesOf(this.#experiment.steps)
-    const warnings = [...performer.warnings, ...(this.#beganMs === undefined ? [] : probers.flatMap(prober => prober.warnings(steps)))]
+    const steps = flattenSteps(this.#experiment.steps)
+    const warnings = [...executor.warnings, ...(this.#startedMs === undefined ? [] : probers.flatMap(prober => prober.warnings(steps)))]
     const checks = [...this.checks, ...bounds]
     const isPass = errors.length === 0 && checks.every(check => check.result !== 'failed')
     if (isPass && bounds.length === 0 && !this.#hasWorkloads && !hasChecks(this.#experiment))
-      (isBlind(this.#experiment) ? errors : notes).push(nothingChecked)
-    for (const [at, { probe }] of probers.entries())
-      if (isPass && (probes[at]?.calls ?? 0) < callsMin && boundChecks(probe, 0, undefined).length > 0)
-        errors.push(problemAt(this.#experiment, probe.path, 'the run ended before its second call: lower `every`, or add a `wait` step'))
+      (hasFaultsWithoutProbes(this.#experiment) ? errors : notes).push(nothingCheckedMessage)
+    for (const [index, { probe }] of probers.entries())
+      if (isPass && (probes[index]?.calls ?? 0) < callsMin && checkProbeBounds(probe, 0, undefined).length > 0)
+        errors.push(
+          formatProblemAt(this.#experiment, probe.path, 'the run ended before its second call: lower `every`, or add a `wait` step')
+        )
     const result = errors.length > 0 ? 'error' : checks.some(check => check.result === 'failed') ? 'failed' : 'passed'
     this.report = {
       result,
@@ -136,73 +144,80 @@ export class ExperimentRun {
     }
   }
 
-  *#problemsOf(task: Task<unknown>, isInterruptible = true): Task<string[]> {
+  *#collectErrors(task: Task<unknown>, isInterruptible = true): Task<string[]> {
     try {
       for (; task.next().done !== true; yield) if (isInterruptible && this.#isInterrupted) return ['interrupted before the verdict']
       return []
     } catch (error) {
-      if (!(error instanceof Obstacle)) return [error instanceof Error ? error.message : String(error)]
-      return [error.path ? problemAt(this.#experiment, error.path, error.message) : error.message]
+      if (!(error instanceof ExperimentRunError)) return [error instanceof Error ? error.message : String(error)]
+      return [error.path ? formatProblemAt(this.#experiment, error.path, error.message) : error.message]
     } finally {
       task.return(undefined)
     }
   }
 
-  *#play(): Task<void> {
-    const { host, observer, performer, probers } = this.#crew
-    if (this.#experiment.guestNote !== undefined) this.#claimed = yield* claimObjects(this.#experiment, this.#crew.objects)
-    yield* prepare(this.#experiment, this.#crew)
-    const before = yield* this.#workloads()
-    if (typeof before === 'string') throw new Obstacle(before)
+  *#execute(): Task<void> {
+    const { host, observer, executor, probers } = this.#context
+    if (this.#experiment.sharedClusterNote !== undefined) this.#claimed = yield* claimObjects(this.#experiment, this.#context.objects)
+    yield* prepare(this.#experiment, this.#context)
+    const before = yield* this.#listWorkloads()
+    if (typeof before === 'string') throw new ExperimentRunError(before)
     const healthy = new Set(before.filter(isHealthy).map(({ metadata }) => metadata.uid))
     this.#hasWorkloads = healthy.size > 0
-    const isOver = (): boolean => this.#isOver
-    const claims: Task<boolean>[] = []
-    for (const claim of this.#experiment.always)
-      claims.push(this.#note(claim, this.#bounded(yield* observer.always(claim.condition, isOver))))
-    this.#beganMs = host.nowMs()
-    const course = { beganMs: this.#beganMs, harms: performer.harms, isOver }
-    yield* together([...claims, ...probers.flatMap(prober => [prober.run(course), prober.followFaults(course)]), this.#act(healthy)])
+    const isFinished = (): boolean => this.#isFinished
+    const assertions: Task<boolean>[] = []
+    for (const assertion of this.#experiment.always)
+      assertions.push(this.#recordCheck(assertion, this.#withCatchUpTimeout(yield* observer.always(assertion.condition, isFinished))))
+    this.#startedMs = host.nowMs()
+    const runState = { startedMs: this.#startedMs, disruptions: executor.disruptions, isFinished }
+    yield* runConcurrently([
+      ...assertions,
+      ...probers.flatMap(prober => [prober.run(runState), prober.trackFaultEnds(runState)]),
+      this.#runStepsAndFinalChecks(healthy)
+    ])
   }
 
-  *#act(healthy: ReadonlySet<unknown>): Task<boolean> {
-    const { host, observer, performer } = this.#crew
-    const isComplete = yield* this.#inTurn(this.#experiment.steps)
-    this.doing = 'healing'
-    this.#faults = yield* performer.heal()
-    this.doing = 'healed; waiting for the final conditions'
-    while (isComplete && host.nowMs() < performer.actedMs + effectMs) yield
-    const claims = this.#experiment.eventually.map(claim =>
-      this.#note(
-        claim,
-        observer.until(() => observer.look(claim.condition), true, claim.withinMs)
+  *#runStepsAndFinalChecks(healthy: ReadonlySet<unknown>): Task<boolean> {
+    const { host, observer, executor } = this.#context
+    const isComplete = yield* this.#runSequentially(this.#experiment.steps)
+    this.activity = 'healing'
+    this.#faults = yield* executor.heal()
+    this.activity = 'healed; waiting for the final conditions'
+    while (isComplete && host.nowMs() < executor.lastActionMs + statusLagMs) yield
+    const assertions = this.#experiment.eventually.map(assertion =>
+      this.#recordCheck(
+        assertion,
+        observer.pollUntil(() => observer.check(assertion.condition), true, assertion.withinMs)
       )
     )
-    const withinMs = Math.max(withinMsDefault, ...this.#experiment.eventually.map(claim => claim.withinMs))
-    const recovered = observer.until(() => this.#recovery(healthy), true, withinMs)
-    if (isComplete) yield* together([...claims, this.#note(recovery, recovered)])
-    this.#isOver = true
+    const withinMs = Math.max(withinMsDefault, ...this.#experiment.eventually.map(assertion => assertion.withinMs))
+    const recovered = observer.pollUntil(() => this.#checkRecovery(healthy), true, withinMs)
+    if (isComplete) yield* runConcurrently([...assertions, this.#recordCheck(recoveryCheck, recovered)])
+    this.#isFinished = true
     return true
   }
 
-  *#inTurn(steps: readonly Step[]): Task<boolean> {
-    for (const step of steps) if (!(yield* this.#step(step))) return false
+  *#runSequentially(steps: readonly ExperimentStep[]): Task<boolean> {
+    for (const step of steps) if (!(yield* this.#runStep(step))) return false
     return true
   }
 
-  *#step(step: Step): Task<boolean> {
-    if ('steps' in step) return yield* step.verb === 'steps' ? this.#inTurn(step.steps) : together(step.steps.map(one => this.#step(one)))
-    this.doing = step.name
-    yield* this.#note(step, this.#crew.performer.perform(step))
+  *#runStep(step: ExperimentStep): Task<boolean> {
+    if ('steps' in step)
+      return yield* step.verb === 'steps'
+        ? this.#runSequentially(step.steps)
+        : runConcurrently(step.steps.map(child => this.#runStep(child)))
+    this.activity = step.name
+    yield* this.#recordCheck(step, this.#context.executor.execute(step))
     return this.#checks.get(step)?.result === 'passed'
   }
 
   /** Runs a check and records its result. It returns true even on failure, so that concurrent tasks continue. */
-  *#note(written: Written, task: Task<Judgement>): Task<boolean> {
+  *#recordCheck(element: ExperimentElement, task: Task<ConditionResult>): Task<boolean> {
     const atMs = this.#elapsedMs()
     const { holds, text: detail } = yield* task
     const result = holds ? 'passed' : 'failed'
-    this.#checks.set(written, { ...(this.#checks.get(written) as Check), result, atMs, tookMs: this.#elapsedMs() - atMs, detail })
+    this.#checks.set(element, { ...(this.#checks.get(element) as ExperimentCheck), result, atMs, tookMs: this.#elapsedMs() - atMs, detail })
     return true
   }
 
@@ -210,44 +225,47 @@ export class ExperimentRun {
    * Limits how long an `always` check may continue after the run. It needs the API to deliver the last changes, and the
    * API may never recover.
    */
-  *#bounded(task: Task<Judgement>): Task<Judgement> {
-    const late = sleep(this.#crew.host, catchUpMs)
+  *#withCatchUpTimeout(task: Task<ConditionResult>): Task<ConditionResult> {
+    const timeout = sleep(this.#context.host, catchUpTimeoutMs)
     for (; ; yield) {
       const next = task.next()
       if (next.done === true) return next.value
-      if (this.#isOver && late.next().done === true)
-        return { holds: false, text: `the API did not deliver the last changes within ${formatDuration(catchUpMs)}` }
+      if (this.#isFinished && timeout.next().done === true)
+        return { holds: false, text: `the API did not deliver the last changes within ${formatDuration(catchUpTimeoutMs)}` }
     }
   }
 
-  *#workloads(): Task<readonly TracedObject[] | string> {
+  *#listWorkloads(): Task<readonly TracedObject[] | string> {
     const all: TracedObject[] = []
     for (const resource of ['deployments', 'statefulsets']) {
-      const list = yield* this.#crew.objects.list(everywhere(resource))
-      if (!list.ok) return whyOf(list.error)
+      const list = yield* this.#context.objects.list(selectAll(resource))
+      if (!list.ok) return describeApiError(list.error)
       all.push(...list.value.items)
     }
     return all
   }
 
-  *#recovery(healthy: ReadonlySet<unknown>): Task<Judgement> {
-    const all = yield* this.#workloads()
+  *#checkRecovery(healthy: ReadonlySet<unknown>): Task<ConditionResult> {
+    const all = yield* this.#listWorkloads()
     if (typeof all === 'string') return { holds: false, text: all }
-    const ill = all.filter(object => healthy.has(object.metadata.uid) && !isHealthy(object))
-    return { holds: ill.length === 0, text: ill.map(one => `${one.kind} ${one.metadata.name}: ${healthOf(one).text}`).join('\n') }
+    const unhealthy = all.filter(object => healthy.has(object.metadata.uid) && !isHealthy(object))
+    return {
+      holds: unhealthy.length === 0,
+      text: unhealthy.map(workload => `${workload.kind} ${workload.metadata.name}: ${healthOf(workload).text}`).join('\n')
+    }
   }
 
   *#cleanUp(): Task<void> {
-    this.doing = 'healing'
-    this.#faults ??= yield* this.#crew.performer.heal()
-    if (this.#beganMs !== undefined && this.#experiment.probes.some(({ call }) => call === 'api/write'))
-      yield* this.#crew.objects.delete(probeObject)
-    yield* deleteObjects(this.#claimed, this.#crew)
+    this.activity = 'healing'
+    this.#faults ??= yield* this.#context.executor.heal()
+    if (this.#startedMs !== undefined && this.#experiment.probes.some(({ call }) => call === 'api/write'))
+      yield* this.#context.objects.delete(probeObject)
+    yield* deleteObjects(this.#claimed, this.#context)
   }
 
-  #idleRules(): string[] {
-    const idle = new Set(this.#faults?.filter(({ hits }) => hits === 0).map(({ id }) => id))
-    const injections = this.#crew.performer.injections.filter(({ answer }) => idle.has(answer.value?.id ?? ''))
-    return injections.map(({ step }) => problemAt(this.#experiment, step.path, 'this rule never fired'))
+  #unfiredRuleNotes(): string[] {
+    const unfired = new Set(this.#faults?.filter(({ hits }) => hits === 0).map(({ id }) => id))
+    const injections = this.#context.executor.injections.filter(({ response }) => unfired.has(response.value?.id ?? ''))
+    return injections.map(({ step }) => formatProblemAt(this.#experiment, step.path, 'this rule never fired'))
   }
 }

@@ -1,19 +1,19 @@
 // Parses the durations, percentages and bounds of an experiment. Errors are recorded on the fields, and parsing continues.
 
-import type { Fields } from '../../kubernetes/object/index.js'
+import type { ConfigReader } from '../../kubernetes/object/index.js'
 import { formatDuration, parseDuration } from '../../runtime/std/index.js'
 import { type Bounds, durationMsMax } from './experiment.js'
 
-export type ValueReader = (fields: Fields, name: string) => number | undefined
+export type ValueReader = (fields: ConfigReader, name: string) => number | undefined
 
 /** Reports a key that has no value, because a bound whose value was forgotten would otherwise always hold. */
-function givenValue(fields: Fields, name: string): unknown {
+function readRawValue(fields: ConfigReader, name: string): unknown {
   if (!fields.has(name) && fields.names.includes(name)) fields.fault(name, 'has no value')
   return fields.raw(name)
 }
 
-export function durationOf(fields: Fields, name: string, msMin = 0): number | undefined {
-  const value = givenValue(fields, name)
+export function readDuration(fields: ConfigReader, name: string, msMin = 0): number | undefined {
+  const value = readRawValue(fields, name)
   if (value === undefined) return undefined
   const ms = typeof value === 'string' || value === 0 ? parseDuration(String(value)) : undefined
   if (ms === undefined) fields.fault(name, 'must be a duration with its unit, such as 500ms, 10s or 1m30s')
@@ -22,19 +22,19 @@ export function durationOf(fields: Fields, name: string, msMin = 0): number | un
 }
 
 /** Reads a percentage as a fraction. The percent sign is required, because a bare `1` could mean 100% or 1%. */
-export const shareOf: ValueReader = (fields, name) => {
-  const value = givenValue(fields, name)
+export const readPercentage: ValueReader = (fields, name) => {
+  const value = readRawValue(fields, name)
   if (value === undefined) return undefined
   // Parse with an exponent instead of dividing, because in floating point 99.9 / 100 is greater than 999 / 1000.
-  const share = Number(`${/^(\d+(?:\.\d+)?) ?%$/.exec(String(value))?.[1]}e-2`)
-  if (!(share <= 1)) fields.fault(name, 'must be a percentage from 0% to 100%, such as 99.5%')
-  return share
+  const fraction = Number(`${/^(\d+(?:\.\d+)?) ?%$/.exec(String(value))?.[1]}e-2`)
+  if (!(fraction <= 1)) fields.fault(name, 'must be a percentage from 0% to 100%, such as 99.5%')
+  return fraction
 }
 
-export const countOf: ValueReader = (fields, name) =>
-  givenValue(fields, name) === undefined ? undefined : fields.whole(name, 0, { min: 0 })
+export const readCount: ValueReader = (fields, name) =>
+  readRawValue(fields, name) === undefined ? undefined : fields.whole(name, 0, { min: 0 })
 
-export function boundsOf(fields: Fields, read: ValueReader): Bounds {
+export function readBounds(fields: ConfigReader, read: ValueReader): Bounds {
   const [atLeast, atMost] = [read(fields, 'atLeast'), read(fields, 'atMost')]
   if (atLeast !== undefined && atMost !== undefined && atLeast > atMost)
     fields.fault('atLeast', 'is more than atMost, so it can never hold')
@@ -52,7 +52,7 @@ export function formatBounds({ atLeast, atMost }: Bounds, format: (value: number
 }
 
 /** Reads a list of maps, and reports an error if it has more than `max` entries. */
-export function listOf(fields: Fields, name: string, max: number): Fields[] {
+export function readMapList(fields: ConfigReader, name: string, max: number): ConfigReader[] {
   const list = fields.maps(name)
   if (list.length > max) fields.fault(name, `has ${list.length} entries; the limit is ${max}`)
   return list.slice(0, max)

@@ -6,7 +6,7 @@
 
 import type { Container, Pod, Service } from '../../kubernetes/kinds/index.js'
 import { getOwn } from '../../runtime/std/index.js'
-import { serverOf, targetPortOf } from './service.js'
+import { servingContainerOf, targetPortOf } from './service.js'
 
 export interface Backend {
   readonly uid: string
@@ -37,14 +37,17 @@ const checksPort = ({ readinessProbe, startupProbe }: Container): boolean =>
   [readinessProbe, startupProbe].some(probe => probe !== undefined && probe.exec === undefined)
 
 function selects({ metadata, spec }: Service, pod: Pod): boolean {
-  const wanted = Object.entries(spec.selector ?? {})
-  if (metadata.namespace !== pod.metadata.namespace || wanted.length === 0) return false
-  return wanted.every(([key, value]) => getOwn(pod.metadata.labels ?? {}, key) === value)
+  const selector = Object.entries(spec.selector ?? {})
+  if (metadata.namespace !== pod.metadata.namespace || selector.length === 0) return false
+  return selector.every(([key, value]) => getOwn(pod.metadata.labels ?? {}, key) === value)
 }
 
 function serversOf(service: Service, pod: Pod, port: number | undefined): Container[] {
-  const targets = port === undefined ? (service.spec.ports ?? []).map(one => one.targetPort ?? one.port) : [targetPortOf(service, port)]
-  return targets.length === 0 ? [serverOf(pod, undefined)] : targets.map(target => serverOf(pod, target))
+  const targets =
+    port === undefined
+      ? (service.spec.ports ?? []).map(servicePort => servicePort.targetPort ?? servicePort.port)
+      : [targetPortOf(service, port)]
+  return targets.length === 0 ? [servingContainerOf(pod, undefined)] : targets.map(target => servingContainerOf(pod, target))
 }
 
 /** Returns the non-terminating pods that the Services select. If `port` is omitted, the client may call any port of the Services. */
@@ -71,11 +74,13 @@ function backendOf({ metadata, spec, status }: Pod, servers: readonly Container[
 }
 
 export function backendWarnings(before: readonly Backend[], after: readonly Backend[]): string[] {
-  const old = new Map(before.map(backend => [backend.uid, backend]))
-  const kept = new Set(after.map(({ uid }) => uid))
+  const previous = new Map(before.map(backend => [backend.uid, backend]))
+  const remainingUids = new Set(after.map(({ uid }) => uid))
   return [
-    ...(after.some(({ uid, exits }) => old.get(uid)?.isReady === true && exits > (old.get(uid)?.exits ?? exits)) ? [warnings.exited] : []),
-    ...(before.some(({ uid, isReady, hasPreStop }) => isReady && !hasPreStop && !kept.has(uid)) ? [warnings.stopped] : []),
-    ...(after.some(({ uid, skipsStartup }) => skipsStartup && !old.has(uid)) ? [warnings.started] : [])
+    ...(after.some(({ uid, exits }) => previous.get(uid)?.isReady === true && exits > (previous.get(uid)?.exits ?? exits))
+      ? [warnings.exited]
+      : []),
+    ...(before.some(({ uid, isReady, hasPreStop }) => isReady && !hasPreStop && !remainingUids.has(uid)) ? [warnings.stopped] : []),
+    ...(after.some(({ uid, skipsStartup }) => skipsStartup && !previous.has(uid)) ? [warnings.started] : [])
   ]
 }

@@ -9,17 +9,21 @@ export interface CallerNode {
   readonly isProxyDown?: boolean
 }
 
-export interface Caller {
+export interface ChosenCaller {
   readonly node: string
   readonly warnings: readonly string[]
 }
 
 /** Returns the node to call from, or an error message if no call can be made. Each entry of `faultyLinks` has the form `from>to`. */
-export function chooseCaller(wanted: string | undefined, nodes: readonly CallerNode[], faultyLinks: readonly string[]): Caller | string {
-  if (wanted !== undefined) {
-    const node = nodes.find(({ name }) => name === wanted)
-    if (node === undefined) return `there is no built-in node ${wanted}`
-    return node.isRunning ? { node: wanted, warnings: [] } : `the client's node ${wanted} is not running`
+export function chooseCallerNode(
+  requestedNode: string | undefined,
+  nodes: readonly CallerNode[],
+  faultyLinks: readonly string[]
+): ChosenCaller | string {
+  if (requestedNode !== undefined) {
+    const node = nodes.find(({ name }) => name === requestedNode)
+    if (node === undefined) return `there is no built-in node ${requestedNode}`
+    return node.isRunning ? { node: requestedNode, warnings: [] } : `the client's node ${requestedNode} is not running`
   }
   const counts = new Map<string, number>()
   for (const machine of faultyLinks.flatMap(link => link.split('>'))) counts.set(machine, (counts.get(machine) ?? 0) + 1)

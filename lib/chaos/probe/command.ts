@@ -4,7 +4,7 @@ import type { Pod } from '../../kubernetes/kinds/index.js'
 import type { ExecResult } from '../../kubernetes/kubelet/index.js'
 import type { Outcome } from '../../runtime/actor/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
-import { failure, type Probe, type ProbeAnswer, probeTimeoutMs, timedOut } from './probe.js'
+import { failedCall, type Probe, type ProbeCallResult, probeTimeoutMs, timedOutCall } from './probe.js'
 
 const reasonLengthMax = 120
 
@@ -19,7 +19,7 @@ interface CommandTarget {
  * Returns the first matching running pod in name order, or an error message if there is none. Unready pods, terminating
  * pods and pods on the nodes in `withoutKubelet` are chosen last.
  */
-export function commandTarget(probe: Probe, pods: readonly Pod[], withoutKubelet: readonly string[]): CommandTarget | string {
+export function chooseCommandTarget(probe: Probe, pods: readonly Pod[], withoutKubelet: readonly string[]): CommandTarget | string {
   const rankOf = ({ metadata, spec, status }: Pod): string => {
     const isReady = status?.conditions?.some(condition => condition.type === 'Ready' && condition.status === 'True')
     return `${withoutKubelet.includes(spec.nodeName ?? '') ? 1 : 0}${metadata.deletionTimestamp === undefined ? 0 : 1}${isReady ? 0 : 1}${metadata.name}`
@@ -37,10 +37,10 @@ export function commandTarget(probe: Probe, pods: readonly Pod[], withoutKubelet
   return { node, pod: pod.metadata.name ?? '', container: probe.container ?? pod.spec.containers[0]?.name ?? '', warnings }
 }
 
-export function judgeCommand({ body, timeoutMs = probeTimeoutMs }: Probe, outcome: Outcome<ExecResult>): ProbeAnswer {
-  if (!outcome.ok) return failure(`the kubelet cannot run the command: ${outcome.error.detail || outcome.error.code}`)
+export function evaluateCommandResult({ body, timeoutMs = probeTimeoutMs }: Probe, outcome: Outcome<ExecResult>): ProbeCallResult {
+  if (!outcome.ok) return failedCall(`the kubelet cannot run the command: ${outcome.error.detail || outcome.error.code}`)
   const { code, stdout, stderr } = outcome.value
-  if (outcome.value.timedOut) return timedOut(timeoutMs)
+  if (outcome.value.timedOut) return timedOutCall(timeoutMs)
   const reason = new TextDecoder()
     .decode(stderr)
     .trim()
@@ -48,8 +48,8 @@ export function judgeCommand({ body, timeoutMs = probeTimeoutMs }: Probe, outcom
     .at(-1)
     ?.replace(/\p{Cc}/gu, ' ')
     .slice(0, reasonLengthMax)
-  if (code !== 0) return failure(`it exited with ${code}${reason ? `: ${reason}` : ''}`)
+  if (code !== 0) return failedCall(`it exited with ${code}${reason ? `: ${reason}` : ''}`)
   if (body !== undefined && !new TextDecoder().decode(stdout).includes(body))
-    return failure(`its output does not contain ${JSON.stringify(body)}`)
+    return failedCall(`its output does not contain ${JSON.stringify(body)}`)
   return { isAnswered: true, why: '' }
 }

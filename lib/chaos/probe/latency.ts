@@ -18,7 +18,7 @@ export class LatencyHistogram {
   report(): Latency | null {
     if (this.#total === 0) return null
     const sorted = [...this.#counts].sort(([a], [b]) => a - b)
-    const at = (percent: number): number => {
+    const percentileMs = (percent: number): number => {
       let rank = Math.ceil((percent * this.#total) / 100)
       for (const [ms, count] of sorted) {
         rank -= count
@@ -26,6 +26,6 @@ export class LatencyHistogram {
       }
       return 0
     }
-    return Object.fromEntries(Object.entries(percentiles).map(([name, percent]) => [name, at(percent)])) as Latency
+    return Object.fromEntries(Object.entries(percentiles).map(([name, percent]) => [name, percentileMs(percent)])) as Latency
   }
 }

@@ -15,7 +15,7 @@ export interface Probe {
   readonly protocol?: 'tcp'
   readonly command?: readonly string[]
   readonly container?: string
-  /** The client's node. By default, `chooseCaller` picks one for each call. */
+  /** The client's node. By default, `chooseCallerNode` picks one for each call. */
   readonly node?: string
   /** The only HTTP statuses that count as a success. */
   readonly statuses?: readonly number[]
@@ -26,7 +26,7 @@ export interface Probe {
   readonly baseline?: number
 }
 
-export interface ProbeAnswer {
+export interface ProbeCallResult {
   readonly isAnswered: boolean
   /** The reason why the call failed. It is empty if the call succeeded. */
   readonly why: string
@@ -41,46 +41,46 @@ export interface ProbeAnswer {
   readonly warnings?: readonly string[]
 }
 
-export const probeEveryMs = 100
+export const probeIntervalMs = 100
 /** The first call precedes every fault, so a verdict needs a second one. */
 export const callsMin = 2
 /** The default timeout of a call. A response that arrives later counts as a failure. */
 export const probeTimeoutMs = 1_000
 /** A probe with this many unfinished calls starts no more. Calls end at their timeout, so only a stalled kabuki reaches it. */
-export const underWayMax = 60
+export const inFlightCallsMax = 60
 /** The status of a reply that is not HTTP. */
-export const notHttp = 0
+export const nonHttpStatus = 0
 
-export const failure = (why: string): ProbeAnswer => ({ isAnswered: false, why })
+export const failedCall = (why: string): ProbeCallResult => ({ isAnswered: false, why })
 
-export const timedOut = (timeoutMs: number, what = 'answer'): ProbeAnswer => ({
-  ...failure(`no ${what} within ${timeoutMs} ms`),
+export const timedOutCall = (timeoutMs: number, awaited = 'answer'): ProbeCallResult => ({
+  ...failedCall(`no ${awaited} within ${timeoutMs} ms`),
   tookMs: timeoutMs
 })
 
 /** Like a real client, a probe keeps the port of its first successful call, and expects similar responses from then on. */
-export const withBaseline = (probe: Probe, { port, status }: ProbeAnswer): Probe => ({
+export const withBaseline = (probe: Probe, { port, status }: ProbeCallResult): Probe => ({
   ...(port !== undefined && { port }),
   ...(status !== undefined && { baseline: status }),
   ...probe
 })
 
-const label = '[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?'
-const form = new RegExp(`^(?:services?|svc)/(${label})(?:\\.(${label}))?(?::(\\d{1,5}))?(/[!-~]{0,1000})?$`)
+const dnsLabel = '[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?'
+const serviceProbePattern = new RegExp(`^(?:services?|svc)/(${dnsLabel})(?:\\.(${dnsLabel}))?(?::(\\d{1,5}))?(/[!-~]{0,1000})?$`)
 
 /** Parses `service/web` or `service/web.shop:8080/healthz`. For invalid input, returns a description of the expected format. */
-export function readProbe(text: string): Probe | string {
-  const [, name, namespace = 'default', digits, path = '/'] = form.exec(text) ?? []
+export function parseServiceProbe(text: string): Probe | string {
+  const [, name, namespace = 'default', digits, path = '/'] = serviceProbePattern.exec(text) ?? []
   if (name === undefined) return 'service/NAME[.NAMESPACE][:PORT][/PATH], such as service/web'
   if (digits === undefined) return { text, namespace, name, path }
   const port = Number(digits)
   return port >= 1 && port <= 65_535 ? { text, namespace, name, port, path } : 'a port from 1 to 65535'
 }
 
-const podForm = new RegExp(`^pods?/([-a-z0-9*]{1,253})(?:\\.(${label}))?$`)
+const podProbePattern = new RegExp(`^pods?/([-a-z0-9*]{1,253})(?:\\.(${dnsLabel}))?$`)
 
 /** Parses `pod/client` or `pod/client-*.shop`. For invalid input, returns a description of the expected format. */
-export function readPodProbe(text: string): Probe | string {
-  const [, name, namespace = 'default'] = podForm.exec(text) ?? []
+export function parsePodProbe(text: string): Probe | string {
+  const [, name, namespace = 'default'] = podProbePattern.exec(text) ?? []
   return name === undefined ? 'pod/NAME[.NAMESPACE], such as pod/client-*' : { text, namespace, name, path: '/' }
 }

@@ -3,15 +3,15 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Outage, ProbeReport } from './tally.js'
 
-const shownMax = 5
-const nodesShownMax = 4
+const listedOutagesMax = 5
+const listedNodesMax = 4
 
-export function probeLines(name: string, report: ProbeReport): string[] {
+export function formatProbeReport(name: string, report: ProbeReport): string[] {
   const { calls, answered, share, longestOutageMs, outageCount, outages, degraded, latencyMs, nodes } = report
   // Round down, so that 100% is printed only if every call succeeded.
   const head = `${name} answered ${answered} of ${calls} calls (${Math.floor(share * 1000) / 10}%)`
   const lines = [outageCount === 0 ? head : `${head}; longest outage: ${formatDuration(longestOutageMs)}`]
-  if (nodes.length > 0) lines.push(`  called from ${nodes.length > nodesShownMax ? `${nodes.length} nodes` : nodes.join(', ')}`)
+  if (nodes.length > 0) lines.push(`  called from ${nodes.length > listedNodesMax ? `${nodes.length} nodes` : nodes.join(', ')}`)
   if (latencyMs !== null)
     lines.push(
       `  latency: ${Object.entries(latencyMs)
@@ -22,12 +22,12 @@ export function probeLines(name: string, report: ProbeReport): string[] {
     const period = `between ${formatDuration(degraded.atMs)} and ${formatDuration(degraded.atMs + degraded.lastedMs)}`
     lines.push(`  ${Math.ceil((100 * (calls - answered)) / degraded.calls)}% of the calls ${period} failed, in ${outageCount} outages`)
   }
-  const longest = new Set(outages.toSorted((a, b) => b.lastedMs - a.lastedMs).slice(0, shownMax))
-  const more = outageCount - longest.size
+  const longest = new Set(outages.toSorted((a, b) => b.lastedMs - a.lastedMs).slice(0, listedOutagesMax))
+  const omittedCount = outageCount - longest.size
   return [
     ...lines,
     ...outages.filter(outage => longest.has(outage)).flatMap(outageLines),
-    ...(more > 0 ? [`  and ${more} shorter ${more === 1 ? 'outage' : 'outages'}`] : [])
+    ...(omittedCount > 0 ? [`  and ${omittedCount} shorter ${omittedCount === 1 ? 'outage' : 'outages'}`] : [])
   ]
 }
 

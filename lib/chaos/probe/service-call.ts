@@ -5,8 +5,8 @@ import type { SocketsProtocol } from '../../io/sockets/index.js'
 import { clusterDomain } from '../../kubernetes/kinds/index.js'
 import { ask, type Failure, type Flow, type Ref } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
-import { failure, notHttp, type Probe, type ProbeAnswer, probeTimeoutMs, timedOut } from './probe.js'
-import { noEndpoint, noService, readyAddresses, type ServiceView } from './service.js'
+import { failedCall, nonHttpStatus, type Probe, type ProbeCallResult, probeTimeoutMs, timedOutCall } from './probe.js'
+import { noEndpointMessage, noServiceMessage, readyAddresses, type ServiceView } from './service.js'
 
 export type ClientSockets = Ref<Pick<SocketsProtocol, 'dial' | 'fetch' | 'exchange'>>
 
@@ -21,25 +21,25 @@ interface Client {
 const portGraceMs = 500 // Extra time to wait for the sockets port, which enforces the request's timeout itself.
 const bodyBytesMax = 64 << 10
 
-export function* callService(client: Client, probe: Probe, port: number, view: ServiceView): Flow<ProbeAnswer> {
+export function* callService(client: Client, probe: Probe, port: number, view: ServiceView): Flow<ProbeCallResult> {
   const { sockets, address: from } = client
   const { path, timeoutMs = probeTimeoutMs } = probe
   const name = `${probe.name}.${probe.namespace}.svc.${clusterDomain}`
-  const explained = (why: string): ProbeAnswer =>
-    failure(view.service === undefined ? noService : readyAddresses(view).length === 0 ? noEndpoint : why)
-  const broken = ({ code }: Failure): ProbeAnswer =>
-    code === 'ETIMEDOUT' || code === 'timeout' ? timedOut(timeoutMs) : explained(`the connection failed (${code})`)
+  const failWithCause = (reason: string): ProbeCallResult =>
+    failedCall(view.service === undefined ? noServiceMessage : readyAddresses(view).length === 0 ? noEndpointMessage : reason)
+  const connectionFailure = ({ code }: Failure): ProbeCallResult =>
+    code === 'ETIMEDOUT' || code === 'timeout' ? timedOutCall(timeoutMs) : failWithCause(`the connection failed (${code})`)
   const type = view.service?.spec.ipFamilies?.[0] === 'IPv6' ? 'AAAA' : 'A'
-  const found = yield* new StubResolver(sockets, from, [client.nameServer]).lookup({ name, type })
-  if (found === undefined) return { ...timedOut(timeoutMs), why: 'DNS does not respond' }
-  const addresses = found.records.flatMap(record => ('address' in record ? [record.address] : []))
+  const lookup = yield* new StubResolver(sockets, from, [client.nameServer]).lookup({ name, type })
+  if (lookup === undefined) return { ...timedOutCall(timeoutMs), why: 'DNS does not respond' }
+  const addresses = lookup.records.flatMap(record => ('address' in record ? [record.address] : []))
   const address = addresses[Math.floor(client.random() * addresses.length)]
-  if (address === undefined) return explained(`DNS has no address for it (${found.status})`)
+  if (address === undefined) return failWithCause(`DNS has no address for it (${lookup.status})`)
   client.onResolved()
   const to = { address, port, from, timeoutMs }
   if (probe.protocol === 'tcp') {
     const dialled = yield* ask(sockets, timeoutMs + portGraceMs, 'dial', to)
-    return dialled.ok ? { isAnswered: true, why: '' } : broken(dialled.error)
+    return dialled.ok ? { isAnswered: true, why: '' } : connectionFailure(dialled.error)
   }
   const headers = { host: port === 80 ? name : `${name}:${port}`, 'user-agent': 'kabuki-probe' }
   const request = {
@@ -51,17 +51,17 @@ export function* callService(client: Client, probe: Probe, port: number, view: S
     bodyBytesMax: probe.body === undefined ? 1 : bodyBytesMax
   } as const
   const response = yield* ask(sockets, timeoutMs + portGraceMs, 'fetch', request)
-  if (response.ok) return judgeResponse(probe, response.value.status, new TextDecoder().decode(response.value.body))
+  if (response.ok) return evaluateResponse(probe, response.value.status, new TextDecoder().decode(response.value.body))
   if (response.error.code === 'ECONNRESET' && probe.baseline === undefined)
-    return explained('the server closed the connection: if it does not speak HTTP, set `protocol: tcp`')
-  return response.error.code.startsWith('HPE_') ? judgeResponse(probe, notHttp, '') : broken(response.error)
+    return failWithCause('the server closed the connection: if it does not speak HTTP, set `protocol: tcp`')
+  return response.error.code.startsWith('HPE_') ? evaluateResponse(probe, nonHttpStatus, '') : connectionFailure(response.error)
 }
 
-function judgeResponse({ statuses, baseline, body }: Probe, status: number, text: string): ProbeAnswer {
-  const isUsual = baseline === undefined ? status < 500 : status === baseline || (status >= 200 && status < 300)
-  if (!(statuses?.includes(status) ?? isUsual))
-    return failure(status === notHttp ? 'its reply is not HTTP' : `it answered with the status ${status}`)
-  if (body !== undefined && !text.includes(body)) return failure(`its body does not contain ${JSON.stringify(body)}`)
+function evaluateResponse({ statuses, baseline, body }: Probe, status: number, text: string): ProbeCallResult {
+  const isSuccessByDefault = baseline === undefined ? status < 500 : status === baseline || (status >= 200 && status < 300)
+  if (!(statuses?.includes(status) ?? isSuccessByDefault))
+    return failedCall(status === nonHttpStatus ? 'its reply is not HTTP' : `it answered with the status ${status}`)
+  if (body !== undefined && !text.includes(body)) return failedCall(`its body does not contain ${JSON.stringify(body)}`)
   const warning = `the status ${status} counts as a success, because the first call got it too: add a path to the probe, or set \`status\``
   return { isAnswered: true, why: '', status, warnings: statuses === undefined && status >= 400 ? [warning] : [] }
 }

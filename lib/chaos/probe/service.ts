@@ -1,7 +1,7 @@
 // Looks up the ports, endpoints and containers of a probed Service. Both simulated clusters and clusters on threads use it.
 
 import type { Container, EndpointSlice, Pod, Service } from '../../kubernetes/kinds/index.js'
-import { withoutRules } from '../../kubernetes/proxy/index.js'
+import { explainUnproxied } from '../../kubernetes/proxy/index.js'
 import type { Probe } from './probe.js'
 
 export interface ServiceView {
@@ -9,8 +9,8 @@ export interface ServiceView {
   readonly slices: readonly EndpointSlice[]
 }
 
-export const noService = 'there is no such Service'
-export const noEndpoint = 'it has no ready endpoint'
+export const noServiceMessage = 'there is no such Service'
+export const noEndpointMessage = 'it has no ready endpoint'
 
 export const isHeadless = (service: Service | undefined): boolean => service?.spec.clusterIP === 'None'
 
@@ -18,28 +18,33 @@ export const readyAddresses = ({ slices }: ServiceView): string[] =>
   slices.flatMap(({ endpoints }) => endpoints ?? []).flatMap(({ conditions, addresses }) => (conditions?.ready === false ? [] : addresses))
 
 /** Returns the port to dial, or an error message if there is none. The clients of a headless Service dial the pods' own ports. */
-export function portOf({ port }: Probe, view: ServiceView): number | string {
+export function resolveProbePort({ port }: Probe, view: ServiceView): number | string {
   const { service, slices } = view
-  if (service === undefined) return noService
+  if (service === undefined) return noServiceMessage
   const isTcp = ({ protocol = 'TCP' }: { readonly protocol?: string }): boolean => protocol === 'TCP'
   const ports = (service.spec.ports ?? []).filter(isTcp)
   if (isHeadless(service)) {
-    const first = slices.flatMap(slice => slice.ports ?? []).find(one => isTcp(one) && (one.name ?? '') === (ports[0]?.name ?? ''))
-    return port ?? first?.port ?? (ports.length > 0 ? noEndpoint : 'it has no TCP port: add :PORT to the probe')
+    const first = slices
+      .flatMap(slice => slice.ports ?? [])
+      .find(candidate => isTcp(candidate) && (candidate.name ?? '') === (ports[0]?.name ?? ''))
+    return port ?? first?.port ?? (ports.length > 0 ? noEndpointMessage : 'it has no TCP port: add :PORT to the probe')
   }
-  const ruleless = withoutRules(service)
-  if (ruleless !== undefined) return `it ${ruleless}`
-  return ports.find(one => one.port === (port ?? one.port))?.port ?? `it has no TCP port${port === undefined ? '' : ` ${port}`}`
+  const noRulesReason = explainUnproxied(service)
+  if (noRulesReason !== undefined) return `it ${noRulesReason}`
+  return (
+    ports.find(candidate => candidate.port === (port ?? candidate.port))?.port ??
+    `it has no TCP port${port === undefined ? '' : ` ${port}`}`
+  )
 }
 
 /** The pods' port that a call to `port` reaches, as a number or a name. */
 export const targetPortOf = (service: Service | undefined, port: number): number | string =>
   isHeadless(service)
     ? port
-    : (service?.spec.ports?.find(one => one.port === port && (one.protocol ?? 'TCP') === 'TCP')?.targetPort ?? port)
+    : (service?.spec.ports?.find(candidate => candidate.port === port && (candidate.protocol ?? 'TCP') === 'TCP')?.targetPort ?? port)
 
 /** The container that declares the port, or else the first. */
-export function serverOf({ spec }: Pod, targetPort: number | string | undefined): Container {
+export function servingContainerOf({ spec }: Pod, targetPort: number | string | undefined): Container {
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
   const declares = ({ ports }: Container): boolean =>
     ports?.some(({ name, containerPort }) => (typeof targetPort === 'string' ? name : containerPort) === targetPort) === true

@@ -5,12 +5,21 @@
 
 import type { Container, EndpointSlice, Pod, Service } from '../../kubernetes/kinds/index.js'
 import { Balancer, type ProxyMode, rulesOf, serviceNameLabel } from '../../kubernetes/proxy/index.js'
-import { drawDelayMs, isRejecting, type LinkCondition } from '../../runtime/actor/index.js'
+import { isRejecting, type LinkCondition, randomLinkDelayMs } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
 import { backendsOf } from './backends.js'
-import { chooseCaller } from './caller.js'
-import { failure, type Probe, type ProbeAnswer, probeTimeoutMs, timedOut } from './probe.js'
-import { isHeadless, noEndpoint, policyWarnings, portOf, readyAddresses, type ServiceView, serverOf, targetPortOf } from './service.js'
+import { chooseCallerNode } from './caller.js'
+import { failedCall, type Probe, type ProbeCallResult, probeTimeoutMs, timedOutCall } from './probe.js'
+import {
+  isHeadless,
+  noEndpointMessage,
+  policyWarnings,
+  readyAddresses,
+  resolveProbePort,
+  type ServiceView,
+  servingContainerOf,
+  targetPortOf
+} from './service.js'
 
 interface Route {
   readonly out: LinkCondition
@@ -39,20 +48,20 @@ interface SimulatedNode {
 
 /** How long Linux and its resolver wait before they first send a lost packet again. */
 const resendMs = { lookup: 5_000, handshake: 1_000, data: 200 }
-const refused = failure('the connection failed (ECONNREFUSED)')
+const connectionRefused = failedCall('the connection failed (ECONNREFUSED)')
 
 export class SimulatedCalls {
   readonly #random: Random
   readonly #balancer: Balancer
   /** Each node's last view of each Service. A node that cannot reach the API server keeps its old proxy rules. */
-  readonly #known = new Map<string, ServiceView>()
+  readonly #lastSeenServices = new Map<string, ServiceView>()
 
   constructor(mode: ProxyMode, random: Random) {
     this.#random = random
     this.#balancer = new Balancer(mode, random)
   }
 
-  call(probe: Probe, cluster: SimulatedView): ProbeAnswer {
+  call(probe: Probe, cluster: SimulatedView): ProbeCallResult {
     const { namespace, name } = probe
     const { objects, nodes } = cluster
     const service = (objects(`services/specs/${namespace}/`) as readonly Service[]).find(({ metadata }) => metadata.name === name)
@@ -60,12 +69,12 @@ export class SimulatedCalls {
       ({ metadata }) => metadata.labels?.[serviceNameLabel] === name
     )
     const current = { service, slices }
-    for (const node of nodes) if (node.reachesApi) this.#known.set(`${node.name} ${namespace}/${name}`, current)
-    const caller = chooseCaller(probe.node, nodes, cluster.faultyLinks)
-    if (typeof caller === 'string') return failure(caller)
+    for (const node of nodes) if (node.reachesApi) this.#lastSeenServices.set(`${node.name} ${namespace}/${name}`, current)
+    const caller = chooseCallerNode(probe.node, nodes, cluster.faultyLinks)
+    if (typeof caller === 'string') return failedCall(caller)
     const { node } = caller
-    const port = portOf(probe, current)
-    if (typeof port === 'string') return failure(port)
+    const port = resolveProbePort(probe, current)
+    if (typeof port === 'string') return failedCall(port)
     const pods = objects(`pods/${namespace}/`) as readonly Pod[]
     const addresses = isHeadless(service) ? this.#pick(readyAddresses(current)) : this.#endpoints(probe, port, node, cluster)
     const endpoints = addresses.map(address => pods.find(({ status }) => status?.podIP === address && status.phase === 'Running'))
@@ -85,14 +94,14 @@ export class SimulatedCalls {
 
   /** The addresses that the node's kube-proxy would try. */
   #endpoints({ namespace, name }: Probe, port: number, node: string, { nodes, nowMs }: SimulatedView): string[] {
-    const { service, slices = [] } = this.#known.get(`${node} ${namespace}/${name}`) ?? {}
-    const zone = nodes.find(one => one.name === node)?.zone
+    const { service, slices = [] } = this.#lastSeenServices.get(`${node} ${namespace}/${name}`) ?? {}
+    const zone = nodes.find(candidate => candidate.name === node)?.zone
     const rules = service === undefined ? [] : rulesOf(service, slices, { node, zone, nodeAddresses: [] })
     const rule = rules.find(({ listener }) => !listener.promised && listener.transport === 'TCP' && listener.port === port)
     if (rule === undefined) return []
-    const { endpoints, isFewest } = this.#balancer.choose(rule, node, true, nowMs)
+    const { endpoints, usesLeastConnections } = this.#balancer.choose(rule, node, true, nowMs)
     const addresses = endpoints.map(({ address }) => address)
-    return isFewest ? this.#pick(addresses) : addresses
+    return usesLeastConnections ? this.#pick(addresses) : addresses
   }
 
   #send(
@@ -101,33 +110,33 @@ export class SimulatedCalls {
     endpoints: readonly (Pod | undefined)[],
     targetPort: number | string,
     cluster: SimulatedView
-  ): ProbeAnswer {
+  ): ProbeCallResult {
     const { timeoutMs = probeTimeoutMs } = probe
     const lookupMs = this.#roundTripMs(cluster.route(node, 'dns'), resendMs.lookup, timeoutMs)
-    if (lookupMs > timeoutMs) return timedOut(timeoutMs, 'answer from DNS')
-    let last = failure(noEndpoint)
+    if (lookupMs > timeoutMs) return timedOutCall(timeoutMs, 'answer from DNS')
+    let lastFailure = failedCall(noEndpointMessage)
     for (const [index, pod] of endpoints.entries()) {
-      const home = cluster.nodes.find(({ name }) => name === pod?.spec.nodeName)
-      last = refused
-      if (pod === undefined || home === undefined) continue
+      const podNode = cluster.nodes.find(({ name }) => name === pod?.spec.nodeName)
+      lastFailure = connectionRefused
+      if (pod === undefined || podNode === undefined) continue
       const route = cluster.route(node, pod)
-      if (isRejecting(route.out, route.back) || (!home.isRunning && index + 1 < endpoints.length)) continue
+      if (isRejecting(route.out, route.back) || (!podNode.isRunning && index + 1 < endpoints.length)) continue
       let tookMs = lookupMs + this.#roundTripMs(route, resendMs.handshake, timeoutMs)
-      if (tookMs > timeoutMs || home.isSilent) return timedOut(timeoutMs)
-      const server = serverOf(pod, targetPort)
-      if (!home.isRunning || !isRunning(pod, server)) continue
+      if (tookMs > timeoutMs || podNode.isSilent) return timedOutCall(timeoutMs)
+      const server = servingContainerOf(pod, targetPort)
+      if (!podNode.isRunning || !isRunning(pod, server)) continue
       // The kernel completes a handshake even for a process that is frozen.
       if (probe.protocol !== 'tcp')
         tookMs += cluster.isPaused(pod, server) ? Number.POSITIVE_INFINITY : this.#roundTripMs(route, resendMs.data, timeoutMs)
-      return tookMs > timeoutMs ? timedOut(timeoutMs) : { isAnswered: true, why: '', tookMs }
+      return tookMs > timeoutMs ? timedOutCall(timeoutMs) : { isAnswered: true, why: '', tookMs }
     }
-    return last
+    return lastFailure
   }
 
   /** Returns the time of one round trip, including retransmissions. It stops retransmitting once the time exceeds `timeoutMs`. */
   #roundTripMs({ out, back }: Route, firstResendMs: number, timeoutMs: number): number {
     const isLost = ({ cut, loss = 0 }: LinkCondition): boolean => cut === true || this.#random() < loss
-    let tookMs = drawDelayMs(out, this.#random) + drawDelayMs(back, this.#random)
+    let tookMs = randomLinkDelayMs(out, this.#random) + randomLinkDelayMs(back, this.#random)
     // Add one millisecond, so that a packet that is resent exactly at the timeout counts as too late.
     for (let waitMs = firstResendMs; tookMs <= timeoutMs && (isLost(out) || isLost(back)); waitMs *= 2) tookMs += waitMs + 1
     return tookMs

@@ -6,7 +6,7 @@
 import { firstNames } from '../../runtime/std/index.js'
 import { type Backend, backendWarnings } from './backends.js'
 import { type Latency, LatencyHistogram } from './latency.js'
-import { type ProbeAnswer, probeEveryMs } from './probe.js'
+import { type ProbeCallResult, probeIntervalMs } from './probe.js'
 
 export interface Outage {
   readonly atMs: number
@@ -40,7 +40,7 @@ export interface ProbeReport {
   readonly warnings: readonly string[]
 }
 
-interface Strike {
+interface FaultPeriod {
   readonly text: string
   atMs: number
   readonly isOfControlPlane: boolean
@@ -53,21 +53,21 @@ const outagesMax = 1_000
 const startedShareMin = 0.9
 const faultsMax = 1_000
 /** A fault that starts up to this long after a call may still affect that call. */
-const underWayMs = probeEveryMs / 2
+const inFlightMs = probeIntervalMs / 2
 /** A fault can still be the cause of an outage this long after it ends, because killed pods and nodes take time to recover. */
-const lingersMs = 2_000
+const recoveryWindowMs = 2_000
 /** The end of a fault is polled, so even an instant fault can seem to last this long. */
-const instantMs = 2 * probeEveryMs
-const missedShownMax = 3
+const instantFaultMs = 2 * probeIntervalMs
+const listedMissedFaultsMax = 3
 
-export class ProbeTally {
+export class OutageTracker {
   #calls = 0
-  #answered = 0
+  #succeeded = 0
   #outageCount = 0
-  #open: Outage | undefined
+  #currentOutage: Outage | undefined
   readonly #outages: Outage[] = []
-  readonly #faults: Strike[] = []
-  readonly #everyMs: number
+  readonly #faults: FaultPeriod[] = []
+  readonly #intervalMs: number
   readonly #latency = new LatencyHistogram()
   readonly #nodes = new Set<string>()
   readonly #warnings = new Set<string>()
@@ -76,19 +76,19 @@ export class ProbeTally {
   #callsBeforeFailure = 0
   #lastCallMs = 0
 
-  constructor(everyMs = probeEveryMs) {
-    this.#everyMs = everyMs
+  constructor(everyMs = probeIntervalMs) {
+    this.#intervalMs = everyMs
   }
 
   /** Records the warnings and backend pods of a call, without counting the call. */
-  observe({ backends, warnings = [] }: ProbeAnswer): void {
+  observe({ backends, warnings = [] }: ProbeCallResult): void {
     const changes = backends && this.#backends ? backendWarnings(this.#backends, backends) : []
     for (const warning of [...warnings, ...changes]) this.#warnings.add(warning)
     this.#backends = backends ?? this.#backends
   }
 
   /** Records the start of a fault. Call the returned function with the fault's end time, or with `never` if the fault was rejected. */
-  fault({
+  recordFault({
     text,
     atMs,
     isOfControlPlane = false
@@ -97,74 +97,80 @@ export class ProbeTally {
     atMs: number
     isOfControlPlane?: boolean
   }): (untilMs: number | 'never') => void {
-    const strike: Strike = { text, atMs, isOfControlPlane, untilMs: Number.POSITIVE_INFINITY, isProbed: false }
-    if (this.#faults.push(strike) > faultsMax) this.#faults.shift()
+    const period: FaultPeriod = { text, atMs, isOfControlPlane, untilMs: Number.POSITIVE_INFINITY, isProbed: false }
+    if (this.#faults.push(period) > faultsMax) this.#faults.shift()
     return untilMs => {
-      if (untilMs === 'never') strike.atMs = Number.POSITIVE_INFINITY
-      else strike.untilMs = Math.min(strike.untilMs, untilMs)
+      if (untilMs === 'never') period.atMs = Number.POSITIVE_INFINITY
+      else period.untilMs = Math.min(period.untilMs, untilMs)
     }
   }
 
   /** Records the result of a call. Calls must be recorded in the order in which they started. */
-  called(atMs: number, answer: ProbeAnswer): void {
-    const { isAnswered, why, tookMs, node } = answer
-    this.observe(answer)
+  recordCall(atMs: number, result: ProbeCallResult): void {
+    const { isAnswered, why, tookMs, node } = result
+    this.observe(result)
     this.#lastCallMs = atMs
     for (const fault of this.#faults) fault.isProbed ||= fault.atMs < atMs && atMs <= fault.untilMs
     if (tookMs !== undefined) this.#latency.add(tookMs)
     if (node !== undefined) this.#nodes.add(node)
     if (this.#degraded === null) this.#callsBeforeFailure = this.#calls
     this.#calls++
-    const open = this.#open
+    const open = this.#currentOutage
     if (isAnswered) {
-      this.#answered++
-      this.#open = undefined
-      if (open !== undefined) this.#keep({ ...open, lastedMs: Math.round(atMs - open.atMs), isOver: true })
+      this.#succeeded++
+      this.#currentOutage = undefined
+      if (open !== undefined) this.#storeOutage({ ...open, lastedMs: Math.round(atMs - open.atMs), isOver: true })
       return
     }
     if (open === undefined) this.#outageCount++
-    const outage = open ?? { atMs: Math.round(atMs), lastedMs: 0, calls: 0, why, isOver: false, ...this.#blame(atMs) }
-    this.#open = { ...outage, calls: outage.calls + 1, lastedMs: Math.round(atMs - outage.atMs) + this.#everyMs }
+    const outage = open ?? { atMs: Math.round(atMs), lastedMs: 0, calls: 0, why, isOver: false, ...this.#attributeToFault(atMs) }
+    this.#currentOutage = { ...outage, calls: outage.calls + 1, lastedMs: Math.round(atMs - outage.atMs) + this.#intervalMs }
     const sinceMs = this.#degraded?.atMs ?? outage.atMs
-    this.#degraded = { atMs: sinceMs, lastedMs: Math.round(atMs - sinceMs) + this.#everyMs, calls: this.#calls - this.#callsBeforeFailure }
+    this.#degraded = {
+      atMs: sinceMs,
+      lastedMs: Math.round(atMs - sinceMs) + this.#intervalMs,
+      calls: this.#calls - this.#callsBeforeFailure
+    }
   }
 
   report(): ProbeReport {
-    const outages = this.#open === undefined ? [...this.#outages] : [...this.#outages, this.#open]
-    const due = Math.floor(this.#lastCallMs / this.#everyMs)
-    const late = `only ${this.#calls} of ${due} calls were started, because this machine is too busy: the figures may be wrong`
+    const outages = this.#currentOutage === undefined ? [...this.#outages] : [...this.#outages, this.#currentOutage]
+    const expectedCalls = Math.floor(this.#lastCallMs / this.#intervalMs)
+    const overloadWarning = `only ${this.#calls} of ${expectedCalls} calls were started, because this machine is too busy: the figures may be wrong`
     return {
       calls: this.#calls,
-      answered: this.#answered,
-      share: this.#calls === 0 ? 0 : this.#answered / this.#calls,
+      answered: this.#succeeded,
+      share: this.#calls === 0 ? 0 : this.#succeeded / this.#calls,
       longestOutageMs: Math.max(0, ...outages.map(({ lastedMs }) => lastedMs)),
       outageCount: this.#outageCount,
       outages,
       degraded: this.#degraded,
       latencyMs: this.#latency.report(),
       nodes: [...this.#nodes],
-      warnings: [...this.#warnings, ...this.#missedWarnings(), ...(this.#calls < startedShareMin * due ? [late] : [])]
+      warnings: [...this.#warnings, ...this.#missedWarnings(), ...(this.#calls < startedShareMin * expectedCalls ? [overloadWarning] : [])]
     }
   }
 
   #missedWarnings(): string[] {
-    const missed = this.#faults.filter(({ isProbed, atMs, untilMs }) => !isProbed && untilMs > atMs + instantMs)
+    const missed = this.#faults.filter(({ isProbed, atMs, untilMs }) => !isProbed && untilMs > atMs + instantFaultMs)
     const names = [...new Set(missed.map(({ text }) => `\`${text}\``))]
-    return names.length === 0 ? [] : [`no call was made during ${firstNames(names, missedShownMax)}: lower \`every\``]
+    return names.length === 0 ? [] : [`no call was made during ${firstNames(names, listedMissedFaultsMax)}: lower \`every\``]
   }
 
-  #keep(outage: Outage): void {
+  #storeOutage(outage: Outage): void {
     if (this.#outages.push(outage) <= outagesMax) return
     const shortestMs = Math.min(...this.#outages.map(({ lastedMs }) => lastedMs))
-    const at = this.#outages.findIndex(({ lastedMs }) => lastedMs === shortestMs)
-    this.#outages.splice(at, 1)
+    const index = this.#outages.findIndex(({ lastedMs }) => lastedMs === shortestMs)
+    this.#outages.splice(index, 1)
   }
 
-  #blame(atMs: number): Pick<Outage, 'fault' | 'inForce'> {
-    const begun = this.#faults.filter(fault => fault.atMs <= atMs + underWayMs)
-    const inForce = begun.filter(({ untilMs }) => untilMs >= atMs)
-    const near = begun.findLast(({ untilMs, isOfControlPlane }) => !isOfControlPlane && untilMs + lingersMs >= atMs)
-    const behind = near ?? inForce.at(-1) ?? begun.toSorted((a, b) => a.untilMs - b.untilMs).at(-1)
-    return { fault: behind?.text ?? null, inForce: inForce.map(({ text }) => text) }
+  #attributeToFault(atMs: number): Pick<Outage, 'fault' | 'inForce'> {
+    const started = this.#faults.filter(fault => fault.atMs <= atMs + inFlightMs)
+    const inForce = started.filter(({ untilMs }) => untilMs >= atMs)
+    const recentDataPlaneFault = started.findLast(
+      ({ untilMs, isOfControlPlane }) => !isOfControlPlane && untilMs + recoveryWindowMs >= atMs
+    )
+    const cause = recentDataPlaneFault ?? inForce.at(-1) ?? started.toSorted((a, b) => a.untilMs - b.untilMs).at(-1)
+    return { fault: cause?.text ?? null, inForce: inForce.map(({ text }) => text) }
   }
 }

@@ -4,33 +4,33 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Fault, FaultList, FaultRecord, Injected, Topology } from '../../faults/index.js'
+import type { Fault, FaultList, FaultRecord, FaultTopology, Injected } from '../../faults/index.js'
 import type { LiveFault } from './fault-plan.js'
-import { insist, type Target } from './target.js'
+import { type TargetCluster, withRetries } from './target.js'
 
 /**
  * Called just before a fault starts, once its targets are resolved. Returns a callback that is called when the fault
  * has ended or was rejected.
  */
-export type FaultListener = (text: string, targets: readonly string[]) => (wasRefused: boolean) => void
+export type FaultListener = (text: string, targets: readonly string[]) => (wasRejected: boolean) => void
 
 /** How long the next step of the plan waits for a fault to start. A pod fault needs the API, which may be down for much longer. */
-const patienceMs = 1_000
+const stepWaitMsMax = 1_000
 
-export class Breaker {
+export class LiveFaultInjector {
   /** The planned faults whose start time has been reached. */
-  readonly drawn: LiveFault[] = []
+  readonly attempted: LiveFault[] = []
   /** The attempted faults that were rejected, usually because the controller they target was not running. */
-  readonly refused: LiveFault[] = []
+  readonly rejected: LiveFault[] = []
   /** The distinct warnings that the cluster returned for the injected faults. */
   readonly warnings = new Set<string>()
-  readonly #target: Target
+  readonly #target: TargetCluster
   readonly #listener: FaultListener
-  readonly #prefix = `run-${randomBytes(3).toString('hex')}-`
+  readonly #idPrefix = `run-${randomBytes(3).toString('hex')}-`
   /** Maps each active fault to a promise that resolves, once the fault has started, to the function that ends it. */
   readonly #active = new Map<LiveFault, Promise<() => Promise<void>>>()
 
-  constructor(target: Target, listener: FaultListener = () => () => undefined) {
+  constructor(target: TargetCluster, listener: FaultListener = () => () => undefined) {
     this.#target = target
     this.#listener = listener
   }
@@ -39,61 +39,61 @@ export class Breaker {
    * Runs the plan. Resolves after `forMs`, or soon after the signal is aborted. All injected faults are healed before
    * it resolves or rejects.
    */
-  async run(plan: readonly LiveFault[], forMs: number, stopped: AbortSignal): Promise<void> {
-    const beganMs = performance.now()
-    const reach = (atMs: number): Promise<void> =>
-      sleep(Math.max(0, beganMs + atMs - performance.now()), undefined, { signal: stopped }).catch(() => undefined)
-    const steps = plan.flatMap(drawn => [
-      { atMs: drawn.atMs, drawn, take: () => this.#start(drawn) },
-      { atMs: Math.min(forMs, drawn.atMs + drawn.lastsMs), drawn, take: () => this.#end(drawn) }
+  async run(plan: readonly LiveFault[], forMs: number, signal: AbortSignal): Promise<void> {
+    const startedMs = performance.now()
+    const sleepUntil = (atMs: number): Promise<void> =>
+      sleep(Math.max(0, startedMs + atMs - performance.now()), undefined, { signal: signal }).catch(() => undefined)
+    const steps = plan.flatMap(planned => [
+      { atMs: planned.atMs, drawn: planned, take: () => this.#start(planned) },
+      { atMs: Math.min(forMs, planned.atMs + planned.lastsMs), drawn: planned, take: () => this.#end(planned) }
     ])
-    const taken: Promise<unknown>[] = []
+    const startedSteps: Promise<unknown>[] = []
     try {
-      for (const { atMs, drawn, take } of steps.sort((a, b) => a.atMs - b.atMs)) {
-        await reach(atMs)
-        if (stopped.aborted) return
+      for (const { atMs, drawn: planned, take } of steps.sort((a, b) => a.atMs - b.atMs)) {
+        await sleepUntil(atMs)
+        if (signal.aborted) return
         const step = take()
-        taken.push(step)
-        await (drawn.fault === undefined ? step : Promise.race([step, sleep(patienceMs)]))
+        startedSteps.push(step)
+        await (planned.fault === undefined ? step : Promise.race([step, sleep(stepWaitMsMax)]))
       }
-      await reach(forMs)
+      await sleepUntil(forMs)
     } finally {
-      const ends = await Promise.allSettled([...taken, ...[...this.#active.keys()].map(drawn => this.#end(drawn))])
-      await Promise.all(ends.map(end => (end.status === 'rejected' ? Promise.reject(end.reason) : undefined)))
+      const results = await Promise.allSettled([...startedSteps, ...[...this.#active.keys()].map(planned => this.#end(planned))])
+      await Promise.all(results.map(result => (result.status === 'rejected' ? Promise.reject(result.reason) : undefined)))
     }
   }
 
-  #start(drawn: LiveFault): Promise<unknown> {
-    const begun = this.#begin(drawn, `${this.#prefix}${this.drawn.push(drawn)}`)
-    this.#active.set(drawn, begun)
-    return begun
+  #start(planned: LiveFault): Promise<unknown> {
+    const started = this.#apply(planned, `${this.#idPrefix}${this.attempted.push(planned)}`)
+    this.#active.set(planned, started)
+    return started
   }
 
-  async #end(drawn: LiveFault): Promise<void> {
-    const begun = this.#active.get(drawn)
-    this.#active.delete(drawn)
-    await (await begun)?.()
+  async #end(planned: LiveFault): Promise<void> {
+    const started = this.#active.get(planned)
+    this.#active.delete(planned)
+    await (await started)?.()
   }
 
   /**
    * Starts a fault and resolves to the function that ends it. That function heals the fault even if the injection
    * failed, because only the response may have been lost.
    */
-  async #begin(drawn: LiveFault, id: string): Promise<() => Promise<void>> {
-    const { clock, text } = drawn
-    let ended: ReturnType<FaultListener> = () => undefined
+  async #apply(planned: LiveFault, id: string): Promise<() => Promise<void>> {
+    const { clock, text } = planned
+    let onEnded: ReturnType<FaultListener> = () => undefined
     try {
-      const fault = clock === undefined ? await this.#aimed(drawn) : undefined
-      ended = this.#listener(drawn.pod === undefined ? text : `${text} (${fault?.targets[0]})`, fault?.targets ?? [])
+      const fault = clock === undefined ? await this.#resolveTargets(planned) : undefined
+      onEnded = this.#listener(planned.pod === undefined ? text : `${text} (${fault?.targets[0]})`, fault?.targets ?? [])
       await (clock === undefined ? this.#inject({ ...(fault as Fault), id }) : this.#target.call({ method: 'clock', params: clock.begin }))
     } catch {
-      this.refused.push(drawn)
-      ended(true)
+      this.rejected.push(planned)
+      onEnded(true)
     }
     return async () => {
-      if (clock?.end !== undefined) await insist(() => this.#target.call({ method: 'clock', params: clock.end as object }))
-      if (clock === undefined) await insist(() => this.#heal(id))
-      ended(false)
+      if (clock?.end !== undefined) await withRetries(() => this.#target.call({ method: 'clock', params: clock.end as object }))
+      if (clock === undefined) await withRetries(() => this.#heal(id))
+      onEnded(false)
     }
   }
 
@@ -103,28 +103,28 @@ export class Breaker {
   }
 
   /** Returns the fault with its targets filled in. Rejects if the fault needs a pod and no pod is running. */
-  async #aimed({ fault, pod }: LiveFault): Promise<Fault> {
-    return pod === undefined ? (fault as Fault) : { ...(fault as Fault), targets: [await this.#podAt(pod, fault as Fault)] }
+  async #resolveTargets({ fault, pod }: LiveFault): Promise<Fault> {
+    return pod === undefined ? (fault as Fault) : { ...(fault as Fault), targets: [await this.#pickPod(pod, fault as Fault)] }
   }
 
-  async #podAt(share: number, { action }: Fault): Promise<string> {
-    const { pods } = (await this.#target.call({ method: 'targets', params: { pods: true } })) as Topology
+  async #pickPod(fraction: number, { action }: Fault): Promise<string> {
+    const { pods } = (await this.#target.call({ method: 'targets', params: { pods: true } })) as FaultTopology
     const running = pods.filter(
       ({ containers, isForeign }) =>
         isForeign !== true &&
         containers.some(({ isRunning, probes }) => isRunning && (action !== 'fail-probe' || probes.includes('readiness')))
     )
-    const name = running.map(pod => `pod/${pod.namespace}/${pod.name}`).sort()[Math.floor(share * running.length)]
+    const name = running.map(pod => `pod/${pod.namespace}/${pod.name}`).sort()[Math.floor(fraction * running.length)]
     if (name === undefined) throw new Error('no pod runs')
     return name
   }
 
-  async #inForce(): Promise<readonly FaultRecord[]> {
+  async #listActiveFaults(): Promise<readonly FaultRecord[]> {
     return ((await this.#target.call({ method: 'faults', params: {} })) as FaultList).faults
   }
 
   async #heal(id: string): Promise<void> {
-    if ((await this.#inForce()).some(record => record.id === id))
+    if ((await this.#listActiveFaults()).some(record => record.id === id))
       await this.#target.call({ method: 'chaos', params: { action: 'heal', targets: [id] } })
   }
 }

@@ -3,9 +3,9 @@
 
 import * as http2 from 'node:http2'
 import * as https from 'node:https'
-import { type ApiError, failed, ok, type Result, statusError } from '../../kubernetes/client/index.js'
+import { type ApiError, type ApiResult, failed, ok, statusError } from '../../kubernetes/client/index.js'
 import { escapeForYaml } from '../../runtime/std/index.js'
-import type { Credentials } from './credentials.js'
+import type { AdminCredentials } from './credentials.js'
 
 export interface ApiRequest {
   readonly method: string
@@ -15,10 +15,10 @@ export interface ApiRequest {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-export type Protocol = 'HTTP/1.1' | 'HTTP/2'
+export type HttpProtocol = 'HTTP/1.1' | 'HTTP/2'
 
 /** Receives a chunk of a response body. Returns false to stop reading. */
-type Read = (piece: string, status: number) => boolean
+type ChunkHandler = (chunk: string, status: number) => boolean
 
 const connectTimeoutMs = 3_000
 /** How long a stream may be silent before we ping the server, which may be paused. client-go does the same, but waits longer. */
@@ -27,7 +27,7 @@ const pingTimeoutMs = 2_000
 const jsonType = 'application/json'
 
 /** A failure of the connection. `definite` is true if the request certainly had no effect. */
-class Broken extends Error {
+class TransportError extends Error {
   readonly definite: boolean
 
   constructor(message: string, definite: boolean) {
@@ -36,58 +36,64 @@ class Broken extends Error {
   }
 }
 
-const transportFailure = (error: unknown): ApiError => {
+const toApiError = (error: unknown): ApiError => {
   const reason = error instanceof Error ? error.message : String(error)
-  return { ...statusError(0, undefined), reason, message: reason, definite: error instanceof Broken && error.definite, retryable: true }
+  return {
+    ...statusError(0, undefined),
+    reason,
+    message: reason,
+    definite: error instanceof TransportError && error.definite,
+    retryable: true
+  }
 }
 
-export class Connection {
-  readonly #protocol: Protocol
-  readonly #credentials: Credentials
+export class ApiConnection {
+  readonly #protocol: HttpProtocol
+  readonly #credentials: AdminCredentials
   readonly #agent: https.Agent
   #session: Promise<http2.ClientHttp2Session> | undefined
 
-  constructor(credentials: Credentials, protocol: Protocol) {
+  constructor(credentials: AdminCredentials, protocol: HttpProtocol) {
     this.#protocol = protocol
     this.#credentials = credentials
     const { ca, cert, key } = this.#credentials
     this.#agent = new https.Agent({ keepAlive: true, ca, cert, key })
   }
 
-  async request(request: ApiRequest, timeoutMs: number): Promise<Result<unknown>> {
+  async request(request: ApiRequest, timeoutMs: number): Promise<ApiResult<unknown>> {
     let text = ''
     try {
-      const status = await this.#exchange(request, timeoutMs, piece => {
-        text += piece
+      const status = await this.#send(request, timeoutMs, chunk => {
+        text += chunk
         return true
       })
-      const value: unknown = text === '' ? undefined : parsed(text)
+      const value: unknown = text === '' ? undefined : parseJsonOrText(text)
       return status < 400 ? ok(value) : failed(statusError(status, value))
     } catch (error) {
-      return failed(transportFailure(error))
+      return failed(toApiError(error))
     }
   }
 
   /**
-   * Reads a watch until either side ends it, and resolves to the error that ended it, if any. `told` receives each line
-   * and returns false to stop.
+   * Reads a watch until either side ends it, and resolves to the error that ended it, if any. `onLine` receives each
+   * line and returns false to stop.
    */
-  async watch(path: string, limitMs: number, told: (line: string) => boolean): Promise<ApiError | undefined> {
-    let rest = ''
+  async watch(path: string, timeoutMs: number, onLine: (line: string) => boolean): Promise<ApiError | undefined> {
+    let buffered = ''
     try {
-      const status = await this.#exchange({ method: 'GET', path }, limitMs, (piece, answered) => {
+      const status = await this.#send({ method: 'GET', path }, timeoutMs, (chunk, statusCode) => {
         // The body of an error response holds no events, and the body of a 429 is not even JSON.
-        if (answered >= 400) {
-          rest += piece
+        if (statusCode >= 400) {
+          buffered += chunk
           return true
         }
-        const lines = (rest + piece).split('\n')
-        rest = lines.pop() ?? ''
-        return lines.every(line => line === '' || line.startsWith('{"kind":"Status"') || told(line))
+        const lines = (buffered + chunk).split('\n')
+        buffered = lines.pop() ?? ''
+        return lines.every(line => line === '' || line.startsWith('{"kind":"Status"') || onLine(line))
       })
-      return status < 400 ? undefined : statusError(status, parsed(rest))
+      return status < 400 ? undefined : statusError(status, parseJsonOrText(buffered))
     } catch (error) {
-      return transportFailure(error)
+      return toApiError(error)
     }
   }
 
@@ -99,74 +105,74 @@ export class Connection {
     )
   }
 
-  /** Sends a request and resolves to its HTTP status. The response body is passed to `read` in chunks until that returns false. */
-  #exchange(request: ApiRequest, timeoutMs: number, read: Read): Promise<number> {
-    return this.#protocol === 'HTTP/2' ? this.#overHttp2(request, timeoutMs, read) : this.#overHttp1(request, timeoutMs, read)
+  /** Sends a request and resolves to its HTTP status. The response body is passed to `onChunk` in chunks until that returns false. */
+  #send(request: ApiRequest, timeoutMs: number, onChunk: ChunkHandler): Promise<number> {
+    return this.#protocol === 'HTTP/2' ? this.#sendHttp2(request, timeoutMs, onChunk) : this.#sendHttp1(request, timeoutMs, onChunk)
   }
 
-  #overHttp1(request: ApiRequest, timeoutMs: number, read: Read): Promise<number> {
+  #sendHttp1(request: ApiRequest, timeoutMs: number, onChunk: ChunkHandler): Promise<number> {
     const { method, path } = request
     const { hostname, port } = this.#credentials.server
-    const { headers, payload } = sentOf(request)
+    const { headers, payload } = encodeRequest(request)
     return new Promise((resolve, reject) => {
-      const sent = https.request({ hostname, port, method, path, headers, agent: this.#agent }, response => {
+      const clientRequest = https.request({ hostname, port, method, path, headers, agent: this.#agent }, response => {
         const done = (): void => {
           clearTimeout(timer)
           resolve(response.statusCode ?? 0)
         }
         response.setEncoding('utf8')
-        response.on('data', (piece: string) => {
-          if (read(piece, response.statusCode ?? 0)) return
+        response.on('data', (chunk: string) => {
+          if (onChunk(chunk, response.statusCode ?? 0)) return
           done()
-          sent.destroy()
+          clientRequest.destroy()
         })
         response.on('end', done)
-        response.on('aborted', () => fail(new Broken('closed', false)))
+        response.on('aborted', () => fail(new TransportError('closed', false)))
       })
       const fail = (error: Error): void => {
         clearTimeout(timer)
         // If the connection was refused, nothing was sent, so the failure is definite.
-        const definite = error instanceof Broken ? error.definite : (error as NodeJS.ErrnoException).code === 'ECONNREFUSED'
-        reject(new Broken(error.message, definite))
+        const definite = error instanceof TransportError ? error.definite : (error as NodeJS.ErrnoException).code === 'ECONNREFUSED'
+        reject(new TransportError(error.message, definite))
       }
-      const timer = setTimeout(() => sent.destroy(new Broken('timeout', false)), timeoutMs)
-      sent.on('error', fail)
-      sent.end(payload)
+      const timer = setTimeout(() => clientRequest.destroy(new TransportError('timeout', false)), timeoutMs)
+      clientRequest.on('error', fail)
+      clientRequest.end(payload)
     })
   }
 
-  async #overHttp2(request: ApiRequest, timeoutMs: number, read: Read): Promise<number> {
+  async #sendHttp2(request: ApiRequest, timeoutMs: number, onChunk: ChunkHandler): Promise<number> {
     const { method, path } = request
-    const { headers, payload } = sentOf(request)
+    const { headers, payload } = encodeRequest(request)
     const session = await this.#connect()
     return await new Promise<number>((resolve, reject) => {
       // `endStream` is set explicitly because Node assumes that a DELETE has no body.
       const stream = session.request({ ':method': method, ':path': path, ...headers }, { endStream: payload === undefined })
       let status = 0
       let ended = false
-      let heardMs = performance.now()
-      const finish = (then: () => void): void => {
+      let lastReceivedMs = performance.now()
+      const finish = (settle: () => void): void => {
         clearTimeout(timer)
         clearInterval(pings)
-        then()
+        settle()
       }
       const timer = setTimeout(() => {
-        reject(new Broken('timeout', false))
+        reject(new TransportError('timeout', false))
         stream.destroy()
         // The session has been silent for too long, so treat it as dead.
-        if (performance.now() - heardMs > pingAfterMs) session.destroy()
+        if (performance.now() - lastReceivedMs > pingAfterMs) session.destroy()
       }, timeoutMs)
       const pings = setInterval(() => {
-        if (performance.now() - heardMs > pingAfterMs) this.#ping(session)
+        if (performance.now() - lastReceivedMs > pingAfterMs) this.#ping(session)
       }, pingAfterMs)
       stream.setEncoding('utf8')
-      stream.on('response', answered => {
-        heardMs = performance.now()
-        status = Number(answered[':status'])
+      stream.on('response', responseHeaders => {
+        lastReceivedMs = performance.now()
+        status = Number(responseHeaders[':status'])
       })
-      stream.on('data', (piece: string) => {
-        heardMs = performance.now()
-        if (read(piece, status)) return
+      stream.on('data', (chunk: string) => {
+        lastReceivedMs = performance.now()
+        if (onChunk(chunk, status)) return
         finish(() => resolve(status))
         stream.destroy()
       })
@@ -174,31 +180,31 @@ export class Connection {
         ended = status > 0
       })
       stream.on('error', error =>
-        finish(() => reject(new Broken(error.message, stream.rstCode === http2.constants.NGHTTP2_REFUSED_STREAM)))
+        finish(() => reject(new TransportError(error.message, stream.rstCode === http2.constants.NGHTTP2_REFUSED_STREAM)))
       )
-      stream.on('close', () => finish(() => (ended ? resolve(status) : reject(new Broken('closed', false)))))
+      stream.on('close', () => finish(() => (ended ? resolve(status) : reject(new TransportError('closed', false)))))
       if (payload !== undefined) stream.end(payload)
     })
   }
 
   /** Returns the open session, or waits for a new one. The caller has sent nothing yet, so a failure here is definite. */
   async #connect(): Promise<http2.ClientHttp2Session> {
-    const asked = this.#session
-    const known = await asked?.catch(() => undefined)
-    if (known !== undefined && !known.closed && !known.destroyed) return known
+    const previous = this.#session
+    const existing = await previous?.catch(() => undefined)
+    if (existing !== undefined && !existing.closed && !existing.destroyed) return existing
     // Only the first of the waiting callers opens the next session.
-    if (this.#session === asked || this.#session === undefined) this.#session = this.#open()
+    if (this.#session === previous || this.#session === undefined) this.#session = this.#openSession()
     return await this.#session
   }
 
-  #open(): Promise<http2.ClientHttp2Session> {
+  #openSession(): Promise<http2.ClientHttp2Session> {
     const { server, ca, cert, key } = this.#credentials
     return new Promise((resolve, reject) => {
       const session = http2.connect(server.origin, { ca, cert, key })
-      const fail = (why: string): void => {
+      const fail = (reason: string): void => {
         clearTimeout(timer)
         session.destroy()
-        reject(new Broken(why, true))
+        reject(new TransportError(reason, true))
       }
       const timer = setTimeout(() => fail('no connection'), connectTimeoutMs)
       session.setMaxListeners(0)
@@ -216,8 +222,8 @@ export class Connection {
   #ping(session: http2.ClientHttp2Session): void {
     if (session.destroyed) return
     const timer = setTimeout(() => session.destroy(), pingTimeoutMs)
-    const answered = (): void => clearTimeout(timer)
-    if (!session.ping(answered)) session.destroy()
+    const onPong = (): void => clearTimeout(timer)
+    if (!session.ping(onPong)) session.destroy()
   }
 }
 
@@ -225,7 +231,7 @@ export class Connection {
  * Builds the headers and payload of a request. It sets Content-Length, because otherwise Node sends the body of a
  * DELETE over HTTP/1.1 as if it were the next request.
  */
-function sentOf({ body, contentType, headers = {} }: ApiRequest): {
+function encodeRequest({ body, contentType, headers = {} }: ApiRequest): {
   headers: Record<string, string | number>
   payload: Buffer | undefined
 } {
@@ -234,7 +240,7 @@ function sentOf({ body, contentType, headers = {} }: ApiRequest): {
   return { headers: { ...headers, 'content-type': contentType ?? jsonType, 'content-length': payload.length }, payload }
 }
 
-function parsed(text: string): unknown {
+function parseJsonOrText(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {

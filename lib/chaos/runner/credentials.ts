@@ -3,14 +3,14 @@
 import { readFileSync } from 'node:fs'
 import * as path from 'node:path'
 
-export interface Credentials {
+export interface AdminCredentials {
   readonly server: URL
   readonly ca: string
   readonly cert: string
   readonly key: string
 }
 
-export function credentialsOf({ api, dataDir }: { readonly api: string; readonly dataDir: string }): Credentials {
-  const pem = (name: string): string => readFileSync(path.join(dataDir, 'pki', name), 'utf8')
-  return { server: new URL(api), ca: pem('ca.crt'), cert: pem('admin.crt'), key: pem('admin.key') }
+export function readAdminCredentials({ api, dataDir }: { readonly api: string; readonly dataDir: string }): AdminCredentials {
+  const readPem = (name: string): string => readFileSync(path.join(dataDir, 'pki', name), 'utf8')
+  return { server: new URL(api), ca: readPem('ca.crt'), cert: readPem('admin.crt'), key: readPem('admin.key') }
 }

@@ -7,17 +7,17 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { failed, ok } from '../../kubernetes/client/index.js'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'
 import {
-  type Check,
-  type Command,
   type Experiment,
+  type ExperimentCheck,
   type ExperimentHost,
+  type ExperimentReport,
   ExperimentRun,
-  type Later,
-  type Report,
+  type PendingResult,
+  type RunningCommand,
   tickMs
 } from '../experiment/index.js'
-import { Connection } from './connection.js'
-import { credentialsOf } from './credentials.js'
+import { ApiConnection } from './connection.js'
+import { readAdminCredentials } from './credentials.js'
 
 export interface LiveExperimentOptions {
   readonly seed: number
@@ -26,66 +26,68 @@ export interface LiveExperimentOptions {
   readonly signal: AbortSignal
   control(method: string, params: object): Promise<unknown>
   advanceClock(byMs: number): Promise<unknown>
-  onProgress(doing: string, checks: readonly Check[]): void
+  onProgress(activity: string, checks: readonly ExperimentCheck[]): void
 }
 
 /** How many trailing characters of a command's output are kept. */
 const outputLengthMax = 4_096
 
-export async function runOnThreads(experiment: Experiment, options: LiveExperimentOptions): Promise<Report> {
+export async function runOnThreads(experiment: Experiment, options: LiveExperimentOptions): Promise<ExperimentReport> {
   const status = (await options.control('status', {})) as ClusterStatus
   // The load balancer routes each connection to a single apiserver, so we open as many connections as there are
   // apiservers and use them in turn.
-  const connections = status.actors.filter(({ actor }) => actor === 'apiserver').map(() => new Connection(credentialsOf(status), 'HTTP/2'))
-  const run = new ExperimentRun(experiment, hostOf(connections, status.kubeconfig, options), options.seed)
-  for (let doing = ''; run.tick(); await sleep(tickMs)) {
+  const connections = status.actors
+    .filter(({ actor }) => actor === 'apiserver')
+    .map(() => new ApiConnection(readAdminCredentials(status), 'HTTP/2'))
+  const run = new ExperimentRun(experiment, createHost(connections, status.kubeconfig, options), options.seed)
+  for (let activity = ''; run.tick(); await sleep(tickMs)) {
     if (options.signal.aborted) run.interrupt()
-    if (run.doing !== doing) options.onProgress(run.doing, run.checks)
-    doing = run.doing
+    if (run.activity !== activity) options.onProgress(run.activity, run.checks)
+    activity = run.activity
   }
   for (const connection of connections) connection.close()
-  return run.report as Report
+  return run.report as ExperimentReport
 }
 
-function hostOf(connections: readonly Connection[], kubeconfig: string, options: LiveExperimentOptions): ExperimentHost {
+function createHost(connections: readonly ApiConnection[], kubeconfig: string, options: LiveExperimentOptions): ExperimentHost {
   const { control, advanceClock, directory } = options
   let calls = 0
-  const next = (): Connection => connections[calls++ % connections.length] as Connection
-  const ask = <V>(method: string, params: object): Later<V> => later(control(method, params) as Promise<V>)
+  const nextConnection = (): ApiConnection => connections[calls++ % connections.length] as ApiConnection
+  const callControl = <V>(method: string, params: object): PendingResult<V> => toPendingResult(control(method, params) as Promise<V>)
   return {
     name: 'threads',
     nowMs: () => performance.now(),
-    request: (call, timeoutMs) => later(next().request(call, timeoutMs)),
-    watch(path, timeoutMs, told) {
-      const ended = next().watch(path, timeoutMs, line => {
-        told(JSON.parse(line))
+    request: (call, timeoutMs) => toPendingResult(nextConnection().request(call, timeoutMs)),
+    watch(path, timeoutMs, onEvent) {
+      const ended = nextConnection().watch(path, timeoutMs, line => {
+        onEvent(JSON.parse(line))
         return true
       })
-      return later(ended.then(error => (error === undefined ? ok(undefined) : failed(error))))
+      return toPendingResult(ended.then(error => (error === undefined ? ok(undefined) : failed(error))))
     },
-    topology: wanted => ask('targets', wanted),
-    inject: fault => ask('chaos', fault),
-    faults: () => ask('faults', {}),
-    advanceClock: byMs => later(advanceClock(byMs)),
-    probe: probe => ask('probe', probe),
+    topology: query => callControl('targets', query),
+    inject: fault => callControl('chaos', fault),
+    faults: () => callControl('faults', {}),
+    advanceClock: byMs => toPendingResult(advanceClock(byMs)),
+    probe: probe => callControl('probe', probe),
     ...(directory !== undefined && { run: (command: string) => startCommand(command, directory, kubeconfig) })
   }
 }
 
-function later<V>(promise: Promise<V>): Later<V> {
-  const answer: Later<V> = { done: false, value: undefined }
+function toPendingResult<V>(promise: Promise<V>): PendingResult<V> {
+  const result: PendingResult<V> = { done: false, value: undefined }
   promise.then(
-    value => Object.assign(answer, { done: true, value }),
-    error => Object.assign(answer, { done: true, error: error instanceof Error ? error.message : String(error) })
+    value => Object.assign(result, { done: true, value }),
+    error => Object.assign(result, { done: true, error: error instanceof Error ? error.message : String(error) })
   )
-  return answer
+  return result
 }
 
 /**
  * Starts a shell command in its own process group. The group is killed when the command ends, so no background process
  * outlives the step.
  */
-function startCommand(command: string, cwd: string, kubeconfig: string): Command {
+function startCommand(command: string, cwd: string, kubeconfig: string): RunningCommand {
   const env = { ...process.env, KUBECONFIG: kubeconfig }
   const child = spawn('/bin/sh', ['-c', command], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
   let output = ''
@@ -93,20 +95,20 @@ function startCommand(command: string, cwd: string, kubeconfig: string): Command
     stream.setEncoding('utf8').on('data', text => {
       output = (output + text).slice(-outputLengthMax)
     })
-  let group = child.pid
+  let processGroupId = child.pid
   const stop = (): void => {
     process.off('exit', stop)
     try {
-      if (group !== undefined) process.kill(-group, 'SIGKILL')
+      if (processGroupId !== undefined) process.kill(-processGroupId, 'SIGKILL')
     } catch {
       // All processes in the group have already exited.
     }
-    group = undefined
+    processGroupId = undefined
   }
   process.on('exit', stop)
   const exitCode = new Promise<number>((resolve, reject) => {
     child.on('error', reject).on('exit', stop)
     child.on('close', (code, signal) => resolve(code ?? 128 + constants.signals[signal ?? 'SIGKILL']))
   })
-  return { exitCode: later(exitCode), output: () => output, stop }
+  return { exitCode: toPendingResult(exitCode), output: () => output, stop }
 }

@@ -5,7 +5,7 @@
 // differs between runs, such as the current leader. The set of pods changes, so a pod fault carries only a number that
 // later selects a pod.
 
-import { catalogue, type Fault, type FaultKind, type FaultName, formatFault, kindOf, optionsOf } from '../../faults/index.js'
+import { catalogue, type Fault, type FaultKind, type FaultName, faultKindOf, faultOptionsOf, formatFault } from '../../faults/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 import { getOwn, integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
 
@@ -36,7 +36,7 @@ export interface LiveTargets {
 }
 
 /** Describes how to generate one variant of a fault from the catalogue. */
-interface Variant {
+interface FaultVariant {
   readonly action: FaultName
   readonly on: 'actor' | 'thread' | 'machine' | 'pair' | 'pod' | 'nothing'
   readonly options?: object
@@ -44,7 +44,7 @@ interface Variant {
 }
 
 /** A fault of the catalogue may appear here under several names, one for each kind of target. */
-const named: Readonly<Record<string, Variant>> = {
+const namedVariants: Readonly<Record<string, FaultVariant>> = {
   kill: { action: 'kill', on: 'actor', isBrief: true },
   'kill-thread': { action: 'kill', on: 'thread', isBrief: true },
   'kill-machine': { action: 'kill', on: 'machine' },
@@ -59,33 +59,37 @@ const named: Readonly<Record<string, Variant>> = {
   isolate: { action: 'cut', on: 'machine' }
 }
 
-const variantOf = ({ name, takes }: FaultKind<FaultName>): Variant => ({
+const defaultVariantOf = ({ name, targetType }: FaultKind<FaultName>): FaultVariant => ({
   action: name,
-  on: takes.endsWith('pod') ? 'pod' : takes.endsWith('nothing') ? 'nothing' : 'machine'
+  on: targetType.endsWith('pod') ? 'pod' : targetType.endsWith('nothing') ? 'nothing' : 'machine'
 })
 
-const variants: Readonly<Record<string, Variant>> = {
-  ...named,
-  ...Object.fromEntries(catalogue.filter(({ name, mends }) => mends !== true && !(name in named)).map(kind => [kind.name, variantOf(kind)]))
+const variants: Readonly<Record<string, FaultVariant>> = {
+  ...namedVariants,
+  ...Object.fromEntries(
+    catalogue
+      .filter(({ name, endsFaults }) => endsFaults !== true && !(name in namedVariants))
+      .map(kind => [kind.name, defaultVariantOf(kind)])
+  )
 }
 
 /** The names that `--faults` takes. */
 export const liveFaultKinds: readonly string[] = [...Object.keys(variants), 'clock-jump', 'clock-drift']
 
-const everyMs = 900 // The average time between two faults.
+const meanGapMs = 900 // The average time between two faults.
 const activeMax = 3
-const restartMs = 1_000 // A killed target is not targeted again for this long.
-const lastsMs = { min: 200, max: 6_000 }
+const restartGraceMs = 1_000 // A killed target is not targeted again for this long.
+const durationRangeMs = { min: 200, max: 6_000 }
 /**
  * Long faults outlast the node grace period plus the pod toleration of a cluster that the run starts itself, which
  * causes evictions. They can also outlast a lease, which causes a leader change.
  */
-const longMs = { min: 11_000, max: 24_000 }
-const longShare = 0.2
-const jumpMs = { min: 500, max: 20_000 }
-const scales = [0.2, 0.5, 2, 4]
+const longDurationRangeMs = { min: 11_000, max: 24_000 }
+const longFaultProbability = 0.2
+const clockJumpRangeMs = { min: 500, max: 20_000 }
+const clockDriftFactors = [0.2, 0.5, 2, 4]
 /** The controllers that the clients of a chaos run keep busy. */
-const controllers = [
+const targetControllers = [
   'deployment-controller',
   'replicaset-controller',
   'endpointslice-controller',
@@ -96,15 +100,15 @@ const controllers = [
 
 /** Whether the named fault can lose data permanently. */
 export const isDestructive = (name: string): boolean =>
-  getOwn(variants, name) !== undefined && kindOf(variants[name] as Variant).draws?.destroys === true
+  getOwn(variants, name) !== undefined && faultKindOf(variants[name] as FaultVariant).random?.isDestructive === true
 
 /** Whether the cluster has a possible target for the named fault. */
-export const isDrawable = (name: string, targets: LiveTargets): boolean =>
-  getOwn(variants, name) === undefined || machinesFor(kindOf(variants[name] as Variant), targets).length > 0
+export const hasFaultTarget = (name: string, targets: LiveTargets): boolean =>
+  getOwn(variants, name) === undefined || machinesFor(faultKindOf(variants[name] as FaultVariant), targets).length > 0
 
 /**
- * Returns the faults sorted by start time. Each of `kinds` must satisfy `isDrawable`. `scale` is the time scale of the
- * cluster's clock.
+ * Returns the faults sorted by start time. Each of `kinds` must satisfy `hasFaultTarget`. `scale` is the time scale of
+ * the cluster's clock.
  */
 export function planLiveFaults(
   seed: number,
@@ -113,25 +117,27 @@ export function planLiveFaults(
   { forMs, scale }: { readonly forMs: number; readonly scale: number }
 ): LiveFault[] {
   const random = seededRandom(seed ^ 0x62726561)
-  const below = (manager: LiveActor): LiveActor[] =>
-    controllers.map(name => ({ address: `${machineOf(manager.address)}/${name}`, actor: 'controller', thread: manager.thread }))
-  const targets = { machines, actors: [...actors, ...actors.filter(({ actor }) => actor === 'controller-manager').flatMap(below)] }
+  const controllersOf = (manager: LiveActor): LiveActor[] =>
+    targetControllers.map(name => ({ address: `${machineOf(manager.address)}/${name}`, actor: 'controller', thread: manager.thread }))
+  const targets = { machines, actors: [...actors, ...actors.filter(({ actor }) => actor === 'controller-manager').flatMap(controllersOf)] }
   const plan: LiveFault[] = []
-  let active: { readonly untilMs: number; readonly places: readonly string[] }[] = []
-  const gapMs = (): number => 1 + integerBelow(random, 2 * everyMs)
+  let active: { readonly untilMs: number; readonly conflictKeys: readonly string[] }[] = []
+  const gapMs = (): number => 1 + integerBelow(random, 2 * meanGapMs)
   for (let atMs = gapMs(); atMs < forMs; atMs += gapMs()) {
     active = active.filter(({ untilMs }) => untilMs >= atMs)
     const kind = pick(random, kinds)
-    const lasts = between(random, random() < longShare ? longMs : lastsMs)
-    const drawn = {
+    const durationMs = randomInRange(random, random() < longFaultProbability ? longDurationRangeMs : durationRangeMs)
+    const candidate = {
       atMs,
       kind,
-      ...(Object.hasOwn(variants, kind) ? drawFault(random, kind, targets, lasts) : drawClock(random, kind, scale, lasts))
+      ...(Object.hasOwn(variants, kind)
+        ? generateFault(random, kind, targets, durationMs)
+        : generateClockFault(random, kind, scale, durationMs))
     }
-    const places = placesOf(drawn, targets)
-    if (active.length >= activeMax || active.some(other => other.places.some(place => places.includes(place)))) continue
-    plan.push(drawn)
-    active.push({ untilMs: atMs + Math.max(drawn.lastsMs, restartMs), places })
+    const conflictKeys = conflictKeysOf(candidate, targets)
+    if (active.length >= activeMax || active.some(other => other.conflictKeys.some(key => conflictKeys.includes(key)))) continue
+    plan.push(candidate)
+    active.push({ untilMs: atMs + Math.max(candidate.lastsMs, restartGraceMs), conflictKeys })
   }
   return plan
 }
@@ -140,39 +146,42 @@ export function planLiveFaults(
  * Returns keys for what a fault affects. Faults that share a key are never planned to overlap, because the later one
  * would often have no effect or find its target stopped.
  */
-function placesOf({ kind, fault }: LiveFault, { actors }: LiveTargets): string[] {
+function conflictKeysOf({ kind, fault }: LiveFault, { actors }: LiveTargets): string[] {
   if (fault === undefined || fault.targets.length === 0) return [kind]
-  const { takes, holds } = kindOf(fault)
-  if (takes === 'link') return fault.targets.map(name => `links of ${name}`)
-  if (holds === undefined) return [`${kind} of ${fault.targets[0]}`]
-  const hit = actors.filter(({ address, thread }) => [address, thread, machineOf(address)].includes(fault.targets[0] as string))
-  return hit.map(({ thread }) => thread)
+  const { targetType, heldComponents } = faultKindOf(fault)
+  if (targetType === 'link') return fault.targets.map(name => `links of ${name}`)
+  if (heldComponents === undefined) return [`${kind} of ${fault.targets[0]}`]
+  const affected = actors.filter(({ address, thread }) => [address, thread, machineOf(address)].includes(fault.targets[0] as string))
+  return affected.map(({ thread }) => thread)
 }
 
-type Drawn = Omit<LiveFault, 'atMs' | 'kind'>
+type GeneratedFault = Omit<LiveFault, 'atMs' | 'kind'>
 
-function drawFault(random: Random, name: string, targets: LiveTargets, forMs: number): Drawn {
-  const { action, on, options, isBrief = false } = variants[name] as Variant
-  const kind = kindOf({ action })
-  const names = [...drawTargets(random, on, machinesFor(kind, targets), targets), ...(kind.word ? [pick(random, kind.word.choices)] : [])]
-  const drawn = pick(random, kind.draws?.options ?? [{}])
-  const seed = on === 'nothing' && 'share' in drawn && 'seed' in optionsOf(kind) ? { seed: integerBelow(random, 1_000) } : {}
-  const flags = formatFault({ action, targets: [], ...drawn, ...seed }).slice(action.length)
-  const whom = on === 'pod' ? ' of a pod' : on === 'nothing' ? '' : ` ${names.join(on === 'pair' ? ' and ' : ' ')}`
+function generateFault(random: Random, name: string, targets: LiveTargets, forMs: number): GeneratedFault {
+  const { action, on, options, isBrief = false } = variants[name] as FaultVariant
+  const kind = faultKindOf({ action })
+  const names = [
+    ...pickTargets(random, on, machinesFor(kind, targets), targets),
+    ...(kind.extraArgument ? [pick(random, kind.extraArgument.choices)] : [])
+  ]
+  const randomOptions = pick(random, kind.random?.options ?? [{}])
+  const seed = on === 'nothing' && 'share' in randomOptions && 'seed' in faultOptionsOf(kind) ? { seed: integerBelow(random, 1_000) } : {}
+  const flags = formatFault({ action, targets: [], ...randomOptions, ...seed }).slice(action.length)
+  const targetText = on === 'pod' ? ' of a pod' : on === 'nothing' ? '' : ` ${names.join(on === 'pair' ? ' and ' : ' ')}`
   return {
-    text: `${name}${name === 'kill-pod' ? '' : whom}${flags}${isBrief ? '' : ` for ${forMs} ms`}`,
+    text: `${name}${name === 'kill-pod' ? '' : targetText}${flags}${isBrief ? '' : ` for ${forMs} ms`}`,
     lastsMs: isBrief ? 0 : forMs,
-    fault: { action, targets: names, ...options, ...drawn, ...seed, ...(!isBrief && { forMs }) },
+    fault: { action, targets: names, ...options, ...randomOptions, ...seed, ...(!isBrief && { forMs }) },
     ...(on === 'pod' && { pod: random() })
   }
 }
 
-function drawClock(random: Random, kind: string, scale: number, forMs: number): Drawn {
+function generateClockFault(random: Random, kind: string, scale: number, forMs: number): GeneratedFault {
   if (kind === 'clock-jump') {
-    const advanceMs = between(random, jumpMs)
+    const advanceMs = randomInRange(random, clockJumpRangeMs)
     return { text: `${kind} by ${advanceMs} ms`, lastsMs: 0, clock: { begin: { advanceMs } } }
   }
-  const factor = pick(random, scales)
+  const factor = pick(random, clockDriftFactors)
   return { text: `${kind} ${factor} times for ${forMs} ms`, lastsMs: forMs, clock: { begin: { scale: factor * scale }, end: { scale } } }
 }
 
@@ -180,23 +189,23 @@ function drawClock(random: Random, kind: string, scale: number, forMs: number): 
  * Returns the machines that a fault may target. A node fault evicts pods and may block scheduling for minutes, so it
  * always targets the last node, and never a cluster's only node.
  */
-function machinesFor({ takes, draws }: FaultKind, { actors, machines }: LiveTargets): readonly string[] {
-  const withA = (role: string): string[] => actors.filter(({ actor }) => actor === role).map(({ address }) => machineOf(address))
-  if (takes === 'node') return withA('kubelet').slice(1).slice(-1)
-  return draws?.role === undefined ? machines : withA(draws.role)
+function machinesFor({ targetType, random }: FaultKind, { actors, machines }: LiveTargets): readonly string[] {
+  const machinesWithRole = (role: string): string[] => actors.filter(({ actor }) => actor === role).map(({ address }) => machineOf(address))
+  if (targetType === 'node') return machinesWithRole('kubelet').slice(1).slice(-1)
+  return random?.role === undefined ? machines : machinesWithRole(random.role)
 }
 
-function drawTargets(random: Random, on: Variant['on'], machines: readonly string[], { actors }: LiveTargets): string[] {
+function pickTargets(random: Random, on: FaultVariant['on'], machines: readonly string[], { actors }: LiveTargets): string[] {
   if (on === 'pod' || on === 'nothing') return []
   if (on === 'actor' || on === 'thread') {
-    const what = pick(random, [...new Set(actors.map(({ actor }) => actor))])
-    const alike = actors.filter(({ actor }) => actor === what)
-    return [pick(random, alike)[on === 'actor' ? 'address' : 'thread']]
+    const role = pick(random, [...new Set(actors.map(({ actor }) => actor))])
+    const candidates = actors.filter(({ actor }) => actor === role)
+    return [pick(random, candidates)[on === 'actor' ? 'address' : 'thread']]
   }
   const machine = pick(random, machines)
   const others = machines.filter(name => name !== machine)
   return on === 'pair' && others.length > 0 ? [machine, pick(random, others)] : [machine]
 }
 
-const between = (random: Random, { min, max }: { readonly min: number; readonly max: number }): number =>
+const randomInRange = (random: Random, { min, max }: { readonly min: number; readonly max: number }): number =>
   Math.round(min + (max - min) * random())

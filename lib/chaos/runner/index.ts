@@ -1,12 +1,12 @@
 // Implements `kabuki chaos run`, which injects random faults into a running cluster while real clients use it, and then
 // reports a verdict.
 
-export { Connection } from './connection.js'
-export { credentialsOf } from './credentials.js'
+export { ApiConnection } from './connection.js'
+export { readAdminCredentials } from './credentials.js'
 export { runOnThreads } from './experiment-host.js'
 export { liveFaultKinds } from './fault-plan.js'
 export { ObjectReader, toolHeaders } from './object-reader.js'
 export type { LiveProbe } from './prober.js'
-export type { Round } from './round.js'
+export type { ChaosRound } from './round.js'
 export { LiveRun } from './run.js'
-export type { Target } from './target.js'
+export type { TargetCluster } from './target.js'

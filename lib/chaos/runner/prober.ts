@@ -2,26 +2,26 @@
 // fraction of time that the Service was available.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { BoundProbe } from '../experiment/index.js'
-import { type Probe, type ProbeAnswer, ProbeTally, probeEveryMs, underWayMax, withBaseline } from '../probe/index.js'
-import type { Target } from './target.js'
+import type { ProbeWithBounds } from '../experiment/index.js'
+import { inFlightCallsMax, OutageTracker, type Probe, type ProbeCallResult, probeIntervalMs, withBaseline } from '../probe/index.js'
+import type { TargetCluster } from './target.js'
 
-export type LiveProbe = BoundProbe & { readonly call: Probe }
+export type LiveProbe = ProbeWithBounds & { readonly call: Probe }
 
-export class Prober {
+export class LiveProber {
   readonly probe: LiveProbe
-  readonly tally: ProbeTally
-  readonly #target: Pick<Target, 'call'>
+  readonly stats: OutageTracker
+  readonly #target: Pick<TargetCluster, 'call'>
   readonly #nowMs: () => number
   #timer: NodeJS.Timeout | undefined
-  #told: Promise<void> = Promise.resolve()
-  #underWay = 0
+  #allRecorded: Promise<void> = Promise.resolve()
+  #inFlight = 0
   #request: Probe
 
   /** `nowMs` returns the time since the run started. */
-  constructor(target: Pick<Target, 'call'>, probe: LiveProbe, nowMs: () => number) {
+  constructor(target: Pick<TargetCluster, 'call'>, probe: LiveProbe, nowMs: () => number) {
     this.probe = probe
-    this.tally = new ProbeTally(probe.everyMs)
+    this.stats = new OutageTracker(probe.everyMs)
     this.#request = probe.call
     this.#target = target
     this.#nowMs = nowMs
@@ -31,41 +31,41 @@ export class Prober {
    * Resolves once the Service responds, and rejects with the reason if it does not within `withinMs`. These calls are
    * not counted in the statistics.
    */
-  async answers(withinMs: number, signal?: AbortSignal): Promise<void> {
-    for (const untilMs = performance.now() + withinMs; signal?.aborted !== true; await sleep(probeEveryMs)) {
-      const answer = await this.#call()
-      if (answer.isAnswered) {
-        this.#request = withBaseline(this.#request, answer)
+  async waitForResponse(withinMs: number, signal?: AbortSignal): Promise<void> {
+    for (const untilMs = performance.now() + withinMs; signal?.aborted !== true; await sleep(probeIntervalMs)) {
+      const response = await this.#call()
+      if (response.isAnswered) {
+        this.#request = withBaseline(this.#request, response)
         return
       }
-      if (performance.now() > untilMs) throw new Error(`${this.probe.name} does not respond: ${answer.why}`)
+      if (performance.now() > untilMs) throw new Error(`${this.probe.name} does not respond: ${response.why}`)
     }
   }
 
   start(): void {
-    this.#timer ??= setInterval(() => this.#count(), this.probe.everyMs)
-    this.#count()
+    this.#timer ??= setInterval(() => this.#callAndRecord(), this.probe.everyMs)
+    this.#callAndRecord()
   }
 
   /** Stops probing, and resolves once the calls in flight have been recorded. */
   stop(): Promise<void> {
     clearInterval(this.#timer)
     this.#timer = undefined
-    return this.#told
+    return this.#allRecorded
   }
 
-  #call(): Promise<ProbeAnswer> {
-    return this.#target.call({ method: 'probe', params: { ...this.#request } }) as Promise<ProbeAnswer>
+  #call(): Promise<ProbeCallResult> {
+    return this.#target.call({ method: 'probe', params: { ...this.#request } }) as Promise<ProbeCallResult>
   }
 
-  #count(): void {
-    if (this.#underWay >= underWayMax) return
-    this.#underWay++
+  #callAndRecord(): void {
+    if (this.#inFlight >= inFlightCallsMax) return
+    this.#inFlight++
     const atMs = this.#nowMs()
-    const answer = this.#call().catch((error: Error) => ({ isAnswered: false, why: error.message }))
-    this.#told = this.#told.then(async () => {
-      this.tally.called(atMs, await answer)
-      this.#underWay--
+    const response = this.#call().catch((error: Error) => ({ isAnswered: false, why: error.message }))
+    this.#allRecorded = this.#allRecorded.then(async () => {
+      this.stats.recordCall(atMs, await response)
+      this.#inFlight--
     })
   }
 }

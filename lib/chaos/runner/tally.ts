@@ -1,10 +1,10 @@
 // Counts the operations of a chaos run and the events that it provoked, such as elections, restarts and conflicts.
 
-import { isInDoubt } from '../../checkers/index.js'
+import { isIndeterminate } from '../../checkers/index.js'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'
-import type { Round } from './round.js'
+import type { ChaosRound } from './round.js'
 
-export interface Counts {
+export interface ChaosRunCounts {
   readonly operations: number
   readonly acknowledged: number
   readonly inDoubt: number
@@ -12,27 +12,29 @@ export interface Counts {
   readonly exercised: Readonly<Record<string, number>>
 }
 
-export class Tally {
+export class ChaosRunStats {
   #operations = 0
   #acknowledged = 0
-  #inDoubt = 0
+  #indeterminate = 0
   #recoveredMs = 0
   readonly #exercised = new Map<string, number>()
   #leaders: Readonly<Record<string, string>> | undefined
   #term = 0
   #restarts = 0
 
-  look({ leaders, actors }: ClusterStatus): void {
-    const term = actors.reduce((most, actor) => Math.max(most, Number(actor.term ?? 0)), 0)
+  observeStatus({ leaders, actors }: ClusterStatus): void {
+    const term = actors.reduce((max, actor) => Math.max(max, Number(actor.term ?? 0)), 0)
     const restarts = actors.reduce((sum, actor) => sum + actor.restarts, 0)
     if (this.#leaders !== undefined) {
-      this.#count('election', term > this.#term ? 1 : 0)
-      for (const what of ['controller-manager', 'scheduler'])
-        this.#count(
-          `${what} failover`,
-          leaders[what] !== undefined && this.#leaders[what] !== undefined && leaders[what] !== this.#leaders[what] ? 1 : 0
+      this.#increment('election', term > this.#term ? 1 : 0)
+      for (const component of ['controller-manager', 'scheduler'])
+        this.#increment(
+          `${component} failover`,
+          leaders[component] !== undefined && this.#leaders[component] !== undefined && leaders[component] !== this.#leaders[component]
+            ? 1
+            : 0
         )
-      this.#count('restart', Math.max(0, restarts - this.#restarts))
+      this.#increment('restart', Math.max(0, restarts - this.#restarts))
     }
     // Remember the previous leader of a component that currently has none.
     this.#leaders = { ...this.#leaders, ...leaders }
@@ -40,35 +42,35 @@ export class Tally {
     this.#restarts = restarts
   }
 
-  add({ recorder, watchers, recoveredMs }: Round): void {
+  addRound({ recorder, watchers, recoveredMs }: ChaosRound): void {
     const { operations } = recorder
     const writes = operations.filter(({ verb }) => verb !== 'get' && verb !== 'list')
-    const inDoubt = writes.filter(isInDoubt).length
+    const indeterminate = writes.filter(isIndeterminate).length
     this.#operations += operations.length
     this.#acknowledged += writes.filter(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed').length
-    this.#inDoubt += inDoubt
+    this.#indeterminate += indeterminate
     this.#recoveredMs = Math.max(this.#recoveredMs, Math.round(recoveredMs))
-    this.#count('indefinite write', inDoubt)
-    this.#count('conflict', operations.filter(({ outcome }) => outcome?.kind === 'failed' && outcome.reason === 'Conflict').length)
-    this.#count('page of a list', operations.filter(({ firstPage }) => firstPage !== undefined).length)
+    this.#increment('indefinite write', indeterminate)
+    this.#increment('conflict', operations.filter(({ outcome }) => outcome?.kind === 'failed' && outcome.reason === 'Conflict').length)
+    this.#increment('page of a list', operations.filter(({ firstPage }) => firstPage !== undefined).length)
     for (const { resumed, relisted, bookmarks } of watchers) {
-      this.#count('watch resumed', resumed)
-      this.#count('watch relisted', relisted)
-      this.#count('bookmark', bookmarks)
+      this.#increment('watch resumed', resumed)
+      this.#increment('watch relisted', relisted)
+      this.#increment('bookmark', bookmarks)
     }
   }
 
-  counts(): Counts {
+  counts(): ChaosRunCounts {
     return {
       operations: this.#operations,
       acknowledged: this.#acknowledged,
-      inDoubt: this.#inDoubt,
+      inDoubt: this.#indeterminate,
       recoveredMs: this.#recoveredMs,
       exercised: Object.fromEntries(this.#exercised)
     }
   }
 
-  #count(what: string, by: number): void {
-    this.#exercised.set(what, (this.#exercised.get(what) ?? 0) + by)
+  #increment(name: string, amount: number): void {
+    this.#exercised.set(name, (this.#exercised.get(name) ?? 0) + amount)
   }
 }

@@ -5,18 +5,18 @@ import type { ApiHistory } from './history.js'
 import { checkLists } from './lists.js'
 import { checkObjects } from './objects.js'
 import { checkReads } from './reads.js'
-import { Reference } from './reference.js'
+import { VersionIndex } from './reference.js'
 import { checkApiWatches } from './watches.js'
 import { checkApiWrites } from './writes.js'
 
-/** `isQuiet` means that the history ends with a period without failures, in which open watches could catch up. */
-export function checkApi(history: ApiHistory, isQuiet: boolean): readonly ApiViolation[] {
-  const wrong = new ApiViolations()
-  const reference = new Reference(history, wrong)
-  checkObjects(reference, wrong)
-  checkApiWrites(history, reference, wrong)
-  checkReads(history, reference, wrong)
-  checkLists(history, reference, wrong)
-  checkApiWatches(history, reference, isQuiet, wrong)
-  return wrong.list
+/** `isSettled` means that the history ends with a period without failures, in which open watches could catch up. */
+export function checkApi(history: ApiHistory, isSettled: boolean): readonly ApiViolation[] {
+  const violations = new ApiViolations()
+  const reference = new VersionIndex(history, violations)
+  checkObjects(reference, violations)
+  checkApiWrites(history, reference, violations)
+  checkReads(history, reference, violations)
+  checkLists(history, reference, violations)
+  checkApiWatches(history, reference, isSettled, violations)
+  return violations.list
 }

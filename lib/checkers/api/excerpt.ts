@@ -1,14 +1,14 @@
 // Formats API operations, states and events as short lines for violation reports.
 
-import { timeOf } from '../excerpt.js'
+import { formatTimeUs } from '../excerpt.js'
 import type { ApiEvent, ApiOperation, ApiOutcome, ApiState, ApiWatchSession } from './history.js'
-import type { Version } from './reference.js'
+import type { ObjectVersion } from './reference.js'
 
 const uidLength = 8
 
 export function describeApiOperation(operation: ApiOperation): string {
   const { client, verb, key, invokedUs, returnedUs, sentRevision, sentUid, version, exact, limit, firstPage, mark, selector } = operation
-  const asked = [
+  const parameters = [
     ...(sentRevision === undefined ? [] : [`if at ${sentRevision}`]),
     ...(sentUid === undefined ? [] : [`if ${sentUid.slice(0, uidLength)}`]),
     ...(version === undefined || version === '' ? [] : [`${exact === true ? 'exactly' : 'from'} ${version}`]),
@@ -17,8 +17,8 @@ export function describeApiOperation(operation: ApiOperation): string {
     ...(firstPage === undefined ? [] : [`after ${firstPage}`]),
     ...(mark === undefined || mark === '' ? [] : [`mark ${mark}`])
   ]
-  const times = `[${timeOf(invokedUs)}, ${timeOf(returnedUs)}]`
-  return [`${operation.id} ${client} ${times} ${verb} ${key}`, ...asked, '=', describeOutcome(operation.outcome)].join(' ')
+  const times = `[${formatTimeUs(invokedUs)}, ${formatTimeUs(returnedUs)}]`
+  return [`${operation.id} ${client} ${times} ${verb} ${key}`, ...parameters, '=', describeOutcome(operation.outcome)].join(' ')
 }
 
 function describeOutcome(outcome: ApiOutcome | undefined): string {
@@ -37,22 +37,22 @@ function describeOutcome(outcome: ApiOutcome | undefined): string {
 }
 
 export function describeState({ key, revision, uid, generation, mark, tally, deleting }: ApiState): string {
-  const also = [
+  const details = [
     ...(generation === 0 ? [] : [`generation ${generation}`]),
     ...(mark === '' ? [] : [`mark ${mark}`]),
     ...(tally === undefined ? [] : [`tally ${tally}`]),
     ...(deleting ? ['deleting'] : [])
   ]
-  return `${key} at ${revision} (${[uid.slice(0, uidLength), ...also].join(', ')})`
+  return `${key} at ${revision} (${[uid.slice(0, uidLength), ...details].join(', ')})`
 }
 
-export const describeVersion = ({ key, revision, state, seen }: Version): string =>
+export const describeVersion = ({ key, revision, state, seen }: ObjectVersion): string =>
   `${state === undefined ? `${key} gone at ${revision}` : describeState(state)}, seen by ${seen}`
 
 export const describeEvent = (event: ApiEvent): string =>
   event.type === 'BOOKMARK'
-    ? `BOOKMARK ${event.revision} at ${timeOf(event.atUs)}`
-    : `${event.type} ${describeState(event.state)} at ${timeOf(event.atUs)}`
+    ? `BOOKMARK ${event.revision} at ${formatTimeUs(event.atUs)}`
+    : `${event.type} ${describeState(event.state)} at ${formatTimeUs(event.atUs)}`
 
 export const describeSession = ({ client, prefix, selector, revision }: ApiWatchSession): string =>
   `${client} watches ${prefix}${selector === undefined ? '' : ` where ${selectorText(selector)}`} from ${revision} on`

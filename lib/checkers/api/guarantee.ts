@@ -1,7 +1,7 @@
 // The guarantees that the Kubernetes API gives its clients, each identified by the sentence that states it, and their violations.
 // Never reword a sentence: programs match the `guarantee` field, and `explore` derives the IDs of findings from it.
 
-import { addTo } from '../../runtime/std/index.js'
+import { addToMultimap } from '../../runtime/std/index.js'
 import { firstViolations } from '../guarantee.js'
 
 export const apiGuarantees = {
@@ -43,16 +43,16 @@ export interface ApiViolation {
   readonly excerpt: string
 }
 
-const ofOneMax = 5 // The first few violations of each guarantee are enough for a report.
+const violationsPerGuaranteeMax = 5 // The first few violations of each guarantee are enough for a report.
 
 export class ApiViolations {
-  readonly #found = new Map<ApiGuarantee, ApiViolation[]>()
+  readonly #byGuarantee = new Map<ApiGuarantee, ApiViolation[]>()
 
   get list(): ApiViolation[] {
-    return [...this.#found.values()].flatMap(all => firstViolations(all, ofOneMax))
+    return [...this.#byGuarantee.values()].flatMap(all => firstViolations(all, violationsPerGuaranteeMax))
   }
 
   add(guarantee: ApiGuarantee, ...lines: readonly string[]): void {
-    addTo(this.#found, guarantee, { guarantee, excerpt: lines.join('\n') })
+    addToMultimap(this.#byGuarantee, guarantee, { guarantee, excerpt: lines.join('\n') })
   }
 }

@@ -33,7 +33,7 @@ export interface ApiState {
 /** A label selector. An object matches if it has all of these labels with these values. */
 export type ApiSelector = Readonly<Record<string, string>>
 
-export const selects = (selector: ApiSelector | undefined, { labels }: ApiState): boolean =>
+export const matchesApiSelector = (selector: ApiSelector | undefined, { labels }: ApiState): boolean =>
   selector === undefined || Object.entries(selector).every(([name, value]) => getOwn(labels, name) === value)
 
 export type ApiOutcome =
@@ -50,7 +50,7 @@ export type ApiOutcome =
       readonly definite: boolean
     }
 
-export interface ApiAsked {
+export interface ApiInvocation {
   readonly client: string
   readonly verb: ApiVerb
   /** The object's key, or the key prefix for a list. */
@@ -72,7 +72,7 @@ export interface ApiAsked {
   readonly firstPage?: number
 }
 
-export interface ApiOperation extends ApiAsked {
+export interface ApiOperation extends ApiInvocation {
   readonly id: number
   readonly invokedUs: number
   /** This is Infinity if the operation has not returned, in which case it may take effect at any later time. */
@@ -130,6 +130,7 @@ export interface ApiHistory {
 export const resourceOf = (key: string): string => key.slice(0, key.indexOf('/'))
 
 /** Whether it is unknown if this write took effect, or will. */
-export const isInDoubt = ({ outcome }: ApiOperation): boolean => outcome === undefined || (outcome.kind === 'failed' && !outcome.definite)
+export const isIndeterminate = ({ outcome }: ApiOperation): boolean =>
+  outcome === undefined || (outcome.kind === 'failed' && !outcome.definite)
 
-export const isRefused = ({ outcome }: ApiOperation): boolean => outcome?.kind === 'failed' && outcome.definite
+export const isRejected = ({ outcome }: ApiOperation): boolean => outcome?.kind === 'failed' && outcome.definite

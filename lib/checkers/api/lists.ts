@@ -2,85 +2,90 @@
 
 import { describeApiOperation, describeState, describeVersion } from './excerpt.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
-import { type ApiHistory, type ApiOperation, type ApiOutcome, type ApiState, resourceOf, selects } from './history.js'
-import type { Reference, Version } from './reference.js'
+import { type ApiHistory, type ApiOperation, type ApiOutcome, type ApiState, matchesApiSelector, resourceOf } from './history.js'
+import type { ObjectVersion, VersionIndex } from './reference.js'
 
-type Listed = Extract<ApiOutcome, { kind: 'list' }>
+type ListOutcome = Extract<ApiOutcome, { kind: 'list' }>
 
 /** A list, merged from all of its pages that were received. */
 interface Snapshot {
-  readonly first: ApiOperation
+  readonly firstRequest: ApiOperation
   readonly revision: number
   readonly states: ApiState[]
   /** Whether the server has more objects after the last one in `states`. */
-  more: boolean
+  hasMore: boolean
   returnedUs: number
 }
 
-export function checkLists({ operations }: ApiHistory, reference: Reference, wrong: ApiViolations): void {
+export function checkLists({ operations }: ApiHistory, reference: VersionIndex, violations: ApiViolations): void {
   const byResource = new Map<string, Snapshot[]>()
-  for (const snapshot of snapshotsOf(operations, wrong)) {
-    const resource = resourceOf(snapshot.first.key)
+  for (const snapshot of snapshotsOf(operations, violations)) {
+    const resource = resourceOf(snapshot.firstRequest.key)
     byResource.set(resource, [...(byResource.get(resource) ?? []), snapshot])
   }
   for (const [resource, snapshots] of byResource) {
-    const versions = reference.all(resource)
-    const now = new Map<string, Version>()
-    let at = 0
+    const versions = reference.versionsOfResource(resource)
+    const currentVersions = new Map<string, ObjectVersion>()
+    let index = 0
     for (const snapshot of snapshots.sort((a, b) => a.revision - b.revision)) {
-      for (; at < versions.length && (versions[at] as Version).revision <= snapshot.revision; at++) {
-        const version = versions[at] as Version
-        now.set(version.key, version)
+      for (; index < versions.length && (versions[index] as ObjectVersion).revision <= snapshot.revision; index++) {
+        const version = versions[index] as ObjectVersion
+        currentVersions.set(version.key, version)
       }
-      checkSnapshot(snapshot, now, reference, wrong)
+      checkSnapshot(snapshot, currentVersions, reference, violations)
     }
   }
 }
 
-function snapshotsOf(operations: readonly ApiOperation[], wrong: ApiViolations): Snapshot[] {
+function snapshotsOf(operations: readonly ApiOperation[], violations: ApiViolations): Snapshot[] {
   const snapshots = new Map<number, Snapshot>() // Keyed by the operation ID of the first page.
   for (const operation of operations) {
     const { outcome, id, firstPage, returnedUs } = operation
     if (outcome?.kind !== 'list') continue
-    const { revision, states, more }: Listed = outcome
+    const { revision, states, more: hasMore }: ListOutcome = outcome
     const snapshot = firstPage === undefined ? undefined : snapshots.get(firstPage)
     if (snapshot === undefined) {
-      snapshots.set(id, { first: operation, revision, states: [...states], more, returnedUs })
+      snapshots.set(id, { firstRequest: operation, revision, states: [...states], hasMore, returnedUs })
       continue
     }
     if (revision !== snapshot.revision)
-      wrong.add(apiGuarantees.chunks, describeApiOperation(snapshot.first), describeApiOperation(operation))
+      violations.add(apiGuarantees.chunks, describeApiOperation(snapshot.firstRequest), describeApiOperation(operation))
     snapshot.states.push(...states)
-    snapshot.more = more
+    snapshot.hasMore = hasMore
     snapshot.returnedUs = returnedUs
   }
   return [...snapshots.values()]
 }
 
-function checkSnapshot(snapshot: Snapshot, now: ReadonlyMap<string, Version>, reference: Reference, wrong: ApiViolations): void {
-  const { first, revision, states, more, returnedUs } = snapshot
-  const { key: prefix, selector } = first
-  const tell = (...lines: string[]): void => wrong.add(apiGuarantees.snapshot, describeApiOperation(first), ...lines)
+function checkSnapshot(
+  snapshot: Snapshot,
+  currentVersions: ReadonlyMap<string, ObjectVersion>,
+  reference: VersionIndex,
+  violations: ApiViolations
+): void {
+  const { firstRequest, revision, states, hasMore, returnedUs } = snapshot
+  const { key: prefix, selector } = firstRequest
+  const report = (...lines: string[]): void => violations.add(apiGuarantees.snapshot, describeApiOperation(firstRequest), ...lines)
   const listed = new Set<string>()
-  let last = ''
+  let lastKey = ''
   for (const state of states) {
-    if (listed.has(state.key)) return tell(`twice: ${describeState(state)}`)
-    if (state.key < last) return tell(`out of order after ${last}: ${describeState(state)}`)
-    last = state.key
+    if (listed.has(state.key)) return report(`twice: ${describeState(state)}`)
+    if (state.key < lastKey) return report(`out of order after ${lastKey}: ${describeState(state)}`)
+    lastKey = state.key
     listed.add(state.key)
-    if (!state.key.startsWith(prefix) || !selects(selector, state)) return tell(`not requested: ${describeState(state)}`)
-    const version = now.get(state.key)
-    if (state.revision > revision) return tell(`newer than the list: ${describeState(state)}`)
+    if (!state.key.startsWith(prefix) || !matchesApiSelector(selector, state)) return report(`not requested: ${describeState(state)}`)
+    const version = currentVersions.get(state.key)
+    if (state.revision > revision) return report(`newer than the list: ${describeState(state)}`)
     if (version !== undefined && version.revision !== state.revision) {
-      return tell(`listed: ${describeState(state)}`, `expected: ${describeVersion(version)}`)
+      return report(`listed: ${describeState(state)}`, `expected: ${describeVersion(version)}`)
     }
   }
-  for (const [key, version] of now) {
+  for (const [key, version] of currentVersions) {
     const { state } = version
-    if (state === undefined || listed.has(key) || !key.startsWith(prefix) || !selects(selector, state)) continue
-    if (more && key > last) continue
-    if (!reference.isComplete(key) && mayBeGoneUnseen(reference, version, revision, returnedUs)) continue
-    return tell(`missed: ${describeVersion(version)}`)
+    if (state === undefined || listed.has(key) || !key.startsWith(prefix) || !matchesApiSelector(selector, state)) continue
+    if (hasMore && key > lastKey) continue
+    if (!reference.isComplete(key) && mayHaveUnobservedDeletion(reference, version, revision, returnedUs)) continue
+    return report(`missed: ${describeVersion(version)}`)
   }
 }
 
@@ -88,8 +93,13 @@ function checkSnapshot(snapshot: Snapshot, now: ReadonlyMap<string, Version>, re
  * Whether the object may have been deleted at a revision that no client saw. This is ruled out if its deletion is known
  * to come after the list.
  */
-function mayBeGoneUnseen(reference: Reference, { key, revision }: Version, at: number, beforeUs: number): boolean {
+function mayHaveUnobservedDeletion(
+  reference: VersionIndex,
+  { key, revision }: ObjectVersion,
+  listRevision: number,
+  beforeUs: number
+): boolean {
   const next = reference.after(key, revision)
-  if (next !== undefined && next.revision > at && next.state === undefined) return false
-  return reference.mayBeGone(key, revision, beforeUs)
+  if (next !== undefined && next.revision > listRevision && next.state === undefined) return false
+  return reference.mayBeDeleted(key, revision, beforeUs)
 }

@@ -2,47 +2,48 @@
 
 import { describeApiOperation, describeVersion } from './excerpt.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
-import { type ApiState, isRefused, resourceOf } from './history.js'
-import type { Reference, Version } from './reference.js'
+import { type ApiState, isRejected, resourceOf } from './history.js'
+import type { ObjectVersion, VersionIndex } from './reference.js'
 
-export function checkObjects(reference: Reference, wrong: ApiViolations): void {
-  const keyOfUid = new Map<string, Version>()
+export function checkObjects(reference: VersionIndex, violations: ApiViolations): void {
+  const firstVersionByUid = new Map<string, ObjectVersion>()
   for (const key of reference.keys()) {
-    for (const version of reference.of(key)) {
+    for (const version of reference.versionsOf(key)) {
       if (version.state === undefined) continue
-      const other = keyOfUid.get(version.state.uid)
-      if (other === undefined) keyOfUid.set(version.state.uid, version)
-      else if (other.key !== key) wrong.add(apiGuarantees.uidOnce, describeVersion(other), describeVersion(version))
+      const other = firstVersionByUid.get(version.state.uid)
+      if (other === undefined) firstVersionByUid.set(version.state.uid, version)
+      else if (other.key !== key) violations.add(apiGuarantees.uidOnce, describeVersion(other), describeVersion(version))
     }
-    checkLives(key, reference, wrong)
-    checkDeletions(key, reference, wrong)
-    checkMarks(key, reference, wrong)
+    checkLifecycle(key, reference, violations)
+    checkDeletions(key, reference, violations)
+    checkMarks(key, reference, violations)
   }
 }
 
-function checkLives(key: string, reference: Reference, wrong: ApiViolations): void {
+function checkLifecycle(key: string, reference: VersionIndex, violations: ApiViolations): void {
   const complete = reference.isComplete(key)
-  const former = new Set<string>()
-  let last: Version | undefined
-  let alive: Version | undefined // The last version that is not a deletion.
-  for (const version of reference.of(key)) {
+  const formerUids = new Set<string>()
+  let last: ObjectVersion | undefined
+  let lastExisting: ObjectVersion | undefined // The last version that is not a deletion.
+  for (const version of reference.versionsOf(key)) {
     const before = last
     last = version
     if (version.state === undefined) continue
-    const was = alive
-    alive = version
-    if (was?.state === undefined) continue
+    const previous = lastExisting
+    lastExisting = version
+    if (previous?.state === undefined) continue
     const { uid } = version.state
-    if (was.state.uid !== uid) {
-      former.add(was.state.uid)
-      if (former.has(uid)) wrong.add(apiGuarantees.uidOnce, describeVersion(was), describeVersion(version))
-      else if (complete && before?.state !== undefined) wrong.add(apiGuarantees.immutable, describeVersion(was), describeVersion(version))
+    if (previous.state.uid !== uid) {
+      formerUids.add(previous.state.uid)
+      if (formerUids.has(uid)) violations.add(apiGuarantees.uidOnce, describeVersion(previous), describeVersion(version))
+      else if (complete && before?.state !== undefined)
+        violations.add(apiGuarantees.immutable, describeVersion(previous), describeVersion(version))
       continue
     }
-    if (before?.state === undefined) wrong.add(apiGuarantees.uidOnce, describeVersion(was), 'deleted', describeVersion(version))
+    if (before?.state === undefined) violations.add(apiGuarantees.uidOnce, describeVersion(previous), 'deleted', describeVersion(version))
     else {
-      checkSteps(was, was.state, version, version.state, complete, wrong)
-      if (reference.hasOwnLife(key)) checkKept(was, was.state, version, version.state, wrong)
+      checkTransition(previous, previous.state, version, version.state, complete, violations)
+      if (reference.isClientManaged(key)) checkNotOverwritten(previous, previous.state, version, version.state, violations)
     }
   }
 }
@@ -51,22 +52,28 @@ function checkLives(key: string, reference: Reference, wrong: ApiViolations): vo
  * Every write by the recorded clients sets a new mark. So the desired state must not change while the mark stays the
  * same, and a mark must never disappear.
  */
-function checkKept(was: Version, before: ApiState, is: Version, after: ApiState, wrong: ApiViolations): void {
+function checkNotOverwritten(
+  previous: ObjectVersion,
+  before: ApiState,
+  current: ObjectVersion,
+  after: ApiState,
+  violations: ApiViolations
+): void {
   if (before.mark === '') return
   if (after.mark === '' || (after.mark === before.mark && after.desired !== before.desired))
-    wrong.add(apiGuarantees.noOverwrite, describeVersion(was), describeVersion(is))
+    violations.add(apiGuarantees.noOverwrite, describeVersion(previous), describeVersion(current))
 }
 
-function checkDeletions(key: string, reference: Reference, wrong: ApiViolations): void {
-  if (!reference.hasOwnLife(key)) return
-  const deletions = reference.of(key).filter(({ state }) => state === undefined)
-  const asked = reference.deletesOf(key)
-  if (deletions.length > asked.length)
-    wrong.add(
+function checkDeletions(key: string, reference: VersionIndex, violations: ApiViolations): void {
+  if (!reference.isClientManaged(key)) return
+  const deletions = reference.versionsOf(key).filter(({ state }) => state === undefined)
+  const deleteRequests = reference.deletesOf(key)
+  if (deletions.length > deleteRequests.length)
+    violations.add(
       apiGuarantees.noInvention,
       ...deletions.map(describeVersion),
-      `requested: ${asked.length}`,
-      ...asked.map(describeApiOperation)
+      `requested: ${deleteRequests.length}`,
+      ...deleteRequests.map(describeApiOperation)
     )
 }
 
@@ -74,47 +81,56 @@ function checkDeletions(key: string, reference: Reference, wrong: ApiViolations)
  * Checks the change from one known version of an object to the next. `adjacent` means that there is no unknown version
  * between them.
  */
-function checkSteps(was: Version, before: ApiState, is: Version, after: ApiState, adjacent: boolean, wrong: ApiViolations): void {
-  const tell = (guarantee: Parameters<ApiViolations['add']>[0]): void => wrong.add(guarantee, describeVersion(was), describeVersion(is))
-  if (before.created !== after.created) tell(apiGuarantees.immutable)
-  if (before.deleting && !after.deleting) tell(apiGuarantees.deletionStays)
+function checkTransition(
+  previous: ObjectVersion,
+  before: ApiState,
+  current: ObjectVersion,
+  after: ApiState,
+  adjacent: boolean,
+  violations: ApiViolations
+): void {
+  const report = (guarantee: Parameters<ApiViolations['add']>[0]): void =>
+    violations.add(guarantee, describeVersion(previous), describeVersion(current))
+  if (before.created !== after.created) report(apiGuarantees.immutable)
+  if (before.deleting && !after.deleting) report(apiGuarantees.deletionStays)
   if (before.generation > 0 || after.generation > 0) {
     // As in upstream, setting the deletionTimestamp increases the generation. CRDs are the exception, because upstream
     // marks them for deletion in separate code.
-    const marks = after.deleting && !before.deleting && resourceOf(after.key) !== 'customresourcedefinitions'
-    const changes = before.desired !== after.desired || marks
-    const grown = after.generation - before.generation
-    const least = changes ? 1 : 0
-    const most = !adjacent ? Number.POSITIVE_INFINITY : before.besides === after.besides ? least : 1
-    const right = grown >= least && grown <= most
-    if (!right) tell(apiGuarantees.generation)
+    const isNewlyDeleting = after.deleting && !before.deleting && resourceOf(after.key) !== 'customresourcedefinitions'
+    const hasDesiredChange = before.desired !== after.desired || isNewlyDeleting
+    const increase = after.generation - before.generation
+    const increaseMin = hasDesiredChange ? 1 : 0
+    const increaseMax = !adjacent ? Number.POSITIVE_INFINITY : before.besides === after.besides ? increaseMin : 1
+    const isValid = increase >= increaseMin && increase <= increaseMax
+    if (!isValid) report(apiGuarantees.generation)
   }
   if (before.tally !== undefined && after.tally !== undefined) {
-    const right = before.mark === after.mark ? before.tally === after.tally : before.tally < after.tally
-    if (!right) tell(apiGuarantees.noLostUpdate)
+    const isValid = before.mark === after.mark ? before.tally === after.tally : before.tally < after.tally
+    if (!isValid) report(apiGuarantees.noLostUpdate)
   }
 }
 
-function checkMarks(key: string, reference: Reference, wrong: ApiViolations): void {
-  const former = new Set<string>()
-  const told = new Set<string>()
+function checkMarks(key: string, reference: VersionIndex, violations: ApiViolations): void {
+  const formerMarks = new Set<string>()
+  const checkedMarks = new Set<string>()
   let last = ''
-  for (const version of reference.of(key)) {
+  for (const version of reference.versionsOf(key)) {
     const mark = version.state?.mark ?? ''
     if (mark === last) continue
-    if (last !== '') former.add(last)
+    if (last !== '') formerMarks.add(last)
     last = mark
     if (mark === '') {
-      if (version.state !== undefined && reference.isWritten(key) && !reference.isComplete(key))
-        wrong.add(apiGuarantees.noInvention, describeVersion(version))
+      if (version.state !== undefined && reference.areAllWritesKnown(key) && !reference.isComplete(key))
+        violations.add(apiGuarantees.noInvention, describeVersion(version))
       continue
     }
     const writer = reference.writerOf(mark)
-    if (former.has(mark)) wrong.add(apiGuarantees.atMostOnce, describeVersion(version), ...(writer ? [describeApiOperation(writer)] : []))
-    if (told.has(mark)) continue
-    told.add(mark)
-    if (writer === undefined) wrong.add(apiGuarantees.noInvention, `${describeVersion(version)}; nobody wrote mark ${mark}`)
-    else if (isRefused(writer) || writer.key !== key)
-      wrong.add(apiGuarantees.noInvention, describeVersion(version), describeApiOperation(writer))
+    if (formerMarks.has(mark))
+      violations.add(apiGuarantees.atMostOnce, describeVersion(version), ...(writer ? [describeApiOperation(writer)] : []))
+    if (checkedMarks.has(mark)) continue
+    checkedMarks.add(mark)
+    if (writer === undefined) violations.add(apiGuarantees.noInvention, `${describeVersion(version)}; nobody wrote mark ${mark}`)
+    else if (isRejected(writer) || writer.key !== key)
+      violations.add(apiGuarantees.noInvention, describeVersion(version), describeApiOperation(writer))
   }
 }

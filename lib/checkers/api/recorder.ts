@@ -3,11 +3,11 @@
 
 import type { ApiList, ApiObject } from '../../kubernetes/object/index.js'
 import { crc32c } from '../../runtime/std/index.js'
-import type { ApiAsked, ApiHistory, ApiOperation, ApiOutcome, ApiSelector, ApiState, ApiWatch, ApiWatchSession } from './history.js'
+import type { ApiHistory, ApiInvocation, ApiOperation, ApiOutcome, ApiSelector, ApiState, ApiWatch, ApiWatchSession } from './history.js'
 
-/** The annotation that identifies the last write to an object. `tallyField` is the data key that holds a counter's value. */
+/** The annotation that identifies the last write to an object. `counterField` is the data key that holds a counter's value. */
 export const markAnnotation = 'chaos/operation'
-export const tallyField = 'tally'
+export const counterField = 'tally'
 
 const encoder = new TextEncoder()
 const noLabels: Readonly<Record<string, string>> = {}
@@ -19,7 +19,7 @@ export class ApiRecorder implements ApiHistory {
   readonly lived: readonly string[]
   store: ApiHistory['store']
   readonly #nowUs: () => number
-  readonly #pool = new Map<string, ApiState>()
+  readonly #interned = new Map<string, ApiState>()
   readonly #states = new WeakMap<ApiObject, ApiState>()
 
   constructor(options: { nowUs: () => number; written: readonly string[]; lived: readonly string[] }) {
@@ -33,12 +33,12 @@ export class ApiRecorder implements ApiHistory {
   }
 
   /** Records the start of an operation. A create, update or patch gets the operation's ID as its mark. */
-  begin(asked: ApiAsked): ApiOperation {
+  begin(invocation: ApiInvocation): ApiOperation {
     const id = this.operations.length + 1
-    const writes = asked.verb === 'create' || asked.verb === 'update' || asked.verb === 'patch'
+    const isWrite = invocation.verb === 'create' || invocation.verb === 'update' || invocation.verb === 'patch'
     const operation: ApiOperation = {
-      ...asked,
-      ...(writes ? { mark: String(id) } : {}),
+      ...invocation,
+      ...(isWrite ? { mark: String(id) } : {}),
       id,
       invokedUs: this.#nowUs(),
       returnedUs: Number.POSITIVE_INFINITY,
@@ -56,13 +56,19 @@ export class ApiRecorder implements ApiHistory {
   }
 
   /** Starts a watch session from the objects that the client knows at `revision`. */
-  session(client: string, prefix: string, selector: ApiSelector | undefined, known: Iterable<ApiState>, revision: number): ApiWatchSession {
+  startSession(
+    client: string,
+    prefix: string,
+    selector: ApiSelector | undefined,
+    known: Iterable<ApiState>,
+    revision: number
+  ): ApiWatchSession {
     const session: ApiWatchSession = { client, prefix, selector, known: [...known], revision, watches: [] }
     this.sessions.push(session)
     return session
   }
 
-  watch(session: ApiWatchSession, from: number): ApiWatch {
+  startWatch(session: ApiWatchSession, from: number): ApiWatch {
     const watch: ApiWatch = { from, openedUs: this.#nowUs(), events: [], ended: undefined }
     session.watches.push(watch)
     return watch
@@ -70,9 +76,9 @@ export class ApiRecorder implements ApiHistory {
 
   /** Summarises an object from the API. Many watchers may receive the same frozen object. */
   stateOf(resource: string, object: ApiObject): ApiState {
-    const known = this.#states.get(object)
-    if (known !== undefined) return known
-    const state = this.#pooled(stateOf(resource, object))
+    const cached = this.#states.get(object)
+    if (cached !== undefined) return cached
+    const state = this.#intern(summarizeObject(resource, object))
     if (Object.isFrozen(object)) this.#states.set(object, state)
     return state
   }
@@ -83,7 +89,7 @@ export class ApiRecorder implements ApiHistory {
 
   /** Summarises the object of a DELETED event, which is its last state with the revision of the deletion. */
   deletedState(resource: string, object: ApiObject): ApiState {
-    return stateOf(resource, object)
+    return summarizeObject(resource, object)
   }
 
   /** Summarises an object that was read from the store, where objects have no resourceVersion field. */
@@ -91,15 +97,15 @@ export class ApiRecorder implements ApiHistory {
     return this.stateOf(resource, { ...object, metadata: { ...object.metadata, resourceVersion: String(revision) } })
   }
 
-  #pooled(state: ApiState): ApiState {
+  #intern(state: ApiState): ApiState {
     const name = `${state.key}@${state.revision}`
-    const known = this.#pool.get(name)
-    if (known === undefined) this.#pool.set(name, state)
-    return known?.content === state.content ? known : state
+    const existing = this.#interned.get(name)
+    if (existing === undefined) this.#interned.set(name, state)
+    return existing?.content === state.content ? existing : state
   }
 }
 
-function stateOf(resource: string, object: ApiObject): ApiState {
+function summarizeObject(resource: string, object: ApiObject): ApiState {
   const { name, namespace, resourceVersion, ...metadata } = object.metadata
   const path = namespace === undefined ? name : `${namespace}/${name}`
   const { apiVersion: _, kind: __, metadata: ___, ...rest } = object
@@ -109,13 +115,13 @@ function stateOf(resource: string, object: ApiObject): ApiState {
     revision: Number(resourceVersion),
     generation: metadata.generation ?? 0,
     content: digestOf([metadata, rest]),
-    desired: desiredOf(resource, object),
+    desired: digestDesiredState(resource, object),
     besides: resource === 'deployments' ? digestOf(metadata.annotations) : '',
     labels: metadata.labels ?? noLabels,
     created: metadata.creationTimestamp ?? '',
     deleting: metadata.deletionTimestamp !== undefined,
     mark: metadata.annotations?.[markAnnotation] ?? '',
-    tally: tallyOf(object)
+    tally: counterValueOf(object)
   }
 }
 
@@ -123,19 +129,20 @@ function stateOf(resource: string, object: ApiObject): ApiState {
  * Digests the fields that metadata.generation tracks, following upstream's PrepareForUpdate strategies. Deployments also track annotations,
  * except those written with the status, where the controller keeps the revision. Binding a pod does not count.
  */
-function desiredOf(resource: string, object: ApiObject): string {
+function digestDesiredState(resource: string, object: ApiObject): string {
   if (object.metadata.generation === undefined) return ''
   const { spec, endpoints, ports, addressType } = object as ApiObject & Record<string, unknown>
-  if (resource === 'endpointslices') return digestOf([present(endpoints), present(ports), addressType, present(object.metadata.labels)])
+  if (resource === 'endpointslices')
+    return digestOf([nullIfEmpty(endpoints), nullIfEmpty(ports), addressType, nullIfEmpty(object.metadata.labels)])
   return digestOf(resource === 'pods' ? { ...(spec as object), nodeName: undefined } : spec)
 }
 
 /** Treats a missing value and an empty list or map as equal. */
-const present = (value: unknown): unknown => (value === undefined || Object.keys(value as object).length === 0 ? null : value)
+const nullIfEmpty = (value: unknown): unknown => (value === undefined || Object.keys(value as object).length === 0 ? null : value)
 
-function tallyOf(object: ApiObject): number | undefined {
+function counterValueOf(object: ApiObject): number | undefined {
   const { data } = object as { data?: Readonly<Record<string, string>> }
-  const text = data?.[tallyField]
+  const text = data?.[counterField]
   return text === undefined ? undefined : Number(text)
 }
 

@@ -3,12 +3,12 @@
 // case versions may be missing, so an object's absence proves something only if nothing but the recorded clients could
 // have deleted it.
 
-import { addTo, firstPlace } from '../../runtime/std/index.js'
+import { addToMultimap, binarySearch } from '../../runtime/std/index.js'
 import { describeVersion } from './excerpt.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
-import { type ApiHistory, type ApiOperation, type ApiState, isRefused, resourceOf } from './history.js'
+import { type ApiHistory, type ApiOperation, type ApiState, isRejected, resourceOf } from './history.js'
 
-export interface Version {
+export interface ObjectVersion {
   readonly key: string
   readonly revision: number
   /** This is undefined if the version is a deletion. */
@@ -16,86 +16,87 @@ export interface Version {
   readonly seen: string
 }
 
-const none: readonly Version[] = []
+const noVersions: readonly ObjectVersion[] = []
 
-export class Reference {
+export class VersionIndex {
   readonly #history: ApiHistory
-  readonly #byKey = new Map<string, Version[]>()
-  readonly #byResource = new Map<string, Version[]>()
-  readonly #writers = new Map<string, ApiOperation>()
+  readonly #byKey = new Map<string, ObjectVersion[]>()
+  readonly #byResource = new Map<string, ObjectVersion[]>()
+  readonly #writersByMark = new Map<string, ApiOperation>()
   readonly #deletes = new Map<string, ApiOperation[]>() // The delete requests that may have taken effect, by key.
 
-  constructor(history: ApiHistory, wrong: ApiViolations) {
+  constructor(history: ApiHistory, violations: ApiViolations) {
     this.#history = history
-    const known = new Map<string, Map<number, Version>>()
-    for (const { key, revision, state } of history.store?.changes ?? []) note(known, { key, revision, state, seen: 'the store' }, wrong)
+    const versionsByKey = new Map<string, Map<number, ObjectVersion>>()
+    for (const { key, revision, state } of history.store?.changes ?? [])
+      recordVersion(versionsByKey, { key, revision, state, seen: 'the store' }, violations)
     for (const operation of history.operations) {
       const { outcome, client, mark, verb, key } = operation
-      if (outcome?.kind === 'object') this.#see(known, outcome.state, client, wrong, false, verb !== 'get')
-      else if (outcome?.kind === 'list') for (const state of outcome.states) this.#see(known, state, client, wrong)
-      if (mark !== undefined && mark !== '') this.#writers.set(mark, operation)
-      if (verb === 'delete' && !isRefused(operation)) addTo(this.#deletes, key, operation)
+      if (outcome?.kind === 'object') this.#observe(versionsByKey, outcome.state, client, violations, false, verb !== 'get')
+      else if (outcome?.kind === 'list') for (const state of outcome.states) this.#observe(versionsByKey, state, client, violations)
+      if (mark !== undefined && mark !== '') this.#writersByMark.set(mark, operation)
+      if (verb === 'delete' && !isRejected(operation)) addToMultimap(this.#deletes, key, operation)
     }
     for (const { client, selector, watches } of history.sessions) {
       for (const event of watches.flatMap(watch => watch.events)) {
         if (event.type === 'BOOKMARK') continue
-        if (event.type !== 'DELETED') this.#see(known, event.state, client, wrong)
+        if (event.type !== 'DELETED') this.#observe(versionsByKey, event.state, client, violations)
         // With a selector, DELETED may also mean that the object no longer matches, so it does not prove a deletion.
-        else if (selector === undefined) this.#see(known, event.state, client, wrong, true)
+        else if (selector === undefined) this.#observe(versionsByKey, event.state, client, violations, true)
       }
     }
-    for (const [key, versions] of known) {
+    for (const [key, versions] of versionsByKey) {
       const sorted = [...versions.values()].sort(byRevision)
       this.#byKey.set(key, sorted)
-      for (const version of sorted) addTo(this.#byResource, resourceOf(key), version)
+      for (const version of sorted) addToMultimap(this.#byResource, resourceOf(key), version)
     }
     for (const versions of this.#byResource.values()) versions.sort(byRevision)
   }
 
-  #see(
-    known: Map<string, Map<number, Version>>,
+  #observe(
+    versionsByKey: Map<string, Map<number, ObjectVersion>>,
     state: ApiState,
     client: string,
-    wrong: ApiViolations,
-    deleted = false,
-    written = false
+    violations: ApiViolations,
+    isDeletion = false,
+    isWriteResponse = false
   ): void {
     const { key, revision } = state
-    const version: Version = { key, revision, state: deleted ? undefined : state, seen: client }
-    if (this.isComplete(key) && known.get(key)?.has(revision) !== true) {
-      const guarantee = written ? apiGuarantees.noLostWrite : apiGuarantees.noInvention
-      wrong.add(guarantee, `${describeVersion(version)}; it is not in the store’s history`)
+    const version: ObjectVersion = { key, revision, state: isDeletion ? undefined : state, seen: client }
+    if (this.isComplete(key) && versionsByKey.get(key)?.has(revision) !== true) {
+      const guarantee = isWriteResponse ? apiGuarantees.noLostWrite : apiGuarantees.noInvention
+      violations.add(guarantee, `${describeVersion(version)}; it is not in the store’s history`)
     }
-    note(known, version, wrong)
+    recordVersion(versionsByKey, version, violations)
   }
 
   keys(): Iterable<string> {
     return this.#byKey.keys()
   }
 
-  of(key: string): readonly Version[] {
-    return this.#byKey.get(key) ?? none
+  versionsOf(key: string): readonly ObjectVersion[] {
+    return this.#byKey.get(key) ?? noVersions
   }
 
   /** All versions of the objects of a resource, in order. */
-  all(resource: string): readonly Version[] {
-    return this.#byResource.get(resource) ?? none
+  versionsOfResource(resource: string): readonly ObjectVersion[] {
+    return this.#byResource.get(resource) ?? noVersions
   }
 
-  at(key: string, revision: number): Version | undefined {
-    const version = this.of(key)[indexAfter(this.of(key), revision - 1)]
+  at(key: string, revision: number): ObjectVersion | undefined {
+    const version = this.versionsOf(key)[indexAfter(this.versionsOf(key), revision - 1)]
     return version?.revision === revision ? version : undefined
   }
 
   /** The newest version at or before that revision. */
-  asOf(key: string, revision: number): Version | undefined {
-    const after = indexAfter(this.of(key), revision)
-    return after === 0 ? undefined : this.of(key)[after - 1]
+  asOf(key: string, revision: number): ObjectVersion | undefined {
+    const after = indexAfter(this.versionsOf(key), revision)
+    return after === 0 ? undefined : this.versionsOf(key)[after - 1]
   }
 
   /** The first version after that revision. */
-  after(key: string, revision: number): Version | undefined {
-    return this.of(key)[indexAfter(this.of(key), revision)]
+  after(key: string, revision: number): ObjectVersion | undefined {
+    return this.versionsOf(key)[indexAfter(this.versionsOf(key), revision)]
   }
 
   /** Whether every version of the object is known from the store's history. */
@@ -104,20 +105,20 @@ export class Reference {
   }
 
   /** Whether only the recorded clients create and delete the object. Other components may still update it. */
-  hasOwnLife(key: string): boolean {
-    return startsWithOne(key, this.#history.written) || startsWithOne(key, this.#history.lived)
+  isClientManaged(key: string): boolean {
+    return startsWithAny(key, this.#history.written) || startsWithAny(key, this.#history.lived)
   }
 
-  isWritten(key: string): boolean {
-    return this.isComplete(key) || startsWithOne(key, this.#history.written)
+  areAllWritesKnown(key: string): boolean {
+    return this.isComplete(key) || startsWithAny(key, this.#history.written)
   }
 
-  isLived(key: string): boolean {
-    return this.isComplete(key) || this.hasOwnLife(key)
+  isLifecycleKnown(key: string): boolean {
+    return this.isComplete(key) || this.isClientManaged(key)
   }
 
   writerOf(mark: string): ApiOperation | undefined {
-    return this.#writers.get(mark)
+    return this.#writersByMark.get(mark)
   }
 
   deletesOf(key: string): readonly ApiOperation[] {
@@ -125,28 +126,28 @@ export class Reference {
   }
 
   /** Whether the object may have been deleted after `revision` and before the time `beforeUs`. */
-  mayBeGone(key: string, revision: number, beforeUs: number): boolean {
-    if (this.of(key).some(version => version.state === undefined && version.revision > revision)) return true
+  mayBeDeleted(key: string, revision: number, beforeUs: number): boolean {
+    if (this.versionsOf(key).some(version => version.state === undefined && version.revision > revision)) return true
     if (this.isComplete(key)) return false
-    return !this.isLived(key) || this.deletesOf(key).some(({ invokedUs }) => invokedUs < beforeUs)
+    return !this.isLifecycleKnown(key) || this.deletesOf(key).some(({ invokedUs }) => invokedUs < beforeUs)
   }
 }
 
 /** The index of the first version after that revision. */
-export const indexAfter = (versions: readonly Version[], revision: number): number =>
-  firstPlace(versions.length, at => (versions[at] as Version).revision > revision)
+export const indexAfter = (versions: readonly ObjectVersion[], revision: number): number =>
+  binarySearch(versions.length, index => (versions[index] as ObjectVersion).revision > revision)
 
-function note(known: Map<string, Map<number, Version>>, version: Version, wrong: ApiViolations): void {
+function recordVersion(versionsByKey: Map<string, Map<number, ObjectVersion>>, version: ObjectVersion, violations: ApiViolations): void {
   const { key, revision, state } = version
-  const ofKey = known.get(key)
-  if (ofKey === undefined) return void known.set(key, new Map([[revision, version]]))
-  const other = ofKey.get(revision)
-  if (other === undefined) return void ofKey.set(revision, version)
+  const keyVersions = versionsByKey.get(key)
+  if (keyVersions === undefined) return void versionsByKey.set(key, new Map([[revision, version]]))
+  const other = keyVersions.get(revision)
+  if (other === undefined) return void keyVersions.set(revision, version)
   if (other.state === state) return
   if (other.state?.content !== state?.content || other.state?.uid !== state?.uid)
-    wrong.add(apiGuarantees.agreement, describeVersion(other), describeVersion(version))
+    violations.add(apiGuarantees.agreement, describeVersion(other), describeVersion(version))
 }
 
-const byRevision = (a: Version, b: Version): number => a.revision - b.revision
+const byRevision = (a: ObjectVersion, b: ObjectVersion): number => a.revision - b.revision
 
-const startsWithOne = (key: string, prefixes: readonly string[]): boolean => prefixes.some(prefix => key.startsWith(prefix))
+const startsWithAny = (key: string, prefixes: readonly string[]): boolean => prefixes.some(prefix => key.startsWith(prefix))

@@ -3,83 +3,88 @@
 import type { ApiHistory, ApiOperation } from './history.js'
 
 /** Records that a client saw a revision at a given time. */
-export interface Sight {
+export interface RevisionObservation {
   readonly revision: number
   readonly client: string
   readonly atUs: number
 }
 
 /** What the clients had observed by the time an operation was invoked. */
-export interface Known {
+export interface PriorObservations {
   /** The newest revision that any client saw. */
-  readonly newest: Sight | undefined
+  readonly newest: RevisionObservation | undefined
   /** The newest revision that the requesting client saw. */
-  readonly own: Sight | undefined
+  readonly newestByClient: RevisionObservation | undefined
   /** The newest revision seen of the requested object. */
-  readonly ofKey: Sight | undefined
+  readonly newestOfKey: RevisionObservation | undefined
   /** Set if a client had already seen the deletion of the UID that this operation returned. */
-  readonly gone: Sight | undefined
+  readonly deletion: RevisionObservation | undefined
 }
 
-interface Moment {
-  readonly us: number
-  readonly asks: ApiOperation | undefined
+interface TimelineEvent {
+  readonly atUs: number
+  readonly invocation: ApiOperation | undefined
   readonly key: string
   readonly revision: number
-  readonly gone: string // The UID that was seen deleted or, for an invocation, the UID that it returned. Otherwise ''.
+  readonly uid: string // The UID that was seen deleted or, for an invocation, the UID that it returned. Otherwise ''.
   readonly client: string
 }
 
 /** Calls `visit` for each operation, in the order of invocation. */
-export function visitKnown(history: ApiHistory, visit: (operation: ApiOperation, known: Known) => void): void {
-  const moments = momentsOf(history)
+export function visitWithPriorObservations(history: ApiHistory, visit: (operation: ApiOperation, prior: PriorObservations) => void): void {
+  const timeline = buildTimeline(history)
   // At equal times invocations sort first, because a simultaneous observation does not count as earlier.
-  moments.sort((a, b) => a.us - b.us || (a.asks === undefined ? 1 : 0) - (b.asks === undefined ? 1 : 0))
-  let newest: Sight | undefined
-  const own = new Map<string, Sight>()
-  const ofKey = new Map<string, Sight>()
-  const gone = new Map<string, Sight>()
-  for (const { us, asks, key, revision, gone: uid, client } of moments) {
-    if (asks !== undefined) {
-      visit(asks, { newest, own: own.get(client), ofKey: ofKey.get(key), gone: gone.get(uid) })
+  timeline.sort((a, b) => a.atUs - b.atUs || (a.invocation === undefined ? 1 : 0) - (b.invocation === undefined ? 1 : 0))
+  let newest: RevisionObservation | undefined
+  const newestByClient = new Map<string, RevisionObservation>()
+  const newestByKey = new Map<string, RevisionObservation>()
+  const deletionsByUid = new Map<string, RevisionObservation>()
+  for (const { atUs, invocation, key, revision, uid, client } of timeline) {
+    if (invocation !== undefined) {
+      visit(invocation, {
+        newest,
+        newestByClient: newestByClient.get(client),
+        newestOfKey: newestByKey.get(key),
+        deletion: deletionsByUid.get(uid)
+      })
       continue
     }
-    const sight = { revision, client, atUs: us }
-    if (uid !== '') gone.set(uid, sight)
-    if (newest === undefined || revision > newest.revision) newest = sight
-    if (revision > (own.get(client)?.revision ?? 0)) own.set(client, sight)
-    if (key !== '' && revision > (ofKey.get(key)?.revision ?? 0)) ofKey.set(key, sight)
+    const observation = { revision, client, atUs: atUs }
+    if (uid !== '') deletionsByUid.set(uid, observation)
+    if (newest === undefined || revision > newest.revision) newest = observation
+    if (revision > (newestByClient.get(client)?.revision ?? 0)) newestByClient.set(client, observation)
+    if (key !== '' && revision > (newestByKey.get(key)?.revision ?? 0)) newestByKey.set(key, observation)
   }
 }
 
-const seenAt = (us: number, client: string, key: string, revision: number, gone = ''): Moment => ({
-  us,
-  asks: undefined,
+const observationEvent = (atUs: number, client: string, key: string, revision: number, uid = ''): TimelineEvent => ({
+  atUs,
+  invocation: undefined,
   key,
   revision,
-  gone,
+  uid,
   client
 })
 
-function momentsOf({ operations, sessions }: ApiHistory): Moment[] {
-  const moments: Moment[] = []
+function buildTimeline({ operations, sessions }: ApiHistory): TimelineEvent[] {
+  const timeline: TimelineEvent[] = []
   for (const operation of operations) {
-    const { client, key, outcome, invokedUs: us, returnedUs } = operation
+    const { client, key, outcome, invokedUs: atUs, returnedUs } = operation
     const uid = outcome?.kind === 'object' ? outcome.state.uid : ''
-    moments.push({ us, asks: operation, key, revision: 0, gone: uid, client })
+    timeline.push({ atUs, invocation: operation, key, revision: 0, uid: uid, client })
     if (outcome === undefined || outcome.kind === 'failed') continue
-    if (outcome.kind === 'object') moments.push(seenAt(returnedUs, client, key, outcome.state.revision))
-    else if (outcome.kind === 'gone') moments.push(seenAt(returnedUs, client, '', 0, outcome.uid))
+    if (outcome.kind === 'object') timeline.push(observationEvent(returnedUs, client, key, outcome.state.revision))
+    else if (outcome.kind === 'gone') timeline.push(observationEvent(returnedUs, client, '', 0, outcome.uid))
     else if (outcome.kind === 'list') {
-      moments.push(seenAt(returnedUs, client, '', outcome.revision))
-      for (const state of outcome.states) moments.push(seenAt(returnedUs, client, state.key, state.revision))
+      timeline.push(observationEvent(returnedUs, client, '', outcome.revision))
+      for (const state of outcome.states) timeline.push(observationEvent(returnedUs, client, state.key, state.revision))
     }
   }
   for (const { client, watches } of sessions) {
     for (const event of watches.flatMap(({ events }) => events)) {
-      if (event.type === 'BOOKMARK') moments.push(seenAt(event.atUs, client, '', event.revision))
-      else moments.push(seenAt(event.atUs, client, event.state.key, event.state.revision))
+      if (event.type === 'BOOKMARK') timeline.push(observationEvent(event.atUs, client, '', event.revision))
+      else timeline.push(observationEvent(event.atUs, client, event.state.key, event.state.revision))
     }
   }
-  return moments
+  return timeline
 }

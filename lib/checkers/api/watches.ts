@@ -3,125 +3,137 @@
 
 import { describeEvent, describeSession, describeState, describeVersion } from './excerpt.js'
 import { type ApiGuarantee, type ApiViolations, apiGuarantees } from './guarantee.js'
-import { type ApiEvent, type ApiHistory, type ApiState, type ApiWatch, type ApiWatchSession, resourceOf, selects } from './history.js'
-import { indexAfter, type Reference, type Version } from './reference.js'
+import {
+  type ApiEvent,
+  type ApiHistory,
+  type ApiState,
+  type ApiWatch,
+  type ApiWatchSession,
+  matchesApiSelector,
+  resourceOf
+} from './history.js'
+import { indexAfter, type ObjectVersion, type VersionIndex } from './reference.js'
 
-/** `isQuiet` means that open watches have had time to catch up. */
-export function checkApiWatches({ sessions }: ApiHistory, reference: Reference, isQuiet: boolean, wrong: ApiViolations): void {
-  const last = new Map<string, ApiWatchSession>()
-  for (const session of sessions) last.set(session.client, session)
-  for (const session of sessions) new SessionCheck(session, reference, wrong).run(isQuiet && last.get(session.client) === session)
+/** `isSettled` means that open watches have had time to catch up. */
+export function checkApiWatches({ sessions }: ApiHistory, reference: VersionIndex, isSettled: boolean, violations: ApiViolations): void {
+  const lastSessionByClient = new Map<string, ApiWatchSession>()
+  for (const session of sessions) lastSessionByClient.set(session.client, session)
+  for (const session of sessions)
+    new WatchSessionChecker(session, reference, violations).run(isSettled && lastSessionByClient.get(session.client) === session)
 }
 
-type Told = Extract<ApiEvent, { state: ApiState }>
+type ObjectEvent = Extract<ApiEvent, { state: ApiState }>
 
-class SessionCheck {
+class WatchSessionChecker {
   readonly #session: ApiWatchSession
-  readonly #reference: Reference
-  readonly #wrong: ApiViolations
-  readonly #present = new Map<string, ApiState>()
-  readonly #versions: readonly Version[]
-  #at = 0 // Index of the first entry of #versions that is not yet accounted for.
-  #last: number
-  #bookmarked: number
+  readonly #reference: VersionIndex
+  readonly #violations: ApiViolations
+  readonly #clientCache = new Map<string, ApiState>()
+  readonly #versions: readonly ObjectVersion[]
+  #nextIndex = 0 // Index of the first entry of #versions that is not yet accounted for.
+  #lastRevision: number
+  #bookmarkRevision: number
 
-  constructor(session: ApiWatchSession, reference: Reference, wrong: ApiViolations) {
+  constructor(session: ApiWatchSession, reference: VersionIndex, violations: ApiViolations) {
     this.#session = session
     this.#reference = reference
-    this.#wrong = wrong
-    this.#versions = reference.all(resourceOf(session.prefix))
-    this.#last = session.revision
-    this.#bookmarked = session.revision
-    for (const state of session.known) this.#present.set(state.key, state)
+    this.#violations = violations
+    this.#versions = reference.versionsOfResource(resourceOf(session.prefix))
+    this.#lastRevision = session.revision
+    this.#bookmarkRevision = session.revision
+    for (const state of session.known) this.#clientCache.set(state.key, state)
   }
 
-  run(catchesUp: boolean): void {
+  run(mustCatchUp: boolean): void {
     const { watches } = this.#session
     for (const watch of watches) {
-      this.#at = indexAfter(this.#versions, watch.from)
-      this.#bookmarked = Math.max(this.#bookmarked, watch.from)
-      this.#last = Math.max(this.#last, watch.from)
-      for (const event of watch.events) if (!this.#take(watch, event)) return
+      this.#nextIndex = indexAfter(this.#versions, watch.from)
+      this.#bookmarkRevision = Math.max(this.#bookmarkRevision, watch.from)
+      this.#lastRevision = Math.max(this.#lastRevision, watch.from)
+      for (const event of watch.events) if (!this.#checkEvent(watch, event)) return
     }
-    const open = watches.at(-1)
-    if (catchesUp && open !== undefined) this.#passOver(Number.POSITIVE_INFINITY, apiGuarantees.watchCaughtUp, describeWatch(open))
+    const lastWatch = watches.at(-1)
+    if (mustCatchUp && lastWatch !== undefined)
+      this.#checkNothingMissed(Number.POSITIVE_INFINITY, apiGuarantees.watchCaughtUp, describeWatch(lastWatch))
   }
 
   /** Returns false after a violation, because checking the later events would add no information. */
-  #take(watch: ApiWatch, event: ApiEvent): boolean {
+  #checkEvent(watch: ApiWatch, event: ApiEvent): boolean {
     if (event.type === 'BOOKMARK') {
-      if (event.revision < this.#last) return this.#tell(apiGuarantees.bookmark, describeEvent(event), `after ${this.#last}`)
-      if (!this.#passOver(event.revision, apiGuarantees.bookmark, describeEvent(event))) return false
-      this.#last = event.revision
-      this.#bookmarked = event.revision
+      if (event.revision < this.#lastRevision)
+        return this.#report(apiGuarantees.bookmark, describeEvent(event), `after ${this.#lastRevision}`)
+      if (!this.#checkNothingMissed(event.revision, apiGuarantees.bookmark, describeEvent(event))) return false
+      this.#lastRevision = event.revision
+      this.#bookmarkRevision = event.revision
       return true
     }
     const { revision } = event.state
-    if (revision <= this.#last) return this.#tellLate(watch, event)
-    if (!this.#passOver(revision - 1, apiGuarantees.watchReliable, describeEvent(event))) return false
-    this.#last = revision
-    const version = this.#versions[this.#at]
-    const happened = version?.revision === revision && version.key === event.state.key ? version : undefined
-    if (happened !== undefined) this.#at++
-    else if (this.#reference.isComplete(event.state.key)) return this.#tell(apiGuarantees.watchTrue, describeEvent(event))
-    return this.#checkType(event, happened)
+    if (revision <= this.#lastRevision) return this.#reportLateEvent(watch, event)
+    if (!this.#checkNothingMissed(revision - 1, apiGuarantees.watchReliable, describeEvent(event))) return false
+    this.#lastRevision = revision
+    const version = this.#versions[this.#nextIndex]
+    const actual = version?.revision === revision && version.key === event.state.key ? version : undefined
+    if (actual !== undefined) this.#nextIndex++
+    else if (this.#reference.isComplete(event.state.key)) return this.#report(apiGuarantees.watchTrue, describeEvent(event))
+    return this.#checkType(event, actual)
   }
 
-  #tellLate(watch: ApiWatch, event: Told): boolean {
-    const same = (other: ApiEvent): boolean =>
+  #reportLateEvent(watch: ApiWatch, event: ObjectEvent): boolean {
+    const isSameEvent = (other: ApiEvent): boolean =>
       other !== event &&
       other.type !== 'BOOKMARK' &&
       other.atUs <= event.atUs &&
       other.state.revision === event.state.revision &&
       other.state.key === event.state.key
     const { watches } = this.#session
-    const twice = watches.slice(0, watches.indexOf(watch) + 1).some(({ events }) => events.some(same))
-    if (twice) return this.#tell(apiGuarantees.watchUnique, describeEvent(event))
-    if (event.state.revision <= this.#bookmarked && this.#bookmarked > watch.from)
-      return this.#tell(apiGuarantees.bookmark, describeEvent(event), `after a bookmark of ${this.#bookmarked}`)
-    return this.#tell(apiGuarantees.watchOrdered, describeEvent(event), `after ${this.#last}`)
+    const isDuplicate = watches.slice(0, watches.indexOf(watch) + 1).some(({ events }) => events.some(isSameEvent))
+    if (isDuplicate) return this.#report(apiGuarantees.watchUnique, describeEvent(event))
+    if (event.state.revision <= this.#bookmarkRevision && this.#bookmarkRevision > watch.from)
+      return this.#report(apiGuarantees.bookmark, describeEvent(event), `after a bookmark of ${this.#bookmarkRevision}`)
+    return this.#report(apiGuarantees.watchOrdered, describeEvent(event), `after ${this.#lastRevision}`)
   }
 
   /** Advances to `revision`, and checks that none of the skipped changes should have been delivered to this watch. */
-  #passOver(revision: number, guarantee: ApiGuarantee, before: string): boolean {
+  #checkNothingMissed(revision: number, guarantee: ApiGuarantee, before: string): boolean {
     const { prefix, selector } = this.#session
-    for (; this.#at < this.#versions.length; this.#at++) {
-      const version = this.#versions[this.#at] as Version
+    for (; this.#nextIndex < this.#versions.length; this.#nextIndex++) {
+      const version = this.#versions[this.#nextIndex] as ObjectVersion
       if (version.revision > revision) break
       if (!version.key.startsWith(prefix)) continue
-      const selected = version.state !== undefined && selects(selector, version.state)
-      if (selected || this.#present.has(version.key))
-        return this.#tell(guarantee, `not delivered: ${describeVersion(version)}`, `before ${before}`)
+      const selected = version.state !== undefined && matchesApiSelector(selector, version.state)
+      if (selected || this.#clientCache.has(version.key))
+        return this.#report(guarantee, `not delivered: ${describeVersion(version)}`, `before ${before}`)
     }
     return true
   }
 
-  #checkType(event: Told, happened: Version | undefined): boolean {
+  #checkType(event: ObjectEvent, actual: ObjectVersion | undefined): boolean {
     const { state, type } = event
     const { selector, prefix } = this.#session
-    const known = this.#present.get(state.key)
-    if (!state.key.startsWith(prefix)) return this.#tell(apiGuarantees.watchTrue, describeEvent(event))
-    const wanted =
-      happened === undefined
+    const cached = this.#clientCache.get(state.key)
+    if (!state.key.startsWith(prefix)) return this.#report(apiGuarantees.watchTrue, describeEvent(event))
+    const expectedType =
+      actual === undefined
         ? undefined
-        : happened.state === undefined || !selects(selector, happened.state)
+        : actual.state === undefined || !matchesApiSelector(selector, actual.state)
           ? 'DELETED'
-          : known === undefined
+          : cached === undefined
             ? 'ADDED'
             : 'MODIFIED'
-    const fits = type === 'ADDED' ? known === undefined : known !== undefined
-    const right = fits && (wanted === undefined || wanted === type) && (type === 'DELETED' || selects(selector, state))
-    if (!right || (type !== 'ADDED' && known?.uid !== state.uid)) {
-      const knew = known === undefined ? 'the client had no such object' : `the client had ${describeState(known)}`
-      return this.#tell(apiGuarantees.watchTypes, describeEvent(event), knew, ...(happened ? [describeVersion(happened)] : []))
+    const matchesCache = type === 'ADDED' ? cached === undefined : cached !== undefined
+    const isValid =
+      matchesCache && (expectedType === undefined || expectedType === type) && (type === 'DELETED' || matchesApiSelector(selector, state))
+    if (!isValid || (type !== 'ADDED' && cached?.uid !== state.uid)) {
+      const cacheText = cached === undefined ? 'the client had no such object' : `the client had ${describeState(cached)}`
+      return this.#report(apiGuarantees.watchTypes, describeEvent(event), cacheText, ...(actual ? [describeVersion(actual)] : []))
     }
-    if (type === 'DELETED') this.#present.delete(state.key)
-    else this.#present.set(state.key, state)
+    if (type === 'DELETED') this.#clientCache.delete(state.key)
+    else this.#clientCache.set(state.key, state)
     return true
   }
 
-  #tell(guarantee: ApiGuarantee, ...lines: readonly string[]): false {
-    this.#wrong.add(guarantee, describeSession(this.#session), ...lines)
+  #report(guarantee: ApiGuarantee, ...lines: readonly string[]): false {
+    this.#violations.add(guarantee, describeSession(this.#session), ...lines)
     return false
   }
 }

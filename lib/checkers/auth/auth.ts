@@ -10,21 +10,29 @@ import { getOwn } from '../../runtime/std/index.js'
 import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
 import { describeAuthOperation } from './excerpt.js'
 import type { AuthAccess, AuthCaller, AuthChangeOperation, AuthHistory, AuthLogin, AuthOperation, AuthQueryOperation } from './history.js'
-import { refusalOf } from './history.js'
-import { type AuthState, changed, isPermitted, isRoot } from './model.js'
-import { type AuthNode, AuthOrder, type AuthPlace, isAlwaysEffective, isKnown, type KnownOperation, placeOf } from './order.js'
-import { type AuthBounds, AuthPlaces } from './places.js'
+import { rejectionCodeOf } from './history.js'
+import { type AuthState, applyAuthChange, isPermitted, isRoot } from './model.js'
+import {
+  type AcknowledgedAuthOperation,
+  type AuthPosition,
+  AuthStateGraph,
+  type AuthStateNode,
+  authPositionOf,
+  isAcknowledgedAdminOperation,
+  isAlwaysEffective
+} from './order.js'
+import { type AuthBounds, AuthPositionIndex } from './places.js'
 
 export interface AuthVerdict {
   readonly violations: readonly Violation[]
   /** The reason why the check was inconclusive, if it was. An inconclusive check is not a pass. */
   readonly unknown: string | undefined
   /** The number of changes that certainly took effect although their response was lost. */
-  readonly doubtsResolved: number
+  readonly indeterminateResolved: number
 }
 
 /** Error codes that claim something about users and roles, and so can be checked. Other errors depend on timing or on the member. */
-const reasons: readonly string[] = [
+const checkableErrorCodes: readonly string[] = [
   'root user not found',
   'root role not granted',
   'user exists',
@@ -37,98 +45,105 @@ const reasons: readonly string[] = [
   'invalid auth management'
 ]
 
-type Placed = readonly [AuthPlace, AuthNode]
+type PositionedNode = readonly [AuthPosition, AuthStateNode]
 
 export function checkAuth(history: AuthHistory): AuthVerdict {
-  const order = new AuthOrder(history)
-  const apart = [...checkOrder(order), ...(history.partial === true ? [] : checkSame(order.known))]
+  const order = new AuthStateGraph(history)
+  const orderViolations = [...checkOrder(order), ...(history.partial === true ? [] : checkQueriesAgree(order.acknowledged))]
   const { contradiction, unknown } = order
   if (contradiction !== undefined) {
-    const { promise, by, what } = contradiction
-    apart.push(violation(guarantees[promise], `${by === undefined ? '' : `${describeAuthOperation(by)}\n`}${what}`))
+    const { guarantee, operation, message } = contradiction
+    orderViolations.push(
+      violation(guarantees[guarantee], `${operation === undefined ? '' : `${describeAuthOperation(operation)}\n`}${message}`)
+    )
   }
-  if (apart.length > 0 || unknown !== undefined)
-    return { violations: firstViolations(apart), unknown: apart.length > 0 ? undefined : unknown, doubtsResolved: 0 }
-  const judge = new Judge(order, history.operations)
+  if (orderViolations.length > 0 || unknown !== undefined)
+    return {
+      violations: firstViolations(orderViolations),
+      unknown: orderViolations.length > 0 ? undefined : unknown,
+      indeterminateResolved: 0
+    }
+  const checker = new OperationChecker(order, history.operations)
   const violations: Violation[] = []
   for (const operation of history.operations) {
-    const found = judge.judge(operation)
+    const found = checker.check(operation)
     if (found !== undefined) violations.push(found)
   }
-  return { violations: firstViolations(violations), unknown: undefined, doubtsResolved: resolvedOf(order) }
+  return { violations: firstViolations(violations), unknown: undefined, indeterminateResolved: countResolvedChanges(order) }
 }
 
-function resolvedOf({ layers, last }: AuthOrder): number {
-  const used = (layers.get(last) ?? []).map(node => node.used.length)
+function countResolvedChanges({ layers, lastPosition }: AuthStateGraph): number {
+  const used = (layers.get(lastPosition) ?? []).map(node => node.appliedIndeterminate.length)
   return used.length === 0 ? 0 : used.reduce((least, count) => Math.min(least, count))
 }
 
 /** Checks that no response reports an older auth state than a response that returned before it was requested. */
-function checkOrder(order: AuthOrder): Violation[] {
-  const places = new AuthPlaces(order)
-  for (const one of order.known) {
-    const before = places.toldBefore(one)
-    if (before !== undefined && placeOf(before) > placeOf(one))
-      return [violation(guarantees.authRevision, `${describeAuthOperation(before)}\n${describeAuthOperation(one)}`)]
+function checkOrder(order: AuthStateGraph): Violation[] {
+  const positions = new AuthPositionIndex(order)
+  for (const acknowledged of order.acknowledged) {
+    const before = positions.newestResponseBefore(acknowledged)
+    if (before !== undefined && authPositionOf(before) > authPositionOf(acknowledged))
+      return [violation(guarantees.authRevision, `${describeAuthOperation(before)}\n${describeAuthOperation(acknowledged)}`)]
   }
   return []
 }
 
-function checkSame(known: readonly KnownOperation[]): Violation[] {
-  const first = new Map<string, KnownOperation>()
-  for (const one of known) {
-    if (one.kind !== 'query' || one.query.type === 'status') continue
-    const name = `${placeOf(one)} ${JSON.stringify(one.query)}`
+function checkQueriesAgree(operations: readonly AcknowledgedAuthOperation[]): Violation[] {
+  const first = new Map<string, AcknowledgedAuthOperation>()
+  for (const acknowledged of operations) {
+    if (acknowledged.kind !== 'query' || acknowledged.query.type === 'status') continue
+    const name = `${authPositionOf(acknowledged)} ${JSON.stringify(acknowledged.query)}`
     const other = first.get(name)
-    const told = ({ outcome: { value } }: KnownOperation): string => JSON.stringify([value.users, value.roles, value.permissions])
-    if (other === undefined) first.set(name, one)
-    else if (told(other) !== told(one))
-      return [violation(guarantees.authSame, `${describeAuthOperation(other)}\n${describeAuthOperation(one)}`)]
+    const responseText = ({ outcome: { value } }: AcknowledgedAuthOperation): string =>
+      JSON.stringify([value.users, value.roles, value.permissions])
+    if (other === undefined) first.set(name, acknowledged)
+    else if (responseText(other) !== responseText(acknowledged))
+      return [violation(guarantees.authSame, `${describeAuthOperation(other)}\n${describeAuthOperation(acknowledged)}`)]
   }
   return []
 }
 
-class Judge {
-  readonly #order: AuthOrder
-  readonly #places: AuthPlaces
+class OperationChecker {
+  readonly #order: AuthStateGraph
+  readonly #positions: AuthPositionIndex
   readonly #logins = new Map<number, AuthLogin>()
-  readonly #tokens = new Map<number, { readonly high: AuthPlace; readonly ends: readonly AuthPlace[] }>()
+  readonly #tokens = new Map<number, { readonly high: AuthPosition; readonly revocations: readonly AuthPosition[] }>()
 
-  constructor(order: AuthOrder, operations: readonly AuthOperation[]) {
+  constructor(order: AuthStateGraph, operations: readonly AuthOperation[]) {
     this.#order = order
-    this.#places = new AuthPlaces(order)
-    for (const one of operations) if (one.kind === 'login') this.#logins.set(one.id, one)
+    this.#positions = new AuthPositionIndex(order)
+    for (const other of operations) if (other.kind === 'login') this.#logins.set(other.id, other)
   }
 
-  judge(operation: AuthOperation): Violation | undefined {
+  check(operation: AuthOperation): Violation | undefined {
     const { outcome } = operation
     if (outcome === undefined || (!outcome.ok && !outcome.error.definite)) return undefined
     const bounds = this.#boundsOf(operation)
-    const states = this.#places.statesOf(bounds)
+    const states = this.#positions.statesOf(bounds)
     if (states === undefined) return undefined
-    if (states.length === 0) return this.#say(guarantees.realTime, operation, bounds, [])
-    const broken = this.#brokenBy(operation, states)
-    return broken === undefined ? undefined : this.#say(broken, operation, bounds, states)
+    if (states.length === 0) return this.#buildViolation(guarantees.realTime, operation, bounds, [])
+    const violated = this.#findViolatedGuarantee(operation, states)
+    return violated === undefined ? undefined : this.#buildViolation(violated, operation, bounds, states)
   }
 
   /** Returns the range of positions to check an operation against. A change is authorized by the state just before it. */
   #boundsOf(operation: AuthOperation): AuthBounds {
-    const bounds = this.#places.boundsOf(operation)
-    if (!isKnown(operation)) return bounds
-    const high = placeOf(operation)
+    const bounds = this.#positions.boundsOf(operation)
+    if (!isAcknowledgedAdminOperation(operation)) return bounds
+    const high = authPositionOf(operation)
     return { low: operation.kind === 'change' ? Math.max(bounds.low, high - 3) : high, high }
   }
 
-  #brokenBy(operation: AuthOperation, states: readonly Placed[]): Guarantee | undefined {
+  #findViolatedGuarantee(operation: AuthOperation, states: readonly PositionedNode[]): Guarantee | undefined {
     switch (operation.kind) {
       case 'login':
-        return loginBroken(operation, states)
+        return checkLogin(operation, states)
       case 'change':
-        return requestBroken(operation, states)
+        return checkAdminRequest(operation, states)
       case 'query':
-        return requestBroken(operation, states) ?? this.#queryTokenBroken(operation, states)
+        return checkAdminRequest(operation, states) ?? this.#checkQueryToken(operation, states)
       default:
-        return this.#accessBroken(operation, states)
+        return this.#checkKeyAccess(operation, states)
     }
   }
 
@@ -136,28 +151,29 @@ class Judge {
    * Checks the token of a query, which is validated at the point where the query is served. Changes are not checked
    * this way, because the member that receives one validates its token, and may not know of a new password yet.
    */
-  #queryTokenBroken({ caller, query, outcome }: AuthQueryOperation, states: readonly Placed[]): Guarantee | undefined {
+  #checkQueryToken({ caller, query, outcome }: AuthQueryOperation, states: readonly PositionedNode[]): Guarantee | undefined {
     if (caller === undefined || query.type === 'status' || outcome?.ok !== true) return undefined
-    const isRight = states.some(([place, { state }]) => !state.isEnabled || this.#isGood(caller, place))
-    return isRight ? undefined : guarantees.authToken
+    const isValid = states.some(([position, { state }]) => !state.isEnabled || this.#mayTokenBeValid(caller, position))
+    return isValid ? undefined : guarantees.authToken
   }
 
-  #accessBroken(operation: AuthAccess, states: readonly Placed[]): Guarantee | undefined {
+  #checkKeyAccess(operation: AuthAccess, states: readonly PositionedNode[]): Guarantee | undefined {
     const { caller, needs, kind, outcome } = operation
     if (caller === undefined) return undefined
-    const may = (state: AuthState): boolean => !state.isEnabled || (caller.user !== undefined && isPermitted(state, caller.user, needs))
+    const isAllowed = (state: AuthState): boolean =>
+      !state.isEnabled || (caller.user !== undefined && isPermitted(state, caller.user, needs))
     if (outcome?.ok === true) {
-      const right = states.filter(([, { state }]) => may(state))
-      if (right.some(([place, { state }]) => !state.isEnabled || this.#isGood(caller, place))) return undefined
-      if (right.length > 0) return guarantees.authToken
+      const allowingStates = states.filter(([, { state }]) => isAllowed(state))
+      if (allowingStates.some(([position, { state }]) => !state.isEnabled || this.#mayTokenBeValid(caller, position))) return undefined
+      if (allowingStates.length > 0) return guarantees.authToken
       if (caller.user === undefined) return guarantees.authNobody
       return { write: guarantees.authWrite, read: guarantees.authRead, staleRead: guarantees.authStaleRead }[kind]
     }
-    const code = refusalOf(operation)
+    const code = rejectionCodeOf(operation)
     // Even a caller with credentials can get this error, from a member that treated it as anonymous because auth was
     // not enabled there yet.
     if (code === 'user empty') return states.some(([, { state }]) => state.isEnabled) ? undefined : guarantees.authNobody
-    if (code === 'permission denied') return states.some(([, { state }]) => !may(state)) ? undefined : guarantees.authAllowed
+    if (code === 'permission denied') return states.some(([, { state }]) => !isAllowed(state)) ? undefined : guarantees.authAllowed
     return undefined
   }
 
@@ -165,106 +181,112 @@ class Judge {
    * Whether the caller's token may have been valid at this position. This is true unless it was revoked after the last
    * position at which it may have been issued.
    */
-  #isGood({ login }: AuthCaller, place: AuthPlace): boolean {
-    const given = login === undefined ? undefined : this.#logins.get(login)
-    if (given === undefined) return true
-    const { high, ends } = this.#tokenOf(given)
-    return !ends.some(at => at > high && at <= place)
+  #mayTokenBeValid({ login }: AuthCaller, position: AuthPosition): boolean {
+    const loginOperation = login === undefined ? undefined : this.#logins.get(login)
+    if (loginOperation === undefined) return true
+    const { high, revocations } = this.#tokenOf(loginOperation)
+    return !revocations.some(revokedAt => revokedAt > high && revokedAt <= position)
   }
 
-  #tokenOf(given: AuthLogin): { readonly high: AuthPlace; readonly ends: readonly AuthPlace[] } {
-    const known = this.#tokens.get(given.id)
-    if (known !== undefined) return known
-    const ends = this.#order.known.filter(one => endsTokens(one, given.name)).map(placeOf)
-    const { high: place } = this.#places.boundsOf(given)
+  #tokenOf(loginOperation: AuthLogin): { readonly high: AuthPosition; readonly revocations: readonly AuthPosition[] } {
+    const cached = this.#tokens.get(loginOperation.id)
+    if (cached !== undefined) return cached
+    const revocations = this.#order.acknowledged.filter(other => revokesTokens(other, loginOperation.name)).map(authPositionOf)
+    const { high: position } = this.#positions.boundsOf(loginOperation)
     // A token is issued only while auth is enabled, so its position is odd.
-    const token = { high: place % 2 === 0 ? place - 1 : place, ends }
-    this.#tokens.set(given.id, token)
+    const token = { high: position % 2 === 0 ? position - 1 : position, revocations }
+    this.#tokens.set(loginOperation.id, token)
     return token
   }
 
-  #say(guarantee: Guarantee, operation: AuthOperation, bounds: AuthBounds, states: readonly Placed[]): Violation {
+  #buildViolation(guarantee: Guarantee, operation: AuthOperation, bounds: AuthBounds, states: readonly PositionedNode[]): Violation {
     const { low, high } = bounds
-    const was = states[0]?.[1].state
+    const authState = states[0]?.[1].state
     const name = operation.kind === 'login' ? operation.name : operation.caller?.user
     const lines = [describeAuthOperation(operation)]
-    const cause = this.#causeOf(operation, name, was, Math.min(high, this.#order.last))
+    const cause = this.#causeOf(operation, name, authState, Math.min(high, this.#order.lastPosition))
     if (cause !== undefined) lines.push(describeAuthOperation(cause))
     const range = high === Number.POSITIVE_INFINITY ? 'on' : `to ${high >> 1}`
     lines.push(
-      `it took effect from auth revision ${Math.max(1, low >> 1)} ${range}${was === undefined ? ', which is impossible' : `: ${rightsOf(was, name)}`}`
+      `it took effect from auth revision ${Math.max(1, low >> 1)} ${range}${authState === undefined ? ', which is impossible' : `: ${describePermissions(authState, name)}`}`
     )
     return violation(guarantee, lines.join('\n'))
   }
 
   /** Returns the last change up to `until` that affects the user, one of its roles, or whether auth is enabled. */
-  #causeOf(operation: AuthOperation, name: string | undefined, was: AuthState | undefined, until: AuthPlace): KnownOperation | undefined {
-    const roles = name === undefined ? [] : (getOwn(was?.users, name)?.roles ?? [])
-    return this.#order.known
-      .filter(one => one !== operation && placeOf(one) <= until && one.kind === 'change' && isAbout(one, name, roles))
-      .sort((a, b) => placeOf(b) - placeOf(a) || b.invokedUs - a.invokedUs)[0]
+  #causeOf(
+    operation: AuthOperation,
+    name: string | undefined,
+    authState: AuthState | undefined,
+    until: AuthPosition
+  ): AcknowledgedAuthOperation | undefined {
+    const roles = name === undefined ? [] : (getOwn(authState?.users, name)?.roles ?? [])
+    return this.#order.acknowledged
+      .filter(other => other !== operation && authPositionOf(other) <= until && other.kind === 'change' && affectsUser(other, name, roles))
+      .sort((a, b) => authPositionOf(b) - authPositionOf(a) || b.invokedUs - a.invokedUs)[0]
   }
 }
 
-function isAbout({ change }: AuthChangeOperation, name: string | undefined, roles: readonly string[]): boolean {
+function affectsUser({ change }: AuthChangeOperation, name: string | undefined, roles: readonly string[]): boolean {
   if (change.type === 'enable' || change.type === 'disable') return name === undefined
   if ('user' in change) return change.user === name
   if (change.type === 'grantPermission' || change.type === 'revokePermission') return roles.includes(change.role)
   return change.name === name || roles.includes(change.name)
 }
 
-function rightsOf({ isEnabled, users, roles }: AuthState, name: string | undefined): string {
+function describePermissions({ isEnabled, users, roles }: AuthState, name: string | undefined): string {
   if (!isEnabled) return 'auth was off'
   if (name === undefined) return 'auth was on'
   const user = getOwn(users, name)
   if (user === undefined) return `there was no user ${name}`
-  const of = user.roles.map(
+  const roleTexts = user.roles.map(
     role =>
       `${role} (${(getOwn(roles, role) ?? []).map(({ access, key, end }) => `${access} ${key}${end === undefined ? '' : `..${end}`}`).join(', ')})`
   )
-  return `${name} had ${of.length === 0 ? 'no role' : of.join(', ')}`
+  return `${name} had ${roleTexts.length === 0 ? 'no role' : roleTexts.join(', ')}`
 }
 
-function endsTokens(one: KnownOperation, name: string): boolean {
-  if (!one.outcome.value.isEnabled) return true
-  if (one.kind !== 'change' || !isAlwaysEffective(one)) return false
-  const { change } = one
+function revokesTokens(acknowledged: AcknowledgedAuthOperation, name: string): boolean {
+  if (!acknowledged.outcome.value.isEnabled) return true
+  if (acknowledged.kind !== 'change' || !isAlwaysEffective(acknowledged)) return false
+  const { change } = acknowledged
   return (change.type === 'changePassword' || change.type === 'deleteUser') && change.name === name
 }
 
-function loginBroken({ name, password, outcome }: AuthLogin, states: readonly Placed[]): Guarantee | undefined {
-  const some = (is: (state: AuthState) => boolean): boolean => states.some(([, { state }]) => is(state))
-  const isRight = ({ isEnabled, users }: AuthState): boolean =>
+function checkLogin({ name, password, outcome }: AuthLogin, states: readonly PositionedNode[]): Guarantee | undefined {
+  const inSomeState = (predicate: (state: AuthState) => boolean): boolean => states.some(([, { state }]) => predicate(state))
+  const isValid = ({ isEnabled, users }: AuthState): boolean =>
     isEnabled && getOwn(users, name) !== undefined && getOwn(users, name)?.password === password
-  if (outcome?.ok === true) return some(isRight) ? undefined : guarantees.authLogin
+  if (outcome?.ok === true) return inSomeState(isValid) ? undefined : guarantees.authLogin
   switch (outcome?.error.code) {
     case 'auth failed':
-      return some(state => !isRight(state)) ? undefined : guarantees.authRightPassword
+      return inSomeState(state => !isValid(state)) ? undefined : guarantees.authRightPassword
     case 'no password user':
-      return some(({ users }) => getOwn(users, name)?.password === undefined) ? undefined : guarantees.authRightPassword
+      return inSomeState(({ users }) => getOwn(users, name)?.password === undefined) ? undefined : guarantees.authRightPassword
     case 'auth not enabled':
-      return some(({ isEnabled }) => !isEnabled) ? undefined : guarantees.authReason
+      return inSomeState(({ isEnabled }) => !isEnabled) ? undefined : guarantees.authReason
     default:
       return undefined
   }
 }
 
-function requestBroken(operation: AuthChangeOperation | AuthQueryOperation, states: readonly Placed[]): Guarantee | undefined {
+function checkAdminRequest(operation: AuthChangeOperation | AuthQueryOperation, states: readonly PositionedNode[]): Guarantee | undefined {
   const { caller, outcome } = operation
-  const some = (is: (state: AuthState) => boolean): boolean => states.some(([, { state }]) => is(state))
-  const isEntitled = (state: AuthState): boolean => caller === undefined || !state.isEnabled || entitled(operation, caller, state)
-  if (outcome?.ok === true) return some(isEntitled) ? undefined : guarantees.authAdministration
-  const code = refusalOf(operation) ?? ''
-  if (!reasons.includes(code)) return undefined
-  const isSo = (state: AuthState): boolean => {
-    if (isEntitled(state)) return refusedAs(operation, state) === code
+  const inSomeState = (predicate: (state: AuthState) => boolean): boolean => states.some(([, { state }]) => predicate(state))
+  const isAuthorized = (state: AuthState): boolean =>
+    caller === undefined || !state.isEnabled || isCallerAuthorized(operation, caller, state)
+  if (outcome?.ok === true) return inSomeState(isAuthorized) ? undefined : guarantees.authAdministration
+  const code = rejectionCodeOf(operation) ?? ''
+  if (!checkableErrorCodes.includes(code)) return undefined
+  const justifiesRejection = (state: AuthState): boolean => {
+    if (isAuthorized(state)) return expectedRejection(operation, state) === code
     return code === 'permission denied' || (code === 'user not found' && getOwn(state.users, caller?.user ?? '') === undefined)
   }
-  if (some(isSo)) return undefined
+  if (inSomeState(justifiesRejection)) return undefined
   return code === 'permission denied' ? guarantees.authAllowed : guarantees.authReason
 }
 
-function entitled(operation: AuthChangeOperation | AuthQueryOperation, { user }: AuthCaller, state: AuthState): boolean {
+function isCallerAuthorized(operation: AuthChangeOperation | AuthQueryOperation, { user }: AuthCaller, state: AuthState): boolean {
   if (operation.kind === 'query') {
     const { query } = operation
     if (query.type === 'status' || (query.type === 'user' && query.name === user)) return true
@@ -273,10 +295,10 @@ function entitled(operation: AuthChangeOperation | AuthQueryOperation, { user }:
   return user !== undefined && isRoot(state, user)
 }
 
-function refusedAs(operation: AuthChangeOperation | AuthQueryOperation, state: AuthState): string | undefined {
+function expectedRejection(operation: AuthChangeOperation | AuthQueryOperation, state: AuthState): string | undefined {
   if (operation.kind === 'change') {
-    const made = changed(state, operation.change)
-    return typeof made === 'string' ? made : undefined
+    const result = applyAuthChange(state, operation.change)
+    return typeof result === 'string' ? result : undefined
   }
   const { query } = operation
   if (query.type === 'user') return getOwn(state.users, query.name) === undefined ? 'user not found' : undefined

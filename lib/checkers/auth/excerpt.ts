@@ -1,21 +1,21 @@
 // Formats auth operations as short lines for violation reports.
 
-import { cameOf, timeOf } from '../excerpt.js'
+import { describeOutcome, formatTimeUs } from '../excerpt.js'
 import type { AuthCaller, AuthOperation } from './history.js'
 
 export function describeAuthOperation(operation: AuthOperation): string {
   const { client, to, caller, invokedUs, returnedUs, outcome } = operation
-  return `${client}${nameOf(caller)} > ${to} [${timeOf(invokedUs)}, ${timeOf(returnedUs)}] ${authAsked(operation)} = ${cameOf(outcome)}`
+  return `${client}${describeCaller(caller)} > ${to} [${formatTimeUs(invokedUs)}, ${formatTimeUs(returnedUs)}] ${describeAuthRequest(operation)} = ${describeOutcome(outcome)}`
 }
 
-function nameOf(caller: AuthCaller | undefined): string {
+function describeCaller(caller: AuthCaller | undefined): string {
   if (caller === undefined) return ''
   if (caller.user === undefined) return ' as nobody'
   return ` as ${caller.user} by ${caller.login === undefined ? 'certificate' : `token ${caller.login}`}`
 }
 
 /** Describes an operation's request, without its client and times. */
-export function authAsked(operation: AuthOperation): string {
+export function describeAuthRequest(operation: AuthOperation): string {
   switch (operation.kind) {
     case 'change':
       return JSON.stringify(operation.change)

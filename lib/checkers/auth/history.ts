@@ -13,7 +13,7 @@ export interface AuthCaller {
   readonly login?: number | undefined
 }
 
-interface AuthAsked {
+interface AuthInvocation {
   readonly client: string
   readonly to: string
   /** This is absent for a request from one of the store's own components, which may do anything. */
@@ -24,7 +24,7 @@ interface AuthAsked {
 }
 
 /** A permission that an operation requires on a whole key range. */
-export interface AuthNeed {
+export interface RequiredPermission {
   readonly access: 'read' | 'write'
   readonly key: string
   /**
@@ -35,7 +35,7 @@ export interface AuthNeed {
 }
 
 /** The response to a request about users and roles. It holds the auth revision, whether auth was enabled, and the requested data. */
-export interface AuthTold {
+export interface AuthAdminResponse {
   readonly revision: number // The revision of the key-value store.
   readonly authRevision: number
   readonly isEnabled: boolean
@@ -45,15 +45,15 @@ export interface AuthTold {
 }
 
 /** The response to a key operation. It holds the store's revision, and whether this request created that revision. */
-export interface AuthDone {
+export interface AuthAccessResponse {
   readonly revision: number
   readonly wrote: boolean
 }
 
-export type AuthOperation = AuthAsked &
+export type AuthOperation = AuthInvocation &
   (
-    | { readonly kind: 'change'; readonly change: StoreAuthChange; outcome: Outcome<AuthTold> | undefined }
-    | { readonly kind: 'query'; readonly query: StoreAuthQuery; outcome: Outcome<AuthTold> | undefined }
+    | { readonly kind: 'change'; readonly change: StoreAuthChange; outcome: Outcome<AuthAdminResponse> | undefined }
+    | { readonly kind: 'query'; readonly query: StoreAuthQuery; outcome: Outcome<AuthAdminResponse> | undefined }
     | {
         readonly kind: 'login'
         readonly id: number
@@ -64,8 +64,8 @@ export type AuthOperation = AuthAsked &
     /** Key operations: a transaction, a linearizable read or a serializable read. */
     | {
         readonly kind: 'write' | 'read' | 'staleRead'
-        readonly needs: readonly AuthNeed[]
-        outcome: Outcome<AuthDone> | undefined
+        readonly needs: readonly RequiredPermission[]
+        outcome: Outcome<AuthAccessResponse> | undefined
       }
   )
 export type AuthChangeOperation = AuthOperation & { readonly kind: 'change' }
@@ -81,8 +81,9 @@ export interface AuthHistory {
 }
 
 /** Returns the error code if the operation was definitely rejected, and so had no effect. */
-export function refusalOf({ outcome }: AuthOperation): string | undefined {
+export function rejectionCodeOf({ outcome }: AuthOperation): string | undefined {
   return outcome?.ok === false && outcome.error.definite ? outcome.error.code : undefined
 }
 
-export const isInDoubtOf = ({ outcome }: AuthOperation): boolean => outcome === undefined || (!outcome.ok && !outcome.error.definite)
+export const isAuthOperationIndeterminate = ({ outcome }: AuthOperation): boolean =>
+  outcome === undefined || (!outcome.ok && !outcome.error.definite)

@@ -2,7 +2,7 @@
 
 import { getOwn } from '../../runtime/std/index.js'
 import type { StoreAuthChange, StorePermission } from '../../store/storage/index.js'
-import type { AuthNeed } from './history.js'
+import type { RequiredPermission } from './history.js'
 
 export interface AuthUser {
   /** This is undefined if the user has no password. */
@@ -16,14 +16,14 @@ export interface AuthState {
   readonly roles: Readonly<Record<string, readonly StorePermission[]>>
 }
 
-export const noAuth: AuthState = { isEnabled: false, users: {}, roles: {} }
+export const initialAuthState: AuthState = { isEnabled: false, users: {}, roles: {} }
 const root = 'root'
 
 /**
  * Returns the state after a change, or the store's error code if the change is rejected. Returns the same state object
  * if the change is a no-op.
  */
-export function changed(state: AuthState, change: StoreAuthChange): AuthState | string {
+export function applyAuthChange(state: AuthState, change: StoreAuthChange): AuthState | string {
   switch (change.type) {
     case 'enable':
       if (state.isEnabled) return state
@@ -38,15 +38,15 @@ export function changed(state: AuthState, change: StoreAuthChange): AuthState | 
       return withoutRole(state, change.name)
     case 'grantPermission':
     case 'revokePermission':
-      return withPermission(state, change)
+      return applyPermissionChange(state, change)
     default:
-      return withUser(state, change)
+      return applyUserChange(state, change)
   }
 }
 
 type UserChange = StoreAuthChange & { readonly type: 'addUser' | 'deleteUser' | 'changePassword' | 'grantRole' | 'revokeRole' }
 
-function withUser(state: AuthState, change: UserChange): AuthState | string {
+function applyUserChange(state: AuthState, change: UserChange): AuthState | string {
   const name = 'user' in change ? change.user : change.name
   const user = getOwn(state.users, name)
   const set = (next: AuthUser): AuthState => ({ ...state, users: { ...state.users, [name]: next } })
@@ -60,7 +60,7 @@ function withUser(state: AuthState, change: UserChange): AuthState | string {
   if (user === undefined) return 'user not found'
   switch (change.type) {
     case 'deleteUser': {
-      const { [name]: _gone, ...users } = state.users
+      const { [name]: _removed, ...users } = state.users
       return { ...state, users }
     }
     case 'changePassword':
@@ -84,21 +84,24 @@ const withRole = (state: AuthState, name: string, permissions: readonly StorePer
 function withoutRole(state: AuthState, name: string): AuthState | string {
   if (state.isEnabled && name === root) return 'invalid auth management'
   if (getOwn(state.roles, name) === undefined) return 'role not found'
-  const { [name]: _gone, ...roles } = state.roles
-  const users = Object.entries(state.users).map(([user, own]) => [user, { ...own, roles: own.roles.filter(role => role !== name) }])
+  const { [name]: _removed, ...roles } = state.roles
+  const users = Object.entries(state.users).map(([user, account]) => [
+    user,
+    { ...account, roles: account.roles.filter(role => role !== name) }
+  ])
   return { ...state, roles, users: Object.fromEntries(users) as AuthState['users'] }
 }
 
-function withPermission(
+function applyPermissionChange(
   state: AuthState,
   change: StoreAuthChange & { readonly type: 'grantPermission' | 'revokePermission' }
 ): AuthState | string {
-  const own = getOwn(state.roles, change.role)
-  if (own === undefined) return 'role not found'
+  const permissions = getOwn(state.roles, change.role)
+  if (permissions === undefined) return 'role not found'
   const { key, end } = change.type === 'grantPermission' ? change.permission : change
-  const others = own.filter(one => one.key !== key || (one.end ?? '') !== (end ?? ''))
+  const others = permissions.filter(permission => permission.key !== key || (permission.end ?? '') !== (end ?? ''))
   if (change.type === 'grantPermission') return withRole(state, change.role, [...others, change.permission].sort(byKeys))
-  return others.length < own.length ? withRole(state, change.role, others) : 'permission not granted'
+  return others.length < permissions.length ? withRole(state, change.role, others) : 'permission not granted'
 }
 
 const byKeys = (a: StorePermission, b: StorePermission): number => {
@@ -109,7 +112,7 @@ const byKeys = (a: StorePermission, b: StorePermission): number => {
 export const isRoot = ({ users }: AuthState, name: string): boolean => getOwn(users, name)?.roles.includes(root) === true
 
 /** Whether the user's roles together grant all the required permissions. */
-export function isPermitted(state: AuthState, name: string, needs: readonly AuthNeed[]): boolean {
+export function isPermitted(state: AuthState, name: string, needs: readonly RequiredPermission[]): boolean {
   const user = getOwn(state.users, name)
   if (user === undefined) return false
   if (isRoot(state, name)) return true
@@ -133,22 +136,22 @@ const rangeOf = ({ key, end = '' }: { readonly key: string; readonly end?: strin
 
 /** Whether the union of `ranges` covers the given range. It walks from the start, always following the range that extends furthest. */
 function isCovered({ begin, end }: KeyRange, ranges: readonly KeyRange[]): boolean {
-  let at = begin
+  let coveredUntil = begin
   for (;;) {
-    let further: string | undefined = at
+    let furthest: string | undefined = coveredUntil
     for (const range of ranges) {
-      if (range.begin > at) continue
+      if (range.begin > coveredUntil) continue
       if (range.end === undefined) return true
-      if (range.end > further) further = range.end
+      if (range.end > furthest) furthest = range.end
     }
-    if (end !== undefined && further >= end) return true
-    if (further === at) return false
-    at = further
+    if (end !== undefined && furthest >= end) return true
+    if (furthest === coveredUntil) return false
+    coveredUntil = furthest
   }
 }
 
 /** Serializes a state canonically, so that equal states give equal strings. */
-export const authStateText = ({ isEnabled, users, roles }: AuthState): string =>
+export const serializeAuthState = ({ isEnabled, users, roles }: AuthState): string =>
   JSON.stringify([isEnabled, Object.entries(users).sort(byName), Object.entries(roles).sort(byName)])
 
 const byName = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number => (a < b ? -1 : 1)

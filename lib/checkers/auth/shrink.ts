@@ -2,7 +2,7 @@
 // involve are dropped, which makes the history `partial`. All other changes stay, because the responses that they explain would otherwise
 // look wrong. Any query may be dropped.
 
-import { smallest } from '../shrink.js'
+import { minimizeSubset } from '../shrink.js'
 import { checkAuth } from './auth.js'
 import { describeAuthOperation } from './excerpt.js'
 import type { AuthHistory, AuthOperation } from './history.js'
@@ -13,33 +13,35 @@ export function shrinkAuth(
   history: AuthHistory,
   { guarantee, excerpt }: { readonly guarantee: string; readonly excerpt: string }
 ): AuthHistory {
-  let checks = checksMax
-  const breaks = (some: AuthHistory): boolean => checks-- > 0 && checkAuth(some).violations.some(found => found.guarantee === guarantee)
-  const named = history.operations.filter(operation => excerpt.includes(describeAuthOperation(operation)))
-  const [first] = named
+  let checksRemaining = checksMax
+  const stillViolates = (subset: AuthHistory): boolean =>
+    checksRemaining-- > 0 && checkAuth(subset).violations.some(found => found.guarantee === guarantee)
+  const inExcerpt = history.operations.filter(operation => excerpt.includes(describeAuthOperation(operation)))
+  const [first] = inExcerpt
   if (first === undefined) return history
-  const untilUs = named.reduce((most, { returnedUs }) => Math.max(most, returnedUs), 0)
-  const asked = history.operations.filter(({ invokedUs }) => invokedUs <= untilUs)
-  const beginnings = [related(history, asked, named), { ...history, operations: asked }, history]
-  const begun = beginnings.find(breaks)
-  if (begun === undefined) return history
-  const isDroppable = (operation: AuthOperation): boolean => operation.kind !== 'change' && !named.includes(operation)
-  const without = (kept: readonly AuthOperation[]): AuthHistory => ({
-    ...begun,
-    operations: begun.operations.filter(one => !isDroppable(one) || kept.includes(one))
+  const untilUs = inExcerpt.reduce((max, { returnedUs }) => Math.max(max, returnedUs), 0)
+  const invoked = history.operations.filter(({ invokedUs }) => invokedUs <= untilUs)
+  const candidates = [keepRelatedChanges(history, invoked, inExcerpt), { ...history, operations: invoked }, history]
+  const base = candidates.find(stillViolates)
+  if (base === undefined) return history
+  const isDroppable = (operation: AuthOperation): boolean => operation.kind !== 'change' && !inExcerpt.includes(operation)
+  const keepOnly = (retained: readonly AuthOperation[]): AuthHistory => ({
+    ...base,
+    operations: base.operations.filter(other => !isDroppable(other) || retained.includes(other))
   })
-  return without(smallest(begun.operations.filter(isDroppable), kept => breaks(without(kept))))
+  return keepOnly(minimizeSubset(base.operations.filter(isDroppable), retained => stillViolates(keepOnly(retained))))
 }
 
 /** Drops all changes except those to the users in the violation, to any role that they ever had, and to whether auth is enabled. */
-function related(history: AuthHistory, asked: readonly AuthOperation[], named: readonly AuthOperation[]): AuthHistory {
+function keepRelatedChanges(history: AuthHistory, invoked: readonly AuthOperation[], inExcerpt: readonly AuthOperation[]): AuthHistory {
   const users = new Set(['root'])
   const roles = new Set<string>()
-  for (const operation of named) {
+  for (const operation of inExcerpt) {
     if (operation.caller?.user !== undefined) users.add(operation.caller.user)
     if (operation.kind === 'login') users.add(operation.name)
   }
-  for (const one of asked) if (one.kind === 'change' && 'user' in one.change && users.has(one.change.user)) roles.add(one.change.role)
+  for (const other of invoked)
+    if (other.kind === 'change' && 'user' in other.change && users.has(other.change.user)) roles.add(other.change.role)
   const isKept = (operation: AuthOperation): boolean => {
     if (operation.kind !== 'change') return true
     const { change } = operation
@@ -48,5 +50,5 @@ function related(history: AuthHistory, asked: readonly AuthOperation[], named: r
     if (change.type === 'grantPermission' || change.type === 'revokePermission') return roles.has(change.role)
     return change.type === 'addRole' || change.type === 'deleteRole' ? roles.has(change.name) : users.has(change.name)
   }
-  return { ...history, operations: asked.filter(isKept), partial: true }
+  return { ...history, operations: invoked.filter(isKept), partial: true }
 }

@@ -3,26 +3,26 @@
 // nearest to the violation are kept.
 
 import type { ApiHistory } from '../api/history.js'
-import { apiItems } from '../api/timeline.js'
-import { authAsked, describeAuthOperation } from '../auth/excerpt.js'
+import { apiTimelineItems } from '../api/timeline.js'
+import { describeAuthOperation, describeAuthRequest } from '../auth/excerpt.js'
 import type { AuthHistory, AuthOperation } from '../auth/history.js'
-import { asked, describeEvents, describeOperation, describeRegister, describeWatch, timeOf } from '../excerpt.js'
+import { describeEvents, describeOperation, describeRegister, describeRequest, describeWatch, formatTimeUs } from '../excerpt.js'
 import { describeLeaseOperation, type LeaseHistory, type LeaseOperation } from '../lease/lease.js'
 import type { RegisterHistory, RegisterOperation } from '../register/register.js'
-import type { History, Operation, WatchRecord } from '../store/history.js'
+import type { StoreHistory, StoreOperation, WatchRecord } from '../store/history.js'
 
-export type AnyHistory = History | RegisterHistory | ApiHistory | LeaseHistory | AuthHistory
+export type AnyHistory = StoreHistory | RegisterHistory | ApiHistory | LeaseHistory | AuthHistory
 export interface AnyViolation {
   readonly guarantee: string
   readonly excerpt: string
 }
-export type Came = 'ok' | 'refused' | 'in doubt' | 'seen' | 'ended'
+export type TimelineItemStatus = 'ok' | 'refused' | 'in doubt' | 'seen' | 'ended'
 
-export interface Bar {
+export interface TimelineBar {
   readonly id: number
   readonly label: string
   readonly text: string
-  readonly came: Came
+  readonly status: TimelineItemStatus
   /** Whether a violation refers to this bar. */
   readonly isMarked: boolean
   readonly fromUs: number
@@ -34,14 +34,14 @@ export interface Bar {
   readonly row: number
 }
 
-export interface Lane {
+export interface TimelineLane {
   readonly name: string
   readonly rows: number
-  readonly bars: readonly Bar[]
+  readonly bars: readonly TimelineBar[]
 }
 
 export interface Timeline {
-  readonly lanes: readonly Lane[]
+  readonly lanes: readonly TimelineLane[]
   readonly columns: readonly number[] // The time of each column.
   readonly shown: number
   readonly total: number
@@ -49,29 +49,29 @@ export interface Timeline {
 
 export const barsMax = 1_500
 
-export interface Item {
+export interface TimelineItem {
   readonly lane: string
   readonly label: string
   readonly text: string
-  readonly came: Came
+  readonly status: TimelineItemStatus
   readonly isMarked: boolean
   readonly fromUs: number
   readonly untilUs: number
 }
 
-export const isRegister = (history: AnyHistory): history is RegisterHistory => 'initial' in history
-export const isApi = (history: AnyHistory): history is ApiHistory => 'sessions' in history
-export const isLease = (history: AnyHistory): history is LeaseHistory => 'clocks' in history
-export const isAuth = (history: AnyHistory): history is AuthHistory => 'kind' in history && history.kind === 'auth'
+export const isRegisterHistory = (history: AnyHistory): history is RegisterHistory => 'initial' in history
+export const isApiHistory = (history: AnyHistory): history is ApiHistory => 'sessions' in history
+export const isLeaseHistory = (history: AnyHistory): history is LeaseHistory => 'clocks' in history
+export const isAuthHistory = (history: AnyHistory): history is AuthHistory => 'kind' in history && history.kind === 'auth'
 
-export function timelineOf(history: AnyHistory, violations: readonly AnyViolation[], max = barsMax): Timeline {
-  const named = violations.map(({ excerpt }) => excerpt).join('\n')
-  const all = itemsOf(history, named)
-  const items = nearest(all, max).sort((a, b) => a.fromUs - b.fromUs)
+export function layOutTimeline(history: AnyHistory, violations: readonly AnyViolation[], max = barsMax): Timeline {
+  const excerpts = violations.map(({ excerpt }) => excerpt).join('\n')
+  const all = timelineItemsOf(history, excerpts)
+  const items = nearestToViolations(all, max).sort((a, b) => a.fromUs - b.fromUs)
   const times = items.flatMap(({ fromUs, untilUs }) => (untilUs === Number.POSITIVE_INFINITY ? [fromUs] : [fromUs, untilUs]))
   const columns = [...new Set(times)].sort((a, b) => a - b)
-  const columnOf = new Map(columns.map((us, at) => [us, at]))
-  const lanes = new Map<string, Bar[]>()
+  const columnOf = new Map(columns.map((us, column) => [us, column]))
+  const lanes = new Map<string, TimelineBar[]>()
   const ends = new Map<string, number[]>() // By lane, the column at which each row becomes free.
   for (const [id, { lane, ...item }] of items.entries()) {
     const start = columnOf.get(item.fromUs) as number
@@ -92,97 +92,97 @@ export function timelineOf(history: AnyHistory, violations: readonly AnyViolatio
   }
 }
 
-/** Converts a history to timeline items. An item is marked if it appears in `named`, the text of the violations. */
-export function itemsOf(history: AnyHistory, named: string): Item[] {
-  if (isApi(history)) return [...apiItems(history, named)]
-  if (isRegister(history)) return history.operations.map(operation => registerItem(operation, named))
-  if (isLease(history)) return history.operations.map(operation => leaseItem(operation, named))
-  if (isAuth(history)) return history.operations.map(operation => authItem(operation, named))
+/** Converts a history to timeline items. An item is marked if it appears in `excerpts`, the text of the violations. */
+export function timelineItemsOf(history: AnyHistory, excerpts: string): TimelineItem[] {
+  if (isApiHistory(history)) return [...apiTimelineItems(history, excerpts)]
+  if (isRegisterHistory(history)) return history.operations.map(operation => registerItem(operation, excerpts))
+  if (isLeaseHistory(history)) return history.operations.map(operation => leaseItem(operation, excerpts))
+  if (isAuthHistory(history)) return history.operations.map(operation => authItem(operation, excerpts))
   const { operations, watches } = history
-  return [...operations.map(operation => operationItem(operation, named)), ...watches.flatMap(watch => watchItems(watch, named))]
+  return [...operations.map(operation => operationItem(operation, excerpts)), ...watches.flatMap(watch => watchItems(watch, excerpts))]
 }
 
 /** Selects up to `max` items: first the marked ones, and then those closest in time to a marked one. */
-function nearest(items: readonly Item[], max: number): Item[] {
+function nearestToViolations(items: readonly TimelineItem[], max: number): TimelineItem[] {
   if (items.length <= max) return [...items]
   const marks = items.filter(({ isMarked }) => isMarked).map(({ fromUs }) => fromUs)
   const last = items.reduce((us, { fromUs }) => Math.max(us, fromUs), 0)
-  const away = ({ isMarked, fromUs }: Item): number => {
+  const distance = ({ isMarked, fromUs }: TimelineItem): number => {
     if (isMarked) return -1
     return marks.length === 0
       ? last - fromUs
       : marks.reduce((least, us) => Math.min(least, Math.abs(us - fromUs)), Number.POSITIVE_INFINITY)
   }
   return items
-    .map(item => ({ item, away: away(item) }))
-    .sort((a, b) => a.away - b.away)
+    .map(item => ({ item, distance: distance(item) }))
+    .sort((a, b) => a.distance - b.distance)
     .slice(0, max)
     .map(({ item }) => item)
 }
 
 /** Whether the excerpts contain an item's whole line. The time is checked first, because that rules out most items cheaply. */
-function isNamed(named: string, fromUs: number, text: () => string): boolean {
-  return named.includes(timeOf(fromUs)) && named.includes(text())
+function isInExcerpts(excerpts: string, fromUs: number, text: () => string): boolean {
+  return excerpts.includes(formatTimeUs(fromUs)) && excerpts.includes(text())
 }
 
-function operationItem(operation: Operation, named: string): Item {
+function operationItem(operation: StoreOperation, excerpts: string): TimelineItem {
   const { client, invokedUs, returnedUs, outcome } = operation
   const text = describeOperation(operation)
-  const came = outcome === undefined ? 'in doubt' : outcome.ok ? 'ok' : outcome.error.definite ? 'refused' : 'in doubt'
+  const status = outcome === undefined ? 'in doubt' : outcome.ok ? 'ok' : outcome.error.definite ? 'refused' : 'in doubt'
   const revision = outcome?.ok === true ? ` @${outcome.value.revision}` : ''
-  const isMarked = isNamed(named, invokedUs, () => text)
-  return { lane: client, label: asked(operation) + revision, text, came, isMarked, fromUs: invokedUs, untilUs: returnedUs }
+  const isMarked = isInExcerpts(excerpts, invokedUs, () => text)
+  return { lane: client, label: describeRequest(operation) + revision, text, status, isMarked, fromUs: invokedUs, untilUs: returnedUs }
 }
 
-function registerItem(operation: RegisterOperation, named: string): Item {
+function registerItem(operation: RegisterOperation, excerpts: string): TimelineItem {
   const { client, key, invokedUs, returnedUs, outcome } = operation
   const text = describeRegister(operation)
-  const came = outcome === 'ok' || outcome === 'differed' ? 'ok' : outcome === 'failed' ? 'refused' : 'in doubt'
+  const status = outcome === 'ok' || outcome === 'differed' ? 'ok' : outcome === 'failed' ? 'refused' : 'in doubt'
   const label = text.slice(text.indexOf('] ') + 2)
-  const isMarked = isNamed(named, invokedUs, () => text)
-  return { lane: `${key} ${client}`.trim(), label, text, came, isMarked, fromUs: invokedUs, untilUs: returnedUs }
+  const isMarked = isInExcerpts(excerpts, invokedUs, () => text)
+  return { lane: `${key} ${client}`.trim(), label, text, status, isMarked, fromUs: invokedUs, untilUs: returnedUs }
 }
 
-function leaseItem(operation: LeaseOperation, named: string): Item {
+function leaseItem(operation: LeaseOperation, excerpts: string): TimelineItem {
   const { client, id, kind, invokedUs, returnedUs, outcome } = operation
   const text = describeLeaseOperation(operation)
-  const came = outcome?.ok === true ? 'ok' : outcome?.error.definite === true ? 'refused' : 'in doubt'
-  const isMarked = isNamed(named, invokedUs, () => text)
-  return { lane: `lease ${id} ${client}`, label: kind, text, came, isMarked, fromUs: invokedUs, untilUs: returnedUs }
+  const status = outcome?.ok === true ? 'ok' : outcome?.error.definite === true ? 'refused' : 'in doubt'
+  const isMarked = isInExcerpts(excerpts, invokedUs, () => text)
+  return { lane: `lease ${id} ${client}`, label: kind, text, status, isMarked, fromUs: invokedUs, untilUs: returnedUs }
 }
 
-function authItem(operation: AuthOperation, named: string): Item {
+function authItem(operation: AuthOperation, excerpts: string): TimelineItem {
   const { client, caller, invokedUs, returnedUs, outcome } = operation
   const text = describeAuthOperation(operation)
-  const came = outcome?.ok === true ? 'ok' : outcome?.error.definite === true ? 'refused' : 'in doubt'
-  const isMarked = isNamed(named, invokedUs, () => text)
+  const status = outcome?.ok === true ? 'ok' : outcome?.error.definite === true ? 'refused' : 'in doubt'
+  const isMarked = isInExcerpts(excerpts, invokedUs, () => text)
   const lane = `${client} ${caller?.user ?? ''}`.trim()
-  return { lane, label: authAsked(operation), text, came, isMarked, fromUs: invokedUs, untilUs: returnedUs }
+  return { lane, label: describeAuthRequest(operation), text, status, isMarked, fromUs: invokedUs, untilUs: returnedUs }
 }
 
-function watchItems(watch: WatchRecord, named: string): Item[] {
+function watchItems(watch: WatchRecord, excerpts: string): TimelineItem[] {
   const { client, to, openedUs, batches, ended } = watch
   const lane = `${client} watch ${to}`
   const text = describeWatch(watch)
-  const isMarked = isNamed(named, openedUs, () => text)
-  const items: Item[] = [
-    { lane, label: `watch ${watch.request.startRevision}`, text, came: 'ok', isMarked, fromUs: openedUs, untilUs: openedUs }
+  const isMarked = isInExcerpts(excerpts, openedUs, () => text)
+  const items: TimelineItem[] = [
+    { lane, label: `watch ${watch.request.startRevision}`, text, status: 'ok', isMarked, fromUs: openedUs, untilUs: openedUs }
   ]
   for (const { atUs, revision, events } of batches) {
     const label = `${events.length} to ${revision}`
-    const seen = `${client} > ${to} at ${timeOf(atUs)}, up to revision ${revision}: ${describeEvents(events)}`
+    const batchText = `${client} > ${to} at ${formatTimeUs(atUs)}, up to revision ${revision}: ${describeEvents(events)}`
     // An excerpt identifies the violating batch of a watch by its arrival time.
-    const isWrong = isMarked && named.includes(`at ${timeOf(atUs)}`)
-    items.push({ lane, label, text: seen, came: 'seen', isMarked: isWrong, fromUs: atUs, untilUs: atUs })
+    const isViolating = isMarked && excerpts.includes(`at ${formatTimeUs(atUs)}`)
+    items.push({ lane, label, text: batchText, status: 'seen', isMarked: isViolating, fromUs: atUs, untilUs: atUs })
   }
   if (ended !== undefined) {
     const atUs = batches.at(-1)?.atUs ?? openedUs
-    const how = ended === 'closed' ? 'closed' : `${ended.code}: ${ended.detail}`
+    const reason = ended === 'closed' ? 'closed' : `${ended.code}: ${ended.detail}`
     items.push({
       lane,
       label: 'ended',
-      text: `${client} > ${to} ended: ${how}`,
-      came: 'ended',
+      text: `${client} > ${to} ended: ${reason}`,
+      status: 'ended',
       isMarked: false,
       fromUs: atUs,
       untilUs: atUs

@@ -3,25 +3,25 @@
 // lost message.
 
 import type { ActorRecord, MessageRecord, TraceRecord, VerdictRecord } from '../../runtime/trace/index.js'
-import { timeOf } from '../excerpt.js'
-import { type AnyHistory, type AnyViolation, type Item, itemsOf } from './timeline.js'
+import { formatTimeUs } from '../excerpt.js'
+import { type AnyHistory, type AnyViolation, type TimelineItem, timelineItemsOf } from './timeline.js'
 
 const textLengthMax = 400
 
 /** Returns the trace records sorted by time. */
 export function historyRecords(history: AnyHistory, violations: readonly AnyViolation[]): TraceRecord[] {
-  const items = itemsOf(history, violations.map(({ excerpt }) => excerpt).join('\n'))
+  const items = timelineItemsOf(history, violations.map(({ excerpt }) => excerpt).join('\n'))
   const endUs = items.reduce((last, { fromUs, untilUs }) => Math.max(last, untilUs === Number.POSITIVE_INFINITY ? fromUs : untilUs), 0)
-  const messages = items.map((item, at) => messageOf(item, at + 1, endUs))
+  const messages = items.map((item, index) => messageOf(item, index + 1, endUs))
   const actors = [...new Set(messages.flatMap(({ from, to }) => [from, to]))].sort().map(actorOf)
   const verdicts = violations.map(violation => verdictOf(violation, items, endUs))
   return [...actors, ...[...messages, ...verdicts].sort((a, b) => a.atUs - b.atUs)]
 }
 
-function messageOf({ lane, label, text, came, fromUs, untilUs }: Item, id: number, endUs: number): MessageRecord {
+function messageOf({ lane, label, text, status, fromUs, untilUs }: TimelineItem, id: number, endUs: number): MessageRecord {
   const [, client = lane, server = 'all'] = /^(\S+) > (\S+) /.exec(text) ?? []
-  const [asks, answers] = [placed('clients', client), placed('servers', server)]
-  const isTold = came === 'seen' || came === 'ended'
+  const [clientAddress, serverAddress] = [toActorAddress('clients', client), toActorAddress('servers', server)]
+  const isFromServer = status === 'seen' || status === 'ended'
   const isLost = untilUs === Number.POSITIVE_INFINITY
   return {
     what: 'message',
@@ -29,20 +29,20 @@ function messageOf({ lane, label, text, came, fromUs, untilUs }: Item, id: numbe
     sentUs: fromUs,
     id,
     cause: 0,
-    from: isTold ? answers : asks,
-    to: isTold ? asks : answers,
-    kind: isTold ? 'items' : 'ask',
+    from: isFromServer ? serverAddress : clientAddress,
+    to: isFromServer ? clientAddress : serverAddress,
+    kind: isFromServer ? 'items' : 'ask',
     type: label.split(' ', 1)[0] ?? '',
-    text: text.replace(whoAndWhen, '').slice(0, textLengthMax),
+    text: text.replace(clientAndTimePrefix, '').slice(0, textLengthMax),
     ...(isLost ? { isLost } : {})
   }
 }
 
 /** Matches the client and time at the start of a line. They are removed because the dashboard shows them separately. */
-const whoAndWhen = /^\S+(?: > \S+)? (?:\[[^\]]*\]|at \S+ ms,?) /
+const clientAndTimePrefix = /^\S+(?: > \S+)? (?:\[[^\]]*\]|at \S+ ms,?) /
 
 /** Returns an actor address, which has the form `machine/name`. */
-const placed = (machine: string, name: string): string => (name.includes('/') ? name : `${machine}/${name}`)
+const toActorAddress = (machine: string, name: string): string => (name.includes('/') ? name : `${machine}/${name}`)
 
 const actorOf = (address: string): ActorRecord => ({
   what: 'actor',
@@ -56,8 +56,8 @@ const actorOf = (address: string): ActorRecord => ({
 })
 
 /** Builds the record of a violation, timed at the last response that the violation refers to. */
-function verdictOf({ guarantee, excerpt }: AnyViolation, items: readonly Item[], endUs: number): VerdictRecord {
-  const named = items.filter(({ isMarked, fromUs }) => isMarked && excerpt.includes(timeOf(fromUs)))
-  const atUs = named.reduce((last, { fromUs, untilUs }) => Math.max(last, untilUs === Number.POSITIVE_INFINITY ? fromUs : untilUs), 0)
-  return { what: 'verdict', atUs: named.length === 0 ? endUs : atUs, guarantee, excerpt }
+function verdictOf({ guarantee, excerpt }: AnyViolation, items: readonly TimelineItem[], endUs: number): VerdictRecord {
+  const inExcerpt = items.filter(({ isMarked, fromUs }) => isMarked && excerpt.includes(formatTimeUs(fromUs)))
+  const atUs = inExcerpt.reduce((last, { fromUs, untilUs }) => Math.max(last, untilUs === Number.POSITIVE_INFINITY ? fromUs : untilUs), 0)
+  return { what: 'verdict', atUs: inExcerpt.length === 0 ? endUs : atUs, guarantee, excerpt }
 }

@@ -11,34 +11,34 @@ export interface StoredChange<O extends ApiObject = ApiObject> {
 }
 
 /** Identifies an object. For namespaced kinds, the namespace defaults to `default`. */
-export interface Named {
+export interface ObjectIdentity {
   readonly apiVersion: string
   readonly kind: string
   readonly metadata: { readonly name?: string; readonly namespace?: string }
 }
 
-export class Moment<O extends ApiObject = ApiObject> {
+export class ClusterSnapshot<O extends ApiObject = ApiObject> {
   /** The resourceVersion of this snapshot. */
   revision = 0
   readonly #objects = new Map<string, O>()
-  readonly #kinds = new Map<string, Map<string, O>>()
-  readonly #uids = new Map<string, O>()
+  readonly #byKind = new Map<string, Map<string, O>>()
+  readonly #byUid = new Map<string, O>()
 
   /** Lists the objects of a kind, whatever their version, in one namespace or in all. */
   list(apiVersion: string, kind: string, namespace?: string): O[] {
-    const all = [...(this.#kinds.get(nameOfKind(apiVersion, kind))?.values() ?? [])]
+    const all = [...(this.#byKind.get(groupKindKey(apiVersion, kind))?.values() ?? [])]
     return namespace === undefined ? all : all.filter(({ metadata }) => metadata.namespace === namespace)
   }
 
-  find({ apiVersion, kind, metadata }: Named): O | undefined {
+  find({ apiVersion, kind, metadata }: ObjectIdentity): O | undefined {
     const { name, namespace = 'default' } = metadata
-    const isIt = (its: O['metadata']): boolean => its.name === name && (its.namespace ?? namespace) === namespace
-    return this.list(apiVersion, kind).find(object => isIt(object.metadata))
+    const matches = (candidate: O['metadata']): boolean => candidate.name === name && (candidate.namespace ?? namespace) === namespace
+    return this.list(apiVersion, kind).find(object => matches(object.metadata))
   }
 
   /** Finds an object by uid, as an owner reference does. */
   ofUid(uid: string): O | undefined {
-    return this.#uids.get(uid)
+    return this.#byUid.get(uid)
   }
 
   all(): Iterable<O> {
@@ -46,23 +46,23 @@ export class Moment<O extends ApiObject = ApiObject> {
   }
 
   /** Applies a change, and returns the object that was at that key before. */
-  take({ revision, key, object }: StoredChange<O>): O | undefined {
+  applyChange({ revision, key, object }: StoredChange<O>): O | undefined {
     const before = this.#objects.get(key)
     this.revision = revision
     if (before !== undefined) {
-      this.#kinds.get(nameOfKind(before.apiVersion, before.kind))?.delete(key)
-      this.#uids.delete(before.metadata.uid ?? '')
+      this.#byKind.get(groupKindKey(before.apiVersion, before.kind))?.delete(key)
+      this.#byUid.delete(before.metadata.uid ?? '')
     }
     if (object === undefined) this.#objects.delete(key)
     else {
       this.#objects.set(key, object)
-      this.#uids.set(object.metadata.uid ?? '', object)
-      const name = nameOfKind(object.apiVersion, object.kind)
-      const ofKind = this.#kinds.get(name) ?? new Map<string, O>()
-      this.#kinds.set(name, ofKind.set(key, object))
+      this.#byUid.set(object.metadata.uid ?? '', object)
+      const name = groupKindKey(object.apiVersion, object.kind)
+      const ofKind = this.#byKind.get(name) ?? new Map<string, O>()
+      this.#byKind.set(name, ofKind.set(key, object))
     }
     return before
   }
 }
 
-const nameOfKind = (apiVersion: string, kind: string): string => `${kind}.${apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))}`
+const groupKindKey = (apiVersion: string, kind: string): string => `${kind}.${apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))}`

@@ -10,37 +10,37 @@ export function* encodeApiHistory(history: ApiHistory, header: HistoryHeader = {
   const stored = store === undefined ? {} : { stored: [...store.resources] }
   yield JSON.stringify({ format: historyFormat, version: historyVersion, kind: 'api', ...header, written, lived, ...stored })
   for (const operation of operations) yield JSON.stringify(operationLine(operation))
-  let watches = 0
-  for (const [id, { client, prefix, selector, known, revision, watches: own }] of sessions.entries()) {
-    yield JSON.stringify({ op: 'session', id, client, prefix, selector, revision, known: known.map(stateData) })
-    for (const watch of own) yield* watchLines(watch, id, watches++)
+  let nextWatchId = 0
+  for (const [id, { client, prefix, selector, known, revision, watches: sessionWatches }] of sessions.entries()) {
+    yield JSON.stringify({ op: 'session', id, client, prefix, selector, revision, known: known.map(encodeState) })
+    for (const watch of sessionWatches) yield* watchLines(watch, id, nextWatchId++)
   }
   for (const { key, revision, state } of store?.changes ?? [])
-    yield JSON.stringify({ op: 'stored', key, revision, ...(state === undefined ? {} : { state: stateData(state) }) })
+    yield JSON.stringify({ op: 'stored', key, revision, ...(state === undefined ? {} : { state: encodeState(state) }) })
 }
 
-function operationLine({ verb, invokedUs, returnedUs, outcome, id, client, key, ...asked }: ApiOperation): object {
+function operationLine({ verb, invokedUs, returnedUs, outcome, id, client, key, ...parameters }: ApiOperation): object {
   const until = returnedUs === Number.POSITIVE_INFINITY ? null : returnedUs
-  return { op: verb, id, client, key, from: invokedUs, until, ...asked, ...(outcome === undefined ? {} : outcomeData(outcome)) }
+  return { op: verb, id, client, key, from: invokedUs, until, ...parameters, ...(outcome === undefined ? {} : encodeOutcome(outcome)) }
 }
 
-function outcomeData(outcome: ApiOutcome): object {
+function encodeOutcome(outcome: ApiOutcome): object {
   switch (outcome.kind) {
     case 'failed': {
       const { code, reason, definite } = outcome
       return { failure: { code, reason, definite } }
     }
     case 'list':
-      return { answer: { ...outcome, states: outcome.states.map(stateData) } }
+      return { answer: { ...outcome, states: outcome.states.map(encodeState) } }
     case 'object':
-      return { answer: { ...outcome, state: stateData(outcome.state) } }
+      return { answer: { ...outcome, state: encodeState(outcome.state) } }
     default:
       return { answer: outcome }
   }
 }
 
 /** Fields that have their default value are omitted. */
-function stateData({ key, uid, revision, content, ...rest }: ApiState): object {
+function encodeState({ key, uid, revision, content, ...rest }: ApiState): object {
   const { generation, desired, besides, labels, created, deleting, mark, tally } = rest
   return {
     key,
@@ -60,11 +60,11 @@ function stateData({ key, uid, revision, content, ...rest }: ApiState): object {
 
 function* watchLines({ from, openedUs, events, ended }: ApiWatch, session: number, id: number): Generator<string> {
   yield JSON.stringify({ op: 'watch', id, session, from: openedUs, revision: from })
-  for (const event of events) yield JSON.stringify({ op: 'event', id, ...eventData(event) })
+  for (const event of events) yield JSON.stringify({ op: 'event', id, ...encodeEvent(event) })
   if (ended !== undefined) yield JSON.stringify({ op: 'ended', id, reason: ended })
 }
 
-const eventData = (event: ApiEvent): object =>
+const encodeEvent = (event: ApiEvent): object =>
   event.type === 'BOOKMARK'
     ? { at: event.atUs, type: event.type, revision: event.revision }
-    : { at: event.atUs, type: event.type, state: stateData(event.state) }
+    : { at: event.atUs, type: event.type, state: encodeState(event.state) }

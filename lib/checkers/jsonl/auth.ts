@@ -1,37 +1,37 @@
 // Encodes and decodes auth histories as JSON lines. docs/reference/checking.md describes the format.
 
 import type { StoreAuthChange, StoreAuthQuery, StorePermission } from '../../store/storage/index.js'
-import type { AuthCaller, AuthDone, AuthHistory, AuthNeed, AuthOperation, AuthTold } from '../auth/history.js'
-import type { Fields } from './fields.js'
-import { type HistoryHeader, historyFormat, historyVersion, outcomeData, untilOf } from './jsonl.js'
-import { outcomeOf, timesOf } from './outcome.js'
+import type { AuthAccessResponse, AuthAdminResponse, AuthCaller, AuthHistory, AuthOperation, RequiredPermission } from '../auth/history.js'
+import type { FieldReader } from './fields.js'
+import { encodeOutcome, encodeReturnTime, type HistoryHeader, historyFormat, historyVersion } from './jsonl.js'
+import { decodeOutcome, decodeTimes } from './outcome.js'
 
 /** Yields the lines of a history, without line terminators. */
 export function* encodeAuthHistory({ operations, partial }: AuthHistory, header: HistoryHeader = {}): Generator<string> {
-  const some = partial === true ? { partial } : {}
-  yield JSON.stringify({ format: historyFormat, version: historyVersion, kind: 'auth', ...header, ...some })
-  for (const operation of operations) yield JSON.stringify(lineOf(operation))
+  const partialField = partial === true ? { partial } : {}
+  yield JSON.stringify({ format: historyFormat, version: historyVersion, kind: 'auth', ...header, ...partialField })
+  for (const operation of operations) yield JSON.stringify(encodeOperation(operation))
 }
 
-function lineOf(operation: AuthOperation): object {
+function encodeOperation(operation: AuthOperation): object {
   const { kind, client, to, caller, invokedUs, returnedUs } = operation
-  const as = caller === undefined ? {} : { as: caller }
-  const line = { op: kind, client, to, ...as, from: invokedUs, until: untilOf(returnedUs) }
+  const callerField = caller === undefined ? {} : { as: caller }
+  const line = { op: kind, client, to, ...callerField, from: invokedUs, until: encodeReturnTime(returnedUs) }
   switch (operation.kind) {
     case 'change':
-      return { ...line, change: operation.change, ...outcomeData(operation.outcome, toldData) }
+      return { ...line, change: operation.change, ...encodeOutcome(operation.outcome, encodeAdminResponse) }
     case 'query':
-      return { ...line, query: operation.query, ...outcomeData(operation.outcome, toldData) }
+      return { ...line, query: operation.query, ...encodeOutcome(operation.outcome, encodeAdminResponse) }
     case 'login': {
       const { id, name, password } = operation
-      return { ...line, id, name, password, ...outcomeData(operation.outcome, () => ({})) }
+      return { ...line, id, name, password, ...encodeOutcome(operation.outcome, () => ({})) }
     }
     default:
-      return { ...line, needs: operation.needs, ...outcomeData(operation.outcome, ({ revision, wrote }) => ({ revision, wrote })) }
+      return { ...line, needs: operation.needs, ...encodeOutcome(operation.outcome, ({ revision, wrote }) => ({ revision, wrote })) }
   }
 }
 
-const toldData = ({ revision, authRevision, isEnabled, users, roles, permissions }: AuthTold): object => ({
+const encodeAdminResponse = ({ revision, authRevision, isEnabled, users, roles, permissions }: AuthAdminResponse): object => ({
   revision,
   authRevision,
   isEnabled,
@@ -44,12 +44,12 @@ export class AuthHistoryDecoder {
   readonly #operations: AuthOperation[] = []
   readonly #partial: boolean
 
-  constructor(header: Fields) {
+  constructor(header: FieldReader) {
     this.#partial = header.optionalBoolean('partial') ?? false
   }
 
-  take(line: Fields): void {
-    this.#operations.push(operationOf(line))
+  decodeLine(line: FieldReader): void {
+    this.#operations.push(decodeOperation(line))
   }
 
   finish(): AuthHistory {
@@ -57,82 +57,94 @@ export class AuthHistoryDecoder {
   }
 }
 
-function operationOf(line: Fields): AuthOperation {
+function decodeOperation(line: FieldReader): AuthOperation {
   const kind = line.oneOf('op', ['change', 'query', 'login', 'write', 'read', 'staleRead'])
-  const caller = line.has('as') ? { caller: callerOf(line.fields('as')) } : {}
-  const asked = { client: line.string('client'), to: line.optionalString('to') ?? '', ...caller, ...timesOf(line) }
+  const caller = line.has('as') ? { caller: decodeCaller(line.fields('as')) } : {}
+  const invocation = { client: line.string('client'), to: line.optionalString('to') ?? '', ...caller, ...decodeTimes(line) }
   switch (kind) {
     case 'change':
-      return { ...asked, kind, change: changeOf(line.fields('change')), outcome: outcomeOf(line, toldOf) }
+      return { ...invocation, kind, change: decodeChange(line.fields('change')), outcome: decodeOutcome(line, decodeAdminResponse) }
     case 'query':
-      return { ...asked, kind, query: queryOf(line.fields('query')), outcome: outcomeOf(line, toldOf) }
+      return { ...invocation, kind, query: decodeQuery(line.fields('query')), outcome: decodeOutcome(line, decodeAdminResponse) }
     case 'login': {
       const [id, name, password] = [line.number('id'), line.string('name'), line.string('password')]
-      return { ...asked, kind, id, name, password, outcome: outcomeOf(line, () => ({})) }
+      return { ...invocation, kind, id, name, password, outcome: decodeOutcome(line, () => ({})) }
     }
     default:
-      return { ...asked, kind, needs: line.list('needs', needOf), outcome: outcomeOf(line, doneOf) }
+      return {
+        ...invocation,
+        kind,
+        needs: line.list('needs', decodeRequiredPermission),
+        outcome: decodeOutcome(line, decodeAccessResponse)
+      }
   }
 }
 
-function callerOf(of: Fields): AuthCaller {
-  const [user, login] = [of.optionalString('user'), of.optionalNumber('login')]
+function decodeCaller(fields: FieldReader): AuthCaller {
+  const [user, login] = [fields.optionalString('user'), fields.optionalNumber('login')]
   return { ...(user === undefined ? {} : { user }), ...(login === undefined ? {} : { login }) }
 }
 
-const endOf = (of: Fields): { end?: string } => (of.has('end') ? { end: of.string('end') } : {})
-const needOf = (of: Fields): AuthNeed => ({ access: of.oneOf('access', ['read', 'write']), key: of.string('key'), ...endOf(of) })
-const doneOf = (of: Fields): AuthDone => ({ revision: of.number('revision'), wrote: of.boolean('wrote') })
-
-const permissionOf = (of: Fields): StorePermission => ({
-  access: of.oneOf('access', ['read', 'write', 'readwrite']),
-  key: of.string('key'),
-  ...endOf(of)
+const decodeRangeEnd = (fields: FieldReader): { end?: string } => (fields.has('end') ? { end: fields.string('end') } : {})
+const decodeRequiredPermission = (fields: FieldReader): RequiredPermission => ({
+  access: fields.oneOf('access', ['read', 'write']),
+  key: fields.string('key'),
+  ...decodeRangeEnd(fields)
+})
+const decodeAccessResponse = (fields: FieldReader): AuthAccessResponse => ({
+  revision: fields.number('revision'),
+  wrote: fields.boolean('wrote')
 })
 
-function changeOf(of: Fields): StoreAuthChange {
+const decodePermission = (fields: FieldReader): StorePermission => ({
+  access: fields.oneOf('access', ['read', 'write', 'readwrite']),
+  key: fields.string('key'),
+  ...decodeRangeEnd(fields)
+})
+
+function decodeChange(fields: FieldReader): StoreAuthChange {
   const users = ['addUser', 'deleteUser', 'changePassword', 'grantRole', 'revokeRole'] as const
   const roles = ['addRole', 'deleteRole', 'grantPermission', 'revokePermission'] as const
-  const type = of.oneOf('type', ['enable', 'disable', ...users, ...roles])
+  const type = fields.oneOf('type', ['enable', 'disable', ...users, ...roles])
   switch (type) {
     case 'enable':
     case 'disable':
       return { type }
     case 'addUser': {
-      const [password, noPassword] = [of.optionalString('password'), of.optionalBoolean('noPassword')]
+      const [password, noPassword] = [fields.optionalString('password'), fields.optionalBoolean('noPassword')]
       return {
         type,
-        name: of.string('name'),
+        name: fields.string('name'),
         ...(password === undefined ? {} : { password }),
         ...(noPassword === undefined ? {} : { noPassword })
       }
     }
     case 'changePassword':
-      return { type, name: of.string('name'), password: of.string('password') }
+      return { type, name: fields.string('name'), password: fields.string('password') }
     case 'grantRole':
     case 'revokeRole':
-      return { type, user: of.string('user'), role: of.string('role') }
+      return { type, user: fields.string('user'), role: fields.string('role') }
     case 'grantPermission':
-      return { type, role: of.string('role'), permission: permissionOf(of.fields('permission')) }
+      return { type, role: fields.string('role'), permission: decodePermission(fields.fields('permission')) }
     case 'revokePermission':
-      return { type, role: of.string('role'), key: of.string('key'), ...endOf(of) }
+      return { type, role: fields.string('role'), key: fields.string('key'), ...decodeRangeEnd(fields) }
     default:
-      return { type, name: of.string('name') }
+      return { type, name: fields.string('name') }
   }
 }
 
-function queryOf(of: Fields): StoreAuthQuery {
-  const type = of.oneOf('type', ['status', 'user', 'users', 'role', 'roles'])
-  return type === 'user' || type === 'role' ? { type, name: of.string('name') } : { type }
+function decodeQuery(fields: FieldReader): StoreAuthQuery {
+  const type = fields.oneOf('type', ['status', 'user', 'users', 'role', 'roles'])
+  return type === 'user' || type === 'role' ? { type, name: fields.string('name') } : { type }
 }
 
-function toldOf(of: Fields): AuthTold {
+function decodeAdminResponse(fields: FieldReader): AuthAdminResponse {
   return {
-    revision: of.number('revision'),
-    authRevision: of.number('authRevision'),
-    isEnabled: of.boolean('isEnabled'),
-    ...(of.has('users') ? { users: of.strings('users') } : {}),
-    ...(of.has('roles') ? { roles: of.strings('roles') } : {}),
-    ...(of.has('permissions') ? { permissions: of.list('permissions', permissionOf) } : {})
+    revision: fields.number('revision'),
+    authRevision: fields.number('authRevision'),
+    isEnabled: fields.boolean('isEnabled'),
+    ...(fields.has('users') ? { users: fields.strings('users') } : {}),
+    ...(fields.has('roles') ? { roles: fields.strings('roles') } : {}),
+    ...(fields.has('permissions') ? { permissions: fields.list('permissions', decodePermission) } : {})
   }
 }

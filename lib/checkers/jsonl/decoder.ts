@@ -4,20 +4,28 @@ import type { ApiHistory } from '../api/history.js'
 import type { AuthHistory } from '../auth/history.js'
 import type { LeaseHistory } from '../lease/lease.js'
 import type { RegisterHistory, RegisterOperation, RegisterValue } from '../register/register.js'
-import type { History, Operation, WatchedBatch, WatchRecord } from '../store/history.js'
+import type { StoreHistory, StoreOperation, WatchedBatch, WatchRecord } from '../store/history.js'
 import { ApiHistoryDecoder } from './api-decoder.js'
 import { AuthHistoryDecoder } from './auth.js'
-import { BadField, Fields } from './fields.js'
+import { FieldReader, InvalidFieldError } from './fields.js'
 import { type HistoryHeader, historyFormat, historyVersion } from './jsonl.js'
 import { LeaseHistoryDecoder } from './lease.js'
-import { failureOf, outcomeOf, timesOf } from './outcome.js'
-import { batchOf, compactAnswerOf, rangeAnswerOf, rangeOf, txnAnswerOf, txnOf, watchOf } from './store.js'
+import { decodeFailure, decodeOutcome, decodeTimes } from './outcome.js'
+import {
+  decodeBatch,
+  decodeRange,
+  decodeRangeResponse,
+  decodeRevisionResponse,
+  decodeTxn,
+  decodeTxnResponse,
+  decodeWatch
+} from './store.js'
 
 export const historyLinesMax = 20_000_000
 export const historyLineCharactersMax = 16 << 20
 
-export type Decoded = { readonly header: HistoryHeader } & (
-  | { readonly kind: 'store'; readonly history: History }
+export type DecodedHistory = { readonly header: HistoryHeader } & (
+  | { readonly kind: 'store'; readonly history: StoreHistory }
   | { readonly kind: 'register'; readonly history: RegisterHistory }
   | { readonly kind: 'api'; readonly history: ApiHistory }
   | { readonly kind: 'lease'; readonly history: LeaseHistory }
@@ -29,42 +37,43 @@ interface OpenWatch extends WatchRecord {
 }
 
 export class HistoryDecoder {
-  readonly #operations: Operation[] = []
+  readonly #operations: StoreOperation[] = []
   readonly #registers: RegisterOperation[] = []
   readonly #watches = new Map<number, OpenWatch>()
-  readonly #words = new Map<string, string>() // Holds one copy of each name, however many lines repeat it.
-  #kind: Decoded['kind'] | undefined
+  readonly #internedStrings = new Map<string, string>() // Holds one copy of each name, however many lines repeat it.
+  #kind: DecodedHistory['kind'] | undefined
   #api: ApiHistoryDecoder | undefined
   #leases: LeaseHistoryDecoder | undefined
   #auth: AuthHistoryDecoder | undefined
   #header: HistoryHeader = {}
   #partial = false
   #initial: RegisterValue = null
-  #lines = 0
+  #lineCount = 0
 
   /** Decodes the next line. Returns an error message, or undefined if the line is valid. */
-  take(text: string): string | undefined {
-    this.#lines++
+  decodeLine(text: string): string | undefined {
+    this.#lineCount++
     if (text.trim() === '') return undefined
     try {
-      if (text.length > historyLineCharactersMax) throw new BadField(`a line can have at most ${historyLineCharactersMax} characters`)
-      if (this.#lines > historyLinesMax) throw new BadField(`a history can have at most ${historyLinesMax} lines`)
-      const line = new Fields(parsed(text))
+      if (text.length > historyLineCharactersMax)
+        throw new InvalidFieldError(`a line can have at most ${historyLineCharactersMax} characters`)
+      if (this.#lineCount > historyLinesMax) throw new InvalidFieldError(`a history can have at most ${historyLinesMax} lines`)
+      const line = new FieldReader(parseJson(text))
       if (this.#kind === undefined) this.#readHeader(line)
-      else if (this.#api !== undefined) this.#api.take(line)
-      else if (this.#leases !== undefined) this.#leases.take(line)
-      else if (this.#auth !== undefined) this.#auth.take(line)
-      else if (this.#kind === 'register') this.#registers.push(this.#register(line))
-      else this.#storeLine(line)
+      else if (this.#api !== undefined) this.#api.decodeLine(line)
+      else if (this.#leases !== undefined) this.#leases.decodeLine(line)
+      else if (this.#auth !== undefined) this.#auth.decodeLine(line)
+      else if (this.#kind === 'register') this.#registers.push(this.#decodeRegisterOperation(line))
+      else this.#decodeStoreLine(line)
       return undefined
     } catch (error) {
-      if (error instanceof BadField) return `line ${this.#lines}: ${error.message}`
+      if (error instanceof InvalidFieldError) return `line ${this.#lineCount}: ${error.message}`
       throw error
     }
   }
 
   /** Returns the history once the last line has been decoded, or an error message if the header is missing. */
-  finish(): Decoded | string {
+  finish(): DecodedHistory | string {
     const header = this.#header
     if (this.#kind === undefined) return `there is no header: line 1 must be {"format":"${historyFormat}","version":${historyVersion},...}`
     if (this.#api !== undefined) return { kind: 'api', header, history: this.#api.finish() }
@@ -76,9 +85,9 @@ export class HistoryDecoder {
     return { kind: 'store', header, history }
   }
 
-  #readHeader(line: Fields): void {
-    if (line.raw('format') !== historyFormat) line.refuse('format', `"${historyFormat}": the first line is the header`)
-    if (line.number('version') !== historyVersion) line.refuse('version', `${historyVersion}`)
+  #readHeader(line: FieldReader): void {
+    if (line.raw('format') !== historyFormat) line.reject('format', `"${historyFormat}": the first line is the header`)
+    if (line.number('version') !== historyVersion) line.reject('version', `${historyVersion}`)
     const kind = line.oneOf('kind', ['store', 'register', 'api', 'lease', 'auth'])
     const about = line.optionalString('about')
     const quiet = line.optionalBoolean('quiet')
@@ -87,122 +96,122 @@ export class HistoryDecoder {
       ...(about === undefined ? {} : { about }),
       ...(quiet === undefined ? {} : { quiet }),
       ...(compactsByItself === undefined ? {} : { compactsByItself }),
-      ...(line.has('expect') ? { expect: expectOf(line.fields('expect')) } : {})
+      ...(line.has('expect') ? { expect: decodeExpectation(line.fields('expect')) } : {})
     }
     this.#partial = line.optionalBoolean('partial') ?? false
-    if (kind === 'register') this.#initial = registerValueOf(line, 'initial', null)
+    if (kind === 'register') this.#initial = decodeRegisterValue(line, 'initial', null)
     if (kind === 'api') this.#api = new ApiHistoryDecoder(line)
     if (kind === 'lease') this.#leases = new LeaseHistoryDecoder(line)
     if (kind === 'auth') this.#auth = new AuthHistoryDecoder(line)
     this.#kind = kind
   }
 
-  #word(text: string): string {
-    const there = this.#words.get(text)
-    if (there !== undefined) return there
-    this.#words.set(text, text)
+  #intern(text: string): string {
+    const existing = this.#internedStrings.get(text)
+    if (existing !== undefined) return existing
+    this.#internedStrings.set(text, text)
     return text
   }
 
-  #storeLine(line: Fields): void {
+  #decodeStoreLine(line: FieldReader): void {
     const op = line.oneOf('op', ['txn', 'range', 'revision', 'compact', 'watch', 'batch', 'ended'])
     switch (op) {
       case 'watch':
-        return this.#opened(line)
+        return this.#decodeWatchStart(line)
       case 'batch':
-        this.#watch(line).batches.push(batchOf(line))
+        this.#findOpenWatch(line).batches.push(decodeBatch(line))
         return
       case 'ended': {
-        const watch = this.#watch(line)
-        watch.ended = line.has('failure') ? failureOf(line.fields('failure')) : 'closed'
+        const watch = this.#findOpenWatch(line)
+        watch.ended = line.has('failure') ? decodeFailure(line.fields('failure')) : 'closed'
         return
       }
       default:
-        this.#operations.push(this.#operation(line, op))
+        this.#operations.push(this.#decodeOperation(line, op))
     }
   }
 
-  #opened(line: Fields): void {
+  #decodeWatchStart(line: FieldReader): void {
     const id = line.number('id')
-    if (this.#watches.has(id)) line.refuse('id', 'a unique number for each watch')
-    const to = this.#word(line.optionalString('to') ?? '')
-    const client = this.#word(line.string('client'))
-    const request = watchOf(line.fields('watch'))
+    if (this.#watches.has(id)) line.reject('id', 'a unique number for each watch')
+    const to = this.#intern(line.optionalString('to') ?? '')
+    const client = this.#intern(line.string('client'))
+    const request = decodeWatch(line.fields('watch'))
     this.#watches.set(id, { client, to, openedUs: line.number('from'), request, batches: [], ended: undefined })
   }
 
-  #watch(line: Fields): OpenWatch {
+  #findOpenWatch(line: FieldReader): OpenWatch {
     const watch = this.#watches.get(line.number('id'))
-    if (watch === undefined) return line.refuse('id', 'the id of a watch opened on an earlier line')
-    if (watch.ended !== undefined) line.refuse('id', 'the id of a watch that has not ended')
+    if (watch === undefined) return line.reject('id', 'the id of a watch opened on an earlier line')
+    if (watch.ended !== undefined) line.reject('id', 'the id of a watch that has not ended')
     return watch
   }
 
-  #asked(line: Fields): { client: string; to: string; invokedUs: number; returnedUs: number } {
-    const to = this.#word(line.optionalString('to') ?? '')
-    return { client: this.#word(line.string('client')), to, ...timesOf(line) }
+  #decodeInvocation(line: FieldReader): { client: string; to: string; invokedUs: number; returnedUs: number } {
+    const to = this.#intern(line.optionalString('to') ?? '')
+    return { client: this.#intern(line.string('client')), to, ...decodeTimes(line) }
   }
 
-  #operation(line: Fields, kind: Operation['kind']): Operation {
-    const asked = this.#asked(line)
+  #decodeOperation(line: FieldReader, kind: StoreOperation['kind']): StoreOperation {
+    const invocation = this.#decodeInvocation(line)
     switch (kind) {
       case 'txn': {
-        const txn = txnOf(line.fields('txn'))
-        return { ...asked, kind, txn, outcome: outcomeOf(line, answer => txnAnswerOf(answer, txn)) }
+        const txn = decodeTxn(line.fields('txn'))
+        return { ...invocation, kind, txn, outcome: decodeOutcome(line, response => decodeTxnResponse(response, txn)) }
       }
       case 'range':
-        return { ...asked, kind, query: rangeOf(line.fields('range')), outcome: outcomeOf(line, rangeAnswerOf) }
+        return { ...invocation, kind, query: decodeRange(line.fields('range')), outcome: decodeOutcome(line, decodeRangeResponse) }
       case 'compact':
-        return { ...asked, kind, revision: line.number('revision'), outcome: outcomeOf(line, compactAnswerOf) }
+        return { ...invocation, kind, revision: line.number('revision'), outcome: decodeOutcome(line, decodeRevisionResponse) }
       default:
-        return { ...asked, kind, outcome: outcomeOf(line, compactAnswerOf) }
+        return { ...invocation, kind, outcome: decodeOutcome(line, decodeRevisionResponse) }
     }
   }
 
-  #register(line: Fields): RegisterOperation {
+  #decodeRegisterOperation(line: FieldReader): RegisterOperation {
     const kind = line.oneOf('op', ['read', 'write', 'cas'])
-    const client = this.#word(line.string('client'))
-    const key = this.#word(line.optionalString('key') ?? '')
-    const times = timesOf(line)
-    const never = times.returnedUs === Number.POSITIVE_INFINITY
-    const outcome = line.has('outcome') ? line.oneOf('outcome', ['ok', 'differed', 'failed', 'unknown']) : never ? 'unknown' : 'ok'
-    if (outcome === 'differed' && kind !== 'cas') line.refuse('outcome', 'ok, failed or unknown: only a cas can have the outcome differed')
-    if (never && outcome === 'ok') line.refuse('until', 'a time, because the operation succeeded')
-    const value = registerValueOf(line, 'value', kind === 'read' && outcome !== 'ok' ? null : undefined)
-    const expected = kind === 'cas' ? registerValueOf(line, 'expected', undefined) : null
+    const client = this.#intern(line.string('client'))
+    const key = this.#intern(line.optionalString('key') ?? '')
+    const times = decodeTimes(line)
+    const neverReturned = times.returnedUs === Number.POSITIVE_INFINITY
+    const outcome = line.has('outcome') ? line.oneOf('outcome', ['ok', 'differed', 'failed', 'unknown']) : neverReturned ? 'unknown' : 'ok'
+    if (outcome === 'differed' && kind !== 'cas') line.reject('outcome', 'ok, failed or unknown: only a cas can have the outcome differed')
+    if (neverReturned && outcome === 'ok') line.reject('until', 'a time, because the operation succeeded')
+    const value = decodeRegisterValue(line, 'value', kind === 'read' && outcome !== 'ok' ? null : undefined)
+    const expected = kind === 'cas' ? decodeRegisterValue(line, 'expected', undefined) : null
     // An indeterminate operation may take effect at any later time, regardless of when its client gave up.
     const returnedUs = outcome === 'unknown' ? Number.POSITIVE_INFINITY : times.returnedUs
     return { client, key, invokedUs: times.invokedUs, returnedUs, kind, value, expected, outcome }
   }
 }
 
-export function decodeHistory(lines: Iterable<string>): Decoded | string {
+export function decodeHistory(lines: Iterable<string>): DecodedHistory | string {
   const decoder = new HistoryDecoder()
   for (const line of lines) {
-    const wrong = decoder.take(line)
-    if (wrong !== undefined) return wrong
+    const error = decoder.decodeLine(line)
+    if (error !== undefined) return error
   }
   return decoder.finish()
 }
 
-function parsed(text: string): unknown {
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
-    throw new BadField('invalid JSON')
+    throw new InvalidFieldError('invalid JSON')
   }
 }
 
-function expectOf(line: Fields): NonNullable<HistoryHeader['expect']> {
+function decodeExpectation(line: FieldReader): NonNullable<HistoryHeader['expect']> {
   const verdict = line.oneOf('verdict', ['passed', 'violated', 'unknown'])
   const guarantee = line.optionalString('guarantee')
   return { verdict, ...(guarantee === undefined ? {} : { guarantee }) }
 }
 
 /** Numbers and booleans are also accepted as register values, and are converted to strings. */
-function registerValueOf(line: Fields, name: string, absent: RegisterValue | undefined): RegisterValue {
+function decodeRegisterValue(line: FieldReader, name: string, defaultValue: RegisterValue | undefined): RegisterValue {
   const value = line.raw(name)
-  if (value === undefined) return absent === undefined ? line.refuse(name, 'a value, or null') : absent
+  if (value === undefined) return defaultValue === undefined ? line.reject(name, 'a value, or null') : defaultValue
   if (value === null || typeof value === 'string') return value
-  return typeof value === 'number' || typeof value === 'boolean' ? String(value) : line.refuse(name, 'a string, a number or null')
+  return typeof value === 'number' || typeof value === 'boolean' ? String(value) : line.reject(name, 'a string, a number or null')
 }

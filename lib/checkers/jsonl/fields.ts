@@ -1,30 +1,30 @@
 // Reads the fields of one line of a history strictly. An invalid field is rejected with its path.
 
 /** Thrown for an invalid field, and caught by the line decoder. The message is meant for the author of the history. */
-export class BadField extends Error {}
+export class InvalidFieldError extends Error {}
 
-export class Fields {
-  readonly #of: Readonly<Record<string, unknown>>
+export class FieldReader {
+  readonly #object: Readonly<Record<string, unknown>>
   readonly #path: string
 
-  constructor(of: unknown, path = '') {
-    if (typeof of !== 'object' || of === null || Array.isArray(of))
-      throw new BadField(`${path === '' ? 'the line' : path}: expected an object`)
-    this.#of = of as Readonly<Record<string, unknown>>
+  constructor(object: unknown, path = '') {
+    if (typeof object !== 'object' || object === null || Array.isArray(object))
+      throw new InvalidFieldError(`${path === '' ? 'the line' : path}: expected an object`)
+    this.#object = object as Readonly<Record<string, unknown>>
     this.#path = path
   }
 
   raw(name: string): unknown {
-    return this.#of[name]
+    return this.#object[name]
   }
 
   has(name: string): boolean {
-    return this.#of[name] !== undefined
+    return this.#object[name] !== undefined
   }
 
   string(name: string): string {
-    const value = this.#of[name]
-    return typeof value === 'string' ? value : this.refuse(name, 'a string')
+    const value = this.#object[name]
+    return typeof value === 'string' ? value : this.reject(name, 'a string')
   }
 
   optionalString(name: string): string | undefined {
@@ -33,8 +33,8 @@ export class Fields {
 
   /** Reads a non-negative integer. */
   number(name: string): number {
-    const value = this.#of[name]
-    return Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : this.refuse(name, 'a non-negative integer')
+    const value = this.#object[name]
+    return Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : this.reject(name, 'a non-negative integer')
   }
 
   optionalNumber(name: string): number | undefined {
@@ -42,51 +42,53 @@ export class Fields {
   }
 
   boolean(name: string): boolean {
-    const value = this.#of[name]
-    return typeof value === 'boolean' ? value : this.refuse(name, 'true or false')
+    const value = this.#object[name]
+    return typeof value === 'boolean' ? value : this.reject(name, 'true or false')
   }
 
   optionalBoolean(name: string): boolean | undefined {
     return this.has(name) ? this.boolean(name) : undefined
   }
 
-  oneOf<W extends string>(name: string, words: readonly W[]): W {
-    const value = this.#of[name]
-    return words.includes(value as W) ? (value as W) : this.refuse(name, `one of ${words.join(', ')}`)
+  oneOf<W extends string>(name: string, choices: readonly W[]): W {
+    const value = this.#object[name]
+    return choices.includes(value as W) ? (value as W) : this.reject(name, `one of ${choices.join(', ')}`)
   }
 
-  fields(name: string): Fields {
-    return new Fields(this.#of[name], this.pathTo(name))
+  fields(name: string): FieldReader {
+    return new FieldReader(this.#object[name], this.pathTo(name))
   }
 
-  list<V>(name: string, read: (one: Fields) => V): V[] {
-    const value = this.#of[name]
-    if (!Array.isArray(value)) return this.refuse(name, 'a list')
-    return value.map((one, at) => read(new Fields(one, `${this.pathTo(name)}[${at}]`)))
+  list<V>(name: string, read: (item: FieldReader) => V): V[] {
+    const value = this.#object[name]
+    if (!Array.isArray(value)) return this.reject(name, 'a list')
+    return value.map((item, index) => read(new FieldReader(item, `${this.pathTo(name)}[${index}]`)))
   }
 
   strings(name: string): string[] {
-    const value = this.#of[name]
-    if (!Array.isArray(value) || !value.every(one => typeof one === 'string')) return this.refuse(name, 'a list of strings')
+    const value = this.#object[name]
+    if (!Array.isArray(value) || !value.every(item => typeof item === 'string')) return this.reject(name, 'a list of strings')
     return value
   }
 
   /** Reads all fields, each of which must be a string. */
-  texts(): Readonly<Record<string, string>> {
-    return Object.fromEntries(Object.keys(this.#of).map(name => [name, this.string(name)]))
+  toStringMap(): Readonly<Record<string, string>> {
+    return Object.fromEntries(Object.keys(this.#object).map(name => [name, this.string(name)]))
   }
 
   pathTo(name: string): string {
     return this.#path === '' ? name : `${this.#path}.${name}`
   }
 
-  refuse(name: string, wanted: string): never {
-    throw new BadField(`${this.pathTo(name)}: expected ${wanted}${this.has(name) ? `, got ${brief(this.#of[name])}` : ''}`)
+  reject(name: string, expected: string): never {
+    throw new InvalidFieldError(
+      `${this.pathTo(name)}: expected ${expected}${this.has(name) ? `, got ${previewValue(this.#object[name])}` : ''}`
+    )
   }
 }
 
-const shownMax = 60
-function brief(value: unknown): string {
+const previewLengthMax = 60
+function previewValue(value: unknown): string {
   const text = JSON.stringify(value) ?? String(value)
-  return text.length > shownMax ? `${text.slice(0, shownMax)}...` : text
+  return text.length > previewLengthMax ? `${text.slice(0, previewLengthMax)}...` : text
 }

@@ -5,9 +5,9 @@
 
 import type { Outcome } from '../../runtime/actor/index.js'
 import { encodeBase64 } from '../../runtime/std/index.js'
-import type { StoreEvent, StoreKeyValue, StoreOp, StoreOpResult, StoreTxn, StoreTxnAnswer } from '../../store/storage/index.js'
+import type { StoreEvent, StoreKeyValue, StoreOp, StoreOpResult, StoreTxn, StoreTxnResponse } from '../../store/storage/index.js'
 import type { RegisterHistory, RegisterOperation } from '../register/register.js'
-import type { History, Operation, WatchRecord } from '../store/history.js'
+import type { StoreHistory, StoreOperation, WatchRecord } from '../store/history.js'
 
 export const historyFormat = 'kabuki history'
 export const historyVersion = 1
@@ -26,10 +26,10 @@ export interface HistoryHeader {
 }
 
 const encoder = new TextEncoder()
-const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** Yields the lines of a store history, without line terminators. */
-export function* encodeHistory(history: History, header: HistoryHeader = {}): Generator<string> {
+export function* encodeHistory(history: StoreHistory, header: HistoryHeader = {}): Generator<string> {
   const partial = history.partial === true ? { partial: true } : {}
   yield JSON.stringify({ format: historyFormat, version: historyVersion, kind: 'store', ...header, ...partial })
   for (const operation of history.operations) yield JSON.stringify(operationLine(operation))
@@ -41,64 +41,64 @@ export function* encodeRegisterHistory({ initial, operations }: RegisterHistory,
   for (const operation of operations) yield JSON.stringify(registerLine(operation))
 }
 
-function operationLine(operation: Operation): object {
+function operationLine(operation: StoreOperation): object {
   const { kind, client, to, invokedUs, returnedUs } = operation
-  const line = { op: kind, client, to, from: invokedUs, until: untilOf(returnedUs) }
+  const line = { op: kind, client, to, from: invokedUs, until: encodeReturnTime(returnedUs) }
   switch (operation.kind) {
     case 'txn':
-      return { ...line, txn: txnData(operation.txn), ...outcomeData(operation.outcome, txnAnswerData) }
+      return { ...line, txn: encodeTxn(operation.txn), ...encodeOutcome(operation.outcome, encodeTxnResponse) }
     case 'range':
       return {
         ...line,
         range: operation.query,
-        ...outcomeData(operation.outcome, ({ kvs, count, more, revision }) => ({ kvs: kvs.map(kvData), count, more, revision }))
+        ...encodeOutcome(operation.outcome, ({ kvs, count, more, revision }) => ({ kvs: kvs.map(encodeKeyValue), count, more, revision }))
       }
     case 'compact':
-      return { ...line, revision: operation.revision, ...outcomeData(operation.outcome, answer => answer) }
+      return { ...line, revision: operation.revision, ...encodeOutcome(operation.outcome, response => response) }
     default:
-      return { ...line, ...outcomeData(operation.outcome, answer => answer) }
+      return { ...line, ...encodeOutcome(operation.outcome, response => response) }
   }
 }
 
-export const untilOf = (us: number): number | null => (us === Number.POSITIVE_INFINITY ? null : us)
+export const encodeReturnTime = (us: number): number | null => (us === Number.POSITIVE_INFINITY ? null : us)
 
-export function outcomeData<V>(outcome: Outcome<V> | undefined, answer: (value: V) => unknown): object {
+export function encodeOutcome<V>(outcome: Outcome<V> | undefined, encodeResponse: (value: V) => unknown): object {
   if (outcome === undefined) return {}
-  return outcome.ok ? { answer: answer(outcome.value) } : { failure: outcome.error }
+  return outcome.ok ? { answer: encodeResponse(outcome.value) } : { failure: outcome.error }
 }
 
-const txnData = ({ compares, success, failure }: StoreTxn): object => ({
-  compares: compares.map(compare => (compare.target === 'value' ? { ...compare, operand: bytesData(compare.operand) } : compare)),
-  success: success.map(opData),
-  failure: failure.map(opData)
+const encodeTxn = ({ compares, success, failure }: StoreTxn): object => ({
+  compares: compares.map(compare => (compare.target === 'value' ? { ...compare, operand: encodeBytes(compare.operand) } : compare)),
+  success: success.map(encodeOp),
+  failure: failure.map(encodeOp)
 })
-function opData(op: StoreOp): object {
-  if (op.type === 'txn') return { type: op.type, ...txnData(op) }
-  return op.type === 'put' ? { ...op, value: bytesData(op.value) } : op
+function encodeOp(op: StoreOp): object {
+  if (op.type === 'txn') return { type: op.type, ...encodeTxn(op) }
+  return op.type === 'put' ? { ...op, value: encodeBytes(op.value) } : op
 }
 
-const txnAnswerData = ({ succeeded, revision, results }: StoreTxnAnswer): object => ({
+const encodeTxnResponse = ({ succeeded, revision, results }: StoreTxnResponse): object => ({
   succeeded,
   revision,
-  results: results.map(resultData)
+  results: results.map(encodeResult)
 })
 
-function resultData(result: StoreOpResult): object {
+function encodeResult(result: StoreOpResult): object {
   switch (result.type) {
     case 'put':
-      return result.prev === undefined ? result : { ...result, prev: kvData(result.prev) }
+      return result.prev === undefined ? result : { ...result, prev: encodeKeyValue(result.prev) }
     case 'delete':
-      return { ...result, prevs: result.prevs.map(kvData) }
+      return { ...result, prevs: result.prevs.map(encodeKeyValue) }
     case 'range':
-      return { ...result, kvs: result.kvs.map(kvData) }
+      return { ...result, kvs: result.kvs.map(encodeKeyValue) }
     default:
-      return { ...result, results: result.results.map(resultData) }
+      return { ...result, results: result.results.map(encodeResult) }
   }
 }
 
-const kvData = ({ key, value, createRevision, modRevision, version, lease }: StoreKeyValue): object => ({
+const encodeKeyValue = ({ key, value, createRevision, modRevision, version, lease }: StoreKeyValue): object => ({
   key,
-  value: bytesData(value),
+  value: encodeBytes(value),
   createRevision,
   modRevision,
   version,
@@ -106,15 +106,15 @@ const kvData = ({ key, value, createRevision, modRevision, version, lease }: Sto
 })
 
 /** A delete event is encoded with just its key and revision instead of a full key-value. */
-const eventData = ({ type, kv, prev }: StoreEvent): object => ({
+const encodeEvent = ({ type, kv, prev }: StoreEvent): object => ({
   type,
-  ...(type === 'put' ? { kv: kvData(kv) } : { key: kv.key, modRevision: kv.modRevision }),
-  ...(prev === undefined ? {} : { prev: kvData(prev) })
+  ...(type === 'put' ? { kv: encodeKeyValue(kv) } : { key: kv.key, modRevision: kv.modRevision }),
+  ...(prev === undefined ? {} : { prev: encodeKeyValue(prev) })
 })
 
-function bytesData(bytes: Uint8Array): string | { base64: string } {
+function encodeBytes(bytes: Uint8Array): string | { base64: string } {
   try {
-    const text = strict.decode(bytes)
+    const text = strictDecoder.decode(bytes)
     if (encoder.encode(text).length === bytes.length) return text
   } catch {
     // The bytes are not valid UTF-8, so fall back to base64.
@@ -125,11 +125,11 @@ function bytesData(bytes: Uint8Array): string | { base64: string } {
 function* watchLines({ client, to, request, openedUs, batches, ended }: WatchRecord, id: number): Generator<string> {
   yield JSON.stringify({ op: 'watch', id, client, to, from: openedUs, watch: request })
   for (const { atUs, revision, events } of batches)
-    yield JSON.stringify({ op: 'batch', id, at: atUs, revision, events: events.map(eventData) })
+    yield JSON.stringify({ op: 'batch', id, at: atUs, revision, events: events.map(encodeEvent) })
   if (ended !== undefined) yield JSON.stringify({ op: 'ended', id, ...(ended === 'closed' ? {} : { failure: ended }) })
 }
 
 function registerLine({ client, key, invokedUs, returnedUs, kind, value, expected, outcome }: RegisterOperation): object {
-  const what = kind === 'cas' ? { expected, value } : { value }
-  return { op: kind, client, key, from: invokedUs, until: untilOf(returnedUs), ...what, outcome }
+  const values = kind === 'cas' ? { expected, value } : { value }
+  return { op: kind, client, key, from: invokedUs, until: encodeReturnTime(returnedUs), ...values, outcome }
 }

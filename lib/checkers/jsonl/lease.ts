@@ -1,12 +1,12 @@
 // Encodes and decodes lease histories as JSON lines. docs/reference/checking.md describes the format.
 
-import type { LeaseClocks, LeaseHistory, LeaseLook, LeaseOperation } from '../lease/lease.js'
-import type { Fields } from './fields.js'
-import { type HistoryHeader, historyFormat, historyVersion, outcomeData, untilOf } from './jsonl.js'
-import { outcomeOf, timesOf } from './outcome.js'
+import type { LeaseClocks, LeaseHistory, LeaseOperation, LeaseTimeToLive } from '../lease/lease.js'
+import type { FieldReader } from './fields.js'
+import { encodeOutcome, encodeReturnTime, type HistoryHeader, historyFormat, historyVersion } from './jsonl.js'
+import { decodeOutcome, decodeTimes } from './outcome.js'
 
 const perMillion = 1_000_000
-const noLease = -1 // The remaining TTL of a lease that does not exist. The encoding omits the field in that case.
+const missingLeaseTtl = -1 // The remaining TTL of a lease that does not exist. The encoding omits the field in that case.
 
 /** Yields the lines of a history, without line terminators. */
 export function* encodeLeaseHistory({ operations, clocks, steadyUs }: LeaseHistory, header: HistoryHeader = {}): Generator<string> {
@@ -20,33 +20,33 @@ export function* encodeLeaseHistory({ operations, clocks, steadyUs }: LeaseHisto
     ...(jumps.length === 0 ? {} : { clockJumps: jumps.map(({ atUs, byUs }) => ({ at: atUs, by: byUs })) }),
     ...(steadyUs === undefined ? {} : { steady: steadyUs })
   })
-  for (const operation of operations) yield JSON.stringify(lineOf(operation))
+  for (const operation of operations) yield JSON.stringify(encodeOperation(operation))
 }
 
-function lineOf(operation: LeaseOperation): object {
+function encodeOperation(operation: LeaseOperation): object {
   const { client, to, id, kind, invokedUs, returnedUs } = operation
-  const line = { op: kind, client, to, lease: id, from: invokedUs, until: untilOf(returnedUs) }
+  const line = { op: kind, client, to, lease: id, from: invokedUs, until: encodeReturnTime(returnedUs) }
   switch (operation.kind) {
     case 'grant':
-      return { ...line, ttlSeconds: operation.ttlSeconds, ...outcomeData(operation.outcome, ttlData) }
+      return { ...line, ttlSeconds: operation.ttlSeconds, ...encodeOutcome(operation.outcome, encodeTtl) }
     case 'keepAlive':
-      return { ...line, ...outcomeData(operation.outcome, ttlData) }
+      return { ...line, ...encodeOutcome(operation.outcome, encodeTtl) }
     case 'revoke':
-      return { ...line, ...outcomeData(operation.outcome, () => ({})) }
+      return { ...line, ...encodeOutcome(operation.outcome, () => ({})) }
     case 'look':
-      return { ...line, ...outcomeData(operation.outcome, lookData) }
+      return { ...line, ...encodeOutcome(operation.outcome, encodeTimeToLive) }
     case 'attach':
-      return { ...line, key: operation.key, ...outcomeData(operation.outcome, () => ({})) }
+      return { ...line, key: operation.key, ...encodeOutcome(operation.outcome, () => ({})) }
     case 'read':
-      return { ...line, ...outcomeData(operation.outcome, ({ keys }) => ({ keys })) }
+      return { ...line, ...encodeOutcome(operation.outcome, ({ keys }) => ({ keys })) }
   }
 }
 
-const ttlData = ({ ttlSeconds }: { readonly ttlSeconds: number }): object => ({ ttlSeconds })
+const encodeTtl = ({ ttlSeconds }: { readonly ttlSeconds: number }): object => ({ ttlSeconds })
 
-const lookData = ({ grantedTtlSeconds, remainingTtlSeconds, keys }: LeaseLook): object => ({
+const encodeTimeToLive = ({ grantedTtlSeconds, remainingTtlSeconds, keys }: LeaseTimeToLive): object => ({
   grantedTtlSeconds,
-  ...(remainingTtlSeconds === noLease ? {} : { remainingTtlSeconds }),
+  ...(remainingTtlSeconds === missingLeaseTtl ? {} : { remainingTtlSeconds }),
   keys
 })
 
@@ -55,14 +55,14 @@ export class LeaseHistoryDecoder {
   readonly #clocks: LeaseClocks
   readonly #steadyUs: number | undefined
 
-  constructor(header: Fields) {
-    const jumps = header.has('clockJumps') ? header.list('clockJumps', one => ({ atUs: one.number('at'), byUs: one.number('by') })) : []
+  constructor(header: FieldReader) {
+    const jumps = header.has('clockJumps') ? header.list('clockJumps', jump => ({ atUs: jump.number('at'), byUs: jump.number('by') })) : []
     this.#clocks = { rateMax: 1 + (header.optionalNumber('clockFasterPpm') ?? 0) / perMillion, jumps }
     this.#steadyUs = header.optionalNumber('steady')
   }
 
-  take(line: Fields): void {
-    this.#operations.push(operationOf(line))
+  decodeLine(line: FieldReader): void {
+    this.#operations.push(decodeOperation(line))
   }
 
   finish(): LeaseHistory {
@@ -70,29 +70,29 @@ export class LeaseHistoryDecoder {
   }
 }
 
-function operationOf(line: Fields): LeaseOperation {
+function decodeOperation(line: FieldReader): LeaseOperation {
   const kind = line.oneOf('op', ['grant', 'keepAlive', 'revoke', 'look', 'attach', 'read'])
-  const asked = { client: line.string('client'), to: line.optionalString('to') ?? '', id: line.number('lease'), ...timesOf(line) }
+  const invocation = { client: line.string('client'), to: line.optionalString('to') ?? '', id: line.number('lease'), ...decodeTimes(line) }
   switch (kind) {
     case 'grant':
-      return { ...asked, kind, ttlSeconds: line.number('ttlSeconds'), outcome: outcomeOf(line, ttlOf) }
+      return { ...invocation, kind, ttlSeconds: line.number('ttlSeconds'), outcome: decodeOutcome(line, decodeTtl) }
     case 'keepAlive':
-      return { ...asked, kind, outcome: outcomeOf(line, ttlOf) }
+      return { ...invocation, kind, outcome: decodeOutcome(line, decodeTtl) }
     case 'revoke':
-      return { ...asked, kind, outcome: outcomeOf(line, () => ({})) }
+      return { ...invocation, kind, outcome: decodeOutcome(line, () => ({})) }
     case 'look':
-      return { ...asked, kind, outcome: outcomeOf(line, lookOf) }
+      return { ...invocation, kind, outcome: decodeOutcome(line, decodeTimeToLive) }
     case 'attach':
-      return { ...asked, kind, key: line.string('key'), outcome: outcomeOf(line, () => ({})) }
+      return { ...invocation, kind, key: line.string('key'), outcome: decodeOutcome(line, () => ({})) }
     case 'read':
-      return { ...asked, kind, outcome: outcomeOf(line, answer => ({ keys: answer.strings('keys') })) }
+      return { ...invocation, kind, outcome: decodeOutcome(line, response => ({ keys: response.strings('keys') })) }
   }
 }
 
-const ttlOf = (answer: Fields): { ttlSeconds: number } => ({ ttlSeconds: answer.number('ttlSeconds') })
+const decodeTtl = (response: FieldReader): { ttlSeconds: number } => ({ ttlSeconds: response.number('ttlSeconds') })
 
-const lookOf = (answer: Fields): LeaseLook => ({
-  grantedTtlSeconds: answer.number('grantedTtlSeconds'),
-  remainingTtlSeconds: answer.optionalNumber('remainingTtlSeconds') ?? noLease,
-  keys: answer.has('keys') ? answer.strings('keys') : []
+const decodeTimeToLive = (response: FieldReader): LeaseTimeToLive => ({
+  grantedTtlSeconds: response.number('grantedTtlSeconds'),
+  remainingTtlSeconds: response.optionalNumber('remainingTtlSeconds') ?? missingLeaseTtl,
+  keys: response.has('keys') ? response.strings('keys') : []
 })

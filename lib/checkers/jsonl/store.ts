@@ -9,149 +9,165 @@ import type {
   StoreOpResult,
   StorePut,
   StoreRange,
-  StoreRangeAnswer,
+  StoreRangeResponse,
   StoreSortOrder,
   StoreSortTarget,
   StoreTxn,
-  StoreTxnAnswer,
+  StoreTxnResponse,
   StoreWatch
 } from '../../store/storage/index.js'
 import type { WatchedBatch } from '../store/history.js'
-import type { Fields } from './fields.js'
+import type { FieldReader } from './fields.js'
 
 const encoder = new TextEncoder()
 const noBytes = new Uint8Array(0)
 
-export const txnOf = (of: Fields): StoreTxn => ({
-  compares: of.has('compares') ? of.list('compares', compareOf) : [],
-  success: of.has('success') ? of.list('success', opOf) : [],
-  failure: of.has('failure') ? of.list('failure', opOf) : []
+export const decodeTxn = (fields: FieldReader): StoreTxn => ({
+  compares: fields.has('compares') ? fields.list('compares', decodeCompare) : [],
+  success: fields.has('success') ? fields.list('success', decodeOp) : [],
+  failure: fields.has('failure') ? fields.list('failure', decodeOp) : []
 })
 
-function compareOf(of: Fields): StoreCompare {
-  const key = of.string('key')
-  const target = of.oneOf('target', ['version', 'create', 'mod', 'lease', 'value'])
-  const result = of.oneOf('result', ['equal', 'greater', 'less', 'notEqual'])
-  const end = of.has('end') ? { end: of.string('end') } : {}
-  if (target === 'value') return { key, ...end, target, result, operand: bytesOf(of, 'operand') }
-  return { key, ...end, target, result, operand: of.number('operand') }
+function decodeCompare(fields: FieldReader): StoreCompare {
+  const key = fields.string('key')
+  const target = fields.oneOf('target', ['version', 'create', 'mod', 'lease', 'value'])
+  const result = fields.oneOf('result', ['equal', 'greater', 'less', 'notEqual'])
+  const end = fields.has('end') ? { end: fields.string('end') } : {}
+  if (target === 'value') return { key, ...end, target, result, operand: decodeBytes(fields, 'operand') }
+  return { key, ...end, target, result, operand: fields.number('operand') }
 }
 
-function opOf(of: Fields): StoreOp {
-  const type = of.oneOf('type', ['put', 'delete', 'range', 'txn'])
-  if (type === 'txn') return { type, ...txnOf(of) }
-  const key = of.string('key')
+function decodeOp(fields: FieldReader): StoreOp {
+  const type = fields.oneOf('type', ['put', 'delete', 'range', 'txn'])
+  if (type === 'txn') return { type, ...decodeTxn(fields) }
+  const key = fields.string('key')
   switch (type) {
     case 'put':
-      return { type, key, value: bytesOf(of, 'value'), ...putFlagsOf(of) }
+      return { type, key, value: decodeBytes(fields, 'value'), ...decodePutFlags(fields) }
     case 'delete': {
-      const prevKv = of.optionalBoolean('prevKv')
-      return { type, key, end: of.optionalString('end'), ...(prevKv === undefined ? {} : { prevKv }) }
+      const prevKv = fields.optionalBoolean('prevKv')
+      return { type, key, end: fields.optionalString('end'), ...(prevKv === undefined ? {} : { prevKv }) }
     }
     default:
-      return { type, ...rangeOf(of) }
+      return { type, ...decodeRange(fields) }
   }
 }
 
-function putFlagsOf(of: Fields): Pick<StorePut, 'lease' | 'prevKv' | 'ignoreValue' | 'ignoreLease'> {
-  const lease = of.has('lease') ? { lease: of.number('lease') } : {}
-  const flags = (['prevKv', 'ignoreValue', 'ignoreLease'] as const).filter(name => of.has(name))
-  return { ...lease, ...Object.fromEntries(flags.map(name => [name, of.boolean(name)])) }
+function decodePutFlags(fields: FieldReader): Pick<StorePut, 'lease' | 'prevKv' | 'ignoreValue' | 'ignoreLease'> {
+  const lease = fields.has('lease') ? { lease: fields.number('lease') } : {}
+  const flags = (['prevKv', 'ignoreValue', 'ignoreLease'] as const).filter(name => fields.has(name))
+  return { ...lease, ...Object.fromEntries(flags.map(name => [name, fields.boolean(name)])) }
 }
 
-export const rangeOf = (of: Fields): StoreRange => ({
-  key: of.string('key'),
-  end: of.optionalString('end'),
-  revision: of.optionalNumber('revision'),
-  limit: of.optionalNumber('limit'),
-  keysOnly: of.optionalBoolean('keysOnly'),
-  countOnly: of.optionalBoolean('countOnly'),
-  sortOrder: of.has('sortOrder') ? of.oneOf<StoreSortOrder>('sortOrder', ['none', 'ascend', 'descend']) : undefined,
-  sortTarget: of.has('sortTarget') ? of.oneOf<StoreSortTarget>('sortTarget', ['key', 'version', 'create', 'mod', 'value']) : undefined,
-  minModRevision: of.optionalNumber('minModRevision'),
-  maxModRevision: of.optionalNumber('maxModRevision'),
-  minCreateRevision: of.optionalNumber('minCreateRevision'),
-  maxCreateRevision: of.optionalNumber('maxCreateRevision'),
-  serializable: of.optionalBoolean('serializable')
+export const decodeRange = (fields: FieldReader): StoreRange => ({
+  key: fields.string('key'),
+  end: fields.optionalString('end'),
+  revision: fields.optionalNumber('revision'),
+  limit: fields.optionalNumber('limit'),
+  keysOnly: fields.optionalBoolean('keysOnly'),
+  countOnly: fields.optionalBoolean('countOnly'),
+  sortOrder: fields.has('sortOrder') ? fields.oneOf<StoreSortOrder>('sortOrder', ['none', 'ascend', 'descend']) : undefined,
+  sortTarget: fields.has('sortTarget')
+    ? fields.oneOf<StoreSortTarget>('sortTarget', ['key', 'version', 'create', 'mod', 'value'])
+    : undefined,
+  minModRevision: fields.optionalNumber('minModRevision'),
+  maxModRevision: fields.optionalNumber('maxModRevision'),
+  minCreateRevision: fields.optionalNumber('minCreateRevision'),
+  maxCreateRevision: fields.optionalNumber('maxCreateRevision'),
+  serializable: fields.optionalBoolean('serializable')
 })
 
 /** `results` may be omitted if the branch that ran contains only puts. */
-export const txnAnswerOf = (of: Fields, txn: StoreTxn): StoreTxnAnswer => ({ ...branchOf(of, txn), revision: of.number('revision') })
+export const decodeTxnResponse = (fields: FieldReader, txn: StoreTxn): StoreTxnResponse => ({
+  ...decodeBranch(fields, txn),
+  revision: fields.number('revision')
+})
 
-function branchOf(of: Fields, { success, failure }: StoreTxn): { succeeded: boolean; results: readonly StoreOpResult[] } {
-  const succeeded = of.optionalBoolean('succeeded') ?? true
+function decodeBranch(fields: FieldReader, { success, failure }: StoreTxn): { succeeded: boolean; results: readonly StoreOpResult[] } {
+  const succeeded = fields.optionalBoolean('succeeded') ?? true
   const ops = succeeded ? success : failure
-  if (!of.has('results') && ops.every(({ type }) => type === 'put')) return { succeeded, results: ops.map(() => ({ type: 'put' })) }
-  let at = 0
-  const results = of.list('results', result => resultOf(result, ops[at++]))
-  if (results.length !== ops.length || results.some(({ type }, at) => type !== ops[at]?.type))
-    of.refuse('results', `one result for each operation of the branch that was taken: ${ops.map(({ type }) => type).join(', ')}`)
+  if (!fields.has('results') && ops.every(({ type }) => type === 'put')) return { succeeded, results: ops.map(() => ({ type: 'put' })) }
+  let index = 0
+  const results = fields.list('results', result => decodeResult(result, ops[index++]))
+  if (results.length !== ops.length || results.some(({ type }, index) => type !== ops[index]?.type))
+    fields.reject('results', `one result for each operation of the branch that was taken: ${ops.map(({ type }) => type).join(', ')}`)
   return { succeeded, results }
 }
 
-function resultOf(of: Fields, op: StoreOp | undefined): StoreOpResult {
-  const type = of.oneOf('type', ['put', 'delete', 'range', 'txn'])
-  if (type === 'put') return of.has('prev') ? { type, prev: kvOf(of.fields('prev')) } : { type }
-  if (type === 'txn') return { type, ...branchOf(of, op?.type === 'txn' ? op : { compares: [], success: [], failure: [] }) }
-  if (type === 'delete') return { type, deleted: of.number('deleted'), prevs: of.has('prevs') ? of.list('prevs', kvOf) : [] }
-  return { type, ...keyValuesOf(of) }
+function decodeResult(fields: FieldReader, op: StoreOp | undefined): StoreOpResult {
+  const type = fields.oneOf('type', ['put', 'delete', 'range', 'txn'])
+  if (type === 'put') return fields.has('prev') ? { type, prev: decodeKeyValue(fields.fields('prev')) } : { type }
+  if (type === 'txn') return { type, ...decodeBranch(fields, op?.type === 'txn' ? op : { compares: [], success: [], failure: [] }) }
+  if (type === 'delete')
+    return { type, deleted: fields.number('deleted'), prevs: fields.has('prevs') ? fields.list('prevs', decodeKeyValue) : [] }
+  return { type, ...decodeKeyValues(fields) }
 }
 
-function keyValuesOf(of: Fields): { kvs: StoreKeyValue[]; count: number; more: boolean } {
-  const kvs = of.has('kvs') ? of.list('kvs', kvOf) : []
-  return { kvs, count: of.optionalNumber('count') ?? kvs.length, more: of.optionalBoolean('more') ?? false }
+function decodeKeyValues(fields: FieldReader): { kvs: StoreKeyValue[]; count: number; more: boolean } {
+  const kvs = fields.has('kvs') ? fields.list('kvs', decodeKeyValue) : []
+  return { kvs, count: fields.optionalNumber('count') ?? kvs.length, more: fields.optionalBoolean('more') ?? false }
 }
 
-export const rangeAnswerOf = (of: Fields): StoreRangeAnswer => ({ ...keyValuesOf(of), revision: of.number('revision') })
+export const decodeRangeResponse = (fields: FieldReader): StoreRangeResponse => ({
+  ...decodeKeyValues(fields),
+  revision: fields.number('revision')
+})
 
-export const compactAnswerOf = (of: Fields): { readonly revision: number } => ({ revision: of.number('revision') })
+export const decodeRevisionResponse = (fields: FieldReader): { readonly revision: number } => ({ revision: fields.number('revision') })
 
 /** `createRevision` and `version` may be omitted for a key that was created at its `modRevision`. */
-function kvOf(of: Fields): StoreKeyValue {
-  const modRevision = of.number('modRevision')
+function decodeKeyValue(fields: FieldReader): StoreKeyValue {
+  const modRevision = fields.number('modRevision')
   return {
-    key: of.string('key'),
-    value: bytesOf(of, 'value'),
-    createRevision: of.optionalNumber('createRevision') ?? modRevision,
+    key: fields.string('key'),
+    value: decodeBytes(fields, 'value'),
+    createRevision: fields.optionalNumber('createRevision') ?? modRevision,
     modRevision,
-    version: of.optionalNumber('version') ?? 1,
-    lease: of.optionalNumber('lease') ?? 0
+    version: fields.optionalNumber('version') ?? 1,
+    lease: fields.optionalNumber('lease') ?? 0
   }
 }
 
-export function watchOf(of: Fields): StoreWatch {
-  const prevKv = of.optionalBoolean('prevKv')
+export function decodeWatch(fields: FieldReader): StoreWatch {
+  const prevKv = fields.optionalBoolean('prevKv')
   return {
-    key: of.string('key'),
-    end: of.optionalString('end'),
-    startRevision: of.optionalNumber('startRevision') ?? 0,
-    noPut: of.optionalBoolean('noPut'),
-    noDelete: of.optionalBoolean('noDelete'),
+    key: fields.string('key'),
+    end: fields.optionalString('end'),
+    startRevision: fields.optionalNumber('startRevision') ?? 0,
+    noPut: fields.optionalBoolean('noPut'),
+    noDelete: fields.optionalBoolean('noDelete'),
     ...(prevKv === undefined ? {} : { prevKv })
   }
 }
 
-export const batchOf = (of: Fields): WatchedBatch => ({
-  atUs: of.number('at'),
-  revision: of.number('revision'),
-  events: of.has('events') ? of.list('events', eventOf) : []
+export const decodeBatch = (fields: FieldReader): WatchedBatch => ({
+  atUs: fields.number('at'),
+  revision: fields.number('revision'),
+  events: fields.has('events') ? fields.list('events', decodeEvent) : []
 })
 
-function eventOf(of: Fields): StoreEvent {
-  const prev = of.has('prev') ? { prev: kvOf(of.fields('prev')) } : {}
-  if (of.oneOf('type', ['put', 'delete']) === 'put') return { type: 'put', kv: kvOf(of.fields('kv')), ...prev }
-  const kv = { key: of.string('key'), value: noBytes, createRevision: 0, modRevision: of.number('modRevision'), version: 0, lease: 0 }
+function decodeEvent(fields: FieldReader): StoreEvent {
+  const prev = fields.has('prev') ? { prev: decodeKeyValue(fields.fields('prev')) } : {}
+  if (fields.oneOf('type', ['put', 'delete']) === 'put') return { type: 'put', kv: decodeKeyValue(fields.fields('kv')), ...prev }
+  const kv = {
+    key: fields.string('key'),
+    value: noBytes,
+    createRevision: 0,
+    modRevision: fields.number('modRevision'),
+    version: 0,
+    lease: 0
+  }
   return { type: 'delete', kv, ...prev }
 }
 
-function bytesOf(of: Fields, name: string): Uint8Array {
-  const value = of.raw(name)
+function decodeBytes(fields: FieldReader, name: string): Uint8Array {
+  const value = fields.raw(name)
   if (typeof value === 'string') return encoder.encode(value)
-  if (typeof value !== 'object' || value === null) return of.refuse(name, 'a string, or {"base64": "..."}')
-  const base64 = of.fields(name).string('base64')
+  if (typeof value !== 'object' || value === null) return fields.reject(name, 'a string, or {"base64": "..."}')
+  const base64 = fields.fields(name).string('base64')
   try {
     return decodeBase64(base64)
   } catch {
-    return of.refuse(name, 'base64')
+    return fields.reject(name, 'base64')
   }
 }

@@ -6,11 +6,11 @@
 // faster that may have run than the history's clock.
 
 import type { Outcome } from '../../runtime/actor/index.js'
-import { addTo } from '../../runtime/std/index.js'
-import { cameOf, timeOf } from '../excerpt.js'
+import { addToMultimap } from '../../runtime/std/index.js'
+import { describeOutcome, formatTimeUs } from '../excerpt.js'
 import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
 
-interface LeaseAsked {
+interface LeaseInvocation {
   readonly client: string
   readonly to: string
   /** The lease id. */
@@ -20,20 +20,20 @@ interface LeaseAsked {
   returnedUs: number
 }
 
-export type LeaseOperation = LeaseAsked &
+export type LeaseOperation = LeaseInvocation &
   (
     | { readonly kind: 'grant'; readonly ttlSeconds: number; outcome: Outcome<{ readonly ttlSeconds: number }> | undefined }
     /** A renewal. A TTL of 0 in the response means that the lease does not exist. */
     | { readonly kind: 'keepAlive'; outcome: Outcome<{ readonly ttlSeconds: number }> | undefined }
     | { readonly kind: 'revoke'; outcome: Outcome<object> | undefined }
     /** A query for the remaining TTL, which is -1 if the lease does not exist. */
-    | { readonly kind: 'look'; outcome: Outcome<LeaseLook> | undefined }
+    | { readonly kind: 'look'; outcome: Outcome<LeaseTimeToLive> | undefined }
     | { readonly kind: 'attach'; readonly key: string; outcome: Outcome<object> | undefined }
     /** A linearizable read of all keys that were ever attached to this lease. */
     | { readonly kind: 'read'; outcome: Outcome<{ readonly keys: readonly string[] }> | undefined }
   )
 
-export interface LeaseLook {
+export interface LeaseTimeToLive {
   readonly grantedTtlSeconds: number
   readonly remainingTtlSeconds: number
   readonly keys: readonly string[]
@@ -59,30 +59,30 @@ export interface LeaseHistory {
  */
 export const leaseEndsWithinUs = 5_000_000
 /** How long after its invocation an indeterminate request may still take effect. */
-const lingersUs = 5_000_000
+const indeterminateWindowUs = 5_000_000
 /** A tolerance for rounding, because clocks are read in whole milliseconds. */
-const grainUs = 5_000
+const clockToleranceUs = 5_000
 const notFound = 'lease not found'
 
 /** A period in which a response guarantees that the lease exists, counted from the invocation of the request. */
-interface Promised {
+interface GuaranteedLifetime {
   readonly fromUs: number
   readonly forUs: number
   readonly guarantee: Guarantee
-  readonly by: LeaseOperation
+  readonly operation: LeaseOperation
 }
 
 /** What all the operations on one lease reveal about it. */
-interface Told {
-  readonly promised: Promised[]
+interface LeaseEvidence {
+  readonly lifetimes: GuaranteedLifetime[]
   readonly alive: LeaseOperation[]
   readonly gone: LeaseOperation[]
   /** The revoke requests that may have taken effect. */
   readonly revokes: LeaseOperation[]
   /** The attach requests that were acknowledged. */
   readonly attached: (LeaseOperation & { readonly kind: 'attach' })[]
-  readonly asked: Set<string>
-  readonly looks: (LeaseOperation & { readonly kind: 'look' })[]
+  readonly requestedKeys: Set<string>
+  readonly ttlQueries: (LeaseOperation & { readonly kind: 'look' })[]
   readonly reads: (LeaseOperation & { readonly kind: 'read' })[]
   /** The latest time at which the lease may have been renewed. `ttlUs` is the longest TTL that it may have received. */
   renewedUs: number
@@ -91,131 +91,137 @@ interface Told {
 
 export function checkLeases({ operations, clocks, steadyUs }: LeaseHistory): Violation[] {
   const byId = new Map<number, LeaseOperation[]>()
-  for (const operation of operations) addTo(byId, operation.id, operation)
-  const wrong: Violation[] = []
-  for (const own of byId.values()) {
-    const told = toldBy(own)
-    wrong.push(...checkLife(told, clocks), ...checkGone(told), ...checkKeys(told), ...checkLooks(told), ...checkEnd(told, steadyUs))
+  for (const operation of operations) addToMultimap(byId, operation.id, operation)
+  const violations: Violation[] = []
+  for (const leaseOperations of byId.values()) {
+    const evidence = collectEvidence(leaseOperations)
+    violations.push(
+      ...checkNoEarlyExpiry(evidence, clocks),
+      ...checkStaysGone(evidence),
+      ...checkKeys(evidence),
+      ...checkTimeToLiveResponses(evidence),
+      ...checkExpires(evidence, steadyUs)
+    )
   }
-  return firstViolations(wrong)
+  return firstViolations(violations)
 }
 
-function toldBy(operations: readonly LeaseOperation[]): Told {
-  const told: Told = {
-    promised: [],
+function collectEvidence(operations: readonly LeaseOperation[]): LeaseEvidence {
+  const evidence: LeaseEvidence = {
+    lifetimes: [],
     alive: [],
     gone: [],
     revokes: [],
     attached: [],
-    asked: new Set(),
-    looks: [],
+    requestedKeys: new Set(),
+    ttlQueries: [],
     reads: [],
     renewedUs: 0,
     ttlUs: 0
   }
-  for (const operation of operations) if (operation.kind === 'attach') noteAttached(told, operation)
-  for (const operation of operations) note(told, operation)
+  for (const operation of operations) if (operation.kind === 'attach') recordAttach(evidence, operation)
+  for (const operation of operations) recordOperation(evidence, operation)
   // A missing lease counts as gone only after a client has seen it exist. Before that, it may not have been granted yet.
-  const knownUs = told.alive.reduce((least, { returnedUs }) => Math.min(least, returnedUs), Number.POSITIVE_INFINITY)
-  return { ...told, gone: told.gone.filter(({ invokedUs }) => invokedUs > knownUs) }
+  const knownUs = evidence.alive.reduce((least, { returnedUs }) => Math.min(least, returnedUs), Number.POSITIVE_INFINITY)
+  return { ...evidence, gone: evidence.gone.filter(({ invokedUs }) => invokedUs > knownUs) }
 }
 
-function noteAttached(told: Told, operation: LeaseOperation & { readonly kind: 'attach' }): void {
-  told.asked.add(operation.key)
-  if (operation.outcome?.ok === true) told.attached.push(operation)
+function recordAttach(evidence: LeaseEvidence, operation: LeaseOperation & { readonly kind: 'attach' }): void {
+  evidence.requestedKeys.add(operation.key)
+  if (operation.outcome?.ok === true) evidence.attached.push(operation)
 }
 
-function note(told: Told, operation: LeaseOperation): void {
+function recordOperation(evidence: LeaseEvidence, operation: LeaseOperation): void {
   const { outcome } = operation
   if (outcome?.ok !== true) {
-    if (operation.kind === 'grant' || operation.kind === 'keepAlive') noteDoubt(told, operation)
-    if (operation.kind === 'revoke' && outcome?.error.definite !== true) told.revokes.push(operation)
-    if (outcome?.error.definite === true && outcome.error.code === notFound) told.gone.push(operation)
+    if (operation.kind === 'grant' || operation.kind === 'keepAlive') recordIndeterminateRenewal(evidence, operation)
+    if (operation.kind === 'revoke' && outcome?.error.definite !== true) evidence.revokes.push(operation)
+    if (outcome?.error.definite === true && outcome.error.code === notFound) evidence.gone.push(operation)
     return
   }
   switch (operation.kind) {
     case 'grant':
     case 'keepAlive':
-      return noteRenewal(told, operation)
+      return recordRenewal(evidence, operation)
     case 'revoke':
-      told.revokes.push(operation)
-      told.gone.push(operation)
+      evidence.revokes.push(operation)
+      evidence.gone.push(operation)
       return
     case 'attach':
-      told.alive.push(operation)
+      evidence.alive.push(operation)
       return
     case 'look':
-      told.looks.push(operation)
-      return noteLook(told, operation)
+      evidence.ttlQueries.push(operation)
+      return recordTimeToLive(evidence, operation)
     case 'read':
-      told.reads.push(operation)
+      evidence.reads.push(operation)
       if (operation.outcome?.ok !== true) return
-      if (operation.outcome.value.keys.length > 0) told.alive.push(operation)
-      else if (told.attached.some(({ returnedUs }) => returnedUs < operation.invokedUs)) told.gone.push(operation)
+      if (operation.outcome.value.keys.length > 0) evidence.alive.push(operation)
+      else if (evidence.attached.some(({ returnedUs }) => returnedUs < operation.invokedUs)) evidence.gone.push(operation)
   }
 }
 
-function noteDoubt(told: Told, { kind, outcome, invokedUs, ...own }: LeaseOperation): void {
+function recordIndeterminateRenewal(evidence: LeaseEvidence, { kind, outcome, invokedUs, ...rest }: LeaseOperation): void {
   if (outcome !== undefined && !outcome.ok && outcome.error.definite) return
-  told.renewedUs = Math.max(told.renewedUs, invokedUs + lingersUs)
-  if (kind === 'grant') told.ttlUs = Math.max(told.ttlUs, (own as { ttlSeconds: number }).ttlSeconds * 1_000_000)
+  evidence.renewedUs = Math.max(evidence.renewedUs, invokedUs + indeterminateWindowUs)
+  if (kind === 'grant') evidence.ttlUs = Math.max(evidence.ttlUs, (rest as { ttlSeconds: number }).ttlSeconds * 1_000_000)
 }
 
-function noteRenewal(told: Told, operation: LeaseOperation & { readonly kind: 'grant' | 'keepAlive' }): void {
+function recordRenewal(evidence: LeaseEvidence, operation: LeaseOperation & { readonly kind: 'grant' | 'keepAlive' }): void {
   if (operation.outcome?.ok !== true) return
   const { ttlSeconds } = operation.outcome.value
-  if (ttlSeconds === 0) return void told.gone.push(operation)
+  if (ttlSeconds === 0) return void evidence.gone.push(operation)
   const forUs = ttlSeconds * 1_000_000
-  told.alive.push(operation)
-  told.promised.push({ fromUs: operation.invokedUs, forUs, guarantee: guarantees.leaseLives, by: operation })
-  told.renewedUs = Math.max(told.renewedUs, operation.returnedUs)
-  told.ttlUs = Math.max(told.ttlUs, forUs)
+  evidence.alive.push(operation)
+  evidence.lifetimes.push({ fromUs: operation.invokedUs, forUs, guarantee: guarantees.leaseLives, operation: operation })
+  evidence.renewedUs = Math.max(evidence.renewedUs, operation.returnedUs)
+  evidence.ttlUs = Math.max(evidence.ttlUs, forUs)
 }
 
-function noteLook(told: Told, operation: LeaseOperation & { readonly kind: 'look' }): void {
+function recordTimeToLive(evidence: LeaseEvidence, operation: LeaseOperation & { readonly kind: 'look' }): void {
   if (operation.outcome?.ok !== true) return
   const { remainingTtlSeconds } = operation.outcome.value
-  if (remainingTtlSeconds < 0) return void told.gone.push(operation)
-  told.alive.push(operation)
+  if (remainingTtlSeconds < 0) return void evidence.gone.push(operation)
+  evidence.alive.push(operation)
   const forUs = remainingTtlSeconds * 1_000_000
-  told.promised.push({ fromUs: operation.invokedUs, forUs, guarantee: guarantees.leaseTimeTrue, by: operation })
+  evidence.lifetimes.push({ fromUs: operation.invokedUs, forUs, guarantee: guarantees.leaseTimeTrue, operation: operation })
 }
 
 /** Returns the most that a member's clock can have advanced between two instants. */
-function advanceOf({ rateMax, jumps }: LeaseClocks, fromUs: number, toUs: number): number {
-  const leaps = jumps.filter(({ atUs }) => atUs >= fromUs && atUs <= toUs).reduce((sum, { byUs }) => sum + byUs, 0)
-  return (toUs - fromUs) * rateMax + leaps
+function maxClockAdvanceUs({ rateMax, jumps }: LeaseClocks, fromUs: number, toUs: number): number {
+  const jumpsUs = jumps.filter(({ atUs }) => atUs >= fromUs && atUs <= toUs).reduce((sum, { byUs }) => sum + byUs, 0)
+  return (toUs - fromUs) * rateMax + jumpsUs
 }
 
 /** Checks that the lease did not disappear during a guaranteed lifetime, unless it was revoked. */
-function checkLife({ promised, gone, revokes }: Told, clocks: LeaseClocks): Violation[] {
+function checkNoEarlyExpiry({ lifetimes, gone, revokes }: LeaseEvidence, clocks: LeaseClocks): Violation[] {
   const revokedUs = revokes.reduce((least, { invokedUs }) => Math.min(least, invokedUs), Number.POSITIVE_INFINITY)
   for (const end of gone) {
     if (revokedUs <= end.returnedUs) continue
-    for (const { fromUs, forUs, guarantee, by } of promised) {
-      if (fromUs > end.returnedUs) continue // The lease reappeared, which `checkGone` reports.
-      const passedUs = advanceOf(clocks, fromUs, end.returnedUs)
-      if (passedUs + grainUs >= forUs) continue
-      const what = `guaranteed for ${timeOf(forUs)}, but gone within ${timeOf(Math.round(passedUs))}`
-      return [violation(guarantee, `${describeLeaseOperation(by)}\n${describeLeaseOperation(end)}\n${what}`)]
+    for (const { fromUs, forUs, guarantee, operation } of lifetimes) {
+      if (fromUs > end.returnedUs) continue // The lease reappeared, which `checkStaysGone` reports.
+      const passedUs = maxClockAdvanceUs(clocks, fromUs, end.returnedUs)
+      if (passedUs + clockToleranceUs >= forUs) continue
+      const detail = `guaranteed for ${formatTimeUs(forUs)}, but gone within ${formatTimeUs(Math.round(passedUs))}`
+      return [violation(guarantee, `${describeLeaseOperation(operation)}\n${describeLeaseOperation(end)}\n${detail}`)]
     }
   }
   return []
 }
 
-function checkGone({ alive, gone }: Told): Violation[] {
+function checkStaysGone({ alive, gone }: LeaseEvidence): Violation[] {
   const first = gone.reduce<LeaseOperation | undefined>(
-    (one, end) => (one === undefined || end.returnedUs < one.returnedUs ? end : one),
+    (earliest, end) => (earliest === undefined || end.returnedUs < earliest.returnedUs ? end : earliest),
     undefined
   )
-  const again = first === undefined ? undefined : alive.find(({ invokedUs }) => invokedUs > first.returnedUs)
-  if (first === undefined || again === undefined) return []
-  const guarantee = again.kind === 'read' ? guarantees.leaseKeysGone : guarantees.leaseGoneForEver
-  return [violation(guarantee, `${describeLeaseOperation(first)}\n${describeLeaseOperation(again)}`)]
+  const reappearance = first === undefined ? undefined : alive.find(({ invokedUs }) => invokedUs > first.returnedUs)
+  if (first === undefined || reappearance === undefined) return []
+  const guarantee = reappearance.kind === 'read' ? guarantees.leaseKeysGone : guarantees.leaseGoneForEver
+  return [violation(guarantee, `${describeLeaseOperation(first)}\n${describeLeaseOperation(reappearance)}`)]
 }
 
 /** A read must return all or none of the keys that were attached before it. */
-function checkKeys({ reads, attached }: Told): Violation[] {
+function checkKeys({ reads, attached }: LeaseEvidence): Violation[] {
   for (const read of reads) {
     if (read.outcome?.ok !== true || read.outcome.value.keys.length === 0) continue
     const { keys } = read.outcome.value
@@ -226,32 +232,34 @@ function checkKeys({ reads, attached }: Told): Violation[] {
   return []
 }
 
-function checkLooks({ looks, attached, asked }: Told): Violation[] {
-  for (const look of looks) {
-    if (look.outcome?.ok !== true) continue
-    const { remainingTtlSeconds, grantedTtlSeconds, keys } = look.outcome.value
-    const say = (guarantee: Guarantee, what: string): Violation[] => [violation(guarantee, `${describeLeaseOperation(look)}\n${what}`)]
+function checkTimeToLiveResponses({ ttlQueries, attached, requestedKeys }: LeaseEvidence): Violation[] {
+  for (const query of ttlQueries) {
+    if (query.outcome?.ok !== true) continue
+    const { remainingTtlSeconds, grantedTtlSeconds, keys } = query.outcome.value
+    const report = (guarantee: Guarantee, detail: string): Violation[] => [
+      violation(guarantee, `${describeLeaseOperation(query)}\n${detail}`)
+    ]
     if (remainingTtlSeconds < 0) continue
-    if (remainingTtlSeconds > grantedTtlSeconds) return say(guarantees.leaseTimeTrue, 'the remaining TTL exceeds the granted TTL')
-    const missing = attached.find(({ key, returnedUs }) => returnedUs < look.invokedUs && !keys.includes(key))
-    if (missing !== undefined) return say(guarantees.leaseKeysTrue, describeLeaseOperation(missing))
-    const invented = keys.find(key => !asked.has(key))
-    if (invented !== undefined) return say(guarantees.leaseKeysTrue, `nobody attached ${invented}`)
+    if (remainingTtlSeconds > grantedTtlSeconds) return report(guarantees.leaseTimeTrue, 'the remaining TTL exceeds the granted TTL')
+    const missing = attached.find(({ key, returnedUs }) => returnedUs < query.invokedUs && !keys.includes(key))
+    if (missing !== undefined) return report(guarantees.leaseKeysTrue, describeLeaseOperation(missing))
+    const invented = keys.find(key => !requestedKeys.has(key))
+    if (invented !== undefined) return report(guarantees.leaseKeysTrue, `nobody attached ${invented}`)
   }
   return []
 }
 
-function checkEnd({ alive, renewedUs, ttlUs }: Told, steadyUs: number | undefined): Violation[] {
+function checkExpires({ alive, renewedUs, ttlUs }: LeaseEvidence, steadyUs: number | undefined): Violation[] {
   if (steadyUs === undefined) return []
   const endUs = Math.max(steadyUs, renewedUs) + ttlUs + leaseEndsWithinUs
   const late = alive.find(({ invokedUs, kind }) => invokedUs > endUs && kind !== 'keepAlive' && kind !== 'grant')
   if (late === undefined) return []
-  const what = `nobody renewed it after ${timeOf(renewedUs)}; the leader was stable from ${timeOf(steadyUs)}`
-  return [violation(guarantees.leaseEnds, `${describeLeaseOperation(late)}\n${what}`)]
+  const detail = `nobody renewed it after ${formatTimeUs(renewedUs)}; the leader was stable from ${formatTimeUs(steadyUs)}`
+  return [violation(guarantees.leaseEnds, `${describeLeaseOperation(late)}\n${detail}`)]
 }
 
 export function describeLeaseOperation(operation: LeaseOperation): string {
   const { client, to, id, kind, invokedUs, returnedUs, outcome } = operation
-  const what = operation.kind === 'attach' ? `attach ${operation.key} to ${id}` : `${kind} ${id}`
-  return `${client} > ${to} [${timeOf(invokedUs)}, ${timeOf(returnedUs)}] ${what} = ${cameOf<unknown>(outcome)}`
+  const detail = operation.kind === 'attach' ? `attach ${operation.key} to ${id}` : `${kind} ${id}`
+  return `${client} > ${to} [${formatTimeUs(invokedUs)}, ${formatTimeUs(returnedUs)}] ${detail} = ${describeOutcome<unknown>(outcome)}`
 }

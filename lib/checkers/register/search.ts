@@ -12,9 +12,9 @@ export const registerStepsMax = 5_000_000
 const placedLastMax = 8
 const memoCharactersMax = 1 << 27 // Each character takes two bytes.
 const wordBits = 16
-const wordsAtOnce = 4_096 // The number of arguments to pass to one `String.fromCharCode` call.
+const wordsPerCall = 4_096 // The number of arguments to pass to one `String.fromCharCode` call.
 
-export interface RegisterFound {
+export interface RegisterSearchResult {
   readonly verdict: 'passed' | 'violated' | 'unknown'
   readonly steps: number
   /** For the deepest attempt: how many operations were placed, the last few of them, and the first that could not be placed. */
@@ -32,8 +32,8 @@ interface Entry {
 }
 
 interface Candidate {
-  readonly of: RegisterOperation
-  readonly at: number // The index among the definite or the indefinite candidates, which are sorted by call time.
+  readonly source: RegisterOperation
+  readonly index: number // The index among the definite or the indefinite candidates, which are sorted by call time.
   readonly isDefinite: boolean
   readonly value: number
   readonly expected: number
@@ -43,7 +43,7 @@ interface Candidate {
    */
   readonly twin: Candidate | undefined
   call: Entry | undefined
-  back: Entry | undefined
+  returnEntry: Entry | undefined
   isPlaced: boolean
 }
 
@@ -61,7 +61,7 @@ export function searchRegister(
   operations: readonly RegisterOperation[],
   initial: RegisterValue,
   stepsMax = registerStepsMax
-): RegisterFound {
+): RegisterSearchResult {
   return new RegisterSearch(operations, initial).run(stepsMax)
 }
 
@@ -70,31 +70,31 @@ class RegisterSearch {
   readonly #definite: Candidate[] = []
   readonly #indefinite: Candidate[] = []
   /** One bit per indefinite operation. This must be compact, because thousands may be placed and every memo key includes them all. */
-  readonly #placedInDoubt: Uint16Array
+  readonly #placedIndefinite: Uint16Array
   readonly #values = new Map<RegisterValue, number>()
   readonly #frames: Frame[] = []
-  readonly #tried = new Set<string>()
-  #characters = 0
+  readonly #visited = new Set<string>()
+  #memoCharacters = 0
   #state: number
-  #definiteLeft: number
+  #definiteRemaining: number
   #prefix = 0 // All definite operations before this index are placed.
   #furthest = 0
   #furthestLast: readonly RegisterOperation[] = []
-  #differs = false
+  #hasFailedCas = false
   #stuck: RegisterOperation | undefined
 
   constructor(operations: readonly RegisterOperation[], initial: RegisterValue) {
-    this.#state = this.#number(initial)
-    const candidates = this.#candidates(operations)
-    this.#placedInDoubt = new Uint16Array(Math.ceil(this.#indefinite.length / wordBits))
+    this.#state = this.#valueId(initial)
+    const candidates = this.#buildCandidates(operations)
+    this.#placedIndefinite = new Uint16Array(Math.ceil(this.#indefinite.length / wordBits))
     const entries = candidates.flatMap(operation => {
       const call: Entry = { operation, isReturn: false, next: undefined, prev: undefined }
       operation.call = call
       if (!operation.isDefinite) return [call]
-      operation.back = { operation, isReturn: true, next: undefined, prev: undefined }
-      return [call, operation.back]
+      operation.returnEntry = { operation, isReturn: true, next: undefined, prev: undefined }
+      return [call, operation.returnEntry]
     })
-    const timeOf = ({ operation, isReturn }: Entry): number => (isReturn ? operation.of.returnedUs : operation.of.invokedUs)
+    const timeOf = ({ operation, isReturn }: Entry): number => (isReturn ? operation.source.returnedUs : operation.source.invokedUs)
     // At equal times calls sort before returns, so the two operations count as concurrent.
     entries.sort((a, b) => timeOf(a) - timeOf(b) || Number(a.isReturn) - Number(b.isReturn))
     this.#head = { operation: undefined as never, isReturn: false, next: undefined, prev: undefined }
@@ -104,12 +104,12 @@ class RegisterSearch {
       entry.prev = last
       last = entry
     }
-    this.#definiteLeft = this.#definite.length
+    this.#definiteRemaining = this.#definite.length
   }
 
-  #number(value: RegisterValue): number {
-    const there = this.#values.get(value)
-    if (there !== undefined) return there
+  #valueId(value: RegisterValue): number {
+    const existing = this.#values.get(value)
+    if (existing !== undefined) return existing
     this.#values.set(value, this.#values.size)
     return this.#values.size - 1
   }
@@ -118,27 +118,36 @@ class RegisterSearch {
    * Selects the operations to search. Failed operations and reads without a response are dropped, because they do not
    * constrain the order.
    */
-  #candidates(operations: readonly RegisterOperation[]): Candidate[] {
+  #buildCandidates(operations: readonly RegisterOperation[]): Candidate[] {
     const sorted = operations
       .filter(({ outcome, kind }) => outcome !== 'failed' && !(outcome === 'unknown' && kind === 'read'))
       .sort((a, b) => a.invokedUs - b.invokedUs)
-    const wanted = new Set<RegisterValue>()
+    const neededValues = new Set<RegisterValue>()
     for (const { kind, outcome, value, expected } of sorted) {
-      if (kind === 'cas') wanted.add(expected)
-      else if (kind === 'read' && outcome === 'ok') wanted.add(value)
+      if (kind === 'cas') neededValues.add(expected)
+      else if (kind === 'read' && outcome === 'ok') neededValues.add(value)
     }
-    this.#differs = sorted.some(({ outcome }) => outcome === 'differed')
+    this.#hasFailedCas = sorted.some(({ outcome }) => outcome === 'differed')
     const twins = new Map<string, Candidate>()
     const candidates: Candidate[] = []
-    for (const of of sorted) {
-      const isDefinite = of.outcome !== 'unknown'
+    for (const source of sorted) {
+      const isDefinite = source.outcome !== 'unknown'
       // An indeterminate write can be dropped if no operation read or expected its value.
-      if (!isDefinite && !this.#differs && !wanted.has(of.value)) continue
+      if (!isDefinite && !this.#hasFailedCas && !neededValues.has(source.value)) continue
       const list = isDefinite ? this.#definite : this.#indefinite
-      const name = `${of.kind} ${this.#number(of.value)} ${this.#number(of.expected)}`
+      const name = `${source.kind} ${this.#valueId(source.value)} ${this.#valueId(source.expected)}`
       const twin = isDefinite ? undefined : twins.get(name)
-      const numbers = { value: this.#number(of.value), expected: this.#number(of.expected) }
-      const candidate: Candidate = { of, at: list.length, isDefinite, ...numbers, twin, call: undefined, back: undefined, isPlaced: false }
+      const numbers = { value: this.#valueId(source.value), expected: this.#valueId(source.expected) }
+      const candidate: Candidate = {
+        source,
+        index: list.length,
+        isDefinite,
+        ...numbers,
+        twin,
+        call: undefined,
+        returnEntry: undefined,
+        isPlaced: false
+      }
       if (!isDefinite) twins.set(name, candidate)
       list.push(candidate)
       candidates.push(candidate)
@@ -146,54 +155,55 @@ class RegisterSearch {
     return candidates
   }
 
-  run(stepsMax: number): RegisterFound {
+  run(stepsMax: number): RegisterSearchResult {
     let entry = this.#head.next
     let steps = 0
-    while (this.#definiteLeft > 0) {
+    while (this.#definiteRemaining > 0) {
       assert(entry !== undefined, 'a search meets a return before the end of its list')
       if (entry.isReturn) {
-        this.#noteStuck(entry.operation.of)
-        const frame = this.#retreat()
-        if (frame === undefined) return this.#found('violated', steps)
+        this.#recordDeadEnd(entry.operation.source)
+        const frame = this.#backtrack()
+        if (frame === undefined) return this.#buildResult('violated', steps)
         entry = frame.candidate.call?.next
         continue
       }
-      if (++steps > stepsMax || this.#characters > memoCharactersMax) return this.#found('unknown', steps)
+      if (++steps > stepsMax || this.#memoCharacters > memoCharactersMax) return this.#buildResult('unknown', steps)
       entry = this.#place(entry.operation) ? this.#head.next : entry.next
     }
-    return this.#found('passed', steps)
+    return this.#buildResult('passed', steps)
   }
 
-  #found(verdict: RegisterFound['verdict'], steps: number): RegisterFound {
+  #buildResult(verdict: RegisterSearchResult['verdict'], steps: number): RegisterSearchResult {
     return { verdict, steps, placed: this.#furthest, placedLast: this.#furthestLast, stuck: this.#stuck }
   }
 
-  #noteStuck(operation: RegisterOperation): void {
+  #recordDeadEnd(operation: RegisterOperation): void {
     if (this.#stuck !== undefined && this.#frames.length <= this.#furthest) return
     this.#furthest = this.#frames.length
-    this.#furthestLast = this.#frames.slice(-placedLastMax).map(({ candidate }) => candidate.of)
+    this.#furthestLast = this.#frames.slice(-placedLastMax).map(({ candidate }) => candidate.source)
     this.#stuck = operation
   }
 
   #place(candidate: Candidate): boolean {
-    const { of, value, expected, twin, isDefinite } = candidate
-    if (twin?.isPlaced === false || (!isDefinite && !this.#isWanted(candidate))) return false
+    const { source, value, expected, twin, isDefinite } = candidate
+    if (twin?.isPlaced === false || (!isDefinite && !this.#isValueNeeded(candidate))) return false
     const before = this.#state
-    const isFit = of.kind === 'write' || (of.kind === 'read' ? before === value : (of.outcome === 'differed') !== (before === expected))
-    if (!isFit) return false
-    const changes = of.kind !== 'read' && of.outcome !== 'differed'
+    const isConsistent =
+      source.kind === 'write' || (source.kind === 'read' ? before === value : (source.outcome === 'differed') !== (before === expected))
+    if (!isConsistent) return false
+    const changes = source.kind !== 'read' && source.outcome !== 'differed'
     this.#lift(candidate)
     this.#state = changes ? value : before
     const isForced = !changes && isDefinite
     if (!isForced) {
-      const configuration = this.#configuration()
-      if (this.#tried.has(configuration)) {
+      const configuration = this.#configurationKey()
+      if (this.#visited.has(configuration)) {
         this.#state = before
-        this.#lower(candidate)
+        this.#unlift(candidate)
         return false
       }
-      this.#tried.add(configuration)
-      this.#characters += configuration.length
+      this.#visited.add(configuration)
+      this.#memoCharacters += configuration.length
     }
     this.#frames.push({ candidate, state: before, isForced })
     return true
@@ -204,20 +214,21 @@ class RegisterSearch {
    * unseen, so the indeterminate operation need not be placed. The exception is a failed compare-and-swap, which any
    * value may explain.
    */
-  #isWanted({ value, call }: Candidate): boolean {
-    if (this.#differs) return true
+  #isValueNeeded({ value, call }: Candidate): boolean {
+    if (this.#hasFailedCas) return true
     for (let entry = this.#head.next; entry !== undefined && !entry.isReturn; entry = entry.next) {
-      const { of, ...other } = entry.operation
-      if (entry !== call && ((of.kind === 'read' && other.value === value) || (of.kind === 'cas' && other.expected === value))) return true
+      const { source, ...other } = entry.operation
+      if (entry !== call && ((source.kind === 'read' && other.value === value) || (source.kind === 'cas' && other.expected === value)))
+        return true
     }
     return false
   }
 
   /** Undoes the last placement that had an alternative, and all placements after it. */
-  #retreat(): Frame | undefined {
+  #backtrack(): Frame | undefined {
     for (let frame = this.#frames.pop(); frame !== undefined; frame = this.#frames.pop()) {
       this.#state = frame.state
-      this.#lower(frame.candidate)
+      this.#unlift(frame.candidate)
       if (!frame.isForced) return frame
     }
     return undefined
@@ -225,42 +236,42 @@ class RegisterSearch {
 
   #lift(candidate: Candidate): void {
     unlink(candidate.call)
-    unlink(candidate.back)
+    unlink(candidate.returnEntry)
     candidate.isPlaced = true
-    if (!candidate.isDefinite) return this.#flip(candidate)
-    this.#definiteLeft--
+    if (!candidate.isDefinite) return this.#togglePlacedBit(candidate)
+    this.#definiteRemaining--
     while (this.#definite[this.#prefix]?.isPlaced === true) this.#prefix++
   }
 
-  #lower(candidate: Candidate): void {
-    relink(candidate.back)
+  #unlift(candidate: Candidate): void {
+    relink(candidate.returnEntry)
     relink(candidate.call)
     candidate.isPlaced = false
-    if (!candidate.isDefinite) return this.#flip(candidate)
-    this.#definiteLeft++
-    this.#prefix = Math.min(this.#prefix, candidate.at)
+    if (!candidate.isDefinite) return this.#togglePlacedBit(candidate)
+    this.#definiteRemaining++
+    this.#prefix = Math.min(this.#prefix, candidate.index)
   }
 
-  #flip({ at }: Candidate): void {
-    const word = Math.floor(at / wordBits)
-    this.#placedInDoubt[word] = (this.#placedInDoubt[word] as number) ^ (1 << (at % wordBits))
+  #togglePlacedBit({ index }: Candidate): void {
+    const word = Math.floor(index / wordBits)
+    this.#placedIndefinite[word] = (this.#placedIndefinite[word] as number) ^ (1 << (index % wordBits))
   }
 
   /**
    * Returns the memo key for the register's value and the set of placed operations. All definite operations in the
    * prefix are placed, so only the others are listed.
    */
-  #configuration(): string {
+  #configurationKey(): string {
     let name = `${this.#state}:${this.#prefix}`
-    let ahead = this.#definite.length - this.#definiteLeft - this.#prefix
-    for (let at = this.#prefix + 1; ahead > 0; at++) {
-      if (this.#definite[at]?.isPlaced !== true) continue
-      name += `,${at}`
-      ahead--
+    let placedAfterPrefix = this.#definite.length - this.#definiteRemaining - this.#prefix
+    for (let index = this.#prefix + 1; placedAfterPrefix > 0; index++) {
+      if (this.#definite[index]?.isPlaced !== true) continue
+      name += `,${index}`
+      placedAfterPrefix--
     }
     name += ':'
-    for (let at = 0; at < this.#placedInDoubt.length; at += wordsAtOnce)
-      name += String.fromCharCode(...this.#placedInDoubt.subarray(at, at + wordsAtOnce))
+    for (let index = 0; index < this.#placedIndefinite.length; index += wordsPerCall)
+      name += String.fromCharCode(...this.#placedIndefinite.subarray(index, index + wordsPerCall))
     return name
   }
 }

@@ -3,22 +3,22 @@
 
 import type { StoreKeyValue } from '../../store/storage/index.js'
 import { keyValuesOf } from './answers.js'
-import { equalKeyValues, type Operation } from './history.js'
+import { equalKeyValues, type StoreOperation } from './history.js'
 
-const none: ReadonlySet<string> = new Set()
+const noKeys: ReadonlySet<string> = new Set()
 
-export class Glimpses {
+export class ObservedPuts {
   readonly #puts = new Map<number, StoreKeyValue[]>()
-  readonly #by = new Map<StoreKeyValue, Operation>()
+  readonly #sources = new Map<StoreKeyValue, StoreOperation>()
   readonly #created = new Map<number, Set<string>>()
 
-  add(operation: Operation): void {
+  add(operation: StoreOperation): void {
     for (const kv of keyValuesOf(operation)) {
-      const there = this.#puts.get(kv.modRevision)
-      if (there === undefined) this.#puts.set(kv.modRevision, [kv])
-      else if (!there.some(other => equalKeyValues(other, kv))) there.push(kv)
+      const existing = this.#puts.get(kv.modRevision)
+      if (existing === undefined) this.#puts.set(kv.modRevision, [kv])
+      else if (!existing.some(other => equalKeyValues(other, kv))) existing.push(kv)
       else continue
-      this.#by.set(kv, operation)
+      this.#sources.set(kv, operation)
       const { createRevision, key } = kv
       const created = this.#created.get(createRevision)
       if (created === undefined) this.#created.set(createRevision, new Set([key]))
@@ -36,12 +36,12 @@ export class Glimpses {
   }
 
   /** Returns the keys that are known to have been created at this revision. */
-  createdAt(revision: number): ReadonlySet<string> {
-    return this.#created.get(revision) ?? none
+  keysCreatedAt(revision: number): ReadonlySet<string> {
+    return this.#created.get(revision) ?? noKeys
   }
 
   /** Returns the first operation whose response showed this put. */
-  by(kv: StoreKeyValue): Operation {
-    return this.#by.get(kv) as Operation
+  sourceOf(kv: StoreKeyValue): StoreOperation {
+    return this.#sources.get(kv) as StoreOperation
   }
 }

@@ -10,13 +10,13 @@ import type {
   StoreOp,
   StoreOpResult,
   StoreRange,
-  StoreRangeAnswer,
+  StoreRangeResponse,
   StoreTxn,
-  StoreTxnAnswer,
+  StoreTxnResponse,
   StoreWatch
 } from '../../store/storage/index.js'
 
-interface Asked {
+interface Invocation {
   readonly client: string
   readonly to: string
   readonly invokedUs: number
@@ -25,15 +25,15 @@ interface Asked {
 }
 
 /** An operation without an outcome is indeterminate, because its client stopped before the response arrived. */
-export type Operation = Asked &
+export type StoreOperation = Invocation &
   (
-    | { readonly kind: 'txn'; readonly txn: StoreTxn; outcome: Outcome<StoreTxnAnswer> | undefined }
-    | { readonly kind: 'range'; readonly query: StoreRange; outcome: Outcome<StoreRangeAnswer> | undefined }
+    | { readonly kind: 'txn'; readonly txn: StoreTxn; outcome: Outcome<StoreTxnResponse> | undefined }
+    | { readonly kind: 'range'; readonly query: StoreRange; outcome: Outcome<StoreRangeResponse> | undefined }
     | { readonly kind: 'revision'; outcome: Outcome<{ readonly revision: number }> | undefined }
     | { readonly kind: 'compact'; readonly revision: number; outcome: Outcome<{ readonly revision: number }> | undefined }
   )
-export type TxnOperation = Operation & { readonly kind: 'txn' }
-export type RangeOperation = Operation & { readonly kind: 'range' }
+export type TxnOperation = StoreOperation & { readonly kind: 'txn' }
+export type RangeOperation = StoreOperation & { readonly kind: 'range' }
 
 export interface WatchedBatch {
   readonly atUs: number
@@ -52,43 +52,43 @@ export interface WatchRecord {
   ended: Failure | 'closed' | undefined
 }
 
-export interface History {
-  readonly operations: readonly Operation[]
+export interface StoreHistory {
+  readonly operations: readonly StoreOperation[]
   readonly watches: readonly WatchRecord[]
   /** Whether operations were omitted. If so, a revision that no write claims may have made any change. */
   readonly partial?: boolean
 }
 
 /** Whether a transaction changed anything, according to its response. Only then did it create the revision in the response. */
-export function hasWritten(txn: StoreTxn, answer: Performed): boolean {
-  const { succeeded, results } = answer
-  return (succeeded ? txn.success : txn.failure).some((op, at) => {
-    const result = results[at]
+export function hasWritten(txn: StoreTxn, response: BranchResults): boolean {
+  const { succeeded, results } = response
+  return (succeeded ? txn.success : txn.failure).some((op, index) => {
+    const result = results[index]
     if (op.type === 'txn') return result?.type === 'txn' && hasWritten(op, result)
     return op.type === 'put' || (result?.type === 'delete' && result.deleted > 0)
   })
 }
 
-type Performed = Pick<StoreTxnAnswer, 'succeeded' | 'results'>
+type BranchResults = Pick<StoreTxnResponse, 'succeeded' | 'results'>
 
 /** An operation of a transaction that is not itself a nested transaction. */
-export type PlainOp = Exclude<StoreOp, { readonly type: 'txn' }>
+export type LeafOp = Exclude<StoreOp, { readonly type: 'txn' }>
 
 /**
  * Returns the operations that a transaction executed according to its response, each with its result. Nested
  * transactions are flattened.
  */
-export function performed(txn: StoreTxn, { succeeded, results }: Performed): (readonly [PlainOp, StoreOpResult | undefined])[] {
-  return (succeeded ? txn.success : txn.failure).flatMap((op, at) => {
-    const result = results[at]
+export function executedOps(txn: StoreTxn, { succeeded, results }: BranchResults): (readonly [LeafOp, StoreOpResult | undefined])[] {
+  return (succeeded ? txn.success : txn.failure).flatMap((op, index) => {
+    const result = results[index]
     if (op.type !== 'txn') return [[op, result] as const]
-    return result?.type === 'txn' ? performed(op, result) : []
+    return result?.type === 'txn' ? executedOps(op, result) : []
   })
 }
 
 /** Returns the operations in all branches of a transaction, including nested ones. */
-export function opsOf({ success, failure }: StoreTxn): PlainOp[] {
-  return [...success, ...failure].flatMap(op => (op.type === 'txn' ? opsOf(op) : [op]))
+export function possibleOpsOf({ success, failure }: StoreTxn): LeafOp[] {
+  return [...success, ...failure].flatMap(op => (op.type === 'txn' ? possibleOpsOf(op) : [op]))
 }
 
 /** Returns the comparisons of a transaction and of its nested transactions. */
@@ -100,7 +100,7 @@ export function comparesOf({ compares, success, failure }: StoreTxn): StoreCompa
  * Returns the revision of a response. It is undefined for failures, and for compactions, whose responses have no
  * position in the order.
  */
-export function revisionOf(operation: Operation): number | undefined {
+export function revisionOf(operation: StoreOperation): number | undefined {
   if (operation.kind === 'compact' || operation.outcome?.ok !== true) return undefined
   return operation.outcome.value.revision
 }
@@ -119,6 +119,6 @@ export const equalEvents = (a: StoreEvent, b: StoreEvent): boolean => a.type ===
 
 export function equalLists<V>(a: readonly V[], b: readonly V[], equal: (a: V, b: V) => boolean): boolean {
   if (a.length !== b.length) return false
-  for (let at = 0; at < a.length; at++) if (!equal(a[at] as V, b[at] as V)) return false
+  for (let index = 0; index < a.length; index++) if (!equal(a[index] as V, b[index] as V)) return false
   return true
 }

@@ -1,11 +1,11 @@
 // Collects, by revision, what responses and events say about the keys that indeterminate writes may have changed. Every
 // explanation of the history must agree with these facts, because the replay is compared with them.
 
-import { firstPlace } from '../../runtime/std/index.js'
+import { binarySearch } from '../../runtime/std/index.js'
 import type { StoreCompare, StoreKeyValue, StoreRange } from '../../store/storage/index.js'
-import { type Operation, opsOf, performed, type TxnOperation } from './history.js'
-import { isIn } from './model.js'
-import { isWrite } from './order.js'
+import { executedOps, possibleOpsOf, type StoreOperation, type TxnOperation } from './history.js'
+import { rangeContains } from './model.js'
+import { isAcknowledgedWrite } from './order.js'
 
 /** The known part of a key's state at one revision. */
 export interface KeyFact {
@@ -18,10 +18,10 @@ export interface KeyFact {
    * Whether the key's state is fully known, and any replay that gets past this revision agrees with it. Earlier changes
    * to the key then have no effect on later revisions.
    */
-  readonly isWhole: boolean
+  readonly isComplete: boolean
 }
 
-const nothing: ReadonlyMap<string, unknown> = new Map()
+const noChanges: ReadonlyMap<string, unknown> = new Map()
 
 type Range = { readonly key: string; readonly end?: string | undefined }
 
@@ -34,7 +34,7 @@ export class KeyFacts {
    * The first revision at which an indeterminate write may have changed the key. `isDeletable` is set if such a write
    * may have deleted it.
    */
-  from = Number.POSITIVE_INFINITY
+  firstUncertainRevision = Number.POSITIVE_INFINITY
   isDeletable = false
   /** Whether one transaction may both delete and put the key. If so, the key may have existed just before its create revision. */
   isReplaceable = false
@@ -46,11 +46,11 @@ export class KeyFacts {
   }
 
   /** Returns the first fact at or after `revision` that satisfies the predicate. */
-  next(revision: number, holds: (fact: KeyFact) => boolean): KeyFact | undefined {
+  findNext(revision: number, predicate: (fact: KeyFact) => boolean): KeyFact | undefined {
     const { facts } = this
-    for (let at = placeOf(facts, revision); at < facts.length; at++) {
-      const fact = facts[at] as KeyFact
-      if (holds(fact)) return fact
+    for (let index = firstFactIndex(facts, revision); index < facts.length; index++) {
+      const fact = facts[index] as KeyFact
+      if (predicate(fact)) return fact
     }
     return undefined
   }
@@ -58,24 +58,24 @@ export class KeyFacts {
   /** Returns whether the key existed at `revision`, or undefined if that depends on the indeterminate writes. */
   presence(revision: number): boolean | undefined {
     if (this.isReplaceable) return undefined
-    const next = this.next(revision, ({ create }) => create !== undefined)
+    const next = this.findNext(revision, ({ create }) => create !== undefined)
     if (next?.create === undefined) return undefined
     if (next.create > 0 && next.create <= revision) return true
-    const last = this.facts[placeOf(this.facts, revision + 1) - 1]
+    const last = this.facts[firstFactIndex(this.facts, revision + 1) - 1]
     // If the key was put between the two facts, it must also have been deleted between them.
-    const couldGo = this.isDeletable || countBetween(this.deletes, last?.revision ?? 0, next.revision) > 0
-    return last?.create === 0 && !couldGo && countBetween(this.puts, last.revision, revision) === 0 ? false : undefined
+    const mayBeDeleted = this.isDeletable || countBetween(this.deletes, last?.revision ?? 0, next.revision) > 0
+    return last?.create === 0 && !mayBeDeleted && countBetween(this.puts, last.revision, revision) === 0 ? false : undefined
   }
 
   /**
    * Returns the last revision before `revision` at which the key's state is fully known. That is at least 1, when the
    * store is empty.
    */
-  lastWhole(revision: number): number {
+  lastCompleteRevision(revision: number): number {
     const { facts } = this
-    for (let at = placeOf(facts, revision) - 1; at >= 0; at--) {
-      const fact = facts[at] as KeyFact
-      if (fact.isWhole) return fact.revision
+    for (let index = firstFactIndex(facts, revision) - 1; index >= 0; index--) {
+      const fact = facts[index] as KeyFact
+      if (fact.isComplete) return fact.revision
     }
     return 1
   }
@@ -83,12 +83,12 @@ export class KeyFacts {
 
 /** Counts the revisions in (after, upTo]. `revisions` is ascending. */
 export function countBetween(revisions: readonly number[], after: number, upTo: number): number {
-  const place = (bound: number): number => firstPlace(revisions.length, at => (revisions[at] as number) > bound)
-  return place(upTo) - place(after)
+  const indexAfter = (bound: number): number => binarySearch(revisions.length, index => (revisions[index] as number) > bound)
+  return indexAfter(upTo) - indexAfter(after)
 }
 
-/** The index of the first fact at or after the revision. This is a hot path, for which `firstPlace` is too slow. */
-export function placeOf(facts: readonly KeyFact[], revision: number): number {
+/** The index of the first fact at or after the revision. This is a hot path, for which `binarySearch` is too slow. */
+export function firstFactIndex(facts: readonly KeyFact[], revision: number): number {
   let low = 0
   let high = facts.length
   while (low < high) {
@@ -101,26 +101,27 @@ export function placeOf(facts: readonly KeyFact[], revision: number): number {
 
 export class KeyFactsTable {
   readonly #keys = new Map<string, KeyFacts>()
-  readonly #names: readonly string[]
+  readonly #sortedKeys: readonly string[]
   /** The keys that each revision is known to have put, even if the values are unknown. */
-  readonly putAt = new Map<number, Set<string>>()
+  readonly keysPutByRevision = new Map<number, Set<string>>()
 
   constructor(lost: readonly TxnOperation[], claims: Iterable<TxnOperation>) {
-    const deletes = lost.flatMap(({ txn }) => opsOf(txn).filter(op => op.type === 'delete' && !isOfOne(op)))
+    const deletes = lost.flatMap(({ txn }) => possibleOpsOf(txn).filter(op => op.type === 'delete' && !isSingleKey(op)))
     const writes = [...lost, ...(deletes.length === 0 ? [] : claims)].flatMap(({ txn }) =>
-      opsOf(txn).filter(({ type }) => type !== 'range')
+      possibleOpsOf(txn).filter(({ type }) => type !== 'range')
     )
-    const lostKeys = new Set(lost.flatMap(({ txn }) => opsOf(txn).map(op => (op.type === 'range' ? '' : op.key))))
+    const lostKeys = new Set(lost.flatMap(({ txn }) => possibleOpsOf(txn).map(op => (op.type === 'range' ? '' : op.key))))
     for (const { key } of writes)
-      if (!this.#keys.has(key) && (lostKeys.has(key) || deletes.some(op => isIn(op, key)))) this.#keys.set(key, new KeyFacts())
-    this.#names = [...this.#keys.keys()].sort()
+      if (!this.#keys.has(key) && (lostKeys.has(key) || deletes.some(op => rangeContains(op, key)))) this.#keys.set(key, new KeyFacts())
+    this.#sortedKeys = [...this.#keys.keys()].sort()
     for (const { txn } of [...lost, ...claims]) {
-      const ops = opsOf(txn)
+      const ops = possibleOpsOf(txn)
       if (ops.length < 2) continue
       // This includes both branches, which is more than needed but harmless.
       for (const op of ops)
         if (op.type === 'delete')
-          for (const put of ops) if (put.type === 'put' && isIn(op, put.key)) this.#set(put.key, facts => (facts.isReplaceable = true))
+          for (const put of ops)
+            if (put.type === 'put' && rangeContains(op, put.key)) this.#update(put.key, facts => (facts.isReplaceable = true))
     }
   }
 
@@ -134,27 +135,27 @@ export class KeyFactsTable {
 
   /** Returns the keys of a range that indeterminate writes may change. */
   keysIn(range: Range): readonly string[] {
-    if (isOfOne(range)) return this.#keys.has(range.key) ? [range.key] : []
-    const start = firstPlace(this.#names.length, at => (this.#names[at] as string) >= range.key)
-    const length = firstPlace(this.#names.length - start, at => !isIn(range, this.#names[start + at] as string))
-    return this.#names.slice(start, start + length)
+    if (isSingleKey(range)) return this.#keys.has(range.key) ? [range.key] : []
+    const start = binarySearch(this.#sortedKeys.length, index => (this.#sortedKeys[index] as string) >= range.key)
+    const length = binarySearch(this.#sortedKeys.length - start, index => !rangeContains(range, this.#sortedKeys[start + index] as string))
+    return this.#sortedKeys.slice(start, start + length)
   }
 
   sort(): void {
     for (const facts of this.#keys.values()) facts.sort()
   }
 
-  #set(key: string, change: (facts: KeyFacts) => void): void {
+  #update(key: string, change: (facts: KeyFacts) => void): void {
     const facts = this.#keys.get(key)
     if (facts !== undefined) change(facts)
   }
 
-  #is(key: string, fact: KeyFact): void {
+  #addFact(key: string, fact: KeyFact): void {
     this.#keys.get(key)?.facts.push(fact)
   }
 
-  #absent(key: string, revision: number): void {
-    this.#is(key, { revision, create: 0, mod: 0, version: 0, isWhole: true })
+  #addAbsence(key: string, revision: number): void {
+    this.#addFact(key, { revision, create: 0, mod: 0, version: 0, isComplete: true })
   }
 
   /** Records a key-value from a response or an event. A version of 0 means a deletion. */
@@ -163,26 +164,26 @@ export class KeyFactsTable {
     const facts = this.#keys.get(key)
     if (facts === undefined) return
     if (kv.version === 0) {
-      this.#absent(key, modRevision)
+      this.#addAbsence(key, modRevision)
       return
     }
-    this.#is(key, { ...partsOf(kv), revision: modRevision, isWhole: true })
-    this.#puts(key, modRevision)
+    this.#addFact(key, { ...revisionFieldsOf(kv), revision: modRevision, isComplete: true })
+    this.#addPut(key, modRevision)
     if (createRevision < modRevision) {
-      this.#is(key, { revision: createRevision, create: createRevision, mod: createRevision, version: 1, isWhole: false })
-      this.#puts(key, createRevision)
+      this.#addFact(key, { revision: createRevision, create: createRevision, mod: createRevision, version: 1, isComplete: false })
+      this.#addPut(key, createRevision)
     }
     // This fact precedes the write that created the key, so the replay has not yet reached the point where it matters.
-    if (!facts.isReplaceable) this.#is(key, { revision: createRevision - 1, create: 0, mod: 0, version: 0, isWhole: false })
+    if (!facts.isReplaceable) this.#addFact(key, { revision: createRevision - 1, create: 0, mod: 0, version: 0, isComplete: false })
   }
 
-  #puts(key: string, revision: number): void {
-    const there = this.putAt.get(revision)
-    if (there === undefined) this.putAt.set(revision, new Set([key]))
-    else there.add(key)
+  #addPut(key: string, revision: number): void {
+    const existing = this.keysPutByRevision.get(revision)
+    if (existing === undefined) this.keysPutByRevision.set(revision, new Set([key]))
+    else existing.add(key)
   }
 
-  addOperation(operation: Operation): void {
+  addOperation(operation: StoreOperation): void {
     if (operation.outcome?.ok !== true) return
     if (operation.kind === 'range') {
       const { kvs, revision, more } = operation.outcome.value
@@ -194,12 +195,12 @@ export class KeyFactsTable {
     if (operation.outcome?.ok !== true) return
     const { txn } = operation
     const { succeeded, revision } = operation.outcome.value
-    const writes = isWrite(operation)
-    const before = writes ? revision - 1 : revision
+    const isWriting = isAcknowledgedWrite(operation)
+    const before = isWriting ? revision - 1 : revision
     if (succeeded) for (const compare of txn.compares) this.#addCompare(compare, 'equal', before)
     else if (txn.compares.length === 1) this.#addCompare(txn.compares[0] as StoreCompare, 'notEqual', before)
     const after = new Map<string, 'put' | 'delete' | 'absent'>()
-    for (const [op, result] of performed(txn, operation.outcome.value)) {
+    for (const [op, result] of executedOps(txn, operation.outcome.value)) {
       if (op.type === 'put') after.set(op.key, 'put')
       else if (op.type === 'range' && result?.type === 'range') {
         // Keys that this transaction has already changed are skipped, because the read sees those changes.
@@ -210,20 +211,20 @@ export class KeyFactsTable {
       }
     }
     for (const [key, type] of after) {
-      if (type === 'put') this.#set(key, ({ puts }) => puts.push(revision))
+      if (type === 'put') this.#update(key, ({ puts }) => puts.push(revision))
       else {
-        if (type === 'delete') this.#set(key, ({ deletes }) => deletes.push(revision))
-        this.#absent(key, revision)
+        if (type === 'delete') this.#update(key, ({ deletes }) => deletes.push(revision))
+        this.#addAbsence(key, revision)
       }
     }
   }
 
   /** Records the equality that a comparison proves, which is when an `equal` comparison succeeded or a `notEqual` comparison failed. */
-  #addCompare(compare: StoreCompare, held: StoreCompare['result'], revision: number): void {
+  #addCompare(compare: StoreCompare, equalityOperator: StoreCompare['result'], revision: number): void {
     const { key, target, result, operand } = compare
-    if (target === 'value' || target === 'lease' || result !== held || !isOfOne(compare)) return
-    if (operand === 0) this.#absent(key, revision)
-    else this.#is(key, { revision, [target]: operand, isWhole: false })
+    if (target === 'value' || target === 'lease' || result !== equalityOperator || !isSingleKey(compare)) return
+    if (operand === 0) this.#addAbsence(key, revision)
+    else this.#addFact(key, { revision, [target]: operand, isComplete: false })
   }
 
   #addRange(
@@ -231,22 +232,22 @@ export class KeyFactsTable {
     kvs: readonly StoreKeyValue[],
     more: boolean,
     revision: number,
-    changed: ReadonlyMap<string, unknown> = nothing
+    changed: ReadonlyMap<string, unknown> = noChanges
   ): void {
     for (const kv of kvs)
       if (!changed.has(kv.key))
-        this.#is(kv.key, { ...partsOf(kv), revision, isWhole: query.keysOnly !== true && kv.modRevision <= revision })
+        this.#addFact(kv.key, { ...revisionFieldsOf(kv), revision, isComplete: query.keysOnly !== true && kv.modRevision <= revision })
     if (query.countOnly === true || !isPlainRange(query)) return
     const last = more ? (kvs.at(-1)?.key ?? '') : undefined
-    const present = isOfOne(query) ? undefined : new Set(kvs.map(({ key }) => key))
+    const present = isSingleKey(query) ? undefined : new Set(kvs.map(({ key }) => key))
     for (const key of this.keysIn(query)) {
-      const isThere = present === undefined ? kvs.length > 0 : present.has(key)
-      if (!isThere && (last === undefined || key < last) && !changed.has(key)) this.#absent(key, revision)
+      const isPresent = present === undefined ? kvs.length > 0 : present.has(key)
+      if (!isPresent && (last === undefined || key < last) && !changed.has(key)) this.#addAbsence(key, revision)
     }
   }
 }
 
-export const isOfOne = ({ end }: Range): boolean => end === undefined || end === ''
+export const isSingleKey = ({ end }: Range): boolean => end === undefined || end === ''
 
 /**
  * Whether the query is unfiltered and in key order, so that a key missing from the response either does not exist or
@@ -257,7 +258,7 @@ const isPlainRange = (query: StoreRange): boolean =>
   query.sortOrder !== 'descend' &&
   !(query.minModRevision || query.maxModRevision || query.minCreateRevision || query.maxCreateRevision)
 
-const partsOf = ({ createRevision, modRevision, version }: StoreKeyValue): { create: number; mod: number; version: number } => ({
+const revisionFieldsOf = ({ createRevision, modRevision, version }: StoreKeyValue): { create: number; mod: number; version: number } => ({
   create: createRevision,
   mod: modRevision,
   version

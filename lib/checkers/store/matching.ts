@@ -2,10 +2,10 @@
 
 import type { TxnOperation } from './history.js'
 
-export class Matching {
+export class RevisionMatching {
   readonly #domains = new Map<number, readonly TxnOperation[]>()
-  readonly #takenBy = new Map<TxnOperation, number>()
-  readonly #takes = new Map<number, TxnOperation>()
+  readonly #revisionByWrite = new Map<TxnOperation, number>()
+  readonly #writeByRevision = new Map<number, TxnOperation>()
 
   /**
    * Assigns one of the writes in `domain` to the revision, replacing its previous candidates. If that is impossible, it
@@ -13,24 +13,24 @@ export class Matching {
    */
   set(revision: number, domain: readonly TxnOperation[]): ReadonlySet<number> | undefined {
     const before = this.#domains.get(revision)
-    const taken = this.#takes.get(revision)
+    const assigned = this.#writeByRevision.get(revision)
     this.#domains.set(revision, domain)
-    if (taken !== undefined && domain.includes(taken)) return undefined
-    if (taken !== undefined) this.#free(revision, taken)
-    const tried = new Set<number>()
-    if (this.#augment(revision, tried)) return undefined
+    if (assigned !== undefined && domain.includes(assigned)) return undefined
+    if (assigned !== undefined) this.#unassign(revision, assigned)
+    const visited = new Set<number>()
+    if (this.#augment(revision, visited)) return undefined
     if (before === undefined) this.#domains.delete(revision)
     else {
       this.#domains.set(revision, before)
-      if (taken !== undefined) this.#give(revision, taken)
+      if (assigned !== undefined) this.#assign(revision, assigned)
     }
-    return tried
+    return visited
   }
 
   remove(revision: number): void {
-    const taken = this.#takes.get(revision)
+    const assigned = this.#writeByRevision.get(revision)
     this.#domains.delete(revision)
-    if (taken !== undefined) this.#free(revision, taken)
+    if (assigned !== undefined) this.#unassign(revision, assigned)
   }
 
   domain(revision: number): readonly TxnOperation[] {
@@ -38,44 +38,44 @@ export class Matching {
   }
 
   /** Returns the write currently assigned to the revision. It may later be swapped for another write in the revision's domain. */
-  taken(revision: number): TxnOperation | undefined {
-    return this.#takes.get(revision)
+  assignedWrite(revision: number): TxnOperation | undefined {
+    return this.#writeByRevision.get(revision)
   }
 
-  #give(revision: number, operation: TxnOperation): void {
-    this.#takes.set(revision, operation)
-    this.#takenBy.set(operation, revision)
+  #assign(revision: number, operation: TxnOperation): void {
+    this.#writeByRevision.set(revision, operation)
+    this.#revisionByWrite.set(operation, revision)
   }
 
-  #free(revision: number, operation: TxnOperation): void {
-    this.#takes.delete(revision)
-    this.#takenBy.delete(operation)
+  #unassign(revision: number, operation: TxnOperation): void {
+    this.#writeByRevision.delete(revision)
+    this.#revisionByWrite.delete(operation)
   }
 
   /** Finds an augmenting path. The search is breadth-first, which gives the shortest path and avoids unbounded recursion. */
-  #augment(start: number, tried: Set<number>): boolean {
-    const from = new Map<TxnOperation, number>() // The revision from which the search reached each write.
-    tried.add(start)
-    for (const revision of tried) {
+  #augment(start: number, visited: Set<number>): boolean {
+    const reachedFrom = new Map<TxnOperation, number>() // The revision from which the search reached each write.
+    visited.add(start)
+    for (const revision of visited) {
       for (const operation of this.domain(revision)) {
-        if (from.has(operation)) continue
-        from.set(operation, revision)
-        const other = this.#takenBy.get(operation)
+        if (reachedFrom.has(operation)) continue
+        reachedFrom.set(operation, revision)
+        const other = this.#revisionByWrite.get(operation)
         if (other === undefined) {
-          this.#shift(operation, from, start)
+          this.#reassignAlongPath(operation, reachedFrom, start)
           return true
         }
-        tried.add(other)
+        visited.add(other)
       }
     }
     return false
   }
 
-  #shift(free: TxnOperation, from: ReadonlyMap<TxnOperation, number>, start: number): void {
+  #reassignAlongPath(free: TxnOperation, reachedFrom: ReadonlyMap<TxnOperation, number>, start: number): void {
     for (let operation = free; ; ) {
-      const revision = from.get(operation) as number
-      const before = this.#takes.get(revision)
-      this.#give(revision, operation)
+      const revision = reachedFrom.get(operation) as number
+      const before = this.#writeByRevision.get(revision)
+      this.#assign(revision, operation)
       if (revision === start || before === undefined) return
       operation = before
     }

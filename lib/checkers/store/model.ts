@@ -1,7 +1,7 @@
 // A model of the store as documented: one map and one revision number, simple enough to verify by reading. Every change can be undone, so
 // that a search can try different orders. Nothing is ever compacted.
 
-import { compareBytes, firstPlace } from '../../runtime/std/index.js'
+import { binarySearch, compareBytes } from '../../runtime/std/index.js'
 import type {
   StoreCompare,
   StoreEvent,
@@ -10,25 +10,25 @@ import type {
   StoreOpResult,
   StoreRange,
   StoreTxn,
-  StoreTxnAnswer
+  StoreTxnResponse
 } from '../../store/storage/index.js'
 
-import type { PlainOp } from './history.js'
+import type { LeafOp } from './history.js'
 
 type Range = { readonly key: string; readonly end?: string | undefined }
 
 const noValue = new Uint8Array(0)
 const unbounded = '\0' // In etcd, this value as the `end` of a range means that there is no upper bound.
 
-export const isIn = ({ key, end }: Range, of: string): boolean =>
-  end === undefined || end === '' ? of === key : of >= key && (end === unbounded || of < end)
+export const rangeContains = ({ key, end }: Range, candidate: string): boolean =>
+  end === undefined || end === '' ? candidate === key : candidate >= key && (end === unbounded || candidate < end)
 
-export class Model {
+export class StoreModel {
   revision = 1 // As in etcd, the first write creates revision 2.
   readonly #versions = new Map<string, StoreKeyValue[]>()
   readonly #keys: string[] = [] // Sorted in ascending order.
   readonly #events: StoreEvent[][] = [[], []] // Indexed by revision.
-  #changing: StoreEvent[] = []
+  #pendingEvents: StoreEvent[] = []
 
   /** Returns the changes that a revision made. */
   events(revision: number): readonly StoreEvent[] {
@@ -39,16 +39,16 @@ export class Model {
     const versions = this.#versions.get(key)
     let kv = versions?.at(-1)
     if (kv !== undefined && kv.modRevision > revision)
-      kv = versions?.[firstPlace(versions.length, place => (versions[place] as StoreKeyValue).modRevision > revision) - 1]
+      kv = versions?.[binarySearch(versions.length, index => (versions[index] as StoreKeyValue).modRevision > revision) - 1]
     return kv === undefined || kv.version === 0 ? undefined : kv
   }
 
   /** Returns all keys in the range that ever existed, in ascending order. */
   keysIn(range: Range): readonly string[] {
     if (range.end === undefined || range.end === '') return this.#versions.has(range.key) ? [range.key] : []
-    const first = firstPlace(this.#keys.length, at => (this.#keys[at] as string) >= range.key)
+    const first = binarySearch(this.#keys.length, index => (this.#keys[index] as string) >= range.key)
     let last = first
-    while (last < this.#keys.length && isIn(range, this.#keys[last] as string)) last++
+    while (last < this.#keys.length && rangeContains(range, this.#keys[last] as string)) last++
     return this.#keys.slice(first, last)
   }
 
@@ -62,18 +62,18 @@ export class Model {
     if (query.countOnly === true) return { kvs: [], count, more: false }
     const limit = query.limit || Number.POSITIVE_INFINITY
     // As in etcd, a sort target without a sort order sorts only the first `limit + 1` keys.
-    const wanted = isChosen(query) ? all.filter(kv => isBetween(query, kv)) : all.slice(0, limit + 1)
-    if ((query.sortTarget ?? 'key') !== 'key' || query.sortOrder === 'descend') wanted.sort((a, b) => orderOf(query, a, b))
-    const kept = wanted.slice(0, limit)
-    const kvs = query.keysOnly === true ? kept.map(kv => ({ ...kv, value: noValue })) : kept
-    return { kvs, count, more: wanted.length > kept.length }
+    const matching = needsFullScan(query) ? all.filter(kv => matchesRevisionFilters(query, kv)) : all.slice(0, limit + 1)
+    if ((query.sortTarget ?? 'key') !== 'key' || query.sortOrder === 'descend') matching.sort((a, b) => compareForSort(query, a, b))
+    const limited = matching.slice(0, limit)
+    const kvs = query.keysOnly === true ? limited.map(kv => ({ ...kv, value: noValue })) : limited
+    return { kvs, count, more: matching.length > limited.length }
   }
 
   /** Executes a transaction and returns its response. The revision increases if anything changed. */
-  apply(txn: StoreTxn): StoreTxnAnswer {
-    this.#changing = []
-    const { succeeded, results } = this.#doAll(txn)
-    if (this.#changing.length > 0) this.#events[++this.revision] = this.#changing
+  apply(txn: StoreTxn): StoreTxnResponse {
+    this.#pendingEvents = []
+    const { succeeded, results } = this.#executeTxn(txn)
+    if (this.#pendingEvents.length > 0) this.#events[++this.revision] = this.#pendingEvents
     return { succeeded, revision: this.revision, results }
   }
 
@@ -85,42 +85,44 @@ export class Model {
   }
 
   /** Returns the operations that a transaction would execute in the current state, with nested transactions flattened. */
-  chosen(txn: StoreTxn): readonly PlainOp[] {
-    const ops = txn.compares.every(compare => this.#holds(compare)) ? txn.success : txn.failure
-    return ops.flatMap(op => (op.type === 'txn' ? this.chosen(op) : [op]))
+  opsToExecute(txn: StoreTxn): readonly LeafOp[] {
+    const ops = txn.compares.every(compare => this.#evaluateCompare(compare)) ? txn.success : txn.failure
+    return ops.flatMap(op => (op.type === 'txn' ? this.opsToExecute(op) : [op]))
   }
 
   /** A nested transaction compares against the state before the outermost transaction, because the revision has not advanced yet. */
-  #doAll(txn: StoreTxn): { readonly succeeded: boolean; readonly results: StoreOpResult[] } {
-    const succeeded = txn.compares.every(compare => this.#holds(compare))
-    return { succeeded, results: (succeeded ? txn.success : txn.failure).map(op => this.#do(op)) }
+  #executeTxn(txn: StoreTxn): { readonly succeeded: boolean; readonly results: StoreOpResult[] } {
+    const succeeded = txn.compares.every(compare => this.#evaluateCompare(compare))
+    return { succeeded, results: (succeeded ? txn.success : txn.failure).map(op => this.#executeOp(op)) }
   }
 
   /** A comparison over a range must hold for every key in it. An empty range is treated like a missing key. */
-  #holds(compare: StoreCompare): boolean {
-    const there = this.keysIn(compare)
+  #evaluateCompare(compare: StoreCompare): boolean {
+    const existing = this.keysIn(compare)
       .map(key => this.at(key, this.revision))
       .filter(kv => kv !== undefined)
-    return there.length === 0 ? this.#holdsOf(compare, undefined) : there.every(kv => this.#holdsOf(compare, kv))
+    return existing.length === 0
+      ? this.#evaluateCompareOnKey(compare, undefined)
+      : existing.every(kv => this.#evaluateCompareOnKey(compare, kv))
   }
 
-  #holdsOf(compare: StoreCompare, kv: StoreKeyValue | undefined): boolean {
+  #evaluateCompareOnKey(compare: StoreCompare, kv: StoreKeyValue | undefined): boolean {
     let order: number
     if (compare.target === 'value') {
       if (kv === undefined) return false // As in etcd, a value comparison on a missing key always fails.
       order = compareBytes(kv.value, compare.operand)
     } else {
-      const of = { version: kv?.version, create: kv?.createRevision, mod: kv?.modRevision, lease: kv?.lease }[compare.target] ?? 0
-      order = of - compare.operand
+      const actual = { version: kv?.version, create: kv?.createRevision, mod: kv?.modRevision, lease: kv?.lease }[compare.target] ?? 0
+      order = actual - compare.operand
     }
     return { equal: order === 0, notEqual: order !== 0, greater: order > 0, less: order < 0 }[compare.result]
   }
 
-  #do(op: StoreOp): StoreOpResult {
+  #executeOp(op: StoreOp): StoreOpResult {
     const next = this.revision + 1
     // Later operations in a transaction see the changes of the earlier ones.
     if (op.type === 'range') return { type: 'range', ...this.range(op, op.revision || next) }
-    if (op.type === 'txn') return { type: 'txn', ...this.#doAll(op) }
+    if (op.type === 'txn') return { type: 'txn', ...this.#executeTxn(op) }
     if (op.type === 'put') {
       const before = this.at(op.key, next)
       const { key } = op
@@ -148,7 +150,7 @@ export class Model {
       versions = []
       this.#versions.set(key, versions)
       this.#keys.splice(
-        firstPlace(this.#keys.length, place => (this.#keys[place] as string) > key),
+        binarySearch(this.#keys.length, index => (this.#keys[index] as string) > key),
         0,
         key
       )
@@ -156,21 +158,21 @@ export class Model {
     const prev = this.at(key, this.revision)
     versions.push(kv)
     const type = kv.version === 0 ? 'delete' : 'put'
-    this.#changing.push(prev === undefined ? { type, kv } : { type, kv, prev })
+    this.#pendingEvents.push(prev === undefined ? { type, kv } : { type, kv, prev })
   }
 }
 
 /** Whether the whole range is read before the limit is applied. */
-const isChosen = ({ sortOrder = 'none', minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: StoreRange): boolean =>
+const needsFullScan = ({ sortOrder = 'none', minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: StoreRange): boolean =>
   sortOrder !== 'none' || [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision].some(bound => (bound ?? 0) > 0)
 
-function isBetween(query: StoreRange, { modRevision, createRevision }: StoreKeyValue): boolean {
+function matchesRevisionFilters(query: StoreRange, { modRevision, createRevision }: StoreKeyValue): boolean {
   if (modRevision < (query.minModRevision ?? 0) || createRevision < (query.minCreateRevision ?? 0)) return false
   return modRevision <= (query.maxModRevision || Infinity) && createRevision <= (query.maxCreateRevision || Infinity)
 }
 
 /** Compares two key-values by the query's sort target. Ties stay in key order. */
-function orderOf({ sortTarget = 'key', sortOrder }: StoreRange, a: StoreKeyValue, b: StoreKeyValue): number {
+function compareForSort({ sortTarget = 'key', sortOrder }: StoreRange, a: StoreKeyValue, b: StoreKeyValue): number {
   const order = {
     key: () => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0),
     version: () => a.version - b.version,

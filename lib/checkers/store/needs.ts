@@ -2,38 +2,38 @@
 // unclaimed revisions remain. This rejects a wrong choice long before a response contradicts it. A key is counted only
 // if no indeterminate write changes it together with another key, so that each required write takes its own revision.
 
-import { firstPlace } from '../../runtime/std/index.js'
+import { binarySearch } from '../../runtime/std/index.js'
 import type { StoreKeyValue } from '../../store/storage/index.js'
-import type { Doubts } from './doubts.js'
-import { countBetween, type KeyFact, type KeyFacts, placeOf } from './key-facts.js'
-import type { Model } from './model.js'
+import type { IndeterminateWrites } from './doubts.js'
+import { countBetween, firstFactIndex, type KeyFact, type KeyFacts } from './key-facts.js'
+import type { StoreModel } from './model.js'
 
-interface Step {
+interface UndoRecord {
   readonly revision: number
   readonly before: readonly (readonly [key: string, needs: readonly number[]])[]
 }
 
-export class Needs {
+export class RequiredWrites {
   readonly #unclaimed: readonly number[]
   /** For each unclaimed revision, the number of free revisions up to it minus the number of writes that are required by then. */
   readonly #spare: Int32Array
-  readonly #of = new Map<string, readonly number[]>()
-  readonly #steps: Step[] = []
-  readonly #doubts: Doubts
+  readonly #deadlinesByKey = new Map<string, readonly number[]>()
+  readonly #undoLog: UndoRecord[] = []
+  readonly #indeterminate: IndeterminateWrites
   readonly #isCounting: boolean
 
-  constructor(doubts: Doubts, unclaimed: readonly number[]) {
-    this.#doubts = doubts
+  constructor(indeterminate: IndeterminateWrites, unclaimed: readonly number[]) {
+    this.#indeterminate = indeterminate
     this.#unclaimed = unclaimed
-    this.#spare = Int32Array.from(unclaimed, (_, at) => at + 1)
-    const shared = new Set(doubts.all.flatMap(({ keys }) => (keys.length > 1 ? keys : [])))
-    for (const [key, facts] of doubts.keys.all()) {
+    this.#spare = Int32Array.from(unclaimed, (_, index) => index + 1)
+    const shared = new Set(indeterminate.all.flatMap(({ keys }) => (keys.length > 1 ? keys : [])))
+    for (const [key, facts] of indeterminate.keyFacts.all()) {
       if (shared.has(key) || facts.isReplaceable) continue
-      this.#of.set(key, [])
-      this.#set(key, needsOf(facts, 1, undefined))
+      this.#deadlinesByKey.set(key, [])
+      this.#setDeadlines(key, writeDeadlinesOf(facts, 1, undefined))
     }
     // If there are too few revisions from the start, skip the counting and let the replay report the violation.
-    this.#isCounting = this.#short(0) === undefined
+    this.#isCounting = this.#findShortage(0) === undefined
   }
 
   /** The cost in search steps of one pass over the unclaimed revisions. */
@@ -45,95 +45,95 @@ export class Needs {
    * Records that a write took `revision` and changed `keys`. If too few revisions would remain, it undoes that and
    * returns the keys that need too many.
    */
-  take(revision: number, keys: readonly string[], model: Model): readonly string[] | undefined {
+  consumeRevision(revision: number, keys: readonly string[], model: StoreModel): readonly string[] | undefined {
     if (!this.#isCounting) return undefined
-    const place = this.#place(revision)
+    const start = this.#indexOf(revision)
     const before: [string, readonly number[]][] = []
-    for (let at = place; at < this.#spare.length; at++) this.#spare[at] = (this.#spare[at] as number) - 1
+    for (let index = start; index < this.#spare.length; index++) this.#spare[index] = (this.#spare[index] as number) - 1
     for (const key of keys) {
-      const needs = this.#of.get(key)
-      if (needs === undefined) continue
-      before.push([key, needs])
-      this.#set(key, needsOf(this.#doubts.keys.get(key) as KeyFacts, revision, model.at(key, revision)))
+      const deadlines = this.#deadlinesByKey.get(key)
+      if (deadlines === undefined) continue
+      before.push([key, deadlines])
+      this.#setDeadlines(key, writeDeadlinesOf(this.#indeterminate.keyFacts.get(key) as KeyFacts, revision, model.at(key, revision)))
     }
-    this.#steps.push({ revision, before })
-    const short = this.#short(place)
-    if (short === undefined) return undefined
-    const until = this.#unclaimed[short + 1] ?? Number.POSITIVE_INFINITY
-    const needing = [...this.#of].filter(([, needs]) => needs.some(deadline => deadline < until))
+    this.#undoLog.push({ revision, before })
+    const shortage = this.#findShortage(start)
+    if (shortage === undefined) return undefined
+    const until = this.#unclaimed[shortage + 1] ?? Number.POSITIVE_INFINITY
+    const unsatisfiable = [...this.#deadlinesByKey].filter(([, deadlines]) => deadlines.some(deadline => deadline < until))
     this.undo(revision)
-    return needing.map(([key]) => key)
+    return unsatisfiable.map(([key]) => key)
   }
 
   undo(revision: number): void {
-    const last = this.#steps.at(-1)
+    const last = this.#undoLog.at(-1)
     if (last?.revision !== revision) return
-    this.#steps.pop()
-    for (let at = this.#place(revision); at < this.#spare.length; at++) this.#spare[at] = (this.#spare[at] as number) + 1
-    for (const [key, needs] of last.before) this.#set(key, needs)
+    this.#undoLog.pop()
+    for (let index = this.#indexOf(revision); index < this.#spare.length; index++) this.#spare[index] = (this.#spare[index] as number) + 1
+    for (const [key, deadlines] of last.before) this.#setDeadlines(key, deadlines)
   }
 
   /** Returns the first index at or after `from` at which there are too few revisions. */
-  #short(from: number): number | undefined {
-    for (let at = from; at < this.#spare.length; at++) if ((this.#spare[at] as number) < 0) return at
+  #findShortage(from: number): number | undefined {
+    for (let index = from; index < this.#spare.length; index++) if ((this.#spare[index] as number) < 0) return index
     return undefined
   }
 
-  #set(key: string, needs: readonly number[]): void {
-    for (const deadline of this.#of.get(key) ?? []) this.#add(deadline, 1)
-    for (const deadline of needs) this.#add(deadline, -1)
-    this.#of.set(key, needs)
+  #setDeadlines(key: string, deadlines: readonly number[]): void {
+    for (const deadline of this.#deadlinesByKey.get(key) ?? []) this.#adjustSpare(deadline, 1)
+    for (const deadline of deadlines) this.#adjustSpare(deadline, -1)
+    this.#deadlinesByKey.set(key, deadlines)
   }
 
-  #add(deadline: number, by: number): void {
-    const from = Math.max(0, this.#place(deadline + 1) - 1)
-    for (let at = from; at < this.#spare.length; at++) this.#spare[at] = (this.#spare[at] as number) + by
+  #adjustSpare(deadline: number, delta: number): void {
+    const from = Math.max(0, this.#indexOf(deadline + 1) - 1)
+    for (let index = from; index < this.#spare.length; index++) this.#spare[index] = (this.#spare[index] as number) + delta
   }
 
   /** The index of the first unclaimed revision at or after this one. */
-  #place(revision: number): number {
-    return firstPlace(this.#unclaimed.length, at => (this.#unclaimed[at] as number) >= revision)
+  #indexOf(revision: number): number {
+    return binarySearch(this.#unclaimed.length, index => (this.#unclaimed[index] as number) >= revision)
   }
 }
 
 /** Returns one deadline revision for each indeterminate write that a key still requires, given its state after `revision`. */
-function needsOf(facts: KeyFacts, revision: number, now: StoreKeyValue | undefined): number[] {
-  const needs: number[] = []
+function writeDeadlinesOf(facts: KeyFacts, revision: number, current: StoreKeyValue | undefined): number[] {
+  const deadlines: number[] = []
   const { puts, deletes } = facts
-  let life = now?.createRevision ?? 0
-  let version = now?.version ?? 0
+  let createRevision = current?.createRevision ?? 0
+  let version = current?.version ?? 0
   let counted = revision // The puts up to this revision are included in `version`.
   let since = revision // The last revision at which the key's presence is known. No later deletion has been accounted for.
-  const ended = (until: number): void => {
-    const lastPut = puts[firstPlace(puts.length, at => (puts[at] as number) > until) - 1] ?? 0
-    const alive = lastPut > since ? lastPut : life > 0 ? since : undefined
-    if (alive !== undefined && countBetween(deletes, alive, until) === 0) needs.push(until)
+  const requireDeletionBy = (until: number): void => {
+    const lastPut = puts[binarySearch(puts.length, index => (puts[index] as number) > until) - 1] ?? 0
+    const aliveAt = lastPut > since ? lastPut : createRevision > 0 ? since : undefined
+    if (aliveAt !== undefined && countBetween(deletes, aliveAt, until) === 0) deadlines.push(until)
   }
   for (const fact of factsAfter(facts, revision)) {
     const { create, mod } = fact
     if (create === undefined) continue
     if (create === 0) {
-      ended(fact.revision)
-      life = 0
+      requireDeletionBy(fact.revision)
+      createRevision = 0
       since = fact.revision
       continue
     }
-    if (life !== create) {
+    if (createRevision !== create) {
       if (create <= since) break // The facts contradict each other.
-      ended(create - 1)
-      life = create
+      requireDeletionBy(create - 1)
+      createRevision = create
       version = 0
       counted = create - 1
     }
     since = fact.revision
     if (mod === undefined || fact.version === undefined) continue
-    for (let need = fact.version - version - countBetween(puts, counted, mod); need > 0; need--) needs.push(mod)
+    for (let missing = fact.version - version - countBetween(puts, counted, mod); missing > 0; missing--) deadlines.push(mod)
     version = fact.version
     counted = Math.max(counted, mod)
   }
-  return needs
+  return deadlines
 }
 
 function* factsAfter({ facts }: KeyFacts, revision: number): Generator<KeyFact> {
-  for (let at = placeOf(facts, revision + 1); at < facts.length; at++) yield facts[at] as KeyFact
+  for (let index = firstFactIndex(facts, revision + 1); index < facts.length; index++) yield facts[index] as KeyFact
 }

@@ -4,28 +4,28 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
-import { upgradeRefusal } from '../../kubernetes/gates/index.js'
+import { upgradeError } from '../../kubernetes/gates/index.js'
 import { Journal, markFileOf, syncedBytes } from '../../runtime/threads/index.js'
 import { createRestoredMember, isSnapshotError, readSnapshotChunks, type SnapshotContent } from '../../store/member/index.js'
 import { holdDataDir, writeFacts } from '../data-dir.js'
-import { foundersOf } from '../stored-cluster.js'
-import { factsOf, partBytes, partsOf } from './snapshot-file.js'
+import { initialMembersOf } from '../stored-cluster.js'
+import { backupChunkBytes, readFileChunks, summarizeSnapshot } from './snapshot-file.js'
 
 type Mvcc = SnapshotContent['mvcc']
 
 export async function restoreBackup(file: string, dataDir: string, stores: number, onProgress: (text: string) => void) {
-  const taken = ['cluster.json', 'disks', 'marks'].find(name => fs.existsSync(path.join(dataDir, name)))
-  if (taken !== undefined) throw new Error(`${dataDir} already holds a cluster (${taken}): choose a new or empty directory`)
+  const existing = ['cluster.json', 'disks', 'marks'].find(name => fs.existsSync(path.join(dataDir, name)))
+  if (existing !== undefined) throw new Error(`${dataDir} already holds a cluster (${existing}): choose a new or empty directory`)
   if (!fs.statSync(file).isFile()) throw new Error(`${file} is not a backup from \`kabuki store save\``)
-  const content = readSnapshotChunks(partsOf(file))
+  const content = readSnapshotChunks(readFileChunks(file))
   if (isSnapshotError(content)) throw new Error(`${file} cannot be restored: ${content.reason}`)
-  const { clusterId: from, revision, keys, kubernetesVersion } = factsOf(content)
-  const refusal = upgradeRefusal(kubernetesVersion, kubernetesVersion)
-  if (refusal !== undefined) throw new Error(`${file} ${refusal}`)
+  const { clusterId: from, revision, keys, kubernetesVersion } = summarizeSnapshot(content)
+  const problem = upgradeError(kubernetesVersion, kubernetesVersion)
+  if (problem !== undefined) throw new Error(`${file} ${problem}`)
   onProgress(`read revision ${revision}, ${keys} keys`)
   const release = await holdDataDir(dataDir, async () => ({ pid: process.pid }))
   const clusterId = nanoid(12)
-  const members = foundersOf(stores)
+  const members = initialMembersOf(stores)
   for (const member of members) {
     writeMember(dataDir, member, createRestoredMember(clusterId, members, member, content.mvcc))
     onProgress(`wrote ${member}`)
@@ -43,10 +43,10 @@ function writeMember(dataDir: string, member: string, { fileName, pieces, log }:
   journal.beginFile(fileName)
   let offset = 0
   for (const piece of pieces) {
-    for (let at = 0; at < piece.length; at += partBytes) {
-      const part = piece.subarray(at, at + partBytes)
-      journal.appendFile(fileName, offset, part)
-      offset += part.length
+    for (let at = 0; at < piece.length; at += backupChunkBytes) {
+      const chunk = piece.subarray(at, at + backupChunkBytes)
+      journal.appendFile(fileName, offset, chunk)
+      offset += chunk.length
     }
   }
   journal.commitFile(fileName, offset)

@@ -4,7 +4,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { callControl, controlSocketPath, NotRunning } from '../../io/control/node/index.js'
-import { someMark } from '../../runtime/actor/index.js'
+import { nonEmptyJournalMark } from '../../runtime/actor/index.js'
 import { markFileOf, readMark } from '../../runtime/threads/index.js'
 import {
   createRestoredMember,
@@ -14,9 +14,9 @@ import {
   SnapshotReader,
   type StoppedDisk
 } from '../../store/member/index.js'
-import type { FreshSnapshot, SnapshotPartReply } from '../control/store-snapshot.js'
+import type { FreshSnapshot, SnapshotChunkReply } from '../control/store-snapshot.js'
 import { readStoredCluster } from '../stored-cluster.js'
-import { factsOf, partsOf } from './snapshot-file.js'
+import { readFileChunks, summarizeSnapshot } from './snapshot-file.js'
 
 interface SaveOptions {
   readonly dataDir: string
@@ -27,7 +27,7 @@ interface SaveOptions {
   onProgress(text: string): void
 }
 
-interface Saved {
+interface SavedSnapshot {
   readonly content: SnapshotContent
   readonly loss?: string | undefined
 }
@@ -40,7 +40,7 @@ const progressEveryBytes = 16 << 20
 export async function saveBackup(file: string, options: SaveOptions) {
   const temporary = `${file}.part`
   const descriptor = fs.openSync(temporary, 'w', 0o600)
-  let state: Saved
+  let state: SavedSnapshot
   try {
     state = (await isRunning(options.dataDir)) ? { content: await saveRunning(descriptor, options) } : saveStopped(descriptor, options)
     fs.fsyncSync(descriptor)
@@ -51,7 +51,7 @@ export async function saveBackup(file: string, options: SaveOptions) {
     fs.closeSync(descriptor)
   }
   fs.renameSync(temporary, file)
-  return { file: path.resolve(file), bytes: fs.statSync(file).size, ...factsOf(state.content), loss: state.loss }
+  return { file: path.resolve(file), bytes: fs.statSync(file).size, ...summarizeSnapshot(state.content), loss: state.loss }
 }
 
 function isRunning(dataDir: string): Promise<boolean> {
@@ -68,20 +68,20 @@ async function saveRunning(descriptor: number, { ask, onProgress }: SaveOptions)
   const fresh = await ask<FreshSnapshot>('freshSnapshot', {}, freshTimeoutMs)
   const reader = new SnapshotReader()
   let { index } = fresh
-  let toldBytes = 0
+  let reportedBytes = 0
   for (let offset = 0; ; ) {
-    const part = await ask<SnapshotPartReply>('snapshotPart', { member: fresh.member, index, offset })
-    index = part.index
-    const bytes = Buffer.from(part.base64, 'base64')
-    const fault = reader.add(bytes)
-    if (fault !== undefined) throw new Error(`the snapshot arrived damaged: ${fault.reason}`)
+    const chunk = await ask<SnapshotChunkReply>('snapshotPart', { member: fresh.member, index, offset })
+    index = chunk.index
+    const bytes = Buffer.from(chunk.base64, 'base64')
+    const problem = reader.add(bytes)
+    if (problem !== undefined) throw new Error(`the snapshot arrived damaged: ${problem.reason}`)
     fs.writeSync(descriptor, bytes, 0, bytes.length, offset)
     offset += bytes.length
-    if (offset - toldBytes >= progressEveryBytes) {
-      toldBytes = offset
-      onProgress(`${offset} of ${part.fileBytes} bytes`)
+    if (offset - reportedBytes >= progressEveryBytes) {
+      reportedBytes = offset
+      onProgress(`${offset} of ${chunk.fileBytes} bytes`)
     }
-    if (offset >= part.fileBytes) break
+    if (offset >= chunk.fileBytes) break
     if (bytes.length === 0) throw new Error('the snapshot ends too early')
   }
   const outcome = reader.finish()
@@ -89,7 +89,7 @@ async function saveRunning(descriptor: number, { ask, onProgress }: SaveOptions)
   return outcome
 }
 
-function saveStopped(descriptor: number, { dataDir, acceptLoss, onProgress }: SaveOptions): Saved {
+function saveStopped(descriptor: number, { dataDir, acceptLoss, onProgress }: SaveOptions): SavedSnapshot {
   const { facts, founders, knownMembers } = readStoredCluster(dataDir)
   if (knownMembers.length === 0) throw new Error(`${dataDir} has no cluster with a store of its own`)
   function* disks(): Generator<readonly [string, StoppedDisk]> {
@@ -118,7 +118,7 @@ function stoppedDisk(dataDir: string, member: string): StoppedDisk {
   }
   const readFile = (name: string): Iterable<Uint8Array> | undefined => {
     const file = path.join(directory, name)
-    return fs.existsSync(file) ? partsOf(file) : undefined
+    return fs.existsSync(file) ? readFileChunks(file) : undefined
   }
-  return { segments: segments(), mark: readMark(markFileOf(dataDir, member)) ?? someMark, readFile }
+  return { segments: segments(), mark: readMark(markFileOf(dataDir, member)) ?? nonEmptyJournalMark, readFile }
 }

@@ -5,11 +5,11 @@ import * as fs from 'node:fs'
 import { defaultVersion, versionKey } from '../../kubernetes/gates/index.js'
 import type { SnapshotContent } from '../../store/member/index.js'
 
-export const partBytes = 1 << 20
+export const backupChunkBytes = 1 << 20
 const sha256Bytes = 32
 const paddedTo = 512
 
-export function factsOf({ header, mvcc }: SnapshotContent) {
+export function summarizeSnapshot({ header, mvcc }: SnapshotContent) {
   const found = mvcc.range({ key: '\0', end: '\0', countOnly: true })
   if ('type' in found) throw new Error(found.message)
   const stored = mvcc.range({ key: versionKey })
@@ -22,14 +22,14 @@ export function factsOf({ header, mvcc }: SnapshotContent) {
  * Reads a snapshot file in chunks. If the file ends with the SHA-256 that etcdctl appends, that checksum is verified
  * and not yielded.
  */
-export function* partsOf(file: string): Generator<Uint8Array> {
+export function* readFileChunks(file: string): Generator<Uint8Array> {
   const descriptor = fs.openSync(file, 'r')
   try {
     const size = fs.fstatSync(descriptor).size
     const end = size % paddedTo === sha256Bytes ? size - sha256Bytes : size
     const hash = createHash('sha256')
     for (let offset = 0; offset < end; ) {
-      const bytes = new Uint8Array(Math.min(partBytes, end - offset))
+      const bytes = new Uint8Array(Math.min(backupChunkBytes, end - offset))
       const read = fs.readSync(descriptor, bytes, 0, bytes.length, offset)
       if (read === 0) throw new Error(`${file} became shorter while it was read`)
       offset += read

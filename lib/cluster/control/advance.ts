@@ -14,20 +14,20 @@ const coarseSteps = 100
 const stepsPerCall = 50
 
 /**
- * A duration of up to an hour advances in steps of one second, and a longer one in a hundred steps. If `onPart` returns
- * false, the advance stops at the time reached so far.
+ * A duration of up to an hour advances in steps of one second, and a longer one in a hundred steps. If `onProgress`
+ * returns false, the advance stops at the time reached so far.
  */
-export async function advance<A>(
-  ask: (params: ClockParams) => Promise<A>,
+export async function advanceClockInSteps<A>(
+  callCluster: (params: ClockParams) => Promise<A>,
   advanceMs: number,
-  onPart: (doneMs: number) => boolean = () => true
+  onProgress: (doneMs: number) => boolean = () => true
 ): Promise<A> {
   const stepMs = advanceMs <= fineMsMax ? fineStepMs : Math.ceil(advanceMs / coarseSteps)
-  let leftMs = advanceMs
+  let remainingMs = advanceMs
   for (;;) {
-    const partMs = Math.min(leftMs, stepMs * stepsPerCall)
-    const answer = await ask({ advanceMs: partMs, stepMs })
-    leftMs -= partMs
-    if (!onPart(advanceMs - leftMs) || leftMs <= 0) return answer
+    const batchMs = Math.min(remainingMs, stepMs * stepsPerCall)
+    const response = await callCluster({ advanceMs: batchMs, stepMs })
+    remainingMs -= batchMs
+    if (!onProgress(advanceMs - remainingMs) || remainingMs <= 0) return response
   }
 }

@@ -7,12 +7,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ReconcilerProtocol, SupervisorProtocol } from '../../../actors/roster.js'
 import type { Resource } from '../../kubernetes/client/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
-import { clusterSupervisor, controllerMachine, type MachinePlan, supervisorSpec } from '../../topology/index.js'
+import { clusterSupervisor, controllerMachine, type MachineSpec, supervisorSpec } from '../../topology/index.js'
 import type { Controller } from '../../user-actors/entry-point/index.js'
 import { readAddedControllers, removeAddedController, writeAddedController } from '../added-controllers.js'
-import { type ApiAnswer, askApi } from '../api.js'
+import { type ApiCallResponse, callApi } from '../api.js'
 import type { ChangeableCluster } from './machines.js'
-import { endMachine } from './machines.js'
+import { removeMachine } from './machines.js'
 
 export interface NewController extends Omit<Controller, 'reconcile'> {
   /** The compiled source of the controller's file. */
@@ -24,7 +24,7 @@ export interface ControllerChanged {
   readonly done: string
 }
 
-interface Served {
+interface DiscoveryResponse {
   readonly resources: readonly { readonly name: string; readonly kind: string; readonly namespaced: boolean; readonly verbs: string[] }[]
 }
 
@@ -32,18 +32,18 @@ interface Served {
 const controllersMax = 16
 const namePattern = /^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/
 const rbac = 'rbac.authorization.k8s.io'
-const askMs = 10_000
-const lookMs = 20
+const callTimeoutMs = 10_000
+const pollIntervalMs = 20
 const syncMsMax = 30_000
 
 const userOf = (name: string): string => `kabuki:${controllerMachine(name)}`
-const namesIn = ({ dataDir }: ChangeableCluster): string[] => readAddedControllers(dataDir).map(({ name }) => name)
+const addedNames = ({ dataDir }: ChangeableCluster): string[] => readAddedControllers(dataDir).map(({ name }) => name)
 
-export async function addController(cluster: ChangeableCluster, asked: NewController): Promise<ControllerChanged> {
-  const { name, owns = [], rules = [], module } = asked
+export async function addController(cluster: ChangeableCluster, request: NewController): Promise<ControllerChanged> {
+  const { name, owns = [], rules = [], module } = request
   if (!namePattern.test(name) || name === 'manager')
     throw new Error(`${JSON.stringify(name)} is not a valid controller name: use up to 40 of a-z, 0-9 and -, and not "manager"`)
-  const names = namesIn(cluster)
+  const names = addedNames(cluster)
   const isReplaced = names.includes(name)
   if (!isReplaced && names.length >= controllersMax)
     throw new Error(`a cluster can have at most ${controllersMax} controllers: \`kabuki controller remove NAME\` removes one`)
@@ -51,38 +51,38 @@ export async function addController(cluster: ChangeableCluster, asked: NewContro
   if (
     !isReplaced &&
     cluster.membership?.keys !== undefined &&
-    (await askApi(cluster, 'GET', `/apis/${rbac}/v1/clusterroles/${userOf(name)}`)).status === 200
+    (await callApi(cluster, 'GET', `/apis/${rbac}/v1/clusterroles/${userOf(name)}`)).status === 200
   )
     throw new Error(
       `another member runs a controller ${name}: remove it there. If that member is gone: \`kubectl delete clusterrole ${userOf(name)}\``
     )
-  const watched = await Promise.all([asked.for, ...owns].map(kind => resourceOf(cluster, kind)))
+  const watched = await Promise.all([request.for, ...owns].map(kind => resourceOf(cluster, kind)))
   const reads = watched.map(({ group, plural }) => ({ apiGroups: [group], resources: [plural], verbs: ['get', 'list', 'watch'] }))
   await grant(cluster, userOf(name), [...reads, ...rules])
 
   const machine = controllerMachine(name)
-  if (isReplaced) await endMachine(cluster, machine, 'it was replaced')
+  if (isReplaced) await removeMachine(cluster, machine, 'it was replaced')
   writeAddedController(cluster.dataDir, { name, watched }, module)
-  cluster.plan = cluster.replan(cluster.nodeChanges)
-  await begin(cluster, cluster.plan.machines.find(planned => planned.name === machine) as MachinePlan)
+  cluster.topology = cluster.updateTopology(cluster.nodeChanges)
+  await startController(cluster, cluster.topology.machines.find(planned => planned.name === machine) as MachineSpec)
   const log = path.join(cluster.dataDir, 'logs', machine, 'reconciler.log')
   return { name, done: `${isReplaced ? 'replaced' : 'added'} ${name}: it runs on ${machine}, as the user ${userOf(name)}\nits log: ${log}` }
 }
 
 export async function removeController(cluster: ChangeableCluster, { name }: { readonly name: string }): Promise<ControllerChanged> {
-  const names = namesIn(cluster)
+  const names = addedNames(cluster)
   if (!names.includes(name))
     throw new Error(`no controller ${JSON.stringify(name)} was added${names.length === 0 ? '' : `, only ${names.join(', ')}`}`)
   const [machine, reason] = [controllerMachine(name), 'it was removed from the cluster']
   // Kill the controller before its supervisor stops, so that it exits with this reason. The dashboard uses the reason
   // to tell a removal from a failure.
-  await Promise.all([endMachine(cluster, machine, reason), cluster.runtime.killThread(`${machine}/reconciler`, reason)])
+  await Promise.all([removeMachine(cluster, machine, reason), cluster.runtime.killThread(`${machine}/reconciler`, reason)])
   removeAddedController(cluster.dataDir, name)
-  cluster.plan = cluster.replan(cluster.nodeChanges)
-  const left = `${name} was removed, but its RBAC objects remain: run \`kubectl delete clusterrolebinding,clusterrole ${userOf(name)}\``
+  cluster.topology = cluster.updateTopology(cluster.nodeChanges)
+  const cleanupError = `${name} was removed, but its RBAC objects remain: run \`kubectl delete clusterrolebinding,clusterrole ${userOf(name)}\``
   for (const plural of ['clusterrolebindings', 'clusterroles']) {
-    const deleted = await askApi(cluster, 'DELETE', `/apis/${rbac}/v1/${plural}/${userOf(name)}`)
-    if (deleted.status !== 404) answered(deleted, left)
+    const deleted = await callApi(cluster, 'DELETE', `/apis/${rbac}/v1/${plural}/${userOf(name)}`)
+    if (deleted.status !== 404) requireSuccess(deleted, cleanupError)
   }
   return { name, done: `removed ${name}; the objects that it created remain` }
 }
@@ -90,9 +90,9 @@ export async function removeController(cluster: ChangeableCluster, { name }: { r
 async function resourceOf(cluster: ChangeableCluster, { apiVersion, kind }: Controller['for']): Promise<Resource> {
   const [, group = '', version] = /^(?:([\w.-]+)\/)?(\w+)$/.exec(apiVersion) ?? []
   if (version === undefined) throw new Error(`${JSON.stringify(apiVersion)} is not an apiVersion such as v1 or apps/v1`)
-  const served = await askApi<Served>(cluster, 'GET', `/${group === '' ? 'api' : 'apis'}/${apiVersion}`)
-  const { resources = [] } = served.status === 404 ? {} : answered(served, 'no controller was added')
-  const found = resources.find(one => one.kind === kind && one.verbs.includes('watch'))
+  const served = await callApi<DiscoveryResponse>(cluster, 'GET', `/${group === '' ? 'api' : 'apis'}/${apiVersion}`)
+  const { resources = [] } = served.status === 404 ? {} : requireSuccess(served, 'no controller was added')
+  const found = resources.find(resource => resource.kind === kind && resource.verbs.includes('watch'))
   if (found === undefined)
     throw new Error(`the API has no kind ${kind} in ${apiVersion} to watch: see \`kubectl api-resources\`, or apply its definition first`)
   return { group, version, kind, plural: found.name, namespaced: found.namespaced }
@@ -105,7 +105,10 @@ async function resourceOf(cluster: ChangeableCluster, { apiVersion, kind }: Cont
 async function grant(cluster: ChangeableCluster, name: string, rules: readonly object[]): Promise<void> {
   const put = async (kind: string, fields: object): Promise<unknown> => {
     const object = { apiVersion: `${rbac}/v1`, kind, metadata: { name }, ...fields }
-    return answered(await askApi(cluster, 'PUT', `/apis/${rbac}/v1/${kind.toLowerCase()}s/${name}`, object), 'no controller was added')
+    return requireSuccess(
+      await callApi(cluster, 'PUT', `/apis/${rbac}/v1/${kind.toLowerCase()}s/${name}`, object),
+      'no controller was added'
+    )
   }
   await put('ClusterRole', { rules })
   await put('ClusterRoleBinding', {
@@ -115,18 +118,18 @@ async function grant(cluster: ChangeableCluster, name: string, rules: readonly o
 }
 
 /** Starts the controller, and resolves once it has listed every kind that it watches. */
-async function begin(cluster: ChangeableCluster, machine: MachinePlan): Promise<void> {
+async function startController(cluster: ChangeableCluster, machine: MachineSpec): Promise<void> {
   const { runtime } = cluster
   const address = machine.children[0]?.address as Ref<ReconcilerProtocol>
-  await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, askMs, 'add', supervisorSpec(machine))
-  for (const untilMs = performance.now() + syncMsMax; !cluster.isStopping && performance.now() < untilMs; await sleep(lookMs)) {
-    const synced = await runtime.call(address, askMs, 'synced')
+  await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, callTimeoutMs, 'add', supervisorSpec(machine))
+  for (const untilMs = performance.now() + syncMsMax; !cluster.isStopping && performance.now() < untilMs; await sleep(pollIntervalMs)) {
+    const synced = await runtime.call(address, callTimeoutMs, 'synced')
     if (synced.ok && synced.value) return
   }
   throw new Error(`${machine.name} was added, but has not listed its kinds after ${syncMsMax / 1000} s: run \`kabuki status\` to see why`)
 }
 
-function answered<T>({ status, body }: ApiAnswer<T>, otherwise: string): Partial<T> {
+function requireSuccess<T>({ status, body }: ApiCallResponse<T>, errorPrefix: string): Partial<T> {
   if (status >= 200 && status < 300) return body
-  throw new Error(`${otherwise}: ${body.message}${status === 0 || status >= 500 ? '; run `kabuki status` to see why' : ''}`)
+  throw new Error(`${errorPrefix}: ${body.message}${status === 0 || status >= 500 ? '; run `kabuki status` to see why' : ''}`)
 }

@@ -5,7 +5,7 @@
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import { controllerOf, evictionOf, isDrained } from '../../kubernetes/object/index.js'
 import { firstNames } from '../../runtime/std/index.js'
-import { answered, askApi } from '../api.js'
+import { callApi, requireSuccess } from '../api.js'
 import type { ClusterActors } from '../cluster-info.js'
 import { deletePods, noSuchNode } from './nodes.js'
 
@@ -17,7 +17,7 @@ export interface DrainParams {
   readonly isLast: boolean
 }
 
-export interface Drained {
+export interface DrainResult {
   /** The pods that remain, each with the reason. An empty list means that the Node has been deleted. */
   readonly left: readonly { readonly pod: string; readonly why: string }[]
   /** The number of pods that this step evicted. */
@@ -31,39 +31,41 @@ interface Node {
   readonly status: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] }
 }
 
-interface Refused {
+interface EvictionRejection {
   readonly details: { readonly causes?: readonly { readonly message: string }[] }
 }
 
 const namedMax = 5
-const nameForm = /^[a-z0-9][a-z0-9.-]*$/
+const namePattern = /^[a-z0-9][a-z0-9.-]*$/
 
-export async function drainNode(cluster: ClusterActors, { name, force, isLast }: DrainParams): Promise<Drained> {
+export async function drainNode(cluster: ClusterActors, { name, force, isLast }: DrainParams): Promise<DrainResult> {
   const path = `/api/v1/nodes/${name}`
-  const failed = `${name} was not removed`
-  const node = nameForm.test(name) ? answered(await askApi<Node>(cluster, 'GET', path), failed) : {}
+  const errorPrefix = `${name} was not removed`
+  const node = namePattern.test(name) ? requireSuccess(await callApi<Node>(cluster, 'GET', path), errorPrefix) : {}
   if (node.spec === undefined) throw noSuchNode(name)
   const listPods = async (): Promise<Pod[]> => {
-    const listed = await askApi<{ items: Pod[] }>(cluster, 'GET', `/api/v1/pods?fieldSelector=spec.nodeName%3D${name}`)
-    return (answered(listed, failed).items ?? []).filter(isDrained)
+    const listed = await callApi<{ items: Pod[] }>(cluster, 'GET', `/api/v1/pods?fieldSelector=spec.nodeName%3D${name}`)
+    return (requireSuccess(listed, errorPrefix).items ?? []).filter(isDrained)
   }
   let pods = await listPods()
-  const lost = force ? [] : pods.filter(pod => controllerOf(pod) === undefined && !isEnding(pod)).map(keyOf)
-  if (lost.length > 0)
-    throw new Error(`${failed}: no controller would replace ${firstNames(lost, namedMax)}. Delete or move such pods, or add --force`)
+  const unmanaged = force ? [] : pods.filter(pod => controllerOf(pod) === undefined && !isTerminatingOrDone(pod)).map(keyOf)
+  if (unmanaged.length > 0)
+    throw new Error(
+      `${errorPrefix}: no controller would replace ${firstNames(unmanaged, namedMax)}. Delete or move such pods, or add --force`
+    )
   if (node.spec.unschedulable !== true) {
-    answered(await askApi(cluster, 'PATCH', path, { spec: { unschedulable: true } }), failed)
+    requireSuccess(await callApi(cluster, 'PATCH', path, { spec: { unschedulable: true } }), errorPrefix)
     pods = await listPods() // List again, because a pod may have been scheduled before the node was cordoned.
   }
   const isReady = node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
-  const ending = isReady ? 'it is terminating' : 'the node is not Ready, and cannot confirm that it has stopped'
-  const staying = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-  const refusals = new Map(await Promise.all(staying.map(async pod => [pod, await evict(cluster, pod)] as const)))
-  const evicted = [...refusals.values()].filter(why => why === undefined).length
-  const awaited = force && !isReady ? pods.filter(pod => refusals.get(pod) !== undefined) : pods
+  const waitReason = isReady ? 'it is terminating' : 'the node is not Ready, and cannot confirm that it has stopped'
+  const toEvict = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+  const rejections = new Map(await Promise.all(toEvict.map(async pod => [pod, await evict(cluster, pod)] as const)))
+  const evicted = [...rejections.values()].filter(reason => reason === undefined).length
+  const awaited = force && !isReady ? pods.filter(pod => rejections.get(pod) !== undefined) : pods
   if (awaited.length > 0 && !(force && isLast))
-    return { left: awaited.map(pod => ({ pod: keyOf(pod), why: refusals.get(pod) ?? ending })), evicted }
-  answered(await askApi(cluster, 'DELETE', path, { preconditions: { uid: node.metadata?.uid } }), failed)
+    return { left: awaited.map(pod => ({ pod: keyOf(pod), why: rejections.get(pod) ?? waitReason })), evicted }
+  requireSuccess(await callApi(cluster, 'DELETE', path, { preconditions: { uid: node.metadata?.uid } }), errorPrefix)
   await deletePods(cluster, name)
   return { left: [], evicted, ...(node.spec.podCIDR !== undefined && { podCidr: node.spec.podCIDR }) }
 }
@@ -71,12 +73,12 @@ export async function drainNode(cluster: ClusterActors, { name, force, isLast }:
 /** Returns the reason if the eviction is rejected. */
 async function evict(cluster: ClusterActors, pod: Pod): Promise<string | undefined> {
   const eviction = evictionOf(pod)
-  const { status, body } = await askApi<Refused>(cluster, 'POST', eviction.path, eviction.body)
+  const { status, body } = await callApi<EvictionRejection>(cluster, 'POST', eviction.path, eviction.body)
   if (status === 404 || (status >= 200 && status < 300)) return undefined
   return body.details?.causes?.[0]?.message ?? body.message ?? `the API answers ${status}`
 }
 
-const isEnding = ({ metadata, status }: Pod): boolean =>
+const isTerminatingOrDone = ({ metadata, status }: Pod): boolean =>
   metadata.deletionTimestamp !== undefined || status?.phase === 'Succeeded' || status?.phase === 'Failed'
 
 const keyOf = ({ metadata }: Pod): string => `${metadata.namespace}/${metadata.name}`

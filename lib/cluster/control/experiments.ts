@@ -1,19 +1,26 @@
 // Runs the experiments that the dashboard starts, one at a time. They run in the main thread, so they finish and heal their faults even if
 // the browser tab is closed or the dashboard's server dies.
 
-import { asGuest, type Progress, type Report, readGiven, refusedReport, seedDefault } from '../../chaos/experiment/index.js'
+import {
+  adaptToSharedCluster,
+  type ExperimentProgress,
+  type ExperimentReport,
+  readSubmittedExperiment,
+  rejectedReport,
+  seedDefault
+} from '../../chaos/experiment/index.js'
 import { runOnThreads } from '../../chaos/runner/index.js'
-import { defaultShape } from '../../topology/index.js'
+import { defaultClusterConfig } from '../../topology/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
-import { advance } from './advance.js'
+import { advanceClockInSteps } from './advance.js'
 
 type Control = (method: string, params: object) => Promise<unknown>
 
-export class Experiments {
+export class ExperimentRunner {
   readonly #cluster: ClusterInfo
   readonly #control: Control
   /** Progress of the running experiment, or of the last one. */
-  progress: Progress | undefined
+  progress: ExperimentProgress | undefined
   #stopping = new AbortController()
 
   constructor(cluster: ClusterInfo & { readonly ended: Promise<void> }, control: Control) {
@@ -25,27 +32,27 @@ export class Experiments {
   }
 
   /** Throws if the experiment is invalid or cannot run now. */
-  start(given: unknown): void {
-    const { shape, plan } = this.#cluster
+  start(input: unknown): void {
+    const { config, topology } = this.#cluster
     if (this.progress !== undefined && this.progress.report === undefined)
       throw new Error(`${this.progress.file} is still running: wait for its verdict, or stop it`)
-    const read = readGiven(given)
-    if (shape.runtime === 'runc')
+    const parsed = readSubmittedExperiment(input)
+    if (config.runtime === 'runc')
       throw new Error('a cluster with real containers cannot reach its own API from inside: use `kabuki chaos run FILE`, or the simulator')
-    const nodes = plan.machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet')).length
-    const experiment = asGuest(read, { ...shape, nodes }, defaultShape)
+    const nodes = topology.machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet')).length
+    const experiment = adaptToSharedCluster(parsed, { ...config, nodes }, defaultClusterConfig)
     const { file, seed = seedDefault } = experiment
     this.#stopping = new AbortController()
     this.progress = { file, doing: 'preparing', checks: [] }
     const { signal } = this.#stopping
     const control = this.#control
-    const end = (report: Report): void => {
+    const end = (report: ExperimentReport): void => {
       this.progress = { file, doing: '', checks: report.checks, report }
     }
     runOnThreads(experiment, {
       ...{ seed, signal, control },
       advanceClock: byMs =>
-        advance(
+        advanceClockInSteps(
           params => control('clock', params),
           byMs,
           () => !signal.aborted
@@ -53,7 +60,7 @@ export class Experiments {
       onProgress: (doing, checks) => {
         this.progress = { file, doing, checks }
       }
-    }).then(end, (error: Error) => end(refusedReport({ file, host: 'threads', seed }, error.message)))
+    }).then(end, (error: Error) => end(rejectedReport({ file, host: 'threads', seed }, error.message)))
   }
 
   /** Stops the experiment, which heals its faults and ends without a verdict. */

@@ -7,11 +7,11 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Connection, credentialsOf, toolHeaders } from '../../chaos/runner/index.js'
-import { concernsWrites, writeDelayMs } from '../../faults/index.js'
+import { ApiConnection, readAdminCredentials, toolHeaders } from '../../chaos/runner/index.js'
+import { affectsWritePath, writeDelayMs } from '../../faults/index.js'
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import type { ActionRecord } from '../../runtime/trace/index.js'
-import { secondsText } from '../api.js'
+import { formatApiTime } from '../api.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import type { FaultDriver } from '../faults/driver.js'
 import type { ActionLog, LoggedAction } from './page.js'
@@ -19,7 +19,7 @@ import type { ActionLog, LoggedAction } from './page.js'
 export interface FirstWrite {
   readonly action: ActionRecord
   /** Whether the fault affects a component that every write passes through. */
-  readonly isConcerned: boolean
+  readonly isAffected: boolean
   /** The trace time at which the API acknowledged the write. */
   atUs?: number
   /** Why the latest attempt has not succeeded. */
@@ -45,13 +45,13 @@ const retryMsMin = 50
 /** The retry delay as a share of the time so far: a long outage needs less precision, and every attempt costs a handshake. */
 const retryShare = 0.02
 /** If an attempt hangs for this long, another starts in parallel, because it may reach a different API server. */
-const patienceMs = 1_000
-const attemptMs = 30_000
-const unaskedMsMax = 10_000
+const parallelAttemptAfterMs = 1_000
+const attemptTimeoutMs = 30_000
+const unpolledMsMax = 10_000
 const namespace = 'kube-system'
 const alreadyExists = 409
 
-const probes = new WeakMap<LoggedAction, Probe>()
+const probes = new WeakMap<LoggedAction, WriteProbe>()
 
 /** Returns the result so far, or null if the fault is not in the log of recent actions. */
 export async function firstWriteAfter(cluster: ProbedCluster, { id = '', ifConcerned = false }: Params): Promise<FirstWrite | null> {
@@ -61,20 +61,20 @@ export async function firstWriteAfter(cluster: ProbedCluster, { id = '', ifConce
   let probe = probes.get(logged)
   if (probe === undefined) {
     const rules = (): readonly ApiRule[] => injector.conditions.api
-    const isConcerned = concernsWrites(logged.record, host.parts.targets.parts(), rules())
-    probe = new Probe(cluster, id, rules, { action: logged.action, isConcerned })
+    const isAffected = affectsWritePath(logged.record, host.components.targets.parts(), rules())
+    probe = new WriteProbe(cluster, id, rules, { action: logged.action, isAffected })
     probes.set(logged, probe)
   }
-  if (probe.result.isConcerned || !ifConcerned) probe.keepTrying()
+  if (probe.result.isAffected || !ifConcerned) probe.keepTrying()
   return probe.result
 }
 
-class Probe {
+class WriteProbe {
   readonly result: FirstWrite
   readonly #cluster: ClusterInfo
   readonly #rules: () => readonly ApiRule[]
   readonly #event: object
-  readonly #connections = new Set<Connection>()
+  readonly #connections = new Set<ApiConnection>()
   #untilMs = 0
   #isRunning = false
 
@@ -82,25 +82,25 @@ class Probe {
     this.result = result
     this.#cluster = cluster
     this.#rules = rules
-    this.#event = eventOf(id, secondsText(cluster.runtime.clock.nowMs()))
+    this.#event = eventOf(id, formatApiTime(cluster.runtime.clock.nowMs()))
   }
 
   keepTrying(): void {
-    this.#untilMs = performance.now() + unaskedMsMax
+    this.#untilMs = performance.now() + unpolledMsMax
     if (!this.#isRunning) void this.#run()
   }
 
   async #run(): Promise<void> {
     this.#isRunning = true
     const { result } = this
-    const beganMs = performance.now()
+    const startedMs = performance.now()
     while (result.atUs === undefined && performance.now() < this.#untilMs && !this.#cluster.isStopping) {
-      const isHeld = performance.now() - beganMs < writeDelayMs(this.#rules())
+      const isHeld = performance.now() - startedMs < writeDelayMs(this.#rules())
       const failure = isHeld
         ? 'an API rule fails or holds every write'
-        : await Promise.race([this.#attempt().catch(String), sleep(patienceMs, 'the API does not respond', { ref: false })])
+        : await Promise.race([this.#attempt().catch(String), sleep(parallelAttemptAfterMs, 'the API does not respond', { ref: false })])
       if (failure !== undefined) result.failure = failure
-      await sleep(Math.max(retryMsMin, (performance.now() - beganMs) * retryShare), undefined, { ref: false })
+      await sleep(Math.max(retryMsMin, (performance.now() - startedMs) * retryShare), undefined, { ref: false })
     }
     for (const connection of this.#connections) connection.close()
     this.#isRunning = false
@@ -109,10 +109,10 @@ class Probe {
   /** Tries one write, and returns the error message if it fails. Like each run of kubectl, it opens a new connection. */
   async #attempt(): Promise<string | undefined> {
     const { apiUrl: api, dataDir, runtime } = this.#cluster
-    const connection = new Connection(credentialsOf({ api, dataDir }), 'HTTP/1.1')
+    const connection = new ApiConnection(readAdminCredentials({ api, dataDir }), 'HTTP/1.1')
     this.#connections.add(connection)
     const request = { method: 'POST', path: `/api/v1/namespaces/${namespace}/events`, body: this.#event, headers: toolHeaders }
-    const response = await connection.request(request, attemptMs)
+    const response = await connection.request(request, attemptTimeoutMs)
     connection.close()
     this.#connections.delete(connection)
     // If the Event exists, an earlier attempt was stored and its response is late or lost.

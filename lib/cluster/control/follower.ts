@@ -13,7 +13,7 @@
 
 import type { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
-import { lastingTimers, type TimerSight } from './pace.js'
+import { carriedOverTimers, type TimerSnapshot } from './pace.js'
 
 /** One program, whose processes connect to the same socket. */
 export interface FollowingProgram {
@@ -26,18 +26,18 @@ export interface FollowingProgram {
 }
 
 /** A process that does not respond within this time counts as busy. Later polls keep waiting for the same response. */
-const responseMs = 250
+const responseTimeoutMs = 250
 
-export class Follower {
+export class ClockFollower {
   readonly program: FollowingProgram
   /** How far this process's clock lags behind the cluster's. */
   behindMs = 0
   /** The monotonic time until which a test sleeps. */
   sleepsUntilMs = 0
   /** The timers that the process reported when it was last idle. */
-  sight: TimerSight = { nowMs: 0, dues: [], lasting: [] }
+  timers: TimerSnapshot = { nowMs: 0, dueTimes: [], carriedOver: [] }
   #transfers = 0
-  #duesAtMove: readonly number[] = []
+  #dueTimesAtMove: readonly number[] = []
   readonly #socket: Socket
   readonly #waiting: ((line: string) => void)[] = []
 
@@ -57,13 +57,13 @@ export class Follower {
   }
 
   /** Resolves to `idle` only if the process was also idle at the previous poll, and has not used the network since. */
-  async look(): Promise<'idle' | 'changed' | 'busy'> {
-    const line = this.#waiting.length > 0 ? '' : await inTime(this.#ask(0, 0, 0, 0))
+  async poll(): Promise<'idle' | 'changed' | 'busy'> {
+    const line = this.#waiting.length > 0 ? '' : await withTimeout(this.#send(0, 0, 0, 0))
     if (!line.startsWith('idle ')) return 'busy'
-    const [transfers = 0, nowMs = 0, ...dues] = line.split(' ').slice(1).map(Number)
+    const [transfers = 0, nowMs = 0, ...dueTimes] = line.split(' ').slice(1).map(Number)
     const isSame = transfers === this.#transfers
     this.#transfers = transfers
-    this.sight = { nowMs, dues, lasting: lastingTimers(this.#duesAtMove, dues) }
+    this.timers = { nowMs, dueTimes, carriedOver: carriedOverTimers(this.#dueTimesAtMove, dueTimes) }
     return isSame ? 'idle' : 'changed'
   }
 
@@ -74,30 +74,30 @@ export class Follower {
   async catchUp(aheadMs: number, isForced: boolean): Promise<void> {
     const byMs = this.behindMs
     this.behindMs = 0
-    this.#duesAtMove = this.sight.dues
-    const moving = this.#ask(1, aheadMs, byMs, isForced ? -1 : this.#transfers).then(line => {
+    this.#dueTimesAtMove = this.timers.dueTimes
+    const moving = this.#send(1, aheadMs, byMs, isForced ? -1 : this.#transfers).then(line => {
       if (line === 'busy') this.behindMs += byMs
       return line
     })
-    if (!this.program.isPaused) await inTime(moving)
+    if (!this.program.isPaused) await withTimeout(moving)
   }
 
   close(): void {
     this.#socket.destroy()
   }
 
-  #ask(...words: readonly number[]): Promise<string> {
+  #send(...values: readonly number[]): Promise<string> {
     if (!this.#socket.writable) return Promise.resolve('')
-    const bytes = Buffer.alloc(8 * words.length)
-    for (const [at, word] of words.entries()) bytes.writeBigInt64BE(BigInt(Math.round(word)), 8 * at)
+    const bytes = Buffer.alloc(8 * values.length)
+    for (const [at, value] of values.entries()) bytes.writeBigInt64BE(BigInt(Math.round(value)), 8 * at)
     this.#socket.write(bytes)
     return new Promise(resolve => this.#waiting.push(resolve))
   }
 }
 
-function inTime(response: Promise<string>): Promise<string> {
+function withTimeout(response: Promise<string>): Promise<string> {
   return new Promise(resolve => {
-    const timer = setTimeout(resolve, responseMs, '')
+    const timer = setTimeout(resolve, responseTimeoutMs, '')
     void response.then(resolve).finally(() => clearTimeout(timer))
   })
 }

@@ -7,15 +7,15 @@ import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest } from '../../kubernetes/apiserver/index.js'
-import { flush, survey } from '../../runtime/threads/index.js'
+import { confirmActivity, flushSocketReads } from '../../runtime/threads/index.js'
 import type { ClusterActors } from '../cluster-info.js'
-import { Follower, type FollowingProgram } from './follower.js'
-import type { History } from './history.js'
-import { stepMsOf } from './pace.js'
+import { ClockFollower, type FollowingProgram } from './follower.js'
+import type { RequestHistory } from './history.js'
+import { chooseStepMs } from './pace.js'
 import { isRunnable } from './process-groups.js'
 
 interface FollowedCluster extends ClusterActors {
-  readonly history: History
+  readonly history: RequestHistory
   beforeClockMoves(): Promise<void>
 }
 
@@ -45,18 +45,18 @@ export interface SkipReply {
 const replicaStepMsMax = 2_000
 const busyMsMax = 30_000
 /** A component that retries for this long while nothing changes is assumed to be stuck, and stops counting as busy. */
-const retriesMs = 2_000
-const lookMsMax = 50
+const retryWaitMsMax = 2_000
+const pollMsMax = 50
 /** A sleep is skipped in steps of at most a hundredth of its length, or one second if that is longer. */
 const stepsPerSleep = 100
 const sleepStepMsMin = 1_000
 const socketPathMax = 100 // Node truncates a longer path without an error.
 
-export class Followers {
+export class ClockFollowers {
   readonly #cluster: FollowedCluster
   readonly #programs = new Map<string, { readonly program: FollowingProgram; readonly server: Server }>()
-  readonly #all = new Set<Follower>()
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #followers = new Set<ClockFollower>()
+  #queueTail: Promise<unknown> = Promise.resolve()
   #requests = 0
   /** When the last request arrived, on the cluster's clock. */
   #requestedAtMs = 0
@@ -65,37 +65,37 @@ export class Followers {
 
   constructor(cluster: FollowedCluster) {
     this.#cluster = cluster
-    cluster.history.listen(request => this.#heard(request))
+    cluster.history.listen(request => this.#handleRequest(request))
   }
 
-  get areAny(): boolean {
-    return this.#all.size > 0
+  get hasFollowers(): boolean {
+    return this.#followers.size > 0
   }
 
   /** Resolves to whether a process of the program follows the clock. */
-  async answer(params: FollowParams): Promise<boolean> {
-    const known = this.#programs.get(params.user)
+  async handleAction(params: FollowParams): Promise<boolean> {
+    const entry = this.#programs.get(params.user)
     if (params.action === 'listen') await this.#listen(params.socket, { ...params, isPaused: false })
-    else if (known !== undefined && params.action === 'close') {
-      known.server.close()
+    else if (entry !== undefined && params.action === 'close') {
+      entry.server.close()
       this.#programs.delete(params.user)
-    } else if (known !== undefined && params.action !== 'ask') known.program.isPaused = params.action === 'pause'
+    } else if (entry !== undefined && params.action !== 'ask') entry.program.isPaused = params.action === 'pause'
     return this.#follows(params.user)
   }
 
   /** Sends the current time to every program, for example after the clock was set back. */
   async synchronize(): Promise<void> {
-    await Promise.all([...this.#all].map(follower => follower.catchUp(this.#aheadMs, true)))
+    await Promise.all([...this.#followers].map(follower => follower.catchUp(this.#aheadMs, true)))
   }
 
   /** Rejects if the cluster or a program is never idle, unless `forMs` expires first. */
   skip(params: SkipParams): Promise<SkipReply> {
-    return this.#inTurn(() => this.#skip(params, skippedMs => params.ms - skippedMs))
+    return this.#enqueue(() => this.#skip(params, skippedMs => params.ms - skippedMs))
   }
 
   close(): void {
     for (const { server } of this.#programs.values()) server.close()
-    for (const follower of this.#all) follower.close()
+    for (const follower of this.#followers) follower.close()
   }
 
   async #listen(socket: string, program: FollowingProgram): Promise<void> {
@@ -108,63 +108,63 @@ export class Followers {
   #accept(connection: Socket, program: FollowingProgram): void {
     if (this.#cluster.runtime.clock.scale !== 1) return void connection.destroy()
     // If the clock cannot move, the test sleeps in real time.
-    const onSleep = (): void => void this.#inTurn(() => this.#skipSleep(follower)).catch(() => undefined)
-    const follower = new Follower(connection.unref(), program, onSleep)
+    const onSleep = (): void => void this.#enqueue(() => this.#skipSleep(follower)).catch(() => undefined)
+    const follower = new ClockFollower(connection.unref(), program, onSleep)
     program.isPaused = false
-    this.#all.add(follower)
+    this.#followers.add(follower)
     this.#requestedAtMs = this.#cluster.runtime.clock.nowMs()
-    connection.on('close', () => this.#all.delete(follower))
+    connection.on('close', () => this.#followers.delete(follower))
     void follower.catchUp(this.#aheadMs, true)
   }
 
   /** Skips a Go test's sleep. A test that is not idle gets no error, but sleeps in real time until it becomes idle. */
-  async #skipSleep(follower: Follower): Promise<void> {
-    const leftMs = (): number => (this.#all.has(follower) ? follower.sleepsUntilMs - follower.sight.nowMs : 0)
+  async #skipSleep(follower: ClockFollower): Promise<void> {
+    const remainingMs = (): number => (this.#followers.has(follower) ? follower.sleepsUntilMs - follower.timers.nowMs : 0)
     await this.#cluster.beforeClockMoves()
-    while (this.#all.has(follower) && (await follower.look()) === 'busy') await sleep(lookMsMax)
-    const stepMsMax = Math.max(sleepStepMsMin, leftMs() / stepsPerSleep)
-    while (leftMs() > 0 && !this.#cluster.isStopping) await this.#skip({ stepMsMax }, leftMs).catch(() => sleep(lookMsMax))
+    while (this.#followers.has(follower) && (await follower.poll()) === 'busy') await sleep(pollMsMax)
+    const stepMsMax = Math.max(sleepStepMsMin, remainingMs() / stepsPerSleep)
+    while (remainingMs() > 0 && !this.#cluster.isStopping) await this.#skip({ stepMsMax }, remainingMs).catch(() => sleep(pollMsMax))
   }
 
-  async #skip(params: Omit<SkipParams, 'ms'>, leftMs: (skippedMs: number) => number): Promise<SkipReply> {
+  async #skip(params: Omit<SkipParams, 'ms'>, remainingMs: (skippedMs: number) => number): Promise<SkipReply> {
     const { runtime } = this.#cluster
     const { forMs = Number.POSITIVE_INFINITY, users = [], untilRequest = false } = params
     const [untilMs, requests] = [performance.now() + forMs, this.#requests]
-    const isCutShort = (): boolean =>
+    const shouldStop = (): boolean =>
       performance.now() >= untilMs || (untilRequest && this.#requests !== requests) || !users.every(user => this.#follows(user))
     let skippedMs = 0
     let { steps = 0 } = params
-    for (; (await this.#untilIdle(isCutShort)) && leftMs(skippedMs) > 0 && !isCutShort(); steps++) {
+    for (; (await this.#untilIdle(shouldStop)) && remainingMs(skippedMs) > 0 && !shouldStop(); steps++) {
       const stepMsMax = this.#hasReplicas ? Math.min(replicaStepMsMax, params.stepMsMax) : params.stepMsMax
-      const pace = { quietMs: runtime.clock.nowMs() - this.#requestedAtMs, steps, stepMsMax }
-      const sights = this.#awake.map(({ sight }) => sight)
-      const stepMs = Math.min(leftMs(skippedMs), stepMsOf(pace, sights, this.#delayMs))
+      const stepInput = { quietMs: runtime.clock.nowMs() - this.#requestedAtMs, steps, stepMsMax }
+      const timerSets = this.#unpaused.map(({ timers }) => timers)
+      const stepMs = Math.min(remainingMs(skippedMs), chooseStepMs(stepInput, timerSets, this.#delayMs))
       // A process that connects during the step gets the new time at once.
-      for (const follower of this.#all) follower.behindMs += stepMs
+      for (const follower of this.#followers) follower.behindMs += stepMs
       await runtime.advanceClock(stepMs, stepMs)
       await this.#catchUp()
       skippedMs += stepMs
     }
     // A paused program reads this command when it resumes.
-    for (const follower of this.#all) if (follower.behindMs > 0) void follower.catchUp(this.#aheadMs, true)
+    for (const follower of this.#followers) if (follower.behindMs > 0) void follower.catchUp(this.#aheadMs, true)
     return { skippedMs, steps }
   }
 
   async #catchUp(): Promise<void> {
-    const behind = this.#awake.filter(({ behindMs }) => behindMs > 0)
+    const behind = this.#unpaused.filter(({ behindMs }) => behindMs > 0)
     await Promise.all(behind.map(follower => follower.catchUp(this.#aheadMs, false)))
   }
 
-  /** Resolves to false if `isCutShort` ended the wait. It never returns while a program's clock lags behind the cluster's. */
-  async #untilIdle(isCutShort: () => boolean): Promise<boolean> {
-    for (const beganMs = performance.now(); ; ) {
-      const busy = await this.#whoIsBusy()
-      const waitedMs = performance.now() - beganMs
-      const isBehind = this.#awake.some(({ behindMs }) => behindMs > 0)
+  /** Resolves to false if `shouldStop` ended the wait. It never returns while a program's clock lags behind the cluster's. */
+  async #untilIdle(shouldStop: () => boolean): Promise<boolean> {
+    for (const startedMs = performance.now(); ; ) {
+      const busy = await this.#findBusy()
+      const waitedMs = performance.now() - startedMs
+      const isBehind = this.#unpaused.some(({ behindMs }) => behindMs > 0)
       if (busy === undefined && !isBehind) return true
-      if (!isBehind && isCutShort()) return false
+      if (!isBehind && shouldStop()) return false
       if (busy === undefined) await this.#catchUp()
-      else await sleep(Math.min(lookMsMax, waitedMs / 8))
+      else await sleep(Math.min(pollMsMax, waitedMs / 8))
       if (waitedMs < busyMsMax) continue
       await this.synchronize()
       throw new Error(`the clock moves only while everything is idle, but ${busy ?? 'a program'} has been busy for ${busyMsMax / 1_000} s`)
@@ -176,48 +176,52 @@ export class Followers {
    * programs through their relays to the cluster, and back. A message that was in flight at the first poll has, by the
    * second, changed a program's transfer counter or made its receiver busy.
    */
-  async #whoIsBusy(): Promise<string | undefined> {
+  async #findBusy(): Promise<string | undefined> {
     const { where } = this.#cluster.runtime
-    const followers = this.#awake
-    const first = async (isBusy: (state: string) => boolean): Promise<string | undefined> => {
-      const states = await Promise.all(followers.map(follower => follower.look()))
+    const followers = this.#unpaused
+    const findBusyUser = async (isBusy: (state: string) => boolean): Promise<string | undefined> => {
+      const states = await Promise.all(followers.map(follower => follower.poll()))
       return followers[states.findIndex(isBusy)]?.program.user
     }
     const relaying = (): string | undefined =>
       followers.find(({ program }) => program.relays.some(pid => isRunnable(`/proc/${pid}`)))?.program.user
-    const before = (await first(state => state === 'busy')) ?? relaying()
+    const before = (await findBusyUser(state => state === 'busy')) ?? relaying()
     if (before !== undefined) return before
-    await flush(where)
-    const { isMoving, waits, delay } = await survey(where)
+    await flushSocketReads(where)
+    const { isMoving, waits, delay } = await confirmActivity(where)
     if (isMoving) return 'the cluster'
     this.#delayMs = delay?.inMs
     // A store member's timer `wake` sends Raft's heartbeats, which never end.
     const retrying = waits.find(({ name }) => name !== 'wake')
     this.#retriesSinceMs = retrying && (this.#retriesSinceMs ?? performance.now())
-    if (retrying !== undefined && performance.now() - (this.#retriesSinceMs ?? 0) < retriesMs) return retrying.address
-    return relaying() ?? (await first(state => state !== 'idle')) ?? (this.#awake.length > followers.length ? 'a new process' : undefined)
+    if (retrying !== undefined && performance.now() - (this.#retriesSinceMs ?? 0) < retryWaitMsMax) return retrying.address
+    return (
+      relaying() ??
+      (await findBusyUser(state => state !== 'idle')) ??
+      (this.#unpaused.length > followers.length ? 'a new process' : undefined)
+    )
   }
 
   /** Records a request as activity unless it is routine. Kubelets and leaders send requests all the time, and a test may poll. */
-  #heard({ user, groups, resource, changed }: RecordedRequest): void {
+  #handleRequest({ user, groups, resource, changed }: RecordedRequest): void {
     if (resource === 'leases' || resource === 'events' || (resource === 'nodes' && user.startsWith('system:node:'))) return
-    const isOwn = [...this.#programs.values()].some(({ program }) => groups.includes(program.group))
-    if (!changed && !isOwn) return
+    const isFromFollower = [...this.#programs.values()].some(({ program }) => groups.includes(program.group))
+    if (!changed && !isFromFollower) return
     if (changed) this.#retriesSinceMs = undefined
     this.#requests++
     this.#requestedAtMs = this.#cluster.runtime.clock.nowMs()
   }
 
   #follows(user: string): boolean {
-    return [...this.#all].some(({ program }) => program.user === user)
+    return [...this.#followers].some(({ program }) => program.user === user)
   }
 
-  get #awake(): Follower[] {
-    return [...this.#all].filter(({ program }) => !program.isPaused)
+  get #unpaused(): ClockFollower[] {
+    return [...this.#followers].filter(({ program }) => !program.isPaused)
   }
 
   get #hasReplicas(): boolean {
-    const programs = new Set(this.#awake.map(({ program }) => program))
+    const programs = new Set(this.#unpaused.map(({ program }) => program))
     return new Set([...programs].map(({ group }) => group)).size < programs.size
   }
 
@@ -225,9 +229,9 @@ export class Followers {
     return this.#cluster.runtime.clock.nowMs() - Date.now()
   }
 
-  #inTurn<V>(work: () => Promise<V>): Promise<V> {
-    const done = this.#turn.then(work)
-    this.#turn = done.catch(() => undefined)
+  #enqueue<V>(work: () => Promise<V>): Promise<V> {
+    const done = this.#queueTail.then(work)
+    this.#queueTail = done.catch(() => undefined)
     return done
   }
 }

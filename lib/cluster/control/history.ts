@@ -15,7 +15,7 @@ export interface HistoryOptions {
   readonly reads?: boolean
 }
 
-export type Whose = Pick<HistoryOptions, 'user' | 'group'>
+export type RequestFilter = Pick<HistoryOptions, 'user' | 'group'>
 
 /** The limit applies to writes and reads separately. */
 const entriesMax = 50_000
@@ -30,11 +30,11 @@ const openTimeoutMs = 20_000
 const reads = ['get', 'list', 'watch']
 const connections = ['exec', 'attach', 'portforward']
 
-export class History {
+export class RequestHistory {
   readonly #cluster: Omit<ClusterActors, 'isStopping'>
   readonly #listeners: ((request: RecordedRequest) => void)[] = []
-  #writes = new Latest()
-  #reads = new Latest()
+  #writes = new RecentEntries()
+  #reads = new RecentEntries()
   #sequence = 0
 
   readonly actor: Actor<HistoryProtocol, void, null> = {
@@ -53,8 +53,8 @@ export class History {
     const atMs = Date.now()
     for (const request of requests) {
       const isRead = reads.includes(request.verb) && request.denied === undefined && !connections.includes(request.subresource)
-      const kept = isRead ? this.#reads : this.#writes
-      kept.add({ sequence: ++this.#sequence, atMs, ...request })
+      const buffer = isRead ? this.#reads : this.#writes
+      buffer.add({ sequence: ++this.#sequence, atMs, ...request })
       for (const listener of this.#listeners) listener(request)
     }
   }
@@ -65,15 +65,15 @@ export class History {
   }
 
   /** Returns the requests that were completed before this call, in order of completion. */
-  async read({ after = 0, reads = false, ...whose }: HistoryOptions): Promise<HistoryEntry[]> {
-    await this.#askServers(catchUpTimeoutMs)
-    const kept = reads ? [this.#writes, this.#reads] : [this.#writes]
-    const forgotten = Math.max(...kept.map(latest => latest.forgotten))
-    if (after < forgotten)
+  async read({ after = 0, reads = false, ...filter }: HistoryOptions): Promise<HistoryEntry[]> {
+    await this.#queryServers(catchUpTimeoutMs)
+    const buffers = reads ? [this.#writes, this.#reads] : [this.#writes]
+    const lastDropped = Math.max(...buffers.map(buffer => buffer.lastDropped))
+    if (after < lastDropped)
       throw new Error(
-        `the history keeps the latest ${entriesMax} writes and as many reads, and has dropped older ones: call reset() before each test, or ask for the rest with { after: ${forgotten} }`
+        `the history keeps the latest ${entriesMax} writes and as many reads, and has dropped older ones: call reset() before each test, or ask for the rest with { after: ${lastDropped} }`
       )
-    const entries = kept.flatMap(latest => latest.after(after)).filter(entry => isOf(whose, entry))
+    const entries = buffers.flatMap(buffer => buffer.after(after)).filter(entry => matchesFilter(filter, entry))
     return reads ? entries.sort((a, b) => a.sequence - b.sequence) : entries
   }
 
@@ -82,39 +82,39 @@ export class History {
    * holder renews often.
    */
   async leaseWriters(): Promise<Record<string, string>> {
-    await this.#askServers(catchUpTimeoutMs)
+    await this.#queryServers(catchUpTimeoutMs)
     const writes = this.#writes.after(0).filter(({ changed, apiGroup }) => changed && apiGroup === 'coordination.k8s.io')
     return Object.fromEntries(writes.map(({ namespace, name, user }) => [`${namespace}/${name}`, user]))
   }
 
   /** Returns the requests that are still open. Rejects if a running API server does not reply in time. */
-  async open(whose: Whose): Promise<OpenRequest[]> {
-    const answers = await this.#askServers(openTimeoutMs)
-    if (answers.some(answer => !answer.ok && answer.error.code === 'timeout'))
+  async open(filter: RequestFilter): Promise<OpenRequest[]> {
+    const replies = await this.#queryServers(openTimeoutMs)
+    if (replies.some(reply => !reply.ok && reply.error.code === 'timeout'))
       throw new Error('an apiserver does not report its open requests: is it paused?')
-    return answers.flatMap(answer => (answer.ok ? answer.value.requests : [])).filter(request => isOf(whose, request))
+    return replies.flatMap(reply => (reply.ok ? reply.value.requests : [])).filter(request => matchesFilter(filter, request))
   }
 
   async clear(): Promise<void> {
-    await this.#askServers(catchUpTimeoutMs)
-    this.#writes = new Latest()
-    this.#reads = new Latest()
+    await this.#queryServers(catchUpTimeoutMs)
+    this.#writes = new RecentEntries()
+    this.#reads = new RecentEntries()
   }
 
-  #askServers(timeoutMs: number) {
-    const { runtime, plan } = this.#cluster
-    const servers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver'))
+  #queryServers(timeoutMs: number) {
+    const { runtime, topology } = this.#cluster
+    const servers = topology.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver'))
     return Promise.all(servers.map(({ address }) => runtime.call(address as Ref<ServerProtocol>, timeoutMs, 'open')))
   }
 }
 
-const isOf = ({ user, group }: Whose, asker: Pick<HistoryEntry, 'user' | 'groups'>): boolean =>
-  (user === undefined || user === asker.user) && (group === undefined || asker.groups.includes(group))
+const matchesFilter = ({ user, group }: RequestFilter, client: Pick<HistoryEntry, 'user' | 'groups'>): boolean =>
+  (user === undefined || user === client.user) && (group === undefined || client.groups.includes(group))
 
 /** A bounded buffer of the most recent entries, in order. */
-class Latest {
+class RecentEntries {
   /** The sequence number of the last entry that was dropped. */
-  forgotten = 0
+  lastDropped = 0
   #entries: HistoryEntry[] = []
   #first = 0
   #weight = 0
@@ -125,7 +125,7 @@ class Latest {
     while (this.#weight > entriesMax) {
       const oldest = this.#entries[this.#first++] as HistoryEntry
       this.#weight -= weightOf(oldest)
-      this.forgotten = oldest.sequence
+      this.lastDropped = oldest.sequence
     }
     if (this.#first < this.#entries.length / 8) return
     this.#entries = this.#entries.slice(this.#first)
@@ -138,6 +138,6 @@ class Latest {
 }
 
 function weightOf(entry: HistoryEntry): number {
-  const isUsual = entry.code < 300 && entry.changes.length <= 1 && entry.command === undefined && entry.granted === undefined
-  return isUsual ? 1 : Math.ceil(JSON.stringify(entry).length / entryLength)
+  const isSmall = entry.code < 300 && entry.changes.length <= 1 && entry.command === undefined && entry.granted === undefined
+  return isSmall ? 1 : Math.ceil(JSON.stringify(entry).length / entryLength)
 }

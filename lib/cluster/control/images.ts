@@ -4,10 +4,10 @@ import { statSync } from 'node:fs'
 import * as path from 'node:path'
 import type { ProgramImage } from '../../containers/program/index.js'
 import { formatImage, parseImage } from '../../containers/registry/index.js'
-import { executable } from '../../io/process/node/index.js'
+import { findExecutable } from '../../io/process/node/index.js'
 import { type AddedImages, readAddedImages, writeAddedImages } from '../added-images.js'
 import type { ChangeableCluster } from './machines.js'
-import { reviseMachines } from './machines.js'
+import { updateComponentArgs } from './machines.js'
 
 export interface ProgramOptions {
   /** The working directory. Default: the current directory. */
@@ -37,32 +37,32 @@ export const listPrograms = ({ dataDir }: ChangeableCluster): readonly ListedPro
 /** If the request is invalid, this throws without changing anything. */
 export async function addProgram(
   cluster: ChangeableCluster,
-  asked: NamedProgram
+  request: NamedProgram
 ): Promise<{ readonly name: string; readonly replaced: boolean }> {
-  if (cluster.shape.runtime === 'simulated')
+  if (cluster.config.runtime === 'simulated')
     throw new Error('a cluster with --runtime simulated runs no programs: start it without that flag')
-  const name = fullName(asked.name)
+  const name = fullName(request.name)
   const images = readAddedImages(cluster.dataDir)
   const replaced = Object.hasOwn(images, name)
   if (!replaced && Object.keys(images).length >= programsMax)
     throw new Error(`a cluster can have at most ${programsMax} programs: \`kabuki image remove\` removes one`)
-  await keep(cluster, { ...images, [name]: programOf(asked) })
+  await saveAndApply(cluster, { ...images, [name]: validateProgram(request) })
   return { name, replaced }
 }
 
 /** Returns the image's full name, or null if no program has that name. */
-export async function removeProgram(cluster: ChangeableCluster, asked: { readonly name: string }): Promise<string | null> {
-  const reference = parseImage(String(asked.name))
+export async function removeProgram(cluster: ChangeableCluster, request: { readonly name: string }): Promise<string | null> {
+  const reference = parseImage(String(request.name))
   const name = reference === undefined ? '' : formatImage(reference)
   const { [name]: program, ...others } = readAddedImages(cluster.dataDir)
   if (program === undefined) return null
-  await keep(cluster, others)
+  await saveAndApply(cluster, others)
   return name
 }
 
-async function keep(cluster: ChangeableCluster, images: AddedImages): Promise<void> {
+async function saveAndApply(cluster: ChangeableCluster, images: AddedImages): Promise<void> {
   writeAddedImages(cluster.dataDir, images)
-  await reviseMachines(cluster)
+  await updateComponentArgs(cluster)
 }
 
 function fullName(name: string): string {
@@ -72,8 +72,8 @@ function fullName(name: string): string {
   return formatImage(reference)
 }
 
-function programOf({ command, cwd = '', env = {}, allowArgs, trustPods }: NamedProgram): ProgramImage {
-  const isText = (word: unknown): boolean => typeof word === 'string' && !word.includes('\0')
+function validateProgram({ command, cwd = '', env = {}, allowArgs, trustPods }: NamedProgram): ProgramImage {
+  const isText = (arg: unknown): boolean => typeof arg === 'string' && !arg.includes('\0')
   if (!Array.isArray(command) || command.length === 0 || !command.every(isText))
     throw new Error("the command of an image must be a list of strings, such as ['node', 'server.js']")
   for (const [name, value] of Object.entries(env))
@@ -82,16 +82,16 @@ function programOf({ command, cwd = '', env = {}, allowArgs, trustPods }: NamedP
   if (!path.isAbsolute(cwd) || statSync(cwd, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw new Error(`${cwd} is not a directory`)
   const [first = ''] = command
-  if (executable(first, env.PATH ?? '', cwd) === undefined) throw new Error(`${JSON.stringify(first)} ${whyNoProgram(first, cwd)}`)
+  if (findExecutable(first, env.PATH ?? '', cwd) === undefined) throw new Error(`${JSON.stringify(first)} ${notRunnableReason(first, cwd)}`)
   return { command, cwd, env, allowArgs: allowArgs === true, trustPods: trustPods === true }
 }
 
-function whyNoProgram(word: string, cwd: string): string {
-  if (/^\w+=/.test(word)) return `is not a program: set variables with --env ${word}`
-  if (/\s/.test(word)) return 'is not a program: pass each argument separately, or put `sh -c` before it'
-  if (statSync(path.resolve(cwd, word), { throwIfNoEntry: false })?.isFile() !== true)
-    return word.includes('/') ? `does not exist in ${cwd}` : 'is not on PATH'
-  return word.includes('/')
+function notRunnableReason(arg: string, cwd: string): string {
+  if (/^\w+=/.test(arg)) return `is not a program: set variables with --env ${arg}`
+  if (/\s/.test(arg)) return 'is not a program: pass each argument separately, or put `sh -c` before it'
+  if (statSync(path.resolve(cwd, arg), { throwIfNoEntry: false })?.isFile() !== true)
+    return arg.includes('/') ? `does not exist in ${cwd}` : 'is not on PATH'
+  return arg.includes('/')
     ? 'is not executable: name its interpreter first, or `chmod +x` it'
-    : `is not on PATH: name its interpreter first, or use ./${word}`
+    : `is not on PATH: name its interpreter first, or use ./${arg}`
 }

@@ -3,7 +3,7 @@
 import { standInLabel } from '../../kubernetes/names/index.js'
 import { clusterPodRange } from '../../kubernetes/network/index.js'
 
-export interface JoinFacts {
+export interface JoinSettings {
   /** The Kubernetes release, such as `v1.34.0`. */
   readonly release: string
   /** The API server's URL, such as `https://192.0.2.1:6443`. */
@@ -30,26 +30,26 @@ const approvals = 'system:certificates.k8s.io:certificatesigningrequests'
 const proxyFolder = '/var/lib/kube-proxy'
 
 /** Returns the API path of the collection for the object's kind and namespace. */
-export function collectionOf({ apiVersion, kind, metadata }: KubeadmObject): string {
-  const within = metadata.namespace === undefined ? '' : `/namespaces/${metadata.namespace}`
-  return `${apiVersion === 'v1' ? '/api' : '/apis'}/${apiVersion}${within}/${kind.toLowerCase()}s`
+export function collectionPathOf({ apiVersion, kind, metadata }: KubeadmObject): string {
+  const namespacePath = metadata.namespace === undefined ? '' : `/namespaces/${metadata.namespace}`
+  return `${apiVersion === 'v1' ? '/api' : '/apis'}/${apiVersion}${namespacePath}/${kind.toLowerCase()}s`
 }
 
 /** The RBAC objects that let joining nodes read their configuration and have their certificates approved. */
-export const joinRights = (): readonly KubeadmObject[] => [
+export const joinRbacObjects = (): readonly KubeadmObject[] => [
   { ...rbacObject('ClusterRole', { name: 'kubeadm:get-nodes' }), rules: [{ apiGroups: [''], resources: ['nodes'], verbs: ['get'] }] },
   clusterBinding('kubeadm:get-nodes', 'kubeadm:get-nodes', joiners),
   clusterBinding('kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', joiners),
   clusterBinding('kubeadm:node-autoapprove-bootstrap', `${approvals}:nodeclient`, joiners),
   clusterBinding('kubeadm:node-autoapprove-certificate-rotation', `${approvals}:selfnodeclient`, nodes),
-  ...reading('kube-public', 'cluster-info', 'kubeadm:bootstrap-signer-clusterinfo', [
+  ...configMapReaderRole('kube-public', 'cluster-info', 'kubeadm:bootstrap-signer-clusterinfo', [
     { apiGroup: rbac, kind: 'User', name: 'system:anonymous' }
   ]),
-  ...reading(namespace, 'kubeadm-config', 'kubeadm:nodes-kubeadm-config', [joiners, nodes]),
-  ...reading(namespace, 'kubelet-config', 'kubeadm:kubelet-config', [nodes, joiners])
+  ...configMapReaderRole(namespace, 'kubeadm-config', 'kubeadm:nodes-kubeadm-config', [joiners, nodes]),
+  ...configMapReaderRole(namespace, 'kubelet-config', 'kubeadm:kubelet-config', [nodes, joiners])
 ]
 
-export const kubeadmConfig = ({ server, serviceRange, imageRepository, release }: JoinFacts): KubeadmObject =>
+export const kubeadmConfig = ({ server, serviceRange, imageRepository, release }: JoinSettings): KubeadmObject =>
   configMap('kubeadm-config', {
     ClusterConfiguration: `apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
@@ -64,7 +64,7 @@ networking:
 `
   })
 
-export const kubeletConfig = ({ clusterDns }: JoinFacts): KubeadmObject =>
+export const kubeletConfig = ({ clusterDns }: JoinSettings): KubeadmObject =>
   configMap('kubelet-config', {
     kubelet: `apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
@@ -90,7 +90,7 @@ staticPodPath: /etc/kubernetes/manifests
   })
 
 /** As in kind, `maxPerCore: 0` keeps kube-proxy from resizing the kernel's conntrack table. */
-export const kubeProxyConfig = ({ server }: JoinFacts): KubeadmObject =>
+export const kubeProxyConfig = ({ server }: JoinSettings): KubeadmObject =>
   configMap('kube-proxy', {
     'config.conf': `apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
@@ -119,15 +119,15 @@ users:
 `
   })
 
-export const kubeProxyImage = ({ imageRepository, release }: JoinFacts): string => `${imageRepository}/kube-proxy:${release}`
+export const kubeProxyImage = ({ imageRepository, release }: JoinSettings): string => `${imageRepository}/kube-proxy:${release}`
 
 /** Returns the kube-proxy add-on, except for its ConfigMap. It skips kabuki's own nodes, whose kube-proxy is an actor. */
-export function kubeProxyAddOn(facts: JoinFacts): readonly KubeadmObject[] {
+export function kubeProxyAddOn(settings: JoinSettings): readonly KubeadmObject[] {
   const name = 'kube-proxy'
   const labels = { 'k8s-app': name }
   const container = {
     name,
-    image: kubeProxyImage(facts),
+    image: kubeProxyImage(settings),
     command: ['/usr/local/bin/kube-proxy', `--config=${proxyFolder}/config.conf`, '--hostname-override=$(NODE_NAME)'],
     env: [{ name: 'NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
     securityContext: { privileged: true },
@@ -137,9 +137,9 @@ export function kubeProxyAddOn(facts: JoinFacts): readonly KubeadmObject[] {
       { name: 'lib-modules', mountPath: '/lib/modules', readOnly: true }
     ]
   }
-  const real = { nodeSelectorTerms: [{ matchExpressions: [{ key: standInLabel, operator: 'DoesNotExist' }] }] }
+  const realNodesOnly = { nodeSelectorTerms: [{ matchExpressions: [{ key: standInLabel, operator: 'DoesNotExist' }] }] }
   const spec = {
-    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: real } },
+    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: realNodesOnly } },
     containers: [container],
     hostNetwork: true,
     nodeSelector: { 'kubernetes.io/os': 'linux' },
@@ -155,7 +155,7 @@ export function kubeProxyAddOn(facts: JoinFacts): readonly KubeadmObject[] {
   return [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace } },
     clusterBinding('kubeadm:node-proxier', 'system:node-proxier', { kind: 'ServiceAccount', name, namespace }),
-    ...reading(namespace, name, name, [joiners]),
+    ...configMapReaderRole(namespace, name, name, [joiners]),
     {
       apiVersion: 'apps/v1',
       kind: 'DaemonSet',
@@ -197,7 +197,7 @@ const clusterBinding = (name: string, role: string, subject: object): KubeadmObj
 })
 
 /** Returns a Role and a RoleBinding, both called `name`, that let `subjects` read one ConfigMap. */
-const reading = (namespace: string, map: string, name: string, subjects: readonly object[]): readonly KubeadmObject[] => [
+const configMapReaderRole = (namespace: string, map: string, name: string, subjects: readonly object[]): readonly KubeadmObject[] => [
   {
     ...rbacObject('Role', { name, namespace }),
     rules: [{ apiGroups: [''], resources: ['configmaps'], resourceNames: [map], verbs: ['get'] }]

@@ -2,10 +2,10 @@
 
 import { memberOf } from '../../kubernetes/names/index.js'
 import { workerIndex } from '../../topology/index.js'
-import { answered, askApi } from '../api.js'
+import { callApi, requireSuccess } from '../api.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import type { Membership } from '../members/membership.js'
-import { deletePods, type Listed } from './nodes.js'
+import { deletePods, type ListResponse } from './nodes.js'
 
 export interface MemberRemoved {
   readonly number: number
@@ -21,15 +21,15 @@ export function membershipOf({ membership }: ClusterInfo): Membership {
 }
 
 export async function removeMember(cluster: ClusterInfo, { number }: { readonly number: number }): Promise<MemberRemoved> {
-  const again = `member ${number} cannot start any more, but some of its nodes remain: run \`kabuki member remove ${number}\` again`
+  const errorPrefix = `member ${number} cannot start any more, but some of its nodes remain: run \`kabuki member remove ${number}\` again`
   let nodes = 0
   await membershipOf(cluster).remove(number, async () => {
-    const { items = [] } = answered(await askApi<Listed>(cluster, 'GET', '/api/v1/nodes'), again)
+    const { items = [] } = requireSuccess(await callApi<ListResponse>(cluster, 'GET', '/api/v1/nodes'), errorPrefix)
     const names = items.map(({ metadata }) => metadata.name).filter(name => memberOf(name) === number && workerIndex(name) >= 0)
     nodes = names.length
     const deleteEach = async (): Promise<void> => {
       for (let name = names.pop(); name !== undefined; name = names.pop()) {
-        answered(await askApi(cluster, 'DELETE', `/api/v1/nodes/${name}`), again)
+        requireSuccess(await callApi(cluster, 'DELETE', `/api/v1/nodes/${name}`), errorPrefix)
         await deletePods(cluster, name)
       }
     }

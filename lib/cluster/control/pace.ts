@@ -4,14 +4,14 @@
 // happens. A timer that is much shorter than the step fires late and only once, as after a laptop's sleep. A longer one fires on time.
 
 /** The timers of an idle program, on its own monotonic clock. */
-export interface TimerSight {
+export interface TimerSnapshot {
   readonly nowMs: number
-  readonly dues: readonly number[]
+  readonly dueTimes: readonly number[]
   /** The timers that were already waiting before the last step. */
-  readonly lasting: readonly number[]
+  readonly carriedOver: readonly number[]
 }
 
-export interface Pace {
+export interface StepSizeInput {
   /** The time since the last request that was not routine. */
   readonly quietMs: number
   /** The number of steps so far. */
@@ -28,14 +28,18 @@ const growth = 1.05
  */
 const sameTimerMs = 50
 
-export const lastingTimers = (before: readonly number[], now: readonly number[]): number[] =>
+export const carriedOverTimers = (before: readonly number[], now: readonly number[]): number[] =>
   now.filter(dueMs => before.some(other => Math.abs(other - dueMs) <= sameTimerMs))
 
 /** `delayMs` is the time until the next pod has started or stopped. */
-export function stepMsOf({ quietMs, steps, stepMsMax }: Pace, sights: readonly TimerSight[], delayMs = Number.POSITIVE_INFINITY): number {
+export function chooseStepMs(
+  { quietMs, steps, stepMsMax }: StepSizeInput,
+  snapshots: readonly TimerSnapshot[],
+  delayMs = Number.POSITIVE_INFINITY
+): number {
   const strideMs = Math.min(stepMsMax, Math.max(quietMs, strideMsMin * growth ** steps))
-  const waitsMs = sights.flatMap(({ nowMs, dues, lasting }) =>
-    [...lasting, ...dues.filter(dueMs => dueMs - nowMs >= strideMs / 4)].map(dueMs => dueMs - nowMs)
+  const waitsMs = snapshots.flatMap(({ nowMs, dueTimes, carriedOver }) =>
+    [...carriedOver, ...dueTimes.filter(dueMs => dueMs - nowMs >= strideMs / 4)].map(dueMs => dueMs - nowMs)
   )
   const allMs = [strideMs, delayMs, ...waitsMs]
   // Timers that are close together share a step, so a thousand of them cost no more steps than a few.

@@ -15,13 +15,13 @@ const dashboard: Ref<DashboardProtocol> = dashboardAddress
 const tokenLength = 32
 const startTimeoutMs = 20_000
 const startRetryMs = 20
-const tellTimeoutMs = 2_000
+const callTimeoutMs = 2_000
 
 /** The token stays the same for the life of the data directory, so an open dashboard reconnects after the cluster restarts. */
-export const pageToken = ({ admin }: Pki): string =>
+export const dashboardToken = ({ admin }: Pki): string =>
   createHmac('sha256', admin.keyPem).update('page').digest('base64url').slice(0, tokenLength)
 
-export interface Opened {
+export interface DashboardUrls {
   readonly page: string
   /**
    * A single-use URL that leads to the dashboard and expires after a minute. It is meant for a browser's command line,
@@ -31,16 +31,16 @@ export interface Opened {
 }
 
 /** Starts the dashboard if needed, and resolves once it is serving. */
-export async function openPage({ runtime, pageUrl }: ClusterInfo): Promise<Opened> {
-  if (pageUrl === undefined) throw new Error('this cluster has no dashboard: `kabuki up` serves one')
+export async function openDashboard({ runtime, dashboardUrl }: ClusterInfo): Promise<DashboardUrls> {
+  if (dashboardUrl === undefined) throw new Error('this cluster has no dashboard: `kabuki up` serves one')
   for (const untilMs = performance.now() + startTimeoutMs; performance.now() < untilMs; await sleep(startRetryMs)) {
-    await runtime.call(rootSupervisor as Ref<SupervisorProtocol>, tellTimeoutMs, 'need', { address: dashboard })
+    await runtime.call(rootSupervisor as Ref<SupervisorProtocol>, callTimeoutMs, 'need', { address: dashboard })
     const ticket = nanoid(tokenLength)
     if (
-      (await runtime.call(dashboard, tellTimeoutMs, 'place')).ok &&
-      (await runtime.call(dashboard, tellTimeoutMs, 'expect', { ticket })).ok
+      (await runtime.call(dashboard, callTimeoutMs, 'place')).ok &&
+      (await runtime.call(dashboard, callTimeoutMs, 'expect', { ticket })).ok
     )
-      return { page: pageUrl, ticket: new URL(`/${ticket}/`, pageUrl).href }
+      return { page: dashboardUrl, ticket: new URL(`/${ticket}/`, dashboardUrl).href }
   }
   throw new Error(`the dashboard has not started after ${startTimeoutMs / 1000} s: \`kabuki status --all\` shows the state of ${dashboard}`)
 }
@@ -55,7 +55,7 @@ const actionsMax = 100
 /** A log of the recent faults and heals from all clients, so that a dashboard that connects later still sees them. */
 export class ActionLog {
   readonly #actions: LoggedAction[] = []
-  #isAsked = false
+  #hasSubscriber = false
   /** Called after each action is added. */
   onAdded: ((logged: LoggedAction) => void) | undefined
 
@@ -65,7 +65,7 @@ export class ActionLog {
     const atUs = Math.max(0, Math.round((runtime.archive?.nowUs() ?? 0) - (Date.now() - sinceMs + 1) * 1000))
     const logged: LoggedAction = { record, action: { what: 'deed', atUs, deed: fault.action, text, targets, isHarm } }
     if (this.#actions.push(logged) > actionsMax) this.#actions.shift()
-    if (this.#isAsked) void runtime.call(dashboard, tellTimeoutMs, 'done', logged.action)
+    if (this.#hasSubscriber) void runtime.call(dashboard, callTimeoutMs, 'done', logged.action)
     this.onAdded?.(logged)
   }
 
@@ -75,7 +75,7 @@ export class ActionLog {
 
   /** Returns the logged actions. After the first call, new actions are also pushed to the dashboard. */
   all(): readonly ActionRecord[] {
-    this.#isAsked = true
+    this.#hasSubscriber = true
     return this.#actions.map(({ action }) => action)
   }
 }

@@ -3,25 +3,25 @@
 import type { ServerProtocol } from '../../kubernetes/apiserver/index.js'
 import { ask, type Flow, open, type Ref } from '../../runtime/actor/index.js'
 import type { StoreEvent, StoreRef } from '../../store/storage/index.js'
-import { control } from '../../topology/index.js'
+import { controlMachineName } from '../../topology/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
-import type { Remembered } from './reset.js'
-import { storesOf } from './store-members.js'
+import type { ResetBaseline } from './reset.js'
+import { runningStoreMembers } from './store-members.js'
 
-export interface PastParams {
+export interface StoreChangesParams {
   /** The revision to read after. If it is absent, the reply holds the objects of the state that `reset` restores. */
   readonly after?: number
 }
 
-export interface PastReply {
+export interface StoreChangesReply {
   readonly revision: number
   /** Whether there are more changes after `revision`. */
   readonly more: boolean
-  readonly changes: readonly PastChange[]
+  readonly changes: readonly StoreChangeText[]
 }
 
 /** A change without an `object` is a deletion. */
-export interface PastChange {
+export interface StoreChangeText {
   readonly key: string
   readonly revision: number
   readonly object?: string
@@ -33,11 +33,11 @@ interface Change {
   readonly value?: Uint8Array
 }
 
-interface Changes extends Omit<PastReply, 'changes'> {
+interface Changes extends Omit<StoreChangesReply, 'changes'> {
   readonly changes: readonly Change[]
 }
 
-const askMs = 5_000
+const requestTimeoutMs = 5_000
 const idleMs = 2_000
 const window = 1_024
 const bytesMax = 16 << 20 // The size limit for one response.
@@ -46,17 +46,21 @@ const root = '/registry/'
 const everyKey = { key: '\0', end: '\0' }
 const decoder = new TextDecoder()
 
-export async function pastOf(cluster: ClusterInfo, remembered: Remembered | undefined, { after }: PastParams): Promise<PastReply> {
-  if (remembered === undefined) throw new Error('there is no remembered state to start from')
+export async function readStoreChanges(
+  cluster: ClusterInfo,
+  baseline: ResetBaseline | undefined,
+  { after }: StoreChangesParams
+): Promise<StoreChangesReply> {
+  if (baseline === undefined) throw new Error('there is no remembered state to start from')
   if (after === undefined) {
-    const changes = [...remembered.values].map(([key, value]) => ({ key, revision: remembered.revision, value }))
-    return revealed(cluster, { revision: remembered.since, more: true, changes })
+    const changes = [...baseline.values].map(([key, value]) => ({ key, revision: baseline.revision, value }))
+    return decodeChanges(cluster, { revision: baseline.since, more: true, changes })
   }
   let failure = 'this cluster has no store of its own'
-  for (const store of storesOf(cluster)) {
-    const read = await cluster.runtime.perform(() => changesAfter(store as string as StoreRef, after))
-    if (typeof read !== 'string') return revealed(cluster, read)
-    failure = `${store}: ${read}`
+  for (const store of runningStoreMembers(cluster)) {
+    const result = await cluster.runtime.perform(() => changesAfter(store as string as StoreRef, after))
+    if (typeof result !== 'string') return decodeChanges(cluster, result)
+    failure = `${store}: ${result}`
   }
   throw new Error(`the store's history cannot be read: ${failure}`)
 }
@@ -66,17 +70,17 @@ export async function pastOf(cluster: ClusterInfo, remembered: Remembered | unde
  * message on failure.
  */
 function* changesAfter(store: StoreRef, after: number): Flow<Changes | string> {
-  const newest = yield* ask(store, askMs, 'revision')
+  const newest = yield* ask(store, requestTimeoutMs, 'revision')
   if (!newest.ok) return newest.error.detail
   const changes: Change[] = []
   if (newest.value.revision <= after) return { revision: after, more: false, changes }
-  const opened = yield* open(store, askMs, 'watch', { ...everyKey, startRevision: after + 1 }, window)
-  if (!opened.ok) return opened.error.code === 'compacted' ? forgotten : opened.error.detail
+  const opened = yield* open(store, requestTimeoutMs, 'watch', { ...everyKey, startRevision: after + 1 }, window)
+  if (!opened.ok) return opened.error.code === 'compacted' ? compactedMessage : opened.error.detail
   let revision = after
   let bytes = 0
   while (revision < newest.value.revision && bytes < bytesMax) {
     const batch = yield* opened.value.next(idleMs)
-    if (batch.kind === 'failed') return batch.error.code === 'compacted' ? forgotten : batch.error.detail
+    if (batch.kind === 'failed') return batch.error.code === 'compacted' ? compactedMessage : batch.error.detail
     if (batch.kind !== 'items') {
       opened.value.close()
       return 'it does not respond'
@@ -95,33 +99,38 @@ function* changesAfter(store: StoreRef, after: number): Flow<Changes | string> {
   return { revision, more: revision < newest.value.revision, changes }
 }
 
-const forgotten = 'the history since the start was compacted: call reset() before each test, and check() after it'
+const compactedMessage = 'the history since the start was compacted: call reset() before each test, and check() after it'
 
 function changeOf({ type, kv: { key, modRevision: revision, value } }: StoreEvent): Change | undefined {
   if (!key.startsWith(root)) return undefined
   return type === 'delete' ? { key, revision } : { key, revision, value }
 }
 
-const encryptedHead = 'k8s:enc:'
-const isEncrypted = ({ value }: Change): boolean => decoder.decode(value?.subarray(0, encryptedHead.length)) === encryptedHead
+const encryptedPrefix = 'k8s:enc:'
+const isEncrypted = ({ value }: Change): boolean => decoder.decode(value?.subarray(0, encryptedPrefix.length)) === encryptedPrefix
 
 /** Converts the values to text. Encrypted values are first sent to an API server to be decrypted. */
-async function revealed({ runtime, member }: ClusterInfo, { changes, ...reply }: Changes): Promise<PastReply> {
+async function decodeChanges({ runtime, member }: ClusterInfo, { changes, ...reply }: Changes): Promise<StoreChangesReply> {
   const encrypted = changes.filter(isEncrypted)
   const values = new Map(changes.map(change => [change, change.value]))
   if (encrypted.length > 0) {
-    const asked = encrypted.map(({ key, value }) => ({ key, value: value as Uint8Array }))
-    const answer = await runtime.call(`${control(0, member)}/apiserver` as Ref<ServerProtocol>, askMs, 'reveal', asked)
-    if (!answer.ok) throw new Error(`encrypted objects cannot be checked: ${answer.error.detail}`)
+    const entries = encrypted.map(({ key, value }) => ({ key, value: value as Uint8Array }))
+    const decrypted = await runtime.call(
+      `${controlMachineName(0, member)}/apiserver` as Ref<ServerProtocol>,
+      requestTimeoutMs,
+      'reveal',
+      entries
+    )
+    if (!decrypted.ok) throw new Error(`encrypted objects cannot be checked: ${decrypted.error.detail}`)
     for (const [index, change] of encrypted.entries()) {
-      const value = answer.value[index]
+      const value = decrypted.value[index]
       if (value === undefined || value === null) throw new Error(`${change.key} cannot be decrypted, so it cannot be checked`)
       values.set(change, value)
     }
   }
-  const shown = changes.map((change): PastChange => {
+  const decoded = changes.map((change): StoreChangeText => {
     const value = values.get(change)
     return { key: change.key, revision: change.revision, ...(value !== undefined && { object: decoder.decode(value) }) }
   })
-  return { ...reply, changes: shown }
+  return { ...reply, changes: decoded }
 }

@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ProberArgs, ProberProtocol, SupervisorProtocol } from '../../../actors/roster.js'
-import { type CallerNode, chooseCaller, failure, type Probe, type ProbeAnswer, probeTimeoutMs } from '../../chaos/probe/index.js'
+import { type CallerNode, chooseCallerNode, failedCall, type Probe, type ProbeCallResult, probeTimeoutMs } from '../../chaos/probe/index.js'
 import { probeClientByte } from '../../io/sockets/index.js'
 import { addressIn } from '../../kubernetes/network/index.js'
 import type { Outcome, Ref } from '../../runtime/actor/index.js'
-import { type PlannedArgs, rootSupervisor } from '../../topology/index.js'
+import { type ActorArgsByName, rootSupervisor } from '../../topology/index.js'
 import type { ClusterWithFaults } from '../faults/driver.js'
 
 const prober = 'root/prober' as Ref<ProberProtocol>
@@ -16,30 +16,30 @@ const retryMs = 20
 const idleMs = 30_000
 const idleTimers = new WeakMap<object, NodeJS.Timeout>()
 
-type KubeletArgs = PlannedArgs['kubelet']
+type KubeletArgs = ActorArgsByName['kubelet']
 
-export async function probeService(cluster: ClusterWithFaults, probe: Probe): Promise<ProbeAnswer> {
-  const { runtime, plan, shape, faultsIfAny } = cluster
-  const kubelets = plan.machines.flatMap(({ children }) =>
+export async function probeService(cluster: ClusterWithFaults, probe: Probe): Promise<ProbeCallResult> {
+  const { runtime, topology, config, loadedFaults } = cluster
+  const kubelets = topology.machines.flatMap(({ children }) =>
     children.flatMap(({ actor, args }) => (actor === 'kubelet' ? [args as KubeletArgs] : []))
   )
   const [first] = kubelets
-  if (first === undefined || shape.runtime === 'simulated')
+  if (first === undefined || config.runtime === 'simulated')
     throw new Error('this cluster has no node that runs containers, so nothing can call or serve a Service: use another runtime, or --sim')
-  const args: ProberArgs = { apiservers: first.apiservers, nameServer: first.clusterDns, hasRealPods: shape.runtime === 'runc' }
+  const args: ProberArgs = { apiservers: first.apiservers, nameServer: first.clusterDns, hasRealPods: config.runtime === 'runc' }
   const waitMs = (probe.timeoutMs ?? probeTimeoutMs) + startMs
   if (probe.command !== undefined) {
-    await prepare(cluster, args, {})
+    await ensureProber(cluster, args, {})
     const withoutKubelet = kubelets.map(({ node }) => node).filter(node => !isRunning(cluster, `${node}/kubelet`))
-    return answerOf(await runtime.call(prober, waitMs, 'runCommand', { probe, withoutKubelet }))
+    return unwrapReply(await runtime.call(prober, waitMs, 'runCommand', { probe, withoutKubelet }))
   }
   const nodes = kubelets.map(({ node }) => callerNode(cluster, node))
-  const caller = chooseCaller(probe.node, nodes, Object.keys(faultsIfAny?.injector.conditions.links ?? {}))
-  if (typeof caller === 'string') return failure(caller)
+  const caller = chooseCallerNode(probe.node, nodes, Object.keys(loadedFaults?.injector.conditions.links ?? {}))
+  if (typeof caller === 'string') return failedCall(caller)
   const address = addressIn(kubelets.find(({ node }) => node === caller.node)?.podPrefix ?? '', probeClientByte)
-  await prepare(cluster, args, { address })
-  const answer = answerOf(await runtime.call(prober, waitMs, 'callService', { probe, address }))
-  return { ...answer, node: caller.node, warnings: [...(answer.warnings ?? []), ...caller.warnings] }
+  await ensureProber(cluster, args, { address })
+  const result = unwrapReply(await runtime.call(prober, waitMs, 'callService', { probe, address }))
+  return { ...result, node: caller.node, warnings: [...(result.warnings ?? []), ...caller.warnings] }
 }
 
 const isRunning = ({ runtime: { where } }: ClusterWithFaults, address: string): boolean =>
@@ -50,12 +50,12 @@ function callerNode(cluster: ClusterWithFaults, name: string): CallerNode {
   return { name, isRunning: ['kubelet', 'kube-proxy', 'containers', 'runc'].some(runs), isProxyDown: !runs('kube-proxy') }
 }
 
-function answerOf(outcome: Outcome<ProbeAnswer>): ProbeAnswer {
+function unwrapReply(outcome: Outcome<ProbeCallResult>): ProbeCallResult {
   if (outcome.ok) return outcome.value
   throw new Error(`${prober} failed (${outcome.error.code}): \`kabuki status --all\` shows its state`)
 }
 
-async function prepare(cluster: ClusterWithFaults, args: ProberArgs, client: { readonly address?: string }): Promise<void> {
+async function ensureProber(cluster: ClusterWithFaults, args: ProberArgs, client: { readonly address?: string }): Promise<void> {
   const { runtime } = cluster
   const stop = (): void => void (cluster.isStopping || runtime.call(supervisor, startMs, 'drop', { address: prober }))
   clearTimeout(idleTimers.get(runtime))

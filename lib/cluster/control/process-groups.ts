@@ -12,19 +12,19 @@ export class ProcessGroups {
   /** Caches the process group of each process on the machine. */
   #groups = new Map<string, number | undefined>()
   /** For each group leader, the thread that was runnable at the last check. It most likely still is, so we try it first. */
-  readonly #likeliest = new Map<number, string>()
+  readonly #lastRunnable = new Map<number, string>()
 
   /** `leader` is the pid of the group's leader. */
   isRunnable(leader: number): boolean {
-    const last = this.#likeliest.get(leader)
+    const last = this.#lastRunnable.get(leader)
     if (last !== undefined && isRunnable(last)) return true
-    this.#likeliest.delete(leader)
+    this.#lastRunnable.delete(leader)
     for (const pid of this.#members(leader)) {
       const thread = namesIn(`/proc/${pid}/task`)
         .map(task => `/proc/${pid}/task/${task}`)
         .find(isRunnable)
       if (thread === undefined) continue
-      this.#likeliest.set(leader, thread)
+      this.#lastRunnable.set(leader, thread)
       return true
     }
     return false
@@ -32,10 +32,10 @@ export class ProcessGroups {
 
   *#members(leader: number): Generator<string> {
     yield String(leader)
-    const known = this.#groups
+    const cached = this.#groups
     const pids = namesIn('/proc').filter(name => /^\d/.test(name))
-    this.#groups = new Map(pids.map(pid => [pid, known.get(pid) ?? statOf(`/proc/${pid}`)?.group]))
-    for (const pid of this.#likeliest.keys()) if (!this.#groups.has(String(pid))) this.#likeliest.delete(pid)
+    this.#groups = new Map(pids.map(pid => [pid, cached.get(pid) ?? statOf(`/proc/${pid}`)?.group]))
+    for (const pid of this.#lastRunnable.keys()) if (!this.#groups.has(String(pid))) this.#lastRunnable.delete(pid)
     yield* pids.filter(pid => this.#groups.get(pid) === leader && pid !== String(leader))
   }
 }

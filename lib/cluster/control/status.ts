@@ -2,7 +2,7 @@
 
 import type { SupervisorProtocol } from '../../../actors/roster.js'
 import type { ActorLine, ClusterStatus, MachineStatus } from '../../kubernetes/health/index.js'
-import { isOfOtherMember } from '../../kubernetes/names/index.js'
+import { isHeldByOtherMember } from '../../kubernetes/names/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { ThreadStatus } from '../../runtime/threads/index.js'
 import { clusterSupervisor } from '../../topology/index.js'
@@ -10,21 +10,21 @@ import type { ClusterWithFaults } from '../faults/driver.js'
 import { clusterPid } from '../namespaces/index.js'
 import { networkOf } from './routes.js'
 
-const askMs = 500
+const requestTimeoutMs = 500
 
 export interface StatusSource extends ClusterWithFaults {
   readonly startedMs: number
   readonly etcdUrls: readonly string[]
 }
 
-export async function statusOf(cluster: StatusSource): Promise<ClusterStatus> {
+export async function collectClusterStatus(cluster: StatusSource): Promise<ClusterStatus> {
   const { runtime } = cluster
   const [threads, members] = await Promise.all([runtime.status(), cluster.membership?.keys && cluster.membership.list()])
-  const actors = await withRemoved(cluster, actorsOf(cluster, threads))
+  const actors = await markRemovedMembers(cluster, actorsOf(cluster, threads))
   return {
     id: cluster.id,
     pid: clusterPid(),
-    kubernetesVersion: cluster.shape.kubernetesVersion,
+    kubernetesVersion: cluster.config.kubernetesVersion,
     dataDir: cluster.dataDir,
     kubeconfig: cluster.kubeconfig,
     api: cluster.apiUrl,
@@ -48,7 +48,7 @@ export async function statusOf(cluster: StatusSource): Promise<ClusterStatus> {
     })),
     actors,
     leaders: leadersOf(actors),
-    faults: cluster.faultsIfAny?.injector.inForce ?? [],
+    faults: cluster.loadedFaults?.injector.activeFaults ?? [],
     cuts: runtime.faults.cut,
     noise: runtime.faults.noise ?? {},
     slowMs: runtime.faults.slowMs
@@ -56,33 +56,33 @@ export async function statusOf(cluster: StatusSource): Promise<ClusterStatus> {
 }
 
 /** Returns the names of the machines in the topology, and of any that were added later. */
-function machinesOf({ machines }: StatusSource['plan'], actors: readonly ActorLine[]): string[] {
+function machinesOf({ machines }: StatusSource['topology'], actors: readonly ActorLine[]): string[] {
   const names = [...machines.map(({ name }) => name), ...actors.map(({ address }) => machineOf(address))]
   return [...new Set(names)].filter(name => name !== 'root')
 }
 
 /** Derives each machine's state from both its threads and its actors, because machines may share threads. */
-function machineStatuses({ plan }: StatusSource, threads: readonly ThreadStatus[], actors: readonly ActorLine[]): MachineStatus[] {
-  const own = new Map(machinesOf(plan, actors).map(name => [name, { threads: new Set<string>(), isUp: false }]))
+function machineStatuses({ topology }: StatusSource, threads: readonly ThreadStatus[], actors: readonly ActorLine[]): MachineStatus[] {
+  const machines = new Map(machinesOf(topology, actors).map(name => [name, { threads: new Set<string>(), isUp: false }]))
   for (const { name, paused } of threads) {
-    const machine = own.get(machineOf(name))
+    const machine = machines.get(machineOf(name))
     machine?.threads.add(name)
     if (machine !== undefined && !paused) machine.isUp = true
   }
   for (const { address, thread, state } of actors) {
-    const machine = own.get(machineOf(address))
+    const machine = machines.get(machineOf(address))
     if (machine === undefined || !['running', 'paused'].includes(state)) continue
     machine.threads.add(thread)
     if (state === 'running') machine.isUp = true
   }
-  return [...own].map(([name, { threads: its, isUp }]) => ({
+  return [...machines].map(([name, { threads: threadNames, isUp }]) => ({
     name,
-    state: its.size === 0 ? 'down' : isUp ? 'up' : 'paused',
-    threads: its.size
+    state: threadNames.size === 0 ? 'down' : isUp ? 'up' : 'paused',
+    threads: threadNames.size
   }))
 }
 
-function actorsOf({ runtime, plan, faultsIfAny }: StatusSource, threads: readonly ThreadStatus[]): ActorLine[] {
+function actorsOf({ runtime, topology, loadedFaults }: StatusSource, threads: readonly ThreadStatus[]): ActorLine[] {
   const lines = new Map<string, ActorLine>()
   for (const thread of threads) {
     for (const actor of thread.actors) {
@@ -101,37 +101,37 @@ function actorsOf({ runtime, plan, faultsIfAny }: StatusSource, threads: readonl
       })
     }
   }
-  const miss = (
+  const addMissing = (
     { address, actor, thread }: Pick<ActorLine, 'address' | 'actor' | 'thread'>,
     state: 'held' | 'paused' | 'down',
     facts = {}
   ): void => {
-    const none = { restarts: runtime.where.restartsOf(address), mailbox: 0, turns: 0, busyMs: 0 }
+    const counters = { restarts: runtime.where.restartsOf(address), mailbox: 0, turns: 0, busyMs: 0 }
     const role = runtime.facts.lastRoleOf(address) === 'learner' ? { role: 'learner' } : {}
-    if (!lines.has(address)) lines.set(address, { address, actor, thread, state, ...none, ...role, ...facts })
+    if (!lines.has(address)) lines.set(address, { address, actor, thread, state, ...counters, ...role, ...facts })
   }
-  const parts = faultsIfAny?.host.parts
+  const parts = loadedFaults?.host.components
   const stateOf = (address: string) => (parts?.isHeld(address) ? 'held' : parts?.stateOf(address) === 'paused' ? 'paused' : 'down')
-  for (const child of plan.machines.flatMap(machine => machine.children))
-    miss(child, stateOf(child.address), child.onDemand && { onDemand: true })
-  for (const part of parts?.targets.parts() ?? []) if (stateOf(part.address) !== 'down') miss(part, stateOf(part.address))
+  for (const child of topology.machines.flatMap(machine => machine.children))
+    addMissing(child, stateOf(child.address), child.onDemand && { onDemand: true })
+  for (const part of parts?.targets.parts() ?? []) if (stateOf(part.address) !== 'down') addMissing(part, stateOf(part.address))
   return [...lines.values()].sort((a, b) => (a.address < b.address ? -1 : 1))
 }
 
 /** Marks the `store` and `etcd` actors of removed store members, so that they are not reported as missing. */
-async function withRemoved({ runtime }: StatusSource, actors: readonly ActorLine[]): Promise<readonly ActorLine[]> {
-  const isMissed = ({ actor, state }: ActorLine): boolean => (actor === 'store' || actor === 'etcd') && state !== 'running'
-  if (!actors.some(isMissed)) return actors
-  const placed = await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, askMs, 'placed', { actor: 'store' })
+async function markRemovedMembers({ runtime }: StatusSource, actors: readonly ActorLine[]): Promise<readonly ActorLine[]> {
+  const isMissing = ({ actor, state }: ActorLine): boolean => (actor === 'store' || actor === 'etcd') && state !== 'running'
+  if (!actors.some(isMissing)) return actors
+  const placed = await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, requestTimeoutMs, 'placed', { actor: 'store' })
   if (!placed.ok || placed.value.length === 0) return actors
   const machines = new Set(placed.value.map(machineOf))
-  return actors.map(line => (isMissed(line) && !machines.has(machineOf(line.address)) ? { ...line, removed: true } : line))
+  return actors.map(line => (isMissing(line) && !machines.has(machineOf(line.address)) ? { ...line, removed: true } : line))
 }
 
 function leadersOf(actors: readonly ActorLine[]): Record<string, string> {
   const leaders: Record<string, string> = {}
   for (const { actor, address, holder } of actors)
-    if (isOfOtherMember(holder, address)) leaders[actor] = String(holder).split('_')[0] as string
+    if (isHeldByOtherMember(holder, address)) leaders[actor] = String(holder).split('_')[0] as string
   for (const actor of actors) if (actor.role === 'leader' || actor.leader === true) leaders[actor.actor] = actor.address
   return leaders
 }

@@ -20,7 +20,7 @@ export interface ReplaceParams {
 }
 
 /** The requested replacement (`wish`), and the result of its latest step or the reason why that step failed. */
-export interface Replaced {
+export interface ReplacementProgress {
   readonly wish: Replacement
   readonly outcome: StoreReplacement | Failure
 }
@@ -36,7 +36,7 @@ const hints: Readonly<Record<string, string>> = {
 }
 
 export async function changeMembers(cluster: ClusterActors, params: MembersParams): Promise<StoreMembers> {
-  const members = await askMembers(cluster, params)
+  const members = await runMembersAction(cluster, params)
   retireRemoved(cluster, members)
   return members
 }
@@ -49,13 +49,14 @@ function retireRemoved({ runtime }: ClusterActors, { removed }: StoreMembers): v
   runtime.archive?.retired(address => removed.includes(address), 'it was removed from the store')
 }
 
-async function askMembers(cluster: ClusterActors, { action, address, isLearner = false }: MembersParams): Promise<StoreMembers> {
+async function runMembersAction(cluster: ClusterActors, { action, address, isLearner = false }: MembersParams): Promise<StoreMembers> {
   const { runtime } = cluster
-  const stores = storesOf(cluster)
+  const stores = runningStoreMembers(cluster)
   if (stores.length === 0) throw new Error('this cluster has no store of its own')
-  const named = address ?? (action === 'add' ? nextAddress(usedIn(cluster, await changeMembers(cluster, { action: 'list' }))) : undefined)
-  if (named === undefined && action !== 'list') throw new Error(`${action} which member? \`kabuki store members\` lists them`)
-  const member = { address: named as string }
+  const memberAddress =
+    address ?? (action === 'add' ? nextAddress(usedAddresses(cluster, await changeMembers(cluster, { action: 'list' }))) : undefined)
+  if (memberAddress === undefined && action !== 'list') throw new Error(`${action} which member? \`kabuki store members\` lists them`)
+  const member = { address: memberAddress as string }
   switch (action) {
     case 'list':
       return askLeader(cluster, (to, leftMs) => runtime.call(to, leftMs, 'members'))
@@ -72,23 +73,23 @@ async function askMembers(cluster: ClusterActors, { action, address, isLearner =
 }
 
 /** Advances a replacement by one step. The caller calls this repeatedly, and each result says what the replacement is waiting for. */
-export async function replaceMembers(cluster: ClusterActors, { add, remove }: ReplaceParams): Promise<Replaced> {
-  const stores = storesOf(cluster)
+export async function replaceMembers(cluster: ClusterActors, { add, remove }: ReplaceParams): Promise<ReplacementProgress> {
+  const stores = runningStoreMembers(cluster)
   if (stores.length === 0) throw new Error('this cluster has no store of its own')
-  const wish = { add: typeof add === 'object' ? add : await comingOf(cluster, add, remove), remove }
+  const wish = { add: typeof add === 'object' ? add : await chooseNewMembers(cluster, add, remove), remove }
   const outcome = await cluster.runtime.call(leaderOf(cluster, stores), timeoutMs, 'replaceMembers', wish)
   if (outcome.ok) retireRemoved(cluster, outcome.value)
   return { wish, outcome: outcome.ok ? outcome.value : outcome.error }
 }
 
-async function comingOf(cluster: ClusterActors, asked: number | undefined, remove: readonly string[]): Promise<string[]> {
+async function chooseNewMembers(cluster: ClusterActors, requestedCount: number | undefined, remove: readonly string[]): Promise<string[]> {
   const listed = await changeMembers(cluster, { action: 'list' })
   const { members } = listed
   const learners = members.filter(({ isLearner }) => isLearner).map(({ address }) => address)
-  const count = asked ?? members.filter(({ address, isLearner }) => !isLearner && remove.includes(address)).length
-  const coming = learners.slice(0, count)
-  while (coming.length < count) coming.push(nextAddress([...usedIn(cluster, listed), ...coming]))
-  return coming
+  const count = requestedCount ?? members.filter(({ address, isLearner }) => !isLearner && remove.includes(address)).length
+  const newMembers = learners.slice(0, count)
+  while (newMembers.length < count) newMembers.push(nextAddress([...usedAddresses(cluster, listed), ...newMembers]))
+  return newMembers
 }
 
 function leaderOf({ runtime }: ClusterActors, stores: readonly string[]): MemberRef {
@@ -103,24 +104,25 @@ function leaderOf({ runtime }: ClusterActors, stores: readonly string[]): Member
 async function askLeader<V>(cluster: ClusterActors, ask: (to: MemberRef, leftMs: number) => Promise<Outcome<V>>): Promise<V> {
   const deadlineMs = performance.now() + timeoutMs
   for (;;) {
-    const outcome = await ask(leaderOf(cluster, storesOf(cluster)), Math.max(1, deadlineMs - performance.now()))
+    const outcome = await ask(leaderOf(cluster, runningStoreMembers(cluster)), Math.max(1, deadlineMs - performance.now()))
     if (outcome.ok) return outcome.value
     const { code, detail, definite } = outcome.error
-    const passes = definite && (code === 'no leader' || code === 'unreachable')
-    if (!passes || performance.now() + retryMs >= deadlineMs) throw new Error(`${code}: ${detail}${hints[code] ?? ''}`)
+    const isTransient = definite && (code === 'no leader' || code === 'unreachable')
+    if (!isTransient || performance.now() + retryMs >= deadlineMs) throw new Error(`${code}: ${detail}${hints[code] ?? ''}`)
     await new Promise(resolve => setTimeout(resolve, retryMs))
   }
 }
 
 /** Returns the addresses of the running store members, including any that were added after the cluster started. */
-export const storesOf = ({ runtime }: ClusterActors): string[] => storeAddresses.filter(address => runtime.threadOf(address) !== undefined)
+export const runningStoreMembers = ({ runtime }: ClusterActors): string[] =>
+  storeAddresses.filter(address => runtime.threadOf(address) !== undefined)
 
 /** This list is built once, because a starting cluster scans it at every step. */
 const storeAddresses = Array.from({ length: machinesMax }, (_, at) => `control-${at}/store`)
 
 /** Returns all addresses that were ever used. The store rejects a new member that has the address of a removed one. */
-const usedIn = (cluster: ClusterActors, { members, removed }: StoreMembers): string[] => [
-  ...storesOf(cluster),
+const usedAddresses = (cluster: ClusterActors, { members, removed }: StoreMembers): string[] => [
+  ...runningStoreMembers(cluster),
   ...members.map(({ address }) => address),
   ...removed
 ]

@@ -3,43 +3,43 @@
 import type { Ref } from '../../runtime/actor/index.js'
 import type { StoreMemberProtocol } from '../../store/member/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
-import { storesOf } from './store-members.js'
+import { runningStoreMembers } from './store-members.js'
 
 export interface FreshSnapshot {
   readonly clusterId: string
   readonly member: string
   readonly index: number
 }
-export interface SnapshotPartParams {
+export interface SnapshotChunkParams {
   readonly member: string
   readonly index: number
   readonly offset: number
 }
-export interface SnapshotPartReply {
+export interface SnapshotChunkReply {
   readonly index: number // The snapshot's log index. A request for offset 0 gets the newest snapshot.
   readonly fileBytes: number
   readonly base64: string
 }
 
 const freshTimeoutMs = 60_000 // The member writes its whole state to disk before it replies.
-const partTimeoutMs = 15_000
+const chunkTimeoutMs = 15_000
 
 /** Asks the members in turn. The snapshot contains every write that was acknowledged before this call. */
-export async function freshSnapshot(cluster: ClusterInfo): Promise<FreshSnapshot> {
-  const members = storesOf(cluster)
+export async function takeSnapshot(cluster: ClusterInfo): Promise<FreshSnapshot> {
+  const members = runningStoreMembers(cluster)
   if (members.length === 0) throw new Error('this cluster has no store of its own: save its etcd with etcdctl')
-  let last = ''
+  let lastError = ''
   for (const member of members) {
-    const answer = await cluster.runtime.call(member as Ref<StoreMemberProtocol>, freshTimeoutMs, 'freshSnapshot')
-    if (answer.ok) return { clusterId: cluster.id, member, index: answer.value.index }
-    last = `${member}: ${answer.error.code}, ${answer.error.detail}`
+    const reply = await cluster.runtime.call(member as Ref<StoreMemberProtocol>, freshTimeoutMs, 'freshSnapshot')
+    if (reply.ok) return { clusterId: cluster.id, member, index: reply.value.index }
+    lastError = `${member}: ${reply.error.code}, ${reply.error.detail}`
   }
-  throw new Error(`no member of the store can give a snapshot (${last})`)
+  throw new Error(`no member of the store can give a snapshot (${lastError})`)
 }
 
-export async function snapshotPart(cluster: ClusterInfo, { member, index, offset }: SnapshotPartParams): Promise<SnapshotPartReply> {
-  const answer = await cluster.runtime.call(member as Ref<StoreMemberProtocol>, partTimeoutMs, 'snapshotPart', { index, offset })
-  if (!answer.ok) throw new Error(`${member}: ${answer.error.code}, ${answer.error.detail}`)
-  const { bytes, ...part } = answer.value
-  return { ...part, base64: Buffer.from(bytes).toString('base64') }
+export async function readSnapshotChunk(cluster: ClusterInfo, { member, index, offset }: SnapshotChunkParams): Promise<SnapshotChunkReply> {
+  const reply = await cluster.runtime.call(member as Ref<StoreMemberProtocol>, chunkTimeoutMs, 'snapshotPart', { index, offset })
+  if (!reply.ok) throw new Error(`${member}: ${reply.error.code}, ${reply.error.detail}`)
+  const { bytes, ...chunk } = reply.value
+  return { ...chunk, base64: Buffer.from(bytes).toString('base64') }
 }

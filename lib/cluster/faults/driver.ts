@@ -3,42 +3,42 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
-  type Aimed,
   electionMsMax,
   type Fault,
   FaultError,
   type FaultList,
+  type FaultSteps,
+  type FaultTopology,
+  faultKindOf,
   type Injected,
   Injector,
-  kindOf,
-  NobodyLeads,
+  NoLeaderError,
+  type ResolvedFault,
   readFault,
-  type Steps,
-  type Topology,
-  type Wanted
+  type TopologyQuery
 } from '../../faults/index.js'
 import { runSteps } from '../../faults/threads/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import type { ActionLog } from '../control/page.js'
-import { ClusterHost } from './host.js'
+import { ClusterFaultHost } from './host.js'
 import { watchBypasses } from './traffic.js'
 
-const lookMs = 20
+const pollIntervalMs = 20
 const delayingActions = ['slow', 'duplicate', 'reorder']
 
 export class FaultDriver {
   readonly injector: Injector
-  readonly host: ClusterHost
-  readonly #latest = new Map<string, Promise<unknown>>() // The most recent injection of each exclusive action.
+  readonly host: ClusterFaultHost
+  readonly #lastInjections = new Map<string, Promise<unknown>>() // The most recent injection of each exclusive action.
   readonly #kernel: ClusterInfo['runtime']['kernel']
 
   constructor(cluster: ClusterInfo & { readonly actions: ActionLog }) {
     this.#kernel = cluster.runtime.kernel
-    this.host = new ClusterHost(cluster, machine => this.injector.turnOff(machine))
+    this.host = new ClusterFaultHost(cluster, machine => this.injector.powerOff(machine))
     this.injector = new Injector(this.host)
     watchBypasses(cluster, this.injector)
     this.injector.listen(({ type, record }) => {
-      if (type === 'began') cluster.actions.add(cluster, record, kindOf(record.fault).mends !== true)
+      if (type === 'began') cluster.actions.add(cluster, record, faultKindOf(record.fault).endsFaults !== true)
     })
   }
 
@@ -47,13 +47,13 @@ export class FaultDriver {
     const fault = readFault(value)
     const inject = async (): Promise<Injected> => {
       if (this.#kernel !== undefined) await this.#checkKernel(fault)
-      return onceLed(() => this.injector.inject(fault))
+      return retryUntilLeaderElected(() => this.injector.inject(fault))
     }
-    if (kindOf(fault).isExclusive !== true) return inject()
+    if (faultKindOf(fault).isExclusive !== true) return inject()
     // Exclusive faults run one at a time. Otherwise two of them could both pass their checks before either had taken effect.
-    const turn = (this.#latest.get(fault.action) ?? Promise.resolve()).then(inject, inject)
-    this.#latest.set(fault.action, turn)
-    return turn
+    const injection = (this.#lastInjections.get(fault.action) ?? Promise.resolve()).then(inject, inject)
+    this.#lastInjections.set(fault.action, injection)
+    return injection
   }
 
   /** Rejects a fault that would reach components and stand-ins, but not real pods. */
@@ -67,31 +67,31 @@ export class FaultDriver {
   }
 
   /** Resolves the targets of a fault without injecting it. Rejects in the same cases as `inject`. */
-  async aim(value: unknown): Promise<Aimed> {
+  async aim(value: unknown): Promise<ResolvedFault> {
     await this.#checkKernel(readFault(value))
-    return onceLed(() => this.injector.aim(value))
+    return retryUntilLeaderElected(() => this.injector.resolve(value))
   }
 
   list(): Promise<FaultList> {
     return runSteps(this.injector.list())
   }
 
-  topology(wanted: Wanted): Promise<Topology> {
+  topology(wanted: TopologyQuery): Promise<FaultTopology> {
     return this.host.topology(wanted)
   }
 }
 
-async function onceLed<T>(steps: () => Steps<T>): Promise<T> {
-  for (const untilMs = performance.now() + electionMsMax; ; await sleep(lookMs)) {
+async function retryUntilLeaderElected<T>(steps: () => FaultSteps<T>): Promise<T> {
+  for (const untilMs = performance.now() + electionMsMax; ; await sleep(pollIntervalMs)) {
     try {
       return await runSteps(steps())
     } catch (error) {
-      if (!(error instanceof NobodyLeads) || performance.now() > untilMs) throw error
+      if (!(error instanceof NoLeaderError) || performance.now() > untilMs) throw error
     }
   }
 }
 
 export interface ClusterWithFaults extends ClusterInfo {
   /** Undefined until the first fault is requested. */
-  readonly faultsIfAny: FaultDriver | undefined
+  readonly loadedFaults: FaultDriver | undefined
 }

@@ -1,8 +1,8 @@
 // Tracks the nodes whose kubelets run outside this process. A node with a network fault is remembered, so that it stays cut off and can be
 // healed even while the API is down or its Node is deleted.
 
-import type { Topology } from '../../faults/index.js'
-import { isOwnNodeName, memberOf } from '../../kubernetes/names/index.js'
+import type { FaultTopology } from '../../faults/index.js'
+import { isKabukiNodeName, memberOf } from '../../kubernetes/names/index.js'
 
 export interface Node {
   readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> }
@@ -13,12 +13,12 @@ export interface Node {
   }
 }
 
-export class ForeignNodes {
+export class ExternalNodes {
   #nodes = new Map<string, Node>()
-  #hit: readonly Node[] = []
+  #affected: readonly Node[] = []
 
-  learn(nodes: readonly Node[]): void {
-    this.#nodes = new Map([...this.#hit, ...nodes].map(node => [node.metadata.name, node]))
+  update(nodes: readonly Node[]): void {
+    this.#nodes = new Map([...this.#affected, ...nodes].map(node => [node.metadata.name, node]))
   }
 
   has(name: string): boolean {
@@ -29,18 +29,18 @@ export class ForeignNodes {
    * Lists the external nodes, without stale Nodes that belonged to this process. `machine` is the name of any machine
    * in this process.
    */
-  all(machine: string): NonNullable<Topology['foreign']> {
-    const names = [...this.#nodes.keys()].filter(name => !isOwnNodeName(name) || memberOf(name) !== memberOf(machine))
-    return names.map(name => ({ name, isOfKabuki: isOwnNodeName(name) }))
+  all(machine: string): NonNullable<FaultTopology['foreign']> {
+    const names = [...this.#nodes.keys()].filter(name => !isKabukiNodeName(name) || memberOf(name) !== memberOf(machine))
+    return names.map(name => ({ name, isOfKabuki: isKabukiNodeName(name) }))
   }
 
   /**
    * Remembers and returns the external nodes at either end of the given links. Pass every link that has a fault, in the
    * form `from>to`.
    */
-  hitBy(ways: readonly string[]): readonly Node[] {
-    const ends = new Set(this.#nodes.size === 0 ? [] : ways.flatMap(way => way.split('>')))
-    this.#hit = [...this.#nodes.values()].filter(({ metadata: { name } }) => ends.has(name) && !isOwnNodeName(name))
-    return this.#hit
+  markAffected(links: readonly string[]): readonly Node[] {
+    const ends = new Set(this.#nodes.size === 0 ? [] : links.flatMap(link => link.split('>')))
+    this.#affected = [...this.#nodes.values()].filter(({ metadata: { name } }) => ends.has(name) && !isKabukiNodeName(name))
+    return this.#affected
   }
 }

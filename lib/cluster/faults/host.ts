@@ -1,54 +1,54 @@
 // Adds Kubernetes faults to the generic faults of actors on threads. It maps each action and condition to the code that applies it.
 
 import {
-  type Act,
-  bootAfter,
-  type Conditions,
+  bootRequestFor,
   type FaultBase,
-  type Hits,
+  type FaultConditions,
+  type FaultHitCounts,
+  type FaultSteps,
+  type FaultTopology,
+  type HostAction,
   KubeletConditions,
-  namesIn,
-  needsRunning,
-  type Steps,
-  type Topology,
-  type Wanted
+  needsRunningTarget,
+  type TopologyQuery,
+  targetNamesOf
 } from '../../faults/index.js'
-import { type Cast, type Imposers, runSteps, ThreadsHost } from '../../faults/threads/index.js'
+import { type ConditionAppliers, runSteps, ThreadsHost, type ThreadsHostOptions } from '../../faults/threads/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration, unreachable } from '../../runtime/std/index.js'
-import type { MachinePlan } from '../../topology/index.js'
+import type { MachineSpec } from '../../topology/index.js'
 import type { ClusterActors, ClusterInfo } from '../cluster-info.js'
 import { wipeDisk } from '../data-dir.js'
 import { ApiRules } from './api-rules.js'
-import { corrupt, imposeDisks } from './disk-faults.js'
-import { placeMachines, setLinks, stoppedNodes } from './links.js'
-import { actOnPod, imposePods } from './pod-faults.js'
-import { Survey } from './survey.js'
+import { applyDiskConditions, corruptMemberLog } from './disk-faults.js'
+import { publishMachineAddresses, setLinks, stoppedNodes } from './links.js'
+import { actOnPod, applyPodConditions } from './pod-faults.js'
+import { TopologyDiscovery } from './survey.js'
 import { setTraffic } from './traffic.js'
 
-export class ClusterHost extends ThreadsHost {
+export class ClusterFaultHost extends ThreadsHost {
   readonly #cluster: ClusterInfo
-  readonly #survey: Survey
+  readonly #discovery: TopologyDiscovery
   readonly #rules: ApiRules
   readonly #kubelets: KubeletConditions
 
-  /** `turnOff` is called when a node that is shutting down has ended its pods. */
-  constructor(cluster: ClusterInfo, turnOff: (machine: string) => Steps<void>) {
-    super(castOf(cluster))
+  /** `powerOff` is called when a node that is shutting down has ended its pods. */
+  constructor(cluster: ClusterInfo, powerOff: (machine: string) => FaultSteps<void>) {
+    super(describeActors(cluster))
     const { runtime } = cluster
     this.#cluster = cluster
     this.#rules = new ApiRules(cluster)
-    this.#survey = new Survey(cluster, this.parts, machine => this.isGone(machine))
+    this.#discovery = new TopologyDiscovery(cluster, this.components, machine => this.isTerminated(machine))
     this.#kubelets = new KubeletConditions({
       after: (delayMs, steps) => this.after(delayMs, steps),
       perform: work => runtime.perform(work),
       clusterMs: () => runtime.clock.nowMs(),
-      turnOff
+      powerOff
     })
   }
 
-  override topology(wanted: Wanted): Promise<Topology> {
-    return this.#survey.topology(wanted)
+  override topology(wanted: TopologyQuery): Promise<FaultTopology> {
+    return this.#discovery.topology(wanted)
   }
 
   /**
@@ -56,33 +56,34 @@ export class ClusterHost extends ThreadsHost {
    * servers of other kabuki processes.
    */
   async warnings(fault: FaultBase): Promise<readonly string[]> {
-    const { plan, membership } = this.#cluster
-    const isForeign = (name: string): boolean => this.#survey.foreign.has(name) && !plan.machines.some(machine => machine.name === name)
-    const hitsClients = fault.targets.length === 0 || namesIn(fault).some(isForeign)
-    if (!hitsClients || ((await membership?.list())?.length ?? 0) < 2) return []
+    const { topology, membership } = this.#cluster
+    const isExternal = (name: string): boolean =>
+      this.#discovery.externalNodes.has(name) && !topology.machines.some(machine => machine.name === name)
+    const affectsClients = fault.targets.length === 0 || targetNamesOf(fault).some(isExternal)
+    if (!affectsClients || ((await membership?.list())?.length ?? 0) < 2) return []
     return ["this applies only to this member's API: run it on the other members too, or clients can bypass it"]
   }
 
-  protected override async refuse(act: Act): Promise<void> {
+  protected override async checkAction(act: HostAction): Promise<void> {
     if (act.act === 'terminate' && this.#planOf(act.machine)?.zone === undefined)
       throw new Error(`no cloud runs ${act.machine}: start the cluster with --zones`)
     // The target need not be running yet, because a controller that has not started is started just before the fault.
-    if (act.act === 'kill' || act.act === 'pause') await super.refuse(act, this.#survey.canWake(act.target))
+    if (act.act === 'kill' || act.act === 'pause') await super.checkAction(act, this.#discovery.canStartOnDemand(act.target))
   }
 
-  override async prepare(act: Act): Promise<void> {
-    if (needsRunning(act)) await this.#survey.wake(act.target)
+  override async prepare(act: HostAction): Promise<void> {
+    if (needsRunningTarget(act)) await this.#discovery.startOnDemand(act.target)
     await super.prepare(act)
   }
 
-  override async impose(conditions: Conditions): Promise<void> {
-    const inKernel = this.#cluster.runtime.kernel?.set({ stopped: stoppedNodes(this.#cluster, conditions) })
-    await Promise.all([super.impose(conditions), inKernel, ...this.#kubelets.impose(conditions).map(runSteps)])
+  override async applyConditions(conditions: FaultConditions): Promise<void> {
+    const kernelUpdate = this.#cluster.runtime.kernel?.set({ stopped: stoppedNodes(this.#cluster, conditions) })
+    await Promise.all([super.applyConditions(conditions), kernelUpdate, ...this.#kubelets.applyConditions(conditions).map(runSteps)])
   }
 
-  override async perform(act: Act): Promise<string> {
-    const boot = bootAfter(act, this.#cluster.plan.machines)
-    if (boot !== undefined) this.parts.tellSupervisor(machineOf(boot.address), 'setBoot', boot)
+  override async perform(act: HostAction): Promise<string> {
+    const boot = bootRequestFor(act, this.#cluster.topology.machines)
+    if (boot !== undefined) this.components.tellSupervisor(machineOf(boot.address), 'setBoot', boot)
     switch (act.act) {
       case 'kill':
       case 'pause':
@@ -91,9 +92,9 @@ export class ClusterHost extends ThreadsHost {
       case 'pausePod':
         return actOnPod(this.#cluster.runtime, act)
       case 'corrupt':
-        return corrupt(this.#cluster.runtime, act.member)
+        return corruptMemberLog(this.#cluster.runtime, act.member)
       case 'letGo':
-        return this.#rules.letGo(act.rule)
+        return this.#rules.release(act.rule)
       case 'terminate':
         return this.#terminate(act.machine, act.forMs)
       default:
@@ -101,29 +102,29 @@ export class ClusterHost extends ThreadsHost {
     }
   }
 
-  protected override imposers(): Imposers {
+  protected override appliers(): ConditionAppliers {
     const cluster = this.#cluster
-    const foreign = this.#survey.foreign.hitBy(Object.keys(this.imposed.links))
+    const externalNodes = this.#discovery.externalNodes.markAffected(Object.keys(this.appliedConditions.links))
     return {
-      ...super.imposers(),
+      ...super.appliers(),
       api: rules => this.#rules.enforce(rules),
-      links: links => setLinks(cluster, links, foreign),
-      traffic: rules => Promise.all([placeMachines(cluster, foreign), setTraffic(cluster, rules)]),
-      disks: disks => imposeDisks(cluster.runtime, disks),
-      pods: pods => imposePods(cluster, pods),
+      links: links => setLinks(cluster, links, externalNodes),
+      traffic: rules => Promise.all([publishMachineAddresses(cluster, externalNodes), setTraffic(cluster, rules)]),
+      disks: disks => applyDiskConditions(cluster.runtime, disks),
+      pods: pods => applyPodConditions(cluster, pods),
       gone: (gone, before) => this.#startInstances(before.filter(machine => !gone.includes(machine)))
     }
   }
 
-  override hits(): Hits {
+  override hitCounts(): FaultHitCounts {
     return this.#rules.hits
   }
 
   /** Terminates a cloud instance. Its disk is wiped, and the cloud provider stops listing it. */
   async #terminate(machine: string, forMs: number | undefined): Promise<string> {
-    await this.parts.kill({ act: 'kill', target: machine, power: false, stayDown: true })
-    if (!this.isGone(machine)) return `killed ${machine}; it was resumed before its instance was terminated`
-    for (const { address } of this.#planOf(machine)?.children ?? []) this.parts.tellSupervisor(machine, 'drop', { address })
+    await this.components.kill({ act: 'kill', target: machine, power: false, stayDown: true })
+    if (!this.isTerminated(machine)) return `killed ${machine}; it was resumed before its instance was terminated`
+    for (const { address } of this.#planOf(machine)?.children ?? []) this.components.tellSupervisor(machine, 'drop', { address })
     wipeDisk(this.#cluster.runtime.dataDir, machine)
     const next =
       forMs === undefined ? `\`kabuki chaos resume ${machine}\` starts a new instance` : `a new instance starts in ${formatDuration(forMs)}`
@@ -132,24 +133,24 @@ export class ClusterHost extends ThreadsHost {
 
   #startInstances(machines: readonly string[]): void {
     for (const machine of machines)
-      for (const child of this.#planOf(machine)?.children ?? []) this.parts.tellSupervisor(machine, 'add', child)
+      for (const child of this.#planOf(machine)?.children ?? []) this.components.tellSupervisor(machine, 'add', child)
   }
 
-  #planOf(machine: string): MachinePlan | undefined {
-    return this.#cluster.plan.machines.find(({ name }) => name === machine)
+  #planOf(machine: string): MachineSpec | undefined {
+    return this.#cluster.topology.machines.find(({ name }) => name === machine)
   }
 }
 
-function castOf(cluster: ClusterActors): Cast {
-  const planned = new WeakMap<ClusterActors['plan'], Cast['components']>()
+function describeActors(cluster: ClusterActors): ThreadsHostOptions {
+  const componentsCache = new WeakMap<ClusterActors['topology'], ThreadsHostOptions['components']>()
   return {
     runtime: cluster.runtime,
     get machines() {
-      return cluster.plan.machines.map(({ name }) => name)
+      return cluster.topology.machines.map(({ name }) => name)
     },
     get components() {
-      const components = planned.get(cluster.plan) ?? cluster.plan.machines.flatMap(({ children }) => children)
-      planned.set(cluster.plan, components)
+      const components = componentsCache.get(cluster.topology) ?? cluster.topology.machines.flatMap(({ children }) => children)
+      componentsCache.set(cluster.topology, components)
       return components
     },
     supervisorOf: machine => `root/${machine}`,

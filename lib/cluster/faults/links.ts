@@ -1,53 +1,56 @@
 // Sends the state of the links between machines to all threads, where it affects messages and pod traffic.
 
-import type { Conditions } from '../../faults/index.js'
-import { loopback, placeForeign, placeServers } from '../../io/network/index.js'
+import type { FaultConditions } from '../../faults/index.js'
+import { loopback, publishExternalMachines, publishServerMachines } from '../../io/network/index.js'
 import { type LinkCondition, machineOf } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import { networkFaultsOf } from '../../runtime/threads/index.js'
-import type { PlannedArgs } from '../../topology/index.js'
+import type { ActorArgsByName } from '../../topology/index.js'
 import type { ClusterActors } from '../cluster-info.js'
 import type { Node } from './foreign-nodes.js'
 
 /**
- * Applies the link conditions, which are keyed by `from>to`. `foreign` lists the nodes on those links that run outside
- * this process.
+ * Applies the link conditions, which are keyed by `from>to`. `externalNodes` lists the nodes on those links that run
+ * outside this process.
  */
 export async function setLinks(
   cluster: ClusterActors,
   links: Readonly<Record<string, LinkCondition>>,
-  foreign: readonly Node[]
+  externalNodes: readonly Node[]
 ): Promise<void> {
   // Each thread receives the addresses first, and then the faults.
-  await Promise.all([placeMachines(cluster, foreign), cluster.runtime.setFaults(networkFaultsOf(links))])
+  await Promise.all([publishMachineAddresses(cluster, externalNodes), cluster.runtime.setFaults(networkFaultsOf(links))])
 }
 
 /** Tells all threads which machines the addresses of API servers and real nodes belong to. No link fault reaches them until then. */
-export async function placeMachines({ runtime, plan }: ClusterActors, foreign: readonly Node[]): Promise<void> {
-  const apiservers = plan.machines.flatMap(({ children }) => children).filter(({ actor }) => actor === 'apiserver')
+export async function publishMachineAddresses({ runtime, topology }: ClusterActors, externalNodes: readonly Node[]): Promise<void> {
+  const apiservers = topology.machines.flatMap(({ children }) => children).filter(({ actor }) => actor === 'apiserver')
   const servers = apiservers.flatMap(({ address, args }) => {
-    const { listen, advertised } = args as PlannedArgs['apiserver']
+    const { listen, advertised } = args as ActorArgsByName['apiserver']
     // If there is only one API server, it may listen on all addresses.
     const hosts = apiservers.length === 1 ? [listen.address, loopback, advertised] : [listen.address]
     return hosts.map(host => [joinHostPort(host, listen.port), machineOf(address)])
   })
   // An external kubelet may run on this host, where only its port identifies it.
-  const kubelets = foreign.flatMap(node =>
+  const kubelets = externalNodes.flatMap(node =>
     addressesOf(node).map(address => [joinHostPort(address, node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0), node.metadata.name])
   )
-  const own = apiservers.map(({ args }) => (args as PlannedArgs['apiserver']).advertised)
-  const machines = foreign.map(node => {
+  const ownAddresses = apiservers.map(({ args }) => (args as ActorArgsByName['apiserver']).advertised)
+  const machines = externalNodes.map(node => {
     const { name } = node.metadata
-    const addresses = addressesOf(node).filter(address => !own.includes(address))
+    const addresses = addressesOf(node).filter(address => !ownAddresses.includes(address))
     return { name, commonName: `system:node:${name}`, ranges: [...addresses, ...(node.spec?.podCIDRs ?? [])] }
   })
-  await Promise.all([placeServers(runtime, Object.fromEntries([...kubelets, ...servers])), placeForeign(runtime, machines)])
+  await Promise.all([
+    publishServerMachines(runtime, Object.fromEntries([...kubelets, ...servers])),
+    publishExternalMachines(runtime, machines)
+  ])
 }
 
 /** Returns the nodes whose kubelet, kube-proxy and container runtime are all down or paused because of a fault. */
-export function stoppedNodes({ plan }: ClusterActors, { parts }: Conditions): Record<string, 'down' | 'paused'> {
+export function stoppedNodes({ topology }: ClusterActors, { parts }: FaultConditions): Record<string, 'down' | 'paused'> {
   return Object.fromEntries(
-    plan.machines.flatMap(({ name }) => {
+    topology.machines.flatMap(({ name }) => {
       const held = ['kubelet', 'kube-proxy', 'runc'].map(role => parts[`${name}/${role}`])
       return held.includes(undefined) ? [] : [[name, held.every(part => part?.isDown) ? 'down' : 'paused']]
     })

@@ -1,12 +1,12 @@
 // Sends pod faults to the kubelets through their supervisors, which apply them again after a restart.
 
-import { type Conditions, type PodAct, performOnPod } from '../../faults/index.js'
+import { type FaultConditions, type PodAction, performOnPod } from '../../faults/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'
 import type { ClusterActors } from '../cluster-info.js'
 
-export function imposePods({ runtime, plan }: ClusterActors, pods: Conditions['pods']): void {
+export function applyPodConditions({ runtime, topology }: ClusterActors, pods: FaultConditions['pods']): void {
   const faults = pods.length === 0 ? undefined : pods
-  for (const { name, children } of plan.machines) {
+  for (const { name, children } of topology.machines) {
     const address = children.find(({ actor }) => actor === 'kubelet')?.address
     if (address === undefined) continue
     const body = { address, faults }
@@ -14,8 +14,8 @@ export function imposePods({ runtime, plan }: ClusterActors, pods: Conditions['p
   }
 }
 
-export async function actOnPod(runtime: Runtime, act: PodAct): Promise<string> {
-  const said = await runtime.perform(() => performOnPod(act))
-  if (typeof said !== 'string') throw said
-  return said
+export async function actOnPod(runtime: Runtime, act: PodAction): Promise<string> {
+  const result = await runtime.perform(() => performOnPod(act))
+  if (typeof result !== 'string') throw result
+  return result
 }

@@ -2,52 +2,60 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerManagerProtocol, SupervisorProtocol } from '../../../actors/roster.js'
-import { isStrange, type PartInfo, type PodInfo, podInfoOf, type RuntimeName, type Topology, type Wanted } from '../../faults/index.js'
-import type { Parts, Targets } from '../../faults/threads/index.js'
+import {
+  type ComponentInfo,
+  type FaultTopology,
+  isUnknownName,
+  type PodInfo,
+  podInfoOf,
+  type RuntimeName,
+  type TopologyQuery
+} from '../../faults/index.js'
+import type { ComponentFaults, Targets } from '../../faults/threads/index.js'
 import type { ApiRef } from '../../kubernetes/client/index.js'
 import { dnsActor } from '../../kubernetes/names/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
-import type { Part } from '../../runtime/threads/index.js'
+import type { ActorPlacement } from '../../runtime/threads/index.js'
 import { clusterSupervisor, rootSupervisor } from '../../topology/index.js'
 import { withAddedImages } from '../added-images.js'
 import type { ClusterInfo } from '../cluster-info.js'
-import { ForeignNodes, type Node } from './foreign-nodes.js'
+import { ExternalNodes, type Node } from './foreign-nodes.js'
 import { bypassesOf } from './traffic.js'
 
 const managerActor = 'controller-manager'
-const elected = ['store', 'scheduler', managerActor]
+const leaderElectedActors = ['store', 'scheduler', managerActor]
 const zoneLabel = 'topology.kubernetes.io/zone'
-const askMs = 1_000
-const listMs = 3_000
-const startMs = 3_000
-const lookMs = 5
+const requestTimeoutMs = 1_000
+const listTimeoutMs = 3_000
+const startTimeoutMs = 3_000
+const pollIntervalMs = 5
 const decoder = new TextDecoder()
 
-export class Survey {
-  readonly foreign = new ForeignNodes()
+export class TopologyDiscovery {
+  readonly externalNodes = new ExternalNodes()
   readonly #cluster: ClusterInfo
-  readonly #states: Pick<Parts, 'stateOf'>
+  readonly #states: Pick<ComponentFaults, 'stateOf'>
   readonly #targets: Targets
   readonly #isGone: (machine: string) => boolean
-  readonly #asked = new Set<string>() // The controller managers that have already listed their controllers.
+  readonly #queriedManagers = new Set<string>() // The controller managers that have already listed their controllers.
 
-  constructor(cluster: ClusterInfo, parts: Parts, isGone: (machine: string) => boolean) {
+  constructor(cluster: ClusterInfo, parts: ComponentFaults, isGone: (machine: string) => boolean) {
     this.#cluster = cluster
     this.#states = parts
     this.#targets = parts.targets
     this.#isGone = isGone
   }
 
-  async topology(wanted: Wanted): Promise<Topology> {
+  async topology(wanted: TopologyQuery): Promise<FaultTopology> {
     const [pods, nodes] = await Promise.all([
       wanted.pods ? this.#list('pods') : [],
       wanted.zones === true ? this.#list('nodes') : [],
-      this.#learnControllers()
+      this.#discoverControllers()
     ])
-    const parts = await this.#withRemoved(this.#parts())
+    const parts = await this.#markRemovedMembers(this.#components())
     const kubelets = new Set(parts.filter(({ role }) => role === 'kubelet').map(({ address }) => machineOf(address)))
     // Start with the configured zones, which are available even while the API is down.
-    const zones = new Map(this.#cluster.plan.machines.map(({ name, zone }) => [name, zone]))
+    const zones = new Map(this.#cluster.topology.machines.map(({ name, zone }) => [name, zone]))
     for (const { metadata } of typeof nodes === 'string' ? [] : (nodes as Node[]))
       zones.set(metadata.name, metadata.labels?.[zoneLabel] ?? zones.get(metadata.name))
     const machines = this.#targets.machines().map(name => {
@@ -55,31 +63,31 @@ export class Survey {
       return { name, isNode: kubelets.has(name), ...(zone !== undefined && { zone }), ...(this.#isGone(name) && { isGone: true }) }
     })
     const names = new Set(machines.map(({ name }) => name))
-    const placed = (pod: PodInfo): PodInfo => (pod.node === '' || names.has(pod.node) ? pod : { ...pod, isForeign: true })
-    const own = {
+    const markIfExternal = (pod: PodInfo): PodInfo => (pod.node === '' || names.has(pod.node) ? pod : { ...pod, isForeign: true })
+    const localTopology = {
       machines,
       parts,
       ...bypassesOf(this.#cluster),
       runtimes: runtimesOf(this.#cluster),
-      ...(typeof pods === 'string' ? { pods: [], podsProblem: pods } : { pods: pods.map(podInfoOf).map(placed) })
+      ...(typeof pods === 'string' ? { pods: [], podsProblem: pods } : { pods: pods.map(podInfoOf).map(markIfExternal) })
     }
-    if (wanted.zones !== true && wanted.names?.some(name => isStrange(name, own)) !== true) return own
+    if (wanted.zones !== true && wanted.names?.some(name => isUnknownName(name, localTopology)) !== true) return localTopology
     const listed = wanted.zones === true ? nodes : await this.#list('nodes')
-    if (typeof listed !== 'string') this.foreign.learn((listed as Node[]).filter(({ metadata }) => !names.has(metadata.name)))
-    const foreign = this.foreign.all(this.#cluster.plan.machines[0]?.name ?? '')
-    return foreign.length === 0 ? own : { ...own, foreign }
+    if (typeof listed !== 'string') this.externalNodes.update((listed as Node[]).filter(({ metadata }) => !names.has(metadata.name)))
+    const foreign = this.externalNodes.all(this.#cluster.topology.machines[0]?.name ?? '')
+    return foreign.length === 0 ? localTopology : { ...localTopology, foreign }
   }
 
   /**
    * Returns true for the DNS server if it has not started yet, and for a controller that has not started yet and that
    * its manager can start.
    */
-  canWake(address: string): boolean {
+  canStartOnDemand(address: string): boolean {
     const { runtime } = this.#cluster
     if (address === dnsActor) return this.#states.stateOf(address) === 'not started'
     const manager = `${machineOf(address)}/${managerActor}`
     const facts = runtime.facts.of(manager)
-    if (!this.#asked.has(manager) || this.#states.stateOf(manager) !== 'running') return false
+    if (!this.#queriedManagers.has(manager) || this.#states.stateOf(manager) !== 'running') return false
     if (facts?.leader !== true || runtime.where.of(address) !== undefined) return false
     return (
       !String(facts.down).split(' ').includes(address) &&
@@ -87,60 +95,66 @@ export class Survey {
     )
   }
 
-  /** Starts an actor for which `canWake` is true, and waits until it runs. */
-  async wake(address: string): Promise<void> {
-    if (!this.canWake(address)) return
+  /** Starts an actor for which `canStartOnDemand` is true, and waits until it runs. */
+  async startOnDemand(address: string): Promise<void> {
+    if (!this.canStartOnDemand(address)) return
     const { runtime } = this.#cluster
     const parent = address === dnsActor ? rootSupervisor : `${machineOf(address)}/${managerActor}`
-    await runtime.call(parent as Ref<Pick<SupervisorProtocol, 'need'>>, askMs, 'need', { address })
+    await runtime.call(parent as Ref<Pick<SupervisorProtocol, 'need'>>, requestTimeoutMs, 'need', { address })
     // A new thread is registered before its actor runs. Wait for the actor, because a trace would miss a pause between the two.
     const hasStarted = (): boolean => (address === dnsActor ? runtime.facts : runtime.where).of(address) !== undefined
-    for (const untilMs = performance.now() + startMs; !hasStarted() && performance.now() < untilMs; ) await sleep(lookMs)
+    for (const untilMs = performance.now() + startTimeoutMs; !hasStarted() && performance.now() < untilMs; ) await sleep(pollIntervalMs)
     await runtime.where.of(address)?.report() // A controller's new thread replies only after it has loaded.
   }
 
   /** Asks each controller manager for the names of its controllers. Importing their code would cost this thread megabytes of memory. */
-  async #learnControllers(): Promise<void> {
-    const { runtime, plan, shape } = this.#cluster
-    const managers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === managerActor))
-    const unknown = managers.filter(({ address }) => !this.#asked.has(address) && this.#states.stateOf(address) === 'running')
-    const learn = async ({ address: parent, thread }: Omit<Part, 'parent'>): Promise<void> => {
-      const answer = await runtime.call(parent as Ref<ControllerManagerProtocol>, askMs, 'controllers')
-      if (!answer.ok) return
-      this.#asked.add(parent)
-      const threadOf = (address: string): string => (shape.controllerThreads === 'each' ? address : thread)
-      this.#targets.expect(answer.value.map(address => ({ address, actor: 'controller', thread: threadOf(address), parent })))
+  async #discoverControllers(): Promise<void> {
+    const { runtime, topology, config } = this.#cluster
+    const managers = topology.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === managerActor))
+    const unknown = managers.filter(({ address }) => !this.#queriedManagers.has(address) && this.#states.stateOf(address) === 'running')
+    const discover = async ({ address: parent, thread }: Omit<ActorPlacement, 'parent'>): Promise<void> => {
+      const reply = await runtime.call(parent as Ref<ControllerManagerProtocol>, requestTimeoutMs, 'controllers')
+      if (!reply.ok) return
+      this.#queriedManagers.add(parent)
+      const threadOf = (address: string): string => (config.controllerThreads === 'each' ? address : thread)
+      this.#targets.expect(reply.value.map(address => ({ address, actor: 'controller', thread: threadOf(address), parent })))
     }
-    await Promise.all(unknown.map(learn))
+    await Promise.all(unknown.map(discover))
   }
 
-  #parts(): PartInfo[] {
+  #components(): ComponentInfo[] {
     const { facts } = this.#cluster.runtime
     const all = this.#targets.parts()
-    const leaders = new Set(elected.map(actor => this.#leaderOf(all.filter(part => part.actor === actor))))
-    return all.map(one => {
-      const { address, actor, parent } = one
-      const part = { ...this.#targets.placeOf(one), role: actor.split(':')[0] as string, state: this.#states.stateOf(address) }
+    const leaders = new Set(leaderElectedActors.map(actor => this.#leaderOf(all.filter(part => part.actor === actor))))
+    return all.map(component => {
+      const { address, actor, parent } = component
+      const part = { ...this.#targets.placeOf(component), role: actor.split(':')[0] as string, state: this.#states.stateOf(address) }
       if (actor === 'controller') return { ...part, role: address.slice(address.indexOf('/') + 1), leads: leaders.has(parent) }
       const standing = actor === 'store' ? facts.of(address)?.role : undefined
-      return { ...part, ...(elected.includes(actor) && { leads: leaders.has(address) }), ...(typeof standing === 'string' && { standing }) }
+      return {
+        ...part,
+        ...(leaderElectedActors.includes(actor) && { leads: leaders.has(address) }),
+        ...(typeof standing === 'string' && { standing })
+      }
     })
   }
 
   /** A member that was removed from the store does not count towards its majority. */
-  async #withRemoved(parts: PartInfo[]): Promise<PartInfo[]> {
-    const isMissed = ({ role, state }: PartInfo): boolean => role === 'store' && state === 'down'
-    if (!parts.some(isMissed)) return parts
-    const placed = await this.#cluster.runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, askMs, 'placed', { actor: 'store' })
+  async #markRemovedMembers(parts: ComponentInfo[]): Promise<ComponentInfo[]> {
+    const isMissing = ({ role, state }: ComponentInfo): boolean => role === 'store' && state === 'down'
+    if (!parts.some(isMissing)) return parts
+    const placed = await this.#cluster.runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, requestTimeoutMs, 'placed', {
+      actor: 'store'
+    })
     if (!placed.ok || placed.value.length === 0) return parts
-    return parts.map(part => (isMissed(part) && !placed.value.includes(part.address) ? { ...part, standing: 'removed' } : part))
+    return parts.map(part => (isMissing(part) && !placed.value.includes(part.address) ? { ...part, standing: 'removed' } : part))
   }
 
   /**
    * Finds the leader. A paused or partitioned replica may still claim to lead, so this prefers the highest term, and
    * then a running replica.
    */
-  #leaderOf(parts: readonly Part[]): string | undefined {
+  #leaderOf(parts: readonly ActorPlacement[]): string | undefined {
     const { facts } = this.#cluster.runtime
     const claims = parts.flatMap(({ address }) => {
       const { role, leader, term = 0 } = facts.of(address) ?? {}
@@ -153,24 +167,24 @@ export class Survey {
 
   /** Lists a resource from a watch cache, which needs no quorum. Returns an error message if no API server responds. */
   async #list(resource: string): Promise<unknown[] | string> {
-    const { runtime, plan } = this.#cluster
-    const servers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver'))
+    const { runtime, topology } = this.#cluster
+    const servers = topology.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver'))
     for (const { address } of servers.filter(({ address }) => this.#states.stateOf(address) === 'running')) {
-      const answer = await runtime.call(address as ApiRef, listMs, 'request', {
+      const reply = await runtime.call(address as ApiRef, listTimeoutMs, 'request', {
         method: 'GET',
         path: `/api/v1/${resource}?resourceVersion=0`
       })
-      if (answer.ok && answer.value.status === 200) return (JSON.parse(decoder.decode(answer.value.body)) as { items: unknown[] }).items
+      if (reply.ok && reply.value.status === 200) return (JSON.parse(decoder.decode(reply.value.body)) as { items: unknown[] }).items
     }
     return 'no apiserver lists them: run `kabuki status` to see why'
   }
 }
 
-function runtimesOf({ shape, dataDir }: ClusterInfo): RuntimeName[] {
-  if (shape.runtime === 'simulated') return ['simulated']
-  const added = withAddedImages(shape, dataDir).images.map(({ program, url }): RuntimeName => {
+function runtimesOf({ config, dataDir }: ClusterInfo): RuntimeName[] {
+  if (config.runtime === 'simulated') return ['simulated']
+  const added = withAddedImages(config, dataDir).images.map(({ program, url }): RuntimeName => {
     if (program !== undefined) return 'program'
     return url.endsWith('/') ? 'stand-in' : 'module'
   })
-  return [...new Set([shape.runtime, ...added])]
+  return [...new Set([config.runtime, ...added])]
 }

@@ -1,13 +1,15 @@
 // Applies traffic rules on threads. It finds the addresses of the pods that they name, and follows pods as they start, end or change labels.
 
-import { type Injector, podMatcher, type Topology } from '../../faults/index.js'
-import type { Bypass } from '../../io/sockets/index.js'
+import { type FaultTopology, type Injector, podMatcher } from '../../faults/index.js'
+import type { FaultBypass } from '../../io/sockets/index.js'
 import type { TrafficRule } from '../../runtime/actor/index.js'
-import type { PlannedArgs } from '../../topology/index.js'
+import type { ActorArgsByName } from '../../topology/index.js'
 import type { ClusterActors } from '../cluster-info.js'
 
-export function setTraffic({ runtime, plan }: ClusterActors, rules: readonly TrafficRule[]): Promise<void> {
-  const dns = plan.machines.flatMap(({ children }) => children).find(({ actor }) => actor === 'dns')?.args as PlannedArgs['dns'] | undefined
+export function setTraffic({ runtime, topology }: ClusterActors, rules: readonly TrafficRule[]): Promise<void> {
+  const dns = topology.machines.flatMap(({ children }) => children).find(({ actor }) => actor === 'dns')?.args as
+    | ActorArgsByName['dns']
+    | undefined
   const matches = podMatcher(rules)
   const pods = new Map<string, readonly string[]>()
   /** Recomputes which selectors match the pod at this address, and returns true if they changed. */
@@ -25,7 +27,7 @@ export function setTraffic({ runtime, plan }: ClusterActors, rules: readonly Tra
   return publish()
 }
 
-const podBypass = (runtime: ClusterActors['runtime'], { address, traffic }: Bypass) => ({
+const podBypass = (runtime: ClusterActors['runtime'], { address, traffic }: FaultBypass) => ({
   node: runtime.addresses.machineOf(address) ?? '',
   pod: runtime.pods.get(address),
   traffic
@@ -36,9 +38,11 @@ const nodeBypass = (node: string) => ({
   traffic: 'connections that hostNetwork pods open, which needs a delegated cgroup v2 and the kernel module nft_socket'
 })
 
-export function bypassesOf({ runtime }: ClusterActors): Pick<Topology, 'bypasses'> {
-  const ofPods = [...runtime.bypasses].flatMap(([address, kinds]) => [...kinds].map(traffic => podBypass(runtime, { address, traffic })))
-  const bypasses = [...ofPods, ...[...(runtime.kernel?.unmarkedNodes ?? [])].map(nodeBypass)]
+export function bypassesOf({ runtime }: ClusterActors): Pick<FaultTopology, 'bypasses'> {
+  const podBypasses = [...runtime.bypasses].flatMap(([address, kinds]) =>
+    [...kinds].map(traffic => podBypass(runtime, { address, traffic }))
+  )
+  const bypasses = [...podBypasses, ...[...(runtime.kernel?.unmarkedNodes ?? [])].map(nodeBypass)]
   return bypasses.length === 0 ? {} : { bypasses }
 }
 

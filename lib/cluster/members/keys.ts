@@ -6,7 +6,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { ApiserverSettings } from '../../kubernetes/apiserver/index.js'
 import { type SharedKeys, sharedKeysFile } from '../pki/credentials.js'
-import { replace } from '../pki/pki.js'
+import { writeFileAtomically } from '../pki/pki.js'
 import { recordFormat } from './record.js'
 
 export interface MemberKeys extends SharedKeys {
@@ -24,8 +24,8 @@ export function readKeys(file: string): MemberKeys {
     keys = JSON.parse(fs.readFileSync(file, 'utf8'))
     if (keys.format > recordFormat) throw Object.assign(new Error(), { isNewer: true })
     const pairs = [keys.authority, keys.frontProxyAuthority]
-    const fits = pairs.every(({ certPem, keyPem }) => new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem)))
-    if (!fits || keys.format !== recordFormat || typeof keys.cluster !== 'string') throw new Error()
+    const keysMatch = pairs.every(({ certPem, keyPem }) => new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem)))
+    if (!keysMatch || keys.format !== recordFormat || typeof keys.cluster !== 'string') throw new Error()
     createPrivateKey(keys.signingKeyPem)
     validFromMs = Date.parse(new X509Certificate(keys.authority.certPem).validFrom)
   } catch (error) {
@@ -42,16 +42,16 @@ export function readKeys(file: string): MemberKeys {
   return keys
 }
 
-export const keptKeys = (dataDir: string): MemberKeys | undefined =>
+export const loadStoredKeys = (dataDir: string): MemberKeys | undefined =>
   fs.existsSync(sharedKeysFile(dataDir)) ? readKeys(sharedKeysFile(dataDir)) : undefined
 
-export function keepKeys(dataDir: string, keys: MemberKeys): void {
+export function storeKeys(dataDir: string, keys: MemberKeys): void {
   fs.mkdirSync(path.dirname(sharedKeysFile(dataDir)), { recursive: true, mode: 0o700 })
-  replace(sharedKeysFile(dataDir), `${JSON.stringify(keys)}\n`)
+  writeFileAtomically(sharedKeysFile(dataDir), `${JSON.stringify(keys)}\n`)
 }
 
 /** The digest of the directory's CA key, or '' if it has none. */
-export function authorityIn(dataDir: string): string {
+export function readCaDigest(dataDir: string): string {
   try {
     return keyDigest(fs.readFileSync(path.join(dataDir, 'pki', 'ca.crt'), 'utf8'))
   } catch {

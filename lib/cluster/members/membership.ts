@@ -6,20 +6,20 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MemberLine } from '../../kubernetes/health/index.js'
 import type { EtcdStorageArgs } from '../../store/etcd-storage/index.js'
-import type { ClusterShape } from '../../topology/index.js'
-import { type ClusterOptions, keptInOf } from '../cluster-options.js'
+import type { ClusterConfig } from '../../topology/index.js'
+import { type ClusterOptions, describeExternalEtcd } from '../cluster-options.js'
 import { type ClusterFacts, readFacts, writeFacts } from '../data-dir.js'
-import type { Credentials } from '../pki/credentials.js'
-import { candidateOf, type Start, settingsOf } from './candidate.js'
+import type { ClusterCredentials } from '../pki/credentials.js'
+import { candidateOf, type MemberStartup, sharedSettingsOf } from './candidate.js'
 import { EtcdClient } from './etcd-client.js'
-import { authorityIn, digestOf, keepKeys, keptKeys, keyDigest, type MemberKeys, readKeys } from './keys.js'
-import { ownPresence, type Presence } from './presence.js'
-import { type Admitted, admit, type ClusterRecord, clockWasMoved, othersOf, recordFormat, titleOf } from './record.js'
-import { leaseSeconds, type Reading, Register } from './register.js'
+import { digestOf, keyDigest, loadStoredKeys, type MemberKeys, readCaDigest, readKeys, storeKeys } from './keys.js'
+import { type MemberPresence, ownPresence } from './presence.js'
+import { admitMember, type ClusterRecord, clockMovedReason, describeMember, type JoinResult, otherMembers, recordFormat } from './record.js'
+import { leaseSeconds, MemberRegistry, type MembershipSnapshot } from './register.js'
 
-const beatMs = 2_000
+const heartbeatIntervalMs = 2_000
 /** The timeout for each etcd endpoint when listing the members or stopping. */
-const hurryMs = 500
+const shortTimeoutMs = 500
 /** Attempts per change. Each conflict means that another member has succeeded. */
 const triesMax = 32
 const retryMs = 250
@@ -28,42 +28,49 @@ export class Membership {
   /** This process's member number. It is 0 until the process has joined. */
   number = 0
   /** The cluster configuration, including any encryption settings from the keys file. */
-  readonly shape: ClusterShape
+  readonly shape: ClusterConfig
   readonly #etcd: EtcdClient
-  readonly #register: Register
-  readonly #ending = new AbortController()
-  #start: Start
+  readonly #registry: MemberRegistry
+  readonly #abortController = new AbortController()
+  #startup: MemberStartup
   #dataDir: string | undefined
   #lease = 0
-  #last: Reading | undefined
-  #entered: { readonly credentials: Credentials; readonly presence: Presence; readonly cluster: string } | undefined
+  #lastSnapshot: MembershipSnapshot | undefined
+  #joined: { readonly credentials: ClusterCredentials; readonly presence: MemberPresence; readonly cluster: string } | undefined
 
-  private constructor(etcd: EtcdStorageArgs, shape: ClusterShape, options: ClusterOptions) {
+  private constructor(etcd: EtcdStorageArgs, shape: ClusterConfig, options: ClusterOptions) {
     const { dataDir, memberKeys, port = 0 } = options
-    const handed = memberKeys === undefined ? undefined : readKeys(memberKeys)
-    const own = dataDir === undefined ? '' : authorityIn(dataDir)
-    if (handed !== undefined && own !== '' && own !== keyDigest(handed.authority.certPem))
+    const providedKeys = memberKeys === undefined ? undefined : readKeys(memberKeys)
+    const ownCaDigest = dataDir === undefined ? '' : readCaDigest(dataDir)
+    if (providedKeys !== undefined && ownCaDigest !== '' && ownCaDigest !== keyDigest(providedKeys.authority.certPem))
       throw new Error(`${dataDir} holds a cluster with a different CA than ${memberKeys}: choose a new --data-dir`)
-    const keys = handed ?? (dataDir === undefined ? undefined : keptKeys(dataDir))
+    const keys = providedKeys ?? (dataDir === undefined ? undefined : loadStoredKeys(dataDir))
     const encryption = shape.settings.encryption ?? keys?.encryption
     this.shape = encryption === undefined ? shape : { ...shape, settings: { ...shape.settings, encryption } }
     const facts = dataDir === undefined ? undefined : readFacts(dataDir)
-    this.#start = { shape: this.shape, options, facts, keys, authority: keys === undefined ? own : keyDigest(keys.authority.certPem), port }
+    this.#startup = {
+      shape: this.shape,
+      options,
+      facts,
+      keys,
+      authority: keys === undefined ? ownCaDigest : keyDigest(keys.authority.certPem),
+      port
+    }
     this.#dataDir = dataDir
     this.#etcd = new EtcdClient(etcd)
-    this.#register = new Register(this.#etcd, keptInOf(shape))
+    this.#registry = new MemberRegistry(this.#etcd, describeExternalEtcd(shape))
   }
 
   /**
    * Checks that this process may join, without writing to disk or etcd. If it may not, this throws an error with advice
    * for the user.
    */
-  static async apply(etcd: EtcdStorageArgs, shape: ClusterShape, options: ClusterOptions, signal: AbortSignal): Promise<Membership> {
+  static async prepareJoin(etcd: EtcdStorageArgs, shape: ClusterConfig, options: ClusterOptions, signal: AbortSignal): Promise<Membership> {
     const membership = new Membership(etcd, shape, options)
-    signal.addEventListener('abort', () => membership.#ending.abort())
+    signal.addEventListener('abort', () => membership.#abortController.abort())
     try {
       await membership.#etcd.open(signal, options.onProgress)
-      await membership.#retried(() => membership.#admitted())
+      await membership.#withRetries(() => membership.#checkAdmission())
       return membership
     } catch (error) {
       await membership.leave()
@@ -72,7 +79,7 @@ export class Membership {
   }
 
   get keys(): MemberKeys | undefined {
-    return this.#start.keys
+    return this.#startup.keys
   }
 
   /**
@@ -90,45 +97,45 @@ export class Membership {
    * Claims a member number, and returns the data directory's metadata with the cluster ID added. Throws an error with
    * advice for the user.
    */
-  async enter(dataDir: string, facts: ClusterFacts, port: number, credentials: Credentials): Promise<ClusterFacts> {
+  async join(dataDir: string, facts: ClusterFacts, port: number, credentials: ClusterCredentials): Promise<ClusterFacts> {
     this.#dataDir = dataDir
-    this.#start = { ...this.#start, facts, port, authority: keyDigest(credentials.pki?.caPem ?? credentials.rootCaPem) }
+    this.#startup = { ...this.#startup, facts, port, authority: keyDigest(credentials.pki?.caPem ?? credentials.rootCaPem) }
     // Write the ID to disk first, so that after a crash the directory still matches its entry in the cluster record.
     writeFacts(dataDir, facts)
-    if (this.keys !== undefined) keepKeys(dataDir, this.keys)
+    if (this.keys !== undefined) storeKeys(dataDir, this.keys)
     const presence = ownPresence(dataDir)
-    const { record, number } = await this.#retried(async () => {
-      const { reading, ...admitted } = await this.#admitted()
-      return (await this.#present(reading, admitted, presence)) ? admitted : undefined
+    const { record, number } = await this.#withRetries(async () => {
+      const { reading, ...admitted } = await this.#checkAdmission()
+      return (await this.#writePresence(reading, admitted, presence)) ? admitted : undefined
     })
     this.number = number
-    this.#entered = { credentials, presence, cluster: record.id }
-    return this.#note({ memberOf: record.id, ...((this.#start.options.timeScale ?? 1) !== 1 && { isClockMoved: true }) })
+    this.#joined = { credentials, presence, cluster: record.id }
+    return this.#updateFacts({ memberOf: record.id, ...((this.#startup.options.timeScale ?? 1) !== 1 && { isClockMoved: true }) })
   }
 
   /** Renews this member's presence until `leave` is called. If the process loses its membership, this resolves with the reason. */
-  async stay(): Promise<string | undefined> {
-    const { signal } = this.#ending
+  async keepAlive(): Promise<string | undefined> {
+    const { signal } = this.#abortController
     while (!signal.aborted) {
-      const lost = await sleep(beatMs, undefined, { signal, ref: false })
-        .then(() => this.#beat())
+      const lossReason = await sleep(heartbeatIntervalMs, undefined, { signal, ref: false })
+        .then(() => this.#heartbeat())
         .catch(() => undefined) // The API server's storage already reports problems with etcd.
-      if (lost !== undefined && !signal.aborted) return lost
+      if (lossReason !== undefined && !signal.aborted) return lossReason
     }
     return undefined
   }
 
   async leave(): Promise<void> {
-    this.#ending.abort()
+    this.#abortController.abort()
     // If this fails, the lease expires by itself.
-    if (this.#lease !== 0) await this.#register.revoke(this.#lease, hurryMs).catch(() => undefined)
+    if (this.#lease !== 0) await this.#registry.revoke(this.#lease, shortTimeoutMs).catch(() => undefined)
     this.#etcd.close()
   }
 
   /** Lists the members. If etcd does not respond, this returns the last known list. */
   async list(): Promise<readonly MemberLine[]> {
-    const fresh = await this.#read(hurryMs).catch(() => undefined)
-    const { record, running } = fresh ?? (this.#last as Reading)
+    const fresh = await this.#read(shortTimeoutMs).catch(() => undefined)
+    const { record, running } = fresh ?? (this.#lastSnapshot as MembershipSnapshot)
     return (record?.members ?? []).map(({ number, host, address, port }) => ({
       number,
       host,
@@ -140,17 +147,17 @@ export class Membership {
   }
 
   /** Returns the keys that another kabuki process needs to join. After this call, no process can join without them. */
-  async handOver(): Promise<MemberKeys> {
-    const { credentials, cluster } = this.#entered as { credentials: Credentials; cluster: string }
+  async exportKeys(): Promise<MemberKeys> {
+    const { credentials, cluster } = this.#joined as { credentials: ClusterCredentials; cluster: string }
     const { pki, signingKeyPem } = credentials
     if (pki === undefined) throw new Error('this cluster has no CA of its own')
     const keys = { format: recordFormat, cluster, authority: pki.authority, frontProxyAuthority: pki.frontProxyAuthority, signingKeyPem }
-    await this.#change(({ record }) => {
-      const { aloneBecause } = candidateOf(this.#start)
+    await this.#updateRecord(({ record }) => {
+      const { aloneBecause } = candidateOf(this.#startup)
       if (aloneBecause !== undefined) throw new Error(`this cluster cannot have a second member: ${aloneBecause}`)
-      if (this.keys === undefined) keepKeys(this.#dataDir as string, keys)
-      this.#start = { ...this.#start, keys: this.keys ?? keys }
-      return record.isShared ? undefined : { ...record, isShared: true, settings: settingsOf(this.#start) }
+      if (this.keys === undefined) storeKeys(this.#dataDir as string, keys)
+      this.#startup = { ...this.#startup, keys: this.keys ?? keys }
+      return record.isShared ? undefined : { ...record, isShared: true, settings: sharedSettingsOf(this.#startup) }
     })
     const { encryption } = this.shape.settings
     // Omit an encryption file that is reloaded at run time, because its keys may have changed.
@@ -163,57 +170,58 @@ export class Membership {
    */
   async remove(number: number, clean: () => Promise<void>): Promise<void> {
     if (number === this.number) throw new Error(`this is member ${number}: stop it, and remove it through another member`)
-    await this.#change(async ({ record, leases }) => {
-      const member = record.members.find(one => one.number === number)
+    await this.#updateRecord(async ({ record, leases }) => {
+      const member = record.members.find(other => other.number === number)
       if (member === undefined) throw new Error(`there is no member ${number}: \`kabuki member list\` lists them`)
       const lease = leases.get(number)
-      if (lease !== undefined && (await this.#register.isHeld(lease))) throw new Error(`${titleOf(member)} is running: stop it first`)
-      return { ...record, members: record.members.map(one => (one === member ? { ...one, isRemoved: true } : one)) }
+      if (lease !== undefined && (await this.#registry.isHeld(lease)))
+        throw new Error(`${describeMember(member)} is running: stop it first`)
+      return { ...record, members: record.members.map(other => (other === member ? { ...other, isRemoved: true } : other)) }
     })
     await clean()
-    await this.#change(({ record }) => ({
+    await this.#updateRecord(({ record }) => ({
       ...record,
-      members: record.members.filter(one => one.number !== number || one.isRemoved !== true)
+      members: record.members.filter(other => other.number !== number || other.isRemoved !== true)
     }))
   }
 
-  /** Throws if the cluster has other members. `why` explains what is not possible in that case. */
-  async refuseUnlessAlone(why: string): Promise<void> {
-    if (this.keys !== undefined) this.#checkAlone(await this.#read(), why)
+  /** Throws if the cluster has other members. `reason` explains what is not possible in that case. */
+  async requireSingleMember(reason: string): Promise<void> {
+    if (this.keys !== undefined) this.#checkSingleMember(await this.#read(), reason)
   }
 
   /** Must be called before the clock is moved. It prevents new members from joining, and throws if there already are other members. */
-  async moveClock(): Promise<void> {
+  async recordClockChange(): Promise<void> {
     // No process can join a cluster whose keys were never exported, so its clock can be moved even while etcd is down.
-    if (this.keys !== undefined && this.#start.facts?.isClockMoved !== true)
-      await this.#change(reading => {
-        this.#checkAlone(reading, "each uses its machine's clock, which kabuki does not advance or scale")
-        return { ...reading.record, aloneBecause: clockWasMoved }
+    if (this.keys !== undefined && this.#startup.facts?.isClockMoved !== true)
+      await this.#updateRecord(reading => {
+        this.#checkSingleMember(reading, "each uses its machine's clock, which kabuki does not advance or scale")
+        return { ...reading.record, aloneBecause: clockMovedReason }
       })
-    this.#note({ isClockMoved: true })
+    this.#updateFacts({ isClockMoved: true })
   }
 
-  #note(news: Partial<ClusterFacts>): ClusterFacts {
-    const facts = { ...(this.#start.facts as ClusterFacts), ...news }
-    this.#start = { ...this.#start, facts }
+  #updateFacts(updates: Partial<ClusterFacts>): ClusterFacts {
+    const facts = { ...(this.#startup.facts as ClusterFacts), ...updates }
+    this.#startup = { ...this.#startup, facts }
     return facts
   }
 
-  #checkAlone(reading: Reading, why: string): void {
-    const others = othersOf(reading, this.#start.facts?.id ?? '')
-    if (others.length > 0) throw new Error(`this cluster has ${others.length + 1} members: ${why}`)
+  #checkSingleMember(reading: MembershipSnapshot, reason: string): void {
+    const others = otherMembers(reading, this.#startup.facts?.id ?? '')
+    if (others.length > 0) throw new Error(`this cluster has ${others.length + 1} members: ${reason}`)
   }
 
-  async #read(timeoutMs?: number): Promise<Reading> {
-    this.#last = await this.#register.read(undefined, timeoutMs)
-    return this.#last
+  async #read(timeoutMs?: number): Promise<MembershipSnapshot> {
+    this.#lastSnapshot = await this.#registry.read(undefined, timeoutMs)
+    return this.#lastSnapshot
   }
 
   /** Reads the cluster record and checks that this process may join. Throws an error with advice for the user. */
-  async #admitted(): Promise<Admitted & { readonly reading: Reading }> {
-    const reading = await this.#register.read(ownPresence(this.#dataDir))
-    const admitted = await this.#judged(reading, this.#start.options.onProgress)
-    if (typeof admitted === 'string') throw this.#register.refusal(admitted)
+  async #checkAdmission(): Promise<JoinResult & { readonly reading: MembershipSnapshot }> {
+    const reading = await this.#registry.read(ownPresence(this.#dataDir))
+    const admitted = await this.#decideAdmission(reading, this.#startup.options.onProgress)
+    if (typeof admitted === 'string') throw this.#registry.createError(admitted)
     return { ...admitted, reading }
   }
 
@@ -221,52 +229,52 @@ export class Membership {
    * Decides whether this process may join. If only a running member prevents it, that member may have just died, so
    * this waits to see whether its lease expires.
    */
-  async #judged({ record, leases }: Reading, tell?: (step: string) => void): Promise<Admitted | string> {
-    const candidate = candidateOf(this.#start)
+  async #decideAdmission({ record, leases }: MembershipSnapshot, onProgress?: (step: string) => void): Promise<JoinResult | string> {
+    const candidate = candidateOf(this.#startup)
     const running = new Set([...leases].flatMap(([number, lease]) => (lease === this.#lease ? [] : [number])))
-    const admitted = admit({ record, running }, candidate)
-    if (typeof admitted !== 'string' || typeof admit({ record, running: new Set() }, candidate) === 'string') return admitted
-    tell?.(`waiting up to ${leaseSeconds} s to see whether the member recorded in etcd is still running`)
+    const admitted = admitMember({ record, running }, candidate)
+    if (typeof admitted !== 'string' || typeof admitMember({ record, running: new Set() }, candidate) === 'string') return admitted
+    onProgress?.(`waiting up to ${leaseSeconds} s to see whether the member recorded in etcd is still running`)
     const watched = [...running].map(async number => {
-      if (!(await this.#register.isHeld(leases.get(number) as number, this.#ending.signal))) running.delete(number)
+      if (!(await this.#registry.isHeld(leases.get(number) as number, this.#abortController.signal))) running.delete(number)
     })
     await Promise.all(watched)
-    return admit({ record, running }, candidate)
+    return admitMember({ record, running }, candidate)
   }
 
-  async #present(reading: Reading, { record, number }: Admitted, presence: Presence): Promise<boolean> {
-    if (this.#lease === 0 || !(await this.#register.renew(this.#lease))) this.#lease = await this.#register.grant()
-    this.#last = { ...reading, record }
-    return this.#register.write(reading, record, { number, presence, lease: this.#lease })
+  async #writePresence(reading: MembershipSnapshot, { record, number }: JoinResult, presence: MemberPresence): Promise<boolean> {
+    if (this.#lease === 0 || !(await this.#registry.renew(this.#lease))) this.#lease = await this.#registry.grant()
+    this.#lastSnapshot = { ...reading, record }
+    return this.#registry.write(reading, record, { number, presence, lease: this.#lease })
   }
 
   /** Renews the lease. Returns the reason if this process has lost its membership. */
-  async #beat(): Promise<string | undefined> {
-    const { presence, cluster } = this.#entered as { presence: Presence; cluster: string }
-    await this.#register.renew(this.#lease)
+  async #heartbeat(): Promise<string | undefined> {
+    const { presence, cluster } = this.#joined as { presence: MemberPresence; cluster: string }
+    await this.#registry.renew(this.#lease)
     const reading = await this.#read()
     const { record, leases } = reading
     // If etcd was replaced, the storage layer rejects it and tells the user what to do.
     if (record?.id !== cluster || leases.get(this.number) === this.#lease) return undefined
-    const admitted = await this.#judged(reading)
+    const admitted = await this.#decideAdmission(reading)
     if (typeof admitted === 'string') return admitted
     if (admitted.number !== this.number) return `its number, ${this.number}, was given to another member`
-    if (!this.#ending.signal.aborted) await this.#present(reading, admitted, presence)
+    if (!this.#abortController.signal.aborted) await this.#writePresence(reading, admitted, presence)
     return undefined
   }
 
   /** Updates the cluster record. `change` returns undefined to leave it unchanged. */
-  async #change(
-    change: (reading: Reading & { readonly record: ClusterRecord }) => ClusterRecord | undefined | Promise<ClusterRecord>
+  async #updateRecord(
+    change: (reading: MembershipSnapshot & { readonly record: ClusterRecord }) => ClusterRecord | undefined | Promise<ClusterRecord>
   ): Promise<void> {
-    await this.#retried(async () => {
+    await this.#withRetries(async () => {
       const reading = await this.#read()
       const { record } = reading
-      if (record === undefined || record.id !== this.#entered?.cluster)
-        throw this.#register.refusal('the record of this cluster is gone: stop it, and start it again')
+      if (record === undefined || record.id !== this.#joined?.cluster)
+        throw this.#registry.createError('the record of this cluster is gone: stop it, and start it again')
       const changed = await change({ ...reading, record })
-      if (changed !== undefined && !(await this.#register.write(reading, changed))) return undefined
-      this.#last = { ...reading, record: changed ?? record }
+      if (changed !== undefined && !(await this.#registry.write(reading, changed))) return undefined
+      this.#lastSnapshot = { ...reading, record: changed ?? record }
       return true
     })
   }
@@ -275,15 +283,15 @@ export class Membership {
    * Retries `attempt` after a conflict, which it signals by returning undefined, and after a transient error such as an
    * etcd election.
    */
-  async #retried<V>(attempt: () => Promise<V | undefined>): Promise<V> {
+  async #withRetries<V>(attempt: () => Promise<V | undefined>): Promise<V> {
     const untilMs = performance.now() + leaseSeconds * 1000
     for (let tries = 0; tries < triesMax; tries++) {
       const value = await attempt().catch((error: Error & { isPassing?: boolean }) => {
         if (error.isPassing !== true || performance.now() > untilMs || tries === triesMax - 1) throw error
-        return sleep(retryMs, undefined, { signal: this.#ending.signal })
+        return sleep(retryMs, undefined, { signal: this.#abortController.signal })
       })
       if (value !== undefined) return value
     }
-    throw this.#register.refusal('the record of the cluster keeps changing: try again')
+    throw this.#registry.createError('the record of the cluster keeps changing: try again')
   }
 }

@@ -4,7 +4,7 @@
 import * as fs from 'node:fs'
 import { hostname } from 'node:os'
 
-export interface Presence {
+export interface MemberPresence {
   /** The host name and the kernel's boot ID. */
   readonly machine: string
   /** The PID namespace that `pid` belongs to. */
@@ -14,16 +14,16 @@ export interface Presence {
   readonly directory: string
 }
 
-export function ownPresence(dataDir: string | undefined): Presence {
+export function ownPresence(dataDir: string | undefined): MemberPresence {
   const directory = (): string => {
     const { dev, ino, birthtimeMs } = fs.statSync(dataDir as string)
     return `${dev} ${ino} ${birthtimeMs}`
   }
   return {
-    machine: `${hostname()} ${known(() => fs.readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim())}`,
-    pids: known(() => fs.readlinkSync('/proc/self/ns/pid')),
+    machine: `${hostname()} ${readOrEmpty(() => fs.readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim())}`,
+    pids: readOrEmpty(() => fs.readlinkSync('/proc/self/ns/pid')),
     pid: process.pid,
-    directory: known(directory)
+    directory: readOrEmpty(directory)
   }
 }
 
@@ -31,7 +31,7 @@ export function ownPresence(dataDir: string | undefined): Presence {
  * Returns true if the other process has definitely exited. Only one process can use a data directory at a time, so a
  * process with the same directory as `own` has exited.
  */
-export function hasEnded(other: Presence, own: Presence): boolean {
+export function hasProcessExited(other: MemberPresence, own: MemberPresence): boolean {
   if (other.machine !== own.machine) return false
   if (other.directory === own.directory && own.directory !== '') return true
   if (other.pids !== own.pids || !(other.pid > 0)) return false
@@ -43,7 +43,7 @@ export function hasEnded(other: Presence, own: Presence): boolean {
   }
 }
 
-function known(read: () => string): string {
+function readOrEmpty(read: () => string): string {
   try {
     return read()
   } catch {

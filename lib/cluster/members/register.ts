@@ -6,10 +6,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type EtcdRangeResponse, type EtcdTxnResponse, etcdMethods } from '../../store/etcd-storage/index.js'
 import type { EtcdClient } from './etcd-client.js'
-import { hasEnded, type Presence } from './presence.js'
-import { type ClusterRecord, type Found, recordOf } from './record.js'
+import { hasProcessExited, type MemberPresence } from './presence.js'
+import { type ClusterRecord, type MembershipState, parseClusterRecord } from './record.js'
 
-export interface Reading extends Found {
+export interface MembershipSnapshot extends MembershipState {
   /** The record's revision, or 0 if there is no record. */
   readonly revision: number
   /** The lease ID of each running member, by member number. */
@@ -18,49 +18,49 @@ export interface Reading extends Found {
 
 /** The longest time for which a presence key outlives its process. */
 export const leaseSeconds = 10
-const lookMs = 250
+const pollIntervalMs = 250
 /** A lease that neither expires nor is seen to be renewed within this time counts as held. */
 const watchMsMax = 3_000 * leaseSeconds
 const leaseMethod = (name: string): string => `/etcdserverpb.Lease/Lease${name}`
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()]
 
-export class Register {
+export class MemberRegistry {
   readonly #etcd: EtcdClient
-  readonly #folder: string
-  readonly #keptIn: string
+  readonly #keyPrefix: string
+  readonly #etcdLocation: string
 
-  constructor(etcd: EtcdClient, keptIn: string) {
+  constructor(etcd: EtcdClient, etcdLocation: string) {
     this.#etcd = etcd
-    this.#folder = etcd.prefix.toEtcd('/registry/kabuki') as string
-    this.#keptIn = keptIn
+    this.#keyPrefix = etcd.prefix.toEtcd('/registry/kabuki') as string
+    this.#etcdLocation = etcdLocation
   }
 
   /**
    * Reads the record and the running members. If `own` is given, local processes that are known to have exited are left
    * out. Throws an error with advice for the user.
    */
-  async read(own?: Presence, timeoutMs?: number): Promise<Reading> {
-    const range = { key: `${this.#folder}/`, rangeEnd: `${this.#folder}0` }
+  async read(own?: MemberPresence, timeoutMs?: number): Promise<MembershipSnapshot> {
+    const range = { key: `${this.#keyPrefix}/`, rangeEnd: `${this.#keyPrefix}0` }
     const { kvs } = await this.#etcd.call<EtcdRangeResponse>(etcdMethods.range, range, timeoutMs)
-    const kept = kvs.find(({ key }) => key === `${this.#folder}/cluster`)
-    const record = kept && recordOf(decoder.decode(kept.value))
-    if (typeof record === 'string') throw this.refusal(record)
+    const stored = kvs.find(({ key }) => key === `${this.#keyPrefix}/cluster`)
+    const record = stored && parseClusterRecord(decoder.decode(stored.value))
+    if (typeof record === 'string') throw this.createError(record)
     const leases = new Map<number, number>()
     for (const { number } of record?.members ?? []) {
       const present = kvs.find(({ key }) => key === this.#presenceKey(number))
-      if (present && !(own && hasEnded(JSON.parse(decoder.decode(present.value)), own))) leases.set(number, present.lease)
+      if (present && !(own && hasProcessExited(JSON.parse(decoder.decode(present.value)), own))) leases.set(number, present.lease)
     }
-    return { record, revision: kept?.modRevision ?? 0, leases, running: new Set(leases.keys()) }
+    return { record, revision: stored?.modRevision ?? 0, leases, running: new Set(leases.keys()) }
   }
 
   /** Writes the record. Returns false if it has changed since it was read. */
   async write(
-    { revision }: Reading,
+    { revision }: MembershipSnapshot,
     record: ClusterRecord,
-    present?: { number: number; presence: Presence; lease: number }
+    present?: { number: number; presence: MemberPresence; lease: number }
   ): Promise<boolean> {
     const put = (key: string, value: object, lease = 0) => ({ requestPut: { key, value: encoder.encode(JSON.stringify(value)), lease } })
-    const key = `${this.#folder}/cluster`
+    const key = `${this.#keyPrefix}/cluster`
     const success = [put(key, record), ...(present ? [put(this.#presenceKey(present.number), present.presence, present.lease)] : [])]
     const compare = [{ key, target: 2, result: 0, modRevision: revision }] // Target 2 is MOD, and result 0 is EQUAL.
     return (await this.#etcd.call<EtcdTxnResponse>(etcdMethods.txn, { compare, success })).succeeded
@@ -87,21 +87,21 @@ export class Register {
 
   /** Polls a lease until it is renewed (true) or expires (false). */
   async isHeld(lease: number, signal?: AbortSignal): Promise<boolean> {
-    let least = Number.POSITIVE_INFINITY
-    for (const untilMs = performance.now() + watchMsMax; performance.now() < untilMs; await sleep(lookMs, undefined, { signal })) {
+    let lowestTtl = Number.POSITIVE_INFINITY
+    for (const untilMs = performance.now() + watchMsMax; performance.now() < untilMs; await sleep(pollIntervalMs, undefined, { signal })) {
       const { TTL, grantedTTL } = await this.#etcd.call<{ TTL: number; grantedTTL: number }>(leaseMethod('TimeToLive'), { ID: lease })
       if (grantedTTL <= 0) return false
-      if (TTL > least) return true
-      least = TTL
+      if (TTL > lowestTtl) return true
+      lowestTtl = TTL
     }
     return true
   }
 
-  refusal(why: string): Error {
-    return new Error(`etcd at ${this.#keptIn}: ${why}`)
+  createError(reason: string): Error {
+    return new Error(`etcd at ${this.#etcdLocation}: ${reason}`)
   }
 
   #presenceKey(number: number): string {
-    return `${this.#folder}/running/${number}`
+    return `${this.#keyPrefix}/running/${number}`
   }
 }

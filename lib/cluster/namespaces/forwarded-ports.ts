@@ -19,11 +19,11 @@ const chunkBytes = 512
 export async function forwardPorts(sockets: SocketSource, address: string, ports: readonly number[]): Promise<void> {
   const servers = new Map<number, net.Server>()
   const last = { counts: '', atMs: 0 }
-  const follow = async (): Promise<void> => {
+  const syncPorts = async (): Promise<void> => {
     const counts = socketCounts()
     if (counts === last.counts && performance.now() - last.atMs < rereadMs) return
     Object.assign(last, { counts, atMs: performance.now() })
-    const listening = ofBothFamilies('/proc/net/tcp').flatMap(listeningPorts)
+    const listening = ipv4AndIpv6Files('/proc/net/tcp').flatMap(listeningPorts)
     for (const [port, server] of servers) if (!listening.includes(port) && servers.delete(port)) server.close()
     for (const port of ports) {
       if (servers.has(port) || !listening.includes(port)) continue
@@ -36,7 +36,7 @@ export async function forwardPorts(sockets: SocketSource, address: string, ports
     }
   }
   for (;;) {
-    await follow().catch(() => undefined) // After an error such as EMFILE, the next poll tries again.
+    await syncPorts().catch(() => undefined) // After an error such as EMFILE, the next poll tries again.
     await sleep(pollMs, undefined, { ref: false })
   }
 }
@@ -48,10 +48,10 @@ function forward(client: net.Socket, port: number): void {
   server.on('error', () => resetSocket(client))
 }
 
-const ofBothFamilies = (file: string): string[] => [file, `${file}6`].filter(one => fs.existsSync(one))
+const ipv4AndIpv6Files = (file: string): string[] => [file, `${file}6`].filter(candidate => fs.existsSync(candidate))
 
 const socketCounts = (): string =>
-  ofBothFamilies('/proc/net/sockstat')
+  ipv4AndIpv6Files('/proc/net/sockstat')
     .map(file => /^TCP6?: inuse \d+/m.exec(fs.readFileSync(file, 'latin1')))
     .join()
 

@@ -15,30 +15,30 @@ import { findTool, withSystemPath } from '../../io/namespace/node/index.js'
  * The default subnet of slirp4netns, where .2 is the gateway and .3 is the host's name server. The veth pair uses
  * addresses at the end of the range.
  */
-const outside = '10.0.2'
-const [gatewayEnd, clusterEnd] = [`${outside}.249`, `${outside}.250`]
+const slirpSubnet = '10.0.2'
+const [gatewayEnd, clusterEnd] = [`${slirpSubnet}.249`, `${slirpSubnet}.250`]
 const mtu = 65_520
 const tun = '/dev/net/tun'
-const addressesEveryMs = 5_000
-const saidCharactersMax = 1024
+const addressPollIntervalMs = 5_000
+const stderrCharactersMax = 1024
 
 /**
  * The script that sets up the gateway namespace. It finally execs `ip`, which reads more routes from stdin and keeps
  * the namespace alive.
  */
-const gatewayScript = (cluster: number): string => `set -e
+const gatewayScript = (clusterPid: number): string => `set -e
 echo 1 >/proc/sys/net/ipv4/ip_forward
 nft 'table ip gateway { chain out { type nat hook postrouting priority 100; oifname "out0" masquerade; }; }'
 ip -batch - <<END
-link add in0 mtu ${mtu} type veth peer name tap0 mtu ${mtu} netns ${cluster}
+link add in0 mtu ${mtu} type veth peer name tap0 mtu ${mtu} netns ${clusterPid}
 address add ${gatewayEnd}/30 dev in0
 link set in0 up
 route add unreachable default metric 4096
 route add prohibit 169.254.0.0/16
 ${hostAddresses()
-  .map(address => prohibition('add', address))
+  .map(address => prohibitRouteCommand('add', address))
   .join('')}END
-nsenter --target ${cluster} --net ip -batch - <<END
+nsenter --target ${clusterPid} --net ip -batch - <<END
 address add ${clusterEnd}/30 dev tap0
 link set tap0 up
 route add default via ${gatewayEnd}
@@ -47,11 +47,11 @@ echo ready
 exec ip -force -batch -`
 
 /** The shell command for each supported tool. Each command runs until its stdin closes. */
-const wayOut: Readonly<Record<string, (gateway: number) => string>> = {
+const egressCommands: Readonly<Record<string, (gateway: number) => string>> = {
   slirp4netns: gateway =>
     `exec slirp4netns --configure --mtu=${mtu} --disable-host-loopback --exit-fd=0 --ready-fd=3 ${gateway} out0 3>&1 >&2`,
   pasta: gateway => `pasta --foreground --quiet --runas ${process.getuid?.()}:${process.getgid?.()} --config-net --ipv4-only --mtu ${mtu} \
---ns-ifname out0 --address ${outside}.100 --netmask 24 --gateway ${outside}.2 --no-map-gw --dns-forward ${outside}.3 \
+--ns-ifname out0 --address ${slirpSubnet}.100 --netmask 24 --gateway ${slirpSubnet}.2 --no-map-gw --dns-forward ${slirpSubnet}.3 \
 --tcp-ports none --udp-ports none --tcp-ns none --udp-ns none ${gateway} >&2 &
 pasta=$!; exec 3<&0
 { read -r _ <&3; kill $pasta; } >&- 2>&- &
@@ -59,28 +59,30 @@ until grep -q '^out0.00000000' /proc/${gateway}/net/route; do kill -0 $pasta 2>&
 echo ready; wait $pasta`
 }
 
-/** Starts the gateway. `cluster` is the PID of the inner process. Rejects with an error that says what to install or do. */
-export async function openGateway(cluster: number): Promise<void> {
-  const [, command] = Object.entries(wayOut).find(([tool]) => findTool(tool) !== undefined) ?? []
+/** Starts the gateway. `clusterPid` is the PID of the inner process. Rejects with an error that says what to install or do. */
+export async function openGateway(clusterPid: number): Promise<void> {
+  const [, command] = Object.entries(egressCommands).find(([tool]) => findTool(tool) !== undefined) ?? []
   if (command === undefined) throw new Error('install slirp4netns or pasta')
   await fs.promises.access(tun, fs.constants.R_OK | fs.constants.W_OK).catch(() => {
     throw new Error(
       `this user cannot open ${tun}: run \`sudo modprobe tun; sudo chmod 666 ${tun}\`, or give the container \`--device ${tun}\``
     )
   })
-  let known = hostAddresses()
-  const enter = ['--target', String(cluster), '--user', '--preserve-credentials']
-  const gateway = await started('nsenter', [...enter, 'unshare', '--net', '/bin/sh', '-c', gatewayScript(cluster)])
-  await started('/bin/sh', ['-c', command(gateway.pid as number)]).catch(error => {
+  let blockedAddresses = hostAddresses()
+  const enter = ['--target', String(clusterPid), '--user', '--preserve-credentials']
+  const gateway = await spawnUntilReady('nsenter', [...enter, 'unshare', '--net', '/bin/sh', '-c', gatewayScript(clusterPid)])
+  await spawnUntilReady('/bin/sh', ['-c', command(gateway.pid as number)]).catch(error => {
     gateway.stdin?.end()
     throw error
   })
   setInterval(() => {
-    const now = hostAddresses()
-    for (const address of now) if (!known.includes(address)) gateway.stdin?.write(prohibition('add', address))
-    for (const address of known) if (!now.includes(address)) gateway.stdin?.write(prohibition('del', address))
-    known = now
-  }, addressesEveryMs).unref()
+    const currentAddresses = hostAddresses()
+    for (const address of currentAddresses)
+      if (!blockedAddresses.includes(address)) gateway.stdin?.write(prohibitRouteCommand('add', address))
+    for (const address of blockedAddresses)
+      if (!currentAddresses.includes(address)) gateway.stdin?.write(prohibitRouteCommand('del', address))
+    blockedAddresses = currentAddresses
+  }, addressPollIntervalMs).unref()
 }
 
 /**
@@ -90,22 +92,22 @@ export async function openGateway(cluster: number): Promise<void> {
 export function resolverScript(): string {
   const file = '/etc/resolv.conf'
   if (!fs.existsSync(file) || !/^nameserver\s+(127\.|::1)/m.test(fs.readFileSync(file, 'latin1'))) return ''
-  const write = `{ echo nameserver ${outside}.3; sed /^nameserver/d ${file}; } >"$copy"`
+  const write = `{ echo nameserver ${slirpSubnet}.3; sed /^nameserver/d ${file}; } >"$copy"`
   return `copy=$(mktemp) && ${write} && mount --bind "$copy" ${file} || true; rm -f "$copy"`
 }
 
-const prohibition = (verb: 'add' | 'del', address: string): string => `route ${verb} prohibit ${address}\n`
+const prohibitRouteCommand = (verb: 'add' | 'del', address: string): string => `route ${verb} prohibit ${address}\n`
 
 /**
  * Spawns a program and resolves when it first writes to stdout. If stdout closes before that, this rejects with the
  * program's stderr.
  */
-function started(program: string, args: readonly string[]): Promise<ChildProcess> {
+function spawnUntilReady(program: string, args: readonly string[]): Promise<ChildProcess> {
   const child = spawn(program, args, { env: withSystemPath(process.env), detached: true })
-  let said = ''
+  let stderr = ''
   child.stdin.on('error', () => undefined)
   child.stderr.setEncoding('utf8').on('data', text => {
-    said = (said + text).slice(-saidCharactersMax)
+    stderr = (stderr + text).slice(-stderrCharactersMax)
   })
   return new Promise((resolve, reject) => {
     const giveUp = (): void => void child.stdin.end()
@@ -113,7 +115,7 @@ function started(program: string, args: readonly string[]): Promise<ChildProcess
       child.stdout.off('end', giveUp)
       resolve(child)
     })
-    child.on('error', reject).on('close', () => reject(new Error(said.trim().replaceAll('\n', '; '))))
+    child.on('error', reject).on('close', () => reject(new Error(stderr.trim().replaceAll('\n', '; '))))
   })
 }
 
@@ -124,5 +126,5 @@ function started(program: string, args: readonly string[]): Promise<ChildProcess
 function hostAddresses(): readonly string[] {
   const trie = fs.readFileSync('/proc/net/fib_trie', 'latin1')
   const local = [...trie.matchAll(/-- ([\d.]+)\n(?: +\/.*\n)*? +\/(\d+) host LOCAL/g)].map(([, address, bits]) => `${address}/${bits}`)
-  return [...new Set(local)].filter(range => !range.startsWith('127.') && !range.startsWith(`${outside}.`))
+  return [...new Set(local)].filter(range => !range.startsWith('127.') && !range.startsWith(`${slirpSubnet}.`))
 }

@@ -9,8 +9,8 @@ import type { HostListenRequest } from '../../io/network/index.js'
 import { joinSockets, resetSocket } from '../../io/network/index.js'
 import type { SocketAddress } from '../../io/sockets/index.js'
 
-interface Opened {
-  readonly place: SocketAddress
+interface OpenListener {
+  readonly boundAddress: SocketAddress
   /** Closes the listener. It is safe to call this more than once. */
   close(): void
 }
@@ -21,26 +21,26 @@ const lingerMs = 100
 const backlog = 1024
 const sessionsMax = 4096 // The limit on UDP sessions across all ports.
 const sessionIdleMs = 30_000 // This matches the kernel's nf_conntrack_udp_timeout.
-const waitingMax = 16 // How many datagrams a session queues until its socket is ready.
+const queuedDatagramsMax = 16 // How many datagrams a session queues until its socket is ready.
 
 export class HostListeners {
   readonly #sockets: SocketSource
-  readonly #byTarget = new Map<string, Opened>()
-  #sessions = 0
+  readonly #byTarget = new Map<string, OpenListener>()
+  #sessionCount = 0
 
   constructor(sockets: SocketSource) {
     this.#sockets = sockets
   }
 
   /** Listens on the first of the requested addresses that is available. Rejects with the system error for the last address. */
-  async open({ transport, places, target, isAdvertised = false }: HostListenRequest): Promise<Opened> {
+  async open({ transport, places, target, isAdvertised = false }: HostListenRequest): Promise<OpenListener> {
     const key = target && `${transport} ${target.address} ${target.port}`
     // A target has only one listener. Any previous listener must therefore be gone, even if we have not been notified yet.
     if (key !== undefined) this.#byTarget.get(key)?.close()
     let failure: unknown = new Error('the relay listens on loopback addresses only')
     for (const place of places.filter(({ address }) => net.isIPv4(address) && (isAdvertised || address.startsWith('127.')))) {
       try {
-        return this.#kept(key, await (transport === 'TCP' ? this.#openTcp(place, target, isAdvertised) : this.#openUdp(place, target)))
+        return this.#register(key, await (transport === 'TCP' ? this.#openTcp(place, target, isAdvertised) : this.#openUdp(place, target)))
       } catch (error) {
         failure = error
       }
@@ -48,7 +48,7 @@ export class HostListeners {
     throw failure
   }
 
-  #kept(key: string | undefined, { place, close }: Opened): Opened {
+  #register(key: string | undefined, { boundAddress, close }: OpenListener): OpenListener {
     let isOpen = true
     const closeOnce = (): void => {
       if (!isOpen) return
@@ -56,16 +56,16 @@ export class HostListeners {
       if (key !== undefined && this.#byTarget.get(key) === opened) this.#byTarget.delete(key)
       close()
     }
-    const opened = { place, close: closeOnce }
+    const opened = { boundAddress, close: closeOnce }
     if (key !== undefined) this.#byTarget.set(key, opened)
     return opened
   }
 
-  async #openTcp({ address, port }: SocketAddress, target: SocketAddress | undefined, isAdvertised: boolean): Promise<Opened> {
+  async #openTcp({ address, port }: SocketAddress, target: SocketAddress | undefined, isAdvertised: boolean): Promise<OpenListener> {
     const server = net.createServer({ allowHalfOpen: true, noDelay: true }, client => {
       if (target === undefined) return void client.destroy()
       client.on('error', () => undefined)
-      if (isAdvertised) dropWhenUseless(client)
+      if (isAdvertised) dropWhenClosedOrStalled(client)
       const requested = this.#sockets
         .request({ ...target, transport: 'TCP', ...(isAdvertised && { client: client.remoteAddress }) })
         .catch(() => undefined)
@@ -74,27 +74,27 @@ export class HostListeners {
     server.maxConnections = connectionsMax
     await once(server.listen({ host: address, port, exclusive: true, backlog }), 'listening')
     server.on('error', () => undefined) // If accept fails with EMFILE, the client waits in the backlog.
-    return { place: { address, port: (server.address() as net.AddressInfo).port }, close: () => server.close() }
+    return { boundAddress: { address, port: (server.address() as net.AddressInfo).port }, close: () => server.close() }
   }
 
-  async #openUdp({ address, port }: SocketAddress, target: SocketAddress | undefined): Promise<Opened> {
+  async #openUdp({ address, port }: SocketAddress, target: SocketAddress | undefined): Promise<OpenListener> {
     const socket = dgram.createSocket('udp4')
     await once(socket.bind({ address, port, exclusive: true }), 'listening').catch(error => {
       socket.close()
       throw error
     })
-    const sessions = new Map<string, Session>()
+    const sessions = new Map<string, UdpSession>()
     socket.on('error', () => undefined)
     socket.on('message', (bytes, client) => {
       const key = `${client.address} ${client.port}`
-      if (!sessions.has(key) && target !== undefined && this.#sessions < sessionsMax) {
-        const ended = (): void => {
+      if (!sessions.has(key) && target !== undefined && this.#sessionCount < sessionsMax) {
+        const onEnd = (): void => {
           sessions.delete(key)
-          this.#sessions--
+          this.#sessionCount--
         }
-        const session = new Session(answer => socket.send(answer, client.port, client.address), ended)
+        const session = new UdpSession(response => socket.send(response, client.port, client.address), onEnd)
         sessions.set(key, session)
-        this.#sessions++
+        this.#sessionCount++
         const requested = this.#sockets.request<dgram.Socket>({ ...target, transport: 'UDP' }).catch(() => undefined)
         void requested.then(inner => session.connect(inner, target))
       }
@@ -104,7 +104,7 @@ export class HostListeners {
       for (const session of [...sessions.values()]) session.end()
       socket.close()
     }
-    return { place: { address, port: socket.address().port }, close }
+    return { boundAddress: { address, port: socket.address().port }, close }
   }
 }
 
@@ -112,53 +112,53 @@ export class HostListeners {
  * The API server limits remote clients by closing their connections. A client that ignores the close, or stops reading,
  * must not keep a connection slot here.
  */
-function dropWhenUseless(client: net.Socket): void {
+function dropWhenClosedOrStalled(client: net.Socket): void {
   if (client.remoteAddress === undefined) client.destroy()
   client.on('finish', () => setTimeout(() => client.destroy(), lingerMs))
   client.setTimeout(stalledMs).on('timeout', () => client.writableLength > 0 && resetSocket(client))
 }
 
 /** Forwards the datagrams of one client through a dedicated socket in the cluster's namespace. */
-class Session {
-  readonly #answer: (bytes: Buffer) => void
-  readonly #ended: () => void
+class UdpSession {
+  readonly #respond: (bytes: Buffer) => void
+  readonly #onEnd: () => void
   readonly #timer = setTimeout(() => this.end(), sessionIdleMs)
   #socket: dgram.Socket | undefined
-  #waiting: Buffer[] | undefined = []
-  #isOver = false
+  #queued: Buffer[] | undefined = []
+  #isClosed = false
 
-  constructor(answer: (bytes: Buffer) => void, ended: () => void) {
-    this.#answer = answer
-    this.#ended = ended
+  constructor(respond: (bytes: Buffer) => void, onEnd: () => void) {
+    this.#respond = respond
+    this.#onEnd = onEnd
   }
 
   connect(socket: dgram.Socket | undefined, { address, port }: SocketAddress): void {
-    if (this.#isOver) return void socket?.close()
+    if (this.#isClosed) return void socket?.close()
     if (socket === undefined) return this.end()
     this.#socket = socket.on('error', () => this.end())
     socket.on('message', bytes => {
       this.#timer.refresh()
-      this.#answer(bytes)
+      this.#respond(bytes)
     })
     socket.on('connect', () => {
-      const waiting = this.#waiting ?? []
-      this.#waiting = undefined
-      for (const bytes of waiting) this.send(bytes)
+      const queued = this.#queued ?? []
+      this.#queued = undefined
+      for (const bytes of queued) this.send(bytes)
     })
     socket.connect(port, address)
   }
 
   send(bytes: Buffer): void {
     this.#timer.refresh()
-    if (this.#waiting === undefined) this.#socket?.send(bytes)
-    else if (this.#waiting.length < waitingMax) this.#waiting.push(bytes)
+    if (this.#queued === undefined) this.#socket?.send(bytes)
+    else if (this.#queued.length < queuedDatagramsMax) this.#queued.push(bytes)
   }
 
   end(): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isClosed) return
+    this.#isClosed = true
     clearTimeout(this.#timer)
     this.#socket?.close()
-    this.#ended()
+    this.#onEnd()
   }
 }

@@ -11,7 +11,7 @@ import { type AddressTable, useRelay } from '../../io/network/index.js'
 import type { Listener } from '../../io/sockets/index.js'
 
 /** A request from the outer process for a socket that is connected to a listener in the cluster. */
-export interface SocketWanted extends Listener {
+export interface SocketRequest extends Listener {
   readonly id: number
   /** Asks for a TCP server on that address instead. */
   readonly listens?: true
@@ -27,15 +27,15 @@ export type InnerMessage =
   | { readonly type: 'ready'; readonly kubeconfig: string }
 
 /** Connects to the outer process. Await this before starting a thread or claiming a port. */
-export async function joinOuter(): Promise<void> {
+export async function connectToOuterProcess(): Promise<void> {
   // If the outer process is killed, the cluster must die with it. The janitor process cleans up afterwards.
   const die = (): void => void process.kill(process.pid, 'SIGKILL')
   if (!process.connected) die()
   process.on('disconnect', die)
-  process.on('message', (wanted: SocketWanted) => {
-    if (wanted.listens === true) handOutServer(wanted)
-    else if (wanted.transport === 'TCP') handOutStream(wanted)
-    else handOutDatagrams(wanted)
+  process.on('message', (request: SocketRequest) => {
+    if (request.listens === true) sendTcpServer(request)
+    else if (request.transport === 'TCP') sendTcpSocket(request)
+    else sendUdpSocket(request)
   })
   const access = { path: `\0kabuki-${randomBytes(8).toString('hex')}`, token: randomBytes(16).toString('hex') }
   const server = net.createServer().listen(access.path)
@@ -45,17 +45,17 @@ export async function joinOuter(): Promise<void> {
   useRelay(access)
 }
 
-export const tellReady = (kubeconfig: string): Promise<void> => send({ type: 'ready', kubeconfig })
+export const notifyReady = (kubeconfig: string): Promise<void> => send({ type: 'ready', kubeconfig })
 
-let guests: AddressTable | undefined
+let clientAddresses: AddressTable | undefined
 
 /** After this call, a remote client's connections come from the loopback address that this table assigns to that client. */
-export function lendAddresses(addresses: AddressTable): void {
-  guests = addresses
+export function setClientAddressTable(addresses: AddressTable): void {
+  clientAddresses = addresses
 }
 
-function handOutStream({ id, address, port, client }: SocketWanted): void {
-  const localAddress = client && guests?.lend(client)
+function sendTcpSocket({ id, address, port, client }: SocketRequest): void {
+  const localAddress = client && clientAddresses?.lend(client)
   // The socket is paused so that any data that the server sends first stays in the kernel until the outer process reads it.
   const socket = new net.Socket().pause()
   socket.on('error', () => void send({ type: 'socket', id }))
@@ -65,17 +65,17 @@ function handOutStream({ id, address, port, client }: SocketWanted): void {
   )
 }
 
-function handOutServer({ id, address, port }: SocketWanted): void {
+function sendTcpServer({ id, address, port }: SocketRequest): void {
   const server = net.createServer(early => early.on('error', () => undefined).resetAndDestroy())
   server.on('error', () => void send({ type: 'socket', id }))
   server.listen({ host: address, port, exclusive: true }, () => void send({ type: 'socket', id }, server).then(() => server.close()))
 }
 
-function handOutDatagrams({ id, address }: SocketWanted): void {
+function sendUdpSocket({ id, address }: SocketRequest): void {
   const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4')
   socket.on('error', () => void send({ type: 'socket', id }).then(() => socket.close()))
   socket.bind({ port: 0, exclusive: true }, () => void send({ type: 'socket', id }, socket).then(() => socket.close()))
 }
 
 const send = (message: InnerMessage, handle?: unknown): Promise<void> =>
-  new Promise(sent => process.send?.(message, handle as net.Socket, {}, () => sent()))
+  new Promise(resolve => process.send?.(message, handle as net.Socket, {}, () => resolve()))

@@ -6,14 +6,14 @@
 import { spawn } from 'node:child_process'
 import * as path from 'node:path'
 import { idMapping } from '../../io/namespace/node/index.js'
-import { restoreDirectories, yieldDirectories } from './owners.js'
+import { makeDirectoriesRemovable, restoreDirectoryOwners } from './owners.js'
 
 export interface JanitorOptions {
   readonly dataDir: string
   readonly isTemporary: boolean
   /** Other folders to delete when the cluster exits. */
   readonly folders: readonly string[]
-  /** The file that Node runs to call `yieldDirectories`. */
+  /** The file that Node runs to call `makeDirectoriesRemovable`. */
   readonly program: string
 }
 
@@ -22,7 +22,7 @@ export interface Janitor {
    * Makes the data directory removable by the user. Call this after everything has stopped, and while the directory is
    * still locked.
    */
-  tidy(): void
+  cleanUp(): void
   dismiss(): Promise<void>
 }
 
@@ -43,28 +43,28 @@ export async function startJanitor({ dataDir, isTemporary, folders, program }: J
     stdio: ['pipe', 'pipe', 'inherit'],
     detached: true
   })
-  const ended = new Promise<void>(resolve => child.once('exit', () => resolve()))
+  const exited = new Promise<void>(resolve => child.once('exit', () => resolve()))
   child.stdin.on('error', () => undefined)
   await new Promise((resolve, reject) => {
     child.once('error', reject).stdout.once('data', resolve)
-    void ended.then(() =>
+    void exited.then(() =>
       reject(new Error(`${dataDir} cannot be locked: wait until its last cluster is gone, or choose another with --data-dir`))
     )
   })
   const dismiss = (): Promise<void> => {
     child.stdin.end('\n')
-    return ended
+    return exited
   }
   try {
-    if (hasOwners) restoreDirectories(dataDir, idMapping().uids)
+    if (hasOwners) restoreDirectoryOwners(dataDir, idMapping().uids)
   } catch (error) {
     await dismiss()
     throw error
   }
   return {
-    tidy() {
+    cleanUp() {
       try {
-        if (hasOwners) yieldDirectories(dataDir)
+        if (hasOwners) makeDirectoriesRemovable(dataDir)
       } catch {
         // The directory was removed, or its disk is full. In both cases no owner was changed.
       }

@@ -4,9 +4,9 @@
  * The environment variable that holds the PID of the outer process. Child processes inherit the variable, but not
  * Node's IPC channel.
  */
-export const innerMark = '_kabuki_outer'
+export const outerPidVariable = '_kabuki_outer'
 
-export const isInner = (): boolean => process.env[innerMark] !== undefined && process.send !== undefined
+export const isInnerProcess = (): boolean => process.env[outerPidVariable] !== undefined && process.send !== undefined
 
 /** Returns the PID of the process that the user started. */
-export const clusterPid = (): number => (isInner() ? Number(process.env[innerMark]) : process.pid)
+export const clusterPid = (): number => (isInnerProcess() ? Number(process.env[outerPidVariable]) : process.pid)

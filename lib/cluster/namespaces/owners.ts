@@ -7,37 +7,37 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { depthMax, Handle, unless } from '../../containers/directories/index.js'
+import { depthMax, ignoreErrors, PathHandle } from '../../containers/directories/index.js'
 
 /**
  * A directory whose owner or mode must change, or an ancestor of one. `was` holds the original owner and mode, and
  * `below` holds the subdirectories.
  */
-interface Note {
+interface OwnershipRecord {
   readonly name: string
   readonly was?: { readonly uid: number; readonly mode: number }
-  readonly below: readonly Note[]
+  readonly below: readonly OwnershipRecord[]
 }
 
-type Access = NonNullable<Note['was']>
+type Access = NonNullable<OwnershipRecord['was']>
 
-const notesFile = 'owners.jsonl'
-const ownerMay = 0o700
+const recordsFile = 'owners.jsonl'
+const ownerRwx = 0o700
 const modeMask = 0o7777
 /** These errors mean that the directory is gone, or that its owner is not mapped in this namespace. */
-const passedOver = ['ENOENT', 'EACCES', 'EPERM', 'EINVAL', 'EROFS']
+const ignoredErrorCodes = ['ENOENT', 'EACCES', 'EPERM', 'EINVAL', 'EROFS']
 
 /**
  * Makes the user the owner of every directory that they could not empty, after saving the original owners and modes.
  * Returns true if there were any.
  */
-export function yieldDirectories(dataDir: string): boolean {
-  const top = Handle.trusted(dataDir)
+export function makeDirectoriesRemovable(dataDir: string): boolean {
+  const top = PathHandle.openTrusted(dataDir)
   try {
-    const notes = notesBelow(top, depthMax)
-    if (notes.length === 0) return false
-    fs.appendFileSync(path.join(dataDir, notesFile), `\n${JSON.stringify(notes)}`, { mode: 0o600, flush: true })
-    change(top, notes, ({ mode }) => ({ uid: 0, mode: mode | ownerMay }))
+    const records = collectRecords(top, depthMax)
+    if (records.length === 0) return false
+    fs.appendFileSync(path.join(dataDir, recordsFile), `\n${JSON.stringify(records)}`, { mode: 0o600, flush: true })
+    applyOwnership(top, records, ({ mode }) => ({ uid: 0, mode: mode | ownerRwx }))
     return true
   } finally {
     top.close()
@@ -48,18 +48,18 @@ export function yieldDirectories(dataDir: string): boolean {
  * Restores the saved owners and modes. `uids` is the number of UIDs in this namespace. If a saved owner is outside that
  * range, this keeps the saved file and throws an error with advice.
  */
-export function restoreDirectories(dataDir: string, uids: number): void {
-  const file = path.join(dataDir, notesFile)
+export function restoreDirectoryOwners(dataDir: string, uids: number): void {
+  const file = path.join(dataDir, recordsFile)
   if (!fs.existsSync(file)) return
-  const notes = fs.readFileSync(file, 'utf8').split('\n').flatMap(notesIn)
-  const isForeign = ({ was, below }: Note): boolean => (was?.uid ?? 0) >= uids || below.some(isForeign)
-  if (notes.some(isForeign))
+  const records = fs.readFileSync(file, 'utf8').split('\n').flatMap(parseRecords)
+  const hasUnmappedOwner = ({ was, below }: OwnershipRecord): boolean => (was?.uid ?? 0) >= uids || below.some(hasUnmappedOwner)
+  if (records.some(hasUnmappedOwner))
     throw new Error(
       `volumes in ${dataDir} belong to users that containers cannot have now: restore this user's range in /etc/subuid and newuidmap, or choose another --data-dir`
     )
-  const top = Handle.trusted(dataDir)
+  const top = PathHandle.openTrusted(dataDir)
   try {
-    change(top, notes, was => was)
+    applyOwnership(top, records, was => was)
   } finally {
     top.close()
   }
@@ -67,7 +67,7 @@ export function restoreDirectories(dataDir: string, uids: number): void {
 }
 
 /** A truncated line is ignored, because directories are changed only after their line is fully written. */
-function notesIn(line: string): readonly Note[] {
+function parseRecords(line: string): readonly OwnershipRecord[] {
   try {
     return JSON.parse(line)
   } catch {
@@ -75,23 +75,23 @@ function notesIn(line: string): readonly Note[] {
   }
 }
 
-function notesBelow(parent: Handle, levels: number): readonly Note[] {
-  const notes: Note[] = []
+function collectRecords(parent: PathHandle, levels: number): readonly OwnershipRecord[] {
+  const records: OwnershipRecord[] = []
   const entries = levels === 0 ? [] : fs.readdirSync(parent.path, { withFileTypes: true, encoding: 'latin1' })
   for (const { name } of entries.filter(entry => entry.isDirectory()))
     withDirectory(parent, name, directory => {
       const { uid, mode } = directory.stats
-      const below = notesBelow(directory, levels - 1)
-      if (uid !== 0 || (mode & ownerMay) !== ownerMay) notes.push({ name, was: { uid, mode: mode & modeMask }, below })
-      else if (below.length > 0) notes.push({ name, below })
+      const below = collectRecords(directory, levels - 1)
+      if (uid !== 0 || (mode & ownerRwx) !== ownerRwx) records.push({ name, was: { uid, mode: mode & modeMask }, below })
+      else if (below.length > 0) records.push({ name, below })
     })
-  return notes
+  return records
 }
 
-function change(parent: Handle, notes: readonly Note[], accessOf: (was: Access) => Access): void {
-  for (const { name, was, below } of notes)
+function applyOwnership(parent: PathHandle, records: readonly OwnershipRecord[], accessOf: (was: Access) => Access): void {
+  for (const { name, was, below } of records)
     withDirectory(parent, name, directory => {
-      change(directory, below, accessOf)
+      applyOwnership(directory, below, accessOf)
       if (was === undefined) return
       const { uid, mode } = accessOf(was)
       fs.chownSync(directory.path, uid, -1)
@@ -99,9 +99,9 @@ function change(parent: Handle, notes: readonly Note[], accessOf: (was: Access) 
     })
 }
 
-const withDirectory = (parent: Handle, name: string, use: (directory: Handle) => void): void =>
-  void unless(passedOver, () => {
-    const handle = Handle.at(parent.pathOf(Buffer.from(name, 'latin1')))
+const withDirectory = (parent: PathHandle, name: string, use: (directory: PathHandle) => void): void =>
+  void ignoreErrors(ignoredErrorCodes, () => {
+    const handle = PathHandle.openNoFollow(parent.pathOf(Buffer.from(name, 'latin1')))
     try {
       if (handle?.stats.isDirectory() === true) use(handle)
     } finally {

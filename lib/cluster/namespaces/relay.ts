@@ -15,7 +15,7 @@ const requestTimeoutMs = 60_000
 const dialTimeoutMs = 60_000
 const runTimeoutMs = 60_000
 const outputBytesMax = 32_768
-const runnable = /^docker-credential-[\w.-]+$/
+const credentialHelperPattern = /^docker-credential-[\w.-]+$/
 
 export function serveRelay(server: net.Server, token: string, sockets: SocketSource): void {
   const listeners = new HostListeners(sockets)
@@ -28,9 +28,9 @@ export function serveRelay(server: net.Server, token: string, sockets: SocketSou
     socket.on('error', () => undefined).on('close', () => clearTimeout(timer))
     readLine(socket, line => {
       clearTimeout(timer)
-      const request = requestIn(line, token)
+      const request = parseRequest(line, token)
       if (request === undefined) return void socket.destroy()
-      grant(socket, request, listeners, sockets).catch(
+      handleRequest(socket, request, listeners, sockets).catch(
         (error: NodeJS.ErrnoException & { readonly errors?: readonly NodeJS.ErrnoException[] }) => {
           const { code = 'EINVAL', message } = error.errors?.[0] ?? error // A name with several addresses fails with an error for each.
           reply(socket, { code, message }).destroySoon()
@@ -40,7 +40,7 @@ export function serveRelay(server: net.Server, token: string, sockets: SocketSou
   })
 }
 
-function requestIn(line: string, token: string): RelayRequest | undefined {
+function parseRequest(line: string, token: string): RelayRequest | undefined {
   try {
     const request = JSON.parse(line)
     return typeof request.token === 'string' && timingSafeEqual(Buffer.from(request.token), Buffer.from(token)) ? request : undefined
@@ -49,47 +49,47 @@ function requestIn(line: string, token: string): RelayRequest | undefined {
   }
 }
 
-function reply(socket: net.Socket, answer: RelayReply<unknown>): net.Socket {
-  socket.write(`${JSON.stringify(answer)}\n`)
+function reply(socket: net.Socket, response: RelayReply<unknown>): net.Socket {
+  socket.write(`${JSON.stringify(response)}\n`)
   return socket
 }
 
-async function grant(socket: net.Socket, request: RelayRequest, listeners: HostListeners, sockets: SocketSource): Promise<void> {
+async function handleRequest(socket: net.Socket, request: RelayRequest, listeners: HostListeners, sockets: SocketSource): Promise<void> {
   if ('dial' in request) return dial(socket, request.dial)
   if ('forward' in request) {
     void forwardPorts(sockets, request.forward.address, request.forward.ports)
     return reply(socket, { value: null }).destroySoon()
   }
   if ('listen' in request) {
-    const { place, close } = await listeners.open(request.listen)
+    const { boundAddress, close } = await listeners.open(request.listen)
     const end = (): void => {
       close()
       socket.destroy()
     }
     if (socket.destroyed || socket.readableEnded) return end()
-    return void reply(socket, { value: place }).on('end', end).on('close', end).resume()
+    return void reply(socket, { value: boundAddress }).on('end', end).on('close', end).resume()
   }
-  reply(socket, { value: await run(request.run) }).destroySoon()
+  reply(socket, { value: await runCredentialHelper(request.run) }).destroySoon()
 }
 
 const dial = (socket: net.Socket, { host, port }: { readonly host: string; readonly port: number }): Promise<void> =>
   new Promise((resolve, reject) => {
-    const other = net.connect({ host, port, noDelay: true, allowHalfOpen: true, timeout: dialTimeoutMs })
-    const giveUp = (): void => void other.destroy(Object.assign(new Error(`connect ETIMEDOUT ${host}:${port}`), { code: 'ETIMEDOUT' }))
+    const remote = net.connect({ host, port, noDelay: true, allowHalfOpen: true, timeout: dialTimeoutMs })
+    const giveUp = (): void => void remote.destroy(Object.assign(new Error(`connect ETIMEDOUT ${host}:${port}`), { code: 'ETIMEDOUT' }))
     // The client sends nothing before the reply, so the end of its stream means that it has gone away.
     socket.on('end', giveUp).on('close', giveUp).read(0)
-    other.on('error', reject).on('timeout', giveUp)
-    other.on('connect', () => {
-      other.setTimeout(0).off('error', reject)
+    remote.on('error', reject).on('timeout', giveUp)
+    remote.on('connect', () => {
+      remote.setTimeout(0).off('error', reject)
       socket.off('end', giveUp).off('close', giveUp)
-      joinSockets(reply(socket, { value: null }), other)
+      joinSockets(reply(socket, { value: null }), remote)
       resolve()
     })
   })
 
-const run = ({ argv: [program = '', ...args], input }: Extract<RelayRequest, { run: unknown }>['run']) =>
+const runCredentialHelper = ({ argv: [program = '', ...args], input }: Extract<RelayRequest, { run: unknown }>['run']) =>
   new Promise((resolve, reject) => {
-    if (!runnable.test(program)) throw new Error(`${program} is not a credential helper`)
+    if (!credentialHelperPattern.test(program)) throw new Error(`${program} is not a credential helper`)
     const child = execFile(program, args, { timeout: runTimeoutMs, maxBuffer: outputBytesMax }, (error, stdout) =>
       typeof error?.code === 'string' ? reject(error) : resolve({ code: error === null ? 0 : (error.code ?? 1), stdout })
     )

@@ -14,7 +14,7 @@ const packageOf: Readonly<Record<string, string>> = {
   mount: 'mount'
 }
 
-const managers = [
+const packageManagers = [
   { tool: 'apt-get', install: 'apt-get install', names: {} },
   { tool: 'dnf', install: 'dnf install', names: { iproute2: 'iproute', mount: 'util-linux' } },
   { tool: 'zypper', install: 'zypper install', names: { mount: 'util-linux' } },
@@ -27,10 +27,10 @@ const managers = [
  * that both problems are reported together. Otherwise, creating the namespace reveals whether that is allowed.
  */
 export async function checkRequirements(): Promise<void> {
-  const has = (tool: string): boolean => findTool(tool) !== undefined
-  const text = missingToolsText(process.platform, has)
+  const hasTool = (tool: string): boolean => findTool(tool) !== undefined
+  const text = missingToolsText(process.platform, hasTool)
   if (text === undefined) return
-  if (process.platform === 'linux' && has('unshare'))
+  if (process.platform === 'linux' && hasTool('unshare'))
     await runInUserNamespace(['true']).catch((error: Error) => {
       throw new Error(`${text}. Also, ${error.message}`)
     })
@@ -38,12 +38,12 @@ export async function checkRequirements(): Promise<void> {
 }
 
 /** Returns a message that explains what to install, or undefined if nothing is missing. */
-export function missingToolsText(platform: string, has: (tool: string) => boolean): string | undefined {
+export function missingToolsText(platform: string, hasTool: (tool: string) => boolean): string | undefined {
   if (platform !== 'linux')
     return '--runtime runc needs Linux: run kabuki in a Linux virtual machine, or leave the flag out and run your own program as a pod with `kabuki image add`'
-  const missing = Object.keys(packageOf).filter(tool => !has(tool))
+  const missing = Object.keys(packageOf).filter(tool => !hasTool(tool))
   if (missing.length === 0) return undefined
-  const manager = managers.find(({ tool }) => has(tool))
+  const manager = packageManagers.find(({ tool }) => hasTool(tool))
   const names: Readonly<Record<string, string>> = manager?.names ?? {}
   const packages = [...new Set(missing.map(tool => packageOf[tool] as string).map(name => names[name] ?? name))].join(' ')
   const advice = manager === undefined ? `install ${packages}` : `run \`sudo ${manager.install} ${packages}\``

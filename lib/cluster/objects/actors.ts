@@ -1,28 +1,28 @@
 // Presents a cluster's actors as API objects. A restarted actor keeps its name and gets a new UID.
 
 import { createHash } from 'node:crypto'
-import type { OwnObject } from '../../kubernetes/apiserver/index.js'
+import type { KabukiObject } from '../../kubernetes/apiserver/index.js'
 import type { ActorLine } from '../../kubernetes/health/index.js'
-import { ownGroup } from '../../kubernetes/names/index.js'
+import { kabukiGroup } from '../../kubernetes/names/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 
 const states = { running: 'Running', paused: 'Paused', down: 'Down', held: 'HeldDown', 'given up': 'Down' } as const
 
 /**
- * Converts actor statuses to API objects, omitting on-demand actors that have never started. `process` distinguishes
+ * Converts actor statuses to API objects, omitting on-demand actors that have never started. `startId` distinguishes
  * this start of the cluster from earlier ones.
  */
-export const actorObjects = (lines: readonly ActorLine[], process: string): OwnObject[] =>
+export const actorObjects = (lines: readonly ActorLine[], startId: string): KabukiObject[] =>
   lines
     .filter(({ onDemand, removed, actor }) => onDemand !== true && removed !== true && actor !== 'client')
-    .map(line => objectOf(line, process))
+    .map(line => toActorObject(line, startId))
 
-function objectOf(line: ActorLine, process: string): OwnObject {
+function toActorObject(line: ActorLine, startId: string): KabukiObject {
   const { address, actor, thread, state, restarts, mailbox } = line
   const machine = machineOf(address)
   const role = actor === 'controller' ? address.slice(machine.length + 1) : (actor.split(':')[0] as string)
-  const rank = actor === 'store' ? line.role : line.leader === true ? 'leader' : line.leader === false ? 'follower' : undefined
-  const uid = createHash('sha256').update(`${process} ${address} ${restarts}`).digest('hex')
+  const leadership = actor === 'store' ? line.role : line.leader === true ? 'leader' : line.leader === false ? 'follower' : undefined
+  const uid = createHash('sha256').update(`${startId} ${address} ${restarts}`).digest('hex')
   return {
     metadata: {
       name: address
@@ -31,8 +31,16 @@ function objectOf(line: ActorLine, process: string): OwnObject {
         .replace(/[^a-z0-9.]+/g, '-')
         .replace(/-$/, ''),
       uid: uid.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5'),
-      labels: { [`${ownGroup}/machine`]: machine, [`${ownGroup}/role`]: role }
+      labels: { [`${kabukiGroup}/machine`]: machine, [`${kabukiGroup}/role`]: role }
     },
-    status: { address, machine, thread, role: rank === undefined ? role : `${role}:${rank}`, state: states[state], restarts, mailbox }
+    status: {
+      address,
+      machine,
+      thread,
+      role: leadership === undefined ? role : `${role}:${leadership}`,
+      state: states[state],
+      restarts,
+      mailbox
+    }
   }
 }

@@ -1,13 +1,13 @@
 // Assigns resource versions to objects that are polled, and keeps their latest changes for watches. The changes since a revision always
 // lead to the current state, but an object that appears and disappears between two polls is missed.
 
-import type { OwnChange, OwnObject } from '../../kubernetes/apiserver/index.js'
+import type { KabukiObject, KabukiObjectChange } from '../../kubernetes/apiserver/index.js'
 
 const changesMax = 1_000
 
-export class Journal {
-  readonly #objects = new Map<string, { readonly text: string; readonly object: OwnObject }>()
-  #changes: OwnChange[] = []
+export class ObjectJournal {
+  readonly #objects = new Map<string, { readonly text: string; readonly object: KabukiObject }>()
+  #changes: KabukiObjectChange[] = []
   #revision: number
 
   /** `revision` must be higher than any revision of an earlier process, so that old watches expire. */
@@ -20,36 +20,36 @@ export class Journal {
   }
 
   /** All objects, sorted by name. */
-  get objects(): OwnObject[] {
-    return [...this.#objects.keys()].sort().map(name => this.get(name) as OwnObject)
+  get objects(): KabukiObject[] {
+    return [...this.#objects.keys()].sort().map(name => this.get(name) as KabukiObject)
   }
 
-  get(name: string): OwnObject | undefined {
+  get(name: string): KabukiObject | undefined {
     return this.#objects.get(name)?.object
   }
 
   /** Replaces the full set of objects, and records the differences. A changed UID counts as a deletion and a creation. */
-  see(objects: readonly OwnObject[]): void {
+  sync(objects: readonly KabukiObject[]): void {
     const uids = new Map(objects.map(({ metadata }) => [metadata.name, metadata.uid]))
     for (const [name, { object }] of this.#objects) {
       if (uids.get(name) === object.metadata.uid) continue
       this.#objects.delete(name)
       this.#changes.push({ before: object, revision: ++this.#revision })
     }
-    for (const seen of objects) {
-      const [name, text] = [seen.metadata.name ?? '', JSON.stringify(seen)]
-      const known = this.#objects.get(name)
-      if (known?.text === text) continue
+    for (const current of objects) {
+      const [name, text] = [current.metadata.name ?? '', JSON.stringify(current)]
+      const cached = this.#objects.get(name)
+      if (cached?.text === text) continue
       const revision = ++this.#revision
-      const object = { ...seen, metadata: { ...seen.metadata, resourceVersion: String(revision) } }
+      const object = { ...current, metadata: { ...current.metadata, resourceVersion: String(revision) } }
       this.#objects.set(name, { text, object })
-      this.#changes.push({ ...(known && { before: known.object }), after: object, revision })
+      this.#changes.push({ ...(cached && { before: cached.object }), after: object, revision })
     }
     this.#changes = this.#changes.slice(-changesMax)
   }
 
   /** Returns the changes after a revision, or undefined if they were discarded or the revision is unknown. */
-  since(revision: number): readonly OwnChange[] | undefined {
+  changesSince(revision: number): readonly KabukiObjectChange[] | undefined {
     const count = this.#revision - revision
     return count < 0 || count > this.#changes.length ? undefined : this.#changes.slice(this.#changes.length - count)
   }

@@ -5,7 +5,7 @@ import * as path from 'node:path'
 import { createSecureContext } from 'node:tls'
 import { ensurePki, type Pki } from './pki.js'
 
-export interface BroughtCredentials {
+export interface ProvidedCredentials {
   /**
    * The API's serving certificate, from --tls-cert-file and --tls-private-key-file. It replaces the one that the
    * cluster would issue.
@@ -27,7 +27,7 @@ export interface SharedKeys extends Pick<Pki, 'authority' | 'frontProxyAuthority
 /** Returns the path of the file in which a member stores the shared keys. */
 export const sharedKeysFile = (dataDir: string): string => path.join(dataDir, 'pki', 'member-keys.json')
 
-export interface Credentials {
+export interface ClusterCredentials {
   readonly tls: { readonly certPem: string; readonly keyPem: string; readonly clientCaPem: string }
   /** The CA bundle that clients use to verify the API server. */
   readonly rootCaPem: string
@@ -36,28 +36,28 @@ export interface Credentials {
   readonly pki: Pki | undefined
 }
 
-export async function credentialsOf(
-  brought: BroughtCredentials,
+export async function resolveCredentials(
+  provided: ProvidedCredentials,
   dataDir: string,
   hosts: readonly string[],
   shared?: SharedKeys
-): Promise<Credentials> {
-  const { server, clientCaPem, tokens } = brought
-  if (server !== undefined) checkPair(server)
-  if (brought.hasAdministrator === false && server !== undefined && clientCaPem !== undefined && tokens !== undefined)
+): Promise<ClusterCredentials> {
+  const { server, clientCaPem, tokens } = provided
+  if (server !== undefined) checkKeyPair(server)
+  if (provided.hasAdministrator === false && server !== undefined && clientCaPem !== undefined && tokens !== undefined)
     return { tls: { ...server, clientCaPem }, rootCaPem: server.certPem, ...tokens, pki: undefined }
   const pki = await ensurePki({ directory: path.join(dataDir, 'pki'), hosts, nowMs: Date.now(), shared })
   return {
-    tls: { ...(server ?? pki.server), clientCaPem: joined(pki.caPem, clientCaPem) },
+    tls: { ...(server ?? pki.server), clientCaPem: concatPem(pki.caPem, clientCaPem) },
     // Go clients trust any certificate in their CA bundle, regardless of who signed it.
-    rootCaPem: joined(pki.caPem, server?.certPem),
+    rootCaPem: concatPem(pki.caPem, server?.certPem),
     signingKeyPem: tokens?.signingKeyPem ?? shared?.signingKeyPem ?? pki.server.keyPem,
     issuers: tokens?.issuers,
     pki
   }
 }
 
-function checkPair({ certPem, keyPem }: NonNullable<BroughtCredentials['server']>): void {
+function checkKeyPair({ certPem, keyPem }: NonNullable<ProvidedCredentials['server']>): void {
   try {
     createSecureContext({ cert: certPem, key: keyPem })
   } catch (error) {
@@ -65,4 +65,4 @@ function checkPair({ certPem, keyPem }: NonNullable<BroughtCredentials['server']
   }
 }
 
-const joined = (own: string, other: string | undefined): string => (other === undefined ? own : `${own.trimEnd()}\n${other}`)
+const concatPem = (own: string, other: string | undefined): string => (other === undefined ? own : `${own.trimEnd()}\n${other}`)

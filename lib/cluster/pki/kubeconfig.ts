@@ -3,17 +3,17 @@
 import { createPrivateKey } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { Issued } from '../../io/crypto/node/x509/index.js'
-import type { ClusterShape } from '../../topology/index.js'
-import type { Credentials } from './credentials.js'
-import { certifyClient, replace } from './pki.js'
+import type { CertificateAndKey } from '../../io/crypto/node/x509/index.js'
+import type { ClusterConfig } from '../../topology/index.js'
+import type { ClusterCredentials } from './credentials.js'
+import { issueClientCertificate, writeFileAtomically } from './pki.js'
 
-export interface Identity {
+export interface KubeconfigOptions {
   readonly cluster: string
   readonly user: string
   readonly server: string // For example, https://127.0.0.1:6443.
   readonly caPem: string
-  readonly client: Issued
+  readonly client: CertificateAndKey
   readonly namespace?: string
 }
 
@@ -23,24 +23,24 @@ export const kubeconfigFile = 'kubeconfig'
  * Writes the administrator's kubeconfig, and the files for each control plane component that the user runs separately.
  * The file names match kubeadm's.
  */
-export function writeKubeconfigs(dataDir: string, server: string, credentials: Credentials, shape: ClusterShape): void {
+export function writeKubeconfigs(dataDir: string, server: string, credentials: ClusterCredentials, shape: ClusterConfig): void {
   const { pki, rootCaPem: caPem, signingKeyPem } = credentials
   if (pki === undefined) return
-  const write = (file: string, user: string, client: Issued): void =>
+  const write = (file: string, user: string, client: CertificateAndKey): void =>
     writeKubeconfig(join(dataDir, file), { cluster: 'kabuki', user, server, caPem, client })
   write(kubeconfigFile, 'kubernetes-admin', pki.admin)
   for (const [component, count] of Object.entries({ scheduler: shape.schedulers, 'controller-manager': shape.controllerManagers })) {
     const user = `system:kube-${component}`
-    if (count === 0) write(`${component}.conf`, user, certifyClient(pki, { user, groups: [] }, Date.now()))
+    if (count === 0) write(`${component}.conf`, user, issueClientCertificate(pki, { user, groups: [] }, Date.now()))
   }
-  if (shape.controllerManagers === 0) replace(join(dataDir, 'pki', 'sa.key'), signingKeyPem)
+  if (shape.controllerManagers === 0) writeFileAtomically(join(dataDir, 'pki', 'sa.key'), signingKeyPem)
 }
 
 /** Converts a key to the `EC PRIVATE KEY` format, because fabric8's Java client assumes that every `PRIVATE KEY` is an RSA key. */
-const ownForm = (keyPem: string): string => createPrivateKey(keyPem).export({ type: 'sec1', format: 'pem' }).toString()
+const toSec1Pem = (keyPem: string): string => createPrivateKey(keyPem).export({ type: 'sec1', format: 'pem' }).toString()
 
 /** Writes the kubeconfig as JSON, which is valid YAML. Only its owner can read the file, because it contains a private key. */
-export function writeKubeconfig(path: string, { cluster, user, server, caPem, client, namespace }: Identity): void {
+export function writeKubeconfig(path: string, { cluster, user, server, caPem, client, namespace }: KubeconfigOptions): void {
   const base64 = (text: string): string => Buffer.from(text).toString('base64')
   const context = `${user}@${cluster}`
   const config = {
@@ -49,10 +49,12 @@ export function writeKubeconfig(path: string, { cluster, user, server, caPem, cl
     'current-context': context,
     clusters: [{ name: cluster, cluster: { server, 'certificate-authority-data': base64(caPem) } }],
     contexts: [{ name: context, context: { cluster, user, ...(namespace === undefined ? {} : { namespace }) } }],
-    users: [{ name: user, user: { 'client-certificate-data': base64(client.certPem), 'client-key-data': base64(ownForm(client.keyPem)) } }]
+    users: [
+      { name: user, user: { 'client-certificate-data': base64(client.certPem), 'client-key-data': base64(toSec1Pem(client.keyPem)) } }
+    ]
   }
   mkdirSync(dirname(path), { recursive: true })
-  replace(path, `${JSON.stringify(config, null, 2)}\n`)
+  writeFileAtomically(path, `${JSON.stringify(config, null, 2)}\n`)
   chmodSync(path, 0o600)
 }
 

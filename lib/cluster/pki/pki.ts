@@ -7,7 +7,7 @@ import { createPublicKey, sign, X509Certificate } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
-import { type Issued, makeAuthority, makeLeaf, type Subject } from '../../io/crypto/node/x509/index.js'
+import { type CertificateAndKey, type LeafSubject, makeAuthority, makeLeaf } from '../../io/crypto/node/x509/index.js'
 
 export interface PkiOptions {
   readonly directory: string
@@ -24,20 +24,20 @@ export interface PkiOptions {
 export interface Pki {
   readonly caPem: string
   /** The cluster's CA, which signs the certificates that the cluster issues. */
-  readonly authority: Issued
-  readonly server: Issued
+  readonly authority: CertificateAndKey
+  readonly server: CertificateAndKey
   /** The client certificate of the user `kubernetes-admin` in the group `system:masters`. */
-  readonly admin: Issued
+  readonly admin: CertificateAndKey
   /** The serving certificate of all kubelets. As in upstream, clients do not check whose certificate it is. */
-  readonly kubelet: Issued
+  readonly kubelet: CertificateAndKey
   /** The client certificate that API servers present to kubelets. */
-  readonly kubeletClient: Issued
+  readonly kubeletClient: CertificateAndKey
   /**
    * The client certificate that API servers present to aggregated API servers. Its CA signs nothing else, because the
    * holder of such a certificate can act as any user.
    */
-  readonly frontProxy: Issued & { readonly caPem: string }
-  readonly frontProxyAuthority: Issued
+  readonly frontProxy: CertificateAndKey & { readonly caPem: string }
+  readonly frontProxyAuthority: CertificateAndKey
 }
 
 const dayMs = 86_400_000
@@ -63,55 +63,56 @@ export function ensurePki({ directory, hosts = [], nowMs, shared }: PkiOptions):
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   chmodSync(directory, 0o700)
   const names = [...new Set([...serverNames, ...hosts])]
-  const signer = (file: string, given: Issued | undefined): Issued => {
-    const kept = read(directory, file)
-    if (given !== undefined) return kept?.certPem === given.certPem && kept.keyPem === given.keyPem ? kept : write(directory, file, given)
-    if (kept !== undefined && isGood(kept, undefined, [], nowMs)) return kept
-    return write(directory, file, makeAuthority(period(nowMs, authorityDays)))
+  const ensureAuthority = (file: string, provided: CertificateAndKey | undefined): CertificateAndKey => {
+    const stored = readKeyPair(directory, file)
+    if (provided !== undefined)
+      return stored?.certPem === provided.certPem && stored.keyPem === provided.keyPem ? stored : writeKeyPair(directory, file, provided)
+    if (stored !== undefined && isReusable(stored, undefined, [], nowMs)) return stored
+    return writeKeyPair(directory, file, makeAuthority(validityPeriod(nowMs, authorityDays)))
   }
-  const authority = signer('ca', shared?.authority)
-  const leaf = (file: string, covered: readonly string[], subject: Subject, by = authority): Issued => {
-    const found = read(directory, file)
-    if (found !== undefined && isGood(found, by, covered, nowMs)) return found
-    return write(directory, file, makeLeaf(by, subject, period(nowMs, leafDays)))
+  const authority = ensureAuthority('ca', shared?.authority)
+  const ensureLeaf = (file: string, covered: readonly string[], subject: LeafSubject, issuer = authority): CertificateAndKey => {
+    const found = readKeyPair(directory, file)
+    if (found !== undefined && isReusable(found, issuer, covered, nowMs)) return found
+    return writeKeyPair(directory, file, makeLeaf(issuer, subject, validityPeriod(nowMs, leafDays)))
   }
-  const server = leaf('apiserver', names, { commonName: 'kube-apiserver', organizations: [], hosts: names })
-  const admin = leaf('admin', [], { commonName: 'kubernetes-admin', organizations: ['system:masters'], hosts: [] })
-  const kubelet = leaf('kubelet', kubeletNames, { commonName: 'kubelet', organizations: [], hosts: kubeletNames })
+  const server = ensureLeaf('apiserver', names, { commonName: 'kube-apiserver', organizations: [], hosts: names })
+  const admin = ensureLeaf('admin', [], { commonName: 'kubernetes-admin', organizations: ['system:masters'], hosts: [] })
+  const kubelet = ensureLeaf('kubelet', kubeletNames, { commonName: 'kubelet', organizations: [], hosts: kubeletNames })
   const client = { commonName: 'kube-apiserver-kubelet-client', organizations: ['system:masters'], hosts: [] }
-  const kubeletClient = leaf('apiserver-kubelet-client', [], client)
-  const proxyAuthority = signer('front-proxy-ca', shared?.frontProxyAuthority)
+  const kubeletClient = ensureLeaf('apiserver-kubelet-client', [], client)
+  const proxyAuthority = ensureAuthority('front-proxy-ca', shared?.frontProxyAuthority)
   const proxy = { commonName: 'front-proxy-client', organizations: [], hosts: [] }
-  const frontProxy = { ...leaf('front-proxy-client', [], proxy, proxyAuthority), caPem: proxyAuthority.certPem }
+  const frontProxy = { ...ensureLeaf('front-proxy-client', [], proxy, proxyAuthority), caPem: proxyAuthority.certPem }
   return { caPem: authority.certPem, authority, server, admin, kubelet, kubeletClient, frontProxy, frontProxyAuthority: proxyAuthority }
 }
 
 /** Issues a serving certificate for a server that the user runs on this machine. */
-export const certifyServer = ({ authority }: Pki, nowMs: number): Issued =>
-  makeLeaf(authority, { commonName: 'localhost', organizations: [], hosts: localNames }, period(nowMs, leafDays))
+export const certifyServer = ({ authority }: Pki, nowMs: number): CertificateAndKey =>
+  makeLeaf(authority, { commonName: 'localhost', organizations: [], hosts: localNames }, validityPeriod(nowMs, leafDays))
 
 /** The user and groups in a client certificate. */
-export interface ClientName {
+export interface ClientIdentity {
   readonly user: string
   readonly groups: readonly string[]
 }
 
-export const certifyClient = ({ authority }: Pki, { user, groups }: ClientName, nowMs: number): Issued =>
-  makeLeaf(authority, { commonName: user, organizations: groups, hosts: [] }, period(nowMs, leafDays))
+export const issueClientCertificate = ({ authority }: Pki, { user, groups }: ClientIdentity, nowMs: number): CertificateAndKey =>
+  makeLeaf(authority, { commonName: user, organizations: groups, hosts: [] }, validityPeriod(nowMs, leafDays))
 
 /** Returns a bearer token for a user and its groups. The API server checks it in `program-tokens.ts`. */
-export function programToken(signingKeyPem: string, { user, groups }: ClientName): string {
+export function programToken(signingKeyPem: string, { user, groups }: ClientIdentity): string {
   const text = `kabuki-program.${Buffer.from(JSON.stringify({ user, groups })).toString('base64url')}`
   return `${text}.${sign('sha256', Buffer.from(text), { key: signingKeyPem, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`
 }
 
 // Certificates are backdated by five minutes, so that they are valid on machines whose clock is slightly behind.
-const period = (nowMs: number, days: number): { readonly notBefore: Date; readonly notAfter: Date } => ({
+const validityPeriod = (nowMs: number, days: number): { readonly notBefore: Date; readonly notAfter: Date } => ({
   notBefore: new Date(nowMs - 5 * 60_000),
   notAfter: new Date(nowMs + days * dayMs)
 })
 
-function isGood(issued: Issued, authority: Issued | undefined, names: readonly string[], nowMs: number): boolean {
+function isReusable(issued: CertificateAndKey, authority: CertificateAndKey | undefined, names: readonly string[], nowMs: number): boolean {
   try {
     const certificate = new X509Certificate(issued.certPem)
     if (Date.parse(certificate.validFrom) > nowMs || Date.parse(certificate.validTo) < nowMs + renewBeforeMs) return false
@@ -125,7 +126,7 @@ function isGood(issued: Issued, authority: Issued | undefined, names: readonly s
   }
 }
 
-function read(directory: string, name: string): Issued | undefined {
+function readKeyPair(directory: string, name: string): CertificateAndKey | undefined {
   try {
     return {
       certPem: readFileSync(join(directory, `${name}.crt`), 'utf8'),
@@ -137,14 +138,14 @@ function read(directory: string, name: string): Issued | undefined {
 }
 
 /** Writes the key, and then the certificate. A crash in between leaves a mismatched pair, which the next start regenerates. */
-function write(directory: string, name: string, issued: Issued): Issued {
-  replace(join(directory, `${name}.key`), issued.keyPem)
-  replace(join(directory, `${name}.crt`), issued.certPem)
+function writeKeyPair(directory: string, name: string, issued: CertificateAndKey): CertificateAndKey {
+  writeFileAtomically(join(directory, `${name}.key`), issued.keyPem)
+  writeFileAtomically(join(directory, `${name}.crt`), issued.certPem)
   return issued
 }
 
-export function replace(path: string, text: string): void {
-  const fresh = `${path}.${process.pid}.tmp`
-  writeFileSync(fresh, text, { mode: 0o600 })
-  renameSync(fresh, path)
+export function writeFileAtomically(path: string, text: string): void {
+  const tempPath = `${path}.${process.pid}.tmp`
+  writeFileSync(tempPath, text, { mode: 0o600 })
+  renameSync(tempPath, path)
 }

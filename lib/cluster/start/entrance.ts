@@ -6,25 +6,25 @@
 import type { SupervisorProtocol } from '../../../actors/roster.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'
-import { type ClusterPlan, clusterSupervisor } from '../../topology/index.js'
+import { type ClusterTopology, clusterSupervisor } from '../../topology/index.js'
 
-const parallelDeletesMax = 100
-const patienceMs = 10_000
-const tellMs = 10_000
+const parallelStartsMax = 100
+const stallTimeoutMs = 10_000
+const requestTimeoutMs = 10_000
 
-export class Entrance {
+export class NodeStartThrottle {
   /** The nodes that this class starts. This is every node if there are too many to start at once, and otherwise none. */
-  readonly late: ReadonlySet<string>
+  readonly deferredNodes: ReadonlySet<string>
   readonly #runtime: Runtime
   readonly #waiting: string[]
-  readonly #entering = new Set<string>() // The nodes that have started but are not ready yet.
+  readonly #starting = new Set<string>() // The nodes that have started but are not ready yet.
   #timer: NodeJS.Timeout | undefined
   #stopListening: () => void = () => undefined
 
-  constructor(runtime: Runtime, { machines }: ClusterPlan) {
+  constructor(runtime: Runtime, { machines }: ClusterTopology) {
     const nodes = machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet'))
-    const waiting = nodes.length > parallelDeletesMax ? nodes.map(({ name }) => name) : []
-    this.late = new Set(waiting)
+    const waiting = nodes.length > parallelStartsMax ? nodes.map(({ name }) => name) : []
+    this.deferredNodes = new Set(waiting)
     this.#runtime = runtime
     this.#waiting = waiting.reverse()
   }
@@ -32,15 +32,15 @@ export class Entrance {
   open(): void {
     if (this.#waiting.length === 0) return
     this.#timer = setInterval(() => {
-      this.#entering.clear()
-      this.#next()
-    }, patienceMs).unref()
+      this.#starting.clear()
+      this.#startNext()
+    }, stallTimeoutMs).unref()
     this.#stopListening = this.#runtime.facts.listen((address, { ready }) => {
-      if (ready !== true || !this.#entering.delete(machineOf(address))) return
+      if (ready !== true || !this.#starting.delete(machineOf(address))) return
       this.#timer?.refresh()
-      this.#next()
+      this.#startNext()
     })
-    this.#next()
+    this.#startNext()
   }
 
   close(): void {
@@ -48,12 +48,12 @@ export class Entrance {
     this.#stopListening()
   }
 
-  #next(): void {
-    while (this.#entering.size < parallelDeletesMax) {
+  #startNext(): void {
+    while (this.#starting.size < parallelStartsMax) {
       const machine = this.#waiting.pop()
       if (machine === undefined) return this.close()
-      this.#entering.add(machine)
-      void this.#runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, tellMs, 'need', { address: `root/${machine}` })
+      this.#starting.add(machine)
+      void this.#runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, requestTimeoutMs, 'need', { address: `root/${machine}` })
     }
   }
 }

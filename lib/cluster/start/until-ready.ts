@@ -1,13 +1,13 @@
 // Waits until a cluster is ready, reports progress, and gives up as soon as the start is known to have failed.
 
 import type { Runtime } from '../../runtime/threads/index.js'
-import type { MachinePlan } from '../../topology/index.js'
-import { type FactsOf, type Obstacle, Obstacles } from './obstacles.js'
-import { Readiness } from './readiness.js'
+import type { MachineSpec } from '../../topology/index.js'
+import { type FactsLookup, type StartupFailure, StartupFailureDetector } from './obstacles.js'
+import { ClusterReadiness } from './readiness.js'
 
-interface Waiting {
+interface WaitOptions {
   readonly board: Runtime['facts']
-  readonly machines: readonly MachinePlan[]
+  readonly machines: readonly MachineSpec[]
   /** The store members that have data on disk. In contrast, `stores` returns the members that are running. */
   readonly knownMembers: readonly string[]
   readonly stores: () => readonly string[]
@@ -18,48 +18,48 @@ interface Waiting {
 }
 
 /** Resolves with the failure if the start fails, and with undefined once the cluster is ready or the signal is aborted. */
-export function untilReady(waiting: Waiting): Promise<Obstacle | undefined> {
-  const { board, machines, knownMembers, stores, onProgress, timeoutMs, signal } = waiting
+export function waitUntilReady(options: WaitOptions): Promise<StartupFailure | undefined> {
+  const { board, machines, knownMembers, stores, onProgress, timeoutMs, signal } = options
   const startedMs = performance.now()
-  const factsOf: FactsOf = address => board.of(address)
+  const factsOf: FactsLookup = address => board.of(address)
   const children = machines.flatMap(machine => machine.children)
-  const readiness = new Readiness({ machines }, factsOf, stores)
-  const obstacles = new Obstacles(children, knownMembers, factsOf)
+  const readiness = new ClusterReadiness({ machines }, factsOf, stores)
+  const failures = new StartupFailureDetector(children, knownMembers, factsOf)
   return new Promise(resolve => {
-    const look = (): void => {
-      for (const name of readiness.news()) {
+    const check = (): void => {
+      for (const name of readiness.takeNewMilestones()) {
         timer.refresh()
         onProgress(`${name} (${Math.round(performance.now() - startedMs)} ms)`)
       }
-      if (readiness.isWhole) {
-        for (const warning of obstacles.warnings) onProgress(warning)
+      if (readiness.isClusterReady) {
+        for (const warning of failures.warnings) onProgress(warning)
         finish()
-      } else if (obstacles.fatal !== undefined) finish(obstacles.fatal)
+      } else if (failures.fatal !== undefined) finish(failures.fatal)
     }
-    const changed = (address: string): void => {
-      obstacles.changed(address)
-      if (readiness.changed(address)) timer.refresh()
-      look()
+    const onFactsChange = (address: string): void => {
+      failures.handleFactsChange(address)
+      if (readiness.handleFactsChange(address)) timer.refresh()
+      check()
     }
-    const died = (address: string, reason: string): void => {
-      obstacles.died(address, reason)
-      look()
+    const onExit = (address: string, reason: string): void => {
+      failures.handleExit(address, reason)
+      check()
     }
-    const late = (): void => {
+    const onTimeout = (): void => {
       const seconds = Math.round((performance.now() - startedMs) / 1000)
-      finish({ kind: 'late', text: [`not ready after ${seconds} s: ${readiness.missing}`, ...obstacles.problems].join('; ') })
+      finish({ kind: 'late', text: [`not ready after ${seconds} s: ${readiness.missing}`, ...failures.problems].join('; ') })
     }
-    const stopped = (): void => finish()
-    const finish = (obstacle?: Obstacle): void => {
+    const onAbort = (): void => finish()
+    const finish = (failure?: StartupFailure): void => {
       clearTimeout(timer)
-      signal.removeEventListener('abort', stopped)
-      for (const stop of listening) stop()
-      resolve(obstacle)
+      signal.removeEventListener('abort', onAbort)
+      for (const stop of subscriptions) stop()
+      resolve(failure)
     }
-    const timer = setTimeout(late, timeoutMs)
-    const listening = [board.listen(changed), board.listenToEnds(died)]
-    signal.addEventListener('abort', stopped)
-    if (signal.aborted) stopped()
-    else look()
+    const timer = setTimeout(onTimeout, timeoutMs)
+    const subscriptions = [board.listen(onFactsChange), board.listenToEnds(onExit)]
+    signal.addEventListener('abort', onAbort)
+    if (signal.aborted) onAbort()
+    else check()
   })
 }

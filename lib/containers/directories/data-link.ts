@@ -8,21 +8,21 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { unless } from './handle.js'
+import { ignoreErrors } from './handle.js'
 
 const dataLink = '..data'
 
-/** `fresh` names the subdirectory with the new content. */
-export function switchDataLink(directory: string, fresh: string): void {
-  const at = (name: string): string => path.join(directory, name)
-  fs.symlinkSync(fresh, at('..data_tmp'))
-  fs.renameSync(at('..data_tmp'), at(dataLink))
-  const shown = new Set(fs.readdirSync(at(fresh)))
-  for (const name of shown) unless(['EEXIST'], () => fs.symlinkSync(`${dataLink}/${name}`, at(name)))
+/** `newVersion` names the subdirectory with the new content. */
+export function switchDataLink(directory: string, newVersion: string): void {
+  const pathTo = (name: string): string => path.join(directory, name)
+  fs.symlinkSync(newVersion, pathTo('..data_tmp'))
+  fs.renameSync(pathTo('..data_tmp'), pathTo(dataLink))
+  const visibleNames = new Set(fs.readdirSync(pathTo(newVersion)))
+  for (const name of visibleNames) ignoreErrors(['EEXIST'], () => fs.symlinkSync(`${dataLink}/${name}`, pathTo(name)))
   for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
     const { name } = entry
-    const isStaleLink = entry.isSymbolicLink() && !shown.has(name) && fs.readlinkSync(at(name)) === `${dataLink}/${name}`
-    if (isStaleLink) fs.unlinkSync(at(name))
-    else if (name.startsWith('..') && name !== dataLink && name !== fresh) fs.rmSync(at(name), { recursive: true })
+    const isStaleLink = entry.isSymbolicLink() && !visibleNames.has(name) && fs.readlinkSync(pathTo(name)) === `${dataLink}/${name}`
+    if (isStaleLink) fs.unlinkSync(pathTo(name))
+    else if (name.startsWith('..') && name !== dataLink && name !== newVersion) fs.rmSync(pathTo(name), { recursive: true })
   }
 }

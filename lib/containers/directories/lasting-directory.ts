@@ -10,7 +10,7 @@ import * as path from 'node:path'
 import type { OpenedVolume, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import { getOwn } from '../../runtime/std/index.js'
 import { markFileOf } from '../../runtime/threads/index.js'
-import { unless } from './handle.js'
+import { ignoreErrors } from './handle.js'
 import { removeDirectory } from './walks.js'
 
 export interface VolumeFolders {
@@ -40,50 +40,50 @@ export function volumePaths({ volumes, marks }: VolumeFolders, name: string): { 
   }
 }
 
-export class LastingDirectory {
+export class PersistentDirectory {
   readonly path: string
-  readonly #index: string
-  readonly #mark: string
+  readonly #indexFile: string
+  readonly #markerFile: string
 
   constructor(folders: VolumeFolders, name: string) {
     const { directory, index, mark } = volumePaths(folders, name)
     this.path = directory
-    this.#index = index
-    this.#mark = mark
+    this.#indexFile = index
+    this.#markerFile = mark
   }
 
   /** Opens the volume. If it does not exist, it is created with the given files. */
-  async open(first: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<OpenedVolume> {
-    if (fs.existsSync(this.#index))
-      throw new Error(`this volume was created without --runtime runc. Move ${this.#index} away to use its files, which root will own`)
-    const was = fs.existsSync(this.path) ? 'there' : fs.existsSync(this.#mark) ? 'lost' : 'new'
-    if (was !== 'there') await this.#make(first)
-    if (!fs.existsSync(this.#mark)) {
-      fs.mkdirSync(path.dirname(this.#mark), { recursive: true, mode: 0o700 })
-      fs.writeFileSync(this.#mark, '')
+  async open(initial: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<OpenedVolume> {
+    if (fs.existsSync(this.#indexFile))
+      throw new Error(`this volume was created without --runtime runc. Move ${this.#indexFile} away to use its files, which root will own`)
+    const state = fs.existsSync(this.path) ? 'there' : fs.existsSync(this.#markerFile) ? 'lost' : 'new'
+    if (state !== 'there') await this.#create(initial)
+    if (!fs.existsSync(this.#markerFile)) {
+      fs.mkdirSync(path.dirname(this.#markerFile), { recursive: true, mode: 0o700 })
+      fs.writeFileSync(this.#markerFile, '')
     }
-    return { was, missingCount: 0, missing: [] }
+    return { was: state, missingCount: 0, missing: [] }
   }
 
-  async #make({ files, modes = {}, rootMode = 0o777 }: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<void> {
-    const aside = `${this.path}.new-${randomUUID()}`
+  async #create({ files, modes = {}, rootMode = 0o777 }: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<void> {
+    const tempPath = `${this.path}.new-${randomUUID()}`
     // The parent folder's mode stops other users of the host from reaching files that containers write, such as setuid programs.
-    fs.mkdirSync(aside, { recursive: true, mode: 0o700 })
+    fs.mkdirSync(tempPath, { recursive: true, mode: 0o700 })
     try {
       for (const [name, content] of Object.entries(files)) {
         const parts = name.split('/')
         for (let depth = 1; depth < parts.length; depth++) {
-          const directory = path.join(aside, ...parts.slice(0, depth))
-          if (unless(['EEXIST'], () => fs.mkdirSync(directory))) fs.chmodSync(directory, 0o755)
+          const directory = path.join(tempPath, ...parts.slice(0, depth))
+          if (ignoreErrors(['EEXIST'], () => fs.mkdirSync(directory))) fs.chmodSync(directory, 0o755)
         }
-        if (!name.endsWith('/')) fs.writeFileSync(path.join(aside, name), content)
-        fs.chmodSync(path.join(aside, name), getOwn(modes, name) ?? (name.endsWith('/') ? 0o755 : 0o644))
+        if (!name.endsWith('/')) fs.writeFileSync(path.join(tempPath, name), content)
+        fs.chmodSync(path.join(tempPath, name), getOwn(modes, name) ?? (name.endsWith('/') ? 0o755 : 0o644))
       }
-      fs.chmodSync(aside, rootMode)
+      fs.chmodSync(tempPath, rootMode)
       // The ignored errors mean that another thread created the volume first.
-      if (!fs.existsSync(this.path)) unless(['ENOTEMPTY', 'EEXIST'], () => fs.renameSync(aside, this.path))
+      if (!fs.existsSync(this.path)) ignoreErrors(['ENOTEMPTY', 'EEXIST'], () => fs.renameSync(tempPath, this.path))
     } finally {
-      fs.rmSync(aside, { recursive: true, force: true })
+      fs.rmSync(tempPath, { recursive: true, force: true })
     }
     // Sync the parent folders, which may also be new. A container's fsync does not cover directory entries above its volume.
     for (const up of ['..', '../..', '../../..']) {
@@ -93,10 +93,10 @@ export class LastingDirectory {
   }
 
   async remove(): Promise<void> {
-    const aside = `${this.path}.aside`
-    fs.rmSync(this.#mark, { force: true })
-    await removeDirectory(aside)
-    unless(['ENOENT'], () => fs.renameSync(this.path, aside))
-    await removeDirectory(aside)
+    const tempPath = `${this.path}.aside`
+    fs.rmSync(this.#markerFile, { force: true })
+    await removeDirectory(tempPath)
+    ignoreErrors(['ENOENT'], () => fs.renameSync(this.path, tempPath))
+    await removeDirectory(tempPath)
   }
 }

@@ -6,28 +6,33 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 
-export const confinementOf = (directory: string): string => `${directory}.confined`
+export const confinementMarkerPath = (directory: string): string => `${directory}.confined`
 
-const mayLeadOut = (target: string): boolean => target.startsWith('/') || target.split('/').includes('..')
+const canEscape = (target: string): boolean => target.startsWith('/') || target.split('/').includes('..')
 
-export const isLinkRefused = (directory: string, target: string): boolean => mayLeadOut(target) && fs.existsSync(confinementOf(directory))
+export const isLinkForbidden = (directory: string, target: string): boolean =>
+  canEscape(target) && fs.existsSync(confinementMarkerPath(directory))
 
 /**
  * Restricts the symlinks in a directory, and throws if it already has one that could escape. Symlinks that the host
  * program creates later are not checked.
  */
-export function confineLinks(given: string): void {
-  const directory = fs.realpathSync(given)
-  if (fs.existsSync(confinementOf(directory))) return
-  const link = linkOut(directory)
+export function confineLinks(directoryPath: string): void {
+  const directory = fs.realpathSync(directoryPath)
+  if (fs.existsSync(confinementMarkerPath(directory))) return
+  const link = findEscapingLink(directory)
   if (link !== undefined) throw new Error(`its symlink ${path.relative(directory, link)} may point outside it`)
-  fs.writeFileSync(confinementOf(directory), '')
+  fs.writeFileSync(confinementMarkerPath(directory), '')
 }
 
-function linkOut(directory: string): string | undefined {
+function findEscapingLink(directory: string): string | undefined {
   for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
-    const at = path.join(directory, entry.name)
-    const found = entry.isDirectory() ? linkOut(at) : entry.isSymbolicLink() && mayLeadOut(fs.readlinkSync(at)) ? at : undefined
+    const entryPath = path.join(directory, entry.name)
+    const found = entry.isDirectory()
+      ? findEscapingLink(entryPath)
+      : entry.isSymbolicLink() && canEscape(fs.readlinkSync(entryPath))
+        ? entryPath
+        : undefined
     if (found !== undefined) return found
   }
   return undefined

@@ -2,8 +2,8 @@
 // descriptors of the process that opens them (shell/node/system/open-files.ts).
 
 import { randomBytes } from 'node:crypto'
-import { type FileTree, root } from './file-tree.js'
-import { enterAt } from './mount-points.js'
+import { type FileTree, rootOwner } from './file-tree.js'
+import { addEntryAtPath } from './mount-points.js'
 
 const zerosMax = 32 << 20
 const randomBytesMax = 1 << 18
@@ -19,7 +19,7 @@ const sources: Readonly<Record<string, () => Uint8Array>> = {
 /** Adds the device files to a tree. `dev` is the path of /dev in that tree. */
 export function addDevices(tree: FileTree, dev: string): void {
   const add = (path: string, more = {}): void =>
-    enterAt(tree, tree.root, path.replace(/^\/dev/, dev), Object.assign(tree.newFile(root, 0o666), more))
+    addEntryAtPath(tree, tree.root, path.replace(/^\/dev/, dev), Object.assign(tree.newFile(rootOwner, 0o666), more))
   for (const path of ['/dev/stdin', '/dev/stdout', '/dev/stderr', '/dev/tty', '/dev/full'])
     add(path, { isSink: true, special: 'character device' })
   for (const [path, source] of Object.entries(sources)) add(path, { isSink: true, special: 'character device', source })

@@ -2,29 +2,29 @@
 //
 // Such a path keeps referring to the same directory until the current synchronous code returns or awaits.
 
-import { Handle } from '../directories/index.js'
-import { FileFault } from './file-tree.js'
+import { PathHandle } from '../directories/index.js'
+import { FileError } from './file-tree.js'
 
-const heldMax = 2048 // Each pinned directory uses a file descriptor, and all threads share the descriptor limit.
+const pinnedMax = 2048 // Each pinned directory uses a file descriptor, and all threads share the descriptor limit.
 
-const held = new Map<object, Handle>()
+const pinned = new Map<object, PathHandle>()
 
 /**
- * Returns a stable path for the directory of `node`, or undefined if there is no directory at `place`. The parent of
- * `place` must be pinned or trusted.
+ * Returns a stable path for the directory of `node`, or undefined if there is no directory at `hostPath`. The parent of
+ * `hostPath` must be pinned or trusted.
  */
-export function heldPath(node: object, place: string): string | undefined {
-  const known = held.get(node)
-  if (known !== undefined) return known.path
-  if (held.size >= heldMax) throw new FileFault('EMFILE', `more than ${heldMax} directories at once`)
-  const handle = Handle.at(place)
+export function pinDirectory(node: object, hostPath: string): string | undefined {
+  const existing = pinned.get(node)
+  if (existing !== undefined) return existing.path
+  if (pinned.size >= pinnedMax) throw new FileError('EMFILE', `more than ${pinnedMax} directories at once`)
+  const handle = PathHandle.openNoFollow(hostPath)
   if (handle?.stats.isDirectory() !== true) return void handle?.close()
-  if (held.size === 0) queueMicrotask(release)
-  held.set(node, handle)
+  if (pinned.size === 0) queueMicrotask(release)
+  pinned.set(node, handle)
   return handle.path
 }
 
 function release(): void {
-  for (const handle of held.values()) handle.close()
-  held.clear()
+  for (const handle of pinned.values()) handle.close()
+  pinned.clear()
 }

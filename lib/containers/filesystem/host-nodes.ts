@@ -8,54 +8,63 @@
 // (`held-directories.ts`).
 
 import * as fs from 'node:fs'
-import { type Access, type DirectoryNode, FileFault, type FileNode, type Inode, type LinkNode, type Special } from './file-tree.js'
-import { heldPath } from './held-directories.js'
+import {
+  type DirectoryNode,
+  type FileAccess,
+  FileError,
+  type FileNode,
+  type Inode,
+  type LinkNode,
+  type SpecialFileType
+} from './file-tree.js'
+import { pinDirectory } from './held-directories.js'
 
 /** A file's attributes as containers see them. They may differ from those on the host's disk. */
-export interface Attributes extends Access {
-  readonly special?: Special | undefined
+export interface InodeAttributes extends FileAccess {
+  readonly special?: SpecialFileType | undefined
   readonly deviceBytes?: number | undefined
 }
 
 /** The state that all hard links to a file share. */
 export interface SharedInode {
   readonly id: number
-  attributes: Attributes
+  attributes: InodeAttributes
 }
 
-/** Returns the inode for a file that was found on disk. `known` is the inode that last had the same name. */
-export type InodeFinder = (stats: fs.Stats, known: SharedInode | undefined) => SharedInode
+/** Returns the inode for a file that was found on disk. `cached` is the inode that last had the same name. */
+export type InodeFinder = (stats: fs.Stats, cached: SharedInode | undefined) => SharedInode
 
 export type HostInode = HostFile | HostDirectory | HostLink
 
-const wholeBytesMax = 256 << 20 // The largest file that can be read in one piece.
+const readBytesMax = 256 << 20 // The largest file that can be read in one piece.
 export const depthMax = 128
-let idLast = 2 ** 40 // These IDs start high so that they do not collide with those of in-memory trees.
+let lastInodeId = 2 ** 40 // These IDs start high so that they do not collide with those of in-memory trees.
 
-export const newInode = (attributes: Attributes): SharedInode => ({ id: ++idLast, attributes })
+export const newInode = (attributes: InodeAttributes): SharedInode => ({ id: ++lastInodeId, attributes })
 
-export const isName = (name: string): boolean => name !== '' && name !== '.' && name !== '..' && !/[/\0]/.test(name)
+export const isValidEntryName = (name: string): boolean => name !== '' && name !== '.' && name !== '..' && !/[/\0]/.test(name)
 
-/** Runs an action, and converts any error to a `FileFault` that does not reveal a host path. */
-export function attempt<T>(what: string, act: () => T): T {
+/** Runs an action, and converts any error to a `FileError` that does not reveal a host path. */
+export function withFileErrors<T>(operation: string, action: () => T): T {
   try {
-    return act()
+    return action()
   } catch (error) {
-    throw faultOf(error, what)
+    throw toFileError(error, operation)
   }
 }
 
-export function faultOf(error: unknown, what: string): FileFault {
-  if (error instanceof FileFault) return error
+export function toFileError(error: unknown, operation: string): FileError {
+  if (error instanceof FileError) return error
   const { code = 'EIO' } = error as NodeJS.ErrnoException
-  return new FileFault(code.startsWith('ERR_') ? 'EINVAL' : code, what)
+  return new FileError(code.startsWith('ERR_') ? 'EINVAL' : code, operation)
 }
 
 /** Opens a file without following a symlink, and without blocking if the host has replaced it with a pipe. */
-export const openPlain = (at: string, flags: number): number => fs.openSync(at, flags | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK)
+export const openNoFollow = (hostPath: string, flags: number): number =>
+  fs.openSync(hostPath, flags | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK)
 
-export function opened<T>(at: string, flags: number, use: (descriptor: number) => T): T {
-  const descriptor = openPlain(at, flags)
+export function withOpenFile<T>(hostPath: string, flags: number, use: (descriptor: number) => T): T {
+  const descriptor = openNoFollow(hostPath, flags)
   try {
     return use(descriptor)
   } finally {
@@ -63,7 +72,7 @@ export function opened<T>(at: string, flags: number, use: (descriptor: number) =
   }
 }
 
-const lstat = (at: string): fs.Stats | undefined => attempt('stat', () => fs.lstatSync(at, { throwIfNoEntry: false }))
+const lstat = (hostPath: string): fs.Stats | undefined => withFileErrors('stat', () => fs.lstatSync(hostPath, { throwIfNoEntry: false }))
 
 abstract class HostNode {
   inode: SharedInode
@@ -76,25 +85,25 @@ abstract class HostNode {
   }
 
   /** The path on the host, or undefined if this node or one of its ancestors was removed. */
-  get place(): string | undefined {
-    const home = this.parent?.home
-    return home === undefined ? undefined : `${home}/${this.name}`
+  get hostPath(): string | undefined {
+    const verifiedPath = this.parent?.verifiedPath
+    return verifiedPath === undefined ? undefined : `${verifiedPath}/${this.name}`
   }
 
   get path(): string {
-    const { place } = this
-    if (place === undefined) throw new FileFault('ENOENT', `open '${this.name}'`)
-    return place
+    const { hostPath } = this
+    if (hostPath === undefined) throw new FileError('ENOENT', `open '${this.name}'`)
+    return hostPath
   }
 
   /** The path within the tree, which is '' for the root. */
-  get inner(): string {
-    return this.parent === undefined ? '' : `${this.parent.inner}/${this.name}`
+  get treePath(): string {
+    return this.parent === undefined ? '' : `${this.parent.treePath}/${this.name}`
   }
 
   get stats(): fs.Stats | undefined {
-    const { place } = this
-    return place === undefined ? undefined : lstat(place)
+    const { hostPath } = this
+    return hostPath === undefined ? undefined : lstat(hostPath)
   }
 
   get id(): number {
@@ -126,7 +135,7 @@ abstract class HostNode {
 export class HostFile extends HostNode implements FileNode {
   readonly kind = 'file'
 
-  get special(): Special | undefined {
+  get special(): SpecialFileType | undefined {
     return this.inode.attributes.special
   }
 
@@ -141,7 +150,7 @@ export class HostFile extends HostNode implements FileNode {
 
   get bytes(): Uint8Array {
     const { size } = this
-    if (size > wholeBytesMax) throw new FileFault('EFBIG', `read '${this.name}' at once`)
+    if (size > readBytesMax) throw new FileError('EFBIG', `read '${this.name}' at once`)
     return this.read(0, size)
   }
 
@@ -149,11 +158,11 @@ export class HostFile extends HostNode implements FileNode {
     const readFrom = (descriptor: number): Uint8Array => {
       const bytes = new Uint8Array(Math.max(0, Math.min(length, fs.fstatSync(descriptor).size - offset)))
       let done = 0
-      for (let got = 1; got > 0 && done < bytes.length; done += got)
-        got = fs.readSync(descriptor, bytes, done, bytes.length - done, offset + done)
+      for (let bytesRead = 1; bytesRead > 0 && done < bytes.length; done += bytesRead)
+        bytesRead = fs.readSync(descriptor, bytes, done, bytes.length - done, offset + done)
       return bytes.subarray(0, done)
     }
-    return attempt(`read '${this.name}'`, () => opened(this.path, fs.constants.O_RDONLY, readFrom))
+    return withFileErrors(`read '${this.name}'`, () => withOpenFile(this.path, fs.constants.O_RDONLY, readFrom))
   }
 }
 
@@ -161,7 +170,7 @@ class HostLink extends HostNode implements LinkNode {
   readonly kind = 'link'
 
   get target(): string {
-    return attempt(`readlink '${this.name}'`, () => fs.readlinkSync(this.path))
+    return withFileErrors(`readlink '${this.name}'`, () => fs.readlinkSync(this.path))
   }
 }
 
@@ -169,7 +178,7 @@ export class HostDirectory extends HostNode implements DirectoryNode {
   readonly kind = 'directory'
   readonly entries: HostEntries
   /** True if real containers also write to this directory. Subdirectories inherit the value. */
-  isContested = false
+  isSharedWithRealContainers = false
   readonly #base: string | undefined
 
   /** `base` is the host path, and is given only for the root of a tree. */
@@ -179,27 +188,29 @@ export class HostDirectory extends HostNode implements DirectoryNode {
     this.#base = base
   }
 
-  override get place(): string | undefined {
-    return this.#base ?? super.place
+  override get hostPath(): string | undefined {
+    return this.#base ?? super.hostPath
   }
 
   /**
    * The host path, if it is still a directory. This throws if the tree's root is gone, so that a lost volume is not
    * mistaken for an empty one.
    */
-  get home(): string | undefined {
-    const { place } = this
-    if (place !== undefined && this.isContested && this.#base === undefined) return attempt('stat', () => heldPath(this, place))
-    if (place !== undefined && lstat(place)?.isDirectory() === true) return place
-    if (this.#base !== undefined) throw new FileFault('EIO', 'the directory of the volume is gone')
+  get verifiedPath(): string | undefined {
+    const { hostPath } = this
+    if (hostPath !== undefined && this.isSharedWithRealContainers && this.#base === undefined)
+      return withFileErrors('stat', () => pinDirectory(this, hostPath))
+    if (hostPath !== undefined && lstat(hostPath)?.isDirectory() === true) return hostPath
+    if (this.#base !== undefined) throw new FileError('EIO', 'the directory of the volume is gone')
     return undefined
   }
 
   /** Returns the host path for an entry, whether or not it exists. */
   pathOf(name: string): string {
-    const { home } = this
-    if (home === undefined || !isName(name)) throw new FileFault(home === undefined ? 'ENOENT' : 'EINVAL', `open '${name}'`)
-    return `${home}/${name}`
+    const { verifiedPath } = this
+    if (verifiedPath === undefined || !isValidEntryName(name))
+      throw new FileError(verifiedPath === undefined ? 'ENOENT' : 'EINVAL', `open '${name}'`)
+    return `${verifiedPath}/${name}`
   }
 }
 
@@ -209,31 +220,31 @@ export class HostDirectory extends HostNode implements DirectoryNode {
  */
 class HostEntries extends Map<string, Inode> {
   /** The entries that existed when they were last looked up. */
-  readonly seen = new Map<string, HostInode>()
-  readonly #of: HostDirectory
+  readonly cache = new Map<string, HostInode>()
+  readonly #directory: HostDirectory
   readonly #find: InodeFinder
 
-  constructor(of: HostDirectory, find: InodeFinder) {
+  constructor(directory: HostDirectory, find: InodeFinder) {
     super()
-    this.#of = of
+    this.#directory = directory
     this.#find = find
   }
 
   override get(name: string): HostInode | undefined {
-    const { home } = this.#of
-    return home === undefined || !isName(name) ? undefined : this.found(name, lstat(`${home}/${name}`))
+    const { verifiedPath } = this.#directory
+    return verifiedPath === undefined || !isValidEntryName(name) ? undefined : this.updateEntry(name, lstat(`${verifiedPath}/${name}`))
   }
 
   /**
    * Updates and returns the node for a name, given its stats on disk. Sockets, pipes and devices are hidden, because
    * reading them could block forever.
    */
-  found(name: string, stats: fs.Stats | undefined): HostInode | undefined {
+  updateEntry(name: string, stats: fs.Stats | undefined): HostInode | undefined {
     const kind = stats && kindOf(stats)
-    const known = this.seen.get(name)
-    if (stats !== undefined && known !== undefined && known.kind === kind) {
-      known.inode = this.#find(stats, known.inode)
-      return known
+    const cached = this.cache.get(name)
+    if (stats !== undefined && cached !== undefined && cached.kind === kind) {
+      cached.inode = this.#find(stats, cached.inode)
+      return cached
     }
     this.forget(name)
     if (stats === undefined || kind === undefined) return undefined
@@ -246,21 +257,21 @@ class HostEntries extends Map<string, Inode> {
   adopt(name: string, node: HostInode): void {
     node.parent?.entries.forget(node.name)
     this.forget(name)
-    node.parent = this.#of
+    node.parent = this.#directory
     node.name = name
-    if (node.kind === 'directory') node.isContested = this.#of.isContested
-    this.seen.set(name, node)
+    if (node.kind === 'directory') node.isSharedWithRealContainers = this.#directory.isSharedWithRealContainers
+    this.cache.set(name, node)
   }
 
   forget(name: string): void {
-    const node = this.seen.get(name)
+    const node = this.cache.get(name)
     if (node !== undefined) node.parent = undefined
-    this.seen.delete(name)
+    this.cache.delete(name)
   }
 
   names(): readonly string[] {
-    const { home } = this.#of
-    return home === undefined ? [] : attempt(`scandir '${this.#of.name}'`, () => fs.readdirSync(home))
+    const { verifiedPath } = this.#directory
+    return verifiedPath === undefined ? [] : withFileErrors(`scandir '${this.#directory.name}'`, () => fs.readdirSync(verifiedPath))
   }
 
   override has(name: string): boolean {
@@ -295,7 +306,7 @@ export const kindOf = (stats: fs.Stats): Inode['kind'] | undefined =>
   stats.isFile() ? 'file' : stats.isDirectory() ? 'directory' : stats.isSymbolicLink() ? 'link' : undefined
 
 /** Files of the user who runs kabuki appear in containers as owned by root. */
-export function attributesOf({ mode, uid, gid }: fs.Stats): Attributes {
+export function attributesOf({ mode, uid, gid }: fs.Stats): InodeAttributes {
   const isOwn = uid === process.getuid?.()
   return { mode: mode & 0o7777, uid: isOwn ? 0 : uid, gid: isOwn ? 0 : gid }
 }

@@ -6,61 +6,63 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { Handle, setAccess, unless } from '../directories/index.js'
-import { FileFault } from './file-tree.js'
+import { ignoreErrors, PathHandle, setAccess } from '../directories/index.js'
+import { FileError } from './file-tree.js'
 import { attributesOf, type HostInode, type InodeFinder, newInode, type SharedInode } from './host-nodes.js'
-import { type Change, HostTree } from './host-tree.js'
+import { HostTree, type TreeChange } from './host-tree.js'
 
 const addedBytesMax = 100 * 2 ** 30 // The volume's driver is responsible for enforcing its real size.
 const inodesMax = 65_536
 
 /** The attributes that containers have set, keyed by device and inode number. */
-const given = new Map<string, SharedInode>()
+const attributeOverrides = new Map<string, SharedInode>()
 
 const keyOf = ({ dev, ino }: fs.Stats): string => `${dev}:${ino}`
 
-const find: InodeFinder = (stats, known) => {
-  const said = given.get(keyOf(stats))
-  if (said !== undefined) return said
-  return known === undefined ? newInode(attributesOf(stats)) : { id: known.id, attributes: { ...known.attributes, ...attributesOf(stats) } }
+const findInode: InodeFinder = (stats, cached) => {
+  const override = attributeOverrides.get(keyOf(stats))
+  if (override !== undefined) return override
+  return cached === undefined
+    ? newInode(attributesOf(stats))
+    : { id: cached.id, attributes: { ...cached.attributes, ...attributesOf(stats) } }
 }
 
-class LentTree extends HostTree {
-  protected record(_change: Change, act: () => void): void {
-    act()
+class ExternalTree extends HostTree {
+  protected record(_change: TreeChange, apply: () => void): void {
+    apply()
   }
 
-  protected keep({ stats, inode }: HostInode): void {
+  protected storeAttributes({ stats, inode }: HostInode): void {
     if (stats === undefined) return
-    given.delete(keyOf(stats))
-    given.set(keyOf(stats), inode)
-    if (given.size > inodesMax) given.delete(given.keys().next().value as string)
+    attributeOverrides.delete(keyOf(stats))
+    attributeOverrides.set(keyOf(stats), inode)
+    if (attributeOverrides.size > inodesMax) attributeOverrides.delete(attributeOverrides.keys().next().value as string)
   }
 
-  protected removed(stats: fs.Stats): void {
-    if (!stats.isFile() || stats.nlink === 1) given.delete(keyOf(stats))
+  protected onUnlinked(stats: fs.Stats): void {
+    if (!stats.isFile() || stats.nlink === 1) attributeOverrides.delete(keyOf(stats))
   }
 }
 
-const findShared: InodeFinder = (stats, known) => {
+const findSharedInode: InodeFinder = (stats, cached) => {
   const attributes = { mode: stats.mode & 0o7777, uid: stats.uid, gid: stats.gid }
-  return given.get(keyOf(stats)) ?? (known === undefined ? newInode(attributes) : { id: known.id, attributes })
+  return attributeOverrides.get(keyOf(stats)) ?? (cached === undefined ? newInode(attributes) : { id: cached.id, attributes })
 }
 
-class SharedTree extends LentTree {
+class SharedTree extends ExternalTree {
   /**
    * Writes the attributes to disk. They stay in memory if the file is a device or a pipe, or if its owner is not mapped
    * in the user namespace.
    */
-  protected override keep(node: HostInode): void {
+  protected override storeAttributes(node: HostInode): void {
     const { uid, gid, mode, special } = node.inode.attributes
-    const handle = Handle.at(node.path)
+    const handle = PathHandle.openNoFollow(node.path)
     if (handle === undefined) return
     try {
-      const isOwned = unless(['EINVAL'], () => fs.lchownSync(node.path, uid, gid))
+      const isOwned = ignoreErrors(['EINVAL'], () => fs.lchownSync(node.path, uid, gid))
       setAccess(handle, { mode: isOwned ? mode : mode & 0o1777 })
-      if (isOwned && special === undefined) given.delete(keyOf(handle.stats))
-      else super.keep(node)
+      if (isOwned && special === undefined) attributeOverrides.delete(keyOf(handle.stats))
+      else super.storeAttributes(node)
     } finally {
       handle.close()
     }
@@ -68,9 +70,9 @@ class SharedTree extends LentTree {
 }
 
 /** Opens the directory of a claim, or of a node's hostPath volumes, that real containers also mount. */
-export function sharedTreeOf(directory: string, nowMs: () => number): HostTree {
-  const tree = new SharedTree(directory, addedBytesMax, nowMs, findShared)
-  tree.root.isContested = true
+export function openSharedTree(directory: string, nowMs: () => number): HostTree {
+  const tree = new SharedTree(directory, addedBytesMax, nowMs, findSharedInode)
+  tree.root.isSharedWithRealContainers = true
   return tree
 }
 
@@ -78,13 +80,13 @@ export function sharedTreeOf(directory: string, nowMs: () => number): HostTree {
  * Opens an externally managed path. It is either a directory, or a file (or a symlink to one) that a driver publishes
  * as a block device.
  */
-export function lentTreeOf(place: string, nowMs: () => number): HostTree {
-  const at = fs.realpathSync(place)
-  if (fs.statSync(at).isDirectory()) return new LentTree(at, addedBytesMax, nowMs, find)
-  const tree = new LentTree(path.dirname(at), addedBytesMax, nowMs, find)
-  tree.only = path.basename(at)
+export function openExternalTree(hostPath: string, nowMs: () => number): HostTree {
+  const realPath = fs.realpathSync(hostPath)
+  if (fs.statSync(realPath).isDirectory()) return new ExternalTree(realPath, addedBytesMax, nowMs, findInode)
+  const tree = new ExternalTree(path.dirname(realPath), addedBytesMax, nowMs, findInode)
+  tree.only = path.basename(realPath)
   const file = tree.root.entries.get(tree.only)
-  if (file?.kind !== 'file') throw new FileFault('EINVAL', place)
+  if (file?.kind !== 'file') throw new FileError('EINVAL', hostPath)
   file.inode.attributes = { ...file.inode.attributes, special: 'block device' }
   return tree
 }

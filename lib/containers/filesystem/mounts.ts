@@ -7,7 +7,7 @@
 // A mount is attached to an inode and not to a path, so it moves when a parent directory is renamed.
 
 import { assert } from '../../runtime/std/index.js'
-import { FileFault, type FileNode, FileTree, type Inode } from './file-tree.js'
+import { FileError, type FileNode, FileTree, type Inode } from './file-tree.js'
 
 /** How mounts and unmounts propagate between a mount and its copy. */
 export type Propagation = 'private' | 'slave' | 'shared'
@@ -21,45 +21,45 @@ export interface Filesystem {
 }
 
 /** A file or directory as it is seen through a mount. */
-export interface Spot {
+export interface MountLocation {
   readonly mount: Mount
   readonly node: Inode
-  readonly inner: string // The path within the mount, or '' for the mount's root.
+  readonly relativePath: string // The path within the mount, or '' for the mount's root.
 }
 
 /** A peer group of shared mounts, and the slave mounts that receive its events. */
-interface Peers {
+interface PeerGroup {
   readonly id: number
-  readonly equals: Set<Mount>
-  readonly followers: Set<Mount>
+  readonly members: Set<Mount>
+  readonly slaves: Set<Mount>
 }
 
-export interface NewMount {
+export interface MountOptions {
   readonly isReadOnly?: boolean
   readonly isShared?: boolean // If true, new submounts propagate to shared and slave copies of this mount.
   readonly path?: string
 }
 
-export interface CopyOptions {
+export interface MountCopyOptions {
   readonly isReadOnly?: boolean
   readonly isDeeplyReadOnly?: boolean // If true, all submounts are read-only too.
   readonly propagation?: Propagation
 }
 
-let idLast = 1
-let peersLast = 0
-const peersOf = (mount: Mount): Peers => ({ id: ++peersLast, equals: new Set([mount]), followers: new Set() })
+let lastMountId = 1
+let lastPeerGroupId = 0
+const newPeerGroup = (mount: Mount): PeerGroup => ({ id: ++lastPeerGroupId, members: new Set([mount]), slaves: new Set() })
 
 export class Mount {
-  readonly id = ++idLast // IDs increase in the order of creation.
+  readonly id = ++lastMountId // IDs increase in the order of creation.
   readonly filesystem: Filesystem
   readonly node: Inode // The inode at the root of this mount.
   readonly path: string // The node's path in its filesystem, or '' for the whole filesystem.
   isReadOnly: boolean
-  #over: Spot | undefined // This is undefined for a root mount.
-  readonly #above = new Map<Inode, Mount>()
-  #peers: Peers | undefined
-  #leaders: Peers | undefined
+  #mountPoint: MountLocation | undefined // This is undefined for a root mount.
+  readonly #children = new Map<Inode, Mount>()
+  #peers: PeerGroup | undefined
+  #masters: PeerGroup | undefined
 
   private constructor(filesystem: Filesystem, node: Inode, path: string, isReadOnly: boolean) {
     this.filesystem = filesystem
@@ -69,12 +69,12 @@ export class Mount {
   }
 
   /** Creates a mount that is not attached anywhere yet. `path` selects the subtree of the filesystem that it exposes. */
-  static of(filesystem: Filesystem, { isReadOnly = false, isShared = false, path = '' }: NewMount = {}): Mount {
+  static of(filesystem: Filesystem, { isReadOnly = false, isShared = false, path = '' }: MountOptions = {}): Mount {
     const node = nodeBelow(filesystem.tree.root, path)
     assert(node !== undefined, 'nothing to mount', { path })
-    const made = new Mount(filesystem, node, path, isReadOnly)
-    if (isShared) made.#peers = peersOf(made)
-    return made
+    const created = new Mount(filesystem, node, path, isReadOnly)
+    if (isShared) created.#peers = newPeerGroup(created)
+    return created
   }
 
   get tree(): FileTree {
@@ -82,78 +82,82 @@ export class Mount {
   }
 
   /** The mount that this mount is attached to. */
-  get below(): Mount | undefined {
-    return this.#over?.mount
+  get parent(): Mount | undefined {
+    return this.#mountPoint?.mount
   }
 
   /** The IDs of this mount's own peer group, and of the group that it is a slave of. */
-  get groups(): { readonly shared?: number | undefined; readonly master?: number | undefined } {
-    return { shared: this.#peers?.id, master: this.#leaders?.id }
+  get peerGroupIds(): { readonly shared?: number | undefined; readonly master?: number | undefined } {
+    return { shared: this.#peers?.id, master: this.#masters?.id }
   }
 
-  get spot(): Spot {
-    return { mount: this, node: this.node, inner: '' }
+  get rootLocation(): MountLocation {
+    return { mount: this, node: this.node, relativePath: '' }
   }
 
   /** Returns the root of the most recent mount at a location, or the location itself if nothing is mounted there. */
-  static top(spot: Spot): Spot {
-    const over = spot.mount.#above.get(spot.node)
-    return over === undefined ? spot : Mount.top(over.spot)
+  static topmost(location: MountLocation): MountLocation {
+    const child = location.mount.#children.get(location.node)
+    return child === undefined ? location : Mount.topmost(child.rootLocation)
   }
 
-  /** Creates an unattached bind mount of a location. If `isDeep` is true, submounts are copied too. */
-  static copy({ mount, node, inner }: Spot, options: CopyOptions = {}, isDeep = true): Mount {
+  /** Creates an unattached bind mount of a location. If `isRecursive` is true, submounts are copied too. */
+  static copy({ mount, node, relativePath }: MountLocation, options: MountCopyOptions = {}, isRecursive = true): Mount {
     const { isDeeplyReadOnly = false, isReadOnly = isDeeplyReadOnly || mount.isReadOnly, propagation = 'private' } = options
-    const made = new Mount(mount.filesystem, node, mount.path + inner, isReadOnly)
-    made.#follow(mount, propagation)
-    if (!isDeep) return made
-    for (const [at, child] of mount.#above) {
-      const path = (child.#over as Spot).inner
-      if (path.startsWith(`${inner}/`))
-        Mount.copy(child.spot, { propagation, isDeeplyReadOnly }).#enter({ mount: made, node: at, inner: path.slice(inner.length) })
+    const created = new Mount(mount.filesystem, node, mount.path + relativePath, isReadOnly)
+    created.#setPropagation(mount, propagation)
+    if (!isRecursive) return created
+    for (const [at, child] of mount.#children) {
+      const path = (child.#mountPoint as MountLocation).relativePath
+      if (path.startsWith(`${relativePath}/`))
+        Mount.copy(child.rootLocation, { propagation, isDeeplyReadOnly }).#attach({
+          mount: created,
+          node: at,
+          relativePath: path.slice(relativePath.length)
+        })
     }
-    return made
+    return created
   }
 
-  #follow(other: Mount, propagation: Propagation): void {
+  #setPropagation(other: Mount, propagation: Propagation): void {
     if (propagation === 'private') return
     if (propagation === 'shared' && other.#peers !== undefined) {
       this.#peers = other.#peers
-      this.#peers.equals.add(this)
+      this.#peers.members.add(this)
     }
-    this.#leaders = propagation === 'slave' ? (other.#peers ?? other.#leaders) : other.#leaders
-    this.#leaders?.followers.add(this)
+    this.#masters = propagation === 'slave' ? (other.#peers ?? other.#masters) : other.#masters
+    this.#masters?.slaves.add(this)
   }
 
   /** Attaches this mount at a location, and propagates it to the parent mount's peers and slaves. */
-  mountAt(spot: Spot): void {
-    const { mount, node, inner } = spot
-    if ((this.node.kind === 'directory') !== (node.kind === 'directory')) throw new FileFault('ENOTDIR', 'mount')
-    if (mount.#peers !== undefined) this.#peers ??= peersOf(this)
-    this.#enter(spot)
+  mountAt(location: MountLocation): void {
+    const { mount, node, relativePath } = location
+    if ((this.node.kind === 'directory') !== (node.kind === 'directory')) throw new FileError('ENOTDIR', 'mount')
+    if (mount.#peers !== undefined) this.#peers ??= newPeerGroup(this)
+    this.#attach(location)
     // A directory may be mounted on itself, and must not propagate into its own mounts.
-    const own = new Set(this.all().map(([, one]) => one))
-    for (const [other, propagation] of mount.#others()) {
-      if (own.has(other)) continue
-      const there = other.#spotOf(mount.path + inner, node)
-      if (there !== undefined) Mount.copy(this.spot, { propagation }).#enter(Mount.top(there))
+    const ownMounts = new Set(this.all().map(([, submount]) => submount))
+    for (const [other, propagation] of mount.#propagationTargets()) {
+      if (ownMounts.has(other)) continue
+      const counterpart = other.#locate(mount.path + relativePath, node)
+      if (counterpart !== undefined) Mount.copy(this.rootLocation, { propagation }).#attach(Mount.topmost(counterpart))
     }
   }
 
-  #enter(spot: Spot): void {
-    this.#over = spot
-    spot.mount.#above.set(spot.node, this)
+  #attach(location: MountLocation): void {
+    this.#mountPoint = location
+    location.mount.#children.set(location.node, this)
   }
 
   /** Returns the mounts to which this mount's events propagate. */
-  #others(): Map<Mount, Propagation> {
+  #propagationTargets(): Map<Mount, Propagation> {
     const found = new Map<Mount, Propagation>()
-    const add = (peers: Peers | undefined, propagation: Propagation): void => {
-      for (const equal of peers?.equals ?? []) if (equal !== this && !found.has(equal)) found.set(equal, propagation)
-      for (const follower of peers?.followers ?? []) {
-        if (found.has(follower) || follower === this) continue
-        found.set(follower, 'slave')
-        if (follower.#peers !== peers) add(follower.#peers, 'slave')
+    const add = (peers: PeerGroup | undefined, propagation: Propagation): void => {
+      for (const peer of peers?.members ?? []) if (peer !== this && !found.has(peer)) found.set(peer, propagation)
+      for (const slave of peers?.slaves ?? []) {
+        if (found.has(slave) || slave === this) continue
+        found.set(slave, 'slave')
+        if (slave.#peers !== peers) add(slave.#peers, 'slave')
       }
     }
     add(this.#peers, 'shared')
@@ -161,44 +165,46 @@ export class Mount {
   }
 
   /** Converts a path in the filesystem to a location in this mount, if this mount exposes it. */
-  #spotOf(path: string, node: Inode): Spot | undefined {
+  #locate(path: string, node: Inode): MountLocation | undefined {
     if (path !== this.path && !path.startsWith(`${this.path}/`)) return undefined
-    const inner = path.slice(this.path.length)
-    return nodeBelow(this.node, inner) === node ? { mount: this, node, inner } : undefined
+    const relativePath = path.slice(this.path.length)
+    return nodeBelow(this.node, relativePath) === node ? { mount: this, node, relativePath } : undefined
   }
 
   /** Detaches this mount and its propagated copies. If `isLazy` is true, submounts are detached too. */
   unmount(isLazy = false): void {
-    const over = this.#over
-    if (over === undefined || (this.#above.size > 0 && !isLazy)) throw new FileFault('EBUSY', 'umount')
-    for (const [other] of over.mount.#others()) {
-      const there = other.#above.get(over.node)
-      if (there?.tree === this.tree && (there.#above.size === 0 || isLazy)) there.#leave()
+    const mountPoint = this.#mountPoint
+    if (mountPoint === undefined || (this.#children.size > 0 && !isLazy)) throw new FileError('EBUSY', 'umount')
+    for (const [other] of mountPoint.mount.#propagationTargets()) {
+      const counterpart = other.#children.get(mountPoint.node)
+      if (counterpart?.tree === this.tree && (counterpart.#children.size === 0 || isLazy)) counterpart.#detach()
     }
-    this.#leave()
+    this.#detach()
   }
 
-  #leave(): void {
-    const over = this.#over
-    if (over !== undefined && over.mount.#above.get(over.node) === this) over.mount.#above.delete(over.node)
-    this.#over = undefined
-    this.forget()
+  #detach(): void {
+    const mountPoint = this.#mountPoint
+    if (mountPoint !== undefined && mountPoint.mount.#children.get(mountPoint.node) === this)
+      mountPoint.mount.#children.delete(mountPoint.node)
+    this.#mountPoint = undefined
+    this.stopPropagation()
   }
 
   /** Removes this mount and its submounts from their peer groups, without propagating an unmount. */
-  forget(): void {
-    this.#peers?.equals.delete(this)
-    this.#leaders?.followers.delete(this)
-    for (const one of this.#above.values()) one.forget()
+  stopPropagation(): void {
+    this.#peers?.members.delete(this)
+    this.#masters?.slaves.delete(this)
+    for (const submount of this.#children.values()) submount.stopPropagation()
   }
 
   /** Returns this mount and all its submounts with their paths, in the order in which they were mounted. */
   all(at = ''): readonly (readonly [path: string, mount: Mount])[] {
-    const above = [...this.#above].flatMap(([node, one]) => {
-      const { inner } = one.#over as Spot
-      return nodeBelow(this.node, inner) === node ? one.all(at + inner) : [] // Skip a submount whose mount point was moved or removed.
+    const submounts = [...this.#children].flatMap(([node, submount]) => {
+      const { relativePath } = submount.#mountPoint as MountLocation
+      // Skip a submount whose mount point was moved or removed.
+      return nodeBelow(this.node, relativePath) === node ? submount.all(at + relativePath) : []
     })
-    return [[at || '/', this] as const, ...above].sort(([, a], [, b]) => a.id - b.id)
+    return [[at || '/', this] as const, ...submounts].sort(([, a], [, b]) => a.id - b.id)
   }
 }
 
@@ -210,14 +216,14 @@ function nodeBelow(from: Inode, path: string): Inode | undefined {
 
 // A filesystem that mkfs creates is stored in memory, and not in the bytes of its device. It is lost when the thread
 // exits, just as loop devices are lost when a machine reboots.
-const formats = new WeakMap<Inode, Pick<Filesystem, 'tree' | 'type'>>()
+const deviceFilesystems = new WeakMap<Inode, Pick<Filesystem, 'tree' | 'type'>>()
 const keyOf = (node: Inode): Inode => (node.kind === 'file' ? (node.behind?.file ?? node) : node)
 
 /** Returns the filesystem that mkfs created on a device or file, if any. */
-export const formatOf = (node: Inode): Pick<Filesystem, 'tree' | 'type'> | undefined => formats.get(keyOf(node))
+export const filesystemOnDevice = (node: Inode): Pick<Filesystem, 'tree' | 'type'> | undefined => deviceFilesystems.get(keyOf(node))
 
-export function format(node: FileNode, type: string, nowMs: () => number): Pick<Filesystem, 'tree' | 'type'> {
-  const made = { type, tree: new FileTree(node.deviceBytes ?? node.size, nowMs) }
-  formats.set(keyOf(node), made)
-  return made
+export function makeFilesystem(node: FileNode, type: string, nowMs: () => number): Pick<Filesystem, 'tree' | 'type'> {
+  const created = { type, tree: new FileTree(node.deviceBytes ?? node.size, nowMs) }
+  deviceFilesystems.set(keyOf(node), created)
+  return created
 }

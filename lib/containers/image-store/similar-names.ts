@@ -5,9 +5,9 @@ import { parseImage } from '../registry/index.js'
 const namesMax = 3
 
 /** Returns the names that differ only in registry, namespace or tag. Those with the same tag come first. All names are normalized. */
-export function similarNames(wanted: string, names: readonly string[]): readonly string[] {
+export function similarNames(requested: string, names: readonly string[]): readonly string[] {
   const baseOf = (name: string) => parseImage(name)?.repository.split('/').at(-1)
-  const rankOf = (name: string): number => (parseImage(name)?.tag === parseImage(wanted)?.tag ? 0 : 1)
-  const similar = names.includes(wanted) ? [] : names.filter(name => baseOf(name) === baseOf(wanted))
+  const rankOf = (name: string): number => (parseImage(name)?.tag === parseImage(requested)?.tag ? 0 : 1)
+  const similar = names.includes(requested) ? [] : names.filter(name => baseOf(name) === baseOf(requested))
   return similar.sort((a, b) => rankOf(a) - rankOf(b) || (a < b ? -1 : 1)).slice(0, namesMax)
 }

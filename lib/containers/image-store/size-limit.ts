@@ -12,27 +12,28 @@ export function cacheBytesMaxOf(env: Readonly<Record<string, string | undefined>
   return Math.ceil(Number(number) * (binary === undefined ? 1000 : 1024) ** ' KMGT'.indexOf(unit))
 }
 
-interface Sized {
+interface ImageSize {
   readonly id: string
   readonly sizeBytes: number
   readonly unpackedBytes: number
 }
 
 /** Returns the total size of the images. A shared layer is counted once for each image. */
-export const cacheBytesOf = (images: readonly Sized[]): number => images.reduce((sum, one) => sum + one.sizeBytes + one.unpackedBytes, 0)
+export const cacheBytesOf = (images: readonly ImageSize[]): number =>
+  images.reduce((sum, image) => sum + image.sizeBytes + image.unpackedBytes, 0)
 
 /**
- * Returns the IDs of the images to evict, least recently used first. `kept` holds the images that are in use or were
- * loaded from an archive.
+ * Returns the IDs of the images to evict, least recently used first. `protectedIds` holds the images that are in use or
+ * were loaded from an archive.
  */
 export function imagesToEvict(
-  images: readonly (Sized & { readonly usedMs: number })[],
-  kept: ReadonlySet<string>,
+  images: readonly (ImageSize & { readonly usedMs: number })[],
+  protectedIds: ReadonlySet<string>,
   bytesMax: number
 ): string[] {
   let bytes = cacheBytesOf(images)
   const evicted: string[] = []
-  for (const image of images.filter(({ id }) => !kept.has(id)).sort((a, b) => a.usedMs - b.usedMs)) {
+  for (const image of images.filter(({ id }) => !protectedIds.has(id)).sort((a, b) => a.usedMs - b.usedMs)) {
     if (bytes <= bytesMax) break
     bytes -= cacheBytesOf([image])
     evicted.push(image.id)

@@ -2,7 +2,7 @@
 
 import { getOwn, goDurationMs } from '../../runtime/std/index.js'
 
-export class Arguments {
+export class GoFlags {
   readonly #values = new Map<string, string>()
   readonly rest: readonly string[]
   /** The first flag that was not recognized. */
@@ -11,19 +11,19 @@ export class Arguments {
   /** `known` and `switches` are space-separated flag names, and switches take no value. `short` maps single letters to flag names. */
   constructor(args: readonly string[], known: string, switches = '', short: Readonly<Record<string, string>> = {}) {
     const names = new Set(`${known} ${switches}`.split(' '))
-    const bare = new Set(switches.split(' '))
+    const booleanFlags = new Set(switches.split(' '))
     const rest: string[] = []
     for (let i = 0; i < args.length; i++) {
       const arg = args[i] as string
-      const [, given, value] = /^--?([A-Za-z][\w-]*)(?:=(.*))?$/s.exec(arg) ?? []
-      if (arg === '--' || given === undefined) {
+      const [, flag, value] = /^--?([A-Za-z][\w-]*)(?:=(.*))?$/s.exec(arg) ?? []
+      if (arg === '--' || flag === undefined) {
         rest.push(...(arg === '--' ? args.slice(i + 1) : [arg]))
         if (arg === '--') break
         continue
       }
-      const name = getOwn(short, given) ?? given
+      const name = getOwn(short, flag) ?? flag
       if (!names.has(name)) this.unknown ??= arg
-      this.#values.set(name, value ?? (bare.has(name) ? 'true' : (args[++i] ?? '')))
+      this.#values.set(name, value ?? (booleanFlags.has(name) ? 'true' : (args[++i] ?? '')))
     }
     this.rest = rest
   }

@@ -8,7 +8,7 @@ export const helloWorld: Image = {
   cmd: ['/hello'],
   stopSignal: 'SIGTERM',
   program: {
-    begin(process) {
+    start(process) {
       process.out(
         `Hello from kabuki's stand-in for hello-world!\nPod ${process.pod.namespace}/${process.pod.name} ran on ${process.pod.node}.`
       )

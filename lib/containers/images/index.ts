@@ -1,8 +1,8 @@
 // Lists the stand-in images, which are small programs that imitate real images. Each has its own file and one entry in `images`.
 
-import type { Pull } from '../../kubernetes/kubelet/index.js'
-import { formatImage, invalidName, parseImage, standInDigest } from '../registry/index.js'
-import { agnhost, consumer, hostnameServer, livenessServer, pictures, testServer } from './agnhost/agnhost.js'
+import type { PullResult } from '../../kubernetes/kubelet/index.js'
+import { formatImage, invalidImageNameMessage, parseImage, standInDigest } from '../registry/index.js'
+import { agnhost, hostnameServer, livenessServer, resourceConsumerImage, testServer, updateDemoImages } from './agnhost/agnhost.js'
 import { certManager } from './cert-manager/cert-manager.js'
 import { etcd } from './etcd.js'
 import { helloWorld } from './hello-world.js'
@@ -15,13 +15,13 @@ import { pause } from './pause.js'
 import { perl } from './perl.js'
 import type { Image } from './program.js'
 import { bitnamiRedis, redis, redisFollower, redisSlave } from './redis/redis.js'
-import { originOf } from './registries.js'
+import { canonicalRepository } from './registries.js'
 import { sampleApiserver } from './sample-apiserver.js'
 import { alpine, bash, busybox, curl, debian, dnsutils, hostpathplugin, nonroot, ubuntu } from './shells.js'
 import { stress, vishStress } from './stress.js'
 import { simulated } from './unknown/simulated.js'
 import { greetingImages } from './web/greetings.js'
-import { guestbookPage } from './web/guestbook.js'
+import { guestbookFrontend } from './web/guestbook.js'
 import { httpEcho } from './web/http-echo.js'
 import { goHttpbin, httpbin } from './web/httpbin.js'
 import { httpd } from './web/httpd.js'
@@ -31,21 +31,21 @@ import { whoami } from './web/whoami.js'
 import { webhookCertgen } from './webhook-certgen.js'
 
 export { parseImage } from '../registry/index.js'
-export { saysMissing } from './missing-tags.js'
+export { hasExplicitlyMissingTag } from './missing-tags.js'
 export type { ModuleImage } from './module.js'
 export {
-  type Answer,
   argvOf,
   type Certificate,
-  type Heard,
   type Image,
   isFlow,
-  type Process,
+  type ProgramContext,
+  type ProgramHandlers,
   type ProgramRequest,
-  type Running,
-  responseOf,
-  runningOf,
-  type Usage
+  type ProgramResponse,
+  type SocketReply,
+  toHttpResponse,
+  type Usage,
+  withoutEntrypointScript
 } from './program.js'
 
 export const images: readonly Image[] = [
@@ -57,8 +57,8 @@ export const images: readonly Image[] = [
   hostnameServer,
   testServer,
   livenessServer,
-  ...pictures,
-  consumer,
+  ...updateDemoImages,
+  resourceConsumerImage,
   busybox,
   nonroot,
   alpine,
@@ -75,7 +75,7 @@ export const images: readonly Image[] = [
   whoami,
   httpEcho,
   ...greetingImages,
-  guestbookPage,
+  guestbookFrontend,
   helloWorld,
   httpbin,
   goHttpbin,
@@ -101,28 +101,28 @@ export const programScheme = 'program://'
  * Returns the result of pulling an image. Every tag is accepted except those in `missing-tags.ts`, and a malformed name
  * is rejected.
  */
-export function resolveImage(text: string, modules: readonly ModuleImage[], unknown: 'refuse' | 'simulate'): Pull {
+export function resolveImage(text: string, modules: readonly ModuleImage[], unknown: 'refuse' | 'simulate'): PullResult {
   const reference = parseImage(text)
-  if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidName(text) }
+  if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidImageNameMessage(text) }
   const image = formatImage(reference)
   const { repository, tag, digest } = reference
-  const own = findModule(text, modules)
-  const standIn = own === undefined ? byRepository.get(originOf(repository)) : undefined
-  const known = own !== undefined || standIn !== undefined
-  const isOtherTag = !known && modules.some(({ name, program }) => program !== undefined && parseImage(name)?.repository === repository)
-  if (isOtherTag || (own === undefined && digest === '' && isMissingTag(repository, tag))) {
+  const userImage = findModule(text, modules)
+  const standIn = userImage === undefined ? byRepository.get(canonicalRepository(repository)) : undefined
+  const isKnown = userImage !== undefined || standIn !== undefined
+  const isOtherTag = !isKnown && modules.some(({ name, program }) => program !== undefined && parseImage(name)?.repository === repository)
+  if (isOtherTag || (userImage === undefined && digest === '' && isMissingTag(repository, tag))) {
     const message = `failed to pull and unpack image "${image}": failed to resolve reference "${image}": ${image}: not found`
     return { ok: false, reason: 'ErrImagePull', message: `rpc error: code = NotFound desc = ${message}` }
   }
-  if (!known && unknown === 'refuse') {
-    const way = `give it a program with \`kabuki image add ${text} -- COMMAND\` or --image ${text}=./module.mjs, or start the cluster with --unknown-images simulate`
-    return { ok: false, reason: 'ErrImagePull', message: `kabuki has no stand-in for image ${JSON.stringify(image)}: ${way}` }
+  if (!isKnown && unknown === 'refuse') {
+    const advice = `give it a program with \`kabuki image add ${text} -- COMMAND\` or --image ${text}=./module.mjs, or start the cluster with --unknown-images simulate`
+    return { ok: false, reason: 'ErrImagePull', message: `kabuki has no stand-in for image ${JSON.stringify(image)}: ${advice}` }
   }
   return {
     ok: true,
     image,
-    imageId: `${own?.program === undefined ? '' : programScheme}${repository}@${digest === '' ? standInDigest(image) : digest}`,
-    simulated: !known,
+    imageId: `${userImage?.program === undefined ? '' : programScheme}${repository}@${digest === '' ? standInDigest(image) : digest}`,
+    simulated: !isKnown,
     user: standIn && (standIn.user ?? ''),
     filesIn: pod => imageOf(image, modules).files?.({ image, pod }) ?? {}
   }
@@ -132,8 +132,8 @@ export function resolveImage(text: string, modules: readonly ModuleImage[], unkn
  * Wraps `resolveImage` and caches the last result. The pods of a workload usually arrive together, and each result
  * requires computing a digest.
  */
-export function imageResolver(unknown: 'refuse' | 'simulate'): (text: string, modules: readonly ModuleImage[] | undefined) => Pull {
-  let last: { readonly text: string; readonly modules: readonly ModuleImage[] | undefined; readonly pulled: Pull } | undefined
+export function imageResolver(unknown: 'refuse' | 'simulate'): (text: string, modules: readonly ModuleImage[] | undefined) => PullResult {
+  let last: { readonly text: string; readonly modules: readonly ModuleImage[] | undefined; readonly pulled: PullResult } | undefined
   return (text, modules) => {
     if (last?.text !== text || last.modules !== modules) last = { text, modules, pulled: resolveImage(text, modules ?? [], unknown) }
     return last.pulled
@@ -142,10 +142,10 @@ export function imageResolver(unknown: 'refuse' | 'simulate'): (text: string, mo
 
 /** Returns the implementation of an image that was pulled. */
 export function imageOf(normalised: string, modules: readonly ModuleImage[]): Image {
-  const own = findModule(normalised, modules)
-  if (own !== undefined) return moduleImage(own)
+  const userImage = findModule(normalised, modules)
+  if (userImage !== undefined) return moduleImage(userImage)
   const reference = parseImage(normalised)
-  return (reference && byRepository.get(originOf(reference.repository))) ?? simulated
+  return (reference && byRepository.get(canonicalRepository(reference.repository))) ?? simulated
 }
 
 /**
@@ -153,12 +153,12 @@ export function imageOf(normalised: string, modules: readonly ModuleImage[]): Im
  * matches every tag.
  */
 export function findModule(text: string, modules: readonly ModuleImage[]): ModuleImage | undefined {
-  const wanted = parseImage(text)
-  if (wanted === undefined) return undefined
+  const requested = parseImage(text)
+  if (requested === undefined) return undefined
   return modules.find(({ name }) => {
-    const own = parseImage(name)
-    if (own === undefined || own.repository !== wanted.repository) return false
+    const candidate = parseImage(name)
+    if (candidate === undefined || candidate.repository !== requested.repository) return false
     const tagged = name.slice(name.lastIndexOf('/') + 1).includes(':')
-    return !tagged || own.tag === wanted.tag
+    return !tagged || candidate.tag === requested.tag
   })
 }

@@ -2,9 +2,9 @@
 // (https://github.com/memcached/memcached/blob/master/doc/protocol.txt). It supports neither the binary protocol nor
 // the meta commands.
 
-import { Arguments } from './arguments.js'
-import type { Heard, Image, Process, Running } from './program.js'
-import { ending } from './web/answers.js'
+import { GoFlags } from './arguments.js'
+import type { Image, ProgramContext, ProgramHandlers, SocketReply } from './program.js'
+import { exitOnTermination } from './web/answers.js'
 
 export const memcached: Image = {
   repositories: ['docker.io/library/memcached', 'docker.io/bitnami/memcached'],
@@ -12,7 +12,7 @@ export const memcached: Image = {
   cmd: ['memcached'],
   stopSignal: 'SIGTERM',
   commands: ['memcached'],
-  program: { begin }
+  program: { start }
 }
 
 interface Item {
@@ -33,66 +33,70 @@ const keyPattern = /^[^\s]{1,250}$/
 /** An expiration time above this value is a Unix timestamp, and not a number of seconds from now. */
 const relativeSecondsMax = 60 * 60 * 24 * 30
 
-function begin(process: Process): Running {
-  const words = process.argv[0] === 'docker-entrypoint.sh' ? process.argv.slice(1) : process.argv
-  const [first = ''] = words
+function start(process: ProgramContext): ProgramHandlers {
+  const args = process.argv[0] === 'docker-entrypoint.sh' ? process.argv.slice(1) : process.argv
+  const [first = ''] = args
   if (first !== 'memcached' && !first.startsWith('-')) {
-    process.shell(words)
+    process.shell(args)
     return {}
   }
-  const flags = new Arguments(
-    first === 'memcached' ? words.slice(1) : words,
+  const flags = new GoFlags(
+    first === 'memcached' ? args.slice(1) : args,
     'p port m memory-limit c conn-limit t threads l listen u user I o v'
   )
   const port = flags.number('p', flags.number('port', 11_211))
   const cache: Cache = { items: new Map(), uniqueLast: 0 }
-  const waiting = new Map<number, string>()
-  process.hear('TCP', port)
+  const buffers = new Map<number, string>()
+  process.listenSocket('TCP', port)
   return {
-    heard({ connection, bytes, isOver }): Heard {
-      let rest = (waiting.get(connection) ?? '') + Array.from(bytes, byte => String.fromCharCode(byte)).join('')
-      let said = ''
-      let isLeaving = false
-      for (let next = replyTo(cache, rest, process.nowMs); next !== undefined && !isLeaving; next = replyTo(cache, rest, process.nowMs)) {
+    onData({ connection, bytes, isOver }): SocketReply {
+      let rest = (buffers.get(connection) ?? '') + Array.from(bytes, byte => String.fromCharCode(byte)).join('')
+      let output = ''
+      let isQuitting = false
+      for (
+        let next = handleNextCommand(cache, rest, process.nowMs);
+        next !== undefined && !isQuitting;
+        next = handleNextCommand(cache, rest, process.nowMs)
+      ) {
         rest = next.rest
-        said += next.said
-        isLeaving = next.isLeaving === true
+        output += next.output
+        isQuitting = next.isQuitting === true
       }
-      if (isOver || isLeaving) waiting.delete(connection)
-      else waiting.set(connection, rest)
-      const answer = { bytes: Uint8Array.from(said, char => char.charCodeAt(0)) }
-      return isLeaving ? { ...answer, hangsUp: true } : rest.length > 2 * itemBytesMax ? { ...answer, hangsUp: 'reset' } : answer
+      if (isOver || isQuitting) buffers.delete(connection)
+      else buffers.set(connection, rest)
+      const response = { bytes: Uint8Array.from(output, char => char.charCodeAt(0)) }
+      return isQuitting ? { ...response, hangsUp: true } : rest.length > 2 * itemBytesMax ? { ...response, hangsUp: 'reset' } : response
     },
-    signal: ending(process)
+    signal: exitOnTermination(process)
   }
 }
 
 interface Reply {
-  readonly said: string
+  readonly output: string
   readonly rest: string
-  readonly isLeaving?: true
+  readonly isQuitting?: true
 }
 
 /** Runs the first command in the input. Returns undefined if that command is still incomplete. */
-function replyTo(cache: Cache, text: string, nowMs: number): Reply | undefined {
+function handleNextCommand(cache: Cache, text: string, nowMs: number): Reply | undefined {
   const end = text.indexOf('\n')
   if (end < 0) return undefined
   const [name = '', ...args] = text.slice(0, end).trim().split(/\s+/)
   const rest = text.slice(end + 1)
-  if (name === 'quit') return { said: '', rest, isLeaving: true }
-  if (!stores.has(name)) return { said: quiet(args, answerTo(cache, name, args, nowMs)), rest }
+  if (name === 'quit') return { output: '', rest, isQuitting: true }
+  if (!storageCommands.has(name)) return { output: unlessNoReply(args, runCommand(cache, name, args, nowMs)), rest }
   const size = Number(args[3])
-  if (args.length < 4 || !(size >= 0)) return { said: 'ERROR\r\n', rest }
+  if (args.length < 4 || !(size >= 0)) return { output: 'ERROR\r\n', rest }
   if (rest.length < size + 1 || (rest[size] === '\r' && rest.length < size + 2)) return undefined
   const after = rest.slice(size + (rest[size] === '\r' ? 2 : 1))
-  if (rest[size] !== '\r' && rest[size] !== '\n') return { said: 'CLIENT_ERROR bad data chunk\r\n', rest: after }
-  return { said: quiet(args, store(cache, name, args, rest.slice(0, size), nowMs)), rest: after }
+  if (rest[size] !== '\r' && rest[size] !== '\n') return { output: 'CLIENT_ERROR bad data chunk\r\n', rest: after }
+  return { output: unlessNoReply(args, store(cache, name, args, rest.slice(0, size), nowMs)), rest: after }
 }
 
-const quiet = (args: readonly string[], said: string): string => (args.at(-1) === 'noreply' ? '' : said)
-const stores = new Set(['set', 'add', 'replace', 'append', 'prepend', 'cas'])
+const unlessNoReply = (args: readonly string[], output: string): string => (args.at(-1) === 'noreply' ? '' : output)
+const storageCommands = new Set(['set', 'add', 'replace', 'append', 'prepend', 'cas'])
 
-function until(seconds: string, nowMs: number): number {
+function expiryMs(seconds: string, nowMs: number): number {
   const number = Number(seconds)
   if (number === 0) return Number.POSITIVE_INFINITY
   return number > relativeSecondsMax ? number * 1000 : nowMs + number * 1000
@@ -121,21 +125,21 @@ function store(
     if (old.unique !== Number(unique)) return 'EXISTS\r\n'
   } else if (verb !== 'set' && (old === undefined) !== (verb === 'add')) return 'NOT_STORED\r\n'
   if (cache.items.size >= itemsMax) cache.items.delete(cache.items.keys().next().value as string)
-  const whole = verb === 'append' ? (old?.data ?? '') + data : verb === 'prepend' ? data + (old?.data ?? '') : data
-  const isMore = verb === 'append' || verb === 'prepend'
-  const kept = isMore && old !== undefined ? old : { flags, untilMs: until(seconds, nowMs) }
+  const newData = verb === 'append' ? (old?.data ?? '') + data : verb === 'prepend' ? data + (old?.data ?? '') : data
+  const isConcatenation = verb === 'append' || verb === 'prepend'
+  const metadata = isConcatenation && old !== undefined ? old : { flags, untilMs: expiryMs(seconds, nowMs) }
   cache.items.delete(key)
-  cache.items.set(key, { flags: kept.flags, untilMs: kept.untilMs, data: whole, unique: ++cache.uniqueLast })
+  cache.items.set(key, { flags: metadata.flags, untilMs: metadata.untilMs, data: newData, unique: ++cache.uniqueLast })
   return 'STORED\r\n'
 }
 
-function answerTo(cache: Cache, name: string, args: readonly string[], nowMs: number): string {
+function runCommand(cache: Cache, name: string, args: readonly string[], nowMs: number): string {
   const [key = '', value = ''] = args
   const old = itemAt(cache, key, nowMs)
   switch (name) {
     case 'get':
     case 'gets':
-      return `${args.map(one => shown(one, itemAt(cache, one, nowMs), name === 'gets')).join('')}END\r\n`
+      return `${args.map(itemKey => formatValue(itemKey, itemAt(cache, itemKey, nowMs), name === 'gets')).join('')}END\r\n`
     case 'delete':
       return cache.items.delete(key) ? 'DELETED\r\n' : 'NOT_FOUND\r\n'
     case 'incr':
@@ -148,7 +152,7 @@ function answerTo(cache: Cache, name: string, args: readonly string[], nowMs: nu
       return `${data}\r\n`
     }
     case 'touch':
-      if (old !== undefined) cache.items.set(key, { ...old, untilMs: until(value, nowMs) })
+      if (old !== undefined) cache.items.set(key, { ...old, untilMs: expiryMs(value, nowMs) })
       return old === undefined ? 'NOT_FOUND\r\n' : 'TOUCHED\r\n'
     case 'flush_all':
       cache.items.clear()
@@ -164,5 +168,5 @@ function answerTo(cache: Cache, name: string, args: readonly string[], nowMs: nu
   }
 }
 
-const shown = (key: string, item: Item | undefined, hasUnique: boolean): string =>
+const formatValue = (key: string, item: Item | undefined, hasUnique: boolean): string =>
   item === undefined ? '' : `VALUE ${key} ${item.flags} ${item.data.length}${hasUnique ? ` ${item.unique}` : ''}\r\n${item.data}\r\n`

@@ -26,7 +26,7 @@ export const moduleImage = ({ name, url, files, program }: ModuleImage): Image =
         cmd: [],
         stopSignal: 'SIGTERM',
         program: {
-          begin(process) {
+          start(process) {
             if (program === undefined) process.module(url) // A host program is started by the container actor instead.
             return {}
           }

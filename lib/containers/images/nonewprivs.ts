@@ -8,7 +8,7 @@ export const nonewprivs: Image = {
   cmd: [],
   stopSignal: 'SIGTERM',
   program: {
-    begin(process) {
+    start(process) {
       process.out(`Effective uid: ${process.mayEscalate ? 0 : process.uid}`)
       process.exit(0)
       return {}

@@ -2,7 +2,7 @@
 
 import type { Flow } from '../../runtime/actor/index.js'
 import { escapeForYaml } from '../../runtime/std/index.js'
-import type { Process, ProgramRequest } from './program.js'
+import type { ProgramContext, ProgramRequest } from './program.js'
 
 const tokenFile = '/var/run/secrets/kubernetes.io/serviceaccount/token'
 const timeoutMs = 10_000
@@ -10,7 +10,7 @@ const watchMs = 300_000
 const decoder = new TextDecoder()
 const encoder = new TextEncoder()
 
-export interface Answered {
+export interface InClusterResponse {
   readonly status: number
   readonly body: unknown
 }
@@ -18,16 +18,16 @@ export interface Answered {
 const bodyBytesMax = 64 << 20
 
 /** Sends a JSON request with any extra `headers`. Returns undefined if there is no response. */
-export function* askApi(
-  process: Process,
+export function* requestApi(
+  process: ProgramContext,
   method: string,
   path: string,
   body?: object,
   headers: Readonly<Record<string, string>> = {}
-): Flow<Answered | undefined> {
-  const sent = body === undefined ? {} : { body: encoder.encode(escapeForYaml(JSON.stringify(body))) }
-  const answer = yield* process.fetch({ ...(yield* toApi(process, headers)), method, path, timeoutMs, bodyBytesMax, ...sent })
-  return answer && { status: answer.status, body: JSON.parse(decoder.decode(answer.body)) }
+): Flow<InClusterResponse | undefined> {
+  const payload = body === undefined ? {} : { body: encoder.encode(escapeForYaml(JSON.stringify(body))) }
+  const response = yield* process.fetch({ ...(yield* apiConnection(process, headers)), method, path, timeoutMs, bodyBytesMax, ...payload })
+  return response && { status: response.status, body: JSON.parse(decoder.decode(response.body)) }
 }
 
 /**
@@ -36,26 +36,26 @@ export function* askApi(
  *
  * It reads only the first byte of the watch, so the caller must list again to see the change.
  */
-export function* changed(process: Process, list: string, resourceVersion: string): Flow<boolean> {
+export function* waitForChange(process: ProgramContext, list: string, resourceVersion: string): Flow<boolean> {
   const path = `${list}?watch=1&resourceVersion=${resourceVersion}&timeoutSeconds=${watchMs / 1000}`
-  const to = yield* toApi(process, {})
-  const answer = yield* process.fetch({ ...to, method: 'GET', path, timeoutMs: watchMs + timeoutMs, bodyBytesMax: 1 })
-  return answer?.status === 200
+  const connection = yield* apiConnection(process, {})
+  const response = yield* process.fetch({ ...connection, method: 'GET', path, timeoutMs: watchMs + timeoutMs, bodyBytesMax: 1 })
+  return response?.status === 200
 }
 
-function* toApi(
-  process: Process,
+function* apiConnection(
+  process: ProgramContext,
   headers: Readonly<Record<string, string>>
 ): Flow<Pick<ProgramRequest, 'scheme' | 'host' | 'port' | 'headers'>> {
-  const token = yield* process.look(tokenFile)
+  const token = yield* process.readEntry(tokenFile)
   const { KUBERNETES_SERVICE_HOST: host = '', KUBERNETES_SERVICE_PORT: port = '443' } = process.env
-  const all = {
+  const allHeaders = {
     'content-type': 'application/json',
     ...(token?.kind === 'file' && { authorization: `Bearer ${decoder.decode(token.bytes)}` }),
     ...headers
   }
-  return { scheme: 'https', host, port: Number(port), headers: all }
+  return { scheme: 'https', host, port: Number(port), headers: allHeaders }
 }
 
-export const faultOf = (answer: Answered | undefined): string =>
-  answer === undefined ? 'the API does not answer' : ((answer.body as { readonly message?: string }).message ?? String(answer.status))
+export const errorMessageOf = (response: InClusterResponse | undefined): string =>
+  response === undefined ? 'the API does not answer' : ((response.body as { readonly message?: string }).message ?? String(response.status))

@@ -8,7 +8,7 @@ export const pause: Image = {
   stopSignal: 'SIGTERM',
   user: '65535:65535',
   program: {
-    begin: process => ({
+    start: process => ({
       signal(signal) {
         if (signal === 'SIGTERM' || signal === 'SIGINT') process.exit(0)
       }

@@ -1,19 +1,19 @@
 // A stand-in for perl that only supports the Job example from the Kubernetes documentation, which prints digits of pi.
 // Any other script fails with an error.
 
-import type { Image, Process, Running } from './program.js'
+import type { Image, ProgramContext, ProgramHandlers } from './program.js'
 
 export const perl: Image = {
   repositories: ['docker.io/library/perl'],
   entrypoint: [],
   cmd: ['perl', '-de0'],
   stopSignal: 'SIGTERM',
-  program: { begin }
+  program: { start }
 }
 
 const digitsMax = 10_000 // More digits would take seconds to compute.
 
-function begin(process: Process): Running {
+function start(process: ProgramContext): ProgramHandlers {
   const { argv } = process
   if (argv[0] !== 'perl') {
     process.shell(argv)
@@ -21,11 +21,11 @@ function begin(process: Process): Running {
   }
   const [, text = ''] = /^\s*print\s+bpi\s*\(?\s*(\d+)\s*\)?\s*;?\s*$/.exec(argv.at(-1) ?? '') ?? []
   const digits = Number(text)
-  const runs = argv.some(arg => /^-M(bignum|bigint|bigfloat)=bpi$/.test(arg)) && digits >= 1 && digits <= digitsMax
-  if (runs) process.out(pi(digits))
+  const isSupported = argv.some(arg => /^-M(bignum|bigint|bigfloat)=bpi$/.test(arg)) && digits >= 1 && digits <= digitsMax
+  if (isSupported) process.out(pi(digits))
   else
     process.err(`perl: kabuki's stand-in runs only -Mbignum=bpi -wle 'print bpi(N)', N up to ${digitsMax}; give it a program with --image`)
-  process.exit(runs ? 0 : 2)
+  process.exit(isSupported ? 0 : 2)
   return {}
 }
 

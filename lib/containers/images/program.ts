@@ -1,15 +1,15 @@
 // Defines the programs that stand-in images run. A program does no I/O itself, and a container actor runs it. It reads
 // files on demand in a flow, so the next request sees any change in a mounted volume.
 //
-// A program is notified of its start, HTTP requests and signals, and acts through its `Process`. Its state lives in the
-// object that `begin` returns, so one `Program` can serve any number of containers.
+// A program is notified of its start, HTTP requests and signals, and acts through its `ProgramContext`. Its state lives
+// in the object that `start` returns, so one `Program` can serve any number of containers.
 
-import type { CertificateFacts, ExaminedCertificate, IssuedCertificate, IssueOrder } from '../../io/crypto/index.js'
+import type { CertificateInfo, ExamineCertificateRequest, IssueCertificateRequest, IssuedCertificate } from '../../io/crypto/index.js'
 import type { HttpRequest, HttpResponse } from '../../io/http/index.js'
-import type { FetchRequest, FetchResponse, HeardPiece, SentHeaders, SocketsHearer } from '../../io/sockets/index.js'
+import type { FetchRequest, FetchResponse, OutgoingHeaders, ReceivedChunk, SocketDataHandler } from '../../io/sockets/index.js'
 import type { ExecResult, KeyPair, PodIdentity } from '../../kubernetes/kubelet/index.js'
 import type { Flow, Outcome } from '../../runtime/actor/index.js'
-import type { ShellEntry, ShellFiles } from '../shell/index.js'
+import type { ShellFileEntry, ShellFiles } from '../shell/index.js'
 
 export type Certificate = KeyPair
 
@@ -24,7 +24,7 @@ export interface ProgramRequest extends Pick<FetchRequest, 'trust' | 'podCaPem'>
   readonly port: number
   readonly method: string
   readonly path: string
-  readonly headers: SentHeaders
+  readonly headers: OutgoingHeaders
   readonly body?: Uint8Array
   readonly timeoutMs: number
   /** Once this many body bytes have arrived, the response is truncated and returned immediately. */
@@ -32,7 +32,7 @@ export interface ProgramRequest extends Pick<FetchRequest, 'trust' | 'podCaPem'>
 }
 
 /** The environment of a program, and the operations available to it. */
-export interface Process {
+export interface ProgramContext {
   readonly argv: readonly string[] // The image's ENTRYPOINT and CMD after the pod's overrides. It is never empty.
   readonly env: Readonly<Record<string, string>>
   readonly image: string
@@ -56,17 +56,17 @@ export interface Process {
    */
   listenHttp(port: number, tls?: Certificate & { readonly other?: Certificate | undefined; readonly podCaPem?: string }): void
   /** Replaces the certificate of a TLS port. */
-  identify(port: number, certificate: Certificate): void
-  /** Serves gRPC health checks on a port, using `Running.health`. */
+  setCertificate(port: number, certificate: Certificate): void
+  /** Serves gRPC health checks on a port, using `ProgramHandlers.health`. */
   listenGrpcHealth(port: number): void
   /** Responds to every datagram or connection on a port with the given bytes. */
-  say(transport: 'TCP' | 'UDP', port: number, bytes: Uint8Array): void
-  /** Passes the data that arrives on a port to `Running.heard`. */
-  hear(transport: 'TCP' | 'UDP', port: number): void
+  listenWithFixedReply(transport: 'TCP' | 'UDP', port: number, bytes: Uint8Array): void
+  /** Passes the data that arrives on a port to `ProgramHandlers.heard`. */
+  listenSocket(transport: 'TCP' | 'UDP', port: number): void
   /** Reads a path in the container, including its mounted volumes. Returns null if it does not exist. */
-  look(path: string): Flow<ShellEntry | null>
-  /** Like `look`, but on failure returns a Go-style error message such as `open /x: permission denied`. */
-  open(path: string): Flow<ShellEntry | string>
+  readEntry(path: string): Flow<ShellFileEntry | null>
+  /** Like `readEntry`, but on failure returns a Go-style error message such as `open /x: permission denied`. */
+  open(path: string): Flow<ShellFileEntry | string>
   /** Writes a file, using `mode` if it is new. Returns an error message, or undefined on success. */
   write(path: string, bytes: Uint8Array, mode: number): Flow<string | undefined>
   /** Runs a command in the container's shell and waits for it to exit. */
@@ -83,17 +83,17 @@ export interface Process {
   /** Creates a certificate for the given hosts. The default is the pod's name and addresses. */
   certificate(hosts?: readonly string[]): Flow<Certificate | undefined>
   /** Issues the requested certificate, or returns an error message. */
-  issue(order: IssueOrder): Flow<IssuedCertificate | string>
+  issue(order: IssueCertificateRequest): Flow<IssuedCertificate | string>
   /** Parses a certificate. Returns an error message if it is invalid or does not match the key. */
-  examine(of: ExaminedCertificate): Flow<CertificateFacts | string>
+  inspectCertificate(of: ExamineCertificateRequest): Flow<CertificateInfo | string>
   /** Returns an unguessable random string. */
   token(): Flow<string>
   /** The certificate of the kubelet on whose behalf a simulated program acts. */
   readonly kubeletCertificate?: Certificate | undefined
   /** Verifies an ES256 signature of the text. */
-  isSigned(text: string, signature: string, keyPem: string): Flow<boolean>
+  verifySignature(text: string, signature: string, keyPem: string): Flow<boolean>
   /** Sets the resource usage that metrics report for the container. No host resources are consumed. */
-  uses(usage: Usage): void
+  reportUsage(usage: Usage): void
   /** Runs a flow in the background until the container exits. */
   run(flow: Flow<void>): void
   /** Sends a signal to the container's main program. */
@@ -104,32 +104,32 @@ export interface Process {
   module(url: string): void
 }
 
-export interface Answer {
+export interface ProgramResponse {
   readonly status: number
   readonly contentType?: string
-  readonly headers?: SentHeaders
+  readonly headers?: OutgoingHeaders
   readonly body: string | Uint8Array
 }
 
-export type Heard = ReturnType<SocketsHearer['heard']>
+export type SocketReply = ReturnType<SocketDataHandler['heard']>
 
-export interface Running {
+export interface ProgramHandlers {
   /** If set, the program detaches, so a shell that started it continues immediately. */
   readonly isDaemon?: true
   /** Handles an HTTP request. Its `localPort` is the port number that the program asked to listen on. */
-  http?(request: HttpRequest): Answer | Flow<Answer>
-  /** Handles data on a port that was opened with `hear`. See lib/io/sockets/protocol.ts. */
-  heard?(piece: HeardPiece): Heard | Flow<Heard>
+  http?(request: HttpRequest): ProgramResponse | Flow<ProgramResponse>
+  /** Handles data on a port that was opened with `listenSocket`. See lib/io/sockets/protocol.ts. */
+  onData?(piece: ReceivedChunk): SocketReply | Flow<SocketReply>
   /** Returns whether a gRPC service is healthy, or undefined if there is no such service. */
   health?(service: string): boolean | undefined
   /** Called when the content of a mounted volume has changed. */
-  refreshed?(): Flow<void>
+  onVolumeChanged?(): Flow<void>
   /** Handles any signal except SIGKILL. By default, the process exits with 128 plus the signal number. */
   signal?(signal: string): void
 }
 
 export interface Program {
-  begin(process: Process): Running | Flow<Running>
+  start(process: ProgramContext): ProgramHandlers | Flow<ProgramHandlers>
 }
 
 export interface Image {
@@ -143,7 +143,7 @@ export interface Image {
   /** The CPU time that one HTTP request would take in the real image. Defaults to 1 ms. */
   readonly requestCpuMs?: number
   /** Returns the image's files, keyed by absolute path. */
-  files?(of: Pick<Process, 'image' | 'pod'>): ShellFiles
+  files?(of: Pick<ProgramContext, 'image' | 'pod'>): ShellFiles
   readonly program: Program
   /** The command names that start this program from the container's shell. */
   readonly commands?: readonly string[]
@@ -155,14 +155,17 @@ export function argvOf(
   command: readonly string[] | undefined,
   args: readonly string[] | undefined
 ): readonly string[] {
-  const has = command !== undefined && command.length > 0
-  const rest = args !== undefined && args.length > 0 ? args : has ? [] : image.cmd
-  return [...(has ? command : image.entrypoint), ...rest]
+  const hasCommand = command !== undefined && command.length > 0
+  const rest = args !== undefined && args.length > 0 ? args : hasCommand ? [] : image.cmd
+  return [...(hasCommand ? command : image.entrypoint), ...rest]
 }
 
 const encoder = new TextEncoder()
 
-export function responseOf({ id, method }: HttpRequest, { status, contentType = 'text/plain', headers, body }: Answer): HttpResponse {
+export function toHttpResponse(
+  { id, method }: HttpRequest,
+  { status, contentType = 'text/plain', headers, body }: ProgramResponse
+): HttpResponse {
   const bytes = method === 'HEAD' ? new Uint8Array(0) : typeof body === 'string' ? encoder.encode(body) : body
   return { id, status, headers: { 'content-type': contentType, ...headers }, body: bytes }
 }
@@ -171,7 +174,7 @@ export function responseOf({ id, method }: HttpRequest, { status, contentType = 
 export const isFlow = <V extends object>(value: V | Flow<V> | undefined): value is Flow<V> => value !== undefined && 'next' in value
 
 /** Returns the command line that `ps` would show after the image's entrypoint script has exec'd the real program. */
-export function runningOf(argv: readonly string[]): readonly string[] {
+export function withoutEntrypointScript(argv: readonly string[]): readonly string[] {
   const [first = '', ...rest] = argv
   return rest[0]?.startsWith('-') === false && /(^|\/)(docker-)?entrypoint(\.sh)?$/.test(first) ? rest : argv
 }

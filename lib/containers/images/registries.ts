@@ -2,7 +2,7 @@
 // `docker.io/library/busybox` for Docker Hub, and `registry.k8s.io/busybox` for images that Kubernetes publishes.
 
 /** The current and former registries of Kubernetes, and their mirrors. */
-const ofKubernetes = [
+const kubernetesRegistries = [
   'registry.k8s.io',
   'k8s.gcr.io',
   'gcr.io/google_containers',
@@ -18,7 +18,7 @@ const ofKubernetes = [
   'registry.cn-hangzhou.aliyuncs.com/google_containers'
 ]
 /** Mirrors that use the same repository names as Docker Hub. */
-const ofDockerHub = [
+const dockerHubMirrors = [
   'registry-1.docker.io',
   'registry.hub.docker.com',
   'mirror.gcr.io',
@@ -27,15 +27,15 @@ const ofDockerHub = [
 ]
 const architecture = /-(amd64|arm64|arm|ppc64le|s390x)$/
 
-export function originOf(repository: string): string {
-  const name = after(repository, ofKubernetes)
+export function canonicalRepository(repository: string): string {
+  const name = stripRegistry(repository, kubernetesRegistries)
   if (name !== undefined) return `registry.k8s.io/${name.replace(/^e2e-test-images\//, '').replace(architecture, '')}`
-  const hub = after(repository, ofDockerHub)
+  const hub = stripRegistry(repository, dockerHubMirrors)
   if (hub !== undefined) return `docker.io/${hub}`
   // Private caches keep the `library/` prefix, which only Docker Hub uses, as in `harbor.example.com/hub/library/nginx`.
   const official = /\/(library\/[^/]+)$/.exec(repository)?.[1]
   return official === undefined ? repository : `docker.io/${official}`
 }
 
-const after = (repository: string, registries: readonly string[]): string | undefined =>
+const stripRegistry = (repository: string, registries: readonly string[]): string | undefined =>
   registries.filter(registry => repository.startsWith(`${registry}/`)).map(registry => repository.slice(registry.length + 1))[0]

@@ -5,17 +5,17 @@
 
 import { errors, formatTime, StatusError } from '../../kubernetes/object/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import { certificateIn } from './agnhost/certificate.js'
-import { Arguments } from './arguments.js'
-import type { Answer, Image, Process, Running } from './program.js'
-import { ending, json, text } from './web/answers.js'
+import { loadCertificate } from './agnhost/certificate.js'
+import { GoFlags } from './arguments.js'
+import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from './program.js'
+import { exitOnTermination, jsonResponse, textResponse } from './web/answers.js'
 
 export const sampleApiserver: Image = {
   repositories: ['registry.k8s.io/sample-apiserver'],
   entrypoint: ['/sample-apiserver'],
   cmd: [],
   stopSignal: 'SIGTERM',
-  program: { begin }
+  program: { start }
 }
 
 const group = 'wardle.example.com'
@@ -31,10 +31,10 @@ interface Flunder {
 
 const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'update']
 const version = { groupVersion: apiVersion, version: 'v1alpha1' }
-const described = { name: group, versions: [version], preferredVersion: version }
+const apiGroup = { name: group, versions: [version], preferredVersion: version }
 const documents: Readonly<Record<string, object>> = {
-  '/apis': { kind: 'APIGroupList', apiVersion: 'v1', groups: [described] },
-  [`/apis/${group}`]: { kind: 'APIGroup', apiVersion: 'v1', ...described },
+  '/apis': { kind: 'APIGroupList', apiVersion: 'v1', groups: [apiGroup] },
+  [`/apis/${group}`]: { kind: 'APIGroup', apiVersion: 'v1', ...apiGroup },
   [`/apis/${apiVersion}`]: {
     kind: 'APIResourceList',
     apiVersion: 'v1',
@@ -43,9 +43,9 @@ const documents: Readonly<Record<string, object>> = {
   }
 }
 
-function* begin(process: Process): Flow<Running> {
-  const flags = new Arguments(process.argv.slice(1), 'secure-port tls-cert-file tls-private-key-file etcd-servers')
-  const tls = yield* certificateIn(
+function* start(process: ProgramContext): Flow<ProgramHandlers> {
+  const flags = new GoFlags(process.argv.slice(1), 'secure-port tls-cert-file tls-private-key-file etcd-servers')
+  const tls = yield* loadCertificate(
     process,
     flags.text('tls-cert-file', 'localhost.crt'),
     flags.text('tls-private-key-file', 'localhost.key')
@@ -61,57 +61,57 @@ function* begin(process: Process): Flow<Running> {
     http({ method, path: target, body }) {
       const [path = ''] = target.split('?', 1)
       const document = documents[path.replace(/(.)\/$/, '$1')]
-      if (document !== undefined) return json(document)
-      if (['/healthz', '/livez', '/readyz'].includes(path)) return text(200, 'ok')
+      if (document !== undefined) return jsonResponse(document)
+      if (['/healthz', '/livez', '/readyz'].includes(path)) return textResponse(200, 'ok')
       try {
-        return flunders.answer(method, path, body)
+        return flunders.handleRequest(method, path, body)
       } catch (error) {
-        if (error instanceof StatusError) return json(error.status, error.code)
+        if (error instanceof StatusError) return jsonResponse(error.status, error.code)
         throw error
       }
     },
-    signal: ending(process)
+    signal: exitOnTermination(process)
   }
 }
 
 const collection = /^\/apis\/wardle\.example\.com\/v1alpha1(?:\/namespaces\/([^/]+))?\/flunders(?:\/([^/]+))?$/
 
 class Flunders {
-  readonly #process: Process
+  readonly #process: ProgramContext
   readonly #all = new Map<string, Flunder>() // The keys have the form `NAMESPACE/NAME`.
   #revision = 1
 
-  constructor(process: Process) {
+  constructor(process: ProgramContext) {
     this.#process = process
   }
 
-  answer(method: string, path: string, body: Uint8Array): Answer {
+  handleRequest(method: string, path: string, body: Uint8Array): ProgramResponse {
     const [found, namespace = '', name = ''] = collection.exec(path) ?? []
     if (found === undefined) throw errors.unknownPath()
     switch (name === '' ? `${method} all` : method) {
       case 'GET all':
-        return json(this.#list(namespace))
+        return jsonResponse(this.#list(namespace))
       case 'POST all':
-        return json(this.#create(namespace, read(body)), 201)
+        return jsonResponse(this.#create(namespace, parseFlunder(body)), 201)
       case 'DELETE all': {
         const deleted = this.#list(namespace)
         for (const { metadata } of deleted.items) this.#all.delete(`${metadata?.namespace}/${metadata?.name}`)
-        return json(deleted)
+        return jsonResponse(deleted)
       }
       case 'GET':
-        return json(this.#get(namespace, name))
+        return jsonResponse(this.#get(namespace, name))
       case 'PUT':
-        return json(
+        return jsonResponse(
           this.#write(namespace, name, {
-            ...read(body),
-            metadata: { ...read(body).metadata, uid: this.#get(namespace, name).metadata?.uid }
+            ...parseFlunder(body),
+            metadata: { ...parseFlunder(body).metadata, uid: this.#get(namespace, name).metadata?.uid }
           })
         )
       case 'DELETE': {
         const { metadata } = this.#get(namespace, name)
         this.#all.delete(`${namespace}/${name}`)
         const details = { name, group, kind: 'flunders', uid: metadata?.uid }
-        return json({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details })
+        return jsonResponse({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details })
       }
       default:
         throw errors.unknownMethod()
@@ -131,14 +131,14 @@ class Flunders {
 
   #create(namespace: string, flunder: Flunder): Flunder {
     const { name = '', generateName = '' } = flunder.metadata ?? {}
-    const given = name || (generateName && `${generateName}${this.#revision}`)
-    if (given === '') throw errors.badRequest('name or generateName is required')
-    if (this.#all.has(`${namespace}/${given}`)) throw errors.alreadyExists(groupResource, given)
+    const finalName = name || (generateName && `${generateName}${this.#revision}`)
+    if (finalName === '') throw errors.badRequest('name or generateName is required')
+    if (this.#all.has(`${namespace}/${finalName}`)) throw errors.alreadyExists(groupResource, finalName)
     if (this.#all.size >= flundersMax) throw errors.serviceUnavailable(`there are ${flundersMax} flunders`)
     const { uid } = this.#process.pod
     const creationTimestamp = formatTime(this.#process.nowMs)
-    const own = { uid: `${uid.slice(0, 24)}${this.#revision.toString(16).padStart(12, '0')}`, creationTimestamp }
-    return this.#write(namespace, given, { ...flunder, metadata: { ...flunder.metadata, ...own } })
+    const generated = { uid: `${uid.slice(0, 24)}${this.#revision.toString(16).padStart(12, '0')}`, creationTimestamp }
+    return this.#write(namespace, finalName, { ...flunder, metadata: { ...flunder.metadata, ...generated } })
   }
 
   #write(namespace: string, name: string, flunder: Flunder): Flunder {
@@ -149,10 +149,10 @@ class Flunders {
   }
 }
 
-function read(body: Uint8Array): Flunder {
+function parseFlunder(body: Uint8Array): Flunder {
   try {
-    const given = JSON.parse(new TextDecoder().decode(body)) as Flunder | null
-    if (typeof given === 'object' && given !== null) return given
+    const parsed = JSON.parse(new TextDecoder().decode(body)) as Flunder | null
+    if (typeof parsed === 'object' && parsed !== null) return parsed
   } catch {}
   throw errors.badRequest('the body is no flunder in JSON')
 }

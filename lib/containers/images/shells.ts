@@ -5,13 +5,13 @@ import type { Image, Program } from './program.js'
 
 /** Runs the container's command line in the shell. */
 export const shellProgram: Program = {
-  begin(process) {
+  start(process) {
     process.shell(process.argv)
     return {}
   }
 }
 
-const shell = (repositories: readonly string[], cmd: readonly string[], entrypoint: readonly string[] = []): Image => ({
+const shellImage = (repositories: readonly string[], cmd: readonly string[], entrypoint: readonly string[] = []): Image => ({
   repositories,
   entrypoint,
   cmd,
@@ -20,13 +20,13 @@ const shell = (repositories: readonly string[], cmd: readonly string[], entrypoi
   program: shellProgram
 })
 
-export const busybox = shell(['docker.io/library/busybox', 'registry.k8s.io/busybox'], ['sh'])
+export const busybox = shellImage(['docker.io/library/busybox', 'registry.k8s.io/busybox'], ['sh'])
 /** A busybox image with a non-root user, for tests of `runAsNonRoot`. */
-export const nonroot: Image = { ...shell(['registry.k8s.io/nonroot'], ['id', '-u']), user: '1234' }
-export const alpine: Image = { ...shell(['docker.io/library/alpine'], ['/bin/sh']), files: ({ image }) => osRelease('alpine', image) }
-export const bash = shell(['docker.io/library/bash'], ['bash'])
-export const debian: Image = { ...shell(['docker.io/library/debian'], ['bash']), files: ({ image }) => osRelease('debian', image) }
-export const ubuntu: Image = { ...shell(['docker.io/library/ubuntu'], ['bash']), files: ({ image }) => osRelease('ubuntu', image) }
+export const nonroot: Image = { ...shellImage(['registry.k8s.io/nonroot'], ['id', '-u']), user: '1234' }
+export const alpine: Image = { ...shellImage(['docker.io/library/alpine'], ['/bin/sh']), files: ({ image }) => osRelease('alpine', image) }
+export const bash = shellImage(['docker.io/library/bash'], ['bash'])
+export const debian: Image = { ...shellImage(['docker.io/library/debian'], ['bash']), files: ({ image }) => osRelease('debian', image) }
+export const ubuntu: Image = { ...shellImage(['docker.io/library/ubuntu'], ['bash']), files: ({ image }) => osRelease('ubuntu', image) }
 /** If the first argument is not a command, this entrypoint passes all arguments to curl. */
 const curlEntrypoint = `#!/bin/sh
 case "$1" in
@@ -36,14 +36,14 @@ esac
 exec "$@"
 `
 export const curl: Image = {
-  ...shell(['docker.io/curlimages/curl'], [], ['/entrypoint.sh']),
+  ...shellImage(['docker.io/curlimages/curl'], [], ['/entrypoint.sh']),
   files: () => ({ ...osRelease('alpine', ''), '/entrypoint.sh': curlEntrypoint }),
   user: 'curl_user'
 }
 /** The image that the Kubernetes guide to debugging DNS uses. */
-export const dnsutils = shell(
+export const dnsutils = shellImage(
   ['registry.k8s.io/jessie-dnsutils', 'registry.k8s.io/glibc-dns-testing', 'registry.k8s.io/dnsutils', 'docker.io/tutum/dnsutils'],
   ['sleep', 'infinity']
 )
 /** Storage driver tests run a shell in this image. The plugin itself is omitted, because the kubelets do not accept one. */
-export const hostpathplugin = shell(['registry.k8s.io/sig-storage/hostpathplugin'], [], ['/hostpathplugin'])
+export const hostpathplugin = shellImage(['registry.k8s.io/sig-storage/hostpathplugin'], [], ['/hostpathplugin'])

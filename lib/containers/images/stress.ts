@@ -4,9 +4,9 @@
 
 import { parseQuantity } from '../../kubernetes/object/index.js'
 import { type Flow, sleep } from '../../runtime/actor/index.js'
-import { Arguments, durationMs } from './arguments.js'
-import type { Image, Process, Running } from './program.js'
-import { ending } from './web/answers.js'
+import { durationMs, GoFlags } from './arguments.js'
+import type { Image, ProgramContext, ProgramHandlers } from './program.js'
+import { exitOnTermination } from './web/answers.js'
 
 const common = { cmd: [], stopSignal: 'SIGTERM' } as const
 const shells = ['sh', 'bash', '/bin/sh', '/bin/bash']
@@ -18,7 +18,7 @@ export const stress: Image = {
   ...common,
   repositories: ['docker.io/polinux/stress', 'docker.io/progrium/stress'],
   entrypoint: ['stress'],
-  program: { begin: process => (shells.includes(process.argv[0] ?? '') ? inShell(process) : hogs(process)) }
+  program: { start: process => (shells.includes(process.argv[0] ?? '') ? runInShell(process) : runStress(process)) }
 }
 
 /** Accepts arguments such as `-cpus 2 -mem-total 150Mi`. */
@@ -27,25 +27,25 @@ export const vishStress: Image = {
   repositories: ['docker.io/vish/stress'],
   entrypoint: ['/stress'],
   program: {
-    begin(process) {
-      const flags = new Arguments(process.argv.slice(1), 'cpus mem-total mem-alloc-size mem-alloc-sleep', 'logtostderr')
+    start(process) {
+      const flags = new GoFlags(process.argv.slice(1), 'cpus mem-total mem-alloc-size mem-alloc-sleep', 'logtostderr')
       const total = parseQuantity(flags.text('mem-total', '0'))
       const memoryBytes = total.ok ? Number(total.quantity.nano / 1_000_000_000n) : 0
       process.err(`Allocating "${flags.text('mem-total', '0')}" memory, in "4Ki" chunks, with a 1ms sleep between allocations`)
-      process.uses({ milliCpu: flags.number('cpus', 0) * 1000, memoryBytes })
-      return { signal: ending(process) }
+      process.reportUsage({ milliCpu: flags.number('cpus', 0) * 1000, memoryBytes })
+      return { signal: exitOnTermination(process) }
     }
   }
 }
 
-function inShell(process: Process): Running {
+function runInShell(process: ProgramContext): ProgramHandlers {
   process.shell(process.argv)
   return {}
 }
 
-function hogs(process: Process): Running {
+function runStress(process: ProgramContext): ProgramHandlers {
   const short = { c: 'cpu', i: 'io', m: 'vm', d: 'hdd', t: 'timeout', v: 'verbose' }
-  const flags = new Arguments(
+  const flags = new GoFlags(
     process.argv.slice(1),
     'cpu io vm hdd vm-bytes vm-stride vm-hang hdd-bytes timeout backoff',
     'verbose quiet vm-keep',
@@ -63,14 +63,14 @@ function hogs(process: Process): Running {
   const [, number = '0', unit = 'B'] = /^(\d+)([BKMG]?)$/i.exec(flags.text('vm-bytes', vmBytesDefault)) ?? []
   const hangs = flags.text('vm-hang') !== ''
   const milliCpu = (cpu + (hangs ? 0 : vm)) * 1000
-  process.uses({ milliCpu, memoryBytes: vm * Number(number) * (units[unit.toUpperCase() || 'B'] ?? 1) })
+  process.reportUsage({ milliCpu, memoryBytes: vm * Number(number) * (units[unit.toUpperCase() || 'B'] ?? 1) })
   const timeout = flags.text('timeout')
-  const lastsMs = /^\d+$/.test(timeout) ? Number(timeout) * 1000 : durationMs(timeout || '0')
-  if (lastsMs !== undefined && lastsMs > 0) process.run(endAfter(process, lastsMs))
-  return { signal: ending(process) }
+  const timeoutMs = /^\d+$/.test(timeout) ? Number(timeout) * 1000 : durationMs(timeout || '0')
+  if (timeoutMs !== undefined && timeoutMs > 0) process.run(exitAfter(process, timeoutMs))
+  return { signal: exitOnTermination(process) }
 }
 
-function* endAfter(process: Process, delayMs: number): Flow<void> {
+function* exitAfter(process: ProgramContext, delayMs: number): Flow<void> {
   yield* sleep('cluster', delayMs)
   process.out(`stress: info: [1] successful run completed in ${Math.round(delayMs / 1000)}s`)
   process.exit(0)

@@ -1,9 +1,9 @@
 // Creates the container runtimes that a kubelet's options select. A runc node also has the stand-in runtime, which runs
 // the images that the user has added to the cluster.
 
-import { type ContainerRuntime, type KubeletOptions, type RuntimeListener, Runtimes } from '../../kubernetes/kubelet/index.js'
+import { type ContainerRuntime, type KubeletOptions, NodeRuntimes, type RuntimeListener } from '../../kubernetes/kubelet/index.js'
 import { type Context, machineOf } from '../../runtime/actor/index.js'
-import { findModule, imageResolver, type ModuleImage, saysMissing } from '../images/index.js'
+import { findModule, hasExplicitlyMissingTag, imageResolver, type ModuleImage } from '../images/index.js'
 import { type ActorRuntimeOptions, RuncRuntime, runcAddress } from '../runtime/index.js'
 import { SimulatedRuntime } from '../simulated/index.js'
 import { containersThread, StandInRuntime } from '../stand-in/index.js'
@@ -31,7 +31,7 @@ export function createNodeRuntimes(
   ctx: Context<unknown>,
   options: NodeRuntimesOptions,
   { listener, currentImages, startActor }: NodeRuntimesDependencies
-): Runtimes {
+): NodeRuntimes {
   const { tls, boot, startDelayMs = 0, unknownImages = 'refuse' } = options
   const isUserImage = (image: string): boolean => findModule(image, currentImages() ?? []) !== undefined
   const resolve = imageResolver(unknownImages)
@@ -40,22 +40,28 @@ export function createNodeRuntimes(
     return pulled.ok && tls ? { ...pulled, kubeletCertificate: { certPem: tls.certPem, keyPem: tls.keyPem } } : pulled
   }
   if (options.runtime === 'simulated') {
-    const simulated = new SimulatedRuntime(ctx, { startDelayMs, exited: listener.containerExited, pull, isMissing: saysMissing, boot })
-    return new Runtimes([simulated], isUserImage)
+    const simulated = new SimulatedRuntime(ctx, {
+      startDelayMs,
+      onExited: listener.containerExited,
+      pull,
+      isMissing: hasExplicitlyMissingTag,
+      boot
+    })
+    return new NodeRuntimes([simulated], isUserImage)
   }
 
   const machine = machineOf(ctx.self)
   const actorOptions = <A extends ActorRuntimeOptions['actor']>(actor: A, runtime: () => ContainerRuntime) => ({
     machine,
     actor,
-    need: () => startActor(actor),
-    runs: () => listener.actorResponded(actor, runtime())
+    ensureStarted: () => startActor(actor),
+    onRunning: () => listener.actorResponded(actor, runtime())
   })
   const standIn: ContainerRuntime = new StandInRuntime(ctx, { ...actorOptions(containersThread(machine), () => standIn), pull })
-  if (options.runtime !== 'runc') return new Runtimes([standIn], isUserImage)
+  if (options.runtime !== 'runc') return new NodeRuntimes([standIn], isUserImage)
   const runc: ContainerRuntime = new RuncRuntime(ctx, {
     ...actorOptions(runcAddress(machine), () => runc),
-    changed: listener.statusChanged
+    onStatusChanged: listener.statusChanged
   })
-  return new Runtimes([runc, standIn], isUserImage)
+  return new NodeRuntimes([runc, standIn], isUserImage)
 }

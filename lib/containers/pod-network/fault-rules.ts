@@ -7,10 +7,10 @@ import type { Firewall, MovedListener } from '../../io/sockets/index.js'
 import type { LinkCondition } from '../../runtime/actor/index.js'
 import { getOwn } from '../../runtime/std/index.js'
 import { hostNetworkMarkMin } from './host-network.js'
-import { type EndKey, type FaultedLink, type FaultedLinks, LinkMap, type RulesOf } from './link-map.js'
-import { nftRange, Table } from './nft.js'
+import { type EndKey, type FaultedLink, type FaultedLinks, LinkMap, type LinkRuleBuilder } from './link-map.js'
+import { NftTable, nftRange } from './nft.js'
 import { policyRules } from './policy-rules.js'
-import { lostMark, ownMark, podLinks } from './routes.js'
+import { lostMark, ownMark, podLinkPattern } from './routes.js'
 import { translatedMark } from './service-rules.js'
 import { tunnelMark } from './tunnel.js'
 
@@ -25,50 +25,50 @@ export interface FaultedNetwork extends FaultedLinks {
   readonly moved: readonly MovedListener[]
 }
 
-const chances = 1_000_000
+const probabilityScale = 1_000_000
 
 /** Builds the table. `tags` maps the JSON of each result of `delayOf` to its tunnel tag. */
-export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, number> = new Map()): Table {
-  const table = new Table()
+export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, number> = new Map()): NftTable {
+  const table = new NftTable()
   // Skip packets that were already filtered, which are those that return from the tunnel and those marked as lost.
   const hook = (name: string, type: string, rules: readonly string[]): void =>
     table.hook(name, type, rules.length === 0 ? [] : ['ct state untracked accept', `meta mark ${lostMark} accept`, ...rules])
   const silent = network.silent.flatMap(machine => getOwn(network.machines, machine) ?? [])
-  const power = silent.length === 0 ? [] : ['saddr', 'daddr'].map(field => `ip ${field} { ${silent.join(', ')} } goto lost`)
+  const powerOffRules = silent.length === 0 ? [] : ['saddr', 'daddr'].map(field => `ip ${field} { ${silent.join(', ')} } goto lost`)
   const map = new LinkMap(network)
-  const delays: RulesOf = link => delayRules(link, tags, network.traffic?.dnsAddress)
-  const allRules: RulesOf = link => blockingRules(link) ?? [...lossRules(lossOf(link)), ...(delays(link) ?? ['accept'])]
+  const delays: LinkRuleBuilder = link => delayRules(link, tags, network.traffic?.dnsAddress)
+  const allRules: LinkRuleBuilder = link => blockingRules(link) ?? [...lossRules(lossOf(link)), ...(delays(link) ?? ['accept'])]
   const blocked = map.chain(table, blockingRules)
   const policy = policyRules(table, network.firewall)
-  const isOfPod = `ct mark != ${ownMark} ct mark < ${hostNetworkMarkMin}`
-  const [arriving, toPod] = [`iif != lo ${isOfPod}`, `oifname ${podLinks} ${isOfPod}`]
+  const podConnection = `ct mark != ${ownMark} ct mark < ${hostNetworkMarkMin}`
+  const [arriving, toPod] = [`iif != lo ${podConnection}`, `oifname ${podLinkPattern} ${podConnection}`]
   const moved = network.moved.flatMap(movedRule)
-  const ofHostNetwork = (match: string, sender: EndKey, receiver: EndKey): string[] =>
+  const hostNetworkJump = (match: string, sender: EndKey, receiver: EndKey): string[] =>
     network.hasHostNetwork === true ? jump(`ct mark >= ${hostNetworkMarkMin} ${match}`, map.chain(table, allRules, sender, receiver)) : []
   hook('prerouting', 'filter hook prerouting priority mangle + 1', [
-    ...power,
-    ...jump(`iifname ${podLinks} ct state != { established, related }`, policy),
-    ...jump(`iifname ${podLinks} ${isOfPod}`, blocked),
+    ...powerOffRules,
+    ...jump(`iifname ${podLinkPattern} ct state != { established, related }`, policy),
+    ...jump(`iifname ${podLinkPattern} ${podConnection}`, blocked),
     ...stoppedRules(network)
   ])
   hook('moved', 'nat hook prerouting priority dstnat + 1', moved.length === 0 ? [] : [`jump ${table.chain('moved', moved)}`])
   hook('endpoint', 'filter hook prerouting priority dstnat + 5', jump(`ct mark ${translatedMark} ct state new`, policy))
   hook('translated', 'filter hook prerouting priority dstnat + 10', [
-    ...power,
+    ...powerOffRules,
     ...routeRules(table, map, delays, arriving),
-    ...ofHostNetwork('iif != lo', 'ip saddr', 'ct mark')
+    ...hostNetworkJump('iif != lo', 'ip saddr', 'ct mark')
   ])
   // Let rejections through, because it is the pod's own node that reports a cut link.
-  const told = map.links.some(link => link.isRejecting) ? rejections : []
+  const allowedRejections = map.links.some(link => link.isRejecting) ? rejections : []
   hook('output', 'route hook output priority filter + 1', [
-    ...power,
-    ...told,
+    ...powerOffRules,
+    ...allowedRejections,
     ...routeRules(table, map, delays, toPod),
-    ...ofHostNetwork('ct direction original', 'ct mark', 'ip daddr'),
-    ...ofHostNetwork('ct direction reply', 'ip saddr', 'ct mark')
+    ...hostNetworkJump('ct direction original', 'ct mark', 'ip daddr'),
+    ...hostNetworkJump('ct direction reply', 'ip saddr', 'ct mark')
   ])
   hook('postrouting', 'filter hook postrouting priority srcnat + 10', [
-    ...told,
+    ...allowedRejections,
     ...jump(`${toPod} ct status dnat`, map.chain(table, dropRules))
   ])
   if (table.hooks.length === 0) return table
@@ -86,14 +86,14 @@ const jump = (match: string, chain: string | undefined): string[] => (chain === 
  * A fault can affect several hops of a route but must apply only once. The highest loss rate of any hop is used,
  * followed by the first delay.
  */
-function routeRules(table: Table, map: LinkMap, delays: RulesOf, match: string): string[] {
+function routeRules(table: NftTable, map: LinkMap, delays: LinkRuleBuilder, match: string): string[] {
   // A connection to a NodePort also uses the links from its client to that node, and from there to its endpoint.
-  const hops = (rulesOf: RulesOf): string[] => [
+  const hops = (rulesOf: LinkRuleBuilder): string[] => [
     ...jump('ct status dnat', map.chain(table, rulesOf, 'ct original ip daddr', 'ip daddr')),
     ...jump('ct status dnat', map.chain(table, rulesOf, 'ip saddr', 'ct original ip daddr'))
   ]
   const losses = [...new Set(map.links.map(lossOf))].filter(loss => loss > 0).sort((a, b) => b - a)
-  const everyLink = (rulesOf: RulesOf): string[] => [...jump(match, map.chain(table, rulesOf)), ...hops(rulesOf)]
+  const everyLink = (rulesOf: LinkRuleBuilder): string[] => [...jump(match, map.chain(table, rulesOf)), ...hops(rulesOf)]
   const delayed = everyLink(delays)
   const next = delayed.length === 0 || losses.length === 0 ? 'accept' : `goto ${table.chain('delays', [...delayed, 'accept'])}`
   const lost = losses.flatMap(loss => everyLink(link => (lossOf(link) === loss ? [...lossRules(loss), next] : undefined)))
@@ -108,15 +108,15 @@ const cutRules = [
 
 const rejections = ['icmp type destination-unreachable icmp code host-unreachable accept', 'ct status dnat tcp flags rst accept']
 
-const dropRules: RulesOf = ({ condition: { cut, loss = 0 } }) => (cut === true || loss >= 1 ? ['goto lost'] : undefined)
+const dropRules: LinkRuleBuilder = ({ condition: { cut, loss = 0 } }) => (cut === true || loss >= 1 ? ['goto lost'] : undefined)
 
-const blockingRules: RulesOf = link => (link.isRejecting ? cutRules : dropRules(link))
+const blockingRules: LinkRuleBuilder = link => (link.isRejecting ? cutRules : dropRules(link))
 
 /** The loss of a link that is not blocked. */
 const lossOf = (link: FaultedLink): number => (blockingRules(link) === undefined ? (link.condition.loss ?? 0) : 0)
 
 const lossRules = (loss: number): string[] =>
-  loss > 0 ? [`numgen random mod ${chances} < ${Math.ceil(loss * (chances - 1))} goto lost`] : []
+  loss > 0 ? [`numgen random mod ${probabilityScale} < ${Math.ceil(loss * (probabilityScale - 1))} goto lost`] : []
 
 /** The rules end with `accept`, so that a fault on several hops of a route applies only once. */
 function delayRules(
@@ -142,10 +142,10 @@ const stoppedRules = ({ machines, stopped }: FaultedNetwork): string[] =>
     const address = getOwn(machines, node)?.replace(/0\/24$/, '1')
     return address === undefined
       ? []
-      : [`iifname ${podLinks} ip daddr ${address} ct direction original ${state === 'down' ? 'reject' : 'drop'}`]
+      : [`iifname ${podLinkPattern} ip daddr ${address} ct direction original ${state === 'down' ? 'reject' : 'drop'}`]
   })
 
 function movedRule({ listener: { transport, address, port }, at }: MovedListener): string[] {
   const [from, to] = [nftRange(address), nftRange(at.address)]
-  return from && to ? [`iifname ${podLinks} ip daddr ${from} ${transport.toLowerCase()} dport ${port} dnat to ${to}:${at.port}`] : []
+  return from && to ? [`iifname ${podLinkPattern} ip daddr ${from} ${transport.toLowerCase()} dport ${port} dnat to ${to}:${at.port}`] : []
 }

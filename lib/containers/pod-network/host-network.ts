@@ -4,7 +4,7 @@
 // connection gets its node's mark for the fault rules, and its node's source address for servers and proxies.
 
 import { parseIpRange } from '../../runtime/std/index.js'
-import { podLinks } from './routes.js'
+import { podLinkPattern } from './routes.js'
 
 /** A cgroup of version 2. Its `path` is relative to /sys/fs/cgroup, and `level` is its depth in the hierarchy. */
 export interface SocketCgroup {
@@ -33,12 +33,12 @@ ${table} {
     type filter hook output priority mangle + 1
     ct state != new accept
     ip daddr 127.0.0.0/16 accept
-    ${levels.map(one => `socket cgroupv2 level ${one} "${path}" ct mark set ${mark} accept`).join('\n    ')}
+    ${levels.map(candidate => `socket cgroupv2 level ${candidate} "${path}" ct mark set ${mark} accept`).join('\n    ')}
   }
   chain postrouting {
     type nat hook postrouting priority srcnat - 2
     oif lo ${snat}
-    oifname ${podLinks} ${snat}
+    oifname ${podLinkPattern} ${snat}
   }
 }
 `

@@ -2,7 +2,7 @@
 // request to `endpointsFor`.
 
 import type { Listener, SocketAddress, SocketsOwner, SocketsProtocol } from '../../io/sockets/index.js'
-import { hostPortText } from '../../io/sockets/index.js'
+import { hostPortMessage } from '../../io/sockets/index.js'
 import type { RuntimeEvent, SandboxConfig } from '../../kubernetes/kubelet/index.js'
 import { hostPortAddresses, nodeAddressOf } from '../../kubernetes/network/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
@@ -31,18 +31,18 @@ export class HostPorts {
     const events: RuntimeEvent[] = []
     const node = nodeAddressOf(pod.ip)
     for (const { protocol, containerPort, hostPort, hostIP = '' } of hostNetwork ? [] : portMappings) {
-      const unserved = (why: string) =>
-        events.push({ type: 'Warning', reason: 'HostPortNotServed', message: `Host port ${hostPort}: ${why}` })
-      if (protocol === 'SCTP') unserved('kabuki does not forward SCTP')
+      const warnNotServed = (reason: string) =>
+        events.push({ type: 'Warning', reason: 'HostPortNotServed', message: `Host port ${hostPort}: ${reason}` })
+      if (protocol === 'SCTP') warnNotServed('kabuki does not forward SCTP')
       for (const address of protocol === 'SCTP' ? [] : hostPortAddresses(node, hostIP)) {
         const listener = { transport: protocol === 'UDP' ? 'UDP' : 'TCP', address, port: hostPort } as const
         if (this.#mappings.get(keyOf(listener))?.uid === pod.uid) continue
-        const answer = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...listener, promised: true })
-        if (answer.ok) this.#mappings.set(keyOf(listener), { uid: pod.uid, listener, to: { address: pod.ip, port: containerPort } })
+        const reply = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...listener, promised: true })
+        if (reply.ok) this.#mappings.set(keyOf(listener), { uid: pod.uid, listener, to: { address: pod.ip, port: containerPort } })
         // A failure on 127.0.0.1 is not reported, because another node may hold that port.
-        if (!answer.ok && (address === node || address === hostIP)) unserved(answer.error.detail)
-        if (answer.ok && answer.value.moved && address !== node)
-          events.push({ type: 'Normal', reason: 'PortMoved', message: hostPortText(listener, answer.value) })
+        if (!reply.ok && (address === node || address === hostIP)) warnNotServed(reply.error.detail)
+        if (reply.ok && reply.value.moved && address !== node)
+          events.push({ type: 'Normal', reason: 'PortMoved', message: hostPortMessage(listener, reply.value) })
       }
     }
     return events

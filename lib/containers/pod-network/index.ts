@@ -18,9 +18,9 @@ export {
   serviceTable
 } from './service-rules.js'
 export {
+  finalizeFrame,
   isTcp,
   keepaliveFrame,
-  sealFrame,
   tagOf,
   tunnelDevice,
   tunnelRemote,

@@ -3,10 +3,10 @@
 // Addresses that all faults treat alike form a group, so the table grows with the number of groups and not with the
 // pairs of pods.
 
-import { contains, noPodTraffic, type PodTraffic } from '../../io/sockets/index.js'
+import { cidrContains, noPodTraffic, type PodTraffic } from '../../io/sockets/index.js'
 import { conditionBetween, isRejecting, type LinkCondition, type LinkEnd, outside } from '../../runtime/actor/index.js'
 import { hostNetworkMark } from './host-network.js'
-import { lookUp, nftRange, type Table } from './nft.js'
+import { type NftTable, nftRange, verdictMapRules } from './nft.js'
 
 export interface FaultedLinks {
   /** The addresses of each machine, as one range. */
@@ -40,7 +40,7 @@ export interface FaultedLink {
  */
 export type EndKey = 'ip saddr' | 'ip daddr' | 'ct original ip daddr' | 'ct mark'
 
-export type RulesOf = (link: FaultedLink) => readonly string[] | undefined
+export type LinkRuleBuilder = (link: FaultedLink) => readonly string[] | undefined
 
 export class LinkMap {
   readonly links: readonly FaultedLink[]
@@ -63,7 +63,7 @@ export class LinkMap {
   }
 
   /** Adds the chain that looks up a packet's link, and returns its name. Returns undefined if no link has rules. */
-  chain(table: Table, rulesOf: RulesOf, sender: EndKey = 'ip saddr', receiver: EndKey = 'ip daddr'): string | undefined {
+  chain(table: NftTable, rulesOf: LinkRuleBuilder, sender: EndKey = 'ip saddr', receiver: EndKey = 'ip daddr'): string | undefined {
     const bySender = new Map<AddressGroup, Map<AddressGroup, string>>()
     for (const link of this.links.filter(({ from, to }) => identifies(sender, from) && identifies(receiver, to))) {
       const rules = rulesOf(link) ?? []
@@ -82,7 +82,7 @@ export class LinkMap {
       return group.ranges.map(range => `${key === 'ct mark' ? hostNetworkMark(range) : range} : ${chain ? `goto ${chain}` : 'return'}`)
     }
     return [
-      ...['pods', 'machines'].flatMap(kind => lookUp(key, this.#groups.filter(group => group.kind === kind).flatMap(entriesOf))),
+      ...['pods', 'machines'].flatMap(kind => verdictMapRules(key, this.#groups.filter(group => group.kind === kind).flatMap(entriesOf))),
       ...(fallback === undefined ? [] : [...this.#proxied.map(range => `${key} ${range} return`), `goto ${fallback}`])
     ]
   }
@@ -93,7 +93,7 @@ const outsideGroup: AddressGroup = { kind: 'outside', end: [outside], ranges: []
 const identifies = (key: EndKey, { kind }: AddressGroup): boolean => kind === 'machines' || key.startsWith('ip ')
 
 function groupsOf({ machines, links, traffic = noPodTraffic }: FaultedLinks): AddressGroup[] {
-  const named = new Set([...links.keys(), ...traffic.rules.flatMap(({ ways }) => Object.keys(ways))].flatMap(way => way.split('>')))
+  const named = new Set([...links.keys(), ...traffic.rules.flatMap(({ ways }) => Object.keys(ways))].flatMap(link => link.split('>')))
   const groups = new Map<string, AddressGroup>()
   const add = (range: string, machine: string, selections: readonly string[]): void => {
     const end: LinkEnd = [named.has(machine) ? machine : '', ...selections]
@@ -104,7 +104,7 @@ function groupsOf({ machines, links, traffic = noPodTraffic }: FaultedLinks): Ad
   const ranges = Object.entries(machines)
   for (const [machine, range] of ranges) add(range, machine, [])
   for (const [address, selections] of Object.entries(traffic.pods)) {
-    const [machine] = ranges.find(([, range]) => contains(range, address)) ?? []
+    const [machine] = ranges.find(([, range]) => cidrContains(range, address)) ?? []
     if (machine !== undefined) add(address, machine, selections)
   }
   return [...groups.values(), outsideGroup]

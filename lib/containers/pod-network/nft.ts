@@ -1,18 +1,18 @@
 // Builds a table in the language of nft(8), and the transactions that replace an older table with it.
 
-import { formatIp, isFour, parseIpRange } from '../../runtime/std/index.js'
+import { formatIp, isIpv4, parseIpRange } from '../../runtime/std/index.js'
 
 /**
  * In a user namespace the kernel accepts 208 KiB per transaction (net.core.wmem_default). One character of a rule takes
  * at most 7 bytes.
  */
 const transactionCharsMax = 24_000
-const rulesPerPartMax = 16
-const elementsPerPartMax = 200
+const rulesPerChunkMax = 16
+const elementsPerChunkMax = 200
 
-export class Table {
+export class NftTable {
   /** The definitions of chains and sets, each of which refers only to earlier ones. Packets reach them only through a hook. */
-  readonly parts: string[] = []
+  readonly definitions: string[] = []
   readonly hooks: string[] = []
   readonly #names = new Map<string, string>() // The generated names, keyed by the content of the chain or set.
 
@@ -26,43 +26,45 @@ export class Table {
 
   /** Returns the name of a chain with these rules. Identical chains are shared. */
   chain(kind: string, rules: readonly string[]): string {
-    const isLong = rules.some(rule => rule.length > transactionCharsMax / rulesPerPartMax)
-    return this.#named(kind, rules.join('\n'), name => slices(rules, isLong ? 1 : rulesPerPartMax).map(some => chain(name, some)))
+    const isLong = rules.some(rule => rule.length > transactionCharsMax / rulesPerChunkMax)
+    return this.#defineOnce(kind, rules.join('\n'), name => slices(rules, isLong ? 1 : rulesPerChunkMax).map(slice => chain(name, slice)))
   }
 
   /** Adds a chain with a fixed name. */
   define(name: string, rules: readonly string[]): void {
-    this.parts.unshift(chain(name, rules))
+    this.definitions.unshift(chain(name, rules))
   }
 
   /** Returns an `@name` reference to a set of these addresses. The list must not be empty. */
   set(addresses: readonly string[]): string {
-    const partsOf = (name: string): string[] =>
-      slices([...new Set(addresses)], elementsPerPartMax).map(some => `set ${name} { type ipv4_addr; elements = { ${some.join(', ')} }; }`)
-    return `@${this.#named('pods', addresses.join(), partsOf)}`
+    const definitionsOf = (name: string): string[] =>
+      slices([...new Set(addresses)], elementsPerChunkMax).map(
+        slice => `set ${name} { type ipv4_addr; elements = { ${slice.join(', ')} }; }`
+      )
+    return `@${this.#defineOnce('pods', addresses.join(), definitionsOf)}`
   }
 
-  #named(kind: string, content: string, partsOf: (name: string) => readonly string[]): string {
-    const known = this.#names.get(content)
-    if (known !== undefined) return known
+  #defineOnce(kind: string, content: string, definitionsOf: (name: string) => readonly string[]): string {
+    const existing = this.#names.get(content)
+    if (existing !== undefined) return existing
     const name = `${kind}_${this.#names.size}`
     this.#names.set(content, name)
-    this.parts.push(...partsOf(name))
+    this.definitions.push(...definitionsOf(name))
     return name
   }
 }
 
 /**
- * Returns the inputs for `nft -f`, in order. Most tables need only one. The table `before` stays in effect until the
+ * Returns the inputs for `nft -f`, in order. Most tables need only one. The table `oldTable` stays in effect until the
  * last transaction, which switches to the new table atomically.
  */
-export function transactionsOf({ parts, hooks }: Table, name: string, before: string): readonly string[] {
-  const groups = batchesOf(parts)
+export function transactionsOf({ definitions, hooks }: NftTable, name: string, oldTable: string): readonly string[] {
+  const groups = batchesOf(definitions)
   // Deleting a missing table fails, so the table is created first.
-  const deleted = (table: string): string => `table ip ${table}\ndelete table ip ${table}\n`
+  const deleteTable = (table: string): string => `table ip ${table}\ndelete table ip ${table}\n`
   return groups.map((group, index) => {
-    const [start, end] = [index === 0 ? deleted(name) : '', index === groups.length - 1]
-    return `${start}table ip ${name} {\n${group}${end ? hooks.join('\n') : ''}\n}\n${end ? deleted(before) : ''}`
+    const [start, end] = [index === 0 ? deleteTable(name) : '', index === groups.length - 1]
+    return `${start}table ip ${name} {\n${group}${end ? hooks.join('\n') : ''}\n}\n${end ? deleteTable(oldTable) : ''}`
   })
 }
 
@@ -78,8 +80,8 @@ export function batchesOf(parts: readonly string[]): string[] {
 }
 
 /** Rules that look up `key` among entries such as `10.0.0.1 : drop`. */
-export const lookUp = (key: string, entries: readonly string[]): string[] =>
-  slices(entries, elementsPerPartMax).map(some => `${key} vmap { ${some.join(', ')} }`)
+export const verdictMapRules = (key: string, entries: readonly string[]): string[] =>
+  slices(entries, elementsPerChunkMax).map(slice => `${key} vmap { ${slice.join(', ')} }`)
 
 /**
  * Returns the canonical form of an IPv4 address or range, or undefined for anything else. No other user-supplied text
@@ -87,7 +89,7 @@ export const lookUp = (key: string, entries: readonly string[]): string[] =>
  */
 export function nftRange(text: string): string | undefined {
   const range = parseIpRange(text)
-  if (range === undefined || !isFour(range.first)) return undefined
+  if (range === undefined || !isIpv4(range.first)) return undefined
   return range.bits === 128 ? formatIp(range.first) : `${formatIp(range.first)}/${range.bits - 96}`
 }
 

@@ -8,8 +8,8 @@
 //
 // A pod with its own network namespace cannot spoof its source address or reach the cluster's 127.0.0.1.
 
-import { worldNameserver } from '../../io/dns/index.js'
-import { scanAddressEnd } from '../../io/sockets/index.js'
+import { forwardingNameserver } from '../../io/dns/index.js'
+import { scanAddressSuffix } from '../../io/sockets/index.js'
 
 export interface NetworkRanges {
   /** The ranges of nodes, pods and Services. */
@@ -20,7 +20,7 @@ export interface NetworkRanges {
   readonly uplink: string
 }
 
-export const podLinks = '"pod*"'
+export const podLinkPattern = '"pod*"'
 /** The device of tunnel.ts. Its name begins like that of a pod's link, so packets are forwarded to it and from it. */
 export const tunnelLink = 'podtunnel'
 /** Marks connections that the cluster's own process opened, and their replies. */
@@ -61,20 +61,20 @@ export const clusterRoutes = ({ routed }: NetworkRanges): string =>
   )
 
 export function clusterRules({ routed, loopback, uplink }: NetworkRanges): string {
-  const answers = `ct mark ${ownMark} ct direction reply meta mark set ${ownMark}`
+  const markReplies = `ct mark ${ownMark} ct direction reply meta mark set ${ownMark}`
   const dns = 'meta l4proto { tcp, udp } th dport 53'
   return `table ip kabuki {
   chain prerouting {
     type filter hook prerouting priority mangle
     meta mark ${lostMark} drop
-    iifname ${podLinks} ${answers}
+    iifname ${podLinkPattern} ${markReplies}
   }
   chain input {
     type filter hook input priority filter
     iif lo accept
     iifname ${tunnelLink} accept
     ct state established,related accept
-    iifname != ${podLinks} drop
+    iifname != ${podLinkPattern} drop
     ct status dnat accept
     ${[...routed, ...loopback].map(range => `ip daddr ${range} accept`).join('\n    ')}
     reject
@@ -83,26 +83,26 @@ export function clusterRules({ routed, loopback, uplink }: NetworkRanges): strin
     type filter hook forward priority filter
     ct state established,related accept
     ct state invalid drop
-    iifname != ${podLinks} drop
-    oifname != ${podLinks} jump world
+    iifname != ${podLinkPattern} drop
+    oifname != ${podLinkPattern} jump world
   }
   chain output {
     type route hook output priority mangle
     ct state new ct mark set ${ownMark}
-    ${answers}
+    ${markReplies}
   }
   chain leaving {
     type filter hook output priority filter
-    ip saddr & 0.0.255.255 == 0.0.${scanAddressEnd} ct direction original tcp flags & (syn | rst) == 0 drop
-    oif != lo oifname != ${podLinks} jump world
+    ip saddr & 0.0.255.255 == 0.0.${scanAddressSuffix} ct direction original tcp flags & (syn | rst) == 0 drop
+    oif != lo oifname != ${podLinkPattern} jump world
   }
   chain world {
-    ip daddr ${worldNameserver} ${dns} accept
+    ip daddr ${forwardingNameserver} ${dns} accept
     ip daddr { ${uplink}, ${linkLocal} } reject
   }
   chain postrouting {
     type nat hook postrouting priority srcnat
-    oif != lo oifname != ${podLinks} masquerade
+    oif != lo oifname != ${podLinkPattern} masquerade
   }
 }
 `
@@ -133,13 +133,13 @@ export const podUnlink = ({ address, id }: PodLink): string => lines(`route del 
 
 /** Returns the commands to run in the pod's namespace. That namespace needs `route_localnet` for the `loopback` ranges. */
 export function podRoutes({ address, nodeAddress }: PodLink, loopback: readonly string[]): string {
-  const way = `via ${nodeAddress} dev eth0 onlink src ${address}`
+  const nextHop = `via ${nodeAddress} dev eth0 onlink src ${address}`
   return lines(
     'link set lo up',
     'link set eth0 up',
     `address add ${address}/32 dev eth0`,
-    `route add default ${way}`,
-    ...loopback.map(range => `route add ${range} ${way} table local`)
+    `route add default ${nextHop}`,
+    ...loopback.map(range => `route add ${range} ${nextHop} table local`)
   )
 }
 

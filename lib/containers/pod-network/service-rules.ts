@@ -7,7 +7,7 @@
 import type { Listener, NatRule, NatTarget, SocketAddress } from '../../io/sockets/index.js'
 import { hexOf, sha256 } from '../../runtime/std/index.js'
 import { nftRange } from './nft.js'
-import { podLinks } from './routes.js'
+import { podLinkPattern } from './routes.js'
 
 export const serviceTable = 'ip kube-proxy'
 /** Marks a connection whose endpoint was chosen, so that it is checked against NetworkPolicies again. */
@@ -54,12 +54,12 @@ table ${serviceTable} {
   chain zones {
     type filter hook prerouting priority raw
     meta l4proto != udp accept
-    iifname != ${podLinks} accept
+    iifname != ${podLinkPattern} accept
     ${lookUp('zones')}
   }
   chain services {
     type nat hook prerouting priority dstnat
-    iifname != ${podLinks} accept
+    iifname != ${podLinkPattern} accept
     ${lookUp('services')}
     ip daddr { ${serviceRanges.flatMap(range => nftRange(range) ?? []).join(', ')} } goto refuse
   }
@@ -84,8 +84,8 @@ export function losesUdpEndpoint(before: readonly NatRule[], after: readonly Nat
         ? [inside, outside].flatMap((target, side) => [target].flat().map(to => JSON.stringify([listener, side, to])))
         : []
     )
-  const kept = new Set(targetsOf(after))
-  return targetsOf(before).some(target => !kept.has(target))
+  const remaining = new Set(targetsOf(after))
+  return targetsOf(before).some(target => !remaining.has(target))
 }
 
 /** The objects for one node's rules of one Service. */

@@ -56,8 +56,8 @@ export const tunnelRules = `table ip kabuki-tunnel {
 export const tunnelRemoval = `ip link delete ${tunnelLink}; ip route flush table ${tunnelTable}; ip rule delete pref 5; nft delete table ip kabuki-tunnel`
 
 /** A frame is a VXLAN header, an Ethernet header and an IPv4 packet. The device ignores frames from its own MAC address. */
-const frameHead = [0x08, 0, 0, 0, 0, 0, 1, 0, ...Array<number>(11).fill(0xee), 0xef, 0x08, 0]
-const ipAt = frameHead.length
+const frameHeader = [0x08, 0, 0, 0, 0, 0, 1, 0, ...Array<number>(11).fill(0xee), 0xef, 0x08, 0]
+const ipOffset = frameHeader.length
 const tcp = 6
 /** The offset of the checksum in a TCP and a UDP header, by protocol number. */
 const checksumOffsets: Readonly<Record<number, number>> = { [tcp]: 16, 17: 6 }
@@ -67,37 +67,37 @@ const viewOf = (frame: Uint8Array): DataView => new DataView(frame.buffer, frame
 /** The low 16 bits of the packet's mark. */
 export const tagOf = (frame: Uint8Array): number => viewOf(frame).getUint16(2)
 
-export const isTcp = (frame: Uint8Array): boolean => frame[ipAt + 9] === tcp
+export const isTcp = (frame: Uint8Array): boolean => frame[ipOffset + 9] === tcp
 
 /**
  * Sets a frame's header and transport checksum before it is sent to the device. Virtual devices offload checksums, so
  * only fragments already have one.
  */
-export function sealFrame(frame: Uint8Array): void {
-  frame.set(frameHead)
+export function finalizeFrame(frame: Uint8Array): void {
+  frame.set(frameHeader)
   const view = viewOf(frame)
-  const protocol = view.getUint8(ipAt + 9)
-  const start = ipAt + (view.getUint8(ipAt) & 15) * 4
+  const protocol = view.getUint8(ipOffset + 9)
+  const start = ipOffset + (view.getUint8(ipOffset) & 15) * 4
   const offset = checksumOffsets[protocol]
-  const isFragment = (view.getUint16(ipAt + 6) & 0x3fff) !== 0
+  const isFragment = (view.getUint16(ipOffset + 6) & 0x3fff) !== 0
   if (offset === undefined || isFragment || start + offset + 2 > frame.length) return
   view.setUint16(start + offset, 0)
-  const pseudoHeader = sumOf(frame, ipAt + 12, ipAt + 20) + protocol + frame.length - start
+  const pseudoHeader = sumOf(frame, ipOffset + 12, ipOffset + 20) + protocol + frame.length - start
   view.setUint16(start + offset, checksumOf(pseudoHeader + sumOf(frame, start, frame.length)))
 }
 
 /** A bare TCP segment with the sequence number 0. An open connection responds to it with an acknowledgement, as to a keepalive. */
 export function keepaliveFrame(from: SocketAddress, to: SocketAddress): Uint8Array {
-  const frame = new Uint8Array(ipAt + 40)
+  const frame = new Uint8Array(ipOffset + 40)
   const view = viewOf(frame)
-  frame.set([...frameHead, 0x45, 0, 0, 40, 0, 0, 0, 0, 64, tcp])
+  frame.set([...frameHeader, 0x45, 0, 0, 40, 0, 0, 0, 0, 64, tcp])
   for (const [index, { address, port }] of [from, to].entries()) {
-    view.setUint32(ipAt + 12 + 4 * index, parseIp(address)?.[3] ?? 0)
-    view.setUint16(ipAt + 20 + 2 * index, port)
+    view.setUint32(ipOffset + 12 + 4 * index, parseIp(address)?.[3] ?? 0)
+    view.setUint16(ipOffset + 20 + 2 * index, port)
   }
-  view.setUint16(ipAt + 10, checksumOf(sumOf(frame, ipAt, ipAt + 20)))
-  view.setUint16(ipAt + 32, 0x5010) // The header is five words long, and the ACK flag is set.
-  sealFrame(frame)
+  view.setUint16(ipOffset + 10, checksumOf(sumOf(frame, ipOffset, ipOffset + 20)))
+  view.setUint16(ipOffset + 32, 0x5010) // The header is five words long, and the ACK flag is set.
+  finalizeFrame(frame)
   return frame
 }
 

@@ -10,38 +10,39 @@ type Env = Readonly<Record<string, string>>
 /** Returns the port on 127.0.0.1 that forwards to a destination, or undefined if there is none. */
 type PortFor = (host: string, port: number) => number | undefined
 
-const here = '127.0.0.1'
+const loopback = '127.0.0.1'
 /** Captures the scheme with any user info, the host, and the port. */
-const url = /\b([a-z][a-z\d+.-]*:\/\/(?:[^/@\s]*@)?)([a-z\d][a-z\d.-]*)(?::(\d{1,5}))?(?![\w.:@-])/g
+const urlPattern = /\b([a-z][a-z\d+.-]*:\/\/(?:[^/@\s]*@)?)([a-z\d][a-z\d.-]*)(?::(\d{1,5}))?(?![\w.:@-])/g
 const addressAndPort = /(?<![\w.])(\d+\.\d+\.\d+\.\d+|\[[\da-f:]+\]):(\d{1,5})(?!\d)/g
 const clusterName = /^(?!localhost$)[a-z][a-z\d-]*$|\.svc(\.cluster\.local\.?)?$/
 /** TLS URLs are not rewritten, because the server's certificate would not match 127.0.0.1. */
-const overTls = /^(https|wss|rediss|amqps|grpcs):/
+const tlsSchemePattern = /^(https|wss|rediss|amqps|grpcs):/
 const httpPort = 80
 
-export function forwarded(env: Env, args: readonly string[], portFor: PortFor): { env: Env; args: readonly string[] } {
+export function rewriteServiceAddresses(env: Env, args: readonly string[], portFor: PortFor): { env: Env; args: readonly string[] } {
   const services = servicesIn(env)
-  const known = new Set(services.map(({ host, port }) => joinHostPort(host, port)))
-  const changed = (text: string): string =>
+  const serviceAddresses = new Set(services.map(({ host, port }) => joinHostPort(host, port)))
+  const rewrite = (text: string): string =>
     text
-      .replace(addressAndPort, (whole, host: string, port: string) => {
-        const own = known.has(whole) ? portFor(host.replace(/[[\]]/g, ''), Number(port)) : undefined
-        return own === undefined ? whole : `${here}:${own}`
+      .replace(addressAndPort, (match, host: string, port: string) => {
+        const localPort = serviceAddresses.has(match) ? portFor(host.replace(/[[\]]/g, ''), Number(port)) : undefined
+        return localPort === undefined ? match : `${loopback}:${localPort}`
       })
-      .replace(url, (whole, before: string, host: string, given: string | undefined) => {
-        const port = given === undefined ? (/^(http|ws):/.test(before) ? httpPort : 0) : Number(given)
-        const own = port > 0 && port < 65_536 && clusterName.test(host) && !overTls.test(before) ? portFor(host, port) : undefined
-        return own === undefined ? whole : `${before}${here}:${own}`
+      .replace(urlPattern, (match, before: string, host: string, explicitPort: string | undefined) => {
+        const port = explicitPort === undefined ? (/^(http|ws):/.test(before) ? httpPort : 0) : Number(explicitPort)
+        const localPort =
+          port > 0 && port < 65_536 && clusterName.test(host) && !tlsSchemePattern.test(before) ? portFor(host, port) : undefined
+        return localPort === undefined ? match : `${before}${loopback}:${localPort}`
       })
-  const result = Object.fromEntries(Object.entries(env).map(([name, value]) => [name, changed(value)]))
+  const result = Object.fromEntries(Object.entries(env).map(([name, value]) => [name, rewrite(value)]))
   for (const { prefix, link, host, port } of services) {
-    const own = env[`${prefix}_SERVICE_HOST`] === host ? portFor(host, port) : undefined
-    if (own === undefined) continue
-    const ofPort = Object.keys(env).filter(name => name.startsWith(`${prefix}_SERVICE_PORT`) && env[name] === String(port))
-    for (const name of [`${prefix}_SERVICE_HOST`, `${link}_ADDR`]) result[name] = here
-    for (const name of [...ofPort, `${link}_PORT`]) result[name] = String(own)
+    const localPort = env[`${prefix}_SERVICE_HOST`] === host ? portFor(host, port) : undefined
+    if (localPort === undefined) continue
+    const portVariables = Object.keys(env).filter(name => name.startsWith(`${prefix}_SERVICE_PORT`) && env[name] === String(port))
+    for (const name of [`${prefix}_SERVICE_HOST`, `${link}_ADDR`]) result[name] = loopback
+    for (const name of [...portVariables, `${link}_PORT`]) result[name] = String(localPort)
   }
-  return { env: result, args: args.map(changed) }
+  return { env: result, args: args.map(rewrite) }
 }
 
 /** Finds the TCP ports of Services in the kubelet's variables, such as `WEB_PORT_80_TCP_ADDR=10.96.0.7`. */

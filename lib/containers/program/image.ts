@@ -1,7 +1,7 @@
 // Defines an image that runs a command on the host, and limits what a pod may change about it.
 //
 // Unless the image trusts pods, a pod cannot run another command, pass options to an interpreter, or set a variable in
-// `guarded`. The program itself is responsible for how it handles its arguments and other variables.
+// `restrictedVariables`. The program itself is responsible for how it handles its arguments and other variables.
 
 import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
 
@@ -16,13 +16,13 @@ export interface ProgramImage {
   readonly trustPods: boolean
 }
 
-type Asked = Pick<ContainerConfig, 'image' | 'command' | 'args' | 'env'>
+type RequestedContainer = Pick<ContainerConfig, 'image' | 'command' | 'args' | 'env'>
 
 /** These interpreters pass all arguments after a script's name on to that script. */
 const interpreters = /(^|\/)(node|nodejs|python[\d.]*|ruby|perl|php|sh|bash)$/
 
 /** Variables that can make a loader, shell, language runtime or common tool load code, run a command or write a file. */
-const guarded = new RegExp(
+const restrictedVariables = new RegExp(
   `^(${[
     'PATH|HOME|TMPDIR|TMP|TEMP|KUBECONFIG|KUBERC|KABUKI_ROOT|XDG_.*|EDITOR|VISUAL|PAGER|BROWSER|LESS(OPEN|CLOSE)|SSLKEYLOGFILE|OPENSSL_.*',
     'LD_.*|DYLD_.*|GCONV_PATH|GLIBC_TUNABLES|LOCPATH|NLSPATH|HOSTALIASES|MALLOC_TRACE',
@@ -43,26 +43,28 @@ const guarded = new RegExp(
  * Harmless variables that are common in manifests. The last two patterns match the kubelet's variables for a Service
  * with a name such as `python`.
  */
-const harmless =
+const harmlessVariables =
   /^(PYTHON(UNBUFFERED|DONTWRITEBYTECODE)|DOTNET_ENVIRONMENT|UV_THREADPOOL_SIZE|\w+_SERVICE_(HOST|PORT\w*)|\w+_PORT(_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)?)$/
 
 /** Returns the container's command line. As in Kubernetes, `command` replaces the image's command and `args` are appended. */
-export const argvOfProgram = (program: ProgramImage, { command = [], args = [] }: Pick<Asked, 'command' | 'args'>): readonly string[] => [
-  ...(command.length > 0 ? command : program.command),
-  ...args
-]
+export const argvOfProgram = (
+  program: ProgramImage,
+  { command = [], args = [] }: Pick<RequestedContainer, 'command' | 'args'>
+): readonly string[] => [...(command.length > 0 ? command : program.command), ...args]
 
 /** Returns an error message with advice if the container may not start, and otherwise undefined. */
-export function refusalToRun(program: ProgramImage, asked: Asked): string | undefined {
+export function checkProgramPermissions(program: ProgramImage, requested: RequestedContainer): string | undefined {
   if (program.trustPods) return undefined
   const { command, env, allowArgs } = program
-  const argv = argvOfProgram(program, asked)
-  const refusal = (what: string, way: string): string =>
-    `image "${asked.image}" is a host program, and ${what}: remove that from the pod, or add the image again with ${way}`
-  if (command.some((word, index) => argv[index] !== word)) return refusal('cannot run another command', '--trust-pods')
+  const argv = argvOfProgram(program, requested)
+  const rejection = (problem: string, flag: string): string =>
+    `image "${requested.image}" is a host program, and ${problem}: remove that from the pod, or add the image again with ${flag}`
+  if (command.some((arg, index) => argv[index] !== arg)) return rejection('cannot run another command', '--trust-pods')
   const [first = '', script = '-'] = command
   const passesArgsOn = interpreters.test(first) && /^[^-+]/.test(script) && script !== 'inspect' // `node inspect` is a debugger.
-  if (argv.length > command.length && !allowArgs && !passesArgsOn) return refusal('takes no args', '--allow-args')
-  const name = Object.keys(asked.env).find(name => guarded.test(name) && !harmless.test(name) && asked.env[name] !== env[name])
-  return name && refusal(`a pod may not set its ${name}`, `--env ${name}=VALUE, the same value`)
+  if (argv.length > command.length && !allowArgs && !passesArgsOn) return rejection('takes no args', '--allow-args')
+  const name = Object.keys(requested.env).find(
+    name => restrictedVariables.test(name) && !harmlessVariables.test(name) && requested.env[name] !== env[name]
+  )
+  return name && rejection(`a pod may not set its ${name}`, `--env ${name}=VALUE, the same value`)
 }

@@ -17,18 +17,21 @@ export function programPorts({ ports, env }: Pick<ContainerConfig, 'ports' | 'en
   const declared = ports.flatMap(({ containerPort: port, protocol: transport, name }): ProgramPort[] =>
     transport === 'TCP' || transport === 'UDP' ? [{ port, transport, ...(name !== undefined && { name }) }] : []
   )
-  const named = Number(env.PORT)
-  if (!(Number.isInteger(named) && named > 0 && named < 65_536)) return declared
-  const first = declared.filter(({ port }) => port === named)
-  return [...(first.length > 0 ? first : [{ port: named, transport: 'TCP' } as const]), ...declared.filter(({ port }) => port !== named)]
+  const envPort = Number(env.PORT)
+  if (!(Number.isInteger(envPort) && envPort > 0 && envPort < 65_536)) return declared
+  const first = declared.filter(({ port }) => port === envPort)
+  return [
+    ...(first.length > 0 ? first : [{ port: envPort, transport: 'TCP' } as const]),
+    ...declared.filter(({ port }) => port !== envPort)
+  ]
 }
 
-/** Returns variables such as `PORT_8080`, and `PORT_METRICS` for a named port. `onHost` maps container ports to host ports. */
-export function portVariables(ports: readonly ProgramPort[], onHost: ReadonlyMap<number, number>): Record<string, string> {
+/** Returns variables such as `PORT_8080`, and `PORT_METRICS` for a named port. `hostPorts` maps container ports to host ports. */
+export function portVariables(ports: readonly ProgramPort[], hostPorts: ReadonlyMap<number, number>): Record<string, string> {
   const variables: Record<string, string> = {}
   for (const { port, name } of ports) {
     for (const key of [String(port), ...(name === undefined ? [] : [name.toUpperCase().replaceAll('-', '_')])])
-      variables[`PORT_${key}`] = String(onHost.get(port))
+      variables[`PORT_${key}`] = String(hostPorts.get(port))
   }
   return variables
 }

@@ -6,12 +6,12 @@
 
 import type {
   ContainerConfig,
-  ContainerTalk,
+  ContainerSession,
   ExecCommand,
   ExecResult,
   MovedPort,
+  SessionResult,
   SignalName,
-  TalkEnd,
   VolumeFiles
 } from '../../kubernetes/kubelet/index.js'
 import type { PortKind, Stream } from '../../runtime/actor/index.js'
@@ -20,7 +20,10 @@ import type { ProgramImage } from './image.js'
 export const programPort: PortKind<ProgramProtocol> = { name: 'program' }
 
 export interface ProgramProtocol {
-  /** Starts the program, or rejects with `failed` and a reason. The caller must first check permissions with `refusalToRun`. */
+  /**
+   * Starts the program, or rejects with `failed` and a reason. The caller must first check permissions with
+   * `checkProgramPermissions`.
+   */
   run(run: ProgramRun): ProgramStarted
   /** Pauses or resumes all of the program's processes. */
   setPaused(state: { readonly isPaused: boolean }): void
@@ -31,7 +34,7 @@ export interface ProgramProtocol {
   /** Runs a command on the host with the program's environment. */
   exec(command: ExecCommand): ExecResult
   /** Runs an interactive command. It uses pipes and never a terminal. Closing the stream kills the command. */
-  converse(talk: ContainerTalk): Stream<TalkEnd>
+  converse(session: ContainerSession): Stream<SessionResult>
 }
 
 export interface ProgramRun {

@@ -1,17 +1,17 @@
 // Parses the authentication challenges in a WWW-Authenticate header (RFC 9110 §11.6.1).
 
-export interface Challenge {
+export interface AuthChallenge {
   /** The scheme and the parameter names are in lower case. */
   readonly scheme: string
   readonly parameters: Map<string, string>
 }
 
-export function challengesOf(header: string): readonly Challenge[] {
-  const challenges: Challenge[] = []
-  for (const [, word = '', quoted, plain] of header.matchAll(/([\w-]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,]*)))?/g)) {
+export function parseChallenges(header: string): readonly AuthChallenge[] {
+  const challenges: AuthChallenge[] = []
+  for (const [, name = '', quoted, plain] of header.matchAll(/([\w-]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,]*)))?/g)) {
     const value = quoted?.replace(/\\(.)/g, '$1') ?? plain
-    if (value === undefined) challenges.push({ scheme: word.toLowerCase(), parameters: new Map() })
-    else challenges.at(-1)?.parameters.set(word.toLowerCase(), value)
+    if (value === undefined) challenges.push({ scheme: name.toLowerCase(), parameters: new Map() })
+    else challenges.at(-1)?.parameters.set(name.toLowerCase(), value)
   }
   return challenges
 }

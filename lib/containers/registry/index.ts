@@ -1,17 +1,17 @@
 // Parses image names, OCI manifests and Docker's configuration files. The registry client is in the `node` folder.
 
-export { challengesOf } from './challenge.js'
-export { type Credentials, credentialsIn, type Login, loginFor } from './docker-config.js'
+export { parseChallenges } from './challenge.js'
+export { credentialsForImage, loginFor, type RegistryCredentials, type RegistryLogin } from './docker-config.js'
 export {
   configBytesMax,
-  configOf,
   type Descriptor,
   type ImageConfig,
   isDigest,
   manifestBytesMax,
-  manifestOf,
   manifestTypes,
-  objectIn
+  parseImageConfig,
+  parseJsonObject,
+  parseManifest
 } from './manifest.js'
-export { checkPlatform, isAttestation, manifestFor, platformOf } from './platform.js'
-export { formatImage, type ImageReference, invalidName, parseImage, splitRepository, standInDigest } from './reference.js'
+export { checkPlatform, isAttestation, platformOf, selectManifest } from './platform.js'
+export { formatImage, type ImageReference, invalidImageNameMessage, parseImage, splitRepository, standInDigest } from './reference.js'

@@ -51,27 +51,31 @@ export const isDigest = (text: unknown): text is string =>
  * Parses an index or a manifest, and tells them apart by their fields because `mediaType` is optional. Index entries
  * that are not manifests are dropped.
  */
-export function manifestOf(text: string): Manifest {
-  const { schemaversion, manifests, config, layers } = fieldsOf(objectIn(text, 'the manifest'))
+export function parseManifest(text: string): Manifest {
+  const { schemaversion, manifests, config, layers } = lowerCaseFields(parseJsonObject(text, 'the manifest'))
   if (schemaversion === 1) throw new Error('Docker schema 1 manifests are no longer supported: build and push the image again')
   // A document that is both an index and a manifest would give two images the same digest (CVE-2021-41190).
   if (schemaversion !== 2 || Array.isArray(manifests) === (config != null)) throw new Error('the manifest is neither an index nor an image')
   if (Array.isArray(manifests))
-    return { kind: 'index', manifests: manifests.filter(one => manifestTypes.includes(one?.mediaType)).map(descriptorOf) }
-  const image = { config: descriptorOf(config), layers: listOf(layers).map(descriptorOf) }
-  const other = configType.test(image.config.mediaType) ? image.layers.find(one => !layerType.test(one.mediaType)) : image.config
-  if (other !== undefined) throw new Error(`it is not a runnable image: it contains the media type ${JSON.stringify(other.mediaType)}`)
+    return { kind: 'index', manifests: manifests.filter(entry => manifestTypes.includes(entry?.mediaType)).map(parseDescriptor) }
+  const image = { config: parseDescriptor(config), layers: listOf(layers).map(parseDescriptor) }
+  const unsupported = configType.test(image.config.mediaType) ? image.layers.find(entry => !layerType.test(entry.mediaType)) : image.config
+  if (unsupported !== undefined)
+    throw new Error(`it is not a runnable image: it contains the media type ${JSON.stringify(unsupported.mediaType)}`)
   if (image.config.size > configBytesMax) throw new Error(`its configuration is larger than ${configBytesMax >> 20} MiB`)
   return { kind: 'image', ...image }
 }
 
-export function configOf(text: string, layerCount: number): { config: ImageConfig; platform: Platform; diffIds: readonly string[] } {
-  const whole = fieldsOf(objectIn(text, 'the image’s configuration'))
-  const diffIds = listOf(fieldsOf(whole.rootfs).diff_ids)
+export function parseImageConfig(
+  text: string,
+  layerCount: number
+): { config: ImageConfig; platform: Platform; diffIds: readonly string[] } {
+  const document = lowerCaseFields(parseJsonObject(text, 'the image’s configuration'))
+  const diffIds = listOf(lowerCaseFields(document.rootfs).diff_ids)
   if (!diffIds.every(isDigest)) throw new Error('the image has a diff_id that is not a digest')
   if (diffIds.length !== layerCount) throw new Error('mismatched image rootfs and manifest layers')
   if (layerCount > layersMax) throw new Error(`it has more than ${layersMax} layers`)
-  const { user, env, entrypoint, cmd, workingdir, stopsignal, volumes } = fieldsOf(whole.config)
+  const { user, env, entrypoint, cmd, workingdir, stopsignal, volumes } = lowerCaseFields(document.config)
   const config = {
     user: textOf(user),
     env: listOf(env).map(textOf),
@@ -81,19 +85,19 @@ export function configOf(text: string, layerCount: number): { config: ImageConfi
     stopSignal: textOf(stopsignal),
     volumes: Object.keys(volumes ?? {})
   }
-  return { config, platform: platformIn(whole), diffIds }
+  return { config, platform: platformIn(document), diffIds }
 }
 
-function descriptorOf(value: unknown): Descriptor {
-  const { mediatype, digest, size, platform, annotations } = fieldsOf(value)
+function parseDescriptor(value: unknown): Descriptor {
+  const { mediatype, digest, size, platform, annotations } = lowerCaseFields(value)
   if (!isDigest(digest)) throw new Error('a descriptor has no SHA-256 or SHA-512 digest')
   if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0) throw new Error(`the descriptor of ${digest} has no size`)
   return {
     mediaType: textOf(mediatype).slice(0, 255),
     digest,
     size,
-    annotations: fieldsOf(annotations),
-    ...(platform != null && { platform: platformIn(fieldsOf(platform)) })
+    annotations: lowerCaseFields(annotations),
+    ...(platform != null && { platform: platformIn(lowerCaseFields(platform)) })
   }
 }
 
@@ -104,19 +108,19 @@ const platformIn = ({ os, architecture, variant }: Record<string, unknown>): Pla
 })
 
 /** Errors never quote the text, because it may be a secret or the response of a server that is not a registry. */
-export function objectIn(text: string, what: string): Record<string, unknown> {
+export function parseJsonObject(text: string, description: string): Record<string, unknown> {
   try {
     const value = JSON.parse(text)
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
   } catch (error) {
     const position = / at position \d+/.exec((error as Error).message)?.[0] ?? ''
-    throw new Error(`${what} is not valid JSON${position}`)
+    throw new Error(`${description} is not valid JSON${position}`)
   }
-  throw new Error(`${what} is not a JSON object`)
+  throw new Error(`${description} is not a JSON object`)
 }
 
 /** Returns an object's fields with lower-case names, because Go matches JSON fields case-insensitively. */
-export const fieldsOf = (value: unknown): Record<string, unknown> =>
+export const lowerCaseFields = (value: unknown): Record<string, unknown> =>
   Object.fromEntries(Object.entries(typeof value === 'object' ? (value ?? {}) : {}).map(([name, field]) => [name.toLowerCase(), field]))
 
 function listOf(value: unknown): readonly unknown[] {

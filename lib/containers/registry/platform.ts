@@ -15,7 +15,7 @@ const goNames = new Map(Object.entries({ x64: 'amd64', x86_64: 'amd64', ia32: '3
  * Unlisted variants come last.
  */
 const variants = new Map(Object.entries({ amd64: ['', 'v1', 'v2', 'v3'], arm64: ['', 'v8'], arm: ['v7', '', 'v6', 'v5'] }))
-const namedMax = 12
+const listedPlatformsMax = 12
 
 /** Converts a value of Node's `process.arch` to a platform. */
 export const platformOf = (arch: string): Platform => ({ os: 'linux', architecture: goNames.get(arch) ?? arch, variant: '' })
@@ -25,23 +25,28 @@ export const isAttestation = ({ annotations, platform }: Descriptor): boolean =>
   annotations?.['vnd.docker.reference.type'] !== undefined || platform?.os === 'unknown'
 
 /** Returns the best manifest for the host. A manifest without a platform is used only if no other matches. */
-export function manifestFor(manifests: readonly Descriptor[], host: Platform): Descriptor {
-  const images = manifests.filter(one => !isAttestation(one))
+export function selectManifest(manifests: readonly Descriptor[], host: Platform): Descriptor {
+  const images = manifests.filter(manifest => !isAttestation(manifest))
   const order = variants.get(host.architecture) ?? ['']
   const rank = ({ platform }: Descriptor): number =>
     platform === undefined ? order.length + 1 : order.includes(platform.variant) ? order.indexOf(platform.variant) : order.length
-  const [best] = images.filter(one => one.platform === undefined || runs(one.platform, host)).sort((a, b) => rank(a) - rank(b))
+  const [best] = images
+    .filter(manifest => manifest.platform === undefined || canRun(manifest.platform, host))
+    .sort((a, b) => rank(a) - rank(b))
   if (best !== undefined) return best
-  const others = [...new Set(images.flatMap(one => (one.platform === undefined ? [] : format(one.platform))))].slice(0, namedMax)
+  const others = [...new Set(images.flatMap(manifest => (manifest.platform === undefined ? [] : format(manifest.platform))))].slice(
+    0,
+    listedPlatformsMax
+  )
   throw new Error(`no match for platform in manifest: this machine is ${format(host)}, the image is for ${others.join(', ') || 'none'}`)
 }
 
 export function checkPlatform(platform: Platform, host: Platform): void {
-  if (runs(platform, host)) return
+  if (canRun(platform, host)) return
   throw new Error(`no match for platform: the image is for ${format(platform)}; build it with --platform ${format(host)}`)
 }
 
-const runs = ({ os, architecture }: Platform, host: Platform): boolean =>
+const canRun = ({ os, architecture }: Platform, host: Platform): boolean =>
   ['', host.os].includes(os) &&
   ['', host.architecture].includes(architecture === 'ppc64' ? architecture : platformOf(architecture).architecture)
 

@@ -30,16 +30,16 @@ export function parseImage(text: string): ImageReference | undefined {
 }
 
 /** Returns the upstream kubelet's error message for an invalid image name. */
-export const invalidName = (text: string): string =>
+export const invalidImageNameMessage = (text: string): string =>
   `Failed to apply default image tag ${JSON.stringify(text)}: couldn't parse image name ${JSON.stringify(text)}: invalid reference format`
 
 function repositoryOf(name: string): string | undefined {
   const slash = name.indexOf('/')
   const head = slash < 0 ? '' : name.slice(0, slash)
   // As in Docker, the first segment is a registry only if it looks like a host name.
-  const hosted = head !== '' && (/[.:]/.test(head) || head === 'localhost' || head !== head.toLowerCase())
-  const domain = hosted ? head : 'docker.io'
-  const path = hosted ? name.slice(slash + 1) : slash < 0 ? `library/${name}` : name
+  const hasRegistry = head !== '' && (/[.:]/.test(head) || head === 'localhost' || head !== head.toLowerCase())
+  const domain = hasRegistry ? head : 'docker.io'
+  const path = hasRegistry ? name.slice(slash + 1) : slash < 0 ? `library/${name}` : name
   if (!path.split('/').every(part => pathPart.test(part))) return undefined
   const host = domain.replace(/:\d+$/, '')
   if (!/^\[[0-9a-fA-F:]+\]$/.test(host) && !host.split('.').every(part => domainPart.test(part))) return undefined

@@ -39,38 +39,40 @@ export function hasKnownRaces(runcVersion: string): boolean {
   return major < 1 || (major === 1 && (minor < 2 || (minor === 2 && patch < 8) || (minor === 3 && patch < 3)))
 }
 
-const words = (text: string): readonly string[] => text.split(' ')
+const splitNames = (text: string): readonly string[] => text.split(' ')
 
 /**
  * The syscalls for mounting, and for things that no namespace isolates, such as the user's keyring, the kernel log, and
  * creating sockets without passing this filter.
  */
-const neverAllowed = words(
+const alwaysBlockedSyscalls = splitNames(
   'mount umount2 pivot_root fsopen fsconfig fsmount fspick move_mount open_tree mount_setattr setns open_by_handle_at ' +
     'add_key keyctl request_key syslog bpf perf_event_open io_uring_setup quotactl quotactl_fd'
 )
 /** Further syscalls that containerd's default profile blocks, and that the kernel would allow in a user namespace. */
-const notByDefault = words('unshare userfaultfd kcmp pidfd_getfd process_madvise migrate_pages move_pages fanotify_init uselib ustat sysfs')
-const changesOfOwner = words('setuid setgid setreuid setregid setresuid setresgid setgroups chown fchown lchown fchownat')
+const runtimeDefaultBlockedSyscalls = splitNames(
+  'unshare userfaultfd kcmp pidfd_getfd process_madvise migrate_pages move_pages fanotify_init uselib ustat sysfs'
+)
+const ownershipSyscalls = splitNames('setuid setgid setreuid setregid setresuid setresgid setgroups chown fchown lchown fchownat')
 
 const [cloneNewUser, afVsock, eperm, enosys] = [0x1000_0000, 40, 1, 38]
 
-const answer = (names: readonly string[], errnoRet: number) => ({ names, action: 'SCMP_ACT_ERRNO', errnoRet })
+const returnErrno = (names: readonly string[], errnoRet: number) => ({ names, action: 'SCMP_ACT_ERRNO', errnoRet })
 const firstArgument = (mask: number, value: number) => ({ args: [{ index: 0, op: 'SCMP_CMP_MASKED_EQ', value: mask, valueTwo: value }] })
 
 /**
  * Builds `linux.seccomp`. If the namespace has only one ID (`hasOneId`), calls that change users or owners succeed
  * without any effect.
  */
-export function seccompOf(isRuntimeDefault: boolean, hasOneId: boolean): object {
+export function buildSeccompProfile(isRuntimeDefault: boolean, hasOneId: boolean): object {
   return {
     defaultAction: 'SCMP_ACT_ALLOW',
     syscalls: [
-      answer([...neverAllowed, ...(isRuntimeDefault ? notByDefault : [])], eperm),
-      { ...answer(isRuntimeDefault ? ['clone'] : ['clone', 'unshare'], eperm), ...firstArgument(cloneNewUser, cloneNewUser) },
-      answer(['clone3'], enosys), // A seccomp filter cannot read the flags of clone3. ENOSYS makes programs fall back to clone.
-      { ...answer(['socket'], eperm), ...firstArgument(0xffff_ffff, afVsock) },
-      ...(hasOneId ? [answer(changesOfOwner, 0)] : [])
+      returnErrno([...alwaysBlockedSyscalls, ...(isRuntimeDefault ? runtimeDefaultBlockedSyscalls : [])], eperm),
+      { ...returnErrno(isRuntimeDefault ? ['clone'] : ['clone', 'unshare'], eperm), ...firstArgument(cloneNewUser, cloneNewUser) },
+      returnErrno(['clone3'], enosys), // A seccomp filter cannot read the flags of clone3. ENOSYS makes programs fall back to clone.
+      { ...returnErrno(['socket'], eperm), ...firstArgument(0xffff_ffff, afVsock) },
+      ...(hasOneId ? [returnErrno(ownershipSyscalls, 0)] : [])
     ]
   }
 }

@@ -8,13 +8,13 @@ import type {
   ContainerConfig,
   ContainerExit,
   ContainerReport,
-  ContainerTalk,
+  ContainerSession,
   ExecCommand,
   ExecResult,
   LogOptions,
-  SignalName,
-  TalkEnd,
-  Work
+  ObservedUsage,
+  SessionResult,
+  SignalName
 } from '../../kubernetes/kubelet/index.js'
 import {
   ask,
@@ -24,10 +24,10 @@ import {
   machineOf,
   type Outcome,
   open,
-  passOn,
+  propagateFailure,
   type Ref,
-  type Refusal,
-  refuse,
+  type Rejection,
+  reject,
   type Sink,
   type Source
 } from '../../runtime/actor/index.js'
@@ -39,26 +39,26 @@ import {
   LogStream,
   LogWriter,
   reportedConfig,
-  withMessage
+  withTerminationMessage
 } from '../runtime/index.js'
-import { listen, portTimeoutMs, runToEnd, say, talkWith, windowItems } from './conversation.js'
-import type { Output, RuncProtocol } from './protocol.js'
+import { execInteractive, execToCompletion, forwardClientInput, portTimeoutMs, sendToClient, windowItems } from './conversation.js'
+import type { ProcessOutput, RuncProtocol } from './protocol.js'
 
 export interface RuncContainerArgs {
   readonly config: ContainerConfig
   readonly port: Ref<RuncProtocol>
-  readonly runtime: Ref<ContainerNews>
+  readonly runtime: Ref<ContainerNotifications>
 }
 
 /** The messages that a container sends to the runtime that started it. */
-export interface ContainerNews {
+export interface ContainerNotifications {
   /** Reports that the container has started or exited. */
   changed(report: ContainerReport): void
-  refused(refusal: { readonly id: string; readonly error: Failure }): void
+  refused(rejection: { readonly id: string; readonly error: Failure }): void
 }
 
 /** An attached client that stops reading can block the container for this long, and is then detached. */
-const sayTimeoutMs = 10_000
+const clientWriteTimeoutMs = 10_000
 const attachedMax = 32
 
 export class RuncContainer {
@@ -66,8 +66,8 @@ export class RuncContainer {
   readonly #ctx: Context<LimitedContainer>
   readonly #args: RuncContainerArgs
   readonly #log = new LogBuffer()
-  readonly #cutCharacters: Record<'stdout' | 'stderr', Uint8Array> = { stdout: new Uint8Array(), stderr: new Uint8Array() }
-  readonly #attached = new Map<Sink<TalkEnd>, { readonly talk: ContainerTalk; readonly stopListening: () => void }>()
+  readonly #partialCharacters: Record<'stdout' | 'stderr', Uint8Array> = { stdout: new Uint8Array(), stderr: new Uint8Array() }
+  readonly #attached = new Map<Sink<SessionResult>, { readonly session: ContainerSession; readonly stopListening: () => void }>()
   #readers: LogStream[] = []
   #report: ContainerReport
   #crashCode: number | undefined
@@ -83,7 +83,7 @@ export class RuncContainer {
     ctx.run(this.#run())
   }
 
-  get #isOver(): boolean {
+  get #hasExited(): boolean {
     return this.#report.phase === 'exited'
   }
 
@@ -94,16 +94,16 @@ export class RuncContainer {
     if (config.crashCode !== undefined) return this.#finish({ exitCode: config.crashCode })
     const started = yield* ask(port, portTimeoutMs, 'start', config)
     if (!started.ok) return this.#ctx.tell(runtime, 'refused', { id, error: started.error })
-    const { startError, ...told } = started.value
-    this.#report = { ...this.#report, ...told, startedAtMs: this.#ctx.clusterMs }
+    const { startError, ...details } = started.value
+    this.#report = { ...this.#report, ...details, startedAtMs: this.#ctx.clusterMs }
     if (startError !== undefined) return this.#finish({ exitCode: 128, reason: 'StartError', message: startError })
     this.#ctx.tell(runtime, 'changed', this.#report)
-    const opened: Outcome<Source<Output>> = yield* open(port, portTimeoutMs, 'output', { id }, windowItems)
+    const opened: Outcome<Source<ProcessOutput>> = yield* open(port, portTimeoutMs, 'output', { id }, windowItems)
     while (opened.ok) {
       const batch = yield* opened.value.next()
       if (batch.kind !== 'items') break
       for (const item of batch.items) {
-        if ('bytes' in item) yield* this.#wrote(item)
+        if ('bytes' in item) yield* this.#handleOutput(item)
         else return this.#finish({ exitCode: item.exitCode, ...(item.reason && { reason: item.reason }) }, item.terminationMessage)
       }
     }
@@ -111,23 +111,24 @@ export class RuncContainer {
     this.#finish({ exitCode: 137, reason: 'ContainerStatusUnknown', message: 'The runtime lost the container' })
   }
 
-  *#wrote(output: Extract<Output, { bytes: unknown }>): Flow<void> {
-    const bytes = concatBytes([this.#cutCharacters[output.stream], output.bytes])
+  *#handleOutput(output: Extract<ProcessOutput, { bytes: unknown }>): Flow<void> {
+    const bytes = concatBytes([this.#partialCharacters[output.stream], output.bytes])
     const end = endOfWholeCharacters(bytes)
-    this.#cutCharacters[output.stream] = bytes.slice(end)
+    this.#partialCharacters[output.stream] = bytes.slice(end)
     this.#log.append(output.stream, bytes.subarray(0, end), this.#ctx.clusterMs)
     this.#pump()
-    for (const [sink, { talk }] of [...this.#attached]) if (!(yield* say(talk, output, sayTimeoutMs))) this.#detach(sink)
+    for (const [sink, { session }] of [...this.#attached])
+      if (!(yield* sendToClient(session, output, clientWriteTimeoutMs))) this.#detach(sink)
   }
 
-  #finish(seen: Omit<ContainerExit, 'atMs'>, terminationMessage?: Uint8Array): void {
+  #finish(observed: Omit<ContainerExit, 'atMs'>, terminationMessage?: Uint8Array): void {
     const ctx = this.#ctx
     const { config, runtime } = this.#args
-    const exit = this.#crashCode === undefined ? seen : { exitCode: this.#crashCode }
-    if (exit !== seen) this.#log.append('stderr', `exit ${exit.exitCode}: a fault of \`kabuki chaos\` is in force\n`, ctx.clusterMs)
+    const exit = this.#crashCode === undefined ? observed : { exitCode: this.#crashCode }
+    if (exit !== observed) this.#log.append('stderr', `exit ${exit.exitCode}: a fault of \`kabuki chaos\` is in force\n`, ctx.clusterMs)
     this.#log.finish(ctx.clusterMs)
-    const told = withMessage({ atMs: ctx.clusterMs, ...exit }, config, terminationMessage, this.#log)
-    this.#report = { ...this.#report, phase: 'exited', exit: told }
+    const finalExit = withTerminationMessage({ atMs: ctx.clusterMs, ...exit }, config, terminationMessage, this.#log)
+    this.#report = { ...this.#report, phase: 'exited', exit: finalExit }
     this.#pump()
     for (const sink of [...this.#attached.keys()]) this.#detach(sink)
     ctx.tell(runtime, 'changed', this.#report)
@@ -135,7 +136,7 @@ export class RuncContainer {
   }
 
   stop(name: SignalName | undefined): void {
-    if (!this.#isOver) this.#ctx.tell(this.#args.port, 'signal', { id: this.#args.config.id, name })
+    if (!this.#hasExited) this.#ctx.tell(this.#args.port, 'signal', { id: this.#args.config.id, name })
   }
 
   crash(exitCode: number): void {
@@ -143,52 +144,52 @@ export class RuncContainer {
     this.stop('SIGKILL')
   }
 
-  *work(): Flow<Work | Refusal> {
+  *work(): Flow<ObservedUsage | Rejection> {
     const work = yield* ask(this.#args.port, portTimeoutMs, 'work', { id: this.#args.config.id })
-    if (!work.ok) return passOn(work.error)
+    if (!work.ok) return propagateFailure(work.error)
     return { ...work.value, written: { rootBytes: work.value.written?.rootBytes ?? 0, logBytes: this.#log.diskBytes } }
   }
 
-  *resize(resources: NonNullable<ContainerConfig['resources']>): Flow<Refusal | undefined> {
+  *resize(resources: NonNullable<ContainerConfig['resources']>): Flow<Rejection | undefined> {
     const resized = yield* ask(this.#args.port, portTimeoutMs, 'resize', { id: this.#args.config.id, resources })
-    return resized.ok ? undefined : passOn(resized.error)
+    return resized.ok ? undefined : propagateFailure(resized.error)
   }
 
   // Exec and attach
 
-  exec(command: ExecCommand): Flow<ExecResult | Refusal> | Refusal {
-    return this.#notRunning() ?? runToEnd(this.#ctx, this.#args.port, this.#execNames(), command)
+  exec(command: ExecCommand): Flow<ExecResult | Rejection> | Rejection {
+    return this.#notRunning() ?? execToCompletion(this.#ctx, this.#args.port, this.#execNames(), command)
   }
 
-  converse(talk: ContainerTalk, stream: () => Sink<TalkEnd>): Sink<TalkEnd> | Flow<Refusal | undefined> | Refusal {
-    return this.#notRunning() ?? (talk.argv === undefined ? this.#attach(talk, stream) : this.#talk(talk, stream))
+  converse(session: ContainerSession, stream: () => Sink<SessionResult>): Sink<SessionResult> | Flow<Rejection | undefined> | Rejection {
+    return this.#notRunning() ?? (session.argv === undefined ? this.#attach(session, stream) : this.#execInteractive(session, stream))
   }
 
-  *#talk(talk: ContainerTalk, stream: () => Sink<TalkEnd>): Flow<Refusal | undefined> {
+  *#execInteractive(session: ContainerSession, stream: () => Sink<SessionResult>): Flow<Rejection | undefined> {
     const sink = stream()
-    const end = yield* talkWith(this.#ctx, this.#args.port, this.#execNames(), talk)
+    const end = yield* execInteractive(this.#ctx, this.#args.port, this.#execNames(), session)
     if ('definite' in end) return end
     sink.push(end)
     return undefined
   }
 
   /** As in containerd, a client is detached when its input ends, unless that also closes the container's stdin. */
-  #attach(talk: ContainerTalk, stream: () => Sink<TalkEnd>): Sink<TalkEnd> | Refusal {
-    if (this.#attached.size >= attachedMax) return refuse('overloaded', `${attachedMax} clients are attached already`)
+  #attach(session: ContainerSession, stream: () => Sink<SessionResult>): Sink<SessionResult> | Rejection {
+    if (this.#attached.size >= attachedMax) return reject('overloaded', `${attachedMax} clients are attached already`)
     const { config, port } = this.#args
     const sink = stream()
-    const endsInput = talk.stdin && config.stdinOnce === true && config.tty !== true
+    const endsInput = session.stdin && config.stdinOnce === true && config.tty !== true
     const listening = this.#ctx.run(
-      listen(port, config.id, talk, event => {
+      forwardClientInput(port, config.id, session, event => {
         if (endsInput) this.#ctx.tell(port, 'endInput', { id: config.id })
         if (event === 'gone' || !endsInput) this.#detach(sink, false)
       })
     )
-    this.#attached.set(sink, { talk, stopListening: () => listening.cancel() })
+    this.#attached.set(sink, { session, stopListening: () => listening.cancel() })
     return sink
   }
 
-  #detach(sink: Sink<TalkEnd>, isListening = true): void {
+  #detach(sink: Sink<SessionResult>, isListening = true): void {
     if (isListening) this.#attached.get(sink)?.stopListening()
     if (!this.#attached.delete(sink)) return
     sink.push({ code: this.#report.exit?.exitCode ?? 0 })
@@ -200,26 +201,26 @@ export class RuncContainer {
     return { id: `${container}/${++this.#execCount}`, container }
   }
 
-  #notRunning(): Refusal | undefined {
-    return this.#isOver ? refuse('not running', `container ${this.#args.config.name} is not running`) : undefined
+  #notRunning(): Rejection | undefined {
+    return this.#hasExited ? reject('not running', `container ${this.#args.config.name} is not running`) : undefined
   }
 
   // Logs
 
   addReader(sink: Sink<Uint8Array>, options: LogOptions): Sink<Uint8Array> {
     const reader = new LogStream(sink, this.#log, options, this.#ctx.clusterMs)
-    if (reader.pump(this.#isOver)) this.#readers.push(reader)
+    if (reader.pump(this.#hasExited)) this.#readers.push(reader)
     return sink
   }
 
   /** Called when a log reader is ready for more data, or when a reader or client disconnects. */
-  heardOf(sink: Sink<never>): void {
-    if (!sink.open) this.#detach(sink as Sink<TalkEnd>)
+  handleSinkEvent(sink: Sink<never>): void {
+    if (!sink.open) this.#detach(sink as Sink<SessionResult>)
     this.#pump()
   }
 
   #pump(): void {
-    if (this.#readers.length > 0) this.#readers = this.#readers.filter(reader => reader.pump(this.#isOver))
+    if (this.#readers.length > 0) this.#readers = this.#readers.filter(reader => reader.pump(this.#hasExited))
   }
 }
 

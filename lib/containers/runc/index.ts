@@ -1,11 +1,11 @@
 // The runtime that runs real images with runc. This module has no I/O, and the port is in the `node` folder.
 
 export { hasKnownRaces, isReservedPath } from './confinement.js'
-export { type ContainerNews, RuncContainer, type RuncContainerArgs } from './container.js'
+export { type ContainerNotifications, RuncContainer, type RuncContainerArgs } from './container.js'
 export { RuncContainers } from './machine-containers.js'
 export { PendingOperations } from './pending-operations.js'
 export { askRuncPort, relayImagePull } from './port-requests.js'
 export * from './protocol.js'
 export { sigkill, signalNumber } from './signals.js'
-export { execProcessOf, type OciMount, type OciProcess, type SpecInputs, specOf } from './spec.js'
-export { userOf } from './user.js'
+export { buildOciSpec, execProcessOf, type OciMount, type OciProcess, type SpecInputs } from './spec.js'
+export { resolveUser } from './user.js'

@@ -2,9 +2,17 @@
 // retained after it exits, until the kubelet removes the container or its sandbox.
 
 import type { ContainerConfig, ContainerReport } from '../../kubernetes/kubelet/index.js'
-import { type Context, type Later, machineOf, type Ref, type Refusal, type Returned, refuse } from '../../runtime/actor/index.js'
+import {
+  type Context,
+  type DeferredReply,
+  type HandlerReturn,
+  machineOf,
+  type Ref,
+  type Rejection,
+  reject
+} from '../../runtime/actor/index.js'
 import { type ContainerEvents, containerAddress, reportedConfig } from '../runtime/index.js'
-import type { ContainerNews, RuncContainerArgs } from './container.js'
+import type { ContainerNotifications, RuncContainerArgs } from './container.js'
 import { askRuncPort } from './port-requests.js'
 import { runcPort } from './protocol.js'
 
@@ -13,14 +21,14 @@ type SpawnContainer = (address: string, args: RuncContainerArgs) => void
 const containersMax = 2_000
 
 export class RuncContainers {
-  readonly #ctx: Context<ContainerNews>
+  readonly #ctx: Context<ContainerNotifications>
   readonly #machine: string
   readonly #spawn: SpawnContainer
   readonly #reportsByAddress = new Map<string, ContainerReport>()
   /** The `start` requests that still await a reply, by the container's address. */
-  readonly #pendingStarts = new Map<string, Later<ContainerReport>>()
+  readonly #pendingStarts = new Map<string, DeferredReply<ContainerReport>>()
 
-  constructor(ctx: Context<ContainerNews>, spawn: SpawnContainer) {
+  constructor(ctx: Context<ContainerNotifications>, spawn: SpawnContainer) {
     this.#ctx = ctx
     this.#machine = machineOf(ctx.self)
     this.#spawn = spawn
@@ -35,11 +43,11 @@ export class RuncContainers {
   }
 
   /** Spawns a container's actor. The reply is deferred until the container starts, fails or is removed. */
-  start(config: ContainerConfig, defer: () => Later<ContainerReport>): Later<ContainerReport> | Refusal {
+  start(config: ContainerConfig, defer: () => DeferredReply<ContainerReport>): DeferredReply<ContainerReport> | Rejection {
     const reports = this.#reportsByAddress
     const address = containerAddress(this.#machine, config.id)
-    if (reports.has(address)) return refuse('exists', `container ${config.id}`)
-    if (reports.size >= containersMax) return refuse('overloaded', `${containersMax} containers on ${this.#machine}`)
+    if (reports.has(address)) return reject('exists', `container ${config.id}`)
+    if (reports.size >= containersMax) return reject('overloaded', `${containersMax} containers on ${this.#machine}`)
     reports.set(address, { config: reportedConfig(config), phase: 'running', startedAtMs: this.#ctx.clusterMs, notes: [] })
     this.#spawn(address, { config, port: this.#ctx.port(runcPort), runtime: this.#ctx.self })
     const reply = defer()
@@ -47,7 +55,7 @@ export class RuncContainers {
     return reply
   }
 
-  setPaused(request: { readonly id: string; readonly isPaused: boolean }): Returned<void> {
+  setPaused(request: { readonly id: string; readonly isPaused: boolean }): HandlerReturn<void> {
     const address = containerAddress(this.#machine, request.id)
     const report = this.#reportsByAddress.get(address)
     if (report?.phase !== 'running') return undefined
@@ -56,7 +64,7 @@ export class RuncContainers {
   }
 
   /** Removes a container. If it is still starting, its `start` request fails with `rejection`. */
-  remove(id: string, rejection = refuse('failed', 'the container was removed')): void {
+  remove(id: string, rejection = reject('failed', 'the container was removed')): void {
     const address = containerAddress(this.#machine, id)
     if (!this.#reportsByAddress.delete(address)) return
     this.#replyToStart(address, rejection)
@@ -84,9 +92,9 @@ export class RuncContainers {
     this.#ctx.tell(`${this.#machine}/kubelet` as Ref<ContainerEvents>, 'containerExited', exited)
   }
 
-  #replyToStart(address: string, outcome: ContainerReport | Refusal): void {
+  #replyToStart(address: string, outcome: ContainerReport | Rejection): void {
     const reply = this.#pendingStarts.get(address)
     this.#pendingStarts.delete(address)
-    if (reply !== undefined) this.#ctx.answer(reply, outcome)
+    if (reply !== undefined) this.#ctx.reply(reply, outcome)
   }
 }

@@ -2,13 +2,13 @@
 
 import type { ContainerConfig, RuntimeEvent, SandboxConfig } from '../../kubernetes/kubelet/index.js'
 import type { ImageConfig } from '../registry/index.js'
-import { maskedPaths, readonlyPaths, seccompOf, withheldCapabilities } from './confinement.js'
-import type { User } from './user.js'
+import { buildSeccompProfile, maskedPaths, readonlyPaths, withheldCapabilities } from './confinement.js'
+import type { ContainerUser } from './user.js'
 
 export interface SpecInputs {
   readonly config: ContainerConfig
   readonly image: ImageConfig
-  readonly user: User
+  readonly user: ContainerUser
   readonly sandbox: SandboxConfig
   /** The number of UIDs and GIDs in the cluster's user namespace, starting at 0. */
   readonly ids: { readonly uids: number; readonly gids: number }
@@ -60,11 +60,11 @@ const defaultPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 const pingGroupMax = 2 ** 31 - 1
 
 /** Returns the spec, with Events for any settings that it ignores, or an error message if the container cannot run. */
-export function specOf(inputs: SpecInputs): { readonly spec: OciSpec; readonly events: readonly RuntimeEvent[] } | string {
+export function buildOciSpec(inputs: SpecInputs): { readonly spec: OciSpec; readonly events: readonly RuntimeEvent[] } | string {
   const { config, ids, namespaces, cgroupsPath } = inputs
   const process = processOf(inputs)
-  const refusal = process.args.length === 0 ? 'failed to generate spec: no command specified' : refusalOf(inputs)
-  if (refusal !== undefined) return refusal
+  const problem = process.args.length === 0 ? 'failed to generate spec: no command specified' : findUnsupportedSetting(inputs)
+  if (problem !== undefined) return problem
   const linux = {
     namespaces: [
       ...['mount', 'cgroup', ...(namespaces.pid === undefined ? ['pid'] : [])].map(type => ({ type })),
@@ -74,7 +74,7 @@ export function specOf(inputs: SpecInputs): { readonly spec: OciSpec; readonly e
     ...(cgroupsPath !== undefined && { cgroupsPath }),
     maskedPaths,
     readonlyPaths,
-    seccomp: seccompOf(config.privileges?.isFiltered === true, ids.uids === 1)
+    seccomp: buildSeccompProfile(config.privileges?.isFiltered === true, ids.uids === 1)
   }
   const root = { path: 'rootfs', readonly: config.readOnlyRootFilesystem }
   const spec = { ociVersion: '1.0.2', hostname: config.pod.hostname, root, process, mounts: mountsOf(inputs), linux }
@@ -93,8 +93,8 @@ function processOf({ config, image, user, ids, sandbox, oomScoreMin }: SpecInput
   const env = new Map([['PATH', defaultPath], ...(tty ? [['TERM', 'xterm'] as const] : []), ...fromImage, ...Object.entries(config.env)])
   const entrypoint = image.entrypoint.length === 1 && image.entrypoint[0] === '' ? [] : image.entrypoint
   // A non-root container that runs as root only because there is no other UID gets no capabilities.
-  const asked = ids.uids === 1 && user.uid !== 0 ? [] : (config.privileges?.capabilities ?? [])
-  const capabilities = asked.filter(name => !withheldCapabilities(sandbox.hostNetwork).includes(name)).map(name => `CAP_${name}`)
+  const requested = ids.uids === 1 && user.uid !== 0 ? [] : (config.privileges?.capabilities ?? [])
+  const capabilities = requested.filter(name => !withheldCapabilities(sandbox.hostNetwork).includes(name)).map(name => `CAP_${name}`)
   const cwd = config.cwd || image.workingDir
   return {
     terminal: tty,
@@ -108,22 +108,22 @@ function processOf({ config, image, user, ids, sandbox, oomScoreMin }: SpecInput
   }
 }
 
-function refusalOf({ config, user, ids }: SpecInputs): string | undefined {
+function findUnsupportedSetting({ config, user, ids }: SpecInputs): string | undefined {
   if (config.privileges?.localProfile !== undefined) return 'seccomp profiles of type Localhost are not supported: use RuntimeDefault'
   if (ids.uids === 1) return undefined
   const group = user.groups.find(gid => gid >= ids.gids)
-  const [what, file, count] = user.uid >= ids.uids ? [`user ${user.uid}`, 'subuid', ids.uids] : [`group ${group}`, 'subgid', ids.gids]
+  const [subject, file, count] = user.uid >= ids.uids ? [`user ${user.uid}`, 'subuid', ids.uids] : [`group ${group}`, 'subgid', ids.gids]
   if (user.uid < ids.uids && group === undefined) return undefined
-  return `${what} does not exist in this cluster, whose ids end at ${count - 1}: choose a lower one, or widen your range in /etc/${file}`
+  return `${subject} does not exist in this cluster, whose ids end at ${count - 1}: choose a lower one, or widen your range in /etc/${file}`
 }
 
 function eventsOf({ config, user, ids, sandbox }: SpecInputs): readonly RuntimeEvent[] {
   const events: RuntimeEvent[] = []
   const withheld = withheldCapabilities(sandbox.hostNetwork).filter(name => config.privileges?.capabilities.includes(name))
-  const isWhole = config.isPrivileged === true || config.privileges?.isProcUnmasked === true
-  if (withheld.length > 0 || isWhole) {
+  const wantsFullAccess = config.isPrivileged === true || config.privileges?.isProcUnmasked === true
+  if (withheld.length > 0 || wantsFullAccess) {
     const without = withheld.length > 0 ? ` runs without ${withheld.join(', ')}` : ''
-    const masked = isWhole ? ' cannot mount, has no devices of the host, and finds /proc and /sys masked and read-only' : ''
+    const masked = wantsFullAccess ? ' cannot mount, has no devices of the host, and finds /proc and /sys masked and read-only' : ''
     const message = `Container ${config.name}${[without, masked].filter(part => part !== '').join('. It')}`
     events.push({ type: 'Warning', reason: 'PrivilegesWithheld', message })
   }
@@ -138,30 +138,33 @@ function eventsOf({ config, user, ids, sandbox }: SpecInputs): readonly RuntimeE
 
 /** As in containerd 2, any user may listen on any port and use ping. */
 function sysctlsOf({ sandbox, ids }: SpecInputs): Readonly<Record<string, string>> {
-  const usual = { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': `0 ${Math.min(ids.gids - 1, pingGroupMax)}` }
-  return { ...(!sandbox.hostNetwork && usual), ...Object.fromEntries(sandbox.sysctls.map(({ name, value }) => [dotted(name), value])) }
+  const defaults = { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': `0 ${Math.min(ids.gids - 1, pingGroupMax)}` }
+  return {
+    ...(!sandbox.hostNetwork && defaults),
+    ...Object.fromEntries(sandbox.sysctls.map(({ name, value }) => [toDottedName(name), value]))
+  }
 }
 
-const dotted = (name: string): string => (/^[^.]*\//.test(name) ? name.replace(/[./]/g, mark => (mark === '/' ? '.' : '/')) : name)
+const toDottedName = (name: string): string => (/^[^.]*\//.test(name) ? name.replace(/[./]/g, mark => (mark === '/' ? '.' : '/')) : name)
 
 function mountsOf({ imageVolumes, mounts, ids, cgroupsPath }: SpecInputs): readonly OciMount[] {
-  const of = (type: string, destination: string, options: string): OciMount => ({
+  const systemMount = (type: string, destination: string, options: string): OciMount => ({
     destination,
     type,
     source: type,
     options: options.split(' ')
   })
   const system = [
-    of('proc', '/proc', 'nosuid noexec nodev'),
-    of('tmpfs', '/dev', 'nosuid strictatime mode=755 size=65536k'),
-    of('devpts', '/dev/pts', `nosuid noexec newinstance ptmxmode=0666 mode=0620${ids.gids > 5 ? ' gid=5' : ''}`),
-    of('mqueue', '/dev/mqueue', 'nosuid noexec nodev'),
-    of('sysfs', '/sys', 'nosuid noexec nodev ro'),
-    ...(cgroupsPath === undefined ? [] : [of('cgroup', '/sys/fs/cgroup', 'nosuid noexec nodev relatime ro')])
+    systemMount('proc', '/proc', 'nosuid noexec nodev'),
+    systemMount('tmpfs', '/dev', 'nosuid strictatime mode=755 size=65536k'),
+    systemMount('devpts', '/dev/pts', `nosuid noexec newinstance ptmxmode=0666 mode=0620${ids.gids > 5 ? ' gid=5' : ''}`),
+    systemMount('mqueue', '/dev/mqueue', 'nosuid noexec nodev'),
+    systemMount('sysfs', '/sys', 'nosuid noexec nodev ro'),
+    ...(cgroupsPath === undefined ? [] : [systemMount('cgroup', '/sys/fs/cgroup', 'nosuid noexec nodev relatime ro')])
   ]
   const depth = ({ destination }: OciMount): number => destination.split('/').length
-  const own = [...new Map(mounts.map(mount => [mount.destination, mount])).values()].sort((a, b) => depth(a) - depth(b))
+  const podMounts = [...new Map(mounts.map(mount => [mount.destination, mount])).values()].sort((a, b) => depth(a) - depth(b))
   // A symlink in a volume could redirect a mount to /dev or /proc. The system mounts come later, so they cover it.
   const isInSystem = ({ destination }: OciMount): boolean => /^\/(?:dev|sys)\//.test(destination)
-  return [...imageVolumes, ...own.filter(mount => !isInSystem(mount)), ...system, ...own.filter(isInSystem)]
+  return [...imageVolumes, ...podMounts.filter(mount => !isInSystem(mount)), ...system, ...podMounts.filter(isInSystem)]
 }

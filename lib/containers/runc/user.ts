@@ -3,7 +3,7 @@
 
 import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
 
-export interface User {
+export interface ContainerUser {
   readonly uid: number
   readonly gid: number
   /** All group IDs, starting with `gid`. */
@@ -18,7 +18,7 @@ export interface ImageUsers {
 }
 
 /** Returns the user, or an error message. */
-export function userOf(runAs: ContainerConfig['runAs'], image: ImageUsers): User | string {
+export function resolveUser(runAs: ContainerConfig['runAs'], image: ImageUsers): ContainerUser | string {
   const [imageUser = '', imageGroup = ''] = image.user.split(':')
   const user = String(runAs.uid ?? (imageUser || 0))
   const account = rowsOf(image.passwd).find(([name, , id]) => (isId(user) ? id : name) === user)
@@ -29,8 +29,8 @@ export function userOf(runAs: ContainerConfig['runAs'], image: ImageUsers): User
   const gid = isId(group) ? group : groups.find(([name]) => name === group)?.[2]
   if (gid === undefined) return `unable to find group ${group}: no matching entries in group file`
   const isMember = ([, , , members = '']: readonly string[]): boolean => members.split(',').includes(account?.[0] as string)
-  const joined = runAs.isStrict === true ? [] : groups.filter(isMember).map(([, , id]) => Number(id))
-  return { uid: Number(uid), gid: Number(gid), groups: [...new Set([Number(gid), ...joined, ...(runAs.groups ?? [])])] }
+  const memberships = runAs.isStrict === true ? [] : groups.filter(isMember).map(([, , id]) => Number(id))
+  return { uid: Number(uid), gid: Number(gid), groups: [...new Set([Number(gid), ...memberships, ...(runAs.groups ?? [])])] }
 }
 
 const isId = (text: string): boolean => /^\d+$/.test(text)

@@ -7,16 +7,16 @@ import type { Pod } from '../../kubernetes/kinds/index.js'
 import type {
   ContainerConfig,
   ContainerReport,
-  ContainerTalk,
+  ContainerSession,
   ExecCommand,
   ExecResult,
   LogOptions,
+  ObservedUsage,
   OpenedVolume,
+  SessionResult,
   SignalName,
-  TalkEnd,
   VolumeFile,
-  VolumeFiles,
-  Work
+  VolumeFiles
 } from '../../kubernetes/kubelet/index.js'
 import { ask, type Context, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
 import { type PodOnDisk, podDiskPort } from './pod-disk.js'
@@ -28,20 +28,20 @@ export interface ActorRuntimeOptions {
   readonly machine: string
   readonly actor: Ref<ContainerService & VolumeService>
   /** Requests that the runtime's actor be started if it is not running. */
-  readonly need: () => void
+  readonly ensureStarted: () => void
   /** Called when a successful reply shows that the runtime's actor is running. */
-  readonly runs: () => void
+  readonly onRunning: () => void
 }
 
 const listTimeoutMs = 5_000
 const logTimeoutMs = 5_000
-const triesMax = 40 // Attempts to reach the runtime's actor while its thread starts.
-const betweenTriesMs = 50
+const attemptsMax = 40 // Attempts to reach the runtime's actor while its thread starts.
+const retryDelayMs = 50
 const resumeWaitMs = 2_000 // A command may follow `resume` before the runtime has confirmed it.
-const workTimeoutMs = 1_000
-const signalTriesMax = 5
+const usageTimeoutMs = 1_000
+const signalAttemptsMax = 5
 const signalTimeoutMs = 2_000
-const refreshTriesMax = 5
+const refreshAttemptsMax = 5
 const refreshTimeoutMs = 20_000
 
 export abstract class ActorRuntime {
@@ -53,7 +53,7 @@ export abstract class ActorRuntime {
    * have no timeout.
    */
   readonly #paused = new Set<string>()
-  #onDisk: readonly PodOnDisk[] | undefined // The pods that were on the node's disk when the kubelet started.
+  #podsOnDisk: readonly PodOnDisk[] | undefined // The pods that were on the node's disk when the kubelet started.
   #reports: readonly ContainerReport[] = []
 
   constructor(ctx: ActorRuntimeContext, options: ActorRuntimeOptions, startTimeoutMs: number) {
@@ -67,48 +67,48 @@ export abstract class ActorRuntime {
    * running has no containers.
    */
   *recover(): Flow<boolean> {
-    if (this.#onDisk === undefined) {
+    if (this.#podsOnDisk === undefined) {
       const found = yield* ask(this.#ctx.port(podDiskPort), listTimeoutMs, 'list')
-      this.#onDisk = found.ok ? found.value : []
+      this.#podsOnDisk = found.ok ? found.value : []
     }
     const listed: Outcome<readonly ContainerReport[]> = yield* ask(this.#options.actor, listTimeoutMs, 'list')
     if (!listed.ok && listed.error.code !== 'unreachable') return false
-    if (listed.ok) this.#options.runs()
+    if (listed.ok) this.#options.onRunning()
     this.#reports = listed.ok ? listed.value : []
     return true
   }
 
-  reports(pod: Pod): readonly ContainerReport[] {
+  recoveredContainers(pod: Pod): readonly ContainerReport[] {
     return this.#reports.filter(({ config }) => config.pod.uid === pod.metadata.uid)
   }
 
   isOnDisk(id: string): boolean {
-    return this.#onDisk?.some(({ ids }) => ids.includes(id)) === true
+    return this.#podsOnDisk?.some(({ ids }) => ids.includes(id)) === true
   }
 
   podsOnDisk(): readonly string[] {
-    return this.#onDisk?.map(({ uid }) => uid) ?? []
+    return this.#podsOnDisk?.map(({ uid }) => uid) ?? []
   }
 
   removePodFiles(uid: string): void {
     this.#ctx.tell(this.#ctx.port(podDiskPort), 'removePod', { uid })
   }
 
-  orphans(known: ReadonlySet<string>): readonly string[] {
-    return this.#reports.filter(({ config }) => !known.has(config.pod.uid)).map(({ config }) => config.id)
+  orphanedContainers(knownPodUids: ReadonlySet<string>): readonly string[] {
+    return this.#reports.filter(({ config }) => !knownPodUids.has(config.pod.uid)).map(({ config }) => config.id)
   }
 
   start(config: ContainerConfig): Flow<Outcome<ContainerReport>> {
-    return this.reach(() => ask(this.#options.actor, this.#startTimeoutMs, 'start', config))
+    return this.askWithStartup(() => ask(this.#options.actor, this.#startTimeoutMs, 'start', config))
   }
 
   openVolume(volume: VolumeFiles): Flow<Outcome<OpenedVolume>> {
-    return this.reach(() => ask(this.#options.actor, this.#startTimeoutMs, 'openVolume', volume))
+    return this.askWithStartup(() => ask(this.#options.actor, this.#startTimeoutMs, 'openVolume', volume))
   }
 
-  *provide(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined> {
-    const place = { volume, type, ...(mountAt !== undefined && { mountAt }) }
-    const provided = yield* this.reach<void>(() => ask(this.#options.actor, this.#startTimeoutMs, 'provide', place))
+  *prepareHostPath(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined> {
+    const request = { volume, type, ...(mountAt !== undefined && { mountAt }) }
+    const provided = yield* this.askWithStartup<void>(() => ask(this.#options.actor, this.#startTimeoutMs, 'provide', request))
     return provided.ok ? undefined : provided.error.detail
   }
 
@@ -117,24 +117,24 @@ export abstract class ActorRuntime {
     return read.ok ? read.value : null
   }
 
-  *measure(names: readonly string[]): Flow<Readonly<Record<string, number>>> {
+  *measureVolumes(names: readonly string[]): Flow<Readonly<Record<string, number>>> {
     const measured = yield* ask(this.#options.actor, listTimeoutMs, 'measure', { names })
     return measured.ok ? measured.value : {}
   }
 
-  forget(name: string): void {
+  removeVolume(name: string): void {
     this.#ctx.tell(this.#options.actor, 'forget', { name })
   }
 
   /** Sends a request and retries while the runtime's actor is overloaded or unreachable. Starts the actor if it is not running. */
-  protected *reach<T>(once: () => Flow<Outcome<T>>): Flow<Outcome<T>> {
-    for (let tries = 1; ; tries++) {
-      const outcome = yield* once()
-      if (outcome.ok) this.#options.runs()
-      if (outcome.ok || !outcome.error.definite || tries === triesMax) return outcome
+  protected *askWithStartup<T>(request: () => Flow<Outcome<T>>): Flow<Outcome<T>> {
+    for (let attempt = 1; ; attempt++) {
+      const outcome = yield* request()
+      if (outcome.ok) this.#options.onRunning()
+      if (outcome.ok || !outcome.error.definite || attempt === attemptsMax) return outcome
       if (outcome.error.code !== 'unreachable' && outcome.error.code !== 'overloaded') return outcome
-      if (outcome.error.code === 'unreachable') this.#options.need()
-      yield* sleep('real', betweenTriesMs)
+      if (outcome.error.code === 'unreachable') this.#options.ensureStarted()
+      yield* sleep('real', retryDelayMs)
     }
   }
 
@@ -148,23 +148,23 @@ export abstract class ActorRuntime {
   // This uses `ask` with retries rather than `tell`, because a lost signal would cost a whole grace period.
   stop(id: string, signal: SignalName | undefined): void {
     if (this.#paused.has(id) && signal !== 'SIGKILL') return this.#ctx.tell(this.#address(id), 'stop', { signal })
-    this.#ctx.run(this.#insist(() => ask(this.#address(id), signalTimeoutMs, 'stop', { signal })))
-    if (this.#paused.has(id)) this.killedWhilePaused?.(id)
+    this.#ctx.run(this.#retrySignal(() => ask(this.#address(id), signalTimeoutMs, 'stop', { signal })))
+    if (this.#paused.has(id)) this.onKilledWhilePaused?.(id)
   }
 
   crash(id: string, exitCode: number): void {
-    this.#ctx.run(this.#insist(() => ask(this.#address(id), signalTimeoutMs, 'crash', { exitCode })))
-    if (this.#paused.has(id)) this.killedWhilePaused?.(id)
+    this.#ctx.run(this.#retrySignal(() => ask(this.#address(id), signalTimeoutMs, 'crash', { exitCode })))
+    if (this.#paused.has(id)) this.onKilledWhilePaused?.(id)
   }
 
   /** A hook for runtimes in which a paused container cannot exit by itself when it is killed. */
-  protected killedWhilePaused?(id: string): void
+  protected onKilledWhilePaused?(id: string): void
 
-  *#insist(once: () => Flow<Outcome<unknown>>): Flow<void> {
-    for (let tries = 1; tries <= signalTriesMax; tries++) {
-      const outcome = yield* once()
+  *#retrySignal(request: () => Flow<Outcome<unknown>>): Flow<void> {
+    for (let attempt = 1; attempt <= signalAttemptsMax; attempt++) {
+      const outcome = yield* request()
       if (outcome.ok) return
-      yield* sleep('real', betweenTriesMs)
+      yield* sleep('real', retryDelayMs)
     }
   }
 
@@ -173,49 +173,49 @@ export abstract class ActorRuntime {
     this.#ctx.tell(this.#options.actor, 'remove', { id })
   }
 
-  refresh(volumes: readonly VolumeFiles[]): void {
+  refreshVolumes(volumes: readonly VolumeFiles[]): void {
     this.#ctx.run(this.#refresh(volumes))
   }
 
   // If the runtime's thread has died, no retry is needed, because its containers restart with the current volume contents.
   *#refresh(volumes: readonly VolumeFiles[]): Flow<void> {
-    for (let tries = 1; tries <= refreshTriesMax; tries++) {
+    for (let attempt = 1; attempt <= refreshAttemptsMax; attempt++) {
       const outcome = yield* ask(this.#options.actor, refreshTimeoutMs, 'refresh', volumes)
       if (outcome.ok || outcome.error.code === 'unreachable') return
-      yield* sleep('real', betweenTriesMs)
+      yield* sleep('real', retryDelayMs)
     }
   }
 
   *exec(id: string, command: ExecCommand): Flow<Outcome<ExecResult>> {
-    const timeoutMs = yield* this.#untilResumed(id, command.timeoutMs)
+    const timeoutMs = yield* this.#waitUntilResumed(id, command.timeoutMs)
     if (timeoutMs <= 0) return { ok: true, value: { code: 137, stdout: new Uint8Array(), stderr: new Uint8Array(), timedOut: true } }
     return yield* ask(this.#address(id), timeoutMs + 1000, 'exec', { ...command, timeoutMs })
   }
 
   /** Returns how much of the timeout is left. */
-  *#untilResumed(id: string, timeoutMs: number): Flow<number> {
-    let leftMs = timeoutMs
-    for (; this.#paused.has(id) && leftMs > 0; leftMs -= betweenTriesMs) yield* sleep('real', betweenTriesMs)
-    return leftMs
+  *#waitUntilResumed(id: string, timeoutMs: number): Flow<number> {
+    let remainingMs = timeoutMs
+    for (; this.#paused.has(id) && remainingMs > 0; remainingMs -= retryDelayMs) yield* sleep('real', retryDelayMs)
+    return remainingMs
   }
 
-  *works(ids: readonly string[]): Flow<ReadonlyMap<string, Work>> {
-    const works = new Map<string, Work>()
+  *measureUsage(ids: readonly string[]): Flow<ReadonlyMap<string, ObservedUsage>> {
+    const usageById = new Map<string, ObservedUsage>()
     for (const id of ids) {
-      const work = yield* ask(this.#address(id), workTimeoutMs, 'work')
-      if (work.ok) works.set(id, work.value)
+      const usage = yield* ask(this.#address(id), usageTimeoutMs, 'work')
+      if (usage.ok) usageById.set(id, usage.value)
     }
-    return works
+    return usageById
   }
 
-  *converse(id: string, talk: ContainerTalk): Flow<Outcome<TalkEnd>> {
-    if ((yield* this.#untilResumed(id, resumeWaitMs)) <= 0)
+  *runSession(id: string, session: ContainerSession): Flow<Outcome<SessionResult>> {
+    if ((yield* this.#waitUntilResumed(id, resumeWaitMs)) <= 0)
       return { ok: false, error: { code: 'paused', definite: true, detail: 'the container is paused: `kabuki chaos resume` resumes it' } }
-    const opened: Outcome<Source<TalkEnd>> = yield* open(this.#address(id), this.#startTimeoutMs, 'converse', talk)
+    const opened: Outcome<Source<SessionResult>> = yield* open(this.#address(id), this.#startTimeoutMs, 'converse', session)
     if (!opened.ok) return opened
     try {
       const batch = yield* opened.value.next()
-      if (batch.kind === 'items') return { ok: true, value: batch.items[0] as TalkEnd }
+      if (batch.kind === 'items') return { ok: true, value: batch.items[0] as SessionResult }
       return { ok: false, error: batch.kind === 'failed' ? batch.error : { code: 'down', definite: false, detail: 'the container ended' } }
     } finally {
       opened.value.close()

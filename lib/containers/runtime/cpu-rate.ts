@@ -9,7 +9,7 @@ export interface CpuSample {
 
 const intervalMsMin = 1_000 // The kernel counts in ticks of 10 ms, so a shorter interval gives mostly noise.
 
-export function nextSample(last: CpuSample | undefined, cpuSeconds: number, nowMs: number): CpuSample {
+export function nextCpuSample(last: CpuSample | undefined, cpuSeconds: number, nowMs: number): CpuSample {
   if (last === undefined) return { atMs: nowMs, cpuSeconds, cpuCores: undefined }
   if (nowMs - last.atMs < intervalMsMin) return last
   return { atMs: nowMs, cpuSeconds, cpuCores: (Math.max(0, cpuSeconds - last.cpuSeconds) * 1000) / (nowMs - last.atMs) }

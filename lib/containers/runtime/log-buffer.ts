@@ -4,7 +4,7 @@
 // held back until its newline arrives or `finish` is called. Long lines are split at `lineBytesMax`, as in CRI
 // runtimes.
 
-import { utf8Text } from '../../runtime/std/index.js'
+import { decodeUtf8 } from '../../runtime/std/index.js'
 
 export interface LogLine {
   readonly atMs: number // The time on the cluster's clock.
@@ -24,19 +24,19 @@ const lineBytesMax = 16 << 10
 const overheadBytes = 48 // Memory overhead per stored line.
 /** The amount of log that upstream's kubelet retains on disk for a container: 5 files of 10 MiB. */
 const logFilesBytesMax = 50 << 20
-const lineHeadBytes = 41 // CRI runtimes add a timestamp, a stream name, a tag and a newline to each line.
+const criLineOverheadBytes = 41 // CRI runtimes add a timestamp, a stream name, a tag and a newline to each line.
 
 export class LogBuffer {
   #lines: LogLine[] = []
-  #first = 0 // Index in `#lines` of the oldest line kept.
+  #firstIndex = 0 // Index in `#lines` of the oldest line kept.
   #bytes = 0
-  #dropped = 0 // The total number of lines dropped so far.
+  #droppedCount = 0 // The total number of lines dropped so far.
   #writtenBytes = 0
   readonly #partial = { stdout: '', stderr: '' }
 
   /** The number that the next line will get. Readers use it as a cursor. */
   get end(): number {
-    return this.#dropped + this.#lines.length - this.#first
+    return this.#droppedCount + this.#lines.length - this.#firstIndex
   }
 
   /** The disk space that the log's files would use on a real node. It can exceed the size of this buffer. */
@@ -45,10 +45,10 @@ export class LogBuffer {
   }
 
   append(stream: 'stdout' | 'stderr', text: string | Uint8Array, atMs: number): void {
-    const added = typeof text === 'string' ? text : utf8Text(text)
-    const parts = (this.#partial[stream] + added).split('\n')
-    let rest = parts.pop() as string
-    for (const part of parts) this.#pushCut(stream, part, atMs, true)
+    const added = typeof text === 'string' ? text : decodeUtf8(text)
+    const lines = (this.#partial[stream] + added).split('\n')
+    let rest = lines.pop() as string
+    for (const line of lines) this.#splitAndPush(stream, line, atMs, true)
     while (rest.length >= lineBytesMax) {
       this.push({ atMs, stream, text: rest.slice(0, lineBytesMax), whole: false })
       rest = rest.slice(lineBytesMax)
@@ -65,46 +65,46 @@ export class LogBuffer {
   }
 
   /** Returns the number of the first line that matches the query. */
-  start({ tailLines, sinceMs }: LogQuery): number {
-    let at = tailLines === undefined ? this.#dropped : Math.max(this.#dropped, this.end - tailLines)
-    if (sinceMs === undefined) return at
-    while (at < this.end && (this.#line(at) as LogLine).atMs < sinceMs) at++
-    return at
+  findStart({ tailLines, sinceMs }: LogQuery): number {
+    let lineNumber = tailLines === undefined ? this.#droppedCount : Math.max(this.#droppedCount, this.end - tailLines)
+    if (sinceMs === undefined) return lineNumber
+    while (lineNumber < this.end && (this.#line(lineNumber) as LogLine).atMs < sinceMs) lineNumber++
+    return lineNumber
   }
 
   /** Returns up to `max` lines, starting at line number `from`. Lines that have been dropped are skipped. */
   read(from: number, max: number): { readonly lines: readonly LogLine[]; readonly next: number } {
-    const at = Math.max(from, this.#dropped)
-    const index = this.#first + at - this.#dropped
+    const lineNumber = Math.max(from, this.#droppedCount)
+    const index = this.#firstIndex + lineNumber - this.#droppedCount
     const lines = this.#lines.slice(index, index + max)
-    return { lines, next: at + lines.length }
+    return { lines, next: lineNumber + lines.length }
   }
 
   #line(number: number): LogLine | undefined {
-    return this.#lines[this.#first + number - this.#dropped]
+    return this.#lines[this.#firstIndex + number - this.#droppedCount]
   }
 
-  #pushCut(stream: 'stdout' | 'stderr', text: string, atMs: number, whole: boolean): void {
+  #splitAndPush(stream: 'stdout' | 'stderr', text: string, atMs: number, isComplete: boolean): void {
     let rest = text
     while (rest.length > lineBytesMax) {
       this.push({ atMs, stream, text: rest.slice(0, lineBytesMax), whole: false })
       rest = rest.slice(lineBytesMax)
     }
-    this.push({ atMs, stream, text: rest, whole })
+    this.push({ atMs, stream, text: rest, whole: isComplete })
   }
 
   push(line: LogLine): void {
     this.#lines.push(line)
     this.#bytes += line.text.length + overheadBytes
-    this.#writtenBytes += line.text.length + lineHeadBytes
+    this.#writtenBytes += line.text.length + criLineOverheadBytes
     while (this.#bytes > logBytesMax) {
-      this.#bytes -= (this.#lines[this.#first] as LogLine).text.length + overheadBytes
-      this.#first++
-      this.#dropped++
+      this.#bytes -= (this.#lines[this.#firstIndex] as LogLine).text.length + overheadBytes
+      this.#firstIndex++
+      this.#droppedCount++
     }
-    if (this.#first > 1024 && this.#first * 2 > this.#lines.length) {
-      this.#lines = this.#lines.slice(this.#first)
-      this.#first = 0
+    if (this.#firstIndex > 1024 && this.#firstIndex * 2 > this.#lines.length) {
+      this.#lines = this.#lines.slice(this.#firstIndex)
+      this.#firstIndex = 0
     }
   }
 }

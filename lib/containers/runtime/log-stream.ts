@@ -12,9 +12,9 @@ export class LogStream {
   readonly sink: Sink<Uint8Array>
   readonly #log: LogBuffer
   readonly #options: LogOptions
-  #next: number
+  #nextLine: number
   #bytesLeft: number
-  #isInLine = false
+  #isMidLine = false
 
   constructor(sink: Sink<Uint8Array>, log: LogBuffer, options: LogOptions, nowMs: number) {
     this.sink = sink
@@ -23,25 +23,25 @@ export class LogStream {
     this.#bytesLeft = options.limitBytes ?? Number.POSITIVE_INFINITY
     const { sinceSeconds, sinceTime, tailLines } = options
     const sinceMs = sinceSeconds !== undefined ? nowMs - sinceSeconds * 1000 : sinceTime === undefined ? undefined : parseTime(sinceTime)
-    this.#next = log.start({ ...(tailLines === undefined ? {} : { tailLines }), ...(sinceMs === undefined ? {} : { sinceMs }) })
+    this.#nextLine = log.findStart({ ...(tailLines === undefined ? {} : { tailLines }), ...(sinceMs === undefined ? {} : { sinceMs }) })
   }
 
   /**
-   * Sends as much as the reader has credit for. Returns false once the stream has ended. `over` means that nothing more
-   * will be logged.
+   * Sends as much as the reader has credit for. Returns false once the stream has ended. `isLogFinished` means that
+   * nothing more will be logged.
    */
-  pump(over: boolean): boolean {
+  pump(isLogFinished: boolean): boolean {
     while (this.sink.open && this.sink.credit > 0 && this.#bytesLeft > 0) {
-      const { lines, next } = this.#log.read(this.#next, linesPerItem)
+      const { lines, next } = this.#log.read(this.#nextLine, linesPerItem)
       if (lines.length === 0) break
-      this.#next = next
+      this.#nextLine = next
       const bytes = this.#encode(lines)
       this.#bytesLeft -= bytes.length
       this.sink.push(bytes)
     }
     if (!this.sink.open) return false
-    const read = this.#next >= this.#log.end
-    if (this.#bytesLeft > 0 && !(read && (over || this.#options.follow !== true))) return true
+    const isCaughtUp = this.#nextLine >= this.#log.end
+    if (this.#bytesLeft > 0 && !(isCaughtUp && (isLogFinished || this.#options.follow !== true))) return true
     this.sink.end()
     return false
   }
@@ -51,10 +51,10 @@ export class LogStream {
     const { timestamps, asFile } = this.#options
     for (const { atMs, stream, text: line, whole } of lines) {
       // Timestamps have nine fractional digits, as in CRI logs. With `timestamps`, a line that was split gets only one.
-      if ((timestamps === true && !this.#isInLine) || asFile === true) text += `${formatMicroTime(atMs).replace('Z', '000Z')} `
+      if ((timestamps === true && !this.#isMidLine) || asFile === true) text += `${formatMicroTime(atMs).replace('Z', '000Z')} `
       if (asFile === true) text += `${stream} ${whole ? 'F' : 'P'} `
       text += whole || asFile === true ? `${line}\n` : line
-      this.#isInLine = !whole
+      this.#isMidLine = !whole
     }
     const bytes = encoder.encode(text)
     return bytes.length > this.#bytesLeft ? bytes.slice(0, this.#bytesLeft) : bytes

@@ -7,24 +7,24 @@
 
 import type {
   ContainerConfig,
+  ContainerLogProtocol,
   ContainerReport,
   ContainerResources,
-  ContainerTalk,
+  ContainerSession,
   ExecCommand,
   ExecResult,
   ImagePull,
   ImageStatus,
   ListedImage,
-  LogKeeper,
+  ObservedUsage,
   OpenedVolume,
   PullProgress,
   SandboxConfig,
   SandboxReport,
+  SessionResult,
   SignalName,
-  TalkEnd,
   VolumeFile,
-  VolumeFiles,
-  Work
+  VolumeFiles
 } from '../../kubernetes/kubelet/index.js'
 import type { Ref, Stream } from '../../runtime/actor/index.js'
 
@@ -48,11 +48,11 @@ export interface SandboxService {
 
 export interface ImageService {
   /** Returns null if the image is not on the node. No registry is contacted. */
-  imageStatus(named: { readonly image: string }): ImageStatus | null
+  imageStatus(request: { readonly image: string }): ImageStatus | null
   /** Pulls any missing content from the registry. The last item is the image's status. Closing the stream cancels the pull. */
   pullImage(pull: ImagePull): Stream<PullProgress | ImageStatus>
   /** The names of loaded images that nearly match this one. */
-  similarImages(named: { readonly image: string }): readonly string[]
+  similarImages(request: { readonly image: string }): readonly string[]
   listImages(): readonly ListedImage[]
 }
 
@@ -74,7 +74,7 @@ export interface VolumeService {
   /** Loads a persistent volume from the node's disk, or creates it there. A rejection describes the problem. */
   openVolume(volume: VolumeFiles): OpenedVolume
   /** Checks or creates the path that a pod requires in a volume on the node, according to `type`. A rejection describes the problem. */
-  provide(place: { readonly volume: VolumeFiles; readonly type: string; readonly mountAt?: string }): void
+  provide(request: { readonly volume: VolumeFiles; readonly type: string; readonly mountAt?: string }): void
   /** Returns null if the path is not a regular file or exceeds the size limit. */
   readVolumeFile(file: VolumeFile): Uint8Array | null
   /** Returns the size of each volume in bytes. */
@@ -86,22 +86,22 @@ export interface VolumeService {
 }
 
 /** The messages that every container's actor accepts, from its start until it is removed. */
-export interface RunningContainer extends LogKeeper {
+export interface RunningContainer extends ContainerLogProtocol {
   /**
    * Sends a signal without waiting for the exit. The default is the `stopSignal` of the container's config, then that
    * of its image, then SIGTERM.
    */
-  stop(how: { readonly signal: SignalName | undefined }): void
+  stop(request: { readonly signal: SignalName | undefined }): void
   /** Makes the container exit immediately with the given code. Used for fault injection. */
-  crash(how: { readonly exitCode: number }): void
+  crash(request: { readonly exitCode: number }): void
   exec(command: ExecCommand): ExecResult
   /**
    * Runs an exec or attach session. The stream's only item reports how the command ended. Closing the stream terminates
    * the command.
    */
-  converse(talk: ContainerTalk): Stream<TalkEnd>
+  converse(session: ContainerSession): Stream<SessionResult>
   /** Returns the container's resource usage. */
-  work(): Work
+  work(): ObservedUsage
 }
 
 /** A container whose limits the kernel enforces. */

@@ -6,19 +6,19 @@ import type { RegistryAuth } from '../../kubernetes/kubelet/index.js'
 const imagesMax = 1_024
 const credentialsMax = 100 // This limit applies per image.
 
-const textOf = (auth: RegistryAuth | undefined): string => JSON.stringify(auth ?? null)
+const credentialKey = (auth: RegistryAuth | undefined): string => JSON.stringify(auth ?? null)
 
 export class PullRecords {
   readonly #byImage = new Map<string, readonly string[]>()
 
   /** `auth` is undefined if the node pulled the image without a pod's credentials. */
   add(imageId: string, auth: RegistryAuth | undefined): void {
-    this.#byImage.set(imageId, [...new Set(this.#byImage.get(imageId)).add(textOf(auth))].slice(-credentialsMax))
+    this.#byImage.set(imageId, [...new Set(this.#byImage.get(imageId)).add(credentialKey(auth))].slice(-credentialsMax))
     if (this.#byImage.size > imagesMax) this.#byImage.delete(this.#byImage.keys().next().value as string)
   }
 
   allows(imageId: string, auths: readonly RegistryAuth[]): boolean {
-    const known = this.#byImage.get(imageId)
-    return known === undefined || [undefined, ...auths].some(auth => known.includes(textOf(auth)))
+    const recorded = this.#byImage.get(imageId)
+    return recorded === undefined || [undefined, ...auths].some(auth => recorded.includes(credentialKey(auth)))
   }
 }

@@ -3,35 +3,35 @@
 import type {
   ContainerConfig,
   ContainerReport,
+  ContainerResize,
   ContainerRuntime,
   ImagePull,
   ImageStatus,
-  Pull,
+  ObservedUsage,
   PulledImage,
   PullOptions,
-  Resize,
+  PullResult,
   RuntimeCapabilities,
   RuntimeStatus,
   SandboxConfig,
-  SandboxReport,
-  Work
+  SandboxReport
 } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, open, type Ref } from '../../runtime/actor/index.js'
-import { credentialsIn, formatImage, invalidName, parseImage } from '../registry/index.js'
+import { credentialsForImage, formatImage, invalidImageNameMessage, parseImage } from '../registry/index.js'
 import { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-runtime.js'
-import { type CpuSample, nextSample } from './cpu-rate.js'
+import { type CpuSample, nextCpuSample } from './cpu-rate.js'
 import { containerAddress, type LimitedContainer, type RuntimeProtocol } from './protocol.js'
 import { PullRecords } from './pull-records.js'
 
 export interface RuncRuntimeOptions extends ActorRuntimeOptions {
   readonly actor: Ref<RuntimeProtocol>
   /** Called when `status` has changed. */
-  readonly changed: () => void
+  readonly onStatusChanged: () => void
 }
 
 const startTimeoutMs = 120_000 // The default of upstream's --runtime-request-timeout.
 const listTimeoutMs = 5_000
-const pullLookMs = 200 // How often a pull checks whether it has been cancelled.
+const pullPollMs = 200 // How often a pull checks whether it has been cancelled.
 const imagesMax = 50 // The default of upstream's --node-status-max-images.
 
 export const runcCapabilities: RuntimeCapabilities = { programs: true, volumes: true, registries: true, namespaces: true }
@@ -41,9 +41,9 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   readonly capabilities = runcCapabilities
   readonly #ctx: ActorRuntimeContext
   readonly #options: RuncRuntimeOptions
-  readonly #pulls = new PullRecords()
+  readonly #pullRecords = new PullRecords()
   readonly #actor: Ref<RuntimeProtocol>
-  readonly #samples = new Map<string, CpuSample>() // Keyed by container ID.
+  readonly #cpuSamples = new Map<string, CpuSample>() // Keyed by container ID.
   #sandboxes: readonly SandboxReport[] = []
   #status: RuntimeStatus | undefined
 
@@ -74,7 +74,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
     const status = { version: `${this.name}://${version.value}`, images }
     if (JSON.stringify(status) === JSON.stringify(this.#status)) return
     this.#status = status
-    this.#options.changed()
+    this.#options.onStatusChanged()
   }
 
   // Sandboxes ------------------------------------------------------------------------------------------
@@ -84,9 +84,9 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   }
 
   *runSandbox(config: SandboxConfig): Flow<Outcome<SandboxReport>> {
-    const made: Outcome<SandboxReport> = yield* this.reach(() => ask(this.#actor, startTimeoutMs, 'runSandbox', config))
+    const outcome: Outcome<SandboxReport> = yield* this.askWithStartup(() => ask(this.#actor, startTimeoutMs, 'runSandbox', config))
     if (this.#status === undefined) this.#ctx.run(this.#readStatus())
-    return made
+    return outcome
   }
 
   *stopSandbox(uid: string): Flow<Outcome<void>> {
@@ -105,12 +105,12 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
     return undefined
   }
 
-  *imageStatus(name: string): Flow<Pull | undefined> {
+  *imageStatus(name: string): Flow<PullResult | undefined> {
     const reference = parseImage(name)
-    if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidName(name) }
+    if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidImageNameMessage(name) }
     const image = formatImage(reference)
-    const found: Outcome<ImageStatus | null> = yield* this.reach(() => ask(this.#actor, startTimeoutMs, 'imageStatus', { image }))
-    if (found.ok) return found.value === null ? undefined : pulled(found.value)
+    const found: Outcome<ImageStatus | null> = yield* this.askWithStartup(() => ask(this.#actor, startTimeoutMs, 'imageStatus', { image }))
+    if (found.ok) return found.value === null ? undefined : toPullResult(found.value)
     return { ok: false, reason: 'ImageInspectError', message: `Failed to inspect image ${JSON.stringify(name)}: ${found.error.detail}` }
   }
 
@@ -120,37 +120,37 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
     return found?.ok === true ? found.value : []
   }
 
-  mayUse({ image, imageId }: PulledImage, secrets: readonly string[]): boolean {
-    return this.#pulls.allows(imageId, credentialsIn(secrets, image))
+  mayUseImage({ image, imageId }: PulledImage, secrets: readonly string[]): boolean {
+    return this.#pullRecords.allows(imageId, credentialsForImage(secrets, image))
   }
 
   /** Like upstream, this tries the matching credentials from each Secret, and then the node's own. */
-  *pullImage(name: string, { secrets, watch }: PullOptions): Flow<Pull | undefined> {
+  *pullImage(name: string, { secrets, watch }: PullOptions): Flow<PullResult | undefined> {
     const reference = parseImage(name)
-    if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidName(name) }
+    if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidImageNameMessage(name) }
     const image = formatImage(reference)
-    const faults = new Set<string>()
-    for (const pull of [...credentialsIn(secrets, image).map(auth => ({ image, auth })), { image }]) {
+    const errors = new Set<string>()
+    for (const pull of [...credentialsForImage(secrets, image).map(auth => ({ image, auth })), { image }]) {
       const result = yield* this.#pull(pull, watch)
       if (result === undefined) return undefined
       if (typeof result !== 'string') {
-        this.#pulls.add(result.imageId, 'auth' in pull ? pull.auth : undefined)
+        this.#pullRecords.add(result.imageId, 'auth' in pull ? pull.auth : undefined)
         this.#ctx.run(this.#readStatus())
-        return pulled(result)
+        return toPullResult(result)
       }
-      faults.add(result)
+      errors.add(result)
     }
-    const message = [...faults].join(', ')
-    return { ok: false, reason: 'ErrImagePull', message: faults.size > 1 ? `[${message}]` : message }
+    const message = [...errors].join(', ')
+    return { ok: false, reason: 'ErrImagePull', message: errors.size > 1 ? `[${message}]` : message }
   }
 
   /** Returns the image's status, an error message if the pull failed, or undefined if it was cancelled. */
   *#pull(pull: ImagePull, watch: PullOptions['watch']): Flow<ImageStatus | string | undefined> {
-    const opened = yield* this.reach(() => open(this.#actor, startTimeoutMs, 'pullImage', pull))
+    const opened = yield* this.askWithStartup(() => open(this.#actor, startTimeoutMs, 'pullImage', pull))
     if (!opened.ok) return opened.error.detail
     try {
       for (;;) {
-        const batch = yield* opened.value.next(pullLookMs)
+        const batch = yield* opened.value.next(pullPollMs)
         if (batch.kind === 'failed') return batch.error.detail
         if (batch.kind === 'end') return 'the runtime ended the pull without an image'
         const last = batch.kind === 'items' ? batch.items.at(-1) : undefined
@@ -167,33 +167,33 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   override *start(config: ContainerConfig): Flow<Outcome<ContainerReport>> {
     const atMs = this.#ctx.nowMs
     const started = yield* super.start(config)
-    if (started.ok) this.#samples.set(config.id, { atMs, cpuSeconds: 0, cpuCores: undefined })
+    if (started.ok) this.#cpuSamples.set(config.id, { atMs, cpuSeconds: 0, cpuCores: undefined })
     // The container could still start, and would then run alongside the kubelet's next attempt.
     else if (!started.error.definite) this.remove(config.id)
     return started
   }
 
   override remove(id: string): void {
-    this.#samples.delete(id)
+    this.#cpuSamples.delete(id)
     super.remove(id)
   }
 
-  resize({ id, resources }: Resize): Flow<Outcome<void>> {
+  resize({ id, resources }: ContainerResize): Flow<Outcome<void>> {
     return ask(containerAddress<LimitedContainer>(this.#options.machine, id), startTimeoutMs, 'resize', resources)
   }
 
   /** A container that does not reply is reported with zero usage, because usage is never simulated for real containers. */
-  override *works(ids: readonly string[]): Flow<ReadonlyMap<string, Work>> {
-    const measured = yield* super.works(ids)
-    return new Map(ids.map(id => [id, this.#withRate(id, measured.get(id))]))
+  override *measureUsage(ids: readonly string[]): Flow<ReadonlyMap<string, ObservedUsage>> {
+    const measured = yield* super.measureUsage(ids)
+    return new Map(ids.map(id => [id, this.#withCpuRate(id, measured.get(id))]))
   }
 
-  #withRate(id: string, work: Work | undefined): Work {
-    if (work?.cpuSeconds === undefined) return work ?? { cpuCores: 0, memoryBytes: 0, isWhole: true }
-    const sample = nextSample(this.#samples.get(id), work.cpuSeconds, this.#ctx.nowMs)
-    this.#samples.set(id, sample)
-    return { ...work, cpuCores: sample.cpuCores ?? 0 }
+  #withCpuRate(id: string, usage: ObservedUsage | undefined): ObservedUsage {
+    if (usage?.cpuSeconds === undefined) return usage ?? { cpuCores: 0, memoryBytes: 0, isWhole: true }
+    const sample = nextCpuSample(this.#cpuSamples.get(id), usage.cpuSeconds, this.#ctx.nowMs)
+    this.#cpuSamples.set(id, sample)
+    return { ...usage, cpuCores: sample.cpuCores ?? 0 }
   }
 }
 
-const pulled = (status: ImageStatus): Pull => ({ ...status, ok: true, simulated: false })
+const toPullResult = (status: ImageStatus): PullResult => ({ ...status, ok: true, simulated: false })

@@ -9,15 +9,15 @@
 // rate limit is slowed down, and no output is dropped. A script that uses too much memory is killed without affecting
 // the others.
 
-import type { DnsAnswer, DnsQuestion } from '../../io/dns/index.js'
+import type { DnsQuestion, DnsResponse } from '../../io/dns/index.js'
 import type {
-  ContainerTalk,
+  ContainerSession,
   ExecCommand,
   ExecResult,
   Mount,
   OpenedVolume,
+  SessionResult,
   SignalName,
-  TalkEnd,
   VolumeFile,
   VolumeFiles
 } from '../../kubernetes/kubelet/index.js'
@@ -36,15 +36,15 @@ export interface ShellProtocol {
    * Like `volume`, but returns a host directory with the volume's files, for use by a host program. With
    * `confinesLinks`, runs cannot create symlinks that point outside it.
    */
-  directoryOf(wanted: { readonly volume: ShellVolume; readonly confinesLinks: boolean }): string
+  directoryOf(request: { readonly volume: ShellVolume; readonly confinesLinks: boolean }): string
   removeVolume(volume: { readonly name: string }): void
   /**
    * Creates the volume if necessary, and then checks or creates the requested path in it. Rejects if the path is
    * missing or has the wrong type.
    */
-  provide(place: ProvidedPlace): void
+  provide(request: VolumePathRequest): void
   /** Creates a directory at a subPath if it does not exist. Returns false if symlinks lead outside `base`, the root of the volume. */
-  provideSubPath(place: { readonly volume: ShellVolume; readonly base: string; readonly subPath: string }): boolean
+  provideSubPath(request: { readonly volume: ShellVolume; readonly base: string; readonly subPath: string }): boolean
   /** Returns the size of each volume in bytes. */
   measure(volumes: { readonly names: readonly string[] }): Readonly<Record<string, number>>
   /** Returns null if the path is not a regular file or exceeds the size limit. */
@@ -63,7 +63,7 @@ export interface ShellProtocol {
    * Starts an interactive session. The stream's only item is the exit code. Rejects with `not found` if the run or the
    * command does not exist. The command is terminated if the stream is closed or the client disconnects.
    */
-  converse(talk: ShellTalk): Stream<TalkEnd>
+  converse(request: ShellSessionRequest): Stream<SessionResult>
   /**
    * Sends a signal, like kill(2). Unless a `trap` handles it, the process exits with 128 plus the signal number.
    * Returns false if there is no such run.
@@ -79,7 +79,7 @@ export interface ShellProtocol {
    * Reads the file or directory at a path, with the permissions of the run's user. A rejection carries the error
    * message that Go would give.
    */
-  look(at: { readonly id: number; readonly path: string }): ShellEntry
+  look(location: { readonly id: number; readonly path: string }): ShellFileEntry
   write(file: ShellWrite): void
   /**
    * Reports that a program requested with `shellProgram` has exited. It carries any output that the owner has not
@@ -93,7 +93,7 @@ export interface ShellProtocol {
 /** File contents, keyed by absolute path, or by relative path in a volume. A path that ends in a slash is a directory. */
 export type ShellFiles = Readonly<Record<string, Uint8Array | string>>
 
-export type ShellEntry = (
+export type ShellFileEntry = (
   | { readonly kind: 'file'; readonly bytes: Uint8Array }
   | { readonly kind: 'directory'; readonly names: readonly string[] } // The names are sorted.
 ) & { readonly mode: number; readonly uid: number; readonly gid: number }
@@ -120,7 +120,7 @@ export interface ShellVolume extends Omit<VolumeFiles, 'of' | 'at' | 'kept' | 'i
   readonly isProjected?: boolean
 }
 
-export interface ProvidedPlace {
+export interface VolumePathRequest {
   readonly volume: ShellVolume
   readonly path: string
   /**
@@ -174,7 +174,7 @@ export interface ShellExec extends ExecCommand {
  * A request for an exec session. Without `argv`, the client attaches to the run itself, receives its further output and
  * feeds its stdin.
  */
-export interface ShellTalk extends ContainerTalk {
+export interface ShellSessionRequest extends ContainerSession {
   readonly id: number // The run's ID.
 }
 
@@ -183,7 +183,7 @@ export interface ProgramCall {
   readonly call: number
 }
 
-export interface CalledProgram {
+export interface ProgramInvocation {
   readonly argv: readonly string[]
   readonly cwd: string
   readonly env: Readonly<Record<string, string>> // The variables that the shell has exported.
@@ -201,7 +201,7 @@ export interface ShellExit {
   readonly code: number
   readonly signal?: ShellSignal
   readonly isOutOfMemory?: boolean
-  readonly lastWords?: Uint8Array // The last `lastWordsBytesMax` bytes of the termination message file.
+  readonly lastWords?: Uint8Array // The last `terminationMessageBytesMax` bytes of the termination message file.
 }
 
 /** The messages that the port's owner must accept. Output and exits are sent with `tell`, and `shellResolve` with `ask`. */
@@ -210,17 +210,17 @@ export interface ShellOwner {
   /** Reports that a run has exited. `signal` is set if an unhandled signal killed it. */
   shellExit(exit: ShellExit): void
   /** Asks the owner to run a command from `ShellRun.programs`. The owner reports its exit with `programEnded`. */
-  shellProgram(call: ProgramCall & CalledProgram): void
+  shellProgram(call: ProgramCall & ProgramInvocation): void
   /** Asks the owner to stop a program because the calling process has ended. */
   shellProgramStopped(call: ProgramCall): void
   /** Delivers a signal to the program for which the run is a placeholder (see `standsFor`). */
-  shellProgramSignal(to: { readonly id: number; readonly signal: ShellSignal }): void
+  shellProgramSignal(target: { readonly id: number; readonly signal: ShellSignal }): void
   /** Resolves a fully qualified name, without the final dot, for the run with this `id`. */
-  shellResolve(query: DnsQuestion & { readonly id: number }): DnsAnswer
+  shellResolve(query: DnsQuestion & { readonly id: number }): DnsResponse
   /** Lists the processes that are visible to a run with `seesOthers`. */
-  shellNeighbours(of: { readonly id: number }): readonly ContainerNeighbour[]
+  shellNeighbours(run: { readonly id: number }): readonly ContainerNeighbour[]
   /** Sends a signal to a process of another container. Returns false if there is no such process. */
-  shellNeighbourSignal(to: { readonly id: number; readonly pid: number; readonly signal: ShellSignal }): boolean
+  shellNeighbourSignal(target: { readonly id: number; readonly pid: number; readonly signal: ShellSignal }): boolean
 }
 
 /** A process of another container. */
@@ -231,4 +231,4 @@ export interface ContainerNeighbour {
 }
 
 export const execOutputBytesMax = 1 << 20
-export const lastWordsBytesMax = 4096
+export const terminationMessageBytesMax = 4096

@@ -7,25 +7,25 @@
 import type { ClientContext } from '../../kubernetes/client/index.js'
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import {
-  type BareConfig,
   type ContainerExit,
   type ContainerReport,
   type ContainerRuntime,
   containersOf,
-  done,
   type ExecResult,
   type ExitScript,
+  exitScriptOf,
   isSidecar,
+  type MinimalContainerConfig,
+  type ObservedUsage,
   type OpenedVolume,
-  type Pull,
   type PulledImage,
+  type PullResult,
   type RuntimeCapabilities,
+  resolvedFlow,
   type SandboxConfig,
   type SandboxReport,
-  type SignalName,
-  scriptOf,
-  type TalkEnd,
-  type Work
+  type SessionResult,
+  type SignalName
 } from '../../kubernetes/kubelet/index.js'
 import { parseTime } from '../../kubernetes/object/index.js'
 import { delay, type Flow, type Outcome } from '../../runtime/actor/index.js'
@@ -34,8 +34,8 @@ export interface SimulatedRuntimeOptions {
   readonly startDelayMs: number // Measured on the cluster's clock.
   /** Set if the whole machine was down, in which case no containers have survived. */
   readonly boot?: 'restarted' | 'replaced' | undefined
-  readonly exited: (report: ContainerReport) => void
-  readonly pull: (image: string) => Pull
+  readonly onExited: (report: ContainerReport) => void
+  readonly pull: (image: string) => PullResult
   /** Returns true for images that must fail to pull. Any other image with a valid name can be pulled. */
   readonly isMissing: (image: string) => boolean
 }
@@ -59,28 +59,28 @@ export class SimulatedRuntime implements ContainerRuntime {
   }
 
   recover(): Flow<boolean> {
-    return done(true)
+    return resolvedFlow(true)
   }
 
-  reports(pod: Pod): readonly ContainerReport[] {
+  recoveredContainers(pod: Pod): readonly ContainerReport[] {
     const reports: ContainerReport[] = []
     const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])]
     for (const container of containersOf(pod)) {
       const { name } = container
-      const status = statuses.find(one => one.name === name)
+      const status = statuses.find(candidate => candidate.name === name)
       const running = status?.state?.running
       if (status === undefined || running === undefined) continue
-      const known = this.#containers.get(status.containerID ?? '')
-      if (known !== undefined) {
-        reports.push(known)
+      const existing = this.#containers.get(status.containerID ?? '')
+      if (existing !== undefined) {
+        reports.push(existing)
         continue
       }
       if (this.#options.boot !== undefined) continue
-      const init = pod.spec.containers.every(one => one.name !== name)
+      const init = pod.spec.containers.every(candidate => candidate.name !== name)
       const report: ContainerReport = {
         config: {
           id: status.containerID ?? '',
-          pod: identity(pod),
+          pod: podIdentityOf(pod),
           name,
           attempt: status.restartCount,
           init,
@@ -93,9 +93,10 @@ export class SimulatedRuntime implements ContainerRuntime {
       }
       this.#containers.set(report.config.id, report)
       reports.push(report)
-      const script = isSidecar(container) ? undefined : scriptOf(pod, init)
-      const passedMs = this.#ctx.clusterMs - report.startedAtMs
-      if (script !== undefined) this.#ctx.run(this.#play(report.config.id, { ...script, afterMs: Math.max(0, script.afterMs - passedMs) }))
+      const script = isSidecar(container) ? undefined : exitScriptOf(pod, init)
+      const elapsedMs = this.#ctx.clusterMs - report.startedAtMs
+      if (script !== undefined)
+        this.#ctx.run(this.#runExitScript(report.config.id, { ...script, afterMs: Math.max(0, script.afterMs - elapsedMs) }))
     }
     return reports
   }
@@ -104,7 +105,7 @@ export class SimulatedRuntime implements ContainerRuntime {
     return this.#options.boot === 'restarted'
   }
 
-  orphans(): readonly string[] {
+  orphanedContainers(): readonly string[] {
     return []
   }
 
@@ -113,11 +114,11 @@ export class SimulatedRuntime implements ContainerRuntime {
   }
 
   runSandbox({ pod }: SandboxConfig): Flow<Outcome<SandboxReport>> {
-    return done({ ok: true, value: { pod } })
+    return resolvedFlow({ ok: true, value: { pod } })
   }
 
   stopSandbox(): Flow<Outcome<void>> {
-    return done({ ok: true, value: undefined })
+    return resolvedFlow({ ok: true, value: undefined })
   }
 
   removeSandbox(): void {}
@@ -126,30 +127,32 @@ export class SimulatedRuntime implements ContainerRuntime {
     return { ok: true, image, imageId: image, simulated: true }
   }
 
-  imageStatus(image: string): Flow<Pull> {
+  imageStatus(image: string): Flow<PullResult> {
     const pulled = this.#options.pull(image)
-    return done(pulled.ok || pulled.reason === 'InvalidImageName' || this.#options.isMissing(image) ? pulled : this.standInFor(image))
+    return resolvedFlow(
+      pulled.ok || pulled.reason === 'InvalidImageName' || this.#options.isMissing(image) ? pulled : this.standInFor(image)
+    )
   }
 
-  pullImage(image: string): Flow<Pull> {
+  pullImage(image: string): Flow<PullResult> {
     return this.imageStatus(image)
   }
 
   resize(): Flow<Outcome<void>> {
-    return done({ ok: true, value: undefined })
+    return resolvedFlow({ ok: true, value: undefined })
   }
 
-  start(config: BareConfig): Flow<Outcome<ContainerReport>> {
+  start(config: MinimalContainerConfig): Flow<Outcome<ContainerReport>> {
     return this.startBare(config)
   }
 
-  *startBare(config: BareConfig): Flow<Outcome<ContainerReport>> {
+  *startBare(config: MinimalContainerConfig): Flow<Outcome<ContainerReport>> {
     if (this.#options.startDelayMs > 0) yield* delay(this.#options.startDelayMs)
     const report: ContainerReport = { config, phase: 'running', startedAtMs: this.#ctx.clusterMs, notes: [] }
     if (config.crashCode !== undefined)
       return { ok: true, value: { ...report, phase: 'exited', exit: { atMs: report.startedAtMs, exitCode: config.crashCode } } }
     this.#containers.set(config.id, report)
-    if (config.script !== undefined) this.#ctx.run(this.#play(config.id, config.script))
+    if (config.script !== undefined) this.#ctx.run(this.#runExitScript(config.id, config.script))
     return { ok: true, value: report }
   }
 
@@ -164,7 +167,7 @@ export class SimulatedRuntime implements ContainerRuntime {
     if (isPaused) this.#paused.set(id, exitCode)
     else this.#paused.delete(id)
     if (exitCode !== undefined) this.#exitUnlessPaused(id, exitCode)
-    return done({ ok: true, value: undefined })
+    return resolvedFlow({ ok: true, value: undefined })
   }
 
   crash(id: string, exitCode: number): void {
@@ -176,39 +179,39 @@ export class SimulatedRuntime implements ContainerRuntime {
     this.#paused.delete(id)
   }
 
-  refresh(): void {} // Simulated containers have no files.
-  forget(): void {}
+  refreshVolumes(): void {} // Simulated containers have no files.
+  removeVolume(): void {}
 
   openVolume(): Flow<Outcome<OpenedVolume>> {
-    return done({ ok: true, value: { was: 'there', missingCount: 0, missing: [] } })
+    return resolvedFlow({ ok: true, value: { was: 'there', missingCount: 0, missing: [] } })
   }
 
-  provide(): Flow<undefined> {
-    return done(undefined)
+  prepareHostPath(): Flow<undefined> {
+    return resolvedFlow(undefined)
   }
 
   readVolumeFile(): Flow<null> {
-    return done(null)
+    return resolvedFlow(null)
   }
 
-  measure(): Flow<Readonly<Record<string, number>>> {
-    return done({})
+  measureVolumes(): Flow<Readonly<Record<string, number>>> {
+    return resolvedFlow({})
   }
 
   exec(): Flow<Outcome<ExecResult>> {
-    const nothing = new Uint8Array(0)
-    return done({ ok: true, value: { code: 0, stdout: nothing, stderr: nothing, timedOut: false } })
+    const empty = new Uint8Array(0)
+    return resolvedFlow({ ok: true, value: { code: 0, stdout: empty, stderr: empty, timedOut: false } })
   }
 
-  works(): Flow<ReadonlyMap<string, Work>> {
-    return done(new Map())
+  measureUsage(): Flow<ReadonlyMap<string, ObservedUsage>> {
+    return resolvedFlow(new Map())
   }
 
-  converse(): Flow<Outcome<TalkEnd>> {
-    return done({ ok: false, error: { code: 'not supported', definite: true, detail: 'simulated containers run no command' } })
+  runSession(): Flow<Outcome<SessionResult>> {
+    return resolvedFlow({ ok: false, error: { code: 'not supported', definite: true, detail: 'simulated containers run no command' } })
   }
 
-  *#play(id: string, { afterMs, exitCode }: ExitScript): Flow<void> {
+  *#runExitScript(id: string, { afterMs, exitCode }: ExitScript): Flow<void> {
     yield* delay(afterMs)
     this.#exitUnlessPaused(id, exitCode)
   }
@@ -221,13 +224,13 @@ export class SimulatedRuntime implements ContainerRuntime {
   #exit(id: string, exit: ContainerExit): void {
     const report = this.#containers.get(id)
     if (report === undefined || report.phase === 'exited') return
-    const over: ContainerReport = { ...report, phase: 'exited', exit }
-    this.#containers.set(id, over)
-    this.#options.exited(over)
+    const exitedReport: ContainerReport = { ...report, phase: 'exited', exit }
+    this.#containers.set(id, exitedReport)
+    this.#options.onExited(exitedReport)
   }
 }
 
-const identity = (pod: Pod): ContainerReport['config']['pod'] => ({
+const podIdentityOf = (pod: Pod): ContainerReport['config']['pod'] => ({
   namespace: pod.metadata.namespace ?? '',
   name: pod.metadata.name ?? '',
   uid: pod.metadata.uid ?? '',

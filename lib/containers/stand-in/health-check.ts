@@ -5,25 +5,25 @@ import { frameOf } from '../../io/grpc/index.js'
 export const healthMethod = '/grpc.health.v1.Health/Check'
 
 /** Reads the field `string service = 1` from a HealthCheckRequest. */
-export function serviceOf(message: Uint8Array): string {
-  let at = 0
+export function decodeHealthService(message: Uint8Array): string {
+  let offset = 0
   const varint = (): number => {
     let value = 0
-    for (let shift = 1; at < message.length; shift *= 128) {
-      const byte = message[at++] as number
+    for (let shift = 1; offset < message.length; shift *= 128) {
+      const byte = message[offset++] as number
       value += (byte & 127) * shift
       if (byte < 128) break
     }
     return value
   }
-  while (at < message.length) {
+  while (offset < message.length) {
     const isService = varint() === 10
     const length = varint()
-    if (isService) return new TextDecoder().decode(message.subarray(at, at + length))
-    at += length
+    if (isService) return new TextDecoder().decode(message.subarray(offset, offset + length))
+    offset += length
   }
   return ''
 }
 
 /** Encodes a HealthCheckResponse. Its field `ServingStatus status = 1` is 1 for SERVING and 2 for NOT_SERVING. */
-export const healthFrame = (isServing: boolean): Uint8Array => frameOf([8, isServing ? 1 : 2])
+export const encodeHealthResponse = (isServing: boolean): Uint8Array => frameOf([8, isServing ? 1 : 2])

@@ -3,10 +3,10 @@
 import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
 import type { Flow, Ref } from '../../runtime/actor/index.js'
 import { findModule, type ModuleImage, programScheme } from '../images/index.js'
-import { refusalToRun } from '../program/index.js'
+import { checkProgramPermissions } from '../program/index.js'
 import type { ShellProtocol } from '../shell/index.js'
-import type { GivenProgram } from './host-program.js'
-import { programFolders, shareWithProgram } from './program-volumes.js'
+import type { PreparedProgram } from './host-program.js'
+import { prepareProgramFolders, shareWithProgram } from './program-volumes.js'
 
 /**
  * Returns the program and the directories of its volumes, or an error message if the container cannot start. Returns
@@ -16,12 +16,12 @@ export function* prepareHostProgram(
   shell: Ref<ShellProtocol>,
   config: ContainerConfig,
   modules: readonly ModuleImage[]
-): Flow<GivenProgram | string | undefined> {
+): Flow<PreparedProgram | string | undefined> {
   const program = findModule(config.image, modules)?.program
   const isProgram = (image: string): boolean => findModule(image, modules)?.program !== undefined
   if (program === undefined && config.podImages?.some(isProgram) === true) yield* shareWithProgram(shell, config)
   // The kubelet and the runtime are notified of images separately, so the runtime may not have this one.
   if (program === undefined) return config.imageId.startsWith(programScheme) ? `image "${config.image}" is not on the node` : undefined
-  const folders = refusalToRun(program, config) ?? (yield* programFolders(shell, config, program))
+  const folders = checkProgramPermissions(program, config) ?? (yield* prepareProgramFolders(shell, config, program))
   return typeof folders === 'string' ? folders : { program, folders }
 }

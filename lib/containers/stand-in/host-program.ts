@@ -6,7 +6,7 @@ import { type ProgramProtocol, type ProgramRun, programPort } from '../program/i
 import type { ContainerPorts } from './ports.js'
 
 /** The program's image, together with the resources that the node has prepared for it. */
-export type GivenProgram = Omit<ProgramRun, 'config'>
+export type PreparedProgram = Omit<ProgramRun, 'config'>
 
 const startTimeoutMs = 20_000
 
@@ -15,14 +15,14 @@ export class HostProgram {
   readonly #port: Ref<ProgramProtocol>
   readonly #run: ProgramRun
 
-  constructor(ctx: Pick<Context<unknown>, 'tell' | 'port'>, given: GivenProgram, config: ContainerConfig) {
+  constructor(ctx: Pick<Context<unknown>, 'tell' | 'port'>, prepared: PreparedProgram, config: ContainerConfig) {
     this.#ctx = ctx
     this.#port = ctx.port(programPort)
-    this.#run = { ...given, config }
+    this.#run = { ...prepared, config }
   }
 
   /** The port that runs exec commands on the host. If it is undefined, they run in the container's simulated shell. */
-  get commands(): Ref<ProgramProtocol> | undefined {
+  get execPort(): Ref<ProgramProtocol> | undefined {
     return this.#run.program.trustPods ? this.#port : undefined
   }
 
@@ -30,8 +30,8 @@ export class HostProgram {
   *start(ports: ContainerPorts): Flow<string | undefined> {
     const started = yield* ask(this.#port, startTimeoutMs, 'run', this.#run)
     if (!started.ok) return started.error.detail
-    ports.notes.push(...unheld(this.#run.config), ...started.value.notes)
-    for (const { port, at, transport } of started.value.moved) ports.movedTo(port, at, transport)
+    ports.notes.push(...ignoredFieldNotes(this.#run.config), ...started.value.notes)
+    for (const { port, at, transport } of started.value.moved) ports.recordMove(port, at, transport)
     return undefined
   }
 
@@ -49,16 +49,26 @@ export class HostProgram {
 }
 
 /** Returns a note that lists the fields of the pod's spec that have no effect on a host program. */
-function unheld({ name, cwd, runAs, limits = {}, readOnlyRootFilesystem, stdin, mounts, volumes }: ContainerConfig): readonly string[] {
-  const isWritten = (volume: string): boolean => volumes.some(one => one.name === volume && one.kept && one.filesystem !== 'cgroup2')
-  const asked = {
+function ignoredFieldNotes({
+  name,
+  cwd,
+  runAs,
+  limits = {},
+  readOnlyRootFilesystem,
+  stdin,
+  mounts,
+  volumes
+}: ContainerConfig): readonly string[] {
+  const isWritable = (volume: string): boolean =>
+    volumes.some(candidate => candidate.name === volume && candidate.kept && candidate.filesystem !== 'cgroup2')
+  const specified = {
     workingDir: cwd !== undefined,
     runAsUser: runAs.uid !== undefined,
     limits: Object.keys(limits).length > 0,
     readOnlyRootFilesystem,
-    readOnly: mounts.some(({ readOnly, volume }) => readOnly === true && isWritten(volume)),
+    readOnly: mounts.some(({ readOnly, volume }) => readOnly === true && isWritable(volume)),
     stdin: stdin === true
   }
-  const fields = Object.entries(asked).flatMap(([field, isAsked]) => (isAsked ? [field] : []))
+  const fields = Object.entries(specified).flatMap(([field, isSpecified]) => (isSpecified ? [field] : []))
   return fields.length === 0 ? [] : [`Container ${name} is a host program, so these fields have no effect: ${fields.join(', ')}`]
 }

@@ -4,12 +4,12 @@ export { type ContainerArgs, StandInContainer } from './container.js'
 export { attachToLog } from './log-attachment.js'
 export { StandInContainers, type StandInContainersOptions } from './machine-containers.js'
 export { MachineVolumes } from './machine-volumes.js'
-export type { Neighbour } from './neighbours.js'
+export type { VisibleProcess } from './neighbours.js'
 export {
   type ContainerProtocol,
   type ContainersProtocol,
   containersThread,
-  type Told
+  type ProcessSignal
 } from './protocol.js'
-export { mainRun } from './shell.js'
+export { mainRunId } from './shell.js'
 export { StandInRuntime } from './stand-in-runtime.js'

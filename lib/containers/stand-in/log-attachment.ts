@@ -1,14 +1,14 @@
 // Implements attach for a program that is not a shell. The client receives all new log output until the program exits.
 
-import type { ContainerTalk } from '../../kubernetes/kubelet/index.js'
+import type { ContainerSession } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, open, type Ref, type Source } from '../../runtime/actor/index.js'
 import type { ContainerProtocol } from './protocol.js'
 
 const openTimeoutMs = 10_000
-const sayTimeoutMs = 3_600_000 // A client that does not read for an hour is considered disconnected.
+const sendTimeoutMs = 3_600_000 // A client that does not read for an hour is considered disconnected.
 const windowItems = 16
 
-export function* attachToLog(container: Ref<ContainerProtocol>, { with: { port, id }, stdout }: ContainerTalk): Flow<void> {
+export function* attachToLog(container: Ref<ContainerProtocol>, { with: { port, id }, stdout }: ContainerSession): Flow<void> {
   const opened: Outcome<Source<Uint8Array>> = yield* open(container, openTimeoutMs, 'logs', { follow: true, tailLines: 0 }, windowItems)
   if (!opened.ok) return
   try {
@@ -16,7 +16,7 @@ export function* attachToLog(container: Ref<ContainerProtocol>, { with: { port, 
       const batch = yield* opened.value.next()
       if (batch.kind === 'end' || batch.kind === 'failed') return
       if (batch.kind !== 'items' || !stdout) continue
-      for (const bytes of batch.items) if (!(yield* ask(port, sayTimeoutMs, 'say', { id, stream: 'stdout', bytes })).ok) return
+      for (const bytes of batch.items) if (!(yield* ask(port, sendTimeoutMs, 'say', { id, stream: 'stdout', bytes })).ok) return
     }
   } finally {
     opened.value.close()

@@ -1,8 +1,8 @@
 // Starts, pauses and removes the stand-in containers of one machine. Each container is a child actor. Its latest report
 // is retained after it exits, until the kubelet removes the container.
 
-import type { ContainerConfig, ContainerReport, Sight, VolumeFiles } from '../../kubernetes/kubelet/index.js'
-import { ask, type Context, type Flow, machineOf, passOn, type Ref, type Refusal, refuse } from '../../runtime/actor/index.js'
+import type { ContainerConfig, ContainerReport, ProcessVisibility, VolumeFiles } from '../../kubernetes/kubelet/index.js'
+import { ask, type Context, type Flow, machineOf, propagateFailure, type Ref, type Rejection, reject } from '../../runtime/actor/index.js'
 import type { ModuleImage } from '../images/index.js'
 import { reportedConfig } from '../runtime/index.js'
 import { shellPort } from '../shell/index.js'
@@ -10,8 +10,8 @@ import type { ContainerArgs } from './container.js'
 import { prepareHostProgram } from './host-program-setup.js'
 import { type MachineVolumes, volumesOwnedBy } from './machine-volumes.js'
 import { ModuleThreads, needsOwnThread, pauseTimeoutMs } from './module-threads.js'
-import { type Neighbour, neighboursOf } from './neighbours.js'
-import { type ContainerEvents, type ContainerProtocol, type ContainersProtocol, containerAddress, type Told } from './protocol.js'
+import { type VisibleProcess, visibleProcessesOf } from './neighbours.js'
+import { type ContainerEvents, type ContainerProtocol, type ContainersProtocol, containerAddress, type ProcessSignal } from './protocol.js'
 
 export interface StandInContainersOptions {
   /** The images that the user has added. They can change while the cluster runs. */
@@ -53,17 +53,17 @@ export class StandInContainers {
     return [...this.#reportsByAddress.values()]
   }
 
-  *start(config: ContainerConfig): Flow<ContainerReport | Refusal> {
+  *start(config: ContainerConfig): Flow<ContainerReport | Rejection> {
     const reports = this.#reportsByAddress
     const address = this.#addressOf(config.id)
-    if (reports.has(address)) return refuse('exists', `container ${config.id}`)
-    if (reports.size >= containersMax) return refuse('overloaded', `${containersMax} containers on ${this.#machine}`)
+    if (reports.has(address)) return reject('exists', `container ${config.id}`)
+    if (reports.size >= containersMax) return reject('overloaded', `${containersMax} containers on ${this.#machine}`)
     reports.set(address, { config: reportedConfig(config), startedAtMs: this.#ctx.clusterMs, notes: [], phase: 'running' })
 
     const args = yield* this.#prepare(config)
     if (typeof args === 'string') {
       reports.delete(address)
-      return refuse('unfit', args)
+      return reject('unfit', args)
     }
     if (args.hasOwnThread) this.#threads.add(address)
     this.#spawn(address, args, args.hasOwnThread ? { thread: address } : undefined)
@@ -71,21 +71,21 @@ export class StandInContainers {
     const started = yield* ask(address, startTimeoutMs, 'started')
     if (!started.ok) {
       this.#discard(address, 'did not start')
-      return refuse('failed', started.error.detail)
+      return reject('failed', started.error.detail)
     }
     if (reports.get(address)?.phase === 'running') reports.set(address, started.value)
     return started.value
   }
 
   /** Pauses or resumes a container. Its thread is paused last and resumed first, so that its actor can reply. */
-  *setPaused(id: string, isPaused: boolean): Flow<Refusal | undefined> {
+  *setPaused(id: string, isPaused: boolean): Flow<Rejection | undefined> {
     const address = this.#addressOf(id)
     if (!isPaused) this.#threads.resume(address)
     const report = this.#reportsByAddress.get(address)
     if (report?.phase !== 'running' || this.#threads.isPaused(address)) return undefined
     this.#reportsByAddress.set(address, { ...report, isPaused })
     const reply = yield* ask(address, pauseTimeoutMs, 'setPaused', { isPaused })
-    if (!reply.ok) return passOn(reply.error)
+    if (!reply.ok) return propagateFailure(reply.error)
     return this.#reportsByAddress.get(address)?.isPaused === true ? yield* this.#threads.pause(address) : undefined
   }
 
@@ -102,12 +102,12 @@ export class StandInContainers {
   }
 
   /** Lists the processes of other containers that a container can see. */
-  visibleProcesses(config: ContainerReport['config'], visibility: Sight): readonly Neighbour[] {
-    return neighboursOf(this.list(), config, visibility)
+  visibleProcesses(config: ContainerReport['config'], visibility: ProcessVisibility): readonly VisibleProcess[] {
+    return visibleProcessesOf(this.list(), config, visibility)
   }
 
   /** Sends a signal to the container whose process has this pid, if it is among `candidates`. Returns the matches. */
-  signalProcess(candidates: readonly Neighbour[], { pid, signal }: Told): readonly Neighbour[] {
+  signalProcess(candidates: readonly VisibleProcess[], { pid, signal }: ProcessSignal): readonly VisibleProcess[] {
     const targets = candidates.filter(candidate => candidate.pid === pid && candidate.id !== '')
     for (const { id } of targets) this.#ctx.tell(this.#addressOf(id), 'stop', { signal })
     return targets

@@ -3,22 +3,22 @@
 
 import type { ContainerConfig, ContainerReport, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import {
-  type Answer,
   ask,
-  type Body,
   type Context,
   type Flow,
+  type MessageBody,
   type Outcome,
   type Ref,
-  type Refusal,
-  refuse
+  type Rejection,
+  type Reply,
+  reject
 } from '../../runtime/actor/index.js'
 import type { VolumeService } from '../runtime/index.js'
 import { type ShellProtocol, shellPort } from '../shell/index.js'
-import { shellVolume } from './runs.js'
+import { toShellVolume } from './runs.js'
 
-type VolumeRequest<K extends keyof VolumeService> = Body<VolumeService, K>[0]
-type VolumeReply<K extends keyof VolumeService> = Flow<Answer<VolumeService, K> | Refusal>
+type VolumeRequest<K extends keyof VolumeService> = MessageBody<VolumeService, K>[0]
+type VolumeReply<K extends keyof VolumeService> = Flow<Reply<VolumeService, K> | Rejection>
 
 const openTimeoutMs = 25_000
 const volumeTimeoutMs = 10_000
@@ -27,8 +27,8 @@ const volumeTimeoutMs = 10_000
 export const volumesOwnedBy = (podUid: string, volumes: readonly VolumeFiles[]): VolumeFiles[] =>
   volumes.filter(({ name }) => name.startsWith(`${podUid}/`))
 
-const valueOrRejection = <V>(outcome: Outcome<V>): V | Refusal =>
-  outcome.ok ? outcome.value : refuse(outcome.error.code, outcome.error.detail)
+const valueOrRejection = <V>(outcome: Outcome<V>): V | Rejection =>
+  outcome.ok ? outcome.value : reject(outcome.error.code, outcome.error.detail)
 
 export class MachineVolumes {
   readonly #ctx: Context<unknown>
@@ -41,13 +41,13 @@ export class MachineVolumes {
   }
 
   *open(volume: VolumeRequest<'openVolume'>): VolumeReply<'openVolume'> {
-    return valueOrRejection(yield* ask(this.#shell, openTimeoutMs, 'openVolume', shellVolume(volume, false)))
+    return valueOrRejection(yield* ask(this.#shell, openTimeoutMs, 'openVolume', toShellVolume(volume, false)))
   }
 
   *provide({ volume, ...options }: VolumeRequest<'provide'>): VolumeReply<'provide'> {
-    const request = { volume: shellVolume(volume, false), path: volume.at ?? '/', ...options }
+    const request = { volume: toShellVolume(volume, false), path: volume.at ?? '/', ...options }
     const reply = yield* ask(this.#shell, volumeTimeoutMs, 'provide', request)
-    return reply.ok ? undefined : refuse(reply.error.code, reply.error.detail)
+    return reply.ok ? undefined : reject(reply.error.code, reply.error.detail)
   }
 
   *readFile(file: VolumeRequest<'readVolumeFile'>): VolumeReply<'readVolumeFile'> {
@@ -60,10 +60,10 @@ export class MachineVolumes {
   }
 
   /** Writes the new files of each volume, and stops at the first failure. */
-  *refresh(volumes: readonly VolumeFiles[]): Flow<Refusal | undefined> {
+  *refresh(volumes: readonly VolumeFiles[]): Flow<Rejection | undefined> {
     for (const volume of volumes) {
-      const reply = yield* ask(this.#shell, volumeTimeoutMs, 'volume', shellVolume(volume, true))
-      if (!reply.ok) return refuse(reply.error.code, reply.error.detail)
+      const reply = yield* ask(this.#shell, volumeTimeoutMs, 'volume', toShellVolume(volume, true))
+      if (!reply.ok) return reject(reply.error.code, reply.error.detail)
     }
     return undefined
   }
@@ -74,7 +74,7 @@ export class MachineVolumes {
 
   /** Creates the on-disk volumes of a container that will run in another thread. Only this thread may create them. */
   *createOnDisk({ volumes }: ContainerConfig): Flow<void> {
-    for (const volume of volumes) if (volume.isOnPodDisk) yield* ask(this.#shell, volumeTimeoutMs, 'volume', shellVolume(volume, false))
+    for (const volume of volumes) if (volume.isOnPodDisk) yield* ask(this.#shell, volumeTimeoutMs, 'volume', toShellVolume(volume, false))
   }
 
   /**
@@ -85,7 +85,7 @@ export class MachineVolumes {
     for (const { volume, of, subPath } of mounts) {
       const files = volumes.find(candidate => candidate.name === volume && candidate.of === of && candidate.kept)
       if (files === undefined || subPath === undefined || subPath === files.at) continue
-      const request = { volume: shellVolume(files, false), base: files.at ?? '/', subPath: subPath.slice(files.at?.length ?? 0) }
+      const request = { volume: toShellVolume(files, false), base: files.at ?? '/', subPath: subPath.slice(files.at?.length ?? 0) }
       const reply = yield* ask(this.#shell, volumeTimeoutMs, 'provideSubPath', request)
       if (reply.ok && !reply.value) return `failed to prepare subPath for volumeMount "${files.of ?? volume}" of container "${name}"`
     }

@@ -1,7 +1,7 @@
 // Pauses and resumes the threads of containers that run a user's JavaScript module. A module's code can be paused only
 // by pausing its whole thread, which also pauses the container's actor.
 
-import { ask, type Context, type Flow, passOn, type Refusal } from '../../runtime/actor/index.js'
+import { ask, type Context, type Flow, propagateFailure, type Rejection } from '../../runtime/actor/index.js'
 import { findModule, type ModuleImage } from '../images/index.js'
 import { modulePort } from '../module/index.js'
 
@@ -35,11 +35,11 @@ export class ModuleThreads {
   }
 
   /** Pauses a container's thread. Does nothing if the container has no thread of its own. */
-  *pause(address: string): Flow<Refusal | undefined> {
+  *pause(address: string): Flow<Rejection | undefined> {
     if (!this.#states.has(address)) return undefined
     this.#states.set(address, 'paused')
     const reply = yield* ask(this.#ctx.port(modulePort), pauseTimeoutMs, 'setThreadPaused', { address, isPaused: true })
-    return reply.ok ? undefined : passOn(reply.error)
+    return reply.ok ? undefined : propagateFailure(reply.error)
   }
 
   resume(address: string): void {

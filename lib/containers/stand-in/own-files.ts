@@ -1,10 +1,10 @@
 // Generates the files in /etc and /proc that every stand-in container has, regardless of its image.
 
-import { type ContainerConfig, capabilityNames, usualCapabilities } from '../../kubernetes/kubelet/index.js'
+import { type ContainerConfig, capabilityNames, defaultCapabilities } from '../../kubernetes/kubelet/index.js'
 import { crc32c } from '../../runtime/std/index.js'
 
 /** The initial values of the kernel parameters that scripts commonly read, or set in a privileged container. */
-const parameters: Readonly<Record<string, string>> = {
+const defaultSysctls: Readonly<Record<string, string>> = {
   'fs.file-max': '9223372036854775807',
   'fs.inotify.max_user_instances': '128',
   'fs.inotify.max_user_watches': '65536',
@@ -17,9 +17,9 @@ const parameters: Readonly<Record<string, string>> = {
   'vm.swappiness': '60'
 }
 
-const idsOfPod = 65_536
+const idsPerPod = 65_536
 
-export function ownFiles(config: ContainerConfig): Record<string, string> {
+export function containerSystemFiles(config: ContainerConfig): Record<string, string> {
   const files: Record<string, string> = {
     '/etc/resolv.conf': config.resolvConf,
     '/etc/hosts': config.hosts,
@@ -30,9 +30,9 @@ export function ownFiles(config: ContainerConfig): Record<string, string> {
     files[`/proc/${process}/oom_score_adj`] = `${config.oomScore ?? 0}\n`
     for (const map of ['uid_map', 'gid_map']) files[`/proc/${process}/${map}`] = idMap(config)
   }
-  const wanted = Object.fromEntries(config.sysctls.map(({ name, value }) => [name.replaceAll('/', '.'), value]))
-  const own = { 'kernel.hostname': config.pod.hostname }
-  for (const [name, value] of Object.entries({ ...parameters, ...own, ...wanted }))
+  const podSysctls = Object.fromEntries(config.sysctls.map(({ name, value }) => [name.replaceAll('/', '.'), value]))
+  const hostnameSysctl = { 'kernel.hostname': config.pod.hostname }
+  for (const [name, value] of Object.entries({ ...defaultSysctls, ...hostnameSysctl, ...podSysctls }))
     files[`/proc/sys/${name.replaceAll('.', '/')}`] = `${value}\n`
   return files
 }
@@ -42,27 +42,27 @@ export function ownFiles(config: ContainerConfig): Record<string, string> {
  * length of the range. A pod with its own user namespace gets 65,536 IDs, chosen by a hash of its UID.
  */
 function idMap({ pod, hasOwnUsers = false }: ContainerConfig): string {
-  const first = hasOwnUsers ? (1 + (crc32c(new TextEncoder().encode(pod.uid)) % (idsOfPod - 2))) * idsOfPod : 0
-  return `${[0, first, hasOwnUsers ? idsOfPod : 2 ** 32 - 1].map(id => String(id).padStart(10)).join(' ')}\n`
+  const first = hasOwnUsers ? (1 + (crc32c(new TextEncoder().encode(pod.uid)) % (idsPerPod - 2))) * idsPerPod : 0
+  return `${[0, first, hasOwnUsers ? idsPerPod : 2 ** 32 - 1].map(id => String(id).padStart(10)).join(' ')}\n`
 }
 
 /** Returns the content of /proc/1/status, as described in proc(5). Only root has effective capabilities. */
 function statusFile({ runAs: { uid = 0, gid = 0, groups = [] }, mayEscalate, privileges }: ContainerConfig): string {
-  const { capabilities = usualCapabilities, isFiltered = false } = privileges ?? {}
+  const { capabilities = defaultCapabilities, isFiltered = false } = privileges ?? {}
   const bits = capabilities.reduce((sum, name) => sum | (1n << BigInt(capabilityNames.indexOf(name))), 0n)
   const hex = (set: bigint): string => set.toString(16).padStart(16, '0')
-  const inEffect = hex(uid === 0 ? bits : 0n)
-  const four = (id: number): string => Array(4).fill(id).join('\t')
+  const effective = hex(uid === 0 ? bits : 0n)
+  const repeatId = (id: number): string => Array(4).fill(id).join('\t')
   const lines = {
     State: 'S (sleeping)',
     Pid: '1',
     PPid: '0',
-    Uid: four(uid),
-    Gid: four(gid),
+    Uid: repeatId(uid),
+    Gid: repeatId(gid),
     Groups: `${[...new Set([gid, ...groups])].join(' ')} `,
     CapInh: hex(0n),
-    CapPrm: inEffect,
-    CapEff: inEffect,
+    CapPrm: effective,
+    CapEff: effective,
     CapBnd: hex(bits),
     CapAmb: hex(0n),
     NoNewPrivs: mayEscalate ? '0' : '1',

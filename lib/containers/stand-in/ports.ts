@@ -6,10 +6,10 @@
 import type { GrpcProtocol } from '../../io/grpc/index.js'
 import type { HttpProtocol } from '../../io/http/index.js'
 import {
-  type HeardPiece,
-  hostPortText,
+  hostPortMessage,
   type Listener,
-  movedText,
+  type ReceivedChunk,
+  remappedPortMessage,
   type SocketAddress,
   type SocketsProtocol,
   type Transport
@@ -18,14 +18,14 @@ import type { ContainerConfig, MovedPort } from '../../kubernetes/kubelet/index.
 import { hostPortAddresses, nodeAddressOf } from '../../kubernetes/network/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
-import type { Certificate, Heard, Process } from '../images/index.js'
+import type { Certificate, ProgramContext, SocketReply } from '../images/index.js'
 import { healthMethod } from './health-check.js'
 
 const listenTimeoutMs = 10_000
 const bodyBytesMax = 1 << 20
 const messageBytesMax = 64 << 10
 const methods = { [healthMethod]: { requestStream: false } }
-const triesMax = 3 // A free port may be taken by another process before it is bound.
+const attemptsMax = 3 // A free port may be taken by another process before it is bound.
 
 type ExposedPort = ContainerConfig['ports'][number]
 
@@ -38,10 +38,10 @@ export class ContainerPorts {
   readonly #sockets: Ref<SocketsProtocol>
   readonly #address: string
   readonly #container: string
-  readonly #changed: () => void // Called when an entry is added to `moved`.
-  readonly #servers: { readonly kind: 'http' | 'grpc'; readonly asked: Listener; readonly at: SocketAddress }[] = []
+  readonly #onMoved: () => void // Called when an entry is added to `moved`.
+  readonly #servers: { readonly kind: 'http' | 'grpc'; readonly requested: Listener; readonly at: SocketAddress }[] = []
   readonly #listeners: Listener[] = []
-  readonly #behind = new Map<string, SocketAddress>() // The container address for each host port, keyed by transport and port.
+  readonly #hostPortTargets = new Map<string, SocketAddress>() // The container address for each host port, keyed by transport and port.
   readonly #responses = new Map<string, Uint8Array>() // Fixed responses, by transport and port.
   #closed = false
 
@@ -50,7 +50,7 @@ export class ContainerPorts {
     ports: { readonly http: Ref<HttpProtocol>; readonly grpc: Ref<GrpcProtocol>; readonly sockets: Ref<SocketsProtocol> },
     address: string,
     container: string,
-    changed: () => void
+    onMoved: () => void
   ) {
     this.#ctx = ctx
     this.#http = ports.http
@@ -58,7 +58,7 @@ export class ContainerPorts {
     this.#sockets = ports.sockets
     this.#address = address
     this.#container = container
-    this.#changed = changed
+    this.#onMoved = onMoved
   }
 
   /** Describes the ports that are bound elsewhere, such as `8080 at 127.9.2.5:58080`. */
@@ -67,37 +67,37 @@ export class ContainerPorts {
   }
 
   /** Maps a port that is bound on the host back to the port that the program requested. */
-  askedFor(port: number): number | undefined {
-    return this.#servers.find(({ at }) => at.port === port)?.asked.port
+  requestedPortOf(port: number): number | undefined {
+    return this.#servers.find(({ at }) => at.port === port)?.requested.port
   }
 
   /** Starts an HTTP or gRPC server. Returns undefined on success, or an error message. */
-  *serve(kind: 'http' | 'grpc', port: number, tls?: Parameters<Process['listenHttp']>[1]): Flow<string | undefined> {
-    const asked = { transport: 'TCP', address: this.#address, port } as const
-    let fault = ''
-    for (let tries = 0; tries < triesMax; tries++) {
-      const place = yield* ask(this.#sockets, listenTimeoutMs, 'reserve', asked)
-      if (!place.ok) return faultOf(place.error)
-      const { address, port: at, moved } = place.value
+  *serve(kind: 'http' | 'grpc', port: number, tls?: Parameters<ProgramContext['listenHttp']>[1]): Flow<string | undefined> {
+    const requested = { transport: 'TCP', address: this.#address, port } as const
+    let bindError = ''
+    for (let attempt = 0; attempt < attemptsMax; attempt++) {
+      const reservation = yield* ask(this.#sockets, listenTimeoutMs, 'reserve', requested)
+      if (!reservation.ok) return formatBindError(reservation.error)
+      const { address, port: at, moved } = reservation.value
       const listening = yield* kind === 'http'
         ? ask(this.#http, listenTimeoutMs, 'listen', { address, port: at, bodyBytesMax, ...(tls !== undefined && { tls }) })
         : ask(this.#grpc, listenTimeoutMs, 'listen', { address, port: at, methods, messageBytesMax })
       if (listening.ok) {
-        this.#servers.push({ kind, asked, at: { address, port: at } })
+        this.#servers.push({ kind, requested, at: { address, port: at } })
         if (this.#closed) this.close()
-        else if (moved) this.movedTo(port, { address, port: at })
+        else if (moved) this.recordMove(port, { address, port: at })
         return undefined
       }
-      this.#ctx.tell(this.#sockets, 'moved', { from: asked, to: null })
-      fault = faultOf(listening.error)
+      this.#ctx.tell(this.#sockets, 'moved', { from: requested, to: null })
+      bindError = formatBindError(listening.error)
       if (listening.error.code !== 'EADDRINUSE') break
     }
-    return fault
+    return bindError
   }
 
   /** Replaces the TLS certificate that a port presents. */
-  identify(port: number, { certPem, keyPem }: Certificate): void {
-    const server = this.#servers.find(({ kind, asked }) => kind === 'http' && asked.port === port)
+  setCertificate(port: number, { certPem, keyPem }: Certificate): void {
+    const server = this.#servers.find(({ kind, requested }) => kind === 'http' && requested.port === port)
     if (server !== undefined) this.#ctx.tell(this.#http, 'identify', { ...server.at, certPem, keyPem })
   }
 
@@ -105,65 +105,65 @@ export class ContainerPorts {
    * Listens on a raw TCP or UDP port. Every connection or datagram gets the given bytes as its response. With
    * `'owner'`, the container's program responds instead.
    */
-  *say(transport: Transport, port: number, serves: Uint8Array | 'owner'): Flow<void> {
-    const asked = { transport, address: this.#address, port }
+  *listenRaw(transport: Transport, port: number, response: Uint8Array | 'owner'): Flow<void> {
+    const requested = { transport, address: this.#address, port }
     // Fixed responses also go through the container's actor, so that a paused container does not respond.
-    if (serves !== 'owner') this.#responses.set(`${transport} ${port}`, serves)
-    const listening = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...asked, serves: 'owner' })
+    if (response !== 'owner') this.#responses.set(`${transport} ${port}`, response)
+    const listening = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...requested, serves: 'owner' })
     if (!listening.ok) {
       this.notes.push(`Container ${this.#container} does not listen on ${transport} ${port}: ${listening.error.detail}`)
       return
     }
-    this.#listeners.push(asked)
+    this.#listeners.push(requested)
     if (this.#closed) this.close()
-    else if (listening.value.moved) this.movedTo(port, listening.value, transport)
+    else if (listening.value.moved) this.recordMove(port, listening.value, transport)
   }
 
-  fixedResponse({ transport, listener }: HeardPiece): Heard | undefined {
+  fixedResponse({ transport, listener }: ReceivedChunk): SocketReply | undefined {
     const bytes = this.#responses.get(`${transport} ${listener.port}`)
     return bytes && { bytes, hangsUp: true }
   }
 
   /** Binds a `hostPort` at the node's address, and also at 127.0.0.1 unless another node has bound it there. */
-  *expose({ containerPort, hostPort = 0, hostIP = '', protocol }: ExposedPort): Flow<void> {
+  *exposeHostPort({ containerPort, hostPort = 0, hostIP = '', protocol }: ExposedPort): Flow<void> {
     const node = nodeAddressOf(this.#address)
     if (hostPort === 0 || protocol === 'SCTP' || node === this.#address) return
     const transport = protocol === 'UDP' ? 'UDP' : 'TCP'
     for (const address of hostPortAddresses(node, hostIP)) {
-      const asked = { transport, address, port: hostPort } as const
-      const listening = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...asked, promised: true })
+      const requested = { transport, address, port: hostPort } as const
+      const listening = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...requested, promised: true })
       if (!listening.ok) continue
-      this.#listeners.push(asked)
-      this.#behind.set(`${transport} ${hostPort}`, { address: this.#address, port: containerPort })
+      this.#listeners.push(requested)
+      this.#hostPortTargets.set(`${transport} ${hostPort}`, { address: this.#address, port: containerPort })
       if (this.#closed) return this.close()
-      if (listening.value.moved && address !== node) this.notes.push(hostPortText(asked, listening.value))
+      if (listening.value.moved && address !== node) this.notes.push(hostPortMessage(requested, listening.value))
     }
   }
 
   /** Returns the address to which a connection to a host port is forwarded. */
-  behind(transport: Transport, { port }: SocketAddress): readonly SocketAddress[] {
-    const to = this.#behind.get(`${transport} ${port}`)
+  hostPortBackends(transport: Transport, { port }: SocketAddress): readonly SocketAddress[] {
+    const to = this.#hostPortTargets.get(`${transport} ${port}`)
     return to === undefined ? [] : [to]
   }
 
-  movedTo(port: number, at: SocketAddress, transport: Transport = 'TCP'): void {
+  recordMove(port: number, at: SocketAddress, transport: Transport = 'TCP'): void {
     const name = transport === 'TCP' ? `Port ${port}` : `${transport} port ${port}`
     this.moved.push({ transport, port, at: { address: at.address, port: at.port } })
-    this.notes.push(movedText(`${name} of container ${this.#container}`, port, false, at))
-    this.#changed()
+    this.notes.push(remappedPortMessage(`${name} of container ${this.#container}`, port, false, at))
+    this.#onMoved()
   }
 
   close(): void {
     this.#closed = true
-    for (const { kind, asked, at } of this.#servers.splice(0)) {
+    for (const { kind, requested, at } of this.#servers.splice(0)) {
       if (kind === 'http') this.#ctx.tell(this.#http, 'closeListener', at)
       else this.#ctx.tell(this.#grpc, 'closeListener', at)
-      this.#ctx.tell(this.#sockets, 'moved', { from: asked, to: null })
+      this.#ctx.tell(this.#sockets, 'moved', { from: requested, to: null })
     }
     for (const listener of this.#listeners.splice(0)) this.#ctx.tell(this.#sockets, 'closeListener', listener)
   }
 }
 
 // Formats the error as servers print it, such as `98: Address already in use`.
-const faultOf = ({ code, detail }: { readonly code: string; readonly detail: string }): string =>
+const formatBindError = ({ code, detail }: { readonly code: string; readonly detail: string }): string =>
   code === 'EADDRINUSE' ? '98: Address already in use' : `${code}: ${detail}`

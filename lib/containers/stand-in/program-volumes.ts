@@ -6,22 +6,23 @@ import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
 import { setOwn } from '../../runtime/std/index.js'
 import type { ProgramImage } from '../program/index.js'
 import type { ShellProtocol } from '../shell/index.js'
-import { shellVolume } from './runs.js'
+import { toShellVolume } from './runs.js'
 
 const timeoutMs = 20_000
 
 /** Returns the host directory of each writable volume by name, or an error message. */
-export function* programFolders(
+export function* prepareProgramFolders(
   shell: Ref<ShellProtocol>,
   { volumes, image }: ContainerConfig,
   { trustPods }: ProgramImage
 ): Flow<Readonly<Record<string, string>> | string> {
   const folders: Record<string, string> = {}
-  for (const volume of volumes.filter(isWritten)) {
-    const refusal = (why: string): string => `image "${image}" is a host program, and cannot mount "${volume.of ?? volume.name}": ${why}`
-    if (!isPlain(volume)) return refusal('hostPath volumes, devices and CSI volumes are not supported')
-    const folder = yield* ask(shell, timeoutMs, 'directoryOf', { volume: shellVolume(volume, false), confinesLinks: !trustPods })
-    if (!folder.ok) return refusal(folder.error.detail)
+  for (const volume of volumes.filter(isWritable)) {
+    const mountError = (reason: string): string =>
+      `image "${image}" is a host program, and cannot mount "${volume.of ?? volume.name}": ${reason}`
+    if (!isSupported(volume)) return mountError('hostPath volumes, devices and CSI volumes are not supported')
+    const folder = yield* ask(shell, timeoutMs, 'directoryOf', { volume: toShellVolume(volume, false), confinesLinks: !trustPods })
+    if (!folder.ok) return mountError(folder.error.detail)
     setOwn(folders, volume.name, folder.value)
   }
   return folders
@@ -29,10 +30,10 @@ export function* programFolders(
 
 /** Puts a stand-in's emptyDirs on disk from the start, so that a host program in the same pod sees the same files. */
 export function* shareWithProgram(shell: Ref<ShellProtocol>, { volumes }: ContainerConfig): Flow<void> {
-  for (const volume of volumes.filter(one => isWritten(one) && isPlain(one) && one.lasts !== true))
-    yield* ask(shell, timeoutMs, 'directoryOf', { volume: shellVolume(volume, false), confinesLinks: false })
+  for (const volume of volumes.filter(candidate => isWritable(candidate) && isSupported(candidate) && candidate.lasts !== true))
+    yield* ask(shell, timeoutMs, 'directoryOf', { volume: toShellVolume(volume, false), confinesLinks: false })
 }
 
-const isWritten = ({ kept, filesystem }: VolumeFiles): boolean => kept && filesystem !== 'cgroup2'
+const isWritable = ({ kept, filesystem }: VolumeFiles): boolean => kept && filesystem !== 'cgroup2'
 
-const isPlain = ({ isNode, folder, devices }: VolumeFiles): boolean => isNode !== true && folder === undefined && devices === undefined
+const isSupported = ({ isNode, folder, devices }: VolumeFiles): boolean => isNode !== true && folder === undefined && devices === undefined

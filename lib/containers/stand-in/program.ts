@@ -8,14 +8,15 @@ import { type GrpcCall, type GrpcStatus, grpcCodes } from '../../io/grpc/index.j
 import type { HttpRequest } from '../../io/http/index.js'
 import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import { type Answer, type Image, isFlow, type Process, type Running } from '../images/index.js'
+import { type Image, isFlow, type ProgramContext, type ProgramHandlers, type ProgramResponse } from '../images/index.js'
 import type { ContainerClient } from './client.js'
-import { healthFrame, serviceOf } from './health-check.js'
+import { decodeHealthService, encodeHealthResponse } from './health-check.js'
 import type { ContainerPorts } from './ports.js'
 import type { ContainerShell } from './shell.js'
 
 /** The container that a program runs in. */
-export interface Surroundings extends Pick<Process, 'isSigned' | 'certificate' | 'issue' | 'examine' | 'token' | 'uses'> {
+export interface ProgramEnvironment
+  extends Pick<ProgramContext, 'verifySignature' | 'certificate' | 'issue' | 'inspectCertificate' | 'token' | 'reportUsage'> {
   readonly config: ContainerConfig
   readonly ports: ContainerPorts
   readonly shell: ContainerShell
@@ -28,42 +29,47 @@ export interface Surroundings extends Pick<Process, 'isSigned' | 'certificate' |
 }
 
 export class ContainerProgram {
-  running: Running = {}
+  running: ProgramHandlers = {}
   /** The shell command to run, if the program hands over to the shell. */
-  shell: readonly string[] | undefined
-  module: string | undefined
-  over = false
+  shellArgv: readonly string[] | undefined
+  moduleUrl: string | undefined
+  hasExited = false
   readonly #image: Image
   readonly #argv: readonly string[]
-  readonly #in: Surroundings
-  readonly #exit: (code: number) => void
-  readonly #servers: { readonly kind: 'http' | 'grpc'; readonly port: number; readonly tls?: Parameters<Process['listenHttp']>[1] }[] = []
-  readonly #says: (readonly ['TCP' | 'UDP', number, Uint8Array | 'owner'])[] = []
+  readonly #environment: ProgramEnvironment
+  readonly #onExit: (code: number) => void
+  readonly #servers: {
+    readonly kind: 'http' | 'grpc'
+    readonly port: number
+    readonly tls?: Parameters<ProgramContext['listenHttp']>[1]
+  }[] = []
+  readonly #rawListeners: (readonly ['TCP' | 'UDP', number, Uint8Array | 'owner'])[] = []
 
   /** `exit` is called at most once. */
-  constructor(image: Image, argv: readonly string[], surroundings: Surroundings, exit: (code: number) => void) {
+  constructor(image: Image, argv: readonly string[], environment: ProgramEnvironment, exit: (code: number) => void) {
     this.#image = image
     this.#argv = argv
-    this.#in = surroundings
-    this.#exit = exit
+    this.#environment = environment
+    this.#onExit = exit
   }
 
   /** Starts the program. When this returns, the program is either serving or has exited. */
-  *begin(): Flow<void> {
-    const begun = this.#image.program.begin(this.#process())
-    this.running = isFlow(begun) ? yield* begun : begun
+  *start(): Flow<void> {
+    const started = this.#image.program.start(this.#createProcess())
+    this.running = isFlow(started) ? yield* started : started
     for (const { kind, port, tls } of this.#servers) {
-      if (this.over) return
-      const fault = yield* this.#in.ports.serve(kind, port, tls)
-      if (fault === undefined || this.over) continue
-      this.#in.write('stderr', `bind() to 0.0.0.0:${port} failed (${fault})\n`)
+      if (this.hasExited) return
+      const bindError = yield* this.#environment.ports.serve(kind, port, tls)
+      if (bindError === undefined || this.hasExited) continue
+      this.#environment.write('stderr', `bind() to 0.0.0.0:${port} failed (${bindError})\n`)
       this.#end(1)
     }
-    for (const [transport, port, bytes] of this.#says) if (!this.over) yield* this.#in.ports.say(transport, port, bytes)
+    for (const [transport, port, bytes] of this.#rawListeners)
+      if (!this.hasExited) yield* this.#environment.ports.listenRaw(transport, port, bytes)
   }
 
-  http(request: HttpRequest): Answer | Flow<Answer> {
-    const port = request.localPort === undefined ? undefined : this.#in.ports.askedFor(request.localPort)
+  http(request: HttpRequest): ProgramResponse | Flow<ProgramResponse> {
+    const port = request.localPort === undefined ? undefined : this.#environment.ports.requestedPortOf(request.localPort)
     return (
       this.running.http?.(port === undefined || port === request.localPort ? request : { ...request, localPort: port }) ?? {
         status: 503,
@@ -74,18 +80,20 @@ export class ContainerProgram {
 
   /** Returns the response to a gRPC health check, which is a message frame or an error status. */
   grpc({ id, message }: GrpcCall): { readonly id: number; readonly frame: Uint8Array } | ({ readonly id: number } & GrpcStatus) {
-    const isServing = this.running.health?.(serviceOf(message ?? new Uint8Array()))
-    return isServing === undefined ? { id, code: grpcCodes.notFound, text: 'unknown service' } : { id, frame: healthFrame(isServing) }
+    const isServing = this.running.health?.(decodeHealthService(message ?? new Uint8Array()))
+    return isServing === undefined
+      ? { id, code: grpcCodes.notFound, text: 'unknown service' }
+      : { id, frame: encodeHealthResponse(isServing) }
   }
 
   #end(code: number): void {
-    if (this.over) return
-    this.over = true
-    this.#exit(code)
+    if (this.hasExited) return
+    this.hasExited = true
+    this.#onExit(code)
   }
 
-  #process(): Process {
-    const { config, shell, client, nowMs, write, signal, run } = this.#in
+  #createProcess(): ProgramContext {
+    const { config, shell, client, nowMs, write, signal, run } = this.#environment
     return {
       argv: this.#argv,
       env: config.env,
@@ -103,11 +111,11 @@ export class ContainerProgram {
       err: line => write('stderr', `${line}\n`),
       exit: code => this.#end(code),
       listenHttp: (port, tls) => void this.#servers.push({ kind: 'http', port, tls }),
-      identify: (port, certificate) => this.#in.ports.identify(port, certificate),
+      setCertificate: (port, certificate) => this.#environment.ports.setCertificate(port, certificate),
       listenGrpcHealth: port => void this.#servers.push({ kind: 'grpc', port }),
-      say: (...said) => void this.#says.push(said),
-      hear: (transport, port) => void this.#says.push([transport, port, 'owner']),
-      look: path => shell.look(path),
+      listenWithFixedReply: (...listener) => void this.#rawListeners.push(listener),
+      listenSocket: (transport, port) => void this.#rawListeners.push([transport, port, 'owner']),
+      readEntry: path => shell.readEntry(path),
       open: path => shell.open(path),
       write: (path, bytes, mode) => shell.write(path, bytes, mode),
       exec: (argv, timeoutMs, stdin) =>
@@ -115,23 +123,23 @@ export class ContainerProgram {
       resolve: name => client.resolve(name),
       fetch: request => client.fetch(request),
       exchange: (to, bytes) => client.exchange(to, bytes),
-      isSigned: this.#in.isSigned,
-      certificate: this.#in.certificate,
-      issue: this.#in.issue,
-      examine: this.#in.examine,
-      token: this.#in.token,
+      verifySignature: this.#environment.verifySignature,
+      certificate: this.#environment.certificate,
+      issue: this.#environment.issue,
+      inspectCertificate: this.#environment.inspectCertificate,
+      token: this.#environment.token,
       kubeletCertificate: config.kubeletCertificate,
       uid: config.runAs.uid ?? 0,
       cwd: config.cwd ?? this.#image.cwd ?? '/',
       mayEscalate: config.mayEscalate !== false,
-      uses: this.#in.uses,
+      reportUsage: this.#environment.reportUsage,
       run,
       signal,
       shell: argv => {
-        this.shell = argv
+        this.shellArgv = argv
       },
       module: url => {
-        this.module = url
+        this.moduleUrl = url
       }
     }
   }

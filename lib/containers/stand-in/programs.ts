@@ -3,11 +3,11 @@
 
 import type { GrpcCall, GrpcProtocol } from '../../io/grpc/index.js'
 import type { HttpProtocol, HttpRequest } from '../../io/http/index.js'
-import type { HeardPiece } from '../../io/sockets/index.js'
+import type { ReceivedChunk } from '../../io/sockets/index.js'
 import type { Context, Flow, Ref } from '../../runtime/actor/index.js'
-import { type Answer, type Heard, type Image, isFlow, responseOf } from '../images/index.js'
+import { type Image, isFlow, type ProgramResponse, type SocketReply, toHttpResponse } from '../images/index.js'
 import type { ProgramCall, ShellOwner, ShellProtocol } from '../shell/index.js'
-import { ContainerProgram, type Surroundings } from './program.js'
+import { ContainerProgram, type ProgramEnvironment } from './program.js'
 
 export interface ProgramPorts {
   readonly http: Ref<HttpProtocol>
@@ -15,28 +15,28 @@ export interface ProgramPorts {
   readonly shell: Ref<ShellProtocol>
 }
 
-const unavailable: Answer = { status: 503, body: '' }
+const unavailable: ProgramResponse = { status: 503, body: '' }
 
 export class ContainerPrograms {
   #current: ContainerProgram | undefined
-  readonly #called = new Map<number, ContainerProgram>()
+  readonly #programsByCall = new Map<number, ContainerProgram>()
   readonly #ctx: Pick<Context<unknown>, 'tell' | 'run'>
   readonly #ports: ProgramPorts
   readonly #image: Image
-  readonly #in: Surroundings
+  readonly #environment: ProgramEnvironment
 
-  constructor(ctx: Pick<Context<unknown>, 'tell' | 'run'>, ports: ProgramPorts, image: Image, surroundings: Surroundings) {
+  constructor(ctx: Pick<Context<unknown>, 'tell' | 'run'>, ports: ProgramPorts, image: Image, environment: ProgramEnvironment) {
     this.#ctx = ctx
     this.#ports = ports
     this.#image = image
-    this.#in = surroundings
+    this.#environment = environment
   }
 
   /** Starts the container's main program. */
-  *begin(argv: readonly string[], exit: (code: number) => void): Flow<ContainerProgram> {
-    const program = new ContainerProgram(this.#image, argv, this.#in, exit)
+  *startMain(argv: readonly string[], exit: (code: number) => void): Flow<ContainerProgram> {
+    const program = new ContainerProgram(this.#image, argv, this.#environment, exit)
     this.#current = program
-    yield* program.begin()
+    yield* program.start()
     return program
   }
 
@@ -46,37 +46,37 @@ export class ContainerPrograms {
    * instead, unless it was started by an exec.
    */
   call({ id, call, argv, cwd, env, isExec }: Parameters<ShellOwner['shellProgram']>[0]): void {
-    const said = { stdout: '', stderr: '' }
-    let goesOn = false
+    const captured = { stdout: '', stderr: '' }
+    let writesToLog = false
     const end = (code: number): void => {
-      this.#called.delete(call)
-      this.#ctx.tell(this.#ports.shell, 'programEnded', { id, call, code, ...said })
+      this.#programsByCall.delete(call)
+      this.#ctx.tell(this.#ports.shell, 'programEnded', { id, call, code, ...captured })
     }
-    const write: Surroundings['write'] = (stream, text) => {
-      if (goesOn) this.#in.write(stream, text)
-      else said[stream] += text
+    const write: ProgramEnvironment['write'] = (stream, text) => {
+      if (writesToLog) this.#environment.write(stream, text)
+      else captured[stream] += text
     }
-    const own = { ...this.#in, config: { ...this.#in.config, cwd, env }, write }
-    const begun = (): void => {
-      goesOn = !isExec
+    const callEnvironment = { ...this.#environment, config: { ...this.#environment.config, cwd, env }, write }
+    const onStarted = (): void => {
+      writesToLog = !isExec
       for (const stream of ['stdout', 'stderr'] as const) {
-        if (!goesOn || said[stream] === '') continue
-        this.#in.write(stream, said[stream])
-        said[stream] = ''
+        if (!writesToLog || captured[stream] === '') continue
+        this.#environment.write(stream, captured[stream])
+        captured[stream] = ''
       }
     }
-    const program = new ContainerProgram(this.#image, argv, own, end)
-    this.#called.set(call, program)
-    this.#ctx.run(this.#play(program, begun, end))
+    const program = new ContainerProgram(this.#image, argv, callEnvironment, end)
+    this.#programsByCall.set(call, program)
+    this.#ctx.run(this.#startCalled(program, onStarted, end))
   }
 
   stop({ call }: ProgramCall): void {
-    this.#called.get(call)?.running.signal?.('SIGTERM')
+    this.#programsByCall.get(call)?.running.signal?.('SIGTERM')
   }
 
   /** Notifies the program that the contents of its volumes have changed. */
-  refreshed(): void {
-    const refreshed = this.#current?.running.refreshed?.()
+  handleVolumesChanged(): void {
+    const refreshed = this.#current?.running.onVolumeChanged?.()
     if (refreshed !== undefined) this.#ctx.run(refreshed)
   }
 
@@ -88,31 +88,31 @@ export class ContainerPrograms {
   }
 
   http(request: HttpRequest, isUp: boolean): void {
-    const answer = isUp && this.#current !== undefined ? this.#current.http(request) : unavailable
-    if (isFlow(answer)) this.#ctx.run(this.#answerLater(request, answer))
-    else this.#ctx.tell(this.#ports.http, 'respond', responseOf(request, answer))
+    const response = isUp && this.#current !== undefined ? this.#current.http(request) : unavailable
+    if (isFlow(response)) this.#ctx.run(this.#respondLater(request, response))
+    else this.#ctx.tell(this.#ports.http, 'respond', toHttpResponse(request, response))
   }
 
-  heard(piece: HeardPiece): Heard | Flow<Heard> {
-    return this.#current?.running.heard?.(piece) ?? { bytes: new Uint8Array(0), hangsUp: 'reset' }
+  handleSocketData(chunk: ReceivedChunk): SocketReply | Flow<SocketReply> {
+    return this.#current?.running.onData?.(chunk) ?? { bytes: new Uint8Array(0), hangsUp: 'reset' }
   }
 
   grpc(call: GrpcCall): void {
-    const answer = this.#current?.grpc(call)
-    if (answer === undefined) return
-    if ('frame' in answer) this.#ctx.tell(this.#ports.grpc, 'respond', answer)
-    else this.#ctx.tell(this.#ports.grpc, 'finish', answer)
+    const response = this.#current?.grpc(call)
+    if (response === undefined) return
+    if ('frame' in response) this.#ctx.tell(this.#ports.grpc, 'respond', response)
+    else this.#ctx.tell(this.#ports.grpc, 'finish', response)
   }
 
-  *#play(program: ContainerProgram, begun: () => void, end: (code: number) => void): Flow<void> {
-    yield* program.begin()
-    if (program.over) return
-    begun()
+  *#startCalled(program: ContainerProgram, onStarted: () => void, end: (code: number) => void): Flow<void> {
+    yield* program.start()
+    if (program.hasExited) return
+    onStarted()
     this.#current = program
     if (program.running.isDaemon) end(0)
   }
 
-  *#answerLater(request: HttpRequest, answer: Flow<Answer>): Flow<void> {
-    this.#ctx.tell(this.#ports.http, 'respond', responseOf(request, yield* answer))
+  *#respondLater(request: HttpRequest, response: Flow<ProgramResponse>): Flow<void> {
+    this.#ctx.tell(this.#ports.http, 'respond', toHttpResponse(request, yield* response))
   }
 }

@@ -1,9 +1,9 @@
 // The messages and addresses of the `containers` and `container` actors.
 
-import type { ContainerReport, Sight, SignalName, VolumeFiles } from '../../kubernetes/kubelet/index.js'
+import type { ContainerReport, ProcessVisibility, SignalName, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import { containerAddress as addressOf, type ContainerService, type RunningContainer, type VolumeService } from '../runtime/index.js'
-import type { Neighbour } from './neighbours.js'
+import type { VisibleProcess } from './neighbours.js'
 
 export type { ContainerEvents } from '../runtime/index.js'
 
@@ -17,7 +17,7 @@ export interface ContainerProtocol extends RunningContainer {
 }
 
 /** A signal and the PID to send it to. */
-export interface Told {
+export interface ProcessSignal {
   readonly pid: number
   readonly signal: SignalName
 }
@@ -28,7 +28,11 @@ export interface ContainersProtocol extends ContainerService, VolumeService {
    * Lists the processes of other containers that a container can see. With `told`, it signals one of them and returns
    * only that process.
    */
-  neighbours(of: { readonly config: ContainerReport['config']; readonly sight: Sight; readonly told?: Told }): readonly Neighbour[]
+  neighbours(request: {
+    readonly config: ContainerReport['config']
+    readonly sight: ProcessVisibility
+    readonly told?: ProcessSignal
+  }): readonly VisibleProcess[]
   /** Lets the thread of a paused module run again, so that it can handle a kill. */
   resumeThread(container: { readonly id: string }): void
   /** Sent by a container when it has exited. */

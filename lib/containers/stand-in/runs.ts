@@ -2,10 +2,10 @@
 
 import type { ContainerConfig, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, type Ref } from '../../runtime/actor/index.js'
-import { argvOf, type Image, runningOf } from '../images/index.js'
+import { argvOf, type Image, withoutEntrypointScript } from '../images/index.js'
 import type { ModuleRun } from '../module/index.js'
 import type { ShellFiles, ShellProtocol, ShellRun, ShellVolume } from '../shell/index.js'
-import { mainRun } from './shell.js'
+import { mainRunId } from './shell.js'
 
 const shellTimeoutMs = 20_000
 
@@ -15,28 +15,28 @@ const shellTimeoutMs = 20_000
  */
 export function* setVolumes(shell: Ref<ShellProtocol>, volumes: readonly VolumeFiles[], hasOwnThread: boolean): Flow<Outcome<void>> {
   for (const volume of volumes) {
-    const set = yield* ask(shell, shellTimeoutMs, 'volume', { ...shellVolume(volume, false), isOfOtherThread: hasOwnThread })
-    if (!set.ok) return set
+    const outcome = yield* ask(shell, shellTimeoutMs, 'volume', { ...toShellVolume(volume, false), isOfOtherThread: hasOwnThread })
+    if (!outcome.ok) return outcome
   }
   return { ok: true, value: undefined }
 }
 
 /**
- * With `isNews`, the content replaces that of an existing volume. Otherwise an existing volume is left unchanged,
+ * With `isUpdate`, the content replaces that of an existing volume. Otherwise an existing volume is left unchanged,
  * unless it is recreated for each container.
  */
-export function shellVolume(files: VolumeFiles, isNews: boolean): ShellVolume {
+export function toShellVolume(files: VolumeFiles, isUpdate: boolean): ShellVolume {
   const { of: _of, at, kept, isFrozen = false, nodePath, ...volume } = files
   return {
     ...volume,
     ...(nodePath !== undefined && !isFrozen && { nodePath }),
     ...(at !== undefined && volume.group !== undefined && { groupAt: at }),
     isProjected: !kept && !isFrozen,
-    ifAbsent: !isNews && !isFrozen
+    ifAbsent: !isUpdate && !isFrozen
   }
 }
 
-export function shellRun(config: ContainerConfig, image: Image, files: ShellFiles, id: number, argv: readonly string[]): ShellRun {
+export function buildShellRun(config: ContainerConfig, image: Image, files: ShellFiles, id: number, argv: readonly string[]): ShellRun {
   return {
     id,
     argv,
@@ -53,13 +53,13 @@ export function shellRun(config: ContainerConfig, image: Image, files: ShellFile
     ...config.runAs,
     programs: image.commands ?? [],
     seesOthers: config.sight !== undefined,
-    ...(id !== mainRun && { standsFor: runningOf(argvOf(image, config.command, config.args)) }),
-    ...(id === mainRun && { stdin: config.stdin === true, stdinOnce: config.stdinOnce === true, tty: config.tty === true })
+    ...(id !== mainRunId && { standsFor: withoutEntrypointScript(argvOf(image, config.command, config.args)) }),
+    ...(id === mainRunId && { stdin: config.stdin === true, stdinOnce: config.stdinOnce === true, tty: config.tty === true })
   }
 }
 
 /** A module only gets the volumes that are projected from API objects. */
-export function moduleRun(config: ContainerConfig, url: string, args: readonly string[]): ModuleRun {
+export function buildModuleRun(config: ContainerConfig, url: string, args: readonly string[]): ModuleRun {
   const { image, env, pod, resolvConf } = config
   const volumes = config.volumes.filter(({ kept }) => !kept)
   const mounts = config.mounts.filter(({ volume }) => volumes.some(({ name }) => name === volume))

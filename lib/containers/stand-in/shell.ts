@@ -6,20 +6,20 @@
 
 import type { ExecResult } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
-import type { ShellEntry, ShellExec, ShellFiles, ShellProtocol, ShellTalk } from '../shell/index.js'
-import { entryOf } from './image-files.js'
+import type { ShellExec, ShellFileEntry, ShellFiles, ShellProtocol, ShellSessionRequest } from '../shell/index.js'
+import { imageEntryAt } from './image-files.js'
 
-const lookTimeoutMs = 20_000
-const startingMs = 10
-const talkTimeoutMs = 20_000
+const fileTimeoutMs = 20_000
+const startPollMs = 10
+const sessionTimeoutMs = 20_000
 const writtenTimeoutMs = 500 // This is short because requests for the container's resource usage wait for it.
-export const mainRun = 1
-const companionRun = 2
+export const mainRunId = 1
+const companionRunId = 2
 const companionArgv = ['sleep', 'infinity']
 
 export class ContainerShell {
   /** True while the container's main command is running in the shell. */
-  mainRuns = false
+  isMainRunning = false
   readonly #shell: Ref<ShellProtocol>
   readonly #files: ShellFiles
   readonly #mounts: readonly { readonly path: string }[]
@@ -40,61 +40,61 @@ export class ContainerShell {
   }
 
   /** The IDs of the active runs. */
-  get runs(): readonly number[] {
-    return [...(this.mainRuns ? [mainRun] : []), ...(this.#companion === 'none' ? [] : [companionRun])]
+  get runIds(): readonly number[] {
+    return [...(this.isMainRunning ? [mainRunId] : []), ...(this.#companion === 'none' ? [] : [companionRunId])]
   }
 
-  ended(id: number): void {
-    if (id === mainRun) this.mainRuns = false
+  handleExit(id: number): void {
+    if (id === mainRunId) this.isMainRunning = false
     else this.#companion = 'none'
   }
 
   *exec(command: Omit<ShellExec, 'id'>): Flow<Outcome<ExecResult>> {
-    return yield* ask(this.#shell, command.timeoutMs + 1000, 'exec', { ...command, id: yield* this.#run() })
+    return yield* ask(this.#shell, command.timeoutMs + 1000, 'exec', { ...command, id: yield* this.#ensureRun() })
   }
 
-  *converse(talk: Omit<ShellTalk, 'id'>): Flow<Outcome<Source<{ readonly code: number }>>> {
-    return yield* open(this.#shell, talkTimeoutMs, 'converse', { ...talk, id: yield* this.#run() })
+  *openSession(session: Omit<ShellSessionRequest, 'id'>): Flow<Outcome<Source<{ readonly code: number }>>> {
+    return yield* open(this.#shell, sessionTimeoutMs, 'converse', { ...session, id: yield* this.#ensureRun() })
   }
 
   /** Reads a file or directory. Returns null if it does not exist or the container may not read it. */
-  *look(path: string): Flow<ShellEntry | null> {
+  *readEntry(path: string): Flow<ShellFileEntry | null> {
     const found = yield* this.open(path)
     return typeof found === 'string' ? null : found
   }
 
   /** Reads a file or directory. On failure, it returns the error message that Go would give. */
-  *open(path: string): Flow<ShellEntry | string> {
+  *open(path: string): Flow<ShellFileEntry | string> {
     const mounted = this.#mounts.some(mount => `${path}/`.startsWith(`${mount.path}/`) || mount.path.startsWith(`${path}/`))
-    const entry = mounted || this.runs.length > 0 ? null : entryOf(this.#files, path)
+    const entry = mounted || this.runIds.length > 0 ? null : imageEntryAt(this.#files, path)
     if (entry !== null) return entry
-    if (!mounted && this.runs.length === 0 && !path.startsWith('/proc/')) return `open ${path}: no such file or directory`
-    const found = yield* ask(this.#shell, lookTimeoutMs, 'look', { id: yield* this.#run(), path })
+    if (!mounted && this.runIds.length === 0 && !path.startsWith('/proc/')) return `open ${path}: no such file or directory`
+    const found = yield* ask(this.#shell, fileTimeoutMs, 'look', { id: yield* this.#ensureRun(), path })
     return found.ok ? found.value : found.error.detail
   }
 
   /** Writes a file. Returns undefined on success, or an error message. */
   *write(path: string, bytes: Uint8Array, mode: number): Flow<string | undefined> {
-    const written = yield* ask(this.#shell, lookTimeoutMs, 'write', { id: yield* this.#run(), path, bytes, mode })
+    const written = yield* ask(this.#shell, fileTimeoutMs, 'write', { id: yield* this.#ensureRun(), path, bytes, mode })
     return written.ok ? undefined : written.error.detail
   }
 
   /** Returns how many bytes the container has written outside its volumes. */
-  *written(): Flow<number> {
-    const [id] = this.runs
+  *writtenBytes(): Flow<number> {
+    const [id] = this.runIds
     if (id === undefined) return 0
     const written = yield* ask(this.#shell, writtenTimeoutMs, 'written', { id })
     return written.ok ? written.value : 0
   }
 
   /** Returns the ID of a run that can serve requests, and starts the companion if necessary. */
-  *#run(): Flow<number> {
-    if (this.mainRuns) return mainRun
-    while (this.#companion === 'starting') yield* sleep('real', startingMs)
+  *#ensureRun(): Flow<number> {
+    if (this.isMainRunning) return mainRunId
+    while (this.#companion === 'starting') yield* sleep('real', startPollMs)
     if (this.#companion === 'none') {
       this.#companion = 'starting'
-      this.#companion = (yield* this.#start(companionArgv, companionRun)) ? 'runs' : 'none'
+      this.#companion = (yield* this.#start(companionArgv, companionRunId)) ? 'runs' : 'none'
     }
-    return companionRun
+    return companionRunId
   }
 }

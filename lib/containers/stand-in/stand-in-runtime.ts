@@ -6,12 +6,12 @@
 import {
   type ContainerConfig,
   type ContainerReport,
+  type ContainerResize,
   type ContainerRuntime,
-  done,
-  type Pull,
   type PulledImage,
-  type Resize,
+  type PullResult,
   type RuntimeCapabilities,
+  resolvedFlow,
   type SandboxConfig,
   type SandboxReport
 } from '../../kubernetes/kubelet/index.js'
@@ -21,7 +21,7 @@ import { cgroupVolume, withCgroup } from './cgroup.js'
 import { containersThread } from './protocol.js'
 
 export interface StandInRuntimeOptions extends ActorRuntimeOptions {
-  readonly pull: (image: string) => Pull
+  readonly pull: (image: string) => PullResult
 }
 
 const startTimeoutMs = 30_000
@@ -32,7 +32,7 @@ export class StandInRuntime extends ActorRuntime implements ContainerRuntime {
   readonly name = 'stand-in'
   readonly capabilities = standInCapabilities
   readonly #thaw: (id: string) => void
-  readonly #pull: (image: string) => Pull
+  readonly #pull: (image: string) => PullResult
 
   constructor(ctx: ActorRuntimeContext, options: StandInRuntimeOptions) {
     super(ctx, options, startTimeoutMs)
@@ -40,7 +40,7 @@ export class StandInRuntime extends ActorRuntime implements ContainerRuntime {
     this.#thaw = id => ctx.tell(containersThread(options.machine), 'resumeThread', { id })
   }
 
-  protected override killedWhilePaused(id: string): void {
+  protected override onKilledWhilePaused(id: string): void {
     this.#thaw(id)
   }
 
@@ -49,11 +49,11 @@ export class StandInRuntime extends ActorRuntime implements ContainerRuntime {
   }
 
   runSandbox({ pod }: SandboxConfig): Flow<Outcome<SandboxReport>> {
-    return done({ ok: true, value: { pod } })
+    return resolvedFlow({ ok: true, value: { pod } })
   }
 
   stopSandbox(): Flow<Outcome<void>> {
-    return done({ ok: true, value: undefined })
+    return resolvedFlow({ ok: true, value: undefined })
   }
 
   removeSandbox(): void {} // A pod's volumes are removed with its last container.
@@ -63,21 +63,21 @@ export class StandInRuntime extends ActorRuntime implements ContainerRuntime {
     return pulled.ok ? pulled : undefined
   }
 
-  imageStatus(image: string): Flow<Pull | undefined> {
+  imageStatus(image: string): Flow<PullResult | undefined> {
     const pulled = this.#pull(image)
-    return done(pulled.ok || pulled.reason === 'InvalidImageName' ? pulled : undefined)
+    return resolvedFlow(pulled.ok || pulled.reason === 'InvalidImageName' ? pulled : undefined)
   }
 
-  pullImage(image: string): Flow<Pull> {
-    return done(this.#pull(image))
+  pullImage(image: string): Flow<PullResult> {
+    return resolvedFlow(this.#pull(image))
   }
 
   override start(config: ContainerConfig): Flow<Outcome<ContainerReport>> {
     return super.start(withCgroup(config))
   }
 
-  resize({ uid, name, resources }: Resize): Flow<Outcome<void>> {
-    this.refresh([cgroupVolume(uid, name, resources)])
-    return done({ ok: true, value: undefined })
+  resize({ uid, name, resources }: ContainerResize): Flow<Outcome<void>> {
+    this.refreshVolumes([cgroupVolume(uid, name, resources)])
+    return resolvedFlow({ ok: true, value: undefined })
   }
 }

@@ -1,9 +1,9 @@
 // An action is a fault or an object change that a user requests, as plain data. The dashboard and the playground share this type. The
 // dashboard's route, playground links and trace records call an action a `deed`, because those formats are released.
 
-import { type Fault, FaultError, sentenceOf as faultSentence, kindNamed, readFault } from '../../faults/index.js'
+import { type Fault, FaultError, describeFault as faultSentence, findFaultKind, readFault } from '../../faults/index.js'
 import { isObjectActionName, type ObjectAction, replicasMax, textLengthMax } from './object-action.js'
-import { isRaftAction, isRaftActionName, type RaftAction, raftSentence, readRaftAction } from './raft-action.js'
+import { describeRaftAction, isRaftAction, isRaftActionName, type RaftAction, readRaftAction } from './raft-action.js'
 
 export type Action = Fault | ObjectAction | RaftAction
 
@@ -13,19 +13,20 @@ type Fields = Readonly<Record<string, unknown>>
 
 export const isFault = (action: Action): action is Fault => !isObjectActionName(action.action) && !isRaftAction(action)
 
-export const isActionName = (name: unknown): boolean => isObjectActionName(name) || isRaftActionName(name) || kindNamed(name) !== undefined
+export const isActionName = (name: unknown): boolean =>
+  isObjectActionName(name) || isRaftActionName(name) || findFaultKind(name) !== undefined
 
 /** Validates untrusted input. Returns the action or an error message. */
 export function readAction(value: unknown): Action | string {
   if (typeof value !== 'object' || value === null) return 'an action must be an object'
-  const fields: Fields = 'deed' in value ? fromDeed(value) : (value as Fields)
+  const fields: Fields = 'deed' in value ? fromLegacyFormat(value) : (value as Fields)
   const { action } = fields
   if (!isActionName(action)) return `unknown action ${JSON.stringify(action)}`
   if (isRaftActionName(action)) return readRaftAction(action, fields)
-  return isObjectActionName(action) ? objectActionIn(action, fields) : faultIn(fields)
+  return isObjectActionName(action) ? parseObjectAction(action, fields) : tryReadFault(fields)
 }
 
-function objectActionIn(action: ObjectAction['action'], { text, key, replicas }: Fields): ObjectAction | string {
+function parseObjectAction(action: ObjectAction['action'], { text, key, replicas }: Fields): ObjectAction | string {
   if (action !== 'apply') {
     if (typeof key !== 'string' || key === '' || key.length > keyLengthMax) return `${action} needs the key of an object`
     if (action !== 'scale') return { action, key }
@@ -37,13 +38,13 @@ function objectActionIn(action: ObjectAction['action'], { text, key, replicas }:
 }
 
 /** Converts the released request format of the dashboard's route, such as `{ deed: 'cut', target: 'worker-1', other: 'control-0' }`. */
-const fromDeed = ({ deed, target, other, ...rest }: Fields): Fields => ({
+const fromLegacyFormat = ({ deed, target, other, ...rest }: Fields): Fields => ({
   ...rest,
   action: deed,
   targets: [target, other].filter(name => name !== undefined && name !== '')
 })
 
-function faultIn(fields: Fields): Fault | string {
+function tryReadFault(fields: Fields): Fault | string {
   try {
     return readFault(fields)
   } catch (error) {
@@ -53,9 +54,9 @@ function faultIn(fields: Fields): Fault | string {
 }
 
 /** Describes the action in a sentence addressed to the user, such as "You apply objects". */
-export function sentenceOf(action: Action): string {
+export function describeAction(action: Action): string {
   if (isFault(action)) return faultSentence(action)
-  if (isRaftAction(action)) return raftSentence(action)
+  if (isRaftAction(action)) return describeRaftAction(action)
   if (action.action === 'apply') return 'You apply objects'
   if (action.action === 'scale') return `You scale ${action.key} to ${action.replicas}`
   return `You ${action.action === 'remove' ? 'delete' : 'restart'} ${action.key}`

@@ -15,5 +15,5 @@ export const isObjectActionName = (name: unknown): name is ObjectAction['action'
   name === 'apply' || name === 'remove' || name === 'restart' || name === 'scale'
 
 /** The built-in kinds that `kubectl scale` and `kubectl rollout restart` take. */
-export const scaledKinds: readonly string[] = ['Deployment', 'StatefulSet', 'ReplicaSet', 'ReplicationController']
-export const restartedKinds: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet']
+export const scalableKinds: readonly string[] = ['Deployment', 'StatefulSet', 'ReplicaSet', 'ReplicationController']
+export const restartableKinds: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet']

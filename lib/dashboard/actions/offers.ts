@@ -6,13 +6,16 @@ import { catalogue, type FaultKind } from '../../faults/index.js'
  * The targets for which the dashboard offers faults: a control plane machine, a machine that runs a store member, a
  * node, a pod or an apiserver.
  */
-export type Victim = 'machine' | 'member' | 'node' | 'pod' | 'api'
+export type FaultTargetKind = 'machine' | 'member' | 'node' | 'pod' | 'api'
 
-function canHit({ takes, draws }: FaultKind, victim: Victim): boolean {
-  if (draws?.role === 'store') return victim === 'member'
-  if (victim === 'pod') return takes.includes('pod')
-  if (victim === 'api') return takes.includes('nothing')
-  return takes === 'node' ? victim === 'node' : takes !== 'pod' && takes !== 'future pod' && !takes.includes('nothing')
+function canTarget({ targetType, random }: FaultKind, targetKind: FaultTargetKind): boolean {
+  if (random?.role === 'store') return targetKind === 'member'
+  if (targetKind === 'pod') return targetType.includes('pod')
+  if (targetKind === 'api') return targetType.includes('nothing')
+  return targetType === 'node'
+    ? targetKind === 'node'
+    : targetType !== 'pod' && targetType !== 'future pod' && !targetType.includes('nothing')
 }
 
-export const faultsFor = (victim: Victim): FaultKind[] => catalogue.filter(kind => kind.mends !== true && canHit(kind, victim))
+export const faultsFor = (targetKind: FaultTargetKind): FaultKind[] =>
+  catalogue.filter(kind => kind.endsFaults !== true && canTarget(kind, targetKind))

@@ -21,11 +21,11 @@ const isTarget = (name: unknown): name is string => typeof name === 'string' && 
 /** Returns the validated action or an error message. A machine's name refers to the store member on that machine. */
 export function readRaftAction(action: RaftAction['action'], fields: Readonly<Record<string, unknown>>): RaftAction | string {
   const { targets: names, message } = fields
-  const known = action === 'drop' ? ['action', 'targets', 'message'] : ['action', 'targets']
-  const unknown = Object.keys(fields).find(name => !known.includes(name))
+  const allowedFields = action === 'drop' ? ['action', 'targets', 'message'] : ['action', 'targets']
+  const unknown = Object.keys(fields).find(name => !allowedFields.includes(name))
   if (unknown !== undefined) return `${action} has no option ${unknown.slice(0, 40)}`
-  const given = Array.isArray(names) && names.every(isTarget) ? names : []
-  const targets = [...new Set(given.map(name => (name.includes('/') ? name : `${name}/store`)))]
+  const validNames = Array.isArray(names) && names.every(isTarget) ? names : []
+  const targets = [...new Set(validNames.map(name => (name.includes('/') ? name : `${name}/store`)))]
   if (action === 'timeout')
     return targets.length > 0 && targets.length <= targetsMax ? { action, targets } : `timeout takes 1 to ${targetsMax} store members`
   if (targets.length !== 2) return 'drop takes two store members: the sender and the receiver'
@@ -33,5 +33,5 @@ export function readRaftAction(action: RaftAction['action'], fields: Readonly<Re
   return /^[1-9]\d{0,14}$/.test(String(message)) ? { action, targets, message: Number(message) } : 'drop takes a message number'
 }
 
-export const raftSentence = ({ action, targets }: RaftAction): string =>
+export const describeRaftAction = ({ action, targets }: RaftAction): string =>
   action === 'drop' ? `You drop a message from ${targets.join(' to ')}` : `You make ${targets.join(' and ')} time out`

@@ -10,13 +10,13 @@
 import type { StoreClient } from '../../kubernetes/apiserver/index.js'
 import { parseTime } from '../../kubernetes/object/index.js'
 import { type Flow, open, sleep } from '../../runtime/actor/index.js'
-import { unpacked } from '../../runtime/std/index.js'
-import { discreet, type ObjectRecord } from '../../runtime/trace/index.js'
+import { decodePackedValue } from '../../runtime/std/index.js'
+import { type ObjectRecord, redactSecret } from '../../runtime/trace/index.js'
 import type { StoreEvent, StoreKeyValue } from '../../store/storage/index.js'
-import { objectLine, storedObject } from '../cluster-history/index.js'
+import { decodeStoreEvent, formatObjectLine } from '../cluster-history/index.js'
 import type { ObjectText } from '../stream/index.js'
 
-type Told = ObjectRecord | ObjectText
+type FeedRecord = ObjectRecord | ObjectText
 
 export interface ObjectListener {
   readonly nowMs: number
@@ -25,18 +25,18 @@ export interface ObjectListener {
   nowUs(): number
   /** Converts a time on the cluster's clock to trace time. */
   usAt(clusterMs: number): number
-  objects(records: readonly Told[]): void
+  onChanges(records: readonly FeedRecord[]): void
   /** Receives objects that existed when the feed started and have not been reported yet. */
-  unchanged(records: readonly Told[]): void
+  onUnchanged(records: readonly FeedRecord[]): void
   /** Receives the object versions that precede the initial snapshot, in order. */
-  earlier(records: readonly Told[]): void
+  onEarlierVersions(records: readonly FeedRecord[]): void
 }
 
-const objects = { key: '/registry/', end: '/registry0' }
+const objectKeys = { key: '/registry/', end: '/registry0' }
 const eventKeys = { key: '/registry/events/', end: '/registry/events0' }
 const allButEvents = [
-  { key: objects.key, end: eventKeys.key },
-  { key: eventKeys.end, end: objects.end }
+  { key: objectKeys.key, end: eventKeys.key },
+  { key: eventKeys.end, end: objectKeys.end }
 ]
 /**
  * The feed watches all keys, not only objects. Every revision then produces an event, so a lagging member can be
@@ -45,17 +45,17 @@ const allButEvents = [
 const everyKey = { key: '\0', end: '\0' }
 const revisionsMax = 4096 // The number of past revisions to load.
 const earlierBytesMax = 16 << 20
-const behindMsMax = 10_000 // If the feed lags by more than this, it skips to the current state.
-const checkMs = 500
+const lagMsMax = 10_000 // If the feed lags by more than this, it skips to the current state.
+const revisionPollMs = 500
 const loadDeadlineMs = 10_000
 const openTimeoutMs = 2_000
 const idleMs = 1_000
 const reopenDelayMs = 50
 const watchWindow = 1024
-const restMs = 100 // The minimum interval between watch batches. Users would not notice more than ten updates per second.
+const batchIntervalMs = 100 // The minimum interval between watch batches. Users would not notice more than ten updates per second.
 const decoder = new TextDecoder()
 
-export interface Named {
+export interface ObjectIdentity {
   readonly apiVersion: string
   readonly kind: string
   readonly metadata: { readonly name: string; readonly namespace?: string }
@@ -63,18 +63,18 @@ export interface Named {
 
 export class ObjectFeed {
   /** The data that the feed is still loading. 'store' means that the store has not responded yet. */
-  awaits: 'store' | 'present' | 'past' | 'nothing' = 'store'
+  waitingFor: 'store' | 'present' | 'past' | 'nothing' = 'store'
   readonly #store: StoreClient
   readonly #listener: ObjectListener
-  readonly #known = new Set<string>()
+  readonly #existingKeys = new Set<string>()
   #revision = 0
   /** The keys that have been reported. They are tracked only until the Events are loaded. */
-  #touched: Set<string> | undefined = new Set()
+  #reportedKeys: Set<string> | undefined = new Set()
   /** The last write time of each object in the initial snapshot. It is cleared once the older versions are loaded. */
   readonly #startUs = new Map<string, number>()
   #lastUs = 0
   /** The store's revision at the last poll, and the time of that poll. */
-  #checked = { revision: 0, atUs: 0 }
+  #lastPoll = { revision: 0, atUs: 0 }
 
   constructor(store: StoreClient, listener: ObjectListener) {
     this.#store = store
@@ -83,25 +83,25 @@ export class ObjectFeed {
 
   /** The time since which the feed is missing changes, or undefined if it has reached the last polled revision. */
   get behindSinceUs(): number | undefined {
-    if (this.awaits === 'present') return 0
-    return this.#revision < this.#checked.revision ? this.#checked.atUs : undefined
+    if (this.waitingFor === 'present') return 0
+    return this.#revision < this.#lastPoll.revision ? this.#lastPoll.atUs : undefined
   }
 
   /** Polls the store's revision to detect whether the feed lags. */
-  *check(): Flow<void> {
-    for (; ; yield* sleep('real', checkMs)) {
-      if (this.#revision < this.#checked.revision) continue
+  *pollRevision(): Flow<void> {
+    for (; ; yield* sleep('real', revisionPollMs)) {
+      if (this.#revision < this.#lastPoll.revision) continue
       const current = yield* this.#store.revision(this.#listener.nowMs + openTimeoutMs)
-      if (current.ok) this.#checked = { revision: current.value.revision, atUs: this.#listener.nowUs() }
+      if (current.ok) this.#lastPoll = { revision: current.value.revision, atUs: this.#listener.nowUs() }
     }
   }
 
   /** Returns the kind and name of the object at a key such as `deployments/default/web`, if it exists. */
-  *named(key: string): Flow<Named | undefined> {
-    if (!this.#known.has(key)) return undefined
-    const at = objects.key + key
-    const kvs = yield* this.#store.all({ key: at, end: `${at}\0` }, this.#revision, this.#listener.nowMs + openTimeoutMs)
-    const object = typeof kvs === 'string' || kvs[0] === undefined ? undefined : storedObject(0, { type: 'put', kv: kvs[0] })?.object
+  *findObject(key: string): Flow<ObjectIdentity | undefined> {
+    if (!this.#existingKeys.has(key)) return undefined
+    const storeKey = objectKeys.key + key
+    const kvs = yield* this.#store.readAll({ key: storeKey, end: `${storeKey}\0` }, this.#revision, this.#listener.nowMs + openTimeoutMs)
+    const object = typeof kvs === 'string' || kvs[0] === undefined ? undefined : decodeStoreEvent(0, { type: 'put', kv: kvs[0] })?.object
     if (object === undefined || object === null) return undefined
     const { apiVersion, kind, metadata } = object
     const { name, namespace } = metadata
@@ -122,35 +122,36 @@ export class ObjectFeed {
     if (!current.ok) return false
     const newest = current.value.revision
     const isFirst = this.#revision === 0
-    if (isFirst) this.awaits = 'present'
-    const kvs = yield* this.#list(isFirst ? allButEvents : [objects], newest)
-    if (isFirst) this.awaits = kvs === undefined ? 'store' : 'past'
+    if (isFirst) this.waitingFor = 'present'
+    const kvs = yield* this.#list(isFirst ? allButEvents : [objectKeys], newest)
+    if (isFirst) this.waitingFor = kvs === undefined ? 'store' : 'past'
     if (kvs === undefined) return false
-    const told = this.#replace(kvs, newest)
+    const reported = this.#replace(kvs, newest)
     if (!isFirst) return true
-    for (const { key, atUs } of told) this.#startUs.set(objects.key + key, atUs)
+    for (const { key, atUs } of reported) this.#startUs.set(objectKeys.key + key, atUs)
     this.#listener.run(this.#loadPast(newest, new Map(kvs.map(kv => [kv.key, kv.modRevision]))))
     return true
   }
 
-  *#list(ranges: readonly (typeof objects)[], revision: number): Flow<StoreKeyValue[] | undefined> {
+  *#list(ranges: readonly (typeof objectKeys)[], revision: number): Flow<StoreKeyValue[] | undefined> {
     let all: StoreKeyValue[] = []
     for (const range of ranges) {
-      const kvs = yield* this.#store.all(range, revision, this.#listener.nowMs + loadDeadlineMs)
+      const kvs = yield* this.#store.readAll(range, revision, this.#listener.nowMs + loadDeadlineMs)
       if (typeof kvs === 'string') return undefined
       all = all.concat(kvs)
     }
     return all
   }
 
-  /** Loads the Events and the older object versions. `told` has the revision of each object in the initial snapshot. */
-  *#loadPast(startRevision: number, told: ReadonlyMap<string, number>): Flow<void> {
+  /** Loads the Events and the older object versions. `reported` has the revision of each object in the initial snapshot. */
+  *#loadPast(startRevision: number, reported: ReadonlyMap<string, number>): Flow<void> {
     const startUs = this.#listener.nowUs()
-    const takeEvents = (page: readonly StoreKeyValue[]): void => this.#tellUnchanged(page, startUs)
-    while ((yield* this.#store.pages(eventKeys, this.#revision, loadDeadlineMs, takeEvents)) !== 'done') yield* sleep('real', idleMs)
-    this.#touched = undefined
-    for (let back = revisionsMax; back > 0; back >>= 1) {
-      const from = Math.max(1, startRevision - back)
+    const handleEventPage = (page: readonly StoreKeyValue[]): void => this.#reportUnchanged(page, startUs)
+    while ((yield* this.#store.readPages(eventKeys, this.#revision, loadDeadlineMs, handleEventPage)) !== 'done')
+      yield* sleep('real', idleMs)
+    this.#reportedKeys = undefined
+    for (let revisionsBack = revisionsMax; revisionsBack > 0; revisionsBack >>= 1) {
+      const from = Math.max(1, startRevision - revisionsBack)
       const kvs = yield* this.#list(allButEvents, from)
       const changes = kvs && (yield* this.#changesBetween(from, startRevision))
       if (kvs === undefined || changes === undefined) continue
@@ -159,28 +160,28 @@ export class ObjectFeed {
       const records = versions.flatMap(event => {
         const { key, modRevision } = event.kv
         const nextUs = this.#startUs.get(key) ?? startUs
-        const isTold = told.get(key) === modRevision
-        lastUs = Math.max(lastUs, isTold ? nextUs : (this.#writtenUs(event.kv, startUs) ?? 0))
-        return isTold ? [] : (toldOf(Math.min(lastUs, nextUs), event) ?? [])
+        const isReported = reported.get(key) === modRevision
+        lastUs = Math.max(lastUs, isReported ? nextUs : (this.#writtenUs(event.kv, startUs) ?? 0))
+        return isReported ? [] : (toFeedRecord(Math.min(lastUs, nextUs), event) ?? [])
       })
-      this.#listener.earlier(records)
+      this.#listener.onEarlierVersions(records)
       break
     }
     this.#startUs.clear()
-    this.awaits = 'nothing'
+    this.waitingFor = 'nothing'
   }
 
-  #tellUnchanged(kvs: readonly StoreKeyValue[], startUs: number): void {
-    const untold = kvs.filter(({ key }) => this.#touched?.has(key.slice(objects.key.length)) !== true)
-    const records = untold.flatMap(kv => toldOf(this.#writtenUs(kv, startUs) ?? 0, { type: 'put', kv }) ?? [])
-    for (const { key } of records) this.#known.add(key)
-    this.#listener.unchanged(records)
+  #reportUnchanged(kvs: readonly StoreKeyValue[], startUs: number): void {
+    const unreported = kvs.filter(({ key }) => this.#reportedKeys?.has(key.slice(objectKeys.key.length)) !== true)
+    const records = unreported.flatMap(kv => toFeedRecord(this.#writtenUs(kv, startUs) ?? 0, { type: 'put', kv }) ?? [])
+    for (const { key } of records) this.#existingKeys.add(key)
+    this.#listener.onUnchanged(records)
   }
 
   /** Returns the changes between two revisions, except those to Events. Returns undefined if they cannot be read or are too large. */
   *#changesBetween(from: number, to: number): Flow<StoreEvent[] | undefined> {
-    const wanted = { ...everyKey, startRevision: from + 1, packed: true }
-    const opened = yield* open(this.#store.current, openTimeoutMs, 'watch', wanted, watchWindow)
+    const request = { ...everyKey, startRevision: from + 1, packed: true }
+    const opened = yield* open(this.#store.current, openTimeoutMs, 'watch', request, watchWindow)
     if (!opened.ok) return undefined
     const changes: StoreEvent[] = []
     let reached = from
@@ -204,22 +205,22 @@ export class ObjectFeed {
    */
   *#watch(): Flow<boolean> {
     const store = this.#store.current
-    const wanted = { ...everyKey, startRevision: this.#revision + 1, packed: true, restMs }
-    const opened = yield* open(store, openTimeoutMs, 'watch', wanted, watchWindow)
+    const request = { ...everyKey, startRevision: this.#revision + 1, packed: true, restMs: batchIntervalMs }
+    const opened = yield* open(store, openTimeoutMs, 'watch', request, watchWindow)
     if (!opened.ok) {
-      this.#store.leave(store)
+      this.#store.failOver(store)
       return opened.error.code !== 'compacted'
     }
     const source = opened.value
     for (const openedUs = this.#listener.nowUs(); !this.#isTooSlow(openedUs); ) {
-      const expected = this.#checked.revision
+      const expected = this.#lastPoll.revision
       const batch = yield* source.next(idleMs)
       if (batch.kind === 'items') {
-        this.#tell(batch.items.flatMap(({ events }) => events))
+        this.#reportEvents(batch.items.flatMap(({ events }) => events))
         for (const { revision } of batch.items) this.#revision = Math.max(this.#revision, revision)
       } else if (batch.kind !== 'idle' || this.#revision < expected) {
         source.close()
-        this.#store.leave(store)
+        this.#store.failOver(store)
         return !(batch.kind === 'failed' && batch.error.code === 'compacted')
       }
     }
@@ -229,54 +230,54 @@ export class ObjectFeed {
 
   #isTooSlow(openedUs: number): boolean {
     const sinceUs = Math.max(openedUs, this.behindSinceUs ?? Number.POSITIVE_INFINITY)
-    return (this.#listener.nowUs() - sinceUs) / 1000 > behindMsMax
+    return (this.#listener.nowUs() - sinceUs) / 1000 > lagMsMax
   }
 
-  #replace(kvs: readonly StoreKeyValue[], revision: number): Told[] {
+  #replace(kvs: readonly StoreKeyValue[], revision: number): FeedRecord[] {
     const nowUs = this.#listener.nowUs()
-    const there = new Set(kvs.map(({ key }) => key.slice(objects.key.length)))
-    const gone = [...this.#known].filter(key => !there.has(key))
+    const currentKeys = new Set(kvs.map(({ key }) => key.slice(objectKeys.key.length)))
+    const deletedKeys = [...this.#existingKeys].filter(key => !currentKeys.has(key))
     const changed = kvs.filter(({ modRevision }) => modRevision > this.#revision)
     this.#revision = revision
-    return this.#told([
-      ...gone.map(key => ({ what: 'object', atUs: nowUs, revision, key, object: null }) as const),
-      ...changed.map(kv => toldOf(Math.max(this.#lastUs, this.#writtenUs(kv, nowUs) ?? 0), { type: 'put', kv }))
+    return this.#reportRecords([
+      ...deletedKeys.map(key => ({ what: 'object', atUs: nowUs, revision, key, object: null }) as const),
+      ...changed.map(kv => toFeedRecord(Math.max(this.#lastUs, this.#writtenUs(kv, nowUs) ?? 0), { type: 'put', kv }))
     ])
   }
 
-  #tell(events: readonly StoreEvent[]): void {
+  #reportEvents(events: readonly StoreEvent[]): void {
     const nowUs = this.#listener.nowUs()
-    this.#told(events.map(event => toldOf(nowUs, event)))
+    this.#reportRecords(events.map(event => toFeedRecord(nowUs, event)))
   }
 
-  #told(records: readonly (Told | undefined)[]): Told[] {
-    const told = records.filter(record => record !== undefined)
-    for (const record of told) {
-      this.#touched?.add(record.key)
+  #reportRecords(records: readonly (FeedRecord | undefined)[]): FeedRecord[] {
+    const reported = records.filter(record => record !== undefined)
+    for (const record of reported) {
+      this.#reportedKeys?.add(record.key)
       this.#lastUs = Math.max(this.#lastUs, record.atUs) // A later revision must never get an earlier time.
-      if (record.what === 'object' && record.object === null) this.#known.delete(record.key)
-      else this.#known.add(record.key)
+      if (record.what === 'object' && record.object === null) this.#existingKeys.delete(record.key)
+      else this.#existingKeys.add(record.key)
     }
-    if (told.length > 0) this.#listener.objects(told)
-    return told
+    if (reported.length > 0) this.#listener.onChanges(reported)
+    return reported
   }
 
   /** Estimates when the object was last written from the latest timestamp in its managed fields. */
   #writtenUs({ value }: StoreKeyValue, nowUs: number): number | undefined {
-    const times = decoder.decode(unpacked(value)).matchAll(/"time":"([\dTZ:-]{20})"/g)
+    const times = decoder.decode(decodePackedValue(value)).matchAll(/"time":"([\dTZ:-]{20})"/g)
     const newest = [...times].reduce((last, [, time = '']) => (time > last ? time : last), '')
     const clusterMs = parseTime(newest)
     return clusterMs === undefined ? undefined : Math.min(nowUs, Math.max(0, this.#listener.usAt(clusterMs)))
   }
 }
 
-function toldOf(atUs: number, event: StoreEvent): Told | undefined {
+function toFeedRecord(atUs: number, event: StoreEvent): FeedRecord | undefined {
   const { type, kv } = event
-  if (type === 'put' && kv.key.startsWith(objects.key)) {
-    const key = kv.key.slice(objects.key.length)
-    const text = objectLine(atUs, key, kv)
+  if (type === 'put' && kv.key.startsWith(objectKeys.key)) {
+    const key = kv.key.slice(objectKeys.key.length)
+    const text = formatObjectLine(atUs, key, kv)
     if (text !== undefined) return { what: 'object text', atUs, key, text }
   }
-  const record = storedObject(atUs, event)
-  return record && discreet(record)
+  const record = decodeStoreEvent(atUs, event)
+  return record && redactSecret(record)
 }

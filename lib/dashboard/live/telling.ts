@@ -8,12 +8,12 @@
 
 import { httpPort } from '../../io/http/index.js'
 import { ask, type Flow, type Outcome, sleep } from '../../runtime/actor/index.js'
-import { traceLine, traceVersion } from '../../runtime/trace/index.js'
+import { formatTraceLine, traceVersion } from '../../runtime/trace/index.js'
 import { lagMsMax, type MarkTimes, markLine } from '../stream/index.js'
-import { headsOf } from './access.js'
-import type { Witness, WitnessContext } from './witness.js'
+import { responseHeaders } from './access.js'
+import type { ClusterRecorder, RecorderContext } from './witness.js'
 
-export type Extent =
+export type TraceStreamRange =
   /**
    * Resumes after the given mark. If that is not possible, the stream starts with a snapshot at `sinceUs` or the
    * present, whichever is earlier. Without `sinceUs`, it starts with the whole history.
@@ -24,106 +24,111 @@ export type Extent =
   /** Records for this duration and then ends. The output is meant for a trace file, and has no marks. */
   | { readonly forMs: number }
 
-export type Wish = Extent & {
+export type TraceStreamRequest = TraceStreamRange & {
   readonly id: number // The HTTP request's id.
   readonly name: string // Identifies this server instance. Marks from other instances are not valid.
   readonly title: string
 }
 
-const pieceLength = 1 << 20
-const waitMs = 100
+const chunkLength = 1 << 20
+const pollIntervalMs = 100
 const heartbeatMs = 500 // Heartbeats let a reader distinguish an idle cluster from a lagging stream.
 /** A reader that has missed more characters than this gets a new snapshot instead. */
 const missedLengthMax = 4 << 20
 /** A store without a quorum serves no objects. The wait is short, so that the user can still open the dashboard and heal the store. */
-const storeMsMax = 3_000
+const storeWaitMsMax = 3_000
 const loadMsMax = 30_000
 const writeTimeoutMs = 60_000
 /** The initial history is large, so a new reader is not considered to be behind during this period. */
-const patienceMs = 20_000
-const behindMax = 20
+const catchUpGraceMs = 20_000
+const batchesBehindMax = 20
 /** A recording runs this much longer, because records arrive with some delay. */
 const settleMs = 1_000
 const encoder = new TextEncoder()
 
-export class Telling {
-  readonly #ctx: WitnessContext
-  readonly #witness: Witness
-  readonly #wish: Wish
+export class TraceStream {
+  readonly #ctx: RecorderContext
+  readonly #recorder: ClusterRecorder
+  readonly #request: TraceStreamRequest
 
-  constructor(ctx: WitnessContext, witness: Witness, wish: Wish) {
+  constructor(ctx: RecorderContext, recorder: ClusterRecorder, request: TraceStreamRequest) {
     this.#ctx = ctx
-    this.#witness = witness
-    this.#wish = wish
+    this.#recorder = recorder
+    this.#request = request
   }
 
   *run(): Flow<void> {
     const http = this.#ctx.port(httpPort)
-    const { id } = this.#wish
-    this.#ctx.tell(http, 'begin', { id, status: 200, headers: headsOf('application/x-ndjson; charset=utf-8') })
-    const isWhole = yield* this.#tell()
-    this.#ctx.tell(http, isWhole ? 'end' : 'abort', { ids: [id] })
+    const { id } = this.#request
+    this.#ctx.tell(http, 'begin', { id, status: 200, headers: responseHeaders('application/x-ndjson; charset=utf-8') })
+    const isComplete = yield* this.#sendRecords()
+    this.#ctx.tell(http, isComplete ? 'end' : 'abort', { ids: [id] })
   }
 
   /** Returns false if the stream is incomplete and must be aborted. */
-  *#tell(): Flow<boolean> {
-    const { history, clock } = this.#witness
-    const wish = this.#wish
-    const endMs = 'forMs' in wish ? this.#ctx.nowMs + wish.forMs + settleMs : Number.POSITIVE_INFINITY
-    while (!this.#witness.hasLooked) yield* sleep('real', waitMs)
-    const head = { what: 'trace', version: traceVersion, source: 'cluster', title: wish.title, beganMs: clock.beganMs } as const
-    if (!(yield* this.#write(traceLine(head)))) return false
-    const needsPast = !('after' in wish) || wish.sinceUs === undefined
-    if (!(yield* this.#untilLoaded(needsPast))) return false
-    if ('before' in wish) {
-      const end = this.#batchAt(wish.before)
-      return end !== undefined && (yield* this.#begin(history.before(end), end))
+  *#sendRecords(): Flow<boolean> {
+    const { history, clock } = this.#recorder
+    const request = this.#request
+    const endMs = 'forMs' in request ? this.#ctx.nowMs + request.forMs + settleMs : Number.POSITIVE_INFINITY
+    while (!this.#recorder.hasPolled) yield* sleep('real', pollIntervalMs)
+    const header = { what: 'trace', version: traceVersion, source: 'cluster', title: request.title, beganMs: clock.startedMs } as const
+    if (!(yield* this.#write(formatTraceLine(header)))) return false
+    const needsPast = !('after' in request) || request.sinceUs === undefined
+    if (!(yield* this.#waitUntilLoaded(needsPast))) return false
+    if ('before' in request) {
+      const end = this.#batchAt(request.before)
+      return end !== undefined && (yield* this.#sendInitialState(history.before(end), end))
     }
-    const resumed = 'after' in wish ? this.#batchAt(wish.after) : undefined
-    if ('after' in wish && wish.sinceUs !== undefined) {
-      const next = resumed !== undefined && history.lengthFrom(resumed) <= missedLengthMax ? resumed : yield* this.#snapshot(wish.sinceUs)
+    const resumed = 'after' in request ? this.#batchAt(request.after) : undefined
+    if ('after' in request && request.sinceUs !== undefined) {
+      const next =
+        resumed !== undefined && history.lengthFrom(resumed) <= missedLengthMax ? resumed : yield* this.#sendSnapshot(request.sinceUs)
       return next !== undefined && (yield* this.#follow(next, endMs, next === resumed ? lagMsMax : 0))
     }
     const next = resumed ?? history.first
-    if (resumed === undefined && !(yield* this.#begin(history.base(), next))) return false
-    return yield* this.#follow(next, endMs, 'forMs' in wish ? Number.POSITIVE_INFINITY : patienceMs)
+    if (resumed === undefined && !(yield* this.#sendInitialState(history.base(), next))) return false
+    return yield* this.#follow(next, endMs, 'forMs' in request ? Number.POSITIVE_INFINITY : catchUpGraceMs)
   }
 
   /** Waits for the objects to load while the server is starting. Returns false if the reader has disconnected. */
-  *#untilLoaded(needsPast: boolean): Flow<boolean> {
-    const limitsMs = { store: storeMsMax, present: loadMsMax, past: needsPast ? loadMsMax : 0, nothing: 0 }
-    for (const beganMs = this.#ctx.nowMs; this.#ctx.nowMs - beganMs < limitsMs[this.#witness.awaits]; yield* sleep('real', waitMs))
-      if ('after' in this.#wish && !(yield* this.#write(markLine(this.#wish.after)))) return false
+  *#waitUntilLoaded(needsPast: boolean): Flow<boolean> {
+    const limitsMs = { store: storeWaitMsMax, present: loadMsMax, past: needsPast ? loadMsMax : 0, nothing: 0 }
+    for (
+      const startedMs = this.#ctx.nowMs;
+      this.#ctx.nowMs - startedMs < limitsMs[this.#recorder.waitingFor];
+      yield* sleep('real', pollIntervalMs)
+    )
+      if ('after' in this.#request && !(yield* this.#write(markLine(this.#request.after)))) return false
     return true
   }
 
   /** Sends a snapshot. Returns the number of the next batch, or undefined if the reader has disconnected. */
-  *#snapshot(wantedUs: number): Flow<number | undefined> {
-    const { history } = this.#witness
+  *#sendSnapshot(requestedUs: number): Flow<number | undefined> {
+    const { history } = this.#recorder
     const { next } = history
-    const sinceUs = Math.min(wantedUs, this.#witness.clock.nowUs())
-    return (yield* this.#begin(history.snapshot(sinceUs), next, { sinceUs })) ? next : undefined
+    const sinceUs = Math.min(requestedUs, this.#recorder.clock.nowUs())
+    return (yield* this.#sendInitialState(history.snapshot(sinceUs), next, { sinceUs })) ? next : undefined
   }
 
-  /** Sends the batches as they arrive. During the first `wholeMs`, the reader gets all messages even if it is behind. */
-  *#follow(from: number, endMs: number, wholeMs: number): Flow<boolean> {
-    const { history } = this.#witness
-    const patientUntilMs = this.#ctx.nowMs + wholeMs
+  /** Sends the batches as they arrive. During the first `graceMs`, the reader gets all messages even if it is behind. */
+  *#follow(from: number, endMs: number, graceMs: number): Flow<boolean> {
+    const { history } = this.#recorder
+    const graceEndMs = this.#ctx.nowMs + graceMs
     let next = from
     for (let sentMs = this.#ctx.nowMs; ; ) {
       if (next < history.first) return false
-      const isOver = this.#ctx.nowMs >= endMs
+      const isPastEnd = this.#ctx.nowMs >= endMs
       if (next < history.next) {
-        const isBehind = this.#ctx.nowMs > patientUntilMs && history.next - next > behindMax
-        const piece = history.read(next, pieceLength, isBehind)
-        next = piece.next
-        if (!(yield* this.#write(piece.text + this.#mark(next)))) return false
+        const isBehind = this.#ctx.nowMs > graceEndMs && history.next - next > batchesBehindMax
+        const chunk = history.read(next, chunkLength, isBehind)
+        next = chunk.next
+        if (!(yield* this.#write(chunk.text + this.#formatMark(next)))) return false
         sentMs = this.#ctx.nowMs
-      } else if (isOver) return true
+      } else if (isPastEnd) return true
       else if (this.#ctx.nowMs > sentMs + heartbeatMs) {
-        if (!(yield* this.#write(this.#mark(next)))) return false
+        if (!(yield* this.#write(this.#formatMark(next)))) return false
         sentMs = this.#ctx.nowMs
-      } else yield* sleep('real', waitMs)
+      } else yield* sleep('real', pollIntervalMs)
     }
   }
 
@@ -131,29 +136,29 @@ export class Telling {
    * Sends the lines that represent everything before batch `next`. The reader displays them as they arrive, but must
    * start over if it is interrupted.
    */
-  *#begin(lines: readonly string[], next: number, times: MarkTimes = {}): Flow<boolean> {
-    const isMarked = !('forMs' in this.#wish)
-    if (isMarked && !(yield* this.#write(markLine('', true, { ...times, sentUs: this.#witness.clock.nowUs() })))) return false
+  *#sendInitialState(lines: readonly string[], next: number, times: MarkTimes = {}): Flow<boolean> {
+    const isMarked = !('forMs' in this.#request)
+    if (isMarked && !(yield* this.#write(markLine('', true, { ...times, sentUs: this.#recorder.clock.nowUs() })))) return false
     let text = ''
     for (const line of lines) {
       text += line
-      if (text.length < pieceLength) continue
+      if (text.length < chunkLength) continue
       if (!(yield* this.#write(isMarked ? text + markLine('') : text))) return false
       text = ''
     }
-    return yield* this.#write(text + this.#mark(next))
+    return yield* this.#write(text + this.#formatMark(next))
   }
 
-  #mark(next: number): string {
-    const { history, clock } = this.#witness
-    if ('forMs' in this.#wish) return ''
-    return markLine(`${this.#wish.name}.${next}`, false, { sentUs: clock.nowUs(), untilUs: history.knownUsBefore(next) })
+  #formatMark(next: number): string {
+    const { history, clock } = this.#recorder
+    if ('forMs' in this.#request) return ''
+    return markLine(`${this.#request.name}.${next}`, false, { sentUs: clock.nowUs(), untilUs: history.knownUsBefore(next) })
   }
 
   /** Returns the batch number in a mark, or undefined if the mark is too old or from another incarnation of the server. */
   #batchAt(mark: string): number | undefined {
-    const { name } = this.#wish
-    const { history } = this.#witness
+    const { name } = this.#request
+    const { history } = this.#recorder
     const next = mark.startsWith(`${name}.`) ? Number.parseInt(mark.slice(name.length + 1), 10) : Number.NaN
     return next >= history.first && next <= history.next ? next : undefined
   }
@@ -161,8 +166,8 @@ export class Telling {
   /** Returns whether the write succeeded. */
   *#write(text: string): Flow<boolean> {
     if (text === '') return true
-    const body = { ids: [this.#wish.id], bytes: encoder.encode(text) }
-    const taken: Outcome<void> = yield* ask(this.#ctx.port(httpPort), writeTimeoutMs, 'write', body)
-    return taken.ok
+    const body = { ids: [this.#request.id], bytes: encoder.encode(text) }
+    const result: Outcome<void> = yield* ask(this.#ctx.port(httpPort), writeTimeoutMs, 'write', body)
+    return result.ok
   }
 }

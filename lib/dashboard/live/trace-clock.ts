@@ -23,7 +23,7 @@ export class TraceClock {
   }
 
   /** The cluster time at which the trace started. Advancing the cluster's clock later does not change it. */
-  get beganMs(): number {
+  get startedMs(): number {
     const { clusterMs, atUs, scale } = this.#first ?? this.#last
     return Math.round(clusterMs - (atUs / 1000) * scale)
   }
@@ -33,15 +33,15 @@ export class TraceClock {
   }
 
   usAt(clusterMs: number): number {
-    const { atUs, clusterMs: thenMs, scale } = this.#last
-    return Math.round(atUs + ((clusterMs - thenMs) * 1000) / scale)
+    const { atUs, clusterMs: recordedMs, scale } = this.#last
+    return Math.round(atUs + ((clusterMs - recordedMs) * 1000) / scale)
   }
 
   /**
    * Applies the clock records, which must be passed in order. The offset from real time is computed only once, because
    * real time does not jump.
    */
-  learn(records: readonly TraceRecord[]): void {
+  update(records: readonly TraceRecord[]): void {
     const isFirst = this.#last.atUs === 0
     const clocks = records.filter(record => record.what === 'clock')
     this.#first ??= clocks[0]

@@ -6,17 +6,17 @@
 import { tracePort } from '../../io/trace/index.js'
 import type { ServerProtocol, StoreClient } from '../../kubernetes/apiserver/index.js'
 import { ask, type Context, type Flow, ownerOf, type Ref } from '../../runtime/actor/index.js'
-import { streamOf, type TraceRecord, tiedMark } from '../../runtime/trace/index.js'
-import { History, type ObjectText, saysWarning } from '../stream/index.js'
-import { type Named, ObjectFeed } from './object-feed.js'
+import { ownershipOnlySuffix, streamOf, type TraceRecord } from '../../runtime/trace/index.js'
+import { HistoryBuffer, isWarningLine, type ObjectText } from '../stream/index.js'
+import { ObjectFeed, type ObjectIdentity } from './object-feed.js'
 import { TraceClock } from './trace-clock.js'
 
-export type WitnessContext = Pick<Context<never, 'look'>, 'nowMs' | 'clusterMs' | 'port' | 'tell' | 'run' | 'timer' | 'log'> & {
+export type RecorderContext = Pick<Context<never, 'look'>, 'nowMs' | 'clusterMs' | 'port' | 'tell' | 'run' | 'timer' | 'log'> & {
   readonly self: string
 }
 
-const lookMs = 150
-const lookUnwatchedMs = 1_000
+const pollIntervalMs = 150
+const unwatchedPollIntervalMs = 1_000
 const recordsMax = 10_000 // Per poll, except the first. Any excess stays in the threads' buffers, which may drop it.
 const traceTimeoutMs = 5_000
 const watchesTimeoutMs = 5_000
@@ -24,29 +24,29 @@ const watchesTimeoutMs = 5_000
 const messagesPerSecondMax = 60_000
 const limits = { lengthMax: 32 << 20, ageMsMax: 10 * 60_000, messagesPerSecondMax }
 
-export class Witness {
+export class ClusterRecorder {
   readonly #self: string
-  readonly history = new History(limits)
+  readonly history = new HistoryBuffer(limits)
   readonly clock: TraceClock
-  readonly #ctx: WitnessContext
+  readonly #ctx: RecorderContext
   readonly #feed: ObjectFeed
   readonly #apiservers: readonly Ref<ServerProtocol>[]
   #pending: (TraceRecord | ObjectText)[] = []
   #isWatched = false
-  #isLooking = false
+  #isPolling = false
   #tracedUs = 0 // The threads' records have been read up to this time.
   #tracingUs: number | undefined // The next value of `#tracedUs`, once the trace port is drained.
   /**
    * Set when a viewer connects. Watch requests are not retained while there is no viewer, so the open watches must be
    * fetched from the apiservers.
    */
-  #asksWatches = false
+  #needsWatchList = false
   /** Which objects the history still lacks. */
-  awaits: ObjectFeed['awaits'] = 'store'
+  waitingFor: ObjectFeed['waitingFor'] = 'store'
   /** Whether the first poll has finished. Until then, the recorder has neither the trace time nor any records. */
-  hasLooked = false
+  hasPolled = false
 
-  constructor(ctx: WitnessContext, store: StoreClient, apiservers: readonly Ref<ServerProtocol>[]) {
+  constructor(ctx: RecorderContext, store: StoreClient, apiservers: readonly Ref<ServerProtocol>[]) {
     this.#apiservers = apiservers
     this.#ctx = ctx
     this.#self = ctx.self
@@ -58,84 +58,84 @@ export class Witness {
       nowUs: () => this.clock.nowUs(),
       usAt: clusterMs => this.clock.usAt(clusterMs),
       run: flow => ctx.run(flow),
-      objects: records => this.tell(records),
-      unchanged: records => {
+      onChanges: records => this.addRecords(records),
+      onUnchanged: records => {
         this.history.addUnchanged(records.filter(record => !isWarning(record)))
-        this.tell(records.filter(isWarning))
+        this.addRecords(records.filter(isWarning))
       },
-      earlier: records => this.history.addEarlier(records)
+      onEarlierVersions: records => this.history.addEarlier(records)
     })
   }
 
-  named(key: string): Flow<Named | undefined> {
-    return this.#feed.named(key)
+  findObject(key: string): Flow<ObjectIdentity | undefined> {
+    return this.#feed.findObject(key)
   }
 
-  tell(records: readonly (TraceRecord | ObjectText)[]): void {
+  addRecords(records: readonly (TraceRecord | ObjectText)[]): void {
     for (const record of records) this.#pending.push(record)
   }
 
   /** Sets whether a dashboard is connected. While one is, the threads record more detail and are polled more often. */
-  watch(isWatched: boolean): void {
+  setWatched(isWatched: boolean): void {
     if (this.#isWatched === isWatched) return
     this.#isWatched = isWatched
     this.#ctx.tell(this.#ctx.port(tracePort), 'watch', { isWatched })
     if (!isWatched) return
-    this.#asksWatches = true
+    this.#needsWatchList = true
     this.#ctx.timer('look', 'real', 0)
   }
 
   /** Handles the polling timer. */
-  look(): void {
-    if (!this.#isLooking) this.#ctx.run(this.#look())
+  poll(): void {
+    if (!this.#isPolling) this.#ctx.run(this.#poll())
   }
 
-  *#look(): Flow<void> {
-    this.#isLooking = true
-    while ((yield* this.#read()) && !this.hasLooked);
-    this.#isLooking = false
+  *#poll(): Flow<void> {
+    this.#isPolling = true
+    while ((yield* this.#readTrace()) && !this.hasPolled);
+    this.#isPolling = false
     // The object feed starts after the first poll, because it needs the trace clock for its timestamps.
-    if (!this.hasLooked) for (const flow of [this.#feed.follow(), this.#feed.check()]) this.#ctx.run(flow)
-    this.hasLooked = true
-    if (this.#asksWatches) for (const apiserver of this.#apiservers) this.#ctx.run(this.#meetWatchers(apiserver))
-    this.#asksWatches = false
-    this.#ctx.timer('look', 'real', this.#isWatched ? lookMs : lookUnwatchedMs)
+    if (!this.hasPolled) for (const flow of [this.#feed.follow(), this.#feed.pollRevision()]) this.#ctx.run(flow)
+    this.hasPolled = true
+    if (this.#needsWatchList) for (const apiserver of this.#apiservers) this.#ctx.run(this.#recordOpenWatches(apiserver))
+    this.#needsWatchList = false
+    this.#ctx.timer('look', 'real', this.#isWatched ? pollIntervalMs : unwatchedPollIntervalMs)
   }
 
-  *#meetWatchers(to: Ref<ServerProtocol>): Flow<void> {
-    const answer = yield* ask(to, watchesTimeoutMs, 'watches')
-    if (!answer.ok) return // Clients that reconnect to another apiserver will appear in the trace.
-    const { revision, watches } = answer.value
+  *#recordOpenWatches(to: Ref<ServerProtocol>): Flow<void> {
+    const reply = yield* ask(to, watchesTimeoutMs, 'watches')
+    if (!reply.ok) return // Clients that reconnect to another apiserver will appear in the trace.
+    const { revision, watches } = reply.value
     const atUs = this.clock.nowUs()
-    for (const { from, text: asked, isTied, stream = 0 } of watches) {
-      const text = isTied === true ? asked + tiedMark : asked
-      if (ownerOf(from) !== this.#self) this.tell([{ what: 'watch', atUs, to, revision, from, text, ...streamOf('items', stream) }])
+    for (const { from, text: requestText, isTied, stream = 0 } of watches) {
+      const text = isTied === true ? requestText + ownershipOnlySuffix : requestText
+      if (ownerOf(from) !== this.#self) this.addRecords([{ what: 'watch', atUs, to, revision, from, text, ...streamOf('items', stream) }])
     }
   }
 
   /** Returns whether the threads' buffers hold more records. */
-  *#read(): Flow<boolean> {
+  *#readTrace(): Flow<boolean> {
     this.#tracingUs ??= this.clock.nowUs()
-    const answer = yield* ask(this.#ctx.port(tracePort), traceTimeoutMs, 'next', { recordsMax })
-    if (answer.ok) {
-      this.clock.learn(answer.value.records)
-      for (const record of answer.value.records) this.#witness(record)
-      if (!answer.value.isMore) [this.#tracedUs, this.#tracingUs] = [this.#tracingUs, undefined]
-    } else this.#ctx.log('no trace', { code: answer.error.code, detail: answer.error.detail })
+    const reply = yield* ask(this.#ctx.port(tracePort), traceTimeoutMs, 'next', { recordsMax })
+    if (reply.ok) {
+      this.clock.update(reply.value.records)
+      for (const record of reply.value.records) this.#addTraceRecord(record)
+      if (!reply.value.isMore) [this.#tracedUs, this.#tracingUs] = [this.#tracingUs, undefined]
+    } else this.#ctx.log('no trace', { code: reply.error.code, detail: reply.error.detail })
     const records = this.#pending
     this.#pending = []
     this.history.add(this.#ctx.nowMs, records, Math.min(this.#tracedUs, this.#feed.behindSinceUs ?? this.#tracedUs))
-    this.awaits = this.#feed.awaits
-    return answer.ok && answer.value.isMore
+    this.waitingFor = this.#feed.waitingFor
+    return reply.ok && reply.value.isMore
   }
 
-  #witness(record: TraceRecord): void {
+  #addTraceRecord(record: TraceRecord): void {
     if (record.what !== 'message') return void this.#pending.push(record)
     const { from, to } = record
     const isOwn = this.#isOwn(from) || this.#isOwn(to)
     if (isOwn && !from.endsWith('/apiserver') && !to.endsWith('/apiserver')) return
-    const isSilent = record.text !== '' && silent.some(port => from.endsWith(port) || to.endsWith(port))
-    this.#pending.push(isSilent ? { ...record, text: '' } : record)
+    const isSensitive = record.text !== '' && sensitivePorts.some(port => from.endsWith(port) || to.endsWith(port))
+    this.#pending.push(isSensitive ? { ...record, text: '' } : record)
   }
 
   #isOwn(address: string): boolean {
@@ -143,7 +143,7 @@ export class Witness {
   }
 }
 
-const isWarning = (record: TraceRecord | ObjectText): boolean => record.what === 'object text' && saysWarning(record.text)
+const isWarning = (record: TraceRecord | ObjectText): boolean => record.what === 'object text' && isWarningLine(record.text)
 
 /** The text of messages to and from these ports is removed. They handle tokens, passwords, encryption keys and the audit log. */
-const silent = [':secrets', ':named-files', ':local-grpc']
+const sensitivePorts = [':secrets', ':named-files', ':local-grpc']

@@ -4,17 +4,17 @@
 // applied.
 
 import { type ApiClient, isNotFound, type Resource } from '../../kubernetes/client/index.js'
-import { isManifest, objectsIn, readDocuments } from '../../kubernetes/yaml/index.js'
+import { flattenManifestLists, isManifest, readDocuments } from '../../kubernetes/yaml/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
 import { firstNames } from '../../runtime/std/index.js'
 
 /** The outcome of an action, with a message for the user. */
-export interface Answer {
+export interface ActionResult {
   readonly ok: boolean
   readonly text: string
 }
 
-export interface Reference {
+export interface ObjectRef {
   readonly apiVersion: string
   readonly kind: string
   readonly metadata: { readonly name: string; readonly namespace?: string }
@@ -23,69 +23,74 @@ export interface Reference {
 const objectsMax = 1000
 const namespaceDefault = 'default'
 
-export function* applyText(api: ApiClient, text: string): Flow<Answer> {
+export function* applyText(api: ApiClient, text: string): Flow<ActionResult> {
   const objects = readObjects(text)
   if (typeof objects === 'string') return { ok: false, text: objects }
   const applied: string[] = []
   for (const object of objects) {
-    const found = yield* resourceOf(api, object)
-    const at = { name: object.metadata.name, namespace: object.metadata.namespace ?? namespaceDefault }
-    const answer = typeof found === 'string' ? found : yield* api.patch(found, at, object, { type: 'apply', force: true })
-    const fault = typeof answer === 'string' ? answer : answer.ok ? undefined : answer.error.message
-    if (fault !== undefined) {
-      const before = applied.length === 0 ? '' : ` Before this error, ${listed(applied)}.`
-      return { ok: false, text: `${nameOf(object)}: ${fault}.${before}` }
+    const resource = yield* discoverResource(api, object)
+    const target = { name: object.metadata.name, namespace: object.metadata.namespace ?? namespaceDefault }
+    const response = typeof resource === 'string' ? resource : yield* api.patch(resource, target, object, { type: 'apply', force: true })
+    const error = typeof response === 'string' ? response : response.ok ? undefined : response.error.message
+    if (error !== undefined) {
+      const appliedNote = applied.length === 0 ? '' : ` Before this error, ${formatApplied(applied)}.`
+      return { ok: false, text: `${formatKindAndName(object)}: ${error}.${appliedNote}` }
     }
-    applied.push(nameOf(object))
+    applied.push(formatKindAndName(object))
   }
-  return { ok: true, text: `${listed(applied)}.` }
+  return { ok: true, text: `${formatApplied(applied)}.` }
 }
 
 /** Requests the deletion of the object and its dependents. The object may continue to exist for a while. */
-export function* removeObject(api: ApiClient, object: Reference): Flow<Answer> {
-  const found = yield* resourceOf(api, object)
-  if (typeof found === 'string') return { ok: false, text: found }
-  const answer = yield* api.delete(found, object.metadata, { propagationPolicy: 'Background' })
-  if (answer.ok) return { ok: true, text: `${nameOf(object)} was deleted.` }
-  return { ok: false, text: isNotFound(answer) ? `${nameOf(object)} was already deleted.` : `${nameOf(object)}: ${answer.error.message}.` }
+export function* removeObject(api: ApiClient, object: ObjectRef): Flow<ActionResult> {
+  const resource = yield* discoverResource(api, object)
+  if (typeof resource === 'string') return { ok: false, text: resource }
+  const response = yield* api.delete(resource, object.metadata, { propagationPolicy: 'Background' })
+  if (response.ok) return { ok: true, text: `${formatKindAndName(object)} was deleted.` }
+  return {
+    ok: false,
+    text: isNotFound(response)
+      ? `${formatKindAndName(object)} was already deleted.`
+      : `${formatKindAndName(object)}: ${response.error.message}.`
+  }
 }
 
-export const nameOf = ({ kind, metadata }: Reference): string => `${kind} ${metadata.name}`
+export const formatKindAndName = ({ kind, metadata }: ObjectRef): string => `${kind} ${metadata.name}`
 
-function listed(names: readonly string[]): string {
-  const shown = firstNames(names, names.length > 4 ? 3 : 4)
-  return `${shown} ${names.length === 1 ? 'was' : 'were'} applied`
+function formatApplied(names: readonly string[]): string {
+  const list = firstNames(names, names.length > 4 ? 3 : 4)
+  return `${list} ${names.length === 1 ? 'was' : 'were'} applied`
 }
 
 // Parsing
 
 /** Returns the objects from all documents and lists in the text, or an error message. */
-export function readObjects(text: string): readonly Reference[] | string {
+export function readObjects(text: string): readonly ObjectRef[] | string {
   let objects: readonly unknown[]
   try {
-    objects = objectsIn(readDocuments(text))
+    objects = flattenManifestLists(readDocuments(text))
   } catch (error) {
     return `The text is not valid YAML: ${(error as Error).message.replace(/^yaml: |:$/g, '')}.`
   }
   if (objects.length > objectsMax) return `The text has ${objects.length} objects, and the limit is ${objectsMax}.`
-  const at = objects.findIndex(object => !isManifest(object) || typeof (object.metadata.namespace ?? '') !== 'string')
-  if (at >= 0) return `Object ${at + 1} needs apiVersion, kind and metadata.name.`
-  return objects.length === 0 ? 'The text contains no objects.' : (objects as readonly Reference[])
+  const invalidIndex = objects.findIndex(object => !isManifest(object) || typeof (object.metadata.namespace ?? '') !== 'string')
+  if (invalidIndex >= 0) return `Object ${invalidIndex + 1} needs apiVersion, kind and metadata.name.`
+  return objects.length === 0 ? 'The text contains no objects.' : (objects as readonly ObjectRef[])
 }
 
 // Discovery
 
-interface Discovered {
+interface ApiResourceList {
   readonly resources: readonly { readonly name: string; readonly kind: string; readonly namespaced: boolean }[]
 }
 
 /** Looks up the kind through API discovery on every call, because kinds can be added and removed. */
-export function* resourceOf(api: ApiClient, { apiVersion, kind }: Reference): Flow<Resource | string> {
+export function* discoverResource(api: ApiClient, { apiVersion, kind }: ObjectRef): Flow<Resource | string> {
   const [version = '', group = ''] = apiVersion.split('/').reverse()
-  const unknown = `this cluster has no kind ${kind} in ${apiVersion}`
+  const unknownKindMessage = `this cluster has no kind ${kind} in ${apiVersion}`
   const parts = [group, version].filter(part => part !== '').map(encodeURIComponent)
-  const found = yield* api.call<Discovered>('GET', `${group === '' ? '/api' : '/apis'}/${parts.join('/')}`)
-  if (!found.ok) return isNotFound(found) ? unknown : found.error.message
-  const one = found.value.resources.find(({ name, kind: its }) => its === kind && !name.includes('/'))
-  return one === undefined ? unknown : { group, version, kind, plural: one.name, namespaced: one.namespaced }
+  const discovery = yield* api.call<ApiResourceList>('GET', `${group === '' ? '/api' : '/apis'}/${parts.join('/')}`)
+  if (!discovery.ok) return isNotFound(discovery) ? unknownKindMessage : discovery.error.message
+  const match = discovery.value.resources.find(({ name, kind: resourceKind }) => resourceKind === kind && !name.includes('/'))
+  return match === undefined ? unknownKindMessage : { group, version, kind, plural: match.name, namespaced: match.namespaced }
 }

@@ -1,4 +1,4 @@
 // Applies, scales, restarts and deletes objects through the API.
 
-export { type Answer, applyText, removeObject } from './apply.js'
-export { changeObjects } from './change.js'
+export { type ActionResult, applyText, removeObject } from './apply.js'
+export { performObjectAction } from './change.js'

@@ -1,16 +1,16 @@
 // The messages between the dashboard and the workers that run simulations.
 
-import type { GivenExperiment, Progress } from '../../chaos/experiment/index.js'
+import type { ExperimentProgress, SubmittedExperiment } from '../../chaos/experiment/index.js'
 import type { FaultList } from '../../faults/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
-import type { Piece } from './conductor.js'
-import type { Answer } from './index.js'
+import type { PlaygroundRun } from './conductor.js'
+import type { ActionResult } from './index.js'
 import type { SimLink } from './link-format.js'
 import type { PlannedAction } from './scripted-world.js'
 
 export type ToWorld =
-  | { readonly type: 'play'; readonly piece: Piece }
+  | { readonly type: 'play'; readonly piece: PlaygroundRun }
   /** The user has started to click or type, so the real simulation will soon be needed in place of the recording. */
   | { readonly type: 'load' }
   | { readonly type: 'setSpeed'; readonly speed: number }
@@ -27,7 +27,7 @@ export type FromWorld =
   | { readonly type: 'paced'; readonly speed: number }
   | { readonly type: 'told'; readonly text: string }
   | { readonly type: 'did'; readonly deeds: readonly PlannedAction[] }
-  | { readonly type: 'answered'; readonly id: number; readonly answer: Answer }
+  | { readonly type: 'answered'; readonly id: number; readonly answer: ActionResult }
   | { readonly type: 'faults'; readonly list: FaultList; readonly nowMs: number }
   /** A heartbeat that a worker sends every second while it runs a user's code. */
   | { readonly type: 'alive' }
@@ -43,13 +43,13 @@ export interface ToSim {
 
 /** The message to the worker that runs an experiment in the simulator. */
 export interface ToExperiment {
-  readonly given: GivenExperiment
+  readonly given: SubmittedExperiment
   /** Whether to send the trace records, so that the user can view the run. */
   readonly isRecorded: boolean
 }
 
 export type FromExperiment =
-  | { readonly type: 'progress'; readonly progress: Progress; readonly records: readonly TraceRecord[] }
+  | { readonly type: 'progress'; readonly progress: ExperimentProgress; readonly records: readonly TraceRecord[] }
   | { readonly type: 'failed'; readonly reason: string }
 
 /** The type of a worker's global scope. The DOM typings only describe that of a window. */

@@ -3,8 +3,14 @@
 // Older batches are folded into `base`, so `base` followed by all batches gives the full state and the recent past. State is never dropped.
 // Messages may be dropped, and a gap record counts them.
 
-import { type MessageRecord, messagesText, type ObjectRecord, type TraceRecord, traceLine } from '../../runtime/trace/index.js'
-import { fairShare } from './fair-share.js'
+import {
+  encodeMessageBatches,
+  formatTraceLine,
+  type MessageRecord,
+  type ObjectRecord,
+  type TraceRecord
+} from '../../runtime/trace/index.js'
+import { sampleMessages } from './fair-share.js'
 
 export interface HistoryLimits {
   readonly lengthMax: number // The total number of characters in the buffered lines.
@@ -12,8 +18,8 @@ export interface HistoryLimits {
   readonly messagesPerSecondMax: number // Measured in trace time.
 }
 
-const eventNames = 'object events/'
-const shortestSeconds = 0.15 // A batch that spans less time than this still gets the message budget for this duration.
+const eventNamePrefix = 'object events/'
+const batchSecondsMin = 0.15 // A batch that spans less time than this still gets the message budget for this duration.
 
 /** An existing object whose record is already serialized as a trace line. */
 export interface ObjectText {
@@ -32,7 +38,7 @@ interface Line {
   readonly name: string
   readonly text: string
   /** Whether later snapshots can omit the line, as for a deleted object. */
-  readonly isOver: boolean
+  readonly isTransient: boolean
 }
 
 interface Span {
@@ -50,18 +56,18 @@ interface Batch extends Span {
   readonly length: number
 }
 
-export interface Piece {
+export interface HistoryChunk {
   readonly text: string
   /** The number of the next batch to read. */
   readonly next: number
 }
 
-export class History {
+export class HistoryBuffer {
   readonly #limits: HistoryLimits
   readonly #base = new Map<string, string>()
   #earlier: readonly string[] = [] // Object versions from before the first batch. They are evicted together with it.
   #batches: Batch[] = []
-  #forgotten: Span | undefined
+  #evictedSpan: Span | undefined
   #length = 0
   #next = 1
   #knownUs = 0
@@ -91,12 +97,12 @@ export class History {
       this.#length -= length
       count++
     }
-    for (const batch of this.#batches.splice(0, count)) this.#settle(batch)
+    for (const batch of this.#batches.splice(0, count)) this.#foldIntoBase(batch)
   }
 
   /** Adds objects that existed before the first batch and have not changed since. */
   addUnchanged(records: readonly (ObjectRecord | ObjectText)[]): void {
-    for (const record of records) apply(this.#base, lineOf(record))
+    for (const record of records) applyLine(this.#base, lineOf(record))
   }
 
   /** Sets the older object versions that the batches have superseded. They must be in order. */
@@ -116,7 +122,7 @@ export class History {
 
   /** Returns the lines that describe the state before the oldest batch. */
   base(): string[] {
-    return (this.#forgotten === undefined ? [] : [gapLine(this.#forgotten)]).concat(this.#earlier, eventsLast(this.#base))
+    return (this.#evictedSpan === undefined ? [] : [gapLine(this.#evictedSpan)]).concat(this.#earlier, eventsLast(this.#base))
   }
 
   /** Returns the state at `sinceUs` and all later changes, without messages. Earlier Events are included only if they are warnings. */
@@ -125,11 +131,11 @@ export class History {
     const later: string[] = []
     for (const { lines } of this.#batches) {
       for (const line of lines) {
-        if (line.atUs < sinceUs) apply(states, line)
+        if (line.atUs < sinceUs) applyLine(states, line)
         else later.push(line.text)
       }
     }
-    for (const [name, text] of states) if (name.startsWith(eventNames) && !saysWarning(text)) states.delete(name)
+    for (const [name, text] of states) if (name.startsWith(eventNamePrefix) && !isWarningLine(text)) states.delete(name)
     return eventsLast(states).concat(later)
   }
 
@@ -139,20 +145,20 @@ export class History {
     return this.base().concat(batches.flatMap(({ lines, messageLines }) => [...lines.map(({ text }) => text), messageLines]))
   }
 
-  /** Reads about `lengthMax` characters, starting at batch `from`. If `isBrief` is set, a gap record replaces the messages. */
-  read(from: number, lengthMax: number, isBrief: boolean): Piece {
+  /** Reads about `lengthMax` characters, starting at batch `from`. If `omitsMessages` is set, a gap record replaces the messages. */
+  read(from: number, lengthMax: number, omitsMessages: boolean): HistoryChunk {
     const parts: string[] = []
     let length = 0
     let next = from
-    let left: Span | undefined
-    for (let at = from - this.first; at < this.#batches.length && length < lengthMax; at++, next++) {
-      const batch = this.#batches[at] as Batch
+    let omitted: Span | undefined
+    for (let index = from - this.first; index < this.#batches.length && length < lengthMax; index++, next++) {
+      const batch = this.#batches[index] as Batch
       for (const { text } of batch.lines) parts.push(text)
-      if (isBrief) left = joined(left, batch)
+      if (omitsMessages) omitted = mergeSpans(omitted, batch)
       else parts.push(batch.messageLines)
-      length += isBrief ? batch.length - batch.messageLines.length : batch.length
+      length += omitsMessages ? batch.length - batch.messageLines.length : batch.length
     }
-    if (left !== undefined) parts.push(gapLine(left))
+    if (omitted !== undefined) parts.push(gapLine(omitted))
     return { text: parts.join(''), next }
   }
 
@@ -163,44 +169,44 @@ export class History {
     for (const record of records) {
       if (record.what === 'message') messages.push(record)
       else if (record.what === 'gap')
-        missing = joined(missing, { sinceUs: record.sinceUs, untilUs: record.atUs, messages: record.messages })
+        missing = mergeSpans(missing, { sinceUs: record.sinceUs, untilUs: record.atUs, messages: record.messages })
       else lines.push({ atUs: record.atUs, ...lineOf(record) })
     }
     const { sinceUs, untilUs } = spanOf(messages)
-    const seconds = Math.max(shortestSeconds, (untilUs - sinceUs) / 1e6)
-    const kept = fairShare(messages, Math.round(this.#limits.messagesPerSecondMax * seconds))
-    missing = joined(missing, { sinceUs, untilUs, messages: messages.length - kept.length })
-    if (missing !== undefined) lines.push({ atUs: missing.untilUs, name: '', text: gapLine(missing), isOver: true })
-    const messageLines = messagesText(kept)
+    const seconds = Math.max(batchSecondsMin, (untilUs - sinceUs) / 1e6)
+    const sampled = sampleMessages(messages, Math.round(this.#limits.messagesPerSecondMax * seconds))
+    missing = mergeSpans(missing, { sinceUs, untilUs, messages: messages.length - sampled.length })
+    if (missing !== undefined) lines.push({ atUs: missing.untilUs, name: '', text: gapLine(missing), isTransient: true })
+    const messageLines = encodeMessageBatches(sampled)
     const length = lines.reduce((sum, { text }) => sum + text.length, messageLines.length)
-    const span = { sinceUs, untilUs, messages: kept.length }
+    const span = { sinceUs, untilUs, messages: sampled.length }
     this.#batches.push({ ...span, number: this.#next++, addedMs: nowMs, knownUs: this.#knownUs, lines, messageLines, length })
     this.#length += length
   }
 
-  #settle(batch: Batch): void {
+  #foldIntoBase(batch: Batch): void {
     this.#earlier = []
-    for (const line of batch.lines) apply(this.#base, line)
-    this.#forgotten = joined(this.#forgotten, batch)
+    for (const line of batch.lines) applyLine(this.#base, line)
+    this.#evictedSpan = mergeSpans(this.#evictedSpan, batch)
   }
 }
 
 /** Whether a serialized Event is a warning. Old warnings may explain a current problem. */
-export const saysWarning = (text: string): boolean => text.includes('"type":"Warning"')
+export const isWarningLine = (text: string): boolean => text.includes('"type":"Warning"')
 
-function apply(states: Map<string, string>, { name, text, isOver }: Omit<Line, 'atUs'>): void {
+function applyLine(states: Map<string, string>, { name, text, isTransient }: Omit<Line, 'atUs'>): void {
   states.delete(name) // Deleting first keeps the map in time order.
-  if (!isOver) states.set(name, text)
+  if (!isTransient) states.set(name, text)
 }
 
 /** Orders the Events last, because they make up most of a large cluster's objects but only explain the other ones. */
 function eventsLast(states: ReadonlyMap<string, string>): string[] {
   const [lines, events]: [string[], string[]] = [[], []]
-  for (const [name, text] of states) (name.startsWith(eventNames) ? events : lines).push(text)
+  for (const [name, text] of states) (name.startsWith(eventNamePrefix) ? events : lines).push(text)
   return lines.concat(events)
 }
 
-const joined = (before: Span | undefined, { sinceUs, untilUs, messages }: Span): Span | undefined => {
+const mergeSpans = (before: Span | undefined, { sinceUs, untilUs, messages }: Span): Span | undefined => {
   if (messages === 0) return before
   if (before === undefined) return { sinceUs, untilUs, messages }
   return {
@@ -212,7 +218,7 @@ const joined = (before: Span | undefined, { sinceUs, untilUs, messages }: Span):
 
 const objectName = (key: string): string => `object ${key}`
 
-const gapLine = ({ sinceUs, untilUs, messages }: Span): string => traceLine({ what: 'gap', sinceUs, atUs: untilUs, messages })
+const gapLine = ({ sinceUs, untilUs, messages }: Span): string => formatTraceLine({ what: 'gap', sinceUs, atUs: untilUs, messages })
 
 function spanOf(messages: readonly MessageRecord[]): Omit<Span, 'messages'> {
   const [first] = messages
@@ -226,18 +232,18 @@ function spanOf(messages: readonly MessageRecord[]): Omit<Span, 'messages'> {
 }
 
 function lineOf(record: Exclude<TraceRecord, MessageRecord> | ObjectText): Omit<Line, 'atUs'> {
-  if (record.what === 'object text') return { name: objectName(record.key), text: record.text, isOver: false }
-  const text = traceLine(record)
+  if (record.what === 'object text') return { name: objectName(record.key), text: record.text, isTransient: false }
+  const text = formatTraceLine(record)
   switch (record.what) {
     case 'actor':
       // A component that is down remains part of the state. A container is dropped, because it never restarts at the same address.
-      return { name: `actor ${record.address}`, text, isOver: record.state === 'down' && record.actor === 'container' }
+      return { name: `actor ${record.address}`, text, isTransient: record.state === 'down' && record.actor === 'container' }
     case 'object':
-      return { name: objectName(record.key), text, isOver: record.object === null }
+      return { name: objectName(record.key), text, isTransient: record.object === null }
     case 'network':
     case 'clock':
-      return { name: record.what, text, isOver: false }
+      return { name: record.what, text, isTransient: false }
     default:
-      return { name: '', text, isOver: true } // Load records need not be retained either, because they are sent every second.
+      return { name: '', text, isTransient: true } // Load records need not be retained either, because they are sent every second.
   }
 }

@@ -7,13 +7,13 @@ import type { MarkTimes } from './stream-reader.js'
 /** The dashboard shows a warning if it lags by more than this. */
 export const lagMsMax = 3_000
 
-export class Lag {
+export class LagTracker {
   /** The reader has every state up to this moment of the trace. It is undefined until a snapshot is complete. */
   untilUs: number | undefined
   #originMs = Number.POSITIVE_INFINITY // When the trace began, on the reader's clock.
 
   /** Call this after the records before the mark have been processed. */
-  take({ sentUs, untilUs, isAnew }: MarkTimes & { readonly isAnew: boolean }, nowMs: number): void {
+  handleMark({ sentUs, untilUs, isAnew }: MarkTimes & { readonly isAnew: boolean }, nowMs: number): void {
     if (isAnew) this.untilUs = undefined
     if (isAnew) this.#originMs = Number.POSITIVE_INFINITY
     if (sentUs !== undefined) this.#originMs = Math.min(this.#originMs, nowMs - sentUs / 1000)

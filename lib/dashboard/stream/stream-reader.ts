@@ -3,7 +3,7 @@
 // The records before a mark are delivered together or not at all. A client that resumes after its last mark gets each
 // record exactly once.
 
-import { type TraceHead, TraceReader, type TraceRecord } from '../../runtime/trace/index.js'
+import { type TraceHeader, TraceReader, type TraceRecord } from '../../runtime/trace/index.js'
 
 /** All fields are in trace time. */
 export interface MarkTimes {
@@ -21,14 +21,14 @@ interface Mark extends MarkTimes {
   readonly isAnew?: boolean
 }
 
-const markStart = '{"what":"mark"'
+const markPrefix = '{"what":"mark"'
 
 /** Serializes a mark. `isAnew` means that the stream starts over, so the records that the reader already has may be out of date. */
 export const markLine = (at: string, isAnew = false, times: MarkTimes = {}): string =>
   `${JSON.stringify({ what: 'mark', at, ...(isAnew ? { isAnew } : {}), ...times } satisfies Mark)}\n`
 
 /** The records between two marks. */
-export interface Whole extends MarkTimes {
+export interface StreamSegment extends MarkTimes {
   readonly records: readonly TraceRecord[]
   /** The mark at which the client can resume after this segment. */
   readonly mark: string
@@ -38,28 +38,28 @@ export interface Whole extends MarkTimes {
 /** Use one reader per connection. */
 export class StreamReader {
   readonly #trace = new TraceReader()
-  #rest = ''
+  #partialLine = ''
   #records: TraceRecord[] = []
 
-  get head(): TraceHead | undefined {
+  get head(): TraceHeader | undefined {
     return this.#trace.head
   }
 
   /** Consumes a chunk of text and returns the segments that it completes. Throws a `TraceError` for invalid input. */
-  take(text: string): Whole[] {
-    const lines = (this.#rest + text).split('\n')
-    this.#rest = lines.pop() ?? ''
-    const wholes: Whole[] = []
+  take(text: string): StreamSegment[] {
+    const lines = (this.#partialLine + text).split('\n')
+    this.#partialLine = lines.pop() ?? ''
+    const segments: StreamSegment[] = []
     for (const line of lines) {
-      if (!line.startsWith(markStart)) {
+      if (!line.startsWith(markPrefix)) {
         // Parse each line as it arrives. Parsing a large cluster's whole snapshot at its mark would block for seconds.
-        for (const record of this.#trace.take(`${line}\n`)) this.#records.push(record)
+        for (const record of this.#trace.parseChunk(`${line}\n`)) this.#records.push(record)
         continue
       }
       const { what: _, at, isAnew = false, ...times } = JSON.parse(line) as Mark
-      wholes.push({ records: this.#records, mark: at, isAnew, ...times })
+      segments.push({ records: this.#records, mark: at, isAnew, ...times })
       this.#records = []
     }
-    return wholes
+    return segments
   }
 }

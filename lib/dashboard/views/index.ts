@@ -1,60 +1,92 @@
 // The models behind the dashboard's views, as pure functions of the cluster history. The code that draws them is in `web`.
 
 export type { Problem } from '../../kubernetes/health/index.js'
-export { Aftermath, type FaultAccount, isSettled } from './faults/aftermath.js'
+export { type FaultImpact, FaultImpactTracker, isSettled } from './faults/aftermath.js'
 export { leadersAt } from './leaders.js'
-export { amount, type Chart, loadOf, type Mark } from './load/load.js'
-export { type Acquaintance, acquaint, fieldsInWords } from './messages/acquaintance.js'
-export { type Chain, chainOf } from './messages/chain.js'
+export { buildLoadCharts, type Chart, type ChartMarker, formatChartValue } from './load/load.js'
+export { type ActorSummary, formatFields, summarizeActor } from './messages/acquaintance.js'
+export { type CausalChain, causalChainOf } from './messages/chain.js'
 export {
+  type ActorPhase,
   type Arrow,
   arrowsOf,
+  compileMessageFilter,
+  countMessagesByActor,
+  disruptedActorsIn,
+  findNearestMessage,
+  formatTick,
   gapsIn,
-  nearest,
-  type Phase,
-  type Places,
+  indexLanes,
+  type LaneIndexes,
+  type MessageFilter,
+  participantOf,
   phasesOf,
-  placesOf,
-  type Span,
   type Stroke,
-  speakerOf,
   strokesOf,
-  struckIn,
-  talkIn,
-  ticksIn,
-  tickText,
-  type Wish,
-  wisher
+  type TimeSpan,
+  ticksIn
 } from './messages/diagram.js'
-export { distanceTo, labelsOf, type Segment } from './messages/labels.js'
-export { type Lane, lanesOf, othersInWords, othersKey, sharersInWords, type Talk } from './messages/lanes.js'
-export { namesOf } from './messages/message-names.js'
-export { saying, type Topic, topicOf, topics } from './messages/message-words.js'
-export { makerOf } from './messages/revisions.js'
-export { type Step, stepsOf } from './messages/steps.js'
-export { type Answered, waitsOf } from './messages/waits.js'
-export { actorIn, brief, byNumber, duration, isOutside, listed, machineOf, momentText, spoken } from './naming.js'
-export { type Container, containersOf, refusalIn, shellEndIn } from './objects/containers.js'
-export { differences } from './objects/differences.js'
+export { distanceTo, placeLabels, type Segment } from './messages/labels.js'
+export { assignLanes, formatOthersLane, formatSharedLane, type Lane, type MessageCounts, othersKey } from './messages/lanes.js'
+export { messageLabelsOf } from './messages/message-names.js'
+export { describeMessage, type MessageTopic, topicOf, topics } from './messages/message-words.js'
+export { findCreatingRequest } from './messages/revisions.js'
+export { type ChainStep, summarizeChain } from './messages/steps.js'
+export { breakDownLatency, type LatencyBreakdown } from './messages/waits.js'
+export {
+  abbreviateLongWords,
+  actorNameOf,
+  compareNatural,
+  describeActor,
+  formatDurationUs,
+  formatMoment,
+  formatNameList,
+  isOutsideCluster,
+  machineOf
+} from './naming.js'
+export { type ContainerView, containersOf, describeShellExit, parseErrorMessage } from './objects/containers.js'
+export { diffObjects } from './objects/differences.js'
 export { type LogLine, LogLines, logLinesMax } from './objects/log-lines.js'
-export { countsOf, type Grouping, type Row, rowsOf, scopes, type Wanted } from './objects/object-rows.js'
-export { Objects } from './objects/objects.js'
-export { agoUs, conditionsOf, historyOf, isWhole, statedOf, traitsOf } from './objects/portrait.js'
+export {
+  buildObjectRows,
+  type Grouping,
+  healthCountsOf,
+  namespaceScopes,
+  type ObjectRow,
+  type ObjectRowOptions
+} from './objects/object-rows.js'
+export { ObjectIndex } from './objects/objects.js'
+export { agoUs, changeHistoryOf, conditionsOf, detailFieldsOf, isUnredacted, toManifest } from './objects/portrait.js'
 export { yamlOf } from './objects/yaml.js'
-export { type Ballot, type Campaign, campaignsIn, type Round } from './raft/election.js'
+export { type Ballot, type Campaign, findCampaigns, type VotingRound } from './raft/election.js'
 export { memberName } from './raft/raft-members.js'
-export { captionOf, type RaftStep, stepAt, stepBeside } from './raft/raft-steps.js'
+export { captionOf, findAdjacentStep, type RaftStep, stepAt } from './raft/raft-steps.js'
 export { type Ring, type RingMember, type RingMessage, ringAt } from './raft/ring.js'
-export { firstStopUs, type TourOffer, type TourProgress, type TourStop, tourAt } from './raft/tour.js'
-export { type Account, accountOf, type Candidate, lastScheduled, type PluginResult, type PluginRow } from './scheduling/scheduling.js'
-export { countsIn } from './sequence/folding.js'
+export { firstStopUs, type TourButton, type TourProgress, type TourStop, tourAt } from './raft/tour.js'
+export {
+  type CandidateNode,
+  explainScheduling,
+  type PluginResult,
+  type PluginRow,
+  recentlyScheduledPods,
+  type SchedulingReport
+} from './scheduling/scheduling.js'
+export { countFoldedMessages } from './sequence/folding.js'
 export type { ActorRow, FoldRow, MessageRow, SequenceRow } from './sequence/rows.js'
-export { type Sequence, type SequenceOptions, sequenceOf } from './sequence/sequence.js'
-export { isClients } from './short-names.js'
-export { isRemarkable, isUnserved, type Machine, type Part, type Pod, podsInWords, stageAt } from './stage.js'
-export { isOfRuntime, isOwn, verdictAt } from './story/own-actors.js'
-export { healthOf, problemsAt, quorum, troubleOf } from './story/problems.js'
+export { buildSequence, type Sequence, type SequenceOptions } from './sequence/sequence.js'
+export { isClientPort } from './short-names.js'
+export {
+  areAllApiserversDown,
+  type ComponentView,
+  formatPodCounts,
+  type MachineView,
+  machineListAt,
+  needsAttention,
+  type PodView
+} from './stage.js'
+export { isRuntimeMessage, isUserActor, verdictAt } from './story/own-actors.js'
+export { healthOf, problemsAt, quorumSubject, worstHealthOf } from './story/problems.js'
 export type { Sentence } from './story/sentences.js'
 export { Story } from './story/story.js'
-export { currentAt, marksIn, sentenceBeside, snapped, type TimeWindow, windowWith } from './story/time-marks.js'
-export { isStuck, type Watched, type Watcher, watchesAt } from './watches/watches.js'
+export { currentSentenceIndex, findAdjacentSentence, markPaths, snapToMark, type TimeWindow, windowContaining } from './story/time-marks.js'
+export { isStuck, type WatchedResource, type Watcher, watchesAt } from './watches/watches.js'

@@ -1,25 +1,25 @@
 // Shortens `control-0/scheduler` to `scheduler` if no other machine has one.
 
-import type { Chronicle } from '../cluster-history/index.js'
-import { actorIn } from './naming.js'
+import type { ClusterHistory } from '../cluster-history/index.js'
+import { actorNameOf } from './naming.js'
 
 /** External clients, such as `kubectl`, appear in the trace as the HTTP or gRPC port of the server that they call. */
-export const isClients = (address: string): boolean => address.endsWith(':http') || address.endsWith(':grpc')
+export const isClientPort = (address: string): boolean => address.endsWith(':http') || address.endsWith(':grpc')
 
-const dashboard = /^root\/dashboard(:|$)/
+const dashboardAddress = /^root\/dashboard(:|$)/
 
 /** Identifies the dashboard's own messages, which the views leave out. */
-export const isOfPage = ({ from, to }: { readonly from: string; readonly to: string }): boolean =>
-  dashboard.test(from) || dashboard.test(to)
+export const isDashboardMessage = ({ from, to }: { readonly from: string; readonly to: string }): boolean =>
+  dashboardAddress.test(from) || dashboardAddress.test(to)
 
-export type ShortName = (address: string) => string
+export type NameShortener = (address: string) => string
 
-export function shortNames(chronicle: Chronicle, us: number): ShortName {
+export function createNameShortener(history: ClusterHistory, us: number): NameShortener {
   const counts = new Map<string, number>()
-  for (const { address } of chronicle.actorsAt(us)) counts.set(actorIn(address), (counts.get(actorIn(address)) ?? 0) + 1)
+  for (const { address } of history.actorsAt(us)) counts.set(actorNameOf(address), (counts.get(actorNameOf(address)) ?? 0) + 1)
   return address => {
-    if (isClients(address)) return 'a client'
-    const own = actorIn(address)
-    return (counts.get(own.replace(/:.*/, '')) ?? 0) > 1 ? address : own
+    if (isClientPort(address)) return 'a client'
+    const actorName = actorNameOf(address)
+    return (counts.get(actorName.replace(/:.*/, '')) ?? 0) > 1 ? address : actorName
   }
 }

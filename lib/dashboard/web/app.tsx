@@ -8,67 +8,67 @@ import { Help } from './help.js'
 import { Inspector } from './inspector.js'
 import { listenToKeys } from './keyboard.js'
 import { Notice } from './notice.js'
-import type { Play } from './play.js'
-import { Banner, ProblemList, useProblems } from './problems.js'
-import { Stage } from './stage.js'
+import type { DashboardState } from './play.js'
+import { ProblemList, QuorumBanner, useProblems } from './problems.js'
+import { MachineList } from './stage.js'
 import { Story } from './story.js'
-import { TimeLine } from './time-line.js'
-import { Verdict } from './verdict.js'
+import { Timeline } from './time-line.js'
+import { VerdictBanner } from './verdict.js'
 import { viewsOf } from './views/index.js'
 
-export function App({ play, openFile }: { readonly play: Play; readonly openFile: (file: Blob) => Promise<void> }) {
-  useEffect(() => () => play.stop(), [play])
-  useEffect(() => listenToKeys(play), [play])
+export function App({ dashboard, openFile }: { readonly dashboard: DashboardState; readonly openFile: (file: Blob) => Promise<void> }) {
+  useEffect(() => () => dashboard.stop(), [dashboard])
+  useEffect(() => listenToKeys(dashboard), [dashboard])
   useEffect(() => {
-    document.title = `${play.source.title} – kabuki`
-  }, [play.source.title])
-  const onPhone = play.view.value === 'stage' ? 'stage' : 'view'
-  useEffect(() => document.querySelector('#page')?.setAttribute('data-phone', onPhone), [onPhone])
-  const problems = useProblems(play)
-  const views = viewsOf(play.source)
-  const view = views.find(({ name }) => name === play.view.value) ?? views[0]
+    document.title = `${dashboard.source.title} – kabuki`
+  }, [dashboard.source.title])
+  const phonePane = dashboard.view.value === 'stage' ? 'stage' : 'view'
+  useEffect(() => document.querySelector('#page')?.setAttribute('data-phone', phonePane), [phonePane])
+  const problems = useProblems(dashboard)
+  const views = viewsOf(dashboard.source)
+  const view = views.find(({ name }) => name === dashboard.view.value) ?? views[0]
   return (
     <>
-      <Header play={play} openFile={openFile} />
-      {play.source.isSystem === true ? <Verdict play={play} /> : <Banner problems={problems} />}
-      <Stage play={play}>
+      <Header dashboard={dashboard} openFile={openFile} />
+      {dashboard.source.isSystem === true ? <VerdictBanner dashboard={dashboard} /> : <QuorumBanner problems={problems} />}
+      <MachineList dashboard={dashboard}>
         <ProblemList problems={problems} />
-      </Stage>
+      </MachineList>
       <main>
-        <Tabs play={play} chosen={view?.name} />
+        <Tabs dashboard={dashboard} chosen={view?.name} />
         {view !== undefined && (
           <section class="view" role="tabpanel" id="view" aria-labelledby={`tab-${view.name}`}>
-            <view.Component play={play} />
+            <view.Component dashboard={dashboard} />
           </section>
         )}
-        <Notice play={play} />
+        <Notice dashboard={dashboard} />
       </main>
-      {isSideOpen(play) && <Side play={play} />}
+      {isSidePanelOpen(dashboard) && <SidePanel dashboard={dashboard} />}
       <footer>
-        <TimeLine play={play} />
-        <Story play={play} />
-        <Consoles play={play} />
+        <Timeline dashboard={dashboard} />
+        <Story dashboard={dashboard} />
+        <Consoles dashboard={dashboard} />
       </footer>
     </>
   )
 }
 
-const isSideOpen = ({ draft, selection, isHelpOpen }: Play): boolean =>
+const isSidePanelOpen = ({ draft, selection, isHelpOpen }: DashboardState): boolean =>
   isHelpOpen.value || draft.value !== undefined || selection.value?.what === 'machine' || selection.value?.what === 'actor'
 
 /**
  * The side panel takes the focus, so that screen readers announce it and its buttons are easy to reach. Closing it
  * restores the previous focus.
  */
-function Side({ play }: { readonly play: Play }) {
+function SidePanel({ dashboard }: { readonly dashboard: DashboardState }) {
   const box = useRef<HTMLElement>(null)
-  const before = useRef(document.activeElement)
-  const { what, name } = play.selection.value ?? {}
+  const previousFocus = useRef(document.activeElement)
+  const { what, name } = dashboard.selection.value ?? {}
   const chosen = what === 'machine' || what === 'actor' ? name : undefined
   useEffect(() => {
     const { activeElement } = document
     if (box.current?.contains(activeElement)) return
-    if (activeElement !== document.body) before.current = activeElement
+    if (activeElement !== document.body) previousFocus.current = activeElement
     box.current?.focus({ preventScroll: true })
   }, [chosen])
   // On a phone the panel shrinks the machine list, so we keep the selected item scrolled into view.
@@ -77,33 +77,33 @@ function Side({ play }: { readonly play: Play }) {
     observer.observe(document.querySelector('#stage') as Element)
     return () => observer.disconnect()
   }, [])
-  useEffect(() => box.current?.scrollTo(0, 0), [play.isHelpOpen.value])
-  useEffect(() => () => (before.current as HTMLElement | null)?.focus({ preventScroll: true }), [])
+  useEffect(() => box.current?.scrollTo(0, 0), [dashboard.isHelpOpen.value])
+  useEffect(() => () => (previousFocus.current as HTMLElement | null)?.focus({ preventScroll: true }), [])
   return (
     <aside id="side" aria-label="Details" ref={box} tabIndex={-1}>
-      {play.isHelpOpen.value && <Help play={play} />}
-      {play.draft.value !== undefined && <Editor play={play} />}
-      <Inspector play={play} />
+      {dashboard.isHelpOpen.value && <Help dashboard={dashboard} />}
+      {dashboard.draft.value !== undefined && <Editor dashboard={dashboard} />}
+      <Inspector dashboard={dashboard} />
     </aside>
   )
 }
 
 /** The view tabs, with the usual arrow key navigation. On a phone the machine list is the first tab. */
-function Tabs({ play, chosen }: { readonly play: Play; readonly chosen: string | undefined }) {
-  const views = viewsOf(play.source)
+function Tabs({ dashboard, chosen }: { readonly dashboard: DashboardState; readonly chosen: string | undefined }) {
+  const views = viewsOf(dashboard.source)
   const switchTab = (event: KeyboardEvent): void => {
     const step = event.key === 'ArrowRight' ? 1 : event.key === 'ArrowLeft' ? -1 : 0
     const next = views[(views.findIndex(({ name }) => name === chosen) + step + views.length) % views.length]
     if (step === 0 || next === undefined) return
     event.preventDefault()
     event.stopPropagation()
-    play.show(next.name)
+    dashboard.showView(next.name)
     document.getElementById(`tab-${next.name}`)?.focus()
   }
   // Scroll to the selected tab, because a phone cannot display all of them.
   useEffect(
-    () => document.getElementById(`tab-${play.view.value}`)?.scrollIntoView({ block: 'nearest', inline: 'center' }),
-    [play.view.value]
+    () => document.getElementById(`tab-${dashboard.view.value}`)?.scrollIntoView({ block: 'nearest', inline: 'center' }),
+    [dashboard.view.value]
   )
   return (
     <div class="tabs" role="tablist" aria-label="Views" onKeyDown={switchTab}>
@@ -111,9 +111,9 @@ function Tabs({ play, chosen }: { readonly play: Play; readonly chosen: string |
         type="button"
         role="tab"
         class="on-phones"
-        aria-selected={play.view.value === 'stage'}
+        aria-selected={dashboard.view.value === 'stage'}
         aria-controls="stage"
-        onClick={() => play.show('stage')}
+        onClick={() => dashboard.showView('stage')}
       >
         Machines
       </button>
@@ -126,7 +126,7 @@ function Tabs({ play, chosen }: { readonly play: Play; readonly chosen: string |
           aria-selected={name === chosen}
           aria-controls="view"
           tabIndex={name === chosen ? 0 : -1}
-          onClick={() => play.show(name)}
+          onClick={() => dashboard.showView(name)}
         >
           {title}
         </button>

@@ -2,30 +2,36 @@
 
 import { useState } from 'preact/hooks'
 import type { ActorRecord } from '../../runtime/trace/index.js'
-import { apiLinkChoice, type Choice, choicesFor, type Subject } from '../actions/index.js'
-import { byNumber, isOutside, isOwn, type Machine, machineOf, stageAt } from '../views/index.js'
-import { MoreFaults } from './more-faults.js'
-import type { Play } from './play.js'
+import { apiLinkButton, type FaultButton, type FaultButtonTarget, faultButtonsFor } from '../actions/index.js'
+import { compareNatural, isOutsideCluster, isUserActor, type MachineView, machineListAt, machineOf } from '../views/index.js'
+import { LazyFaultForm } from './more-faults.js'
+import type { DashboardState } from './play.js'
 
 const delaysMs = [20, 200, 2000]
 
-const isLink = ({ fault }: Choice): boolean => ['partition', 'slow', 'heal'].includes(fault.action)
+const isLinkFault = ({ fault }: FaultButton): boolean => ['partition', 'slow', 'heal'].includes(fault.action)
 
-export function Breaking({ play, subject: seen }: { readonly play: Play; readonly subject: Subject }) {
+export function FaultButtons({
+  dashboard,
+  subject: displayedSubject
+}: {
+  readonly dashboard: DashboardState
+  readonly subject: FaultButtonTarget
+}) {
   const [stayDown, setStayDown] = useState(false)
   const [other, setOther] = useState('')
   const [delayMs, setDelay] = useState(200)
-  if (play.source.perform === undefined) return null
-  const isPast = play.source.pace === undefined && play.heldUs.value !== undefined
-  const subject = isPast ? subjectNow(play, seen) : seen
+  if (dashboard.source.perform === undefined) return null
+  const isPast = dashboard.source.timeControl === undefined && dashboard.playheadUs.value !== undefined
+  const subject = isPast ? currentSubject(dashboard, displayedSubject) : displayedSubject
   if (subject === undefined) return null
-  const choices = choicesFor(subject, { stayDown, other: other === '' ? undefined : other, delayMs })
-  const button = (choice: Choice) => <Button key={choice.title} play={play} choice={choice} />
-  const { target, isMachine, victim } = subject
+  const choices = faultButtonsFor(subject, { stayDown, peer: other === '' ? undefined : other, delayMs })
+  const button = (choice: FaultButton) => <Button key={choice.title} dashboard={dashboard} choice={choice} />
+  const { target, isMachine, targetKind } = subject
   return (
     <div class="breaking">
       {isPast && <p class="soft">Actions apply to the cluster now, not at the time that you are viewing.</p>}
-      <ul class="plain">{choices.filter(choice => !isLink(choice)).map(button)}</ul>
+      <ul class="plain">{choices.filter(choice => !isLinkFault(choice)).map(button)}</ul>
       {subject.state !== 'down' && (
         <label>
           <input type="checkbox" checked={stayDown} onChange={event => setStayDown(event.currentTarget.checked)} /> Keep it down
@@ -37,7 +43,7 @@ export function Breaking({ play, subject: seen }: { readonly play: Play; readonl
           <p>
             <select aria-label="Links to" value={other} onChange={event => setOther(event.currentTarget.value)}>
               <option value="">to all others</option>
-              {othersOf(play, target).map(name => (
+              {otherMachines(dashboard, target).map(name => (
                 <option key={name} value={name}>
                   to {name}
                 </option>
@@ -51,38 +57,44 @@ export function Breaking({ play, subject: seen }: { readonly play: Play; readonl
               ))}
             </select>
           </p>
-          <ul class="plain">{choices.filter(isLink).map(button)}</ul>
+          <ul class="plain">{choices.filter(isLinkFault).map(button)}</ul>
         </>
       )}
-      {victim !== undefined && (
-        <MoreFaults play={play} victim={victim} target={isMachine ? target : undefined} other={other || undefined} />
+      {targetKind !== undefined && (
+        <LazyFaultForm dashboard={dashboard} victim={targetKind} target={isMachine ? target : undefined} other={other || undefined} />
       )}
     </div>
   )
 }
 
 /** The fault buttons for an external node, whose kubelet is not an actor of this cluster. */
-export function Elsewhere({ play, machine }: { readonly play: Play; readonly machine: Machine }) {
-  const choice = apiLinkChoice(machineSubject(machine))
+export function ExternalNodeFaults({ dashboard, machine }: { readonly dashboard: DashboardState; readonly machine: MachineView }) {
+  const choice = apiLinkButton(machineSubject(machine))
   if (choice === undefined)
     return <p class="soft">This node belongs to another kabuki process. You cannot inject faults into it from here.</p>
-  const isLive = play.source.perform !== undefined && play.source.pace === undefined
+  const isLive = dashboard.source.perform !== undefined && dashboard.source.timeControl === undefined
   return (
     <div class="breaking">
       <p class="soft">This node's kubelet runs outside kabuki. You can only cut its link to the API.</p>
       {isLive && (
         <ul class="plain">
-          <Button play={play} choice={choice} />
+          <Button dashboard={dashboard} choice={choice} />
         </ul>
       )}
     </div>
   )
 }
 
-function Button({ play, choice: { title, hint, fault, isHarm } }: { readonly play: Play; readonly choice: Choice }) {
+function Button({
+  dashboard,
+  choice: { title, hint, fault, isDestructive }
+}: {
+  readonly dashboard: DashboardState
+  readonly choice: FaultButton
+}) {
   return (
     <li>
-      <button type="button" class={isHarm ? 'harm' : ''} onClick={() => play.perform(fault)}>
+      <button type="button" class={isDestructive ? 'harm' : ''} onClick={() => dashboard.perform(fault)}>
         {title}
       </button>
       <span class="soft">{hint}</span>
@@ -90,38 +102,42 @@ function Button({ play, choice: { title, hint, fault, isHarm } }: { readonly pla
   )
 }
 
-function othersOf({ chronicle, momentUs }: Play, machine: string): string[] {
-  const actors = chronicle.actorsAt(momentUs.value).filter(one => isOwn(one) || !isOutside(machineOf(one.address)))
-  return [...new Set(actors.map(({ address }) => machineOf(address)))].filter(name => name !== machine).sort(byNumber)
+function otherMachines({ history, displayedUs }: DashboardState, machine: string): string[] {
+  const actors = history.actorsAt(displayedUs.value).filter(actor => isUserActor(actor) || !isOutsideCluster(machineOf(actor.address)))
+  return [...new Set(actors.map(({ address }) => machineOf(address)))].filter(name => name !== machine).sort(compareNatural)
 }
 
 /**
  * Returns the target's latest state. A live cluster cannot be rewound, so the available faults depend on its present
  * state and not on the displayed time.
  */
-function subjectNow({ chronicle }: Play, { target, isMachine }: Subject): Subject | undefined {
-  const us = chronicle.untilUs
-  const actor = isMachine ? undefined : chronicle.actorAt(target, us)
+function currentSubject({ history }: DashboardState, { target, isMachine }: FaultButtonTarget): FaultButtonTarget | undefined {
+  const us = history.untilUs
+  const actor = isMachine ? undefined : history.actorAt(target, us)
   if (actor !== undefined) return actorSubject(actor)
-  const { control, workers } = stageAt(chronicle, us)
+  const { control, workers } = machineListAt(history, us)
   const machine = [...control, ...workers].find(({ name }) => name === target)
   return machine === undefined ? undefined : machineSubject(machine)
 }
 
-export const actorSubject = ({ address, actor, state, facts }: ActorRecord): Subject => ({
+export const actorSubject = ({ address, actor, state, facts }: ActorRecord): FaultButtonTarget => ({
   target: address,
   isMachine: false,
-  ...(actor === 'apiserver' && { victim: 'api' }),
+  ...(actor === 'apiserver' && { targetKind: 'api' }),
   state,
-  leads: facts.role === 'leader' || facts.leader === true,
-  isHindered: false
+  isLeader: facts.role === 'leader' || facts.leader === true,
+  hasLinkFaults: false
 })
 
-export const machineSubject = ({ name, state, parts, troubles }: Machine): Subject => ({
+export const machineSubject = ({ name, state, components, problems }: MachineView): FaultButtonTarget => ({
   target: name,
   isMachine: true,
-  victim: parts.some(part => part.name === 'kubelet') ? 'node' : parts.some(part => part.name === 'store') ? 'member' : 'machine',
+  targetKind: components.some(component => component.name === 'kubelet')
+    ? 'node'
+    : components.some(component => component.name === 'store')
+      ? 'member'
+      : 'machine',
   state,
-  leads: parts.some(({ leading }) => leading === 'leads'),
-  isHindered: troubles.some(trouble => /^(cut off|slow)/.test(trouble))
+  isLeader: components.some(({ leaderStatus }) => leaderStatus === 'leads'),
+  hasLinkFaults: problems.some(problem => /^(cut off|slow)/.test(problem))
 })

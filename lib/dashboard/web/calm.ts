@@ -3,33 +3,33 @@
 import { effect, type ReadonlySignal, type Signal, signal, untracked } from '@preact/signals'
 import { useEffect, useMemo } from 'preact/hooks'
 
-const shareMax = 0.1
-const restMsMax = 400 // With a longer delay, the user could mistake a stale value for the current one.
+const busyFractionMax = 0.1
+const delayMsMax = 400 // With a longer delay, the user could mistake a stale value for the current one.
 
 /**
- * Returns a signal with the throttled result of `make`. `changes` must read the signals that the result depends on. The
- * first value is computed immediately, and the last change is never missed.
+ * Returns a signal with the throttled result of `compute`. `dependencies` must read the signals that the result depends
+ * on. The first value is computed immediately, and the last change is never missed.
  */
-export function useCalm<T>(changes: () => unknown, make: () => T): ReadonlySignal<T> {
-  const calm = useMemo(() => new Calm(changes, make), [])
-  useEffect(() => () => calm.stop(), [])
-  return calm.value
+export function useThrottled<T>(dependencies: () => unknown, compute: () => T): ReadonlySignal<T> {
+  const throttled = useMemo(() => new ThrottledSignal(dependencies, compute), [])
+  useEffect(() => () => throttled.stop(), [])
+  return throttled.value
 }
 
-class Calm<T> {
+class ThrottledSignal<T> {
   readonly value: Signal<T>
   readonly stop: () => void
-  readonly #make: () => T
+  readonly #compute: () => T
   #timer: ReturnType<typeof setTimeout> | undefined
-  #restUntilMs = 0
+  #nextRunMs = 0
 
-  constructor(changes: () => unknown, make: () => T) {
-    this.#make = make
-    this.value = signal(this.#made())
+  constructor(dependencies: () => unknown, compute: () => T) {
+    this.#compute = compute
+    this.value = signal(this.#computeTimed())
     let isFirst = true
     const stop = effect(() => {
-      changes()
-      if (!isFirst) untracked(() => this.#changed())
+      dependencies()
+      if (!isFirst) untracked(() => this.#handleChange())
       isFirst = false
     })
     this.stop = () => {
@@ -38,22 +38,22 @@ class Calm<T> {
     }
   }
 
-  #changed(): void {
+  #handleChange(): void {
     if (this.#timer !== undefined) return
-    const waitMs = this.#restUntilMs - performance.now()
-    if (waitMs <= 0) this.value.value = this.#made()
+    const waitMs = this.#nextRunMs - performance.now()
+    if (waitMs <= 0) this.value.value = this.#computeTimed()
     else
       this.#timer = setTimeout(() => {
         this.#timer = undefined
-        this.value.value = this.#made()
+        this.value.value = this.#computeTimed()
       }, waitMs)
   }
 
-  #made(): T {
-    const beganMs = performance.now()
-    const made = untracked(this.#make)
+  #computeTimed(): T {
+    const startedMs = performance.now()
+    const result = untracked(this.#compute)
     const endedMs = performance.now()
-    this.#restUntilMs = endedMs + Math.min(restMsMax, (endedMs - beganMs) / shareMax)
-    return made
+    this.#nextRunMs = endedMs + Math.min(delayMsMax, (endedMs - startedMs) / busyFractionMax)
+    return result
   }
 }

@@ -3,29 +3,29 @@
 import { useState } from 'preact/hooks'
 import { textLengthMax } from '../actions/index.js'
 import { examples } from './examples.js'
-import type { Notice, Play } from './play.js'
+import type { DashboardState, Notice } from './play.js'
 
-export function Editor({ play }: { readonly play: Play }) {
+export function Editor({ dashboard }: { readonly dashboard: DashboardState }) {
   const [isBusy, setBusy] = useState(false)
   const [result, setResult] = useState<Notice | undefined>(undefined)
-  const text = play.draft.value ?? ''
+  const text = dashboard.draft.value ?? ''
   const apply = async (): Promise<void> => {
     if (isBusy || text.trim() === '') return
     setBusy(true)
     setResult(undefined)
-    await play.perform({ action: 'apply', text })
+    await dashboard.perform({ action: 'apply', text })
     // Close the editor on a phone, which has no space for both the editor and the applied objects.
-    if (play.notice.value?.isBad === false && matchMedia('(width < 640px)').matches) {
-      play.draft.value = undefined
+    if (dashboard.notice.value?.isError === false && matchMedia('(width < 640px)').matches) {
+      dashboard.draft.value = undefined
       return
     }
     // Display the result next to the manifest instead of as a notice.
-    setResult(play.notice.value)
-    play.notice.value = undefined
+    setResult(dashboard.notice.value)
+    dashboard.notice.value = undefined
     setBusy(false)
   }
   const write = (draft: string | undefined): void => {
-    play.draft.value = draft
+    dashboard.draft.value = draft
   }
   return (
     <section class="panel editor" aria-label="Objects">
@@ -43,7 +43,7 @@ export function Editor({ play }: { readonly play: Play }) {
         autocomplete="off"
         maxLength={textLengthMax}
         value={text}
-        ref={focused}
+        ref={focusIfEmpty}
         onInput={event => write(event.currentTarget.value)}
         onKeyDown={event => {
           if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return
@@ -55,10 +55,10 @@ export function Editor({ play }: { readonly play: Play }) {
         <button type="button" class="main" disabled={isBusy || text.trim() === ''} onClick={apply}>
           {isBusy ? 'Applying…' : 'Apply'}
         </button>{' '}
-        <span class="soft">{isBusy ? whyBusy(play) : 'Ctrl-Enter'}</span>
+        <span class="soft">{isBusy ? busyReason(dashboard) : 'Ctrl-Enter'}</span>
       </p>
       {result !== undefined && (
-        <p role="status" class={result.isBad ? 'result bad' : 'result'}>
+        <p role="status" class={result.isError ? 'result bad' : 'result'}>
           {result.text}
         </p>
       )}
@@ -66,10 +66,12 @@ export function Editor({ play }: { readonly play: Play }) {
   )
 }
 
-function whyBusy(play: Play): string {
-  if (play.speed.value === 0) return 'Time is paused. Resume it to continue.'
-  const isServed = play.chronicle.actorsAt(play.momentUs.value).some(({ actor, state }) => actor === 'apiserver' && state !== 'down')
-  return isServed ? '' : 'Waiting for an apiserver to start.'
+function busyReason(dashboard: DashboardState): string {
+  if (dashboard.speed.value === 0) return 'Time is paused. Resume it to continue.'
+  const hasApiserver = dashboard.history
+    .actorsAt(dashboard.displayedUs.value)
+    .some(({ actor, state }) => actor === 'apiserver' && state !== 'down')
+  return hasApiserver ? '' : 'Waiting for an apiserver to start.'
 }
 
 const Examples = ({ write }: { readonly write: (text: string) => void }) => (
@@ -83,6 +85,6 @@ const Examples = ({ write }: { readonly write: (text: string) => void }) => (
 )
 
 /** Focuses the text area when it is mounted empty, because the user is about to type. */
-const focused = (element: HTMLTextAreaElement | null): void => {
+const focusIfEmpty = (element: HTMLTextAreaElement | null): void => {
   if (element !== null && element.value === '') element.focus()
 }

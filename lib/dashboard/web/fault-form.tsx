@@ -3,14 +3,23 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { camelCase, defaultOf, type FaultKind, type FaultOption, formatOption, kindOf, optionsOf, slotsOf } from '../../faults/index.js'
+import {
+  camelCase,
+  defaultOf,
+  type FaultKind,
+  type FaultOption,
+  faultKindOf,
+  faultOptionsOf,
+  formatOption,
+  targetParametersOf
+} from '../../faults/index.js'
 import { faultNames } from '../../user-actors/index.js'
-import { faultsFor, readAction, type Victim } from '../actions/index.js'
-import type { Play } from './play.js'
+import { type FaultTargetKind, faultsFor, readAction } from '../actions/index.js'
+import type { DashboardState } from './play.js'
 
 export interface FaultFormProps {
-  readonly play: Play
-  readonly victim: Victim
+  readonly dashboard: DashboardState
+  readonly victim: FaultTargetKind
   /** The target of the fault. It is absent if the faults take no target. */
   readonly target?: string | undefined
   /** The other end of the link. If absent, all other machines. */
@@ -22,51 +31,55 @@ export interface FaultFormProps {
  * words are removed.
  */
 const systemFaults = faultNames.map((action): FaultKind => {
-  const { options, summary, ...kind } = kindOf({ action })
-  const own = Object.entries(options).filter(([field]) => field !== 'container')
-  return { ...kind, options: Object.fromEntries(own), summary: summary.replace(' or kubelet', '').replace('store member', 'machine') }
+  const { options, summary, ...kind } = faultKindOf({ action })
+  const applicable = Object.entries(options).filter(([field]) => field !== 'container')
+  return {
+    ...kind,
+    options: Object.fromEntries(applicable),
+    summary: summary.replace(' or kubelet', '').replace('store member', 'machine')
+  }
 })
 
 export function FaultForm(props: FaultFormProps) {
-  const kinds = props.play.source.isSystem === true ? systemFaults : faultsFor(props.victim)
+  const kinds = props.dashboard.source.isSystem === true ? systemFaults : faultsFor(props.victim)
   const [name, setName] = useState('')
-  const kind = kinds.find(one => one.name === name) ?? kinds[0]
-  if (kind === undefined || props.play.source.perform === undefined) return null
+  const kind = kinds.find(candidate => candidate.name === name) ?? kinds[0]
+  if (kind === undefined || props.dashboard.source.perform === undefined) return null
   return (
     <details class="more-faults">
       <summary>{props.victim === 'pod' ? 'Inject a fault' : props.victim === 'api' ? 'API faults' : 'More faults'}</summary>
       {kinds.length > 1 && (
         <select aria-label="Fault type" value={kind.name} onChange={event => setName(event.currentTarget.value)}>
-          {kinds.map(one => (
-            <option key={one.name}>{one.name}</option>
+          {kinds.map(candidate => (
+            <option key={candidate.name}>{candidate.name}</option>
           ))}
         </select>
       )}
-      <Form key={kind.name} {...props} kind={kind} />
+      <FaultOptionsForm key={kind.name} {...props} kind={kind} />
     </details>
   )
 }
 
 interface FormProps extends Omit<FaultFormProps, 'victim'> {
   readonly kind: FaultKind
-  readonly victim?: Victim
+  readonly victim?: FaultTargetKind
   /** Returns suggested targets. If it is provided, the user types the targets and each field displays its help text. */
   readonly suggest?: () => readonly string[]
 }
 
-export function Form({ play, victim, target, other, kind, suggest }: FormProps) {
+export function FaultOptionsForm({ dashboard, victim, target, other, kind, suggest }: FormProps) {
   const isFull = suggest !== undefined
   // Random selection makes no sense for a single target, and a pod's power cannot be cut.
-  const unfit = isFull ? [] : target === undefined ? ['pick'] : ['pick', 'seed', ...(victim === 'pod' ? ['power'] : [])]
-  const options = Object.entries(optionsOf(kind)).flatMap(([field, option]) => (unfit.includes(field) ? [] : [option]))
-  const ends = [target, kind.takes === 'link' ? other : undefined].filter(name => name !== undefined)
+  const hiddenFields = isFull ? [] : target === undefined ? ['pick'] : ['pick', 'seed', ...(victim === 'pod' ? ['power'] : [])]
+  const options = Object.entries(faultOptionsOf(kind)).flatMap(([field, option]) => (hiddenFields.includes(field) ? [] : [option]))
+  const fixedTargets = [target, kind.targetType === 'link' ? other : undefined].filter(name => name !== undefined)
   const submit = (form: HTMLFormElement): void => {
     const data = new FormData(form)
-    const given = options.flatMap(({ flag, type }) => (data.get(flag) ? [[camelCase(flag), type === 'flag' || data.get(flag)]] : []))
-    const words = data.getAll('word').map(word => String(word).trim())
-    const action = readAction({ action: kind.name, targets: [...ends, ...words.filter(Boolean)], ...Object.fromEntries(given) })
-    if (typeof action === 'string') play.notice.value = { text: action, isBad: true }
-    else void play.perform(action)
+    const provided = options.flatMap(({ flag, type }) => (data.get(flag) ? [[camelCase(flag), type === 'flag' || data.get(flag)]] : []))
+    const args = data.getAll('word').map(arg => String(arg).trim())
+    const action = readAction({ action: kind.name, targets: [...fixedTargets, ...args.filter(Boolean)], ...Object.fromEntries(provided) })
+    if (typeof action === 'string') dashboard.notice.value = { text: action, isError: true }
+    else void dashboard.perform(action)
   }
   return (
     <form
@@ -77,10 +90,10 @@ export function Form({ play, victim, target, other, kind, suggest }: FormProps) 
     >
       <p class="soft">
         {kind.summary}
-        {kind.takes === 'link' && !isFull && `: ${target} and ${other ?? 'all others'}`}
+        {kind.targetType === 'link' && !isFull && `: ${target} and ${other ?? 'all others'}`}
       </p>
       {isFull && <Targets kind={kind} suggest={suggest} />}
-      {kind.word !== undefined && <Choices name="word" label={kind.word.name} choices={kind.word.choices} />}
+      {kind.extraArgument !== undefined && <Choices name="word" label={kind.extraArgument.name} choices={kind.extraArgument.choices} />}
       {options.map(option => (
         <Field key={option.flag} option={option} isExplained={isFull} />
       ))}
@@ -89,7 +102,7 @@ export function Form({ play, victim, target, other, kind, suggest }: FormProps) 
           Inject
         </button>{' '}
         {!isFull && (
-          <button type="button" onClick={() => play.perform({ action: 'heal', targets: target === undefined ? [] : [target] })}>
+          <button type="button" onClick={() => dashboard.perform({ action: 'heal', targets: target === undefined ? [] : [target] })}>
             Heal
           </button>
         )}
@@ -100,7 +113,7 @@ export function Form({ play, victim, target, other, kind, suggest }: FormProps) 
 
 function Targets({ kind, suggest }: { readonly kind: FaultKind; readonly suggest: () => readonly string[] }) {
   const [names, setNames] = useState(suggest)
-  const slots = slotsOf(kind).filter(({ choices }) => choices === undefined)
+  const slots = targetParametersOf(kind).filter(({ choices }) => choices === undefined)
   return (
     <>
       {slots.map(({ name, help, isRequired }) => (
@@ -126,8 +139,8 @@ function Field({ option, isExplained }: { readonly option: FaultOption; readonly
   const hint = isExplained && <span class="soft">{help}</span>
   if (option.type === 'choice')
     return <Choices name={flag} label={flag} choices={[...(option.default ? [] : ['']), ...option.choices]} hint={hint} />
-  const usual = defaultOf(option)
-  const placeholder = usual === undefined ? examples[type] : formatOption(option, usual)
+  const defaultValue = defaultOf(option)
+  const placeholder = defaultValue === undefined ? examples[type] : formatOption(option, defaultValue)
   return (
     <label title={isExplained ? undefined : help}>
       {flag}

@@ -1,17 +1,17 @@
 // The header: the cluster's name, the displayed time and the speed controls.
 
-import { moment } from './clock.js'
-import type { Play } from './play.js'
+import { formatDisplayTime } from './clock.js'
+import type { DashboardState } from './play.js'
 import { nextTheme, theme } from './theme.js'
-import { Chooser } from './welcome.js'
+import { TraceFileChooser } from './welcome.js'
 
-interface PaceButton {
+interface SpeedButton {
   readonly speed: number
   readonly label: string
   readonly hint: string
 }
 
-const paces: readonly PaceButton[] = [
+const speedButtons: readonly SpeedButton[] = [
   { speed: 0, label: 'pause', hint: 'Pause (Space)' },
   { speed: 0.02, label: '1/50', hint: 'Slow motion: 1/50 of real time' },
   { speed: 0.05, label: '1/20', hint: 'Slow motion: 1/20 of real time' },
@@ -19,47 +19,47 @@ const paces: readonly PaceButton[] = [
   { speed: 1, label: 'real', hint: 'Real time' },
   { speed: 10, label: '10×', hint: 'Ten times real time' }
 ]
-const finestUs = 10_000
+const finestSpanUs = 10_000
 
-const themeSigns = { system: '◐', light: '☀', dark: '☾' }
+const themeIcons = { system: '◐', light: '☀', dark: '☾' }
 
-export function Header({ play, openFile }: { readonly play: Play; readonly openFile: (file: Blob) => Promise<void> }) {
-  const speed = play.speed.value
+export function Header({ dashboard, openFile }: { readonly dashboard: DashboardState; readonly openFile: (file: Blob) => Promise<void> }) {
+  const speed = dashboard.speed.value
   return (
     <header>
       <h1>kabuki</h1>
-      <output class="moment" aria-label="Displayed time" aria-live="off" title={clockText(play)}>
-        {moment(play.momentUs.value, speed > 0 && speed < 0.01 ? finestUs : play.spanUs.value)}
+      <output class="moment" aria-label="Displayed time" aria-live="off" title={clockText(dashboard)}>
+        {formatDisplayTime(dashboard.displayedUs.value, speed > 0 && speed < 0.01 ? finestSpanUs : dashboard.spanUs.value)}
       </output>
-      <Pace play={play} />
-      <span class="source" title={play.source.title}>
-        {play.source.title}
+      <SpeedControls dashboard={dashboard} />
+      <span class="source" title={dashboard.source.title}>
+        {dashboard.source.title}
       </span>
       <div class="tools">
-        {play.source.perform === undefined ? (
-          <Chooser openFile={openFile} />
+        {dashboard.source.perform === undefined ? (
+          <TraceFileChooser openFile={openFile} />
         ) : (
           <>
-            {play.source.isSystem !== true && (
-              <button type="button" title="Apply your own objects as YAML (a)" onClick={() => write(play)}>
+            {dashboard.source.isSystem !== true && (
+              <button type="button" title="Apply your own objects as YAML (a)" onClick={() => toggleEditor(dashboard)}>
                 Apply…
               </button>
             )}
-            <button type="button" title="End all faults" onClick={() => play.perform({ action: 'heal', targets: [], all: true })}>
+            <button type="button" title="End all faults" onClick={() => dashboard.perform({ action: 'heal', targets: [], all: true })}>
               Heal all
             </button>
           </>
         )}
         <button type="button" class="quiet" title={`Theme: ${theme.value}`} aria-label={`Theme: ${theme.value}`} onClick={nextTheme}>
-          {themeSigns[theme.value]}
+          {themeIcons[theme.value]}
         </button>
         <button
           type="button"
           class="quiet"
           title="Legend and shortcuts (?)"
           aria-label="Legend and shortcuts"
-          aria-expanded={play.isHelpOpen.value}
-          onClick={() => (play.isHelpOpen.value = !play.isHelpOpen.value)}
+          aria-expanded={dashboard.isHelpOpen.value}
+          onClick={() => (dashboard.isHelpOpen.value = !dashboard.isHelpOpen.value)}
         >
           ?
         </button>
@@ -69,29 +69,35 @@ export function Header({ play, openFile }: { readonly play: Play; readonly openF
 }
 
 /** Formats the time on the cluster's own clock, which is the time that appears in its logs. */
-function clockText(play: Play): string {
-  const us = play.momentUs.value
-  const clock = play.chronicle.clockAt(us)
+function clockText(dashboard: DashboardState): string {
+  const us = dashboard.displayedUs.value
+  const clock = dashboard.history.clockAt(us)
   if (clock === undefined) return ''
   const clusterMs = clock.clusterMs + ((us - clock.atUs) / 1000) * clock.scale
   return `Cluster clock: ${new Date(clusterMs).toISOString()}`
 }
 
-const write = (play: Play): void => {
-  play.draft.value = play.draft.value === undefined ? '' : undefined
+const toggleEditor = (dashboard: DashboardState): void => {
+  dashboard.draft.value = dashboard.draft.value === undefined ? '' : undefined
 }
 
 /** The speed buttons. If the current speed is not a preset, it gets an extra button. Pressing the active button pauses playback. */
-function Pace({ play }: { readonly play: Play }) {
+function SpeedControls({ dashboard }: { readonly dashboard: DashboardState }) {
   // No button is active while a view varies the playback speed.
-  const speed = play.course.value === undefined ? play.speed.value : Number.NaN
-  const isUsual = paces.some(pace => pace.speed === speed)
-  const own = { speed, label: speed < 1 ? `1/${Math.round(1 / speed)}` : `${Math.round(speed)}×`, hint: 'Current speed' }
-  const all = isUsual || !Number.isFinite(speed) ? paces : [...paces, own].sort((a, b) => a.speed - b.speed)
+  const speed = dashboard.timeDriver.value === undefined ? dashboard.speed.value : Number.NaN
+  const isPreset = speedButtons.some(preset => preset.speed === speed)
+  const custom = { speed, label: speed < 1 ? `1/${Math.round(1 / speed)}` : `${Math.round(speed)}×`, hint: 'Current speed' }
+  const all = isPreset || !Number.isFinite(speed) ? speedButtons : [...speedButtons, custom].sort((a, b) => a.speed - b.speed)
   return (
     <fieldset class="choice" aria-label="Speed">
-      {all.map(({ speed: its, label, hint }) => (
-        <button key={label} type="button" title={hint} aria-pressed={its === speed} onClick={() => play.setSpeed(its === speed ? 0 : its)}>
+      {all.map(({ speed: buttonSpeed, label, hint }) => (
+        <button
+          key={label}
+          type="button"
+          title={hint}
+          aria-pressed={buttonSpeed === speed}
+          onClick={() => dashboard.setSpeed(buttonSpeed === speed ? 0 : buttonSpeed)}
+        >
           {label}
         </button>
       ))}

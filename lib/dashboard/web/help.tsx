@@ -1,9 +1,9 @@
 // The help panel: a legend of colours and symbols, and the keyboard shortcuts.
 
-import { keysFor } from './keyboard.js'
-import type { Play } from './play.js'
+import { shortcutsFor } from './keyboard.js'
+import type { DashboardState } from './play.js'
 
-const signs: readonly (readonly [className: string, sign: string, meaning: string])[] = [
+const clusterLegend: readonly (readonly [className: string, sign: string, meaning: string])[] = [
   ['part store leads', 'store', 'is the leader'],
   ['part believes', 'store', 'is a stale leader: it does not know that it was replaced'],
   ['part down', 'store', 'is down'],
@@ -14,27 +14,27 @@ const signs: readonly (readonly [className: string, sign: string, meaning: strin
   ['pod failed', '', 'failing pod']
 ]
 
-const systemSigns: typeof signs = [
+const systemLegend: typeof clusterLegend = [
   ['part down', 'actor', 'is down'],
   ['part paused', 'actor ‖', 'is paused']
 ]
 
 /** The help opens in the side panel, so that the elements it explains stay visible. */
-export function Help({ play }: { readonly play: Play }) {
-  const isSystem = play.source.isSystem === true
+export function Help({ dashboard }: { readonly dashboard: DashboardState }) {
+  const isSystem = dashboard.source.isSystem === true
   return (
     <section class="panel help" aria-label="Legend and shortcuts">
       <header>
         <h2>Legend</h2>
-        <button type="button" class="quiet" aria-label="Close" title="Close (Esc)" onClick={() => (play.isHelpOpen.value = false)}>
+        <button type="button" class="quiet" aria-label="Close" title="Close (Esc)" onClick={() => (dashboard.isHelpOpen.value = false)}>
           ×
         </button>
       </header>
       <dl>
-        {(isSystem ? systemSigns : signs).map(([className, sign, meaning]) => (
+        {(isSystem ? systemLegend : clusterLegend).map(([className, label, meaning]) => (
           <div key={meaning}>
             <dt>
-              <span class={className}>{sign}</span>
+              <span class={className}>{label}</span>
             </dt>
             <dd>{meaning}</dd>
           </div>
@@ -42,12 +42,12 @@ export function Help({ play }: { readonly play: Play }) {
       </dl>
       <h2>Keyboard shortcuts</h2>
       <dl>
-        {keysFor(isSystem).map(({ name, does }) => (
+        {shortcutsFor(isSystem).map(({ name, description }) => (
           <div key={name}>
             <dt>
               <kbd>{name}</kbd>
             </dt>
-            <dd>{does}</dd>
+            <dd>{description}</dd>
           </div>
         ))}
       </dl>

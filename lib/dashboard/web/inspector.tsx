@@ -2,31 +2,39 @@
 
 import type { ComponentChildren } from 'preact'
 import {
-  type Acquaintance,
-  acquaint,
-  actorIn,
-  duration,
-  fieldsInWords,
-  isOwn,
-  type Machine,
+  type ActorSummary,
+  actorNameOf,
+  describeActor,
+  formatDurationUs,
+  formatFields,
+  formatPodCounts,
+  isUserActor,
+  type MachineView,
+  machineListAt,
   machineOf,
-  podsInWords,
-  spoken,
-  stageAt
+  summarizeActor
 } from '../views/index.js'
-import { actorSubject, Breaking, Elsewhere, machineSubject } from './breaking.js'
-import { useCalm } from './calm.js'
-import { moment } from './clock.js'
-import type { Play } from './play.js'
+import { actorSubject, ExternalNodeFaults, FaultButtons, machineSubject } from './breaking.js'
+import { useThrottled } from './calm.js'
+import { formatDisplayTime } from './clock.js'
+import type { DashboardState } from './play.js'
 
-export function Inspector({ play }: { readonly play: Play }) {
-  const chosen = play.selection.value
-  if (chosen?.what === 'machine') return <AboutMachine key={chosen.name} play={play} name={chosen.name} />
-  if (chosen?.what === 'actor') return <AboutActor key={chosen.name} play={play} address={chosen.name} />
+export function Inspector({ dashboard }: { readonly dashboard: DashboardState }) {
+  const selected = dashboard.selection.value
+  if (selected?.what === 'machine') return <MachineDetails key={selected.name} dashboard={dashboard} name={selected.name} />
+  if (selected?.what === 'actor') return <ActorDetails key={selected.name} dashboard={dashboard} address={selected.name} />
   return null
 }
 
-function Panel({ play, title, children }: { readonly play: Play; readonly title: string; readonly children: ComponentChildren }) {
+function Panel({
+  dashboard,
+  title,
+  children
+}: {
+  readonly dashboard: DashboardState
+  readonly title: string
+  readonly children: ComponentChildren
+}) {
   return (
     <section class="panel" aria-label={title}>
       <header>
@@ -37,7 +45,7 @@ function Panel({ play, title, children }: { readonly play: Play; readonly title:
           aria-label="Close"
           title="Close (Esc)"
           onClick={() => {
-            play.selection.value = undefined
+            dashboard.selection.value = undefined
           }}
         >
           ×
@@ -48,48 +56,52 @@ function Panel({ play, title, children }: { readonly play: Play; readonly title:
   )
 }
 
-const follows = (play: Play) => () => [play.momentUs.value, play.changes.value]
+const timeDependencies = (dashboard: DashboardState) => () => [dashboard.displayedUs.value, dashboard.historyVersion.value]
 
-function AboutMachine({ play, name }: { readonly play: Play; readonly name: string }) {
-  const machine = useCalm(follows(play), () => {
-    const { control, workers } = stageAt(play.chronicle, play.momentUs.value)
-    return [...control, ...workers].find(one => one.name === name)
+function MachineDetails({ dashboard, name }: { readonly dashboard: DashboardState; readonly name: string }) {
+  const machine = useThrottled(timeDependencies(dashboard), () => {
+    const { control, workers } = machineListAt(dashboard.history, dashboard.displayedUs.value)
+    return [...control, ...workers].find(candidate => candidate.name === name)
   }).value
   if (machine === undefined)
     return (
-      <Panel play={play} title={name}>
+      <Panel dashboard={dashboard} title={name}>
         <p class="soft">It does not exist at this time.</p>
       </Panel>
     )
-  const { state, troubles, pods, isElsewhere } = machine
+  const { state, problems, pods, isExternal } = machine
   return (
-    <Panel play={play} title={name}>
-      <p class={state === 'running' && troubles.length === 0 ? 'soft' : 'bad'}>{[state, ...troubles].join(', ')}</p>
-      {pods.length > 0 && <p>{podsInWords(pods)}</p>}
-      {isElsewhere ? <Elsewhere play={play} machine={machine} /> : <Own play={play} machine={machine} />}
+    <Panel dashboard={dashboard} title={name}>
+      <p class={state === 'running' && problems.length === 0 ? 'soft' : 'bad'}>{[state, ...problems].join(', ')}</p>
+      {pods.length > 0 && <p>{formatPodCounts(pods)}</p>}
+      {isExternal ? (
+        <ExternalNodeFaults dashboard={dashboard} machine={machine} />
+      ) : (
+        <LocalMachineDetails dashboard={dashboard} machine={machine} />
+      )}
     </Panel>
   )
 }
 
-function Own({ play, machine }: { readonly play: Play; readonly machine: Machine }) {
+function LocalMachineDetails({ dashboard, machine }: { readonly dashboard: DashboardState; readonly machine: MachineView }) {
   return (
     <>
-      <Breaking play={play} subject={machineSubject(machine)} />
+      <FaultButtons dashboard={dashboard} subject={machineSubject(machine)} />
       <h3>Actors on this machine</h3>
-      <Residents play={play} machine={machine} />
+      <MachineActors dashboard={dashboard} machine={machine} />
     </>
   )
 }
 
-function Residents({ play, machine }: { readonly play: Play; readonly machine: Machine }) {
-  const actors = play.chronicle.actorsAt(play.momentUs.value).filter(({ address }) => machineOf(address) === machine.name)
+function MachineActors({ dashboard, machine }: { readonly dashboard: DashboardState; readonly machine: MachineView }) {
+  const actors = dashboard.history.actorsAt(dashboard.displayedUs.value).filter(({ address }) => machineOf(address) === machine.name)
   return (
     <ul class="plain lines">
       {actors.slice(0, 100).map(({ address, state, facts }) => (
         <li key={address}>
-          <button type="button" class="quiet" onClick={() => play.select('actor', address)}>
+          <button type="button" class="quiet" onClick={() => dashboard.select('actor', address)}>
             <span class={state === 'down' ? 'gone' : ''}>{address.slice(machine.name.length + 1)}</span>
-            <span class="soft">{state === 'running' ? fieldsInWords(facts) : state}</span>
+            <span class="soft">{state === 'running' ? formatFields(facts) : state}</span>
           </button>
         </li>
       ))}
@@ -97,40 +109,42 @@ function Residents({ play, machine }: { readonly play: Play; readonly machine: M
   )
 }
 
-function AboutActor({ play, address }: { readonly play: Play; readonly address: string }) {
-  const known = useCalm(follows(play), () => acquaint(play.chronicle, address, play.momentUs.value, play.spanUs.value)).value
-  if (known === undefined)
+function ActorDetails({ dashboard, address }: { readonly dashboard: DashboardState; readonly address: string }) {
+  const summary = useThrottled(timeDependencies(dashboard), () =>
+    summarizeActor(dashboard.history, address, dashboard.displayedUs.value, dashboard.spanUs.value)
+  ).value
+  if (summary === undefined)
     return (
-      <Panel play={play} title={spoken(address)}>
+      <Panel dashboard={dashboard} title={describeActor(address)}>
         <p class="soft">It does not exist at this time.</p>
       </Panel>
     )
-  const { record, sinceUs, restarts, notes, partners } = known
+  const { record, sinceUs, restarts, notes, peers } = summary
   const { state, reason } = record
   return (
-    <Panel play={play} title={spoken(address)}>
+    <Panel dashboard={dashboard} title={describeActor(address)}>
       <p class={state === 'running' ? 'soft' : 'bad'}>
         {state}
-        {play.momentUs.value > sinceUs && ` for ${duration(play.momentUs.value - sinceUs)}`}
+        {dashboard.displayedUs.value > sinceUs && ` for ${formatDurationUs(dashboard.displayedUs.value - sinceUs)}`}
         {state === 'down' && `: ${reason}`}
         {restarts > 0 && `, restarted ${restarts === 1 ? 'once' : `${restarts} times`}`}
       </p>
-      {(machineOf(address) !== 'root' || record.actor === 'dns') && <Breaking play={play} subject={actorSubject(record)} />}
-      <Facts record={record} />
-      <Partners play={play} partners={partners} />
-      <Notes play={play} notes={notes} />
+      {(machineOf(address) !== 'root' || record.actor === 'dns') && <FaultButtons dashboard={dashboard} subject={actorSubject(record)} />}
+      <ActorFacts record={record} />
+      <PeerList dashboard={dashboard} peers={peers} />
+      <ActorLog dashboard={dashboard} notes={notes} />
     </Panel>
   )
 }
 
 /** Lists the actor's published facts. Its kind and thread are included only if its address does not already imply them. */
-function Facts({ record: { address, actor, thread, facts } }: Pick<Acquaintance, 'record'>) {
-  const shown = isOwn({ actor })
+function ActorFacts({ record: { address, actor, thread, facts } }: Pick<ActorSummary, 'record'>) {
+  const displayed = isUserActor({ actor })
     ? facts
-    : { ...(actor === actorIn(address) ? {} : { kind: actor }), ...(thread === address ? {} : { thread }), ...facts }
+    : { ...(actor === actorNameOf(address) ? {} : { kind: actor }), ...(thread === address ? {} : { thread }), ...facts }
   return (
     <dl>
-      {Object.entries(shown).map(([name, value]) => (
+      {Object.entries(displayed).map(([name, value]) => (
         <div key={name}>
           <dt>{name}</dt>
           <dd>{String(value) || '–'}</dd>
@@ -140,16 +154,16 @@ function Facts({ record: { address, actor, thread, facts } }: Pick<Acquaintance,
   )
 }
 
-function Partners({ play, partners }: Pick<Acquaintance, 'partners'> & { readonly play: Play }) {
-  if (partners.length === 0) return null
+function PeerList({ dashboard, peers }: Pick<ActorSummary, 'peers'> & { readonly dashboard: DashboardState }) {
+  if (peers.length === 0) return null
   return (
     <>
       <h3>Peers</h3>
-      <p class="soft">Messages sent and received in the last {duration(play.spanUs.value)}</p>
+      <p class="soft">Messages sent and received in the last {formatDurationUs(dashboard.spanUs.value)}</p>
       <ul class="plain lines">
-        {partners.map(({ address, sent, received }) => (
+        {peers.map(({ address, sent, received }) => (
           <li key={address}>
-            <button type="button" class="quiet" onClick={() => play.select('actor', address)}>
+            <button type="button" class="quiet" onClick={() => dashboard.select('actor', address)}>
               <span>{address}</span>
               <span class="soft number">
                 {sent} → · {received} ←
@@ -162,7 +176,7 @@ function Partners({ play, partners }: Pick<Acquaintance, 'partners'> & { readonl
   )
 }
 
-function Notes({ play, notes }: Pick<Acquaintance, 'notes'> & { readonly play: Play }) {
+function ActorLog({ dashboard, notes }: Pick<ActorSummary, 'notes'> & { readonly dashboard: DashboardState }) {
   if (notes.length === 0) return null
   return (
     <>
@@ -170,10 +184,10 @@ function Notes({ play, notes }: Pick<Acquaintance, 'notes'> & { readonly play: P
       <ul class="plain lines">
         {notes.map(({ atUs, event, fields }) => (
           <li key={`${atUs} ${event}`}>
-            <button type="button" class="quiet note" onClick={() => play.lookAt(atUs)}>
-              <time class="soft">{moment(atUs)}</time>
+            <button type="button" class="quiet note" onClick={() => dashboard.seekTo(atUs)}>
+              <time class="soft">{formatDisplayTime(atUs)}</time>
               <span>
-                {event === 'log' ? String(fields.text) : event} <span class="soft">{event !== 'log' && fieldsInWords(fields)}</span>
+                {event === 'log' ? String(fields.text) : event} <span class="soft">{event !== 'log' && formatFields(fields)}</span>
               </span>
             </button>
           </li>

@@ -1,86 +1,100 @@
 // The global keyboard shortcuts. They do not apply while the user is typing or when the focused element handles the key.
 
-import type { Play } from './play.js'
+import type { DashboardState } from './play.js'
 import { viewsOf } from './views/index.js'
 
-interface Key {
+interface Shortcut {
   /** The key's name as it appears in the help panel. */
   readonly name: string
-  readonly does: string
+  readonly description: string
   /** Whether the shortcut applies only to a cluster, and not to a user's system of actors. */
-  readonly isOfCluster?: true
-  readonly is: (event: KeyboardEvent) => boolean
-  readonly press: (play: Play, event: KeyboardEvent) => void
+  readonly isClusterOnly?: true
+  readonly matches: (event: KeyboardEvent) => boolean
+  readonly press: (dashboard: DashboardState, event: KeyboardEvent) => void
 }
 
-const key = (name: string) => (event: KeyboardEvent) => event.key === name
-let speedBefore = 1
+const matchesKey = (name: string) => (event: KeyboardEvent) => event.key === name
+let speedBeforePause = 1
 
-const keys: readonly Key[] = [
+const shortcuts: readonly Shortcut[] = [
   {
     name: 'Space',
-    does: 'pause or resume',
-    is: key(' '),
-    press: play => {
-      if (play.speed.value > 0) speedBefore = play.speed.value
-      play.setSpeed(play.speed.value > 0 ? 0 : speedBefore)
+    description: 'pause or resume',
+    matches: matchesKey(' '),
+    press: dashboard => {
+      if (dashboard.speed.value > 0) speedBeforePause = dashboard.speed.value
+      dashboard.setSpeed(dashboard.speed.value > 0 ? 0 : speedBeforePause)
     }
   },
-  { name: '←', does: 'previous event; in Raft: previous message', is: key('ArrowLeft'), press: play => play.step(-1) },
-  { name: '→', does: 'next event; in Raft: next message', is: key('ArrowRight'), press: play => play.step(1) },
-  { name: 'Home', does: 'go to the start', is: key('Home'), press: play => play.lookAt(play.chronicle.sinceUs) },
-  { name: 'End', does: 'go to the present', is: key('End'), press: play => play.follow() },
+  {
+    name: '←',
+    description: 'previous event; in Raft: previous message',
+    matches: matchesKey('ArrowLeft'),
+    press: dashboard => dashboard.step(-1)
+  },
+  { name: '→', description: 'next event; in Raft: next message', matches: matchesKey('ArrowRight'), press: dashboard => dashboard.step(1) },
+  {
+    name: 'Home',
+    description: 'go to the start',
+    matches: matchesKey('Home'),
+    press: dashboard => dashboard.seekTo(dashboard.history.sinceUs)
+  },
+  { name: 'End', description: 'go to the present', matches: matchesKey('End'), press: dashboard => dashboard.follow() },
   {
     name: '1 – 9',
-    does: 'switch to a view',
-    isOfCluster: true,
-    is: ({ key: digit }) => /^[1-9]$/.test(digit),
-    press: (play, { key: digit }) => play.show(viewsOf(play.source)[Number(digit) - 1]?.name ?? play.view.value)
+    description: 'switch to a view',
+    isClusterOnly: true,
+    matches: ({ key: digit }) => /^[1-9]$/.test(digit),
+    press: (dashboard, { key: digit }) => dashboard.showView(viewsOf(dashboard.source)[Number(digit) - 1]?.name ?? dashboard.view.value)
   },
   {
     name: 'a',
-    does: 'apply your own objects',
-    isOfCluster: true,
-    is: key('a'),
-    press: play => {
-      if (play.source.perform !== undefined) play.draft.value ??= ''
+    description: 'apply your own objects',
+    isClusterOnly: true,
+    matches: matchesKey('a'),
+    press: dashboard => {
+      if (dashboard.source.perform !== undefined) dashboard.draft.value ??= ''
     }
   },
   {
     name: 'Esc',
-    does: 'close the side panel',
-    is: key('Escape'),
-    press: play => {
-      if (play.isHelpOpen.value) play.isHelpOpen.value = false
-      else if (play.draft.value !== undefined) play.draft.value = undefined
-      else play.selection.value = undefined
+    description: 'close the side panel',
+    matches: matchesKey('Escape'),
+    press: dashboard => {
+      if (dashboard.isHelpOpen.value) dashboard.isHelpOpen.value = false
+      else if (dashboard.draft.value !== undefined) dashboard.draft.value = undefined
+      else dashboard.selection.value = undefined
     }
   },
   {
     name: '?',
-    does: 'show this help',
-    is: key('?'),
-    press: play => (play.isHelpOpen.value = !play.isHelpOpen.value)
+    description: 'show this help',
+    matches: matchesKey('?'),
+    press: dashboard => (dashboard.isHelpOpen.value = !dashboard.isHelpOpen.value)
   }
 ]
 
-export const keysFor = (isSystem: boolean): readonly Key[] =>
-  isSystem ? keys.flatMap(one => (one.isOfCluster ? [] : [{ ...one, does: one.does.replace(/; in Raft.*/, '') }])) : keys
+export const shortcutsFor = (isSystem: boolean): readonly Shortcut[] =>
+  isSystem
+    ? shortcuts.flatMap(shortcut =>
+        shortcut.isClusterOnly ? [] : [{ ...shortcut, description: shortcut.description.replace(/; in Raft.*/, '') }]
+      )
+    : shortcuts
 
-const writes = (target: EventTarget | null): boolean =>
+const isTextInput = (target: EventTarget | null): boolean =>
   target instanceof HTMLElement && (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName))
 
 /** Installs the keyboard shortcuts, and returns a function that removes them. */
-export function listenToKeys(play: Play): () => void {
-  const press = (event: KeyboardEvent): void => {
+export function listenToKeys(dashboard: DashboardState): () => void {
+  const handleKeyDown = (event: KeyboardEvent): void => {
     if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return
-    if (writes(event.target) && event.key !== 'Escape') return
+    if (isTextInput(event.target) && event.key !== 'Escape') return
     if (event.key === ' ' && event.target instanceof HTMLButtonElement) return // The space bar activates the focused button.
-    const found = keysFor(play.source.isSystem === true).find(({ is }) => is(event))
+    const found = shortcutsFor(dashboard.source.isSystem === true).find(({ matches }) => matches(event))
     if (found === undefined) return
     event.preventDefault()
-    found.press(play, event)
+    found.press(dashboard, event)
   }
-  addEventListener('keydown', press)
-  return () => removeEventListener('keydown', press)
+  addEventListener('keydown', handleKeyDown)
+  return () => removeEventListener('keydown', handleKeyDown)
 }

@@ -5,10 +5,10 @@
 
 import { TraceError } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
-import { Lag, lagMsMax, StreamReader, type Whole } from '../stream/index.js'
+import { LagTracker, lagMsMax, StreamReader, type StreamSegment } from '../stream/index.js'
 import { Backfill } from './backfill.js'
-import { beganMsOf } from './clock.js'
-import type { FaultsNow, Source, SourceListener } from './source.js'
+import { traceStartMsOf } from './clock.js'
+import type { DashboardSource, FaultsSnapshot, SourceListener } from './source.js'
 
 const silenceMsMax = 10_000 // A healthy server sends data twice a second.
 const lagCheckMs = 500
@@ -17,115 +17,115 @@ const behindMsMax = 30_000
 const hiddenMsMax = 30_000
 const retryMsMax = 3_000
 const retryMsFirst = 100
-const patienceMs = 1_500 // Interruptions shorter than this are not reported to the user.
-const charactersAtOnce = 256 << 10 // The browser gets a chance to handle input after each chunk of this many characters.
-const recordsAtOnce = 2_000
+const interruptionGraceMs = 1_500 // Interruptions shorter than this are not reported to the user.
+const chunkLength = 256 << 10 // The browser gets a chance to handle input after each chunk of this many characters.
+const recordsPerChunk = 2_000
 
-const interrupted = 'The cluster is not responding. The dashboard will reconnect when it does.'
+const interruptedMessage = 'The cluster is not responding. The dashboard will reconnect when it does.'
 
 /** The server rejected the request, and a retry would not help. */
-class Refused extends Error {}
+class RequestRejectedError extends Error {}
 
-export class LiveSource implements Source {
+export class LiveSource implements DashboardSource {
   readonly kind = 'live'
   readonly view = 'objects'
   title = 'a running cluster'
-  beganMs: number | undefined
-  #mark = ''
-  readonly #lag = new Lag()
+  startedMs: number | undefined
+  #cursor = ''
+  readonly #lag = new LagTracker()
   #lagTimer: ReturnType<typeof setInterval> | undefined
   #wasLive = false // Whether the current connection has caught up with the cluster at least once.
   #backfill: Backfill | undefined
-  #heardMs = performance.now()
-  #isTold = false
+  #lastReceivedMs = performance.now()
+  #hasStatus = false
   #isStopped = false
-  #ending = new AbortController()
+  #abortController = new AbortController()
 
   start(listener: SourceListener): void {
     this.#lagTimer = setInterval(() => this.#reportLag(listener), lagCheckMs)
-    void this.#follow(listener)
+    void this.#streamWithRetries(listener)
   }
 
   stop(): void {
     this.#isStopped = true
-    this.#ending.abort()
+    this.#abortController.abort()
     this.#backfill?.cancel()
     clearInterval(this.#lagTimer)
   }
 
-  readonly perform = (action: Action): Promise<string> => askCluster('deed', action)
+  readonly perform = (action: Action): Promise<string> => fetchFromCluster('deed', action)
 
-  async faults(): Promise<FaultsNow> {
-    return { list: JSON.parse(await askCluster('faults')), nowMs: Date.now() }
+  async faults(): Promise<FaultsSnapshot> {
+    return { list: JSON.parse(await fetchFromCluster('faults')), nowMs: Date.now() }
   }
 
-  async #follow(listener: SourceListener): Promise<void> {
+  async #streamWithRetries(listener: SourceListener): Promise<void> {
     for (let retryMs = retryMsFirst; !this.#isStopped; retryMs = Math.min(retryMsMax, retryMs * 2)) {
-      const heardMs = this.#heardMs
+      const lastReceivedMs = this.#lastReceivedMs
       try {
-        await this.#listen(listener)
+        await this.#readStream(listener)
       } catch (error) {
-        if (error instanceof Refused || error instanceof TraceError) return listener.ended(error.message)
+        if (error instanceof RequestRejectedError || error instanceof TraceError) return listener.ended(error.message)
       }
-      if (document.hidden) await visible()
+      if (document.hidden) await waitUntilVisible()
       else {
-        if (performance.now() - this.#heardMs > patienceMs) this.#tell(listener, interrupted)
-        if (this.#heardMs > heardMs) retryMs = retryMsFirst
+        if (performance.now() - this.#lastReceivedMs > interruptionGraceMs) this.#setStatus(listener, interruptedMessage)
+        if (this.#lastReceivedMs > lastReceivedMs) retryMs = retryMsFirst
         await new Promise(resolve => setTimeout(resolve, retryMs))
       }
     }
   }
 
   /** Reads the stream until the connection closes, the server stays silent for too long, or the tab stays hidden for too long. */
-  async #listen(listener: SourceListener): Promise<void> {
-    const ending = new AbortController()
-    this.#ending = ending
+  async #readStream(listener: SourceListener): Promise<void> {
+    const abortController = new AbortController()
+    this.#abortController = abortController
     this.#wasLive = false
-    const stop = (): void => ending.abort()
-    let silence = setTimeout(stop, silenceMsMax)
-    let hidden: ReturnType<typeof setTimeout> | undefined
-    const looked = (): void => {
-      clearTimeout(hidden)
-      if (document.hidden) hidden = setTimeout(stop, hiddenMsMax)
+    const stop = (): void => abortController.abort()
+    let silenceTimer = setTimeout(stop, silenceMsMax)
+    let hiddenTimer: ReturnType<typeof setTimeout> | undefined
+    const handleVisibilityChange = (): void => {
+      clearTimeout(hiddenTimer)
+      if (document.hidden) hiddenTimer = setTimeout(stop, hiddenMsMax)
     }
-    looked()
-    document.addEventListener('visibilitychange', looked)
+    handleVisibilityChange()
+    document.addEventListener('visibilitychange', handleVisibilityChange)
     try {
       const reader = new StreamReader()
-      for await (const text of piecesOf(`since=now&after=${encodeURIComponent(this.#mark)}`, ending.signal)) {
-        clearTimeout(silence)
-        silence = setTimeout(stop, silenceMsMax)
-        const wholes = reader.take(text)
+      for await (const text of streamChunks(`since=now&after=${encodeURIComponent(this.#cursor)}`, abortController.signal)) {
+        clearTimeout(silenceTimer)
+        silenceTimer = setTimeout(stop, silenceMsMax)
+        const batches = reader.take(text)
         this.title = reader.head?.title ?? this.title
-        this.beganMs = beganMsOf(reader.head) ?? this.beganMs
-        for (const whole of wholes) await this.#take(whole, listener)
+        this.startedMs = traceStartMsOf(reader.head) ?? this.startedMs
+        for (const batch of batches) await this.#handleBatch(batch, listener)
         const lagMs = this.#reportLag(listener)
         if (this.#wasLive && lagMs !== undefined && lagMs > behindMsMax) return
         this.#wasLive ||= lagMs === 0
       }
     } finally {
-      clearTimeout(silence)
-      clearTimeout(hidden)
-      document.removeEventListener('visibilitychange', looked)
+      clearTimeout(silenceTimer)
+      clearTimeout(hiddenTimer)
+      document.removeEventListener('visibilitychange', handleVisibilityChange)
       stop()
     }
   }
 
-  async #take(whole: Whole, listener: SourceListener): Promise<void> {
-    const { records, mark, isAnew, sinceUs = 0 } = whole
-    const endsSnapshot = this.#mark === '' && mark !== ''
-    this.#heardMs = performance.now()
-    this.#mark = mark
+  async #handleBatch(batch: StreamSegment, listener: SourceListener): Promise<void> {
+    const { records, mark, isAnew, sinceUs = 0 } = batch
+    const endsSnapshot = this.#cursor === '' && mark !== ''
+    this.#lastReceivedMs = performance.now()
+    this.#cursor = mark
     if (isAnew) this.#backfill?.cancel()
     if (isAnew) listener.restarted(sinceUs)
-    this.#tell(listener, '')
-    for (let at = 0; at < records.length && !this.#isStopped; at += recordsAtOnce) {
-      if (at > 0) await pause()
-      const some = records.slice(at, at + recordsAtOnce)
-      listener.records(some)
-      this.#backfill?.addLive(some)
+    this.#setStatus(listener, '')
+    for (let at = 0; at < records.length && !this.#isStopped; at += recordsPerChunk) {
+      if (at > 0) await yieldToBrowser()
+      const chunk = records.slice(at, at + recordsPerChunk)
+      listener.records(chunk)
+      this.#backfill?.addLive(chunk)
     }
-    this.#lag.take(whole, performance.now())
+    this.#lag.handleMark(batch, performance.now())
     if (endsSnapshot) void this.#loadPast(mark, listener)
   }
 
@@ -134,7 +134,7 @@ export class LiveSource implements Source {
     this.#backfill = backfill
     try {
       const reader = new StreamReader()
-      for await (const text of piecesOf(`before=${encodeURIComponent(before)}`, backfill.signal)) {
+      for await (const text of streamChunks(`before=${encodeURIComponent(before)}`, backfill.signal)) {
         for (const { records, mark } of reader.take(text)) {
           backfill.addPast(records)
           if (mark === before) return listener.backfilled(backfill.finish())
@@ -149,27 +149,27 @@ export class LiveSource implements Source {
 
   #reportLag(listener: SourceListener): number | undefined {
     const ms = this.#lag.msAt(performance.now())
-    const shownMs = ms === undefined ? undefined : ms > lagMsMax ? Math.round(ms / 1000) * 1000 : 0
-    listener.lagged(shownMs)
-    return shownMs
+    const displayedMs = ms === undefined ? undefined : ms > lagMsMax ? Math.round(ms / 1000) * 1000 : 0
+    listener.lagChanged(displayedMs)
+    return displayedMs
   }
 
-  #tell(listener: SourceListener, text: string): void {
-    if (this.#isTold !== (text !== '')) listener.told(text)
-    this.#isTold = text !== ''
+  #setStatus(listener: SourceListener, text: string): void {
+    if (this.#hasStatus !== (text !== '')) listener.statusChanged(text)
+    this.#hasStatus = text !== ''
   }
 }
 
 /** Yields the text of a stream in chunks, and lets the browser handle input between them. */
-async function* piecesOf(query: string, signal: AbortSignal): AsyncGenerator<string> {
-  const answer = await fetch(`stream?${query}`, { signal })
-  if (answer.status === 401 || answer.status === 403) throw new Refused(refusalOf(answer.status))
-  if (!answer.ok || answer.body === null) throw new Error(refusalOf(answer.status))
-  for await (const text of answer.body.pipeThrough(new TextDecoderStream()) as unknown as AsyncIterable<string>) {
-    for (let at = 0; at < text.length; at += charactersAtOnce) {
-      if (at > 0) await pause()
+async function* streamChunks(query: string, signal: AbortSignal): AsyncGenerator<string> {
+  const response = await fetch(`stream?${query}`, { signal })
+  if (response.status === 401 || response.status === 403) throw new RequestRejectedError(rejectionMessage(response.status))
+  if (!response.ok || response.body === null) throw new Error(rejectionMessage(response.status))
+  for await (const text of response.body.pipeThrough(new TextDecoderStream()) as unknown as AsyncIterable<string>) {
+    for (let at = 0; at < text.length; at += chunkLength) {
+      if (at > 0) await yieldToBrowser()
       signal.throwIfAborted()
-      yield text.slice(at, at + charactersAtOnce)
+      yield text.slice(at, at + chunkLength)
     }
   }
 }
@@ -178,33 +178,33 @@ async function* piecesOf(query: string, signal: AbortSignal): AsyncGenerator<str
  * Sends a request to the dashboard's server and returns the response text. It uses POST if there is a body. On failure
  * it rejects with a message for the user.
  */
-export async function askCluster(route: string, body?: object): Promise<string> {
-  const answer = await fetch(route, body && { method: 'POST', body: JSON.stringify(body) }).catch(() => {
-    throw new Error(body === undefined ? interrupted : 'The cluster is not responding. The action may or may not have been applied.')
+export async function fetchFromCluster(route: string, body?: object): Promise<string> {
+  const response = await fetch(route, body && { method: 'POST', body: JSON.stringify(body) }).catch(() => {
+    throw new Error(body === undefined ? interruptedMessage : 'The cluster is not responding. The action may or may not have been applied.')
   })
-  const text = (await answer.text()).trim()
-  if (!answer.ok) throw new Error(text || refusalOf(answer.status))
+  const text = (await response.text()).trim()
+  if (!response.ok) throw new Error(text || rejectionMessage(response.status))
   return text
 }
 
-const refusalOf = (status: number): string =>
+const rejectionMessage = (status: number): string =>
   status === 401 ? 'This URL has expired. Run `kabuki dashboard` to open the current one.' : `The cluster rejected the request (${status}).`
 
 /** Yields to the event loop. It uses a message channel because browsers throttle timers in hidden tabs. */
-const pause = (): Promise<void> =>
+const yieldToBrowser = (): Promise<void> =>
   new Promise(resolve => {
     const { port1, port2 } = new MessageChannel()
     port1.onmessage = () => resolve(port1.close())
     port2.postMessage(null)
   })
 
-const visible = (): Promise<void> =>
+const waitUntilVisible = (): Promise<void> =>
   new Promise(resolve => {
-    const look = (): void => {
+    const check = (): void => {
       if (document.hidden) return
-      document.removeEventListener('visibilitychange', look)
+      document.removeEventListener('visibilitychange', check)
       resolve()
     }
-    document.addEventListener('visibilitychange', look)
-    look()
+    document.addEventListener('visibilitychange', check)
+    check()
   })

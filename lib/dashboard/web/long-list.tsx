@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 
-interface LongListProps<T> {
+interface VirtualListProps<T> {
   readonly lines: readonly T[]
   /** The height of one row, in pixels. */
   readonly height: number
@@ -15,20 +15,20 @@ interface LongListProps<T> {
   readonly draw: (line: T, index: number) => ComponentChildren
 }
 
-const beyond = 8 // The number of extra rows that are rendered above and below the visible area.
+const overscanRows = 8 // The number of extra rows that are rendered above and below the visible area.
 
-export function LongList<T>({ lines, height, label, current, idOf, onKey, draw }: LongListProps<T>) {
+export function VirtualList<T>({ lines, height, label, current, idOf, onKey, draw }: VirtualListProps<T>) {
   const box = useRef<HTMLDivElement>(null)
-  const [seen, setSeen] = useState({ first: 0, last: 40 })
-  const look = (): void => {
+  const [range, setRange] = useState({ first: 0, last: 40 })
+  const updateRange = (): void => {
     const { scrollTop = 0, clientHeight = 0 } = box.current ?? {}
-    const first = Math.max(0, Math.floor(scrollTop / height) - beyond)
-    const last = Math.ceil((scrollTop + clientHeight) / height) + beyond
-    setSeen(before => (first === before.first && last === before.last ? before : { first, last }))
+    const first = Math.max(0, Math.floor(scrollTop / height) - overscanRows)
+    const last = Math.ceil((scrollTop + clientHeight) / height) + overscanRows
+    setRange(before => (first === before.first && last === before.last ? before : { first, last }))
   }
   useLayoutEffect(() => {
-    look()
-    const observer = new ResizeObserver(look)
+    updateRange()
+    const observer = new ResizeObserver(updateRange)
     observer.observe(box.current as HTMLDivElement)
     return () => observer.disconnect()
   }, [height])
@@ -39,8 +39,8 @@ export function LongList<T>({ lines, height, label, current, idOf, onKey, draw }
     if (top < element.scrollTop) element.scrollTop = top
     else if (top + height > element.scrollTop + element.clientHeight) element.scrollTop = top + height - element.clientHeight
   }, [current])
-  const last = Math.min(lines.length, seen.last)
-  const drawn = lines.slice(Math.min(seen.first, last), last)
+  const last = Math.min(lines.length, range.last)
+  const rendered = lines.slice(Math.min(range.first, last), last)
   return (
     <div
       ref={box}
@@ -48,13 +48,13 @@ export function LongList<T>({ lines, height, label, current, idOf, onKey, draw }
       role="tree"
       aria-label={label}
       tabIndex={0}
-      aria-activedescendant={current >= seen.first && current < last ? idOf(current) : undefined}
-      onScroll={look}
+      aria-activedescendant={current >= range.first && current < last ? idOf(current) : undefined}
+      onScroll={updateRange}
       onKeyDown={onKey}
     >
       <div role="presentation" style={{ height: `${lines.length * height}px`, position: 'relative' }}>
-        <div role="presentation" style={{ position: 'absolute', insetInline: 0, top: `${Math.min(seen.first, last) * height}px` }}>
-          {drawn.map((line, at) => draw(line, Math.min(seen.first, last) + at))}
+        <div role="presentation" style={{ position: 'absolute', insetInline: 0, top: `${Math.min(range.first, last) * height}px` }}>
+          {rendered.map((line, at) => draw(line, Math.min(range.first, last) + at))}
         </div>
       </div>
     </div>

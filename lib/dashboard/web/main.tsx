@@ -4,34 +4,34 @@ import { type Signal, signal } from '@preact/signals'
 import { render } from 'preact'
 import { App } from './app.js'
 import { openTrace } from './file-source.js'
-import { openers, openTraceBeside } from './openers.js'
-import { showAsText } from './plain-text.js'
-import { Play } from './play.js'
-import type { Source } from './source.js'
-import { beginTour } from './tour-state.js'
+import { openTraceFromUrl, sourceOpeners } from './openers.js'
+import { installTextEscaping } from './plain-text.js'
+import { DashboardState } from './play.js'
+import type { DashboardSource } from './source.js'
+import { maybeStartTour } from './tour-state.js'
 import { Welcome } from './welcome.js'
 
-interface Shown {
-  readonly play: Play
+interface Session {
+  readonly dashboard: DashboardState
   /** A unique component key, so that the app is mounted afresh for each source. */
   readonly key: number
 }
 
 /** The displayed session or, until there is one, a message that explains why. */
-const shown: Signal<Shown | string> = signal('')
-let playsShown = 0
+const current: Signal<Session | string> = signal('')
+let sessionCount = 0
 
-function show(source: Source): void {
-  const play = new Play(source)
-  if (beginTour(source)) play.show('raft')
-  shown.value = { play, key: playsShown++ }
-  play.start()
-  play.successor.subscribe(next => {
+function displaySource(source: DashboardSource): void {
+  const dashboard = new DashboardState(source)
+  if (maybeStartTour(source)) dashboard.showView('raft')
+  current.value = { dashboard, key: sessionCount++ }
+  dashboard.start()
+  dashboard.nextSource.subscribe(next => {
     if (next === undefined) return
     // Make the browser's Back button return to the source that the URL names.
     history.pushState(null, '')
     addEventListener('popstate', () => location.reload())
-    show(next)
+    displaySource(next)
   })
 }
 
@@ -39,23 +39,23 @@ const reasonOf = (error: unknown): string => (error instanceof Error ? error.mes
 
 /** Opens a trace file. If it cannot be read, the current source stays on display. */
 async function openFile(file: Blob): Promise<void> {
-  const { value: before } = shown
-  const tell = (text: string, isBad: boolean): void => {
-    if (typeof before === 'object') before.play.notice.value = { text, isBad }
-    else shown.value = text
+  const { value: before } = current
+  const notify = (text: string, isError: boolean): void => {
+    if (typeof before === 'object') before.dashboard.notice.value = { text, isError }
+    else current.value = text
   }
-  tell('Reading the trace…', false)
+  notify('Reading the trace…', false)
   try {
-    show(await openTrace(file))
+    displaySource(await openTrace(file))
   } catch (error) {
-    tell(`Cannot open this file: ${reasonOf(error)}.`, true)
+    notify(`Cannot open this file: ${reasonOf(error)}.`, true)
   }
 }
 
-function Page() {
-  const { value } = shown
+function Root() {
+  const { value } = current
   if (typeof value === 'string') return <Welcome reason={value} openFile={openFile} />
-  return <App key={value.key} play={value.play} openFile={openFile} />
+  return <App key={value.key} dashboard={value.dashboard} openFile={openFile} />
 }
 
 addEventListener('dragover', event => event.preventDefault())
@@ -65,14 +65,14 @@ addEventListener('drop', event => {
   if (file !== undefined) void openFile(file)
 })
 
-showAsText()
+installTextEscaping()
 const root = document.querySelector('#page') as HTMLElement
 root.replaceChildren()
-render(<Page />, root)
+render(<Root />, root)
 
 /** The HTML document specifies which source to open. */
 const { source = 'trace' } = document.documentElement.dataset
-const open = openers[source] ?? openTraceBeside
-open().then(show, (error: unknown) => {
-  shown.value = reasonOf(error)
+const open = sourceOpeners[source] ?? openTraceFromUrl
+open().then(displaySource, (error: unknown) => {
+  current.value = reasonOf(error)
 })

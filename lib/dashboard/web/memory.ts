@@ -2,7 +2,7 @@
 
 const prefix = 'kabuki '
 
-export function kept(name: string): string | undefined {
+export function loadPreference(name: string): string | undefined {
   try {
     return localStorage.getItem(prefix + name) ?? undefined
   } catch {
@@ -10,7 +10,7 @@ export function kept(name: string): string | undefined {
   }
 }
 
-export function keep(name: string, value: string): void {
+export function savePreference(name: string, value: string): void {
   try {
     localStorage.setItem(prefix + name, value)
   } catch {}

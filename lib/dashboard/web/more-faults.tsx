@@ -2,22 +2,22 @@
 
 import { signal } from '@preact/signals'
 import type { FaultFormProps } from './fault-form.js'
-import type { withCatalogue } from './with-catalogue.js'
+import type { faultCatalogueBundle } from './with-catalogue.js'
 
-const soonMs = 3000
+const preloadDelayMs = 3000
 
-export const loaded = signal<typeof withCatalogue | undefined>(undefined)
+export const loadedCatalogue = signal<typeof faultCatalogueBundle | undefined>(undefined)
 
 export async function loadCatalogue(): Promise<void> {
-  loaded.value ??= (await import('./with-catalogue.js')).withCatalogue
+  loadedCatalogue.value ??= (await import('./with-catalogue.js')).faultCatalogueBundle
 }
 
 /** A failure to load is ignored, because the basic fault buttons work without the catalogue. */
 const tryToLoad = (): void => void loadCatalogue().catch(() => {})
-setTimeout(tryToLoad, soonMs) // Preload the code, because the server may have stopped by the time it is needed.
+setTimeout(tryToLoad, preloadDelayMs) // Preload the code, because the server may have stopped by the time it is needed.
 
-export function MoreFaults(props: FaultFormProps) {
-  const { value: parts } = loaded
-  if (parts === undefined) tryToLoad()
-  return parts === undefined ? null : <parts.FaultForm {...props} />
+export function LazyFaultForm(props: FaultFormProps) {
+  const { value: bundle } = loadedCatalogue
+  if (bundle === undefined) tryToLoad()
+  return bundle === undefined ? null : <bundle.FaultForm {...props} />
 }

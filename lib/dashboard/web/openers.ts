@@ -2,21 +2,21 @@
 
 import { openTrace } from './file-source.js'
 import { LiveSource } from './live-source.js'
-import type { Source } from './source.js'
+import type { DashboardSource } from './source.js'
 import { openPlayground } from './world-source.js'
 
 /** Opens the trace that `?trace=FILE` names, relative to the dashboard's URL. */
-export async function openTraceBeside(): Promise<Source> {
+export async function openTraceFromUrl(): Promise<DashboardSource> {
   const name = new URLSearchParams(location.search).get('trace')
   if (name === null) throw new Error('Drop a trace file here. To create one, run `kabuki trace save` or `kabuki sim --trace`.')
-  const answer = await fetch(new URL(name, location.href))
-  if (!answer.ok) throw new Error(`${name}: ${answer.status} ${answer.statusText}`)
-  return openTrace(await answer.blob())
+  const response = await fetch(new URL(name, location.href))
+  if (!response.ok) throw new Error(`${name}: ${response.status} ${response.statusText}`)
+  return openTrace(await response.blob())
 }
 
-export const openers: Readonly<Record<string, () => Promise<Source>>> = {
+export const sourceOpeners: Readonly<Record<string, () => Promise<DashboardSource>>> = {
   live: async () => new LiveSource(),
-  trace: openTraceBeside,
+  trace: openTraceFromUrl,
   system: () => openPlayground(document.documentElement.dataset.title ?? 'The system'),
-  playground: () => (new URLSearchParams(location.search).has('trace') ? openTraceBeside() : openPlayground())
+  playground: () => (new URLSearchParams(location.search).has('trace') ? openTraceFromUrl() : openPlayground())
 }

@@ -1,15 +1,15 @@
 // The dashboard's shared state: the cluster history from one source, the displayed time and the selection.
 //
-// All views show the same time. If `heldUs` is undefined, they follow the present. Otherwise they are paused or replay
-// the recording at `speed`, and a simulated cluster waits meanwhile. A view can also control the time with its own
-// `Course`.
+// All views show the same time. If `playheadUs` is undefined, they follow the present. Otherwise they are paused or
+// replay the recording at `speed`, and a simulated cluster waits meanwhile. A view can also control the time with its
+// own `TimeDriver`.
 
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
 import type { Action } from '../actions/index.js'
-import { Chronicle } from '../cluster-history/index.js'
-import { isOfRuntime, Story, sentenceBeside } from '../views/index.js'
-import { beganMs } from './clock.js'
-import type { Source } from './source.js'
+import { ClusterHistory } from '../cluster-history/index.js'
+import { findAdjacentSentence, isRuntimeMessage, Story } from '../views/index.js'
+import { traceStartMs } from './clock.js'
+import type { DashboardSource } from './source.js'
 import { tourProgress } from './tour-state.js'
 
 export interface Selection {
@@ -20,38 +20,38 @@ export interface Selection {
 
 export interface Notice {
   readonly text: string
-  readonly isBad: boolean
+  readonly isError: boolean
 }
 
 /**
  * Advances the displayed time by one frame. Given the real time that has elapsed, it returns the new displayed time and
  * whether playback stops there.
  */
-export type Course = (us: number, passedMs: number) => { readonly us: number; readonly isOver: boolean }
+export type TimeDriver = (us: number, elapsedMs: number) => { readonly us: number; readonly isOver: boolean }
 
 const spanUsDefault = 2_000_000
-const seenMs = 8000 // By default, the diagrams cover what passes in this much real time.
-const linkMs = 1000
+const defaultWindowMs = 8000 // By default, the diagrams cover what passes in this much real time.
+const urlUpdateMs = 1000
 const spanUsMin = 2000
-const roomy = 1.25
+const spanPaddingFactor = 1.25
 const frameMsMax = 100 // The time per frame is capped, so that a tab that was hidden resumes where it left off.
 /**
  * A message is recorded only when it arrives. To display messages in flight, the simulation must run this far ahead of
  * the displayed time.
  */
-const leadUs = 50_000
-const leadUsMin = 2000
-const speedAfterCourseMin = 0.05
+const lookAheadUs = 50_000
+const lookAheadUsMin = 2000
+const resumeSpeedMin = 0.05
 
-export class Play {
-  readonly chronicle = new Chronicle()
-  readonly story = new Story(this.chronicle)
-  readonly source: Source
+export class DashboardState {
+  readonly history = new ClusterHistory()
+  readonly story = new Story(this.history)
+  readonly source: DashboardSource
   /** A counter that increases, at most once per frame, when the cluster history changes. Components read it in order to re-render. */
-  readonly changes: Signal<number> = signal(0)
+  readonly historyVersion: Signal<number> = signal(0)
   /** The time at which playback is paused or replaying, or undefined while following the present. */
-  readonly heldUs: Signal<number | undefined> = signal(undefined)
-  readonly momentUs: ReadonlySignal<number>
+  readonly playheadUs: Signal<number | undefined> = signal(undefined)
+  readonly displayedUs: ReadonlySignal<number>
   /** The length of the period before the displayed time that the diagrams cover. */
   readonly spanUs: Signal<number> = signal(spanUsDefault)
   readonly selection: Signal<Selection | undefined> = signal(undefined)
@@ -68,78 +68,78 @@ export class Play {
   /** The playback speed as a multiple of real time. 0 means paused. */
   readonly speed: Signal<number> = signal(1)
   /** If set, this function advances the displayed time instead of `speed`. */
-  readonly course: Signal<Course | undefined> = signal(undefined)
+  readonly timeDriver: Signal<TimeDriver | undefined> = signal(undefined)
   /** The furthest time displayed so far, while the simulation runs ahead of the dashboard. The user sees this time as the present. */
-  readonly frontUs: Signal<number | undefined> = signal(undefined)
+  readonly furthestDisplayedUs: Signal<number | undefined> = signal(undefined)
   /** Whether the simulation is replaying up to the displayed time in order to continue from there. */
   readonly isReplaying: Signal<boolean> = signal(false)
   /** The result of the last action, or the reason why the source has ended. */
   readonly notice: Signal<Notice | undefined> = signal(undefined)
-  readonly isOver: Signal<boolean> = signal(false)
-  /** See `SourceListener.lagged`. */
+  readonly hasEnded: Signal<boolean> = signal(false)
+  /** See `SourceListener.lagChanged`. */
   readonly lagMs: Signal<number | undefined> = signal(undefined)
   /** Setting this replaces the current source with another one. */
-  readonly successor: Signal<Source | undefined> = signal(undefined)
-  #isDue = false
-  #speedBefore = 1 // The speed at which the dashboard last followed the present.
-  #askedUs = 0 // The time up to which the simulation was last asked to run.
-  #acting: Promise<unknown> = Promise.resolve()
+  readonly nextSource: Signal<DashboardSource | undefined> = signal(undefined)
+  #isRedrawScheduled = false
+  #followSpeed = 1 // The speed at which the dashboard last followed the present.
+  #requestedUntilUs = 0 // The time up to which the simulation was last asked to run.
+  #pendingActions: Promise<unknown> = Promise.resolve()
   #frame = 0
   #frameMs = 0
-  #spanOfPaceUs = spanUsDefault
+  #autoSpanUs = spanUsDefault
   #linkTimer: ReturnType<typeof setInterval> | undefined
 
-  constructor(source: Source) {
+  constructor(source: DashboardSource) {
     this.source = source
     if (source.view !== undefined) this.view.value = source.view
     if (source.spanUs !== undefined) this.spanUs.value = source.spanUs
-    this.momentUs = computed(() => this.heldUs.value ?? this.#newestUs(this.changes.value))
+    this.displayedUs = computed(() => this.playheadUs.value ?? this.#newestUs(this.historyVersion.value))
   }
 
   start(): void {
-    if (this.source.linkTo !== undefined) this.#linkTimer = setInterval(() => this.#link(), linkMs)
+    if (this.source.linkTo !== undefined) this.#linkTimer = setInterval(() => this.#updateUrl(), urlUpdateMs)
     this.source.start({
-      records: told => {
-        const records = this.source.isSystem === true ? told.filter(record => !isOfRuntime(record)) : told
-        beganMs.value = this.source.beganMs
-        this.chronicle.add(records)
+      records: received => {
+        const records = this.source.isSystem === true ? received.filter(record => !isRuntimeMessage(record)) : received
+        traceStartMs.value = this.source.startedMs
+        this.history.add(records)
         this.story.add(records)
         if (this.source.isSystem === true && records.some(({ what }) => what === 'verdict')) this.#showFailure()
-        this.#changed()
+        this.#scheduleRedraw()
       },
       reached: us => {
-        this.chronicle.reach(us)
-        this.#changed()
+        this.history.advanceTo(us)
+        this.#scheduleRedraw()
       },
       rewound: us => this.#rewind(us),
       restarted: us => {
         this.follow()
         this.#rewind(-1)
-        this.chronicle.startAt(us)
+        this.history.startAt(us)
       },
       backfilled: story => {
-        this.story.adopt(story)
-        this.#changed()
+        this.story.replaceWith(story)
+        this.#scheduleRedraw()
       },
-      lagged: ms => {
+      lagChanged: ms => {
         this.lagMs.value = ms
       },
-      paced: speed => {
-        this.#speedBefore = speed
-        if (this.heldUs.value !== undefined) return
+      speedChanged: speed => {
+        this.#followSpeed = speed
+        if (this.playheadUs.value !== undefined) return
         this.speed.value = speed
-        this.#look(speed)
+        this.#adaptSpanToSpeed(speed)
       },
-      told: text => {
-        this.notice.value = text === '' ? undefined : { text, isBad: false }
+      statusChanged: text => {
+        this.notice.value = text === '' ? undefined : { text, isError: false }
       },
       ended: reason => {
-        this.isOver.value = true
+        this.hasEnded.value = true
         this.speed.value = 0
-        this.#fit()
-        if (reason !== '') this.notice.value = { text: reason, isBad: true }
-        if (this.source.atUs !== undefined) this.lookAt(this.source.atUs)
-        this.#changed()
+        this.#fitSpan()
+        if (reason !== '') this.notice.value = { text: reason, isError: true }
+        if (this.source.atUs !== undefined) this.seekTo(this.source.atUs)
+        this.#scheduleRedraw()
       }
     })
   }
@@ -150,16 +150,16 @@ export class Play {
   }
 
   #rewind(us: number): void {
-    this.chronicle.truncate(us)
+    this.history.truncate(us)
     this.story.truncate(us)
-    if (!this.isReplaying.value) this.heldUs.value = undefined
-    this.#askedUs = 0
-    this.#changed()
+    if (!this.isReplaying.value) this.playheadUs.value = undefined
+    this.#requestedUntilUs = 0
+    this.#scheduleRedraw()
   }
 
   /** Shrinks the span so that a short recording fills the diagrams. A run may last only microseconds. */
-  #fit(): void {
-    const { sinceUs, untilUs } = this.chronicle
+  #fitSpan(): void {
+    const { sinceUs, untilUs } = this.history
     if (untilUs > sinceUs) this.spanUs.value = Math.min(this.spanUs.value, untilUs - sinceUs)
   }
 
@@ -169,7 +169,7 @@ export class Play {
     this.source.stop?.()
   }
 
-  show(view: string): void {
+  showView(view: string): void {
     this.view.value = view
   }
 
@@ -182,209 +182,211 @@ export class Play {
    * Pauses at the given time, or follows the present if that time is at or after the end of the recording. If `sinceUs`
    * is provided, the span is adjusted to include it.
    */
-  lookAt(us: number, sinceUs?: number): void {
-    if (sinceUs !== undefined) this.#show(Math.max(spanUsMin, (us - sinceUs) * roomy))
-    if (us >= this.chronicle.untilUs) return this.follow()
-    this.#hold(us)
+  seekTo(us: number, sinceUs?: number): void {
+    if (sinceUs !== undefined) this.#setAutoSpan(Math.max(spanUsMin, (us - sinceUs) * spanPaddingFactor))
+    if (us >= this.history.untilUs) return this.follow()
+    this.#pauseAt(us)
   }
 
   /** Pauses at the given time, even if it is the present, and runs the simulation ahead to record the messages in flight. */
-  hold(us = this.momentUs.value): void {
-    if (this.heldUs.value === undefined && this.source.pace !== undefined) this.frontUs.value = us
-    this.#hold(us)
-    if (this.#speedBefore > 0) this.#speedBefore = Math.max(speedAfterCourseMin, this.#speedBefore)
+  pauseAt(us = this.displayedUs.value): void {
+    if (this.playheadUs.value === undefined && this.source.timeControl !== undefined) this.furthestDisplayedUs.value = us
+    this.#pauseAt(us)
+    if (this.#followSpeed > 0) this.#followSpeed = Math.max(resumeSpeedMin, this.#followSpeed)
     this.#lookAhead(us)
   }
 
   /** Lets the driver control the displayed time, until it finishes or the user seeks or changes the speed. */
-  steer(course: Course): void {
-    this.hold()
-    this.course.value = course
+  startTimeDriver(driver: TimeDriver): void {
+    this.pauseAt()
+    this.timeDriver.value = driver
     cancelAnimationFrame(this.#frame)
     this.#frameMs = performance.now()
-    this.#frame = requestAnimationFrame(this.#goOn)
+    this.#frame = requestAnimationFrame(this.#handleFrame)
   }
 
   /**
    * Stops the time driver and resumes the previous speed. A minimum speed avoids returning to the extreme slow motion
    * of an election.
    */
-  letGo(): void {
-    if (this.course.value === undefined) return
-    this.setSpeed(this.source.pace === undefined ? 1 : Math.max(speedAfterCourseMin, this.#speedBefore))
+  stopTimeDriver(): void {
+    if (this.timeDriver.value === undefined) return
+    this.setSpeed(this.source.timeControl === undefined ? 1 : Math.max(resumeSpeedMin, this.#followSpeed))
   }
 
   /** Moves to the next or previous event. */
   step(direction: 1 | -1): void {
-    const next = sentenceBeside(this.story.sentences(), this.momentUs.value, direction)
-    if (next !== undefined) this.lookAt(next.atUs, next.sinceUs)
+    const next = findAdjacentSentence(this.story.sentences(), this.displayedUs.value, direction)
+    if (next !== undefined) this.seekTo(next.atUs, next.sinceUs)
     else if (direction > 0) this.follow()
   }
 
   /** Returns to the present and resumes the previous speed. */
   follow(): void {
-    if (this.heldUs.value === undefined) return
-    if (this.course.value !== undefined) this.#speedBefore = Math.max(speedAfterCourseMin, this.#speedBefore)
-    this.course.value = undefined
-    this.frontUs.value = undefined
-    this.speed.value = this.isOver.value ? 0 : this.#speedBefore
-    this.#look(this.#speedBefore)
-    this.heldUs.value = undefined
-    this.source.pace?.setSpeed(this.speed.value)
+    if (this.playheadUs.value === undefined) return
+    if (this.timeDriver.value !== undefined) this.#followSpeed = Math.max(resumeSpeedMin, this.#followSpeed)
+    this.timeDriver.value = undefined
+    this.furthestDisplayedUs.value = undefined
+    this.speed.value = this.hasEnded.value ? 0 : this.#followSpeed
+    this.#adaptSpanToSpeed(this.#followSpeed)
+    this.playheadUs.value = undefined
+    this.source.timeControl?.setSpeed(this.speed.value)
   }
 
   /**
    * Sets the speed of the simulation if the dashboard is following one. Otherwise it sets the speed at which the
    * recording is replayed.
    */
-  setSpeed(wished: number): void {
-    const isAtEnd = this.heldUs.value === undefined
-    const speed = isAtEnd && this.#isLive ? Math.min(1, wished) : wished // Playback cannot run ahead of a live cluster.
-    this.course.value = undefined
+  setSpeed(requested: number): void {
+    const isAtEnd = this.playheadUs.value === undefined
+    const speed = isAtEnd && this.#isLive ? Math.min(1, requested) : requested // Playback cannot run ahead of a live cluster.
+    this.timeDriver.value = undefined
     this.speed.value = speed
-    this.#look(speed)
-    if (isAtEnd && this.source.pace !== undefined) {
-      this.#speedBefore = speed
-      return this.source.pace.setSpeed(speed)
+    this.#adaptSpanToSpeed(speed)
+    if (isAtEnd && this.source.timeControl !== undefined) {
+      this.#followSpeed = speed
+      return this.source.timeControl.setSpeed(speed)
     }
-    if (isAtEnd && this.isOver.value) this.heldUs.value = this.chronicle.sinceUs
-    else if (isAtEnd && speed < 1) this.heldUs.value = this.chronicle.untilUs
+    if (isAtEnd && this.hasEnded.value) this.playheadUs.value = this.history.sinceUs
+    else if (isAtEnd && speed < 1) this.playheadUs.value = this.history.untilUs
     cancelAnimationFrame(this.#frame)
     this.#frameMs = performance.now()
-    if (speed > 0 && this.heldUs.value !== undefined) this.#frame = requestAnimationFrame(this.#goOn)
+    if (speed > 0 && this.playheadUs.value !== undefined) this.#frame = requestAnimationFrame(this.#handleFrame)
   }
 
   /** A simulation continues from the displayed time. A running cluster performs the action now. */
   async perform(action: Action): Promise<void> {
     const { source } = this
-    const { pace } = source
+    const { timeControl } = source
     if (source.perform === undefined) return
     // The Raft view stays paused after a fault, so that the user can step through its effects. Applying objects causes
     // too many writes for that.
-    const isInRing = this.view.value === 'raft' && this.heldUs.value !== undefined && this.speed.value === 0
-    if (pace !== undefined && isInRing && 'targets' in action) return this.performHere([action])
-    const { value: heldUs } = this.heldUs
+    const isInRing = this.view.value === 'raft' && this.playheadUs.value !== undefined && this.speed.value === 0
+    if (timeControl !== undefined && isInRing && 'targets' in action) return this.performAtDisplayedTime([action])
+    const { value: heldUs } = this.playheadUs
     this.follow()
-    if (heldUs !== undefined) pace?.goOnFrom(heldUs)
-    this.notice.value = await this.#answerTo(action)
+    if (heldUs !== undefined) timeControl?.continueFrom(heldUs)
+    this.notice.value = await this.#runAction(action)
   }
 
   /** Performs the actions in a simulation at the displayed time, and stays paused there. Only errors are reported to the user. */
-  performHere(actions: readonly Action[]): Promise<void> {
-    const us = this.momentUs.value
-    if (this.heldUs.value === undefined) this.#hold(us)
+  performAtDisplayedTime(actions: readonly Action[]): Promise<void> {
+    const us = this.displayedUs.value
+    if (this.playheadUs.value === undefined) this.#pauseAt(us)
     this.isReplaying.value = true
-    const done = this.#acting.then(async () => {
-      this.source.pace?.goOnFrom(us)
+    const done = this.#pendingActions.then(async () => {
+      this.source.timeControl?.continueFrom(us)
       for (const action of actions) {
-        const notice = await this.#answerTo(action)
-        if (notice.isBad) this.notice.value = notice
+        const notice = await this.#runAction(action)
+        if (notice.isError) this.notice.value = notice
       }
-      if (this.#acting !== done) return
+      if (this.#pendingActions !== done) return
       this.isReplaying.value = false
-      if (this.heldUs.value === undefined) return
-      this.frontUs.value = us
+      if (this.playheadUs.value === undefined) return
+      this.furthestDisplayedUs.value = us
       this.#lookAhead(us)
     })
-    this.#acting = done
+    this.#pendingActions = done
     return done
   }
 
-  async #answerTo(action: Action): Promise<Notice> {
+  async #runAction(action: Action): Promise<Notice> {
     try {
-      return { text: (await this.source.perform?.(action)) ?? '', isBad: false }
+      return { text: (await this.source.perform?.(action)) ?? '', isError: false }
     } catch (error) {
-      return { text: error instanceof Error ? error.message : String(error), isBad: true }
+      return { text: error instanceof Error ? error.message : String(error), isError: true }
     }
   }
 
-  #hold(us: number): void {
-    if (this.heldUs.value === undefined) this.#speedBefore = this.speed.value
-    this.course.value = undefined
-    this.heldUs.value = Math.max(this.chronicle.sinceUs, Math.round(us))
+  #pauseAt(us: number): void {
+    if (this.playheadUs.value === undefined) this.#followSpeed = this.speed.value
+    this.timeDriver.value = undefined
+    this.playheadUs.value = Math.max(this.history.sinceUs, Math.round(us))
     this.speed.value = 0
-    this.source.pace?.setSpeed(0)
+    this.source.timeControl?.setSpeed(0)
   }
 
   /** Runs the simulation ahead if necessary, and returns whether enough has been recorded after the given time. */
   #lookAhead(us: number): boolean {
-    const { pace } = this.source
-    if (pace === undefined || this.isOver.value) return true
+    const { timeControl } = this.source
+    if (timeControl === undefined || this.hasEnded.value) return true
     if (this.isReplaying.value) return false
-    if (Math.max(this.#askedUs, this.chronicle.untilUs) < us + 2 * leadUs) {
-      this.#askedUs = Math.round(us) + 3 * leadUs
-      pace.playUntil(this.#askedUs)
+    if (Math.max(this.#requestedUntilUs, this.history.untilUs) < us + 2 * lookAheadUs) {
+      this.#requestedUntilUs = Math.round(us) + 3 * lookAheadUs
+      timeControl.playUntil(this.#requestedUntilUs)
     }
-    return this.chronicle.untilUs >= us + leadUsMin
+    return this.history.untilUs >= us + lookAheadUsMin
   }
 
-  #followCourse(course: Course, heldUs: number, passedMs: number): void {
-    const { us, isOver } = this.#lookAhead(heldUs) ? course(heldUs, passedMs) : { us: heldUs, isOver: false }
-    const { untilUs } = this.chronicle
-    this.heldUs.value = Math.min(us, untilUs)
-    if (this.frontUs.value !== undefined) this.frontUs.value = Math.max(this.frontUs.value, this.heldUs.value)
-    if (isOver || (us >= untilUs && this.isOver.value)) this.course.value = undefined
-    else this.#frame = requestAnimationFrame(this.#goOn)
+  #advanceWithDriver(driver: TimeDriver, heldUs: number, elapsedMs: number): void {
+    const { us, isOver } = this.#lookAhead(heldUs) ? driver(heldUs, elapsedMs) : { us: heldUs, isOver: false }
+    const { untilUs } = this.history
+    this.playheadUs.value = Math.min(us, untilUs)
+    if (this.furthestDisplayedUs.value !== undefined)
+      this.furthestDisplayedUs.value = Math.max(this.furthestDisplayedUs.value, this.playheadUs.value)
+    if (isOver || (us >= untilUs && this.hasEnded.value)) this.timeDriver.value = undefined
+    else this.#frame = requestAnimationFrame(this.#handleFrame)
   }
 
-  readonly #goOn = (nowMs: number): void => {
-    const heldUs = this.heldUs.value
-    const passedMs = Math.min(frameMsMax, Math.max(0, nowMs - this.#frameMs))
+  readonly #handleFrame = (nowMs: number): void => {
+    const heldUs = this.playheadUs.value
+    const elapsedMs = Math.min(frameMsMax, Math.max(0, nowMs - this.#frameMs))
     this.#frameMs = nowMs
-    if (heldUs !== undefined && this.course.value !== undefined) return this.#followCourse(this.course.value, heldUs, passedMs)
+    if (heldUs !== undefined && this.timeDriver.value !== undefined)
+      return this.#advanceWithDriver(this.timeDriver.value, heldUs, elapsedMs)
     if (heldUs === undefined || this.speed.value === 0) return
-    const us = Math.round(heldUs + passedMs * 1000 * this.speed.value)
-    const { untilUs } = this.chronicle
+    const us = Math.round(heldUs + elapsedMs * 1000 * this.speed.value)
+    const { untilUs } = this.history
     // Slow motion does not switch to following a live cluster, because it would fall behind again immediately.
     const isSlower = this.#isLive && this.speed.value < 1
-    if (us >= untilUs && !isSlower) return this.#arrived()
-    this.heldUs.value = Math.min(us, untilUs)
-    this.#frame = requestAnimationFrame(this.#goOn)
+    if (us >= untilUs && !isSlower) return this.#handleCaughtUp()
+    this.playheadUs.value = Math.min(us, untilUs)
+    this.#frame = requestAnimationFrame(this.#handleFrame)
   }
 
   /** Whether the source is a running cluster, whose time the dashboard cannot control. */
   get #isLive(): boolean {
-    return this.source.pace === undefined && !this.isOver.value
+    return this.source.timeControl === undefined && !this.hasEnded.value
   }
 
   /** Follows the present once the replay has caught up. A simulation continues at the speed of the replay. */
-  #arrived(): void {
-    this.#speedBefore = this.source.pace === undefined ? 1 : this.speed.value
+  #handleCaughtUp(): void {
+    this.#followSpeed = this.source.timeControl === undefined ? 1 : this.speed.value
     this.follow()
   }
 
   /** Scales the span with the playback speed, unless the user has chosen a span. */
-  #look(speed: number): void {
-    if (speed > 0 && this.spanUs.value === this.#spanOfPaceUs) this.#show(Math.min(10, speed) * seenMs * 1000)
+  #adaptSpanToSpeed(speed: number): void {
+    if (speed > 0 && this.spanUs.value === this.#autoSpanUs) this.#setAutoSpan(Math.min(10, speed) * defaultWindowMs * 1000)
   }
 
-  #show(spanUs: number): void {
-    this.#spanOfPaceUs = Math.round(spanUs)
-    this.spanUs.value = this.#spanOfPaceUs
+  #setAutoSpan(spanUs: number): void {
+    this.#autoSpanUs = Math.round(spanUs)
+    this.spanUs.value = this.#autoSpanUs
   }
 
   /**
    * Updates the URL so that it restores the current display. This runs on a timer, because browsers limit how often the
    * URL may change.
    */
-  #link(): void {
-    const link = this.source.linkTo?.(Math.round(this.momentUs.value), Math.round(this.spanUs.value), this.view.value)
+  #updateUrl(): void {
+    const link = this.source.linkTo?.(Math.round(this.displayedUs.value), Math.round(this.spanUs.value), this.view.value)
     // Leave the URL unchanged, so that a reload restarts the tour.
     if (tourProgress.value !== undefined && link?.includes('deeds=') !== true) return
     if (link !== undefined && `#${link}` !== location.hash) history.replaceState(null, '', `#${link}`)
   }
 
   #newestUs(_changes: number): number {
-    return this.chronicle.untilUs
+    return this.history.untilUs
   }
 
   // Triggers at most one redraw per frame, however many records arrive.
-  #changed(): void {
-    if (this.#isDue) return
-    this.#isDue = true
+  #scheduleRedraw(): void {
+    if (this.#isRedrawScheduled) return
+    this.#isRedrawScheduled = true
     requestAnimationFrame(() => {
-      this.#isDue = false
-      this.changes.value++
+      this.#isRedrawScheduled = false
+      this.historyVersion.value++
     })
   }
 }

@@ -1,26 +1,26 @@
 // Shows the problems at the displayed time. A lost quorum gets a banner, and other problems appear below the machine list.
 
-import { brief, type Problem, problemsAt, quorum } from '../views/index.js'
-import { useCalm } from './calm.js'
-import type { Play } from './play.js'
+import { abbreviateLongWords, type Problem, problemsAt, quorumSubject } from '../views/index.js'
+import { useThrottled } from './calm.js'
+import type { DashboardState } from './play.js'
 
-const shownMax = 6
+const displayedMax = 6
 
-export const useProblems = (play: Play) =>
-  useCalm(
-    () => [play.momentUs.value, play.changes.value],
-    () => (play.source.isSystem === true ? [] : problemsAt(play.chronicle, play.momentUs.value))
+export const useProblems = (dashboard: DashboardState) =>
+  useThrottled(
+    () => [dashboard.displayedUs.value, dashboard.historyVersion.value],
+    () => (dashboard.source.isSystem === true ? [] : problemsAt(dashboard.history, dashboard.displayedUs.value))
   )
 
 type Problems = ReturnType<typeof useProblems>
 
-export function Banner({ problems }: { readonly problems: Problems }) {
-  const lost = problems.value.find(({ subject }) => subject === quorum)
+export function QuorumBanner({ problems }: { readonly problems: Problems }) {
+  const lostQuorum = problems.value.find(({ subject }) => subject === quorumSubject)
   return (
     <div class="banner" role="alert">
-      {lost !== undefined && (
+      {lostQuorum !== undefined && (
         <p>
-          <b>{`${lost.text.charAt(0).toUpperCase()}${lost.text.slice(1)}.`}</b> {lost.detail}
+          <b>{`${lostQuorum.text.charAt(0).toUpperCase()}${lostQuorum.text.slice(1)}.`}</b> {lostQuorum.detail}
         </p>
       )}
     </div>
@@ -29,16 +29,16 @@ export function Banner({ problems }: { readonly problems: Problems }) {
 
 /** Lists only serious problems. Transitional states disappear too quickly to be read. */
 export function ProblemList({ problems }: { readonly problems: Problems }) {
-  const bad = problems.value.filter(({ subject, level }: Problem) => level === 'bad' && subject !== quorum)
+  const bad = problems.value.filter(({ subject, level }: Problem) => level === 'bad' && subject !== quorumSubject)
   if (bad.length === 0) return null
   return (
     <ul class="plain problems" aria-label="Problems">
-      {bad.slice(0, shownMax).map(({ text, detail }) => (
+      {bad.slice(0, displayedMax).map(({ text, detail }) => (
         <li key={text} title={detail}>
-          {brief(text)}
+          {abbreviateLongWords(text)}
         </li>
       ))}
-      {bad.length > shownMax && <li>and {bad.length - shownMax} more</li>}
+      {bad.length > displayedMax && <li>and {bad.length - displayedMax} more</li>}
     </ul>
   )
 }

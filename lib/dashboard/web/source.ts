@@ -5,7 +5,7 @@ import type { TraceRecord } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 import type { Story } from '../views/index.js'
 
-export interface Source {
+export interface DashboardSource {
   readonly kind: 'playground' | 'live' | 'file'
   /** Whether the source is a user's system of actors instead of a Kubernetes cluster. */
   readonly isSystem?: boolean
@@ -15,7 +15,7 @@ export interface Source {
    * The start time in milliseconds since 1970, available once the first records arrive. If it is set, times are
    * displayed as times of day.
    */
-  readonly beganMs?: number | undefined
+  readonly startedMs?: number | undefined
   start(listener: SourceListener): void
   /** Stops the source's workers and connections when it is no longer displayed. */
   stop?(): void
@@ -28,9 +28,9 @@ export interface Source {
    * Returns the current faults and the time on the clock that they use, or rejects with the reason for a failure. A
    * file source does not have this.
    */
-  faults?(): Promise<FaultsNow>
+  faults?(): Promise<FaultsSnapshot>
   /** This is absent if the dashboard cannot control the source's time. */
-  readonly pace?: Pace
+  readonly timeControl?: TimeControl
   /** The initial view and the initial time span of the diagrams, for example from the URL. */
   readonly view?: string | undefined
   readonly spanUs?: number | undefined
@@ -40,7 +40,7 @@ export interface Source {
   linkTo?(us: number, spanUs: number, view: string): string | undefined
 }
 
-export interface FaultsNow {
+export interface FaultsSnapshot {
   readonly list: FaultList
   readonly nowMs: number
 }
@@ -59,23 +59,23 @@ export interface SourceListener {
    * Reports how far the records lag behind the cluster. The value is 0 if the lag is not noticeable, and undefined
    * while the present is still loading.
    */
-  lagged(ms: number | undefined): void
+  lagChanged(ms: number | undefined): void
   /** Reports that the source changed its speed by itself. */
-  paced(speed: number): void
+  speedChanged(speed: number): void
   /** Reports a status message, for example about a slow operation or an interruption. An empty string clears it. */
-  told(text: string): void
+  statusChanged(text: string): void
   /** Reports that no more records will come. The reason is empty if the source ended normally. */
   ended(reason: string): void
 }
 
 /** Controls the time of a simulated cluster. */
-export interface Pace {
+export interface TimeControl {
   /** Whether all records up to the time in the link have been delivered. */
-  readonly isThere: boolean
+  readonly hasReachedLinkTime: boolean
   /** Sets the speed as a multiple of real time. For example, 0.05 is slow motion and 0 pauses. */
   setSpeed(speed: number): void
   /** Runs up to the given time as fast as possible, delivers the records and pauses. It never rewinds. */
   playUntil(us: number): void
   /** Restores the state at the given time and continues from there. Later actions are discarded. */
-  goOnFrom(us: number): void
+  continueFrom(us: number): void
 }

@@ -1,50 +1,50 @@
 // The machine list: each machine with its components and pods at the displayed time. A click selects one.
 
 import type { ComponentChildren } from 'preact'
-import { counted } from '../../runtime/std/index.js'
-import { type Machine, type Part, type Pod, podsInWords, spoken, stageAt } from '../views/index.js'
-import { useCalm } from './calm.js'
-import { Crowd, crowdMin, remarkable } from './crowd.js'
-import type { Play } from './play.js'
+import { formatCount } from '../../runtime/std/index.js'
+import { type ComponentView, describeActor, formatPodCounts, type MachineView, machineListAt, type PodView } from '../views/index.js'
+import { useThrottled } from './calm.js'
+import { gridNodesMin, NodeGrid, nodesWithCards } from './crowd.js'
+import type { DashboardState } from './play.js'
 
 const dotsMax = 60 // The most pods that are drawn for one node. The rest appear as a count.
-const crowdDotsMax = 8 // Limits the pending pods shown for a large cluster, so that the layout does not shift.
+const largeClusterDotsMax = 8 // Limits the pending pods shown for a large cluster, so that the layout does not shift.
 
-export function Stage({ play, children }: { readonly play: Play; readonly children: ComponentChildren }) {
-  const { control, addOns, workers, waiting } = useCalm(
-    () => [play.momentUs.value, play.changes.value],
-    () => stageAt(play.chronicle, play.momentUs.value)
+export function MachineList({ dashboard, children }: { readonly dashboard: DashboardState; readonly children: ComponentChildren }) {
+  const { control, addOns, workers, unscheduledPods } = useThrottled(
+    () => [dashboard.displayedUs.value, dashboard.historyVersion.value],
+    () => machineListAt(dashboard.history, dashboard.displayedUs.value)
   ).value
-  const isCrowd = workers.length >= crowdMin
+  const isLargeCluster = workers.length >= gridNodesMin
   return (
     <nav id="stage" aria-label="Machines">
       {control.length + workers.length === 0 && <p class="soft">No machines have started yet.</p>}
       <ul class="plain">
         {control.map(machine => (
-          <Card key={machine.name} play={play} machine={machine} />
+          <MachineCard key={machine.name} dashboard={dashboard} machine={machine} />
         ))}
         {addOns.length > 0 && (
           <li class="machine">
             <span class="name soft">add-ons</span>
             {addOns.map(part => (
-              <Chip key={part.address} play={play} part={part} />
+              <ComponentChip key={part.address} dashboard={dashboard} part={part} />
             ))}
           </li>
         )}
       </ul>
-      {waiting.length === 0 && isCrowd && <p class="waiting soft">No pods are waiting for a node</p>}
-      {waiting.length > 0 && (
+      {unscheduledPods.length === 0 && isLargeCluster && <p class="waiting soft">No pods are waiting for a node</p>}
+      {unscheduledPods.length > 0 && (
         <p class="waiting">
-          <Dots play={play} pods={waiting} max={isCrowd ? crowdDotsMax : dotsMax} />{' '}
-          <button type="button" class="link" title="Why?" onClick={() => explain(play, waiting)}>
-            {waiting.length === 1 ? '1 pod is waiting' : `${waiting.length} pods are waiting`} for a node
+          <PodDots dashboard={dashboard} pods={unscheduledPods} max={isLargeCluster ? largeClusterDotsMax : dotsMax} />{' '}
+          <button type="button" class="link" title="Why?" onClick={() => openSchedulingView(dashboard, unscheduledPods)}>
+            {unscheduledPods.length === 1 ? '1 pod is waiting' : `${unscheduledPods.length} pods are waiting`} for a node
           </button>
         </p>
       )}
-      {isCrowd && <Crowd play={play} workers={workers} />}
+      {isLargeCluster && <NodeGrid dashboard={dashboard} workers={workers} />}
       <ul class="plain">
-        {(isCrowd ? remarkable(workers, play.selection.value?.name) : workers).map(machine => (
-          <Card key={machine.name} play={play} machine={machine} />
+        {(isLargeCluster ? nodesWithCards(workers, dashboard.selection.value?.name) : workers).map(machine => (
+          <MachineCard key={machine.name} dashboard={dashboard} machine={machine} />
         ))}
       </ul>
       {children}
@@ -52,50 +52,50 @@ export function Stage({ play, children }: { readonly play: Play; readonly childr
   )
 }
 
-function explain(play: Play, [pod]: readonly Pod[]): void {
-  if (pod !== undefined) play.selection.value = { what: 'object', name: pod.key }
-  play.show('scheduling')
+function openSchedulingView(dashboard: DashboardState, [pod]: readonly PodView[]): void {
+  if (pod !== undefined) dashboard.selection.value = { what: 'object', name: pod.key }
+  dashboard.showView('scheduling')
 }
 
-const isChosen = (play: Play, name: string): boolean => play.selection.value?.name === name
+const isSelected = (dashboard: DashboardState, name: string): boolean => dashboard.selection.value?.name === name
 
-function Card({ play, machine }: { readonly play: Play; readonly machine: Machine }) {
-  const { name, state, parts, controllers, troubles, pods } = machine
-  const said = [...(state === 'running' ? [] : [state]), ...troubles]
+function MachineCard({ dashboard, machine }: { readonly dashboard: DashboardState; readonly machine: MachineView }) {
+  const { name, state, components, controllers, problems, pods } = machine
+  const statusLabels = [...(state === 'running' ? [] : [state]), ...problems]
   return (
-    <li class={`machine ${state}${troubles.length > 0 ? ' troubled' : ''}${isChosen(play, name) ? ' chosen' : ''}`}>
+    <li class={`machine ${state}${problems.length > 0 ? ' troubled' : ''}${isSelected(dashboard, name) ? ' chosen' : ''}`}>
       <button
         type="button"
         class="name"
-        aria-label={[name, ...said].join(', ')}
-        aria-pressed={isChosen(play, name)}
-        onClick={() => play.select('machine', name)}
+        aria-label={[name, ...statusLabels].join(', ')}
+        aria-pressed={isSelected(dashboard, name)}
+        onClick={() => dashboard.select('machine', name)}
       >
         {name}
       </button>
-      {parts.map(part => (
-        <Chip key={part.address} play={play} part={part} />
+      {components.map(part => (
+        <ComponentChip key={part.address} dashboard={dashboard} part={part} />
       ))}
-      {said.length > 0 && <span class="troubles">{said.join(', ')}</span>}
-      {controllers.length > 0 && <Controllers play={play} parts={controllers} />}
-      {pods.length > 0 && <Dots play={play} pods={pods} />}
+      {statusLabels.length > 0 && <span class="troubles">{statusLabels.join(', ')}</span>}
+      {controllers.length > 0 && <Controllers dashboard={dashboard} parts={controllers} />}
+      {pods.length > 0 && <PodDots dashboard={dashboard} pods={pods} />}
     </li>
   )
 }
 
-const leadingWords = { leads: ', leader', believes: ', stale leader', no: '' }
+const leadershipSuffixes = { leads: ', leader', believes: ', stale leader', no: '' }
 
-function Chip({ play, part }: { readonly play: Play; readonly part: Part }) {
-  const { address, name, state, leading, facts } = part
-  const words = `${leadingWords[leading]}${state === 'running' ? '' : `, ${state}`}`
+function ComponentChip({ dashboard, part }: { readonly dashboard: DashboardState; readonly part: ComponentView }) {
+  const { address, name, state, leaderStatus, facts } = part
+  const suffix = `${leadershipSuffixes[leaderStatus]}${state === 'running' ? '' : `, ${state}`}`
   const chip = (
     <button
       type="button"
-      class={`part ${facts === undefined ? name : ''} ${state} ${leading}`}
-      title={name + words}
-      aria-label={spoken(address) + words}
-      aria-pressed={isChosen(play, address)}
-      onClick={() => play.select('actor', address)}
+      class={`part ${facts === undefined ? name : ''} ${state} ${leaderStatus}`}
+      title={name + suffix}
+      aria-label={describeActor(address) + suffix}
+      aria-pressed={isSelected(dashboard, address)}
+      onClick={() => dashboard.select('actor', address)}
     >
       {name}
       {state === 'paused' && ' ‖'}
@@ -115,24 +115,32 @@ function Chip({ play, part }: { readonly play: Play; readonly part: Part }) {
 }
 
 /** Lists the controllers by name. The type is small because a controller manager has about thirty of them. */
-const Controllers = ({ play, parts }: { readonly play: Play; readonly parts: readonly Part[] }) => (
+const Controllers = ({ dashboard, parts }: { readonly dashboard: DashboardState; readonly parts: readonly ComponentView[] }) => (
   <details class="controllers" open>
-    <summary>{counted(parts.length, 'controller')}</summary>
+    <summary>{formatCount(parts.length, 'controller')}</summary>
     {parts.map(part => (
-      <Chip key={part.address} play={play} part={{ ...part, name: part.name.replace(/-controller$/, '') }} />
+      <ComponentChip key={part.address} dashboard={dashboard} part={{ ...part, name: part.name.replace(/-controller$/, '') }} />
     ))}
   </details>
 )
 
 /** Draws a square for each pod. Screen readers get the pod counts instead. */
-function Dots({ play, pods, max = dotsMax }: { readonly play: Play; readonly pods: readonly Pod[]; readonly max?: number }) {
-  const show = (key: string): void => {
-    play.select('object', key)
-    play.show('objects')
+function PodDots({
+  dashboard,
+  pods,
+  max = dotsMax
+}: {
+  readonly dashboard: DashboardState
+  readonly pods: readonly PodView[]
+  readonly max?: number
+}) {
+  const openPod = (key: string): void => {
+    dashboard.select('object', key)
+    dashboard.showView('objects')
   }
   return (
     <span class="pods">
-      <span class="heard">{podsInWords(pods)}</span>
+      <span class="heard">{formatPodCounts(pods)}</span>
       {pods.slice(0, max).map(({ key, state }) => (
         <button
           key={key}
@@ -141,7 +149,7 @@ function Dots({ play, pods, max = dotsMax }: { readonly play: Play; readonly pod
           tabIndex={-1}
           aria-hidden="true"
           title={`${key}: ${state}`}
-          onClick={() => show(key)}
+          onClick={() => openPod(key)}
         />
       ))}
       {pods.length > max && max === dotsMax && <span class="soft">+{pods.length - max}</span>}

@@ -1,11 +1,11 @@
 // Starts the simulation worker as early as possible, because it takes longest to load. This file imports nothing, so it runs first.
 
 /** The global variable through which the dashboard receives the worker. */
-export interface Started {
+export interface EarlyStartGlobals {
   world?: Worker | undefined
 }
 
-const started = globalThis as Started
+const globals = globalThis as EarlyStartGlobals
 const { source } = document.documentElement.dataset
-const plays = source === 'playground' && !location.search.includes('trace=') && !location.hash.startsWith('#sim=')
-if (plays && !('world' in started)) started.world = new Worker(new URL('world.js', document.baseURI), { type: 'module' })
+const isPlayground = source === 'playground' && !location.search.includes('trace=') && !location.hash.startsWith('#sim=')
+if (isPlayground && !('world' in globals)) globals.world = new Worker(new URL('world.js', document.baseURI), { type: 'module' })

@@ -2,38 +2,38 @@
 
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { brief, currentAt, type Sentence } from '../views/index.js'
-import { useCalm } from './calm.js'
-import { moment } from './clock.js'
-import type { Play } from './play.js'
+import { abbreviateLongWords, currentSentenceIndex, type Sentence } from '../views/index.js'
+import { useThrottled } from './calm.js'
+import { formatDisplayTime } from './clock.js'
+import type { DashboardState } from './play.js'
 
-const drawnMax = 200 // Only this many events around the current one are rendered.
-const linesLow = 5
+const renderedMax = 200 // Only this many events around the current one are rendered.
+const collapsedLines = 5
 
-export function Story({ play }: { readonly play: Play }) {
-  const told = useCalm(
-    () => play.changes.value,
-    () => play.story.sentences()
+export function Story({ dashboard }: { readonly dashboard: DashboardState }) {
+  const sentences = useThrottled(
+    () => dashboard.historyVersion.value,
+    () => dashboard.story.sentences()
   ).value
-  const current = currentAt(told, play.momentUs.value)
-  const first = Math.max(0, Math.min(current - drawnMax / 2, told.length - drawnMax))
+  const current = currentSentenceIndex(sentences, dashboard.displayedUs.value)
+  const first = Math.max(0, Math.min(current - renderedMax / 2, sentences.length - renderedMax))
   const list = useRef<HTMLOListElement>(null)
-  const [isTall, setTall] = useState(false)
-  useInSight(list, [current, told, isTall])
+  const [isExpanded, setExpanded] = useState(false)
+  useScrollToCurrent(list, [current, sentences, isExpanded])
   const lines = useMemo(() => {
-    const drawn = told.slice(first, first + drawnMax)
-    return drawn
+    const rendered = sentences.slice(first, first + renderedMax)
+    return rendered
       .map((sentence, at) => (
         <Line
           key={first + at}
-          play={play}
+          dashboard={dashboard}
           sentence={sentence}
-          place={first + at - current}
-          isReached={first + at === Math.max(0, current)}
+          offset={first + at - current}
+          isTabStop={first + at === Math.max(0, current)}
         />
       ))
       .reverse()
-  }, [told, current, first])
+  }, [sentences, current, first])
   const step = (event: KeyboardEvent): void => {
     const side = { ArrowUp: 'previousElementSibling', ArrowDown: 'nextElementSibling' }[event.key] as 'nextElementSibling' | undefined
     if (side === undefined) return
@@ -41,23 +41,23 @@ export function Story({ play }: { readonly play: Play }) {
     document.activeElement?.closest('li')?.[side]?.querySelector('button')?.focus()
   }
   return (
-    <section class={isTall ? 'story tall' : 'story'} aria-label="What happened">
+    <section class={isExpanded ? 'story tall' : 'story'} aria-label="What happened">
       <p class="heard" aria-live="polite">
-        {play.heldUs.value === undefined && told.at(-1)?.text}
+        {dashboard.playheadUs.value === undefined && sentences.at(-1)?.text}
       </p>
-      {told.length === 0 && <p class="soft">Events will appear here.</p>}
+      {sentences.length === 0 && <p class="soft">Events will appear here.</p>}
       <ol class="plain" ref={list} reversed onKeyDown={step}>
         {lines}
       </ol>
-      {told.length > linesLow && (
+      {sentences.length > collapsedLines && (
         <button
           type="button"
           class="quiet more"
-          aria-expanded={isTall}
-          title={isTall ? 'Show less' : 'Show more'}
-          onClick={() => setTall(!isTall)}
+          aria-expanded={isExpanded}
+          title={isExpanded ? 'Show less' : 'Show more'}
+          onClick={() => setExpanded(!isExpanded)}
         >
-          <span>{isTall ? 'less' : `all ${told.length}`}</span>
+          <span>{isExpanded ? 'less' : `all ${sentences.length}`}</span>
         </button>
       )}
     </section>
@@ -65,7 +65,7 @@ export function Story({ play }: { readonly play: Play }) {
 }
 
 /** Keeps the current event scrolled into view, except while the pointer is over the list, because the user is then reading it. */
-function useInSight(list: RefObject<HTMLOListElement | null>, changes: readonly unknown[]): void {
+function useScrollToCurrent(list: RefObject<HTMLOListElement | null>, dependencies: readonly unknown[]): void {
   const [height, setHeight] = useState(0)
   useLayoutEffect(() => {
     const observer = new ResizeObserver(([entry]) => setHeight(entry?.contentRect.height ?? 0))
@@ -79,28 +79,28 @@ function useInSight(list: RefObject<HTMLOListElement | null>, changes: readonly 
     if (line.offsetTop < box.scrollTop) box.scrollTop = line.offsetTop
     else if (line.offsetTop + line.offsetHeight > box.scrollTop + box.clientHeight)
       box.scrollTop = line.offsetTop + line.offsetHeight - box.clientHeight
-  }, [...changes, height])
+  }, [...dependencies, height])
 }
 
 interface LineProps {
-  readonly play: Play
+  readonly dashboard: DashboardState
   readonly sentence: Sentence
-  readonly place: number
-  readonly isReached: boolean
+  readonly offset: number
+  readonly isTabStop: boolean
 }
 
 /**
- * One event of the list. Tab focuses the current event, and the arrow keys move from there. `place` is positive for
+ * One event of the list. Tab focuses the current event, and the arrow keys move from there. `offset` is positive for
  * events after the displayed time.
  */
-function Line({ play, sentence, place, isReached }: LineProps) {
+function Line({ dashboard, sentence, offset, isTabStop }: LineProps) {
   const { atUs, sinceUs, text, after, tone } = sentence
   return (
-    <li class={place > 0 ? 'later' : tone} aria-current={place === 0 ? 'time' : undefined}>
-      <button type="button" class="quiet" tabIndex={isReached ? 0 : -1} onClick={() => play.lookAt(atUs, sinceUs)}>
-        <time>{moment(atUs)}</time>
+    <li class={offset > 0 ? 'later' : tone} aria-current={offset === 0 ? 'time' : undefined}>
+      <button type="button" class="quiet" tabIndex={isTabStop ? 0 : -1} onClick={() => dashboard.seekTo(atUs, sinceUs)}>
+        <time>{formatDisplayTime(atUs)}</time>
         <span>
-          {brief(text)}
+          {abbreviateLongWords(text)}
           {after !== '' && <em> {after}</em>}
         </span>
       </button>

@@ -1,26 +1,28 @@
 // Selects the light or dark theme, from the system setting or the user's choice.
 
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
-import { keep, kept } from './memory.js'
+import { loadPreference, savePreference } from './memory.js'
 
 type Theme = 'system' | 'light' | 'dark'
 const themes: readonly Theme[] = ['system', 'light', 'dark']
-const place = 'theme'
+const preferenceKey = 'theme'
 
-export const theme: Signal<Theme> = signal(themes.find(name => name === kept(place)) ?? 'system')
+export const theme: Signal<Theme> = signal(themes.find(name => name === loadPreference(preferenceKey)) ?? 'system')
 const dark = matchMedia('(prefers-color-scheme: dark)')
 const isDark = signal(dark.matches)
 dark.onchange = () => {
   isDark.value = dark.matches
 }
 /** The effective theme, light or dark. Code that draws on a canvas reads it to notice when the colours change. */
-export const colouring: ReadonlySignal<string> = computed(() => (theme.value !== 'system' ? theme.value : isDark.value ? 'dark' : 'light'))
+export const colourScheme: ReadonlySignal<string> = computed(() =>
+  theme.value !== 'system' ? theme.value : isDark.value ? 'dark' : 'light'
+)
 apply(theme.value)
 
 export function nextTheme(): void {
   theme.value = themes[(themes.indexOf(theme.value) + 1) % themes.length] ?? 'system'
   apply(theme.value)
-  keep(place, theme.value)
+  savePreference(preferenceKey, theme.value)
 }
 
 function apply(name: Theme): void {

@@ -2,10 +2,10 @@
 
 import { type Signal, signal } from '@preact/signals'
 import type { TourProgress } from '../views/index.js'
-import { keep, kept } from './memory.js'
-import type { Source } from './source.js'
+import { loadPreference, savePreference } from './memory.js'
+import type { DashboardSource } from './source.js'
 
-const place = 'tour'
+const preferenceKey = 'tour'
 
 /** This is undefined if the tour is not running. */
 export const tourProgress: Signal<TourProgress | undefined> = signal(undefined)
@@ -14,20 +14,20 @@ export const tourProgress: Signal<TourProgress | undefined> = signal(undefined)
  * Starts the tour if appropriate, and returns whether it did. A link to a specific time or another view skips the tour,
  * because the user came to see that instead.
  */
-export function beginTour({ kind, isSystem, view = 'raft' }: Source): boolean {
+export function maybeStartTour({ kind, isSystem, view = 'raft' }: DashboardSource): boolean {
   const isFresh = kind === 'playground' && isSystem !== true && !/[#&](at|deeds)=/.test(location.hash)
-  const isMeant = isFresh && view === 'raft' && kept(place) !== 'seen'
-  tourProgress.value = isMeant ? {} : undefined
-  return isMeant
+  const shouldStart = isFresh && view === 'raft' && loadPreference(preferenceKey) !== 'seen'
+  tourProgress.value = shouldStart ? {} : undefined
+  return shouldStart
 }
 
 export function endTour(): void {
-  keep(place, 'seen')
+  savePreference(preferenceKey, 'seen')
   tourProgress.value = undefined
 }
 
 /** Restarts the tour by reloading the page, because the tour needs a fresh run. */
-export function beginTourAgain(): void {
-  keep(place, 'wanted')
+export function restartTour(): void {
+  savePreference(preferenceKey, 'wanted')
   location.assign(location.pathname)
 }

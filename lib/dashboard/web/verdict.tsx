@@ -2,30 +2,30 @@
 
 import type { VerdictRecord } from '../../runtime/trace/index.js'
 import { verdictAt } from '../views/index.js'
-import { useCalm } from './calm.js'
-import { moment } from './clock.js'
-import type { Play } from './play.js'
+import { useThrottled } from './calm.js'
+import { formatDisplayTime } from './clock.js'
+import type { DashboardState } from './play.js'
 
 /** The banner is empty while the sequence diagram is visible, because that ends with the violation. */
-export function Verdict({ play }: { readonly play: Play }) {
-  const verdict = useCalm(
-    () => [play.momentUs.value, play.changes.value],
-    () => verdictAt(play.chronicle, play.momentUs.value)
+export function VerdictBanner({ dashboard }: { readonly dashboard: DashboardState }) {
+  const verdict = useThrottled(
+    () => [dashboard.displayedUs.value, dashboard.historyVersion.value],
+    () => verdictAt(dashboard.history, dashboard.displayedUs.value)
   ).value
-  const isInDiagram = play.spacing.value === 'order' && play.view.value !== 'stage'
+  const isInDiagram = dashboard.spacing.value === 'order' && dashboard.view.value !== 'stage'
   return (
     <div class="banner" role="alert">
-      {verdict !== undefined && !isInDiagram && <Violation play={play} verdict={verdict} />}
+      {verdict !== undefined && !isInDiagram && <Violation dashboard={dashboard} verdict={verdict} />}
     </div>
   )
 }
 
-export function Violation({ play, verdict }: { readonly play: Play; readonly verdict: VerdictRecord }) {
+export function Violation({ dashboard, verdict }: { readonly dashboard: DashboardState; readonly verdict: VerdictRecord }) {
   return (
     <div class="verdict">
       <p>
-        <button type="button" class="link" title="Go to this time" onClick={() => play.lookAt(verdict.atUs)}>
-          {moment(verdict.atUs)}
+        <button type="button" class="link" title="Go to this time" onClick={() => dashboard.seekTo(verdict.atUs)}>
+          {formatDisplayTime(verdict.atUs)}
         </button>{' '}
         <b>Violation: {verdict.guarantee}</b>
       </p>

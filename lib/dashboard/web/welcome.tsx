@@ -1,10 +1,10 @@
 // The screen that appears when there is nothing to show, with the reason.
 
-interface OpensFiles {
+interface OpenFileProps {
   readonly openFile: (file: Blob) => Promise<void>
 }
 
-export function Welcome({ reason, openFile }: OpensFiles & { readonly reason: string }) {
+export function Welcome({ reason, openFile }: OpenFileProps & { readonly reason: string }) {
   return (
     <main class="welcome">
       <h1>kabuki</h1>
@@ -12,7 +12,7 @@ export function Welcome({ reason, openFile }: OpensFiles & { readonly reason: st
         <>
           <p role="status">{reason}</p>
           <p>
-            <Chooser openFile={openFile} />
+            <TraceFileChooser openFile={openFile} />
           </p>
           {/* The link omits the parts of the URL that describe a run. */}
           {['playground', 'system'].includes(document.documentElement.dataset.source ?? '') && (
@@ -28,7 +28,7 @@ export function Welcome({ reason, openFile }: OpensFiles & { readonly reason: st
   )
 }
 
-export function Chooser({ openFile }: OpensFiles) {
+export function TraceFileChooser({ openFile }: OpenFileProps) {
   return (
     <label class="chooser" title="Open a file from kabuki trace save or kabuki sim --trace. You can also drop it on the page.">
       Open a trace

@@ -1,36 +1,46 @@
 // Lists the differences between a state and the reference, ignoring masked values.
 
-import type { Difference } from './oracle.js'
-import type { Expected, Reference } from './reference.js'
+import type { StateDifference } from './oracle.js'
+import type { ExpectedStep, Reference } from './reference.js'
 import type { RecordedStep } from './run.js'
-import type { State } from './state.js'
+import type { NormalizedState } from './state.js'
 
-export function differencesOf({ anyValue }: Reference, { samples, isOptional }: Expected, state: State): Difference[] {
-  const found: Difference[] = []
+export function differencesOf(
+  { maskedFields }: Reference,
+  { samples, isOptional }: ExpectedStep,
+  state: NormalizedState
+): StateDifference[] {
+  const differences: StateDifference[] = []
   for (const key of new Set([...samples[0].state.keys(), ...state.keys()])) {
-    const wanted = samples[0].state.get(key)
-    const given = state.get(key)
-    if (wanted === undefined || given === undefined || wanted.objects.length !== given.objects.length) {
-      found.push({ key, expected: String(wanted?.objects.length ?? 0), actual: String(given?.objects.length ?? 0) })
+    const expectedGroup = samples[0].state.get(key)
+    const actualGroup = state.get(key)
+    if (expectedGroup === undefined || actualGroup === undefined || expectedGroup.objects.length !== actualGroup.objects.length) {
+      differences.push({ key, expected: String(expectedGroup?.objects.length ?? 0), actual: String(actualGroup?.objects.length ?? 0) })
       continue
     }
-    for (const path of new Set([...wanted.fields.keys(), ...given.fields.keys()])) {
-      const actual = given.fields.get(path)
-      if (actual === wanted.fields.get(path)) continue
+    for (const path of new Set([...expectedGroup.fields.keys(), ...actualGroup.fields.keys()])) {
+      const actual = actualGroup.fields.get(path)
+      if (actual === expectedGroup.fields.get(path)) continue
       const expected = samples.map(sample => sample.state.get(key)?.fields.get(path)).find(value => value !== undefined)
       const field = `${key} ${path}`
-      const isMasked = expected === undefined || actual === undefined ? isOptional(field) : expected === actual || anyValue.has(field)
-      if (!isMasked) found.push({ key, path, expected, actual })
+      const isMasked = expected === undefined || actual === undefined ? isOptional(field) : expected === actual || maskedFields.has(field)
+      if (!isMasked) differences.push({ key, path, expected, actual })
     }
   }
-  return found
+  return differences
 }
 
 /** Removes the differences in which the run is right and the reference is not. */
-export function withoutMistakes({ mistakes }: Reference, { name }: RecordedStep, differences: Difference[]): Difference[] {
-  const known = mistakes?.get(name) ?? []
-  return differences.filter(({ key, path, actual }) => !known.some(one => one.key === key && one.path === path && one.expected === actual))
+export function withoutReferenceErrors(
+  { knownErrors }: Reference,
+  { name }: RecordedStep,
+  differences: StateDifference[]
+): StateDifference[] {
+  const stepErrors = knownErrors?.get(name) ?? []
+  return differences.filter(
+    ({ key, path, actual }) => !stepErrors.some(error => error.key === key && error.path === path && error.expected === actual)
+  )
 }
 
-export const isMissing = ({ path, expected, actual }: Difference): boolean => path === undefined && Number(actual) < Number(expected)
-export const isExtra = ({ path, expected, actual }: Difference): boolean => path === undefined && Number(actual) > Number(expected)
+export const isMissing = ({ path, expected, actual }: StateDifference): boolean => path === undefined && Number(actual) < Number(expected)
+export const isExtra = ({ path, expected, actual }: StateDifference): boolean => path === undefined && Number(actual) > Number(expected)

@@ -2,7 +2,7 @@
 
 import type { Plan } from './plan.js'
 
-export interface Backlog {
+export interface ExplorationBacklog {
   readonly steps: readonly string[]
   /** `ms` is how long a plan's run took, or 0 if it has not finished. */
   readonly plans: readonly { readonly plan: Pick<Plan, 'step' | 'lastStep' | 'skips'>; readonly ms: number; readonly outcome: string }[]
@@ -11,14 +11,14 @@ export interface Backlog {
   readonly jobs: number
 }
 
-export function timeLeftMs({ steps, plans, waitsMs, jobs }: Backlog): number {
+export function estimateTimeLeftMs({ steps, plans, waitsMs, jobs }: ExplorationBacklog): number {
   const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
   // Every run starts from the first step, so a plan costs more the later it ends.
-  const lengthOf = ({ plan }: Backlog['plans'][number]): number =>
+  const stepCountOf = ({ plan }: ExplorationBacklog['plans'][number]): number =>
     steps.indexOf(plan.lastStep ?? plan.step) + (plan.skips && !plan.lastStep ? 2 : 1)
   const done = plans.filter(({ ms }) => ms > 0)
-  const stepMs = sum(done.map(({ ms }) => ms)) / Math.max(1, sum(done.map(lengthOf)))
-  const runsMs = plans.filter(({ outcome }) => outcome === 'not-played').map(one => stepMs * lengthOf(one))
+  const stepMs = sum(done.map(({ ms }) => ms)) / Math.max(1, sum(done.map(stepCountOf)))
+  const runsMs = plans.filter(({ outcome }) => outcome === 'not-played').map(entry => stepMs * stepCountOf(entry))
   const waits = waitsMs.filter(ms => ms > 0)
   // The runs that are under way are half done on average.
   const workMs = sum(runsMs) - sum(runsMs.slice(0, jobs)) / 2 + sum(waits)

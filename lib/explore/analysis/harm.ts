@@ -2,57 +2,71 @@
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { isExtra } from './differences.js'
-import type { Difference, StepContext } from './oracle.js'
-import type { Reading } from './reading.js'
-import { type Phase, phasesOf } from './run.js'
-import { fieldsOf } from './state.js'
+import type { StateDifference, StepContext } from './oracle.js'
+import type { NormalizedRun } from './reading.js'
+import { phasesOf, type RunPhase } from './run.js'
+import { normalizedFieldsOf } from './state.js'
 
 const failuresMin = 3
 
-export function harmOf({ reading, phase, expected }: StepContext, difference: Difference): string | undefined {
+export function describeOffendingWrite({ normalized, phase, expected }: StepContext, difference: StateDifference): string | undefined {
   const { key, path } = difference
-  const [{ reading: usual, step }] = expected.samples
-  const orElse = (write: HistoryEntry | undefined) => keepsFailing(reading, phase) ?? neverCame(usual, write)
+  const [{ normalized: referenceRun, step }] = expected.samples
+  const describeFailedOrMissing = (write: HistoryEntry | undefined) =>
+    describeFailingRequest(normalized, phase) ?? describeMissingWrite(referenceRun, write)
   if (path !== undefined) {
     // If the reference also passed through this value, the problem is the missing write that would have replaced it.
-    const isOnTheWay = writeThatSet(usual, step, key, path, difference.actual) !== undefined
-    const write = isOnTheWay ? undefined : writeThatSet(reading, phase, key, path, difference.actual)
-    return didIt(reading, write) ?? orElse(writeThatSet(usual, step, key, path, difference.expected))
+    const isIntermediateValue = findWriteOfValue(referenceRun, step, key, path, difference.actual) !== undefined
+    const write = isIntermediateValue ? undefined : findWriteOfValue(normalized, phase, key, path, difference.actual)
+    return describeWrite(normalized, write) ?? describeFailedOrMissing(findWriteOfValue(referenceRun, step, key, path, difference.expected))
   }
-  const made = (by: Reading, within: Phase) =>
-    [...by.lives.values()].findLast(life => life.key === key && life.born?.phase === within && life.ended?.phase !== within)?.creation
-  const deleted = (by: Reading, within: Phase) => {
-    const life = by.endedIn(within).findLast(one => one.key === key)
-    return life?.deletion ?? by.writerOf(life?.ended?.revision ?? 0)
+  const findCreation = (source: NormalizedRun, within: RunPhase) =>
+    [...source.lifetimes.values()].findLast(
+      lifetime => lifetime.key === key && lifetime.born?.phase === within && lifetime.ended?.phase !== within
+    )?.creation
+  const findDeletion = (source: NormalizedRun, within: RunPhase) => {
+    const lifetime = source.deletedIn(within).findLast(candidate => candidate.key === key)
+    return lifetime?.deletion ?? source.requestAtRevision(lifetime?.ended?.revision ?? 0)
   }
   return isExtra(difference)
-    ? (didIt(reading, made(reading, phase)) ?? orElse(deleted(usual, step)))
-    : (didIt(reading, deleted(reading, phase)) ?? orElse(made(usual, step)))
+    ? (describeWrite(normalized, findCreation(normalized, phase)) ?? describeFailedOrMissing(findDeletion(referenceRun, step)))
+    : (describeWrite(normalized, findDeletion(normalized, phase)) ?? describeFailedOrMissing(findCreation(referenceRun, step)))
 }
 
 /** Describes the request that the operator is stuck on: its last failed one, if that failed repeatedly with no success since. */
-export function keepsFailing(reading: Reading, { requests }: Phase): string | undefined {
+export function describeFailingRequest(normalized: NormalizedRun, { requests }: RunPhase): string | undefined {
   const last = requests.findLast(({ code, fault }) => code >= 400 && fault === undefined)
   if (last === undefined) return undefined
-  const text = reading.textOf(last)
-  const tries = requests.slice(requests.findLastIndex(({ changed }) => changed) + 1).filter(one => reading.textOf(one) === text)
-  return tries.length >= failuresMin && tries.every(({ code }) => code >= 400) ? `${text} keeps failing with ${last.code}` : undefined
+  const text = normalized.formatRequest(last)
+  const attempts = requests
+    .slice(requests.findLastIndex(({ changed }) => changed) + 1)
+    .filter(candidate => normalized.formatRequest(candidate) === text)
+  return attempts.length >= failuresMin && attempts.every(({ code }) => code >= 400) ? `${text} keeps failing with ${last.code}` : undefined
 }
 
-export const didIt = (reading: Reading, write: HistoryEntry | undefined): string | undefined => write && reading.textOf(write)
+export const describeWrite = (normalized: NormalizedRun, write: HistoryEntry | undefined): string | undefined =>
+  write && normalized.formatRequest(write)
 
-export const neverCame = (reading: Reading, write: HistoryEntry | undefined): string | undefined =>
-  write && `missing write: ${reading.textOf(write)}`
+export const describeMissingWrite = (normalized: NormalizedRun, write: HistoryEntry | undefined): string | undefined =>
+  write && `missing write: ${normalized.formatRequest(write)}`
 
 /** Finds the operator's last write in the phase that set the field to this value. Creating an object without the field does not count. */
-function writeThatSet(reading: Reading, phase: Phase, key: string, path: string, value: string | undefined): HistoryEntry | undefined {
-  const living = new Set(phase.objects.map(({ metadata }) => metadata.uid ?? ''))
-  const changes = phasesOf(reading.run)
-    .flatMap(one => one.changes)
-    .filter(({ object, revision }) => revision <= (phase.changes.at(-1)?.revision ?? 0) && reading.names.key(object) === key)
-  const values = changes.map(({ object }) => fieldsOf(object, text => reading.names.text(text, living)).get(path))
-  const last = changes.findLast(
-    ({ type }, at) => values[at] === value && (type === 'created' ? value !== undefined : values[at - 1] !== value)
+function findWriteOfValue(
+  normalized: NormalizedRun,
+  phase: RunPhase,
+  key: string,
+  path: string,
+  value: string | undefined
+): HistoryEntry | undefined {
+  const existingUids = new Set(phase.objects.map(({ metadata }) => metadata.uid ?? ''))
+  const changes = phasesOf(normalized.run)
+    .flatMap(runPhase => runPhase.changes)
+    .filter(({ object, revision }) => revision <= (phase.changes.at(-1)?.revision ?? 0) && normalized.names.key(object) === key)
+  const values = changes.map(({ object }) =>
+    normalizedFieldsOf(object, text => normalized.names.normalizeText(text, existingUids)).get(path)
   )
-  return last !== undefined && phase.changes.includes(last) ? reading.writerOf(last.revision) : undefined
+  const last = changes.findLast(
+    ({ type }, index) => values[index] === value && (type === 'created' ? value !== undefined : values[index - 1] !== value)
+  )
+  return last !== undefined && phase.changes.includes(last) ? normalized.requestAtRevision(last.revision) : undefined
 }

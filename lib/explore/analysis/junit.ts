@@ -1,14 +1,14 @@
 // Formats a report as JUnit XML. Each finding is one failing test case, however many plans showed it, and each plan is a test case too.
 
-import { junitXml, type TestCase } from '../../junit/index.js'
+import { formatJunitXml, type TestCase } from '../../junit/index.js'
 import type { Report, ReportedFinding, ReportedPlan } from './report.js'
-import { findingLines, reportText } from './report-text.js'
+import { findingLines, formatReportText } from './report-text.js'
 
-export function junitOf(report: Report): string {
+export function formatJunitReport(report: Report): string {
   const { findings, unconfirmed, accepted, notes, plans, result, error, doubts } = report
   const attributes = { classname: 'explore', name: 'it comes to a verdict' }
-  const problem: TestCase = { attributes, result: 'error', message: error?.message ?? doubts.join('; '), text: reportText(report) }
-  return junitXml('kabuki explore', report.tookMs, [
+  const problem: TestCase = { attributes, result: 'error', message: error?.message ?? doubts.join('; '), text: formatReportText(report) }
+  return formatJunitXml('kabuki explore', report.tookMs, [
     ...findings.map(finding => findingCase(finding, 'failure', 'FINDING')),
     ...unconfirmed.map(finding => findingCase(finding, 'error', 'UNCONFIRMED')),
     ...accepted.map(finding => findingCase(finding, 'skipped', 'Accepted')),
@@ -25,7 +25,7 @@ const findingCase = (finding: ReportedFinding, result: TestCase['result'], headi
   text: findingLines(heading, finding).join('\n')
 })
 
-const skipped = {
+const skipReasons = {
   alarm: 'its alarm is part of a finding or a note',
   'not-fired': 'its fault did not fire',
   'not-played': 'it was not run'
@@ -35,5 +35,5 @@ function planCase({ id, outcome, tookMs, why }: ReportedPlan): TestCase {
   const attributes = { classname: 'explore.plans', name: id, time: tookMs / 1000 }
   if (outcome === 'passed') return { attributes, result: 'passed' }
   if (outcome === 'undecided') return { attributes, result: 'error', message: why ?? 'its result is undecided' }
-  return { attributes, result: 'skipped', message: skipped[outcome] }
+  return { attributes, result: 'skipped', message: skipReasons[outcome] }
 }

@@ -1,35 +1,35 @@
 // Defines oracles. An oracle takes one step of a run together with the same step of the reference, and returns the symptoms that it finds.
 
 import type { PlanKind } from './plan.js'
-import type { Reading } from './reading.js'
-import type { Expected, Reference } from './reference.js'
-import type { Phase, RecordedStep } from './run.js'
-import type { State } from './state.js'
+import type { NormalizedRun } from './reading.js'
+import type { ExpectedStep, Reference } from './reference.js'
+import type { RecordedStep, RunPhase } from './run.js'
+import type { NormalizedState } from './state.js'
 
 export interface StepContext {
   readonly reference: Reference
-  readonly expected: Expected
-  readonly reading: Reading
+  readonly expected: ExpectedStep
+  readonly normalized: NormalizedRun
   readonly step: RecordedStep
   /** The step itself, or the restart that followed it. */
-  readonly phase: Phase
+  readonly phase: RunPhase
   /** The kind of the injected fault. It is undefined until the fault has fired. */
   readonly fault: PlanKind | undefined
-  readonly isStepOfFault: boolean
+  readonly isFaultStep: boolean
   /** An earlier step that the operator never saw, so it may correctly have done less than in the reference. */
-  readonly unseen: RecordedStep | undefined
+  readonly unseenStep: RecordedStep | undefined
   /** True if the operator was prevented from seeing the previous step. */
   readonly isAfterUnseen: boolean
   /** The state at this step in a fault-free control run that omitted the unseen step. */
-  readonly shorter: State | undefined
-  readonly differences: readonly Difference[]
+  readonly controlState: NormalizedState | undefined
+  readonly differences: readonly StateDifference[]
 }
 
 /**
  * A difference from the reference. Without `path`, the values are object counts. With `path`, they are field values,
  * and undefined means that the field is absent.
  */
-export interface Difference {
+export interface StateDifference {
   readonly key: string
   readonly path?: string
   readonly expected: string | undefined
@@ -57,13 +57,13 @@ export type OracleName =
   | 'refusal'
 
 /** The symptom categories, ordered from the most likely root cause to the most likely consequence. */
-export const ranks = ['promise', 'process', 'deaf', 'finalizer', 'object', 'rest', 'field', 'effect', 'dependent', 'status'] as const
+export const symptomRanks = ['promise', 'process', 'deaf', 'finalizer', 'object', 'rest', 'field', 'effect', 'dependent', 'status'] as const
 
 export interface Symptom {
   readonly oracle: OracleName
   /** Identifies what is wrong, independently of the plan, the step and any values. */
   readonly id: string
-  readonly rank: (typeof ranks)[number]
+  readonly rank: (typeof symptomRanks)[number]
   readonly title: string
   /** The title with its details. */
   readonly line: string
@@ -79,8 +79,8 @@ export interface Symptom {
  * Builds an id such as `missing:secret:default/web-N`. Ordinals are replaced with `N`, because a bug that affects one
  * replica also affects the others.
  */
-export function idOf(what: string, ...parts: readonly string[]): string {
-  const plain = (part: string): string =>
+export function symptomId(category: string, ...parts: readonly string[]): string {
+  const sanitize = (part: string): string =>
     part
       .replace(/^[A-Z]\w* /, kind => `${kind.trim().toLowerCase()}:`)
       .replace(/-\d{1,3}\b/g, '-N')
@@ -88,7 +88,7 @@ export function idOf(what: string, ...parts: readonly string[]): string {
       .replace(/\.{2,}/g, '.')
       .slice(0, idPartLengthMax)
       .replace(/^\.|\.$/g, '')
-  return [what, ...parts.map(plain)].join(':')
+  return [category, ...parts.map(sanitize)].join(':')
 }
 
 const idPartLengthMax = 100

@@ -3,14 +3,14 @@
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
-import type { WriteName } from './plan.js'
-import { resourceOf, stepsUser, targetOf } from './requests.js'
-import type { RecordedStep, Run } from './run.js'
+import type { RequestSelector } from './plan.js'
+import { qualifiedResourceOf, resourceWithSubresource, stepsUser } from './requests.js'
+import type { RecordedRun, RecordedStep } from './run.js'
 
-export interface Outline {
+export interface RunOutline {
   readonly steps: readonly StepOutline[]
   /** True if the operator acquires a Lease before it acts. */
-  readonly isElected: boolean
+  readonly usesLeaderElection: boolean
   /** True if the user also provided the operator's old version, for upgrade plans. */
   readonly hasOldVersion?: boolean
   readonly followsClock: boolean
@@ -21,11 +21,11 @@ export interface StepOutline {
   readonly name: string
   readonly role: RecordedStep['role']
   /** The operator's writes that change something, in the order of the first run. */
-  readonly writes: readonly WriteName[]
+  readonly writes: readonly RequestSelector[]
   /** The keys of the writes that carry a resource version, and so can conflict. */
   readonly versioned: readonly string[]
   /** The get and list requests that are worth injecting an error into. */
-  readonly reads: readonly Read[]
+  readonly reads: readonly OutlineRead[]
   readonly watched: readonly string[]
   /** The watched resources that any client changed during the step. */
   readonly changed: readonly string[]
@@ -38,10 +38,10 @@ export interface StepOutline {
   /** True if a finalizer delayed the removal of an object that the step deleted. */
   readonly waitsForFinalizer: boolean
   /** The objects that the operator has created so far and that still exist. */
-  readonly children: readonly Made[]
+  readonly children: readonly CreatedChild[]
 }
 
-interface Read extends WriteName {
+interface OutlineRead extends RequestSelector {
   /** True if this is the first such read after the operator wrote the object or resource that it reads. */
   readonly followsWrite: boolean
 }
@@ -52,7 +52,7 @@ interface Read extends WriteName {
  */
 const sameReadsMax = 2
 
-export interface Made {
+export interface CreatedChild {
   readonly resource: string
   readonly namespace: string
   readonly name: string
@@ -60,94 +60,101 @@ export interface Made {
 }
 
 /** Replaces the parts of a name that differ between runs with `*`. */
-export type Plain = (run: Run, name: string) => string
+export type NormalizeName = (run: RecordedRun, name: string) => string
 
-export function outlineOf(runs: readonly Run[], plain: Plain): Outline {
-  const [first = [], ...others] = runs.map(run => run.steps.map((_, at) => stepOf(run, at, name => plain(run, name))))
-  const steps = first.map((step, at) => others.reduce((common, other) => shared(common, other[at] ?? common), step))
-  const isElected = runs.every(({ history }) =>
+export function outlineOf(runs: readonly RecordedRun[], normalizeName: NormalizeName): RunOutline {
+  const [first = [], ...others] = runs.map(run => run.steps.map((_, index) => outlineStep(run, index, name => normalizeName(run, name))))
+  const steps = first.map((step, index) => others.reduce((common, other) => intersectSteps(common, other[index] ?? common), step))
+  const usesLeaderElection = runs.every(({ history }) =>
     history.some(entry => entry.changed && entry.resource === 'leases' && entry.user !== stepsUser)
   )
-  return { steps, isElected, followsClock: runs.every(run => run.followsClock) }
+  return { steps, usesLeaderElection, followsClock: runs.every(run => run.followsClock) }
 }
 
-export const writeKey = ({ verb, resource, namespace, name, nth }: WriteName): string => `${verb} ${resource} ${namespace}/${name} ${nth}`
-const madeKey = ({ resource, namespace, name }: Made): string => `${resource} ${namespace}/${name}`
+export const requestKey = ({ verb, resource, namespace, name, nth }: RequestSelector): string =>
+  `${verb} ${resource} ${namespace}/${name} ${nth}`
+const childKey = ({ resource, namespace, name }: CreatedChild): string => `${resource} ${namespace}/${name}`
 
-function shared(a: StepOutline, b: StepOutline): StepOutline {
-  const both = <T>(ours: readonly T[], theirs: readonly T[], keyOf: (one: T) => string = String): T[] => {
+function intersectSteps(a: StepOutline, b: StepOutline): StepOutline {
+  const intersect = <T>(ours: readonly T[], theirs: readonly T[], keyOf: (item: T) => string = String): T[] => {
     const keys = new Set(theirs.map(keyOf))
-    return ours.filter(one => keys.delete(keyOf(one)))
+    return ours.filter(item => keys.delete(keyOf(item)))
   }
   return {
     ...a,
-    writes: both(a.writes, b.writes, writeKey),
-    versioned: both(a.versioned, b.versioned),
-    reads: both(a.reads, b.reads, writeKey),
-    watched: both(a.watched, b.watched),
-    changed: both(a.changed, b.changed),
-    deleted: both(a.deleted, b.deleted),
-    listedAtAnyVersion: both(a.listedAtAnyVersion, b.listedAtAnyVersion),
-    children: both(a.children, b.children, madeKey)
+    writes: intersect(a.writes, b.writes, requestKey),
+    versioned: intersect(a.versioned, b.versioned),
+    reads: intersect(a.reads, b.reads, requestKey),
+    watched: intersect(a.watched, b.watched),
+    changed: intersect(a.changed, b.changed),
+    deleted: intersect(a.deleted, b.deleted),
+    listedAtAnyVersion: intersect(a.listedAtAnyVersion, b.listedAtAnyVersion),
+    children: intersect(a.children, b.children, childKey)
   }
 }
 
-function stepOf(run: Run, at: number, plain: (name: string) => string): StepOutline {
-  const { name, role, requests, reads = [], changes, watched } = run.steps[at] as RecordedStep
-  const soFar = run.steps.slice(0, at + 1)
+function outlineStep(run: RecordedRun, index: number, normalizeName: (name: string) => string): StepOutline {
+  const { name, role, requests, reads = [], changes, watched } = run.steps[index] as RecordedStep
+  const stepsSoFar = run.steps.slice(0, index + 1)
   const revisions = new Set(changes.map(({ revision }) => revision))
   const entries = run.history.filter(({ revision }) => revision !== undefined && revisions.has(revision))
-  const own = entries.filter(({ user }) => user === stepsUser)
-  const watchedOf = (some: readonly HistoryEntry[]): string[] => [...new Set(some.map(resourceOf))].filter(one => watched.includes(one))
-  const changing = requests.filter(({ changed }) => changed)
-  const writes = namesOf(changing, plain)
+  const userWrites = entries.filter(({ user }) => user === stepsUser)
+  const watchedResourcesOf = (subset: readonly HistoryEntry[]): string[] =>
+    [...new Set(subset.map(qualifiedResourceOf))].filter(item => watched.includes(item))
+  const effectiveWrites = requests.filter(({ changed }) => changed)
+  const writes = selectorsOf(effectiveWrites, normalizeName)
   return {
     name,
     role,
     writes,
-    versioned: writes.filter((_, at) => changing[at]?.verb === 'update' || changing[at]?.versioned).map(writeKey),
-    reads: readsOf(reads, changing, plain),
+    versioned: writes.filter((_, index) => effectiveWrites[index]?.verb === 'update' || effectiveWrites[index]?.versioned).map(requestKey),
+    reads: readsOf(reads, effectiveWrites, normalizeName),
     watched,
-    changed: watchedOf(entries),
-    deleted: watchedOf(entries.filter(entry => entry.changes.some(({ type }) => type === 'deleted'))),
-    applied: watchedOf(own),
-    listedAtAnyVersion: [...new Set(soFar.flatMap(step => step.listedAtAnyVersion))],
-    waitsForFinalizer: own.some(entry => entry.verb === 'delete' && entry.changes.every(({ type }) => type !== 'deleted')),
-    children: childrenOf(soFar, plain)
+    changed: watchedResourcesOf(entries),
+    deleted: watchedResourcesOf(entries.filter(entry => entry.changes.some(({ type }) => type === 'deleted'))),
+    applied: watchedResourcesOf(userWrites),
+    listedAtAnyVersion: [...new Set(stepsSoFar.flatMap(step => step.listedAtAnyVersion))],
+    waitsForFinalizer: userWrites.some(entry => entry.verb === 'delete' && entry.changes.every(({ type }) => type !== 'deleted')),
+    children: childrenOf(stepsSoFar, normalizeName)
   }
 }
 
 /** Returns whether a fault rule with this selector would match the request. An empty namespace or name matches any value. */
-const matches = ({ verb, resource, namespace, name }: Omit<WriteName, 'nth'>, entry: HistoryEntry): boolean =>
-  entry.verb === verb && targetOf(entry) === resource && ['', entry.namespace].includes(namespace) && matchesGlob(name || '*', entry.name)
+const matches = ({ verb, resource, namespace, name }: Omit<RequestSelector, 'nth'>, entry: HistoryEntry): boolean =>
+  entry.verb === verb &&
+  resourceWithSubresource(entry) === resource &&
+  ['', entry.namespace].includes(namespace) &&
+  matchesGlob(name || '*', entry.name)
 
 /** Builds a selector for each request. Like a fault rule, `nth` counts all requests that match the selector's name pattern. */
-function namesOf(entries: readonly HistoryEntry[], plain: (name: string) => string): WriteName[] {
-  return entries.map((entry, at) => {
-    const name = entry.generateName === undefined ? plain(entry.name) : `${entry.generateName}*`
-    const named = { verb: entry.verb, resource: targetOf(entry), namespace: entry.namespace, name }
-    return { ...named, nth: entries.slice(0, at).filter(other => matches(named, other)).length + 1 }
+function selectorsOf(entries: readonly HistoryEntry[], normalizeName: (name: string) => string): RequestSelector[] {
+  return entries.map((entry, index) => {
+    const name = entry.generateName === undefined ? normalizeName(entry.name) : `${entry.generateName}*`
+    const selector = { verb: entry.verb, resource: resourceWithSubresource(entry), namespace: entry.namespace, name }
+    return { ...selector, nth: entries.slice(0, index).filter(other => matches(selector, other)).length + 1 }
   })
 }
 
-function readsOf(reads: readonly HistoryEntry[], writes: readonly HistoryEntry[], plain: (name: string) => string): Read[] {
-  return namesOf(reads, plain).flatMap((read, at) => {
-    const entry = reads[at] as HistoryEntry
-    const written = writes.find(write => resourceOf(write) === resourceOf(entry) && ['', write.name].includes(entry.name))
-    const followsWrite = written !== undefined && entry === reads.find(one => one.sequence > written.sequence && matches(read, one))
+function readsOf(reads: readonly HistoryEntry[], writes: readonly HistoryEntry[], normalizeName: (name: string) => string): OutlineRead[] {
+  return selectorsOf(reads, normalizeName).flatMap((read, index) => {
+    const entry = reads[index] as HistoryEntry
+    const written = writes.find(write => qualifiedResourceOf(write) === qualifiedResourceOf(entry) && ['', write.name].includes(entry.name))
+    const followsWrite = written !== undefined && entry === reads.find(item => item.sequence > written.sequence && matches(read, item))
     return read.nth <= sameReadsMax || followsWrite ? [{ ...read, followsWrite }] : []
   })
 }
 
-function childrenOf(steps: readonly RecordedStep[], plain: (name: string) => string): Made[] {
-  const makers = new Map(steps.flatMap(({ requests }) => requests.map(entry => [entry.revision, entry] as const)))
-  const alive = new Map(steps.at(-1)?.objects.map(object => [object.metadata.uid, object]))
+function childrenOf(steps: readonly RecordedStep[], normalizeName: (name: string) => string): CreatedChild[] {
+  const requestsByRevision = new Map(steps.flatMap(({ requests }) => requests.map(entry => [entry.revision, entry] as const)))
+  const existing = new Map(steps.at(-1)?.objects.map(object => [object.metadata.uid, object]))
   return steps
     .flatMap(({ changes }) => changes)
     .flatMap(({ type, revision, object: { metadata } }) => {
-      const entry = makers.get(revision)
-      const object = alive.get(metadata.uid)
+      const entry = requestsByRevision.get(revision)
+      const object = existing.get(metadata.uid)
       if (type !== 'created' || entry === undefined || object === undefined) return []
-      return [{ resource: resourceOf(entry), namespace: metadata.namespace ?? '', name: plain(metadata.name ?? ''), object }]
+      return [
+        { resource: qualifiedResourceOf(entry), namespace: metadata.namespace ?? '', name: normalizeName(metadata.name ?? ''), object }
+      ]
     })
 }

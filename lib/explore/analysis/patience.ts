@@ -5,9 +5,9 @@
 // stays unconfirmed. An operator that follows the cluster's clock also gets the full timeout, because waiting for it
 // takes no real time.
 
-import type { Run } from './run.js'
+import type { RecordedRun } from './run.js'
 
-export interface Allowance {
+export interface RecoveryTimeBudget {
   /** The full recovery timeout, which the user sets with `--patience`. */
   readonly patienceMs: number
   /** The shorter recovery timeout that is used in a plan's first run. */
@@ -21,35 +21,36 @@ export interface Allowance {
 /** An upper bound for an operator's typical timers. It exceeds the usual requeue interval of 30 s. */
 export const usualTimerMsMax = 35_000
 
-export function patienceFor(
-  { steps, followsClock }: Pick<Run, 'steps' | 'followsClock'>,
-  { patienceMs, shortPatienceMs, leftMs, hasHealedLate }: Allowance
+export function recoveryTimeoutFor(
+  { steps, followsClock }: Pick<RecordedRun, 'steps' | 'followsClock'>,
+  { patienceMs, shortPatienceMs, leftMs, hasHealedLate }: RecoveryTimeBudget
 ): number {
   const codes = steps.at(-1)?.requests.map(({ code }) => code) ?? []
   // Check all requests instead of only the last, because the operator may record a failure in a status before it waits to retry.
-  const wasHit = steps.at(-1)?.requests.some(({ code, fault }) => code >= 500 || (code === 409 && fault !== undefined)) === true
-  const mayTryAgain = (codes.at(-1) ?? 0) >= 400 || wasHit || hasHealedLate
+  const hadServerErrorOrConflict =
+    steps.at(-1)?.requests.some(({ code, fault }) => code >= 500 || (code === 409 && fault !== undefined)) === true
+  const mayRetry = (codes.at(-1) ?? 0) >= 400 || hadServerErrorOrConflict || hasHealedLate
   const isTooShort = leftMs < Math.max(usualTimerMsMax, 2 * shortPatienceMs)
-  return followsClock || mayTryAgain || isTooShort ? patienceMs : Math.min(patienceMs, leftMs)
+  return followsClock || mayRetry || isTooShort ? patienceMs : Math.min(patienceMs, leftMs)
 }
 
 /**
- * Returns the first whole millisecond at which `isOver` is true, but at most `mostMs`. This is a binary search, so
+ * Returns the first whole millisecond at which `isOver` is true, but at most `limitMs`. This is a binary search, so
  * `isOver` must be monotonic.
  */
-export function firstMs(isOver: (ms: number) => boolean, mostMs: number): number {
-  let [before, at] = [0, Math.max(1, Math.ceil(mostMs))]
-  while (at - before > 1) {
-    const middle = Math.floor((before + at) / 2)
-    if (isOver(middle)) at = middle
-    else before = middle
+export function findWaitEndMs(isOver: (ms: number) => boolean, limitMs: number): number {
+  let [low, high] = [0, Math.max(1, Math.ceil(limitMs))]
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2)
+    if (isOver(middle)) high = middle
+    else low = middle
   }
-  return at
+  return high
 }
 
 /** Returns a notice about the drawbacks of an operator that runs on real time, unless the user turned the cluster clock off. */
-export function realTimeNotices(runs: readonly Pick<Run, 'followsClock'>[], isClockWanted: boolean | undefined): string[] {
-  if (isClockWanted === false || runs.every(({ followsClock }) => followsClock)) return []
+export function realTimeNotices(runs: readonly Pick<RecordedRun, 'followsClock'>[], isClockRequested: boolean | undefined): string[] {
+  if (isClockRequested === false || runs.every(({ followsClock }) => followsClock)) return []
   return [
     'The operator keeps real time, so every wait took its full length, and slow timers and silent watches were not tested. ' +
       'Build a Go operator with the flag from `kabuki clock go-flag`, or pass --clock for a Node operator.'

@@ -36,11 +36,11 @@ export interface Plan {
    * The request that the fault targets. For `late`, the watch is delayed from this write on, or for the whole step if
    * this is unset.
    */
-  readonly write?: WriteName
+  readonly write?: RequestSelector
   /** The comma-separated resources whose watch or list is affected, such as `statefulsets.apps`. The default is all resources. */
   readonly resource?: string
   /** For `drift`, the child that is deleted or edited after the step has settled. */
-  readonly child?: Child
+  readonly child?: DriftTarget
   /** If set, the operator never sees the state after `step`. It sees only the state after the following step. */
   readonly skips?: true
   /** For `break`, how the watches end. */
@@ -53,7 +53,7 @@ export interface Plan {
   readonly lastStep?: string
 }
 
-export interface WriteName {
+export interface RequestSelector {
   readonly verb: string
   /** The resource with its group and subresource, for example `widgets.example.com/status`. */
   readonly resource: string
@@ -64,7 +64,7 @@ export interface WriteName {
   readonly nth: number
 }
 
-export interface Child {
+export interface DriftTarget {
   readonly resource: string
   readonly namespace: string
   /** The child's name, with random parts replaced by `*`. */

@@ -3,197 +3,212 @@
 // Values that differ between these runs are masked. A missing object or unfinished work is never masked: a run that was cut short or hit a
 // bug is an outlier and is ignored.
 
-import { addTo, firstLines } from '../../runtime/std/index.js'
-import { countersOf } from './counters.js'
-import type { Difference } from './oracle.js'
-import { patternsOf, wordsFilling } from './patterns.js'
-import { plainVocabulary, Reading, type Vocabulary } from './reading.js'
-import type { RecordedStep, Run } from './run.js'
-import { isVital, type State } from './state.js'
+import { addToMultimap, firstLines } from '../../runtime/std/index.js'
+import { findStatusCounters } from './counters.js'
+import type { StateDifference } from './oracle.js'
+import { learnWildcardPatterns, matchWildcards } from './patterns.js'
+import { emptyNormalizationRules, type NormalizationRules, NormalizedRun } from './reading.js'
+import type { RecordedRun, RecordedStep } from './run.js'
+import { isProgressField, type NormalizedState } from './state.js'
 
 export interface Reference {
   /** The complete runs that agree. */
-  readonly runs: readonly Run[]
+  readonly runs: readonly RecordedRun[]
   /** The masked values, for the report: `Secret default/web .data.password`. Values that Kubernetes itself randomizes are not listed. */
   readonly masks: readonly string[]
   /** All input runs, including outliers. */
-  readonly given: readonly Run[]
-  readonly vocabulary: Vocabulary
+  readonly inputRuns: readonly RecordedRun[]
+  readonly rules: NormalizationRules
   /** The fields that may have any value, each as `key path`. */
-  readonly anyValue: ReadonlySet<string>
+  readonly maskedFields: ReadonlySet<string>
   /** The expected result of each step, keyed by step name. */
-  readonly steps: ReadonlyMap<string, Expected>
+  readonly steps: ReadonlyMap<string, ExpectedStep>
   /**
    * For each step, the differences between the reference and a fresh start with the same spec. A run that matches the
    * fresh start in these fields is correct.
    */
-  readonly mistakes?: ReadonlyMap<string, readonly Difference[]>
+  readonly knownErrors?: ReadonlyMap<string, readonly StateDifference[]>
 }
 
-export interface Expected {
+export interface ExpectedStep {
   /** This step as recorded in each of the agreeing runs. The first sample comes from a complete run. */
-  readonly samples: readonly [Sample, ...Sample[]]
+  readonly samples: readonly [StepSample, ...StepSample[]]
   /** Whether a field, as `key path`, may be absent. */
   isOptional(field: string): boolean
 }
 
-export interface Sample {
-  readonly reading: Reading
+export interface StepSample {
+  readonly normalized: NormalizedRun
   readonly step: RecordedStep
-  readonly state: State
+  readonly state: NormalizedState
 }
 
-export type Learnt =
-  | { readonly reference: Reference; readonly outliers: readonly Run[] }
+export type LearnResult =
+  | { readonly reference: Reference; readonly outliers: readonly RecordedRun[] }
   | { readonly reference?: undefined; readonly differences: readonly string[] }
 
-const agreeingMin = 3
+const agreeingRunsMin = 3
 /**
  * With at least this many complete runs, only their states have to agree. An operator that polls its pods runs a
  * different set of commands in every run.
  */
-const lenientFrom = 6
+const lenientRunsMin = 6
 const differencesMax = 12
 
 /** Learns the reference from all fault-free runs. Runs that ended early contribute only masks. */
-export function learn(runs: readonly Run[], { ignore = [] }: { readonly ignore?: readonly string[] | undefined } = {}): Learnt {
-  const vocabulary = vocabularyOf(runs, ignore)
+export function learnReference(
+  runs: readonly RecordedRun[],
+  { ignore = [] }: { readonly ignore?: readonly string[] | undefined } = {}
+): LearnResult {
+  const rules = learnNormalizationRules(runs, ignore)
   const length = Math.max(...runs.map(({ steps }) => steps.length))
-  const isComplete = ({ run }: Reading): boolean => run.steps.length === length
-  const all = runs.map(run => new Reading(run, vocabulary))
-  const isLenient = all.filter(isComplete).length >= lenientFrom
-  const sound = all.map(reading => untilRevival(reading, vocabulary))
+  const isComplete = ({ run }: NormalizedRun): boolean => run.steps.length === length
+  const all = runs.map(run => new NormalizedRun(run, rules))
+  const isLenient = all.filter(isComplete).length >= lenientRunsMin
+  const truncated = all.map(normalized => truncateAtRecreation(normalized, rules))
   // If every run recreates a deleted custom object, assume that the operator does so on purpose.
-  const readings = isLenient && !sound.some(isComplete) ? all : sound
-  const complete = readings.filter(isComplete)
+  const normalizedRuns = isLenient && !truncated.some(isComplete) ? all : truncated
+  const complete = normalizedRuns.filter(isComplete)
   let differences: string[] = []
   for (const isStrict of isLenient ? [true, false] : [true]) {
-    const factsByRun = factsOf(readings, isStrict)
-    const texts = new Map([...factsByRun].map(([reading, steps]) => [reading, steps.map(lines => lines.join('\n'))]))
-    const agreeingWith = (one: Reading): Reading[] =>
-      readings.filter(other => texts.get(other)?.every((text, at) => text === texts.get(one)?.[at]))
-    const wholeOf = (group: readonly Reading[]): Reading[] => group.filter(reading => complete.includes(reading))
-    const [agreeing = []] = complete.map(agreeingWith).sort((a, b) => wholeOf(b).length - wholeOf(a).length)
-    const whole = wholeOf(agreeing)
-    if (whole.length >= (isLenient ? 1 : agreeingMin) && whole.length * 2 > complete.length) {
-      const learnt = masksOf([...new Set([...whole, ...agreeing])], vocabulary)
-      const outliers = runs.filter(run => !agreeing.some(reading => reading.run === run))
-      return { reference: { runs: whole.map(({ run }) => run), given: runs, vocabulary, ...learnt }, outliers }
+    const factsByRun = factsOf(normalizedRuns, isStrict)
+    const texts = new Map([...factsByRun].map(([normalized, steps]) => [normalized, steps.map(lines => lines.join('\n'))]))
+    const agreeingWith = (candidate: NormalizedRun): NormalizedRun[] =>
+      normalizedRuns.filter(other => texts.get(other)?.every((text, index) => text === texts.get(candidate)?.[index]))
+    const completeRunsOf = (group: readonly NormalizedRun[]): NormalizedRun[] => group.filter(normalized => complete.includes(normalized))
+    const [agreeing = []] = complete.map(agreeingWith).sort((a, b) => completeRunsOf(b).length - completeRunsOf(a).length)
+    const completeAgreeing = completeRunsOf(agreeing)
+    if (completeAgreeing.length >= (isLenient ? 1 : agreeingRunsMin) && completeAgreeing.length * 2 > complete.length) {
+      const masking = masksOf([...new Set([...completeAgreeing, ...agreeing])], rules)
+      const outliers = runs.filter(run => !agreeing.some(normalized => normalized.run === run))
+      return { reference: { runs: completeAgreeing.map(({ run }) => run), inputRuns: runs, rules, ...masking }, outliers }
     }
-    differences = disagreementOf(complete.map(reading => factsByRun.get(reading) ?? []))
+    differences = disagreementOf(complete.map(normalized => factsByRun.get(normalized) ?? []))
   }
   return { differences }
 }
 
 /** Returns the first step by which every run differs from every other. More runs are then unlikely to produce a majority. */
-export function splitOf(
-  runs: readonly Run[],
+export function findDivergingStep(
+  runs: readonly RecordedRun[],
   { ignore = [] }: { readonly ignore?: readonly string[] | undefined } = {}
 ): string | undefined {
-  const vocabulary = vocabularyOf(runs, ignore)
-  const readings = runs.map(run => new Reading(run, vocabulary))
-  const facts = [...factsOf(readings, false).values()]
-  const isSplit = (at: number): boolean =>
-    facts.every(steps => at < steps.length) && new Set(facts.map(steps => steps.slice(0, at + 1).join('\n'))).size === runs.length
-  return runs[0]?.steps.find((_, at) => isSplit(at))?.name
+  const rules = learnNormalizationRules(runs, ignore)
+  const normalizedRuns = runs.map(run => new NormalizedRun(run, rules))
+  const facts = [...factsOf(normalizedRuns, false).values()]
+  const hasDiverged = (index: number): boolean =>
+    facts.every(steps => index < steps.length) && new Set(facts.map(steps => steps.slice(0, index + 1).join('\n'))).size === runs.length
+  return runs[0]?.steps.find((_, index) => hasDiverged(index))?.name
 }
 
 /**
  * Cuts a run off before the step in which the operator recreates a deleted custom object. That is a bug even if most
  * runs do it, as they may on a busy machine.
  */
-function untilRevival(reading: Reading, vocabulary: Vocabulary): Reading {
-  const { run } = reading
-  const at = run.steps.findIndex(step => reading.revivedIn(step).length > 0)
-  return at < 0 ? reading : new Reading({ ...run, steps: run.steps.slice(0, at) }, vocabulary)
+function truncateAtRecreation(normalized: NormalizedRun, rules: NormalizationRules): NormalizedRun {
+  const { run } = normalized
+  const index = run.steps.findIndex(step => normalized.recreatedIn(step).length > 0)
+  return index < 0 ? normalized : new NormalizedRun({ ...run, steps: run.steps.slice(0, index) }, rules)
 }
 
-const cachedReadings = new WeakMap<Run, { readonly vocabulary: Vocabulary; readonly reading: Reading }>()
+const normalizedRunCache = new WeakMap<RecordedRun, { readonly rules: NormalizationRules; readonly normalized: NormalizedRun }>()
 
-export function readingOf({ vocabulary }: Reference, run: Run): Reading {
-  const known = cachedReadings.get(run)
-  if (known?.vocabulary === vocabulary) return known.reading
-  const reading = new Reading(run, vocabulary)
-  cachedReadings.set(run, { vocabulary, reading })
-  return reading
+export function normalizeRun({ rules }: Reference, run: RecordedRun): NormalizedRun {
+  const cached = normalizedRunCache.get(run)
+  if (cached?.rules === rules) return cached.normalized
+  const normalized = new NormalizedRun(run, rules)
+  normalizedRunCache.set(run, { rules, normalized })
+  return normalized
 }
 
 /** Returns an object's name with its random parts replaced by `*`. */
-export const plainName = (reference: Reference, run: Run, name: string): string => readingOf(reference, run).names.name(name)
+export const normalizeObjectName = (reference: Reference, run: RecordedRun, name: string): string =>
+  normalizeRun(reference, run).names.normalizeName(name)
 
 /** Returns the text without the values that Secrets had in the run. */
-export const redacted = (reference: Reference, run: Run, text: string): string => readingOf(reference, run).names.withoutSecrets(text)
+export const redactRunSecrets = (reference: Reference, run: RecordedRun, text: string): string =>
+  normalizeRun(reference, run).names.withoutSecrets(text)
 
 /**
  * Serializes a run's last state, leaving out timestamps, counters and ignored fields. If there is a reference, only its
  * counters are left out, so that a write loop caused by a fault is still detected.
  */
-export function stateText(
-  run: Run,
+export function stateFingerprint(
+  run: RecordedRun,
   { reference, ignore = [] }: { readonly reference?: Reference | undefined; readonly ignore?: readonly string[] | undefined } = {}
 ): string {
   const step = run.steps.at(-1)
-  const vocabulary = reference?.vocabulary ?? { ...plainVocabulary, ignore, counters: countersOf(new Reading(run, plainVocabulary)) }
-  const state = step === undefined ? [] : new Reading(run, vocabulary).state(step.restart ?? step)
+  const rules = reference?.rules ?? {
+    ...emptyNormalizationRules,
+    ignore,
+    counters: findStatusCounters(new NormalizedRun(run, emptyNormalizationRules))
+  }
+  const state = step === undefined ? [] : new NormalizedRun(run, rules).state(step.restart ?? step)
   return JSON.stringify(
     [...state].map(([key, { objects, fields }]) => [key, objects.map(({ metadata }) => metadata.uid).sort(), [...fields]])
   )
 }
 
 /** Groups the recorded steps of all runs by step name. */
-function byStep(readings: readonly Reading[]): Map<string, Omit<Sample, 'state'>[]> {
-  const steps = new Map<string, Omit<Sample, 'state'>[]>()
-  for (const reading of readings) for (const step of reading.run.steps) addTo(steps, step.name, { reading, step })
+function groupByStep(normalizedRuns: readonly NormalizedRun[]): Map<string, Omit<StepSample, 'state'>[]> {
+  const steps = new Map<string, Omit<StepSample, 'state'>[]>()
+  for (const normalized of normalizedRuns) for (const step of normalized.run.steps) addToMultimap(steps, step.name, { normalized, step })
   return steps
 }
 
-function vocabularyOf(runs: readonly Run[], ignore: readonly string[]): Vocabulary {
-  const stepsBy = (vocabulary: Vocabulary) => [...byStep(runs.map(run => new Reading(run, vocabulary))).values()]
+function learnNormalizationRules(runs: readonly RecordedRun[], ignore: readonly string[]): NormalizationRules {
+  const stepsBy = (rules: NormalizationRules) => [...groupByStep(runs.map(run => new NormalizedRun(run, rules))).values()]
   const stable = new Set<string>()
-  const patterns = stepsBy(plainVocabulary).flatMap(samples => {
-    const made = samples.map(({ reading, step }) =>
+  const patterns = stepsBy(emptyNormalizationRules).flatMap(samples => {
+    const createdNames = samples.map(({ normalized, step }) =>
       step.changes
         .filter(({ type }) => type === 'created')
-        .map(({ object }) => `${object.kind} ${reading.names.name(object.metadata.name ?? '')}`)
+        .map(({ object }) => `${object.kind} ${normalized.names.normalizeName(object.metadata.name ?? '')}`)
     )
-    for (const name of made[0] ?? []) if (made.every(names => names.includes(name))) stable.add(name)
-    const kinds = new Set(made.flat().map(name => name.slice(0, name.indexOf(' ') + 1)))
-    return [...kinds].flatMap(kind => patternsOf(made.map(names => names.filter(name => name.startsWith(kind)))))
+    for (const name of createdNames[0] ?? []) if (createdNames.every(names => names.includes(name))) stable.add(name)
+    const kinds = new Set(createdNames.flat().map(name => name.slice(0, name.indexOf(' ') + 1)))
+    return [...kinds].flatMap(kind => learnWildcardPatterns(createdNames.map(names => names.filter(name => name.startsWith(kind)))))
   })
   const names = { patterns: [...new Set(patterns)], stable }
-  const commands = stepsBy({ ...plainVocabulary, names }).flatMap(samples =>
-    patternsOf(samples.map(({ reading, step }) => [...reading.commands(step).keys()]))
+  const commands = stepsBy({ ...emptyNormalizationRules, names }).flatMap(samples =>
+    learnWildcardPatterns(samples.map(({ normalized, step }) => [...normalized.commands(step).keys()]))
   )
-  const counters = runs.flatMap(run => countersOf(new Reading(run, { ...plainVocabulary, names })))
+  const counters = runs.flatMap(run => findStatusCounters(new NormalizedRun(run, { ...emptyNormalizationRules, names })))
   return { names, commands: [...new Set(commands)], ignore, counters: [...new Set(counters)] }
 }
 
-const fieldsIn = (state: State): string[] => [...state].flatMap(([key, { fields }]) => [...fields.keys()].map(path => `${key} ${path}`))
+const fieldsIn = (state: NormalizedState): string[] =>
+  [...state].flatMap(([key, { fields }]) => [...fields.keys()].map(path => `${key} ${path}`))
 
 /** Describes each step of each run as a list of statements. Two runs agree if their statements are equal. */
-function factsOf(readings: readonly Reading[], isStrict: boolean): Map<Reading, string[][]> {
-  const factsByRun = new Map<Reading, string[][]>()
-  for (const [name, samples] of byStep(readings)) {
-    const fields = samples.map(({ reading, step }) => new Set(fieldsIn(reading.state(step))))
-    const all = [...new Set(fields.flatMap(its => [...its]))]
+function factsOf(normalizedRuns: readonly NormalizedRun[], isStrict: boolean): Map<NormalizedRun, string[][]> {
+  const factsByRun = new Map<NormalizedRun, string[][]>()
+  for (const [name, samples] of groupByStep(normalizedRuns)) {
+    const fields = samples.map(({ normalized, step }) => new Set(fieldsIn(normalized.state(step))))
+    const all = [...new Set(fields.flatMap(runFields => [...runFields]))]
     // If only one run lacks a field, the operator had not finished its work in that run.
-    const rare = samples.length < agreeingMin ? [] : all.filter(field => fields.filter(its => !its.has(field)).length === 1)
-    samples.forEach(({ reading, step }, at) => {
-      const lacking = rare.filter(field => !fields[at]?.has(field)).map(field => `${field} is absent`)
-      const facts = [...stateFacts(reading.state(step)), ...(isStrict ? [...lacking, ...effectFacts(reading, step)] : [])]
+    const missingInOneRun =
+      samples.length < agreeingRunsMin ? [] : all.filter(field => fields.filter(runFields => !runFields.has(field)).length === 1)
+    samples.forEach(({ normalized, step }, index) => {
+      const absentFields = missingInOneRun.filter(field => !fields[index]?.has(field)).map(field => `${field} is absent`)
+      const facts = [...stateFacts(normalized.state(step)), ...(isStrict ? [...absentFields, ...sideEffectFacts(normalized, step)] : [])]
       if (!step.isAtRest) facts.push('the cluster does not settle')
       if (step.refusal !== undefined) facts.push('the API rejects the step')
-      addTo(factsByRun, reading, [...new Set(facts)].map(fact => `after ${name}: ${reading.names.withoutSecrets(fact)}`).sort())
+      addToMultimap(
+        factsByRun,
+        normalized,
+        [...new Set(facts)].map(fact => `after ${name}: ${normalized.names.withoutSecrets(fact)}`).sort()
+      )
     })
   }
   return factsByRun
 }
 
-function stateFacts(state: State): string[] {
+function stateFacts(state: NormalizedState): string[] {
   return [...state].flatMap(([key, { objects, fields }]) => [
     objects.length === 1 ? `${key} exists` : `${objects.length} objects match ${key}`,
     ...[...fields]
-      .filter(([path, value]) => isVital(path, value) && !(key.startsWith('Secret ') && path.startsWith('.data')))
+      .filter(([path, value]) => isProgressField(path, value) && !(key.startsWith('Secret ') && path.startsWith('.data')))
       .map(([path, value]) => `${key} ${path} is ${value}`)
   ])
 }
@@ -202,22 +217,22 @@ function stateFacts(state: State): string[] {
  * Describes a step's deletions and commands. It leaves out objects that depend on timing: short-lived ones that
  * Kubernetes controllers create, and children of a deleted owner.
  */
-function effectFacts(reading: Reading, step: RecordedStep): string[] {
-  const ended = reading.endedIn(step).filter(({ isDoomed }) => !isDoomed)
-  const older = ended.filter(({ born }) => born?.phase !== step)
-  const brief = step.role === 'delete' ? [] : ended.filter(({ born, creation }) => born?.phase === step && creation !== undefined)
+function sideEffectFacts(normalized: NormalizedRun, step: RecordedStep): string[] {
+  const deleted = normalized.deletedIn(step).filter(({ isDoomed: hasDeletedOwner }) => !hasDeletedOwner)
+  const preexisting = deleted.filter(({ born }) => born?.phase !== step)
+  const transient = step.role === 'delete' ? [] : deleted.filter(({ born, creation }) => born?.phase === step && creation !== undefined)
   return [
-    ...older.map(({ key }) => `${older.filter(other => other.key === key).length} of ${key} deleted`),
-    ...brief.map(({ key }) => `${key} is created and deleted`),
-    ...reading.commands(step).keys()
+    ...preexisting.map(({ key }) => `${preexisting.filter(other => other.key === key).length} of ${key} deleted`),
+    ...transient.map(({ key }) => `${key} is created and deleted`),
+    ...normalized.commands(step).keys()
   ]
 }
 
 /** Describes how the runs differ, for the first step in which they disagree. */
 function disagreementOf(factsByRun: readonly (readonly string[])[][]): string[] {
-  for (const at of factsByRun[0]?.keys() ?? []) {
+  for (const index of factsByRun[0]?.keys() ?? []) {
     const counts = new Map<string, number>()
-    for (const steps of factsByRun) for (const fact of steps[at] ?? []) counts.set(fact, (counts.get(fact) ?? 0) + 1)
+    for (const steps of factsByRun) for (const fact of steps[index] ?? []) counts.set(fact, (counts.get(fact) ?? 0) + 1)
     const lines = [...counts]
       .filter(([, count]) => count < factsByRun.length)
       .map(([fact, count]) => `${fact} (${count} of ${factsByRun.length} runs)`)
@@ -226,23 +241,26 @@ function disagreementOf(factsByRun: readonly (readonly string[])[][]): string[] 
   return []
 }
 
-function masksOf(agreeing: readonly Reading[], vocabulary: Vocabulary): Pick<Reference, 'masks' | 'anyValue' | 'steps'> {
-  const anyValue = new Set<string>()
-  const shown = new Set<string>([...vocabulary.names.patterns.map(pattern => `${pattern} (its name)`), ...vocabulary.commands])
-  const steps = new Map<string, Expected>()
-  for (const [name, played] of byStep(agreeing)) {
-    const samples = played.map(({ reading, step }) => ({ reading, step, state: reading.state(step) })) as [Sample, ...Sample[]]
+function masksOf(agreeing: readonly NormalizedRun[], rules: NormalizationRules): Pick<Reference, 'masks' | 'maskedFields' | 'steps'> {
+  const maskedFields = new Set<string>()
+  const descriptions = new Set<string>([...rules.names.patterns.map(pattern => `${pattern} (its name)`), ...rules.commands])
+  const steps = new Map<string, ExpectedStep>()
+  for (const [name, stepSamples] of groupByStep(agreeing)) {
+    const samples = stepSamples.map(({ normalized, step }) => ({ normalized, step, state: normalized.state(step) })) as [
+      StepSample,
+      ...StepSample[]
+    ]
     const values = new Map<string, string[]>()
     for (const { state } of samples)
-      for (const [key, { fields }] of state) for (const [path, value] of fields) addTo(values, `${key} ${path}`, value)
-    for (const [field, all] of values) if (new Set(all).size > 1) anyValue.add(field)
+      for (const [key, { fields }] of state) for (const [path, value] of fields) addToMultimap(values, `${key} ${path}`, value)
+    for (const [field, all] of values) if (new Set(all).size > 1) maskedFields.add(field)
     const optional = new Set([...values].filter(([, all]) => all.length < samples.length).map(([field]) => field))
     // Field paths can be random too, because they contain map keys and the names of list items.
-    const patterns = optional.size === 0 ? [] : patternsOf(samples.map(({ state }) => fieldsIn(state)))
-    const patternOf = (field: string): string | undefined => patterns.find(pattern => wordsFilling(pattern, field) !== undefined)
-    for (const field of optional) shown.add(`${patternOf(field) ?? field} (may be absent)`)
-    const isEverywhere = (field: string): boolean => values.get(field)?.length === samples.length
-    steps.set(name, { samples, isOptional: field => optional.has(field) || (!isEverywhere(field) && patternOf(field) !== undefined) })
+    const patterns = optional.size === 0 ? [] : learnWildcardPatterns(samples.map(({ state }) => fieldsIn(state)))
+    const patternOf = (field: string): string | undefined => patterns.find(pattern => matchWildcards(pattern, field) !== undefined)
+    for (const field of optional) descriptions.add(`${patternOf(field) ?? field} (may be absent)`)
+    const isInAllRuns = (field: string): boolean => values.get(field)?.length === samples.length
+    steps.set(name, { samples, isOptional: field => optional.has(field) || (!isInAllRuns(field) && patternOf(field) !== undefined) })
   }
-  return { masks: [...shown, ...vocabulary.counters, ...anyValue].sort(), anyValue, steps }
+  return { masks: [...descriptions, ...rules.counters, ...maskedFields].sort(), maskedFields, steps }
 }

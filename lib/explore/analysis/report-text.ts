@@ -2,64 +2,64 @@
 //
 // Ids, paths and commands are never wrapped, so they can be pasted. User-supplied text never starts a line.
 
-import { counted, folded, formatDuration, listed, printable, printableLine } from '../../runtime/std/index.js'
-import { hasFired, type Refusal, type Report, type ReportedFinding, type ReportedPlan } from './report.js'
+import { formatCount, formatDuration, formatWrappedList, toPrintable, toPrintableLine, wrapText } from '../../runtime/std/index.js'
+import { hasFired, type Report, type ReportedError, type ReportedFinding, type ReportedPlan } from './report.js'
 
 const width = 80
 const labelWidth = 11
 const listedMax = 20
 const manifestLinesMax = 14
 
-export function reportText(report: Report, { listsUnused = false } = {}): string {
-  if (report.error !== undefined) return refusalText(report.error)
+export function formatReportText(report: Report, { listsUnused = false } = {}): string {
+  if (report.error !== undefined) return formatError(report.error)
   const { findings, unconfirmed, notes, accepted, notFound, plans, ended } = report
   const sections = [
-    ...findings.map((finding, at) => findingLines(`FINDING ${at + 1}`, finding)),
+    ...findings.map((finding, index) => findingLines(`FINDING ${index + 1}`, finding)),
     ...unconfirmed.map(finding => findingLines('UNCONFIRMED', finding)),
     findings.some(({ trace }) => trace !== undefined) ? ['`kabuki playground FILE` shows a trace in your browser.'] : [],
     ...notes.map(noteLines),
     list('Accepted findings', idsIn(accepted)),
     list('Accepted, but no longer found', notFound),
-    learntLines(report),
+    referenceLines(report),
     ended === 'listed' ? ['Plans, in the order they run', ...plans.map(({ id }) => `  ${id}`)] : [],
-    rightsLines(report, listsUnused),
+    permissionLines(report, listsUnused),
     list('Plans whose fault did not fire', withOutcome(plans, 'not-fired')),
     list('Undecided plans', withOutcome(plans, 'undecided')),
     summaryLines(report)
   ]
-  return printable(sections.flatMap(lines => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n'))
+  return toPrintable(sections.flatMap(lines => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n'))
 }
 
 /** Prefixes the first line with `head`, and indents the other lines to match. */
-const hanging = (head: string, text: string, indent = head.length): string[] =>
-  folded(printableLine(text), width - Math.max(indent, head.length))
+const hangingIndent = (head: string, text: string, indent = head.length): string[] =>
+  wrapText(toPrintableLine(text), width - Math.max(indent, head.length))
     .split('\n')
-    .map((line, at) => `${at === 0 ? head : ' '.repeat(indent)}${line}`)
+    .map((line, index) => `${index === 0 ? head : ' '.repeat(indent)}${line}`)
 
 const label = (name: string): string => `  ${name}`.padEnd(labelWidth)
-const field = (name: string, text: string | undefined): string[] => (text === undefined ? [] : hanging(label(name), text))
-const unbroken = (name: string, text: string | undefined): string[] => (text === undefined ? [] : [`${label(name)}${text}`])
+const field = (name: string, text: string | undefined): string[] => (text === undefined ? [] : hangingIndent(label(name), text))
+const unwrappedField = (name: string, text: string | undefined): string[] => (text === undefined ? [] : [`${label(name)}${text}`])
 
 function list(heading: string, items: readonly string[], max = listedMax): string[] {
   if (items.length === 0) return []
   const more = items.length > max ? [`  and ${items.length - max} more (see -o json)`] : []
-  return [heading, ...items.slice(0, max).flatMap(item => hanging('  ', item, 4)), ...more]
+  return [heading, ...items.slice(0, max).flatMap(item => hangingIndent('  ', item, 4)), ...more]
 }
 
-const idsIn = (things: readonly { readonly id: string }[]): string[] => things.map(({ id }) => id)
-const withOutcome = (plans: readonly ReportedPlan[], wanted: ReportedPlan['outcome']): string[] =>
-  plans.filter(({ outcome }) => outcome === wanted).map(({ id, why }) => (why === undefined ? id : `${id}: ${why}`))
+const idsIn = (items: readonly { readonly id: string }[]): string[] => items.map(({ id }) => id)
+const withOutcome = (plans: readonly ReportedPlan[], requested: ReportedPlan['outcome']): string[] =>
+  plans.filter(({ outcome }) => outcome === requested).map(({ id, why }) => (why === undefined ? id : `${id}: ${why}`))
 
-function learntLines({ steps, references, masks }: Report): string[] {
+function referenceLines({ steps, references, masks }: Report): string[] {
   if (references === 0) return []
   const agreed = `${references} runs without faults agree`
   const masked = masks.length === 0 ? [`${agreed}. Nothing is masked.`] : list(`${agreed}. These values vary and are masked:`, masks)
-  return [listed('Steps: ', steps, width), ...masked]
+  return [formatWrappedList('Steps: ', steps, width), ...masked]
 }
 
-function rightsLines({ rights, plans }: Report, listsUnused: boolean): string[] {
+function permissionLines({ rights, plans }: Report, listsUnused: boolean): string[] {
   if (rights === undefined) return []
-  const lacked = rights.lacked.map(({ verb, resource, namespace, plan }) => {
+  const missing = rights.lacked.map(({ verb, resource, namespace, plan }) => {
     return `${verb} ${resource}${namespace === '' ? '' : ` in ${namespace}`}, ${plan === undefined ? 'with no fault' : `in plan ${plan}`}`
   })
   const unused = rights.unused.map(({ role, resource, verbs }) => `${role}: ${verbs.join(', ')} ${resource}`)
@@ -67,7 +67,7 @@ function rightsLines({ rights, plans }: Report, listsUnused: boolean): string[] 
   const heading = `Unused permissions${plans.some(({ outcome }) => outcome === 'not-played') ? ' in the plans that ran' : ''}`
   const unusedLines = listsUnused ? list(heading, unused, unused.length) : [`${heading}: ${count} (see --show-unused).`]
   return [
-    ...(lacked.length === 0 ? ['The operator had all the permissions it needed.'] : list('Missing permissions', lacked)),
+    ...(missing.length === 0 ? ['The operator had all the permissions it needed.'] : list('Missing permissions', missing)),
     ...(count === 0 ? [] : unusedLines)
   ]
 }
@@ -76,19 +76,19 @@ export function findingLines(heading: string, finding: ReportedFinding): string[
   const { id, title, step, differences, harm, plan, change, manifests, log, trace, steps, replay } = finding
   const fault = plan === undefined ? 'None. This happens without a fault.' : `In step ${plan.step}, ${plan.fault}.`
   return [
-    ...hanging(`${heading}  `, title),
+    ...hangingIndent(`${heading}  `, title),
     ...(change === undefined ? field('fault', fault) : field('change', change.text)),
     ...field('why', plan?.why),
     ...field('harm', harm),
     ...field('after', `step ${step}`),
-    ...differences.flatMap((line, at) => hanging(label(at === 0 ? 'differs' : ''), line, labelWidth + 2)),
-    ...field('repeats', repeatsOf(finding)),
+    ...differences.flatMap((line, index) => hangingIndent(label(index === 0 ? 'differs' : ''), line, labelWidth + 2)),
+    ...field('repeats', formatReproductions(finding)),
     ...manifestLines(manifests),
-    ...unbroken('id', id),
-    ...unbroken('steps', steps),
-    ...unbroken('log', log),
-    ...unbroken('trace', trace),
-    ...(replay === undefined ? unbroken('plan', (plan ?? change)?.id) : unbroken('replay', replay))
+    ...unwrappedField('id', id),
+    ...unwrappedField('steps', steps),
+    ...unwrappedField('log', log),
+    ...unwrappedField('trace', trace),
+    ...(replay === undefined ? unwrappedField('plan', (plan ?? change)?.id) : unwrappedField('replay', replay))
   ]
 }
 
@@ -96,31 +96,33 @@ export function findingLines(heading: string, finding: ReportedFinding): string[
 function manifestLines(manifests: readonly string[] = []): string[] {
   const both = manifests.map(text => text.trimEnd().split('\n'))
   if (both.some(lines => lines.length > manifestLinesMax)) return []
-  return both.flatMap((lines, which) => lines.flatMap((line, at) => unbroken(at > 0 ? '' : which === 0 ? 'before' : 'changed', line)))
+  return both.flatMap((lines, version) =>
+    lines.flatMap((line, index) => unwrappedField(index > 0 ? '' : version === 0 ? 'before' : 'changed', line))
+  )
 }
 
 const noteLines = ({ title, why, plan, change, log }: ReportedFinding): string[] => [
-  ...hanging('Note'.padEnd(labelWidth), title),
+  ...hangingIndent('Note'.padEnd(labelWidth), title),
   ...field('why', why),
-  ...unbroken('plan', (plan ?? change)?.id),
-  ...unbroken('log', log)
+  ...unwrappedField('plan', (plan ?? change)?.id),
+  ...unwrappedField('log', log)
 ]
 
-function repeatsOf({ plan, withFault, withoutFault, otherPlans, isMendedByRestart }: ReportedFinding): string {
+function formatReproductions({ plan, withFault, withoutFault, otherPlans, isMendedByRestart }: ReportedFinding): string {
   const counts = [
-    plan !== undefined && `${withFault.times} of ${counted(withFault.of, 'run')} with the fault`,
+    plan !== undefined && `${withFault.times} of ${formatCount(withFault.of, 'run')} with the fault`,
     `${withoutFault.times} of ${withoutFault.of} without${plan === undefined ? ' a fault' : ''}`
   ]
   return [
     `In ${counts.filter(Boolean).join(', ')}.`,
-    otherPlans.length > 0 && `${counted(otherPlans.length, 'other plan')} showed it too.`,
+    otherPlans.length > 0 && `${formatCount(otherPlans.length, 'other plan')} showed it too.`,
     isMendedByRestart !== undefined && `A restart ${isMendedByRestart ? 'fixes' : 'does not fix'} it.`
   ]
     .filter(Boolean)
     .join(' ')
 }
 
-const outcomes: Readonly<Record<ReportedPlan['outcome'], string>> = {
+const outcomeLabels: Readonly<Record<ReportedPlan['outcome'], string>> = {
   passed: 'passed',
   alarm: 'raised an alarm',
   'not-fired': 'did not fire',
@@ -130,58 +132,58 @@ const outcomes: Readonly<Record<ReportedPlan['outcome'], string>> = {
 
 function summaryLines(report: Report): string[] {
   const { plans, ended, notices, tookMs } = report
-  const counts = Object.entries(outcomes).flatMap(([outcome, words]) => {
+  const counts = Object.entries(outcomeLabels).flatMap(([outcome, outcomeLabel]) => {
     const { length } = plans.filter(plan => plan.outcome === outcome)
-    return length === 0 ? [] : `${length} ${words}`
+    return length === 0 ? [] : `${length} ${outcomeLabel}`
   })
-  const cut =
+  const earlyEndLines =
     ended === 'time' ? ['The time limit was reached.'] : ended === 'interrupted' && report.result === 'failed' ? ['Interrupted.'] : []
-  const played = ended === 'listed' || plans.length === 0 ? [] : [`${counted(plans.length, 'plan')}: ${counts.join(', ')}.`]
+  const countLines = ended === 'listed' || plans.length === 0 ? [] : [`${formatCount(plans.length, 'plan')}: ${counts.join(', ')}.`]
   return [
     ...notices,
-    [...played, ...cut].join(' '),
-    leftOutOf(report),
+    [...countLines, ...earlyEndLines].join(' '),
+    formatPlansNotRun(report),
     fieldsText(report),
-    `${verdictOf(report)} (${formatDuration(tookMs)})`
+    `${formatVerdict(report)} (${formatDuration(tookMs)})`
   ]
     .filter(text => text !== '')
-    .flatMap(text => hanging('', text))
+    .flatMap(text => hangingIndent('', text))
 }
 
 function fieldsText({ fields, ended }: Report): string {
   if (fields === undefined || ended === 'listed') return ''
   const { tried, untried, rejected } = fields
   const rest = rejected.length === 0 ? '' : ` The API accepted no value for ${rejected.length} more.`
-  return `${tried.length} of ${counted(tried.length + untried.length, 'field')} tried.${rest}`
+  return `${tried.length} of ${formatCount(tried.length + untried.length, 'field')} tried.${rest}`
 }
 
 /** Counts the plans that did not run by their kind, which is the first part of the id. */
-function leftOutOf({ plans, ended }: Report): string {
+function formatPlansNotRun({ plans, ended }: Report): string {
   const kindOf = ({ id }: ReportedPlan): string => id.replace(/:.*/, '')
-  const left = ended === 'listed' ? [] : plans.filter(({ outcome }) => outcome === 'not-played')
-  const shares = [...new Set(left.map(kindOf))].map(kind => {
-    const [some, all] = [left, plans].map(those => those.filter(plan => kindOf(plan) === kind).length)
-    return `${some} of ${all} ${kind}`
+  const notRun = ended === 'listed' ? [] : plans.filter(({ outcome }) => outcome === 'not-played')
+  const shares = [...new Set(notRun.map(kindOf))].map(kind => {
+    const [notRunCount, totalCount] = [notRun, plans].map(subset => subset.filter(plan => kindOf(plan) === kind).length)
+    return `${notRunCount} of ${totalCount} ${kind}`
   })
   return shares.length === 0 ? '' : `Not run: ${shares.join(', ')}.`
 }
 
-function verdictOf({ result, ended, findings, accepted, doubts, plans }: Report): string {
-  const beside = accepted.length === 0 ? '' : `, ${accepted.length} accepted`
-  if (result === 'failed') return `FAILED: ${counted(findings.length, 'finding')}${beside}`
+function formatVerdict({ result, ended, findings, accepted, doubts, plans }: Report): string {
+  const acceptedSuffix = accepted.length === 0 ? '' : `, ${accepted.length} accepted`
+  if (result === 'failed') return `FAILED: ${formatCount(findings.length, 'finding')}${acceptedSuffix}`
   if (result === 'error') return `no verdict: ${doubts.join('; ')}`
-  if (ended === 'listed') return `${counted(plans.length, 'plan')}; --plan ID runs one`
+  if (ended === 'listed') return `${formatCount(plans.length, 'plan')}; --plan ID runs one`
   const fired = plans.filter(hasFired).length
-  return `passed: no findings${fired < plans.length ? ` in ${fired} of ${plans.length} plans` : ''}${beside}`
+  return `passed: no findings${fired < plans.length ? ` in ${fired} of ${plans.length} plans` : ''}${acceptedSuffix}`
 }
 
 /** Formats an error. Line breaks in the message are preserved, because it may contain a list. */
-function refusalText({ message, advice, output }: Refusal): string {
+function formatError({ message, advice, output }: ReportedError): string {
   const [first = '', ...others] = message.split('\n')
   const sections = [
-    [...hanging('', `kabuki: ${first}`), ...others.flatMap(line => hanging('  ', line, 4))],
+    [...hangingIndent('', `kabuki: ${first}`), ...others.flatMap(line => hangingIndent('  ', line, 4))],
     output === '' ? [] : ['The operator printed:', ...output.split('\n').map(line => `  | ${line}`)],
-    advice === '' ? [] : advice.split('\n').flatMap(line => hanging('', line))
+    advice === '' ? [] : advice.split('\n').flatMap(line => hangingIndent('', line))
   ]
-  return printable(sections.flatMap(lines => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n'))
+  return toPrintable(sections.flatMap(lines => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n'))
 }

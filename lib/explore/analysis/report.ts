@@ -3,10 +3,10 @@
 // The result is `passed` only if a fault fired, no anomaly or plan is undecided, and enough plans ran before the time
 // limit.
 
-import { counted } from '../../runtime/std/index.js'
-import type { Finding, Repeats } from './findings.js'
+import { formatCount } from '../../runtime/std/index.js'
+import type { Finding, ReproductionCount } from './findings.js'
 import type { Plan } from './plan.js'
-import type { RightsReport } from './rights.js'
+import type { PermissionReport } from './rights.js'
 
 export interface Report {
   /** `failed` means that there are findings. `error` means that there is no verdict, and `doubts` or `error` explains why. */
@@ -31,12 +31,12 @@ export interface Report {
   readonly plans: readonly ReportedPlan[]
   /** Lists which spec fields were tested. It is present only with `--fields`. */
   readonly fields?: ReportedFields
-  readonly rights?: RightsReport
+  readonly rights?: PermissionReport
   /** Messages about anything that limited the exploration. */
   readonly notices: readonly string[]
   /** The reasons why the exploration cannot pass even if it has no findings. */
   readonly doubts: readonly string[]
-  readonly error?: Refusal
+  readonly error?: ReportedError
 }
 
 export interface ReportedFields {
@@ -66,8 +66,8 @@ export interface ReportedFinding {
   readonly change?: { readonly id: string; readonly text: string }
   /** Two small versions of the object, as YAML. Applying the first, the second and the first again shows the problem. */
   readonly manifests?: readonly [string, string]
-  readonly withFault: Repeats
-  readonly withoutFault: Repeats
+  readonly withFault: ReproductionCount
+  readonly withoutFault: ReproductionCount
   readonly isMendedByRestart?: boolean
   readonly otherPlans: readonly string[]
   /** The command line that reproduces the finding. */
@@ -86,7 +86,7 @@ export interface ReportedPlan {
   readonly why?: string
 }
 
-export interface Refusal {
+export interface ReportedError {
   readonly reason: string
   readonly message: string
   /** A suggested fix. It may be empty. */
@@ -96,7 +96,7 @@ export interface Refusal {
 }
 
 /** The raw result of an exploration. */
-export interface Explored {
+export interface ExplorationResult {
   readonly ended: 'done' | 'time' | 'interrupted'
   readonly reference:
     | { readonly runs: readonly { readonly steps: readonly { readonly name: string }[] }[]; readonly masks: readonly string[] }
@@ -108,87 +108,103 @@ export interface Explored {
     readonly why?: string
   }[]
   readonly findings: readonly Finding[]
-  readonly rights?: RightsReport
+  readonly rights?: PermissionReport
   readonly rejectedFields?: readonly string[]
   readonly notices: readonly string[]
   readonly ms: number
 }
 
-export interface Reporting {
+export interface ReportOptions {
   /** The ids of the findings that the user has accepted. */
   readonly accepted: readonly string[]
   /** What the user requested: all plans, some plans, only the fault-free runs, or only a list of the plans. */
-  readonly asked: 'all' | 'some' | 'none' | 'list'
+  readonly selection: 'all' | 'some' | 'none' | 'list'
   /** Returns the replay command and the file paths for a finding. */
-  readonly pointers: (finding: Finding) => Pick<ReportedFinding, 'replay' | 'log' | 'trace' | 'steps'>
+  readonly artifactsOf: (finding: Finding) => Pick<ReportedFinding, 'replay' | 'log' | 'trace' | 'steps'>
 }
 
 /**
  * If time runs out, passing requires that half of the plans or this many have run, whichever is fewer. The plans most
  * likely to find a bug run first.
  */
-const enoughPlans = 50
+const sufficientPlanCount = 50
 
 export const hasFired = ({ outcome }: Pick<ReportedPlan, 'outcome'>): boolean => outcome !== 'not-fired' && outcome !== 'not-played'
 
 /** Builds the report of an exploration that failed to start. */
-export const refusedReport = (error: Refusal, tookMs: number): Report => ({
+export const buildErrorReport = (error: ReportedError, tookMs: number): Report => ({
   ...{ result: 'error', ended: 'error', tookMs: Math.round(tookMs), steps: [], references: 0, masks: [] },
   ...{ findings: [], unconfirmed: [], accepted: [], notes: [], notFound: [], plans: [], notices: [], doubts: [], error }
 })
 
-export function reportOf(explored: Explored, { accepted, asked, pointers }: Reporting): Report {
-  const { reference, rights, notices } = explored
-  const sortOf = ({ verdict, ids }: Finding): string => (verdict !== 'note' && ids.some(id => accepted.includes(id)) ? 'accepted' : verdict)
-  const those = (sort: string): ReportedFinding[] =>
-    explored.findings.filter(finding => sortOf(finding) === sort).map(finding => ({ ...reportedFinding(finding), ...pointers(finding) }))
-  const plans = explored.plans.map(({ plan, ms, ...came }) => ({ id: plan.id, fault: plan.text, ...came, tookMs: Math.round(ms) }))
-  const ended = asked === 'list' && explored.ended === 'done' ? 'listed' : explored.ended
-  const found = new Set(explored.findings.flatMap(({ ids }) => ids))
-  const facts = {
+export function buildExploreReport(exploration: ExplorationResult, { accepted, selection, artifactsOf }: ReportOptions): Report {
+  const { reference, rights, notices } = exploration
+  const categoryOf = ({ verdict, ids }: Finding): string =>
+    verdict !== 'note' && ids.some(id => accepted.includes(id)) ? 'accepted' : verdict
+  const findingsIn = (category: string): ReportedFinding[] =>
+    exploration.findings
+      .filter(finding => categoryOf(finding) === category)
+      .map(finding => ({ ...reportedFinding(finding), ...artifactsOf(finding) }))
+  const plans = exploration.plans.map(({ plan, ms, ...outcomeFields }) => ({
+    id: plan.id,
+    fault: plan.text,
+    ...outcomeFields,
+    tookMs: Math.round(ms)
+  }))
+  const ended = selection === 'list' && exploration.ended === 'done' ? 'listed' : exploration.ended
+  const found = new Set(exploration.findings.flatMap(({ ids }) => ids))
+  const details = {
     ended,
-    tookMs: Math.round(explored.ms),
+    tookMs: Math.round(exploration.ms),
     steps: reference?.runs[0]?.steps.map(({ name }) => name) ?? [],
     references: reference?.runs.length ?? 0,
     masks: reference?.masks ?? [],
-    ...{ findings: those('finding'), unconfirmed: those('unconfirmed'), accepted: those('accepted'), notes: those('note') },
-    notFound: ended === 'done' && asked === 'all' ? accepted.filter(id => !found.has(id)) : [],
-    ...{ plans, ...fieldsOf(explored), ...(rights && reference && { rights }), notices }
+    ...{
+      findings: findingsIn('finding'),
+      unconfirmed: findingsIn('unconfirmed'),
+      accepted: findingsIn('accepted'),
+      notes: findingsIn('note')
+    },
+    notFound: ended === 'done' && selection === 'all' ? accepted.filter(id => !found.has(id)) : [],
+    ...{ plans, ...fieldCoverageOf(exploration), ...(rights && reference && { rights }), notices }
   } as const
-  const unlearnt = `stopped before learning what the operator does${ended === 'time' ? '; increase --for' : ''}`
-  const doubts = reference === undefined ? [unlearnt] : doubtsOf(facts, asked)
-  return { result: facts.findings.length > 0 ? 'failed' : doubts.length > 0 ? 'error' : 'passed', ...facts, doubts }
+  const noReferenceReason = `stopped before learning what the operator does${ended === 'time' ? '; increase --for' : ''}`
+  const doubts = reference === undefined ? [noReferenceReason] : noVerdictReasons(details, selection)
+  return { result: details.findings.length > 0 ? 'failed' : doubts.length > 0 ? 'error' : 'passed', ...details, doubts }
 }
 
-function fieldsOf({ plans, rejectedFields: rejected }: Explored): Pick<Report, 'fields'> {
+function fieldCoverageOf({ plans, rejectedFields: rejected }: ExplorationResult): Pick<Report, 'fields'> {
   if (rejected === undefined) return {}
   const tried = new Set(plans.filter(hasFired).flatMap(({ plan }) => plan.field ?? []))
   const untried = new Set(plans.flatMap(({ plan }) => plan.field ?? []).filter(field => !tried.has(field)))
   return { fields: { tried: [...tried], untried: [...untried], rejected } }
 }
 
-function doubtsOf(
+function noVerdictReasons(
   { ended, plans: all, fields, unconfirmed, accepted }: Omit<Report, 'result' | 'doubts'>,
-  asked: Reporting['asked']
+  selection: ReportOptions['selection']
 ): string[] {
   if (ended === 'listed') return []
   // These plans are already reported through their anomalies, so they do not also count as undecided.
-  const alarmed = new Set([...unconfirmed, ...accepted].flatMap(({ plan, change, otherPlans }) => [(plan ?? change)?.id, ...otherPlans]))
-  const undecided = all.filter(({ id, outcome }) => outcome === 'undecided' && !alarmed.has(id)).length
+  const plansWithAnomaly = new Set(
+    [...unconfirmed, ...accepted].flatMap(({ plan, change, otherPlans }) => [(plan ?? change)?.id, ...otherPlans])
+  )
+  const undecided = all.filter(({ id, outcome }) => outcome === 'undecided' && !plansWithAnomaly.has(id)).length
   // Update plans do not count toward the required number, because they test neither faults nor fields.
   const plans = all.filter(({ id }) => !id.startsWith('update:'))
   const fired = plans.filter(hasFired).length
   // Plans whose fault did not fire are excluded, because more time would not make it fire.
-  const needed = Math.min(enoughPlans, Math.ceil(plans.filter(({ outcome }) => outcome !== 'not-fired').length / 2))
+  const needed = Math.min(sufficientPlanCount, Math.ceil(plans.filter(({ outcome }) => outcome !== 'not-fired').length / 2))
   const isTooFew = ended === 'time' && fired < needed
-  const wantsNoFault = plans.length === 0 && ended === 'done' && (asked === 'none' || (asked === 'some' && all.some(hasFired)))
+  const isNoFaultRequested =
+    plans.length === 0 && ended === 'done' && (selection === 'none' || (selection === 'some' && all.some(hasFired)))
   return [
     ended === 'interrupted' && 'the run was interrupted',
-    unconfirmed.length > 0 && `${counted(unconfirmed.length, 'alarm')} could not be confirmed in time`,
-    undecided > 0 && `${counted(undecided, 'plan')} stayed undecided`,
-    isTooFew && `time ran out after ${fired} of ${counted(plans.length, 'plan')}, and passing requires ${needed}; increase --for`,
-    fired === 0 && !isTooFew && !wantsNoFault && (fields === undefined ? 'no fault fired' : 'no field could be tried')
-  ].filter(doubt => doubt !== false)
+    unconfirmed.length > 0 && `${formatCount(unconfirmed.length, 'alarm')} could not be confirmed in time`,
+    undecided > 0 && `${formatCount(undecided, 'plan')} stayed undecided`,
+    isTooFew && `time ran out after ${fired} of ${formatCount(plans.length, 'plan')}, and passing requires ${needed}; increase --for`,
+    fired === 0 && !isTooFew && !isNoFaultRequested && (fields === undefined ? 'no fault fired' : 'no field could be tried')
+  ].filter(reason => reason !== false)
 }
 
 function reportedFinding(finding: Finding): ReportedFinding {

@@ -4,7 +4,7 @@ import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import type { Plan } from './plan.js'
 
-export interface Run {
+export interface RecordedRun {
   readonly plan?: Plan
   /** The step that this run left out. It is set in the fault-free control run for a plan that hides a step from the operator. */
   readonly omitted?: string
@@ -33,11 +33,11 @@ export interface Run {
   readonly secrets?: readonly ApiObject[]
   /** The writes of all clients. */
   readonly history: readonly HistoryEntry[]
-  readonly marks: readonly Mark[]
+  readonly marks: readonly TimelineMark[]
   readonly ms: number
 }
 
-export interface RecordedStep extends Phase {
+export interface RecordedStep extends RunPhase {
   readonly name: string
   /**
    * In the `start` step, the operator starts and nothing is applied. After the user's steps, kabuki adds `delete`,
@@ -59,14 +59,14 @@ export interface RecordedStep extends Phase {
   /** The error message, if the API kept rejecting the step until the timeout. */
   readonly refusal?: string
   /** What happened after the idle operator was restarted. Set in `restart` and `upgrade` plans, and after a wrong state. */
-  readonly restart?: Phase
+  readonly restart?: RunPhase
 }
 
 /** Records the activity and final state of one step, or of the operator restart that follows a step. */
-export interface Phase {
+export interface RunPhase {
   /** The writes of all operator processes, including failed and no-op writes, and the reads that were denied or failed by a fault. */
   readonly requests: readonly HistoryEntry[]
-  readonly changes: readonly Change[]
+  readonly changes: readonly StoreChange[]
   /** The commands that the operator ran in pods. */
   readonly commands: readonly HistoryEntry[]
   /**
@@ -82,10 +82,11 @@ export interface Phase {
 }
 
 /** Returns the steps and their restarts, in order. */
-export const phasesOf = ({ steps }: Run): Phase[] => steps.flatMap(step => (step.restart === undefined ? [step] : [step, step.restart]))
+export const phasesOf = ({ steps }: RecordedRun): RunPhase[] =>
+  steps.flatMap(step => (step.restart === undefined ? [step] : [step, step.restart]))
 
 /** A change to a stored object by any client. Changes to Events, Leases and Nodes are not recorded. */
-export interface Change {
+export interface StoreChange {
   readonly revision: number
   readonly key: string
   readonly type: 'created' | 'updated' | 'deleted'
@@ -102,7 +103,7 @@ export interface OperatorExit {
 }
 
 /** An action of the runner, timed on the same clock as `history`. */
-export interface Mark {
+export interface TimelineMark {
   readonly atMs: number
   readonly what: 'step' | 'fault' | 'started' | 'ended' | 'judged'
   readonly text: string

@@ -6,17 +6,17 @@
 import { setMaxListeners } from 'node:events'
 import { availableParallelism, freemem } from 'node:os'
 import { canIsolate } from '../../testing/index.js'
-import { keep, searchKept } from './kept-search.js'
-import { type LateWrite, type Learned, learnFrom, probe } from './learning.js'
+import { cacheReference, searchWithCachedReference } from './kept-search.js'
+import { type LateWrite, type LearnedReference, learnFromRuns, probeOperator } from './learning.js'
 import type { Exploration, SearchOptions } from './options.js'
-import { overloadText } from './overload.js'
-import { plansFor } from './plan-choice.js'
-import { Pool } from './pool.js'
-import { marginMs, Search, type Setting } from './search.js'
-import { type FieldPlans, fieldPlansOf } from './updates/field-plans.js'
+import { detectOverload } from './overload.js'
+import { selectPlans } from './plan-choice.js'
+import { ClusterPool } from './pool.js'
+import { Search, type SearchContext, timerMarginMs } from './search.js'
+import { buildFieldPlans, type FieldPlans } from './updates/field-plans.js'
 
 /** The default is just over a minute because kopf, the Python operator framework, retries a failed handler after 60 s. */
-const patienceDefaultMs = 65_000
+const recoveryTimeoutDefaultMs = 65_000
 /** The initial value for how long the operator must be idle before a step counts as finished. */
 const firstQuietMs = 3_000
 const learningRoundsMax = 3
@@ -25,38 +25,38 @@ const jobsPerCore = 4
 const jobsDefaultMax = 24
 const bytesPerJob = 500 << 20
 
-export async function exploreWith(given: SearchOptions): Promise<Exploration> {
-  const beganMs = performance.now()
-  const options = { ...given, program: { ...given.program, isolate: given.program?.isolate ?? (await canIsolate()) } }
-  const ending = new AbortController()
-  const signal = AbortSignal.any([ending.signal, ...(options.signal ? [options.signal] : [])])
+export async function runExploration(input: SearchOptions): Promise<Exploration> {
+  const startedMs = performance.now()
+  const options = { ...input, program: { ...input.program, isolate: input.program?.isolate ?? (await canIsolate()) } }
+  const abortController = new AbortController()
+  const signal = AbortSignal.any([abortController.signal, ...(options.signal ? [options.signal] : [])])
   setMaxListeners(0, signal)
-  const { forMs = Number.POSITIVE_INFINITY, patienceMs = patienceDefaultMs } = options
-  const timer = forMs < 2 ** 31 ? setTimeout(() => ending.abort(), forMs) : undefined
+  const { forMs = Number.POSITIVE_INFINITY, patienceMs = recoveryTimeoutDefaultMs } = options
+  const timer = forMs < 2 ** 31 ? setTimeout(() => abortController.abort(), forMs) : undefined
   const jobs = options.jobs ?? defaultJobs()
-  const pool = new Pool(options, jobs, options.jobs === undefined ? jobs >> 1 : 0)
+  const pool = new ClusterPool(options, jobs, options.jobs === undefined ? jobs >> 1 : 0)
   const notices: string[] = []
   const notice = (text: string): void => {
     notices.push(text)
     options.onProgress?.({ type: 'notice', text })
   }
   pool.notice = notice
-  const overload = overloadText()
+  const overload = detectOverload()
   if (overload !== undefined) notice(`${overload} This run will be slow.`)
-  const explorer = new Explorer({ pool, options, signal, patienceMs, notice, deadlineMs: beganMs + forMs })
+  const explorer = new Explorer({ pool, options, signal, patienceMs, notice, deadlineMs: startedMs + forMs })
   let ended: Exploration['ended'] = 'done'
   try {
     await explorer.explore().catch(error => (signal.aborted ? undefined : Promise.reject(error)))
     if (signal.aborted) ended = options.signal?.aborted ? 'interrupted' : 'time'
   } finally {
     clearTimeout(timer)
-    ending.abort()
+    abortController.abort()
     await pool.stop()
   }
   const { search } = explorer
   const findings = search?.findings ?? []
   const { rights } = pool
-  const plans = search?.resultsBy(findings) ?? []
+  const plans = search?.planResults(findings) ?? []
   return {
     ended,
     reference: search?.trials.reference,
@@ -65,7 +65,7 @@ export async function exploreWith(given: SearchOptions): Promise<Exploration> {
     notices,
     ...(rights && { rights }),
     ...(explorer.fields && { rejectedFields: explorer.fields.rejected }),
-    ms: performance.now() - beganMs
+    ms: performance.now() - startedMs
   }
 }
 
@@ -79,50 +79,56 @@ class Explorer {
   /** The latest search. Earlier ones are discarded. */
   search: Search | undefined
   fields: FieldPlans | undefined
-  readonly #setting: Setting
+  readonly #context: SearchContext
 
-  constructor(setting: Setting) {
-    this.#setting = setting
+  constructor(context: SearchContext) {
+    this.#context = context
   }
 
   async explore(): Promise<void> {
-    const { pool, options, signal, patienceMs } = this.#setting
-    if (await searchKept(this.#setting, (learned, isAlone, setting) => this.#search(learned, isAlone, true, setting))) return
+    const { pool, options, signal, patienceMs } = this.#context
+    if (await searchWithCachedReference(this.#context, (learned, isSerial, context) => this.#search(learned, isSerial, true, context)))
+      return
     this.search = undefined
     options.onProgress?.({ type: 'learning', runs: 0 })
-    const { fixedPorts, silenceMs } = await probe(pool, options, patienceMs, signal)
+    const { fixedPorts, silenceMs } = await probeOperator(pool, options, patienceMs, signal)
     if (fixedPorts.length > 0) {
       pool.size = 1
       pool.spare = 0
-      this.#setting.notice(
+      this.#context.notice(
         `The operator listens on port ${fixedPorts.join(' and ')}, so runs cannot overlap. Use {port} in its command to go faster.`
       )
     }
-    let quietMs = Math.max(Math.min(firstQuietMs, patienceMs), silenceMs > marginMs ? silenceMs + marginMs : 0)
+    let quietMs = Math.max(Math.min(firstQuietMs, patienceMs), silenceMs > timerMarginMs ? silenceMs + timerMarginMs : 0)
     for (let count = 1; ; count++) {
-      const [learned] = await Promise.all([learnFrom(pool, options, quietMs, signal), this.#planFields()])
-      if ('reference' in learned) keep(this.#setting, learned, fixedPorts)
-      const late = 'reference' in learned ? await this.#search(learned, fixedPorts.length > 0, count < learningRoundsMax) : learned
-      if (late === undefined) return
+      const [learned] = await Promise.all([learnFromRuns(pool, options, quietMs, signal), this.#planFields()])
+      if ('reference' in learned) cacheReference(this.#context, learned, fixedPorts)
+      const lateWrite = 'reference' in learned ? await this.#search(learned, fixedPorts.length > 0, count < learningRoundsMax) : learned
+      if (lateWrite === undefined) return
       this.search = undefined
-      quietMs = Math.max(quietMs, late.silenceMs) + marginMs
-      const why = `the operator wrote ${Math.round(late.silenceMs / 1_000)} s after step ${late.step} seemed to be over`
+      quietMs = Math.max(quietMs, lateWrite.silenceMs) + timerMarginMs
+      const why = `the operator wrote ${Math.round(lateWrite.silenceMs / 1_000)} s after step ${lateWrite.step} seemed to be over`
       options.onProgress?.({ type: 'learning', runs: 0, why })
     }
   }
 
   async #planFields(): Promise<void> {
-    const { pool, options, signal } = this.#setting
-    if (options.fields === true) this.fields ??= await fieldPlansOf(pool, options, signal)
+    const { pool, options, signal } = this.#context
+    if (options.fields === true) this.fields ??= await buildFieldPlans(pool, options, signal)
   }
 
-  async #search(learned: Learned, isAlone: boolean, checksLateWrites: boolean, setting = this.#setting): Promise<LateWrite | undefined> {
-    const { options } = this.#setting
+  async #search(
+    learned: LearnedReference,
+    isSerial: boolean,
+    checksLateWrites: boolean,
+    context = this.#context
+  ): Promise<LateWrite | undefined> {
+    const { options } = this.#context
     await this.#planFields()
-    const { updates, faults } = plansFor(learned.reference, options, this.fields?.plans)
-    const plans = { updates, faults: faults.filter(({ kind }) => kind !== 'leader' || !isAlone) }
+    const { updates, faults } = selectPlans(learned.reference, options, this.fields?.plans)
+    const plans = { updates, faults: faults.filter(({ kind }) => kind !== 'leader' || !isSerial) }
     options.onProgress?.({ type: 'planned', plans: updates.length + plans.faults.length, reference: learned.reference })
-    this.search = new Search(setting, learned, plans)
+    this.search = new Search(context, learned, plans)
     return options.isListOnly ? undefined : this.search.runAll(checksLateWrites)
   }
 }

@@ -1,7 +1,7 @@
 // The error for an operator or steps that fail even without a fault, so that there is nothing to explore.
 
 import { stripVTControlCharacters } from 'node:util'
-import { fitted } from '../../runtime/std/index.js'
+import { truncateToWidth } from '../../runtime/std/index.js'
 
 type Reason =
   | 'not-started'
@@ -32,12 +32,12 @@ export class ExploreError extends Error {
     super(message)
     this.reason = reason
     this.advice = advice
-    this.output = excerptOf(log)
+    this.output = excerptLog(log)
   }
 }
 
 /** Formats an error on one line, followed by the last line that the operator printed. */
-export function explained(error: unknown): string {
+export function summarizeError(error: unknown): string {
   const last = error instanceof ExploreError ? lastLines(error.output, 1) : ''
   return `${(error as Error).message}${last && `; its last output was: ${last}`}`
 }
@@ -48,11 +48,11 @@ export const lastLines = (log: string, count = linesMax): string => log.slice(-c
  * Keeps the first lines, the last lines and the last panic message. The cause of a failure is not always at the end: an
  * unknown flag is reported above a page of help, and a Go panic above its stack traces.
  */
-export function excerptOf(log: string): string {
+export function excerptLog(log: string): string {
   const lines = stripVTControlCharacters(log)
     .split(/\r?\n/)
     .filter((line, at, all) => line.trim() !== '' && line !== all[at - 1])
   const panicAt = lines.findLastIndex(line => /^(panic|fatal error): /.test(line))
-  const isShown = (at: number): boolean => at < firstLinesMax || at === panicAt || at >= lines.length - linesMax
-  return lines.flatMap((line, at) => (isShown(at) ? fitted(line, lineLengthMax) : isShown(at - 1) ? '…' : [])).join('\n')
+  const isIncluded = (at: number): boolean => at < firstLinesMax || at === panicAt || at >= lines.length - linesMax
+  return lines.flatMap((line, at) => (isIncluded(at) ? truncateToWidth(line, lineLengthMax) : isIncluded(at - 1) ? '…' : [])).join('\n')
 }

@@ -3,8 +3,8 @@
 // It resolves for any input and leaves no process behind. Bad input produces a report whose result is `error`.
 
 import * as fs from 'node:fs'
-import { shellWord } from '../../cluster/index.js'
-import { savedText } from '../../runtime/std/index.js'
+import { quoteShellArg } from '../../cluster/index.js'
+import { decodeTextFile } from '../../runtime/std/index.js'
 import {
   type CheckOptions,
   type KubernetesObject,
@@ -14,11 +14,18 @@ import {
   readInstallation,
   type StartOptions
 } from '../../testing/index.js'
-import { type Refusal, type Report, realTimeNotices, refusedReport, reportOf, reportText } from '../analysis/index.js'
-import { exploreWith } from './exploration.js'
+import {
+  buildErrorReport,
+  buildExploreReport,
+  formatReportText,
+  type Report,
+  type ReportedError,
+  realTimeNotices
+} from '../analysis/index.js'
+import { runExploration } from './exploration.js'
 import { ExploreError } from './explore-error.js'
 import { writeFindingFiles } from './finding-files.js'
-import type { Progress } from './options.js'
+import type { ExploreProgress } from './options.js'
 import { ReferenceCache } from './reference-cache.js'
 import { type ExploreStep, readWorkload, type Workload } from './steps.js'
 
@@ -64,10 +71,10 @@ export interface ExploreReport extends Report {
   readonly text: string
 }
 
-export interface CommandLine {
+export interface CommandLineOptions {
   readonly isListOnly?: boolean
   replay?(plan: string): readonly string[]
-  onProgress?(progress: Progress): void
+  onProgress?(progress: ExploreProgress): void
 }
 
 const acceptBytesMax = 1 << 20
@@ -77,32 +84,32 @@ const optionNames = [
 ]
 
 export async function explore(options: ExploreOptions): Promise<ExploreReport> {
-  const report = await reportFor(options, {})
-  return { ...report, ok: report.result === 'passed', text: reportText(report) }
+  const report = await exploreAndReport(options, {})
+  return { ...report, ok: report.result === 'passed', text: formatReportText(report) }
 }
 
-export async function reportFor(options: ExploreOptions, commandLine: CommandLine): Promise<Report> {
-  const beganMs = performance.now()
+export async function exploreAndReport(options: ExploreOptions, commandLine: CommandLineOptions): Promise<Report> {
+  const startedMs = performance.now()
   try {
-    refuseMalformed(options)
-    return await explored(options, commandLine)
+    validateOptions(options)
+    return await runAndBuildReport(options, commandLine)
   } catch (error) {
-    return refusedReport(refusalOf(error), performance.now() - beganMs)
+    return buildErrorReport(toErrorDetails(error), performance.now() - startedMs)
   }
 }
 
-export function refusalOf(error: unknown): Refusal {
+export function toErrorDetails(error: unknown): ReportedError {
   if (error instanceof ExploreError) return { reason: error.reason, message: error.message, advice: error.advice, output: error.output }
   return { reason: 'input', message: error instanceof Error ? error.message : String(error), advice: '', output: '' }
 }
 
-async function explored(options: ExploreOptions, { replay, ...told }: CommandLine): Promise<Report> {
-  const { steps: given, crds, rbac, webhooks, namespace, env, isolate, inCluster, clock, setup, accept, out, ...rest } = options
-  const workload = readWorkload(given)
+async function runAndBuildReport(options: ExploreOptions, { replay, ...commandLine }: CommandLineOptions): Promise<Report> {
+  const { steps: inputSteps, crds, rbac, webhooks, namespace, env, isolate, inCluster, clock, setup, accept, out, ...rest } = options
+  const workload = readWorkload(inputSteps)
   const accepted = accept === undefined ? [] : readAccepted(accept)
-  const named = {
-    crds: joined(crds, workload.crds),
-    webhooks: joined(webhooks, workload.webhooks),
+  const programOptions = {
+    crds: appendManifests(crds, workload.crds),
+    webhooks: appendManifests(webhooks, workload.webhooks),
     rbac,
     namespace,
     env,
@@ -110,16 +117,16 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
     inCluster,
     clock
   }
-  const program: RunOptions = Object.fromEntries(Object.entries(named).filter(([, value]) => value !== undefined))
+  const program: RunOptions = Object.fromEntries(Object.entries(programOptions).filter(([, value]) => value !== undefined))
   // Report bad input before a cluster starts.
   readCommand(rest.command, program)
   if (rest.upgradeFrom !== undefined) readCommand(rest.upgradeFrom, program)
   readInstallation(program)
   if (out !== undefined) prepareFolder(out)
-  const exploration = await exploreWith({
+  const exploration = await runExploration({
     ...rest,
-    ...told,
-    cache: cacheOf(options, workload, program),
+    ...commandLine,
+    cache: createCache(options, workload, program),
     steps: workload.steps,
     program,
     async setup(cluster) {
@@ -128,15 +135,22 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
     }
   })
   const notices = [...exploration.notices, ...realTimeNotices(exploration.reference?.runs ?? [], clock)]
-  return reportOf(
+  return buildExploreReport(
     { ...exploration, notices },
     {
       accepted,
-      asked: told.isListOnly === true ? 'list' : rest.plans === undefined ? 'all' : rest.plans.every(id => id === 'none') ? 'none' : 'some',
-      pointers: finding => ({
+      selection:
+        commandLine.isListOnly === true
+          ? 'list'
+          : rest.plans === undefined
+            ? 'all'
+            : rest.plans.every(id => id === 'none')
+              ? 'none'
+              : 'some',
+      artifactsOf: finding => ({
         ...(replay && {
           replay: replay((finding.plan ?? finding.change)?.id ?? 'none')
-            .map(shellWord)
+            .map(quoteShellArg)
             .join(' ')
         }),
         ...(out !== undefined && writeFindingFiles(out, finding, text => notices.push(text)))
@@ -146,7 +160,7 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
 }
 
 /** Every option is part of the cache key, except those that only select plans or affect the report. */
-function cacheOf(options: ExploreOptions, workload: Workload, program: RunOptions): ReferenceCache | undefined {
+function createCache(options: ExploreOptions, workload: Workload, program: RunOptions): ReferenceCache | undefined {
   const {
     cache,
     plans: _,
@@ -161,45 +175,45 @@ function cacheOf(options: ExploreOptions, workload: Workload, program: RunOption
     ...rest
   } = options
   if (cache === undefined) return undefined
-  const { words } = readCommand(options.command, program)
-  return new ReferenceCache(cache, [rest, workload, readInstallation(program)], [...words, ...Object.values(options.env ?? {})])
+  const { words: args } = readCommand(options.command, program)
+  return new ReferenceCache(cache, [rest, workload, readInstallation(program)], [...args, ...Object.values(options.env ?? {})])
 }
 
-const joined = (given: RunOptions['crds'], found: readonly KubernetesObject[]): RunOptions['crds'] =>
-  found.length === 0 ? given : [...[given ?? []].flat(), ...found]
+const appendManifests = (specified: RunOptions['crds'], found: readonly KubernetesObject[]): RunOptions['crds'] =>
+  found.length === 0 ? specified : [...[specified ?? []].flat(), ...found]
 
 /** Most modules and tests are JavaScript, where no compiler catches a misspelled option. */
-function refuseMalformed(options: ExploreOptions): void {
+function validateOptions(options: ExploreOptions): void {
   const unknown = Object.keys(options).find(name => !optionNames.includes(name))
   if (unknown !== undefined) throw new Error(`unknown option ${unknown}; the options are ${optionNames.join(', ')}`)
   const { command, steps, setup, ignore = [], plans = [], always = {}, eventually = {}, env = {}, jobs = 1 } = options
-  const all = (values: unknown, type: string): boolean =>
-    typeof values === 'object' && values !== null && Object.values(values).every(one => typeof one === type)
-  const areTexts = (values: unknown): boolean => Array.isArray(values) && all(values, 'string')
-  const isLength = (ms: number | undefined): boolean => ms === undefined || (Number.isFinite(ms) && ms > 0)
-  const demands = [
-    [areTexts(command) && command.length > 0, 'command must be the program and its arguments, as an array of strings'],
+  const allHaveType = (values: unknown, type: string): boolean =>
+    typeof values === 'object' && values !== null && Object.values(values).every(value => typeof value === type)
+  const isStringArray = (values: unknown): boolean => Array.isArray(values) && allHaveType(values, 'string')
+  const isDuration = (ms: number | undefined): boolean => ms === undefined || (Number.isFinite(ms) && ms > 0)
+  const checks = [
+    [isStringArray(command) && command.length > 0, 'command must be the program and its arguments, as an array of strings'],
     [steps !== undefined, 'steps must name a folder of manifests, or be an array of steps'],
     [setup === undefined || typeof setup === 'function', 'setup must be a function'],
-    [areTexts(ignore) && areTexts(plans), 'ignore and plans must be arrays of strings'],
+    [isStringArray(ignore) && isStringArray(plans), 'ignore and plans must be arrays of strings'],
     [
-      !areTexts(ignore) || ignore.every(one => /[^\s*]/.test(one)),
+      !isStringArray(ignore) || ignore.every(value => /[^\s*]/.test(value)),
       'an ignore pattern must not be empty or only *, because that hides every difference'
     ],
     [
-      all(always, 'function') && all(eventually, 'function'),
+      allHaveType(always, 'function') && allHaveType(eventually, 'function'),
       'always and eventually must be objects of functions, keyed by the name of the invariant'
     ],
     [['undefined', 'string'].includes(typeof options.cache), 'cache must be the path of a folder'],
     [['undefined', 'boolean'].includes(typeof options.fields), 'fields must be true or false'],
     [options.fields !== true || options.upgradeFrom === undefined, 'fields and an upgrade cannot be explored in one run: pass one of them'],
-    [all(env, 'string'), 'env must be an object of strings'],
-    [isLength(options.forMs) && isLength(options.patienceMs), 'forMs and patienceMs must be numbers above 0'],
-    [isLength(options.restMs), 'restMs must be a number above 0'],
+    [allHaveType(env, 'string'), 'env must be an object of strings'],
+    [isDuration(options.forMs) && isDuration(options.patienceMs), 'forMs and patienceMs must be numbers above 0'],
+    [isDuration(options.restMs), 'restMs must be a number above 0'],
     [Number.isInteger(jobs) && jobs >= 1 && jobs <= jobsMax, `jobs must be a whole number from 1 to ${jobsMax}`]
   ] as const
-  const [, broken] = demands.find(([holds]) => !holds) ?? []
-  if (broken !== undefined) throw new Error(broken)
+  const [, problem] = checks.find(([holds]) => !holds) ?? []
+  if (problem !== undefined) throw new Error(problem)
 }
 
 export const jobsMax = 64
@@ -209,7 +223,7 @@ function readAccepted(file: string): string[] {
   const stats = fs.statSync(file, { throwIfNoEntry: false })
   if (stats?.isFile() !== true) throw new Error(`file ${file} not found: create it, with one accepted finding id per line`)
   if (stats.size > acceptBytesMax) throw new Error(`${file} is larger than ${acceptBytesMax >> 20} MiB`)
-  const lines = savedText(fs.readFileSync(file)).split(/\r\n?|\n/)
+  const lines = decodeTextFile(fs.readFileSync(file)).split(/\r\n?|\n/)
   return lines.flatMap((line, at) => {
     const id = line.replace(/#.*/, '').trim()
     if (!/[\s,;'"]/.test(id)) return id || []

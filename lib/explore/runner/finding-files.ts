@@ -5,8 +5,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
-import { hexOf, printable, sha256 } from '../../runtime/std/index.js'
-import { type Finding, traceOf } from '../analysis/index.js'
+import { hexOf, sha256, toPrintable } from '../../runtime/std/index.js'
+import { buildFindingTrace, type Finding } from '../analysis/index.js'
 
 const hashLength = 6
 const ownerOnly = { mode: 0o600 } // An operator's log may contain Secret values.
@@ -20,8 +20,8 @@ export function writeFindingFiles(
   const name = join(folder, `${finding.oracle}-${hexOf(sha256(finding.id)).slice(0, hashLength)}`)
   const [log, trace] = [`${name}.log`, `${name}.trace`]
   try {
-    writeFileSync(log, logOf(finding), ownerOnly)
-    writeFileSync(trace, traceOf(finding), ownerOnly)
+    writeFileSync(log, formatLog(finding), ownerOnly)
+    writeFileSync(trace, buildFindingTrace(finding), ownerOnly)
     if (finding.manifests === undefined) return { log, trace }
     const [first, second] = finding.manifests
     writeFileSync(`${name}.yaml`, [first, second, first].join('---\n'), ownerOnly)
@@ -33,7 +33,7 @@ export function writeFindingFiles(
 }
 
 /** The log starts with kabuki's actions, with timestamps to compare with the operator's own. */
-function logOf({ id, run }: Finding): string {
+function formatLog({ id, run }: Finding): string {
   const head = [id, ...run.marks.map(({ atMs, text }) => `${new Date(atMs).toISOString()} ${text}`)]
-  return printable(`${head.map(line => `# ${line}\n`).join('')}\n${stripVTControlCharacters(run.log).replaceAll('\r\n', '\n')}`)
+  return toPrintable(`${head.map(line => `# ${line}\n`).join('')}\n${stripVTControlCharacters(run.log).replaceAll('\r\n', '\n')}`)
 }

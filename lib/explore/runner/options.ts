@@ -1,16 +1,16 @@
 // The types of an exploration's options, progress events and result.
 
 import type { CheckOptions, KubernetesObject, RunningCluster, RunOptions, StartOptions } from '../../testing/index.js'
-import type { Finding, Plan, Reference, RightsReport } from '../analysis/index.js'
+import type { Finding, PermissionReport, Plan, Reference } from '../analysis/index.js'
 import type { ReferenceCache } from './reference-cache.js'
 
-export type Step =
+export type WorkloadStep =
   | { readonly name: string; readonly objects: readonly KubernetesObject[] }
   /** `run` is retried after a transient API error, for example while a webhook is down. */
   | { readonly name: string; run(cluster: RunningCluster): unknown }
 
 export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually'> {
-  readonly steps: readonly Step[]
+  readonly steps: readonly WorkloadStep[]
   readonly command: readonly string[]
   readonly upgradeFrom?: readonly string[]
   readonly program?: RunOptions
@@ -33,10 +33,10 @@ export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually
   readonly isListOnly?: boolean
   readonly cache?: ReferenceCache | undefined
   readonly signal?: AbortSignal
-  onProgress?(progress: Progress): void
+  onProgress?(progress: ExploreProgress): void
 }
 
-export type Progress =
+export type ExploreProgress =
   /** `why` is set when learning starts over. */
   | { readonly type: 'learning'; readonly runs: number; readonly why?: string }
   | { readonly type: 'notice'; readonly text: string }
@@ -65,7 +65,7 @@ export interface Exploration {
   /** With `fields`, the fields for which the API accepted no value. */
   readonly rejectedFields?: readonly string[]
   /** Set only if the operator ran with its own roles. */
-  readonly rights?: RightsReport
+  readonly rights?: PermissionReport
   readonly ms: number
 }
 

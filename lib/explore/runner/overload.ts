@@ -5,52 +5,52 @@ import { ApiError } from '../../testing/index.js'
 import { ExploreError } from './explore-error.js'
 
 /** Matches the errors that kabuki's client, control socket and components report when the other side is too slow or gone. */
-const timeouts =
+const timeoutPattern =
   /socket hang up|ECONNRESET|EPIPE|^aborted$|no response (with)?in \d+ ms|no answer from \S+ in time|written in time|: timeout, |does not (respond|report)|etcdserver: .*timed out/
 /**
  * Matches timeouts that either overload or bad input can cause, such as a CRD that is never established, or a step that
  * waits for a broken operator.
  */
-const waits = /has not settled after|did not meet the condition within|not ready (after|within)/
+const waitTimeoutPattern = /has not settled after|did not meet the condition within|not ready (after|within)/
 const workMs = 30
 const measureMsMax = 300
 /** Below this share of a core, timeouts of a few seconds begin to expire. */
 const shareMin = 0.3
 
 /** An error may be wrapped in one that names the file that was being applied. */
-const causeOf = (error: unknown): unknown => (error instanceof Error && error.cause instanceof Error ? causeOf(error.cause) : error)
+const rootCauseOf = (error: unknown): unknown => (error instanceof Error && error.cause instanceof Error ? rootCauseOf(error.cause) : error)
 
-export function isOwnFailure(error: unknown): boolean {
-  const cause = causeOf(error)
+export function isInternalFailure(error: unknown): boolean {
+  const cause = rootCauseOf(error)
   // A webhook failure comes from the user's operator, not from kabuki.
   if (!(cause instanceof Error) || cause instanceof ExploreError || /webhook/.test(cause.message)) return false
   // An eviction that a disruption budget forbids also gets 429.
   if (cause instanceof ApiError)
-    return cause.status === 504 || (cause.status >= 429 && (timeouts.test(cause.message) || /too many requests/i.test(cause.message)))
-  return cause instanceof NotRunning || timeouts.test(cause.message)
+    return cause.status === 504 || (cause.status >= 429 && (timeoutPattern.test(cause.message) || /too many requests/i.test(cause.message)))
+  return cause instanceof NotRunning || timeoutPattern.test(cause.message)
 }
 
 /** Returns whether machine load explains an error that ended a whole run or the start of a cluster. */
 export const isCausedByLoad = (error: unknown): boolean =>
-  isOwnFailure(error) || (waits.test(String(causeOf(error))) && overloadText() !== undefined)
+  isInternalFailure(error) || (waitTimeoutPattern.test(String(rootCauseOf(error))) && detectOverload() !== undefined)
 
 /**
  * Returns a message if the machine is overloaded. It measures how much CPU a busy loop gets, because the load average
  * ignores a container's quota.
  */
-export function overloadText(): string | undefined {
-  const [beganMs, before] = [performance.now(), process.cpuUsage()]
+export function detectOverload(): string | undefined {
+  const [startedMs, before] = [performance.now(), process.cpuUsage()]
   let usedMs = 0
-  while (usedMs < workMs && performance.now() - beganMs < measureMsMax) {
+  while (usedMs < workMs && performance.now() - startedMs < measureMsMax) {
     const { user, system } = process.cpuUsage(before)
     usedMs = (user + system) / 1_000
   }
-  const share = usedMs / (performance.now() - beganMs)
+  const share = usedMs / (performance.now() - startedMs)
   return share < shareMin ? `The machine is overloaded: a process gets only ${Math.ceil(100 * share)}% of a core.` : undefined
 }
 
-export function ownFailure(error: unknown, times: number): ExploreError {
-  const message = `kabuki's own cluster failed ${times} times, which is not caused by your input: ${(causeOf(error) as Error).message}`
-  const advice = `${overloadText() ?? 'The machine may be short of CPU or memory.'} Stop other work, or pass a lower --jobs.`
+export function internalFailureError(error: unknown, times: number): ExploreError {
+  const message = `kabuki's own cluster failed ${times} times, which is not caused by your input: ${(rootCauseOf(error) as Error).message}`
+  const advice = `${detectOverload() ?? 'The machine may be short of CPU or memory.'} Stop other work, or pass a lower --jobs.`
   return new ExploreError('overloaded', message, advice)
 }

@@ -3,14 +3,14 @@
 // A run that fails because of kabuki is repeated on a new cluster, and fewer run in parallel if the machine is overloaded.
 
 import { availableParallelism } from 'node:os'
-import { Rights, type RightsReport } from '../analysis/index.js'
+import { type PermissionReport, PermissionTracker } from '../analysis/index.js'
 import { ExploreError } from './explore-error.js'
 import type { SearchOptions } from './options.js'
-import { isCausedByLoad, overloadText, ownFailure } from './overload.js'
+import { detectOverload, internalFailureError, isCausedByLoad } from './overload.js'
 import type { RunSpec } from './run-record.js'
-import { type RunResult, Worker } from './worker.js'
+import { ExploreWorker, type RunResult } from './worker.js'
 
-export type Urgency = 'first' | 'in-turn' | 'last'
+export type JobPriority = 'first' | 'in-turn' | 'last'
 
 interface Job {
   /** Called when the job starts, so that the spec reflects everything learned by then. */
@@ -26,7 +26,7 @@ const longWaitMs = 10_000
 /** Runs that skip their waits are CPU-bound, so fewer of them share a core. Each extra cluster also costs a start and a warm-up. */
 const clockJobsPerCore = 2
 
-export class Pool {
+export class ClusterPool {
   size: number
   /**
    * The number of extra runs allowed while most runs are waiting for the operator's timers. A new cluster starts
@@ -35,14 +35,14 @@ export class Pool {
   spare: number
   notice: (text: string) => void = () => undefined
   #options: SearchOptions
-  readonly #queues: Record<Urgency, Job[]> = { first: [], 'in-turn': [], last: [] }
-  readonly #idle: Worker[] = []
+  readonly #queues: Record<JobPriority, Job[]> = { first: [], 'in-turn': [], last: [] }
+  readonly #idle: ExploreWorker[] = []
   readonly #working = new Set<Promise<void>>()
-  readonly #rights = new Rights()
+  readonly #permissions = new PermissionTracker()
   #hasRun = false
   #retries = 0
-  #patient = 0
-  #roles: Worker['operator']['roles']
+  #longWaitingRuns = 0
+  #roles: ExploreWorker['operator']['roles']
 
   constructor(options: SearchOptions, size: number, spare = 0) {
     this.#options = options
@@ -51,15 +51,15 @@ export class Pool {
   }
 
   /** Undefined if the operator runs as an administrator. */
-  get rights(): RightsReport | undefined {
-    return this.#roles && this.#rights.report(this.#roles)
+  get rights(): PermissionReport | undefined {
+    return this.#roles && this.#permissions.report(this.#roles)
   }
 
   /** If the signal is aborted, this rejects only when the job's turn comes. */
-  run(spec: () => RunSpec, urgency: Urgency, signal: AbortSignal): Promise<RunResult> {
+  run(spec: () => RunSpec, priority: JobPriority, signal: AbortSignal): Promise<RunResult> {
     return new Promise((resolve, reject) => {
-      this.#queues[urgency].push({ spec, signal, failures: 0, resolve, reject })
-      this.#hire()
+      this.#queues[priority].push({ spec, signal, failures: 0, resolve, reject })
+      this.#startNextJob()
     })
   }
 
@@ -77,69 +77,70 @@ export class Pool {
    * Switches between in-cluster login and kubeconfig login, and replaces the clusters if the mode changes. As with
    * `stop`, no run may be active.
    */
-  async logIn(inCluster: boolean): Promise<void> {
+  async setInClusterLogin(inCluster: boolean): Promise<void> {
     if (inCluster === this.inCluster) return
     await this.stop()
     this.#options = { ...this.#options, program: { ...this.#options.program, inCluster } }
     this.#hasRun = false
   }
 
-  get #vacancies(): number {
-    return this.size + Math.min(this.spare, Math.max(0, this.#patient - (this.size >> 1))) - this.#working.size
+  get #freeSlots(): number {
+    return this.size + Math.min(this.spare, Math.max(0, this.#longWaitingRuns - (this.size >> 1))) - this.#working.size
   }
 
-  #hire(): void {
-    const job = this.#vacancies > 0 ? this.#next() : undefined
+  #startNextJob(): void {
+    const job = this.#freeSlots > 0 ? this.#next() : undefined
     if (job === undefined) return
     const working: Promise<void> = this.#work(job, () => this.#working.delete(working))
     this.#working.add(working)
   }
 
-  async #work(first: Job, leave: () => void): Promise<void> {
+  async #work(first: Job, onExit: () => void): Promise<void> {
     let worker = this.#idle.pop()
-    for (let job: Job | undefined = first; job !== undefined; job = this.#vacancies < 0 ? undefined : this.#next()) {
-      await Promise.resolve() // Yield, so that `#hire` adds this task to `#working` before the task can finish.
+    for (let job: Job | undefined = first; job !== undefined; job = this.#freeSlots < 0 ? undefined : this.#next()) {
+      await Promise.resolve() // Yield, so that `#startNextJob` adds this task to `#working` before the task can finish.
       try {
         job.signal.throwIfAborted()
-        worker ??= await Worker.start(this.#options)
+        worker ??= await ExploreWorker.start(this.#options)
         job.resolve(await this.#runOn(worker, job))
       } catch (error) {
         // After an internal failure, the cluster's state is unknown.
-        if (worker !== undefined && !job.signal.aborted) worker.isSpent = true
-        this.#failed(job, error)
+        if (worker !== undefined && !job.signal.aborted) worker.needsReplacement = true
+        this.#handleFailure(job, error)
       }
-      if (worker?.isSpent !== true) continue
+      if (worker?.needsReplacement !== true) continue
       await worker.stop()
       worker = undefined
     }
     if (worker !== undefined) this.#idle.push(worker)
-    leave()
+    onExit()
   }
 
   /** Retries or rejects a failed job. An unrecognized error is blamed on the input only if no run with that input has succeeded yet. */
-  #failed(job: Job, error: unknown): void {
+  #handleFailure(job: Job, error: unknown): void {
     const isFinal = job.signal.aborted || error instanceof ExploreError
-    const isOwn = !isFinal && isCausedByLoad(error)
-    if (isFinal || !(isOwn || this.#hasRun)) job.reject(error)
-    else if (++job.failures >= failuresMax) job.reject(isOwn ? ownFailure(error, job.failures) : error)
+    const isInternal = !isFinal && isCausedByLoad(error)
+    if (isFinal || !(isInternal || this.#hasRun)) job.reject(error)
+    else if (++job.failures >= failuresMax) job.reject(isInternal ? internalFailureError(error, job.failures) : error)
     else {
-      const overload = overloadText()
+      const overload = detectOverload()
       if (overload !== undefined) {
         this.size = Math.ceil(this.size * 0.75)
         this.spare = 0
       }
-      if (isOwn && this.#retries++ === 0) this.notice(`A run is repeated because kabuki's own cluster failed. ${overload ?? ''}`.trim())
+      if (isInternal && this.#retries++ === 0)
+        this.notice(`A run is repeated because kabuki's own cluster failed. ${overload ?? ''}`.trim())
       this.#queues.first.push(job)
     }
   }
 
-  async #runOn(worker: Worker, job: Job): Promise<RunResult> {
+  async #runOn(worker: ExploreWorker, job: Job): Promise<RunResult> {
     const spec = job.spec()
-    const patient = spec.patienceMs >= longWaitMs && (spec.plan ?? spec.route) !== undefined ? 1 : 0
-    this.#patient += patient
-    this.#hire()
+    const longWaits = spec.patienceMs >= longWaitMs && (spec.plan ?? spec.route) !== undefined ? 1 : 0
+    this.#longWaitingRuns += longWaits
+    this.#startNextJob()
     const result = await worker.run(spec, job.signal).finally(() => {
-      this.#patient -= patient
+      this.#longWaitingRuns -= longWaits
     })
     this.#hasRun = true
     if (result.run.followsClock && this.#options.jobs === undefined) {
@@ -147,7 +148,7 @@ export class Pool {
       this.spare = 0
     }
     this.#roles = worker.operator.roles
-    if (this.#roles !== undefined) this.#rights.add(result.asked, result.run.fired && result.run.plan?.id)
+    if (this.#roles !== undefined) this.#permissions.add(result.operatorRequests, result.run.fired && result.run.plan?.id)
     return result
   }
 

@@ -1,51 +1,51 @@
 // Follows a cluster through one run. It reads the changes from the store, and the requests from the API server's history.
 
-import { Past, type StoredChange } from '../../checkers/index.js'
-import type { PastReply } from '../../cluster/index.js'
+import { InvariantChecker, type StoredChange } from '../../checkers/index.js'
+import type { StoreChangesReply } from '../../cluster/index.js'
 import { callControl, controlSocketPath } from '../../io/control/node/index.js'
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import { type CheckOptions, changesOf, type KubernetesObject, type RunningCluster } from '../../testing/index.js'
-import { type Change, isBackground, type Phase, resourceOf } from '../analysis/index.js'
-import { isOwnFailure } from './overload.js'
+import { isBackgroundRequest, qualifiedResourceOf, type RunPhase, type StoreChange } from '../analysis/index.js'
+import { isInternalFailure } from './overload.js'
 
 /** The state that `reset()` restores. */
 export type Baseline = readonly StoredChange<KubernetesObject>[]
 
 /** How much had been recorded when a phase began. */
-export interface Position {
-  readonly asked: number
+export interface RecorderPosition {
+  readonly operatorRequests: number
   readonly changes: number
 }
 
-const answerTimeoutMs = 60_000
-const pastTriesMax = 3
-const background = /^\/registry\/(leases|events)\//
+const responseTimeoutMs = 60_000
+const fetchAttemptsMax = 3
+const backgroundKeyPattern = /^\/registry\/(leases|events)\//
 const reads = ['get', 'list', 'watch']
 const switchingProtocols = 101
 /** The maximum number of reads recorded per step, because an operator that polls never stops reading. */
 const readsMax = 500
 
 /** Retries the read, because a store that is short of CPU can miss its deadline, and a retry is cheaper than repeating the run. */
-function pastOf(cluster: RunningCluster, after?: number, tries = pastTriesMax): Promise<PastReply> {
+function fetchChanges(cluster: RunningCluster, after?: number, tries = fetchAttemptsMax): Promise<StoreChangesReply> {
   const reply = callControl(
     controlSocketPath(cluster.dataDir),
     { method: 'past', params: { after } },
-    answerTimeoutMs
-  ) as Promise<PastReply>
-  return reply.catch(error => (tries > 1 && isOwnFailure(error) ? pastOf(cluster, after, tries - 1) : Promise.reject(error)))
+    responseTimeoutMs
+  ) as Promise<StoreChangesReply>
+  return reply.catch(error => (tries > 1 && isInternalFailure(error) ? fetchChanges(cluster, after, tries - 1) : Promise.reject(error)))
 }
 
-export const baselineOf = async (cluster: RunningCluster): Promise<Baseline> => changesOf(await pastOf(cluster))
+export const fetchBaseline = async (cluster: RunningCluster): Promise<Baseline> => changesOf(await fetchChanges(cluster))
 
-export class Recorder {
+export class ClusterRecorder {
   /** Tracks all objects, and checks the user's `always` invariants on them. */
-  readonly past: Past<KubernetesObject>
+  readonly checker: InvariantChecker<KubernetesObject>
   /** All of the operator's requests, including reads. */
-  readonly asked: HistoryEntry[] = []
+  readonly operatorRequests: HistoryEntry[] = []
   /** The writes of all clients. */
   readonly history: HistoryEntry[] = []
-  readonly changes: Change[] = []
+  readonly changes: StoreChange[] = []
   /** The Secrets that existed before the run. */
   readonly secrets: readonly ApiObject[]
   /** The idle time that the run has skipped. */
@@ -63,8 +63,8 @@ export class Recorder {
     this.#group = group
     this.#stored = new Map(baseline.map(({ key, object }) => [key, object]))
     this.secrets = baseline.flatMap(({ object }) => (object?.kind === 'Secret' ? [object] : []))
-    this.past = new Past(always)
-    this.past.begin(baseline, since)
+    this.checker = new InvariantChecker(always)
+    this.checker.initialize(baseline, since)
   }
 
   /** The clock for measuring waits, which is real time plus the skipped idle time. */
@@ -73,11 +73,11 @@ export class Recorder {
   }
 
   get revision(): number {
-    return this.past.now.revision
+    return this.checker.snapshot.revision
   }
 
-  get position(): Position {
-    return { asked: this.asked.length, changes: this.changes.length }
+  get position(): RecorderPosition {
+    return { operatorRequests: this.operatorRequests.length, changes: this.changes.length }
   }
 
   /** Catches up with the cluster. */
@@ -85,51 +85,55 @@ export class Recorder {
     for (const entry of await this.#cluster.history({ after: this.#sequence, reads: true })) {
       this.#sequence = entry.sequence
       const isOperator = entry.groups.includes(this.#group)
-      if (isOperator) this.asked.push(entry)
+      if (isOperator) this.operatorRequests.push(entry)
       if (!isRead(entry)) this.history.push(entry)
       if (isOperator && entry.changed && entry.resource === 'nodes') this.#writtenNodes.add(entry.name)
     }
     for (let more = true; more; ) {
-      const reply = await pastOf(this.#cluster, this.revision)
-      const changes = changesOf({ ...reply, changes: reply.changes.filter(({ key }) => !background.test(key)) })
-      this.past.take(changes, reply.revision)
-      for (const change of changes) this.#take(change)
+      const reply = await fetchChanges(this.#cluster, this.revision)
+      const changes = changesOf({ ...reply, changes: reply.changes.filter(({ key }) => !backgroundKeyPattern.test(key)) })
+      this.checker.applyChanges(changes, reply.revision)
+      for (const change of changes) this.#recordChange(change)
       more = reply.more
     }
   }
 
-  since(from: Position): Pick<Phase, 'requests' | 'changes' | 'commands' | 'objects'> {
-    const asked = this.asked.slice(from.asked)
+  since(from: RecorderPosition): Pick<RunPhase, 'requests' | 'changes' | 'commands' | 'objects'> {
+    const operatorRequests = this.operatorRequests.slice(from.operatorRequests)
     return {
-      requests: asked.filter(entry => hasFailed(entry) || !(isRead(entry) || isBackground(entry) || entry.command !== undefined)),
-      commands: asked.filter(({ command, code }) => command !== undefined && code === switchingProtocols),
+      requests: operatorRequests.filter(
+        entry => hasFailed(entry) || !(isRead(entry) || isBackgroundRequest(entry) || entry.command !== undefined)
+      ),
+      commands: operatorRequests.filter(({ command, code }) => command !== undefined && code === switchingProtocols),
       changes: this.changes.slice(from.changes),
       objects: [...this.#touched.values()]
     }
   }
 
-  readsSince(from: Position): HistoryEntry[] {
-    const reads = this.asked.slice(from.asked).filter(entry => isRead(entry) && entry.verb !== 'watch' && !isBackground(entry))
+  readsSince(from: RecorderPosition): HistoryEntry[] {
+    const reads = this.operatorRequests
+      .slice(from.operatorRequests)
+      .filter(entry => isRead(entry) && entry.verb !== 'watch' && !isBackgroundRequest(entry))
     return reads.slice(0, readsMax)
   }
 
   /** Returns the resources of the operator's successful requests that match `isWanted`, starting at index `from`. */
   resources(isWanted: (entry: HistoryEntry) => boolean, from = 0): string[] {
-    const entries = this.asked.slice(from).filter(entry => entry.code === 200 && !isBackground(entry) && isWanted(entry))
-    return [...new Set(entries.map(resourceOf))]
+    const entries = this.operatorRequests.slice(from).filter(entry => entry.code === 200 && !isBackgroundRequest(entry) && isWanted(entry))
+    return [...new Set(entries.map(qualifiedResourceOf))]
   }
 
   /** Recomputes the value only after something new has been recorded. */
-  cached<T>(compute: () => T): () => T {
-    let known: { readonly count: number; readonly value: T } | undefined
+  memoize<T>(compute: () => T): () => T {
+    let memo: { readonly count: number; readonly value: T } | undefined
     return () => {
       const count = this.history.length + this.changes.length
-      if (known?.count !== count) known = { count, value: compute() }
-      return known.value
+      if (memo?.count !== count) memo = { count, value: compute() }
+      return memo.value
     }
   }
 
-  #take({ key, revision, object }: StoredChange<KubernetesObject>): void {
+  #recordChange({ key, revision, object }: StoredChange<KubernetesObject>): void {
     const before = this.#stored.get(key)
     this.#stored.set(key, object)
     const last = object ?? before
@@ -147,6 +151,6 @@ export class Recorder {
 }
 
 const hasFailed = (entry: HistoryEntry): boolean =>
-  entry.denied !== undefined || (entry.fault !== undefined && entry.code === 500 && !isBackground(entry))
+  entry.denied !== undefined || (entry.fault !== undefined && entry.code === 500 && !isBackgroundRequest(entry))
 
 const isRead = ({ verb, command, denied }: HistoryEntry): boolean => reads.includes(verb) && command === undefined && denied === undefined

@@ -8,11 +8,11 @@ import * as fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { deserialize, serialize } from 'node:v8'
-import { processUrl } from '../../cluster/index.js'
-import type { Run } from '../analysis/index.js'
+import { clusterProcessUrl } from '../../cluster/index.js'
+import type { RecordedRun } from '../analysis/index.js'
 
-export interface KeptReference {
-  readonly runs: readonly Run[]
+export interface CachedReference {
+  readonly runs: readonly RecordedRun[]
   readonly quietMs: number
   readonly fixedPorts: readonly number[]
   readonly inCluster: boolean
@@ -30,22 +30,22 @@ export class ReferenceCache {
 
   /**
    * The cache key covers `input`, which is everything that the reference depends on. It also covers the contents of
-   * each file that one of `words` names, directly or as `--flag=FILE`.
+   * each file that one of `args` names, directly or as `--flag=FILE`.
    */
-  constructor(folder: string, input: unknown, words: readonly string[]) {
+  constructor(folder: string, input: unknown, args: readonly string[]) {
     const variables = Object.entries(process.env).filter(([name]) => name === 'PATH' || name.startsWith('KABUKI_'))
-    const hash = createHash('sha256').update(JSON.stringify([process.version, process.cwd(), variables.sort(), input], asText))
+    const hash = createHash('sha256').update(JSON.stringify([process.version, process.cwd(), variables.sort(), input], jsonReplacer))
     // The key also covers kabuki's own code. The build names its chunks after their contents, so it is enough to hash
     // their names and the entry points.
-    const cluster = fileURLToPath(processUrl)
+    const cluster = fileURLToPath(clusterProcessUrl)
     hash.update(fs.readdirSync(dirname(cluster)).join())
-    for (const file of [cluster, fileURLToPath(import.meta.url), ...words.flatMap(word => [word, ...word.split('=').slice(1)])])
+    for (const file of [cluster, fileURLToPath(import.meta.url), ...args.flatMap(arg => [arg, ...arg.split('=').slice(1)])])
       addFile(hash, file)
     this.#folder = folder
     this.#file = join(folder, `${hash.digest('hex')}.reference`)
   }
 
-  read(): KeptReference | undefined {
+  read(): CachedReference | undefined {
     try {
       const { uid, size } = fs.statSync(this.#file)
       if (uid !== process.getuid?.() || size > entryBytesMax) return undefined
@@ -57,14 +57,14 @@ export class ReferenceCache {
   }
 
   /** Returns an error message if the reference could not be cached. The least recently used entries are evicted. */
-  write(kept: KeptReference): string | undefined {
-    const bytes = serialize(kept) // Unlike JSON, this preserves which objects are identical.
+  write(reference: CachedReference): string | undefined {
+    const bytes = serialize(reference) // Unlike JSON, this preserves which objects are identical.
     if (bytes.length > entryBytesMax) return `it is larger than ${entryBytesMax >> 20} MiB`
-    const fresh = `${this.#file}.${process.pid}`
+    const tempFile = `${this.#file}.${process.pid}`
     try {
       fs.mkdirSync(this.#folder, { recursive: true, mode: 0o700 })
-      fs.writeFileSync(fresh, bytes, { mode: 0o600, flag: 'wx' })
-      fs.renameSync(fresh, this.#file)
+      fs.writeFileSync(tempFile, bytes, { mode: 0o600, flag: 'wx' })
+      fs.renameSync(tempFile, this.#file)
       const files = fs.readdirSync(this.#folder).flatMap(name => (entryName.test(name) ? join(this.#folder, name) : []))
       const usedMs = (file: string): number => fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0
       for (const file of files.sort((a, b) => usedMs(b) - usedMs(a)).slice(entriesMax)) fs.rmSync(file, { force: true })
@@ -75,7 +75,7 @@ export class ReferenceCache {
   }
 }
 
-const asText = (_name: string, value: unknown): unknown =>
+const jsonReplacer = (_name: string, value: unknown): unknown =>
   typeof value === 'function' || typeof value === 'bigint' ? String(value) : value
 
 function addFile(hash: Hash, file: string): void {

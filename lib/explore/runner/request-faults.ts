@@ -1,49 +1,49 @@
-// Implements the plans `lose-late`, `read` and `conflict`. Each ends its fault in the action that began it, so a fault never outlasts its step.
+// Implements the plans `lose-late`, `read` and `causeConflict`. Each ends its fault in the action that began it, so a fault never outlasts its step.
 
 import type { OpenRequest } from '../../kubernetes/apiserver/index.js'
-import { ApiError, type Client, openRequests } from '../../testing/index.js'
+import { ApiError, type Client, fetchOpenRequests } from '../../testing/index.js'
 import type { Plan } from '../analysis/index.js'
-import { addRequestRule, addRule, addWriteRule, fireAt, oldViewMs } from './fault-rules.js'
-import type { Runner } from './runner.js'
+import { addRequestRule, addRule, addWriteRule, recordFiredAtRequest, staleCacheMs } from './fault-rules.js'
+import type { StepRunner } from './runner.js'
 import { waitUntilIdle } from './step-waits.js'
 
-export async function loseLate(runner: Runner, plan: Plan): Promise<void> {
+export async function loseResponseWithLaggingWatch(runner: StepRunner, plan: Plan): Promise<void> {
   // Both rules count the same writes. The first holds the write until the watch lags, and passes it on to the second.
   const write = await addWriteRule(runner, plan, { hold: 'before' })
   const lost = await addWriteRule(runner, plan, { loseAnswer: true })
-  runner.when(write, async () => {
+  runner.onRuleFired(write, async () => {
     const lag = await addRule(runner, { resource: plan.resource as string, watch: 'hold' })
     await write.heal()
-    await waitUntilIdle(runner, oldViewMs)
+    await waitUntilIdle(runner, staleCacheMs)
     await Promise.all([lag.heal(), lost.heal()])
-    if ((await lost.hits()) > 0) await fireAt(runner, lost)
+    if ((await lost.hits()) > 0) await recordFiredAtRequest(runner, lost)
   })
-  await runner.begin()
-  await runner.finish()
+  await runner.startStep()
+  await runner.finishStep()
 }
 
-export async function failRead(runner: Runner, plan: Plan): Promise<void> {
+export async function failRead(runner: StepRunner, plan: Plan): Promise<void> {
   const rule = await addRequestRule(runner, plan, { fail: 500 })
-  runner.when(rule, () => fireAt(runner, rule))
-  await runner.begin()
-  await runner.finish()
+  runner.onRuleFired(rule, () => recordFiredAtRequest(runner, rule))
+  await runner.startStep()
+  await runner.finishStep()
 }
 
-export async function conflict(runner: Runner, plan: Plan): Promise<void> {
+export async function causeConflict(runner: StepRunner, plan: Plan): Promise<void> {
   const { cluster, recorder, environment } = runner
   const rule = await addWriteRule(runner, plan, { hold: 'before' })
-  runner.when(rule, async () => {
+  runner.onRuleFired(rule, async () => {
     await rule.held()
-    const held = (await openRequests(cluster, { group: environment.operator.group })).find(({ state }) => state === 'held')
+    const held = (await fetchOpenRequests(cluster, { group: environment.operator.group })).find(({ state }) => state === 'held')
     // A webhook may forbid the change. The write then succeeds, and the fault has not fired.
     if (held !== undefined)
       await touch(cluster.client, held).catch(error => (error instanceof ApiError ? undefined : Promise.reject(error)))
     await rule.heal()
     await waitUntilIdle(runner)
-    if (recorder.asked.some(({ fault, code }) => fault === rule.id && code === 409)) await fireAt(runner, rule)
+    if (recorder.operatorRequests.some(({ fault, code }) => fault === rule.id && code === 409)) await recordFiredAtRequest(runner, rule)
   })
-  await runner.begin()
-  await runner.finish()
+  await runner.startStep()
+  await runner.finishStep()
 }
 
 /**
@@ -51,7 +51,7 @@ export async function conflict(runner: Runner, plan: Plan): Promise<void> {
  * would not do, even if it were removed again: operators copy those to their children, and the copies would differ from the reference.
  */
 async function touch(client: Client, { apiGroup, resource, namespace, name }: OpenRequest): Promise<void> {
-  const path = `${await rootOf(client, apiGroup, resource)}${namespace && resource !== 'namespaces' ? `/namespaces/${namespace}` : ''}/${resource}/${name}`
+  const path = `${await findApiRoot(client, apiGroup, resource)}${namespace && resource !== 'namespaces' ? `/namespaces/${namespace}` : ''}/${resource}/${name}`
   const { apiVersion, metadata } = await client.request('GET', path)
   const fieldsV1 = { 'f:metadata': { 'f:annotations': { 'f:kabuki.dev/conflict': {} } } }
   const manager = { manager: 'someone-else', operation: 'Apply', apiVersion, fieldsType: 'FieldsV1', fieldsV1 }
@@ -60,7 +60,7 @@ async function touch(client: Client, { apiGroup, resource, namespace, name }: Op
 }
 
 /** A group's preferred version need not have all of its resources. */
-async function rootOf(client: Client, group: string, resource: string): Promise<string> {
+async function findApiRoot(client: Client, group: string, resource: string): Promise<string> {
   for (const { groupVersion } of group === '' ? [] : (await client.request('GET', `/apis/${group}`)).versions) {
     const { resources } = await client.request('GET', `/apis/${groupVersion}`)
     if (resources.some(({ name }: { name: string }) => name === resource)) return `/apis/${groupVersion}`

@@ -3,20 +3,20 @@
 import type { SkipParams, SkipReply } from '../../cluster/index.js'
 import { callControl, controlSocketPath } from '../../io/control/node/index.js'
 import type { RunningCluster } from '../../testing/index.js'
-import type { Recorder } from './recorder.js'
-import type { Supervision } from './supervision.js'
+import type { ClusterRecorder } from './recorder.js'
+import type { OperatorSupervisor } from './supervision.js'
 
 /** Calls are kept short, because the runner must react to its faults and to an abort. */
 const callMs = 300
-const answerTimeoutMs = 60_000
+const responseTimeoutMs = 60_000
 
 export class RunClock {
   readonly #cluster: RunningCluster
-  readonly #recorder: Recorder
-  readonly #operator: Supervision
+  readonly #recorder: ClusterRecorder
+  readonly #operator: OperatorSupervisor
   #isFollowed: boolean | undefined
 
-  constructor(cluster: RunningCluster, recorder: Recorder, operator: Supervision) {
+  constructor(cluster: RunningCluster, recorder: ClusterRecorder, operator: OperatorSupervisor) {
     this.#cluster = cluster
     this.#recorder = recorder
     this.#operator = operator
@@ -33,7 +33,7 @@ export class RunClock {
   async check(): Promise<boolean> {
     const { leader } = this.#operator
     const { pid } = leader
-    if (this.#isFollowed !== undefined || pid === undefined || this.#recorder.asked.length === 0) return this.isFollowed
+    if (this.#isFollowed !== undefined || pid === undefined || this.#recorder.operatorRequests.length === 0) return this.isFollowed
     const follows = await leader.followsClock()
     if (follows || leader.pid === pid) this.#isFollowed = follows
     return this.isFollowed
@@ -43,7 +43,7 @@ export class RunClock {
   async skip(ms: number, options: Pick<SkipParams, 'steps' | 'untilRequest' | 'stepMsMax'>): Promise<SkipReply> {
     const params: SkipParams = { ...options, ms: Math.ceil(ms), forMs: callMs, users: this.#operator.expectedUsers }
     const socket = controlSocketPath(this.#cluster.dataDir)
-    const reply = (await callControl(socket, { method: 'skipIdle', params }, answerTimeoutMs)) as SkipReply
+    const reply = (await callControl(socket, { method: 'skipIdle', params }, responseTimeoutMs)) as SkipReply
     this.#recorder.skippedMs += reply.skippedMs
     return reply
   }

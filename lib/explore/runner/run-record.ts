@@ -1,15 +1,23 @@
-// Records one run while it is in progress, and compares it with the reference. The result is the plain `Run` value that the oracles check.
+// Records one run while it is in progress, and compares it with the reference. The result is the plain `RecordedRun` value that the oracles check.
 
-import { brokenNow } from '../../checkers/index.js'
+import { checkInvariants } from '../../checkers/index.js'
 import type { Violation } from '../../testing/index.js'
-import { isExpected, type Mark, type Phase, type Plan, type RecordedStep, type Reference, type Run } from '../analysis/index.js'
-import type { SearchOptions, Step } from './options.js'
-import type { Position, Recorder } from './recorder.js'
+import {
+  lastStepMatchesReference,
+  type Plan,
+  type RecordedRun,
+  type RecordedStep,
+  type Reference,
+  type RunPhase,
+  type TimelineMark
+} from '../analysis/index.js'
+import type { SearchOptions, WorkloadStep } from './options.js'
+import type { ClusterRecorder, RecorderPosition } from './recorder.js'
 
 export interface RunSpec {
   readonly plan?: Plan
   readonly omitted?: string
-  readonly route?: Route
+  readonly route?: CustomSteps
   /** Unset while the reference is being learned. Each step then ends when the operator has been idle for `patienceMs`. */
   readonly reference?: Reference
   readonly patienceMs: number
@@ -25,14 +33,14 @@ export interface RunSpec {
 }
 
 /** Steps that replace the user's steps. The runner does not append its usual steps that delete and recreate the objects. */
-export interface Route {
-  readonly steps: readonly Step[]
+export interface CustomSteps {
+  readonly steps: readonly WorkloadStep[]
   /**
    * The names of the steps that are not compared with the reference. Each ends when `isDone` returns true, or after
    * `patienceMs` of idle time.
    */
   readonly own?: readonly string[]
-  isDone?(run: Run, quietMs: number): boolean
+  isDone?(run: RecordedRun, quietMs: number): boolean
 }
 
 export const hasActed = ({ role, requests, commands }: RecordedStep): boolean =>
@@ -44,24 +52,24 @@ export class RunRecord {
   step: Pick<RecordedStep, 'name' | 'role'> = { name: 'start', role: 'start' }
   /** The current step is still being applied: it is waiting for the operator, or the API keeps failing it. */
   isApplying = false
-  refusal: string | undefined
-  fired: Run['fired']
-  deposed: Run['deposed']
-  open: { readonly from: Position; readonly beganMs: number; isAtRest: boolean; silenceMs: number }
+  rejection: string | undefined
+  fired: RecordedRun['fired']
+  deposed: RecordedRun['deposed']
+  openPhase: { readonly from: RecorderPosition; readonly startedMs: number; isAtRest: boolean; silenceMs: number }
   readonly #spec: RunSpec
   readonly #options: SearchOptions
-  readonly #recorder: Recorder
-  readonly #exits: Run['exits']
-  readonly #marks: Mark[] = []
-  readonly #broken = new Map<string, Run['broken'][number]>()
-  readonly #beganMs = performance.now()
+  readonly #recorder: ClusterRecorder
+  readonly #exits: RecordedRun['exits']
+  readonly #marks: TimelineMark[] = []
+  readonly #violations = new Map<string, RecordedRun['broken'][number]>()
+  readonly #startedMs = performance.now()
 
-  constructor(spec: RunSpec, options: SearchOptions, recorder: Recorder, exits: Run['exits']) {
+  constructor(spec: RunSpec, options: SearchOptions, recorder: ClusterRecorder, exits: RecordedRun['exits']) {
     this.#spec = spec
     this.#options = options
     this.#recorder = recorder
     this.#exits = exits
-    this.open = this.#opened()
+    this.openPhase = this.#newPhase()
   }
 
   get watched(): string[] {
@@ -69,59 +77,59 @@ export class RunRecord {
   }
 
   /** The current step as the reference recorded it. */
-  get usual(): RecordedStep | undefined {
+  get referenceStep(): RecordedStep | undefined {
     return this.#spec.reference?.runs[0]?.steps.find(({ name }) => name === this.step.name)
   }
 
-  get phase(): Phase {
-    const { from, beganMs, isAtRest, silenceMs } = this.open
-    return { ...this.#recorder.since(from), isAtRest, silenceMs, ms: this.#recorder.nowMs - beganMs }
+  get phase(): RunPhase {
+    const { from, startedMs, isAtRest, silenceMs } = this.openPhase
+    return { ...this.#recorder.since(from), isAtRest, silenceMs, ms: this.#recorder.nowMs - startedMs }
   }
 
   /** The steps that have ended, followed by the current one. */
   get stepsSoFar(): RecordedStep[] {
-    const refusal = this.refusal ?? (this.isApplying && !this.open.isAtRest ? 'the step did not end' : undefined)
+    const rejection = this.rejection ?? (this.isApplying && !this.openPhase.isAtRest ? 'the step did not end' : undefined)
     const listedAtAnyVersion = this.#recorder.resources(({ verb, resourceVersion }) => verb === 'list' && resourceVersion === '0')
     const { name, role } = this.step
     const step = { ...this.phase, name, role, isUnseen: false, watched: this.watched, listedAtAnyVersion }
-    return [...this.steps, refusal === undefined ? step : { ...step, refusal }]
+    return [...this.steps, rejection === undefined ? step : { ...step, refusal: rejection }]
   }
 
-  mark(what: Mark['what'], text: string, atMs = Date.now()): void {
+  mark(what: TimelineMark['what'], text: string, atMs = Date.now()): void {
     this.#marks.push({ atMs, what, text })
   }
 
-  isRight(steps: readonly RecordedStep[]): boolean {
-    return isExpected(this.#spec.reference as Reference, this.toRun(steps)) && this.unmet().length === 0
+  matchesReference(steps: readonly RecordedStep[]): boolean {
+    return lastStepMatchesReference(this.#spec.reference as Reference, this.toRun(steps)) && this.unmet().length === 0
   }
 
   /** An `eventually` invariant must hold after the user's last step, and after any other step after which it holds in the reference. */
   unmet(): readonly Violation[] {
     const { eventually = {}, steps } = this.#options
-    const unmet = brokenNow(eventually, this.#recorder.past.now)
+    const unmet = checkInvariants(eventually, this.#recorder.checker.snapshot)
     if (this.step.name === steps.at(-1)?.name) return unmet
-    const isKept = ({ steps }: Run, guarantee: string): boolean => steps[this.steps.length]?.kept?.includes(guarantee) === true
-    return unmet.filter(({ guarantee }) => this.#spec.reference?.runs.every(run => isKept(run, guarantee)))
+    const heldIn = ({ steps }: RecordedRun, guarantee: string): boolean => steps[this.steps.length]?.kept?.includes(guarantee) === true
+    return unmet.filter(({ guarantee }) => this.#spec.reference?.runs.every(run => heldIn(run, guarantee)))
   }
 
-  noteBroken(unmet: readonly Violation[], step = this.step.name): void {
-    for (const broken of [...this.#recorder.past.broken, ...unmet])
-      if (!this.#broken.has(broken.guarantee)) this.#broken.set(broken.guarantee, { ...broken, step })
+  recordViolations(unmet: readonly Violation[], step = this.step.name): void {
+    for (const violation of [...this.#recorder.checker.violations, ...unmet])
+      if (!this.#violations.has(violation.guarantee)) this.#violations.set(violation.guarantee, { ...violation, step })
   }
 
   endStep(isUnseen: boolean, unwatched: readonly string[] = []): void {
     const invariants = Object.entries(this.#options.eventually ?? {})
-    const kept = invariants.filter(([, invariant]) => !invariant(this.#recorder.past.now)).map(([guarantee]) => guarantee)
-    const reads = this.#spec.plan === undefined ? this.#recorder.readsSince(this.open.from) : []
+    const kept = invariants.filter(([, invariant]) => !invariant(this.#recorder.checker.snapshot)).map(([guarantee]) => guarantee)
+    const reads = this.#spec.plan === undefined ? this.#recorder.readsSince(this.openPhase.from) : []
     this.push({ ...(this.stepsSoFar.at(-1) as RecordedStep), isUnseen, kept, unwatched, reads })
   }
 
   push(step: RecordedStep): void {
     this.steps.push(step)
-    this.open = this.#opened()
+    this.openPhase = this.#newPhase()
   }
 
-  toRun(steps: readonly RecordedStep[] = this.steps): Run {
+  toRun(steps: readonly RecordedStep[] = this.steps): RecordedRun {
     const { plan, omitted, patienceMs, isPatient } = this.#spec
     const { fired, deposed } = this
     return {
@@ -132,17 +140,17 @@ export class RunRecord {
       ...(deposed && { deposed }),
       steps,
       exits: this.#exits,
-      broken: [...this.#broken.values()],
+      broken: [...this.#violations.values()],
       patienceMs,
       log: '',
       secrets: this.#recorder.secrets,
       history: this.#recorder.history,
       marks: this.#marks.toSorted((a, b) => a.atMs - b.atMs),
-      ms: performance.now() - this.#beganMs
+      ms: performance.now() - this.#startedMs
     }
   }
 
-  #opened(): RunRecord['open'] {
-    return { from: this.#recorder.position, beganMs: this.#recorder.nowMs, isAtRest: true, silenceMs: 0 }
+  #newPhase(): RunRecord['openPhase'] {
+    return { from: this.#recorder.position, startedMs: this.#recorder.nowMs, isAtRest: true, silenceMs: 0 }
   }
 }

@@ -1,15 +1,15 @@
 // Drives one run on one cluster, step by step. The faults in faults.ts call these methods to control their step.
 
-import { openRequests, type Program, type RuleHandle, type RunningCluster } from '../../testing/index.js'
-import { type RecordedStep, type Run, resourceOf, stateText } from '../analysis/index.js'
+import { fetchOpenRequests, type Program, type RuleHandle, type RunningCluster } from '../../testing/index.js'
+import { qualifiedResourceOf, type RecordedRun, type RecordedStep, stateFingerprint } from '../analysis/index.js'
 import type { SearchOptions } from './options.js'
-import { isOwnFailure } from './overload.js'
-import type { Recorder } from './recorder.js'
+import { isInternalFailure } from './overload.js'
+import type { ClusterRecorder } from './recorder.js'
 import { RunClock } from './run-clock.js'
 import { hasActed, RunRecord, type RunSpec } from './run-record.js'
-import { closingSteps, perform, type RunStep, userSteps } from './script.js'
+import { applyStepWithRetries, closingSteps, type RunStep, userSteps } from './script.js'
 import { startMsMin, waitAfterRestart, waitForLateWrites, waitForNextSecond, waitForStepEnd } from './step-waits.js'
-import { Supervision } from './supervision.js'
+import { OperatorSupervisor } from './supervision.js'
 import type { RunState } from './wait.js'
 
 export interface RunEnvironment {
@@ -23,17 +23,17 @@ export interface RunEnvironment {
 }
 
 /** All resources except those that change no matter what the operator does. */
-export const foreground = '-leases,-events'
-const answerDelayMs = 20
+export const foregroundResources = '-leases,-events'
+const responseDelayMs = 20
 const logCharactersMax = 256 << 10
 
-export class Runner implements RunState {
+export class StepRunner implements RunState {
   readonly cluster: RunningCluster
-  readonly recorder: Recorder
+  readonly recorder: ClusterRecorder
   readonly signal: AbortSignal
   readonly environment: RunEnvironment
   readonly spec: RunSpec
-  readonly operator: Supervision
+  readonly operator: OperatorSupervisor
   readonly record: RunRecord
   readonly clock: RunClock
   /** The store's revision before each step. */
@@ -41,20 +41,20 @@ export class Runner implements RunState {
   lateWrites = 0
   readonly #script: RunStep[]
   #trigger: { readonly rule: RuleHandle; action(): unknown } | undefined
-  #ahead: RuleHandle | undefined
-  #isWrong = false
+  #responseDelayRule: RuleHandle | undefined
+  #hasWrongState = false
   /** The error if a step failed because of kabuki itself. The run then gives no information about the operator or the step. */
   #failure: unknown
 
-  constructor(environment: RunEnvironment, recorder: Recorder, spec: RunSpec, signal: AbortSignal) {
+  constructor(environment: RunEnvironment, recorder: ClusterRecorder, spec: RunSpec, signal: AbortSignal) {
     this.environment = environment
     this.cluster = environment.cluster
     this.recorder = recorder
     this.signal = signal
     this.spec = spec
     const [watched = [], ...others] = spec.reference?.runs.map(({ steps }) => steps[0]?.watched ?? []) ?? []
-    const always = watched.filter(resource => others.every(other => other.includes(resource)))
-    this.operator = new Supervision(environment.operator, recorder, always, (what, text) => this.record.mark(what, text))
+    const alwaysWatched = watched.filter(resource => others.every(other => other.includes(resource)))
+    this.operator = new OperatorSupervisor(environment.operator, recorder, alwaysWatched, (what, text) => this.record.mark(what, text))
     this.record = new RunRecord(spec, environment.options, recorder, this.operator.exits)
     this.clock = new RunClock(this.cluster, recorder, this.operator)
     this.#script = [
@@ -66,7 +66,7 @@ export class Runner implements RunState {
   /** The name of the next step, or undefined if there is none or the last one ended in a wrong state. */
   get next(): string | undefined {
     const { steps, step } = this.record
-    if (this.#isWrong || (steps.length > 0 && step.name === this.spec.lastStep)) return undefined
+    if (this.#hasWrongState || (steps.length > 0 && step.name === this.spec.lastStep)) return undefined
     if (this.spec.firstWriteMs !== undefined && steps.some(hasActed)) return undefined
     if (steps.length === this.#script.length && step.role === 'user' && this.spec.route === undefined) {
       const hasRest = this.spec.reference?.runs[0]?.steps.some(({ name }) => name === 'delete-rest')
@@ -75,19 +75,19 @@ export class Runner implements RunState {
     return this.#script[steps.length]?.name
   }
 
-  get run(): Run {
+  get run(): RecordedRun {
     return { ...this.record.toRun(), ...(this.clock.isFollowed && { followsClock: true }), log: this.operator.log.slice(-logCharactersMax) }
   }
 
   /** Starts to apply the next step, without waiting for it. */
-  async begin(): Promise<void> {
+  async startStep(): Promise<void> {
     const { record } = this
     const name = this.next as string
     const step = this.#script[record.steps.length] as RunStep
     // Operators compare timestamps, which have whole seconds. In the reference, no two steps fall into the same second.
     if (step.role === 'user' && record.step.role === 'user') await waitForNextSecond(this)
     record.step = step
-    record.refusal = undefined
+    record.rejection = undefined
     this.revisions.set(name, this.recorder.revision)
     record.mark('step', `Step ${name} begins`)
     if (name === this.spec.omitted) return
@@ -95,10 +95,10 @@ export class Runner implements RunState {
     record.isApplying = true
     // While a plan keeps the operator down, its webhooks are down too.
     const isKeptDown = (): boolean => this.operator.leader.pid === undefined && this.operator.exits.length === 0
-    void perform(step, this.cluster, { forMs: Math.max(startMsMin, this.spec.patienceMs), isKeptDown }, this.signal)
+    void applyStepWithRetries(step, this.cluster, { forMs: Math.max(startMsMin, this.spec.patienceMs), isKeptDown }, this.signal)
       .catch(error => {
-        if (isOwnFailure(error)) this.#failure = error
-        record.refusal = error instanceof Error ? error.message : String(error)
+        if (isInternalFailure(error)) this.#failure = error
+        record.rejection = error instanceof Error ? error.message : String(error)
       })
       .finally(() => {
         record.isApplying = false
@@ -110,33 +110,33 @@ export class Runner implements RunState {
   }
 
   /** Waits for the step to end, and closes it. */
-  async finish(): Promise<boolean> {
+  async finishStep(): Promise<boolean> {
     const { omitted, lastStep, lateWaitMs } = this.spec
     const { name } = this.record.step
-    if (name === omitted) return this.skip()
-    const isRight = await this.waitForStepEnd()
-    if (isRight && name === lastStep && lateWaitMs !== undefined) this.lateWrites = await waitForLateWrites(this, lateWaitMs)
-    return this.close(isRight)
+    if (name === omitted) return this.skipStep()
+    const isAsExpected = await this.waitForStepEnd()
+    if (isAsExpected && name === lastStep && lateWaitMs !== undefined) this.lateWrites = await waitForLateWrites(this, lateWaitMs)
+    return this.closeStep(isAsExpected)
   }
 
   /** Closes a step that has settled. A wrong state ends the run, after a check of whether a restart fixes it. */
-  async close(isRight: boolean): Promise<boolean> {
+  async closeStep(isAsExpected: boolean): Promise<boolean> {
     if (this.#failure !== undefined) throw this.#failure
     const { record } = this
-    record.mark('judged', `Step ${record.step.name} ends ${isRight ? 'as expected' : 'in a wrong state'}`)
+    record.mark('judged', `Step ${record.step.name} ends ${isAsExpected ? 'as expected' : 'in a wrong state'}`)
     // It does not matter that a step gave up waiting for a slow operator if the final state is right.
-    if (isRight) record.refusal = undefined
-    record.noteBroken(record.unmet())
-    record.endStep(false, isRight ? [] : await this.#unwatched())
-    this.#isWrong = !isRight
-    if (!isRight && this.spec.reference !== undefined && this.spec.route === undefined && record.steps.at(-1)?.isAtRest)
+    if (isAsExpected) record.rejection = undefined
+    record.recordViolations(record.unmet())
+    record.endStep(false, isAsExpected ? [] : await this.#unwatched())
+    this.#hasWrongState = !isAsExpected
+    if (!isAsExpected && this.spec.reference !== undefined && this.spec.route === undefined && record.steps.at(-1)?.isAtRest)
       await this.restart()
-    return isRight
+    return isAsExpected
   }
 
   /** Closes a step that the operator has not seen. */
-  skip(): boolean {
-    this.record.noteBroken([])
+  skipStep(): boolean {
+    this.record.recordViolations([])
     this.record.endStep(true)
     return true
   }
@@ -148,10 +148,10 @@ export class Runner implements RunState {
     const restarted = (): RecordedStep => ({ ...last, restart: record.phase })
     await this.operator.kill()
     await this.operator.start()
-    const isRight = this.recorder.cached(() => record.isRight([...record.steps, restarted()]))
-    await waitAfterRestart(this, this.#isWrong, isRight)
-    this.#isWrong ||= !isRight()
-    record.noteBroken([])
+    const isAsExpected = this.recorder.memoize(() => record.matchesReference([...record.steps, restarted()]))
+    await waitAfterRestart(this, this.#hasWrongState, isAsExpected)
+    this.#hasWrongState ||= !isAsExpected()
+    record.recordViolations([])
     record.push(restarted())
   }
 
@@ -160,30 +160,36 @@ export class Runner implements RunState {
    * random: runs without a fault disagree, and a stale-cache bug shows in every plan instead of only those that delay a watch.
    * The oldest matching rule takes a request, so call this again after a plan has added its own rule.
    */
-  async putWatchesAhead(): Promise<void> {
-    const before = this.#ahead
+  async delayWriteResponses(): Promise<void> {
+    const before = this.#responseDelayRule
     const { group } = this.environment.operator
-    this.#ahead = await this.cluster.chaos.api({ group, resource: foreground, changes: true, hold: 'after', delayMs: answerDelayMs })
+    this.#responseDelayRule = await this.cluster.chaos.api({
+      group,
+      resource: foregroundResources,
+      changes: true,
+      hold: 'after',
+      delayMs: responseDelayMs
+    })
     await before?.heal()
   }
 
   /** Calls `action` once, when the rule has fired. */
-  when(rule: RuleHandle, action: () => unknown): void {
+  onRuleFired(rule: RuleHandle, action: () => unknown): void {
     this.#trigger = { rule, action }
   }
 
-  fire(revision = this.recorder.revision, atMs = Date.now()): void {
+  recordFired(revision = this.recorder.revision, atMs = Date.now()): void {
     const { step = '', text = '' } = this.spec.plan ?? {}
     this.record.fired = { step, revision }
     this.record.mark('fault', `Fault: ${text}`, atMs)
   }
 
-  async react(): Promise<boolean> {
+  async runPendingAction(): Promise<boolean> {
     if (this.#failure !== undefined) throw this.#failure
     const { steps, step } = this.record
     // Between two steps, the active fault belongs to the next one.
     const name = (steps.at(-1)?.name === step.name && this.next) || step.name
-    if (await this.operator.look(name, this.spec.reference !== undefined)) return true
+    if (await this.operator.handleExits(name, this.spec.reference !== undefined)) return true
     const trigger = this.#trigger
     if (trigger === undefined || (await trigger.rule.hits()) === 0) return false
     this.#trigger = undefined
@@ -192,11 +198,16 @@ export class Runner implements RunState {
   }
 
   stateText(): string {
-    return stateText(this.record.toRun(this.record.stepsSoFar), { reference: this.spec.reference, ignore: this.environment.options.ignore })
+    return stateFingerprint(this.record.toRun(this.record.stepsSoFar), {
+      reference: this.spec.reference,
+      ignore: this.environment.options.ignore
+    })
   }
 
   async #unwatched(): Promise<string[]> {
-    const open = await openRequests(this.cluster, { group: this.environment.operator.group })
-    return this.record.watched.filter(resource => !open.some(request => request.verb === 'watch' && resourceOf(request) === resource))
+    const open = await fetchOpenRequests(this.cluster, { group: this.environment.operator.group })
+    return this.record.watched.filter(
+      resource => !open.some(request => request.verb === 'watch' && qualifiedResourceOf(request) === resource)
+    )
   }
 }

@@ -2,10 +2,10 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { objectsIn, readDocuments } from '../../kubernetes/yaml/index.js'
-import { savedText } from '../../runtime/std/index.js'
+import { flattenManifestLists, readDocuments } from '../../kubernetes/yaml/index.js'
+import { decodeTextFile } from '../../runtime/std/index.js'
 import type { KubernetesObject, RunningCluster } from '../../testing/index.js'
-import type { Step } from './options.js'
+import type { WorkloadStep } from './options.js'
 
 /** The path of a manifest file or folder, or a single step. */
 export type ExploreStep =
@@ -14,7 +14,7 @@ export type ExploreStep =
   | { readonly name: string; run(cluster: RunningCluster): unknown }
 
 export interface Workload {
-  readonly steps: readonly Step[]
+  readonly steps: readonly WorkloadStep[]
   /** CRDs and webhooks found in the steps are installed before the operator starts. */
   readonly crds: readonly KubernetesObject[]
   readonly webhooks: readonly KubernetesObject[]
@@ -36,41 +36,41 @@ export const isModule = (file: string): boolean => /\.[cm]?[jt]s$/i.test(file)
 const isCrd = ({ kind }: KubernetesObject): boolean => kind === 'CustomResourceDefinition'
 const isWebhook = ({ kind }: KubernetesObject): boolean => /^(Mutating|Validating)WebhookConfiguration$/.test(kind)
 
-export function readWorkload(given: ExploreStep | readonly ExploreStep[]): Workload {
-  const read = [given].flat().flatMap(stepsOf)
-  const objects = read.flatMap(step => ('objects' in step ? step.objects : []))
+export function readWorkload(input: ExploreStep | readonly ExploreStep[]): Workload {
+  const parsedSteps = [input].flat().flatMap(stepsOf)
+  const objects = parsedSteps.flatMap(step => ('objects' in step ? step.objects : []))
   if (objects.length > objectsMax) throw new Error(`the steps have ${objects.length} objects; at most ${objectsMax} are supported`)
-  const steps = uniquelyNamed(read.flatMap(splitAtRepeats))
+  const steps = assignUniqueNames(parsedSteps.flatMap(splitAtRepeats))
   if (steps.length === 0) throw new Error('the steps have nothing to apply: add an object for the operator to work on')
   if (steps.length > stepsMax) throw new Error(`there are ${steps.length} steps; at most ${stepsMax} are supported`)
-  const made = new Set(objects.filter(({ kind }) => kind === 'Namespace').map(({ metadata }) => metadata.name))
-  const namespaces = [...new Set(objects.flatMap(({ metadata }) => metadata.namespace || []))].filter(name => !made.has(name))
+  const created = new Set(objects.filter(({ kind }) => kind === 'Namespace').map(({ metadata }) => metadata.name))
+  const namespaces = [...new Set(objects.flatMap(({ metadata }) => metadata.namespace || []))].filter(name => !created.has(name))
   return { steps, crds: objects.filter(isCrd), webhooks: objects.filter(isWebhook), namespaces }
 }
 
-function stepsOf(step: ExploreStep, at: number): Step[] {
+function stepsOf(step: ExploreStep, at: number): WorkloadStep[] {
   if (typeof step === 'string') return filesAt(step).map(stepInFile)
   const { name, apply, run, ...rest } = { ...step } as Record<string, unknown>
-  const isWhole = (apply === undefined ? typeof run === 'function' : run === undefined) && Object.keys(rest).length === 0
-  if (typeof name !== 'string' || !isWhole) throw new Error(`step ${at + 1} must be a path, { name, apply } or { name, run(cluster) }`)
+  const isWellFormed = (apply === undefined ? typeof run === 'function' : run === undefined) && Object.keys(rest).length === 0
+  if (typeof name !== 'string' || !isWellFormed) throw new Error(`step ${at + 1} must be a path, { name, apply } or { name, run(cluster) }`)
   if ('run' in step && apply === undefined) return [{ name, run: cluster => step.run(cluster) }]
-  return [{ name, objects: within(`step ${name}`, () => manifestsIn(typeof apply === 'string' ? readDocuments(apply) : [apply])) }]
+  return [{ name, objects: withErrorPrefix(`step ${name}`, () => manifestsIn(typeof apply === 'string' ? readDocuments(apply) : [apply])) }]
 }
 
 // Files -----------------------------------------------------------------------------------------------
 
 /** Picks the same files from a folder as `kubectl apply -f`. The sort is numeric, so `10-a` comes after `9-b`. */
-function filesAt(given: string): string[] {
-  const stats = fs.statSync(given, { throwIfNoEntry: false })
-  if (stats === undefined) throw new Error(`${given} not found: the steps must be a folder of manifests, a manifest or a JS module`)
-  if (!stats.isDirectory()) return [given]
-  const all = fs.readdirSync(given)
-  for (const name of all.filter(name => kustomizationName.test(name))) refuseChanges(path.join(given, name))
+function filesAt(inputPath: string): string[] {
+  const stats = fs.statSync(inputPath, { throwIfNoEntry: false })
+  if (stats === undefined) throw new Error(`${inputPath} not found: the steps must be a folder of manifests, a manifest or a JS module`)
+  if (!stats.isDirectory()) return [inputPath]
+  const all = fs.readdirSync(inputPath)
+  for (const name of all.filter(name => kustomizationName.test(name))) rejectKustomizeChanges(path.join(inputPath, name))
   const names = all.filter(name => manifestName.test(name) && !kustomizationName.test(name))
   const module = all.find(isModule)
-  const instead = module === undefined ? 'put a sample object there' : `to use a module, pass its file: ${path.join(given, module)}`
-  if (names.length === 0) throw new Error(`${given} has no .yaml, .yml or .json file: ${instead}`)
-  return names.sort(byName).map(name => path.join(given, name))
+  const advice = module === undefined ? 'put a sample object there' : `to use a module, pass its file: ${path.join(inputPath, module)}`
+  if (names.length === 0) throw new Error(`${inputPath} has no .yaml, .yml or .json file: ${advice}`)
+  return names.sort(byName).map(name => path.join(inputPath, name))
 }
 
 const collator = new Intl.Collator('en', { numeric: true })
@@ -79,52 +79,55 @@ const collator = new Intl.Collator('en', { numeric: true })
 const byName = (a: string, b: string): number => collator.compare(path.parse(a).name, path.parse(b).name) || collator.compare(a, b)
 
 /** The kustomization in kubebuilder's `config/samples` only lists files. One that modifies them must not be ignored silently. */
-function refuseChanges(file: string): void {
-  const fields = within(file, () => Object.entries(documentsIn(file)[0] ?? {}))
+function rejectKustomizeChanges(file: string): void {
+  const fields = withErrorPrefix(file, () => Object.entries(documentsIn(file)[0] ?? {}))
   const [change] = fields.find(([name, value]) => value !== null && !['apiVersion', 'kind', 'metadata', 'resources'].includes(name)) ?? []
   if (change === undefined) return
   throw new Error(`${file} sets ${change}, which steps do not support: pass the output of \`kubectl kustomize ${path.dirname(file)}\``)
 }
 
-const stepInFile = (file: string): Step => ({ name: path.parse(file).name, objects: within(file, () => manifestsIn(documentsIn(file))) })
+const stepInFile = (file: string): WorkloadStep => ({
+  name: path.parse(file).name,
+  objects: withErrorPrefix(file, () => manifestsIn(documentsIn(file)))
+})
 
 function documentsIn(file: string): readonly unknown[] {
   if (isModule(file)) throw new Error('a module defines all the steps: pass it to the command on its own, or import it in a test')
   const stats = fs.statSync(file)
   if (!stats.isFile()) throw new Error('not a regular file')
   if (stats.size > fileBytesMax) throw new Error(`it is larger than ${fileBytesMax >> 20} MiB`)
-  return readDocuments(savedText(fs.readFileSync(file)))
+  return readDocuments(decodeTextFile(fs.readFileSync(file)))
 }
 
-function within<T>(place: string, read: () => T): T {
+function withErrorPrefix<T>(prefix: string, read: () => T): T {
   try {
     return read()
   } catch (error) {
-    throw new Error(`${place}: ${(error as Error).message}`, { cause: error })
+    throw new Error(`${prefix}: ${(error as Error).message}`, { cause: error })
   }
 }
 
 // Objects ---------------------------------------------------------------------------------------------
 
 function manifestsIn(documents: readonly unknown[]): KubernetesObject[] {
-  const found = objectsIn(documents.flat()) as Partial<KubernetesObject>[]
+  const found = flattenManifestLists(documents.flat()) as Partial<KubernetesObject>[]
   return found.map((object, at) => {
-    const which = found.length === 1 ? 'it' : `object ${at + 1}`
-    if (typeof object !== 'object' || object === null) throw new Error(`${which} is not a Kubernetes object`)
-    const lacked = ['apiVersion', 'kind'].find(field => typeof object[field] !== 'string')
-    if (lacked !== undefined) throw new Error(`${which} has no ${lacked}`)
+    const label = found.length === 1 ? 'it' : `object ${at + 1}`
+    if (typeof object !== 'object' || object === null) throw new Error(`${label} is not a Kubernetes object`)
+    const missingField = ['apiVersion', 'kind'].find(field => typeof object[field] !== 'string')
+    if (missingField !== undefined) throw new Error(`${label} has no ${missingField}`)
     // The output of `kubectl get -o yaml` has these fields, and other clusters reject them.
     const { uid: _, resourceVersion: __, managedFields: ___, creationTimestamp: ____, ...metadata } = object.metadata ?? {}
-    if ((metadata.name ?? '') === '') throw new Error(`${which} has no metadata.name, which server-side apply requires`)
+    if ((metadata.name ?? '') === '') throw new Error(`${label} has no metadata.name, which server-side apply requires`)
     for (const field of ['name', 'namespace'])
       if (typeof (metadata[field] ?? '') !== 'string')
-        throw new Error(`${which} has a metadata.${field} that is not a string: put it in quotes`)
+        throw new Error(`${label} has a metadata.${field} that is not a string: put it in quotes`)
     return { ...object, metadata } as KubernetesObject
   })
 }
 
 /** A new step begins where a file repeats an object. Otherwise the operator might never see the first version. */
-function splitAtRepeats(step: Step): Step[] {
+function splitAtRepeats(step: WorkloadStep): WorkloadStep[] {
   if (!('objects' in step)) return [step]
   const parts: Map<string, KubernetesObject>[] = []
   for (const object of step.objects.filter(object => !isCrd(object) && !isWebhook(object))) {
@@ -136,16 +139,16 @@ function splitAtRepeats(step: Step): Step[] {
 }
 
 /** Step names appear in plan ids, which users type into shells. */
-function uniquelyNamed(steps: readonly Step[]): Step[] {
+function assignUniqueNames(steps: readonly WorkloadStep[]): WorkloadStep[] {
   const taken = new Set(addedNames)
   return steps.map(step => {
     const words = step.name
       .normalize('NFKD')
       .replace(/\p{M}/gu, '')
       .match(/[\w.-]+/g) ?? ['step']
-    const plain = words.join('-').slice(0, nameLengthMax)
-    let name = plain
-    for (let number = 2; taken.has(name); number++) name = `${plain}-${number}`
+    const baseName = words.join('-').slice(0, nameLengthMax)
+    let name = baseName
+    for (let number = 2; taken.has(name); number++) name = `${baseName}-${number}`
     taken.add(name)
     return { ...step, name }
   })

@@ -1,34 +1,39 @@
 // Supervises the operator's processes during one run. It restarts one that exits, as a kubelet would, and tracks when its watches are open.
 
 import type { Program } from '../../testing/index.js'
-import type { Mark, OperatorExit } from '../analysis/index.js'
+import type { OperatorExit, TimelineMark } from '../analysis/index.js'
 import { lastLines } from './explore-error.js'
-import type { Recorder } from './recorder.js'
+import type { ClusterRecorder } from './recorder.js'
 
 const restartsMax = 3
 const exitLinesMax = 60
 /** controller-runtime checks every 100 ms whether its caches have synced, and only then starts to work. */
 const warmUpMs = 400
 
-interface Awaited {
+interface ExpectedWatches {
   readonly resources: readonly string[]
   readonly from: number
   readonly graceMs: number
   openedMs?: number
 }
 
-export class Supervision {
+export class OperatorSupervisor {
   readonly exits: OperatorExit[] = []
-  readonly #recorder: Recorder
-  readonly #mark: (what: Mark['what'], text: string) => void
+  readonly #recorder: ClusterRecorder
+  readonly #mark: (what: TimelineMark['what'], text: string) => void
   /** The resources that the operator watches as soon as it has started. */
   readonly #watched: readonly string[]
   /** Maps each program to the number of its exits that are already recorded. */
   readonly #programs = new Map<Program, number>()
   #leader: Program
-  #awaited: Awaited | undefined
+  #expectedWatches: ExpectedWatches | undefined
 
-  constructor(program: Program, recorder: Recorder, watched: readonly string[], mark: (what: Mark['what'], text: string) => void) {
+  constructor(
+    program: Program,
+    recorder: ClusterRecorder,
+    watched: readonly string[],
+    mark: (what: TimelineMark['what'], text: string) => void
+  ) {
     this.#leader = program
     this.#recorder = recorder
     this.#watched = watched
@@ -56,15 +61,16 @@ export class Supervision {
   }
 
   /** Whether the expected watches are open, and the operator has had a moment to act on their events. */
-  get isListening(): boolean {
-    const awaited = this.#awaited
-    if (awaited === undefined) return true
-    if (awaited.openedMs === undefined) {
-      const open = this.#recorder.resources(({ verb }) => verb === 'watch', awaited.from)
-      if (this.#recorder.asked.length === awaited.from || !awaited.resources.every(one => open.includes(one))) return false
-      awaited.openedMs = this.#recorder.nowMs
+  get isWatching(): boolean {
+    const expected = this.#expectedWatches
+    if (expected === undefined) return true
+    if (expected.openedMs === undefined) {
+      const open = this.#recorder.resources(({ verb }) => verb === 'watch', expected.from)
+      if (this.#recorder.operatorRequests.length === expected.from || !expected.resources.every(resource => open.includes(resource)))
+        return false
+      expected.openedMs = this.#recorder.nowMs
     }
-    return this.#recorder.nowMs - awaited.openedMs >= awaited.graceMs
+    return this.#recorder.nowMs - expected.openedMs >= expected.graceMs
   }
 
   /** The given program becomes the leader, and the previous one is no longer restarted. */
@@ -83,23 +89,23 @@ export class Supervision {
   async kill(program = this.#leader): Promise<void> {
     if (program.pid === undefined) return
     await program.kill()
-    this.#awaited = undefined
+    this.#expectedWatches = undefined
     this.#mark('ended', `The operator ${program.user} is killed`)
   }
 
   /** Expects the operator to open new watches on these resources. */
   async expectWatches(resources: readonly string[], graceMs = warmUpMs): Promise<void> {
     await this.#recorder.pull()
-    this.#awaited = { resources, graceMs, from: this.#recorder.asked.length }
+    this.#expectedWatches = { resources, graceMs, from: this.#recorder.operatorRequests.length }
   }
 
   stopExpecting(): void {
-    this.#awaited = undefined
+    this.#expectedWatches = undefined
   }
 
   /** Returns whether a process has exited on its own. */
-  async look(step: string, mayRestart: boolean): Promise<boolean> {
-    const known = this.exits.length
+  async handleExits(step: string, mayRestart: boolean): Promise<boolean> {
+    const countBefore = this.exits.length
     for (const [program, seen] of this.#programs) {
       const exit = program.exits[seen]
       if (exit === undefined) continue
@@ -107,9 +113,9 @@ export class Supervision {
       this.exits.push({ step, user: program.user, ...exit, output: lastLines(program.log, exitLinesMax) })
       this.#mark('ended', `The operator ${program.user} exits on its own`)
       if (program !== this.#leader) continue
-      this.#awaited = undefined
+      this.#expectedWatches = undefined
       if (mayRestart && this.exits.length <= restartsMax) await this.start()
     }
-    return this.exits.length > known
+    return this.exits.length > countBefore
   }
 }

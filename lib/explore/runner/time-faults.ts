@@ -1,7 +1,7 @@
 // Implements the plans that need the operator to follow the cluster's clock.
 
-import { alarmsOf, type Reference } from '../analysis/index.js'
-import { foreground, type Runner } from './runner.js'
+import { findAnomalies, type Reference } from '../analysis/index.js'
+import { foregroundResources, type StepRunner } from './runner.js'
 import { waitUntilIdle } from './step-waits.js'
 import { waitUntilQuiet } from './wait.js'
 
@@ -15,38 +15,38 @@ const stuckMs = 20_000
  */
 const silenceMs = 70 * 60_000
 
-export async function rest(runner: Runner): Promise<void> {
+export async function passIdleTime(runner: StepRunner): Promise<void> {
   const { record, recorder, clock, spec, signal } = runner
   const { restMs = restDefaultMs } = runner.environment.options
-  await runner.begin()
-  if (!(await runner.waitForStepEnd())) return void (await runner.close(false))
-  runner.fire()
-  const hasAlarm = recorder.cached(() =>
-    alarmsOf(spec.reference as Reference, record.toRun(record.stepsSoFar)).some(({ isNote }) => !isNote)
+  await runner.startStep()
+  if (!(await runner.waitForStepEnd())) return void (await runner.closeStep(false))
+  runner.recordFired()
+  const hasAnomaly = recorder.memoize(() =>
+    findAnomalies(spec.reference as Reference, record.toRun(record.stepsSoFar)).some(({ isNote }) => !isNote)
   )
   const endMs = recorder.nowMs + restMs
-  for (let steps = 0, movedMs = performance.now(); recorder.nowMs < endMs && record.open.isAtRest && !hasAlarm(); ) {
+  for (let steps = 0, movedMs = performance.now(); recorder.nowMs < endMs && record.openPhase.isAtRest && !hasAnomaly(); ) {
     signal.throwIfAborted()
     const reply = await clock.skip(endMs - recorder.nowMs, { steps, stepMsMax: restMs / stepsPerRest })
     steps = reply.steps
     if (reply.skippedMs > 0) movedMs = performance.now()
-    record.open.isAtRest = performance.now() - movedMs < stuckMs
+    record.openPhase.isAtRest = performance.now() - movedMs < stuckMs
     await recorder.pull()
-    if (await runner.react()) break
+    if (await runner.runPendingAction()) break
   }
   await waitUntilIdle(runner)
-  await runner.close(true)
+  await runner.closeStep(true)
 }
 
-export async function silent(runner: Runner): Promise<void> {
+export async function silenceWatches(runner: StepRunner): Promise<void> {
   const { record, recorder, cluster, operator } = runner
-  const rule = await cluster.chaos.api({ group: operator.leader.group, resource: foreground, watch: 'drop' })
+  const rule = await cluster.chaos.api({ group: operator.leader.group, resource: foregroundResources, watch: 'drop' })
   await waitUntilIdle(runner)
   await rule.heal()
-  if ((await rule.hits()) > 0) runner.fire()
-  await runner.begin()
-  const isRight = recorder.cached(() => record.isRight(record.stepsSoFar))
-  const isOver = (quietMs: number): boolean => !record.isApplying && (quietMs >= silenceMs || isRight())
-  await waitUntilQuiet(runner, { isOver, usual: record.usual, limitMs: 2 * silenceMs })
-  await runner.finish()
+  if ((await rule.hits()) > 0) runner.recordFired()
+  await runner.startStep()
+  const matchesReference = recorder.memoize(() => record.matchesReference(record.stepsSoFar))
+  const isOver = (quietMs: number): boolean => !record.isApplying && (quietMs >= silenceMs || matchesReference())
+  await waitUntilQuiet(runner, { isOver, referenceStep: record.referenceStep, limitMs: 2 * silenceMs })
+  await runner.finishStep()
 }

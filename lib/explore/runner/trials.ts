@@ -3,58 +3,58 @@
 // the anomaly did not recur.
 
 import {
-  type Alarm,
-  alarmsOf,
-  type Difference,
+  type Anomaly,
+  type ConfirmationRuns,
   type Finding,
-  fold,
-  generalOf,
-  learn,
+  findAnomalies,
+  idGeneralizerFor,
+  learnReference,
+  mergeIntoFindings,
+  type RecordedRun,
   type Reference,
-  type Run,
-  type Trial
+  type StateDifference
 } from '../analysis/index.js'
-import type { Learned } from './learning.js'
+import type { LearnedReference } from './learning.js'
 import type { RunSpec } from './run-record.js'
 
 export interface TrialRunner {
   /** Queues a run ahead of all plans that have not started. */
-  run(spec: () => Omit<RunSpec, 'reference'>): Promise<Run>
-  patienceFor(run: Run): number
+  run(spec: () => Omit<RunSpec, 'reference'>): Promise<RecordedRun>
+  confirmTimeoutFor(run: RecordedRun): number
   /** How long an idle operator gets to recover in the first run of a plan. */
-  readonly shortPatienceMs: number
+  readonly shortTimeoutMs: number
   /** Reports that a plan that seemed to fail recovered after this much idle time. */
-  healed(run: Run, silenceMs: number): void
+  recordRecovery(run: RecordedRun, silenceMs: number): void
 }
 
 interface OpenTrial {
-  readonly first: Run
-  readonly replays: Run[]
-  omitted?: Run
+  readonly first: RecordedRun
+  readonly replays: RecordedRun[]
+  omitted?: RecordedRun
 }
 
 const replaysMax = 2
 
-export class Trials {
+export class AnomalyConfirmer {
   readonly #runner: TrialRunner
   readonly #ignore: readonly string[]
-  readonly #learned: Learned
+  readonly #learned: LearnedReference
   readonly #trials: OpenTrial[] = []
-  readonly #controls: Run[] = []
+  readonly #controls: RecordedRun[] = []
   /** Maps each anomaly key to the confirmation of the first trial that showed the anomaly. */
-  readonly #leads = new Map<string, Promise<unknown>>()
+  readonly #confirmationsByKey = new Map<string, Promise<unknown>>()
   readonly #confirmed = new Set<string>()
-  readonly #omitted = new Map<string, Promise<Run>>()
+  readonly #omitted = new Map<string, Promise<RecordedRun>>()
   /**
    * The runs without a fault that waited in full, showed no anomaly, and can still serve as the control of a trial.
    * Each is identified by the name of its last step.
    */
   readonly #spareControls = new Set<string>()
-  readonly #mistakes = new Map<string, readonly Difference[]>()
+  readonly #referenceErrors = new Map<string, readonly StateDifference[]>()
   #reference: Reference
   #confirming = 0
 
-  constructor(learned: Learned, ignore: readonly string[], runner: TrialRunner) {
+  constructor(learned: LearnedReference, ignore: readonly string[], runner: TrialRunner) {
     this.#learned = learned
     this.#reference = learned.reference
     this.#ignore = ignore
@@ -66,7 +66,7 @@ export class Trials {
     return this.#reference
   }
 
-  get alarms(): number {
+  get anomalyCount(): number {
     return this.#trials.length
   }
 
@@ -75,25 +75,25 @@ export class Trials {
   }
 
   get findings(): Finding[] {
-    const trials = this.#trials.map(({ first, replays, omitted }): Trial => {
+    const trials = this.#trials.map(({ first, replays, omitted }): ConfirmationRuns => {
       const controls = this.#controls.filter(control => control !== first)
       return { first, replays, controls: omitted === undefined ? controls : [...controls, omitted] }
     })
-    return fold(this.#reference, trials)
+    return mergeIntoFindings(this.#reference, trials)
   }
 
-  addControl(run: Run): void {
+  addControl(run: RecordedRun): void {
     this.#controls.push(run)
-    const { reference = this.#reference } = learn([...this.#learned.runs, ...this.#controls], { ignore: this.#ignore })
-    this.#reference = { ...reference, mistakes: this.#mistakes }
+    const { reference = this.#reference } = learnReference([...this.#learned.runs, ...this.#controls], { ignore: this.#ignore })
+    this.#reference = { ...reference, knownErrors: this.#referenceErrors }
   }
 
   /**
    * Adds a control run that waited for late writes. If it showed no anomaly, one trial can reuse it instead of running
    * its own control.
    */
-  addPatientControl(run: Run): void {
-    if (alarmsOf(this.#reference, run).length === 0) this.#spareControls.add(lastStepOf(run))
+  addLongWaitControl(run: RecordedRun): void {
+    if (findAnomalies(this.#reference, run).length === 0) this.#spareControls.add(lastStepOf(run))
     this.addControl(run)
   }
 
@@ -101,24 +101,25 @@ export class Trials {
    * Records where the reference itself is wrong after a step, so that a run with the correct state there is not
    * reported as an anomaly.
    */
-  setMistakes(step: string, differences: readonly Difference[]): void {
-    this.#mistakes.set(step, differences)
-    this.#reference = { ...this.#reference, mistakes: this.#mistakes }
+  setReferenceErrors(step: string, differences: readonly StateDifference[]): void {
+    this.#referenceErrors.set(step, differences)
+    this.#reference = { ...this.#reference, knownErrors: this.#referenceErrors }
   }
 
   /** Confirms the run's anomalies, and resolves to whether it had any. */
-  async judge(first: Run): Promise<boolean> {
-    if (alarmsOf(this.#reference, first).length === 0) return false
+  async confirmAnomalies(first: RecordedRun): Promise<boolean> {
+    if (findAnomalies(this.#reference, first).length === 0) return false
     const trial: OpenTrial = { first, replays: [] }
     this.#trials.push(trial)
-    if (first.fired !== undefined && first.plan?.skips) trial.omitted = await this.#without(first.plan.step)
-    const leads = this.#keysOf(trial, first).map(key => this.#leads.get(key))
-    if (leads.includes(undefined)) {
-      const leading = Promise.all([this.#replay(trial), this.#control(first)])
-      for (const key of this.#keysOf(trial, first)) if (!this.#leads.has(key)) this.#leads.set(key, Promise.allSettled([leading]))
-      await leading
+    if (first.fired !== undefined && first.plan?.skips) trial.omitted = await this.#runWithoutStep(first.plan.step)
+    const earlierConfirmations = this.#keysOf(trial, first).map(key => this.#confirmationsByKey.get(key))
+    if (earlierConfirmations.includes(undefined)) {
+      const confirmation = Promise.all([this.#replay(trial), this.#runControl(first)])
+      for (const key of this.#keysOf(trial, first))
+        if (!this.#confirmationsByKey.has(key)) this.#confirmationsByKey.set(key, Promise.allSettled([confirmation]))
+      await confirmation
     } else {
-      await Promise.all(leads)
+      await Promise.all(earlierConfirmations)
       await this.#replay(trial)
     }
     return true
@@ -126,29 +127,29 @@ export class Trials {
 
   async #replay(trial: OpenTrial): Promise<void> {
     const { first } = trial
-    const isOpen = (): boolean => this.#keysOf(trial, first).some(key => !this.#confirmed.has(key))
+    const isUnconfirmed = (): boolean => this.#keysOf(trial, first).some(key => !this.#confirmed.has(key))
     // An anomaly that occurred before the fault fired is unrelated to the plan.
     const spec = first.fired === undefined ? { lastStep: lastStepOf(first) } : first.plan && { plan: first.plan }
     this.#confirming++
     try {
-      for (let count = 0; count < replaysMax && isOpen(); count++) {
-        const replay = await this.#runner.run(() => ({ ...spec, patienceMs: this.#runner.patienceFor(first), isPatient: true }))
+      for (let count = 0; count < replaysMax && isUnconfirmed(); count++) {
+        const replay = await this.#runner.run(() => ({ ...spec, patienceMs: this.#runner.confirmTimeoutFor(first), isPatient: true }))
         if (first.fired === undefined) this.addControl(replay)
         else trial.replays.push(replay)
         const keys = this.#keysOf(trial, replay)
         for (const key of keys) this.#confirmed.add(key)
         const silenceMs = Math.max(...replay.steps.map(step => step.silenceMs))
-        if (keys.length === 0 && silenceMs > first.patienceMs) return this.#runner.healed(first, silenceMs)
+        if (keys.length === 0 && silenceMs > first.patienceMs) return this.#runner.recordRecovery(first, silenceMs)
       }
     } finally {
       this.#confirming--
     }
   }
 
-  async #control(first: Run): Promise<void> {
+  async #runControl(first: RecordedRun): Promise<void> {
     if (first.fired === undefined || this.#spareControls.delete(lastStepOf(first))) return
     this.addControl(
-      await this.#runner.run(() => ({ lastStep: lastStepOf(first), patienceMs: this.#runner.patienceFor(first), isPatient: true }))
+      await this.#runner.run(() => ({ lastStep: lastStepOf(first), patienceMs: this.#runner.confirmTimeoutFor(first), isPatient: true }))
     )
   }
 
@@ -156,8 +157,8 @@ export class Trials {
    * Runs the workload without one step, for comparison. An operator that missed a step may legitimately do less work,
    * as it does when the step is omitted.
    */
-  #without(step: string): Promise<Run> {
-    const run = this.#omitted.get(step) ?? this.#runner.run(() => ({ omitted: step, patienceMs: this.#runner.shortPatienceMs }))
+  #runWithoutStep(step: string): Promise<RecordedRun> {
+    const run = this.#omitted.get(step) ?? this.#runner.run(() => ({ omitted: step, patienceMs: this.#runner.shortTimeoutMs }))
     this.#omitted.set(step, run)
     return run
   }
@@ -166,10 +167,10 @@ export class Trials {
    * Returns the keys that group a run's anomalies. Sibling objects share a key. Keys are derived from the initial
    * reference, because they must not change as more values are masked.
    */
-  #keysOf({ omitted }: OpenTrial, run: Run): string[] {
-    const general = generalOf(this.#learned.reference)
-    return alarmsOf(this.#reference, run, omitted).flatMap(({ isNote, key }: Alarm) => (isNote ? [] : [general(key)]))
+  #keysOf({ omitted }: OpenTrial, run: RecordedRun): string[] {
+    const generalize = idGeneralizerFor(this.#learned.reference)
+    return findAnomalies(this.#reference, run, omitted).flatMap(({ isNote, key }: Anomaly) => (isNote ? [] : [generalize(key)]))
   }
 }
 
-const lastStepOf = ({ steps }: Run): string => steps.at(-1)?.name ?? 'start'
+const lastStepOf = ({ steps }: RecordedRun): string => steps.at(-1)?.name ?? 'start'

@@ -3,17 +3,17 @@
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { type Program, type RunningCluster, type StartOptions, startCluster } from '../../testing/index.js'
-import type { Run } from '../analysis/index.js'
-import { faults } from './faults.js'
+import type { RecordedRun } from '../analysis/index.js'
+import { faultRunners } from './faults.js'
 import type { SearchOptions } from './options.js'
-import { type Baseline, baselineOf, Recorder } from './recorder.js'
+import { type Baseline, ClusterRecorder, fetchBaseline } from './recorder.js'
 import type { RunSpec } from './run-record.js'
-import { type RunEnvironment, Runner } from './runner.js'
+import { type RunEnvironment, StepRunner } from './runner.js'
 
 export interface RunResult {
-  readonly run: Run
+  readonly run: RecordedRun
   /** All of the operator's requests, including reads. */
-  readonly asked: readonly HistoryEntry[]
+  readonly operatorRequests: readonly HistoryEntry[]
   readonly lateWrites: number
   /** The ports that the operator listened on at the end, and that a second process could not use. */
   readonly fixedPorts: readonly number[]
@@ -29,15 +29,15 @@ const clusterDefaults: StartOptions = {
   podDelayMs: 2_000
 }
 
-export class Worker implements RunEnvironment {
+export class ExploreWorker implements RunEnvironment {
   readonly cluster: RunningCluster
   readonly operator: Program
   readonly options: SearchOptions
   /** Set when a user's step is still running and would interfere with the next run. */
-  isSpent = false
+  needsReplacement = false
   readonly #baseline: Baseline
   #standby: Program | undefined
-  #old: Program | undefined
+  #oldVersion: Program | undefined
 
   private constructor(cluster: RunningCluster, operator: Program, options: SearchOptions, baseline: Baseline) {
     this.cluster = cluster
@@ -46,17 +46,17 @@ export class Worker implements RunEnvironment {
     this.#baseline = baseline
   }
 
-  static async start(options: SearchOptions): Promise<Worker> {
+  static async start(options: SearchOptions): Promise<ExploreWorker> {
     const cluster = await startCluster({ ...clusterDefaults, ...options.cluster })
     try {
       // Real containers can run the commands, so they need no canned responses.
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])
-      await makeObliging(cluster, options.cluster?.nodes === undefined)
-      const operator = await cluster.run(options.command, { ...options.program, ...clockOf(options), start: false })
+      await relaxClusterLimits(cluster, options.cluster?.nodes === undefined)
+      const operator = await cluster.run(options.command, { ...options.program, ...clockOptions(options), start: false })
       await options.setup?.(cluster)
       await cluster.settled()
       await cluster.remember()
-      return new Worker(cluster, operator, options, await baselineOf(cluster))
+      return new ExploreWorker(cluster, operator, options, await fetchBaseline(cluster))
     } catch (error) {
       await cluster.stop()
       throw error
@@ -69,23 +69,23 @@ export class Worker implements RunEnvironment {
   }
 
   async oldVersion(): Promise<Program> {
-    this.#old ??= await this.operator.replica({ start: false, command: this.options.upgradeFrom as readonly string[] })
-    return this.#old
+    this.#oldVersion ??= await this.operator.replica({ start: false, command: this.options.upgradeFrom as readonly string[] })
+    return this.#oldVersion
   }
 
   async run(spec: RunSpec, signal: AbortSignal): Promise<RunResult> {
     const since = await this.cluster.reset({ clock: true, faults: true })
-    const recorder = new Recorder(this.cluster, this.operator.group, this.#baseline, since, this.options.always)
-    const runner = new Runner(this, recorder, spec, signal)
+    const recorder = new ClusterRecorder(this.cluster, this.operator.group, this.#baseline, since, this.options.always)
+    const runner = new StepRunner(this, recorder, spec, signal)
     try {
-      await runner.putWatchesAhead()
+      await runner.delayWriteResponses()
       await runSteps(runner, spec)
       const fixedPorts = spec.plan === undefined ? this.operator.fixedPorts() : []
-      const asked = recorder.asked.filter(({ user }) => user !== this.#old?.user)
-      return { run: runner.run, asked, lateWrites: runner.lateWrites, fixedPorts }
+      const operatorRequests = recorder.operatorRequests.filter(({ user }) => user !== this.#oldVersion?.user)
+      return { run: runner.run, operatorRequests, lateWrites: runner.lateWrites, fixedPorts }
     } finally {
-      this.isSpent = runner.record.isApplying
-      await Promise.all([this.operator.kill(), this.#standby?.kill(), this.#old?.kill()])
+      this.needsReplacement = runner.record.isApplying
+      await Promise.all([this.operator.kill(), this.#standby?.kill(), this.#oldVersion?.kill()])
     }
   }
 
@@ -95,14 +95,14 @@ export class Worker implements RunEnvironment {
 }
 
 /** Real containers keep real time, so skipping time would use up their probes and grace periods. */
-function clockOf({ cluster, program }: SearchOptions): { readonly clock?: false } {
+function clockOptions({ cluster, program }: SearchOptions): { readonly clock?: false } {
   if (cluster?.runtime !== 'runc') return {}
   if (program?.clock) throw new Error("real containers cannot follow the cluster's clock: omit --clock or --runtime runc")
   return { clock: false }
 }
 
 /** Samples are written for real clusters, so their volumes must be expandable and their pods must fit. */
-async function makeObliging(cluster: RunningCluster, mayReplaceNode: boolean): Promise<void> {
+async function relaxClusterLimits(cluster: RunningCluster, mayReplaceNode: boolean): Promise<void> {
   await cluster.client.patch({
     apiVersion: 'storage.k8s.io/v1',
     kind: 'StorageClass',
@@ -114,15 +114,15 @@ async function makeObliging(cluster: RunningCluster, mayReplaceNode: boolean): P
   await cluster.nodes.remove('worker-1')
 }
 
-async function runSteps(runner: Runner, { plan }: RunSpec): Promise<void> {
+async function runSteps(runner: StepRunner, { plan }: RunSpec): Promise<void> {
   const runNext = async (): Promise<void> => {
-    await runner.begin()
-    await runner.finish()
+    await runner.startStep()
+    await runner.finishStep()
   }
   // An upgrade runs the earlier steps itself.
   while (plan?.kind !== 'upgrade' && runner.next !== undefined && runner.next !== plan?.step) await runNext()
   if (plan === undefined || runner.next === undefined) return
-  await faults[plan.kind](runner, plan)
+  await faultRunners[plan.kind](runner, plan)
   if (runner.record.fired === undefined || plan.lastStep === undefined) return
   while (runner.next !== undefined && !runner.revisions.has(plan.lastStep)) await runNext()
 }

@@ -1,14 +1,14 @@
 // The `api` fault is a rule that applies one effect to matching API requests or watches (docs/reference/api-faults.md).
 
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
-import { type KindNames, names, ownGroup } from '../../kubernetes/names/index.js'
+import { type KindNames, kabukiGroup, names } from '../../kubernetes/names/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
-import { camelCase, exactDuration, type FaultOption, percent } from '../options.js'
+import { camelCase, type FaultOption, formatExactDuration, formatPercent } from '../options.js'
 import { runtimeWarnings } from '../warnings.js'
-import { namesOf, untilOf } from '../words.js'
+import { formatNames, formatUntil } from '../words.js'
 
-export interface ApiOptions {
+export interface ApiFaultOptions {
   readonly user?: string
   readonly group?: string
   /** A comma-separated list. */
@@ -35,23 +35,23 @@ export interface ApiOptions {
   readonly stale?: number
   readonly asOf?: number
 }
-type ApiFault = FaultBase & ApiOptions
+type ApiFault = FaultBase & ApiFaultOptions
 
 const countMax = 1_000_000_000
 const revisionMax = Number.MAX_SAFE_INTEGER
 const delayMsMax = 600_000
 const codes = [403, 409, 429, 500, 503, 504]
 const watchEffects = ['hold', 'end', 'reset', 'silence', 'expire'] as const
-const writes = ['create', 'update', 'patch', 'delete', 'deletecollection']
-const verbs = ['get', 'list', 'watch', ...writes]
+const writeVerbs = ['create', 'update', 'patch', 'delete', 'deletecollection']
+const verbs = ['get', 'list', 'watch', ...writeVerbs]
 /** Components with these roles send no requests to the API. */
-const silentRoles = ['store', 'etcd', 'etcd-storage', 'apiserver', 'containers', 'container', 'runc']
+const nonClientRoles = ['store', 'etcd', 'etcd-storage', 'apiserver', 'containers', 'container', 'runc']
 
 /**
  * The effects for random faults. 409 and 403 are omitted, because the checker would report a 409 as a violation and
  * clients give up after a 403.
  */
-const drawnEffects: readonly ApiOptions[] = [
+const randomEffects: readonly ApiFaultOptions[] = [
   ...[429, 500, 503].map(fail => ({ fail })),
   { loseAnswer: true },
   { reset: true },
@@ -62,21 +62,21 @@ const drawnEffects: readonly ApiOptions[] = [
   { stale: 5 }
 ]
 
-const text = (flag: string, help: string): FaultOption => ({ type: 'text', flag, help })
+const textOption = (flag: string, help: string): FaultOption => ({ type: 'text', flag, help })
 
-export const api: FaultKind<'api', ApiOptions> = {
+export const api: FaultKind<'api', ApiFaultOptions> = {
   name: 'api',
   summary: 'fail, lose, delay or hold the requests or watches of one client',
-  takes: 'part or nothing',
-  counts: true,
-  reachesForeign: true,
+  targetType: 'part or nothing',
+  countsHits: true,
+  supportsExternalNodes: true,
   options: {
-    user: text('user', 'only requests from this user'),
-    group: text('group', 'only requests from this group'),
-    verb: text('verb', 'only these verbs, such as update,patch'),
-    resource: text('resource', 'only these resources: pods, deployments.apps, pods/status; to exclude: -leases,-events'),
-    namespace: text('namespace', 'only requests in this namespace'),
-    name: text('name', 'only objects with this name; * and ? are wildcards'),
+    user: textOption('user', 'only requests from this user'),
+    group: textOption('group', 'only requests from this group'),
+    verb: textOption('verb', 'only these verbs, such as update,patch'),
+    resource: textOption('resource', 'only these resources: pods, deployments.apps, pods/status; to exclude: -leases,-events'),
+    namespace: textOption('namespace', 'only requests in this namespace'),
+    name: textOption('name', 'only objects with this name; * and ? are wildcards'),
     changes: { type: 'flag', flag: 'changes', help: 'only writes that change something' },
     nth: { type: 'integer', flag: 'nth', help: 'only the nth match; with --times, start at that match', min: 1, max: countMax },
     times: { type: 'integer', flag: 'times', help: 'fire at most this many times', min: 1, max: countMax },
@@ -96,29 +96,29 @@ export const api: FaultKind<'api', ApiOptions> = {
   check(fault) {
     checkEffect(fault)
     checkVerbs(fault)
-    for (const one of fault.resource?.split(',') ?? [])
-      checkResource(one.replace(/^-/, ''), one.startsWith('-') ? undefined : fault.namespace)
+    for (const resourceName of fault.resource?.split(',') ?? [])
+      checkResource(resourceName.replace(/^-/, ''), resourceName.startsWith('-') ? undefined : fault.namespace)
   },
-  refusal({ hit }, { parts }) {
-    const asks = (name: string): boolean => parts.some(({ address, role }) => address === name && !silentRoles.includes(role))
-    const silent = hit.parts.find(({ kind, name }) => kind !== 'machine' && !asks(name))
-    return silent && `${silent.name} is not an API client: name a machine, a controller, a scheduler or a kubelet, or use --user`
+  rejection({ hit }, { parts }) {
+    const isApiClient = (name: string): boolean => parts.some(({ address, role }) => address === name && !nonClientRoles.includes(role))
+    const nonClient = hit.parts.find(({ kind, name }) => kind !== 'machine' && !isApiClient(name))
+    return nonClient && `${nonClient.name} is not an API client: name a machine, a controller, a scheduler or a kubelet, or use --user`
   },
   warnings: ({ hit }, topology) =>
     runtimeWarnings(hit, topology, ['simulated'], containers => `nodes with ${containers} have no kube-proxy for the rule to hit`),
-  impose(conditions, { id, fault, hit }) {
+  addConditions(conditions, { id, fault, hit }) {
     const { user, group, verb, resource, namespace, name, changes, nth, times, share, seed } = fault
-    const from = hit.parts.length === 0 ? undefined : hit.parts.map(part => part.name)
+    const from = hit.parts.length === 0 ? undefined : hit.parts.map(component => component.name)
     const effect = effectOf(fault)
     const verbs = verb?.split(',')
     conditions.api.push({ id, from, user, group, verbs, resource, namespace, name, changes, nth, times, share, seed, effect })
   },
-  done(aimed) {
-    const targets = aimed.hit.parts.map(({ name }) => name)
-    return `${aimed.id}: ${subjectOf({ ...aimed.fault, targets })} will ${effectInWords(aimed.fault)}, ${untilOf(aimed)}`
+  resultMessage(resolved) {
+    const targets = resolved.hit.parts.map(({ name }) => name)
+    return `${resolved.id}: ${describeMatches({ ...resolved.fault, targets })} will ${describeEffect(resolved.fault)}, ${formatUntil(resolved)}`
   },
-  sentence: fault => `You make ${subjectOf(fault)} ${effectInWords(fault)}`,
-  draws: { options: drawnEffects.map(effect => ({ ...effect, share: 0.3 })) }
+  sentence: fault => `You make ${describeMatches(fault)} ${describeEffect(fault)}`,
+  random: { options: randomEffects.map(effect => ({ ...effect, share: 0.3 })) }
 }
 
 function effectOf({ fail, retryAfterMs, loseAnswer, reset, delayMs, hold, watch, before, stale, asOf }: ApiFault): ApiRule['effect'] {
@@ -153,10 +153,10 @@ function checkEffect(fault: ApiFault): void {
 /** Rejects a rule that lists a verb to which its effect cannot apply. */
 function checkVerbs(fault: ApiFault): void {
   const effect = effectOf(fault)
-  const isAnswered = effect.is === 'lose' || (effect.is === 'wait' && effect.at === 'after')
+  const affectsResponse = effect.is === 'lose' || (effect.is === 'wait' && effect.at === 'after')
   const possible =
     { watch: ['watch'], stale: ['list'] }[effect.is as string] ??
-    (fault.fail === 409 || fault.changes === true ? writes : verbs.filter(verb => !isAnswered || verb !== 'watch'))
+    (fault.fail === 409 || fault.changes === true ? writeVerbs : verbs.filter(verb => !affectsResponse || verb !== 'watch'))
   for (const verb of fault.verb?.split(',') ?? []) {
     if (!verbs.includes(verb)) throw new FaultError(`verb: expected ${verbs.join(', ')}`, ['verb'])
     if (!possible.includes(verb)) throw new FaultError(`this effect does not apply to ${verb}, only to: ${possible.join(', ')}`, ['verb'])
@@ -167,37 +167,40 @@ function checkVerbs(fault: ApiFault): void {
  * An unknown resource is accepted because a CRD may define it later. A built-in resource that is given by its kind or
  * short name is rejected.
  */
-function checkResource(given: string, namespace: string | undefined): void {
-  const refuse = (why: string, field = 'resource'): never => {
-    throw new FaultError(why, [field])
+function checkResource(resource: string, namespace: string | undefined): void {
+  const reject = (reason: string, field = 'resource'): never => {
+    throw new FaultError(reason, [field])
   }
-  const [, plural = '', group] = /^([\w-]+)(?:\.([a-z0-9.-]+))?(?:\/(?:[a-z]+|\*))?$/.exec(given) ?? []
-  if (group === ownGroup || (group === undefined && ['faults', 'actors'].includes(plural)))
-    refuse(`rules cannot match the group ${ownGroup}, which is needed to end them`)
+  const [, plural = '', group] = /^([\w-]+)(?:\.([a-z0-9.-]+))?(?:\/(?:[a-z]+|\*))?$/.exec(resource) ?? []
+  if (group === kabukiGroup || (group === undefined && ['faults', 'actors'].includes(plural)))
+    reject(`rules cannot match the group ${kabukiGroup}, which is needed to end them`)
   const kinds = (Object.values(names) as KindNames[]).filter(kind => group === undefined || kind.group === group)
-  const known = kinds.find(kind => kind.plural === plural)
-  const word = plural.toLowerCase()
-  const meant = kinds.find(kind => [kind.plural, kind.kind.toLowerCase(), ...kind.shortNames].includes(word))
-  if (known === undefined && meant !== undefined) refuse(`resource: expected the plural, as in RBAC: ${meant.plural}`)
-  if (plural === '' || plural !== word) refuse('resource: expected a lower-case plural: pods, deployments.apps, pods/status')
-  if (known?.namespaced === false && plural !== 'namespaces' && namespace !== undefined) refuse(`${plural} are not namespaced`, 'namespace')
+  const exactMatch = kinds.find(kind => kind.plural === plural)
+  const lowerCased = plural.toLowerCase()
+  const nearMatch = kinds.find(kind => [kind.plural, kind.kind.toLowerCase(), ...kind.shortNames].includes(lowerCased))
+  if (exactMatch === undefined && nearMatch !== undefined) reject(`resource: expected the plural, as in RBAC: ${nearMatch.plural}`)
+  if (plural === '' || plural !== lowerCased) reject('resource: expected a lower-case plural: pods, deployments.apps, pods/status')
+  if (exactMatch?.namespaced === false && plural !== 'namespaces' && namespace !== undefined)
+    reject(`${plural} are not namespaced`, 'namespace')
 }
 
 // Descriptions
 
 /** Describes the requests that a rule matches, such as `2 requests (create configmaps) of ann`. */
-function subjectOf(fault: ApiFault): string {
+function describeMatches(fault: ApiFault): string {
   const { targets, user, group, verb, resource, namespace, name, nth, times, share, watch, before } = fault
-  const one = watch !== undefined ? 'watch' : effectOf(fault).is === 'stale' ? 'list' : fault.changes === true ? 'change' : 'request'
-  const many = one === 'watch' ? 'watches' : `${one}s`
-  const counted = times === undefined ? many : times === 1 ? `one ${one}` : `${times} ${many}`
-  const which = nth === undefined ? counted : times === undefined ? `${one} ${nth}` : `${counted} starting at number ${nth}`
-  const what = [verb, resource, name, namespace && `in ${namespace}`, before && `from before revision ${before}`].filter(Boolean).join(' ')
-  const who = [user, group && `the group ${group}`, namesOf(targets)].filter(Boolean).join(' and ') || 'everybody'
-  return `${which}${what && ` (${what})`} of ${who}${share === undefined ? '' : `, with a probability of ${percent(share)},`}`
+  const singular = watch !== undefined ? 'watch' : effectOf(fault).is === 'stale' ? 'list' : fault.changes === true ? 'change' : 'request'
+  const plural = singular === 'watch' ? 'watches' : `${singular}s`
+  const counted = times === undefined ? plural : times === 1 ? `one ${singular}` : `${times} ${plural}`
+  const quantity = nth === undefined ? counted : times === undefined ? `${singular} ${nth}` : `${counted} starting at number ${nth}`
+  const filters = [verb, resource, name, namespace && `in ${namespace}`, before && `from before revision ${before}`]
+    .filter(Boolean)
+    .join(' ')
+  const clients = [user, group && `the group ${group}`, formatNames(targets)].filter(Boolean).join(' and ') || 'everybody'
+  return `${quantity}${filters && ` (${filters})`} of ${clients}${share === undefined ? '' : `, with a probability of ${formatPercent(share)},`}`
 }
 
-const watchWords = {
+const watchEffectTexts = {
   hold: 'be held back',
   end: 'end',
   reset: 'be reset',
@@ -207,9 +210,9 @@ const watchWords = {
   drop: 'lose their connection without notice'
 }
 
-function effectInWords(fault: ApiFault): string {
+function describeEffect(fault: ApiFault): string {
   const effect = effectOf(fault)
-  if (fault.delayMs !== undefined) return `be ${fault.hold === 'after' ? 'answered ' : ''}${exactDuration(fault.delayMs)} late`
+  if (fault.delayMs !== undefined) return `be ${fault.hold === 'after' ? 'answered ' : ''}${formatExactDuration(fault.delayMs)} late`
   switch (effect.is) {
     case 'fail':
       return `fail with ${effect.code}`
@@ -221,6 +224,6 @@ function effectInWords(fault: ApiFault): string {
       if ('revision' in effect) return `show the state at revision ${effect.revision}`
       return `lack the last ${effect.changes === 1 ? 'change' : `${effect.changes} changes`}`
     case 'watch':
-      return watchWords[effect.how]
+      return watchEffectTexts[effect.how]
   }
 }

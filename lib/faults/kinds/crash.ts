@@ -1,20 +1,20 @@
 // The `crash` fault makes a pod's containers exit now and after every start. The kubelet backs off as it does for any crash.
 
 import type { FaultKind } from '../kind.js'
-import { untilOf } from '../words.js'
-import { container, containerWarnings, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
+import { formatUntil } from '../words.js'
+import { addPodConditions, type ContainerFilter, container, containerWarnings, describePodTargets, podsRejection } from './pod-options.js'
 
-export const crash: FaultKind<'crash', OfContainer & { readonly exitCode: number }> = {
+export const crash: FaultKind<'crash', ContainerFilter & { readonly exitCode: number }> = {
   name: 'crash',
   summary: 'make the containers of pods exit whenever they start',
-  takes: 'pod',
+  targetType: 'pod',
   options: {
     container,
     exitCode: { type: 'integer', flag: 'exit-code', help: 'the exit code of the containers', min: 0, max: 255, default: 1 }
   },
-  refusal: podsRefusal,
+  rejection: podsRejection,
   warnings: containerWarnings,
-  impose: (conditions, aimed) => imposeOnPods(conditions, aimed, { effect: 'crash', exitCode: aimed.fault.exitCode }),
-  done: aimed => `${whomOf(aimed)} crashes with exit code ${aimed.fault.exitCode} ${untilOf(aimed)}`,
+  addConditions: (conditions, resolved) => addPodConditions(conditions, resolved, { effect: 'crash', exitCode: resolved.fault.exitCode }),
+  resultMessage: resolved => `${describePodTargets(resolved)} crashes with exit code ${resolved.fault.exitCode} ${formatUntil(resolved)}`,
   sentence: ({ targets: [target] }) => `You make ${target} crash`
 }

@@ -2,29 +2,33 @@
 
 import { type DiskCondition, machineOf } from '../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
-import type { Conditions } from '../conditions.js'
-import type { Aimed } from '../kind.js'
-import type { PartInfo, Topology } from '../targets/topology.js'
-import { namesOf } from '../words.js'
+import type { FaultConditions } from '../conditions.js'
+import type { ResolvedFault } from '../kind.js'
+import type { ComponentInfo, FaultTopology } from '../targets/topology.js'
+import { formatNames } from '../words.js'
 
-export const membersOf = ({ parts }: Topology): readonly PartInfo[] =>
+export const storeMembersOf = ({ parts }: FaultTopology): readonly ComponentInfo[] =>
   parts.filter(({ role, standing }) => role === 'store' && standing !== 'removed')
 
-export function diskRefusal({ hit }: Aimed, topology: Topology): string | undefined {
-  const keepers = membersOf(topology).map(({ address }) => machineOf(address))
+export function diskRejection({ hit }: ResolvedFault, topology: FaultTopology): string | undefined {
+  const storeMachines = storeMembersOf(topology).map(({ address }) => machineOf(address))
   const hasDisk = (machine: string): boolean => topology.machines.some(({ name, hasDisk }) => name === machine && hasDisk === true)
-  const other = hit.machines.find(machine => !keepers.includes(machine) && !hasDisk(machine))
-  if (other === undefined) return undefined
-  const isNode = topology.machines.some(({ name, isNode }) => name === other && isNode)
-  const choices = [
-    ...(keepers.length > 0 ? [`name ${namesOf(keepers)}`] : []),
-    ...(isNode ? [`use \`kabuki chaos exhaust ${other} disk\``] : [])
+  const diskless = hit.machines.find(machine => !storeMachines.includes(machine) && !hasDisk(machine))
+  if (diskless === undefined) return undefined
+  const isNode = topology.machines.some(({ name, isNode }) => name === diskless && isNode)
+  const suggestions = [
+    ...(storeMachines.length > 0 ? [`name ${formatNames(storeMachines)}`] : []),
+    ...(isNode ? [`use \`kabuki chaos exhaust ${diskless} disk\``] : [])
   ]
-  return `${other} does not run a store member${choices.length > 0 ? ': ' : ''}${choices.join('; or ')}`
+  return `${diskless} does not run a store member${suggestions.length > 0 ? ': ' : ''}${suggestions.join('; or ')}`
 }
 
-export function imposeOnDisks({ disks }: Conditions, { hit }: Aimed, add: (earlier: DiskCondition) => DiskCondition): void {
+export function addDiskConditions(
+  { disks }: FaultConditions,
+  { hit }: ResolvedFault,
+  add: (earlier: DiskCondition) => DiskCondition
+): void {
   for (const machine of hit.machines) setOwn(disks, machine, { ...getOwn(disks, machine), ...add(getOwn(disks, machine) ?? {}) })
 }
 
-export const diskOf = ({ hit }: Aimed): string => `the disk of ${namesOf(hit.machines)}`
+export const describeDisks = ({ hit }: ResolvedFault): string => `the disk of ${formatNames(hit.machines)}`

@@ -1,29 +1,40 @@
 // The `drift` fault makes a machine's clocks run fast or slow, along with all its timers and deadlines.
 
 import { getOwn, setOwn } from '../../runtime/std/index.js'
-import { clamped } from '../conditions.js'
+import { clamp } from '../conditions.js'
 import { FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
-import { namesOf, untilOf } from '../words.js'
-import { rateMax, rateMin } from './clock-limits.js'
+import { formatNames, formatUntil } from '../words.js'
+import { clockRateMax, clockRateMin } from './clock-limits.js'
 import { clockWarnings } from './clock-warnings.js'
 
 export const drift: FaultKind<'drift', { readonly rate: number }> = {
   name: 'drift',
   summary: 'make the clock and the timers of a machine run fast or slow',
-  takes: 'machine',
+  targetType: 'machine',
   options: {
-    rate: { type: 'number', flag: 'rate', help: '2 is twice as fast, 0.5 is half as fast', min: rateMin, max: rateMax, isRequired: true }
+    rate: {
+      type: 'number',
+      flag: 'rate',
+      help: '2 is twice as fast, 0.5 is half as fast',
+      min: clockRateMin,
+      max: clockRateMax,
+      isRequired: true
+    }
   },
   check({ rate }) {
     if (rate === 1) throw new FaultError('a rate of 1 changes nothing: `kabuki chaos heal` resets a clock', ['rate'])
   },
-  draws: { options: [0.2, 0.5, 2, 5].map(rate => ({ rate })) },
+  random: { options: [0.2, 0.5, 2, 5].map(rate => ({ rate })) },
   warnings: clockWarnings,
-  impose({ clocks }, { fault: { rate }, hit }) {
+  addConditions({ clocks }, { fault: { rate }, hit }) {
     for (const machine of hit.machines)
-      setOwn(clocks, machine, { ...getOwn(clocks, machine), rate: clamped((getOwn(clocks, machine)?.rate ?? 1) * rate, rateMin, rateMax) })
+      setOwn(clocks, machine, {
+        ...getOwn(clocks, machine),
+        rate: clamp((getOwn(clocks, machine)?.rate ?? 1) * rate, clockRateMin, clockRateMax)
+      })
   },
-  done: aimed => `the clock of ${namesOf(aimed.hit.machines)} runs at ${aimed.fault.rate} times its speed ${untilOf(aimed)}`,
+  resultMessage: resolved =>
+    `the clock of ${formatNames(resolved.hit.machines)} runs at ${resolved.fault.rate} times its speed ${formatUntil(resolved)}`,
   sentence: ({ targets, rate }) => `You make the clock of ${targets[0]} run at ${rate} times its speed`
 }

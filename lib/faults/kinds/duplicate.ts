@@ -1,10 +1,10 @@
 // The `duplicate` fault delivers a fraction of the messages and datagrams between machines twice. TCP hides the duplicates.
 
 import type { FaultKind } from '../kind.js'
-import { byChance, type ShareOptions } from './link-options.js'
+import { probabilisticLinkFault, type ShareOptions } from './link-options.js'
 
 export const duplicate: FaultKind<'duplicate', ShareOptions> = {
   name: 'duplicate',
   summary: 'deliver some of the messages of machines or pods twice',
-  ...byChance('duplicate', 'duplicated')
+  ...probabilisticLinkFault('duplicate', 'duplicated')
 }

@@ -4,13 +4,13 @@ import type { StarvedResource } from '../../kubernetes/kubelet/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
 import { runtimeWarnings } from '../warnings.js'
-import { linesOf, untilOf } from '../words.js'
+import { formatLines, formatUntil } from '../words.js'
 
 export const exhaust: FaultKind<'exhaust'> = {
   name: 'exhaust',
   summary: 'use up a resource of a node, so that its kubelet evicts pods',
-  takes: 'node',
-  word: { name: 'resource', choices: ['memory', 'disk', 'pids'] satisfies StarvedResource[] },
+  targetType: 'node',
+  extraArgument: { name: 'resource', choices: ['memory', 'disk', 'pids'] satisfies StarvedResource[] },
   options: {},
   warnings: ({ fault, hit }, topology) =>
     runtimeWarnings(
@@ -19,16 +19,16 @@ export const exhaust: FaultKind<'exhaust'> = {
       ['runc', 'program', 'module', 'stand-in'],
       containers => `only the kubelet sees the shortage: ${containers} do not run out of ${fault.targets[1]}`
     ),
-  impose({ exhausted }, { fault, hit }) {
+  addConditions({ exhausted }, { fault, hit }) {
     for (const machine of hit.machines)
       setOwn(exhausted, machine, [...new Set([...(getOwn(exhausted, machine) ?? []), fault.targets[1] as StarvedResource])])
   },
-  done(aimed) {
-    const lines = aimed.hit.machines.map(machine => {
-      const until = untilOf({ ...aimed, id: machine })
-      return `${machine} is short of ${aimed.fault.targets[1]} ${until}; \`kubectl describe node ${machine}\` shows what its kubelet does`
+  resultMessage(resolved) {
+    const lines = resolved.hit.machines.map(machine => {
+      const until = formatUntil({ ...resolved, id: machine })
+      return `${machine} is short of ${resolved.fault.targets[1]} ${until}; \`kubectl describe node ${machine}\` shows what its kubelet does`
     })
-    return linesOf(lines)
+    return formatLines(lines)
   },
   sentence: ({ targets: [machine, resource] }) => `You use up the ${resource} of ${machine}`
 }

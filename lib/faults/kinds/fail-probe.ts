@@ -3,30 +3,34 @@
 import type { FaultKind } from '../kind.js'
 import type { ContainerInfo } from '../targets/topology.js'
 import { podWarnings } from '../warnings.js'
-import { untilOf } from '../words.js'
-import { container, containersMeant, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
+import { formatUntil } from '../words.js'
+import { addPodConditions, type ContainerFilter, container, describePodTargets, podsRejection, selectedContainers } from './pod-options.js'
 
 type Probe = ContainerInfo['probes'][number]
 
 const probes: readonly Probe[] = ['readiness', 'liveness', 'startup']
 
-export const failProbe: FaultKind<'fail-probe', OfContainer & { readonly probe: Probe }> = {
+export const failProbe: FaultKind<'fail-probe', ContainerFilter & { readonly probe: Probe }> = {
   name: 'fail-probe',
   summary: 'make a probe of pods fail',
-  takes: 'pod',
+  targetType: 'pod',
   options: { probe: { type: 'choice', flag: 'probe', help: 'the probe to fail', choices: probes, default: 'readiness' }, container },
-  refusal(aimed) {
-    const { fault, hit } = aimed
-    const there = new Set(hit.pods.flatMap(pod => containersMeant(pod, fault).flatMap(one => one.probes)))
-    const instead = there.size === 0 ? 'add one, or use the crash fault instead' : `use --probe ${[...there].join(' or ')}`
-    return podsRefusal(aimed) ?? (there.has(fault.probe) ? undefined : `${whomOf(aimed)} has no ${fault.probe} probe: ${instead}`)
+  rejection(resolved) {
+    const { fault, hit } = resolved
+    const definedProbes = new Set(hit.pods.flatMap(pod => selectedContainers(pod, fault).flatMap(info => info.probes)))
+    const suggestion =
+      definedProbes.size === 0 ? 'add one, or use the crash fault instead' : `use --probe ${[...definedProbes].join(' or ')}`
+    return (
+      podsRejection(resolved) ??
+      (definedProbes.has(fault.probe) ? undefined : `${describePodTargets(resolved)} has no ${fault.probe} probe: ${suggestion}`)
+    )
   },
-  impose: (conditions, aimed) => imposeOnPods(conditions, aimed, { effect: 'probe', probe: aimed.fault.probe }),
+  addConditions: (conditions, resolved) => addPodConditions(conditions, resolved, { effect: 'probe', probe: resolved.fault.probe }),
   warnings({ fault, hit }) {
-    const missed = hit.pods.filter(pod => !containersMeant(pod, fault).some(({ probes }) => probes.includes(fault.probe)))
-    const started = fault.probe === 'startup' ? ['containers that have started keep running: kill the pod to restart them'] : []
-    return [...podWarnings(missed, `have no ${fault.probe} probe`), ...started]
+    const unaffected = hit.pods.filter(pod => !selectedContainers(pod, fault).some(({ probes }) => probes.includes(fault.probe)))
+    const startupWarnings = fault.probe === 'startup' ? ['containers that have started keep running: kill the pod to restart them'] : []
+    return [...podWarnings(unaffected, `have no ${fault.probe} probe`), ...startupWarnings]
   },
-  done: aimed => `${whomOf(aimed)} fails its ${aimed.fault.probe} probe ${untilOf(aimed)}`,
+  resultMessage: resolved => `${describePodTargets(resolved)} fails its ${resolved.fault.probe} probe ${formatUntil(resolved)}`,
   sentence: ({ targets: [target], probe }) => `You make ${target} fail its ${probe} probe`
 }

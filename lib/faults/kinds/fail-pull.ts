@@ -1,20 +1,32 @@
 // The `fail-pull` fault simulates a registry outage with no cached images. Running containers are unaffected until they restart.
 
 import type { FaultKind } from '../kind.js'
-import { untilOf } from '../words.js'
-import { container, containersMeant, containerWarnings, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
+import { formatUntil } from '../words.js'
+import {
+  addPodConditions,
+  type ContainerFilter,
+  container,
+  containerWarnings,
+  describePodTargets,
+  podsRejection,
+  selectedContainers
+} from './pod-options.js'
 
-export const failPull: FaultKind<'fail-pull', OfContainer> = {
+export const failPull: FaultKind<'fail-pull', ContainerFilter> = {
   name: 'fail-pull',
   summary: 'make image pulls fail, for existing and future pods',
-  takes: 'future pod',
+  targetType: 'future pod',
   options: { container },
-  refusal: podsRefusal,
-  impose: (conditions, aimed) => imposeOnPods(conditions, aimed, { effect: 'pull' }),
-  warnings(aimed) {
-    const runs = aimed.hit.pods.some(pod => containersMeant(pod, aimed.fault).some(({ isRunning }) => isRunning))
-    return [...containerWarnings(aimed), ...(runs ? ['running containers are not affected: roll out or kill the pod to force a pull'] : [])]
+  rejection: podsRejection,
+  addConditions: (conditions, resolved) => addPodConditions(conditions, resolved, { effect: 'pull' }),
+  warnings(resolved) {
+    const isAnyRunning = resolved.hit.pods.some(pod => selectedContainers(pod, resolved.fault).some(({ isRunning }) => isRunning))
+    return [
+      ...containerWarnings(resolved),
+      ...(isAnyRunning ? ['running containers are not affected: roll out or kill the pod to force a pull'] : [])
+    ]
   },
-  done: aimed => `${whomOf(aimed)} fails to pull ${untilOf(aimed)}${aimed.hit.pods.length === 0 ? '\nthere is no such pod yet' : ''}`,
+  resultMessage: resolved =>
+    `${describePodTargets(resolved)} fails to pull ${formatUntil(resolved)}${resolved.hit.pods.length === 0 ? '\nthere is no such pod yet' : ''}`,
   sentence: ({ targets: [target] }) => `You make ${target} fail to pull its images`
 }

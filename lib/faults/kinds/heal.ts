@@ -2,14 +2,14 @@
 
 import { FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
-import { between } from '../words.js'
+import { formatLinkEnds } from '../words.js'
 
 export const heal: FaultKind<'heal', { readonly all?: boolean }> = {
   name: 'heal',
   summary: 'end faults; a kill or pause needs its id or --all',
-  takes: 'link',
-  mends: true,
-  reachesForeign: true,
+  targetType: 'link',
+  endsFaults: true,
+  supportsExternalNodes: true,
   options: { all: { type: 'flag', flag: 'all', help: 'end every fault, including kills and pauses' } },
   check({ all, targets }) {
     if (all === true && targets.length > 0) throw new FaultError('heal takes a target or --all, not both', ['all'])
@@ -17,6 +17,6 @@ export const heal: FaultKind<'heal', { readonly all?: boolean }> = {
   sentence(fault) {
     const [target] = fault.targets
     if (target === undefined) return 'You heal everything'
-    return target.includes('/') ? `You heal ${target}` : `You heal the link between ${between(fault)}`
+    return target.includes('/') ? `You heal ${target}` : `You heal the link between ${formatLinkEnds(fault)}`
   }
 }

@@ -2,22 +2,22 @@
 
 import { formatDuration, getOwn, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
-import { namesOf, untilOf } from '../words.js'
-import { offMsMax } from './clock-limits.js'
+import { formatNames, formatUntil } from '../words.js'
+import { clockOffsetMsMax } from './clock-limits.js'
 import { clockWarnings } from './clock-warnings.js'
 
 export const jump: FaultKind<'jump', { readonly byMs: number }> = {
   name: 'jump',
   summary: 'make the clock of a machine jump forward, so that its timers fire',
-  takes: 'machine',
-  options: { byMs: { type: 'duration', flag: 'by', help: 'how far to jump', min: 1, max: offMsMax, isRequired: true } },
-  draws: { options: [500, 5_000, 20_000].map(byMs => ({ byMs })) },
+  targetType: 'machine',
+  options: { byMs: { type: 'duration', flag: 'by', help: 'how far to jump', min: 1, max: clockOffsetMsMax, isRequired: true } },
+  random: { options: [500, 5_000, 20_000].map(byMs => ({ byMs })) },
   warnings: clockWarnings,
-  impose({ clocks }, { id, fault, hit }) {
+  addConditions({ clocks }, { id, fault, hit }) {
     for (const machine of hit.machines)
       setOwn(clocks, machine, { ...getOwn(clocks, machine), jumps: { ...getOwn(clocks, machine)?.jumps, [id]: fault.byMs } })
   },
-  done: aimed =>
-    `the clock of ${namesOf(aimed.hit.machines)} jumped by ${formatDuration(aimed.fault.byMs)}, and stays ahead ${untilOf(aimed)}`,
+  resultMessage: resolved =>
+    `the clock of ${formatNames(resolved.hit.machines)} jumped by ${formatDuration(resolved.fault.byMs)}, and stays ahead ${formatUntil(resolved)}`,
   sentence: ({ targets, byMs }) => `You make the clock of ${targets[0]} jump by ${formatDuration(byMs)}`
 }

@@ -3,26 +3,26 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
-import type { Act } from '../host.js'
-import type { Aimed, FaultKind } from '../kind.js'
+import type { HostAction } from '../host.js'
+import type { FaultKind, ResolvedFault } from '../kind.js'
 import { actorsIn, addEffect } from '../part-conditions.js'
-import type { Topology } from '../targets/topology.js'
+import type { FaultTopology } from '../targets/topology.js'
 import { podWarnings, runtimeWarnings } from '../warnings.js'
-import { linesOf } from '../words.js'
+import { formatLines } from '../words.js'
 import {
+  addPodConditions,
+  type ContainerFilter,
   container,
-  containerRefusal,
+  containerOptionRejection,
   containerWarnings,
-  imposeOnPods,
-  type OfContainer,
-  podsRefusal,
-  runningOf,
-  runningRefusal,
-  whomOf
+  describePodTargets,
+  notRunningRejection,
+  podsRejection,
+  runningPodsOf
 } from './pod-options.js'
 import { proxyWarnings } from './proxy-warnings.js'
 
-export interface KillOptions extends OfContainer {
+export interface KillOptions extends ContainerFilter {
   readonly stayDown?: boolean
   readonly power?: boolean
 }
@@ -34,56 +34,59 @@ const bootMs = 1_000
 export const kill: FaultKind<'kill', KillOptions> = {
   name: 'kill',
   summary: 'kill the target; its supervisor or kubelet restarts it',
-  takes: 'part or pod',
+  targetType: 'part or pod',
   options: {
     stayDown: { type: 'flag', flag: 'stay-down', help: 'keep it down until `chaos resume`' },
     power: { type: 'flag', flag: 'power', help: 'cut its power: peers are not notified, and unsynced data is lost' },
     container
   },
-  refusal(aimed, topology) {
-    if (aimed.hit.pods.length > 0) return podsRefusal(aimed) ?? refusalToKillPods(aimed, topology)
-    return containerRefusal(aimed)
+  rejection(resolved, topology) {
+    if (resolved.hit.pods.length > 0) return podsRejection(resolved) ?? podKillRejection(resolved, topology)
+    return containerOptionRejection(resolved)
   },
-  warnings(aimed, topology) {
-    const { fault, hit } = aimed
-    if (hit.parts.length > 0) return [...(fault.power === true ? volumeWarnings(aimed, topology) : []), ...proxyWarnings(aimed, topology)]
-    if (isKeptFromRunning(aimed)) return containerWarnings(aimed)
-    const running = new Set(runningOf(aimed))
-    const missed = hit.pods.filter(pod => !running.has(pod) && pod.hasEnded !== true)
-    return podWarnings(missed, fault.container === undefined ? 'are not running' : `do not run the container ${fault.container}`)
+  warnings(resolved, topology) {
+    const { fault, hit } = resolved
+    if (hit.parts.length > 0)
+      return [...(fault.power === true ? volumeWarnings(resolved, topology) : []), ...proxyWarnings(resolved, topology)]
+    if (isRepeatedPodKill(resolved)) return containerWarnings(resolved)
+    const running = new Set(runningPodsOf(resolved))
+    const unaffected = hit.pods.filter(pod => !running.has(pod) && pod.hasEnded !== true)
+    return podWarnings(unaffected, fault.container === undefined ? 'are not running' : `do not run the container ${fault.container}`)
   },
-  lasts: aimed => isKeptFromRunning(aimed) || aimed.fault.stayDown === true || downMsOf(aimed.fault) !== undefined,
-  holds: ({ hit }) => (hit.parts.length === 0 ? undefined : hit.parts.map(({ name }) => name)),
-  impose(conditions, aimed) {
-    const { fault, hit } = aimed
-    imposeOnPods(conditions, aimed, { effect: 'crash', exitCode: killedCode })
+  staysActive: resolved => isRepeatedPodKill(resolved) || resolved.fault.stayDown === true || downtimeMsOf(resolved.fault) !== undefined,
+  heldComponents: ({ hit }) => (hit.parts.length === 0 ? undefined : hit.parts.map(({ name }) => name)),
+  addConditions(conditions, resolved) {
+    const { fault, hit } = resolved
+    addPodConditions(conditions, resolved, { effect: 'crash', exitCode: killedCode })
     addEffect(conditions.parts, hit.held, 'isDown')
     if (fault.power !== true) return
     addEffect(conditions.parts, hit.held, 'hasNoPower')
     for (const { kind, name } of hit.parts) if (kind === 'machine' && !conditions.unpowered.includes(name)) conditions.unpowered.push(name)
   },
-  endsAfterMs: downMsOf,
-  acts(aimed) {
-    const { power = false, stayDown = false, forMs, container } = aimed.fault
-    const pods = isKeptFromRunning(aimed) ? [] : runningOf(aimed)
+  endsAfterMs: downtimeMsOf,
+  actions(resolved) {
+    const { power = false, stayDown = false, forMs, container } = resolved.fault
+    const pods = isRepeatedPodKill(resolved) ? [] : runningPodsOf(resolved)
     return [
-      ...aimed.hit.parts.map(({ name }): Act => ({ act: 'kill', target: name, power, stayDown, forMs })),
-      ...pods.map(({ namespace, name, node }): Act => ({ act: 'killPod', node, pod: { namespace, name, ...(container && { container }) } }))
+      ...resolved.hit.parts.map(({ name }): HostAction => ({ act: 'kill', target: name, power, stayDown, forMs })),
+      ...pods.map(
+        ({ namespace, name, node }): HostAction => ({ act: 'killPod', node, pod: { namespace, name, ...(container && { container }) } })
+      )
     ]
   },
-  done: (aimed, said) =>
-    isKeptFromRunning(aimed)
-      ? `killed ${whomOf(aimed)}, and again at each start for ${formatDuration(aimed.fault.forMs ?? 0)}`
-      : linesOf(said),
+  resultMessage: (resolved, descriptions) =>
+    isRepeatedPodKill(resolved)
+      ? `killed ${describePodTargets(resolved)}, and again at each start for ${formatDuration(resolved.fault.forMs ?? 0)}`
+      : formatLines(descriptions),
   sentence: ({ targets: [target], power }) => (power === true ? `You cut the power of ${target}` : `You kill ${target}`)
 }
 
 /** Returns how long the target stays down. Returns undefined if it restarts immediately or stays down until it is resumed. */
-export function downMsOf({ stayDown, forMs, power }: KillOptions & { readonly forMs?: number | undefined }): number | undefined {
+export function downtimeMsOf({ stayDown, forMs, power }: KillOptions & { readonly forMs?: number | undefined }): number | undefined {
   return stayDown === true ? undefined : (forMs ?? (power === true ? bootMs : undefined))
 }
 
-function volumeWarnings({ hit }: Aimed, topology: Topology): string[] {
+function volumeWarnings({ hit }: ResolvedFault, topology: FaultTopology): string[] {
   const names = hit.parts.map(({ name }) => name)
   const runtimes = actorsIn(names, topology.parts).filter(({ address }) => /\/(containers|runc)$/.test(address))
   const machines = [...hit.machines, ...runtimes.map(({ address }) => machineOf(address))]
@@ -95,13 +98,14 @@ function volumeWarnings({ hit }: Aimed, topology: Topology): string[] {
   )
 }
 
-function isKeptFromRunning({ fault, hit }: Aimed<KillOptions>): boolean {
+function isRepeatedPodKill({ fault, hit }: ResolvedFault<KillOptions>): boolean {
   return hit.selections.length > 0 && fault.forMs !== undefined
 }
 
-function refusalToKillPods(aimed: Aimed<KillOptions>, topology: Topology): string | undefined {
-  const whom = whomOf(aimed)
-  if (aimed.fault.power === true) return `${whom} has no power of its own: name its node`
-  if (aimed.fault.stayDown === true) return `${whom} cannot be kept down, because its kubelet restarts it: use --for, or the crash fault`
-  return isKeptFromRunning(aimed) ? undefined : runningRefusal(aimed, topology)
+function podKillRejection(resolved: ResolvedFault<KillOptions>, topology: FaultTopology): string | undefined {
+  const subject = describePodTargets(resolved)
+  if (resolved.fault.power === true) return `${subject} has no power of its own: name its node`
+  if (resolved.fault.stayDown === true)
+    return `${subject} cannot be kept down, because its kubelet restarts it: use --for, or the crash fault`
+  return isRepeatedPodKill(resolved) ? undefined : notRunningRejection(resolved, topology)
 }

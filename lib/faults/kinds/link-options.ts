@@ -2,29 +2,35 @@
 
 import type { FaultBase } from '../fault.js'
 import type { FaultKind } from '../kind.js'
-import { type FaultOption, percent } from '../options.js'
-import { imposeOnLinks } from '../traffic.js'
-import { sidesOf, untilOf } from '../words.js'
+import { type FaultOption, formatPercent } from '../options.js'
+import { addLinkConditions } from '../traffic.js'
+import { formatSides, formatUntil } from '../words.js'
 import { datagramWarnings, linkWarnings } from './link-warnings.js'
 
-export interface OneWay {
+export interface OneWayOptions {
   readonly oneWay?: boolean
 }
 
 export const oneWay: FaultOption = { type: 'flag', flag: 'one-way', help: 'affect only traffic from the first target to the other' }
 
-export type ShareOptions = { readonly share: number } & OneWay
+export type ShareOptions = { readonly share: number } & OneWayOptions
 
-/** Builds a catalogue entry, except for its name and summary. `fate` describes what happens to the messages, such as `lost`. */
-export function byChance(field: 'loss' | 'duplicate' | 'reorder', fate: string): Omit<FaultKind<string, ShareOptions>, 'name' | 'summary'> {
-  const which = ({ share, oneWay }: FaultBase & ShareOptions, [one, other = 'all others']: readonly string[]): string =>
-    `${percent(share)} of the messages ${oneWay === true ? `from ${one} to` : `between ${one} and`} ${other}`
+/** Builds a catalogue entry, except for its name and summary. `participle` describes what happens to the messages, such as `lost`. */
+export function probabilisticLinkFault(
+  field: 'loss' | 'duplicate' | 'reorder',
+  participle: string
+): Omit<FaultKind<string, ShareOptions>, 'name' | 'summary'> {
+  const describeMessages = ({ share, oneWay }: FaultBase & ShareOptions, [first, other = 'all others']: readonly string[]): string =>
+    `${formatPercent(share)} of the messages ${oneWay === true ? `from ${first} to` : `between ${first} and`} ${other}`
   return {
-    takes: 'link',
-    options: { share: { type: 'share', flag: 'share', help: `the fraction of messages that are ${fate}`, default: 0.1 }, oneWay },
-    warnings: (aimed, topology) => [...linkWarnings(aimed, topology), ...(field === 'loss' ? [] : datagramWarnings(aimed, topology))],
-    impose: (conditions, { fault, hit }) => imposeOnLinks(conditions, hit, { [field]: fault.share }),
-    done: aimed => `${which(aimed.fault, sidesOf(aimed.hit))} are ${fate} ${untilOf(aimed)}`,
-    sentence: fault => `You cause ${which(fault, fault.targets)} to be ${fate}`
+    targetType: 'link',
+    options: { share: { type: 'share', flag: 'share', help: `the fraction of messages that are ${participle}`, default: 0.1 }, oneWay },
+    warnings: (resolved, topology) => [
+      ...linkWarnings(resolved, topology),
+      ...(field === 'loss' ? [] : datagramWarnings(resolved, topology))
+    ],
+    addConditions: (conditions, { fault, hit }) => addLinkConditions(conditions, hit, { [field]: fault.share }),
+    resultMessage: resolved => `${describeMessages(resolved.fault, formatSides(resolved.hit))} are ${participle} ${formatUntil(resolved)}`,
+    sentence: fault => `You cause ${describeMessages(fault, fault.targets)} to be ${participle}`
   }
 }

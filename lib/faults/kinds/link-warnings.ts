@@ -1,28 +1,28 @@
 // Warnings about traffic that link faults cannot affect.
 
-import type { Aimed, Hit } from '../kind.js'
-import { keyOf, selectionMatcher } from '../targets/pods.js'
-import type { Topology } from '../targets/topology.js'
+import type { AffectedTargets, ResolvedFault } from '../kind.js'
+import { podKeyOf, selectionMatcher } from '../targets/pods.js'
+import type { FaultTopology } from '../targets/topology.js'
 import { isPodLink } from '../traffic.js'
 import { podWarnings, runtimeWarnings } from '../warnings.js'
-import { namesOf } from '../words.js'
+import { formatNames } from '../words.js'
 
-export function linkWarnings({ hit }: Aimed, topology: Topology): string[] {
+export function linkWarnings({ hit }: ResolvedFault, topology: FaultTopology): string[] {
   const onHostNetwork = hit.pods.filter(({ hostNetwork }) => hostNetwork === true)
-  const ownConnections = (programs: string): string =>
+  const hostNetworkWarning = (programs: string): string =>
     `${programs} use the host's network: the fault hits only calls to their pods, and to Services in their variables and arguments`
-  const noTraffic = (containers: string): string =>
+  const noTrafficWarning = (containers: string): string =>
     `${containers} have no traffic: only an experiment's probes in the simulator see the fault`
   return [
     ...podWarnings(onHostNetwork, 'have hostNetwork'),
     ...bypassWarnings(hit, topology),
-    ...runtimeWarnings(hit, topology, ['program'], ownConnections),
-    ...(isPodLink(hit) ? runtimeWarnings(hit, topology, ['simulated'], noTraffic) : [])
+    ...runtimeWarnings(hit, topology, ['program'], hostNetworkWarning),
+    ...(isPodLink(hit) ? runtimeWarnings(hit, topology, ['simulated'], noTrafficWarning) : [])
   ]
 }
 
 /** Only real containers have UDP sockets on which every datagram can be duplicated or reordered. */
-export const datagramWarnings = ({ hit }: Aimed, topology: Topology): string[] =>
+export const datagramWarnings = ({ hit }: ResolvedFault, topology: FaultTopology): string[] =>
   runtimeWarnings(
     hit,
     topology,
@@ -31,12 +31,12 @@ export const datagramWarnings = ({ hit }: Aimed, topology: Topology): string[] =
   )
 
 /** Warns about traffic that bypasses the fault, if its sender is at either end of the link. "All others" includes every sender. */
-export function bypassWarnings({ sides }: Hit, { bypasses = [] }: Pick<Topology, 'bypasses'>): string[] {
+export function bypassWarnings({ sides }: AffectedTargets, { bypasses = [] }: Pick<FaultTopology, 'bypasses'>): string[] {
   const ends = sides.flat()
   const matches = selectionMatcher(ends)
-  const missed = bypasses.filter(({ node, pod }) => sides[1].length === 0 || ends.includes(node) || (pod && matches(pod).length > 0))
-  return [...new Set(missed.map(({ traffic }) => traffic))].map(traffic => {
-    const senders = missed.filter(one => one.traffic === traffic).map(({ node, pod }) => (pod === undefined ? node : keyOf(pod)))
-    return `the fault misses ${traffic}: ${namesOf(senders)}`
+  const relevant = bypasses.filter(({ node, pod }) => sides[1].length === 0 || ends.includes(node) || (pod && matches(pod).length > 0))
+  return [...new Set(relevant.map(({ traffic }) => traffic))].map(traffic => {
+    const senders = relevant.filter(bypass => bypass.traffic === traffic).map(({ node, pod }) => (pod === undefined ? node : podKeyOf(pod)))
+    return `the fault misses ${traffic}: ${formatNames(senders)}`
   })
 }

@@ -1,10 +1,10 @@
 // The `lose` fault drops a fraction of the messages and datagrams between machines. TCP retransmits, and so slows down.
 
 import type { FaultKind } from '../kind.js'
-import { byChance, type ShareOptions } from './link-options.js'
+import { probabilisticLinkFault, type ShareOptions } from './link-options.js'
 
 export const lose: FaultKind<'lose', ShareOptions> = {
   name: 'lose',
   summary: 'drop some of the messages of machines or pods',
-  ...byChance('loss', 'lost')
+  ...probabilisticLinkFault('loss', 'lost')
 }

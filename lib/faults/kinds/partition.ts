@@ -2,32 +2,35 @@
 // the fault is healed or they time out.
 
 import type { FaultKind } from '../kind.js'
-import { imposeOnLinks, isPodLink } from '../traffic.js'
-import { forOf, sidesOf } from '../words.js'
-import { type OneWay, oneWay } from './link-options.js'
+import { addLinkConditions, isPodLink } from '../traffic.js'
+import { durationSuffix, formatSides } from '../words.js'
+import { type OneWayOptions, oneWay } from './link-options.js'
 import { linkWarnings } from './link-warnings.js'
 
-export const partition: FaultKind<'partition', OneWay> = {
+export const partition: FaultKind<'partition', OneWayOptions> = {
   name: 'partition',
   summary: 'drop all traffic of machines or pods, so that clients hang',
-  takes: 'link',
-  reachesForeign: true,
+  targetType: 'link',
+  supportsExternalNodes: true,
   options: { oneWay },
   warnings: linkWarnings,
-  impose(conditions, { hit }) {
-    imposeOnLinks(conditions, hit, { cut: true, silent: true })
+  addConditions(conditions, { hit }) {
+    addLinkConditions(conditions, hit, { cut: true, silent: true })
     if (hit.sides[1].length > 0 || isPodLink(hit)) return
     const { links } = conditions
     const isolated = new Set(hit.sides[0])
-    for (const way of hit.ways) {
-      const link = links[way]
-      links[way] = { ...link, isolates: way.split('>').filter(machine => isolated.has(machine) || link?.isolates?.includes(machine)) }
+    for (const linkKey of hit.ways) {
+      const link = links[linkKey]
+      links[linkKey] = {
+        ...link,
+        isolates: linkKey.split('>').filter(machine => isolated.has(machine) || link?.isolates?.includes(machine))
+      }
     }
   },
-  done({ fault, hit }) {
-    const [one, other] = sidesOf(hit)
-    return `${fault.oneWay === true ? `dropping traffic from ${one} to` : `partitioned ${one} from`} ${other}${forOf(fault)}`
+  resultMessage({ fault, hit }) {
+    const [first, other] = formatSides(hit)
+    return `${fault.oneWay === true ? `dropping traffic from ${first} to` : `partitioned ${first} from`} ${other}${durationSuffix(fault)}`
   },
-  sentence: ({ targets: [one, other = 'all others'], oneWay }) =>
-    oneWay === true ? `You drop traffic from ${one} to ${other}` : `You partition ${one} from ${other}`
+  sentence: ({ targets: [first, other = 'all others'], oneWay }) =>
+    oneWay === true ? `You drop traffic from ${first} to ${other}` : `You partition ${first} from ${other}`
 }

@@ -2,50 +2,52 @@
 // its kubelet, which also freezes the containers that start while the fault is active.
 
 import { formatDuration } from '../../runtime/std/index.js'
-import type { Act } from '../host.js'
+import type { HostAction } from '../host.js'
 import type { FaultKind } from '../kind.js'
 import { addEffect } from '../part-conditions.js'
-import { linesOf } from '../words.js'
+import { formatLines } from '../words.js'
 import {
+  addPodConditions,
+  type ContainerFilter,
   container,
-  containerRefusal,
+  containerOptionRejection,
   containerWarnings,
-  imposeOnPods,
-  type OfContainer,
-  podsRefusal,
-  runningOf,
-  runningRefusal,
-  whomOf
+  describePodTargets,
+  notRunningRejection,
+  podsRejection,
+  runningPodsOf
 } from './pod-options.js'
 import { proxyWarnings } from './proxy-warnings.js'
 
-export const pause: FaultKind<'pause', OfContainer> = {
+export const pause: FaultKind<'pause', ContainerFilter> = {
   name: 'pause',
   summary: 'freeze the target, like a hung process',
-  takes: 'part or pod',
+  targetType: 'part or pod',
   options: { container },
-  refusal: (aimed, topology) =>
-    aimed.hit.pods.length === 0 ? containerRefusal(aimed) : (podsRefusal(aimed) ?? runningRefusal(aimed, topology)),
-  warnings: (aimed, topology) => [...containerWarnings(aimed), ...proxyWarnings(aimed, topology)],
-  holds: ({ hit }) => hit.parts.map(({ name }) => name),
-  impose(conditions, aimed) {
-    addEffect(conditions.parts, aimed.hit.held, 'isPaused')
-    imposeOnPods(conditions, aimed, { effect: 'pause' })
+  rejection: (resolved, topology) =>
+    resolved.hit.pods.length === 0
+      ? containerOptionRejection(resolved)
+      : (podsRejection(resolved) ?? notRunningRejection(resolved, topology)),
+  warnings: (resolved, topology) => [...containerWarnings(resolved), ...proxyWarnings(resolved, topology)],
+  heldComponents: ({ hit }) => hit.parts.map(({ name }) => name),
+  addConditions(conditions, resolved) {
+    addEffect(conditions.parts, resolved.hit.held, 'isPaused')
+    addPodConditions(conditions, resolved, { effect: 'pause' })
   },
-  acts(aimed) {
-    const { container } = aimed.fault
+  actions(resolved) {
+    const { container } = resolved.fault
     return [
-      ...aimed.hit.parts.map(({ name }): Act => ({ act: 'pause', target: name })),
-      ...runningOf(aimed).map(
-        ({ namespace, name, node }): Act => ({ act: 'pausePod', node, pod: { namespace, name, ...(container && { container }) } })
+      ...resolved.hit.parts.map(({ name }): HostAction => ({ act: 'pause', target: name })),
+      ...runningPodsOf(resolved).map(
+        ({ namespace, name, node }): HostAction => ({ act: 'pausePod', node, pod: { namespace, name, ...(container && { container }) } })
       )
     ]
   },
-  done(aimed, said) {
-    const { forMs } = aimed.fault
-    if (aimed.hit.pods.length === 0) return linesOf(said)
+  resultMessage(resolved, descriptions) {
+    const { forMs } = resolved.fault
+    if (resolved.hit.pods.length === 0) return formatLines(descriptions)
     const until = forMs === undefined ? 'until `kabuki chaos resume`' : `for ${formatDuration(forMs)}`
-    return `paused ${whomOf(aimed)} ${until}\ncontainers that restart meanwhile are paused too`
+    return `paused ${describePodTargets(resolved)} ${until}\ncontainers that restart meanwhile are paused too`
   },
   sentence: ({ targets: [target] }) => `You pause ${target}`
 }

@@ -1,11 +1,11 @@
 // On Kubernetes, the kernel keeps applying the rules of a kube-proxy that has stopped. Here that is true only for real pods.
 
-import type { Aimed } from '../kind.js'
-import type { Topology } from '../targets/topology.js'
-import { containersOf } from '../warnings.js'
+import type { ResolvedFault } from '../kind.js'
+import type { FaultTopology } from '../targets/topology.js'
+import { describeRuntimes } from '../warnings.js'
 
-export function proxyWarnings({ hit }: Aimed, { runtimes = [] }: Topology): string[] {
+export function proxyWarnings({ hit }: ResolvedFault, { runtimes = [] }: FaultTopology): string[] {
   if (!hit.parts.some(({ name }) => name.endsWith('/kube-proxy'))) return []
-  const clients = containersOf(runtimes, { runc: 'hostNetwork pods' })
+  const clients = describeRuntimes(runtimes, { runc: 'hostNetwork pods' })
   return [`${clients} cannot call Services while their kube-proxy is stopped; on Kubernetes, its last rules keep working`]
 }

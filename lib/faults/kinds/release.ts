@@ -5,8 +5,8 @@ import type { FaultKind } from '../kind.js'
 export const release: FaultKind<'release'> = {
   name: 'release',
   summary: 'release the requests and watches that API rules are holding',
-  takes: 'rule',
-  mends: true,
+  targetType: 'rule',
+  endsFaults: true,
   options: {},
   sentence: ({ targets: [rule = 'the API'] }) => `You release what ${rule} holds`
 }

@@ -1,10 +1,10 @@
 // The `reorder` fault lets later messages and datagrams overtake a fraction of the earlier ones. TCP hides the reordering.
 
 import type { FaultKind } from '../kind.js'
-import { byChance, type ShareOptions } from './link-options.js'
+import { probabilisticLinkFault, type ShareOptions } from './link-options.js'
 
 export const reorder: FaultKind<'reorder', ShareOptions> = {
   name: 'reorder',
   summary: 'deliver some of the messages of machines or pods out of order',
-  ...byChance('reorder', 'reordered')
+  ...probabilisticLinkFault('reorder', 'reordered')
 }

@@ -5,8 +5,8 @@ import type { FaultKind } from '../kind.js'
 export const resume: FaultKind<'resume'> = {
   name: 'resume',
   summary: 'unpause the target, or restart it if it was kept down',
-  takes: 'part',
-  mends: true,
+  targetType: 'part',
+  endsFaults: true,
   options: {},
   sentence: ({ targets: [target = 'everything'] }) => `You resume ${target}`
 }

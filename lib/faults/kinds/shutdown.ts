@@ -4,10 +4,10 @@
 import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
 import { formatDuration, getOwn, parseDuration, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
-import { secondsOf } from '../kubelet-conditions.js'
-import { expected } from '../options.js'
+import { totalGraceSeconds } from '../kubelet-conditions.js'
+import { throwExpected } from '../options.js'
 import { addEffect } from '../part-conditions.js'
-import { linesOf } from '../words.js'
+import { formatLines } from '../words.js'
 
 /** The example from upstream's documentation is 30 s in total, of which 10 s are for critical pods. */
 const gracesDefault: readonly ShutdownGrace[] = [
@@ -20,7 +20,7 @@ const secondsMax = 86_400
 export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly ShutdownGrace[] }> = {
   name: 'shutdown',
   summary: 'shut a node down gracefully: its pods terminate first, by priority',
-  takes: 'node',
+  targetType: 'node',
   options: {
     graces: {
       type: 'other',
@@ -32,31 +32,35 @@ export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly Shutdo
     }
   },
   endsAfterMs: () => undefined, // The injector starts a separate timer for each machine once it is powered off.
-  holds: () => [],
-  impose({ parts, shuttingDown }, { fault: { graces = gracesDefault }, hit }) {
+  heldComponents: () => [],
+  addConditions({ parts, shuttingDown }, { fault: { graces = gracesDefault }, hit }) {
     addEffect(parts, hit.held, 'isDown')
     for (const machine of hit.machines) setOwn(shuttingDown, machine, getOwn(shuttingDown, machine) ?? graces)
   },
-  done({ fault: { graces = gracesDefault, forMs }, hit }) {
+  resultMessage({ fault: { graces = gracesDefault, forMs }, hit }) {
     const lines = hit.machines.map(machine => {
-      const back = forMs === undefined ? `until \`kabuki chaos resume ${machine}\`` : `for ${formatDuration(forMs)}`
-      return `shutting down ${machine}: its pods have ${secondsOf(graces)} s to terminate, then it stays down ${back}`
+      const downtime = forMs === undefined ? `until \`kabuki chaos resume ${machine}\`` : `for ${formatDuration(forMs)}`
+      return `shutting down ${machine}: its pods have ${totalGraceSeconds(graces)} s to terminate, then it stays down ${downtime}`
     })
-    return linesOf(lines)
+    return formatLines(lines)
   },
   sentence: ({ targets: [machine] }) => `You shut ${machine} down`
 }
 
 /** Accepts text such as `0=20s,2000000000=10s`, or an already parsed list. */
 function readGraces(value: unknown): readonly ShutdownGrace[] {
-  const list: unknown = typeof value === 'string' ? value.split(',').map(graceOf) : value
-  const isGrace = ({ priority, seconds, ...more }: ShutdownGrace): boolean =>
-    Number.isInteger(priority) && typeof seconds === 'number' && seconds >= 0 && seconds <= secondsMax && Object.keys(more).length === 0
-  if (Array.isArray(list) && list.length > 0 && list.length <= gracesMax && list.every(one => isGrace(one ?? {}))) return list
-  return expected('priorities with durations such as 0=20s,1000000=1m')
+  const list: unknown = typeof value === 'string' ? value.split(',').map(parseGrace) : value
+  const isGrace = ({ priority, seconds, ...extraFields }: ShutdownGrace): boolean =>
+    Number.isInteger(priority) &&
+    typeof seconds === 'number' &&
+    seconds >= 0 &&
+    seconds <= secondsMax &&
+    Object.keys(extraFields).length === 0
+  if (Array.isArray(list) && list.length > 0 && list.length <= gracesMax && list.every(item => isGrace(item ?? {}))) return list
+  return throwExpected('priorities with durations such as 0=20s,1000000=1m')
 }
 
-function graceOf(text: string): ShutdownGrace {
+function parseGrace(text: string): ShutdownGrace {
   const [, priority, time = ''] = /^(-?\d{1,10})=(.+)$/.exec(text) ?? []
   return { priority: Number(priority), seconds: Math.ceil((parseDuration(time) ?? Number.NaN) / 1000) }
 }

@@ -3,35 +3,35 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
 import { durationMsMax } from '../options.js'
-import { imposeOnLinks } from '../traffic.js'
-import { between, forOf, sidesOf } from '../words.js'
-import { type OneWay, oneWay } from './link-options.js'
+import { addLinkConditions } from '../traffic.js'
+import { durationSuffix, formatLinkEnds, formatSides } from '../words.js'
+import { type OneWayOptions, oneWay } from './link-options.js'
 import { linkWarnings } from './link-warnings.js'
 
-export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitterMs?: number } & OneWay> = {
+export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitterMs?: number } & OneWayOptions> = {
   name: 'slow',
   summary: 'delay the traffic of machines or pods',
-  takes: 'link',
+  targetType: 'link',
   options: {
     delayMs: { type: 'duration', flag: 'by', help: 'the delay added to each message', min: 0.001, max: durationMsMax, default: 50 },
     jitterMs: { type: 'duration', flag: 'jitter', help: 'add a random delay of up to this much', min: 0.001, max: durationMsMax },
     oneWay
   },
-  draws: { options: [{ delayMs: 5 }, { delayMs: 50 }, { delayMs: 150 }, { delayMs: 20, jitterMs: 80 }] },
+  random: { options: [{ delayMs: 5 }, { delayMs: 50 }, { delayMs: 150 }, { delayMs: 20, jitterMs: 80 }] },
   warnings: linkWarnings,
-  impose(conditions, { fault: { delayMs, jitterMs }, hit }) {
-    imposeOnLinks(conditions, hit, { delayMs, ...(jitterMs !== undefined && { jitterMs }) })
+  addConditions(conditions, { fault: { delayMs, jitterMs }, hit }) {
+    addLinkConditions(conditions, hit, { delayMs, ...(jitterMs !== undefined && { jitterMs }) })
   },
-  done({ fault, hit }) {
+  resultMessage({ fault, hit }) {
     const { delayMs, jitterMs } = fault
-    const whom = fault.oneWay === true ? `traffic from ${sidesOf(hit).join(' to ')}` : sidesOf(hit).join(' and ')
-    const most = jitterMs === undefined ? '' : ` to ${formatDuration(delayMs + jitterMs)}`
-    return `slowed ${whom} by ${formatDuration(delayMs)}${most}${forOf(fault)}`
+    const subject = fault.oneWay === true ? `traffic from ${formatSides(hit).join(' to ')}` : formatSides(hit).join(' and ')
+    const upperBound = jitterMs === undefined ? '' : ` to ${formatDuration(delayMs + jitterMs)}`
+    return `slowed ${subject} by ${formatDuration(delayMs)}${upperBound}${durationSuffix(fault)}`
   },
   sentence(fault) {
     const { targets, delayMs, jitterMs } = fault
-    const what =
-      fault.oneWay === true ? `traffic from ${targets[0]} to ${targets[1] ?? 'all others'}` : `the link between ${between(fault)}`
-    return `You slow ${what} by ${delayMs}${jitterMs === undefined ? '' : ` to ${delayMs + jitterMs}`} ms`
+    const subject =
+      fault.oneWay === true ? `traffic from ${targets[0]} to ${targets[1] ?? 'all others'}` : `the link between ${formatLinkEnds(fault)}`
+    return `You slow ${subject} by ${delayMs}${jitterMs === undefined ? '' : ` to ${delayMs + jitterMs}`} ms`
   }
 }

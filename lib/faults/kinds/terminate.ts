@@ -6,14 +6,14 @@ import { addEffect } from '../part-conditions.js'
 export const terminate: FaultKind<'terminate'> = {
   name: 'terminate',
   summary: 'terminate the cloud instance of a node (needs --zones); the node is deleted',
-  takes: 'node',
+  targetType: 'node',
   options: {},
-  draws: { destroys: true },
-  holds: ({ hit }) => hit.machines,
-  impose({ parts, gone }, { hit }) {
+  random: { isDestructive: true },
+  heldComponents: ({ hit }) => hit.machines,
+  addConditions({ parts, gone }, { hit }) {
     addEffect(parts, hit.held, 'isDown')
     gone.push(...hit.machines.filter(machine => !gone.includes(machine)))
   },
-  acts: ({ fault: { forMs }, hit }) => hit.machines.map(machine => ({ act: 'terminate', machine, forMs })),
+  actions: ({ fault: { forMs }, hit }) => hit.machines.map(machine => ({ act: 'terminate', machine, forMs })),
   sentence: ({ targets: [machine] }) => `You terminate ${machine}`
 }

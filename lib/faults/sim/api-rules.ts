@@ -2,46 +2,46 @@
 
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import { ask } from '../../runtime/actor/index.js'
-import type { Client, World } from '../../runtime/sim/index.js'
-import { type Answer, apiserversOf, type Hits, RuleCounter, ruleCounterAddress } from '../index.js'
+import type { SimClient, World } from '../../runtime/sim/index.js'
+import { apiserversOf, type FaultHitCounts, type HostResult, RuleCounter, ruleCounterAddress } from '../index.js'
 import type { PlannedMachine } from './cast.js'
-import { later } from './virtual-steps.js'
+import { deferFlow } from './virtual-steps.js'
 
-const answerTimeoutMs = 30_000
+const replyTimeoutMs = 30_000
 
-export class ApiRules {
+export class SimulatedApiRules {
   readonly #world: World
-  readonly #client: Client
+  readonly #client: SimClient
   readonly #apiservers: readonly string[]
   #counter: RuleCounter | undefined
-  #enforced = '[]'
+  #enforcedJson = '[]'
 
-  constructor(world: World, client: Client, machines: readonly PlannedMachine[]) {
+  constructor(world: World, client: SimClient, machines: readonly PlannedMachine[]) {
     this.#world = world
     this.#client = client
     this.#apiservers = apiserversOf(machines)
   }
 
-  get hits(): Hits {
+  get hits(): FaultHitCounts {
     return this.#counter?.counts ?? {}
   }
 
-  enforce(rules: readonly ApiRule[]): Answer<void> {
+  enforce(rules: readonly ApiRule[]): HostResult<void> {
     const text = JSON.stringify(rules)
-    if (text === this.#enforced) return undefined
-    this.#enforced = text
+    if (text === this.#enforcedJson) return undefined
+    this.#enforcedJson = text
     if (this.#counter === undefined) {
       this.#counter = new RuleCounter()
       this.#world.start(ruleCounterAddress, this.#counter.actor, undefined, 'root/main')
     }
     const apiservers = this.#apiservers
-    return later(this.#world, this.#client, function* () {
-      yield* ask(ruleCounterAddress, answerTimeoutMs, 'enforce', { rules, apiservers })
+    return deferFlow(this.#world, this.#client, function* () {
+      yield* ask(ruleCounterAddress, replyTimeoutMs, 'enforce', { rules, apiservers })
     })
   }
 
-  letGo(id: string | undefined): string {
+  release(id: string | undefined): string {
     if (this.#counter !== undefined) this.#client.tell(ruleCounterAddress, 'release', { id })
-    return (this.#counter ?? new RuleCounter()).releaseInWords(id)
+    return (this.#counter ?? new RuleCounter()).describeRelease(id)
   }
 }

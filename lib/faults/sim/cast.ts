@@ -4,18 +4,21 @@ import type { AnyActor, Ref, RestartPolicy } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'
 import type { Injector } from '../index.js'
 
-export interface SimulatedCast {
+export interface SimulatedClusterSpec {
   readonly supervisor: AnyActor
   /** The machines and their actors, as given by the cluster's topology. */
   readonly machines: readonly PlannedMachine[]
   /** The resources that the build generated, by name. */
   readonly resources: ReadonlyMap<string, Uint8Array>
   /** Returns the controllers that `--controllers` selects, so that a fault can target one before it has started. */
-  readonly controllersOf: (wanted: readonly string[]) => { readonly ok: boolean; readonly selected?: readonly { readonly name: string }[] }
+  readonly controllersOf: (requested: readonly string[]) => {
+    readonly ok: boolean
+    readonly selected?: readonly { readonly name: string }[]
+  }
   /** The restart policy of the supervisors. */
   readonly policy?: Partial<RestartPolicy>
   /** Returns the reason why this cluster does not support a kind of fault, if any. */
-  readonly refusalOf?: (action: string) => string | undefined
+  readonly rejectionOf?: (action: string) => string | undefined
   /** Called before the simulation starts, so that checkers can observe the run. */
   readonly watch?: (world: World, injector: Injector) => void
 }
@@ -38,8 +41,8 @@ export interface PlannedChild {
 
 /** The part of a supervisor's protocol that faults use. */
 interface Supervisor {
-  hold(held: { readonly addresses: readonly string[]; readonly parent?: string }): void
-  release(held: { readonly addresses: readonly string[]; readonly parent?: string }): void
+  hold(request: { readonly addresses: readonly string[]; readonly parent?: string }): void
+  release(request: { readonly addresses: readonly string[]; readonly parent?: string }): void
   add(child: PlannedChild): void
   drop(child: { readonly address: string }): void
 }

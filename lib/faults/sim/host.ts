@@ -2,41 +2,41 @@
 
 import { type ApiClient, resources } from '../../kubernetes/client/index.js'
 import { ask, type Flow, machineOf, type Ref } from '../../runtime/actor/index.js'
-import { type Client, type ClientContext, rootMachine, setLinks, type World } from '../../runtime/sim/index.js'
+import { type ClientContext, rootMachine, type SimClient, setLinkConditions, type World } from '../../runtime/sim/index.js'
 import { unreachable } from '../../runtime/std/index.js'
 import {
-  type Act,
-  type Answer,
-  bootAfter,
-  type Conditions,
+  bootRequestFor,
+  type ComponentInfo,
+  emptyConditions,
+  type FaultConditions,
   FaultError,
+  type FaultHitCounts,
   type FaultHost,
-  type Hits,
+  type FaultSteps,
+  type FaultTopology,
+  type HostAction,
+  type HostResult,
   KubeletConditions,
-  needsRunning,
-  noConditions,
-  type PartInfo,
+  needsRunningTarget,
   performOnPod,
   podInfoOf,
-  type Steps,
-  type Topology,
-  type Wanted
+  type TopologyQuery
 } from '../index.js'
-import { ApiRules } from './api-rules.js'
-import { type PlannedMachine, type SimulatedCast, supervisorOf } from './cast.js'
-import { corrupt, setDisks } from './disks.js'
-import { Parts } from './parts.js'
-import { machinesOf, partsOf } from './topology.js'
-import { later, runSteps } from './virtual-steps.js'
+import { SimulatedApiRules } from './api-rules.js'
+import { type PlannedMachine, type SimulatedClusterSpec, supervisorOf } from './cast.js'
+import { corruptMemberLog, setDisks } from './disks.js'
+import { SimulatedComponentFaults } from './parts.js'
+import { componentsOf, machinesOf } from './topology.js'
+import { deferFlow, runSteps } from './virtual-steps.js'
 
 export interface SimulatedHostOptions {
   readonly world: World
   /** The client through which the host sends messages. It runs on a machine that faults do not affect. */
-  readonly client: Client
-  readonly cast: SimulatedCast
+  readonly client: SimClient
+  readonly spec: SimulatedClusterSpec
   readonly apiOf: (ctx: ClientContext) => ApiClient
   /** Tells the injector that a node that is shutting down has terminated its pods. */
-  readonly turnOff: (machine: string) => Steps<void>
+  readonly powerOff: (machine: string) => FaultSteps<void>
 }
 
 /** The part of a controller manager's protocol that is used here. */
@@ -46,31 +46,31 @@ interface Manager {
 
 /** The part of a supervisor's protocol that is used here. */
 interface Supervisor {
-  setBoot(of: NonNullable<ReturnType<typeof bootAfter>>): void
-  setFaults(of: { readonly address: string; readonly faults: unknown }): void
+  setBoot(request: NonNullable<ReturnType<typeof bootRequestFor>>): void
+  setFaults(request: { readonly address: string; readonly faults: unknown }): void
 }
 
-const answerTimeoutMs = 3_000
+const replyTimeoutMs = 3_000
 
 export class SimulatedHost implements FaultHost {
   readonly #options: SimulatedHostOptions
   readonly #machines: readonly PlannedMachine[]
-  readonly #parts: Parts
+  readonly #components: SimulatedComponentFaults
   readonly #kubelets: KubeletConditions
-  readonly #rules: ApiRules
-  #imposed = noConditions()
+  readonly #rules: SimulatedApiRules
+  #applied = emptyConditions()
 
   constructor(options: SimulatedHostOptions) {
-    const { world, client, turnOff } = options
+    const { world, client, powerOff } = options
     this.#options = options
-    this.#machines = options.cast.machines.filter(({ name }) => name !== rootMachine)
-    this.#parts = new Parts(world, client, () => partsOf(world, { ...options.cast, machines: this.#machines }))
-    this.#rules = new ApiRules(world, client, this.#machines)
+    this.#machines = options.spec.machines.filter(({ name }) => name !== rootMachine)
+    this.#components = new SimulatedComponentFaults(world, client, () => componentsOf(world, { ...options.spec, machines: this.#machines }))
+    this.#rules = new SimulatedApiRules(world, client, this.#machines)
     this.#kubelets = new KubeletConditions({
       after: (delayMs, steps) => this.after(delayMs, steps),
-      perform: work => this.#later(work),
-      clusterMs: () => world.cluster.at(world.timeline.nowUs),
-      turnOff
+      perform: work => this.#runFlow(work),
+      clusterMs: () => world.cluster.readAt(world.timeline.nowUs),
+      powerOff
     })
   }
 
@@ -78,7 +78,7 @@ export class SimulatedHost implements FaultHost {
     return this.#options.world.nowMs
   }
 
-  after(delayMs: number, steps: () => Steps<unknown>): () => void {
+  after(delayMs: number, steps: () => FaultSteps<unknown>): () => void {
     let isCancelled = false
     this.#options.world.at(this.nowMs() + delayMs, () => void (isCancelled || runSteps(steps(), () => {})))
     return () => {
@@ -86,85 +86,86 @@ export class SimulatedHost implements FaultHost {
     }
   }
 
-  parts(): readonly PartInfo[] {
-    return this.#parts.all()
+  parts(): readonly ComponentInfo[] {
+    return this.#components.all()
   }
 
-  topology({ pods }: Wanted): Answer<Topology> {
-    const now = (): Topology => ({
-      machines: machinesOf(this.#machines, name => this.#imposed.gone.includes(name)),
+  topology({ pods }: TopologyQuery): HostResult<FaultTopology> {
+    const snapshot = (): FaultTopology => ({
+      machines: machinesOf(this.#machines, name => this.#applied.gone.includes(name)),
       parts: this.parts(),
       runtimes: ['simulated'],
       pods: []
     })
     const { apiOf } = this.#options
-    if (!pods) return now()
-    return this.#later(function* (ctx): Flow<Topology> {
-      const list = yield* apiOf(ctx).list(resources.pods, { timeoutMs: answerTimeoutMs })
-      return list.ok ? { ...now(), pods: list.value.items.map(podInfoOf) } : { ...now(), podsProblem: list.error.message }
+    if (!pods) return snapshot()
+    return this.#runFlow(function* (ctx): Flow<FaultTopology> {
+      const list = yield* apiOf(ctx).list(resources.pods, { timeoutMs: replyTimeoutMs })
+      return list.ok ? { ...snapshot(), pods: list.value.items.map(podInfoOf) } : { ...snapshot(), podsProblem: list.error.message }
     })
   }
 
-  refusalOf(act: Act): string | undefined {
-    if (act.act === 'kill') return this.#parts.refusalToKill(act)
-    if (act.act !== 'terminate' || this.#machines.some(({ name, zone }) => name === act.machine && zone !== undefined)) return undefined
-    return `${act.machine} is not a cloud instance: use a cluster with zones`
+  rejectionOf(action: HostAction): string | undefined {
+    if (action.act === 'kill') return this.#components.killRejection(action)
+    if (action.act !== 'terminate' || this.#machines.some(({ name, zone }) => name === action.machine && zone !== undefined))
+      return undefined
+    return `${action.machine} is not a cloud instance: use a cluster with zones`
   }
 
-  prepare(act: Act): Answer<void> {
-    if (!needsRunning(act)) return undefined
-    const address = act.target
-    const manager = this.#parts.managerToStart(address) as Ref<Manager> | undefined
+  prepare(action: HostAction): HostResult<void> {
+    if (!needsRunningTarget(action)) return undefined
+    const address = action.target
+    const manager = this.#components.managerToStart(address) as Ref<Manager> | undefined
     if (manager === undefined) return undefined
-    return this.#later(function* () {
-      const { ok } = yield* ask(manager, answerTimeoutMs, 'need', { address })
+    return this.#runFlow(function* () {
+      const { ok } = yield* ask(manager, replyTimeoutMs, 'need', { address })
       return ok ? undefined : new FaultError(`${address} cannot be started for the fault: ${manager} does not respond`, ['targets', 0])
     })
   }
 
-  impose(conditions: Conditions): Answer<void> {
+  applyConditions(conditions: FaultConditions): HostResult<void> {
     const { world, client } = this.#options
-    const before = this.#imposed
-    this.#imposed = conditions
+    const before = this.#applied
+    this.#applied = conditions
     for (const machine of before.gone.filter(name => !conditions.gone.includes(name)))
       for (const child of this.#childrenOf(machine)) client.tell(supervisorOf(machine), 'add', child)
-    this.#parts.impose(conditions)
-    setLinks(world, conditions.links)
+    this.#components.applyConditions(conditions)
+    setLinkConditions(world, conditions.links)
     world.setClocks(conditions.clocks)
-    for (const steps of this.#kubelets.impose(conditions)) runSteps(steps, () => {})
-    setDisks(world, client, conditions.disks, machine => !this.#machines.some(one => one.name === machine && one.hasDisk))
-    if (JSON.stringify(conditions.pods) !== JSON.stringify(before.pods)) this.#setPods(conditions.pods)
+    for (const steps of this.#kubelets.applyConditions(conditions)) runSteps(steps, () => {})
+    setDisks(world, client, conditions.disks, machine => !this.#machines.some(candidate => candidate.name === machine && candidate.hasDisk))
+    if (JSON.stringify(conditions.pods) !== JSON.stringify(before.pods)) this.#setPodFaults(conditions.pods)
     return this.#rules.enforce(conditions.api)
   }
 
-  perform(act: Act): Answer<string> {
-    const boot = bootAfter(act, this.#machines)
+  perform(action: HostAction): HostResult<string> {
+    const boot = bootRequestFor(action, this.#machines)
     if (boot !== undefined) this.#options.client.tell(`${rootMachine}/${machineOf(boot.address)}` as Ref<Supervisor>, 'setBoot', boot)
-    switch (act.act) {
+    switch (action.act) {
       case 'kill':
-        return this.#parts.kill(act)
+        return this.#components.kill(action)
       case 'pause':
-        return `${act.target} is paused`
+        return `${action.target} is paused`
       case 'letGo':
-        return this.#rules.letGo(act.rule)
+        return this.#rules.release(action.rule)
       case 'terminate':
-        return this.#terminate(act.machine)
+        return this.#terminate(action.machine)
       case 'killPod':
       case 'pausePod':
-        return this.#later(() => performOnPod(act))
+        return this.#runFlow(() => performOnPod(action))
       case 'corrupt':
-        return corrupt(this.#options.world, act.member)
+        return corruptMemberLog(this.#options.world, action.member)
       default:
-        return unreachable(act)
+        return unreachable(action)
     }
   }
 
-  hits(): Answer<Hits> {
+  hitCounts(): HostResult<FaultHitCounts> {
     return this.#rules.hits
   }
 
   /** Sends the pod faults to the supervisors, which keep them for later incarnations of their kubelets. */
-  #setPods(pods: Conditions['pods']): void {
+  #setPodFaults(pods: FaultConditions['pods']): void {
     const faults = pods.length === 0 ? undefined : pods
     for (const { address, actor } of this.#machines.flatMap(({ children }) => children))
       if (actor === 'kubelet')
@@ -172,7 +173,7 @@ export class SimulatedHost implements FaultHost {
   }
 
   #terminate(machine: string): string {
-    this.#parts.kill({ act: 'kill', target: machine, power: false, stayDown: true })
+    this.#components.kill({ act: 'kill', target: machine, power: false, stayDown: true })
     for (const { address } of this.#childrenOf(machine)) this.#options.client.tell(supervisorOf(machine), 'drop', { address })
     return `${machine} is terminated: its node is deleted once it counts as NotReady`
   }
@@ -181,7 +182,7 @@ export class SimulatedHost implements FaultHost {
     return this.#machines.find(({ name }) => name === machine)?.children ?? []
   }
 
-  #later<T>(work: (ctx: ClientContext) => Flow<T | FaultError>): Answer<T> {
-    return later(this.#options.world, this.#options.client, work)
+  #runFlow<T>(work: (ctx: ClientContext) => Flow<T | FaultError>): HostResult<T> {
+    return deferFlow(this.#options.world, this.#options.client, work)
   }
 }

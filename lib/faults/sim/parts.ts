@@ -3,62 +3,62 @@
 // at all if it has no power.
 
 import { machineOf } from '../../runtime/actor/index.js'
-import { type Client, changeWorld, powerLost, type World } from '../../runtime/sim/index.js'
+import { changeWorld, powerLostReason, type SimClient, type World } from '../../runtime/sim/index.js'
 import {
-  type Act,
   addEffect,
-  type Conditions,
-  downMsOf,
-  needsRunning,
-  noConditions,
+  type ComponentConditions,
+  type ComponentInfo,
+  downtimeMsOf,
+  emptyConditions,
+  type FaultConditions,
+  type HostAction,
+  needsRunningTarget,
   noPauses,
-  type PartConditions,
-  type PartInfo,
   pausesOf,
-  supervisorOrders
+  supervisorCommands
 } from '../index.js'
 import { supervisorOf } from './cast.js'
 
-type Kill = Extract<Act, { readonly act: 'kill' }>
+type KillAction = Extract<HostAction, { readonly act: 'kill' }>
 
 interface Target {
   readonly kind: 'machine' | 'thread' | 'actor'
   /** All actors of the target, including those that are down. */
-  readonly parts: readonly PartInfo[]
+  readonly parts: readonly ComponentInfo[]
   /** The actors that can be kept down. These are the target's components, or a controller that is named directly. */
-  readonly kept: readonly PartInfo[]
+  readonly holdable: readonly ComponentInfo[]
 }
 
 const machineStartMs = 500
 /** A supervisor may start an actor while the command to hold it is in flight, so the host checks again after these delays. */
-const looksMs = [1, 3, 6, 12, 25, 50]
+const recheckDelaysMs = [1, 3, 6, 12, 25, 50]
 
-export class Parts {
+export class SimulatedComponentFaults {
   readonly #world: World
-  readonly #client: Client
-  readonly #all: () => readonly PartInfo[]
-  readonly #booting = new Set<readonly PartInfo[]>() // The components of each machine that was killed and is starting again.
-  #conditions = noConditions()
-  #told: PartConditions = {} // The conditions that were last sent to the supervisors.
+  readonly #client: SimClient
+  readonly #listComponents: () => readonly ComponentInfo[]
+  readonly #booting = new Set<readonly ComponentInfo[]>() // The components of each machine that was killed and is starting again.
+  #conditions = emptyConditions()
+  #lastSent: ComponentConditions = {} // The conditions that were last sent to the supervisors.
   #pauses = noPauses
 
-  constructor(world: World, client: Client, all: () => readonly PartInfo[]) {
+  constructor(world: World, client: SimClient, all: () => readonly ComponentInfo[]) {
     this.#world = world
     this.#client = client
-    this.#all = all
+    this.#listComponents = all
   }
 
   /** An actor that died while paused is reported as paused, because it does not restart until the pause ends. */
-  all(): readonly PartInfo[] {
-    return this.#all().map(part => {
-      const { isPaused, isDown } = this.#conditions.parts[part.address] ?? {}
-      return part.state === 'down' && isPaused === true && isDown !== true ? { ...part, state: 'paused' } : part
+  all(): readonly ComponentInfo[] {
+    return this.#listComponents().map(component => {
+      const { isPaused, isDown } = this.#conditions.parts[component.address] ?? {}
+      return component.state === 'down' && isPaused === true && isDown !== true ? { ...component, state: 'paused' } : component
     })
   }
 
   // Conditions -----------------------------------------------------------------------------------------
 
-  impose(conditions: Conditions): void {
+  applyConditions(conditions: FaultConditions): void {
     const world = this.#world
     const before = this.#conditions
     this.#conditions = conditions
@@ -66,35 +66,35 @@ export class Parts {
     this.#setPauses()
     for (const machine of before.unpowered) if (!conditions.unpowered.includes(machine)) world.restartMachine(machine)
     for (const { address, thread, hasNoPower } of Object.values(before.parts))
-      if (hasNoPower === true && conditions.parts[address]?.hasNoPower !== true) world.notices.powered(thread)
-    this.#tellSupervisors()
-    for (const ms of looksMs) world.at(world.nowMs + ms, () => this.#catchLateStarts())
+      if (hasNoPower === true && conditions.parts[address]?.hasNoPower !== true) world.exitNotifier.handlePowerRestored(thread)
+    this.#notifySupervisors()
+    for (const ms of recheckDelaysMs) world.at(world.nowMs + ms, () => this.#catchLateStarts())
   }
 
-  #tellSupervisors(): void {
+  #notifySupervisors(): void {
     const world = this.#world
     // In the simulator, a paused component can only die by being killed. Its supervisor is told to hold it only then,
     // because an earlier message would change the run that a seed produces.
-    const canWait = ({ address, manager, isDown }: PartConditions[string]): boolean =>
-      isDown !== true && manager === undefined && this.#told[address] === undefined && world.lives(address)
-    const parts = Object.fromEntries(Object.entries(this.#conditions.parts).filter(([, part]) => !canWait(part)))
+    const canDeferHold = ({ address, manager, isDown }: ComponentConditions[string]): boolean =>
+      isDown !== true && manager === undefined && this.#lastSent[address] === undefined && world.isRunning(address)
+    const parts = Object.fromEntries(Object.entries(this.#conditions.parts).filter(([, component]) => !canDeferHold(component)))
     for (const components of this.#booting) addEffect(parts, components, 'isDown')
-    const orders = supervisorOrders(this.#told, parts)
-    this.#told = parts
-    for (const { machine, type, body } of orders) this.#client.tell(supervisorOf(machine), type, body)
+    const commands = supervisorCommands(this.#lastSent, parts)
+    this.#lastSent = parts
+    for (const { machine, type, body } of commands) this.#client.tell(supervisorOf(machine), type, body)
   }
 
   #catchLateStarts(): void {
     const world = this.#world
     for (const { address, manager, isDown } of Object.values(this.#conditions.parts))
-      if (isDown === true && manager === undefined && world.lives(address)) world.killActor(address)
+      if (isDown === true && manager === undefined && world.isRunning(address)) world.killActor(address)
     if (this.#pauses.threads.size + this.#pauses.actors.size > 0) this.#setPauses()
   }
 
   #setPauses(): void {
     const world = this.#world
     const before = this.#pauses
-    const { threads, actors } = pausesOf(this.#conditions.parts, this.#all())
+    const { threads, actors } = pausesOf(this.#conditions.parts, this.#listComponents())
     this.#pauses = { threads, actors }
     for (const actor of actors) changeWorld(world, { fault: 'pauseActor', actor })
     for (const thread of threads) changeWorld(world, { fault: 'pauseThread', thread })
@@ -104,13 +104,13 @@ export class Parts {
 
   // Actions
 
-  refusalToKill(act: Kill): string | undefined {
-    const { target: name, power } = act
-    const { parts, kept } = this.#target(name)
-    if (power && kept.some(({ manager }) => manager !== undefined))
+  killRejection(action: KillAction): string | undefined {
+    const { target: name, power } = action
+    const { parts, holdable } = this.#resolveTarget(name)
+    if (power && holdable.some(({ manager }) => manager !== undefined))
       return `${name} has no power of its own: cut the power of ${machineOf(name)}`
     const isUp = parts.some(({ state }) => state === 'running' || state === 'paused')
-    if (!needsRunning(act) || isUp || this.managerToStart(name) !== undefined) return undefined
+    if (!needsRunningTarget(action) || isUp || this.managerToStart(name) !== undefined) return undefined
     return parts.every(({ state, leads }) => state === 'not started' && leads === false)
       ? `${name} is not running, because its manager is not the leader`
       : `${name} is already down`
@@ -118,44 +118,44 @@ export class Parts {
 
   /** For a controller that has not been started yet, returns the manager that can start it now, if any. */
   managerToStart(name: string): string | undefined {
-    const all = this.#all()
+    const all = this.#listComponents()
     const manager = all.find(({ address, state, leads }) => address === name && state === 'not started' && leads === true)?.manager
-    const canStart = this.#told[name] === undefined && all.some(({ address, state }) => address === manager && state === 'running')
+    const canStart = this.#lastSent[name] === undefined && all.some(({ address, state }) => address === manager && state === 'running')
     return canStart ? manager : undefined
   }
 
-  kill(act: Kill): string {
+  kill(action: KillAction): string {
     const world = this.#world
-    const { target: name, power, stayDown } = act
-    const { kind, kept } = this.#target(name)
-    const isBooting = kind === 'machine' && !power && needsRunning(act)
-    if (isBooting) this.#boot(kept)
+    const { target: name, power, stayDown } = action
+    const { kind, holdable } = this.#resolveTarget(name)
+    const isBooting = kind === 'machine' && !power && needsRunningTarget(action)
+    if (isBooting) this.#boot(holdable)
     if (kind === 'machine') changeWorld(world, { fault: 'crashMachine', machine: name, power })
     else if (kind === 'actor') changeWorld(world, { fault: 'crashActor', actor: name })
-    else world.killThread(name, power ? powerLost : 'killed')
-    this.#tellSupervisors()
+    else world.killThread(name, power ? powerLostReason : 'killed')
+    this.#notifySupervisors()
     // If the machine still has power, bring it back at once, so that requests to it fail as unreachable.
     if (kind === 'machine' && !this.#conditions.unpowered.includes(name)) world.restartMachine(name)
     if (stayDown) return `${name} stays down until you resume it`
-    const isPaused = kept.some(({ address }) => this.#conditions.parts[address]?.isPaused === true)
-    if (isPaused && needsRunning(act)) return `the paused actors of ${name} restart when their pause ends`
-    const downMs = isBooting ? machineStartMs : downMsOf(act)
+    const isPaused = holdable.some(({ address }) => this.#conditions.parts[address]?.isPaused === true)
+    if (isPaused && needsRunningTarget(action)) return `the paused actors of ${name} restart when their pause ends`
+    const downMs = isBooting ? machineStartMs : downtimeMsOf(action)
     return downMs === undefined ? `${name} is restarted by its supervisor` : `${name} restarts in ${downMs / 1000} s`
   }
 
-  #boot(components: readonly PartInfo[]): void {
+  #boot(components: readonly ComponentInfo[]): void {
     this.#booting.add(components)
-    this.#tellSupervisors()
+    this.#notifySupervisors()
     this.#world.at(this.#world.nowMs + machineStartMs, () => {
       this.#booting.delete(components)
-      this.#tellSupervisors()
+      this.#notifySupervisors()
     })
   }
 
-  #target(name: string): Target {
+  #resolveTarget(name: string): Target {
     const all = this.all()
     const kind = name === machineOf(name) ? 'machine' : all.some(({ thread }) => thread === name) ? 'thread' : 'actor'
     const parts = all.filter(({ address, thread, manager }) => [machineOf(address), thread, address, manager].includes(name))
-    return { kind, parts, kept: parts.filter(({ address, manager }) => manager === undefined || address === name) }
+    return { kind, parts, holdable: parts.filter(({ address, manager }) => manager === undefined || address === name) }
   }
 }

@@ -1,12 +1,12 @@
 // Lists the machines and components of a simulated cluster, from its configuration and its current state.
 
-import { type Facts, machineOf } from '../../runtime/actor/index.js'
+import { type ActorFacts, machineOf } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'
-import type { MachineInfo, PartInfo } from '../index.js'
-import type { PlannedChild, PlannedMachine, SimulatedCast } from './cast.js'
+import type { ComponentInfo, MachineInfo } from '../index.js'
+import type { PlannedChild, PlannedMachine, SimulatedClusterSpec } from './cast.js'
 
-const manager = 'controller-manager'
-const elected = ['store', 'scheduler', manager]
+const managerRole = 'controller-manager'
+const electedRoles = ['store', 'scheduler', managerRole]
 
 export const machinesOf = (machines: readonly PlannedMachine[], isGone: (machine: string) => boolean): MachineInfo[] =>
   machines.map(({ name, zone, hasDisk, children }) => ({
@@ -17,39 +17,46 @@ export const machinesOf = (machines: readonly PlannedMachine[], isGone: (machine
     ...(isGone(name) && { isGone: true })
   }))
 
-export function partsOf(world: World, { machines, controllersOf }: SimulatedCast): PartInfo[] {
-  const threads = machines.flatMap(({ name }) => [...(world.machineNamed(name)?.threads.values() ?? [])])
-  const actors = new Map(threads.flatMap(thread => thread.dispatcher?.metrics() ?? []).map(one => [one.address, one]))
-  const factsOf = (address: string): Facts => actors.get(address)?.facts ?? {}
-  const stateOf = (address: string): PartInfo['state'] => {
-    if (!world.lives(address)) return 'down'
-    return world.place(address)?.held === true || actors.get(address)?.paused === true ? 'paused' : 'running'
+export function componentsOf(world: World, { machines, controllersOf }: SimulatedClusterSpec): ComponentInfo[] {
+  const threads = machines.flatMap(({ name }) => [...(world.findMachine(name)?.threads.values() ?? [])])
+  const actors = new Map(threads.flatMap(thread => thread.dispatcher?.metrics() ?? []).map(metrics => [metrics.address, metrics]))
+  const factsOf = (address: string): ActorFacts => actors.get(address)?.facts ?? {}
+  const stateOf = (address: string): ComponentInfo['state'] => {
+    if (!world.isRunning(address)) return 'down'
+    return world.threadOf(address)?.isPaused === true || actors.get(address)?.paused === true ? 'paused' : 'running'
   }
   const children = machines.flatMap(machine => machine.children)
   // A component that is paused or partitioned may still claim to be the leader. Prefer the highest term, and then a running component.
   const rankOf = ({ address }: PlannedChild): number => Number(factsOf(address).term ?? 0) * 2 + (stateOf(address) === 'running' ? 1 : 0)
-  const claims = children.filter(({ address }) => factsOf(address).role === 'leader' || factsOf(address).leader === true)
-  claims.sort((a, b) => rankOf(b) - rankOf(a))
+  const claimedLeaders = children.filter(({ address }) => factsOf(address).role === 'leader' || factsOf(address).leader === true)
+  claimedLeaders.sort((a, b) => rankOf(b) - rankOf(a))
   return children.flatMap(child => {
     const { address, actor: role, thread } = child
     const { role: standing, down = '' } = factsOf(address)
-    const leads = claims.find(({ actor }) => actor === role) === child
+    const leads = claimedLeaders.find(({ actor }) => actor === role) === child
     const state = stateOf(address)
-    const own = {
+    const component = {
       address,
       role,
       thread,
       state,
-      ...(elected.includes(role) && { leads }),
+      ...(electedRoles.includes(role) && { leads }),
       ...(typeof standing === 'string' && { standing })
     }
-    if (role !== manager) return [own]
+    if (role !== managerRole) return [component]
     const { selected = [] } = controllersOf((child.args as { readonly controllers: readonly string[] }).controllers)
-    const controllers = selected.map(({ name }): PartInfo => {
-      const its = `${machineOf(address)}/${name}`
-      const hasStarted = world.lives(its) || state === 'down' || String(down).split(' ').includes(its)
-      return { address: its, role: name, thread, state: hasStarted ? stateOf(its) : 'not started', leads, manager: address }
+    const controllers = selected.map(({ name }): ComponentInfo => {
+      const controllerAddress = `${machineOf(address)}/${name}`
+      const hasStarted = world.isRunning(controllerAddress) || state === 'down' || String(down).split(' ').includes(controllerAddress)
+      return {
+        address: controllerAddress,
+        role: name,
+        thread,
+        state: hasStarted ? stateOf(controllerAddress) : 'not started',
+        leads,
+        manager: address
+      }
     })
-    return [own, ...controllers]
+    return [component, ...controllers]
   })
 }

@@ -1,41 +1,42 @@
 // Runs the injector's steps in the simulator. Steps that need no message finish at once; the others need virtual time to pass.
 
 import type { Flow } from '../../runtime/actor/index.js'
-import type { Client, ClientContext, World } from '../../runtime/sim/index.js'
-import { FaultError, type Later, type Steps } from '../index.js'
+import type { ClientContext, SimClient, World } from '../../runtime/sim/index.js'
+import { type DeferredResult, FaultError, type FaultSteps } from '../index.js'
 
 /**
  * Runs a flow and provides its result to the steps. If it returns a `FaultError`, that is thrown into them. The steps
  * resume between actor turns, which is when faults are applied.
  */
-export const later = <T>(world: World, client: Client, work: (ctx: ClientContext) => Flow<T | FaultError>): Later<T> => ({
-  later: answer =>
+export const deferFlow = <T>(world: World, client: SimClient, work: (ctx: ClientContext) => Flow<T | FaultError>): DeferredResult<T> => ({
+  later: callback =>
     void client.run(function* (ctx) {
       const value = yield* work(ctx)
-      world.at(world.nowMs, () => answer(value as T))
+      world.at(world.nowMs, () => callback(value as T))
     })
 })
 
-const isLater = (answer: unknown): answer is Later<unknown> => typeof (answer as Partial<Later<unknown>> | undefined)?.later === 'function'
+const isDeferred = (result: unknown): result is DeferredResult<unknown> =>
+  typeof (result as Partial<DeferredResult<unknown>> | undefined)?.later === 'function'
 
-export function runSteps<T>(steps: Steps<T>, ended: (outcome: T | FaultError) => void, answers: readonly unknown[] = []): void {
-  const step = next(steps, answers)
-  if (step.done === true) return ended(step.value)
+export function runSteps<T>(steps: FaultSteps<T>, onDone: (outcome: T | FaultError) => void, results: readonly unknown[] = []): void {
+  const step = advance(steps, results)
+  if (step.done === true) return onDone(step.value)
   const values = [...step.value]
-  let waiting = values.filter(isLater).length
-  if (waiting === 0) return runSteps(steps, ended, values)
-  for (const [at, answer] of step.value.entries())
-    if (isLater(answer))
-      answer.later(value => {
+  let pendingCount = values.filter(isDeferred).length
+  if (pendingCount === 0) return runSteps(steps, onDone, values)
+  for (const [at, result] of step.value.entries())
+    if (isDeferred(result))
+      result.later(value => {
         values[at] = value
-        if (--waiting === 0) runSteps(steps, ended, values)
+        if (--pendingCount === 0) runSteps(steps, onDone, values)
       })
 }
 
-function next<T>(steps: Steps<T>, answers: readonly unknown[]): IteratorResult<readonly unknown[], T | FaultError> {
-  const refusal = answers.find(answer => answer instanceof FaultError)
+function advance<T>(steps: FaultSteps<T>, results: readonly unknown[]): IteratorResult<readonly unknown[], T | FaultError> {
+  const rejection = results.find(result => result instanceof FaultError)
   try {
-    return refusal === undefined ? steps.next(answers) : steps.throw(refusal)
+    return rejection === undefined ? steps.next(results) : steps.throw(rejection)
   } catch (error) {
     if (error instanceof FaultError) return { done: true, value: error }
     throw error

@@ -4,7 +4,7 @@ import { parseLabelSelector, type Selector } from '../../kubernetes/object/index
 import { FaultError } from '../fault.js'
 
 /** A comma-separated target consists either entirely of pods or entirely of other names. */
-export type Target =
+export type ParsedTarget =
   | { readonly of: 'parts'; readonly names: readonly string[] }
   | { readonly of: 'pods'; readonly pods: readonly PodTerm[] }
 
@@ -19,9 +19,9 @@ const podPrefix = /^pods?\//
 const namespacePrefix = /^([a-z0-9][-a-z0-9]*)\/(.*)$/s
 
 /** Throws a `FaultError` if the syntax is invalid. */
-export function parseTarget(text: string): Target {
+export function parseTarget(text: string): ParsedTarget {
   if (text.length > targetLengthMax) throw new FaultError(`a target has at most ${targetLengthMax} characters`)
-  if (isLabelTarget(text)) return { of: 'pods', pods: [labelTerm(text)] }
+  if (isLabelTarget(text)) return { of: 'pods', pods: [parseLabelTerm(text)] }
   const names = text.split(',')
   if (!names.every(name => /^[!-~]+$/.test(name) && !name.endsWith('/')))
     throw new FaultError(
@@ -30,20 +30,20 @@ export function parseTarget(text: string): Target {
   const pods = names.filter(name => podPrefix.test(name))
   if (pods.length === 0) return { of: 'parts', names: names.map(name => name.replace(/^nodes?\//, '')) }
   if (pods.length < names.length) throw new FaultError(`${text} mixes pods with other targets: write pod/ before each, or use two faults`)
-  return { of: 'pods', pods: pods.map(inNamespace).map(([namespace, name]) => ({ namespace, name })) }
+  return { of: 'pods', pods: pods.map(splitNamespace).map(([namespace, name]) => ({ namespace, name })) }
 }
 
-function inNamespace(text: string): readonly [namespace: string, rest: string] {
+function splitNamespace(text: string): readonly [namespace: string, rest: string] {
   const rest = text.replace(podPrefix, '')
   const [, namespace = 'default', within = rest] = namespacePrefix.exec(rest) ?? []
   return [namespace, within]
 }
 
-function labelTerm(text: string): PodTerm {
-  const [namespace, selector] = inNamespace(text)
-  const read = parseLabelSelector(selector)
-  if (!read.ok) throw new FaultError(`${JSON.stringify(selector)} is not a valid label selector: ${read.fault}`)
-  return { namespace, selector, parsed: read.selector }
+function parseLabelTerm(text: string): PodTerm {
+  const [namespace, selector] = splitNamespace(text)
+  const result = parseLabelSelector(selector)
+  if (!result.ok) throw new FaultError(`${JSON.stringify(selector)} is not a valid label selector: ${result.fault}`)
+  return { namespace, selector, parsed: result.selector }
 }
 
 export const isLabelTarget = (text: string): boolean => podPrefix.test(text) && /[=!(]/.test(text)

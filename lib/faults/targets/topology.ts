@@ -1,11 +1,11 @@
 // A snapshot of everything in a cluster that faults can target. The threads host and the simulator both resolve targets
 // against it, so they accept the same names.
 
-export interface Topology {
+export interface FaultTopology {
   /** All machines except `root`, which cannot fail. */
   readonly machines: readonly MachineInfo[]
   /** The components, containers and controllers, including those that have not started. */
-  readonly parts: readonly PartInfo[]
+  readonly parts: readonly ComponentInfo[]
   /** The container runtimes that the nodes support. Absent if the machines are not a Kubernetes cluster. */
   readonly runtimes?: readonly RuntimeName[]
   /** Empty unless pods were requested. */
@@ -13,7 +13,7 @@ export interface Topology {
   /** Why the requested pods could not be listed. */
   readonly podsProblem?: string
   /** Nodes whose kubelet runs outside this process. Present only if there are any, and zones or their names were requested. */
-  readonly foreign?: readonly ForeignNode[]
+  readonly foreign?: readonly ExternalNode[]
   readonly bypasses?: readonly LinkBypass[]
 }
 
@@ -28,14 +28,14 @@ export const runtimeNames = ['stand-in', 'module', 'program', 'runc', 'simulated
 export type RuntimeName = (typeof runtimeNames)[number]
 
 /** Selects the data that must be read through the API, which is fetched only if a target needs it. */
-export interface Wanted {
+export interface TopologyQuery {
   readonly pods: boolean
   readonly zones?: boolean
   /** The names that appear in the targets. A name that the host does not know may belong to an external node. */
   readonly names?: readonly string[]
 }
 
-export interface ForeignNode {
+export interface ExternalNode {
   readonly name: string
   /** The node belongs to another kabuki process of the cluster. */
   readonly isOfKabuki: boolean
@@ -51,7 +51,7 @@ export interface MachineInfo {
   readonly isGone?: boolean
 }
 
-export interface PartInfo {
+export interface ComponentInfo {
   readonly address: string
   /** The name of the actor's definition, such as `store` or `kubelet`. For a controller, it is the controller's name. */
   readonly role: string

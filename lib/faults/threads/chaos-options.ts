@@ -1,16 +1,16 @@
 // The deprecated form of the options for `new Chaos`, which is still supported.
 
-import type { Cast } from './targets.js'
+import type { ThreadsHostOptions } from './targets.js'
 
-export interface ChaosOptions extends Pick<Cast, 'runtime' | 'machines' | 'supervisorOf'> {
+export interface ChaosOptions extends Pick<ThreadsHostOptions, 'runtime' | 'machines' | 'supervisorOf'> {
   /** The thread of each supervised component, keyed by address. */
   readonly components: ReadonlyMap<string, string>
 }
 
-export function castOf(given: Cast | ChaosOptions): Cast {
-  if (isCast(given)) return given
-  const components = [...given.components].map(([address, thread]) => ({ address, actor: address.split('/').at(-1) as string, thread }))
-  return { ...given, components }
+export function toHostOptions(options: ThreadsHostOptions | ChaosOptions): ThreadsHostOptions {
+  if (isHostOptions(options)) return options
+  const components = [...options.components].map(([address, thread]) => ({ address, actor: address.split('/').at(-1) as string, thread }))
+  return { ...options, components }
 }
 
-const isCast = (given: Cast | ChaosOptions): given is Cast => Array.isArray(given.components)
+const isHostOptions = (options: ThreadsHostOptions | ChaosOptions): options is ThreadsHostOptions => Array.isArray(options.components)

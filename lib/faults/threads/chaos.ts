@@ -1,12 +1,12 @@
 // `Chaos` is a deprecated export for programs that have their own runtime. It implements kills and pauses with an injector.
 
 import { formatDuration } from '../../runtime/std/index.js'
-import type { Part } from '../../runtime/threads/index.js'
-import { Injector, type PartInfo } from '../index.js'
-import { type ChaosOptions, castOf } from './chaos-options.js'
+import type { ActorPlacement } from '../../runtime/threads/index.js'
+import { type ComponentInfo, Injector } from '../index.js'
+import { type ChaosOptions, toHostOptions } from './chaos-options.js'
 import { ThreadsHost } from './host.js'
 import { runSteps } from './real-steps.js'
-import type { Cast, Targets } from './targets.js'
+import type { Targets, ThreadsHostOptions } from './targets.js'
 
 export interface KillOptions {
   readonly forMs?: number
@@ -20,39 +20,39 @@ type Label = string | symbol
 
 export class Chaos {
   readonly targets: Targets
-  readonly #runtime: Cast['runtime']
+  readonly #runtime: ThreadsHostOptions['runtime']
   readonly #host: ThreadsHost
   readonly #injector: Injector
   readonly #labels = new Map<string, Label | undefined>() // Keyed by fault ID.
   #count = 0
 
-  constructor(options: (Cast | ChaosOptions) & { /** Called when a fault has ended. */ readonly released?: () => void }) {
-    const cast = castOf(options)
-    this.#runtime = cast.runtime
-    this.#host = new ThreadsHost(cast)
+  constructor(options: (ThreadsHostOptions | ChaosOptions) & { /** Called when a fault has ended. */ readonly released?: () => void }) {
+    const hostOptions = toHostOptions(options)
+    this.#runtime = hostOptions.runtime
+    this.#host = new ThreadsHost(hostOptions)
     this.#injector = new Injector(this.#host)
-    this.targets = this.#host.parts.targets
+    this.targets = this.#host.components.targets
     this.#injector.listen(({ type, record }) => {
       if (type === 'ended' && this.#labels.delete(record.id)) setImmediate(() => options.released?.())
     })
   }
 
   /** The components that are kept down. */
-  get held(): readonly Part[] {
-    return this.#host.parts.held
+  get held(): readonly ActorPlacement[] {
+    return this.#host.components.held
   }
 
   isHeld(address: string): boolean {
-    return this.#host.parts.isHeld(address)
+    return this.#host.components.isHeld(address)
   }
 
   /** Whether the actor itself is paused, as opposed to its whole thread. */
   isPaused(address: string): boolean {
-    return this.#host.parts.isPaused(address)
+    return this.#host.components.isPaused(address)
   }
 
-  stateOf(address: string): PartInfo['state'] {
-    return this.#host.parts.stateOf(address)
+  stateOf(address: string): ComponentInfo['state'] {
+    return this.#host.components.stateOf(address)
   }
 
   /** Whether that fault still keeps something down or paused. */
@@ -61,36 +61,36 @@ export class Chaos {
   }
 
   async release(fault: Label): Promise<void> {
-    await Promise.all(this.#idsOf(fault).map(id => this.#do({ action: 'heal', targets: [id] })))
+    await Promise.all(this.#idsOf(fault).map(id => this.#inject({ action: 'heal', targets: [id] })))
   }
 
-  /** Throws if `kill` would reject the target. Set `isComing` if the target will be started first. */
-  toKill(name: string, lasts: boolean, power: boolean, isComing: boolean): Promise<void> {
-    return this.#host.parts.checkKill({ act: 'kill', target: name, power, stayDown: lasts }, isComing)
+  /** Throws if `kill` would reject the target. Set `willBeStarted` if the target will be started first. */
+  toKill(name: string, staysDown: boolean, power: boolean, willBeStarted: boolean): Promise<void> {
+    return this.#host.components.checkKill({ act: 'kill', target: name, power, stayDown: staysDown }, willBeStarted)
   }
 
   /** Throws if `pause` would reject the target. */
-  toPause(name: string, _isComing: boolean): Promise<void> {
-    return this.#host.parts.checkPause(name)
+  toPause(name: string, _willBeStarted: boolean): Promise<void> {
+    return this.#host.components.checkPause(name)
   }
 
   /** Returns a description of what was done. */
   kill(name: string, options: KillOptions, fault?: Label): Promise<string> {
-    return this.#begin({ ...options, action: 'kill', targets: [name] }, fault)
+    return this.#startFault({ ...options, action: 'kill', targets: [name] }, fault)
   }
 
   pause(name: string, forMs: number | undefined, fault?: Label): Promise<string> {
-    return this.#begin({ action: 'pause', targets: [name], forMs }, fault)
+    return this.#startFault({ action: 'pause', targets: [name], forMs }, fault)
   }
 
   resume(name: string): Promise<string> {
-    return this.#do({ action: 'resume', targets: [name] })
+    return this.#inject({ action: 'resume', targets: [name] })
   }
 
   /** Resumes everything that is paused or down, except on terminated machines. */
   async resumeAll(isGone: (machine: string) => boolean): Promise<string> {
     const machines = this.targets.machines()
-    if (!machines.some(isGone)) return this.#do({ action: 'resume' })
+    if (!machines.some(isGone)) return this.#inject({ action: 'resume' })
     await Promise.all(machines.filter(machine => !isGone(machine)).map(machine => this.resume(machine)))
     return 'resumed everything'
   }
@@ -107,17 +107,17 @@ export class Chaos {
   /** Slows both directions between two machines, or between `a` and all others if `b` is undefined. */
   async slow(a: string, b: string | undefined, delayMs: number): Promise<string> {
     const runtime = this.#runtime
-    const slowMs = Object.fromEntries(this.#links(a, b).map(way => [way, delayMs]))
+    const slowMs = Object.fromEntries(this.#links(a, b).map(link => [link, delayMs]))
     await runtime.setFaults({ ...runtime.faults, slowMs: { ...runtime.faults.slowMs, ...slowMs } })
     return `slowed ${a} and ${b ?? 'all others'} by ${formatDuration(delayMs)}`
   }
 
   async heal(a: string | undefined, b: string | undefined): Promise<string> {
     const runtime = this.#runtime
-    const ways = a === undefined ? undefined : new Set(this.targets.ways(a, b))
-    const stays = (way: string): boolean => ways !== undefined && !ways.has(way)
-    const slowMs = Object.fromEntries(Object.entries(runtime.faults.slowMs).filter(([way]) => stays(way)))
-    await runtime.setFaults({ cut: runtime.faults.cut.filter(stays), slowMs })
+    const links = a === undefined ? undefined : new Set(this.targets.ways(a, b))
+    const remains = (link: string): boolean => links !== undefined && !links.has(link)
+    const slowMs = Object.fromEntries(Object.entries(runtime.faults.slowMs).filter(([link]) => remains(link)))
+    await runtime.setFaults({ cut: runtime.faults.cut.filter(remains), slowMs })
     return a === undefined ? 'healed all links' : `healed ${a} and ${b ?? 'all others'}`
   }
 
@@ -125,27 +125,27 @@ export class Chaos {
     this.#host.stop()
   }
 
-  async #begin(fault: object, label: Label | undefined): Promise<string> {
+  async #startFault(fault: object, label: Label | undefined): Promise<string> {
     const id = `fault-${++this.#count}`
     this.#labels.set(id, label) // A short fault may end before its injection returns.
     try {
-      return await this.#do({ ...fault, id })
+      return await this.#inject({ ...fault, id })
     } finally {
-      if (!this.#injector.inForce.some(one => one.id === id)) this.#labels.delete(id)
+      if (!this.#injector.activeFaults.some(record => record.id === id)) this.#labels.delete(id)
     }
   }
 
-  async #do(fault: object): Promise<string> {
+  async #inject(fault: object): Promise<string> {
     return (await runSteps(this.#injector.inject(fault))).done
   }
 
   #idsOf(label: Label): string[] {
-    return [...this.#labels].flatMap(([id, its]) => (its === label ? [id] : []))
+    return [...this.#labels].flatMap(([id, faultLabel]) => (faultLabel === label ? [id] : []))
   }
 
   #links(a: string, b: string | undefined): string[] {
-    const ways = this.targets.ways(a, b)
-    if (ways.length === 0) throw new Error(`${a} has no link to ${b === undefined ? 'another machine: it is the only one' : 'itself'}`)
-    return ways
+    const links = this.targets.ways(a, b)
+    if (links.length === 0) throw new Error(`${a} has no link to ${b === undefined ? 'another machine: it is the only one' : 'itself'}`)
+    return links
   }
 }

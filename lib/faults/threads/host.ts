@@ -1,41 +1,43 @@
 // The fault host for actors on threads. It handles components, links, clocks and disks, and knows nothing about Kubernetes.
 
-import { networkFaultsOf, setDisks } from '../../runtime/threads/index.js'
+import { networkFaultsOf, setDiskConditions } from '../../runtime/threads/index.js'
 import {
-  type Act,
-  type Conditions,
+  emptyConditions,
+  type FaultConditions,
+  type FaultHitCounts,
   type FaultHost,
-  type Hits,
-  needsRunning,
-  noConditions,
-  type Steps,
-  type Topology,
-  type Wanted
+  type FaultSteps,
+  type FaultTopology,
+  type HostAction,
+  needsRunningTarget,
+  type TopologyQuery
 } from '../index.js'
-import { Parts } from './parts.js'
+import { ComponentFaults } from './parts.js'
 import { runSteps } from './real-steps.js'
-import type { Cast } from './targets.js'
+import type { ThreadsHostOptions } from './targets.js'
 
 /** The function that applies each kind of condition. It is called only when that kind has changed. */
-export type Imposers = { readonly [Field in keyof Conditions]?: (value: Conditions[Field], before: Conditions[Field]) => unknown }
+export type ConditionAppliers = {
+  readonly [Field in keyof FaultConditions]?: (value: FaultConditions[Field], before: FaultConditions[Field]) => unknown
+}
 
 export class ThreadsHost implements FaultHost {
-  readonly parts: Parts
-  readonly #runtime: Cast['runtime']
+  readonly components: ComponentFaults
+  readonly #runtime: ThreadsHostOptions['runtime']
   readonly #timers = new Set<NodeJS.Timeout>()
-  #imposed = noConditions()
+  #applied = emptyConditions()
   #isStopped = false
 
-  constructor(cast: Cast) {
-    this.#runtime = cast.runtime
-    this.parts = new Parts(cast)
+  constructor(options: ThreadsHostOptions) {
+    this.#runtime = options.runtime
+    this.components = new ComponentFaults(options)
   }
 
   nowMs(): number {
     return Date.now()
   }
 
-  after(delayMs: number, steps: () => Steps<unknown>): () => void {
+  after(delayMs: number, steps: () => FaultSteps<unknown>): () => void {
     if (this.#isStopped) return () => {}
     const cancel = (): void => {
       clearTimeout(timer)
@@ -47,75 +49,84 @@ export class ThreadsHost implements FaultHost {
     return cancel
   }
 
-  async topology(_wanted: Wanted): Promise<Topology> {
-    const { parts } = this
+  async topology(_query: TopologyQuery): Promise<FaultTopology> {
+    const { components } = this
     return {
-      machines: parts.targets.machines().map(name => ({ name, isNode: false, hasDisk: true })),
-      parts: parts.targets.parts().map(part => ({ ...parts.targets.placeOf(part), role: part.actor, state: parts.stateOf(part.address) })),
+      machines: components.targets.machines().map(name => ({ name, isNode: false, hasDisk: true })),
+      parts: components.targets
+        .parts()
+        .map(component => ({
+          ...components.targets.placeOf(component),
+          role: component.actor,
+          state: components.stateOf(component.address)
+        })),
       pods: []
     }
   }
 
-  refusalOf(act: Act): Promise<string | undefined> {
-    return this.refuse(act).then(
+  rejectionOf(action: HostAction): Promise<string | undefined> {
+    return this.checkAction(action).then(
       () => undefined,
       (error: Error) => error.message
     )
   }
 
-  /** Throws if the action cannot be performed. `isComing` means that the target is not running but will be started first. */
-  protected async refuse(act: Act, isComing = false): Promise<void> {
-    if (act.act === 'pause') await this.parts.checkPause(act.target)
-    else if (act.act === 'kill') await this.parts.checkKill(act, isComing)
-    else throw needsCluster(act)
+  /** Throws if the action cannot be performed. `willBeStarted` means that the target is not running but will be started first. */
+  protected async checkAction(action: HostAction, willBeStarted = false): Promise<void> {
+    if (action.act === 'pause') await this.components.checkPause(action.target)
+    else if (action.act === 'kill') await this.components.checkKill(action, willBeStarted)
+    else throw needsClusterError(action)
   }
 
-  async prepare(act: Act): Promise<void> {
-    if (needsRunning(act)) await this.parts.untilRestarted(act.target)
+  async prepare(action: HostAction): Promise<void> {
+    if (needsRunningTarget(action)) await this.components.waitForRestart(action.target)
   }
 
   /** Applies all kinds of condition concurrently, because a paused thread must be resumed before it can receive the other changes. */
-  async impose(conditions: Conditions): Promise<void> {
-    const before = this.#imposed
-    this.#imposed = conditions
-    const imposers = this.imposers()
-    const tell = <Field extends keyof Conditions>(field: Field): unknown =>
-      JSON.stringify(before[field]) === JSON.stringify(conditions[field]) ? undefined : imposers[field]?.(conditions[field], before[field])
-    await Promise.all([...(Object.keys(imposers) as (keyof Conditions)[]).map(tell), this.parts.impose(conditions)])
+  async applyConditions(conditions: FaultConditions): Promise<void> {
+    const before = this.#applied
+    this.#applied = conditions
+    const appliers = this.appliers()
+    const applyIfChanged = <Field extends keyof FaultConditions>(field: Field): unknown =>
+      JSON.stringify(before[field]) === JSON.stringify(conditions[field]) ? undefined : appliers[field]?.(conditions[field], before[field])
+    await Promise.all([
+      ...(Object.keys(appliers) as (keyof FaultConditions)[]).map(applyIfChanged),
+      this.components.applyConditions(conditions)
+    ])
   }
 
-  async perform(act: Act): Promise<string> {
-    if (act.act === 'kill') return this.parts.kill(act)
-    if (act.act === 'pause') return `paused ${this.parts.targets.named(act.target).kind} ${act.target}`
-    throw needsCluster(act)
+  async perform(action: HostAction): Promise<string> {
+    if (action.act === 'kill') return this.components.kill(action)
+    if (action.act === 'pause') return `paused ${this.components.targets.named(action.target).kind} ${action.target}`
+    throw needsClusterError(action)
   }
 
-  isGone(machine: string): boolean {
-    return this.#imposed.gone.includes(machine)
+  isTerminated(machine: string): boolean {
+    return this.#applied.gone.includes(machine)
   }
 
-  protected get imposed(): Conditions {
-    return this.#imposed
+  protected get appliedConditions(): FaultConditions {
+    return this.#applied
   }
 
-  protected imposers(): Imposers {
+  protected appliers(): ConditionAppliers {
     const runtime = this.#runtime
     return {
       links: links => runtime.setFaults(networkFaultsOf(links)),
       clocks: clocks => runtime.setClocks(clocks),
-      disks: disks => setDisks(runtime, disks)
+      disks: disks => setDiskConditions(runtime, disks)
     }
   }
 
-  hits(): Hits {
+  hitCounts(): FaultHitCounts {
     return {}
   }
 
   stop(): void {
     this.#isStopped = true
     for (const timer of this.#timers) clearTimeout(timer)
-    this.parts.stop()
+    this.components.stop()
   }
 }
 
-const needsCluster = ({ act }: Act): Error => new Error(`${act} needs a cluster`)
+const needsClusterError = ({ act }: HostAction): Error => new Error(`${act} needs a cluster`)

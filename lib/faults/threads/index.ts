@@ -2,7 +2,7 @@
 
 export { Chaos, type KillOptions } from './chaos.js'
 export type { ChaosOptions } from './chaos-options.js'
-export { type Imposers, ThreadsHost } from './host.js'
-export type { Parts } from './parts.js'
+export { type ConditionAppliers, ThreadsHost } from './host.js'
+export type { ComponentFaults } from './parts.js'
 export { runSteps } from './real-steps.js'
-export type { Cast, Targets } from './targets.js'
+export type { Targets, ThreadsHostOptions } from './targets.js'

@@ -7,42 +7,42 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
-import { mainThread, type Part, powerLost } from '../../runtime/threads/index.js'
+import { type ActorPlacement, mainThread, powerLostReason } from '../../runtime/threads/index.js'
 import {
-  type Act,
-  type Conditions,
-  downMsOf,
+  type ComponentConditions,
+  type ComponentInfo,
+  downtimeMsOf,
+  emptyConditions,
+  type FaultConditions,
+  type HostAction,
   hasEffect,
-  needsRunning,
-  noConditions,
+  needsRunningTarget,
   noPauses,
-  type PartConditions,
-  type PartInfo,
   pausesOf,
-  supervisorOrders
+  supervisorCommands
 } from '../index.js'
-import { type Cast, type Target, Targets } from './targets.js'
+import { type Target, Targets, type ThreadsHostOptions } from './targets.js'
 
-type Kill = Extract<Act, { readonly act: 'kill' }>
+type KillAction = Extract<HostAction, { readonly act: 'kill' }>
 
 /** How long a fault waits for a target that is restarting. */
 const startMsMax = 3_000
-const lookMs = 10
+const pollMs = 10
 
-export class Parts {
+export class ComponentFaults {
   readonly targets: Targets
-  readonly #cast: Cast
-  #conditions = noConditions()
-  #told: PartConditions = {} // The conditions that were last sent to the supervisors.
+  readonly #options: ThreadsHostOptions
+  #conditions = emptyConditions()
+  #lastSent: ComponentConditions = {} // The conditions that were last sent to the supervisors.
   #pauses = noPauses
 
-  constructor(cast: Cast) {
-    this.#cast = cast
-    this.targets = new Targets(cast)
+  constructor(options: ThreadsHostOptions) {
+    this.#options = options
+    this.targets = new Targets(options)
   }
 
   /** The components that are kept down. */
-  get held(): readonly Part[] {
+  get held(): readonly ActorPlacement[] {
     return this.targets.parts().filter(({ address }) => this.isHeld(address))
   }
 
@@ -56,8 +56,8 @@ export class Parts {
   }
 
   /** An actor that died while paused is reported as paused, because it does not restart until the pause ends. */
-  stateOf(address: string): PartInfo['state'] {
-    const { where } = this.#cast.runtime
+  stateOf(address: string): ComponentInfo['state'] {
+    const { where } = this.#options.runtime
     if (where.threadOf(address) !== undefined) return this.isPaused(address) || where.of(address)?.paused === true ? 'paused' : 'running'
     if (this.isHeld(address)) return 'down'
     if (!where.hasStarted(address)) return 'not started'
@@ -67,16 +67,16 @@ export class Parts {
   // Conditions -----------------------------------------------------------------------------------------
 
   /** Calls may overlap, so each step reads the latest conditions. */
-  async impose(conditions: Conditions): Promise<void> {
+  async applyConditions(conditions: FaultConditions): Promise<void> {
     const isPowerChanged = String(conditions.unpowered) !== String(this.#conditions.unpowered)
-    const isIdle = Object.keys({ ...this.#told, ...conditions.parts }).length === 0
+    const isIdle = Object.keys({ ...this.#lastSent, ...conditions.parts }).length === 0
     this.#conditions = conditions
     // Do not release anything yet. An actor without power still occupies its address, and cannot be restarted until it has been killed.
-    this.#tellSupervisors({ ...this.#told, ...conditions.parts })
+    this.#notifySupervisors({ ...this.#lastSent, ...conditions.parts })
     await this.#restorePower()
     if (isIdle) return
-    if (isPowerChanged) await this.#cast.silenced?.(this.#conditions.unpowered)
-    this.#tellSupervisors(this.#conditions.parts)
+    if (isPowerChanged) await this.#options.silenced?.(this.#conditions.unpowered)
+    this.#notifySupervisors(this.#conditions.parts)
     await nextTurn() // Let the supervisors run, so that the actors they start are assigned to threads.
     await this.#includingLateThreads(() => this.#setPauses())
   }
@@ -86,7 +86,7 @@ export class Parts {
    * that thread too.
    */
   async #includingLateThreads(apply: () => Promise<void>): Promise<void> {
-    const { where } = this.#cast.runtime
+    const { where } = this.#options.runtime
     const before = new Set(where.threads)
     await apply()
     await nextTurn()
@@ -95,47 +95,47 @@ export class Parts {
 
   /** Kills the actors that have no power, so that they cannot wake up and shut down cleanly. */
   stop(): void {
-    this.#conditions = noConditions()
+    this.#conditions = emptyConditions()
     void this.#restorePower()
   }
 
-  #tellSupervisors(parts: PartConditions): void {
-    for (const { machine, type, body } of supervisorOrders(this.#told, parts)) this.tellSupervisor(machine, type, body)
-    this.#told = parts
+  #notifySupervisors(parts: ComponentConditions): void {
+    for (const { machine, type, body } of supervisorCommands(this.#lastSent, parts)) this.tellSupervisor(machine, type, body)
+    this.#lastSent = parts
   }
 
   tellSupervisor(machine: string, type: string, body: unknown): void {
-    const { runtime, supervisorOf } = this.#cast
+    const { runtime, supervisorOf } = this.#options
     runtime.deliver({ kind: 'tell', from: 'root/control', to: supervisorOf(machine), life: 0, id: 0, type, body, count: 0, stamp: 0 })
   }
 
   /** Kills the silent actors whose power has been restored. Only then do other actors learn that they died. */
   async #restorePower(): Promise<void> {
-    const { where } = this.#cast.runtime
-    const back = where.parts.filter(
-      part => where.isSilent(part.address) && !hasEffect(this.#conditions.parts, this.targets.placeOf(part), 'hasNoPower')
+    const { where } = this.#options.runtime
+    const restored = where.parts.filter(
+      component => where.isSilent(component.address) && !hasEffect(this.#conditions.parts, this.targets.placeOf(component), 'hasNoPower')
     )
-    const isWhole = ({ thread }: Part): boolean => this.#hasNoPower(thread)
-    const threads = [...new Set(back.filter(isWhole).map(({ thread }) => thread))]
-    const actors = back.filter(part => !isWhole(part)).map(({ address }) => address)
-    await this.#end(threads, actors, powerLost)
+    const isThreadUnpowered = ({ thread }: ActorPlacement): boolean => this.#hasNoPower(thread)
+    const threads = [...new Set(restored.filter(isThreadUnpowered).map(({ thread }) => thread))]
+    const actors = restored.filter(component => !isThreadUnpowered(component)).map(({ address }) => address)
+    await this.#killAll(threads, actors, powerLostReason)
   }
 
   #hasNoPower(thread: string): boolean {
-    const { where } = this.#cast.runtime
+    const { where } = this.#options.runtime
     const handle = where.named(thread)
     return handle !== undefined && where.hasNoPower(handle)
   }
 
   /** Pauses before it resumes, so that an actor that switches between a thread pause and an actor pause cannot run in between. */
   async #setPauses(): Promise<void> {
-    const { runtime } = this.#cast
+    const { runtime } = this.#options
     const { where } = runtime
     const before = this.#pauses
     const { threads, actors } = pausesOf(this.#conditions.parts, this.targets.parts().map(this.targets.placeOf))
     this.#pauses = { threads, actors }
     const pauseActor = (actor: string): Promise<void> =>
-      this.#onceStarted(actor, async () => !this.isPaused(actor) || where.isSilent(actor) || (await runtime.pauseActor(actor)))
+      this.#retryUntilStarted(actor, async () => !this.isPaused(actor) || where.isSilent(actor) || (await runtime.pauseActor(actor)))
     const pausing = [
       ...[...actors].filter(actor => !before.actors.has(actor)).map(pauseActor),
       ...[...threads].filter(thread => where.named(thread)?.isPausedBy('fault') === false).map(thread => runtime.pauseThread(thread))
@@ -147,16 +147,16 @@ export class Parts {
 
   // Actions
 
-  /** Throws if the kill cannot take effect. `isComing` means that the target will be started first. */
-  async checkKill(act: Kill, isComing: boolean): Promise<void> {
-    const lasts = !needsRunning(act)
-    if (!lasts && !isComing) await this.#checkRunning(act.target)
-    const { name, parts, kept } = this.#reachable(act.target)
+  /** Throws if the kill cannot take effect. `willBeStarted` means that the target will be started first. */
+  async checkKill(action: KillAction, willBeStarted: boolean): Promise<void> {
+    const staysDown = !needsRunningTarget(action)
+    if (!staysDown && !willBeStarted) await this.#checkRunning(action.target)
+    const { name, parts, kept } = this.#requireReachable(action.target)
     if (parts.some(({ thread }) => thread === mainThread))
       throw new Error(`${name} supervises the others and cannot be killed: name a machine or a component`)
-    if (act.power && !kept.some(part => this.targets.isComponent(part)))
+    if (action.power && !kept.some(component => this.targets.isComponent(component)))
       throw new Error(`${name} has no power of its own: \`kabuki chaos kill ${machineOf(name)} --power\` powers off its machine`)
-    if (lasts && kept.length === 0)
+    if (staysDown && kept.length === 0)
       throw new Error(
         `the container ${name} cannot be kept down, because its kubelet starts another: name ${parts[0]?.parent ?? `${machineOf(name)}/containers`} instead`
       )
@@ -164,47 +164,48 @@ export class Parts {
 
   /** Throws if that target cannot be paused. */
   async checkPause(target: string): Promise<void> {
-    const { kind, name, parts } = this.#reachable(target)
-    const [part] = parts
-    if (kind !== 'actor' || part === undefined) return
-    if (part.thread === mainThread && part.actor !== 'supervisor') throw new Error(`${name} carries out commands and cannot be paused`)
-    if (part.actor !== 'container') return
-    const report = await this.#cast.runtime.where.of(name)?.report()
+    const { kind, name, parts } = this.#requireReachable(target)
+    const [component] = parts
+    if (kind !== 'actor' || component === undefined) return
+    if (component.thread === mainThread && component.actor !== 'supervisor')
+      throw new Error(`${name} carries out commands and cannot be paused`)
+    if (component.actor !== 'container') return
+    const report = await this.#options.runtime.where.of(name)?.report()
     if (report?.actors.some(({ address }) => address === `${name}:shell` || address === `${name}:program`) === true)
       throw new Error(`the shell or program of ${name} cannot be paused alone: name its pod, as in \`kabuki chaos pause pod/NAME\``)
   }
 
   /** Waits up to `startMsMax` for a restarting target to run again. */
-  async untilRestarted(name: string): Promise<void> {
+  async waitForRestart(name: string): Promise<void> {
     const isRestarting = (): boolean => {
       const { parts } = this.targets.named(name)
       const states = parts.map(({ address }) => this.stateOf(address))
       if (states.includes('running') || states.includes('paused')) return false
-      return states.includes('down') && !parts.some(part => hasEffect(this.#told, this.targets.placeOf(part), 'isDown'))
+      return states.includes('down') && !parts.some(component => hasEffect(this.#lastSent, this.targets.placeOf(component), 'isDown'))
     }
-    for (const untilMs = performance.now() + startMsMax; isRestarting() && performance.now() < untilMs; ) await sleep(lookMs)
+    for (const deadlineMs = performance.now() + startMsMax; isRestarting() && performance.now() < deadlineMs; ) await sleep(pollMs)
   }
 
   /** Kills the target and returns a description of what was done. Actors that already have no power stay silent. */
-  async kill(act: Kill): Promise<string> {
-    const { runtime } = this.#cast
-    const target = this.targets.named(act.target)
-    if (act.power) await this.#includingLateThreads(() => runtime.outages.begin(...this.#poweredIn(act.target)))
-    else await this.#end(...this.#poweredIn(act.target), 'killed')
-    const lostBytes = act.power ? await runtime.cutPower(target.parts.map(({ address }) => address)) : 0
+  async kill(action: KillAction): Promise<string> {
+    const { runtime } = this.#options
+    const target = this.targets.named(action.target)
+    if (action.power) await this.#includingLateThreads(() => runtime.outages.begin(...this.#poweredIn(action.target)))
+    else await this.#killAll(...this.#poweredIn(action.target), 'killed')
+    const lostBytes = action.power ? await runtime.cutPower(target.parts.map(({ address }) => address)) : 0
     // Zero is not reported, because the count covers only the disks of actors and not the volumes of pods.
     const lost = lostBytes > 0 ? `, ${lostBytes} unsaved bytes lost` : ''
-    return `killed ${target.kind} ${target.name}${lost}; ${this.#returnOf(target, act)}`
+    return `killed ${target.kind} ${target.name}${lost}; ${this.#describeRestart(target, action)}`
   }
 
   #poweredIn(name: string): [threads: string[], actors: string[]] {
     const { threads, actors } = this.targets.named(name)
-    return [threads.filter(thread => !this.#hasNoPower(thread)), actors.filter(actor => !this.#cast.runtime.where.isSilent(actor))]
+    return [threads.filter(thread => !this.#hasNoPower(thread)), actors.filter(actor => !this.#options.runtime.where.isSilent(actor))]
   }
 
-  #returnOf({ name, kept }: Target, act: Kill): string {
-    const downMs = downMsOf(act)
-    if (act.stayDown) return `it stays down until \`kabuki chaos resume ${name}\``
+  #describeRestart({ name, kept }: Target, action: KillAction): string {
+    const downMs = downtimeMsOf(action)
+    if (action.stayDown) return `it stays down until \`kabuki chaos resume ${name}\``
     if (downMs !== undefined) return `it restarts in ${formatDuration(downMs)}`
     if (kept.length === 0) return 'its kubelet restarts it if the restart policy says so'
     const isPaused = kept.some(({ address }) => this.#conditions.parts[address]?.isPaused === true)
@@ -212,17 +213,17 @@ export class Parts {
   }
 
   /** Resolves a target. Throws for the main thread, and for a container in a paused thread, which cannot act on it. */
-  #reachable(name: string): Target {
+  #requireReachable(name: string): Target {
     const target = this.targets.named(name)
     if (name === mainThread) throw new Error(`${name} is the thread that injects faults: name another thread`)
-    const thread = this.#cast.runtime.where.threadOf(name)
+    const thread = this.#options.runtime.where.threadOf(name)
     if (target.kind === 'actor' && target.kept.length === 0 && thread !== undefined && this.#pauses.threads.has(thread))
       throw new Error(`${name} is in the paused thread ${thread}: \`kabuki chaos resume ${thread}\` first`)
     return target
   }
 
   async #checkRunning(name: string): Promise<void> {
-    await this.untilRestarted(name)
+    await this.waitForRestart(name)
     const { parts } = this.targets.named(name)
     if (parts.some(({ address }) => ['running', 'paused'].includes(this.stateOf(address)))) return
     if (parts.some(({ address }) => this.isHeld(address)))
@@ -230,20 +231,21 @@ export class Parts {
     throw new Error(`${name} is not running: \`kabuki status --all\` shows what is`)
   }
 
-  async #end(threads: readonly string[], actors: readonly string[], reason: string): Promise<void> {
-    const { runtime } = this.#cast
+  async #killAll(threads: readonly string[], actors: readonly string[], reason: string): Promise<void> {
+    const { runtime } = this.#options
     await Promise.all([
-      ...actors.map(actor => this.#onceStarted(actor, () => runtime.killActor(actor, reason))),
+      ...actors.map(actor => this.#retryUntilStarted(actor, () => runtime.killActor(actor, reason))),
       ...threads.map(thread => runtime.killThread(thread, reason))
     ])
   }
 
   /** Retries `attempt` while the actor is starting, because an actor is assigned to a thread before its code is loaded. */
-  async #onceStarted(actor: string, attempt: () => Promise<boolean>): Promise<void> {
-    const untilMs = performance.now() + startMsMax
-    const { where } = this.#cast.runtime
-    const life = where.restartsOf(actor)
-    const isComing = (): boolean => where.of(actor) !== undefined && where.restartsOf(actor) === life && performance.now() < untilMs
-    while (isComing() && !(await attempt())) await sleep(lookMs)
+  async #retryUntilStarted(actor: string, attempt: () => Promise<boolean>): Promise<void> {
+    const deadlineMs = performance.now() + startMsMax
+    const { where } = this.#options.runtime
+    const incarnation = where.restartsOf(actor)
+    const isStarting = (): boolean =>
+      where.of(actor) !== undefined && where.restartsOf(actor) === incarnation && performance.now() < deadlineMs
+    while (isStarting() && !(await attempt())) await sleep(pollMs)
   }
 }

@@ -5,19 +5,19 @@ export interface JwsProtocol {
    * Signs the text with a P-256 or RSA key (ES256 or RS256 of RFC 7518), and returns the signature in base64url.
    * Rejects with `invalid` if the key is not valid.
    */
-  sign(order: { readonly keyPem: string; readonly text: string }): string
+  sign(request: { readonly keyPem: string; readonly text: string }): string
   /** Verifies that the text was signed with the key. `keyPem` may be the private key or the public key. */
-  isSigned(order: { readonly keyPem: string; readonly text: string; readonly signature: string }): boolean
+  isSigned(request: { readonly keyPem: string; readonly text: string; readonly signature: string }): boolean
   /**
    * Verifies a signature with another issuer's JSON Web Key (RFC 7517). The algorithm is `ES256`, `RS256`, `PS256`, or
    * one of their 384 and 512 variants.
    */
-  isSignedBy(order: SignedOrder): boolean
+  isSignedBy(request: JwkVerifyRequest): boolean
   /** Returns the public key that verifies the signatures of a private key. Rejects with `invalid` if the key is not valid. */
-  publicKey(of: { readonly keyPem: string }): PublicKey
+  publicKey(request: { readonly keyPem: string }): PublicKey
 }
 
-export interface SignedOrder {
+export interface JwkVerifyRequest {
   readonly jwk: Readonly<Record<string, unknown>>
   readonly algorithm: string
   readonly text: string

@@ -4,7 +4,7 @@
 // twice. The password appears only in the request and is never stored.
 
 export interface PasswordProtocol {
-  /** Hashes a password. Rejects with `overloaded` while `hashesMax` hashes are in progress. */
+  /** Hashes a password. Rejects with `overloaded` while `concurrentHashesMax` hashes are in progress. */
   hash(secret: { readonly password: string }): string
   /** Checks a password against a hash. Returns false if the hash is malformed. Rejects with `overloaded`, as `hash` does. */
   matches(secret: { readonly password: string; readonly hash: string }): boolean
@@ -13,6 +13,6 @@ export interface PasswordProtocol {
 }
 
 /** The limit on hashes in progress. Each takes about 50 ms of CPU time and 16 MiB. */
-export const hashesMax = 64
+export const concurrentHashesMax = 64
 export const tokenLength = 20
-export const tokenLetters = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ' // Each letter adds 5.7 bits of entropy.
+export const tokenAlphabet = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ' // Each letter adds 5.7 bits of entropy.

@@ -1,14 +1,14 @@
 // Implements the crypto port for the simulator. Its randomness comes from the seed. Its hashes take simulated time but
 // almost no CPU time, so they do not make a password hard to guess.
 
-import { type Actor, type Flow, refuse, sleep } from '../../runtime/actor/index.js'
+import { type Actor, type Flow, reject, sleep } from '../../runtime/actor/index.js'
 import { hexOf, sha256 } from '../../runtime/std/index.js'
-import { tokenLength, tokenLetters } from './passwords.js'
+import { tokenAlphabet, tokenLength } from './passwords.js'
 import type { CryptoProtocol } from './protocol.js'
 
 const hashMs = 5
 
-export function secretsPortOf(): Actor<CryptoProtocol, void, null> {
+export function createSimulatedCryptoPort(): Actor<CryptoProtocol, void, null> {
   return {
     name: 'secrets',
     init: () => null,
@@ -23,14 +23,15 @@ export function secretsPortOf(): Actor<CryptoProtocol, void, null> {
         const [, salt = ''] = hash.split('$')
         return hash === hashOf(salt, password)
       },
-      certificate: () => refuse('not supported', 'a simulated world makes no certificates'),
-      issue: () => refuse('not supported', 'a simulated world makes no certificates'),
-      stubRequest: () => refuse('not supported', 'a simulated world makes no keys'),
-      examine: () => refuse('not supported', 'a simulated world makes no certificates'),
-      key: () => refuse('not supported', 'a simulated world encrypts nothing'),
-      seal: () => refuse('not supported', 'a simulated world encrypts nothing'),
-      unseal: () => refuse('not supported', 'a simulated world encrypts nothing'),
-      token: ctx => Array.from({ length: tokenLength }, () => tokenLetters.charAt(Math.floor(ctx.random() * tokenLetters.length))).join(''),
+      certificate: () => reject('not supported', 'a simulated world makes no certificates'),
+      issue: () => reject('not supported', 'a simulated world makes no certificates'),
+      stubRequest: () => reject('not supported', 'a simulated world makes no keys'),
+      examine: () => reject('not supported', 'a simulated world makes no certificates'),
+      key: () => reject('not supported', 'a simulated world encrypts nothing'),
+      seal: () => reject('not supported', 'a simulated world encrypts nothing'),
+      unseal: () => reject('not supported', 'a simulated world encrypts nothing'),
+      token: ctx =>
+        Array.from({ length: tokenLength }, () => tokenAlphabet.charAt(Math.floor(ctx.random() * tokenAlphabet.length))).join(''),
       sign: (_ctx, _state, { keyPem, text }) => signatureOf(keyPem, text),
       isSigned: (_ctx, _state, { keyPem, text, signature }) => signature === signatureOf(keyPem, text),
       isSignedBy: () => false,

@@ -2,35 +2,35 @@
 
 export interface X509Protocol {
   /** Generates a key and a certificate for these host names and addresses. No trusted CA signs the certificate. */
-  certificate(of: { readonly hosts: readonly string[] }): KeyPair
+  certificate(request: { readonly hosts: readonly string[] }): KeyPair
   /**
    * Generates a key and issues a certificate that matches the spec. Rejects with `invalid` and the reason if the spec
-   * is wrong, and with `overloaded` while `hashesMax` hashes or keys are in progress.
+   * is wrong, and with `overloaded` while `concurrentHashesMax` hashes or keys are in progress.
    */
-  issue(order: IssueOrder): IssuedCertificate
+  issue(spec: IssueCertificateRequest): IssuedCertificate
   /** Parses a certificate. Rejects with `invalid` if it is malformed or does not match the private key. */
-  examine(of: ExaminedCertificate): CertificateFacts
+  examine(request: ExamineCertificateRequest): CertificateInfo
   /** Signs a CSR and returns the certificate in PEM. Rejects with `invalid` if the CSR is malformed or is not signed by its own key. */
-  certify(order: CertificateOrder): string
+  certify(request: SignCsrRequest): string
   /**
    * Returns true if a CSR in PEM is not signed by its own key. For an unsupported algorithm it returns false, because
    * another signer may support it. If `needsProof` is set, any CSR that cannot be verified counts as forged.
    */
-  isForged(of: { readonly requestPem: string; readonly needsProof?: boolean }): boolean
+  isForged(request: { readonly requestPem: string; readonly needsProof?: boolean }): boolean
   /** Generates a key and a CSR with an empty subject. Rejects in the same cases as `issue`. */
-  stubRequest(key: KeyOrder): StubRequest
+  stubRequest(key: KeySpec): StubCsr
 }
 
-export type KeyOrder = Omit<IssueOrder['key'], 'encoding'>
+export type KeySpec = Omit<IssueCertificateRequest['key'], 'encoding'>
 
-export interface StubRequest {
+export interface StubCsr {
   /** The private key in PKCS #8 format. */
   readonly keyPem: string
   /** The PKCS #10 request, as DER in base64. */
   readonly request: string
 }
 
-export interface CertificateOrder {
+export interface SignCsrRequest {
   /** The CA's certificate and its P-256 key. */
   readonly authority: KeyPair
   /** The CSR in PKCS #10 format. */
@@ -42,11 +42,11 @@ export interface CertificateOrder {
   readonly untilMs: number
 }
 
-export interface IssueOrder {
+export interface IssueCertificateRequest {
   /** The signing CA and its chain. Without it, the certificate is self-signed. */
   readonly authority?: KeyPair & { readonly caPem?: string }
   readonly subject: CertificateSubject
-  readonly names: readonly CertificateName[]
+  readonly names: readonly SubjectAltName[]
   readonly isAuthority: boolean
   /** The key usages by their Kubernetes names, such as `client auth`. */
   readonly usages: readonly string[]
@@ -70,8 +70,8 @@ export interface KeyPair {
 }
 
 /** The attributes of a distinguished name (RFC 5280), named as in Go. */
-export type CertificateSubject = Partial<Readonly<Record<SubjectPart, readonly string[]>>>
-export type SubjectPart =
+export type CertificateSubject = Partial<Readonly<Record<SubjectAttribute, readonly string[]>>>
+export type SubjectAttribute =
   | 'countries'
   | 'organizations'
   | 'organizationalUnits'
@@ -83,7 +83,7 @@ export type SubjectPart =
   | 'serialNumber'
 
 /** A name or address that the certificate is valid for. */
-export interface CertificateName {
+export interface SubjectAltName {
   readonly kind: 'dns' | 'email' | 'uri' | 'ip'
   readonly value: string
 }
@@ -93,12 +93,12 @@ export interface IssuedCertificate extends KeyPair {
   readonly caPem: string
 }
 
-export interface ExaminedCertificate extends KeyPair {
+export interface ExamineCertificateRequest extends KeyPair {
   /** The spec to compare the certificate with. */
-  readonly order?: Pick<IssueOrder, 'subject' | 'names' | 'isAuthority' | 'usages' | 'key'>
+  readonly order?: Pick<IssueCertificateRequest, 'subject' | 'names' | 'isAuthority' | 'usages' | 'key'>
 }
 
-export interface CertificateFacts {
+export interface CertificateInfo {
   readonly fromMs: number
   readonly untilMs: number
   readonly isAuthority: boolean

@@ -10,34 +10,38 @@
 // data, such as preallocated zeros, lost sectors or a torn record. The owner finds the end of the valid data, passes it
 // to `repair`, and only then saves. A failed save kills the actor, so the same sequence also follows a failure.
 
-import type { FilePart, Mark, PortKind, Segment } from '../../runtime/actor/index.js'
+import type { FileChunk, JournalMark, JournalSegment, PortKind } from '../../runtime/actor/index.js'
 
 export interface DiskProtocol {
   /**
    * Returns the journal's segments (oldest first), its end mark, and the names of the files. Before the first save
    * there are no segments and no mark. Every save and repair updates the mark. Uncommitted files are discarded.
    */
-  recover(): { readonly segments: readonly Segment[]; readonly files: readonly { readonly name: string }[]; readonly mark?: Mark }
+  recover(): {
+    readonly segments: readonly JournalSegment[]
+    readonly files: readonly { readonly name: string }[]
+    readonly mark?: JournalMark
+  }
   /** Returns null if the segment does not exist. */
-  readSegment(which: { readonly sequence: number }): Uint8Array | null
+  readSegment(request: { readonly sequence: number }): Uint8Array | null
   /**
    * Truncates the last segment to `length`, where later saves will append. Rejects with `invalid` for any other
    * segment, or if `length` is beyond the end.
    */
-  repair(at: { readonly sequence: number; readonly length: number }): void
+  repair(position: { readonly sequence: number; readonly length: number }): void
   /**
    * Starts a new segment for all saves that follow the reply, and returns its sequence number. The number is greater
    * than the mark's, even if segments were lost.
    */
   rotate(): { readonly sequence: number }
   /** Deletes the segments with a sequence number below `before`. The last segment is always retained. */
-  release(to: { readonly before: number }): void
+  release(request: { readonly before: number }): void
   /**
    * Reserves space, so that the next `bytes` bytes of saves succeed even if something else fills the disk. Those saves
    * may start one new segment. The reservation survives crashes. Returns the reserved size, which is less than
    * requested if the disk is full.
    */
-  reserve(room: { readonly bytes: number }): { readonly bytes: number }
+  reserve(request: { readonly bytes: number }): { readonly bytes: number }
   /**
    * Replaces a file atomically, by writing, syncing and renaming a temporary file. Rejects with `invalid` unless the
    * name is a plain file name.
@@ -50,17 +54,17 @@ export interface DiskProtocol {
   beginFile(file: { readonly name: string }): void
   /**
    * Appends a chunk, which is durable when the reply arrives. Rejects with `invalid` if the file was not started, if
-   * `offset` is not its current length, or if the chunk exceeds `filePartBytesMax`.
+   * `offset` is not its current length, or if the chunk exceeds `fileChunkBytesMax`.
    */
-  appendFile(part: { readonly name: string; readonly offset: number; readonly bytes: Uint8Array }): void
+  appendFile(chunk: { readonly name: string; readonly offset: number; readonly bytes: Uint8Array }): void
   /** Atomically replaces the file with the appended chunks. Rejects with `invalid` if they do not add up to `length` bytes. */
   commitFile(file: { readonly name: string; readonly length: number }): void
   /** Discards the uncommitted content of the file, if there is any. */
   abandonFile(file: { readonly name: string }): void
   files(): { readonly files: readonly { readonly name: string }[] }
   readFile(file: { readonly name: string }): Uint8Array | null
-  /** Reads a range of a file. Rejects with `invalid` if `length` exceeds `filePartBytesMax`. */
-  readPart(part: { readonly name: string; readonly offset: number; readonly length: number }): FilePart | null
+  /** Reads a range of a file. Rejects with `invalid` if `length` exceeds `fileChunkBytesMax`. */
+  readPart(chunk: { readonly name: string; readonly offset: number; readonly length: number }): FileChunk | null
   /** Does nothing if the file does not exist. */
   removeFile(file: { readonly name: string }): void
 }

@@ -2,106 +2,106 @@
 
 import {
   type Actor,
-  type FilePart,
+  type FileChunk,
   type Flow,
-  filePartBytesMax,
+  fileChunkBytesMax,
   isFileName,
-  type Refusal,
-  refuse,
+  type Rejection,
+  reject,
   sleep
 } from '../../runtime/actor/index.js'
-import type { Disk, Volume } from '../../runtime/sim/index.js'
+import type { MachineDisk, SimVolume } from '../../runtime/sim/index.js'
 import { type DiskProtocol, invalid, ioError, noSpace } from './protocol.js'
 
 type Handlers = Actor<DiskProtocol, void, null>['on']
 type JournalMessage = 'recover' | 'readSegment' | 'repair' | 'rotate' | 'release' | 'reserve'
 
-export function diskPort(disk: Disk, owner: string): Actor<DiskProtocol, void, null> {
+export function createSimulatedDiskPort(disk: MachineDisk, owner: string): Actor<DiskProtocol, void, null> {
   const volume = disk.volume(owner)
   return { name: 'disk', init: () => null, on: { ...journalHandlers(disk, volume), ...fileHandlers(disk, volume) } }
 }
 
-const waitOf = (disk: Disk): Flow<void> => sleep('real', disk.syncUs() / 1000)
+const waitForDisk = (disk: MachineDisk): Flow<void> => sleep('real', disk.syncUs() / 1000)
 
-function* change(disk: Disk, durable: () => void): Flow<void | Refusal> {
-  yield* waitOf(disk)
-  if (disk.fails()) return refuse(ioError, 'input/output error')
-  durable()
+function* syncChange(disk: MachineDisk, makeDurable: () => void): Flow<void | Rejection> {
+  yield* waitForDisk(disk)
+  if (disk.shouldFailSync()) return reject(ioError, 'input/output error')
+  makeDurable()
 }
 
-const journalHandlers = (disk: Disk, volume: Volume): Pick<Handlers, JournalMessage> => ({
+const journalHandlers = (disk: MachineDisk, volume: SimVolume): Pick<Handlers, JournalMessage> => ({
   *recover() {
-    yield* waitOf(disk)
+    yield* waitForDisk(disk)
     return { segments: volume.recover(), files: volume.files(), ...(volume.mark && { mark: volume.mark }) }
   },
   *readSegment(_ctx, _state, { sequence }) {
-    yield* waitOf(disk)
+    yield* waitForDisk(disk)
     return volume.segment(sequence)
   },
   repair(_ctx, _state, { sequence, length }) {
-    if (!volume.repair(sequence, length)) return refuse(invalid, `segment ${sequence} has no place ${length}`)
-    return change(disk, () => {})
+    if (!volume.repair(sequence, length)) return reject(invalid, `segment ${sequence} has no place ${length}`)
+    return syncChange(disk, () => {})
   },
   *rotate() {
     const sequence = volume.rotate()
-    yield* waitOf(disk)
+    yield* waitForDisk(disk)
     return { sequence }
   },
   release(_ctx, _state, { before }) {
     volume.release(before)
-    return change(disk, () => {})
+    return syncChange(disk, () => {})
   },
   *reserve(_ctx, _state, { bytes }) {
-    yield* waitOf(disk)
-    if (disk.fails()) return refuse(ioError, 'input/output error')
-    const wanted = bytes - volume.reservedBytes
-    if (wanted > 0 && disk.fits(wanted)) volume.reserve(bytes)
+    yield* waitForDisk(disk)
+    if (disk.shouldFailSync()) return reject(ioError, 'input/output error')
+    const extraBytes = bytes - volume.reservedBytes
+    if (extraBytes > 0 && disk.fits(extraBytes)) volume.reserve(bytes)
     return { bytes: Math.min(bytes, volume.reservedBytes) }
   }
 })
 
-const fileHandlers = (disk: Disk, volume: Volume): Omit<Handlers, JournalMessage> => ({
+const fileHandlers = (disk: MachineDisk, volume: SimVolume): Omit<Handlers, JournalMessage> => ({
   writeFile(_ctx, _state, { name, bytes }) {
-    if (!isFileName(name)) return refuse(invalid, `${name} is not the name of a file`)
-    if (!disk.fits(bytes.length)) return refuse(noSpace, 'no space left on device')
-    return change(disk, volume.write(name, bytes))
+    if (!isFileName(name)) return reject(invalid, `${name} is not the name of a file`)
+    if (!disk.fits(bytes.length)) return reject(noSpace, 'no space left on device')
+    return syncChange(disk, volume.write(name, bytes))
   },
   beginFile(_ctx, _state, { name }) {
-    if (!isFileName(name)) return refuse(invalid, `${name} is not the name of a file`)
+    if (!isFileName(name)) return reject(invalid, `${name} is not the name of a file`)
     volume.begin(name)
-    return change(disk, () => {})
+    return syncChange(disk, () => {})
   },
   appendFile(_ctx, _state, { name, offset, bytes }) {
-    if (volume.begunBytes(name) !== offset) return refuse(invalid, `${name} was not begun, or does not end at ${offset}`)
-    if (bytes.length > filePartBytesMax) return refuse(invalid, `a part of ${bytes.length} bytes is too large`)
-    if (!disk.fits(bytes.length)) return refuse(noSpace, 'no space left on device')
+    if (volume.partialFileBytes(name) !== offset) return reject(invalid, `${name} was not begun, or does not end at ${offset}`)
+    if (bytes.length > fileChunkBytesMax) return reject(invalid, `a part of ${bytes.length} bytes is too large`)
+    if (!disk.fits(bytes.length)) return reject(noSpace, 'no space left on device')
     volume.appendTo(name, bytes)
-    return change(disk, () => {})
+    return syncChange(disk, () => {})
   },
   commitFile(_ctx, _state, { name, length }) {
-    if (volume.begunBytes(name) !== length) return refuse(invalid, `${name} was not begun, or is not of ${length} bytes`)
-    return change(disk, volume.commit(name))
+    if (volume.partialFileBytes(name) !== length) return reject(invalid, `${name} was not begun, or is not of ${length} bytes`)
+    return syncChange(disk, volume.commit(name))
   },
   *abandonFile(_ctx, _state, { name }) {
     volume.abandon(name)
-    yield* waitOf(disk)
+    yield* waitForDisk(disk)
   },
   files: () => ({ files: volume.files() }),
   *readFile(_ctx, _state, { name }) {
-    yield* waitOf(disk)
+    yield* waitForDisk(disk)
     return volume.file(name)
   },
   readPart(_ctx, _state, { name, offset, length }) {
-    if (length > filePartBytesMax) return refuse(invalid, `a part of ${length} bytes is too large`)
+    if (length > fileChunkBytesMax) return reject(invalid, `a part of ${length} bytes is too large`)
     return readPart(disk, volume, name, offset, length)
   },
   removeFile(_ctx, _state, { name }) {
-    return change(disk, volume.write(name, undefined))
+    return syncChange(disk, volume.write(name, undefined))
   }
 })
 
-function* readPart(disk: Disk, volume: Volume, name: string, offset: number, length: number): Flow<FilePart | null> {
-  yield* waitOf(disk)
+function* readPart(disk: MachineDisk, volume: SimVolume, name: string, offset: number, length: number): Flow<FileChunk | null> {
+  yield* waitForDisk(disk)
   const file = volume.file(name)
   return file === null ? null : { bytes: file.slice(offset, offset + length), fileBytes: file.length }
 }

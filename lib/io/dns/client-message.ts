@@ -4,17 +4,17 @@
 // pointers in a name is limited.
 
 import { formatIp } from '../../runtime/std/index.js'
-import { type DnsAnswer, type DnsQuestion, type DnsRecord, dnsTypes } from './protocol.js'
+import { type DnsQuestion, type DnsRecord, type DnsResponse, dnsTypes } from './protocol.js'
 
 const headerBytes = 12
 const labelBytesMax = 63
 const nameBytesMax = 255
 const flags = { response: 0x8000, truncated: 0x200, recursionDesired: 0x100 } as const
-const statuses: Readonly<Record<number, DnsAnswer['status']>> = { 0: 'NOERROR', 3: 'NXDOMAIN', 5: 'REFUSED' }
+const statuses: Readonly<Record<number, DnsResponse['status']>> = { 0: 'NOERROR', 3: 'NXDOMAIN', 5: 'REFUSED' }
 const typeNumbers = new Map<string, number>(Object.entries(dnsTypes))
 const typeNames = new Map([...typeNumbers].map(([name, number]) => [number, name as DnsRecord['type']]))
 
-const words = (...values: readonly number[]): number[] => values.flatMap(value => [value >> 8, value & 255])
+const encodeUint16s = (...values: readonly number[]): number[] => values.flatMap(value => [value >> 8, value & 255])
 
 /** Returns undefined if the name or the type cannot be encoded in a DNS message. */
 export function writeQuery(id: number, { name, type }: DnsQuestion): Uint8Array | undefined {
@@ -23,26 +23,26 @@ export function writeQuery(id: number, { name, type }: DnsQuestion): Uint8Array 
   const number = typeNumbers.get(type)
   if (number === undefined || bytes.length > nameBytesMax || labels.some(({ length }) => length === 0 || length > labelBytesMax))
     return undefined
-  return Uint8Array.from([...words(id, flags.recursionDesired, 1, 0, 0, 0), ...bytes, ...words(number, 1)])
+  return Uint8Array.from([...encodeUint16s(id, flags.recursionDesired, 1, 0, 0, 0), ...bytes, ...encodeUint16s(number, 1)])
 }
 
 /**
  * Parses the answer section, and skips record types that `DnsRecord` lacks. Returns undefined if the bytes are not a
  * valid response to the query `id`.
  */
-export function readResponse(id: number, bytes: Uint8Array): DnsAnswer | 'truncated' | undefined {
+export function readResponse(id: number, bytes: Uint8Array): DnsResponse | 'truncated' | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   try {
     const bits = view.getUint16(2)
     if (view.getUint16(0) !== id || (bits & flags.response) === 0) return undefined
     if ((bits & flags.truncated) !== 0) return 'truncated'
-    let at = headerBytes
-    for (let left = view.getUint16(4); left > 0; left--) at = nameAt(view, at).end + 4
+    let offset = headerBytes
+    for (let remaining = view.getUint16(4); remaining > 0; remaining--) offset = nameAt(view, offset).end + 4
     const records: DnsRecord[] = []
-    for (let left = view.getUint16(6); left > 0; left--) {
-      const { name, end } = nameAt(view, at)
-      at = end + 10 + view.getUint16(end + 8)
-      const record = recordAt(view, name, typeNames.get(view.getUint16(end)), end + 10, at)
+    for (let remaining = view.getUint16(6); remaining > 0; remaining--) {
+      const { name, end } = nameAt(view, offset)
+      offset = end + 10 + view.getUint16(end + 8)
+      const record = recordAt(view, name, typeNames.get(view.getUint16(end)), end + 10, offset)
       if (record !== undefined) records.push(record)
     }
     return { status: statuses[bits & 15] ?? 'SERVFAIL', records, additional: [] }
@@ -51,8 +51,8 @@ export function readResponse(id: number, bytes: Uint8Array): DnsAnswer | 'trunca
   }
 }
 
-function recordAt(view: DataView, name: string, type: DnsRecord['type'] | undefined, at: number, end: number): DnsRecord | undefined {
-  const word = (index: number): number => view.getUint32(at + 4 * index)
+function recordAt(view: DataView, name: string, type: DnsRecord['type'] | undefined, offset: number, end: number): DnsRecord | undefined {
+  const word = (index: number): number => view.getUint32(offset + 4 * index)
   switch (type) {
     case 'A':
       return { type, name, address: formatIp([0, 0, 0xffff, word(0)]) }
@@ -61,16 +61,16 @@ function recordAt(view: DataView, name: string, type: DnsRecord['type'] | undefi
     case 'CNAME':
     case 'NS':
     case 'PTR':
-      return { type, name, target: nameAt(view, at).name }
+      return { type, name, target: nameAt(view, offset).name }
     case 'SOA': {
-      const server = nameAt(view, at)
+      const server = nameAt(view, offset)
       return { type, name, target: server.name, mailbox: nameAt(view, server.end).name }
     }
     case 'SRV':
-      return { type, name, target: nameAt(view, at + 6).name, port: view.getUint16(at + 4), weight: view.getUint16(at + 2) }
+      return { type, name, target: nameAt(view, offset + 6).name, port: view.getUint16(offset + 4), weight: view.getUint16(offset + 2) }
     case 'TXT': {
       let text = ''
-      for (let next = at; next < end; next += 1 + view.getUint8(next)) text += stringAt(view, next)
+      for (let next = offset; next < end; next += 1 + view.getUint8(next)) text += stringAt(view, next)
       return { type, name, text }
     }
     default:
@@ -79,21 +79,21 @@ function recordAt(view: DataView, name: string, type: DnsRecord['type'] | undefi
 }
 
 /** Reads a string that is prefixed with a one-byte length. */
-const stringAt = (view: DataView, at: number): string =>
-  String.fromCharCode(...Array.from({ length: view.getUint8(at) }, (_, index) => view.getUint8(at + 1 + index)))
+const stringAt = (view: DataView, offset: number): string =>
+  String.fromCharCode(...Array.from({ length: view.getUint8(offset) }, (_, index) => view.getUint8(offset + 1 + index)))
 
 function nameAt(view: DataView, from: number): { readonly name: string; readonly end: number } {
   const labels: string[] = []
   let end: number | undefined
-  for (let at = from, size = 0; size < 2 * nameBytesMax; size++) {
-    const length = view.getUint8(at)
-    if (length === 0) return { name: labels.join('.'), end: end ?? at + 1 }
+  for (let offset = from, size = 0; size < 2 * nameBytesMax; size++) {
+    const length = view.getUint8(offset)
+    if (length === 0) return { name: labels.join('.'), end: end ?? offset + 1 }
     if (length > labelBytesMax) {
-      end ??= at + 2
-      at = view.getUint16(at) & 0x3fff
+      end ??= offset + 2
+      offset = view.getUint16(offset) & 0x3fff
     } else {
-      labels.push(stringAt(view, at))
-      at += 1 + length
+      labels.push(stringAt(view, offset))
+      offset += 1 + length
       size += length
     }
   }

@@ -1,5 +1,5 @@
 // Exports the port that serves DNS, and a resolver for actors.
 
 export * from './protocol.js'
-export { namesToTry, type Resolving, readResolvConf } from './resolv-conf.js'
+export { namesToTry, type ResolverConfig, readResolvConf } from './resolv-conf.js'
 export { StubResolver } from './resolver.js'

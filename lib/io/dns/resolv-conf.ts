@@ -1,12 +1,12 @@
 // Parses resolv.conf(5) and expands short names with its search list. The functions are pure.
 
-export interface Resolving {
+export interface ResolverConfig {
   readonly servers: readonly string[]
   readonly search: readonly string[]
   readonly ndots: number
 }
 
-export function readResolvConf(text: string): Resolving {
+export function readResolvConf(text: string): ResolverConfig {
   return {
     servers: [...text.matchAll(/^\s*nameserver\s+(\S+)/gm)].map(([, server = '']) => server),
     search: /^\s*search\s+(.*)$/m.exec(text)?.[1]?.trim().split(/\s+/) ?? [],
@@ -18,7 +18,7 @@ export function readResolvConf(text: string): Resolving {
  * Returns the fully qualified names to try, in order. A name with fewer than `ndots` dots is tried with the search
  * suffixes first. Any other name is tried unchanged first.
  */
-export function namesToTry(name: string, { search, ndots }: Resolving): readonly string[] {
+export function namesToTry(name: string, { search, ndots }: ResolverConfig): readonly string[] {
   const bare = name.replace(/\.$/, '')
   if (name.endsWith('.')) return [bare]
   const suffixed = search.map(suffix => `${bare}.${suffix}`)

@@ -4,12 +4,12 @@
 import { ask, type Flow, type Ref, sleep } from '../../runtime/actor/index.js'
 import type { SocketsProtocol, Transport } from '../sockets/index.js'
 import { readResponse, writeQuery } from './client-message.js'
-import { type DnsAnswer, type DnsQuestion, nameServerPort } from './protocol.js'
+import { type DnsQuestion, type DnsResponse, nameServerPort } from './protocol.js'
 
 /** The total timeout for all attempts of one lookup. */
-const lookupMs = 4_500
+const lookupTimeoutMs = 4_500
 /** The delay after "connection refused". A pod may start just before the Service `kube-dns` listens. */
-const pauseMs = 500
+const retryDelayMs = 500
 const graceMs = 1_000
 const bodyBytesMax = 2 + 65_535
 
@@ -26,27 +26,27 @@ export class StubResolver {
   }
 
   /** Returns undefined if no server responded. */
-  *lookup(question: DnsQuestion): Flow<DnsAnswer | undefined> {
+  *lookup(question: DnsQuestion): Flow<DnsResponse | undefined> {
     const id = ++this.#lastId & 0xffff
     const query = writeQuery(id, question)
     if (query === undefined) return { status: 'NXDOMAIN', records: [], additional: [] }
-    let answer: DnsAnswer | undefined
+    let lastResponse: DnsResponse | undefined
     for (const server of this.#attempts) {
       const first = yield* this.#exchange('UDP', server, id, query)
       const response = first === 'truncated' ? yield* this.#exchange('TCP', server, id, query) : first
-      if (typeof response === 'object') answer = response
-      if (answer?.status === 'NOERROR' || answer?.status === 'NXDOMAIN') break
+      if (typeof response === 'object') lastResponse = response
+      if (lastResponse?.status === 'NOERROR' || lastResponse?.status === 'NXDOMAIN') break
     }
-    return answer
+    return lastResponse
   }
 
   *#exchange(transport: Transport, address: string, id: number, query: Uint8Array): Flow<ReturnType<typeof readResponse>> {
     const length = transport === 'TCP' ? [query.length >> 8, query.length & 255] : []
-    const timeoutMs = lookupMs / this.#attempts.length
+    const timeoutMs = lookupTimeoutMs / this.#attempts.length
     const bytes = Uint8Array.of(...length, ...query)
     const request = { transport, address, port: nameServerPort, from: this.#from, bytes, timeoutMs, bodyBytesMax }
     const response = yield* ask(this.#sockets, timeoutMs + graceMs, 'exchange', request)
-    if (!response.ok && response.error.code === 'ECONNREFUSED') yield* sleep('real', pauseMs)
+    if (!response.ok && response.error.code === 'ECONNREFUSED') yield* sleep('real', retryDelayMs)
     return response.ok ? readResponse(id, response.value.subarray(length.length)) : undefined
   }
 }

@@ -14,7 +14,7 @@ export interface GrpcHealthProtocol {
    * Returns the server's response. Rejects with `unreachable` if the connection fails or the server does not support
    * gRPC, and with `timeout` if it does not respond.
    */
-  check(query: GrpcHealthQuery): GrpcHealthAnswer
+  check(query: GrpcHealthQuery): GrpcHealthResponse
 }
 
 export interface GrpcHealthQuery extends SocketAddress {
@@ -24,7 +24,7 @@ export interface GrpcHealthQuery extends SocketAddress {
   readonly timeoutMs: number
 }
 
-export interface GrpcHealthAnswer {
+export interface GrpcHealthResponse {
   readonly code: number // One of `grpcCodes`. `status` is only meaningful if this is 0.
   readonly text: string
   readonly status: number // HealthCheckResponse.ServingStatus: 0 UNKNOWN, 1 SERVING, 2 NOT_SERVING, 3 SERVICE_UNKNOWN.

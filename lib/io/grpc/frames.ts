@@ -29,46 +29,46 @@ export class FrameReader {
   readonly #messageBytesMax: number
   #chunks: Uint8Array[] = []
   #bytes = 0
-  #bytesWanted = 0
+  #bytesNeeded = 0
 
   constructor(messageBytesMax: number) {
     this.#messageBytesMax = messageBytesMax
   }
 
-  get isWithinMessage(): boolean {
+  get hasPartialMessage(): boolean {
     return this.#bytes > 0
   }
 
-  /** Passes each complete message to `take`. Returns an error status if the stream cannot be read any further. */
-  read(chunk: Uint8Array, take: (message: Uint8Array) => void): GrpcStatus | undefined {
+  /** Passes each complete message to `onMessage`. Returns an error status if the stream cannot be read any further. */
+  read(chunk: Uint8Array, onMessage: (message: Uint8Array) => void): GrpcStatus | undefined {
     let bytes = chunk
     if (this.#bytes > 0) {
       // A large message arrives in many chunks, so join them only once the message is complete.
       this.#chunks.push(chunk)
       this.#bytes += chunk.length
-      if (this.#bytes < this.#bytesWanted) return undefined
+      if (this.#bytes < this.#bytesNeeded) return undefined
       bytes = concatBytes(this.#chunks)
       this.#chunks = []
     }
-    let at = 0
-    for (this.#bytesWanted = frameHeaderBytes; bytes.length - at >= frameHeaderBytes; ) {
-      const length = lengthAt(bytes, at)
-      const fault = this.#fault(bytes[at] as number, length)
-      if (fault !== undefined) return fault
-      if (bytes.length - at - frameHeaderBytes < length) {
-        this.#bytesWanted += length
+    let offset = 0
+    for (this.#bytesNeeded = frameHeaderBytes; bytes.length - offset >= frameHeaderBytes; ) {
+      const length = lengthAt(bytes, offset)
+      const error = this.#checkHeader(bytes[offset] as number, length)
+      if (error !== undefined) return error
+      if (bytes.length - offset - frameHeaderBytes < length) {
+        this.#bytesNeeded += length
         break
       }
-      take(bytes.subarray(at + frameHeaderBytes, at + frameHeaderBytes + length))
-      at += frameHeaderBytes + length
+      onMessage(bytes.subarray(offset + frameHeaderBytes, offset + frameHeaderBytes + length))
+      offset += frameHeaderBytes + length
     }
-    this.#bytes = bytes.length - at
-    if (this.#bytes > 0) this.#chunks.push(bytes.subarray(at))
+    this.#bytes = bytes.length - offset
+    if (this.#bytes > 0) this.#chunks.push(bytes.subarray(offset))
     return undefined
   }
 
   // The error messages match grpc-go's, because etcd clients recognize them.
-  #fault(compressed: number, length: number): GrpcStatus | undefined {
+  #checkHeader(compressed: number, length: number): GrpcStatus | undefined {
     if (length > this.#messageBytesMax)
       return { code: grpcCodes.resourceExhausted, text: `grpc: received message larger than max (${length} vs. ${this.#messageBytesMax})` }
     if (compressed === 0) return undefined
@@ -77,5 +77,6 @@ export class FrameReader {
   }
 }
 
-const lengthAt = (bytes: Uint8Array, at: number): number =>
-  (bytes[at + 1] as number) * 0x1000000 + (((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 8) | (bytes[at + 4] as number))
+const lengthAt = (bytes: Uint8Array, offset: number): number =>
+  (bytes[offset + 1] as number) * 0x1000000 +
+  (((bytes[offset + 2] as number) << 16) | ((bytes[offset + 3] as number) << 8) | (bytes[offset + 4] as number))

@@ -1,15 +1,15 @@
 // Exports the port that serves HTTP and the streaming protocols on top of it.
 
 export * from './protocol.js'
-export { httpPortOf } from './sim.js'
+export { createSimulatedHttpPort } from './sim.js'
 export {
-  type ConversationRef,
-  conclusionOf,
-  type Heard,
-  type HttpForward,
-  type HttpRelay,
-  type HttpRelayed,
+  bufferedInputBytesMax,
+  commandExitStatus,
+  type HttpRelayRequest,
+  type HttpRelayResult,
   type HttpStreamsProtocol,
-  heardBytesMax,
-  type WantedStreams
+  type PortForwardRequest,
+  type RequestedStreams,
+  type SessionInput,
+  type SessionRef
 } from './streams.js'

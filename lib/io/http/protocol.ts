@@ -4,7 +4,7 @@
 // bytes. A stream that buffers more than `bufferedBytesMax` is reported once as stalled, and may be aborted.
 
 import type { PortKind } from '../../runtime/actor/index.js'
-import type { HeaderFields, ListeningProtocol, SentHeaders, ServerOptions, SocketAddress } from '../sockets/index.js'
+import type { HeaderFields, ListeningProtocol, OutgoingHeaders, ServerOptions, SocketAddress } from '../sockets/index.js'
 import type { HttpStreamsProtocol } from './streams.js'
 
 export const httpPort: PortKind<HttpProtocol> = { name: 'http' }
@@ -54,7 +54,7 @@ export interface HttpListenOptions extends ServerOptions {
 export interface HttpResponse {
   readonly id: number
   readonly status: number
-  readonly headers: SentHeaders
+  readonly headers: OutgoingHeaders
   /** Makes the port compress the body and set `Content-Encoding`. */
   readonly encoding?: 'gzip'
   /** An array of chunks is sent in order, as one body. */

@@ -1,3 +1,3 @@
 // Exports the port that makes gRPC calls over Unix sockets.
 
-export { type LocalGrpcProtocol, type LocalSocket, localAnswerBytesMax, localGrpcPort } from './protocol.js'
+export { type LocalGrpcProtocol, type LocalSocket, localGrpcPort, localResponseBytesMax } from './protocol.js'

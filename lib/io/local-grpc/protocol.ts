@@ -16,7 +16,7 @@ export interface LocalGrpcProtocol {
    * Lists the sockets in a directory and its subdirectories, oldest first, and skips names that start with a dot.
    * Rejects with `not found` if the directory cannot be read.
    */
-  sockets(of: { readonly directory: string }): readonly LocalSocket[]
+  sockets(request: { readonly directory: string }): readonly LocalSocket[]
 }
 
 export interface LocalSocket {
@@ -34,4 +34,4 @@ export interface LocalGrpcCall {
 }
 
 /** This is gRPC's default size limit. */
-export const localAnswerBytesMax = 4 << 20
+export const localResponseBytesMax = 4 << 20

@@ -13,7 +13,7 @@ export interface NamedFilesProtocol {
    * that would exceed its size limit is first rotated to a timestamped name, and the oldest backups are deleted.
    * Rejects with `io`, in which case part of the text may have been written.
    */
-  append(piece: { readonly path: string; readonly text: string; readonly rotation: LogRotation }): void
+  append(request: { readonly path: string; readonly text: string; readonly rotation: LogRotation }): void
 }
 
 export interface LogRotation {

@@ -4,7 +4,7 @@ import type { PortServices } from '../../runtime/threads/index.js'
 import { hostAlias, type SocketAddress, type Transport } from '../sockets/index.js'
 import { loopback } from './address-table.js'
 import { forwardToHost, hasOwnNetwork } from './host-relay.js'
-import type { Way } from './network.js'
+import type { DialTarget } from './network.js'
 
 const publishedName = 'allowed host ports'
 
@@ -14,7 +14,11 @@ export async function allowHostPorts(directory: PortServices['directory'], ports
 }
 
 /** Resolves a connection to `hostAlias`. Returns undefined for any other address, or if no host ports are allowed. */
-export function wayToHost({ published }: PortServices, transport: Transport, { address, port }: SocketAddress): Way | undefined {
+export function resolveHostAlias(
+  { published }: PortServices,
+  transport: Transport,
+  { address, port }: SocketAddress
+): DialTarget | undefined {
   const ports = address === hostAlias.address ? (published.get(publishedName) as readonly number[] | undefined) : undefined
   if (ports === undefined) return undefined
   if (transport !== 'TCP' || !ports.includes(port)) return 'refused'

@@ -5,19 +5,19 @@
 // single loopback address (macOS), that applies to all other cluster addresses. An IPv6 address with a loopback alias
 // is bound on the alias.
 
-import { hostPorts, type Listener, realNodePorts, type SocketAddress } from '../sockets/index.js'
+import { candidateHostPorts, type Listener, realNodePorts, type SocketAddress } from '../sockets/index.js'
 import { type AddressTable, isLoopback, loopback } from './address-table.js'
 import { socketError } from './network.js'
 
 /** Opens a socket and returns the bound port. Port 0 means any free port. Rejects with the system's error. */
 export type TryBind<S> = (address: string, port: number) => Promise<{ readonly socket: S; readonly port: number }>
 
-export interface Bound<S> extends SocketAddress {
+export interface BoundSocket<S> extends SocketAddress {
   readonly socket: S
   readonly moved: boolean
 }
 
-type Wanted = Listener & { readonly mayMove?: boolean; readonly promised?: boolean }
+type BindRequest = Listener & { readonly mayMove?: boolean; readonly promised?: boolean }
 
 /**
  * Binds a listener and records it in the address table, where it stays until the caller records that it has closed.
@@ -26,44 +26,49 @@ type Wanted = Listener & { readonly mayMove?: boolean; readonly promised?: boole
  */
 export async function bind<S extends { close(): unknown }>(
   addresses: AddressTable,
-  { transport, address, port, mayMove = true, promised = false }: Wanted,
+  { transport, address, port, mayMove = true, promised: isHostFacing = false }: BindRequest,
   tryBind: TryBind<S>
-): Promise<Bound<S>> {
+): Promise<BoundSocket<S>> {
   // A thread that died leaves stale entries, so an entry only counts if its port is really in use.
-  const known = addresses.placeOf(transport, address, port)
-  const own = { address: addresses.standIn(address), port }
+  const recorded = addresses.placeOf(transport, address, port)
+  const exact = { address: addresses.standIn(address), port }
   // This machine may join its own cluster as a real node, which needs these ports.
   const isForRealNode = addresses.hasGuests && realNodePorts.includes(port)
-  const others = mayMove ? placesFor(addresses.twinOf(address), port, own.address, promised && !isForRealNode) : []
+  const alternatives = mayMove ? candidateEndpoints(addresses.twinOf(address), port, exact.address, isHostFacing && !isForRealNode) : []
   // Real pods do not use the address table, so they connect to the exact port.
-  const isOwnFirst = !mayMove || (addresses.isRouted && addresses.isPlaced(address))
-  const tries = known !== undefined ? [known] : isOwnFirst ? [own, ...others] : others
-  for (const [index, place] of tries.entries()) {
+  const prefersExact = !mayMove || (addresses.isRouted && addresses.isPlaced(address))
+  const candidates = recorded !== undefined ? [recorded] : prefersExact ? [exact, ...alternatives] : alternatives
+  for (const [index, endpoint] of candidates.entries()) {
     try {
-      const { socket, port: got } = await tryBind(place.address, place.port)
-      if (addresses.note(transport, address, port === 0 ? got : port, got, place.address)) {
-        return { socket, address: place.address, port: got, moved: place.address !== address || (port !== 0 && got !== port) }
+      const { socket, port: boundPort } = await tryBind(endpoint.address, endpoint.port)
+      if (addresses.note(transport, address, port === 0 ? boundPort : port, boundPort, endpoint.address)) {
+        return {
+          socket,
+          address: endpoint.address,
+          port: boundPort,
+          moved: endpoint.address !== address || (port !== 0 && boundPort !== port)
+        }
       }
       socket.close()
       throw socketError('overloaded', `the cluster has reached its limit of listening ports: cannot add ${address}:${port}`)
     } catch (error) {
       const { code = '' } = error as NodeJS.ErrnoException
-      if (index === tries.length - 1 || !unavailable.includes(code)) throw error
+      if (index === candidates.length - 1 || !unavailableCodes.includes(code)) throw error
     }
   }
   throw socketError('EADDRINUSE', `no free port on ${address}`)
 }
 
 /** The error codes which mean that an address or port is not available. */
-const unavailable = ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EINVAL']
+const unavailableCodes = ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EINVAL']
 
 /**
  * Returns the endpoints to try, in order. Only listeners that are meant for host programs may bind a non-loopback
  * address. A Service whose address happens to be the host's must not be exposed to the host's network.
  */
-function placesFor(address: string, port: number, standIn: string, promised: boolean): SocketAddress[] {
-  const stranded = { address: loopback, port: 0 }
-  if (standIn !== address) return [stranded]
-  const places = hostPorts(port, promised || address === loopback).map(candidate => ({ address, port: candidate }))
-  return isLoopback(address) ? places : promised ? [...places, stranded] : [stranded]
+function candidateEndpoints(address: string, port: number, bindAddress: string, isHostFacing: boolean): SocketAddress[] {
+  const anyLoopbackPort = { address: loopback, port: 0 }
+  if (bindAddress !== address) return [anyLoopbackPort]
+  const endpoints = candidateHostPorts(port, isHostFacing || address === loopback).map(candidate => ({ address, port: candidate }))
+  return isLoopback(address) ? endpoints : isHostFacing ? [...endpoints, anyLoopbackPort] : [anyLoopbackPort]
 }

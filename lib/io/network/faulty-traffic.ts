@@ -5,11 +5,11 @@
 // Bytes arrive complete and in order, or the connection ends.
 
 import type * as net from 'node:net'
-import { drawArrivals, drawDelayMs, type LinkCondition } from '../../runtime/actor/index.js'
-import { DelayLine, type PortServices } from '../../runtime/threads/index.js'
+import { type LinkCondition, randomDeliveries, randomLinkDelayMs } from '../../runtime/actor/index.js'
+import { DelayQueue, type PortServices } from '../../runtime/threads/index.js'
 
 /** The conditions of the link from the connecting side to its peer, and of the link back. */
-export interface Route {
+export interface RouteConditions {
   readonly out: LinkCondition
   readonly back: LinkCondition
 }
@@ -17,7 +17,7 @@ export interface Route {
 /** Bytes in flight per direction of a connection before the sender has to wait. */
 const windowBytes = 1 << 20
 /** Smaller chunks count as this size, which bounds the number of chunks in flight. */
-const pieceBytesMin = 64
+const chunkBytesMin = 64
 /** Without acknowledgements, TCP sends at most ten segments (RFC 6928). */
 const unacknowledgedBytesMax = 14_600
 /** As in Linux, the retransmission timeout starts at 200 ms and doubles up to two minutes. */
@@ -25,70 +25,78 @@ const retransmitMs = { min: 200, max: 120_000 }
 /** The limit on delayed datagrams per thread. Further datagrams are dropped. */
 const datagramsMax = 1 << 14
 
-const whole: Route = { out: {}, back: {} }
-let datagrams = 0
+const healthyRoute: RouteConditions = { out: {}, back: {} }
+let delayedDatagrams = 0
 
-export const passesNothing = ({ cut, loss }: LinkCondition): boolean => cut === true || loss === 1
+export const dropsAllTraffic = ({ cut, loss }: LinkCondition): boolean => cut === true || loss === 1
 
-/** Calls `arrive` when the datagram has crossed the link. It is never called for a lost datagram, and twice for a duplicated one. */
-export function carryDatagram(link: LinkCondition | undefined, arrive: () => void): void {
-  if (link === undefined) return arrive()
-  for (const { delayMs } of drawArrivals(link, Math.random)) {
-    if (datagrams >= datagramsMax) return
-    datagrams++
+/** Calls `deliver` when the datagram has crossed the link. It is never called for a lost datagram, and twice for a duplicated one. */
+export function applyFaultsToDatagram(link: LinkCondition | undefined, deliver: () => void): void {
+  if (link === undefined) return deliver()
+  for (const { delayMs } of randomDeliveries(link, Math.random)) {
+    if (delayedDatagrams >= datagramsMax) return
+    delayedDatagrams++
     const arrived = (): void => {
-      datagrams--
-      arrive()
+      delayedDatagrams--
+      deliver()
     }
     setTimeout(arrived, Math.min(delayMs, 2 ** 31 - 1)).unref()
   }
 }
 
 /** Applies the route's current and future faults to a socket that is about to connect. Returns the delay of its handshake. */
-export function carryConnection(socket: net.Socket, routeNow: () => Route | undefined, services: Pick<PortServices, 'onFaults'>): number {
-  const first = routeNow()
-  const handshakeMs = first === undefined ? 0 : segmentMs(first.out) + segmentMs(first.back)
-  let reroute = first && holdBack(socket, first, handshakeMs)
-  const changed = (): void => {
-    const route = routeNow()
-    if (reroute !== undefined) reroute(route ?? whole)
-    else if (route !== undefined) reroute = holdBack(socket, route, 0)
+export function applyFaultsToOutgoing(
+  socket: net.Socket,
+  currentRoute: () => RouteConditions | undefined,
+  services: Pick<PortServices, 'onFaults'>
+): number {
+  const first = currentRoute()
+  const handshakeMs = first === undefined ? 0 : segmentDelayMs(first.out) + segmentDelayMs(first.back)
+  let reroute = first && interceptTraffic(socket, first, handshakeMs)
+  const onFaultsChanged = (): void => {
+    const route = currentRoute()
+    if (reroute !== undefined) reroute(route ?? healthyRoute)
+    else if (route !== undefined) reroute = interceptTraffic(socket, route, 0)
   }
-  socket.once('close', services.onFaults(changed))
+  socket.once('close', services.onFaults(onFaultsChanged))
   return handshakeMs
 }
 
 /** Applies faults to an established connection that another process opened. The route's `out` is the link to that process. */
-export function carryAccepted(socket: net.Socket, routeNow: () => Route | undefined, services: Pick<PortServices, 'onFaults'>): void {
-  let reroute: ((route: Route) => void) | undefined
-  const changed = (): void => {
-    const route = routeNow()
-    if (reroute !== undefined) return reroute(route ?? whole)
+export function applyFaultsToAccepted(
+  socket: net.Socket,
+  currentRoute: () => RouteConditions | undefined,
+  services: Pick<PortServices, 'onFaults'>
+): void {
+  let reroute: ((route: RouteConditions) => void) | undefined
+  const onFaultsChanged = (): void => {
+    const route = currentRoute()
+    if (reroute !== undefined) return reroute(route ?? healthyRoute)
     if (route === undefined) return
     // Node's HTTP/1 parser bypasses the stream until a `data` listener is added.
     if ((socket as { parser?: unknown }).parser) socket.on('data', () => undefined)
-    reroute = holdBack(socket, route, 0)
+    reroute = interceptTraffic(socket, route, 0)
     // Discard the data of a client that gives up during a partition. Otherwise all its retries would arrive when the partition heals.
     const { push } = socket
-    socket.push = chunk => (chunk === null && passesNothing(routeNow()?.back ?? {}) ? socket.destroy().readable : push(chunk))
+    socket.push = chunk => (chunk === null && dropsAllTraffic(currentRoute()?.back ?? {}) ? socket.destroy().readable : push(chunk))
   }
-  changed()
-  socket.once('close', services.onFaults(changed))
+  onFaultsChanged()
+  socket.once('close', services.onFaults(onFaultsChanged))
 }
 
 /** Returns a random delay for one TCP segment, including retransmissions. */
-function segmentMs(link: LinkCondition): number {
-  let delayMs = drawDelayMs(link, Math.random)
+function segmentDelayMs(link: LinkCondition): number {
+  let delayMs = randomLinkDelayMs(link, Math.random)
   for (let waitMs = retransmitMs.min; waitMs < retransmitMs.max && Math.random() < (link.loss ?? 0); waitMs *= 2) delayMs += waitMs
   return delayMs
 }
 
 /** Intercepts the socket's reads and writes. Returns a function that updates the link conditions. */
-function holdBack(socket: net.Socket, { out, back }: Route, handshakeMs: number): (route: Route) => void {
+function interceptTraffic(socket: net.Socket, { out, back }: RouteConditions, handshakeMs: number): (route: RouteConditions) => void {
   const sent = new Direction(out, back, handshakeMs)
   const received = new Direction(back, out, handshakeMs)
-  holdWrites(socket, sent)
-  holdReads(socket, received)
+  interceptWrites(socket, sent)
+  interceptReads(socket, received)
   socket.once('close', () => {
     sent.close()
     received.close()
@@ -99,44 +107,47 @@ function holdBack(socket: net.Socket, { out, back }: Route, handshakeMs: number)
   }
 }
 
-type Done = (error?: Error | null) => void
+type WriteCallback = (error?: Error | null) => void
 
 /** Replaces the stream's low-level write methods, so that it works both underneath HTTP and on top of TLS. */
-function holdWrites(socket: net.Socket, direction: Direction): void {
+function interceptWrites(socket: net.Socket, direction: Direction): void {
   const write = socket._write.bind(socket)
   const final = socket._final.bind(socket)
   let heldBytes = 0
-  let goOn: Done | undefined // The callback of the write that waits for space in the window.
+  let blockedWriter: WriteCallback | undefined // The callback of the write that waits for space in the window.
   let written = Promise.resolve()
   // Run one write at a time, because TLS does not allow concurrent writes.
-  const inTurn = (act: (done: Done) => void, then: Done) => (): void => {
-    written = written.then(() => new Promise<Error | null | undefined>(done => void (socket.destroyed || act(done)))).then(then, then)
+  const serialize = (operation: (done: WriteCallback) => void, then: WriteCallback) => (): void => {
+    written = written.then(() => new Promise<Error | null | undefined>(done => void (socket.destroyed || operation(done)))).then(then, then)
   }
-  const send = (pieces: readonly { readonly chunk: Uint8Array | string; readonly encoding: BufferEncoding }[], done: Done): void => {
+  const send = (
+    chunks: readonly { readonly chunk: Uint8Array | string; readonly encoding: BufferEncoding }[],
+    done: WriteCallback
+  ): void => {
     // Copy the data, because the writer may reuse its buffer after `done`.
-    const bytes = Buffer.concat(pieces.map(({ chunk, encoding }) => (typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk)))
-    const size = Math.max(bytes.length, pieceBytesMin)
-    const left: Done = error => {
+    const bytes = Buffer.concat(chunks.map(({ chunk, encoding }) => (typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk)))
+    const size = Math.max(bytes.length, chunkBytesMin)
+    const onFlushed: WriteCallback = error => {
       if (error) return void socket.destroy(error)
       heldBytes -= size
-      const waiting = heldBytes < windowBytes ? goOn : undefined
-      if (waiting !== undefined) goOn = undefined
+      const waiting = heldBytes < windowBytes ? blockedWriter : undefined
+      if (waiting !== undefined) blockedWriter = undefined
       waiting?.()
     }
     heldBytes += size
     direction.send(
       size,
-      inTurn(written => write(bytes, 'buffer' as BufferEncoding, written), left)
+      serialize(written => write(bytes, 'buffer' as BufferEncoding, written), onFlushed)
     )
     if (heldBytes < windowBytes) done()
-    else goOn = done
+    else blockedWriter = done
   }
   socket._write = (chunk, encoding, done) => send([{ chunk, encoding }], done)
   socket._writev = send
-  socket._final = done => direction.send(0, inTurn(final, done))
+  socket._final = done => direction.send(0, serialize(final, done))
 }
 
-function holdReads(socket: net.Socket, direction: Direction): void {
+function interceptReads(socket: net.Socket, direction: Direction): void {
   const push = socket.push.bind(socket)
   const read = socket._read.bind(socket)
   let heldBytes = 0
@@ -148,7 +159,7 @@ function holdReads(socket: net.Socket, direction: Direction): void {
   socket.push = (chunk: Buffer | null) => {
     if (hasEnded) return false
     hasEnded = chunk === null
-    const size = Math.max(chunk?.length ?? 0, pieceBytesMin)
+    const size = Math.max(chunk?.length ?? 0, chunkBytesMin)
     heldBytes += size
     direction.send(size, () => {
       heldBytes -= size
@@ -165,35 +176,35 @@ function holdReads(socket: net.Socket, direction: Direction): void {
  * acknowledgements are lost.
  */
 class Direction {
-  readonly #line = new DelayLine<() => void>(arrive => arrive())
-  #stalled: { readonly bytes: number; readonly arrive: () => void }[] = []
+  readonly #line = new DelayQueue<() => void>(deliver => deliver())
+  #stalled: { readonly bytes: number; readonly deliver: () => void }[] = []
   #link: LinkCondition
   #opposite: LinkCondition
   #unacknowledgedBytes = 0
-  #opensMs: number
+  #handshakeEndMs: number
 
   constructor(link: LinkCondition, opposite: LinkCondition, handshakeMs: number) {
     this.#link = link
     this.#opposite = opposite
-    this.#opensMs = performance.now() + handshakeMs
+    this.#handshakeEndMs = performance.now() + handshakeMs
   }
 
-  send(bytes: number, arrive: () => void): void {
-    const isUnheard = passesNothing(this.#opposite)
-    const isWindowFull = isUnheard && this.#unacknowledgedBytes + bytes > unacknowledgedBytesMax
-    if (this.#stalled.length > 0 || passesNothing(this.#link) || isWindowFull) return void this.#stalled.push({ bytes, arrive })
-    this.#unacknowledgedBytes = isUnheard ? this.#unacknowledgedBytes + bytes : 0
-    const delayMs = Math.max(0, this.#opensMs - performance.now()) + segmentMs(this.#link)
-    if (delayMs === 0 && this.#line.empty) arrive()
-    else this.#line.send(arrive, delayMs)
+  send(bytes: number, deliver: () => void): void {
+    const areAcksDropped = dropsAllTraffic(this.#opposite)
+    const isWindowFull = areAcksDropped && this.#unacknowledgedBytes + bytes > unacknowledgedBytesMax
+    if (this.#stalled.length > 0 || dropsAllTraffic(this.#link) || isWindowFull) return void this.#stalled.push({ bytes, deliver })
+    this.#unacknowledgedBytes = areAcksDropped ? this.#unacknowledgedBytes + bytes : 0
+    const delayMs = Math.max(0, this.#handshakeEndMs - performance.now()) + segmentDelayMs(this.#link)
+    if (delayMs === 0 && this.#line.empty) deliver()
+    else this.#line.send(deliver, delayMs)
   }
 
   reroute(link: LinkCondition, opposite: LinkCondition): void {
     this.#link = link
     this.#opposite = opposite
-    this.#opensMs = 0
-    this.#line.hurry((link.delayMs ?? 0) + (link.jitterMs ?? 0))
-    for (const { bytes, arrive } of this.#stalled.splice(0)) this.send(bytes, arrive)
+    this.#handshakeEndMs = 0
+    this.#line.capDelay((link.delayMs ?? 0) + (link.jitterMs ?? 0))
+    for (const { bytes, deliver } of this.#stalled.splice(0)) this.send(bytes, deliver)
   }
 
   close(): void {

@@ -5,7 +5,7 @@ import { isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import type { PortServices } from '../../runtime/threads/index.js'
 import { isHostAddress } from './host-addresses.js'
 
-export interface ForeignMachine {
+export interface ExternalMachine {
   readonly name: string
   /** The common name in the machine's client certificate. */
   readonly commonName: string
@@ -16,17 +16,21 @@ export interface ForeignMachine {
 const publishedName = 'foreign machines'
 
 /** Addresses of the local host are omitted, because other programs use them too. */
-export function placeForeign(directory: PortServices['directory'], machines: readonly ForeignMachine[]): Promise<void> {
-  const placed = machines.map(one => ({ ...one, ranges: one.ranges.filter(range => range.includes('/') || !isHostAddress(range)) }))
-  return directory.publish(publishedName, placed.length === 0 ? undefined : placed)
+export function publishExternalMachines(directory: PortServices['directory'], machines: readonly ExternalMachine[]): Promise<void> {
+  const filtered = machines.map(machine => ({
+    ...machine,
+    ranges: machine.ranges.filter(range => range.includes('/') || !isHostAddress(range))
+  }))
+  return directory.publish(publishedName, filtered.length === 0 ? undefined : filtered)
 }
 
-export function foreignAt({ published }: PortServices, address: string, commonName?: string): string | undefined {
-  const machines = published.get(publishedName) as readonly ForeignMachine[] | undefined
+export function findExternalMachine({ published }: PortServices, address: string, commonName?: string): string | undefined {
+  const machines = published.get(publishedName) as readonly ExternalMachine[] | undefined
   const ip = machines && parseIp(address)
-  const has = (text: string): boolean => {
+  const containsAddress = (text: string): boolean => {
     const range = parseIpRange(text)
     return ip !== undefined && range !== undefined && isInRange(range, ip)
   }
-  return (machines?.find(one => one.commonName === commonName) ?? machines?.find(({ ranges }) => ranges.some(has)))?.name
+  return (machines?.find(machine => machine.commonName === commonName) ?? machines?.find(({ ranges }) => ranges.some(containsAddress)))
+    ?.name
 }

@@ -12,8 +12,8 @@ import { crc32c } from '../../runtime/std/index.js'
 const recordsMax = 8192
 /** Clients wait on one of these words, so that a record wakes few of them. */
 const signalsMax = 1024
-const countAt = recordsMax + signalsMax
-export const handshakeWords = countAt + 1
+const countOffset = recordsMax + signalsMax
+export const handshakeWords = countOffset + 1
 
 const keyOf = (address = '', port = 0): number => crc32c(Buffer.from(`${address}:${port}`)) | 0
 const signalOf = (key: number): number => recordsMax + (key & (signalsMax - 1))
@@ -28,21 +28,21 @@ export class Handshakes {
   /** The proxy calls this with its client's socket, before it passes any data on. */
   confirm({ remoteAddress, remotePort }: net.Socket): void {
     const key = keyOf(remoteAddress, remotePort)
-    Atomics.store(this.#words, Atomics.add(this.#words, countAt, 1) & (recordsMax - 1), key)
+    Atomics.store(this.#words, Atomics.add(this.#words, countOffset, 1) & (recordsMax - 1), key)
     Atomics.add(this.#words, signalOf(key), 1)
     Atomics.notify(this.#words, signalOf(key))
   }
 
   /** A value for `hold`, which must be read before the socket starts to connect. */
   get count(): number {
-    return Atomics.load(this.#words, countAt)
+    return Atomics.load(this.#words, countOffset)
   }
 
   /**
-   * Delays the socket's `connect` event, and so its writes, until the proxy confirms. `refusal` creates the error that
-   * replaces a reset.
+   * Delays the socket's `connect` event, and so its writes, until the proxy confirms. `createRefusedError` creates the
+   * error that replaces a reset.
    */
-  hold(socket: net.Socket, since: number, refusal: () => Error): void {
+  hold(socket: net.Socket, since: number, createRefusedError: () => Error): void {
     const emit = socket.emit.bind(socket) as (event: string, ...args: unknown[]) => boolean
     let key: number | undefined
     let isHeld = true
@@ -70,7 +70,9 @@ export class Handshakes {
       }
       if (event === 'connect' || event === 'ready') return true
       if (event === 'close' && key !== undefined) Atomics.notify(this.#words, signalOf(key))
-      return event === 'error' && (args[0] as NodeJS.ErrnoException).code === 'ECONNRESET' ? emit(event, refusal()) : emit(event, ...args)
+      return event === 'error' && (args[0] as NodeJS.ErrnoException).code === 'ECONNRESET'
+        ? emit(event, createRefusedError())
+        : emit(event, ...args)
     }) as net.Socket['emit']
   }
 

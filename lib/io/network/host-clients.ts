@@ -1,16 +1,16 @@
 // Applies link faults to host programs that connect directly to a pod's loopback address.
 //
 // The cluster does not open these connections, so the server side delays their data. Host programs connect from
-// 127.0.0.1. While any fault is active, clients inside the cluster that have no address of their own use `insideClient`
-// instead, because they apply faults themselves.
+// 127.0.0.1. While any fault is active, clients inside the cluster that have no address of their own use
+// `internalClientAddress` instead, because they apply faults themselves.
 
 import { subscribe } from 'node:diagnostics_channel'
 import type * as net from 'node:net'
 import { isMainThread } from 'node:worker_threads'
 import { type LinkCondition, outside } from '../../runtime/actor/index.js'
-import { type Bypass, isGateway } from '../sockets/index.js'
+import { type FaultBypass, isGateway } from '../sockets/index.js'
 import { type AddressTable, loopback } from './address-table.js'
-import { carryAccepted, passesNothing, type Route } from './faulty-traffic.js'
+import { applyFaultsToAccepted, dropsAllTraffic, type RouteConditions } from './faulty-traffic.js'
 import type { Network } from './network.js'
 import { bypassName } from './routes.js'
 
@@ -24,27 +24,31 @@ let isWatching = false
 export function watchHostClients(network: Network): void {
   if (isMainThread || isWatching) return
   isWatching = true
-  subscribe('net.server.socket', message => carryHostClient(network, (message as { readonly socket: net.Socket }).socket))
+  subscribe('net.server.socket', message => applyFaultsToHostClient(network, (message as { readonly socket: net.Socket }).socket))
 }
 
 /** TLS bypasses the TCP socket's stream, so a server also calls this for its TLS socket. */
-export function carryHostClient({ addresses, routes, services }: Network, socket: net.Socket): void {
+export function applyFaultsToHostClient({ addresses, routes, services }: Network, socket: net.Socket): void {
   const { remoteAddress, localAddress: address = loopback, localPort: port = 0 } = socket
   if (remoteAddress !== loopback || !isLoopbackPod(addresses, address)) return
   // A connection from before the first fault may be a proxy's. Blocking it twice does no harm, but delaying it twice would.
   const isFromHost = routes.hasFaults
-  const applied = (link: LinkCondition): LinkCondition => (isFromHost || passesNothing(link) ? link : {})
+  const effectiveCondition = (link: LinkCondition): LinkCondition => (isFromHost || dropsAllTraffic(link) ? link : {})
   const reportBypass = (): void => {
-    const bypass: Bypass = { address, traffic: "any connection that the host opened earlier to a pod's address", actions: ['slow', 'lose'] }
+    const bypass: FaultBypass = {
+      address,
+      traffic: "any connection that the host opened earlier to a pod's address",
+      actions: ['slow', 'lose']
+    }
     services.directory.publish(bypassName, bypass).catch(() => undefined)
   }
-  const routeNow = (): Route | undefined => {
+  const currentRoute = (): RouteConditions | undefined => {
     const route = routes.to({ address, port }, undefined, outside)
     // An idle connection causes no warning. Unlike `once`, prepending a listener does not start the flow of data.
     if (socket.listenerCount('data', reportBypass) > 0) socket.off('data', reportBypass)
-    if (!isFromHost && route !== undefined && !passesNothing(route.out) && !passesNothing(route.back))
+    if (!isFromHost && route !== undefined && !dropsAllTraffic(route.out) && !dropsAllTraffic(route.back))
       socket.prependOnceListener('data', reportBypass)
-    return route && { out: applied(route.back), back: applied(route.out) }
+    return route && { out: effectiveCondition(route.back), back: effectiveCondition(route.out) }
   }
-  carryAccepted(socket, routeNow, services)
+  applyFaultsToAccepted(socket, currentRoute, services)
 }

@@ -38,7 +38,7 @@ export interface HostListener extends SocketAddress {
   close(): Promise<void>
 }
 
-interface Ran {
+interface CommandResult {
   readonly code: number
   readonly stdout: string
 }
@@ -47,13 +47,13 @@ const accessKey = 'kabuki-relay'
 const lineBytesMax = 1 << 18
 const newline = 10
 
-const accessOf = (): RelayAccess | undefined => getEnvironmentData(accessKey) as RelayAccess | undefined
+const getRelayAccess = (): RelayAccess | undefined => getEnvironmentData(accessKey) as RelayAccess | undefined
 
 /** Configures the relay for this thread and for all threads that it starts afterwards. */
 export const useRelay = (access: RelayAccess): void => setEnvironmentData(accessKey, access)
 
 /** Whether this process is in a cluster's own network namespace. */
-export const hasOwnNetwork = (): boolean => accessOf() !== undefined
+export const hasOwnNetwork = (): boolean => getRelayAccess() !== undefined
 
 /**
  * Resolves the name and opens a TCP connection from the host's network, without a timeout. Rejects with the system's
@@ -92,13 +92,13 @@ export function listenOnHost(listen: HostListenRequest): Promise<HostListener> {
   return new Promise((resolve, reject) => {
     const socket = new net.Socket().on('error', reject)
     const closed = new Promise<void>(done => socket.once('close', () => done()))
-    request<SocketAddress>(socket, { listen }, place => {
+    request<SocketAddress>(socket, { listen }, endpoint => {
       socket.resume().unref()
       const close = (): Promise<void> => {
         socket.ref().end()
         return closed
       }
-      resolve({ ...place, close })
+      resolve({ ...endpoint, close })
     })
   })
 }
@@ -114,34 +114,34 @@ export function forwardToHost(address: string, ports: readonly number[]): Promis
  * Runs a Docker credential helper as the user on the host. No other program is allowed. Requires `hasOwnNetwork`.
  * Rejects with `ENOENT` if the helper is missing.
  */
-export function runOnHost(argv: readonly string[], input: string): Promise<Ran> {
+export function runOnHost(argv: readonly string[], input: string): Promise<CommandResult> {
   const socket = new net.Socket()
-  const ran = new Promise<Ran>((resolve, reject) => request(socket.on('error', reject), { run: { argv, input } }, resolve))
-  return ran.finally(() => socket.destroy())
+  const result = new Promise<CommandResult>((resolve, reject) => request(socket.on('error', reject), { run: { argv, input } }, resolve))
+  return result.finally(() => socket.destroy())
 }
 
-function request<V>(socket: net.Socket, asked: RelayRequest, granted: (value: V) => void): void {
-  const { path, token } = accessOf() as RelayAccess
-  socket.connect({ path, located: true } as net.IpcNetConnectOpts).write(`${JSON.stringify({ token, ...asked })}\n`)
+function request<V>(socket: net.Socket, message: RelayRequest, onSuccess: (value: V) => void): void {
+  const { path, token } = getRelayAccess() as RelayAccess
+  socket.connect({ path, located: true } as net.IpcNetConnectOpts).write(`${JSON.stringify({ token, ...message })}\n`)
   readLine(socket, line => {
     const reply = JSON.parse(line) as RelayReply<V>
     if ('code' in reply) socket.destroy(Object.assign(new Error(reply.message), { code: reply.code }))
-    else granted(reply.value)
+    else onSuccess(reply.value)
   })
 }
 
 /** Reads one line and leaves the remaining data in the socket. If no complete line arrives, the socket is destroyed with an error. */
-export function readLine(socket: net.Socket, read: (line: string) => void): void {
+export function readLine(socket: net.Socket, onLine: (line: string) => void): void {
   let bytes = Buffer.alloc(0)
   const fail = (): void => void socket.destroy(Object.assign(new Error('the relay to the host hung up'), { code: 'ECONNRESET' }))
-  const more = (): void => {
-    const piece = socket.read() as Buffer | null
-    if (piece !== null) bytes = Buffer.concat([bytes, piece])
+  const onReadable = (): void => {
+    const chunk = socket.read() as Buffer | null
+    if (chunk !== null) bytes = Buffer.concat([bytes, chunk])
     const end = bytes.indexOf(newline)
     if (end < 0) return void (bytes.length > lineBytesMax && fail())
-    socket.off('readable', more).off('end', fail)
+    socket.off('readable', onReadable).off('end', fail)
     if (end + 1 < bytes.length) socket.unshift(bytes.subarray(end + 1))
-    read(bytes.toString('utf8', 0, end))
+    onLine(bytes.toString('utf8', 0, end))
   }
-  socket.on('readable', more).on('end', fail)
+  socket.on('readable', onReadable).on('end', fail)
 }

@@ -3,23 +3,23 @@
 
 import type { IncomingMessage } from 'node:http'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
-import type { HeaderFields, SentHeaders } from '../sockets/index.js'
+import type { HeaderFields, OutgoingHeaders } from '../sockets/index.js'
 
-const decoded = (value: string): string => (/[\x80-\xff]/.test(value) ? Buffer.from(value, 'latin1').toString() : value)
+const decodeValue = (value: string): string => (/[\x80-\xff]/.test(value) ? Buffer.from(value, 'latin1').toString() : value)
 
-/** `read` converts the raw bytes of a value to text. */
-export function fieldsOf(message: IncomingMessage, read: (bytes: string) => string = decoded): HeaderFields {
+/** `decode` converts the raw bytes of a value to text. */
+export function readHeaderFields(message: IncomingMessage, decode: (bytes: string) => string = decodeValue): HeaderFields {
   const headers: Record<string, string> = {}
   let count = 0
   for (const name in message.headers) {
     const value = message.headers[name]
-    if (value !== undefined) setOwn(headers, name, read(Array.isArray(value) ? value.join(', ') : value))
+    if (value !== undefined) setOwn(headers, name, decode(Array.isArray(value) ? value.join(', ') : value))
     count++
   }
   if (2 * count === message.rawHeaders.length) return { headers }
   const repeated: Record<string, readonly string[]> = {}
   for (const [name, lines = []] of Object.entries(message.headersDistinct)) {
-    const values = lines.map(read)
+    const values = lines.map(decode)
     // Node keeps only the first value of a single-value header, and joins all cookie headers into one.
     if (values.length > 1 && name !== 'cookie' && Object.hasOwn(headers, name) && getOwn(headers, name) !== values[0])
       setOwn(repeated, name, values)
@@ -31,14 +31,14 @@ export function fieldsOf(message: IncomingMessage, read: (bytes: string) => stri
  * Encodes header values as UTF-8, as Go does. Control characters become spaces and the value is trimmed. Node would
  * otherwise reject the header, which would leave the peer waiting.
  */
-export function encoded(headers: SentHeaders): Record<string, string | string[]> {
+export function encodeHeaders(headers: OutgoingHeaders): Record<string, string | string[]> {
   const bytes: Record<string, string | string[]> = {}
   for (const name in headers) {
-    const value = headers[name] as SentHeaders[string]
-    setOwn(bytes, name, typeof value === 'string' ? bytesOf(value) : value.map(bytesOf))
+    const value = headers[name] as OutgoingHeaders[string]
+    setOwn(bytes, name, typeof value === 'string' ? encodeValue(value) : value.map(encodeValue))
   }
   return bytes
 }
 
-const bytesOf = (text: string): string =>
+const encodeValue = (text: string): string =>
   /[^\t\x20-\x7e]|^\s|\s$/.test(text) ? Buffer.from(text.replace(/\p{Cc}/gu, ' ').trim()).toString('latin1') : text

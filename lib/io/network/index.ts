@@ -3,8 +3,8 @@
 export { AddressTable, addressTableBytes, loopback } from './address-table.js'
 export { allowHostPorts } from './allowed-ports.js'
 export { bind, type TryBind } from './bind.js'
-export { carryConnection, carryDatagram, type Route } from './faulty-traffic.js'
-export { placeForeign } from './foreign-machines.js'
+export { applyFaultsToDatagram, applyFaultsToOutgoing, type RouteConditions } from './faulty-traffic.js'
+export { publishExternalMachines } from './foreign-machines.js'
 export { octetFirst, octetLast } from './host-addresses.js'
 export {
   dialHost,
@@ -17,28 +17,28 @@ export {
   runOnHost,
   useRelay
 } from './host-relay.js'
-export { encoded, fieldsOf } from './http-fields.js'
+export { encodeHeaders, readHeaderFields } from './http-fields.js'
 export { joinSockets, joinStreams, resetSocket } from './join.js'
-export { acceptedBy, closed, Listeners, opened, resetLimits } from './listening.js'
+export { Listeners, registerListener, resetLimits, trackConnections, unregisterListener } from './listening.js'
 export {
-  type Carry,
+  type ApplyFaults,
   connectTimeoutMs,
-  faultOf,
+  type DialTarget,
+  dialError,
+  errorToRejection,
   firewallName,
   hostNetworkName,
+  informationalStatusError,
   isCut,
-  movedName,
+  movedListenersPrefix,
   Network,
   natName,
-  noFinalStatus,
-  refusalOf,
   setFirewall,
-  socketError,
-  type Way
+  socketError
 } from './network.js'
-export { connectionOf, type Served, serveOnHost } from './on-host.js'
+export { connectionOptionsFor, type ExposedListener, serveOnHost } from './on-host.js'
 export { afterPartition, synTimeoutMs } from './partitions.js'
-export { type ClaimedPort, claimProgramPort, holdDatagrams, isPortFree } from './port-claims.js'
-export { assignmentName, bypassName, placeServers, trafficName } from './routes.js'
-export { signedPeer } from './signature-chain.js'
-export { distrustOf, trusting } from './trust.js'
+export { type ClaimedPort, claimProgramPort, holdUdpPort, isPortFree } from './port-claims.js'
+export { assignmentName, bypassName, publishServerMachines, trafficName } from './routes.js'
+export { verifyPeerChain } from './signature-chain.js'
+export { normalizeCertificateError, tlsOptionsFor } from './trust.js'

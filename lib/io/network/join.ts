@@ -3,18 +3,18 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
-export function joinStreams<S extends Duplex>(one: S, other: S, abort: (stream: S) => unknown = stream => stream.destroy()): void {
-  for (const from of [one, other]) {
-    const to = from === one ? other : one
+export function joinStreams<S extends Duplex>(first: S, second: S, abort: (stream: S) => unknown = stream => stream.destroy()): void {
+  for (const from of [first, second]) {
+    const to = from === first ? second : first
     from.on('error', () => abort(to)).on('close', () => (from.readableEnded && from.writableFinished) || abort(to))
     from.pipe(to)
     if (from.destroyed) abort(to)
   }
 }
 
-export function joinSockets(one: Socket, other: Socket): void {
-  one.allowHalfOpen = other.allowHalfOpen = true
-  joinStreams(one, other, resetSocket)
+export function joinSockets(first: Socket, second: Socket): void {
+  first.allowHalfOpen = second.allowHalfOpen = true
+  joinStreams(first, second, resetSocket)
 }
 
 export function resetSocket(socket: Socket): void {

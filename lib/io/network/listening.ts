@@ -1,7 +1,7 @@
 // Manages listening sockets and their connections, independent of the protocol that they serve.
 
 import type { Server as NetServer, Socket } from 'node:net'
-import { type Refusal, refuse } from '../../runtime/actor/index.js'
+import { type Rejection, reject } from '../../runtime/actor/index.js'
 import type { SocketAddress } from '../sockets/index.js'
 import { loopback } from './address-table.js'
 import { hasOwnNetwork, listenOnHost } from './host-relay.js'
@@ -15,7 +15,7 @@ const connectionsMax = 4096
  */
 export const resetLimits = { streamResetBurst: 16_384, streamResetRate: 4096 }
 
-export interface Listening {
+export interface ClosableListener {
   readonly server: NetServer
   close(): void
 }
@@ -24,16 +24,16 @@ export interface Listening {
  * These listeners are closed when the thread exits. Otherwise their sockets would still be read, and HTTP/2 would abort
  * the whole process because no JavaScript can run (Node 20: `onread->IsFunction()`).
  */
-const open = new Set<Listening>()
+const openListeners = new Set<ClosableListener>()
 process.on('exit', () => {
-  for (const listener of open) listener.close()
+  for (const listener of openListeners) listener.close()
 })
 
-export const opened = (listener: Listening): void => void open.add(listener)
-export const closed = (listener: Listening): void => void open.delete(listener)
+export const registerListener = (listener: ClosableListener): void => void openListeners.add(listener)
+export const unregisterListener = (listener: ClosableListener): void => void openListeners.delete(listener)
 
 /** Limits the server's connections and returns a live set of them. An error on one connection closes only that connection. */
-export function acceptedBy(server: NetServer): ReadonlySet<Socket> {
+export function trackConnections(server: NetServer): ReadonlySet<Socket> {
   const sockets = new Set<Socket>()
   server.maxConnections = connectionsMax
   server.on('connection', (socket: Socket) => {
@@ -47,51 +47,51 @@ export function acceptedBy(server: NetServer): ReadonlySet<Socket> {
 }
 
 /** The listeners of one port actor, keyed by address and port number. */
-export class Listeners<L extends Listening> {
-  readonly #byPlace = new Map<string, L>()
+export class Listeners<L extends ClosableListener> {
+  readonly #byEndpoint = new Map<string, L>()
 
   get size(): number {
-    return this.#byPlace.size
+    return this.#byEndpoint.size
   }
 
-  at(place: SocketAddress): L | undefined {
-    return this.#byPlace.get(keyOf(place))
+  at(endpoint: SocketAddress): L | undefined {
+    return this.#byEndpoint.get(keyOf(endpoint))
   }
 
   /**
    * Binds the listener and reports the bound port. Port 0 means any free port, and an address that is a path means a
    * Unix socket. On failure, the listener is closed and the rejection has the system's error code.
    */
-  listen(listener: L, { address, port }: SocketAddress, done: (outcome: { readonly port: number } | Refusal) => void): void {
+  listen(listener: L, { address, port }: SocketAddress, done: (outcome: { readonly port: number } | Rejection) => void): void {
     const { server } = listener
-    const failed = (error: NodeJS.ErrnoException): void => {
+    const onError = (error: NodeJS.ErrnoException): void => {
       listener.close()
-      done(refuse(error.code ?? 'invalid', error.message))
+      done(reject(error.code ?? 'invalid', error.message))
     }
-    server.once('error', failed)
+    server.once('error', onError)
     server.listen(address.startsWith('/') ? { path: address } : { port, host: address }, () => {
-      server.off('error', failed)
+      server.off('error', onError)
       server.on('error', () => undefined)
       const bound = server.address()
-      const got = typeof bound === 'object' && bound !== null ? bound.port : port
-      this.#byPlace.set(keyOf({ address, port: got }), listener)
-      if (address !== loopback || port === 0 || !hasOwnNetwork()) return done({ port: got })
+      const boundPort = typeof bound === 'object' && bound !== null ? bound.port : port
+      this.#byEndpoint.set(keyOf({ address, port: boundPort }), listener)
+      if (address !== loopback || port === 0 || !hasOwnNetwork()) return done({ port: boundPort })
       // This is the port of the API or of etcd. Host programs are given this exact number, so listen on the host too.
-      listenOnHost({ transport: 'TCP', places: [{ address, port }], target: { address, port } }).then(there => {
-        if (server.listening) server.once('close', there.close)
-        else void there.close()
+      listenOnHost({ transport: 'TCP', places: [{ address, port }], target: { address, port } }).then(hostListener => {
+        if (server.listening) server.once('close', hostListener.close)
+        else void hostListener.close()
         done({ port })
-      }, failed)
+      }, onError)
     })
   }
 
-  close(place: SocketAddress): void {
-    this.at(place)?.close()
-    this.#byPlace.delete(keyOf(place))
+  close(endpoint: SocketAddress): void {
+    this.at(endpoint)?.close()
+    this.#byEndpoint.delete(keyOf(endpoint))
   }
 
   closeAll(): void {
-    for (const listener of this.#byPlace.values()) listener.close()
+    for (const listener of this.#byEndpoint.values()) listener.close()
   }
 }
 

@@ -5,29 +5,29 @@
 // checks the address that will really be dialled, regardless of how the address was spelled or who the caller is.
 
 import * as net from 'node:net'
-import { isRejecting, Refusal } from '../../runtime/actor/index.js'
+import { isRejecting, Rejection } from '../../runtime/actor/index.js'
 import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
 import type { PortServices } from '../../runtime/threads/index.js'
 import {
+  cidrContains,
   clusterPodRange,
-  contains,
   type Destination,
   type Firewall,
+  isBlockedByFirewall,
   isGateway,
-  isKeptOut,
   noFirewall,
   type SocketAddress,
   type Transport
 } from '../sockets/index.js'
-import { AddressTable, insideClient, isLoopback, loopback } from './address-table.js'
-import { wayToHost } from './allowed-ports.js'
-import { carryAccepted, carryConnection, passesNothing, type Route } from './faulty-traffic.js'
-import { isClaimed, isHostAddress, isLocalhost } from './host-addresses.js'
-import { carryHostClient, isLoopbackPod, watchHostClients } from './host-clients.js'
+import { AddressTable, internalClientAddress, isLoopback, loopback } from './address-table.js'
+import { resolveHostAlias } from './allowed-ports.js'
+import { applyFaultsToAccepted, applyFaultsToOutgoing, dropsAllTraffic, type RouteConditions } from './faulty-traffic.js'
+import { isHostAddress, isInClaimableRange, isLocalhost } from './host-addresses.js'
+import { applyFaultsToHostClient, isLoopbackPod, watchHostClients } from './host-clients.js'
 import { connectToHost, hasOwnNetwork } from './host-relay.js'
 import { afterDelay, afterPartition, synTimeoutMs } from './partitions.js'
 import { Routes } from './routes.js'
-import { isTakenEverywhere } from './wildcard.js'
+import { hasWildcardListener } from './wildcard.js'
 
 /** Timeout for a dial. Waiting longer is pointless on loopback, except for a partition. */
 export const connectTimeoutMs = 5000
@@ -39,7 +39,7 @@ const linkLocalRange = '169.254.0.0/16'
  * destination is a host name instead of an address. `isRelayed` means that the connection is opened from the host's
  * network.
  */
-export type Way =
+export type DialTarget =
   | { readonly host: string; readonly port: number; readonly localAddress?: string; readonly isRelayed?: true }
   | 'cut'
   | 'refused'
@@ -47,7 +47,7 @@ export type Way =
   | 'unknown'
 
 /** Applies the route's faults to a socket, and returns how long they delay its handshake. */
-export type Carry = (socket: net.Socket) => number
+export type ApplyFaults = (socket: net.Socket) => number
 
 export class Network {
   readonly services: PortServices
@@ -75,34 +75,34 @@ export class Network {
    * Resolves a connection from `from` to the destination. Every client inside the cluster must call this before it
    * dials. `machine` is the client's machine, for when its address does not identify one.
    */
-  wayTo(transport: Transport, asked: Destination, from: string | undefined, machine?: string): Way {
-    const { allowsHost = false } = asked
-    const to = allowsHost ? asked : this.#meant(transport, asked, from)
+  resolveTarget(transport: Transport, destination: Destination, from: string | undefined, machine?: string): DialTarget {
+    const { allowsHost = false } = destination
+    const to = allowsHost ? destination : this.#canonicalize(transport, destination, from)
     if (to === undefined) return 'unknown'
     // A real node writes the status of its pods, so it could report the dashboard's address as a pod IP.
     if (!allowsHost && to.address === loopback && from !== undefined && this.addresses.isGuest(from)) return 'refused'
-    const route = this.routeTo({ ...asked, ...to }, from, machine)
+    const route = this.routeTo({ ...destination, ...to }, from, machine)
     if (isCut(route)) return 'cut'
     // A handshake needs both directions. If only one is down, the client gets no error and times out.
-    if (transport === 'TCP' && route !== undefined && (passesNothing(route.out) || passesNothing(route.back))) return 'dropped'
-    if (this.#isVacant(transport, to)) return 'refused'
+    if (transport === 'TCP' && route !== undefined && (dropsAllTraffic(route.out) || dropsAllTraffic(route.back))) return 'dropped'
+    if (this.#hasNoListener(transport, to)) return 'refused'
     const { firewall, addresses } = this
     if (firewall !== noFirewall) {
-      const [client, known] = [from && addresses.nameOf(from), { address: addresses.nameOf(to.address), port: to.port }]
-      if (isKeptOut(firewall, transport, client, known, client !== undefined && addresses.isGuest(client))) return 'dropped'
+      const [client, server] = [from && addresses.nameOf(from), { address: addresses.nameOf(to.address), port: to.port }]
+      if (isBlockedByFirewall(firewall, transport, client, server, client !== undefined && addresses.isGuest(client))) return 'dropped'
     }
-    const toHost = wayToHost(this.services, transport, to)
+    const toHost = resolveHostAlias(this.services, transport, to)
     if (toHost !== undefined) return toHost
     // An administrator who specifies 127.0.0.1 means the program that holds the port, not a pod whose port of that number was remapped.
     const { address: host, port } = allowsHost && to.address === loopback ? to : this.locate(transport, to)
-    const isOfCluster = addresses.wayTo(transport, to.address, to.port) !== undefined || addresses.isPlaced(host)
-    if (!allowsHost && !isOfCluster && isHostAddress(host)) return 'refused'
-    const isOfHost = allowsHost && asked.isOwn !== true && (to.address === loopback || !isOfCluster)
-    if (isOfHost && transport === 'TCP' && hasOwnNetwork()) return { host, port, isRelayed: true }
-    if (addresses.hasGuests && !addresses.isRouted && from !== undefined && !isOfCluster && !isLoopback(host))
-      return this.#wayOut(host, port, from, allowsHost)
-    const unnamed = transport === 'TCP' && this.routes.hasFaults && isLoopbackPod(addresses, host) ? insideClient : undefined
-    const localAddress = net.isIPv6(host) ? undefined : (this.localAddress(from, host) ?? unnamed)
+    const isClusterTarget = addresses.wayTo(transport, to.address, to.port) !== undefined || addresses.isPlaced(host)
+    if (!allowsHost && !isClusterTarget && isHostAddress(host)) return 'refused'
+    const isHostTarget = allowsHost && destination.isOwn !== true && (to.address === loopback || !isClusterTarget)
+    if (isHostTarget && transport === 'TCP' && hasOwnNetwork()) return { host, port, isRelayed: true }
+    if (addresses.hasGuests && !addresses.isRouted && from !== undefined && !isClusterTarget && !isLoopback(host))
+      return this.#resolveRemoteTarget(host, port, from, allowsHost)
+    const defaultSource = transport === 'TCP' && this.routes.hasFaults && isLoopbackPod(addresses, host) ? internalClientAddress : undefined
+    const localAddress = net.isIPv6(host) ? undefined : (this.localAddress(from, host) ?? defaultSource)
     return { host, port, ...(localAddress !== undefined && { localAddress }) }
   }
 
@@ -111,9 +111,9 @@ export class Network {
    * this machine. Other clients use this machine's address, as if masqueraded. So do connections to destinations
    * outside the pod range that an administrator configured.
    */
-  #wayOut(host: string, port: number, from: string, allowsHost: boolean): Way {
-    if (!allowsHost && (host.includes(':') || contains(linkLocalRange, host))) return 'refused'
-    if (this.machineOf(from) === undefined || (allowsHost && !contains(clusterPodRange, host))) return { host, port }
+  #resolveRemoteTarget(host: string, port: number, from: string, allowsHost: boolean): DialTarget {
+    if (!allowsHost && (host.includes(':') || cidrContains(linkLocalRange, host))) return 'refused'
+    if (this.machineOf(from) === undefined || (allowsHost && !cidrContains(clusterPodRange, host))) return { host, port }
     return this.addresses.isExposed ? { host, port, localAddress: this.addresses.nameOf(from) } : 'cut'
   }
 
@@ -122,7 +122,7 @@ export class Network {
    * pod or node, although a node also reaches what the cluster serves on 127.0.0.1. Returns undefined for a host name,
    * because only the host could resolve it, and the result could be any address.
    */
-  #meant(transport: Transport, { address, port }: SocketAddress, from: string | undefined): SocketAddress | undefined {
+  #canonicalize(transport: Transport, { address, port }: SocketAddress, from: string | undefined): SocketAddress | undefined {
     const ip = parseIp(address.toLowerCase() === 'localhost' ? loopback : address)
     if (ip === undefined) return undefined
     if (from === undefined || !isLocalhost(ip) || this.machineOf(from) === undefined) return { address: formatIp(ip), port }
@@ -135,21 +135,21 @@ export class Network {
    * all addresses must not accept it in place of a pod, and traffic for an unused Service address must not leave the
    * machine.
    */
-  #isVacant(transport: Transport, { address, port }: SocketAddress): boolean {
+  #hasNoListener(transport: Transport, { address, port }: SocketAddress): boolean {
     const { addresses } = this
     if (addresses.isRefused(transport, address, port)) return true
     // Only the kernel knows where real pods listen.
     if (addresses.isRouted || addresses.wayTo(transport, address, port) !== undefined) return false
-    const twin = addresses.twinOf(address)
-    if (isClaimed(twin)) return addresses.standIn(twin) !== twin || isTakenEverywhere(transport, port)
-    return addresses.isPlaced(twin)
+    const alias = addresses.twinOf(address)
+    if (isInClaimableRange(alias)) return addresses.standIn(alias) !== alias || hasWildcardListener(transport, port)
+    return addresses.isPlaced(alias)
   }
 
   /** Whether the address belongs to the cluster, or the cluster serves that endpoint. */
-  isOurs(transport: Transport, { address, port }: SocketAddress): boolean {
+  isClusterEndpoint(transport: Transport, { address, port }: SocketAddress): boolean {
     const { addresses } = this
-    if (isClaimed(address) || addresses.isPlaced(address) || addresses.isRefused(transport, address, port)) return true
-    return (addresses.placeOf(transport, address, port) ?? wayToHost(this.services, transport, { address, port })) !== undefined
+    if (isInClaimableRange(address) || addresses.isPlaced(address) || addresses.isRefused(transport, address, port)) return true
+    return (addresses.placeOf(transport, address, port) ?? resolveHostAlias(this.services, transport, { address, port })) !== undefined
   }
 
   /**
@@ -158,12 +158,12 @@ export class Network {
    */
   localAddress(from: string | undefined, to = loopback): string | undefined {
     const { addresses } = this
-    const own = from === undefined ? loopback : addresses.standIn(from)
-    if (!isLoopback(own) && addresses.isRouted && addresses.isPlaced(own)) return own
+    const source = from === undefined ? loopback : addresses.standIn(from)
+    if (!isLoopback(source) && addresses.isRouted && addresses.isPlaced(source)) return source
     // A remote client's alias is a loopback address, which real pods and other machines cannot respond to.
-    if (!isLoopback(own))
-      return addresses.isRouted && (this.machineOf(to) !== undefined || addresses.isGuest(to)) ? undefined : addresses.lend(own)
-    return own === loopback || (addresses.isRouted && !isLoopback(to)) ? undefined : own
+    if (!isLoopback(source))
+      return addresses.isRouted && (this.machineOf(to) !== undefined || addresses.isGuest(to)) ? undefined : addresses.lend(source)
+    return source === loopback || (addresses.isRouted && !isLoopback(to)) ? undefined : source
   }
 
   /**
@@ -184,54 +184,54 @@ export class Network {
   }
 
   /** The faults between a client and that destination, if there are any. */
-  routeTo(to: Destination, from: string | undefined, machine?: string): Route | undefined {
+  routeTo(to: Destination, from: string | undefined, machine?: string): RouteConditions | undefined {
     return this.routes.to(to, from, machine)
   }
 
   /**
    * Waits for any partition to heal, and then resolves the target of a TCP connection. `dial` must pass its socket to
-   * `carry` before it connects, so that the route's faults apply. Returns a function that cancels the wait.
+   * `applyFaults` before it connects, so that the route's faults apply. Returns a function that cancels the wait.
    */
-  approach(
+  prepareDial(
     to: Destination,
     from: string | undefined,
     machine: string | undefined,
-    dial: (way: Way, carry: Carry) => void,
+    dial: (target: DialTarget, applyFaults: ApplyFaults) => void,
     timeoutMs?: number
   ): () => void {
     const { addresses, services } = this
-    const routeNow = (): Route | undefined => this.routeTo(to, from, machine)
-    const begin = (): void => {
-      const way = this.wayTo('TCP', to, from, machine)
+    const currentRoute = (): RouteConditions | undefined => this.routeTo(to, from, machine)
+    const start = (): void => {
+      const target = this.resolveTarget('TCP', to, from, machine)
       // 127.0.0.1 is excluded because it may mean either the client's own pod or the host.
       const isProxied = to.address !== loopback && addresses.isProxy(to.address, to.port)
       const since = addresses.handshakes.count
-      dial(way, socket => {
-        if (isProxied) addresses.handshakes.hold(socket, since, () => faultOf('refused', to))
-        return carryConnection(socket, routeNow, services)
+      dial(target, socket => {
+        if (isProxied) addresses.handshakes.hold(socket, since, () => dialError('refused', to))
+        return applyFaultsToOutgoing(socket, currentRoute, services)
       })
     }
-    return afterPartition(services, routeNow, begin, timeoutMs)
+    return afterPartition(services, currentRoute, start, timeoutMs)
   }
 
   /** A server on `machine` calls this for each accepted connection, so that link faults apply to clients outside this process. */
   accept(socket: net.Socket, commonName: string | undefined, machine: string): void {
     const { address } = this.clientOf(socket)
-    carryAccepted(socket, () => this.routes.toForeign(machine, address, commonName), this.services)
-    carryHostClient(this, socket)
+    applyFaultsToAccepted(socket, () => this.routes.toExternal(machine, address, commonName), this.services)
+    applyFaultsToHostClient(this, socket)
   }
 
   /**
    * Opens a TCP connection from `from`, using the address table. `machine` is the client's machine, for when its
    * address does not identify one.
    */
-  connect(to: Destination, from: string | undefined, machine: string | undefined, timeoutMs: number, done: Connected): net.Socket {
+  connect(to: Destination, from: string | undefined, machine: string | undefined, timeoutMs: number, done: ConnectCallback): net.Socket {
     const timers: NodeJS.Timeout[] = []
     const socket = new net.Socket({ allowHalfOpen: true })
-    let open = true
+    let isPending = true
     const finish = (error?: NodeJS.ErrnoException): void => {
-      if (!open) return
-      open = false
+      if (!isPending) return
+      isPending = false
       for (const timer of timers) clearTimeout(timer)
       socket.off('error', finish)
       if (error !== undefined) {
@@ -240,23 +240,23 @@ export class Network {
       }
       done(error, socket)
     }
-    const timeOutIn = (ms: number) => timers.push(setTimeout(() => finish(faultOf('dropped', to)), ms))
+    const timeOutIn = (ms: number) => timers.push(setTimeout(() => finish(dialError('dropped', to)), ms))
     timeOutIn(Math.min(timeoutMs, synTimeoutMs))
     socket.on('error', finish)
-    const cancel = this.approach(to, from, machine, (way, carry) => {
-      if (!open || socket.destroyed) return
-      const handshakeMs = typeof way === 'string' ? 0 : Math.min(carry(socket), synTimeoutMs)
+    const cancel = this.prepareDial(to, from, machine, (target, applyFaults) => {
+      if (!isPending || socket.destroyed) return
+      const handshakeMs = typeof target === 'string' ? 0 : Math.min(applyFaults(socket), synTimeoutMs)
       // A proxy may be waiting for a partition to heal, and has its own timeouts.
-      if (typeof way === 'string' || !this.addresses.isProxy(to.address, to.port)) timeOutIn(connectTimeoutMs + handshakeMs)
-      if (way === 'dropped') return
-      if (typeof way === 'string') return void setImmediate(() => finish(faultOf(way, to)))
+      if (typeof target === 'string' || !this.addresses.isProxy(to.address, to.port)) timeOutIn(connectTimeoutMs + handshakeMs)
+      if (target === 'dropped') return
+      if (typeof target === 'string') return void setImmediate(() => finish(dialError(target, to)))
       const connected = (): void => {
-        if (isSelfConnected(socket)) finish(faultOf('refused', to))
+        if (isSelfConnected(socket)) finish(dialError('refused', to))
         else if (handshakeMs === 0) finish()
         else afterDelay(this.services, socket, () => this.routeTo(to, from, machine), handshakeMs, finish)
       }
-      if (way.isRelayed === true) connectToHost(socket, way, connected)
-      else socket.connect({ ...way, noDelay: true, located: true } as net.TcpNetConnectOpts, connected)
+      if (target.isRelayed === true) connectToHost(socket, target, connected)
+      else socket.connect({ ...target, noDelay: true, located: true } as net.TcpNetConnectOpts, connected)
     })
     socket.once('close', cancel)
     return socket
@@ -268,11 +268,11 @@ const isSelfConnected = (socket: net.Socket): boolean =>
   socket.localPort !== undefined && socket.localPort === socket.remotePort && socket.localAddress === socket.remoteAddress
 
 /** Whether the route is cut in both directions, in which case a dial fails immediately. */
-export const isCut = (route: Route | undefined): boolean => isRejecting(route?.out, route?.back)
+export const isCut = (route: RouteConditions | undefined): boolean => isRejecting(route?.out, route?.back)
 
 export const firewallName = 'firewall'
 /** An actor publishes its remapped listeners under this prefix plus its address, so that the kernel can redirect real pods to them. */
-export const movedName = 'moved '
+export const movedListenersPrefix = 'moved '
 /** A `NatUpdate` that is published under this name goes to the kernel, not to the threads. */
 export const natName = 'nat'
 /** A node publishes its cgroup to the kernel under this name, before it starts a real `hostNetwork` pod. */
@@ -285,17 +285,17 @@ export const hostNetworkName = 'host network'
 export const setFirewall = (directory: PortServices['directory'], firewall: Firewall): Promise<void> =>
   directory.publish(firewallName, Object.keys(firewall.pods).length === 0 ? undefined : firewall)
 
-export type Connected = (error: NodeJS.ErrnoException | undefined, socket: net.Socket) => void
+export type ConnectCallback = (error: NodeJS.ErrnoException | undefined, socket: net.Socket) => void
 
 /**
  * Returns the system error for a failed dial. A cut link gives EHOSTUNREACH. Dropped packets, as under a network
  * policy, give ETIMEDOUT.
  */
-export function faultOf(way: Exclude<Way, object>, { address, port }: SocketAddress): NodeJS.ErrnoException {
-  const at = joinHostPort(address, port)
-  if (way === 'refused') return socketError('ECONNREFUSED', `connect ECONNREFUSED ${at}`)
-  if (way === 'unknown') return socketError('ENOTFOUND', `lookup ${address}: no such host`)
-  return socketError(way === 'cut' ? 'EHOSTUNREACH' : 'ETIMEDOUT', `connect ${at}`)
+export function dialError(target: Exclude<DialTarget, object>, { address, port }: SocketAddress): NodeJS.ErrnoException {
+  const hostPort = joinHostPort(address, port)
+  if (target === 'refused') return socketError('ECONNREFUSED', `connect ECONNREFUSED ${hostPort}`)
+  if (target === 'unknown') return socketError('ENOTFOUND', `lookup ${address}: no such host`)
+  return socketError(target === 'cut' ? 'EHOSTUNREACH' : 'ETIMEDOUT', `connect ${hostPort}`)
 }
 
 export function socketError(code: string, detail: string): NodeJS.ErrnoException {
@@ -306,12 +306,12 @@ export function socketError(code: string, detail: string): NodeJS.ErrnoException
  * The error for an unexpected status below 200, which any pod could send. Relaying that status would make Node throw,
  * or leave the client waiting for a final one.
  */
-export const noFinalStatus = (status: number): Error => socketError('EPROTO', `it answered with the status ${status}`)
+export const informationalStatusError = (status: number): Error => socketError('EPROTO', `it answered with the status ${status}`)
 
 /** Converts an error to a definite failure, which means that nothing was sent. */
-export function refusalOf(error: unknown): Refusal {
+export function errorToRejection(error: unknown): Rejection {
   const { code, message } = error as NodeJS.ErrnoException
-  return new Refusal(code ?? 'failed', message ?? String(error))
+  return new Rejection(code ?? 'failed', message ?? String(error))
 }
 
 /** Converts an IPv4-mapped IPv6 address to plain IPv4. */

@@ -11,13 +11,13 @@
 import type { ClientRequestArgs } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectSecurely } from 'node:tls'
-import { hostPorts, type Listener, privilegedMax, type SocketAddress } from '../sockets/index.js'
+import { candidateHostPorts, type Listener, privilegedPortMax, type SocketAddress } from '../sockets/index.js'
 import { type AddressTable, isLoopback, loopback } from './address-table.js'
 import { dialHost, hasOwnNetwork, listenOnHost } from './host-relay.js'
-import type { Way } from './network.js'
+import type { DialTarget } from './network.js'
 
 /** The address at which host programs reach a listener. */
-export interface Served extends SocketAddress {
+export interface ExposedListener extends SocketAddress {
   readonly moved: boolean
   close(): void
 }
@@ -28,32 +28,39 @@ export interface Served extends SocketAddress {
  */
 export async function serveOnHost(
   addresses: AddressTable,
-  asked: Listener & { readonly promised?: boolean },
-  bound: Served
-): Promise<Served> {
-  const { transport, address, port, promised = false } = asked
-  const twin = addresses.twinOf(address)
+  requested: Listener & { readonly promised?: boolean },
+  bound: ExposedListener
+): Promise<ExposedListener> {
+  const { transport, address, port, promised: isHostFacing = false } = requested
+  const alias = addresses.twinOf(address)
   if (!hasOwnNetwork()) return bound
-  if (!isLoopback(twin) && (!promised || addresses.isPlaced(twin))) return { ...bound, address, port, moved: false }
-  const isLent = twin === loopback || addresses.isPlaced(twin)
-  const ports = hostPorts(port, promised).filter(one => twin !== loopback || one === 0 || one > privilegedMax)
-  const places = isLent ? ports.map(one => ({ address: twin, port: one })) : [{ address: loopback, port: 0 }]
-  const there = await listenOnHost({ transport, places, target: { address: bound.address, port: bound.port } }).catch(error => {
+  if (!isLoopback(alias) && (!isHostFacing || addresses.isPlaced(alias))) return { ...bound, address, port, moved: false }
+  const isAllowedAddress = alias === loopback || addresses.isPlaced(alias)
+  const ports = candidateHostPorts(port, isHostFacing).filter(
+    candidate => alias !== loopback || candidate === 0 || candidate > privilegedPortMax
+  )
+  const places = isAllowedAddress ? ports.map(candidate => ({ address: alias, port: candidate })) : [{ address: loopback, port: 0 }]
+  const hostListener = await listenOnHost({ transport, places, target: { address: bound.address, port: bound.port } }).catch(error => {
     bound.close()
     throw error
   })
   const close = (): void => {
     bound.close()
-    void there.close()
+    void hostListener.close()
   }
-  return { address: there.address, port: there.port, moved: there.address !== address || there.port !== port, close }
+  return {
+    address: hostListener.address,
+    port: hostListener.port,
+    moved: hostListener.address !== address || hostListener.port !== port,
+    close
+  }
 }
 
 /** Returns options for Node's `request` that open a dedicated connection to the target. */
-export function connectionOf(way: Extract<Way, object>, isSecure: boolean): ClientRequestArgs {
-  if (way.isRelayed !== true) return { ...way, agent: false }
+export function connectionOptionsFor(target: Extract<DialTarget, object>, isSecure: boolean): ClientRequestArgs {
+  if (target.isRelayed !== true) return { ...target, agent: false }
   const createConnection = (options: ClientRequestArgs, done: (error: Error | null, socket: Duplex) => void): undefined =>
-    void dialHost(way.host, way.port).then(
+    void dialHost(target.host, target.port).then(
       socket => {
         try {
           done(null, isSecure ? connectSecurely({ ...(options as ConnectionOptions), socket }) : socket)
@@ -63,5 +70,5 @@ export function connectionOf(way: Extract<Way, object>, isSecure: boolean): Clie
       },
       error => done(error, undefined as never)
     )
-  return { host: way.host, port: way.port, createConnection }
+  return { host: target.host, port: target.port, createConnection }
 }

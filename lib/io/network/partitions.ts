@@ -2,21 +2,21 @@
 
 import type * as net from 'node:net'
 import type { PortServices } from '../../runtime/threads/index.js'
-import type { Route } from './faulty-traffic.js'
+import type { RouteConditions } from './faulty-traffic.js'
 
 /** How long Linux tries to connect (net.ipv4.tcp_syn_retries). */
 export const synTimeoutMs = 127_000
 
-const isPartitioned = (route: Route | undefined): boolean => route?.out.silent === true || route?.back.silent === true
+const isPartitioned = (route: RouteConditions | undefined): boolean => route?.out.silent === true || route?.back.silent === true
 
 /** Calls `done` once: immediately if there is no partition, else when it heals or the time is up. Returns a function that cancels. */
 export function afterPartition(
   services: Pick<PortServices, 'onFaults'>,
-  routeNow: () => Route | undefined,
+  currentRoute: () => RouteConditions | undefined,
   done: (isHealed: boolean) => void,
   timeoutMs = synTimeoutMs
 ): () => void {
-  if (!isPartitioned(routeNow())) {
+  if (!isPartitioned(currentRoute())) {
     done(true)
     return () => undefined
   }
@@ -25,7 +25,7 @@ export function afterPartition(
     done(isHealed)
   }
   const timer = setTimeout(finish, Math.min(timeoutMs, synTimeoutMs), false)
-  const unsubscribe = services.onFaults(() => void (isPartitioned(routeNow()) || finish(true)))
+  const unsubscribe = services.onFaults(() => void (isPartitioned(currentRoute()) || finish(true)))
   const cancel = (): void => {
     clearTimeout(timer)
     unsubscribe()
@@ -37,7 +37,7 @@ export function afterPartition(
 export function afterDelay(
   services: Pick<PortServices, 'onFaults'>,
   socket: net.Socket,
-  routeNow: () => Route | undefined,
+  currentRoute: () => RouteConditions | undefined,
   delayMs: number,
   done: () => void
 ): void {
@@ -46,7 +46,7 @@ export function afterDelay(
     done()
   }
   const timer = setTimeout(finish, delayMs)
-  const unsubscribe = services.onFaults(() => void (routeNow() ?? finish()))
+  const unsubscribe = services.onFaults(() => void (currentRoute() ?? finish()))
   const cancel = (): void => {
     clearTimeout(timer)
     unsubscribe()

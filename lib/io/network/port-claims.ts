@@ -23,7 +23,7 @@ const triesMax = 100
 export async function claimProgramPort(): Promise<ClaimedPort> {
   for (let tries = 0; tries < triesMax; tries++) {
     const port = portFirst + Math.floor(Math.random() * (portEnd - portFirst))
-    const release = await holdDatagrams(port).catch(() => undefined)
+    const release = await holdUdpPort(port).catch(() => undefined)
     if (release !== undefined && (await isPortFree('127.0.0.1', port))) return { port, release }
     await release?.()
   }
@@ -34,7 +34,7 @@ export async function claimProgramPort(): Promise<ClaimedPort> {
  * Binds a UDP port as a lock. This needs no second loopback address, which macOS lacks. kabuki does not otherwise use
  * UDP on claimed ports.
  */
-export function holdDatagrams(port: number): Promise<ClaimedPort['release']> {
+export function holdUdpPort(port: number): Promise<ClaimedPort['release']> {
   return new Promise((resolve, reject) => {
     const socket = createSocket('udp4')
     socket.once('error', error => socket.close(() => reject(error)))

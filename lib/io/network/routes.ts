@@ -4,12 +4,12 @@
 
 import { conditionBetween, type LinkEnd, outside, worstCondition } from '../../runtime/actor/index.js'
 import { joinHostPort, parseIp } from '../../runtime/std/index.js'
-import { linksOf, noFaults, type PortServices } from '../../runtime/threads/index.js'
+import { linkConditionsOf, noFaults, type PortServices } from '../../runtime/threads/index.js'
 import { type Destination, noPodTraffic, type PodTraffic } from '../sockets/index.js'
 import type { AddressTable } from './address-table.js'
-import { passesNothing, type Route } from './faulty-traffic.js'
-import { foreignAt } from './foreign-machines.js'
-import { isClaimed, isLocalhost } from './host-addresses.js'
+import { dropsAllTraffic, type RouteConditions } from './faulty-traffic.js'
+import { findExternalMachine } from './foreign-machines.js'
+import { isInClaimableRange, isLocalhost } from './host-addresses.js'
 
 /** The name under which the `PodTraffic` is published. */
 export const trafficName = 'pod traffic'
@@ -20,7 +20,7 @@ export const bypassName = 'link bypass'
 const serversName = 'servers'
 
 /** Publishes the machine of each server whose address does not identify one, keyed by `address:port`. */
-export const placeServers = (directory: PortServices['directory'], machines: Readonly<Record<string, string>>): Promise<void> =>
+export const publishServerMachines = (directory: PortServices['directory'], machines: Readonly<Record<string, string>>): Promise<void> =>
   directory.publish(serversName, machines)
 
 export class Routes {
@@ -47,12 +47,12 @@ export class Routes {
   /** The machines that clients outside the cluster cannot reach. */
   get isolated(): string[] {
     return this.#traffic.rules.flatMap(({ ways, targets, condition }) =>
-      passesNothing(condition) ? targets.filter(name => ways[`${name}>${outside}`]) : []
+      dropsAllTraffic(condition) ? targets.filter(name => ways[`${name}>${outside}`]) : []
     )
   }
 
   /** Returns undefined if no fault applies. `machine` is the client's machine, for when its address does not identify one. */
-  to(to: Destination, from: string | undefined, machine?: string): Route | undefined {
+  to(to: Destination, from: string | undefined, machine?: string): RouteConditions | undefined {
     if (!this.hasFaults) return undefined
     const direct = this.#hop(to, from, machine)
     if (to.via === undefined) return direct
@@ -64,25 +64,25 @@ export class Routes {
   }
 
   /** Returns the route from a server on `machine` to a client, if the client is on a real node. */
-  toForeign(machine: string, address: string, commonName: string | undefined): Route | undefined {
-    const foreign = this.hasFaults ? foreignAt(this.#services, address, commonName) : undefined
-    return foreign === undefined ? undefined : this.#between([machine], [foreign])
+  toExternal(machine: string, address: string, commonName: string | undefined): RouteConditions | undefined {
+    const external = this.hasFaults ? findExternalMachine(this.#services, address, commonName) : undefined
+    return external === undefined ? undefined : this.#between([machine], [external])
   }
 
   /** Only nodes and pods have a link to the outside, so that no fault separates the host from the API. */
-  #hop(to: Destination, from: string | undefined, machine: string | undefined): Route | undefined {
+  #hop(to: Destination, from: string | undefined, machine: string | undefined): RouteConditions | undefined {
     const addresses = this.#addresses
     if (from !== undefined && addresses.twinOf(from) === addresses.twinOf(to.address)) return undefined
     const [sender, receiver] = [this.#endAt(from), this.#endAt(to.address)]
-    const here: LinkEnd | undefined = sender ?? (machine === undefined ? undefined : [machine])
-    if (here === undefined) return undefined
-    if (receiver !== undefined) return this.#between(here, receiver)
-    if (here[0] === outside) return undefined
+    const source: LinkEnd | undefined = sender ?? (machine === undefined ? undefined : [machine])
+    if (source === undefined) return undefined
+    if (receiver !== undefined) return this.#between(source, receiver)
+    if (source[0] === outside) return undefined
     const servers = this.#services.published.get(serversName) as Readonly<Record<string, string>> | undefined
-    const there =
+    const target =
       servers?.[joinHostPort(addresses.twinOf(to.address), to.port)] ??
-      (sender !== undefined && this.#isOutside(to) ? outside : foreignAt(this.#services, to.address))
-    return there === undefined ? undefined : this.#between(here, [there])
+      (sender !== undefined && this.#isOutside(to) ? outside : findExternalMachine(this.#services, to.address))
+    return target === undefined ? undefined : this.#between(source, [target])
   }
 
   #endAt(address: string | undefined): LinkEnd | undefined {
@@ -97,16 +97,16 @@ export class Routes {
     if (ip === undefined) return address.toLowerCase() !== 'localhost'
     if (isOwn === true || (isLocalhost(ip) && allowsHost !== true)) return false
     const listener = addresses.placeOf('TCP', address, port) ?? addresses.placeOf('UDP', address, port)
-    return listener === undefined && !isClaimed(address) && !addresses.isPlaced(address)
+    return listener === undefined && !isInClaimableRange(address) && !addresses.isPlaced(address)
   }
 
-  #between(here: LinkEnd, there: LinkEnd): Route | undefined {
-    const links = linksOf(this.#services.faults)
+  #between(source: LinkEnd, target: LinkEnd): RouteConditions | undefined {
+    const links = linkConditionsOf(this.#services.faults)
     const conditionOf = (from: LinkEnd, to: LinkEnd) => conditionBetween(links.get(`${from[0]}>${to[0]}`), this.#traffic.rules, from, to)
-    const [out, back] = [conditionOf(here, there), conditionOf(there, here)]
+    const [out, back] = [conditionOf(source, target), conditionOf(target, source)]
     return out === undefined && back === undefined ? undefined : { out: out ?? {}, back: back ?? {} }
   }
 }
 
-const worstRoute = (one: Route | undefined, other: Route | undefined): Route | undefined =>
-  one && other ? { out: worstCondition(one.out, other.out), back: worstCondition(one.back, other.back) } : (one ?? other)
+const worstRoute = (first: RouteConditions | undefined, second: RouteConditions | undefined): RouteConditions | undefined =>
+  first && second ? { out: worstCondition(first.out, second.out), back: worstCondition(first.back, second.back) } : (first ?? second)

@@ -8,19 +8,19 @@ import { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
 import { formatPem, readPem } from '../../runtime/std/index.js'
 
-const chainMax = 8
+const chainLengthMax = 8
 
 /** Returns the peer's own certificate if its chain leads to one of these authorities. */
-export function signedPeer(socket: TLSSocket, caPem: string): X509Certificate | undefined {
+export function verifyPeerChain(socket: TLSSocket, caPem: string): X509Certificate | undefined {
   try {
     const roots = readPem(caPem).map(block => new X509Certificate(formatPem(block)))
-    const leadsToRoot = (one: X509Certificate, stepsLeft: number): boolean => {
-      const signs = (issuer: X509Certificate): boolean => issuer.ca && isCurrent(issuer) && one.verify(issuer.publicKey)
-      const next = one.issuerCertificate
+    const leadsToRoot = (certificate: X509Certificate, stepsLeft: number): boolean => {
+      const signs = (issuer: X509Certificate): boolean => issuer.ca && isCurrent(issuer) && certificate.verify(issuer.publicKey)
+      const next = certificate.issuerCertificate
       return roots.some(signs) || (stepsLeft > 0 && next !== undefined && signs(next) && leadsToRoot(next, stepsLeft - 1))
     }
     const leaf = socket.getPeerX509Certificate()
-    return leaf !== undefined && isCurrent(leaf) && leadsToRoot(leaf, chainMax) ? leaf : undefined
+    return leaf !== undefined && isCurrent(leaf) && leadsToRoot(leaf, chainLengthMax) ? leaf : undefined
   } catch {
     return undefined // A certificate or its key cannot be read.
   }

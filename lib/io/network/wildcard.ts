@@ -12,7 +12,7 @@ const boundState = '07'
  * Returns false on systems without /proc/net. The tables are only read when a client dials a port where the cluster has
  * no listener, which is rare.
  */
-export function isTakenEverywhere(transport: Transport, port: number): boolean {
+export function hasWildcardListener(transport: Transport, port: number): boolean {
   const name = transport.toLowerCase()
   return [name, `${name}6`].some(table => readTable(table).some(line => isWildcard(line, transport, port)))
 }

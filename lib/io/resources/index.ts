@@ -1,4 +1,4 @@
 // Exports the port that reads the data files shipped with the package.
 
 export * from './protocol.js'
-export { resourcesPortOf } from './sim.js'
+export { createSimulatedResourcesPort } from './sim.js'

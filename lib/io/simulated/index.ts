@@ -1,22 +1,22 @@
 // Provides the sets of simulated ports that a simulated world uses, keyed by port name.
 
-import type { PortMaker } from '../../runtime/sim/index.js'
-import { secretsPortOf } from '../crypto/index.js'
-import { diskPort } from '../disk/index.js'
-import { httpPortOf } from '../http/index.js'
-import { resourcesPortOf } from '../resources/index.js'
+import type { SimPortFactory } from '../../runtime/sim/index.js'
+import { createSimulatedCryptoPort } from '../crypto/index.js'
+import { createSimulatedDiskPort } from '../disk/index.js'
+import { createSimulatedHttpPort } from '../http/index.js'
+import { createSimulatedResourcesPort } from '../resources/index.js'
 import { SimulatedSockets } from '../sockets/index.js'
 
 /** The ports that a store member needs. */
-export const storePorts: Readonly<Record<string, PortMaker>> = {
-  disk: (owner, _post, { machine }) => diskPort(machine.disk, owner),
-  secrets: secretsPortOf
+export const storePorts: Readonly<Record<string, SimPortFactory>> = {
+  disk: (owner, _post, { machine }) => createSimulatedDiskPort(machine.disk, owner),
+  secrets: createSimulatedCryptoPort
 }
 
 /** Returns the ports that a whole cluster needs. Each call creates a separate network. */
-export const clusterPorts = (resources: ReadonlyMap<string, Uint8Array>): Readonly<Record<string, PortMaker>> => ({
+export const clusterPorts = (resources: ReadonlyMap<string, Uint8Array>): Readonly<Record<string, SimPortFactory>> => ({
   ...storePorts,
-  http: httpPortOf,
-  resources: () => resourcesPortOf(resources),
+  http: createSimulatedHttpPort,
+  resources: () => createSimulatedResourcesPort(resources),
   sockets: new SimulatedSockets().port
 })

@@ -4,7 +4,7 @@ import type { Failure } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import type { SocketAddress } from './protocol.js'
 
-export function fetchFault({ code, detail }: Failure, { address, port }: SocketAddress): string {
+export function formatFetchError({ code, detail }: Failure, { address, port }: SocketAddress): string {
   switch (code) {
     case 'ETIMEDOUT':
     case 'timeout':

@@ -4,7 +4,7 @@
 // An address that is not isolated has no restrictions. Blocked traffic is dropped, so the client waits until it times
 // out.
 
-import { isFour, isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
+import { isInRange, isIpv4, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import type { SocketAddress, Transport } from './protocol.js'
 
 /** The field names are part of the released `Runtime.fence` API. */
@@ -44,44 +44,55 @@ export const noFirewall: Firewall = { gates: [], pods: {}, services: {} }
 
 /**
  * Whether the firewall blocks a connection. Only pods are isolated. Any other address is a node or an outside client,
- * which a rule can match by CIDR block. A client on another machine (`isGuest`) never counts as a node.
+ * which a rule can match by CIDR block. A client on another machine (`isRemote`) never counts as a node.
  */
-export function isKeptOut(firewall: Firewall, transport: Transport, from: string | undefined, to: SocketAddress, isGuest = false): boolean {
+export function isBlockedByFirewall(
+  firewall: Firewall,
+  transport: Transport,
+  from: string | undefined,
+  to: SocketAddress,
+  isRemote = false
+): boolean {
   const { pods, services } = firewall
   if (pods === noFirewall.pods) return false
-  const behind = services[`${transport} ${to.address}:${to.port}`]
-  if (behind !== undefined)
-    return behind.length > 0 && behind.every(endpoint => isKeptOut({ ...firewall, services: {} }, transport, from, endpoint, isGuest))
+  const endpoints = services[`${transport} ${to.address}:${to.port}`]
+  if (endpoints !== undefined)
+    return (
+      endpoints.length > 0 &&
+      endpoints.every(endpoint => isBlockedByFirewall({ ...firewall, services: {} }, transport, from, endpoint, isRemote))
+    )
   if (from === to.address) return false
-  const out = from === undefined ? undefined : pods[from]?.out
+  const egressRules = from === undefined ? undefined : pods[from]?.out
   // According to upstream's documentation of network policies, a node can always reach its own pods. Here it can reach
   // the pods of other nodes too.
-  const into = from === undefined || ((isGateway(from) || isProbeClient(from)) && !isGuest) ? undefined : pods[to.address]?.into
-  return !isAllowed(firewall, out, transport, to.address, to.port) || !isAllowed(firewall, into, transport, from ?? '', to.port)
+  const ingressRules = from === undefined || ((isGateway(from) || isProbeClient(from)) && !isRemote) ? undefined : pods[to.address]?.into
+  return (
+    !isAllowed(firewall, egressRules, transport, to.address, to.port) || !isAllowed(firewall, ingressRules, transport, from ?? '', to.port)
+  )
 }
 
 /** Whether any of the rules at the given indexes allows the peer and port. */
 export function isAllowed(
   { gates: rules }: Firewall,
-  open: readonly number[] | undefined,
+  ruleIndexes: readonly number[] | undefined,
   transport: Transport,
   peer: string,
   port: number
 ): boolean {
-  if (open === undefined) return true
-  return open.some(place => {
-    const { peers, blocks, ports } = rules[place] ?? {}
+  if (ruleIndexes === undefined) return true
+  return ruleIndexes.some(index => {
+    const { peers, blocks, ports } = rules[index] ?? {}
     const isPeer = (peers === undefined && blocks === undefined) || peers?.includes(peer) || blocks?.some(block => isWithin(peer, block))
     return isPeer && (ports === undefined || ports.some(span => span.transport === transport && span.first <= port && port <= span.last))
   })
 }
 
 const isWithin = (address: string, { cidr, except }: AddressBlock): boolean =>
-  contains(cidr, address) && !except.some(one => contains(one, address))
+  cidrContains(cidr, address) && !except.some(excluded => cidrContains(excluded, address))
 
-export function contains(cidr: string, address: string): boolean {
+export function cidrContains(cidr: string, address: string): boolean {
   const [range, ip] = [parseIpRange(cidr), parseIp(address)]
-  return range !== undefined && ip !== undefined && isFour(range.first) === isFour(ip) && isInRange(range, ip)
+  return range !== undefined && ip !== undefined && isIpv4(range.first) === isIpv4(ip) && isInRange(range, ip)
 }
 
 /** The last byte of the source address of probes on each node. No pod gets that address, and NetworkPolicies do not apply to it. */

@@ -11,7 +11,7 @@ export interface HeaderFields {
 }
 
 /** A repeated header has an array of values. */
-export type SentHeaders = Readonly<Record<string, string | readonly string[]>>
+export type OutgoingHeaders = Readonly<Record<string, string | readonly string[]>>
 
 /** Returns one value for each occurrence of the header. */
 export function fieldValues({ headers, repeated }: HeaderFields, name: string): readonly string[] {
@@ -28,11 +28,11 @@ const hopByHop: ReadonlySet<string> = new Set(
  * Returns the headers without the hop-by-hop ones. A proxy must add its own headers afterwards, so that a client cannot
  * remove them by listing them in `Connection`.
  */
-export function endToEnd(
+export function endToEndHeaders(
   { headers, repeated }: HeaderFields,
-  isLeftOut: (name: string) => boolean = () => false
+  isExcluded: (name: string) => boolean = () => false
 ): Record<string, string | readonly string[]> {
-  const named = new Set((headers.connection ?? '').split(',').map(name => name.trim().toLowerCase()))
-  const isPassed = (name: string): boolean => !hopByHop.has(name) && !named.has(name) && !isLeftOut(name)
-  return Object.fromEntries(Object.entries({ ...headers, ...repeated }).filter(([name]) => isPassed(name)))
+  const listedInConnection = new Set((headers.connection ?? '').split(',').map(name => name.trim().toLowerCase()))
+  const isForwarded = (name: string): boolean => !hopByHop.has(name) && !listedInConnection.has(name) && !isExcluded(name)
+  return Object.fromEntries(Object.entries({ ...headers, ...repeated }).filter(([name]) => isForwarded(name)))
 }

@@ -17,34 +17,44 @@
 import { joinHostPort } from '../../runtime/std/index.js'
 import type { SocketAddress } from './protocol.js'
 
-export const movedBy = 50_000
-export const privilegedMax = 1023 // This matches the default of net.ipv4.ip_unprivileged_port_start.
+export const portRemapOffset = 50_000
+export const privilegedPortMax = 1023 // This matches the default of net.ipv4.ip_unprivileged_port_start.
 /** Upstream's kubelet and kube-proxy bind these ports on all addresses, which fails if any address has a listener. */
 export const realNodePorts: readonly number[] = [10_250, 10_256]
 const portMax = 65_535
 
 /** Returns the Event message for a remapped port. `name` is a phrase such as `Port 8080 of container app`. */
-export function movedText(name: string, port: number, promised: boolean, at: { readonly address: string; readonly port: number }): string {
-  const why =
-    at.port === port
+export function remappedPortMessage(
+  name: string,
+  port: number,
+  isHostFacing: boolean,
+  bound: { readonly address: string; readonly port: number }
+): string {
+  const reason =
+    bound.port === port
       ? 'is at an address that the cluster does not have on this host'
-      : port <= privilegedMax
+      : port <= privilegedPortMax
         ? 'cannot be bound on this host'
-        : promised
+        : isHostFacing
           ? 'is taken by another program of this host'
           : 'is left to programs of this host'
-  return `${name} ${why} and is served on ${joinHostPort(at.address, at.port)}; the cluster finds it there`
+  return `${name} ${reason} and is served on ${joinHostPort(bound.address, bound.port)}; the cluster finds it there`
 }
 
 /** Returns the Event message for a listener whose address does not exist on this host. */
-export const strandedText = (listener: SocketAddress, at: SocketAddress): string =>
-  `Port ${listener.port} of ${listener.address}, an address that the cluster does not have on this host, is served on ${joinHostPort(at.address, at.port)}; the cluster finds it there`
+export const unavailableAddressMessage = (listener: SocketAddress, bound: SocketAddress): string =>
+  `Port ${listener.port} of ${listener.address}, an address that the cluster does not have on this host, is served on ${joinHostPort(bound.address, bound.port)}; the cluster finds it there`
 
-/** Returns the host ports to try, in order, where 0 means any free port. `promised` means that host programs rely on the exact port. */
-export function hostPorts(port: number, promised: boolean): readonly number[] {
-  const moved = port + movedBy <= portMax ? [port + movedBy, 0] : [0]
-  return port > 0 && (promised || port <= privilegedMax) ? [port, ...moved] : port === 0 ? [0] : moved
+/**
+ * Returns the host ports to try, in order, where 0 means any free port. `isHostFacing` means that host programs rely on
+ * the exact port.
+ */
+export function candidateHostPorts(port: number, isHostFacing: boolean): readonly number[] {
+  const moved = port + portRemapOffset <= portMax ? [port + portRemapOffset, 0] : [0]
+  return port > 0 && (isHostFacing || port <= privilegedPortMax) ? [port, ...moved] : port === 0 ? [0] : moved
 }
 
-export const hostPortText = (asked: SocketAddress, at: SocketAddress): string =>
-  at.address === asked.address ? movedText(`Host port ${asked.port}`, asked.port, true, at) : strandedText(asked, at)
+export const hostPortMessage = (requested: SocketAddress, bound: SocketAddress): string =>
+  bound.address === requested.address
+    ? remappedPortMessage(`Host port ${requested.port}`, requested.port, true, bound)
+    : unavailableAddressMessage(requested, bound)

@@ -9,7 +9,7 @@ export interface AddressAssignment {
 }
 
 /** Reports traffic of the pod at this address that link faults cannot reach. */
-export interface Bypass {
+export interface FaultBypass {
   /** If this is set, the traffic only bypasses the currently active faults of these kinds. */
   readonly actions?: readonly string[]
   readonly address: string

@@ -8,7 +8,7 @@
 
 import type { PortKind } from '../../runtime/actor/index.js'
 import type { Firewall } from './firewall.js'
-import type { HeaderFields, SentHeaders } from './header-fields.js'
+import type { HeaderFields, OutgoingHeaders } from './header-fields.js'
 import type { NatUpdate } from './nat.js'
 import type { AddressAssignment } from './pod-traffic.js'
 
@@ -50,7 +50,7 @@ export interface MovedListener {
   readonly at: SocketAddress
 }
 
-export interface RangePlace {
+export interface AddressRangeSpec {
   /** One address, or a range such as `127.9.2.0/24`. */
   readonly range: string
   /** Absent if the range is on no machine, like the Service range. */
@@ -101,7 +101,7 @@ export interface SocketsProtocol {
    * Records that an address range belongs to the cluster, and which machine has it. Link faults then apply to the
    * range, and connections to its unused ports are refused.
    */
-  place(place: RangePlace): void
+  place(spec: AddressRangeSpec): void
   /** Records which pod has an address. It responds once the link faults that match the pod apply to the address. */
   assign(assignment: AddressAssignment): void
   /** Sets the firewall for all new connections in this cluster. */
@@ -112,7 +112,7 @@ export interface SocketsProtocol {
    * Makes the listeners in the range reachable from other machines, while the range is configured on this machine. Send
    * this periodically. Each call checks for the range and retries the ports that could not be bound.
    */
-  expose(addresses: { readonly range: string }): Exposure
+  expose(addresses: { readonly range: string }): ExposureStatus
   /** Opens and closes a TCP connection. Rejects with a system error code such as `ECONNREFUSED` or `ETIMEDOUT`. */
   dial(options: Destination & { readonly from?: string; readonly timeoutMs: number }): void
   /**
@@ -142,9 +142,9 @@ export interface BackendWaiter {
 }
 
 /** The last two bytes of the source address for port scans of real pods. The address is in the pods' /16. */
-export const scanAddressEnd = '0.252'
+export const scanAddressSuffix = '0.252'
 
-export interface Exposure {
+export interface ExposureStatus {
   readonly isRouted: boolean
   /** The first few listeners that could not be exposed, with their error codes, such as `UDP 10.208.1.1:53 EACCES`. */
   readonly failing: readonly string[]
@@ -156,14 +156,14 @@ export interface ListenOptions extends Listener {
   readonly promised?: boolean
   /**
    * Serves connections directly instead of proxying them. 'echo' sends the input back. A byte array is sent as a fixed
-   * response, and the connection is closed. 'owner' passes the input to the owner, a `SocketsHearer`, and sends its
+   * response, and the connection is closed. 'owner' passes the input to the owner, a `SocketDataHandler`, and sends its
    * reply.
    */
   readonly serves?: 'echo' | 'owner' | Uint8Array
 }
 
 /** A datagram, or a chunk that the client of a connection sent. A connection's first chunk is empty and signals that it is open. */
-export interface HeardPiece {
+export interface ReceivedChunk {
   readonly connection: number // The connection's id, or 0 for a datagram.
   readonly transport: Transport
   readonly listener: SocketAddress // The requested address and port, before any remapping.
@@ -172,23 +172,23 @@ export interface HeardPiece {
   readonly isOver: boolean // True if the client has finished sending.
 }
 
-export interface SocketsHearer {
+export interface SocketDataHandler {
   /**
    * Returns the bytes to send to the client. To send more later, the owner sets `goesOnAfterMs`, and is called again
    * after that delay with an empty chunk. The client's input is not read in the meantime.
    */
-  heard(piece: HeardPiece): { readonly bytes: Uint8Array; readonly hangsUp?: boolean | 'reset'; readonly goesOnAfterMs?: number }
+  heard(chunk: ReceivedChunk): { readonly bytes: Uint8Array; readonly hangsUp?: boolean | 'reset'; readonly goesOnAfterMs?: number }
 }
 
 export interface FetchRequest extends Destination {
   readonly scheme: 'http' | 'https'
   /** How to verify the server over TLS. By default any server is accepted. */
-  readonly trust?: Trust
+  readonly trust?: TlsTrust
   /** The CAs for pod certificates, used instead of `trust.caPem` (see `signature-chain.ts`). */
   readonly podCaPem?: string
   readonly method: string
   readonly path: string
-  readonly headers: SentHeaders
+  readonly headers: OutgoingHeaders
   readonly body?: Uint8Array
   readonly from?: string
   readonly timeoutMs: number
@@ -197,7 +197,7 @@ export interface FetchRequest extends Destination {
   readonly bodyBytesMax: number
 }
 
-export interface Trust {
+export interface TlsTrust {
   /** The name or address that the server's certificate must be valid for. */
   readonly serverName: string
   /** The CA, or the certificate itself. If empty, the system's CAs are used. If absent, neither signer nor name is verified. */

@@ -7,10 +7,10 @@ import type { Kind } from '../kinds/index.js'
 import type { ServiceRanges } from './admission/services/addresses.js'
 import type { AuditSettings } from './audit/audit-log.js'
 import type { AuthenticatorSettings } from './authentication/token-authenticator.js'
-import type { ListedToken } from './authentication/token-file.js'
+import type { StaticToken } from './authentication/token-file.js'
 import type { AuthorizerSettings } from './authorization/authorizers.js'
 import type { HistoryProtocol } from './context/history-entry.js'
-import type { KubeletAccess, KubeletClient } from './remote/call.js'
+import type { KubeletAccess, KubeletClientCredentials } from './remote/call.js'
 import type { EncryptionSettings } from './storage/encryption/configuration.js'
 import type { FindStores } from './storage/store-client.js'
 
@@ -31,11 +31,11 @@ export interface ServerOptions {
   /** The client certificate that the server presents to kubelets. */
   readonly kubeletClient?: KubeletAccess | undefined
   /** The client certificate that the server presents to aggregated API servers. */
-  readonly frontProxy?: KubeletClient | undefined
+  readonly frontProxy?: KubeletClientCredentials | undefined
   /** The CA that signs client certificates. */
   readonly clientCaPem?: string | undefined
   /** The tokens and users from the static token file. */
-  readonly listedTokens?: readonly ListedToken[] | undefined
+  readonly listedTokens?: readonly StaticToken[] | undefined
   /** The optional admission plugins to enable. */
   readonly admissionPlugins?: readonly string[] | undefined
   /** The default admission plugins to disable. */

@@ -5,41 +5,41 @@
 // disconnects.
 
 import { type HttpRequest, httpPort } from '../../io/http/index.js'
-import { doubt, type Flow, type Refusal, type Running, type Turn } from '../../runtime/actor/index.js'
+import { type Flow, type FlowHandle, failIndefinitely, type HandlerContext, type Rejection } from '../../runtime/actor/index.js'
 import type { ApiRequest, ApiResponse } from '../client/index.js'
 import { customResourceDefinitionKind, eventKind, type Kind } from '../kinds/index.js'
 import { errors } from '../object/index.js'
-import { Availability } from './aggregation/availability.js'
-import { assemble, type Parts } from './assembly.js'
+import { AvailabilityController } from './aggregation/availability.js'
+import { type ApiServerComponents, createComponents } from './assembly.js'
 import { repairAddresses } from './bootstrap/address-repair.js'
-import { bootstrap, type Surroundings } from './bootstrap/bootstrap.js'
-import { keepDnsEndpoints, moveClusterDns } from './bootstrap/cluster-dns.js'
+import { type BootstrapEnvironment, bootstrap } from './bootstrap/bootstrap.js'
+import { maintainDnsEndpoints, moveClusterDns } from './bootstrap/cluster-dns.js'
 import { DefaultObjects } from './bootstrap/default-objects.js'
-import { keepOwnService } from './bootstrap/kubernetes-service.js'
+import { maintainKubernetesService } from './bootstrap/kubernetes-service.js'
 import { bootstrapRoles } from './bootstrap/rbac-bootstrap.js'
 import { ServerLeases } from './bootstrap/server-leases.js'
 import { storeVersion } from './bootstrap/stored-version.js'
 import type { ApiFaults, ApiRule } from './context/api-rule.js'
 import type { NameServer, ServerContext, ServerProtocol, ServerTimer } from './context/context.js'
-import type { Send } from './context/loopback.js'
+import type { LoopbackClient } from './context/loopback.js'
 import { CrdReconciler } from './crd/crd-reconciler.js'
 import { requestFaults } from './faults/request-faults.js'
-import { watchFaults } from './faults/watch-faults.js'
-import { Chain } from './filters/chain.js'
+import { applyWatchFaults } from './faults/watch-faults.js'
+import { FilterChain } from './filters/chain.js'
 import { Exchange } from './filters/filter.js'
-import { Recorder } from './filters/history.js'
-import type { Loaded } from './filters/readiness.js'
+import { RequestRecorder } from './filters/history.js'
+import type { StartupState } from './filters/readiness.js'
 import { FlowControlReconciler } from './flowcontrol/reconciler.js'
 import type { ServerOptions } from './options.js'
-import { RealNodes } from './real-nodes/reconciler.js'
-import { statusRefusal } from './request/heads.js'
-import { incomingOfHttp, incomingOfMessage } from './request/incoming.js'
-import { errorReply, respond } from './request/replies.js'
-import { StreamedAnswer } from './request/streamed-answer.js'
+import { RealNodeReconciler } from './real-nodes/reconciler.js'
+import { statusRejection } from './request/heads.js'
+import { requestFromHttp, requestFromMessage } from './request/incoming.js'
+import { errorReply, sendResponseNow } from './request/replies.js'
+import { ResponseStream } from './request/streamed-answer.js'
 import type { Resource } from './resources/catalogue.js'
-import { followSettings } from './settings-reload.js'
-import { Feed } from './storage/watch-cache/feed.js'
-import { Broadcast, type Outlet } from './verbs/broadcast.js'
+import { watchSettingsFiles } from './settings-reload.js'
+import { CacheReflector } from './storage/watch-cache/feed.js'
+import { WatchBroadcaster, type WatchOutput } from './verbs/broadcast.js'
 import { ConvertedWatches } from './verbs/converted-watches.js'
 import { OpenWatches } from './verbs/open-watch.js'
 import { patchTypes } from './verbs/patch.js'
@@ -50,138 +50,144 @@ const requestTimeoutMs = 60_000
 const requestsMax = 32_768
 const bookmarkEveryMs = 60_000
 
-type WatchTurn = Turn<ServerProtocol, ServerTimer, ReturnType<ServerProtocol['watch']>>
+type WatchHandlerContext = HandlerContext<ServerProtocol, ServerTimer, ReturnType<ServerProtocol['watch']>>
 
 export class ApiServer {
-  readonly parts: Parts
-  readonly feed: Feed
-  readonly broadcast = new Broadcast()
-  readonly recorder: Recorder | undefined
+  readonly components: ApiServerComponents
+  readonly feed: CacheReflector
+  readonly broadcast = new WatchBroadcaster()
+  readonly recorder: RequestRecorder | undefined
   readonly #ctx: ServerContext
-  readonly #running = new Map<number, Running>()
-  readonly #outlet: Outlet
-  readonly #late: ConvertedWatches
+  readonly #activeRequests = new Map<number, FlowHandle>()
+  readonly #watchOutput: WatchOutput
+  readonly #convertedWatches: ConvertedWatches
   readonly #defaults: DefaultObjects
-  readonly #loaded: Loaded = { hasBegun: false, hasRoles: false, protobuf: undefined }
-  readonly #chain: Chain
+  readonly #loaded: StartupState = { isBootstrapped: false, hasRoles: false, protobuf: undefined }
+  readonly #chain: FilterChain
   readonly #watches = new OpenWatches()
   #rules: readonly ApiRule[] = []
-  #surroundings: Surroundings | undefined
-  #lease: { readonly leases: ServerLeases; readonly keeping: Running } | undefined
+  #environment: BootstrapEnvironment | undefined
+  #lease: { readonly leases: ServerLeases; readonly renewal: FlowHandle } | undefined
 
   constructor(ctx: ServerContext, options: ServerOptions) {
     this.#ctx = ctx
-    this.parts = assemble(ctx, options)
-    const { catalogue, cache, store } = this.parts.storage
-    catalogue.follow(({ removed }) => this.#endWatchesOf(removed))
-    this.#defaults = new DefaultObjects(this.parts.bootstrap, this.#send)
-    const crds = new CrdReconciler(this.parts.registry, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge))
-    new Availability(this.parts.aggregation, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge)).start()
-    cache.follow(customResourceDefinitionKind as unknown as Kind, cacher => crds.follow(cacher))
-    cache.follow(eventKind as unknown as Kind, cacher => this.parts.expiry.follow(cacher))
+    this.components = createComponents(ctx, options)
+    const { catalogue, cache, store } = this.components.storage
+    catalogue.subscribe(({ removed }) => this.#endWatchesOf(removed))
+    this.#defaults = new DefaultObjects(this.components.bootstrap, this.#send)
+    const crds = new CrdReconciler(this.components.registry, (method, path, body) =>
+      this.#loopbackRequest(method, path, body, patchTypes.merge)
+    )
+    new AvailabilityController(this.components.aggregation, (method, path, body) =>
+      this.#loopbackRequest(method, path, body, patchTypes.merge)
+    ).start()
+    cache.subscribe(customResourceDefinitionKind as unknown as Kind, cacher => crds.sync(cacher))
+    cache.subscribe(eventKind as unknown as Kind, cacher => this.components.expiry.trimIfNeeded(cacher))
     const server = this
-    this.#late = new ConvertedWatches(this.parts.registry, this.broadcast, () => this.#outlet)
-    this.#outlet = {
+    this.#convertedWatches = new ConvertedWatches(this.components.registry, this.broadcast, () => this.#watchOutput)
+    this.#watchOutput = {
       write: (ids, bytes) => ctx.tell(ctx.port(httpPort), 'write', { ids, bytes }),
       end(ids) {
         ctx.tell(ctx.port(httpPort), 'end', { ids })
-        for (const id of ids) server.httpGone(id)
+        for (const id of ids) server.cancelHttpRequest(id)
       },
-      convert: (audience, events) => this.#late.tell(audience, events),
-      count: (resource, events) => this.parts.metrics.watchEvents(resource, events),
+      convert: (watchGroup, events) => this.#convertedWatches.enqueue(watchGroup, events),
+      count: (resource, events) => this.components.metrics.recordWatchEvents(resource, events),
       get nowMs() {
         return ctx.clusterMs
       }
     }
-    this.feed = new Feed(cache, store, {
+    this.feed = new CacheReflector(cache, store, {
       get nowMs() {
         return ctx.nowMs
       },
       run: flow => ctx.run(flow),
-      answer: (later, outcome) => ctx.answer(later, outcome),
+      answer: (deferredReply, outcome) => ctx.reply(deferredReply, outcome),
       log: (event, fields) => ctx.log(event, fields),
-      loading: loadedBytes => ctx.show({ ready: false, loadedBytes }),
-      changed(changes) {
-        for (const [cacher, events] of changes) server.broadcast.publish(cacher, events, server.#outlet)
-        cache.tellFollowers(changes.keys())
+      onLoadProgress: loadedBytes => ctx.show({ ready: false, loadedBytes }),
+      onChanged(changes) {
+        for (const [cacher, events] of changes) server.broadcast.publish(cacher, events, server.#watchOutput)
+        cache.notifyListeners(changes.keys())
       },
-      loaded(again) {
-        if (again) server.#endWatches()
-        cache.tellFollowers(cache.cachers)
+      onLoaded(isReload) {
+        if (isReload) server.#expireWatches()
+        cache.notifyListeners(cache.cachers)
       }
     })
-    this.recorder = options.history === undefined ? undefined : new Recorder(ctx, this.#loaded, options.history)
+    this.recorder = options.history === undefined ? undefined : new RequestRecorder(ctx, this.#loaded, options.history)
     const { feed, broadcast, recorder } = this
-    this.#chain = new Chain({ ...this.parts, feed, broadcast, recorder, watches: this.#watches, loaded: this.#loaded })
+    this.#chain = new FilterChain({ ...this.components, feed, broadcast, recorder, watches: this.#watches, loaded: this.#loaded })
   }
 
   start(): void {
     this.feed.start()
-    this.parts.storage.transformer.start(() => this.feed.readAnew())
-    followSettings(this.parts.storage, this.parts.authenticator, this.parts.settings)
+    this.components.storage.transformer.start(() => this.feed.requestReload())
+    watchSettingsFiles(this.components.storage, this.components.authenticator, this.components.settings)
     this.#ctx.timer('bookmarks', 'real', bookmarkEveryMs)
   }
 
   /** Loads the generated schemas from the bytes of their resource file. */
   useSchemas(bytes: Uint8Array): void {
-    this.parts.schemas.use(bytes)
+    this.components.schemas.loadGenerated(bytes)
   }
 
   /** Creates the objects that every cluster has. */
-  *bootstrap(surroundings: Surroundings): Flow<void> {
-    this.#surroundings = surroundings
-    yield* storeVersion(this.parts.storage)
-    yield* keepOwnService(this.parts.bootstrap, () => bootstrap(this.parts.bootstrap, this.#send, this.#surroundings as Surroundings))
-    yield* repairAddresses(this.parts.bootstrap, this.#send)
-    if (surroundings.nameServer !== undefined) yield* this.#keepDns(surroundings.nameServer)
-    if (this.parts.bootstrap.isShared) yield* this.#takeLease(surroundings)
-    this.#loaded.hasBegun = true
+  *bootstrap(environment: BootstrapEnvironment): Flow<void> {
+    this.#environment = environment
+    yield* storeVersion(this.components.storage)
+    yield* maintainKubernetesService(this.components.bootstrap, () =>
+      bootstrap(this.components.bootstrap, this.#send, this.#environment as BootstrapEnvironment)
+    )
+    yield* repairAddresses(this.components.bootstrap, this.#send)
+    if (environment.nameServer !== undefined) yield* this.#maintainDns(environment.nameServer)
+    if (this.components.bootstrap.isShared) yield* this.#takeLease(environment)
+    this.#loaded.isBootstrapped = true
   }
 
-  *#keepDns(server: NameServer): Flow<void> {
-    const { bootstrap: context } = this.parts
+  *#maintainDns(server: NameServer): Flow<void> {
+    const { bootstrap: context } = this.components
     yield* moveClusterDns(context, this.#send, context.serviceCidrs[0] ?? '')
-    yield* keepDnsEndpoints(context, this.#send, server)
+    yield* maintainDnsEndpoints(context, this.#send, server)
   }
 
-  *#takeLease({ endpoint, advertised = endpoint.address }: Surroundings): Flow<void> {
-    const leases = new ServerLeases(this.parts.storage, this.#send, { address: advertised, port: endpoint.port })
+  *#takeLease({ endpoint, advertised = endpoint.address }: BootstrapEnvironment): Flow<void> {
+    const leases = new ServerLeases(this.components.storage, this.#send, { address: advertised, port: endpoint.port })
     yield* leases.renew()
     // Like upstream, end all watches when etcd is unreachable. A silent watch would stop its client from switching to a
     // server with newer data.
-    this.#lease = { leases, keeping: this.#ctx.run(leases.keep(() => this.#dropWatches())) }
+    this.#lease = { leases, renewal: this.#ctx.run(leases.renewPeriodically(() => this.#dropWatches())) }
   }
 
-  *leave(): Flow<void> {
-    this.#lease?.keeping.cancel()
+  *releaseLease(): Flow<void> {
+    this.#lease?.renewal.cancel()
     if (this.#lease !== undefined) yield* this.#lease.leases.release()
   }
 
   /** Creates the objects that nodes need, when the first node is added. Returns false if this server has not finished bootstrapping. */
-  *followNodes(nodes: Pick<Surroundings, 'nameServer' | 'hasNodes'>): Flow<boolean> {
-    const before = this.#surroundings
-    if (before === undefined || !this.#loaded.hasBegun) return false
+  *bootstrapForNodes(nodes: Pick<BootstrapEnvironment, 'nameServer' | 'hasNodes'>): Flow<boolean> {
+    const before = this.#environment
+    if (before === undefined || !this.#loaded.isBootstrapped) return false
     const after = { ...before, ...nodes }
-    if (before.nameServer === undefined || !before.hasNodes) yield* bootstrap(this.parts.bootstrap, this.#send, after)
-    if (before.nameServer === undefined && after.nameServer !== undefined) yield* this.#keepDns(after.nameServer)
-    this.#surroundings = after
+    if (before.nameServer === undefined || !before.hasNodes) yield* bootstrap(this.components.bootstrap, this.#send, after)
+    if (before.nameServer === undefined && after.nameServer !== undefined) yield* this.#maintainDns(after.nameServer)
+    this.#environment = after
     return true
   }
 
   /** Stores the default roles. They are in effect even before they are stored. */
   *bootstrapRoles(): Flow<void> {
-    yield* bootstrapRoles(this.parts.bootstrap, this.#send)
+    yield* bootstrapRoles(this.components.bootstrap, this.#send)
     this.#loaded.hasRoles = true
     yield* this.#defaults.write()
-    new FlowControlReconciler(this.parts.storage, this.#send).start()
-    const { member, advertised } = this.#surroundings ?? {}
-    const merging: Send = (method, path, object) => this.#ownRequest(method, path, object, patchTypes.merge)
-    if (member !== undefined && advertised !== undefined) new RealNodes(this.parts.storage, merging, advertised).start()
+    new FlowControlReconciler(this.components.storage, this.#send).start()
+    const { member, advertised } = this.#environment ?? {}
+    const sendMerge: LoopbackClient = (method, path, object) => this.#loopbackRequest(method, path, object, patchTypes.merge)
+    if (member !== undefined && advertised !== undefined) new RealNodeReconciler(this.components.storage, sendMerge, advertised).start()
   }
 
-  readonly #send: Send = (method, path, object) => this.#ownRequest(method, path, object, patchTypes.apply);
+  readonly #send: LoopbackClient = (method, path, object) => this.#loopbackRequest(method, path, object, patchTypes.apply);
 
-  *#ownRequest(method: ApiRequest['method'], path: string, object: object | undefined, patchType: string): Flow<number> {
+  *#loopbackRequest(method: ApiRequest['method'], path: string, object: object | undefined, patchType: string): Flow<number> {
     const contentType = method === 'PATCH' ? patchType : 'application/json'
     const body = object === undefined ? new Uint8Array(0) : new TextEncoder().encode(JSON.stringify(object))
     const response = yield* this.request(this.#ctx.self, { method, path, contentType, body }, requestTimeoutMs, 'loopback')
@@ -191,46 +197,48 @@ export class ApiServer {
   // HTTP --------------------------------------------------------------------------------------------
 
   httpRequest(request: HttpRequest): void {
-    if (this.#running.size >= requestsMax) {
-      respond(this.#ctx, request, { reply: errorReply(this.#ctx, errors.tooManyRequests()), warnings: [] }, undefined)
+    if (this.#activeRequests.size >= requestsMax) {
+      sendResponseNow(this.#ctx, request, { reply: errorReply(this.#ctx, errors.tooManyRequests()), warnings: [] }, undefined)
       return
     }
-    const running = this.#ctx.run(this.#serveHttp(request))
-    if (!running.done) this.#running.set(request.id, running)
+    const handle = this.#ctx.run(this.#serveHttp(request))
+    if (!handle.done) this.#activeRequests.set(request.id, handle)
   }
 
   /** Cancels the request of a client that has disconnected or stopped reading. */
-  httpGone(id: number): void {
-    this.#running.get(id)?.cancel()
-    this.#running.delete(id)
+  cancelHttpRequest(id: number): void {
+    this.#activeRequests.get(id)?.cancel()
+    this.#activeRequests.delete(id)
   }
 
   httpStalled(id: number): void {
-    this.httpGone(id)
+    this.cancelHttpRequest(id)
     this.#ctx.tell(this.#ctx.port(httpPort), 'abort', { ids: [id] })
   }
 
   *#serveHttp(request: HttpRequest): Flow<void> {
-    const stream = new StreamedAnswer(this.#ctx, request.id)
+    const stream = new ResponseStream(this.#ctx, request.id)
     try {
-      yield* this.#chain.serve(new Exchange({ by: 'http', request, stream }, incomingOfHttp(request, requestTimeoutMs)))
+      yield* this.#chain.serve(new Exchange({ by: 'http', request, stream }, requestFromHttp(request, requestTimeoutMs)))
     } finally {
-      this.#running.delete(request.id)
+      this.#activeRequests.delete(request.id)
     }
   }
 
   // Messages ----------------------------------------------------------------------------------------
 
-  *request(from: string, request: ApiRequest, leftMs: number, by: 'message' | 'loopback' = 'message'): Flow<ApiResponse | Refusal> {
-    const incoming = incomingOfMessage(from, request, Math.min(requestTimeoutMs, leftMs))
-    const answer = yield* this.#chain.serve(new Exchange({ by, from }, incoming))
-    return answer === undefined ? doubt('down', 'connection reset by peer') : { status: answer.reply.status, body: answer.reply.body }
+  *request(from: string, request: ApiRequest, remainingMs: number, by: 'message' | 'loopback' = 'message'): Flow<ApiResponse | Rejection> {
+    const incoming = requestFromMessage(from, request, Math.min(requestTimeoutMs, remainingMs))
+    const response = yield* this.#chain.serve(new Exchange({ by, from }, incoming))
+    return response === undefined
+      ? failIndefinitely('down', 'connection reset by peer')
+      : { status: response.reply.status, body: response.reply.body }
   }
 
-  *watch(turn: WatchTurn, from: string, request: ApiRequest): Flow<void | Refusal> {
-    const incoming = incomingOfMessage(from, request, requestTimeoutMs)
-    const refusal = yield* this.#chain.serve(new Exchange({ by: 'watch', from, open: () => turn.stream() }, incoming))
-    return refusal && statusRefusal(refusal.reply)
+  *watch(turn: WatchHandlerContext, from: string, request: ApiRequest): Flow<void | Rejection> {
+    const incoming = requestFromMessage(from, request, requestTimeoutMs)
+    const rejection = yield* this.#chain.serve(new Exchange({ by: 'watch', from, open: () => turn.stream() }, incoming))
+    return rejection && statusRejection(rejection.reply)
   }
 
   // Faults ------------------------------------------------------------------------------------------
@@ -238,13 +246,13 @@ export class ApiServer {
   /** Sets the injected faults. Each rule is applied to the already open watches once, when it is added. */
   setFaults(faults: ApiFaults | undefined): void {
     const ctx = this.#ctx
-    const added = faults?.rules.filter(({ id }) => !this.#rules.some(known => known.id === id)) ?? []
+    const added = faults?.rules.filter(({ id }) => !this.#rules.some(existing => existing.id === id)) ?? []
     this.#rules = faults?.rules ?? []
-    this.#chain.faults = faults && requestFaults({ ...this.parts, loaded: this.#loaded }, faults)
-    this.#watches.filter = faults && (watch => watchFaults(ctx, faults, faults.rules, watch))
+    this.#chain.faults = faults && requestFaults({ ...this.components, loaded: this.#loaded }, faults)
+    this.#watches.filter = faults && (watch => applyWatchFaults(ctx, faults, faults.rules, watch))
     for (const watch of added.length === 0 ? [] : [...this.#watches.all]) {
-      const befalling = watch.isOver ? undefined : watchFaults(ctx, faults as ApiFaults, added, watch)
-      if (befalling !== undefined) ctx.run(befalling)
+      const faultFlow = watch.isClosed ? undefined : applyWatchFaults(ctx, faults as ApiFaults, added, watch)
+      if (faultFlow !== undefined) ctx.run(faultFlow)
     }
   }
 
@@ -252,24 +260,24 @@ export class ApiServer {
 
   sendBookmarks(): void {
     this.#ctx.timer('bookmarks', 'real', bookmarkEveryMs)
-    this.#late.sendBookmarks()
+    this.#convertedWatches.sendBookmarks()
   }
 
-  #endWatches(): void {
-    const { status } = errors.tooOldForCache('0', String(this.parts.storage.cache.revision))
-    for (const audience of this.broadcast.audiences())
-      this.broadcast.end(audience, this.#outlet, audience.presentation.eventOf('ERROR', status))
+  #expireWatches(): void {
+    const { status } = errors.tooOldForCache('0', String(this.components.storage.cache.revision))
+    for (const watchGroup of this.broadcast.watcherGroups())
+      this.broadcast.end(watchGroup, this.#watchOutput, watchGroup.serializer.syntheticEvent('ERROR', status))
   }
 
   /** Ends all watches without an error, so that clients resume them here or on another server. */
   #dropWatches(): void {
     this.#ctx.log('the store does not answer: all watches end')
-    for (const audience of this.broadcast.audiences()) this.broadcast.end(audience, this.#outlet)
+    for (const watchGroup of this.broadcast.watcherGroups()) this.broadcast.end(watchGroup, this.#watchOutput)
   }
 
   /** Like upstream, ends the watches of a resource that was removed or redefined. Clients that still need one open it again. */
   #endWatchesOf(removed: readonly Resource[]): void {
-    for (const audience of this.broadcast.audiences())
-      if (removed.includes(audience.presentation.resource)) this.broadcast.end(audience, this.#outlet)
+    for (const watchGroup of this.broadcast.watcherGroups())
+      if (removed.includes(watchGroup.serializer.resource)) this.broadcast.end(watchGroup, this.#watchOutput)
   }
 }

@@ -3,52 +3,52 @@
 import { namedFilesPort } from '../../io/named-files/index.js'
 import { ask, type Flow, sleep } from '../../runtime/actor/index.js'
 import { readSettings } from '../yaml/index.js'
-import { authenticationOf } from './authentication/configuration.js'
+import { parseAuthenticationConfig } from './authentication/configuration.js'
 import type { RequestAuthenticator } from './authentication/request-authenticator.js'
 import type { ServerContext } from './context/context.js'
 import type { ApiserverSettings } from './options.js'
-import { encryptedResourcesOf } from './storage/encryption/configuration.js'
+import { parseEncryptionConfig } from './storage/encryption/configuration.js'
 import type { Storage } from './storage/storage.js'
 
-type Use = (value: unknown) => readonly string[]
+type ApplySettings = (value: unknown) => readonly string[]
 
 const readEveryMs = 5_000
 const readTimeoutMs = 5_000
 
 /** Polls the configuration files for which the flags enable reloading. */
-export function followSettings(
+export function watchSettingsFiles(
   { ctx, transformer }: Storage,
   authenticator: RequestAuthenticator,
   { encryption, authentication }: ApiserverSettings
 ): void {
-  const follow = (path: string | undefined, use: Use): void => void (path !== undefined && ctx.run(followFile(ctx, path, use)))
-  follow(encryption?.file, value => {
-    const read = encryptedResourcesOf(value)
-    if (read.ok) transformer.use(read.sealings)
-    return read.ok ? [] : read.faults
+  const watch = (path: string | undefined, apply: ApplySettings): void => void (path !== undefined && ctx.run(pollFile(ctx, path, apply)))
+  watch(encryption?.file, value => {
+    const result = parseEncryptionConfig(value)
+    if (result.ok) transformer.configure(result.encryptedResources)
+    return result.ok ? [] : result.errors
   })
-  follow(authentication?.file, value => {
-    const read = authenticationOf(value)
-    if (read.ok) authenticator.use(read.configuration)
-    return read.ok ? [] : read.faults
+  watch(authentication?.file, value => {
+    const result = parseAuthenticationConfig(value)
+    if (result.ok) authenticator.reconfigure(result.configuration)
+    return result.ok ? [] : result.faults
   })
 }
 
-/** `use` receives the parsed content of the file and returns its validation errors. */
-function* followFile(ctx: ServerContext, path: string, use: Use): Flow<void> {
-  for (let before = ''; ; yield* sleep('real', readEveryMs)) {
-    const read = yield* ask(ctx.port(namedFilesPort), readTimeoutMs, 'read', { path })
-    const text = read.ok ? read.value : `# ${read.error.detail}`
-    if (text === before) continue
-    before = text
-    const faults = read.ok ? used(text, use) : [read.error.detail]
-    if (faults.length > 0) ctx.log('settings refused', { path, faults })
+/** `apply` receives the parsed content of the file and returns its validation errors. */
+function* pollFile(ctx: ServerContext, path: string, apply: ApplySettings): Flow<void> {
+  for (let previousText = ''; ; yield* sleep('real', readEveryMs)) {
+    const result = yield* ask(ctx.port(namedFilesPort), readTimeoutMs, 'read', { path })
+    const text = result.ok ? result.value : `# ${result.error.detail}`
+    if (text === previousText) continue
+    previousText = text
+    const problems = result.ok ? parseAndApply(text, apply) : [result.error.detail]
+    if (problems.length > 0) ctx.log('settings refused', { path, faults: problems })
   }
 }
 
-function used(text: string, use: Use): readonly string[] {
+function parseAndApply(text: string, apply: ApplySettings): readonly string[] {
   try {
-    return use(readSettings(text))
+    return apply(readSettings(text))
   } catch (error) {
     return [error instanceof Error ? error.message : String(error)]
   }

@@ -7,9 +7,9 @@
 import { httpPort } from '../../io/http/index.js'
 import { resourcesPort } from '../../io/resources/index.js'
 import type { SocketAddress } from '../../io/sockets/index.js'
-import { ask, type Facts, type Flow, sleep } from '../../runtime/actor/index.js'
-import { resourceOf, versionOf } from '../gates/index.js'
-import { awaitFamilyFault } from './bootstrap/primary-ip-family.js'
+import { type ActorFacts, ask, type Flow, sleep } from '../../runtime/actor/index.js'
+import { versionedResourceName, versionOf } from '../gates/index.js'
+import { checkStoredServiceRanges } from './bootstrap/primary-ip-family.js'
 import type { NameServer, ServerContext } from './context/context.js'
 import type { ServerOptions } from './options.js'
 import { bodyBytesMax } from './request/incoming.js'
@@ -55,15 +55,15 @@ const listenRetryMs = 50
 const listenTriesMax = 100
 
 export function* runApiServerStartup(ctx: ServerContext, server: ApiServer, options: ApiServerStartupOptions): Flow<void> {
-  let facts: Facts = {}
-  const publish = (newFacts: Facts): void => {
+  let facts: ActorFacts = {}
+  const publish = (newFacts: ActorFacts): void => {
     facts = { ...facts, ...newFacts }
     ctx.show(facts)
   }
-  server.parts.registry.later.onChange = (laterVersion, names) => publish({ laterVersion, laterFeatures: names.join(' ') })
+  server.components.registry.newerFeatures.onChange = (laterVersion, names) => publish({ laterVersion, laterFeatures: names.join(' ') })
 
   // The schemas are loaded before the server listens, because an earlier request would not be checked against them.
-  const name = resourceOf(versionOf(server.parts.gates), 'schemas.json')
+  const name = versionedResourceName(versionOf(server.components.gates), 'schemas.json')
   const schemas = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name })
   if (!schemas.ok) return ctx.stop(`no schemas: ${schemas.error.detail}`)
   server.useSchemas(schemas.value)
@@ -71,7 +71,7 @@ export function* runApiServerStartup(ctx: ServerContext, server: ApiServer, opti
   const endpoint = options.listen === undefined ? undefined : yield* openListeners(ctx, options.listen, options)
   if (options.listen !== undefined && endpoint === undefined) return
 
-  const problem = yield* awaitFamilyFault(server.parts.bootstrap, options.isRouted === true, options.network !== undefined)
+  const problem = yield* checkStoredServiceRanges(server.components.bootstrap, options.isRouted === true, options.network !== undefined)
   if (problem !== undefined) return publish({ ...endpoint, ready: false, fatal: true, problem })
 
   const { rootCaPem, nameServer, hasNodes = true, advertised, runtimeClasses, network } = options

@@ -1,18 +1,18 @@
 // Compiles the source of a CEL expression into a program. Compilation errors have the same messages as upstream's.
 
 import type { Gates } from '../gates/index.js'
-import { type Checked, check, type Messages, type Variables } from './checking/checker.js'
-import { literalFaults } from './checking/literals.js'
+import { type CheckedExpression, type MessageTypeLookup, typeCheck, type VariableTypes } from './checking/checker.js'
+import { validateLiterals } from './checking/literals.js'
 import type { Type } from './checking/typing.js'
-import { TooComplex } from './checking/unifier.js'
-import { estimateCost, type SizeAt } from './cost/estimator.js'
+import { TypeTooComplexError } from './checking/unifier.js'
+import { estimateCost, type MaxSizeLookup } from './cost/estimator.js'
 import { compilePattern } from './library/patterns.js'
 import { compileProgram, type Program } from './running/program.js'
 import type { Expression } from './syntax/expression.js'
 import { parse } from './syntax/parser.js'
-import { formatFaults, SyntaxFault } from './syntax/source.js'
+import { CelSyntaxError, formatSourceErrors } from './syntax/source.js'
 
-export interface Compiled {
+export interface CompiledExpression {
   readonly program: Program
   readonly type: Type
   /** The estimated worst-case cost of one evaluation. */
@@ -21,15 +21,15 @@ export interface Compiled {
   readonly variables: ReadonlySet<string>
 }
 
-export type CompileResult = { readonly ok: true; readonly compiled: Compiled } | { readonly ok: false; readonly fault: string }
+export type CompileResult = { readonly ok: true; readonly compiled: CompiledExpression } | { readonly ok: false; readonly error: string }
 
-export interface Purpose {
-  readonly variables: Variables
+export interface CompileOptions {
+  readonly variables: VariableTypes
   /** The required type of the result. If it is absent, any type is allowed. */
-  readonly gives?: Type['kind']
-  readonly sizeAt: SizeAt
+  readonly resultKind?: Type['kind']
+  readonly sizeAt: MaxSizeLookup
   /** The object types that the expression may construct with a message literal. */
-  readonly messages?: Messages
+  readonly messageTypes?: MessageTypeLookup
   /** Whether the macro `cel.bind(name, value, expression)` is available. */
   readonly hasBindings?: boolean
   /**
@@ -39,35 +39,39 @@ export interface Purpose {
   readonly gates?: Gates | undefined
 }
 
-export function compileExpression(source: string, purpose: Purpose): CompileResult {
+export function compileExpression(source: string, options: CompileOptions): CompileResult {
   try {
-    return compile(source, purpose)
+    return compile(source, options)
   } catch (error) {
-    if (error instanceof TooComplex) return { ok: false, fault: 'compilation failed: the types of the expression are too complex to check' }
+    if (error instanceof TypeTooComplexError)
+      return { ok: false, error: 'compilation failed: the types of the expression are too complex to check' }
     throw error
   }
 }
 
-function compile(source: string, { variables, gives, sizeAt, messages, hasBindings = false, gates }: Purpose): CompileResult {
-  const read = readExpression(source, hasBindings, gates)
-  if (typeof read === 'string') return { ok: false, fault: `compilation failed: ${read}` }
-  const { checked, faults } = check(read, variables, messages, gates)
-  const all = faults.length > 0 ? faults : literalFaults(checked)
-  if (all.length > 0) return { ok: false, fault: `compilation failed: ${formatFaults(source, all)}` }
-  if (gives !== undefined && checked.type.kind !== gives) {
-    return { ok: false, fault: gives === 'bool' ? 'cel expression must evaluate to a bool' : `must evaluate to a ${gives}` }
+function compile(
+  source: string,
+  { variables, resultKind, sizeAt, messageTypes, hasBindings = false, gates }: CompileOptions
+): CompileResult {
+  const parsed = tryParse(source, hasBindings, gates)
+  if (typeof parsed === 'string') return { ok: false, error: `compilation failed: ${parsed}` }
+  const { checked, errors: typeErrors } = typeCheck(parsed, variables, messageTypes, gates)
+  const errors = typeErrors.length > 0 ? typeErrors : validateLiterals(checked)
+  if (errors.length > 0) return { ok: false, error: `compilation failed: ${formatSourceErrors(source, errors)}` }
+  if (resultKind !== undefined && checked.type.kind !== resultKind) {
+    return { ok: false, error: resultKind === 'bool' ? 'cel expression must evaluate to a bool' : `must evaluate to a ${resultKind}` }
   }
-  const pattern = patternFault(checked)
-  if (pattern !== undefined) return { ok: false, fault: `program instantiation failed: ${pattern}` }
+  const regexError = findRegexError(checked)
+  if (regexError !== undefined) return { ok: false, error: `program instantiation failed: ${regexError}` }
   const program = compileProgram(checked, Object.keys(variables))
   return { ok: true, compiled: { program, type: checked.type, costMax: estimateCost(checked, sizeAt), variables: checked.variables } }
 }
 
-function readExpression(source: string, hasBindings: boolean, gates: Gates | undefined): Expression | string {
+function tryParse(source: string, hasBindings: boolean, gates: Gates | undefined): Expression | string {
   try {
     return parse(source, hasBindings, gates)
   } catch (error) {
-    if (error instanceof SyntaxFault) return formatFaults(source, [error.fault])
+    if (error instanceof CelSyntaxError) return formatSourceErrors(source, [error.sourceError])
     throw error
   }
 }
@@ -76,10 +80,10 @@ function readExpression(source: string, hasBindings: boolean, gates: Gates | und
  * Returns the error of the first invalid regex literal passed to `find` or `findAll`. Such literals are compiled ahead
  * of evaluation, so they must be valid.
  */
-function patternFault({ overloads }: Checked): string | undefined {
+function findRegexError({ overloads }: CheckedExpression): string | undefined {
   for (const call of overloads.keys()) {
     if (call.kind !== 'call' || (call.name !== 'find' && call.name !== 'findAll')) continue
-    const [pattern] = call.parts
+    const [pattern] = call.args
     const compiled = pattern?.kind === 'literal' && typeof pattern.value === 'string' ? compilePattern(pattern.value) : undefined
     if (typeof compiled === 'string') return compiled
   }

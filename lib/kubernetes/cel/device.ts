@@ -7,13 +7,13 @@ import { getOwn, setOwn } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
 import { parseQuantity } from '../object/index.js'
 import { mapOf, type Type, types } from './checking/typing.js'
-import { type Compiled, compileExpression } from './compile.js'
-import { typeNames } from './library/index.js'
-import { Amount } from './library/quantities.js'
-import { parseVersion } from './library/versions.js'
+import { type CompiledExpression, compileExpression } from './compile.js'
+import { typesByName } from './library/index.js'
+import { QuantityValue } from './library/quantities.js'
+import { parseSemver } from './library/versions.js'
 import { evaluationCostMax } from './limits.js'
-import { CostExceeded, Meter } from './values/meter.js'
-import { Dictionary, type Entry, Failure, type Key, type Value } from './values/value.js'
+import { CostExceeded, CostMeter } from './values/meter.js'
+import { ErrorValue, type MapEntry, type MapKey, MapValue, type Value } from './values/value.js'
 
 /** The fields of a device in a ResourceSlice that a selector can read. */
 export interface SelectableDevice {
@@ -30,16 +30,16 @@ export interface DeviceValue {
 }
 
 export type DeviceSelectorResult =
-  | { readonly ok: true; readonly selector: CompiledSelector }
-  | { readonly ok: false; readonly fault: string; readonly isCostly?: true }
+  | { readonly ok: true; readonly selector: CompiledDeviceSelector }
+  | { readonly ok: false; readonly error: string; readonly exceedsCostLimit?: true }
 
 const { string, dyn } = types
 const fields: Readonly<Record<string, Type>> = {
   driver: string,
   attributes: mapOf(string, mapOf(string, dyn)),
-  capacity: mapOf(string, mapOf(string, typeNames.Quantity as Type))
+  capacity: mapOf(string, mapOf(string, typesByName.Quantity as Type))
 }
-const deviceType: Type = { kind: 'object', name: 'kubernetes.DRADevice', parts: [], field: name => getOwn(fields, name) }
+const deviceType: Type = { kind: 'object', name: 'kubernetes.DRADevice', parameters: [], field: name => getOwn(fields, name) }
 const shareableType: Type = { ...deviceType, field: name => (name === 'allowMultipleAllocations' ? types.bool : getOwn(fields, name)) }
 
 // The size limits that the API enforces on a device.
@@ -61,15 +61,15 @@ export function compileDeviceSelector(expression: string, gates?: Gates): Device
   if (!result.ok) return result
   const { compiled } = result
   const { kind, name } = compiled.type
-  if (kind !== 'bool' && kind !== 'dyn') return { ok: false, fault: `must evaluate to bool or the unknown type, not ${name}` }
-  if (compiled.costMax > evaluationCostMax) return { ok: false, fault: 'too complex, exceeds cost limit', isCostly: true }
-  return { ok: true, selector: new CompiledSelector(compiled) }
+  if (kind !== 'bool' && kind !== 'dyn') return { ok: false, error: `must evaluate to bool or the unknown type, not ${name}` }
+  if (compiled.costMax > evaluationCostMax) return { ok: false, error: 'too complex, exceeds cost limit', exceedsCostLimit: true }
+  return { ok: true, selector: new CompiledDeviceSelector(compiled) }
 }
 
-export class CompiledSelector {
-  readonly #compiled: Compiled
+export class CompiledDeviceSelector {
+  readonly #compiled: CompiledExpression
 
-  constructor(compiled: Compiled) {
+  constructor(compiled: CompiledExpression) {
     this.#compiled = compiled
   }
 
@@ -78,15 +78,15 @@ export class CompiledSelector {
     const device = dictionary({
       driver,
       allowMultipleAllocations,
-      attributes: byDomain(driver, attributes, attributeValue),
-      capacity: byDomain(driver, capacity, ({ value = '' }) => {
+      attributes: groupByDomain(driver, attributes, attributeValue),
+      capacity: groupByDomain(driver, capacity, ({ value = '' }) => {
         const parsed = parseQuantity(value)
-        return parsed.ok ? new Amount(parsed.quantity) : new Failure(parsed.fault)
+        return parsed.ok ? new QuantityValue(parsed.quantity) : new ErrorValue(parsed.fault)
       })
     })
     try {
-      const result = this.#compiled.program.run({ device }, new Meter(evaluationCostMax))
-      if (result instanceof Failure) return result.text
+      const result = this.#compiled.program.run({ device }, new CostMeter(evaluationCostMax))
+      if (result instanceof ErrorValue) return result.text
       return typeof result === 'boolean' ? result : 'CEL result could not be converted to bool'
     } catch (error) {
       if (error instanceof CostExceeded) return error.message
@@ -97,32 +97,34 @@ export class CompiledSelector {
 
 function attributeValue({ bool, int, string: text, version }: DeviceValue): Value {
   if (int !== undefined) return BigInt(int)
-  return bool ?? text ?? (version === undefined ? new Failure('unsupported attribute value') : parseVersion(version))
+  return bool ?? text ?? (version === undefined ? new ErrorValue('unsupported attribute value') : parseSemver(version))
 }
 
 /**
  * Groups attributes or capacities by domain. An unqualified name belongs to the driver's domain. Looking up an unknown
  * domain yields an empty map instead of an error.
  */
-function byDomain<T>(driver: string, properties: Readonly<Record<string, T>>, read: (property: T) => Value): Dictionary {
+function groupByDomain<T>(driver: string, properties: Readonly<Record<string, T>>, read: (property: T) => Value): MapValue {
   const domains: Record<string, Record<string, Value>> = {}
   for (const [name, property] of Object.entries(properties)) {
-    const at = name.indexOf('/')
-    const domain = at < 0 ? driver : name.slice(0, at)
-    const known = getOwn(domains, domain) ?? {}
-    setOwn(known, name.slice(at + 1), read(property))
-    setOwn(domains, domain, known)
+    const slashIndex = name.indexOf('/')
+    const domain = slashIndex < 0 ? driver : name.slice(0, slashIndex)
+    const domainValues = getOwn(domains, domain) ?? {}
+    setOwn(domainValues, name.slice(slashIndex + 1), read(property))
+    setOwn(domains, domain, domainValues)
   }
-  return new Domains(entriesOf(Object.fromEntries(Object.entries(domains).map(([domain, known]) => [domain, dictionary(known)]))))
+  return new DomainMap(
+    entriesOf(Object.fromEntries(Object.entries(domains).map(([domain, domainValues]) => [domain, dictionary(domainValues)])))
+  )
 }
 
-class Domains extends Dictionary {
+class DomainMap extends MapValue {
   override at(key: Value): Value {
     return this.get(key) ?? empty
   }
 }
 
-const entriesOf = (values: Readonly<Record<string, Value>>): ReadonlyMap<Key, Entry> =>
+const entriesOf = (values: Readonly<Record<string, Value>>): ReadonlyMap<MapKey, MapEntry> =>
   new Map(Object.entries(values).map(([key, value]) => [key, { key, value }]))
-const dictionary = (values: Readonly<Record<string, Value>>): Dictionary => new Dictionary(entriesOf(values))
+const dictionary = (values: Readonly<Record<string, Value>>): MapValue => new MapValue(entriesOf(values))
 const empty = dictionary({})

@@ -6,10 +6,10 @@
 import { getOwn } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
 import { deepEqual, type FieldError, field, isMap, writeJson } from '../object/index.js'
-import { compileRule, type Rule } from './rule.js'
-import { itemsOf, type RuleSchema, valuesOf } from './schema/json-schema.js'
+import { compileRule, type ValidationRule } from './rule.js'
+import { itemSchemaOf, mapValueSchemaOf, type RuleSchema } from './schema/json-schema.js'
 
-export interface ObjectQuestion {
+export interface ObjectRulesInput {
   readonly object: unknown
   /** The object before the update, or undefined on create. */
   readonly old?: unknown
@@ -17,8 +17,8 @@ export interface ObjectQuestion {
   readonly path?: string
 }
 
-export interface ObjectAnswer {
-  readonly faults: readonly FieldError[]
+export interface ObjectRulesResult {
+  readonly errors: readonly FieldError[]
   /**
    * Violations on values that the update did not change (validation ratcheting). They are returned to the client as
    * warnings and do not reject the update.
@@ -28,51 +28,52 @@ export interface ObjectAnswer {
 }
 
 export interface ObjectRules {
-  evaluate(question: ObjectQuestion): ObjectAnswer
+  evaluate(input: ObjectRulesInput): ObjectRulesResult
 }
 
 /** Returns undefined if the schema has no rules. */
 export function rulesOf(schema: RuleSchema, gates?: Gates): ObjectRules | undefined {
-  const node = nodeOf(schema, true, gates)
+  const node = buildRuleNode(schema, true, gates)
   if (node === undefined) return undefined
   return {
     evaluate: ({ object, old, budget, path = '' }) => {
-      const visit = new Visit(budget)
-      visit.value(node, { value: object, old: old ?? undefined, path, isUnchanged: () => old !== undefined && deepEqual(object, old) })
-      return { faults: visit.faults, warnings: visit.warnings, budget: visit.budget }
+      const visitor = new RuleVisitor(budget)
+      visitor.value(node, { value: object, old: old ?? undefined, path, isUnchanged: () => old !== undefined && deepEqual(object, old) })
+      return { errors: visitor.errors, warnings: visitor.warnings, budget: visitor.budget }
     }
   }
 }
 
 /** A schema node that has rules, or has descendants with rules. */
-interface Node {
+interface RuleNode {
   readonly schema: RuleSchema
-  readonly rules: () => readonly (Rule | readonly FieldError[])[]
-  readonly fields: ReadonlyMap<string, Node>
-  readonly values: Node | undefined
-  readonly items: Node | undefined
+  readonly rules: () => readonly (ValidationRule | readonly FieldError[])[]
+  readonly fields: ReadonlyMap<string, RuleNode>
+  readonly values: RuleNode | undefined
+  readonly items: RuleNode | undefined
 }
 
-function nodeOf(schema: RuleSchema, isObject: boolean, gates: Gates | undefined): Node | undefined {
-  const part = (inner: RuleSchema | undefined): Node | undefined => (inner === undefined ? undefined : nodeOf(inner, false, gates))
-  const fields = new Map<string, Node>()
+function buildRuleNode(schema: RuleSchema, isObject: boolean, gates: Gates | undefined): RuleNode | undefined {
+  const buildChild = (inner: RuleSchema | undefined): RuleNode | undefined =>
+    inner === undefined ? undefined : buildRuleNode(inner, false, gates)
+  const fields = new Map<string, RuleNode>()
   for (const [name, property] of Object.entries(schema.properties ?? {})) {
-    const node = part(property)
+    const node = buildChild(property)
     if (node !== undefined) fields.set(name, node)
   }
-  const [values, items] = [part(valuesOf(schema)), part(itemsOf(schema))]
-  const texts = schema['x-kubernetes-validations'] ?? []
-  if (texts.length === 0 && fields.size === 0 && values === undefined && items === undefined) return undefined
-  let compiled: readonly (Rule | readonly FieldError[])[] | undefined
+  const [values, items] = [buildChild(mapValueSchemaOf(schema)), buildChild(itemSchemaOf(schema))]
+  const ruleSpecs = schema['x-kubernetes-validations'] ?? []
+  if (ruleSpecs.length === 0 && fields.size === 0 && values === undefined && items === undefined) return undefined
+  let compiled: readonly (ValidationRule | readonly FieldError[])[] | undefined
   const compile = () =>
-    texts.map(rule => {
+    ruleSpecs.map(rule => {
       const result = compileRule({ schema, rule, isObject, gates })
-      return result.ok ? result.rule : result.faults
+      return result.ok ? result.rule : result.errors
     })
   return { schema, fields, values, items, rules: () => (compiled ??= compile()) }
 }
 
-interface Visited {
+interface VisitedValue {
   readonly value: unknown
   /** The previous value, or undefined if the value is new or cannot be matched to a previous one. */
   readonly old: unknown
@@ -83,8 +84,8 @@ interface Visited {
 
 type Json = Readonly<Record<string, unknown>>
 
-class Visit {
-  readonly faults: FieldError[] = []
+class RuleVisitor {
+  readonly errors: FieldError[] = []
   readonly warnings: FieldError[] = []
   budget: number
 
@@ -92,58 +93,58 @@ class Visit {
     this.budget = budget
   }
 
-  value(node: Node, visited: Visited): void {
+  value(node: RuleNode, visited: VisitedValue): void {
     const { value } = visited
     if (value === null || value === undefined || this.budget < 0) return
-    this.#ask(node, visited)
-    if (Array.isArray(value)) this.#items(node, value, visited)
-    else if (isMap(value)) this.#fields(node, value, visited)
+    this.#evaluateRules(node, visited)
+    if (Array.isArray(value)) this.#visitItems(node, value, visited)
+    else if (isMap(value)) this.#visitFields(node, value, visited)
   }
 
-  #ask(node: Node, { value, old, path, isUnchanged }: Visited): void {
+  #evaluateRules(node: RuleNode, { value, old, path, isUnchanged }: VisitedValue): void {
     for (const rule of node.rules()) {
       if (this.budget < 0) return
       if (!('evaluate' in rule)) {
-        for (const { message } of rule) this.faults.push(field.invalid(path, node.schema.type ?? '', `rule compile error: ${message}`))
+        for (const { message } of rule) this.errors.push(field.invalid(path, node.schema.type ?? '', `rule compile error: ${message}`))
         continue
       }
-      const { fault, budget, isBroken } = rule.evaluate({ self: value, oldSelf: old, budget: this.budget, path })
+      const { error, budget, isViolated } = rule.evaluate({ self: value, oldSelf: old, budget: this.budget, path })
       this.budget = budget
-      if (fault === undefined) continue
-      if (isBroken && !rule.isTransition && isUnchanged()) this.warnings.push(fault)
-      else this.faults.push(fault)
+      if (error === undefined) continue
+      if (isViolated && !rule.isTransition && isUnchanged()) this.warnings.push(error)
+      else this.errors.push(error)
     }
   }
 
-  #fields(node: Node, value: Json, { old, path, isUnchanged }: Visited): void {
+  #visitFields(node: RuleNode, value: Json, { old, path, isUnchanged }: VisitedValue): void {
     const before = isMap(old) ? old : undefined
-    for (const [name, part] of Object.entries(value)) {
-      const known = node.fields.get(name)
-      const inner = known ?? node.values
+    for (const [name, fieldValue] of Object.entries(value)) {
+      const fieldNode = node.fields.get(name)
+      const inner = fieldNode ?? node.values
       if (inner === undefined) continue
-      const was = before !== undefined && Object.hasOwn(before, name) ? before[name] : undefined
+      const oldValue = before !== undefined && Object.hasOwn(before, name) ? before[name] : undefined
       this.value(inner, {
-        value: part,
-        old: was,
-        path: known === undefined ? field.at(path, name) : field.child(path, name),
-        isUnchanged: was === undefined ? isUnchanged : () => deepEqual(part, was)
+        value: fieldValue,
+        old: oldValue,
+        path: fieldNode === undefined ? field.at(path, name) : field.child(path, name),
+        isUnchanged: oldValue === undefined ? isUnchanged : () => deepEqual(fieldValue, oldValue)
       })
     }
   }
 
   /** Items can be matched to their previous values only if the list has map keys. */
-  #items({ schema, items }: Node, value: readonly unknown[], { old, path, isUnchanged }: Visited): void {
+  #visitItems({ schema, items }: RuleNode, value: readonly unknown[], { old, path, isUnchanged }: VisitedValue): void {
     if (items === undefined) return
     const keys = schema['x-kubernetes-list-type'] === 'map' ? schema['x-kubernetes-list-map-keys'] : undefined
     const identity = (item: unknown): string => writeJson((keys ?? []).map(key => (isMap(item) ? (getOwn(item, key) ?? null) : null)))
     const before = new Map(keys === undefined || !Array.isArray(old) ? [] : old.map(item => [identity(item), item]))
     for (const [index, item] of value.entries()) {
-      const was = before.size === 0 ? undefined : before.get(identity(item))
+      const oldValue = before.size === 0 ? undefined : before.get(identity(item))
       this.value(items, {
         value: item,
-        old: was,
+        old: oldValue,
         path: field.at(path, index),
-        isUnchanged: was === undefined ? isUnchanged : () => deepEqual(item, was)
+        isUnchanged: oldValue === undefined ? isUnchanged : () => deepEqual(item, oldValue)
       })
     }
   }

@@ -6,19 +6,19 @@
 import { defaultGates, type Gates } from '../gates/index.js'
 import { type FieldError, field } from '../object/index.js'
 import { optionalOf } from './checking/typing.js'
-import { type Compiled, compileExpression, type Purpose } from './compile.js'
+import { type CompiledExpression, type CompileOptions, compileExpression } from './compile.js'
 import { parseFieldPath } from './field-path.js'
 import { evaluationCostMax, messageBytesMax } from './limits.js'
-import { readData } from './schema/data.js'
-import { declarationOf, requestBytesMax, sizeWithin } from './schema/declaration.js'
-import type { RuleSchema, RuleText } from './schema/json-schema.js'
-import { CostExceeded, Meter } from './values/meter.js'
-import { Failure, nothing, Optional, type Value } from './values/value.js'
+import { jsonToValue } from './schema/data.js'
+import { declarationOf, maxSizeAtPath, requestBytesMax } from './schema/declaration.js'
+import type { RuleSchema, ValidationRuleSpec } from './schema/json-schema.js'
+import { CostExceeded, CostMeter } from './values/meter.js'
+import { ErrorValue, emptyOptional, Optional, type Value } from './values/value.js'
 
-export interface RuleRequest {
+export interface RuleCompileOptions {
   /** The schema of the value that the rule applies to. */
   readonly schema: RuleSchema
-  readonly rule: RuleText
+  readonly rule: ValidationRuleSpec
   readonly gates?: Gates | undefined
   /** Whether the value is a whole API object, with a kind and a name. */
   readonly isObject?: boolean
@@ -26,9 +26,11 @@ export interface RuleRequest {
   readonly path?: string
 }
 
-export type RuleResult = { readonly ok: true; readonly rule: Rule } | { readonly ok: false; readonly faults: readonly FieldError[] }
+export type RuleCompileResult =
+  | { readonly ok: true; readonly rule: ValidationRule }
+  | { readonly ok: false; readonly errors: readonly FieldError[] }
 
-export interface Rule {
+export interface ValidationRule {
   /** Whether this is a transition rule, which is a rule that references `oldSelf`. */
   readonly isTransition: boolean
   /** The estimated worst-case cost of one evaluation, based on the size limits in the schema. */
@@ -36,10 +38,10 @@ export interface Rule {
   readonly messageCostMax: number
   /** The number of values of the rule's schema that fit into one request. It applies if the schema sets no limit. */
   readonly countMax: number
-  evaluate(question: Question): Answer
+  evaluate(input: RuleInput): RuleOutcome
 }
 
-export interface Question {
+export interface RuleInput {
   readonly self: unknown
   /** The previous value, or undefined if there was none. */
   readonly oldSelf?: unknown
@@ -49,40 +51,40 @@ export interface Question {
   readonly path?: string
 }
 
-export interface Answer {
+export interface RuleOutcome {
   /** This is undefined if the rule holds or does not apply. */
-  readonly fault?: FieldError
+  readonly error?: FieldError
   /** True if the value violates the rule. It is false if the rule holds or could not be evaluated. */
-  readonly isBroken: boolean
+  readonly isViolated: boolean
   /** The remaining cost budget. If it is negative, no further rules are evaluated. */
   readonly budget: number
 }
 
-export function compileRule({ schema, rule, isObject = false, path = '', gates = defaultGates }: RuleRequest): RuleResult {
-  const invalid = (name: string, detail: string): RuleResult => ({
+export function compileRule({ schema, rule, isObject = false, path = '', gates = defaultGates }: RuleCompileOptions): RuleCompileResult {
+  const invalid = (name: string, detail: string): RuleCompileResult => ({
     ok: false,
-    faults: [field.invalid(field.child(path, name), printed(rule), detail)]
+    errors: [field.invalid(field.child(path, name), withGoFieldNames(rule), detail)]
   })
   const declaration = declarationOf(schema, isObject || schema['x-kubernetes-embedded-resource'] === true)
   if (declaration === undefined) return invalid('rule', 'unable to convert structural schema to CEL declarations')
   const { type } = declaration
   const oldSelf = rule.optionalOldSelf === true ? optionalOf(type) : type
-  const purpose: Omit<Purpose, 'gives'> = {
+  const options: Omit<CompileOptions, 'resultKind'> = {
     variables: { self: type, oldSelf },
     gates,
-    sizeAt: steps => sizeWithin(declaration, steps, gates.has('CELBoundedNames'))
+    sizeAt: steps => maxSizeAtPath(declaration, steps, gates.has('CELBoundedNames'))
   }
-  const compiled = compileExpression(rule.rule, { ...purpose, gives: 'bool' })
-  if (!compiled.ok) return invalid('rule', compiled.fault)
+  const compiled = compileExpression(rule.rule, { ...options, resultKind: 'bool' })
+  if (!compiled.ok) return invalid('rule', compiled.error)
   const { messageExpression = '' } = rule
-  const message = messageExpression === '' ? undefined : compileExpression(messageExpression, { ...purpose, gives: 'string' })
-  if (message?.ok === false) return invalid('messageExpression', `messageExpression ${message.fault}`)
+  const message = messageExpression === '' ? undefined : compileExpression(messageExpression, { ...options, resultKind: 'string' })
+  if (message?.ok === false) return invalid('messageExpression', `messageExpression ${message.error}`)
   const countMax = Math.floor(requestBytesMax / (declaration.bytesMin + 1))
   return { ok: true, rule: new CompiledRule({ schema, rule, isObject, gates }, compiled.compiled, message?.compiled, countMax) }
 }
 
 /** Uses the field names of the Go struct, which appear in upstream's error messages. */
-const printed = (rule: RuleText): object => ({
+const withGoFieldNames = (rule: ValidationRuleSpec): object => ({
   Rule: rule.rule,
   Message: rule.message ?? '',
   MessageExpression: rule.messageExpression ?? '',
@@ -94,27 +96,32 @@ const printed = (rule: RuleText): object => ({
 const outOfBudget = 'running out of cost budget, no further validation rules will be run'
 
 /** The value and the actual cost of one evaluation. */
-interface Result {
+interface EvaluationResult {
   readonly value: Value
   readonly cost: number
   readonly isTooCostly: boolean
 }
 
-class CompiledRule implements Rule {
+class CompiledRule implements ValidationRule {
   readonly isTransition: boolean
   readonly costMax: number
   readonly messageCostMax: number
   readonly countMax: number
   readonly #schema: RuleSchema
-  readonly #text: RuleText
+  readonly #spec: ValidationRuleSpec
   readonly #isObject: boolean
   readonly #gates: Gates | undefined
-  readonly #rule: Compiled
-  readonly #message: Compiled | undefined
+  readonly #rule: CompiledExpression
+  readonly #message: CompiledExpression | undefined
 
-  constructor({ schema, rule, isObject = false, gates }: RuleRequest, compiled: Compiled, message: Compiled | undefined, countMax: number) {
+  constructor(
+    { schema, rule, isObject = false, gates }: RuleCompileOptions,
+    compiled: CompiledExpression,
+    message: CompiledExpression | undefined,
+    countMax: number
+  ) {
     this.#schema = schema
-    this.#text = rule
+    this.#spec = rule
     this.#isObject = isObject
     this.#gates = gates
     this.#rule = compiled
@@ -125,74 +132,86 @@ class CompiledRule implements Rule {
     this.countMax = countMax
   }
 
-  evaluate({ self, oldSelf, budget, path = '' }: Question): Answer {
+  evaluate({ self, oldSelf, budget, path = '' }: RuleInput): RuleOutcome {
     const hasOld = oldSelf !== undefined && oldSelf !== null
-    if (self === undefined || self === null || (this.isTransition && !hasOld && this.#text.optionalOldSelf !== true)) {
-      return { isBroken: false, budget }
+    if (self === undefined || self === null || (this.isTransition && !hasOld && this.#spec.optionalOldSelf !== true)) {
+      return { isViolated: false, budget }
     }
-    const failed = (detail: string, left: number): Answer => ({
-      isBroken: false,
-      budget: left,
-      fault: field.invalid(path, this.#schema.type ?? '', detail)
+    const failed = (detail: string, remainingBudget: number): RuleOutcome => ({
+      isViolated: false,
+      budget: remainingBudget,
+      error: field.invalid(path, this.#schema.type ?? '', detail)
     })
     if (budget <= 0) return failed(`validation failed due to ${outOfBudget}`, -1)
     const variables = this.#variables(self, hasOld ? oldSelf : undefined)
     const { value, cost, isTooCostly } = evaluate(this.#rule, variables, this.#gates)
-    const left = budget - cost
-    if (left < 0) return failed(`validation failed due to ${outOfBudget}`, -1)
-    const said = this.#text.message?.trim() || this.#text.rule.trim()
+    const remainingBudget = budget - cost
+    if (remainingBudget < 0) return failed(`validation failed due to ${outOfBudget}`, -1)
+    const ruleDescription = this.#spec.message?.trim() || this.#spec.rule.trim()
     if (isTooCostly) {
-      const why = (value as Failure).text
-      return failed(`'${why}': no further validation rules will be run due to call cost exceeds limit for rule: ${said}`, -1)
+      const errorText = (value as ErrorValue).text
+      return failed(
+        `'${errorText}': no further validation rules will be run due to call cost exceeds limit for rule: ${ruleDescription}`,
+        -1
+      )
     }
-    if (value instanceof Failure) {
+    if (value instanceof ErrorValue) {
       const isMismatch = value.text.startsWith('no such overload')
       const detail = 'call arguments did not match a supported operator, function or macro signature for rule'
-      return failed(isMismatch ? `'${value.text}': ${detail}: ${said}` : `${value.text} evaluating rule: ${said}`, left)
+      return failed(
+        isMismatch ? `'${value.text}': ${detail}: ${ruleDescription}` : `${value.text} evaluating rule: ${ruleDescription}`,
+        remainingBudget
+      )
     }
-    return value === true ? { isBroken: false, budget: left } : this.#broken({ self, budget: left, path }, variables)
+    return value === true
+      ? { isViolated: false, budget: remainingBudget }
+      : this.#reportViolation({ self, budget: remainingBudget, path }, variables)
   }
 
   #variables(self: unknown, oldSelf: unknown): Readonly<Record<string, Value>> {
     const read = (data: unknown): Value =>
-      readData(data, this.#schema, this.#isObject || this.#schema['x-kubernetes-embedded-resource'] === true)
-    const own = { self: read(self) }
-    if (!this.isTransition) return own
-    if (this.#text.optionalOldSelf !== true) return { ...own, oldSelf: read(oldSelf) }
-    return { ...own, oldSelf: oldSelf === undefined ? nothing : new Optional(read(oldSelf)) }
+      jsonToValue(data, this.#schema, this.#isObject || this.#schema['x-kubernetes-embedded-resource'] === true)
+    const selfVariable = { self: read(self) }
+    if (!this.isTransition) return selfVariable
+    if (this.#spec.optionalOldSelf !== true) return { ...selfVariable, oldSelf: read(oldSelf) }
+    return { ...selfVariable, oldSelf: oldSelf === undefined ? emptyOptional : new Optional(read(oldSelf)) }
   }
 
-  #broken({ self, budget, path = '' }: Question, variables: Readonly<Record<string, Value>>): Answer {
-    const { message = '', rule, reason, fieldPath = '' } = this.#text
-    const below = fieldPath === '' ? undefined : parseFieldPath(fieldPath, this.#schema)
-    const place = below === undefined ? path : field.child(path, below)
-    const spoken = this.#message === undefined ? undefined : evaluateMessage(this.#message, variables, budget, this.#gates)
-    if (spoken !== undefined && spoken.budget < 0) {
-      return { isBroken: true, budget: -1, fault: field.invalid(place, this.#schema.type ?? '', spoken.text ?? '') }
+  #reportViolation({ self, budget, path = '' }: RuleInput, variables: Readonly<Record<string, Value>>): RuleOutcome {
+    const { message = '', rule, reason, fieldPath = '' } = this.#spec
+    const relativePath = fieldPath === '' ? undefined : parseFieldPath(fieldPath, this.#schema)
+    const errorPath = relativePath === undefined ? path : field.child(path, relativePath)
+    const evaluatedMessage = this.#message === undefined ? undefined : evaluateMessage(this.#message, variables, budget, this.#gates)
+    if (evaluatedMessage !== undefined && evaluatedMessage.budget < 0) {
+      return { isViolated: true, budget: -1, error: field.invalid(errorPath, this.#schema.type ?? '', evaluatedMessage.text ?? '') }
     }
-    const detail = spoken?.text ?? (message === '' ? `failed rule: ${rule.trim()}` : message.trim())
+    const detail = evaluatedMessage?.text ?? (message === '' ? `failed rule: ${rule.trim()}` : message.trim())
     const { type = '' } = this.#schema
     const scalar = type === 'object' || type === 'array' ? undefined : self
-    const shown = this.#gates?.has('CELErrorsShowValues') ? scalar : type
-    return { isBroken: true, budget: spoken?.budget ?? budget, fault: faultOf(reason, place, shown, detail) }
+    const displayedValue = this.#gates?.has('CELErrorsShowValues') ? scalar : type
+    return {
+      isViolated: true,
+      budget: evaluatedMessage?.budget ?? budget,
+      error: createFieldError(reason, errorPath, displayedValue, detail)
+    }
   }
 }
 
-/** `shown` is the value to print in the message. If it is undefined, the message has no value. */
-function faultOf(reason: string | undefined, path: string, shown: unknown, detail: string): FieldError {
+/** `displayedValue` is the value to print in the message. If it is undefined, the message has no value. */
+function createFieldError(reason: string | undefined, path: string, displayedValue: unknown, detail: string): FieldError {
   if (reason === 'FieldValueForbidden') return field.forbidden(path, detail)
   if (reason === 'FieldValueRequired') return field.required(path, detail)
   const isDuplicate = reason === 'FieldValueDuplicate'
-  const fault = isDuplicate ? field.duplicate(path, shown) : field.invalid(path, shown, detail)
-  return shown === undefined ? { ...fault, message: isDuplicate ? 'Duplicate value' : `Invalid value: ${detail}` } : fault
+  const error = isDuplicate ? field.duplicate(path, displayedValue) : field.invalid(path, displayedValue, detail)
+  return displayedValue === undefined ? { ...error, message: isDuplicate ? 'Duplicate value' : `Invalid value: ${detail}` } : error
 }
 
-function evaluate({ program }: Compiled, variables: Readonly<Record<string, Value>>, gates?: Gates): Result {
-  const meter = new Meter(evaluationCostMax, gates)
+function evaluate({ program }: CompiledExpression, variables: Readonly<Record<string, Value>>, gates?: Gates): EvaluationResult {
+  const meter = new CostMeter(evaluationCostMax, gates)
   try {
     return { value: program.run(variables, meter), cost: meter.cost, isTooCostly: false }
   } catch (error) {
-    if (error instanceof CostExceeded) return { value: new Failure(error.message), cost: meter.cost, isTooCostly: true }
+    if (error instanceof CostExceeded) return { value: new ErrorValue(error.message), cost: meter.cost, isTooCostly: true }
     throw error
   }
 }
@@ -202,17 +221,17 @@ function evaluate({ program }: Compiled, variables: Readonly<Record<string, Valu
  * its `budget` is negative, `text` explains why no further rules are evaluated.
  */
 function evaluateMessage(
-  message: Compiled,
+  message: CompiledExpression,
   variables: Readonly<Record<string, Value>>,
   budget: number,
   gates?: Gates
 ): { text?: string; budget: number } {
   const { value, cost, isTooCostly } = evaluate(message, variables, gates)
-  const left = budget - cost
-  if (left < 0) return { budget: -1, text: `messageExpression evaluation failed due to ${outOfBudget}` }
+  const remainingBudget = budget - cost
+  if (remainingBudget < 0) return { budget: -1, text: `messageExpression evaluation failed due to ${outOfBudget}` }
   if (isTooCostly)
     return { budget: -1, text: 'no further validation rules will be run due to call cost exceeds limit for messageExpression' }
   const text = typeof value === 'string' ? value.trim() : ''
   const isUsable = text !== '' && text.length <= messageBytesMax && !text.includes('\n')
-  return isUsable ? { text, budget: left } : { budget: left }
+  return isUsable ? { text, budget: remainingBudget } : { budget: remainingBudget }
 }

@@ -8,59 +8,67 @@ import { getOwn } from '../../runtime/std/index.js'
 import { listOf, mapOf, type Type, types } from './checking/typing.js'
 import { compileExpression } from './compile.js'
 import { evaluationCostMax } from './limits.js'
-import { readUntyped } from './schema/untyped.js'
-import { jsonOf } from './values/message.js'
-import { CostExceeded, Meter } from './values/meter.js'
-import { Failure } from './values/value.js'
+import { untypedJsonToValue } from './schema/untyped.js'
+import { valueToJson } from './values/message.js'
+import { CostExceeded, CostMeter } from './values/meter.js'
+import { ErrorValue } from './values/value.js'
 
 const { string, dyn } = types
-const structure = (name: string, fields: Readonly<Record<string, Type>>): Type => ({
+const objectType = (name: string, fields: Readonly<Record<string, Type>>): Type => ({
   kind: 'object',
   name: `kubernetes.${name}`,
-  parts: [],
+  parameters: [],
   field: field => getOwn(fields, field)
 })
 
-const texts = listOf(string)
-const extra = mapOf(string, texts)
-const selector = structure('SelectorAttributes', {
+const stringList = listOf(string)
+const extra = mapOf(string, stringList)
+const selector = objectType('SelectorAttributes', {
   rawSelector: string,
-  requirements: listOf(structure('SelectorRequirement', { key: string, operator: string, values: texts }))
+  requirements: listOf(objectType('SelectorRequirement', { key: string, operator: string, values: stringList }))
 })
 
-const subjects = {
+const variableTypes = {
   claims: mapOf(string, dyn),
-  user: structure('UserInfo', { username: string, uid: string, groups: texts, extra }),
-  request: structure('SubjectAccessReviewSpec', {
-    resourceAttributes: structure('ResourceAttributes', {
+  user: objectType('UserInfo', { username: string, uid: string, groups: stringList, extra }),
+  request: objectType('SubjectAccessReviewSpec', {
+    resourceAttributes: objectType('ResourceAttributes', {
       ...Object.fromEntries(['namespace', 'verb', 'group', 'version', 'resource', 'subresource', 'name'].map(name => [name, string])),
       fieldSelector: selector,
       labelSelector: selector
     }),
-    nonResourceAttributes: structure('NonResourceAttributes', { path: string, verb: string }),
+    nonResourceAttributes: objectType('NonResourceAttributes', { path: string, verb: string }),
     user: string,
-    groups: texts,
+    groups: stringList,
     extra,
     uid: string
   })
 } satisfies Readonly<Record<string, Type>>
 
-export interface SettingExpression {
+export interface AuthConfigExpression {
   /** Returns the result as a JSON value, or an error message. */
-  evaluate(subject: object): { readonly value: unknown } | { readonly fault: string }
+  evaluate(input: object): { readonly value: unknown } | { readonly fault: string }
 }
 
 /** Returns an error message if the expression does not compile. */
-export function compileSettingExpression(expression: string, about: keyof typeof subjects, gives?: 'bool'): SettingExpression | string {
-  const purpose = { variables: { [about]: subjects[about] }, sizeAt: () => undefined, ...(gives !== undefined && { gives }) }
-  const result = compileExpression(expression, purpose)
-  if (!result.ok) return result.fault
+export function compileAuthConfigExpression(
+  expression: string,
+  variableName: keyof typeof variableTypes,
+  resultKind?: 'bool'
+): AuthConfigExpression | string {
+  const options = {
+    variables: { [variableName]: variableTypes[variableName] },
+    sizeAt: () => undefined,
+    ...(resultKind !== undefined && { resultKind })
+  }
+  const result = compileExpression(expression, options)
+  if (!result.ok) return result.error
   const { program } = result.compiled
   return {
-    evaluate(subject) {
+    evaluate(input) {
       try {
-        const value = jsonOf(program.run({ [about]: readUntyped(subject) }, new Meter(evaluationCostMax)))
-        return value instanceof Failure ? { fault: value.text } : { value }
+        const value = valueToJson(program.run({ [variableName]: untypedJsonToValue(input) }, new CostMeter(evaluationCostMax)))
+        return value instanceof ErrorValue ? { fault: value.text } : { value }
       } catch (error) {
         if (error instanceof CostExceeded) return { fault: error.message }
         throw error

@@ -13,14 +13,14 @@ import {
   type DeleteOptions,
   excerptOf,
   type Json,
-  Members,
+  JsonMembers,
   withoutNulls
 } from '../object/index.js'
-import type { ApiRef, ApiRequest, ApiResponse, Heads } from './api-protocol.js'
+import type { ApiRef, ApiRequest, ApiResponse, MetadataOnlyMode } from './api-protocol.js'
 import { BackOff } from './back-off.js'
-import type { OwnWrites } from './own-writes.js'
-import { type ObjectName, type Query, queryText, type Resource, resourcePath, resources } from './resource.js'
-import { type ApiError, failed, isStatus, ok, type Result, statusError, transportError } from './result.js'
+import type { WriteTracker } from './own-writes.js'
+import { formatQuery, type ObjectName, type Query, type Resource, resourcePath, resources } from './resource.js'
+import { type ApiError, type ApiResult, failed, isStatus, ok, statusError, transportError } from './result.js'
 
 /** The subset of the actor context that the client library needs. */
 export type ClientContext = Pick<Context<unknown, string>, 'nowMs' | 'clusterMs' | 'random' | 'run' | 'tell' | 'log' | 'self'>
@@ -31,19 +31,19 @@ export interface ApiClientOptions {
   readonly timeoutMs?: number // Covers the whole call, including retries.
   readonly attemptTimeoutMs?: number
   /** Is notified of the result of each `create`, `update`, `patch` and `delete`. */
-  readonly writes?: OwnWrites
+  readonly writes?: WriteTracker
 }
 
 export interface CallOptions {
   readonly timeoutMs?: number
 }
 
-interface RequestOptions extends CallOptions, Pick<WriteOptions, 'members'> {
+interface RequestOptions extends CallOptions, Pick<WriteOptions, 'responseFields'> {
   readonly contentType?: string
-  readonly heads?: Heads | undefined
+  readonly heads?: MetadataOnlyMode | undefined
   readonly light?: boolean
   /** Skips parsing the body of a successful response, which would cost as much as serializing the request. */
-  readonly isBlind?: true
+  readonly discardsBody?: true
 }
 
 export interface ListOptions extends CallOptions {
@@ -53,7 +53,7 @@ export interface ListOptions extends CallOptions {
   readonly resourceVersion?: string | undefined
   readonly limit?: number | undefined
   /** Requests only the metadata of the objects. */
-  readonly heads?: Heads | undefined
+  readonly heads?: MetadataOnlyMode | undefined
   /** Requests the compact encoding that informers use (see `ApiRequest`). */
   readonly light?: boolean
   readonly continue?: string | undefined
@@ -68,7 +68,7 @@ export interface WriteOptions extends CallOptions {
   readonly subresource?: string
   readonly dryRun?: boolean
   /** Only these response fields and the metadata (without managedFields) are parsed. Other fields are missing, despite the type. */
-  readonly members?: readonly string[]
+  readonly responseFields?: readonly string[]
 }
 
 export interface PatchOptions extends WriteOptions {
@@ -87,13 +87,13 @@ const patchTypes = {
   apply: 'application/apply-patch+yaml'
 } as const
 
-const bodyText = (body: unknown, contentType: string | undefined): string =>
+const serializeBody = (body: unknown, contentType: string | undefined): string =>
   contentType === patchTypes.apply ? escapeForYaml(JSON.stringify(body)) : JSON.stringify(body)
 
 const callTimeoutMs = 30_000
 const attemptTimeoutMs = 10_000
 const livezTimeoutMs = 5_000
-const retriesAfterAnswerMax = 10 // How many times a Retry-After is obeyed, as in client-go.
+const retryAfterAttemptsMax = 10 // How many times a Retry-After is obeyed, as in client-go.
 // The delays are short because a rejected attempt is very cheap, and a restarted API server is back within tenths of a second.
 const retryLimits = { baseMs: 5, maxMs: 100 }
 
@@ -103,8 +103,8 @@ const decoder = new TextDecoder()
 export class ApiClient {
   readonly #ctx: ClientContext
   readonly #options: ApiClientOptions
-  readonly #heardMs = new Map<ApiRef, number>()
-  #at = 0
+  readonly #lastContactMs = new Map<ApiRef, number>()
+  #serverIndex = 0
 
   constructor(ctx: ClientContext, options: ApiClientOptions) {
     this.#ctx = ctx
@@ -114,73 +114,77 @@ export class ApiClient {
   /** The API server that the next request goes to. */
   get apiserver(): ApiRef {
     const { apiservers } = this.#options
-    return apiservers[this.#at % apiservers.length] as ApiRef
+    return apiservers[this.#serverIndex % apiservers.length] as ApiRef
   }
 
   /** Reports that an API server does not respond, so that the next request goes to another one. */
-  failedAt(apiserver: ApiRef): void {
-    if (this.apiserver === apiserver) this.#at++
+  reportFailure(apiserver: ApiRef): void {
+    if (this.apiserver === apiserver) this.#serverIndex++
   }
 
   /** Records that an API server has just sent a response or a watch event. */
-  heardFrom(apiserver: ApiRef): void {
-    this.#heardMs.set(apiserver, this.#ctx.nowMs)
+  recordContact(apiserver: ApiRef): void {
+    this.#lastContactMs.set(apiserver, this.#ctx.nowMs)
   }
 
   /**
-   * Returns whether an API server was active within `lateMs`, or else responds to a liveness probe. Idle watches need
+   * Returns whether an API server was active within `recentMs`, or else responds to a liveness probe. Idle watches need
    * this because a stream from a paused or partitioned server does not end by itself (client-go pings its HTTP/2
    * connections instead). If several callers check at the same time, only one sends the probe.
    */
-  *isAlive(apiserver: ApiRef, lateMs: number): Flow<boolean> {
-    if (this.#ctx.nowMs - (this.#heardMs.get(apiserver) ?? Number.NEGATIVE_INFINITY) < lateMs) return true
+  *isAlive(apiserver: ApiRef, recentMs: number): Flow<boolean> {
+    if (this.#ctx.nowMs - (this.#lastContactMs.get(apiserver) ?? Number.NEGATIVE_INFINITY) < recentMs) return true
     const request = { method: 'GET', path: '/livez' } as const
-    this.heardFrom(apiserver)
+    this.recordContact(apiserver)
     const outcome: Outcome<ApiResponse> = yield* ask(apiserver, livezTimeoutMs, 'request', request)
     if (outcome.ok) return true
-    this.#heardMs.delete(apiserver)
-    this.failedAt(apiserver)
+    this.#lastContactMs.delete(apiserver)
+    this.reportFailure(apiserver)
     return false
   }
 
-  get<T extends ApiObject>(resource: Resource<T>, at: ObjectName, options: CallOptions & { subresource?: string } = {}): Flow<Result<T>> {
-    return this.call('GET', resourcePath(resource, at, options.subresource), undefined, options)
+  get<T extends ApiObject>(
+    resource: Resource<T>,
+    target: ObjectName,
+    options: CallOptions & { subresource?: string } = {}
+  ): Flow<ApiResult<T>> {
+    return this.call('GET', resourcePath(resource, target, options.subresource), undefined, options)
   }
 
-  list<T extends ApiObject>(resource: Resource<T>, options: ListOptions = {}): Flow<Result<ApiList<T>>> {
+  list<T extends ApiObject>(resource: Resource<T>, options: ListOptions = {}): Flow<ApiResult<ApiList<T>>> {
     const { namespace, timeoutMs: _, heads: _heads, light: _light, ...query } = options
-    return this.call('GET', resourcePath(resource, { namespace }) + queryText(query), undefined, options)
+    return this.call('GET', resourcePath(resource, { namespace }) + formatQuery(query), undefined, options)
   }
 
   /** The namespace, and the name in the case of a subresource, are taken from the object's metadata. */
-  create<T extends ApiObject>(resource: Resource<T>, object: Unstored<T>, options: WriteOptions = {}): Flow<Result<T>> {
+  create<T extends ApiObject>(resource: Resource<T>, object: ObjectInput<T>, options: WriteOptions = {}): Flow<ApiResult<T>> {
     const { namespace, name } = object.metadata
-    const at = options.subresource === undefined ? { namespace } : { namespace, name }
-    const path = resourcePath(resource, at, options.subresource) + this.#writeQuery(options)
-    return this.#noted(resource, {}, options, this.call('POST', path, typed(resource, object), options))
+    const target = options.subresource === undefined ? { namespace } : { namespace, name }
+    const path = resourcePath(resource, target, options.subresource) + this.#writeQuery(options)
+    return this.#recordWrite(resource, {}, options, this.call('POST', path, withTypeMeta(resource, object), options))
   }
 
   /** Creates an object without parsing the created object in the response. */
-  post<T extends ApiObject>(resource: Resource<T>, object: Unstored<T>): Flow<Result<undefined>> {
+  post<T extends ApiObject>(resource: Resource<T>, object: ObjectInput<T>): Flow<ApiResult<undefined>> {
     const path = resourcePath(resource, { namespace: object.metadata.namespace }) + this.#writeQuery({})
-    return this.call('POST', path, typed(resource, object), { isBlind: true })
+    return this.call('POST', path, withTypeMeta(resource, object), { discardsBody: true })
   }
 
-  update<T extends ApiObject>(resource: Resource<T>, object: Unstored<T>, options: WriteOptions = {}): Flow<Result<T>> {
+  update<T extends ApiObject>(resource: Resource<T>, object: ObjectInput<T>, options: WriteOptions = {}): Flow<ApiResult<T>> {
     const path = resourcePath(resource, object.metadata, options.subresource) + this.#writeQuery(options)
-    const body = options.subresource === 'scale' ? object : typed(resource, object)
-    return this.#noted(resource, object.metadata, options, this.call('PUT', path, body, options))
+    const body = options.subresource === 'scale' ? object : withTypeMeta(resource, object)
+    return this.#recordWrite(resource, object.metadata, options, this.call('PUT', path, body, options))
   }
 
-  updateStatus<T extends ApiObject>(resource: Resource<T>, object: Unstored<T>, options: CallOptions = {}): Flow<Result<T>> {
+  updateStatus<T extends ApiObject>(resource: Resource<T>, object: ObjectInput<T>, options: CallOptions = {}): Flow<ApiResult<T>> {
     return this.update(resource, object, { ...options, subresource: 'status' })
   }
 
-  patch<T extends ApiObject>(resource: Resource<T>, at: ObjectName, patch: unknown, options: PatchOptions = {}): Flow<Result<T>> {
+  patch<T extends ApiObject>(resource: Resource<T>, target: ObjectName, patch: unknown, options: PatchOptions = {}): Flow<ApiResult<T>> {
     const type = options.type ?? 'merge'
     const query = { ...this.#query(options), force: type === 'apply' ? options.force : undefined }
-    const path = resourcePath(resource, at, options.subresource) + queryText(query)
-    return this.#noted(resource, at, options, this.call('PATCH', path, patch, { ...options, contentType: patchTypes[type] }))
+    const path = resourcePath(resource, target, options.subresource) + formatQuery(query)
+    return this.#recordWrite(resource, target, options, this.call('PATCH', path, patch, { ...options, contentType: patchTypes[type] }))
   }
 
   /**
@@ -189,13 +193,13 @@ export class ApiClient {
    */
   *delete(
     resource: Resource,
-    at: ObjectName,
+    target: ObjectName,
     deletion: DeleteOptions = {},
     options: CallOptions = {}
-  ): Flow<Result<ApiObject | undefined>> {
-    const result = yield* this.#delete(resourcePath(resource, at), deletion, options)
-    if (result.ok && (deletion.dryRun ?? []).length === 0) this.#noteEnd(resource, at, 'deleted')
-    else if (isMissing(result, resource, at)) this.#noteEnd(resource, at, 'missing')
+  ): Flow<ApiResult<ApiObject | undefined>> {
+    const result = yield* this.#delete(resourcePath(resource, target), deletion, options)
+    if (result.ok && (deletion.dryRun ?? []).length === 0) this.#recordRemoval(resource, target, 'deleted')
+    else if (isMissing(result, resource, target)) this.#recordRemoval(resource, target, 'missing')
     return result
   }
 
@@ -203,27 +207,27 @@ export class ApiClient {
    * Returns the deleted objects, with a continue token if a limit was set. Other API server implementations may respond
    * with a Status, in which case the list is empty.
    */
-  *deleteCollection(resource: Resource, selection: ListOptions, deletion: DeleteOptions = {}): Flow<Result<ApiList<ApiObject>>> {
+  *deleteCollection(resource: Resource, selection: ListOptions, deletion: DeleteOptions = {}): Flow<ApiResult<ApiList<ApiObject>>> {
     const { namespace, timeoutMs: _, heads: _heads, ...query } = selection
-    const deleted = yield* this.#delete(resourcePath(resource, { namespace }) + queryText(query), deletion, selection)
+    const deleted = yield* this.#delete(resourcePath(resource, { namespace }) + formatQuery(query), deletion, selection)
     return deleted.ok ? ok({ metadata: {}, items: [], ...deleted.value } as ApiList<ApiObject>) : deleted
   }
 
-  /** Binds a pod to a node. `at` may include the UID, so that a different pod with the same name is not bound. */
-  bind(at: ObjectName, nodeName: string): Flow<Result<undefined>> {
-    const { namespace, name, uid } = at
+  /** Binds a pod to a node. `target` may include the UID, so that a different pod with the same name is not bound. */
+  bind(target: ObjectName, nodeName: string): Flow<ApiResult<undefined>> {
+    const { namespace, name, uid } = target
     const body = { apiVersion: 'v1', kind: 'Binding', metadata: { namespace, name, uid }, target: { kind: 'Node', name: nodeName } }
-    return this.call('POST', resourcePath(resources.pods, at, 'binding'), body, { isBlind: true })
+    return this.call('POST', resourcePath(resources.pods, target, 'binding'), body, { discardsBody: true })
   }
 
-  evict(at: ObjectName, { deleteOptions }: Eviction = {}, options: CallOptions = {}): Flow<Result<Json>> {
-    const { namespace, name } = at
+  evict(target: ObjectName, { deleteOptions }: Eviction = {}, options: CallOptions = {}): Flow<ApiResult<Json>> {
+    const { namespace, name } = target
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name }, deleteOptions }
-    return this.call('POST', resourcePath(resources.pods, at, 'eviction'), body, options)
+    return this.call('POST', resourcePath(resources.pods, target, 'eviction'), body, options)
   }
 
   /** Sends an arbitrary request, such as one for discovery, `/livez` or a subresource with its own body type. */
-  *call<V>(method: ApiRequest['method'], path: string, body?: unknown, options: RequestOptions = {}): Flow<Result<V>> {
+  *call<V>(method: ApiRequest['method'], path: string, body?: unknown, options: RequestOptions = {}): Flow<ApiResult<V>> {
     const { contentType, heads = false, light = false } = options
     const request: ApiRequest = {
       method,
@@ -231,89 +235,99 @@ export class ApiClient {
       ...(contentType === undefined ? {} : { contentType }),
       ...(heads ? { heads } : {}),
       ...(light ? { light } : {}),
-      ...(body === undefined ? {} : { body: encoder.encode(bodyText(body, contentType)) })
+      ...(body === undefined ? {} : { body: encoder.encode(serializeBody(body, contentType)) })
     }
-    const result = yield* this.#exchange(request, options.timeoutMs ?? this.#options.timeoutMs ?? callTimeoutMs, options)
-    return result as Result<V>
+    const result = yield* this.#sendWithRetries(request, options.timeoutMs ?? this.#options.timeoutMs ?? callTimeoutMs, options)
+    return result as ApiResult<V>
   }
 
   /**
    * Makes a single attempt to open a watch, and returns the stream with the API server that serves it. The informer
    * decides whether to retry, and from which revision.
    */
-  *watch(resource: Resource, options: WatchOptions): Flow<Result<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
+  *watch(resource: Resource, options: WatchOptions): Flow<ApiResult<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
     const { namespace, timeoutMs, heads = false, light = false, ...query } = options
-    return yield* this.watchAt(resourcePath(resource, { namespace }) + queryText({ watch: true, ...query }), timeoutMs, { heads, light })
+    return yield* this.watchPath(resourcePath(resource, { namespace }) + formatQuery({ watch: true, ...query }), timeoutMs, {
+      heads,
+      light
+    })
   }
 
   /** Like `watch`, but takes a request path. */
-  *watchAt(
+  *watchPath(
     path: string,
     timeoutMs = attemptTimeoutMs,
     form: Pick<ApiRequest, 'heads' | 'light'> = {}
-  ): Flow<Result<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
+  ): Flow<ApiResult<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
     const apiserver = this.apiserver
     const request: ApiRequest = { method: 'GET', path, ...form }
     const opened: Outcome<Source<Uint8Array>> = yield* open(apiserver, timeoutMs, 'watch', request)
     if (opened.ok) return ok({ source: opened.value, apiserver })
-    if (isTransport(opened.error)) this.failedAt(apiserver)
-    return failed(refusalError(opened.error))
+    if (isTransportFailure(opened.error)) this.reportFailure(apiserver)
+    return failed(failureToApiError(opened.error))
   }
 
-  *#noted<T extends ApiObject>(resource: Resource, at: ObjectName, options: WriteOptions, call: Flow<Result<T>>): Flow<Result<T>> {
+  *#recordWrite<T extends ApiObject>(
+    resource: Resource,
+    target: ObjectName,
+    options: WriteOptions,
+    call: Flow<ApiResult<T>>
+  ): Flow<ApiResult<T>> {
     const result = yield* call
     if (options.dryRun === true) return result
-    if (result.ok && result.value?.kind === resource.kind) this.#options.writes?.note(resource, { is: 'stored', object: result.value })
-    else if (isMissing(result, resource, at)) this.#noteEnd(resource, at, 'missing')
+    if (result.ok && result.value?.kind === resource.kind)
+      this.#options.writes?.record(resource, { outcome: 'stored', object: result.value })
+    else if (isMissing(result, resource, target)) this.#recordRemoval(resource, target, 'missing')
     return result
   }
 
   /** A removal is recorded only if the UID is known, because another object may already have the same name. */
-  #noteEnd(resource: Resource, { namespace = '', name = '', uid }: ObjectName, is: 'deleted' | 'missing'): void {
-    if (uid !== undefined) this.#options.writes?.note(resource, { is, metadata: { ...(namespace === '' ? {} : { namespace }), name, uid } })
+  #recordRemoval(resource: Resource, { namespace = '', name = '', uid }: ObjectName, outcome: 'deleted' | 'missing'): void {
+    if (uid !== undefined)
+      this.#options.writes?.record(resource, { outcome, metadata: { ...(namespace === '' ? {} : { namespace }), name, uid } })
   }
 
-  *#exchange(request: ApiRequest, timeoutMs: number, options: RequestOptions): Flow<Result<unknown>> {
+  *#sendWithRetries(request: ApiRequest, timeoutMs: number, options: RequestOptions): Flow<ApiResult<unknown>> {
     const deadlineMs = this.#ctx.nowMs + timeoutMs
     const backOff = new BackOff(retryLimits, this.#ctx.random)
-    for (let tries = 1; ; tries++) {
-      const leftMs = Math.max(1, deadlineMs - this.#ctx.nowMs)
+    for (let attempts = 1; ; attempts++) {
+      const remainingMs = Math.max(1, deadlineMs - this.#ctx.nowMs)
       const apiserver = this.apiserver
-      const attemptMs = Math.min(leftMs, this.#options.attemptTimeoutMs ?? attemptTimeoutMs)
+      const attemptMs = Math.min(remainingMs, this.#options.attemptTimeoutMs ?? attemptTimeoutMs)
       const outcome: Outcome<ApiResponse> = yield* ask(apiserver, attemptMs, 'request', request)
-      const result = outcome.ok ? decodeResponse(outcome.value, options) : failed(refusalError(outcome.error))
-      if (outcome.ok) this.heardFrom(apiserver)
-      else if (isTransport(outcome.error)) this.failedAt(apiserver)
-      const delayMs = this.#retryMs(request, outcome, result, tries, backOff)
+      const result = outcome.ok ? decodeResponse(outcome.value, options) : failed(failureToApiError(outcome.error))
+      if (outcome.ok) this.recordContact(apiserver)
+      else if (isTransportFailure(outcome.error)) this.reportFailure(apiserver)
+      const delayMs = this.#retryDelayMs(request, outcome, result, attempts, backOff)
       if (delayMs === undefined || this.#ctx.nowMs + delayMs >= deadlineMs) return result
       if (delayMs > 0) yield { step: 'sleep', clock: 'real', delayMs }
     }
   }
 
   /** Returns how long to wait before resending the request, or undefined if it must not be retried. */
-  #retryMs(
+  #retryDelayMs(
     request: ApiRequest,
     outcome: Outcome<ApiResponse>,
-    result: Result<unknown>,
-    tries: number,
+    result: ApiResult<unknown>,
+    attempts: number,
     backOff: BackOff
   ): number | undefined {
     if (result.ok) return undefined
     const { error } = result
     if (outcome.ok) {
       const afterSeconds = error.status.details?.retryAfterSeconds ?? 0
-      if (!error.retryable || afterSeconds <= 0 || tries > retriesAfterAnswerMax) return undefined
+      if (!error.retryable || afterSeconds <= 0 || attempts > retryAfterAttemptsMax) return undefined
       return request.method === 'GET' || error.definite ? afterSeconds * 1000 : undefined
     }
-    if (!isTransport(outcome.error)) return undefined
+    if (!isTransportFailure(outcome.error)) return undefined
     if (request.method !== 'GET' && !error.definite) return undefined
     // Try the other API servers immediately, and back off only after all of them have failed.
-    return tries % this.#options.apiservers.length === 0 ? backOff.nextMs() : 0
+    return attempts % this.#options.apiservers.length === 0 ? backOff.nextMs() : 0
   }
 
-  *#delete(path: string, deletion: DeleteOptions, options: CallOptions): Flow<Result<ApiObject | undefined>> {
+  *#delete(path: string, deletion: DeleteOptions, options: CallOptions): Flow<ApiResult<ApiObject | undefined>> {
     const body = { apiVersion: 'v1', kind: 'DeleteOptions', ...deletion }
-    const result: Result<unknown> = yield* this.call('DELETE', path, body, options)
+    const result: ApiResult<unknown> = yield* this.call('DELETE', path, body, options)
     if (!result.ok) return result
     return ok(isStatus(result.value) ? undefined : (result.value as ApiObject))
   }
@@ -323,20 +337,24 @@ export class ApiClient {
   }
 
   #writeQuery(options: WriteOptions): string {
-    return queryText(this.#query(options))
+    return formatQuery(this.#query(options))
   }
 }
 
 /** An object to write. `apiVersion` and `kind` are optional because the client fills them in from the resource. */
-export type Unstored<T extends ApiObject> = Omit<T, 'apiVersion' | 'kind'> & Partial<Pick<ApiObject, 'apiVersion' | 'kind'>>
+export type ObjectInput<T extends ApiObject> = Omit<T, 'apiVersion' | 'kind'> & Partial<Pick<ApiObject, 'apiVersion' | 'kind'>>
 
-const typed = (resource: Resource, object: object): object => ({ ...object, apiVersion: apiVersionOf(resource), kind: resource.kind })
+const withTypeMeta = (resource: Resource, object: object): object => ({
+  ...object,
+  apiVersion: apiVersionOf(resource),
+  kind: resource.kind
+})
 
 /**
  * Returns whether the result is a NotFound for this very object. Admission can also return NotFound, for example for a
  * missing namespace.
  */
-function isMissing(result: Result<unknown>, { plural }: Resource, { name }: ObjectName): boolean {
+function isMissing(result: ApiResult<unknown>, { plural }: Resource, { name }: ObjectName): boolean {
   const details = result.ok || result.error.reason !== 'NotFound' ? undefined : result.error.status.details
   return details?.kind === plural && details.name === name
 }
@@ -344,11 +362,11 @@ function isMissing(result: Result<unknown>, { plural }: Resource, { name }: Obje
 const transportCodes: ReadonlySet<string> = new Set(['timeout', 'cancelled', 'overloaded', 'unreachable', 'down'])
 
 /** Returns true if the request did not reach a handler or no reply came back. Any other failure comes from the API server itself. */
-const isTransport = (failure: Failure): boolean => transportCodes.has(failure.code)
+const isTransportFailure = (failure: Failure): boolean => transportCodes.has(failure.code)
 
-function decodeResponse({ status, body }: ApiResponse, { isBlind, members }: RequestOptions): Result<unknown> {
-  if (isBlind && status < 400) return ok(undefined)
-  const text = decoder.decode(members === undefined || status >= 400 ? body : excerptOf(new Members(body), members))
+function decodeResponse({ status, body }: ApiResponse, { discardsBody, responseFields }: RequestOptions): ApiResult<unknown> {
+  if (discardsBody && status < 400) return ok(undefined)
+  const text = decoder.decode(responseFields === undefined || status >= 400 ? body : excerptOf(new JsonMembers(body), responseFields))
   let value: unknown
   try {
     value = text === '' ? undefined : withoutNulls(JSON.parse(text), text)
@@ -359,8 +377,8 @@ function decodeResponse({ status, body }: ApiResponse, { isBlind, members }: Req
 }
 
 /** An API server that rejects a stream may put a serialized Status in the failure's detail. */
-export function refusalError(failure: Failure): ApiError {
-  if (!isTransport(failure) && failure.detail.startsWith('{')) {
+export function failureToApiError(failure: Failure): ApiError {
+  if (!isTransportFailure(failure) && failure.detail.startsWith('{')) {
     try {
       const status: unknown = JSON.parse(failure.detail)
       if (isStatus(status)) return statusError(status.code ?? 500, status)

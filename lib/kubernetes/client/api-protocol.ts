@@ -19,14 +19,14 @@ export type ApiRef = Ref<ApiProtocol>
  * The value 'tied' also limits a list to objects that have owner references or finalizers, or are being deleted. A
  * watch then reports only changes to these fields, including their removal, and all deletions.
  */
-export type Heads = boolean | 'tied'
+export type MetadataOnlyMode = boolean | 'tied'
 
 export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   readonly path: string // The path with its query, such as `/api/v1/namespaces/default/pods?watch=1&resourceVersion=7`.
   readonly contentType?: string // The default is application/json.
   readonly body?: Uint8Array
-  readonly heads?: Heads
+  readonly heads?: MetadataOnlyMode
   /**
    * Requests a compact encoding, for a list or watch whose client caches every object that it receives, as informers
    * do. Objects may lack `managedFields`, and with `heads` they may lack everything but their metadata. If an event has

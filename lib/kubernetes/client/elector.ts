@@ -7,7 +7,7 @@
 //
 // As in upstream, there is no fencing: requests from a former leader may still be in flight.
 
-import type { Flow, Running, Source } from '../../runtime/actor/index.js'
+import type { Flow, FlowHandle, Source } from '../../runtime/actor/index.js'
 import { assert } from '../../runtime/std/index.js'
 import type { Lease, LeaseSpec } from '../kinds/index.js'
 import { formatMicroTime } from '../object/index.js'
@@ -15,7 +15,7 @@ import type { ApiClient, ClientContext } from './api-client.js'
 import { BackOff } from './back-off.js'
 import { resourcePath, resources } from './resource.js'
 
-export interface ElectorOptions {
+export interface LeaderElectorOptions {
   readonly namespace: string
   readonly name: string
   readonly identity: string
@@ -23,13 +23,13 @@ export interface ElectorOptions {
   readonly renewDeadlineMs?: number
   readonly retryPeriodMs?: number
   /**
-   * Called on becoming leader. `follows` is true if there was a previous leader, which may have been an earlier
+   * Called on becoming leader. `isFailover` is true if there was a previous leader, which may have been an earlier
    * incarnation of this candidate.
    */
-  readonly started: (follows: boolean) => void
+  readonly onStartedLeading: (isFailover: boolean) => void
   /** Called on losing leadership, where upstream's components exit. The elector campaigns again only after `start` is called. */
-  readonly stopped: (reason: string) => void
-  readonly observed?: (leader: string) => void
+  readonly onStoppedLeading: (reason: string) => void
+  readonly onNewLeader?: (leader: string) => void
 }
 
 export const electionDefaults = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000 } as const
@@ -39,34 +39,34 @@ export const electionDefaults = { leaseDurationMs: 15_000, renewDeadlineMs: 10_0
  * restarted actor need not wait for the Lease to expire. Processes have no such guarantee, so each appends its
  * `startId`, as upstream's components append a UUID to their hostname.
  */
-export const identityOf = (address: string, startId: string | undefined): string =>
+export const electionIdentityOf = (address: string, startId: string | undefined): string =>
   startId === undefined ? address : `${address}_${startId}`
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
-const failureMs = 20
+const backOffBaseMs = 20
 const jitterFactor = 1.2 // As in client-go, a candidate's retry period is extended by up to this multiple of the period.
 
-export class Elector {
+export class LeaderElector {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
-  readonly #options: ElectorOptions & typeof electionDefaults
-  #running: Running | undefined
+  readonly #options: LeaderElectorOptions & typeof electionDefaults
+  #campaignFlow: FlowHandle | undefined
   #leading = false
   #leadsUntilMs = 0
   /** `atMs` is when this version of the lease was first observed, on the real clock. */
-  #seen: { readonly lease: Lease; readonly atMs: number } | undefined
-  #leaderSeen = ''
-  #follows = false
+  #observedLease: { readonly lease: Lease; readonly atMs: number } | undefined
+  #observedLeader = ''
+  #isFailover = false
 
-  constructor(ctx: ClientContext, client: ApiClient, options: ElectorOptions) {
-    const all = { ...electionDefaults, ...options } as ElectorOptions & typeof electionDefaults
-    assert(all.leaseDurationMs > all.renewDeadlineMs, 'leaseDuration must be greater than renewDeadline')
-    assert(all.renewDeadlineMs > jitterFactor * all.retryPeriodMs, 'renewDeadline must be greater than retryPeriod*JitterFactor')
-    assert(all.leaseDurationMs % 1000 === 0, 'a Lease counts whole seconds', { leaseDurationMs: all.leaseDurationMs })
+  constructor(ctx: ClientContext, client: ApiClient, options: LeaderElectorOptions) {
+    const resolved = { ...electionDefaults, ...options } as LeaderElectorOptions & typeof electionDefaults
+    assert(resolved.leaseDurationMs > resolved.renewDeadlineMs, 'leaseDuration must be greater than renewDeadline')
+    assert(resolved.renewDeadlineMs > jitterFactor * resolved.retryPeriodMs, 'renewDeadline must be greater than retryPeriod*JitterFactor')
+    assert(resolved.leaseDurationMs % 1000 === 0, 'a Lease counts whole seconds', { leaseDurationMs: resolved.leaseDurationMs })
     this.#ctx = ctx
     this.#client = client
-    this.#options = all
+    this.#options = resolved
   }
 
   /** True only while it is safe to act as the leader. */
@@ -75,11 +75,11 @@ export class Elector {
   }
 
   get leader(): string {
-    return this.#seen?.lease.spec?.holderIdentity ?? ''
+    return this.#observedLease?.lease.spec?.holderIdentity ?? ''
   }
 
   start(): void {
-    if (this.#running === undefined || this.#running.done) this.#running = this.#ctx.run(this.#campaign())
+    if (this.#campaignFlow === undefined || this.#campaignFlow.done) this.#campaignFlow = this.#ctx.run(this.#campaign())
   }
 
   /**
@@ -88,16 +88,16 @@ export class Elector {
    * has stopped.
    */
   stop(): void {
-    this.#running?.cancel()
-    this.#running = undefined
-    const led = this.leading
+    this.#campaignFlow?.cancel()
+    this.#campaignFlow = undefined
+    const wasLeading = this.leading
     this.#leading = false
-    if (led) this.#release()
+    if (wasLeading) this.#release()
   }
 
   *#campaign(): Flow<void> {
-    const { retryPeriodMs, renewDeadlineMs, started, stopped } = this.#options
-    const backOff = new BackOff({ baseMs: failureMs, maxMs: retryPeriodMs }, this.#ctx.random)
+    const { retryPeriodMs, renewDeadlineMs, onStartedLeading, onStoppedLeading } = this.#options
+    const backOff = new BackOff({ baseMs: backOffBaseMs, maxMs: retryPeriodMs }, this.#ctx.random)
     while (!(yield* this.#acquireOrRenew(renewDeadlineMs))) {
       const expiryMs = this.#expiresInMs()
       if (expiryMs <= 0) {
@@ -106,18 +106,18 @@ export class Elector {
         continue
       }
       backOff.reset()
-      yield* this.#await(Math.min(expiryMs, retryPeriodMs * (1 + jitterFactor * this.#ctx.random())))
+      yield* this.#waitForRelease(Math.min(expiryMs, retryPeriodMs * (1 + jitterFactor * this.#ctx.random())))
     }
     this.#leading = true
-    started(this.#follows)
+    onStartedLeading(this.#isFailover)
     let reason = 'the lease was not renewed in time'
     // Like the deadline, the retry period counts from the start of an attempt, so a slow attempt is followed by the
     // next one immediately.
-    for (let triedMs = this.#leadsUntilMs - renewDeadlineMs; ; ) {
-      const nextMs = Math.min(triedMs + retryPeriodMs, this.#leadsUntilMs)
+    for (let lastAttemptMs = this.#leadsUntilMs - renewDeadlineMs; ; ) {
+      const nextMs = Math.min(lastAttemptMs + retryPeriodMs, this.#leadsUntilMs)
       yield { step: 'sleep', clock: 'real', delayMs: Math.max(0, nextMs - this.#ctx.nowMs) }
-      triedMs = this.#ctx.nowMs
-      if (triedMs >= this.#leadsUntilMs) break
+      lastAttemptMs = this.#ctx.nowMs
+      if (lastAttemptMs >= this.#leadsUntilMs) break
       yield* this.#renew()
       if (this.leader !== this.#options.identity) {
         reason = `${this.leader} holds the lease`
@@ -125,17 +125,17 @@ export class Elector {
       }
     }
     this.#leading = false
-    // Clear the handle first, because the `stopped` callback may start a new campaign.
-    this.#running = undefined
-    stopped(reason)
+    // Clear the handle first, because the `onStoppedLeading` callback may start a new campaign.
+    this.#campaignFlow = undefined
+    onStoppedLeading(reason)
   }
 
   /** As in client-go, the leader optimistically updates its cached copy of the lease, and reads the lease only if that write fails. */
   *#renew(): Flow<void> {
-    const beganMs = this.#ctx.nowMs
-    if (yield* this.#write(this.#seen?.lease, beganMs, this.#leadsUntilMs - beganMs)) return
-    const leftMs = this.#leadsUntilMs - this.#ctx.nowMs
-    if (leftMs > 0) yield* this.#acquireOrRenew(leftMs)
+    const startedMs = this.#ctx.nowMs
+    if (yield* this.#write(this.#observedLease?.lease, startedMs, this.#leadsUntilMs - startedMs)) return
+    const remainingMs = this.#leadsUntilMs - this.#ctx.nowMs
+    if (remainingMs > 0) yield* this.#acquireOrRenew(remainingMs)
   }
 
   /**
@@ -144,82 +144,91 @@ export class Elector {
    */
   *#acquireOrRenew(timeoutMs: number): Flow<boolean> {
     const { identity, namespace, name } = this.#options
-    const beganMs = this.#ctx.nowMs
+    const startedMs = this.#ctx.nowMs
     const read = yield* this.#client.get(resources.leases, { namespace, name }, { timeoutMs })
-    const leftMs = beganMs + timeoutMs - this.#ctx.nowMs
-    if (leftMs <= 0) return false
+    const remainingMs = startedMs + timeoutMs - this.#ctx.nowMs
+    if (remainingMs <= 0) return false
     if (read.ok) {
       this.#observe(read.value)
       const old = read.value.spec ?? {}
       // A lease that still has our identity from an earlier incarnation is renewed without counting a transition, as in client-go.
-      if (old.holderIdentity !== identity && this.#heldByOther(old)) return false
+      if (old.holderIdentity !== identity && this.#isHeldByOther(old)) return false
     } else if (read.error.reason !== 'NotFound') {
       this.#ctx.log('lease not read', { name, reason: read.error.reason, message: read.error.message })
       return false
     }
-    if (!this.#leading) this.#follows = read.ok
-    return yield* this.#write(read.ok ? read.value : undefined, beganMs, leftMs)
+    if (!this.#leading) this.#isFailover = read.ok
+    return yield* this.#write(read.ok ? read.value : undefined, startedMs, remainingMs)
   }
 
   /** Writes our identity to the lease if it is unchanged since `old` was read. Creates the lease if `old` is undefined. */
-  *#write(old: Lease | undefined, beganMs: number, timeoutMs: number): Flow<boolean> {
+  *#write(old: Lease | undefined, startedMs: number, timeoutMs: number): Flow<boolean> {
     const { renewDeadlineMs, namespace, name } = this.#options
     const written =
       old === undefined
-        ? yield* this.#client.create(resources.leases, { metadata: { namespace, name }, spec: this.#record(undefined) }, { timeoutMs })
-        : yield* this.#client.update(resources.leases, { ...old, spec: { ...old.spec, ...this.#record(old.spec ?? {}) } }, { timeoutMs })
+        ? yield* this.#client.create(
+            resources.leases,
+            { metadata: { namespace, name }, spec: this.#buildLeaseSpec(undefined) },
+            { timeoutMs }
+          )
+        : yield* this.#client.update(
+            resources.leases,
+            { ...old, spec: { ...old.spec, ...this.#buildLeaseSpec(old.spec ?? {}) } },
+            { timeoutMs }
+          )
     if (!written.ok) {
       this.#ctx.log('lease not written', { name, reason: written.error.reason, message: written.error.message })
       return false
     }
     this.#observe(written.value)
-    this.#leadsUntilMs = beganMs + renewDeadlineMs
+    this.#leadsUntilMs = startedMs + renewDeadlineMs
     return this.#leadsUntilMs > this.#ctx.nowMs
   }
 
-  #heldByOther(spec: LeaseSpec): boolean {
+  #isHeldByOther(spec: LeaseSpec): boolean {
     return spec.holderIdentity !== undefined && spec.holderIdentity !== '' && this.#expiresInMs() > 0
   }
 
   #expiresInMs(): number {
-    if (this.#seen === undefined) return 0
-    return this.#seen.atMs + (this.#seen.lease.spec?.leaseDurationSeconds ?? 0) * 1000 - this.#ctx.nowMs
+    if (this.#observedLease === undefined) return 0
+    return this.#observedLease.atMs + (this.#observedLease.lease.spec?.leaseDurationSeconds ?? 0) * 1000 - this.#ctx.nowMs
   }
 
-  #record(old: LeaseSpec | undefined): LeaseSpec {
+  #buildLeaseSpec(old: LeaseSpec | undefined): LeaseSpec {
     const { identity, leaseDurationMs } = this.#options
     const now = formatMicroTime(this.#ctx.clusterMs)
-    const mine = old?.holderIdentity === identity
+    const isHolder = old?.holderIdentity === identity
     return {
       holderIdentity: identity,
       leaseDurationSeconds: leaseDurationMs / 1000,
-      acquireTime: mine ? (old.acquireTime ?? now) : now,
+      acquireTime: isHolder ? (old.acquireTime ?? now) : now,
       renewTime: now,
-      leaseTransitions: old === undefined ? 0 : (old.leaseTransitions ?? 0) + (mine ? 0 : 1)
+      leaseTransitions: old === undefined ? 0 : (old.leaseTransitions ?? 0) + (isHolder ? 0 : 1)
     }
   }
 
   #observe(lease: Lease): void {
-    if (this.#seen?.lease.metadata.resourceVersion !== lease.metadata.resourceVersion) this.#seen = { lease, atMs: this.#ctx.nowMs }
+    if (this.#observedLease?.lease.metadata.resourceVersion !== lease.metadata.resourceVersion)
+      this.#observedLease = { lease, atMs: this.#ctx.nowMs }
     const leader = lease.spec?.holderIdentity ?? ''
-    if (leader === this.#leaderSeen) return
-    this.#leaderSeen = leader
-    this.#options.observed?.(leader)
+    if (leader === this.#observedLeader) return
+    this.#observedLeader = leader
+    this.#options.onNewLeader?.(leader)
   }
 
   /** Waits for `delayMs`, but returns early if the lease is released or deleted. client-go only polls. */
-  *#await(delayMs: number): Flow<void> {
+  *#waitForRelease(delayMs: number): Flow<void> {
     const { name } = this.#options
     const untilMs = this.#ctx.nowMs + delayMs
-    const revision = this.#seen?.lease.metadata.resourceVersion
+    const revision = this.#observedLease?.lease.metadata.resourceVersion
     const source = revision === undefined ? undefined : yield* this.#openWatch(revision, delayMs)
     try {
-      for (let leftMs = untilMs - this.#ctx.nowMs; leftMs > 0; leftMs = untilMs - this.#ctx.nowMs) {
+      for (let remainingMs = untilMs - this.#ctx.nowMs; remainingMs > 0; remainingMs = untilMs - this.#ctx.nowMs) {
         const batch: { kind: string; items?: readonly Uint8Array[] } =
-          source === undefined ? yield { step: 'sleep', clock: 'real', delayMs: leftMs } : yield* source.next(leftMs)
+          source === undefined ? yield { step: 'sleep', clock: 'real', delayMs: remainingMs } : yield* source.next(remainingMs)
         if (source === undefined) return
         if (batch.kind === 'items') {
-          if (batch.items?.some(item => releases(item, name)) === true) return
+          if (batch.items?.some(item => isLeaseReleased(item, name)) === true) return
         } else if (batch.kind !== 'idle') {
           yield { step: 'sleep', clock: 'real', delayMs: Math.max(0, untilMs - this.#ctx.nowMs) }
         }
@@ -239,7 +248,7 @@ export class Elector {
   // This uses `tell` rather than `ask`, because a stopping actor exits before the reply arrives, and a cancelled
   // request might not be carried out.
   #release(): void {
-    const lease = this.#seen?.lease
+    const lease = this.#observedLease?.lease
     if (lease === undefined) return
     const now = formatMicroTime(this.#ctx.clusterMs)
     // As in client-go, a released lease has no holder and expires after one second.
@@ -251,7 +260,7 @@ export class Elector {
 }
 
 /** Returns whether any of these watch events shows that the lease was deleted or has no holder. */
-function releases(item: Uint8Array, name: string): boolean {
+function isLeaseReleased(item: Uint8Array, name: string): boolean {
   return decoder
     .decode(item)
     .split('\n')

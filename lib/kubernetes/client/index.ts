@@ -4,27 +4,28 @@
 export { ApiClient, type ClientContext } from './api-client.js'
 export type { ApiProtocol, ApiRef, ApiRequest, ApiResponse } from './api-protocol.js'
 export { BackOff } from './back-off.js'
-export { Elector, electionDefaults, identityOf } from './elector.js'
+export { electionDefaults, electionIdentityOf, LeaderElector } from './elector.js'
 export { Informer, type InformerOptions } from './informer.js'
 export {
+  type ContainerDiskUsage,
   type ContainerUsage,
   type KubeletProtocol,
   type KubeletRef,
-  type KubeletRefusal,
+  type KubeletRejection,
   type LogRequest,
   type NodeUsage,
   type PodUsage,
-  type Usage,
-  usageWindowMs,
-  type Written
+  type ResourceUsage,
+  usageWindowMs
 } from './kubelet-protocol.js'
 export { indexers, type Lister } from './object-store.js'
-export { OwnWrites } from './own-writes.js'
+export { WriteTracker } from './own-writes.js'
 export { forEachPage } from './pages.js'
-export { Recorder, referenceOf } from './recorder.js'
-export { groupResource, type ObjectName, queryText, type Resource, resourcePath, resources } from './resource.js'
+export { EventRecorder, referenceOf } from './recorder.js'
+export { formatQuery, groupResource, type ObjectName, type Resource, resourcePath, resources } from './resource.js'
 export {
   type ApiError,
+  type ApiResult,
   failed,
   isAlreadyExists,
   isConflict,
@@ -33,8 +34,7 @@ export {
   isNotFound,
   isStatus,
   ok,
-  type Result,
   statusError
 } from './result.js'
-export { type WatchEvent, watchEvents } from './watch-lines.js'
+export { decodeWatchEvents, type WatchEvent } from './watch-lines.js'
 export { type QueueOptions, WorkQueue } from './work-queue.js'

@@ -13,19 +13,19 @@
 //
 // There is no bound on staleness: a disconnected informer keeps serving its cached objects.
 
-import type { Batch, Flow, Running, Source } from '../../runtime/actor/index.js'
-import { type ApiObject, apiVersionOf, isTied, objectKey } from '../object/index.js'
+import type { Flow, FlowHandle, Source, StreamBatch } from '../../runtime/actor/index.js'
+import { type ApiObject, apiVersionOf, hasOwnerOrDeletionState, objectKey } from '../object/index.js'
 import type { ApiClient, ClientContext } from './api-client.js'
-import type { ApiRef, Heads } from './api-protocol.js'
+import type { ApiRef, MetadataOnlyMode } from './api-protocol.js'
 import { BackOff } from './back-off.js'
 import { type Indexer, type Lister, ObjectStore } from './object-store.js'
-import { pageItems } from './pages.js'
+import { pageSize } from './pages.js'
 import type { Resource } from './resource.js'
 import { type ApiError, isExpired, statusError } from './result.js'
-import { Sharing } from './sharing.js'
-import { headEvents, type InformerEvent, lightEvents, withoutManagedFields } from './watch-lines.js'
+import { ObjectDeduplicator } from './sharing.js'
+import { decodeInformerEvents, decodeMetadataEvents, type InformerEvent, withoutManagedFields } from './watch-lines.js'
 
-export interface Handler<T> {
+export interface ResourceEventHandler<T> {
   /** `initial` is true if the object was part of the informer's initial list. */
   add?(object: T, initial: boolean): void
   update?(old: T, object: T): void
@@ -50,7 +50,7 @@ export interface InformerOptions<T extends ApiObject> {
    * deleted. `update` is also called when an object stops meeting this condition. `delete` is called for uncached
    * objects too, unless a relist skipped their deletion.
    */
-  readonly tiedOnly?: boolean
+  readonly gcRelevantOnly?: boolean
   /**
    * How often, on the cluster clock, `update` is called for every cached object even though it is unchanged. By default
    * there is no resync.
@@ -72,8 +72,11 @@ const listTimeoutMs = 60_000
 const watchSecondsMin = 300
 const idleMs = 15_000 // If a watch receives nothing for this long, the informer checks whether the API server is still alive.
 
-const headsOf = ({ metadataOnly = false, tiedOnly = false }: Pick<InformerOptions<ApiObject>, 'metadataOnly' | 'tiedOnly'>): Heads =>
-  metadataOnly && tiedOnly ? 'tied' : metadataOnly
+const metadataModeOf = ({
+  metadataOnly = false,
+  gcRelevantOnly = false
+}: Pick<InformerOptions<ApiObject>, 'metadataOnly' | 'gcRelevantOnly'>): MetadataOnlyMode =>
+  metadataOnly && gcRelevantOnly ? 'tied' : metadataOnly
 
 export class Informer<T extends ApiObject> {
   readonly resource: Resource<T>
@@ -81,9 +84,9 @@ export class Informer<T extends ApiObject> {
   readonly #client: ApiClient
   readonly #options: InformerOptions<T>
   readonly #store: ObjectStore<T>
-  readonly #handlers: Handler<T>[] = []
-  #onSync: (() => void)[] = []
-  #runs: Running[] = []
+  readonly #handlers: ResourceEventHandler<T>[] = []
+  #syncCallbacks: (() => void)[] = []
+  #flows: FlowHandle[] = []
   #revision = '' // The revision of the last list, event or bookmark.
   #listed = false
   #failure: InformerFailure | undefined
@@ -114,8 +117,8 @@ export class Informer<T extends ApiObject> {
 
   /** Whether the informer receives all changes to all objects of its kind. */
   get isUnfiltered(): boolean {
-    const { namespace, labelSelector, fieldSelector, tiedOnly } = this.#options
-    return namespace === undefined && labelSelector === undefined && fieldSelector === undefined && tiedOnly !== true
+    const { namespace, labelSelector, fieldSelector, gcRelevantOnly } = this.#options
+    return namespace === undefined && labelSelector === undefined && fieldSelector === undefined && gcRelevantOnly !== true
   }
 
   get resourceVersion(): string {
@@ -123,7 +126,7 @@ export class Informer<T extends ApiObject> {
   }
 
   /** A handler that is added after the initial list immediately receives an `add` call for every cached object. */
-  addHandler(handler: Handler<T>): void {
+  addHandler(handler: ResourceEventHandler<T>): void {
     this.#handlers.push(handler)
     if (!this.#listed) return
     for (const object of this.#store.values()) handler.add?.(object, true)
@@ -133,22 +136,22 @@ export class Informer<T extends ApiObject> {
   /** Calls `callback` when the initial list has completed, or immediately if it already has. */
   whenSynced(callback: () => void): void {
     if (this.#listed) callback()
-    else this.#onSync.push(callback)
+    else this.#syncCallbacks.push(callback)
   }
 
   start(): void {
-    if (this.#runs.length > 0) return
-    this.#runs = [this.#ctx.run(this.#follow())]
-    if (this.#options.resyncMs !== undefined) this.#runs.push(this.#ctx.run(this.#resync(this.#options.resyncMs)))
+    if (this.#flows.length > 0) return
+    this.#flows = [this.#ctx.run(this.#listAndWatch())]
+    if (this.#options.resyncMs !== undefined) this.#flows.push(this.#ctx.run(this.#resync(this.#options.resyncMs)))
   }
 
   /** This must not be called from one of this informer's handlers. */
   stop(): void {
-    for (const run of this.#runs) run.cancel()
-    this.#runs = []
+    for (const run of this.#flows) run.cancel()
+    this.#flows = []
   }
 
-  *#follow(): Flow<void> {
+  *#listAndWatch(): Flow<void> {
     const backOff = new BackOff(retryLimits, this.#ctx.random)
     for (;;) {
       if (this.#revision === '' && !(yield* this.#list())) {
@@ -162,8 +165,8 @@ export class Informer<T extends ApiObject> {
     }
   }
 
-  #failed(error: ApiError, beganMs: number): void {
-    this.#failure = { error, sinceMs: this.#failure?.sinceMs ?? beganMs, count: (this.#failure?.count ?? 0) + 1 }
+  #recordFailure(error: ApiError, startedMs: number): void {
+    this.#failure = { error, sinceMs: this.#failure?.sinceMs ?? startedMs, count: (this.#failure?.count ?? 0) + 1 }
   }
 
   // Listing -----------------------------------------------------------------------------------------
@@ -171,32 +174,41 @@ export class Informer<T extends ApiObject> {
   // Lists at the latest revision, because a server's cache could be older than what this informer has already seen.
   *#list(): Flow<boolean> {
     const { resource, namespace, labelSelector, fieldSelector } = this.#options
-    const heads = headsOf(this.#options)
+    const heads = metadataModeOf(this.#options)
     const items: T[] = []
-    const sharing = new Sharing()
-    let page: string | undefined
-    let limit: number | undefined = pageItems
-    const beganMs = this.#ctx.nowMs
+    const deduplicator = new ObjectDeduplicator()
+    let continueToken: string | undefined
+    let limit: number | undefined = pageSize
+    const startedMs = this.#ctx.nowMs
     this.counters.lists++
     for (;;) {
-      const selection = { namespace, labelSelector, fieldSelector, limit, continue: page, timeoutMs: listTimeoutMs, heads, light: true }
+      const selection = {
+        namespace,
+        labelSelector,
+        fieldSelector,
+        limit,
+        continue: continueToken,
+        timeoutMs: listTimeoutMs,
+        heads,
+        light: true
+      }
       const result = yield* this.#client.list(resource, selection)
       if (!result.ok) {
         if (limit === undefined || !isExpired(result.error)) {
           const { reason, message } = result.error
           if (message !== this.#failure?.error.message) this.#ctx.log('list failed', { resource: resource.plural, reason, message })
-          this.#failed(result.error, beganMs)
+          this.#recordFailure(result.error, startedMs)
           return false
         }
         // The revision of the paginated list has been compacted. Start over without pagination.
         items.length = 0
-        page = undefined
+        continueToken = undefined
         limit = undefined
         continue
       }
-      for (const item of result.value.items) items.push(sharing.of(this.#kept(withoutManagedFields(item))))
-      page = result.value.metadata.continue
-      if (page === undefined || page === '') {
+      for (const item of result.value.items) items.push(deduplicator.deduplicate(this.#toCachedForm(withoutManagedFields(item))))
+      continueToken = result.value.metadata.continue
+      if (continueToken === undefined || continueToken === '') {
         this.#replace(items, result.value.metadata.resourceVersion ?? '')
         return true
       }
@@ -205,14 +217,14 @@ export class Informer<T extends ApiObject> {
 
   #replace(items: readonly T[], revision: string): void {
     const present = new Set(items.map(item => objectKey(item.metadata)))
-    for (const key of [...this.#store.keys()]) if (!present.has(key)) this.#forget(key, undefined)
-    for (const item of items) this.#take(objectKey(item.metadata), item, !this.#listed, true)
+    for (const key of [...this.#store.keys()]) if (!present.has(key)) this.#remove(key, undefined)
+    for (const item of items) this.#addOrUpdate(objectKey(item.metadata), item, !this.#listed, true)
     this.#revision = revision
     for (const handler of this.#handlers) handler.listed?.()
     if (this.#listed) return
     this.#listed = true
-    const callbacks = this.#onSync
-    this.#onSync = []
+    const callbacks = this.#syncCallbacks
+    this.#syncCallbacks = []
     for (const callback of callbacks) callback()
   }
 
@@ -220,7 +232,7 @@ export class Informer<T extends ApiObject> {
 
   *#watch(): Flow<'progress' | 'failed' | 'expired'> {
     const { resource, namespace, labelSelector, fieldSelector } = this.#options
-    const heads = headsOf(this.#options)
+    const heads = metadataModeOf(this.#options)
     this.counters.watches++
     const opened = yield* this.#client.watch(resource, {
       namespace,
@@ -234,7 +246,7 @@ export class Informer<T extends ApiObject> {
     })
     if (!opened.ok && isExpired(opened.error)) return 'expired'
     if (!opened.ok) {
-      this.#failed(opened.error, this.#ctx.nowMs)
+      this.#recordFailure(opened.error, this.#ctx.nowMs)
       return 'failed'
     }
     this.#failure = undefined
@@ -249,13 +261,13 @@ export class Informer<T extends ApiObject> {
   *#consume(source: Source<Uint8Array>, apiserver: ApiRef): Flow<'progress' | 'failed' | 'expired'> {
     let progress = false
     for (;;) {
-      const batch: Batch<Uint8Array> = yield* source.next(idleMs)
+      const batch: StreamBatch<Uint8Array> = yield* source.next(idleMs)
       switch (batch.kind) {
         case 'items':
           progress = true
-          this.#client.heardFrom(apiserver)
+          this.#client.recordContact(apiserver)
           for (const item of batch.items) {
-            const error = this.#events(item)
+            const error = this.#handleEvents(item)
             if (error !== undefined) return error
           }
           break
@@ -267,14 +279,14 @@ export class Informer<T extends ApiObject> {
           return progress ? 'progress' : 'failed'
         case 'failed':
           if (isExpired({ ...statusError(0, undefined), reason: batch.error.code })) return 'expired'
-          if (['down', 'unreachable', 'timeout'].includes(batch.error.code)) this.#client.failedAt(apiserver)
+          if (['down', 'unreachable', 'timeout'].includes(batch.error.code)) this.#client.reportFailure(apiserver)
           return progress ? 'progress' : 'failed'
       }
     }
   }
 
-  #events(item: Uint8Array): 'failed' | 'expired' | undefined {
-    const read = this.#options.metadataOnly === true ? headEvents : lightEvents
+  #handleEvents(item: Uint8Array): 'failed' | 'expired' | undefined {
+    const read = this.#options.metadataOnly === true ? decodeMetadataEvents : decodeInformerEvents
     for (const event of read<T>(item)) {
       const { type, object } = event
       if (type === 'ERROR') {
@@ -297,11 +309,11 @@ export class Informer<T extends ApiObject> {
   #apply(event: InformerEvent<T>): boolean {
     const { type, key } = event
     const old = this.#store.get(key)
-    const object = event.after(old)
+    const object = event.applyTo(old)
     // A duplicate event does not indicate a gap.
     if (object === undefined) return old === undefined ? type === 'DELETED' : !isNewer(event.object, old)
-    if (type === 'DELETED') this.#forget(key, this.#kept(object))
-    else this.#take(key, this.#kept(object), false)
+    if (type === 'DELETED') this.#remove(key, this.#toCachedForm(object))
+    else this.#addOrUpdate(key, this.#toCachedForm(object), false)
     return true
   }
 
@@ -311,29 +323,29 @@ export class Informer<T extends ApiObject> {
    * A listed object replaces the cached one even if it is older, because restoring etcd with a bumped revision brings
    * older objects back.
    */
-  #take(key: string, object: T, initial: boolean, isListed = false): void {
+  #addOrUpdate(key: string, object: T, initial: boolean, isListed = false): void {
     const old = this.#store.get(key)
     if (old !== undefined && !isNewer(object, old) && !(isListed && isNewer(old, object))) return
-    const isKept = this.#options.tiedOnly !== true || isTied(object)
-    if (isKept) this.#store.set(object, key)
+    const shouldCache = this.#options.gcRelevantOnly !== true || hasOwnerOrDeletionState(object)
+    if (shouldCache) this.#store.set(object, key)
     else this.#store.delete(key)
-    if (old === undefined && !isKept) return
+    if (old === undefined && !shouldCache) return
     // A different UID means that the object was deleted and recreated, even though a relist does not show the deletion.
     if (old !== undefined && old.metadata.uid !== object.metadata.uid) {
       for (const handler of this.#handlers) handler.delete?.(old, false)
-      if (isKept) for (const handler of this.#handlers) handler.add?.(object, initial)
+      if (shouldCache) for (const handler of this.#handlers) handler.add?.(object, initial)
     } else if (old !== undefined) for (const handler of this.#handlers) handler.update?.(old, object)
     else for (const handler of this.#handlers) handler.add?.(object, initial)
   }
 
-  #forget(key: string, last: T | undefined): void {
+  #remove(key: string, finalState: T | undefined): void {
     const old = this.#store.delete(key)
-    const ended = old === undefined && this.#options.tiedOnly !== true ? undefined : (last ?? old)
-    if (ended !== undefined) for (const handler of this.#handlers) handler.delete?.(ended, last !== undefined)
+    const deletedObject = old === undefined && this.#options.gcRelevantOnly !== true ? undefined : (finalState ?? old)
+    if (deletedObject !== undefined) for (const handler of this.#handlers) handler.delete?.(deletedObject, finalState !== undefined)
   }
 
   // Fills in `apiVersion` and `kind`, which list items lack. With `metadataOnly`, it also drops all other fields but the metadata.
-  #kept(object: T): T {
+  #toCachedForm(object: T): T {
     const { kind } = this.resource
     const apiVersion = object.apiVersion ?? apiVersionOf(this.resource)
     if (this.#options.metadataOnly !== true) {
@@ -344,9 +356,9 @@ export class Informer<T extends ApiObject> {
     return { apiVersion, kind: object.kind ?? kind, metadata: object.metadata } as T
   }
 
-  *#resync(everyMs: number): Flow<void> {
+  *#resync(periodMs: number): Flow<void> {
     for (;;) {
-      yield { step: 'sleep', clock: 'cluster', delayMs: everyMs }
+      yield { step: 'sleep', clock: 'cluster', delayMs: periodMs }
       for (const object of this.#store.values()) for (const handler of this.#handlers) handler.update?.(object, object)
     }
   }
@@ -355,7 +367,7 @@ export class Informer<T extends ApiObject> {
 /** Compares resource versions as decimal numbers, as upstream does since 1.34. If either is missing, the object counts as newer. */
 function isNewer(object: ApiObject, old: ApiObject): boolean {
   const revision = object.metadata.resourceVersion
-  const known = old.metadata.resourceVersion
-  if (revision === undefined || known === undefined) return true
-  return Number(revision) > Number(known)
+  const oldRevision = old.metadata.resourceVersion
+  if (revision === undefined || oldRevision === undefined) return true
+  return Number(revision) > Number(oldRevision)
 }

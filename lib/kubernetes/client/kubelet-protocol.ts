@@ -5,27 +5,27 @@ import type { Ref, Stream } from '../../runtime/actor/index.js'
 export interface KubeletProtocol {
   /**
    * Streams a container's log from the requested position to its end, or with `follow` until the container exits. A
-   * rejection has a `KubeletRefusal` code and a message for the user.
+   * rejection has a `KubeletRejection` code and a message for the user.
    */
   logs(request: LogRequest): Stream<Uint8Array>
   /** Returns the current resource usage of the node and its pods. */
   usage(): NodeUsage
 }
 
-export interface Usage {
+export interface ResourceUsage {
   readonly cpuCores: number // The average over a recent time window.
   readonly cpuSeconds: number // The total CPU time since the node or container started.
   readonly memoryBytes: number
 }
 
-export interface ContainerUsage extends Usage {
+export interface ContainerUsage extends ResourceUsage {
   readonly name: string
   readonly startedAtMs: number // The start time, on the cluster clock.
-  readonly written: Written
+  readonly written: ContainerDiskUsage
 }
 
 /** The disk space that a container uses on its node, excluding volumes. */
-export interface Written {
+export interface ContainerDiskUsage {
   readonly rootBytes: number
   readonly logBytes: number
 }
@@ -38,7 +38,7 @@ export interface PodUsage {
   readonly containers: readonly ContainerUsage[]
 }
 
-export interface NodeUsage extends Usage {
+export interface NodeUsage extends ResourceUsage {
   readonly atMs: number // The time of the measurement, on the cluster clock.
   readonly windowMs: number // The length of the window over which `cpuCores` is averaged.
   readonly pods: readonly PodUsage[]
@@ -52,7 +52,7 @@ export const usageWindowMs = 15_000
  * - 'bad request': the requested container instance does not exist or has not started.
  * - 'not supported': this kind of container has no log.
  */
-export type KubeletRefusal = 'not found' | 'bad request' | 'not supported'
+export type KubeletRejection = 'not found' | 'bad request' | 'not supported'
 export type KubeletRef = Ref<KubeletProtocol>
 
 export interface LogRequest {

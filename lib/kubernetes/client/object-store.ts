@@ -57,8 +57,8 @@ export class ObjectStore<T extends ApiObject> implements Lister<T> {
   byIndex(index: string, value: string): T[] {
     const entry = this.#indexes.get(index)
     if (entry === undefined) throw new Error(`no index ${index}`)
-    const found = entry.objects.get(value)
-    return found === undefined ? [] : [...found.values()]
+    const bucket = entry.objects.get(value)
+    return bucket === undefined ? [] : [...bucket.values()]
   }
 
   /** Freezes and stores the object, and returns the one that it replaces. */
@@ -70,9 +70,9 @@ export class ObjectStore<T extends ApiObject> implements Lister<T> {
       const values = indexer(object)
       if (old !== undefined) for (const value of indexer(old)) if (!values.includes(value)) removeFrom(objects, value, key)
       for (const value of values) {
-        const found = objects.get(value)
-        if (found === undefined) objects.set(value, new Map([[key, object]]))
-        else found.set(key, object)
+        const bucket = objects.get(value)
+        if (bucket === undefined) objects.set(value, new Map([[key, object]]))
+        else bucket.set(key, object)
       }
     }
     return old
@@ -90,13 +90,13 @@ export class ObjectStore<T extends ApiObject> implements Lister<T> {
 export function deepFreeze<V>(value: V): V {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value
   for (const name in value) {
-    const part: unknown = value[name]
-    if (typeof part === 'object' && part !== null) deepFreeze(part)
+    const child: unknown = value[name]
+    if (typeof child === 'object' && child !== null) deepFreeze(child)
   }
   return Object.freeze(value)
 }
 
 function removeFrom(objects: Map<string, Map<string, unknown>>, value: string, key: string): void {
-  const found = objects.get(value)
-  if (found?.delete(key) === true && found.size === 0) objects.delete(value)
+  const bucket = objects.get(value)
+  if (bucket?.delete(key) === true && bucket.size === 0) objects.delete(value)
 }

@@ -2,7 +2,7 @@
 // behind its own writes repeats them: it may create a second pod for one replica, count a failure twice, or assign one
 // address twice.
 //
-// Each acknowledged write gets a sequence number. Once `isSeen` returns true for a number, every tracked informer
+// Each acknowledged write gets a sequence number. Once `isObserved` returns true for a number, every tracked informer
 // reflects all writes up to that number, or a later state. Writes that got no response are not covered. Neither are
 // informers with a selector, which may never observe a write.
 //
@@ -14,83 +14,88 @@ import type { Informer } from './informer.js'
 import type { Resource } from './resource.js'
 
 /** The outcome that the server reported for a write of one object. */
-export type Write =
-  | { readonly is: 'stored'; readonly object: ApiObject }
+export type TrackedWrite =
+  | { readonly outcome: 'stored'; readonly object: ApiObject }
   /** `deleted` means that the object was deleted or is terminating. `missing` means that the server has no such object. */
-  | { readonly is: 'deleted' | 'missing'; readonly metadata: Pick<ApiObject['metadata'], 'namespace' | 'name' | 'uid'> }
+  | { readonly outcome: 'deleted' | 'missing'; readonly metadata: Pick<ApiObject['metadata'], 'namespace' | 'name' | 'uid'> }
 
-interface Unseen {
-  readonly write: Write
-  readonly number: number
-  readonly untilMs: number
+interface UnobservedWrite {
+  readonly write: TrackedWrite
+  readonly sequence: number
+  readonly expiresAtMs: number
   /** The number of lists that the informer had started by the time of the write. Any later list reflects the write. */
-  readonly lists: number
+  readonly listCount: number
 }
 
-const unseenMaxMs = 300_000
+const observeTimeoutMs = 300_000
 
-export class OwnWrites {
+export class WriteTracker {
   readonly #clock: { readonly nowMs: number }
-  readonly #unseen = new Map<Informer<ApiObject>, Unseen[]>() // Each list is ordered oldest first.
-  #last = 0
+  readonly #unobserved = new Map<Informer<ApiObject>, UnobservedWrite[]>() // Each list is ordered oldest first.
+  #lastSequence = 0
 
   constructor(clock: { readonly nowMs: number }) {
     this.#clock = clock
   }
 
-  follow(informer: Informer<ApiObject>): void {
+  trackInformer(informer: Informer<ApiObject>): void {
     if (!informer.isUnfiltered) return
-    this.#unseen.set(informer, [])
+    this.#unobserved.set(informer, [])
     const listed = (): void => {
-      const later = this.#unseen.get(informer)?.filter(({ lists }) => lists >= informer.counters.lists)
-      this.#unseen.set(informer, later ?? [])
+      const stillPending = this.#unobserved.get(informer)?.filter(({ listCount }) => listCount >= informer.counters.lists)
+      this.#unobserved.set(informer, stillPending ?? [])
     }
     informer.addHandler({ listed })
   }
 
-  note({ group, plural }: Resource, write: Write): void {
-    for (const [{ resource, counters }, unseen] of this.#unseen) {
+  record({ group, plural }: Resource, write: TrackedWrite): void {
+    for (const [{ resource, counters }, unobserved] of this.#unobserved) {
       if (resource.plural !== plural || resource.group !== group) continue
-      unseen.push({ write, number: ++this.#last, untilMs: this.#clock.nowMs + unseenMaxMs, lists: counters.lists })
+      unobserved.push({
+        write,
+        sequence: ++this.#lastSequence,
+        expiresAtMs: this.#clock.nowMs + observeTimeoutMs,
+        listCount: counters.lists
+      })
     }
   }
 
   /** The sequence number of the most recent write. */
-  get mark(): number {
-    return this.#last
+  get lastSequence(): number {
+    return this.#lastSequence
   }
 
-  isSeen(mark: number): boolean {
-    this.forgetSeen()
-    for (const [first] of this.#unseen.values()) if (first !== undefined && first.number <= mark) return false
+  isObserved(sequence: number): boolean {
+    this.pruneObserved()
+    for (const [first] of this.#unobserved.values()) if (first !== undefined && first.sequence <= sequence) return false
     return true
   }
 
-  forgetSeen(): void {
-    for (const [informer, unseen] of this.#unseen) {
+  pruneObserved(): void {
+    for (const [informer, unobserved] of this.#unobserved) {
       // Writes are checked in order, because an object that is missing from the cache may be one whose creation has not
       // been observed yet.
-      const first = unseen.findIndex(({ write, untilMs }) => this.#clock.nowMs < untilMs && !isShown(informer, write))
-      unseen.splice(0, first < 0 ? unseen.length : first)
+      const first = unobserved.findIndex(({ write, expiresAtMs }) => this.#clock.nowMs < expiresAtMs && !isReflectedIn(informer, write))
+      unobserved.splice(0, first < 0 ? unobserved.length : first)
     }
   }
 
   /** When the oldest unobserved write expires, on the real clock. */
   get dueMs(): number {
     let dueMs = Number.POSITIVE_INFINITY
-    for (const [first] of this.#unseen.values()) dueMs = Math.min(dueMs, first?.untilMs ?? dueMs)
+    for (const [first] of this.#unobserved.values()) dueMs = Math.min(dueMs, first?.expiresAtMs ?? dueMs)
     return dueMs
   }
 }
 
-function isShown({ store, resourceVersion }: Informer<ApiObject>, write: Write): boolean {
-  const metadata = write.is === 'stored' ? write.object.metadata : write.metadata
+function isReflectedIn({ store, resourceVersion }: Informer<ApiObject>, write: TrackedWrite): boolean {
+  const metadata = write.outcome === 'stored' ? write.object.metadata : write.metadata
   const found = store.get(objectKey(metadata))
-  const known = found?.metadata.uid === metadata.uid ? found : undefined
-  if (write.is !== 'stored') return known === undefined || (write.is === 'deleted' && isBeingDeleted(known))
+  const cached = found?.metadata.uid === metadata.uid ? found : undefined
+  if (write.outcome !== 'stored') return cached === undefined || (write.outcome === 'deleted' && isBeingDeleted(cached))
   if (Number(resourceVersion) < Number(write.object.metadata.resourceVersion)) return false
   // A write that removes the last finalizer deletes the object, and its response may have the revision of the previous state.
-  return known === undefined || !isBeingDeleted(write.object) || hasFinalizers(write.object) || !hasFinalizers(known)
+  return cached === undefined || !isBeingDeleted(write.object) || hasFinalizers(write.object) || !hasFinalizers(cached)
 }
 
 const hasFinalizers = ({ metadata }: ApiObject): boolean => (metadata.finalizers ?? []).length > 0

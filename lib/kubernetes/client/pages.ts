@@ -2,26 +2,26 @@
 
 import type { Flow } from '../../runtime/actor/index.js'
 import type { ApiList, ApiObject } from '../object/index.js'
-import { ok, type Result } from './result.js'
+import { type ApiResult, ok } from './result.js'
 
 /** The same page size as client-go's pager. */
-export const pageItems = 500
+export const pageSize = 500
 
 interface Paging {
   readonly limit: number
   readonly continue: string | undefined
 }
 
-/** Calls `read` for each page, and hands its items to `take`. It stops at the first error. */
+/** Calls `readPage` for each page, and hands its items to `onItems`. It stops at the first error. */
 export function* forEachPage<T extends ApiObject>(
-  read: (paging: Paging) => Flow<Result<ApiList<T>>>,
-  take?: (items: readonly T[]) => void
-): Flow<Result<undefined>> {
-  for (let next: string | undefined; ; ) {
-    const page = yield* read({ limit: pageItems, continue: next })
+  readPage: (paging: Paging) => Flow<ApiResult<ApiList<T>>>,
+  onItems?: (items: readonly T[]) => void
+): Flow<ApiResult<undefined>> {
+  for (let continueToken: string | undefined; ; ) {
+    const page = yield* readPage({ limit: pageSize, continue: continueToken })
     if (!page.ok) return page
-    take?.(page.value.items)
-    next = page.value.metadata.continue
-    if (!next) return ok(undefined)
+    onItems?.(page.value.items)
+    continueToken = page.value.metadata.continue
+    if (!continueToken) return ok(undefined)
   }
 }

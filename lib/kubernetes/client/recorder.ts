@@ -18,7 +18,7 @@ import { type ApiObject, formatTime, type ObjectReference } from '../object/inde
 import type { ApiClient, ClientContext } from './api-client.js'
 import { resources } from './resource.js'
 
-export interface RecorderOptions {
+export interface EventRecorderOptions {
   readonly component: string // The name of the event source, such as `deployment-controller`.
   readonly host?: string
 }
@@ -27,35 +27,35 @@ const similarMax = 10
 const similarWindowMs = 600_000
 const burstEvents = 25
 const refillMs = 300_000 // The time in which the rate limiter regains one token.
-const knownMax = 4096 // The size limit of each cache. The oldest key is evicted, as in upstream's LRU cache.
-const waitingMax = 4_000 // A component's real work takes priority over its events, so events queue up during a burst.
+const cacheEntriesMax = 4096 // The size limit of each cache. The oldest key is evicted, as in upstream's LRU cache.
+const queuedEventsMax = 4_000 // A component's real work takes priority over its events, so events queue up during a burst.
 const messageBytesMax = 1024
-const togetherMax = 16 // The maximum number of objects that have an event in flight.
+const concurrentSendsMax = 16 // The maximum number of objects that have an event in flight.
 
-interface Known {
+interface RecordedEvent {
   readonly name: string
   readonly namespace: string
   readonly firstTimestamp: string
   count: number
 }
 
-export class Recorder {
+export class EventRecorder {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
-  readonly #options: RecorderOptions
-  readonly #known = new Map<string, Known>()
+  readonly #options: EventRecorderOptions
+  readonly #recorded = new Map<string, RecordedEvent>()
   readonly #similar = new Map<string, { readonly messages: Set<string>; lastMs: number }>()
   readonly #buckets = new Map<string, { tokens: number; lastMs: number }>()
   /** The queued events by involved object. An entry remains while its last event is in flight. */
-  readonly #waiting = new Map<string, Event[]>()
-  readonly #next: string[] = [] // Keys of `#waiting` that no flow is sending yet.
-  #waitingCount = 0
-  #sending = 0
-  #nameLast = 0
+  readonly #queues = new Map<string, Event[]>()
+  readonly #readyKeys: string[] = [] // Keys of `#queues` that no flow is sending yet.
+  #queuedCount = 0
+  #senderCount = 0
+  #nameCounter = 0
   /** The number of events that were dropped because of a limit or a failed request. */
   dropped = 0
 
-  constructor(ctx: ClientContext, client: ApiClient, options: RecorderOptions) {
+  constructor(ctx: ClientContext, client: ApiClient, options: EventRecorderOptions) {
     this.#ctx = ctx
     this.#client = client
     this.#options = options
@@ -63,27 +63,27 @@ export class Recorder {
 
   /** Pass the start time of the action as `atMs` if other components may report its consequences before this event is recorded. */
   event(
-    about: ApiObject | ObjectReference,
+    object: ApiObject | ObjectReference,
     type: 'Normal' | 'Warning',
     reason: string,
     message: string,
     atMs: number = this.#ctx.clusterMs
   ): void {
-    const regarding = referenceOf(about)
+    const regarding = referenceOf(object)
     const objectKey = `${regarding.kind}/${regarding.namespace ?? ''}/${regarding.name}/${regarding.uid ?? ''}`
-    if (!this.#allowed(`${objectKey}/${type}`) || this.#waitingCount >= waitingMax) {
+    if (!this.#takeToken(`${objectKey}/${type}`) || this.#queuedCount >= queuedEventsMax) {
       this.dropped++
       return
     }
     const now = formatTime(atMs)
-    this.#wait(objectKey, {
+    this.#enqueue(objectKey, {
       apiVersion: 'v1',
       kind: 'Event',
       metadata: { namespace: regarding.namespace ?? 'default', name: this.#nameOf(regarding, atMs) },
       involvedObject: regarding,
       type,
       reason,
-      message: this.#combined(`${objectKey}/${type}/${reason}`, message.slice(0, messageBytesMax)),
+      message: this.#aggregateMessage(`${objectKey}/${type}/${reason}`, message.slice(0, messageBytesMax)),
       source: this.#options.host === undefined ? { component: this.#options.component } : { ...this.#options },
       reportingComponent: this.#options.component,
       firstTimestamp: now,
@@ -92,55 +92,56 @@ export class Recorder {
     })
   }
 
-  #wait(objectKey: string, event: Event): void {
-    const others = this.#waiting.get(objectKey)
-    if (others === undefined) {
-      this.#waiting.set(objectKey, [event])
-      this.#next.push(objectKey)
-    } else others.push(event)
-    this.#waitingCount++
-    if (this.#next.length > 0 && this.#sending < togetherMax) this.#ctx.run(this.#send())
+  #enqueue(objectKey: string, event: Event): void {
+    const queue = this.#queues.get(objectKey)
+    if (queue === undefined) {
+      this.#queues.set(objectKey, [event])
+      this.#readyKeys.push(objectKey)
+    } else queue.push(event)
+    this.#queuedCount++
+    if (this.#readyKeys.length > 0 && this.#senderCount < concurrentSendsMax) this.#ctx.run(this.#drainQueues())
   }
 
-  *#send(): Flow<void> {
+  *#drainQueues(): Flow<void> {
     let objectKey: string | undefined
-    this.#sending++
+    this.#senderCount++
     try {
-      for (objectKey = this.#next.shift(); objectKey !== undefined; objectKey = this.#next.shift()) {
-        const events = this.#waiting.get(objectKey) as Event[]
+      for (objectKey = this.#readyKeys.shift(); objectKey !== undefined; objectKey = this.#readyKeys.shift()) {
+        const events = this.#queues.get(objectKey) as Event[]
         for (let event = events.shift(); event !== undefined; event = events.shift()) {
-          this.#waitingCount--
-          yield* this.#tell(event)
+          this.#queuedCount--
+          yield* this.#writeEvent(event)
         }
-        this.#waiting.delete(objectKey)
+        this.#queues.delete(objectKey)
       }
     } finally {
-      this.#sending--
-      if (objectKey !== undefined) this.#next.unshift(objectKey) // This flow was cancelled, so the next flow resumes with this object.
+      this.#senderCount--
+      // This flow was cancelled, so the next flow resumes with this object.
+      if (objectKey !== undefined) this.#readyKeys.unshift(objectKey)
     }
   }
 
-  *#tell(event: Event): Flow<void> {
+  *#writeEvent(event: Event): Flow<void> {
     const { kind, namespace, name, uid, fieldPath } = event.involvedObject
     const key = [kind, namespace, name, uid, fieldPath, event.type, event.reason, event.message].join('\u0000')
-    const known = this.#known.get(key)
-    if (known === undefined || !(yield* this.#again(known, event))) yield* this.#first(key, event)
+    const recorded = this.#recorded.get(key)
+    if (recorded === undefined || !(yield* this.#incrementCount(recorded, event))) yield* this.#createEvent(key, event)
   }
 
   /** Returns false if the original event no longer exists, for example because it expired. */
-  *#again(known: Known, event: Event): Flow<boolean> {
-    known.count++
-    const patch = { count: known.count, lastTimestamp: event.lastTimestamp, message: event.message }
-    const result = yield* this.#client.patch(resources.events, known, patch, { type: 'strategic' })
+  *#incrementCount(recorded: RecordedEvent, event: Event): Flow<boolean> {
+    recorded.count++
+    const patch = { count: recorded.count, lastTimestamp: event.lastTimestamp, message: event.message }
+    const result = yield* this.#client.patch(resources.events, recorded, patch, { type: 'strategic' })
     if (!result.ok && result.error.reason === 'NotFound') return false
     if (!result.ok) this.dropped++
     return true
   }
 
-  *#first(key: string, event: Event): Flow<void> {
+  *#createEvent(key: string, event: Event): Flow<void> {
     const { name, namespace } = event.metadata as { name: string; namespace: string }
     const result = yield* this.#client.post(resources.events, { ...event, metadata: { namespace, name } })
-    if (result.ok) remember(this.#known, key, { name, namespace, firstTimestamp: event.firstTimestamp ?? '', count: 1 })
+    if (result.ok) setWithEviction(this.#recorded, key, { name, namespace, firstTimestamp: event.firstTimestamp ?? '', count: 1 })
     else this.dropped++
   }
 
@@ -149,16 +150,16 @@ export class Recorder {
    * The counter distinguishes events within one millisecond.
    */
   #nameOf(regarding: ObjectReference, atMs: number): string {
-    const nanos = BigInt(Math.floor(atMs)) * 1_000_000n + BigInt(++this.#nameLast % 1_000_000)
+    const nanos = BigInt(Math.floor(atMs)) * 1_000_000n + BigInt(++this.#nameCounter % 1_000_000)
     return `${regarding.name ?? ''}.${nanos.toString(16)}`
   }
 
-  #combined(key: string, message: string): string {
+  #aggregateMessage(key: string, message: string): string {
     const nowMs = this.#ctx.clusterMs
     let similar = this.#similar.get(key)
     if (similar === undefined || nowMs - similar.lastMs > similarWindowMs) {
       similar = { messages: new Set(), lastMs: nowMs }
-      remember(this.#similar, key, similar)
+      setWithEviction(this.#similar, key, similar)
     }
     similar.lastMs = nowMs
     if (similar.messages.size < similarMax || similar.messages.has(message)) {
@@ -168,12 +169,12 @@ export class Recorder {
     return `(combined from similar events): ${message}`
   }
 
-  #allowed(key: string): boolean {
+  #takeToken(key: string): boolean {
     const nowMs = this.#ctx.clusterMs
     let bucket = this.#buckets.get(key)
     if (bucket === undefined) {
       bucket = { tokens: burstEvents, lastMs: nowMs }
-      remember(this.#buckets, key, bucket)
+      setWithEviction(this.#buckets, key, bucket)
     }
     bucket.tokens = Math.min(burstEvents, bucket.tokens + (nowMs - bucket.lastMs) / refillMs)
     bucket.lastMs = nowMs
@@ -184,9 +185,9 @@ export class Recorder {
 }
 
 /** Returns a reference to the object, like upstream's `reference.GetReference`. */
-export function referenceOf(about: ApiObject | ObjectReference): ObjectReference {
-  if (!('metadata' in about)) return about
-  const { apiVersion, kind, metadata } = about
+export function referenceOf(object: ApiObject | ObjectReference): ObjectReference {
+  if (!('metadata' in object)) return object
+  const { apiVersion, kind, metadata } = object
   const reference: ObjectReference = { apiVersion, kind }
   for (const field of ['namespace', 'name', 'uid', 'resourceVersion'] as const) {
     const value = metadata[field]
@@ -195,10 +196,10 @@ export function referenceOf(about: ApiObject | ObjectReference): ObjectReference
   return reference
 }
 
-function remember<V>(cache: Map<string, V>, key: string, value: V): void {
+function setWithEviction<V>(cache: Map<string, V>, key: string, value: V): void {
   cache.delete(key)
   cache.set(key, value)
-  if (cache.size <= knownMax) return
+  if (cache.size <= cacheEntriesMax) return
   for (const oldest of cache.keys()) {
     cache.delete(oldest)
     return

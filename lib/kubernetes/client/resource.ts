@@ -55,7 +55,7 @@ import type {
 import { names } from '../names/index.js'
 import type { ApiObject } from '../object/index.js'
 
-declare const holds: unique symbol
+declare const objectType: unique symbol
 
 export interface Resource<T extends ApiObject = ApiObject> {
   readonly group: string // '' is the core group.
@@ -63,7 +63,7 @@ export interface Resource<T extends ApiObject = ApiObject> {
   readonly kind: string
   readonly plural: string
   readonly namespaced: boolean
-  readonly [holds]?: T // This phantom field carries the object type and is never set at run time.
+  readonly [objectType]?: T // This phantom field carries the object type and is never set at run time.
 }
 
 /** Identifies one object of a resource. An object's metadata satisfies this interface. */
@@ -81,19 +81,19 @@ export const groupResource = ({ group, plural }: Pick<Resource, 'group' | 'plura
  * Returns a path such as `/apis/apps/v1/namespaces/default/deployments/web/status`. Without a name it addresses the
  * collection, and without a namespace it covers all namespaces.
  */
-export function resourcePath(resource: Resource, at: ObjectName = {}, subresource?: string): string {
+export function resourcePath(resource: Resource, target: ObjectName = {}, subresource?: string): string {
   const { group, version, plural, namespaced } = resource
   let path = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
-  if (namespaced && at.namespace !== undefined && at.namespace !== '') path += `/namespaces/${encodeURIComponent(at.namespace)}`
+  if (namespaced && target.namespace !== undefined && target.namespace !== '') path += `/namespaces/${encodeURIComponent(target.namespace)}`
   path += `/${plural}`
-  if (at.name !== undefined) path += `/${encodeURIComponent(at.name)}`
+  if (target.name !== undefined) path += `/${encodeURIComponent(target.name)}`
   return subresource === undefined ? path : `${path}/${subresource}`
 }
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>
 
 /** Returns a query string such as `?a=1&b=2`, or '' if there are no parameters. Undefined values are omitted. */
-export function queryText(query: Query): string {
+export function formatQuery(query: Query): string {
   const pairs: string[] = []
   for (const [name, value] of Object.entries(query)) {
     if (value !== undefined) pairs.push(`${encodeURIComponent(name)}=${encodeURIComponent(value)}`)
@@ -101,7 +101,7 @@ export function queryText(query: Query): string {
   return pairs.length === 0 ? '' : `?${pairs.join('&')}`
 }
 
-const of = <T extends ApiObject>({ group, version, kind, plural, namespaced }: Resource): Resource<T> => ({
+const typedResource = <T extends ApiObject>({ group, version, kind, plural, namespaced }: Resource): Resource<T> => ({
   group,
   version,
   kind,
@@ -111,51 +111,51 @@ const of = <T extends ApiObject>({ group, version, kind, plural, namespaced }: R
 
 /** The resources that components use, each with the type of its objects. */
 export const resources = {
-  bindings: of<ApiObject>(names.bindings),
-  certificateSigningRequests: of<CertificateSigningRequest>(names.certificateSigningRequests),
-  clusterRoles: of<ClusterRole>(names.clusterRoles),
-  clusterTrustBundles: of<ClusterTrustBundle>(names.clusterTrustBundles),
-  configMaps: of<ConfigMap>(names.configMaps),
-  controllerRevisions: of<ControllerRevision>(names.controllerRevisions),
-  cronJobs: of<CronJob>(names.cronJobs),
-  daemonSets: of<DaemonSet>(names.daemonSets),
-  csiDrivers: of<CSIDriver>(names.csiDrivers),
-  csiNodes: of<CSINode>(names.csiNodes),
-  csiStorageCapacities: of<CSIStorageCapacity>(names.csiStorageCapacities),
-  deployments: of<Deployment>(names.deployments),
-  deviceClasses: of<DeviceClass>(names.deviceClasses),
-  deviceTaintRules: of<DeviceTaintRule>(names.deviceTaintRules),
-  endpoints: of<Endpoints>(names.endpoints),
-  endpointSlices: of<EndpointSlice>(names.endpointSlices),
-  events: of<Event>(names.events),
-  horizontalPodAutoscalers: of<HorizontalPodAutoscaler>(names.horizontalPodAutoscalers),
-  ipAddresses: of<IPAddress>(names.ipAddresses),
-  jobs: of<Job>(names.jobs),
-  leases: of<Lease>(names.leases),
-  namespaces: of<Namespace>(names.namespaces),
-  nodes: of<Node>(names.nodes),
-  persistentVolumeClaims: of<PersistentVolumeClaim>(names.persistentVolumeClaims),
-  persistentVolumes: of<PersistentVolume>(names.persistentVolumes),
-  podCertificateRequests: of<PodCertificateRequest>(names.podCertificateRequests),
-  podDisruptionBudgets: of<PodDisruptionBudget>(names.podDisruptionBudgets),
-  pods: of<Pod>(names.pods),
-  replicationControllers: of<ReplicationController>(names.replicationControllers),
-  replicaSets: of<ReplicaSet>(names.replicaSets),
-  resourceClaims: of<ResourceClaim>(names.resourceClaims),
-  resourceClaimTemplates: of<ResourceClaimTemplate>(names.resourceClaimTemplates),
-  resourceSlices: of<ResourceSlice>(names.resourceSlices),
-  volumeAttachments: of<VolumeAttachment>(names.volumeAttachments),
-  volumeAttributesClasses: of<VolumeAttributesClass>(names.volumeAttributesClasses),
-  resourceQuotas: of<ResourceQuota>(names.resourceQuotas),
-  networkPolicies: of<NetworkPolicy>(names.networkPolicies),
-  ingresses: of<Ingress>(names.ingresses),
-  ingressClasses: of<IngressClass>(names.ingressClasses),
-  runtimeClasses: of<RuntimeClass>(names.runtimeClasses),
-  secrets: of<Secret>(names.secrets),
-  serviceAccounts: of<ServiceAccount>(names.serviceAccounts),
-  serviceCIDRs: of<ServiceCIDR>(names.serviceCIDRs),
-  services: of<Service>(names.services),
-  statefulSets: of<StatefulSet>(names.statefulSets),
-  storageVersionMigrations: of<StorageVersionMigration>(names.storageVersionMigrations),
-  storageClasses: of<StorageClass>(names.storageClasses)
+  bindings: typedResource<ApiObject>(names.bindings),
+  certificateSigningRequests: typedResource<CertificateSigningRequest>(names.certificateSigningRequests),
+  clusterRoles: typedResource<ClusterRole>(names.clusterRoles),
+  clusterTrustBundles: typedResource<ClusterTrustBundle>(names.clusterTrustBundles),
+  configMaps: typedResource<ConfigMap>(names.configMaps),
+  controllerRevisions: typedResource<ControllerRevision>(names.controllerRevisions),
+  cronJobs: typedResource<CronJob>(names.cronJobs),
+  daemonSets: typedResource<DaemonSet>(names.daemonSets),
+  csiDrivers: typedResource<CSIDriver>(names.csiDrivers),
+  csiNodes: typedResource<CSINode>(names.csiNodes),
+  csiStorageCapacities: typedResource<CSIStorageCapacity>(names.csiStorageCapacities),
+  deployments: typedResource<Deployment>(names.deployments),
+  deviceClasses: typedResource<DeviceClass>(names.deviceClasses),
+  deviceTaintRules: typedResource<DeviceTaintRule>(names.deviceTaintRules),
+  endpoints: typedResource<Endpoints>(names.endpoints),
+  endpointSlices: typedResource<EndpointSlice>(names.endpointSlices),
+  events: typedResource<Event>(names.events),
+  horizontalPodAutoscalers: typedResource<HorizontalPodAutoscaler>(names.horizontalPodAutoscalers),
+  ipAddresses: typedResource<IPAddress>(names.ipAddresses),
+  jobs: typedResource<Job>(names.jobs),
+  leases: typedResource<Lease>(names.leases),
+  namespaces: typedResource<Namespace>(names.namespaces),
+  nodes: typedResource<Node>(names.nodes),
+  persistentVolumeClaims: typedResource<PersistentVolumeClaim>(names.persistentVolumeClaims),
+  persistentVolumes: typedResource<PersistentVolume>(names.persistentVolumes),
+  podCertificateRequests: typedResource<PodCertificateRequest>(names.podCertificateRequests),
+  podDisruptionBudgets: typedResource<PodDisruptionBudget>(names.podDisruptionBudgets),
+  pods: typedResource<Pod>(names.pods),
+  replicationControllers: typedResource<ReplicationController>(names.replicationControllers),
+  replicaSets: typedResource<ReplicaSet>(names.replicaSets),
+  resourceClaims: typedResource<ResourceClaim>(names.resourceClaims),
+  resourceClaimTemplates: typedResource<ResourceClaimTemplate>(names.resourceClaimTemplates),
+  resourceSlices: typedResource<ResourceSlice>(names.resourceSlices),
+  volumeAttachments: typedResource<VolumeAttachment>(names.volumeAttachments),
+  volumeAttributesClasses: typedResource<VolumeAttributesClass>(names.volumeAttributesClasses),
+  resourceQuotas: typedResource<ResourceQuota>(names.resourceQuotas),
+  networkPolicies: typedResource<NetworkPolicy>(names.networkPolicies),
+  ingresses: typedResource<Ingress>(names.ingresses),
+  ingressClasses: typedResource<IngressClass>(names.ingressClasses),
+  runtimeClasses: typedResource<RuntimeClass>(names.runtimeClasses),
+  secrets: typedResource<Secret>(names.secrets),
+  serviceAccounts: typedResource<ServiceAccount>(names.serviceAccounts),
+  serviceCIDRs: typedResource<ServiceCIDR>(names.serviceCIDRs),
+  services: typedResource<Service>(names.services),
+  statefulSets: typedResource<StatefulSet>(names.statefulSets),
+  storageVersionMigrations: typedResource<StorageVersionMigration>(names.storageVersionMigrations),
+  storageClasses: typedResource<StorageClass>(names.storageClasses)
 } as const

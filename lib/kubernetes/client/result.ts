@@ -3,7 +3,7 @@
 import type { Failure } from '../../runtime/actor/index.js'
 import type { Status } from '../object/index.js'
 
-export type Result<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: ApiError }
+export type ApiResult<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: ApiError }
 
 export interface ApiError {
   /** The server's response. For a transport failure, this is a synthetic Status with code 0. */
@@ -21,7 +21,7 @@ export interface ApiError {
   readonly definite: boolean
 }
 
-export const ok = <T>(value: T): Result<T> => ({ ok: true, value })
+export const ok = <T>(value: T): ApiResult<T> => ({ ok: true, value })
 
 export const failed = (error: ApiError): { readonly ok: false; readonly error: ApiError } => ({ ok: false, error })
 
@@ -53,9 +53,9 @@ export function transportError(failure: Failure): ApiError {
 export const isStatus = (body: unknown): body is Status =>
   typeof body === 'object' && body !== null && (body as { kind?: unknown }).kind === 'Status'
 
-export const isNotFound = (result: Result<unknown>): boolean => !result.ok && result.error.reason === 'NotFound'
-export const isConflict = (result: Result<unknown>): boolean => !result.ok && result.error.reason === 'Conflict'
-export const isAlreadyExists = (result: Result<unknown>): boolean => !result.ok && result.error.reason === 'AlreadyExists'
+export const isNotFound = (result: ApiResult<unknown>): boolean => !result.ok && result.error.reason === 'NotFound'
+export const isConflict = (result: ApiResult<unknown>): boolean => !result.ok && result.error.reason === 'Conflict'
+export const isAlreadyExists = (result: ApiResult<unknown>): boolean => !result.ok && result.error.reason === 'AlreadyExists'
 
 /** Nothing can be created in a terminating namespace, so controllers neither report this error nor retry. */
 export const isNamespaceTerminating = ({ status }: ApiError): boolean =>

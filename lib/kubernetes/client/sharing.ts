@@ -9,54 +9,57 @@ type Struct = Record<string, unknown>
 /** The maximum number of kinds for which the previous object is retained. */
 const kindsMax = 64
 
-export class Sharing {
-  readonly #last = new Map<string | undefined, unknown>()
+export class ObjectDeduplicator {
+  readonly #lastByKind = new Map<string | undefined, unknown>()
 
   /** The object is modified in place, so it must be freshly parsed and not referenced elsewhere. */
-  of<T extends { readonly kind?: string }>(object: T): T {
-    const shared = sharedWith(object, this.#last.get(object.kind)) as T
-    if (this.#last.size >= kindsMax) this.#last.clear()
-    this.#last.set(object.kind, shared)
+  deduplicate<T extends { readonly kind?: string }>(object: T): T {
+    const shared = deduplicateValue(object, this.#lastByKind.get(object.kind)) as T
+    if (this.#lastByKind.size >= kindsMax) this.#lastByKind.clear()
+    this.#lastByKind.set(object.kind, shared)
     return shared
   }
 }
 
 /**
- * Returns `like` if it equals `value`. Otherwise it returns `value`, with each subtree replaced by its counterpart in
- * `like` if they are equal.
+ * Returns `previous` if it equals `value`. Otherwise it returns `value`, with each subtree replaced by its counterpart
+ * in `previous` if they are equal.
  */
-function sharedWith(value: unknown, like: unknown): unknown {
+function deduplicateValue(value: unknown, previous: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return sharedList(value, Array.isArray(like) ? like : undefined)
-  return sharedStruct(value as Struct, typeof like === 'object' && like !== null && !Array.isArray(like) ? (like as Struct) : undefined)
+  if (Array.isArray(value)) return deduplicateList(value, Array.isArray(previous) ? previous : undefined)
+  return deduplicateStruct(
+    value as Struct,
+    typeof previous === 'object' && previous !== null && !Array.isArray(previous) ? (previous as Struct) : undefined
+  )
 }
 
-const none: readonly never[] = []
+const noNames: readonly never[] = []
 
-function sharedList(list: unknown[], like: readonly unknown[] | undefined): unknown {
-  let isSame = list.length === like?.length
+function deduplicateList(list: unknown[], previous: readonly unknown[] | undefined): unknown {
+  let isSame = list.length === previous?.length
   for (let index = 0; index < list.length; index++) {
-    const other = like !== undefined && index < like.length ? like[index] : undefined
-    const item = sharedWith(list[index], other)
+    const other = previous !== undefined && index < previous.length ? previous[index] : undefined
+    const item = deduplicateValue(list[index], other)
     if (Object.is(item, other)) list[index] = other
     else isSame = false
   }
-  return isSame ? like : Object.freeze(list)
+  return isSame ? previous : Object.freeze(list)
 }
 
-function sharedStruct(struct: Struct, like: Struct | undefined): unknown {
-  const names = like === undefined ? none : Object.keys(like)
-  let isSame = like !== undefined
+function deduplicateStruct(struct: Struct, previous: Struct | undefined): unknown {
+  const names = previous === undefined ? noNames : Object.keys(previous)
+  let isSame = previous !== undefined
   let count = 0
   for (const name in struct) {
-    const isInPlace = count < names.length && names[count] === name
+    const isSamePosition = count < names.length && names[count] === name
     count++
-    const other = like !== undefined && (isInPlace || Object.hasOwn(like, name)) ? like[name] : undefined
-    const part = sharedWith(struct[name], other)
-    const isEqual = Object.is(part, other)
+    const other = previous !== undefined && (isSamePosition || Object.hasOwn(previous, name)) ? previous[name] : undefined
+    const child = deduplicateValue(struct[name], other)
+    const isEqual = Object.is(child, other)
     // Equal strings are also separate copies in memory, unless they are short enough for `JSON.parse` to intern them.
     if (isEqual && (typeof other === 'object' || (typeof other === 'string' && other.length > 10))) struct[name] = other
-    isSame &&= isEqual && isInPlace
+    isSame &&= isEqual && isSamePosition
   }
-  return isSame && count === names.length ? like : Object.freeze(struct)
+  return isSame && count === names.length ? previous : Object.freeze(struct)
 }

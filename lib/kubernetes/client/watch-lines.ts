@@ -1,9 +1,9 @@
 // Decodes the chunks of a watch stream into events. Watchers of one API server that share a thread often receive the
 // same bytes. Such a chunk is decoded only once and its objects are shared, so they are frozen.
 
-import { type ApiObject, objectKey, withDelta, withoutNulls } from '../object/index.js'
+import { type ApiObject, applyDelta, objectKey, withoutNulls } from '../object/index.js'
 import { deepFreeze } from './object-store.js'
-import { Sharing } from './sharing.js'
+import { ObjectDeduplicator } from './sharing.js'
 
 export interface WatchEvent<T> {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR'
@@ -18,7 +18,7 @@ export class InformerEvent<T extends ApiObject> {
   /** The revision of the state that the delta applies to. */
   readonly since: string | undefined
   readonly key: string
-  #whole: T | undefined
+  #fullObject: T | undefined
 
   constructor(type: WatchEvent<T>['type'], object: T, since: string | undefined) {
     this.type = type
@@ -31,11 +31,11 @@ export class InformerEvent<T extends ApiObject> {
    * Returns the full object, given its cached state. All informers in the thread share the result. Returns undefined if
    * the delta applies to a different revision.
    */
-  after(known: T | undefined): T | undefined {
+  applyTo(cached: T | undefined): T | undefined {
     if (this.since === undefined) return this.object
-    if (known?.metadata.resourceVersion !== this.since) return undefined
-    this.#whole ??= withDelta(known, this.object)
-    return this.#whole
+    if (cached?.metadata.resourceVersion !== this.since) return undefined
+    this.#fullObject ??= applyDelta(cached, this.object)
+    return this.#fullObject
   }
 }
 
@@ -54,41 +54,43 @@ export function withoutManagedFields<T extends ApiObject>(object: T): T {
   return object
 }
 
-function reader<Event>(read: (line: string) => Event): (piece: Uint8Array) => readonly Event[] {
+function createDecoder<Event>(parseLine: (line: string) => Event): (chunk: Uint8Array) => readonly Event[] {
   // Caching by identity is safe because a chunk is never modified after it is sent.
-  const known = new WeakMap<Uint8Array, readonly Event[]>()
-  return piece => {
-    let events = known.get(piece)
+  const cache = new WeakMap<Uint8Array, readonly Event[]>()
+  return chunk => {
+    let events = cache.get(chunk)
     if (events === undefined) {
-      const lines = decoder.decode(piece).split('\n')
-      events = lines.filter(line => line !== '').map(read)
-      known.set(piece, events)
+      const lines = decoder.decode(chunk).split('\n')
+      events = lines.filter(line => line !== '').map(parseLine)
+      cache.set(chunk, events)
     }
     return events
   }
 }
 
-function informerReader(): InformerReader {
-  const wholes = new Sharing()
-  const deltas = new Sharing()
-  return reader(line => {
+function createInformerDecoder(): InformerDecoder {
+  const fullObjects = new ObjectDeduplicator()
+  const deltas = new ObjectDeduplicator()
+  return createDecoder(line => {
     const { type, object, since } = JSON.parse(line) as WatchEvent<ApiObject> & { readonly since?: string }
-    const light = withoutNulls(withoutManagedFields(object), line)
-    if (type === 'BOOKMARK' || line.length > sharedLengthMax) return new InformerEvent(type, deepFreeze(light), since)
-    return new InformerEvent(type, (since === undefined ? wholes : deltas).of(light), since)
-  }) as InformerReader
+    const stripped = withoutNulls(withoutManagedFields(object), line)
+    if (type === 'BOOKMARK' || line.length > sharedLengthMax) return new InformerEvent(type, deepFreeze(stripped), since)
+    return new InformerEvent(type, (since === undefined ? fullObjects : deltas).deduplicate(stripped), since)
+  }) as InformerDecoder
 }
 
-type InformerReader = <T extends ApiObject>(piece: Uint8Array) => readonly InformerEvent<T>[]
+type InformerDecoder = <T extends ApiObject>(chunk: Uint8Array) => readonly InformerEvent<T>[]
 
 /** Decodes ordinary watch events, and keeps `managedFields`. */
-export const watchEvents = reader(line => deepFreeze(withoutNulls(JSON.parse(line) as unknown, line))) as <T extends ApiObject>(
-  piece: Uint8Array
+export const decodeWatchEvents = createDecoder(line => deepFreeze(withoutNulls(JSON.parse(line) as unknown, line))) as <
+  T extends ApiObject
+>(
+  chunk: Uint8Array
 ) => readonly WatchEvent<T>[]
 /** Decodes events for informers that cache full objects. */
-export const lightEvents = informerReader()
+export const decodeInformerEvents = createInformerDecoder()
 /**
  * Metadata-only informers have their own decoder, because their objects deduplicate well against each other but not
  * against full objects.
  */
-export const headEvents = informerReader()
+export const decodeMetadataEvents = createInformerDecoder()

@@ -19,7 +19,7 @@ export interface QueueOptions {
   readonly backOffMaxMs?: number
 }
 
-interface Delayed<K> extends HeapMember {
+interface DelayedKey<K> extends HeapMember {
   readonly key: K
   readonly order: number
   atMs: number
@@ -33,15 +33,15 @@ export class WorkQueue<K extends string = string> {
   readonly #options: QueueOptions
   readonly #queued = new Set<K>() // The keys in FIFO order. None of them is in `#processing`.
   readonly #processing = new Set<K>()
-  readonly #again = new Set<K>() // Keys that were added while they were being processed.
+  readonly #dirty = new Set<K>() // Keys that were added while they were being processed.
   readonly #awaited = new Set<K>() // Keys that `addAwaited` delayed and that have not been taken since.
   readonly #failures = new Map<K, number>()
   readonly #delayed = {
-    real: { heap: new Heap<Delayed<K>>(earlier), byKey: new Map<K, Delayed<K>>() },
-    cluster: { heap: new Heap<Delayed<K>>(earlier), byKey: new Map<K, Delayed<K>>() }
+    real: { heap: new Heap<DelayedKey<K>>(isEarlier), byKey: new Map<K, DelayedKey<K>>() },
+    cluster: { heap: new Heap<DelayedKey<K>>(isEarlier), byKey: new Map<K, DelayedKey<K>>() }
   }
-  #orderLast = 0
-  #clusterMsLast = 0
+  #lastOrder = 0
+  #lastClusterMs = 0
 
   /** `clocks` is read on every call, so an actor's context can be passed directly. */
   constructor(clocks: QueueClocks, options: QueueOptions = {}) {
@@ -55,7 +55,7 @@ export class WorkQueue<K extends string = string> {
   }
 
   add(key: K): void {
-    if (this.#processing.has(key)) this.#again.add(key)
+    if (this.#processing.has(key)) this.#dirty.add(key)
     else this.#queued.add(key)
   }
 
@@ -64,14 +64,14 @@ export class WorkQueue<K extends string = string> {
     if (delayMs <= 0) return this.add(key)
     const atMs = this.#now(clock) + delayMs
     const { heap, byKey } = this.#delayed[clock]
-    const known = byKey.get(key)
-    if (known === undefined) {
-      const delayed: Delayed<K> = { key, order: ++this.#orderLast, atMs, heapIndex: -1 }
+    const existing = byKey.get(key)
+    if (existing === undefined) {
+      const delayed: DelayedKey<K> = { key, order: ++this.#lastOrder, atMs, heapIndex: -1 }
       byKey.set(key, delayed)
       heap.push(delayed)
-    } else if (atMs < known.atMs) {
-      known.atMs = atMs
-      heap.moved(known)
+    } else if (atMs < existing.atMs) {
+      existing.atMs = atMs
+      heap.update(existing)
     }
   }
 
@@ -133,7 +133,7 @@ export class WorkQueue<K extends string = string> {
 
   done(key: K): void {
     this.#processing.delete(key)
-    if (this.#again.delete(key)) this.#queued.add(key)
+    if (this.#dirty.delete(key)) this.#queued.add(key)
   }
 
   #wake(clock: Clock): void {
@@ -151,13 +151,13 @@ export class WorkQueue<K extends string = string> {
     const { clusterMs } = this.#clocks
     // If the machine's clock was set back, shift the deadlines so that delays keep their length. client-go gets the
     // same effect from a monotonic clock.
-    if (clusterMs < this.#clusterMsLast)
-      for (const delayed of this.#delayed.cluster.byKey.values()) delayed.atMs -= this.#clusterMsLast - clusterMs
-    this.#clusterMsLast = clusterMs
+    if (clusterMs < this.#lastClusterMs)
+      for (const delayed of this.#delayed.cluster.byKey.values()) delayed.atMs -= this.#lastClusterMs - clusterMs
+    this.#lastClusterMs = clusterMs
     return clusterMs
   }
 }
 
-function earlier<K>(a: Delayed<K>, b: Delayed<K>): boolean {
+function isEarlier<K>(a: DelayedKey<K>, b: DelayedKey<K>): boolean {
   return a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order)
 }

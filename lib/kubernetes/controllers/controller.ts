@@ -10,35 +10,43 @@
 //
 // If a controller is blocked, the reason is published as its `problem` fact.
 
-import { type Clock, type Context, type Delay, type Flow, type JoinProtocol, Joins, type Later } from '../../runtime/actor/index.js'
+import {
+  type Clock,
+  type Context,
+  type DeferredReply,
+  type Delay,
+  type Flow,
+  type JoinProtocol,
+  ParallelFlows
+} from '../../runtime/actor/index.js'
 import {
   ApiClient,
   type ApiRef,
+  type ApiResult,
   type ClientContext,
+  EventRecorder,
   Informer,
   type InformerOptions,
   type Lister,
-  OwnWrites,
   type QueueOptions,
-  Recorder,
   type Resource,
-  type Result,
-  WorkQueue
+  WorkQueue,
+  WriteTracker
 } from '../client/index.js'
 import { type Feature, type Gates, gatesOf } from '../gates/index.js'
 import { type ApiObject, objectKey } from '../object/index.js'
-import { KindMap } from './discovery.js'
+import { RestMapper } from './discovery.js'
 import type { ControllerOptions } from './options.js'
-import { Problems } from './problems.js'
+import { ProblemTracker } from './problems.js'
 
 export interface ControllerDefinition {
   readonly name: string // The name of the controller's actor and the source of its events, such as `replicaset-controller`.
   /** The controller runs only if this feature gate is enabled. */
   readonly gate?: Feature
   /** The controller is started when an object that matches one of these triggers appears. */
-  readonly interests: readonly Interest[]
+  readonly startTriggers: readonly StartTrigger[]
   /** The names of other controllers that this one will need. They are started at the same time. */
-  readonly needs: readonly string[]
+  readonly alsoStarts: readonly string[]
   /**
    * Delays the start after the first triggering object, on the real clock, so that a controller that only cleans up
    * does not compete with a rollout. An object that is deleted or terminating starts the controller immediately.
@@ -51,18 +59,19 @@ export interface ControllerDefinition {
   readonly isUrgent?: (objects: Iterable<ApiObject>) => boolean
   /**
    * Always starts the controller when one controller manager takes over from another. A change made while no manager
-   * ran may have left nothing for `interests` to match, such as a rule that was aggregated from a deleted ClusterRole.
+   * ran may have left nothing for `startTriggers` to match, such as a rule that was aggregated from a deleted
+   * ClusterRole.
    */
   readonly startsOnFailover?: true
   /**
    * The controller configures the network of its own process. In a cluster of several processes it runs in each of
    * them, regardless of leadership.
    */
-  readonly isOfProcess?: true
+  readonly runsInEveryProcess?: true
   readonly start: (scope: ControllerScope) => void
 }
 
-export interface Interest {
+export interface StartTrigger {
   /**
    * The value `discovered` covers all deletable kinds that the API serves, but only objects that have an owner
    * reference or a finalizer, or are being deleted.
@@ -74,7 +83,7 @@ export interface Interest {
    * Decides from an object's metadata whether the controller is needed. By default any object is enough. The flags give
    * the type of the watch event.
    */
-  readonly wants?: (object: ApiObject, deleted: boolean, updated: boolean) => boolean
+  readonly filter?: (object: ApiObject, deleted: boolean, updated: boolean) => boolean
   /**
    * Only objects that exist when the controller manager becomes leader count. Later ones are accompanied by an object
    * that matches another trigger.
@@ -82,45 +91,45 @@ export interface Interest {
   readonly initialListOnly?: true
 }
 
-/** `retry` requeues the key with backoff. `heldUp` does the same, and gives a reason that may need a person to resolve it. */
-export type Reconciled = 'done' | 'retry' | { readonly heldUp: string }
+/** `retry` requeues the key with backoff. `blockedBy` does the same, and gives a reason that may need a person to resolve it. */
+export type ReconcileResult = 'done' | 'retry' | { readonly blockedBy: string }
 
 /**
- * Returns 'done' if the write succeeded or the object no longer exists. `settling` lists other error reasons that need
- * no retry, such as `Conflict` if the competing write will trigger another reconcile anyway.
+ * Returns 'done' if the write succeeded or the object no longer exists. `terminalReasons` lists other error reasons
+ * that need no retry, such as `Conflict` if the competing write will trigger another reconcile anyway.
  */
-export const doneIf = (result: Result<unknown>, ...settling: readonly string[]): Reconciled =>
-  result.ok || result.error.reason === 'NotFound' || settling.includes(result.error.reason) ? 'done' : 'retry'
+export const doneOrRetry = (result: ApiResult<unknown>, ...terminalReasons: readonly string[]): ReconcileResult =>
+  result.ok || result.error.reason === 'NotFound' || terminalReasons.includes(result.error.reason) ? 'done' : 'retry'
 
 export interface LoopOptions extends QueueOptions {
   readonly workers?: number
-  readonly reconcile: (key: string) => Flow<Reconciled>
+  readonly reconcile: (key: string) => Flow<ReconcileResult>
 }
 
-export interface KeepOptions<T extends ApiObject> extends InformerOptions<T> {
+export interface ObjectReconcilerOptions<T extends ApiObject> extends InformerOptions<T> {
   readonly workers?: number
   /** Returns whether the object needs to be reconciled. By default, every object does. */
-  readonly wants?: (object: T) => boolean
-  readonly reconcile: (object: T) => Flow<Reconciled>
+  readonly filter?: (object: T) => boolean
+  readonly reconcile: (object: T) => Flow<ReconcileResult>
 }
 
 /** Gives access to the objects that a controller reconciles. */
-export interface Keep<T extends ApiObject> {
+export interface ObjectReconciler<T extends ApiObject> {
   readonly store: Lister<T>
   readonly informer: Informer<T>
   /** Queues the key for another reconcile, immediately or after a delay. */
-  again(key: string, afterMs?: number, clock?: Clock): void
+  requeue(key: string, afterMs?: number, clock?: Clock): void
 }
 
 interface Loop extends LoopOptions {
   readonly workers: number
   readonly queue: WorkQueue
-  active: number
+  activeWorkers: number
   /**
    * Keys that have been reconciled, oldest first. Each is marked done in the queue only when the informers have
    * observed the writes up to its sequence number.
    */
-  readonly unseen: { readonly key: string; readonly mark: number }[]
+  readonly awaitingWrites: { readonly key: string; readonly writeSequence: number }[]
 }
 
 const workersDefault = 5 // The default of kube-controller-manager's --concurrent-*-syncs flags.
@@ -132,33 +141,33 @@ export class ControllerScope {
   readonly client: ApiClient
   readonly options: ControllerOptions
   readonly gates: Gates
-  readonly #required: Informer<ApiObject>[] = []
-  readonly #writes: OwnWrites
-  readonly #problems = new Problems()
-  #shown = { text: '', dueMs: Number.POSITIVE_INFINITY }
+  readonly #requiredInformers: Informer<ApiObject>[] = []
+  readonly #writes: WriteTracker
+  readonly #problems = new ProblemTracker()
+  #publishedProblem = { text: '', dueMs: Number.POSITIVE_INFINITY }
   readonly #loops: Loop[] = []
-  readonly joins: Joins
+  readonly joins: ParallelFlows
   /** Resolves the kind in an owner reference or a scale target to a resource. */
-  readonly kinds: KindMap
+  readonly kinds: RestMapper
 
   constructor(
     ctx: ControllerContext,
     apiservers: readonly ApiRef[],
     options: ControllerOptions,
-    answer: (later: Later<void>) => void,
+    reply: (deferredReply: DeferredReply<void>) => void,
     fieldManager = 'kube-controller-manager'
   ) {
     this.ctx = ctx
     this.options = options
     this.gates = gatesOf(options.gates)
-    this.joins = new Joins(ctx, answer)
-    this.#writes = new OwnWrites(ctx)
+    this.joins = new ParallelFlows(ctx, reply)
+    this.#writes = new WriteTracker(ctx)
     this.client = new ApiClient(ctx, { apiservers, fieldManager, writes: this.#writes })
-    this.kinds = new KindMap(this.client)
+    this.kinds = new RestMapper(this.client)
   }
 
-  recorder(component: string): Recorder {
-    return new Recorder(this.ctx, this.client, { component })
+  recorder(component: string): EventRecorder {
+    return new EventRecorder(this.ctx, this.client, { component })
   }
 
   /**
@@ -167,8 +176,8 @@ export class ControllerScope {
    */
   informer<T extends ApiObject>(options: InformerOptions<T>): Informer<T> {
     const informer = this.optionalInformer(options)
-    this.#required.push(informer as unknown as Informer<ApiObject>)
-    this.#writes.follow(informer as unknown as Informer<ApiObject>)
+    this.#requiredInformers.push(informer as unknown as Informer<ApiObject>)
+    this.#writes.trackInformer(informer as unknown as Informer<ApiObject>)
     return informer
   }
 
@@ -191,7 +200,7 @@ export class ControllerScope {
 
   loop(options: LoopOptions): WorkQueue {
     const queue = new WorkQueue(this.ctx, options)
-    this.#loops.push({ workers: workersDefault, ...options, queue, active: 0, unseen: [] })
+    this.#loops.push({ workers: workersDefault, ...options, queue, activeWorkers: 0, awaitingWrites: [] })
     return queue
   }
 
@@ -199,36 +208,41 @@ export class ControllerScope {
    * Sets up the usual controller pattern, which reconciles each object of a kind when it is added or updated.
    * `reconcile` receives the latest cached state.
    */
-  keep<T extends ApiObject>({ workers, wants = () => true, reconcile, ...options }: KeepOptions<T>): Keep<T> {
+  reconcileEach<T extends ApiObject>({
+    workers,
+    filter = () => true,
+    reconcile,
+    ...options
+  }: ObjectReconcilerOptions<T>): ObjectReconciler<T> {
     const informer = this.informer<T>(options)
-    const look = function* (key: string): Flow<Reconciled> {
+    const reconcileKey = function* (key: string): Flow<ReconcileResult> {
       const object = informer.store.get(key)
-      return object === undefined || !wants(object) ? 'done' : yield* reconcile(object)
+      return object === undefined || !filter(object) ? 'done' : yield* reconcile(object)
     }
-    const queue = this.loop({ reconcile: look, ...(workers === undefined ? {} : { workers }) })
-    const changed = (object: T): void => {
-      if (wants(object)) queue.add(objectKey(object.metadata))
+    const queue = this.loop({ reconcile: reconcileKey, ...(workers === undefined ? {} : { workers }) })
+    const enqueue = (object: T): void => {
+      if (filter(object)) queue.add(objectKey(object.metadata))
     }
-    informer.addHandler({ add: changed, update: (_, object) => changed(object) })
-    return { store: informer.store, informer, again: (key, afterMs = 0, clock = 'cluster') => queue.addAfter(key, afterMs, clock) }
+    informer.addHandler({ add: enqueue, update: (_, object) => enqueue(object) })
+    return { store: informer.store, informer, requeue: (key, afterMs = 0, clock = 'cluster') => queue.addAfter(key, afterMs, clock) }
   }
 
   get synced(): boolean {
-    return this.#required.every(informer => informer.synced)
+    return this.#requiredInformers.every(informer => informer.synced)
   }
 
   /** Starts workers for the queued keys. Call it after every batch of messages, and when the time from `dueMs` is reached. */
   settled(): void {
     // Keys that are due are queued even if no worker is free, so that `dueMs` is never in the past.
     for (const { queue } of this.#loops) queue.wake()
-    this.#writes.forgetSeen()
-    this.#showProblems()
+    this.#writes.pruneObserved()
+    this.#publishProblems()
     if (!this.synced) return
     for (const loop of this.#loops) {
-      for (; loop.active < loop.workers; ) {
+      for (; loop.activeWorkers < loop.workers; ) {
         const key = this.#take(loop)
         if (key === undefined) break
-        loop.active++
+        loop.activeWorkers++
         this.ctx.run(this.#work(loop, key))
       }
     }
@@ -236,7 +250,7 @@ export class ControllerScope {
 
   dueMs(clock: Clock): number {
     const queuesMs = Math.min(Number.POSITIVE_INFINITY, ...this.#loops.map(({ queue }) => queue.dueMs(clock)))
-    return clock === 'real' ? Math.min(queuesMs, this.#shown.dueMs, this.#writes.dueMs) : queuesMs
+    return clock === 'real' ? Math.min(queuesMs, this.#publishedProblem.dueMs, this.#writes.dueMs) : queuesMs
   }
 
   delays(): Delay[] {
@@ -248,21 +262,21 @@ export class ControllerScope {
     return this.joins.all(flows)
   }
 
-  #showProblems(): void {
-    const now = this.#problems.at(this.ctx.nowMs)
-    if (now.text !== this.#shown.text) this.ctx.show(now.text === '' ? {} : { problem: now.text })
-    this.#shown = now
+  #publishProblems(): void {
+    const current = this.#problems.summaryAt(this.ctx.nowMs)
+    if (current.text !== this.#publishedProblem.text) this.ctx.show(current.text === '' ? {} : { problem: current.text })
+    this.#publishedProblem = current
   }
 
-  #take({ queue, unseen, workers }: Loop): string | undefined {
-    const first = unseen.findIndex(({ mark }) => !this.#writes.isSeen(mark))
-    for (const { key } of unseen.splice(0, first < 0 ? unseen.length : first)) queue.done(key)
-    return workers === 1 && unseen.length > 0 ? undefined : queue.take()
+  #take({ queue, awaitingWrites, workers }: Loop): string | undefined {
+    const first = awaitingWrites.findIndex(({ writeSequence }) => !this.#writes.isObserved(writeSequence))
+    for (const { key } of awaitingWrites.splice(0, first < 0 ? awaitingWrites.length : first)) queue.done(key)
+    return workers === 1 && awaitingWrites.length > 0 ? undefined : queue.take()
   }
 
   *#work(loop: Loop, first: string): Flow<void> {
     for (let key: string | undefined = first; key !== undefined; key = this.#take(loop)) {
-      let outcome: Reconciled
+      let outcome: ReconcileResult
       try {
         outcome = yield* loop.reconcile(key)
       } catch (error) {
@@ -271,11 +285,11 @@ export class ControllerScope {
         this.ctx.log('reconcile failed', { key, detail })
         outcome = 'retry'
       }
-      loop.unseen.push({ key, mark: this.#writes.mark })
-      this.#problems.note(key, typeof outcome === 'string' ? undefined : outcome.heldUp, this.ctx.nowMs)
+      loop.awaitingWrites.push({ key, writeSequence: this.#writes.lastSequence })
+      this.#problems.record(key, typeof outcome === 'string' ? undefined : outcome.blockedBy, this.ctx.nowMs)
       if (outcome === 'done') loop.queue.forget(key)
       else loop.queue.addRateLimited(key, 'real')
     }
-    loop.active--
+    loop.activeWorkers--
   }
 }

@@ -2,22 +2,22 @@
 // object references to resources.
 
 import type { Flow } from '../../runtime/actor/index.js'
-import { addTo } from '../../runtime/std/index.js'
-import { type ApiClient, groupResource, type Resource, type Result } from '../client/index.js'
-import { ownGroup } from '../names/index.js'
+import { addToMultimap } from '../../runtime/std/index.js'
+import { type ApiClient, type ApiResult, groupResource, type Resource } from '../client/index.js'
+import { kabukiGroup } from '../names/index.js'
 import { apiVersionOf } from '../object/index.js'
 
-export interface Discovered extends Resource {
+export interface DiscoveredResource extends Resource {
   readonly verbs: readonly string[]
 }
 
-export interface Discovery {
-  readonly resources: readonly Discovered[]
+export interface DiscoveryResult {
+  readonly resources: readonly DiscoveredResource[]
   /** The groups whose discovery failed, so that their resources are unknown. */
-  readonly failures: readonly Failure[]
+  readonly failures: readonly DiscoveryFailure[]
 }
 
-interface Failure {
+interface DiscoveryFailure {
   /** This is undefined if the list of groups could not be read. Any group but the core group may then be missing. */
   readonly group: string | undefined
   readonly text: string // For example, `metrics.k8s.io/v1beta1: the server is currently unable to handle the request`.
@@ -52,106 +52,110 @@ type GroupVersion = Pick<Resource, 'group' | 'version'>
 /** Groups are queried one after another, so a hanging server must not delay the remaining groups for long. */
 const groupTimeoutMs = 5_000
 
-/** Queries the groups for which `isWanted` returns true. Subresources are omitted. */
-export function* discover(client: ApiClient, isWanted: (group: string) => boolean = () => true): Flow<Discovery> {
-  const resources = new Map<string, Discovered>()
-  const failures: Failure[] = []
-  const wanted: GroupVersion[] = [{ group: '', version: 'v1' }]
+/** Queries the groups for which `includesGroup` returns true. Subresources are omitted. */
+export function* discover(client: ApiClient, includesGroup: (group: string) => boolean = () => true): Flow<DiscoveryResult> {
+  const resources = new Map<string, DiscoveredResource>()
+  const failures: DiscoveryFailure[] = []
+  const groupVersions: GroupVersion[] = [{ group: '', version: 'v1' }]
   const groups = yield* client.call<GroupList>('GET', '/apis')
   if (!groups.ok) failures.push({ group: undefined, text: `/apis: ${groups.error.message}` })
   for (const { name, preferredVersion, versions = [] } of groups.ok ? (groups.value.groups ?? []) : []) {
     // CRDs in one group can have different versions, so a kind may be missing from the preferred version.
     const inOrder = new Set([preferredVersion ?? [], versions].flat().map(({ version }) => version))
-    for (const version of inOrder) wanted.push({ group: name, version })
+    for (const version of inOrder) groupVersions.push({ group: name, version })
   }
-  for (const one of wanted.filter(({ group }) => isWanted(group))) {
-    const served = yield* discoverVersion(client, one)
+  for (const groupVersion of groupVersions.filter(({ group }) => includesGroup(group))) {
+    const served = yield* discoverVersion(client, groupVersion)
     for (const resource of served.ok ? served.value : []) {
       if (!resources.has(groupResource(resource))) resources.set(groupResource(resource), resource)
     }
     // A 404 is not a failure. It means that the version was removed after the groups were listed.
-    if (!served.ok && served.error.code !== 404) failures.push({ group: one.group, text: `${apiVersionOf(one)}: ${served.error.message}` })
+    if (!served.ok && served.error.code !== 404)
+      failures.push({ group: groupVersion.group, text: `${apiVersionOf(groupVersion)}: ${served.error.message}` })
   }
   return { resources: [...resources.values()], failures }
 }
 
 /** Returns whether the group may serve more resources than discovery found. */
-export const isInDoubt = ({ failures }: Discovery, group: string): boolean =>
+export const isGroupIncomplete = ({ failures }: DiscoveryResult, group: string): boolean =>
   failures.some(failure => (failure.group === undefined ? group !== '' : failure.group === group))
 
-function* discoverVersion(client: ApiClient, { group, version }: GroupVersion): Flow<Result<Discovered[]>> {
-  const at = encodeURIComponent(version)
-  const path = group === '' ? `/api/${at}` : `/apis/${encodeURIComponent(group)}/${at}`
+function* discoverVersion(client: ApiClient, { group, version }: GroupVersion): Flow<ApiResult<DiscoveredResource[]>> {
+  const encodedVersion = encodeURIComponent(version)
+  const path = group === '' ? `/api/${encodedVersion}` : `/apis/${encodeURIComponent(group)}/${encodedVersion}`
   const list = yield* client.call<ResourceList>('GET', path, undefined, { timeoutMs: groupTimeoutMs })
   if (!list.ok) return list
-  const plain = (list.value.resources ?? []).filter(({ name }) => !name.includes('/'))
-  return { ok: true, value: plain.map(({ name, kind, namespaced, verbs }) => ({ group, version, kind, plural: name, namespaced, verbs })) }
+  const topLevel = (list.value.resources ?? []).filter(({ name }) => !name.includes('/'))
+  return {
+    ok: true,
+    value: topLevel.map(({ name, kind, namespaced, verbs }) => ({ group, version, kind, plural: name, namespaced, verbs }))
+  }
 }
 
 /**
  * The garbage collector covers all resources that can be listed, watched and deleted. The exceptions are events, which
  * own nothing, and kabuki's actors and faults, which have no owners.
  */
-export const isCollectable = ({ group, plural, verbs }: Discovered): boolean =>
+export const isCollectable = ({ group, plural, verbs }: DiscoveredResource): boolean =>
   ['list', 'watch', 'delete'].every(verb => verbs.includes(verb)) &&
-  group !== ownGroup &&
+  group !== kabukiGroup &&
   !(plural === 'events' && (group === '' || group === 'events.k8s.io'))
 
 /** Returns whether two resources have the same API path and the same kind. */
-const isSameResource = (one: Resource, other: Resource): boolean =>
-  one.plural === other.plural &&
-  one.group === other.group &&
-  one.version === other.version &&
-  one.kind === other.kind &&
-  one.namespaced === other.namespaced
+const isSameResource = (resource: Resource, other: Resource): boolean =>
+  resource.plural === other.plural &&
+  resource.group === other.group &&
+  resource.version === other.version &&
+  resource.kind === other.kind &&
+  resource.namespaced === other.namespaced
 
 /** Returns whether discovery shows that the resource was removed, or that its version, kind or scope changed. */
-export function isGone(discovery: Discovery, resource: Resource): boolean {
-  return !isInDoubt(discovery, resource.group) && !discovery.resources.some(one => isSameResource(one, resource))
+export function isNoLongerServed(discovery: DiscoveryResult, resource: Resource): boolean {
+  return !isGroupIncomplete(discovery, resource.group) && !discovery.resources.some(candidate => isSameResource(candidate, resource))
 }
 
 /**
  * Maps the `apiVersion` and `kind` of a reference to a resource, like upstream's RESTMapper. Only served versions
  * match. An unknown kind is looked up on the server every time, because kinds can be added while the cluster runs.
  */
-export class KindMap {
+export class RestMapper {
   readonly #client: ApiClient
-  #served = new Map<string, readonly Discovered[]>() // The served resources, keyed by `apiVersion`.
+  #served = new Map<string, readonly DiscoveredResource[]>() // The served resources, keyed by `apiVersion`.
 
   constructor(client: ApiClient) {
     this.#client = client
   }
 
   /** Replaces the cached mappings with a discovery result, but keeps those of the groups whose discovery failed. */
-  learn(discovery: Discovery): void {
-    const served = new Map<string, Discovered[]>()
+  update(discovery: DiscoveryResult): void {
+    const served = new Map<string, DiscoveredResource[]>()
     for (const resource of discovery.resources) {
       const apiVersion = apiVersionOf(resource)
-      addTo(served, apiVersion, resource)
+      addToMultimap(served, apiVersion, resource)
     }
-    const kept = [...this.#served].filter(([, [first]]) => first !== undefined && isInDoubt(discovery, first.group))
-    this.#served = new Map([...kept, ...served])
+    const retained = [...this.#served].filter(([, [first]]) => first !== undefined && isGroupIncomplete(discovery, first.group))
+    this.#served = new Map([...retained, ...served])
   }
 
   /** Returns undefined if the kind is not served or the lookup failed. */
   *find(apiVersion: string, kind: string): Flow<Resource | undefined> {
     // Upstream's mapper also accepts the kind in lower case.
-    const isMeant = (one: Discovered): boolean => one.kind === kind || one.kind.toLowerCase() === kind
-    const known = this.#served.get(apiVersion)?.find(isMeant)
-    if (known !== undefined) return known
+    const matchesKind = (candidate: DiscoveredResource): boolean => candidate.kind === kind || candidate.kind.toLowerCase() === kind
+    const cached = this.#served.get(apiVersion)?.find(matchesKind)
+    if (cached !== undefined) return cached
     const slash = apiVersion.indexOf('/')
-    const wanted = { group: apiVersion.slice(0, Math.max(0, slash)), version: apiVersion.slice(slash + 1) }
-    const served = yield* discoverVersion(this.#client, wanted)
+    const groupVersion = { group: apiVersion.slice(0, Math.max(0, slash)), version: apiVersion.slice(slash + 1) }
+    const served = yield* discoverVersion(this.#client, groupVersion)
     if (!served.ok) return undefined
     this.#served.set(apiVersion, served.value)
-    return served.value.find(isMeant)
+    return served.value.find(matchesKind)
   }
 
   /** Like `find`, but falls back to any other version that the group serves. */
   *findInGroup(apiVersion: string, kind: string): Flow<Resource | undefined> {
-    const named = yield* this.find(apiVersion, kind)
+    const exactMatch = yield* this.find(apiVersion, kind)
     const group = apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))
-    if (named !== undefined || group === '') return named
+    if (exactMatch !== undefined || group === '') return exactMatch
     const found = yield* this.#client.call<Group>('GET', `/apis/${encodeURIComponent(group)}`)
     for (const { groupVersion } of found.ok ? (found.value.versions ?? []) : []) {
       const other = yield* this.find(groupVersion, kind)

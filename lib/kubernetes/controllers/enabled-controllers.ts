@@ -22,14 +22,14 @@ export function findEnabledControllers(
   const gates = gatesOf(options?.gates)
   const isEnabled = ({ gate }: Pick<ControllerDefinition, 'gate'>): boolean => gate === undefined || gates.has(gate)
   const withEnabledInterests = (definition: ControllerDefinition): ControllerDefinition =>
-    definition.interests.every(isEnabled) ? definition : { ...definition, interests: definition.interests.filter(isEnabled) }
+    definition.startTriggers.every(isEnabled) ? definition : { ...definition, startTriggers: definition.startTriggers.filter(isEnabled) }
   const all = selected.filter(isEnabled).map(withEnabledInterests)
   // A controller that watches a kind behind a disabled gate is never started as a dependency.
   const fullyEnabled = all.filter(definition => selected.includes(definition))
   const hasOwnNetwork = options?.isShared === true && options.fabric !== undefined
   return {
     all,
-    needsLease: ({ isOfProcess }) => !(hasOwnNetwork && isOfProcess === true),
-    dependenciesOf: ({ needs }) => needs.flatMap(name => fullyEnabled.find(definition => definition.name === name) ?? [])
+    needsLease: ({ runsInEveryProcess }) => !(hasOwnNetwork && runsInEveryProcess === true),
+    dependenciesOf: ({ alsoStarts }) => alsoStarts.flatMap(name => fullyEnabled.find(definition => definition.name === name) ?? [])
   }
 }

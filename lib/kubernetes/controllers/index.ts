@@ -4,7 +4,7 @@
 import { autoscalerController } from './autoscaler/autoscaler.js'
 import { bootstrapSigner } from './bootstrap/bootstrap-signer.js'
 import { tokenCleaner } from './bootstrap/token-cleaner.js'
-import { certificateApproval } from './certificates/approving.js'
+import { certificateApprovingController } from './certificates/approving.js'
 import { certificateCleaner, podCertificateCleaner } from './certificates/cleaner.js'
 import { certificateSigningController } from './certificates/signing.js'
 import { trustBundlePublisher } from './certificates/trust-bundle-publisher.js'
@@ -31,10 +31,10 @@ import { podGcController } from './pod-gc/pod-gc.js'
 import { clusterRoleAggregationController } from './rbac/cluster-role-aggregation.js'
 import { replicaSetController, replicationController } from './replica-set/replica-set.js'
 import { resourceQuotaController } from './resource-quota/resource-quota.js'
-import { type Selection, select } from './selection.js'
+import { type ControllerSelection, select } from './selection.js'
 import { serviceAccountController } from './service-account/service-account.js'
 import { serviceAccountTokenController } from './service-account/service-account-token.js'
-import { serviceRangeController } from './services/service-ranges.js'
+import { serviceCidrController } from './services/service-ranges.js'
 import { statefulSetController } from './stateful-set/stateful-set.js'
 import { volumeBinder } from './storage/binder.js'
 import { volumeAttacher } from './storage/csi-attacher.js'
@@ -73,14 +73,14 @@ export const controllers: readonly ControllerDefinition[] = [
   ingressController,
   serviceController,
   certificateSigningController,
-  certificateApproval,
+  certificateApprovingController,
   certificateCleaner,
   podCertificateCleaner,
   trustBundlePublisher,
   storageVersionMigrator,
   bootstrapSigner,
   tokenCleaner,
-  serviceRangeController,
+  serviceCidrController,
   autoscalerController,
   resourceClaimController,
   nodeDevicesController,
@@ -92,11 +92,11 @@ export const controllers: readonly ControllerDefinition[] = [
 ]
 
 /** Returns the controllers that the `--controllers` flag selects. */
-export const controllersOf = (wanted: readonly string[]): Selection => select(controllers, wanted)
+export const selectControllers = (requested: readonly string[]): ControllerSelection => select(controllers, requested)
 
-export const controllerNamed = (name: string): ControllerDefinition | undefined => controllers.find(one => one.name === name)
+export const findController = (name: string): ControllerDefinition | undefined => controllers.find(controller => controller.name === name)
 
-export { type ControllerDefinition, ControllerScope, type Reconciled } from './controller.js'
+export { type ControllerDefinition, ControllerScope, type ReconcileResult } from './controller.js'
 export { type ControllerManagerConfig, LeaderElectedControllers } from './leader-elected-controllers.js'
 export { type ControllerOptions, controllerDefaults } from './options.js'
-export { type ScopeState, scopeHandlers, scopeStateOf } from './scope-handlers.js'
+export { createScopeState, type ScopeState, scopeHandlers } from './scope-handlers.js'

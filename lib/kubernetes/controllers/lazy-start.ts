@@ -4,74 +4,74 @@
 // The `needed` callback is called once per controller, after an object that matches one of its triggers exists. A kind
 // is watched only while it can still trigger a controller that has not started.
 
-import type { Delay, Flow, Running } from '../../runtime/actor/index.js'
+import type { Delay, Flow, FlowHandle } from '../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, groupResource, Informer, type Resource, resources } from '../client/index.js'
 import type { ApiObject } from '../object/index.js'
-import type { ControllerDefinition, Interest } from './controller.js'
-import { discover, isCollectable, isGone } from './discovery.js'
+import type { ControllerDefinition, StartTrigger } from './controller.js'
+import { discover, isCollectable, isNoLongerServed } from './discovery.js'
 
 interface MetadataWatch {
   readonly informer: Informer<ApiObject>
-  readonly watchers: { readonly definition: ControllerDefinition; readonly interest: Interest }[]
+  readonly watchers: { readonly definition: ControllerDefinition; readonly trigger: StartTrigger }[]
 }
 
-const quietMs = 200
-const quietWaitMsMax = 1_000
-const discoverEveryMs = 30_000
+const settleMs = 200
+const settleWaitMsMax = 1_000
+const discoveryIntervalMs = 30_000
 const rediscoverAfterMs = 100 // The delay before discovery is repeated after a CRD has changed.
 const crdGroup = 'apiextensions.k8s.io'
-const urgencyCheckEveryMs = 100
+const urgencyCheckIntervalMs = 100
 
-export class LazyStart {
+export class LazyControllerStarter {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   readonly #definitions: readonly ControllerDefinition[]
-  readonly #needed: (definition: ControllerDefinition) => void
+  readonly #onNeeded: (definition: ControllerDefinition) => void
   readonly #watches = new Map<string, MetadataWatch>()
-  readonly #found = new Set<ControllerDefinition>()
-  readonly #delayed = new Map<ControllerDefinition, Running>()
-  #discovering: Running | undefined
+  readonly #triggered = new Set<ControllerDefinition>()
+  readonly #delayed = new Map<ControllerDefinition, FlowHandle>()
+  #discoveryFlow: FlowHandle | undefined
   #hasDiscovered = false
-  #discovery: 'asleep' | 'running' | 'outdated' = 'asleep'
+  #discoveryState: 'asleep' | 'running' | 'outdated' = 'asleep'
 
   constructor(
     ctx: ClientContext,
     client: ApiClient,
     definitions: readonly ControllerDefinition[],
-    needed: (definition: ControllerDefinition) => void
+    onNeeded: (definition: ControllerDefinition) => void
   ) {
     this.#ctx = ctx
     this.#client = client
     this.#definitions = definitions
-    this.#needed = needed
+    this.#onNeeded = onNeeded
   }
 
-  /** `follows` is true if another controller manager was leader before this one. */
-  start(follows: boolean): void {
-    if (follows) for (const definition of this.#definitions) if (definition.startsOnFailover === true) this.#find(definition)
+  /** `isFailover` is true if another controller manager was leader before this one. */
+  start(isFailover: boolean): void {
+    if (isFailover) for (const definition of this.#definitions) if (definition.startsOnFailover === true) this.#markNeeded(definition)
     for (const definition of this.#definitions) {
-      for (const interest of definition.interests) {
-        if (interest.resource !== 'discovered') this.#watch(interest.resource, definition, interest)
+      for (const trigger of definition.startTriggers) {
+        if (trigger.resource !== 'discovered') this.#watch(trigger.resource, definition, trigger)
       }
     }
     for (const { informer } of this.#watches.values()) informer.start()
-    this.#discovering = this.#ctx.run(this.#begin())
+    this.#discoveryFlow = this.#ctx.run(this.#discoverAfterStartup())
   }
 
   stop(): void {
     for (const { informer } of this.#watches.values()) informer.stop()
-    for (const running of this.#delayed.values()) running.cancel()
-    this.#discovering?.cancel()
+    for (const flow of this.#delayed.values()) flow.cancel()
+    this.#discoveryFlow?.cancel()
     this.#watches.clear()
     this.#delayed.clear()
-    this.#found.clear()
+    this.#triggered.clear()
     this.#hasDiscovered = false
-    this.#discovery = 'asleep'
+    this.#discoveryState = 'asleep'
   }
 
   /** Records that a controller was started for another reason, so its triggers no longer need to be watched. */
-  started(definition: ControllerDefinition): void {
-    this.#found.add(definition)
+  markStarted(definition: ControllerDefinition): void {
+    this.#triggered.add(definition)
   }
 
   /**
@@ -80,12 +80,12 @@ export class LazyStart {
    */
   delays(): Delay[] {
     return [...this.#delayed]
-      .filter(([, running]) => !running.done)
-      .map(([definition, running]) => ({
+      .filter(([, flow]) => !flow.done)
+      .map(([definition, flow]) => ({
         inMs: 0,
         skip: () => {
-          running.cancel()
-          this.#find(definition)
+          flow.cancel()
+          this.#markNeeded(definition)
         }
       }))
   }
@@ -93,74 +93,76 @@ export class LazyStart {
   /** Stops the watches that are no longer needed. It must not be called from one of their handlers. */
   settled(): void {
     for (const [name, watch] of this.#watches) {
-      const isSeen = ({ initialListOnly: atStart }: Interest): boolean => atStart === true && watch.informer.synced
-      if (watch.watchers.some(({ definition, interest }) => !this.#found.has(definition) && !isSeen(interest))) continue
+      const isFinished = ({ initialListOnly: atStart }: StartTrigger): boolean => atStart === true && watch.informer.synced
+      if (watch.watchers.some(({ definition, trigger }) => !this.#triggered.has(definition) && !isFinished(trigger))) continue
       watch.informer.stop()
       this.#watches.delete(name)
     }
   }
 
-  #watch(resource: Resource, definition: ControllerDefinition, interest: Interest): MetadataWatch {
+  #watch(resource: Resource, definition: ControllerDefinition, trigger: StartTrigger): MetadataWatch {
     const name = groupResource(resource)
-    const known = this.#watches.get(name)
-    if (known !== undefined) {
-      known.watchers.push({ definition, interest })
-      for (const object of known.informer.store.values()) this.#look(definition, interest, object, false)
-      return known
+    const existing = this.#watches.get(name)
+    if (existing !== undefined) {
+      existing.watchers.push({ definition, trigger })
+      for (const object of existing.informer.store.values()) this.#checkTrigger(definition, trigger, object, false)
+      return existing
     }
     // Most objects have no owner references or finalizers and can be filtered out. CRDs are not filtered, because each
     // of them adds a kind.
-    const tiedOnly = interest.resource === 'discovered' && resource.group !== crdGroup
-    const informer = new Informer<ApiObject>(this.#ctx, this.#client, { resource, metadataOnly: true, tiedOnly })
-    const watch: MetadataWatch = { informer, watchers: [{ definition, interest }] }
+    const gcRelevantOnly = trigger.resource === 'discovered' && resource.group !== crdGroup
+    const informer = new Informer<ApiObject>(this.#ctx, this.#client, { resource, metadataOnly: true, gcRelevantOnly })
+    const watch: MetadataWatch = { informer, watchers: [{ definition, trigger }] }
     this.#watches.set(name, watch)
-    const look = (object: ApiObject, deleted: boolean, updated = false): void => {
-      for (const { definition: one, interest: its } of watch.watchers) this.#look(one, its, object, deleted, updated)
+    const checkTriggers = (object: ApiObject, deleted: boolean, updated = false): void => {
+      for (const { definition: watcher, trigger: watcherTrigger } of watch.watchers)
+        this.#checkTrigger(watcher, watcherTrigger, object, deleted, updated)
     }
     informer.addHandler({
-      add: object => look(object, false),
-      update: (_, object) => look(object, false, true),
-      delete: object => look(object, true)
+      add: object => checkTriggers(object, false),
+      update: (_, object) => checkTriggers(object, false, true),
+      delete: object => checkTriggers(object, true)
     })
     if (resource.group !== crdGroup) return watch
-    const again = (): void => this.#rediscover()
-    informer.addHandler({ add: (_, initial) => (initial ? undefined : again()), update: again, delete: again })
+    const rediscover = (): void => this.#rediscover()
+    informer.addHandler({ add: (_, initial) => (initial ? undefined : rediscover()), update: rediscover, delete: rediscover })
     return watch
   }
 
   /** A running discovery is allowed to finish first, because CRDs may change continuously. */
   #rediscover(): void {
-    if (this.#discovery === 'asleep') {
-      this.#discovering?.cancel()
-      this.#discovering = this.#ctx.run(this.#discover(rediscoverAfterMs))
+    if (this.#discoveryState === 'asleep') {
+      this.#discoveryFlow?.cancel()
+      this.#discoveryFlow = this.#ctx.run(this.#discover(rediscoverAfterMs))
     }
-    this.#discovery = 'outdated'
+    this.#discoveryState = 'outdated'
   }
 
-  #look(definition: ControllerDefinition, interest: Interest, object: ApiObject, deleted: boolean, updated = false): void {
-    if (this.#found.has(definition)) return
-    const isWanted = interest.wants === undefined ? !deleted : interest.wants(object, deleted, updated)
-    if (!isWanted) return
+  #checkTrigger(definition: ControllerDefinition, trigger: StartTrigger, object: ApiObject, deleted: boolean, updated = false): void {
+    if (this.#triggered.has(definition)) return
+    const isTriggered = trigger.filter === undefined ? !deleted : trigger.filter(object, deleted, updated)
+    if (!isTriggered) return
     const urgent = deleted || object.metadata.deletionTimestamp !== undefined
-    if (urgent || definition.startDelayMs === undefined) this.#find(definition)
-    else if (!this.#delayed.has(definition)) this.#delayed.set(definition, this.#ctx.run(this.#wait(definition, definition.startDelayMs)))
+    if (urgent || definition.startDelayMs === undefined) this.#markNeeded(definition)
+    else if (!this.#delayed.has(definition))
+      this.#delayed.set(definition, this.#ctx.run(this.#startAfterDelay(definition, definition.startDelayMs)))
   }
 
-  #find(definition: ControllerDefinition): void {
-    if (this.#found.has(definition)) return
-    this.#found.add(definition)
-    this.#needed(definition)
+  #markNeeded(definition: ControllerDefinition): void {
+    if (this.#triggered.has(definition)) return
+    this.#triggered.add(definition)
+    this.#onNeeded(definition)
   }
 
-  *#wait(definition: ControllerDefinition, delayMs: number): Flow<void> {
-    for (let leftMs = delayMs; leftMs > 0; leftMs -= urgencyCheckEveryMs) {
-      yield { step: 'sleep', clock: 'real', delayMs: Math.min(leftMs, urgencyCheckEveryMs) }
-      if (this.#isWhole && definition.isUrgent?.(this.#objects()) === true) break
+  *#startAfterDelay(definition: ControllerDefinition, delayMs: number): Flow<void> {
+    for (let remainingMs = delayMs; remainingMs > 0; remainingMs -= urgencyCheckIntervalMs) {
+      yield { step: 'sleep', clock: 'real', delayMs: Math.min(remainingMs, urgencyCheckIntervalMs) }
+      if (this.#isSynced && definition.isUrgent?.(this.#objects()) === true) break
     }
-    this.#find(definition)
+    this.#markNeeded(definition)
   }
 
-  get #isWhole(): boolean {
+  get #isSynced(): boolean {
     return this.#hasDiscovered && [...this.#watches.values()].every(({ informer }) => informer.synced || informer.failure !== undefined)
   }
 
@@ -172,41 +174,41 @@ export class LazyStart {
    * Discovery opens a watch for every kind, which should not compete with cluster startup. Startup counts as finished
    * when the nodes stop changing.
    */
-  *#begin(): Flow<void> {
-    const seen = (): string => [...this.#watches.values()].map(({ informer }) => informer.resourceVersion).join()
-    for (let waitedMs = 0; waitedMs < quietWaitMsMax; waitedMs += quietMs) {
-      const before = seen()
-      yield { step: 'sleep', clock: 'real', delayMs: quietMs }
-      if (this.#watches.get(groupResource(resources.nodes))?.informer.store.size !== 0 && seen() === before) break
+  *#discoverAfterStartup(): Flow<void> {
+    const currentRevisions = (): string => [...this.#watches.values()].map(({ informer }) => informer.resourceVersion).join()
+    for (let waitedMs = 0; waitedMs < settleWaitMsMax; waitedMs += settleMs) {
+      const before = currentRevisions()
+      yield { step: 'sleep', clock: 'real', delayMs: settleMs }
+      if (this.#watches.get(groupResource(resources.nodes))?.informer.store.size !== 0 && currentRevisions() === before) break
     }
     yield* this.#discover(0)
   }
 
   *#discover(delayMs: number): Flow<void> {
-    const ofAllKinds = this.#definitions.flatMap(definition =>
-      definition.interests.filter(({ resource }) => resource === 'discovered').map(interest => ({ definition, interest }))
+    const discoveryTriggers = this.#definitions.flatMap(definition =>
+      definition.startTriggers.filter(({ resource }) => resource === 'discovered').map(trigger => ({ definition, interest: trigger }))
     )
     yield { step: 'sleep', clock: 'real', delayMs }
-    while (ofAllKinds.some(({ definition }) => !this.#found.has(definition))) {
-      this.#discovery = 'running'
+    while (discoveryTriggers.some(({ definition }) => !this.#triggered.has(definition))) {
+      this.#discoveryState = 'running'
       const discovery = yield* discover(this.#client)
       for (const [name, { informer, watchers }] of this.#watches) {
-        if (!watchers.every(({ interest }) => interest.resource === 'discovered') || !isGone(discovery, informer.resource)) continue
+        if (!watchers.every(({ trigger }) => trigger.resource === 'discovered') || !isNoLongerServed(discovery, informer.resource)) continue
         informer.stop()
         this.#watches.delete(name)
       }
       for (const resource of discovery.resources.filter(isCollectable)) {
-        for (const { definition, interest } of ofAllKinds) {
-          if (this.#found.has(definition)) continue
+        for (const { definition, interest: trigger } of discoveryTriggers) {
+          if (this.#triggered.has(definition)) continue
           const watchers = this.#watches.get(groupResource(resource))?.watchers ?? []
-          if (watchers.some(one => one.interest === interest)) continue
-          this.#watch(resource, definition, interest).informer.start()
+          if (watchers.some(watcher => watcher.trigger === trigger)) continue
+          this.#watch(resource, definition, trigger).informer.start()
         }
       }
       this.#hasDiscovered = true
-      const isCurrent = this.#discovery === 'running'
-      if (isCurrent) this.#discovery = 'asleep'
-      yield { step: 'sleep', clock: 'real', delayMs: isCurrent ? discoverEveryMs : rediscoverAfterMs }
+      const isCurrent = this.#discoveryState === 'running'
+      if (isCurrent) this.#discoveryState = 'asleep'
+      yield { step: 'sleep', clock: 'real', delayMs: isCurrent ? discoveryIntervalMs : rediscoverAfterMs }
     }
   }
 }

@@ -4,14 +4,14 @@
 // loses the Lease, it stops the controllers that need it, and campaigns again only after all of them have ended.
 
 import type { Context, Delay } from '../../runtime/actor/index.js'
-import { ApiClient, type ApiRef, Elector, electionDefaults, identityOf } from '../client/index.js'
-import { isOfOtherMember } from '../names/index.js'
+import { ApiClient, type ApiRef, electionDefaults, electionIdentityOf, LeaderElector } from '../client/index.js'
+import { isHeldByOtherMember } from '../names/index.js'
 import type { ControllerDefinition } from './controller.js'
 import { ControllerSupervisor } from './controller-supervisor.js'
 import { type EnabledControllers, findEnabledControllers } from './enabled-controllers.js'
-import { LazyStart } from './lazy-start.js'
+import { LazyControllerStarter } from './lazy-start.js'
 import type { ControllerOptions } from './options.js'
-import type { Selection } from './selection.js'
+import type { ControllerSelection } from './selection.js'
 
 export interface ControllerManagerConfig {
   readonly apiservers: readonly ApiRef[]
@@ -29,16 +29,16 @@ type SpawnController = (address: string, name: string, options: { readonly threa
 
 export class LeaderElectedControllers {
   readonly #ctx: Context<unknown>
-  readonly #selection: Selection
+  readonly #selection: ControllerSelection
   readonly #enabled: EnabledControllers
   readonly #hasThreadPerController: boolean
   readonly #supervisor: ControllerSupervisor
-  readonly #lazyStart: LazyStart
-  readonly #elector: Elector
+  readonly #lazyStart: LazyControllerStarter
+  readonly #elector: LeaderElector
   /** The identity of the leader, if the leader runs in another kabuki process. */
   #remoteLeader: string | undefined
 
-  constructor(ctx: Context<unknown>, config: ControllerManagerConfig, selection: Selection, spawn: SpawnController) {
+  constructor(ctx: Context<unknown>, config: ControllerManagerConfig, selection: ControllerSelection, spawn: SpawnController) {
     const client = new ApiClient(ctx, { apiservers: config.apiservers, fieldManager: 'kube-controller-manager' })
     const enabled = findEnabledControllers(selection.ok ? selection.selected : [], config.options)
     this.#ctx = ctx
@@ -53,16 +53,18 @@ export class LeaderElectedControllers {
         for (const dependency of enabled.dependenciesOf(definition)) this.#startEagerly(dependency)
       }
     })
-    this.#lazyStart = new LazyStart(ctx, client, enabled.all.filter(enabled.needsLease), definition => this.#supervisor.start(definition))
-    this.#elector = new Elector(ctx, client, {
+    this.#lazyStart = new LazyControllerStarter(ctx, client, enabled.all.filter(enabled.needsLease), definition =>
+      this.#supervisor.start(definition)
+    )
+    this.#elector = new LeaderElector(ctx, client, {
       ...electionDefaults,
       ...config.election,
       namespace: 'kube-system',
       name: 'kube-controller-manager',
-      identity: identityOf(ctx.self, config.startId),
-      started: isFailover => this.#handleStartedLeading(isFailover),
-      stopped: reason => this.#handleStoppedLeading(reason),
-      observed: leader => this.#handleObservedLeader(leader)
+      identity: electionIdentityOf(ctx.self, config.startId),
+      onStartedLeading: isFailover => this.#handleStartedLeading(isFailover),
+      onStoppedLeading: reason => this.#handleStoppedLeading(reason),
+      onNewLeader: leader => this.#handleObservedLeader(leader)
     })
   }
 
@@ -120,7 +122,7 @@ export class LeaderElectedControllers {
 
   /** Starts a controller without waiting for an object that it would reconcile. */
   #startEagerly(definition: ControllerDefinition): void {
-    this.#lazyStart.started(definition)
+    this.#lazyStart.markStarted(definition)
     this.#supervisor.start(definition)
   }
 
@@ -144,7 +146,7 @@ export class LeaderElectedControllers {
   }
 
   #handleObservedLeader(leader: string): void {
-    const remoteLeader = isOfOtherMember(leader, this.#ctx.self) ? leader : undefined
+    const remoteLeader = isHeldByOtherMember(leader, this.#ctx.self) ? leader : undefined
     if (remoteLeader === this.#remoteLeader) return
     this.#remoteLeader = remoteLeader
     this.#publishStatus()

@@ -4,17 +4,17 @@
 import type { Firewall } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import type { IpFamily } from '../../runtime/std/index.js'
-import type { GateChoice } from '../gates/index.js'
+import type { GateConfig } from '../gates/index.js'
 import type { RouterProtocol, RouteTable } from '../network/index.js'
 
 /** The messages with which controllers configure the cluster's network. */
-export interface Network {
+export interface ControllerNetworkProtocol {
   fence(firewall: Firewall): void
   route(table: RouteTable): ReturnType<RouterProtocol['route']>
 }
 
 export interface ControllerOptions {
-  readonly gates?: GateChoice
+  readonly gates?: GateConfig
   readonly nodeMonitorPeriodMs: number
   readonly nodeMonitorGracePeriodMs: number
   readonly nodeStartupGracePeriodMs: number
@@ -38,7 +38,7 @@ export interface ControllerOptions {
   /** Whether the cluster may span several processes, each with its own fabric. */
   readonly isShared?: boolean
   /** The network fabric. It is absent if containers are simulated. */
-  readonly fabric?: Ref<Network>
+  readonly fabric?: Ref<ControllerNetworkProtocol>
   /** Whether external machines can join. A node that does not have one of kabuki's node names is then treated as a real node. */
   readonly isAdvertised?: boolean
   /** The zone of each machine, if the cluster has a cloud provider. */

@@ -13,9 +13,9 @@ interface Problem {
   readonly sinceMs: number
 }
 
-export class Problems {
+export class ProblemTracker {
   readonly #informers = new Map<Informer<ApiObject>, number>() // Maps each informer to its start time.
-  readonly #heldUp = new Map<string, Problem>() // The blocked work items, by queue key.
+  readonly #blocked = new Map<string, Problem>() // The blocked work items, by queue key.
 
   watch(informer: Informer<ApiObject>, nowMs: number): void {
     this.#informers.set(informer, nowMs)
@@ -26,21 +26,21 @@ export class Problems {
   }
 
   /** `text` is the reason why the key cannot be reconciled, or undefined if it is no longer blocked. */
-  note(key: string, text: string | undefined, nowMs: number): void {
-    if (text === undefined) this.#heldUp.delete(key)
-    else this.#heldUp.set(key, { text, sinceMs: this.#heldUp.get(key)?.sinceMs ?? nowMs })
+  record(key: string, text: string | undefined, nowMs: number): void {
+    if (text === undefined) this.#blocked.delete(key)
+    else this.#blocked.set(key, { text, sinceMs: this.#blocked.get(key)?.sinceMs ?? nowMs })
   }
 
   /** Returns the text to report ('' if there is no problem), and the time at which the next problem becomes old enough to report. */
-  at(nowMs: number): { readonly text: string; readonly dueMs: number } {
-    const all = [...this.#heldUp.values()]
-    for (const [{ resource, synced, failure }, beganMs] of this.#informers) {
+  summaryAt(nowMs: number): { readonly text: string; readonly dueMs: number } {
+    const problems = [...this.#blocked.values()]
+    for (const [{ resource, synced, failure }, startedMs] of this.#informers) {
       if (synced && failure === undefined) continue
       const text = `cannot ${synced ? 'watch' : 'list'} ${groupResource(resource)}: ${failure?.error.message ?? 'no answer yet'}`
-      all.push({ text, sinceMs: failure?.sinceMs ?? beganMs })
+      problems.push({ text, sinceMs: failure?.sinceMs ?? startedMs })
     }
-    const [first, ...others] = all.filter(({ sinceMs }) => sinceMs + reportAfterMs <= nowMs)
-    const dueMs = all.reduce(
+    const [first, ...others] = problems.filter(({ sinceMs }) => sinceMs + reportAfterMs <= nowMs)
+    const dueMs = problems.reduce(
       (soonest, { sinceMs }) => (sinceMs + reportAfterMs > nowMs ? Math.min(soonest, sinceMs + reportAfterMs) : soonest),
       Number.POSITIVE_INFINITY
     )

@@ -8,7 +8,7 @@ export interface ScopeState {
   readonly armedMs: Record<Clock, number>
 }
 
-export const scopeStateOf = (scope: ControllerScope): ScopeState => ({
+export const createScopeState = (scope: ControllerScope): ScopeState => ({
   scope,
   armedMs: { real: Number.POSITIVE_INFINITY, cluster: Number.POSITIVE_INFINITY }
 })
@@ -27,12 +27,12 @@ export const scopeHandlers: Omit<Actor<JoinProtocol, never, ScopeState, Clock>, 
   delays: (_, { scope }) => scope.delays(),
   settled(ctx, state) {
     state.scope.settled()
-    arm(ctx, state, 'real')
-    arm(ctx, state, 'cluster')
+    armTimer(ctx, state, 'real')
+    armTimer(ctx, state, 'cluster')
   }
 }
 
-function arm(ctx: Context<JoinProtocol, Clock>, { scope, armedMs }: ScopeState, clock: Clock): void {
+function armTimer(ctx: Context<JoinProtocol, Clock>, { scope, armedMs }: ScopeState, clock: Clock): void {
   const dueMs = scope.dueMs(clock)
   if (dueMs === armedMs[clock]) return
   armedMs[clock] = dueMs

@@ -3,26 +3,26 @@
 
 import type { ControllerDefinition } from './controller.js'
 
-export type Selection =
+export type ControllerSelection =
   | { readonly ok: true; readonly selected: readonly ControllerDefinition[] }
   | { readonly ok: false; readonly problem: string }
 
-export function select(all: readonly ControllerDefinition[], wanted: readonly string[]): Selection {
-  const known = new Set(all.map(({ name }) => plain(name)))
-  const unknown = wanted.find(one => one !== '*' && !known.has(plain(one.replace(/^-/, ''))))
+export function select(definitions: readonly ControllerDefinition[], requested: readonly string[]): ControllerSelection {
+  const knownNames = new Set(definitions.map(({ name }) => normalizeName(name)))
+  const unknown = requested.find(entry => entry !== '*' && !knownNames.has(normalizeName(entry.replace(/^-/, ''))))
   if (unknown !== undefined) {
-    const names = all.map(({ name }) => name).sort()
+    const names = definitions.map(({ name }) => name).sort()
     return { ok: false, problem: `no controller is called ${unknown}; there are ${names.join(', ')}` }
   }
-  const runs = ({ name }: ControllerDefinition): boolean => {
-    const said = wanted.find(one => one !== '*' && plain(one.replace(/^-/, '')) === plain(name))
-    return said === undefined ? wanted.includes('*') : !said.startsWith('-')
+  const isEnabled = ({ name }: ControllerDefinition): boolean => {
+    const explicit = requested.find(entry => entry !== '*' && normalizeName(entry.replace(/^-/, '')) === normalizeName(name))
+    return explicit === undefined ? requested.includes('*') : !explicit.startsWith('-')
   }
-  return { ok: true, selected: all.filter(runs) }
+  return { ok: true, selected: definitions.filter(isEnabled) }
 }
 
 /**
  * Ignores dashes and the word "controller", because some upstream names differ slightly from ours, such as
  * `garbage-collector-controller` and `endpointslice-mirroring-controller`.
  */
-const plain = (name: string): string => name.replaceAll(/-|controller/g, '')
+const normalizeName = (name: string): string => name.replaceAll(/-|controller/g, '')

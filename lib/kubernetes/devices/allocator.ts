@@ -17,16 +17,16 @@ import type {
   ResourceClaim
 } from '../kinds/index.js'
 import { semanticEqual } from '../object/index.js'
-import { AllocationFault } from './fault.js'
-import { type Amounts, consumptionOf, type InUse, Ledger } from './ledger.js'
-import type { Pool, PoolDevice } from './pools.js'
-import { configurationOf, selectorOf } from './result.js'
-import { isWanted } from './selectors.js'
+import { AllocationError } from './fault.js'
+import { type CapacityAmounts, CapacityLedger, consumptionOf, type DevicesInUse } from './ledger.js'
+import type { DevicePool, PoolDevice } from './pools.js'
+import { configurationOf, nodeSelectorOf } from './result.js'
+import { matchesRequest } from './selectors.js'
 import { preventsAllocation, ruleSelects } from './taints.js'
 
-export interface Allocating extends InUse {
+export interface AllocationInput extends DevicesInUse {
   readonly claims: readonly ResourceClaim[]
-  readonly pools: readonly Pool[]
+  readonly pools: readonly DevicePool[]
   readonly classes: ReadonlyMap<string, DeviceClass>
   readonly rules?: readonly DeviceTaintRule[]
   readonly nodeName?: string
@@ -37,27 +37,27 @@ export interface Allocating extends InUse {
  * One allocation per claim, in order, or undefined if the claims cannot be satisfied. An error means that the search
  * could not be carried out.
  */
-export type Given = { readonly allocations: readonly DeviceAllocation[] | undefined } | { readonly fault: string }
+export type AllocationOutcome = { readonly allocations: readonly DeviceAllocation[] | undefined } | { readonly error: string }
 
 const stepsMax = 100_000
 const devicesMax = 32 // The maximum number of devices per claim.
 
 /** One way to satisfy a request. */
-export interface Wanted {
-  readonly claim: number
+export interface RequestAlternative {
+  readonly claimIndex: number
   readonly name: string // The name has the form `request` or `request/alternative`.
   readonly request: ExactRequest
   readonly class: DeviceClass
   readonly count: number
   /** In allocation mode `All`, these are the matching devices, all of which must be allocated. */
-  readonly all: readonly PoolDevice[] | undefined
+  readonly requiredDevices: readonly PoolDevice[] | undefined
 }
 
-export interface Gift {
-  readonly wanted: Wanted
-  readonly from: PoolDevice
+export interface DeviceAssignment {
+  readonly alternative: RequestAlternative
+  readonly poolDevice: PoolDevice
   /** The capacity consumed from a shared device, or undefined if the whole device is allocated. */
-  readonly share: Amounts | undefined
+  readonly share: CapacityAmounts | undefined
 }
 
 /** Requires an attribute to be equal, or to be distinct, across the devices of the listed requests. */
@@ -68,34 +68,36 @@ interface Constraint {
   readonly values: unknown[] // The attribute values of the devices allocated so far.
 }
 
-export function allocate(allocating: Allocating): Given {
+export function allocate(input: AllocationInput): AllocationOutcome {
   try {
-    return { allocations: new Allocator(allocating).allocate() }
+    return { allocations: new Allocator(input).allocate() }
   } catch (error) {
-    if (error instanceof AllocationFault) return { fault: error.message }
+    if (error instanceof AllocationError) return { error: error.message }
     throw error
   }
 }
 
 class Allocator {
-  readonly #allocating: Allocating
+  readonly #input: AllocationInput
   readonly #devices: readonly PoolDevice[]
-  readonly #requests: readonly (readonly Wanted[])[]
+  readonly #requests: readonly (readonly RequestAlternative[])[]
   readonly #constraints: readonly (readonly Constraint[])[]
-  readonly #given: Gift[][]
+  readonly #assignments: DeviceAssignment[][]
   readonly #gates: Gates
-  readonly #ledger: Ledger
-  readonly #offers = new Map<Wanted, Map<PoolDevice, Gift | undefined>>()
+  readonly #ledger: CapacityLedger
+  readonly #candidateCache = new Map<RequestAlternative, Map<PoolDevice, DeviceAssignment | undefined>>()
   #steps = 0
 
-  constructor(allocating: Allocating) {
-    const { claims, pools } = allocating
-    this.#allocating = allocating
-    this.#gates = allocating.gates ?? defaultGates
-    this.#ledger = new Ledger(pools, allocating)
-    this.#devices = pools.flatMap(({ devices, fault }) => (fault === undefined ? devices : []))
-    this.#given = claims.map(() => [])
-    this.#requests = claims.flatMap(({ spec }, claim) => (spec.devices?.requests ?? []).map(request => this.#waysOf(request, claim)))
+  constructor(input: AllocationInput) {
+    const { claims, pools } = input
+    this.#input = input
+    this.#gates = input.gates ?? defaultGates
+    this.#ledger = new CapacityLedger(pools, input)
+    this.#devices = pools.flatMap(({ devices, error }) => (error === undefined ? devices : []))
+    this.#assignments = claims.map(() => [])
+    this.#requests = claims.flatMap(({ spec }, claim) =>
+      (spec.devices?.requests ?? []).map(request => this.#alternativesOf(request, claim))
+    )
     this.#constraints = claims.map(({ spec }) =>
       (spec.devices?.constraints ?? []).map(({ matchAttribute, distinctAttribute = '', requests = [] }) => ({
         attribute: matchAttribute ?? distinctAttribute,
@@ -108,18 +110,18 @@ class Allocator {
 
   allocate(): readonly DeviceAllocation[] | undefined {
     if (!this.#satisfy(0)) {
-      const broken = this.#allocating.pools.find(({ fault }) => fault !== undefined)
-      if (broken !== undefined && !this.#gates.has('DRACompletePools'))
-        throw new AllocationFault(`pool ${broken.name} is invalid: ${broken.fault}`)
+      const invalidPool = this.#input.pools.find(({ error }) => error !== undefined)
+      if (invalidPool !== undefined && !this.#gates.has('DRACompletePools'))
+        throw new AllocationError(`pool ${invalidPool.name} is invalid: ${invalidPool.error}`)
       return undefined
     }
-    return this.#allocating.claims.map((claim, index) => {
-      const gifts = this.#given[index] as readonly Gift[]
-      const config = configurationOf(claim, gifts, this.#gates.has('DRACompactConfiguration'))
-      const nodeSelector = selectorOf(gifts, this.#allocating.nodeName)
+    return this.#input.claims.map((claim, index) => {
+      const assignments = this.#assignments[index] as readonly DeviceAssignment[]
+      const config = configurationOf(claim, assignments, this.#gates.has('DRACompactConfiguration'))
+      const nodeSelector = nodeSelectorOf(assignments, this.#input.nodeName)
       return {
         devices: {
-          results: gifts.map((gift, at) => resultOf(gift, shareIdOf(claim, at), this.#gates)),
+          results: assignments.map((assignment, position) => resultOf(assignment, shareIdOf(claim, position), this.#gates)),
           ...(config.length > 0 && { config })
         },
         ...(nodeSelector !== undefined && { nodeSelector })
@@ -127,34 +129,39 @@ class Allocator {
     })
   }
 
-  #waysOf({ name = '', exactly, firstAvailable = [] }: DeviceRequest, claim: number): readonly Wanted[] {
-    if (exactly !== undefined) return [this.#wanted(name, exactly, claim)]
-    return firstAvailable.map(one => this.#wanted(`${name}/${one.name}`, one, claim))
+  #alternativesOf({ name = '', exactly, firstAvailable = [] }: DeviceRequest, claim: number): readonly RequestAlternative[] {
+    if (exactly !== undefined) return [this.#resolveAlternative(name, exactly, claim)]
+    return firstAvailable.map(subRequest => this.#resolveAlternative(`${name}/${subRequest.name}`, subRequest, claim))
   }
 
-  #wanted(name: string, request: ExactRequest, claim: number): Wanted {
-    const key = keyOf(this.#allocating.claims[claim] as ResourceClaim)
-    const itsClass = this.#allocating.classes.get(request.deviceClassName ?? '')
-    if (itsClass === undefined) throw new AllocationFault(`request ${name}: device class ${request.deviceClassName} does not exist`)
+  #resolveAlternative(name: string, request: ExactRequest, claimIndex: number): RequestAlternative {
+    const key = keyOf(this.#input.claims[claimIndex] as ResourceClaim)
+    const deviceClass = this.#input.classes.get(request.deviceClassName ?? '')
+    if (deviceClass === undefined) throw new AllocationError(`request ${name}: device class ${request.deviceClassName} does not exist`)
     if (request.capacity !== undefined && !this.#gates.has('DRAConsumableCapacity'))
-      throw new AllocationFault(`claim ${key}, request ${name}: has capacity requests, but the DRAConsumableCapacity feature is disabled`)
-    const base = { claim, name, request, class: itsClass }
-    if (request.allocationMode !== 'All') return { ...base, count: request.count ?? 1, all: undefined }
-    for (const { name: pool, isIncomplete, fault } of this.#allocating.pools) {
-      const why = isIncomplete ? 'being updated' : fault === undefined ? undefined : 'invalid'
-      if (why !== undefined)
-        throw new AllocationFault(`claim ${key}, request ${name}: asks for all devices, but resource pool ${pool} is currently ${why}`)
+      throw new AllocationError(`claim ${key}, request ${name}: has capacity requests, but the DRAConsumableCapacity feature is disabled`)
+    const base = { claimIndex, name, request, class: deviceClass }
+    if (request.allocationMode !== 'All') return { ...base, count: request.count ?? 1, requiredDevices: undefined }
+    for (const { name: pool, isIncomplete, error } of this.#input.pools) {
+      const poolState = isIncomplete ? 'being updated' : error === undefined ? undefined : 'invalid'
+      if (poolState !== undefined)
+        throw new AllocationError(
+          `claim ${key}, request ${name}: asks for all devices, but resource pool ${pool} is currently ${poolState}`
+        )
     }
-    const all = this.#devices.filter(device => this.#suits(device, base))
-    return { ...base, count: all.length, all }
+    const candidates = this.#devices.filter(device => this.#isEligible(device, base))
+    return { ...base, count: candidates.length, requiredDevices: candidates }
   }
 
-  #suits(from: PoolDevice, { claim, class: itsClass, request }: Pick<Wanted, 'claim' | 'class' | 'request'>): boolean {
-    const { device } = from
+  #isEligible(
+    poolDevice: PoolDevice,
+    { claimIndex, class: deviceClass, request }: Pick<RequestAlternative, 'claimIndex' | 'class' | 'request'>
+  ): boolean {
+    const { device } = poolDevice
     if (device.bindingConditions?.length && !this.#gates.has('DRADeviceBindingConditions')) return false
     if (device.consumesCounters?.length && !this.#gates.has('DRAPartitionableDevices')) return false
-    if (!isWanted(from, itsClass, request, keyOf(this.#allocating.claims[claim] as ResourceClaim), this.#gates)) return false
-    return (request.capacity === undefined && !this.#isShared(from)) || consumptionOf(device, request) !== undefined
+    if (!matchesRequest(poolDevice, deviceClass, request, keyOf(this.#input.claims[claimIndex] as ResourceClaim), this.#gates)) return false
+    return (request.capacity === undefined && !this.#isShared(poolDevice)) || consumptionOf(device, request) !== undefined
   }
 
   #isShared({ device }: PoolDevice): boolean {
@@ -163,7 +170,7 @@ class Allocator {
 
   #isTainted({ driver, pool, device }: PoolDevice, { tolerations }: ExactRequest): boolean {
     if (!this.#gates.has('DRADeviceTaints')) return false
-    const rules = (this.#allocating.rules ?? []).filter(rule => ruleSelects(rule, driver, pool, device.name))
+    const rules = (this.#input.rules ?? []).filter(rule => ruleSelects(rule, driver, pool, device.name))
     return [...(device.taints ?? []), ...rules.map(({ spec }) => spec.taint)].some(taint => preventsAllocation(taint, tolerations))
   }
 
@@ -171,61 +178,65 @@ class Allocator {
    * Returns what the request would get from the device, ignoring other assignments. The result is cached because
    * backtracking needs it repeatedly.
    */
-  #offer(from: PoolDevice, wanted: Wanted): Gift | undefined {
-    const offers = this.#offers.get(wanted) ?? new Map<PoolDevice, Gift | undefined>()
-    if (offers.has(from)) return offers.get(from)
-    const share = this.#isShared(from) ? consumptionOf(from.device, wanted.request) : undefined
-    const gift = this.#suits(from, wanted) && !this.#isTainted(from, wanted.request) ? { wanted, from, share } : undefined
-    this.#offers.set(wanted, offers.set(from, gift))
-    return gift
+  #candidateAssignment(poolDevice: PoolDevice, alternative: RequestAlternative): DeviceAssignment | undefined {
+    const offers = this.#candidateCache.get(alternative) ?? new Map<PoolDevice, DeviceAssignment | undefined>()
+    if (offers.has(poolDevice)) return offers.get(poolDevice)
+    const share = this.#isShared(poolDevice) ? consumptionOf(poolDevice.device, alternative.request) : undefined
+    const assignment =
+      this.#isEligible(poolDevice, alternative) && !this.#isTainted(poolDevice, alternative.request)
+        ? { alternative, poolDevice, share }
+        : undefined
+    this.#candidateCache.set(alternative, offers.set(poolDevice, assignment))
+    return assignment
   }
 
   #satisfy(index: number): boolean {
-    const ways = this.#requests[index]
-    if (ways === undefined) return true
-    return ways.some(wanted => wanted.count > 0 && this.#give(index, wanted, 0, 0))
+    const alternatives = this.#requests[index]
+    if (alternatives === undefined) return true
+    return alternatives.some(alternative => alternative.count > 0 && this.#assignDevices(index, alternative, 0, 0))
   }
 
   /**
    * Tries only the devices from the start index onwards, because the order in which a request's devices are assigned
    * does not matter.
    */
-  #give(index: number, wanted: Wanted, given: number, from: number): boolean {
-    if (given === wanted.count) return this.#satisfy(index + 1)
-    const gifts = this.#given[wanted.claim] as Gift[]
-    if (gifts.length + wanted.count - given > devicesMax) return false
-    const { all = this.#devices } = wanted
+  #assignDevices(index: number, alternative: RequestAlternative, assignedCount: number, startIndex: number): boolean {
+    if (assignedCount === alternative.count) return this.#satisfy(index + 1)
+    const assignments = this.#assignments[alternative.claimIndex] as DeviceAssignment[]
+    if (assignments.length + alternative.count - assignedCount > devicesMax) return false
+    const { requiredDevices = this.#devices } = alternative
     // In allocation mode `All`, no device may be skipped.
-    const last = wanted.all === undefined ? all.length : from + 1
-    for (let i = from; i < last; i++) {
-      const device = all[i] as PoolDevice
-      if (this.#isTaken(device, wanted)) continue
-      const gift = this.#offer(device, wanted)
-      if (gift === undefined) continue
+    const endIndex = alternative.requiredDevices === undefined ? requiredDevices.length : startIndex + 1
+    for (let i = startIndex; i < endIndex; i++) {
+      const device = requiredDevices[i] as PoolDevice
+      if (this.#isTaken(device, alternative)) continue
+      const assignment = this.#candidateAssignment(device, alternative)
+      if (assignment === undefined) continue
       if (++this.#steps > stepsMax) return false
-      const giveBack = this.#ledger.take(device, gift.share)
-      if (giveBack !== undefined && this.#agree(device, wanted)) {
-        gifts.push(gift)
-        if (this.#give(index, wanted, given + 1, i + 1)) return true
-        gifts.pop()
-        for (const { values } of this.#constraintsOf(wanted)) values.pop()
+      const release = this.#ledger.take(device, assignment.share)
+      if (release !== undefined && this.#tryAddToConstraints(device, alternative)) {
+        assignments.push(assignment)
+        if (this.#assignDevices(index, alternative, assignedCount + 1, i + 1)) return true
+        assignments.pop()
+        for (const { values } of this.#constraintsOf(alternative)) values.pop()
       }
-      giveBack?.()
+      release?.()
     }
     return false
   }
 
-  #isTaken(device: PoolDevice, { claim, request }: Wanted): boolean {
+  #isTaken(device: PoolDevice, { claimIndex, request }: RequestAlternative): boolean {
     const { id } = device
-    const { taken, shares } = this.#allocating
-    const has = (gifts: readonly Gift[]): boolean => gifts.some(({ from, share }) => from.id === id && share === undefined)
-    if (request.adminAccess === true) return has(this.#given[claim] as readonly Gift[])
-    return taken.has(id) || this.#given.some(has) || (shares?.has(id) === true && !this.#isShared(device))
+    const { taken, shares } = this.#input
+    const holdsExclusively = (assignments: readonly DeviceAssignment[]): boolean =>
+      assignments.some(({ poolDevice, share }) => poolDevice.id === id && share === undefined)
+    if (request.adminAccess === true) return holdsExclusively(this.#assignments[claimIndex] as readonly DeviceAssignment[])
+    return taken.has(id) || this.#assignments.some(holdsExclusively) || (shares?.has(id) === true && !this.#isShared(device))
   }
 
-  #constraintsOf({ claim, name }: Wanted): readonly Constraint[] {
+  #constraintsOf({ claimIndex, name }: RequestAlternative): readonly Constraint[] {
     const [base = ''] = name.split('/')
-    return (this.#constraints[claim] ?? []).filter(
+    return (this.#constraints[claimIndex] ?? []).filter(
       ({ requests }) => requests.length === 0 || requests.includes(base) || requests.includes(name)
     )
   }
@@ -234,15 +245,16 @@ class Allocator {
    * Returns whether the device satisfies the constraints together with the devices assigned so far. If so, its
    * attribute values are recorded.
    */
-  #agree(device: PoolDevice, wanted: Wanted): boolean {
-    const constraints = this.#constraintsOf(wanted)
+  #tryAddToConstraints(device: PoolDevice, alternative: RequestAlternative): boolean {
+    const constraints = this.#constraintsOf(alternative)
     const values = constraints.map(({ attribute }) => attributeOf(device, attribute))
-    const agrees = constraints.every(
-      ({ values: before, isDistinct }, i) =>
-        values[i] !== undefined && (isDistinct ? before : before.slice(0, 1)).every(one => semanticEqual(one, values[i]) !== isDistinct)
+    const isSatisfied = constraints.every(
+      ({ values: assignedValues, isDistinct }, i) =>
+        values[i] !== undefined &&
+        (isDistinct ? assignedValues : assignedValues.slice(0, 1)).every(value => semanticEqual(value, values[i]) !== isDistinct)
     )
-    if (agrees) for (const [i, constraint] of constraints.entries()) constraint.values.push(values[i])
-    return agrees
+    if (isSatisfied) for (const [i, constraint] of constraints.entries()) constraint.values.push(values[i])
+    return isSatisfied
   }
 }
 
@@ -258,13 +270,17 @@ function attributeOf({ device: { attributes = {} }, driver }: PoolDevice, name: 
 const shareIdOf = ({ metadata: { uid = '' } }: ResourceClaim, index: number): string =>
   uid.slice(0, -2) + index.toString(16).padStart(2, '0')
 
-const resultOf = ({ wanted, share, from: { driver, pool, device } }: Gift, shareID: string, gates: Gates): AllocatedDevice => ({
-  request: wanted.name,
+const resultOf = (
+  { alternative, share, poolDevice: { driver, pool, device } }: DeviceAssignment,
+  shareID: string,
+  gates: Gates
+): AllocatedDevice => ({
+  request: alternative.name,
   driver,
   pool,
   ...(device.name !== undefined && { device: device.name }),
-  ...(wanted.request.adminAccess === true && { adminAccess: true }),
-  ...(wanted.request.tolerations && gates.has('DRARevisedStrategies') && { tolerations: wanted.request.tolerations }),
+  ...(alternative.request.adminAccess === true && { adminAccess: true }),
+  ...(alternative.request.tolerations && gates.has('DRARevisedStrategies') && { tolerations: alternative.request.tolerations }),
   ...(device.bindingConditions && { bindingConditions: device.bindingConditions }),
   ...(device.bindingFailureConditions && { bindingFailureConditions: device.bindingFailureConditions }),
   ...(share && { shareID }),

@@ -1,2 +1,2 @@
 /** Thrown when allocation cannot be attempted because a request, or the data that a driver published, is invalid. */
-export class AllocationFault extends Error {}
+export class AllocationError extends Error {}

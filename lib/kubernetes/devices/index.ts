@@ -2,8 +2,17 @@
 // determines which devices a claim gets and which claims a pod has.
 
 export { allocate } from './allocator.js'
-export type { Amounts, InUse } from './ledger.js'
-export { claimOf, containerClaimsOf, isClaimed, isMadeFor, isReservedFor, type PodClaim, podClaimsOf, protection } from './pod-claims.js'
+export type { CapacityAmounts, DevicesInUse } from './ledger.js'
+export {
+  containerClaimsOf,
+  deleteProtectionFinalizer,
+  isCreatedFor,
+  isProvidedByClaim,
+  isReservedFor,
+  type PodClaim,
+  podClaimsOf,
+  resolvePodClaim
+} from './pod-claims.js'
 export { type DeviceNode, DevicePools } from './pools.js'
 export { isOfClass } from './selectors.js'
-export { evictionMs, ruleSelects } from './taints.js'
+export { evictionTimeMs, ruleSelects } from './taints.js'

@@ -5,16 +5,16 @@ import type { Container, Pod, ResourceClaim } from '../kinds/index.js'
 import { controllerOf } from '../object/index.js'
 
 /** This finalizer prevents the deletion of an allocated claim until its devices are released. */
-export const protection = 'resource.kubernetes.io/delete-protection'
+export const deleteProtectionFinalizer = 'resource.kubernetes.io/delete-protection'
 
 export type PodClaim = NonNullable<Pod['spec']['resourceClaims']>[number]
 
-const extended = '<extended-resources>' // No claim in a spec can have this name.
+const extendedResourcesClaimName = '<extended-resources>' // No claim in a spec can have this name.
 
 /** Returns the claims in the pod's spec, plus the claim that the scheduler created for its extended resources. */
 export function podClaimsOf({ spec: { resourceClaims = [] }, status }: Pod): readonly PodClaim[] {
   const resourceClaimName = status?.extendedResourceClaimStatus?.resourceClaimName
-  return resourceClaimName === undefined ? resourceClaims : [...resourceClaims, { name: extended, resourceClaimName }]
+  return resourceClaimName === undefined ? resourceClaims : [...resourceClaims, { name: extendedResourcesClaimName, resourceClaimName }]
 }
 
 /** Returns the claims from `podClaimsOf` that a container uses. */
@@ -22,30 +22,30 @@ export function containerClaimsOf(
   { status }: Pod,
   { name, resources }: Container
 ): readonly { name: string; request?: string | undefined }[] {
-  const own = status?.extendedResourceClaimStatus?.requestMappings?.filter(({ containerName }) => containerName === name) ?? []
-  return [...(resources?.claims ?? []), ...own.map(({ requestName }) => ({ name: extended, request: requestName }))]
+  const mappings = status?.extendedResourceClaimStatus?.requestMappings?.filter(({ containerName }) => containerName === name) ?? []
+  return [...(resources?.claims ?? []), ...mappings.map(({ requestName }) => ({ name: extendedResourcesClaimName, request: requestName }))]
 }
 
 /** Returns whether the pod gets the extended resource through a claim rather than from its node. */
-export const isClaimed = ({ status }: Pod, resource: string): boolean =>
+export const isProvidedByClaim = ({ status }: Pod, resource: string): boolean =>
   status?.extendedResourceClaimStatus?.requestMappings?.some(({ resourceName }) => resourceName === resource) === true
 
 /**
  * Returns the name of the ResourceClaim, which is undefined if the pod needs none. Returns an error if the claim has
  * not been created yet.
  */
-export function claimOf(
+export function resolvePodClaim(
   { metadata, status }: Pod,
   { name, resourceClaimName }: PodClaim
-): { readonly name: string | undefined; readonly isOwn: boolean } | { readonly fault: string } {
-  if (resourceClaimName !== undefined) return { name: resourceClaimName, isOwn: false }
-  const made = status?.resourceClaimStatuses?.find(one => one.name === name)
-  if (made !== undefined) return { name: made.resourceClaimName, isOwn: true }
-  return { fault: `pod "${metadata.namespace}/${metadata.name}": ResourceClaim not created yet` }
+): { readonly name: string | undefined; readonly isFromTemplate: boolean } | { readonly error: string } {
+  if (resourceClaimName !== undefined) return { name: resourceClaimName, isFromTemplate: false }
+  const claimStatus = status?.resourceClaimStatuses?.find(entry => entry.name === name)
+  if (claimStatus !== undefined) return { name: claimStatus.resourceClaimName, isFromTemplate: true }
+  return { error: `pod "${metadata.namespace}/${metadata.name}": ResourceClaim not created yet` }
 }
 
 export const isReservedFor = ({ metadata }: Pod, { status }: ResourceClaim): boolean =>
   status?.reservedFor?.some(({ uid }) => uid === metadata.uid) === true
 
 /** Returns whether the claim was created for this pod, and not for another pod with the same name. */
-export const isMadeFor = ({ metadata }: Pod, claim: ResourceClaim): boolean => controllerOf(claim)?.uid === metadata.uid
+export const isCreatedFor = ({ metadata }: Pod, claim: ResourceClaim): boolean => controllerOf(claim)?.uid === metadata.uid

@@ -1,20 +1,26 @@
 // Checks whether a device matches the selectors of a device class and a request. Results are cached for as long as the
 // device's slice exists.
 
-import { type CompiledSelector, compileDeviceSelector } from '../cel/index.js'
+import { type CompiledDeviceSelector, compileDeviceSelector } from '../cel/index.js'
 import type { Gates } from '../gates/index.js'
 import type { Device, DeviceClass, ExactRequest } from '../kinds/index.js'
-import { AllocationFault } from './fault.js'
+import { AllocationError } from './fault.js'
 import type { PoolDevice } from './pools.js'
 
-const compiledMax = 1000 // A cache is cleared when it reaches this size.
+const cacheEntriesMax = 1000 // A cache is cleared when it reaches this size.
 const keyHint = '. consider using CEL optional chaining (.? followed by orValue()) or guarding the check with has() for optional fields'
 
-const compiled = new Map<string, CompiledSelector | string>()
-const answers = new WeakMap<Device, Map<string, boolean | string>>()
+const selectorCache = new Map<string, CompiledDeviceSelector | string>()
+const resultCache = new WeakMap<Device, Map<string, boolean | string>>()
 
 /** `claim` is the name of the claim, for error messages. */
-export function isWanted(device: PoolDevice, { metadata, spec }: DeviceClass, request: ExactRequest, claim: string, gates: Gates): boolean {
+export function matchesRequest(
+  device: PoolDevice,
+  { metadata, spec }: DeviceClass,
+  request: ExactRequest,
+  claim: string,
+  gates: Gates
+): boolean {
   return (
     isSelected(device, spec.selectors, `class ${metadata.name}`, gates) && isSelected(device, request.selectors, `claim ${claim}`, gates)
   )
@@ -22,38 +28,38 @@ export function isWanted(device: PoolDevice, { metadata, spec }: DeviceClass, re
 
 /** A device on which a selector fails to evaluate does not belong to the class. */
 export const isOfClass = ({ device, driver }: PoolDevice, { spec: { selectors = [] } }: DeviceClass): boolean =>
-  selectors.every(({ cel }) => ask(device, driver, cel?.expression ?? '') === true)
+  selectors.every(({ cel }) => evaluateSelector(device, driver, cel?.expression ?? '') === true)
 
-function isSelected({ id, device, driver }: PoolDevice, selectors: ExactRequest['selectors'] = [], who: string, gates: Gates): boolean {
+function isSelected({ id, device, driver }: PoolDevice, selectors: ExactRequest['selectors'] = [], source: string, gates: Gates): boolean {
   return selectors.every(({ cel }, index) => {
-    const answer = ask(device, driver, cel?.expression ?? '')
-    if (typeof answer !== 'string') return answer
-    if (!gates.has('DRASelectorHints')) throw new AllocationFault(`${who}: selector #${index}: ${answer}`)
-    throw new AllocationFault(`${who}: selector #${index} on device ${id}: ${answer}${answer.includes('no such key:') ? keyHint : ''}`)
+    const result = evaluateSelector(device, driver, cel?.expression ?? '')
+    if (typeof result !== 'string') return result
+    if (!gates.has('DRASelectorHints')) throw new AllocationError(`${source}: selector #${index}: ${result}`)
+    throw new AllocationError(`${source}: selector #${index} on device ${id}: ${result}${result.includes('no such key:') ? keyHint : ''}`)
   })
 }
 
-function ask(device: Device, driver: string, expression: string): boolean | string {
-  const known = answers.get(device) ?? new Map<string, boolean | string>()
-  answers.set(device, known)
+function evaluateSelector(device: Device, driver: string, expression: string): boolean | string {
+  const deviceResults = resultCache.get(device) ?? new Map<string, boolean | string>()
+  resultCache.set(device, deviceResults)
   // The key includes the driver, because slices of two drivers may share one object for identical devices.
   const key = `${driver} ${expression}`
-  const before = known.get(key)
-  if (before !== undefined) return before
-  const selector = selectorOf(expression)
-  const found = typeof selector === 'string' ? `CEL compile error: ${selector}` : selector.matches(driver, device)
-  const answer = typeof found === 'string' && typeof selector !== 'string' ? `CEL runtime error: ${found}` : found
-  if (known.size >= compiledMax) known.clear()
-  known.set(key, answer)
-  return answer
+  const cached = deviceResults.get(key)
+  if (cached !== undefined) return cached
+  const selector = compileCached(expression)
+  const outcome = typeof selector === 'string' ? `CEL compile error: ${selector}` : selector.matches(driver, device)
+  const result = typeof outcome === 'string' && typeof selector !== 'string' ? `CEL runtime error: ${outcome}` : outcome
+  if (deviceResults.size >= cacheEntriesMax) deviceResults.clear()
+  deviceResults.set(key, result)
+  return result
 }
 
-function selectorOf(expression: string): CompiledSelector | string {
-  const before = compiled.get(expression)
-  if (before !== undefined) return before
+function compileCached(expression: string): CompiledDeviceSelector | string {
+  const cached = selectorCache.get(expression)
+  if (cached !== undefined) return cached
   const result = compileDeviceSelector(expression)
-  const selector = result.ok ? result.selector : result.fault
-  if (compiled.size >= compiledMax) compiled.clear()
-  compiled.set(expression, selector)
+  const selector = result.ok ? result.selector : result.error
+  if (selectorCache.size >= cacheEntriesMax) selectorCache.clear()
+  selectorCache.set(expression, selector)
   return selector
 }

@@ -22,22 +22,22 @@ export const execAnswersAnnotation = 'kabuki.dev/exec-answers'
  * The ConfigMap that holds the canned results for all pods. Because it is an API object, every API server sees it, it
  * survives their restarts, and a cluster reset reverts it.
  */
-export const clusterAnswers = { namespace: 'kube-system', name: 'exec-answers', key: 'answers' } as const
+export const execAnswersConfigMap = { namespace: 'kube-system', name: 'exec-answers', key: 'answers' } as const
 
 const textFields = ['command', 'container', 'stdout', 'stderr']
 const exitCodeMax = 255
 
 /** Throws an Error that describes the problem if the value is invalid. */
-export function checkedAnswers(value: unknown): readonly ExecAnswer[] {
+export function validateExecAnswers(value: unknown): readonly ExecAnswer[] {
   if (!Array.isArray(value)) throw new Error('it must be a list, such as [{ command: "ctl status", stdout: "ok" }]')
   for (const [index, answer] of value.entries()) {
-    const fault = isMap(answer) ? Object.entries(answer).map(faultOf).find(Boolean) : 'it must be an object'
-    if (fault !== undefined) throw new Error(`answer ${index + 1}: ${fault}`)
+    const error = isMap(answer) ? Object.entries(answer).map(validateField).find(Boolean) : 'it must be an object'
+    if (error !== undefined) throw new Error(`answer ${index + 1}: ${error}`)
   }
   return value
 }
 
-function faultOf([name, value]: [string, unknown]): string | undefined {
+function validateField([name, value]: [string, unknown]): string | undefined {
   if (value === undefined) return undefined
   if (textFields.includes(name)) return typeof value === 'string' ? undefined : `${name} must be a string: put it in quotes`
   if (name !== 'exitCode') return `unknown field ${JSON.stringify(name)}: the fields are ${textFields.join(', ')} and exitCode`
@@ -46,7 +46,7 @@ function faultOf([name, value]: [string, unknown]): string | undefined {
 }
 
 /** Returns the first canned result that matches the command and the container. */
-export function answerTo(answers: readonly ExecAnswer[], argv: readonly string[], container: string): ExecAnswer | undefined {
+export function findExecAnswer(answers: readonly ExecAnswer[], argv: readonly string[], container: string): ExecAnswer | undefined {
   const line = argv.join(' ')
   return answers.find(answer => line.includes(answer.command ?? '') && (answer.container ?? container) === container)
 }

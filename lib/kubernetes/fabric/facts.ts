@@ -1,6 +1,6 @@
 // Publishes the fabric's facts for `kabuki status`: the state of its listeners, and whether other hosts can reach them.
 
-import type { Exposure } from '../../io/sockets/index.js'
+import type { ExposureStatus } from '../../io/sockets/index.js'
 import type { Context } from '../../runtime/actor/index.js'
 import type { ListenerStatus } from './listener-reconciler.js'
 
@@ -9,14 +9,14 @@ const movesListedMax = 20
 export class FabricFacts {
   readonly #ctx: Context<unknown>
   readonly #listenerStatus: () => ListenerStatus
-  #exposure: Exposure | undefined
+  #exposure: ExposureStatus | undefined
 
   constructor(ctx: Context<unknown>, listenerStatus: () => ListenerStatus) {
     this.#ctx = ctx
     this.#listenerStatus = listenerStatus
   }
 
-  setExposure(exposure: Exposure): void {
+  setExposure(exposure: ExposureStatus): void {
     if (JSON.stringify(exposure) === JSON.stringify(this.#exposure)) return
     this.#exposure = exposure
     this.publish()

@@ -1,8 +1,8 @@
 // Stores the listeners that each kube-proxy last reported. A kube-proxy sends a report after every change. It is also
 // polled, because a report can be lost or can have gone to an earlier incarnation of the fabric.
 
-import { ask, type Context, type Flow, type Running, sleep } from '../../runtime/actor/index.js'
-import { type DnsRoutes, type ReportedListener, reportedText } from '../proxy/index.js'
+import { ask, type Context, type Flow, type FlowHandle, sleep } from '../../runtime/actor/index.js'
+import { type DnsRoutes, type ReportedListener, reportedFingerprint } from '../proxy/index.js'
 import { peerTimeoutMs } from './limits.js'
 import type { FabricNode } from './nodes.js'
 
@@ -15,7 +15,7 @@ export class ProxyReports {
   readonly #dnsRoutes: DnsRoutes
   readonly #onPolledChange: () => Flow<void>
   readonly #reportsByProxy = new Map<string, Report>()
-  readonly #pollsByProxy = new Map<string, Running>()
+  readonly #pollsByProxy = new Map<string, FlowHandle>()
 
   constructor(ctx: Context<unknown>, dnsRoutes: DnsRoutes, onPolledChange: () => Flow<void>) {
     this.#ctx = ctx
@@ -77,4 +77,4 @@ export class ProxyReports {
 
 const isSameReport = (before: Report | undefined, after: Report): boolean =>
   before?.length === after.length &&
-  before.every((listener, index) => reportedText(listener) === reportedText(after[index] as ReportedListener))
+  before.every((listener, index) => reportedFingerprint(listener) === reportedFingerprint(after[index] as ReportedListener))

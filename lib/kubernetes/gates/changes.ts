@@ -3,7 +3,7 @@
 
 import type { KubernetesVersion } from './versions.js'
 
-export const changes = {
+export const ungatedChanges = {
   InitRestartRulesNeedPolicy: '1.35', // An init container with restart rules needs a restart policy, like other containers.
   TolerationComparisonsKnown: '1.35', // The error for the operators Lt and Gt lists them as supported.
   PodResizeNamesGate: '1.35', // The error for resizing a pod with pod-level resources names the feature gate.

@@ -6,21 +6,21 @@
 import { defaultVersion, type KubernetesVersion } from './versions.js'
 
 /** Feature gate settings, such as `{ ImageVolume: true }`. */
-export type Switches = Readonly<Record<string, boolean>>
+export type BooleanSettings = Readonly<Record<string, boolean>>
 
-export interface GateChoice {
+export interface GateConfig {
   readonly kubernetesVersion?: KubernetesVersion
-  readonly featureGates?: Switches
+  readonly featureGates?: BooleanSettings
   /** API version settings, such as `{ 'admissionregistration.k8s.io/v1beta1': true }` or `{ 'api/beta': true }`. */
-  readonly runtimeConfig?: Switches
+  readonly runtimeConfig?: BooleanSettings
 }
 
 /** Returns only the fields that determine the gates, with defaults filled in. */
-export const choiceOf = ({
+export const withGateDefaults = ({
   kubernetesVersion = defaultVersion,
   featureGates = {},
   runtimeConfig = {}
-}: GateChoice): Required<GateChoice> => ({
+}: GateConfig): Required<GateConfig> => ({
   kubernetesVersion,
   featureGates,
   runtimeConfig

@@ -5,7 +5,7 @@
 // every kind that has them (see kinds/gated-fields.ts). Code that depends on a feature checks its gate by name, and
 // never checks the version.
 
-import type { changes } from './changes.js'
+import type { ungatedChanges } from './changes.js'
 import type { GateName } from './state.js'
 import { defaultVersion, type KubernetesVersion, kubernetesVersions } from './versions.js'
 
@@ -180,15 +180,16 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
 }
 
 /** A feature that a cluster may have. A version means that version or later. Only tables name versions, and other code names features. */
-export type Feature = GateName | keyof typeof changes | KubernetesVersion
+export type Feature = GateName | keyof typeof ungatedChanges | KubernetesVersion
 
 /** The features that a cluster has. */
 export type Gates = ReadonlySet<Feature>
 
-export const versionOf = (open: Gates): KubernetesVersion => kubernetesVersions.findLast(version => open.has(version)) ?? defaultVersion
+export const versionOf = (enabled: Gates): KubernetesVersion =>
+  kubernetesVersions.findLast(version => enabled.has(version)) ?? defaultVersion
 
 /** The gates that can be switched in some version. */
-export const gateNames = (Object.keys(gates) as GateName[]).filter(name => gates[name]?.switches !== undefined)
+export const switchableGateNames = (Object.keys(gates) as GateName[]).filter(name => gates[name]?.switches !== undefined)
 
 /** Maps each gated field, such as `io.k8s.api.core.v1.PodSpec.hostnameOverride`, to its gate. */
 export const gatedFields: ReadonlyMap<string, string> = new Map([

@@ -1,10 +1,10 @@
 // This module determines which Kubernetes features are enabled in a cluster.
 
-export { choiceOf, type GateChoice, type Switches } from './choice.js'
-export { decideGates, defaultGates, gatesOf, switchesOf } from './decision.js'
-export { type Feature, type Gates, gatedFields, gateNames, versionOf } from './gates.js'
-export { allGates, type GateName, stateOf } from './state.js'
-export { upgradeRefusal, versionKey } from './upgrade.js'
+export { type BooleanSettings, type GateConfig, withGateDefaults } from './choice.js'
+export { defaultGates, gatesOf, parseBooleanSettings, resolveGates } from './decision.js'
+export { type Feature, type Gates, gatedFields, switchableGateNames, versionOf } from './gates.js'
+export { allGates, type GateName, gateStateOf } from './state.js'
+export { upgradeError, versionKey } from './upgrade.js'
 export {
   defaultVersion,
   type KubernetesVersion,
@@ -12,6 +12,6 @@ export {
   latestVersion,
   minorOf,
   parseVersion,
-  resourceOf,
+  versionedResourceName,
   versionVariable
 } from './versions.js'

@@ -18,17 +18,17 @@ export interface GateState {
 export const allGates = Object.keys(history) as readonly GateName[]
 
 /** Returns undefined if the gate is unknown or was introduced in a later version. */
-export function stateOf(name: string, version: KubernetesVersion): GateState | undefined {
+export function gateStateOf(name: string, version: KubernetesVersion): GateState | undefined {
   const step = getOwn<string>(history, name)
     ?.split(', ')
-    .findLast(one => Number.parseInt(one, 10) <= minorOf(version))
+    .findLast(entry => Number.parseInt(entry, 10) <= minorOf(version))
   if (step === undefined) return undefined
-  const [said = '', needs] = step.split(' needs ')
-  const [, stage, ...words] = said.split(' ')
+  const [description = '', dependencies] = step.split(' needs ')
+  const [, stage, ...flags] = description.split(' ')
   return {
     stage: stage as GateState['stage'],
-    isOn: words.includes('on'),
-    isLocked: words.includes('locked'),
-    needs: needs?.split(' ') ?? []
+    isOn: flags.includes('on'),
+    isLocked: flags.includes('locked'),
+    needs: dependencies?.split(' ') ?? []
   }
 }

@@ -10,15 +10,16 @@ import { kubernetesVersions, minorOf } from './versions.js'
 export const versionKey = '/registry/kabuki-version'
 
 /**
- * Returns why data of version `stored` cannot be started as version `wanted`, and what to do instead. The caller
+ * Returns why data of version `stored` cannot be started as version `requested`, and what to do instead. The caller
  * prefixes the message with the name of the data.
  */
-export function upgradeRefusal(stored: string, wanted: string): string | undefined {
-  const step = minorOf(wanted) - minorOf(stored)
-  const is = `is from Kubernetes ${stored}`
-  if (!kubernetesVersions.some(version => version === stored)) return `${is}, which this kabuki does not support: install a newer kabuki`
-  if (step < 0)
-    return `${is}, and cannot go back to ${wanted}: start it with --kubernetes-version ${stored}, or restore a backup of ${wanted}`
-  if (step <= 1) return undefined
-  return `${is}, and cannot skip to ${wanted}: upgrade one version at a time, first with --kubernetes-version 1.${minorOf(stored) + 1}`
+export function upgradeError(stored: string, requested: string): string | undefined {
+  const minorDelta = minorOf(requested) - minorOf(stored)
+  const prefix = `is from Kubernetes ${stored}`
+  if (!kubernetesVersions.some(version => version === stored))
+    return `${prefix}, which this kabuki does not support: install a newer kabuki`
+  if (minorDelta < 0)
+    return `${prefix}, and cannot go back to ${requested}: start it with --kubernetes-version ${stored}, or restore a backup of ${requested}`
+  if (minorDelta <= 1) return undefined
+  return `${prefix}, and cannot skip to ${requested}: upgrade one version at a time, first with --kubernetes-version 1.${minorOf(stored) + 1}`
 }

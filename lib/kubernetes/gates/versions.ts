@@ -18,15 +18,16 @@ export const minorOf = (version: string): number => Number(version.split('.')[1]
  * Parses `1.36`, `v1.36.2`, `1.36.x` or `latest`, ignoring the patch number. For any other version it throws an Error
  * that lists the supported ones.
  */
-export function parseVersion(given: unknown): KubernetesVersion {
-  const text = String(given).trim().toLowerCase()
-  const named = text === 'latest' ? latestVersion : /^v?(\d+\.\d+)(\.(\d+|x))?$/.exec(text)?.[1]
-  const version = kubernetesVersions.find(one => one === named)
+export function parseVersion(input: unknown): KubernetesVersion {
+  const text = String(input).trim().toLowerCase()
+  const requested = text === 'latest' ? latestVersion : /^v?(\d+\.\d+)(\.(\d+|x))?$/.exec(text)?.[1]
+  const version = kubernetesVersions.find(supported => supported === requested)
   if (version !== undefined) return version
   throw new Error(
-    `kabuki does not support Kubernetes ${JSON.stringify(String(given).slice(0, 40))}: choose ${kubernetesVersions.join(', ')} or latest`
+    `kabuki does not support Kubernetes ${JSON.stringify(String(input).slice(0, 40))}: choose ${kubernetesVersions.join(', ')} or latest`
   )
 }
 
 /** Returns the name of a generated resource, such as `schemas.json`, for a version. */
-export const resourceOf = (version: KubernetesVersion, name: string): string => (version === defaultVersion ? name : `${version}/${name}`)
+export const versionedResourceName = (version: KubernetesVersion, name: string): string =>
+  version === defaultVersion ? name : `${version}/${name}`

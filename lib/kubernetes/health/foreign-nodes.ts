@@ -1,12 +1,12 @@
 // Lists the nodes that run outside this process, from their Node and Pod objects.
 
-import { isOwnNodeName, memberOf } from '../names/index.js'
+import { isKabukiNodeName, memberOf } from '../names/index.js'
 import { findCondition } from '../object/index.js'
-import type { Stored } from './owners.js'
-import type { ClusterStatus, ForeignNodeLine } from './status.js'
+import type { StoredObject } from './owners.js'
+import type { ClusterStatus, ExternalNodeLine } from './status.js'
 
 /** Excludes Node objects left over from this process's own nodes. */
-export function foreignNodesOf({ machines }: Pick<ClusterStatus, 'machines'>, objects: readonly Stored[]): ForeignNodeLine[] {
+export function externalNodesOf({ machines }: Pick<ClusterStatus, 'machines'>, objects: readonly StoredObject[]): ExternalNodeLine[] {
   const members = new Set(machines.filter(({ name }) => name !== 'root').map(({ name }) => memberOf(name)))
   const pods = new Map<string, number>()
   for (const { object } of objects) {
@@ -16,12 +16,12 @@ export function foreignNodesOf({ machines }: Pick<ClusterStatus, 'machines'>, ob
   return objects.flatMap(({ object }) => {
     if (object?.kind !== 'Node') return []
     const { name } = object.metadata
-    if (isOwnNodeName(name) && members.has(memberOf(name))) return []
+    if (isKabukiNodeName(name) && members.has(memberOf(name))) return []
     const { conditions = [], addresses = [], nodeInfo = {} } = object.status ?? {}
     return {
       name,
       isReady: findCondition(conditions, 'Ready')?.status === 'True',
-      isOfKabuki: isOwnNodeName(name),
+      isOfKabuki: isKabukiNodeName(name),
       address: addresses.find(({ type }: { readonly type: string }) => type.endsWith('IP'))?.address ?? '',
       kubeletVersion: nodeInfo.kubeletVersion ?? '',
       containerRuntime: nodeInfo.containerRuntimeVersion ?? '',

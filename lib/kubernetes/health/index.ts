@@ -1,10 +1,10 @@
 // Pure functions that find a cluster's problems, for `kabuki status` and the dashboard.
 
-export { foreignNodesOf } from './foreign-nodes.js'
-export { containerHealth, type Health, healthOf, type Level } from './health.js'
-export { linksInWords } from './links.js'
-export { type Item, isWorkload, itemOf, itemsOf, troubleOf } from './owners.js'
-export type { Part } from './parts.js'
-export { problemsOf, quorum, type Seen, workloadProblem } from './problems.js'
-export type { ActorLine, ClusterStatus, ForeignNodeLine, JudgedStatus, MachineStatus, MemberLine, Problem } from './status.js'
+export { externalNodesOf } from './foreign-nodes.js'
+export { containerHealth, type Health, type HealthLevel, healthOf } from './health.js'
+export { describeLinks } from './links.js'
+export { buildOwnershipGraph, createOwnershipNode, isWorkload, type OwnershipNode, worstHealthOf } from './owners.js'
+export type { ComponentState } from './parts.js'
+export { type ClusterObservation, problemsOf, quorumSubject, workloadProblem } from './problems.js'
+export type { ActorLine, ClusterStatus, ClusterStatusReport, ExternalNodeLine, MachineStatus, MemberLine, Problem } from './status.js'
 export { versionHint } from './version-hint.js'

@@ -1,9 +1,9 @@
 // Links objects to their owners, and finds the owned object that makes an owner unhealthy.
 
 import type { TracedObject } from '../../runtime/trace/index.js'
-import { type Health, healthOf, type Level } from './health.js'
+import { type Health, type HealthLevel, healthOf } from './health.js'
 
-export interface Stored {
+export interface StoredObject {
   /** The key in the store, such as `deployments/default/web`. */
   readonly key: string
   /** Null if the object is deleted. */
@@ -12,24 +12,24 @@ export interface Stored {
   readonly atUs: number
 }
 
-export interface Item extends Stored {
+export interface OwnershipNode extends StoredObject {
   readonly object: TracedObject
   health: Health
-  owner: Item | undefined
-  readonly owned: Item[]
+  owner: OwnershipNode | undefined
+  readonly owned: OwnershipNode[]
 }
 
-export interface Trouble {
-  readonly level: Level
+export interface WorstHealth {
+  readonly level: HealthLevel
   /** The object that causes this level, which is the object itself or one that it owns. */
-  readonly item: Item
+  readonly item: OwnershipNode
 }
 
 /** The depth is limited because owner references may form a cycle. */
 const depthMax = 8
 
 /** Maps the reason of a warning event to a problem that only the event reveals. The object's status looks like normal progress. */
-const warnings: ReadonlyMap<unknown, string> = new Map([
+const problemsByEventReason: ReadonlyMap<unknown, string> = new Map([
   ['FailedMount', 'cannot mount a volume'],
   ['FailedMapVolume', 'cannot map a volume'],
   ['FailedAttachVolume', 'cannot attach a volume'],
@@ -38,7 +38,7 @@ const warnings: ReadonlyMap<unknown, string> = new Map([
   ['FailedCreate', 'cannot create its pods']
 ])
 
-export const itemOf = (key: string, object: TracedObject, atUs: number): Item => ({
+export const createOwnershipNode = (key: string, object: TracedObject, atUs: number): OwnershipNode => ({
   key,
   object,
   health: healthOf(object),
@@ -48,12 +48,12 @@ export const itemOf = (key: string, object: TracedObject, atUs: number): Item =>
 })
 
 /** Returns all existing objects except events, by UID. */
-export function itemsOf(all: readonly Stored[]): Map<string, Item> {
-  const items = new Map<string, Item>()
+export function buildOwnershipGraph(objects: readonly StoredObject[]): Map<string, OwnershipNode> {
+  const items = new Map<string, OwnershipNode>()
   const events: TracedObject[] = []
-  for (const { key, object, atUs } of all) {
+  for (const { key, object, atUs } of objects) {
     if (object?.kind === 'Event') events.push(object)
-    else if (object !== null) items.set(object.metadata.uid ?? key, itemOf(key, object, atUs))
+    else if (object !== null) items.set(object.metadata.uid ?? key, createOwnershipNode(key, object, atUs))
   }
   for (const item of items.values()) {
     const owner = items.get(ownerUid(item.object))
@@ -62,15 +62,15 @@ export function itemsOf(all: readonly Stored[]): Map<string, Item> {
     owner.owned.push(item)
   }
   for (const { reason, involvedObject, regarding, message, note } of events) {
-    const text = warnings.get(reason)
+    const text = problemsByEventReason.get(reason)
     const item = text === undefined ? undefined : items.get((involvedObject ?? regarding)?.uid)
-    if (text !== undefined && item !== undefined && hasNotBegun(item)) item.health = { level: 'bad', text, reason: message ?? note ?? '' }
+    if (text !== undefined && item !== undefined && hasNotStarted(item)) item.health = { level: 'bad', text, reason: message ?? note ?? '' }
   }
   return items
 }
 
 /** Once an object has started, earlier warnings no longer apply. */
-function hasNotBegun({ object: { kind, metadata, spec, status }, health }: Item): boolean {
+function hasNotStarted({ object: { kind, metadata, spec, status }, health }: OwnershipNode): boolean {
   if (health.level !== 'waiting' || metadata.deletionTimestamp !== undefined) return false
   if (kind === 'Job') return spec?.suspend !== true && !status?.active && !status?.succeeded
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
@@ -84,34 +84,34 @@ function ownerUid({ metadata }: TracedObject): string {
 }
 
 /** The worst health of an object and everything it owns. The deepest bad object wins, because it causes the others. */
-export function troubleOf(item: Item, depth = 0): Trouble {
-  let worst: Trouble = { level: item.health.level, item }
+export function worstHealthOf(item: OwnershipNode, depth = 0): WorstHealth {
+  let worst: WorstHealth = { level: item.health.level, item }
   if (depth === depthMax) return worst
-  for (const part of item.owned) {
-    if (isSuperseded(part, item)) continue
-    const found = troubleOf(part, depth + 1)
+  for (const dependent of item.owned) {
+    if (isSuperseded(dependent, item)) continue
+    const found = worstHealthOf(dependent, depth + 1)
     if (found.level === 'bad') return found
     if (found.level === 'waiting' && worst.level !== 'waiting' && worst.level !== 'bad') worst = found
   }
   return worst
 }
 
-const createdOf = ({ object }: Item): string => String(object.metadata.creationTimestamp ?? '')
-const replacers = new Set(['ReplicaSet', 'ReplicationController', 'StatefulSet', 'DaemonSet'])
+const createdOf = ({ object }: OwnershipNode): string => String(object.metadata.creationTimestamp ?? '')
+const podReplacingKinds = new Set(['ReplicaSet', 'ReplicationController', 'StatefulSet', 'DaemonSet'])
 
 /** A failed pod or Job is kept for inspection even after it has been replaced. */
-function isSuperseded(part: Item, owner: Item): boolean {
+function isSuperseded(dependent: OwnershipNode, owner: OwnershipNode): boolean {
   const { kind } = owner.object
-  if (kind === 'CronJob') return part.health.text === 'failed' && owner.owned.some(other => createdOf(other) > createdOf(part))
-  return part.object.status?.phase === 'Failed' && (replacers.has(kind) || (kind === 'Job' && owner.health.level === 'over'))
+  if (kind === 'CronJob') return dependent.health.text === 'failed' && owner.owned.some(other => createdOf(other) > createdOf(dependent))
+  return dependent.object.status?.phase === 'Failed' && (podReplacingKinds.has(kind) || (kind === 'Job' && owner.health.level === 'over'))
 }
 
 const workloadKinds = new Set(['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job', 'CronJob', 'ReplicationController', 'Pod'])
 
 /** A workload runs pods, or owns something that does, and has no owner except a Node (as a static pod has). */
-export const isWorkload = (item: Item): boolean =>
-  (item.owner === undefined || item.owner.object.kind === 'Node') && item.object.kind !== 'Node' && runsSomething(item, 0)
+export const isWorkload = (item: OwnershipNode): boolean =>
+  (item.owner === undefined || item.owner.object.kind === 'Node') && item.object.kind !== 'Node' && runsPods(item, 0)
 
-function runsSomething({ object, owned }: Item, depth: number): boolean {
-  return workloadKinds.has(object.kind) || (depth < depthMax && owned.some(item => runsSomething(item, depth + 1)))
+function runsPods({ object, owned }: OwnershipNode, depth: number): boolean {
+  return workloadKinds.has(object.kind) || (depth < depthMax && owned.some(item => runsPods(item, depth + 1)))
 }

@@ -41,16 +41,16 @@ export interface MemberLine {
   readonly isSelf: boolean
 }
 
-export interface JudgedStatus extends ClusterStatus {
+export interface ClusterStatusReport extends ClusterStatus {
   readonly problems: readonly Problem[]
   /** The missing prerequisites for traffic between machines. The cluster itself works without them. */
   readonly missing?: readonly string[]
   /** The external nodes. This is absent if there are none, or if the API cannot list them. */
-  readonly foreignNodes?: readonly ForeignNodeLine[]
+  readonly foreignNodes?: readonly ExternalNodeLine[]
 }
 
 /** A node whose kubelet runs outside this process: a real node, or a node of another kabuki process. */
-export interface ForeignNodeLine {
+export interface ExternalNodeLine {
   readonly name: string
   readonly isReady: boolean
   readonly isOfKabuki: boolean

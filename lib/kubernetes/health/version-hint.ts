@@ -1,8 +1,8 @@
 // Suggests the flag that enables features which clients have tried to use. API servers list those features among their facts.
 
-import type { Facts } from '../../runtime/actor/index.js'
+import type { ActorFacts } from '../../runtime/actor/index.js'
 
-export function versionHint(servers: readonly Partial<Facts>[]): string | undefined {
+export function versionHint(servers: readonly Partial<ActorFacts>[]): string | undefined {
   const names = new Set(servers.flatMap(({ laterFeatures }) => (typeof laterFeatures === 'string' ? laterFeatures.split(' ') : [])))
   const version = servers
     .flatMap(({ laterVersion }) => laterVersion ?? [])

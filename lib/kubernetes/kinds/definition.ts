@@ -3,8 +3,8 @@
 import { type ApiObject, type FieldSet, semanticEqual, setOwn, subdomainName } from '../object/index.js'
 import type { Kind, Subresource, Verb } from './kind.js'
 
-type Required = 'group' | 'version' | 'kind' | 'plural' | 'namespaced' | 'schemaName' | 'columns' | 'cells'
-export type KindDefinition<T extends ApiObject> = Pick<Kind<T>, Required> & Partial<Kind<T>>
+type RequiredKeys = 'group' | 'version' | 'kind' | 'plural' | 'namespaced' | 'schemaName' | 'columns' | 'cells'
+export type KindDefinition<T extends ApiObject> = Pick<Kind<T>, RequiredKeys> & Partial<Kind<T>>
 
 const allVerbs: readonly Verb[] = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
 
@@ -15,17 +15,17 @@ const allVerbs: readonly Verb[] = ['create', 'delete', 'deletecollection', 'get'
 export function defineKind<T extends ApiObject>(definition: KindDefinition<T>): Kind<T> {
   const subresources = definition.subresources ?? []
   const hasStatus = subresources.some(subresource => subresource.name === 'status')
-  const none = (): void => {}
+  const noop = (): void => {}
   return {
     singular: definition.kind.toLowerCase(),
     shortNames: [],
     categories: [],
     verbs: allVerbs,
-    storedUnder: definition.viewOf?.kind.storedUnder ?? definition.plural,
-    nameFaults: subdomainName,
-    defaults: none,
-    prepareForCreate: hasStatus ? resetStatus : none,
-    prepareForUpdate: hasStatus ? keepStatus : none,
+    storagePrefix: definition.viewOf?.kind.storagePrefix ?? definition.plural,
+    validateName: subdomainName,
+    defaults: noop,
+    prepareForCreate: hasStatus ? resetStatus : noop,
+    prepareForUpdate: hasStatus ? keepStatus : noop,
     prepareForStatusUpdate: keepAllButStatus,
     validate: () => [],
     validateUpdate: () => [],
@@ -75,20 +75,20 @@ export function keepAllButStatus(object: ApiObject, old: ApiObject): void {
 
 /**
  * Like `keepAllButStatus`, but also restores the metadata (upstream's `ResetObjectMetaForStatus`). Use it with
- * `statusResets` set to `nothingButStatus`.
+ * `statusResetFields` set to `specAndMetadataFields`.
  */
-export function keepAllBeside(object: ApiObject, old: ApiObject): void {
+export function keepSpecAndMetadata(object: ApiObject, old: ApiObject): void {
   keepAllButStatus(object, old)
   keepMetadata(object, old, ['labels', 'annotations', 'finalizers', 'ownerReferences', 'deletionTimestamp'])
 }
 
-/** Like `keepAllBeside`, but restores more metadata fields, so that even a wrong UID is ignored. */
-export function keepWholeMetadata(object: ApiObject, old: ApiObject): void {
-  keepAllBeside(object, old)
+/** Like `keepSpecAndMetadata`, but restores more metadata fields, so that even a wrong UID is ignored. */
+export function keepSpecAndAllMetadata(object: ApiObject, old: ApiObject): void {
+  keepSpecAndMetadata(object, old)
   keepMetadata(object, old, ['generateName', 'uid', 'deletionGracePeriodSeconds'])
 }
 
-export const nothingButStatus: FieldSet = { 'f:spec': {}, 'f:metadata': {} }
+export const specAndMetadataFields: FieldSet = { 'f:spec': {}, 'f:metadata': {} }
 
 export function keepMetadata(object: ApiObject, old: ApiObject, names: readonly (keyof ApiObject['metadata'])[]): void {
   for (const name of names) {

@@ -11,37 +11,38 @@ import { type ApiObject, type Schemas, schemaIndexer, visitMarked } from '../obj
 import type { Container, PodSpec } from './core/pod-spec.js'
 import type { Kind } from './kind.js'
 
-const gatedIn = schemaIndexer((_, declaration) => gatedFields.get(declaration))
+const gatedFieldIndexOf = schemaIndexer((_, declaration) => gatedFields.get(declaration))
 
 /** Modifies `object` in place. Returns the gates to validate it with, which are the enabled gates plus those that `old` uses. */
 export function dropGatedFields(
   schemas: Schemas,
-  open: Gates,
+  enabled: Gates,
   kind: Kind,
   object: ApiObject,
   old?: ApiObject,
   onDrop?: (gate: string) => void
 ): Gates {
-  const index = kind.schema === undefined ? gatedIn(schemas, kind.schemaName) : undefined
-  if (index === undefined) return open
-  const closedIn = (one: ApiObject): string[] => {
-    const used: string[] = podGatesOf(podSpecOf(kind, one))
-    visitMarked(one, index, gate => used.push(gate))
-    return used.filter(gate => !open.has(gate as GateName))
+  const index = kind.schema === undefined ? gatedFieldIndexOf(schemas, kind.schemaName) : undefined
+  if (index === undefined) return enabled
+  const disabledGatesUsedBy = (candidate: ApiObject): string[] => {
+    const used: string[] = podGatesOf(podSpecOf(kind, candidate))
+    visitMarked(candidate, index, gate => used.push(gate))
+    return used.filter(gate => !enabled.has(gate as GateName))
   }
-  if (closedIn(object).length === 0) return open
-  const kept = new Set([...open, ...(old === undefined ? [] : closedIn(old))])
-  for (const gate of closedIn(object)) if (!kept.has(gate)) onDrop?.(gate)
+  if (disabledGatesUsedBy(object).length === 0) return enabled
+  const effective = new Set([...enabled, ...(old === undefined ? [] : disabledGatesUsedBy(old))])
+  for (const gate of disabledGatesUsedBy(object)) if (!effective.has(gate)) onDrop?.(gate)
   const spec = podSpecOf(kind, object)
-  if (spec !== undefined && !kept.has('ContainerStopSignals')) dropSignals(spec)
-  visitMarked(object, index, (gate, holder, name) => kept.has(gate) || delete holder[name])
-  if (spec !== undefined && !kept.has('ImageVolume')) dropImages(spec)
-  if (spec !== undefined && !kept.has('ContainerRestartRules')) for (const container of withOwnPolicy(spec)) delete container.restartPolicy
-  return kept as Gates
+  if (spec !== undefined && !effective.has('ContainerStopSignals')) dropStopSignals(spec)
+  visitMarked(object, index, (gate, holder, name) => effective.has(gate) || delete holder[name])
+  if (spec !== undefined && !effective.has('ImageVolume')) dropImageVolumes(spec)
+  if (spec !== undefined && !effective.has('ContainerRestartRules'))
+    for (const container of containersWithGatedRestartPolicy(spec)) delete container.restartPolicy
+  return effective as Gates
 }
 
 /** The path of the pod spec in each kind that has one. */
-const places: Readonly<Record<string, readonly string[]>> = {
+const podSpecPaths: Readonly<Record<string, readonly string[]>> = {
   CronJob: ['spec', 'jobTemplate', 'spec', 'template', 'spec'],
   DaemonSet: ['spec', 'template', 'spec'],
   Deployment: ['spec', 'template', 'spec'],
@@ -54,12 +55,14 @@ const places: Readonly<Record<string, readonly string[]>> = {
 }
 
 const podSpecOf = ({ kind }: Kind, object: ApiObject): PodSpec | undefined =>
-  places[kind]?.reduce<unknown>((part, name) => (part as Record<string, unknown> | undefined)?.[name], object) as PodSpec | undefined
+  podSpecPaths[kind]?.reduce<unknown>((parent, name) => (parent as Record<string, unknown> | undefined)?.[name], object) as
+    | PodSpec
+    | undefined
 
 function podGatesOf(spec: PodSpec | undefined): GateName[] {
   const used: GateName[] = []
   if (spec?.volumes?.some(({ image }) => image !== undefined)) used.push('ImageVolume')
-  if (spec !== undefined && withOwnPolicy(spec).length > 0) used.push('ContainerRestartRules')
+  if (spec !== undefined && containersWithGatedRestartPolicy(spec).length > 0) used.push('ContainerRestartRules')
   return used
 }
 
@@ -69,11 +72,11 @@ const containersOf = (spec: PodSpec): Container[] => [
   ...(spec.ephemeralContainers ?? [])
 ]
 
-function dropSignals(spec: PodSpec): void {
+function dropStopSignals(spec: PodSpec): void {
   for (const container of containersOf(spec)) if (Object.keys(container.lifecycle ?? {}).join() === 'stopSignal') delete container.lifecycle
 }
 
-function dropImages(spec: PodSpec): void {
+function dropImageVolumes(spec: PodSpec): void {
   const images = new Set(spec.volumes?.filter(({ image }) => image !== undefined).map(({ name }) => name))
   if (images.size === 0) return
   spec.volumes = (spec.volumes ?? []).filter(({ name }) => !images.has(name))
@@ -86,7 +89,7 @@ function dropImages(spec: PodSpec): void {
 }
 
 /** A sidecar's restart policy needs no gate. */
-const withOwnPolicy = ({ containers = [], initContainers = [] }: PodSpec): Container[] => [
+const containersWithGatedRestartPolicy = ({ containers = [], initContainers = [] }: PodSpec): Container[] => [
   ...containers.filter(({ restartPolicy }) => restartPolicy !== undefined),
   ...initContainers.filter(({ restartPolicy = 'Always' }) => restartPolicy !== 'Always')
 ]

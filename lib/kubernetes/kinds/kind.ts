@@ -5,17 +5,17 @@
 // or a clone). They assume that schema validation has run, so types are correct, and nulls and unknown fields have been
 // removed.
 //
-// The functions keep no state and take the time as an argument. `kindsWith` passes them the cluster's `gates`. Without
-// that argument they use the default gates.
+// The functions keep no state and take the time as an argument. `kindsForGates` passes them the cluster's `gates`.
+// Without that argument they use the default gates.
 
 import type { Feature, Gates } from '../gates/index.js'
-import type { ApiObject, FieldError, FieldSet, Schema, TableCell, TableColumn, Validate } from '../object/index.js'
+import type { ApiObject, FieldError, FieldSet, Schema, SchemaValidator, TableCell, TableColumn } from '../object/index.js'
 
 export interface Kind<T extends ApiObject = ApiObject> {
   /** The kind is served only if this feature is enabled. */
   readonly gate?: Feature
   /** Returns the data that depends on the gates, such as columns and subresources. */
-  varies?(gates: Gates): Partial<Kind<T>>
+  overridesForGates?(gates: Gates): Partial<Kind<T>>
   /** The gates of the cluster that serves the kind. This is absent until `withGates` has bound them. */
   readonly gates?: Gates
   readonly group: string // '' is the core group.
@@ -36,32 +36,32 @@ export interface Kind<T extends ApiObject = ApiObject> {
   /** Returns the OpenAPI v3 schema to publish for the kind, if that has more detail than `schema`. The result is not cached. */
   readonly openApi?: () => Readonly<Record<string, unknown>> | undefined
   /**
-   * Returns a custom decoder, for a kind whose objects are not decoded like Go structs. `ofMetadata` is the standard
-   * decoder for object metadata.
+   * Returns a custom decoder, for a kind whose objects are not decoded like Go structs. `metadataDecoder` is the
+   * standard decoder for object metadata.
    */
-  decoder?(ofMetadata: Validate): Validate
+  decoder?(metadataDecoder: SchemaValidator): SchemaValidator
   /**
    * A string that changes whenever the schema changes, such as the UID and generation of the CRD. If it is absent, the
    * schema itself is examined, which takes 20 ms per megabyte.
    */
-  readonly edition?: string
+  readonly schemaFingerprint?: string
   /**
    * The key prefix below `/registry/`, with at most two segments, such as `pods`, `minions` or `services/specs`. For a
    * custom resource it is `GROUP/PLURAL`.
    */
-  readonly storedUnder: string
+  readonly storagePrefix: string
   /** Converts to and from the stored kind. If it is absent, objects are stored as they are served. */
-  readonly viewOf?: View<T>
+  readonly viewOf?: KindView<T>
   /**
    * Returns upstream's error messages for a name or a `generateName` prefix. `object` is for kinds whose name rules
    * depend on other fields.
    */
-  nameFaults(name: string, isPrefix: boolean, object: T, gates?: Gates): readonly string[]
+  validateName(name: string, isPrefix: boolean, object: T, gates?: Gates): readonly string[]
 
   /** Fills in omitted fields, like upstream's versioned defaults. It runs on every decode and must be idempotent. */
   defaults(object: T, gates?: Gates): void
   /** Fills in the defaults that are the current time. Run after `defaults`, and again before validation, then with `old` for an update. */
-  stamp?(object: T, nowMs: number, old?: T): void
+  defaultTimestamps?(object: T, nowMs: number, old?: T): void
   /** Fills in the defaults that an object stored by an earlier version lacks, before a write, so that they do not count as a change. */
   storedDefaults?(object: T): void
   /** Resets the fields that a client may not set on create, which for most kinds is the status. `beforeCreate` handles the metadata. */
@@ -83,23 +83,23 @@ export interface Kind<T extends ApiObject = ApiObject> {
   validateUpdate(object: T, old: T, gates?: Gates): readonly FieldError[]
   validateStatusUpdate(object: T, old: T, gates?: Gates): readonly FieldError[]
   /** Returns all errors of a create or update in their final order and wording. */
-  reported?(errors: FieldError[]): FieldError[]
+  finalizeErrors?(errors: FieldError[]): FieldError[]
   /**
    * The fields that a `/status` request cannot write, so that its field manager does not become their owner (upstream's
    * `GetResetFields`). The default is the spec.
    */
-  readonly statusResets?: FieldSet
-  /** Like `statusResets`, but for requests to the main resource. The default is the status. */
-  readonly resets?: FieldSet
+  readonly statusResetFields?: FieldSet
+  /** Like `statusResetFields`, but for requests to the main resource. The default is the status. */
+  readonly resetFields?: FieldSet
   /** Allows finalizer names without a domain, either in all writes (`true`) or only in status updates. */
-  readonly anyFinalizer?: true | 'status'
+  readonly allowsUnqualifiedFinalizers?: true | 'status'
   /** Returns warnings for the client about an accepted object. `old` is undefined on create. */
   warnings?(object: T, old: T | undefined, gates?: Gates): readonly string[]
   /**
    * Returns warnings about a new object as the client sent it, before `prepareForCreate` changes it. `statusWarnings`
    * does the same for a status update.
    */
-  sentWarnings?(object: T, gates?: Gates): readonly string[]
+  warningsBeforeCreate?(object: T, gates?: Gates): readonly string[]
   statusWarnings?(object: T, gates?: Gates): readonly string[]
   /** The warning for a client that deletes an object without specifying a propagation policy. */
   readonly orphanWarning?: string
@@ -113,15 +113,15 @@ export interface Kind<T extends ApiObject = ApiObject> {
   fields(object: T): Record<string, string>
   readonly selectableFields: readonly string[]
   /** Returns the error message for an unsupported field in a selector, if it differs from the standard message. */
-  readonly fieldRefusal?: (name: string) => string
+  readonly unsupportedFieldMessage?: (name: string) => string
   /** A field selector may not use `metadata.namespace`, although the kind is namespaced. */
-  readonly refusesNamespaceField?: true
+  readonly rejectsNamespaceSelector?: true
 
   readonly columns: readonly TableColumn[]
   /** Returns one cell per column, as `kubectl get` prints them. `nowMs` is the cluster time in Unix milliseconds. */
   cells(object: T, nowMs: number, gates?: Gates): TableCell[]
   /** Replaces `cells` in a list whose rows depend on each other. */
-  cellsAmong?(objects: readonly T[]): (object: ApiObject, nowMs: number) => TableCell[]
+  cellsForList?(objects: readonly T[]): (object: ApiObject, nowMs: number) => TableCell[]
 
   /**
    * Returns the grace period for a deletion, given the period that the DeleteOptions requested. If it returns 0 or is
@@ -132,9 +132,9 @@ export interface Kind<T extends ApiObject = ApiObject> {
    * Set for kinds that are deleted in two steps. The object is first marked as terminating, and is removed after
    * controllers have cleaned up. If this is absent, only finalizers delay a deletion.
    */
-  readonly ending?: Ending<T>
+  readonly termination?: TerminationStrategy<T>
   /** A delete request returns the object instead of a Status (upstream's `ReturnDeletedObject`). */
-  readonly answersDeleted?: true
+  readonly returnsDeletedObject?: true
   /**
    * Objects of this kind have no dependents, so the garbage collector ignores them (upstream's GarbageCollectionPolicy
    * Unsupported).
@@ -157,7 +157,7 @@ export interface ConversionWebhook {
 }
 
 /** Serves the objects of a stored kind under another version or group. A converted object may share subtrees with the input. */
-export interface View<T extends ApiObject = ApiObject> {
+export interface KindView<T extends ApiObject = ApiObject> {
   readonly kind: Kind
   toStored(object: T): ApiObject
   fromStored(object: ApiObject): T
@@ -168,11 +168,11 @@ export interface View<T extends ApiObject = ApiObject> {
   readonly webhook?: ConversionWebhook
 }
 
-export interface Ending<T extends ApiObject = ApiObject> {
+export interface TerminationStrategy<T extends ApiObject = ApiObject> {
   /** Updates the object to show that its deletion has started. */
-  begin(object: T, nowMs: number): void
+  markTerminating(object: T, nowMs: number): void
   /** Returns whether anything other than `metadata.finalizers` still blocks the deletion. */
-  isHeld(object: T): boolean
+  blocksDeletion(object: T): boolean
 }
 
 export type Verb = 'create' | 'delete' | 'deletecollection' | 'get' | 'list' | 'patch' | 'update' | 'watch'
@@ -195,17 +195,17 @@ export interface Subresource {
    * Set if the subresource just updates some fields of the object, as `status` does. The server then needs no dedicated
    * handler for it.
    */
-  readonly part?: Part
+  readonly part?: SubresourceStrategy
 }
 
 /** Defines how an update through a subresource is prepared and validated. */
-export interface Part {
+export interface SubresourceStrategy {
   /** Copies from `old` the fields that this subresource may not change. */
   prepare(object: ApiObject, old: ApiObject, gates?: Gates): void
   /** Returns errors in addition to those from the kind's `validate`. */
   validate?(object: ApiObject, old: ApiObject, gates?: Gates): readonly FieldError[]
-  /** The fields that a field manager cannot own through this subresource, if they differ from the kind's `resets`. */
-  readonly resets?: FieldSet
+  /** The fields that a field manager cannot own through this subresource, if they differ from the kind's `resetFields`. */
+  readonly resetFields?: FieldSet
 }
 
 /** Maps a kind to the autoscaling/v1 Scale subresource. */

@@ -140,24 +140,24 @@ const served: readonly Kind[] = [
   eventsEventKind
 ]
 
-const placeOf = ({ group, plural }: Kind): string => `${group} ${plural}`
+const sortKeyOf = ({ group, plural }: Kind): string => `${group} ${plural}`
 
 /** The kinds of all versions, in discovery order: by group, then by name. */
-export const allKinds: readonly Kind[] = [...served].sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))
+export const allKinds: readonly Kind[] = [...served].sort((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1))
 
 /** The kinds that every cluster serves, regardless of feature gates. */
 export const kinds: readonly Kind[] = allKinds.filter(({ gate }) => gate === undefined)
 
 /** Returns the kinds that are served with these gates, each bound to the gates. */
-export function kindsWith(gates: Gates): readonly Kind[] {
-  const opened = new Map<Kind, Kind>()
-  const open = (kind: Kind): Kind => {
-    const made = opened.get(kind) ?? {
+export function kindsForGates(gates: Gates): readonly Kind[] {
+  const boundKinds = new Map<Kind, Kind>()
+  const bindGates = (kind: Kind): Kind => {
+    const bound = boundKinds.get(kind) ?? {
       ...withGates(kind, gates),
-      ...(kind.viewOf && { viewOf: { ...kind.viewOf, kind: open(kind.viewOf.kind) } })
+      ...(kind.viewOf && { viewOf: { ...kind.viewOf, kind: bindGates(kind.viewOf.kind) } })
     }
-    opened.set(kind, made)
-    return made
+    boundKinds.set(kind, bound)
+    return bound
   }
-  return allKinds.filter(({ gate }) => gate === undefined || gates.has(gate)).map(open)
+  return allKinds.filter(({ gate }) => gate === undefined || gates.has(gate)).map(bindGates)
 }

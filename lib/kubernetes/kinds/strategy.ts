@@ -14,18 +14,18 @@ import {
   field,
   formatTime,
   generateName,
-  pathSegmentFaults,
+  pathSegmentErrors,
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
   validateNames
 } from '../object/index.js'
 import type { Scale } from './autoscaling/scale.js'
-import { negativeFault } from './faults.js'
-import type { Kind, Part } from './kind.js'
-import { isStrictCidrFault } from './validation.js'
+import { nonNegativeMessage } from './faults.js'
+import type { Kind, SubresourceStrategy } from './kind.js'
+import { isStrictCidrError } from './validation.js'
 
-export interface Creation {
+export interface CreateContext {
   readonly namespace: string // The request's namespace, or '' for cluster-scoped kinds.
   readonly nowMs: number // The current time on the cluster clock.
   readonly uid: string
@@ -33,96 +33,101 @@ export interface Creation {
 }
 
 /** Prepares a decoded and defaulted object for creation, and returns its validation errors. */
-export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, creation: Creation): FieldError[] {
+export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, context: CreateContext): FieldError[] {
   const meta = object.metadata
   wipeSystemFields(object)
   delete meta.resourceVersion
-  if (kind.namespaced) meta.namespace ??= creation.namespace
-  meta.uid = creation.uid
-  meta.creationTimestamp = formatTime(creation.nowMs)
+  if (kind.namespaced) meta.namespace ??= context.namespace
+  meta.uid = context.uid
+  meta.creationTimestamp = formatTime(context.nowMs)
   if (kind.generationChanged !== undefined) meta.generation = 1
   // As in upstream, a kind that does not track generations keeps any other value that the client sent.
   else if (meta.generation === 0) delete meta.generation
-  if (meta.generateName && !meta.name) meta.name = generateName(meta.generateName, creation.random)
-  kind.stamp?.(object, creation.nowMs)
+  if (meta.generateName && !meta.name) meta.name = generateName(meta.generateName, context.random)
+  kind.defaultTimestamps?.(object, context.nowMs)
   kind.prepareForCreate(object)
   const { namespaced, gates } = kind
-  const faults = [
-    ...validateMetadata(meta, { namespaced, gates, nameFaults: (name, isPrefix) => kind.nameFaults(name, isPrefix, object) }),
+  const errors = [
+    ...validateMetadata(meta, { namespaced, gates, nameErrors: (name, isPrefix) => kind.validateName(name, isPrefix, object) }),
     ...validateFinalizers(kind, meta.finalizers, undefined),
     ...kind.validate(object),
     ...(kind.validateNew?.(object) ?? [])
   ]
   // Even if the kind accepts any name, the name must be a valid path segment. This is checked last.
-  return faults.length > 0 ? (kind.reported?.(faults) ?? faults) : validateNames(meta, pathSegmentFaults)
+  return errors.length > 0 ? (kind.finalizeErrors?.(errors) ?? errors) : validateNames(meta, pathSegmentErrors)
 }
 
-const setByServer = ['creationTimestamp', 'deletionGracePeriodSeconds', 'deletionTimestamp', 'selfLink', 'uid'] as const
+const systemFields = ['creationTimestamp', 'deletionGracePeriodSeconds', 'deletionTimestamp', 'selfLink', 'uid'] as const
 
 /** Removes the metadata fields that only the server sets, so that the client is not recorded as their manager. */
 export function wipeSystemFields({ metadata }: ApiObject): void {
-  for (const name of setByServer) if (name in metadata) delete metadata[name] // Deleting an absent property is slow.
+  for (const name of systemFields) if (name in metadata) delete metadata[name] // Deleting an absent property is slow.
 }
 
 /** The inputs for validating an update, other than the old and new objects. */
-export interface Judgement {
+export interface UpdateValidationOptions {
   /** The gates that are enabled, plus those that the old object uses. */
   readonly gates?: Gates
   /** Returns the old object in the form in which it is compared with the new one (`withSpellingOf`). */
   comparable<T extends ApiObject>(old: T, object: T): T
 }
 
-const literally: Judgement = { comparable: old => old }
+const defaultValidationOptions: UpdateValidationOptions = { comparable: old => old }
 
 /**
  * Prepares a decoded and defaulted object to replace `stored`, and returns its validation errors. `stored` is not
  * modified, but the two may share subtrees afterwards.
  */
-export function beforeUpdate<T extends ApiObject>(kind: Kind<T>, object: T, stored: T, { gates, comparable } = literally): FieldError[] {
+export function beforeUpdate<T extends ApiObject>(
+  kind: Kind<T>,
+  object: T,
+  stored: T,
+  { gates, comparable } = defaultValidationOptions
+): FieldError[] {
   if (!kind.namespaced) delete object.metadata.namespace
   carryOverMetadata(object.metadata, stored.metadata)
   kind.prepareForUpdate(object, stored)
   const old = comparable(stored, object)
   bumpGeneration(kind, object, old)
-  const faults = [
+  const errors = [
     ...validateMetadataUpdate(object.metadata, old.metadata, kind.gates),
     ...validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers),
-    ...newFaults(kind, object, stored, gates),
+    ...newlyIntroducedErrors(kind, object, stored, gates),
     ...kind.validateUpdate(object, old)
   ]
-  return kind.reported?.(faults) ?? faults
+  return kind.finalizeErrors?.(errors) ?? errors
 }
 
 /**
  * Returns only the errors that the old object did not have. Validation becomes stricter over time, and objects that are
  * already stored must remain updatable and deletable.
  */
-function newFaults<T extends ApiObject>(kind: Kind<T>, object: T, old: T, gates: Gates | undefined): readonly FieldError[] {
-  const faults = kind.validate(object, gates)
-  if (faults.length === 0) return faults
-  const before = new Set(kind.validate(old, gates).map(identityOf))
-  return faults.filter(fault => !before.has(identityOf(fault)))
+function newlyIntroducedErrors<T extends ApiObject>(kind: Kind<T>, object: T, old: T, gates: Gates | undefined): readonly FieldError[] {
+  const errors = kind.validate(object, gates)
+  if (errors.length === 0) return errors
+  const existing = new Set(kind.validate(old, gates).map(errorKeyOf))
+  return errors.filter(error => !existing.has(errorKeyOf(error)))
 }
 
 /**
  * A CIDR error is compared without its path, so that a CIDR that was stored before validation became strict may move
  * within its object.
  */
-const identityOf = (fault: FieldError): string => (isStrictCidrFault(fault) ? fault.message : field.fieldErrorText(fault))
+const errorKeyOf = (error: FieldError): string => (isStrictCidrError(error) ? error.message : field.fieldErrorText(error))
 
 const standardFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion']
-const noFaults: readonly FieldError[] = []
+const noErrors: readonly FieldError[] = []
 
 /** A newly added finalizer must have a domain prefix, unless it is one of the standard finalizers. */
 function validateFinalizers(
-  { anyFinalizer }: Pick<Kind, 'anyFinalizer'>,
+  { allowsUnqualifiedFinalizers }: Pick<Kind, 'allowsUnqualifiedFinalizers'>,
   finalizers: readonly string[] | undefined,
   old: readonly string[] | undefined
 ): readonly FieldError[] {
-  if (anyFinalizer === true || finalizers === undefined) return noFaults
-  const before = new Set(old)
+  if (allowsUnqualifiedFinalizers === true || finalizers === undefined) return noErrors
+  const existing = new Set(old)
   return finalizers.flatMap((name, index) => {
-    if (name.includes('/') || standardFinalizers.includes(name) || before.has(name)) return []
+    if (name.includes('/') || standardFinalizers.includes(name) || existing.has(name)) return []
     return [field.invalid(`metadata.finalizers[${index}]`, name, 'name is neither a standard finalizer name nor is it fully qualified')]
   })
 }
@@ -140,22 +145,28 @@ export function beforeStatusUpdate<T extends ApiObject>(kind: Kind<T>, object: T
   kind.prepareForStatusUpdate(object, old, nowMs)
   return [
     ...validateMetadataUpdate(object.metadata, old.metadata, kind.gates),
-    ...(kind.anyFinalizer ? noFaults : validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers)),
+    ...(kind.allowsUnqualifiedFinalizers ? noErrors : validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers)),
     ...kind.validateStatusUpdate(object, old)
   ]
 }
 
 /** Like `beforeUpdate`, but for a subresource that updates only some fields of the object. */
-export function beforePartUpdate(kind: Kind, part: Part, object: ApiObject, stored: ApiObject, judgement = literally): FieldError[] {
+export function beforeSubresourceUpdate(
+  kind: Kind,
+  strategy: SubresourceStrategy,
+  object: ApiObject,
+  stored: ApiObject,
+  options = defaultValidationOptions
+): FieldError[] {
   carryOverMetadata(object.metadata, stored.metadata)
-  part.prepare(object, stored)
-  const old = judgement.comparable(stored, object)
+  strategy.prepare(object, stored)
+  const old = options.comparable(stored, object)
   bumpGeneration(kind, object, old)
   return [
     ...validateMetadataUpdate(object.metadata, old.metadata, kind.gates),
     ...validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers),
-    ...newFaults(kind, object, stored, judgement.gates),
-    ...(part.validate?.(object, old) ?? [])
+    ...newlyIntroducedErrors(kind, object, stored, options.gates),
+    ...(strategy.validate?.(object, old) ?? [])
   ]
 }
 
@@ -193,11 +204,11 @@ export function toScale<T extends ApiObject>(kind: Kind<T>, object: T): Scale | 
 }
 
 export function validateScale({ metadata, spec: { replicas = 0 } = {} }: Scale, gates: Gates): FieldError[] {
-  const ofSpec = replicas < 0 ? [field.invalid('spec.replicas', replicas, negativeFault)] : []
-  if (gates.has('ScaleMetadataUnchecked')) return ofSpec
+  const specErrors = replicas < 0 ? [field.invalid('spec.replicas', replicas, nonNegativeMessage)] : []
+  if (gates.has('ScaleMetadataUnchecked')) return specErrors
   return [
-    ...validateMetadata(metadata, { namespaced: true, nameFaults: subdomainName }),
+    ...validateMetadata(metadata, { namespaced: true, nameErrors: subdomainName }),
     ...validateFinalizers({}, metadata.finalizers, undefined),
-    ...ofSpec
+    ...specErrors
   ]
 }

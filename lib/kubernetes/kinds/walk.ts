@@ -4,22 +4,22 @@
 // A `name` argument is relative to the current field. Examples are `image`, `httpGet.port`, `[a/b]` for a map key, and
 // '' for the current field itself.
 
-type Step = string | number
-type Visit<W, T, C> = (walk: W, item: T, context: C, index: number) => void
+type PathSegment = string | number
+type Visitor<W, T, C> = (walker: W, item: T, context: C, index: number) => void
 
-export class Walk {
-  readonly #steps: Step[]
+export class FieldWalker {
+  readonly #segments: PathSegment[]
 
   constructor(...root: string[]) {
-    this.#steps = root
+    this.#segments = root
   }
 
-  enter(step: Step): void {
-    this.#steps.push(step)
+  enter(segment: PathSegment): void {
+    this.#segments.push(segment)
   }
 
   leave(): void {
-    this.#steps.pop()
+    this.#segments.pop()
   }
 
   /** Whether more has been found than will be reported, so that the rest of a list can be skipped. */
@@ -28,34 +28,34 @@ export class Walk {
   }
 
   /** Visits every element of a list, tracking its path. */
-  each<T, C = undefined>(name: string, items: readonly T[] | undefined, visit: Visit<this, T, C>, context?: C): void {
+  each<T, C = undefined>(name: string, items: readonly T[] | undefined, visit: Visitor<this, T, C>, context?: C): void {
     if (items === undefined || items.length === 0) return
-    this.#steps.push(name)
+    this.#segments.push(name)
     for (let index = 0; index < items.length && !this.isDone(); index++) {
-      this.#steps.push(index)
+      this.#segments.push(index)
       visit(this, items[index] as T, context as C, index)
-      this.#steps.pop()
+      this.#segments.pop()
     }
-    this.#steps.pop()
+    this.#segments.pop()
   }
 
   /** Visits a field if it is present, tracking its path. */
-  within<T, C = undefined>(name: string, part: T | undefined, visit: Visit<this, T, C>, context?: C): void {
-    if (part === undefined) return
-    this.#steps.push(name)
-    visit(this, part, context as C, 0)
-    this.#steps.pop()
+  within<T, C = undefined>(name: string, value: T | undefined, visit: Visitor<this, T, C>, context?: C): void {
+    if (value === undefined) return
+    this.#segments.push(name)
+    visit(this, value, context as C, 0)
+    this.#segments.pop()
   }
 
   /** The full path of a field, such as `spec.containers[0].name`. */
   path(name: string): string {
     let text = ''
-    for (const step of this.#steps) text = joined(text, step)
-    return name === '' ? text : joined(text, name)
+    for (const segment of this.#segments) text = appendSegment(text, segment)
+    return name === '' ? text : appendSegment(text, name)
   }
 }
 
-function joined(text: string, step: Step): string {
-  if (typeof step === 'number') return `${text}[${step}]`
-  return text === '' || step.startsWith('[') ? text + step : `${text}.${step}`
+function appendSegment(text: string, segment: PathSegment): string {
+  if (typeof segment === 'number') return `${text}[${segment}]`
+  return text === '' || segment.startsWith('[') ? text + segment : `${text}.${segment}`
 }

@@ -9,26 +9,26 @@ import { localGrpcPort } from '../../io/local-grpc/index.js'
 import { socketsPort } from '../../io/sockets/index.js'
 import { textFilesPort } from '../../io/text-files/index.js'
 import type { Context, Flow } from '../../runtime/actor/index.js'
-import { ApiClient, type NodeUsage, Recorder } from '../client/index.js'
+import { ApiClient, EventRecorder, type NodeUsage } from '../client/index.js'
 import { gatesOf, versionOf } from '../gates/index.js'
 import type { Pod } from '../kinds/index.js'
-import { quickPace, usualPace } from './crash-back-off.js'
+import { defaultBackOff, reducedBackOff } from './crash-back-off.js'
 import { Evictor } from './eviction/evictor.js'
 import { NodePressure } from './eviction/node-pressure.js'
-import { Services } from './inputs/services.js'
-import { NodeAgent, nodePace } from './node/agent.js'
-import { nodeFacts } from './node/facts.js'
-import type { Runtimes } from './node/runtimes.js'
+import { ServiceCache } from './inputs/services.js'
+import { NodeAgent, resolveNodeIntervals } from './node/agent.js'
+import { resolveNodeConfig } from './node/facts.js'
+import type { NodeRuntimes } from './node/runtimes.js'
 import { NodeShutdown } from './node/shutdown.js'
 import { UsageCollector } from './node/usage-collector.js'
 import type { KubeletOptions } from './options.js'
 import { KubeletPlugins, type KubeletPluginsOptions } from './plugins/kubelet-plugins.js'
 import { PodFaults } from './pod-faults.js'
-import { PodAddresses } from './pods/addresses.js'
+import { PodAddressAllocator } from './pods/addresses.js'
 import { RuntimeMonitor } from './pods/runtime-monitor.js'
 import { PodWorkers } from './pods/workers.js'
 import type { ContainerReport, ContainerRuntime } from './runtime.js'
-import { Access } from './server/access.js'
+import { KubeletAuth } from './server/access.js'
 import { ContainerRequests } from './server/container-requests.js'
 import { KubeletServer } from './server/kubelet-server.js'
 import { kubeletPort, listenAsKubelet } from './server/listener.js'
@@ -70,25 +70,25 @@ export interface RuntimeListener {
 export function assembleKubelet(
   ctx: Context<unknown, 'pods'>,
   options: KubeletOptions,
-  createRuntimes: (listener: RuntimeListener) => Runtimes
+  createRuntimes: (listener: RuntimeListener) => NodeRuntimes
 ): KubeletComponents {
   const { node, tls } = options
-  const facts = nodeFacts(options, { version: versionOf(gatesOf(options.gates)), ...(tls !== undefined && { port: kubeletPort }) })
+  const facts = resolveNodeConfig(options, { version: versionOf(gatesOf(options.gates)), ...(tls !== undefined && { port: kubeletPort }) })
   const client = new ApiClient(ctx, { apiservers: options.apiservers, fieldManager: 'kubelet' })
 
   // The components depend on each other, so these callbacks refer to components that are created further down.
-  const statusChanged = (): void => agent.changed()
+  const statusChanged = (): void => agent.requestStatusUpdate()
   const listPods = (): readonly Pod[] => [...workers.values()].map(({ pod }) => pod)
   const measureUsage = (): Flow<NodeUsage> => usageCollector.collect()
 
   const runtimes = createRuntimes({
-    containerExited: report => workers.exited(report),
+    containerExited: report => workers.handleExit(report),
     actorResponded: (address, runtime) => runtimeMonitor.monitor(address, runtime),
     statusChanged
   })
   const plugins = createPlugins(ctx, client, options, {
-    changed: statusChanged,
-    healthChanged: () => workers.deviceHealthChanged(),
+    onStatusChange: statusChanged,
+    onHealthChange: () => workers.deviceHealthChanged(),
     pods: listPods
   })
   const podHost = { ...createPodDependencies(ctx, client, options), ...plugins, runtimes, facts }
@@ -98,22 +98,22 @@ export function assembleKubelet(
   const runtimeMonitor = new RuntimeMonitor(ctx, workers)
   const containerRequests = new ContainerRequests(workers)
 
-  const evictionDependencies = { ctx, recorder, pressure, workers: () => [...workers.values()], changed: statusChanged }
+  const evictionDependencies = { ctx, recorder, pressure, workers: () => [...workers.values()], onStatusChange: statusChanged }
   const evictor = new Evictor({ ...evictionDependencies, runtimes, facts, usage: measureUsage })
   const shutdown = new NodeShutdown({ ...evictionDependencies, node })
   const usageCollector = new UsageCollector({ ctx, workers, runtimes, evictor })
   const server = new KubeletServer(
     { ctx, http: ctx.port(httpPort), workers, runtimes, facts, usage: measureUsage, csiDrivers: plugins?.csiDrivers },
-    new Access(ctx, client, node)
+    new KubeletAuth(ctx, client, node)
   )
   const syncLoop = new SyncLoop({ ctx, client, node, workers, runtimes, runtimeMonitor, evictor, plugins })
   const agent = new NodeAgent(ctx, client, recorder, {
     facts,
     pressure,
-    runtime: runtimes.usual,
-    ...nodePace(options, !runtimes.usual.capabilities.programs),
+    runtime: runtimes.defaultRuntime,
+    ...resolveNodeIntervals(options, !runtimes.defaultRuntime.capabilities.programs),
     ...(plugins && { plugins: () => plugins.status }),
-    registered: () => {
+    onRegistered: () => {
       // Static pods start after the node has registered. An invalid manifest is reported in a single Event, which the
       // API might not accept before then.
       new StaticPods({ ctx, client, recorder, mirrors: () => listPods().filter(isMirror) }, options).start()
@@ -134,17 +134,17 @@ function createPodDependencies(ctx: Context<unknown>, client: ApiClient, options
   return {
     ctx,
     client,
-    recorder: new Recorder(ctx, client, { component: 'kubelet', host: options.node }),
+    recorder: new EventRecorder(ctx, client, { component: 'kubelet', host: options.node }),
     sockets: ctx.port(socketsPort),
     health: ctx.port(grpcHealthPort),
     crypto: () => ctx.port(cryptoPort),
-    addresses: new PodAddresses(options.podPrefix),
+    addresses: new PodAddressAllocator(options.podPrefix),
     objects: new ObjectWatches(ctx, client),
-    services: new Services(ctx, client),
+    services: new ServiceCache(ctx, client),
     faults: new PodFaults(options.faults),
     podDelayMs: options.podDelayMs ?? 0,
     gates,
-    crashPace: gates.has('ReduceDefaultCrashLoopBackOffDecay') ? quickPace : usualPace
+    crashBackOff: gates.has('ReduceDefaultCrashLoopBackOffDecay') ? reducedBackOff : defaultBackOff
   }
 }
 
@@ -152,7 +152,7 @@ function createPlugins(
   ctx: Context<unknown>,
   client: ApiClient,
   { root, node, gates }: KubeletOptions,
-  callbacks: Pick<KubeletPluginsOptions, 'changed' | 'healthChanged' | 'pods'>
+  callbacks: Pick<KubeletPluginsOptions, 'onStatusChange' | 'onHealthChange' | 'pods'>
 ): KubeletPlugins | undefined {
   if (root === undefined) return undefined
   const ports = {

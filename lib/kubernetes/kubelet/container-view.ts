@@ -4,7 +4,7 @@
 // Times are in milliseconds on the cluster clock. Views are immutable and are replaced on change, so the planner may
 // retain them.
 
-import { type Container, type ContainerStatus, isToRestart, mayRestartAll, type Pod, restartsAll } from '../kinds/index.js'
+import { type Container, type ContainerStatus, mayRestartAll, type Pod, restartsAll, shouldRestart } from '../kinds/index.js'
 import type { PodAllocation } from './pods/resize.js'
 
 /** One run of a container, from its start to its removal. */
@@ -26,45 +26,45 @@ export interface ContainerRun {
 
 export interface ContainerView {
   readonly run: ContainerRun | undefined
-  readonly last: ContainerRun | undefined // The run before `run`, which has exited.
+  readonly previousRun: ContainerRun | undefined // The run before `run`, which has exited.
   readonly restartCount: number
   /** The reason why the container is not running, if there is a more specific one than that it has not started or has exited. */
   readonly waiting: { readonly reason: string; readonly message?: string } | undefined
   /** The operation in progress. No other operation may start until it has finished. */
-  readonly busy: 'starting' | 'stopping' | undefined
+  readonly pendingOperation: 'starting' | 'stopping' | undefined
   /** The earliest time at which the container may be started. */
   readonly retryAtMs: number
   readonly started: boolean // True if the startup probe has passed, or the container has none.
   readonly ready: boolean // True if the readiness probe passes, or the container has none.
-  readonly unhealthy: 'liveness' | 'startup' | undefined // The probe that has reached its failure threshold during this run.
+  readonly failedProbe: 'liveness' | 'startup' | undefined // The probe that has reached its failure threshold during this run.
 }
 
 export const newContainerView: ContainerView = {
   run: undefined,
-  last: undefined,
+  previousRun: undefined,
   restartCount: 0,
   waiting: undefined,
-  busy: undefined,
+  pendingOperation: undefined,
   retryAtMs: 0,
   started: false,
   ready: false,
-  unhealthy: undefined
+  failedProbe: undefined
 }
 
 /**
  * The fields are listed explicitly so that all views share one hidden class. V8 gives the result of a spread a new
  * hidden class, which is slow to create.
  */
-export const copyOfView = (view: ContainerView): ContainerView => ({
+export const copyView = (view: ContainerView): ContainerView => ({
   run: view.run,
-  last: view.last,
+  previousRun: view.previousRun,
   restartCount: view.restartCount,
   waiting: view.waiting,
-  busy: view.busy,
+  pendingOperation: view.pendingOperation,
   retryAtMs: view.retryAtMs,
   started: view.started,
   ready: view.ready,
-  unhealthy: view.unhealthy
+  failedProbe: view.failedProbe
 })
 
 export interface PodView {
@@ -76,13 +76,13 @@ export interface PodView {
    * The resources allocated to the pod's containers, and why they differ from the requested ones. This is absent if
    * they do not differ.
    */
-  readonly allocation?: Pick<PodAllocation, 'given' | 'givenSpec' | 'refusal' | 'keptBy'>
+  readonly allocation?: Pick<PodAllocation, 'allocatedTo' | 'allocatedSpec' | 'rejection' | 'resourcesBeforeResize'>
   /** Set if the whole pod has terminated or is terminating. No more containers are started. */
-  readonly ending: PodEnding | undefined
+  readonly termination: PodTermination | undefined
 }
 
-export interface PodEnding {
-  readonly why: 'deleted' | 'failed' // `failed` means that the kubelet itself failed the pod, for the given `reason`.
+export interface PodTermination {
+  readonly cause: 'deleted' | 'failed' // `failed` means that the kubelet itself failed the pod, for the given `reason`.
   readonly reason?: string // For example DeadlineExceeded, Preempting or OutOfcpu.
   readonly message?: string
   readonly isRejected?: true // The pod was never admitted, so it has no container statuses.
@@ -91,7 +91,7 @@ export interface PodEnding {
 }
 
 /** The reason why the kubelet terminates a pod that it had admitted. */
-export type Eviction = Omit<PodEnding, 'why' | 'isRejected'> & Required<Pick<PodEnding, 'reason' | 'message'>>
+export type PodEviction = Omit<PodTermination, 'cause' | 'isRejected'> & Required<Pick<PodTermination, 'reason' | 'message'>>
 
 /** A sidecar is an init container that keeps running. */
 export const isSidecar = (container: Container): boolean => container.restartPolicy === 'Always'
@@ -104,17 +104,18 @@ export const containersOf = ({ spec }: Pod): readonly Container[] =>
     ? spec.containers
     : [...(spec.initContainers ?? []), ...spec.containers, ...(spec.ephemeralContainers ?? [])]
 
-export const isEphemeral = ({ spec }: Pod, name: string): boolean => spec.ephemeralContainers?.some(one => one.name === name) === true
+export const isEphemeral = ({ spec }: Pod, name: string): boolean =>
+  spec.ephemeralContainers?.some(container => container.name === name) === true
 
 /** Returns whether the spec names a different image than the one that the container is running. */
-export const isOutdated = ({ image = '' }: Container, { imageAsked = image }: ContainerRun): boolean => imageAsked !== image
+export const isImageOutdated = ({ image = '' }: Container, { imageAsked = image }: ContainerRun): boolean => imageAsked !== image
 
 /** Returns whether the container is restarted after exiting with this code, under the pod's current spec. */
-export function isFollowed(pod: Pod, container: Container, exitCode: number): boolean {
+export function willRestart(pod: Pod, container: Container, exitCode: number): boolean {
   if (isEphemeral(pod, container.name)) return false
   const isInit = pod.spec.initContainers?.some(({ name }) => name === container.name) === true
   // An init container that succeeded is done.
-  return !(isInit && !isSidecar(container) && exitCode === 0) && isToRestart(pod.spec, container, exitCode)
+  return !(isInit && !isSidecar(container) && exitCode === 0) && shouldRestart(pod.spec, container, exitCode)
 }
 
 /** The reason and message in the status of a container that was removed by a RestartAllContainers rule. */
@@ -127,7 +128,7 @@ export const removedForRestart = {
  * Returns the exited run that has triggered a restart of all containers. It keeps returning it until the containers
  * have been removed.
  */
-export function causeOfRestart(pod: Pod, views: PodView['containers']): ContainerRun | undefined {
+export function findRestartAllCause(pod: Pod, views: PodView['containers']): ContainerRun | undefined {
   if (!mayRestartAll(pod.spec)) return undefined
   for (const container of containersOf(pod)) {
     const run = views.get(container.name)?.run

@@ -10,30 +10,30 @@ export interface BackOffEntry {
   readonly updatedAtMs: number
 }
 
-export interface BackOffPace {
+export interface BackOffConfig {
   readonly baseMs: number
   readonly maxMs: number
 }
 
-export const usualPace: BackOffPace = { baseMs: 10_000, maxMs: 300_000 }
+export const defaultBackOff: BackOffConfig = { baseMs: 10_000, maxMs: 300_000 }
 /** The crash back-off under the feature gate ReduceDefaultCrashLoopBackOffDecay. */
-export const quickPace: BackOffPace = { baseMs: 1_000, maxMs: 60_000 }
+export const reducedBackOff: BackOffConfig = { baseMs: 1_000, maxMs: 60_000 }
 
-const forgotten = (entry: BackOffEntry, atMs: number, { maxMs }: BackOffPace): boolean => atMs - entry.updatedAtMs > 2 * maxMs
+const hasExpired = (entry: BackOffEntry, atMs: number, { maxMs }: BackOffConfig): boolean => atMs - entry.updatedAtMs > 2 * maxMs
 
 /** The earliest time for another try after a failure at `failedAtMs`. */
-export function retryAtMs(entry: BackOffEntry | undefined, failedAtMs: number, pace = usualPace): number {
-  return entry === undefined || forgotten(entry, failedAtMs, pace) ? failedAtMs : failedAtMs + entry.delayMs
+export function retryAtMs(entry: BackOffEntry | undefined, failedAtMs: number, config = defaultBackOff): number {
+  return entry === undefined || hasExpired(entry, failedAtMs, config) ? failedAtMs : failedAtMs + entry.delayMs
 }
 
 /** Returns the updated entry after a retry of a failure at `failedAtMs`. */
-export function tried(entry: BackOffEntry | undefined, failedAtMs: number, pace = usualPace): BackOffEntry {
-  if (entry === undefined || forgotten(entry, failedAtMs, pace)) return { delayMs: pace.baseMs, updatedAtMs: failedAtMs }
-  return { delayMs: Math.min(2 * entry.delayMs, pace.maxMs), updatedAtMs: failedAtMs }
+export function nextBackOffEntry(entry: BackOffEntry | undefined, failedAtMs: number, config = defaultBackOff): BackOffEntry {
+  if (entry === undefined || hasExpired(entry, failedAtMs, config)) return { delayMs: config.baseMs, updatedAtMs: failedAtMs }
+  return { delayMs: Math.min(2 * entry.delayMs, config.maxMs), updatedAtMs: failedAtMs }
 }
 
 /** Formats a duration as Go does, such as `10s`, `1m20s`, `5m0s`, `1h0m0s`, `250ms` or `1.5s`. */
-export function goDuration(ms: number): string {
+export function formatGoDuration(ms: number): string {
   if (ms === 0) return '0s'
   if (ms < 1000) return `${ms}ms`
   const seconds = ms / 1000

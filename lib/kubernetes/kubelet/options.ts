@@ -2,12 +2,12 @@
 
 import type { HttpListenOptions } from '../../io/http/index.js'
 import type { ApiRef } from '../client/index.js'
-import type { NodePace } from './node/agent.js'
+import type { NodeIntervals } from './node/agent.js'
 import type { NodeArgs } from './node/facts.js'
 import type { PodFault } from './pod-faults.js'
 import type { StaticPodsOptions } from './static-pods/static-pods.js'
 
-export interface KubeletOptions extends NodeArgs, StaticPodsOptions, Partial<NodePace> {
+export interface KubeletOptions extends NodeArgs, StaticPodsOptions, Partial<NodeIntervals> {
   readonly apiservers: readonly ApiRef[]
   /** Extra time on the cluster's clock that a pod takes to start and a container to stop. The default is 0. */
   readonly podDelayMs?: number

@@ -15,41 +15,41 @@ import type { Container, Pod } from '../kinds/index.js'
 import { parseTime } from '../object/index.js'
 import {
   type ContainerView,
-  causeOfRestart,
   containersOf,
+  findRestartAllCause,
   isEphemeral,
-  isFollowed,
-  isOutdated,
+  isImageOutdated,
   isSidecar,
   type PodView,
-  viewOf
+  viewOf,
+  willRestart
 } from './container-view.js'
 
-export interface Plan {
+export interface PodPlan {
   readonly start: readonly Container[]
-  readonly stop: readonly Stop[]
+  readonly stop: readonly ContainerStop[]
   /** No container runs or will run again. */
-  readonly over: boolean
+  readonly isTerminated: boolean
   /** The pod has exceeded its active deadline and must be failed. */
-  readonly overdue: boolean
+  readonly isDeadlineExceeded: boolean
   /** All containers have stopped for a restart of the whole pod, and must be removed. */
   readonly reset?: true
   /** When to plan again even if nothing changes, or Infinity for never. */
   readonly wakeAtMs: number
 }
 
-export interface Stop {
+export interface ContainerStop {
   readonly container: Container
   /**
    * `hook` means that the postStart hook failed, `image` that the spec names a new image, and `all` that all containers
    * are being restarted.
    */
-  readonly why: 'liveness' | 'startup' | 'hook' | 'image' | 'resize' | 'all' | 'pod'
+  readonly stopReason: 'liveness' | 'startup' | 'hook' | 'image' | 'resize' | 'all' | 'pod'
 }
 
-interface Draft {
+interface DraftPlan {
   readonly start: Container[]
-  readonly stop: Stop[]
+  readonly stop: ContainerStop[]
   wakeAtMs: number
 }
 
@@ -57,55 +57,66 @@ interface Draft {
  * A restart of all containers has no backoff. Upstream's kubelet polls its runtime at this interval, which limits the
  * restart rate there.
  */
-const restartAllMs = 1_000
+const restartAllDelayMs = 1_000
 const never = Number.POSITIVE_INFINITY
-const planOf = ({ start, stop, wakeAtMs }: Draft, overdue: boolean, over: boolean): Plan => ({ start, stop, wakeAtMs, overdue, over })
+const planOf = ({ start, stop, wakeAtMs }: DraftPlan, isDeadlineExceeded: boolean, isTerminated: boolean): PodPlan => ({
+  start,
+  stop,
+  wakeAtMs,
+  isDeadlineExceeded,
+  isTerminated
+})
 
-export function planPod(pod: Pod, view: PodView, nowMs: number): Plan {
-  const draft: Draft = { start: [], stop: [], wakeAtMs: never }
+export function planPod(pod: Pod, view: PodView, nowMs: number): PodPlan {
+  const draft: DraftPlan = { start: [], stop: [], wakeAtMs: never }
   const deadlineMs = deadlineOf(pod, view)
-  const overdue = view.ending === undefined && nowMs >= deadlineMs
-  if (view.ending === undefined && !overdue) {
-    const cause = causeOfRestart(pod, view.containers)
-    if (cause !== undefined) return planRestart(pod, view, nowMs, (cause.finishedAtMs ?? cause.startedAtMs) + restartAllMs)
+  const isDeadlineExceeded = view.termination === undefined && nowMs >= deadlineMs
+  if (view.termination === undefined && !isDeadlineExceeded) {
+    const cause = findRestartAllCause(pod, view.containers)
+    if (cause !== undefined) return planRestartAll(pod, view, nowMs, (cause.finishedAtMs ?? cause.startedAtMs) + restartAllDelayMs)
     const finished = isFinished(pod, view)
     if (finished) stopAll(pod, view, draft)
     else planRunning(pod, view, nowMs, draft)
     if (deadlineMs !== never) draft.wakeAtMs = Math.min(draft.wakeAtMs, deadlineMs)
-    return planOf(draft, overdue, finished && isIdle(pod, view))
+    return planOf(draft, isDeadlineExceeded, finished && isIdle(pod, view))
   }
-  if (overdue) return planOf(draft, overdue, false)
+  if (isDeadlineExceeded) return planOf(draft, isDeadlineExceeded, false)
   stopAll(pod, view, draft)
-  return planOf(draft, overdue, isIdle(pod, view))
+  return planOf(draft, isDeadlineExceeded, isIdle(pod, view))
 }
 
-function planRestart(pod: Pod, view: PodView, nowMs: number, dueMs: number): Plan {
-  const left = containersOf(pod).filter(({ name }) => {
-    const { run, busy } = viewOf(view, name)
-    return (busy !== undefined || run?.phase === 'running') && !isEphemeral(pod, name)
+function planRestartAll(pod: Pod, view: PodView, nowMs: number, dueMs: number): PodPlan {
+  const active = containersOf(pod).filter(({ name }) => {
+    const { run, pendingOperation } = viewOf(view, name)
+    return (pendingOperation !== undefined || run?.phase === 'running') && !isEphemeral(pod, name)
   })
-  const stop = left.filter(({ name }) => viewOf(view, name).busy === undefined).map((container): Stop => ({ container, why: 'all' }))
+  const stop = active
+    .filter(({ name }) => viewOf(view, name).pendingOperation === undefined)
+    .map((container): ContainerStop => ({ container, stopReason: 'all' }))
   const plan = planOf({ start: [], stop, wakeAtMs: dueMs > nowMs ? dueMs : deadlineOf(pod, view) }, false, false)
-  return left.length === 0 && dueMs <= nowMs ? { ...plan, reset: true } : plan
+  return active.length === 0 && dueMs <= nowMs ? { ...plan, reset: true } : plan
 }
 
 /** Returns whether no container of the pod is running, starting or stopping. */
 export function isIdle(pod: Pod, view: PodView): boolean {
   return containersOf(pod).every(({ name }) => {
-    const { run, busy } = viewOf(view, name)
-    return busy === undefined && run?.phase !== 'running'
+    const { run, pendingOperation } = viewOf(view, name)
+    return pendingOperation === undefined && run?.phase !== 'running'
   })
 }
 
 /** Returns whether all regular containers have exited, or an init container has failed, with no restart to follow. */
 export function isFinished(pod: Pod, view: PodView): boolean {
   const { spec } = pod
-  const isOver = (container: Container): boolean => {
-    const { run, busy } = viewOf(view, container.name)
-    return busy === undefined && run?.phase === 'exited' && !isFollowed(pod, container, run.exitCode ?? 0)
+  const hasFinished = (container: Container): boolean => {
+    const { run, pendingOperation } = viewOf(view, container.name)
+    return pendingOperation === undefined && run?.phase === 'exited' && !willRestart(pod, container, run.exitCode ?? 0)
   }
   const inits = spec.initContainers ?? []
-  return inits.some(one => isOver(one) && viewOf(view, one.name).run?.exitCode !== 0) || spec.containers.every(isOver)
+  return (
+    inits.some(initContainer => hasFinished(initContainer) && viewOf(view, initContainer.name).run?.exitCode !== 0) ||
+    spec.containers.every(hasFinished)
+  )
 }
 
 /**
@@ -114,45 +125,46 @@ export function isFinished(pod: Pod, view: PodView): boolean {
  */
 export function isInitialized(pod: Pod, view: PodView): boolean {
   if (pod.spec.containers.some(({ name }) => viewOf(view, name).run !== undefined)) return true
-  return (pod.spec.initContainers ?? []).every(one => isPassed(one, viewOf(view, one.name)))
+  return (pod.spec.initContainers ?? []).every(initContainer => isInitStepComplete(initContainer, viewOf(view, initContainer.name)))
 }
 
-function isPassed(container: Container, { run, started }: ContainerView): boolean {
+function isInitStepComplete(container: Container, { run, started }: ContainerView): boolean {
   if (isSidecar(container)) return run?.phase === 'running' && started
   return run?.phase === 'exited' && run.exitCode === 0
 }
 
-function planRunning(pod: Pod, view: PodView, nowMs: number, draft: Draft): void {
-  for (const container of pod.spec.ephemeralContainers ?? []) planOne(pod, container, view, nowMs, draft)
+function planRunning(pod: Pod, view: PodView, nowMs: number, draft: DraftPlan): void {
+  for (const container of pod.spec.ephemeralContainers ?? []) planContainer(pod, container, view, nowMs, draft)
   const initialized = pod.spec.containers.some(({ name }) => viewOf(view, name).run !== undefined)
   for (const container of pod.spec.initContainers ?? []) {
     const sidecar = isSidecar(container)
     if (initialized && !sidecar) continue
-    planOne(pod, container, view, nowMs, draft, !sidecar)
-    if (!initialized && !isPassed(container, viewOf(view, container.name))) return // The following containers must wait for this one.
+    planContainer(pod, container, view, nowMs, draft, !sidecar)
+    // The following containers must wait for this one.
+    if (!initialized && !isInitStepComplete(container, viewOf(view, container.name))) return
   }
-  for (const container of pod.spec.containers) planOne(pod, container, view, nowMs, draft)
+  for (const container of pod.spec.containers) planContainer(pod, container, view, nowMs, draft)
 }
 
-function planOne(pod: Pod, container: Container, view: PodView, nowMs: number, draft: Draft, runsOnce = false): void {
+function planContainer(pod: Pod, container: Container, view: PodView, nowMs: number, draft: DraftPlan, runsOnce = false): void {
   const state = viewOf(view, container.name)
-  const { run, busy, unhealthy } = state
-  if (busy !== undefined) return
+  const { run, pendingOperation, failedProbe } = state
+  if (pendingOperation !== undefined) return
   if (run?.phase === 'running') {
     // As in upstream, a running init container is not restarted when its image changes.
-    const why = isOutdated(container, run) && !runsOnce ? 'image' : unhealthy
-    if (why !== undefined) draft.stop.push({ container, why })
+    const stopReason = isImageOutdated(container, run) && !runsOnce ? 'image' : failedProbe
+    if (stopReason !== undefined) draft.stop.push({ container, stopReason })
     return
   }
-  if (run !== undefined && !isFollowed(pod, container, run.exitCode ?? 0)) return
+  if (run !== undefined && !willRestart(pod, container, run.exitCode ?? 0)) return
   if (state.retryAtMs > nowMs) draft.wakeAtMs = Math.min(draft.wakeAtMs, state.retryAtMs)
   else draft.start.push(container)
 }
 
-function stopAll(pod: Pod, view: PodView, draft: Draft): void {
+function stopAll(pod: Pod, view: PodView, draft: DraftPlan): void {
   for (const container of containersOf(pod)) {
-    const { run, busy } = viewOf(view, container.name)
-    if (busy === undefined && run?.phase === 'running') draft.stop.push({ container, why: 'pod' })
+    const { run, pendingOperation } = viewOf(view, container.name)
+    if (pendingOperation === undefined && run?.phase === 'running') draft.stop.push({ container, stopReason: 'pod' })
   }
 }
 
@@ -161,11 +173,11 @@ function stopAll(pod: Pod, view: PodView, draft: Draft): void {
  * at once, but a sidecar keeps running until all regular containers and all later sidecars have exited (upstream's
  * `terminationOrdering`).
  */
-export function isNextToEnd(pod: Pod, view: PodView, container: Container): boolean {
+export function isReadyToTerminate(pod: Pod, view: PodView, container: Container): boolean {
   if (!isSidecar(container)) return true
   const inits = pod.spec.initContainers ?? []
-  const later = inits.slice(inits.findIndex(({ name }) => name === container.name) + 1).filter(isSidecar)
-  return [...pod.spec.containers, ...later].every(({ name }) => viewOf(view, name).run?.phase !== 'running')
+  const laterSidecars = inits.slice(inits.findIndex(({ name }) => name === container.name) + 1).filter(isSidecar)
+  return [...pod.spec.containers, ...laterSidecars].every(({ name }) => viewOf(view, name).run?.phase !== 'running')
 }
 
 /** Returns the time at which the pod exceeds its `activeDeadlineSeconds`. */

@@ -8,7 +8,7 @@ import type { Container, Pod } from '../kinds/index.js'
 import { everything, matchesLabels, nothing, parseLabelSelector, type Selector } from '../object/index.js'
 import type { ProbeKind } from './probes/probe.js'
 
-export interface PodChoice {
+export interface PodSelection {
   readonly namespace: string
   /** Default: pods with any name. */
   readonly names?: readonly string[]
@@ -23,10 +23,10 @@ export type PodEffect =
   | { readonly effect: 'pause' }
 
 /** Without `container`, a crash affects the regular containers, and the other faults affect init containers too. */
-export type PodFault = PodEffect & { readonly pods: PodChoice; readonly container?: string }
+export type PodFault = PodEffect & { readonly pods: PodSelection; readonly container?: string }
 
 /** This text ends the logs and events that a fault causes, so that users do not look for the cause in their own program. */
-export const byFault = 'a fault of `kabuki chaos` is in force'
+export const injectedFaultNotice = 'a fault of `kabuki chaos` is in force'
 
 export class PodFaults {
   #faults: readonly { readonly fault: PodFault; readonly selector: Selector }[] = []
@@ -49,42 +49,42 @@ export class PodFaults {
    * apply, the last one wins.
    */
   crashCode(pod: Pod, container: Container): number | undefined {
-    return this.#of(pod, container).findLast(fault => fault.effect === 'crash')?.exitCode
+    return this.#faultsFor(pod, container).findLast(fault => fault.effect === 'crash')?.exitCode
   }
 
   failsProbe(pod: Pod, container: Container, probe: ProbeKind): boolean {
-    return this.#of(pod, container).some(fault => fault.effect === 'probe' && fault.probe === probe)
+    return this.#faultsFor(pod, container).some(fault => fault.effect === 'probe' && fault.probe === probe)
   }
 
   failsPull(pod: Pod, container: Container): boolean {
-    return this.#of(pod, container).some(fault => fault.effect === 'pull')
+    return this.#faultsFor(pod, container).some(fault => fault.effect === 'pull')
   }
 
   pauses(pod: Pod, container: Container): boolean {
-    return this.#of(pod, container).some(fault => fault.effect === 'pause')
+    return this.#faultsFor(pod, container).some(fault => fault.effect === 'pause')
   }
 
-  #of(pod: Pod, { name }: Container): readonly PodFault[] {
-    if (this.isEmpty) return none
+  #faultsFor(pod: Pod, { name }: Container): readonly PodFault[] {
+    if (this.isEmpty) return noFaults
     return this.#faults.flatMap(({ fault, selector }) =>
-      hitsPod(fault.pods, selector, pod) && hitsContainer(fault, pod, name) ? [fault] : []
+      affectsPod(fault.pods, selector, pod) && affectsContainer(fault, pod, name) ? [fault] : []
     )
   }
 }
 
-const none: readonly PodFault[] = []
+const noFaults: readonly PodFault[] = []
 
-function selectorOf({ selector }: PodChoice): Selector {
+function selectorOf({ selector }: PodSelection): Selector {
   if (selector === undefined) return everything
   const parsed = parseLabelSelector(selector)
   return parsed.ok ? parsed.selector : nothing
 }
 
-const hitsPod = ({ namespace, names }: PodChoice, selector: Selector, { metadata }: Pod): boolean =>
+const affectsPod = ({ namespace, names }: PodSelection, selector: Selector, { metadata }: Pod): boolean =>
   metadata.namespace === namespace && names?.includes(metadata.name ?? '') !== false && matchesLabels(selector, metadata.labels)
 
-function hitsContainer({ effect, container }: PodFault, { spec }: Pod, name: string): boolean {
+function affectsContainer({ effect, container }: PodFault, { spec }: Pod, name: string): boolean {
   if (container !== undefined) return container === name
   const containers = effect === 'crash' ? spec.containers : [...(spec.initContainers ?? []), ...spec.containers]
-  return containers.some(one => one.name === name)
+  return containers.some(candidate => candidate.name === name)
 }

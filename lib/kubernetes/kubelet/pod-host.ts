@@ -4,26 +4,26 @@ import type { CryptoProtocol } from '../../io/crypto/index.js'
 import type { GrpcHealthProtocol } from '../../io/grpc-health/index.js'
 import type { SocketsProtocol } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
-import type { ApiClient, ClientContext, Recorder } from '../client/index.js'
+import type { ApiClient, ClientContext, EventRecorder } from '../client/index.js'
 import type { Gates } from '../gates/index.js'
 import type { Container, Pod } from '../kinds/index.js'
 import type { ObjectReference } from '../object/index.js'
 import type { NodeLoad } from './admission/predicates.js'
 import { isEphemeral } from './container-view.js'
-import type { BackOffPace } from './crash-back-off.js'
-import type { Services } from './inputs/services.js'
-import type { Runtimes } from './node/runtimes.js'
-import type { NodeFacts } from './node/status.js'
+import type { BackOffConfig } from './crash-back-off.js'
+import type { ServiceCache } from './inputs/services.js'
+import type { NodeRuntimes } from './node/runtimes.js'
+import type { KubeletNodeConfig } from './node/status.js'
 import type { CsiDrivers } from './plugins/csi/csi-drivers.js'
 import type { DevicePlugins } from './plugins/device-plugins/device-plugins.js'
 import type { DraDrivers } from './plugins/dra/dra-drivers.js'
 import type { PodFaults } from './pod-faults.js'
-import type { PodAddresses } from './pods/addresses.js'
-import type { ResizeRefusal } from './pods/resize.js'
-import type { ProbeTally } from './probes/tally.js'
+import type { PodAddressAllocator } from './pods/addresses.js'
+import type { ResizeRejection } from './pods/resize.js'
+import type { ProbeMetrics } from './probes/tally.js'
 import type { ContainerRuntime } from './runtime.js'
 import type { ObjectWatches } from './volumes/object-watches.js'
-import type { VolumeRemains } from './volumes/remains.js'
+import type { LocalVolumeCleaner } from './volumes/remains.js'
 
 export interface PodHost extends NodeHost {
   /** The runtime that runs this pod. The pod's sandbox may switch to another runtime until the first container has been created. */
@@ -34,23 +34,23 @@ export interface PodHost extends NodeHost {
 export interface NodeHost {
   readonly ctx: ClientContext
   readonly client: ApiClient
-  readonly recorder: Recorder
-  readonly runtimes: Runtimes
+  readonly recorder: EventRecorder
+  readonly runtimes: NodeRuntimes
   readonly sockets: Ref<SocketsProtocol>
   readonly health: Ref<GrpcHealthProtocol>
   /** Returns the crypto port, which is opened on first use. */
   readonly crypto: () => Ref<CryptoProtocol>
-  readonly addresses: PodAddresses
+  readonly addresses: PodAddressAllocator
   readonly objects: ObjectWatches
-  readonly services: Services
-  readonly facts: NodeFacts
+  readonly services: ServiceCache
+  readonly facts: KubeletNodeConfig
   /** This is absent if devices are simulated. */
   readonly draDrivers?: DraDrivers | undefined
   /** This is absent if CSI drivers cannot register on this node. */
   readonly csiDrivers?: CsiDrivers | undefined
   readonly devicePlugins?: DevicePlugins | undefined
   /** The restart backoff for containers that crash. */
-  readonly crashPace: BackOffPace
+  readonly crashBackOff: BackOffConfig
   readonly gates: Gates
   /** An artificial delay that is added to each pod start and each container stop. */
   readonly podDelayMs: number
@@ -59,24 +59,24 @@ export interface NodeHost {
   readonly load: NodeLoad
   /** When this incarnation of the kubelet started, on the cluster clock. */
   readonly startedMs: number
-  readonly remains: VolumeRemains
-  readonly probed: ProbeTally
+  readonly leftoverVolumes: LocalVolumeCleaner
+  readonly probeCounts: ProbeMetrics
   /** Allocates the resources that an admitted pod's spec currently requests. Returns the reason if that is not possible. */
-  resize(pod: Pod): ResizeRefusal | undefined
+  resize(pod: Pod): ResizeRejection | undefined
   /** Schedules another sync of the pod no later than `atMs`, on the cluster clock. */
   wakeAt(uid: string, atMs: number): void
   /** Reports that the pod's worker has finished and has cleaned up everything on this node. */
   released(uid: string): void
 }
 
-export interface Subject {
+export interface EventSubject {
   readonly pod: Pod
   readonly container?: Container
   readonly init?: boolean
 }
 
 /** Returns the object reference for an event about a pod. For a container, the reference includes its field path. */
-export function subjectOf({ pod, container, init }: Subject): ObjectReference {
+export function eventReferenceOf({ pod, container, init }: EventSubject): ObjectReference {
   const { namespace = '', name = '', uid = '', resourceVersion } = pod.metadata
   const reference: ObjectReference = { apiVersion: 'v1', kind: 'Pod', namespace, name, uid }
   if (resourceVersion !== undefined) reference.resourceVersion = resourceVersion
@@ -87,4 +87,4 @@ export function subjectOf({ pod, container, init }: Subject): ObjectReference {
 }
 
 /** Formats a pod as upstream's messages do, such as `web_default(uid)`. */
-export const podText = ({ metadata }: Pod): string => `${metadata.name}_${metadata.namespace}(${metadata.uid})`
+export const formatPod = ({ metadata }: Pod): string => `${metadata.name}_${metadata.namespace}(${metadata.uid})`

@@ -73,7 +73,7 @@ export interface ContainerConfig {
   readonly isPrivileged?: boolean
   readonly privileges?: Privileges
   /** Which processes of other containers are visible in this container. By default none is. */
-  readonly sight?: Sight
+  readonly sight?: ProcessVisibility
   readonly readOnlyRootFilesystem: boolean
   readonly terminationMessagePath: string
   readonly terminationMessagePolicy: string // File, FallbackToLogsOnError
@@ -86,7 +86,7 @@ export interface ContainerConfig {
 }
 
 /** The subset of the configuration that is enough for a runtime that runs no programs. */
-export type BareConfig = Pick<
+export type MinimalContainerConfig = Pick<
   ContainerConfig,
   'id' | 'pod' | 'name' | 'attempt' | 'init' | 'image' | 'imageId' | 'imageAsked' | 'script' | 'crashCode'
 >
@@ -104,7 +104,7 @@ export interface PodIdentity {
  * With `container`, only the processes of that container are visible. With `isNode`, those of all pods are. With
  * neither, those of the same pod are.
  */
-export interface Sight {
+export interface ProcessVisibility {
   readonly container?: string
   readonly isNode?: true
 }

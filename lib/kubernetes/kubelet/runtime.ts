@@ -5,12 +5,20 @@
 // A container outlives its kubelet. It keeps its `ContainerConfig` and can be queried at any time. The runtime notifies
 // the kubelet of each exit, and a kubelet that was down learns of exits after `recover`.
 
-import type { ConversationRef } from '../../io/http/index.js'
+import type { SessionRef } from '../../io/http/index.js'
 import type { SocketAddress, Transport } from '../../io/sockets/index.js'
 import type { Flow, Outcome, Source, Stream } from '../../runtime/actor/index.js'
-import type { Written } from '../client/index.js'
+import type { ContainerDiskUsage } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
-import type { BareConfig, ContainerConfig, ContainerResources, KeyPair, PodIdentity, SandboxConfig, VolumeFiles } from './runtime-config.js'
+import type {
+  ContainerConfig,
+  ContainerResources,
+  KeyPair,
+  MinimalContainerConfig,
+  PodIdentity,
+  SandboxConfig,
+  VolumeFiles
+} from './runtime-config.js'
 
 export type * from './runtime-config.js'
 
@@ -106,14 +114,14 @@ export interface MovedPort {
 }
 
 /** The observed resource usage of a container. */
-export interface Work {
+export interface ObservedUsage {
   readonly cpuCores: number
   readonly memoryBytes: number
   /** True if the container's program reports this as its total usage. */
   readonly isWhole?: boolean
   /** The measured CPU time since the container started. If it is set, `cpuCores` is derived from it. */
   readonly cpuSeconds?: number
-  readonly written?: Written
+  readonly written?: ContainerDiskUsage
 }
 
 export interface ContainerExit {
@@ -138,17 +146,17 @@ export interface ExecCommand {
 }
 
 /** An interactive exec or attach session, whose streams are connected to a client while it runs. */
-export interface ContainerTalk {
+export interface ContainerSession {
   /** The command to run. If it is absent, the session attaches to the container's main process. */
   readonly argv?: readonly string[]
   readonly tty: boolean
   readonly stdin: boolean // If this is false, reading stdin returns end of file.
   readonly stdout: boolean
   readonly stderr: boolean
-  readonly with: ConversationRef
+  readonly with: SessionRef
 }
 
-export interface TalkEnd {
+export interface SessionResult {
   readonly code: number
 }
 
@@ -165,7 +173,7 @@ export interface LogOptions {
 }
 
 /** The protocol of the actor that holds a container's log. */
-export interface LogKeeper {
+export interface ContainerLogProtocol {
   /** Each stream item holds complete lines, formatted as the API sends them. */
   logs(options: LogOptions): Stream<Uint8Array>
 }
@@ -182,7 +190,7 @@ export interface PulledImage extends ImageStatus {
   readonly filesIn?: (pod: PodIdentity) => VolumeFiles['files']
 }
 
-export type Pull =
+export type PullResult =
   | PulledImage
   | { readonly ok: false; readonly reason: 'InvalidImageName' | 'ImageInspectError' | 'ErrImagePull'; readonly message: string }
 
@@ -193,7 +201,7 @@ export interface PullOptions {
   watch(progress: PullProgress | undefined): boolean
 }
 
-export interface Resize {
+export interface ContainerResize {
   readonly id: string
   readonly uid: string // The pod's UID.
   readonly name: string
@@ -219,7 +227,7 @@ export interface RuntimeCapabilities {
 
 /** Returns a flow that completes immediately with `value`. */
 // biome-ignore lint/correctness/useYield: that is its point.
-export function* done<const T>(value: T): Flow<T> {
+export function* resolvedFlow<const T>(value: T): Flow<T> {
   return value
 }
 
@@ -254,16 +262,16 @@ export interface ContainerRuntime {
 
   // Images.
   /** Returns undefined if the image is not present on the node. */
-  imageStatus(image: string): Flow<Pull | undefined>
+  imageStatus(image: string): Flow<PullResult | undefined>
   /** Returns undefined if the pull was cancelled. */
-  pullImage(image: string, options: PullOptions): Flow<Pull | undefined>
+  pullImage(image: string, options: PullOptions): Flow<PullResult | undefined>
   /** The names of loaded images that nearly match this one. Absent without the capability `registries`. */
   similarImages?(image: string): Flow<readonly string[]>
   /**
    * Returns false if the image was pulled only with credentials that are not in these Docker configurations. This is
    * absent without the capability `registries`.
    */
-  mayUse?(image: PulledImage, secrets: readonly string[]): boolean
+  mayUseImage?(image: PulledImage, secrets: readonly string[]): boolean
   /**
    * Returns the stand-in that kabuki runs in place of the image. Returns undefined if there is none, or if this runtime
    * runs the real image.
@@ -272,15 +280,15 @@ export interface ContainerRuntime {
 
   // Containers.
   /** Returns the pod's containers that `recover` found. */
-  reports(pod: Pod): readonly ContainerReport[]
+  recoveredContainers(pod: Pod): readonly ContainerReport[]
   /** Returns the IDs of the containers whose pod UID is not in the given set. */
-  orphans(known: ReadonlySet<string>): readonly string[]
+  orphanedContainers(podUids: ReadonlySet<string>): readonly string[]
   start(config: ContainerConfig): Flow<Outcome<ContainerReport>>
   /**
    * Used instead of `start` if the runtime lacks the capability `programs`, because it would not read the rest of the
    * configuration.
    */
-  startBare?(config: BareConfig): Flow<Outcome<ContainerReport>>
+  startBare?(config: MinimalContainerConfig): Flow<Outcome<ContainerReport>>
   /** If `signal` is undefined, the container's own stop signal is sent. */
   stop(id: string, signal: SignalName | undefined): void
   /** Makes the container exit immediately with the given code, for an injected fault. */
@@ -290,14 +298,14 @@ export interface ContainerRuntime {
   // Running containers.
   /** Freezes or thaws the container's processes. Commands and all signals except SIGKILL wait until it is thawed. */
   setPaused(id: string, isPaused: boolean): Flow<Outcome<void>>
-  resize(resize: Resize): Flow<Outcome<void>>
+  resize(resize: ContainerResize): Flow<Outcome<void>>
   exec(id: string, command: ExecCommand): Flow<Outcome<ExecResult>>
   /** Runs an interactive session, and returns when its command has exited. */
-  converse(id: string, talk: ContainerTalk): Flow<Outcome<TalkEnd>>
+  runSession(id: string, session: ContainerSession): Flow<Outcome<SessionResult>>
   /** Absent without the capability `programs`. */
   openLog?(id: string, options: LogOptions): Flow<Outcome<Source<Uint8Array>>>
   /** Returns the observed resource usage of the containers, by ID. */
-  works(ids: readonly string[]): Flow<ReadonlyMap<string, Work>>
+  measureUsage(ids: readonly string[]): Flow<ReadonlyMap<string, ObservedUsage>>
 
   // Volumes.
   /** Opens a persistent volume on the node's disk, and creates it if necessary. */
@@ -307,13 +315,13 @@ export interface ContainerRuntime {
    * With `mountAt`, the path is a block device, `type` is its filesystem type, and the filesystem is mounted at
    * `mountAt`.
    */
-  provide(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined>
+  prepareHostPath(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined>
   /** Updates the files in the volumes of running containers. */
-  refresh(volumes: readonly VolumeFiles[]): void
+  refreshVolumes(volumes: readonly VolumeFiles[]): void
   /** Returns null if the path is not a regular file of at most `bytesMax` bytes. */
   readVolumeFile(file: VolumeFile): Flow<Uint8Array | null>
   /** Returns the number of bytes that each volume holds. */
-  measure(names: readonly string[]): Flow<Readonly<Record<string, number>>>
+  measureVolumes(names: readonly string[]): Flow<Readonly<Record<string, number>>>
   /** Removes a volume and its contents. */
-  forget(name: string): void
+  removeVolume(name: string): void
 }

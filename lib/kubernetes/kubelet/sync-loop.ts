@@ -5,7 +5,7 @@ import { type Context, type Flow, sleep } from '../../runtime/actor/index.js'
 import { type ApiClient, Informer, resources } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
 import type { Evictor } from './eviction/evictor.js'
-import type { Runtimes } from './node/runtimes.js'
+import type { NodeRuntimes } from './node/runtimes.js'
 import type { KubeletPlugins } from './plugins/kubelet-plugins.js'
 import type { RuntimeMonitor } from './pods/runtime-monitor.js'
 import type { PodWorkers } from './pods/workers.js'
@@ -15,7 +15,7 @@ interface SyncLoopDependencies {
   readonly client: ApiClient
   readonly node: string
   readonly workers: PodWorkers
-  readonly runtimes: Runtimes
+  readonly runtimes: NodeRuntimes
   readonly runtimeMonitor: RuntimeMonitor
   readonly evictor: Evictor
   readonly plugins: KubeletPlugins | undefined
@@ -50,7 +50,7 @@ export class SyncLoop {
     for (const runtime of runtimes.all) while (!(yield* runtime.recover())) yield* sleep('real', recoverRetryMs)
     if (plugins !== undefined) yield* plugins.start()
     this.#watchPods()
-    if (runtimes.usual.capabilities.programs) evictor.start()
+    if (runtimes.defaultRuntime.capabilities.programs) evictor.start()
     for (;;) {
       yield* sleep('real', relistIntervalMs)
       if (workers.size !== this.#publishedPodCount) this.#publishFacts()
@@ -71,7 +71,7 @@ export class SyncLoop {
       workers.takeOver(initialPods.splice(0))
       // Pods that were deleted while the kubelet was down may have left containers, volumes and devices behind.
       runtimes.removeOrphans(workers.uids())
-      plugins?.keep(workers.uids())
+      plugins?.retainPods(workers.uids())
       this.#isSynced = true
       this.#publishFacts()
     })
@@ -81,6 +81,6 @@ export class SyncLoop {
   #publishFacts(): void {
     const { ctx, workers, runtimes } = this.#dependencies
     this.#publishedPodCount = workers.size
-    ctx.show({ ready: this.#isNodeRegistered && this.#isSynced, pods: workers.size, runtime: runtimes.usual.name })
+    ctx.show({ ready: this.#isNodeRegistered && this.#isSynced, pods: workers.size, runtime: runtimes.defaultRuntime.name })
   }
 }

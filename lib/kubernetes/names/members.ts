@@ -11,5 +11,5 @@ export const memberName = (name: string, member = 0): string => (member === 0 ? 
 export const memberOf = (name: string): number => Number(/^m([1-9])-(?:control|worker)-\d/.exec(name)?.[1] ?? 0)
 
 /** Returns whether the `holder` of a Lease runs in a different kabuki process than the actor at `address`. */
-export const isOfOtherMember = (holder: unknown, address: string): boolean =>
+export const isHeldByOtherMember = (holder: unknown, address: string): boolean =>
   typeof holder === 'string' && holder !== '' && memberOf(holder) !== memberOf(address)

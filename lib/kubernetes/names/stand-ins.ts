@@ -4,7 +4,7 @@
 export const standInLabel = 'kabuki.dev/stand-in'
 export const standInTaint = { key: standInLabel, value: 'true', effect: 'NoSchedule' } as const
 /** Marks a Node that has received the taint. The taint is added only once, so a user can remove it permanently. */
-export const standInTainted = 'kabuki.dev/tainted'
+export const standInTaintedMarker = 'kabuki.dev/tainted'
 /** The ConfigMap that declares that real nodes are expected. While its `taint` key is `true`, kabuki's own nodes get the taint. */
 export const standInSettings = { namespace: 'kube-system', name: 'kabuki-stand-ins' } as const
 
@@ -14,4 +14,4 @@ export const isStandIn = ({ metadata }: { readonly metadata: { readonly labels?:
   metadata.labels?.[standInLabel] === 'true'
 
 /** Returns whether the name is one that a kabuki process uses, or may later use, for a node. */
-export const isOwnNodeName = (name: string): boolean => /^(m\d+-)?worker-\d+$/.test(name)
+export const isKabukiNodeName = (name: string): boolean => /^(m\d+-)?worker-\d+$/.test(name)

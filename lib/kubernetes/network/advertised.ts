@@ -9,7 +9,7 @@
 // - 10.224 to 10.255 are for real nodes, starting at 10.244.
 
 import { clusterPodRange } from '../../io/sockets/index.js'
-import { type IpRange, isFour, isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
+import { type IpRange, isInRange, isIpv4, parseIp, parseIpRange } from '../../runtime/std/index.js'
 
 /** The maximum number of kabuki processes in one cluster. */
 export const membersMax = 8
@@ -17,7 +17,7 @@ export const realNodesMax = 8192
 
 const standInOctetFirst = 208
 const simulatedOctets = 20 // This is enough for 5,120 nodes per member.
-const belowServices = 4 // The number of members whose simulated nodes are below 10.96.
+const membersBelowServices = 4 // The number of members whose simulated nodes are below 10.96.
 
 /** Returns the first two octets of the addresses of a member's nodes and stand-ins. */
 export const standInPrefix = (member: number): string => `10.${standInOctetFirst + member}`
@@ -26,7 +26,7 @@ export const standInRange = (member: number): string => `${standInPrefix(member)
 
 /** `index` is the node's zero-based index within its member. */
 export function simulatedPrefix(member: number, index: number): string {
-  const first = simulatedOctets * (member < belowServices ? member : member + 1)
+  const first = simulatedOctets * (member < membersBelowServices ? member : member + 1)
   return `10.${first + ((index + 1) >> 8)}.${(index + 1) & 255}`
 }
 
@@ -35,13 +35,13 @@ export const realNodeRange = (index: number): string => `10.${224 + ((20 + (inde
 
 const rangeOf = (text: string): IpRange => parseIpRange(text) as IpRange
 
-export function overlaps(one: string, other: string): boolean {
-  const [a, b] = [parseIpRange(one), parseIpRange(other)]
+export function overlaps(range: string, other: string): boolean {
+  const [a, b] = [parseIpRange(range), parseIpRange(other)]
   return a !== undefined && b !== undefined && (isInRange(a, b.first) || isInRange(b, a.first))
 }
 
 /** Upstream rejects the same addresses in Endpoints (`ValidateNonSpecialIP`), so its API server does not start with them either. */
-const special = [
+const specialRanges = [
   ['0.0.0.0/8', 'unspecified'],
   ['127.0.0.0/8', 'a loopback address'],
   ['169.254.0.0/16', 'link-local'],
@@ -49,12 +49,12 @@ const special = [
 ] as const
 
 /** Returns an error message if the API cannot be advertised at this address. `services` lists the Service IP ranges. */
-export function advertisedFault(address: string, services: readonly string[]): string | undefined {
+export function validateAdvertisedAddress(address: string, services: readonly string[]): string | undefined {
   const ip = parseIp(address)
   const advice = 'give the IPv4 address by which other machines reach this one'
   if (ip === undefined) return `it is not an IP address: ${advice}`
-  if (!isFour(ip) || address.includes(':')) return `a cluster on several machines has no IPv6 addresses: ${advice}`
-  const kind = special.find(([range]) => isInRange(rangeOf(range), ip))
+  if (!isIpv4(ip) || address.includes(':')) return `a cluster on several machines has no IPv6 addresses: ${advice}`
+  const kind = specialRanges.find(([range]) => isInRange(rangeOf(range), ip))
   if (kind !== undefined) return `it is ${kind[1]}: ${advice}`
   const otherRange = 'leave out --service-cluster-ip-range, or give a range such as 10.96.0.0/16'
   for (const range of services) {

@@ -5,7 +5,7 @@
 // Only root can create the link, and it disappears with the cluster. The cluster routes nothing but real nodes and their pods to it, and
 // drops packets from other sources. The host accepts no connection from it.
 
-import { parseIp, scopeOf } from '../../runtime/std/index.js'
+import { ipScopeOf, parseIp } from '../../runtime/std/index.js'
 import { overlaps, standInPrefix, standInRange } from './advertised.js'
 import { uplinkRange } from './cluster-addresses.js'
 
@@ -18,7 +18,7 @@ const controlAddress = `${standInPrefix(0)}.0.1`
 // Pod links use the same options in lib/containers/pod-network/routes.ts.
 const linkOptions = 'address ee:ee:ee:ee:ee:ee arp off'
 
-const guard = [
+const firewallRules = [
   'add table ip kabuki',
   'add chain ip kabuki input { type filter hook input priority 0; }',
   'flush chain ip kabuki input',
@@ -30,7 +30,7 @@ export function hostLinkCommands(pid: number, destinations: readonly string[]): 
   const inside = `nsenter -t ${pid} -n ip`
   const route = (to: string): string => `${inside} route replace ${to} dev ${hostLinkName} src ${controlAddress}`
   return [
-    `nft '${guard}'`,
+    `nft '${firewallRules}'`,
     `${inside} link | grep -q ${hostLinkName} || ip link add ${hostEnd} up ${linkOptions} type veth peer name ${hostLinkName} ${linkOptions} netns ${pid}`,
     `${inside} link set ${hostLinkName} up`,
     `ip address replace ${hostAddress}/32 dev ${hostEnd}`,
@@ -44,5 +44,5 @@ export function hostLinkCommands(pid: number, destinations: readonly string[]): 
 /** Destinations are checked because a node reports its own address, which could be link-local. */
 function isRoutable(destination: string): boolean {
   const ip = parseIp(destination)
-  return ip === undefined || (scopeOf(ip) === undefined && !overlaps(uplinkRange, destination))
+  return ip === undefined || (ipScopeOf(ip) === undefined && !overlaps(uplinkRange, destination))
 }

@@ -1,43 +1,43 @@
 // Exports the address layout of a cluster and the protocol of its Ingress router.
 
 export { clusterPodRange, hostAlias } from '../../io/sockets/index.js'
-export { advertisedFault, membersMax, realNodeRange, realNodesMax, simulatedPrefix, standInRange } from './advertised.js'
+export { membersMax, realNodeRange, realNodesMax, simulatedPrefix, standInRange, validateAdvertisedAddress } from './advertised.js'
 export {
-  type AddressGround,
+  type AddressConfig,
   apiserverAddress,
-  apiserverName,
+  apiserverClusterAddress,
   balancerPrefixes,
   balancerRange,
+  clusterRanges,
   dnsAddress,
   machineRanges,
   nodePrefix,
   nodePrefixes,
-  rangePlaces,
-  routedFault,
   routedRanges,
   serviceAddress,
   serviceRanges,
   uplinkRange,
-  withTwin
+  validateRoutedServiceRange,
+  withSecondaryAddress
 } from './cluster-addresses.js'
 export { endpointAt } from './endpoint.js'
 export { hostLinkName } from './host-link.js'
 export * from './ingress-router/protocol.js'
 export {
-  type Asked,
   type Canary,
   cookieOf,
   corsHeaders,
+  type DirectResponse,
+  directResponseFor,
   isForCanary,
-  type OwnAnswer,
-  ownAnswer,
-  type RouteOptions
+  type RouteOptions,
+  type RouterRequest
 } from './ingress-router/route-options.js'
-export { addressIn, hostPortAddresses, nodeAddressIn, nodeAddressOf, placeOf, prefixOf } from './node-address.js'
+export { addressIn, hostIndexOf, hostPortAddresses, nodeAddressIn, nodeAddressOf, prefixOf } from './node-address.js'
 export {
+  findNetworkProblems,
   lowPortsCommand,
   type NetworkStatus,
-  networkGaps,
   type RoutedNode,
   routeCommands,
   routedMachines

@@ -6,15 +6,15 @@
 
 import { formatIp, parseIp } from '../../runtime/std/index.js'
 
-const isSix = (text: string): boolean => text.includes(':')
+const isIpv6 = (text: string): boolean => text.includes(':')
 
-export const addressIn = (prefix: string, place: number): string =>
-  isSix(prefix) ? `${prefix}${place.toString(16)}` : `${prefix}.${place}`
+export const addressIn = (prefix: string, index: number): string =>
+  isIpv6(prefix) ? `${prefix}${index.toString(16)}` : `${prefix}.${index}`
 
 export const prefixOf = (address: string): string =>
-  isSix(address) ? address.slice(0, address.lastIndexOf(':') + 1) : address.slice(0, address.lastIndexOf('.'))
+  isIpv6(address) ? address.slice(0, address.lastIndexOf(':') + 1) : address.slice(0, address.lastIndexOf('.'))
 
-export const placeOf = (address: string): number => Number.parseInt(address.slice(address.search(/[^.:]*$/)), isSix(address) ? 16 : 10)
+export const hostIndexOf = (address: string): number => Number.parseInt(address.slice(address.search(/[^.:]*$/)), isIpv6(address) ? 16 : 10)
 
 export const nodeAddressIn = (prefix: string): string => addressIn(prefix, 1)
 

@@ -4,8 +4,8 @@
 // The commands contain only addresses that were parsed and formatted again. This matters because a node writes its own
 // status, and the commands are run as root.
 
-import { clusterPodRange, contains } from '../../io/sockets/index.js'
-import { formatIp, isFour, parseIp, parseIpRange } from '../../runtime/std/index.js'
+import { cidrContains, clusterPodRange } from '../../io/sockets/index.js'
+import { formatIp, isIpv4, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import { allStandInsRange, overlaps, standInRange } from './advertised.js'
 import { hostLinkCommands } from './host-link.js'
 
@@ -61,10 +61,10 @@ export function routedMachines(
 ): RoutedMachine[] {
   const addressed = nodes.flatMap(node => {
     const ips = (node.status?.addresses ?? []).map(({ type, address }) => (type === 'InternalIP' ? parseIp(address) : undefined))
-    const ip = ips.find(one => one !== undefined && isFour(one))
+    const ip = ips.find(candidate => candidate !== undefined && isIpv4(candidate))
     return ip === undefined ? [] : [{ node, address: formatIp(ip) }]
   })
-  const own = kabukis.map(
+  const kabukiMachines = kabukis.map(
     ({ number, address }): RoutedMachine => ({
       name: `kabuki-${number}`,
       address,
@@ -75,56 +75,58 @@ export function routedMachines(
   )
   const real = addressed.flatMap(({ node, address }): RoutedMachine[] => {
     const range = realRangeOf(node)
-    const isReal = range !== undefined && ![range, allStandInsRange, '127.0.0.0/8'].some(one => contains(one, address))
+    const isReal = range !== undefined && ![range, allStandInsRange, '127.0.0.0/8'].some(candidate => cidrContains(candidate, address))
     return isReal ? [{ name: node.metadata.name ?? '', address, isKabuki: false, range }] : []
   })
-  return [...own, ...real]
+  return [...kabukiMachines, ...real]
 }
 
 /** Returns a real node's pod range if it is valid. A node could register with any range, even one that covers the whole internet. */
 function realRangeOf({ spec }: RoutedNode): string | undefined {
   const parsed = parseIpRange(spec?.podCIDR ?? '')
-  if (parsed === undefined || parsed.bits < rangeBitsMin || !contains(clusterPodRange, formatIp(parsed.first))) return undefined
+  if (parsed === undefined || parsed.bits < rangeBitsMin || !cidrContains(clusterPodRange, formatIp(parsed.first))) return undefined
   const range = `${formatIp(parsed.first)}/${parsed.bits - 96}`
   return overlaps(range, allStandInsRange) ? undefined : range
 }
 
 /** Returns the commands to run as root on the given machine. They are idempotent. */
-export function routeCommands(on: Pick<RoutedMachine, 'address'>, machines: readonly RoutedMachine[]): string[] {
+export function routeCommands(target: Pick<RoutedMachine, 'address'>, machines: readonly RoutedMachine[]): string[] {
   const destinationsOf = ({ address, range, isKabuki }: RoutedMachine): string[] =>
-    isKabuki ? [] : address === on.address ? [range] : [range, address]
+    isKabuki ? [] : address === target.address ? [range] : [range, address]
   return machines.flatMap(({ address, range, isKabuki, namespacePid }) => {
-    if (address !== on.address) return [`ip route replace ${range} via ${address}`]
+    if (address !== target.address) return [`ip route replace ${range} via ${address}`]
     if (namespacePid !== undefined) return hostLinkCommands(namespacePid, machines.flatMap(destinationsOf))
     return isKabuki ? [`ip route replace local ${range} dev lo`] : []
   })
 }
 
 /** Lists what is missing for pods on different machines to reach each other, as far as this machine can detect. */
-export function networkGaps(network: NetworkStatus, nodes: readonly RoutedNode[]): string[] {
+export function findNetworkProblems(network: NetworkStatus, nodes: readonly RoutedNode[]): string[] {
   const machines = routedMachines(network, nodes)
-  const own = machines.find(({ address }) => address === network.address)
+  const localMachine = machines.find(({ address }) => address === network.address)
   const hasNamespace = network.namespacePid !== undefined
   const others = machines.filter(({ address, isKabuki }) => (hasNamespace ? !isKabuki : address !== network.address))
-  const isRouted = (range: string): boolean => network.routes?.some(route => contains(route, range.split('/')[0] as string)) ?? true
+  const isRouted = (range: string): boolean => network.routes?.some(route => cidrContains(route, range.split('/')[0] as string)) ?? true
   const unrouted = others.filter(({ range }) => !isRouted(range))
   const [first] = unrouted
   const more = unrouted.length > 1 ? ` and ${unrouted.length - 1} more` : ''
-  const isCutOff = own !== undefined && !network.isRouted
+  const isCutOff = localMachine !== undefined && !network.isRouted
   return [
     ...(isCutOff
-      ? [`the ${hasNamespace ? 'link to' : 'local route'} ${own.range}: other machines cannot reach the pods, kubelets and DNS of this one`]
+      ? [
+          `the ${hasNamespace ? 'link to' : 'local route'} ${localMachine.range}: other machines cannot reach the pods, kubelets and DNS of this one`
+        ]
       : []),
     ...(first === undefined
       ? []
       : [`a route to the pods of ${first.name}${more}${hasNamespace ? '' : ', unless the default route leads there'}`]),
-    ...portGaps(network.failing)
+    ...findPortProblems(network.failing)
   ]
 }
 
-function portGaps(failing: readonly string[]): string[] {
+function findPortProblems(failing: readonly string[]): string[] {
   const portsOf = (isLow: boolean): string =>
-    failing.flatMap(one => (one.endsWith(' EACCES') === isLow ? one.replace(/ \S+$/, '') : [])).join(', ')
+    failing.flatMap(candidate => (candidate.endsWith(' EACCES') === isLow ? candidate.replace(/ \S+$/, '') : [])).join(', ')
   const [low, taken] = [portsOf(true), portsOf(false)]
   return [
     ...(low === '' ? [] : [`the right to ports below 1024: other machines cannot reach ${low}`]),

@@ -6,17 +6,17 @@
 
 import type { ApiObject, ManagedFieldsEntry } from './api-object.js'
 import {
-  type Changes,
   changesOf,
   entryOf,
+  type FieldChanges,
   type FieldManager,
   isSameManager,
-  lessened,
-  owned,
-  sorted,
-  type TypedBy,
+  type ObjectSchemaRef,
+  ownableFields,
+  sortEntries,
   updateManagedFields,
-  withoutEntries
+  withoutLostFields,
+  withoutManagedFields
 } from './managed-fields.js'
 import { deepEqual } from './meta.js'
 import {
@@ -24,26 +24,26 @@ import {
   compare,
   difference,
   type FieldSet,
-  conformityFault as faultOf,
+  validateConfiguration as faultOf,
   fieldsOf,
   intersection,
   isEmptySet,
   merge,
-  ordered,
   prune,
-  without
+  sortFieldSet,
+  withoutSubtrees
 } from './structured-merge/index.js'
 import { withZeros } from './zeros.js'
 
-export interface Application {
+export interface ApplyResult {
   /** The merged object. It is not decoded yet, so it may contain nulls and values that are not in canonical form. */
   readonly object: Record<string, unknown>
   readonly entries: ManagedFieldsEntry[]
   /** The fields that the apply takes from other managers, which is allowed only if it is forced. */
-  readonly conflicts: readonly Conflict[]
+  readonly conflicts: readonly ApplyConflict[]
 }
 
-export interface Conflict {
+export interface ApplyConflict {
   readonly entry: ManagedFieldsEntry
   readonly fields: FieldSet
 }
@@ -51,28 +51,35 @@ export interface Conflict {
 type Configuration = Record<string, unknown>
 
 /** Returns an error message if the configuration does not match its schema. */
-export const conformityFault = (stated: Configuration, { schemaName, schemas }: TypedBy): string | undefined =>
-  faultOf(stated, { ref: schemaName }, schemas)
+export const checkApplySchema = (applied: Configuration, { schemaName, schemas }: ObjectSchemaRef): string | undefined =>
+  faultOf(applied, { ref: schemaName }, schemas)
 
 /** Returns the paths in the configuration whose values would replace the live value as a whole. */
-export const atomicsIn = (stated: Configuration, { schemaName, schemas }: TypedBy): readonly string[] =>
-  atomicPaths(stated, { ref: schemaName }, schemas)
+export const atomicPathsIn = (applied: Configuration, { schemaName, schemas }: ObjectSchemaRef): readonly string[] =>
+  atomicPaths(applied, { ref: schemaName }, schemas)
 
 /** Returns the live object as Go writes it, which is what upstream merges a configuration into. */
-export const mergeBase = (live: ApiObject, { schemaName, schemas }: TypedBy): Configuration =>
-  withZeros(schemas, schemaName, withoutEntries(live))
+export const mergeBase = (live: ApiObject, { schemaName, schemas }: ObjectSchemaRef): Configuration =>
+  withZeros(schemas, schemaName, withoutManagedFields(live))
 
 /** Merges the configuration into the live object, ignoring field ownership. */
-export const mergeStated = (live: Configuration, stated: Configuration, { schemaName, schemas }: TypedBy): Configuration =>
-  merge(live, stated, { ref: schemaName }, schemas)
+export const mergeApplied = (live: Configuration, applied: Configuration, { schemaName, schemas }: ObjectSchemaRef): Configuration =>
+  merge(live, applied, { ref: schemaName }, schemas)
 
 /** Returns the fields that an applier owns after applying the configuration. */
-export const fieldsStated = (stated: Configuration, { schemaName, schemas }: TypedBy, reset: FieldSet = {}): FieldSet =>
-  without(fieldsOf(stated, { ref: schemaName }, schemas), reset)
+export const appliedFields = (applied: Configuration, { schemaName, schemas }: ObjectSchemaRef, reset: FieldSet = {}): FieldSet =>
+  withoutSubtrees(fieldsOf(applied, { ref: schemaName }, schemas), reset)
 
-/** Removes the fields in `left` from the object, except those in one of the `kept` sets. All sets must use the same API version. */
-export const withoutFields = (object: Configuration, left: FieldSet, kept: readonly FieldSet[], typed: TypedBy): Configuration =>
-  prune(object, left, [...kept, identity], { ref: typed.schemaName }, typed.schemas)
+/**
+ * Removes the fields in `dropped` from the object, except those in one of the `retained` sets. All sets must use the
+ * same API version.
+ */
+export const withoutFields = (
+  object: Configuration,
+  dropped: FieldSet,
+  retained: readonly FieldSet[],
+  typed: ObjectSchemaRef
+): Configuration => prune(object, dropped, [...retained, identity], { ref: typed.schemaName }, typed.schemas)
 
 /**
  * Applies a configuration. If `live` is undefined, the configuration becomes the whole object. Entries of other API
@@ -81,43 +88,43 @@ export const withoutFields = (object: Configuration, left: FieldSet, kept: reado
  */
 export function applyConfiguration(
   live: ApiObject | undefined,
-  stated: Configuration,
+  applied: Configuration,
   applier: FieldManager,
-  typed: TypedBy,
+  typed: ObjectSchemaRef,
   pruned?: Configuration
-): Application {
-  const fields = fieldsStated(stated, typed, applier.reset)
-  const mine = entryOf(applier, 'Apply', ordered(owned(fields)))
-  const ours = isEmptySet(mine.fieldsV1 ?? {}) ? [] : [mine]
-  if (live === undefined) return { object: stated, entries: ours, conflicts: [] }
+): ApplyResult {
+  const fields = appliedFields(applied, typed, applier.reset)
+  const applierEntry = entryOf(applier, 'Apply', sortFieldSet(ownableFields(fields)))
+  const applierEntries = isEmptySet(applierEntry.fieldsV1 ?? {}) ? [] : [applierEntry]
+  if (live === undefined) return { object: applied, entries: applierEntries, conflicts: [] }
 
   const entries = entriesOf(live, applier, typed)
-  const last = entries.find(entry => isSameManager(entry, mine))
+  const last = entries.find(entry => isSameManager(entry, applierEntry))
   const others = entries.filter(entry => entry !== last)
   const before = mergeBase(live, typed)
-  const kept = [fields, ...others.map(entry => entry.fieldsV1 ?? {})]
-  const object = pruned ?? withoutFields(mergeStated(before, stated, typed), last?.fieldsV1 ?? {}, kept, typed)
+  const retained = [fields, ...others.map(entry => entry.fieldsV1 ?? {})]
+  const object = pruned ?? withoutFields(mergeApplied(before, applied, typed), last?.fieldsV1 ?? {}, retained, typed)
   const changes = changesOf(before, object, typed, applier.reset, true)
   // An apply that changes nothing keeps the time of the applier's last change, if it has one.
-  if (isEmptySet(changes.gone) && deepEqual(before, object)) {
-    if (last?.time === undefined) delete mine.time
-    else mine.time = last.time
+  if (isEmptySet(changes.lost) && deepEqual(before, object)) {
+    if (last?.time === undefined) delete applierEntry.time
+    else applierEntry.time = last.time
   }
-  const settled = settle(others, applier.apiVersion, changes)
-  return { object, entries: sorted([...ours, ...settled.entries]), conflicts: settled.conflicts }
+  const updated = applyChangesToEntries(others, applier.apiVersion, changes)
+  return { object, entries: sortEntries([...applierEntries, ...updated.entries]), conflicts: updated.conflicts }
 }
 
 /** Removes changed fields from the entries of one API version, and reports the conflicts. Entries of other versions are unchanged. */
-export function settle(
+export function applyChangesToEntries(
   entries: readonly ManagedFieldsEntry[],
   apiVersion: string,
-  { changed, gone }: Changes
-): Omit<Application, 'object'> {
+  { changed, lost }: FieldChanges
+): Omit<ApplyResult, 'object'> {
   return {
-    entries: entries.flatMap(entry => (entry.apiVersion === apiVersion ? lessened(entry, gone) : [entry])),
+    entries: entries.flatMap(entry => (entry.apiVersion === apiVersion ? withoutLostFields(entry, lost) : [entry])),
     conflicts: entries.flatMap(entry => {
-      const taken = entry.apiVersion === apiVersion ? intersection(entry.fieldsV1 ?? {}, changed) : {}
-      return isEmptySet(taken) ? [] : [{ entry, fields: taken }]
+      const conflicting = entry.apiVersion === apiVersion ? intersection(entry.fieldsV1 ?? {}, changed) : {}
+      return isEmptySet(conflicting) ? [] : [{ entry, fields: conflicting }]
     })
   }
 }
@@ -125,12 +132,12 @@ export function settle(
 const identity: FieldSet = { 'f:metadata': { 'f:name': {} } }
 
 /** If an object has no managed fields yet, all its fields belong to the manager `before-first-apply`. */
-const entriesOf = (live: ApiObject, applier: FieldManager, typed: TypedBy): ManagedFieldsEntry[] =>
+const entriesOf = (live: ApiObject, applier: FieldManager, typed: ObjectSchemaRef): ManagedFieldsEntry[] =>
   live.metadata.managedFields ?? updateManagedFields(live, undefined, { ...applier, manager: 'before-first-apply' }, typed, [])
 
 /** Returns the fields of an earlier configuration that still have the same values in the live object. */
-export function statedFields(stated: Configuration, live: ApiObject, { schemaName, schemas }: TypedBy): FieldSet {
+export function unchangedAppliedFields(applied: Configuration, live: ApiObject, { schemaName, schemas }: ObjectSchemaRef): FieldSet {
   const schema = { ref: schemaName }
-  const { changed, removed } = compare(stated, withoutEntries(live), schema, schemas)
-  return [changed, removed].reduce(difference, fieldsOf(stated, schema, schemas))
+  const { changed, removed } = compare(applied, withoutManagedFields(live), schema, schemas)
+  return [changed, removed].reduce(difference, fieldsOf(applied, schema, schemas))
 }

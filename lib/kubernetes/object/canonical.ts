@@ -1,3 +1,3 @@
 // The result of converting an API string to the canonical form in which it is stored.
 
-export type Canonical = { readonly text: string } | { readonly error: string }
+export type CanonicalResult = { readonly text: string } | { readonly error: string }

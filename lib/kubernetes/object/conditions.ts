@@ -21,7 +21,7 @@ export function setCondition(conditions: readonly Condition[] | undefined, condi
     return conditions ?? []
   }
   if (old === undefined) return [...(conditions ?? []), next]
-  return (conditions ?? []).map(one => (one.type === condition.type ? next : one))
+  return (conditions ?? []).map(existing => (existing.type === condition.type ? next : existing))
 }
 
 export const removeCondition = (conditions: readonly Condition[] | undefined, type: string): Condition[] =>

@@ -6,33 +6,33 @@
 import { getOwn, goDurationMs } from '../../runtime/std/index.js'
 import { isMap } from './meta.js'
 
-export interface WholeRange {
+export interface IntegerRange {
   readonly min: number
   readonly max?: number
 }
 
 const int32Max = 2 ** 31 - 1
 
-export class Fields {
+export class ConfigReader {
   readonly path: string
   readonly faults: string[]
   readonly #value: Readonly<Record<string, unknown>>
-  readonly #asked = new Set<string>()
+  readonly #readNames = new Set<string>()
 
-  constructor(value: unknown, path = '', faults: string[] = []) {
+  constructor(value: unknown, path = '', errors: string[] = []) {
     this.path = path
-    this.faults = faults
+    this.faults = errors
     if (!isMap(value) && value !== undefined && value !== null) this.fault('', 'must be a map')
     this.#value = isMap(value) ? value : {}
   }
 
   /** Returns a copy with some fields replaced. */
-  with(values: Readonly<Record<string, unknown>>): Fields {
-    return new Fields({ ...this.#value, ...values }, this.path, this.faults)
+  with(values: Readonly<Record<string, unknown>>): ConfigReader {
+    return new ConfigReader({ ...this.#value, ...values }, this.path, this.faults)
   }
 
-  fault(name: string, why: string): void {
-    this.faults.push(`${this.at(name) || 'it'}: ${why}`)
+  fault(name: string, message: string): void {
+    this.faults.push(`${this.at(name) || 'it'}: ${message}`)
   }
 
   at(name: string): string {
@@ -50,11 +50,11 @@ export class Fields {
 
   /** Returns undefined if the field is missing or null. */
   raw(name: string): unknown {
-    this.#asked.add(name)
+    this.#readNames.add(name)
     return getOwn(this.#value, name) ?? undefined
   }
 
-  whole(name: string, fallback: number, { min, max = int32Max }: WholeRange): number {
+  whole(name: string, fallback: number, { min, max = int32Max }: IntegerRange): number {
     const value = this.raw(name)
     if (value === undefined) return fallback
     if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max) return value as number
@@ -95,28 +95,28 @@ export class Fields {
     return []
   }
 
-  map(name: string): Fields {
-    return new Fields(this.raw(name), this.at(name), this.faults)
+  map(name: string): ConfigReader {
+    return new ConfigReader(this.raw(name), this.at(name), this.faults)
   }
 
-  maps(name: string): Fields[] {
-    return this.#list(name).map((value, index) => new Fields(value, `${this.at(name)}[${index}]`, this.faults))
+  maps(name: string): ConfigReader[] {
+    return this.#list(name).map((value, index) => new ConfigReader(value, `${this.at(name)}[${index}]`, this.faults))
   }
 
   /** Accepts only values that match kabuki's fixed behaviour, because files that upstream writes spell out all defaults. */
-  fixed(name: string, values: readonly unknown[], why: string): void {
+  fixed(name: string, values: readonly unknown[], message: string): void {
     const value = this.raw(name)
-    if (value !== undefined && !values.includes(value)) this.fault(name, why)
+    if (value !== undefined && !values.includes(value)) this.fault(name, message)
   }
 
   /** Call this after reading all known fields. */
-  end(why = 'is not known'): void {
-    for (const name of this.names) if (!this.#asked.has(name)) this.fault(name, why)
+  end(message = 'is not known'): void {
+    for (const name of this.names) if (!this.#readNames.has(name)) this.fault(name, message)
   }
 
   /** Like `end`, but the error lists the known fields. */
   endWithChoices(): void {
-    this.end(`is not known; there are ${[...this.#asked].join(', ')}`)
+    this.end(`is not known; there are ${[...this.#readNames].join(', ')}`)
   }
 
   #list(name: string): unknown[] {

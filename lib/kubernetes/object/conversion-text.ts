@@ -2,18 +2,19 @@
 // (apimachinery, runtime/converter.go). The results of strategic merge patches and of server-side apply go through that
 // converter.
 
-import type { Failure } from './validate-schema.js'
+import type { DecodeFailure } from './validate-schema.js'
 
-export function conversionText({ message, mismatch }: Failure): string {
+export function formatConversionError({ message, mismatch }: DecodeFailure): string {
   if (mismatch === undefined) return message.startsWith('illegal base64') ? `error decoding from json: ${message}` : message
-  const { form, goType } = mismatch
-  const given = kindOf(mismatch.value)
-  if (form === 'struct') return `cannot restore struct from: ${given}`
-  if (form === 'map' || form === 'slice') return `cannot restore ${form} from ${given}`
+  const { goKind, goType } = mismatch
+  const actualKind = kindOf(mismatch.value)
+  if (goKind === 'struct') return `cannot restore struct from: ${actualKind}`
+  if (goKind === 'map' || goKind === 'slice') return `cannot restore ${goKind} from ${actualKind}`
   // Go could convert an integer to a one-character string, or one numeric type to another. The converter rejects these
   // cases with a different message.
-  const isConvertible = form === 'string' ? given === 'int64' : form !== 'bool' && (given === 'int64' || given === 'float64')
-  return isConvertible ? `cannot convert ${given} to ${goType}` : `unrecognized type: ${form}`
+  const isConvertible =
+    goKind === 'string' ? actualKind === 'int64' : goKind !== 'bool' && (actualKind === 'int64' || actualKind === 'float64')
+  return isConvertible ? `cannot convert ${actualKind} to ${goType}` : `unrecognized type: ${goKind}`
 }
 
 function kindOf(value: unknown): string {

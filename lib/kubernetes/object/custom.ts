@@ -4,5 +4,5 @@
  * The kind is not checked, because a custom kind may share its name with a built-in one, as Knative's Service does.
  * Kinds in a `*.k8s.io` group, such as Gateway, count as built-in.
  */
-export const isCustom = ({ apiVersion = '' }: { readonly apiVersion?: string }): boolean =>
+export const isCustomResource = ({ apiVersion = '' }: { readonly apiVersion?: string }): boolean =>
   apiVersion.includes('.') && !apiVersion.includes('.k8s.io/')

@@ -23,10 +23,10 @@ export function semanticEqual(a: unknown, b: unknown): boolean {
 
 const isNil = (value: unknown): boolean => value === undefined || value === null || (Array.isArray(value) && value.length === 0)
 
-type Texts = Readonly<Record<string, string>>
+type StringMap = Readonly<Record<string, string>>
 
 /** Compares maps that a program has built, such as labels. An empty map equals a missing one. */
-export const sameMap = (a: Texts = {}, b: Texts = {}): boolean => deepEqual(a, b)
+export const sameMap = (a: StringMap = {}, b: StringMap = {}): boolean => deepEqual(a, b)
 
 /** `1Ki` and `1024` are the same quantity. */
 export function sameQuantity(a: unknown, b: unknown): boolean {
@@ -35,7 +35,7 @@ export function sameQuantity(a: unknown, b: unknown): boolean {
   return left.ok && right.ok && left.quantity.nano === right.quantity.nano
 }
 
-export const sameQuantities = (a: Texts = {}, b: Texts = {}): boolean =>
+export const sameQuantities = (a: StringMap = {}, b: StringMap = {}): boolean =>
   Object.keys(a).length === Object.keys(b).length && Object.keys(a).every(name => sameQuantity(a[name], b[name]))
 
 const quantitiesOf = schemaIndexer(({ ref }) => ref === 'io.k8s.apimachinery.pkg.api.resource.Quantity' || undefined)
@@ -43,20 +43,20 @@ const quantitiesOf = schemaIndexer(({ ref }) => ref === 'io.k8s.apimachinery.pkg
 /** Returns `old` with every unchanged quantity spelled as in `object`, so that `semanticEqual` finds them equal. Neither is changed. */
 export function withSpellingOf<T extends object>(schemas: Schemas, model: string, old: T, object: T): T {
   const index = quantitiesOf(schemas, model)
-  return index === undefined ? old : (respelled(old, object, index) as T)
+  return index === undefined ? old : (respell(old, object, index) as T)
 }
 
-function respelled(old: unknown, now: unknown, index: SchemaIndex<true>): unknown {
-  if (old === now) return old
-  if (Array.isArray(old) && Array.isArray(now)) return old.map((item, at) => respelled(item, now[at], index))
-  if (!isMap(old) || !isMap(now)) return index.mark && sameQuantity(old, now) ? now : old
+function respell(old: unknown, current: unknown, index: SchemaIndex<true>): unknown {
+  if (old === current) return old
+  if (Array.isArray(old) && Array.isArray(current)) return old.map((item, at) => respell(item, current[at], index))
+  if (!isMap(old) || !isMap(current)) return index.mark && sameQuantity(old, current) ? current : old
   let result = old
   for (const name in old) {
     const inner = indexAt(index, name)
-    const part = inner === undefined ? old[name] : respelled(old[name], now[name], inner)
-    if (part === old[name]) continue
+    const value = inner === undefined ? old[name] : respell(old[name], current[name], inner)
+    if (value === old[name]) continue
     if (result === old) result = shallowCopy(old)
-    setOwn(result, name, part)
+    setOwn(result, name, value)
   }
   return result
 }

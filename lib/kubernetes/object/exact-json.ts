@@ -6,7 +6,7 @@
 
 import { endOfJsonString } from '../../runtime/std/index.js'
 import { setOwn } from './meta.js'
-import { wholeNumber } from './whole-number.js'
+import { narrowInt64 } from './whole-number.js'
 
 const digitsMin = 16 // The number of digits in 2^53.
 
@@ -21,18 +21,18 @@ function hasLongNumber(text: string): boolean {
     let [first, end] = [at, at + 1]
     while (isDigit(text.charCodeAt(first - 1))) first--
     while (isDigit(text.charCodeAt(end))) end++
-    if (end - first >= digitsMin && parts.has(text.charAt(end)) && beginnings.has(text.charAt(first - 1))) return true
+    if (end - first >= digitsMin && charsAfterNumber.has(text.charAt(end)) && charsBeforeNumber.has(text.charAt(first - 1))) return true
     at = end
   }
   return false
 }
 
 const isDigit = (code: number): boolean => code >= 0x30 && code <= 0x39
-const parts: ReadonlySet<string> = new Set(['', ',', ']', '}', ' ', '\t', '\n', '\r'])
-const beginnings: ReadonlySet<string> = new Set([...parts, ':', '[', '-'])
+const charsAfterNumber: ReadonlySet<string> = new Set(['', ',', ']', '}', ' ', '\t', '\n', '\r'])
+const charsBeforeNumber: ReadonlySet<string> = new Set([...charsAfterNumber, ':', '[', '-'])
 
-const sign = /[{}[\]"]|[^\s,:{}[\]"]+/g
-const wholeForm = /^-?\d{16,19}$/
+const tokenPattern = /[{}[\]"]|[^\s,:{}[\]"]+/g
+const longIntegerPattern = /^-?\d{16,19}$/
 
 type Container = unknown[] | Record<string, unknown>
 
@@ -48,52 +48,52 @@ function readExactly(text: string): unknown {
     else setOwn(into, name as string, value)
     name = undefined
   }
-  sign.lastIndex = 0
-  for (let found = sign.exec(text); found !== null; found = sign.exec(text)) {
-    const [word] = found
-    if (word === '}' || word === ']') open.pop()
-    else if (word === '{' || word === '[') {
-      const inner: Container = word === '{' ? {} : []
+  tokenPattern.lastIndex = 0
+  for (let found = tokenPattern.exec(text); found !== null; found = tokenPattern.exec(text)) {
+    const [token] = found
+    if (token === '}' || token === ']') open.pop()
+    else if (token === '{' || token === '[') {
+      const inner: Container = token === '{' ? {} : []
       put(inner)
       open.push(inner)
-    } else if (word === '"') {
+    } else if (token === '"') {
       const end = endOfJsonString(text, found.index) + 1
       const value = JSON.parse(text.slice(found.index, end)) as string
-      sign.lastIndex = end
+      tokenPattern.lastIndex = end
       if (name === undefined && !Array.isArray(open[open.length - 1])) name = value
       else put(value)
-    } else put(wholeForm.test(word) ? wholeNumber(BigInt(word)) : JSON.parse(word))
+    } else put(longIntegerPattern.test(token) ? narrowInt64(BigInt(token)) : JSON.parse(token))
   }
   return root[0]
 }
 
 // Writing ------------------------------------------------------------------------------------------
 
-let isMet = false
+let sawBigint = false
 // This lets plain `JSON.stringify` write a bigint as an approximate number, which is enough for text that is only
 // compared or displayed.
 Object.defineProperty(BigInt.prototype, 'toJSON', {
   configurable: true,
   value(this: bigint): number {
-    isMet = true
+    sawBigint = true
     return Number(this)
   }
 })
 
 /** Like `JSON.stringify`, but writes bigints exactly. */
 export function writeJson(value: unknown): string {
-  isMet = false
+  sawBigint = false
   const text = JSON.stringify(value)
-  return isMet ? writeExactly(value) : text
+  return sawBigint ? writeExactly(value) : text
 }
 
 /** The marker is a lone surrogate, which cannot occur in text decoded from UTF-8. Go also replaces one with U+FFFD. */
-const mark = '\ud800'
-const marked = /"\\ud800(-?\d+)"(?!:)/g
+const bigintMarker = '\ud800'
+const markedBigintPattern = /"\\ud800(-?\d+)"(?!:)/g
 
 const writeExactly = (value: unknown): string =>
-  JSON.stringify(value, function (this: Record<string, unknown>, name: string, part: unknown) {
-    const own = this[name]
-    if (typeof own === 'bigint') return mark + own
-    return typeof part === 'string' && part.startsWith(mark) ? `\ufffd${part.slice(1)}` : part
-  }).replace(marked, '$1')
+  JSON.stringify(value, function (this: Record<string, unknown>, name: string, serialized: unknown) {
+    const original = this[name]
+    if (typeof original === 'bigint') return bigintMarker + original
+    return typeof serialized === 'string' && serialized.startsWith(bigintMarker) ? `\ufffd${serialized.slice(1)}` : serialized
+  }).replace(markedBigintPattern, '$1')

@@ -61,30 +61,30 @@ export const tooMany = (field: string, count: number, max: number): FieldError =
   )
 
 // Errors are limited, because a one-megabyte object can have a million errors that each quote all of it. Upstream lists them all.
-const faultsMax = 1000
-const faultCharactersMax = 16 << 10
+const errorsMax = 1000
+const errorCharactersMax = 16 << 10
 
 /** A placeholder for an error that is omitted from the list. */
-const unlisted: FieldError = { reason: 'FieldValueTooMany', field: '<nil>', message: 'Too many: further faults are not listed' }
+const omittedError: FieldError = { reason: 'FieldValueTooMany', field: '<nil>', message: 'Too many: further faults are not listed' }
 
 /** Returns whether further errors would only be counted, in which case validation may stop. */
-export const isOverfull = (faults: readonly FieldError[]): boolean => faults.at(-1) === unlisted
+export const isErrorListFull = (errors: readonly FieldError[]): boolean => errors.at(-1) === omittedError
 
 /** Adds an error. Once the list is full or an error is very long, further errors are counted but not formatted. */
-export function addFault(faults: FieldError[], make: () => FieldError): void {
-  const last = faults.at(-1)
-  const isEnough = last === unlisted || (last !== undefined && last.field.length + last.message.length > faultCharactersMax)
-  faults.push(isEnough || faults.length >= faultsMax ? unlisted : make())
+export function addError(errors: FieldError[], make: () => FieldError): void {
+  const last = errors.at(-1)
+  const isFull = last === omittedError || (last !== undefined && last.field.length + last.message.length > errorCharactersMax)
+  errors.push(isFull || errors.length >= errorsMax ? omittedError : make())
 }
 
 /** Returns the errors that are reported to the client, within the limits above. */
-export function listed(faults: readonly FieldError[]): readonly FieldError[] {
-  const told: FieldError[] = []
-  for (const fault of faults) {
-    addFault(told, () => fault)
-    if (told.at(-1) === unlisted) break
+export function truncateErrors(errors: readonly FieldError[]): readonly FieldError[] {
+  const reported: FieldError[] = []
+  for (const error of errors) {
+    addError(reported, () => error)
+    if (reported.at(-1) === omittedError) break
   }
-  return told
+  return reported
 }
 
 /** Formats an error as `field: Message`. */
@@ -128,8 +128,8 @@ export function child(path: string, ...names: readonly string[]): string {
   return path === '' || names.length === 0 ? path + rest : `${path}.${rest}`
 }
 
-function fieldError(reason: FieldErrorReason, field: string, what: string, detail: string): FieldError {
-  return { reason, field: field === '' ? '<nil>' : field, message: detail === '' ? what : `${what}: ${detail}` }
+function fieldError(reason: FieldErrorReason, field: string, summary: string, detail: string): FieldError {
+  return { reason, field: field === '' ? '<nil>' : field, message: detail === '' ? summary : `${summary}: ${detail}` }
 }
 
 /** Quotes a string like Go's %q. */
@@ -148,8 +148,8 @@ function render(value: unknown): string {
   if (value === undefined || value === null) return 'null'
   if (typeof value === 'string') return quote(value)
   const text = writeJson(value) ?? String(value)
-  return typeof value === 'object' ? text.replace(/[<>&]/g, sign => signs[sign] as string) : text
+  return typeof value === 'object' ? text.replace(/[<>&]/g, character => htmlEscapes[character] as string) : text
 }
 
 /** Go escapes these characters in JSON, so that a browser does not mistake it for HTML. */
-const signs: Readonly<Record<string, string>> = { '<': '\\u003c', '>': '\\u003e', '&': '\\u0026' }
+const htmlEscapes: Readonly<Record<string, string>> = { '<': '\\u003c', '>': '\\u003e', '&': '\\u0026' }

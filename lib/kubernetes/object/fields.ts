@@ -13,14 +13,14 @@ export interface FieldSelector {
 
 export type FieldSelectorResult = { readonly ok: true; readonly selector: FieldSelector } | { readonly ok: false; readonly fault: string }
 
-export const everyField: FieldSelector = { requirements: [] }
+export const emptyFieldSelector: FieldSelector = { requirements: [] }
 
-const common = ['metadata.name', 'metadata.namespace']
+const commonFields = ['metadata.name', 'metadata.namespace']
 
-const unknownText = (name: string, fields: SelectableFields | undefined): string =>
+const unsupportedFieldMessage = (name: string, fields: SelectableFields | undefined): string =>
   fields !== undefined
-    ? (fields.refusal?.(name) ?? `field label not supported: ${name}`)
-    : `${JSON.stringify(name)} is not a known field selector: only ${common.map(one => JSON.stringify(one)).join(', ')}`
+    ? (fields.unsupportedMessage?.(name) ?? `field label not supported: ${name}`)
+    : `${JSON.stringify(name)} is not a known field selector: only ${commonFields.map(field => JSON.stringify(field)).join(', ')}`
 
 /** The fields that a kind makes selectable in addition to `metadata.name`. */
 export interface SelectableFields {
@@ -28,18 +28,18 @@ export interface SelectableFields {
   /** Whether `metadata.namespace` is selectable. */
   readonly namespaced: boolean
   /** Returns the error message for an unsupported field, if the kind does not use the standard one. */
-  readonly refusal?: ((name: string) => string) | undefined
+  readonly unsupportedMessage?: ((name: string) => string) | undefined
 }
 
 /** `fields` is undefined if the kind has no selectable fields of its own. Errors use upstream's BadRequest messages. */
 export function parseFieldSelector(text: string, fields: SelectableFields | undefined): FieldSelectorResult {
-  const known = fields === undefined ? common : [...(fields.namespaced ? common : ['metadata.name']), ...fields.names]
+  const supported = fields === undefined ? commonFields : [...(fields.namespaced ? commonFields : ['metadata.name']), ...fields.names]
   const requirements: FieldRequirement[] = []
-  for (const part of text.split(',').sort()) {
-    if (part === '') continue
-    const requirement = parseRequirement(part)
-    if (requirement === undefined) return { ok: false, fault: `invalid selector: '${text}'; can't understand '${part}'` }
-    if (!known.includes(requirement.field)) return { ok: false, fault: unknownText(requirement.field, fields) }
+  for (const term of text.split(',').sort()) {
+    if (term === '') continue
+    const requirement = parseRequirement(term)
+    if (requirement === undefined) return { ok: false, fault: `invalid selector: '${text}'; can't understand '${term}'` }
+    if (!supported.includes(requirement.field)) return { ok: false, fault: unsupportedFieldMessage(requirement.field, fields) }
     requirements.push(requirement)
   }
   return { ok: true, selector: { requirements } }
@@ -58,9 +58,9 @@ export function exactField(selector: FieldSelector, field: string): string | und
   return selector.requirements.find(requirement => requirement.field === field && requirement.operator === '=')?.value
 }
 
-function parseRequirement(part: string): FieldRequirement | undefined {
+function parseRequirement(term: string): FieldRequirement | undefined {
   for (const operator of ['!=', '==', '='] as const) {
-    const pieces = part.split(operator)
+    const pieces = term.split(operator)
     if (pieces.length === 2) {
       return { field: pieces[0] as string, operator: operator === '!=' ? '!=' : '=', value: pieces[1] as string }
     }

@@ -6,7 +6,7 @@ import { writeJson } from './exact-json.js'
 export function goText(value: unknown): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return `[${value.map(goText).join(' ')}]`
-  if (typeof value === 'object') return `map[${entriesOf(value, ([name, part]) => `${name}:${goText(part)}`).join(' ')}]`
+  if (typeof value === 'object') return `map[${entriesOf(value, ([name, item]) => `${name}:${goText(item)}`).join(' ')}]`
   return String(value)
 }
 
@@ -15,7 +15,7 @@ export function goSyntax(value: unknown): string {
   if (value === null || value === undefined) return 'interface {}(nil)'
   if (Array.isArray(value)) return `[]interface {}{${value.map(goSyntax).join(', ')}}`
   if (typeof value === 'object') {
-    return `map[string]interface {}{${entriesOf(value, ([name, part]) => `${JSON.stringify(name)}:${goSyntax(part)}`).join(', ')}}`
+    return `map[string]interface {}{${entriesOf(value, ([name, item]) => `${JSON.stringify(name)}:${goSyntax(item)}`).join(', ')}}`
   }
   return writeJson(value)
 }

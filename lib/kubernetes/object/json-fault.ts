@@ -2,14 +2,14 @@
 // responses contain them.
 
 import { readJson } from './exact-json.js'
-import { nestingMax, sizeFault } from './size.js'
+import { checkSizeLimits, nestingMax } from './size.js'
 
 const objectType = 'map[string]interface {}'
-const numberForm = /-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][-+]?[0-9]+)?/y
-const wordForm = /true|false|null/y
+const numberPattern = /-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][-+]?[0-9]+)?/y
+const literalPattern = /true|false|null/y
 const hexDigit = /[0-9a-fA-F]/
 const blank = /[ \t\r\n]*/y
-const stringForm = /"(?:[ !#-[\]-\uffff]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y
+const stringPattern = /"(?:[ !#-[\]-\uffff]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y
 const endOfInput = 'unexpected end of JSON input'
 
 /** Like `JSON.parse`, but throws Go's error messages and rejects values that are too large to process. */
@@ -18,10 +18,10 @@ export function parseJson(text: string): unknown {
   try {
     value = readJson(withoutLoneSurrogates(text))
   } catch {
-    throw new SyntaxError(new Scanner(text).fault())
+    throw new SyntaxError(new Scanner(text).findError())
   }
-  const fault = text.length > 2 * nestingMax ? sizeFault(value) : undefined
-  if (fault !== undefined) throw new SyntaxError(fault)
+  const sizeError = text.length > 2 * nestingMax ? checkSizeLimits(value) : undefined
+  if (sizeError !== undefined) throw new SyntaxError(sizeError)
   return value
 }
 
@@ -32,7 +32,7 @@ const withoutLoneSurrogates = (text: string): string =>
   /\\u[dD]/.test(text) ? text.replace(escapes, (found, lone) => (lone === undefined ? found : '\\ufffd')) : text
 
 /** Returns an error message unless the text is a JSON object or null. */
-export function jsonFault(text: string): string | undefined {
+export function checkJsonObject(text: string): string | undefined {
   let value: unknown
   try {
     value = parseJson(text)
@@ -40,8 +40,8 @@ export function jsonFault(text: string): string | undefined {
     return (error as SyntaxError).message
   }
   if (value === null || (typeof value === 'object' && !Array.isArray(value))) return undefined
-  const what = Array.isArray(value) ? 'array' : typeof value === 'boolean' ? 'bool' : typeof value
-  return `json: cannot unmarshal ${what} into Go value of type ${objectType}`
+  const typeName = Array.isArray(value) ? 'array' : typeof value === 'boolean' ? 'bool' : typeof value
+  return `json: cannot unmarshal ${typeName} into Go value of type ${objectType}`
 }
 
 type Expected = 'value' | 'first value' | 'first key' | 'key' | 'colon' | 'next'
@@ -55,7 +55,7 @@ const contexts: Readonly<Record<Expected, string>> = {
   next: 'after top-level value'
 }
 
-const words: Readonly<Record<string, string>> = { t: 'true', f: 'false', n: 'null' }
+const literals: Readonly<Record<string, string>> = { t: 'true', f: 'false', n: 'null' }
 
 /** Finds the first invalid character. It avoids recursion, because user input can be nested arbitrarily deep. */
 class Scanner {
@@ -67,14 +67,14 @@ class Scanner {
     this.#text = text
   }
 
-  fault(): string {
+  findError(): string {
     let expected: Expected = 'value'
     for (;;) {
       this.#skip(blank)
       const character = this.#text[this.#at]
       if (character === undefined) return endOfInput
       const next = this.#step(expected, character)
-      if (next === undefined) return this.#refuse(expected)
+      if (next === undefined) return this.#describeError(expected)
       expected = next
     }
   }
@@ -86,7 +86,7 @@ class Scanner {
       case 'first key':
       case 'key':
         if (character === '}' && expected === 'first key') return this.#close()
-        return character === '"' && this.#skip(stringForm) ? 'colon' : undefined
+        return character === '"' && this.#skip(stringPattern) ? 'colon' : undefined
       case 'colon':
         if (character !== ':') return undefined
         this.#at++
@@ -100,7 +100,7 @@ class Scanner {
       default:
         if (character === ']' && expected === 'first value') return this.#close()
         if (character !== '{' && character !== '[') {
-          return this.#skip(stringForm) || this.#skip(numberForm) || this.#skip(wordForm) ? 'next' : undefined
+          return this.#skip(stringPattern) || this.#skip(numberPattern) || this.#skip(literalPattern) ? 'next' : undefined
         }
         this.#open.push(character)
         this.#at++
@@ -114,49 +114,49 @@ class Scanner {
     return 'next'
   }
 
-  #skip(form: RegExp): boolean {
-    form.lastIndex = this.#at
-    if (!form.test(this.#text)) return false
-    this.#at = form.lastIndex
+  #skip(pattern: RegExp): boolean {
+    pattern.lastIndex = this.#at
+    if (!pattern.test(this.#text)) return false
+    this.#at = pattern.lastIndex
     return true
   }
 
-  #refuse(expected: Expected): string {
+  #describeError(expected: Expected): string {
     const character = this.#text[this.#at] as string
     const isText = character === '"' && expected !== 'next' && expected !== 'colon'
-    if (isText) return this.#refuseString()
+    if (isText) return this.#describeStringError()
     const isValue = expected === 'value' || expected === 'first value'
-    if (isValue && Object.hasOwn(words, character)) return this.#refuseWord(words[character] as string)
+    if (isValue && Object.hasOwn(literals, character)) return this.#describeLiteralError(literals[character] as string)
     const inside = this.#open[this.#open.length - 1]
     const after = inside === '{' ? 'after object key:value pair' : 'after array element'
     const context = expected === 'next' && inside !== undefined ? after : contexts[expected]
-    return `invalid character ${quoted(character)} ${context}`
+    return `invalid character ${quoteCharacter(character)} ${context}`
   }
 
-  #refuseWord(word: string): string {
-    for (let index = 1; index < word.length; index++) {
+  #describeLiteralError(literal: string): string {
+    for (let index = 1; index < literal.length; index++) {
       const found = this.#text[this.#at + index]
       if (found === undefined) return endOfInput
-      if (found === word[index]) continue
-      return `invalid character ${quoted(found)} in literal ${word} (expecting ${quoted(word[index] as string)})`
+      if (found === literal[index]) continue
+      return `invalid character ${quoteCharacter(found)} in literal ${literal} (expecting ${quoteCharacter(literal[index] as string)})`
     }
     return endOfInput
   }
 
-  #refuseString(): string {
+  #describeStringError(): string {
     for (let at = this.#at + 1; at < this.#text.length; at++) {
       const character = this.#text[at] as string
-      if (character < ' ') return `invalid character ${quoted(character)} in string literal`
+      if (character < ' ') return `invalid character ${quoteCharacter(character)} in string literal`
       if (character !== '\\') continue
       at++
       const escaped = this.#text[at]
       if (escaped === undefined) return endOfInput
-      if (!'"\\/bfnrtu'.includes(escaped)) return `invalid character ${quoted(escaped)} in string escape code`
+      if (!'"\\/bfnrtu'.includes(escaped)) return `invalid character ${quoteCharacter(escaped)} in string escape code`
       for (let digit = 0; escaped === 'u' && digit < 4; digit++) {
         at++
         const found = this.#text[at]
         if (found === undefined) return endOfInput
-        if (!hexDigit.test(found)) return `invalid character ${quoted(found)} in \\u hexadecimal character escape`
+        if (!hexDigit.test(found)) return `invalid character ${quoteCharacter(found)} in \\u hexadecimal character escape`
       }
     }
     return endOfInput
@@ -164,7 +164,7 @@ class Scanner {
 }
 
 /** Quotes a character as Go does. */
-function quoted(character: string): string {
+function quoteCharacter(character: string): string {
   if (character === "'") return "'\\''"
   if (character === '"') return `'"'`
   return `'${JSON.stringify(character).slice(1, -1)}'`

@@ -3,15 +3,15 @@
 //
 // A missing field yields no values and is not an error.
 
-type Step =
+type PathStep =
   | { readonly kind: 'field'; readonly name: string }
   | { readonly kind: 'every' | 'below' }
   | { readonly kind: 'slice'; readonly from: number | undefined; readonly to: number | undefined; readonly by: number }
-  | { readonly kind: 'either'; readonly paths: readonly (readonly Step[])[] }
+  | { readonly kind: 'either'; readonly paths: readonly (readonly PathStep[])[] }
   | { readonly kind: 'filter'; readonly left: Operand; readonly operator: string; readonly right: Operand | undefined }
 
 /** A filter operand is either a path relative to the current item or a literal. */
-type Operand = { readonly path: readonly Step[] } | { readonly value: unknown }
+type Operand = { readonly path: readonly PathStep[] } | { readonly value: unknown }
 
 export interface JsonPath {
   /** Returns all matching values in order. */
@@ -23,16 +23,16 @@ const stepsMax = 64
 /** Returns undefined if the text is not a valid path. */
 export function parseJsonPath(text: string): JsonPath | undefined {
   const steps = readSteps(text.trim())
-  return steps === undefined ? undefined : { find: value => follow(steps, [value]) }
+  return steps === undefined ? undefined : { find: value => evaluate(steps, [value]) }
 }
 
-const fieldForm = /^\.((?:\\.|[^.[\\\s])+)/
-const quotedForm = /^'((?:\\.|[^'\\])*)'$|^"((?:\\.|[^"\\])*)"$/
-const sliceForm = /^(-?\d+)?(?::(-?\d+)?(?::(\d+))?)?$/
-const filterForm = /^\?\s*\((.*)\)$/s
+const fieldPattern = /^\.((?:\\.|[^.[\\\s])+)/
+const quotedPattern = /^'((?:\\.|[^'\\])*)'$|^"((?:\\.|[^"\\])*)"$/
+const slicePattern = /^(-?\d+)?(?::(-?\d+)?(?::(\d+))?)?$/
+const filterPattern = /^\?\s*\((.*)\)$/s
 
-function readSteps(text: string): readonly Step[] | undefined {
-  const steps: Step[] = []
+function readSteps(text: string): readonly PathStep[] | undefined {
+  const steps: PathStep[] = []
   for (let rest = text; rest !== '' && rest !== '.'; ) {
     if (steps.length >= stepsMax) return undefined
     if (rest.startsWith('..')) {
@@ -42,23 +42,23 @@ function readSteps(text: string): readonly Step[] | undefined {
     }
     if (rest.startsWith('[') || rest.startsWith('.[')) {
       const from = rest.indexOf('[') + 1
-      const to = closing(rest, from)
+      const to = findClosingBracket(rest, from)
       const step = to < 0 ? undefined : readBracket(rest.slice(from, to).trim())
       if (step === undefined) return undefined
       steps.push(step)
       rest = rest.slice(to + 1)
       continue
     }
-    const [said, name] = fieldForm.exec(rest) ?? []
-    if (said === undefined || name === undefined) return undefined
+    const [matched, name] = fieldPattern.exec(rest) ?? []
+    if (matched === undefined || name === undefined) return undefined
     steps.push(name === '*' ? { kind: 'every' } : { kind: 'field', name: name.replace(/\\(.)/g, '$1') })
-    rest = rest.slice(said.length)
+    rest = rest.slice(matched.length)
   }
   return steps
 }
 
 /** Returns the index that closes the bracket that is open at `from`, or -1. Brackets inside quotes are ignored. */
-function closing(text: string, from: number): number {
+function findClosingBracket(text: string, from: number): number {
   let depth = 1
   let quote = ''
   for (let at = from; at < text.length; at++) {
@@ -72,17 +72,17 @@ function closing(text: string, from: number): number {
   return -1
 }
 
-function readBracket(text: string): Step | undefined {
+function readBracket(text: string): PathStep | undefined {
   if (text === '*') return { kind: 'every' }
-  const [, condition] = filterForm.exec(text) ?? []
+  const [, condition] = filterPattern.exec(text) ?? []
   if (condition !== undefined) return readFilter(condition.trim())
-  const quoted = quotedForm.exec(text)
+  const quoted = quotedPattern.exec(text)
   if (quoted !== null) return { kind: 'field', name: (quoted[1] ?? quoted[2] ?? '').replace(/\\(.)/g, '$1') }
   if (text.includes(',')) {
     const paths = text.split(',').map(part => readSteps(`[${part.trim()}]`))
-    return paths.some(path => path === undefined) ? undefined : { kind: 'either', paths: paths as (readonly Step[])[] }
+    return paths.some(path => path === undefined) ? undefined : { kind: 'either', paths: paths as (readonly PathStep[])[] }
   }
-  const slice = text === '' ? null : sliceForm.exec(text)
+  const slice = text === '' ? null : slicePattern.exec(text)
   if (slice === null) return undefined
   const [, from, to, by] = slice
   if (!text.includes(':')) return { kind: 'slice', from: Number(from), to: from === '-1' ? undefined : Number(from) + 1, by: 1 }
@@ -90,7 +90,7 @@ function readBracket(text: string): Step | undefined {
   return { kind: 'slice', from: numberOf(from), to: numberOf(to), by: Math.max(1, Number(by ?? 1)) }
 }
 
-function readFilter(text: string): Step | undefined {
+function readFilter(text: string): PathStep | undefined {
   const [, left = '', operator = '', right = ''] = /^(.*?)\s*(==|!=|<=|>=|<|>)\s*(.*)$/s.exec(text) ?? [undefined, text]
   const first = readOperand(left)
   const second = operator === '' ? undefined : readOperand(right)
@@ -103,19 +103,19 @@ function readOperand(text: string): Operand | undefined {
     const path = readSteps(text.slice(1))
     return path === undefined ? undefined : { path }
   }
-  const quoted = quotedForm.exec(text)
+  const quoted = quotedPattern.exec(text)
   if (quoted !== null) return { value: (quoted[1] ?? quoted[2] ?? '').replace(/\\(.)/g, '$1') }
   if (text === 'true' || text === 'false') return { value: text === 'true' }
   return text !== '' && !Number.isNaN(Number(text)) ? { value: Number(text) } : undefined
 }
 
-function follow(steps: readonly Step[], values: readonly unknown[]): readonly unknown[] {
+function evaluate(steps: readonly PathStep[], values: readonly unknown[]): readonly unknown[] {
   let found = values
-  for (const step of steps) found = found.flatMap(value => after(step, value))
+  for (const step of steps) found = found.flatMap(value => applyStep(step, value))
   return found
 }
 
-function after(step: Step, value: unknown): readonly unknown[] {
+function applyStep(step: PathStep, value: unknown): readonly unknown[] {
   if (typeof value !== 'object' || value === null) return []
   const fields = value as Readonly<Record<string, unknown>>
   switch (step.kind) {
@@ -124,18 +124,18 @@ function after(step: Step, value: unknown): readonly unknown[] {
     case 'every':
       return Object.values(value)
     case 'below':
-      return [value, ...Object.values(value).flatMap(part => after(step, part))]
+      return [value, ...Object.values(value).flatMap(part => applyStep(step, part))]
     case 'slice':
       return Array.isArray(value) ? value.slice(step.from, step.to).filter((_, index) => index % step.by === 0) : []
     case 'either':
-      return step.paths.flatMap(path => follow(path, [value]))
+      return step.paths.flatMap(path => evaluate(path, [value]))
     case 'filter':
-      return Array.isArray(value) ? value.filter(item => holds(step, item)) : []
+      return Array.isArray(value) ? value.filter(item => matchesFilter(step, item)) : []
   }
 }
 
-function holds({ left, operator, right }: Extract<Step, { kind: 'filter' }>, item: unknown): boolean {
-  const read = (operand: Operand): unknown => ('path' in operand ? follow(operand.path, [item])[0] : operand.value)
+function matchesFilter({ left, operator, right }: Extract<PathStep, { kind: 'filter' }>, item: unknown): boolean {
+  const read = (operand: Operand): unknown => ('path' in operand ? evaluate(operand.path, [item])[0] : operand.value)
   const a = read(left)
   if (right === undefined) return a !== undefined
   const b = read(right)

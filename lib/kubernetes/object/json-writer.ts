@@ -23,7 +23,7 @@ export const everyMap: MapIndex = {
 const encoder = new TextEncoder()
 
 /** The largest buffer that is kept between uses. A larger buffer is released after its object is written. */
-const keptBytesMax = 64 << 10
+const retainedBytesMax = 64 << 10
 /** Longer strings are escaped and encoded faster by the JavaScript engine. */
 const copiedLengthMax = 512
 
@@ -31,10 +31,10 @@ const quote = 0x22
 const backslash = 0x5c
 const comma = 0x2c
 const colon = 0x3a
-const opening = 0x7b
-const closing = 0x7d
-const openingList = 0x5b
-const closingList = 0x5d
+const openBrace = 0x7b
+const closeBrace = 0x7d
+const openBracket = 0x5b
+const closeBracket = 0x5d
 const space = 0x20
 const tilde = 0x7e
 
@@ -43,7 +43,7 @@ export class JsonWriter {
   #length = 0
 
   /** Resets the writer and writes `head`, which must be JSON that ends in an opening brace. */
-  begin(head: Uint8Array): void {
+  start(head: Uint8Array): void {
     this.#length = 0
     this.#copy(head)
   }
@@ -51,7 +51,7 @@ export class JsonWriter {
   /** Writes a member of the open object, unless the value is undefined. `maps` is the index of the open object. */
   member(name: string, value: unknown, maps?: MapIndex): void {
     if (value === undefined) return
-    if (this.#bytes[this.#length - 1] !== opening) this.#byte(comma)
+    if (this.#bytes[this.#length - 1] !== openBrace) this.#byte(comma)
     this.#text(name)
     this.#byte(colon)
     this.#value(value, maps !== undefined && typeof value === 'object' ? indexAt(maps, name) : undefined)
@@ -59,32 +59,32 @@ export class JsonWriter {
 
   /** Closes the object that is open. */
   close(): void {
-    this.#byte(closing)
+    this.#byte(closeBrace)
   }
 
   /** Returns a copy of the written bytes. */
   take(): Uint8Array {
-    const taken = this.#bytes.slice(0, this.#length)
-    if (this.#bytes.length > keptBytesMax) this.#bytes = new Uint8Array(0)
-    return taken
+    const copy = this.#bytes.slice(0, this.#length)
+    if (this.#bytes.length > retainedBytesMax) this.#bytes = new Uint8Array(0)
+    return copy
   }
 
   #value(value: unknown, maps: MapIndex | undefined): void {
     if (typeof value === 'string') this.#text(value)
-    else if (typeof value !== 'object' || value === null) this.#word(wordOf(value))
+    else if (typeof value !== 'object' || value === null) this.#literal(literalOf(value))
     else if (Array.isArray(value)) {
-      this.#byte(openingList)
+      this.#byte(openBracket)
       for (let index = 0; index < value.length; index++) {
         if (index > 0) this.#byte(comma)
         this.#value(value[index], maps)
       }
-      this.#byte(closingList)
+      this.#byte(closeBracket)
     } else {
-      this.#byte(opening)
+      this.#byte(openBrace)
       const members = value as Record<string, unknown>
       if (maps?.mark) for (const name of Object.keys(members).sort()) this.member(name, members[name], maps)
       else for (const name in members) this.member(name, members[name], maps)
-      this.#byte(closing)
+      this.#byte(closeBrace)
     }
   }
 
@@ -95,7 +95,7 @@ export class JsonWriter {
   /** Returns false and writes nothing if the string is not entirely printable ASCII. */
   #asciiText(text: string): boolean {
     const { length } = text
-    const bytes = this.#room(2 * length + 2)
+    const bytes = this.#reserve(2 * length + 2)
     let at = this.#length
     bytes[at++] = quote
     for (let index = 0; index < length; index++) {
@@ -109,31 +109,31 @@ export class JsonWriter {
     return true
   }
 
-  #word(word: string): void {
-    const bytes = this.#room(word.length)
-    for (let index = 0; index < word.length; index++) bytes[this.#length++] = word.charCodeAt(index)
+  #literal(literal: string): void {
+    const bytes = this.#reserve(literal.length)
+    for (let index = 0; index < literal.length; index++) bytes[this.#length++] = literal.charCodeAt(index)
   }
 
-  #copy(part: Uint8Array): void {
-    this.#room(part.length).set(part, this.#length)
-    this.#length += part.length
+  #copy(chunk: Uint8Array): void {
+    this.#reserve(chunk.length).set(chunk, this.#length)
+    this.#length += chunk.length
   }
 
   #byte(byte: number): void {
-    this.#room(1)[this.#length++] = byte
+    this.#reserve(1)[this.#length++] = byte
   }
 
-  #room(count: number): Uint8Array {
+  #reserve(count: number): Uint8Array {
     if (this.#length + count > this.#bytes.length) this.#grow(count)
     return this.#bytes
   }
 
   #grow(count: number): void {
-    const bytes = new Uint8Array(Math.max(keptBytesMax, 2 * this.#length + count))
+    const bytes = new Uint8Array(Math.max(retainedBytesMax, 2 * this.#length + count))
     bytes.set(this.#bytes.subarray(0, this.#length))
     this.#bytes = bytes
   }
 }
 
-const wordOf = (value: unknown): string =>
+const literalOf = (value: unknown): string =>
   value === undefined || (typeof value === 'number' && !Number.isFinite(value)) ? 'null' : String(value)

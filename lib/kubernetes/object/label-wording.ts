@@ -13,15 +13,17 @@ import type { FieldError } from './field.js'
  */
 const valueFields = /(?:labels|selector|\.value|\.operator|values\[\d+\]|forZones\[\d+\]\.name)$/i
 
-/** `isOfLabels` means that every length error in the text concerns a label. */
-export function labelWording(text: string, gates: Gates | undefined, isOfLabels = true): string {
+/** `isOnlyAboutLabels` means that every length error in the text concerns a label. */
+export function adaptLabelMessage(text: string, gates: Gates | undefined, isOnlyAboutLabels = true): string {
   if (!gates?.has('LabelErrorsInBytes')) return text
-  const lengths = isOfLabels ? /(part must be no more than \d+|no more than 63) characters/g : /(part must be no more than \d+) characters/g
+  const lengths = isOnlyAboutLabels
+    ? /(part must be no more than \d+|no more than 63) characters/g
+    : /(part must be no more than \d+) characters/g
   return text.replace(lengths, '$1 bytes').replaceAll('a qualified name must consist', 'a valid label key must consist')
 }
 
-export const withLabelWording = (faults: readonly FieldError[], gates: Gates | undefined): FieldError[] =>
-  faults.map(fault => {
-    const message = labelWording(fault.message, gates, valueFields.test(fault.field))
-    return message === fault.message ? fault : { ...fault, message }
+export const adaptLabelErrors = (errors: readonly FieldError[], gates: Gates | undefined): FieldError[] =>
+  errors.map(error => {
+    const message = adaptLabelMessage(error.message, gates, valueFields.test(error.field))
+    return message === error.message ? error : { ...error, message }
   })

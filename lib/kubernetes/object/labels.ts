@@ -6,8 +6,8 @@
 
 import { getOwn } from '../../runtime/std/index.js'
 import type { LabelSelector } from './api-object.js'
-import { addFault, aggregateText, at, type FieldError, fieldErrorText, invalid } from './field.js'
-import { labelValueFaults, qualifiedNameFaults } from './names.js'
+import { addError, aggregateText, at, type FieldError, fieldErrorText, invalid } from './field.js'
+import { labelValueErrors, qualifiedNameErrors } from './names.js'
 
 export type LabelOperator = '=' | '==' | '!=' | 'in' | 'notin' | 'exists' | '!' | 'gt' | 'lt'
 
@@ -29,7 +29,7 @@ export const nothing: Selector = { requirements: [], nothing: true }
 
 export function matchesLabels(selector: Selector, labels: Readonly<Record<string, string>> | undefined): boolean {
   if (selector.nothing) return false
-  for (const requirement of selector.requirements) if (!holds(requirement, labels)) return false
+  for (const requirement of selector.requirements) if (!matchesRequirement(requirement, labels)) return false
   return true
 }
 
@@ -38,7 +38,7 @@ export function matchesLabels(selector: Selector, labels: Readonly<Record<string
  * a missing map means.
  */
 export function selectorOfMap(labels: Readonly<Record<string, string>> | undefined): Selector {
-  return { requirements: sorted(Object.entries(labels ?? {}).map(([key, value]) => ({ key, operator: '=', values: [value] }))) }
+  return { requirements: sortByKey(Object.entries(labels ?? {}).map(([key, value]) => ({ key, operator: '=', values: [value] }))) }
 }
 
 /** Converts a valid LabelSelector. An absent selector selects nothing, and an empty one selects everything. */
@@ -46,12 +46,12 @@ export function selectorOf(object: LabelSelector | undefined): Selector {
   if (object === undefined) return nothing
   const operators: Readonly<Record<string, LabelOperator>> = { In: 'in', NotIn: 'notin', Exists: 'exists', DoesNotExist: '!' }
   const expressions = (object.matchExpressions ?? []).map(({ key, operator, values }) => {
-    const known = Object.hasOwn(operators, operator) ? operators[operator] : undefined
-    return known === undefined ? undefined : { key, operator: known, values: values ?? [] }
+    const mapped = Object.hasOwn(operators, operator) ? operators[operator] : undefined
+    return mapped === undefined ? undefined : { key, operator: mapped, values: values ?? [] }
   })
   if (expressions.includes(undefined)) return nothing
   return {
-    requirements: sorted([...selectorOfMap(object.matchLabels).requirements, ...expressions.filter(found => found !== undefined)])
+    requirements: sortByKey([...selectorOfMap(object.matchLabels).requirements, ...expressions.filter(found => found !== undefined)])
   }
 }
 
@@ -67,7 +67,7 @@ export function formatLabelSelector(object: LabelSelector | undefined): string {
 }
 
 /** Formats a selector as Go prints a `*LabelSelector`. Scripts search events for this text. */
-export function selectorInGo(selector: LabelSelector | undefined): string {
+export function formatSelectorAsGo(selector: LabelSelector | undefined): string {
   if (selector === undefined) return 'nil'
   const { matchLabels = {}, matchExpressions = [] } = selector
   const labels = Object.keys(matchLabels).sort().map(key => `${key}: ${getOwn(matchLabels, key)},`) // biome-ignore format: one thought
@@ -80,11 +80,11 @@ export function selectorInGo(selector: LabelSelector | undefined): string {
 export function parseLabelSelector(text: string): SelectorResult {
   if (text === '') return { ok: true, selector: everything }
   if (text.length > selectorTextMax) return { ok: false, fault: `selector is longer than ${selectorTextMax} characters` }
-  const parser = new SelectorParser(tokens(text))
+  const parser = new SelectorParser(tokenize(text))
   try {
-    return { ok: true, selector: { requirements: sorted(parser.selector()) } }
+    return { ok: true, selector: { requirements: sortByKey(parser.selector()) } }
   } catch (error) {
-    if (error instanceof SelectorFault) return { ok: false, fault: error.message }
+    if (error instanceof SelectorError) return { ok: false, fault: error.message }
     throw error
   }
 }
@@ -95,13 +95,13 @@ export function validateLabels(labels: Readonly<Record<string, string>> | undefi
   const errors: FieldError[] = []
   for (const key in labels) {
     const value = labels[key] as string
-    for (const fault of qualifiedNameFaults(key)) addFault(errors, () => invalid(path, key, fault))
-    for (const fault of labelValueFaults(value)) addFault(errors, () => invalid(path, value, fault))
+    for (const message of qualifiedNameErrors(key)) addError(errors, () => invalid(path, key, message))
+    for (const message of labelValueErrors(value)) addError(errors, () => invalid(path, value, message))
   }
   return errors
 }
 
-function holds({ key, operator, values }: LabelRequirement, labels: Readonly<Record<string, string>> | undefined): boolean {
+function matchesRequirement({ key, operator, values }: LabelRequirement, labels: Readonly<Record<string, string>> | undefined): boolean {
   const value = getOwn(labels, key)
   switch (operator) {
     case '=':
@@ -126,7 +126,7 @@ function holds({ key, operator, values }: LabelRequirement, labels: Readonly<Rec
 
 const isInteger = (text: string): boolean => /^-?[0-9]{1,19}$/.test(text)
 
-function sorted(requirements: readonly LabelRequirement[]): LabelRequirement[] {
+function sortByKey(requirements: readonly LabelRequirement[]): LabelRequirement[] {
   return [...requirements].sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
 }
 
@@ -149,7 +149,7 @@ function formatRequirement({ key, operator, values }: LabelRequirement): string 
   }
 }
 
-class SelectorFault extends Error {}
+class SelectorError extends Error {}
 
 interface Token {
   readonly kind: 'identifier' | 'in' | 'notin' | '=' | '==' | '!=' | '!' | '<' | '>' | '(' | ')' | ',' | 'end' | 'error'
@@ -160,7 +160,7 @@ const symbols = '=!(),><'
 const blanks = ' \t\r\n'
 const isToken = (text: string): text is Token['kind'] => ['=', '==', '!=', '!', '<', '>', '(', ')', ',', 'in', 'notin'].includes(text)
 
-function tokens(text: string): Token[] {
+function tokenize(text: string): Token[] {
   const found: Token[] = []
   let index = 0
   while (index < text.length) {
@@ -198,19 +198,19 @@ class SelectorParser {
     for (;;) {
       const first = this.#peek()
       if (first.kind === 'end') return requirements
-      if (!isWord(first) && first.kind !== '!')
-        throw new SelectorFault(`found '${first.text}', expected: !, identifier, or 'end of string'`)
+      if (!isIdentifier(first) && first.kind !== '!')
+        throw new SelectorError(`found '${first.text}', expected: !, identifier, or 'end of string'`)
       try {
         requirements.push(this.#requirement())
       } catch (error) {
-        if (error instanceof SelectorFault) throw new SelectorFault(`unable to parse requirement: ${error.message}`)
+        if (error instanceof SelectorError) throw new SelectorError(`unable to parse requirement: ${error.message}`)
         throw error
       }
       const after = this.#take()
       if (after.kind === 'end') return requirements
-      if (after.kind !== ',') throw new SelectorFault(`found '${after.text}', expected: ',' or 'end of string'`)
+      if (after.kind !== ',') throw new SelectorError(`found '${after.text}', expected: ',' or 'end of string'`)
       const next = this.#peek()
-      if (!isWord(next) && next.kind !== '!') throw new SelectorFault(`found '${next.text}', expected: identifier after ','`)
+      if (!isIdentifier(next) && next.kind !== '!') throw new SelectorError(`found '${next.text}', expected: identifier after ','`)
     }
   }
 
@@ -218,16 +218,16 @@ class SelectorParser {
     let token = this.#take()
     const negated = token.kind === '!'
     if (negated) token = this.#take()
-    if (!isWord(token)) throw new SelectorFault(`found '${token.text}', expected: identifier`)
+    if (!isIdentifier(token)) throw new SelectorError(`found '${token.text}', expected: identifier`)
     const key = token.text
-    const faults = qualifiedNameFaults(key)
-    if (faults.length > 0) throw new SelectorFault(fieldErrorText(invalid('', key, faults.join('; '))))
+    const messages = qualifiedNameErrors(key)
+    if (messages.length > 0) throw new SelectorError(fieldErrorText(invalid('', key, messages.join('; '))))
     if (negated) return { key, operator: '!', values: [] }
     const next = this.#peek()
     if (next.kind === 'end' || next.kind === ',') return { key, operator: 'exists', values: [] }
     const operator = this.#operator()
     const values = operator === 'in' || operator === 'notin' ? this.#values() : [this.#exactValue()]
-    check(key, operator, values)
+    validateValues(key, operator, values)
     return { key, operator, values }
   }
 
@@ -245,25 +245,25 @@ class SelectorParser {
       case '<':
         return 'lt'
       default:
-        throw new SelectorFault(`found '${token.text}', expected: in, notin, =, ==, !=, gt, lt`)
+        throw new SelectorError(`found '${token.text}', expected: in, notin, =, ==, !=, gt, lt`)
     }
   }
 
   #values(): string[] {
     const open = this.#take()
-    if (open.kind !== '(') throw new SelectorFault(`found '${open.text}' expected: '('`)
+    if (open.kind !== '(') throw new SelectorError(`found '${open.text}' expected: '('`)
     const first = this.#peek()
     if (first.kind === ')') {
       this.#take()
       return ['']
     }
-    if (!isWord(first) && first.kind !== ',') throw new SelectorFault(`found '${first.text}', expected: ',', ')' or identifier`)
+    if (!isIdentifier(first) && first.kind !== ',') throw new SelectorError(`found '${first.text}', expected: ',', ')' or identifier`)
     const values = new Set<string>()
     let expectValue = true
     for (;;) {
       const token = this.#take()
-      if (isWord(token)) {
-        if (!expectValue) throw new SelectorFault(`found '${token.text}', expected: ',' or ')'`)
+      if (isIdentifier(token)) {
+        if (!expectValue) throw new SelectorError(`found '${token.text}', expected: ',' or ')'`)
         values.add(token.text)
         expectValue = false
       } else if (token.kind === ',') {
@@ -273,7 +273,7 @@ class SelectorParser {
         if (expectValue) values.add('')
         return [...values].sort()
       } else {
-        throw new SelectorFault(`found '${token.text}', expected: ${expectValue ? "',', or identifier" : "',' or ')'"}`)
+        throw new SelectorError(`found '${token.text}', expected: ${expectValue ? "',', or identifier" : "',' or ')'"}`)
       }
     }
   }
@@ -282,7 +282,7 @@ class SelectorParser {
     const next = this.#peek()
     if (next.kind === 'end' || next.kind === ',') return ''
     const token = this.#take()
-    if (!isWord(token)) throw new SelectorFault(`found '${token.text}', expected: identifier`)
+    if (!isIdentifier(token)) throw new SelectorError(`found '${token.text}', expected: identifier`)
     return token.text
   }
 
@@ -298,16 +298,16 @@ class SelectorParser {
 }
 
 /** `in` and `notin` are identifiers wherever no operator is expected. */
-const isWord = (token: Token): boolean => token.kind === 'identifier' || token.kind === 'in' || token.kind === 'notin'
+const isIdentifier = (token: Token): boolean => token.kind === 'identifier' || token.kind === 'in' || token.kind === 'notin'
 
-function check(key: string, operator: LabelOperator, values: readonly string[]): void {
+function validateValues(key: string, operator: LabelOperator, values: readonly string[]): void {
   const errors: FieldError[] = []
   values.forEach((value, index) => {
     if ((operator === 'gt' || operator === 'lt') && !isInteger(value)) {
-      addFault(errors, () => invalid(at('values', index), value, "for 'Gt', 'Lt' operators, the value must be an integer"))
+      addError(errors, () => invalid(at('values', index), value, "for 'Gt', 'Lt' operators, the value must be an integer"))
     }
-    const faults = labelValueFaults(value)
-    if (faults.length > 0) addFault(errors, () => invalid(at(at('values', index), key), value, faults.join('; ')))
+    const messages = labelValueErrors(value)
+    if (messages.length > 0) addError(errors, () => invalid(at(at('values', index), key), value, messages.join('; ')))
   })
-  if (errors.length > 0) throw new SelectorFault(aggregateText(errors))
+  if (errors.length > 0) throw new SelectorError(aggregateText(errors))
 }

@@ -7,7 +7,7 @@
 
 import type { ApiObject, ManagedFieldsEntry, ObjectMeta } from './api-object.js'
 import { semanticEqual } from './equality.js'
-import { addFault, at, child, type FieldError, invalid, tooLong } from './field.js'
+import { addError, at, child, type FieldError, invalid, tooLong } from './field.js'
 import { deepEqual, setOwn, shallowCopy } from './meta.js'
 import { byteLength } from './names.js'
 import type { Schemas } from './schema.js'
@@ -18,8 +18,8 @@ import {
   emptySet,
   type FieldSet,
   isEmptySet,
-  ordered,
   readFieldSet,
+  sortFieldSet,
   union
 } from './structured-merge/index.js'
 import { withZeros } from './zeros.js'
@@ -33,7 +33,7 @@ export interface FieldManager {
   readonly reset?: FieldSet
 }
 
-export interface TypedBy {
+export interface ObjectSchemaRef {
   readonly schemas: Schemas
   readonly schemaName: string
 }
@@ -51,68 +51,76 @@ export function updateManagedFields(
   object: ApiObject,
   old: ApiObject | undefined,
   manager: FieldManager,
-  typed: TypedBy,
+  typed: ObjectSchemaRef,
   entries: ManagedFieldsEntry[] = old?.metadata.managedFields ?? []
 ): ManagedFieldsEntry[] {
   if (entries.length === 0) return old === undefined ? firstEntries(object, manager, typed) : entries
-  const { changed, gone } = changesOf(old ?? {}, withZeros(typed.schemas, typed.schemaName, object, false), typed, manager.reset)
-  if (isEmptySet(gone)) return entries
-  const gained = owned(changed)
-  const left = (entry: ManagedFieldsEntry) => (entry.apiVersion === manager.apiVersion ? lessened(entry, gone) : [entry])
-  if (isEmptySet(gained)) return entries.flatMap(left)
-  const made = entryOf(manager, 'Update', gained)
-  const mine = entries.find(entry => isSameManager(entry, made))
+  const { changed, lost } = changesOf(old ?? {}, withZeros(typed.schemas, typed.schemaName, object, false), typed, manager.reset)
+  if (isEmptySet(lost)) return entries
+  const gained = ownableFields(changed)
+  const withoutLost = (entry: ManagedFieldsEntry) => (entry.apiVersion === manager.apiVersion ? withoutLostFields(entry, lost) : [entry])
+  if (isEmptySet(gained)) return entries.flatMap(withoutLost)
+  const newEntry = entryOf(manager, 'Update', gained)
+  const ownEntry = entries.find(entry => isSameManager(entry, newEntry))
   // Fields that the manager gains are not removed first, so a manager that rewrites the same fields keeps the identical set object.
-  if (mine !== undefined) made.fieldsV1 = ordered(union(difference(mine.fieldsV1 ?? emptySet, difference(gone, gained)), gained))
-  return sorted(capped([...entries.filter(entry => entry !== mine).flatMap(left), made]))
+  if (ownEntry !== undefined)
+    newEntry.fieldsV1 = sortFieldSet(union(difference(ownEntry.fieldsV1 ?? emptySet, difference(lost, gained)), gained))
+  return sortEntries(capUpdateEntries([...entries.filter(entry => entry !== ownEntry).flatMap(withoutLost), newEntry]))
 }
 
-export interface Changes {
+export interface FieldChanges {
   /** The fields that were added or set to another value. */
   readonly changed: FieldSet
   /** The changed and the removed fields, all of which their previous owners lose. */
-  readonly gone: FieldSet
+  readonly lost: FieldSet
 }
 
 /**
  * Compares two states of an object in the same API version, ignoring managedFields and the fields in `reset`.
  * Server-side apply sets `isLiteral`.
  */
-export function changesOf(before: object, after: object, typed: TypedBy, reset = emptySet, isLiteral = false): Changes {
-  const { changed, removed } = compared(before, after, typed, skippedWith(reset).ofUpdate, isLiteral)
-  return { changed, gone: union(changed, removed) }
+export function changesOf(before: object, after: object, typed: ObjectSchemaRef, reset = emptySet, isLiteral = false): FieldChanges {
+  const { changed, removed } = compareObjects(before, after, typed, skippedWith(reset).onUpdate, isLiteral)
+  return { changed, lost: union(changed, removed) }
 }
 
-const compared = (before: object, after: object, { schemas, schemaName }: TypedBy, skipped: FieldSet, isLiteral = false): Comparison =>
+const compareObjects = (
+  before: object,
+  after: object,
+  { schemas, schemaName }: ObjectSchemaRef,
+  skipped: FieldSet,
+  isLiteral = false
+): Comparison =>
   compare(before as Record<string, unknown>, after as Record<string, unknown>, schemas.get(schemaName) ?? {}, schemas, skipped, isLiteral)
 
 /** Returns the entries of a new object, whose creator owns all its fields. */
-function firstEntries(object: ApiObject, manager: FieldManager, typed: TypedBy): ManagedFieldsEntry[] {
+function firstEntries(object: ApiObject, manager: FieldManager, typed: ObjectSchemaRef): ManagedFieldsEntry[] {
   // Fields that Go always writes, as null or empty, count as changed instead of added.
-  const gained = owned(compared({}, object, typed, skippedWith(manager.reset ?? emptySet).ofCreation).changed)
+  const gained = ownableFields(compareObjects({}, object, typed, skippedWith(manager.reset ?? emptySet).onCreate).changed)
   return isEmptySet(gained) ? [] : [entryOf(manager, 'Update', gained)]
 }
 
 /** The fields that are excluded from comparison. */
-interface Skipped {
-  readonly ofUpdate: FieldSet
-  readonly ofCreation: FieldSet
+interface SkippedFields {
+  readonly onUpdate: FieldSet
+  readonly onCreate: FieldSet
 }
 
-const skipped = new WeakMap<FieldSet, Skipped>() // This cache is keyed by the set of reset fields, which is a constant for each kind.
+/** This cache is keyed by the set of reset fields, which is a constant for each kind. */
+const skipped = new WeakMap<FieldSet, SkippedFields>()
 
-function skippedWith(reset: FieldSet): Skipped {
-  let known = skipped.get(reset)
-  if (known === undefined) {
-    known = { ofUpdate: union(reset, { 'f:metadata': { 'f:managedFields': {} } }), ofCreation: union(reset, identity) }
-    skipped.set(reset, known)
+function skippedWith(reset: FieldSet): SkippedFields {
+  let cached = skipped.get(reset)
+  if (cached === undefined) {
+    cached = { onUpdate: union(reset, { 'f:metadata': { 'f:managedFields': {} } }), onCreate: union(reset, identity) }
+    skipped.set(reset, cached)
   }
-  return known
+  return cached
 }
 
 /** Returns the entry without the given fields, or an empty list if no fields remain. */
-export function lessened(entry: ManagedFieldsEntry, gone: FieldSet): ManagedFieldsEntry[] {
-  const fieldsV1 = difference(entry.fieldsV1 ?? emptySet, gone)
+export function withoutLostFields(entry: ManagedFieldsEntry, lost: FieldSet): ManagedFieldsEntry[] {
+  const fieldsV1 = difference(entry.fieldsV1 ?? emptySet, lost)
   return isEmptySet(fieldsV1) ? [] : [fieldsV1 === entry.fieldsV1 ? entry : { ...entry, fieldsV1 }]
 }
 
@@ -132,7 +140,7 @@ export const isSameManager = (a: ManagedFieldsEntry, b: ManagedFieldsEntry): boo
   (a.operation === 'Apply' || a.apiVersion === b.apiVersion)
 
 /** Returns the object without managedFields, which have no owner themselves. */
-export function withoutEntries(object: ApiObject): Record<string, unknown> {
+export function withoutManagedFields(object: ApiObject): Record<string, unknown> {
   if (object.metadata.managedFields === undefined) return object as unknown as Record<string, unknown>
   const metadata: Record<string, unknown> = {}
   for (const name in object.metadata) if (name !== 'managedFields') setOwn(metadata, name, object.metadata[name as keyof ObjectMeta])
@@ -149,10 +157,10 @@ const identity: FieldSet = { 'f:apiVersion': {}, 'f:kind': {}, 'f:metadata': uno
 const unowned = union(identity, { 'f:metadata': {} })
 
 /** Returns the subset of the fields that can have an owner. */
-export const owned = (fields: FieldSet): FieldSet => difference(fields, unowned)
+export const ownableFields = (fields: FieldSet): FieldSet => difference(fields, unowned)
 
 /** Sorts entries by operation, time and manager name, as upstream does. */
-export const sorted = (entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] => (entries.length < 2 ? entries : entries.sort(byRank))
+export const sortEntries = (entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] => (entries.length < 2 ? entries : entries.sort(byRank))
 
 const byRank = (a: ManagedFieldsEntry, b: ManagedFieldsEntry): number =>
   byText(a.operation ?? 'Update', b.operation ?? 'Update') ||
@@ -164,14 +172,14 @@ const byRank = (a: ManagedFieldsEntry, b: ManagedFieldsEntry): number =>
 const byText = (a = '', b = ''): number => (a === b ? 0 : a < b ? -1 : 1)
 
 /** Merges the oldest Update entries beyond the limit into one entry per API version. */
-function capped(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
+function capUpdateEntries(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   if (entries.length <= updateManagersMax) return entries
   const updates = entries.filter(entry => entry.operation === 'Update')
   let excess = updates.length - updateManagersMax
   if (excess <= 0) return entries
   const merged = new Set<ManagedFieldsEntry>()
   const ancient = new Map<string, ManagedFieldsEntry>()
-  for (const entry of sorted(updates)) {
+  for (const entry of sortEntries(updates)) {
     if (excess <= 0) break
     const { apiVersion = '', time = '', fieldsV1 = {} } = entry
     const first = ancient.get(apiVersion)
@@ -179,7 +187,7 @@ function capped(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
       apiVersion,
       first === undefined
         ? entry
-        : entryOf({ manager: 'ancient-changes', apiVersion, time }, 'Update', ordered(union(first.fieldsV1 ?? {}, fieldsV1)))
+        : entryOf({ manager: 'ancient-changes', apiVersion, time }, 'Update', sortFieldSet(union(first.fieldsV1 ?? {}, fieldsV1)))
     )
     merged.add(entry)
     if (first !== undefined) excess--
@@ -191,20 +199,21 @@ function capped(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
  * Returns the entries to use when a client's update includes managedFields. Valid entries replace the live ones, `[{}]`
  * clears them, and invalid entries are ignored.
  */
-export function statedEntries(stated: ManagedFieldsEntry[] | undefined, live: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
-  if (stated === undefined || deepEqual(stated, live)) return live
-  if (stated.length === 0 || (stated.length === 1 && Object.values(stated[0] as object).every(value => value === ''))) return []
-  if (entriesFault(stated) !== undefined) return live
-  const read = new Map<string, ManagedFieldsEntry>() // The last entry of each manager wins.
-  for (const entry of stated) read.set(managerOf(entry), { ...entry, fieldsV1: ordered(readFieldSet(entry.fieldsV1 ?? {}) ?? {}) })
-  return sorted([...read.values()].filter(entry => !isEmptySet(entry.fieldsV1 ?? {})))
+export function resolveRequestedEntries(requested: ManagedFieldsEntry[] | undefined, live: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
+  if (requested === undefined || deepEqual(requested, live)) return live
+  if (requested.length === 0 || (requested.length === 1 && Object.values(requested[0] as object).every(value => value === ''))) return []
+  if (checkManagedFieldsEntries(requested) !== undefined) return live
+  const byManager = new Map<string, ManagedFieldsEntry>() // The last entry of each manager wins.
+  for (const entry of requested)
+    byManager.set(managerKeyOf(entry), { ...entry, fieldsV1: sortFieldSet(readFieldSet(entry.fieldsV1 ?? {}) ?? {}) })
+  return sortEntries([...byManager.values()].filter(entry => !isEmptySet(entry.fieldsV1 ?? {})))
 }
 
-const managerOf = ({ manager = '', operation, apiVersion, subresource = '' }: ManagedFieldsEntry): string =>
+const managerKeyOf = ({ manager = '', operation, apiVersion, subresource = '' }: ManagedFieldsEntry): string =>
   JSON.stringify([manager, operation, subresource, operation === 'Apply' ? '' : apiVersion])
 
 /** Returns upstream's error message if entries from a client cannot be decoded. */
-export function entriesFault(entries: readonly ManagedFieldsEntry[]): string | undefined {
+export function checkManagedFieldsEntries(entries: readonly ManagedFieldsEntry[]): string | undefined {
   for (const [index, { operation, apiVersion, fieldsType, fieldsV1 }] of entries.entries()) {
     if (operation !== 'Apply' && operation !== 'Update') return 'operation must be `Apply` or `Update`'
     if (!apiVersion) return 'apiVersion must not be empty'
@@ -219,51 +228,51 @@ export function entriesFault(entries: readonly ManagedFieldsEntry[]): string | u
  * Restores the old entries if only their times differ, which makes the write a no-op. This happens when admission or
  * defaulting reverts the client's change.
  */
-export function keepTimes(object: ApiObject, old: ApiObject): void {
+export function keepTimesIfUnchanged(object: ApiObject, old: ApiObject): void {
   const { managedFields: entries } = object.metadata
   const { managedFields: before } = old.metadata
   if (entries === undefined || before === undefined || entries.length !== before.length) return
-  if (entries.every((entry, index) => entry.time === before[index]?.time) || !isSameBesideEntries(object, old)) return
+  if (entries.every((entry, index) => entry.time === before[index]?.time) || !isSameExceptManagedFields(object, old)) return
   // As in upstream, the write does count as a change if the new time reorders the entries.
   const isSame = (entry: ManagedFieldsEntry, index: number): boolean => deepEqual({ ...entry, time: '' }, { ...before[index], time: '' })
   if (entries.every(isSame)) object.metadata.managedFields = before
 }
 
 /** Metadata is compared last, because it is the slowest to compare and most writes change something else. */
-function isSameBesideEntries(object: ApiObject, old: ApiObject): boolean {
+function isSameExceptManagedFields(object: ApiObject, old: ApiObject): boolean {
   for (const name of Object.keys(object) as (keyof ApiObject)[]) {
     if (name !== 'metadata' && !semanticEqual(object[name], old[name])) return false
   }
-  return semanticEqual(withoutEntries(object), withoutEntries(old))
+  return semanticEqual(withoutManagedFields(object), withoutManagedFields(old))
 }
 
 export function validateManagedFields(entries: readonly ManagedFieldsEntry[], path: string): FieldError[] {
-  const faults: FieldError[] = []
+  const errors: FieldError[] = []
   for (const [index, { manager = '', subresource = '' }] of entries.entries()) {
-    validateFieldManager(manager, child(at(path, index), 'manager'), faults)
+    validateFieldManager(manager, child(at(path, index), 'manager'), errors)
     if (byteLength(subresource) <= subresourceBytesMax) continue
-    addFault(faults, () => tooLong(child(at(path, index), 'subresource'), subresourceBytesMax))
+    addError(errors, () => tooLong(child(at(path, index), 'subresource'), subresourceBytesMax))
   }
-  return faults
+  return errors
 }
 
 const plainAgent = /^[ -.0-~]{1,128}$/ // This fast path matches nearly all manager names.
 /** Matches the characters that Go's unicode.IsPrint rejects. */
 const unprintable = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu
 
-/** Appends any errors to `faults` and returns that list. */
-export function validateFieldManager(manager: string, path: string, faults: FieldError[] = []): FieldError[] {
-  if (plainAgent.test(manager)) return faults
-  if (byteLength(manager) > managerBytesMax) addFault(faults, () => tooLong(path, managerBytesMax))
+/** Appends any errors to `errors` and returns that list. */
+export function validateFieldManager(manager: string, path: string, errors: FieldError[] = []): FieldError[] {
+  if (plainAgent.test(manager)) return errors
+  if (byteLength(manager) > managerBytesMax) addError(errors, () => tooLong(path, managerBytesMax))
   for (const { 0: character, index } of manager.matchAll(unprintable)) {
     const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
-    addFault(faults, () => invalid(path, manager, `invalid character U+${code} (at position ${byteLength(manager.slice(0, index))})`))
+    addError(errors, () => invalid(path, manager, `invalid character U+${code} (at position ${byteLength(manager.slice(0, index))})`))
   }
-  return faults
+  return errors
 }
 
 /** Derives the default field manager from a User-Agent: the printable characters before the first slash. */
-export function managerOfAgent(agent: string): string {
+export function managerFromUserAgent(agent: string): string {
   if (plainAgent.test(agent)) return agent
   let name = ''
   for (const character of (agent.split('/')[0] as string).replaceAll(unprintable, '')) {

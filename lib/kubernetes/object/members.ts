@@ -9,15 +9,15 @@ const backslash = 0x5c
 const comma = 0x2c
 const colon = 0x3a
 const space = 0x20
-const opening = 0x7b
-const closing = 0x7d
-const openingList = 0x5b
-const closingList = 0x5d
+const openBrace = 0x7b
+const closeBrace = 0x7d
+const openBracket = 0x5b
+const closeBracket = 0x5d
 const letterN = 0x6e
 
 const decoder = new TextDecoder()
 
-export class Members {
+export class JsonMembers {
   readonly bytes: Uint8Array
   /** Two offsets per member: the start of its name and the end of its value. */
   readonly #ranges: readonly number[]
@@ -43,7 +43,7 @@ export class Members {
 
   valueFrom(member: number): number {
     const { bytes } = this
-    let at = endOfText(bytes, this.from(member)) + 1
+    let at = endOfString(bytes, this.from(member)) + 1
     while (bytes[at] === colon || (bytes[at] as number) <= space) at++
     return at
   }
@@ -79,7 +79,7 @@ export class Members {
   }
 
   isObject(member: number): boolean {
-    return this.bytes[this.valueFrom(member)] === opening
+    return this.bytes[this.valueFrom(member)] === openBrace
   }
 
   isNull(member: number): boolean {
@@ -92,15 +92,18 @@ export class Members {
   }
 
   /** Returns whether two members have the same bytes in name and value. A missing member (-1) equals only another missing member. */
-  isSame(member: number, other: Members, its: number): boolean {
-    if (member < 0 || its < 0) return member === its
+  isSame(member: number, other: JsonMembers, otherMember: number): boolean {
+    if (member < 0 || otherMember < 0) return member === otherMember
     const length = this.to(member) - this.from(member)
-    return length === other.to(its) - other.from(its) && isSameAt(this.bytes, this.from(member), other.bytes, other.from(its), length)
+    return (
+      length === other.to(otherMember) - other.from(otherMember) &&
+      isSameAt(this.bytes, this.from(member), other.bytes, other.from(otherMember), length)
+    )
   }
 
-  hasSameName(member: number, other: Members, its: number): boolean {
+  hasSameName(member: number, other: JsonMembers, otherMember: number): boolean {
     const from = this.from(member)
-    return isSameAt(this.bytes, from, other.bytes, other.from(its), endOfText(this.bytes, from) + 1 - from)
+    return isSameAt(this.bytes, from, other.bytes, other.from(otherMember), endOfString(this.bytes, from) + 1 - from)
   }
 }
 
@@ -116,10 +119,10 @@ function rangesIn(bytes: Uint8Array): number[] {
     if (byte === quote) {
       if (depth === 1 && outer === 0) outer = ranges.push(at, bytes.length) - 1
       else if (depth === 2 && inner === 0 && isInObject) inner = ranges.push(at, bytes.length) - 1
-      at = endOfText(bytes, at)
-    } else if (byte === opening || byte === openingList) {
-      if (++depth === 2) isInObject = byte === opening
-    } else if (byte === comma || byte === closing || byte === closingList) {
+      at = endOfString(bytes, at)
+    } else if (byte === openBrace || byte === openBracket) {
+      if (++depth === 2) isInObject = byte === openBrace
+    } else if (byte === comma || byte === closeBrace || byte === closeBracket) {
       if (depth === 2 && inner > 0) {
         ranges[inner] = at
         inner = 0
@@ -134,7 +137,7 @@ function rangesIn(bytes: Uint8Array): number[] {
 }
 
 /** Returns the offset of the closing quote of the string that starts at `start`. */
-function endOfText(bytes: Uint8Array, start: number): number {
+function endOfString(bytes: Uint8Array, start: number): number {
   const { length } = bytes
   for (let at = start + 1; at < length; at++) {
     const byte = bytes[at]

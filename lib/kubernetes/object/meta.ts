@@ -3,13 +3,13 @@
 import { setOwn } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
 import type { ApiObject, ObjectMeta, OwnerReference } from './api-object.js'
-import { addFault, at, child, type FieldError, forbidden, invalid, required, tooLong } from './field.js'
+import { addError, at, child, type FieldError, forbidden, invalid, required, tooLong } from './field.js'
 import { validateLabels } from './labels.js'
-import { annotationBytesMax, byteLength, labelName, qualifiedNameFaults } from './names.js'
+import { annotationBytesMax, byteLength, labelName, qualifiedNameErrors } from './names.js'
 import { parseTime } from './timestamp.js'
 
-export const immutableFault = 'field is immutable'
-const emptyFault = 'must not be empty'
+export const immutableMessage = 'field is immutable'
+const emptyMessage = 'must not be empty'
 
 /** Equality of JSON values. A property whose value is undefined counts as absent. */
 export function deepEqual(a: unknown, b: unknown): boolean {
@@ -31,8 +31,8 @@ export function cloneJson<T>(value: T): T {
   if (Array.isArray(value)) return value.map(cloneJson) as T
   const copy: Record<string, unknown> = {}
   for (const name in value) {
-    const part = value[name]
-    setOwn(copy, name, typeof part === 'object' ? cloneJson(part) : part)
+    const item = value[name]
+    setOwn(copy, name, typeof item === 'object' ? cloneJson(item) : item)
   }
   return copy as T
 }
@@ -74,30 +74,32 @@ export const isBeingDeleted = (object: ApiObject): boolean => object.metadata.de
 export interface MetadataRule {
   readonly namespaced: boolean
   readonly gates?: Gates | undefined
-  nameFaults(name: string, isPrefix: boolean): readonly string[]
+  nameErrors(name: string, isPrefix: boolean): readonly string[]
 }
 
 /** Validates the metadata of a new object, after its name has been generated (upstream's ValidateObjectMeta). */
 export function validateMetadata(meta: ObjectMeta, rule: MetadataRule, path = 'metadata'): FieldError[] {
-  const errors = validateNames(meta, rule.nameFaults, path)
+  const errors = validateNames(meta, rule.nameErrors, path)
   if (rule.namespaced) {
-    if (meta.namespace === undefined || meta.namespace === '') addFault(errors, () => required(child(path, 'namespace')))
+    if (meta.namespace === undefined || meta.namespace === '') addError(errors, () => required(child(path, 'namespace')))
     else
-      for (const fault of labelName(meta.namespace, false)) addFault(errors, () => invalid(child(path, 'namespace'), meta.namespace, fault))
+      for (const message of labelName(meta.namespace, false))
+        addError(errors, () => invalid(child(path, 'namespace'), meta.namespace, message))
   } else if (meta.namespace !== undefined && meta.namespace !== '') {
-    addFault(errors, () => forbidden(child(path, 'namespace'), 'not allowed on this type'))
+    addError(errors, () => forbidden(child(path, 'namespace'), 'not allowed on this type'))
   }
   return [...errors, ...validateCommon(meta, path, rule.gates)]
 }
 
-export function validateNames(meta: ObjectMeta, nameFaults: MetadataRule['nameFaults'], path = 'metadata'): FieldError[] {
+export function validateNames(meta: ObjectMeta, nameErrors: MetadataRule['nameErrors'], path = 'metadata'): FieldError[] {
   const errors: FieldError[] = []
   const { name, generateName } = meta
   if (generateName !== undefined && generateName !== '') {
-    for (const fault of nameFaults(generateName, true)) addFault(errors, () => invalid(child(path, 'generateName'), generateName, fault))
+    for (const message of nameErrors(generateName, true))
+      addError(errors, () => invalid(child(path, 'generateName'), generateName, message))
   }
-  if (name === undefined || name === '') addFault(errors, () => required(child(path, 'name'), 'name or generateName is required'))
-  else for (const fault of nameFaults(name, false)) addFault(errors, () => invalid(child(path, 'name'), name, fault))
+  if (name === undefined || name === '') addError(errors, () => required(child(path, 'name'), 'name or generateName is required'))
+  else for (const message of nameErrors(name, false)) addError(errors, () => invalid(child(path, 'name'), name, message))
   return errors
 }
 
@@ -114,20 +116,20 @@ export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, gates?
         .map(name => JSON.stringify(name))
         .join(', ')}}`
       const detail = `no new finalizers can be added if the object is being deleted, found new finalizers ${names}`
-      addFault(errors, () => forbidden(child(path, 'finalizers'), detail))
+      addError(errors, () => forbidden(child(path, 'finalizers'), detail))
     }
   }
   if (meta.resourceVersion === undefined || meta.resourceVersion === '') {
-    addFault(errors, () => invalid(child(path, 'resourceVersion'), '', 'must be specified for an update'))
+    addError(errors, () => invalid(child(path, 'resourceVersion'), '', 'must be specified for an update'))
   }
   if ((meta.generation ?? 0) < (old.generation ?? 0)) {
-    addFault(errors, () => invalid(child(path, 'generation'), meta.generation ?? 0, 'must not be decremented'))
+    addError(errors, () => invalid(child(path, 'generation'), meta.generation ?? 0, 'must not be decremented'))
   }
   for (const field of ['name', 'namespace', 'uid'] as const) {
-    if ((meta[field] ?? '') !== (old[field] ?? '')) addFault(errors, () => invalid(child(path, field), meta[field] ?? '', immutableFault))
+    if ((meta[field] ?? '') !== (old[field] ?? '')) addError(errors, () => invalid(child(path, field), meta[field] ?? '', immutableMessage))
   }
   for (const field of ['creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds'] as const) {
-    if (!sameTime(meta[field], old[field])) addFault(errors, () => invalid(child(path, field), meta[field], immutableFault))
+    if (!sameTime(meta[field], old[field])) addError(errors, () => invalid(child(path, field), meta[field], immutableMessage))
   }
   return [...errors, ...validateCommon(meta, path, gates)]
 }
@@ -152,29 +154,29 @@ export function validateAnnotations(annotations: Readonly<Record<string, string>
   const errors: FieldError[] = []
   let bytes = 0
   for (const [key, value] of Object.entries(annotations ?? {})) {
-    for (const fault of qualifiedNameFaults(key.toLowerCase())) addFault(errors, () => invalid(path, key, fault))
+    for (const message of qualifiedNameErrors(key.toLowerCase())) addError(errors, () => invalid(path, key, message))
     bytes += byteLength(key) + byteLength(value)
   }
-  if (bytes > annotationBytesMax) addFault(errors, () => tooLong(path, annotationBytesMax))
+  if (bytes > annotationBytesMax) addError(errors, () => tooLong(path, annotationBytesMax))
   return errors
 }
 
 function validateCommon(meta: ObjectMeta, path: string, gates: Gates | undefined): FieldError[] {
   const errors: FieldError[] = []
   if ((meta.generation ?? 0) < 0) {
-    addFault(errors, () => invalid(child(path, 'generation'), meta.generation, 'must be greater than or equal to 0'))
+    addError(errors, () => invalid(child(path, 'generation'), meta.generation, 'must be greater than or equal to 0'))
   }
-  const add = (fault: FieldError): void => addFault(errors, () => fault)
+  const add = (error: FieldError): void => addError(errors, () => error)
   const { labels, annotations, ownerReferences } = meta
   if (labels !== undefined) validateLabels(labels, child(path, 'labels')).forEach(add)
   if (annotations !== undefined) validateAnnotations(annotations, child(path, 'annotations')).forEach(add)
   if (ownerReferences !== undefined) validateOwnerReferences(ownerReferences, child(path, 'ownerReferences'), gates).forEach(add)
   for (const finalizer of meta.finalizers ?? []) {
-    for (const fault of qualifiedNameFaults(finalizer)) addFault(errors, () => invalid(child(path, 'finalizers'), finalizer, fault))
+    for (const message of qualifiedNameErrors(finalizer)) addError(errors, () => invalid(child(path, 'finalizers'), finalizer, message))
   }
   if (meta.finalizers?.includes('orphan') && meta.finalizers.includes('foregroundDeletion')) {
     const detail = 'finalizer orphan and foregroundDeletion cannot be both set'
-    addFault(errors, () => invalid(child(path, 'finalizers'), meta.finalizers, detail))
+    addError(errors, () => invalid(child(path, 'finalizers'), meta.finalizers, detail))
   }
   return errors
 }
@@ -184,20 +186,22 @@ function validateOwnerReferences(references: readonly OwnerReference[], path: st
   const errors: FieldError[] = []
   let controller: string | undefined
   for (const [index, reference] of references.entries()) {
-    const place = isIndexed ? at(path, index) : path
+    const referencePath = isIndexed ? at(path, index) : path
     const parts = reference.apiVersion?.split('/') ?? []
     const version = parts.length > 2 ? '' : (parts.at(-1) ?? '')
-    if (isIndexed && !reference.apiVersion) addFault(errors, () => required(child(place, 'apiVersion'), emptyFault))
+    if (isIndexed && !reference.apiVersion) addError(errors, () => required(child(referencePath, 'apiVersion'), emptyMessage))
     else if (version === '') {
-      const detail = isIndexed ? 'must be <group>/<version> or <version>' : `version ${emptyFault}`
-      addFault(errors, () => invalid(child(place, 'apiVersion'), reference.apiVersion ?? '', detail))
+      const detail = isIndexed ? 'must be <group>/<version> or <version>' : `version ${emptyMessage}`
+      addError(errors, () => invalid(child(referencePath, 'apiVersion'), reference.apiVersion ?? '', detail))
     }
     for (const field of ['kind', 'name', 'uid'] as const) {
       if (reference[field]) continue
-      addFault(errors, () => (isIndexed ? required(child(place, field), emptyFault) : invalid(child(place, field), '', emptyFault)))
+      addError(errors, () =>
+        isIndexed ? required(child(referencePath, field), emptyMessage) : invalid(child(referencePath, field), '', emptyMessage)
+      )
     }
     if (reference.apiVersion === 'v1' && reference.kind === 'Event') {
-      addFault(errors, () => invalid(place, reference, '/v1, Kind=Event is disallowed from being an owner'))
+      addError(errors, () => invalid(referencePath, reference, '/v1, Kind=Event is disallowed from being an owner'))
     }
     if (reference.controller !== true) continue
     const name = `${reference.kind ?? ''}/${reference.name ?? ''}`
@@ -206,7 +210,7 @@ function validateOwnerReferences(references: readonly OwnerReference[], path: st
       continue
     }
     const detail = `Only one reference can have Controller set to true. Found "true" in references for ${controller} and ${name}`
-    addFault(errors, () => invalid(path, references, detail))
+    addError(errors, () => invalid(path, references, detail))
   }
   return errors
 }
@@ -218,9 +222,9 @@ function sameTime(a: string | number | undefined, b: string | number | undefined
 }
 
 /** Returns a copy of a JSON value with the keys of its maps sorted, as Go writes them. */
-export function withSortedNames(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withSortedNames)
+export function withSortedKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedKeys)
   if (!isMap(value)) return value
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
-  return Object.fromEntries(entries.map(([name, part]) => [name, withSortedNames(part)]))
+  return Object.fromEntries(entries.map(([name, item]) => [name, withSortedKeys(item)]))
 }

@@ -6,7 +6,7 @@
 
 export type NameCheck = (text: string) => readonly string[]
 
-const none: readonly string[] = []
+const noErrors: readonly string[] = []
 
 export const annotationBytesMax = 256 * 1024
 export const labelValueBytesMax = 63
@@ -53,166 +53,166 @@ export function byteLength(text: string): number {
 }
 
 // Upstream's message says characters, although the limit is in bytes.
-export const maxBytesFault = (max: number): string => `must be no more than ${max} characters`
+export const maxBytesMessage = (max: number): string => `must be no more than ${max} characters`
 
-export const rangeFault = (low: number, high: number): string => `must be between ${low} and ${high}, inclusive`
+export const rangeMessage = (low: number, high: number): string => `must be between ${low} and ${high}, inclusive`
 
-export function dns1123LabelFaults(text: string): readonly string[] {
-  if (text.length <= dnsLabelBytesMax && dns1123Label.test(text)) return none
-  const faults = lengthFaults(text, dnsLabelBytesMax)
-  if (dns1123Label.test(text)) return faults
-  if (isSubdomain(text)) faults.push('must not contain dots')
+export function dns1123LabelErrors(text: string): readonly string[] {
+  if (text.length <= dnsLabelBytesMax && dns1123Label.test(text)) return noErrors
+  const errors = lengthErrors(text, dnsLabelBytesMax)
+  if (dns1123Label.test(text)) return errors
+  if (isSubdomain(text)) errors.push('must not contain dots')
   else {
     const rule =
       "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character"
-    faults.push(regexFault(rule, dns1123LabelFormat, 'my-name', '123-abc'))
+    errors.push(regexMessage(rule, dns1123LabelFormat, 'my-name', '123-abc'))
   }
-  return faults
+  return errors
 }
 
-export function dns1123SubdomainFaults(text: string): readonly string[] {
-  if (text.length <= dnsSubdomainBytesMax && dns1123Subdomain.test(text)) return none
-  const faults = lengthFaults(text, dnsSubdomainBytesMax)
+export function dns1123SubdomainErrors(text: string): readonly string[] {
+  if (text.length <= dnsSubdomainBytesMax && dns1123Subdomain.test(text)) return noErrors
+  const errors = lengthErrors(text, dnsSubdomainBytesMax)
   if (!isSubdomain(text)) {
     const rule =
       "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character"
-    faults.push(regexFault(rule, dns1123SubdomainFormat, 'example.com'))
+    errors.push(regexMessage(rule, dns1123SubdomainFormat, 'example.com'))
   }
-  return faults
+  return errors
 }
 
 /** Validates a wildcard domain such as `*.example.com`. */
-export function wildcardDomainFaults(text: string): readonly string[] {
+export function wildcardDomainErrors(text: string): readonly string[] {
   const isWildcard = text.startsWith('*.') && isSubdomain(text.slice(2))
-  if (text.length <= dnsSubdomainBytesMax && isWildcard) return none
-  const faults = lengthFaults(text, dnsSubdomainBytesMax)
+  if (text.length <= dnsSubdomainBytesMax && isWildcard) return noErrors
+  const errors = lengthErrors(text, dnsSubdomainBytesMax)
   if (!isWildcard) {
     const rule =
       "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, which must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character"
-    faults.push(regexFault(rule, `\\*\\.${dns1123SubdomainFormat}`, '*.example.com'))
+    errors.push(regexMessage(rule, `\\*\\.${dns1123SubdomainFormat}`, '*.example.com'))
   }
-  return faults
+  return errors
 }
 
 /** Validates a DNS search domain of a pod, whose labels may start with an underscore. */
-export function searchDomainFaults(text: string): readonly string[] {
-  if (text.length <= dnsSubdomainBytesMax && subdomainWithUnderscore.test(text)) return none
-  const faults = lengthFaults(text, dnsSubdomainBytesMax)
+export function searchDomainErrors(text: string): readonly string[] {
+  if (text.length <= dnsSubdomainBytesMax && subdomainWithUnderscore.test(text)) return noErrors
+  const errors = lengthErrors(text, dnsSubdomainBytesMax)
   if (text.length > dnsSubdomainBytesMax || !subdomainWithUnderscore.test(text)) {
     const rule =
       "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', and must start and end with an alphanumeric character"
     const format = `${dns1123LabelWithUnderscoreFormat}(\\.${dns1123LabelWithUnderscoreFormat})*`
-    faults.push(regexFault(rule, format, 'example.com'))
+    errors.push(regexMessage(rule, format, 'example.com'))
   }
-  return faults
+  return errors
 }
 
-export function dns1035LabelFaults(text: string): readonly string[] {
-  if (text.length <= dnsLabelBytesMax && dns1035Label.test(text)) return none
-  const faults = lengthFaults(text, dnsLabelBytesMax)
+export function dns1035LabelErrors(text: string): readonly string[] {
+  if (text.length <= dnsLabelBytesMax && dns1035Label.test(text)) return noErrors
+  const errors = lengthErrors(text, dnsLabelBytesMax)
   if (!dns1035Label.test(text)) {
     const rule =
       "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and end with an alphanumeric character"
-    faults.push(regexFault(rule, dns1035LabelFormat, 'my-name', 'abc-123'))
+    errors.push(regexMessage(rule, dns1035LabelFormat, 'my-name', 'abc-123'))
   }
-  return faults
+  return errors
 }
 
 /**
  * Validates the form `[prefix/]name`. It applies to label keys, lower-cased annotation keys, finalizers, condition
  * types and resource names.
  */
-export function qualifiedNameFaults(text: string): readonly string[] {
+export function qualifiedNameErrors(text: string): readonly string[] {
   const slash = text.indexOf('/')
   if (text.length - slash - 1 <= labelValueBytesMax) {
-    if (slash < 0 ? qualifiedName.test(text) : slash <= dnsSubdomainBytesMax && prefixedName.test(text)) return none
+    if (slash < 0 ? qualifiedName.test(text) : slash <= dnsSubdomainBytesMax && prefixedName.test(text)) return noErrors
   }
   const rule = "must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"
-  const faults: string[] = []
+  const errors: string[] = []
   const parts = text.split('/')
   if (parts.length > 2) {
-    const whole = regexFault(`a qualified name ${rule}`, qualifiedNameFormat, 'MyName', 'my.name', '123-abc')
-    return [`${whole} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`]
+    const message = regexMessage(`a qualified name ${rule}`, qualifiedNameFormat, 'MyName', 'my.name', '123-abc')
+    return [`${message} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`]
   }
   const name = parts[parts.length - 1] as string
   if (parts.length === 2) {
     const prefix = parts[0] as string
-    if (prefix === '') faults.push('prefix part must be non-empty')
-    else faults.push(...dns1123SubdomainFaults(prefix).map(fault => `prefix part ${fault}`))
+    if (prefix === '') errors.push('prefix part must be non-empty')
+    else errors.push(...dns1123SubdomainErrors(prefix).map(error => `prefix part ${error}`))
   }
-  if (name === '') faults.push('name part must be non-empty')
-  else faults.push(...lengthFaults(name, labelValueBytesMax).map(fault => `name part ${fault}`))
+  if (name === '') errors.push('name part must be non-empty')
+  else errors.push(...lengthErrors(name, labelValueBytesMax).map(error => `name part ${error}`))
   if (!qualifiedName.test(name)) {
-    faults.push(`name part ${regexFault(rule, qualifiedNameFormat, 'MyName', 'my.name', '123-abc')}`)
+    errors.push(`name part ${regexMessage(rule, qualifiedNameFormat, 'MyName', 'my.name', '123-abc')}`)
   }
-  return faults
+  return errors
 }
 
-export function labelValueFaults(text: string): readonly string[] {
-  if (text === '' || (text.length <= labelValueBytesMax && qualifiedName.test(text))) return none
-  const faults = lengthFaults(text, labelValueBytesMax)
+export function labelValueErrors(text: string): readonly string[] {
+  if (text === '' || (text.length <= labelValueBytesMax && qualifiedName.test(text))) return noErrors
+  const errors = lengthErrors(text, labelValueBytesMax)
   if (text !== '' && !qualifiedName.test(text)) {
     const rule =
       "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"
-    faults.push(regexFault(rule, labelValueFormat, 'MyValue', 'my_value', '12345'))
+    errors.push(regexMessage(rule, labelValueFormat, 'MyValue', 'my_value', '12345'))
   }
-  return faults
+  return errors
 }
 
 /** Validates a key of a ConfigMap or Secret. */
-export function configKeyFaults(text: string): readonly string[] {
-  if (text.length <= dnsSubdomainBytesMax && configKey.test(text) && !text.startsWith('..') && text !== '.') return none
-  const faults = lengthFaults(text, dnsSubdomainBytesMax)
+export function configKeyErrors(text: string): readonly string[] {
+  if (text.length <= dnsSubdomainBytesMax && configKey.test(text) && !text.startsWith('..') && text !== '.') return noErrors
+  const errors = lengthErrors(text, dnsSubdomainBytesMax)
   if (!configKey.test(text)) {
     const rule = "a valid config key must consist of alphanumeric characters, '-', '_' or '.'"
-    faults.push(regexFault(rule, configKeyFormat, 'key.name', 'KEY_NAME', 'key-name'))
+    errors.push(regexMessage(rule, configKeyFormat, 'key.name', 'KEY_NAME', 'key-name'))
   }
-  if (text === '.') faults.push("must not be '.'")
-  else if (text === '..') faults.push("must not be '..'")
-  else if (text.startsWith('..')) faults.push("must not start with '..'")
-  return faults
+  if (text === '.') errors.push("must not be '.'")
+  else if (text === '..') errors.push("must not be '..'")
+  else if (text.startsWith('..')) errors.push("must not start with '..'")
+  return errors
 }
 
 /** Allows any printable ASCII character except '='. This is upstream's relaxed rule, which is generally available since 1.34. */
-export function envNameFaults(text: string): readonly string[] {
+export function envNameErrors(text: string): readonly string[] {
   if (text === '') return ['environment variable name must be non-empty']
-  if (envName.test(text)) return none
+  if (envName.test(text)) return noErrors
   return ["a valid environment variable name must consist only of printable ASCII characters other than '='"]
 }
 
-export function portNameFaults(text: string): readonly string[] {
-  const faults = lengthFaults(text, 15)
-  if (!portName.test(text)) faults.push('must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)')
-  if (!/[a-z]/.test(text)) faults.push('must contain at least one letter (a-z)')
-  if (text.includes('--')) faults.push('must not contain consecutive hyphens')
-  if (text.startsWith('-') || text.endsWith('-')) faults.push('must not begin or end with a hyphen')
-  return faults
+export function portNameErrors(text: string): readonly string[] {
+  const errors = lengthErrors(text, 15)
+  if (!portName.test(text)) errors.push('must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)')
+  if (!/[a-z]/.test(text)) errors.push('must contain at least one letter (a-z)')
+  if (text.includes('--')) errors.push('must not contain consecutive hyphens')
+  if (text.startsWith('-') || text.endsWith('-')) errors.push('must not begin or end with a hyphen')
+  return errors
 }
 
-export const portFaults = (port: number): readonly string[] => (port >= 1 && port <= 65535 ? none : [rangeFault(1, 65535)])
+export const portNumberErrors = (port: number): readonly string[] => (port >= 1 && port <= 65535 ? noErrors : [rangeMessage(1, 65535)])
 
-export function percentFaults(text: string): readonly string[] {
-  if (percent.test(text)) return none
-  return [regexFault("a valid percent string must be a numeric string followed by an ending '%'", percentFormat, '1%', '93%')]
+export function percentErrors(text: string): readonly string[] {
+  if (percent.test(text)) return noErrors
+  return [regexMessage("a valid percent string must be a numeric string followed by an ending '%'", percentFormat, '1%', '93%')]
 }
 
-export function httpHeaderFaults(text: string): readonly string[] {
-  if (httpHeader.test(text)) return none
-  return [regexFault("a valid HTTP header must consist of alphanumeric characters or '-'", httpHeaderFormat, 'X-Header-Name')]
+export function httpHeaderErrors(text: string): readonly string[] {
+  if (httpHeader.test(text)) return noErrors
+  return [regexMessage("a valid HTTP header must consist of alphanumeric characters or '-'", httpHeaderFormat, 'X-Header-Name')]
 }
 
 const conditionReason = /^[A-Za-z](?:[A-Za-z0-9_,:]*[A-Za-z0-9_])?$/
 
-export function conditionReasonFaults(text: string): readonly string[] {
-  if (conditionReason.test(text)) return none
+export function conditionReasonErrors(text: string): readonly string[] {
+  if (conditionReason.test(text)) return noErrors
   const rule =
     "a condition reason must start with alphabetic character, optionally followed by a string of alphanumeric characters or '_,:', and must end with an alphanumeric character or '_'"
   const examples = ['my_name', 'MY_NAME', 'MyName', 'ReasonA,ReasonB', 'ReasonA:ReasonB']
-  return [regexFault(rule, '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?', ...examples)]
+  return [regexMessage(rule, '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?', ...examples)]
 }
 
 /** Validates a single URL path segment. This is the rule for kinds whose names need not be DNS names. */
-export function pathSegmentFaults(text: string, isPrefix: boolean): string[] {
+export function pathSegmentErrors(text: string, isPrefix: boolean): string[] {
   if (!isPrefix && (text === '.' || text === '..')) return [`may not be '${text}'`]
   return ['/', '%'].filter(illegal => text.includes(illegal)).map(illegal => `may not contain '${illegal}'`)
 }
@@ -227,15 +227,15 @@ export const nameRule =
   (name: string, isPrefix: boolean): readonly string[] =>
     check(isPrefix && name.length > 1 && name.endsWith('-') ? `${name.slice(0, -2)}a` : name)
 
-export const subdomainName = nameRule(dns1123SubdomainFaults)
-export const labelName = nameRule(dns1123LabelFaults)
-export const dns1035Name = nameRule(dns1035LabelFaults)
+export const subdomainName = nameRule(dns1123SubdomainErrors)
+export const labelName = nameRule(dns1123LabelErrors)
+export const dns1035Name = nameRule(dns1035LabelErrors)
 
-function regexFault(rule: string, format: string, ...examples: readonly string[]): string {
+function regexMessage(rule: string, format: string, ...examples: readonly string[]): string {
   return `${rule} (e.g. ${examples.map(example => `'${example}', `).join(' or ')}regex used for validation is '${format}')`
 }
 
-const lengthFaults = (text: string, max: number): string[] => (byteLength(text) > max ? [maxBytesFault(max)] : [])
+const lengthErrors = (text: string, max: number): string[] => (byteLength(text) > max ? [maxBytesMessage(max)] : [])
 
 const isSubdomain = (text: string): boolean => text.split('.').every(label => dns1123Label.test(label))
 

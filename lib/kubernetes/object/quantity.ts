@@ -19,8 +19,8 @@ export type QuantityResult = { readonly ok: true; readonly quantity: Quantity } 
 export const quantityTextMax = 256 // The limit is in characters. Upstream has none, but no realistic quantity is longer.
 const exponentMax = 64 // With a larger absolute exponent, every amount overflows or underflows.
 
-const formatFault = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
-const suffixFault = "unable to parse quantity's suffix"
+const formatMessage = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
+const suffixMessage = "unable to parse quantity's suffix"
 
 const nanoPerUnit = 1_000_000_000n
 // Upstream caps an amount at the largest int64 when it leaves the fast path, which happens for binary amounts and for
@@ -31,22 +31,22 @@ const decimalExponents: Readonly<Record<string, number>> = { n: -9, u: -6, m: -3
 const decimalSuffixes = new Map(Object.entries(decimalExponents).map(([suffix, exponent]) => [exponent, suffix]))
 const binarySuffixes = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei']
 
-const canonicalForm = /^(?:0|[1-9][0-9]{0,2}(?:[mkMG]|[KMGT]i)?)$/
+const canonicalPattern = /^(?:0|[1-9][0-9]{0,2}(?:[mkMG]|[KMGT]i)?)$/
 const pattern = /^([+-]?)([0-9]*)(?:\.([0-9]*))?([eEinumkKMGTP]*)([+-]?[0-9]*)$/
 
 export function parseQuantity(text: string): QuantityResult {
-  if (text === '' || text.length > quantityTextMax) return { ok: false, fault: formatFault }
+  if (text === '' || text.length > quantityTextMax) return { ok: false, fault: formatMessage }
   if (text === '0') return { ok: true, quantity: { nano: 0n, format: 'DecimalSI' } }
   const match = pattern.exec(text)
-  if (match === null) return { ok: false, fault: formatFault }
-  const [, sign = '', whole = '', fraction = '', letters = '', exponentText = ''] = match
+  if (match === null) return { ok: false, fault: formatMessage }
+  const [, sign = '', integerDigits = '', fraction = '', letters = '', exponentText = ''] = match
   const unit = unitOf(letters, exponentText)
-  if (unit === undefined) return { ok: false, fault: suffixFault }
-  const digits = BigInt(`0${whole}${fraction}`) // As in upstream, a quantity without digits is zero.
+  if (unit === undefined) return { ok: false, fault: suffixMessage }
+  const digits = BigInt(`0${integerDigits}${fraction}`) // As in upstream, a quantity without digits is zero.
   const exact = unit.binary
     ? scaled(digits << BigInt(10 * unit.exponent), 9 - fraction.length)
     : scaled(digits, 9 + unit.exponent - fraction.length)
-  const significant = (whole + fraction).replace(/^0+/, '').length
+  const significant = (integerDigits + fraction).replace(/^0+/, '').length
   const cap = unitsMax * nanoPerUnit
   const nano = (unit.binary || significant > 18) && exact > cap ? cap : exact
   return { ok: true, quantity: { nano: sign === '-' ? -nano : nano, format: unit.format } }
@@ -70,7 +70,7 @@ export function formatQuantity({ nano, format }: Quantity): string {
 }
 
 /** A fast check that accepts most canonical quantities and no others. It accepts no quantity that is finer than thousandths. */
-export const isCanonicalQuantity = (text: string): boolean => canonicalForm.test(text)
+export const isCanonicalQuantity = (text: string): boolean => canonicalPattern.test(text)
 
 /** Returns the canonical form of the text, or the text itself if it cannot be parsed. */
 export function canonicalQuantity(text: string): string {
@@ -132,9 +132,9 @@ function scaled(value: bigint, power: number): bigint {
 }
 
 /** Divides and rounds away from zero. */
-function divideUp(value: bigint, by: bigint): bigint {
-  const quotient = value / by
-  if (value % by === 0n) return quotient
+function divideUp(value: bigint, divisor: bigint): bigint {
+  const quotient = value / divisor
+  if (value % divisor === 0n) return quotient
   return value > 0n ? quotient + 1n : quotient - 1n
 }
 

@@ -28,33 +28,33 @@ const noFields: Fields<never> = new Map()
 export function schemaIndexer<Mark>(markOf: MarkOf<Mark>): (schemas: Schemas, model: string) => SchemaIndex<Mark> | undefined {
   const models = new WeakMap<Schema, SchemaIndex<Mark> | undefined>()
 
-  function ofModel(schemas: Schemas, model: string): SchemaIndex<Mark> | undefined {
+  function indexModel(schemas: Schemas, model: string): SchemaIndex<Mark> | undefined {
     const schema = schemas.get(model)
     if (schema === undefined || models.has(schema)) return schema && models.get(schema)
     const fields = new Map<string, SchemaIndex<Mark>>()
     models.set(schema, { mark: undefined, fields, values: undefined }) // A model may contain itself.
     for (const [name, field] of Object.entries(schema.properties ?? {})) {
-      const index = ofField(schemas, field, `${model}.${name}`)
+      const index = indexField(schemas, field, `${model}.${name}`)
       if (index !== undefined) fields.set(name, index)
     }
-    if (![...fields.values()].some(index => leadsElsewhere(index, fields))) models.set(schema, undefined)
+    if (![...fields.values()].some(index => reachesMark(index, fields))) models.set(schema, undefined)
     return models.get(schema)
   }
 
-  function ofField(schemas: Schemas, field: Schema, declaration: string): SchemaIndex<Mark> | undefined {
+  function indexField(schemas: Schemas, field: Schema, declaration: string): SchemaIndex<Mark> | undefined {
     const schema = field.items ?? field
     const mark = markOf(schema, declaration)
-    const fields = schema.ref === undefined ? undefined : ofModel(schemas, schema.ref)?.fields
-    const values = schema.additionalProperties && ofField(schemas, schema.additionalProperties, '')
+    const fields = schema.ref === undefined ? undefined : indexModel(schemas, schema.ref)?.fields
+    const values = schema.additionalProperties && indexField(schemas, schema.additionalProperties, '')
     return (mark ?? fields ?? values) === undefined ? undefined : { mark, fields: fields ?? noFields, values }
   }
 
-  return ofModel
+  return indexModel
 }
 
 /** Returns whether an index reaches a mark without recursing into the model that contains it. */
-const leadsElsewhere = <Mark>({ mark, fields, values }: SchemaIndex<Mark>, own: Fields<Mark>): boolean =>
-  mark !== undefined || (values === undefined ? fields !== own : leadsElsewhere(values, own))
+const reachesMark = <Mark>({ mark, fields, values }: SchemaIndex<Mark>, enclosingFields: Fields<Mark>): boolean =>
+  mark !== undefined || (values === undefined ? fields !== enclosingFields : reachesMark(values, enclosingFields))
 
 export const indexAt = <Mark>(index: SchemaIndex<Mark>, name: string): SchemaIndex<Mark> | undefined =>
   index.values ?? index.fields.get(name)

@@ -10,22 +10,22 @@ export const nestingMax = 1000
 export const valuesMax = 400_000
 
 /** Returns an error message if the value exceeds a limit. The check stops there, so its own cost is bounded too. */
-export function sizeFault(value: unknown): string | undefined {
+export function checkSizeLimits(value: unknown): string | undefined {
   if (typeof value !== 'object' || value === null) return undefined
-  const left = valuesLeft(value, 1, valuesMax)
-  if (left === tooDeep) return `exceeded max depth of ${nestingMax}`
-  return left === tooMany ? `exceeded max number of ${valuesMax} values` : undefined
+  const remaining = remainingBudget(value, 1, valuesMax)
+  if (remaining === tooDeep) return `exceeded max depth of ${nestingMax}`
+  return remaining === tooMany ? `exceeded max number of ${valuesMax} values` : undefined
 }
 
 const [tooMany, tooDeep] = [-1, -2]
 
-function valuesLeft(value: object, depth: number, before: number): number {
+function remainingBudget(value: object, depth: number, budget: number): number {
   if (depth > nestingMax) return tooDeep
-  const parts: readonly unknown[] = Array.isArray(value) ? value : Object.values(value)
-  let left = Math.max(before - parts.length, tooMany)
-  for (let index = 0; index < parts.length && left >= 0; index++) {
-    const part = parts[index]
-    if (typeof part === 'object' && part !== null) left = valuesLeft(part, depth + 1, left)
+  const children: readonly unknown[] = Array.isArray(value) ? value : Object.values(value)
+  let remaining = Math.max(budget - children.length, tooMany)
+  for (let index = 0; index < children.length && remaining >= 0; index++) {
+    const child = children[index]
+    if (typeof child === 'object' && child !== null) remaining = remainingBudget(child, depth + 1, remaining)
   }
-  return left
+  return remaining
 }

@@ -4,7 +4,7 @@
 // Each constructor returns a `StatusError` that the caller can throw or send as a response.
 
 import type { ListMeta } from './api-object.js'
-import { aggregateText, type FieldError, fieldCauses, listed, quote } from './field.js'
+import { aggregateText, type FieldError, fieldCauses, quote, truncateErrors } from './field.js'
 
 export interface Status {
   kind: 'Status'
@@ -85,10 +85,10 @@ export interface GroupKind {
 /** Formats a resource as in `deployments.apps`. The core group has no suffix. */
 export const resourceText = ({ group, resource }: GroupResource): string => (group === '' ? resource : `${resource}.${group}`)
 
-export const staleObject = 'the object has been modified; please apply your changes to the latest version and try again'
+export const staleObjectMessage = 'the object has been modified; please apply your changes to the latest version and try again'
 
 export function notFound(resource: GroupResource, name: string): StatusError {
-  return failure(404, 'NotFound', `${resourceText(resource)} ${quote(name)} not found`, about(resource, name))
+  return failure(404, 'NotFound', `${resourceText(resource)} ${quote(name)} not found`, detailsOf(resource, name))
 }
 
 /** Returns upstream's error for a path at which no resource is served. */
@@ -97,21 +97,21 @@ export function unknownPath(): StatusError {
 }
 
 export function alreadyExists(resource: GroupResource, name: string): StatusError {
-  return failure(409, 'AlreadyExists', `${resourceText(resource)} ${quote(name)} already exists`, about(resource, name))
+  return failure(409, 'AlreadyExists', `${resourceText(resource)} ${quote(name)} already exists`, detailsOf(resource, name))
 }
 
 export function generateNameConflict(resource: GroupResource, name: string, retryAfterSeconds = 1): StatusError {
   const message = `${resourceText(resource)} ${quote(name)} already exists, the server was not able to generate a unique name for the object`
-  return failure(409, 'AlreadyExists', message, { ...about(resource, name), retryAfterSeconds })
+  return failure(409, 'AlreadyExists', message, { ...detailsOf(resource, name), retryAfterSeconds })
 }
 
-export function conflict(resource: GroupResource, name: string, why: string = staleObject): StatusError {
-  const message = `Operation cannot be fulfilled on ${resourceText(resource)} ${quote(name)}: ${why}`
-  return failure(409, 'Conflict', message, about(resource, name))
+export function conflict(resource: GroupResource, name: string, detail: string = staleObjectMessage): StatusError {
+  const message = `Operation cannot be fulfilled on ${resourceText(resource)} ${quote(name)}: ${detail}`
+  return failure(409, 'Conflict', message, detailsOf(resource, name))
 }
 
-export function invalid(kind: GroupKind, name: string, faults: readonly FieldError[]): StatusError {
-  const errors = listed(faults)
+export function invalid(kind: GroupKind, name: string, fieldErrors: readonly FieldError[]): StatusError {
+  const errors = truncateErrors(fieldErrors)
   const subject = `${kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`} ${quote(name)} is invalid`
   return failure(422, 'Invalid', errors.length === 0 ? subject : `${subject}: ${aggregateText(errors)}`, {
     ...(name === '' ? {} : { name }),
@@ -125,15 +125,15 @@ export const badRequest = (message: string): StatusError => failure(400, 'BadReq
 
 export const unauthorized = (message = 'Unauthorized'): StatusError => failure(401, 'Unauthorized', message)
 
-export function forbidden(resource: GroupResource, name: string, why: string): StatusError {
+export function forbidden(resource: GroupResource, name: string, detail: string): StatusError {
   const subject = resourceText(resource)
   const message =
     subject === ''
-      ? `forbidden: ${why}`
+      ? `forbidden: ${detail}`
       : name === ''
-        ? `${subject} is forbidden: ${why}`
-        : `${subject} ${quote(name)} is forbidden: ${why}`
-  return failure(403, 'Forbidden', message, about(resource, name))
+        ? `${subject} is forbidden: ${detail}`
+        : `${subject} ${quote(name)} is forbidden: ${detail}`
+  return failure(403, 'Forbidden', message, detailsOf(resource, name))
 }
 
 export interface DeniedRequest {
@@ -149,21 +149,21 @@ export interface DeniedRequest {
 
 /** Returns the error for a request that authorization denied. It names the user, verb, resource and scope. */
 export function denied(request: DeniedRequest, reason = ''): StatusError {
-  const who = `User ${quote(request.user)}`
+  const user = `User ${quote(request.user)}`
   const tail = reason === '' ? '' : `: ${reason}`
   if (request.path !== undefined) {
-    return failure(403, 'Forbidden', `forbidden: ${who} cannot ${request.verb} path ${quote(request.path)}${tail}`, {})
+    return failure(403, 'Forbidden', `forbidden: ${user} cannot ${request.verb} path ${quote(request.path)}${tail}`, {})
   }
   const resource = request.subresource === undefined ? request.resource : `${request.resource}/${request.subresource}`
-  const where =
+  const scope =
     request.namespace === undefined || request.namespace === '' ? 'at the cluster scope' : `in the namespace ${quote(request.namespace)}`
-  const why = `${who} cannot ${request.verb} resource ${quote(resource)} in API group ${quote(request.group)} ${where}${tail}`
-  return forbidden({ group: request.group, resource: request.resource }, request.name ?? '', why)
+  const detail = `${user} cannot ${request.verb} resource ${quote(resource)} in API group ${quote(request.group)} ${scope}${tail}`
+  return forbidden({ group: request.group, resource: request.resource }, request.name ?? '', detail)
 }
 
 export function methodNotAllowed(resource: GroupResource, action: string): StatusError {
   const message = `${action} is not supported on resources of kind ${quote(resourceText(resource))}`
-  return failure(405, 'MethodNotAllowed', message, about(resource, ''))
+  return failure(405, 'MethodNotAllowed', message, detailsOf(resource, ''))
 }
 
 /** Returns upstream's error for an HTTP method that a path does not support. */
@@ -231,7 +231,10 @@ export function timeout(message: string, retryAfterSeconds = 0): StatusError {
 
 export function serverTimeout(resource: GroupResource, operation: string, retryAfterSeconds = 0): StatusError {
   const message = `The ${operation} operation against ${resourceText(resource)} could not be completed at this time, please try again.`
-  return failure(500, 'ServerTimeout', message, { ...about(resource, operation), ...(retryAfterSeconds > 0 ? { retryAfterSeconds } : {}) })
+  return failure(500, 'ServerTimeout', message, {
+    ...detailsOf(resource, operation),
+    ...(retryAfterSeconds > 0 ? { retryAfterSeconds } : {})
+  })
 }
 
 export function tooManyRequests(message = 'Too many requests, please try again later.', retryAfterSeconds = 1): StatusError {
@@ -246,9 +249,9 @@ export function disruptionBudget(detail: string, retryAfterSeconds = 10): Status
   })
 }
 
-/** `why` is a text such as `limit is 3145728`. */
-export function requestEntityTooLarge(why: string): StatusError {
-  return failure(413, 'RequestEntityTooLarge', `Request entity too large: ${why}`)
+/** `detail` is a text such as `limit is 3145728`. */
+export function requestEntityTooLarge(detail: string): StatusError {
+  return failure(413, 'RequestEntityTooLarge', `Request entity too large: ${detail}`)
 }
 
 /** kube-apiserver passes etcd errors through unchanged, with code 500 and no reason. */
@@ -267,7 +270,7 @@ export const serviceUnavailable = (message: string): StatusError => failure(503,
 
 /** Returns the response to a DELETE that removed the object. */
 export function success(resource: GroupResource, name: string, uid?: string): Status {
-  const details: StatusDetails = { ...about(resource, name), ...(uid === undefined ? {} : { uid }) }
+  const details: StatusDetails = { ...detailsOf(resource, name), ...(uid === undefined ? {} : { uid }) }
   return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details }
 }
 
@@ -277,7 +280,7 @@ function failure(code: number, reason: StatusReason, message: string, details?: 
   return new StatusError(status)
 }
 
-function about(resource: GroupResource, name: string): StatusDetails {
+function detailsOf(resource: GroupResource, name: string): StatusDetails {
   return {
     ...(name === '' ? {} : { name }),
     ...(resource.group === '' ? {} : { group: resource.group }),

@@ -48,7 +48,7 @@ function equal(a: unknown, b: unknown, parent: string, name: string, equality: T
     return equality === 'semantic' && (quantityMaps.has(parent) || quantities.has(field)) && sameQuantity(a, b)
   }
   if (semanticEqual(a, b)) return true
-  const missing = zeros.get(field) ?? (equality === 'legacy' ? {} : undefined)
+  const zeroValue = zeros.get(field) ?? (equality === 'legacy' ? {} : undefined)
   const isOneMissing = a === undefined || a === null || b === undefined || b === null
-  return missing !== undefined && isOneMissing && equal(a ?? missing, b ?? missing, parent, name, equality)
+  return zeroValue !== undefined && isOneMissing && equal(a ?? zeroValue, b ?? zeroValue, parent, name, equality)
 }

@@ -7,7 +7,7 @@ import { zoneNamesByDirectory } from './time-zone-names.js'
 const copyPrefix = /^(?:posix|right)\//
 
 /** Returns the error of time.LoadLocation, or undefined if it accepts the name. */
-export function zoneNameFault(zone: string): string | undefined {
+export function checkZoneName(zone: string): string | undefined {
   if (zone === '' || zone === 'Local' || zone === 'posixrules') return undefined
   if (zone.includes('..') || /^[/\\]/.test(zone)) return 'time: invalid location name'
   let directory = ''
@@ -37,15 +37,15 @@ const formatsMax = 64
 
 /**
  * Returns the offset at that moment, or undefined for an unknown zone. It also accepts names that only Intl knows: earlier releases stored
- * CronJobs with them, and those keep running. Check new input with `zoneNameFault`.
+ * CronJobs with them, and those keep running. Check new input with `checkZoneName`.
  */
 export function zoneOffsetMinutes(zone: string, ms: number): number | undefined {
   if (zone === '' || zone === 'UTC') return 0
   const format = formats.get(zone) ?? formatOf(zone)
   if (format === undefined) return undefined
   const name = format.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? ''
-  const [, east = '+', hours = '0', minutes = '0'] = /GMT([+-])(\d\d):(\d\d)/.exec(name) ?? []
-  return (Number(hours) * 60 + Number(minutes)) * (east === '-' ? -1 : 1)
+  const [, sign = '+', hours = '0', minutes = '0'] = /GMT([+-])(\d\d):(\d\d)/.exec(name) ?? []
+  return (Number(hours) * 60 + Number(minutes)) * (sign === '-' ? -1 : 1)
 }
 
 function formatOf(zone: string): Intl.DateTimeFormat | undefined {

@@ -36,17 +36,17 @@ let formattedLast = { second: Number.NaN, text: '' }
 
 function formatSeconds(ms: number): string {
   const second = Math.floor(ms / 1000)
-  if (formattedLast.second !== second) formattedLast = { second, text: formatAnew(ms) }
+  if (formattedLast.second !== second) formattedLast = { second, text: formatUncached(ms) }
   return formattedLast.text
 }
 
-function formatAnew(ms: number): string {
+function formatUncached(ms: number): string {
   const days = Math.floor(ms / dayMs)
   const seconds = Math.floor((ms - days * dayMs) / 1000)
-  const { year, month, day } = civil(days)
-  const two = (part: number): string => String(part).padStart(2, '0')
-  const date = `${String(year).padStart(4, '0')}-${two(month)}-${two(day)}`
-  return `${date}T${two(Math.floor(seconds / 3600))}:${two(Math.floor(seconds / 60) % 60)}:${two(seconds % 60)}`
+  const { year, month, day } = civilFromDays(days)
+  const padTwo = (part: number): string => String(part).padStart(2, '0')
+  const date = `${String(year).padStart(4, '0')}-${padTwo(month)}-${padTwo(day)}`
+  return `${date}T${padTwo(Math.floor(seconds / 3600))}:${padTwo(Math.floor(seconds / 60) % 60)}:${padTwo(seconds % 60)}`
 }
 
 // Years counted from March make the leap day the last of its year (H. Hinnant, "chrono-compatible low-level date algorithms").
@@ -59,7 +59,7 @@ function daysSinceEpoch(year: number, month: number, day: number): number {
   return era * 146097 + dayOfEra - 719468
 }
 
-function civil(days: number): { year: number; month: number; day: number } {
+function civilFromDays(days: number): { year: number; month: number; day: number } {
   const shifted = days + 719468
   const era = Math.floor(shifted / 146097)
   const dayOfEra = shifted - era * 146097

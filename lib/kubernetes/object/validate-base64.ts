@@ -1,14 +1,14 @@
 // Validates and canonicalizes base64 like Go's encoding/base64: it is padded, uses the standard alphabet, and line breaks are ignored.
 
-import type { Canonical } from './canonical.js'
+import type { CanonicalResult } from './canonical.js'
 
-const canonicalForm = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$/
+const canonicalPattern = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$/
 const alphabet = /[A-Za-z0-9+/]/
 
-export const isCanonicalBase64 = (text: string): boolean => canonicalForm.test(text)
+export const isCanonicalBase64 = (text: string): boolean => canonicalPattern.test(text)
 
-export function canonicalBase64(text: string): Canonical {
-  if (canonicalForm.test(text)) return { text }
+export function canonicalBase64(text: string): CanonicalResult {
+  if (canonicalPattern.test(text)) return { text }
   const corrupt = findCorruption(text)
   if (corrupt !== undefined) return { error: `illegal base64 data at input byte ${corrupt}` }
   // Decoding and encoding again clears the unused bits of the last digit.

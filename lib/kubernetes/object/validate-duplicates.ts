@@ -18,10 +18,10 @@ const [space, quoteMark, backslash] = [0x20, 0x22, 0x5c]
  * Returns false if the text has no more keys than the `value` parsed from it, which rules out duplicates. Counting is
  * faster than searching.
  */
-export const mayHaveDuplicates = (text: string, value: unknown): boolean => namesAtMost(text) > namesIn(value)
+export const mayHaveDuplicates = (text: string, value: unknown): boolean => keyCountUpperBound(text) > countKeys(value)
 
 /** Counts the colons that follow a closing quote or white space. Every key has one, but a few string values may as well. */
-function namesAtMost(text: string): number {
+function keyCountUpperBound(text: string): number {
   let count = 0
   for (let at = text.indexOf(':'); at >= 0; at = text.indexOf(':', at + 1)) {
     const before = text.charCodeAt(at - 1)
@@ -31,39 +31,43 @@ function namesAtMost(text: string): number {
   return count
 }
 
-function namesIn(value: unknown): number {
+function countKeys(value: unknown): number {
   if (typeof value !== 'object' || value === null) return 0
   let count = 0
-  if (Array.isArray(value)) for (let index = 0; index < value.length; index++) count += namesIn(value[index])
-  else for (const name in value) count += 1 + namesIn((value as Record<string, unknown>)[name])
+  if (Array.isArray(value)) for (let index = 0; index < value.length; index++) count += countKeys(value[index])
+  else for (const name in value) count += 1 + countKeys((value as Record<string, unknown>)[name])
   return count
 }
 
 /** Returns the path of each duplicate key once, in the order of the second occurrences. */
 export const findDuplicateFields = (text: string): string[] => {
   const found: string[] = []
-  visitNames(text, (path, isAgain) => {
-    const place = isAgain && found.length < duplicatesMax ? path() : undefined
-    if (place !== undefined && !found.includes(place)) found.push(place)
+  visitNames(text, (path, isDuplicate) => {
+    const fieldPath = isDuplicate && found.length < duplicatesMax ? path() : undefined
+    if (fieldPath !== undefined && !found.includes(fieldPath)) found.push(fieldPath)
   })
   return found
 }
 
 /** Returns the `unknown` paths and the duplicate keys in the order in which Go's strict decoder would encounter them. */
-export function faultsInOrder(text: string, unknown: readonly string[]): readonly { readonly path: string; readonly isUnknown: boolean }[] {
-  const left = new Set(unknown)
-  const isSkipped = (place: string): boolean => unknown.some(path => place.startsWith(path) && /^[.[]?$/.test(place.charAt(path.length)))
+export function strictErrorsInOrder(
+  text: string,
+  unknown: readonly string[]
+): readonly { readonly path: string; readonly isUnknown: boolean }[] {
+  const remaining = new Set(unknown)
+  const isSkipped = (fieldPath: string): boolean =>
+    unknown.some(path => fieldPath.startsWith(path) && /^[.[]?$/.test(fieldPath.charAt(path.length)))
   const found = new Map<string, { readonly path: string; readonly isUnknown: boolean }>()
-  visitNames(text, (path, isAgain) => {
-    if (!isAgain && left.size === 0) return
-    const place = path()
-    if (left.delete(place)) found.set(`unknown ${place}`, { path: place, isUnknown: true })
-    else if (isAgain && found.size < duplicatesMax && !isSkipped(place)) found.set(place, { path: place, isUnknown: false })
+  visitNames(text, (path, isDuplicate) => {
+    if (!isDuplicate && remaining.size === 0) return
+    const fieldPath = path()
+    if (remaining.delete(fieldPath)) found.set(`unknown ${fieldPath}`, { path: fieldPath, isUnknown: true })
+    else if (isDuplicate && found.size < duplicatesMax && !isSkipped(fieldPath)) found.set(fieldPath, { path: fieldPath, isUnknown: false })
   })
-  return [...found.values(), ...[...left].map(path => ({ path, isUnknown: true }))]
+  return [...found.values(), ...[...remaining].map(path => ({ path, isUnknown: true }))]
 }
 
-function visitNames(text: string, visit: (path: () => string, isAgain: boolean) => void): void {
+function visitNames(text: string, visit: (path: () => string, isDuplicate: boolean) => void): void {
   const stack: Level[] = []
   let expectsName = false
   let stepsLeft = stepsMax

@@ -3,51 +3,51 @@
 //
 // Only `validate-schema.ts` uses this file.
 
-import type { Canonical } from './canonical.js'
+import type { CanonicalResult } from './canonical.js'
 import { writeJson } from './exact-json.js'
 import { pathText } from './field.js'
 import { isMap, setOwn } from './meta.js'
 import { formatQuantity, isCanonicalQuantity, parseQuantity } from './quantity.js'
 import { canonicalBase64, isCanonicalBase64 } from './validate-base64.js'
-import { canonicalTime, isCanonicalTime, type Precision } from './validate-time.js'
+import { canonicalTime, isCanonicalTime, type TimePrecision } from './validate-time.js'
 
-export interface Failure {
+export interface DecodeFailure {
   /** For example `json: cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas of type int32`. */
   readonly message: string
   /** The path of the field, such as `spec.replicas`. */
   readonly path: string
   /** The offending value and the expected type. This is set only if the failure is a type mismatch. */
-  readonly mismatch?: { readonly value: unknown; readonly form: Form; readonly goType: string }
+  readonly mismatch?: { readonly value: unknown; readonly goKind: GoKind; readonly goType: string }
 }
 
 /** The underlying kind of a Go type. */
-export type Form = 'struct' | 'map' | 'slice' | 'string' | 'bool' | 'int32' | 'int64' | 'float64'
+export type GoKind = 'struct' | 'map' | 'slice' | 'string' | 'bool' | 'int32' | 'int64' | 'float64'
 
 // sigs.k8s.io/json collects at most this many unknown fields.
-export const unknownMax = 100
+export const unknownFieldsMax = 100
 
 /** A compiled schema. `isClean` is a fast check that most objects pass, and `walk` canonicalizes those that do not. */
-export interface Node {
+export interface SchemaNode {
   /** Go's name of the type, for error texts. */
   readonly goType: string
   /** The value that replaces a null in a list or map. */
   readonly zero: unknown
   isClean(value: unknown): boolean
   /** Returns the value in canonical form. If it is invalid, records the failure and returns undefined. */
-  walk(value: unknown, run: Run): unknown
+  walk(value: unknown, state: WalkState): unknown
 }
 
 /** The current path of one walk and the problems that it has found. */
-export class Run {
+export class WalkState {
   readonly unknown = new Set<string>()
   readonly #path: (string | number)[] = []
   readonly #fields: string[] = []
   #struct = ''
-  #failure: Failure | undefined
+  #failure: DecodeFailure | undefined
   /** True once a type with a custom JSON decoder has failed. Go's decoder stops there, but continues after any other error. */
   stopped = false
 
-  get failure(): Failure | undefined {
+  get failure(): DecodeFailure | undefined {
     return this.#failure
   }
 
@@ -71,10 +71,10 @@ export class Run {
   }
 
   addUnknown(name: string): void {
-    if (this.unknown.size < unknownMax) this.unknown.add(this.#pathText(name))
+    if (this.unknown.size < unknownFieldsMax) this.unknown.add(this.#pathText(name))
   }
 
-  failType(text: string, goType: string, mismatch?: Failure['mismatch']): undefined {
+  failType(text: string, goType: string, mismatch?: DecodeFailure['mismatch']): undefined {
     if (this.#failure !== undefined) return undefined
     const target = this.#fields.length > 0 ? `Go struct field ${this.#struct}.${this.#fields.join('.')}` : 'Go value'
     const message = `json: cannot unmarshal ${text} into ${target} of type ${goType}`
@@ -82,8 +82,8 @@ export class Run {
     return undefined
   }
 
-  misfit(value: unknown, goType: string, form: Form, text = wordOf(value)): undefined {
-    return this.failType(text, goType, { value, form, goType })
+  failMismatch(value: unknown, goType: string, goKind: GoKind, text = jsonTypeNameOf(value)): undefined {
+    return this.failType(text, goType, { value, goKind, goType })
   }
 
   /** Only the first failure counts. */
@@ -119,16 +119,16 @@ function isEmpty(value: unknown): boolean {
 }
 
 /** Returns the name that encoding/json uses for the type of the value. */
-function wordOf(value: unknown): string {
+function jsonTypeNameOf(value: unknown): string {
   if (typeof value === 'boolean') return 'bool'
   return Array.isArray(value) ? 'array' : typeof value
 }
 
-export class StructNode implements Node {
+export class StructNode implements SchemaNode {
   readonly goType: string
   readonly #name: string
   readonly #keepsUnknown: boolean
-  readonly #fields = new Map<string, { readonly node: Node; readonly omitEmpty: boolean }>()
+  readonly #fields = new Map<string, { readonly node: SchemaNode; readonly omitEmpty: boolean }>()
 
   constructor(name: string, goType: string, keepsUnknown: boolean) {
     this.#name = name
@@ -141,7 +141,7 @@ export class StructNode implements Node {
     return {}
   }
 
-  add(name: string, node: Node, omitEmpty: boolean): void {
+  add(name: string, node: SchemaNode, omitEmpty: boolean): void {
     this.#fields.set(name, { node, omitEmpty })
   }
 
@@ -159,31 +159,31 @@ export class StructNode implements Node {
     return true
   }
 
-  walk(value: unknown, run: Run): unknown {
-    if (!isMap(value)) return run.misfit(value, this.goType, 'struct')
+  walk(value: unknown, state: WalkState): unknown {
+    if (!isMap(value)) return state.failMismatch(value, this.goType, 'struct')
     const result: Record<string, unknown> = {}
     for (const key of Object.keys(value)) {
       const field = this.#fields.get(key)
       if (field === undefined) {
         if (this.#keepsUnknown) setOwn(result, key, value[key])
-        else run.addUnknown(key)
+        else state.addUnknown(key)
         continue
       }
       if (value[key] === null) continue
-      const item = run.inField(this.#name, key, () => field.node.walk(value[key], run))
-      if (run.stopped) return undefined
+      const item = state.inField(this.#name, key, () => field.node.walk(value[key], state))
+      if (state.stopped) return undefined
       if (item !== undefined && !(field.omitEmpty && isEmpty(item))) setOwn(result, key, item)
     }
     return result
   }
 }
 
-export class MapNode implements Node {
+export class MapNode implements SchemaNode {
   readonly goType: string
   readonly zero = null
-  readonly #element: Node
+  readonly #element: SchemaNode
 
-  constructor(element: Node, goType: string) {
+  constructor(element: SchemaNode, goType: string) {
     this.#element = element
     this.goType = goType
   }
@@ -194,24 +194,24 @@ export class MapNode implements Node {
     return true
   }
 
-  walk(value: unknown, run: Run): unknown {
-    if (!isMap(value)) return run.misfit(value, this.goType, 'map')
+  walk(value: unknown, state: WalkState): unknown {
+    if (!isMap(value)) return state.failMismatch(value, this.goType, 'map')
     const result: Record<string, unknown> = {}
     for (const key of Object.keys(value)) {
-      const item = value[key] === null ? this.#element.zero : run.inElement(key, () => this.#element.walk(value[key], run))
-      if (run.stopped) return undefined
+      const item = value[key] === null ? this.#element.zero : state.inElement(key, () => this.#element.walk(value[key], state))
+      if (state.stopped) return undefined
       if (item !== undefined) setOwn(result, key, item)
     }
     return result
   }
 }
 
-export class ListNode implements Node {
+export class ListNode implements SchemaNode {
   readonly goType: string
   readonly zero = null
-  readonly #element: Node
+  readonly #element: SchemaNode
 
-  constructor(element: Node, goType: string) {
+  constructor(element: SchemaNode, goType: string) {
     this.#element = element
     this.goType = goType
   }
@@ -222,12 +222,12 @@ export class ListNode implements Node {
     return true
   }
 
-  walk(value: unknown, run: Run): unknown {
-    if (!Array.isArray(value)) return run.misfit(value, this.goType, 'slice')
+  walk(value: unknown, state: WalkState): unknown {
+    if (!Array.isArray(value)) return state.failMismatch(value, this.goType, 'slice')
     const result: unknown[] = []
     for (const [index, item] of value.entries()) {
-      result.push(item === null ? this.#element.zero : run.inElement(index, () => this.#element.walk(item, run)))
-      if (run.stopped) return undefined
+      result.push(item === null ? this.#element.zero : state.inElement(index, () => this.#element.walk(item, state)))
+      if (state.stopped) return undefined
     }
     return result
   }
@@ -235,9 +235,9 @@ export class ListNode implements Node {
 
 const isNumber = (value: unknown): value is number | bigint => typeof value === 'number' || typeof value === 'bigint'
 
-const forms = { string: 'string', boolean: 'bool', number: 'float64' } as const
+const goKinds = { string: 'string', boolean: 'bool', number: 'float64' } as const
 
-export class ScalarNode implements Node {
+export class ScalarNode implements SchemaNode {
   readonly goType: string
   readonly zero: unknown
   readonly #type: 'string' | 'boolean' | 'number'
@@ -252,13 +252,13 @@ export class ScalarNode implements Node {
     return typeof value === this.#type
   }
 
-  walk(value: unknown, run: Run): unknown {
+  walk(value: unknown, state: WalkState): unknown {
     if (this.#type === 'number' && typeof value === 'bigint') return Number(value)
-    return this.isClean(value) ? value : run.misfit(value, this.goType, forms[this.#type])
+    return this.isClean(value) ? value : state.failMismatch(value, this.goType, goKinds[this.#type])
   }
 }
 
-export class IntegerNode implements Node {
+export class IntegerNode implements SchemaNode {
   readonly goType: string
   readonly zero = 0
   readonly #limit: number
@@ -272,22 +272,22 @@ export class IntegerNode implements Node {
     return Number.isInteger(value) && (value as number) >= -this.#limit && (value as number) < this.#limit
   }
 
-  walk(value: unknown, run: Run): unknown {
+  walk(value: unknown, state: WalkState): unknown {
     if (this.isClean(value)) return value
-    if (typeof value === 'bigint' && this.#limit > 2 ** 31) return run.fail(`${value}: whole numbers of built-in kinds end at 2^53 here`)
-    const text = isNumber(value) ? `number ${value}` : wordOf(value)
-    return run.misfit(value, this.goType, this.#limit > 2 ** 31 ? 'int64' : 'int32', text)
+    if (typeof value === 'bigint' && this.#limit > 2 ** 31) return state.fail(`${value}: whole numbers of built-in kinds end at 2^53 here`)
+    const text = isNumber(value) ? `number ${value}` : jsonTypeNameOf(value)
+    return state.failMismatch(value, this.goType, this.#limit > 2 ** 31 ? 'int64' : 'int32', text)
   }
 }
 
 /** A string type with a canonical form. An invalid value stops the whole decoding. */
-class TextNode implements Node {
+class TextNode implements SchemaNode {
   readonly goType = 'string'
   readonly zero: unknown
   readonly #isCanonical: (text: string) => boolean
-  readonly #canonical: (text: string) => Canonical
+  readonly #canonical: (text: string) => CanonicalResult
 
-  constructor(zero: unknown, isCanonical: (text: string) => boolean, canonical: (text: string) => Canonical) {
+  constructor(zero: unknown, isCanonical: (text: string) => boolean, canonical: (text: string) => CanonicalResult) {
     this.zero = zero
     this.#isCanonical = isCanonical
     this.#canonical = canonical
@@ -297,14 +297,14 @@ class TextNode implements Node {
     return typeof value === 'string' && this.#isCanonical(value)
   }
 
-  walk(value: unknown, run: Run): unknown {
-    if (typeof value !== 'string') return run.stopType(wordOf(value), this.goType)
+  walk(value: unknown, state: WalkState): unknown {
+    if (typeof value !== 'string') return state.stopType(jsonTypeNameOf(value), this.goType)
     const result = this.#canonical(value)
-    return 'error' in result ? run.stop(result.error) : result.text
+    return 'error' in result ? state.stop(result.error) : result.text
   }
 }
 
-export const timeNode = (precision: Precision): Node =>
+export const timeNode = (precision: TimePrecision): SchemaNode =>
   new TextNode(
     null,
     text => isCanonicalTime(text, precision),
@@ -316,33 +316,33 @@ const quantityText = new TextNode('0', isCanonicalQuantity, text => {
   const result = parseQuantity(text.trim())
   return result.ok ? { text: formatQuantity(result.quantity) } : { error: result.fault }
 })
-export const quantityNode: Node = {
+export const quantityNode: SchemaNode = {
   goType: 'resource.Quantity',
   zero: '0',
   isClean: value => quantityText.isClean(value),
-  walk: (value, run) => quantityText.walk(typeof value === 'string' ? value : writeJson(value), run)
+  walk: (value, state) => quantityText.walk(typeof value === 'string' ? value : writeJson(value), state)
 }
 
 const integer32 = new IntegerNode('int32', 32)
-export const intOrStringNode: Node = {
+export const intOrStringNode: SchemaNode = {
   goType: 'intstr.IntOrString',
   zero: 0,
   isClean: value => typeof value === 'string' || integer32.isClean(value),
-  walk(value, run) {
+  walk(value, state) {
     if (this.isClean(value)) return value
-    return run.stopType(isNumber(value) ? `number ${value}` : wordOf(value), 'int32')
+    return state.stopType(isNumber(value) ? `number ${value}` : jsonTypeNameOf(value), 'int32')
   }
 }
 
-export const bytesNode: Node = {
+export const bytesNode: SchemaNode = {
   goType: '[]uint8',
   zero: '', // A null is stored as empty bytes, so it is read back as an empty string.
   isClean: value => typeof value === 'string' && isCanonicalBase64(value),
-  walk(value, run) {
-    if (typeof value !== 'string') return run.misfit(value, this.goType, 'slice')
+  walk(value, state) {
+    if (typeof value !== 'string') return state.failMismatch(value, this.goType, 'slice')
     const result = canonicalBase64(value)
-    return 'error' in result ? run.fail(result.error) : result.text
+    return 'error' in result ? state.fail(result.error) : result.text
   }
 }
 
-export const anyNode: Node = { goType: 'interface {}', zero: null, isClean: () => true, walk: value => value }
+export const anyNode: SchemaNode = { goType: 'interface {}', zero: null, isClean: () => true, walk: value => value }

@@ -11,30 +11,30 @@ import type { Schema, Schemas } from './schema.js'
 import {
   anyNode,
   bytesNode,
-  type Failure,
+  type DecodeFailure,
   IntegerNode,
   intOrStringNode,
   ListNode,
   MapNode,
-  type Node,
   quantityNode,
-  Run,
   ScalarNode,
+  type SchemaNode,
   StructNode,
-  timeNode
+  timeNode,
+  WalkState
 } from './validate-nodes.js'
 
-export { type Failure, unknownMax } from './validate-nodes.js'
+export { type DecodeFailure, unknownFieldsMax } from './validate-nodes.js'
 
-export interface Validation {
+export interface SchemaValidation {
   /** The pruned object. It is meaningful only if there is no failure. */
   readonly object: unknown
-  /** The distinct paths of up to `unknownMax` unknown fields, such as `spec.containers[0].bar`. */
+  /** The distinct paths of up to `unknownFieldsMax` unknown fields, such as `spec.containers[0].bar`. */
   readonly unknown: readonly string[]
-  readonly failure?: Failure
+  readonly failure?: DecodeFailure
 }
 
-export type Validate = (object: unknown) => Validation
+export type SchemaValidator = (object: unknown) => SchemaValidation
 
 /**
  * Upstream distinguishes an empty list or map from a missing one in these fields, so decoding must keep it. The kind
@@ -55,15 +55,15 @@ const noUnknown: readonly string[] = []
  * Returns a lookup of validators by model name, which yields undefined for an unknown model. Each validator is compiled
  * on first use.
  */
-export function createValidators(schemas: Schemas): { get(model: string): Validate | undefined } {
+export function createValidators(schemas: Schemas): { get(model: string): SchemaValidator | undefined } {
   const compiler = new Compiler(schemas)
-  const validators = new Map<string, Validate>()
+  const validators = new Map<string, SchemaValidator>()
   return {
     get(model) {
-      const known = validators.get(model)
-      if (known || !schemas.get(model)) return known
+      const cached = validators.get(model)
+      if (cached || !schemas.get(model)) return cached
       const node = compiler.model(model)
-      const validate: Validate = object => (node.isClean(object) ? { object, unknown: noUnknown } : validateSlowly(node, object))
+      const validate: SchemaValidator = object => (node.isClean(object) ? { object, unknown: noUnknown } : validateSlowly(node, object))
       validators.set(model, validate)
       return validate
     }
@@ -84,28 +84,28 @@ export function decodeErrorText(kind: string, version: string, expectedKind: str
   return `${kind} in version ${JSON.stringify(version)} cannot be handled as a ${expectedKind}: ${text}`
 }
 
-function validateSlowly(node: Node, object: unknown): Validation {
-  const run = new Run()
-  const pruned = object === null ? node.zero : node.walk(object, run)
-  const failure = run.failure
-  return { object: pruned, unknown: [...run.unknown], ...(failure ? { failure } : {}) }
+function validateSlowly(node: SchemaNode, object: unknown): SchemaValidation {
+  const state = new WalkState()
+  const pruned = object === null ? node.zero : node.walk(object, state)
+  const failure = state.failure
+  return { object: pruned, unknown: [...state.unknown], ...(failure ? { failure } : {}) }
 }
 
 class Compiler {
   readonly #schemas: Schemas
-  readonly #models = new Map<string, Node>()
+  readonly #models = new Map<string, SchemaNode>()
 
   constructor(schemas: Schemas) {
     this.#schemas = schemas
   }
 
-  model(name: string): Node {
-    const known = this.#models.get(name)
-    if (known) return known
+  model(name: string): SchemaNode {
+    const cached = this.#models.get(name)
+    if (cached) return cached
     const schema = this.#schemas.get(name)
     if (!schema) throw new Error(`validate: no schema of ${name}`)
     const [packageName, typeName] = name.split('.').slice(-2) as [string, string]
-    if (!schema.properties) return this.#remember(name, this.node(schema))
+    if (!schema.properties) return this.#cache(name, this.node(schema))
     // The node is cached before its fields are compiled, because types can be recursive.
     const struct = new StructNode(typeName, `${packageName}.${typeName}`, schema.preserveUnknownFields === true)
     this.#models.set(name, struct)
@@ -114,7 +114,7 @@ class Compiler {
     return struct
   }
 
-  node(schema: Schema): Node {
+  node(schema: Schema): SchemaNode {
     if (schema.ref !== undefined) return this.model(schema.ref)
     if (schema.intOrString) return intOrStringNode
     switch (schema.type) {
@@ -137,7 +137,7 @@ class Compiler {
     }
   }
 
-  #text(schema: Schema): Node {
+  #text(schema: Schema): SchemaNode {
     switch (schema.format) {
       case 'byte':
         return bytesNode
@@ -152,7 +152,7 @@ class Compiler {
     }
   }
 
-  #object(schema: Schema): Node {
+  #object(schema: Schema): SchemaNode {
     if (schema.properties) {
       const struct = new StructNode('', schema.goType ?? 'struct', schema.preserveUnknownFields === true)
       for (const [field, property] of Object.entries(schema.properties)) struct.add(field, this.node(property), property.omitEmpty === true)
@@ -163,7 +163,7 @@ class Compiler {
     return new MapNode(element, schema.goType ?? `map[string]${element.goType}`)
   }
 
-  #remember(name: string, node: Node): Node {
+  #cache(name: string, node: SchemaNode): SchemaNode {
     this.#models.set(name, node)
     return node
   }

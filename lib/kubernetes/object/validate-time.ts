@@ -3,26 +3,26 @@
 //
 // The error messages are those of Go's time.Parse, which name the layout and the text that did not match it.
 
-import type { Canonical } from './canonical.js'
+import type { CanonicalResult } from './canonical.js'
 
-export type Precision = 'seconds' | 'micros'
+export type TimePrecision = 'seconds' | 'micros'
 
-const layouts: Readonly<Record<Precision, string>> = {
+const layouts: Readonly<Record<TimePrecision, string>> = {
   seconds: '2006-01-02T15:04:05Z07:00',
   micros: '2006-01-02T15:04:05.000000Z07:00'
 }
-const canonicalForms: Readonly<Record<Precision, RegExp>> = {
+const canonicalPatterns: Readonly<Record<TimePrecision, RegExp>> = {
   seconds: /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/,
   micros: /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/
 }
 
 /** A fast check that accepts almost all canonical timestamps and no others. */
-export function isCanonicalTime(text: string, precision: Precision): boolean {
-  if (!canonicalForms[precision].test(text)) return false
-  return rangeError(number(text, 0, 4), fieldsOf(text)) === undefined
+export function isCanonicalTime(text: string, precision: TimePrecision): boolean {
+  if (!canonicalPatterns[precision].test(text)) return false
+  return rangeError(parseDigits(text, 0, 4), fieldsOf(text)) === undefined
 }
 
-export function canonicalTime(text: string, precision: Precision): Canonical {
+export function canonicalTime(text: string, precision: TimePrecision): CanonicalResult {
   const layout = layouts[precision]
   let rest = text
   for (const [element, pattern] of elements[precision]) {
@@ -31,7 +31,7 @@ export function canonicalTime(text: string, precision: Precision): Canonical {
     rest = rest.slice(match[0].length)
   }
   if (rest !== '') return { error: `parsing time ${quote(text)}: extra text: ${quote(rest)}` }
-  const year = number(text, 0, 4)
+  const year = parseDigits(text, 0, 4)
   const range = rangeError(year, fieldsOf(text))
   if (range !== undefined) return { error: `parsing time ${quote(text)}: ${range} out of range` }
   return { text: inUtc(text, year, precision) }
@@ -53,12 +53,12 @@ const date: readonly Element[] = [
 ]
 const zone: Element = ['Z07:00', /^(?:Z|[-+]\d\d:\d\d)/]
 // Go accepts a fraction after the seconds even if the layout has none.
-const elements: Readonly<Record<Precision, readonly Element[]>> = {
+const elements: Readonly<Record<TimePrecision, readonly Element[]>> = {
   seconds: [...date, ['05', /^\d\d(?:[.,]\d+)?/], zone],
   micros: [...date, ['05', /^\d\d/], ['.000000', /^\.\d{6}/], zone]
 }
 
-interface Fields {
+interface TimeFields {
   readonly month: number
   readonly day: number
   readonly hour: number
@@ -66,21 +66,21 @@ interface Fields {
   readonly second: number
 }
 
-function number(text: string, start: number, end: number): number {
+function parseDigits(text: string, start: number, end: number): number {
   let value = 0
   for (let at = start; at < end; at++) value = value * 10 + text.charCodeAt(at) - 0x30
   return value
 }
 
-const fieldsOf = (text: string): Fields => ({
-  month: number(text, 5, 7),
-  day: number(text, 8, 10),
-  hour: number(text, 11, 13),
-  minute: number(text, 14, 16),
-  second: number(text, 17, 19)
+const fieldsOf = (text: string): TimeFields => ({
+  month: parseDigits(text, 5, 7),
+  day: parseDigits(text, 8, 10),
+  hour: parseDigits(text, 11, 13),
+  minute: parseDigits(text, 14, 16),
+  second: parseDigits(text, 17, 19)
 })
 
-function rangeError(year: number, { month, day, hour, minute, second }: Fields): string | undefined {
+function rangeError(year: number, { month, day, hour, minute, second }: TimeFields): string | undefined {
   if (month < 1 || month > 12) return 'month'
   if (hour > 23) return 'hour'
   if (minute > 59) return 'minute'
@@ -92,7 +92,7 @@ const isLeap = (year: number): boolean => year % 4 === 0 && (year % 100 !== 0 ||
 
 const daysIn = (year: number, month: number): number => (month === 2 ? (isLeap(year) ? 29 : 28) : [4, 6, 9, 11].includes(month) ? 30 : 31)
 
-function inUtc(text: string, year: number, precision: Precision): string {
+function inUtc(text: string, year: number, precision: TimePrecision): string {
   const suffix = precision === 'micros' ? `${text.slice(19, 26)}Z` : 'Z'
   const offset = /([-+])(\d\d):(\d\d)$/.exec(text)
   if (!offset) return text.slice(0, 19) + suffix

@@ -3,7 +3,7 @@
 const [int64Min, int64Max] = [-(2n ** 63n), 2n ** 63n - 1n]
 
 /** Returns a bigint only if the value fits in an int64 but is not a safe integer. */
-export function wholeNumber(value: bigint): number | bigint {
+export function narrowInt64(value: bigint): number | bigint {
   const number = Number(value)
   return Number.isSafeInteger(number) || value < int64Min || value > int64Max ? number : value
 }

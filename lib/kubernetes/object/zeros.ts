@@ -11,9 +11,9 @@ import type { Schema, Schemas } from './schema.js'
 type Struct = Record<string, unknown>
 
 /** The zero values to fill in for one model. Fields with no zero values below them are not visited. */
-interface Plan {
+interface ZeroPlan {
   readonly zeros: readonly { readonly name: string; readonly zero: unknown; readonly isList: boolean }[]
-  readonly parts: ReadonlyMap<string, { readonly plan: Plan; readonly isMap: boolean }>
+  readonly children: ReadonlyMap<string, { readonly plan: ZeroPlan; readonly isMap: boolean }>
 }
 
 /**
@@ -22,11 +22,11 @@ interface Plan {
  */
 export function withZeros<T extends object>(schemas: Schemas, model: string, object: T, writesNulls = true): T {
   const plan = planOf(schemas, model)
-  return plan === undefined ? object : (filled(object, plan, writesNulls) as T)
+  return plan === undefined ? object : (fillZeros(object, plan, writesNulls) as T)
 }
 
 /** These fields are skipped, because they hold arbitrary JSON from a client or cannot contain nulls. */
-const opaque = new Set(['data', 'parameters', 'openAPIV3Schema', 'managedFields'])
+const opaqueFields = new Set(['data', 'parameters', 'openAPIV3Schema', 'managedFields'])
 
 /** Removes the nulls, in place, from a value that was just parsed from `text`. */
 export function withoutNulls<T>(value: T, text: string): T {
@@ -40,23 +40,23 @@ function dropNulls(value: unknown): void {
     const struct = value as Struct
     let nulls: string[] | undefined
     for (const name in struct) {
-      const part = struct[name]
-      if (part === null) nulls = [name, ...(nulls ?? [])]
-      else if (typeof part === 'object' && !opaque.has(name)) dropNulls(part)
+      const child = struct[name]
+      if (child === null) nulls = [name, ...(nulls ?? [])]
+      else if (typeof child === 'object' && !opaqueFields.has(name)) dropNulls(child)
     }
     // Nulls are deleted in reverse order. They are written last, and V8 keeps an object fast if only its last property is deleted.
     if (nulls !== undefined) for (const name of nulls) delete struct[name]
   }
 }
 
-const plans = new WeakMap<Schema, Plan | undefined>()
+const plans = new WeakMap<Schema, ZeroPlan | undefined>()
 
-function planOf(schemas: Schemas, model: string): Plan | undefined {
+function planOf(schemas: Schemas, model: string): ZeroPlan | undefined {
   const schema = schemas.get(model)
   if (schema === undefined || plans.has(schema)) return schema && plans.get(schema)
   // This ends the recursion for the self-referential schema in a CustomResourceDefinition, which has no zero values that matter.
   plans.set(schema, undefined)
-  const parts = Object.entries(schema.properties ?? {}).flatMap(([name, { ref, items, additionalProperties }]) => {
+  const children = Object.entries(schema.properties ?? {}).flatMap(([name, { ref, items, additionalProperties }]) => {
     const inner = ref ?? items?.ref ?? additionalProperties?.ref
     const plan = inner === undefined ? undefined : planOf(schemas, inner)
     return plan === undefined ? [] : [[name, { plan, isMap: additionalProperties !== undefined }] as const]
@@ -64,15 +64,15 @@ function planOf(schemas: Schemas, model: string): Plan | undefined {
   const zeros = Object.entries(schema.zeros ?? {})
     .map(([name, zero]) => ({ name, zero, isList: schema.properties?.[name]?.type === 'array' }))
     .sort((a, b) => Number(a.zero === null) - Number(b.zero === null))
-  if (zeros.length + parts.length > 0) plans.set(schema, { zeros, parts: new Map(parts) })
+  if (zeros.length + children.length > 0) plans.set(schema, { zeros, children: new Map(children) })
   return plans.get(schema)
 }
 
-function filled(value: object, plan: Plan, writesNulls: boolean): object {
+function fillZeros(value: object, plan: ZeroPlan, writesNulls: boolean): object {
   if (Array.isArray(value)) {
     let items: unknown[] | undefined
     for (let index = 0; index < value.length; index++) {
-      const item = filled(value[index], plan, writesNulls)
+      const item = fillZeros(value[index], plan, writesNulls)
       if (item === value[index]) continue
       items ??= [...value]
       items[index] = item
@@ -81,26 +81,26 @@ function filled(value: object, plan: Plan, writesNulls: boolean): object {
   }
   let struct = value as Struct
   for (let index = 0; index < plan.zeros.length; index++) {
-    const { name, zero, isList } = plan.zeros[index] as Plan['zeros'][number]
+    const { name, zero, isList } = plan.zeros[index] as ZeroPlan['zeros'][number]
     if (zero === null && !writesNulls) continue
     // Upstream stores protobuf, from which an empty list comes back as null.
     if (struct[name] !== undefined && !(isList && (struct[name] as unknown[] | null)?.length === 0)) continue
     if (struct === value) struct = shallowCopy(struct)
     struct[name] = typeof zero === 'object' && zero !== null ? {} : zero
   }
-  if (plan.parts.size === 0) return struct
+  if (plan.children.size === 0) return struct
   // The loop covers the fields that are present instead of all possible ones. A volume, for example, has only one of thirty.
   for (const name in struct) {
-    const part = struct[name]
-    const inner = typeof part === 'object' && part !== null ? plan.parts.get(name) : undefined
+    const child = struct[name]
+    const inner = typeof child === 'object' && child !== null ? plan.children.get(name) : undefined
     if (inner === undefined) continue
-    const whole = (inner.isMap ? filledMap : filled)(part as object, inner.plan, writesNulls)
-    if (whole === part) continue
+    const completed = (inner.isMap ? fillZerosInMap : fillZeros)(child as object, inner.plan, writesNulls)
+    if (completed === child) continue
     if (struct === value) struct = shallowCopy(struct)
-    struct[name] = whole
+    struct[name] = completed
   }
   return struct
 }
 
-const filledMap = (map: object, plan: Plan, writesNulls: boolean): object =>
-  Object.fromEntries(Object.entries(map).map(([key, item]) => [key, filled(item, plan, writesNulls)]))
+const fillZerosInMap = (map: object, plan: ZeroPlan, writesNulls: boolean): object =>
+  Object.fromEntries(Object.entries(map).map(([key, item]) => [key, fillZeros(item, plan, writesNulls)]))

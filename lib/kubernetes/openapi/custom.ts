@@ -1,17 +1,17 @@
 // Builds the OpenAPI documents of custom kinds, which are added while the server runs.
 //
 // Their paths are copied from a built-in kind and renamed, and they use the standard models for metadata. The build
-// stores those paths and models in one file, as a `Machinery`.
+// stores those paths and models in one file, as a `CustomKindTemplate`.
 
 import type { Schema } from '../object/index.js'
-import { patchModel, patchTypes, serve } from './documents.js'
-import type { Part } from './joining.js'
-import { closure, type DocumentedKind, type Json, type Model, type Models } from './model.js'
+import { patchModel, patchTypes, selectServedOperations } from './documents.js'
+import type { SwaggerFragment } from './joining.js'
+import { type DocumentedKind, type Json, type Model, type Models, reachableModels } from './model.js'
 import type { Operation } from './operation.js'
 import { buildSwagger } from './version-2.js'
 import { buildDocuments } from './version-3.js'
 
-export interface Machinery {
+export interface CustomKindTemplate {
   readonly version: string
   /** The operations of the kind that serves as a template. */
   readonly operations: readonly Operation[]
@@ -31,51 +31,53 @@ const group = '/apis/apps/v1/'
 const plural = 'deployments'
 const kindName = 'Deployment'
 // As in upstream, custom kinds do not support strategic merge patches, which need a Go type.
-const ownPatchTypes = patchTypes.filter(type => !type.includes('strategic'))
+const customPatchTypes = patchTypes.filter(type => !type.includes('strategic'))
 const listMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta'
 const scale = { group: 'autoscaling', version: 'v1', kind: 'Scale', plural: '', schemaName: 'io.k8s.api.autoscaling.v1.Scale' }
 
 /** Extracts the operations and models that the build must store for custom kinds. */
-export function machineryOf(models: Models, operations: readonly Operation[]): Machinery {
+export function buildCustomKindTemplate(models: Models, operations: readonly Operation[]): CustomKindTemplate {
   const roots = ['DeleteOptions', 'ListMeta', 'ObjectMeta', 'Status'].map(name => `io.k8s.apimachinery.pkg.apis.meta.v1.${name}`)
-  const kept = closure(models, [...roots, scale.schemaName])
-  const names = new Set(kept.map(({ name }) => name))
+  const sharedModels = reachableModels(models, [...roots, scale.schemaName])
+  const names = new Set(sharedModels.map(({ name }) => name))
   return {
     version: models.version,
     operations: operations.filter(({ path }) => path.startsWith(group) && path.split('/').includes(plural)),
-    models: kept,
+    models: sharedModels,
     classes: Object.fromEntries([...models.nameOfClass].filter(([, name]) => names.has(name)))
   }
 }
 
 /** Returns the OpenAPI v3 documents of the kinds, keyed by a name such as `apis/example.com/v1`. */
-export const customDocuments = (machinery: Machinery, kinds: readonly CustomKind[]): Map<string, Json> =>
-  buildDocuments(...described(machinery, kinds))
+export const customDocuments = (template: CustomKindTemplate, kinds: readonly CustomKind[]): Map<string, Json> =>
+  buildDocuments(...documentInputs(template, kinds))
 
 /** Returns the paths and definitions that a custom kind adds to the OpenAPI v2 document. */
-export function partOfKind(machinery: Machinery, kind: CustomKind): Part {
-  const { paths, definitions } = buildSwagger(...described(machinery, [kind]))
-  const common = new Set([patchModel, ...machinery.models.map(({ name }) => name)])
+export function swaggerFragmentOf(template: CustomKindTemplate, kind: CustomKind): SwaggerFragment {
+  const { paths, definitions } = buildSwagger(...documentInputs(template, [kind]))
+  const common = new Set([patchModel, ...template.models.map(({ name }) => name)])
   return {
     paths: paths as Json,
     definitions: Object.fromEntries(Object.entries(definitions as Json).filter(([name]) => !common.has(name)))
   }
 }
 
-function described(machinery: Machinery, kinds: readonly CustomKind[]): Parameters<typeof buildDocuments> {
-  const own = kinds.flatMap(kind => modelsOf(kind, machinery))
+function documentInputs(template: CustomKindTemplate, kinds: readonly CustomKind[]): Parameters<typeof buildDocuments> {
+  const customModels = kinds.flatMap(kind => modelsOf(kind, template))
   const models: Models = {
-    version: machinery.version,
-    byName: new Map([...machinery.models, ...own].map(model => [model.name, model])),
-    nameOfClass: new Map([...Object.entries(machinery.classes), ...own.map(({ name }) => [name, name] as const)])
+    version: template.version,
+    byName: new Map([...template.models, ...customModels].map(model => [model.name, model])),
+    nameOfClass: new Map([...Object.entries(template.classes), ...customModels.map(({ name }) => [name, name] as const)])
   }
-  const operations = kinds.flatMap(kind => operationsLike(kind, machinery)).map(operation => ({ ...operation, patchTypes: ownPatchTypes }))
-  return [models, serve(operations, [...kinds, scale], models), kinds]
+  const operations = kinds
+    .flatMap(kind => operationsFromTemplate(kind, template))
+    .map(operation => ({ ...operation, patchTypes: customPatchTypes }))
+  return [models, selectServedOperations(operations, [...kinds, scale], models), kinds]
 }
 
 function modelsOf(
   { schemaName, schema, openApi, kind, listKind = `${kind}List`, plural: resource }: CustomKind,
-  { models }: Machinery
+  { models }: CustomKindTemplate
 ): Model[] {
   const { apiVersion = '', kind: kindText = '' } = models.find(({ name }) => name === scale.schemaName)?.descriptions ?? {}
   const descriptions = { apiVersion, kind: kindText }
@@ -105,19 +107,20 @@ function modelsOf(
 }
 
 /** Returns the template's operations, renamed for the given kind. */
-export function operationsLike(kind: Omit<CustomKind, 'schema' | 'openApi'>, { operations }: Machinery): Operation[] {
-  const { group: own, version, kind: name, plural: resource, namespaced, subresources, schemaName } = kind
+export function operationsFromTemplate(kind: Omit<CustomKind, 'schema' | 'openApi'>, { operations }: CustomKindTemplate): Operation[] {
+  const { group: kindGroup, version, kind: name, plural: resource, namespaced, subresources, schemaName } = kind
   const classOf = (type: string): string => type.replace(/^V1Deployment(?=List$|$)/, schemaName)
   return operations.flatMap(operation => {
-    const [, after = ''] = operation.path.split(`${plural}/{name}/`)
-    const isEverywhere = operation.path === `${group}${plural}`
-    if ((after !== '' && !subresources.some(one => one.name === after)) || (isEverywhere && !namespaced)) return []
-    const path = operation.path.replace(group, `/apis/${own}/${version}/`).replace(`/${plural}`, `/${resource}`)
-    const called = operation.name.replace(kindName, name)
+    const [, subresource = ''] = operation.path.split(`${plural}/{name}/`)
+    const isAllNamespaces = operation.path === `${group}${plural}`
+    if ((subresource !== '' && !subresources.some(candidate => candidate.name === subresource)) || (isAllNamespaces && !namespaced))
+      return []
+    const path = operation.path.replace(group, `/apis/${kindGroup}/${version}/`).replace(`/${plural}`, `/${resource}`)
+    const operationName = operation.name.replace(kindName, name)
     return {
       ...operation,
       path: namespaced ? path : path.replace('/namespaces/{namespace}', ''),
-      name: namespaced ? called : called.replace('Namespaced', ''),
+      name: namespaced ? operationName : operationName.replace('Namespaced', ''),
       description: operation.description.replace(kindName, name),
       pathParameters: operation.pathParameters
         .filter(parameter => namespaced || parameter.name !== 'namespace')

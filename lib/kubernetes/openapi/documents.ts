@@ -29,7 +29,11 @@ export const patchTypes = [
 export const infoOf = ({ version }: Models): Json => ({ title: 'Kubernetes', version: `v${version}.0` })
 
 /** Returns the operations whose resource belongs to a served kind. */
-export function serve(operations: readonly Operation[], kinds: readonly DocumentedKind[], models: Models): ServedOperation[] {
+export function selectServedOperations(
+  operations: readonly Operation[],
+  kinds: readonly DocumentedKind[],
+  models: Models
+): ServedOperation[] {
   const served: ServedOperation[] = []
   const groups = groupVersionKinds(kinds)
   for (const operation of operations) {
@@ -121,17 +125,17 @@ export function schemaOfClass(type: string, models: Models, reference: (model: s
 /** The differences in how OpenAPI v2 and v3 express a schema. */
 export interface Dialect {
   readonly reference: (model: string) => Json
-  readonly ownForm: (schema: Schema) => Json | undefined
+  readonly specialForm: (schema: Schema) => Json | undefined
   /** Converts an external v3 schema, such as a CRD's, by removing the keywords that this version lacks. */
-  readonly foreign: (document: Json) => Json
+  readonly convertExternal: (document: Json) => Json
   /** Returns whether an external schema is published as a plain object, without even apiVersion, kind and metadata. */
-  readonly isBare: (document: Json) => boolean
+  readonly isOpaque: (document: Json) => boolean
 }
 
 export function modelDocument(model: Model, models: Models, dialect: Dialect, gvk: GroupVersionKind | undefined): Json {
   const description = model.description ? { description: model.description } : {}
-  const own = dialect.ownForm(model.schema)
-  if (own) return { ...description, ...own }
+  const special = dialect.specialForm(model.schema)
+  if (special) return { ...description, ...special }
   const properties: Record<string, unknown> = {}
   for (const [name, schema] of Object.entries(model.schema.properties ?? {})) {
     // The JavaScript client, which is our source, lacks descriptions for some properties. The description of the
@@ -145,10 +149,10 @@ export function modelDocument(model: Model, models: Models, dialect: Dialect, gv
     }
   }
   const gvks = gvk ? { 'x-kubernetes-group-version-kind': [gvk] } : {}
-  if (model.document !== undefined && dialect.isBare(model.document)) return { type: 'object', ...gvks }
+  if (model.document !== undefined && dialect.isOpaque(model.document)) return { type: 'object', ...gvks }
   if (model.document !== undefined) {
     const { apiVersion, kind, metadata } = properties
-    const document = dialect.foreign(model.document)
+    const document = dialect.convertExternal(model.document)
     return {
       ...document,
       type: 'object',
@@ -166,9 +170,9 @@ export function modelDocument(model: Model, models: Models, dialect: Dialect, gv
 
 function schemaDocument(schema: Schema, dialect: Dialect): Json {
   if (schema.ref !== undefined) return { ...dialect.reference(schema.ref), ...extensions(schema) }
-  const own = dialect.ownForm(schema)
+  const special = dialect.specialForm(schema)
   return {
-    ...(own ?? { ...(schema.type ? { type: schema.type } : {}), ...(schema.format ? { format: schema.format } : {}) }),
+    ...(special ?? { ...(schema.type ? { type: schema.type } : {}), ...(schema.format ? { format: schema.format } : {}) }),
     ...(schema.enum ? { enum: schema.enum } : {}),
     ...(schema.required ? { required: schema.required } : {}),
     ...(schema.items ? { items: elementDocument(schema.items, dialect) } : {}),

@@ -1,10 +1,17 @@
 // Generates OpenAPI v2 and v3 documents in JSON and protobuf. The build generates those of the built-in kinds, and the
 // server generates those of custom kinds at run time.
 
-export { type CustomKind, customDocuments, type Machinery, machineryOf, operationsLike, partOfKind } from './custom.js'
-export { serve } from './documents.js'
-export { type Part, partOfOther } from './joining.js'
-export { closure, type Json, type Model, type Models } from './model.js'
+export {
+  buildCustomKindTemplate,
+  type CustomKind,
+  type CustomKindTemplate,
+  customDocuments,
+  operationsFromTemplate,
+  swaggerFragmentOf
+} from './custom.js'
+export { selectServedOperations } from './documents.js'
+export { aggregatedFragmentOf, type SwaggerFragment } from './joining.js'
+export { type Json, type Model, type Models, reachableModels } from './model.js'
 export type { Method, Operation } from './operation.js'
 export { OpenApiEncoder } from './protobuf.js'
 export { buildSwagger } from './version-2.js'

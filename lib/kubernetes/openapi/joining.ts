@@ -3,10 +3,10 @@
 import { getOwn } from '../../runtime/std/index.js'
 import type { Json } from './model.js'
 
-const definition = '#/definitions/'
+const definitionPrefix = '#/definitions/'
 
 /** A part of an OpenAPI v2 document. */
-export interface Part {
+export interface SwaggerFragment {
   readonly paths: Json
   readonly definitions: Json
 }
@@ -15,37 +15,40 @@ export interface Part {
  * Returns the other document's paths under `prefix`, with the definitions that they refer to and that `ours` lacks. A
  * different definition with the same name gets a numeric suffix.
  */
-export function partOfOther(ours: Json, other: Json, prefix: string): Part {
+export function aggregatedFragmentOf(ours: Json, other: Json, prefix: string): SwaggerFragment {
   const paths = Object.entries((other.paths ?? {}) as Json).filter(([path]) => path.startsWith(prefix))
   const theirs = (other.definitions ?? {}) as Json
   const names = new Map<string, string>()
-  for (const name of spokenOf(Object.fromEntries(paths), theirs)) names.set(name, nameFor(name, theirs[name], ours))
-  const renamed = (value: unknown): unknown =>
+  for (const name of referencedDefinitions(Object.fromEntries(paths), theirs)) names.set(name, uniqueNameFor(name, theirs[name], ours))
+  const rewriteRefs = (value: unknown): unknown =>
     JSON.parse(JSON.stringify(value), (key, text: unknown) =>
-      key === '$ref' && typeof text === 'string' && text.startsWith(definition)
-        ? definition + (names.get(text.slice(definition.length)) ?? text.slice(definition.length))
+      key === '$ref' && typeof text === 'string' && text.startsWith(definitionPrefix)
+        ? definitionPrefix + (names.get(text.slice(definitionPrefix.length)) ?? text.slice(definitionPrefix.length))
         : text
     )
-  const added = [...names].filter(([, own]) => getOwn(ours, own) === undefined).map(([name, own]) => [own, renamed(getOwn(theirs, name))])
-  return { paths: renamed(Object.fromEntries(paths)) as Json, definitions: Object.fromEntries(added) }
+  const added = [...names]
+    .filter(([, localName]) => getOwn(ours, localName) === undefined)
+    .map(([name, localName]) => [localName, rewriteRefs(getOwn(theirs, name))])
+  return { paths: rewriteRefs(Object.fromEntries(paths)) as Json, definitions: Object.fromEntries(added) }
 }
 
-function nameFor(name: string, meaning: unknown, taken: Json): string {
-  const text = JSON.stringify(meaning)
-  let own = name
-  for (let number = 2; getOwn(taken, own) !== undefined && JSON.stringify(getOwn(taken, own)) !== text; number++) own = `${name}_v${number}`
-  return own
+function uniqueNameFor(name: string, schema: unknown, taken: Json): string {
+  const text = JSON.stringify(schema)
+  let localName = name
+  for (let number = 2; getOwn(taken, localName) !== undefined && JSON.stringify(getOwn(taken, localName)) !== text; number++)
+    localName = `${name}_v${number}`
+  return localName
 }
 
 /** Returns the names of all definitions that the value refers to, directly or indirectly. */
-function spokenOf(value: unknown, definitions: Json): ReadonlySet<string> {
+function referencedDefinitions(value: unknown, definitions: Json): ReadonlySet<string> {
   const found = new Set<string>()
-  const wanted = [value]
-  for (let one = wanted.pop(); one !== undefined; one = wanted.pop()) {
-    for (const [, name = ''] of JSON.stringify(one).matchAll(/"\$ref":"#\/definitions\/([^"]+)"/g)) {
+  const pending = [value]
+  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+    for (const [, name = ''] of JSON.stringify(next).matchAll(/"\$ref":"#\/definitions\/([^"]+)"/g)) {
       if (found.has(name) || getOwn(definitions, name) === undefined) continue
       found.add(name)
-      wanted.push(definitions[name])
+      pending.push(definitions[name])
     }
   }
   return found

@@ -7,44 +7,44 @@
  * A scalar (`string`, `bool`, `int64` or `double`), `any` for a value that is stored as YAML, or the name of a message.
  * The prefix `[]` makes it a list.
  */
-export type PartType = string
+export type ProtoFieldType = string
 
-export type Part = readonly [number: number, type: PartType]
+export type ProtoField = readonly [number: number, type: ProtoFieldType]
 
 /** How a value of the document becomes a message. */
-export type Shape =
+export type MessageMapping =
   /** An object with fixed keys. Keys that start with `x-` go into the field with the number `extensions`. */
-  | { readonly keys: Readonly<Record<string, Part>>; readonly extensions?: number }
+  | { readonly keys: Readonly<Record<string, ProtoField>>; readonly extensions?: number }
   /** An object with arbitrary keys, which becomes a list of name and value pairs in the given field. */
-  | { readonly named: Part; readonly extensions?: number }
+  | { readonly named: ProtoField; readonly extensions?: number }
   /** A oneof, which uses the first field whose predicate accepts the value. If none does, the message is empty. */
-  | { readonly oneOf: readonly (readonly [...Part, (value: Value) => boolean])[] }
+  | { readonly oneOf: readonly (readonly [...ProtoField, (value: DocumentValue) => boolean])[] }
 
 /** A value of the document, as it is passed to a oneof predicate. */
-export type Value = unknown
+export type DocumentValue = unknown
 
-export type Shapes = Readonly<Record<string, Shape>>
+export type MessageMappings = Readonly<Record<string, MessageMapping>>
 
-const always = (number: number, type: PartType): Shape => ({ oneOf: [[number, type, () => true]] })
-const orReference = (type: PartType, reference: PartType): Shape => ({
+const wrapper = (number: number, type: ProtoFieldType): MessageMapping => ({ oneOf: [[number, type, () => true]] })
+const orReference = (type: ProtoFieldType, reference: ProtoFieldType): MessageMapping => ({
   oneOf: [
     [2, reference, value => typeof value === 'object' && value !== null && '$ref' in value],
     [1, type, () => true]
   ]
 })
 const isIn =
-  (place: string) =>
-  (value: Value): boolean =>
-    (value as { readonly in?: string }).in === place
+  (location: string) =>
+  (value: DocumentValue): boolean =>
+    (value as { readonly in?: string }).in === location
 const isA =
   (type: string) =>
-  (value: Value): boolean =>
+  (value: DocumentValue): boolean =>
     typeof value === type
 
-const info: Shape = { keys: { title: [1, 'string'], version: [2, 'string'] } }
-const securityRequirement: Shape = { named: [1, 'StringArray'] }
-const strings = always(1, '[]string')
-const externalDocs: Shape = { keys: { description: [1, 'string'], url: [2, 'string'] } }
+const info: MessageMapping = { keys: { title: [1, 'string'], version: [2, 'string'] } }
+const securityRequirement: MessageMapping = { named: [1, 'StringArray'] }
+const strings = wrapper(1, '[]string')
+const externalDocs: MessageMapping = { keys: { description: [1, 'string'], url: [2, 'string'] } }
 
 const parameterOfV2 = {
   required: [1, 'bool'],
@@ -53,7 +53,7 @@ const parameterOfV2 = {
   name: [4, 'string']
 } as const
 
-export const openApiV2: Shapes = {
+export const openApiV2: MessageMappings = {
   Document: {
     keys: {
       swagger: [1, 'string'],
@@ -126,7 +126,7 @@ export const openApiV2: Shapes = {
   Responses: { named: [1, 'ResponseValue'], extensions: 2 },
   ResponseValue: orReference('Response', 'JsonReference'),
   Response: { keys: { description: [1, 'string'], schema: [2, 'SchemaItem'] }, extensions: 5 },
-  SchemaItem: always(1, 'Schema'),
+  SchemaItem: wrapper(1, 'Schema'),
   Definitions: { named: [1, 'Schema'] },
   Properties: { named: [1, 'Schema'] },
   Schema: {
@@ -169,9 +169,9 @@ export const openApiV2: Shapes = {
     ]
   },
   TypeItem: strings,
-  ItemsItem: always(1, '[]Schema'),
+  ItemsItem: wrapper(1, '[]Schema'),
   SecurityDefinitions: { named: [1, 'SecurityDefinition'] },
-  SecurityDefinition: always(2, 'ApiKeySecurity'),
+  SecurityDefinition: wrapper(2, 'ApiKeySecurity'),
   ApiKeySecurity: {
     keys: { type: [1, 'string'], name: [2, 'string'], in: [3, 'string'], description: [4, 'string'] },
     extensions: 5
@@ -180,7 +180,7 @@ export const openApiV2: Shapes = {
   StringArray: strings
 }
 
-export const openApiV3: Shapes = {
+export const openApiV3: MessageMappings = {
   Document: {
     keys: {
       openapi: [1, 'string'],
@@ -277,7 +277,7 @@ export const openApiV3: Shapes = {
     extensions: 36
   },
   ExternalDocs: externalDocs,
-  ItemsItem: always(1, '[]SchemaOrReference'),
+  ItemsItem: wrapper(1, '[]SchemaOrReference'),
   AdditionalProperties: {
     oneOf: [
       [1, 'SchemaOrReference', isA('object')],

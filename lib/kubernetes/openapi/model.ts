@@ -28,7 +28,7 @@ export interface Models {
 }
 
 /** Returns the named models and all models that they refer to, sorted by name. */
-export function closure(models: Models, roots: Iterable<string>): Model[] {
+export function reachableModels(models: Models, roots: Iterable<string>): Model[] {
   const found = new Map<string, Model>()
   const visit = (name: string): void => {
     if (found.has(name)) return

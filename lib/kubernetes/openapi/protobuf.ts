@@ -2,23 +2,23 @@
 //
 // The document is converted to the messages that `messages.ts` describes, and the codec serializes them.
 
-import { Codec, type WireField, type WireType } from '../../runtime/protobuf/index.js'
+import { ProtobufCodec, type WireField, type WireType } from '../../runtime/protobuf/index.js'
 import { writeJson } from '../object/index.js'
-import { openApiV2, openApiV3, type Part, type PartType, type Shape, type Shapes } from './messages.js'
+import { type MessageMapping, type MessageMappings, openApiV2, openApiV3, type ProtoField, type ProtoFieldType } from './messages.js'
 
 type Values = Record<string, unknown>
 
 const scalars: ReadonlySet<string> = new Set(['string', 'bool', 'int64', 'double'])
 
 export class OpenApiEncoder {
-  readonly #shapes: Shapes
-  readonly #codec: Codec
+  readonly #mappings: MessageMappings
+  readonly #codec: ProtobufCodec
 
   constructor(version: 2 | 3) {
-    this.#shapes = version === 2 ? openApiV2 : openApiV3
+    this.#mappings = version === 2 ? openApiV2 : openApiV3
     const messages: Record<string, WireField[]> = { any: [[2, 'yaml', 'string', 0]] }
-    for (const [name, shape] of Object.entries(this.#shapes)) messages[name] = fieldsOf(shape, messages)
-    this.#codec = new Codec({ messages }, { isKey: () => false })
+    for (const [name, mapping] of Object.entries(this.#mappings)) messages[name] = fieldsOf(mapping, messages)
+    this.#codec = new ProtobufCodec({ messages }, { isKey: () => false })
   }
 
   encode(document: object): Uint8Array {
@@ -27,22 +27,22 @@ export class OpenApiEncoder {
 
   #message(type: string, value: unknown): Values {
     if (type === 'any') return { yaml: `${writeJson(value)}\n` } // JSON is valid YAML.
-    const shape = this.#shapes[type]
-    if (shape === undefined) throw new Error(`openapi: there is no message ${type}`)
-    if ('oneOf' in shape) {
-      const part = shape.oneOf.find(([, , test]) => test(value))
-      return part === undefined ? {} : { [part[0]]: this.#value(part[1], value) }
+    const mapping = this.#mappings[type]
+    if (mapping === undefined) throw new Error(`openapi: there is no message ${type}`)
+    if ('oneOf' in mapping) {
+      const field = mapping.oneOf.find(([, , test]) => test(value))
+      return field === undefined ? {} : { [field[0]]: this.#value(field[1], value) }
     }
     const values: Values = {}
     const extensions: Values[] = []
     const named: Values[] = []
     for (const [key, inner] of Object.entries(value as object)) {
-      if (key.startsWith('x-') && shape.extensions !== undefined) extensions.push({ name: key, value: this.#message('any', inner) })
-      else if ('named' in shape) named.push({ name: key, value: this.#message(shape.named[1], inner) })
+      if (key.startsWith('x-') && mapping.extensions !== undefined) extensions.push({ name: key, value: this.#message('any', inner) })
+      else if ('named' in mapping) named.push({ name: key, value: this.#message(mapping.named[1], inner) })
       else {
-        const part = shape.keys[key]
-        if (part === undefined) throw new Error(`openapi: ${type} has no field for ${key}`)
-        values[key] = this.#value(part[1], inner)
+        const field = mapping.keys[key]
+        if (field === undefined) throw new Error(`openapi: ${type} has no field for ${key}`)
+        values[key] = this.#value(field[1], inner)
       }
     }
     if (extensions.length > 0) values.extensions = extensions
@@ -57,22 +57,22 @@ export class OpenApiEncoder {
   }
 }
 
-function fieldsOf(shape: Shape, messages: Record<string, WireField[]>): WireField[] {
+function fieldsOf(mapping: MessageMapping, messages: Record<string, WireField[]>): WireField[] {
   // The fields of a oneof are named by their numbers, and are written even if they are zero.
-  if ('oneOf' in shape) return shape.oneOf.map(([number, type]) => fieldOf(String(number), number, type, 'one of'))
-  const fields = 'keys' in shape ? Object.entries(shape.keys).map(([key, [number, type]]) => fieldOf(key, number, type)) : []
-  const addPairs = (name: string, [number, type]: Part): void => {
+  if ('oneOf' in mapping) return mapping.oneOf.map(([number, type]) => fieldOf(String(number), number, type, 'one of'))
+  const fields = 'keys' in mapping ? Object.entries(mapping.keys).map(([key, [number, type]]) => fieldOf(key, number, type)) : []
+  const addPairs = (name: string, [number, type]: ProtoField): void => {
     messages[`Named ${type}`] = [fieldOf('name', 1, 'string'), fieldOf('value', 2, type)]
     fields.push(fieldOf(name, number, `[]Named ${type}`))
   }
-  if ('named' in shape) addPairs('named', shape.named)
-  if (shape.extensions !== undefined) addPairs('extensions', [shape.extensions, 'any'])
+  if ('named' in mapping) addPairs('named', mapping.named)
+  if (mapping.extensions !== undefined) addPairs('extensions', [mapping.extensions, 'any'])
   return fields
 }
 
-function fieldOf(name: string, number: number, type: PartType, single: 0 | 'one of' = 0): WireField {
+function fieldOf(name: string, number: number, type: ProtoFieldType, single: 0 | 'one of' = 0): WireField {
   const isList = type.startsWith('[]')
   const item = isList ? type.slice(2) : type
-  const many = isList ? 1 : single
-  return scalars.has(item) ? [number, name, item as WireType, many] : [number, name, 'message', many, item]
+  const cardinality = isList ? 1 : single
+  return scalars.has(item) ? [number, name, item as WireType, cardinality] : [number, name, 'message', cardinality, item]
 }

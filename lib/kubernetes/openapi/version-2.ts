@@ -14,14 +14,14 @@ import {
   schemaOfClass,
   tagOf
 } from './documents.js'
-import { closure, type DocumentedKind, type Json, type Models } from './model.js'
+import { type DocumentedKind, type Json, type Models, reachableModels } from './model.js'
 
 export function buildSwagger(models: Models, operations: readonly ServedOperation[], kinds: readonly DocumentedKind[]): Json {
   const gvks = groupVersionKinds(kinds)
   const roots = new Set(operations.flatMap(operation => [...modelsOfOperation(operation, models)]))
   for (const kind of kinds) for (const name of [kind.schemaName, `${kind.schemaName}List`]) if (models.byName.has(name)) roots.add(name)
   const definitions: Record<string, Json> = {}
-  for (const model of closure(models, roots)) definitions[model.name] = modelDocument(model, models, dialect, gvks.get(model.name))
+  for (const model of reachableModels(models, roots)) definitions[model.name] = modelDocument(model, models, dialect, gvks.get(model.name))
   definitions[patchModel] = { description: patchDescription, type: 'object' }
   const paths: Record<string, Record<string, unknown>> = {}
   for (const operation of operations) {
@@ -82,43 +82,43 @@ function operationDocument(operation: ServedOperation, models: Models): Json {
 
 const reference = (model: string): Json => ({ $ref: `#/definitions/${model}` })
 
-const newWords: ReadonlySet<string> = new Set(['nullable', 'allOf', 'oneOf', 'anyOf', 'not'])
+const v3OnlyKeywords: ReadonlySet<string> = new Set(['nullable', 'allOf', 'oneOf', 'anyOf', 'not'])
 
 /**
  * Converts a v3 schema by removing the keywords that v2 lacks. An open or nullable schema also loses its type and
  * properties, because kubectl would assume that the listed fields are the only ones allowed (apiextensions-apiserver,
  * pkg/controller/openapi/v2/conversion.go).
  */
-function lessened(document: Json): Json {
+function toV2Schema(document: Json): Json {
   const isOpen = document['x-kubernetes-preserve-unknown-fields'] === true || document.nullable === true
   const entries = Object.entries(document).filter(
-    ([word]) => !newWords.has(word) && !(isOpen && ['items', 'properties', 'type'].includes(word))
+    ([keyword]) => !v3OnlyKeywords.has(keyword) && !(isOpen && ['items', 'properties', 'type'].includes(keyword))
   )
-  const less = entries.map(([word, value]) => {
-    if (word === 'required') return [word, requiredOf(document)]
-    if (word === 'properties') return [word, eachLessened(value as Json)]
-    const isSchema = (word === 'items' || word === 'additionalProperties') && typeof value === 'object' && value !== null
-    return [word, isSchema ? lessened(value as Json) : value]
+  const converted = entries.map(([keyword, value]) => {
+    if (keyword === 'required') return [keyword, requiredOf(document)]
+    if (keyword === 'properties') return [keyword, toV2Properties(value as Json)]
+    const isSchema = (keyword === 'items' || keyword === 'additionalProperties') && typeof value === 'object' && value !== null
+    return [keyword, isSchema ? toV2Schema(value as Json) : value]
   })
-  return Object.fromEntries(less.filter(([, value]) => value !== undefined))
+  return Object.fromEntries(converted.filter(([, value]) => value !== undefined))
 }
 
 /** Converts each property separately, because property names must not be treated as keywords. */
-const eachLessened = (properties: Json): Json =>
-  Object.fromEntries(Object.entries(properties).map(([name, one]) => [name, lessened(one as Json)]))
+const toV2Properties = (properties: Json): Json =>
+  Object.fromEntries(Object.entries(properties).map(([name, schema]) => [name, toV2Schema(schema as Json)]))
 
 /** A nullable field is not required in v2. */
 function requiredOf({ required, properties }: Json): readonly string[] | undefined {
-  const parts = (properties ?? {}) as Readonly<Record<string, Json>>
-  const left = (required as readonly string[]).filter(name => parts[name]?.nullable !== true)
-  return left.length === 0 ? undefined : left
+  const schemas = (properties ?? {}) as Readonly<Record<string, Json>>
+  const remaining = (required as readonly string[]).filter(name => schemas[name]?.nullable !== true)
+  return remaining.length === 0 ? undefined : remaining
 }
 
 const dialect: Dialect = {
-  foreign: lessened,
-  isBare: document => document['x-kubernetes-preserve-unknown-fields'] === true,
+  convertExternal: toV2Schema,
+  isOpaque: document => document['x-kubernetes-preserve-unknown-fields'] === true,
   reference,
-  ownForm: ({ format, preserveUnknownFields, type }) => {
+  specialForm: ({ format, preserveUnknownFields, type }) => {
     if (format === 'quantity' || format === 'duration') return { type: 'string' }
     if (format === 'int-or-string') return { type: 'string', format }
     if (format === 'date-time-micro') return { type: 'string', format: 'date-time' }

@@ -18,7 +18,7 @@ import {
   schemaOfClass,
   tagOf
 } from './documents.js'
-import { closure, type DocumentedKind, type Json, type Model, type Models } from './model.js'
+import { type DocumentedKind, type Json, type Model, type Models, reachableModels } from './model.js'
 import type { Parameter } from './operation.js'
 
 /** Returns the documents, keyed by a name such as `api/v1` or `apis/apps/v1`. */
@@ -31,12 +31,12 @@ export function buildDocuments(
   const documents = new Map<string, Json>()
   // A kind that is only the body of a subresource appears in that subresource's document, and gets no document of its own.
   for (const name of new Set(kinds.filter(kind => kind.plural !== '').map(documentOf))) {
-    const own = operations.filter(operation => operation.document === name)
-    const roots = new Set(own.flatMap(operation => [...modelsOfOperation(operation, models)]))
+    const documentOperations = operations.filter(operation => operation.document === name)
+    const roots = new Set(documentOperations.flatMap(operation => [...modelsOfOperation(operation, models)]))
     for (const kind of kinds.filter(candidate => candidate.plural !== '' && documentOf(candidate) === name)) {
       for (const model of [kind.schemaName, `${kind.schemaName}List`]) if (models.byName.has(model)) roots.add(model)
     }
-    documents.set(name, buildDocument(own, closure(models, roots), models, gvks))
+    documents.set(name, buildDocument(documentOperations, reachableModels(models, roots), models, gvks))
   }
   return documents
 }
@@ -110,9 +110,9 @@ function contentOf(type: string, isList: boolean, models: Models): Json {
   return isList ? { ...content, 'application/json;stream=watch': { schema } } : content
 }
 
-const parameterDocument = ({ name, description, type }: Parameter, where: 'path' | 'query'): Json => ({
+const parameterDocument = ({ name, description, type }: Parameter, location: 'path' | 'query'): Json => ({
   ...(description ? { description } : {}),
-  in: where,
+  in: location,
   name,
   schema: { type: type === 'number' ? 'integer' : type, uniqueItems: true }
 })
@@ -120,11 +120,11 @@ const parameterDocument = ({ name, description, type }: Parameter, where: 'path'
 const reference = (model: string): Json => ({ $ref: `#/components/schemas/${model}` })
 
 const dialect: Dialect = {
-  foreign: document => document,
-  isBare: () => false,
+  convertExternal: document => document,
+  isOpaque: () => false,
   // A reference may have no siblings in OpenAPI 3.0, so upstream wraps it.
   reference: model => ({ allOf: [reference(model)] }),
-  ownForm: ({ format, preserveUnknownFields, type }) => {
+  specialForm: ({ format, preserveUnknownFields, type }) => {
     if (format === 'quantity') return { oneOf: [{ type: 'string' }, { type: 'number' }] }
     if (format === 'int-or-string') return { format, oneOf: [{ type: 'integer' }, { type: 'string' }] }
     if (format === 'date-time-micro') return { type: 'string', format: 'date-time' }

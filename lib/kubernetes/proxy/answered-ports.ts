@@ -3,18 +3,18 @@
 //
 // Once the desired ports stop changing, exactly those ports are open. A port that cannot be opened is retried.
 
-import { type Listener, type SocketsHearer, socketsPort } from '../../io/sockets/index.js'
+import { type Listener, type SocketDataHandler, socketsPort } from '../../io/sockets/index.js'
 import { ask, type Context, type Flow, sleep } from '../../runtime/actor/index.js'
 
 const listenMs = 5_000
 const encoder = new TextEncoder()
 
-export class AnsweredPorts {
+export class ServedPorts {
   readonly #ctx: Pick<Context<unknown>, 'port' | 'run' | 'log'>
   readonly #address: string
-  readonly #wanted = new Map<number, string>() // Maps each desired port to its owner.
+  readonly #desired = new Map<number, string>() // Maps each desired port to its owner.
   readonly #open = new Set<number>()
-  #isChanging = false
+  #isReconciling = false
 
   constructor(ctx: Pick<Context<unknown>, 'port' | 'run' | 'log'>, address: string) {
     this.#ctx = ctx
@@ -26,48 +26,49 @@ export class AnsweredPorts {
    * undefined port releases the owner's port.
    */
   set(owner: string, port: number | undefined): void {
-    for (const [known, other] of this.#wanted) if (other === owner && known !== port) this.#wanted.delete(known)
-    if (port !== undefined) this.#wanted.set(port, owner)
-    if (!this.#isChanging && this.#next() !== undefined) this.#ctx.run(this.#change())
+    for (const [existingPort, existingOwner] of this.#desired)
+      if (existingOwner === owner && existingPort !== port) this.#desired.delete(existingPort)
+    if (port !== undefined) this.#desired.set(port, owner)
+    if (!this.#isReconciling && this.#next() !== undefined) this.#ctx.run(this.#reconcile())
   }
 
   ownerOf(port: number): string | undefined {
-    return this.#wanted.get(port)
+    return this.#desired.get(port)
   }
 
-  *#change(): Flow<void> {
-    this.#isChanging = true
+  *#reconcile(): Flow<void> {
+    this.#isReconciling = true
     for (let port = this.#next(); port !== undefined; port = this.#next()) {
       const listener: Listener = { transport: 'TCP', address: this.#address, port }
       if (this.#open.delete(port)) {
         yield* ask(this.#ctx.port(socketsPort), listenMs, 'closeListener', listener)
         continue
       }
-      const answer = yield* ask(this.#ctx.port(socketsPort), listenMs, 'listen', { ...listener, promised: true, serves: 'owner' })
-      if (answer.ok) this.#open.add(port)
+      const reply = yield* ask(this.#ctx.port(socketsPort), listenMs, 'listen', { ...listener, promised: true, serves: 'owner' })
+      if (reply.ok) this.#open.add(port)
       else {
-        this.#ctx.log('cannot serve a port of the node', { port, code: answer.error.code, detail: answer.error.detail })
+        this.#ctx.log('cannot serve a port of the node', { port, code: reply.error.code, detail: reply.error.detail })
         yield* sleep('real', listenMs)
       }
     }
-    this.#isChanging = false
+    this.#isReconciling = false
   }
 
   /** Returns the next port to close or open, or undefined if there is none. */
   #next(): number | undefined {
-    for (const port of this.#open) if (!this.#wanted.has(port)) return port
-    for (const port of this.#wanted.keys()) if (!this.#open.has(port)) return port
+    for (const port of this.#open) if (!this.#desired.has(port)) return port
+    for (const port of this.#desired.keys()) if (!this.#open.has(port)) return port
     return undefined
   }
 }
 
 /** Builds an HTTP response that closes the connection. */
-export function httpAnswer(
+export function rawHttpResponse(
   status: string,
   headers: Readonly<Record<string, string | number>>,
   body: string
-): ReturnType<SocketsHearer['heard']> {
-  const sent = { ...headers, 'X-Content-Type-Options': 'nosniff', 'Content-Length': encoder.encode(body).length, Connection: 'close' }
-  const lines = Object.entries(sent).map(([name, value]) => `${name}: ${value}\r\n`)
+): ReturnType<SocketDataHandler['heard']> {
+  const allHeaders = { ...headers, 'X-Content-Type-Options': 'nosniff', 'Content-Length': encoder.encode(body).length, Connection: 'close' }
+  const lines = Object.entries(allHeaders).map(([name, value]) => `${name}: ${value}\r\n`)
   return { bytes: encoder.encode(`HTTP/1.1 ${status}\r\n${lines.join('')}\r\n${body}`), hangsUp: true }
 }

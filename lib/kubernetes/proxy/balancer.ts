@@ -1,9 +1,9 @@
 // Selects the endpoint for a new connection according to the kube-proxy mode. With session affinity, a client keeps its
 // previous endpoint.
 
-import { contains, type Destination } from '../../io/sockets/index.js'
+import { cidrContains, type Destination } from '../../io/sockets/index.js'
 import { crc32c, type Random } from '../../runtime/std/index.js'
-import type { Rule } from './rules.js'
+import type { ProxyRule } from './rules.js'
 
 /**
  * `userspace` is round-robin and tries the next endpoint if one does not respond. `iptables` picks at random, and a dead endpoint fails the
@@ -11,11 +11,11 @@ import type { Rule } from './rules.js'
  */
 export type ProxyMode = 'userspace' | 'iptables' | 'ipvs-rr' | 'ipvs-lc' | 'ipvs-dh' | 'ipvs-sh'
 
-export interface Choice {
+export interface EndpointChoice {
   /** The endpoints in the order in which to try them. If the list is empty, the connection is refused. */
   readonly endpoints: readonly Destination[]
   /** If set, the code that forwards the connection picks the endpoint with the fewest connections, because only it has the counts. */
-  readonly isFewest?: true
+  readonly usesLeastConnections?: true
   readonly why: string
 }
 
@@ -27,7 +27,7 @@ interface Affinity {
 const clientsMax = 10_000 // The maximum number of session affinity entries. The oldest is evicted first.
 const triesMax = 4 // The maximum number of endpoints to try before a connection is refused.
 
-const same = (a: Destination, b: Destination): boolean => a.address === b.address && a.port === b.port
+const isSameEndpoint = (a: Destination, b: Destination): boolean => a.address === b.address && a.port === b.port
 
 export class Balancer {
   readonly #mode: ProxyMode
@@ -40,17 +40,20 @@ export class Balancer {
     this.#random = random
   }
 
-  /** `inside` is true if the client is a pod or a node. `nowMs` is in cluster time. */
-  choose(rule: Rule, client: string, inside: boolean, nowMs: number): Choice {
+  /** `isInternal` is true if the client is a pod or a node. `nowMs` is in cluster time. */
+  choose(rule: ProxyRule, client: string, isInternal: boolean, nowMs: number): EndpointChoice {
     const { servicePort: name, affinityMs } = rule
-    const endpoints = inside ? rule.endpointsInside : rule.endpoints
-    if (rule.sources?.some(range => contains(range.trim(), client)) === false)
+    const endpoints = isInternal ? rule.endpointsInside : rule.endpoints
+    if (rule.sources?.some(range => cidrContains(range.trim(), client)) === false)
       return { endpoints: [], why: 'its client is in none of the loadBalancerSourceRanges' }
     if (endpoints.length === 0) return { endpoints, why: 'it has no ready endpoint that may be used' }
     const key = `${name} ${client}`
-    const known = affinityMs === 0 ? undefined : this.#affinities.get(key)
-    const held = known !== undefined && known.untilMs > nowMs ? endpoints.find(endpoint => same(endpoint, known.endpoint)) : undefined
-    const choice = held !== undefined ? this.#again(held, endpoints) : this.#fresh(rule, client, endpoints)
+    const affinity = affinityMs === 0 ? undefined : this.#affinities.get(key)
+    const sticky =
+      affinity !== undefined && affinity.untilMs > nowMs
+        ? endpoints.find(endpoint => isSameEndpoint(endpoint, affinity.endpoint))
+        : undefined
+    const choice = sticky !== undefined ? this.#chooseSticky(sticky, endpoints) : this.#chooseByMode(rule, client, endpoints)
     if (affinityMs > 0) {
       this.#affinities.delete(key)
       this.#affinities.set(key, { endpoint: choice.endpoints[0] as Destination, untilMs: nowMs + affinityMs })
@@ -63,35 +66,38 @@ export class Balancer {
     this.#next.delete(servicePort)
   }
 
-  #again(endpoint: Destination, endpoints: readonly Destination[]): Choice {
-    const others = this.#mode === 'userspace' ? endpoints.filter(other => !same(other, endpoint)) : []
+  #chooseSticky(endpoint: Destination, endpoints: readonly Destination[]): EndpointChoice {
+    const others = this.#mode === 'userspace' ? endpoints.filter(other => !isSameEndpoint(other, endpoint)) : []
     return { endpoints: [endpoint, ...others].slice(0, triesMax), why: 'its client had it before (session affinity)' }
   }
 
-  #fresh({ servicePort, listener, affinityMs }: Rule, client: string, endpoints: readonly Destination[]): Choice {
-    const only = (index: number, why: string): Choice => ({ endpoints: [endpoints[index % endpoints.length] as Destination], why })
+  #chooseByMode({ servicePort, listener, affinityMs }: ProxyRule, client: string, endpoints: readonly Destination[]): EndpointChoice {
+    const pick = (index: number, reason: string): EndpointChoice => ({
+      endpoints: [endpoints[index % endpoints.length] as Destination],
+      why: reason
+    })
     switch (this.#mode) {
       case 'iptables':
-        return only(Math.floor(this.#random() * endpoints.length), 'by chance')
+        return pick(Math.floor(this.#random() * endpoints.length), 'by chance')
       case 'ipvs-rr':
-        return only(this.#turn(servicePort), 'its turn')
+        return pick(this.#nextIndex(servicePort), 'its turn')
       case 'ipvs-dh':
-        return only(addressHash(listener.address), 'by the address that was dialled')
+        return pick(addressHash(listener.address), 'by the address that was dialled')
       case 'ipvs-sh':
-        return only(addressHash(client), 'by the address of its client')
+        return pick(addressHash(client), 'by the address of its client')
       case 'ipvs-lc':
         // Session affinity must record the endpoint here, so it uses round-robin instead of least connections.
         return affinityMs > 0
-          ? only(this.#turn(servicePort), 'its turn')
-          : { endpoints, isFewest: true, why: 'it had the fewest connections' }
+          ? pick(this.#nextIndex(servicePort), 'its turn')
+          : { endpoints, usesLeastConnections: true, why: 'it had the fewest connections' }
       default: {
-        const first = this.#turn(servicePort) % endpoints.length
+        const first = this.#nextIndex(servicePort) % endpoints.length
         return { endpoints: [...endpoints.slice(first), ...endpoints.slice(0, first)].slice(0, triesMax), why: 'its turn' }
       }
     }
   }
 
-  #turn(servicePort: string): number {
+  #nextIndex(servicePort: string): number {
     const turn = this.#next.get(servicePort) ?? 0
     this.#next.set(servicePort, turn + 1)
     return turn

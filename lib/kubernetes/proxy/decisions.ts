@@ -2,12 +2,12 @@
 
 import type { SocketAddress } from '../../io/sockets/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
-import type { Choice, ProxyMode } from './balancer.js'
-import type { Rule } from './rules.js'
+import type { EndpointChoice, ProxyMode } from './balancer.js'
+import type { ProxyRule } from './rules.js'
 
 const decisionsMax = 256 // The number of decisions that each kube-proxy keeps. The oldest are dropped.
 
-export interface Decision {
+export interface ProxyDecision {
   readonly atMs: number // This is in cluster time.
   readonly client: string
   readonly rule: string
@@ -16,28 +16,32 @@ export interface Decision {
   readonly why: string
 }
 
-export interface Explanation {
+export interface ProxyExplanation {
   readonly node: string
   readonly mode: ProxyMode
   readonly rules: readonly { readonly name: string; readonly service: string; readonly endpoints: readonly SocketAddress[] }[]
-  readonly decisions: readonly Decision[]
+  readonly decisions: readonly ProxyDecision[]
   /** The requested Services that have no rules, each with the reason. */
   readonly others: readonly { readonly service: string; readonly why: string }[]
 }
 
-export class Decisions {
-  readonly #latest: Decision[] = []
+export class DecisionLog {
+  readonly #latest: ProxyDecision[] = []
 
-  note(atMs: number, client: string, rule: Rule, { endpoints, why, isFewest }: Choice): void {
+  record(atMs: number, client: string, rule: ProxyRule, { endpoints, why, usesLeastConnections }: EndpointChoice): void {
     const [endpoint] = endpoints
     const to =
-      endpoint === undefined ? 'nobody' : isFewest === true ? 'one of its endpoints' : joinHostPort(endpoint.address, endpoint.port)
+      endpoint === undefined
+        ? 'nobody'
+        : usesLeastConnections === true
+          ? 'one of its endpoints'
+          : joinHostPort(endpoint.address, endpoint.port)
     this.#latest.push({ atMs, client, rule: rule.name, service: rule.service, to, why })
     if (this.#latest.length > decisionsMax) this.#latest.shift()
   }
 
-  of(isWanted: (decision: Decision) => boolean): readonly Decision[] {
-    return this.#latest.filter(isWanted)
+  filter(predicate: (decision: ProxyDecision) => boolean): readonly ProxyDecision[] {
+    return this.#latest.filter(predicate)
   }
 }
 
@@ -45,13 +49,13 @@ export class Decisions {
  * Returns a predicate for the rules that match a target. The target is `web`, `web.shop`, `shop/web` or a listener's
  * address, optionally followed by a port such as `:80`.
  */
-export function wantedBy(target: string): (rule: Pick<Rule, 'name' | 'service'>) => boolean {
-  const isSix = target.split(':').length > 2 // An IPv6 target has the form `fd00::1` or `[fd00::1]:80`.
-  const [, where = '', port] = (isSix ? /^\[?([^\]]*)(?:\]:(\d+)|\])?$/ : /^(.*?)(?::(\d+))?$/).exec(target) ?? []
-  const [name, namespace = 'default'] = where.includes('/') ? where.split('/').reverse() : where.split('.')
-  const isAddress = isSix || /^[\d.]+$/.test(where)
+export function ruleFilterOf(target: string): (rule: Pick<ProxyRule, 'name' | 'service'>) => boolean {
+  const isIpv6 = target.split(':').length > 2 // An IPv6 target has the form `fd00::1` or `[fd00::1]:80`.
+  const [, host = '', port] = (isIpv6 ? /^\[?([^\]]*)(?:\]:(\d+)|\])?$/ : /^(.*?)(?::(\d+))?$/).exec(target) ?? []
+  const [name, namespace = 'default'] = host.includes('/') ? host.split('/').reverse() : host.split('.')
+  const isAddress = isIpv6 || /^[\d.]+$/.test(host)
   return rule => {
     const [, address = '', number = ''] = /^\S+ \[?(.*?)\]?:(\d+)$/.exec(rule.name) ?? []
-    return (isAddress ? address === where : rule.service === `${namespace}/${name}`) && (port === undefined || number === port)
+    return (isAddress ? address === host : rule.service === `${namespace}/${name}`) && (port === undefined || number === port)
   }
 }

@@ -3,16 +3,17 @@
 
 import type { Destination, SocketAddress, Transport } from '../../io/sockets/index.js'
 import { Balancer, type ProxyMode } from './balancer.js'
-import { listenerText, type Rule, ruleName, type ServiceListener } from './rules.js'
+import { listenerFingerprint, type ProxyRule, ruleName, type ServiceListener } from './rules.js'
 
 /** A listener as a kube-proxy reports it. Only those of `kube-dns` come with their rule. */
-export type ReportedListener = ServiceListener & { readonly rule?: Rule }
+export type ReportedListener = ServiceListener & { readonly rule?: ProxyRule }
 
-export const reportedListener = (rule: Rule): ReportedListener =>
+export const reportedListener = (rule: ProxyRule): ReportedListener =>
   rule.service === 'kube-system/kube-dns' ? { ...rule.listener, rule } : rule.listener
 
 /** Returns a string that changes whenever the fabric has to handle the listener differently. */
-export const reportedText = (listener: ReportedListener): string => listenerText(listener) + (JSON.stringify(listener.rule) ?? '')
+export const reportedFingerprint = (listener: ReportedListener): string =>
+  listenerFingerprint(listener) + (JSON.stringify(listener.rule) ?? '')
 
 interface Connection {
   readonly transport: Transport
@@ -24,7 +25,7 @@ interface Connection {
 export class DnsRoutes {
   readonly #balancer: Balancer
   /** Keyed by rule name and then by kube-proxy. The most recently changed rule comes last. */
-  readonly #rules = new Map<string, Map<string, Rule>>()
+  readonly #rules = new Map<string, Map<string, ProxyRule>>()
 
   constructor(random: () => number, mode: ProxyMode = 'iptables') {
     this.#balancer = new Balancer(mode === 'userspace' ? mode : 'iptables', random)
@@ -41,19 +42,19 @@ export class DnsRoutes {
 
   /**
    * Returns undefined if no rule matches. Without a `proxy`, the newest rule applies. The DNS server of this process,
-   * `own`, is preferred to those of other kabuki processes, which may not be routable.
+   * `localServer`, is preferred to those of other kabuki processes, which may not be routable.
    */
   endpointsFor(
     connection: Connection,
     proxy: string | undefined,
-    own: string | undefined,
+    localServer: string | undefined,
     nowMs: number
   ): readonly Destination[] | undefined {
     const { transport, listener, client, inside } = connection
     const byProxy = this.#rules.get(ruleName({ ...listener, transport }))
     const rule = proxy === undefined ? [...(byProxy?.values() ?? [])].at(-1) : byProxy?.get(proxy)
     if (rule === undefined) return undefined
-    const local = (inside ? rule.endpointsInside : rule.endpoints).filter(({ address }) => address === own)
+    const local = (inside ? rule.endpointsInside : rule.endpoints).filter(({ address }) => address === localServer)
     const { endpoints } = this.#balancer.choose(rule, client.address, inside, nowMs)
     return local.length > 0 && endpoints.length > 0 ? local : endpoints
   }

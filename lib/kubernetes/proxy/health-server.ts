@@ -1,13 +1,13 @@
 // Serves a kube-proxy's HTTP ports: its own health check and metrics, and the `healthCheckNodePort` of each Service.
 
-import type { SocketsHearer } from '../../io/sockets/index.js'
+import type { SocketDataHandler } from '../../io/sockets/index.js'
 import type { Context, Flow } from '../../runtime/actor/index.js'
 import { type ApiClient, resources } from '../client/index.js'
-import { AnsweredPorts } from './answered-ports.js'
+import { ServedPorts } from './answered-ports.js'
 import type { ProxyMode } from './balancer.js'
-import { healthAnswer, healthPortOf } from './service-health.js'
+import { healthPortOf, serviceHealthResponse } from './service-health.js'
 import type { ServiceTracker } from './service-tracker.js'
-import { isEligible, pathOf, statusAnswer, statusPorts } from './status.js'
+import { isEligible, pathOf, proxyStatusResponse, statusPorts } from './status.js'
 
 interface ProxyHealthServerOptions {
   readonly ctx: Context<unknown>
@@ -18,18 +18,18 @@ interface ProxyHealthServerOptions {
   readonly mode: ProxyMode
 }
 
-type SocketResponse = ReturnType<SocketsHearer['heard']>
+type SocketResponse = ReturnType<SocketDataHandler['heard']>
 
 /** How long a load balancer's health check waits for the API server to return the Node. */
 const nodeTimeoutMs = 1_000
 
 export class ProxyHealthServer {
   readonly #options: ProxyHealthServerOptions
-  readonly #ports: AnsweredPorts
+  readonly #ports: ServedPorts
 
   constructor(options: ProxyHealthServerOptions) {
     this.#options = options
-    this.#ports = new AnsweredPorts(options.ctx, options.address)
+    this.#ports = new ServedPorts(options.ctx, options.address)
   }
 
   start(): void {
@@ -47,14 +47,14 @@ export class ProxyHealthServer {
     const owner = this.#ports.ownerOf(port)
     if (owner === undefined || request.length === 0) return { bytes: new Uint8Array(0), hangsUp: owner === undefined }
     if (owner === 'healthz' || owner === 'metrics') return yield* this.#respondWithStatus(owner, pathOf(request))
-    return healthAnswer(owner, services.slicesOf(owner), node)
+    return serviceHealthResponse(owner, services.slicesOf(owner), node)
   }
 
   *#respondWithStatus(portName: keyof typeof statusPorts, path: string | undefined): Flow<SocketResponse> {
     const { ctx, client, services, node, mode } = this.#options
     const isHealthCheck = path === '/healthz' && portName === 'healthz'
     const result = isHealthCheck ? yield* client.get(resources.nodes, { name: node }, { timeoutMs: nodeTimeoutMs }) : undefined
-    return statusAnswer(portName, path, {
+    return proxyStatusResponse(portName, path, {
       mode,
       nowMs: ctx.clusterMs,
       // If the Node cannot be read, it is assumed to be still eligible for traffic.

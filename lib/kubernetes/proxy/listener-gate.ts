@@ -6,7 +6,7 @@
 
 import { type AwaitedBackends, socketsPort } from '../../io/sockets/index.js'
 import type { Context } from '../../runtime/actor/index.js'
-import { addTo, joinHostPort } from '../../runtime/std/index.js'
+import { addToMultimap, joinHostPort } from '../../runtime/std/index.js'
 import { ruleName, type ServiceListener } from './rules.js'
 
 export class ListenerGate {
@@ -26,9 +26,9 @@ export class ListenerGate {
   /** Merges what all kube-proxies report, by name. Until a listener is admitted, it is treated like one without endpoints. */
   merge(reported: readonly ServiceListener[]): Map<string, ServiceListener> {
     const byName = new Map<string, ServiceListener[]>()
-    for (const listener of reported) addTo(byName, ruleName(listener), listener)
+    for (const listener of reported) addToMultimap(byName, ruleName(listener), listener)
     for (const name of this.#admitted) if (!byName.has(name)) this.#admitted.delete(name)
-    const wanted = new Map<string, ServiceListener>()
+    const desired = new Map<string, ServiceListener>()
     const awaited: AwaitedBackends[] = []
     for (const [name, all] of byName) {
       const served = all.filter(({ isRefused }) => isRefused !== true)
@@ -36,13 +36,13 @@ export class ListenerGate {
       if (served.length === 0) this.#admitted.delete(name)
       else if (served.some(({ backends }) => backends === undefined)) this.#admitted.add(name)
       else if (!this.#admitted.has(name)) awaited.push({ name, address: listener.address, backends: backendsOf(served) })
-      if (this.#admitted.has(name)) wanted.set(name, listener)
-      else if (!listener.address.startsWith('127.')) wanted.set(name, { ...listener, isRefused: true })
+      if (this.#admitted.has(name)) desired.set(name, listener)
+      else if (!listener.address.startsWith('127.')) desired.set(name, { ...listener, isRefused: true })
     }
     const text = JSON.stringify(awaited)
     if (text !== this.#awaited) this.#ctx.tell(this.#ctx.port(socketsPort), 'awaitBackends', { awaited })
     this.#awaited = text
-    return wanted
+    return desired
   }
 }
 

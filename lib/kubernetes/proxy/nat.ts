@@ -1,9 +1,9 @@
 // Decides what the kernel does with connections from real pods to Services, and keeps the kernel up to date.
 
-import { contains, type Destination, type NatRule, type NatTarget, socketsPort } from '../../io/sockets/index.js'
+import { cidrContains, type Destination, type NatRule, type NatTarget, socketsPort } from '../../io/sockets/index.js'
 import { ask, type Context, type Flow, sleep } from '../../runtime/actor/index.js'
 import { addressHash, type ProxyMode } from './balancer.js'
-import type { Rule } from './rules.js'
+import type { ProxyRule } from './rules.js'
 
 export interface NatView {
   readonly node: string
@@ -19,7 +19,7 @@ const writeTimeoutMs = 60_000
 const retryMs = 1_000
 const picks: Partial<Record<ProxyMode, NatRule['pick']>> = { iptables: 'random', 'ipvs-sh': 'source hash' }
 
-export function natRulesOf(rules: readonly Rule[], view: NatView): NatRule[] {
+export function natRulesOf(rules: readonly ProxyRule[], view: NatView): NatRule[] {
   // In a real pod, 127.0.0.1 is the pod itself.
   return rules
     .filter(({ listener }) => listener.address !== '127.0.0.1')
@@ -39,9 +39,9 @@ export function natRulesOf(rules: readonly Rule[], view: NatView): NatRule[] {
 }
 
 /** As in upstream, connections are rejected if the Service has no endpoints, and dropped if it only lacks local ones. */
-function targetOf({ listener, hasOnlyRemote }: Rule, endpoints: readonly Destination[], { podRange, mode }: NatView): NatTarget {
+function targetOf({ listener, hasOnlyRemote }: ProxyRule, endpoints: readonly Destination[], { podRange, mode }: NatView): NatTarget {
   if (endpoints.length === 0) return hasOnlyRemote === true ? 'drop' : 'reject'
-  if (endpoints.length > endpointsMax || !endpoints.every(({ address }) => contains(podRange, address))) return 'proxy'
+  if (endpoints.length > endpointsMax || !endpoints.every(({ address }) => cidrContains(podRange, address))) return 'proxy'
   if (mode === 'ipvs-lc' && endpoints.length > 1) return 'proxy' // nftables cannot compare numbers of connections.
   const all = endpoints.map(({ address, port }) => ({ address, port }))
   return mode === 'ipvs-dh' ? all.splice(addressHash(listener.address) % all.length, 1) : all
@@ -51,13 +51,13 @@ function targetOf({ listener, hasOnlyRemote }: Rule, endpoints: readonly Destina
 export class NatWriter {
   readonly #ctx: Pick<Context<unknown>, 'port' | 'run' | 'log'>
   readonly #view: NatView
-  readonly #rules: ReadonlyMap<string, readonly Rule[]>
+  readonly #rules: ReadonlyMap<string, readonly ProxyRule[]>
   readonly #changed = new Set<string>()
   #isSynced = false
   #isWriting = false
 
   /** `rules` is the kube-proxy's live map, by namespace/name. */
-  constructor(ctx: Pick<Context<unknown>, 'port' | 'run' | 'log'>, view: NatView, rules: ReadonlyMap<string, readonly Rule[]>) {
+  constructor(ctx: Pick<Context<unknown>, 'port' | 'run' | 'log'>, view: NatView, rules: ReadonlyMap<string, readonly ProxyRule[]>) {
     this.#ctx = ctx
     this.#view = view
     this.#rules = rules

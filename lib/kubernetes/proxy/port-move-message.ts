@@ -1,11 +1,11 @@
 // Formats the message of the Event `PortMoved`, which tells users where programs on the host can reach a Service.
 
-import { movedText, type SocketAddress, strandedText } from '../../io/sockets/index.js'
+import { remappedPortMessage, type SocketAddress, unavailableAddressMessage } from '../../io/sockets/index.js'
 import type { ServiceListener } from './rules.js'
 
 export function formatPortMove(listener: ServiceListener, actual: SocketAddress): string {
   const isAddressUnavailable = !listener.address.startsWith('127.') && actual.address !== listener.address
   return isAddressUnavailable
-    ? strandedText(listener, actual)
-    : movedText(`Port ${listener.port}`, listener.port, listener.promised, actual)
+    ? unavailableAddressMessage(listener, actual)
+    : remappedPortMessage(`Port ${listener.port}`, listener.port, listener.promised, actual)
 }

@@ -3,9 +3,9 @@
 import type { Destination, Listener, SocketAddress, Transport } from '../../io/sockets/index.js'
 import type { Service } from '../kinds/index.js'
 import { Balancer, type ProxyMode } from './balancer.js'
-import { Decisions, type Explanation, wantedBy } from './decisions.js'
+import { DecisionLog, type ProxyExplanation, ruleFilterOf } from './decisions.js'
 import { type ReportedListener, reportedListener } from './dns-routes.js'
-import { type Rule, ruleName, withoutRules } from './rules.js'
+import { explainUnproxied, type ProxyRule, ruleName } from './rules.js'
 
 export interface ProxiedConnection {
   readonly transport: Transport
@@ -25,9 +25,9 @@ export class RuleTable {
   readonly #node: string
   readonly #mode: ProxyMode
   readonly #balancer: Balancer
-  readonly #decisions = new Decisions()
-  readonly #byName = new Map<string, Rule>()
-  readonly #byService = new Map<string, readonly Rule[]>()
+  readonly #decisions = new DecisionLog()
+  readonly #byName = new Map<string, ProxyRule>()
+  readonly #byService = new Map<string, readonly ProxyRule[]>()
 
   constructor(node: string, mode: ProxyMode, random: () => number) {
     this.#node = node
@@ -36,11 +36,11 @@ export class RuleTable {
   }
 
   /** A live view of the rules, by the `namespace/name` of their Service. Services without rules are omitted. */
-  get byService(): ReadonlyMap<string, readonly Rule[]> {
+  get byService(): ReadonlyMap<string, readonly ProxyRule[]> {
     return this.#byService
   }
 
-  replace(serviceKey: string, rules: readonly Rule[]): void {
+  replace(serviceKey: string, rules: readonly ProxyRule[]): void {
     const oldRules = this.#byService.get(serviceKey) ?? []
     for (const rule of oldRules) this.#byName.delete(rule.name)
     for (const rule of rules) this.#byName.set(rule.name, rule)
@@ -49,7 +49,7 @@ export class RuleTable {
     else this.#byService.delete(serviceKey)
   }
 
-  find(listener: Listener): Rule | undefined {
+  find(listener: Listener): ProxyRule | undefined {
     return this.#byName.get(ruleName(listener))
   }
 
@@ -57,8 +57,8 @@ export class RuleTable {
     const rule = this.find({ ...listener, transport })
     if (rule === undefined) return { endpoints: [] }
     const choice = this.#balancer.choose(rule, client.address, inside, nowMs)
-    this.#decisions.note(nowMs, client.address, rule, choice)
-    return { endpoints: choice.endpoints, ...(choice.isFewest === true ? { isFewest: true } : {}) }
+    this.#decisions.record(nowMs, client.address, rule, choice)
+    return { endpoints: choice.endpoints, ...(choice.usesLeastConnections === true ? { isFewest: true } : {}) }
   }
 
   /**
@@ -77,15 +77,15 @@ export class RuleTable {
   /**
    * Returns the rules and recent decisions that match the target, and the reason if a matching Service has no rules.
    */
-  explain(target: string, services: readonly Service[]): Explanation {
-    const matchesTarget = wantedBy(target)
+  explain(target: string, services: readonly Service[]): ProxyExplanation {
+    const matchesTarget = ruleFilterOf(target)
     const rules = [...this.#byName.values()]
       .filter(matchesTarget)
       .map(({ name, service, endpoints }) => ({ name, service, endpoints: endpoints.map(({ address, port }) => ({ address, port })) }))
-    const decisions = this.#decisions.of(({ rule, service }) => matchesTarget({ name: rule, service }))
+    const decisions = this.#decisions.filter(({ rule, service }) => matchesTarget({ name: rule, service }))
     const servicesWithoutRules = services.flatMap(service => {
       const key = `${service.metadata.namespace}/${service.metadata.name}`
-      const reason = matchesTarget({ name: '', service: key }) ? withoutRules(service) : undefined
+      const reason = matchesTarget({ name: '', service: key }) ? explainUnproxied(service) : undefined
       return reason === undefined ? [] : [{ service: key, why: reason }]
     })
     return { node: this.#node, mode: this.#mode, rules, decisions, others: servicesWithoutRules }

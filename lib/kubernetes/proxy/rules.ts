@@ -10,7 +10,7 @@ import { familyOf, joinHostPort } from '../../runtime/std/index.js'
 import type { EndpointSlice, Service, ServicePort } from '../kinds/index.js'
 import { endpointAt } from '../network/index.js'
 
-export interface Rule {
+export interface ProxyRule {
   readonly name: string // For example `TCP 127.9.0.10:80`.
   readonly service: string // The Service's namespace/name.
   readonly servicePort: string // The key for round-robin and session affinity, in the form namespace/name:port/protocol.
@@ -42,7 +42,7 @@ export interface ServiceListener extends Listener {
   readonly backends?: readonly Destination[]
 }
 
-export interface NodeView {
+export interface ProxyNodeView {
   readonly node: string
   readonly zone?: string | undefined
   /** The addresses on which NodePorts are served, which are the node's own and 127.0.0.1. */
@@ -59,12 +59,12 @@ const backendsMax = 16
 export const ruleName = ({ transport, address, port }: Listener): string => `${transport} ${joinHostPort(address, port)}`
 
 /** Returns a string of all listener properties that affect how the fabric handles it. */
-export const listenerText = (listener: ServiceListener): string =>
+export const listenerFingerprint = (listener: ServiceListener): string =>
   `${ruleName(listener)}${listener.isRefused === true ? ' refused' : ''}${listener.keepsClients === true ? ' keeps' : ''}` +
   (JSON.stringify(listener.backends) ?? '')
 
 /** Returns the reason why kube-proxy does not handle a Service, or undefined if it does. */
-export function withoutRules({ metadata, spec }: Service): string | undefined {
+export function explainUnproxied({ metadata, spec }: Service): string | undefined {
   const labels = metadata.labels ?? {}
   if (spec.type === 'ExternalName') return `is of type ExternalName: its name stands for ${spec.externalName}`
   if (spec.clusterIP === 'None') return 'is headless: its name leads to its pods, and no kube-proxy is between'
@@ -74,35 +74,43 @@ export function withoutRules({ metadata, spec }: Service): string | undefined {
 }
 
 /** Returns the rules of one Service. There are none if it has no cluster IP or belongs to another proxy. */
-export function rulesOf(service: Service, slices: readonly EndpointSlice[], view: NodeView): Rule[] {
+export function rulesOf(service: Service, slices: readonly EndpointSlice[], view: ProxyNodeView): ProxyRule[] {
   const { node, nodeAddresses } = view
   const { spec, metadata } = service
-  if (spec.clusterIP === undefined || withoutRules(service) !== undefined) return []
+  if (spec.clusterIP === undefined || explainUnproxied(service) !== undefined) return []
   const affinityMs =
     spec.sessionAffinity === 'ClientIP' ? (spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? affinitySecondsDefault) * 1000 : 0
   const clusterIPs = spec.clusterIPs ?? [spec.clusterIP]
   const sources = spec.loadBalancerSourceRanges ?? []
   const families = clusterIPs.map(familyOf)
-  const rules: Rule[] = []
+  const rules: ProxyRule[] = []
   for (const port of spec.ports ?? []) {
     if (port.protocol === 'SCTP') continue
     const byFamily = families.map(family => {
       const candidates = candidatesOf(port, slices, family)
-      const all = usable(nearest(candidates, view))
-      const own = usable(candidates.filter(candidate => candidate.node === node))
+      const all = usableEndpoints(applyTopologyHints(candidates, view))
+      const local = usableEndpoints(candidates.filter(candidate => candidate.node === node))
       return {
         family,
         all,
-        outer: spec.externalTrafficPolicy === 'Local' ? own : all,
-        inner: spec.internalTrafficPolicy === 'Local' ? own : all
+        external: spec.externalTrafficPolicy === 'Local' ? local : all,
+        internal: spec.internalTrafficPolicy === 'Local' ? local : all
       }
     })
     const servicePort = `${metadata.namespace}/${metadata.name}:${port.name ?? ''}/${port.protocol ?? 'TCP'}`
-    const add = (address: string, number: number, kind: 'cluster' | 'external', more: Partial<Rule> = {}, family = familyOf(address)) => {
-      const behind = byFamily.find(one => one.family === family)
-      if (behind === undefined) return // As in upstream, an address is ignored if the Service does not have its IP family.
+    const add = (
+      address: string,
+      number: number,
+      kind: 'cluster' | 'external',
+      overrides: Partial<ProxyRule> = {},
+      family = familyOf(address)
+    ) => {
+      const familyEndpoints = byFamily.find(entry => entry.family === family)
+      if (familyEndpoints === undefined) return // As in upstream, an address is ignored if the Service does not have its IP family.
       const promised = kind === 'external'
-      const [endpoints, endpointsInside] = promised ? [behind.outer, behind.all] : [behind.inner, behind.inner]
+      const [endpoints, endpointsInside] = promised
+        ? [familyEndpoints.external, familyEndpoints.all]
+        : [familyEndpoints.internal, familyEndpoints.internal]
       const transport = port.protocol === 'UDP' ? 'UDP' : 'TCP'
       const gated = transport === 'TCP' && backendsOf(endpoints, endpointsInside)
       const listener: ServiceListener = {
@@ -114,8 +122,18 @@ export function rulesOf(service: Service, slices: readonly EndpointSlice[], view
         ...gated
       }
       const service = `${metadata.namespace}/${metadata.name}`
-      const remote = endpoints.length === 0 && behind.all.length > 0 && { hasOnlyRemote: true as const }
-      rules.push({ name: ruleName(listener), service, servicePort, listener, endpoints, endpointsInside, affinityMs, ...remote, ...more })
+      const remote = endpoints.length === 0 && familyEndpoints.all.length > 0 && { hasOnlyRemote: true as const }
+      rules.push({
+        name: ruleName(listener),
+        service,
+        servicePort,
+        listener,
+        endpoints,
+        endpointsInside,
+        affinityMs,
+        ...remote,
+        ...overrides
+      })
     }
     for (const address of clusterIPs) add(address, port.port, 'cluster')
     for (const address of spec.externalIPs ?? []) add(address, port.port, 'external')
@@ -128,9 +146,9 @@ export function rulesOf(service: Service, slices: readonly EndpointSlice[], view
   return rules
 }
 
-function backendsOf(outer: readonly Destination[], inner: readonly Destination[]): Pick<ServiceListener, 'backends'> {
-  const backends = outer === inner ? inner : [...outer, ...inner]
-  return backends.length > 0 && inner.length <= backendsMax && !backends.some(({ allowsHost }) => allowsHost) ? { backends } : {}
+function backendsOf(external: readonly Destination[], internal: readonly Destination[]): Pick<ServiceListener, 'backends'> {
+  const backends = external === internal ? internal : [...external, ...internal]
+  return backends.length > 0 && internal.length <= backendsMax && !backends.some(({ allowsHost }) => allowsHost) ? { backends } : {}
 }
 
 interface Candidate extends Destination {
@@ -177,17 +195,17 @@ export const hasZoneHints = ({ endpoints }: EndpointSlice): boolean =>
  * Returns the endpoints that are hinted for this node, or else for its zone. Returns all endpoints if some have no
  * hints or none matches.
  */
-function nearest(candidates: readonly Candidate[], { node, zone = '' }: NodeView): readonly Candidate[] {
+function applyTopologyHints(candidates: readonly Candidate[], { node, zone = '' }: ProxyNodeView): readonly Candidate[] {
   const ready = candidates.filter(candidate => candidate.ready)
-  const hinted = (of: (candidate: Candidate) => readonly string[], name: string): readonly Candidate[] =>
-    ready.every(one => of(one).length > 0) ? ready.filter(one => of(one).includes(name)) : []
+  const hinted = (hintsOf: (candidate: Candidate) => readonly string[], name: string): readonly Candidate[] =>
+    ready.every(entry => hintsOf(entry).length > 0) ? ready.filter(entry => hintsOf(entry).includes(name)) : []
   const forNode = hinted(({ forNodes }) => forNodes, node)
   if (forNode.length > 0) return forNode
   const forZone = hinted(({ forZones }) => forZones, zone)
   return forZone.length > 0 ? forZone : candidates
 }
 
-function usable(candidates: readonly Candidate[]): Destination[] {
+function usableEndpoints(candidates: readonly Candidate[]): Destination[] {
   const ready = candidates.filter(candidate => candidate.ready)
   const chosen = ready.length > 0 ? ready : candidates.filter(candidate => candidate.servesWhileTerminating)
   return chosen.map(({ address, port, allowsHost }) => ({ address, port, ...(allowsHost && { allowsHost }) }))

@@ -4,10 +4,10 @@
 import { type ApiClient, type ClientContext, Informer, resources } from '../client/index.js'
 import type { EndpointSlice, Node, Service } from '../kinds/index.js'
 import { serviceOf } from './cluster-dns.js'
-import { hasZoneHints, type NodeView, type Rule, rulesOf } from './rules.js'
+import { hasZoneHints, type ProxyNodeView, type ProxyRule, rulesOf } from './rules.js'
 
 export class ServiceTracker {
-  readonly #view: NodeView
+  readonly #view: ProxyNodeView
   readonly #services: Informer<Service>
   readonly #slices: Informer<EndpointSlice>
   /** Watches the kube-proxy's own Node for its zone. It is started only when an EndpointSlice has zone hints. */
@@ -15,7 +15,7 @@ export class ServiceTracker {
   readonly #changeCounts = { services: 0, endpoints: 0 }
   #changedKeys = new Set<string>()
 
-  constructor(ctx: ClientContext, client: ApiClient, view: NodeView) {
+  constructor(ctx: ClientContext, client: ApiClient, view: ProxyNodeView) {
     this.#view = view
     this.#services = new Informer(ctx, client, { resource: resources.services })
     this.#slices = new Informer<EndpointSlice>(ctx, client, { resource: resources.endpointSlices, indexers: { service: serviceOf } })
@@ -84,7 +84,7 @@ export class ServiceTracker {
   }
 
   /** Returns the rules of a Service for this node. A deleted Service has none. */
-  computeRules(key: string): readonly Rule[] {
+  computeRules(key: string): readonly ProxyRule[] {
     const service = this.get(key)
     if (service === undefined) return []
     const node = this.#ownNode.store.get(this.#view.node)

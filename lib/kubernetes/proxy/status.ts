@@ -2,11 +2,11 @@
 // cmd/kube-proxy/app/server.go). Load balancers use the `healthz` port to decide whether the node should get
 // connections. Users and Prometheus read the `metrics` port.
 
-import type { SocketsHearer } from '../../io/sockets/index.js'
-import { expositionType, type Family, formatFamilies } from '../../runtime/std/index.js'
+import type { SocketDataHandler } from '../../io/sockets/index.js'
+import { formatFamilies, type MetricFamily, prometheusContentType } from '../../runtime/std/index.js'
 import type { Node } from '../kinds/index.js'
 import { formatMicroTime } from '../object/index.js'
-import { httpAnswer } from './answered-ports.js'
+import { rawHttpResponse } from './answered-ports.js'
 import type { ProxyMode } from './balancer.js'
 
 export const statusPorts = { healthz: 10_256, metrics: 10_249 } as const
@@ -20,7 +20,7 @@ export interface ProxyStatus {
   readonly endpointChanges: number
 }
 
-const text = { 'Content-Type': 'text/plain; charset=utf-8' }
+const plainTextHeaders = { 'Content-Type': 'text/plain; charset=utf-8' }
 
 /** A node is not eligible while it is being deleted, or after the cluster autoscaler has tainted it for removal. */
 export const isEligible = ({ metadata, spec }: Node): boolean =>
@@ -30,37 +30,37 @@ export const isEligible = ({ metadata, spec }: Node): boolean =>
 export const pathOf = (bytes: Uint8Array): string | undefined =>
   /^(?:GET|HEAD) (\/[^ ?]*)\S* HTTP\/1/.exec(new TextDecoder().decode(bytes.subarray(0, 2_048)))?.[1]
 
-export function statusAnswer(
+export function proxyStatusResponse(
   port: keyof typeof statusPorts,
   path: string | undefined,
   status: ProxyStatus
-): ReturnType<SocketsHearer['heard']> {
-  const answer = path === undefined ? undefined : pages[port][path]
-  return answer === undefined ? httpAnswer('404 Not Found', text, '404 page not found\n') : answer(status)
+): ReturnType<SocketDataHandler['heard']> {
+  const handler = path === undefined ? undefined : handlers[port][path]
+  return handler === undefined ? rawHttpResponse('404 Not Found', plainTextHeaders, '404 page not found\n') : handler(status)
 }
 
-type Page = (status: ProxyStatus) => ReturnType<SocketsHearer['heard']>
+type StatusHandler = (status: ProxyStatus) => ReturnType<SocketDataHandler['heard']>
 
-const pages: Readonly<Record<keyof typeof statusPorts, Readonly<Record<string, Page>>>> = {
+const handlers: Readonly<Record<keyof typeof statusPorts, Readonly<Record<string, StatusHandler>>>> = {
   healthz: {
     '/healthz': status => health(status.isEligible, { ...times(status), nodeEligible: status.isEligible, healthy: true }),
     '/livez': status => health(true, { ...times(status), healthy: true })
   },
   metrics: {
-    '/healthz': () => httpAnswer('200 OK', text, 'ok'),
-    '/proxyMode': ({ mode }) => httpAnswer('200 OK', text, mode.replace(/-.*/, '')),
-    '/metrics': status => httpAnswer('200 OK', { 'Content-Type': expositionType }, formatFamilies(familiesOf(status)))
+    '/healthz': () => rawHttpResponse('200 OK', plainTextHeaders, 'ok'),
+    '/proxyMode': ({ mode }) => rawHttpResponse('200 OK', plainTextHeaders, mode.replace(/-.*/, '')),
+    '/metrics': status => rawHttpResponse('200 OK', { 'Content-Type': prometheusContentType }, formatFamilies(familiesOf(status)))
   }
 }
 
-const health = (isHealthy: boolean, body: object): ReturnType<Page> =>
-  httpAnswer(isHealthy ? '200 OK' : '503 Service Unavailable', { 'Content-Type': 'application/json' }, JSON.stringify(body))
+const health = (isHealthy: boolean, body: object): ReturnType<StatusHandler> =>
+  rawHttpResponse(isHealthy ? '200 OK' : '503 Service Unavailable', { 'Content-Type': 'application/json' }, JSON.stringify(body))
 
 /** Like a healthy upstream proxy with no pending changes, we report the current time as the last update. */
 const times = ({ nowMs }: ProxyStatus): object => ({ lastUpdated: formatMicroTime(nowMs), currentTime: formatMicroTime(nowMs) })
 
-function familiesOf({ serviceChanges, endpointChanges }: ProxyStatus): Family[] {
-  const family = (type: Family['type'], name: string, help: string, value: number): Family => ({
+function familiesOf({ serviceChanges, endpointChanges }: ProxyStatus): MetricFamily[] {
+  const family = (type: MetricFamily['type'], name: string, help: string, value: number): MetricFamily => ({
     name: `kubeproxy_sync_proxy_rules_${name}`,
     type,
     help,

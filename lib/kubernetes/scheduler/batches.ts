@@ -14,13 +14,13 @@ export class Batches {
 
   /** Returns the batch number of the pod that is scheduled next. */
   next(pod: PodInfo): number {
-    if (this.#last === undefined || !isAlike(pod, this.#last)) this.#batch++
+    if (this.#last === undefined || !isEquivalent(pod, this.#last)) this.#batch++
     this.#last = pod
     return this.#batch
   }
 }
 
-const isAlike = (a: PodInfo, b: PodInfo): boolean =>
+const isEquivalent = (a: PodInfo, b: PodInfo): boolean =>
   a.pod.spec.schedulerName === b.pod.spec.schedulerName &&
   a.nonZeroMilliCpu === b.nonZeroMilliCpu &&
   a.nonZeroMemory === b.nonZeroMemory &&

@@ -5,10 +5,10 @@ import type { DeviceBinding } from './dra/device-binder.js'
 import type { Diagnosis } from './framework/diagnosis.js'
 import type { NodeInfo } from './framework/node-info.js'
 import type { PodInfo } from './framework/pod-info.js'
-import type { Victims } from './preemption.js'
+import type { PreemptionCandidates } from './preemption.js'
 import type { VolumeChoice } from './volumes/storage.js'
 
-export type Decision = BindDecision | UnschedulableDecision | FailedDecision | NodesQuestion | VictimsQuestion
+export type SchedulingDecision = BindDecision | UnschedulableDecision | FailedDecision | ExtenderNodesRequest | ExtenderVictimsRequest
 
 export interface BindDecision {
   readonly kind: 'bind'
@@ -28,13 +28,13 @@ export interface FailedDecision {
   readonly visited: number
 }
 
-interface Question {
+interface ExtenderRequest {
   /** The number of cluster events that had occurred when the request was made. */
   readonly news: number
 }
 
-/** A request for the extenders to filter and score the feasible nodes. The result must be passed to `nodesAnswered`. */
-export interface NodesQuestion extends Question {
+/** A request for the extenders to filter and score the feasible nodes. The result must be passed to `handleExtenderNodes`. */
+export interface ExtenderNodesRequest extends ExtenderRequest {
   readonly kind: 'whichNode'
   readonly pod: PodInfo
   readonly nodes: readonly NodeInfo[]
@@ -42,11 +42,11 @@ export interface NodesQuestion extends Question {
   readonly visited: number
 }
 
-/** A request for the extenders to review the preemption candidates. The result must be passed to `victimsAnswered`. */
-export interface VictimsQuestion extends Question {
+/** A request for the extenders to review the preemption candidates. The result must be passed to `handleExtenderVictims`. */
+export interface ExtenderVictimsRequest extends ExtenderRequest {
   readonly kind: 'whichVictims'
   readonly pod: PodInfo
-  readonly victims: Victims
+  readonly victims: PreemptionCandidates
   readonly diagnosis: Diagnosis
   readonly visited: number
 }

@@ -12,27 +12,28 @@ export interface EventHandler<T extends ApiObject = ApiObject> {
   /** If set, the kind is watched only after a pod that needs it has appeared, because few pods do. */
   readonly neededBy?: (pod: Pod, gates: Gates) => boolean
   /** Called when an object is added or updated. */
-  readonly set: (core: Scheduler, object: T, nowMs: number) => void
-  readonly delete: (core: Scheduler, object: T, nowMs: number) => void
+  readonly set: (scheduler: Scheduler, object: T, nowMs: number) => void
+  readonly delete: (scheduler: Scheduler, object: T, nowMs: number) => void
 }
 
-const handler = <T extends ApiObject>(one: EventHandler<T>): EventHandler => one as unknown as EventHandler
+const handler = <T extends ApiObject>(definition: EventHandler<T>): EventHandler => definition as unknown as EventHandler
 
 /** Wraps a cache update so that it also requeues the pods that wait for volumes. */
-const ofStorage = (change: (core: Scheduler, name: string) => unknown) => (core: Scheduler, object: ApiObject, nowMs: number) => {
-  change(core, object.metadata.name ?? '')
-  core.happened({ type: 'storageUpdated' }, nowMs)
-}
-
-const ofDevices =
-  <T>(change: (core: Scheduler, object: T) => unknown) =>
-  (core: Scheduler, object: T, nowMs: number) => {
-    change(core, object)
-    core.happened({ type: 'devicesUpdated' }, nowMs)
+const onStorageChange =
+  (change: (scheduler: Scheduler, name: string) => unknown) => (scheduler: Scheduler, object: ApiObject, nowMs: number) => {
+    change(scheduler, object.metadata.name ?? '')
+    scheduler.handleEvent({ type: 'storageUpdated' }, nowMs)
   }
 
-function hasExtendedResource({ resources: its }: Container): boolean {
-  for (const name in its?.requests) if (name.includes('/')) return true
+const onDeviceChange =
+  <T>(change: (scheduler: Scheduler, object: T) => unknown) =>
+  (scheduler: Scheduler, object: T, nowMs: number) => {
+    change(scheduler, object)
+    scheduler.handleEvent({ type: 'devicesUpdated' }, nowMs)
+  }
+
+function hasExtendedResource({ resources: requirements }: Container): boolean {
+  for (const name in requirements?.requests) if (name.includes('/')) return true
   return false
 }
 
@@ -48,20 +49,20 @@ const hasVolumeClaims = ({ spec }: Pod): boolean =>
 export const eventHandlers: readonly EventHandler[] = [
   handler({
     resource: resources.nodes,
-    set: (core, node, nowMs) => core.nodeSet(node, nowMs),
-    delete: (core, { metadata }, nowMs) => core.nodeDeleted(metadata.name ?? '', nowMs)
+    set: (scheduler, node, nowMs) => scheduler.nodeSet(node, nowMs),
+    delete: (scheduler, { metadata }, nowMs) => scheduler.nodeDeleted(metadata.name ?? '', nowMs)
   }),
   handler({
     resource: resources.pods,
-    set: (core, pod, nowMs) => core.podSet(pod, nowMs),
-    delete: (core, pod, nowMs) => core.podDeleted(pod, nowMs)
+    set: (scheduler, pod, nowMs) => scheduler.podSet(pod, nowMs),
+    delete: (scheduler, pod, nowMs) => scheduler.podDeleted(pod, nowMs)
   }),
   handler({
     resource: resources.namespaces,
     metadataOnly: true,
-    set: (core, { metadata: { name = '', labels = {} } }, nowMs) => {
-      core.cluster.namespaces.set(name, labels)
-      core.happened({ type: 'namespaceUpdated', name }, nowMs)
+    set: (scheduler, { metadata: { name = '', labels = {} } }, nowMs) => {
+      scheduler.cluster.namespaces.set(name, labels)
+      scheduler.handleEvent({ type: 'namespaceUpdated', name }, nowMs)
     },
     delete: ({ cluster }, { metadata }) => void cluster.namespaces.delete(metadata.name ?? '')
   }),
@@ -83,74 +84,81 @@ export const eventHandlers: readonly EventHandler[] = [
   }),
   handler({
     resource: resources.persistentVolumeClaims,
-    set: (core, claim, nowMs) => {
+    set: (scheduler, claim, nowMs) => {
       const key = objectKey(claim.metadata)
-      core.cluster.storage.claims.set(key, claim)
-      core.happened({ type: 'storageUpdated', claim: key }, nowMs)
+      scheduler.cluster.storage.claims.set(key, claim)
+      scheduler.handleEvent({ type: 'storageUpdated', claim: key }, nowMs)
     },
     delete: ({ cluster }, { metadata }) => void cluster.storage.claims.delete(objectKey(metadata))
   }),
   handler({
     resource: resources.persistentVolumes,
-    set: (core, volume, nowMs) => ofStorage(({ cluster }, name) => cluster.storage.volumes.set(name, volume))(core, volume, nowMs),
+    set: (scheduler, volume, nowMs) =>
+      onStorageChange(({ cluster }, name) => cluster.storage.volumes.set(name, volume))(scheduler, volume, nowMs),
     delete: ({ cluster }, { metadata }) => void cluster.storage.volumes.delete(metadata.name ?? '')
   }),
   handler({
     resource: resources.storageClasses,
-    set: (core, its, nowMs) => ofStorage(({ cluster }, name) => cluster.storage.classes.set(name, its))(core, its, nowMs),
+    set: (scheduler, object, nowMs) =>
+      onStorageChange(({ cluster }, name) => cluster.storage.classes.set(name, object))(scheduler, object, nowMs),
     delete: ({ cluster }, { metadata }) => void cluster.storage.classes.delete(metadata.name ?? '')
   }),
   handler({
     resource: resources.csiNodes,
     neededBy: hasVolumeClaims,
-    set: (core, node, nowMs) => ofStorage(({ cluster }) => cluster.storage.attachments.setNode(node))(core, node, nowMs),
-    delete: ofStorage(({ cluster }, name) => cluster.storage.attachments.deleteNode(name))
+    set: (scheduler, node, nowMs) => onStorageChange(({ cluster }) => cluster.storage.attachments.setNode(node))(scheduler, node, nowMs),
+    delete: onStorageChange(({ cluster }, name) => cluster.storage.attachments.deleteNode(name))
   }),
   handler({
     resource: resources.csiDrivers,
     neededBy: hasVolumeClaims,
-    set: (core, its, nowMs) => ofStorage(({ cluster }, name) => cluster.storage.capacities.drivers.set(name, its))(core, its, nowMs),
-    delete: ofStorage(({ cluster }, name) => cluster.storage.capacities.drivers.delete(name))
+    set: (scheduler, object, nowMs) =>
+      onStorageChange(({ cluster }, name) => cluster.storage.capacities.drivers.set(name, object))(scheduler, object, nowMs),
+    delete: onStorageChange(({ cluster }, name) => cluster.storage.capacities.drivers.delete(name))
   }),
   handler({
     resource: resources.csiStorageCapacities,
     neededBy: hasVolumeClaims,
-    set: (core, one, nowMs) =>
-      ofStorage(({ cluster }) => cluster.storage.capacities.known.set(objectKey(one.metadata), one))(core, one, nowMs),
+    set: (scheduler, capacity, nowMs) =>
+      onStorageChange(({ cluster }) => cluster.storage.capacities.known.set(objectKey(capacity.metadata), capacity))(
+        scheduler,
+        capacity,
+        nowMs
+      ),
     delete: ({ cluster }, { metadata }) => void cluster.storage.capacities.known.delete(objectKey(metadata))
   }),
   handler({
     resource: resources.volumeAttachments,
     neededBy: hasVolumeClaims,
     set: ({ cluster }, attachment) => cluster.storage.attachments.set(attachment),
-    delete: ofStorage(({ cluster }, name) => cluster.storage.attachments.delete(name))
+    delete: onStorageChange(({ cluster }, name) => cluster.storage.attachments.delete(name))
   }),
   handler({
     resource: resources.resourceClaims,
     neededBy: hasDeviceClaims,
-    set: ofDevices(({ cluster }, claim) => cluster.devices.setClaim(claim)),
-    delete: ofDevices(({ cluster }, claim) => cluster.devices.deleteClaim(claim))
+    set: onDeviceChange(({ cluster }, claim) => cluster.devices.setClaim(claim)),
+    delete: onDeviceChange(({ cluster }, claim) => cluster.devices.deleteClaim(claim))
   }),
   handler({
     resource: resources.deviceClasses,
     neededBy: hasDeviceClaims,
-    set: ofDevices(({ cluster }, its) => cluster.devices.classes.set(its.metadata.name ?? '', its)),
+    set: onDeviceChange(({ cluster }, object) => cluster.devices.classes.set(object.metadata.name ?? '', object)),
     delete: ({ cluster }, { metadata }) => void cluster.devices.classes.delete(metadata.name ?? '')
   }),
   handler({
     resource: resources.deviceTaintRules,
     neededBy: (pod, gates) => gates.has('DRADeviceTaintRules') && hasDeviceClaims(pod, gates),
-    set: ofDevices(({ cluster }, rule) => cluster.devices.rules.set(rule.metadata.name ?? '', rule)),
-    delete: ofDevices(({ cluster }, rule) => cluster.devices.rules.delete(rule.metadata.name ?? ''))
+    set: onDeviceChange(({ cluster }, rule) => cluster.devices.rules.set(rule.metadata.name ?? '', rule)),
+    delete: onDeviceChange(({ cluster }, rule) => cluster.devices.rules.delete(rule.metadata.name ?? ''))
   }),
   handler({
     resource: resources.resourceSlices,
     neededBy: hasDeviceClaims,
-    set: ofDevices(({ cluster }, slice) => cluster.devices.setSlice(slice)),
-    delete: (core, slice, nowMs) => {
-      core.cluster.devices.deleteSlice(slice)
+    set: onDeviceChange(({ cluster }, slice) => cluster.devices.setSlice(slice)),
+    delete: (scheduler, slice, nowMs) => {
+      scheduler.cluster.devices.deleteSlice(slice)
       // The slice's pool may have had one slice too many, in which case it is now valid.
-      if (core.cluster.gates.has('DRACompletePools')) core.happened({ type: 'devicesUpdated' }, nowMs)
+      if (scheduler.cluster.gates.has('DRACompletePools')) scheduler.handleEvent({ type: 'devicesUpdated' }, nowMs)
     }
   })
 ]

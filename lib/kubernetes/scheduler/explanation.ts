@@ -9,7 +9,7 @@ import type { NodeInfo } from './framework/node-info.js'
 import type { Plugin, Rejection } from './framework/plugin.js'
 import type { PodInfo } from './framework/pod-info.js'
 import { defaultPlugins } from './plugins/index.js'
-import { Search, scoreBy, startFilters } from './schedule.js'
+import { NodeSearch, runPreFilters, scoreBy } from './schedule.js'
 
 export interface PluginVerdict {
   readonly name: string
@@ -24,7 +24,7 @@ export interface PluginVerdict {
   readonly points: ReadonlyMap<string, number>
 }
 
-export interface Explanation {
+export interface SchedulingExplanation {
   readonly plugins: readonly PluginVerdict[]
   /** The nodes that pass all filters. */
   readonly feasible: readonly string[]
@@ -32,7 +32,7 @@ export interface Explanation {
   readonly totals: ReadonlyMap<string, number>
 }
 
-export function explain(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin[] = defaultPlugins): Explanation {
+export function explain(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin[] = defaultPlugins): SchedulingExplanation {
   const filtered = plugins.map(plugin => ({ plugin, rejections: rejectionsOf(plugin, pod, cluster) }))
   const feasible = cluster.nodes.filter(({ name }) => !filtered.some(({ rejections }) => rejections?.has(name) === true))
   const totals = new Map<string, number>(feasible.map(({ name }) => [name, 0]))
@@ -42,9 +42,9 @@ export function explain(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin
     // A single feasible node is chosen without scoring.
     if (feasible.length > 1 && scoreBy(plugin, pod, cluster, feasible, scores)) {
       feasible.forEach(({ name }, i) => {
-        const given = (scores[i] as number) * (plugin.weight ?? 1)
-        points.set(name, given)
-        totals.set(name, (totals.get(name) as number) + given)
+        const weighted = (scores[i] as number) * (plugin.weight ?? 1)
+        points.set(name, weighted)
+        totals.set(name, (totals.get(name) as number) + weighted)
       })
     }
     return { name: plugin.name, filters: rejections !== undefined, rejections: rejections ?? new Map(), points }
@@ -54,19 +54,19 @@ export function explain(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin
 
 /** Returns undefined if the plugin does not filter nodes for this pod. */
 function rejectionsOf(plugin: Plugin, pod: PodInfo, cluster: Cluster): Map<string, readonly string[]> | undefined {
-  const started = startFilters(pod, cluster, [plugin])
-  const { refused, only, filters } = started
-  if (refused === undefined && only === undefined && filters.length === 0) return undefined
-  const search = new Search(pod, cluster, [plugin], started)
-  const isOut = (node: NodeInfo): Rejection | undefined => {
-    if (refused !== undefined) return refused.rejection
+  const prepared = runPreFilters(pod, cluster, [plugin])
+  const { rejectedBy, only, filters } = prepared
+  if (rejectedBy === undefined && only === undefined && filters.length === 0) return undefined
+  const search = new NodeSearch(pod, cluster, [plugin], prepared)
+  const rejectionFor = (node: NodeInfo): Rejection | undefined => {
+    if (rejectedBy !== undefined) return rejectedBy.rejection
     if (only?.has(node.name) === false) return { reasons: [`node(s) didn't satisfy plugin(s) [${plugin.name}]`], resolvable: false }
     return search.rejects(node)
   }
-  const found = new Map<string, readonly string[]>()
+  const reasonsByNode = new Map<string, readonly string[]>()
   for (const node of cluster.nodes) {
-    const rejected = isOut(node)
-    if (rejected !== undefined) found.set(node.name, rejected.reasons)
+    const rejected = rejectionFor(node)
+    if (rejected !== undefined) reasonsByNode.set(node.name, rejected.reasons)
   }
-  return found
+  return reasonsByNode
 }

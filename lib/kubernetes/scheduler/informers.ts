@@ -11,18 +11,18 @@ import type { Scheduler } from './scheduler.js'
 export class SchedulerInformers {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
-  readonly #core: Scheduler
+  readonly #scheduler: Scheduler
   readonly #informers: Informer<ApiObject>[] = []
   /** The revision of the latest change that was seen, by kind. */
   readonly seen: Record<string, number> = {}
-  #left: readonly EventHandler[] = [] // The handlers whose kind no pod has needed yet.
+  #unstarted: readonly EventHandler[] = [] // The handlers whose kind no pod has needed yet.
 
-  constructor(ctx: ClientContext, client: ApiClient, core: Scheduler) {
+  constructor(ctx: ClientContext, client: ApiClient, scheduler: Scheduler) {
     this.#ctx = ctx
     this.#client = client
-    this.#core = core
-    this.#left = eventHandlers.filter(({ neededBy }) => neededBy !== undefined)
-    for (const handler of eventHandlers) if (!this.#left.includes(handler)) this.#follow(handler)
+    this.#scheduler = scheduler
+    this.#unstarted = eventHandlers.filter(({ neededBy }) => neededBy !== undefined)
+    for (const handler of eventHandlers) if (!this.#unstarted.includes(handler)) this.#startInformer(handler)
   }
 
   podOf(key: string): Pod | undefined {
@@ -38,34 +38,34 @@ export class SchedulerInformers {
     return this.#informers.every(({ synced }) => synced)
   }
 
-  #follow(handler: EventHandler): void {
+  #startInformer(handler: EventHandler): void {
     const { resource, metadataOnly } = handler
     const informer = new Informer(this.#ctx, this.#client, { resource, ...(metadataOnly && { metadataOnly }) })
     const { kind } = resource
-    const note = ({ metadata }: ApiObject): void => {
+    const recordRevision = ({ metadata }: ApiObject): void => {
       this.seen[kind] = Math.max(this.seen[kind] ?? 0, Number(metadata.resourceVersion ?? 0))
     }
     const set = (object: ApiObject): void => {
-      if (kind === 'Pod' && this.#left.length > 0) this.#extend(object as Pod)
-      note(object)
-      handler.set(this.#core, object, this.#ctx.clusterMs)
+      if (kind === 'Pod' && this.#unstarted.length > 0) this.#startInformersFor(object as Pod)
+      recordRevision(object)
+      handler.set(this.#scheduler, object, this.#ctx.clusterMs)
     }
     informer.addHandler({
       add: set,
       update: (_old, object) => set(object),
       delete: object => {
-        note(object)
-        handler.delete(this.#core, object, this.#ctx.clusterMs)
+        recordRevision(object)
+        handler.delete(this.#scheduler, object, this.#ctx.clusterMs)
       }
     })
     this.#informers.push(informer)
     informer.start()
   }
 
-  #extend(pod: Pod): void {
-    const needed = this.#left.filter(({ neededBy }) => neededBy?.(pod, this.#core.cluster.gates) === true)
+  #startInformersFor(pod: Pod): void {
+    const needed = this.#unstarted.filter(({ neededBy }) => neededBy?.(pod, this.#scheduler.cluster.gates) === true)
     if (needed.length === 0) return
-    this.#left = this.#left.filter(handler => !needed.includes(handler))
-    for (const handler of needed) this.#follow(handler)
+    this.#unstarted = this.#unstarted.filter(handler => !needed.includes(handler))
+    for (const handler of needed) this.#startInformer(handler)
   }
 }

@@ -13,11 +13,11 @@
 import { Heap, type HeapMember } from '../../runtime/std/index.js'
 import type { PodInfo } from './framework/pod-info.js'
 
-export type QueuePlace = 'ready' | 'backOff' | 'errorBackOff' | 'unschedulable' | 'gated' | 'taken'
+export type QueueState = 'ready' | 'backOff' | 'errorBackOff' | 'unschedulable' | 'gated' | 'taken'
 
 export interface QueuedPod {
   readonly pod: PodInfo
-  readonly place: QueuePlace
+  readonly queueState: QueueState
   readonly attempts: number
   /**
    * The plugins that rejected the pod in its last attempt. If the set is empty, it failed for another reason and any
@@ -26,9 +26,9 @@ export interface QueuedPod {
   readonly plugins: ReadonlySet<string>
 }
 
-interface Entry extends HeapMember {
+interface QueueEntry extends HeapMember {
   pod: PodInfo
-  place: QueuePlace
+  queueState: QueueState
   attempts: number
   plugins: ReadonlySet<string>
   unschedulableCount: number
@@ -39,29 +39,29 @@ interface Entry extends HeapMember {
 }
 
 /** The initial and the maximum back-off of a pod. The back-off doubles with each failure. */
-export interface BackOff {
+export interface BackOffLimits {
   readonly backOffBaseMs: number
   readonly backOffMaxMs: number
 }
 
 export const queueLimits = { backOffBaseMs: 1_000, backOffMaxMs: 10_000, unschedulableMaxMs: 300_000 } as const
-const nobody: ReadonlySet<string> = new Set()
+const noPlugins: ReadonlySet<string> = new Set()
 
 export class SchedulingQueue {
-  readonly #entries = new Map<string, Entry>()
-  readonly #ready = new Heap<Entry>(goesBefore)
-  readonly #backOff = new Heap<Entry>(isDueBefore)
-  readonly #errorBackOff = new Heap<Entry>(isDueBefore)
-  readonly #unschedulable = new Set<Entry>() // The pod that has waited longest comes first.
-  readonly #held = new Set<Entry>() // The pods that a plugin gates. Cluster events may release them.
-  readonly #limits: BackOff
-  readonly #holderOf: (pod: PodInfo) => string | undefined
+  readonly #entries = new Map<string, QueueEntry>()
+  readonly #ready = new Heap<QueueEntry>(goesBefore)
+  readonly #backOff = new Heap<QueueEntry>(isDueBefore)
+  readonly #errorBackOff = new Heap<QueueEntry>(isDueBefore)
+  readonly #unschedulable = new Set<QueueEntry>() // The pod that has waited longest comes first.
+  readonly #gatedByPlugin = new Set<QueueEntry>() // The pods that a plugin gates. Cluster events may release them.
+  readonly #limits: BackOffLimits
+  readonly #gatingPluginOf: (pod: PodInfo) => string | undefined
   #orderLast = 0
 
-  /** `holderOf` returns the name of the plugin that currently gates a pod, if any. */
-  constructor(limits: BackOff = queueLimits, holderOf: (pod: PodInfo) => string | undefined = () => undefined) {
+  /** `gatingPluginOf` returns the name of the plugin that currently gates a pod, if any. */
+  constructor(limits: BackOffLimits = queueLimits, gatingPluginOf: (pod: PodInfo) => string | undefined = () => undefined) {
     this.#limits = limits
-    this.#holderOf = holderOf
+    this.#gatingPluginOf = gatingPluginOf
   }
 
   get size(): number {
@@ -82,9 +82,9 @@ export class SchedulingQueue {
     if (entry === undefined) return this.#add(pod, nowMs)
     const before = entry.pod
     entry.pod = pod
-    switch (entry.place) {
+    switch (entry.queueState) {
       case 'ready':
-        return this.#ready.moved(entry)
+        return this.#ready.update(entry)
       case 'gated':
         return this.#retry(entry, nowMs)
       case 'unschedulable':
@@ -99,13 +99,13 @@ export class SchedulingQueue {
   delete(uid: string): void {
     const entry = this.#entries.get(uid)
     if (entry === undefined) return
-    this.#leave(entry)
+    this.#removeFromCurrent(entry)
     this.#entries.delete(uid)
   }
 
   /** Takes the next pod. The caller must hand it back with `unschedulable` or `failed`, or call `delete` once it has a node. */
   pop(nowMs: number): QueuedPod | undefined {
-    this.#wake(nowMs)
+    this.#flushDue(nowMs)
     const entry = this.#ready.peek() ?? this.#backOff.peek()
     if (entry === undefined) return undefined
     this.#move(entry, 'taken', nowMs)
@@ -116,7 +116,7 @@ export class SchedulingQueue {
   /** Hands back a pod that fits no node. It waits for an event that is relevant to one of the rejecting plugins. */
   unschedulable(uid: string, plugins: ReadonlySet<string>, nowMs: number): void {
     const entry = this.#entries.get(uid)
-    if (entry?.place !== 'taken') return
+    if (entry?.queueState !== 'taken') return
     entry.unschedulableCount++
     entry.errorCount = 0
     entry.plugins = plugins
@@ -126,9 +126,9 @@ export class SchedulingQueue {
   /** Hands back a pod after an error. It is retried after its back-off. */
   failed(uid: string, nowMs: number): void {
     const entry = this.#entries.get(uid)
-    if (entry?.place !== 'taken') return
+    if (entry?.queueState !== 'taken') return
     entry.errorCount++
-    entry.plugins = nobody
+    entry.plugins = noPlugins
     entry.sinceMs = nowMs
     this.#move(entry, 'errorBackOff', nowMs)
   }
@@ -139,13 +139,14 @@ export class SchedulingQueue {
    */
   retry(uid: string, nowMs: number): void {
     const entry = this.#entries.get(uid)
-    if (entry?.place === 'unschedulable') this.#move(entry, 'errorBackOff', nowMs)
+    if (entry?.queueState === 'unschedulable') this.#move(entry, 'errorBackOff', nowMs)
   }
 
   /** Requeues the pods that a cluster event may help. Each is retried once its back-off has ended. */
   wake(helps: (queued: QueuedPod) => boolean, nowMs: number): void {
-    if (this.#unschedulable.size + this.#held.size === 0) return
-    for (const entry of [...this.#unschedulable, ...this.#held]) if (entry.plugins.size === 0 || helps(entry)) this.#retry(entry, nowMs)
+    if (this.#unschedulable.size + this.#gatedByPlugin.size === 0) return
+    for (const entry of [...this.#unschedulable, ...this.#gatedByPlugin])
+      if (entry.plugins.size === 0 || helps(entry)) this.#retry(entry, nowMs)
   }
 
   /** Returns whether `pop` would return a pod now. */
@@ -163,18 +164,18 @@ export class SchedulingQueue {
     return dueMs
   }
 
-  counts(): Record<QueuePlace, number> {
+  counts(): Record<QueueState, number> {
     const counts = { ready: 0, backOff: 0, errorBackOff: 0, unschedulable: 0, gated: 0, taken: 0 }
-    for (const { place } of this.#entries.values()) counts[place]++
+    for (const { queueState } of this.#entries.values()) counts[queueState]++
     return counts
   }
 
   #add(pod: PodInfo, nowMs: number): void {
-    const entry: Entry = {
+    const entry: QueueEntry = {
       pod,
-      place: 'gated',
+      queueState: 'gated',
       attempts: 0,
-      plugins: nobody,
+      plugins: noPlugins,
       unschedulableCount: 0,
       errorCount: 0,
       sinceMs: nowMs,
@@ -186,7 +187,7 @@ export class SchedulingQueue {
     this.#retry(entry, nowMs)
   }
 
-  #wake(nowMs: number): void {
+  #flushDue(nowMs: number): void {
     for (const heap of [this.#backOff, this.#errorBackOff]) {
       for (let first = heap.peek(); first !== undefined && first.dueMs <= nowMs; first = heap.peek()) this.#retry(first, nowMs)
     }
@@ -196,17 +197,17 @@ export class SchedulingQueue {
     }
   }
 
-  #retry(entry: Entry, nowMs: number): void {
-    const holder = isGated(entry.pod) ? undefined : this.#holderOf(entry.pod)
-    if (holder !== undefined) entry.plugins = new Set([holder])
-    if (holder !== undefined || isGated(entry.pod)) this.#move(entry, 'gated', nowMs)
+  #retry(entry: QueueEntry, nowMs: number): void {
+    const gatingPlugin = isGated(entry.pod) ? undefined : this.#gatingPluginOf(entry.pod)
+    if (gatingPlugin !== undefined) entry.plugins = new Set([gatingPlugin])
+    if (gatingPlugin !== undefined || isGated(entry.pod)) this.#move(entry, 'gated', nowMs)
     else this.#move(entry, this.#backOffEndMs(entry) > nowMs ? 'backOff' : 'ready', nowMs)
   }
 
-  #move(entry: Entry, place: QueuePlace, nowMs: number): void {
-    this.#leave(entry)
-    entry.place = place
-    switch (place) {
+  #move(entry: QueueEntry, state: QueueState, nowMs: number): void {
+    this.#removeFromCurrent(entry)
+    entry.queueState = state
+    switch (state) {
       case 'ready':
         return this.#ready.push(entry)
       case 'unschedulable':
@@ -220,23 +221,23 @@ export class SchedulingQueue {
         entry.dueMs = this.#backOffEndMs(entry)
         return this.#errorBackOff.push(entry)
       case 'gated':
-        if (!isGated(entry.pod)) this.#held.add(entry)
+        if (!isGated(entry.pod)) this.#gatedByPlugin.add(entry)
         return
       case 'taken':
         return
     }
   }
 
-  #leave(entry: Entry): void {
-    if (entry.place === 'ready') this.#ready.remove(entry)
-    else if (entry.place === 'backOff') this.#backOff.remove(entry)
-    else if (entry.place === 'errorBackOff') this.#errorBackOff.remove(entry)
-    else if (entry.place === 'unschedulable') this.#unschedulable.delete(entry)
-    else if (entry.place === 'gated') this.#held.delete(entry)
+  #removeFromCurrent(entry: QueueEntry): void {
+    if (entry.queueState === 'ready') this.#ready.remove(entry)
+    else if (entry.queueState === 'backOff') this.#backOff.remove(entry)
+    else if (entry.queueState === 'errorBackOff') this.#errorBackOff.remove(entry)
+    else if (entry.queueState === 'unschedulable') this.#unschedulable.delete(entry)
+    else if (entry.queueState === 'gated') this.#gatedByPlugin.delete(entry)
   }
 
   /** The back-off doubles with each failure of the same kind, by default from 1 s up to 10 s. */
-  #backOffEndMs({ sinceMs, errorCount, unschedulableCount }: Entry): number {
+  #backOffEndMs({ sinceMs, errorCount, unschedulableCount }: QueueEntry): number {
     const failures = errorCount > 0 ? errorCount : unschedulableCount
     if (failures === 0) return sinceMs
     const { backOffBaseMs, backOffMaxMs } = this.#limits
@@ -244,12 +245,12 @@ export class SchedulingQueue {
   }
 }
 
-function goesBefore(a: Entry, b: Entry): boolean {
+function goesBefore(a: QueueEntry, b: QueueEntry): boolean {
   if (a.pod.priority !== b.pod.priority) return a.pod.priority > b.pod.priority
   return a.sinceMs < b.sinceMs || (a.sinceMs === b.sinceMs && a.order < b.order)
 }
 
-const isDueBefore = (a: Entry, b: Entry): boolean => a.dueMs < b.dueMs
+const isDueBefore = (a: QueueEntry, b: QueueEntry): boolean => a.dueMs < b.dueMs
 
 export const isGated = ({ pod }: PodInfo): boolean => (pod.spec.schedulingGates?.length ?? 0) > 0
 

@@ -4,7 +4,7 @@ import type { Random } from '../../runtime/std/index.js'
 import type { Cluster } from './cache/cluster.js'
 import type { Diagnosis } from './framework/diagnosis.js'
 import type { NodeInfo } from './framework/node-info.js'
-import { type FilterStart, type NodeScorer, type Plugin, PluginFault, type Rejection, rejection } from './framework/plugin.js'
+import { type FilterStart, type NodeScorer, type Plugin, PluginError, type Rejection, rejection } from './framework/plugin.js'
 import type { PodInfo } from './framework/pod-info.js'
 import { defaultPlugins } from './plugins/index.js'
 
@@ -25,43 +25,47 @@ const feasibleNodesMin = 100 // In smaller clusters, all nodes are examined.
 const percentageMin = 5
 
 /** The nodes that fit the pod. `diagnosis` explains why the others were rejected. */
-export interface Found {
+export interface FeasibleNodes {
   readonly visited: number
   readonly nodes: readonly NodeInfo[]
   diagnosis(): Diagnosis
 }
 
-export function findNodes(pod: PodInfo, cluster: Cluster, options: ScheduleOptions): Found {
+export function findNodes(pod: PodInfo, cluster: Cluster, options: ScheduleOptions): FeasibleNodes {
   const plugins = options.plugins ?? defaultPlugins
-  const started = startFilters(pod, cluster, plugins)
+  const prepared = runPreFilters(pod, cluster, plugins)
   const nodesTotal = cluster.nodes.length
-  if (started.refused !== undefined) {
-    const { plugin, rejection: refusal } = started.refused
-    return { visited: 0, nodes: [], diagnosis: () => ({ nodesTotal, rejections: new Map(), refusal, plugins: new Set([plugin]) }) }
+  if (prepared.rejectedBy !== undefined) {
+    const { plugin, rejection: preFilterRejection } = prepared.rejectedBy
+    return {
+      visited: 0,
+      nodes: [],
+      diagnosis: () => ({ nodesTotal, rejections: new Map(), preFilterRejection, plugins: new Set([plugin]) })
+    }
   }
-  const search = new Search(pod, cluster, plugins, started, options.batch)
-  const nominee = cluster.node(cluster.nominationOf(pod.uid) ?? '')
+  const search = new NodeSearch(pod, cluster, plugins, prepared, options.batch)
+  const nominatedNode = cluster.node(cluster.nominationOf(pod.uid) ?? '')
   // The nominated node is tried first, because preemption freed capacity there and it is probably the only node that fits.
   const diagnosis = (): Diagnosis => search.diagnosis(nodesTotal)
-  if (nominee !== undefined && search.accepts(nominee)) return { visited: 1, nodes: [nominee], diagnosis }
+  if (nominatedNode !== undefined && search.accepts(nominatedNode)) return { visited: 1, nodes: [nominatedNode], diagnosis }
   search.reset()
   const visited = search.run(options.start, feasibleNodesToFind(search.candidates.length, options.percentageOfNodesToScore ?? 0))
   return { visited, nodes: search.feasible, diagnosis }
 }
 
 /** Runs all filters again for one node, and returns the rejection if the pod does not fit. */
-export function nodeRejects(
+export function checkNode(
   pod: PodInfo,
   node: NodeInfo,
   cluster: Cluster,
   plugins: readonly Plugin[] = defaultPlugins
 ): Rejection | undefined {
   try {
-    const started = startFilters(pod, cluster, plugins)
-    if (started.refused !== undefined) return started.refused.rejection
-    return new Search(pod, cluster, plugins, started).rejects(node)
+    const prepared = runPreFilters(pod, cluster, plugins)
+    if (prepared.rejectedBy !== undefined) return prepared.rejectedBy.rejection
+    return new NodeSearch(pod, cluster, plugins, prepared).rejects(node)
   } catch (error) {
-    if (error instanceof PluginFault) return rejection(error.message, false)
+    if (error instanceof PluginError) return rejection(error.message, false)
     throw error
   }
 }
@@ -74,75 +78,75 @@ export function feasibleNodesToFind(nodes: number, percentage: number): number {
 
 // Filtering ----------------------------------------------------------------------------------------
 
-export interface Started {
+export interface PreFilterResult {
   readonly names: readonly string[]
   readonly filters: readonly NonNullable<FilterStart['filter']>[]
   readonly areLocal: readonly boolean[] // Whether each filter in `filters` is node-local.
   readonly only: ReadonlySet<string> | undefined
-  readonly onlyBy: readonly string[]
-  readonly refused?: { readonly plugin: string; readonly rejection: Rejection }
+  readonly restrictedBy: readonly string[]
+  readonly rejectedBy?: { readonly plugin: string; readonly rejection: Rejection }
 }
 
-export function startFilters(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin[]): Started {
+export function runPreFilters(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin[]): PreFilterResult {
   const names: string[] = []
   const filters: NonNullable<FilterStart['filter']>[] = []
   const areLocal: boolean[] = []
-  const onlyBy: string[] = []
+  const restrictedBy: string[] = []
   let only: ReadonlySet<string> | undefined
   for (const { name, filter, isLocal = false } of plugins) {
-    const started = filter?.(pod, cluster)
-    if (started === undefined) continue
-    if (started.rejected !== undefined)
-      return { names, filters, areLocal, only, onlyBy, refused: { plugin: name, rejection: started.rejected } }
-    if (started.only !== undefined) {
-      const given: ReadonlySet<string> = started.only
-      only = only === undefined ? given : new Set([...only].filter(node => given.has(node)))
-      onlyBy.push(name)
+    const prepared = filter?.(pod, cluster)
+    if (prepared === undefined) continue
+    if (prepared.rejected !== undefined)
+      return { names, filters, areLocal, only, restrictedBy, rejectedBy: { plugin: name, rejection: prepared.rejected } }
+    if (prepared.only !== undefined) {
+      const allowed: ReadonlySet<string> = prepared.only
+      only = only === undefined ? allowed : new Set([...only].filter(node => allowed.has(node)))
+      restrictedBy.push(name)
     }
-    if (started.filter === undefined) continue
+    if (prepared.filter === undefined) continue
     names.push(name)
-    filters.push(started.filter)
+    filters.push(prepared.filter)
     areLocal.push(isLocal)
   }
-  return { names, filters, areLocal, only, onlyBy }
+  return { names, filters, areLocal, only, restrictedBy }
 }
 
-export class Search {
+export class NodeSearch {
   readonly candidates: readonly NodeInfo[]
   feasible: NodeInfo[] = []
   #rejections = new Map<string, Rejection>()
-  #plugins = new Set<string>()
+  #rejectingPlugins = new Set<string>()
   readonly #pod: PodInfo
   readonly #cluster: Cluster
-  readonly #all: readonly Plugin[]
-  readonly #started: Started
+  readonly #allPlugins: readonly Plugin[]
+  readonly #prepared: PreFilterResult
   readonly #batch: number
 
-  constructor(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin[], started: Started, batch = 0) {
+  constructor(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin[], prepared: PreFilterResult, batch = 0) {
     this.#batch = batch
     this.#pod = pod
     this.#cluster = cluster
-    this.#all = plugins
-    this.#started = started
-    const { only } = started
+    this.#allPlugins = plugins
+    this.#prepared = prepared
+    const { only } = prepared
     this.candidates = only === undefined ? cluster.nodes : [...only].map(name => cluster.node(name)).filter(node => node !== undefined)
   }
 
   reset(): void {
     this.#rejections.clear()
-    this.#plugins.clear()
+    this.#rejectingPlugins.clear()
   }
 
   accepts(node: NodeInfo): boolean {
-    return (this.#started.only?.has(node.name) ?? true) && this.rejects(node) === undefined
+    return (this.#prepared.only?.has(node.name) ?? true) && this.rejects(node) === undefined
   }
 
   /** Examines nodes until enough feasible ones are found, and returns how many it examined. */
-  run(start: number, enough: number): number {
+  run(start: number, nodesNeeded: number): number {
     const { candidates } = this
     const { length } = candidates
     let visited = 0
-    while (visited < length && this.feasible.length < enough) {
+    while (visited < length && this.feasible.length < nodesNeeded) {
       const node = candidates[(start + visited++) % length] as NodeInfo
       const rejected = this.rejects(node)
       if (rejected === undefined) this.feasible.push(node)
@@ -152,16 +156,16 @@ export class Search {
   }
 
   rejects(node: NodeInfo): Rejection | undefined {
-    if (!this.#cluster.hasNominations) return this.#ask(this.#started, node)
+    if (!this.#cluster.hasNominations) return this.#runFilters(this.#prepared, node)
     for (const nominated of this.#cluster.nominatedTo(node.name)) {
-      if (nominated.priority >= this.#pod.priority && nominated.uid !== this.#pod.uid) return this.#rejectsBesideNominated(node)
+      if (nominated.priority >= this.#pod.priority && nominated.uid !== this.#pod.uid) return this.#runFiltersWithNominated(node)
     }
-    return this.#ask(this.#started, node)
+    return this.#runFilters(this.#prepared, node)
   }
 
   // As in upstream, the pod must fit both with and without the nominated pods. They may end up elsewhere, and the pod
   // may have an affinity to them.
-  #rejectsBesideNominated(node: NodeInfo): Rejection | undefined {
+  #runFiltersWithNominated(node: NodeInfo): Rejection | undefined {
     const pod = this.#pod
     const cluster = this.#cluster
     const others = [...cluster.nominatedTo(node.name)].filter(
@@ -169,22 +173,22 @@ export class Search {
     )
     for (const other of others) cluster.addTo(node, other)
     try {
-      const started = startFilters(pod, cluster, this.#all)
-      const rejected = started.refused === undefined ? this.#ask(started, node) : started.refused.rejection
+      const prepared = runPreFilters(pod, cluster, this.#allPlugins)
+      const rejected = prepared.rejectedBy === undefined ? this.#runFilters(prepared, node) : prepared.rejectedBy.rejection
       if (rejected !== undefined) return rejected
     } finally {
       for (const other of others) cluster.removeFrom(node, other)
     }
-    return this.#ask(this.#started, node)
+    return this.#runFilters(this.#prepared, node)
   }
 
-  #ask({ filters, names, areLocal }: Started, node: NodeInfo): Rejection | undefined {
-    const isKnown = this.#batch !== 0 && node.fitsBatch === this.#batch
+  #runFilters({ filters, names, areLocal }: PreFilterResult, node: NodeInfo): Rejection | undefined {
+    const isCached = this.#batch !== 0 && node.fitsBatch === this.#batch
     for (let i = 0; i < filters.length; i++) {
-      if (isKnown && areLocal[i] === true) continue
+      if (isCached && areLocal[i] === true) continue
       const rejected = (filters[i] as NonNullable<FilterStart['filter']>)(node)
       if (rejected === undefined) continue
-      this.#plugins.add(names[i] as string)
+      this.#rejectingPlugins.add(names[i] as string)
       return rejected
     }
     node.fitsBatch = this.#batch
@@ -192,26 +196,26 @@ export class Search {
   }
 
   diagnosis(nodesTotal: number): Diagnosis {
-    const { only, onlyBy } = this.#started
-    const found = { nodesTotal, rejections: this.#rejections, plugins: new Set([...this.#plugins, ...onlyBy]) }
+    const { only, restrictedBy } = this.#prepared
+    const found = { nodesTotal, rejections: this.#rejections, plugins: new Set([...this.#rejectingPlugins, ...restrictedBy]) }
     return only === undefined
       ? found
-      : { ...found, absent: rejection(`node(s) didn't satisfy plugin(s) [${[...onlyBy].sort().join(' ')}]`, false) }
+      : { ...found, unexaminedRejection: rejection(`node(s) didn't satisfy plugin(s) [${[...restrictedBy].sort().join(' ')}]`, false) }
   }
 }
 
 // Scoring ------------------------------------------------------------------------------------------
 
 /** Returns the node with the highest total score, breaking ties at random. */
-export function highest(nodes: readonly NodeInfo[], totals: readonly number[], random: Random): NodeInfo {
+export function selectBestNode(nodes: readonly NodeInfo[], totals: readonly number[], random: Random): NodeInfo {
   let chosen = 0
-  let equals = 1
+  let ties = 1
   for (let i = 1; i < nodes.length; i++) {
     const difference = (totals[i] as number) - (totals[chosen] as number)
     if (difference > 0) {
       chosen = i
-      equals = 1
-    } else if (difference === 0 && random() * ++equals < 1) chosen = i
+      ties = 1
+    } else if (difference === 0 && random() * ++ties < 1) chosen = i
   }
   return nodes[chosen] as NodeInfo
 }
@@ -226,7 +230,7 @@ export function scoreNodes(
 ): number[] {
   const totals: number[] = new Array(nodes.length).fill(0)
   const scores: number[] = new Array(nodes.length).fill(0)
-  const locals: WeighedScorer[] = []
+  const locals: WeightedScorer[] = []
   for (const { score, weight = 1, isLocal } of plugins) {
     const scorer = score?.(pod, cluster, nodes)
     if (scorer === undefined) continue
@@ -242,12 +246,12 @@ export function scoreNodes(
   return totals
 }
 
-interface WeighedScorer {
+interface WeightedScorer {
   readonly scorer: NodeScorer
   readonly weight: number
 }
 
-function localScore(node: NodeInfo, scorers: readonly WeighedScorer[], batch: number): number {
+function localScore(node: NodeInfo, scorers: readonly WeightedScorer[], batch: number): number {
   if (node.scoredBatch === batch) return node.localScore
   node.scoredBatch = batch
   node.localScore = 0

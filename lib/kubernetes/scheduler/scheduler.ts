@@ -10,34 +10,41 @@ import type { Gates } from '../gates/index.js'
 import type { Node, Pod } from '../kinds/index.js'
 import { Batches } from './batches.js'
 import { Cluster } from './cache/cluster.js'
-import { defaultProfile, defaultSchedulerName, type Profile } from './config/profile.js'
-import type { BindDecision, Decision, FailedDecision, NodesQuestion, UnschedulableDecision, VictimsQuestion } from './decision.js'
-import { claimToFree, promiseDevices } from './device-decisions.js'
+import { defaultProfile, defaultSchedulerName, type SchedulerProfile } from './config/profile.js'
+import type {
+  BindDecision,
+  ExtenderNodesRequest,
+  ExtenderVictimsRequest,
+  FailedDecision,
+  SchedulingDecision,
+  UnschedulableDecision
+} from './decision.js'
+import { claimToFree, reserveDevices } from './device-decisions.js'
 import { defaultBindingTimeoutMs } from './dra/binding-conditions.js'
 import type { ExtenderResult } from './extenders/extender.js'
-import { type Diagnosis, fitError, noNodes } from './framework/diagnosis.js'
+import { type Diagnosis, formatFitError, noNodesMessage } from './framework/diagnosis.js'
 import type { NodeFacts, NodeInfo } from './framework/node-info.js'
-import { type ClusterEvent, type Plugin, PluginFault } from './framework/plugin.js'
+import { type ClusterEvent, type Plugin, PluginError } from './framework/plugin.js'
 import { type PodInfo, podInfo, uidOf } from './framework/pod-info.js'
-import { type Candidate, findVictims, type Preemption, preempt } from './preemption.js'
-import { type BackOff, type QueuedPod, SchedulingQueue } from './queue.js'
-import { findNodes, highest, nodeRejects, scoreNodes } from './schedule.js'
+import { findVictims, type Preemption, type PreemptionCandidate, preempt } from './preemption.js'
+import { type BackOffLimits, type QueuedPod, SchedulingQueue } from './queue.js'
+import { checkNode, findNodes, scoreNodes, selectBestNode } from './schedule.js'
 import type { VolumeChoice } from './volumes/storage.js'
 
 export interface SchedulerOptions {
   readonly random: Random
   /** The scheduling profiles. Defaults to the profile of the default scheduler. */
-  readonly profiles?: readonly Profile[]
-  readonly backOff?: BackOff
+  readonly profiles?: readonly SchedulerProfile[]
+  readonly backOff?: BackOffLimits
   readonly gates?: Gates
   /** Returns whether extenders must be consulted for a pod. By default there are none. */
   readonly hasExtenders?: (pod: PodInfo) => boolean
 }
 
-const newsMax = 1_000 // If more events occur during an extender request, we assume that one of them may have helped the pod.
+const inFlightEventsMax = 1_000 // If more events occur during an extender request, we assume that one of them may have helped the pod.
 
-interface Kept {
-  readonly profile: Profile
+interface IndexedProfile {
+  readonly profile: SchedulerProfile
   readonly plugins: ReadonlyMap<string, Plugin>
 }
 
@@ -46,10 +53,10 @@ export class Scheduler {
   readonly queue: SchedulingQueue
   readonly #random: Random
   readonly #hasExtenders: (pod: PodInfo) => boolean
-  readonly #profiles: ReadonlyMap<string, Kept>
+  readonly #profiles: ReadonlyMap<string, IndexedProfile>
   readonly #batches = new Batches()
-  readonly #asked = new Set<string>() // The UIDs of the pods with a pending extender request.
-  #news: ClusterEvent[] = [] // The events that occurred while any extender request was pending.
+  readonly #awaitingExtenders = new Set<string>() // The UIDs of the pods with a pending extender request.
+  #inFlightEvents: ClusterEvent[] = [] // The events that occurred while any extender request was pending.
   #start = 0
 
   constructor({ random, profiles = [defaultProfile], backOff, gates, hasExtenders = () => false }: SchedulerOptions) {
@@ -59,104 +66,116 @@ export class Scheduler {
     this.#profiles = new Map(
       profiles.map(profile => [profile.schedulerName, { profile, plugins: new Map(profile.plugins.map(plugin => [plugin.name, plugin])) }])
     )
-    this.queue = new SchedulingQueue(backOff, pod => this.#holderOf(pod))
+    this.queue = new SchedulingQueue(backOff, pod => this.#gatingPluginOf(pod))
   }
 
   // Deciding ---------------------------------------------------------------------------------------
 
-  next(nowMs: number): Decision | undefined {
+  next(nowMs: number): SchedulingDecision | undefined {
     const queued = this.queue.pop(nowMs)
     if (queued === undefined) return undefined
     const { pod } = queued
     const { cluster } = this
     const nodesTotal = cluster.nodes.length
     // Upstream retries repeatedly when there are no nodes. Here the pod waits for an event, because only a new node can help.
-    if (nodesTotal === 0) return this.#unschedulable(pod, noNodes, new Set(), nowMs)
-    const { plugins, percentageOfNodesToScore } = (this.#keptFor(pod.pod) as Kept).profile
+    if (nodesTotal === 0) return this.#unschedulable(pod, noNodesMessage, new Set(), nowMs)
+    const { plugins, percentageOfNodesToScore } = (this.#profileFor(pod.pod) as IndexedProfile).profile
     // Pods that use a DeviceClass are not batched, because a node's devices can change without any change to the node.
     const batch = cluster.devices.classesFor(pod).length > 0 ? 0 : this.#batches.next(pod)
     return this.#try(pod, nowMs, () => {
       const { visited, nodes, diagnosis } = findNodes(pod, cluster, { plugins, percentageOfNodesToScore, start: this.#start, batch })
       this.#start = (this.#start + visited) % nodesTotal
-      if (nodes.length === 0) return this.#rejected(pod, diagnosis(), visited, nowMs)
+      if (nodes.length === 0) return this.#runPostFilter(pod, diagnosis(), visited, nowMs)
       if (this.#hasExtenders(pod)) {
-        this.#asked.add(pod.uid)
-        return { kind: 'whichNode', pod, nodes, diagnosis: diagnosis(), visited, news: this.#news.length }
+        this.#awaitingExtenders.add(pod.uid)
+        return { kind: 'whichNode', pod, nodes, diagnosis: diagnosis(), visited, news: this.#inFlightEvents.length }
       }
       const scores = nodes.length === 1 ? [0] : scoreNodes(pod, cluster, nodes, plugins, batch)
-      return this.#bind(pod, highest(nodes, scores, this.#random), visited, nowMs)
+      return this.#bind(pod, selectBestNode(nodes, scores, this.#random), visited, nowMs)
     })
   }
 
-  #try(pod: PodInfo, nowMs: number, decide: () => Decision): Decision {
+  #try(pod: PodInfo, nowMs: number, decide: () => SchedulingDecision): SchedulingDecision {
     if (pod.pod.spec.resourceClaims !== undefined) this.cluster.devices.overdueMs = nowMs - this.#bindingTimeoutMs(pod)
     try {
       return decide()
     } catch (error) {
-      if (!(error instanceof PluginFault)) throw error
+      if (!(error instanceof PluginError)) throw error
       return this.#failed(pod, error.message, 0, nowMs)
     }
   }
 
   /** Continues scheduling with the extenders' result. Returns undefined if the pod was deleted or another client bound it. */
-  nodesAnswered(question: NodesQuestion, result: ExtenderResult, nowMs: number): Decision | undefined {
-    return this.#answered(question, this.#decided(question, result, nowMs), nowMs)
+  handleExtenderNodes(request: ExtenderNodesRequest, result: ExtenderResult, nowMs: number): SchedulingDecision | undefined {
+    return this.#finishExtenderRequest(request, this.#decideWithExtenders(request, result, nowMs), nowMs)
   }
 
-  #decided({ pod, nodes, diagnosis, visited }: NodesQuestion, result: ExtenderResult, nowMs: number): Decision | undefined {
+  #decideWithExtenders(
+    { pod, nodes, diagnosis, visited }: ExtenderNodesRequest,
+    result: ExtenderResult,
+    nowMs: number
+  ): SchedulingDecision | undefined {
     const { cluster } = this
-    if (this.queue.get(pod.uid)?.place !== 'taken') return undefined
-    if ('fault' in result) return this.#failed(pod, result.fault, visited, nowMs)
-    const { profile } = this.#keptFor(pod.pod) as Kept
+    if (this.queue.get(pod.uid)?.queueState !== 'taken') return undefined
+    if ('error' in result) return this.#failed(pod, result.error, visited, nowMs)
+    const { profile } = this.#profileFor(pod.pod) as IndexedProfile
     const rejections = new Map([...diagnosis.rejections, ...result.rejections])
     const plugins = new Set([...diagnosis.plugins, ...result.rejectedBy])
-    let left = nodes.filter(node => !result.rejections.has(node.name) && cluster.node(node.name) === node)
-    const totals = scoreNodes(pod, cluster, left, profile.plugins)
-    const totalOf = new Map(left.map((node, i) => [node, (totals[i] as number) + (result.scores.get(node.name) ?? 0)]))
-    const nominee = cluster.nominationOf(pod.uid)
-    while (left.length > 0) {
+    let remaining = nodes.filter(node => !result.rejections.has(node.name) && cluster.node(node.name) === node)
+    const totals = scoreNodes(pod, cluster, remaining, profile.plugins)
+    const totalOf = new Map(remaining.map((node, i) => [node, (totals[i] as number) + (result.scores.get(node.name) ?? 0)]))
+    const nominatedNode = cluster.nominationOf(pod.uid)
+    while (remaining.length > 0) {
       const node =
-        left.find(({ name }) => name === nominee) ??
-        highest(
-          left,
-          left.map(one => totalOf.get(one) as number),
+        remaining.find(({ name }) => name === nominatedNode) ??
+        selectBestNode(
+          remaining,
+          remaining.map(candidate => totalOf.get(candidate) as number),
           this.#random
         )
       // Other pods may have used the node's capacity since the extenders were called.
-      const rejected = nodeRejects(pod, node, cluster, profile.plugins)
+      const rejected = checkNode(pod, node, cluster, profile.plugins)
       if (rejected === undefined) return this.#try(pod, nowMs, () => this.#bind(pod, node, visited, nowMs))
       rejections.set(node.name, rejected)
-      left = left.filter(one => one !== node)
+      remaining = remaining.filter(candidate => candidate !== node)
     }
-    return this.#rejected(pod, { ...diagnosis, rejections, plugins }, visited, nowMs)
+    return this.#runPostFilter(pod, { ...diagnosis, rejections, plugins }, visited, nowMs)
   }
 
   /** Continues a preemption. `victims` holds the candidates that the extenders accepted, or an error message. */
-  victimsAnswered(question: VictimsQuestion, victims: readonly Candidate[] | string, nowMs: number): Decision | undefined {
-    const { pod, diagnosis, visited } = question
-    if (this.queue.get(pod.uid)?.place !== 'taken') return undefined
-    if (typeof victims === 'string') return this.#answered(question, this.#failed(pod, victims, visited, nowMs), nowMs)
-    const preemption = preempt({ ...question.victims, candidates: victims })
-    return this.#answered(question, this.#preempted(pod, diagnosis, preemption, visited, nowMs), nowMs)
+  handleExtenderVictims(
+    request: ExtenderVictimsRequest,
+    victims: readonly PreemptionCandidate[] | string,
+    nowMs: number
+  ): SchedulingDecision | undefined {
+    const { pod, diagnosis, visited } = request
+    if (this.queue.get(pod.uid)?.queueState !== 'taken') return undefined
+    if (typeof victims === 'string') return this.#finishExtenderRequest(request, this.#failed(pod, victims, visited, nowMs), nowMs)
+    const preemption = preempt({ ...request.victims, candidates: victims })
+    return this.#finishExtenderRequest(request, this.#applyPreemption(pod, diagnosis, preemption, visited, nowMs), nowMs)
   }
 
   /** Ends an extender request. An unschedulable pod is requeued if an event during the request may have helped it. */
-  #answered({ pod, news }: NodesQuestion | VictimsQuestion, decision: Decision | undefined, nowMs: number): Decision | undefined {
-    if (decision?.kind === 'whichVictims') return { ...decision, news }
-    const events = this.#news.slice(news)
-    this.#asked.delete(pod.uid)
-    if (this.#asked.size === 0) this.#news = []
+  #finishExtenderRequest(
+    { pod, news: eventCount }: ExtenderNodesRequest | ExtenderVictimsRequest,
+    decision: SchedulingDecision | undefined,
+    nowMs: number
+  ): SchedulingDecision | undefined {
+    if (decision?.kind === 'whichVictims') return { ...decision, news: eventCount }
+    const events = this.#inFlightEvents.slice(eventCount)
+    this.#awaitingExtenders.delete(pod.uid)
+    if (this.#awaitingExtenders.size === 0) this.#inFlightEvents = []
     if (decision?.kind !== 'unschedulable') return decision
     const isHelped = ({ pod: waiting, plugins }: QueuedPod): boolean =>
-      waiting.uid === pod.uid && (events.length >= newsMax || events.some(event => this.#helps(event, waiting, plugins)))
+      waiting.uid === pod.uid && (events.length >= inFlightEventsMax || events.some(event => this.#helps(event, waiting, plugins)))
     this.queue.wake(isHelped, nowMs)
     return decision
   }
 
   #bind(pod: PodInfo, node: NodeInfo, visited: number, nowMs: number): BindDecision {
     // Volumes and devices are reserved before the pod is assumed on the node.
-    const volumes = pod.claims.length === 0 ? undefined : this.#promiseVolumes(pod, node.facts)
-    const devices = promiseDevices(this.cluster, pod, node.facts, this.#bindingTimeoutMs(pod))
+    const volumes = pod.claims.length === 0 ? undefined : this.#reserveVolumes(pod, node.facts)
+    const devices = reserveDevices(this.cluster, pod, node.facts, this.#bindingTimeoutMs(pod))
     this.cluster.assume(pod, node.name)
     this.#unnominate(pod, nowMs, node.name)
     return {
@@ -170,7 +189,7 @@ export class Scheduler {
   }
 
   /** Returns undefined if the pod has no unbound volumes. */
-  #promiseVolumes(pod: PodInfo, node: NodeFacts): VolumeChoice | undefined {
+  #reserveVolumes(pod: PodInfo, node: NodeFacts): VolumeChoice | undefined {
     const { storage } = this.cluster
     const claims = storage.claimsOf(pod.pod)
     const choice = typeof claims === 'string' ? '' : storage.choose(claims, node)
@@ -192,54 +211,59 @@ export class Scheduler {
 
   /** Called when the binding has definitely failed. It requeues the pod and frees its resources on the node. */
   bindFailed(uid: string, nowMs: number): void {
-    this.#giveBack(uid, nowMs)
+    this.#unreserve(uid, nowMs)
     const placement = this.cluster.placement(uid)
     if (placement?.assumed === true) {
       this.cluster.forget(uid)
-      this.happened({ type: 'podGone', pod: placement.pod }, nowMs)
+      this.handleEvent({ type: 'podGone', pod: placement.pod }, nowMs)
     }
     if (this.queue.get(uid)?.pod.terminating === true) this.queue.delete(uid)
     else this.queue.failed(uid, nowMs)
   }
 
   /** Called when a preemption victim could not be deleted. The preempting pod is retried. */
-  spared(uid: string, preemptorUid: string, nowMs: number): void {
+  preemptionFailed(uid: string, preemptorUid: string, nowMs: number): void {
     this.cluster.condemned.delete(uid)
     this.queue.retry(preemptorUid, nowMs)
   }
 
   /** Releases the volumes and devices that were reserved for the pod, so that other pods can use them. */
-  #giveBack(uid: string, nowMs: number): void {
-    if (this.cluster.storage.release(uid)) this.happened({ type: 'storageUpdated' }, nowMs)
-    if (this.cluster.devices.release(uid)) this.happened({ type: 'devicesUpdated' }, nowMs)
+  #unreserve(uid: string, nowMs: number): void {
+    if (this.cluster.storage.release(uid)) this.handleEvent({ type: 'storageUpdated' }, nowMs)
+    if (this.cluster.devices.release(uid)) this.handleEvent({ type: 'devicesUpdated' }, nowMs)
   }
 
   #failed(pod: PodInfo, message: string, visited: number, nowMs: number): FailedDecision {
-    this.#giveBack(pod.uid, nowMs)
+    this.#unreserve(pod.uid, nowMs)
     this.queue.failed(pod.uid, nowMs)
     return { kind: 'failed', pod, message, visited }
   }
 
-  #rejected(pod: PodInfo, diagnosis: Diagnosis, visited: number, nowMs: number): Decision {
-    const { profile } = this.#keptFor(pod.pod) as Kept
+  #runPostFilter(pod: PodInfo, diagnosis: Diagnosis, visited: number, nowMs: number): SchedulingDecision {
+    const { profile } = this.#profileFor(pod.pod) as IndexedProfile
     const victims = findVictims(pod, this.cluster, diagnosis, this.#random, profile)
     if (victims.candidates.length > 0 && this.#hasExtenders(pod)) {
-      this.#asked.add(pod.uid)
-      return { kind: 'whichVictims', pod, victims, diagnosis, visited, news: this.#news.length }
+      this.#awaitingExtenders.add(pod.uid)
+      return { kind: 'whichVictims', pod, victims, diagnosis, visited, news: this.#inFlightEvents.length }
     }
-    return this.#preempted(pod, diagnosis, preempt(victims), visited, nowMs)
+    return this.#applyPreemption(pod, diagnosis, preempt(victims), visited, nowMs)
   }
 
-  #preempted(pod: PodInfo, diagnosis: Diagnosis, preemption: Preemption, visited: number, nowMs: number): Decision {
-    const { profile } = this.#keptFor(pod.pod) as Kept
-    const { message: ofClaims = '', ...freeing } = profile.deallocates ? claimToFree(this.cluster, pod, diagnosis) : {}
-    let afterwards = ''
-    if (preemption.node === undefined) afterwards = [ofClaims, preemption.message].filter(text => text !== '').join(', ')
+  #applyPreemption(pod: PodInfo, diagnosis: Diagnosis, preemption: Preemption, visited: number, nowMs: number): SchedulingDecision {
+    const { profile } = this.#profileFor(pod.pod) as IndexedProfile
+    const { message: claimMessage = '', ...claimRelease } = profile.deallocates ? claimToFree(this.cluster, pod, diagnosis) : {}
+    let postFilterMessage = ''
+    if (preemption.node === undefined) postFilterMessage = [claimMessage, preemption.message].filter(text => text !== '').join(', ')
     else if (this.cluster.gates.has('RevisedPostFilterMessages'))
-      afterwards = `preemption: found a potential placement for pod on node ${preemption.node}, preempting ${preemption.victims.length} victims`
+      postFilterMessage = `preemption: found a potential placement for pod on node ${preemption.node}, preempting ${preemption.victims.length} victims`
     // Nominations are updated before the pod is requeued, so that the resulting events wake other pods but not this one.
     const nominations = this.#renominate(pod, preemption, nowMs)
-    return { ...this.#unschedulable(pod, fitError(diagnosis, afterwards), diagnosis.plugins, nowMs), visited, ...freeing, ...nominations }
+    return {
+      ...this.#unschedulable(pod, formatFitError(diagnosis, postFilterMessage), diagnosis.plugins, nowMs),
+      visited,
+      ...claimRelease,
+      ...nominations
+    }
   }
 
   #renominate(pod: PodInfo, preemption: Preemption, nowMs: number): Partial<UnschedulableDecision> {
@@ -263,11 +287,11 @@ export class Scheduler {
    * Clears the pod's nomination. Unless the pod was assigned to that node, this counts as a pod leaving it, which
    * requeues the pods that it blocked and the pod itself.
    */
-  #unnominate(pod: PodInfo, nowMs: number, wentTo?: string): void {
-    const nominee = this.cluster.nominationOf(pod.uid)
-    if (nominee === undefined) return
+  #unnominate(pod: PodInfo, nowMs: number, assignedNode?: string): void {
+    const nominatedNode = this.cluster.nominationOf(pod.uid)
+    if (nominatedNode === undefined) return
     this.cluster.clearNomination(pod.uid)
-    if (nominee !== wentTo) this.happened({ type: 'podGone', pod, wasNominated: true }, nowMs)
+    if (nominatedNode !== assignedNode) this.handleEvent({ type: 'podGone', pod, wasNominated: true }, nowMs)
   }
 
   #unschedulable(pod: PodInfo, message: string, plugins: ReadonlySet<string>, nowMs: number): UnschedulableDecision {
@@ -276,8 +300,8 @@ export class Scheduler {
   }
 
   /** Returns the name of the plugin that gates the pod, if any. */
-  #holderOf(pod: PodInfo): string | undefined {
-    return this.#keptFor(pod.pod)?.profile.plugins.find(({ holds }) => holds?.(pod, this.cluster))?.name
+  #gatingPluginOf(pod: PodInfo): string | undefined {
+    return this.#profileFor(pod.pod)?.profile.plugins.find(({ holds }) => holds?.(pod, this.cluster))?.name
   }
 
   // Informer events ------------------------------------------------------------------------------------
@@ -287,14 +311,14 @@ export class Scheduler {
     if (phase === 'Succeeded' || phase === 'Failed') return this.podDeleted(object, nowMs)
     const pod = podInfo(object)
     const nodeName = object.spec.nodeName ?? ''
-    if (nodeName !== '') return this.#assigned(pod, nodeName, nowMs)
+    if (nodeName !== '') return this.#handleAssignedPod(pod, nodeName, nowMs)
     if (this.cluster.placement(pod.uid) !== undefined) {
       // The pod is being bound or was just bound. The update matters only if the binding fails.
       if (this.queue.get(pod.uid) !== undefined) this.queue.set(pod, nowMs)
       return
     }
-    if (pod.terminating || this.#keptFor(object) === undefined) return this.podDeleted(object, nowMs)
-    this.#followNomination(pod, nowMs)
+    if (pod.terminating || this.#profileFor(object) === undefined) return this.podDeleted(object, nowMs)
+    this.#syncNomination(pod, nowMs)
     this.queue.set(pod, nowMs)
   }
 
@@ -302,14 +326,14 @@ export class Scheduler {
    * Adopts the nomination in the pod's status, which other components may also set. A local nomination that has not
    * been written yet takes precedence.
    */
-  #followNomination(pod: PodInfo, nowMs: number): void {
+  #syncNomination(pod: PodInfo, nowMs: number): void {
     const { cluster } = this
-    const own = cluster.nominationOf(pod.uid) ?? ''
-    const known = this.queue.get(pod.uid)
-    const isNewer = known !== undefined && nominationIn(known.pod) !== own
-    const wanted = isNewer ? own : nominationIn(pod)
-    if (wanted !== own) this.#unnominate(pod, nowMs)
-    if (wanted !== '') cluster.nominate(pod, wanted)
+    const cached = cluster.nominationOf(pod.uid) ?? ''
+    const previous = this.queue.get(pod.uid)
+    const isNewer = previous !== undefined && nominationIn(previous.pod) !== cached
+    const desired = isNewer ? cached : nominationIn(pod)
+    if (desired !== cached) this.#unnominate(pod, nowMs)
+    if (desired !== '') cluster.nominate(pod, desired)
   }
 
   podDeleted(object: Pod, nowMs: number): void {
@@ -317,7 +341,7 @@ export class Scheduler {
     this.queue.delete(uid)
     this.cluster.condemned.delete(uid)
     const placement = this.cluster.deletePod(uid)
-    if (placement !== undefined) this.happened({ type: 'podGone', pod: placement.pod }, nowMs)
+    if (placement !== undefined) this.handleEvent({ type: 'podGone', pod: placement.pod }, nowMs)
     if (this.cluster.nominationOf(uid) !== undefined) this.#unnominate(podInfo(object), nowMs)
   }
 
@@ -327,48 +351,48 @@ export class Scheduler {
     const before = cluster.setNode(object)
     const node = cluster.node(name)
     if (node === undefined) return
-    if (before === undefined) this.happened({ type: 'nodeAdded', node }, nowMs)
-    else if (before !== node.facts) this.happened({ type: 'nodeUpdated', node, before }, nowMs)
+    if (before === undefined) this.handleEvent({ type: 'nodeAdded', node }, nowMs)
+    else if (before !== node.facts) this.handleEvent({ type: 'nodeUpdated', node, before }, nowMs)
   }
 
   nodeDeleted(name: string, nowMs: number): void {
     const before = this.cluster.node(name)?.facts
     this.cluster.deleteNode(name)
-    if (before !== undefined) this.happened({ type: 'nodeDeleted', before }, nowMs)
+    if (before !== undefined) this.handleEvent({ type: 'nodeDeleted', before }, nowMs)
   }
 
-  #assigned(pod: PodInfo, nodeName: string, nowMs: number): void {
+  #handleAssignedPod(pod: PodInfo, nodeName: string, nowMs: number): void {
     const { cluster } = this
     const before = cluster.placement(pod.uid)
-    const known = before?.pod
+    const previous = before?.pod
     this.queue.delete(pod.uid)
     cluster.setPod(pod, nodeName)
     this.#unnominate(pod, nowMs, nodeName)
-    if (before === undefined || known === undefined || before.assumed) this.happened({ type: 'podAssigned', pod }, nowMs)
-    else if (isNews(pod, known)) this.happened({ type: 'podUpdated', pod, before: known }, nowMs)
+    if (before === undefined || previous === undefined || before.assumed) this.handleEvent({ type: 'podAssigned', pod }, nowMs)
+    else if (hasRelevantChange(pod, previous)) this.handleEvent({ type: 'podUpdated', pod, before: previous }, nowMs)
   }
 
   /** Returns the named plugin as it is configured in the pod's profile. */
   pluginOf({ pod }: PodInfo, name: string): Plugin | undefined {
-    return this.#keptFor(pod)?.plugins.get(name)
+    return this.#profileFor(pod)?.plugins.get(name)
   }
 
   /** Returns undefined if the pod belongs to another scheduler. */
-  #keptFor({ spec }: Pod): Kept | undefined {
+  #profileFor({ spec }: Pod): IndexedProfile | undefined {
     return this.#profiles.get(spec.schedulerName ?? defaultSchedulerName)
   }
 
   /** Requeues the pods that the event may help. */
-  happened(event: ClusterEvent, nowMs: number): void {
-    if (this.#asked.size > 0 && this.#news.length < newsMax) this.#news.push(event)
+  handleEvent(event: ClusterEvent, nowMs: number): void {
+    if (this.#awaitingExtenders.size > 0 && this.#inFlightEvents.length < inFlightEventsMax) this.#inFlightEvents.push(event)
     this.queue.wake(({ pod, plugins }) => this.#helps(event, pod, plugins), nowMs)
   }
 
   #helps(event: ClusterEvent, pod: PodInfo, plugins: ReadonlySet<string>): boolean {
     // A nominated pod never blocked pods with a higher priority.
     if (event.type === 'podGone' && event.wasNominated === true && event.pod.priority < pod.priority) return false
-    const own = this.#keptFor(pod.pod)?.plugins
-    for (const name of plugins) if (own?.get(name)?.helpedBy?.(event, pod, this.cluster) ?? true) return true
+    const profilePlugins = this.#profileFor(pod.pod)?.plugins
+    for (const name of plugins) if (profilePlugins?.get(name)?.helpedBy?.(event, pod, this.cluster) ?? true) return true
     return false
   }
 }
@@ -376,7 +400,7 @@ export class Scheduler {
 const nominationIn = ({ pod }: PodInfo): string => pod.status?.nominatedNodeName ?? ''
 
 /** Returns whether an assigned pod changed in a way that matters to plugins. */
-function isNews(pod: PodInfo, before: PodInfo): boolean {
+function hasRelevantChange(pod: PodInfo, before: PodInfo): boolean {
   const { requests } = pod
   if (pod.terminating !== before.terminating) return true
   if (requests.milliCpu !== before.requests.milliCpu || requests.memory !== before.requests.memory) return true

@@ -2,20 +2,25 @@
 // resources (pkg/apis/core/helper/qos).
 
 import { compareQuantities, parseQuantity, type Quantity } from '../object/index.js'
-import type { Amounts, PodLike, PodShape } from './pod-shape.js'
+import type { PodLike, PodSpecLike, ResourceAmounts } from './pod-shape.js'
 
-export type Quality = 'Guaranteed' | 'Burstable' | 'BestEffort'
+export type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort'
 
 /**
  * A pod is Guaranteed if every container has CPU and memory limits that equal its requests. It is BestEffort if no
  * container has a request or limit for either.
  */
-export function podQuality(spec: PodShape): Quality {
-  const wholes =
-    spec.resources === undefined ? [...spec.containers, ...(spec.initContainers ?? [])].map(one => one.resources) : [spec.resources]
-  const asks = wholes.map(resources => ({ requests: amounts(resources?.requests), limits: amounts(resources?.limits) }))
-  if (asks.every(({ requests, limits }) => requests.size === 0 && limits.size === 0)) return 'BestEffort'
-  const guaranteed = asks.every(({ requests, limits }) =>
+export function computeQosClass(spec: PodSpecLike): QosClass {
+  const requirements =
+    spec.resources === undefined
+      ? [...spec.containers, ...(spec.initContainers ?? [])].map(container => container.resources)
+      : [spec.resources]
+  const parsedRequirements = requirements.map(resources => ({
+    requests: parseCpuAndMemory(resources?.requests),
+    limits: parseCpuAndMemory(resources?.limits)
+  }))
+  if (parsedRequirements.every(({ requests, limits }) => requests.size === 0 && limits.size === 0)) return 'BestEffort'
+  const guaranteed = parsedRequirements.every(({ requests, limits }) =>
     ['cpu', 'memory'].every(name => {
       const limit = limits.get(name)
       const request = requests.get(name) ?? limit
@@ -26,10 +31,10 @@ export function podQuality(spec: PodShape): Quality {
 }
 
 /** The effect of pod-level resources depends on the gates at the pod's creation, so a stored pod that has them is classed by its status. */
-export const storedQuality = ({ spec, status }: Pick<PodLike, 'spec' | 'status'>): string =>
-  (spec.resources && status?.qosClass) || podQuality(spec)
+export const storedQosClass = ({ spec, status }: Pick<PodLike, 'spec' | 'status'>): string =>
+  (spec.resources && status?.qosClass) || computeQosClass(spec)
 
-function amounts(resources: Amounts | undefined): Map<string, Quantity> {
+function parseCpuAndMemory(resources: ResourceAmounts | undefined): Map<string, Quantity> {
   const found = new Map<string, Quantity>()
   for (const name of ['cpu', 'memory']) {
     const parsed = parseQuantity(resources?.[name] ?? '')

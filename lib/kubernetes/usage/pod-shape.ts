@@ -2,14 +2,14 @@
 
 import type { ApiObject } from '../object/index.js'
 
-export type Amounts = Readonly<Record<string, string>>
+export type ResourceAmounts = Readonly<Record<string, string>>
 
 export interface Resources {
-  readonly limits?: Amounts
-  readonly requests?: Amounts
+  readonly limits?: ResourceAmounts
+  readonly requests?: ResourceAmounts
 }
 
-interface ContainerShape {
+interface ContainerLike {
   readonly name: string
   readonly resources?: Resources
   readonly restartPolicy?: string
@@ -25,18 +25,18 @@ interface Affinity {
   readonly preferredDuringSchedulingIgnoredDuringExecution?: readonly { readonly podAffinityTerm: AffinityTerm }[]
 }
 
-export interface PodShape {
+export interface PodSpecLike {
   readonly activeDeadlineSeconds?: number
   readonly affinity?: { readonly podAffinity?: Affinity; readonly podAntiAffinity?: Affinity }
-  readonly containers: readonly ContainerShape[]
-  readonly initContainers?: readonly ContainerShape[]
-  readonly overhead?: Amounts
+  readonly containers: readonly ContainerLike[]
+  readonly initContainers?: readonly ContainerLike[]
+  readonly overhead?: ResourceAmounts
   readonly priorityClassName?: string
   readonly resources?: Resources
 }
 
 export interface PodLike extends ApiObject {
-  readonly spec: PodShape
+  readonly spec: PodSpecLike
   readonly status?: { readonly phase?: string; readonly qosClass?: string }
 }
 
@@ -67,17 +67,20 @@ interface DevicesLike {
 export interface ClaimLike extends ApiObject {
   readonly spec: { readonly resources?: Resources; readonly storageClassName?: string; readonly volumeAttributesClassName?: string }
   readonly status?: {
-    readonly allocatedResources?: Amounts
+    readonly allocatedResources?: ResourceAmounts
     readonly currentVolumeAttributesClassName?: string
     readonly modifyVolumeStatus?: { readonly targetVolumeAttributesClassName?: string }
   }
 }
 
 export interface QuotaLike {
-  readonly spec: { readonly scopes?: readonly string[]; readonly scopeSelector?: { readonly matchExpressions?: readonly Requirement[] } }
+  readonly spec: {
+    readonly scopes?: readonly string[]
+    readonly scopeSelector?: { readonly matchExpressions?: readonly ScopeRequirement[] }
+  }
 }
 
-export interface Requirement {
+export interface ScopeRequirement {
   readonly operator: string
   readonly scopeName: string
   readonly values?: readonly string[]

@@ -1,43 +1,59 @@
 // Computes how much of a ResourceQuota an object uses, and whether the quota's scopes match the object (pkg/quota/v1/evaluator/core).
 
 import { type ApiObject, addQuantities, compareQuantities, fromUnits, parseQuantity, type Quantity } from '../object/index.js'
-import { storedQuality } from './pod-quality.js'
+import { storedQosClass } from './pod-quality.js'
 import { podLimits, podRequests } from './pod-resources.js'
-import type { Amounts, ClaimLike, DeviceClaimLike, PodLike, PodShape, QuotaLike, Requirement, ServiceLike } from './pod-shape.js'
+import type {
+  ClaimLike,
+  DeviceClaimLike,
+  PodLike,
+  PodSpecLike,
+  QuotaLike,
+  ResourceAmounts,
+  ScopeRequirement,
+  ServiceLike
+} from './pod-shape.js'
 
 export type Usage = ReadonlyMap<string, Quantity>
 
-interface Counted {
+interface GroupResource {
   readonly group: string
   readonly plural: string
 }
 
 /** The resources that a quota can also count by their plain name, without the `count/` prefix. */
-const plainNames = new Set(['configmaps', 'persistentvolumeclaims', 'replicationcontrollers', 'resourcequotas', 'secrets', 'services'])
+const legacyCountNames = new Set([
+  'configmaps',
+  'persistentvolumeclaims',
+  'replicationcontrollers',
+  'resourcequotas',
+  'secrets',
+  'services'
+])
 const one = fromUnits(1)
 const isNative = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/')
 const isHugePages = (name: string): boolean => name.startsWith('hugepages-')
 /** Every DeviceClass implicitly defines an extended resource, whose name is this prefix followed by the class name. */
-export const implicitPrefix = 'deviceclass.resource.kubernetes.io/'
-export const ofDeviceClass = '.deviceclass.resource.k8s.io/devices'
+export const deviceClassResourcePrefix = 'deviceclass.resource.kubernetes.io/'
+export const deviceClassQuotaSuffix = '.deviceclass.resource.k8s.io/devices'
 const devicesMax = 32 // Per claim. `All` can allocate up to this many.
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 
-const readKinds = new Set(['pods', 'services', 'persistentvolumeclaims', 'resourceclaims'])
+const fullObjectKinds = new Set(['pods', 'services', 'persistentvolumeclaims', 'resourceclaims'])
 
 /** Whether quotas only count the objects of that kind, so that their metadata is enough. */
-export const isCountedOnly = ({ plural }: Counted): boolean => !readKinds.has(plural)
+export const isCountedOnly = ({ plural }: GroupResource): boolean => !fullObjectKinds.has(plural)
 
 /**
  * Returns the object's usage of all resources, whether or not a quota limits them. If `countsClasses` is set, a pod's
  * requests for DeviceClass resources are included.
  */
-export function usageOf(kind: Counted, object: ApiObject, countsClasses = false): Usage {
+export function usageOf(kind: GroupResource, object: ApiObject, countsClasses = false): Usage {
   const { group, plural } = kind
   const usage = new Map([[`count/${plural}${group === '' ? '' : `.${group}`}`, one]])
   if (group === 'resource.k8s.io' && plural === 'resourceclaims') addDevices(usage, object as DeviceClaimLike)
   if (group !== '') return usage
-  if (plainNames.has(plural)) usage.set(plural, one)
+  if (legacyCountNames.has(plural)) usage.set(plural, one)
   if (plural === 'pods') addPod(usage, object as PodLike, countsClasses)
   else if (plural === 'services') addService(usage, object as ServiceLike)
   else if (plural === 'persistentvolumeclaims') addClaim(usage, object as ClaimLike)
@@ -48,9 +64,10 @@ function addPod(usage: Map<string, Quantity>, { spec, status }: PodLike, countsC
   // A terminated pod counts only toward `count/pods`.
   if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return
   usage.set('pods', one)
-  const requests = wholeOf(spec, 'requests')
-  addCompute(usage, requests, wholeOf(spec, 'limits'))
-  if (countsClasses) for (const [name, amount] of requests) if (name.startsWith(implicitPrefix)) usage.set(`requests.${name}`, amount)
+  const requests = podTotalOf(spec, 'requests')
+  addCompute(usage, requests, podTotalOf(spec, 'limits'))
+  if (countsClasses)
+    for (const [name, amount] of requests) if (name.startsWith(deviceClassResourcePrefix)) usage.set(`requests.${name}`, amount)
 }
 
 function addCompute(usage: Map<string, Quantity>, requests: Usage, limits: Usage): void {
@@ -65,18 +82,18 @@ function addCompute(usage: Map<string, Quantity>, requests: Usage, limits: Usage
 const computeNames = ['cpu', 'ephemeral-storage', 'memory']
 
 /** Returns the pod-level amounts where they are set, or else the containers' total, plus the pod's overhead. */
-function wholeOf(spec: PodShape, list: 'limits' | 'requests'): Usage {
-  const whole = new Map(list === 'requests' ? podRequests(spec) : podLimits(spec))
-  for (const [name, amount] of amountsOf(spec.resources?.[list])) whole.set(name, amount)
+function podTotalOf(spec: PodSpecLike, list: 'limits' | 'requests'): Usage {
+  const total = new Map(list === 'requests' ? podRequests(spec) : podLimits(spec))
+  for (const [name, amount] of amountsOf(spec.resources?.[list])) total.set(name, amount)
   for (const [name, amount] of amountsOf(spec.overhead)) {
-    const known = whole.get(name)
+    const current = total.get(name)
     // Overhead is added to a limit only if that limit is set.
-    if (known !== undefined || list === 'requests') whole.set(name, known === undefined ? amount : addQuantities(known, amount))
+    if (current !== undefined || list === 'requests') total.set(name, current === undefined ? amount : addQuantities(current, amount))
   }
-  return whole
+  return total
 }
 
-function amountsOf(list: Amounts | undefined): [string, Quantity][] {
+function amountsOf(list: ResourceAmounts | undefined): [string, Quantity][] {
   return Object.entries(list ?? {}).flatMap(([name, text]): [string, Quantity][] => {
     const parsed = parseQuantity(text)
     return parsed.ok ? [[name, parsed.quantity]] : []
@@ -88,21 +105,21 @@ function addService(usage: Map<string, Quantity>, { spec }: ServiceLike): void {
   if (spec.type === 'LoadBalancer') usage.set('services.loadbalancers', one)
   const hasPorts = spec.type === 'NodePort' || spec.type === 'LoadBalancer'
   if (!hasPorts) return
-  const isGiven = spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts === false
-  usage.set('services.nodeports', fromUnits(isGiven ? ports.filter(({ nodePort }) => nodePort).length : ports.length))
+  const countsExplicitPortsOnly = spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts === false
+  usage.set('services.nodeports', fromUnits(countsExplicitPortsOnly ? ports.filter(({ nodePort }) => nodePort).length : ports.length))
 }
 
 function addClaim(usage: Map<string, Quantity>, { metadata, spec, status }: ClaimLike): void {
   const storageClass = metadata.annotations?.[classAnnotation] ?? spec.storageClassName ?? ''
-  const ofClass = (name: string): string => `${storageClass}.storageclass.storage.k8s.io/${name}`
-  if (storageClass !== '') usage.set(ofClass('persistentvolumeclaims'), one)
-  const [[, asked] = [], [, allocated] = []] = [spec.resources?.requests, status?.allocatedResources].map(
+  const classResourceName = (name: string): string => `${storageClass}.storageclass.storage.k8s.io/${name}`
+  if (storageClass !== '') usage.set(classResourceName('persistentvolumeclaims'), one)
+  const [[, requested] = [], [, allocated] = []] = [spec.resources?.requests, status?.allocatedResources].map(
     list => amountsOf(list).find(([name]) => name === 'storage') ?? []
   )
-  if (asked === undefined) return
-  const size = allocated !== undefined && compareQuantities(allocated, asked) > 0 ? allocated : asked
+  if (requested === undefined) return
+  const size = allocated !== undefined && compareQuantities(allocated, requested) > 0 ? allocated : requested
   usage.set('requests.storage', size)
-  if (storageClass !== '') usage.set(ofClass('requests.storage'), size)
+  if (storageClass !== '') usage.set(classResourceName('requests.storage'), size)
 }
 
 /** Among alternatives, the largest request for each class counts. */
@@ -110,7 +127,7 @@ function addDevices(usage: Map<string, Quantity>, { spec }: DeviceClaimLike): vo
   for (const { exactly, firstAvailable = [] } of spec.devices?.requests ?? []) {
     const counts = new Map<string, number>()
     for (const { deviceClassName = '', allocationMode, count = 0 } of exactly === undefined ? firstAvailable : [exactly]) {
-      const name = `${deviceClassName}${ofDeviceClass}`
+      const name = `${deviceClassName}${deviceClassQuotaSuffix}`
       counts.set(name, Math.max(counts.get(name) ?? 0, allocationMode === 'All' ? devicesMax : count))
     }
     for (const [name, count] of counts) usage.set(name, addQuantities(usage.get(name) ?? fromUnits(0), fromUnits(count)))
@@ -120,17 +137,19 @@ function addDevices(usage: Map<string, Quantity>, { spec }: DeviceClaimLike): vo
 // Scopes -------------------------------------------------------------------------------------------
 
 /** Whether the quota applies to the object. The object must match all of the quota's scopes. */
-export function countsFor({ spec }: QuotaLike, { group, plural }: Counted, object: ApiObject): boolean {
-  const requirements: readonly Requirement[] = [
+export function matchesQuotaScopes({ spec }: QuotaLike, { group, plural }: GroupResource, object: ApiObject): boolean {
+  const requirements: readonly ScopeRequirement[] = [
     ...(spec.scopes ?? []).map(scopeName => ({ scopeName, operator: 'Exists' })),
     ...(spec.scopeSelector?.matchExpressions ?? [])
   ]
   if (requirements.length === 0) return true
   if (group !== '') return false
-  if (plural === 'pods') return requirements.every(requirement => isPodWithin(object as PodLike, requirement))
+  if (plural === 'pods') return requirements.every(requirement => isPodInScope(object as PodLike, requirement))
   if (plural !== 'persistentvolumeclaims') return false
   const names = attributesClassesOf(object as ClaimLike)
-  return requirements.every(one => one.scopeName === 'VolumeAttributesClass' && names.some(name => isNamed(name, one)))
+  return requirements.every(
+    requirement => requirement.scopeName === 'VolumeAttributesClass' && names.some(name => matchesRequirement(name, requirement))
+  )
 }
 
 /** Returns the claim's current and requested VolumeAttributesClasses. All of them count while the volume is being modified. */
@@ -140,7 +159,7 @@ function attributesClassesOf({ spec, status }: ClaimLike): readonly string[] {
   return names.length === 0 ? [''] : (names as string[])
 }
 
-function isPodWithin(pod: PodLike, requirement: Requirement): boolean {
+function isPodInScope(pod: PodLike, requirement: ScopeRequirement): boolean {
   const { spec } = pod
   const isTerminating = spec.activeDeadlineSeconds !== undefined && spec.activeDeadlineSeconds >= 0
   switch (requirement.scopeName) {
@@ -149,66 +168,66 @@ function isPodWithin(pod: PodLike, requirement: Requirement): boolean {
     case 'NotTerminating':
       return !isTerminating
     case 'BestEffort':
-      return storedQuality(pod) === 'BestEffort'
+      return storedQosClass(pod) === 'BestEffort'
     case 'NotBestEffort':
-      return storedQuality(pod) !== 'BestEffort'
+      return storedQosClass(pod) !== 'BestEffort'
     case 'PriorityClass':
-      return isNamed(spec.priorityClassName, requirement)
+      return matchesRequirement(spec.priorityClassName, requirement)
     case 'CrossNamespacePodAffinity':
-      return hasDistantAffinity(spec)
+      return hasCrossNamespaceAffinity(spec)
     default:
       return false
   }
 }
 
-function isNamed(name = '', { operator, values = [] }: Requirement): boolean {
+function matchesRequirement(name = '', { operator, values = [] }: ScopeRequirement): boolean {
   if (operator === 'Exists') return name !== ''
   if (operator === 'DoesNotExist') return name === ''
   return (operator === 'In') === (name !== '' && values.includes(name))
 }
 
-function hasDistantAffinity({ affinity }: PodShape): boolean {
-  const terms = [affinity?.podAffinity, affinity?.podAntiAffinity].flatMap(one => [
-    ...(one?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
-    ...(one?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ podAffinityTerm }) => podAffinityTerm)
+function hasCrossNamespaceAffinity({ affinity }: PodSpecLike): boolean {
+  const terms = [affinity?.podAffinity, affinity?.podAntiAffinity].flatMap(rules => [
+    ...(rules?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...(rules?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ podAffinityTerm }) => podAffinityTerm)
   ])
   return terms.some(({ namespaces = [], namespaceSelector }) => namespaces.length > 0 || namespaceSelector !== undefined)
 }
 
 // Mandatory requests and limits
 
-const demanded = ['cpu', 'memory'].flatMap(name => [name, `limits.${name}`, `requests.${name}`])
+const mandatoryResources = ['cpu', 'memory'].flatMap(name => [name, `limits.${name}`, `requests.${name}`])
 
 /**
  * If a quota limits CPU or memory, every container must specify that resource. Returns a message that lists the
  * containers that do not, or undefined if all do.
  */
-export function unstated({ spec }: PodLike, limited: readonly string[]): string | undefined {
-  const wanted = demanded.filter(name => limited.includes(name)).sort()
-  if (wanted.length === 0 || spec.resources !== undefined) return undefined
-  const all = [...spec.containers, ...(spec.initContainers ?? [])]
-  const texts = wanted.flatMap(name => {
-    const silent = all.filter(container => !computeOf(container).has(name)).map(container => container.name)
-    return silent.length === 0 ? [] : [`${name} for: ${silent.sort().join(',')}`]
+export function describeMissingResources({ spec }: PodLike, limited: readonly string[]): string | undefined {
+  const required = mandatoryResources.filter(name => limited.includes(name)).sort()
+  if (required.length === 0 || spec.resources !== undefined) return undefined
+  const containers = [...spec.containers, ...(spec.initContainers ?? [])]
+  const texts = required.flatMap(name => {
+    const missingIn = containers.filter(container => !computeUsageOf(container).has(name)).map(container => container.name)
+    return missingIn.length === 0 ? [] : [`${name} for: ${missingIn.sort().join(',')}`]
   })
   return texts.length === 0 ? undefined : texts.join('; ')
 }
 
-function computeOf({ resources }: PodShape['containers'][number]): Usage {
+function computeUsageOf({ resources }: PodSpecLike['containers'][number]): Usage {
   const usage = new Map<string, Quantity>()
   addCompute(usage, new Map(amountsOf(resources?.requests)), new Map(amountsOf(resources?.limits)))
   return usage
 }
 
 /** Returns the kind whose objects consume the quota resource with this name. */
-export function countedKind(name: string): Counted {
+export function kindForQuotaResource(name: string): GroupResource {
   if (name.startsWith('count/')) {
     const [plural = '', ...group] = name.slice('count/'.length).split('.')
     return { group: group.join('.'), plural }
   }
-  if (plainNames.has(name)) return { group: '', plural: name }
-  if (name.endsWith(ofDeviceClass)) return { group: 'resource.k8s.io', plural: 'resourceclaims' }
+  if (legacyCountNames.has(name)) return { group: '', plural: name }
+  if (name.endsWith(deviceClassQuotaSuffix)) return { group: 'resource.k8s.io', plural: 'resourceclaims' }
   if (name.startsWith('services.')) return { group: '', plural: 'services' }
-  const isOfClaims = name === 'requests.storage' || name.includes('.storageclass.storage.k8s.io/')
-  return { group: '', plural: isOfClaims ? 'persistentvolumeclaims' : 'pods' }
+  const isStorageResource = name === 'requests.storage' || name.includes('.storageclass.storage.k8s.io/')
+  return { group: '', plural: isStorageResource ? 'persistentvolumeclaims' : 'pods' }
 }

@@ -4,17 +4,17 @@ import { hexOf, sha256 } from '../../runtime/std/index.js'
 import type { CSIDriver, PersistentVolume } from '../kinds/index.js'
 
 /** Returns `csi-` followed by the SHA-256 hash of the strings. */
-export function hashName(...texts: readonly string[]): string {
+export function hashedCsiName(...texts: readonly string[]): string {
   return `csi-${hexHash(...texts)}`
 }
 
 export const hexHash = (...texts: readonly string[]): string => hexOf(sha256(texts.join('')))
 
 export const attachmentName = ({ spec: { csi } }: PersistentVolume, node: string): string =>
-  hashName(csi?.volumeHandle ?? '', csi?.driver ?? '', node)
+  hashedCsiName(csi?.volumeHandle ?? '', csi?.driver ?? '', node)
 
 /** Returns the name that identifies the volume in a Node's status. */
 export const uniqueVolumeName = (driver: string, handle: string): string => `kubernetes.io/csi/${driver}^${handle}`
 
 /** A driver without a CSIDriver object requires attachment by default. */
-export const isAttached = (driver: CSIDriver | undefined): boolean => driver?.spec.attachRequired !== false
+export const requiresAttach = (driver: CSIDriver | undefined): boolean => driver?.spec.attachRequired !== false

@@ -7,7 +7,7 @@
 import { getOwn } from '../../runtime/std/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../kinds/index.js'
 
-export const annotations = {
+export const volumeAnnotations = {
   bindCompleted: 'pv.kubernetes.io/bind-completed',
   boundByController: 'pv.kubernetes.io/bound-by-controller',
   provisionedBy: 'pv.kubernetes.io/provisioned-by',
@@ -24,29 +24,30 @@ export const localVolumesPath = '/var/local-path-provisioner'
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 const defaultAnnotations = ['storageclass.kubernetes.io/is-default-class', 'storageclass.beta.kubernetes.io/is-default-class']
 
-export const keyOf = ({ metadata }: PersistentVolumeClaim): string => `${metadata.namespace}/${metadata.name}`
+export const claimKeyOf = ({ metadata }: PersistentVolumeClaim): string => `${metadata.namespace}/${metadata.name}`
 
 /** Returns the name of the StorageClass, or '' if there is none. The beta annotation takes precedence over the spec. */
 export const classNameOf = ({ metadata, spec }: PersistentVolumeClaim | PersistentVolume): string =>
   metadata.annotations?.[classAnnotation] ?? spec.storageClassName ?? ''
 
 /** Whether the class delays binding until a pod uses the claim. */
-export const isDelayed = (storage: StorageClass | undefined): boolean => storage?.volumeBindingMode === 'WaitForFirstConsumer'
+export const isDelayedBinding = (storageClass: StorageClass | undefined): boolean =>
+  storageClass?.volumeBindingMode === 'WaitForFirstConsumer'
 
 /** Returns the class for claims that specify none. If several are marked as default, the newest wins, and then the first by name. */
-export function markedDefault(classes: Iterable<StorageClass>): StorageClass | undefined {
-  const made = ({ metadata }: StorageClass): string => metadata.creationTimestamp ?? ''
-  const marked = [...classes].filter(({ metadata }) => defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true'))
-  return marked.sort((a, b) =>
-    made(a) === made(b) ? ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1) : made(a) < made(b) ? 1 : -1
+export function findDefaultStorageClass(classes: Iterable<StorageClass>): StorageClass | undefined {
+  const createdAt = ({ metadata }: StorageClass): string => metadata.creationTimestamp ?? ''
+  const defaults = [...classes].filter(({ metadata }) => defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true'))
+  return defaults.sort((a, b) =>
+    createdAt(a) === createdAt(b) ? ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1) : createdAt(a) < createdAt(b) ? 1 : -1
   )[0]
 }
 
 /** Whether the volume is bound or pre-bound to the claim. */
-export function isFor({ spec: { claimRef } }: PersistentVolume, { metadata }: PersistentVolumeClaim): boolean {
+export function isVolumeBoundToClaim({ spec: { claimRef } }: PersistentVolume, { metadata }: PersistentVolumeClaim): boolean {
   if (claimRef === undefined || claimRef.name !== metadata.name || claimRef.namespace !== metadata.namespace) return false
   return (claimRef.uid ?? '') === '' || claimRef.uid === metadata.uid
 }
 
 export const isFullyBound = ({ metadata, spec }: PersistentVolumeClaim): boolean =>
-  (spec.volumeName ?? '') !== '' && metadata.annotations?.[annotations.bindCompleted] !== undefined
+  (spec.volumeName ?? '') !== '' && metadata.annotations?.[volumeAnnotations.bindCompleted] !== undefined

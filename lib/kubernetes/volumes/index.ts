@@ -1,7 +1,16 @@
 // Pure functions that relate pods, claims and volumes. They are shared by the PersistentVolume controller, the
 // scheduler and kubelets, which must agree on them.
 
-export { attachmentName, hashName, hexHash, isAttached, uniqueVolumeName } from './attaching.js'
-export { annotations, classNameOf, isDelayed, isFor, isFullyBound, keyOf, localVolumesPath, markedDefault } from './binding.js'
-export { matchingVolume, unfitness } from './matching.js'
-export { claimNameOf, claimNamesOf, isClaimedBy } from './pod-claims.js'
+export { attachmentName, hashedCsiName, hexHash, requiresAttach, uniqueVolumeName } from './attaching.js'
+export {
+  claimKeyOf,
+  classNameOf,
+  findDefaultStorageClass,
+  isDelayedBinding,
+  isFullyBound,
+  isVolumeBoundToClaim,
+  localVolumesPath,
+  volumeAnnotations
+} from './binding.js'
+export { checkVolumeSatisfiesClaim, findMatchingVolume } from './matching.js'
+export { claimNameOf, claimNamesOf, isClaimOwnedBy } from './pod-claims.js'

@@ -7,18 +7,18 @@ export class YamlError extends Error {
   readonly upstreamMessage: string
 
   /** An `upstreamLine` of 0 means that go-yaml names no line, as for invalid characters and values. */
-  constructor(line: number, why: string, upstreamLine = 0) {
-    super(`yaml: line ${line}: ${why}`)
-    this.upstreamMessage = upstreamLine === 0 ? `yaml: ${why}` : `yaml: line ${upstreamLine}: ${why}`
+  constructor(line: number, reason: string, upstreamLine = 0) {
+    super(`yaml: line ${line}: ${reason}`)
+    this.upstreamMessage = upstreamLine === 0 ? `yaml: ${reason}` : `yaml: line ${upstreamLine}: ${reason}`
   }
 
   /** go-yaml's scanner names the line that it has reached, unless that is the first. */
-  static ofScanner(line: number, why: string, reachedLine = line): YamlError {
-    return new YamlError(line, why, reachedLine === 1 ? 0 : reachedLine)
+  static fromScanner(line: number, reason: string, reachedLine = line): YamlError {
+    return new YamlError(line, reason, reachedLine === 1 ? 0 : reachedLine)
   }
 
   /** go-yaml's parser counts lines from 0. */
-  static ofParser(line: number, why: string): YamlError {
-    return new YamlError(line, why, line - 1)
+  static fromParser(line: number, reason: string): YamlError {
+    return new YamlError(line, reason, line - 1)
   }
 }

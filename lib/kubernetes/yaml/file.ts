@@ -1,20 +1,20 @@
 // Parses all files that users write by hand, such as manifests, static pods and configuration files.
 //
 // Like kubectl, it accepts YAML or JSON with a byte order mark before any document, any line endings, and empty
-// documents, such as the one after a trailing `---`. Callers first decode the bytes with `savedText`.
+// documents, such as the one after a trailing `---`. Callers first decode the bytes with `decodeTextFile`.
 
-import { type ScalarNode, treesOf, type YamlNode } from './parser.js'
-import { documentsIn, type ReadYaml } from './reader.js'
+import { parseYamlTrees, type ScalarNode, type YamlNode } from './parser.js'
+import { readYamlDocuments, type YamlDocument } from './reader.js'
 
 /** Returns the values of all non-empty documents. For invalid input, it throws an error with the reason and the line. */
-export const readDocuments = (text: string): readonly unknown[] => filled(text).map(({ value }) => value)
+export const readDocuments = (text: string): readonly unknown[] => readNonEmptyDocuments(text).map(({ value }) => value)
 
 /**
  * Parses a settings file, which must be a single document without duplicate keys. Returns null if the file is empty.
  * Throws like `readDocuments`.
  */
 export function readSettings(text: string): unknown {
-  const [first, ...others] = filled(text)
+  const [first, ...others] = readNonEmptyDocuments(text)
   if (others.length > 0) throw new Error(`it holds ${others.length + 1} documents, with --- between them: keep one`)
   if (first?.duplicates !== undefined) throw new Error(first.duplicates.split('\n')[1]?.trim())
   return first?.value ?? null
@@ -24,20 +24,20 @@ export function readSettings(text: string): unknown {
  * Maps the path of each key and list item, such as `steps[0].wait`, to its line number. The text must be valid for
  * `readSettings`. Aliases are not followed.
  */
-export function linesOfPaths(text: string): ReadonlyMap<string, number> {
+export function lineNumbersByPath(text: string): ReadonlyMap<string, number> {
   const lines = new Map<string, number>()
   const visit = (node: YamlNode, path: string): void => {
     if (node.type !== 'list' && node.type !== 'map') return
-    for (const [at, item] of node.items.entries()) {
-      const key = node.type === 'map' ? node.items[at - 1] : item
-      if (node.type === 'map' && (at % 2 === 0 || key?.type !== 'scalar')) continue
-      const own = node.type === 'list' ? `${path}[${at}]` : `${path}${path && '.'}${(key as ScalarNode).text}`
-      if (own.length > pathLengthMax) continue
-      lines.set(own, (key as YamlNode).line)
-      visit(item, own)
+    for (const [index, item] of node.items.entries()) {
+      const key = node.type === 'map' ? node.items[index - 1] : item
+      if (node.type === 'map' && (index % 2 === 0 || key?.type !== 'scalar')) continue
+      const itemPath = node.type === 'list' ? `${path}[${index}]` : `${path}${path && '.'}${(key as ScalarNode).text}`
+      if (itemPath.length > pathLengthMax) continue
+      lines.set(itemPath, (key as YamlNode).line)
+      visit(item, itemPath)
     }
   }
-  for (const tree of treesOf(text.replace(marks, '').replace(/\r\n?/g, '\n'))) visit(tree, '')
+  for (const tree of parseYamlTrees(text.replace(byteOrderMarks, '').replace(/\r\n?/g, '\n'))) visit(tree, '')
   return lines
 }
 
@@ -45,9 +45,9 @@ export function linesOfPaths(text: string): ReadonlyMap<string, number> {
 const pathLengthMax = 256
 
 /** If files were concatenated with `cat`, each may start with its own byte order mark. */
-const marks = /^\ufeff/gm
+const byteOrderMarks = /^\ufeff/gm
 
-function filled(given: string): readonly ReadYaml[] {
-  const text = given.includes('\ufeff') ? given.replace(marks, '') : given
-  return [...documentsIn(text)].filter(({ value }) => value !== null)
+function readNonEmptyDocuments(input: string): readonly YamlDocument[] {
+  const text = input.includes('\ufeff') ? input.replace(byteOrderMarks, '') : input
+  return [...readYamlDocuments(text)].filter(({ value }) => value !== null)
 }

@@ -6,7 +6,7 @@
 // rejects files that go-yaml accepts.
 
 import { nestingMax, valuesMax } from '../object/index.js'
-import type { Dialect } from './cursor.js'
+import type { YamlDialect } from './cursor.js'
 import { YamlError } from './error.js'
 import { Scanner, type Token } from './scanner.js'
 
@@ -35,12 +35,12 @@ export interface AliasNode {
 export type YamlNode = ScalarNode | CollectionNode | AliasNode
 
 /** Parses the documents lazily. Throws at the first syntax error, with its line number. */
-export function* treesOf(text: string, dialect: Dialect = 'file'): Generator<YamlNode> {
+export function* parseYamlTrees(text: string, dialect: YamlDialect = 'file'): Generator<YamlNode> {
   const scanner = new Scanner(text, dialect)
   for (let isFirst = true; ; isFirst = false) {
     while (!isFirst && scanner.peek().type === '...') scanner.take()
     if (scanner.peek().type === 'end') return
-    const tree = new Parser(scanner).document(isFirst)
+    const tree = new Parser(scanner).parseDocument(isFirst)
     scanner.peek() // Scan one more token, because a document that seems to end early is often followed by a syntax error.
     yield tree
   }
@@ -52,62 +52,62 @@ export function* treesOf(text: string, dialect: Dialect = 'file'): Generator<Yam
  */
 const prefixCharactersMax = 64
 
-type Types = readonly Token['type'][]
+type TokenTypes = readonly Token['type'][]
 
-const documentEnds: Types = ['directive', '---', '...', 'end']
-const itemEnds: Types = ['-', 'outdent']
-const pairEnds: Types = ['?', ':', 'outdent']
-const flushItemEnds: Types = ['-', ...pairEnds]
-const flowEnds: Types = [':', ',', ']', '}']
+const documentEnds: TokenTypes = ['directive', '---', '...', 'end']
+const itemEnds: TokenTypes = ['-', 'outdent']
+const pairEnds: TokenTypes = ['?', ':', 'outdent']
+const unindentedItemEnds: TokenTypes = ['-', ...pairEnds]
+const flowEnds: TokenTypes = [':', ',', ']', '}']
 
-const empty = (line: number, tag?: string): ScalarNode => ({ type: 'scalar', line, text: '', isPlain: true, tag })
+const emptyScalar = (line: number, tag?: string): ScalarNode => ({ type: 'scalar', line, text: '', isPlain: true, tag })
 
 /** Where a node appears. `value` means inside a block map, where a list need not be indented. */
-type Place = 'flow' | 'block' | 'value'
+type NodeContext = 'flow' | 'block' | 'value'
 
 class Parser {
   readonly #scanner: Scanner
   readonly #anchors = new Map<string, ScalarNode | CollectionNode>()
-  readonly #handles = new Map<string, string>()
+  readonly #tagHandles = new Map<string, string>()
   #depth = 0
-  #values = 0
+  #valueCount = 0
 
   constructor(scanner: Scanner) {
     this.#scanner = scanner
   }
 
   /** Only the first document may start without `---`. */
-  document(isFirst: boolean): YamlNode {
+  parseDocument(isFirst: boolean): YamlNode {
     const { type } = this.#scanner.peek()
-    if (isFirst && type !== 'directive' && type !== '---') return this.#node('block')
-    while (this.#scanner.peek().type === 'directive') this.#directive(this.#scanner.take())
+    if (isFirst && type !== 'directive' && type !== '---') return this.#parseNode('block')
+    while (this.#scanner.peek().type === 'directive') this.#parseDirective(this.#scanner.take())
     this.#expect('---', '<document start>')
-    return this.#optional('block', documentEnds)
+    return this.#parseOptionalNode('block', documentEnds)
   }
 
-  #directive({ text }: Token): void {
+  #parseDirective({ text }: Token): void {
     const [name, handle, prefix] = text.split(/[ \t]+/, 3)
-    if (name === '%TAG' && handle !== undefined && prefix !== undefined) this.#handles.set(handle, prefix.slice(0, prefixCharactersMax))
+    if (name === '%TAG' && handle !== undefined && prefix !== undefined) this.#tagHandles.set(handle, prefix.slice(0, prefixCharactersMax))
   }
 
-  #node(place: Place): YamlNode {
+  #parseNode(context: NodeContext): YamlNode {
     if (this.#scanner.peek().type === 'alias') {
       const { text: name, line } = this.#scanner.take()
       const target = this.#anchors.get(name)
       if (target === undefined) throw new Error(`yaml: unknown anchor '${name}' referenced`)
       return { type: 'alias', line, name, target }
     }
-    const before = this.#taken('anchor')
-    const tagged = this.#taken('tag')
-    const anchor = (before ?? this.#taken('anchor'))?.text
-    const tag = tagged && this.#tagOf(tagged)
+    const leadingAnchor = this.#accept('anchor')
+    const tagToken = this.#accept('tag')
+    const anchor = (leadingAnchor ?? this.#accept('anchor'))?.text
+    const tag = tagToken && this.#tagOf(tagToken)
     const { type, line, text } = this.#scanner.peek()
-    const isBlock = place !== 'flow' && (type === 'list' || type === 'map')
-    if (isBlock || type === '[' || type === '{' || (type === '-' && place === 'value')) return this.#collection(type, line, anchor)
+    const isBlock = context !== 'flow' && (type === 'list' || type === 'map')
+    if (isBlock || type === '[' || type === '{' || (type === '-' && context === 'value')) return this.#parseCollection(type, line, anchor)
     const isScalar = type === 'plain' || type === 'text'
     if (isScalar) this.#scanner.take()
-    else if (anchor === undefined && tag === undefined) throw YamlError.ofParser(line, 'did not find expected node content')
-    const node: ScalarNode = isScalar ? { type: 'scalar', line, text, isPlain: type === 'plain', tag } : empty(line, tag)
+    else if (anchor === undefined && tag === undefined) throw YamlError.fromParser(line, 'did not find expected node content')
+    const node: ScalarNode = isScalar ? { type: 'scalar', line, text, isPlain: type === 'plain', tag } : emptyScalar(line, tag)
     if (anchor !== undefined) this.#anchors.set(anchor, node)
     return node
   }
@@ -115,67 +115,67 @@ class Parser {
   #tagOf({ text, line }: Token): string {
     if (text.startsWith('!<')) return text.slice(2, -1)
     const handle = /^![\w-]*!/.exec(text)?.[0] ?? '!'
-    if (handle !== '!' && text === handle) throw YamlError.ofScanner(line, 'did not find expected tag URI')
-    const prefix = this.#handles.get(handle) ?? (handle === '!!' ? 'tag:yaml.org,2002:' : handle === '!' ? '!' : undefined)
-    if (prefix === undefined) throw YamlError.ofParser(line, 'found undefined tag handle')
+    if (handle !== '!' && text === handle) throw YamlError.fromScanner(line, 'did not find expected tag URI')
+    const prefix = this.#tagHandles.get(handle) ?? (handle === '!!' ? 'tag:yaml.org,2002:' : handle === '!' ? '!' : undefined)
+    if (prefix === undefined) throw YamlError.fromParser(line, 'found undefined tag handle')
     return text === '!' ? text : prefix + text.slice(handle.length)
   }
 
   /** `opening` is the collection's first token. It is `?` for a single key-value pair inside a flow sequence. */
-  #collection(opening: Token['type'], line: number, anchor: string | undefined): CollectionNode {
-    if (++this.#depth > nestingMax) throw YamlError.ofScanner(line, `exceeded max depth of ${nestingMax}`)
+  #parseCollection(opening: Token['type'], line: number, anchor: string | undefined): CollectionNode {
+    if (++this.#depth > nestingMax) throw YamlError.fromScanner(line, `exceeded max depth of ${nestingMax}`)
     const items: YamlNode[] = []
     const node: CollectionNode = { type: opening === 'map' || opening === '{' || opening === '?' ? 'map' : 'list', line, items }
     if (anchor !== undefined) this.#anchors.set(anchor, node)
     if (opening !== '-') this.#scanner.take()
-    if (opening === '[' || opening === '{') this.#flow(items, opening === '[' ? ']' : '}')
-    else if (opening === '?') this.#pair(items, 'flow', flowEnds)
+    if (opening === '[' || opening === '{') this.#parseFlowItems(items, opening === '[' ? ']' : '}')
+    else if (opening === '?') this.#parsePair(items, 'flow', flowEnds)
     else if (opening === 'map') {
-      while (this.#taken('?')) this.#pair(items, 'value', pairEnds)
+      while (this.#accept('?')) this.#parsePair(items, 'value', pairEnds)
       this.#expect('outdent', 'key')
     } else {
-      while (this.#taken('-')) this.#add(items, this.#optional('block', opening === '-' ? flushItemEnds : itemEnds))
+      while (this.#accept('-')) this.#add(items, this.#parseOptionalNode('block', opening === '-' ? unindentedItemEnds : itemEnds))
       if (opening === 'list') this.#expect('outdent', "'-' indicator")
     }
     this.#depth--
     return node
   }
 
-  #flow(items: YamlNode[], closing: ']' | '}'): void {
-    while (!this.#taken(closing)) {
+  #parseFlowItems(items: YamlNode[], closing: ']' | '}'): void {
+    while (!this.#accept(closing)) {
       const { type, line } = this.#scanner.peek()
-      if (closing === ']') this.#add(items, type === '?' ? this.#collection('?', line, undefined) : this.#node('flow'))
-      else if (this.#taken('?')) this.#pair(items, 'flow', flowEnds)
+      if (closing === ']') this.#add(items, type === '?' ? this.#parseCollection('?', line, undefined) : this.#parseNode('flow'))
+      else if (this.#accept('?')) this.#parsePair(items, 'flow', flowEnds)
       else {
-        items.push(this.#node('flow'))
-        this.#add(items, empty(line))
+        items.push(this.#parseNode('flow'))
+        this.#add(items, emptyScalar(line))
       }
       if (this.#scanner.peek().type !== closing) this.#expect(',', `',' or '${closing}'`)
     }
   }
 
-  #pair(items: YamlNode[], place: Place, ends: Types): void {
-    const key = this.#optional(place, ends)
+  #parsePair(items: YamlNode[], context: NodeContext, ends: TokenTypes): void {
+    const key = this.#parseOptionalNode(context, ends)
     items.push(key)
-    this.#add(items, this.#taken(':') ? this.#optional(place, ends, key.line) : empty(key.line))
+    this.#add(items, this.#accept(':') ? this.#parseOptionalNode(context, ends, key.line) : emptyScalar(key.line))
   }
 
   #add(items: YamlNode[], value: YamlNode): void {
-    if (++this.#values > valuesMax) throw YamlError.ofScanner(value.line, `exceeded max number of ${valuesMax} values`)
+    if (++this.#valueCount > valuesMax) throw YamlError.fromScanner(value.line, `exceeded max number of ${valuesMax} values`)
     items.push(value)
   }
 
   /** Parses a node, or returns an empty scalar if the next token is one of `ends`. */
-  #optional(place: Place, ends: Types, emptyLine?: number): YamlNode {
+  #parseOptionalNode(context: NodeContext, ends: TokenTypes, emptyLine?: number): YamlNode {
     const { type, line } = this.#scanner.peek()
-    return ends.includes(type) ? empty(emptyLine ?? line) : this.#node(place)
+    return ends.includes(type) ? emptyScalar(emptyLine ?? line) : this.#parseNode(context)
   }
 
-  #taken(type: Token['type']): Token | undefined {
+  #accept(type: Token['type']): Token | undefined {
     return this.#scanner.peek().type === type ? this.#scanner.take() : undefined
   }
 
-  #expect(type: Token['type'], what: string): void {
-    if (this.#taken(type) === undefined) throw YamlError.ofParser(this.#scanner.peek().line, `did not find expected ${what}`)
+  #expect(type: Token['type'], expected: string): void {
+    if (this.#accept(type) === undefined) throw YamlError.fromParser(this.#scanner.peek().line, `did not find expected ${expected}`)
   }
 }

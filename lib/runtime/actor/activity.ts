@@ -3,9 +3,9 @@
 // The activity is computed on demand, so it adds no cost to a turn. Paused actors do nothing, so they are not counted.
 
 import type { Cell } from './cell.js'
-import type { Delay, Details } from './contract.js'
+import type { ActorDetails, Delay } from './contract.js'
 import { isPort } from './envelope.js'
-import type { Member } from './member.js'
+import type { ActorEntry } from './member.js'
 import type { Clocks, Wait } from './waits.js'
 
 /** A short wait, which is probably a retry or a poll, or a request to a port, which may respond at any moment. */
@@ -25,31 +25,36 @@ export interface Activity {
   readonly delay: { readonly inMs: number; readonly isSkippable: boolean } | undefined
 }
 
-const briefMsMax = 500
+const briefWaitMsMax = 500
 /** A port that has not replied within this time is assumed to be waiting for something outside the cluster. */
-const portMsMax = 1_000
+const portWaitMsMax = 1_000
 
-export class Activities {
+export class ActivityInspector {
   readonly #host: Clocks
-  readonly #members: ReadonlyMap<string, Member>
-  readonly #turn: (member: Member, body: (cell: Cell) => void) => void
+  readonly #actors: ReadonlyMap<string, ActorEntry>
+  readonly #runTurn: (entry: ActorEntry, body: (cell: Cell) => void) => void
 
-  constructor(host: Clocks, members: ReadonlyMap<string, Member>, turn: (member: Member, body: (cell: Cell) => void) => void) {
+  constructor(host: Clocks, actors: ReadonlyMap<string, ActorEntry>, turn: (entry: ActorEntry, body: (cell: Cell) => void) => void) {
     this.#host = host
-    this.#members = members
-    this.#turn = turn
+    this.#actors = actors
+    this.#runTurn = turn
   }
 
-  /** Returns the current activity of the thread. `others` are the waits of the host itself, which are included in the result. */
-  look(others: readonly BriefWait[]): Activity {
-    const members = this.#awake()
-    if (members.some(({ mailbox, blocked, unsettled }) => mailbox.size > 0 || blocked !== undefined || unsettled.isTaken)) return moving
+  /** Returns the current activity of the thread. `hostWaits` are the waits of the host itself, which are included in the result. */
+  snapshot(hostWaits: readonly BriefWait[]): Activity {
+    const actors = this.#unpausedActors()
+    if (
+      actors.some(
+        ({ mailbox, blockedEffects, settleQueueNode }) => mailbox.size > 0 || blockedEffects !== undefined || settleQueueNode.isQueued
+      )
+    )
+      return busyActivity
     const nowMs = this.#host.nowMs()
-    const waits = [...others]
+    const waits = [...hostWaits]
     let first: Delay | undefined
-    for (const { cell } of members) {
+    for (const { cell } of actors) {
       for (const wait of cell.waits.all()) {
-        const delayMs = briefMsOf(wait, nowMs)
+        const delayMs = briefWaitMsOf(wait, nowMs)
         if (delayMs !== undefined) waits.push({ address: cell.address, name: wait.name, delayMs })
       }
       for (const delay of cell.delays()) if (first === undefined || delay.inMs < first.inMs) first = delay
@@ -58,11 +63,11 @@ export class Activities {
   }
 
   /** Skips all skippable delays that would end within `withinMs`. Call this only between turns. */
-  skip(withinMs: number): void {
-    for (const member of this.#awake()) {
-      if (member.held) continue
-      const skips = member.cell.delays().flatMap(({ inMs, skip }) => (skip !== undefined && inMs <= withinMs ? [skip] : []))
-      for (const skip of skips) this.#turn(member, cell => cell.perform(skip))
+  skipDelays(withinMs: number): void {
+    for (const entry of this.#unpausedActors()) {
+      if (entry.isSuspended) continue
+      const skips = entry.cell.delays().flatMap(({ inMs, skip }) => (skip !== undefined && inMs <= withinMs ? [skip] : []))
+      for (const skip of skips) this.#runTurn(entry, cell => cell.runHostTurn(skip))
     }
   }
 
@@ -70,35 +75,35 @@ export class Activities {
    * Passes the details of each actor that has any to the callback, with a function that converts the actor's real clock
    * time to the host's.
    */
-  details(tell: (address: string, details: Details, onHostMs: (ms: number) => number) => void): void {
-    for (const { cell } of this.#members.values()) {
+  reportDetails(report: (address: string, details: ActorDetails, toHostMs: (ms: number) => number) => void): void {
+    for (const { cell } of this.#actors.values()) {
       const { details } = cell
-      if (details !== undefined) tell(cell.address, details, ms => this.#host.nowMs() + cell.waits.onHostMs(ms - cell.clocks.nowMs()))
+      if (details !== undefined) report(cell.address, details, ms => this.#host.nowMs() + cell.waits.toHostMs(ms - cell.clocks.nowMs()))
     }
   }
 
   /** The wait on the real clock that ends first, and the actor that it belongs to. */
   firstWait(): { readonly address: string; readonly wait: Wait } | undefined {
-    let first: ReturnType<Activities['firstWait']>
-    for (const { cell, held } of this.#members.values()) {
-      const wait = held ? undefined : cell.waits.first('real')
+    let first: ReturnType<ActivityInspector['firstWait']>
+    for (const { cell, isSuspended } of this.#actors.values()) {
+      const wait = isSuspended ? undefined : cell.waits.first('real')
       if (wait !== undefined && (first === undefined || wait.atMs < first.wait.atMs)) first = { address: cell.address, wait }
     }
     return first
   }
 
-  #awake(): Member[] {
-    return [...this.#members.values()].filter(({ paused }) => !paused)
+  #unpausedActors(): ActorEntry[] {
+    return [...this.#actors.values()].filter(({ paused }) => !paused)
   }
 }
 
-export const moving: Activity = { isMoving: true, waits: [], delay: undefined }
+export const busyActivity: Activity = { isMoving: true, waits: [], delay: undefined }
 
 /**
  * Returns the length of a wait if it counts as brief, and otherwise undefined. Timers on the cluster clock never count,
  * however soon they are due, because they drive scheduled work such as probes.
  */
-function briefMsOf({ kind, clock, delayMs, atMs, to }: Wait, nowMs: number): number | undefined {
-  if (kind === 'ask' || kind === 'open') return isPort(to) && nowMs - (atMs - delayMs) < portMsMax ? 0 : undefined
-  return delayMs <= briefMsMax && (kind === 'sleep' || (kind === 'timer' && clock === 'real')) ? delayMs : undefined
+function briefWaitMsOf({ kind, clock, delayMs, atMs, to }: Wait, nowMs: number): number | undefined {
+  if (kind === 'ask' || kind === 'open') return isPort(to) && nowMs - (atMs - delayMs) < portWaitMsMax ? 0 : undefined
+  return delayMs <= briefWaitMsMax && (kind === 'sleep' || (kind === 'timer' && clock === 'real')) ? delayMs : undefined
 }

@@ -7,62 +7,62 @@
 
 import type { Random } from '../std/index.js'
 import { getOwn } from '../std/index.js'
-import { Asks } from './asks.js'
-import { cellContext } from './context.js'
-import type { Clock, Delay, Details, Failure, Flow, Later, Sink } from './contract.js'
-import { Refusal } from './contract.js'
-import { Draft } from './draft.js'
-import type { AnyActor, Effect, Envelope, Facts } from './envelope.js'
+import { OutgoingRequests } from './asks.js'
+import { createCellContext } from './context.js'
+import type { ActorDetails, Clock, DeferredReply, Delay, Failure, Flow, Sink } from './contract.js'
+import { Rejection } from './contract.js'
+import { TurnUndoLog } from './draft.js'
+import type { ActorFacts, AnyActor, Effect, Envelope } from './envelope.js'
 import { isFlow } from './flow.js'
-import { type FlowOwner, Flows } from './flows.js'
-import { type Consumer, Inflows } from './inflows.js'
-import { Outlets } from './outlets.js'
-import { type RequestName, Served, type Service } from './served.js'
+import { type FlowOwner, FlowRunner } from './flows.js'
+import { type CallerCell, IncomingStreams } from './inflows.js'
+import { OutgoingStreams } from './outlets.js'
+import { type IncomingRequest, IncomingRequests, type RequestKey } from './served.js'
 import type { SinkOwner, SinkState } from './stream.js'
-import { type Clocks, type Run, type Wait, Waits } from './waits.js'
+import { type Clocks, type FlowRun, type Wait, Waits } from './waits.js'
 
-export class Cell implements SinkOwner, Consumer, FlowOwner {
+export class Cell implements SinkOwner, CallerCell, FlowOwner {
   readonly address: string
   readonly actor: AnyActor
-  readonly life: number
+  readonly incarnation: number
   readonly effects: Effect[] = []
   readonly waits: Waits
   clocks: Clocks // The clocks that the actor reads.
   clocksAgree = true
-  facts: Facts = {}
+  facts: ActorFacts = {}
   request: Envelope | undefined // The message that the current turn is handling.
   guardedThrows = 0
   #state: unknown
   readonly #ctx: unknown
-  readonly #asks: Asks
-  readonly #inflows: Inflows
-  readonly #served = new Served()
-  readonly #outlets: Outlets
-  readonly #flows: Flows
-  readonly #draft = new Draft()
+  readonly #outgoingRequests: OutgoingRequests
+  readonly #incomingStreams: IncomingStreams
+  readonly #incomingRequests = new IncomingRequests()
+  readonly #outgoingStreams: OutgoingStreams
+  readonly #flows: FlowRunner
+  readonly #undoLog = new TurnUndoLog()
   /** This is called after every batch, so the closure is allocated only once. */
-  readonly #settled = (): void => this.actor.settled?.(this.#ctx, this.#state)
+  readonly #callSettledHook = (): void => this.actor.settled?.(this.#ctx, this.#state)
 
-  constructor(address: string, actor: AnyActor, life: number, clocks: Clocks, random: Random) {
+  constructor(address: string, actor: AnyActor, incarnation: number, clocks: Clocks, random: Random) {
     this.address = address
     this.actor = actor
-    this.life = life
+    this.incarnation = incarnation
     this.clocks = clocks
     this.waits = new Waits(clocks)
-    this.#inflows = new Inflows(this, this.waits)
-    this.#asks = new Asks(this, this.waits, this.#inflows)
-    this.#outlets = new Outlets(this, this.#served, this.waits)
-    this.#flows = new Flows(this, this.waits, this.#asks, this.#inflows, this.#outlets)
-    this.#ctx = cellContext(this, random)
+    this.#incomingStreams = new IncomingStreams(this, this.waits)
+    this.#outgoingRequests = new OutgoingRequests(this, this.waits, this.#incomingStreams)
+    this.#outgoingStreams = new OutgoingStreams(this, this.#incomingRequests, this.waits)
+    this.#flows = new FlowRunner(this, this.waits, this.#outgoingRequests, this.#incomingStreams, this.#outgoingStreams)
+    this.#ctx = createCellContext(this, random)
   }
 
   /**
-   * Switches to the machine's own clocks, which a fault controls. They have just jumped by `leapMs`, and run at `rate`
+   * Switches to the machine's own clocks, which a fault controls. They have just jumped by `jumpMs`, and run at `rate`
    * from here on.
    */
-  setClocks(clocks: Clocks, rate: number, leapMs: number): void {
+  setClocks(clocks: Clocks, rate: number, jumpMs: number): void {
     this.clocks = clocks
-    this.waits.retime(rate, leapMs)
+    this.waits.applyClockChange(rate, jumpMs)
   }
 
   /** Returns when the next timer on the given clock is due, or Infinity if there is none. */
@@ -75,145 +75,146 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     return [...this.waits.delays(), ...(this.actor.delays?.(this.#ctx, this.#state) ?? [])]
   }
 
-  get details(): Details | undefined {
+  get details(): ActorDetails | undefined {
     return this.actor.details?.(this.#state)
   }
 
   /** Whether the actor has any open request or stream, as the caller or as the callee. */
-  get engaged(): boolean {
-    return this.#served.size > 0 || this.#asks.size > 0 || this.#inflows.size > 0
+  get hasOpenRequests(): boolean {
+    return this.#incomingRequests.size > 0 || this.#outgoingRequests.size > 0 || this.#incomingStreams.size > 0
   }
 
   /** The ID of the most recent request that the actor sent. IDs increase within one incarnation. */
-  get idLast(): number {
-    return this.#asks.idLast
+  get lastRequestId(): number {
+    return this.#outgoingRequests.lastRequestId
   }
 
   start(args: unknown): void {
-    this.#turn(undefined, () => {
+    this.#runTurn(undefined, () => {
       this.#state = this.actor.init(this.#ctx, args)
     })
   }
 
   receive(envelope: Envelope): void {
-    this.waits.handles(envelope.stamp ?? 0)
+    this.waits.setCause(envelope.stamp ?? 0)
     switch (envelope.kind) {
       case 'tell':
       case 'ask':
       case 'open':
-        return this.#handle(envelope)
+        return this.#handleMessage(envelope)
       case 'answer':
-        if (envelope.life === this.life) this.#asks.resume(envelope.id, { ok: true, value: envelope.body })
+        if (envelope.life === this.incarnation) this.#outgoingRequests.resume(envelope.id, { ok: true, value: envelope.body })
         return
       case 'failure':
-        return envelope.life === this.life ? this.#asks.failed(envelope.id, envelope.body as Failure) : undefined
+        return envelope.life === this.incarnation ? this.#outgoingRequests.handleFailure(envelope.id, envelope.body as Failure) : undefined
       case 'opened':
-        return envelope.life === this.life ? this.#asks.opened(envelope) : undefined
+        return envelope.life === this.incarnation ? this.#outgoingRequests.handleOpened(envelope) : undefined
       case 'items':
       case 'end':
-        return envelope.life === this.life ? this.#inflows.arrived(envelope) : undefined
+        return envelope.life === this.incarnation ? this.#incomingStreams.receive(envelope) : undefined
       case 'credit':
-        return this.#credited(envelope)
+        return this.#handleCredit(envelope)
       case 'cancel':
-        return this.#cancelled(envelope)
+        return this.#handleCancel(envelope)
       case 'down':
-        return this.#turn(undefined, () => this.actor.down?.(this.#ctx, this.#state, envelope.from, envelope.body as string))
+        return this.#runTurn(undefined, () => this.actor.down?.(this.#ctx, this.#state, envelope.from, envelope.body as string))
       case 'lost':
-        return this.#lost(envelope)
+        return this.#handlePeerLost(envelope)
       default:
         throw new Error(`a dispatcher handles ${envelope.kind} itself`)
     }
   }
 
   /** Fires the earliest timer that is due by `byMs`. Returns false if none is due. */
-  wake(clock: Clock, byMs: number): boolean {
+  fireDueTimer(clock: Clock, byMs: number): boolean {
     const wait = this.waits.pop(clock, byMs)
     if (wait !== undefined) this.#fire(wait)
     return wait !== undefined
   }
 
   settle(): void {
-    this.#turn(undefined, this.#settled)
+    this.#runTurn(undefined, this.#callSettledHook)
   }
 
   /** Runs `body` as a turn of this actor, on behalf of the host. */
-  perform(body: () => void): void {
-    this.#turn(undefined, body)
+  runHostTurn(body: () => void): void {
+    this.#runTurn(undefined, body)
   }
 
   stop(reason: string): void {
-    this.#turn(undefined, () => this.actor.stopping?.(this.#ctx, this.#state, reason))
+    this.#runTurn(undefined, () => this.actor.stopping?.(this.#ctx, this.#state, reason))
   }
 
   // A peer has died or become unreachable. Fail the requests and streams that were waiting for it at that time, and
   // cancel its requests to us.
-  #lost({ from: address, type, body: reason, count: idLast }: Envelope): void {
+  #handlePeerLost({ from: address, type, body: reason, count: lastRequestId }: Envelope): void {
     const error: Failure = { code: 'down', definite: type === 'unhandled', detail: `${address}: ${reason}` }
-    this.#asks.lost(address, idLast, error)
-    this.#inflows.lost(address, error)
-    for (const { request } of this.#served.all()) if (request.from === address) this.#cancelled(request)
+    this.#outgoingRequests.failRequestsTo(address, lastRequestId, error)
+    this.#incomingStreams.failStreamsFrom(address, error)
+    for (const { request } of this.#incomingRequests.all()) if (request.from === address) this.#handleCancel(request)
   }
 
   /**
    * Returns the envelopes to send when this incarnation exits: failures for the requests it was serving, and
    * cancellations for those it sent.
    */
-  epitaph(reason: string): Effect[] {
+  abortOpenRequests(reason: string): Effect[] {
     const error: Failure = { code: 'down', definite: false, detail: `${this.address}: ${reason}` }
     const out = this.effects.splice(0) // A turn that threw may have left cancellations to send.
-    for (const { request } of this.#served.all()) out.push(this.#reply('failure', request, error))
-    this.#asks.epitaph(out)
-    this.#inflows.epitaph(out)
+    for (const { request } of this.#incomingRequests.all()) out.push(this.#replyEnvelope('failure', request, error))
+    this.#outgoingRequests.appendCancellations(out)
+    this.#incomingStreams.appendCancellations(out)
     return out
   }
 
   // Turns -------------------------------------------------------------------------------------------
 
-  #turn(request: Envelope | undefined, body: () => void): void {
-    const mark = this.effects.length
+  #runTurn(request: Envelope | undefined, body: () => void): void {
+    const effectsBefore = this.effects.length
     try {
       this.request = request
       body()
-      if (this.#draft.dirty) this.#draft.keep()
+      if (this.#undoLog.dirty) this.#undoLog.commit()
     } catch (error) {
-      this.#threw(error, mark, this.request)
+      this.#handleThrow(error, effectsBefore, this.request)
     }
   }
 
-  #handle(envelope: Envelope): void {
-    const mark = this.effects.length
+  #handleMessage(envelope: Envelope): void {
+    const effectsBefore = this.effects.length
     try {
       this.request = envelope
       const handler = getOwn(this.actor.on, envelope.type)
       if (handler === undefined)
-        this.#answer(envelope, new Refusal('unknown message', `${this.actor.name} does not accept ${envelope.type}`))
-      else if (envelope.kind === 'open') this.#open(envelope, handler)
+        this.#sendReply(envelope, new Rejection('unknown message', `${this.actor.name} does not accept ${envelope.type}`))
+      else if (envelope.kind === 'open') this.#handleOpen(envelope, handler)
       else {
         const result = handler(this.#ctx, this.#state, envelope.body)
-        if (isFlow(result)) this.#serve(envelope, result)
-        else if (envelope.id !== 0 && !this.#served.has(envelope)) this.#answer(envelope, result)
+        if (isFlow(result)) this.#serveWithFlow(envelope, result)
+        else if (envelope.id !== 0 && !this.#incomingRequests.has(envelope)) this.#sendReply(envelope, result)
       }
-      if (this.#draft.dirty) this.#draft.keep()
+      if (this.#undoLog.dirty) this.#undoLog.commit()
     } catch (error) {
-      this.#threw(error, mark, envelope)
+      this.#handleThrow(error, effectsBefore, envelope)
     }
   }
 
-  #open(envelope: Envelope, handler: (ctx: unknown, state: unknown, body: unknown) => unknown): void {
-    if (this.#served.has(envelope)) return // Ignore a duplicate request for a stream that is already open.
+  #handleOpen(envelope: Envelope, handler: (ctx: unknown, state: unknown, body: unknown) => unknown): void {
+    if (this.#incomingRequests.has(envelope)) return // Ignore a duplicate request for a stream that is already open.
     const result = handler(this.#ctx, this.#state, (envelope.body as readonly [number, unknown])[1])
-    if (isFlow(result)) this.#serve(envelope, result)
-    else if (result instanceof Refusal) this.#close(envelope, result)
+    if (isFlow(result)) this.#serveWithFlow(envelope, result)
+    else if (result instanceof Rejection) this.#finishStream(envelope, result)
   }
 
   // A turn is atomic. If it throws, its effects are dropped and its changes to the cell are undone. Cancellations and
   // stream credits are still sent, because the flows that caused them cannot be rewound.
-  #threw(error: unknown, mark: number, request: Envelope | undefined): void {
-    if (this.#draft.dirty) this.#draft.discard(this.#served, this.waits, run => this.#endQuietly(run))
-    for (const effect of this.effects.splice(mark)) if (effect.kind === 'cancel' || effect.kind === 'credit') this.effects.push(effect)
+  #handleThrow(error: unknown, effectsBefore: number, request: Envelope | undefined): void {
+    if (this.#undoLog.dirty) this.#undoLog.rollback(this.#incomingRequests, this.waits, run => this.#cancelFlowSafely(run))
+    for (const effect of this.effects.splice(effectsBefore))
+      if (effect.kind === 'cancel' || effect.kind === 'credit') this.effects.push(effect)
     if (this.actor.guarded === undefined) {
       // Register the request so that the caller gets a failure when the actor exits.
-      if (request !== undefined && request.id !== 0 && !this.#served.has(request)) this.#served.add(request)
+      if (request !== undefined && request.id !== 0 && !this.#incomingRequests.has(request)) this.#incomingRequests.add(request)
       throw error
     }
     this.guardedThrows++
@@ -224,16 +225,16 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
   }
 
   /** Fails an incoming request after a guarded handler threw. The failure is indefinite, because the handler may have changed state. */
-  failRequest(request: RequestName, detail: string): void {
-    const served = this.#take(request)
-    if (served?.sink !== undefined) served.sink.open = false
+  failRequest(request: RequestKey, detail: string): void {
+    const pending = this.#takeRequest(request)
+    if (pending?.sink !== undefined) pending.sink.open = false
     const error: Failure = { code: 'internal', definite: false, detail }
-    this.effects.push(this.#reply('failure', request, error))
+    this.effects.push(this.#replyEnvelope('failure', request, error))
   }
 
-  #endQuietly(run: Run): void {
+  #cancelFlowSafely(run: FlowRun): void {
     try {
-      this.cancelRun(run)
+      this.cancelFlow(run)
     } catch (error) {
       this.effects.push({ kind: 'log', event: 'flow threw as it was ended', fields: { detail: String(error) } })
     }
@@ -241,117 +242,117 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
 
   // Incoming requests -------------------------------------------------------------------------------
 
-  #serve(request: Envelope, flow: Flow<unknown>): void {
-    const run: Run = { flow, request, wait: undefined, done: false }
+  #serveWithFlow(request: Envelope, flow: Flow<unknown>): void {
+    const run: FlowRun = { flow, request, wait: undefined, done: false }
     this.#flows.advance(run, undefined)
     if (run.done || request.id === 0) return
-    const service = this.#served.get(request) ?? this.#served.add(request)
-    service.run = run
-    if (request.count > 0 && request.kind === 'ask') service.deadline = this.waits.armServe(request)
+    const pending = this.#incomingRequests.get(request) ?? this.#incomingRequests.add(request)
+    pending.run = run
+    if (request.count > 0 && request.kind === 'ask') pending.deadline = this.waits.armRequestDeadline(request)
   }
 
-  #take(request: RequestName): Service | undefined {
-    const service = this.#served.take(request)
-    if (service?.deadline !== undefined) this.waits.disarm(service.deadline)
-    return service
+  #takeRequest(request: RequestKey): IncomingRequest | undefined {
+    const pending = this.#incomingRequests.take(request)
+    if (pending?.deadline !== undefined) this.waits.disarm(pending.deadline)
+    return pending
   }
 
-  #takeInDraft(request: RequestName): Service | undefined {
-    const service = this.#take(request)
-    if (service !== undefined) this.#draft.taken(service)
-    return service
+  #takeRequestWithUndo(request: RequestKey): IncomingRequest | undefined {
+    const pending = this.#takeRequest(request)
+    if (pending !== undefined) this.#undoLog.recordClosedRequest(pending)
+    return pending
   }
 
-  #cancelled(request: Envelope): void {
-    const served = this.#take(request)
-    if (served === undefined) return
-    this.#turn(served.request, () => {
-      const { run, sink } = served
+  #handleCancel(request: Envelope): void {
+    const pending = this.#takeRequest(request)
+    if (pending === undefined) return
+    this.#runTurn(pending.request, () => {
+      const { run, sink } = pending
       if (sink !== undefined) {
         sink.open = false
-        const waiting = this.#outlets.release(sink)
+        const waitingFlow = this.#outgoingStreams.takeWaitingFlow(sink)
         if (run === undefined || run.done) this.actor.sink?.(this.#ctx, this.#state, sink, 'closed')
-        else if (waiting === run) return this.#flows.advance(run, false)
+        else if (waitingFlow === run) return this.#flows.advance(run, false)
       }
-      if (run !== undefined) this.cancelRun(run)
+      if (run !== undefined) this.cancelFlow(run)
     })
   }
 
-  #answer(request: Envelope, result: unknown): void {
+  #sendReply(request: Envelope, result: unknown): void {
     if (request.id === 0) return
-    if (result instanceof Refusal) {
+    if (result instanceof Rejection) {
       const error: Failure = { code: result.code, definite: result.definite, detail: result.detail }
-      this.effects.push(this.#reply('failure', request, error))
-    } else this.effects.push(this.#reply('answer', request, result))
+      this.effects.push(this.#replyEnvelope('failure', request, error))
+    } else this.effects.push(this.#replyEnvelope('answer', request, result))
   }
 
-  #close(request: Envelope, result: unknown): void {
-    const sink = this.#take(request)?.sink
-    if (sink !== undefined) sink.end(result instanceof Refusal ? result : undefined)
-    else this.#answer(request, result instanceof Refusal ? result : new Refusal('no stream', `${request.type} opened no stream`))
+  #finishStream(request: Envelope, result: unknown): void {
+    const sink = this.#takeRequest(request)?.sink
+    if (sink !== undefined) sink.end(result instanceof Rejection ? result : undefined)
+    else this.#sendReply(request, result instanceof Rejection ? result : new Rejection('no stream', `${request.type} opened no stream`))
   }
 
-  #reply(kind: 'answer' | 'failure', request: RequestName, body: unknown): Envelope {
-    const { from: to, life, id, stamp = 0 } = request
-    return { kind, from: this.address, to, life, id, type: '', body, count: 0, stamp }
+  #replyEnvelope(kind: 'answer' | 'failure', request: RequestKey, body: unknown): Envelope {
+    const { from: to, life: incarnation, id, stamp = 0 } = request
+    return { kind, from: this.address, to, life: incarnation, id, type: '', body, count: 0, stamp }
   }
 
-  #credited(envelope: Envelope): void {
-    const sink = this.#outlets.of(envelope)
+  #handleCredit(envelope: Envelope): void {
+    const sink = this.#outgoingStreams.sinkOf(envelope)
     if (sink === undefined) {
       // The consumer sent credit for a stream that this incarnation does not have.
       const error: Failure = { code: 'down', definite: false, detail: `${this.address} has no such stream` }
-      this.effects.push(this.#reply('failure', envelope, error))
+      this.effects.push(this.#replyEnvelope('failure', envelope, error))
       return
     }
-    if (envelope.body === true) sink.consumerIdled(envelope.count)
-    if (!sink.took(envelope.count)) return
-    const waiting = this.#outlets.release(sink)
-    this.#turn(envelope, () => {
-      if (waiting !== undefined) this.#flows.advance(waiting, true)
+    if (envelope.body === true) sink.handleConsumerIdle(envelope.count)
+    if (!sink.updateCredit(envelope.count)) return
+    const waitingFlow = this.#outgoingStreams.takeWaitingFlow(sink)
+    this.#runTurn(envelope, () => {
+      if (waitingFlow !== undefined) this.#flows.advance(waitingFlow, true)
       else this.actor.sink?.(this.#ctx, this.#state, sink, 'credit')
     })
   }
 
-  cancelOf(to: string, id: number): Envelope {
-    return { kind: 'cancel', from: this.address, to, life: this.life, id, type: '', body: undefined, count: 0, stamp: 0 }
+  cancelEnvelope(to: string, id: number): Envelope {
+    return { kind: 'cancel', from: this.address, to, life: this.incarnation, id, type: '', body: undefined, count: 0, stamp: 0 }
   }
 
   // Flows and timers --------------------------------------------------------------------------------
 
-  resume(run: Run, input: unknown): void {
-    const mark = this.effects.length
+  resume(run: FlowRun, input: unknown): void {
+    const effectsBefore = this.effects.length
     try {
       this.#flows.advance(run, input)
-      if (this.#draft.dirty) this.#draft.keep()
+      if (this.#undoLog.dirty) this.#undoLog.commit()
     } catch (error) {
       run.done = true
-      this.#threw(error, mark, run.request)
+      this.#handleThrow(error, effectsBefore, run.request)
     }
   }
 
-  finished(run: Run, value: unknown): void {
+  onFlowFinished(run: FlowRun, value: unknown): void {
     const request = run.request
     if (request === undefined || request.id === 0) return
-    if (request.kind === 'open') return this.#close(request, value)
-    this.#take(request)
-    this.#answer(request, value)
+    if (request.kind === 'open') return this.#finishStream(request, value)
+    this.#takeRequest(request)
+    this.#sendReply(request, value)
   }
 
   #fire(wait: Wait): void {
     switch (wait.kind) {
       case 'timer':
-        return this.#turn(undefined, () => this.actor.timers?.[wait.name]?.(this.#ctx, this.#state))
+        return this.#runTurn(undefined, () => this.actor.timers?.[wait.name]?.(this.#ctx, this.#state))
       case 'sleep':
       case 'delay':
-        return this.resume(wait.run as Run, undefined)
+        return this.resume(wait.run as FlowRun, undefined)
       case 'ask':
       case 'open':
-        return this.#asks.timedOut(wait)
+        return this.#outgoingRequests.handleTimeout(wait)
       case 'next':
-        return this.#inflows.idle(wait)
+        return this.#incomingStreams.handleReadTimeout(wait)
       case 'serve':
-        return this.#cancelled(wait.request as Envelope)
+        return this.#handleCancel(wait.request as Envelope)
       case 'credit':
         return
     }
@@ -363,48 +364,48 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     this.effects.push(effect)
   }
 
-  touched(sink: SinkState): void {
-    this.#draft.touched(sink)
+  onSinkChanged(sink: SinkState): void {
+    this.#undoLog.recordSinkChange(sink)
   }
 
-  ended(sink: SinkState): void {
-    this.#takeInDraft({ from: sink.to, life: sink.life, id: sink.id })
+  onSinkEnded(sink: SinkState): void {
+    this.#takeRequestWithUndo({ from: sink.to, life: sink.incarnation, id: sink.id })
   }
 
   setTimer(name: string, clock: Clock, delayMs: number): void {
-    this.#draft.timer(name, this.waits.setTimer(name, clock, delayMs))
+    this.#undoLog.recordTimerChange(name, this.waits.setTimer(name, clock, delayMs))
   }
 
   cancelTimer(name: string): void {
-    const before = this.waits.cancelTimer(name)
-    if (before !== undefined) this.#draft.timer(name, before)
+    const previous = this.waits.cancelTimer(name)
+    if (previous !== undefined) this.#undoLog.recordTimerChange(name, previous)
   }
 
-  run(flow: Flow<void>): Run {
-    const run: Run = { flow, request: undefined, wait: undefined, done: false }
+  run(flow: Flow<void>): FlowRun {
+    const run: FlowRun = { flow, request: undefined, wait: undefined, done: false }
     const request = this.request
     this.#flows.advance(run, undefined)
     this.request = request
-    if (!run.done) this.#draft.begun(run)
+    if (!run.done) this.#undoLog.recordFlowStart(run)
     return run
   }
 
-  cancelRun(run: Run): void {
+  cancelFlow(run: FlowRun): void {
     this.#flows.cancel(run)
   }
 
-  defer(): Later<unknown> {
+  defer(): DeferredReply<unknown> {
     const request = this.request as Envelope
-    if (request.id !== 0 && !this.#served.has(request)) this.#served.add(request)
-    return { to: request.from, life: request.life, id: request.id }
+    if (request.id !== 0 && !this.#incomingRequests.has(request)) this.#incomingRequests.add(request)
+    return { to: request.from, incarnation: request.life, id: request.id }
   }
 
-  close(later: Later<unknown>, outcome: unknown): void {
-    const served = this.#takeInDraft({ from: later.to, life: later.life, id: later.id })
-    if (served !== undefined) this.#answer(served.request, outcome)
+  replyDeferred(deferred: DeferredReply<unknown>, outcome: unknown): void {
+    const pending = this.#takeRequestWithUndo({ from: deferred.to, life: deferred.incarnation, id: deferred.id })
+    if (pending !== undefined) this.#sendReply(pending.request, outcome)
   }
 
   stream(): Sink<unknown> {
-    return this.#outlets.open(this.request as Envelope)
+    return this.#outgoingStreams.open(this.request as Envelope)
   }
 }

@@ -6,29 +6,30 @@
 
 import type { Random } from '../std/index.js'
 import type { Cell } from './cell.js'
-import type { Clock, Flow, Later, PortKind, Running, SpawnOptions, Turn } from './contract.js'
-import { type AnyActor, type Facts, machineOf } from './envelope.js'
-import type { Run } from './waits.js'
+import type { Clock, DeferredReply, Flow, FlowHandle, HandlerContext, PortKind, SpawnOptions } from './contract.js'
+import { type ActorFacts, type AnyActor, machineOf } from './envelope.js'
+import type { FlowRun } from './waits.js'
 
-type AnyTurn = Turn<any, string, any>
+type AnyHandlerContext = HandlerContext<any, string, any>
 
 /**
  * Creates the context of a cell. The cast is needed because addresses are plain strings here, while actors see them as
  * typed `Ref`s.
  */
-export const cellContext = (cell: Cell, random: Random): AnyTurn => new CellContext(cell, random) as unknown as AnyTurn
+export const createCellContext = (cell: Cell, random: Random): AnyHandlerContext =>
+  new CellContext(cell, random) as unknown as AnyHandlerContext
 
 class CellContext {
   readonly self: string
-  readonly life: number
+  readonly incarnation: number
   readonly random: Random
   readonly #cell: Cell
   /** Caches port addresses by kind, because a newly built string would have to be hashed again for each lookup. */
-  readonly #ports = new Map<string, string>()
+  readonly #portAddresses = new Map<string, string>()
 
   constructor(cell: Cell, random: Random) {
     this.self = cell.address
-    this.life = cell.life
+    this.incarnation = cell.incarnation
     this.random = random
     this.#cell = cell
   }
@@ -47,8 +48,8 @@ class CellContext {
   }
   get leftMs(): number {
     const { request } = this.#cell
-    const left = request?.kind === 'ask' ? request.count : 0
-    return left > 0 ? left : Number.POSITIVE_INFINITY
+    const remainingMs = request?.kind === 'ask' ? request.count : 0
+    return remainingMs > 0 ? remainingMs : Number.POSITIVE_INFINITY
   }
 
   tell(to: string, type: string, body: unknown): void {
@@ -75,17 +76,17 @@ class CellContext {
     this.#send('demonitor', actor, '', undefined)
   }
   port(kind: PortKind<unknown>): string {
-    const known = this.#ports.get(kind.name)
-    if (known !== undefined) return known
+    const cached = this.#portAddresses.get(kind.name)
+    if (cached !== undefined) return cached
     const port = `${this.self}:${kind.name}`
-    this.#ports.set(kind.name, port)
+    this.#portAddresses.set(kind.name, port)
     return port
   }
-  run(flow: Flow<void>): Running {
-    return new Started(this.#cell, this.#cell.run(flow))
+  run(flow: Flow<void>): FlowHandle {
+    return new CellFlowHandle(this.#cell, this.#cell.run(flow))
   }
-  answer(to: Later<unknown>, outcome: unknown): void {
-    this.#cell.close(to, outcome)
+  reply(to: DeferredReply<unknown>, outcome: unknown): void {
+    this.#cell.replyDeferred(to, outcome)
   }
   save(bytes: Uint8Array, segment = 0): void {
     this.#cell.record({ kind: 'save', bytes, segment })
@@ -93,13 +94,13 @@ class CellContext {
   stop(reason: string): void {
     this.#cell.record({ kind: 'exit', reason })
   }
-  show(facts: Facts): void {
+  show(facts: ActorFacts): void {
     this.#cell.record({ kind: 'show', facts })
   }
   log(event: string, fields: Readonly<Record<string, unknown>> = {}): void {
     this.#cell.record({ kind: 'log', event, fields })
   }
-  defer(): Later<unknown> {
+  defer(): DeferredReply<unknown> {
     return this.#cell.defer()
   }
   stream(): unknown {
@@ -112,11 +113,11 @@ class CellContext {
 }
 
 /** The handle that `ctx.run` returns for a flow. */
-class Started implements Running {
+class CellFlowHandle implements FlowHandle {
   readonly #cell: Cell
-  readonly #run: Run
+  readonly #run: FlowRun
 
-  constructor(cell: Cell, run: Run) {
+  constructor(cell: Cell, run: FlowRun) {
     this.#cell = cell
     this.#run = run
   }
@@ -125,6 +126,6 @@ class Started implements Running {
     return this.#run.done
   }
   cancel(): void {
-    this.#cell.cancelRun(this.#run)
+    this.#cell.cancelFlow(this.#run)
   }
 }

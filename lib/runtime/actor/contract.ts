@@ -13,25 +13,25 @@
  */
 export type Protocol<P> = { readonly [K in keyof P]: (...body: never[]) => unknown }
 
-declare const accepts: unique symbol
-declare const streams: unique symbol
-declare const speaks: unique symbol
+declare const protocolBrand: unique symbol
+declare const itemBrand: unique symbol
+declare const portProtocolBrand: unique symbol
 
 /** An actor's address, `machine/actor`, typed by the messages that it accepts. It is a plain string on the wire. */
-export type Ref<P> = string & { readonly [accepts]: P }
+export type Ref<P> = string & { readonly [protocolBrand]: P }
 
 /** When a protocol uses this as a reply type, the message opens a stream of `I` items to the caller. */
 export interface Stream<I> {
-  readonly [streams]: I
+  readonly [itemBrand]: I
 }
 
-export type Body<P, K extends keyof P> = P[K] extends (...body: infer B) => unknown ? B : never
-export type Answer<P, K extends keyof P> = P[K] extends (...body: never[]) => infer A ? A : never
-export type Item<P, K extends keyof P> = Answer<P, K> extends Stream<infer I> ? I : never
+export type MessageBody<P, K extends keyof P> = P[K] extends (...body: infer B) => unknown ? B : never
+export type Reply<P, K extends keyof P> = P[K] extends (...body: never[]) => infer A ? A : never
+export type StreamItem<P, K extends keyof P> = Reply<P, K> extends Stream<infer I> ? I : never
 
 /** The message names that `ask` and `tell` accept. See `StreamName` for those that `open` accepts. */
-export type AskName<P> = { [K in keyof P & string]: Answer<P, K> extends Stream<unknown> ? never : K }[keyof P & string]
-export type StreamName<P> = { [K in keyof P & string]: Answer<P, K> extends Stream<unknown> ? K : never }[keyof P & string]
+export type AskName<P> = { [K in keyof P & string]: Reply<P, K> extends Stream<unknown> ? never : K }[keyof P & string]
+export type StreamName<P> = { [K in keyof P & string]: Reply<P, K> extends Stream<unknown> ? K : never }[keyof P & string]
 
 /**
  * Why a request failed. `definite` guarantees that it has had no effect and never will. Otherwise it may have.
@@ -54,15 +54,15 @@ export type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly o
  * Makes `instanceof` work across copies of this module. A thread that loads several actor bundles has one copy per
  * bundle. Without a shared symbol, a rejection from another copy would be mistaken for a successful reply.
  */
-const refusalMark = Symbol.for('kabuki refusal')
+const rejectionBrand = Symbol.for('kabuki refusal')
 
 /** What a handler returns to fail a request. Create it with `refuse` (nothing happened) or `doubt` (something may have). */
-export class Refusal {
+export class Rejection {
   static {
-    Object.defineProperty(Refusal.prototype, refusalMark, { value: true })
+    Object.defineProperty(Rejection.prototype, rejectionBrand, { value: true })
   }
   static [Symbol.hasInstance](value: unknown): boolean {
-    return typeof value === 'object' && value !== null && refusalMark in value
+    return typeof value === 'object' && value !== null && rejectionBrand in value
   }
   readonly code: string
   readonly detail: string
@@ -77,20 +77,21 @@ export class Refusal {
 /** `real` is monotonic and never scaled. `cluster` is the cluster's wall clock, which can be scaled and advanced. */
 export type Clock = 'real' | 'cluster'
 /**
- * Returns the value for the given clock. It is called in every turn, so it avoids `both[clock]`, which V8 would look up
- * afresh each time.
+ * Returns the value for the given clock. It is called in every turn, so it avoids `byClock[clock]`, which V8 would look
+ * up afresh each time.
  */
-export const ofClock = <V>(both: Readonly<Record<Clock, V>>, clock: Clock): V => (clock === 'real' ? both.real : both.cluster)
+export const selectByClock = <V>(byClock: Readonly<Record<Clock, V>>, clock: Clock): V =>
+  clock === 'real' ? byClock.real : byClock.cluster
 
 /**
  * A token from `ctx.defer()` for replying to a request in a later turn. It can be used once, and only by the
  * incarnation that created it.
  */
-export interface Later<V> {
+export interface DeferredReply<V> {
   readonly to: string
-  readonly life: number
+  readonly incarnation: number
   readonly id: number
-  readonly answers?: V
+  readonly replyType?: V
 }
 
 /** The producer's end of a stream. */
@@ -102,17 +103,17 @@ export interface Sink<I> {
   /** Returns false and does not take the item if there is no credit or the stream is closed. */
   push(item: I): boolean
   /** Ends the stream. The consumer receives `end`, or `failed` if a reason is given. */
-  end(reason?: Refusal): void
+  end(reason?: Rejection): void
 }
 
 /** The consumer's end of a stream. The producer can be at most `window` items ahead of what the consumer has read. */
 export interface Source<I> {
   /** Waits for items, the end of the stream or a failure. Returns `idle` if nothing arrives within `timeoutMs` of real time. */
-  next(timeoutMs?: number): Flow<Batch<I>>
+  next(timeoutMs?: number): Flow<StreamBatch<I>>
   close(): void
 }
 
-export type Batch<I> =
+export type StreamBatch<I> =
   | { readonly kind: 'items'; readonly items: readonly I[] }
   | { readonly kind: 'idle' }
   | { readonly kind: 'end' }
@@ -124,7 +125,7 @@ export type Batch<I> =
  */
 export interface PortKind<Q> {
   readonly name: string
-  readonly [speaks]?: Q
+  readonly [portProtocolBrand]?: Q
 }
 
 export interface SpawnOptions {
@@ -138,13 +139,13 @@ export interface SpawnOptions {
  */
 export interface Context<P, T extends string = never> {
   readonly self: Ref<P>
-  readonly life: number // The incarnation number, which changes at each restart. It is unique among all actors of the thread.
+  readonly incarnation: number // The incarnation number, which changes at each restart. It is unique among all actors of the thread.
   readonly nowMs: number // The real clock, which is monotonic and never scaled.
   /** The cluster clock, in milliseconds since 1970. It can be scaled and advanced. Only a fault or a reset moves it backwards. */
   readonly clusterMs: number
   readonly clocksAgree: boolean // False while any machine has a clock fault.
   random(): number // Each incarnation has a seeded generator, so the same seed reproduces the same run.
-  tell<Q, K extends AskName<Q>>(to: Ref<Q>, type: K, ...body: Body<Q, K>): void
+  tell<Q, K extends AskName<Q>>(to: Ref<Q>, type: K, ...body: MessageBody<Q, K>): void
   timer(name: T, clock: Clock, delayMs: number): void // Sets a timer, replacing any timer with the same name.
   cancel(name: T): void
   /**
@@ -158,8 +159,8 @@ export interface Context<P, T extends string = never> {
   monitor(actor: string): void
   demonitor(actor: string): void
   port<Q>(kind: PortKind<Q>): Ref<Q>
-  run(flow: Flow<void>): Running
-  answer<V>(to: Later<V>, outcome: V | Refusal): void
+  run(flow: Flow<void>): FlowHandle
+  reply<V>(to: DeferredReply<V>, outcome: V | Rejection): void
   /**
    * Appends to this actor's journal and syncs it. Messages sent after this call leave only once the bytes are durable.
    * `segment` selects the journal segment, which is created if it is new.
@@ -172,24 +173,24 @@ export interface Context<P, T extends string = never> {
 }
 
 /** A handle to a started flow. `cancel` stops the flow and runs its `finally` blocks. */
-export interface Running {
+export interface FlowHandle {
   readonly done: boolean
   cancel(): void
 }
 
 /** The context of a message handler, which can also defer its reply or produce a stream. */
-export interface Turn<P, T extends string, V> extends Context<P, T> {
+export interface HandlerContext<P, T extends string, V> extends Context<P, T> {
   readonly from: string // The sender's address.
   /** The time remaining until the caller's timeout. It is Infinity for a message sent with `tell`. */
   readonly leftMs: number
-  defer(): Later<V>
+  defer(): DeferredReply<V>
   stream(): Sink<V extends Stream<infer I> ? I : never>
 }
 
 // The brackets stop the conditional type from distributing over a reply type that is a union.
-export type Returned<V> = [V] extends [Stream<infer I>]
-  ? Sink<I> | Refusal | Flow<void | Refusal>
-  : V | Later<V> | Refusal | Flow<V | Refusal>
+export type HandlerReturn<V> = [V] extends [Stream<infer I>]
+  ? Sink<I> | Rejection | Flow<void | Rejection>
+  : V | DeferredReply<V> | Rejection | Flow<V | Rejection>
 
 /** A wait in an actor's work that a test may skip, such as the time before a pod's first probe. */
 export interface Delay {
@@ -200,7 +201,7 @@ export interface Delay {
 }
 
 /** Extra actor state for observers. It changes too often to be published as facts, so it is read on demand. */
-export interface Details {
+export interface ActorDetails {
   readonly facts: Readonly<Record<string, string | number | boolean>>
   /** The timeout that the actor is waiting for: when it is due on the actor's real clock, and its total length. */
   readonly timeout?: { readonly dueMs: number; readonly lengthMs: number } | undefined
@@ -212,7 +213,9 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
   /** Creates the initial state. It runs again at each restart, without access to the previous state. */
   readonly init: (ctx: Context<P, T>, args: A) => S
   /** The message handlers. Each returns a reply, a deferred reply, a rejection, a stream sink, or a flow that returns the reply. */
-  readonly on: { readonly [K in keyof P]: (ctx: Turn<P, T, Answer<P, K>>, state: S, ...body: Body<P, K>) => Returned<Answer<P, K>> }
+  readonly on: {
+    readonly [K in keyof P]: (ctx: HandlerContext<P, T, Reply<P, K>>, state: S, ...body: MessageBody<P, K>) => HandlerReturn<Reply<P, K>>
+  }
   readonly timers?: { readonly [K in T]: (ctx: Context<P, T>, state: S) => void }
   /** Called when a child or a monitored actor has exited. */
   readonly down?: (ctx: Context<P, T>, state: S, actor: string, reason: string) => void
@@ -223,7 +226,7 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
   /** Returns the actor's pending delays, other than those of its flows. It is called between turns and must have no side effects. */
   readonly delays?: (ctx: Context<P, T>, state: S) => readonly Delay[]
   /** Returns extra state for an observer of the simulator. It is called between turns and must have no side effects. */
-  readonly details?: (state: S) => Details
+  readonly details?: (state: S) => ActorDetails
   /** Called when the actor is asked to stop. It can still send messages and save. */
   readonly stopping?: (ctx: Context<P, T>, state: S, reason: string) => void
   /**
@@ -241,9 +244,9 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
  * A flow is a generator for sequential work that spans several turns. Other turns can run at each `yield*`, so read the
  * state again after it.
  */
-export type Flow<R> = Generator<Step, R, any>
+export type Flow<R> = Generator<FlowStep, R, any>
 
-export type Step =
+export type FlowStep =
   | { readonly step: 'ask'; readonly to: string; readonly type: string; readonly body: unknown; readonly timeoutMs: number }
   | {
       readonly step: 'open'

@@ -1,73 +1,73 @@
 // A dispatcher runs the actors of one real or simulated thread. It schedules their turns, and manages their mailboxes,
 // monitors, children and exits.
 //
-// Both hosts run this code. They differ only in their implementation of `Shell`, which sends envelopes to other
-// threads, makes bytes durable, starts threads and provides the time. The host calls `deliver` for each incoming
-// envelope, then `drain`, and then `settle` at the end of a batch. It calls `wake` when the time returned by `dueMs` is
-// reached.
+// Both hosts run this code. They differ only in their implementation of `DispatcherHost`, which sends envelopes to
+// other threads, makes bytes durable, starts threads and provides the time. The host calls `deliver` for each incoming
+// envelope, then `drain`, and then `settle` at the end of a batch. It calls `fireDueTimers` when the time returned by
+// `dueMs` is reached.
 //
 // Guarantees:
 // - Envelopes from one sender to one receiver are handled in the order in which they were sent.
 // - Only one turn runs at a time.
 // - The notification of an actor's exit arrives after all messages that the actor sent.
 
-import { Activities } from './activity.js'
+import { ActivityInspector } from './activity.js'
 import { Cell } from './cell.js'
 import type { Clock } from './contract.js'
 import { type AnyActor, downNotice, type Effect, type Envelope, isPort, type SpawnEffect } from './envelope.js'
-import { farewell } from './farewell.js'
+import { exitNotifications } from './farewell.js'
 import { MachineClocks } from './machine-clock.js'
-import { Alarms, Line, Member, type Place } from './member.js'
-import { Post, type Recipients } from './post.js'
-import { type ActorMetrics, type Counters, type Occasion, portAt, type Shell } from './shell.js'
+import { ActorEntry, ActorQueue, type ActorQueueNode, WakeupQueue } from './member.js'
+import { EnvelopeRouter, type RouterOwner } from './post.js'
+import { type ActorMetrics, createPort, type DispatcherCounters, type DispatcherHost, type TurnTrigger } from './shell.js'
 
 const turnsPerSlice = 64 // An actor yields to the next actor of the thread after this many turns.
 const settleRoundsMax = 16 // After this many rounds, `settle` returns so that messages from other threads can be handled.
 const firingsPerWakeMax = 1024
-const isFree = ({ member }: Place): boolean => !member.held
+const isRunnable = ({ entry }: ActorQueueNode): boolean => !entry.isSuspended
 const settle = (cell: Cell): void => cell.settle()
 
-export class Dispatcher implements Recipients {
-  readonly counters: Counters
+export class Dispatcher implements RouterOwner {
+  readonly counters: DispatcherCounters
   readonly clocks: MachineClocks
-  readonly activities: Activities
-  readonly #post: Post
-  readonly #members: Map<string, Member>
-  readonly #queue = new Line()
-  readonly #unsettled = new Line()
-  readonly #alarms = new Alarms()
-  readonly #shell: Shell
-  readonly #expired = (): void => void this.counters.expired++
+  readonly activities: ActivityInspector
+  readonly #router: EnvelopeRouter
+  readonly #actors: Map<string, ActorEntry>
+  readonly #runQueue = new ActorQueue()
+  readonly #settleQueue = new ActorQueue()
+  readonly #wakeups = new WakeupQueue()
+  readonly #host: DispatcherHost
+  readonly #countExpired = (): void => void this.counters.expired++
 
-  constructor(shell: Shell) {
-    this.#shell = shell
-    this.#post = new Post(this, shell)
-    this.#members = this.#post.members
-    this.counters = this.#post.counters
-    this.clocks = new MachineClocks(shell, this.#members, this.#alarms)
-    this.activities = new Activities(shell, this.#members, (member, body) => this.#turn(member, body, 'timer'))
+  constructor(host: DispatcherHost) {
+    this.#host = host
+    this.#router = new EnvelopeRouter(this, host)
+    this.#actors = this.#router.actorEntries
+    this.counters = this.#router.counters
+    this.clocks = new MachineClocks(host, this.#actors, this.#wakeups)
+    this.activities = new ActivityInspector(host, this.#actors, (entry, body) => this.#runTurn(entry, body, 'timer'))
   }
 
   get size(): number {
-    return this.#members.size
+    return this.#actors.size
   }
 
   /** Whether `drain` or `settle` has a turn to run. */
   get runnable(): boolean {
-    return !this.#queue.isEmpty || this.#unsettled.some(isFree)
+    return !this.#runQueue.isEmpty || this.#settleQueue.some(isRunnable)
   }
 
   addresses(): IterableIterator<string> {
-    return this.#members.keys()
+    return this.#actors.keys()
   }
 
-  lives(address: string): boolean {
-    return this.#members.has(address)
+  isRunning(address: string): boolean {
+    return this.#actors.has(address)
   }
 
   /** Returns when the next timer on the given clock is due, or Infinity if there is none. */
   dueMs(clock: Clock): number {
-    return this.#alarms.dueMs(clock)
+    return this.#wakeups.dueMs(clock)
   }
 
   /**
@@ -75,16 +75,16 @@ export class Dispatcher implements Recipients {
    * it is running.
    */
   start(address: string, actor: AnyActor, args: unknown, parent: string | undefined): string | undefined {
-    if (this.#members.has(address)) throw new Error(`${address} runs already`)
-    const shell = this.#shell
-    const cell = this.clocks.adopt(new Cell(address, actor, shell.newLife(), shell, shell.random(address)))
-    const home = parent === undefined ? undefined : this.#members.get(parent)
-    const member = new Member(cell, parent, home?.cell.life ?? 0)
-    this.#members.set(address, member)
-    home?.children.add(address)
-    if (!isPort(address)) shell.started?.(address, actor.name, parent)
-    this.#turn(member, () => cell.start(args), 'start', home?.cell.waits.cause)
-    return member.over
+    if (this.#actors.has(address)) throw new Error(`${address} runs already`)
+    const host = this.#host
+    const cell = this.clocks.attach(new Cell(address, actor, host.nextIncarnation(), host, host.random(address)))
+    const parentEntry = parent === undefined ? undefined : this.#actors.get(parent)
+    const entry = new ActorEntry(cell, parent, parentEntry?.cell.incarnation ?? 0)
+    this.#actors.set(address, entry)
+    parentEntry?.children.add(address)
+    if (!isPort(address)) host.onActorStarted?.(address, actor.name, parent)
+    this.#runTurn(entry, () => cell.start(args), 'start', parentEntry?.cell.waits.cause)
+    return entry.exitReason
   }
 
   /**
@@ -92,48 +92,49 @@ export class Dispatcher implements Recipients {
    * notifying a sender that waits.
    */
   deliver(envelope: Envelope): boolean {
-    return this.#post.deliver(envelope)
+    return this.#router.deliver(envelope)
   }
 
   /** Called by the host when it cannot deliver an envelope. The sender is notified if it is waiting for a reply. */
-  undeliverable(envelope: Envelope, code: 'unreachable' | 'overloaded', detail: string): void {
-    this.#post.undeliverable(envelope, code, detail)
+  handleUndeliverable(envelope: Envelope, code: 'unreachable' | 'overloaded', detail: string): void {
+    this.#router.handleUndeliverable(envelope, code, detail)
   }
 
   /**
    * Called when actors have died with their thread, or their thread has become unreachable. `unhandled` means that they
    * never started to handle the requests in flight, so those fail definitely.
    */
-  lost(addresses: readonly string[], reason: string, unhandled = false): void {
-    this.#post.lost(addresses, reason, unhandled)
+  handleActorsLost(addresses: readonly string[], reason: string, unhandled = false): void {
+    this.#router.handleActorsLost(addresses, reason, unhandled)
   }
 
   /** Called when an envelope cannot be serialized for another thread. This is treated as a failure of the turn that sent it. */
-  unsendable(envelope: Envelope, detail: string): void {
+  handleUnsendable(envelope: Envelope, detail: string): void {
     const { kind, from, to, type } = envelope
     if (kind === 'answer' || kind === 'items' || kind === 'end' || kind === 'failure')
-      this.#post.route({ ...envelope, kind: 'failure', body: { code: 'internal', definite: false, detail }, count: 0 })
-    const member = this.#members.get(from)
-    if (member === undefined) return
+      this.#router.route({ ...envelope, kind: 'failure', body: { code: 'internal', definite: false, detail }, count: 0 })
+    const entry = this.#actors.get(from)
+    if (entry === undefined) return
     const error = new Error(`cannot send ${type || `an ${kind}`} to ${to}: ${detail}`)
-    if (member.cell.actor.guarded === undefined) return this.#failed(member, error)
-    this.#shell.log(from, 'guarded actor sent what cannot be sent', { to, type, detail })
-    member.cell.guardedThrows++
-    if (kind === 'ask' || kind === 'open') this.#post.undeliverable(envelope, 'unsendable', error.message)
-    else if (kind === 'items') this.#post.deliver({ ...envelope, kind: 'cancel', from: to, to: from, type: '', body: undefined, count: 0 })
+    if (entry.cell.actor.guarded === undefined) return this.#handleCrash(entry, error)
+    this.#host.log(from, 'guarded actor sent what cannot be sent', { to, type, detail })
+    entry.cell.guardedThrows++
+    if (kind === 'ask' || kind === 'open') this.#router.handleUndeliverable(envelope, 'unsendable', error.message)
+    else if (kind === 'items')
+      this.#router.deliver({ ...envelope, kind: 'cancel', from: to, to: from, type: '', body: undefined, count: 0 })
   }
 
   /** Handles messages until the mailboxes are empty or `budget` turns have run. Returns true if no work remains. */
   drain(budget: number = Number.POSITIVE_INFINITY): boolean {
-    let left = budget
-    while (!this.#queue.isEmpty && left > 0) {
-      for (let place = this.#queue.take(); place !== undefined; ) {
-        const { member } = place
-        place = place.leave()
-        left -= this.#slice(member)
+    let turnsLeft = budget
+    while (!this.#runQueue.isEmpty && turnsLeft > 0) {
+      for (let node = this.#runQueue.takeAll(); node !== undefined; ) {
+        const { entry } = node
+        node = node.dequeue()
+        turnsLeft -= this.#runSlice(entry)
       }
     }
-    return this.#queue.isEmpty
+    return this.#runQueue.isEmpty
   }
 
   /**
@@ -141,148 +142,148 @@ export class Dispatcher implements Recipients {
    * within the thread are handled too, up to the budget. Returns true if no runnable work remains.
    */
   settle(budget: number = Number.POSITIVE_INFINITY): boolean {
-    for (let round = 0; !this.#unsettled.isEmpty; round++) {
+    for (let round = 0; !this.#settleQueue.isEmpty; round++) {
       if (round === settleRoundsMax) return false
-      for (let place = this.#unsettled.take(); place !== undefined; ) {
-        const { member } = place
-        place = place.leave()
-        if (member.held && !member.gone) this.#unsettled.enter(member.unsettled)
-        else this.#turn(member, settle, 'settled')
+      for (let node = this.#settleQueue.takeAll(); node !== undefined; ) {
+        const { entry } = node
+        node = node.dequeue()
+        if (entry.isSuspended && !entry.hasExited) this.#settleQueue.enqueue(entry.settleQueueNode)
+        else this.#runTurn(entry, settle, 'settled')
       }
       if (!this.drain(budget)) return false
-      if (!this.#unsettled.some(isFree)) break
+      if (!this.#settleQueue.some(isRunnable)) break
     }
-    return this.#queue.isEmpty
+    return this.#runQueue.isEmpty
   }
 
   /** Fires the timers that are due by `byMs`, earliest first. */
-  wake(clock: Clock, byMs: number): void {
+  fireDueTimers(clock: Clock, byMs: number): void {
     for (let fired = 0; fired < firingsPerWakeMax; fired++) {
-      const member = this.#alarms.due(clock, byMs)
-      if (member === undefined) return
-      this.#turn(member, () => void member.cell.wake(clock, byMs), 'timer', member.cell.waits.dueCause(clock))
+      const entry = this.#wakeups.firstDue(clock, byMs)
+      if (entry === undefined) return
+      this.#runTurn(entry, () => void entry.cell.fireDueTimer(clock, byMs), 'timer', entry.cell.waits.dueCause(clock))
     }
   }
 
   /** Called by the host when an asynchronous save of the given incarnation has become durable or has failed. */
-  saved(address: string, life: number, error?: string): void {
-    const member = this.#members.get(address)
-    if (member === undefined || member.cell.life !== life || member.blocked === undefined) return
-    const rest = member.blocked
-    if (error !== undefined) return this.#end(member, `save failed: ${error}`)
-    member.blocked = undefined
-    this.#perform(member, rest)
-    if (!member.gone && member.blocked === undefined) this.#continue(member)
+  completeSave(address: string, incarnation: number, error?: string): void {
+    const entry = this.#actors.get(address)
+    if (entry === undefined || entry.cell.incarnation !== incarnation || entry.blockedEffects === undefined) return
+    const remainingEffects = entry.blockedEffects
+    if (error !== undefined) return this.#terminate(entry, `save failed: ${error}`)
+    entry.blockedEffects = undefined
+    this.#performEffects(entry, remainingEffects)
+    if (!entry.hasExited && entry.blockedEffects === undefined) this.#resume(entry)
   }
 
   stop(address: string, reason: string): void {
-    const member = this.#members.get(address)
-    if (member === undefined) return
-    if (member.paused) this.setPaused(address, false)
+    const entry = this.#actors.get(address)
+    if (entry === undefined) return
+    if (entry.paused) this.setPaused(address, false)
     this.deliver({ kind: 'stop', from: '', to: address, life: 0, id: 0, type: '', body: reason, count: 0, stamp: 0 })
   }
 
   /** Terminates an actor immediately, without running any more of its code. Returns false if there is no such actor. */
   kill(address: string, reason: string): boolean {
-    const member = this.#members.get(address)
-    if (member !== undefined) this.#end(member, reason)
-    return member !== undefined
+    const entry = this.#actors.get(address)
+    if (entry !== undefined) this.#terminate(entry, reason)
+    return entry !== undefined
   }
 
   /** Pauses or resumes the message handling and timers of an actor and its ports. Returns false if there is no such actor. */
   setPaused(address: string, isPaused: boolean): boolean {
-    const member = this.#members.get(address)
-    if (member === undefined) return false
-    member.paused = isPaused
-    if (!isPaused) this.#continue(member)
-    for (const child of member.children) if (isPort(child)) this.setPaused(child, isPaused)
+    const entry = this.#actors.get(address)
+    if (entry === undefined) return false
+    entry.paused = isPaused
+    if (!isPaused) this.#resume(entry)
+    for (const child of entry.children) if (isPort(child)) this.setPaused(child, isPaused)
     return true
   }
 
   metrics(): ActorMetrics[] {
-    return [...this.#members.values()].map(member => member.metrics)
+    return [...this.#actors.values()].map(entry => entry.metrics)
   }
 
   // Turns -------------------------------------------------------------------------------------------
 
-  enqueue(member: Member): void {
-    if (!member.held) this.#queue.enter(member.queued)
+  enqueue(entry: ActorEntry): void {
+    if (!entry.isSuspended) this.#runQueue.enqueue(entry.runQueueNode)
   }
 
-  #continue(member: Member): void {
-    this.#alarms.update(member)
-    if (member.mailbox.size > 0) this.enqueue(member)
+  #resume(entry: ActorEntry): void {
+    this.#wakeups.update(entry)
+    if (entry.mailbox.size > 0) this.enqueue(entry)
   }
 
-  #slice(member: Member): number {
-    const shell = this.#shell
-    const startMs = shell.nowMs()
+  #runSlice(entry: ActorEntry): number {
+    const host = this.#host
+    const startMs = host.nowMs()
     let turns = 0
-    while (turns < turnsPerSlice && !member.gone && !member.held) {
-      shell.beforeTurn()
-      const envelope = member.mailbox.shift(startMs, this.#expired)
+    while (turns < turnsPerSlice && !entry.hasExited && !entry.isSuspended) {
+      host.beforeTurn()
+      const envelope = entry.mailbox.shift(startMs, this.#countExpired)
       if (envelope === undefined) break
       turns++
-      shell.trace?.(envelope)
-      shell.tracer?.handled(envelope)
-      if (envelope.kind === 'stop') this.#stopped(member, envelope.body as string)
-      else this.#receive(member, envelope)
+      host.trace?.(envelope)
+      host.tracer?.handled(envelope)
+      if (envelope.kind === 'stop') this.#handleStop(entry, envelope.body as string)
+      else this.#receive(entry, envelope)
     }
-    member.busyMs += shell.nowMs() - startMs
-    if (!member.gone && member.mailbox.size > 0) this.enqueue(member)
+    entry.busyMs += host.nowMs() - startMs
+    if (!entry.hasExited && entry.mailbox.size > 0) this.enqueue(entry)
     return turns
   }
 
-  // This is the hot path, so it runs the turn without allocating the closure that `#turn` needs.
-  #receive(member: Member, envelope: Envelope): void {
-    member.turns++
-    const { cell } = member
+  // This is the hot path, so it runs the turn without allocating the closure that `#runTurn` needs.
+  #receive(entry: ActorEntry, envelope: Envelope): void {
+    entry.turns++
+    const { cell } = entry
     try {
       cell.receive(envelope)
     } catch (error) {
-      return this.#failed(member, error)
+      return this.#handleCrash(entry, error)
     }
-    this.#after(member, true)
+    this.#finishTurn(entry, true)
   }
 
-  #turn(member: Member, body: (cell: Cell) => void, occasion: Occasion, cause = 0): void {
-    if (member.gone) return
-    member.turns++
-    this.#shell.tracer?.began(member.cell.address, occasion, cause)
+  #runTurn(entry: ActorEntry, body: (cell: Cell) => void, trigger: TurnTrigger, cause = 0): void {
+    if (entry.hasExited) return
+    entry.turns++
+    this.#host.tracer?.turnStarted(entry.cell.address, trigger, cause)
     try {
-      body(member.cell)
+      body(entry.cell)
     } catch (error) {
-      return this.#failed(member, error)
+      return this.#handleCrash(entry, error)
     }
-    this.#after(member, occasion !== 'settled')
+    this.#finishTurn(entry, trigger !== 'settled')
   }
 
-  #after(member: Member, settles: boolean): void {
-    const { effects } = member.cell
+  #finishTurn(entry: ActorEntry, needsSettle: boolean): void {
+    const { effects } = entry.cell
     if (effects.length > 0) {
-      if (effects.length === 1) this.#performOne(member, effects.pop() as Effect, undefined, 0)
-      else this.#perform(member, effects.splice(0))
+      if (effects.length === 1) this.#performEffect(entry, effects.pop() as Effect, undefined, 0)
+      else this.#performEffects(entry, effects.splice(0))
     }
-    if (member.gone) return
-    if (settles && member.cell.actor.settled !== undefined) this.#unsettled.enter(member.unsettled)
-    this.#alarms.update(member)
+    if (entry.hasExited) return
+    if (needsSettle && entry.cell.actor.settled !== undefined) this.#settleQueue.enqueue(entry.settleQueueNode)
+    this.#wakeups.update(entry)
   }
 
   // Effects -----------------------------------------------------------------------------------------
 
-  #perform(member: Member, effects: Effect[]): void {
+  #performEffects(entry: ActorEntry, effects: Effect[]): void {
     for (let i = 0; i < effects.length; i++) {
-      if (!this.#performOne(member, effects[i] as Effect, effects, i)) return
+      if (!this.#performEffect(entry, effects[i] as Effect, effects, i)) return
     }
   }
 
   /** Returns false if the remaining effects must wait for a save, or if the actor has exited. */
-  #performOne(member: Member, effect: Effect, effects: Effect[] | undefined, index: number): boolean {
+  #performEffect(entry: ActorEntry, effect: Effect, effects: Effect[] | undefined, index: number): boolean {
     switch (effect.kind) {
       case 'save':
-        return this.#save(member, effect, effects?.slice(index + 1) ?? [])
+        return this.#save(entry, effect, effects?.slice(index + 1) ?? [])
       case 'spawn':
-        this.#spawn(member, effect)
+        this.#spawn(entry, effect)
         return true
       case 'exit':
         // Move the exit behind the turn's other effects. They must all be performed, and may include a reply.
@@ -290,118 +291,118 @@ export class Dispatcher implements Recipients {
           effects.push(effect)
           return true
         }
-        this.#end(member, effect.reason)
+        this.#terminate(entry, effect.reason)
         return false
       case 'show':
-        member.cell.facts = effect.facts
-        this.#shell.shown?.(member.cell.address, effect.facts)
+        entry.cell.facts = effect.facts
+        this.#host.onFactsPublished?.(entry.cell.address, effect.facts)
         return true
       case 'log':
-        this.#shell.log(member.cell.address, effect.event, effect.fields)
+        this.#host.log(entry.cell.address, effect.event, effect.fields)
         return true
       case 'monitor':
       case 'demonitor':
-        this.#monitor(member, effect)
+        this.#monitor(entry, effect)
         return true
       default:
-        this.#post.route(effect)
+        this.#router.route(effect)
         return true
     }
   }
 
   openPort(envelope: Envelope, owner: string): void {
-    let life = 0
+    let incarnation = 0
     const post = (type: string, body: unknown): void => {
-      if (this.#members.get(envelope.to)?.cell.life !== life) return
+      if (this.#actors.get(envelope.to)?.cell.incarnation !== incarnation) return
       this.deliver({ kind: 'tell', from: envelope.to, to: envelope.to, life: 0, id: 0, type, body, count: 0, stamp: 0 })
-      this.#shell.posted()
+      this.#host.scheduleDrain()
     }
-    const port = portAt(this.#shell, envelope.to, owner, post)
-    if (typeof port === 'string') return void this.#post.undeliverable(envelope, 'unreachable', port)
+    const port = createPort(this.#host, envelope.to, owner, post)
+    if (typeof port === 'string') return void this.#router.handleUndeliverable(envelope, 'unreachable', port)
     this.start(envelope.to, port, undefined, owner)
-    life = this.#members.get(envelope.to)?.cell.life ?? 0
+    incarnation = this.#actors.get(envelope.to)?.cell.incarnation ?? 0
     this.deliver(envelope)
   }
 
-  #save(member: Member, { bytes, segment }: Effect & { kind: 'save' }, rest: Effect[]): boolean {
-    const { address, life } = member.cell
+  #save(entry: ActorEntry, { bytes, segment }: Effect & { kind: 'save' }, remainingEffects: Effect[]): boolean {
+    const { address, incarnation } = entry.cell
     try {
-      if (this.#shell.save(address, life, bytes, segment)) return true
-      member.blocked = rest
+      if (this.#host.save(address, incarnation, bytes, segment)) return true
+      entry.blockedEffects = remainingEffects
     } catch (error) {
-      member.blocked = rest
-      this.#end(member, `save failed: ${error instanceof Error ? error.message : String(error)}`)
+      entry.blockedEffects = remainingEffects
+      this.#terminate(entry, `save failed: ${error instanceof Error ? error.message : String(error)}`)
     }
     return false
   }
 
-  #spawn(member: Member, spawn: SpawnEffect): void {
-    const { address } = member.cell
-    const again = member.children.has(spawn.address)
-    member.children.add(spawn.address)
-    if (again) {
+  #spawn(entry: ActorEntry, spawn: SpawnEffect): void {
+    const { address } = entry.cell
+    const isAlreadyChild = entry.children.has(spawn.address)
+    entry.children.add(spawn.address)
+    if (isAlreadyChild) {
       this.deliver(downNotice(spawn.address, address, 'runs already'))
-      member.children.add(spawn.address) // Delivering the notification removed the child, but the running actor is still a child.
+      entry.children.add(spawn.address) // Delivering the notification removed the child, but the running actor is still a child.
       return
     }
-    if (spawn.thread !== undefined) return this.#shell.spawn(address, spawn, spawn.thread)
-    if (this.#members.has(spawn.address)) return void this.deliver(downNotice(spawn.address, address, 'runs already'))
+    if (spawn.thread !== undefined) return this.#host.spawn(address, spawn, spawn.thread)
+    if (this.#actors.has(spawn.address)) return void this.deliver(downNotice(spawn.address, address, 'runs already'))
     this.start(spawn.address, spawn.actor, spawn.args, address)
   }
 
-  #monitor(member: Member, envelope: Envelope): void {
-    if (envelope.kind === 'monitor') member.monitors.add(envelope.to)
-    else member.monitors.delete(envelope.to)
-    this.#post.route(envelope)
+  #monitor(entry: ActorEntry, envelope: Envelope): void {
+    if (envelope.kind === 'monitor') entry.monitoring.add(envelope.to)
+    else entry.monitoring.delete(envelope.to)
+    this.#router.route(envelope)
   }
 
   // Actor exits -------------------------------------------------------------------------------------
 
-  #failed(member: Member, error: unknown): void {
+  #handleCrash(entry: ActorEntry, error: unknown): void {
     this.counters.failures++
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error)
-    this.#shell.log(member.cell.address, 'failed', { detail })
-    this.#end(member, `failed: ${error instanceof Error ? error.message : String(error)}`)
+    this.#host.log(entry.cell.address, 'failed', { detail })
+    this.#terminate(entry, `failed: ${error instanceof Error ? error.message : String(error)}`)
   }
 
-  #stopped(member: Member, reason: string): void {
+  #handleStop(entry: ActorEntry, reason: string): void {
     try {
-      member.cell.stop(reason)
+      entry.cell.stop(reason)
     } catch (error) {
-      return this.#failed(member, error)
+      return this.#handleCrash(entry, error)
     }
-    member.cell.effects.push({ kind: 'exit', reason })
-    this.#after(member, false)
+    entry.cell.effects.push({ kind: 'exit', reason })
+    this.#finishTurn(entry, false)
   }
 
   // Stops a port synchronously and runs its `stopping` hook, so that its resources are released before the owner restarts.
   #closePort(address: string, reason: string): void {
-    const port = this.#members.get(address)
+    const port = this.#actors.get(address)
     if (port === undefined) return
     try {
       port.cell.stop(reason)
-      this.#after(port, false)
+      this.#finishTurn(port, false)
     } catch (error) {
-      this.#shell.log(address, 'failed', { detail: String(error) })
+      this.#host.log(address, 'failed', { detail: String(error) })
     }
-    this.#end(port, reason)
+    this.#terminate(port, reason)
   }
 
-  #end(member: Member, reason: string): void {
-    if (member.gone) return
-    member.over = reason
-    const { cell } = member
-    this.#members.delete(cell.address)
-    this.#alarms.remove(member)
-    for (const child of member.children) if (isPort(child)) this.#closePort(child, reason)
-    for (const envelope of farewell(member, reason)) this.#post.route(envelope)
-    if (member.parent !== undefined && !member.watchers.has(member.parent)) this.#tellParent(member, member.parent, reason)
-    this.#shell.ended(cell.address, cell.life, reason)
+  #terminate(entry: ActorEntry, reason: string): void {
+    if (entry.hasExited) return
+    entry.exitReason = reason
+    const { cell } = entry
+    this.#actors.delete(cell.address)
+    this.#wakeups.remove(entry)
+    for (const child of entry.children) if (isPort(child)) this.#closePort(child, reason)
+    for (const envelope of exitNotifications(entry, reason)) this.#router.route(envelope)
+    if (entry.parent !== undefined && !entry.monitoredBy.has(entry.parent)) this.#notifyParent(entry, entry.parent, reason)
+    this.#host.onActorExited(cell.address, cell.incarnation, reason)
   }
 
-  #tellParent({ cell, parentLife: life }: Member, parent: string, reason: string): void {
+  #notifyParent({ cell, parentIncarnation: incarnation }: ActorEntry, parent: string, reason: string): void {
     // If a port exits along with its owner, send no notification, because the owner's next incarnation must not receive it.
-    if (isPort(cell.address) && !this.#members.has(parent)) return
-    this.#post.route({ ...downNotice(cell.address, parent, reason), life })
+    if (isPort(cell.address) && !this.#actors.has(parent)) return
+    this.#router.route({ ...downNotice(cell.address, parent, reason), life: incarnation })
   }
 }

@@ -4,65 +4,66 @@
 //
 // The actor's own state is not covered. A guarded actor must keep that consistent itself.
 
-import type { Served, Service } from './served.js'
+import type { IncomingRequest, IncomingRequests } from './served.js'
 import type { SinkState } from './stream.js'
-import type { Run, Wait, Waits } from './waits.js'
+import type { FlowRun, Wait, Waits } from './waits.js'
 
-export class Draft {
+export class TurnUndoLog {
   /** Whether there are changes to commit or roll back. Most turns make none. */
   dirty = false
   #sinks: SinkState[] = []
-  #begun: Run[] = []
-  #taken: Service[] = []
-  #timers: { readonly name: string; readonly before: Wait | undefined }[] = []
+  #startedFlows: FlowRun[] = []
+  #closedRequests: IncomingRequest[] = []
+  #timers: { readonly name: string; readonly previous: Wait | undefined }[] = []
 
-  touched(sink: SinkState): void {
+  recordSinkChange(sink: SinkState): void {
     this.dirty = true
     if (this.#sinks.length === 0)
       this.#sinks = [sink] // These lists usually hold one element, so allocate room for just one.
     else this.#sinks.push(sink)
   }
 
-  begun(run: Run): void {
+  recordFlowStart(run: FlowRun): void {
     this.dirty = true
-    this.#begun.push(run)
+    this.#startedFlows.push(run)
   }
 
-  taken(service: Service): void {
+  recordClosedRequest(pending: IncomingRequest): void {
     this.dirty = true
-    if (this.#taken.length === 0) this.#taken = [service]
-    else this.#taken.push(service)
+    if (this.#closedRequests.length === 0) this.#closedRequests = [pending]
+    else this.#closedRequests.push(pending)
   }
 
-  timer(name: string, before: Wait | undefined): void {
+  recordTimerChange(name: string, previous: Wait | undefined): void {
     this.dirty = true
-    const timer = { name, before }
+    const timer = { name, previous }
     if (this.#timers.length === 0) this.#timers = [timer]
     else this.#timers.push(timer)
   }
 
-  keep(): void {
-    for (const sink of this.#sinks) sink.keep()
+  commit(): void {
+    for (const sink of this.#sinks) sink.commit()
     this.#clear()
   }
 
   /** Undoes the turn's changes. The callback must cancel a flow and run its `finally` blocks. */
-  discard(served: Served, waits: Waits, end: (run: Run) => void): void {
-    for (const run of this.#begun) end(run) // Cancel flows first, because their `finally` blocks may make more changes to undo.
-    for (const sink of this.#sinks) sink.discard()
-    for (const service of this.#taken) {
-      served.put(service)
-      if (service.deadline !== undefined) waits.rearm(service.deadline)
+  rollback(requests: IncomingRequests, waits: Waits, cancelFlow: (run: FlowRun) => void): void {
+    // Cancel flows first, because their `finally` blocks may make more changes to undo.
+    for (const run of this.#startedFlows) cancelFlow(run)
+    for (const sink of this.#sinks) sink.rollback()
+    for (const pending of this.#closedRequests) {
+      requests.put(pending)
+      if (pending.deadline !== undefined) waits.rearm(pending.deadline)
     }
-    for (const { name, before } of this.#timers.reverse()) waits.restoreTimer(name, before)
+    for (const { name, previous } of this.#timers.reverse()) waits.restoreTimer(name, previous)
     this.#clear()
   }
 
   #clear(): void {
     this.dirty = false
     if (this.#sinks.length > 0) this.#sinks = []
-    if (this.#begun.length > 0) this.#begun = []
-    if (this.#taken.length > 0) this.#taken = []
+    if (this.#startedFlows.length > 0) this.#startedFlows = []
+    if (this.#closedRequests.length > 0) this.#closedRequests = []
     if (this.#timers.length > 0) this.#timers = []
   }
 }

@@ -2,7 +2,7 @@
 //
 // All envelopes have the same fields, so the code that encodes and dispatches them sees only one V8 hidden class.
 
-import type { Delay, Details, Failure } from './contract.js'
+import type { ActorDetails, Delay, Failure } from './contract.js'
 
 /**
  * - `tell`, `ask`, `open`: user messages. `life` and `id` say where to send the response.
@@ -11,7 +11,7 @@ import type { Delay, Details, Failure } from './contract.js'
  * - `opened`, `items`, `end`: a stream's acceptance, items and end. `credit`: the consumer has taken items.
  * - `stop`, `monitor`, `demonitor`, `down`: supervision. `lost` stays within a thread and says that `from` died with its thread.
  */
-export type Kind =
+export type EnvelopeKind =
   | 'tell'
   | 'ask'
   | 'open'
@@ -29,7 +29,7 @@ export type Kind =
   | 'lost'
 
 export interface Envelope {
-  readonly kind: Kind
+  readonly kind: EnvelopeKind
   readonly from: string
   readonly to: string
   /**
@@ -69,10 +69,10 @@ export type Effect =
   | SpawnEffect
   | { readonly kind: 'save'; readonly bytes: Uint8Array; readonly segment: number } // Segment 0 means the latest segment.
   | { readonly kind: 'exit'; readonly reason: string }
-  | { readonly kind: 'show'; readonly facts: Facts }
+  | { readonly kind: 'show'; readonly facts: ActorFacts }
   | { readonly kind: 'log'; readonly event: string; readonly fields: Readonly<Record<string, unknown>> }
 
-export type Facts = Readonly<Record<string, string | number | boolean>>
+export type ActorFacts = Readonly<Record<string, string | number | boolean>>
 
 /** An actor with its types erased, as a dispatcher holds it. */
 export interface AnyActor {
@@ -84,7 +84,7 @@ export interface AnyActor {
   readonly sink?: (ctx: any, state: any, sink: any, event: 'credit' | 'closed') => void
   readonly settled?: (ctx: any, state: any) => void
   readonly delays?: (ctx: any, state: any) => readonly Delay[]
-  readonly details?: (state: any) => Details
+  readonly details?: (state: any) => ActorDetails
   readonly stopping?: (ctx: any, state: any, reason: string) => void
   readonly guarded?: true
   readonly mailboxMax?: number

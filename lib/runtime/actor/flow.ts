@@ -1,13 +1,18 @@
 // Provides the operations that a flow can wait for with `yield*`, and functions for failing a request. Waiting ends the current turn.
 
-import type { Answer, AskName, Body, Clock, Failure, Flow, Item, Outcome, Ref, Sink, Source, StreamName } from './contract.js'
-import { Refusal } from './contract.js'
+import type { AskName, Clock, Failure, Flow, MessageBody, Outcome, Ref, Reply, Sink, Source, StreamItem, StreamName } from './contract.js'
+import { Rejection } from './contract.js'
 
 /** The default number of items by which a producer may be ahead of its consumer. */
-export const streamWindow = 256
+export const streamWindowDefault = 256
 
 /** Sends a request and waits up to `timeoutMs` of real time for the reply. */
-export function* ask<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: Body<Q, K>): Flow<Outcome<Answer<Q, K>>> {
+export function* ask<Q, K extends AskName<Q>>(
+  to: Ref<Q>,
+  timeoutMs: number,
+  type: K,
+  ...body: MessageBody<Q, K>
+): Flow<Outcome<Reply<Q, K>>> {
   return yield { step: 'ask', to, type, body: body[0], timeoutMs }
 }
 
@@ -16,9 +21,9 @@ export function* open<Q, K extends StreamName<Q>>(
   to: Ref<Q>,
   timeoutMs: number,
   type: K,
-  body: Body<Q, K>[0],
-  window: number = streamWindow
-): Flow<Outcome<Source<Item<Q, K>>>> {
+  body: MessageBody<Q, K>[0],
+  window: number = streamWindowDefault
+): Flow<Outcome<Source<StreamItem<Q, K>>>> {
   return yield { step: 'open', to, type, body, timeoutMs, window }
 }
 
@@ -32,23 +37,23 @@ export function* delay(delayMs: number): Flow<void> {
 }
 
 /** Waits until the consumer can accept more items. Returns false if the stream is closed. */
-export function* credit(sink: Sink<any>): Flow<boolean> {
+export function* waitForCredit(sink: Sink<any>): Flow<boolean> {
   if (!sink.open) return false
   if (sink.credit > 0) return true
   return yield { step: 'credit', sink }
 }
 
 /** Rejects a request. The caller receives a definite failure with this code, which means that the request had no effect. */
-export const refuse = (code: string, detail: string): Refusal => new Refusal(code, detail)
+export const reject = (code: string, detail: string): Rejection => new Rejection(code, detail)
 
 /** Fails a request that may have taken effect or may still do so. */
-export const doubt = (code: string, detail: string): Refusal => new Refusal(code, detail, false)
+export const failIndefinitely = (code: string, detail: string): Rejection => new Rejection(code, detail, false)
 
 /** Fails a request with the failure of a downstream request, preserving whether it is definite. */
-export const passOn = ({ code, detail, definite }: Failure): Refusal => new Refusal(code, detail, definite)
+export const propagateFailure = ({ code, detail, definite }: Failure): Rejection => new Rejection(code, detail, definite)
 
 // A dummy constructor with the prototype that all generators inherit from, so that `instanceof` can detect a flow.
-const Generated = function Generated() {} as unknown as new () => Flow<unknown>
-Object.defineProperty(Generated, 'prototype', { value: Object.getPrototypeOf(Object.getPrototypeOf(function* () {}).prototype) })
+const GeneratorBase = function GeneratorBase() {} as unknown as new () => Flow<unknown>
+Object.defineProperty(GeneratorBase, 'prototype', { value: Object.getPrototypeOf(Object.getPrototypeOf(function* () {}).prototype) })
 /** Returns whether a handler's result is a flow rather than a reply. */
-export const isFlow = (value: unknown): value is Flow<unknown> => value instanceof Generated
+export const isFlow = (value: unknown): value is Flow<unknown> => value instanceof GeneratorBase

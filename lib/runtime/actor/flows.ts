@@ -2,37 +2,43 @@
 //
 // This code is unaware of turns. The cell commits or rolls back the changes that a step makes.
 
-import type { Asks } from './asks.js'
-import type { Step } from './contract.js'
+import type { OutgoingRequests } from './asks.js'
+import type { FlowStep } from './contract.js'
 import type { Envelope } from './envelope.js'
-import type { Inflows } from './inflows.js'
-import type { Outlets } from './outlets.js'
+import type { IncomingStreams } from './inflows.js'
+import type { OutgoingStreams } from './outlets.js'
 import type { SinkState } from './stream.js'
-import type { Run, Waits } from './waits.js'
+import type { FlowRun, Waits } from './waits.js'
 
 export interface FlowOwner {
   /** The message that the current turn is handling. */
   request: Envelope | undefined
   /** Called when a flow has returned. */
-  finished(run: Run, value: unknown): void
+  onFlowFinished(run: FlowRun, value: unknown): void
 }
 
-export class Flows {
+export class FlowRunner {
   readonly #owner: FlowOwner
   readonly #waits: Waits
-  readonly #asks: Asks
-  readonly #inflows: Inflows
-  readonly #outlets: Outlets
+  readonly #outgoingRequests: OutgoingRequests
+  readonly #incomingStreams: IncomingStreams
+  readonly #outgoingStreams: OutgoingStreams
 
-  constructor(owner: FlowOwner, waits: Waits, asks: Asks, inflows: Inflows, outlets: Outlets) {
+  constructor(
+    owner: FlowOwner,
+    waits: Waits,
+    outgoingRequests: OutgoingRequests,
+    incomingStreams: IncomingStreams,
+    outgoingStreams: OutgoingStreams
+  ) {
     this.#owner = owner
     this.#waits = waits
-    this.#asks = asks
-    this.#inflows = inflows
-    this.#outlets = outlets
+    this.#outgoingRequests = outgoingRequests
+    this.#incomingStreams = incomingStreams
+    this.#outgoingStreams = outgoingStreams
   }
 
-  advance(run: Run, input: unknown): void {
+  advance(run: FlowRun, input: unknown): void {
     if (run.done) return
     this.#owner.request = run.request
     run.wait = undefined
@@ -40,44 +46,44 @@ export class Flows {
       const { done, value } = run.flow.next(next)
       if (done) {
         run.done = true
-        return this.#owner.finished(run, value)
+        return this.#owner.onFlowFinished(run, value)
       }
-      const ready = this.#suspend(run, value as Step)
+      const ready = this.#suspend(run, value as FlowStep)
       if (ready === undefined) return
       next = ready
     }
   }
 
   /** Cancels the operation that a flow is waiting for, then stops the flow and runs its `finally` blocks. */
-  cancel(run: Run): void {
+  cancel(run: FlowRun): void {
     if (run.done) return
     run.done = true
     const wait = run.wait
     if (wait !== undefined) {
       this.#waits.disarm(wait)
-      if (wait.kind === 'ask' || wait.kind === 'open') this.#asks.giveUp(wait)
-      else if (wait.kind === 'next') this.#inflows.unread(wait.id)
-      else if (wait.kind === 'credit') this.#outlets.unwait(wait)
+      if (wait.kind === 'ask' || wait.kind === 'open') this.#outgoingRequests.cancel(wait)
+      else if (wait.kind === 'next') this.#incomingStreams.cancelRead(wait.id)
+      else if (wait.kind === 'credit') this.#outgoingStreams.cancelWait(wait)
     }
     run.flow.return(undefined)
   }
 
   /** Returns the result of a step if it is already available. Otherwise suspends the flow and returns undefined. */
-  #suspend(run: Run, step: Step): unknown {
+  #suspend(run: FlowRun, step: FlowStep): unknown {
     switch (step.step) {
       case 'ask':
-        return void this.#asks.send(run, step, 0, step.body)
+        return void this.#outgoingRequests.send(run, step, 0, step.body)
       case 'open':
-        return void this.#asks.send(run, step, step.window, [step.window, step.body])
+        return void this.#outgoingRequests.send(run, step, step.window, [step.window, step.body])
       case 'sleep':
         run.wait = this.#waits.arm(step.isDelay === true ? 'delay' : 'sleep', step.clock, step.delayMs, run)
         return undefined
       case 'next':
-        return this.#inflows.suspend(run, step.stream, step.timeoutMs)
+        return this.#incomingStreams.suspend(run, step.stream, step.timeoutMs)
       case 'credit': {
         const sink = step.sink as SinkState
         if (!sink.open) return false
-        return void this.#outlets.suspend(run, sink)
+        return void this.#outgoingStreams.suspend(run, sink)
       }
     }
   }

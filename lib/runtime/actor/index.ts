@@ -1,63 +1,71 @@
 // The core of the actor runtime, which both hosts share. It defines what an actor is, and contains the cell, the
 // dispatcher and streams. No other code calls an actor's handlers.
 
-export { type Activity, type BriefWait, moving } from './activity.js'
+export { type Activity, type BriefWait, busyActivity } from './activity.js'
 export { Cell } from './cell.js'
 export {
   type Actor,
-  type Answer,
+  type ActorDetails,
   type AskName,
-  type Batch,
-  type Body,
   type Clock,
   type Context,
+  type DeferredReply,
   type Delay,
-  type Details,
   type Failure,
   type Flow,
-  type Later,
+  type FlowHandle,
+  type FlowStep,
+  type HandlerContext,
+  type HandlerReturn,
+  type MessageBody,
   type Outcome,
   type PortKind,
   type Ref,
-  Refusal,
-  type Returned,
-  type Running,
+  Rejection,
+  type Reply,
   type Sink,
   type Source,
-  type Step,
   type Stream,
-  type Turn
+  type StreamBatch
 } from './contract.js'
 export { Dispatcher } from './dispatcher.js'
 export {
+  type ActorFacts,
   type AnyActor,
   downNotice,
   type Effect,
   type Envelope,
-  type Facts,
+  type EnvelopeKind,
   failureFor,
   isPort,
-  type Kind,
   machineOf,
   ownerOf,
   type SpawnEffect
 } from './envelope.js'
-export { ask, credit, delay, doubt, isFlow, open, passOn, refuse, sleep } from './flow.js'
-export { type JoinProtocol, Joins } from './joins.js'
-export { detectionMs, drawArrivals, drawDelayMs, isRejecting, isSupervision, type LinkCondition, reorderedTimes } from './link-condition.js'
+export { ask, delay, failIndefinitely, isFlow, open, propagateFailure, reject, sleep, waitForCredit } from './flow.js'
+export { type JoinProtocol, ParallelFlows } from './joins.js'
+export {
+  failureDetectionMs,
+  isRejecting,
+  isSupervision,
+  type LinkCondition,
+  randomDeliveries,
+  randomLinkDelayMs,
+  reorderDelayFactor
+} from './link-condition.js'
 export { type ClockCondition, type ClockSettings, clockSettingsOf } from './machine-clock.js'
-export { attempt, portOf } from './port.js'
-export type { ActorMetrics, Counters, Occasion, PortFactory, Shell, Tracer } from './shell.js'
-export { afterDeath, type Deaths, noDeaths, type RestartPolicy, restartPolicyDefault } from './supervision.js'
+export { definePort, rejectOnThrow } from './port.js'
+export type { ActorMetrics, DispatcherCounters, DispatcherHost, PortFactory, Tracer, TurnTrigger } from './shell.js'
+export { type CrashHistory, decideRestart, emptyCrashHistory, type RestartPolicy, restartPolicyDefault } from './supervision.js'
 export { addConditions, allOthers, conditionBetween, type LinkEnd, outside, type TrafficRule, worstCondition } from './traffic-rules.js'
 export {
+  corruptByte,
   type DiskCondition,
-  decayed,
-  type FilePart,
-  filePartBytesMax,
+  type FileChunk,
+  fileChunkBytesMax,
   isFileName,
-  type Mark,
-  type Segment,
-  sectorBytes,
-  someMark
+  type JournalMark,
+  type JournalSegment,
+  nonEmptyJournalMark,
+  sectorBytes
 } from './volume.js'

@@ -3,7 +3,7 @@
 //
 // The actor must forward its `join` message to the `join` method.
 
-import type { Flow, Later, Ref, Running } from './contract.js'
+import type { DeferredReply, Flow, FlowHandle, Ref } from './contract.js'
 import { ask } from './flow.js'
 
 export interface JoinProtocol {
@@ -11,41 +11,41 @@ export interface JoinProtocol {
 }
 
 interface Join {
-  left: number
-  waiting?: Later<void> | undefined
+  remaining: number
+  deferredReply?: DeferredReply<void> | undefined
 }
 
-interface Host {
+interface FlowHost {
   readonly self: string
-  run(flow: Flow<void>): Running
+  run(flow: Flow<void>): FlowHandle
 }
 
 const joinTimeoutMs = 600_000 // This is longer than any timeout that the flows use themselves.
 
-export class Joins {
-  readonly #host: Host
-  readonly #answer: (later: Later<void>) => void
+export class ParallelFlows {
+  readonly #host: FlowHost
+  readonly #replyToJoin: (deferred: DeferredReply<void>) => void
   readonly #joins = new Map<number, Join>()
-  #last = 0
+  #lastId = 0
 
-  constructor(host: Host, answer: (later: Later<void>) => void) {
+  constructor(host: FlowHost, reply: (deferred: DeferredReply<void>) => void) {
     this.#host = host
-    this.#answer = answer
+    this.#replyToJoin = reply
   }
 
   /** Returns the results in the order of `flows`. A flow that throws leaves no result, so each flow must record its own errors. */
   *all<R>(flows: readonly Flow<R>[]): Flow<R[]> {
     if (flows.length <= 1) return flows.length === 0 ? [] : [yield* flows[0] as Flow<R>]
-    const id = ++this.#last
-    const join: Join = { left: flows.length }
+    const id = ++this.#lastId
+    const join: Join = { remaining: flows.length }
     this.#joins.set(id, join)
     const results: R[] = new Array(flows.length)
-    const running = flows.map((flow, index) => this.#host.run(this.#part(join, flow, result => (results[index] = result))))
+    const handles = flows.map((flow, index) => this.#host.run(this.#runBranch(join, flow, result => (results[index] = result))))
     try {
-      if (join.left > 0) yield* ask(this.#host.self as unknown as Ref<JoinProtocol>, joinTimeoutMs, 'join', id)
+      if (join.remaining > 0) yield* ask(this.#host.self as unknown as Ref<JoinProtocol>, joinTimeoutMs, 'join', id)
     } finally {
       this.#joins.delete(id)
-      for (const one of running) if (!one.done) one.cancel()
+      for (const handle of handles) if (!handle.done) handle.cancel()
     }
     return results
   }
@@ -54,19 +54,19 @@ export class Joins {
    * Handles the actor's `join` message. It replies immediately if the flows have finished, and otherwise defers the
    * reply until they have.
    */
-  join(id: number, defer: () => Later<void>): Later<void> | undefined {
+  join(id: number, defer: () => DeferredReply<void>): DeferredReply<void> | undefined {
     const join = this.#joins.get(id)
-    if (join === undefined || join.left === 0) return undefined
-    join.waiting = defer()
-    return join.waiting
+    if (join === undefined || join.remaining === 0) return undefined
+    join.deferredReply = defer()
+    return join.deferredReply
   }
 
-  *#part<R>(join: Join, flow: Flow<R>, keep: (result: R) => void): Flow<void> {
+  *#runBranch<R>(join: Join, flow: Flow<R>, storeResult: (result: R) => void): Flow<void> {
     try {
-      keep(yield* flow)
+      storeResult(yield* flow)
     } finally {
-      join.left--
-      if (join.left === 0 && join.waiting !== undefined) this.#answer(join.waiting)
+      join.remaining--
+      if (join.remaining === 0 && join.deferredReply !== undefined) this.#replyToJoin(join.deferredReply)
     }
   }
 }

@@ -29,15 +29,15 @@ export const isRejecting = (...links: readonly [LinkCondition | undefined, LinkC
   links.every(link => link?.cut === true && link.silent !== true)
 
 /** The time after which an actor's death is reported even across a cut link, as a keepalive timeout would report it. */
-export const detectionMs = 15_000
+export const failureDetectionMs = 15_000
 /** A reordered message takes up to this multiple of its usual delay. */
-export const reorderedTimes = 8
+export const reorderDelayFactor = 8
 
 /** Returns whether an envelope is a supervision message. Such messages are never lost, even on a lossy network. */
 export const isSupervision = ({ kind }: Envelope): boolean =>
   kind === 'stop' || kind === 'monitor' || kind === 'demonitor' || kind === 'down'
 
-export interface Arrival {
+export interface LinkDelivery {
   readonly delayMs: number
   /** If false, the message may overtake other messages or be overtaken by them. */
   readonly isInOrder: boolean
@@ -46,14 +46,14 @@ export interface Arrival {
 /** The base delay for reordering. A real link has almost no delay, but a reordered message must be late enough to be overtaken. */
 const usualDelayMs = 1
 
-export const drawDelayMs = ({ delayMs = 0, jitterMs = 0 }: LinkCondition, random: Random): number => delayMs + jitterMs * random()
+export const randomLinkDelayMs = ({ delayMs = 0, jitterMs = 0 }: LinkCondition, random: Random): number => delayMs + jitterMs * random()
 
 /** Randomly decides whether a message or datagram on a real link is delivered never, once or twice, and with what delay. */
-export function drawArrivals(link: LinkCondition, random: Random): readonly Arrival[] {
+export function randomDeliveries(link: LinkCondition, random: Random): readonly LinkDelivery[] {
   const { cut, loss = 0, duplicate = 0, reorder = 0 } = link
   if (cut === true || random() < loss) return []
   const isInOrder = random() >= reorder
-  const delayMs = drawDelayMs(link, random)
-  const arrival = { delayMs: isInOrder ? delayMs : (delayMs + usualDelayMs) * reorderedTimes * random(), isInOrder }
-  return random() < duplicate ? [arrival, arrival] : [arrival]
+  const delayMs = randomLinkDelayMs(link, random)
+  const delivery = { delayMs: isInOrder ? delayMs : (delayMs + usualDelayMs) * reorderDelayFactor * random(), isInOrder }
+  return random() < duplicate ? [delivery, delivery] : [delivery]
 }

@@ -10,7 +10,7 @@
 import { getOwn } from '../std/index.js'
 import type { Cell } from './cell.js'
 import { machineOf } from './envelope.js'
-import type { Alarms, Member } from './member.js'
+import type { ActorEntry, WakeupQueue } from './member.js'
 import type { Clocks } from './waits.js'
 
 export interface ClockCondition {
@@ -46,23 +46,23 @@ export function clockSettingsOf(clocks: Readonly<Record<string, ClockCondition>>
   return Object.fromEntries(Object.entries(clocks).map(([machine, clock]) => [machine, settingOf(clock, getOwn(before, machine))]))
 }
 
-const right: ClockSetting = { sinceMs: 0 }
+const healthySetting: ClockSetting = { sinceMs: 0 }
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
 
 class MachineClock implements Clocks {
   rate = 1
   readonly #host: Clocks
-  #setting = right
+  #setting = healthySetting
   #aheadMs = 0 // The wall clock's offset, excluding drift since it was last set.
-  #changedMs = 0 // The host's real time when the setting last changed.
-  #shownMs = 0 // The machine's real time when the setting last changed.
+  #changedAtMs = 0 // The host's real time when the setting last changed.
+  #readingAtChangeMs = 0 // The machine's real time when the setting last changed.
 
   constructor(host: Clocks) {
     this.#host = host
   }
 
   nowMs(): number {
-    return this.#shownMs + (this.#host.nowMs() - this.#changedMs) * this.rate
+    return this.#readingAtChangeMs + (this.#host.nowMs() - this.#changedAtMs) * this.rate
   }
 
   clusterMs(): number {
@@ -73,31 +73,31 @@ class MachineClock implements Clocks {
   /** Applies a setting and returns how far the clocks jumped forward. */
   set(setting: ClockSetting): number {
     const { skewMs = 0, rate = 1, jumps = {}, gainedMs = 0 } = setting
-    const known = this.#setting.jumps ?? {}
-    const leapMs = sum(Object.entries(jumps).map(([id, byMs]) => (Object.hasOwn(known, id) ? 0 : byMs)))
+    const appliedJumps = this.#setting.jumps ?? {}
+    const jumpMs = sum(Object.entries(jumps).map(([id, byMs]) => (Object.hasOwn(appliedJumps, id) ? 0 : byMs)))
     const hostMs = this.#host.nowMs()
-    this.#shownMs += (hostMs - this.#changedMs) * this.rate + leapMs
-    this.#changedMs = hostMs
+    this.#readingAtChangeMs += (hostMs - this.#changedAtMs) * this.rate + jumpMs
+    this.#changedAtMs = hostMs
     this.#aheadMs = skewMs + gainedMs + sum(Object.values(jumps))
     this.#setting = setting
     this.rate = rate
-    return leapMs
+    return jumpMs
   }
 }
 
 /** The clocks of the machines whose actors one dispatcher runs. */
 export class MachineClocks {
   readonly #host: Clocks
-  readonly #members: ReadonlyMap<string, Member>
-  readonly #alarms: Alarms
+  readonly #actors: ReadonlyMap<string, ActorEntry>
+  readonly #wakeups: WakeupQueue
   /** A machine stays in this map after its fault is healed, because its real clock must keep the time that it has gained. */
   readonly #clocks = new Map<string, MachineClock>()
-  #agree = true
+  #clocksAgree = true
 
-  constructor(host: Clocks, members: ReadonlyMap<string, Member>, alarms: Alarms) {
+  constructor(host: Clocks, actors: ReadonlyMap<string, ActorEntry>, wakeups: WakeupQueue) {
     this.#host = host
-    this.#members = members
-    this.#alarms = alarms
+    this.#actors = actors
+    this.#wakeups = wakeups
   }
 
   /** Returns the clocks that the actors of a machine read. */
@@ -106,9 +106,9 @@ export class MachineClocks {
   }
 
   /** Gives a cell the clocks of its machine. Call this before the cell's first turn. */
-  adopt(cell: Cell): Cell {
+  attach(cell: Cell): Cell {
     if (this.#clocks.size === 0) return cell
-    cell.clocksAgree = this.#agree
+    cell.clocksAgree = this.#clocksAgree
     const clock = this.#clocks.get(machineOf(cell.address))
     if (clock !== undefined) cell.setClocks(clock, clock.rate, 0)
     return cell
@@ -119,24 +119,24 @@ export class MachineClocks {
    * reads the new time.
    */
   setBack(byMs: number): void {
-    for (const member of this.#members.values()) {
-      member.cell.waits.setBack(byMs)
-      this.#alarms.update(member)
+    for (const entry of this.#actors.values()) {
+      entry.cell.waits.setBack(byMs)
+      this.#wakeups.update(entry)
     }
   }
 
   /** Applies new settings. Call this between turns. The host must then check again when the next timers are due. */
   set(settings: ClockSettings): void {
-    this.#agree = Object.keys(settings).length === 0
+    this.#clocksAgree = Object.keys(settings).length === 0
     for (const machine of Object.keys(settings)) if (!this.#clocks.has(machine)) this.#clocks.set(machine, new MachineClock(this.#host))
-    const leapsMs = new Map([...this.#clocks].map(([machine, clock]) => [clock, clock.set(getOwn(settings, machine) ?? right)]))
-    for (const member of this.#members.values()) {
-      const { cell } = member
-      cell.clocksAgree = this.#agree
+    const jumpsMs = new Map([...this.#clocks].map(([machine, clock]) => [clock, clock.set(getOwn(settings, machine) ?? healthySetting)]))
+    for (const entry of this.#actors.values()) {
+      const { cell } = entry
+      cell.clocksAgree = this.#clocksAgree
       const clock = this.#clocks.get(machineOf(cell.address))
       if (clock === undefined) continue
-      cell.setClocks(clock, clock.rate, leapsMs.get(clock) ?? 0)
-      this.#alarms.update(member)
+      cell.setClocks(clock, clock.rate, jumpsMs.get(clock) ?? 0)
+      this.#wakeups.update(entry)
     }
   }
 }

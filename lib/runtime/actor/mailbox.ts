@@ -7,7 +7,7 @@ import type { Envelope } from './envelope.js'
 
 export const mailboxMaxDefault = 4096
 const waitedMsMin = 1 // A shorter wait is not subtracted from a request's timeout, because that requires copying the envelope.
-const keptMax = 1024 // The most array slots that an empty mailbox keeps allocated.
+const retainedSlotsMax = 1024 // The most array slots that an empty mailbox keeps allocated.
 
 export class Mailbox {
   #items: (Envelope | undefined)[] = []
@@ -39,8 +39,8 @@ export class Mailbox {
     this.#urgent.push(envelope)
   }
 
-  /** Removes and returns the next envelope to handle. Requests that have timed out by `nowMs` are skipped and passed to `expired`. */
-  shift(nowMs: number, expired: (envelope: Envelope) => void): Envelope | undefined {
+  /** Removes and returns the next envelope to handle. Requests that have timed out by `nowMs` are skipped and passed to `onExpired`. */
+  shift(nowMs: number, onExpired: (envelope: Envelope) => void): Envelope | undefined {
     if (this.#urgent.length > 0) return this.#urgent.shift()
     while (this.#head < this.#tail) {
       const arrivedMs = this.#arrivedMs[this.#head] as number
@@ -49,32 +49,32 @@ export class Mailbox {
       const waitedMs = nowMs - arrivedMs
       if (waitedMs < waitedMsMin) return envelope
       if (waitedMs < envelope.count) return { ...envelope, count: envelope.count - waitedMs }
-      expired(envelope)
+      onExpired(envelope)
     }
     return undefined
   }
 
   /** Empties the mailbox and returns the unhandled envelopes. */
   drain(): Envelope[] {
-    const rest = [...this.#urgent, ...(this.#items.slice(this.#head, this.#tail) as Envelope[])]
+    const unhandled = [...this.#urgent, ...(this.#items.slice(this.#head, this.#tail) as Envelope[])]
     this.#items = []
     this.#arrivedMs = []
     this.#head = this.#tail = 0
     this.#urgent = []
-    return rest
+    return unhandled
   }
 
   #take(): Envelope {
     const envelope = this.#items[this.#head] as Envelope
     this.#items[this.#head++] = undefined // The slot stays allocated for reuse.
     if (this.#head === this.#tail) this.#rewind()
-    else if (this.#head >= keptMax && this.#head * 2 > this.#tail) this.#compact()
+    else if (this.#head >= retainedSlotsMax && this.#head * 2 > this.#tail) this.#compact()
     return envelope
   }
 
   #rewind(): void {
     this.#head = this.#tail = 0
-    if (this.#items.length <= keptMax) return
+    if (this.#items.length <= retainedSlotsMax) return
     this.#items = []
     this.#arrivedMs = []
   }

@@ -1,18 +1,18 @@
 // Shared functions for implementing ports, the actors through which other actors do I/O.
 
-import type { Actor, Protocol, Refusal } from './contract.js'
+import type { Actor, Protocol, Rejection } from './contract.js'
 import type { AnyActor } from './envelope.js'
-import { refuse } from './flow.js'
+import { reject } from './flow.js'
 
 /** Defines a port whose handlers keep their state in a closure. The port is guarded, so an exception fails only the current request. */
-export const portOf = <P extends Protocol<P>>(port: Omit<Actor<P, undefined, undefined>, 'init' | 'guarded'>): AnyActor =>
+export const definePort = <P extends Protocol<P>>(port: Omit<Actor<P, undefined, undefined>, 'init' | 'guarded'>): AnyActor =>
   ({ ...port, guarded: true, init: () => undefined }) as unknown as AnyActor
 
 /** Returns the result of `body`, or a rejection with the given code if it throws. */
-export function attempt<V>(code: string, body: () => V): V | Refusal {
+export function rejectOnThrow<V>(code: string, body: () => V): V | Rejection {
   try {
     return body()
   } catch (error) {
-    return refuse(code, (error as Error).message)
+    return reject(code, (error as Error).message)
   }
 }

@@ -5,19 +5,19 @@
 
 import type { Envelope } from './envelope.js'
 import type { SinkState } from './stream.js'
-import type { Run, Wait } from './waits.js'
+import type { FlowRun, Wait } from './waits.js'
 
-export interface Service {
+export interface IncomingRequest {
   readonly request: Envelope
-  run: Run | undefined
+  run: FlowRun | undefined
   sink: SinkState | undefined
   deadline: Wait | undefined
   /** The next request with the same hash. */
-  next: Service | undefined
+  next: IncomingRequest | undefined
 }
 
 /** Identifies a request by the caller's address, the caller's incarnation number and the request ID. */
-export interface RequestName {
+export interface RequestKey {
   readonly from: string
   readonly life: number
   readonly id: number
@@ -28,69 +28,69 @@ export interface RequestName {
  * A hash table of open requests, with chaining for collisions. It uses a numeric hash because building a string key
  * would cost more than the rest of handling a request.
  */
-export class Served {
-  readonly #services = new Map<number, Service>()
+export class IncomingRequests {
+  readonly #byHash = new Map<number, IncomingRequest>()
   #size = 0
 
   get size(): number {
     return this.#size
   }
 
-  has(request: RequestName): boolean {
+  has(request: RequestKey): boolean {
     return this.get(request) !== undefined
   }
 
-  get(request: RequestName): Service | undefined {
+  get(request: RequestKey): IncomingRequest | undefined {
     if (this.#size === 0) return undefined
-    let service = this.#services.get(numberOf(request))
-    while (service !== undefined && !isOf(service, request)) service = service.next
-    return service
+    let pending = this.#byHash.get(hashOf(request))
+    while (pending !== undefined && !hasKey(pending, request)) pending = pending.next
+    return pending
   }
 
-  add(request: Envelope): Service {
-    const service: Service = { request, run: undefined, sink: undefined, deadline: undefined, next: undefined }
-    this.put(service)
-    return service
+  add(request: Envelope): IncomingRequest {
+    const pending: IncomingRequest = { request, run: undefined, sink: undefined, deadline: undefined, next: undefined }
+    this.put(pending)
+    return pending
   }
 
   /** Adds or replaces an entry. It is also used to restore an entry that `take` removed. */
-  put(service: Service): void {
-    this.take(service.request)
-    const number = numberOf(service.request)
-    service.next = this.#services.get(number)
-    this.#services.set(number, service)
+  put(pending: IncomingRequest): void {
+    this.take(pending.request)
+    const hash = hashOf(pending.request)
+    pending.next = this.#byHash.get(hash)
+    this.#byHash.set(hash, pending)
     this.#size++
   }
 
-  take(request: RequestName): Service | undefined {
+  take(request: RequestKey): IncomingRequest | undefined {
     if (this.#size === 0) return undefined
-    const number = numberOf(request)
-    let before: Service | undefined
-    let service = this.#services.get(number)
-    while (service !== undefined && !isOf(service, request)) {
-      before = service
-      service = service.next
+    const hash = hashOf(request)
+    let previous: IncomingRequest | undefined
+    let pending = this.#byHash.get(hash)
+    while (pending !== undefined && !hasKey(pending, request)) {
+      previous = pending
+      pending = pending.next
     }
-    if (service === undefined) return undefined
-    if (before !== undefined) before.next = service.next
-    else if (service.next !== undefined) this.#services.set(number, service.next)
-    else this.#services.delete(number)
-    service.next = undefined
+    if (pending === undefined) return undefined
+    if (previous !== undefined) previous.next = pending.next
+    else if (pending.next !== undefined) this.#byHash.set(hash, pending.next)
+    else this.#byHash.delete(hash)
+    pending.next = undefined
     this.#size--
-    return service
+    return pending
   }
 
   /** Returns all open requests, in no particular order. */
-  all(): Service[] {
-    const all: Service[] = []
-    for (const first of this.#services.values())
-      for (let service: Service | undefined = first; service !== undefined; service = service.next) all.push(service)
+  all(): IncomingRequest[] {
+    const all: IncomingRequest[] = []
+    for (const first of this.#byHash.values())
+      for (let pending: IncomingRequest | undefined = first; pending !== undefined; pending = pending.next) all.push(pending)
     return all
   }
 }
 
 /** Returns a 32-bit hash. Incarnation numbers and request IDs both count up, so the former are scrambled to avoid collisions. */
-const numberOf = ({ life, id }: RequestName): number => Math.imul(life, 0x9e3779b1) ^ id
+const hashOf = ({ life: incarnation, id }: RequestKey): number => Math.imul(incarnation, 0x9e3779b1) ^ id
 
-const isOf = ({ request }: Service, { from, life, id }: RequestName): boolean =>
-  request.id === id && request.life === life && request.from === from
+const hasKey = ({ request }: IncomingRequest, { from, life: incarnation, id }: RequestKey): boolean =>
+  request.id === id && request.life === incarnation && request.from === from

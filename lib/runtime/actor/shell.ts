@@ -1,11 +1,11 @@
 // Defines the interface between a dispatcher and its host: the services that the host provides, and the events that it is notified of.
 
 import type { Random } from '../std/index.js'
-import type { AnyActor, Envelope, Facts, SpawnEffect } from './envelope.js'
+import type { ActorFacts, AnyActor, Envelope, SpawnEffect } from './envelope.js'
 import type { Clocks } from './waits.js'
 
 /** The reason for a turn that does not handle a message. */
-export type Occasion = 'start' | 'timer' | 'settled'
+export type TurnTrigger = 'start' | 'timer' | 'settled'
 
 /**
  * Observes all messages that the actors of a thread send and handle. It is called for every message, so it must be fast
@@ -24,21 +24,21 @@ export interface Tracer {
    * Called at the start of a turn that handles no message. `cause` is the stamp of the message whose handler set the
    * timer or started the actor, or 0 if unknown.
    */
-  began(address: string, occasion: Occasion, cause: number): void
+  turnStarted(address: string, trigger: TurnTrigger, cause: number): void
   /** Called when a message could not be delivered. */
   lost(envelope: Envelope): void
 }
 
 /** The services that a host provides to the actors of a thread. */
-export interface Shell extends Clocks {
+export interface DispatcherHost extends Clocks {
   /** This is read again for each message, because tracing can be switched on and off. */
   readonly tracer?: Tracer | undefined
   /**
    * Returns whether an envelope must go through `send` although its receiver is in this thread. It is set while a link
    * between machines has a fault.
    */
-  readonly diverts?: ((envelope: Envelope) => boolean) | undefined
-  newLife(): number
+  readonly shouldDivert?: ((envelope: Envelope) => boolean) | undefined
+  nextIncarnation(): number
   random(address: string): Random
   /** Sends an envelope to another thread or to a port. Returns false if the link is full. */
   send(envelope: Envelope): boolean
@@ -47,18 +47,18 @@ export interface Shell extends Clocks {
    * true if the bytes are already durable, or false if the host will call `Dispatcher.saved` later. Throws if the save
    * fails.
    */
-  save(address: string, life: number, bytes: Uint8Array, segment: number): boolean
+  save(address: string, incarnation: number, bytes: Uint8Array, segment: number): boolean
   /** Starts an actor in another thread. The parent receives a `down` envelope when that actor exits. */
   spawn(parent: string, spawn: SpawnEffect, thread: string): void
   /** Called when an actor other than a port is started in this thread. */
-  started?(address: string, actor: string, parent: string | undefined): void
+  onActorStarted?(address: string, actor: string, parent: string | undefined): void
   /** Called when an incarnation has exited. Its ports are closed, and its children in other threads are stopped. */
-  ended(address: string, life: number, reason: string): void
+  onActorExited(address: string, incarnation: number, reason: string): void
   /** Called when an actor publishes new facts. */
-  shown?(address: string, facts: Facts): void
+  onFactsPublished?(address: string, facts: ActorFacts): void
   log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void
   /** Asks the host to drain the mailboxes soon, because a port has posted a message to itself from outside a turn. */
-  posted(): void
+  scheduleDrain(): void
   /** Called before each message is handled. A host can use it to count turns and to pause the thread. */
   beforeTurn(): void
   /** Returns the implementation of a kind of port. Each actor that uses the port gets its own instance. */
@@ -77,9 +77,9 @@ export type PortFactory = (owner: string, post: (type: string, body: unknown) =>
  * Creates the port for an address, or returns an error message. An error thrown by the factory must reach the owner
  * instead of crashing the dispatcher.
  */
-export function portAt(shell: Shell, address: string, owner: string, post: Parameters<PortFactory>[1]): AnyActor | string {
+export function createPort(host: DispatcherHost, address: string, owner: string, post: Parameters<PortFactory>[1]): AnyActor | string {
   try {
-    return shell.port(address.slice(owner.length + 1))?.(owner, post) ?? `no port ${address}`
+    return host.port(address.slice(owner.length + 1))?.(owner, post) ?? `no port ${address}`
   } catch (error) {
     return error instanceof Error ? error.message : String(error)
   }
@@ -93,10 +93,10 @@ export interface ActorMetrics {
   readonly turns: number
   readonly busyMs: number
   readonly paused: boolean
-  readonly facts: Facts
+  readonly facts: ActorFacts
 }
 
-export interface Counters {
+export interface DispatcherCounters {
   deadLetters: number
   refused: number
   expired: number

@@ -22,23 +22,23 @@ export const restartPolicyDefault: RestartPolicy = {
 }
 
 /** The recent deaths of one child. The times are on the real clock, oldest first. */
-export interface Deaths {
+export interface CrashHistory {
   readonly atMs: readonly number[]
   readonly streak: number // The number of deaths since the child last stayed up for `stableAfterMs`.
 }
 
-export const noDeaths: Deaths = { atMs: [], streak: 0 }
+export const emptyCrashHistory: CrashHistory = { atMs: [], streak: 0 }
 
-export type Verdict = { readonly action: 'restart'; readonly delayMs: number } | { readonly action: 'give up' }
+export type RestartDecision = { readonly action: 'restart'; readonly delayMs: number } | { readonly action: 'give up' }
 
 /** Decides whether to restart a child that ran from `upSinceMs` and died at `nowMs`. `jitter` is a random number in [0, 1). */
-export function afterDeath(
+export function decideRestart(
   policy: RestartPolicy,
-  deaths: Deaths,
+  deaths: CrashHistory,
   upSinceMs: number,
   nowMs: number,
   jitter: number
-): { deaths: Deaths; verdict: Verdict } {
+): { deaths: CrashHistory; verdict: RestartDecision } {
   const atMs = [...deaths.atMs.filter(death => nowMs - death < policy.withinMs), nowMs]
   const streak = nowMs - upSinceMs >= policy.stableAfterMs ? 1 : deaths.streak + 1
   if (atMs.length > policy.restartsMax) return { deaths: { atMs, streak }, verdict: { action: 'give up' } }

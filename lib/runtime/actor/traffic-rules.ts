@@ -36,10 +36,10 @@ export function conditionBetween(
 }
 
 /** Combines two faults on one link. Delays add up, and probabilities are treated as independent. */
-export const addConditions = (one: LinkCondition | undefined, other: LinkCondition): LinkCondition =>
+export const addConditions = (first: LinkCondition | undefined, second: LinkCondition): LinkCondition =>
   combine(
-    one ?? {},
-    other,
+    first ?? {},
+    second,
     (a, b) => Math.min(a + b, delayMsMax),
     (a, b) => a + b * (1 - a)
   )
@@ -48,15 +48,15 @@ export const addConditions = (one: LinkCondition | undefined, other: LinkConditi
  * Combines the conditions of two links by taking the worse value of each field, so that a fault that affects both is
  * not counted twice.
  */
-export const worstCondition = (one: LinkCondition, other: LinkCondition): LinkCondition => combine(one, other, Math.max, Math.max)
+export const worstCondition = (first: LinkCondition, second: LinkCondition): LinkCondition => combine(first, second, Math.max, Math.max)
 
-type Combine = (one: number, other: number) => number
+type Combine = (first: number, second: number) => number
 
-function combine(one: LinkCondition, other: LinkCondition, delays: Combine, shares: Combine): LinkCondition {
-  const sum = { ...one, ...other }
+function combine(first: LinkCondition, second: LinkCondition, combineDelays: Combine, combineFractions: Combine): LinkCondition {
+  const sum = { ...first, ...second }
   for (const field of ['delayMs', 'jitterMs', 'loss', 'duplicate', 'reorder'] as const) {
-    const [a, b] = [one[field], other[field]]
-    if (a !== undefined && b !== undefined) sum[field] = (field.endsWith('Ms') ? delays : shares)(a, b)
+    const [a, b] = [first[field], second[field]]
+    if (a !== undefined && b !== undefined) sum[field] = (field.endsWith('Ms') ? combineDelays : combineFractions)(a, b)
   }
   return sum
 }

@@ -1,21 +1,21 @@
 // A volume is the disk storage of one actor, on either host. It holds a segmented journal, which `ctx.save` appends to,
 // and a few files.
 
-export interface Segment {
+export interface JournalSegment {
   readonly sequence: number // Segments are numbered upwards from 1.
   readonly length: number // This includes the zero-filled preallocated space.
 }
 
 /** Where the journal ended when it was last known to be durable. */
-export interface Mark {
+export interface JournalMark {
   readonly sequence: number
   readonly length: number
 }
 
 /** The mark to use when the journal is known to hold data, but its length is unknown. */
-export const someMark: Mark = { sequence: 1, length: 1 }
+export const nonEmptyJournalMark: JournalMark = { sequence: 1, length: 1 }
 
-export interface FilePart {
+export interface FileChunk {
   readonly bytes: Uint8Array // This is shorter than requested only at the end of the file.
   readonly fileBytes: number // The size of the whole file.
 }
@@ -34,13 +34,13 @@ export interface DiskCondition {
  * Returns the corrupted value of a byte. It is never zero, which could look like the end of a torn write. Corrupting a
  * byte twice does not restore it.
  */
-export const decayed = (byte: number): number => (byte % 255) + 1
+export const corruptByte = (byte: number): number => (byte % 255) + 1
 
 /**
  * The most file data that one message carries. A 100 MB/s disk needs 40 ms for this, whereas a whole file could make
  * its owner unresponsive.
  */
-export const filePartBytesMax = 4 << 20
+export const fileChunkBytesMax = 4 << 20
 
 export const sectorBytes = 512 // The unit that a disk writes atomically. In a power cut, each sector is either kept or lost as a whole.
 

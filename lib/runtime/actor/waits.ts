@@ -4,7 +4,7 @@
 // O(log n).
 
 import { Heap, type HeapMember } from '../std/index.js'
-import { type Clock, type Delay, type Flow, ofClock } from './contract.js'
+import { type Clock, type Delay, type Flow, selectByClock } from './contract.js'
 import type { Envelope } from './envelope.js'
 
 export interface Clocks {
@@ -13,7 +13,7 @@ export interface Clocks {
 }
 
 /** The state of a running flow, including the request that it serves, if any, and its current wait. */
-export interface Run {
+export interface FlowRun {
   readonly flow: Flow<unknown>
   readonly request: Envelope | undefined
   wait: Wait | undefined
@@ -32,14 +32,14 @@ export interface Wait extends HeapMember {
   readonly to: string // The callee's address, for `ask` and `open`.
   readonly name: string // The timer's name, for `timer`.
   readonly window: number // For `open`, the number of items by which the producer may be ahead.
-  readonly run: Run | undefined
+  readonly run: FlowRun | undefined
   readonly request: Envelope | undefined // For `serve`, the incoming request whose caller times out at this deadline.
   readonly cause: number // The trace stamp of the message that led to this wait, or 0 if there is no known cause.
-  readonly sinceMs: number // The time from the causing message until this wait is due.
+  readonly sinceCauseMs: number // The time from the causing message until this wait is due.
 }
 
 /** A timer that fires more than this long after the message that set it is not traced as caused by that message. */
-const causeMsMax = 1_000
+const causeAgeMsMax = 1_000
 
 /**
  * A margin that is added when a machine's clocks run at a different rate, so that rounding never makes a timer fire
@@ -47,16 +47,16 @@ const causeMsMax = 1_000
  */
 const roundingMs = 0.01
 
-export const never = Number.POSITIVE_INFINITY
-const earlier = (a: Wait, b: Wait): boolean => a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order)
+export const neverMs = Number.POSITIVE_INFINITY
+const isEarlier = (a: Wait, b: Wait): boolean => a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order)
 
 export class Waits {
   /** The trace stamp of the message that caused the current turn, or 0 if there is no known cause. */
   cause = 0
-  #sinceMs = 0 // The time since the causing message was handled.
-  #fired = '' // The name of the timer that started the current turn.
+  #sinceCauseMs = 0 // The time since the causing message was handled.
+  #firingTimer = '' // The name of the timer that started the current turn.
   readonly #clocks: Clocks
-  readonly #due = { real: new Heap<Wait>(earlier), cluster: new Heap<Wait>(earlier) }
+  readonly #due = { real: new Heap<Wait>(isEarlier), cluster: new Heap<Wait>(isEarlier) }
   readonly #timers = new Map<string, Wait>()
   #orderLast = 0
   #rate = 1 // The speed of the machine's clocks.
@@ -66,24 +66,24 @@ export class Waits {
   }
 
   /** Records that the current turn handles the message with this trace stamp. */
-  handles(stamp: number): void {
+  setCause(stamp: number): void {
     this.cause = stamp
-    this.#sinceMs = 0
-    this.#fired = ''
+    this.#sinceCauseMs = 0
+    this.#firingTimer = ''
   }
 
   first(clock: Clock): Wait | undefined {
-    return ofClock(this.#due, clock).peek()
+    return selectByClock(this.#due, clock).peek()
   }
 
   /** Returns the trace stamp of the message that caused the earliest wait on a clock, or 0. */
   dueCause(clock: Clock): number {
-    return ofClock(this.#due, clock).peek()?.cause ?? 0
+    return selectByClock(this.#due, clock).peek()?.cause ?? 0
   }
 
   /** Returns when the earliest wait on a clock is due, or Infinity if there is none. */
   dueMs(clock: Clock): number {
-    return ofClock(this.#due, clock).peek()?.atMs ?? never
+    return selectByClock(this.#due, clock).peek()?.atMs ?? neverMs
   }
 
   /** Returns all waits that have a deadline, in no particular order. */
@@ -98,29 +98,44 @@ export class Waits {
       inMs: wait.atMs - this.#clocks.clusterMs(),
       skip: () => {
         wait.atMs = this.#clocks.clusterMs()
-        heap.moved(wait)
+        heap.update(wait)
       }
     })
     return heap.members.filter(({ kind }) => kind === 'delay').map(delayOf)
   }
 
   /** Adds a wait that is due in `delayMs`. Pass Infinity to wait without a deadline. */
-  arm(kind: WaitKind, clock: Clock, delayMs: number, run: Run | undefined, id = 0, to = '', name = '', window = 0): Wait {
+  arm(kind: WaitKind, clock: Clock, delayMs: number, run: FlowRun | undefined, id = 0, to = '', name = '', window = 0): Wait {
     const nowMs = clock === 'real' ? this.#clocks.nowMs() : this.#clocks.clusterMs()
-    const atMs = nowMs + this.onHostMs(Math.max(0, delayMs))
+    const atMs = nowMs + this.toHostMs(Math.max(0, delayMs))
     const order = ++this.#orderLast
     // A timer that re-arms itself is periodic, so no message is its cause. A request keeps its cause however long the
     // timeout is, because the caller continues the same work if no reply arrives.
-    const sinceMs = kind === 'ask' || kind === 'open' ? this.#sinceMs : this.#sinceMs + delayMs
-    const cause = sinceMs > causeMsMax || (kind === 'timer' && name === this.#fired) ? 0 : this.cause
-    const wait: Wait = { kind, order, atMs, delayMs, clock, id, to, name, window, run, request: undefined, cause, sinceMs, heapIndex: -1 }
-    if (atMs !== never) ofClock(this.#due, clock).push(wait)
+    const sinceCauseMs = kind === 'ask' || kind === 'open' ? this.#sinceCauseMs : this.#sinceCauseMs + delayMs
+    const cause = sinceCauseMs > causeAgeMsMax || (kind === 'timer' && name === this.#firingTimer) ? 0 : this.cause
+    const wait: Wait = {
+      kind,
+      order,
+      atMs,
+      delayMs,
+      clock,
+      id,
+      to,
+      name,
+      window,
+      run,
+      request: undefined,
+      cause,
+      sinceCauseMs,
+      heapIndex: -1
+    }
+    if (atMs !== neverMs) selectByClock(this.#due, clock).push(wait)
     return wait
   }
 
-  armServe(request: Envelope): Wait {
+  armRequestDeadline(request: Envelope): Wait {
     const order = ++this.#orderLast
-    const atMs = this.#clocks.nowMs() + this.onHostMs(request.count)
+    const atMs = this.#clocks.nowMs() + this.toHostMs(request.count)
     const wait: Wait = {
       kind: 'serve',
       order,
@@ -134,7 +149,7 @@ export class Waits {
       run: undefined,
       request,
       cause: 0,
-      sinceMs: 0,
+      sinceCauseMs: 0,
       heapIndex: -1
     }
     this.#due.real.push(wait)
@@ -142,31 +157,31 @@ export class Waits {
   }
 
   disarm(wait: Wait): void {
-    ofClock(this.#due, wait.clock).remove(wait)
+    selectByClock(this.#due, wait.clock).remove(wait)
   }
 
   /** Removes and returns the earliest wait if it is due by `byMs`. */
   pop(clock: Clock, byMs: number): Wait | undefined {
-    const wait = ofClock(this.#due, clock).peek()
+    const wait = selectByClock(this.#due, clock).peek()
     if (wait === undefined || wait.atMs > byMs) return undefined
-    ofClock(this.#due, clock).remove(wait)
+    selectByClock(this.#due, clock).remove(wait)
     this.cause = wait.cause
-    this.#sinceMs = wait.sinceMs
-    this.#fired = wait.name
+    this.#sinceCauseMs = wait.sinceCauseMs
+    this.#firingTimer = wait.name
     if (wait.kind === 'timer') this.#timers.delete(wait.name)
     return wait
   }
 
   /** Restores a wait that was disarmed. */
   rearm(wait: Wait): void {
-    if (wait.heapIndex < 0 && wait.atMs !== never) ofClock(this.#due, wait.clock).push(wait)
+    if (wait.heapIndex < 0 && wait.atMs !== neverMs) selectByClock(this.#due, wait.clock).push(wait)
   }
 
   /** Sets a timer, and returns the timer with the same name that it replaces, if any. */
   setTimer(name: string, clock: Clock, delayMs: number): Wait | undefined {
-    const before = this.cancelTimer(name)
+    const previous = this.cancelTimer(name)
     this.#timers.set(name, this.arm('timer', clock, delayMs, undefined, 0, '', name))
-    return before
+    return previous
   }
 
   cancelTimer(name: string): Wait | undefined {
@@ -177,21 +192,21 @@ export class Waits {
     return wait
   }
 
-  restoreTimer(name: string, before: Wait | undefined): void {
+  restoreTimer(name: string, previous: Wait | undefined): void {
     this.cancelTimer(name)
-    if (before === undefined) return
-    this.#timers.set(name, before)
-    this.rearm(before)
+    if (previous === undefined) return
+    this.#timers.set(name, previous)
+    this.rearm(previous)
   }
 
-  /** Reschedules all waits after the machine's clocks have jumped forward by `leapMs` or changed their rate. */
-  retime(rate: number, leapMs: number): void {
-    if (rate === this.#rate && leapMs === 0) return
+  /** Reschedules all waits after the machine's clocks have jumped forward by `jumpMs` or changed their rate. */
+  applyClockChange(rate: number, jumpMs: number): void {
+    if (rate === this.#rate && jumpMs === 0) return
     for (const clock of ['real', 'cluster'] as const) {
       const nowMs = clock === 'real' ? this.#clocks.nowMs() : this.#clocks.clusterMs()
       const heap = this.#due[clock]
       for (const wait of Array.from({ length: heap.size }, () => heap.pop() as Wait)) {
-        wait.atMs = nowMs + ((wait.atMs - nowMs) * this.#rate - leapMs) / rate + roundingMs
+        wait.atMs = nowMs + ((wait.atMs - nowMs) * this.#rate - jumpMs) / rate + roundingMs
         heap.push(wait)
       }
     }
@@ -204,7 +219,7 @@ export class Waits {
   }
 
   /** Converts a duration on the machine's clock to a duration on the host's clock. */
-  onHostMs(delayMs: number): number {
+  toHostMs(delayMs: number): number {
     return this.#rate === 1 ? delayMs : delayMs / this.#rate + roundingMs
   }
 }

@@ -5,8 +5,8 @@
 // an `int64` is a number, which is rounded beyond 53 bits. Enums are numbers.
 
 import { assert } from '../std/index.js'
-import { Reader, WireFault } from './reader.js'
-import { Writer } from './writer.js'
+import { ProtobufReader, WireFormatError } from './reader.js'
+import { ProtobufWriter } from './writer.js'
 
 export type WireType = 'int32' | 'int64' | 'uint32' | 'uint64' | 'bool' | 'double' | 'string' | 'bytes' | 'enum' | 'message'
 
@@ -23,13 +23,13 @@ export interface MethodDescriptor {
   readonly responseStream: boolean
 }
 
-export interface Descriptor {
+export interface ProtobufDescriptor {
   readonly messages: Readonly<Record<string, readonly WireField[]>>
   /** The gRPC methods by path, such as `/etcdserverpb.KV/Put`. */
   readonly methods: Readonly<Record<string, MethodDescriptor>>
 }
 
-export const descriptorOf = (json: Uint8Array): Descriptor => JSON.parse(decoder.decode(json))
+export const parseDescriptor = (json: Uint8Array): ProtobufDescriptor => JSON.parse(decoder.decode(json))
 
 export interface CodecOptions {
   /** Returns whether a `bytes` field is a key. Keys are represented as strings with one character per byte. */
@@ -64,16 +64,16 @@ interface Message {
 type Values = Record<string, unknown>
 
 const depthMax = 64
-const none = new Uint8Array(0)
+const emptyBytes = new Uint8Array(0)
 const emptyList: unknown = Object.freeze([])
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-export class Codec {
+export class ProtobufCodec {
   readonly #messages: ReadonlyMap<string, Message>
-  readonly #writer = new Writer()
+  readonly #writer = new ProtobufWriter()
 
-  constructor({ messages }: Pick<Descriptor, 'messages'>, options: CodecOptions) {
-    const all = new Map(Object.entries(messages).map(([name, fields]) => [name, messageOf(name, fields, options)]))
+  constructor({ messages }: Pick<ProtobufDescriptor, 'messages'>, options: CodecOptions) {
+    const all = new Map(Object.entries(messages).map(([name, fields]) => [name, compileMessage(name, fields, options)]))
     for (const [name, fields] of Object.entries(messages)) {
       fields.forEach(([, , type, , inner], index) => {
         if (type !== 'message') return
@@ -85,9 +85,9 @@ export class Codec {
     this.#messages = all
   }
 
-  /** Throws a `WireFault` if the bytes are not a valid message of this type. */
+  /** Throws a `WireFormatError` if the bytes are not a valid message of this type. */
   decode<T>(name: string, bytes: Uint8Array): T {
-    return decodeMessage(new Reader(bytes), this.#message(name), bytes.length, 0) as T
+    return decodeMessage(new ProtobufReader(bytes), this.#message(name), bytes.length, 0) as T
   }
 
   /** Encodes a message, leaving `reserve` bytes at the start for the caller to fill. */
@@ -108,17 +108,17 @@ export class Codec {
   }
 }
 
-function messageOf(name: string, fields: readonly WireField[], { isKey, emptyKey }: CodecOptions): Message {
-  const made = fields.map(([number, field, type, repeated]): Field => {
+function compileMessage(name: string, fields: readonly WireField[], { isKey, emptyKey }: CodecOptions): Message {
+  const compiledFields = fields.map(([number, field, type, repeated]): Field => {
     const wire = type === 'double' ? 1 : type === 'string' || type === 'bytes' || type === 'message' ? 2 : 0
     const packable = repeated === 1 && wire !== 2
-    const own = type === 'bytes' && isKey(field) ? 'key' : type
+    const fieldType = type === 'bytes' && isKey(field) ? 'key' : type
     const tag = number * 8 + (packable ? 2 : wire)
     const whenEmpty = emptyKey?.(name, field) ?? ''
     return {
       number,
       name: field,
-      type: own,
+      type: fieldType,
       repeated: repeated === 1,
       explicit: repeated === 'one of',
       wire,
@@ -129,10 +129,10 @@ function messageOf(name: string, fields: readonly WireField[], { isKey, emptyKey
     }
   })
   const byNumber: (Field | undefined)[] = []
-  for (const field of made) byNumber[field.number] = field
+  for (const field of compiledFields) byNumber[field.number] = field
   const defaults: Values = {}
-  for (const field of made) defaults[field.name] = field.repeated ? emptyList : field.explicit ? undefined : defaultOf(field.type)
-  return { name, fields: made, byNumber, defaults }
+  for (const field of compiledFields) defaults[field.name] = field.repeated ? emptyList : field.explicit ? undefined : defaultOf(field.type)
+  return { name, fields: compiledFields, byNumber, defaults }
 }
 
 function defaultOf(type: Field['type']): unknown {
@@ -140,7 +140,7 @@ function defaultOf(type: Field['type']): unknown {
     case 'message':
       return undefined
     case 'bytes':
-      return none
+      return emptyBytes
     case 'string':
     case 'key':
       return ''
@@ -153,25 +153,25 @@ function defaultOf(type: Field['type']): unknown {
   }
 }
 
-function decodeMessage(reader: Reader, message: Message, end: number, depth: number): Values {
-  if (depth > depthMax) throw new WireFault('it is nested too deeply')
+function decodeMessage(reader: ProtobufReader, message: Message, end: number, depth: number): Values {
+  if (depth > depthMax) throw new WireFormatError('it is nested too deeply')
   const values: Values = { ...message.defaults }
-  const outer = reader.end
+  const outerEnd = reader.end
   reader.end = end
-  while (reader.at < end) {
+  while (reader.offset < end) {
     const tag = reader.uint32()
     const wire = tag & 7
     const field = message.byNumber[tag >>> 3]
     if (field === undefined) reader.skip(wire)
     else if (field.repeated) decodeItems(reader, field, wire, values, depth)
-    else if (wire !== field.wire) throw new WireFault(`wire type ${wire} in field ${field.name}`)
+    else if (wire !== field.wire) throw new WireFormatError(`wire type ${wire} in field ${field.name}`)
     else values[field.name] = decodeValue(reader, field, depth)
   }
-  reader.end = outer
+  reader.end = outerEnd
   return values
 }
 
-function decodeItems(reader: Reader, field: Field, wire: number, values: Values, depth: number): void {
+function decodeItems(reader: ProtobufReader, field: Field, wire: number, values: Values, depth: number): void {
   let items = values[field.name] as unknown[]
   if (items === emptyList) {
     items = []
@@ -181,12 +181,12 @@ function decodeItems(reader: Reader, field: Field, wire: number, values: Values,
     items.push(decodeValue(reader, field, depth))
     return
   }
-  if (!field.packable || wire !== 2) throw new WireFault(`wire type ${wire} in field ${field.name}`)
-  const end = reader.delimited()
-  while (reader.at < end) items.push(decodeValue(reader, field, depth))
+  if (!field.packable || wire !== 2) throw new WireFormatError(`wire type ${wire} in field ${field.name}`)
+  const end = reader.readDelimitedEnd()
+  while (reader.offset < end) items.push(decodeValue(reader, field, depth))
 }
 
-function decodeValue(reader: Reader, field: Field, depth: number): unknown {
+function decodeValue(reader: ProtobufReader, field: Field, depth: number): unknown {
   switch (field.type) {
     case 'int64':
       return reader.int64()
@@ -206,23 +206,23 @@ function decodeValue(reader: Reader, field: Field, depth: number): unknown {
   }
 }
 
-function decodeDelimited(reader: Reader, field: Field, depth: number): unknown {
-  const end = reader.delimited()
+function decodeDelimited(reader: ProtobufReader, field: Field, depth: number): unknown {
+  const end = reader.readDelimitedEnd()
   if (field.type === 'message') return decodeMessage(reader, field.message as Message, end, depth + 1)
-  const { bytes, at } = reader
-  reader.at = end
-  if (field.type === 'key') return at === end && depth === 0 ? field.whenEmpty : binary(bytes, at, end)
-  if (field.type === 'bytes') return bytes.subarray(at, end)
+  const { bytes, offset } = reader
+  reader.offset = end
+  if (field.type === 'key') return offset === end && depth === 0 ? field.whenEmpty : decodeBinaryString(bytes, offset, end)
+  if (field.type === 'bytes') return bytes.subarray(offset, end)
   try {
-    return decoder.decode(bytes.subarray(at, end))
+    return decoder.decode(bytes.subarray(offset, end))
   } catch {
-    throw new WireFault(`the string ${field.name} is not UTF-8`)
+    throw new WireFormatError(`the string ${field.name} is not UTF-8`)
   }
 }
 
 const charactersPerCall = 4096
 
-function binary(bytes: Uint8Array, start: number, end: number): string {
+function decodeBinaryString(bytes: Uint8Array, start: number, end: number): string {
   let text = ''
   for (let at = start; at < end; at += charactersPerCall) {
     text += String.fromCharCode.apply(null, bytes.subarray(at, Math.min(end, at + charactersPerCall)) as unknown as number[])
@@ -231,7 +231,7 @@ function binary(bytes: Uint8Array, start: number, end: number): string {
 }
 
 /** Encodes the fields in reverse order, because the writer fills its buffer from the end. */
-function encodeMessage(writer: Writer, { fields }: Message, values: Values): void {
+function encodeMessage(writer: ProtobufWriter, { fields }: Message, values: Values): void {
   for (let i = fields.length - 1; i >= 0; i--) {
     const field = fields[i] as Field
     const value = values[field.name]
@@ -246,7 +246,7 @@ function isDefault(value: unknown, { type }: Field): boolean {
   return value === 0 || value === '' || value === false || value === 0n
 }
 
-function encodeItems(writer: Writer, field: Field, items: readonly unknown[]): void {
+function encodeItems(writer: ProtobufWriter, field: Field, items: readonly unknown[]): void {
   if (items.length === 0) return
   const before = writer.length
   for (let i = items.length - 1; i >= 0; i--) {
@@ -258,7 +258,7 @@ function encodeItems(writer: Writer, field: Field, items: readonly unknown[]): v
   writer.varint(field.tag)
 }
 
-function encodeField(writer: Writer, field: Field, value: unknown): void {
+function encodeField(writer: ProtobufWriter, field: Field, value: unknown): void {
   if (field.wire === 2) {
     const before = writer.length
     encodeDelimited(writer, field, value)
@@ -267,14 +267,14 @@ function encodeField(writer: Writer, field: Field, value: unknown): void {
   writer.varint(field.tag)
 }
 
-function encodeDelimited(writer: Writer, { type, message }: Field, value: unknown): void {
+function encodeDelimited(writer: ProtobufWriter, { type, message }: Field, value: unknown): void {
   if (type === 'message') encodeMessage(writer, message as Message, value as Values)
   else if (type === 'key') writer.binary(value as string)
   else if (type === 'bytes') writer.raw(value as Uint8Array)
   else writer.text(value as string)
 }
 
-function encodeValue(writer: Writer, { type }: Field, value: unknown): void {
+function encodeValue(writer: ProtobufWriter, { type }: Field, value: unknown): void {
   if (type === 'bool') writer.varint(value === true ? 1 : 0)
   else if (type === 'double') writer.double(value as number)
   else if (typeof value === 'bigint') writer.bigint(value)

@@ -4,9 +4,9 @@ import { unreachable } from '../std/index.js'
 import type { WorldChange } from './change.js'
 
 const lossTexts = { folder: 'a folder is deleted', missing: 'a file is deleted', cut: 'a file is cut short', emptied: 'a file is emptied' }
-const named = (machine: string): string => (machine === '*' ? 'all others' : machine)
-const percent = (share: number): string => `${share < 0.01 ? Number((share * 100).toPrecision(1)) : Math.round(share * 100)} %`
-const times = (factor: number): string => `${Number(factor.toPrecision(2))} times`
+const formatMachine = (machine: string): string => (machine === '*' ? 'all others' : machine)
+const formatPercent = (share: number): string => `${share < 0.01 ? Number((share * 100).toPrecision(1)) : Math.round(share * 100)} %`
+const formatFactor = (factor: number): string => `${Number(factor.toPrecision(2))} times`
 
 /** Returns true if a change starts a fault, and false if it heals one. */
 export function isHarmful(fault: WorldChange): boolean {
@@ -17,7 +17,7 @@ export function isHarmful(fault: WorldChange): boolean {
   return fault.fault === 'fullDisk' ? fault.full : !/^(restart|resume|heal)/.test(fault.fault)
 }
 
-export function changeSentence(fault: WorldChange): string {
+export function describeWorldChange(fault: WorldChange): string {
   switch (fault.fault) {
     case 'crashActor':
       return `${fault.actor} is killed`
@@ -44,22 +44,22 @@ export function changeSentence(fault: WorldChange): string {
     case 'resumeMachine':
       return `${fault.machine} goes on`
     default:
-      return isHarmful(fault) ? wayOrPart(fault) : ended(fault)
+      return isHarmful(fault) ? describeResourceChange(fault) : describeRecovery(fault)
   }
 }
 
-type Rest = Extract<
+type ResourceChange = Extract<
   WorldChange,
   { from: string } | { fault: 'drift' | 'jump' | 'skew' | 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' | 'loseFiles' }
 >
 
-function ended(fault: Rest): string {
+function describeRecovery(fault: ResourceChange): string {
   switch (fault.fault) {
     case 'slow':
     case 'lose':
     case 'duplicate':
     case 'reorder':
-      return `messages from ${named(fault.from)} to ${named(fault.to)} arrive as usual again`
+      return `messages from ${formatMachine(fault.from)} to ${formatMachine(fault.to)} arrive as usual again`
     case 'drift':
     case 'skew':
       return `the clock of ${fault.machine} goes right again`
@@ -67,36 +67,36 @@ function ended(fault: Rest): string {
     case 'failDisk':
       return `the disk of ${fault.machine} works again`
     default:
-      return wayOrPart(fault)
+      return describeResourceChange(fault)
   }
 }
 
-function wayOrPart(fault: Rest): string {
+function describeResourceChange(fault: ResourceChange): string {
   switch (fault.fault) {
     case 'cut':
-      return `${named(fault.from)} can no longer reach ${named(fault.to)}`
+      return `${formatMachine(fault.from)} can no longer reach ${formatMachine(fault.to)}`
     case 'heal':
-      return `${named(fault.from)} can reach ${named(fault.to)} again`
+      return `${formatMachine(fault.from)} can reach ${formatMachine(fault.to)} again`
     case 'slow':
-      return `messages from ${named(fault.from)} to ${named(fault.to)} take ${times(fault.factor)} as long`
+      return `messages from ${formatMachine(fault.from)} to ${formatMachine(fault.to)} take ${formatFactor(fault.factor)} as long`
     case 'lose':
-      return `${percent(fault.share)} of the messages from ${named(fault.from)} to ${named(fault.to)} get lost`
+      return `${formatPercent(fault.share)} of the messages from ${formatMachine(fault.from)} to ${formatMachine(fault.to)} get lost`
     case 'duplicate':
-      return `${percent(fault.share)} of the messages from ${named(fault.from)} to ${named(fault.to)} arrive twice`
+      return `${formatPercent(fault.share)} of the messages from ${formatMachine(fault.from)} to ${formatMachine(fault.to)} arrive twice`
     case 'reorder':
-      return `${percent(fault.share)} of the messages from ${named(fault.from)} to ${named(fault.to)} arrive late`
+      return `${formatPercent(fault.share)} of the messages from ${formatMachine(fault.from)} to ${formatMachine(fault.to)} arrive late`
     case 'drift':
-      return `the clock of ${fault.machine} runs ${times(fault.rate)} as fast`
+      return `the clock of ${fault.machine} runs ${formatFactor(fault.rate)} as fast`
     case 'jump':
       return `the clock of ${fault.machine} leaps ${fault.byMs} ms forward`
     case 'skew':
       return `${fault.machine} is ${Math.abs(fault.byMs)} ms ${fault.byMs < 0 ? 'behind' : 'ahead of'} the cluster's clock`
     case 'slowDisk':
-      return `the disk of ${fault.machine} takes ${times(fault.factor)} as long`
+      return `the disk of ${fault.machine} takes ${formatFactor(fault.factor)} as long`
     case 'fullDisk':
       return `the disk of ${fault.machine} is ${fault.full ? 'full' : 'no longer full'}`
     case 'failDisk':
-      return `${percent(fault.share)} of what ${fault.machine} saves fails`
+      return `${formatPercent(fault.share)} of what ${fault.machine} saves fails`
     case 'tearDisk':
       return `what ${fault.machine} saves as its power goes will be torn`
     case 'corruptDisk':

@@ -7,12 +7,12 @@
 
 import { machineOf } from '../actor/index.js'
 import { unreachable } from '../std/index.js'
-import type { Loss } from './disk.js'
-import type { Lane } from './link.js'
+import type { FileLossKind } from './disk.js'
+import type { MachineLink } from './link.js'
 import { rootMachine, type World } from './world.js'
 
 /** One direction between two machines. `*` matches every machine except `root`. */
-interface Way {
+interface LinkDirection {
   readonly from: string
   readonly to: string
 }
@@ -23,11 +23,11 @@ export type WorldChange =
   | { readonly fault: 'restartMachine' | 'pauseMachine' | 'resumeMachine'; readonly machine: string }
   /** `power` means a power loss. The other machines are then not notified, and some or all unsynced data is lost. */
   | { readonly fault: 'crashMachine'; readonly machine: string; readonly power: boolean }
-  | ({ readonly fault: 'cut' | 'heal' } & Way)
+  | ({ readonly fault: 'cut' | 'heal' } & LinkDirection)
   /** Multiplies the network delay. A factor of 1 ends the fault. */
-  | ({ readonly fault: 'slow'; readonly factor: number } & Way)
+  | ({ readonly fault: 'slow'; readonly factor: number } & LinkDirection)
   /** Affects a fraction of the envelopes, from 0 to 1. A share of 0 ends the fault. */
-  | ({ readonly fault: 'lose' | 'duplicate' | 'reorder'; readonly share: number } & Way)
+  | ({ readonly fault: 'lose' | 'duplicate' | 'reorder'; readonly share: number } & LinkDirection)
   /** Sets the speed of the machine's real clock. A rate of 1 ends the fault. */
   | { readonly fault: 'drift'; readonly machine: string; readonly rate: number }
   /** Makes the machine's real clock jump forward. */
@@ -43,32 +43,32 @@ export type WorldChange =
   /** Flips one bit of synced data, in the actor's volume if one is given, and otherwise in a random volume of the machine. */
   | { readonly fault: 'corruptDisk'; readonly machine: string; readonly actor?: string }
   /** Deletes or truncates files on a machine that is down, in the actor's volume if one is given, and otherwise in a random volume. */
-  | { readonly fault: 'loseFiles'; readonly machine: string; readonly loss: Loss; readonly actor?: string }
+  | { readonly fault: 'loseFiles'; readonly machine: string; readonly loss: FileLossKind; readonly actor?: string }
 
 /** Applies a change and reports it to the trace and the observer. */
-export function inject(world: World, fault: WorldChange): void {
+export function injectChange(world: World, fault: WorldChange): void {
   world.trace.log(world.timeline.nowUs, 'nemesis', fault.fault, { ...fault })
-  world.observation?.injected(fault)
+  world.observerFeed?.reportChange(fault)
   changeWorld(world, fault)
 }
 
 /** Applies a change immediately. Throws if it targets the `root` machine or its links, which are exempt from faults. */
 export function changeWorld(world: World, change: WorldChange): void {
   apply(world, change)
-  world.observation?.survey()
+  world.observerFeed?.reportFaultState()
 }
 
 function apply(world: World, fault: WorldChange): void {
-  if ('actor' in fault && fault.actor !== undefined) refuseRoot(machineOf(fault.actor))
-  if ('thread' in fault) refuseRoot(machineOf(fault.thread))
-  if ('machine' in fault) refuseRoot(fault.machine)
+  if ('actor' in fault && fault.actor !== undefined) assertNotRoot(machineOf(fault.actor))
+  if ('thread' in fault) assertNotRoot(machineOf(fault.thread))
+  if ('machine' in fault) assertNotRoot(fault.machine)
   switch (fault.fault) {
     case 'crashActor':
       return world.killActor(fault.actor)
     case 'restartActor':
       return world.restart(root => root.address === fault.actor)
     case 'pauseActor':
-      return void world.place(fault.actor)?.dispatcher?.setPaused(fault.actor, true)
+      return void world.threadOf(fault.actor)?.dispatcher?.setPaused(fault.actor, true)
     case 'resumeActor':
       return resumeActor(world, fault.actor)
     case 'crashThread':
@@ -77,139 +77,139 @@ function apply(world: World, fault: WorldChange): void {
       return world.restart(root => root.thread === fault.thread)
     case 'pauseThread':
     case 'resumeThread':
-      return holdThreads(world, fault.fault === 'pauseThread', machineOf(fault.thread), fault.thread)
+      return setThreadsPaused(world, fault.fault === 'pauseThread', machineOf(fault.thread), fault.thread)
     case 'crashMachine':
       return world.killMachine(fault.machine, fault.power)
     case 'restartMachine':
       return world.restartMachine(fault.machine)
     case 'pauseMachine':
     case 'resumeMachine':
-      return holdThreads(world, fault.fault === 'pauseMachine', fault.machine)
+      return setThreadsPaused(world, fault.fault === 'pauseMachine', fault.machine)
     case 'cut':
     case 'heal':
     case 'slow':
     case 'lose':
     case 'duplicate':
     case 'reorder':
-      for (const lane of lanesOf(world, fault)) disturb(world, lane, fault)
+      for (const machineLink of machineLinksOf(world, fault)) applyNetworkChange(world, machineLink, fault)
       return
     case 'drift':
     case 'jump':
     case 'skew':
-      return shiftClock(world, fault)
+      return applyClockChange(world, fault)
     default:
-      return breakDisk(world, fault)
+      return applyDiskChange(world, fault)
   }
 }
 
 /**
  * Ends all faults. It restarts machines and top-level actors, resumes everything that is paused, and restores the
- * network, clocks and disks. The machines in `behind` and their links are left as they are.
+ * network, clocks and disks. The machines in `unhealedMachines` and their links are left as they are.
  */
-export function heal(world: World, behind: readonly string[] = []): void {
-  world.trace.log(world.timeline.nowUs, 'nemesis', 'healed', { behind: behind.join(' ') })
-  const left = new Set(behind)
-  for (const lane of world.network.lanes()) {
-    if (left.has(lane.from) || left.has(lane.to)) continue
-    world.network.heal(lane)
-    lane.mend()
+export function healWorld(world: World, unhealedMachines: readonly string[] = []): void {
+  world.trace.log(world.timeline.nowUs, 'nemesis', 'healed', { behind: unhealedMachines.join(' ') })
+  const unhealed = new Set(unhealedMachines)
+  for (const machineLink of world.network.machineLinks()) {
+    if (unhealed.has(machineLink.from) || unhealed.has(machineLink.to)) continue
+    world.network.heal(machineLink)
+    machineLink.clearFaults()
   }
   for (const machine of world.machines.values()) {
-    if (left.has(machine.name)) continue
-    machine.real.run(1, world.timeline.nowUs)
-    machine.wall.skew(0)
-    machine.disk.mend()
+    if (unhealed.has(machine.name)) continue
+    machine.real.setRate(1, world.timeline.nowUs)
+    machine.wall.setSkew(0)
+    machine.disk.heal()
     world.restartMachine(machine.name)
-    holdThreads(world, false, machine.name)
+    setThreadsPaused(world, false, machine.name)
     for (const thread of machine.threads.values())
       for (const address of [...(thread.dispatcher?.addresses() ?? [])]) resumeActor(world, address)
   }
   world.clocksChanged()
-  world.restart(({ address }) => !left.has(machineOf(address)))
-  world.observation?.survey()
+  world.restart(({ address }) => !unhealed.has(machineOf(address)))
+  world.observerFeed?.reportFaultState()
 }
 
-type NetworkChange = Extract<WorldChange, Way>
+type NetworkChange = Extract<WorldChange, LinkDirection>
 type ClockChange = Extract<WorldChange, { readonly fault: 'drift' | 'jump' | 'skew' }>
 type DiskChange = Extract<WorldChange, { readonly fault: 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' | 'loseFiles' }>
 
-function refuseRoot(machine: string): void {
+function assertNotRoot(machine: string): void {
   if (machine === rootMachine) throw new Error(`machine ${rootMachine} is exempt from faults`)
 }
 
 function resumeActor(world: World, address: string): void {
-  const thread = world.place(address)
-  if (thread?.dispatcher?.setPaused(address, false) === true) thread.job(() => {})
+  const thread = world.threadOf(address)
+  if (thread?.dispatcher?.setPaused(address, false) === true) thread.enqueueJob(() => {})
 }
 
-function holdThreads(world: World, hold: boolean, machine: string, name?: string): void {
+function setThreadsPaused(world: World, isPaused: boolean, machine: string, name?: string): void {
   for (const thread of world.machine(machine).threads.values()) {
     if (name !== undefined && thread.name !== name) continue
-    if (hold) thread.pause()
+    if (isPaused) thread.pause()
     else thread.resume()
   }
 }
 
-function lanesOf(world: World, { from, to }: Way): Lane[] {
+function machineLinksOf(world: World, { from, to }: LinkDirection): MachineLink[] {
   const others = [...world.machines.keys()].filter(name => name !== rootMachine)
-  const named = (name: string): string[] => {
-    refuseRoot(name)
+  const expand = (name: string): string[] => {
+    assertNotRoot(name)
     return name === '*' ? others : [name]
   }
-  return named(from).flatMap(a => named(to).flatMap(b => (a === b ? [] : [world.network.lane(a, b)])))
+  return expand(from).flatMap(a => expand(to).flatMap(b => (a === b ? [] : [world.network.machineLink(a, b)])))
 }
 
-function disturb(world: World, lane: Lane, fault: NetworkChange): void {
+function applyNetworkChange(world: World, machineLink: MachineLink, fault: NetworkChange): void {
   switch (fault.fault) {
     case 'cut':
-      lane.cut = true
+      machineLink.cut = true
       return
     case 'heal':
-      return world.network.heal(lane)
+      return world.network.heal(machineLink)
     case 'slow':
-      lane.slow = fault.factor
+      machineLink.slowFactor = fault.factor
       return
     case 'lose':
-      lane.loss = fault.share
+      machineLink.loss = fault.share
       return
     case 'duplicate':
-      lane.duplicate = fault.share
+      machineLink.duplicate = fault.share
       return
     case 'reorder':
-      lane.reorder = fault.share
+      machineLink.reorder = fault.share
       return
     default:
       return unreachable(fault)
   }
 }
 
-function shiftClock(world: World, fault: ClockChange): void {
+function applyClockChange(world: World, fault: ClockChange): void {
   const machine = world.machine(fault.machine)
-  if (fault.fault === 'drift') machine.real.run(fault.rate, world.timeline.nowUs)
+  if (fault.fault === 'drift') machine.real.setRate(fault.rate, world.timeline.nowUs)
   else if (fault.fault === 'jump') machine.real.jump(fault.byMs)
-  else machine.wall.skew(fault.byMs)
+  else machine.wall.setSkew(fault.byMs)
   for (const thread of machine.threads.values()) thread.clocksChanged()
 }
 
-function breakDisk(world: World, fault: DiskChange): void {
+function applyDiskChange(world: World, fault: DiskChange): void {
   const { disk } = world.machine(fault.machine)
   switch (fault.fault) {
     case 'slowDisk':
-      disk.slow = fault.factor
+      disk.slowFactor = fault.factor
       return
     case 'fullDisk':
       disk.full = fault.full
       return
     case 'failDisk':
-      disk.failing = fault.share
+      disk.failShare = fault.share
       return
     case 'tearDisk':
-      disk.torn = true
+      disk.tearsOnPowerLoss = true
       return
     case 'corruptDisk':
       return void disk.corrupt(fault.actor)
     case 'loseFiles':
-      return disk.lose(fault.loss, fault.actor)
+      return disk.loseFiles(fault.loss, fault.actor)
     default:
       return unreachable(fault)
   }

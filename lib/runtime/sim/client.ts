@@ -1,12 +1,12 @@
 // Lets a test send messages to the actors of a simulated world. The client is itself an actor, which runs the flows
 // that it is given.
 //
-// Its messages cross the simulated network like any others, except those sent with `hand`. A client on the `root`
-// machine is not affected by faults, and neither are its messages.
+// Its messages cross the simulated network like any others, except those sent with `deliverDirectly`. A client on the
+// `root` machine is not affected by faults, and neither are its messages.
 
-import type { Answer } from '../actor/index.js'
-import { type Actor, type AskName, ask, type Body, type Context, type Flow, type Outcome, type Ref } from '../actor/index.js'
-import { Event } from './timeline.js'
+import type { Reply } from '../actor/index.js'
+import { type Actor, type AskName, ask, type Context, type Flow, type MessageBody, type Outcome, type Ref } from '../actor/index.js'
+import { SimEvent } from './timeline.js'
 import type { World } from './world.js'
 
 interface ClientProtocol {
@@ -14,7 +14,7 @@ interface ClientProtocol {
 }
 
 /** Holds the result of a flow once the flow has finished. */
-export interface Pending<R> {
+export interface PendingResult<R> {
   done: boolean
   value: R | undefined
 }
@@ -30,7 +30,7 @@ const clientActor: Actor<ClientProtocol, void, null> = {
   }
 }
 
-export class Client {
+export class SimClient {
   readonly address: string
   readonly #world: World
 
@@ -41,8 +41,8 @@ export class Client {
   }
 
   /** Runs a flow as the client. */
-  run<R>(work: (ctx: ClientContext) => Flow<R>): Pending<R> {
-    const pending: Pending<R> = { done: false, value: undefined }
+  run<R>(work: (ctx: ClientContext) => Flow<R>): PendingResult<R> {
+    const pending: PendingResult<R> = { done: false, value: undefined }
     function* flow(ctx: ClientContext): Flow<void> {
       pending.value = yield* work(ctx)
       pending.done = true
@@ -53,29 +53,29 @@ export class Client {
 
   /** Runs `work` in a turn of the client actor. */
   perform(work: (ctx: ClientContext) => void): void {
-    this.hand(this.address, 'perform', work)
+    this.deliverDirectly(this.address, 'perform', work)
   }
 
   /** Delivers a message to an actor immediately, bypassing the network. */
-  hand(to: string, type: string, body?: unknown): void {
+  deliverDirectly(to: string, type: string, body?: unknown): void {
     const envelope = { kind: 'tell', from: this.address, to, life: 0, id: 0, type, body, count: 0, stamp: 0 } as const
-    this.#world.place(to)?.arrived(new Event(undefined, envelope, undefined))
+    this.#world.threadOf(to)?.receive(new SimEvent(undefined, envelope, undefined))
   }
 
-  tell<Q, K extends AskName<Q>>(to: Ref<Q>, type: K, ...body: Body<Q, K>): void {
+  tell<Q, K extends AskName<Q>>(to: Ref<Q>, type: K, ...body: MessageBody<Q, K>): void {
     this.perform(ctx => ctx.tell(to, type, ...body))
   }
 
-  ask<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: Body<Q, K>): Pending<Outcome<Answer<Q, K>>> {
+  ask<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: MessageBody<Q, K>): PendingResult<Outcome<Reply<Q, K>>> {
     return this.run(() => ask(to, timeoutMs, type, ...body))
   }
 
   /** Sends a request and runs the simulation until it succeeds or fails. */
-  call<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: Body<Q, K>): Outcome<Answer<Q, K>> {
+  call<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: MessageBody<Q, K>): Outcome<Reply<Q, K>> {
     const pending = this.ask(to, timeoutMs, type, ...body)
     const limitMs = this.#world.nowMs + timeoutMs + callGraceMs
     if (!this.#world.runUntil(() => pending.done, limitMs)) throw new Error(`${this.address} does not run`)
-    return pending.value as Outcome<Answer<Q, K>>
+    return pending.value as Outcome<Reply<Q, K>>
   }
 }
 

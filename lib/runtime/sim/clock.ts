@@ -4,7 +4,7 @@
 // Neither clock ever goes backwards, however it is adjusted.
 
 /** A machine's real clock or the cluster clock, defined by an origin and a rate. It can only jump forward. */
-export class Clock {
+export class SimClock {
   #originMs: number
   #originUs = 0
   #rate: number
@@ -18,20 +18,20 @@ export class Clock {
     return this.#rate
   }
 
-  at(us: number): number {
+  readAt(us: number): number {
     return this.#originMs + ((us - this.#originUs) * this.#rate) / 1000
   }
 
   /** Returns the first microsecond of virtual time at which this clock reads at least `ms`. */
-  when(ms: number): number {
+  virtualUsOf(ms: number): number {
     if (ms === Number.POSITIVE_INFINITY) return ms
     let us = Math.ceil(this.#originUs + ((ms - this.#originMs) * 1000) / this.#rate)
-    while (this.at(us) < ms) us++ // Correct for rounding in the division.
+    while (this.readAt(us) < ms) us++ // Correct for rounding in the division.
     return us
   }
 
-  run(rate: number, nowUs: number): void {
-    this.#originMs = this.at(nowUs)
+  setRate(rate: number, nowUs: number): void {
+    this.#originMs = this.readAt(nowUs)
     this.#originUs = nowUs
     this.#rate = rate
   }
@@ -43,28 +43,28 @@ export class Clock {
 
 /** A machine's view of the cluster clock. If it is set back, it stops until time has caught up. */
 export class WallClock {
-  readonly #cluster: Clock
+  readonly #cluster: SimClock
   #skewMs = 0
-  #shownMs = 0
+  #latestReadingMs = 0
 
-  constructor(cluster: Clock) {
+  constructor(cluster: SimClock) {
     this.#cluster = cluster
   }
 
-  at(us: number): number {
-    const ms = this.#cluster.at(us) + this.#skewMs
-    if (ms > this.#shownMs) this.#shownMs = ms
-    return this.#shownMs
+  readAt(us: number): number {
+    const ms = this.#cluster.readAt(us) + this.#skewMs
+    if (ms > this.#latestReadingMs) this.#latestReadingMs = ms
+    return this.#latestReadingMs
   }
 
-  when(ms: number, nowUs: number): number {
-    if (ms <= this.at(nowUs)) return nowUs
-    const us = this.#cluster.when(ms - this.#skewMs)
+  virtualUsOf(ms: number, nowUs: number): number {
+    if (ms <= this.readAt(nowUs)) return nowUs
+    const us = this.#cluster.virtualUsOf(ms - this.#skewMs)
     // Subtracting the skew can cause a rounding error, so make sure that the result is in the future.
-    return this.at(nowUs) < ms && us <= nowUs ? nowUs + 1 : us
+    return this.readAt(nowUs) < ms && us <= nowUs ? nowUs + 1 : us
   }
 
-  skew(ms: number): void {
+  setSkew(ms: number): void {
     this.#skewMs = ms
   }
 }

@@ -8,44 +8,44 @@ const isPlain = (value: object): boolean => {
 }
 
 /** Returns the value deeply frozen, copying the parts that contain bytes or maps. Functions and class instances are left unchanged. */
-export function detach<V>(value: V): V {
+export function freezeOrCopy<V>(value: V): V {
   if (typeof value !== 'object' || value === null) return value
-  return detached(value) as V
+  return freezeOrCopyObject(value) as V
 }
 
-function detached(value: object): unknown {
+function freezeOrCopyObject(value: object): unknown {
   if (value instanceof Uint8Array) return value.slice()
-  if (value instanceof Map) return new Map([...value].map(([key, part]) => [detach(key), detach(part)] as const))
-  if (Array.isArray(value)) return detachedArray(value)
+  if (value instanceof Map) return new Map([...value].map(([key, child]) => [freezeOrCopy(key), freezeOrCopy(child)] as const))
+  if (Array.isArray(value)) return freezeOrCopyArray(value)
   if (!isPlain(value)) return value
   let copy: Record<string, unknown> | undefined
   const source = value as Record<string, unknown>
   for (const key in source) {
-    const part = source[key]
-    if (typeof part !== 'object' || part === null) continue
-    const own = detached(part)
-    if (own === part) continue
+    const child = source[key]
+    if (typeof child !== 'object' || child === null) continue
+    const isolated = freezeOrCopyObject(child)
+    if (isolated === child) continue
     copy ??= { ...source }
-    copy[key] = own
+    copy[key] = isolated
   }
   return Object.freeze(copy ?? value)
 }
 
-function detachedArray(value: readonly unknown[]): unknown {
+function freezeOrCopyArray(value: readonly unknown[]): unknown {
   let copy: unknown[] | undefined
   for (let i = 0; i < value.length; i++) {
-    const part = value[i]
-    if (typeof part !== 'object' || part === null) continue
-    const own = detached(part)
-    if (own === part) continue
+    const child = value[i]
+    if (typeof child !== 'object' || child === null) continue
+    const isolated = freezeOrCopyObject(child)
+    if (isolated === child) continue
     copy ??= [...value]
-    copy[i] = own
+    copy[i] = isolated
   }
   return Object.freeze(copy ?? value)
 }
 
 /** Deeply freezes plain objects and arrays. It is used for messages that are passed by reference, such as those within a thread. */
-export function freeze(value: unknown): void {
+export function deepFreeze(value: unknown): void {
   if (typeof value === 'object' && value !== null) freezeObject(value)
 }
 
@@ -55,7 +55,7 @@ function freezeObject(value: object): void {
   if (!Array.isArray(value) && !isPlain(value)) return
   Object.freeze(value)
   for (const key in value) {
-    const part = (value as Record<string, unknown>)[key]
-    if (typeof part === 'object' && part !== null) freezeObject(part)
+    const child = (value as Record<string, unknown>)[key]
+    if (typeof child === 'object' && child !== null) freezeObject(child)
   }
 }

@@ -20,7 +20,7 @@ export interface Injection {
 export class InjectionLog {
   readonly injected: Injection[] = []
   readonly #only: ReadonlySet<number> | undefined
-  #last = 0
+  #lastNumber = 0
 
   /** `only` lists the numbers of the injections to perform. The default is all of them. */
   constructor(only?: readonly number[]) {
@@ -29,10 +29,10 @@ export class InjectionLog {
 
   /** Assigns a number to the next injection. */
   next(): number {
-    return ++this.#last
+    return ++this.#lastNumber
   }
 
-  isChosen(number: number): boolean {
+  isEnabled(number: number): boolean {
     return this.#only?.has(number) ?? true
   }
 
@@ -42,15 +42,15 @@ export class InjectionLog {
 }
 
 /** Picks a random name by rendezvous hashing. Adding or removing a name changes the result only if that name has the highest score. */
-export function chosen(random: Random, names: readonly string[]): string | undefined {
+export function pickStable(random: Random, names: readonly string[]): string | undefined {
   const salt = forkSeed(random)
   let best: string | undefined
-  let most = -1
+  let bestScore = -1
   for (const name of names) {
     const score = scoreOf(salt, name)
-    if (score <= most) continue
+    if (score <= bestScore) continue
     best = name
-    most = score
+    bestScore = score
   }
   return best
 }

@@ -3,20 +3,20 @@
 //
 // An interceptor that only forwards messages leaves the run and its hash unchanged.
 
-import type { Envelope, Facts } from '../actor/index.js'
+import type { ActorFacts, Envelope } from '../actor/index.js'
 import type { SimThread } from './thread.js'
 
 export interface Interceptor {
   /** Called before the turn that handles this message. */
-  handles(envelope: Envelope, thread: SimThread): void
+  beforeHandle(envelope: Envelope, thread: SimThread): void
   /** Called instead of `thread.transmit`. The interceptor may call that immediately, later, twice or never. */
-  sends(envelope: Envelope, thread: SimThread): boolean
+  interceptSend(envelope: Envelope, thread: SimThread): boolean
   /** Called before the bytes of a save are written. */
-  saves(address: string, bytes: Uint8Array, thread: SimThread): void
+  beforeSave(address: string, bytes: Uint8Array, thread: SimThread): void
   /** Called when a save is durable, before the remaining effects of its turn are performed. */
-  saved(address: string, thread: SimThread): void
-  shows(address: string, facts: Facts, thread: SimThread): void
-  ended(address: string): void
+  afterSave(address: string, thread: SimThread): void
+  onFactsPublished(address: string, facts: ActorFacts, thread: SimThread): void
+  onActorExited(address: string): void
   /** Called when a timer is due. Returning false postpones the timer until the next batch. */
-  wakes(thread: SimThread): boolean
+  shouldFireTimers(thread: SimThread): boolean
 }

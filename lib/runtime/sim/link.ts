@@ -1,5 +1,6 @@
-// A `Link` is the one-way connection between two simulated threads, and survives restarts of both. A `Lane` is the
-// one-way connection between two machines. It is shared by all their threads, and holds the network faults.
+// A `ThreadLink` is the one-way connection between two simulated threads, and survives restarts of both. A
+// `MachineLink` is the one-way connection between two machines. It is shared by all their threads, and holds the
+// network faults.
 //
 // Delivery is first in, first out unless a fault reorders it. Nothing is lost within a machine. Between machines, user
 // messages and replies can be lost, duplicated or blocked by a cut. Supervision messages (`stop`, `monitor`,
@@ -9,32 +10,32 @@
 import type { Envelope } from '../actor/index.js'
 import type { SimThread } from './thread.js'
 
-export interface Link {
+export interface ThreadLink {
   readonly from: SimThread
   readonly to: SimThread
-  readonly lane: Lane | undefined // This is undefined if both threads are on the same machine.
-  lastUs: number // The arrival time of the last message that was sent in order.
+  readonly machineLink: MachineLink | undefined // This is undefined if both threads are on the same machine.
+  lastArrivalUs: number // The arrival time of the last message that was sent in order.
   inFlight: number // The number of messages that the receiving thread has not taken yet.
 }
 
-export const linkMax = 16384 // A link with this many messages in flight rejects further user messages.
+export const inFlightMax = 16384 // A link with this many messages in flight rejects further user messages.
 
-/** A delivery that waits for a cut to heal. `expired` is called if it is still waiting after the failure detection timeout. */
-export interface Held {
-  readonly link: Link
-  readonly call: () => void // Performs the delivery.
-  readonly expired: (() => boolean) | undefined // Returns true if the delivery is no longer needed.
+/** A delivery that waits for a cut to heal. `onTimeout` is called if it is still waiting after the failure detection timeout. */
+export interface HeldDelivery {
+  readonly link: ThreadLink
+  readonly onArrival: () => void // Performs the delivery.
+  readonly onTimeout: (() => boolean) | undefined // Returns true if the delivery is no longer needed.
   done: boolean
 }
 
-export class Lane {
+export class MachineLink {
   readonly from: string
   readonly to: string
   readonly exempt: boolean // True for links to and from the supervisors' machine, which faults never affect.
-  readonly baseUs: number
-  readonly held: Held[] = []
+  readonly baseDelayUs: number
+  readonly held: HeldDelivery[] = []
   cut = false
-  slow = 1 // Multiplies the delay.
+  slowFactor = 1 // Multiplies the delay.
   jitterUs = 0 // Up to this much is added to each delay.
   loss = 0 // A probability from 0 to 1.
   duplicate = 0
@@ -43,13 +44,13 @@ export class Lane {
   constructor(from: string, to: string, baseUs: number, exempt: boolean) {
     this.from = from
     this.to = to
-    this.baseUs = baseUs
+    this.baseDelayUs = baseUs
     this.exempt = exempt
   }
 
-  mend(): void {
+  clearFaults(): void {
     this.cut = false
-    this.slow = 1
+    this.slowFactor = 1
     this.jitterUs = 0
     this.loss = 0
     this.duplicate = 0

@@ -1,32 +1,32 @@
 // A simulated machine is a failure domain. It has threads that start and stop together, its own clocks, and a disk.
 
 import { integerBelow, type Random } from '../std/index.js'
-import { Clock, WallClock } from './clock.js'
-import { Disk, type DiskOptions } from './disk.js'
+import { SimClock, WallClock } from './clock.js'
+import { type DiskOptions, MachineDisk } from './disk.js'
 import { SimThread } from './thread.js'
 import type { World } from './world.js'
 
 const originMsMax = 1_000_000 // A monotonic clock has an arbitrary origin, so actors must not compare readings from different machines.
 const driftMax = 50e-6 // The typical drift of a quartz clock.
 
-export class Machine {
+export class SimMachine {
   readonly name: string
-  readonly real: Clock
+  readonly real: SimClock
   readonly wall: WallClock
-  readonly disk: Disk
+  readonly disk: MachineDisk
   readonly threads = new Map<string, SimThread>()
   /** A pseudo-thread that rejects messages to actors that are not running on this machine. */
   readonly kernel: SimThread
   up = true
   readonly #world: World
 
-  constructor(world: World, name: string, random: Random, cluster: Clock, disk: DiskOptions, exempt: boolean) {
+  constructor(world: World, name: string, random: Random, cluster: SimClock, disk: DiskOptions, exempt: boolean) {
     this.#world = world
     this.name = name
     const drift = exempt ? 0 : (2 * random() - 1) * driftMax
-    this.real = new Clock(integerBelow(random, originMsMax), 1 + drift)
+    this.real = new SimClock(integerBelow(random, originMsMax), 1 + drift)
     this.wall = new WallClock(cluster)
-    this.disk = new Disk(disk, random)
+    this.disk = new MachineDisk(disk, random)
     this.kernel = new SimThread(world, this, `${name}/`)
   }
 

@@ -8,52 +8,52 @@ import { ownerOf } from '../actor/index.js'
 import type { SimThread } from './thread.js'
 import type { World } from './world.js'
 
-export const powerLost = 'power lost'
-const lostUs = 400 // The time until a thread is notified that another has died, as measured on real worker threads.
+export const powerLostReason = 'power lost'
+const notificationDelayUs = 400 // The time until a thread is notified that another has died, as measured on real worker threads.
 const supervisorsThread = 'root/main'
 
-export class Notices {
+export class ThreadExitNotifier {
   readonly #world: World
-  readonly #untold = new Map<SimThread, readonly string[]>()
+  readonly #unreported = new Map<SimThread, readonly string[]>()
 
   constructor(world: World) {
     this.#world = world
   }
 
   /** Reports that a thread has died, together with the given actors. */
-  ended(thread: SimThread, addresses: readonly string[], reason: string): void {
+  reportExit(thread: SimThread, addresses: readonly string[], reason: string): void {
     if (addresses.length === 0) return
-    if (reason === powerLost) this.#untold.set(thread, addresses)
-    this.#tell(thread, addresses, reason, ({ name }) => reason !== powerLost || name === supervisorsThread)
+    if (reason === powerLostReason) this.#unreported.set(thread, addresses)
+    this.#notify(thread, addresses, reason, ({ name }) => reason !== powerLostReason || name === supervisorsThread)
   }
 
   /** Sends the delayed notifications for the named thread or machine, whose power has returned. */
-  powered(name: string): void {
-    for (const [thread, addresses] of this.#untold) {
+  handlePowerRestored(name: string): void {
+    for (const [thread, addresses] of this.#unreported) {
       if (thread.name !== name && thread.machine.name !== name) continue
-      this.#untold.delete(thread)
-      this.#tell(thread, addresses, powerLost, other => other.name !== supervisorsThread)
+      this.#unreported.delete(thread)
+      this.#notify(thread, addresses, powerLostReason, other => other.name !== supervisorsThread)
     }
   }
 
-  isSilent(address: string): boolean {
-    for (const addresses of this.#untold.values()) if (addresses.includes(ownerOf(address))) return true
+  isPoweredOff(address: string): boolean {
+    for (const addresses of this.#unreported.values()) if (addresses.includes(ownerOf(address))) return true
     return false
   }
 
-  #tell(thread: SimThread, addresses: readonly string[], reason: string, isTold: (other: SimThread) => boolean): void {
+  #notify(thread: SimThread, addresses: readonly string[], reason: string, shouldNotify: (other: SimThread) => boolean): void {
     const { machines, network, timeline } = this.#world
     for (const machine of machines.values()) {
       for (const other of machine.threads.values()) {
-        if ((other.dispatcher === undefined && !other.starting) || !isTold(other)) continue
-        const tell = (): void => other.job(() => other.dispatcher?.lost(addresses, reason))
-        const expired = (): boolean => {
-          tell()
+        if ((other.dispatcher === undefined && !other.starting) || !shouldNotify(other)) continue
+        const notify = (): void => other.enqueueJob(() => other.dispatcher?.handleActorsLost(addresses, reason))
+        const onTimeout = (): boolean => {
+          notify()
           return true
         }
         const link = network.link(thread, other)
-        network.convey(link, tell, timeline.nowUs + lostUs, expired)
-        thread.toldUs = Math.max(thread.toldUs, link.lastUs)
+        network.sendReliably(link, notify, timeline.nowUs + notificationDelayUs, onTimeout)
+        thread.exitNotifiedUs = Math.max(thread.exitNotifiedUs, link.lastArrivalUs)
       }
     }
   }

@@ -6,49 +6,49 @@
 // never fire.
 
 import {
+  type ActorFacts,
   type AnyActor,
   Dispatcher,
+  type DispatcherHost,
   downNotice,
   type Envelope,
-  type Facts,
   type Failure,
   failureFor,
   isPort,
   machineOf,
   type PortFactory,
-  type Shell,
   type SpawnEffect,
   type Tracer
 } from '../actor/index.js'
-import { Chain, type ChainMember, forkSeed, type Random, seededRandom, unlink } from '../std/index.js'
-import { freeze } from './detach.js'
-import type { Link } from './link.js'
-import type { Machine } from './machine.js'
-import { Event } from './timeline.js'
+import { forkSeed, LinkedQueue, type LinkedQueueNode, type Random, seededRandom, unlink } from '../std/index.js'
+import { deepFreeze } from './detach.js'
+import type { ThreadLink } from './link.js'
+import type { SimMachine } from './machine.js'
+import { SimEvent } from './timeline.js'
 import type { World } from './world.js'
 
 const turnsPerBatch = 256 // A thread yields to other threads after this many turns.
 
-export class SimThread implements Shell, ChainMember<SimThread> {
+export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
   readonly name: string
-  readonly machine: Machine
-  readonly links = new Map<SimThread, Link>()
+  readonly machine: SimMachine
+  readonly links = new Map<SimThread, ThreadLink>()
   /** Maps the address of each actor that is about to start here to a token that identifies that start. */
-  readonly expected = new Map<string, object>()
+  readonly pendingStarts = new Map<string, object>()
   dispatcher: Dispatcher | undefined
   generation = 0
   starting = false
-  held = false // Whether a fault has paused the thread.
+  isPaused = false // Whether a fault has paused the thread.
   /** Set by an interceptor that is about to kill the thread. From then on, nothing that the thread does has an effect. */
   isHalted = false
-  touched = false
+  isScheduled = false
   next: SimThread | undefined // The next thread in the world's queue of scheduled threads.
   /**
    * The time by which all reachable threads have been notified that the last generation ended. The next generation
    * starts later, because otherwise the notification would be taken to refer to it.
    */
-  toldUs = 0
-  readonly #inbox = new Chain<Event>()
+  exitNotifiedUs = 0
+  readonly #inbox = new LinkedQueue<SimEvent>()
   #spentUs = 0 // The virtual time that the turns of the current batch have used.
   #busyUntilUs = 0
   #armedReal = 0
@@ -57,146 +57,147 @@ export class SimThread implements Shell, ChainMember<SimThread> {
   #nowMs = 0
   #clusterMs = 0
   readonly #world: World
-  readonly #alarm: Event
+  readonly #wakeup: SimEvent
   readonly tracer: Tracer | undefined
 
-  constructor(world: World, machine: Machine, name: string) {
+  constructor(world: World, machine: SimMachine, name: string) {
     this.#world = world
     this.machine = machine
     this.name = name
-    this.tracer = world.observation?.tracer(() => this.departUs())
-    this.#alarm = new Event(undefined, undefined, () => {
+    this.tracer = world.observerFeed?.tracer(() => this.departUs())
+    this.#wakeup = new SimEvent(undefined, undefined, () => {
       this.#armedReal = -1
-      this.#touch()
+      this.#schedule()
     })
   }
 
   // Incoming events ------------------------------------------------------------------------------------
 
   /** Accepts an event, which is either an envelope or a callback to run in order with the envelopes. */
-  arrived(event: Event): void {
+  receive(event: SimEvent): void {
     if (this.dispatcher !== undefined || this.starting) {
       this.#inbox.push(event)
-      if (!this.starting) this.#touch()
+      if (!this.starting) this.#schedule()
       return
     }
     if (event.link !== undefined) event.link.inFlight--
     if (event.envelope === undefined) return
-    if (this.machine.up && !this.#world.notices.isSilent(event.envelope.to)) this.#refuse(event.envelope)
-    else this.#world.observation?.lost(event.envelope)
+    if (this.machine.up && !this.#world.exitNotifier.isPoweredOff(event.envelope.to)) this.#rejectUndeliverable(event.envelope)
+    else this.#world.observerFeed?.lost(event.envelope)
   }
 
   /** Runs a callback in the next batch. */
-  job(call: () => void): void {
-    this.arrived(new Event(undefined, undefined, call))
+  enqueueJob(call: () => void): void {
+    this.receive(new SimEvent(undefined, undefined, call))
   }
 
   /** Starts an actor in this thread, first starting the thread if necessary. */
-  host(token: object, address: string, actor: AnyActor, args: unknown, parent: string | undefined): void {
+  startActor(token: object, address: string, actor: AnyActor, args: unknown, parent: string | undefined): void {
     const start = (): void => {
-      if (this.expected.get(address) !== token) return // The thread was killed meanwhile.
-      this.expected.delete(address)
+      if (this.pendingStarts.get(address) !== token) return // The thread was killed meanwhile.
+      this.pendingStarts.delete(address)
       this.dispatcher?.start(address, actor, args, parent)
     }
     if (this.dispatcher === undefined && !this.starting) this.#boot()
-    this.job(start)
+    this.enqueueJob(start)
   }
 
   #boot(): void {
     this.starting = true
     const generation = ++this.generation
     const { timeline } = this.#world
-    timeline.call(Math.max(timeline.nowUs + this.#world.startUs(), this.toldUs + 1), () => {
+    timeline.scheduleCall(Math.max(timeline.nowUs + this.#world.startUs(), this.exitNotifiedUs + 1), () => {
       if (this.generation !== generation) return
       this.starting = false
       this.dispatcher = new Dispatcher(this)
       this.dispatcher.clocks.set(this.#world.clockSettings)
       this.#busyUntilUs = 0
-      this.#touch()
+      this.#schedule()
     })
   }
 
   /** Ends the current generation immediately. Returns the addresses of the actors that were running or about to start. */
   kill(): string[] {
-    const addresses = [...this.expected.keys()]
+    const addresses = [...this.pendingStarts.keys()]
     for (const address of this.dispatcher?.addresses() ?? []) if (!isPort(address)) addresses.push(address)
-    this.#over()
-    for (const address of addresses) this.#tellEnd(address, 'killed')
+    this.#endGeneration()
+    for (const address of addresses) this.#reportExit(address, 'killed')
     return addresses
   }
 
-  #tellEnd(address: string, reason: string): void {
-    this.#world.trace.witness?.ended(address, reason)
-    this.#world.interceptor?.ended(address)
+  #reportExit(address: string, reason: string): void {
+    this.#world.trace.actorListener?.onActorExited(address, reason)
+    this.#world.interceptor?.onActorExited(address)
   }
 
-  #over(): void {
+  #endGeneration(): void {
     this.generation++
     this.dispatcher = undefined
     this.starting = false
-    this.held = false
+    this.isPaused = false
     this.isHalted = false
-    this.expected.clear()
-    for (let event = this.#inbox.take(); event !== undefined; event = unlink(event)) {
+    this.pendingStarts.clear()
+    for (let event = this.#inbox.takeAll(); event !== undefined; event = unlink(event)) {
       if (event.link !== undefined) event.link.inFlight--
-      if (event.envelope !== undefined) this.#world.observation?.lost(event.envelope)
+      if (event.envelope !== undefined) this.#world.observerFeed?.lost(event.envelope)
     }
-    this.#world.timeline.remove(this.#alarm)
+    this.#world.timeline.remove(this.#wakeup)
   }
 
   pause(): void {
-    if (this.dispatcher !== undefined || this.starting) this.held = true
+    if (this.dispatcher !== undefined || this.starting) this.isPaused = true
   }
 
   resume(): void {
-    if (!this.held) return
-    this.held = false
-    this.#touch()
+    if (!this.isPaused) return
+    this.isPaused = false
+    this.#schedule()
   }
 
   /** Reschedules the thread's wakeup after one of the machine's clocks has changed. */
   clocksChanged(): void {
     this.#nowUs = -1
     this.#armedReal = -1
-    if (this.dispatcher !== undefined) this.#arm(this.dispatcher)
+    if (this.dispatcher !== undefined) this.#armWakeup(this.dispatcher)
   }
 
   // Batches --------------------------------------------------------------------------------------------
 
-  #touch(): void {
-    if (this.touched) return
-    this.touched = true
-    this.#world.touched.push(this)
+  #schedule(): void {
+    if (this.isScheduled) return
+    this.isScheduled = true
+    this.#world.scheduledThreads.push(this)
   }
 
   /** Runs one batch. It is called at the end of each instant in which the thread received an event. */
-  step(): void {
+  runBatch(): void {
     const { dispatcher } = this
-    if (dispatcher === undefined || this.held) return
+    if (dispatcher === undefined || this.isPaused) return
     const { timeline } = this.#world
     if (timeline.nowUs < this.#busyUntilUs) {
       this.#armedReal = -1
-      timeline.plan(this.#alarm, this.#busyUntilUs)
+      timeline.schedule(this.#wakeup, this.#busyUntilUs)
       return
     }
     this.#spentUs = 0
     this.#takeInbox(dispatcher)
-    if (dispatcher.dueMs('real') <= this.nowMs() && this.#world.interceptor?.wakes(this) !== false) dispatcher.wake('real', this.nowMs())
-    if (dispatcher.dueMs('cluster') <= this.clusterMs()) dispatcher.wake('cluster', this.clusterMs())
+    if (dispatcher.dueMs('real') <= this.nowMs() && this.#world.interceptor?.shouldFireTimers(this) !== false)
+      dispatcher.fireDueTimers('real', this.nowMs())
+    if (dispatcher.dueMs('cluster') <= this.clusterMs()) dispatcher.fireDueTimers('cluster', this.clusterMs())
     dispatcher.drain(turnsPerBatch)
     const settled = dispatcher.settle(turnsPerBatch)
-    this.#world.observation?.look(this)
+    this.#world.observerFeed?.reportDetails(this)
     this.#busyUntilUs = timeline.nowUs + Math.max(1, this.#spentUs)
-    if (dispatcher.size === 0 && this.expected.size === 0 && this.#inbox.isEmpty) return this.#over()
-    if (settled) this.#arm(dispatcher)
+    if (dispatcher.size === 0 && this.pendingStarts.size === 0 && this.#inbox.isEmpty) return this.#endGeneration()
+    if (settled) this.#armWakeup(dispatcher)
     else {
       this.#armedReal = -1
-      timeline.plan(this.#alarm, this.#busyUntilUs)
+      timeline.schedule(this.#wakeup, this.#busyUntilUs)
     }
   }
 
   #takeInbox(dispatcher: Dispatcher): void {
-    for (let event = this.#inbox.take(); event !== undefined; event = unlink(event)) {
+    for (let event = this.#inbox.takeAll(); event !== undefined; event = unlink(event)) {
       if (event.envelope === undefined) event.call?.()
       else {
         if (event.link !== undefined) event.link.inFlight--
@@ -205,22 +206,22 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     }
   }
 
-  #arm(dispatcher: Dispatcher): void {
+  #armWakeup(dispatcher: Dispatcher): void {
     const real = dispatcher.dueMs('real')
     const cluster = dispatcher.dueMs('cluster')
     if (real === this.#armedReal && cluster === this.#armedCluster) return
     this.#armedReal = real
     this.#armedCluster = cluster
     const { timeline } = this.#world
-    const atUs = Math.min(this.machine.real.when(real), this.machine.wall.when(cluster, timeline.nowUs))
-    if (atUs === Number.POSITIVE_INFINITY) timeline.remove(this.#alarm)
-    else timeline.plan(this.#alarm, Math.max(atUs, this.#busyUntilUs))
+    const atUs = Math.min(this.machine.real.virtualUsOf(real), this.machine.wall.virtualUsOf(cluster, timeline.nowUs))
+    if (atUs === Number.POSITIVE_INFINITY) timeline.remove(this.#wakeup)
+    else timeline.schedule(this.#wakeup, Math.max(atUs, this.#busyUntilUs))
   }
 
   // Undeliverable messages -----------------------------------------------------------------------------
 
   /** Rejects a message to an actor that is not running here, in the same way as a dispatcher would. */
-  #refuse(envelope: Envelope): void {
+  #rejectUndeliverable(envelope: Envelope): void {
     const detail = `no actor ${envelope.to}`
     switch (envelope.kind) {
       case 'ask':
@@ -231,7 +232,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
       case 'monitor':
         return void this.send(downNotice(envelope.to, envelope.from, 'not running'))
       default:
-        this.#world.trace.add('dead letters')
+        this.#world.trace.increment('dead letters')
     }
   }
 
@@ -245,53 +246,53 @@ export class SimThread implements Shell, ChainMember<SimThread> {
   // Host interface for the dispatcher ------------------------------------------------------------------
 
   nowMs(): number {
-    if (this.#nowUs !== this.#world.timeline.nowUs) this.#read()
+    if (this.#nowUs !== this.#world.timeline.nowUs) this.#readClocks()
     return this.#nowMs
   }
 
   clusterMs(): number {
-    if (this.#nowUs !== this.#world.timeline.nowUs) this.#read()
+    if (this.#nowUs !== this.#world.timeline.nowUs) this.#readClocks()
     return this.#clusterMs
   }
 
-  #read(): void {
+  #readClocks(): void {
     this.#nowUs = this.#world.timeline.nowUs
-    this.#nowMs = this.machine.real.at(this.#nowUs)
-    this.#clusterMs = this.machine.wall.at(this.#nowUs)
+    this.#nowMs = this.machine.real.readAt(this.#nowUs)
+    this.#clusterMs = this.machine.wall.readAt(this.#nowUs)
   }
 
-  newLife(): number {
-    return this.#world.newLife()
+  nextIncarnation(): number {
+    return this.#world.nextIncarnation()
   }
 
   random(): Random {
     return seededRandom(forkSeed(this.#world.random))
   }
 
-  started(address: string, actor: string): void {
-    this.#world.begun(address, actor, this)
+  onActorStarted(address: string, actor: string): void {
+    this.#world.onActorStarted(address, actor, this)
   }
 
-  shown(address: string, facts: Facts): void {
+  onFactsPublished(address: string, facts: ActorFacts): void {
     if (this.isHalted) return
-    this.#world.observation?.shown(address, facts)
-    this.#world.trace.witness?.shown(address, facts)
-    this.#world.interceptor?.shows(address, facts, this)
+    this.#world.observerFeed?.factsPublished(address, facts)
+    this.#world.trace.actorListener?.onFactsPublished(address, facts)
+    this.#world.interceptor?.onFactsPublished(address, facts, this)
   }
 
   send(envelope: Envelope): boolean {
-    return this.isHalted || (this.#world.interceptor?.sends(envelope, this) ?? this.transmit(envelope))
+    return this.isHalted || (this.#world.interceptor?.interceptSend(envelope, this) ?? this.transmit(envelope))
   }
 
   transmit(envelope: Envelope): boolean {
     const world = this.#world
-    const to = world.place(envelope.to) ?? world.machineNamed(machineOf(envelope.to))?.kernel
+    const to = world.threadOf(envelope.to) ?? world.findMachine(machineOf(envelope.to))?.kernel
     if (to === undefined) {
-      this.#refuse(envelope)
+      this.#rejectUndeliverable(envelope)
       return true
     }
     const link = world.network.link(this, to)
-    return world.network.send(link, world.onWire(envelope), this.departUs())
+    return world.network.send(link, world.transferEnvelope(envelope), this.departUs())
   }
 
   /** Returns the departure time for a message sent now, which is after the turns that the batch has run so far. */
@@ -299,69 +300,69 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     return this.#world.timeline.nowUs + this.#spentUs
   }
 
-  save(address: string, life: number, bytes: Uint8Array, segment: number): boolean {
-    if (!this.isHalted) this.#world.interceptor?.saves(address, bytes, this)
+  save(address: string, incarnation: number, bytes: Uint8Array, segment: number): boolean {
+    if (!this.isHalted) this.#world.interceptor?.beforeSave(address, bytes, this)
     if (this.isHalted) return false
     const { disk } = this.machine
     const volume = disk.volume(address)
-    const wanted = bytes.length - volume.reservedBytes
-    if (wanted > 0 && !disk.fits(wanted)) throw new Error('no space left on device')
-    const durable = volume.append(bytes, segment)
+    const extraBytes = bytes.length - volume.reservedBytes
+    if (extraBytes > 0 && !disk.fits(extraBytes)) throw new Error('no space left on device')
+    const markDurable = volume.append(bytes, segment)
     const { dispatcher } = this
-    this.#world.timeline.call(this.departUs() + disk.syncUs(), () => {
+    this.#world.timeline.scheduleCall(this.departUs() + disk.syncUs(), () => {
       if (this.dispatcher !== dispatcher) return
-      if (disk.fails()) {
+      if (disk.shouldFailSync()) {
         volume.crash(false, false)
-        this.job(() => dispatcher?.saved(address, life, 'input/output error'))
-      } else if (durable())
-        this.job(() => {
-          if (!this.isHalted) this.#world.interceptor?.saved(address, this)
-          dispatcher?.saved(address, life)
+        this.enqueueJob(() => dispatcher?.completeSave(address, incarnation, 'input/output error'))
+      } else if (markDurable())
+        this.enqueueJob(() => {
+          if (!this.isHalted) this.#world.interceptor?.afterSave(address, this)
+          dispatcher?.completeSave(address, incarnation)
         })
     })
     return false
   }
 
   spawn(parent: string, spawn: SpawnEffect, thread: string): void {
-    this.#world.spawned(this, parent, spawn, thread)
+    this.#world.spawnInThread(this, parent, spawn, thread)
   }
 
-  ended(address: string, life: number, reason: string): void {
+  onActorExited(address: string, incarnation: number, reason: string): void {
     if (isPort(address)) return
-    this.machine.disk.abandon(address)
-    this.#world.ended(address, life, this, reason)
-    this.#tellEnd(address, reason)
-    this.#touch()
+    this.machine.disk.handleActorExit(address)
+    this.#world.onActorExited(address, incarnation, this, reason)
+    this.#reportExit(address, reason)
+    this.#schedule()
   }
 
   log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void {
     if (!this.isHalted) this.#world.trace.log(this.#world.timeline.nowUs, address, event, fields)
   }
 
-  posted(): void {
-    this.#touch()
+  scheduleDrain(): void {
+    this.#schedule()
   }
 
   beforeTurn(): void {} // Nothing is needed here, because the simulator pauses threads only between batches.
 
   port(kind: string): PortFactory | undefined {
-    const make = this.#world.options.ports?.[kind]
-    if (make === undefined) return undefined
+    const createSimPort = this.#world.options.ports?.[kind]
+    if (createSimPort === undefined) return undefined
     const { dispatcher } = this
     return (owner, post) => {
-      const guarded = (type: string, body: unknown): void => {
+      const postIfAlive = (type: string, body: unknown): void => {
         if (dispatcher !== undefined && this.dispatcher === dispatcher) post(type, body)
       }
-      return make(owner, guarded, this.#world.services(this))
+      return createSimPort(owner, postIfAlive, this.#world.portServices(this))
     }
   }
 
   trace(envelope: Envelope): void {
     const world = this.#world
-    world.observation?.look(this)
+    world.observerFeed?.reportDetails(this)
     this.#spentUs += world.turnUs()
-    if (world.freezes) freeze(envelope.body)
-    world.trace.handled(world.timeline.nowUs, envelope)
-    if (!this.isHalted) world.interceptor?.handles(envelope, this)
+    if (world.freezesMessages) deepFreeze(envelope.body)
+    world.trace.recordHandled(world.timeline.nowUs, envelope)
+    if (!this.isHalted) world.interceptor?.beforeHandle(envelope, this)
   }
 }

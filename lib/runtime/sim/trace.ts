@@ -3,7 +3,7 @@
 // The hash covers every log record and, for each handled envelope, its time, its header and the top-level scalars of
 // its body. Deeper values are left out, because any difference that matters shows up in a later envelope.
 
-import type { Envelope, Facts } from '../actor/index.js'
+import type { ActorFacts, Envelope } from '../actor/index.js'
 
 export interface LogRecord {
   readonly atUs: number
@@ -15,17 +15,17 @@ export interface LogRecord {
 export type LogListener = (record: LogRecord) => void
 
 /** Is notified when actors publish facts or exit. Unlike a world observer, it adds no cost per message. */
-export interface Witness {
-  shown(address: string, facts: Facts): void
-  ended(address: string, reason: string): void
+export interface SimActorListener {
+  onFactsPublished(address: string, facts: ActorFacts): void
+  onActorExited(address: string, reason: string): void
 }
 
-const namesMax = 65536 // The most hashes of addresses and message names to cache.
+const cachedHashesMax = 65536 // The most hashes of addresses and message names to cache.
 
-export class Trace {
-  witness: Witness | undefined
+export class SimTrace {
+  actorListener: SimActorListener | undefined
   readonly #counts = new Map<string, number>()
-  readonly #names = new Map<string, number>()
+  readonly #hashCache = new Map<string, number>()
   readonly #listeners: LogListener[] = []
   #low = 0x811c9dc5
   #high = 0x9e3779b9
@@ -47,46 +47,46 @@ export class Trace {
     return this.#counts
   }
 
-  add(event: string, by = 1): void {
+  increment(event: string, by = 1): void {
     this.#counts.set(event, (this.#counts.get(event) ?? 0) + by)
   }
 
-  handled(nowUs: number, envelope: Envelope): void {
-    this.#time(nowUs)
-    this.#mix(this.#name(envelope.kind))
-    this.#mix(this.#name(envelope.from))
-    this.#mix(this.#name(envelope.to))
+  recordHandled(nowUs: number, envelope: Envelope): void {
+    this.#mixTime(nowUs)
+    this.#mix(this.#cachedHash(envelope.kind))
+    this.#mix(this.#cachedHash(envelope.from))
+    this.#mix(this.#cachedHash(envelope.to))
     this.#mix(envelope.life * 31 + envelope.id)
     this.#mix(envelope.count)
-    if (envelope.type !== '') this.#mix(this.#name(envelope.type))
-    this.#value(envelope.body, 1)
+    if (envelope.type !== '') this.#mix(this.#cachedHash(envelope.type))
+    this.#mixValue(envelope.body, 1)
   }
 
   log(nowUs: number, address: string, event: string, fields: Readonly<Record<string, unknown>>): void {
-    this.add(event)
-    this.#time(nowUs)
-    this.#mix(this.#name(address))
-    this.#mix(this.#name(event))
+    this.increment(event)
+    this.#mixTime(nowUs)
+    this.#mix(this.#cachedHash(address))
+    this.#mix(this.#cachedHash(event))
     // A `failed` record contains a stack trace, whose files and lines differ between builds, so its fields are not hashed.
-    if (event !== 'failed') this.#value(fields, 2)
+    if (event !== 'failed') this.#mixValue(fields, 2)
     if (this.#listeners.length === 0) return
     const record: LogRecord = { atUs: nowUs, address, event, fields }
     for (const listener of this.#listeners) listener(record)
   }
 
-  #time(us: number): void {
+  #mixTime(us: number): void {
     this.#mix(us | 0)
     this.#mix(Math.floor(us / 4294967296))
   }
 
-  #value(value: unknown, depth: number): void {
+  #mixValue(value: unknown, depth: number): void {
     switch (typeof value) {
       case 'number':
         this.#mix(value)
         if (!Number.isInteger(value)) this.#mix(value * 1048576)
         return
       case 'string':
-        return this.#mix(value.length <= 32 ? this.#name(value) : hashOf(value))
+        return this.#mix(value.length <= 32 ? this.#cachedHash(value) : hashOf(value))
       case 'boolean':
         return this.#mix(value ? 1 : 2)
       case 'object':
@@ -95,8 +95,8 @@ export class Trace {
         if (depth <= 0) return
         if (Array.isArray(value)) {
           this.#mix(value.length)
-          for (let i = 0; i < value.length && i < 8; i++) this.#value(value[i], depth - 1)
-        } else for (const key in value) this.#value((value as Record<string, unknown>)[key], depth - 1)
+          for (let i = 0; i < value.length && i < 8; i++) this.#mixValue(value[i], depth - 1)
+        } else for (const key in value) this.#mixValue((value as Record<string, unknown>)[key], depth - 1)
         return
       default:
         return
@@ -111,11 +111,11 @@ export class Trace {
     this.#high = (high << 13) | (high >>> 19)
   }
 
-  #name(text: string): number {
-    let hash = this.#names.get(text)
+  #cachedHash(text: string): number {
+    let hash = this.#hashCache.get(text)
     if (hash !== undefined) return hash
     hash = hashOf(text)
-    if (this.#names.size < namesMax) this.#names.set(text, hash)
+    if (this.#hashCache.size < cachedHashesMax) this.#hashCache.set(text, hash)
     return hash
   }
 }

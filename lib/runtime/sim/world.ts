@@ -16,37 +16,37 @@ import {
   ownerOf,
   type SpawnEffect
 } from '../actor/index.js'
-import { Chain, forkSeed, integerBelow, type Random, seededRandom, unlink } from '../std/index.js'
-import { Client } from './client.js'
-import { Clock } from './clock.js'
-import { detach, freeze } from './detach.js'
+import { forkSeed, integerBelow, LinkedQueue, type Random, seededRandom, unlink } from '../std/index.js'
+import { SimClient } from './client.js'
+import { SimClock } from './clock.js'
+import { deepFreeze, freezeOrCopy } from './detach.js'
 import { type DiskOptions, diskDefaults } from './disk.js'
 import type { Interceptor } from './interceptor.js'
-import { Machine } from './machine.js'
-import { Network, type NetworkOptions, networkDefaults } from './network.js'
-import { Notices, powerLost } from './notices.js'
-import { Observation, type Onlooker } from './onlooker.js'
+import { SimMachine } from './machine.js'
+import { type NetworkOptions, networkDefaults, SimNetwork } from './network.js'
+import { powerLostReason, ThreadExitNotifier } from './notices.js'
+import { ObserverFeed, type WorldObserver } from './onlooker.js'
 import type { SimThread } from './thread.js'
 import { Timeline } from './timeline.js'
-import { type LogListener, Trace } from './trace.js'
+import { type LogListener, SimTrace } from './trace.js'
 
 /** The services available to a simulated port. They are valid until the port's thread exits. */
-export interface PortServices {
+export interface SimPortServices {
   readonly random: Random
   readonly world: World
-  readonly machine: Machine
+  readonly machine: SimMachine
   nowUs(): number
   after(delayUs: number, call: () => void): void
 }
 
 /** Creates a simulated port for an actor. `post` sends a message to the port from outside a turn. */
-export type PortMaker = (owner: string, post: (type: string, body: unknown) => void, services: PortServices) => AnyActor
+export type SimPortFactory = (owner: string, post: (type: string, body: unknown) => void, services: SimPortServices) => AnyActor
 
 /**
  * Controls how message bodies are passed between actors. Each run picks one mode at random. The mode makes no
  * difference unless an actor modifies a message after it was sent.
  */
-export interface Handover {
+export interface MessagePassingOptions {
   /**
    * Encodes and decodes a body as the real transport does. If absent, bodies are frozen, and values that cannot be
    * frozen are copied.
@@ -60,9 +60,9 @@ export interface Handover {
 
 export interface WorldOptions {
   readonly seed: number
-  readonly handover?: Handover
+  readonly messagePassing?: MessagePassingOptions
   /** The port implementations, by kind. A world has no built-in ports. */
-  readonly ports?: Readonly<Record<string, PortMaker>>
+  readonly ports?: Readonly<Record<string, SimPortFactory>>
   readonly network?: Partial<NetworkOptions>
   readonly disk?: Partial<DiskOptions>
   /** The range of time that a thread takes to start. */
@@ -70,7 +70,7 @@ export interface WorldOptions {
   readonly startUsMax?: number
   readonly clusterStartMs?: number
   /** Receives a record of everything that happens in the world. */
-  readonly onlooker?: Onlooker | undefined
+  readonly observer?: WorldObserver | undefined
 }
 
 /** The machine that runs supervisors and clients. It is exempt from faults, and messages to it are never lost. */
@@ -82,7 +82,7 @@ const advanceStepMs = 1000
 const turnUsMin = 2
 const turnUsMax = 20
 
-interface Root {
+interface RootActor {
   readonly address: string
   readonly actor: AnyActor
   readonly args: unknown
@@ -92,38 +92,38 @@ interface Root {
 export class World {
   readonly options: WorldOptions
   readonly timeline = new Timeline()
-  readonly trace = new Trace()
-  readonly network: Network
-  readonly cluster: Clock
-  readonly machines = new Map<string, Machine>()
+  readonly trace = new SimTrace()
+  readonly network: SimNetwork
+  readonly cluster: SimClock
+  readonly machines = new Map<string, SimMachine>()
   readonly random: Random
   /** Whether message bodies are frozen in this run, so that modifying a sent message throws. */
-  readonly freezes: boolean
-  readonly observation: Observation | undefined
-  readonly touched = new Chain<SimThread>()
-  readonly notices = new Notices(this)
-  readonly #places = new Map<string, SimThread>()
-  readonly #roots = new Map<string, Root>()
+  readonly freezesMessages: boolean
+  readonly observerFeed: ObserverFeed | undefined
+  readonly scheduledThreads = new LinkedQueue<SimThread>()
+  readonly exitNotifier = new ThreadExitNotifier(this)
+  readonly #threadsByAddress = new Map<string, SimThread>()
+  readonly #roots = new Map<string, RootActor>()
   readonly #wireCopy: ((body: unknown) => unknown) | undefined
   readonly #turnRandom: Random
   interceptor: Interceptor | undefined
   clockSettings: ClockSettings = {}
-  #lives = 0
-  #client: Client | undefined
+  #lastIncarnation = 0
+  #client: SimClient | undefined
 
   constructor(options: WorldOptions) {
     this.options = options
     this.random = seededRandom(options.seed)
-    this.cluster = new Clock(options.clusterStartMs ?? clusterStartMsDefault)
-    this.observation = options.onlooker === undefined ? undefined : new Observation(options.onlooker, this)
+    this.cluster = new SimClock(options.clusterStartMs ?? clusterStartMsDefault)
+    this.observerFeed = options.observer === undefined ? undefined : new ObserverFeed(options.observer, this)
     const network = { ...networkDefaults, ...options.network }
-    const around = { lives: this.lives.bind(this), lost: this.observation?.lost, leaves: options.onlooker?.leaves }
-    this.network = new Network(network, seededRandom(forkSeed(this.random)), this.timeline, this.trace, rootMachine, around)
+    const hooks = { isRunning: this.isRunning.bind(this), lost: this.observerFeed?.lost, onSend: options.observer?.onSend }
+    this.network = new SimNetwork(network, seededRandom(forkSeed(this.random)), this.timeline, this.trace, rootMachine, hooks)
     this.#turnRandom = seededRandom(forkSeed(this.random))
-    const { wireCopy, wireCopyShare = 0.1, freezeShare = 0.2 } = options.handover ?? {}
-    const chance = this.random()
-    this.#wireCopy = chance < wireCopyShare ? wireCopy : undefined
-    this.freezes = wireCopy === undefined || chance < wireCopyShare + freezeShare
+    const { wireCopy, wireCopyShare = 0.1, freezeShare = 0.2 } = options.messagePassing ?? {}
+    const roll = this.random()
+    this.#wireCopy = roll < wireCopyShare ? wireCopy : undefined
+    this.freezesMessages = wireCopy === undefined || roll < wireCopyShare + freezeShare
   }
 
   // Time -----------------------------------------------------------------------------------------------
@@ -136,54 +136,54 @@ export class World {
   /** Runs the simulation until virtual time reaches `untilMs`. */
   run(untilMs: number): void {
     const untilUs = Math.round(untilMs * 1000)
-    this.#step()
-    while (this.timeline.nextUs <= untilUs) this.#instant()
+    this.#runScheduledThreads()
+    while (this.timeline.nextUs <= untilUs) this.#runInstant()
     if (this.timeline.nowUs < untilUs) this.timeline.nowUs = untilUs
   }
 
   /** Runs until the predicate is true, checking it after every instant. Returns false if virtual time reaches `limitMs` first. */
   runUntil(predicate: () => boolean, limitMs: number): boolean {
     const limitUs = Math.round(limitMs * 1000)
-    this.#step()
+    this.#runScheduledThreads()
     while (!predicate()) {
       if (this.timeline.nextUs > limitUs) {
         this.timeline.nowUs = Math.max(this.timeline.nowUs, limitUs)
         return predicate()
       }
-      this.#instant()
+      this.#runInstant()
     }
     return true
   }
 
   /** Schedules a callback at a virtual time, or at the current time if that has passed. */
   at(ms: number, call: () => void): void {
-    this.timeline.call(Math.round(ms * 1000), call)
+    this.timeline.scheduleCall(Math.round(ms * 1000), call)
   }
 
-  #instant(): void {
+  #runInstant(): void {
     const { timeline } = this
     const nowUs = timeline.nextUs
     do {
       const event = timeline.next()
-      if (event.link !== undefined) event.link.to.arrived(event)
+      if (event.link !== undefined) event.link.to.receive(event)
       else event.call?.()
     } while (timeline.nextUs === nowUs)
-    this.#step()
+    this.#runScheduledThreads()
   }
 
-  #step(): void {
-    for (let thread = this.touched.take(); thread !== undefined; ) {
+  #runScheduledThreads(): void {
+    for (let thread = this.scheduledThreads.takeAll(); thread !== undefined; ) {
       const following = unlink(thread)
-      thread.touched = false
-      thread.step()
+      thread.isScheduled = false
+      thread.runBatch()
       thread = following
     }
   }
 
   scaleCluster(factor: number): void {
-    this.cluster.run(factor, this.timeline.nowUs)
+    this.cluster.setRate(factor, this.timeline.nowUs)
     this.clocksChanged()
-    this.observation?.clock()
+    this.observerFeed?.reportClock()
   }
 
   /** Advances the cluster clock in steps, so that the timers that become due fire in the right order. */
@@ -191,16 +191,16 @@ export class World {
     if (byMs <= 0) return
     this.cluster.jump(Math.min(byMs, advanceStepMs))
     this.clocksChanged()
-    this.observation?.clock()
-    if (byMs > advanceStepMs) this.timeline.call(this.timeline.nowUs + 1000, () => this.advanceCluster(byMs - advanceStepMs))
+    this.observerFeed?.reportClock()
+    if (byMs > advanceStepMs) this.timeline.scheduleCall(this.timeline.nowUs + 1000, () => this.advanceCluster(byMs - advanceStepMs))
   }
 
   /**
    * Sets the clock faults of the given machines and clears all others. They add to the changes that a nemesis makes to
-   * `Machine.real` and `Machine.wall`.
+   * `SimMachine.real` and `SimMachine.wall`.
    */
   setClocks(conditions: Readonly<Record<string, ClockCondition>>): void {
-    this.clockSettings = clockSettingsOf(conditions, this.clockSettings, this.cluster.at(this.timeline.nowUs))
+    this.clockSettings = clockSettingsOf(conditions, this.clockSettings, this.cluster.readAt(this.timeline.nowUs))
     for (const { threads } of this.machines.values())
       for (const { dispatcher } of threads.values()) dispatcher?.clocks.set(this.clockSettings)
     this.clocksChanged()
@@ -212,70 +212,70 @@ export class World {
 
   // Machines and actors --------------------------------------------------------------------------------
 
-  machine(name: string): Machine {
+  machine(name: string): SimMachine {
     let machine = this.machines.get(name)
     if (machine === undefined) {
       const disk = { ...diskDefaults, ...this.options.disk }
-      machine = new Machine(this, name, seededRandom(forkSeed(this.random)), this.cluster, disk, name === rootMachine)
+      machine = new SimMachine(this, name, seededRandom(forkSeed(this.random)), this.cluster, disk, name === rootMachine)
       this.machines.set(name, machine)
     }
     return machine
   }
 
-  machineNamed(name: string): Machine | undefined {
+  findMachine(name: string): SimMachine | undefined {
     return this.machines.get(name)
   }
 
   /** Starts an actor without a parent. It is started again when its thread or machine is restarted. */
   start(address: string, actor: AnyActor, args?: unknown, thread: string = address): void {
-    if (this.#places.has(address)) throw new Error(`${address} runs already`)
+    if (this.#threadsByAddress.has(address)) throw new Error(`${address} runs already`)
     const root = { address, actor, args, thread }
     this.#roots.set(address, root)
     this.#startRoot(root)
   }
 
   /** Restarts the matching top-level actors (those started with `start`) that are not running. */
-  restart(where: (root: { readonly address: string; readonly thread: string }) => boolean): void {
+  restart(matches: (root: { readonly address: string; readonly thread: string }) => boolean): void {
     for (const root of this.#roots.values()) {
-      if (where(root) && !this.#places.has(root.address) && this.machine(machineOf(root.thread)).up) this.#startRoot(root)
+      if (matches(root) && !this.#threadsByAddress.has(root.address) && this.machine(machineOf(root.thread)).up) this.#startRoot(root)
     }
   }
 
-  #startRoot({ address, actor, args, thread: name }: Root): void {
+  #startRoot({ address, actor, args, thread: name }: RootActor): void {
     const thread = this.machine(machineOf(name)).thread(name)
     const token = {}
-    this.#places.set(address, thread)
-    thread.expected.set(address, token)
-    thread.host(token, address, actor, args, undefined)
+    this.#threadsByAddress.set(address, thread)
+    thread.pendingStarts.set(address, token)
+    thread.startActor(token, address, actor, args, undefined)
   }
 
-  lives(address: string): boolean {
-    return this.#places.has(address)
+  isRunning(address: string): boolean {
+    return this.#threadsByAddress.has(address)
   }
 
   /** Returns the thread in which an actor is running or about to start. For a port, this is the owner's thread. */
-  place(address: string): SimThread | undefined {
-    const thread = this.#places.get(address)
-    return thread === undefined && isPort(address) ? this.#places.get(ownerOf(address)) : thread
+  threadOf(address: string): SimThread | undefined {
+    const thread = this.#threadsByAddress.get(address)
+    return thread === undefined && isPort(address) ? this.#threadsByAddress.get(ownerOf(address)) : thread
   }
 
   addresses(): IterableIterator<string> {
-    return this.#places.keys()
+    return this.#threadsByAddress.keys()
   }
 
   stop(address: string, reason: string): void {
-    const thread = this.#places.get(address)
-    thread?.job(() => thread.dispatcher?.stop(address, reason))
+    const thread = this.#threadsByAddress.get(address)
+    thread?.enqueueJob(() => thread.dispatcher?.stop(address, reason))
   }
 
   /** The default client for sending messages from outside the cluster. Faults do not affect it. */
-  get client(): Client {
+  get client(): SimClient {
     this.#client ??= this.newClient(`${rootMachine}/client`)
     return this.#client
   }
 
-  newClient(address: string, thread?: string): Client {
-    return new Client(this, address, thread)
+  newClient(address: string, thread?: string): SimClient {
+    return new SimClient(this, address, thread)
   }
 
   count(event: string): number {
@@ -289,9 +289,9 @@ export class World {
   // Crashes and restarts -------------------------------------------------------------------------------
 
   killActor(address: string, reason = 'killed'): void {
-    const thread = this.#places.get(address)
+    const thread = this.#threadsByAddress.get(address)
     if (thread === undefined) return
-    if (thread.dispatcher?.kill(address, reason) === true) thread.job(() => {})
+    if (thread.dispatcher?.kill(address, reason) === true) thread.enqueueJob(() => {})
   }
 
   killThread(name: string, reason = 'killed'): void {
@@ -300,37 +300,37 @@ export class World {
     const addresses = thread.kill()
     const { disk } = thread.machine
     for (const address of addresses)
-      if (reason === powerLost) disk.volume(address).crash(true, false)
-      else disk.abandon(address)
-    this.#lost(thread, addresses, reason)
+      if (reason === powerLostReason) disk.volume(address).crash(true, false)
+      else disk.handleActorExit(address)
+    this.#handleThreadExit(thread, addresses, reason)
   }
 
-  killMachine(name: string, power: boolean, reason = power ? powerLost : 'machine crashed'): void {
+  killMachine(name: string, isPowerLoss: boolean, reason = isPowerLoss ? powerLostReason : 'machine crashed'): void {
     const machine = this.machine(name)
     machine.up = false
-    machine.disk.crash(power)
-    const died = [...machine.threads.values()].map(thread => [thread, thread.kill()] as const)
-    for (const [thread, addresses] of died) this.#lost(thread, addresses, reason)
+    machine.disk.crash(isPowerLoss)
+    const killed = [...machine.threads.values()].map(thread => [thread, thread.kill()] as const)
+    for (const [thread, addresses] of killed) this.#handleThreadExit(thread, addresses, reason)
   }
 
   restartMachine(name: string): void {
     const machine = this.machine(name)
     if (machine.up) return
     machine.up = true
-    this.notices.powered(name)
+    this.exitNotifier.handlePowerRestored(name)
     this.restart(root => machineOf(root.thread) === name)
   }
 
-  #lost(thread: SimThread, addresses: readonly string[], reason: string): void {
-    for (const address of addresses) if (this.#places.get(address) === thread) this.#places.delete(address)
-    for (const address of addresses) this.observation?.ended(address, reason)
-    this.notices.ended(thread, addresses, reason)
+  #handleThreadExit(thread: SimThread, addresses: readonly string[], reason: string): void {
+    for (const address of addresses) if (this.#threadsByAddress.get(address) === thread) this.#threadsByAddress.delete(address)
+    for (const address of addresses) this.observerFeed?.ended(address, reason)
+    this.exitNotifier.reportExit(thread, addresses, reason)
   }
 
   // Methods called by threads --------------------------------------------------------------------------
 
-  newLife(): number {
-    return ++this.#lives
+  nextIncarnation(): number {
+    return ++this.#lastIncarnation
   }
 
   startUs(): number {
@@ -342,57 +342,57 @@ export class World {
     return turnUsMin + integerBelow(this.#turnRandom, turnUsMax - turnUsMin + 1)
   }
 
-  onWire(envelope: Envelope): Envelope {
+  transferEnvelope(envelope: Envelope): Envelope {
     const { body } = envelope
     if (typeof body !== 'object' || body === null) return envelope
-    const own = this.#leaving(body)
-    return own === body ? envelope : { ...envelope, body: own }
+    const transferred = this.#transferValue(body)
+    return transferred === body ? envelope : { ...envelope, body: transferred }
   }
 
   /** Returns a value as another thread receives it: copied, frozen or unchanged, depending on the run's mode. */
-  #leaving(value: unknown): unknown {
-    if (this.#wireCopy !== undefined) return detach(this.#wireCopy(value))
-    if (this.options.handover?.wireCopy === undefined) return detach(value)
-    if (this.freezes) freeze(value)
+  #transferValue(value: unknown): unknown {
+    if (this.#wireCopy !== undefined) return freezeOrCopy(this.#wireCopy(value))
+    if (this.options.messagePassing?.wireCopy === undefined) return freezeOrCopy(value)
+    if (this.freezesMessages) deepFreeze(value)
     return value
   }
 
-  begun(address: string, actor: string, thread: SimThread): void {
-    const other = this.#places.get(address)
+  onActorStarted(address: string, actor: string, thread: SimThread): void {
+    const other = this.#threadsByAddress.get(address)
     if (other !== undefined && other !== thread) throw new Error(`${address} was started in ${thread.name} and runs in ${other.name}`)
-    this.#places.set(address, thread)
-    this.observation?.started(address, actor, thread.name)
+    this.#threadsByAddress.set(address, thread)
+    this.observerFeed?.started(address, actor, thread.name)
   }
 
-  ended(address: string, life: number, thread: SimThread, reason: string): void {
-    if (this.#places.get(address) === thread) this.#places.delete(address)
-    this.trace.log(this.timeline.nowUs, address, 'ended', { life, reason })
-    this.observation?.ended(address, reason)
+  onActorExited(address: string, incarnation: number, thread: SimThread, reason: string): void {
+    if (this.#threadsByAddress.get(address) === thread) this.#threadsByAddress.delete(address)
+    this.trace.log(this.timeline.nowUs, address, 'ended', { life: incarnation, reason })
+    this.observerFeed?.ended(address, reason)
   }
 
-  spawned(from: SimThread, parent: string, spawn: SpawnEffect, name: string): void {
+  spawnInThread(from: SimThread, parent: string, spawn: SpawnEffect, name: string): void {
     const { address, actor, args } = spawn
     const machine = this.machine(machineOf(name))
-    const refuse = (reason: string): void => void machine.kernel.send(downNotice(address, parent, reason))
-    if (machineOf(address) !== machine.name) return refuse(`${name} is not a thread of its machine`)
-    if (this.#places.has(address)) return refuse('runs already')
+    const rejectSpawn = (reason: string): void => void machine.kernel.send(downNotice(address, parent, reason))
+    if (machineOf(address) !== machine.name) return rejectSpawn(`${name} is not a thread of its machine`)
+    if (this.#threadsByAddress.has(address)) return rejectSpawn('runs already')
     const thread = machine.thread(name)
     const token = {}
-    this.observation?.spawned(parent, address)
-    const own = this.#leaving(args)
-    this.#places.set(address, thread)
-    thread.expected.set(address, token)
+    this.observerFeed?.spawned(parent, address)
+    const transferred = this.#transferValue(args)
+    this.#threadsByAddress.set(address, thread)
+    thread.pendingStarts.set(address, token)
     const arrive = (): void => {
-      if (thread.expected.get(address) !== token) return
-      if (machine.up) return thread.host(token, address, actor, own, parent)
-      thread.expected.delete(address)
-      this.#places.delete(address)
-      refuse('machine down')
+      if (thread.pendingStarts.get(address) !== token) return
+      if (machine.up) return thread.startActor(token, address, actor, transferred, parent)
+      thread.pendingStarts.delete(address)
+      this.#threadsByAddress.delete(address)
+      rejectSpawn('machine down')
     }
-    this.network.convey(this.network.link(from, thread), arrive, from.departUs())
+    this.network.sendReliably(this.network.link(from, thread), arrive, from.departUs())
   }
 
-  services(thread: SimThread): PortServices {
+  portServices(thread: SimThread): SimPortServices {
     const { generation } = thread
     const { timeline } = this
     return {
@@ -401,7 +401,7 @@ export class World {
       machine: thread.machine,
       nowUs: () => timeline.nowUs,
       after: (delayUs, call) => {
-        timeline.call(timeline.nowUs + Math.max(0, Math.round(delayUs)), () => {
+        timeline.scheduleCall(timeline.nowUs + Math.max(0, Math.round(delayUs)), () => {
           if (thread.generation === generation) call()
         })
       }

@@ -4,10 +4,10 @@ export class AssertionError extends Error {
   override readonly name = 'AssertionError'
 }
 
-/** Throws unless `condition` is truthy. `facts` are added to the error message to help with debugging. */
-export function assert(condition: unknown, invariant: string, facts?: Readonly<Record<string, unknown>>): asserts condition {
+/** Throws unless `condition` is truthy. `details` are added to the error message to help with debugging. */
+export function assert(condition: unknown, invariant: string, details?: Readonly<Record<string, unknown>>): asserts condition {
   if (condition) return
-  throw new AssertionError(facts === undefined ? invariant : `${invariant}: ${describe(facts)}`)
+  throw new AssertionError(details === undefined ? invariant : `${invariant}: ${describe(details)}`)
 }
 
 /** Call this in the `default` of an exhaustive switch, so that an unhandled case is a compile error. */
@@ -16,5 +16,5 @@ export function unreachable(value: never): never {
 }
 
 function describe(value: unknown): string {
-  return JSON.stringify(value, (_key, part: unknown) => (typeof part === 'bigint' ? String(part) : part)) ?? String(value)
+  return JSON.stringify(value, (_key, child: unknown) => (typeof child === 'bigint' ? String(child) : child)) ?? String(value)
 }

@@ -2,10 +2,10 @@
 //
 // For ASCII text such as PEM, `btoa` and `atob` can be used directly.
 
-import { binaryText } from './bytes.js'
+import { toBinaryString } from './bytes.js'
 
 /** A string argument is treated as one byte per character. */
-export const encodeBase64 = (bytes: Uint8Array | string): string => btoa(typeof bytes === 'string' ? bytes : binaryText(bytes))
+export const encodeBase64 = (bytes: Uint8Array | string): string => btoa(typeof bytes === 'string' ? bytes : toBinaryString(bytes))
 
 /** Encodes with the URL-safe alphabet and without padding, as tokens require. */
 export const encodeBase64Url = (bytes: Uint8Array | string): string =>
@@ -17,7 +17,7 @@ export const decodeBase64 = (text: string): Uint8Array => Uint8Array.from(atob(t
 export const decodeBase64Url = (text: string): Uint8Array => decodeBase64(text.replaceAll('-', '+').replaceAll('_', '/'))
 
 /** Works like `atob`, but returns undefined if the text is not valid Base64. */
-export function binaryOfBase64(text: string): string | undefined {
+export function tryAtob(text: string): string | undefined {
   try {
     return atob(text)
   } catch {

@@ -28,7 +28,7 @@ export const hexOf = (bytes: Uint8Array): string => Array.from(bytes, byte => by
 const chunkBytes = 8192 // The stack size limits the number of arguments in one call.
 
 /** Returns a string with one character per byte, which is the format that `atob` and `btoa` use. */
-export function binaryText(bytes: Uint8Array): string {
+export function toBinaryString(bytes: Uint8Array): string {
   let text = ''
   for (let at = 0; at < bytes.length; at += chunkBytes) text += String.fromCharCode(...bytes.subarray(at, at + chunkBytes))
   return text

@@ -1,11 +1,11 @@
 // An intrusive FIFO queue. The elements hold the links themselves, so enqueueing allocates nothing. An element can be
 // in only one queue at a time.
 
-export interface ChainMember<M> {
+export interface LinkedQueueNode<M> {
   next: M | undefined
 }
 
-export class Chain<M extends ChainMember<M>> {
+export class LinkedQueue<M extends LinkedQueueNode<M>> {
   #first: M | undefined
   #last: M | undefined
 
@@ -13,19 +13,19 @@ export class Chain<M extends ChainMember<M>> {
     return this.#first === undefined
   }
 
-  some(holds: (member: M) => boolean): boolean {
-    for (let member = this.#first; member !== undefined; member = member.next) if (holds(member)) return true
+  some(predicate: (node: M) => boolean): boolean {
+    for (let node = this.#first; node !== undefined; node = node.next) if (predicate(node)) return true
     return false
   }
 
-  push(member: M): void {
-    if (this.#last === undefined) this.#first = member
-    else this.#last.next = member
-    this.#last = member
+  push(node: M): void {
+    if (this.#last === undefined) this.#first = node
+    else this.#last.next = node
+    this.#last = node
   }
 
   /** Empties the queue and returns the first of the removed nodes. Walk them with `unlink`. New nodes can be pushed meanwhile. */
-  take(): M | undefined {
+  takeAll(): M | undefined {
     const first = this.#first
     this.#first = undefined
     this.#last = undefined
@@ -33,9 +33,9 @@ export class Chain<M extends ChainMember<M>> {
   }
 }
 
-/** Unlinks a node from the list that `take` returned, and returns the next node. */
-export function unlink<M extends ChainMember<M>>(member: M): M | undefined {
-  const { next } = member
-  member.next = undefined
+/** Unlinks a node from the list that `takeAll` returned, and returns the next node. */
+export function unlink<M extends LinkedQueueNode<M>>(node: M): M | undefined {
+  const { next } = node
+  node.next = undefined
   return next
 }

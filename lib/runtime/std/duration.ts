@@ -13,11 +13,11 @@ export function formatDuration(ms: number): string {
   const seconds = Math.floor(ms / 1_000)
   if (seconds < 60) return `${seconds}s`
   const minutes = Math.floor(seconds / 60)
-  if (minutes < 60) return two(minutes, 'm', seconds % 60, 's')
+  if (minutes < 60) return formatTwoUnits(minutes, 'm', seconds % 60, 's')
   const hours = Math.floor(minutes / 60)
-  if (hours < 24) return two(hours, 'h', minutes % 60, 'm')
-  return two(Math.floor(hours / 24), 'd', hours % 24, 'h')
+  if (hours < 24) return formatTwoUnits(hours, 'h', minutes % 60, 'm')
+  return formatTwoUnits(Math.floor(hours / 24), 'd', hours % 24, 'h')
 }
 
-const two = (large: number, largeUnit: string, small: number, smallUnit: string): string =>
+const formatTwoUnits = (large: number, largeUnit: string, small: number, smallUnit: string): string =>
   small === 0 ? `${large}${largeUnit}` : `${large}${largeUnit}${small}${smallUnit}`

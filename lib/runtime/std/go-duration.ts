@@ -14,15 +14,15 @@ export function parseGoDuration(text: string, units = goUnits): bigint | undefin
   const rest = text.replace(/^[+-]/, '')
   if (rest === '0') return 0n
   let nanos = 0n
-  let read = 0
+  let parsedLength = 0
   for (const [part, whole = '', fraction = '', unit = ''] of rest.matchAll(/(?=\.?\d)(\d*)(?:\.(\d*))?([^\d.]+)/gy)) {
     const digits = whole.replace(/^0+/, '')
     if (!Object.hasOwn(units, unit) || digits.length > digitsMax) return undefined
     nanos += BigInt(digits) * BigInt(units[unit] as number) + fractionOf(fraction, units[unit] as number)
-    read += part.length
+    parsedLength += part.length
   }
   const signed = text.startsWith('-') ? -nanos : nanos
-  return read === 0 || read < rest.length || signed >= limit || signed < -limit ? undefined : signed
+  return parsedLength === 0 || parsedLength < rest.length || signed >= limit || signed < -limit ? undefined : signed
 }
 
 export function goDurationMs(text: string, units = goUnits): number | undefined {

@@ -6,10 +6,10 @@ export interface HeapMember {
 
 export class Heap<M extends HeapMember> {
   readonly #members: M[] = []
-  readonly #before: (a: M, b: M) => boolean
+  readonly #isLess: (a: M, b: M) => boolean
 
-  constructor(before: (a: M, b: M) => boolean) {
-    this.#before = before
+  constructor(isLess: (a: M, b: M) => boolean) {
+    this.#isLess = isLess
   }
 
   get size(): number {
@@ -27,7 +27,7 @@ export class Heap<M extends HeapMember> {
 
   push(member: M): void {
     this.#members.push(member)
-    this.#up(member, this.#members.length - 1)
+    this.#siftUp(member, this.#members.length - 1)
   }
 
   pop(): M | undefined {
@@ -42,41 +42,41 @@ export class Heap<M extends HeapMember> {
     member.heapIndex = -1
     const last = this.#members.pop() as M
     if (last === member) return
-    this.#place(last, index)
+    this.#sift(last, index)
   }
 
   /** Restores the heap order after an element's key has changed. */
-  moved(member: M): void {
-    if (member.heapIndex >= 0) this.#place(member, member.heapIndex)
+  update(member: M): void {
+    if (member.heapIndex >= 0) this.#sift(member, member.heapIndex)
   }
 
-  #place(member: M, index: number): void {
+  #sift(member: M, index: number): void {
     // Avoid reading index -1, which V8 treats as a property name and looks up slowly.
-    if (index > 0 && this.#before(member, this.#members[(index - 1) >> 1] as M)) this.#up(member, index)
-    else this.#down(member, index)
+    if (index > 0 && this.#isLess(member, this.#members[(index - 1) >> 1] as M)) this.#siftUp(member, index)
+    else this.#siftDown(member, index)
   }
 
-  #up(member: M, start: number): void {
+  #siftUp(member: M, start: number): void {
     let index = start
     while (index > 0) {
-      const at = (index - 1) >> 1
-      const parent = this.#members[at] as M
-      if (!this.#before(member, parent)) break
+      const parentIndex = (index - 1) >> 1
+      const parent = this.#members[parentIndex] as M
+      if (!this.#isLess(member, parent)) break
       this.#set(parent, index)
-      index = at
+      index = parentIndex
     }
     this.#set(member, index)
   }
 
-  #down(member: M, start: number): void {
+  #siftDown(member: M, start: number): void {
     let index = start
     const size = this.#members.length
     for (;;) {
       let child = 2 * index + 1
       if (child >= size) break
-      if (child + 1 < size && this.#before(this.#members[child + 1] as M, this.#members[child] as M)) child++
+      if (child + 1 < size && this.#isLess(this.#members[child + 1] as M, this.#members[child] as M)) child++
       const candidate = this.#members[child] as M
-      if (!this.#before(candidate, member)) break
+      if (!this.#isLess(candidate, member)) break
       this.#set(candidate, index)
       index = child
     }

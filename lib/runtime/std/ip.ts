@@ -9,9 +9,9 @@ export interface IpRange {
   readonly bits: number
 }
 
-const mapped = 0xffff
+const ipv4MappedPrefix = 0xffff
 // Leading zeros are rejected, because some parsers treat them as octal.
-const fourBytes = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/
+const ipv4Pattern = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/
 const hexGroup = /^[\da-f]{1,4}$/i
 
 export type IpFamily = 'IPv4' | 'IPv6'
@@ -23,24 +23,24 @@ export const joinHostPort = (host: string, port: number | string): string => (ho
 
 /** The inverse of `joinHostPort`. A missing port is returned as an empty string. */
 export function splitHostPort(text: string): readonly [host: string, port: string] {
-  const [, six, host = text, port = ''] = /^(?:\[(.*)\]|([^:]*))(?::(\d*))?$/.exec(text) ?? []
-  return [six ?? host, port]
+  const [, ipv6Host, host = text, port = ''] = /^(?:\[(.*)\]|([^:]*))(?::(\d*))?$/.exec(text) ?? []
+  return [ipv6Host ?? host, port]
 }
 
 /** Returns undefined if the text is not a valid IP address. */
 export function parseIp(text: string): Ip | undefined {
-  if (text.includes(':')) return parseSix(text)
-  const word = parseFour(text)
-  return word === undefined ? undefined : [0, 0, mapped, word]
+  if (text.includes(':')) return parseIpv6(text)
+  const word = parseIpv4(text)
+  return word === undefined ? undefined : [0, 0, ipv4MappedPrefix, word]
 }
 
-export const isFour = ([first, second, third]: Ip): boolean => first === 0 && second === 0 && third === mapped
+export const isIpv4 = ([first, second, third]: Ip): boolean => first === 0 && second === 0 && third === ipv4MappedPrefix
 
 /** Formats an address. If `family` is IPv6, an IPv4-mapped address stays in IPv6 notation. */
 export function formatIp(ip: Ip, family?: IpFamily): string {
-  if (family !== 'IPv6' && isFour(ip)) return [24, 16, 8, 0].map(shift => (ip[3] >>> shift) & 255).join('.')
+  if (family !== 'IPv6' && isIpv4(ip)) return [24, 16, 8, 0].map(shift => (ip[3] >>> shift) & 255).join('.')
   const groups = ip.flatMap(word => [word >>> 16, word & 0xffff])
-  const [from, count] = longestZeros(groups)
+  const [from, count] = longestZeroRun(groups)
   const text = (part: readonly number[]): string => part.map(group => group.toString(16)).join(':')
   return count < 2 ? text(groups) : `${text(groups.slice(0, from))}::${text(groups.slice(from + count))}`
 }
@@ -50,12 +50,12 @@ export function parseIpRange(text: string): IpRange | undefined {
   const [address = '', size, ...more] = text.split('/')
   const ip = parseIp(address)
   if (ip === undefined || more.length > 0 || (size !== undefined && !/^\d{1,3}$/.test(size))) return undefined
-  const most = address.includes(':') ? 128 : 32
-  const bits = size === undefined ? most : Number(size)
-  return bits > most ? undefined : { first: masked(ip, 128 - most + bits), bits: 128 - most + bits }
+  const bitsMax = address.includes(':') ? 128 : 32
+  const bits = size === undefined ? bitsMax : Number(size)
+  return bits > bitsMax ? undefined : { first: applyPrefixMask(ip, 128 - bitsMax + bits), bits: 128 - bitsMax + bits }
 }
 
-export const isInRange = ({ first, bits }: IpRange, ip: Ip): boolean => isSame(masked(ip, bits), first)
+export const isInRange = ({ first, bits }: IpRange, ip: Ip): boolean => isSameIp(applyPrefixMask(ip, bits), first)
 
 /** An address with a prefix length, as written in a Kubernetes CIDR field. */
 export interface Cidr extends IpRange {
@@ -79,30 +79,30 @@ export function parseCidr(text: string): Cidr | undefined {
 /** Returns the address at `index` in a range. The index must be less than both 2^32 and the size of the range. */
 export const ipAt = ({ first }: IpRange, index: number): Ip => [first[0], first[1], first[2], (first[3] + index) >>> 0]
 
-export const isSame = (one: Ip, other: Ip): boolean => one.every((word, index) => word === other[index])
+export const isSameIp = (a: Ip, b: Ip): boolean => a.every((word, index) => word === b[index])
 
 /** Returns the special purpose that an address is reserved for, if any (RFC 6890). */
-export function scopeOf(ip: Ip): 'unspecified' | 'loopback' | 'linkLocal' | 'linkLocalMulticast' | 'multicast' | undefined {
+export function ipScopeOf(ip: Ip): 'unspecified' | 'loopback' | 'linkLocal' | 'linkLocalMulticast' | 'multicast' | undefined {
   const [first, , , last] = ip
-  if (isFour(ip)) {
+  if (isIpv4(ip)) {
     if (last >>> 28 === 0xe) return last >>> 8 === 0xe00000 ? 'linkLocalMulticast' : 'multicast'
     return last >>> 24 === 0 ? 'unspecified' : last >>> 24 === 127 ? 'loopback' : last >>> 16 === 0xa9fe ? 'linkLocal' : undefined
   }
   if (first >>> 24 === 0xff) return ((first >>> 16) & 0xf) === 2 ? 'linkLocalMulticast' : 'multicast'
   if (first >>> 22 === 0xfe80 >>> 6) return 'linkLocal'
-  return isSame(ip, [0, 0, 0, 0]) ? 'unspecified' : isSame(ip, [0, 0, 0, 1]) ? 'loopback' : undefined
+  return isSameIp(ip, [0, 0, 0, 0]) ? 'unspecified' : isSameIp(ip, [0, 0, 0, 1]) ? 'loopback' : undefined
 }
 
-function masked(ip: Ip, bits: number): Ip {
+function applyPrefixMask(ip: Ip, bits: number): Ip {
   const mask = (word: number, index: number): number => {
-    const kept = Math.min(32, Math.max(0, bits - 32 * index))
-    return kept === 0 ? 0 : (word & (-1 << (32 - kept))) >>> 0
+    const prefixBits = Math.min(32, Math.max(0, bits - 32 * index))
+    return prefixBits === 0 ? 0 : (word & (-1 << (32 - prefixBits))) >>> 0
   }
   return [mask(ip[0], 0), mask(ip[1], 1), mask(ip[2], 2), mask(ip[3], 3)]
 }
 
-function parseFour(text: string): number | undefined {
-  const found = fourBytes.exec(text)
+function parseIpv4(text: string): number | undefined {
+  const found = ipv4Pattern.exec(text)
   if (found === null) return undefined
   let word = 0
   for (let index = 1; index <= 4; index++) {
@@ -113,19 +113,19 @@ function parseFour(text: string): number | undefined {
   return word
 }
 
-function parseSix(text: string): Ip | undefined {
+function parseIpv6(text: string): Ip | undefined {
   const tail = text.slice(text.lastIndexOf(':') + 1)
   if (tail.includes('.')) {
-    const word = parseFour(tail)
+    const word = parseIpv4(tail)
     if (word === undefined) return undefined
-    return parseSix(`${text.slice(0, -tail.length)}${(word >>> 16).toString(16)}:${(word & 0xffff).toString(16)}`)
+    return parseIpv6(`${text.slice(0, -tail.length)}${(word >>> 16).toString(16)}:${(word & 0xffff).toString(16)}`)
   }
   const halves = text.split('::')
   if (halves.length > 2) return undefined
   const [head = [], rest] = halves.map(half => (half === '' ? [] : half.split(':')))
-  const left = 8 - head.length - (rest?.length ?? 0)
-  if (rest === undefined ? left !== 0 : left < 1) return undefined
-  const groups = [...head, ...Array.from({ length: rest === undefined ? 0 : left }, () => '0'), ...(rest ?? [])]
+  const omittedGroups = 8 - head.length - (rest?.length ?? 0)
+  if (rest === undefined ? omittedGroups !== 0 : omittedGroups < 1) return undefined
+  const groups = [...head, ...Array.from({ length: rest === undefined ? 0 : omittedGroups }, () => '0'), ...(rest ?? [])]
   if (!groups.every(group => hexGroup.test(group))) return undefined
   const word = (index: number): number =>
     Number.parseInt(groups[2 * index] as string, 16) * 0x10000 + Number.parseInt(groups[2 * index + 1] as string, 16)
@@ -133,7 +133,7 @@ function parseSix(text: string): Ip | undefined {
 }
 
 /** Returns the start and length of the longest run of zeros. In a tie, the first run wins. */
-function longestZeros(groups: readonly number[]): readonly [from: number, count: number] {
+function longestZeroRun(groups: readonly number[]): readonly [from: number, count: number] {
   let best: [number, number] = [0, 0]
   for (let from = 0; from < groups.length; from++) {
     let count = 0

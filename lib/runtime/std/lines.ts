@@ -1,10 +1,11 @@
 // Truncates and wraps text to fit a terminal.
 
 /** Truncates a line to `width` characters, ending it with `…` if anything was removed. */
-export const fitted = (text: string, width: number): string => (text.length <= width ? text : `${text.slice(0, Math.max(0, width - 1))}…`)
+export const truncateToWidth = (text: string, width: number): string =>
+  text.length <= width ? text : `${text.slice(0, Math.max(0, width - 1))}…`
 
 /** Wraps text between words. Commands in backticks are never split, so that they can be pasted. */
-export function folded(text: string, width: number): string {
+export function wrapText(text: string, width: number): string {
   const lines = ['']
   for (const word of text.match(/\n|(?:`[^`\n]*`|\S)+/g) ?? []) {
     const line = lines.at(-1) as string
@@ -16,11 +17,11 @@ export function folded(text: string, width: number): string {
 }
 
 /** Formats a heading followed by a comma-separated list. Wrapped lines are indented to align with the first item. */
-export function listed(heading: string, words: readonly string[], width: number): string {
+export function formatWrappedList(heading: string, items: readonly string[], width: number): string {
   const lines: string[] = []
   let line = heading
-  for (const [at, word] of words.entries()) {
-    const text = at === words.length - 1 ? word : `${word},`
+  for (const [at, item] of items.entries()) {
+    const text = at === items.length - 1 ? item : `${item},`
     const isFirst = line.length === heading.length
     if (!isFirst && line.length + 1 + text.length > width) {
       lines.push(line)
@@ -31,7 +32,7 @@ export function listed(heading: string, words: readonly string[], width: number)
 }
 
 /** Formats a count with its noun, such as `1 fault` or `2 faults`. */
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+export const formatCount = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 /** The first `max` lines, and then a line such as `and 3 more`, followed by `hint`. */
 export const firstLines = (lines: readonly string[], max: number, hint = ''): readonly string[] =>

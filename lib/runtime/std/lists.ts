@@ -1,7 +1,7 @@
 // Functions for maps of lists and for searching sorted lists.
 
 /** Appends a value to the list stored under `key`, creating the list if necessary. */
-export function addTo<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
+export function addToMultimap<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
   const list = lists.get(key)
   if (list === undefined) lists.set(key, [value])
   else list.push(value)
@@ -11,12 +11,12 @@ export function addTo<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
  * Returns the smallest index for which the predicate is true, or `length` if there is none, like Go's `sort.Search`.
  * The predicate must also be true for all later indexes.
  */
-export function firstPlace(length: number, holds: (place: number) => boolean): number {
+export function binarySearch(length: number, predicate: (index: number) => boolean): number {
   let low = 0
   let high = length
   while (low < high) {
     const middle = (low + high) >>> 1
-    if (holds(middle)) high = middle
+    if (predicate(middle)) high = middle
     else low = middle + 1
   }
   return low

@@ -1,9 +1,9 @@
 // Compares absolute POSIX paths by their text.
 
-const partsOf = (path: string): readonly string[] => path.split('/').filter(part => part !== '' && part !== '.')
+const segmentsOf = (path: string): readonly string[] => path.split('/').filter(segment => segment !== '' && segment !== '.')
 
 /** Whether `path` is `directory` or lies below it. Neither may contain `..`. */
 export function isWithin(path: string, directory: string): boolean {
-  const parts = partsOf(path)
-  return partsOf(directory).every((part, index) => parts[index] === part)
+  const segments = segmentsOf(path)
+  return segmentsOf(directory).every((segment, index) => segments[index] === segment)
 }

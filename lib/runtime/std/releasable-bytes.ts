@@ -8,5 +8,5 @@
 const smallBytesMax = 3 << 20
 const mappedBytesMin = 33 << 20
 
-export const releasableBytes = (length: number): Uint8Array =>
+export const allocateReleasable = (length: number): Uint8Array =>
   new Uint8Array(length <= smallBytesMax ? length : Math.max(length, mappedBytesMin)).subarray(0, length)

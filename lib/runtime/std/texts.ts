@@ -1,11 +1,11 @@
 // Handles escape sequences in URLs, JSON and YAML.
 
 /** Encodes every UTF-8 byte of the text as `%XX`. */
-export const percentEncoded = (text: string): string =>
+export const percentEncode = (text: string): string =>
   Array.from(new TextEncoder().encode(text), byte => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join('')
 
 /** Works like `decodeURIComponent`, but returns undefined if an escape is malformed. */
-export function percentDecoded(text: string): string | undefined {
+export function percentDecode(text: string): string | undefined {
   try {
     return decodeURIComponent(text)
   } catch {

@@ -2,4 +2,4 @@
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
-export const utf8Text = (bytes: Uint8Array): string => decoder.decode(bytes)
+export const decodeUtf8 = (bytes: Uint8Array): string => decoder.decode(bytes)

@@ -32,7 +32,7 @@ export interface HoldTarget {
 }
 
 /** How a machine boots after it was down: with its old disk (`restarted`), or as a new instance (`replaced`). */
-export type Boot = 'restarted' | 'replaced'
+export type BootMode = 'restarted' | 'replaced'
 
 /**
  * The protocol of a child that supervises its own children, which a fault may keep down. Each incarnation receives the
@@ -44,7 +44,7 @@ export interface NestedSupervisor {
 }
 
 /** The protocol of a child that injects faults itself. Each incarnation receives them in its `faults` argument. */
-export interface Breakable<Faults = unknown> {
+export interface FaultInjectable<Faults = unknown> {
   /** Replaces the active faults. */
   setFaults(active: { readonly faults: Faults | undefined }): Record<string, never>
 }

@@ -5,18 +5,18 @@
 
 import {
   type AnyActor,
-  afterDeath,
   ask,
   type Context,
-  type Deaths,
+  type CrashHistory,
+  decideRestart,
+  emptyCrashHistory,
   type Flow,
-  noDeaths,
   type Outcome,
   type Ref,
   type RestartPolicy,
   sleep
 } from '../actor/index.js'
-import type { Boot, Breakable, ChildSpec, ChildStatus, NestedSupervisor, Revisable } from './child-protocols.js'
+import type { BootMode, ChildSpec, ChildStatus, FaultInjectable, NestedSupervisor, Revisable } from './child-protocols.js'
 
 export type SupervisorContext = Context<unknown, 'restart'>
 
@@ -31,7 +31,7 @@ export class Child {
   #state: 'up' | 'down' | 'given up' = 'down'
   #upSinceMs = 0
   #startAtMs: number
-  #deaths: Deaths = noDeaths
+  #deaths: CrashHistory = emptyCrashHistory
   #restarts = 0
   #lastDeath = ''
   /** If the child is a `NestedSupervisor`, these are the addresses of its children that it must not start. */
@@ -67,7 +67,7 @@ export class Child {
     return { address: this.#spec.address, state, restarts: this.#restarts, lastDeath: this.#lastDeath }
   }
 
-  start(definition: AnyActor, faults: unknown, boot: Boot | undefined): void {
+  start(definition: AnyActor, faults: unknown, boot: BootMode | undefined): void {
     this.#state = 'up'
     this.#upSinceMs = this.#ctx.nowMs
     const { address, thread } = this.#spec
@@ -84,7 +84,7 @@ export class Child {
   /** Applies the restart policy to a death, and returns whether the child will be restarted. */
   recordDeath(policy: RestartPolicy, reason: string): boolean {
     const ctx = this.#ctx
-    const { deaths, verdict } = afterDeath(policy, this.#deaths, this.#upSinceMs, ctx.nowMs, ctx.random())
+    const { deaths, verdict } = decideRestart(policy, this.#deaths, this.#upSinceMs, ctx.nowMs, ctx.random())
     this.#deaths = deaths
     this.#lastDeath = reason
     this.#restarts++
@@ -98,7 +98,7 @@ export class Child {
   resetBackOff(): void {
     if (this.#startAtMs !== neverMs) this.#startAtMs = this.#ctx.nowMs
     if (this.#state === 'given up') this.#state = 'down'
-    this.#deaths = noDeaths
+    this.#deaths = emptyCrashHistory
   }
 
   /** Stops a child that was removed from its supervisor. */
@@ -113,9 +113,9 @@ export class Child {
     this.#ctx.run(this.#sendArgs())
   }
 
-  /** Sends the active faults to a `Breakable` child. Each attempt reads them again, so a retry is never stale. */
+  /** Sends the active faults to a `FaultInjectable` child. Each attempt reads them again, so a retry is never stale. */
   sendFaults(activeFaults: () => unknown): void {
-    const actor = this.#spec.address as Ref<Breakable>
+    const actor = this.#spec.address as Ref<FaultInjectable>
     this.#ctx.run(this.#retryWhileUp(() => ask(actor, childTimeoutMs, 'setFaults', { faults: activeFaults() })))
   }
 
@@ -137,7 +137,7 @@ export class Child {
     this.#ctx.run(this.#retryWhileUp(send))
   }
 
-  #argsWith(faults: unknown, boot: Boot | undefined): unknown {
+  #argsWith(faults: unknown, boot: BootMode | undefined): unknown {
     const { args } = this.#spec
     const keptDown = this.#heldNested
     if (keptDown.length === 0 && faults === undefined && boot === undefined) return args

@@ -3,7 +3,7 @@
 
 import type { AnyActor, RestartPolicy } from '../actor/index.js'
 import { Child, type SupervisorContext } from './child.js'
-import type { Boot, ChildSpec, ChildStatus, HoldTarget } from './child-protocols.js'
+import type { BootMode, ChildSpec, ChildStatus, HoldTarget } from './child-protocols.js'
 
 export class SupervisedChildren {
   readonly #ctx: SupervisorContext
@@ -13,7 +13,7 @@ export class SupervisedChildren {
   // Holds, faults and boot modes are stored by address, so they still apply to a child that is removed and added again.
   readonly #held = new Set<string>()
   readonly #faults = new Map<string, unknown>()
-  readonly #nextBoots = new Map<string, Boot>()
+  readonly #nextBoots = new Map<string, BootMode>()
   #isStopping = false
 
   constructor(ctx: SupervisorContext, specs: readonly ChildSpec[], policy: RestartPolicy, findActor: (name: string) => AnyActor) {
@@ -89,7 +89,7 @@ export class SupervisedChildren {
     this.#byAddress.get(address)?.sendFaults(() => this.#faults.get(address))
   }
 
-  setNextBoot(address: string, boot: Boot): void {
+  setNextBoot(address: string, boot: BootMode): void {
     this.#nextBoots.set(address, boot)
   }
 

@@ -4,13 +4,13 @@
 // All calls are asynchronous. They go through comlink between a worker and the main thread, and are direct within the
 // main thread.
 
-import type { Activity, ActorMetrics, ClockSettings, Counters, Facts } from '../actor/index.js'
+import type { Activity, ActorFacts, ActorMetrics, ClockSettings, DispatcherCounters } from '../actor/index.js'
 import type { LinkSide } from './links/link.js'
 import type { NetworkFaults } from './links/network-faults.js'
-import type { Progress, Recollection } from './trace/archive.js'
+import type { TraceCursor, TraceUpdate } from './trace/archive.js'
 
 /** The services that the main thread offers other threads. `atUs` is on the trace's clock. */
-export interface Directory {
+export interface ThreadDirectory {
   /** Sets up a link to the actor's thread and returns that thread, or null if the actor is not running. */
   route(from: number, address: string): Promise<number | null>
   /** Starts an actor in a thread. Rejects if it never started. A later exit is reported to its parent. */
@@ -18,21 +18,21 @@ export interface Directory {
   /** Reports that an actor started another one in the same thread. */
   started(thread: number, address: string, actor: string, parent: string, atUs: number): Promise<void>
   /** Reports that an actor's published facts changed. */
-  shown(address: string, facts: Facts, atUs: number): Promise<void>
+  shown(address: string, facts: ActorFacts, atUs: number): Promise<void>
   ended(thread: number, address: string, reason: string, atUs: number): Promise<void>
   /** Reports the location of an actor's journal, and the shared memory that says how much of it is synced. */
   journalOpened(address: string, directory: string, synced: SharedArrayBuffer): Promise<void>
   /** Once the thread has exited, returns the reason and the actors that died with it. */
-  epitaph(thread: number): Promise<Epitaph>
+  epitaph(thread: number): Promise<ThreadExit>
   /** Passes the value to the ports of all threads, including threads that start later. */
   publish(name: string, value: unknown): Promise<void>
   /** Pauses or resumes a child actor that has its own thread. The pause ends if the parent exits. */
   setChildPaused(address: string, isPaused: boolean): Promise<void>
   /** Returns the trace data that the caller has not read yet. Rejects if tracing is off. */
-  recollect(progress: Progress): Promise<Recollection>
+  recollect(progress: TraceCursor): Promise<TraceUpdate>
 }
 
-export interface Epitaph {
+export interface ThreadExit {
   readonly reason: string
   readonly addresses: readonly string[]
 }
@@ -71,18 +71,18 @@ export interface ThreadControl {
 
 export interface ThreadReport {
   readonly actors: readonly ActorMetrics[]
-  readonly counters: Counters
+  readonly counters: DispatcherCounters
   readonly heapUsedBytes: number
   readonly externalBytes: number
 }
 
 /** The size of the control block, an array of 32-bit words that each thread shares with the main thread. The indexes follow. */
 export const controlBytes = 32
-export const pauseAt = 0 // The main thread writes 1 here to pause the thread before its next turn, or 2 to make it exit.
-export const parkedAt = 1 // This word is 1 while the thread is paused.
-export const turnsAt = 2 // The number of turns started, modulo 2^32.
-export const busyAt = 3 // This word is 1 while the thread is running a batch of turns.
-export const endingAt = 4 // The reason why the thread exited, as an index into `endings`.
+export const pauseSlot = 0 // The main thread writes 1 here to pause the thread before its next turn, or 2 to make it exit.
+export const parkedSlot = 1 // This word is 1 while the thread is paused.
+export const turnCountSlot = 2 // The number of turns started, modulo 2^32.
+export const busySlot = 3 // This word is 1 while the thread is running a batch of turns.
+export const exitReasonSlot = 4 // The reason why the thread exited, as an index into `threadExitReasons`.
 
-export const endings = ['', 'empty', 'memory', 'killed'] as const
-export type Ending = Exclude<(typeof endings)[number], ''>
+export const threadExitReasons = ['', 'empty', 'memory', 'killed'] as const
+export type ThreadExitReason = Exclude<(typeof threadExitReasons)[number], ''>

@@ -4,7 +4,7 @@ import type { Envelope } from '../actor/index.js'
 
 const envelopesMax = 4096 // The limit applies per actor.
 
-export class Early {
+export class StartupBuffer {
   readonly #waiting = new Map<string, Envelope[]>()
 
   get isEmpty(): boolean {
@@ -16,7 +16,7 @@ export class Early {
   }
 
   /** Buffers an envelope. Returns false if the recipient is not starting or its buffer is full. */
-  keep(envelope: Envelope): boolean {
+  tryBuffer(envelope: Envelope): boolean {
     const waiting = this.#waiting.get(envelope.to)
     if (waiting === undefined || waiting.length >= envelopesMax) return false
     waiting.push(envelope)

@@ -10,20 +10,21 @@
 
 import { availableParallelism } from 'node:os'
 
-const trim = 'MALLOC_TRIM_THRESHOLD_'
-const keptBytes = 128 << 10
+const trimThresholdVariable = 'MALLOC_TRIM_THRESHOLD_'
+const trimThresholdBytes = 128 << 10
 /** With at least this many processors, Node's default number of V8 background threads is fine. */
-const processorsMany = 5
+const defaultPoolProcessorsMin = 5
 /** A size of 0 makes Node choose the pool size from the number of processors. */
-const fewHelpers = '--v8-pool-size=0'
+const autoPoolSizeOption = '--v8-pool-size=0'
 
 /** The environment for launching Node. The user's own variables take precedence. */
-export const launchEnv = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({ [trim]: String(keptBytes), ...env })
+export const launchEnv = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({ [trimThresholdVariable]: String(trimThresholdBytes), ...env })
 
 /** The options to pass to Node before the script name. */
-export const launchOptions = (processors = availableParallelism()): string[] => (processors < processorsMany ? [fewHelpers] : [])
+export const launchOptions = (processors = availableParallelism()): string[] =>
+  processors < defaultPoolProcessorsMin ? [autoPoolSizeOption] : []
 
 /** Returns a shell script that applies the same settings and then execs `node`, which must be quoted as one shell word. */
-export const launchText = (node: string): string => `export ${trim}="\${${trim}:-${keptBytes}}"
-[ "$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo ${processorsMany})" -ge ${processorsMany} ] || set -- ${fewHelpers} "$@"
+export const launchText = (node: string): string => `export ${trimThresholdVariable}="\${${trimThresholdVariable}:-${trimThresholdBytes}}"
+[ "$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo ${defaultPoolProcessorsMin})" -ge ${defaultPoolProcessorsMin} ] || set -- ${autoPoolSizeOption} "$@"
 exec ${node} "$@"`

@@ -2,7 +2,7 @@
 
 import type { PortFactory } from '../actor/index.js'
 import type { ClusterClock } from './clocks/clock.js'
-import type { Directory } from './directory.js'
+import type { ThreadDirectory } from './directory.js'
 import type { Journal } from './disk/journal.js'
 import type { NetworkFaults } from './links/network-faults.js'
 import type { PauseChange } from './turn-guard.js'
@@ -12,12 +12,12 @@ export interface PortServices {
   readonly dataDir: string
   readonly faults: NetworkFaults
   /** Calls back whenever `faults` changes. Returns a function that unsubscribes. */
-  onFaults(changed: () => void): () => void
+  onFaults(listener: () => void): () => void
   /**
    * Calls back just before the thread pauses, resumes or is killed, so that a port can do the same to its child
    * processes. The callback must finish synchronously and must not throw.
    */
-  onPause(changed: (change: PauseChange) => void): () => void
+  onPause(listener: (change: PauseChange) => void): () => void
   /** The latest value that a port of any thread has published under each name (`directory.publish`). */
   readonly published: ReadonlyMap<string, unknown>
   /** Memory that the ports of all threads share. The runtime neither reads nor writes it. */
@@ -25,7 +25,7 @@ export interface PortServices {
   readonly clock: ClusterClock
   /** Cluster time on this machine's clock, which a fault may have skewed. */
   clusterMsOf(machine: string): number
-  readonly directory: Pick<Directory, 'publish' | 'recollect' | 'setChildPaused'>
+  readonly directory: Pick<ThreadDirectory, 'publish' | 'recollect' | 'setChildPaused'>
   log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void
 }
 
@@ -38,4 +38,4 @@ export interface PortLoader<S = PortServices> {
 /** The ports that are passed to a host, by kind. */
 export type PortTable = Readonly<Record<string, PortLoader>>
 
-export const immediate = (load: () => ReturnType<PortLoader>): PortLoader => Object.assign(load, { isImmediate: true as const })
+export const immediatePort = (load: () => ReturnType<PortLoader>): PortLoader => Object.assign(load, { isImmediate: true as const })

@@ -3,14 +3,14 @@
 // A worker inherits the options of its process. Each of twenty threads would then load a preloaded tracer or test
 // runner, which takes several times as long as their own work.
 
-const preload = /^(-r|--require|--import|--loader|--experimental-loader)(=|$)/
+const preloadOption = /^(-r|--require|--import|--loader|--experimental-loader)(=|$)/
 /** Profiling options are passed on to workers, because each thread writes its own profile. */
-const profile = /^--(cpu|heap)-prof(-[a-z]+=.*)?$/
+const profilingOption = /^--(cpu|heap)-prof(-[a-z]+=.*)?$/
 
 /** Returns the options for starting a worker without preloaded modules. */
 export function withoutPreloads(): { readonly execArgv?: string[]; readonly env: NodeJS.ProcessEnv } {
   const { NODE_OPTIONS: _, ...env } = process.env
-  if (!process.execArgv.some(option => preload.test(option))) return { env }
+  if (!process.execArgv.some(option => preloadOption.test(option))) return { env }
   // Other V8 and Node options apply to the whole process, and a worker rejects them in `execArgv`.
-  return { execArgv: process.execArgv.filter(option => profile.test(option)), env }
+  return { execArgv: process.execArgv.filter(option => profilingOption.test(option)), env }
 }

@@ -13,9 +13,9 @@ interface Notification {
 
 export function expose(object: object, port: MessagePort): void {
   comlinkExpose(object, nodeEndpoint(port))
-  port.on('message', ({ notified, args }: Notification) => {
-    if (notified !== undefined)
-      Reflect.get(object, notified)
+  port.on('message', ({ notified: method, args }: Notification) => {
+    if (method !== undefined)
+      Reflect.get(object, method)
         .apply(object, args)
         .catch(() => undefined)
   })
@@ -26,14 +26,14 @@ export function expose(object: object, port: MessagePort): void {
  * `notifications` are one-way and resolve immediately, because an unused response would wake the caller's thread
  * needlessly.
  */
-export function remote<T extends object>(port: MessagePort | Worker, notifications: readonly (keyof T & string)[] = []): T {
+export function createRemoteProxy<T extends object>(port: MessagePort | Worker, notifications: readonly (keyof T & string)[] = []): T {
   const notify =
-    (notified: string) =>
+    (method: string) =>
     async (...args: unknown[]): Promise<void> =>
-      port.postMessage({ notified, args } satisfies Notification)
-  const own = new Map<PropertyKey, unknown>(notifications.map(name => [name, notify(name)]))
-  return new Proxy(wrap(nodeEndpoint(port)) as T, { get: (wrapped, name) => own.get(name) ?? Reflect.get(wrapped, name) })
+      port.postMessage({ notified: method, args } satisfies Notification)
+  const notifiers = new Map<PropertyKey, unknown>(notifications.map(name => [name, notify(name)]))
+  return new Proxy(wrap(nodeEndpoint(port)) as T, { get: (wrapped, name) => notifiers.get(name) ?? Reflect.get(wrapped, name) })
 }
 
 /** Marks `value` so that `port`, which it holds, is moved rather than copied. */
-export const moving = <T>(value: T, port: MessagePort): T => transfer(value, [port])
+export const withTransferredPort = <T>(value: T, port: MessagePort): T => transfer(value, [port])

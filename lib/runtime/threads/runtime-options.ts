@@ -1,7 +1,7 @@
 // The options for starting a runtime, including where to load its actors and ports from, and its limits.
 
 import type { PortTable } from './port-services.js'
-import type { Roster } from './worker.js'
+import type { ActorCatalog } from './worker.js'
 
 export interface HeapLimits {
   /** Covers heap and off-heap memory. A thread is terminated at 70% of this. */
@@ -13,7 +13,7 @@ export interface HeapLimits {
 export interface RuntimeOptions {
   /** The directory for journals and logs. Default: a temporary directory that is removed on stop. */
   readonly dataDir?: string
-  readonly rosterUrl: string // The URL of a module that implements `Roster`.
+  readonly rosterUrl: string // The URL of a module that implements `ActorCatalog`.
   /** The entry module of an actor's worker thread. The default is a generic worker that loads the actor catalog. */
   readonly workerUrl?: string | ((actor: string) => string)
   readonly seed?: number
@@ -30,7 +30,7 @@ export interface RuntimeOptions {
 /** The runtime has no built-in ports. The code that starts it supplies them. */
 export interface HostPorts {
   /** The ports of the main thread. A worker passes the same function to `runWorker`. */
-  readonly portsOf: (roster: Roster) => PortTable
+  readonly portsOf: (catalog: ActorCatalog) => PortTable
   /** The size of `PortServices.portMemory`. */
   readonly memoryBytes: number
   /** The module that a worker runs unless `RuntimeOptions.workerUrl` names another. */

@@ -6,25 +6,37 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
-import type { Answer, AnyActor, AskName, Body, ClockCondition, ClockSettings, Envelope, Facts, Flow, Outcome, Ref } from '../actor/index.js'
+import type {
+  ActorFacts,
+  AnyActor,
+  AskName,
+  ClockCondition,
+  ClockSettings,
+  Envelope,
+  Flow,
+  MessageBody,
+  Outcome,
+  Ref,
+  Reply
+} from '../actor/index.js'
 import { ask, clockSettingsOf, isPort, ownerOf } from '../actor/index.js'
 import { ClusterClock, clockBytes, machineMs } from './clocks/clock.js'
-import { Timekeeper } from './clocks/timekeeper.js'
-import { controlBytes, type Directory, type Epitaph, type SpawnRequest, type ThreadReport } from './directory.js'
+import { ClockController } from './clocks/timekeeper.js'
+import { controlBytes, type SpawnRequest, type ThreadDirectory, type ThreadExit, type ThreadReport } from './directory.js'
 import { undoUnsynced } from './disk/journal.js'
 import { collectAfterThreadExit } from './garbage.js'
 import { type NetworkFaults, noFaults } from './links/network-faults.js'
 import { LogFile } from './log-file.js'
-import { clientAddress, performing } from './main/client.js'
-import { FactsBoard } from './main/facts-board.js'
-import { Outages } from './main/outages.js'
-import { introduce, stopChildren, ThreadHandle } from './main/thread-handle.js'
+import { clientAddress, prepareClientFlow } from './main/client.js'
+import { FactsRegistry } from './main/facts-board.js'
+import { PowerOutages } from './main/outages.js'
+import { linkThreads, stopChildren, ThreadHandle } from './main/thread-handle.js'
 import { Watchdog } from './main/watchdog.js'
-import { Whereabouts } from './main/whereabouts.js'
+import { ThreadRegistry } from './main/whereabouts.js'
 import type { HostPorts, RuntimeOptions } from './runtime-options.js'
 import { Thread } from './thread.js'
-import { Archive, type Progress, type Recollection } from './trace/archive.js'
-import type { Roster, WorkerSetup } from './worker.js'
+import { TraceArchive, type TraceCursor, type TraceUpdate } from './trace/archive.js'
+import type { ActorCatalog, WorkerSetup } from './worker.js'
 
 export interface ThreadStatus extends ThreadReport {
   readonly name: string
@@ -37,9 +49,9 @@ const heapBudgetDefault = 1 << 30
 /** A young generation of 12 MB, or V8's default of 48 MB, does not make most threads faster, and costs a busy cluster 70 MB more. */
 const youngBytesDefault = 3 << 20
 export const mainThread = 'root/main'
-const epitaphsKept = 1024
+const threadExitsMax = 1024
 
-export class Runtime implements Directory {
+export class Runtime implements ThreadDirectory {
   readonly id = nanoid()
   readonly dataDir: string
   readonly clock: ClusterClock
@@ -47,12 +59,12 @@ export class Runtime implements Directory {
   readonly portMemory: SharedArrayBuffer
   readonly #ports: HostPorts
   readonly #options: RuntimeOptions
-  readonly where = new Whereabouts()
-  readonly #epitaphs = new Map<number, Epitaph>()
-  readonly facts = new FactsBoard()
+  readonly where = new ThreadRegistry()
+  readonly #threadExits = new Map<number, ThreadExit>()
+  readonly facts = new FactsRegistry()
   readonly #journals = new Map<string, { directory: string; synced: SharedArrayBuffer }>()
   /** The actor definitions passed to `startInMain`, by name. They are not in the actor catalog. */
-  readonly #given = new Map<string, AnyActor>()
+  readonly #inlineActors = new Map<string, AnyActor>()
   readonly #log: LogFile
   readonly #watchdog: Watchdog
   faults: NetworkFaults = noFaults // Change this only through `setFaults`, which also updates every thread.
@@ -61,10 +73,10 @@ export class Runtime implements Directory {
   #ordinalLast = 0
   #stopping = false
   #main!: Thread
-  readonly archive: Archive | undefined
-  readonly outages: Outages
+  readonly archive: TraceArchive | undefined
+  readonly outages: PowerOutages
   readonly beganMs = machineMs() // Trace timestamps are relative to this time.
-  readonly #timekeeper: Timekeeper
+  readonly #clockController: ClockController
 
   constructor(options: RuntimeOptions, ports: HostPorts) {
     this.#ports = ports
@@ -75,58 +87,58 @@ export class Runtime implements Directory {
     this.#log = new LogFile(this.#logFile(mainThread))
     this.clock = new ClusterClock(this.#clockShared)
     this.clock.set(options.clusterMs ?? Date.now(), options.scale ?? 1)
-    this.archive = options.isTraced === true ? new Archive(() => this.#main.tracer?.nowUs() ?? 0) : undefined
-    this.outages = new Outages(this.where, this.facts, this.archive)
-    this.#timekeeper = new Timekeeper(this.clock, {
+    this.archive = options.isTraced === true ? new TraceArchive(() => this.#main.tracer?.nowUs() ?? 0) : undefined
+    this.outages = new PowerOutages(this.where, this.facts, this.archive)
+    this.#clockController = new ClockController(this.clock, {
       turns: () => this.where.turns,
-      clockMoved: () => this.#everyThread(handle => handle.remote.clockMoved()),
-      changed: () => this.archive?.clock(this.clock)
+      clockMoved: () => this.#callAllThreads(handle => handle.remote.clockMoved()),
+      onChange: () => this.archive?.clock(this.clock)
     })
     this.#watchdog = new Watchdog(options.hungAfterMs ?? 10_000, name => void this.killThread(name, 'hung'))
   }
 
   /** Prepares the main thread to host actors. Call it once, before any other method. */
   async open(): Promise<this> {
-    const roster: Roster = await import(this.#options.rosterUrl)
-    const own = this.#ownOf(mainThread)
+    const catalog: ActorCatalog = await import(this.#options.rosterUrl)
+    const setup = this.#newThreadSetup(mainThread)
     const control = new SharedArrayBuffer(controlBytes)
     this.#main = new Thread({
-      ...own,
+      ...setup,
       directory: this,
       clock: this.clock,
       control,
-      load: async actor => this.#given.get(actor) ?? roster.load(actor),
-      ports: async () => this.#ports.portsOf(roster),
+      load: async actor => this.#inlineActors.get(actor) ?? catalog.load(actor),
+      ports: async () => this.#ports.portsOf(catalog),
       log: this.#log,
       heapBudgetBytes: Number.POSITIVE_INFINITY,
       maySpin: false,
       exit: () => undefined // The main thread ends with the process.
     })
-    this.where.add(new ThreadHandle(own.ordinal, mainThread, control, this.#main))
+    this.where.add(new ThreadHandle(setup.ordinal, mainThread, control, this.#main))
     this.archive?.clock(this.clock)
     return this
   }
 
   /** Starts a root actor. Resolves after its first turn, and rejects if it dies in that turn. */
   async startActor(address: string, actor: string, args: unknown, thread: string = mainThread): Promise<void> {
-    const over = await this.#begin({ address, actor, args, thread, parent: '' })
-    if (over !== undefined) throw new Error(`${address} did not start: ${over}`)
+    const exitReason = await this.#startInThread({ address, actor, args, thread, parent: '' })
+    if (exitReason !== undefined) throw new Error(`${address} did not start: ${exitReason}`)
   }
 
   /** Starts a root actor that is not in the actor catalog. It runs in the main thread, so the caller may read its state. */
   startInMain(address: string, actor: AnyActor): Promise<void> {
-    this.#given.set(actor.name, actor)
+    this.#inlineActors.set(actor.name, actor)
     return this.startActor(address, actor.name, undefined)
   }
 
   /** Sends a request to an actor in any thread. */
-  call<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: Body<Q, K>): Promise<Outcome<Answer<Q, K>>> {
+  call<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: MessageBody<Q, K>): Promise<Outcome<Reply<Q, K>>> {
     return this.perform(() => ask(to, timeoutMs, type, ...body))
   }
 
   /** Runs a flow that talks to actors, for example to ask several or to read a stream, and returns its result. */
   perform<V>(work: () => Flow<V>): Promise<V> {
-    const { envelope, outcome } = performing(this.#main.dispatcher, work)
+    const { envelope, outcome } = prepareClientFlow(this.#main.dispatcher, work)
     this.deliver(envelope)
     return outcome
   }
@@ -139,15 +151,15 @@ export class Runtime implements Directory {
   // Directory ---------------------------------------------------------------------------------------
 
   async route(from: number, address: string): Promise<number | null> {
-    const place = this.where.of(ownerOf(address))
-    const asker = this.where.thread(from)
-    if (place === undefined || asker === undefined || place.reason !== undefined) return null
-    if (place !== asker && !asker.links.has(place.ordinal)) introduce(asker, place)
-    return place.ordinal
+    const target = this.where.of(ownerOf(address))
+    const caller = this.where.thread(from)
+    if (target === undefined || caller === undefined || target.reason !== undefined) return null
+    if (target !== caller && !caller.links.has(target.ordinal)) linkThreads(caller, target)
+    return target.ordinal
   }
 
   async spawn(request: SpawnRequest): Promise<void> {
-    await this.#begin(request)
+    await this.#startInThread(request)
   }
 
   async started(thread: number, address: string, actor: string, parent: string, atUs: number): Promise<void> {
@@ -156,7 +168,7 @@ export class Runtime implements Directory {
     if (handle?.actors.has(address) === false) this.where.place(handle, address, actor, parent)
   }
 
-  async shown(address: string, facts: Facts, atUs: number): Promise<void> {
+  async shown(address: string, facts: ActorFacts, atUs: number): Promise<void> {
     this.archive?.shown(address, facts, atUs)
     if (!isPort(address) && !this.where.isSilent(address)) this.facts.show(address, facts)
   }
@@ -165,7 +177,7 @@ export class Runtime implements Directory {
     this.archive?.ended(address, reason, atUs)
     const handle = this.where.thread(thread)
     if (handle === undefined) return
-    this.#forget(handle, address, reason)
+    this.#unregisterActor(handle, address, reason)
     stopChildren(this.where.threads, new Set([address]), handle)
   }
 
@@ -173,12 +185,12 @@ export class Runtime implements Directory {
     this.#journals.set(address, { directory, synced })
   }
 
-  async epitaph(thread: number): Promise<Epitaph> {
+  async epitaph(thread: number): Promise<ThreadExit> {
     await this.where.thread(thread)?.ended
-    return this.#epitaphs.get(thread) ?? { reason: 'ended', addresses: [] }
+    return this.#threadExits.get(thread) ?? { reason: 'ended', addresses: [] }
   }
 
-  async recollect(progress: Progress): Promise<Recollection> {
+  async recollect(progress: TraceCursor): Promise<TraceUpdate> {
     if (this.archive === undefined) throw new Error('this cluster keeps no trace')
     return this.archive.since(progress)
   }
@@ -254,38 +266,38 @@ export class Runtime implements Directory {
   async setFaults(faults: NetworkFaults): Promise<void> {
     if (faults !== this.faults) this.archive?.network(faults)
     this.faults = faults
-    await this.#everyThread(handle => handle.remote.setFaults(faults))
+    await this.#callAllThreads(handle => handle.remote.setFaults(faults))
   }
 
   /** Sets clock faults by machine. The clocks of all other machines are corrected. */
   async setClocks(conditions: Readonly<Record<string, ClockCondition>>): Promise<void> {
     const clocks = clockSettingsOf(conditions, this.#clocks, this.clock.nowMs())
     this.#clocks = clocks
-    await this.#everyThread(handle => handle.remote.setClocks(clocks))
+    await this.#callAllThreads(handle => handle.remote.setClocks(clocks))
   }
 
   async publish(name: string, value: unknown): Promise<void> {
-    await this.#everyThread(handle => handle.remote.setPublished(name, value))
+    await this.#callAllThreads(handle => handle.remote.setPublished(name, value))
   }
 
   /** Sets the speed of cluster time. */
   setClockScale(scale: number): Promise<void> {
-    return this.#timekeeper.setScale(scale)
+    return this.#clockController.setScale(scale)
   }
 
   /** Moves the cluster clock forward. Resolves once every thread has run the timers that became due. */
   advanceClock(byMs: number, stepMs?: number): Promise<void> {
-    return this.#timekeeper.advance(byMs, stepMs)
+    return this.#clockController.advance(byMs, stepMs)
   }
 
   /** Moves the cluster clock back. Timers keep their durations. */
   setClockBack(byMs: number): Promise<void> {
-    return this.#timekeeper.setBack(byMs)
+    return this.#clockController.setBack(byMs)
   }
 
   /** Skips the actors' skippable delays that would end within this time. */
   skipDelays(withinMs: number): Promise<void> {
-    return this.#everyThread(handle => handle.remote.skipDelays(withinMs))
+    return this.#callAllThreads(handle => handle.remote.skipDelays(withinMs))
   }
 
   readonly threadOf = (actor: string): string | undefined => this.where.threadOf(actor)
@@ -323,7 +335,7 @@ export class Runtime implements Directory {
   }
 
   /** Allocates an ordinal and trace memory for a new thread, and returns the setup that both workers and the main thread need. */
-  #ownOf(name: string): Pick<WorkerSetup, 'ordinal' | 'name' | 'journalRoot' | 'seed' | 'trace' | 'portMemory'> {
+  #newThreadSetup(name: string): Pick<WorkerSetup, 'ordinal' | 'name' | 'journalRoot' | 'seed' | 'trace' | 'portMemory'> {
     const ordinal = ++this.#ordinalLast
     const trace = this.archive && { memory: this.archive.memoryFor(ordinal, name), beganMs: this.beganMs }
     return { ordinal, name, journalRoot: path.join(this.dataDir, 'disks'), seed: this.#seed, trace, portMemory: this.portMemory }
@@ -332,14 +344,14 @@ export class Runtime implements Directory {
   #createThread(name: string, actor: string): ThreadHandle {
     const { rosterUrl, heapBudgetBytes = heapBudgetDefault, workerUrl = this.#ports.workerUrl } = this.#options
     const setup = {
-      ...this.#ownOf(name),
+      ...this.#newThreadSetup(name),
       clock: this.#clockShared,
       rosterUrl,
       logFile: this.#logFile(name),
       heap: { budgetBytes: heapBudgetBytes, youngBytes: youngBytesDefault, ...this.#options.heapLimitsOf?.(actor) }
     }
     const handle = ThreadHandle.start(setup, typeof workerUrl === 'function' ? workerUrl(actor) : workerUrl, this, ended =>
-      this.#threadEnded(ended)
+      this.#handleThreadExit(ended)
     )
     this.where.add(handle)
     this.#watchdog.watch(name, handle.control)
@@ -353,7 +365,7 @@ export class Runtime implements Directory {
    * Starts an actor and resolves after its `init`, with the exit reason if it has already exited. Rejects if it could
    * not be started.
    */
-  async #begin(request: SpawnRequest): Promise<string | undefined> {
+  async #startInThread(request: SpawnRequest): Promise<string | undefined> {
     const { address, actor, thread, parent } = request
     for (;;) {
       if (this.#stopping) throw new Error('the cluster is stopping')
@@ -362,10 +374,10 @@ export class Runtime implements Directory {
       const handle = running === undefined || running.ending ? this.#createThread(thread, actor) : running
       this.where.place(handle, address, actor, parent)
       try {
-        const over = await Promise.race([handle.remote.start(request), handle.ended.then(() => handle)])
-        if (over !== handle) return over as string | undefined
+        const exitReason = await Promise.race([handle.remote.start(request), handle.ended.then(() => handle)])
+        if (exitReason !== handle) return exitReason as string | undefined
       } catch (error) {
-        this.#forget(handle, address, error instanceof Error ? error.message : String(error))
+        this.#unregisterActor(handle, address, error instanceof Error ? error.message : String(error))
         throw error
       }
       if (handle.reason !== 'empty') return handle.reason
@@ -373,31 +385,32 @@ export class Runtime implements Directory {
     }
   }
 
-  #forget(handle: ThreadHandle, address: string, reason: string): void {
+  #unregisterActor(handle: ThreadHandle, address: string, reason: string): void {
     if (this.where.forget(handle, address)) this.facts.forget(address, reason)
   }
 
-  #threadEnded(handle: ThreadHandle): void {
+  #handleThreadExit(handle: ThreadHandle): void {
     const reason = handle.reason ?? 'ended'
     this.where.remove(handle)
-    this.#watchdog.forget(handle.control)
+    this.#watchdog.unwatch(handle.control)
     const dead = new Map(handle.actors)
     this.archive?.threadEnded(handle.ordinal, reason, dead.keys())
-    this.#epitaphs.set(handle.ordinal, { reason, addresses: reason === 'empty' ? [] : [...dead.keys()] })
-    if (this.#epitaphs.size > epitaphsKept) this.#epitaphs.delete(this.#epitaphs.keys().next().value as number)
-    for (const address of dead.keys()) this.#forget(handle, address, reason)
+    this.#threadExits.set(handle.ordinal, { reason, addresses: reason === 'empty' ? [] : [...dead.keys()] })
+    if (this.#threadExits.size > threadExitsMax) this.#threadExits.delete(this.#threadExits.keys().next().value as number)
+    for (const address of dead.keys()) this.#unregisterActor(handle, address, reason)
     if (!this.#stopping) collectAfterThreadExit()
     if (this.#stopping || reason === 'empty') return
     for (const [address, { parent }] of dead) {
-      const home = this.where.of(parent)
+      const parentThread = this.where.of(parent)
       // If the threads were linked, the link reports the exit when it closes, exactly once and after the last message.
-      if (home !== undefined && !handle.links.has(home.ordinal)) void home.remote.down(address, reason).catch(() => undefined)
+      if (parentThread !== undefined && !handle.links.has(parentThread.ordinal))
+        void parentThread.remote.down(address, reason).catch(() => undefined)
     }
     stopChildren(this.where.threads, new Set(dead.keys()), handle)
   }
 
   /** Makes a call on every thread and waits for the results, except from threads that are paused or exit meanwhile. */
-  async #everyThread(call: (handle: ThreadHandle) => Promise<void>): Promise<void> {
+  async #callAllThreads(call: (handle: ThreadHandle) => Promise<void>): Promise<void> {
     await Promise.all(this.where.threads.map(handle => handle.unlessPaused(() => call(handle))))
   }
 }

@@ -58,10 +58,10 @@ export class SeedPool {
   /** Calls `onResult` as each run finishes, in any order. Returns the tasks that threw or whose worker died. */
   async runAll<R>(tasks: Iterable<SeedTask>, onResult: (result: R, task: SeedTask) => void): Promise<readonly SeedFailure[]> {
     const failures: SeedFailure[] = []
-    const left = tasks[Symbol.iterator]()
+    const remaining = tasks[Symbol.iterator]()
     // One loop per thread pulls tasks, so the queue stays bounded however many seeds there are.
-    const lane = async (): Promise<void> => {
-      for (let next = left.next(); next.done !== true; next = left.next()) {
+    const runTasks = async (): Promise<void> => {
+      for (let next = remaining.next(); next.done !== true; next = remaining.next()) {
         try {
           onResult(await this.run<R>(next.value), next.value)
         } catch (error) {
@@ -69,7 +69,7 @@ export class SeedPool {
         }
       }
     }
-    await Promise.all(Array.from({ length: this.threads }, lane))
+    await Promise.all(Array.from({ length: this.threads }, runTasks))
     return failures
   }
 

@@ -6,13 +6,13 @@
 // short, so a mostly idle thread just sleeps.
 
 /** The longest time that a thread spins. */
-export const awakeMs = 0.05
+export const spinMsMax = 0.05
 /** A wait up to this long, including the time to wake up, could have been covered by spinning. */
-const shortMs = 2 * awakeMs
+const shortWaitMsMax = 2 * spinMsMax
 
 export class SpinWait {
   readonly #nowMs: () => number
-  #sinceMs = Number.NEGATIVE_INFINITY // The time at which the thread last ran out of work.
+  #idleSinceMs = Number.NEGATIVE_INFINITY // The time at which the thread last ran out of work.
   #wasShort = false
 
   constructor(nowMs: () => number = () => performance.now()) {
@@ -20,16 +20,16 @@ export class SpinWait {
   }
 
   /** Call this when a message arrives. */
-  came(): void {
-    this.#wasShort = this.#nowMs() - this.#sinceMs <= shortMs
+  recordArrival(): void {
+    this.#wasShort = this.#nowMs() - this.#idleSinceMs <= shortWaitMsMax
   }
 
   /** Call this when the thread is idle. It returns as soon as a message is available, or when the thread should go to sleep. */
-  rest(isWaiting: () => boolean): void {
+  spin(hasMessage: () => boolean): void {
     let nowMs = this.#nowMs()
-    this.#sinceMs = nowMs
+    this.#idleSinceMs = nowMs
     if (!this.#wasShort) return
-    const untilMs = nowMs + awakeMs
-    while (nowMs < untilMs && !isWaiting()) nowMs = this.#nowMs()
+    const untilMs = nowMs + spinMsMax
+    while (nowMs < untilMs && !hasMessage()) nowMs = this.#nowMs()
   }
 }

@@ -2,14 +2,14 @@
 
 import type { AnyActor } from '../actor/index.js'
 import type { ClusterClock } from './clocks/clock.js'
-import type { Directory, Ending } from './directory.js'
+import type { ThreadDirectory, ThreadExitReason } from './directory.js'
 import type { PortTable } from './port-services.js'
 import type { TraceSetup } from './trace/archive.js'
 
 export interface ThreadOptions {
   readonly ordinal: number // A number that identifies the thread and is never reused in this process.
   readonly name: string
-  readonly directory: Directory
+  readonly directory: ThreadDirectory
   readonly clock: ClusterClock
   readonly portMemory: SharedArrayBuffer
   readonly control: SharedArrayBuffer
@@ -25,5 +25,5 @@ export interface ThreadOptions {
   /** This is undefined if tracing is off. */
   readonly trace: TraceSetup | undefined
   /** Ends the thread at once. */
-  readonly exit: (ending: Ending) => void
+  readonly exit: (reason: ThreadExitReason) => void
 }

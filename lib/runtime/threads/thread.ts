@@ -7,61 +7,61 @@ import { dirname } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
 import {
   type Activity,
+  type ActorFacts,
+  busyActivity,
   type ClockSettings,
   Dispatcher,
+  type DispatcherHost,
   downNotice,
   type Envelope,
-  type Facts,
-  moving,
   type PortFactory,
-  type Shell,
   type SpawnEffect
 } from '../actor/index.js'
 import { type Random, seededRandom } from '../std/index.js'
-import { Alarm } from './clocks/alarm.js'
+import { WakeupTimer } from './clocks/alarm.js'
 import type { ClusterClock } from './clocks/clock.js'
-import { busyAt, type Directory, type SpawnRequest, type ThreadControl, type ThreadReport, turnsAt } from './directory.js'
+import { busySlot, type SpawnRequest, type ThreadControl, type ThreadDirectory, type ThreadReport, turnCountSlot } from './directory.js'
 import type { Journal } from './disk/journal.js'
 import { Journals } from './disk/journals.js'
-import { Early } from './early.js'
+import { StartupBuffer } from './early.js'
 import type { LinkSide } from './links/link.js'
-import { Network, type NetworkEvents } from './links/network.js'
+import { type NetworkEvents, ThreadNetwork } from './links/network.js'
 import type { NetworkFaults } from './links/network-faults.js'
-import { Unsent } from './links/unsent.js'
+import { UnsendableQueue } from './links/unsent.js'
 import type { PortServices } from './port-services.js'
 import { SpinWait } from './spin-wait.js'
 import type { ThreadOptions } from './thread-options.js'
-import { loadOf, type Scribe, scribeOf } from './trace/scribe.js'
+import { createTraceWriter, type TraceWriter, threadLoadOf } from './trace/scribe.js'
 import { TurnGuard } from './turn-guard.js'
 
-const livesPerThread = 2 ** 24
+const incarnationsPerThread = 2 ** 24
 const turnsPerDrain = 20_000 // After this many turns, the thread yields to the event loop so that sockets and timers are served.
 
-export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents {
+export class Thread implements DispatcherHost, ThreadControl, PortServices, NetworkEvents {
   readonly dispatcher = new Dispatcher(this)
-  readonly tracer: Scribe | undefined
+  readonly tracer: TraceWriter | undefined
   readonly clock: ClusterClock
   readonly portMemory: SharedArrayBuffer
   readonly published = new Map<string, unknown>()
-  readonly onPause: PortServices['onPause'] = changed => this.#guard.onPause(changed)
+  readonly onPause: PortServices['onPause'] = listener => this.#guard.onPause(listener)
   readonly #faultListeners = new Set<() => void>()
   readonly #options: ThreadOptions
   readonly #control: Int32Array
-  readonly #network: Network
-  readonly #early = new Early()
+  readonly #network: ThreadNetwork
+  readonly #startupBuffer = new StartupBuffer()
   readonly #journals: Journals
   readonly #portFactories = new Map<string, PortFactory>()
-  readonly #unsent = new Unsent()
+  readonly #unsendable = new UnsendableQueue()
   readonly #spinWait = new SpinWait()
-  readonly #alarm: Alarm
+  readonly #wakeupTimer: WakeupTimer
   readonly #guard: TurnGuard
-  readonly #looks: Float64Array
-  readonly #isWaiting = (): boolean => this.#network.waiting
+  readonly #lastClockReading: Float64Array
+  readonly #hasIncoming = (): boolean => this.#network.hasIncoming
   #maySpin: boolean
-  #lifeLast = 0
+  #lastIncarnation = 0
   #started = false
-  #inside = false
-  #ticking = false
+  #isInBatch = false
+  #isTickScheduled = false
 
   constructor(options: ThreadOptions) {
     this.#options = options
@@ -75,17 +75,19 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     )
     this.#maySpin = options.maySpin
     this.#guard = new TurnGuard(options)
-    this.#network = new Network(options, this)
-    this.#alarm = new Alarm(options.clock, () => this.#schedule())
-    this.tracer = options.trace && scribeOf(options.trace, options.clock, () => loadOf(this.dispatcher, this.#control[turnsAt] as number))
-    this.#looks = this.tracer?.looks ?? new Float64Array(1)
+    this.#network = new ThreadNetwork(options, this)
+    this.#wakeupTimer = new WakeupTimer(options.clock, () => this.#schedule())
+    this.tracer =
+      options.trace &&
+      createTraceWriter(options.trace, options.clock, () => threadLoadOf(this.dispatcher, this.#control[turnCountSlot] as number))
+    this.#lastClockReading = this.tracer?.clockReadings ?? new Float64Array(1)
   }
 
   // Methods called by the dispatcher ----------------------------------------------------------------
 
   nowMs(): number {
     const nowMs = performance.now()
-    this.#looks[0] = nowMs
+    this.#lastClockReading[0] = nowMs
     return nowMs
   }
 
@@ -93,26 +95,28 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     return this.clock.nowMs()
   }
 
-  get diverts(): Shell['diverts'] {
-    return this.#network.diverts
+  get shouldDivert(): DispatcherHost['shouldDivert'] {
+    return this.#network.shouldDivert
   }
 
-  newLife(): number {
-    return this.#options.ordinal * livesPerThread + ++this.#lifeLast
+  nextIncarnation(): number {
+    return this.#options.ordinal * incarnationsPerThread + ++this.#lastIncarnation
   }
 
   random(_address: string): Random {
-    return seededRandom((this.#options.seed + this.newLife()) >>> 0)
+    return seededRandom((this.#options.seed + this.nextIncarnation()) >>> 0)
   }
 
   send(envelope: Envelope): boolean {
-    if (!this.#early.isEmpty && this.#early.keep(envelope)) return true
+    if (!this.#startupBuffer.isEmpty && this.#startupBuffer.tryBuffer(envelope)) return true
     return this.#network.send(envelope)
   }
 
-  save(address: string, life: number, bytes: Uint8Array, segment: number): boolean {
-    this.#leave() // Send the messages that precede the save before blocking on the disk.
-    const isSaved = this.#journals.save(address, bytes, segment, () => this.#batch(() => this.dispatcher.saved(address, life)))
+  save(address: string, incarnation: number, bytes: Uint8Array, segment: number): boolean {
+    this.#flush() // Send the messages that precede the save before blocking on the disk.
+    const isSaved = this.#journals.save(address, bytes, segment, () =>
+      this.#runBatch(() => this.dispatcher.completeSave(address, incarnation))
+    )
     this.tracer?.nowUs() // Refresh the trace clock, so that messages sent after the save get the right time.
     return isSaved
   }
@@ -126,16 +130,16 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     })
   }
 
-  started(address: string, actor: string, parent: string | undefined): void {
+  onActorStarted(address: string, actor: string, parent: string | undefined): void {
     void this.#options.directory.started(this.#options.ordinal, address, actor, parent ?? '', this.#nowUs).catch(() => undefined)
   }
 
-  shown(address: string, facts: Facts): void {
+  onFactsPublished(address: string, facts: ActorFacts): void {
     void this.#options.directory.shown(address, facts, this.#nowUs).catch(() => undefined)
   }
 
-  ended(address: string, _life: number, reason: string): void {
-    this.#journals.end(address)
+  onActorExited(address: string, _incarnation: number, reason: string): void {
+    this.#journals.closeJournal(address)
     void this.#options.directory.ended(this.#options.ordinal, address, reason, this.#nowUs).catch(() => undefined)
   }
 
@@ -145,7 +149,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     this.tracer?.logged(address, event, line)
   }
 
-  posted(): void {
+  scheduleDrain(): void {
     this.#schedule()
   }
 
@@ -167,7 +171,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     return this.#network.faults
   }
 
-  get directory(): Directory {
+  get directory(): ThreadDirectory {
     return this.#options.directory
   }
 
@@ -182,23 +186,23 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   // Methods called by the main thread (ThreadControl) -----------------------------------------------
 
   async start({ address, actor: name, args, parent }: SpawnRequest): Promise<string | undefined> {
-    this.#early.expect(address)
-    let over: string | undefined
+    this.#startupBuffer.expect(address)
+    let exitReason: string | undefined
     try {
       const actor = await this.#options.load(name)
       for (const { name: kind } of actor.ports ?? []) await this.loadPort(kind)
-      this.#batch(() => {
-        over = this.dispatcher.start(address, actor, args, parent)
+      this.#runBatch(() => {
+        exitReason = this.dispatcher.start(address, actor, args, parent)
         this.#started = true
-        for (const envelope of this.#early.take(address)) this.dispatcher.deliver(envelope)
+        for (const envelope of this.#startupBuffer.take(address)) this.dispatcher.deliver(envelope)
       })
     } catch (error) {
       this.#started = true
-      for (const envelope of this.#early.take(address)) this.dispatcher.deliver(envelope)
+      for (const envelope of this.#startupBuffer.take(address)) this.dispatcher.deliver(envelope)
       this.#schedule()
       throw error
     }
-    return over
+    return exitReason
   }
 
   async loadPort(kind: string): Promise<void> {
@@ -220,7 +224,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
 
   async kill(address: string, reason: string): Promise<boolean> {
     let killed = false
-    this.#batch(() => {
+    this.#runBatch(() => {
       killed = this.dispatcher.kill(address, reason)
     })
     return killed
@@ -237,7 +241,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   }
 
   async down(address: string, reason: string): Promise<void> {
-    this.lost([address], reason)
+    this.handleActorsLost([address], reason)
   }
 
   async inspect(): Promise<ThreadReport> {
@@ -247,7 +251,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
 
   async setFaults(faults: NetworkFaults): Promise<void> {
     this.#network.setFaults(faults)
-    for (const changed of this.#faultListeners) changed()
+    for (const listener of this.#faultListeners) listener()
   }
 
   async setClocks(clocks: ClockSettings): Promise<void> {
@@ -259,30 +263,30 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     this.published.set(name, value)
   }
 
-  onFaults(changed: () => void): () => void {
-    this.#faultListeners.add(changed)
-    return () => this.#faultListeners.delete(changed)
+  onFaults(listener: () => void): () => void {
+    this.#faultListeners.add(listener)
+    return () => this.#faultListeners.delete(listener)
   }
 
   async hold(): Promise<void> {
-    this.#guard.obey()
+    this.#guard.checkPauseFlag()
   }
 
   async activity(): Promise<Activity> {
     const { isMoving, waits } = this.#network.activity
-    return isMoving || this.#ticking || !this.#early.isEmpty ? moving : this.dispatcher.activities.look(waits)
+    return isMoving || this.#isTickScheduled || !this.#startupBuffer.isEmpty ? busyActivity : this.dispatcher.activities.snapshot(waits)
   }
 
   skipDelays(withinMs: number): Promise<void> {
-    this.#batch(() => this.dispatcher.activities.skip(withinMs))
+    this.#runBatch(() => this.dispatcher.activities.skipDelays(withinMs))
     return this.clockMoved()
   }
 
   async clockMoved(): Promise<void> {
     const backMs = this.clock.catchUp()
     if (backMs > 0) this.dispatcher.clocks.setBack(backMs)
-    this.#alarm.ring()
-    while (this.#ticking) await new Promise<void>(resolve => setImmediate(resolve))
+    this.#wakeupTimer.fire()
+    while (this.#isTickScheduled) await new Promise<void>(resolve => setImmediate(resolve))
   }
 
   /** Puts an envelope into the mailbox of an actor of this thread. */
@@ -292,7 +296,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   }
 
   close(): void {
-    this.#alarm.stop()
+    this.#wakeupTimer.stop()
     this.#network.close()
     this.#journals.close()
   }
@@ -300,90 +304,90 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   // Network events ----------------------------------------------------------------------------------
 
   received(envelopes: Envelope[]): void {
-    this.#inside = true
-    this.#control[busyAt] = 1
-    if (this.#maySpin) this.#spinWait.came()
+    this.#isInBatch = true
+    this.#control[busySlot] = 1
+    if (this.#maySpin) this.#spinWait.recordArrival()
     const { dispatcher } = this
-    if (this.#early.isEmpty) for (const envelope of envelopes) dispatcher.deliver(envelope)
-    else for (const envelope of envelopes) if (!this.#early.keep(envelope)) dispatcher.deliver(envelope)
+    if (this.#startupBuffer.isEmpty) for (const envelope of envelopes) dispatcher.deliver(envelope)
+    else for (const envelope of envelopes) if (!this.#startupBuffer.tryBuffer(envelope)) dispatcher.deliver(envelope)
     dispatcher.drain(turnsPerDrain)
-    this.#ran(this.#network.backlog.mayGather)
+    this.#finishBatch(this.#network.flushPolicy.canDeferFlush)
   }
 
   pending(): void {
-    if (!this.#inside) this.#schedule()
+    if (!this.#isInBatch) this.#schedule()
   }
 
-  routed(envelope: Envelope, here: boolean): void {
-    if (here) this.dispatcher.deliver(envelope)
-    else this.dispatcher.undeliverable(envelope, 'unreachable', `no actor ${envelope.to}`)
+  handleNotRemote(envelope: Envelope, isLocal: boolean): void {
+    if (isLocal) this.dispatcher.deliver(envelope)
+    else this.dispatcher.handleUndeliverable(envelope, 'unreachable', `no actor ${envelope.to}`)
   }
 
-  refused(envelope: Envelope): void {
-    this.dispatcher.undeliverable(envelope, 'overloaded', `the link to ${envelope.to} is full`)
+  handleRejected(envelope: Envelope): void {
+    this.dispatcher.handleUndeliverable(envelope, 'overloaded', `the link to ${envelope.to} is full`)
     this.#schedule()
   }
 
-  cutOff(envelope: Envelope): void {
+  handleDropped(envelope: Envelope): void {
     this.tracer?.lost(envelope)
   }
 
   unsendable(envelope: Envelope, error: unknown): void {
-    this.#unsent.keep(envelope, error)
+    this.#unsendable.add(envelope, error)
     this.#schedule()
   }
 
-  lost(addresses: readonly string[], reason: string): void {
+  handleActorsLost(addresses: readonly string[], reason: string): void {
     // A thread exits as `empty` only after its last actor has exited and sent its notifications. Requests still in
     // flight to it were therefore never handled.
-    this.dispatcher.lost(addresses, reason, reason === 'empty')
+    this.dispatcher.handleActorsLost(addresses, reason, reason === 'empty')
     this.#schedule()
   }
 
   // Event loop scheduling ---------------------------------------------------------------------------
 
   #schedule(): void {
-    if (this.#ticking) return
-    this.#ticking = true
+    if (this.#isTickScheduled) return
+    this.#isTickScheduled = true
     setImmediate(this.#tick)
   }
 
   // Runs at the end of an event loop iteration. All messages that arrived during the iteration form one batch.
   readonly #tick = (): void => {
-    this.#ticking = false
-    this.#batch(() => {
-      const rangMs = this.#alarm.take()
-      if (rangMs !== undefined) this.#wake(rangMs)
+    this.#isTickScheduled = false
+    this.#runBatch(() => {
+      const firedMs = this.#wakeupTimer.takeFiredMs()
+      if (firedMs !== undefined) this.#fireTimers(firedMs)
       if (this.dispatcher.drain(turnsPerDrain)) this.dispatcher.settle(turnsPerDrain)
     })
-    if (this.#maySpin && !this.#ticking) this.#spinWait.rest(this.#isWaiting)
+    if (this.#maySpin && !this.#isTickScheduled) this.#spinWait.spin(this.#hasIncoming)
   }
 
   // Handle queued messages before firing timers. Otherwise, in a thread that has fallen behind, a request could time
   // out although its reply has arrived.
-  #wake(realMs: number): void {
+  #fireTimers(realMs: number): void {
     this.dispatcher.drain(turnsPerDrain)
-    this.dispatcher.wake('real', realMs)
-    this.dispatcher.wake('cluster', this.clock.nowMs())
+    this.dispatcher.fireDueTimers('real', realMs)
+    this.dispatcher.fireDueTimers('cluster', this.clock.nowMs())
   }
 
-  #batch(turns: () => void): void {
-    this.#inside = true
-    this.#control[busyAt] = 1
+  #runBatch(turns: () => void): void {
+    this.#isInBatch = true
+    this.#control[busySlot] = 1
     turns()
-    this.#ran()
+    this.#finishBatch()
   }
 
-  #ran(isGathering = false): void {
+  #finishBatch(deferFlush = false): void {
     const { dispatcher } = this
-    this.#inside = false
-    if (!isGathering) this.#leave()
-    if (this.#unsent.tell(dispatcher)) this.#leave()
-    this.#control[busyAt] = 0
-    if (dispatcher.runnable || isGathering) this.#schedule()
-    this.#alarm.set(dispatcher.dueMs('real'), dispatcher.dueMs('cluster'))
+    this.#isInBatch = false
+    if (!deferFlush) this.#flush()
+    if (this.#unsendable.reportTo(dispatcher)) this.#flush()
+    this.#control[busySlot] = 0
+    if (dispatcher.runnable || deferFlush) this.#schedule()
+    this.#wakeupTimer.set(dispatcher.dueMs('real'), dispatcher.dueMs('cluster'))
     // Defer the exit so that a pending call from the main thread gets its response first.
-    if (this.#empty) setImmediate(() => this.#empty && this.#options.exit('empty'))
+    if (this.#isEmpty) setImmediate(() => this.#isEmpty && this.#options.exit('empty'))
   }
 
   /** The current time on the trace clock. */
@@ -391,12 +395,12 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     return this.tracer?.nowUs() ?? 0
   }
 
-  get #empty(): boolean {
-    return this.dispatcher.size === 0 && this.#started && this.#early.isEmpty && this.#network.quiet
+  get #isEmpty(): boolean {
+    return this.dispatcher.size === 0 && this.#started && this.#startupBuffer.isEmpty && this.#network.isIdle
   }
 
   // Flush the log first, so that the receiver of a message can find everything that was logged before it was sent.
-  #leave(): void {
+  #flush(): void {
     this.#options.log.flush()
     this.#network.flush()
   }

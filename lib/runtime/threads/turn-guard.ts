@@ -2,7 +2,7 @@
 // exceeded its memory budget.
 
 import { getHeapStatistics } from 'node:v8'
-import { parkedAt, pauseAt, turnsAt } from './directory.js'
+import { parkedSlot, pauseSlot, turnCountSlot } from './directory.js'
 import { collectGarbage } from './garbage.js'
 import type { ThreadOptions } from './thread-options.js'
 
@@ -24,29 +24,29 @@ export class TurnGuard {
 
   beforeTurn(): void {
     const control = this.#control
-    control[turnsAt] = ((control[turnsAt] as number) + 1) | 0
+    control[turnCountSlot] = ((control[turnCountSlot] as number) + 1) | 0
     if (--this.#turnsToHeapCheck <= 0) this.#checkHeap()
-    this.obey()
+    this.checkPauseFlag()
   }
 
   /** Blocks the whole thread while its pause flag is set, or exits if the flag requests that. */
-  obey(): void {
-    if (Atomics.load(this.#control, pauseAt) !== 0) this.#park()
+  checkPauseFlag(): void {
+    if (Atomics.load(this.#control, pauseSlot) !== 0) this.#park()
   }
 
-  onPause(changed: (change: PauseChange) => void): () => void {
-    this.#pauseListeners.add(changed)
-    return () => this.#pauseListeners.delete(changed)
+  onPause(listener: (change: PauseChange) => void): () => void {
+    this.#pauseListeners.add(listener)
+    return () => this.#pauseListeners.delete(listener)
   }
 
   #park(): void {
     const control = this.#control
-    if (Atomics.load(control, pauseAt) === 1) for (const changed of this.#pauseListeners) changed('paused')
-    Atomics.store(control, parkedAt, 1)
-    while (Atomics.load(control, pauseAt) === 1) Atomics.wait(control, pauseAt, 1)
-    Atomics.store(control, parkedAt, 0)
-    const isKilled = Atomics.load(control, pauseAt) === 2
-    for (const changed of this.#pauseListeners) changed(isKilled ? 'killed' : 'resumed')
+    if (Atomics.load(control, pauseSlot) === 1) for (const listener of this.#pauseListeners) listener('paused')
+    Atomics.store(control, parkedSlot, 1)
+    while (Atomics.load(control, pauseSlot) === 1) Atomics.wait(control, pauseSlot, 1)
+    Atomics.store(control, parkedSlot, 0)
+    const isKilled = Atomics.load(control, pauseSlot) === 2
+    for (const listener of this.#pauseListeners) listener(isKilled ? 'killed' : 'resumed')
     if (isKilled) this.#options.exit('killed')
   }
 

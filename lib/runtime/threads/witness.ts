@@ -5,38 +5,38 @@
 import { Thread } from './thread.js'
 import type { ThreadOptions } from './thread-options.js'
 
-export interface Witness {
+export interface ThreadListener {
   started(address: string): void
   ended(address: string, reason: string): void
   /** Returns true if the event was meant only for the listener and should not be logged. */
   logged(address: string, event: string, fields: Readonly<Record<string, unknown>>): boolean
 }
 
-export class WitnessedThread extends Thread {
-  readonly #witness: Witness
+export class ThreadWithListener extends Thread {
+  readonly #listener: ThreadListener
 
-  constructor(options: ThreadOptions, witness: Witness) {
+  constructor(options: ThreadOptions, listener: ThreadListener) {
     super({
       ...options,
-      exit: ending => {
-        for (const address of this.dispatcher.addresses()) witness.ended(address, ending)
-        options.exit(ending)
+      exit: reason => {
+        for (const address of this.dispatcher.addresses()) listener.ended(address, reason)
+        options.exit(reason)
       }
     })
-    this.#witness = witness
+    this.#listener = listener
   }
 
-  override started(address: string, actor: string, parent: string | undefined): void {
-    this.#witness.started(address)
-    super.started(address, actor, parent)
+  override onActorStarted(address: string, actor: string, parent: string | undefined): void {
+    this.#listener.started(address)
+    super.onActorStarted(address, actor, parent)
   }
 
-  override ended(address: string, life: number, reason: string): void {
-    this.#witness.ended(address, reason)
-    super.ended(address, life, reason)
+  override onActorExited(address: string, incarnation: number, reason: string): void {
+    this.#listener.ended(address, reason)
+    super.onActorExited(address, incarnation, reason)
   }
 
   override log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void {
-    if (!this.#witness.logged(address, event, fields)) super.log(address, event, fields)
+    if (!this.#listener.logged(address, event, fields)) super.log(address, event, fields)
   }
 }

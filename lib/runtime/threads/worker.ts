@@ -5,14 +5,14 @@ import { availableParallelism } from 'node:os'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 import type { AnyActor } from '../actor/index.js'
 import { ClusterClock } from './clocks/clock.js'
-import { type Directory, type Ending, endingAt, endings } from './directory.js'
+import { exitReasonSlot, type ThreadDirectory, type ThreadExitReason, threadExitReasons } from './directory.js'
 import { LogFile } from './log-file.js'
 import type { PortTable } from './port-services.js'
-import { expose, remote } from './remote-calls.js'
+import { createRemoteProxy, expose } from './remote-calls.js'
 import { Thread } from './thread.js'
 import type { ThreadOptions } from './thread-options.js'
 import type { TraceSetup } from './trace/archive.js'
-import { type Witness, WitnessedThread } from './witness.js'
+import { type ThreadListener, ThreadWithListener } from './witness.js'
 
 export interface WorkerSetup {
   readonly ordinal: number
@@ -30,33 +30,37 @@ export interface WorkerSetup {
 }
 
 /** Loads actor definitions by name. The module at `rosterUrl` must export this interface. */
-export interface Roster {
+export interface ActorCatalog {
   load(actor: string): Promise<AnyActor>
 }
 
-/** Call this once from the worker's entry module. `roster` loads the actors, and `portsOf` provides their ports. */
-export function runWorker<R extends Roster>(roster: R | Promise<R>, portsOf: (roster: R) => PortTable, witness?: Witness): void {
+/** Call this once from the worker's entry module. `catalog` loads the actors, and `portsOf` provides their ports. */
+export function runWorker<R extends ActorCatalog>(
+  catalog: R | Promise<R>,
+  portsOf: (catalog: R) => PortTable,
+  listener?: ThreadListener
+): void {
   const { directory, clock, logFile, ...setup } = workerData as WorkerSetup
   const log = new LogFile(logFile)
   nameThread(setup.name)
 
   // Exit immediately, so that no further turn runs. The main thread reads the reason from shared memory when it sees the exit.
-  const exit = (ending: Ending): void => {
-    Atomics.store(new Int32Array(setup.control), endingAt, endings.indexOf(ending))
+  const exit = (reason: ThreadExitReason): void => {
+    Atomics.store(new Int32Array(setup.control), exitReasonSlot, threadExitReasons.indexOf(reason))
     log.flush()
     process.exit(0)
   }
   const options: ThreadOptions = {
     ...setup,
-    directory: remote<Directory>(directory, ['started', 'shown', 'ended', 'journalOpened']),
+    directory: createRemoteProxy<ThreadDirectory>(directory, ['started', 'shown', 'ended', 'journalOpened']),
     clock: new ClusterClock(clock),
-    load: async actor => (await roster).load(actor),
-    ports: async () => portsOf(await roster),
+    load: async actor => (await catalog).load(actor),
+    ports: async () => portsOf(await catalog),
     log,
     maySpin: availableParallelism() > 1,
     exit
   }
-  expose(witness === undefined ? new Thread(options) : new WitnessedThread(options, witness), parentPort as MessagePort)
+  expose(listener === undefined ? new Thread(options) : new ThreadWithListener(options, listener), parentPort as MessagePort)
 }
 
 /** Sets the thread's name on Linux, for `top -H` and benchmarks. Linux keeps only 15 characters, so the machine name is omitted. */

@@ -3,11 +3,11 @@
 import type { ObjectRecord } from './record.js'
 
 /** Keeps only the key names of a Secret's data. */
-export function discreet(record: ObjectRecord): ObjectRecord {
+export function redactSecret(record: ObjectRecord): ObjectRecord {
   const { object } = record
   if (object?.kind !== 'Secret') return record
   const { data = {}, metadata, ...rest } = object
   const { annotations: _lastApplied, ...meta } = metadata
-  const hidden = Object.fromEntries(Object.keys(data).map(name => [name, '(not shown)']))
-  return { ...record, object: { ...rest, metadata: meta, data: hidden } }
+  const redactedData = Object.fromEntries(Object.keys(data).map(name => [name, '(not shown)']))
+  return { ...record, object: { ...rest, metadata: meta, data: redactedData } }
 }

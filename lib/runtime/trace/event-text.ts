@@ -13,55 +13,56 @@ interface WatchEvent {
 }
 
 /** Returns undefined unless the body is a chunk of a Kubernetes watch, sent either between actors or over HTTP. */
-export function eventText(body: unknown): string | undefined {
-  const pieces = Array.isArray(body) ? body : [(body as { readonly bytes?: unknown } | null | undefined)?.bytes]
-  if (pieces.length === 0 || !pieces.every(isLines)) return undefined
-  const events = pieces.flatMap(eventsIn)
+export function summarizeWatchEvents(body: unknown): string | undefined {
+  const chunks = Array.isArray(body) ? body : [(body as { readonly bytes?: unknown } | null | undefined)?.bytes]
+  if (chunks.length === 0 || !chunks.every(isEventChunk)) return undefined
+  const events = chunks.flatMap(parseEvents)
   const last = events.at(-1)
   if (last === undefined) return undefined
-  const said = events.slice(0, eventsMax).map(({ type, object: { kind = '', reason, metadata = {} } }) => {
+  const summaries = events.slice(0, eventsMax).map(({ type, object: { kind = '', reason, metadata = {} } }) => {
     const name = [metadata.namespace, metadata.name].filter(Boolean).join('/')
     return [type, kind, name || reason].filter(Boolean).join(' ')
   })
   const more = events.length > eventsMax ? `; and ${events.length - eventsMax} more` : ''
-  return `revision ${last.object.metadata?.resourceVersion ?? 0}: ${said.join('; ')}${more}`
+  return `revision ${last.object.metadata?.resourceVersion ?? 0}: ${summaries.join('; ')}${more}`
 }
 
-export interface ToldEvents {
+export interface WatchEventSummary {
   /** The watcher has received all events up to this revision. */
   readonly revision: number
   /** The object kind in the first event, such as `Pod`. */
   readonly kind: string
 }
 
-const words = /^revision (\d+): [A-Z]+ (\S*)/
+const summaryPattern = /^revision (\d+): [A-Z]+ (\S*)/
 
-/** Parses the output of `eventText`. Returns undefined for any other text. */
-export function readEventText(text: string): ToldEvents | undefined {
-  const [, revision, kind = ''] = words.exec(text) ?? []
+/** Parses the output of `summarizeWatchEvents`. Returns undefined for any other text. */
+export function parseWatchEventSummary(text: string): WatchEventSummary | undefined {
+  const [, revision, kind = ''] = summaryPattern.exec(text) ?? []
   return revision === undefined ? undefined : { revision: Number(revision), kind }
 }
 
-const start = '{"type":'
-const isLines = (value: unknown): value is Uint8Array =>
-  value instanceof Uint8Array && value.length <= bytesMax && [...start].every((letter, at) => value[at] === letter.charCodeAt(0))
+const eventPrefix = '{"type":'
+const isEventChunk = (value: unknown): value is Uint8Array =>
+  value instanceof Uint8Array && value.length <= bytesMax && [...eventPrefix].every((letter, at) => value[at] === letter.charCodeAt(0))
 
 const decoder = new TextDecoder()
-const known = new WeakMap<Uint8Array, readonly WatchEvent[]>() // Parsed events are cached because many watchers receive the same bytes.
+/** Parsed events are cached because many watchers receive the same bytes. */
+const eventsByChunk = new WeakMap<Uint8Array, readonly WatchEvent[]>()
 
-function eventsIn(bytes: Uint8Array): readonly WatchEvent[] {
-  let events = known.get(bytes)
+function parseEvents(bytes: Uint8Array): readonly WatchEvent[] {
+  let events = eventsByChunk.get(bytes)
   if (events === undefined) {
     events = decoder
       .decode(bytes)
       .split('\n')
-      .flatMap(line => eventIn(line) ?? [])
-    known.set(bytes, events)
+      .flatMap(line => parseEvent(line) ?? [])
+    eventsByChunk.set(bytes, events)
   }
   return events
 }
 
-function eventIn(line: string): WatchEvent | undefined {
+function parseEvent(line: string): WatchEvent | undefined {
   if (line === '') return undefined
   try {
     const event = JSON.parse(line) as WatchEvent | null

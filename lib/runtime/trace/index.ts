@@ -1,11 +1,11 @@
 // This module defines trace records, which describe what happened in a cluster, and the trace file format.
 
-export { digest, digestLengthMax, literalDigest, tiedMark } from './digest.js'
-export { discreet } from './discreet.js'
-export { readEventText, type ToldEvents } from './event-text.js'
-export { TraceError, TraceReader, traceLine, traceVersion } from './file.js'
-export { messagesText } from './messages-line.js'
-export { isOfElection, type RaftWords, readRaftText } from './raft-text.js'
+export { ownershipOnlySuffix, summarizeJsonMessage, summarizeMessage, summaryLengthMax } from './digest.js'
+export { redactSecret } from './discreet.js'
+export { parseWatchEventSummary, type WatchEventSummary } from './event-text.js'
+export { formatTraceLine, TraceError, TraceReader, traceVersion } from './file.js'
+export { encodeMessageBatches } from './messages-line.js'
+export { isElectionBatch, parseRaftSummary, type RaftMessageSummary } from './raft-text.js'
 export type {
   ActionRecord,
   ActorRecord,
@@ -18,10 +18,10 @@ export type {
   NoteRecord,
   ObjectRecord,
   TracedObject,
-  TraceHead,
+  TraceHeader,
   TraceRecord,
   VerdictRecord,
   WatchRecord
 } from './record.js'
 export { streamOf } from './stream-number.js'
-export { hasWords, wordsOf } from './words.js'
+export { matchesSearchTerms, parseSearchTerms } from './words.js'

@@ -2,7 +2,7 @@
 
 const messagesMax = 6 // How many messages of one batch are described.
 
-export interface RaftWords {
+export interface RaftMessageSummary {
   readonly type: string
   readonly term: number
   /** The numeric and boolean fields by name. An array field is represented by its length. */
@@ -12,48 +12,48 @@ export interface RaftWords {
 type Fields = Readonly<Record<string, unknown>>
 
 /** The term is printed separately. The other fields only match a response to its request, which is of no interest to a reader. */
-const unsaid = new Set(['term', 'campaign', 'batch'])
+const omittedFields = new Set(['term', 'campaign', 'batch'])
 
 /** Returns undefined if the body is not a batch of Raft messages. */
-export function raftText(body: unknown): string | undefined {
+export function summarizeRaftBatch(body: unknown): string | undefined {
   const messages = (body as { messages?: unknown } | null | undefined)?.messages
-  if (!Array.isArray(messages) || messages.length === 0 || !messages.every(isRaft)) return undefined
-  const said = messages.slice(0, messagesMax).map(sentence)
-  return messages.length > messagesMax ? `${said.join('; ')}; …` : said.join('; ')
+  if (!Array.isArray(messages) || messages.length === 0 || !messages.every(isRaftMessage)) return undefined
+  const summaries = messages.slice(0, messagesMax).map(summarizeRaftMessage)
+  return messages.length > messagesMax ? `${summaries.join('; ')}; …` : summaries.join('; ')
 }
 
 /** Whether the batch starts with a vote request or response. These are rare and always worth recording. */
-export const isOfElection = (body: unknown): boolean =>
-  votes.has((body as { readonly messages?: readonly [{ readonly type?: unknown }] } | null | undefined)?.messages?.[0]?.type)
+export const isElectionBatch = (body: unknown): boolean =>
+  electionMessageTypes.has((body as { readonly messages?: readonly [{ readonly type?: unknown }] } | null | undefined)?.messages?.[0]?.type)
 
-const votes = new Set<unknown>(['preVote', 'preVoteResponse', 'vote', 'voteResponse'])
+const electionMessageTypes = new Set<unknown>(['preVote', 'preVoteResponse', 'vote', 'voteResponse'])
 
-const isRaft = (value: unknown): boolean =>
+const isRaftMessage = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && typeof (value as Fields).type === 'string' && typeof (value as Fields).term === 'number'
 
-function sentence(message: Fields): string {
+function summarizeRaftMessage(message: Fields): string {
   const parts = [`${message.type} term ${message.term}`]
   for (const [name, value] of Object.entries(message)) {
-    if (unsaid.has(name)) continue
+    if (omittedFields.has(name)) continue
     if (typeof value === 'number' || typeof value === 'boolean') parts.push(`${name} ${value}`)
     else if (Array.isArray(value)) parts.push(`${name} ${value.length}`)
   }
   return parts.join(' ')
 }
 
-const word = /^[a-zA-Z]+$/
+const typePattern = /^[a-zA-Z]+$/
 
-/** Parses the output of `raftText`. Returns an empty array for any other text. */
-export function readRaftText(text: string): readonly RaftWords[] {
-  return text.split('; ').flatMap(said => {
-    const [type = '', ...words] = said.split(' ')
+/** Parses the output of `summarizeRaftBatch`. Returns an empty array for any other text. */
+export function parseRaftSummary(text: string): readonly RaftMessageSummary[] {
+  return text.split('; ').flatMap(summary => {
+    const [type = '', ...tokens] = summary.split(' ')
     const fields: Record<string, number | boolean> = {}
-    for (let at = 0; at + 1 < words.length; at += 2) {
-      const value = words[at + 1]
-      fields[words[at] as string] = value === 'true' ? true : value === 'false' ? false : Number(value)
+    for (let at = 0; at + 1 < tokens.length; at += 2) {
+      const value = tokens[at + 1]
+      fields[tokens[at] as string] = value === 'true' ? true : value === 'false' ? false : Number(value)
     }
     const { term } = fields
-    return word.test(type) && typeof term === 'number' && Object.values(fields).every(value => !Number.isNaN(value))
+    return typePattern.test(type) && typeof term === 'number' && Object.values(fields).every(value => !Number.isNaN(value))
       ? [{ type, term, fields }]
       : []
   })

@@ -18,7 +18,7 @@ export type TraceRecord =
   | WatchRecord
   | GapRecord
 
-export interface TraceHead {
+export interface TraceHeader {
   readonly what: 'trace'
   readonly version: number
   readonly source: 'simulator' | 'cluster'

@@ -2,14 +2,14 @@
 
 import type { MessageRecord, NoteRecord } from './record.js'
 
-export const wordsOf = (text: string): readonly string[] => text.toLowerCase().split(/\s+/).filter(Boolean)
+export const parseSearchTerms = (text: string): readonly string[] => text.toLowerCase().split(/\s+/).filter(Boolean)
 
-export function hasWords(record: MessageRecord | NoteRecord, words: readonly string[]): boolean {
-  if (words.length === 0) return true
-  const said =
+export function matchesSearchTerms(record: MessageRecord | NoteRecord, terms: readonly string[]): boolean {
+  if (terms.length === 0) return true
+  const searchText =
     record.what === 'note'
       ? `${record.address} ${record.event}`
       : `${record.from} ${record.to} ${record.kind} ${record.type} ${record.text}`
-  const all = said.toLowerCase()
-  return words.every(word => all.includes(word))
+  const lowerCaseText = searchText.toLowerCase()
+  return terms.every(term => lowerCaseText.includes(term))
 }

@@ -7,28 +7,36 @@ import {
   type Experiment,
   ExperimentError,
   type ExperimentHost,
+  type ExperimentReport,
   ExperimentRun,
-  type Later,
-  type Report,
+  type PendingResult,
   tickMs
 } from '../../chaos/experiment/index.js'
-import { type Probe, type ProbeAnswer, SimulatedCalls, type SimulatedView } from '../../chaos/probe/index.js'
-import { ObjectTeller } from '../../dashboard/cluster-history/index.js'
-import type { Fault, FaultList, FaultRecord, Injected, Topology, Wanted } from '../../faults/index.js'
+import { type Probe, type ProbeCallResult, SimulatedCalls, type SimulatedView } from '../../chaos/probe/index.js'
+import { ObjectRecorder } from '../../dashboard/cluster-history/index.js'
+import type { Fault, FaultList, FaultRecord, FaultTopology, Injected, TopologyQuery } from '../../faults/index.js'
 import { podInfoOf, routeBetween } from '../../faults/index.js'
-import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'
-import { type ApiClient, failed, ok, type Result, statusError, type WatchEvent, watchEvents } from '../../kubernetes/client/index.js'
-import { defaultVersion, resourceOf } from '../../kubernetes/gates/index.js'
+import { SimulatedCluster, type SimulatedClusterSpec } from '../../faults/sim/index.js'
+import {
+  type ApiClient,
+  type ApiResult,
+  decodeWatchEvents,
+  failed,
+  ok,
+  statusError,
+  type WatchEvent
+} from '../../kubernetes/client/index.js'
+import { defaultVersion, versionedResourceName } from '../../kubernetes/gates/index.js'
 import { healthOf } from '../../kubernetes/health/index.js'
 import { PodFaults } from '../../kubernetes/kubelet/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import { type Flow, machineOf, outside } from '../../runtime/actor/index.js'
 import { seededRandom } from '../../runtime/std/index.js'
 import type { TracedObject, TraceRecord } from '../../runtime/trace/index.js'
-import { defaultShape, plan, simulatedGround } from '../../topology/index.js'
+import { buildTopology, defaultClusterConfig, simulatedEnvironment } from '../../topology/index.js'
 
-export interface PlayOptions {
-  readonly cast: Omit<SimulatedCast, 'machines'>
+export interface SimulateExperimentOptions {
+  readonly cast: Omit<SimulatedClusterSpec, 'machines'>
   readonly seed: number
   readonly record?: ((record: TraceRecord) => void) | undefined
 }
@@ -36,10 +44,13 @@ export interface PlayOptions {
 const ticksPerYield = 100
 const startMsMax = 60_000
 
-const stops = ({ fault }: FaultRecord): boolean => ['kill', 'terminate', 'shutdown', 'pause'].includes(fault.action)
+const stopsTarget = ({ fault }: FaultRecord): boolean => ['kill', 'terminate', 'shutdown', 'pause'].includes(fault.action)
 
 /** Yields the run after each virtual second, so that its caller can show it or interrupt it. */
-export function* playExperiment(experiment: Experiment, options: PlayOptions): Generator<ExperimentRun, Report, void> {
+export function* simulateExperiment(
+  experiment: Experiment,
+  options: SimulateExperimentOptions
+): Generator<ExperimentRun, ExperimentReport, void> {
   const host = new SimulatedHost(experiment, options)
   const { world } = host.cluster
   const run = new ExperimentRun(experiment, host, options.seed)
@@ -51,7 +62,7 @@ export function* playExperiment(experiment: Experiment, options: PlayOptions): G
     world.run(world.nowMs + tickMs)
     if (ticks % ticksPerYield === 0) yield run
   }
-  return { ...(run.report as Report), hash: world.trace.hash }
+  return { ...(run.report as ExperimentReport), hash: world.trace.hash }
 }
 
 export class SimulatedHost implements ExperimentHost {
@@ -61,32 +72,41 @@ export class SimulatedHost implements ExperimentHost {
   /** The last stored version of each object, by key. */
   readonly #objects = new Map<string, TracedObject>()
   /** The nodes that were killed as a whole. Containers are simulated by their kubelet, but outlive a fault that hits it alone. */
-  readonly #killed = new Set<string>()
-  readonly #apiservers: number
+  readonly #killedNodes = new Set<string>()
+  readonly #apiserverCount: number
   readonly #calls: SimulatedCalls
-  #requests = 0
+  #requestCount = 0
 
-  constructor({ cluster: shape }: Experiment, { cast, seed, record }: PlayOptions) {
-    if (!cast.resources.has(resourceOf(shape?.kubernetesVersion ?? defaultVersion, 'schemas.json')))
+  constructor({ cluster: clusterConfig }: Experiment, { cast, seed, record }: SimulateExperimentOptions) {
+    if (!cast.resources.has(versionedResourceName(clusterConfig?.kubernetesVersion ?? defaultVersion, 'schemas.json')))
       throw new ExperimentError(`a browser simulates only Kubernetes ${defaultVersion}: run this experiment with \`kabuki sim\``)
-    const machines = plan({ ...defaultShape, ...shape, runtime: 'simulated', unknownImages: 'simulate' }, simulatedGround).machines
-    const { message } = new ObjectTeller(told => {
-      if (told.object === null) this.#objects.delete(told.key)
-      else this.#objects.set(told.key, told.object)
-      record?.(told)
+    const machines = buildTopology(
+      { ...defaultClusterConfig, ...clusterConfig, runtime: 'simulated', unknownImages: 'simulate' },
+      simulatedEnvironment
+    ).machines
+    const { handleMessage } = new ObjectRecorder(traceRecord => {
+      if (traceRecord.object === null) this.#objects.delete(traceRecord.key)
+      else this.#objects.set(traceRecord.key, traceRecord.object)
+      record?.(traceRecord)
     })
-    this.cluster = new SimulatedCluster({ cast: { ...cast, machines }, seed, onlooker: { record: told => record?.(told), message } })
-    this.#calls = new SimulatedCalls({ ...defaultShape, ...shape }.proxyMode, seededRandom(seed))
-    this.#apiservers = shape?.apiservers ?? defaultShape.apiservers
+    this.cluster = new SimulatedCluster({
+      cast: { ...cast, machines },
+      seed,
+      observer: { record: traceRecord => record?.(traceRecord), message: handleMessage }
+    })
+    this.#calls = new SimulatedCalls({ ...defaultClusterConfig, ...clusterConfig }.proxyMode, seededRandom(seed))
+    this.#apiserverCount = clusterConfig?.apiservers ?? defaultClusterConfig.apiservers
     this.#nodes = machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet')).map(({ name }) => name)
     this.cluster.injector.listen(({ type, record }) => {
-      if (type === 'began' && stops(record)) this.#noteStop(record)
+      if (type === 'began' && stopsTarget(record)) this.#trackKilledNodes(record)
     })
   }
 
   /** Uses the same criteria as `kabuki up`: leaders are elected, and every node accepts pods. */
   get isReady(): boolean {
-    const nodes = this.#stored('minions/').filter(node => healthOf(node).level === 'good' && (node.spec?.taints ?? []).length === 0)
+    const nodes = this.#objectsWithPrefix('minions/').filter(
+      node => healthOf(node).level === 'good' && (node.spec?.taints ?? []).length === 0
+    )
     if (nodes.length < this.#nodes.length || !this.#objects.has('serviceaccounts/default/default')) return false
     return this.cluster.parts().some(({ role, leads }) => role === 'scheduler' && leads === true)
   }
@@ -95,19 +115,19 @@ export class SimulatedHost implements ExperimentHost {
     return this.cluster.world.nowMs
   }
 
-  request({ method, path, body, contentType }: ApiCall, timeoutMs: number): Later<Result<unknown>> {
-    return this.#ask(api => api.call(method, path, body, { timeoutMs, ...(contentType !== undefined && { contentType }) }))
+  request({ method, path, body, contentType }: ApiCall, timeoutMs: number): PendingResult<ApiResult<unknown>> {
+    return this.#callApi(api => api.call(method, path, body, { timeoutMs, ...(contentType !== undefined && { contentType }) }))
   }
 
-  watch(path: string, timeoutMs: number, told: (event: WatchEvent<ApiObject>) => void): Later<Result<unknown>> {
-    return this.#ask(api => watchFlow(api, path, timeoutMs, told))
+  watch(path: string, timeoutMs: number, onEvent: (event: WatchEvent<ApiObject>) => void): PendingResult<ApiResult<unknown>> {
+    return this.#callApi(api => watchFlow(api, path, timeoutMs, onEvent))
   }
 
-  topology(wanted: Wanted): Later<Topology> {
-    return this.cluster.topology(wanted)
+  topology(query: TopologyQuery): PendingResult<FaultTopology> {
+    return this.cluster.topology(query)
   }
 
-  inject(fault: Fault): Later<Injected> {
+  inject(fault: Fault): PendingResult<Injected> {
     const pending = this.cluster.inject(fault)
     return {
       get done() {
@@ -122,11 +142,11 @@ export class SimulatedHost implements ExperimentHost {
     }
   }
 
-  faults(): Later<FaultList> {
+  faults(): PendingResult<FaultList> {
     return this.cluster.list()
   }
 
-  advanceClock(byMs: number): Later<unknown> {
+  advanceClock(byMs: number): PendingResult<unknown> {
     const { world } = this.cluster
     const advanced = { done: false, value: undefined }
     world.advanceCluster(byMs)
@@ -135,38 +155,40 @@ export class SimulatedHost implements ExperimentHost {
     return advanced
   }
 
-  probe(probe: Probe): Later<ProbeAnswer> {
+  probe(probe: Probe): PendingResult<ProbeCallResult> {
     if (probe.command === undefined) return { done: true, value: this.#calls.call(probe, this.#view()) }
     return { done: true, value: undefined, error: 'simulated containers run no command: remove --sim, or call a Service' }
   }
 
-  #noteStop({ id, fault, targets }: FaultRecord): void {
-    const stopped = this.cluster.injector.inForce.filter(other => other.id !== id && stops(other)).flatMap(other => other.targets)
+  #trackKilledNodes({ id, fault, targets }: FaultRecord): void {
+    const stopped = this.cluster.injector.activeFaults
+      .filter(other => other.id !== id && stopsTarget(other))
+      .flatMap(other => other.targets)
     for (const node of this.#nodes) {
       const includes = (names: readonly string[]): boolean => names.includes(node) || names.includes(`${node}/kubelet`)
-      if (targets.includes(node) && fault.action !== 'pause') this.#killed.add(node)
+      if (targets.includes(node) && fault.action !== 'pause') this.#killedNodes.add(node)
       // Unless another fault kept it down, the node has recovered from any earlier kill.
-      else if (includes(targets) && !includes(stopped)) this.#killed.delete(node)
+      else if (includes(targets) && !includes(stopped)) this.#killedNodes.delete(node)
     }
   }
 
   /** The state of a node's containers. After a kill, they are down until the kubelet is back. */
-  #stateOf(node: string, kubeletState: string | undefined): string | undefined {
-    if (kubeletState === 'running' || this.#killed.has(node)) return kubeletState
-    const isPaused = this.cluster.injector.inForce.some(({ fault, targets }) => fault.action === 'pause' && targets.includes(node))
+  #containerStateOf(node: string, kubeletState: string | undefined): string | undefined {
+    if (kubeletState === 'running' || this.#killedNodes.has(node)) return kubeletState
+    const isPaused = this.cluster.injector.activeFaults.some(({ fault, targets }) => fault.action === 'pause' && targets.includes(node))
     return isPaused ? 'paused' : 'running'
   }
 
   #view(): SimulatedView {
     const { conditions } = this.cluster.injector
     const { links, unpowered } = conditions
-    const parts = this.cluster.parts()
-    const apiMachines = parts
+    const components = this.cluster.parts()
+    const apiMachines = components
       .filter(({ role, state }) => role === 'apiserver' && state === 'running')
       .map(({ address }) => machineOf(address))
-    const isOpen = (way: string): boolean => links[way]?.cut !== true && links[way]?.loss !== 1
+    const isOpen = (link: string): boolean => links[link]?.cut !== true && links[link]?.loss !== 1
     const nodes = this.#nodes.map(name => {
-      const state = this.#stateOf(name, parts.find(({ address }) => address === `${name}/kubelet`)?.state)
+      const state = this.#containerStateOf(name, components.find(({ address }) => address === `${name}/kubelet`)?.state)
       return {
         name,
         isRunning: state === 'running',
@@ -177,7 +199,7 @@ export class SimulatedHost implements ExperimentHost {
     })
     const podFaults = new PodFaults(conditions.pods)
     return {
-      objects: prefix => this.#stored(prefix),
+      objects: prefix => this.#objectsWithPrefix(prefix),
       nodes,
       faultyLinks: Object.keys(links),
       nowMs: this.nowMs(),
@@ -187,21 +209,26 @@ export class SimulatedHost implements ExperimentHost {
   }
 
   /** Picks the first apiserver to try in round-robin order, as the load balancer of a real cluster does. */
-  #ask<R>(work: (api: ApiClient) => Flow<R>): Later<R> {
-    const skipped = this.#requests++ % this.#apiservers
+  #callApi<R>(work: (api: ApiClient) => Flow<R>): PendingResult<R> {
+    const skipped = this.#requestCount++ % this.#apiserverCount
     return this.cluster.ask(api => {
-      for (let count = 0; count < skipped; count++) api.failedAt(api.apiserver)
+      for (let count = 0; count < skipped; count++) api.reportFailure(api.apiserver)
       return work(api)
     })
   }
 
-  #stored(prefix: string): TracedObject[] {
+  #objectsWithPrefix(prefix: string): TracedObject[] {
     return [...this.#objects].filter(([key]) => key.startsWith(prefix)).map(([, object]) => object)
   }
 }
 
-function* watchFlow(api: ApiClient, path: string, timeoutMs: number, told: (event: WatchEvent<ApiObject>) => void): Flow<Result<unknown>> {
-  const opened = yield* api.watchAt(path, timeoutMs)
+function* watchFlow(
+  api: ApiClient,
+  path: string,
+  timeoutMs: number,
+  onEvent: (event: WatchEvent<ApiObject>) => void
+): Flow<ApiResult<unknown>> {
+  const opened = yield* api.watchPath(path, timeoutMs)
   if (!opened.ok) return opened
   const { source } = opened.value
   for (;;) {
@@ -211,7 +238,7 @@ function* watchFlow(api: ApiClient, path: string, timeoutMs: number, told: (even
       source.close()
       return failed(statusError(0, 'the watch broke'))
     }
-    for (const piece of batch.items) for (const event of watchEvents(piece)) told(event)
+    for (const chunk of batch.items) for (const event of decodeWatchEvents(chunk)) onEvent(event)
   }
 }
 

@@ -6,12 +6,12 @@
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { find, loadAll } from '../../../actors/roster.js'
-import type { SimulatedCast } from '../../faults/sim/index.js'
+import type { SimulatedClusterSpec } from '../../faults/sim/index.js'
 import { readResource } from '../../io/resources/node/port.js'
-import { controllersOf } from '../../kubernetes/controllers/index.js'
-import { kubernetesVersions, resourceOf } from '../../kubernetes/gates/index.js'
-import { defaultShape, plan, simulatedGround } from '../../topology/index.js'
-import { type ClusterCast, perform, type RunListener, type SeedAnswer, type SeedOrder } from '../../workloads/index.js'
+import { selectControllers } from '../../kubernetes/controllers/index.js'
+import { kubernetesVersions, versionedResourceName } from '../../kubernetes/gates/index.js'
+import { buildTopology, defaultClusterConfig, simulatedEnvironment } from '../../topology/index.js'
+import { type ClusterActors, type RunListener, runSeedRequest, type SeedRequest, type SeedResponse } from '../../workloads/index.js'
 import { schemasUrl } from './modules.js'
 import { wireCopy } from './wire-copy.js'
 
@@ -19,15 +19,17 @@ if (!existsSync(schemasUrl)) throw new Error(`${fileURLToPath(schemasUrl)} is mi
 
 await loadAll()
 
-export const cast: ClusterCast & Omit<SimulatedCast, 'machines'> = {
-  controllersOf,
+export const clusterActors: ClusterActors & Omit<SimulatedClusterSpec, 'machines'> = {
+  controllersOf: selectControllers,
   supervisor: find('supervisor'),
   wireCopy,
-  plan: shape => plan({ ...defaultShape, ...shape }, simulatedGround).machines,
+  topology: config => buildTopology({ ...defaultClusterConfig, ...config }, simulatedEnvironment).machines,
   resources: new Map(
-    kubernetesVersions.map(version => resourceOf(version, 'schemas.json')).map(name => [name, new Uint8Array(readResource(name))])
+    kubernetesVersions
+      .map(version => versionedResourceName(version, 'schemas.json'))
+      .map(name => [name, new Uint8Array(readResource(name))])
   )
 }
 
-export const runSeed = (seed: number, order: SeedOrder, listener?: RunListener): SeedAnswer =>
-  perform({ cluster: cast }, seed, order, listener)
+export const runSeed = (seed: number, order: SeedRequest, listener?: RunListener): SeedResponse =>
+  runSeedRequest({ cluster: clusterActors }, seed, order, listener)

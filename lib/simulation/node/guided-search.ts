@@ -4,58 +4,66 @@
 // plan N - `lagRuns`. The search therefore finds and reports the same run on any number of cores.
 
 import type { SeedPool } from '../../runtime/threads/seed-pool.js'
-import { type Bounds, type Failing, failingOf, type Plan, Planner, type PlanResult, Shrinker } from '../../user-actors/search/index.js'
+import {
+  type FailingRun,
+  type PlanResult,
+  type SearchBounds,
+  type SearchPlan,
+  SearchPlanner,
+  Shrinker,
+  toFailingRun
+} from '../../user-actors/search/index.js'
 import type { RunOptions } from '../../workloads/index.js'
-import type { Ran } from './system-seed.js'
+import type { HandlerCoverage } from './system-seed.js'
 
-export interface GuidedSetting {
+export interface GuidedSearchOptions {
   readonly pool: Pick<SeedPool, 'run'>
   readonly module: string
   readonly options: RunOptions
-  readonly bounds: Bounds
+  readonly bounds: SearchBounds
   /** The search adds the name of every handler that runs to this set. */
-  readonly ran: Set<string>
+  readonly coveredHandlers: Set<string>
   /** Called after each run or batch with the number of runs so far. Return true to stop early. */
   isStopped(runs: number): boolean
 }
 
-export interface GuidedResult {
+export interface GuidedSearchResult {
   readonly runs: number
   readonly steps: number
   readonly states: number
   /** The number of states that were first reached in the last tenth of the runs. */
   readonly lateStates: number
   readonly tookMs: number
-  readonly failing: Failing | undefined
+  readonly failing: FailingRun | undefined
   /** Whether the watchdog had to end the failing run. */
   readonly isHung: boolean
 }
 
-export const guidedRunsPerSeed = 10
+export const guidedRunsPerSeedDefault = 10
 const lagRuns = 32
 
-export async function guidedSearch(setting: GuidedSetting, runsMax: number): Promise<GuidedResult> {
+export async function guidedSearch(search: GuidedSearchOptions, runsMax: number): Promise<GuidedSearchResult> {
   const startedMs = performance.now()
-  const planner = new Planner(setting.bounds)
-  const running: (readonly [Plan, Promise<PlanResult>])[] = []
+  const planner = new SearchPlanner(search.bounds)
+  const running: (readonly [SearchPlan, Promise<PlanResult>])[] = []
   let [runs, steps, isHung] = [0, 0, false]
   const firstRuns: number[] = [] // For each state, the run that first reached it.
-  let failing: Failing | undefined
-  while (runs < runsMax && failing === undefined && !setting.isStopped(runs)) {
+  let failing: FailingRun | undefined
+  while (runs < runsMax && failing === undefined && !search.isStopped(runs)) {
     while (running.length < lagRuns && runs + running.length < runsMax) {
       const plan = planner.next()
-      const result = runPlan(setting, plan)
+      const result = runPlan(search, plan)
       result.catch(() => {}) // Avoids an unhandled rejection if the run fails before it is awaited.
       running.push([plan, result])
     }
     const [plan, pending] = running.shift() as (typeof running)[number]
     const result = await pending
-    planner.hear(result)
+    planner.recordResult(result)
     runs++
     while (firstRuns.length < planner.states.size) firstRuns.push(runs)
     steps += result.taken.length
     isHung = result.isHung
-    failing = result.failure && failingOf(plan, result, result.failure)
+    failing = result.failure && toFailingRun(plan, result, result.failure)
   }
   const tookMs = performance.now() - startedMs
   // The pool must not be closed while it has work.
@@ -66,20 +74,20 @@ export async function guidedSearch(setting: GuidedSetting, runsMax: number): Pro
 }
 
 export async function shrinkSteps(
-  setting: GuidedSetting,
-  failing: Failing,
+  search: GuidedSearchOptions,
+  failing: FailingRun,
   runsMax: number
 ): Promise<Pick<Shrinker, 'best' | 'runs' | 'isDone'>> {
-  const shrinker = new Shrinker(failing, setting.bounds)
-  while (!shrinker.isDone && shrinker.runs < runsMax && !setting.isStopped(shrinker.runs)) {
+  const shrinker = new Shrinker(failing, search.bounds)
+  while (!shrinker.isDone && shrinker.runs < runsMax && !search.isStopped(shrinker.runs)) {
     const plans = shrinker.next(runsMax)
-    shrinker.hear(plans, await Promise.all(plans.map(plan => runPlan(setting, plan).catch(() => undefined))))
+    shrinker.recordResults(plans, await Promise.all(plans.map(plan => runPlan(search, plan).catch(() => undefined))))
   }
   return shrinker
 }
 
-async function runPlan({ pool, module, options, ran }: GuidedSetting, plan: Plan): Promise<PlanResult> {
-  const result = await pool.run<PlanResult & Ran>({ module, seed: plan.seed, order: { options, plan } })
-  for (const handler of result.ran ?? []) ran.add(handler)
+async function runPlan({ pool, module, options, coveredHandlers }: GuidedSearchOptions, plan: SearchPlan): Promise<PlanResult> {
+  const result = await pool.run<PlanResult & HandlerCoverage>({ module, seed: plan.seed, order: { options, plan } })
+  for (const handler of result.ran ?? []) coveredHandlers.add(handler)
   return result
 }

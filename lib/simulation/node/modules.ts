@@ -2,9 +2,9 @@
 
 const isBundle = import.meta.url.includes('/bundle/')
 
-export const seedsUrlOf = (cast: 'cluster' | 'store'): string => new URL(`./${cast}-seed.js`, import.meta.url).href
+export const seedModuleUrlOf = (target: 'cluster' | 'store'): string => new URL(`./${target}-seed.js`, import.meta.url).href
 /** Returns a module URL for a user's system: its compiled text plus the function that runs its seeds. */
-export function systemSeedsUrlOf(compiled: string): string {
+export function systemSeedModuleUrlOf(compiled: string): string {
   const seeds = JSON.stringify(new URL('./system-seed.js', import.meta.url).href)
   const text = `${compiled}import { seedsOf } from ${seeds}\nexport const runSeed = seedsOf({ files })\n`
   return `data:text/javascript;base64,${Buffer.from(text).toString('base64')}`

@@ -7,10 +7,10 @@ const firstSeedsMax = 200
 /** `between` is not called if one of the first seeds crashed. */
 export const stagedRunner = (pool: SeedPool, between: () => Promise<void>): Pick<SeedPool, 'runAll'> => ({
   async runAll(tasks, onResult) {
-    const left = tasks[Symbol.iterator]()
-    const crashed = await pool.runAll(take(left, firstSeedsMax), onResult)
+    const remaining = tasks[Symbol.iterator]()
+    const crashed = await pool.runAll(take(remaining, firstSeedsMax), onResult)
     if (crashed.length === 0) await between()
-    return [...crashed, ...(await pool.runAll(take(left, Number.POSITIVE_INFINITY), onResult))]
+    return [...crashed, ...(await pool.runAll(take(remaining, Number.POSITIVE_INFINITY), onResult))]
   }
 })
 

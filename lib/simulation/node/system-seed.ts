@@ -2,20 +2,20 @@
 
 import { supervisorOf } from '../../../actors/supervisor.js'
 import type { LogRecord } from '../../runtime/sim/index.js'
-import { type Compiled, type Failure, loadSystem, type Strike, simulate } from '../../user-actors/index.js'
-import { type Plan, type PlanResult, planRunner } from '../../user-actors/search/index.js'
+import { type CompiledModule, loadSystem, type RunFailure, type Strike, simulate } from '../../user-actors/index.js'
+import { createPlanRunner, type PlanResult, type SearchPlan } from '../../user-actors/search/index.js'
 import { parseSteps, type StoryLine } from '../../user-actors/steps/index.js'
-import type { Judged, RunListener, RunOptions } from '../../workloads/index.js'
+import type { RunListener, RunOptions, RunVerdict } from '../../workloads/index.js'
 import { TurnWatchdog } from './turn-watchdog.js'
 
-export interface Ran {
+export interface HandlerCoverage {
   /** The handlers that this thread ran for the first time, if any. */
   ran?: readonly string[] | undefined
 }
 
-export interface SystemAnswer extends Judged, Ran {
+export interface SystemSeedResult extends RunVerdict, HandlerCoverage {
   /** The violation that the run found, if any, and the time at which it occurred. */
-  readonly failure: Failure | undefined
+  readonly failure: RunFailure | undefined
   readonly strikes: readonly Strike[]
   /** A description of what each step did. It is absent if the run has no steps. */
   readonly story?: readonly StoryLine[]
@@ -28,44 +28,46 @@ export interface SystemAnswer extends Judged, Ran {
   readonly logs?: readonly LogRecord[]
 }
 
-interface Order {
+interface SystemSeedRequest {
   readonly options: RunOptions
   readonly history?: boolean
   /** Present for a run of the guided search. */
-  readonly plan?: Plan
+  readonly plan?: SearchPlan
 }
 
 const logsMax = 100_000
 
-export function seedsOf(compiled: Compiled): (seed: number, order: Order, listener?: RunListener) => SystemAnswer | (PlanResult & Ran) {
+export function seedsOf(
+  compiled: CompiledModule
+): (seed: number, order: SystemSeedRequest, listener?: RunListener) => SystemSeedResult | (PlanResult & HandlerCoverage) {
   const watchdog = new TurnWatchdog()
-  const { onCall, watched } = watchdog
-  const system = { ...loadSystem(compiled), onCall, ran: new Set<string>() }
-  const runPlan = planRunner(system, supervisorOf)
+  const { onCall, watched: runWithWatchdog } = watchdog
+  const system = { ...loadSystem(compiled), onCall, executedHandlers: new Set<string>() }
+  const runPlan = createPlanRunner(system, supervisorOf)
   let reported = 0
-  const newlyRan = (): Ran => {
+  const takeNewCoverage = (): HandlerCoverage => {
     const from = reported
-    reported = system.ran.size
-    return from === reported ? {} : { ran: [...system.ran].slice(from) }
+    reported = system.executedHandlers.size
+    return from === reported ? {} : { ran: [...system.executedHandlers].slice(from) }
   }
   return (seed, { options: { steps: text = '', ...options }, history, plan }, listener) => {
-    if (plan !== undefined) return { ...runPlan(plan, { ...options, watched }), isHung: watchdog.hasEnded, ...newlyRan() }
+    if (plan !== undefined) return { ...runPlan(plan, { ...options, runWithWatchdog }), isHung: watchdog.hasAborted, ...takeNewCoverage() }
     const steps = parseSteps(text)
     const logs: LogRecord[] = []
-    const logged = (record: LogRecord): void => {
+    const onLog = (record: LogRecord): void => {
       if (record.event === 'log' && logs.push(record) > logsMax) logs.splice(0, logsMax / 2)
     }
     const run = simulate(system, supervisorOf, seed, {
       ...options,
       steps,
-      watched,
-      onlooker: listener?.onlooker,
-      logged: history ? logged : undefined
+      runWithWatchdog,
+      observer: listener?.observer,
+      onLog: history ? onLog : undefined
     })
     const { failure, unknown, operations } = run.verdict
     const violations = failure === undefined ? [] : [{ guarantee: failure.guarantee, excerpt: failure.excerpt }]
     const { strikes, stepper, traceHash } = run
-    const isHung = watchdog.hasEnded
+    const isHung = watchdog.hasAborted
     return {
       seed,
       violations,
@@ -78,7 +80,7 @@ export function seedsOf(compiled: Compiled): (seed: number, order: Order, listen
       traceHash,
       ...(stepper && { story: stepper.storyUntil(failure?.atUs ?? run.endUs), stepsMissed: steps.length - stepper.taken.length }),
       ...(history && { logs }),
-      ...newlyRan()
+      ...takeNewCoverage()
     }
   }
 }

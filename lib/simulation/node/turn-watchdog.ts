@@ -4,35 +4,35 @@
 
 import { createContext, Script } from 'node:vm'
 import type { World } from '../../runtime/sim/index.js'
-import { hungAfterMs, hungText } from '../../user-actors/index.js'
+import { turnTimeoutMessage, turnTimeoutMs } from '../../user-actors/index.js'
 
 /** The timeout restarts at this interval, so that a long run is not mistaken for a stuck turn. */
 const sliceMs = 1_000
 
 export class TurnWatchdog {
   /** Whether the watchdog aborted the most recent run. */
-  hasEnded = false
+  hasAborted = false
   readonly #script = new Script('slice()')
   readonly #context = createContext()
-  #who: string | undefined
+  #currentActor: string | undefined
 
-  readonly onCall = (who: string | undefined): void => {
-    this.#who = who
+  readonly onCall = (actor: string | undefined): void => {
+    this.#currentActor = actor
   }
 
-  readonly watched = (world: World, isOver: () => boolean, untilMs: number): string | undefined => {
-    this.hasEnded = false
+  readonly watched = (world: World, isDone: () => boolean, untilMs: number): string | undefined => {
+    this.hasAborted = false
     this.#context.slice = (): boolean => {
       const endMs = performance.now() + sliceMs
-      return world.runUntil(() => isOver() || performance.now() > endMs, untilMs) && !isOver()
+      return world.runUntil(() => isDone() || performance.now() > endMs, untilMs) && !isDone()
     }
     try {
-      while (this.#script.runInContext(this.#context, { timeout: sliceMs + hungAfterMs }));
+      while (this.#script.runInContext(this.#context, { timeout: sliceMs + turnTimeoutMs }));
       return undefined
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT' || this.#who === undefined) throw error
-      this.hasEnded = true
-      return hungText(this.#who)
+      if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT' || this.#currentActor === undefined) throw error
+      this.hasAborted = true
+      return turnTimeoutMessage(this.#currentActor)
     }
   }
 }

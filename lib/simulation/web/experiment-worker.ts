@@ -1,23 +1,23 @@
 // Runs `kabuki chaos run --sim` in a browser worker. The report and the trace hash are the same as in a terminal.
 
-import { readGiven, refuseUnsimulated, seedDefault } from '../../chaos/experiment/index.js'
+import { readSubmittedExperiment, rejectUnsimulatedOptions, seedDefault } from '../../chaos/experiment/index.js'
 import type { FromExperiment, ToExperiment, WorkerScope } from '../../dashboard/playground/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
-import { playExperiment } from '../experiment/index.js'
-import { loadCast } from './world-cast.js'
+import { simulateExperiment } from '../experiment/index.js'
+import { loadClusterActors } from './world-cast.js'
 
 const scope = self as unknown as WorkerScope<ToExperiment, FromExperiment>
 
-async function run({ given, isRecorded }: ToExperiment): Promise<void> {
-  const experiment = readGiven(given)
-  refuseUnsimulated(experiment, 'browser')
+async function run({ given: input, isRecorded }: ToExperiment): Promise<void> {
+  const experiment = readSubmittedExperiment(input)
+  rejectUnsimulatedOptions(experiment, 'browser')
   const { file, seed = seedDefault } = experiment
   const records: TraceRecord[] = []
-  const record = isRecorded ? (one: TraceRecord): void => void records.push(one) : undefined
-  for (const play = playExperiment(experiment, { cast: await loadCast(), seed, record }); ; ) {
-    const next = play.next()
+  const record = isRecorded ? (traceRecord: TraceRecord): void => void records.push(traceRecord) : undefined
+  for (const simulation = simulateExperiment(experiment, { cast: await loadClusterActors(), seed, record }); ; ) {
+    const next = simulation.next()
     const { checks } = next.value
-    const progress = next.done === true ? { file, checks, doing: '', report: next.value } : { file, checks, doing: next.value.doing }
+    const progress = next.done === true ? { file, checks, doing: '', report: next.value } : { file, checks, doing: next.value.activity }
     scope.postMessage({ type: 'progress', progress, records: records.splice(0) })
     if (next.done === true) return
   }

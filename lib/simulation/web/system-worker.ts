@@ -1,36 +1,36 @@
 // The browser worker that simulates a user's system. The supervisor is the only built-in actor that it loads.
 
 import { supervisorOf } from '../../../actors/supervisor.js'
-import { Conductor, type Piece, SystemPlayground, type ToWorld } from '../../dashboard/playground/index.js'
-import { type Compiled, compiledName, loadSystem } from '../../user-actors/index.js'
-import { audienceOf, fail, play, scope, take } from './conducting.js'
+import { PlaygroundPlayer, type PlaygroundRun, SystemPlayground, type ToWorld } from '../../dashboard/playground/index.js'
+import { type CompiledModule, compiledModuleName, loadSystem } from '../../user-actors/index.js'
+import { createForwardingListener, handleDashboardMessage, reportFailure, runFrameLoop, workerScope } from './conducting.js'
 
 /** The playback speed if the URL specifies no time. It is slow enough to follow leases and timeouts of a few tenths of a second. */
 const speedDefault = 0.25
-const aliveMs = 1_000
+const heartbeatIntervalMs = 1_000
 
-let conductor: Conductor | undefined
-const early: ToWorld[] = []
+let conductor: PlaygroundPlayer | undefined
+const pendingMessages: ToWorld[] = []
 
-async function begin(piece: Piece): Promise<void> {
-  const system = loadSystem((await import(new URL(compiledName, import.meta.url).href)) as Compiled)
-  conductor = new Conductor(
-    options => new SystemPlayground({ ...options, system, supervisorOf, steps: piece.steps }),
-    { at: { atUs: 0 }, ...piece },
-    audienceOf(message => scope.postMessage(message))
+async function start(scenario: PlaygroundRun): Promise<void> {
+  const system = loadSystem((await import(new URL(compiledModuleName, import.meta.url).href)) as CompiledModule)
+  conductor = new PlaygroundPlayer(
+    options => new SystemPlayground({ ...options, system, supervisorOf, steps: scenario.steps }),
+    { at: { atUs: 0 }, ...scenario },
+    createForwardingListener(message => workerScope.postMessage(message))
   )
-  if (piece.at === undefined) {
+  if (scenario.at === undefined) {
     conductor.setSpeed(speedDefault)
-    scope.postMessage({ type: 'paced', speed: speedDefault })
+    workerScope.postMessage({ type: 'paced', speed: speedDefault })
   }
-  for (const message of early.splice(0)) take(conductor, message)
-  setInterval(() => scope.postMessage({ type: 'alive' }), aliveMs)
-  scope.postMessage({ type: 'alive' })
-  play(conductor, performance.now())
+  for (const message of pendingMessages.splice(0)) handleDashboardMessage(conductor, message)
+  setInterval(() => workerScope.postMessage({ type: 'alive' }), heartbeatIntervalMs)
+  workerScope.postMessage({ type: 'alive' })
+  runFrameLoop(conductor, performance.now())
 }
 
-scope.onmessage = ({ data }) => {
-  if (data.type === 'play') begin(data.piece).catch(fail)
-  else if (conductor === undefined) early.push(data)
-  else take(conductor, data)
+workerScope.onmessage = ({ data }) => {
+  if (data.type === 'play') start(data.piece).catch(reportFailure)
+  else if (conductor === undefined) pendingMessages.push(data)
+  else handleDashboardMessage(conductor, data)
 }

@@ -4,53 +4,54 @@
 // continues from the last frame shown, so the time of loading does not affect the run.
 
 import {
-  type Conductor,
-  type Frame,
   type FromWorld,
   frameMs,
-  type Piece,
-  playgroundShape,
+  type PlaygroundPlayer,
+  type PlaygroundRun,
+  playgroundClusterConfig,
+  type RecordedFrame,
   seedDefault,
   type ToWorld
 } from '../../dashboard/playground/index.js'
-import { audienceOf, fail, play, scope, take } from './conducting.js'
-import { loadCast, machinesOf } from './world-cast.js'
+import { createForwardingListener, handleDashboardMessage, reportFailure, runFrameLoop, workerScope } from './conducting.js'
+import { loadClusterActors, machinesOf } from './world-cast.js'
 
-let conductor: Conductor | undefined
+let conductor: PlaygroundPlayer | undefined
 
-async function begin(piece: Piece): Promise<void> {
-  const isUsual = piece.seed === seedDefault && piece.deeds.length === 0 && piece.at === undefined
-  const frames = isUsual ? (import.meta as unknown as { readonly opening: readonly Frame[] }).opening : []
-  const recording = new Recording(frames)
-  if (isUsual) await wanted
-  const [actors, { Conductor, playgroundsOf }] = await Promise.all([loadCast(), import('../../dashboard/playground/index.js')]).finally(
-    () => recording.stop()
-  )
-  const cast = { ...actors, machines: machinesOf(playgroundShape) }
-  let isKnown = false
-  const tell = (message: FromWorld): void => void (isKnown || scope.postMessage(message))
-  conductor = new Conductor(playgroundsOf(cast), piece, audienceOf(tell))
-  isKnown = true
-  conductor.skip(recording.shown)
-  isKnown = false
+async function start(scenario: PlaygroundRun): Promise<void> {
+  const isDefaultRun = scenario.seed === seedDefault && scenario.deeds.length === 0 && scenario.at === undefined
+  const frames = isDefaultRun ? (import.meta as unknown as { readonly opening: readonly RecordedFrame[] }).opening : []
+  const recording = new RecordingPlayer(frames)
+  if (isDefaultRun) await simulatorRequested
+  const [actors, { PlaygroundPlayer, playgroundFactory }] = await Promise.all([
+    loadClusterActors(),
+    import('../../dashboard/playground/index.js')
+  ]).finally(() => recording.stop())
+  const clusterActors = { ...actors, machines: machinesOf(playgroundClusterConfig) }
+  let isMuted = false
+  const send = (message: FromWorld): void => void (isMuted || workerScope.postMessage(message))
+  conductor = new PlaygroundPlayer(playgroundFactory(clusterActors), scenario, createForwardingListener(send))
+  isMuted = true
+  conductor.skip(recording.framesShown)
+  isMuted = false
   recording.handOver()
-  for (const message of early.splice(0)) take(conductor, message)
-  play(conductor, performance.now())
+  for (const message of pendingMessages.splice(0)) handleDashboardMessage(conductor, message)
+  runFrameLoop(conductor, performance.now())
 }
 
 /**
  * Plays recorded frames one by one. After the last frame, or once the user requests an action, playback pauses until
  * the simulator has loaded.
  */
-class Recording {
-  shown = 0
-  readonly #frames: readonly Frame[]
-  readonly #timer = setInterval(() => this.#show(), frameMs)
+class RecordingPlayer {
+  framesShown = 0
+  readonly #frames: readonly RecordedFrame[]
+  readonly #timer = setInterval(() => this.#showNextFrame(), frameMs)
   #speed = 0
-  #isHeld = false
-  #told = ''
+  #isPausedAtEnd = false
+  #lastStatus = ''
 
-  constructor(frames: readonly Frame[]) {
+  constructor(frames: readonly RecordedFrame[]) {
     this.#frames = frames
   }
 
@@ -60,61 +61,61 @@ class Recording {
 
   /** Hands playback over to the simulator, which continues at the recording's speed unless the user has chosen another. */
   handOver(): void {
-    this.#tell('')
-    if (this.#isHeld && !early.some(isOfPace)) scope.postMessage({ type: 'paced', speed: this.#speed })
+    this.#sendStatus('')
+    if (this.#isPausedAtEnd && !pendingMessages.some(isPlaybackControl)) workerScope.postMessage({ type: 'paced', speed: this.#speed })
   }
 
-  #show(): void {
+  #showNextFrame(): void {
     if (this.#frames.length === 0) return
-    if (!early.every(isOfPace)) return this.#tell('Loading the cluster…')
-    for (const message of early) if (message.type === 'playUntil') this.#showUntil(message.us)
-    if (early.length > 0) return
-    const frame = this.#frames[this.shown]
-    if (frame === undefined) return this.#hold()
-    this.shown++
+    if (!pendingMessages.every(isPlaybackControl)) return this.#sendStatus('Loading the cluster…')
+    for (const message of pendingMessages) if (message.type === 'playUntil') this.#showUntil(message.us)
+    if (pendingMessages.length > 0) return
+    const frame = this.#frames[this.framesShown]
+    if (frame === undefined) return this.#pauseAtEnd()
+    this.framesShown++
     this.#speed = frame.speed ?? this.#speed
-    if (frame.speed !== undefined) scope.postMessage({ type: 'paced', speed: frame.speed })
-    scope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, branch: 0 })
+    if (frame.speed !== undefined) workerScope.postMessage({ type: 'paced', speed: frame.speed })
+    workerScope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, branch: 0 })
   }
 
   #showUntil(us: number): void {
-    const from = this.shown
-    while (this.shown < this.#frames.length && (this.#frames[this.shown - 1]?.nowUs ?? 0) < us) this.shown++
-    const frames = this.#frames.slice(from, this.shown)
+    const from = this.framesShown
+    while (this.framesShown < this.#frames.length && (this.#frames[this.framesShown - 1]?.nowUs ?? 0) < us) this.framesShown++
+    const frames = this.#frames.slice(from, this.framesShown)
     const last = frames.at(-1)
     if (last !== undefined)
-      scope.postMessage({ type: 'batch', records: frames.flatMap(({ records }) => records), nowUs: last.nowUs, branch: 0 })
+      workerScope.postMessage({ type: 'batch', records: frames.flatMap(({ records }) => records), nowUs: last.nowUs, branch: 0 })
   }
 
-  #hold(): void {
-    if (this.#isHeld || this.#speed === 0) return
-    this.#isHeld = true
-    scope.postMessage({ type: 'paced', speed: 0 })
-    this.#tell('The cluster is paused until you click or press a key.')
+  #pauseAtEnd(): void {
+    if (this.#isPausedAtEnd || this.#speed === 0) return
+    this.#isPausedAtEnd = true
+    workerScope.postMessage({ type: 'paced', speed: 0 })
+    this.#sendStatus('The cluster is paused until you click or press a key.')
   }
 
-  #tell(text: string): void {
-    if (text !== this.#told) scope.postMessage({ type: 'told', text })
-    this.#told = text
+  #sendStatus(text: string): void {
+    if (text !== this.#lastStatus) workerScope.postMessage({ type: 'told', text })
+    this.#lastStatus = text
   }
 }
 
 /** Playback controls can be handled from the recording, without loading the simulator. */
-const isOfPace = ({ type }: ToWorld): boolean => type === 'setSpeed' || type === 'playUntil'
+const isPlaybackControl = ({ type }: ToWorld): boolean => type === 'setSpeed' || type === 'playUntil'
 
-let early: ToWorld[] = [] // The messages that arrived before the simulator was loaded.
-let want = (): void => {}
-const wanted = new Promise<void>(resolve => {
-  want = resolve
+let pendingMessages: ToWorld[] = [] // The messages that arrived before the simulator was loaded.
+let requestSimulator = (): void => {}
+const simulatorRequested = new Promise<void>(resolve => {
+  requestSimulator = resolve
 })
 
-scope.onmessage = ({ data }) => {
-  if (data.type === 'play') begin(data.piece).catch(fail)
-  else if (conductor !== undefined) take(conductor, data)
+workerScope.onmessage = ({ data }) => {
+  if (data.type === 'play') start(data.piece).catch(reportFailure)
+  else if (conductor !== undefined) handleDashboardMessage(conductor, data)
   else if (data.type !== 'taken') {
-    if (isOfPace(data))
-      early = early.filter(({ type }) => type !== data.type) // Only the latest message of each type matters.
-    else want()
-    if (data.type !== 'load') early.push(data)
+    if (isPlaybackControl(data))
+      pendingMessages = pendingMessages.filter(({ type }) => type !== data.type) // Only the latest message of each type matters.
+    else requestSimulator()
+    if (data.type !== 'load') pendingMessages.push(data)
   }
 }

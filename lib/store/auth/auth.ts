@@ -7,7 +7,7 @@
 
 import { unreachable } from '../../runtime/std/index.js'
 import { type AuthChange, type AuthFailureCode, type Caller, rootName } from './auth-change.js'
-import { isOfSameKeys, isPermission, type Permission, PermittedKeys } from './permission.js'
+import { hasSameKeyRange, isValidPermissionRange, type Permission, PermittedKeys } from './permission.js'
 
 /** These limits are specific to kabuki. etcd has no such limits. */
 export const authLimits = {
@@ -32,7 +32,7 @@ export interface Role {
   readonly permissions: readonly Permission[] // Sorted by key, with at most one permission per key range.
 }
 
-interface Permitted {
+interface UserPermissions {
   readonly read: PermittedKeys
   readonly write: PermittedKeys
 }
@@ -42,7 +42,7 @@ const byName = (a: { readonly name: string }, b: { readonly name: string }): num
 export class Auth {
   readonly #users = new Map<string, User>()
   readonly #roles = new Map<string, Role>()
-  readonly #permitted = new Map<string, Permitted>() // Keyed by user name and filled on first use.
+  readonly #permissionCache = new Map<string, UserPermissions>() // Keyed by user name and filled on first use.
   #isEnabled = false
   #revision = 1 // etcd's auth revision also starts at 1.
 
@@ -68,7 +68,7 @@ export class Auth {
   }
 
   /** This method, `restoreUser` and `restoreRole` load the state from a snapshot. */
-  stand(isEnabled: boolean, revision: number): void {
+  restoreStatus(isEnabled: boolean, revision: number): void {
     this.#isEnabled = isEnabled
     this.#revision = revision
   }
@@ -105,20 +105,20 @@ export class Auth {
       case 'revokePermission':
         return this.#revokePermission(change.role, change)
       case 'authenticate':
-        return this.misfitOfLogin(change.user) ?? (change.authRevision === this.#revision ? undefined : 'authRevisionOld')
+        return this.checkLogin(change.user) ?? (change.authRevision === this.#revision ? undefined : 'authRevisionOld')
       default:
         return unreachable(change)
     }
   }
 
   /** Returns a failure code if the user could not log in even with the correct password. */
-  misfitOfLogin(name: string): AuthFailureCode | undefined {
+  checkLogin(name: string): AuthFailureCode | undefined {
     if (!this.#isEnabled) return 'authNotEnabled'
     return this.#users.get(name)?.hash === undefined ? 'authFailed' : undefined
   }
 
   /** Corresponds to etcd's isOpPermitted. As in a request, `keys` without an `end` means a single key. */
-  misfitOfKeys(
+  checkKeyAccess(
     caller: Caller,
     keys: { readonly key: string; readonly end?: string | undefined },
     access: 'read' | 'write'
@@ -127,32 +127,32 @@ export class Auth {
     if (caller.authRevision < this.#revision) return 'authRevisionOld'
     const user = this.#users.get(caller.user)
     if (user === undefined) return 'permissionDenied'
-    return user.roles.includes(rootName) || this.#permittedTo(user)[access].has(keys) ? undefined : 'permissionDenied'
+    return user.roles.includes(rootName) || this.#permissionsOf(user)[access].has(keys) ? undefined : 'permissionDenied'
   }
 
   /** Corresponds to etcd's IsAdminPermitted, which ignores the caller's auth revision. */
-  misfitOfRoot({ user }: Caller): AuthFailureCode | undefined {
+  checkAdmin({ user }: Caller): AuthFailureCode | undefined {
     if (user === '') return 'userEmpty'
     const roles = this.#users.get(user)?.roles
     if (roles === undefined) return 'userNotFound'
     return roles.includes(rootName) ? undefined : 'permissionDenied'
   }
 
-  #permittedTo(user: User): Permitted {
-    const known = this.#permitted.get(user.name)
-    if (known !== undefined) return known
-    const all = user.roles.flatMap(role => this.#roles.get(role)?.permissions ?? [])
+  #permissionsOf(user: User): UserPermissions {
+    const cached = this.#permissionCache.get(user.name)
+    if (cached !== undefined) return cached
+    const permissions = user.roles.flatMap(role => this.#roles.get(role)?.permissions ?? [])
     const permitted = {
-      read: new PermittedKeys(all.filter(({ access }) => access !== 'write')),
-      write: new PermittedKeys(all.filter(({ access }) => access !== 'read'))
+      read: new PermittedKeys(permissions.filter(({ access }) => access !== 'write')),
+      write: new PermittedKeys(permissions.filter(({ access }) => access !== 'read'))
     }
-    this.#permitted.set(user.name, permitted)
+    this.#permissionCache.set(user.name, permitted)
     return permitted
   }
 
-  #changed(): undefined {
+  #bumpRevision(): undefined {
     this.#revision++
-    this.#permitted.clear()
+    this.#permissionCache.clear()
     return undefined
   }
 
@@ -169,7 +169,7 @@ export class Auth {
   #disable(): undefined {
     if (!this.#isEnabled) return undefined
     this.#isEnabled = false
-    return this.#changed()
+    return this.#bumpRevision()
   }
 
   #addUser(name: string, hash: string | undefined): AuthFailureCode | undefined {
@@ -177,19 +177,19 @@ export class Auth {
     if (this.#users.has(name)) return 'userExists'
     if (this.#users.size >= authLimits.usersMax || name.length > authLimits.nameLengthMax) return 'tooManyOfAuth'
     this.#users.set(name, { name, hash, roles: [] })
-    return this.#changed()
+    return this.#bumpRevision()
   }
 
   #deleteUser(name: string): AuthFailureCode | undefined {
     if (this.#isEnabled && name === rootName) return 'invalidAuthManagement'
-    return this.#users.delete(name) ? this.#changed() : 'userNotFound'
+    return this.#users.delete(name) ? this.#bumpRevision() : 'userNotFound'
   }
 
   #changePassword(name: string, hash: string): AuthFailureCode | undefined {
     const user = this.#users.get(name)
     if (user === undefined) return 'userNotFound'
     if (user.hash !== undefined) this.#users.set(name, { ...user, hash })
-    return this.#changed() // As in etcd, the revision increases even for a passwordless user, who is left unchanged.
+    return this.#bumpRevision() // As in etcd, the revision increases even for a passwordless user, who is left unchanged.
   }
 
   #grantRole(name: string, role: string): AuthFailureCode | undefined {
@@ -199,7 +199,7 @@ export class Auth {
     if (user.roles.includes(role)) return undefined
     if (user.roles.length >= authLimits.rolesPerUserMax) return 'tooManyOfAuth'
     this.#users.set(name, { ...user, roles: [...user.roles, role].sort() })
-    return this.#changed()
+    return this.#bumpRevision()
   }
 
   #revokeRole(name: string, role: string): AuthFailureCode | undefined {
@@ -207,8 +207,8 @@ export class Auth {
     const user = this.#users.get(name)
     if (user === undefined) return 'userNotFound'
     if (!user.roles.includes(role)) return 'roleNotGranted'
-    this.#users.set(name, { ...user, roles: user.roles.filter(one => one !== role) })
-    return this.#changed()
+    this.#users.set(name, { ...user, roles: user.roles.filter(other => other !== role) })
+    return this.#bumpRevision()
   }
 
   #addRole(name: string): AuthFailureCode | undefined {
@@ -216,7 +216,7 @@ export class Auth {
     if (this.#roles.has(name)) return 'roleExists'
     if (this.#roles.size >= authLimits.rolesMax || name.length > authLimits.nameLengthMax) return 'tooManyOfAuth'
     this.#roles.set(name, { name, permissions: [] })
-    return this.#changed()
+    return this.#bumpRevision()
   }
 
   #deleteRole(name: string): AuthFailureCode | undefined {
@@ -225,28 +225,28 @@ export class Auth {
     for (const user of this.#users.values()) {
       if (user.roles.includes(name)) this.#users.set(user.name, { ...user, roles: user.roles.filter(role => role !== name) })
     }
-    return this.#changed()
+    return this.#bumpRevision()
   }
 
   #grantPermission(name: string, permission: Permission): AuthFailureCode | undefined {
     const role = this.#roles.get(name)
     if (role === undefined) return 'roleNotFound'
     const { key, end = '' } = permission
-    if (!isPermission(permission)) return 'invalidAuthManagement'
-    const others = role.permissions.filter(other => !isOfSameKeys(other, permission))
+    if (!isValidPermissionRange(permission)) return 'invalidAuthManagement'
+    const others = role.permissions.filter(other => !hasSameKeyRange(other, permission))
     const isTooLong = Math.max(key.length, end.length) > authLimits.keyLengthMax
     if (isTooLong || others.length >= authLimits.permissionsPerRoleMax) return 'tooManyOfAuth'
     this.#roles.set(name, { name, permissions: [...others, permission].sort(byKeys) })
-    return this.#changed()
+    return this.#bumpRevision()
   }
 
   #revokePermission(name: string, keys: { readonly key: string; readonly end?: string | undefined }): AuthFailureCode | undefined {
     const role = this.#roles.get(name)
     if (role === undefined) return 'roleNotFound'
-    const permissions = role.permissions.filter(other => !isOfSameKeys(other, keys))
+    const permissions = role.permissions.filter(other => !hasSameKeyRange(other, keys))
     if (permissions.length === role.permissions.length) return 'permissionNotGranted'
     this.#roles.set(name, { name, permissions })
-    return this.#changed()
+    return this.#bumpRevision()
   }
 }
 

@@ -2,4 +2,4 @@
 
 export { Auth, authLimits, type Role, type User } from './auth.js'
 export { type AuthChange, type AuthFailureCode, anonymous, type Caller, rootName } from './auth-change.js'
-export { accesses, type Permission, PermittedKeys } from './permission.js'
+export { accessTypes, type Permission, PermittedKeys } from './permission.js'

@@ -1,17 +1,17 @@
 // A permission grants read or write access to a key or a key range. `PermittedKeys` is the union of the ranges of several permissions.
 
-import { firstPlace } from '../../runtime/std/index.js'
+import { binarySearch } from '../../runtime/std/index.js'
 
-export const accesses = ['read', 'write', 'readwrite'] as const // The order matches etcd's enum values.
-export type Access = (typeof accesses)[number]
+export const accessTypes = ['read', 'write', 'readwrite'] as const // The order matches etcd's enum values.
+export type Access = (typeof accessTypes)[number]
 
-interface Keys {
+interface KeyRange {
   readonly key: string
   /** The exclusive end of the range. Absent or empty means `key` alone, and a single NUL means no upper bound. */
   readonly end?: string | undefined
 }
 
-export interface Permission extends Keys {
+export interface Permission extends KeyRange {
   readonly access: Access
 }
 
@@ -24,15 +24,15 @@ interface Interval {
 const openEnd = '\0'
 
 /** Whether the range contains at least one key. etcd's isValidPermissionRange has the same rule. */
-export const isPermission = ({ key, end = '' }: Keys): boolean => key !== '' && (end === '' || end === openEnd || key < end)
+export const isValidPermissionRange = ({ key, end = '' }: KeyRange): boolean => key !== '' && (end === '' || end === openEnd || key < end)
 
-export const isOfSameKeys = (a: Keys, b: Keys): boolean => a.key === b.key && (a.end ?? '') === (b.end ?? '')
+export const hasSameKeyRange = (a: KeyRange, b: KeyRange): boolean => a.key === b.key && (a.end ?? '') === (b.end ?? '')
 
 export class PermittedKeys {
   readonly #intervals: readonly Interval[] // The intervals are sorted, and neither overlap nor touch.
 
-  constructor(keys: readonly Keys[]) {
-    this.#intervals = merged(keys.map(intervalOf))
+  constructor(keys: readonly KeyRange[]) {
+    this.#intervals = mergeIntervals(keys.map(intervalOf))
   }
 
   get size(): number {
@@ -40,33 +40,33 @@ export class PermittedKeys {
   }
 
   /** Whether every key in the range is permitted. For an empty range, the bounds are checked instead. */
-  has(keys: Keys): boolean {
+  has(keys: KeyRange): boolean {
     const { begin, end } = intervalOf(keys)
-    const around = this.#around(begin)
-    return around !== undefined && !isBefore(around.end, end)
+    const containing = this.#intervalContaining(begin)
+    return containing !== undefined && !isBefore(containing.end, end)
   }
 
-  #around(key: string): Interval | undefined {
-    const before = this.#intervals[firstPlace(this.#intervals.length, at => (this.#intervals[at] as Interval).begin > key) - 1]
+  #intervalContaining(key: string): Interval | undefined {
+    const before = this.#intervals[binarySearch(this.#intervals.length, at => (this.#intervals[at] as Interval).begin > key) - 1]
     return before === undefined || (before.end !== undefined && before.end <= key) ? undefined : before
   }
 }
 
 /** The interval for a single key ends at its successor, which is the key followed by a NUL. */
-function intervalOf({ key, end = '' }: Keys): Interval {
+function intervalOf({ key, end = '' }: KeyRange): Interval {
   if (end === '') return { begin: key, end: `${key}\0` }
   return { begin: key, end: end === openEnd ? undefined : end }
 }
 
 const isBefore = (a: string | undefined, b: string | undefined): boolean => a !== undefined && (b === undefined || a < b)
 
-function merged(intervals: readonly Interval[]): Interval[] {
+function mergeIntervals(intervals: readonly Interval[]): Interval[] {
   const ascending = [...intervals].sort((a, b) => (a.begin < b.begin ? -1 : a.begin > b.begin ? 1 : 0))
-  const all: Interval[] = []
+  const result: Interval[] = []
   for (const next of ascending) {
-    const last = all.at(-1)
-    if (last === undefined || (last.end !== undefined && last.end < next.begin)) all.push(next)
-    else if (isBefore(last.end, next.end)) all[all.length - 1] = { begin: last.begin, end: next.end }
+    const last = result.at(-1)
+    if (last === undefined || (last.end !== undefined && last.end < next.begin)) result.push(next)
+    else if (isBefore(last.end, next.end)) result[result.length - 1] = { begin: last.begin, end: next.end }
   }
-  return all
+  return result
 }

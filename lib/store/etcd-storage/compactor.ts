@@ -5,7 +5,7 @@
 // compacts to the revision that it saw one interval ago. The key and protocol are the same as upstream's, so a
 // kube-apiserver on the same etcd can take part.
 
-import { type Flow, Refusal, sleep } from '../../runtime/actor/index.js'
+import { type Flow, Rejection, sleep } from '../../runtime/actor/index.js'
 import type { EtcdConnection, EtcdContext } from './connection.js'
 import { type EtcdTxnResponse, etcdMethods } from './messages.js'
 
@@ -13,34 +13,39 @@ const compactRevKey = 'compact_rev_key'
 const callTimeoutMs = 5_000
 const encoder = new TextEncoder()
 
-export function* compactionLoop(ctx: EtcdContext, connection: EtcdConnection, everyMs: number): Flow<void> {
-  let turn = 0 // The last known version of `compactRevKey`.
+export function* compactionLoop(ctx: EtcdContext, connection: EtcdConnection, intervalMs: number): Flow<void> {
+  let keyVersion = 0 // The last known version of `compactRevKey`.
   let revision = 0 // The revision one period ago.
   for (;;) {
-    yield* sleep('real', everyMs)
-    const answer = yield* connection.call<EtcdTxnResponse>(etcdMethods.txn, agreement(turn, revision), callTimeoutMs, false)
-    if (answer instanceof Refusal) {
-      ctx.log('cannot agree on a compaction', { code: answer.code, reason: answer.detail })
+    yield* sleep('real', intervalMs)
+    const response = yield* connection.call<EtcdTxnResponse>(
+      etcdMethods.txn,
+      claimCompactionTxn(keyVersion, revision),
+      callTimeoutMs,
+      false
+    )
+    if (response instanceof Rejection) {
+      ctx.log('cannot agree on a compaction', { code: response.code, reason: response.detail })
       continue
     }
-    const before = revision
-    revision = answer.header?.revision ?? 0
-    if (!answer.succeeded) {
-      turn = answer.responses[0]?.responseRange?.kvs[0]?.version ?? 0
+    const previousRevision = revision
+    revision = response.header?.revision ?? 0
+    if (!response.succeeded) {
+      keyVersion = response.responses[0]?.responseRange?.kvs[0]?.version ?? 0
       continue
     }
-    turn++
-    if (before === 0) continue // In the first round there is no earlier revision to compact to.
-    const compacted = yield* connection.call(etcdMethods.compact, { revision: before }, callTimeoutMs, false)
-    if (compacted instanceof Refusal && compacted.code !== 'compacted')
-      ctx.log('cannot compact', { code: compacted.code, revision: before })
-    else ctx.log('compacted', { revision: before })
+    keyVersion++
+    if (previousRevision === 0) continue // In the first round there is no earlier revision to compact to.
+    const compacted = yield* connection.call(etcdMethods.compact, { revision: previousRevision }, callTimeoutMs, false)
+    if (compacted instanceof Rejection && compacted.code !== 'compacted')
+      ctx.log('cannot compact', { code: compacted.code, revision: previousRevision })
+    else ctx.log('compacted', { revision: previousRevision })
   }
 }
 
 /** Builds a transaction that succeeds only if no other apiserver has written the key since we last saw it. */
-const agreement = (turn: number, revision: number): object => ({
-  compare: [{ key: compactRevKey, result: 0, target: 0, version: turn }],
+const claimCompactionTxn = (keyVersion: number, revision: number): object => ({
+  compare: [{ key: compactRevKey, result: 0, target: 0, version: keyVersion }],
   success: [{ requestPut: { key: compactRevKey, value: encoder.encode(String(revision)) } }],
   failure: [{ requestRange: { key: compactRevKey } }]
 })

@@ -8,14 +8,14 @@
 // - Once etcd is found to have been restored from a backup, every call is rejected with `restored`.
 
 import { type GrpcConnectOptions, grpcClientPort } from '../../io/grpc-client/index.js'
-import { ask, type Context, doubt, type Flow, type Outcome, Refusal, refuse, sleep } from '../../runtime/actor/index.js'
-import { Codec, type Descriptor } from '../../runtime/protobuf/index.js'
-import { restoredText, type StorageProtocol } from '../storage/index.js'
-import { isOfMember, isSilence, refusalOf } from './failures.js'
-import { History } from './history.js'
+import { ask, type Context, type Flow, failIndefinitely, type Outcome, Rejection, reject, sleep } from '../../runtime/actor/index.js'
+import { ProtobufCodec, type ProtobufDescriptor } from '../../runtime/protobuf/index.js'
+import { formatRestoredMessage, type StorageProtocol } from '../storage/index.js'
+import { isMemberFailure, isTimeout, toStorageRejection } from './failures.js'
+import { ObservedHistory } from './history.js'
 import { KeyPrefix } from './key-prefix.js'
-import { type EtcdHeader, isKey } from './messages.js'
-import { type Call, findRights, type Trouble, verify } from './verification.js'
+import { type EtcdHeader, isKeyField } from './messages.js'
+import { type Call, checkPermissions, type VerificationFailure, verifyMember } from './verification.js'
 
 export interface EtcdConfig {
   readonly servers: readonly string[]
@@ -33,7 +33,7 @@ export interface EtcdMember {
   /** Whether the member has passed verification and has not failed since. */
   isVerified: boolean
   /** Whether the last verification found that the member belongs to a different cluster. */
-  isOther: boolean
+  isInOtherCluster: boolean
   /** The member's etcd version, or an empty string if it is unknown. */
   version: string
 }
@@ -45,42 +45,42 @@ const connectTimeoutMs = 5_000
 /** Timeout for each verification call when another member could be tried instead. */
 const verifyTimeoutMs = 2_000
 /** This matches etcd's own request timeout. */
-const soleVerifyTimeoutMs = 7_000
+const singleMemberVerifyTimeoutMs = 7_000
 const retryMs = 200
 /**
  * How long startup tolerates each kind of failure. An etcd that starts together with kabuki may not be listening yet,
  * or may be electing a leader.
  */
-export const startPatienceMs = { absent: 5_000, busy: 20_000, unfit: 0, other: 0, restored: 0 } as const
+export const startTimeoutsMs = { absent: 5_000, busy: 20_000, unfit: 0, other: 0, restored: 0 } as const
 /** A read gives up on an unresponsive member after this time, if there is another member to try. */
-const readPatienceMs = 1_000
+const readFailoverMs = 1_000
 /** If a caller abandons a call that has been pending this long, the member is considered unresponsive. */
-const suspectMs = 800
+const suspectAfterMs = 800
 
 export class EtcdConnection {
-  readonly codec: Codec
-  readonly history = new History()
+  readonly codec: ProtobufCodec
+  readonly history = new ObservedHistory()
   readonly prefix: KeyPrefix
   /** Whether our user may read keys outside the prefix. */
   mayReadAll = false
   readonly #ctx: EtcdContext
   readonly #config: EtcdConfig
-  readonly #methods: Descriptor['methods']
+  readonly #methods: ProtobufDescriptor['methods']
   readonly #members: readonly EtcdMember[]
-  #at = 0
-  #turns = 0 // The number of failovers since the last response.
+  #currentIndex = 0
+  #failoverCount = 0 // The number of failovers since the last response.
   #clusterId: bigint | undefined
-  #isUsed = false // While this is false, `start` publishes the status itself.
+  #isStarted = false // While this is false, `start` publishes the status itself.
   #problem = '' // The published problem. It is set when a call has failed on every member.
-  #restored: Refusal | undefined
+  #restoredRejection: Rejection | undefined
 
-  constructor(ctx: EtcdContext, config: EtcdConfig, descriptor: Descriptor) {
-    this.codec = new Codec(descriptor, { isKey })
+  constructor(ctx: EtcdContext, config: EtcdConfig, descriptor: ProtobufDescriptor) {
+    this.codec = new ProtobufCodec(descriptor, { isKey: isKeyField })
     this.prefix = new KeyPrefix(config.prefix)
     this.#ctx = ctx
     this.#config = config
     this.#methods = descriptor.methods
-    this.#members = config.servers.map(endpoint => ({ endpoint, isVerified: false, isOther: false, version: '' }))
+    this.#members = config.servers.map(endpoint => ({ endpoint, isVerified: false, isInOtherCluster: false, version: '' }))
   }
 
   /** Waits until a member is usable, and meanwhile publishes why none is. Returns false if the gRPC client cannot be set up. */
@@ -94,21 +94,21 @@ export class EtcdConnection {
     }
     const startedMs = this.#ctx.nowMs
     for (;;) {
-      const troubles: Trouble[] = []
+      const failures: VerificationFailure[] = []
       for (const member of this.#members) {
-        const found = (yield* this.#verify(member)) ?? (yield* findRights(member.endpoint, this.#callAt(member), this.prefix))
-        if ('problem' in found) {
-          troubles.push(found)
+        const result = (yield* this.#verify(member)) ?? (yield* checkPermissions(member.endpoint, this.#createCall(member), this.prefix))
+        if ('problem' in result) {
+          failures.push(result)
           continue
         }
-        this.mayReadAll = found.mayReadAll
-        this.#at = this.#members.indexOf(member)
-        this.#isUsed = true
-        this.#show()
+        this.mayReadAll = result.mayReadAll
+        this.#currentIndex = this.#members.indexOf(member)
+        this.#isStarted = true
+        this.#publishStatus()
         return true
       }
-      const isOver = troubles.every(({ kind }) => this.#ctx.nowMs - startedMs >= startPatienceMs[kind])
-      this.#ctx.show({ ready: false, problem: troubles.map(({ problem }) => problem).join('; '), ...(isOver ? { fatal: true } : {}) })
+      const hasTimedOut = failures.every(({ kind }) => this.#ctx.nowMs - startedMs >= startTimeoutsMs[kind])
+      this.#ctx.show({ ready: false, problem: failures.map(({ problem }) => problem).join('; '), ...(hasTimedOut ? { fatal: true } : {}) })
       yield* sleep('real', retryMs)
     }
   }
@@ -119,66 +119,67 @@ export class EtcdConnection {
     request: object,
     timeoutMs: number,
     isRead: boolean
-  ): Flow<T | Refusal> {
+  ): Flow<T | Rejection> {
     const deadlineMs = this.#ctx.nowMs + timeoutMs
     for (let tries = 1; ; tries++) {
       const member = this.current
       const isLast = tries >= this.#members.length
-      const patienceMs = (): number => Math.min(Math.max(1, deadlineMs - this.#ctx.nowMs), isRead && !isLast ? readPatienceMs : timeoutMs)
-      const unfit = yield* this.#watched(member, this.verified(member, patienceMs()))
-      if (this.#restored !== undefined) return this.#restored
-      let refusal = unfit
-      if (refusal !== undefined) this.leave(member)
+      const attemptTimeoutMs = (): number =>
+        Math.min(Math.max(1, deadlineMs - this.#ctx.nowMs), isRead && !isLast ? readFailoverMs : timeoutMs)
+      const verifyRejection = yield* this.#suspectIfAbandoned(member, this.ensureVerified(member, attemptTimeoutMs()))
+      if (this.#restoredRejection !== undefined) return this.#restoredRejection
+      let rejection = verifyRejection
+      if (rejection !== undefined) this.failOverFrom(member)
       else {
-        const answer = yield* this.#watched(member, this.#unary<T>(member, method, request, patienceMs()))
-        if (answer.ok) return this.#answered(answer.value)
-        refusal = refusalOf(answer.error)
-        if (!isOfMember(answer.error)) return refusal
-        if (isSilence(answer.error)) this.#suspect(member)
-        else this.leave(member)
+        const response = yield* this.#suspectIfAbandoned(member, this.#unary<T>(member, method, request, attemptTimeoutMs()))
+        if (response.ok) return this.#recordResponse(response.value)
+        rejection = toStorageRejection(response.error)
+        if (!isMemberFailure(response.error)) return rejection
+        if (isTimeout(response.error)) this.#suspect(member)
+        else this.failOverFrom(member)
       }
-      if (isLast) this.#show(refusal.detail)
-      if (isLast || this.#ctx.nowMs >= deadlineMs || !(isRead || refusal.definite)) return refusal
+      if (isLast) this.#publishStatus(rejection.detail)
+      if (isLast || this.#ctx.nowMs >= deadlineMs || !(isRead || rejection.definite)) return rejection
     }
   }
 
-  #answered<T extends { readonly header?: EtcdHeader }>(answer: T): T {
-    this.#turns = 0
-    if (this.#problem !== '') this.#show('')
-    this.history.told(answer.header?.revision ?? 0)
-    return answer
+  #recordResponse<T extends { readonly header?: EtcdHeader }>(response: T): T {
+    this.#failoverCount = 0
+    if (this.#problem !== '') this.#publishStatus('')
+    this.history.recordRevision(response.header?.revision ?? 0)
+    return response
   }
 
-  decoded<T>(name: string, bytes: Uint8Array): T | Refusal {
+  decode<T>(name: string, bytes: Uint8Array): T | Rejection {
     try {
       return this.codec.decode<T & object>(name, bytes)
     } catch (error) {
-      return doubt('unavailable', `cannot decode etcd's response: ${String(error)}`)
+      return failIndefinitely('unavailable', `cannot decode etcd's response: ${String(error)}`)
     }
   }
 
   get current(): EtcdMember {
-    return this.#members[this.#at] as EtcdMember
+    return this.#members[this.#currentIndex] as EtcdMember
   }
 
   /** Marks the member as unverified. If it is still the current member, switches to the next one. */
-  leave(member: EtcdMember): void {
+  failOverFrom(member: EtcdMember): void {
     member.isVerified = false
     if (this.current !== member) return
-    this.#at = (this.#at + 1) % this.#members.length
+    this.#currentIndex = (this.#currentIndex + 1) % this.#members.length
     // While no member responds, we cycle through them many times per second, so only the first round is logged.
-    if (this.#members.length > 1 && ++this.#turns <= this.#members.length)
+    if (this.#members.length > 1 && ++this.#failoverCount <= this.#members.length)
       this.#ctx.log('turned to another member of etcd', { from: member.endpoint, to: this.current.endpoint })
-    this.#show()
+    this.#publishStatus()
   }
 
   /**
    * Verifies the member if necessary, and returns a rejection if it is unusable. The rejection is definite, because the
    * caller's request has not been sent.
    */
-  *verified(member: EtcdMember, timeoutMs?: number): Flow<Refusal | undefined> {
-    const trouble = member.isVerified || this.#restored !== undefined ? undefined : yield* this.#verify(member, timeoutMs)
-    return this.#restored ?? (trouble && refuse(trouble.isDenied === true ? 'denied' : 'unavailable', trouble.problem))
+  *ensureVerified(member: EtcdMember, timeoutMs?: number): Flow<Rejection | undefined> {
+    const failure = member.isVerified || this.#restoredRejection !== undefined ? undefined : yield* this.#verify(member, timeoutMs)
+    return this.#restoredRejection ?? (failure && reject(failure.isDenied === true ? 'denied' : 'unavailable', failure.problem))
   }
 
   get #port() {
@@ -190,66 +191,67 @@ export class EtcdConnection {
    * only slow it down further.
    */
   #suspect(member: EtcdMember): void {
-    if (this.#members.length > 1) this.leave(member)
+    if (this.#members.length > 1) this.failOverFrom(member)
   }
 
   /**
    * Runs a request. The caller may give up and cancel this flow before the request times out, so a slow member must
    * also be detected on cancellation.
    */
-  *#watched<T>(member: EtcdMember, asking: Flow<T>): Flow<T> {
+  *#suspectIfAbandoned<T>(member: EtcdMember, request: Flow<T>): Flow<T> {
     const startMs = this.#ctx.nowMs
-    let isOver = false
+    let isDone = false
     try {
-      const answer = yield* asking
-      isOver = true
-      return answer
+      const response = yield* request
+      isDone = true
+      return response
     } finally {
-      if (!isOver && this.#ctx.nowMs - startMs >= suspectMs) this.#suspect(member)
+      if (!isDone && this.#ctx.nowMs - startMs >= suspectAfterMs) this.#suspect(member)
     }
   }
 
   *#unary<T>({ endpoint }: EtcdMember, method: string, request: object, timeoutMs: number): Flow<Outcome<T>> {
-    const names = this.#methods[method] as Descriptor['methods'][string]
-    const answer = yield* ask(this.#port, timeoutMs, 'unary', { endpoint, method, message: this.codec.encode(names.request, request) })
-    if (!answer.ok) return answer
-    const value = this.decoded<T>(names.response, answer.value)
-    return value instanceof Refusal ? { ok: false, error: value } : { ok: true, value }
+    const names = this.#methods[method] as ProtobufDescriptor['methods'][string]
+    const response = yield* ask(this.#port, timeoutMs, 'unary', { endpoint, method, message: this.codec.encode(names.request, request) })
+    if (!response.ok) return response
+    const value = this.decode<T>(names.response, response.value)
+    return value instanceof Rejection ? { ok: false, error: value } : { ok: true, value }
   }
 
-  #callAt(member: EtcdMember, timeoutMs = Number.POSITIVE_INFINITY): Call {
-    const limitMs = Math.min(timeoutMs, this.#members.length > 1 ? verifyTimeoutMs : soleVerifyTimeoutMs)
+  #createCall(member: EtcdMember, timeoutMs = Number.POSITIVE_INFINITY): Call {
+    const limitMs = Math.min(timeoutMs, this.#members.length > 1 ? verifyTimeoutMs : singleMemberVerifyTimeoutMs)
     return (method, request) => this.#unary(member, method, request, limitMs)
   }
 
-  *#verify(member: EtcdMember, timeoutMs?: number): Flow<Trouble | undefined> {
-    const known = { prefix: this.prefix, clusterId: this.#clusterId, history: this.history }
-    const found = yield* verify(member.endpoint, this.#callAt(member, timeoutMs), known)
-    member.isOther = 'problem' in found && found.kind === 'other'
-    if ('problem' in found) {
-      if (found.kind === 'restored') this.#giveUp(found.problem)
-      else if (this.#isUsed && this.#members.every(({ isOther }) => isOther)) this.#giveUp('it has become another cluster')
-      return found
+  *#verify(member: EtcdMember, timeoutMs?: number): Flow<VerificationFailure | undefined> {
+    const expected = { prefix: this.prefix, clusterId: this.#clusterId, history: this.history }
+    const result = yield* verifyMember(member.endpoint, this.#createCall(member, timeoutMs), expected)
+    member.isInOtherCluster = 'problem' in result && result.kind === 'other'
+    if ('problem' in result) {
+      if (result.kind === 'restored') this.#markRestored(result.problem)
+      else if (this.#isStarted && this.#members.every(({ isInOtherCluster }) => isInOtherCluster))
+        this.#markRestored('it has become another cluster')
+      return result
     }
-    this.#clusterId = found.clusterId
-    member.version = found.version
+    this.#clusterId = result.clusterId
+    member.version = result.version
     member.isVerified = true
-    if (member === this.current) this.#show()
+    if (member === this.current) this.#publishStatus()
     return undefined
   }
 
-  #giveUp(sign: string): void {
-    if (this.#restored !== undefined) return
-    this.#restored = refuse('restored', restoredText(sign))
-    this.#ctx.log('etcd was restored', { sign })
-    this.#show()
+  #markRestored(evidence: string): void {
+    if (this.#restoredRejection !== undefined) return
+    this.#restoredRejection = reject('restored', formatRestoredMessage(evidence))
+    this.#ctx.log('etcd was restored', { sign: evidence })
+    this.#publishStatus()
   }
 
-  #show(problem = this.#problem): void {
-    this.#problem = this.#restored?.detail ?? problem
-    if (!this.#isUsed) return
+  #publishStatus(problem = this.#problem): void {
+    this.#problem = this.#restoredRejection?.detail ?? problem
+    if (!this.#isStarted) return
     const facts = { endpoint: this.current.endpoint, version: this.current.version }
-    const fatal = this.#restored !== undefined && { fatal: true }
+    const fatal = this.#restoredRejection !== undefined && { fatal: true }
     this.#ctx.show(this.#problem === '' ? { ready: true, ...facts } : { ready: false, ...facts, problem: this.#problem, ...fatal })
   }
 }

@@ -3,9 +3,9 @@
 // The gRPC port reports whether a failed write may have taken effect. We use its classification unless etcd's error
 // message is more specific than the status code.
 
-import { doubt, type Failure, type Refusal, refuse } from '../../runtime/actor/index.js'
+import { type Failure, failIndefinitely, type Rejection, reject } from '../../runtime/actor/index.js'
 
-const codes: Readonly<Record<string, string>> = {
+const codesByMessage: Readonly<Record<string, string>> = {
   'etcdserver: mvcc: required revision has been compacted': 'compacted',
   'etcdserver: mvcc: required revision is a future revision': 'future revision',
   'etcdserver: mvcc: database space exceeded': 'no space',
@@ -32,29 +32,30 @@ const codes: Readonly<Record<string, string>> = {
 const noLeader = 'etcdserver: no leader'
 
 /** A request far above etcd's size limit is rejected by gRPC's own limit first (grpc-go, rpc_util.go). */
-const tooLarge = /received message larger than max|message after decompression larger than max/
+const tooLargePattern = /received message larger than max|message after decompression larger than max/
 
-const codeOf = (detail: string): string | undefined => codes[detail] ?? (tooLarge.test(detail) ? 'request too large' : undefined)
+const codeOf = (detail: string): string | undefined =>
+  codesByMessage[detail] ?? (tooLargePattern.test(detail) ? 'request too large' : undefined)
 
-export function refusalOf({ code, detail, definite }: Failure): Refusal {
-  const known = codeOf(detail)
+export function toStorageRejection({ code, detail, definite }: Failure): Rejection {
+  const storageCode = codeOf(detail)
   // etcd applies the write that exceeds its quota but still returns this error (quotaApplierV3 in etcdserver/apply.go).
-  if (known !== undefined) return known === 'no space' ? doubt(known, detail) : refuse(known, detail)
-  if (detail === noLeader) return refuse('no leader', detail)
-  if (code === 'PERMISSION_DENIED' || code === 'UNAUTHENTICATED') return refuse('denied', detail)
-  return definite ? refuse('unavailable', `${code}: ${detail}`) : doubt('unavailable', `${code}: ${detail}`)
+  if (storageCode !== undefined) return storageCode === 'no space' ? failIndefinitely(storageCode, detail) : reject(storageCode, detail)
+  if (detail === noLeader) return reject('no leader', detail)
+  if (code === 'PERMISSION_DENIED' || code === 'UNAUTHENTICATED') return reject('denied', detail)
+  return definite ? reject('unavailable', `${code}: ${detail}`) : failIndefinitely('unavailable', `${code}: ${detail}`)
 }
 
-export const isSilence = ({ code }: Failure): boolean => code === 'DEADLINE_EXCEEDED' || code === 'timeout'
+export const isTimeout = ({ code }: Failure): boolean => code === 'DEADLINE_EXCEEDED' || code === 'timeout'
 
 /** Whether the failure is specific to the member that was called, so that another member might succeed. */
-export function isOfMember(failure: Failure): boolean {
+export function isMemberFailure(failure: Failure): boolean {
   if (codeOf(failure.detail) !== undefined) return false
-  return isSilence(failure) || ['UNAVAILABLE', 'UNKNOWN', 'INTERNAL', 'CANCELLED'].includes(failure.code)
+  return isTimeout(failure) || ['UNAVAILABLE', 'UNKNOWN', 'INTERNAL', 'CANCELLED'].includes(failure.code)
 }
 
 /** Matches Node's errors for an invalid certificate, and for a connection on which only one side uses TLS. */
-const ofTls =
+const tlsErrorPattern =
   /certificate|self.signed|altnames|SSL|TLS|EPROTO|wrong version number|unable to verify|ERR_OSSL|handshake|socket hang up before secure/i
 
-export const isOfTls = ({ detail }: Failure): boolean => ofTls.test(detail)
+export const isTlsFailure = ({ detail }: Failure): boolean => tlsErrorPattern.test(detail)

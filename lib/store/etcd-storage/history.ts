@@ -13,25 +13,25 @@ export interface SeenEvent {
 
 const deleteEvent = 1
 
-export class History {
+export class ObservedHistory {
   /** The highest revision that etcd has reported. */
   revision = 0
   lastEvent: SeenEvent | undefined
 
-  told(revision: number): void {
+  recordRevision(revision: number): void {
     if (revision > this.revision) this.revision = revision
   }
 
-  watched({ events }: EtcdWatchResponse): void {
+  recordWatchResponse({ events }: EtcdWatchResponse): void {
     const { kv, type } = events.at(-1) ?? {}
     if (kv === undefined || kv.modRevision <= (this.lastEvent?.kv.modRevision ?? 0)) return
-    this.told(kv.modRevision)
+    this.recordRevision(kv.modRevision)
     this.lastEvent = { kv, isDeletion: type === deleteEvent }
   }
 }
 
 /** Whether a read of the event's key at the event's revision is consistent with the event. */
-export function agrees({ kv, isDeletion }: SeenEvent, { kvs: [found] }: EtcdRangeResponse): boolean {
+export function matchesSeenEvent({ kv, isDeletion }: SeenEvent, { kvs: [found] }: EtcdRangeResponse): boolean {
   if (found === undefined || isDeletion) return found === undefined && isDeletion
   const isSameValue = found.value.length === kv.value.length && found.value.every((byte, at) => byte === kv.value[at])
   return found.modRevision === kv.modRevision && isSameValue

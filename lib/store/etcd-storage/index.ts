@@ -2,10 +2,10 @@
 // members, watches and compaction.
 
 export { compactionLoop } from './compactor.js'
-export { EtcdConnection, type EtcdContext, type EtcdStorageArgs, requireLeader, startPatienceMs } from './connection.js'
-export { isOfMember } from './failures.js'
+export { EtcdConnection, type EtcdContext, type EtcdStorageArgs, requireLeader, startTimeoutsMs } from './connection.js'
+export { isMemberFailure } from './failures.js'
 export { KeyPrefix } from './key-prefix.js'
-export { type EtcdHeader, type EtcdRangeResponse, type EtcdTxnResponse, etcdMethods, isKey } from './messages.js'
-export { Translation } from './translation.js'
-export { type Call as EtcdCall, type Trouble, troubleAtStart } from './verification.js'
+export { type EtcdHeader, type EtcdRangeResponse, type EtcdTxnResponse, etcdMethods, isKeyField } from './messages.js'
+export { EtcdTranslator } from './translation.js'
+export { type Call as EtcdCall, type VerificationFailure, verifyAtStartup } from './verification.js'
 export { EtcdWatches } from './watches.js'

@@ -59,4 +59,4 @@ export const etcdMethods = {
 } as const
 
 /** Whether the field holds a key. `Codec` decodes such fields as binary strings. */
-export const isKey = (field: string): boolean => field === 'key' || field === 'rangeEnd'
+export const isKeyField = (field: string): boolean => field === 'key' || field === 'rangeEnd'

@@ -1,8 +1,8 @@
 // Translates `StorageProtocol` requests into etcd's messages, and etcd's responses back. Keys are mapped to and from
 // the configured prefix.
 
-import { type Refusal, refuse } from '../../runtime/actor/index.js'
-import { isPacked, packed, unpacked } from '../../runtime/std/index.js'
+import { type Rejection, reject } from '../../runtime/actor/index.js'
+import { decodePackedValue, isPacked, packValue } from '../../runtime/std/index.js'
 import type {
   StoreCompare,
   StoreEvent,
@@ -10,9 +10,9 @@ import type {
   StoreOp,
   StoreOpResult,
   StoreRange,
-  StoreRangeAnswer,
+  StoreRangeResponse,
   StoreTxn,
-  StoreTxnAnswer,
+  StoreTxnResponse,
   StoreWatch,
   StoreWatchBatch
 } from '../storage/index.js'
@@ -26,11 +26,11 @@ const sortTargets = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const
 const filters = { noPut: 0, noDelete: 1 } as const
 const compareOperands = { version: 'version', create: 'createRevision', mod: 'modRevision', value: 'value', lease: 'lease' } as const
 
-const outside = (key: string): Refusal => refuse('invalid', `${JSON.stringify(key)} is not under the prefix of this storage`)
-const noKeyValue: EtcdKeyValue = { key: '', createRevision: 0, modRevision: 0, version: 0, value: new Uint8Array(0), lease: 0 }
+const rejectOutsidePrefix = (key: string): Rejection => reject('invalid', `${JSON.stringify(key)} is not under the prefix of this storage`)
+const emptyKeyValue: EtcdKeyValue = { key: '', createRevision: 0, modRevision: 0, version: 0, value: new Uint8Array(0), lease: 0 }
 
 /** This is an exception because the key may be nested deep in a transaction. The public methods convert it to a rejection. */
-class Outside extends Error {
+class OutsidePrefixError extends Error {
   readonly key: string
   constructor(key: string) {
     super(key)
@@ -38,11 +38,11 @@ class Outside extends Error {
   }
 }
 
-function attempt(make: () => object): object | Refusal {
+function buildOrReject(build: () => object): object | Rejection {
   try {
-    return make()
+    return build()
   } catch (error) {
-    if (error instanceof Outside) return outside(error.key)
+    if (error instanceof OutsidePrefixError) return rejectOutsidePrefix(error.key)
     throw error
   }
 }
@@ -51,52 +51,55 @@ function attempt(make: () => object): object | Refusal {
  * Another etcd client may have written a value that happens to look packed. We pack such a value, so that the caller
  * gets the original bytes when it unpacks it.
  */
-const marked = (kv: StoreKeyValue): StoreKeyValue => (isPacked(kv.value) ? { ...kv, value: packed(kv.value) } : kv)
+const escapeIfLooksPacked = (kv: StoreKeyValue): StoreKeyValue => (isPacked(kv.value) ? { ...kv, value: packValue(kv.value) } : kv)
 
-export class Translation {
+export class EtcdTranslator {
   readonly #prefix: KeyPrefix
 
   constructor(prefix: KeyPrefix) {
     this.#prefix = prefix
   }
 
-  rangeRequest(query: StoreRange): object | Refusal {
-    return attempt(() => this.#range(query))
+  rangeRequest(query: StoreRange): object | Rejection {
+    return buildOrReject(() => this.#range(query))
   }
 
-  rangeAnswer(response: EtcdRangeResponse, packed = false): StoreRangeAnswer {
-    const { kvs, count, more } = this.#ranged(response)
-    return { kvs: packed ? kvs.map(marked) : kvs, count, more, revision: response.header?.revision ?? 0 }
+  rangeResponse(response: EtcdRangeResponse, packed = false): StoreRangeResponse {
+    const { kvs, count, more } = this.#rangeResult(response)
+    return { kvs: packed ? kvs.map(escapeIfLooksPacked) : kvs, count, more, revision: response.header?.revision ?? 0 }
   }
 
-  txnRequest(txn: StoreTxn): object | Refusal {
-    return attempt(() => this.#txn(txn))
+  txnRequest(txn: StoreTxn): object | Rejection {
+    return buildOrReject(() => this.#txn(txn))
   }
 
   /** The results are in the order of the operations of the branch that was executed. */
-  txnAnswer({ succeeded, responses, header }: EtcdTxnResponse): StoreTxnAnswer {
+  txnResponse({ succeeded, responses, header }: EtcdTxnResponse): StoreTxnResponse {
     return { succeeded, revision: header?.revision ?? 0, results: responses.map(response => this.#result(response)) }
   }
 
-  /** If `whole` is set, the watch covers all of etcd rather than only our prefix, so that it sees every revision. */
-  watchRequest({ key, end, startRevision, prevKv = false, noPut, noDelete }: StoreWatch, whole: boolean): object | Refusal {
-    return attempt(() => {
-      const left = [...(noPut === true ? [filters.noPut] : []), ...(noDelete === true ? [filters.noDelete] : [])]
-      const range = whole ? everyKey : this.#rangeOf(key, end)
-      return { createRequest: { key: range.key, rangeEnd: range.end, startRevision, prevKv, filters: left, progressNotify: true } }
+  /** If `watchAllKeys` is set, the watch covers all of etcd rather than only our prefix, so that it sees every revision. */
+  watchRequest({ key, end, startRevision, prevKv = false, noPut, noDelete }: StoreWatch, watchAllKeys: boolean): object | Rejection {
+    return buildOrReject(() => {
+      const eventFilters = [...(noPut === true ? [filters.noPut] : []), ...(noDelete === true ? [filters.noDelete] : [])]
+      const range = watchAllKeys ? everyKey : this.#rangeOf(key, end)
+      return { createRequest: { key: range.key, rangeEnd: range.end, startRevision, prevKv, filters: eventFilters, progressNotify: true } }
     })
   }
 
   /** etcd never splits a revision, so a response with events is complete up to its last one. An empty response reports progress. */
   watchBatch({ events, header }: EtcdWatchResponse, packed = false): StoreWatchBatch {
     const last = events.at(-1)?.kv?.modRevision
-    const told = events.flatMap(event => this.#event(event))
-    return { revision: last ?? header?.revision ?? 0, events: packed ? told.map(event => ({ ...event, kv: marked(event.kv) })) : told }
+    const storeEvents = events.flatMap(event => this.#event(event))
+    return {
+      revision: last ?? header?.revision ?? 0,
+      events: packed ? storeEvents.map(event => ({ ...event, kv: escapeIfLooksPacked(event.kv) })) : storeEvents
+    }
   }
 
   #rangeOf(key: string, end: string | undefined): EtcdRange {
     const range = this.#prefix.rangeToEtcd(key, end)
-    if (range === undefined) throw new Outside(key)
+    if (range === undefined) throw new OutsidePrefixError(key)
     return range
   }
 
@@ -107,10 +110,10 @@ export class Translation {
 
   #compare(compare: StoreCompare): object {
     const { key, end, target, result, operand } = compare
-    const at = this.#rangeOf(key, end)
+    const range = this.#rangeOf(key, end)
     return {
-      key: at.key,
-      rangeEnd: at.end,
+      key: range.key,
+      rangeEnd: range.end,
       result: compareResults[result],
       target: compareTargets[target],
       [compareOperands[target]]: operand
@@ -132,7 +135,7 @@ export class Translation {
     switch (op.type) {
       case 'put': {
         const { lease, prevKv, ignoreValue, ignoreLease } = op
-        const value = isPacked ? unpacked(op.value) : op.value
+        const value = isPacked ? decodePackedValue(op.value) : op.value
         return { requestPut: { key, value, lease, prevKv, ignoreValue, ignoreLease } }
       }
       case 'delete':
@@ -145,7 +148,7 @@ export class Translation {
   }
 
   #result({ responsePut, responseRange, responseDeleteRange, responseTxn }: EtcdResponseOp): StoreOpResult {
-    if (responseRange !== undefined) return { type: 'range', ...this.#ranged(responseRange) }
+    if (responseRange !== undefined) return { type: 'range', ...this.#rangeResult(responseRange) }
     if (responseDeleteRange !== undefined) {
       const { deleted, prevKvs } = responseDeleteRange
       return { type: 'delete', deleted, prevs: prevKvs.flatMap(kv => this.#keyValue(kv)) }
@@ -159,15 +162,15 @@ export class Translation {
     return prev === undefined ? { type: 'put' } : { type: 'put', prev }
   }
 
-  #ranged({ kvs, count, more }: EtcdRangeResponse): { kvs: StoreKeyValue[]; count: number; more: boolean } {
+  #rangeResult({ kvs, count, more }: EtcdRangeResponse): { kvs: StoreKeyValue[]; count: number; more: boolean } {
     return { kvs: kvs.flatMap(kv => this.#keyValue(kv)), count, more }
   }
 
-  #event({ type, kv = noKeyValue, prevKv }: EtcdWatchResponse['events'][number]): StoreEvent[] {
-    const [own] = this.#keyValue(kv)
-    if (own === undefined) return []
+  #event({ type, kv = emptyKeyValue, prevKv }: EtcdWatchResponse['events'][number]): StoreEvent[] {
+    const [storeKv] = this.#keyValue(kv)
+    if (storeKv === undefined) return []
     const [prev] = prevKv === undefined ? [] : this.#keyValue(prevKv)
-    return [{ type: type === 0 ? 'put' : 'delete', kv: own, ...(prev === undefined ? {} : { prev }) }]
+    return [{ type: type === 0 ? 'put' : 'delete', kv: storeKv, ...(prev === undefined ? {} : { prev }) }]
   }
 
   #keyValue(kv: EtcdKeyValue): StoreKeyValue[] {

@@ -1,26 +1,36 @@
 // Serves watches from an external etcd. Each watch is a separate gRPC stream to the member that was current when it was
 // opened.
 //
-// In addition to etcd's own guarantees, a watch of the whole prefix reaches every revision that is passed to `reached`.
-// There are three ways to achieve that:
+// In addition to etcd's own guarantees, a watch of the whole prefix reaches every revision that is passed to
+// `advanceTo`. There are three ways to achieve that:
 // - If etcd's progress responses are reliable, we request progress while the watch is behind, as upstream does
 //   (KEP-2340).
 // - On an older etcd, we watch all keys, including those outside the prefix, so that every revision produces an event.
 // - If our user may not read all keys, we write a key under the prefix while the watch is behind.
 
 import { grpcClientPort } from '../../io/grpc-client/index.js'
-import { credit, type Flow, open, Refusal, refuse, type Source, type Stream, sleep, type Turn } from '../../runtime/actor/index.js'
-import type { Descriptor } from '../../runtime/protobuf/index.js'
+import {
+  type Flow,
+  type HandlerContext,
+  open,
+  Rejection,
+  reject,
+  type Source,
+  type Stream,
+  sleep,
+  waitForCredit
+} from '../../runtime/actor/index.js'
+import type { ProtobufDescriptor } from '../../runtime/protobuf/index.js'
 import type { StorageProtocol, StoreWatch, StoreWatchBatch } from '../storage/index.js'
 import type { EtcdConnection, EtcdContext, EtcdMember } from './connection.js'
-import { refusalOf } from './failures.js'
+import { toStorageRejection } from './failures.js'
 import { everyKey } from './key-prefix.js'
 import { type EtcdWatchResponse, etcdMethods } from './messages.js'
-import type { Translation } from './translation.js'
-import { keepsDeletions, progressIsReliable } from './version.js'
+import type { EtcdTranslator } from './translation.js'
+import { hasReliableProgress, keepsDeletionsAtCompaction } from './version.js'
 
 /** Upstream sends progress requests at the same interval while a reader is waiting. */
-const progressEveryMs = 100
+const progressIntervalMs = 100
 const idleMs = 500
 const openTimeoutMs = 5_000
 const window = 64
@@ -30,7 +40,7 @@ const window = 64
  */
 const writeAfterMs = 20
 
-interface Open {
+interface OpenWatch {
   readonly stream: number
   readonly member: EtcdMember
   /**
@@ -39,53 +49,53 @@ interface Open {
    */
   readonly progress: 'asked' | 'written' | undefined
   /** Events before this revision are not forwarded. */
-  readonly from: number
-  told: number
+  readonly startRevision: number
+  sentRevision: number
   readonly packed: boolean | undefined
 }
 
 export class EtcdWatches {
   readonly #ctx: EtcdContext
   readonly #connection: EtcdConnection
-  readonly #translation: Translation
-  readonly #names: Descriptor['methods'][string]
-  readonly #open = new Set<Open>()
-  #streamLast = 0
-  #wanted = 0
+  readonly #translation: EtcdTranslator
+  readonly #messageNames: ProtobufDescriptor['methods'][string]
+  readonly #open = new Set<OpenWatch>()
+  #lastStreamId = 0
+  #targetRevision = 0
   #isWriting = false
 
-  constructor(ctx: EtcdContext, connection: EtcdConnection, translation: Translation, methods: Descriptor['methods']) {
+  constructor(ctx: EtcdContext, connection: EtcdConnection, translation: EtcdTranslator, methods: ProtobufDescriptor['methods']) {
     this.#ctx = ctx
     this.#connection = connection
     this.#translation = translation
-    this.#names = methods[etcdMethods.watch] as Descriptor['methods'][string]
+    this.#messageNames = methods[etcdMethods.watch] as ProtobufDescriptor['methods'][string]
   }
 
   /** Advances the watches to `revision`. The store has reached that revision, and a reader is waiting for them to catch up. */
-  reached(revision: number): void {
-    if (revision <= this.#wanted) return
-    this.#wanted = revision
-    for (const one of this.#open) if (this.#isBehind(one)) this.#bringOn(one)
+  advanceTo(revision: number): void {
+    if (revision <= this.#targetRevision) return
+    this.#targetRevision = revision
+    for (const openWatch of this.#open) if (this.#isBehind(openWatch)) this.#requestProgress(openWatch)
   }
 
-  *serve(ctx: Turn<StorageProtocol, never, Stream<StoreWatchBatch>>, watch: StoreWatch): Flow<Refusal | undefined> {
+  *serve(ctx: HandlerContext<StorageProtocol, never, Stream<StoreWatchBatch>>, watch: StoreWatch): Flow<Rejection | undefined> {
     const connection = this.#connection
     const member = connection.current
-    const misfit = yield* connection.verified(member)
-    if (misfit !== undefined) {
-      connection.leave(member)
-      return misfit
+    const rejection = yield* connection.ensureVerified(member)
+    if (rejection !== undefined) {
+      connection.failOverFrom(member)
+      return rejection
     }
-    const isEvery = watch.key === everyKey.key && watch.end === everyKey.end
-    const isWhole = isEvery && !progressIsReliable(member.version) && connection.mayReadAll
-    const progress = !isEvery || isWhole ? undefined : progressIsReliable(member.version) ? 'asked' : 'written'
+    const coversPrefix = watch.key === everyKey.key && watch.end === everyKey.end
+    const watchAllKeys = coversPrefix && !hasReliableProgress(member.version) && connection.mayReadAll
+    const progress = !coversPrefix || watchAllKeys ? undefined : hasReliableProgress(member.version) ? 'asked' : 'written'
     // An older etcd silently drops a deletion at the compaction revision. Starting one revision earlier makes it report
     // the compaction instead.
     const from = watch.startRevision
-    const startRevision = isEvery && from > 1 && !keepsDeletions(member.version) ? from - 1 : from
-    const request = this.#translation.watchRequest({ ...watch, startRevision }, isWhole)
-    if (request instanceof Refusal) return request
-    const stream = ++this.#streamLast
+    const startRevision = coversPrefix && from > 1 && !keepsDeletionsAtCompaction(member.version) ? from - 1 : from
+    const request = this.#translation.watchRequest({ ...watch, startRevision }, watchAllKeys)
+    if (request instanceof Rejection) return request
+    const stream = ++this.#lastStreamId
     const opened = yield* open(
       this.#port,
       openTimeoutMs,
@@ -94,61 +104,61 @@ export class EtcdWatches {
         stream,
         endpoint: member.endpoint,
         method: etcdMethods.watch,
-        message: connection.codec.encode(this.#names.request, request)
+        message: connection.codec.encode(this.#messageNames.request, request)
       },
       window
     )
-    if (!opened.ok) return refusalOf(opened.error)
+    if (!opened.ok) return toStorageRejection(opened.error)
     const source = opened.value
-    const one: Open = { stream, member, progress, from, told: 0, packed: watch.packed }
+    const openWatch: OpenWatch = { stream, member, progress, startRevision: from, sentRevision: 0, packed: watch.packed }
     try {
       const created = yield* source.next(openTimeoutMs)
       if (created.kind !== 'items') {
-        connection.leave(member)
-        return created.kind === 'failed' ? refusalOf(created.error) : refuse('unavailable', 'etcd does not begin to watch')
+        connection.failOverFrom(member)
+        return created.kind === 'failed' ? toStorageRejection(created.error) : reject('unavailable', 'etcd does not begin to watch')
       }
-      this.#open.add(one)
-      const end = yield* this.#tell(ctx, one, source, created.items)
-      if (end !== undefined && end.code !== 'compacted') connection.leave(member)
+      this.#open.add(openWatch)
+      const end = yield* this.#forwardEvents(ctx, openWatch, source, created.items)
+      if (end !== undefined && end.code !== 'compacted') connection.failOverFrom(member)
       return end
     } finally {
-      this.#open.delete(one)
+      this.#open.delete(openWatch)
       source.close()
     }
   }
 
   /** Forwards events until the consumer or etcd ends the watch. */
-  *#tell(
-    ctx: Turn<StorageProtocol, never, Stream<StoreWatchBatch>>,
-    one: Open,
+  *#forwardEvents(
+    ctx: HandlerContext<StorageProtocol, never, Stream<StoreWatchBatch>>,
+    openWatch: OpenWatch,
     source: Source<Uint8Array>,
     first: readonly Uint8Array[]
-  ): Flow<Refusal | undefined> {
+  ): Flow<Rejection | undefined> {
     const sink = ctx.stream()
     for (let items = first; ; ) {
       for (const bytes of items) {
-        const response = this.#connection.decoded<EtcdWatchResponse>(this.#names.response, bytes)
-        if (response instanceof Refusal) return response
-        if (response.canceled) return reasonOf(response)
+        const response = this.#connection.decode<EtcdWatchResponse>(this.#messageNames.response, bytes)
+        if (response instanceof Rejection) return response
+        if (response.canceled) return cancelRejectionOf(response)
         if (response.created) continue
-        this.#connection.history.watched(response)
-        const events = response.events.filter(({ kv }) => (kv?.modRevision ?? 0) >= one.from)
+        this.#connection.history.recordWatchResponse(response)
+        const events = response.events.filter(({ kv }) => (kv?.modRevision ?? 0) >= openWatch.startRevision)
         if (events.length === 0 && response.events.length > 0) continue
-        const batch = this.#translation.watchBatch({ ...response, events }, one.packed)
-        while (!sink.push(batch)) if (!(yield* credit(sink))) return undefined
-        one.told = Math.max(one.told, batch.revision)
+        const batch = this.#translation.watchBatch({ ...response, events }, openWatch.packed)
+        while (!sink.push(batch)) if (!(yield* waitForCredit(sink))) return undefined
+        openWatch.sentRevision = Math.max(openWatch.sentRevision, batch.revision)
       }
-      const batch = yield* source.next(this.#isBehind(one) ? progressEveryMs : idleMs)
+      const batch = yield* source.next(this.#isBehind(openWatch) ? progressIntervalMs : idleMs)
       items = batch.kind === 'items' ? batch.items : []
       if (batch.kind === 'idle') {
         // If other calls to this member have failed, verify it again. It may be hung, which the connection would not
         // report for a long time.
-        const misfit = yield* this.#connection.verified(one.member)
-        if (misfit !== undefined) return misfit
-        if (this.#isBehind(one)) this.#bringOn(one)
+        const rejection = yield* this.#connection.ensureVerified(openWatch.member)
+        if (rejection !== undefined) return rejection
+        if (this.#isBehind(openWatch)) this.#requestProgress(openWatch)
       }
-      if (batch.kind === 'end') return refuse('unavailable', 'etcd ended the watch')
-      if (batch.kind === 'failed') return refusalOf(batch.error)
+      if (batch.kind === 'end') return reject('unavailable', 'etcd ended the watch')
+      if (batch.kind === 'failed') return toStorageRejection(batch.error)
     }
   }
 
@@ -156,28 +166,28 @@ export class EtcdWatches {
     return this.#ctx.port(grpcClientPort)
   }
 
-  #isBehind({ progress, from, told }: Open): boolean {
-    return progress !== undefined && Math.max(told, from - 1) < this.#wanted
+  #isBehind({ progress, startRevision, sentRevision }: OpenWatch): boolean {
+    return progress !== undefined && Math.max(sentRevision, startRevision - 1) < this.#targetRevision
   }
 
-  #bringOn(one: Open): void {
-    if (one.progress === 'written') return void (this.#isWriting || this.#ctx.run(this.#writeProgress(one)))
-    const message = this.#connection.codec.encode(this.#names.request, { progressRequest: {} })
-    this.#ctx.tell(this.#port, 'send', { stream: one.stream, message })
+  #requestProgress(openWatch: OpenWatch): void {
+    if (openWatch.progress === 'written') return void (this.#isWriting || this.#ctx.run(this.#writeProgress(openWatch)))
+    const message = this.#connection.codec.encode(this.#messageNames.request, { progressRequest: {} })
+    this.#ctx.tell(this.#port, 'send', { stream: openWatch.stream, message })
   }
 
-  *#writeProgress(one: Open): Flow<void> {
+  *#writeProgress(openWatch: OpenWatch): Flow<void> {
     this.#isWriting = true
-    const wanted = this.#wanted
+    const targetRevision = this.#targetRevision
     yield* sleep('real', writeAfterMs)
     const success = [{ requestPut: { key: this.#connection.prefix.progressKey } }]
-    if (one.told < wanted) yield* this.#connection.call(etcdMethods.txn, { success }, openTimeoutMs, false)
+    if (openWatch.sentRevision < targetRevision) yield* this.#connection.call(etcdMethods.txn, { success }, openTimeoutMs, false)
     this.#isWriting = false
-    if (this.#wanted > wanted) for (const other of this.#open) if (this.#isBehind(other)) this.#bringOn(other)
+    if (this.#targetRevision > targetRevision) for (const other of this.#open) if (this.#isBehind(other)) this.#requestProgress(other)
   }
 }
 
-function reasonOf({ compactRevision, cancelReason }: EtcdWatchResponse): Refusal {
-  if (compactRevision > 0) return refuse('compacted', `revisions before ${compactRevision} are gone`)
-  return refusalOf({ code: 'CANCELLED', detail: cancelReason || 'etcd canceled the watch', definite: false })
+function cancelRejectionOf({ compactRevision, cancelReason }: EtcdWatchResponse): Rejection {
+  if (compactRevision > 0) return reject('compacted', `revisions before ${compactRevision} are gone`)
+  return toStorageRejection({ code: 'CANCELLED', detail: cancelReason || 'etcd canceled the watch', definite: false })
 }

@@ -4,10 +4,10 @@
 import type { GrpcCall } from '../../io/grpc/index.js'
 import { grpcCodes } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import type { StoreAccess, StoreAuthAnswer, StoreAuthChange, StoreAuthQuery, StorePermission } from '../storage/index.js'
-import { faults } from './errors.js'
+import type { StoreAccess, StoreAuthChange, StoreAuthQuery, StoreAuthResponse, StorePermission } from '../storage/index.js'
+import { etcdErrors } from './errors.js'
 import type { Gateway } from './gateway.js'
-import { Fault, faultOf, type Unary } from './method.js'
+import { RpcError, toRpcError, type UnaryHandler } from './method.js'
 
 interface PermissionMessage {
   readonly permType: number
@@ -25,80 +25,84 @@ interface ChangePasswordRequest {
   readonly hashedPassword: string
 }
 
-const accesses: readonly StoreAccess[] = ['read', 'write', 'readwrite'] // The order matches etcd's enum values.
-const unknownAccess = new Fault({ code: grpcCodes.invalidArgument, text: 'a permission is 0 (READ), 1 (WRITE) or 2 (READWRITE)' })
-const foreignHash = new Fault({
+const accessTypes: readonly StoreAccess[] = ['read', 'write', 'readwrite'] // The order matches etcd's enum values.
+const unknownAccess = new RpcError({ code: grpcCodes.invalidArgument, text: 'a permission is 0 (READ), 1 (WRITE) or 2 (READWRITE)' })
+const hashedPasswordUnsupported = new RpcError({
   code: grpcCodes.unimplemented,
   text: 'kabuki hashes passwords itself: send the password, not its bcrypt hash'
 })
 
-export const auth: Readonly<Record<string, Unary>> = {
-  AuthEnable: (gateway, _request: object, call) => change(gateway, call, { type: 'enable' }),
-  AuthDisable: (gateway, _request: object, call) => change(gateway, call, { type: 'disable' }),
+export const authService: Readonly<Record<string, UnaryHandler>> = {
+  AuthEnable: (gateway, _request: object, call) => changeAuth(gateway, call, { type: 'enable' }),
+  AuthDisable: (gateway, _request: object, call) => changeAuth(gateway, call, { type: 'disable' }),
   *AuthStatus(gateway, _request: object, call) {
-    const answer = yield* ask(gateway, call, { type: 'status' })
-    return answer instanceof Fault ? answer : { ...headed(gateway, answer), enabled: answer.isEnabled, authRevision: answer.authRevision }
+    const response = yield* queryAuth(gateway, call, { type: 'status' })
+    return response instanceof RpcError
+      ? response
+      : { ...withHeader(gateway, response), enabled: response.isEnabled, authRevision: response.authRevision }
   },
   *Authenticate(gateway, { name, password }: { name: string; password: string }, call) {
-    const answer = yield* gateway.ask(call, 'write', 'authenticate', { name, password })
-    return answer.ok ? { header: gateway.header(answer.value.revision), token: answer.value.token } : faultOf(answer.error)
+    const response = yield* gateway.ask(call, 'write', 'authenticate', { name, password })
+    return response.ok ? { header: gateway.header(response.value.revision), token: response.value.token } : toRpcError(response.error)
   },
   UserAdd: (gateway, { name, password, options }: UserAddRequest, call) =>
-    change(gateway, call, { type: 'addUser', name, ...(options?.noPassword === true ? { noPassword: true } : { password }) }),
+    changeAuth(gateway, call, { type: 'addUser', name, ...(options?.noPassword === true ? { noPassword: true } : { password }) }),
   *UserGet(gateway, { name }: { name: string }, call) {
-    const answer = yield* ask(gateway, call, { type: 'user', name })
-    return answer instanceof Fault ? answer : { ...headed(gateway, answer), roles: answer.roles }
+    const response = yield* queryAuth(gateway, call, { type: 'user', name })
+    return response instanceof RpcError ? response : { ...withHeader(gateway, response), roles: response.roles }
   },
   *UserList(gateway, _request: object, call) {
-    const answer = yield* ask(gateway, call, { type: 'users' })
-    return answer instanceof Fault ? answer : { ...headed(gateway, answer), users: answer.users }
+    const response = yield* queryAuth(gateway, call, { type: 'users' })
+    return response instanceof RpcError ? response : { ...withHeader(gateway, response), users: response.users }
   },
-  UserDelete: (gateway, { name }: { name: string }, call) => change(gateway, call, { type: 'deleteUser', name }),
+  UserDelete: (gateway, { name }: { name: string }, call) => changeAuth(gateway, call, { type: 'deleteUser', name }),
   *UserChangePassword(gateway, { name, password, hashedPassword }: ChangePasswordRequest, call) {
-    if (password === '' && hashedPassword !== '') return foreignHash
-    return yield* change(gateway, call, { type: 'changePassword', name, password })
+    if (password === '' && hashedPassword !== '') return hashedPasswordUnsupported
+    return yield* changeAuth(gateway, call, { type: 'changePassword', name, password })
   },
   UserGrantRole: (gateway, { user, role }: { user: string; role: string }, call) =>
-    change(gateway, call, { type: 'grantRole', user, role }),
+    changeAuth(gateway, call, { type: 'grantRole', user, role }),
   UserRevokeRole: (gateway, { name: user, role }: { name: string; role: string }, call) =>
-    change(gateway, call, { type: 'revokeRole', user, role }),
-  RoleAdd: (gateway, { name }: { name: string }, call) => change(gateway, call, { type: 'addRole', name }),
+    changeAuth(gateway, call, { type: 'revokeRole', user, role }),
+  RoleAdd: (gateway, { name }: { name: string }, call) => changeAuth(gateway, call, { type: 'addRole', name }),
   *RoleGet(gateway, { role }: { role: string }, call) {
-    const answer = yield* ask(gateway, call, { type: 'role', name: role })
-    return answer instanceof Fault ? answer : { ...headed(gateway, answer), perm: answer.permissions?.map(messageOf) }
+    const response = yield* queryAuth(gateway, call, { type: 'role', name: role })
+    return response instanceof RpcError
+      ? response
+      : { ...withHeader(gateway, response), perm: response.permissions?.map(toPermissionMessage) }
   },
   *RoleList(gateway, _request: object, call) {
-    const answer = yield* ask(gateway, call, { type: 'roles' })
-    return answer instanceof Fault ? answer : { ...headed(gateway, answer), roles: answer.roles }
+    const response = yield* queryAuth(gateway, call, { type: 'roles' })
+    return response instanceof RpcError ? response : { ...withHeader(gateway, response), roles: response.roles }
   },
-  RoleDelete: (gateway, { role: name }: { role: string }, call) => change(gateway, call, { type: 'deleteRole', name }),
+  RoleDelete: (gateway, { role: name }: { role: string }, call) => changeAuth(gateway, call, { type: 'deleteRole', name }),
   *RoleGrantPermission(gateway, { name: role, perm }: { name: string; perm?: PermissionMessage }, call) {
-    if (perm === undefined) return new Fault(faults.permissionNotGiven)
-    const access = accesses[perm.permType]
+    if (perm === undefined) return new RpcError(etcdErrors.permissionNotGiven)
+    const access = accessTypes[perm.permType]
     if (access === undefined) return unknownAccess
-    return yield* change(gateway, call, { type: 'grantPermission', role, permission: { access, ...keysOf(perm) } })
+    return yield* changeAuth(gateway, call, { type: 'grantPermission', role, permission: { access, ...keyRangeOf(perm) } })
   },
   RoleRevokePermission: (gateway, request: { role: string; key: string; rangeEnd: string }, call) =>
-    change(gateway, call, { type: 'revokePermission', role: request.role, ...keysOf(request) })
+    changeAuth(gateway, call, { type: 'revokePermission', role: request.role, ...keyRangeOf(request) })
 }
 
-function* ask(gateway: Gateway, call: GrpcCall, query: StoreAuthQuery): Flow<StoreAuthAnswer | Fault> {
-  const answer = yield* gateway.ask(call, 'read', 'auth', query)
-  return answer.ok ? answer.value : faultOf(answer.error)
+function* queryAuth(gateway: Gateway, call: GrpcCall, query: StoreAuthQuery): Flow<StoreAuthResponse | RpcError> {
+  const response = yield* gateway.ask(call, 'read', 'auth', query)
+  return response.ok ? response.value : toRpcError(response.error)
 }
 
-function* change(gateway: Gateway, call: GrpcCall, request: StoreAuthChange): Flow<object | Fault> {
-  const answer = yield* gateway.ask(call, 'write', 'auth', request)
-  return answer.ok ? headed(gateway, answer.value) : faultOf(answer.error)
+function* changeAuth(gateway: Gateway, call: GrpcCall, request: StoreAuthChange): Flow<object | RpcError> {
+  const response = yield* gateway.ask(call, 'write', 'auth', request)
+  return response.ok ? withHeader(gateway, response.value) : toRpcError(response.error)
 }
 
-const headed = (gateway: Gateway, { revision }: StoreAuthAnswer) => ({ header: gateway.header(revision) })
+const withHeader = (gateway: Gateway, { revision }: StoreAuthResponse) => ({ header: gateway.header(revision) })
 
-const keysOf = ({ key, rangeEnd }: { readonly key: string; readonly rangeEnd: string }) =>
+const keyRangeOf = ({ key, rangeEnd }: { readonly key: string; readonly rangeEnd: string }) =>
   rangeEnd === '' ? { key } : { key, end: rangeEnd }
 
-const messageOf = ({ access, key, end = '' }: StorePermission): PermissionMessage => ({
-  permType: accesses.indexOf(access),
+const toPermissionMessage = ({ access, key, end = '' }: StorePermission): PermissionMessage => ({
+  permType: accessTypes.indexOf(access),
   key,
   rangeEnd: end
 })

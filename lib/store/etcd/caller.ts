@@ -6,10 +6,10 @@
 import type { GrpcCall } from '../../io/grpc/index.js'
 import type { StoreCaller } from '../storage/index.js'
 
-const nobody: StoreCaller = {}
+const anonymousCaller: StoreCaller = {}
 
 export function callerOf({ metadata, client }: GrpcCall): StoreCaller {
   const token = metadata.token ?? metadata.authorization
   if (token !== undefined) return { token }
-  return client === null || metadata['grpcgateway-accept'] !== undefined ? nobody : { commonName: client }
+  return client === null || metadata['grpcgateway-accept'] !== undefined ? anonymousCaller : { commonName: client }
 }

@@ -16,28 +16,28 @@ import {
   writeFrameHeader
 } from '../../io/grpc/index.js'
 import {
-  type Answer,
   type AskName,
   ask,
-  type Body,
   type Context,
   type Flow,
+  type MessageBody,
   type Outcome,
   open,
   type Ref,
+  type Reply,
   type Source,
   sleep
 } from '../../runtime/actor/index.js'
-import { Codec, type Descriptor, type MethodDescriptor, WireFault } from '../../runtime/protobuf/index.js'
+import { type MethodDescriptor, ProtobufCodec, type ProtobufDescriptor, WireFormatError } from '../../runtime/protobuf/index.js'
 import type { StoreMemberProtocol, StoreStatus } from '../member/index.js'
 import type { StoreWatch, StoreWatchBatch } from '../storage/index.js'
 import { callerOf } from './caller.js'
-import { faults, isPassing, isPassingForReads } from './errors.js'
+import { etcdErrors, isRetryable, isRetryableRead } from './errors.js'
 import { clusterIdOf, memberIdOf } from './identity.js'
-import type { Header } from './messages.js'
-import { Fault, type OpenStream, type Streaming, type Unary } from './method.js'
-import { bytesOf, deliveryMs, isWide, Outgoing, smallBytesMax } from './outgoing.js'
-import { services, streams } from './services.js'
+import type { ResponseHeader } from './messages.js'
+import { type OpenStream, RpcError, type StreamHandler, type UnaryHandler } from './method.js'
+import { deliveryTimeoutMs, estimateResponseBytes, isLargeRead, ResponseLimiter, smallResponseBytesMax } from './outgoing.js'
+import { streamHandlers, unaryHandlers } from './services.js'
 import { WatchGroups } from './watch.js'
 
 export type EtcdProtocol = GrpcOwner
@@ -48,7 +48,7 @@ export type EtcdContext = Context<EtcdProtocol, EtcdTimer>
 export interface GatewayOptions {
   readonly store: MemberRef
   readonly cluster: string
-  readonly descriptor: Descriptor
+  readonly descriptor: ProtobufDescriptor
   /** Returns the client URLs of a member's gateway, or an empty array if it has none. */
   readonly clientUrlsOf: (address: string) => readonly string[]
 }
@@ -62,33 +62,33 @@ const retryMs = 20
 const deliverySlackMs = 10_000 // Extra time that lets the port's own delivery timeout expire first.
 const streamWindow = 16 // The number of batches that the store may send ahead of a slow client.
 /** After this long without a leader, streams that require one are closed. etcd waits for three election timeouts. */
-export const leaderlessMs = 3_000
-const writes = new Set(['Put', 'DeleteRange', 'Txn', 'LeaseGrant'])
+export const leaderlessTimeoutMs = 3_000
+const writeMethods = new Set(['Put', 'DeleteRange', 'Txn', 'LeaseGrant'])
 
 /**
  * As in etcd, a range end that is present but empty means no upper bound. Watches and requests that go through the Raft
  * log treat it as absent.
  */
 const emptyKey = (message: string, field: string): string => (message === 'etcdserverpb.RangeRequest' && field === 'rangeEnd' ? '\0' : '')
-const isKey = (field: string): boolean => field === 'key' || field === 'rangeEnd' || field === 'keys'
+const isKeyField = (field: string): boolean => field === 'key' || field === 'rangeEnd' || field === 'keys'
 
 interface Method {
   readonly name: string
   readonly descriptor: MethodDescriptor
-  readonly unary: Unary | undefined
-  readonly streaming: Streaming | undefined
+  readonly unary: UnaryHandler | undefined
+  readonly streaming: StreamHandler | undefined
   readonly bytesMax: number
 }
 
 export class Gateway {
   readonly ctx: EtcdContext
   readonly options: GatewayOptions
-  readonly codec: Codec
+  readonly codec: ProtobufCodec
   readonly clusterId: bigint
   readonly memberId: bigint
   readonly port: Ref<GrpcProtocol>
   readonly groups: WatchGroups
-  readonly outgoing: Outgoing
+  readonly responseLimiter: ResponseLimiter
   term = 0
   leader: string | null = null
   isLearner = false
@@ -96,7 +96,7 @@ export class Gateway {
    * Whether the member is stopped or recovering. This is distinct from running without a leader, which makes clients
    * that require one give up.
    */
-  isAway = true
+  isMemberDown = true
   readonly #methods = new Map<string, Method>()
   readonly #streams = new Map<number, { readonly stream: OpenStream; readonly method: Method; readonly needsLeader: boolean }>()
   #revision = 0
@@ -105,16 +105,16 @@ export class Gateway {
     const { store, cluster, descriptor } = options
     this.ctx = ctx
     this.options = options
-    this.codec = new Codec(descriptor, { isKey, emptyKey })
+    this.codec = new ProtobufCodec(descriptor, { isKey: isKeyField, emptyKey })
     this.clusterId = clusterIdOf(cluster)
     this.memberId = memberIdOf(cluster, store)
     this.port = ctx.port(grpcPort)
     this.groups = new WatchGroups(this)
-    this.outgoing = new Outgoing((id, frame) => ctx.run(this.#deliver(id, frame)))
+    this.responseLimiter = new ResponseLimiter((id, frame) => ctx.run(this.#deliver(id, frame)))
     for (const [path, method] of Object.entries(descriptor.methods)) {
       const name = path.slice(path.lastIndexOf('/') + 1)
-      const bytesMax = writes.has(name) ? requestBytesMax : requestBytesMax + requestOverheadBytes
-      this.#methods.set(path, { name, descriptor: method, unary: services[path], streaming: streams[path], bytesMax })
+      const bytesMax = writeMethods.has(name) ? requestBytesMax : requestBytesMax + requestOverheadBytes
+      this.#methods.set(path, { name, descriptor: method, unary: unaryHandlers[path], streaming: streamHandlers[path], bytesMax })
     }
   }
 
@@ -122,13 +122,13 @@ export class Gateway {
     return this.options.store
   }
 
-  header(revision: number): Header {
+  header(revision: number): ResponseHeader {
     if (revision > this.#revision) this.#revision = revision
     return { clusterId: this.clusterId, memberId: this.memberId, revision, raftTerm: this.term }
   }
 
   /** The newest revision known here, for responses that have none of their own. */
-  get revisionKnown(): number {
+  get lastKnownRevision(): number {
     return this.#revision
   }
 
@@ -137,25 +137,25 @@ export class Gateway {
   }
 
   // Handlers for the events of the gRPC port.
-  called(call: GrpcCall): void {
+  handleCall(call: GrpcCall): void {
     const method = this.#methods.get(call.method)
     if (method === undefined || (method.unary === undefined && method.streaming === undefined))
       return this.finish(call.id, { code: grpcCodes.unimplemented, text: `${call.method.slice(1)} is not part of kabuki's etcd API` })
     const needsLeader = call.metadata.hasleader === 'true'
-    if (needsLeader && this.leader === null && !this.isAway) return this.finish(call.id, faults.noLeader)
+    if (needsLeader && this.leader === null && !this.isMemberDown) return this.finish(call.id, etcdErrors.noLeader)
     const request = call.message === null ? undefined : this.#decode(call.id, method, call.message)
     if (request === null) return
-    if (this.isLearner && !isForLearners(method.name, request)) return this.finish(call.id, faults.learner)
+    if (this.isLearner && !isAllowedOnLearner(method.name, request)) return this.finish(call.id, etcdErrors.learner)
     if (method.streaming !== undefined)
       this.#streams.set(call.id, { stream: method.streaming(this, call, request as never), method, needsLeader })
     else if (method.unary !== undefined) {
-      const flow = this.#answer(call, method, method.unary(this, request as never, call))
-      if (isWide(method.name, request as object)) this.outgoing.admit(call.id, () => this.ctx.run(flow))
+      const flow = this.#respond(call, method, method.unary(this, request as never, call))
+      if (isLargeRead(method.name, request as object)) this.responseLimiter.admit(call.id, () => this.ctx.run(flow))
       else this.ctx.run(flow)
     }
   }
 
-  message(id: number, message: Uint8Array): void {
+  handleMessage(id: number, message: Uint8Array): void {
     const open = this.#streams.get(id)
     if (open === undefined) return
     const request = this.#decode(id, open.method, message)
@@ -169,7 +169,7 @@ export class Gateway {
   closed(id: number): void {
     const open = this.#streams.get(id)
     this.#streams.delete(id)
-    if (open === undefined) this.outgoing.gone(id)
+    if (open === undefined) this.responseLimiter.cancel(id)
     else open.stream.closed()
   }
 
@@ -185,10 +185,10 @@ export class Gateway {
    * Closes the streams that require a leader, after there has been none for too long. If the member is down, the error
    * makes clients reconnect, to another member if possible.
    */
-  leaderLost(): void {
+  handleLeaderLost(): void {
     for (const [id, { stream, needsLeader }] of [...this.#streams]) {
       if (!needsLeader) continue
-      this.finish(id, this.isAway ? faults.stopped : faults.noLeader)
+      this.finish(id, this.isMemberDown ? etcdErrors.stopped : etcdErrors.noLeader)
       stream.closed()
     }
   }
@@ -199,15 +199,15 @@ export class Gateway {
     call: GrpcCall,
     kind: 'read' | 'write',
     type: K,
-    ...body: Body<StoreMemberProtocol, K>
-  ): Flow<Outcome<Answer<StoreMemberProtocol, K>>> {
-    const untilMs = this.ctx.nowMs + Math.min(requestTimeoutMs, call.timeoutMs)
-    const passing = kind === 'read' ? isPassingForReads : isPassing
-    const asked = [{ ...(body[0] as object | undefined), caller: callerOf(call) }] as unknown as Body<StoreMemberProtocol, K>
+    ...body: MessageBody<StoreMemberProtocol, K>
+  ): Flow<Outcome<Reply<StoreMemberProtocol, K>>> {
+    const deadlineMs = this.ctx.nowMs + Math.min(requestTimeoutMs, call.timeoutMs)
+    const canRetry = kind === 'read' ? isRetryableRead : isRetryable
+    const request = [{ ...(body[0] as object | undefined), caller: callerOf(call) }] as unknown as MessageBody<StoreMemberProtocol, K>
     for (;;) {
-      const leftMs = untilMs - this.ctx.nowMs
-      const outcome = yield* ask(this.store, Math.max(1, leftMs), type, ...asked)
-      if (outcome.ok || !passing(outcome.error) || leftMs <= retryMs) return outcome
+      const remainingMs = deadlineMs - this.ctx.nowMs
+      const outcome = yield* ask(this.store, Math.max(1, remainingMs), type, ...request)
+      if (outcome.ok || !canRetry(outcome.error) || remainingMs <= retryMs) return outcome
       yield* sleep('real', retryMs)
     }
   }
@@ -236,34 +236,35 @@ export class Gateway {
     this.ctx.tell(this.port, 'finish', { id, code, text })
   }
 
-  *#answer(call: GrpcCall, method: Method, flow: Flow<object | Fault>): Flow<void> {
-    let answer: object | Fault
+  *#respond(call: GrpcCall, method: Method, flow: Flow<object | RpcError>): Flow<void> {
+    let response: object | RpcError
     try {
-      answer = yield* flow
+      response = yield* flow
     } catch (error) {
       // Always send a status, or the client might wait forever.
       this.ctx.log('call failed', { method: call.method, detail: String(error) })
-      answer = new Fault({ code: grpcCodes.internal, text: 'etcdserver: internal error' })
+      response = new RpcError({ code: grpcCodes.internal, text: 'etcdserver: internal error' })
     }
-    const make = (): Uint8Array => this.frame(method.descriptor.response, answer)
-    if (!(answer instanceof Fault) && bytesOf(answer) > smallBytesMax) return this.outgoing.answer(call.id, make)
-    if (answer instanceof Fault) this.ctx.tell(this.port, 'finish', { id: call.id, ...answer.status })
-    else this.ctx.tell(this.port, 'respond', { id: call.id, frame: make() })
-    this.outgoing.ended(call.id)
+    const encode = (): Uint8Array => this.frame(method.descriptor.response, response)
+    if (!(response instanceof RpcError) && estimateResponseBytes(response) > smallResponseBytesMax)
+      return this.responseLimiter.respond(call.id, encode)
+    if (response instanceof RpcError) this.ctx.tell(this.port, 'finish', { id: call.id, ...response.status })
+    else this.ctx.tell(this.port, 'respond', { id: call.id, frame: encode() })
+    this.responseLimiter.release(call.id)
   }
 
   *#deliver(id: number, frame: Uint8Array): Flow<void> {
-    const withinMs = deliveryMs(frame.length)
+    const withinMs = deliveryTimeoutMs(frame.length)
     yield* ask(this.port, withinMs + deliverySlackMs, 'deliver', { id, frame, withinMs })
-    this.outgoing.delivered(id)
+    this.responseLimiter.delivered(id)
   }
 
   #decode(id: number, method: Method, message: Uint8Array): object | null {
     try {
       if (message.length <= method.bytesMax) return this.codec.decode<object>(method.descriptor.request, message)
-      this.finish(id, faults.tooLarge)
+      this.finish(id, etcdErrors.tooLarge)
     } catch (error) {
-      if (!(error instanceof WireFault)) throw error
+      if (!(error instanceof WireFormatError)) throw error
       this.closed(id)
       // The message matches grpc-go's.
       this.finish(id, { code: grpcCodes.internal, text: `grpc: error unmarshalling request: ${error.message}` })
@@ -273,7 +274,7 @@ export class Gateway {
 }
 
 /** As in etcd, a learner serves only these requests, because it may be far behind. */
-const isForLearners = (method: string, request: object | undefined): boolean =>
+const isAllowedOnLearner = (method: string, request: object | undefined): boolean =>
   method === 'Status' ||
   method === 'Snapshot' ||
   (method === 'Range' && request !== undefined && 'serializable' in request && request.serializable === true)

@@ -2,60 +2,60 @@
 
 import type { GrpcCall } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import type { StoreCompare, StoreOp, StoreOpResult, StorePut, StoreRange, StoreTxn, StoreTxnAnswer } from '../storage/index.js'
-import { faults } from './errors.js'
+import type { StoreCompare, StoreOp, StoreOpResult, StorePut, StoreRange, StoreTxn, StoreTxnResponse } from '../storage/index.js'
+import { etcdErrors } from './errors.js'
 import type { Gateway } from './gateway.js'
 import type { CompareMessage, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from './messages.js'
-import { Fault, faultOf, type Unary } from './method.js'
+import { RpcError, toRpcError, type UnaryHandler } from './method.js'
 
 const opsMax = 128 // The default of etcd's --max-txn-ops. It applies separately to the compares and to each branch.
 const depthMax = 16 // Nesting limit for transactions. etcd limits only the size of a request.
-const emptyOp = new Fault(faults.keyNotFound) // etcd returns the same error for an operation that contains no request.
+const emptyOpError = new RpcError(etcdErrors.keyNotFound) // etcd returns the same error for an operation that contains no request.
 
-export const kv: Readonly<Record<string, Unary>> = {
+export const kvService: Readonly<Record<string, UnaryHandler>> = {
   *Range(gateway, request: RangeRequest, call) {
-    const query = rangeOf(request)
-    if (query instanceof Fault) return query
-    const answer = yield* gateway.ask(call, 'read', 'range', query)
-    if (!answer.ok) return faultOf(answer.error)
-    const { kvs, more, count, revision } = answer.value
+    const query = toStoreRange(request)
+    if (query instanceof RpcError) return query
+    const response = yield* gateway.ask(call, 'read', 'range', query)
+    if (!response.ok) return toRpcError(response.error)
+    const { kvs, more, count, revision } = response.value
     return { header: gateway.header(revision), kvs, more, count }
   },
   *Put(gateway, request: PutRequest, call) {
-    const op = putOf(request)
-    if (op instanceof Fault) return op
-    const answer = yield* single(gateway, call, op)
-    if (answer instanceof Fault) return answer
-    const [result] = answer.results
-    return { header: gateway.header(answer.revision), prevKv: result?.type === 'put' ? result.prev : undefined }
+    const op = toStorePut(request)
+    if (op instanceof RpcError) return op
+    const response = yield* runSingleOp(gateway, call, op)
+    if (response instanceof RpcError) return response
+    const [result] = response.results
+    return { header: gateway.header(response.revision), prevKv: result?.type === 'put' ? result.prev : undefined }
   },
   *DeleteRange(gateway, request: DeleteRangeRequest, call) {
-    const op = deleteOf(request)
-    if (op instanceof Fault) return op
-    const answer = yield* single(gateway, call, op)
-    if (answer instanceof Fault) return answer
-    const [result] = answer.results
+    const op = toStoreDelete(request)
+    if (op instanceof RpcError) return op
+    const response = yield* runSingleOp(gateway, call, op)
+    if (response instanceof RpcError) return response
+    const [result] = response.results
     const { deleted, prevs } = result?.type === 'delete' ? result : { deleted: 0, prevs: [] }
-    return { header: gateway.header(answer.revision), deleted, prevKvs: prevs }
+    return { header: gateway.header(response.revision), deleted, prevKvs: prevs }
   },
   *Txn(gateway, request: TxnRequest, call) {
-    const txn = txnOf(request, 0)
-    if (txn instanceof Fault) return txn
+    const txn = toStoreTxn(request, 0)
+    if (txn instanceof RpcError) return txn
     const kind = isReadOnly(txn) ? 'read' : 'write'
-    const answer = yield* gateway.ask(call, kind, 'txn', txn)
-    if (!answer.ok) return faultOf(answer.error)
-    const { succeeded, revision, results } = answer.value
+    const response = yield* gateway.ask(call, kind, 'txn', txn)
+    if (!response.ok) return toRpcError(response.error)
+    const { succeeded, revision, results } = response.value
     return { header: gateway.header(revision), succeeded, responses: results.map(result => responseOf(result, revision)) }
   },
   *Compact(gateway, { revision }: { revision: number }, call) {
-    const answer = yield* gateway.ask(call, 'write', 'compact', { revision })
-    return answer.ok ? { header: gateway.header(answer.value.revision) } : faultOf(answer.error)
+    const response = yield* gateway.ask(call, 'write', 'compact', { revision })
+    return response.ok ? { header: gateway.header(response.value.revision) } : toRpcError(response.error)
   }
 }
 
-function* single(gateway: Gateway, call: GrpcCall, op: StoreOp): Flow<StoreTxnAnswer | Fault> {
-  const answer = yield* gateway.ask(call, 'write', 'txn', { compares: [], success: [op], failure: [] })
-  return answer.ok ? answer.value : faultOf(answer.error)
+function* runSingleOp(gateway: Gateway, call: GrpcCall, op: StoreOp): Flow<StoreTxnResponse | RpcError> {
+  const response = yield* gateway.ask(call, 'write', 'txn', { compares: [], success: [op], failure: [] })
+  return response.ok ? response.value : toRpcError(response.error)
 }
 
 const orders = ['none', 'ascend', 'descend'] as const
@@ -64,9 +64,9 @@ const targets = ['key', 'version', 'create', 'mod', 'value'] as const
 /** An empty range end means a single key. A NUL means no upper bound, both in etcd and in the store. */
 const endOf = (rangeEnd: string): string | undefined => (rangeEnd === '' ? undefined : rangeEnd)
 
-export function rangeOf(request: RangeRequest): StoreRange | Fault {
+export function toStoreRange(request: RangeRequest): StoreRange | RpcError {
   const { key, rangeEnd, limit, revision, serializable, keysOnly, countOnly } = request
-  if (key === '') return new Fault(faults.emptyKey)
+  if (key === '') return new RpcError(etcdErrors.emptyKey)
   const { sortOrder, sortTarget, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request
   // Most requests specify only a key, so default values are omitted to keep the message small.
   const query = {
@@ -82,7 +82,7 @@ export function rangeOf(request: RangeRequest): StoreRange | Fault {
     return query
   const target = targets[sortTarget]
   const order = orders[sortOrder]
-  if (target === undefined || order === undefined) return new Fault(faults.invalidSort)
+  if (target === undefined || order === undefined) return new RpcError(etcdErrors.invalidSort)
   return {
     ...query,
     // As in etcd, the order defaults to ascending if the sort target is not the key.
@@ -96,11 +96,11 @@ export function rangeOf(request: RangeRequest): StoreRange | Fault {
   }
 }
 
-function putOf({ key, value, lease, prevKv, ignoreValue, ignoreLease }: PutRequest): StorePut | Fault {
-  if (key === '') return new Fault(faults.emptyKey)
-  if (ignoreValue && value.length > 0) return new Fault(faults.valueProvided)
-  if (ignoreLease && lease !== 0) return new Fault(faults.leaseProvided)
-  if (lease !== 0 && !(lease > 0 && Number.isSafeInteger(lease))) return new Fault(faults.leaseNotFound)
+function toStorePut({ key, value, lease, prevKv, ignoreValue, ignoreLease }: PutRequest): StorePut | RpcError {
+  if (key === '') return new RpcError(etcdErrors.emptyKey)
+  if (ignoreValue && value.length > 0) return new RpcError(etcdErrors.valueProvided)
+  if (ignoreLease && lease !== 0) return new RpcError(etcdErrors.leaseProvided)
+  if (lease !== 0 && !(lease > 0 && Number.isSafeInteger(lease))) return new RpcError(etcdErrors.leaseNotFound)
   return {
     type: 'put',
     key,
@@ -112,49 +112,52 @@ function putOf({ key, value, lease, prevKv, ignoreValue, ignoreLease }: PutReque
   }
 }
 
-function deleteOf({ key, rangeEnd, prevKv }: DeleteRangeRequest): StoreOp | Fault {
-  return key === '' ? new Fault(faults.emptyKey) : { type: 'delete', key, end: endOf(rangeEnd), prevKv }
+function toStoreDelete({ key, rangeEnd, prevKv }: DeleteRangeRequest): StoreOp | RpcError {
+  return key === '' ? new RpcError(etcdErrors.emptyKey) : { type: 'delete', key, end: endOf(rangeEnd), prevKv }
 }
 
-export function txnOf({ compare, success, failure }: TxnRequest, depth: number): StoreTxn | Fault {
-  if (compare.length > opsMax || success.length > opsMax || failure.length > opsMax || depth > depthMax) return new Fault(faults.tooManyOps)
-  if (compare.some(one => one.key === '')) return new Fault(faults.emptyKey)
-  const whenTrue = opsOf(success, depth)
-  if (whenTrue instanceof Fault) return whenTrue
-  const whenFalse = opsOf(failure, depth)
-  if (whenFalse instanceof Fault) return whenFalse
-  const compares = compare.map(compareOf)
-  return compares.includes(undefined) ? emptyOp : { compares: compares as readonly StoreCompare[], success: whenTrue, failure: whenFalse }
+export function toStoreTxn({ compare, success, failure }: TxnRequest, depth: number): StoreTxn | RpcError {
+  if (compare.length > opsMax || success.length > opsMax || failure.length > opsMax || depth > depthMax)
+    return new RpcError(etcdErrors.tooManyOps)
+  if (compare.some(comparison => comparison.key === '')) return new RpcError(etcdErrors.emptyKey)
+  const whenTrue = toStoreOps(success, depth)
+  if (whenTrue instanceof RpcError) return whenTrue
+  const whenFalse = toStoreOps(failure, depth)
+  if (whenFalse instanceof RpcError) return whenFalse
+  const compares = compare.map(toStoreCompare)
+  return compares.includes(undefined)
+    ? emptyOpError
+    : { compares: compares as readonly StoreCompare[], success: whenTrue, failure: whenFalse }
 }
 
-function opsOf(requests: readonly RequestOp[], depth: number): readonly StoreOp[] | Fault {
+function toStoreOps(requests: readonly RequestOp[], depth: number): readonly StoreOp[] | RpcError {
   const ops: StoreOp[] = []
   for (const request of requests) {
-    const op = opOf(request, depth)
-    if (op instanceof Fault) return op
+    const op = toStoreOp(request, depth)
+    if (op instanceof RpcError) return op
     ops.push(op)
   }
   return ops
 }
 
-function opOf({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp, depth: number): StoreOp | Fault {
-  if (requestPut !== undefined) return putOf(requestPut)
-  if (requestDeleteRange !== undefined) return deleteOf(requestDeleteRange)
+function toStoreOp({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp, depth: number): StoreOp | RpcError {
+  if (requestPut !== undefined) return toStorePut(requestPut)
+  if (requestDeleteRange !== undefined) return toStoreDelete(requestDeleteRange)
   if (requestRange !== undefined) {
-    const range = rangeOf(requestRange)
-    if (range instanceof Fault) return range
+    const range = toStoreRange(requestRange)
+    if (range instanceof RpcError) return range
     // `serializable` does not apply, because the read happens at the transaction's revision.
     const { serializable: _, ...query } = range
     return { type: 'range', ...query }
   }
-  if (requestTxn === undefined) return emptyOp
-  const txn = txnOf(requestTxn, depth + 1)
-  return txn instanceof Fault ? txn : { type: 'txn', ...txn }
+  if (requestTxn === undefined) return emptyOpError
+  const txn = toStoreTxn(requestTxn, depth + 1)
+  return txn instanceof RpcError ? txn : { type: 'txn', ...txn }
 }
 
 const compareResults = ['equal', 'greater', 'less', 'notEqual'] as const
 
-function compareOf(message: CompareMessage): StoreCompare | undefined {
+function toStoreCompare(message: CompareMessage): StoreCompare | undefined {
   const { key, rangeEnd } = message
   const result = compareResults[message.result]
   if (result === undefined) return undefined

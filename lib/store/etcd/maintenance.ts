@@ -1,21 +1,21 @@
 // Implements etcd's Maintenance service: Status, Hash, HashKV, Alarm, MoveLeader and Defragment.
 
 import { alarmNames, type StoreAlarm, type StoreAlarmType } from '../storage/index.js'
-import { addressOf } from './cluster.js'
-import { faults } from './errors.js'
+import { findMemberAddress } from './cluster.js'
+import { etcdErrors } from './errors.js'
 import type { Gateway } from './gateway.js'
-import { Fault, faultOf, type Unary } from './method.js'
+import { RpcError, toRpcError, type UnaryHandler } from './method.js'
 
 /** The etcd API version that is implemented. The suffix shows that this is not etcd. */
 const version = '3.5.0+kabuki'
 const alarmTypes = [undefined, 'noSpace', 'corrupt'] as const
 const actions = ['get', 'activate', 'deactivate'] as const
 
-export const maintenance: Readonly<Record<string, Unary>> = {
+export const maintenanceService: Readonly<Record<string, UnaryHandler>> = {
   *Status(gateway, _request: object, call) {
-    const answer = yield* gateway.ask(call, 'read', 'status')
-    if (!answer.ok) return faultOf(answer.error)
-    const { leader, term, raftIndex, appliedIndex, revision, dbBytes, dbBytesInUse, isLearner, alarms, errors } = answer.value
+    const response = yield* gateway.ask(call, 'read', 'status')
+    if (!response.ok) return toRpcError(response.error)
+    const { leader, term, raftIndex, appliedIndex, revision, dbBytes, dbBytesInUse, isLearner, alarms, errors } = response.value
     return {
       header: { ...gateway.header(revision), raftTerm: term },
       version,
@@ -24,55 +24,58 @@ export const maintenance: Readonly<Record<string, Unary>> = {
       raftIndex,
       raftTerm: term,
       raftAppliedIndex: appliedIndex,
-      errors: [...errors, ...alarms.map(alarm => alarmText(gateway, alarm))],
+      errors: [...errors, ...alarms.map(alarm => formatAlarm(gateway, alarm))],
       dbSizeInUse: dbBytesInUse,
       isLearner
     }
   },
   *Hash(gateway, _request: object, call) {
-    const answer = yield* gateway.ask(call, 'read', 'hash', { revision: 0 })
-    return answer.ok ? { header: gateway.header(answer.value.revision), hash: answer.value.hash } : faultOf(answer.error)
+    const response = yield* gateway.ask(call, 'read', 'hash', { revision: 0 })
+    return response.ok ? { header: gateway.header(response.value.revision), hash: response.value.hash } : toRpcError(response.error)
   },
   *HashKV(gateway, { revision }: { revision: number }, call) {
-    const answer = yield* gateway.ask(call, 'read', 'hash', { revision: Math.max(0, revision) })
-    if (!answer.ok) return faultOf(answer.error)
-    const { hash, revision: at, compactRevision } = answer.value
-    return { header: gateway.header(at), hash, compactRevision }
+    const response = yield* gateway.ask(call, 'read', 'hash', { revision: Math.max(0, revision) })
+    if (!response.ok) return toRpcError(response.error)
+    const { hash, revision: currentRevision, compactRevision } = response.value
+    return { header: gateway.header(currentRevision), hash, compactRevision }
   },
   *Alarm(gateway, { action, memberID, alarm }: { action: number; memberID: bigint; alarm: number }, call) {
-    const what = actions[action] ?? 'get'
+    const actionName = actions[action] ?? 'get'
     const type: StoreAlarmType | undefined = alarmTypes[alarm]
     let member: string | undefined
     if (memberID !== 0n) {
       const members = yield* gateway.ask(call, 'read', 'members')
-      if (!members.ok) return faultOf(members.error)
-      member = addressOf(gateway, members.value, memberID)
-      if (member === undefined) return new Fault(faults.memberNotFound)
+      if (!members.ok) return toRpcError(members.error)
+      member = findMemberAddress(gateway, members.value, memberID)
+      if (member === undefined) return new RpcError(etcdErrors.memberNotFound)
     }
-    const request = { action: what, ...(member === undefined ? {} : { member }), ...(type === undefined ? {} : { alarm: type }) }
-    const answer = yield* gateway.ask(call, what === 'get' ? 'read' : 'write', 'alarms', request)
-    if (!answer.ok) return faultOf(answer.error)
-    const alarms = answer.value.alarms.map(one => ({ memberID: gateway.idOf(one.member), alarm: one.alarm === 'noSpace' ? 1 : 2 }))
-    return { header: gateway.header(answer.value.revision), alarms }
+    const request = { action: actionName, ...(member === undefined ? {} : { member }), ...(type === undefined ? {} : { alarm: type }) }
+    const response = yield* gateway.ask(call, actionName === 'get' ? 'read' : 'write', 'alarms', request)
+    if (!response.ok) return toRpcError(response.error)
+    const alarms = response.value.alarms.map(raised => ({
+      memberID: gateway.idOf(raised.member),
+      alarm: raised.alarm === 'noSpace' ? 1 : 2
+    }))
+    return { header: gateway.header(response.value.revision), alarms }
   },
   *MoveLeader(gateway, { targetID }: { targetID: bigint }, call) {
-    const admitted = yield* gateway.ask(call, 'read', 'admit', { need: 'root' })
-    if (!admitted.ok) return faultOf(admitted.error)
-    if (gateway.leader !== gateway.store) return new Fault(faults.notLeader)
+    const authorized = yield* gateway.ask(call, 'read', 'admit', { need: 'root' })
+    if (!authorized.ok) return toRpcError(authorized.error)
+    if (gateway.leader !== gateway.store) return new RpcError(etcdErrors.notLeader)
     const members = yield* gateway.ask(call, 'read', 'members')
-    if (!members.ok) return faultOf(members.error)
-    const to = addressOf(gateway, members.value, targetID)
-    if (to === undefined) return new Fault(faults.badTransferee)
-    const answer = yield* gateway.ask(call, 'write', 'transferLeadership', { to })
-    return answer.ok ? { header: gateway.header(gateway.revisionKnown) } : faultOf(answer.error)
+    if (!members.ok) return toRpcError(members.error)
+    const to = findMemberAddress(gateway, members.value, targetID)
+    if (to === undefined) return new RpcError(etcdErrors.badTransferee)
+    const response = yield* gateway.ask(call, 'write', 'transferLeadership', { to })
+    return response.ok ? { header: gateway.header(gateway.lastKnownRevision) } : toRpcError(response.error)
   },
   /** This only checks permissions. The state is in memory, so there is no fragmented space to reclaim. */
   *Defragment(gateway, _request: object, call) {
-    const answer = yield* gateway.ask(call, 'read', 'admit', { need: 'root' })
-    return answer.ok ? { header: gateway.header(answer.value.revision) } : faultOf(answer.error)
+    const response = yield* gateway.ask(call, 'read', 'admit', { need: 'root' })
+    return response.ok ? { header: gateway.header(response.value.revision) } : toRpcError(response.error)
   }
 }
 
 /** Formats an alarm as etcd does, in protobuf's compact text format with a trailing space. */
-const alarmText = (gateway: Gateway, { member, alarm }: StoreAlarm): string =>
+const formatAlarm = (gateway: Gateway, { member, alarm }: StoreAlarm): string =>
   `memberID:${gateway.idOf(member)} alarm:${alarmNames[alarm]} `

@@ -3,7 +3,7 @@
 
 import type { StoreKeyValue } from '../storage/index.js'
 
-export interface Header {
+export interface ResponseHeader {
   readonly clusterId: bigint
   readonly memberId: bigint
   readonly revision: number
@@ -84,7 +84,7 @@ export interface WatchRequest {
 }
 
 export interface WatchResponse {
-  readonly header: Header
+  readonly header: ResponseHeader
   readonly watchId: number
   readonly created?: boolean
   readonly canceled?: boolean

@@ -2,11 +2,11 @@
 
 import type { GrpcCall, GrpcStatus } from '../../io/grpc/index.js'
 import type { Failure, Flow } from '../../runtime/actor/index.js'
-import { statusOf } from './errors.js'
+import { grpcStatusOf } from './errors.js'
 import type { Gateway } from './gateway.js'
 
 /** A handler returns this instead of a response to fail the call with a gRPC status. */
-export class Fault {
+export class RpcError {
   readonly status: GrpcStatus
   constructor(status: GrpcStatus) {
     this.status = status
@@ -14,10 +14,10 @@ export class Fault {
 }
 
 /** Converts a failed store request into the error for the gRPC call. */
-export const faultOf = (error: Failure): Fault => new Fault(statusOf(error))
+export const toRpcError = (error: Failure): RpcError => new RpcError(grpcStatusOf(error))
 
 /** Handles a unary call. The result is encoded as the response. */
-export type Unary = (gateway: Gateway, request: never, call: GrpcCall) => Flow<object | Fault>
+export type UnaryHandler = (gateway: Gateway, request: never, call: GrpcCall) => Flow<object | RpcError>
 
 /** Receives the events of an open streaming call. */
 export interface OpenStream {
@@ -31,4 +31,4 @@ export interface OpenStream {
 }
 
 /** Starts a streaming call. `request` is undefined for a client-streaming method. */
-export type Streaming = (gateway: Gateway, call: GrpcCall, request: never) => OpenStream
+export type StreamHandler = (gateway: Gateway, call: GrpcCall, request: never) => OpenStream

@@ -1,41 +1,41 @@
 // A queue that handles the requests of a stream one at a time, each as a flow.
 
-import type { Flow, Running } from '../../runtime/actor/index.js'
+import type { Flow, FlowHandle } from '../../runtime/actor/index.js'
 
 const waitingMax = 10_000
 
 interface Runner {
-  run(flow: Flow<void>): Running
+  run(flow: Flow<void>): FlowHandle
 }
 
-interface Ends {
+interface QueueCallbacks {
   /** Called when the queue overflows. */
-  readonly overflow: () => void
+  readonly onOverflow: () => void
   /** Called after `end`, once all queued requests have been handled. */
-  readonly done: () => void
+  readonly onDone: () => void
 }
 
-export class Serial<T> {
+export class SerialQueue<T> {
   readonly #runner: Runner
   readonly #handle: (item: T) => Flow<void>
-  readonly #ends: Ends
+  readonly #callbacks: QueueCallbacks
   #waiting: T[] = []
-  #running: Running | undefined
+  #running: FlowHandle | undefined
   #isBusy = false
   #isEnded = false
-  #isOver = false
+  #isStopped = false
 
-  constructor(runner: Runner, handle: (item: T) => Flow<void>, ends: Ends) {
+  constructor(runner: Runner, handle: (item: T) => Flow<void>, callbacks: QueueCallbacks) {
     this.#runner = runner
     this.#handle = handle
-    this.#ends = ends
+    this.#callbacks = callbacks
   }
 
   add(item: T): void {
-    if (this.#isOver) return
+    if (this.#isStopped) return
     if (this.#waiting.length >= waitingMax) {
       this.stop()
-      this.#ends.overflow()
+      this.#callbacks.onOverflow()
       return
     }
     this.#waiting.push(item)
@@ -49,7 +49,7 @@ export class Serial<T> {
 
   /** Discards the queued requests and accepts no more. The running handler may call this too. */
   stop(): void {
-    this.#isOver = true
+    this.#isStopped = true
     this.#waiting = []
   }
 
@@ -60,19 +60,19 @@ export class Serial<T> {
   }
 
   #start(): void {
-    if (this.#isBusy || this.#isOver) return
+    if (this.#isBusy || this.#isStopped) return
     this.#isBusy = true
     this.#running = this.#runner.run(this.#drain())
   }
 
   *#drain(): Flow<void> {
     try {
-      for (let item = this.#waiting.shift(); item !== undefined && !this.#isOver; item = this.#waiting.shift()) yield* this.#handle(item)
+      for (let item = this.#waiting.shift(); item !== undefined && !this.#isStopped; item = this.#waiting.shift()) yield* this.#handle(item)
     } finally {
       this.#isBusy = false
     }
-    if (!this.#isEnded || this.#isOver) return
-    this.#isOver = true
-    this.#ends.done()
+    if (!this.#isEnded || this.#isStopped) return
+    this.#isStopped = true
+    this.#callbacks.onDone()
   }
 }

@@ -1,28 +1,28 @@
 // Maps gRPC method paths to their handlers. A call to any other method fails with Unimplemented.
 
-import { auth } from './auth.js'
-import { cluster } from './cluster.js'
-import { kv } from './kv.js'
-import { keepAlive, lease } from './lease.js'
-import { maintenance } from './maintenance.js'
-import type { Streaming, Unary } from './method.js'
-import { snapshot } from './snapshot.js'
-import { watch } from './watch.js'
+import { authService } from './auth.js'
+import { clusterService } from './cluster.js'
+import { kvService } from './kv.js'
+import { leaseService, serveKeepAlive } from './lease.js'
+import { maintenanceService } from './maintenance.js'
+import type { StreamHandler, UnaryHandler } from './method.js'
+import { serveSnapshot } from './snapshot.js'
+import { serveWatch } from './watch.js'
 
-const tables: readonly (readonly [service: string, table: Readonly<Record<string, Unary>>])[] = [
-  ['KV', kv],
-  ['Lease', lease],
-  ['Cluster', cluster],
-  ['Maintenance', maintenance],
-  ['Auth', auth]
+const tables: readonly (readonly [service: string, table: Readonly<Record<string, UnaryHandler>>])[] = [
+  ['KV', kvService],
+  ['Lease', leaseService],
+  ['Cluster', clusterService],
+  ['Maintenance', maintenanceService],
+  ['Auth', authService]
 ]
 
-export const services: Readonly<Record<string, Unary>> = Object.fromEntries(
+export const unaryHandlers: Readonly<Record<string, UnaryHandler>> = Object.fromEntries(
   tables.flatMap(([service, table]) => Object.entries(table).map(([method, unary]) => [`/etcdserverpb.${service}/${method}`, unary]))
 )
 
-export const streams: Readonly<Record<string, Streaming>> = {
-  '/etcdserverpb.Watch/Watch': watch,
-  '/etcdserverpb.Lease/LeaseKeepAlive': keepAlive,
-  '/etcdserverpb.Maintenance/Snapshot': snapshot
+export const streamHandlers: Readonly<Record<string, StreamHandler>> = {
+  '/etcdserverpb.Watch/Watch': serveWatch,
+  '/etcdserverpb.Lease/LeaseKeepAlive': serveKeepAlive,
+  '/etcdserverpb.Maintenance/Snapshot': serveSnapshot
 }

@@ -5,14 +5,14 @@
 import { type GrpcCall, grpcCodes } from '../../io/grpc/index.js'
 import { type Failure, type Flow, sleep } from '../../runtime/actor/index.js'
 import { newSha256 } from '../../runtime/std/index.js'
-import { statusOf } from './errors.js'
+import { grpcStatusOf } from './errors.js'
 import type { Gateway } from './gateway.js'
-import type { OpenStream, Streaming } from './method.js'
+import type { OpenStream, StreamHandler } from './method.js'
 
 const blobBytesMax = 256 << 10 // Far below what clients accept by default (4 MiB).
 const stalledRetryMs = 20
 
-export const snapshot: Streaming = (gateway, call): OpenStream => {
+export const serveSnapshot: StreamHandler = (gateway, call): OpenStream => {
   const reader = { isStalled: false }
   const running = gateway.ctx.run(sendSnapshot(gateway, call, reader))
   return {
@@ -29,23 +29,23 @@ export const snapshot: Streaming = (gateway, call): OpenStream => {
 }
 
 function* sendSnapshot(gateway: Gateway, call: GrpcCall, reader: { readonly isStalled: boolean }): Flow<void> {
-  const failed = (error: Failure): void => gateway.finish(call.id, statusOf(error))
+  const fail = (error: Failure): void => gateway.finish(call.id, grpcStatusOf(error))
   const fresh = yield* gateway.ask(call, 'read', 'freshSnapshot')
-  if (!fresh.ok) return failed(fresh.error)
+  if (!fresh.ok) return fail(fresh.error)
   const hash = newSha256()
   const send = (blob: Uint8Array, remainingBytes: number): void =>
     gateway.send(
       [call.id],
-      gateway.frame('etcdserverpb.SnapshotResponse', { header: gateway.header(gateway.revisionKnown), remainingBytes, blob })
+      gateway.frame('etcdserverpb.SnapshotResponse', { header: gateway.header(gateway.lastKnownRevision), remainingBytes, blob })
     )
   let { index } = fresh.value
   for (let offset = 0, fileBytes = 1; offset < fileBytes; ) {
     while (reader.isStalled) yield* sleep('real', stalledRetryMs)
-    const part = yield* gateway.ask(call, 'read', 'snapshotPart', { index, offset })
-    if (!part.ok) return failed(part.error)
-    const { bytes } = part.value
-    index = part.value.index // At offset 0, the member may return a newer snapshot than the one requested.
-    fileBytes = part.value.fileBytes
+    const chunk = yield* gateway.ask(call, 'read', 'snapshotPart', { index, offset })
+    if (!chunk.ok) return fail(chunk.error)
+    const { bytes } = chunk.value
+    index = chunk.value.index // At offset 0, the member may return a newer snapshot than the one requested.
+    fileBytes = chunk.value.fileBytes
     if (bytes.length === 0) return gateway.finish(call.id, { code: grpcCodes.dataLoss, text: `the snapshot at ${index} ends early` })
     hash.update(bytes)
     for (let at = 0; at < bytes.length; at += blobBytesMax) {

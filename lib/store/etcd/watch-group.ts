@@ -4,27 +4,27 @@
 // Each subscriber receives every event from its start revision on, exactly once and in order. If the store watch
 // breaks, the group resumes where it left off.
 
-import { type Failure, type Flow, type Running, type Source, sleep } from '../../runtime/actor/index.js'
-import { addTo } from '../../runtime/std/index.js'
+import { type Failure, type Flow, type FlowHandle, type Source, sleep } from '../../runtime/actor/index.js'
+import { addToMultimap } from '../../runtime/std/index.js'
 import type { StoreEvent, StoreWatch, StoreWatchBatch } from '../storage/index.js'
-import { statusOf } from './errors.js'
+import { grpcStatusOf } from './errors.js'
 import type { Gateway } from './gateway.js'
 import type { EventMessage, WatchResponse } from './messages.js'
 
-export interface WatchMember {
-  readonly call: number
+export interface WatchSubscriber {
+  readonly callId: number
   readonly watchId: number
   /** The first revision to send to this subscriber. */
-  readonly from: number
+  readonly startRevision: number
   readonly fragment: boolean
   /** Called when the store ends the watch. */
-  ended(end: { readonly compactRevision: number; readonly reason: string }): void
+  onEnd(end: { readonly compactRevision: number; readonly reason: string }): void
   readonly progressNotify: boolean
   /** Called when the store confirms that it has sent all events up to the group's revision. */
   progressed(): void
 }
 
-export type WatchWants = Omit<StoreWatch, 'startRevision'>
+export type WatchSpec = Omit<StoreWatch, 'startRevision'>
 
 const retryMs = 50
 const idleMs = 10_000 // After this long without events, we check that the store still has the stream open.
@@ -36,42 +36,42 @@ const fragmentBytesMax = 1_500_000
 const eventOverheadBytes = 64
 
 export class WatchGroup {
-  readonly members = new Set<WatchMember>()
+  readonly subscribers = new Set<WatchSubscriber>()
   /** All events up to this revision have been sent. */
   revision: number
   readonly #gateway: Gateway
-  readonly #wants: WatchWants
-  readonly #emptied: () => void
-  readonly #running: Running
-  #isOver = false
+  readonly #spec: WatchSpec
+  readonly #onClosed: () => void
+  readonly #running: FlowHandle
+  #isClosed = false
 
-  constructor(gateway: Gateway, wants: WatchWants, revision: number, emptied: () => void) {
+  constructor(gateway: Gateway, spec: WatchSpec, revision: number, onClosed: () => void) {
     this.#gateway = gateway
-    this.#wants = wants
+    this.#spec = spec
     this.revision = revision
-    this.#emptied = emptied
+    this.#onClosed = onClosed
     this.#running = gateway.ctx.run(this.#follow())
   }
 
-  get isOver(): boolean {
-    return this.#isOver
+  get isClosed(): boolean {
+    return this.#isClosed
   }
 
-  leave(member: WatchMember): void {
-    this.members.delete(member)
-    if (this.members.size > 0 || this.#isOver) return
-    this.#isOver = true
-    this.#emptied()
+  leave(subscriber: WatchSubscriber): void {
+    this.subscribers.delete(subscriber)
+    if (this.subscribers.size > 0 || this.#isClosed) return
+    this.#isClosed = true
+    this.#onClosed()
     this.#running.cancel()
   }
 
   *#follow(): Flow<void> {
-    while (!this.#isOver) {
-      const opened = yield* this.#gateway.openWatch({ ...this.#wants, startRevision: this.revision + 1, group: this.#gateway.ctx.self })
+    while (!this.#isClosed) {
+      const opened = yield* this.#gateway.openWatch({ ...this.#spec, startRevision: this.revision + 1, group: this.#gateway.ctx.self })
       const error = opened.ok ? yield* this.#read(opened.value) : opened.error
-      if (this.#isOver) return
-      if (error.code === 'compacted') return yield* this.#compacted()
-      if (!isPassing(error)) return this.#end(0, statusOf(error).text)
+      if (this.#isClosed) return
+      if (error.code === 'compacted') return yield* this.#endAsCompacted()
+      if (!isRetryable(error)) return this.#end(0, grpcStatusOf(error).text)
       yield* sleep('real', retryMs)
     }
   }
@@ -84,56 +84,57 @@ export class WatchGroup {
         if (batch.kind === 'items') for (const item of batch.items) this.#deliver(item)
         else if (batch.kind === 'failed') return batch.error
         else if (batch.kind === 'end') return { code: 'down', definite: false, detail: 'the store ended the watch' }
-        if (this.#isOver) return { code: 'cancelled', definite: true, detail: '' }
+        if (this.#isClosed) return { code: 'cancelled', definite: true, detail: '' }
       }
     } finally {
       source.close()
     }
   }
 
-  *#compacted(): Flow<void> {
+  *#endAsCompacted(): Flow<void> {
     const status = yield* this.#gateway.status()
     this.#end(status.ok ? status.value.compactRevision : this.revision + 1, '')
   }
 
   #end(compactRevision: number, reason: string): void {
-    this.#isOver = true
-    this.#emptied()
-    for (const member of [...this.members]) member.ended({ compactRevision, reason })
+    this.#isClosed = true
+    this.#onClosed()
+    for (const subscriber of [...this.subscribers]) subscriber.onEnd({ compactRevision, reason })
   }
 
   #deliver({ revision, events }: StoreWatchBatch): void {
     const first = events[0]?.kv.modRevision ?? 0
     if (events.length > 0) {
-      const shared = new Map<number, number[]>()
-      for (const member of this.members) {
-        if (member.from > first || member.fragment) this.#sendOne(member, revision, events)
+      const callsByWatchId = new Map<number, number[]>()
+      for (const subscriber of this.subscribers) {
+        if (subscriber.startRevision > first || subscriber.fragment) this.#sendIndividually(subscriber, revision, events)
         else {
-          addTo(shared, member.watchId, member.call)
+          addToMultimap(callsByWatchId, subscriber.watchId, subscriber.callId)
         }
       }
-      const messages = shared.size > 0 ? events.map(messageOf) : []
-      for (const [watchId, calls] of shared) this.#send(calls, revision, { watchId, events: messages })
+      const messages = callsByWatchId.size > 0 ? events.map(toEventMessage) : []
+      for (const [watchId, calls] of callsByWatchId) this.#send(calls, revision, { watchId, events: messages })
     }
     if (revision > this.revision) this.revision = revision
-    if (events.length === 0) this.#progressed()
+    if (events.length === 0) this.#notifyProgress()
   }
 
-  #progressed(): void {
-    for (const member of this.members) {
-      const { call, watchId, from, progressNotify } = member
-      if (progressNotify) this.#send([call], Math.max(this.revision, from - 1), { watchId })
-      member.progressed()
+  #notifyProgress(): void {
+    for (const subscriber of this.subscribers) {
+      const { callId, watchId, startRevision, progressNotify } = subscriber
+      if (progressNotify) this.#send([callId], Math.max(this.revision, startRevision - 1), { watchId })
+      subscriber.progressed()
     }
   }
 
   /** Encodes a batch separately for a subscriber that starts after the batch's first event or that requested fragments. */
-  #sendOne(member: WatchMember, revision: number, events: readonly StoreEvent[]): void {
-    const { call, watchId, from, fragment } = member
-    const wanted = events.filter(event => event.kv.modRevision >= from).map(messageOf)
-    if (wanted.length === 0) return
-    const parts = fragment ? partsOf(wanted) : [wanted]
-    for (const [index, part] of parts.entries()) this.#send([call], revision, { watchId, events: part, fragment: index < parts.length - 1 })
+  #sendIndividually(subscriber: WatchSubscriber, revision: number, events: readonly StoreEvent[]): void {
+    const { callId, watchId, startRevision, fragment } = subscriber
+    const messages = events.filter(event => event.kv.modRevision >= startRevision).map(toEventMessage)
+    if (messages.length === 0) return
+    const fragments = fragment ? splitIntoFragments(messages) : [messages]
+    for (const [index, chunk] of fragments.entries())
+      this.#send([callId], revision, { watchId, events: chunk, fragment: index < fragments.length - 1 })
   }
 
   #send(calls: readonly number[], revision: number, message: Omit<WatchResponse, 'header'>): void {
@@ -142,25 +143,25 @@ export class WatchGroup {
 }
 
 /** Whether the failure is temporary, for example because the member is restarting or has no leader. */
-const isPassing = ({ code }: Failure): boolean =>
+const isRetryable = ({ code }: Failure): boolean =>
   code === 'down' || code === 'unreachable' || code === 'no leader' || code === 'timeout' || code === 'gap' || code === 'overloaded'
 
-const messageOf = ({ type, kv, prev }: StoreEvent): EventMessage => ({ type: type === 'put' ? 0 : 1, kv, prevKv: prev })
+const toEventMessage = ({ type, kv, prev }: StoreEvent): EventMessage => ({ type: type === 'put' ? 0 : 1, kv, prevKv: prev })
 
-function partsOf(events: readonly EventMessage[]): EventMessage[][] {
-  const parts: EventMessage[][] = []
-  let part: EventMessage[] = []
+function splitIntoFragments(events: readonly EventMessage[]): EventMessage[][] {
+  const fragments: EventMessage[][] = []
+  let chunk: EventMessage[] = []
   let bytes = 0
   for (const event of events) {
     const { kv, prevKv } = event
     const size = kv.key.length + kv.value.length + (prevKv === undefined ? 0 : prevKv.key.length + prevKv.value.length) + eventOverheadBytes
-    if (bytes + size > fragmentBytesMax && part.length > 0) {
-      parts.push(part)
-      part = []
+    if (bytes + size > fragmentBytesMax && chunk.length > 0) {
+      fragments.push(chunk)
+      chunk = []
       bytes = 0
     }
-    part.push(event)
+    chunk.push(event)
     bytes += size
   }
-  return [...parts, part]
+  return [...fragments, chunk]
 }

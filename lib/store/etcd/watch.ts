@@ -3,27 +3,27 @@
 
 import type { GrpcCall } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import { faults, statusOf, watchDenialOf } from './errors.js'
+import { etcdErrors, grpcStatusOf, watchDenialOf } from './errors.js'
 import type { Gateway } from './gateway.js'
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from './messages.js'
-import type { OpenStream, Streaming } from './method.js'
-import { Serial } from './serial.js'
-import { WatchGroup, type WatchMember, type WatchWants } from './watch-group.js'
+import type { OpenStream, StreamHandler } from './method.js'
+import { SerialQueue } from './serial.js'
+import { WatchGroup, type WatchSpec, type WatchSubscriber } from './watch-group.js'
 
 const watchesPerStreamMax = 10_000
 const invalidWatchId = -1
 const unbounded = '\0'
 const firstKey = '\0'
 
-interface Watching {
-  readonly wants: WatchWants
-  member: WatchMember
+interface ClientWatch {
+  readonly spec: WatchSpec
+  subscriber: WatchSubscriber
   group: WatchGroup | undefined // This is undefined while the client is not reading.
   /** Whether a progress request is waiting for the store to confirm that this watch is up to date. */
-  isAsked: boolean
+  awaitsProgress: boolean
 }
 
-export const watch: Streaming = (gateway, call) => new WatchStream(gateway, call)
+export const serveWatch: StreamHandler = (gateway, call) => new WatchStream(gateway, call)
 
 /** The groups that new watches can join, indexed by key range and options. */
 export class WatchGroups {
@@ -35,16 +35,16 @@ export class WatchGroups {
   }
 
   /**
-   * Returns a group that sends all events starting at revision `from`. A group is shared only if `current` is true,
+   * Returns a group that sends all events starting at revision `from`. A group is shared only if `isUpToDate` is true,
    * which means that the watch needs no past events.
    */
-  join(wants: WatchWants, from: number, current: boolean): WatchGroup {
-    if (!current) return new WatchGroup(this.#gateway, wants, from - 1, () => undefined)
-    const { key, end = '', prevKv, noPut, noDelete, progressNotify } = wants
+  join(spec: WatchSpec, from: number, isUpToDate: boolean): WatchGroup {
+    if (!isUpToDate) return new WatchGroup(this.#gateway, spec, from - 1, () => undefined)
+    const { key, end = '', prevKv, noPut, noDelete, progressNotify } = spec
     const name = `${prevKv} ${noPut} ${noDelete} ${progressNotify} ${key.length} ${key}${end}`
     const open = this.#open.get(name)
-    if (open !== undefined && !open.isOver && open.revision < from) return open
-    const group: WatchGroup = new WatchGroup(this.#gateway, wants, from - 1, () => {
+    if (open !== undefined && !open.isClosed && open.revision < from) return open
+    const group: WatchGroup = new WatchGroup(this.#gateway, spec, from - 1, () => {
       if (this.#open.get(name) === group) this.#open.delete(name)
     })
     this.#open.set(name, group)
@@ -55,36 +55,36 @@ export class WatchGroups {
 class WatchStream implements OpenStream {
   readonly #gateway: Gateway
   readonly #call: GrpcCall
-  readonly #watches = new Map<number, Watching>()
-  readonly #serial: Serial<WatchRequest>
-  #idNext = 0
+  readonly #watches = new Map<number, ClientWatch>()
+  readonly #requests: SerialQueue<WatchRequest>
+  #nextId = 0
   #isStalled = false
-  #isOver = false
+  #isClosed = false
 
   constructor(gateway: Gateway, call: GrpcCall) {
     this.#gateway = gateway
     this.#call = call
-    this.#serial = new Serial<WatchRequest>(gateway.ctx, request => this.#handle(request), {
-      overflow: () => this.#finish(faults.tooManyRequests),
-      done: () => undefined
+    this.#requests = new SerialQueue<WatchRequest>(gateway.ctx, request => this.#handle(request), {
+      onOverflow: () => this.#finish(etcdErrors.tooManyRequests),
+      onDone: () => undefined
     })
   }
 
   message(message: WatchRequest): void {
-    this.#serial.add(message)
+    this.#requests.add(message)
   }
 
   /** As in etcd, a client that has closed its sending side keeps receiving events until it cancels the call. */
   halfClosed(): void {}
 
   closed(): void {
-    this.#serial.cancel()
+    this.#requests.cancel()
     this.#leaveAll()
   }
 
   #leaveAll(): void {
-    this.#isOver = true
-    for (const { group, member } of this.#watches.values()) group?.leave(member)
+    this.#isClosed = true
+    for (const { group, subscriber } of this.#watches.values()) group?.leave(subscriber)
     this.#watches.clear()
   }
 
@@ -94,111 +94,110 @@ class WatchStream implements OpenStream {
    */
   stalled(): void {
     this.#isStalled = true
-    for (const watching of this.#watches.values()) this.#suspend(watching)
+    for (const clientWatch of this.#watches.values()) this.#suspend(clientWatch)
   }
 
   drained(): void {
     this.#isStalled = false
-    for (const watching of this.#watches.values()) this.#start(watching, false)
+    for (const clientWatch of this.#watches.values()) this.#start(clientWatch, false)
   }
 
   *#handle({ createRequest, cancelRequest, progressRequest }: WatchRequest): Flow<void> {
     if (createRequest !== undefined) yield* this.#create(createRequest)
     else if (cancelRequest !== undefined) this.#cancel(cancelRequest.watchId)
-    else if (progressRequest !== undefined) yield* this.#progress()
+    else if (progressRequest !== undefined) yield* this.#requestProgress()
   }
 
   /**
    * Requests progress from the store. The client gets one response once all of the stream's watches are up to date. As
    * in etcd, it gets none while a watch is behind.
    */
-  *#progress(): Flow<void> {
+  *#requestProgress(): Flow<void> {
     if (this.#watches.size === 0) return
-    for (const watching of this.#watches.values()) watching.isAsked = true
+    for (const clientWatch of this.#watches.values()) clientWatch.awaitsProgress = true
     yield* this.#gateway.ask(this.#call, 'read', 'requestProgress', { group: this.#gateway.ctx.self })
   }
 
-  #progressed(watchId: number): void {
-    const asked = this.#watches.get(watchId)
-    if (asked?.isAsked !== true) return
-    asked.isAsked = false
+  #handleProgress(watchId: number): void {
+    const requested = this.#watches.get(watchId)
+    if (requested?.awaitsProgress !== true) return
+    requested.awaitsProgress = false
     let revision = Number.POSITIVE_INFINITY
-    for (const { group, member, isAsked } of this.#watches.values()) {
-      if (isAsked || group === undefined) return
-      revision = Math.min(revision, Math.max(group.revision, member.from - 1))
+    for (const { group, subscriber, awaitsProgress } of this.#watches.values()) {
+      if (awaitsProgress || group === undefined) return
+      revision = Math.min(revision, Math.max(group.revision, subscriber.startRevision - 1))
     }
     this.#send({ watchId: invalidWatchId }, revision)
   }
 
   *#create(request: WatchCreateRequest): Flow<void> {
-    const refuse = (cancelReason: string, revision: number): void =>
+    const reject = (cancelReason: string, revision: number): void =>
       this.#send({ watchId: invalidWatchId, created: true, canceled: true, cancelReason }, revision)
-    if (request.startRevision < 0) return refuse(faults.compacted.text, this.#gateway.revisionKnown)
-    const wants = wantsOf(request)
-    const admitted = yield* this.#gateway.ask(this.#call, 'read', 'admit', { need: { key: wants.key, end: wants.end } })
-    if (this.#isOver) return
-    if (!admitted.ok) {
-      const denial = watchDenialOf(admitted.error)
-      return denial === undefined ? this.#finish(statusOf(admitted.error)) : refuse(denial, this.#gateway.revisionKnown)
+    if (request.startRevision < 0) return reject(etcdErrors.compacted.text, this.#gateway.lastKnownRevision)
+    const spec = toWatchSpec(request)
+    const authorized = yield* this.#gateway.ask(this.#call, 'read', 'admit', { need: { key: spec.key, end: spec.end } })
+    if (this.#isClosed) return
+    if (!authorized.ok) {
+      const denial = watchDenialOf(authorized.error)
+      return denial === undefined ? this.#finish(grpcStatusOf(authorized.error)) : reject(denial, this.#gateway.lastKnownRevision)
     }
-    const { revision } = admitted.value
-    const { watchId: asked } = request
-    if (wants.end !== undefined && wants.end !== unbounded && wants.key >= wants.end)
-      return refuse('mvcc: watcher range is empty', revision)
+    const { revision } = authorized.value
+    const { watchId: requested } = request
+    if (spec.end !== undefined && spec.end !== unbounded && spec.key >= spec.end) return reject('mvcc: watcher range is empty', revision)
     // The message matches etcd's.
-    if (asked !== 0 && this.#watches.has(asked)) return refuse('mvcc: duplicate watch ID provided on the WatchStream', revision)
-    if (this.#watches.size >= watchesPerStreamMax) return this.#finish(faults.tooManyRequests)
-    while (asked === 0 && this.#watches.has(this.#idNext)) this.#idNext++
-    const watchId = asked === 0 ? this.#idNext++ : asked
+    if (requested !== 0 && this.#watches.has(requested)) return reject('mvcc: duplicate watch ID provided on the WatchStream', revision)
+    if (this.#watches.size >= watchesPerStreamMax) return this.#finish(etcdErrors.tooManyRequests)
+    while (requested === 0 && this.#watches.has(this.#nextId)) this.#nextId++
+    const watchId = requested === 0 ? this.#nextId++ : requested
     this.#send({ watchId, created: true }, revision)
     const from = request.startRevision > 0 ? request.startRevision : revision + 1
-    const watching: Watching = {
-      wants,
-      member: this.#member(watchId, from, request),
+    const clientWatch: ClientWatch = {
+      spec,
+      subscriber: this.#createSubscriber(watchId, from, request),
       group: undefined,
-      isAsked: false
+      awaitsProgress: false
     }
-    this.#watches.set(watchId, watching)
-    if (!this.#isStalled) this.#start(watching, from === revision + 1)
+    this.#watches.set(watchId, clientWatch)
+    if (!this.#isStalled) this.#start(clientWatch, from === revision + 1)
   }
 
   #cancel(watchId: number): void {
-    const watching = this.#watches.get(watchId)
-    if (watching === undefined) return // etcd also sends no response for an unknown watch ID.
+    const clientWatch = this.#watches.get(watchId)
+    if (clientWatch === undefined) return // etcd also sends no response for an unknown watch ID.
     this.#watches.delete(watchId)
-    watching.group?.leave(watching.member)
-    this.#send({ watchId, canceled: true }, this.#gateway.revisionKnown)
+    clientWatch.group?.leave(clientWatch.subscriber)
+    this.#send({ watchId, canceled: true }, this.#gateway.lastKnownRevision)
   }
 
-  #member(watchId: number, from: number, { fragment, progressNotify }: WatchCreateRequest): WatchMember {
+  #createSubscriber(watchId: number, startRevision: number, { fragment, progressNotify }: WatchCreateRequest): WatchSubscriber {
     return {
-      call: this.#call.id,
+      callId: this.#call.id,
       watchId,
-      from,
+      startRevision,
       fragment,
       progressNotify,
-      progressed: () => this.#progressed(watchId),
-      ended: ({ compactRevision, reason }) => {
+      progressed: () => this.#handleProgress(watchId),
+      onEnd: ({ compactRevision, reason }) => {
         this.#watches.delete(watchId)
-        const why = compactRevision > 0 ? { compactRevision } : { cancelReason: reason }
-        this.#send({ watchId, canceled: true, ...why }, this.#gateway.revisionKnown)
+        const reasonFields = compactRevision > 0 ? { compactRevision } : { cancelReason: reason }
+        this.#send({ watchId, canceled: true, ...reasonFields }, this.#gateway.lastKnownRevision)
       }
     }
   }
 
-  #start(watching: Watching, current: boolean): void {
-    const { wants, member } = watching
-    const group = this.#gateway.groups.join(wants, member.from, current)
-    watching.group = group
-    group.members.add(member)
+  #start(clientWatch: ClientWatch, isUpToDate: boolean): void {
+    const { spec, subscriber } = clientWatch
+    const group = this.#gateway.groups.join(spec, subscriber.startRevision, isUpToDate)
+    clientWatch.group = group
+    group.subscribers.add(subscriber)
   }
 
-  #suspend(watching: Watching): void {
-    const { group, member } = watching
+  #suspend(clientWatch: ClientWatch): void {
+    const { group, subscriber } = clientWatch
     if (group === undefined) return
-    watching.group = undefined
-    watching.member = { ...member, from: Math.max(member.from, group.revision + 1) }
-    group.leave(member)
+    clientWatch.group = undefined
+    clientWatch.subscriber = { ...subscriber, startRevision: Math.max(subscriber.startRevision, group.revision + 1) }
+    group.leave(subscriber)
   }
 
   #send(message: Omit<WatchResponse, 'header'>, revision: number): void {
@@ -208,13 +207,13 @@ class WatchStream implements OpenStream {
 
   #finish(status: { readonly code: number; readonly text: string }): void {
     this.#gateway.finish(this.#call.id, status)
-    this.#serial.stop()
+    this.#requests.stop()
     this.#leaveAll()
   }
 }
 
 /** As in etcd, an empty key means the smallest possible key. */
-function wantsOf({ key, rangeEnd, prevKv, filters, progressNotify }: WatchCreateRequest): WatchWants {
+function toWatchSpec({ key, rangeEnd, prevKv, filters, progressNotify }: WatchCreateRequest): WatchSpec {
   const range = { key: key === '' ? firstKey : key, ...(rangeEnd === '' ? {} : { end: rangeEnd }) }
   return { ...range, prevKv, noPut: filters.includes(0), noDelete: filters.includes(1), progressNotify }
 }

@@ -1,6 +1,6 @@
 // The configuration of a store member, and the timing that derives from it.
 
-import { foundedBy, type RaftConfig } from '../raft/index.js'
+import { initialMembership, type RaftConfig } from '../raft/index.js'
 import type { WalIdentity, WalWriterOptions } from '../wal/index.js'
 import type { MemberContext, PeriodicTimer } from './context.js'
 
@@ -96,7 +96,7 @@ export function electionTimeoutMsOf(config: MemberConfig): number {
 }
 
 export function raftConfigOf(ctx: MemberContext, config: MemberConfig): RaftConfig {
-  const raft = { ...raftDefaults, ...config.raft, id: ctx.self, membership: foundedBy(config.members), random: ctx.random }
+  const raft = { ...raftDefaults, ...config.raft, id: ctx.self, membership: initialMembership(config.members), random: ctx.random }
   if (config.leaseReads !== true) return raft
   const leaseMs = leaderLeaseShare * (raft.electionTicks - 1) * tickMsOf(config)
   return { ...raft, leaseReads: { nowMs: () => ctx.nowMs, leaseMs, clocksAgree: () => ctx.clocksAgree } }

@@ -1,6 +1,6 @@
 // The types of the store actor's context and handlers, as the member's components use them.
 
-import type { Answer, Context, Flow, Later, Ref, Refusal, Returned, Turn } from '../../runtime/actor/index.js'
+import type { Context, DeferredReply, Flow, HandlerContext, HandlerReturn, Ref, Rejection, Reply } from '../../runtime/actor/index.js'
 import type { StoreMemberProtocol } from './protocol.js'
 
 export type MemberTimer =
@@ -21,15 +21,15 @@ export type MemberContext = Context<StoreMemberProtocol, MemberTimer>
 export type ReadonlyContext = Pick<MemberContext, 'self' | 'nowMs'>
 
 /** The context of a request whose response has the type `V`. */
-export interface RequestContext<V> extends Omit<Turn<StoreMemberProtocol, MemberTimer, V>, 'stream'> {}
+export interface RequestContext<V> extends Omit<HandlerContext<StoreMemberProtocol, MemberTimer, V>, 'stream'> {}
 
 /** A handler responds at once, defers its response, rejects the request, or returns a flow that responds. */
-export type HandlerResult<V> = V | Later<V> | Refusal | Flow<V | Refusal>
+export type HandlerResult<V> = V | DeferredReply<V> | Rejection | Flow<V | Rejection>
 
 type MessageName = keyof StoreMemberProtocol
 
 // These types give the body, the response, the handler's context and the handler's result for the message `K`.
 export type BodyOf<K extends MessageName> = Parameters<StoreMemberProtocol[K]>[0]
-export type ResponseTo<K extends MessageName> = Answer<StoreMemberProtocol, K>
-export type ContextFor<K extends MessageName> = Turn<StoreMemberProtocol, MemberTimer, ResponseTo<K>>
-export type ResultFor<K extends MessageName> = Returned<ResponseTo<K>>
+export type ResponseTo<K extends MessageName> = Reply<StoreMemberProtocol, K>
+export type ContextFor<K extends MessageName> = HandlerContext<StoreMemberProtocol, MemberTimer, ResponseTo<K>>
+export type ResultFor<K extends MessageName> = HandlerReturn<ResponseTo<K>>

@@ -4,17 +4,17 @@
 import type { Stream } from '../../runtime/actor/index.js'
 import type { AuthChange, Caller } from '../auth/index.js'
 import type { Command } from '../mvcc/index.js'
-import type { Decided, Message } from '../raft/index.js'
+import type { CommittedPosition, Message } from '../raft/index.js'
 import type {
   StoreAlarm,
   StoreAlarmRequest,
-  StoreAsked,
-  StoreAuthAnswer,
+  StoreAuthResponse,
   StoreLease,
   StoreLeaseGrant,
   StoreProtocol,
   StoreToken,
-  StoreTxnAnswer
+  StoreTxnResponse,
+  WithStoreCaller
 } from '../storage/index.js'
 import type { Replacement, ReplacementStep } from './membership/replacement.js'
 
@@ -32,7 +32,7 @@ export interface StoreMemberProtocol extends StoreProtocol {
   /** Returns whether the incarnation that runs at this address is the leader of the given term. */
   leads(query: { readonly term: number }): { readonly leads: boolean }
   /** Only the leader accepts this request. It responds once the other member leads. */
-  transferLeadership(request: { readonly to: string } & StoreAsked): object
+  transferLeadership(request: { readonly to: string } & WithStoreCaller): object
 
   // Followers forward these requests to the leader. They are never forwarded a second time.
 
@@ -50,9 +50,9 @@ export interface StoreMemberProtocol extends StoreProtocol {
   /**
    * Proposes a login or a change of users. A member sends this to itself after it has verified or hashed the password.
    */
-  changeAuth(request: { readonly change: AuthChange } & StoreAsked): StoreAuthAnswer | StoreToken
+  changeAuth(request: { readonly change: AuthChange } & WithStoreCaller): StoreAuthResponse | StoreToken
   /** Checks a caller's access for an actor that works on the caller's behalf. Returns this member's revision. */
-  admit(request: { readonly need: RequiredAccess } & StoreAsked): { readonly revision: number }
+  admit(request: { readonly need: RequiredAccess } & WithStoreCaller): { readonly revision: number }
 
   // Snapshots
 
@@ -60,9 +60,9 @@ export interface StoreMemberProtocol extends StoreProtocol {
    * Returns a chunk of the snapshot file at `index`, starting at `offset`. At offset 0, a newer snapshot is used if
    * there is one. The request is rejected with `no snapshot` if the file does not exist.
    */
-  snapshotPart(request: { readonly index: number; readonly offset: number } & StoreAsked): SnapshotChunk
+  snapshotPart(request: { readonly index: number; readonly offset: number } & WithStoreCaller): SnapshotChunk
   /** Responds once a snapshot file contains every write that was acknowledged before this request. */
-  freshSnapshot(request?: StoreAsked): { readonly index: number }
+  freshSnapshot(request?: WithStoreCaller): { readonly index: number }
   /** Reports that the sender could not fetch or store this member's snapshot, so Raft may offer it again. */
   snapshotFailed(): void
   /** Reports that this member's snapshot file at `index` has a bad checksum, so it must write another. */
@@ -71,22 +71,22 @@ export interface StoreMemberProtocol extends StoreProtocol {
   // Membership
 
   /** Lists all members as the leader sees them. The read is linearizable. */
-  members(request?: StoreAsked): StoreMembers
-  addMember(member: { readonly address: string; readonly isLearner: boolean } & StoreAsked): StoreMembers
-  removeMember(member: { readonly address: string } & StoreAsked): StoreMembers
-  promoteMember(member: { readonly address: string } & StoreAsked): StoreMembers
+  members(request?: WithStoreCaller): StoreMembers
+  addMember(member: { readonly address: string; readonly isLearner: boolean } & WithStoreCaller): StoreMembers
+  removeMember(member: { readonly address: string } & WithStoreCaller): StoreMembers
+  promoteMember(member: { readonly address: string } & WithStoreCaller): StoreMembers
   /**
    * Takes the next step in adding and removing several members at once, or reports what it waits for. The client
    * repeats the request until the step is `replaced`. Repeating it is always safe.
    */
-  replaceMembers(replacement: Replacement & StoreAsked): StoreReplacement
+  replaceMembers(replacement: Replacement & WithStoreCaller): StoreReplacement
   /**
    * Reports that the given committed entry, or an earlier one, removed the receiver. The receiver informs its peers and
    * stops.
    */
-  removed(notice: { readonly decided: Decided }): void
+  removed(notice: { readonly decided: CommittedPosition }): void
   /** Reports that an entry is committed. A leaving member sends this, because it may be the only one that knows. */
-  decided(entry: Decided): void
+  decided(entry: CommittedPosition): void
   /**
    * A member that has lost its data sends this. The leader demotes it to a learner, which must start from the leader's
    * snapshot at `index` or later. A follower responds with the leader's address.
@@ -113,7 +113,7 @@ export interface StoreMemberProtocol extends StoreProtocol {
     readonly entries: readonly { readonly index: number; readonly term: number; readonly hash: number }[]
   }
   /** Returns this member's own view at once. The request is rejected during recovery. */
-  status(request?: StoreAsked): StoreStatus
+  status(request?: WithStoreCaller): StoreStatus
   /** Streams the current leadership status, and then every change of it. */
   standing(): Stream<LeadershipStatus>
 }
@@ -123,10 +123,10 @@ export type Proposal = Command & { readonly by?: Caller; readonly mayUseReserve?
 
 /** The response to a client's command. The type of the command determines the variant. */
 export type CommandResponse =
-  | StoreTxnAnswer
+  | StoreTxnResponse
   | StoreLeaseGrant
   | { readonly alarms: readonly StoreAlarm[]; readonly revision: number }
-  | StoreAuthAnswer
+  | StoreAuthResponse
   | StoreToken
   | { readonly revision: number }
 

@@ -8,89 +8,93 @@ import type { Command, Delete, Op, Put, Txn } from './command.js'
 import { type Failure, failed } from './key-value.js'
 import type { Leases } from './lease.js'
 
-interface Guarded {
+interface AuthorizationState {
   readonly auth: Auth
   readonly leases: Leases
 }
 
 /** Returns a failure if the caller may not run the command. Call this only while auth is enabled. */
-export function misfitOfCaller(store: Guarded, caller: Caller, command: Command): Failure | undefined {
-  const code = misfitOf(store, caller, command)
+export function checkCommandAccess(store: AuthorizationState, caller: Caller, command: Command): Failure | undefined {
+  const code = findAccessError(store, caller, command)
   return code === undefined ? undefined : failed(code)
 }
 
-function misfitOf(store: Guarded, caller: Caller, command: Command): AuthFailureCode | undefined {
+function findAccessError(store: AuthorizationState, caller: Caller, command: Command): AuthFailureCode | undefined {
   switch (command.type) {
     case 'put':
     case 'delete':
     case 'txn':
-      return misfitOfOp(store, caller, command)
+      return checkOpAccess(store, caller, command)
     case 'leaseGrant':
       return caller.user === '' ? 'userEmpty' : undefined
     case 'leaseRevoke':
-      return caller.user === '' ? 'userEmpty' : misfitOfLease(store, caller, command.id, 'write')
+      return caller.user === '' ? 'userEmpty' : checkLeaseAccess(store, caller, command.id, 'write')
     case 'auth':
-      return command.change.type === 'authenticate' ? undefined : store.auth.misfitOfRoot(caller)
+      return command.change.type === 'authenticate' ? undefined : store.auth.checkAdmin(caller)
     case 'compact':
     case 'alarm':
     case 'leaseCheckpoint':
-      return store.auth.misfitOfRoot(caller)
+      return store.auth.checkAdmin(caller)
     default:
       return unreachable(command)
   }
 }
 
 /** Checks all compares and both branches. An empty transaction needs no permission, as in etcd. */
-export function misfitOfTxnAccess(store: Guarded, caller: Caller, { compares, success, failure }: Txn): AuthFailureCode | undefined {
+export function checkTxnAccess(
+  store: AuthorizationState,
+  caller: Caller,
+  { compares, success, failure }: Txn
+): AuthFailureCode | undefined {
   for (const compare of compares) {
-    const misfit = store.auth.misfitOfKeys(caller, compare, 'read')
-    if (misfit !== undefined) return misfit
+    const error = store.auth.checkKeyAccess(caller, compare, 'read')
+    if (error !== undefined) return error
   }
   for (const ops of [success, failure]) {
     for (const op of ops) {
-      const misfit = misfitOfOp(store, caller, op)
-      if (misfit !== undefined) return misfit
+      const error = checkOpAccess(store, caller, op)
+      if (error !== undefined) return error
     }
   }
   return undefined
 }
 
-function misfitOfOp(store: Guarded, caller: Caller, op: Op): AuthFailureCode | undefined {
+function checkOpAccess(store: AuthorizationState, caller: Caller, op: Op): AuthFailureCode | undefined {
   switch (op.type) {
     case 'put':
-      return misfitOfPut(store, caller, op)
+      return checkPutAccess(store, caller, op)
     case 'delete':
-      return misfitOfDelete(store, caller, op)
+      return checkDeleteAccess(store, caller, op)
     case 'range':
-      return store.auth.misfitOfKeys(caller, op, 'read')
+      return store.auth.checkKeyAccess(caller, op, 'read')
     case 'txn':
-      return misfitOfTxnAccess(store, caller, op)
+      return checkTxnAccess(store, caller, op)
     default:
       return unreachable(op)
   }
 }
 
 /** A caller may attach a key only to a lease that it could also revoke, because the key is deleted with the lease. */
-function misfitOfPut(store: Guarded, caller: Caller, { key, lease = 0, prevKv }: Put): AuthFailureCode | undefined {
-  const misfit =
-    store.auth.misfitOfKeys(caller, { key }, 'write') ?? (lease === 0 ? undefined : misfitOfLease(store, caller, lease, 'write'))
-  return misfit ?? (prevKv === true ? store.auth.misfitOfKeys(caller, { key }, 'read') : undefined)
+function checkPutAccess(store: AuthorizationState, caller: Caller, { key, lease = 0, prevKv }: Put): AuthFailureCode | undefined {
+  const error =
+    store.auth.checkKeyAccess(caller, { key }, 'write') ?? (lease === 0 ? undefined : checkLeaseAccess(store, caller, lease, 'write'))
+  return error ?? (prevKv === true ? store.auth.checkKeyAccess(caller, { key }, 'read') : undefined)
 }
 
-const misfitOfDelete = ({ auth }: Guarded, caller: Caller, { key, end, prevKv }: Delete): AuthFailureCode | undefined =>
-  auth.misfitOfKeys(caller, { key, end }, 'write') ?? (prevKv === true ? auth.misfitOfKeys(caller, { key, end }, 'read') : undefined)
+const checkDeleteAccess = ({ auth }: AuthorizationState, caller: Caller, { key, end, prevKv }: Delete): AuthFailureCode | undefined =>
+  auth.checkKeyAccess(caller, { key, end }, 'write') ?? (prevKv === true ? auth.checkKeyAccess(caller, { key, end }, 'read') : undefined)
 
 /** Checks all the lease's keys. Root may use any lease, and anybody may use one that has no keys or does not exist. */
-export function misfitOfLease(
-  { auth, leases }: Guarded,
+export function checkLeaseAccess(
+  { auth, leases }: AuthorizationState,
   caller: Caller,
   id: number,
   access: 'read' | 'write'
 ): AuthFailureCode | undefined {
-  if (auth.misfitOfRoot(caller) === undefined) return undefined
+  if (auth.checkAdmin(caller) === undefined) return undefined
   for (const key of leases.get(id)?.keys ?? []) {
-    const misfit = auth.misfitOfKeys(caller, { key }, access)
-    if (misfit !== undefined) return misfit
+    const error = auth.checkKeyAccess(caller, { key }, access)
+    if (error !== undefined) return error
   }
   return undefined
 }

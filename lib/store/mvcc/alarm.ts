@@ -25,7 +25,7 @@ export class Alarms {
 
   /** Returns the alarms in the order in which they were raised, optionally filtered by member and type. */
   list(member?: string, alarm?: AlarmType): Alarm[] {
-    return this.#raised.filter(raised => isOf(raised, member, alarm))
+    return this.#raised.filter(raised => matches(raised, member, alarm))
   }
 
   raise(member: string, alarm: AlarmType): Alarm {
@@ -34,55 +34,55 @@ export class Alarms {
     return raised
   }
 
-  lower(member: string | undefined, alarm: AlarmType | undefined): Alarm[] {
-    const lowered = this.list(member, alarm)
-    const left = this.#raised.filter(raised => !lowered.includes(raised))
-    this.#raised.splice(0, this.#raised.length, ...left)
-    return lowered
+  clear(member: string | undefined, alarm: AlarmType | undefined): Alarm[] {
+    const cleared = this.list(member, alarm)
+    const remaining = this.#raised.filter(raised => !cleared.includes(raised))
+    this.#raised.splice(0, this.#raised.length, ...remaining)
+    return cleared
   }
 
   /** Returns a failure if an alarm blocks the command. A corrupt store must not change, and a full store must not grow. */
-  misfit(command: Command): Failure | undefined {
-    if (this.has('corrupt') && changes(command)) return failed('corrupt')
-    return this.has('noSpace') && grows(command) ? failed('noSpace') : undefined
+  checkCommand(command: Command): Failure | undefined {
+    if (this.has('corrupt') && isBlockedWhenCorrupt(command)) return failed('corrupt')
+    return this.has('noSpace') && canGrowStore(command) ? failed('noSpace') : undefined
   }
 }
 
 /** This approximates etcd's kvOverhead and leaseOverhead. */
-const recordBytes = 128
+const recordOverheadBytes = 128
 
-const isOf = (raised: Alarm, member: string | undefined, alarm: AlarmType | undefined): boolean =>
+const matches = (raised: Alarm, member: string | undefined, alarm: AlarmType | undefined): boolean =>
   (member === undefined || raised.member === member) && (alarm === undefined || raised.alarm === alarm)
 
-const grows = (command: Command): boolean =>
+const canGrowStore = (command: Command): boolean =>
   command.type === 'put' || command.type === 'leaseGrant' || (command.type === 'txn' && hasOp(command, op => op.type === 'put'))
 
-function changes(command: Command): boolean {
+function isBlockedWhenCorrupt(command: Command): boolean {
   if (command.type === 'txn') return hasOp(command, op => op.type === 'put' || op.type === 'delete')
   // etcd also allows these commands on a corrupt store.
   return command.type !== 'alarm' && command.type !== 'leaseCheckpoint' && command.type !== 'auth'
 }
 
 /** Returns the number of bytes that a command can add to the store. As in etcd, a lease has a fixed cost. */
-export function costOf(command: Command): number {
-  if (command.type === 'leaseGrant') return recordBytes
+export function quotaCostOf(command: Command): number {
+  if (command.type === 'leaseGrant') return recordOverheadBytes
   if (command.type === 'put') return costOfOp(command)
   return command.type === 'txn' ? costOfOp(command) : 0
 }
 
 /** A transaction costs as much as its more expensive branch. */
 function costOfOp(op: Op): number {
-  if (op.type === 'put') return recordBytes + op.key.length + op.value.length
+  if (op.type === 'put') return recordOverheadBytes + op.key.length + op.value.length
   if (op.type !== 'txn') return 0
-  const sum = (ops: readonly Op[]): number => ops.reduce((bytes, one) => bytes + costOfOp(one), 0)
+  const sum = (ops: readonly Op[]): number => ops.reduce((bytes, child) => bytes + costOfOp(child), 0)
   return Math.max(sum(op.success), sum(op.failure))
 }
 
 /** Searches both branches at any depth. etcd checks only top-level puts, so it lets the puts of nested transactions through. */
 function hasOp(
   { success, failure }: { readonly success: readonly Op[]; readonly failure: readonly Op[] },
-  is: (op: Op) => boolean
+  predicate: (op: Op) => boolean
 ): boolean {
-  const holds = (op: Op): boolean => (op.type === 'txn' ? hasOp(op, is) : is(op))
-  return success.some(holds) || failure.some(holds)
+  const matchesOp = (op: Op): boolean => (op.type === 'txn' ? hasOp(op, predicate) : predicate(op))
+  return success.some(matchesOp) || failure.some(matchesOp)
 }

@@ -17,7 +17,7 @@ export interface WatchRequest {
 
 export interface Watcher {
   readonly id: string
-  readonly audience: Audience
+  readonly group: WatcherGroup
   /** A watcher is paused while it has no flow-control credit, and receives no events. */
   paused: boolean
   /** Whether the watcher has all events up to the hub's revision. While it does, `nextRevision` is not updated. */
@@ -25,7 +25,7 @@ export interface Watcher {
   nextRevision: number
 }
 
-export class Audience {
+export class WatcherGroup {
   readonly name: string
   readonly key: string
   readonly end: string | undefined
@@ -35,9 +35,9 @@ export class Audience {
   /** All watchers in the group, synced or not. */
   readonly watchers = new Set<Watcher>()
   /** Each synced watcher is either in this set or in `paused`. */
-  readonly open = new Set<Watcher>()
+  readonly active = new Set<Watcher>()
   readonly paused = new Set<Watcher>()
-  #openIds: readonly string[] | undefined
+  #activeIds: readonly string[] | undefined
   /** The events that have not been delivered to the synced watchers yet. */
   events: Event[] = []
 
@@ -47,7 +47,7 @@ export class Audience {
   }
 
   constructor(request: WatchRequest) {
-    this.name = Audience.nameOf(request)
+    this.name = WatcherGroup.nameOf(request)
     this.key = request.key
     this.end = request.end
     this.prevKv = request.prevKv === true
@@ -55,7 +55,7 @@ export class Audience {
     this.#noDelete = request.noDelete === true
   }
 
-  wants(kv: KeyValue): boolean {
+  accepts(kv: KeyValue): boolean {
     return isTombstone(kv) ? !this.#noDelete : !this.#noPut
   }
 
@@ -65,19 +65,19 @@ export class Audience {
     else this.events.push(event)
   }
 
-  get openIds(): readonly string[] {
-    this.#openIds ??= Array.from(this.open, watcher => watcher.id)
-    return this.#openIds
+  get activeIds(): readonly string[] {
+    this.#activeIds ??= Array.from(this.active, watcher => watcher.id)
+    return this.#activeIds
   }
 
   /** Moves a watcher to the set that matches its `paused` and `synced` flags. */
-  place(watcher: Watcher): void {
-    this.open.delete(watcher)
+  reclassify(watcher: Watcher): void {
+    this.active.delete(watcher)
     this.paused.delete(watcher)
-    this.#openIds = undefined
+    this.#activeIds = undefined
     if (!this.watchers.has(watcher) || !watcher.synced) return
-    const there = watcher.paused ? this.paused : this.open
-    there.add(watcher)
+    const targetSet = watcher.paused ? this.paused : this.active
+    targetSet.add(watcher)
   }
 }
 
@@ -87,7 +87,7 @@ export function eventOf(kv: KeyValue, history: KeyHistory | undefined): Event {
   if (history === undefined) return { type, kv }
   const { versions } = history
   const last = versions.length - 1
-  const place = versions[last] === kv ? last : lowerBound(versions, kv.modRevision)
-  const prev = place === 0 ? undefined : versions[place - 1]
+  const index = versions[last] === kv ? last : lowerBound(versions, kv.modRevision)
+  const prev = index === 0 ? undefined : versions[index - 1]
   return prev === undefined || isTombstone(prev) ? { type, kv } : { type, kv, prev }
 }

@@ -1,12 +1,12 @@
 // Encodes and decodes auth changes for the Raft log, and users and roles for snapshots.
 
 import { unreachable } from '../../runtime/std/index.js'
-import { type Auth, type AuthChange, accesses, type Permission, type Role, type User } from '../auth/index.js'
+import { type Auth, type AuthChange, accessTypes, type Permission, type Role, type User } from '../auth/index.js'
 import type { ByteReader, ByteWriter } from './bytes.js'
 import { keyOfText, textOfKey } from './key.js'
 
 /** The index of each type is its code in the log. */
-const changes = [
+const changeTypes = [
   'enable',
   'disable',
   'addUser',
@@ -29,7 +29,7 @@ export interface AuthCapture {
   readonly roles: readonly Role[]
 }
 
-export const captureOf = (auth: Auth): AuthCapture => ({
+export const captureAuth = (auth: Auth): AuthCapture => ({
   isEnabled: auth.isEnabled,
   revision: auth.revision,
   users: auth.users(),
@@ -40,7 +40,7 @@ export const writeText = (writer: ByteWriter, text: string): void => writer.key(
 export const readText = (reader: ByteReader): string => textOfKey(reader.key())
 
 export function writeAuthChange(writer: ByteWriter, change: AuthChange): void {
-  writer.byte(changes.indexOf(change.type))
+  writer.byte(changeTypes.indexOf(change.type))
   switch (change.type) {
     case 'enable':
     case 'disable':
@@ -73,7 +73,7 @@ export function writeAuthChange(writer: ByteWriter, change: AuthChange): void {
 }
 
 export function readAuthChange(reader: ByteReader): AuthChange {
-  const type = changes[reader.byte()]
+  const type = changeTypes[reader.byte()]
   switch (type) {
     case 'enable':
     case 'disable':
@@ -124,12 +124,12 @@ export function readRole(reader: ByteReader): Role {
 }
 
 function writePermission(writer: ByteWriter, permission: Permission): void {
-  writer.byte(accesses.indexOf(permission.access))
+  writer.byte(accessTypes.indexOf(permission.access))
   writeKeys(writer, permission)
 }
 
 function readPermission(reader: ByteReader): Permission {
-  const access = accesses[reader.byte()]
+  const access = accessTypes[reader.byte()]
   if (access === undefined) throw new RangeError('unknown access of a permission')
   return { access, ...readKeys(reader) }
 }
@@ -155,6 +155,6 @@ const readHash = (reader: ByteReader): string | undefined => (reader.byte() === 
 
 function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
   const items: T[] = []
-  for (let left = reader.number(); left > 0; left--) items.push(read(reader))
+  for (let remaining = reader.number(); remaining > 0; remaining--) items.push(read(reader))
   return items
 }

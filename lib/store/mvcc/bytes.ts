@@ -4,7 +4,7 @@
 import { assert } from '../../runtime/std/index.js'
 import { keyOfBytes } from './key.js'
 
-const capacityFirst = 4096
+const initialCapacity = 4096
 const numberBytesMax = 8
 
 export class ByteWriter {
@@ -12,7 +12,7 @@ export class ByteWriter {
   #length = 0
 
   /** The buffer grows as needed. A large enough initial capacity avoids copying. */
-  constructor(capacityBytes: number = capacityFirst) {
+  constructor(capacityBytes: number = initialCapacity) {
     this.#bytes = new Uint8Array(capacityBytes)
   }
 
@@ -63,7 +63,7 @@ export class ByteWriter {
   }
 
   /** Discards everything after the first `length` bytes. */
-  cut(length: number): void {
+  truncate(length: number): void {
     this.#length = length
   }
 
@@ -92,27 +92,27 @@ const recentKeyBytesMax = 512
 
 export class ByteReader {
   readonly #bytes: Uint8Array
-  readonly #recent: (string | undefined)[]
+  readonly #keyCache: (string | undefined)[]
   readonly #end: number
-  #at: number
+  #offset: number
 
   constructor(bytes: Uint8Array, recent: (string | undefined)[] = [], at = 0, end: number = bytes.length) {
     this.#bytes = bytes
-    this.#recent = recent
-    this.#at = at
+    this.#keyCache = recent
+    this.#offset = at
     this.#end = end
   }
 
-  get at(): number {
-    return this.#at
+  get offset(): number {
+    return this.#offset
   }
   get done(): boolean {
-    return this.#at >= this.#end
+    return this.#offset >= this.#end
   }
 
   byte(): number {
-    assert(this.#at < this.#end, 'the bytes end too early')
-    return this.#bytes[this.#at++] as number
+    assert(this.#offset < this.#end, 'the bytes end too early')
+    return this.#bytes[this.#offset++] as number
   }
 
   number(): number {
@@ -135,10 +135,10 @@ export class ByteReader {
     let hash = length
     for (let at = start; at < start + length; at++) hash = Math.imul(hash ^ (bytes[at] as number), 0x01000193)
     const slot = (hash ^ (hash >>> 15)) & (recentKeysMax - 1)
-    const recent = this.#recent[slot]
-    if (recent !== undefined && recent.length === length && isSame(recent, bytes, start)) return recent
+    const recent = this.#keyCache[slot]
+    if (recent !== undefined && recent.length === length && equalsBytes(recent, bytes, start)) return recent
     const key = keyOfBytes(bytes, start, start + length)
-    this.#recent[slot] = key
+    this.#keyCache[slot] = key
     return key
   }
 
@@ -154,16 +154,16 @@ export class ByteReader {
   }
 
   #advance(length: number): number {
-    const start = this.#at
+    const start = this.#offset
     assert(start + length <= this.#end, 'the bytes end too early')
-    this.#at = start + length
+    this.#offset = start + length
     return start
   }
 }
 
-export const recentKeys = (): (string | undefined)[] => new Array<string | undefined>(recentKeysMax).fill(undefined)
+export const createKeyCache = (): (string | undefined)[] => new Array<string | undefined>(recentKeysMax).fill(undefined)
 
-function isSame(key: string, bytes: Uint8Array, start: number): boolean {
+function equalsBytes(key: string, bytes: Uint8Array, start: number): boolean {
   for (let at = 0; at < key.length; at++) if (key.charCodeAt(at) !== bytes[start + at]) return false
   return true
 }

@@ -14,8 +14,8 @@ import { assert, unreachable } from '../../runtime/std/index.js'
 import { anonymous, type Caller } from '../auth/index.js'
 import { alarmTypes } from './alarm.js'
 import { readAuthChange, readText, writeAuthChange, writeText } from './auth-codec.js'
-import { ByteReader, ByteWriter, recentKeys } from './bytes.js'
-import { type Command, type Compare, compareResults, type LowerAlarm, type Op, type Put, type RaiseAlarm, type Txn } from './command.js'
+import { ByteReader, ByteWriter, createKeyCache } from './bytes.js'
+import { type ClearAlarm, type Command, type Compare, compareResults, type Op, type Put, type RaiseAlarm, type Txn } from './command.js'
 import { type RangeQuery, sortOrders, sortTargets } from './range-query.js'
 
 /**
@@ -23,7 +23,7 @@ import { type RangeQuery, sortOrders, sortTargets } from './range-query.js'
  * added callers and auth. Version 4 added packed values.
  */
 const formatVersion = 4
-const code = {
+const opcodes = {
   life: 1,
   put: 2,
   delete: 3,
@@ -39,22 +39,22 @@ const code = {
 /** These flags share a byte with the opcode. A command with neither flag is internal. */
 const callerFlag = { anonymous: 32, named: 64 } as const
 const operationMask = 31
-const targets = ['version', 'create', 'mod', 'lease', 'value'] as const
+const compareTargets = ['version', 'create', 'mod', 'lease', 'value'] as const
 const putFlag = { lease: 1, prevKv: 2, ignoreValue: 4, ignoreLease: 8 } as const
-const rangeFlag = { end: 1, revision: 2, limit: 4, keysOnly: 8, countOnly: 16, prevKv: 32, refined: 64 } as const
+const rangeFlag = { end: 1, revision: 2, limit: 4, keysOnly: 8, countOnly: 16, prevKv: 32, sortAndFilters: 64 } as const
 const alarmFlag = { activate: 1, member: 2, alarm: 4 } as const
 /** Versions, revisions and lease IDs are never negative, so all negative operands give the same result. */
 const compareMin = -1
 
 export class CommandWriter {
   readonly #writer = new ByteWriter()
-  readonly #life: string
+  readonly #incarnation: string
   #count = 0
-  #before = 0
+  #previousNumber = 0
 
-  /** `life` identifies the incarnation of the proposing member. It must be a binary or ASCII string. */
-  constructor(life: string) {
-    this.#life = life
+  /** `incarnation` identifies the incarnation of the proposing member. It must be a binary or ASCII string. */
+  constructor(incarnation: string) {
+    this.#incarnation = incarnation
   }
 
   /** The number of commands added since the last `take`. */
@@ -70,33 +70,33 @@ export class CommandWriter {
     const start = this.#writer.length
     try {
       const flag = caller === undefined ? 0 : caller.user === '' ? callerFlag.anonymous : callerFlag.named
-      this.#begin(number, code[command.type] | flag)
+      this.#writeHeader(number, opcodes[command.type] | flag)
       if (caller !== undefined && flag === callerFlag.named) this.#caller(caller)
       this.#body(command)
     } catch (error) {
-      this.#writer.cut(start)
+      this.#writer.truncate(start)
       throw error
     }
-    this.#before = number
+    this.#previousNumber = number
     this.#count++
   }
 
   take(): Uint8Array {
     this.#count = 0
-    this.#before = 0
+    this.#previousNumber = 0
     return this.#writer.take()
   }
 
-  #begin(number: number, operation: number): void {
+  #writeHeader(number: number, operation: number): void {
     const writer = this.#writer
     if (this.#count === 0) {
-      writer.byte(code.life)
+      writer.byte(opcodes.life)
       writer.byte(formatVersion)
-      writer.key(this.#life)
+      writer.key(this.#incarnation)
     }
-    assert(number >= this.#before, 'numbers of commands ascend', { number, before: this.#before })
+    assert(number >= this.#previousNumber, 'numbers of commands ascend', { number, before: this.#previousNumber })
     writer.byte(operation)
-    writer.number(number - this.#before)
+    writer.number(number - this.#previousNumber)
   }
 
   #caller({ user, authRevision }: Caller): void {
@@ -148,14 +148,14 @@ export class CommandWriter {
     this.#ops(failure)
   }
 
-  #alarm({ action, member, alarm }: RaiseAlarm | LowerAlarm): void {
+  #alarm({ action, member, alarm }: RaiseAlarm | ClearAlarm): void {
     const writer = this.#writer
     let flags = action === 'activate' ? alarmFlag.activate : 0
     if (member !== undefined) flags |= alarmFlag.member
     if (alarm !== undefined) flags |= alarmFlag.alarm
     writer.byte(flags)
     if (member !== undefined) writer.key(member)
-    if (alarm !== undefined) writer.byte(placeIn(alarmTypes, alarm))
+    if (alarm !== undefined) writer.byte(indexOfOrThrow(alarmTypes, alarm))
   }
 
   #put({ key, value, lease = 0, prevKv, ignoreValue, ignoreLease }: Put): void {
@@ -170,11 +170,11 @@ export class CommandWriter {
     if (lease !== 0) writer.number(lease)
   }
 
-  #range(query: RangeQuery, more: number): void {
+  #range(query: RangeQuery, extraFlags: number): void {
     const { key, end, revision = 0, limit = 0, keysOnly, countOnly } = query
     const writer = this.#writer
-    const refined = more === 0 ? refinementOf(query) : undefined
-    let flags = refined === undefined ? more : more | rangeFlag.refined
+    const sortAndFilters = extraFlags === 0 ? encodeSortAndFilters(query) : undefined
+    let flags = sortAndFilters === undefined ? extraFlags : extraFlags | rangeFlag.sortAndFilters
     if (end !== undefined) flags |= rangeFlag.end
     if (revision !== 0) flags |= rangeFlag.revision
     if (limit !== 0) flags |= rangeFlag.limit
@@ -185,12 +185,16 @@ export class CommandWriter {
     if (end !== undefined) writer.key(end)
     if (revision !== 0) writer.number(revision)
     if (limit !== 0) writer.number(limit)
-    if (refined !== undefined) for (const number of refined) writer.number(number)
+    if (sortAndFilters !== undefined) for (const number of sortAndFilters) writer.number(number)
   }
 
   #compare(compare: Compare): void {
     const writer = this.#writer
-    writer.byte(placeIn(targets, compare.target) | (placeIn(compareResults, compare.result) << 3) | (compare.end === undefined ? 0 : 128))
+    writer.byte(
+      indexOfOrThrow(compareTargets, compare.target) |
+        (indexOfOrThrow(compareResults, compare.result) << 3) |
+        (compare.end === undefined ? 0 : 128)
+    )
     writer.key(compare.key)
     if (compare.end !== undefined) writer.key(compare.end)
     if (compare.target === 'value') writer.value(compare.value)
@@ -200,7 +204,7 @@ export class CommandWriter {
   #ops(ops: readonly Op[]): void {
     this.#writer.number(ops.length)
     for (const op of ops) {
-      this.#writer.byte(code[op.type])
+      this.#writer.byte(opcodes[op.type])
       if (op.type === 'put') this.#put(op)
       else if (op.type === 'txn') this.#txn(op)
       else this.#range(op, op.type === 'delete' && op.prevKv === true ? rangeFlag.prevKv : 0)
@@ -208,34 +212,34 @@ export class CommandWriter {
   }
 }
 
-function placeIn<T>(all: readonly T[], one: T): number {
-  const place = all.indexOf(one)
-  if (place < 0) throw new RangeError(`${String(one)} is none of ${all.join(', ')}`)
-  return place
+function indexOfOrThrow<T>(values: readonly T[], value: T): number {
+  const index = values.indexOf(value)
+  if (index < 0) throw new RangeError(`${String(value)} is none of ${values.join(', ')}`)
+  return index
 }
 
-function refinementOf(query: RangeQuery): readonly number[] | undefined {
+function encodeSortAndFilters(query: RangeQuery): readonly number[] | undefined {
   const { sortOrder = 'none', sortTarget = 'key' } = query
   const { minModRevision = 0, maxModRevision = 0, minCreateRevision = 0, maxCreateRevision = 0 } = query
-  const sort = placeIn(sortOrders, sortOrder) | (placeIn(sortTargets, sortTarget) << 2)
+  const sort = indexOfOrThrow(sortOrders, sortOrder) | (indexOfOrThrow(sortTargets, sortTarget) << 2)
   const numbers = [sort, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision]
   return numbers.some(number => number !== 0) ? numbers : undefined
 }
 
 /** Decoded values are views into the entry's bytes, until `Keyspace.shrink` replaces them. */
 export class CommandReader {
-  readonly #recent = recentKeys()
+  readonly #recent = createKeyCache()
   #reader = new ByteReader(new Uint8Array(0))
   #compareMin = compareMin
-  life = ''
+  incarnation = ''
   number = 0
   /** The caller of the last command read, or undefined for an internal command. */
   caller: Caller | undefined
 
   /** Starts reading a new entry. */
-  read(bytes: Uint8Array): void {
+  reset(bytes: Uint8Array): void {
     this.#reader = new ByteReader(bytes, this.#recent)
-    this.life = ''
+    this.incarnation = ''
     this.number = 0
   }
 
@@ -244,11 +248,11 @@ export class CommandReader {
     const reader = this.#reader
     if (reader.done) return undefined
     let operation = reader.byte()
-    while (operation === code.life) {
+    while (operation === opcodes.life) {
       const version = reader.byte()
       assert(version > 0 && version <= formatVersion, 'commands are of a format this program reads', { version, formatVersion })
       this.#compareMin = version === 1 ? 0 : compareMin
-      this.life = reader.key()
+      this.incarnation = reader.key()
       this.number = 0
       operation = reader.byte()
     }
@@ -266,23 +270,23 @@ export class CommandReader {
   #command(operation: number): Command {
     const reader = this.#reader
     switch (operation) {
-      case code.put:
+      case opcodes.put:
         return this.#put()
-      case code.delete:
+      case opcodes.delete:
         return this.#range('delete') as Command
-      case code.txn:
+      case opcodes.txn:
         return this.#txn()
-      case code.compact:
+      case opcodes.compact:
         return { type: 'compact', revision: reader.number() }
-      case code.leaseGrant:
+      case opcodes.leaseGrant:
         return { type: 'leaseGrant', id: reader.number(), ttlSeconds: reader.number() }
-      case code.leaseRevoke:
+      case opcodes.leaseRevoke:
         return { type: 'leaseRevoke', id: reader.number() }
-      case code.leaseCheckpoint:
+      case opcodes.leaseCheckpoint:
         return { type: 'leaseCheckpoint', id: reader.number(), remainingTtlSeconds: reader.number() }
-      case code.alarm:
+      case opcodes.alarm:
         return this.#alarm()
-      case code.auth:
+      case opcodes.auth:
         return { type: 'auth', change: readAuthChange(reader) }
       default:
         throw new RangeError(`unknown command ${operation}`)
@@ -298,7 +302,7 @@ export class CommandReader {
     }
   }
 
-  #alarm(): RaiseAlarm | LowerAlarm {
+  #alarm(): RaiseAlarm | ClearAlarm {
     const reader = this.#reader
     const flags = reader.byte()
     const member = (flags & alarmFlag.member) === 0 ? undefined : reader.key()
@@ -340,7 +344,7 @@ export class CommandReader {
       keysOnly: (flags & rangeFlag.keysOnly) !== 0,
       countOnly: (flags & rangeFlag.countOnly) !== 0
     }
-    if ((flags & rangeFlag.refined) === 0) return query
+    if ((flags & rangeFlag.sortAndFilters) === 0) return query
     const sort = reader.number()
     return {
       ...query,
@@ -356,7 +360,7 @@ export class CommandReader {
   #compare(): Compare {
     const reader = this.#reader
     const head = reader.byte()
-    const target = targets[head & 7]
+    const target = compareTargets[head & 7]
     const result = compareResults[(head >> 3) & 7]
     if (target === undefined || result === undefined) throw new RangeError(`unknown compare ${head}`)
     const key = reader.key()
@@ -367,16 +371,16 @@ export class CommandReader {
 
   #op(): Op {
     const operation = this.#reader.byte()
-    if (operation === code.put) return this.#put()
-    if (operation === code.delete) return this.#range('delete')
-    if (operation === code.range) return this.#range('range')
-    if (operation === code.txn) return this.#txn()
+    if (operation === opcodes.put) return this.#put()
+    if (operation === opcodes.delete) return this.#range('delete')
+    if (operation === opcodes.range) return this.#range('range')
+    if (operation === opcodes.txn) return this.#txn()
     throw new RangeError(`unknown operation ${operation} in a transaction`)
   }
 
   #list<T>(read: () => T): T[] {
     const items: T[] = []
-    for (let left = this.#reader.number(); left > 0; left--) items.push(read())
+    for (let remaining = this.#reader.number(); remaining > 0; remaining--) items.push(read())
     return items
   }
 }

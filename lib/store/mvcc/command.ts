@@ -52,14 +52,14 @@ export type Command =
   | { readonly type: 'leaseRevoke'; readonly id: number }
   | { readonly type: 'leaseCheckpoint'; readonly id: number; readonly remainingTtlSeconds: number }
   | RaiseAlarm
-  | LowerAlarm
+  | ClearAlarm
   | AuthCommand
 
 export interface RaiseAlarm extends Alarm {
   readonly type: 'alarm'
   readonly action: 'activate'
 }
-export interface LowerAlarm {
+export interface ClearAlarm {
   readonly type: 'alarm'
   readonly action: 'deactivate'
   /** If this is absent, the alarms of all members are cleared. */

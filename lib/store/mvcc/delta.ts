@@ -29,19 +29,19 @@ export class DeltaBase {
   readonly bytes: Uint8Array
   readonly #view: DataView
   /** The offset of the first 8-byte sequence with each hash. */
-  readonly #places = new Uint16Array(1 << slotBits)
+  readonly #offsetByHash = new Uint16Array(1 << slotBits)
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes
     this.#view = viewOf(bytes)
-    for (let at = bytes.length - wordBytes; at >= 0; at--) this.#places[slotOf(this.#view, at)] = at
+    for (let at = bytes.length - wordBytes; at >= 0; at--) this.#offsetByHash[slotOf(this.#view, at)] = at
   }
 
   /** Returns undefined if the delta would be longer than `bytesMax`. */
   deltaOf(value: Uint8Array, bytesMax: number): string | undefined {
     const view = viewOf(value)
     let written = 0
-    let literal = 0
+    let literalStart = 0
     // The base offset minus the value offset at the last copy. It is tried first, because changed bytes usually have
     // the same length as those they replace.
     let shift = 0
@@ -49,34 +49,34 @@ export class DeltaBase {
       let from = at + shift
       let length = this.#commonLength(from, view, at, value.length)
       if (length === 0) {
-        from = this.#places[slotOf(view, at)] as number
+        from = this.#offsetByHash[slotOf(view, at)] as number
         length = this.#commonLength(from, view, at, value.length)
       }
       if (length === 0) {
-        if (written + ++at - literal > bytesMax) return undefined
+        if (written + ++at - literalStart > bytesMax) return undefined
         continue
       }
-      written = writeNumber(writeNumber(writeLiterals(written, value, literal, at), from), length)
+      written = writeNumber(writeNumber(writeLiterals(written, value, literalStart, at), from), length)
       shift = from - at
       at += length
-      literal = at
+      literalStart = at
     }
-    written = writeLiterals(written, value, literal, value.length)
+    written = writeLiterals(written, value, literalStart, value.length)
     return written > bytesMax ? undefined : keyOfBytes(output, 0, written)
   }
 
   /** Returns the length of the match, or 0 if it is shorter than `wordBytes`. */
   #commonLength(from: number, value: DataView, at: number, end: number): number {
     const base = this.#view
-    const most = Math.min(this.bytes.length - from, end - at)
+    const lengthMax = Math.min(this.bytes.length - from, end - at)
     let length = 0
     // Compare eight bytes at a time. Equal floats have equal bytes, except for 0 and -0.
-    for (; length + wordBytes <= most; length += wordBytes) {
+    for (; length + wordBytes <= lengthMax; length += wordBytes) {
       const word = value.getFloat64(at + length, true)
       if (word !== base.getFloat64(from + length, true) || word === 0) break
     }
     if (length === 0) return 0
-    while (length < most && base.getUint8(from + length) === value.getUint8(at + length)) length++
+    while (length < lengthMax && base.getUint8(from + length) === value.getUint8(at + length)) length++
     return length
   }
 }

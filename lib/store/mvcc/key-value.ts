@@ -19,10 +19,10 @@ export interface Event {
   readonly prev?: KeyValue
 }
 
-export const noValue = new Uint8Array(0)
+export const emptyValue = new Uint8Array(0)
 
 export function tombstone(key: string, modRevision: number): KeyValue {
-  return { key, value: noValue, createRevision: 0, modRevision, version: 0, lease: 0 }
+  return { key, value: emptyValue, createRevision: 0, modRevision, version: 0, lease: 0 }
 }
 
 export const isTombstone = (kv: KeyValue): boolean => kv.version === 0

@@ -6,7 +6,7 @@
 // As in etcd, a range is `[key, end)`. Without an `end` it is a single key, and an `end` of one NUL means all keys from
 // `key` on.
 
-import { utf8Text } from '../../runtime/std/index.js'
+import { decodeUtf8 } from '../../runtime/std/index.js'
 
 const encoder = new TextEncoder()
 const charactersPerCall = 4096
@@ -25,7 +25,7 @@ export function keyOfText(text: string): string {
 }
 
 export function textOfKey(key: string): string {
-  for (let at = 0; at < key.length; at++) if (key.charCodeAt(at) > 127) return utf8Text(bytesOfKey(key))
+  for (let at = 0; at < key.length; at++) if (key.charCodeAt(at) > 127) return decodeUtf8(bytesOfKey(key))
   return key
 }
 
@@ -56,7 +56,7 @@ export function prefixEnd(prefix: string): string {
   return unbounded
 }
 
-export function contains(range: KeyRange, key: string): boolean {
+export function rangeContains(range: KeyRange, key: string): boolean {
   const { key: start, end } = range
   if (end === undefined || end === '') return key === start
   return key >= start && (end === unbounded || key < end)

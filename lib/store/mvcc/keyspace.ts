@@ -12,14 +12,14 @@
 import sortedBtree from 'sorted-btree'
 import { unbounded } from './key.js'
 import { isTombstone, type KeyValue, tombstone } from './key-value.js'
-import { answerOf, countNeeded, type RangeQuery, type RangeResult } from './range-query.js'
-import { Shrinker, unpackedValueBytesOf, valueBytesOf, withOwnValue } from './shrinker.js'
+import { buildRangeResult, keysNeededFor, type RangeQuery, type RangeResult } from './range-query.js'
+import { unpackedValueBytesOf, ValueShrinker, valueBytesOf, withOwnValue } from './shrinker.js'
 
 /** The approximate cost of a version in addition to its key and value, both in memory and in an etcd database. */
-const versionBytes = 128
-const bytesOf = (kv: KeyValue): number => versionBytes + kv.key.length + valueBytesOf(kv)
+const versionOverheadBytes = 128
+const bytesOf = (kv: KeyValue): number => versionOverheadBytes + kv.key.length + valueBytesOf(kv)
 /** Returns a key's contribution to `liveBytes`. `valueBytes` is the unpacked length of its value. */
-export const liveBytesOf = (key: string, valueBytes: number): number => versionBytes + key.length + valueBytes
+export const liveBytesOf = (key: string, valueBytes: number): number => versionOverheadBytes + key.length + valueBytes
 const liveBytesOfVersion = (kv: KeyValue | undefined): number =>
   kv === undefined || isTombstone(kv) ? 0 : liveBytesOf(kv.key, unpackedValueBytesOf(kv))
 
@@ -29,13 +29,13 @@ const liveBytesOfVersion = (kv: KeyValue | undefined): number =>
  */
 const recentBytesMax = 256 << 10
 /** Shrinking this many bytes takes a few milliseconds. */
-const shrunkBytesMax = 2 << 20
+const shrinkBytesPerCallMax = 2 << 20
 
 /**
  * Version lists shorter than this are copied instead of pushed to. A push reserves sixteen more slots, which most keys
  * never need and which would cost more than the rest of the key's data.
  */
-const growingFrom = 4
+const growInPlaceThreshold = 4
 const none: readonly never[] = []
 
 export class KeyHistory {
@@ -49,7 +49,7 @@ export class KeyHistory {
 
   add(kv: KeyValue): void {
     const { versions } = this
-    if (versions.length >= growingFrom) (versions as KeyValue[]).push(kv)
+    if (versions.length >= growInPlaceThreshold) (versions as KeyValue[]).push(kv)
     else this.versions = versions.length === 0 ? [kv] : versions.concat(kv)
   }
 
@@ -62,20 +62,20 @@ export class KeyHistory {
   /** Returns the version that is visible at `revision`, or undefined if the key did not exist then. */
   at(revision: number): KeyValue | undefined {
     const versions = this.versions
-    let place = versions.length - 1
-    if (place >= 0 && (versions[place] as KeyValue).modRevision > revision) place = lowerBound(versions, revision + 1) - 1
-    const kv = place < 0 ? undefined : versions[place]
+    let index = versions.length - 1
+    if (index >= 0 && (versions[index] as KeyValue).modRevision > revision) index = lowerBound(versions, revision + 1) - 1
+    const kv = index < 0 ? undefined : versions[index]
     return kv === undefined || isTombstone(kv) ? undefined : kv
   }
 }
 
-type Order = InstanceType<typeof sortedBtree.default<string, KeyHistory>>
+type KeyTree = InstanceType<typeof sortedBtree.default<string, KeyHistory>>
 
 const compareKeys = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
 export class Keyspace {
-  readonly #points = new Map<string, KeyHistory>()
-  readonly #order: Order = new sortedBtree.default<string, KeyHistory>(undefined, compareKeys)
+  readonly #byKey = new Map<string, KeyHistory>()
+  readonly #sortedKeys: KeyTree = new sortedBtree.default<string, KeyHistory>(undefined, compareKeys)
   /**
    * The changes from the compaction revision on. `#logStart` counts the dropped changes, so that positions are stable
    * across compactions.
@@ -85,13 +85,13 @@ export class Keyspace {
   #logBytes = 0
   #bytes = 0
   #liveBytes = 0
-  readonly #shrinker = new Shrinker()
+  readonly #shrinker = new ValueShrinker()
   /** The position of the first change that is not shrunk. */
   #recentStart = 0
   #recentBytes = 0
 
   get keys(): number {
-    return this.#points.size
+    return this.#byKey.size
   }
   /** The size of the values of all changes since the last compaction. */
   get logBytes(): number {
@@ -109,21 +109,21 @@ export class Keyspace {
     return this.#logStart + this.#log.length
   }
 
-  change(position: number): KeyValue {
+  changeAt(position: number): KeyValue {
     return this.#log[position - this.#logStart] as KeyValue
   }
 
   /** Returns the earliest revision such that the values of all changes from it on fit in `bytes`. */
   revisionWithin(bytes: number): number {
-    let left = bytes
+    let remainingBytes = bytes
     let at = this.#log.length
-    while (at > 0 && left >= 0) left -= valueBytesOf(this.#log[--at] as KeyValue)
-    const last = this.#log[left < 0 ? at : at - 1]
+    while (at > 0 && remainingBytes >= 0) remainingBytes -= valueBytesOf(this.#log[--at] as KeyValue)
+    const last = this.#log[remainingBytes < 0 ? at : at - 1]
     return last === undefined ? 0 : last.modRevision + 1
   }
 
   /** Returns all logged changes up to and including `revision`. */
-  changes(revision: number): KeyValue[] {
+  changesUpTo(revision: number): KeyValue[] {
     return this.#log.slice(0, lowerBound(this.#log, revision + 1))
   }
 
@@ -133,11 +133,11 @@ export class Keyspace {
   }
 
   history(key: string): KeyHistory | undefined {
-    return this.#points.get(key)
+    return this.#byKey.get(key)
   }
 
   current(key: string): KeyValue | undefined {
-    const versions = this.#points.get(key)?.versions
+    const versions = this.#byKey.get(key)?.versions
     const kv = versions?.at(-1)
     return kv === undefined || kv.version === 0 ? undefined : kv
   }
@@ -148,11 +148,12 @@ export class Keyspace {
   }
 
   put(key: string, value: Uint8Array, lease: number, modRevision: number): KeyValue {
-    const history = this.#points.get(key) ?? this.#add(key)
+    const history = this.#byKey.get(key) ?? this.#add(key)
     const versions = history.versions
-    const before = versions.at(-1)
-    const version = before === undefined ? 1 : before.version + 1 // A tombstone has version 0, so a recreated key starts at 1 again.
-    const createRevision = before === undefined || version === 1 ? modRevision : before.createRevision
+    const previous = versions.at(-1)
+    // A tombstone has version 0, so a recreated key starts at 1 again.
+    const version = previous === undefined ? 1 : previous.version + 1
+    const createRevision = previous === undefined || version === 1 ? modRevision : previous.createRevision
     const kv = { key: history.key, value, createRevision, modRevision, version, lease }
     this.#addVersion(history, kv)
     this.#log.push(kv)
@@ -163,7 +164,7 @@ export class Keyspace {
 
   /** The key must exist. */
   delete(key: string, modRevision: number): void {
-    const history = this.#points.get(key) as KeyHistory
+    const history = this.#byKey.get(key) as KeyHistory
     const kv = tombstone(history.key, modRevision)
     this.#addVersion(history, kv)
     this.#log.push(kv)
@@ -173,13 +174,13 @@ export class Keyspace {
    * Appends a version from a snapshot to its key's history, and also to the change log if `inLog` is set. The value may
    * be a view into a larger buffer.
    */
-  restore(read: KeyValue, inLog: boolean): void {
-    const kv = this.#shrinker.shrunk(read)
-    const history = this.#points.get(kv.key) ?? this.#add(kv.key)
+  restore(stored: KeyValue, inLog: boolean): void {
+    const kv = this.#shrinker.shrink(stored)
+    const history = this.#byKey.get(kv.key) ?? this.#add(kv.key)
     this.#addVersion(history, kv)
     if (!inLog) return
     this.#log.push(kv)
-    this.#logBytes += read.value.length
+    this.#logBytes += stored.value.length
     this.#recentStart = this.logEnd
   }
 
@@ -191,11 +192,11 @@ export class Keyspace {
     if (this.#recentBytes <= recentBytesMax) return false
     let at = Math.max(0, this.#recentStart - this.#logStart)
     let bytes = 0
-    for (; at < this.#log.length && bytes < shrunkBytesMax; at++) {
+    for (; at < this.#log.length && bytes < shrinkBytesPerCallMax; at++) {
       const kv = this.#log[at] as KeyValue
-      const shrunk = this.#shrinker.shrunk(kv)
+      const shrunk = this.#shrinker.shrink(kv)
       this.#log[at] = shrunk
-      this.#points.get(kv.key)?.replace(shrunk)
+      this.#byKey.get(kv.key)?.replace(shrunk)
       bytes += bytesOf(kv)
     }
     this.#recentStart = this.#logStart + at
@@ -207,19 +208,19 @@ export class Keyspace {
   visit(range: { readonly key: string; readonly end?: string | undefined }, visitor: (history: KeyHistory) => void): void {
     const { key, end } = range
     if (end === undefined || end === '') {
-      const history = this.#points.get(key)
+      const history = this.#byKey.get(key)
       if (history !== undefined) visitor(history)
       return
     }
-    const open = end === unbounded
-    const high = open ? this.#order.maxKey() : end
+    const isUnbounded = end === unbounded
+    const high = isUnbounded ? this.#sortedKeys.maxKey() : end
     if (high === undefined || high < key) return
-    this.#order.forRange(key, high, open, (_key, history) => visitor(history))
+    this.#sortedKeys.forRange(key, high, isUnbounded, (_key, history) => visitor(history))
   }
 
   range(query: RangeQuery, revision: number): RangeResult {
     const kvs: KeyValue[] = []
-    const needed = countNeeded(query)
+    const needed = keysNeededFor(query)
     let count = 0
     this.visit(query, history => {
       const kv = history.at(revision)
@@ -227,38 +228,38 @@ export class Keyspace {
       if (count < needed) kvs.push(kv)
       count++
     })
-    return answerOf(query, kvs, count)
+    return buildRangeResult(query, kvs, count)
   }
 
   /** The cost is proportional to the number of changes since the previous compaction, not to the size of the keyspace. */
   compact(revision: number): void {
     const end = lowerBound(this.#log, revision + 1)
     for (let at = 0; at < end; at++) this.#trim((this.#log[at] as KeyValue).key, revision)
-    const kept = lowerBound(this.#log, revision)
-    for (const kv of this.#log.splice(0, kept)) this.#logBytes -= valueBytesOf(kv)
-    this.#logStart += kept
+    const droppedCount = lowerBound(this.#log, revision)
+    for (const kv of this.#log.splice(0, droppedCount)) this.#logBytes -= valueBytesOf(kv)
+    this.#logStart += droppedCount
   }
 
   #trim(key: string, revision: number): void {
-    const history = this.#points.get(key)
+    const history = this.#byKey.get(key)
     if (history === undefined) return
     const { versions } = history
-    const place = lowerBound(versions, revision + 1) - 1
-    const latest = place < 0 ? undefined : versions[place]
+    const index = lowerBound(versions, revision + 1) - 1
+    const latest = index < 0 ? undefined : versions[index]
     if (latest === undefined) return
-    const needless = isTombstone(latest) && latest.modRevision < revision ? place + 1 : place
-    for (let at = 0; at < needless; at++) this.#bytes -= bytesOf(versions[at] as KeyValue)
-    if (needless === versions.length) {
-      this.#points.delete(key)
-      this.#order.delete(key)
+    const obsoleteCount = isTombstone(latest) && latest.modRevision < revision ? index + 1 : index
+    for (let at = 0; at < obsoleteCount; at++) this.#bytes -= bytesOf(versions[at] as KeyValue)
+    if (obsoleteCount === versions.length) {
+      this.#byKey.delete(key)
+      this.#sortedKeys.delete(key)
       return
     }
     // A version that leaves the change log gets its own copy of its value, so that it does not keep its Raft entry alive.
     const first = latest.modRevision < revision && !isTombstone(latest) ? withOwnValue(latest) : latest
-    if (needless === 0 && first === latest) return // This method runs once per change, so the key may already be trimmed.
-    const kept = versions.slice(needless)
-    if (first !== latest) kept[0] = first
-    history.versions = kept
+    if (obsoleteCount === 0 && first === latest) return // This method runs once per change, so the key may already be trimmed.
+    const retained = versions.slice(obsoleteCount)
+    if (first !== latest) retained[0] = first
+    history.versions = retained
   }
 
   #addVersion(history: KeyHistory, kv: KeyValue): void {
@@ -269,8 +270,8 @@ export class Keyspace {
 
   #add(key: string): KeyHistory {
     const history = new KeyHistory(key)
-    this.#points.set(key, history)
-    this.#order.set(key, history)
+    this.#byKey.set(key, history)
+    this.#sortedKeys.set(key, history)
     return history
   }
 }

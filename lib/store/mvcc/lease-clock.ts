@@ -8,7 +8,7 @@
 // first checkpoint comes after five minutes, which is longer than most leases last.
 //
 // A new leader may start from any checkpoint that was proposed. A keep-alive must therefore not be acknowledged until
-// the lease's checkpoint has been cleared through the log. See `checkpointOf` and `cleared`.
+// the lease's checkpoint has been cleared through the log. See `checkpointOf` and `clearCheckpoint`.
 
 import { Heap, type HeapMember } from '../../runtime/std/index.js'
 import type { Lease } from './lease.js'
@@ -19,7 +19,7 @@ interface Deadline extends HeapMember {
   atMs: number // The expiry time. Once the lease is overdue, this is the time to retry its revocation.
   overdue: boolean
   /** The time of the last renewal or proposed checkpoint, whichever is later. */
-  markedMs: number
+  renewedOrCheckpointedMs: number
   /** Whether a client is renewing the lease. If so, its renewal counts as late only after half the TTL. */
   isKeptAlive: boolean
   /** The ID of the last proposed checkpoint that has not been cleared, or 0. */
@@ -27,20 +27,20 @@ interface Deadline extends HeapMember {
 }
 
 /** How old a checkpoint may get, as a share of the TTL. etcd's client renews a lease after a third of its TTL. */
-const checkpointPart = { keptAlive: 1 / 2, neglected: 1 / 10 }
+const checkpointTtlFraction = { keptAlive: 1 / 2, notRenewed: 1 / 10 }
 const checkpointMsMin = 1_000
 
 export class LeaseClock {
   readonly #deadlines = new Map<number, Deadline>()
   readonly #heap = new Heap<Deadline>((a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.id < b.id))
-  #checkpointLast = 0
+  #lastCheckpointId = 0
 
-  static promoted(leases: readonly Lease[], nowMs: number, extensionMs: number): LeaseClock {
+  static forNewLeader(leases: readonly Lease[], nowMs: number, extensionMs: number): LeaseClock {
     const clock = new LeaseClock()
     for (const { id, ttlSeconds, remainingTtlSeconds } of leases) {
-      const leftSeconds = remainingTtlSeconds > 0 ? remainingTtlSeconds : ttlSeconds
-      const deadline = clock.#set(id, ttlSeconds, nowMs + leftSeconds * 1000 + extensionMs, nowMs)
-      if (remainingTtlSeconds > 0) deadline.checkpoint = ++clock.#checkpointLast
+      const remainingSeconds = remainingTtlSeconds > 0 ? remainingTtlSeconds : ttlSeconds
+      const deadline = clock.#set(id, ttlSeconds, nowMs + remainingSeconds * 1000 + extensionMs, nowMs)
+      if (remainingTtlSeconds > 0) deadline.checkpoint = ++clock.#lastCheckpointId
     }
     return clock
   }
@@ -49,7 +49,7 @@ export class LeaseClock {
     return this.#deadlines.size
   }
 
-  granted(id: number, ttlSeconds: number, nowMs: number): void {
+  grant(id: number, ttlSeconds: number, nowMs: number): void {
     this.#set(id, ttlSeconds, nowMs + ttlSeconds * 1000, nowMs)
   }
 
@@ -58,13 +58,13 @@ export class LeaseClock {
     const deadline = this.#deadlines.get(id)
     if (deadline === undefined || deadline.overdue || deadline.atMs <= nowMs) return undefined
     deadline.atMs = nowMs + deadline.ttlSeconds * 1000
-    deadline.markedMs = nowMs
+    deadline.renewedOrCheckpointedMs = nowMs
     deadline.isKeptAlive = true
-    this.#heap.moved(deadline)
+    this.#heap.update(deadline)
     return deadline.ttlSeconds
   }
 
-  revoked(id: number): void {
+  revoke(id: number): void {
     const deadline = this.#deadlines.get(id)
     if (deadline === undefined) return
     this.#heap.remove(deadline)
@@ -82,11 +82,8 @@ export class LeaseClock {
     return this.#heap.peek()?.atMs
   }
 
-  /**
-   * Returns up to `max` expired leases, the longest overdue first. Each is returned again every `retryMs` until
-   * `revoked` is called.
-   */
-  due(nowMs: number, max: number, retryMs: number): number[] {
+  /** Returns up to `max` expired leases, the longest overdue first. Each is returned again every `retryMs` until `revoke` is called. */
+  takeExpired(nowMs: number, max: number, retryMs: number): number[] {
     const ids: number[] = []
     while (ids.length < max) {
       const first = this.#heap.peek()
@@ -95,7 +92,7 @@ export class LeaseClock {
       // Schedule a retry in case the revocation is lost. The lease can no longer be renewed.
       first.overdue = true
       first.atMs = nowMs + Math.max(1, retryMs)
-      this.#heap.moved(first)
+      this.#heap.update(first)
     }
     return ids
   }
@@ -105,19 +102,19 @@ export class LeaseClock {
    * neither renewed nor checkpointed for a fraction of its TTL, or for `everyMs`. The remaining TTL is rounded up to
    * whole seconds.
    */
-  checkpoints(nowMs: number, everyMs: number, max: number): { readonly id: number; readonly remainingTtlSeconds: number }[] {
+  takeCheckpoints(nowMs: number, everyMs: number, max: number): { readonly id: number; readonly remainingTtlSeconds: number }[] {
     const found: { id: number; remainingTtlSeconds: number }[] = []
     for (const deadline of this.#deadlines.values()) {
       if (found.length === max) break
-      const { id, ttlSeconds, overdue, markedMs, atMs, isKeptAlive } = deadline
-      const part = ttlSeconds * 1000 * (isKeptAlive ? checkpointPart.keptAlive : checkpointPart.neglected)
-      if (overdue || nowMs - markedMs < Math.min(everyMs, Math.max(checkpointMsMin, part)) || atMs <= nowMs) continue
-      deadline.markedMs = nowMs
+      const { id, ttlSeconds, overdue, renewedOrCheckpointedMs, atMs, isKeptAlive } = deadline
+      const intervalMs = ttlSeconds * 1000 * (isKeptAlive ? checkpointTtlFraction.keptAlive : checkpointTtlFraction.notRenewed)
+      if (overdue || nowMs - renewedOrCheckpointedMs < Math.min(everyMs, Math.max(checkpointMsMin, intervalMs)) || atMs <= nowMs) continue
+      deadline.renewedOrCheckpointedMs = nowMs
       deadline.isKeptAlive = false
       // Move the lease to the end of the map, so that none is starved when more than `max` need a checkpoint.
       this.#deadlines.delete(id)
       this.#deadlines.set(id, deadline)
-      deadline.checkpoint = ++this.#checkpointLast
+      deadline.checkpoint = ++this.#lastCheckpointId
       found.push({ id, remainingTtlSeconds: Math.ceil((atMs - nowMs) / 1000) })
     }
     return found
@@ -129,14 +126,23 @@ export class LeaseClock {
   }
 
   /** Records that the checkpoint has been cleared through the log. A checkpoint that was proposed later remains in effect. */
-  cleared(id: number, checkpoint: number): void {
+  clearCheckpoint(id: number, checkpoint: number): void {
     const deadline = this.#deadlines.get(id)
     if (deadline?.checkpoint === checkpoint) deadline.checkpoint = 0
   }
 
   #set(id: number, ttlSeconds: number, atMs: number, nowMs: number): Deadline {
-    this.revoked(id)
-    const deadline: Deadline = { id, ttlSeconds, atMs, overdue: false, heapIndex: -1, markedMs: nowMs, isKeptAlive: false, checkpoint: 0 }
+    this.revoke(id)
+    const deadline: Deadline = {
+      id,
+      ttlSeconds,
+      atMs,
+      overdue: false,
+      heapIndex: -1,
+      renewedOrCheckpointedMs: nowMs,
+      isKeptAlive: false,
+      checkpoint: 0
+    }
     this.#deadlines.set(id, deadline)
     this.#heap.push(deadline)
     return deadline

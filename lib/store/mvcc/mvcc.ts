@@ -10,7 +10,7 @@
 
 import { unreachable } from '../../runtime/std/index.js'
 import { Auth, type Caller } from '../auth/index.js'
-import { misfitOfCaller } from './access.js'
+import { checkCommandAccess } from './access.js'
 import { Alarms } from './alarm.js'
 import type { Command, CommandResult, Delete, DeleteResult, Op, OpResult, Put, PutResult, RangeOp, Txn, TxnResult } from './command.js'
 import { CommandReader } from './command-codec.js'
@@ -18,19 +18,19 @@ import { type Failure, failed, type KeyValue } from './key-value.js'
 import { Keyspace } from './keyspace.js'
 import { Leases, leaseTtlSecondsMax } from './lease.js'
 import type { RangeQuery, RangeResult } from './range-query.js'
-import { doCompare, misfitOfOps, txnOpsMaxDefault } from './txn.js'
+import { evaluateCompare, txnOpsMaxDefault, validateTxnOps } from './txn.js'
 
 export interface MvccOptions {
   /** The maximum number of compares, and of operations in each branch of a transaction. It must be the same on every member. */
   readonly txnOpsMax?: number
 }
-export type Answer = (life: string, number: number, result: CommandResult) => void
+export type CommandResultListener = (incarnation: string, number: number, result: CommandResult) => void
 
 /** The branch that a transaction takes, and the branches that its nested transactions take, in order. */
-interface Branch {
+interface SelectedBranch {
   readonly succeeded: boolean
   readonly ops: readonly Op[]
-  readonly nested: readonly Branch[]
+  readonly nested: readonly SelectedBranch[]
 }
 
 export class Mvcc {
@@ -42,7 +42,7 @@ export class Mvcc {
   readonly #commands = new CommandReader()
   #revision = 1 // As in etcd, an empty store is at revision 1, so the first change has revision 2.
   #compactRevision = 0
-  #changes = 0 // The number of keys that the current command has changed.
+  #changeCount = 0 // The number of keys that the current command has changed.
   /**
    * Called before a compaction, so that a reader of the change log can collect the changes that it has not seen. It
    * must not modify the store.
@@ -61,50 +61,50 @@ export class Mvcc {
   }
 
   /** Sets the revisions of a store that is being restored from a snapshot. */
-  stand(revision: number, compactRevision: number): void {
+  restoreRevisions(revision: number, compactRevision: number): void {
     this.#revision = revision
     this.#compactRevision = compactRevision
   }
 
   /**
-   * Applies the commands of one Raft entry and passes each result to `answer`, in order. The callback must not apply
+   * Applies the commands of one Raft entry and passes each result to `onResult`, in order. The callback must not apply
    * commands itself.
    */
-  applyEntry(bytes: Uint8Array, answer?: Answer): void {
+  applyEntry(bytes: Uint8Array, onResult?: CommandResultListener): void {
     const commands = this.#commands
-    commands.read(bytes)
+    commands.reset(bytes)
     for (let command = commands.next(); command !== undefined; command = commands.next()) {
       const result = this.apply(command, commands.caller)
-      if (answer !== undefined) answer(commands.life, commands.number, result)
+      if (onResult !== undefined) onResult(commands.incarnation, commands.number, result)
     }
   }
 
   /** A command without a caller comes from the store or another kabuki component, and skips the permission checks. */
   apply(command: Command, caller?: Caller): CommandResult {
-    this.#changes = 0
-    const result = this.#barrierOf(command, caller) ?? this.#do(command)
-    if (this.#changes > 0) this.#revision++
+    this.#changeCount = 0
+    const result = this.#checkAccessAndAlarms(command, caller) ?? this.#execute(command)
+    if (this.#changeCount > 0) this.#revision++
     return result
   }
 
   /** As in etcd, a permission error takes precedence over an alarm. */
-  #barrierOf(command: Command, caller: Caller | undefined): Failure | undefined {
-    const misfit = caller === undefined || !this.auth.isEnabled ? undefined : misfitOfCaller(this, caller, command)
-    return misfit ?? (this.alarms.size === 0 ? undefined : this.alarms.misfit(command))
+  #checkAccessAndAlarms(command: Command, caller: Caller | undefined): Failure | undefined {
+    const error = caller === undefined || !this.auth.isEnabled ? undefined : checkCommandAccess(this, caller, command)
+    return error ?? (this.alarms.size === 0 ? undefined : this.alarms.checkCommand(command))
   }
 
   range(query: RangeQuery): RangeResult | Failure {
-    return this.misfitOfRange(query) ?? this.keyspace.range(query, query.revision || this.#revision)
+    return this.validateRange(query) ?? this.keyspace.range(query, query.revision || this.#revision)
   }
 
-  misfitOfRange(query: RangeQuery): Failure | undefined {
+  validateRange(query: RangeQuery): Failure | undefined {
     if (query.key === '') return failed('emptyKey')
     const revision = query.revision ?? 0
     if (revision > this.#revision) return failed('future')
     return revision !== 0 && revision < this.#compactRevision ? failed('compacted') : undefined
   }
 
-  misfitOfPut(put: Put): Failure | undefined {
+  validatePut(put: Put): Failure | undefined {
     if (put.key === '') return failed('emptyKey')
     if (put.ignoreValue === true && put.value.length > 0) return failed('valueProvided')
     const lease = put.lease ?? 0
@@ -113,10 +113,10 @@ export class Mvcc {
     return lease !== 0 && !this.leases.has(lease) ? failed('leaseNotFound') : undefined
   }
 
-  #do(command: Command): CommandResult {
+  #execute(command: Command): CommandResult {
     switch (command.type) {
       case 'put':
-        return this.misfitOfPut(command) ?? this.#put(command)
+        return this.validatePut(command) ?? this.#put(command)
       case 'delete':
         return command.key === '' ? failed('emptyKey') : this.#delete(command)
       case 'txn':
@@ -132,7 +132,7 @@ export class Mvcc {
         return command
       case 'alarm':
         if (command.action === 'activate') return { type: 'alarm', alarms: [this.alarms.raise(command.member, command.alarm)] }
-        return { type: 'alarm', alarms: this.alarms.lower(command.member, command.alarm) }
+        return { type: 'alarm', alarms: this.alarms.clear(command.member, command.alarm) }
       case 'auth': {
         const failure = this.auth.apply(command.change)
         return failure === undefined ? command : failed(failure)
@@ -149,7 +149,7 @@ export class Mvcc {
     const value = put.ignoreValue === true && before !== undefined ? before.value : put.value
     const kv = this.keyspace.put(put.key, value, lease, this.#revision + 1)
     if (lease !== leaseBefore) this.leases.moveKey(kv.key, leaseBefore, lease)
-    this.#changes++
+    this.#changeCount++
     return { type: 'put', prev: put.prevKv === true ? before : undefined }
   }
 
@@ -166,46 +166,47 @@ export class Mvcc {
   #deleteKey(kv: KeyValue): void {
     this.keyspace.delete(kv.key, this.#revision + 1)
     if (kv.lease !== 0) this.leases.moveKey(kv.key, kv.lease, 0)
-    this.#changes++
+    this.#changeCount++
   }
 
   /** All validation happens before the first change, which makes the transaction atomic. */
   #txn(txn: Txn): TxnResult | Failure {
-    const misfit = misfitOfOps(txn, this.#txnOpsMax)
-    if (misfit !== undefined) return misfit
-    const branch = this.#branchOf(txn)
-    return this.#misfitOfBranch(branch, 'put') ?? this.#misfitOfBranch(branch, 'range') ?? this.#branch(branch)
+    const error = validateTxnOps(txn, this.#txnOpsMax)
+    if (error !== undefined) return error
+    const branch = this.#selectBranch(txn)
+    return this.#validateBranch(branch, 'put') ?? this.#validateBranch(branch, 'range') ?? this.#executeBranch(branch)
   }
 
-  #branchOf({ compares, success, failure }: Txn): Branch {
-    const succeeded = compares.every(compare => doCompare(this.keyspace, compare))
+  #selectBranch({ compares, success, failure }: Txn): SelectedBranch {
+    const succeeded = compares.every(compare => evaluateCompare(this.keyspace, compare))
     const ops = succeeded ? success : failure
-    const nested: Branch[] = []
-    for (const op of ops) if (op.type === 'txn') nested.push(this.#branchOf(op))
+    const nested: SelectedBranch[] = []
+    for (const op of ops) if (op.type === 'txn') nested.push(this.#selectBranch(op))
     return { succeeded, ops, nested }
   }
 
   /** Validates the operations of one type. As in etcd, all puts are validated before any range. */
-  #misfitOfBranch({ ops, nested }: Branch, type: 'put' | 'range'): Failure | undefined {
-    let place = 0
+  #validateBranch({ ops, nested }: SelectedBranch, type: 'put' | 'range'): Failure | undefined {
+    let nestedIndex = 0
     for (const op of ops) {
-      let misfit: Failure | undefined
-      if (op.type === 'txn') misfit = this.#misfitOfBranch(nested[place++] as Branch, type)
-      else if (op.type === type) misfit = op.type === 'put' ? this.misfitOfPut(op) : this.misfitOfRange(op)
-      if (misfit !== undefined) return misfit
+      let error: Failure | undefined
+      if (op.type === 'txn') error = this.#validateBranch(nested[nestedIndex++] as SelectedBranch, type)
+      else if (op.type === type) error = op.type === 'put' ? this.validatePut(op) : this.validateRange(op)
+      if (error !== undefined) return error
     }
     return undefined
   }
 
-  #branch({ succeeded, ops, nested }: Branch): TxnResult {
-    let place = 0
+  #executeBranch({ succeeded, ops, nested }: SelectedBranch): TxnResult {
+    let nestedIndex = 0
     const results: OpResult[] = []
     // This avoids `map`, which V8 recompiles for each array elements kind. An empty array has a different kind.
-    for (const op of ops) results.push(op.type === 'txn' ? this.#branch(nested[place++] as Branch) : this.#op(op))
+    for (const op of ops)
+      results.push(op.type === 'txn' ? this.#executeBranch(nested[nestedIndex++] as SelectedBranch) : this.#executeOp(op))
     return { type: 'txn', succeeded, results }
   }
 
-  #op(op: Exclude<Op, Txn>): OpResult {
+  #executeOp(op: Exclude<Op, Txn>): OpResult {
     if (op.type === 'put') return this.#put(op)
     if (op.type === 'delete') return this.#delete(op)
     return this.#rangeOp(op)
@@ -213,7 +214,7 @@ export class Mvcc {
 
   /** A range inside a transaction sees the transaction's earlier writes. */
   #rangeOp(op: RangeOp): OpResult {
-    const current = this.#revision + (this.#changes > 0 ? 1 : 0)
+    const current = this.#revision + (this.#changeCount > 0 ? 1 : 0)
     return { type: 'range', ...this.keyspace.range(op, op.revision || current) }
   }
 

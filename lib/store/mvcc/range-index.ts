@@ -12,53 +12,53 @@ const afterAllKeys = '\uffff' // Greater than any binary string.
 
 export class RangeIndex<R extends KeyRange> {
   readonly #exact = new Map<string, Set<R>>()
-  readonly #fresh = new Set<R>()
-  readonly #gone = new Set<R>()
+  readonly #pendingAdds = new Set<R>()
+  readonly #pendingRemovals = new Set<R>()
   #sorted: R[] = []
   #maxEnds: string[] = []
 
   add(range: R): void {
-    if (isSingle(range)) {
+    if (isSingleKey(range)) {
       const found = this.#exact.get(range.key)
       if (found === undefined) this.#exact.set(range.key, new Set([range]))
       else found.add(range)
       return
     }
-    if (this.#gone.delete(range)) return
-    this.#fresh.add(range)
-    if (this.#fresh.size > this.#pendingMax()) this.#rebuild()
+    if (this.#pendingRemovals.delete(range)) return
+    this.#pendingAdds.add(range)
+    if (this.#pendingAdds.size > this.#pendingMax()) this.#rebuild()
   }
 
   remove(range: R): void {
-    if (isSingle(range)) {
+    if (isSingleKey(range)) {
       const found = this.#exact.get(range.key)
       found?.delete(range)
       if (found?.size === 0) this.#exact.delete(range.key)
       return
     }
-    if (this.#fresh.delete(range)) return
-    this.#gone.add(range)
-    if (this.#gone.size > this.#pendingMax()) this.#rebuild()
+    if (this.#pendingAdds.delete(range)) return
+    this.#pendingRemovals.add(range)
+    if (this.#pendingRemovals.size > this.#pendingMax()) this.#rebuild()
   }
 
   find(key: string): R[] {
     const found: R[] = []
     const exact = this.#exact.get(key)
     if (exact !== undefined) found.push(...exact)
-    for (const range of this.#fresh) if (range.key <= key && key < endOf(range)) found.push(range)
-    if (this.#sorted.length > 0) this.#stab(key, 0, this.#sorted.length, found)
+    for (const range of this.#pendingAdds) if (range.key <= key && key < endOf(range)) found.push(range)
+    if (this.#sorted.length > 0) this.#search(key, 0, this.#sorted.length, found)
     return found
   }
 
-  #stab(key: string, low: number, high: number, found: R[]): void {
+  #search(key: string, low: number, high: number, found: R[]): void {
     if (low >= high) return
     const middle = (low + high) >>> 1
     if ((this.#maxEnds[middle] as string) <= key) return
-    this.#stab(key, low, middle, found)
+    this.#search(key, low, middle, found)
     const range = this.#sorted[middle] as R
     if (range.key > key) return
-    if (key < endOf(range) && !this.#gone.has(range)) found.push(range)
-    this.#stab(key, middle + 1, high, found)
+    if (key < endOf(range) && !this.#pendingRemovals.has(range)) found.push(range)
+    this.#search(key, middle + 1, high, found)
   }
 
   #pendingMax(): number {
@@ -66,11 +66,11 @@ export class RangeIndex<R extends KeyRange> {
   }
 
   #rebuild(): void {
-    this.#sorted = [...this.#sorted.filter(range => !this.#gone.has(range)), ...this.#fresh].sort((a, b) =>
+    this.#sorted = [...this.#sorted.filter(range => !this.#pendingRemovals.has(range)), ...this.#pendingAdds].sort((a, b) =>
       a.key < b.key ? -1 : a.key > b.key ? 1 : 0
     )
-    this.#gone.clear()
-    this.#fresh.clear()
+    this.#pendingRemovals.clear()
+    this.#pendingAdds.clear()
     this.#maxEnds = new Array<string>(this.#sorted.length).fill('')
     this.#fillMaxEnds(0, this.#sorted.length)
   }
@@ -85,5 +85,5 @@ export class RangeIndex<R extends KeyRange> {
   }
 }
 
-const isSingle = ({ end }: KeyRange): boolean => end === undefined || end === ''
+const isSingleKey = ({ end }: KeyRange): boolean => end === undefined || end === ''
 const endOf = ({ end }: KeyRange): string => (end === unbounded ? afterAllKeys : (end ?? ''))

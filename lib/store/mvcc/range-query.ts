@@ -1,7 +1,7 @@
 // Defines range queries, and filters, sorts and limits their results exactly as etcd does (Range in server/etcdserver/apply.go).
 
-import { compareBytes, unpacked, unreachable } from '../../runtime/std/index.js'
-import { type KeyValue, noValue } from './key-value.js'
+import { compareBytes, decodePackedValue, unreachable } from '../../runtime/std/index.js'
+import { emptyValue, type KeyValue } from './key-value.js'
 
 export const sortTargets = ['key', 'version', 'create', 'mod', 'value'] as const
 export const sortOrders = ['none', 'ascend', 'descend'] as const
@@ -35,48 +35,48 @@ export interface RangeResult {
 }
 
 /** Returns how many keys from the start of the range must be read to compute the result. */
-export function countNeeded(query: RangeQuery): number {
+export function keysNeededFor(query: RangeQuery): number {
   if (query.countOnly === true) return 0
   const limit = limitOf(query)
-  if (isRefined(query)) return isWhole(query) ? Number.POSITIVE_INFINITY : limit + 1
+  if (isSortedOrFiltered(query)) return needsFullRange(query) ? Number.POSITIVE_INFINITY : limit + 1
   return limit
 }
 
-/** `kvs` must hold as many keys from the start of the range as `countNeeded` returned. */
-export function answerOf(query: RangeQuery, kvs: KeyValue[], count: number): RangeResult {
-  if (!isRefined(query) || query.countOnly === true) {
-    const given = query.keysOnly === true ? kvs.map(withoutValue) : kvs
-    return { kvs: given, count, more: query.countOnly !== true && count > kvs.length }
+/** `kvs` must hold as many keys from the start of the range as `keysNeededFor` returned. */
+export function buildRangeResult(query: RangeQuery, kvs: KeyValue[], count: number): RangeResult {
+  if (!isSortedOrFiltered(query) || query.countOnly === true) {
+    const returned = query.keysOnly === true ? kvs.map(withoutValue) : kvs
+    return { kvs: returned, count, more: query.countOnly !== true && count > kvs.length }
   }
-  const kept = sorted(query, kvs.filter(boundsOf(query)))
-  const cut = kept.slice(0, limitOf(query))
-  return { kvs: query.keysOnly === true ? cut.map(withoutValue) : cut, count, more: kept.length > cut.length }
+  const matching = sortKeyValues(query, kvs.filter(revisionFilterOf(query)))
+  const limited = matching.slice(0, limitOf(query))
+  return { kvs: query.keysOnly === true ? limited.map(withoutValue) : limited, count, more: matching.length > limited.length }
 }
 
 const limitOf = ({ limit }: RangeQuery): number => (limit === undefined || limit === 0 ? Number.POSITIVE_INFINITY : limit)
 const withoutValue = ({ key, createRevision, modRevision, version, lease }: KeyValue): KeyValue => ({
   key,
-  value: noValue,
+  value: emptyValue,
   createRevision,
   modRevision,
   version,
   lease
 })
 
-const isRefined = (query: RangeQuery): boolean => isWhole(query) || (query.sortTarget ?? 'key') !== 'key'
+const isSortedOrFiltered = (query: RangeQuery): boolean => needsFullRange(query) || (query.sortTarget ?? 'key') !== 'key'
 
 /**
  * Whether the whole range must be filtered and sorted before the limit applies. If a query has a sort target but no
  * order, etcd sorts only the first limit + 1 keys.
  */
-const isWhole = ({ sortOrder, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: RangeQuery): boolean =>
+const needsFullRange = ({ sortOrder, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: RangeQuery): boolean =>
   (sortOrder ?? 'none') !== 'none' ||
   (minModRevision ?? 0) !== 0 ||
   (maxModRevision ?? 0) !== 0 ||
   (minCreateRevision ?? 0) !== 0 ||
   (maxCreateRevision ?? 0) !== 0
 
-function boundsOf(query: RangeQuery): (kv: KeyValue) => boolean {
+function revisionFilterOf(query: RangeQuery): (kv: KeyValue) => boolean {
   const modMin = query.minModRevision ?? 0
   const modMax = query.maxModRevision || Number.POSITIVE_INFINITY
   const createMin = query.minCreateRevision ?? 0
@@ -85,13 +85,13 @@ function boundsOf(query: RangeQuery): (kv: KeyValue) => boolean {
     modRevision >= modMin && modRevision <= modMax && createRevision >= createMin && createRevision <= createMax
 }
 
-function sorted({ sortTarget = 'key', sortOrder = 'none' }: RangeQuery, kvs: KeyValue[]): KeyValue[] {
+function sortKeyValues({ sortTarget = 'key', sortOrder = 'none' }: RangeQuery, kvs: KeyValue[]): KeyValue[] {
   if (sortTarget === 'key') return sortOrder === 'descend' ? kvs.reverse() : kvs // The input is already sorted by key.
   const sign = sortOrder === 'descend' ? -1 : 1
-  return kvs.sort((a, b) => sign * orderOf(sortTarget, a, b))
+  return kvs.sort((a, b) => sign * compareBy(sortTarget, a, b))
 }
 
-function orderOf(target: Exclude<SortTarget, 'key'>, a: KeyValue, b: KeyValue): number {
+function compareBy(target: Exclude<SortTarget, 'key'>, a: KeyValue, b: KeyValue): number {
   switch (target) {
     case 'version':
       return a.version - b.version
@@ -100,7 +100,7 @@ function orderOf(target: Exclude<SortTarget, 'key'>, a: KeyValue, b: KeyValue): 
     case 'mod':
       return a.modRevision - b.modRevision
     case 'value':
-      return compareBytes(unpacked(a.value), unpacked(b.value))
+      return compareBytes(decodePackedValue(a.value), decodePackedValue(b.value))
     default:
       return unreachable(target)
   }

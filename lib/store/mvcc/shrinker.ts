@@ -5,9 +5,9 @@
 // A shrunk version reads the same as the original, even after it is copied or sent, and it does not keep its Raft entry
 // alive. The representation is not observable, so it may differ between members.
 
-import { isPacked, unpackedBytes } from '../../runtime/std/index.js'
+import { isPacked, unpackedLength } from '../../runtime/std/index.js'
 import { applyDelta, DeltaBase, deltaValueBytesMax, literalDeltaOf } from './delta.js'
-import { isTombstone, type KeyValue, noValue } from './key-value.js'
+import { emptyValue, isTombstone, type KeyValue } from './key-value.js'
 
 /** A value is compared with values that have a similar length and the same key prefix, such as `/registry/pods/`. */
 const lengthStepBytes = 128
@@ -23,7 +23,7 @@ const ownBufferBytesMin = 256
 /** How many bytes of other data a value may keep alive by sharing a buffer. */
 const sharedBytesMax = 512
 
-interface Group {
+interface SimilarValueGroup {
   readonly bytes: Uint8Array
   /** The index of the base is built lazily, when a second value arrives. */
   base: DeltaBase | undefined
@@ -32,33 +32,33 @@ interface Group {
   skipsLeft: number
 }
 
-export class Shrinker {
+export class ValueShrinker {
   /** The groups are ordered by the age of their base, oldest first. */
-  readonly #groups = new Map<number, Group>()
+  readonly #groups = new Map<number, SimilarValueGroup>()
 
-  shrunk(kv: KeyValue): KeyValue {
+  shrink(kv: KeyValue): KeyValue {
     const { value } = kv
     if (isTombstone(kv)) return kv
     if (value.length > deltaValueBytesMax || isPacked(value)) return withOwnValue(kv)
-    if (value.length < ownBufferBytesMin) return new DeltaKeyValue(kv, noValue, literalDeltaOf(value))
-    const id = groupOf(kv.key, value.length)
+    if (value.length < ownBufferBytesMin) return new DeltaKeyValue(kv, emptyValue, literalDeltaOf(value))
+    const id = groupIdOf(kv.key, value.length)
     const group = this.#groups.get(id)
-    if (group === undefined || group.deltaBytes > deltasPerBaseMax * value.length) return this.#asBase(id, kv, 0)
-    if (group.skipsLeft > 0) return --group.skipsLeft > 0 ? withOwnValue(kv) : this.#asBase(id, kv, group.skips, 0)
+    if (group === undefined || group.deltaBytes > deltasPerBaseMax * value.length) return this.#useAsBase(id, kv, 0)
+    if (group.skipsLeft > 0) return --group.skipsLeft > 0 ? withOwnValue(kv) : this.#useAsBase(id, kv, group.skips, 0)
     group.base ??= new DeltaBase(group.bytes)
     const delta = group.base.deltaOf(value, value.length / 2)
-    if (delta === undefined) return this.#asBase(id, kv, group.deltaBytes > 0 ? 0 : Math.min(skipsMax, 2 * group.skips + 1))
+    if (delta === undefined) return this.#useAsBase(id, kv, group.deltaBytes > 0 ? 0 : Math.min(skipsMax, 2 * group.skips + 1))
     group.deltaBytes += delta.length
     return new DeltaKeyValue(kv, group.bytes, delta)
   }
 
-  #asBase(id: number, kv: KeyValue, skips: number, skipsLeft: number = skips): KeyValue {
-    const own = withOwnValue(kv)
+  #useAsBase(id: number, kv: KeyValue, skips: number, skipsLeft: number = skips): KeyValue {
+    const copy = withOwnValue(kv)
     const groups = this.#groups
     groups.delete(id)
     if (groups.size === groupsMax) groups.delete(groups.keys().next().value as number)
-    groups.set(id, { bytes: own.value, base: undefined, deltaBytes: 0, skips, skipsLeft })
-    return own
+    groups.set(id, { bytes: copy.value, base: undefined, deltaBytes: 0, skips, skipsLeft })
+    return copy
   }
 }
 
@@ -66,13 +66,13 @@ export class Shrinker {
 export const hasPackedValue = (kv: KeyValue): boolean => !(kv instanceof DeltaKeyValue) && isPacked(kv.value)
 export const valueBytesOf = (kv: KeyValue): number => (kv instanceof DeltaKeyValue ? DeltaKeyValue.bytesOf(kv) : kv.value.length)
 export const unpackedValueBytesOf = (kv: KeyValue): number =>
-  kv instanceof DeltaKeyValue ? DeltaKeyValue.bytesOf(kv) : unpackedBytes(kv.value)
+  kv instanceof DeltaKeyValue ? DeltaKeyValue.bytesOf(kv) : unpackedLength(kv.value)
 
-const lent = new Uint8Array(deltaValueBytesMax)
+const scratch = new Uint8Array(deltaValueBytesMax)
 
 /** Returns the value, possibly in a shared buffer that the next call overwrites. The caller must copy it immediately. */
-export const lentValueOf = (kv: KeyValue): Uint8Array =>
-  kv instanceof DeltaKeyValue ? DeltaKeyValue.fill(kv, lent.subarray(0, DeltaKeyValue.bytesOf(kv))) : kv.value
+export const borrowValue = (kv: KeyValue): Uint8Array =>
+  kv instanceof DeltaKeyValue ? DeltaKeyValue.fill(kv, scratch.subarray(0, DeltaKeyValue.bytesOf(kv))) : kv.value
 
 /** A newly written value is a view into its Raft entry. This copies the value if the view would keep too much other data alive. */
 export function withOwnValue(kv: KeyValue): KeyValue {
@@ -82,17 +82,17 @@ export function withOwnValue(kv: KeyValue): KeyValue {
   return { key, value: new Uint8Array(value), createRevision, modRevision, version, lease }
 }
 
-function groupOf(key: string, length: number): number {
+function groupIdOf(key: string, length: number): number {
   let hash = 0
-  let folders = 0
+  let prefixHash = 0
   for (let at = 0, slashes = 0; at < key.length && slashes < slashesMax; at++) {
     const code = key.charCodeAt(at)
     hash = Math.imul(hash ^ code, 0x01000193)
     if (code !== slash) continue
-    folders = hash
+    prefixHash = hash
     slashes++
   }
-  return (folders + Math.floor(length / lengthStepBytes)) | 0
+  return (prefixHash + Math.floor(length / lengthStepBytes)) | 0
 }
 
 /**

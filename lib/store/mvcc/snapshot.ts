@@ -19,19 +19,19 @@
 import { assert, concatBytes, crc32c } from '../../runtime/std/index.js'
 import type { Auth } from '../auth/index.js'
 import { type Alarm, alarmTypes } from './alarm.js'
-import { type AuthCapture, captureOf, readRole, readUser, writeRole, writeUser } from './auth-codec.js'
-import { ByteReader, ByteWriter, recentKeys } from './bytes.js'
+import { type AuthCapture, captureAuth, readRole, readUser, writeRole, writeUser } from './auth-codec.js'
+import { ByteReader, ByteWriter, createKeyCache } from './bytes.js'
 import { unbounded } from './key.js'
 import { type KeyValue, tombstone } from './key-value.js'
 import { Mvcc, type MvccOptions } from './mvcc.js'
-import { lentValueOf, valueBytesOf } from './shrinker.js'
+import { borrowValue, valueBytesOf } from './shrinker.js'
 
 const formatVersion = 4
 const chunkBytesMin = 1 << 20
 const chunkBytesSpare = 1 << 16 // Spare capacity, which is usually enough for the last version of a chunk to run past `chunkBytesMin`.
 const frameBytes = 8
-const versionBytesMax = 48 // A version stores six numbers in addition to its key and value.
-const kind = { header: 1, leases: 2, base: 3, changes: 4, end: 5, alarms: 6, auth: 7, users: 8, roles: 9 } as const
+const versionOverheadBytesMax = 48 // A version stores six numbers in addition to its key and value.
+const chunkKinds = { header: 1, leases: 2, base: 3, changes: 4, end: 5, alarms: 6, auth: 7, users: 8, roles: 9 } as const
 
 export interface StoreHash {
   readonly hash: number
@@ -40,8 +40,8 @@ export interface StoreHash {
 }
 
 /** The state to be written. Versions are immutable, so the store can keep changing while the snapshot is written. */
-interface Capture {
-  readonly numbers: readonly number[]
+interface CapturedState {
+  readonly header: readonly number[]
   readonly leases: readonly (readonly number[])[]
   readonly alarms: readonly Alarm[]
   readonly auth: AuthCapture
@@ -52,28 +52,28 @@ interface Capture {
 /** Captures the store at the time of the call and yields it in chunks of about 1 MiB. The caller may consume them over many turns. */
 export function snapshot(store: Mvcc): Generator<Uint8Array, void, undefined> {
   const leases = store.leases.list().map(({ id, ttlSeconds, remainingTtlSeconds }) => [id, ttlSeconds, remainingTtlSeconds])
-  const numbers = [formatVersion, store.revision, store.compactRevision]
+  const header = [formatVersion, store.revision, store.compactRevision]
   return chunksOf({
-    numbers,
+    header,
     leases,
     alarms: store.alarms.list(),
-    auth: captureOf(store.auth),
-    base: baseOf(store),
-    changes: store.keyspace.changes(store.revision)
+    auth: captureAuth(store.auth),
+    base: baseVersionsOf(store),
+    changes: store.keyspace.changesUpTo(store.revision)
   })
 }
 
 /** Hashes everything readable up to `revision` (0 means the current one). Members at the same revisions must agree. */
-export function hashOf(store: Mvcc, revision = 0): StoreHash {
-  const parts = hashing(store, revision)
+export function hashStore(store: Mvcc, revision = 0): StoreHash {
+  const steps = hashIncrementally(store, revision)
   for (;;) {
-    const part = parts.next()
-    if (part.done === true) return part.value
+    const step = steps.next()
+    if (step.done === true) return step.value
   }
 }
 
-/** Like `hashOf`, but yields after each MiB. It hashes the state that the store has at the first step. */
-export function* hashing(store: Mvcc, revision = 0): Generator<void, StoreHash, undefined> {
+/** Like `hashStore`, but yields after each MiB. It hashes the state that the store has at the first step. */
+export function* hashIncrementally(store: Mvcc, revision = 0): Generator<void, StoreHash, undefined> {
   const { compactRevision } = store
   const upTo = revision === 0 ? store.revision : revision
   const writer = new ByteWriter()
@@ -81,9 +81,9 @@ export function* hashing(store: Mvcc, revision = 0): Generator<void, StoreHash, 
   const add = (): void => {
     const body = writer.view()
     hash = crc32c(body, 0, body.length, hash)
-    writer.cut(0)
+    writer.truncate(0)
   }
-  for (const versions of [baseOf(store), store.keyspace.changes(upTo)]) {
+  for (const versions of [baseVersionsOf(store), store.keyspace.changesUpTo(upTo)]) {
     for (const version of versions) {
       writeVersion(writer, version)
       if (writer.length < chunkBytesMin) continue
@@ -99,47 +99,47 @@ export function* hashing(store: Mvcc, revision = 0): Generator<void, StoreHash, 
 export function restore(chunks: readonly Uint8Array[], options: MvccOptions = {}): Mvcc {
   const bytes = concatBytes(chunks)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  const restoration = new Restoration(options)
+  const restorer = new SnapshotRestorer(options)
   for (let at = 0; at < bytes.length; ) {
     assert(at + frameBytes <= bytes.length, 'a snapshot ends with its end')
     const start = at + frameBytes
     const end = start + view.getUint32(at, true)
     assert(end <= bytes.length && crc32c(bytes, start, end) === view.getUint32(at + 4, true), 'a chunk of a snapshot is whole', { at })
-    restoration.add(bytes, start, end)
+    restorer.add(bytes, start, end)
     at = end
   }
-  return restoration.finish()
+  return restorer.finish()
 }
 
 /** Restores a store one chunk at a time. Both methods throw if the chunks do not form a valid snapshot. */
-export class Restoration {
-  readonly #restoring: Restoring
+export class SnapshotRestorer {
+  readonly #state: RestoreState
 
   constructor(options: MvccOptions = {}) {
-    this.#restoring = { store: new Mvcc(options), versions: 0, authParts: 0, ended: false, recent: recentKeys() }
+    this.#state = { store: new Mvcc(options), versions: 0, authRecords: 0, ended: false, keyCache: createKeyCache() }
   }
 
   /** Adds the body of the next chunk. The caller must have verified its checksum. */
   add(bytes: Uint8Array, start: number, end: number): void {
-    assert(!this.#restoring.ended, 'a snapshot ends with its end')
-    restoreChunk(this.#restoring, new ByteReader(bytes, this.#restoring.recent, start, end))
+    assert(!this.#state.ended, 'a snapshot ends with its end')
+    restoreChunk(this.#state, new ByteReader(bytes, this.#state.keyCache, start, end))
   }
 
   finish(): Mvcc {
-    assert(this.#restoring.ended, 'a snapshot ends with its end')
-    return this.#restoring.store
+    assert(this.#state.ended, 'a snapshot ends with its end')
+    return this.#state.store
   }
 }
 
-interface Restoring {
+interface RestoreState {
   readonly store: Mvcc
-  readonly recent: (string | undefined)[]
+  readonly keyCache: (string | undefined)[]
   versions: number
-  authParts: number
+  authRecords: number
   ended: boolean
 }
 
-function baseOf(store: Mvcc): KeyValue[] {
+function baseVersionsOf(store: Mvcc): KeyValue[] {
   const base: KeyValue[] = []
   store.keyspace.visit({ key: '\0', end: unbounded }, ({ versions }) => {
     const first = versions[0]
@@ -148,44 +148,44 @@ function baseOf(store: Mvcc): KeyValue[] {
   return base
 }
 
-function* chunksOf({ numbers, leases, alarms, auth, base, changes }: Capture): Generator<Uint8Array, void, undefined> {
+function* chunksOf({ header, leases, alarms, auth, base, changes }: CapturedState): Generator<Uint8Array, void, undefined> {
   const writer = new ByteWriter(capacityFor(base, changes))
-  writer.byte(kind.header)
-  for (const number of numbers) writer.number(number)
-  yield chunk(writer)
-  writer.byte(kind.leases)
+  writer.byte(chunkKinds.header)
+  for (const number of header) writer.number(number)
+  yield finishChunk(writer)
+  writer.byte(chunkKinds.leases)
   for (const lease of leases) for (const number of lease) writer.number(number)
-  yield chunk(writer)
-  writer.byte(kind.alarms)
+  yield finishChunk(writer)
+  writer.byte(chunkKinds.alarms)
   for (const { member, alarm } of alarms) {
     writer.key(member)
     writer.byte(alarmTypes.indexOf(alarm))
   }
-  yield chunk(writer)
-  writer.byte(kind.auth)
+  yield finishChunk(writer)
+  writer.byte(chunkKinds.auth)
   writer.byte(auth.isEnabled ? 1 : 0)
   writer.number(auth.revision)
-  yield chunk(writer)
-  yield* chunksOfItems(writer, kind.users, auth.users, writeUser)
-  yield* chunksOfItems(writer, kind.roles, auth.roles, writeRole)
-  yield* chunksOfItems(writer, kind.base, base, writeVersion)
-  yield* chunksOfItems(writer, kind.changes, changes, writeVersion)
-  writer.byte(kind.end)
+  yield finishChunk(writer)
+  yield* chunksOfItems(writer, chunkKinds.users, auth.users, writeUser)
+  yield* chunksOfItems(writer, chunkKinds.roles, auth.roles, writeRole)
+  yield* chunksOfItems(writer, chunkKinds.base, base, writeVersion)
+  yield* chunksOfItems(writer, chunkKinds.changes, changes, writeVersion)
+  writer.byte(chunkKinds.end)
   writer.number(base.length + changes.length)
   writer.number(1 + auth.users.length + auth.roles.length)
-  yield chunk(writer)
+  yield finishChunk(writer)
 }
 
 function* chunksOfItems<T>(
   writer: ByteWriter,
-  what: number,
+  chunkKind: number,
   items: readonly T[],
   write: (writer: ByteWriter, item: T) => void
 ): Generator<Uint8Array, void, undefined> {
   for (let at = 0; at < items.length; ) {
-    writer.byte(what)
+    writer.byte(chunkKind)
     while (at < items.length && writer.length < chunkBytesMin) write(writer, items[at++] as T)
-    yield chunk(writer)
+    yield finishChunk(writer)
   }
 }
 
@@ -194,21 +194,21 @@ function capacityFor(...lists: readonly (readonly KeyValue[])[]): number {
   let bytes = frameBytes
   for (const versions of lists) {
     for (const kv of versions) {
-      bytes += kv.key.length + valueBytesOf(kv) + versionBytesMax
+      bytes += kv.key.length + valueBytesOf(kv) + versionOverheadBytesMax
       if (bytes >= chunkBytesMin) return chunkBytesMin + chunkBytesSpare
     }
   }
   return bytes
 }
 
-function chunk(writer: ByteWriter): Uint8Array {
+function finishChunk(writer: ByteWriter): Uint8Array {
   const body = writer.view()
   const bytes = new Uint8Array(frameBytes + body.length)
   bytes.set(body, frameBytes)
   const view = new DataView(bytes.buffer)
   view.setUint32(0, body.length, true)
   view.setUint32(4, crc32c(body), true)
-  writer.cut(0)
+  writer.truncate(0)
   return bytes
 }
 
@@ -219,7 +219,7 @@ function writeVersion(writer: ByteWriter, kv: KeyValue): void {
   if (kv.version === 0) return
   writer.number(kv.createRevision)
   writer.number(kv.lease)
-  writer.value(lentValueOf(kv))
+  writer.value(borrowValue(kv))
 }
 
 function readVersion(reader: ByteReader): KeyValue {
@@ -232,21 +232,21 @@ function readVersion(reader: ByteReader): KeyValue {
   return { key, value: reader.view(), createRevision, modRevision, version, lease }
 }
 
-function restoreChunk(restoring: Restoring, reader: ByteReader): void {
-  const { store } = restoring
-  const what = reader.byte()
-  switch (what) {
-    case kind.header: {
+function restoreChunk(state: RestoreState, reader: ByteReader): void {
+  const { store } = state
+  const chunkKind = reader.byte()
+  switch (chunkKind) {
+    case chunkKinds.header: {
       const version = reader.number()
       assert(version > 0 && version <= formatVersion, 'a snapshot is of a format this program reads', { version, formatVersion })
       const revision = reader.number()
-      store.stand(revision, reader.number())
+      store.restoreRevisions(revision, reader.number())
       return
     }
-    case kind.leases:
+    case chunkKinds.leases:
       while (!reader.done) store.leases.grant(reader.number(), reader.number(), reader.number())
       return
-    case kind.alarms:
+    case chunkKinds.alarms:
       while (!reader.done) {
         const member = reader.key()
         const alarm = alarmTypes[reader.byte()]
@@ -254,40 +254,47 @@ function restoreChunk(restoring: Restoring, reader: ByteReader): void {
         store.alarms.raise(member, alarm)
       }
       return
-    case kind.auth:
-    case kind.users:
-    case kind.roles:
-      restoring.authParts += restoreAuth(store.auth, what, reader)
+    case chunkKinds.auth:
+    case chunkKinds.users:
+    case chunkKinds.roles:
+      state.authRecords += restoreAuth(store.auth, chunkKind, reader)
       return
-    case kind.base:
-    case kind.changes:
+    case chunkKinds.base:
+    case chunkKinds.changes:
       while (!reader.done) {
-        restoreVersion(store, readVersion(reader), what === kind.changes)
-        restoring.versions++
+        restoreVersion(store, readVersion(reader), chunkKind === chunkKinds.changes)
+        state.versions++
       }
       return
-    case kind.end: {
+    case chunkKinds.end: {
       const versions = reader.number()
-      assert(versions === restoring.versions, 'a snapshot has all its versions', { versions, found: restoring.versions })
-      const authParts = reader.done ? 0 : reader.number()
-      assert(authParts === restoring.authParts, 'a snapshot has all its users and roles', { authParts, found: restoring.authParts })
-      restoring.ended = true
+      assert(versions === state.versions, 'a snapshot has all its versions', { versions, found: state.versions })
+      const authRecords = reader.done ? 0 : reader.number()
+      assert(authRecords === state.authRecords, 'a snapshot has all its users and roles', {
+        authParts: authRecords,
+        found: state.authRecords
+      })
+      state.ended = true
       return
     }
     default:
-      throw new RangeError(`unknown chunk ${what} in a snapshot`)
+      throw new RangeError(`unknown chunk ${chunkKind} in a snapshot`)
   }
 }
 
-function restoreAuth(auth: Auth, what: typeof kind.auth | typeof kind.users | typeof kind.roles, reader: ByteReader): number {
-  let parts = 0
+function restoreAuth(
+  auth: Auth,
+  chunkKind: typeof chunkKinds.auth | typeof chunkKinds.users | typeof chunkKinds.roles,
+  reader: ByteReader
+): number {
+  let records = 0
   while (!reader.done) {
-    parts++
-    if (what === kind.auth) auth.stand(reader.byte() === 1, reader.number())
-    else if (what === kind.users) auth.restoreUser(readUser(reader))
+    records++
+    if (chunkKind === chunkKinds.auth) auth.restoreStatus(reader.byte() === 1, reader.number())
+    else if (chunkKind === chunkKinds.users) auth.restoreUser(readUser(reader))
     else auth.restoreRole(readRole(reader))
   }
-  return parts
+  return records
 }
 
 function restoreVersion(store: Mvcc, kv: KeyValue, inLog: boolean): void {

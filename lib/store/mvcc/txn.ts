@@ -1,8 +1,8 @@
 // Validates transactions and evaluates their compares.
 
-import { compareBytes, unpacked, unreachable } from '../../runtime/std/index.js'
+import { compareBytes, decodePackedValue, unreachable } from '../../runtime/std/index.js'
 import type { Compare, Op, Txn } from './command.js'
-import { contains, type KeyRange } from './key.js'
+import { type KeyRange, rangeContains } from './key.js'
 import { type Failure, failed, type KeyValue } from './key-value.js'
 import type { Keyspace } from './keyspace.js'
 
@@ -10,30 +10,30 @@ import type { Keyspace } from './keyspace.js'
 export const txnOpsMaxDefault = 128
 
 /** Runs the checks that do not depend on the store's state. Callers should also run them before they propose a transaction. */
-export function misfitOfOps(txn: Txn, opsMax: number): Failure | undefined {
-  return misfitOfTxn(txn, opsMax) ?? misfitOfBranches(txn)
+export function validateTxnOps(txn: Txn, opsMax: number): Failure | undefined {
+  return checkTxnRequest(txn, opsMax) ?? checkDuplicateKeys(txn)
 }
 
 /** As in etcd's checkTxnRequest, the operations of a transaction count against the limit for its nested transactions. */
-function misfitOfTxn({ compares, success, failure }: Txn, opsMax: number): Failure | undefined {
+function checkTxnRequest({ compares, success, failure }: Txn, opsMax: number): Failure | undefined {
   const used = Math.max(compares.length, success.length, failure.length)
   if (used > opsMax) return failed('tooManyOps')
   for (const { key } of compares) if (key === '') return failed('emptyKey')
-  return misfitOfList(success, opsMax - used) ?? misfitOfList(failure, opsMax - used)
+  return checkOps(success, opsMax - used) ?? checkOps(failure, opsMax - used)
 }
 
-function misfitOfList(ops: readonly Op[], opsLeft: number): Failure | undefined {
+function checkOps(ops: readonly Op[], opsLeft: number): Failure | undefined {
   for (const op of ops) {
-    const misfit = misfitOfOp(op, opsLeft)
-    if (misfit !== undefined) return misfit
+    const error = checkOp(op, opsLeft)
+    if (error !== undefined) return error
   }
   return undefined
 }
 
-function misfitOfOp(op: Op, opsLeft: number): Failure | undefined {
+function checkOp(op: Op, opsLeft: number): Failure | undefined {
   switch (op.type) {
     case 'txn':
-      return misfitOfTxn(op, opsLeft)
+      return checkTxnRequest(op, opsLeft)
     case 'put':
       if (op.key === '') return failed('emptyKey')
       if (op.ignoreValue === true && op.value.length > 0) return failed('valueProvided')
@@ -47,15 +47,15 @@ function misfitOfOp(op: Op, opsLeft: number): Failure | undefined {
 }
 
 /** The keys that a list of operations may put, and the ranges that it may delete. */
-interface Changes {
+interface WriteSet {
   readonly puts: Set<string>
   readonly deletes: KeyRange[]
 }
 
 /** Most branches have a single operation that is not a nested transaction. They cannot have duplicate keys and are skipped. */
-function misfitOfBranches({ success, failure }: Txn): Failure | undefined {
+function checkDuplicateKeys({ success, failure }: Txn): Failure | undefined {
   for (const ops of [success, failure]) {
-    if (ops.length > 1 || ops[0]?.type === 'txn') if (changesOf(ops) === undefined) return failed('duplicateKey')
+    if (ops.length > 1 || ops[0]?.type === 'txn') if (writeSetOf(ops) === undefined) return failed('duplicateKey')
   }
   return undefined
 }
@@ -67,50 +67,50 @@ function misfitOfBranches({ success, failure }: Txn): Failure | undefined {
  *
  * Unlike etcd, we also reject a put in a nested transaction if a later sibling deletes its key.
  */
-function changesOf(ops: readonly Op[]): Changes | undefined {
-  const all: Changes = { puts: new Set(), deletes: [] }
-  for (const op of ops) if (op.type === 'delete') all.deletes.push(op)
+function writeSetOf(ops: readonly Op[]): WriteSet | undefined {
+  const writes: WriteSet = { puts: new Set(), deletes: [] }
+  for (const op of ops) if (op.type === 'delete') writes.deletes.push(op)
   for (const op of ops) {
     if (op.type !== 'txn') continue
-    const branches = [changesOf(op.success), changesOf(op.failure)]
-    for (const branch of branches) if (branch === undefined || areDouble(all, branch)) return undefined
+    const branches = [writeSetOf(op.success), writeSetOf(op.failure)]
+    for (const branch of branches) if (branch === undefined || hasConflict(writes, branch)) return undefined
     for (const branch of branches) {
-      for (const key of branch?.puts ?? []) all.puts.add(key)
-      all.deletes.push(...(branch?.deletes ?? []))
+      for (const key of branch?.puts ?? []) writes.puts.add(key)
+      writes.deletes.push(...(branch?.deletes ?? []))
     }
   }
   for (const op of ops) {
     if (op.type !== 'put') continue
-    if (all.puts.has(op.key) || all.deletes.some(range => contains(range, op.key))) return undefined
-    all.puts.add(op.key)
+    if (writes.puts.has(op.key) || writes.deletes.some(range => rangeContains(range, op.key))) return undefined
+    writes.puts.add(op.key)
   }
-  return all
+  return writes
 }
 
-function areDouble(all: Changes, { puts, deletes }: Changes): boolean {
-  for (const key of puts) if (all.puts.has(key) || all.deletes.some(range => contains(range, key))) return true
-  if (deletes.length > 0) for (const key of all.puts) if (deletes.some(range => contains(range, key))) return true
+function hasConflict(writes: WriteSet, { puts, deletes }: WriteSet): boolean {
+  for (const key of puts) if (writes.puts.has(key) || writes.deletes.some(range => rangeContains(range, key))) return true
+  if (deletes.length > 0) for (const key of writes.puts) if (deletes.some(range => rangeContains(range, key))) return true
   return false
 }
 
-export function doCompare(keyspace: Keyspace, compare: Compare): boolean {
+export function evaluateCompare(keyspace: Keyspace, compare: Compare): boolean {
   let found = 0
   let holds = true
   keyspace.visit(compare, history => {
     const kv = history.at(Number.POSITIVE_INFINITY)
     if (kv === undefined) return
     found++
-    if (holds) holds = isResult(compare, orderOf(compare, kv))
+    if (holds) holds = matchesResult(compare, orderOf(compare, kv))
   })
   if (found > 0) return holds
   // As in etcd, every value comparison fails for a missing key, and its version, revisions and lease count as 0.
-  return compare.target === 'value' ? false : isResult(compare, Math.sign(0 - compare.number))
+  return compare.target === 'value' ? false : matchesResult(compare, Math.sign(0 - compare.number))
 }
 
 function orderOf(compare: Compare, kv: KeyValue): number {
   switch (compare.target) {
     case 'value':
-      return compareBytes(unpacked(kv.value), compare.value)
+      return compareBytes(decodePackedValue(kv.value), compare.value)
     case 'version':
       return Math.sign(kv.version - compare.number)
     case 'create':
@@ -124,7 +124,7 @@ function orderOf(compare: Compare, kv: KeyValue): number {
   }
 }
 
-function isResult({ result }: Compare, order: number): boolean {
+function matchesResult({ result }: Compare, order: number): boolean {
   switch (result) {
     case 'equal':
       return order === 0

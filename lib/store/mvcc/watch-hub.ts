@@ -11,11 +11,11 @@
 // and catches up from the change log when it has credit again.
 //
 // After applying commands, call `take` and push each delivery to the streams of its IDs. Call `pause` for a stream that
-// has no credit, and `resume` later. While `behind` is true, call `take` again in a separate turn.
+// has no credit, and `resume` later. While `needsCatchUp` is true, call `take` again in a separate turn.
 
 import { assert } from '../../runtime/std/index.js'
-import { Audience, eventOf, type Watcher, type WatchRequest } from './audience.js'
-import { contains } from './key.js'
+import { eventOf, type Watcher, WatcherGroup, type WatchRequest } from './audience.js'
+import { rangeContains } from './key.js'
 import type { Event, KeyValue } from './key-value.js'
 import { lowerBound } from './keyspace.js'
 import type { Mvcc } from './mvcc.js'
@@ -42,7 +42,7 @@ export type WatchDelivery =
     }
   | { readonly type: 'compacted'; readonly ids: readonly string[]; readonly compactRevision: number }
 
-interface Piece {
+interface CatchUpBatch {
   readonly events: Event[]
   readonly nextRevision: number
   readonly ids: string[]
@@ -51,13 +51,13 @@ interface Piece {
 /** A catch-up delivery ends once its values reach this size. Otherwise a thousand large events could make a message of a gigabyte. */
 const catchUpBytesMax = 4 << 20
 
-const nothing: readonly never[] = []
+const noDeliveries: readonly never[] = []
 
 export class WatchHub {
   #store: Mvcc
   readonly #watchers = new Map<string, Watcher>()
-  readonly #audiences = new Map<string, Audience>()
-  readonly #index = new RangeIndex<Audience>()
+  readonly #groups = new Map<string, WatcherGroup>()
+  readonly #index = new RangeIndex<WatcherGroup>()
   /** The unsynced watchers that have credit and need past events, in the order in which they will be served. */
   readonly #behind = new Set<Watcher>()
   /** The watchers that are unsynced because they start at a future revision. */
@@ -76,7 +76,7 @@ export class WatchHub {
   get size(): number {
     return this.#watchers.size
   }
-  get behind(): boolean {
+  get needsCatchUp(): boolean {
     return this.#behind.size > 0
   }
 
@@ -84,27 +84,27 @@ export class WatchHub {
     const { id, startRevision } = request
     assert(!this.#watchers.has(id), 'a watch id is used once at a time', { id })
     this.#collect()
-    const audience = this.#audienceOf(request)
+    const group = this.#groupFor(request)
     const nextRevision = startRevision === 0 ? this.#revision + 1 : startRevision
-    const watcher: Watcher = { id, audience, paused: false, synced: false, nextRevision }
+    const watcher: Watcher = { id, group, paused: false, synced: false, nextRevision }
     this.#watchers.set(id, watcher)
-    audience.watchers.add(watcher)
-    this.#place(watcher)
+    group.watchers.add(watcher)
+    this.#reclassify(watcher)
   }
 
   remove(id: string): boolean {
     const watcher = this.#watchers.get(id)
     if (watcher === undefined) return false
-    const { audience } = watcher
+    const { group } = watcher
     this.#withdraw(id)
     this.#watchers.delete(id)
-    audience.watchers.delete(watcher)
+    group.watchers.delete(watcher)
     this.#behind.delete(watcher)
     this.#future.delete(watcher)
-    audience.place(watcher)
-    if (audience.watchers.size > 0) return true
-    this.#index.remove(audience)
-    this.#audiences.delete(audience.name)
+    group.reclassify(watcher)
+    if (group.watchers.size > 0) return true
+    this.#index.remove(group)
+    this.#groups.delete(group.name)
     return true
   }
 
@@ -116,19 +116,19 @@ export class WatchHub {
     const watcher = this.#watchers.get(id)
     if (watcher === undefined) return
     watcher.paused = true
-    const again = Math.min(resendFrom ?? Number.POSITIVE_INFINITY, this.#withdraw(id))
-    if (again < Number.POSITIVE_INFINITY) {
-      watcher.nextRevision = watcher.synced ? again : Math.min(again, watcher.nextRevision)
+    const resumeRevision = Math.min(resendFrom ?? Number.POSITIVE_INFINITY, this.#withdraw(id))
+    if (resumeRevision < Number.POSITIVE_INFINITY) {
+      watcher.nextRevision = watcher.synced ? resumeRevision : Math.min(resumeRevision, watcher.nextRevision)
       watcher.synced = false
     }
-    this.#place(watcher)
+    this.#reclassify(watcher)
   }
 
   resume(id: string): void {
     const watcher = this.#watchers.get(id)
     if (watcher?.paused !== true) return
     watcher.paused = false
-    this.#place(watcher)
+    this.#reclassify(watcher)
   }
 
   /** Returns a revision up to which these watchers have received all their events, or undefined while one of them is behind. */
@@ -144,15 +144,15 @@ export class WatchHub {
   /** Returns the deliveries that are ready to be pushed. Each watcher's deliveries are in order. */
   take(): readonly WatchDelivery[] {
     this.#collect()
-    if (this.#ready.length === 0 && this.#behind.size === 0) return nothing
-    const taken = this.#ready
+    if (this.#ready.length === 0 && this.#behind.size === 0) return noDeliveries
+    const deliveries = this.#ready
     this.#ready = []
-    this.#catchUp(taken)
-    return taken
+    this.#catchUp(deliveries)
+    return deliveries
   }
 
   /** Switches to a store that was restored from a snapshot. Watchers continue where they left off. */
-  restored(store: Mvcc): void {
+  replaceStore(store: Mvcc): void {
     this.#collect()
     this.#store.beforeCompaction = undefined
     const next = this.#revision + 1
@@ -161,7 +161,7 @@ export class WatchHub {
     for (const watcher of this.#watchers.values()) {
       if (watcher.synced) watcher.nextRevision = next
       watcher.synced = false
-      this.#place(watcher)
+      this.#reclassify(watcher)
     }
   }
 
@@ -176,51 +176,51 @@ export class WatchHub {
   #collect(): void {
     const { keyspace, revision } = this.#store
     if (revision === this.#revision) return
-    const touched: Audience[] = []
+    const touched: WatcherGroup[] = []
     const end = keyspace.logEnd
-    if (this.#audiences.size === 0) this.#position = end
-    for (; this.#position < end; this.#position++) this.#publish(keyspace.change(this.#position), touched)
+    if (this.#groups.size === 0) this.#position = end
+    for (; this.#position < end; this.#position++) this.#publish(keyspace.changeAt(this.#position), touched)
     this.#revision = revision
-    for (const audience of touched) this.#flush(audience, revision)
-    for (const watcher of this.#future) if (watcher.nextRevision <= revision + 1) this.#place(watcher)
+    for (const group of touched) this.#flush(group, revision)
+    for (const watcher of this.#future) if (watcher.nextRevision <= revision + 1) this.#reclassify(watcher)
   }
 
-  #publish(kv: KeyValue, touched: Audience[]): void {
+  #publish(kv: KeyValue, touched: WatcherGroup[]): void {
     let plain: Event | undefined
     let withPrev: Event | undefined
-    for (const audience of this.#index.find(kv.key)) {
-      if (audience.open.size + audience.paused.size === 0 || !audience.wants(kv)) continue
-      const { events } = audience
+    for (const group of this.#index.find(kv.key)) {
+      if (group.active.size + group.paused.size === 0 || !group.accepts(kv)) continue
+      const { events } = group
       const last = events.at(-1)
       if (last !== undefined && events.length >= this.#limits.deliveryEventsMax && last.kv.modRevision < kv.modRevision)
-        this.#flush(audience, last.kv.modRevision)
-      if (audience.prevKv) {
+        this.#flush(group, last.kv.modRevision)
+      if (group.prevKv) {
         withPrev ??= eventOf(kv, this.#store.keyspace.history(kv.key))
-        audience.add(withPrev)
+        group.add(withPrev)
       } else {
         plain ??= eventOf(kv, undefined)
-        audience.add(plain)
+        group.add(plain)
       }
-      if (audience.events.length === 1) touched.push(audience)
+      if (group.events.length === 1) touched.push(group)
     }
   }
 
-  #flush(audience: Audience, revision: number): void {
-    const { events } = audience
+  #flush(group: WatcherGroup, revision: number): void {
+    const { events } = group
     const first = events[0]
     if (first === undefined) return
-    audience.events = []
-    for (const watcher of [...audience.paused]) {
+    group.events = []
+    for (const watcher of [...group.paused]) {
       watcher.synced = false
       watcher.nextRevision = first.kv.modRevision
-      audience.place(watcher)
+      group.reclassify(watcher)
     }
-    if (audience.open.size > 0) this.#ready.push({ type: 'events', ids: audience.openIds, events, revision })
+    if (group.active.size > 0) this.#ready.push({ type: 'events', ids: group.activeIds, events, revision })
   }
 
-  #catchUp(taken: WatchDelivery[]): void {
+  #catchUp(deliveries: WatchDelivery[]): void {
     if (this.#behind.size === 0) return
-    const pieces = new Map<string, Piece>()
+    const batches = new Map<string, CatchUpBatch>()
     const compacted: string[] = []
     const served: Watcher[] = []
     const budget = { changes: this.#limits.catchUpChangesMax }
@@ -231,42 +231,42 @@ export class WatchHub {
         compacted.push(watcher.id)
         continue
       }
-      const name = `${watcher.nextRevision} ${watcher.audience.name}`
-      let piece = pieces.get(name)
-      if (piece === undefined) {
-        piece = this.#piece(watcher.audience, watcher.nextRevision, budget)
-        pieces.set(name, piece)
+      const name = `${watcher.nextRevision} ${watcher.group.name}`
+      let batch = batches.get(name)
+      if (batch === undefined) {
+        batch = this.#readHistory(watcher.group, watcher.nextRevision, budget)
+        batches.set(name, batch)
       }
-      piece.ids.push(watcher.id)
-      watcher.nextRevision = piece.nextRevision
+      batch.ids.push(watcher.id)
+      watcher.nextRevision = batch.nextRevision
     }
     // Requeue after the loop, so that watchers that are still behind go to the back of the queue.
-    for (const watcher of served) this.#place(watcher)
+    for (const watcher of served) this.#reclassify(watcher)
     for (const id of compacted) this.remove(id)
-    for (const { ids, events, nextRevision } of pieces.values()) {
-      if (events.length > 0) taken.push({ type: 'events', ids, events, revision: nextRevision - 1 })
+    for (const { ids, events, nextRevision } of batches.values()) {
+      if (events.length > 0) deliveries.push({ type: 'events', ids, events, revision: nextRevision - 1 })
     }
-    if (compacted.length > 0) taken.push({ type: 'compacted', ids: compacted, compactRevision: this.#store.compactRevision })
+    if (compacted.length > 0) deliveries.push({ type: 'compacted', ids: compacted, compactRevision: this.#store.compactRevision })
   }
 
   /** Reads a group's past events, starting at revision `from`, until the history ends or a size or scan limit is reached. */
-  #piece(audience: Audience, from: number, budget: { changes: number }): Piece {
+  #readHistory(group: WatcherGroup, from: number, budget: { changes: number }): CatchUpBatch {
     const { keyspace } = this.#store
     const events: Event[] = []
-    const single = audience.end === undefined || audience.end === ''
-    const versions = keyspace.history(audience.key)?.versions ?? []
-    let at = single ? lowerBound(versions, from) : keyspace.positionOf(from)
-    const end = single ? versions.length : keyspace.logEnd
-    let before = 0
+    const isSingleKey = group.end === undefined || group.end === ''
+    const versions = keyspace.history(group.key)?.versions ?? []
+    let at = isSingleKey ? lowerBound(versions, from) : keyspace.positionOf(from)
+    const end = isSingleKey ? versions.length : keyspace.logEnd
+    let previousRevision = 0
     let bytes = 0
     for (; at < end; at++) {
-      const kv = single ? (versions[at] as KeyValue) : keyspace.change(at)
-      const enough = events.length >= this.#limits.deliveryEventsMax || budget.changes <= 0 || bytes >= catchUpBytesMax
-      if (enough && kv.modRevision !== before && before !== 0) return { events, nextRevision: kv.modRevision, ids: [] }
-      before = kv.modRevision
+      const kv = isSingleKey ? (versions[at] as KeyValue) : keyspace.changeAt(at)
+      const isFull = events.length >= this.#limits.deliveryEventsMax || budget.changes <= 0 || bytes >= catchUpBytesMax
+      if (isFull && kv.modRevision !== previousRevision && previousRevision !== 0) return { events, nextRevision: kv.modRevision, ids: [] }
+      previousRevision = kv.modRevision
       budget.changes--
-      if ((single || contains(audience, kv.key)) && audience.wants(kv)) {
-        events.push(eventOf(kv, audience.prevKv ? keyspace.history(kv.key) : undefined))
+      if ((isSingleKey || rangeContains(group, kv.key)) && group.accepts(kv)) {
+        events.push(eventOf(kv, group.prevKv ? keyspace.history(kv.key) : undefined))
         bytes += valueBytesOf(kv)
       }
     }
@@ -287,17 +287,17 @@ export class WatchHub {
     return first
   }
 
-  #audienceOf(request: WatchRequest): Audience {
-    const found = this.#audiences.get(Audience.nameOf(request))
+  #groupFor(request: WatchRequest): WatcherGroup {
+    const found = this.#groups.get(WatcherGroup.nameOf(request))
     if (found !== undefined) return found
-    const audience = new Audience(request)
-    this.#audiences.set(audience.name, audience)
-    this.#index.add(audience)
-    return audience
+    const group = new WatcherGroup(request)
+    this.#groups.set(group.name, group)
+    this.#index.add(group)
+    return group
   }
 
   /** Files a watcher as synced, behind, starting in the future, or waiting for credit. */
-  #place(watcher: Watcher): void {
+  #reclassify(watcher: Watcher): void {
     this.#behind.delete(watcher)
     this.#future.delete(watcher)
     const next = this.#revision + 1
@@ -306,6 +306,6 @@ export class WatchHub {
       else if (watcher.nextRevision > next) this.#future.add(watcher)
       else if (!watcher.paused) this.#behind.add(watcher)
     }
-    watcher.audience.place(watcher)
+    watcher.group.reclassify(watcher)
   }
 }

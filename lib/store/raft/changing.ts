@@ -39,19 +39,19 @@
 // possible.
 
 import { assert } from '../../runtime/std/index.js'
-import type { Core } from './core.js'
-import { commitByCounting, confirmReads, handOver, tellCommit } from './leader.js'
+import type { RaftCore } from './core.js'
+import { broadcastCommit, confirmReads, maybeCommit, maybeSendTimeoutNow } from './leader.js'
 import {
-  type ChangeMisfit,
-  changedBy,
-  type DecidedChange,
+  type ConfigChange,
   decodeChange,
   encodeChange,
   isMember,
   type Membership,
+  type MembershipChangeError,
+  membershipAfter,
   membersOf,
-  misfitOfChange,
-  type ProposedChange
+  type ProposedChange,
+  validateMembershipChange
 } from './membership.js'
 import type { Entry } from './message.js'
 import { Progress } from './progress.js'
@@ -60,37 +60,37 @@ import { Progress } from './progress.js'
  * The interval between leadership transfer attempts, in election timeouts. A failed attempt blocks proposals for one
  * timeout, which leaves the second one free for them.
  */
-const handOverEvery = 2
+const transferRetryTimeouts = 2
 
 export interface AppliedChange {
-  readonly change: DecidedChange
+  readonly change: ConfigChange
   readonly context: string // The context that the proposer attached to the change.
   readonly membership: Membership
   /** The members that this change removed. */
-  readonly gone: readonly string[]
+  readonly removedMembers: readonly string[]
 }
 
-const isPending = (core: Core): boolean => core.changeIndex > core.appliedIndex || !core.hasCommittedInTerm
+const isChangePending = (core: RaftCore): boolean => core.pendingChangeIndex > core.appliedIndex || !core.hasCommittedInTerm
 
 /**
  * Returns the reason why the leader cannot propose the change, or undefined if it can. A joint membership must be left
  * before any other change.
  */
-export function misfitOfProposal(core: Core, change: ProposedChange): ChangeMisfit | 'a change is pending' | undefined {
-  if (isPending(core) || core.membership.outgoing !== undefined) return 'a change is pending'
-  return misfitOfChange(core.membership, change)
+export function validateChangeProposal(core: RaftCore, change: ProposedChange): MembershipChangeError | 'a change is pending' | undefined {
+  if (isChangePending(core) || core.membership.outgoing !== undefined) return 'a change is pending'
+  return validateMembershipChange(core.membership, change)
 }
 
-export function proposeChange(core: Core, change: DecidedChange, context: string): number {
-  core.changeIndex = core.appendOwn('config', encodeChange(change, context))
-  return core.changeIndex
+export function proposeChange(core: RaftCore, change: ConfigChange, context: string): number {
+  core.pendingChangeIndex = core.appendAsLeader('config', encodeChange(change, context))
+  return core.pendingChangeIndex
 }
 
 /**
  * Turns a joint change of one member into a simple change (etcd's ConfChangeTransitionAuto). A demotion stays joint,
  * because a simple demotion means that the member lost its data.
  */
-export function simplest(change: ProposedChange): ProposedChange {
+export function simplifyChange(change: ProposedChange): ProposedChange {
   if (change.kind !== 'joint') return change
   const [first, ...others] = change.changes
   return first === undefined || others.length > 0 || first.kind === 'demote' ? change : first
@@ -102,35 +102,35 @@ export function simplest(change: ProposedChange): ProposedChange {
  * A leader that is being removed transfers leadership first (Raft thesis §3.10). New members need the old members' votes until they learn
  * that the joint membership has ended, and a leader that commits this and exits could be the only one that knows.
  */
-export function leaveIfJoint(core: Core): void {
+export function leaveIfJoint(core: RaftCore): void {
   const { voters, outgoing } = core.membership
-  if (outgoing === undefined || core.role !== 'leader' || core.transfer !== null || isPending(core)) return
+  if (outgoing === undefined || core.role !== 'leader' || core.transfer !== null || isChangePending(core)) return
   if (voters.includes(core.id)) {
     proposeChange(core, { kind: 'leave' }, '')
     return
   }
-  if (core.ticks < core.handOverTick) return
-  core.handOverTick = core.ticks + handOverEvery * core.settings.electionTicks
-  const awake = voters.filter(voter => core.progress.get(voter)?.state === 'replicate')
-  const may = awake.length > 0 ? awake : voters
-  transfer(core, may[Math.floor(core.settings.random() * may.length)] as string)
+  if (core.ticks < core.nextTransferTick) return
+  core.nextTransferTick = core.ticks + transferRetryTimeouts * core.settings.electionTicks
+  const replicating = voters.filter(voter => core.progress.get(voter)?.state === 'replicate')
+  const candidates = replicating.length > 0 ? replicating : voters
+  startLeadershipTransfer(core, candidates[Math.floor(core.settings.random() * candidates.length)] as string)
 }
 
-export function applyChange(core: Core, entry: Entry): AppliedChange {
+export function applyChange(core: RaftCore, entry: Entry): AppliedChange {
   assert(entry.kind === 'config', 'a change is a config entry', { index: entry.index })
   const { change, context } = decodeChange(entry.data)
   const before = membersOf(core.membership)
-  core.become(changedBy(core.membership, change))
-  if (core.role === 'leader') follow(core, change)
+  core.setMembership(membershipAfter(core.membership, change))
+  if (core.role === 'leader') updateLeaderAfterChange(core, change)
   else if (core.role !== 'follower' && !core.isVoter) core.becomeFollower(core.term, null)
-  return { change, context, membership: core.membership, gone: before.filter(member => !isMember(core.membership, member)) }
+  return { change, context, membership: core.membership, removedMembers: before.filter(member => !isMember(core.membership, member)) }
 }
 
-function follow(core: Core, change: DecidedChange): void {
+function updateLeaderAfterChange(core: RaftCore, change: ConfigChange): void {
   if (!core.isVoter) {
     // A removed leader keeps leading until its removal is committed (Raft thesis §4.2.2). It sends the commit index
     // before it steps down, so that the others do not need its vote to learn of the change.
-    tellCommit(core)
+    broadcastCommit(core)
     core.becomeFollower(core.term, null)
     return
   }
@@ -144,15 +144,15 @@ function follow(core: Core, change: DecidedChange): void {
     core.progress.set(member, progress)
   }
   // Delay any leadership transfer until a heartbeat has told the incoming voters that they may campaign.
-  if (change.kind === 'joint') core.handOverTick = core.ticks + core.settings.heartbeatTicks + 1
+  if (change.kind === 'joint') core.nextTransferTick = core.ticks + core.settings.heartbeatTicks + 1
   core.leaseUntilMs = 0
   if (core.transfer !== null && !core.membership.voters.includes(core.transfer.to)) core.transfer = null
   // With fewer voters, pending entries and reads may already have a majority.
-  commitByCounting(core)
+  maybeCommit(core)
   confirmReads(core)
 }
 
-export type Transferred =
+export type TransferResult =
   | { readonly accepted: true }
   | { readonly accepted: false; readonly reason: 'not leader' | 'is no voter' | 'leads already' | 'a transfer is under way' }
 
@@ -160,12 +160,12 @@ export type Transferred =
  * Starts a transfer, which is abandoned after an election timeout. The target cannot be a voter that leaves with the
  * joint membership, because it would have to step down immediately.
  */
-export function transfer(core: Core, to: string): Transferred {
+export function startLeadershipTransfer(core: RaftCore, to: string): TransferResult {
   if (core.role !== 'leader') return { accepted: false, reason: 'not leader' }
   if (to === core.id) return { accepted: false, reason: 'leads already' }
   if (!core.membership.voters.includes(to)) return { accepted: false, reason: 'is no voter' }
   if (core.transfer !== null) return { accepted: false, reason: 'a transfer is under way' }
   core.transfer = { to, ticks: core.settings.electionTicks }
-  handOver(core)
+  maybeSendTimeoutNow(core)
   return { accepted: true }
 }

@@ -86,7 +86,7 @@ export const defaultLimits: RaftLimits = {
 
 export type RaftSettings = RaftConfig & RaftLimits
 
-export function settle(config: RaftConfig): RaftSettings {
+export function resolveSettings(config: RaftConfig): RaftSettings {
   // Two object spreads would give each member's settings a different hidden class in V8, which slows down all code that reads them.
   const settings: RaftSettings = Object.assign({}, defaultLimits, config)
   const members = membersOf(config.membership)

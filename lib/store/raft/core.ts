@@ -6,17 +6,17 @@
 // for it (Raft thesis §10.2.1).
 
 import { assert, unreachable } from '../../runtime/std/index.js'
-import { type RaftConfig, type RaftSettings, settle } from './config.js'
+import { type RaftConfig, type RaftSettings, resolveSettings } from './config.js'
 import { RaftLog } from './log.js'
 import { isMember, isVoterOf, type Membership, membersOf } from './membership.js'
-import type { Decided, Entry, HardState, Message, Snapshot, SnapshotMeta } from './message.js'
+import type { CommittedPosition, Entry, HardState, Message, Snapshot, SnapshotMeta } from './message.js'
 import { Progress } from './progress.js'
 import { ForwardedReads, LeaderReads } from './read-index.js'
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader'
 
 /** A leadership transfer in progress, with its target and the number of ticks until it is abandoned. */
-export interface Transfer {
+export interface LeadershipTransfer {
   readonly to: string
   ticks: number
 }
@@ -25,7 +25,7 @@ export interface Transfer {
  * The state that a member reads from disk at startup. `entries` must follow the snapshot without a gap. Entries that
  * the snapshot covers are ignored.
  */
-export interface Recovered {
+export interface PersistedRaftState {
   readonly hardState: HardState
   readonly entries: readonly Entry[]
   readonly snapshot: SnapshotMeta | null
@@ -39,7 +39,7 @@ export interface ReadState {
 const noData = new Uint8Array(0)
 const noTicks = -1
 
-export class Core {
+export class RaftCore {
   readonly id: string
   readonly settings: RaftSettings
   readonly log: RaftLog
@@ -49,7 +49,7 @@ export class Core {
   readonly progress = new Map<string, Progress>()
   readonly votes = new Map<string, boolean>()
   readonly reads = new LeaderReads()
-  readonly forwards: ForwardedReads
+  readonly forwardedReads: ForwardedReads
   role: Role = 'follower'
   term: number
   vote: string | null
@@ -60,46 +60,47 @@ export class Core {
   electionElapsed = 0
   heartbeatElapsed = 0
   timeoutTicks = 0
-  hintTicks = noTicks // The ticks until the early election that follows a lost link to the leader, or `noTicks` if none is scheduled.
-  campaign = 0 // The random ID of the latest round of vote requests.
+  // The ticks until the early election that follows a lost link to the leader, or `noTicks` if none is scheduled.
+  earlyElectionTicks = noTicks
+  campaignId = 0 // The random ID of the latest round of vote requests.
   uncommittedBytes = 0
   /** The last index that the application has confirmed as applied. In contrast, `log.applied` is the last index handed to it. */
   appliedIndex: number
-  changeIndex = 0 // A leader proposes no membership change until this index is applied.
-  transfer: Transfer | null = null
-  handOverTick = 0 // The earliest tick at which a leader that a joint change removes may transfer leadership to a remaining voter.
+  pendingChangeIndex = 0 // A leader proposes no membership change until this index is applied.
+  transfer: LeadershipTransfer | null = null
+  nextTransferTick = 0 // The earliest tick at which a leader that a joint change removes may transfer leadership to a remaining voter.
   leaseUntilMs = 0
   // Set once the leader has sent `timeoutNow`. That election bypasses the lease, so lease reads are unsafe for the rest of the term.
-  leaseBroken = false
-  heardTicks = 0 // The tick at which this member last heard from any leader, or at which it started.
+  isLeaseRevoked = false
+  leaderContactTick = 0 // The tick at which this member last heard from any leader, or at which it started.
   snapshotMeta: SnapshotMeta | null
-  held = 0 // Every member had the log on disk up to this index when a leader last checked.
+  fullyReplicatedIndex = 0 // Every member had the log on disk up to this index when a leader last checked.
   needsSnapshot = false // Whether a follower needs entries that have been dropped from memory and that no snapshot covers yet.
-  installing: Snapshot | null = null
-  before: Message[] = []
-  after: Message[] = []
+  pendingSnapshot: Snapshot | null = null
+  messagesBeforeSave: Message[] = []
+  messagesAfterSave: Message[] = []
   readStates: ReadState[] = []
   readsLost: number[] = []
 
-  constructor(config: RaftConfig, recovered: Recovered | null, applied: number) {
-    this.settings = settle(config)
+  constructor(config: RaftConfig, recovered: PersistedRaftState | null, applied: number) {
+    this.settings = resolveSettings(config)
     this.id = config.id
     const { hardState, entries, snapshot } = recovered ?? { hardState: { term: 0, vote: null, commit: 0 }, entries: [], snapshot: null }
     this.snapshotMeta = snapshot
     this.membership = snapshot?.membership ?? config.membership
-    this.peers = this.#others()
+    this.peers = this.#otherMembers()
     const base = snapshot ?? { index: 0, term: 0 }
     this.appliedIndex = Math.max(applied, base.index)
-    this.log = new RaftLog(base, entries, Math.max(hardState.commit, committedByChange(entries)), this.appliedIndex)
+    this.log = new RaftLog(base, entries, Math.max(hardState.commit, commitImpliedByChanges(entries)), this.appliedIndex)
     // A torn write can persist entries without the hard state that came with them. Adopting their term is safe, because
     // no vote or acknowledgement was sent in it yet.
-    const torn = this.log.lastTerm > hardState.term
-    this.term = this.savedTerm = torn ? this.log.lastTerm : hardState.term
-    this.vote = this.savedVote = torn ? null : hardState.vote
-    this.forwards = new ForwardedReads(this.settings.random())
+    const isTornWrite = this.log.lastTerm > hardState.term
+    this.term = this.savedTerm = isTornWrite ? this.log.lastTerm : hardState.term
+    this.vote = this.savedVote = isTornWrite ? null : hardState.vote
+    this.forwardedReads = new ForwardedReads(this.settings.random())
     // A member that has never run, or has never had peers, cannot be bound by a lease from before it started.
     const isAlone = this.peers.length === 0 && entries.every(({ kind }) => kind !== 'config')
-    if (recovered === null || isAlone) this.heardTicks = -this.settings.electionTicks
+    if (recovered === null || isAlone) this.leaderContactTick = -this.settings.electionTicks
     this.#reset(this.term)
   }
 
@@ -116,12 +117,12 @@ export class Core {
     return id !== this.id && isMember(this.membership, id)
   }
 
-  become(membership: Membership): void {
+  setMembership(membership: Membership): void {
     this.membership = membership
-    this.peers = this.#others()
+    this.peers = this.#otherMembers()
   }
 
-  #others(): string[] {
+  #otherMembers(): string[] {
     return membersOf(this.membership).filter(member => member !== this.id)
   }
 
@@ -130,9 +131,9 @@ export class Core {
    * member cannot disrupt the leader (Raft §6, thesis §9.6). With lease reads, safety depends on this, so the lease
    * survives a lost link, a higher term and even a restart.
    */
-  get isLeased(): boolean {
+  get isInLease(): boolean {
     const { electionTicks, leaseReads } = this.settings
-    if (leaseReads !== undefined) return this.role === 'leader' || this.ticks - this.heardTicks < electionTicks
+    if (leaseReads !== undefined) return this.role === 'leader' || this.ticks - this.leaderContactTick < electionTicks
     return this.leader !== null && this.electionElapsed < electionTicks
   }
 
@@ -144,26 +145,26 @@ export class Core {
       case 'readIndex':
       case 'timeoutNow':
       case 'readIndexResponse':
-        this.before.push(message)
+        this.messagesBeforeSave.push(message)
         return
       case 'heartbeatResponse':
         // This response only confirms the term, so it waits for the disk only if the term is not saved yet.
-        if (this.savedTerm === this.term) this.before.push(message)
-        else this.after.push(message)
+        if (this.savedTerm === this.term) this.messagesBeforeSave.push(message)
+        else this.messagesAfterSave.push(message)
         return
       case 'preVote':
       case 'preVoteResponse':
       case 'vote':
       case 'voteResponse':
-        this.after.push(message)
+        this.messagesAfterSave.push(message)
         return
       case 'appendResponse': {
         // Acknowledgements are cumulative within a term, so consecutive ones to the same leader are merged into the highest.
-        const last = this.after.at(-1)
-        const folds =
+        const last = this.messagesAfterSave.at(-1)
+        const canMerge =
           last?.type === 'appendResponse' && !last.rejected && !message.rejected && last.to === message.to && last.term === message.term
-        if (!folds) this.after.push(message)
-        else if (message.index > last.index) this.after[this.after.length - 1] = message
+        if (!canMerge) this.messagesAfterSave.push(message)
+        else if (message.index > last.index) this.messagesAfterSave[this.messagesAfterSave.length - 1] = message
         return
       }
       default:
@@ -172,11 +173,11 @@ export class Core {
   }
 
   becomeFollower(term: number, leader: string | null): void {
-    const reelected = leader !== null && leader === this.leader && term === this.term
+    const isSameLeader = leader !== null && leader === this.leader && term === this.term
     this.#reset(term)
     this.role = 'follower'
     this.leader = leader
-    if (!reelected) this.#loseReads()
+    if (!isSameLeader) this.#failPendingReads()
   }
 
   /** This changes neither the term nor the vote, so a member that cannot win does not disrupt the cluster (Raft thesis §9.6). */
@@ -185,18 +186,18 @@ export class Core {
     this.role = 'preCandidate'
     this.leader = null
     this.votes.clear()
-    this.#loseReads()
-    this.#restartRetry()
+    this.#failPendingReads()
+    this.#resetCampaignTimeout()
   }
 
   becomeCandidate(): void {
     assert(this.role !== 'leader', 'a leader does not campaign')
     this.#reset(this.term + 1)
-    this.#loseReads()
+    this.#failPendingReads()
     this.role = 'candidate'
     this.leader = null
     this.vote = this.id
-    this.#restartRetry()
+    this.#resetCampaignTimeout()
   }
 
   becomeLeader(): void {
@@ -206,26 +207,26 @@ export class Core {
     this.role = 'leader'
     this.leader = this.id
     // The log may contain an uncommitted membership change. Like etcd-io/raft, we conservatively assume that it does.
-    this.changeIndex = this.log.lastIndex
+    this.pendingChangeIndex = this.log.lastIndex
     for (const id of [this.id, ...this.peers]) this.progress.set(id, new Progress(id, this.log.lastIndex + 1))
-    this.own.match = this.log.saved
+    this.ownProgress.match = this.log.saved
     this.uncommittedBytes = 0
     for (let index = this.log.commit + 1; index <= this.log.lastIndex; ) {
-      const page = this.log.page(index, this.settings.appendBytesMax)
+      const page = this.log.slice(index, this.settings.appendBytesMax)
       for (const entry of page) this.uncommittedBytes += entry.data.length
       index += page.length
     }
     // A new leader appends an empty entry. Committing it tells the leader which earlier entries are committed (Raft §8).
-    this.appendOwn('normal', noData)
+    this.appendAsLeader('normal', noData)
   }
 
-  get own(): Progress {
-    const own = this.progress.get(this.id)
-    assert(own !== undefined, 'a leader has progress')
-    return own
+  get ownProgress(): Progress {
+    const progress = this.progress.get(this.id)
+    assert(progress !== undefined, 'a leader has progress')
+    return progress
   }
 
-  appendOwn(kind: Entry['kind'], data: Uint8Array): number {
+  appendAsLeader(kind: Entry['kind'], data: Uint8Array): number {
     assert(this.role === 'leader', 'only a leader appends of its own')
     const index = this.log.lastIndex + 1
     this.log.append({ index, term: this.term, kind, data })
@@ -236,12 +237,12 @@ export class Core {
   commitTo(index: number): void {
     const { log } = this
     if (this.role === 'leader' && index > log.commit)
-      for (const entry of log.page(log.commit + 1, Number.POSITIVE_INFINITY, index)) this.uncommittedBytes -= entry.data.length
+      for (const entry of log.slice(log.commit + 1, Number.POSITIVE_INFINITY, index)) this.uncommittedBytes -= entry.data.length
     log.commitTo(index)
   }
 
   /** The last entry that is known to be committed. */
-  get decided(): Decided {
+  get lastCommitted(): CommittedPosition {
     const { log } = this
     const term = log.termAt(log.commit)
     assert(term !== undefined, 'what is committed is in the log or its base', { index: log.commit })
@@ -252,7 +253,7 @@ export class Core {
    * Advances the commit index to an entry that another member knows to be committed. If our log has that entry, all
    * earlier entries match too (Raft §5.3).
    */
-  learn({ index, term }: Decided): void {
+  learnCommitted({ index, term }: CommittedPosition): void {
     if (this.log.termAt(index) === term) this.commitTo(index)
   }
 
@@ -270,29 +271,29 @@ export class Core {
     this.leader = null
     this.electionElapsed = 0
     this.heartbeatElapsed = 0
-    this.hintTicks = noTicks
+    this.earlyElectionTicks = noTicks
     this.votes.clear()
     this.progress.clear()
     this.needsSnapshot = false
     this.transfer = null
-    this.handOverTick = 0
+    this.nextTransferTick = 0
     this.leaseUntilMs = 0
-    this.leaseBroken = false
+    this.isLeaseRevoked = false
     const { electionTicks, electionJitterTicks, random } = this.settings
     this.timeoutTicks = electionTicks + Math.floor(random() * electionJitterTicks)
   }
 
   /** A round of voting takes milliseconds, so a split vote is retried well before a full election timeout. */
-  #restartRetry(): void {
+  #resetCampaignTimeout(): void {
     const { retryTicks, random } = this.settings
     this.electionElapsed = 0
-    this.hintTicks = noTicks
+    this.earlyElectionTicks = noTicks
     this.timeoutTicks = retryTicks + Math.floor(random() * 2 * retryTicks)
   }
 
-  #loseReads(): void {
+  #failPendingReads(): void {
     for (const { from, token } of this.reads.drop()) if (from === this.id) this.readsLost.push(token)
-    this.readsLost.push(...this.forwards.drop())
+    this.readsLost.push(...this.forwardedReads.drop())
   }
 }
 
@@ -303,13 +304,13 @@ export class Core {
  * A crash can lose the commit index. Without this bound, a member could use a membership that is two changes old, whose
  * quorums need not overlap those of the newest.
  */
-function committedByChange(entries: readonly Entry[]): number {
+function commitImpliedByChanges(entries: readonly Entry[]): number {
   let last = 0
-  let before = 0
+  let secondToLast = 0
   for (const { kind, index } of entries) {
     if (kind !== 'config') continue
-    before = last
+    secondToLast = last
     last = index
   }
-  return before
+  return secondToLast
 }

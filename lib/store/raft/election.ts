@@ -8,47 +8,47 @@
 //   counted separately.
 // - Learners also respond to vote requests, because they may have been promoted without knowing it yet.
 
-import type { Core } from './core.js'
+import type { RaftCore } from './core.js'
 import { votersOf } from './membership.js'
-import type { Decided, VoteRequest, VoteResponse } from './message.js'
-import { verdict } from './quorum.js'
+import type { CommittedPosition, VoteRequest, VoteResponse } from './message.js'
+import { voteResult } from './quorum.js'
 
-const campaignSpan = 2 ** 48
+const campaignIdRange = 2 ** 48
 
 /** Runs in every role except leader. */
-export function tickElection(core: Core): void {
+export function tickElection(core: RaftCore): void {
   core.electionElapsed++
-  core.readsLost.push(...core.forwards.expire(core.ticks))
-  const hinted = core.hintTicks >= 0 && core.hintTicks-- === 0
-  if (!hinted && core.electionElapsed < core.timeoutTicks) return
-  if (mayCampaign(core)) campaign(core)
+  core.readsLost.push(...core.forwardedReads.expire(core.ticks))
+  const isEarlyElectionDue = core.earlyElectionTicks >= 0 && core.earlyElectionTicks-- === 0
+  if (!isEarlyElectionDue && core.electionElapsed < core.timeoutTicks) return
+  if (canCampaign(core)) campaign(core)
   // A non-voter cannot campaign, so it only forgets the unresponsive leader.
   else if (core.role === 'follower' && core.leader !== null && !core.isVoter) core.becomeFollower(core.term, null)
 }
 
 /** Computes `quietTicks` for a non-leader. A member that has timed out but cannot campaign yet tries again on every tick. */
-export function quietElectionTicks({ timeoutTicks, electionElapsed, hintTicks, forwards, ticks }: Core): number {
-  const toHint = hintTicks >= 0 ? hintTicks : Number.POSITIVE_INFINITY
-  return Math.max(0, Math.min(timeoutTicks - electionElapsed - 1, toHint, forwards.deadline - ticks - 1))
+export function idleElectionTicks({ timeoutTicks, electionElapsed, earlyElectionTicks, forwardedReads, ticks }: RaftCore): number {
+  const ticksToEarlyElection = earlyElectionTicks >= 0 ? earlyElectionTicks : Number.POSITIVE_INFINITY
+  return Math.max(0, Math.min(timeoutTicks - electionElapsed - 1, ticksToEarlyElection, forwardedReads.deadline - ticks - 1))
 }
 
 /**
  * Called when the link to the leader is lost. Other members may still reach the leader, so this only ends our lease and
  * schedules an early pre-vote.
  */
-export function hintElection(core: Core): void {
+export function scheduleEarlyElection(core: RaftCore): void {
   if (core.role !== 'follower' || core.settings.leaseReads !== undefined) return
   core.becomeFollower(core.term, null)
-  core.hintTicks = Math.floor(core.settings.random() * (core.settings.hintJitterTicksMax + 1))
+  core.earlyElectionTicks = Math.floor(core.settings.random() * (core.settings.hintJitterTicksMax + 1))
 }
 
 /**
  * Ends the lease of the leader of `term`, which is known to have stopped leading. Returns false if this member is in
  * another term or is the leader.
  */
-export function release(core: Core, term: number): boolean {
+export function releaseLease(core: RaftCore, term: number): boolean {
   if (core.term !== term || core.role === 'leader') return false
-  core.heardTicks = core.ticks - core.settings.electionTicks
+  core.leaderContactTick = core.ticks - core.settings.electionTicks
   if (core.leader !== null) core.becomeFollower(term, null)
   return true
 }
@@ -57,44 +57,44 @@ export function release(core: Core, term: number): boolean {
  * A member must not campaign while a committed membership change is unapplied, because it would count votes using the
  * wrong membership.
  */
-export function mayCampaign(core: Core): boolean {
-  if (core.role === 'leader' || !core.isVoter || core.installing !== null) return false
-  if (core.settings.leaseReads !== undefined && core.isLeased) return false
-  return !knowsOfChange(core)
+export function canCampaign(core: RaftCore): boolean {
+  if (core.role === 'leader' || !core.isVoter || core.pendingSnapshot !== null) return false
+  if (core.settings.leaseReads !== undefined && core.isInLease) return false
+  return !hasUnappliedChange(core)
 }
 
-const knowsOfChange = ({ log, appliedIndex }: Core): boolean => log.hasChange(appliedIndex, log.commit)
+const hasUnappliedChange = ({ log, appliedIndex }: RaftCore): boolean => log.hasMembershipChange(appliedIndex, log.commit)
 
-export function campaign(core: Core): void {
+export function campaign(core: RaftCore): void {
   core.becomePreCandidate()
-  ask(core, 'preVote', core.term + 1)
-  count(core, core.id, true)
+  requestVotes(core, 'preVote', core.term + 1)
+  recordVote(core, core.id, true)
 }
 
 /** The leader is transferring leadership to this member. The election skips the pre-vote and overrides the other members' leases. */
-export function acceptTimeoutNow(core: Core): void {
-  if (core.role === 'leader' || !core.isVoter || core.installing !== null) return
-  if (knowsOfChange(core)) return
+export function handleTimeoutNow(core: RaftCore): void {
+  if (core.role === 'leader' || !core.isVoter || core.pendingSnapshot !== null) return
+  if (hasUnappliedChange(core)) return
   core.becomeCandidate()
-  ask(core, 'vote', core.term, true)
-  count(core, core.id, true)
+  requestVotes(core, 'vote', core.term, true)
+  recordVote(core, core.id, true)
 }
 
 /** Call this once the member's own vote has been saved to disk. */
-export function ownVoteSaved(core: Core): void {
-  if (core.role === 'candidate' && core.savedTerm === core.term && core.savedVote === core.id) count(core, core.id, true)
+export function handleOwnVoteSaved(core: RaftCore): void {
+  if (core.role === 'candidate' && core.savedTerm === core.term && core.savedVote === core.id) recordVote(core, core.id, true)
 }
 
-export function answerVote(core: Core, request: VoteRequest): void {
-  if (core.settings.leaseReads !== undefined && core.isLeased && request.force !== true) return
-  const pre = request.type === 'preVote'
-  const free = core.vote === request.from || (core.vote === null && core.leader === null) || (pre && request.term > core.term)
-  const granted = free && core.log.isBehindOrEqual({ index: request.lastIndex, term: request.lastTerm })
-  const type = pre ? 'preVoteResponse' : 'voteResponse'
+export function handleVoteRequest(core: RaftCore, request: VoteRequest): void {
+  if (core.settings.leaseReads !== undefined && core.isInLease && request.force !== true) return
+  const isPreVote = request.type === 'preVote'
+  const canVote = core.vote === request.from || (core.vote === null && core.leader === null) || (isPreVote && request.term > core.term)
+  const granted = canVote && core.log.isBehindOrEqual({ index: request.lastIndex, term: request.lastTerm })
+  const type = isPreVote ? 'preVoteResponse' : 'voteResponse'
   // A granted pre-vote carries the requested term. A rejection carries our current term.
   const term = granted ? request.term : core.term
-  core.send({ type, from: core.id, to: request.from, term, campaign: request.campaign, granted, ...decidedOf(core) })
-  if (granted && !pre) {
+  core.send({ type, from: core.id, to: request.from, term, campaign: request.campaign, granted, ...commitHintOf(core) })
+  if (granted && !isPreVote) {
     core.vote = request.from
     core.electionElapsed = 0
   }
@@ -104,22 +104,23 @@ export function answerVote(core: Core, request: VoteRequest): void {
  * Returns the commit position to attach to a vote response, so that a candidate does not wait for the votes of removed
  * members. It is omitted if no member was ever removed.
  */
-export const decidedOf = (core: Core): { readonly decided?: Decided } =>
-  core.membership.removed.length === 0 ? {} : { decided: core.decided }
+export const commitHintOf = (core: RaftCore): { readonly decided?: CommittedPosition } =>
+  core.membership.removed.length === 0 ? {} : { decided: core.lastCommitted }
 
-export function countVote(core: Core, response: VoteResponse): void {
-  if (response.decided !== undefined) core.learn(response.decided)
-  if (knowsOfChange(core)) return // The set of voters may have changed. The member campaigns again after it has applied the change.
-  const pre = response.type === 'preVoteResponse'
-  if (core.role !== (pre ? 'preCandidate' : 'candidate') || response.campaign !== core.campaign) return
-  if (pre && response.granted && response.term !== core.term + 1) return
-  count(core, response.from, response.granted)
+export function handleVoteResponse(core: RaftCore, response: VoteResponse): void {
+  if (response.decided !== undefined) core.learnCommitted(response.decided)
+  // The set of voters may have changed. The member campaigns again after it has applied the change.
+  if (hasUnappliedChange(core)) return
+  const isPreVote = response.type === 'preVoteResponse'
+  if (core.role !== (isPreVote ? 'preCandidate' : 'candidate') || response.campaign !== core.campaignId) return
+  if (isPreVote && response.granted && response.term !== core.term + 1) return
+  recordVote(core, response.from, response.granted)
 }
 
-function count(core: Core, from: string, granted: boolean): void {
+function recordVote(core: RaftCore, from: string, granted: boolean): void {
   if (!core.votes.has(from)) core.votes.set(from, granted)
   const { voters, outgoing } = core.membership
-  const result = verdict(core.votes, voters, outgoing)
+  const result = voteResult(core.votes, voters, outgoing)
   if (result === 'lost') core.becomeFollower(core.term, null)
   if (result !== 'won') return
   if (core.role === 'candidate') {
@@ -128,14 +129,14 @@ function count(core: Core, from: string, granted: boolean): void {
     return
   }
   core.becomeCandidate()
-  ask(core, 'vote', core.term)
+  requestVotes(core, 'vote', core.term)
 }
 
-function ask(core: Core, type: VoteRequest['type'], term: number, force = false): void {
-  core.campaign = Math.floor(core.settings.random() * campaignSpan)
+function requestVotes(core: RaftCore, type: VoteRequest['type'], term: number, force = false): void {
+  core.campaignId = Math.floor(core.settings.random() * campaignIdRange)
   const { lastIndex, lastTerm } = core.log
   for (const to of votersOf(core.membership)) {
     if (to === core.id) continue
-    core.send({ type, from: core.id, to, term, campaign: core.campaign, lastIndex, lastTerm, ...(force ? { force } : {}) })
+    core.send({ type, from: core.id, to, term, campaign: core.campaignId, lastIndex, lastTerm, ...(force ? { force } : {}) })
   }
 }

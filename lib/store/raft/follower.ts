@@ -4,27 +4,27 @@
 // a committed entry.
 
 import { assert } from '../../runtime/std/index.js'
-import type { Core } from './core.js'
+import type { RaftCore } from './core.js'
 import type { Append, Heartbeat, InstallSnapshot, ReadIndexResponse } from './message.js'
 
 /** Called for a message from the leader of the current term. It ends any campaign and resets the election timer. */
-export function hearLeader(core: Core, leader: string): void {
+export function recordLeaderContact(core: RaftCore, leader: string): void {
   assert(core.role !== 'leader', 'a term has one leader', { term: core.term, leader })
   if (core.role !== 'follower' || core.leader !== leader) core.becomeFollower(core.term, leader)
   core.electionElapsed = 0
-  core.heardTicks = core.ticks
+  core.leaderContactTick = core.ticks
 }
 
-export function acceptAppend(core: Core, append: Append): void {
+export function handleAppend(core: RaftCore, append: Append): void {
   const { log } = core
   if (append.prevIndex < log.commit) {
     acknowledge(core, append.from, log.commit)
     return
   }
-  const last = log.merge({ index: append.prevIndex, term: append.prevTerm }, append.entries)
+  const last = log.maybeAppend({ index: append.prevIndex, term: append.prevTerm }, append.entries)
   if (last === undefined) {
     // The hint lets the leader skip a whole term of conflicting entries at a time (the optimization at the end of Raft §5.3).
-    const hint = log.agreementBefore(append.prevIndex, append.prevTerm)
+    const hint = log.findConflictByTerm(append.prevIndex, append.prevTerm)
     core.send({
       type: 'appendResponse',
       from: core.id,
@@ -38,17 +38,17 @@ export function acceptAppend(core: Core, append: Append): void {
     return
   }
   log.commitTo(Math.min(append.commit, last))
-  core.held = Math.max(core.held, append.held ?? 0)
+  core.fullyReplicatedIndex = Math.max(core.fullyReplicatedIndex, append.held ?? 0)
   acknowledge(core, append.from, last)
 }
 
-export function acceptHeartbeat(core: Core, heartbeat: Heartbeat): void {
+export function handleHeartbeat(core: RaftCore, heartbeat: Heartbeat): void {
   core.log.commitTo(heartbeat.commit)
   if (heartbeat.round > 0)
     core.send({ type: 'heartbeatResponse', from: core.id, to: heartbeat.from, term: core.term, round: heartbeat.round })
 }
 
-export function acceptSnapshot(core: Core, { from, snapshot }: InstallSnapshot): void {
+export function handleSnapshot(core: RaftCore, { from, snapshot }: InstallSnapshot): void {
   const { log } = core
   const { meta } = snapshot
   if (meta.index > log.commit) {
@@ -58,26 +58,27 @@ export function acceptSnapshot(core: Core, { from, snapshot }: InstallSnapshot):
       log.restore(meta)
       // The snapshot's membership takes effect with the next `Ready`, after any changes that are still being applied.
       core.snapshotMeta = meta
-      core.installing = snapshot
+      core.pendingSnapshot = snapshot
     }
   }
   acknowledge(core, from, log.commit)
 }
 
-export function acceptReadIndex(core: Core, { batch, index }: ReadIndexResponse): void {
-  const contexts = core.forwards.answer(batch)
+export function handleReadIndexResponse(core: RaftCore, { batch, index }: ReadIndexResponse): void {
+  const contexts = core.forwardedReads.complete(batch)
   if (contexts.length > 0) core.readStates.push({ index, contexts })
 }
 
-export const hasToForward = (core: Core): boolean => core.forwards.hasWaiting && core.leader !== null && core.role === 'follower'
+export const hasReadsToForward = (core: RaftCore): boolean =>
+  core.forwardedReads.hasWaiting && core.leader !== null && core.role === 'follower'
 
 /** Sends all reads since the last `Ready` to the leader as one request. */
-export function forwardReads(core: Core): void {
-  if (!hasToForward(core) || core.leader === null) return
-  const batch = core.forwards.send(core.ticks + core.settings.electionTicks)
+export function forwardReads(core: RaftCore): void {
+  if (!hasReadsToForward(core) || core.leader === null) return
+  const batch = core.forwardedReads.send(core.ticks + core.settings.electionTicks)
   core.send({ type: 'readIndex', from: core.id, to: core.leader, term: core.term, batch })
 }
 
-export function acknowledge(core: Core, to: string, index: number): void {
+export function acknowledge(core: RaftCore, to: string, index: number): void {
   core.send({ type: 'appendResponse', from: core.id, to, term: core.term, index, rejected: false, hintIndex: 0, hintTerm: 0 })
 }

@@ -7,29 +7,29 @@
 // Only entries that this member has applied are dropped, so safety does not depend on every member really having them.
 
 import { assert } from '../../runtime/std/index.js'
-import type { Core } from './core.js'
+import type { RaftCore } from './core.js'
 import { membersOf } from './membership.js'
 import type { SnapshotMeta } from './message.js'
 
 /** Drops the entries that every member has. Call this after a `Ready` has been processed. */
-export function forgetHeld(core: Core): void {
+export function compactFullyReplicated(core: RaftCore): void {
   const { log } = core
   if (core.role === 'leader' && log.bytes > core.settings.logBytesMin) {
-    let held = core.appliedIndex
-    for (const { match } of core.progress.values()) held = Math.min(held, match)
-    core.held = Math.max(core.held, held)
+    let replicatedIndex = core.appliedIndex
+    for (const { match } of core.progress.values()) replicatedIndex = Math.min(replicatedIndex, match)
+    core.fullyReplicatedIndex = Math.max(core.fullyReplicatedIndex, replicatedIndex)
   }
-  log.forget(Math.min(core.held, core.appliedIndex))
+  log.dropThrough(Math.min(core.fullyReplicatedIndex, core.appliedIndex))
 }
 
 /** Drops the entries that a durable snapshot covers. See `Raft.compact`. */
-export function forgetSnapshotted(core: Core, meta: SnapshotMeta): void {
+export function compactToSnapshot(core: RaftCore, meta: SnapshotMeta): void {
   const { log, membership, settings, snapshotMeta } = core
   core.needsSnapshot = false
   if (snapshotMeta !== null && meta.index <= snapshotMeta.index) return
   // The log may have been compacted past the snapshot while the snapshot was being written.
-  const isOfLog = meta.index < log.base.index || log.termAt(meta.index) === meta.term
-  assert(isOfLog && meta.index <= log.applied, 'a snapshot is of what was applied', { index: meta.index })
+  const matchesLog = meta.index < log.base.index || log.termAt(meta.index) === meta.term
+  assert(matchesLog && meta.index <= log.applied, 'a snapshot is of what was applied', { index: meta.index })
   core.snapshotMeta = meta
   log.compact(meta.index, membersOf(membership).length > 1 ? settings.tailEntriesMax : 0, settings.tailBytesMax)
 }

@@ -2,23 +2,23 @@
 
 export type { AppliedChange } from './changing.js'
 export { defaultLimits, type LeaseReads, type RaftConfig, type RaftLimits } from './config.js'
-export type { Recovered } from './core.js'
+export type { PersistedRaftState } from './core.js'
 export {
   type ChangeKind,
-  changedBy,
-  type DecidedChange,
+  type ConfigChange,
   decodeChange,
   encodeChange,
-  foundedBy,
+  initialMembership,
   isMember,
   isVoterOf,
   type JointChange,
   type Membership,
   type MembershipChange,
+  membershipAfter,
   membersOf,
-  misfitOfChange,
-  type ProposedChange
+  type ProposedChange,
+  validateMembershipChange
 } from './membership.js'
 export type * from './message.js'
-export { majority, reachedByMajority, type Verdict, verdict } from './quorum.js'
-export { type Proposed, Raft, type Ready } from './raft.js'
+export { majority, reachedByMajority, type VoteResult, voteResult } from './quorum.js'
+export { type ProposalResult, Raft, type Ready } from './raft.js'

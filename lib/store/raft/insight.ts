@@ -1,9 +1,9 @@
 // Reports what an observer needs to follow an election: the votes, the timeout, and the terms of the last log entries.
 // Reading these details has no side effects.
 
-import type { Core, Role } from './core.js'
+import type { RaftCore, Role } from './core.js'
 
-export interface Insight {
+export interface ElectionDetails {
   readonly role: Role
   readonly vote: string | null
   /** The members that have granted their vote in the current campaign. */
@@ -13,15 +13,15 @@ export interface Insight {
   /** The terms of the last entries, oldest first. */
   readonly terms: readonly number[]
   /** The length of the election timeout, and the ticks until the member campaigns. This is undefined for a leader or a non-voter. */
-  readonly timeout: { readonly ticks: number; readonly leftTicks: number } | undefined
+  readonly timeout: { readonly ticks: number; readonly remainingTicks: number } | undefined
 }
 
-export function insightOf(core: Core, entriesMax: number): Insight {
-  const { role, vote, log, timeoutTicks: ticks, electionElapsed, hintTicks } = core
+export function electionDetailsOf(core: RaftCore, entriesMax: number): ElectionDetails {
+  const { role, vote, log, timeoutTicks: ticks, electionElapsed, earlyElectionTicks } = core
   const terms: number[] = []
   for (let index = Math.max(1, log.base.index, log.lastIndex - entriesMax + 1); index <= log.lastIndex; index++)
     terms.push(log.termAt(index) as number)
-  const leftTicks = Math.max(1, Math.min(ticks - electionElapsed, hintTicks >= 0 ? hintTicks + 1 : ticks))
+  const remainingTicks = Math.max(1, Math.min(ticks - electionElapsed, earlyElectionTicks >= 0 ? earlyElectionTicks + 1 : ticks))
   return {
     role,
     vote,
@@ -29,6 +29,6 @@ export function insightOf(core: Core, entriesMax: number): Insight {
     lastIndex: log.lastIndex,
     commit: log.commit,
     terms,
-    timeout: role === 'leader' || !core.isVoter ? undefined : { ticks, leftTicks }
+    timeout: role === 'leader' || !core.isVoter ? undefined : { ticks, remainingTicks }
   }
 }

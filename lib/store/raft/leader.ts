@@ -9,14 +9,14 @@
 // outgoing and the incoming voters (Raft §6).
 
 import { assert } from '../../runtime/std/index.js'
-import type { Core } from './core.js'
+import type { RaftCore } from './core.js'
 import { entryBytes } from './log.js'
 import type { Append, AppendResponse, HeartbeatResponse, ReadIndexRequest } from './message.js'
 import type { Progress } from './progress.js'
-import { majority, reachedByMajority, verdict } from './quorum.js'
+import { majority, reachedByMajority, voteResult } from './quorum.js'
 import type { ReadRequest } from './read-index.js'
 
-export function tickLeader(core: Core): void {
+export function tickLeader(core: RaftCore): void {
   const { electionTicks, heartbeatTicks } = core.settings
   for (const progress of core.progress.values()) {
     if (progress.state === 'snapshot' && --progress.snapshotTicks <= 0) progress.becomeProbe()
@@ -36,11 +36,11 @@ export function tickLeader(core: Core): void {
     confirmReads(core)
   }
   // Repeating the last round retries reads whose heartbeat was lost.
-  heartbeat(core, core.reads.round)
+  broadcastHeartbeat(core, core.reads.round)
 }
 
 /** Computes `quietTicks` for a leader. */
-export function quietLeaderTicks(core: Core): number {
+export function idleLeaderTicks(core: RaftCore): number {
   const { settings, peers, membership, transfer } = core
   if (membership.outgoing !== undefined) return 0 // The leader checks on every tick whether it can leave the joint membership.
   if (peers.length === 0) return Number.POSITIVE_INFINITY
@@ -54,51 +54,51 @@ export function quietLeaderTicks(core: Core): number {
  * A leader that has not heard from a majority for an election timeout steps down, because it may have been replaced
  * without knowing (Raft thesis §6.2).
  */
-function checkQuorum(core: Core): boolean {
+function checkQuorum(core: RaftCore): boolean {
   const { voters, outgoing } = core.membership
-  const isQuorate = hearsMajority(core, voters) && (outgoing === undefined || hearsMajority(core, outgoing))
+  const hasQuorum = isMajorityActive(core, voters) && (outgoing === undefined || isMajorityActive(core, outgoing))
   for (const progress of core.progress.values()) progress.active = false
-  return isQuorate
+  return hasQuorum
 }
 
-function hearsMajority(core: Core, voters: readonly string[]): boolean {
+function isMajorityActive(core: RaftCore, voters: readonly string[]): boolean {
   let active = 0
   for (const voter of voters) if (voter === core.id || core.progress.get(voter)?.active === true) active++
   return active >= majority(voters.length)
 }
 
-export function hearAppendResponse(core: Core, response: AppendResponse): void {
+export function handleAppendResponse(core: RaftCore, response: AppendResponse): void {
   const progress = core.progress.get(response.from)
   if (core.role !== 'leader' || progress === undefined) return
   progress.active = true
-  progress.heardTicks = core.ticks
+  progress.lastContactTick = core.ticks
   if (response.rejected) {
-    const { index } = core.log.agreementBefore(response.hintIndex, response.hintTerm)
+    const { index } = core.log.findConflictByTerm(response.hintIndex, response.hintTerm)
     progress.reject(response.index, index)
     return
   }
   assert(response.index <= core.log.lastIndex, 'a follower acknowledges what its leader has', { index: response.index })
-  const news = progress.acknowledge(response.index)
+  const hasAdvanced = progress.acknowledge(response.index)
   // A successful probe or snapshot shows that the logs agree up to `match`. While probing, even a repeated
   // acknowledgement of `match` shows this.
-  if (progress.state === 'probe' && (news || progress.match === response.index)) progress.becomeReplicate()
+  if (progress.state === 'probe' && (hasAdvanced || progress.match === response.index)) progress.becomeReplicate()
   if (progress.state === 'snapshot') {
     if (progress.match >= core.log.base.index) progress.becomeReplicate()
     // The log was compacted past the snapshot while the snapshot was in transit.
     else if (progress.match >= progress.snapshotIndex) progress.becomeProbe()
   }
-  if (news) commitByCounting(core)
-  handOver(core)
+  if (hasAdvanced) maybeCommit(core)
+  maybeSendTimeoutNow(core)
 }
 
-export function hearHeartbeatResponse(core: Core, response: HeartbeatResponse): void {
+export function handleHeartbeatResponse(core: RaftCore, response: HeartbeatResponse): void {
   const progress = core.progress.get(response.from)
   if (core.role !== 'leader' || progress === undefined) return
   progress.active = true
-  progress.heardTicks = core.ticks
+  progress.lastContactTick = core.ticks
   progress.probeSent = false
   // If the follower is behind, an append or its acknowledgement may have been lost.
-  progress.recheck = progress.state === 'replicate' && progress.match < core.log.lastIndex
+  progress.needsRecheck = progress.state === 'replicate' && progress.match < core.log.lastIndex
   if (response.round <= progress.round) return
   progress.round = response.round
   confirmReads(core)
@@ -108,7 +108,7 @@ export function hearHeartbeatResponse(core: Core, response: HeartbeatResponse): 
  * Advances the commit index if a quorum allows it. Only an entry of the current term is committed by counting replicas,
  * and earlier entries are committed with it (Raft §5.4.2).
  */
-export function commitByCounting(core: Core): void {
+export function maybeCommit(core: RaftCore): void {
   const index = reachedByQuorum(core, matchOf)
   const { commit } = core.log
   if (index <= commit || core.log.termAt(index) !== core.term) return
@@ -119,27 +119,27 @@ export function commitByCounting(core: Core): void {
  * Returns the greatest value that a majority of the voters has reached. In a joint membership, a majority of the
  * outgoing voters must have reached it too.
  */
-function reachedByQuorum(core: Core, reachedBy: (core: Core, voter: string) => number): number {
+function reachedByQuorum(core: RaftCore, reachedBy: (core: RaftCore, voter: string) => number): number {
   const { voters, outgoing } = core.membership
   const reached = reachedByMajority(voters.map(voter => reachedBy(core, voter)))
   return outgoing === undefined ? reached : Math.min(reached, reachedByMajority(outgoing.map(voter => reachedBy(core, voter))))
 }
 
-const matchOf = (core: Core, voter: string): number => (core.progress.get(voter) as Progress).match
-const roundOf = (core: Core, voter: string): number => (core.progress.get(voter) as Progress).round
+const matchOf = (core: RaftCore, voter: string): number => (core.progress.get(voter) as Progress).match
+const roundOf = (core: RaftCore, voter: string): number => (core.progress.get(voter) as Progress).round
 
 /** Call this once the leader's own entries have been saved to disk. */
-export function ownLogSaved(core: Core): void {
-  if (core.role === 'leader' && core.own.acknowledge(core.log.saved)) commitByCounting(core)
+export function handleOwnLogSaved(core: RaftCore): void {
+  if (core.role === 'leader' && core.ownProgress.acknowledge(core.log.saved)) maybeCommit(core)
 }
 
-export function addRead(core: Core, from: string, token: number): void {
+export function addRead(core: RaftCore, from: string, token: number): void {
   core.reads.add({ from, token })
 }
 
-export function hearReadIndex(core: Core, { from, batch }: ReadIndexRequest): void {
+export function handleReadIndexRequest(core: RaftCore, { from, batch }: ReadIndexRequest): void {
   if (core.role !== 'leader') return
-  if (core.hasCommittedInTerm && areMajority(core, from)) answerReads(core, core.log.commit, [{ from, token: batch }])
+  if (core.hasCommittedInTerm && formsQuorumWith(core, from)) respondToReads(core, core.log.commit, [{ from, token: batch }])
   else if (core.reads.count < core.settings.readsMax) addRead(core, from, batch)
 }
 
@@ -148,38 +148,38 @@ export function hearReadIndex(core: Core, { from, batch }: ReadIndexRequest): vo
  * response, because it shows that the follower was still in this term after its reads began. If the two form a quorum,
  * no newer leader can have committed a write that those reads must see.
  */
-function areMajority(core: Core, other: string): boolean {
+function formsQuorumWith(core: RaftCore, other: string): boolean {
   const { voters, outgoing } = core.membership
-  return verdict(new Map([core.id, other].map(id => [id, true])), voters, outgoing) === 'won'
+  return voteResult(new Map([core.id, other].map(id => [id, true])), voters, outgoing) === 'won'
 }
 
 /** Whether `flush` would send anything. */
-export function hasToFlush(core: Core): boolean {
+export function hasMessagesToFlush(core: RaftCore): boolean {
   if (core.role !== 'leader') return false
   if (core.reads.hasWaiting && core.hasCommittedInTerm) return true
   for (const id of core.peers) {
     const progress = core.progress.get(id) as Progress
-    if (canSend(core, progress) || hasNews(core, progress)) return true
+    if (canSend(core, progress) || needsCommitUpdate(core, progress)) return true
   }
   return false
 }
 
-export function flush(core: Core): void {
+export function flush(core: RaftCore): void {
   if (core.role !== 'leader') return
-  const reads = core.reads.hasWaiting && core.hasCommittedInTerm
-  const leased = reads && hasLease(core)
-  if (leased) answerReads(core, core.log.commit, core.reads.take())
-  const round = reads && !leased
-  if (round) startRound(core)
+  const hasReads = core.reads.hasWaiting && core.hasCommittedInTerm
+  const usesLease = hasReads && hasLease(core)
+  if (usesLease) respondToReads(core, core.log.commit, core.reads.take())
+  const needsRound = hasReads && !usesLease
+  if (needsRound) startRound(core)
   for (const id of core.peers) {
     const progress = core.progress.get(id) as Progress
-    while (canSend(core, progress)) append(core, progress)
-    if (round || hasNews(core, progress)) beat(core, progress, round ? core.reads.round : 0)
+    while (canSend(core, progress)) sendAppend(core, progress)
+    if (needsRound || needsCommitUpdate(core, progress)) sendHeartbeat(core, progress, needsRound ? core.reads.round : 0)
   }
-  if (round) confirmReads(core)
+  if (needsRound) confirmReads(core)
 }
 
-function canSend(core: Core, progress: Progress): boolean {
+function canSend(core: RaftCore, progress: Progress): boolean {
   const { inflightMessagesMax, inflightBytesMax } = core.settings
   switch (progress.state) {
     case 'snapshot':
@@ -187,14 +187,14 @@ function canSend(core: Core, progress: Progress): boolean {
     case 'probe':
       return !progress.probeSent
     case 'replicate':
-      return progress.recheck || (progress.next <= core.log.lastIndex && !progress.isFull(inflightMessagesMax, inflightBytesMax))
+      return progress.needsRecheck || (progress.next <= core.log.lastIndex && !progress.isFull(inflightMessagesMax, inflightBytesMax))
   }
 }
 
 /** Whether the follower has acknowledged entries that it does not yet know to be committed. */
-const hasNews = (core: Core, progress: Progress): boolean => Math.min(progress.match, core.log.commit) > progress.commitSent
+const needsCommitUpdate = (core: RaftCore, progress: Progress): boolean => Math.min(progress.match, core.log.commit) > progress.commitSent
 
-function append(core: Core, progress: Progress): void {
+function sendAppend(core: RaftCore, progress: Progress): void {
   const { log, settings } = core
   const prevIndex = progress.next - 1
   const prevTerm = log.termAt(prevIndex)
@@ -203,7 +203,7 @@ function append(core: Core, progress: Progress): void {
     return
   }
   const full = progress.isFull(settings.inflightMessagesMax, settings.inflightBytesMax)
-  const entries = full ? [] : log.page(progress.next, settings.appendBytesMax)
+  const entries = full ? [] : log.slice(progress.next, settings.appendBytesMax)
   const message: Append = {
     type: 'append',
     from: core.id,
@@ -214,8 +214,8 @@ function append(core: Core, progress: Progress): void {
     entries,
     commit: log.commit
   }
-  core.send(core.held === 0 ? message : { held: core.held, ...message })
-  progress.recheck = false
+  core.send(core.fullyReplicatedIndex === 0 ? message : { held: core.fullyReplicatedIndex, ...message })
+  progress.needsRecheck = false
   if (progress.state === 'probe') {
     progress.probeSent = true
     return
@@ -225,11 +225,11 @@ function append(core: Core, progress: Progress): void {
   if (entries.length > 0) {
     let bytes = 0
     for (const entry of entries) bytes += entryBytes(entry)
-    progress.sent(last, bytes)
+    progress.recordSent(last, bytes)
   }
 }
 
-function sendSnapshot(core: Core, progress: Progress): void {
+function sendSnapshot(core: RaftCore, progress: Progress): void {
   const meta = core.snapshotMeta
   if (!progress.active || meta === null || meta.index < core.log.base.index) {
     // Send no snapshot if the follower may be dead or the application has not written a recent enough one. The follower
@@ -244,45 +244,45 @@ function sendSnapshot(core: Core, progress: Progress): void {
 }
 
 /** Sends the commit index to all followers, in heartbeats that need no response. */
-export function tellCommit(core: Core): void {
-  heartbeat(core, 0)
+export function broadcastCommit(core: RaftCore): void {
+  broadcastHeartbeat(core, 0)
 }
 
-function heartbeat(core: Core, round: number): void {
+function broadcastHeartbeat(core: RaftCore, round: number): void {
   for (const id of core.peers) {
     const progress = core.progress.get(id)
-    if (progress !== undefined) beat(core, progress, round)
+    if (progress !== undefined) sendHeartbeat(core, progress, round)
   }
 }
 
-function beat(core: Core, progress: Progress, round: number): void {
+function sendHeartbeat(core: RaftCore, progress: Progress, round: number): void {
   const commit = Math.min(progress.match, core.log.commit)
   progress.commitSent = Math.max(progress.commitSent, commit)
   core.send({ type: 'heartbeat', from: core.id, to: progress.id, term: core.term, commit, round })
 }
 
-function startRound(core: Core): void {
+function startRound(core: RaftCore): void {
   const { leaseReads } = core.settings
   const sentMs = leaseReads?.clocksAgree?.() === false ? Number.NEGATIVE_INFINITY : (leaseReads?.nowMs() ?? 0)
   core.reads.start(core.log.commit, sentMs)
 }
 
 /** Whether the leader may serve reads without a heartbeat round. See `LeaseReads` and Raft thesis §6.4.1. */
-function hasLease(core: Core): boolean {
+function hasLease(core: RaftCore): boolean {
   const { leaseReads } = core.settings
-  return leaseReads !== undefined && !core.leaseBroken && leaseReads.clocksAgree?.() !== false && leaseReads.nowMs() < core.leaseUntilMs
+  return leaseReads !== undefined && !core.isLeaseRevoked && leaseReads.clocksAgree?.() !== false && leaseReads.nowMs() < core.leaseUntilMs
 }
 
-export function confirmReads(core: Core): void {
-  core.own.round = core.reads.round
+export function confirmReads(core: RaftCore): void {
+  core.ownProgress.round = core.reads.round
   const confirmed = reachedByQuorum(core, roundOf)
   for (const { index, sentMs, requests } of core.reads.confirm(confirmed)) {
-    answerReads(core, index, requests)
+    respondToReads(core, index, requests)
     core.leaseUntilMs = sentMs + (core.settings.leaseReads?.leaseMs ?? 0)
   }
 }
 
-function answerReads(core: Core, index: number, requests: readonly ReadRequest[]): void {
+function respondToReads(core: RaftCore, index: number, requests: readonly ReadRequest[]): void {
   const contexts: number[] = []
   for (const { from, token } of requests) {
     if (from === core.id) contexts.push(token)
@@ -292,9 +292,9 @@ function answerReads(core: Core, index: number, requests: readonly ReadRequest[]
 }
 
 /** Tells the target of a leadership transfer to start an election, once it has the whole log (Raft thesis §3.10). */
-export function handOver(core: Core): void {
+export function maybeSendTimeoutNow(core: RaftCore): void {
   const { transfer } = core
   if (transfer === null || matchOf(core, transfer.to) < core.log.lastIndex) return
-  core.leaseBroken = true
+  core.isLeaseRevoked = true
   core.send({ type: 'timeoutNow', from: core.id, to: transfer.to, term: core.term })
 }

@@ -11,7 +11,7 @@ import type { Entry, SnapshotMeta } from './message.js'
 const entryOverheadBytes = 64 // The approximate size of an entry without its data, on the wire and in memory.
 export const entryBytes = (entry: Entry): number => entry.data.length + entryOverheadBytes
 
-export interface Position {
+export interface LogPosition {
   readonly index: number
   readonly term: number
 }
@@ -20,20 +20,20 @@ const none: readonly never[] = []
 
 export class RaftLog {
   #entries: Entry[] = []
-  #base: Position
+  #base: LogPosition
   #commit: number
   #applied: number // The last index that was handed to the application to be applied.
   #saved: number
-  #given: number // The last index that was handed to the application to be saved.
+  #submitted: number // The last index that was handed to the application to be saved.
   #saving: number // The last index that will be durable when the save in progress completes.
   #bytes = 0
 
-  constructor(base: Position, entries: readonly Entry[], commit: number, applied: number) {
+  constructor(base: LogPosition, entries: readonly Entry[], commit: number, applied: number) {
     this.#base = { index: base.index, term: base.term }
     this.#commit = Math.max(commit, base.index)
     this.#applied = applied
     for (const entry of entries) if (entry.index > base.index) this.#push(entry)
-    this.#saved = this.#given = this.#saving = this.lastIndex
+    this.#saved = this.#submitted = this.#saving = this.lastIndex
     assert(this.#commit <= this.lastIndex, 'the recovered log holds what was committed', { commit, last: this.lastIndex })
     assert(applied >= base.index && applied <= this.#commit, 'what was applied is committed and no older than the snapshot', {
       applied,
@@ -41,7 +41,7 @@ export class RaftLog {
     })
   }
 
-  get base(): Position {
+  get base(): LogPosition {
     return this.#base
   }
 
@@ -79,7 +79,7 @@ export class RaftLog {
    * Whether a log that ends at `other` is at least as up to date as this one. The later last term wins, and then the
    * longer log (Raft §5.4.1).
    */
-  isBehindOrEqual(other: Position): boolean {
+  isBehindOrEqual(other: LogPosition): boolean {
     return other.term > this.lastTerm || (other.term === this.lastTerm && other.index >= this.lastIndex)
   }
 
@@ -91,12 +91,12 @@ export class RaftLog {
    * Appends the new entries after `prev`, truncating any that conflict. Returns the last index known to match the
    * leader's log, or undefined if `prev` does not match.
    */
-  merge(prev: Position, entries: readonly Entry[]): number | undefined {
+  maybeAppend(prev: LogPosition, entries: readonly Entry[]): number | undefined {
     if (this.termAt(prev.index) !== prev.term) return undefined
     for (const entry of entries) {
-      const mine = this.termAt(entry.index)
-      if (mine === entry.term) continue
-      if (mine !== undefined) this.#truncate(entry.index)
+      const localTerm = this.termAt(entry.index)
+      if (localTerm === entry.term) continue
+      if (localTerm !== undefined) this.#truncate(entry.index)
       this.#push(entry)
     }
     return prev.index + entries.length
@@ -112,24 +112,24 @@ export class RaftLog {
    * Finds the last entry at or before `index` whose term is at most `term`. This is the latest point at which two logs
    * that conflict at `index` can still match.
    */
-  agreementBefore(index: number, term: number): Position {
+  findConflictByTerm(index: number, term: number): LogPosition {
     let at = Math.min(index, this.lastIndex)
     for (; at > this.#base.index; at--) {
-      const mine = this.termAt(at) as number
-      if (mine <= term) return { index: at, term: mine }
+      const localTerm = this.termAt(at) as number
+      if (localTerm <= term) return { index: at, term: localTerm }
     }
     return { index: at, term: at === this.#base.index ? this.#base.term : 0 }
   }
 
   /** Whether a membership change is in (after, to]. */
-  hasChange(after: number, to: number): boolean {
+  hasMembershipChange(after: number, to: number): boolean {
     for (let index = Math.max(after, this.#base.index) + 1; index <= to; index++)
       if ((this.#entries[index - this.#base.index - 1] as Entry).kind === 'config') return true
     return false
   }
 
   /** Returns the entries from `index` to `last`, limited to `bytesMax`. The first entry is included even if it is larger. */
-  page(index: number, bytesMax: number, last = this.lastIndex): Entry[] {
+  slice(index: number, bytesMax: number, last = this.lastIndex): Entry[] {
     const start = index - this.#base.index - 1
     const end = last - this.#base.index
     let bytes = 0
@@ -142,12 +142,12 @@ export class RaftLog {
   }
 
   get hasUnsaved(): boolean {
-    return this.#given < this.lastIndex
+    return this.#submitted < this.lastIndex
   }
 
   takeUnsaved(): readonly Entry[] {
-    const entries = this.#given < this.lastIndex ? this.#entries.slice(this.#given - this.#base.index) : none
-    this.#given = this.#saving = this.lastIndex
+    const entries = this.#submitted < this.lastIndex ? this.#entries.slice(this.#submitted - this.#base.index) : none
+    this.#submitted = this.#saving = this.lastIndex
     return entries
   }
 
@@ -157,7 +157,7 @@ export class RaftLog {
 
   takeCommitted(bytesMax: number): readonly Entry[] {
     if (this.#applied >= this.#commit) return none
-    const entries = this.page(this.#applied + 1, bytesMax, this.#commit)
+    const entries = this.slice(this.#applied + 1, bytesMax, this.#commit)
     this.#applied += entries.length
     return entries
   }
@@ -168,24 +168,24 @@ export class RaftLog {
     this.#entries = []
     this.#bytes = 0
     this.#base = { index: meta.index, term: meta.term }
-    this.#commit = this.#applied = this.#saved = this.#given = this.#saving = meta.index
+    this.#commit = this.#applied = this.#saved = this.#submitted = this.#saving = meta.index
   }
 
   /** Drops the entries that a snapshot at `index` covers, except for a tail for slow followers. */
   compact(index: number, tailEntriesMax: number, tailBytesMax: number): void {
     assert(index <= this.#applied, 'a snapshot covers what was applied', { index, applied: this.#applied })
-    let keep = index + 1
+    let firstRetained = index + 1
     let bytes = 0
-    while (keep - 1 > this.#base.index && index + 1 - keep < tailEntriesMax) {
-      bytes += entryBytes(this.#entries[keep - this.#base.index - 2] as Entry)
+    while (firstRetained - 1 > this.#base.index && index + 1 - firstRetained < tailEntriesMax) {
+      bytes += entryBytes(this.#entries[firstRetained - this.#base.index - 2] as Entry)
       if (bytes > tailBytesMax) break
-      keep--
+      firstRetained--
     }
-    this.forget(keep - 1)
+    this.dropThrough(firstRetained - 1)
   }
 
   /** Drops the entries up to and including `index`, which must have been applied. */
-  forget(index: number): void {
+  dropThrough(index: number): void {
     const dropped = index - this.#base.index
     if (dropped <= 0) return
     const term = this.termAt(index) as number
@@ -203,7 +203,7 @@ export class RaftLog {
   #truncate(index: number): void {
     assert(index > this.#commit, 'what is committed is never truncated', { index, commit: this.#commit })
     for (const entry of this.#entries.splice(index - this.#base.index - 1)) this.#bytes -= entryBytes(entry)
-    this.#given = Math.min(this.#given, index - 1)
+    this.#submitted = Math.min(this.#submitted, index - 1)
     this.#saving = Math.min(this.#saving, index - 1)
     this.#saved = Math.min(this.#saved, index - 1)
   }

@@ -47,14 +47,14 @@ export interface JointChange {
 }
 
 /** Ends a joint membership. The leader proposes it automatically (etcd's AutoLeave). */
-export interface LeavingChange {
+export interface LeaveJointChange {
   readonly kind: 'leave'
 }
 
 export type ProposedChange = MembershipChange | JointChange
-export type DecidedChange = ProposedChange | LeavingChange
+export type ConfigChange = ProposedChange | LeaveJointChange
 
-export type ChangeMisfit =
+export type MembershipChangeError =
   | 'is a member'
   | 'was removed'
   | 'is no member'
@@ -72,9 +72,9 @@ export type ChangeMisfit =
 /** The maximum number of removed names that are remembered. To remove more members, create a new group. */
 export const removedMax = 10_000
 /** The maximum number of members that one joint change can affect. */
-export const changesMax = 32
+export const jointChangesMax = 32
 
-export const foundedBy = (voters: readonly string[]): Membership => ({ voters, learners: [], removed: [] })
+export const initialMembership = (voters: readonly string[]): Membership => ({ voters, learners: [], removed: [] })
 
 export const isVoterOf = ({ voters, outgoing }: Membership, id: string): boolean => voters.includes(id) || outgoing?.includes(id) === true
 
@@ -89,32 +89,32 @@ export function votersOf({ voters, outgoing }: Membership): readonly string[] {
 export const membersOf = (membership: Membership): readonly string[] => [...votersOf(membership), ...membership.learners]
 
 /** Returns the reason why the change is invalid for this membership, or undefined if it is valid. */
-export function misfitOfChange(membership: Membership, change: DecidedChange): ChangeMisfit | undefined {
+export function validateMembershipChange(membership: Membership, change: ConfigChange): MembershipChangeError | undefined {
   const isJoint = membership.outgoing !== undefined
   if (change.kind === 'leave') return isJoint ? undefined : 'is not joint'
   if (isJoint) return 'is joint'
-  return change.kind === 'joint' ? misfitOfJoint(membership, change) : misfitOfSingle(membership, change)
+  return change.kind === 'joint' ? validateJointChange(membership, change) : validateSingleChange(membership, change)
 }
 
-function misfitOfJoint(membership: Membership, { changes }: JointChange): ChangeMisfit | undefined {
+function validateJointChange(membership: Membership, { changes }: JointChange): MembershipChangeError | undefined {
   if (changes.length === 0) return 'changes nothing'
-  if (changes.length > changesMax) return 'changes too much'
+  if (changes.length > jointChangesMax) return 'changes too much'
   if (new Set(changes.map(({ member }) => member)).size < changes.length) return 'is named twice'
   const { voters, removed } = membership
   for (const { kind, member } of changes) {
     if (kind === 'demote' && !voters.includes(member)) return 'is no voter'
     // Whether a voter remains is checked below, for all the changes together.
-    const misfit = misfitOfSingle(membership, { kind, member })
-    if (misfit !== undefined && misfit !== 'is the only voter') return misfit
+    const error = validateSingleChange(membership, { kind, member })
+    if (error !== undefined && error !== 'is the only voter') return error
   }
-  if (joinedBy(membership, changes).voters.length === 0) return 'no voter is left'
-  const going = changes.filter(({ kind }) => kind === 'remove').length
-  return removed.length + going > removedMax ? 'too many were removed' : undefined
+  if (enterJoint(membership, changes).voters.length === 0) return 'no voter is left'
+  const removalCount = changes.filter(({ kind }) => kind === 'remove').length
+  return removed.length + removalCount > removedMax ? 'too many were removed' : undefined
 }
 
-function misfitOfSingle(membership: Membership, { kind, member }: MembershipChange): ChangeMisfit | undefined {
+function validateSingleChange(membership: Membership, { kind, member }: MembershipChange): MembershipChangeError | undefined {
   const { voters, learners, removed } = membership
-  const isLast = voters.length === 1 && voters[0] === member
+  const isOnlyVoter = voters.length === 1 && voters[0] === member
   switch (kind) {
     case 'addVoter':
     case 'addLearner':
@@ -125,25 +125,25 @@ function misfitOfSingle(membership: Membership, { kind, member }: MembershipChan
       return learners.includes(member) ? undefined : 'is no learner'
     case 'demote':
       if (!isMember(membership, member)) return 'is no member'
-      return isLast ? 'is the only voter' : undefined
+      return isOnlyVoter ? 'is the only voter' : undefined
     case 'remove':
       if (!isMember(membership, member)) return 'is no member'
-      if (isLast) return 'is the only voter'
+      if (isOnlyVoter) return 'is the only voter'
       return removed.length >= removedMax ? 'too many were removed' : undefined
   }
 }
 
 /** Returns the membership that results from a change, which must be valid. Members are listed in the order in which they were added. */
-export function changedBy(membership: Membership, change: DecidedChange): Membership {
-  const misfit = misfitOfChange(membership, change)
-  assert(misfit === undefined, 'a change fits the membership it was proposed on', { change: JSON.stringify(change), misfit: misfit ?? '' })
+export function membershipAfter(membership: Membership, change: ConfigChange): Membership {
+  const error = validateMembershipChange(membership, change)
+  assert(error === undefined, 'a change fits the membership it was proposed on', { change: JSON.stringify(change), misfit: error ?? '' })
   switch (change.kind) {
     case 'joint':
-      return joinedBy(membership, change.changes)
+      return enterJoint(membership, change.changes)
     case 'leave':
-      return left(membership)
+      return leaveJoint(membership)
     default:
-      return changedBySingle(membership, change)
+      return applySingleChange(membership, change)
   }
 }
 
@@ -151,30 +151,35 @@ export function changedBy(membership: Membership, change: DecidedChange): Member
  * Current voters keep their vote until the joint membership is left. Learners do not affect quorums, so they are added
  * and removed immediately.
  */
-function joinedBy(membership: Membership, changes: readonly MembershipChange[]): Membership {
-  const of = (...kinds: ChangeKind[]): string[] => changes.filter(({ kind }) => kinds.includes(kind)).map(({ member }) => member)
-  const [coming, going, next, learning] = [of('addVoter', 'promote'), of('remove'), of('demote'), of('addLearner')]
+function enterJoint(membership: Membership, changes: readonly MembershipChange[]): Membership {
+  const membersWith = (...kinds: ChangeKind[]): string[] => changes.filter(({ kind }) => kinds.includes(kind)).map(({ member }) => member)
+  const [newVoters, removals, demotions, newLearners] = [
+    membersWith('addVoter', 'promote'),
+    membersWith('remove'),
+    membersWith('demote'),
+    membersWith('addLearner')
+  ]
   const { voters: outgoing, removed, returning = [] } = membership
-  const voters = [...outgoing.filter(voter => !going.includes(voter) && !next.includes(voter)), ...coming]
-  const learners = [...membership.learners.filter(learner => !going.includes(learner) && !coming.includes(learner)), ...learning]
-  return tidy({
+  const voters = [...outgoing.filter(voter => !removals.includes(voter) && !demotions.includes(voter)), ...newVoters]
+  const learners = [...membership.learners.filter(learner => !removals.includes(learner) && !newVoters.includes(learner)), ...newLearners]
+  return omitEmptyLists({
     voters,
     learners,
-    removed: [...removed, ...going.filter(member => !outgoing.includes(member))],
+    removed: [...removed, ...removals.filter(member => !outgoing.includes(member))],
     returning: returning.filter(member => learners.includes(member)),
     outgoing,
-    learnersNext: next
+    learnersNext: demotions
   })
 }
 
-function left({ outgoing = [], learnersNext = [], ...membership }: Membership): Membership {
+function leaveJoint({ outgoing = [], learnersNext = [], ...membership }: Membership): Membership {
   const { voters, learners, removed } = membership
-  const gone = outgoing.filter(member => !voters.includes(member) && !learnersNext.includes(member))
-  return { ...membership, learners: [...learners, ...learnersNext], removed: [...removed, ...gone] }
+  const departed = outgoing.filter(member => !voters.includes(member) && !learnersNext.includes(member))
+  return { ...membership, learners: [...learners, ...learnersNext], removed: [...removed, ...departed] }
 }
 
 /** Omits empty optional lists. Memberships are compared and serialized directly, so they need a canonical form. */
-function tidy({ returning = [], learnersNext = [], ...membership }: Membership): Membership {
+function omitEmptyLists({ returning = [], learnersNext = [], ...membership }: Membership): Membership {
   return {
     ...membership,
     ...(returning.length === 0 ? {} : { returning }),
@@ -182,16 +187,16 @@ function tidy({ returning = [], learnersNext = [], ...membership }: Membership):
   }
 }
 
-function changedBySingle(membership: Membership, change: MembershipChange): Membership {
+function applySingleChange(membership: Membership, change: MembershipChange): Membership {
   const { kind, member } = change
   const { returning = [], ...others } = membership
-  const still = returning.filter(other => other !== member)
-  if (kind === 'demote' && (membership.voters.includes(member) || returning.includes(member))) still.push(member)
-  const next = shifted(others, change)
-  return still.length === 0 ? next : { ...next, returning: still }
+  const stillReturning = returning.filter(other => other !== member)
+  if (kind === 'demote' && (membership.voters.includes(member) || returning.includes(member))) stillReturning.push(member)
+  const next = moveMember(others, change)
+  return stillReturning.length === 0 ? next : { ...next, returning: stillReturning }
 }
 
-function shifted(membership: Membership, { kind, member }: MembershipChange): Membership {
+function moveMember(membership: Membership, { kind, member }: MembershipChange): Membership {
   const voters = membership.voters.filter(other => other !== member)
   const learners = membership.learners.filter(other => other !== member)
   switch (kind) {
@@ -207,28 +212,28 @@ function shifted(membership: Membership, { kind, member }: MembershipChange): Me
 }
 
 const singleKinds: ReadonlySet<string> = new Set<ChangeKind>(['addVoter', 'addLearner', 'promote', 'demote', 'remove'])
-const single = ({ kind, member }: MembershipChange): MembershipChange => ({ kind, member })
-const several = ({ kind, changes }: JointChange): JointChange => ({ kind, changes: changes.map(single) })
+const normalizeSingleChange = ({ kind, member }: MembershipChange): MembershipChange => ({ kind, member })
+const normalizeJointChange = ({ kind, changes }: JointChange): JointChange => ({ kind, changes: changes.map(normalizeSingleChange) })
 
 /** Encodes the data of a `config` entry. `context` is opaque to Raft and is returned when the change is applied. */
-export function encodeChange(change: DecidedChange, context: string): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ ...plain(change), context }))
+export function encodeChange(change: ConfigChange, context: string): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify({ ...normalizeChange(change), context }))
 }
 
 /** Drops extra fields and fixes the field order, because the result is serialized into the log. */
-function plain(change: DecidedChange): DecidedChange {
+function normalizeChange(change: ConfigChange): ConfigChange {
   switch (change.kind) {
     case 'leave':
       return { kind: 'leave' }
     case 'joint':
-      return several(change)
+      return normalizeJointChange(change)
     default:
       assert(singleKinds.has(change.kind), 'a change is of a kind that this program knows', { kind: change.kind })
-      return single(change)
+      return normalizeSingleChange(change)
   }
 }
 
-export function decodeChange(data: Uint8Array): { readonly change: DecidedChange; readonly context: string } {
-  const { context, ...change } = JSON.parse(new TextDecoder().decode(data)) as DecidedChange & { context: string }
-  return { change: plain(change), context }
+export function decodeChange(data: Uint8Array): { readonly change: ConfigChange; readonly context: string } {
+  const { context, ...change } = JSON.parse(new TextDecoder().decode(data)) as ConfigChange & { context: string }
+  return { change: normalizeChange(change), context }
 }

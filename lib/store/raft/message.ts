@@ -34,7 +34,7 @@ export interface Snapshot {
   readonly data?: Uint8Array
 }
 
-interface Envelope {
+interface MessageHeader {
   readonly from: string
   readonly to: string
   readonly term: number
@@ -47,7 +47,7 @@ interface Envelope {
  * `campaign` is a random ID that the response echoes. It keeps a restarted candidate from counting a vote for its
  * previous incarnation, whose log may have been longer.
  */
-export interface VoteRequest extends Envelope {
+export interface VoteRequest extends MessageHeader {
   readonly type: 'preVote' | 'vote'
   /** Set during a leadership transfer. The receiver may vote even if it has recently heard from the leader (Raft thesis §4.2.3). */
   readonly force?: true
@@ -56,7 +56,7 @@ export interface VoteRequest extends Envelope {
   readonly lastTerm: number
 }
 
-export interface VoteResponse extends Envelope {
+export interface VoteResponse extends MessageHeader {
   readonly type: 'preVoteResponse' | 'voteResponse'
   readonly campaign: number
   readonly granted: boolean
@@ -64,16 +64,16 @@ export interface VoteResponse extends Envelope {
    * The last entry that the sender knows to be committed. It is sent only if members have been removed, because a
    * candidate that does not know of a removal might wait for votes from members that no longer exist.
    */
-  readonly decided?: Decided
+  readonly decided?: CommittedPosition
 }
 
 /** The index and term of an entry that is known to be committed. */
-export interface Decided {
+export interface CommittedPosition {
   readonly index: number
   readonly term: number
 }
 
-export interface Append extends Envelope {
+export interface Append extends MessageHeader {
   readonly type: 'append'
   readonly prevIndex: number
   readonly prevTerm: number
@@ -87,7 +87,7 @@ export interface Append extends Envelope {
  * On success, the follower's log on disk matches the leader's up to `index`. On rejection, `index` is the append's
  * `prevIndex`, and the hint tells the leader where to retry.
  */
-export interface AppendResponse extends Envelope {
+export interface AppendResponse extends MessageHeader {
   readonly type: 'appendResponse'
   readonly index: number
   readonly rejected: boolean
@@ -99,36 +99,36 @@ export interface AppendResponse extends Envelope {
  * `commit` never exceeds the index that the follower has acknowledged. A heartbeat with round 0 only announces the
  * commit index and gets no response.
  */
-export interface Heartbeat extends Envelope {
+export interface Heartbeat extends MessageHeader {
   readonly type: 'heartbeat'
   readonly commit: number
   readonly round: number
 }
 
-export interface HeartbeatResponse extends Envelope {
+export interface HeartbeatResponse extends MessageHeader {
   readonly type: 'heartbeatResponse'
   readonly round: number
 }
 
-export interface InstallSnapshot extends Envelope {
+export interface InstallSnapshot extends MessageHeader {
   readonly type: 'snapshot'
   readonly snapshot: Snapshot
 }
 
 /** Requests one read index for all of a follower's reads since its last `Ready`. `batch` matches the response to the request. */
-export interface ReadIndexRequest extends Envelope {
+export interface ReadIndexRequest extends MessageHeader {
   readonly type: 'readIndex'
   readonly batch: number
 }
 
-export interface ReadIndexResponse extends Envelope {
+export interface ReadIndexResponse extends MessageHeader {
   readonly type: 'readIndexResponse'
   readonly batch: number
   readonly index: number
 }
 
 /** Tells the target of a leadership transfer, which has the whole log, to start an election immediately (Raft thesis §3.10). */
-export interface TimeoutNow extends Envelope {
+export interface TimeoutNow extends MessageHeader {
   readonly type: 'timeoutNow'
 }
 

@@ -15,17 +15,17 @@ export class Progress {
   match = 0
   next = 1
   active = false // Whether the member has responded since the last quorum check.
-  heardTicks: number | null = null // The tick of the member's last response, or null if it has not responded in this term.
+  lastContactTick: number | null = null // The tick of the member's last response, or null if it has not responded in this term.
   probeSent = false // In the `probe` state, whether the single allowed append has been sent.
   // In the `replicate` state, whether an append may have been lost. The leader then sends another, even an empty one, to find out.
-  recheck = false
+  needsRecheck = false
   commitSent = 0
   round = 0 // The highest heartbeat round that the member has acknowledged.
   snapshotIndex = 0
   snapshotTicks = 0
-  #ends: number[] = [] // The last index of each append in flight. `#sizes` holds the corresponding sizes.
-  #sizes: number[] = []
-  #bytes = 0
+  #inflightLastIndexes: number[] = [] // The last index of each append in flight. `#inflightSizes` holds the corresponding sizes.
+  #inflightSizes: number[] = []
+  #inflightBytes = 0
 
   constructor(id: string, next: number) {
     this.id = id
@@ -33,28 +33,29 @@ export class Progress {
   }
 
   get inflight(): number {
-    return this.#ends.length
+    return this.#inflightLastIndexes.length
   }
 
   isFull(messagesMax: number, bytesMax: number): boolean {
-    return this.#ends.length >= messagesMax || this.#bytes >= bytesMax
+    return this.#inflightLastIndexes.length >= messagesMax || this.#inflightBytes >= bytesMax
   }
 
-  sent(last: number, bytes: number): void {
+  recordSent(last: number, bytes: number): void {
     assert(this.state === 'replicate', 'only replicate runs ahead')
     this.next = last + 1
-    this.#ends.push(last)
-    this.#sizes.push(bytes)
-    this.#bytes += bytes
+    this.#inflightLastIndexes.push(last)
+    this.#inflightSizes.push(bytes)
+    this.#inflightBytes += bytes
   }
 
   /** Returns false if the acknowledgement does not advance `match`. */
   acknowledge(index: number): boolean {
     let freed = 0
-    while (freed < this.#ends.length && (this.#ends[freed] as number) <= index) this.#bytes -= this.#sizes[freed++] as number
+    while (freed < this.#inflightLastIndexes.length && (this.#inflightLastIndexes[freed] as number) <= index)
+      this.#inflightBytes -= this.#inflightSizes[freed++] as number
     if (freed > 0) {
-      this.#ends.splice(0, freed)
-      this.#sizes.splice(0, freed)
+      this.#inflightLastIndexes.splice(0, freed)
+      this.#inflightSizes.splice(0, freed)
     }
     if (index <= this.match) return false
     this.match = index
@@ -63,18 +64,18 @@ export class Progress {
   }
 
   /**
-   * Handles the rejection of an append whose `prevIndex` was `rejected`. `agreement` is the last index at which the
-   * logs may match. Returns false if the rejection is stale.
+   * Handles the rejection of an append whose `prevIndex` was `rejectedIndex`. `matchHint` is the last index at which
+   * the logs may match. Returns false if the rejection is stale.
    */
-  reject(rejected: number, agreement: number): boolean {
-    if (this.state === 'snapshot' || rejected <= this.match) return false
+  reject(rejectedIndex: number, matchHint: number): boolean {
+    if (this.state === 'snapshot' || rejectedIndex <= this.match) return false
     if (this.state === 'replicate') {
       this.becomeProbe()
-      this.next = Math.max(this.match + 1, Math.min(rejected, agreement + 1))
+      this.next = Math.max(this.match + 1, Math.min(rejectedIndex, matchHint + 1))
       return true
     }
-    if (this.next - 1 !== rejected) return false
-    this.next = Math.max(this.match + 1, Math.min(rejected, agreement + 1))
+    if (this.next - 1 !== rejectedIndex) return false
+    this.next = Math.max(this.match + 1, Math.min(rejectedIndex, matchHint + 1))
     this.probeSent = false
     return true
   }
@@ -99,11 +100,11 @@ export class Progress {
   #enter(state: ProgressState): void {
     this.state = state
     this.probeSent = false
-    this.recheck = false
+    this.needsRecheck = false
     this.snapshotIndex = 0
     this.snapshotTicks = 0
-    this.#ends = []
-    this.#sizes = []
-    this.#bytes = 0
+    this.#inflightLastIndexes = []
+    this.#inflightSizes = []
+    this.#inflightBytes = 0
   }
 }

@@ -14,24 +14,24 @@ export function reachedByMajority(values: number[]): number {
   return values[majority(values.length) - 1] ?? 0
 }
 
-export type Verdict = 'won' | 'lost' | 'open'
+export type VoteResult = 'won' | 'lost' | 'open'
 
-export function verdict(votes: ReadonlyMap<string, boolean>, voters: readonly string[], outgoing?: readonly string[]): Verdict {
-  const coming = verdictOf(votes, voters)
-  if (outgoing === undefined) return coming
-  const before = verdictOf(votes, outgoing)
-  if (coming === before) return coming
-  return coming === 'lost' || before === 'lost' ? 'lost' : 'open'
+export function voteResult(votes: ReadonlyMap<string, boolean>, voters: readonly string[], outgoing?: readonly string[]): VoteResult {
+  const incomingResult = majorityVoteResult(votes, voters)
+  if (outgoing === undefined) return incomingResult
+  const outgoingResult = majorityVoteResult(votes, outgoing)
+  if (incomingResult === outgoingResult) return incomingResult
+  return incomingResult === 'lost' || outgoingResult === 'lost' ? 'lost' : 'open'
 }
 
-function verdictOf(votes: ReadonlyMap<string, boolean>, voters: readonly string[]): Verdict {
+function majorityVoteResult(votes: ReadonlyMap<string, boolean>, voters: readonly string[]): VoteResult {
   let granted = 0
-  let refused = 0
+  let rejected = 0
   for (const voter of voters) {
     const vote = votes.get(voter)
     if (vote === true) granted++
-    if (vote === false) refused++
+    if (vote === false) rejected++
   }
   if (granted >= majority(voters.length)) return 'won'
-  return refused > voters.length - majority(voters.length) ? 'lost' : 'open'
+  return rejected > voters.length - majority(voters.length) ? 'lost' : 'open'
 }

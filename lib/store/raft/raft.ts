@@ -38,21 +38,29 @@ import {
   type AppliedChange,
   applyChange,
   leaveIfJoint,
-  misfitOfProposal,
   proposeChange,
-  simplest,
-  type Transferred,
-  transfer
+  simplifyChange,
+  startLeadershipTransfer,
+  type TransferResult,
+  validateChangeProposal
 } from './changing.js'
 import type { RaftConfig } from './config.js'
-import { Core, type ReadState, type Recovered } from './core.js'
-import { campaign, hintElection, mayCampaign, ownVoteSaved, quietElectionTicks, release, tickElection } from './election.js'
-import { forwardReads, hasToForward } from './follower.js'
-import { forgetHeld, forgetSnapshotted } from './forgetting.js'
-import { type Insight, insightOf } from './insight.js'
-import { addRead, flush, hasToFlush, ownLogSaved, quietLeaderTicks, tickLeader } from './leader.js'
-import type { ChangeMisfit, Membership, ProposedChange } from './membership.js'
-import type { Decided, Entry, HardState, Message, Snapshot, SnapshotMeta } from './message.js'
+import { type PersistedRaftState, RaftCore, type ReadState } from './core.js'
+import {
+  campaign,
+  canCampaign,
+  handleOwnVoteSaved,
+  idleElectionTicks,
+  releaseLease,
+  scheduleEarlyElection,
+  tickElection
+} from './election.js'
+import { forwardReads, hasReadsToForward } from './follower.js'
+import { compactFullyReplicated, compactToSnapshot } from './forgetting.js'
+import { type ElectionDetails, electionDetailsOf } from './insight.js'
+import { addRead, flush, handleOwnLogSaved, hasMessagesToFlush, idleLeaderTicks, tickLeader } from './leader.js'
+import type { Membership, MembershipChangeError, ProposedChange } from './membership.js'
+import type { CommittedPosition, Entry, HardState, Message, Snapshot, SnapshotMeta } from './message.js'
 import { type RaftStatus, statusOf } from './status.js'
 import { step } from './step.js'
 
@@ -69,32 +77,33 @@ export interface Ready {
   readonly readsLost: readonly number[]
 }
 
-export type Proposed =
+export type ProposalResult =
   | { readonly accepted: true; readonly index: number; readonly term: number }
   | {
       readonly accepted: false
-      readonly reason: 'not leader' | 'too much uncommitted' | 'leadership moves' | 'a change is pending' | ChangeMisfit
+      readonly reason: 'not leader' | 'too much uncommitted' | 'leadership moves' | 'a change is pending' | MembershipChangeError
       readonly leader: string | null
     }
 
-export type ReadAccepted = { readonly accepted: true } | { readonly accepted: false; readonly reason: 'no leader' | 'too many reads' }
+export type ReadIndexResult = { readonly accepted: true } | { readonly accepted: false; readonly reason: 'no leader' | 'too many reads' }
 
 const none: readonly never[] = []
 /** Most lists are usually empty. The core keeps using an empty list, so the application gets a shared constant in its place. */
-const handed = <V>(list: readonly V[]): readonly V[] => (list.length === 0 ? none : list)
+const orSharedEmpty = <V>(list: readonly V[]): readonly V[] => (list.length === 0 ? none : list)
 
 export class Raft {
-  readonly #core: Core
+  readonly #core: RaftCore
   #saving: { hardState: HardState; applied: number; changes: number } | null = null
-  #commitGiven: number // The commit index of the last `Ready` that required a sync. The application may have skipped saving later ones.
+  /** The commit index of the last `Ready` that required a sync. The application may have skipped saving later ones. */
+  #syncedCommit: number
 
   /**
    * `recovered` is null for a member that has never run. `applied` is the last index that the application's state
    * machine already contains.
    */
-  constructor(config: RaftConfig, recovered: Recovered | null = null, applied = 0) {
-    this.#core = new Core(config, recovered, applied)
-    this.#commitGiven = recovered?.hardState.commit ?? 0
+  constructor(config: RaftConfig, recovered: PersistedRaftState | null = null, applied = 0) {
+    this.#core = new RaftCore(config, recovered, applied)
+    this.#syncedCommit = recovered?.hardState.commit ?? 0
   }
 
   /** Handles a message from another member. Misdirected messages are dropped (see `step.ts`). */
@@ -114,22 +123,22 @@ export class Raft {
    * The number of upcoming ticks that only advance counters, unless other input arrives. The application can sleep
    * through them. It is Infinity for a leader without followers.
    */
-  get quietTicks(): number {
-    return this.#core.role === 'leader' ? quietLeaderTicks(this.#core) : quietElectionTicks(this.#core)
+  get idleTicks(): number {
+    return this.#core.role === 'leader' ? idleLeaderTicks(this.#core) : idleElectionTicks(this.#core)
   }
 
   /**
    * Proposes an entry and takes ownership of `data`. An accepted proposal can still be lost. It is committed only when
    * it appears in `committed` with the returned index and term.
    */
-  propose(data: Uint8Array): Proposed {
+  propose(data: Uint8Array): ProposalResult {
     const core = this.#core
     if (core.role !== 'leader') return { accepted: false, reason: 'not leader', leader: core.leader }
     if (core.transfer !== null) return { accepted: false, reason: 'leadership moves', leader: core.leader }
     if (core.uncommittedBytes > 0 && core.uncommittedBytes + data.length > core.settings.uncommittedBytesMax) {
       return { accepted: false, reason: 'too much uncommitted', leader: core.leader }
     }
-    return { accepted: true, index: core.appendOwn('normal', data), term: core.term }
+    return { accepted: true, index: core.appendAsLeader('normal', data), term: core.term }
   }
 
   /**
@@ -137,13 +146,13 @@ export class Raft {
    * left. The leader leaves it automatically, with a further change whose context is empty. `applyChange` returns
    * `context` on every member.
    */
-  proposeChange(wanted: ProposedChange, context = ''): Proposed {
+  proposeChange(requested: ProposedChange, context = ''): ProposalResult {
     const core = this.#core
-    const change = simplest(wanted)
+    const change = simplifyChange(requested)
     if (core.role !== 'leader') return { accepted: false, reason: 'not leader', leader: core.leader }
     if (core.transfer !== null) return { accepted: false, reason: 'leadership moves', leader: core.leader }
-    const misfit = misfitOfProposal(core, change)
-    if (misfit !== undefined) return { accepted: false, reason: misfit, leader: core.leader }
+    const error = validateChangeProposal(core, change)
+    if (error !== undefined) return { accepted: false, reason: error, leader: core.leader }
     return { accepted: true, index: proposeChange(core, change, context), term: core.term }
   }
 
@@ -155,20 +164,20 @@ export class Raft {
   }
 
   /** Transfers leadership to a voter. Proposals are rejected until it takes over or an election timeout has passed. */
-  transferLeadership(to: string): Transferred {
-    return transfer(this.#core, to)
+  transferLeadership(to: string): TransferResult {
+    return startLeadershipTransfer(this.#core, to)
   }
 
   /**
    * Requests a linearizable read. `context` is later returned in `readStates` or `readsLost`. A follower forwards the
    * request to its leader.
    */
-  readIndex(context: number): ReadAccepted {
+  readIndex(context: number): ReadIndexResult {
     const core = this.#core
     if (core.leader === null || (core.role === 'follower' && !core.isMember)) return { accepted: false, reason: 'no leader' }
-    if (core.reads.count + core.forwards.count >= core.settings.readsMax) return { accepted: false, reason: 'too many reads' }
+    if (core.reads.count + core.forwardedReads.count >= core.settings.readsMax) return { accepted: false, reason: 'too many reads' }
     if (core.role === 'leader') addRead(core, core.id, context)
-    else core.forwards.add(context)
+    else core.forwardedReads.add(context)
     return { accepted: true }
   }
 
@@ -180,9 +189,9 @@ export class Raft {
       if (progress === undefined || id === core.id) return
       progress.becomeProbe()
       // A new leader does not know the follower's `match` yet, and would otherwise send an unnecessary snapshot.
-      progress.next = Math.max(progress.next, core.held + 1)
+      progress.next = Math.max(progress.next, core.fullyReplicatedIndex + 1)
       progress.probeSent = true // Pause appends until the follower responds to a heartbeat.
-    } else if (id === core.leader) hintElection(core)
+    } else if (id === core.leader) scheduleEarlyElection(core)
   }
 
   /**
@@ -190,16 +199,16 @@ export class Raft {
    * with lease reads, where a lost link does not end the lease. Returns false if this member is in another term or is
    * the leader.
    */
-  release(term: number): boolean {
-    return release(this.#core, term)
+  releaseLease(term: number): boolean {
+    return releaseLease(this.#core, term)
   }
 
   /**
    * Whether this member currently ignores vote requests, because it heard from a leader recently or may have done so
    * before it restarted.
    */
-  get isBound(): boolean {
-    return this.#core.isLeased
+  get isInLease(): boolean {
+    return this.#core.isInLease
   }
 
   /** Reports that a snapshot could not be delivered to `id`. The leader tries again after the next heartbeat response. */
@@ -215,23 +224,23 @@ export class Raft {
    * timer does it.
    */
   campaign(): void {
-    if (mayCampaign(this.#core)) campaign(this.#core)
+    if (canCampaign(this.#core)) campaign(this.#core)
   }
 
   hasReady(): boolean {
     const core = this.#core
     return (
-      core.before.length > 0 ||
-      core.after.length > 0 ||
+      core.messagesBeforeSave.length > 0 ||
+      core.messagesAfterSave.length > 0 ||
       core.log.hasUnsaved ||
       core.log.applied < core.log.commit ||
-      core.installing !== null ||
+      core.pendingSnapshot !== null ||
       core.term !== core.savedTerm ||
       core.vote !== core.savedVote ||
       core.readStates.length > 0 ||
       core.readsLost.length > 0 ||
-      hasToForward(core) ||
-      hasToFlush(core)
+      hasReadsToForward(core) ||
+      hasMessagesToFlush(core)
     )
   }
 
@@ -240,34 +249,36 @@ export class Raft {
     assert(this.#saving === null, 'the last ready was saved before the next')
     flush(core)
     forwardReads(core)
-    if (core.installing !== null) core.become(core.installing.meta.membership)
+    if (core.pendingSnapshot !== null) core.setMembership(core.pendingSnapshot.meta.membership)
     const entries = core.log.takeUnsaved()
     const hardState = { term: core.term, vote: core.vote, commit: core.log.commit }
     const voteChanged = core.term !== core.savedTerm || core.vote !== core.savedVote
     // A commit index that covers a membership change is synced before any message is sent or the change is applied. A
     // removed member leaves permanently, so a member that forgot the commit in a crash could wait forever for its vote.
-    const decided = core.log.hasChange(this.#commitGiven, core.log.commit)
-    const mustSync = voteChanged || entries.length > 0 || core.installing !== null || decided
+    const hasCommittedChange = core.log.hasMembershipChange(this.#syncedCommit, core.log.commit)
+    const mustSync = voteChanged || entries.length > 0 || core.pendingSnapshot !== null || hasCommittedChange
     const ready: Ready = {
-      messagesBeforeSave: decided ? none : handed(core.before),
-      hardState: voteChanged || hardState.commit !== this.#commitGiven ? hardState : null,
+      messagesBeforeSave: hasCommittedChange ? none : orSharedEmpty(core.messagesBeforeSave),
+      hardState: voteChanged || hardState.commit !== this.#syncedCommit ? hardState : null,
       entries,
-      snapshot: core.installing,
+      snapshot: core.pendingSnapshot,
       mustSync,
-      messagesAfterSave: decided ? [...core.before, ...core.after] : handed(core.after),
+      messagesAfterSave: hasCommittedChange
+        ? [...core.messagesBeforeSave, ...core.messagesAfterSave]
+        : orSharedEmpty(core.messagesAfterSave),
       committed: core.log.takeCommitted(core.settings.committedBytesMax),
-      readStates: handed(core.readStates),
-      readsLost: handed(core.readsLost)
+      readStates: orSharedEmpty(core.readStates),
+      readsLost: orSharedEmpty(core.readsLost)
     }
     let changes = 0
     for (const entry of ready.committed) if (entry.kind === 'config') changes++
     this.#saving = { hardState, applied: core.log.applied, changes }
-    if (mustSync) this.#commitGiven = hardState.commit
-    if (core.before.length > 0) core.before = []
-    if (core.after.length > 0) core.after = []
+    if (mustSync) this.#syncedCommit = hardState.commit
+    if (core.messagesBeforeSave.length > 0) core.messagesBeforeSave = []
+    if (core.messagesAfterSave.length > 0) core.messagesAfterSave = []
     if (core.readStates.length > 0) core.readStates = []
     if (core.readsLost.length > 0) core.readsLost = []
-    core.installing = null
+    core.pendingSnapshot = null
     return ready
   }
 
@@ -284,10 +295,10 @@ export class Raft {
     core.savedVote = this.#saving.hardState.vote
     this.#saving = null
     core.log.markSaved()
-    ownVoteSaved(core)
-    ownLogSaved(core)
+    handleOwnVoteSaved(core)
+    handleOwnLogSaved(core)
     leaveIfJoint(core)
-    forgetHeld(core)
+    compactFullyReplicated(core)
   }
 
   /**
@@ -295,7 +306,7 @@ export class Raft {
    * `meta` is what `snapshotMeta` returned when the snapshot was taken.
    */
   compact(meta: SnapshotMeta): void {
-    forgetSnapshotted(this.#core, meta)
+    compactToSnapshot(this.#core, meta)
   }
 
   /** Whether a follower is waiting for a snapshot. If so, the application should write one and call `compact`. */
@@ -315,13 +326,13 @@ export class Raft {
   }
 
   /** The last entry that is known to be committed. */
-  get decided(): Decided {
-    return this.#core.decided
+  get lastCommitted(): CommittedPosition {
+    return this.#core.lastCommitted
   }
 
   /** Reports that another member knows this entry to be committed. */
-  learn(decided: Decided): void {
-    this.#core.learn(decided)
+  learnCommitted(position: CommittedPosition): void {
+    this.#core.learnCommitted(position)
   }
 
   /** The membership as of the last applied entry. */
@@ -361,12 +372,12 @@ export class Raft {
   /** Returns the in-memory entries starting at `from`, limited to `bytesMax`. The first entry is included even if it is larger. */
   entries(from: number, bytesMax: number): readonly Entry[] {
     const { log } = this.#core
-    return log.page(Math.max(from, log.base.index + 1), bytesMax)
+    return log.slice(Math.max(from, log.base.index + 1), bytesMax)
   }
 
   /** Returns the election state for an observer, including the terms of up to `entriesMax` of the last entries. */
-  insight(entriesMax: number): Insight {
-    return insightOf(this.#core, entriesMax)
+  electionDetails(entriesMax: number): ElectionDetails {
+    return electionDetailsOf(this.#core, entriesMax)
   }
 
   status(): RaftStatus {

@@ -13,7 +13,7 @@ export interface ReadRequest {
   readonly token: number // The application's context for a local read, or the batch ID for a forwarded one.
 }
 
-interface Round {
+interface HeartbeatRound {
   readonly round: number
   readonly index: number
   readonly sentMs: number
@@ -24,7 +24,7 @@ const firstRound = 1 // This round contains no reads. Heartbeats carry it until 
 
 export class LeaderReads {
   #waiting: ReadRequest[] = []
-  #rounds: Round[] = []
+  #rounds: HeartbeatRound[] = []
   #round = firstRound
   #count = 0
 
@@ -62,10 +62,10 @@ export class LeaderReads {
   }
 
   /** Removes and returns the rounds up to `round`, oldest first. A majority must have acknowledged that round. */
-  confirm(round: number): readonly Round[] {
+  confirm(round: number): readonly HeartbeatRound[] {
     let done = 0
-    while (done < this.#rounds.length && (this.#rounds[done] as Round).round <= round)
-      this.#count -= (this.#rounds[done++] as Round).requests.length
+    while (done < this.#rounds.length && (this.#rounds[done] as HeartbeatRound).round <= round)
+      this.#count -= (this.#rounds[done++] as HeartbeatRound).requests.length
     return done === 0 ? [] : this.#rounds.splice(0, done)
   }
 
@@ -80,22 +80,22 @@ export class LeaderReads {
   }
 }
 
-interface Batch {
+interface ForwardedBatch {
   readonly contexts: readonly number[]
   readonly deadline: number
 }
 
-const batchSpan = 2 ** 48
+const batchIdRange = 2 ** 48
 
 export class ForwardedReads {
   #waiting: number[] = []
-  readonly #sent = new Map<number, Batch>() // The batches by ID, in deadline order.
+  readonly #sent = new Map<number, ForwardedBatch>() // The batches by ID, in deadline order.
   #batch: number
   #count = 0
 
   /** Batch IDs start at a random value, so that a response meant for a previous incarnation does not match a new batch. */
   constructor(random: number) {
-    this.#batch = Math.floor(random * batchSpan)
+    this.#batch = Math.floor(random * batchIdRange)
   }
 
   get count(): number {
@@ -124,7 +124,7 @@ export class ForwardedReads {
     return batch
   }
 
-  answer(batch: number): readonly number[] {
+  complete(batch: number): readonly number[] {
     const found = this.#sent.get(batch)
     if (found === undefined) return []
     this.#sent.delete(batch)
@@ -136,7 +136,7 @@ export class ForwardedReads {
     const expired: number[] = []
     for (const [batch, { deadline }] of this.#sent) {
       if (deadline > now) break
-      expired.push(...this.answer(batch))
+      expired.push(...this.complete(batch))
     }
     return expired
   }

@@ -1,6 +1,6 @@
 // Reports a Raft member's state to the application. A leader also reports the progress of its followers.
 
-import type { Core, Role } from './core.js'
+import type { RaftCore, Role } from './core.js'
 import type { Membership } from './membership.js'
 import type { ProgressState } from './progress.js'
 
@@ -34,7 +34,7 @@ export interface RaftStatus {
   readonly peers: readonly PeerStatus[] // This is empty unless the member is the leader.
 }
 
-export function statusOf(core: Core): RaftStatus {
+export function statusOf(core: RaftCore): RaftStatus {
   const { id, role, term, vote, leader, log, uncommittedBytes, progress, peers, membership, ticks, settings } = core
   return {
     id,
@@ -53,19 +53,19 @@ export function statusOf(core: Core): RaftStatus {
     logBytes: log.bytes,
     uncommittedBytes: role === 'leader' ? uncommittedBytes : 0,
     peers: peers.flatMap(peer => {
-      const one = progress.get(peer)
-      return one === undefined
+      const peerProgress = progress.get(peer)
+      return peerProgress === undefined
         ? []
         : [
             {
               id: peer,
               isLearner: membership.learners.includes(peer),
-              state: one.state,
-              match: one.match,
-              next: one.next,
-              inflight: one.inflight,
-              active: one.active,
-              silentTicks: one.heardTicks === null ? null : ticks - one.heardTicks
+              state: peerProgress.state,
+              match: peerProgress.match,
+              next: peerProgress.next,
+              inflight: peerProgress.inflight,
+              active: peerProgress.active,
+              silentTicks: peerProgress.lastContactTick === null ? null : ticks - peerProgress.lastContactTick
             }
           ]
     })

@@ -4,24 +4,24 @@
 // sender has joined (Raft §6). Responses are accepted only from known peers.
 
 import { unreachable } from '../../runtime/std/index.js'
-import type { Core } from './core.js'
-import { acceptTimeoutNow, answerVote, countVote, decidedOf } from './election.js'
-import { acceptAppend, acceptHeartbeat, acceptReadIndex, acceptSnapshot, acknowledge, hearLeader } from './follower.js'
-import { hearAppendResponse, hearHeartbeatResponse, hearReadIndex } from './leader.js'
+import type { RaftCore } from './core.js'
+import { commitHintOf, handleTimeoutNow, handleVoteRequest, handleVoteResponse } from './election.js'
+import { acknowledge, handleAppend, handleHeartbeat, handleReadIndexResponse, handleSnapshot, recordLeaderContact } from './follower.js'
+import { handleAppendResponse, handleHeartbeatResponse, handleReadIndexRequest } from './leader.js'
 import type { Message } from './message.js'
 
-export function step(core: Core, message: Message): void {
-  if (message.to !== core.id || message.from === core.id || (isAnswer(message) && !core.isPeer(message.from))) return
+export function step(core: RaftCore, message: Message): void {
+  if (message.to !== core.id || message.from === core.id || (requiresKnownPeer(message) && !core.isPeer(message.from))) return
   if (message.term > core.term) {
-    if (!meetHigherTerm(core, message)) return
+    if (!handleHigherTerm(core, message)) return
   } else if (message.term < core.term) {
-    meetLowerTerm(core, message)
+    handleLowerTerm(core, message)
     return
   }
   dispatch(core, message)
 }
 
-function isAnswer({ type }: Message): boolean {
+function requiresKnownPeer({ type }: Message): boolean {
   switch (type) {
     case 'preVoteResponse':
     case 'voteResponse':
@@ -36,12 +36,12 @@ function isAnswer({ type }: Message): boolean {
 }
 
 /** Returns false if the message should be ignored. */
-function meetHigherTerm(core: Core, message: Message): boolean {
+function handleHigherTerm(core: RaftCore, message: Message): boolean {
   switch (message.type) {
     case 'preVote':
-      return !core.isLeased // A pre-vote is for a term that has not started, so we do not adopt its term.
+      return !core.isInLease // A pre-vote is for a term that has not started, so we do not adopt its term.
     case 'vote':
-      if (core.isLeased && message.force !== true) return false
+      if (core.isInLease && message.force !== true) return false
       core.becomeFollower(message.term, null)
       return true
     case 'preVoteResponse':
@@ -65,53 +65,53 @@ function meetHigherTerm(core: Core, message: Message): boolean {
   }
 }
 
-function meetLowerTerm(core: Core, message: Message): void {
+function handleLowerTerm(core: RaftCore, message: Message): void {
   // Respond to a stale leader so that it learns our term, as etcd-io/raft does. With check-quorum, its followers ignore
   // our vote requests, so we could otherwise never rejoin the group.
   if (message.type === 'append' || message.type === 'heartbeat' || message.type === 'snapshot') acknowledge(core, message.from, 0)
   // Reject the pre-vote explicitly, so that the sender learns the current term.
   if (message.type === 'preVote') {
     const { from, campaign } = message
-    core.send({ type: 'preVoteResponse', from: core.id, to: from, term: core.term, campaign, granted: false, ...decidedOf(core) })
+    core.send({ type: 'preVoteResponse', from: core.id, to: from, term: core.term, campaign, granted: false, ...commitHintOf(core) })
   }
 }
 
-function dispatch(core: Core, message: Message): void {
+function dispatch(core: RaftCore, message: Message): void {
   switch (message.type) {
     case 'preVote':
     case 'vote':
-      answerVote(core, message)
+      handleVoteRequest(core, message)
       return
     case 'preVoteResponse':
     case 'voteResponse':
-      countVote(core, message)
+      handleVoteResponse(core, message)
       return
     case 'append':
-      hearLeader(core, message.from)
-      acceptAppend(core, message)
+      recordLeaderContact(core, message.from)
+      handleAppend(core, message)
       return
     case 'heartbeat':
-      hearLeader(core, message.from)
-      acceptHeartbeat(core, message)
+      recordLeaderContact(core, message.from)
+      handleHeartbeat(core, message)
       return
     case 'snapshot':
-      hearLeader(core, message.from)
-      acceptSnapshot(core, message)
+      recordLeaderContact(core, message.from)
+      handleSnapshot(core, message)
       return
     case 'appendResponse':
-      hearAppendResponse(core, message)
+      handleAppendResponse(core, message)
       return
     case 'heartbeatResponse':
-      hearHeartbeatResponse(core, message)
+      handleHeartbeatResponse(core, message)
       return
     case 'readIndex':
-      hearReadIndex(core, message)
+      handleReadIndexRequest(core, message)
       return
     case 'readIndexResponse':
-      acceptReadIndex(core, message)
+      handleReadIndexResponse(core, message)
       return
     case 'timeoutNow':
-      acceptTimeoutNow(core)
+      handleTimeoutNow(core)
       return
     default:
       unreachable(message)

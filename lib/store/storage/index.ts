@@ -1,17 +1,17 @@
 // This module defines the interface that the apiserver requires of a store.
 
-export { restoredText } from './restored.js'
+export { formatRestoredMessage } from './restored.js'
 export type {
   StoreAccess,
-  StoreAsked,
-  StoreAuthAnswer,
   StoreAuthChange,
   StoreAuthQuery,
   StoreAuthRequest,
+  StoreAuthResponse,
   StoreCaller,
   StoreCredentials,
   StorePermission,
-  StoreToken
+  StoreToken,
+  WithStoreCaller
 } from './store-auth.js'
 export {
   alarmNames,
@@ -30,13 +30,13 @@ export {
   type StoreProtocol,
   type StorePut,
   type StoreRange,
-  type StoreRangeAnswer,
+  type StoreRangeResponse,
   type StoreRef,
-  type StoreRefusalCode,
+  type StoreRejectionCode,
   type StoreSortOrder,
   type StoreSortTarget,
   type StoreTxn,
-  type StoreTxnAnswer,
+  type StoreTxnResponse,
   type StoreWatch,
   type StoreWatchBatch
 } from './store-protocol.js'

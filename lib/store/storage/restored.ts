@@ -4,5 +4,5 @@
 // Caches, watches and controllers all assume that revisions only grow, so the cluster stops serving until they have all
 // been restarted.
 
-export const restoredText = (sign: string): string =>
-  `etcd was restored or replaced under the running cluster (${sign}). Stop the cluster and start it again, so that it reads what etcd has now`
+export const formatRestoredMessage = (evidence: string): string =>
+  `etcd was restored or replaced under the running cluster (${evidence}). Stop the cluster and start it again, so that it reads what etcd has now`

@@ -13,7 +13,7 @@ export interface StoreCaller {
 }
 
 /** Any store request can identify its caller. */
-export interface StoreAsked {
+export interface WithStoreCaller {
   readonly caller?: StoreCaller | undefined
 }
 
@@ -55,9 +55,9 @@ export type StoreAuthQuery =
   | { readonly type: 'role'; readonly name: string }
   | { readonly type: 'roles' }
 
-export type StoreAuthRequest = (StoreAuthChange | StoreAuthQuery) & StoreAsked
+export type StoreAuthRequest = (StoreAuthChange | StoreAuthQuery) & WithStoreCaller
 
-export interface StoreAuthAnswer {
+export interface StoreAuthResponse {
   readonly revision: number // The revision of the key space.
   readonly authRevision: number // The auth revision starts at 1.
   readonly isEnabled: boolean

@@ -1,7 +1,7 @@
 // Defines the messages that the replicated store accepts. They mirror etcd's KV, watch, lease and alarm APIs.
 //
 // Any member accepts requests, and a follower forwards those that only the leader can handle. A rejection has a code
-// from `refusalCodes`, and its detail is etcd's message if there is one. All rejections are definite except
+// from `storeRejectionCodes`, and its detail is etcd's message if there is one. All rejections are definite except
 // `leader lost`, after which the request may have taken effect.
 //
 // Keys are binary strings with one byte per character. Lease IDs are positive safe integers. Leases expire by the
@@ -12,14 +12,14 @@
 // roles changed in the meantime, and the request can be retried.
 
 import type { Ref, Stream } from '../../runtime/actor/index.js'
-import type { StoreAsked, StoreAuthAnswer, StoreAuthRequest, StoreCredentials, StoreToken } from './store-auth.js'
+import type { StoreAuthRequest, StoreAuthResponse, StoreCredentials, StoreToken, WithStoreCaller } from './store-auth.js'
 
 export interface StoreProtocol extends StoreAuthProtocol {
   /** The read is linearizable unless `serializable` is set. */
-  range(query: StoreRange & StoreAsked): StoreRangeAnswer
-  txn(txn: StoreTxn & StoreAsked): StoreTxnAnswer
+  range(query: StoreRange & WithStoreCaller): StoreRangeResponse
+  txn(txn: StoreTxn & WithStoreCaller): StoreTxnResponse
   /** Discards the history before the given revision. */
-  compact(request: { readonly revision: number } & StoreAsked): { readonly revision: number }
+  compact(request: { readonly revision: number } & WithStoreCaller): { readonly revision: number }
   /**
    * Returns the latest revision that was acknowledged to any client before this request. The read is linearizable, and
    * the store batches concurrent requests.
@@ -30,31 +30,31 @@ export interface StoreProtocol extends StoreAuthProtocol {
    * `compacted` before it sends any event. As in etcd, permissions are checked only at the start, so revoking them does
    * not end the watch.
    */
-  watch(watch: StoreWatch & StoreAsked): Stream<StoreWatchBatch>
+  watch(watch: StoreWatch & WithStoreCaller): Stream<StoreWatchBatch>
   /**
    * Corresponds to etcd's WatchProgressRequest. Each watch of the group on this member is sent a batch as soon as it
    * has caught up, with at least the revision that the member has now. Returns the number of those watches.
    */
-  requestProgress(request: { readonly group: string } & StoreAsked): { readonly watches: number }
+  requestProgress(request: { readonly group: string } & WithStoreCaller): { readonly watches: number }
 
   /**
    * If `id` is 0, the store chooses one. A TTL below the store's minimum is raised to that minimum. Can fail with
    * `lease exists` or `lease ttl too large`.
    */
-  grantLease(grant: { readonly id: number; readonly ttlSeconds: number } & StoreAsked): StoreLeaseGrant
+  grantLease(grant: { readonly id: number; readonly ttlSeconds: number } & WithStoreCaller): StoreLeaseGrant
   /** Deletes the lease and its keys in one revision. The caller needs write access to every key. Can fail with `lease not found`. */
-  revokeLease(lease: { readonly id: number } & StoreAsked): { readonly revision: number }
+  revokeLease(lease: { readonly id: number } & WithStoreCaller): { readonly revision: number }
   /** Renews the lease and returns its TTL. A TTL of 0 means that the lease does not exist, and will not unless it is granted again. */
-  keepAliveLease(lease: { readonly id: number } & StoreAsked): { readonly ttlSeconds: number; readonly revision: number }
-  lease(query: { readonly id: number; readonly keys?: boolean } & StoreAsked): StoreLease
-  leases(request?: StoreAsked): { readonly ids: readonly number[]; readonly revision: number }
+  keepAliveLease(lease: { readonly id: number } & WithStoreCaller): { readonly ttlSeconds: number; readonly revision: number }
+  lease(query: { readonly id: number; readonly keys?: boolean } & WithStoreCaller): StoreLease
+  leases(request?: WithStoreCaller): { readonly ids: readonly number[]; readonly revision: number }
 
-  alarms(request: StoreAlarmRequest & StoreAsked): { readonly alarms: readonly StoreAlarm[]; readonly revision: number }
+  alarms(request: StoreAlarmRequest & WithStoreCaller): { readonly alarms: readonly StoreAlarm[]; readonly revision: number }
   /**
    * Returns the hash of this member's state at a revision, or at the latest one for 0. Members with the same compaction
    * revision return the same hash (etcd's HashKV).
    */
-  hash(at: { readonly revision: number } & StoreAsked): {
+  hash(request: { readonly revision: number } & WithStoreCaller): {
     readonly hash: number
     readonly revision: number
     readonly compactRevision: number
@@ -63,7 +63,7 @@ export interface StoreProtocol extends StoreAuthProtocol {
 
 export interface StoreAuthProtocol {
   /** Changes or queries users and roles. */
-  auth(request: StoreAuthRequest): StoreAuthAnswer
+  auth(request: StoreAuthRequest): StoreAuthResponse
   /**
    * Returns a token that every running member accepts. It expires if it goes unused, if the user's password changes, or
    * if the user is deleted. Can fail with `auth failed`, `auth not enabled` or `no password user`.
@@ -76,7 +76,7 @@ export type StorageProtocol = Pick<StoreProtocol, 'range' | 'txn' | 'compact' | 
 export type StoreRef = Ref<StorageProtocol>
 
 /** These codes are stable. The etcd gateway maps them to gRPC errors. */
-export const refusalCodes = [
+export const storeRejectionCodes = [
   'compacted',
   'future revision',
   'no leader',
@@ -126,7 +126,7 @@ export const refusalCodes = [
   'too many of auth',
   'invalid'
 ] as const
-export type StoreRefusalCode = (typeof refusalCodes)[number]
+export type StoreRejectionCode = (typeof storeRejectionCodes)[number]
 
 export interface StoreKeyValue {
   readonly key: string
@@ -168,7 +168,7 @@ export interface StoreRange {
   readonly serializable?: boolean | undefined // Reads from this member's local state, which may be stale but never moves backward.
 }
 
-export interface StoreRangeAnswer {
+export interface StoreRangeResponse {
   readonly kvs: readonly StoreKeyValue[]
   readonly count: number
   readonly more: boolean
@@ -222,7 +222,7 @@ export interface StoreTxn {
   readonly mayUseReserve?: boolean | undefined
 }
 
-export interface StoreTxnAnswer {
+export interface StoreTxnResponse {
   readonly succeeded: boolean
   readonly revision: number // The store's revision afterwards. It is the modRevision of any keys written.
   readonly results: readonly StoreOpResult[]

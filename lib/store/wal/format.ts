@@ -20,7 +20,7 @@
 // a log. The end mark is never zero, so truncation at any byte is detectable. The chain is the body checksum of the
 // previous batch, and reveals a replaced batch or a segment that lost its last batch.
 
-import { crc32c, utf8Text } from '../../runtime/std/index.js'
+import { crc32c, decodeUtf8 } from '../../runtime/std/index.js'
 
 /**
  * Version 2 allows packed values in commands (lib/runtime/std/packed.ts). An older program would return them without
@@ -82,21 +82,21 @@ export interface BatchHeader {
 
 export const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
-export function setU64(view: DataView, at: number, value: number): void {
-  view.setUint32(at, value >>> 0, true)
-  view.setUint32(at + 4, Math.floor(value / 4294967296), true)
+export function setU64(view: DataView, offset: number, value: number): void {
+  view.setUint32(offset, value >>> 0, true)
+  view.setUint32(offset + 4, Math.floor(value / 4294967296), true)
 }
 
 /** Returns Infinity for a value beyond the safe integer range, so that it fails validation. */
-export function getU64(view: DataView, at: number): number {
-  const high = view.getUint32(at + 4, true)
-  return high > 0x1fffff ? Number.POSITIVE_INFINITY : high * 4294967296 + view.getUint32(at, true)
+export function getU64(view: DataView, offset: number): number {
+  const high = view.getUint32(offset + 4, true)
+  return high > 0x1fffff ? Number.POSITIVE_INFINITY : high * 4294967296 + view.getUint32(offset, true)
 }
 
 /** Returns the total size of a batch, including its header, padding and end mark. */
 export const batchBytes = (recordsLength: number): number => (batchHeaderBytes + recordsLength + 8) & ~7
 
-export const placeSeed = (sequence: number, offset: number): number => (Math.imul(sequence, 0x9e3779b1) ^ offset) >>> 0
+export const checksumSeed = (sequence: number, offset: number): number => (Math.imul(sequence, 0x9e3779b1) ^ offset) >>> 0
 
 export function writeSegmentHeader(bytes: Uint8Array, header: Omit<SegmentHeader, 'version'>): void {
   const view = viewOf(bytes)
@@ -138,38 +138,38 @@ export function clusterIdOf(head: Uint8Array): string | undefined {
   return typeof header === 'string' ? undefined : header.clusterId
 }
 
-export function writeBatchHeader(view: DataView, bytes: Uint8Array, at: number, header: BatchHeader, seed: number): void {
-  view.setUint32(at, batchMagic, true)
-  view.setUint32(at + 4, header.length, true)
-  setU64(view, at + 8, header.number)
-  view.setUint32(at + 16, header.chain, true)
-  view.setUint32(at + 20, header.bodyChecksum, true)
-  view.setUint32(at + 24, header.records, true)
-  view.setUint32(at + 28, crc32c(bytes, at, at + 28, seed), true)
+export function writeBatchHeader(view: DataView, bytes: Uint8Array, offset: number, header: BatchHeader, seed: number): void {
+  view.setUint32(offset, batchMagic, true)
+  view.setUint32(offset + 4, header.length, true)
+  setU64(view, offset + 8, header.number)
+  view.setUint32(offset + 16, header.chain, true)
+  view.setUint32(offset + 20, header.bodyChecksum, true)
+  view.setUint32(offset + 24, header.records, true)
+  view.setUint32(offset + 28, crc32c(bytes, offset, offset + 28, seed), true)
 }
 
 /** Returns undefined unless the bytes are a valid batch header for this segment and offset. */
-export function readBatchHeader(view: DataView, bytes: Uint8Array, at: number, sequence: number): BatchHeader | undefined {
-  if (at + batchHeaderBytes > bytes.length || view.getUint32(at, true) !== batchMagic) return undefined
-  if (view.getUint32(at + 28, true) !== crc32c(bytes, at, at + 28, placeSeed(sequence, at))) return undefined
+export function readBatchHeader(view: DataView, bytes: Uint8Array, offset: number, sequence: number): BatchHeader | undefined {
+  if (offset + batchHeaderBytes > bytes.length || view.getUint32(offset, true) !== batchMagic) return undefined
+  if (view.getUint32(offset + 28, true) !== crc32c(bytes, offset, offset + 28, checksumSeed(sequence, offset))) return undefined
   return {
-    length: view.getUint32(at + 4, true),
-    number: getU64(view, at + 8),
-    chain: view.getUint32(at + 16, true),
-    bodyChecksum: view.getUint32(at + 20, true),
-    records: view.getUint32(at + 24, true)
+    length: view.getUint32(offset + 4, true),
+    number: getU64(view, offset + 8),
+    chain: view.getUint32(offset + 16, true),
+    bodyChecksum: view.getUint32(offset + 20, true),
+    records: view.getUint32(offset + 24, true)
   }
 }
 
 const encoder = new TextEncoder()
 
-function writeId(bytes: Uint8Array, at: number, id: string): void {
+function writeId(bytes: Uint8Array, offset: number, id: string): void {
   const encoded = encoder.encode(id)
   if (encoded.length > idBytesMax) throw new RangeError(`an id of ${encoded.length} bytes is longer than ${idBytesMax}`)
-  bytes[at] = encoded.length
-  bytes.set(encoded, at + 1)
+  bytes[offset] = encoded.length
+  bytes.set(encoded, offset + 1)
 }
 
-function readId(bytes: Uint8Array, at: number): string {
-  return utf8Text(bytes.subarray(at + 1, at + 1 + (bytes[at] as number)))
+function readId(bytes: Uint8Array, offset: number): string {
+  return decodeUtf8(bytes.subarray(offset + 1, offset + 1 + (bytes[offset] as number)))
 }

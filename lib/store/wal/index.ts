@@ -3,5 +3,5 @@
 
 export type { WalEntry, WalIdentity, WalSnapshot } from './format.js'
 export { clusterIdOf, sectorBytes, segmentHeaderBytes } from './format.js'
-export { Recovery, type WalDamaged, type WalForeign, type WalRecovered, type WalSegment } from './recover.js'
+export { type WalDamaged, type WalIncompatible, type WalRecovered, WalRecovery, type WalSegment } from './recover.js'
 export { emptyTail, removableSegments, type WalBatch, type WalSave, WalWriter, type WalWriterOptions } from './writer.js'

@@ -40,7 +40,7 @@ export interface WalSegment {
   readonly sequence: number
   readonly bytes: Uint8Array
 }
-export interface WalPlace {
+export interface WalPosition {
   readonly sequence: number
   readonly length: number
 }
@@ -64,31 +64,31 @@ export interface WalDamaged {
   readonly reason: string
 }
 
-export interface WalForeign {
+export interface WalIncompatible {
   readonly verdict: 'foreign'
   readonly sequence: number
   readonly reason: string
 }
 
-interface Scan {
+interface ScanState {
   readonly replay: Replay
   readonly segments: { sequence: number; firstIndex: number }[]
   tail: WalTail
   /** The end of the last complete batch. The tail may be further on, in an empty segment. */
-  reached?: WalPlace
+  lastBatchEnd?: WalPosition
 }
 /** Describes how the log ends. `otherwise` returns the damage to report if a later segment turns out not to be empty. */
-interface End {
+interface LogEnd {
   readonly verdict: 'clean' | 'torn'
   readonly otherwise: (later: number) => WalDamaged
 }
 
-export class Recovery {
+export class WalRecovery {
   readonly #identity: WalIdentity | undefined
-  readonly #scan: Scan = { replay: new Replay(), segments: [], tail: { sequence: 1, length: 0, nextBatch: 1, chain: 0 } }
-  #next = 0 // The expected sequence number of the next segment, or 0 before the first one.
-  #end: End | undefined
-  #stop: WalDamaged | WalForeign | undefined
+  readonly #scan: ScanState = { replay: new Replay(), segments: [], tail: { sequence: 1, length: 0, nextBatch: 1, chain: 0 } }
+  #nextSequence = 0 // The expected sequence number of the next segment, or 0 before the first one.
+  #end: LogEnd | undefined
+  #failure: WalDamaged | WalIncompatible | undefined
 
   constructor(identity?: WalIdentity) {
     this.#identity = identity
@@ -97,35 +97,36 @@ export class Recovery {
   /** Segments must be added in sequence order. No reference to `bytes` is retained. */
   add({ sequence, bytes }: WalSegment): void {
     const header = readSegmentHeader(bytes)
-    const foreign = typeof header === 'string' ? undefined : foreignness(header, this.#identity)
-    if (foreign !== undefined && this.#stop?.verdict !== 'foreign') this.#stop = { verdict: 'foreign', sequence, reason: foreign }
-    if (this.#stop === undefined) this.#stop = this.#add(sequence, bytes, header)
+    const incompatibility = typeof header === 'string' ? undefined : findIncompatibility(header, this.#identity)
+    if (incompatibility !== undefined && this.#failure?.verdict !== 'foreign')
+      this.#failure = { verdict: 'foreign', sequence, reason: incompatibility }
+    if (this.#failure === undefined) this.#failure = this.#add(sequence, bytes, header)
     this.#scan.replay.detach(bytes)
   }
 
   /** Returns the verdict. `durable` is a position up to which the log is known to have been synced. */
-  finish(durable?: WalPlace): WalRecovered | WalDamaged | WalForeign {
-    if (this.#stop !== undefined) return this.#stop
-    const { replay, tail, reached } = this.#scan
-    if (durable !== undefined && isBefore(reached, durable)) return this.#short(durable)
-    const wrong = replay.finish()
-    if (wrong !== undefined) return damaged(tail.sequence, tail.length, wrong)
+  finish(durable?: WalPosition): WalRecovered | WalDamaged | WalIncompatible {
+    if (this.#failure !== undefined) return this.#failure
+    const { replay, tail, lastBatchEnd } = this.#scan
+    if (durable !== undefined && isBefore(lastBatchEnd, durable)) return this.#truncationError(durable)
+    const error = replay.finish()
+    if (error !== undefined) return damaged(tail.sequence, tail.length, error)
     const { hardState, snapshot, entries } = replay
     return { verdict: this.#end?.verdict ?? 'clean', hardState, snapshot, entries, tail, segments: this.#scan.segments }
   }
 
-  #short({ sequence, length }: WalPlace): WalDamaged {
-    const { reached } = this.#scan
-    if (reached === undefined) return damaged(sequence, 0, this.#next === 0 ? 'the log is missing' : 'the log was emptied')
-    if (reached.sequence < sequence) return damaged(sequence, 0, `segment ${sequence} is missing or empty`)
-    return damaged(sequence, reached.length, `segment ${sequence} was cut short, from ${length} bytes to ${reached.length}`)
+  #truncationError({ sequence, length }: WalPosition): WalDamaged {
+    const { lastBatchEnd } = this.#scan
+    if (lastBatchEnd === undefined) return damaged(sequence, 0, this.#nextSequence === 0 ? 'the log is missing' : 'the log was emptied')
+    if (lastBatchEnd.sequence < sequence) return damaged(sequence, 0, `segment ${sequence} is missing or empty`)
+    return damaged(sequence, lastBatchEnd.length, `segment ${sequence} was cut short, from ${length} bytes to ${lastBatchEnd.length}`)
   }
 
   #add(sequence: number, bytes: Uint8Array, header: SegmentHeader | string): WalDamaged | undefined {
     const scan = this.#scan
-    if (this.#next === 0) scan.tail = { ...scan.tail, sequence }
-    else if (sequence !== this.#next) return damaged(sequence, 0, `segment ${this.#next} is missing`)
-    this.#next = sequence + 1
+    if (this.#nextSequence === 0) scan.tail = { ...scan.tail, sequence }
+    else if (sequence !== this.#nextSequence) return damaged(sequence, 0, `segment ${this.#nextSequence} is missing`)
+    this.#nextSequence = sequence + 1
     const empty = lastNonZero(bytes, 0) < 0
     if (this.#end !== undefined) return empty ? undefined : this.#end.otherwise(sequence)
     if (empty) {
@@ -143,22 +144,27 @@ export class Recovery {
   }
 }
 
-const isBefore = (a: WalPlace | undefined, b: WalPlace): boolean =>
+const isBefore = (a: WalPosition | undefined, b: WalPosition): boolean =>
   a === undefined || a.sequence < b.sequence || (a.sequence === b.sequence && a.length < b.length)
 
-const torn = (sequence: number, offset: number, otherwise: string): End => ({
+const tornEnd = (sequence: number, offset: number, damageReason: string): LogEnd => ({
   verdict: 'torn',
-  otherwise: () => damaged(sequence, offset, otherwise)
+  otherwise: () => damaged(sequence, offset, damageReason)
 })
 
-function readSegment(scan: Scan, sequence: number, bytes: Uint8Array, header: SegmentHeader | string): End | WalDamaged | undefined {
+function readSegment(
+  scan: ScanState,
+  sequence: number,
+  bytes: Uint8Array,
+  header: SegmentHeader | string
+): LogEnd | WalDamaged | undefined {
   if (typeof header === 'string') {
     if (!isTornSegmentHeader(bytes) || hasBatch(bytes, 0, sequence, scan.tail.nextBatch)) return damaged(sequence, 0, header)
     scan.tail = { ...scan.tail, sequence, length: 0 }
-    return torn(sequence, 0, header)
+    return tornEnd(sequence, 0, header)
   }
-  const misfit = misfitOf(scan, header, sequence)
-  if (misfit !== undefined) return damaged(sequence, 0, misfit)
+  const error = checkContinuity(scan, header, sequence)
+  if (error !== undefined) return damaged(sequence, 0, error)
   scan.segments.push({ sequence, firstIndex: header.firstIndex })
   scan.tail = { sequence, length: segmentHeaderBytes, nextBatch: header.firstBatch, chain: header.chain }
 
@@ -168,24 +174,24 @@ function readSegment(scan: Scan, sequence: number, bytes: Uint8Array, header: Se
     const stop = readBatch(scan, view, bytes, last)
     if (stop === undefined) continue
     if (stop !== 'torn') return stop
-    const end = torn(sequence, scan.tail.length, 'a batch is bad and a later segment is not empty')
-    withoutHeaderAlone(scan)
+    const end = tornEnd(sequence, scan.tail.length, 'a batch is bad and a later segment is not empty')
+    dropHeaderOnlySegment(scan)
     return end
   }
   // A header without any batch is a torn write, because the header and the first batch are saved together.
   const lost = scan.tail.length === segmentHeaderBytes
-  withoutHeaderAlone(scan)
-  return lost ? torn(sequence, segmentHeaderBytes, 'the segment has lost its batches') : undefined
+  dropHeaderOnlySegment(scan)
+  return lost ? tornEnd(sequence, segmentHeaderBytes, 'the segment has lost its batches') : undefined
 }
 
 /** A segment's header is written with its first batch, so a segment without a batch is rewritten from the start. */
-function withoutHeaderAlone(scan: Scan): void {
+function dropHeaderOnlySegment(scan: ScanState): void {
   if (scan.tail.length !== segmentHeaderBytes) return
   scan.tail = { ...scan.tail, length: 0 }
   scan.segments.pop()
 }
 
-function foreignness(header: SegmentHeader, identity: WalIdentity | undefined): string | undefined {
+function findIncompatibility(header: SegmentHeader, identity: WalIdentity | undefined): string | undefined {
   const { version, clusterId, memberId } = header
   if (version > formatVersion) return `it has format version ${version}, this program reads versions up to ${formatVersion}`
   if (identity !== undefined && clusterId !== identity.clusterId) return `it belongs to cluster ${clusterId}, not ${identity.clusterId}`
@@ -193,7 +199,7 @@ function foreignness(header: SegmentHeader, identity: WalIdentity | undefined): 
   return undefined
 }
 
-function misfitOf(scan: Scan, header: SegmentHeader, sequence: number): string | undefined {
+function checkContinuity(scan: ScanState, header: SegmentHeader, sequence: number): string | undefined {
   if (header.sequence !== sequence) return `the segment says that it is segment ${header.sequence}`
   if (scan.segments.length === 0) return undefined
   const { nextBatch, chain } = scan.tail
@@ -203,29 +209,29 @@ function misfitOf(scan: Scan, header: SegmentHeader, sequence: number): string |
 }
 
 /** Reads the batch at the tail and advances the tail past it. `last` is the offset of the segment's last non-zero byte. */
-function readBatch(scan: Scan, view: DataView, bytes: Uint8Array, last: number): 'torn' | WalDamaged | undefined {
+function readBatch(scan: ScanState, view: DataView, bytes: Uint8Array, last: number): 'torn' | WalDamaged | undefined {
   const { sequence, length: at, nextBatch, chain } = scan.tail
   const header = readBatchHeader(view, bytes, at, sequence)
   if (header === undefined) {
-    const cut = isTornBatchHeader(bytes, at, last) && !hasBatch(bytes, at + 8, sequence, nextBatch + 1)
-    return cut ? 'torn' : damaged(sequence, at, `the header of batch ${nextBatch} is bad`)
+    const isTorn = isTornBatchHeader(bytes, at, last) && !hasBatch(bytes, at + 8, sequence, nextBatch + 1)
+    return isTorn ? 'torn' : damaged(sequence, at, `the header of batch ${nextBatch} is bad`)
   }
   if (header.number !== nextBatch) return damaged(sequence, at, `batch ${header.number} stands where batch ${nextBatch} belongs`)
   if (header.chain !== chain) return damaged(sequence, at, `batch ${nextBatch} does not continue the one before`)
   const end = at + batchBytes(header.length)
   if (end > bytes.length || crc32c(bytes, at + batchHeaderBytes, end) !== header.bodyChecksum) {
-    const cut = last < end && isTornBody(bytes, at, end)
-    return cut ? 'torn' : damaged(sequence, at, `batch ${nextBatch} has a bad checksum`)
+    const isTorn = last < end && isTornBody(bytes, at, end)
+    return isTorn ? 'torn' : damaged(sequence, at, `batch ${nextBatch} has a bad checksum`)
   }
-  return accept(scan, bytes, at, end, header)
+  return replayBatch(scan, bytes, at, end, header)
 }
 
-function accept(scan: Scan, bytes: Uint8Array, at: number, end: number, header: BatchHeader): WalDamaged | undefined {
+function replayBatch(scan: ScanState, bytes: Uint8Array, at: number, end: number, header: BatchHeader): WalDamaged | undefined {
   const start = at + batchHeaderBytes
-  const wrong = scan.replay.batch(bytes, start, start + header.length, header.records)
-  if (wrong !== undefined) return damaged(scan.tail.sequence, at, wrong)
+  const error = scan.replay.applyBatch(bytes, start, start + header.length, header.records)
+  if (error !== undefined) return damaged(scan.tail.sequence, at, error)
   scan.tail = { sequence: scan.tail.sequence, length: end, nextBatch: header.number + 1, chain: header.bodyChecksum }
-  scan.reached = scan.tail
+  scan.lastBatchEnd = scan.tail
   return undefined
 }
 

@@ -1,6 +1,6 @@
 // Replays the records of the write-ahead log in order, to rebuild the hard state, the latest snapshot marker and the entries.
 
-import { releasableBytes, utf8Text } from '../../runtime/std/index.js'
+import { allocateReleasable, decodeUtf8 } from '../../runtime/std/index.js'
 import { getU64, recordHeaderBytes, recordType, viewOf, type WalEntry, type WalHardState, type WalSnapshot } from './format.js'
 
 /** A larger entry gets its own buffer, which the store can keep as a value without another copy. */
@@ -17,7 +17,7 @@ export class Replay {
    * Applies the records of a batch, and returns an error message if they are invalid. The checksum has already been
    * verified, so an error means a bug in the writer.
    */
-  batch(bytes: Uint8Array, start: number, end: number, records: number): string | undefined {
+  applyBatch(bytes: Uint8Array, start: number, end: number, records: number): string | undefined {
     const view = viewOf(bytes)
     let at = start
     let count = 0
@@ -27,8 +27,8 @@ export class Replay {
       if (next > end || next < at + recordHeaderBytes + 16) return 'a record has an impossible length'
       const first = getU64(view, at + 5)
       const second = getU64(view, at + 13)
-      const wrong = this.#record(bytes[at + 4] as number, first, second, bytes, at + 21, next)
-      if (wrong !== undefined) return wrong
+      const error = this.#applyRecord(bytes[at + 4] as number, first, second, bytes, at + 21, next)
+      if (error !== undefined) return error
       at = next
       count++
     }
@@ -41,7 +41,7 @@ export class Replay {
    */
   detach(segment: Uint8Array): void {
     const isShared = ({ data }: WalEntry): boolean => data.buffer === segment.buffer && data.length <= sharedEntryBytesMax
-    const shared = releasableBytes(this.entries.filter(isShared).reduce((sum, { data }) => sum + data.length, 0))
+    const shared = allocateReleasable(this.entries.filter(isShared).reduce((sum, { data }) => sum + data.length, 0))
     let end = 0
     this.entries = this.entries.map(entry => {
       const { index, term, kind, data } = entry
@@ -62,22 +62,26 @@ export class Replay {
     return undefined
   }
 
-  #record(type: number, first: number, second: number, bytes: Uint8Array, rest: number, end: number): string | undefined {
+  #applyRecord(type: number, first: number, second: number, bytes: Uint8Array, dataStart: number, end: number): string | undefined {
     switch (type) {
       case recordType.normal:
       case recordType.config:
-        return this.#entry({
+        return this.#applyEntry({
           index: first,
           term: second,
           kind: type === recordType.config ? 'config' : 'normal',
-          data: bytes.subarray(rest, end)
+          data: bytes.subarray(dataStart, end)
         })
       case recordType.hardState:
-        if (rest >= end) return 'a hard state is incomplete'
-        this.hardState = { term: first, vote: bytes[rest] === 1 ? utf8Text(bytes.subarray(rest + 1, end)) : null, commit: second }
+        if (dataStart >= end) return 'a hard state is incomplete'
+        this.hardState = {
+          term: first,
+          vote: bytes[dataStart] === 1 ? decodeUtf8(bytes.subarray(dataStart + 1, end)) : null,
+          commit: second
+        }
         return undefined
       case recordType.snapshot:
-        this.#marker({ index: first, term: second, fileName: utf8Text(bytes.subarray(rest, end)) })
+        this.#applySnapshotMarker({ index: first, term: second, fileName: decodeUtf8(bytes.subarray(dataStart, end)) })
         return undefined
       default:
         return `unknown record type ${type}`
@@ -85,7 +89,7 @@ export class Replay {
   }
 
   /** An entry replaces the entry with the same index and all that follow it (Raft §5.3). */
-  #entry(entry: WalEntry): string | undefined {
+  #applyEntry(entry: WalEntry): string | undefined {
     const base = this.snapshot?.index ?? 0
     if (entry.index <= base) return `entry ${entry.index} is written after a snapshot that covers it`
     const first = this.entries[0]?.index ?? base + 1
@@ -107,7 +111,7 @@ export class Replay {
   }
 
   /** Discards the entries that the snapshot covers. Later entries are retained unless the log conflicts with the snapshot (Raft §7). */
-  #marker(snapshot: WalSnapshot): void {
+  #applySnapshotMarker(snapshot: WalSnapshot): void {
     if (this.snapshot !== undefined && snapshot.index < this.snapshot.index) return
     this.snapshot = snapshot
     const first = this.entries[0]

@@ -11,8 +11,8 @@ import {
   batchBytes,
   batchBytesMax,
   batchHeaderBytes,
+  checksumSeed,
   endMark,
-  placeSeed,
   recordHeaderBytes,
   recordType,
   segmentBytesMax,
@@ -59,8 +59,8 @@ export interface WalWriterOptions extends WalIdentity {
 export const emptyTail: WalTail = { sequence: 1, length: 0, nextBatch: 1, chain: 0 }
 
 const encoder = new TextEncoder()
-const nothing: Uint8Array = new Uint8Array(0)
-const entryBytes = recordHeaderBytes + 16
+const emptyBytes: Uint8Array = new Uint8Array(0)
+const entryHeaderBytes = recordHeaderBytes + 16
 
 export class WalWriter {
   readonly #options: WalWriterOptions
@@ -68,7 +68,7 @@ export class WalWriter {
   #lastIndex: number
   #hardState: WalHardState | undefined
   #snapshot: WalSnapshot | undefined
-  #vote = { text: '', bytes: nothing }
+  #vote = { text: '', bytes: emptyBytes }
 
   /** For a new log, omit `tail` and `state`. Otherwise pass the results of recovery. */
   constructor(options: WalWriterOptions, tail: WalTail = emptyTail, state: WalBatch = {}) {
@@ -87,26 +87,29 @@ export class WalWriter {
     const full = this.#tail.length >= (this.#options.segmentBytesMax ?? segmentBytesMax)
     if (full) this.#tail = { ...this.#tail, sequence: this.#tail.sequence + 1, length: 0 }
     const { sequence, length: offset, nextBatch, chain } = this.#tail
-    const begins = offset === 0
-    const written = begins ? { ...batch, hardState: batch.hardState ?? this.#hardState, snapshot: batch.snapshot ?? this.#snapshot } : batch
-    const start = begins ? segmentHeaderBytes : 0
+    const startsSegment = offset === 0
+    const written = startsSegment
+      ? { ...batch, hardState: batch.hardState ?? this.#hardState, snapshot: batch.snapshot ?? this.#snapshot }
+      : batch
+    const start = startsSegment ? segmentHeaderBytes : 0
 
     const vote = this.#voteBytes(written.hardState?.vote ?? '')
-    const fileName = written.snapshot === undefined ? nothing : encoder.encode(written.snapshot.fileName)
-    const recordsLength = measure(written, vote, fileName)
+    const fileName = written.snapshot === undefined ? emptyBytes : encoder.encode(written.snapshot.fileName)
+    const recordsLength = recordsLengthOf(written, vote, fileName)
     const end = start + batchBytes(recordsLength)
     assert(end <= batchBytesMax, 'a batch is too long', { bytes: end })
     const bytes = new Uint8Array(end)
     const view = viewOf(bytes)
-    if (begins) writeSegmentHeader(bytes, { ...this.#options, sequence, firstIndex: this.#lastIndex + 1, firstBatch: nextBatch, chain })
+    if (startsSegment)
+      writeSegmentHeader(bytes, { ...this.#options, sequence, firstIndex: this.#lastIndex + 1, firstBatch: nextBatch, chain })
     const records = writeRecords(view, bytes, start + batchHeaderBytes, written, vote, fileName)
     bytes[end - 1] = endMark
     const bodyChecksum = crc32c(bytes, start + batchHeaderBytes, end)
     const header = { length: recordsLength, number: nextBatch, chain, bodyChecksum, records }
-    writeBatchHeader(view, bytes, start, header, placeSeed(sequence, offset + start))
+    writeBatchHeader(view, bytes, start, header, checksumSeed(sequence, offset + start))
 
     this.#tail = { sequence, length: offset + end, nextBatch: nextBatch + 1, chain: bodyChecksum }
-    this.#remember(batch)
+    this.#updateState(batch)
     return { sequence, offset, bytes }
   }
 
@@ -116,7 +119,7 @@ export class WalWriter {
     return this.#vote.bytes
   }
 
-  #remember(batch: WalBatch): void {
+  #updateState(batch: WalBatch): void {
     this.#hardState = batch.hardState ?? this.#hardState
     this.#snapshot = batch.snapshot ?? this.#snapshot
     if (batch.snapshot !== undefined && batch.snapshot.index > this.#lastIndex) this.#lastIndex = batch.snapshot.index
@@ -130,15 +133,15 @@ export class WalWriter {
  * `segments` must be in sequence order.
  */
 export function removableSegments(segments: readonly { sequence: number; firstIndex: number }[], snapshotIndex: number): number[] {
-  let kept = segments.length - 1
-  while (kept > 0 && (segments[kept] as { firstIndex: number }).firstIndex > snapshotIndex + 1) kept--
-  return segments.slice(0, Math.max(0, kept)).map(segment => segment.sequence)
+  let firstNeeded = segments.length - 1
+  while (firstNeeded > 0 && (segments[firstNeeded] as { firstIndex: number }).firstIndex > snapshotIndex + 1) firstNeeded--
+  return segments.slice(0, Math.max(0, firstNeeded)).map(segment => segment.sequence)
 }
 
-function measure(batch: WalBatch, vote: Uint8Array, fileName: Uint8Array): number {
+function recordsLengthOf(batch: WalBatch, vote: Uint8Array, fileName: Uint8Array): number {
   let length = 0
   const entries = batch.entries
-  if (entries !== undefined) for (const entry of entries) length += entryBytes + entry.data.length
+  if (entries !== undefined) for (const entry of entries) length += entryHeaderBytes + entry.data.length
   if (batch.hardState !== undefined) length += recordHeaderBytes + 17 + vote.length
   if (batch.snapshot !== undefined) length += recordHeaderBytes + 16 + fileName.length
   return length
@@ -151,21 +154,21 @@ function measure(batch: WalBatch, vote: Uint8Array, fileName: Uint8Array): numbe
 function writeRecords(view: DataView, bytes: Uint8Array, start: number, batch: WalBatch, vote: Uint8Array, fileName: Uint8Array): number {
   let at = start
   let records = 0
-  const record = (type: number, first: number, second: number, rest: Uint8Array, extra = 0): void => {
+  const writeRecord = (type: number, first: number, second: number, rest: Uint8Array, extra = 0): void => {
     view.setUint32(at, 16 + extra + rest.length, true)
     bytes[at + 4] = type
     setU64(view, at + 5, first)
     setU64(view, at + 13, second)
     bytes.set(rest, at + 21 + extra)
-    at += entryBytes + extra + rest.length
+    at += entryHeaderBytes + extra + rest.length
     records++
   }
   const { snapshot, hardState, entries } = batch
-  if (snapshot !== undefined) record(recordType.snapshot, snapshot.index, snapshot.term, fileName)
-  if (entries !== undefined) for (const entry of entries) record(recordType[entry.kind], entry.index, entry.term, entry.data)
+  if (snapshot !== undefined) writeRecord(recordType.snapshot, snapshot.index, snapshot.term, fileName)
+  if (entries !== undefined) for (const entry of entries) writeRecord(recordType[entry.kind], entry.index, entry.term, entry.data)
   if (hardState !== undefined) {
     bytes[at + 21] = hardState.vote === null ? 0 : 1
-    record(recordType.hardState, hardState.term, hardState.commit, vote, 1)
+    writeRecord(recordType.hardState, hardState.term, hardState.commit, vote, 1)
   }
   return records
 }

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
-import { cachedFolder } from '../cached-folder.js'
+import { ensureCachedFolder } from '../cached-folder.js'
 import { goEdits, goFiles, goReleases } from './go-sources.js'
 
 /** The values that `go env` reports. */
@@ -17,20 +17,20 @@ const goTimeoutMs = 300_000 // Go may download a toolchain first.
 
 /** Returns the flag for the toolchain that `go` selects in the working directory. */
 export function goClockFlag(): string {
-  const toolchain = goToolchain()
-  const files = Object.entries(overlayOf(toolchain, path => readFileSync(path, 'utf8')))
+  const toolchain = detectGoToolchain()
+  const files = Object.entries(buildOverlay(toolchain, path => readFileSync(path, 'utf8')))
   const nameOf = (at: number): string => `${at}.go.txt`
-  const folder = cachedFolder('go-clock', files, path => ({
+  const folder = ensureCachedFolder('go-clock', files, path => ({
     ...Object.fromEntries(files.map(([, text], at) => [nameOf(at), text])),
     'overlay.json': JSON.stringify({ Replace: Object.fromEntries(files.map(([file], at) => [file, join(path, nameOf(at))])) })
   }))
   return `-overlay=${join(folder, 'overlay.json')}`
 }
 
-function goToolchain(): GoToolchain {
-  const words = ['env', '-json', 'GOVERSION', 'GOROOT', 'GOMODCACHE']
+function detectGoToolchain(): GoToolchain {
+  const args = ['env', '-json', 'GOVERSION', 'GOROOT', 'GOMODCACHE']
   try {
-    return JSON.parse(execFileSync('go', words, { encoding: 'utf8', stdio: 'pipe', timeout: goTimeoutMs }))
+    return JSON.parse(execFileSync('go', args, { encoding: 'utf8', stdio: 'pipe', timeout: goTimeoutMs }))
   } catch (error) {
     const { code, stderr, message } = error as NodeJS.ErrnoException & { readonly stderr?: string }
     throw new Error(code === 'ENOENT' ? 'go not found on the PATH: install Go first' : `\`go env\` failed: ${stderr?.trim() || message}`)
@@ -38,7 +38,7 @@ function goToolchain(): GoToolchain {
 }
 
 /** Returns the new text of each file, by its absolute path. Throws if the clock cannot work with this toolchain. */
-export function overlayOf({ GOVERSION, GOROOT, GOMODCACHE }: GoToolchain, read: (path: string) => string): Record<string, string> {
+export function buildOverlay({ GOVERSION, GOROOT, GOMODCACHE }: GoToolchain, read: (path: string) => string): Record<string, string> {
   const release = /^go(\d+\.\d+)/.exec(GOVERSION)?.[1] ?? ''
   const supported = `Go ${goReleases.join(' or ')}`
   if (!goReleases.includes(release))

@@ -5,14 +5,14 @@
 import { subscribe } from 'node:diagnostics_channel'
 import { connect, Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { dueTimes, move, nowMs, real, replaceTimers } from './node-timers.js'
+import { dueTimes, moveClock, nowMs, realTime, replaceTimers } from './node-timers.js'
 
 const commandBytes = 32
-const duesMax = 512
+const dueTimesMax = 512
 /** A request that has no response after this long is assumed to be a long poll or lost, and stops counting as work. */
 const requestMsMax = 2_000
 /** The names that `process.getActiveResourcesInfo` gives to work in progress. */
-const work = /^(Immediate|FSReq|Get\w+InfoReq|ConnectWrap|CloseReq)/
+const activeWorkPattern = /^(Immediate|FSReq|Get\w+InfoReq|ConnectWrap|CloseReq)/
 
 /** The real time at which each HTTP request without a response began. */
 const requests = new Map<unknown, number>()
@@ -21,12 +21,12 @@ const sockets = new Map<Socket, { bytes: number; sinceMs: number }>()
 let closedTransfers = 0
 
 const bytesOf = ({ bytesRead, bytesWritten }: Socket): number => bytesRead + (bytesWritten ?? 0)
-const transfers = (): number => [...sockets.keys()].reduce((sum, socket) => sum + bytesOf(socket), closedTransfers)
+const transferCount = (): number => [...sockets.keys()].reduce((sum, socket) => sum + bytesOf(socket), closedTransfers)
 
 function watchNetwork(): void {
-  const on = (name: string, act: (request: unknown) => void): void =>
-    subscribe(name, message => act((message as { request: unknown }).request))
-  for (const name of ['http.client.request.start', 'undici:request:create']) on(name, request => requests.set(request, real.nowMs()))
+  const on = (name: string, handler: (request: unknown) => void): void =>
+    subscribe(name, message => handler((message as { request: unknown }).request))
+  for (const name of ['http.client.request.start', 'undici:request:create']) on(name, request => requests.set(request, realTime.nowMs()))
   for (const name of ['http.client.response.finish', 'http.client.request.error', 'undici:request:headers', 'undici:request:error'])
     on(name, request => requests.delete(request))
   const realConnect = Socket.prototype.connect
@@ -41,8 +41,8 @@ function watchNetwork(): void {
 }
 
 function isIdle(): boolean {
-  for (const [request, beganMs] of requests) if (real.nowMs() - beganMs > requestMsMax) requests.delete(request)
-  return requests.size === 0 && !process.getActiveResourcesInfo().some(name => work.test(name))
+  for (const [request, startedMs] of requests) if (realTime.nowMs() - startedMs > requestMsMax) requests.delete(request)
+  return requests.size === 0 && !process.getActiveResourcesInfo().some(name => activeWorkPattern.test(name))
 }
 
 /**
@@ -58,11 +58,11 @@ function timeOutSockets(byMs: number): void {
   }
 }
 
-async function obey(command: Buffer): Promise<string> {
+async function handleCommand(command: Buffer): Promise<string> {
   const [kind, aheadMs = 0, byMs = 0, expected = 0] = [0, 8, 16, 24].map(at => Number(command.readBigInt64BE(at)))
   if (kind === 1) {
-    if (expected >= 0 && !(expected === transfers() && isIdle())) return 'busy'
-    move(aheadMs, byMs)
+    if (expected >= 0 && !(expected === transferCount() && isIdle())) return 'busy'
+    moveClock(aheadMs, byMs)
     timeOutSockets(byMs)
     return 'moved'
   }
@@ -70,25 +70,25 @@ async function obey(command: Buffer): Promise<string> {
   await nextTurn()
   await nextTurn()
   const now = nowMs()
-  const dues = dueTimes().sort((a, b) => a - b)
-  if (!isIdle() || dues.some(dueMs => dueMs <= now)) return 'busy'
-  return ['idle', transfers(), Math.floor(now), ...dues.slice(0, duesMax).map(Math.ceil)].join(' ')
+  const deadlines = dueTimes().sort((a, b) => a - b)
+  if (!isIdle() || deadlines.some(dueMs => dueMs <= now)) return 'busy'
+  return ['idle', transferCount(), Math.floor(now), ...deadlines.slice(0, dueTimesMax).map(Math.ceil)].join(' ')
 }
 
 /** Resolves once the program has received the cluster's time, or if no cluster listens on the socket. */
-function follow(path: string): Promise<void> {
+function followClusterClock(path: string): Promise<void> {
   const cluster = connect(path)
   replaceTimers()
   watchNetwork()
   let received = Buffer.alloc(0)
-  let turn: Promise<unknown> = Promise.resolve()
+  let queue: Promise<unknown> = Promise.resolve()
   return new Promise(resolve => {
-    cluster.on('error', () => undefined).on('close', () => resolve(move(0, 0)))
+    cluster.on('error', () => undefined).on('close', () => resolve(moveClock(0, 0)))
     cluster.on('data', bytes => {
       for (received = Buffer.concat([received, bytes]); received.length >= commandBytes; received = received.subarray(commandBytes)) {
         const command = received
-        turn = turn.then(async () => {
-          cluster.unref().write(`${await obey(command)}\n`)
+        queue = queue.then(async () => {
+          cluster.unref().write(`${await handleCommand(command)}\n`)
           resolve()
         })
       }
@@ -96,4 +96,4 @@ function follow(path: string): Promise<void> {
   })
 }
 
-if (process.env.KABUKI_CLOCK) await follow(process.env.KABUKI_CLOCK)
+if (process.env.KABUKI_CLOCK) await followClusterClock(process.env.KABUKI_CLOCK)

@@ -6,7 +6,7 @@ import timers from 'node:timers'
 import promises from 'node:timers/promises'
 import { promisify } from 'node:util'
 
-export const real = { setTimeout, clearTimeout, nowMs: performance.now.bind(performance), Date }
+export const realTime = { setTimeout, clearTimeout, nowMs: performance.now.bind(performance), Date }
 
 const delayMsMax = 2 ** 31 - 1
 const pending = new Map<number, Timer>()
@@ -14,11 +14,11 @@ let lastId = 2 ** 40 // Our timer ids start above those of Node's own timers.
 let skippedMs = 0
 let aheadMs = 0
 
-export const nowMs = (): number => real.nowMs() + skippedMs
+export const nowMs = (): number => realTime.nowMs() + skippedMs
 export const dueTimes = (): number[] => [...pending.values()].map(({ dueMs }) => dueMs)
 
 /** Sets how far the wall clock is ahead of the machine's, and moves the monotonic clock forward. */
-export function move(newAheadMs: number, byMs: number): void {
+export function moveClock(newAheadMs: number, byMs: number): void {
   aheadMs = newAheadMs
   skippedMs += byMs
   if (byMs > 0) for (const timer of [...pending.values()].sort((a, b) => a.dueMs - b.dueMs)) timer.arm()
@@ -36,7 +36,7 @@ class Timer {
   #isClosed = false
 
   constructor(callback: (...args: unknown[]) => void, delay: unknown, args: unknown[], repeats: boolean) {
-    if (typeof callback !== 'function') real.setTimeout(callback) // Throws Node's own error.
+    if (typeof callback !== 'function') realTime.setTimeout(callback) // Throws Node's own error.
     // Binding preserves the callback's async context when moving the clock re-arms the timer from a different context.
     this.#callback = AsyncResource.bind(() => callback.apply(this, args))
     this.#delayMs = Number(delay) >= 1 && Number(delay) <= delayMsMax ? Number(delay) : 1
@@ -44,13 +44,13 @@ class Timer {
     this.refresh()
   }
 
-  arm(leftMs = Math.max(1, Math.ceil(this.dueMs - nowMs()))): void {
-    real.clearTimeout(this.#real)
-    this.#real = real.setTimeout(() => {
+  arm(remainingMs = Math.max(1, Math.ceil(this.dueMs - nowMs()))): void {
+    realTime.clearTimeout(this.#real)
+    this.#real = realTime.setTimeout(() => {
       if (this.#repeats) this.refresh()
       else pending.delete(this.#id)
       this.#callback()
-    }, leftMs)
+    }, remainingMs)
     if (!this.#hasRef) this.#real.unref()
   }
 
@@ -65,7 +65,7 @@ class Timer {
   close(): this {
     this.#isClosed = true
     pending.delete(this.#id)
-    real.clearTimeout(this.#real)
+    realTime.clearTimeout(this.#real)
     return this
   }
 
@@ -95,9 +95,9 @@ class Timer {
 }
 
 function clear(timer: unknown): void {
-  const own = timer instanceof Timer ? timer : typeof timer === 'object' ? undefined : pending.get(Number(timer))
-  if (own === undefined) real.clearTimeout(timer as NodeJS.Timeout)
-  else own.close()
+  const movableTimer = timer instanceof Timer ? timer : typeof timer === 'object' ? undefined : pending.get(Number(timer))
+  if (movableTimer === undefined) realTime.clearTimeout(timer as NodeJS.Timeout)
+  else movableTimer.close()
 }
 
 interface SleepOptions {
@@ -127,13 +127,13 @@ async function* ticks<V>(delay = 1, value?: V, options?: SleepOptions): AsyncGen
 }
 
 export function replaceTimers(): void {
-  const starter =
+  const timerFactory =
     (repeats: boolean) =>
     (callback: () => void, delay: unknown, ...args: unknown[]) =>
       new Timer(callback, delay, args, repeats)
-  const setTimeout = Object.assign(starter(false), { [promisify.custom]: sleep })
+  const setTimeout = Object.assign(timerFactory(false), { [promisify.custom]: sleep })
   for (const target of [globalThis, timers])
-    Object.assign(target, { setTimeout, setInterval: starter(true), clearTimeout: clear, clearInterval: clear })
+    Object.assign(target, { setTimeout, setInterval: timerFactory(true), clearTimeout: clear, clearInterval: clear })
   Object.assign(promises, { setTimeout: sleep, setInterval: ticks })
   promises.scheduler.wait = (delay, options) => sleep<void>(delay, undefined, options as SleepOptions)
   AbortSignal.timeout = delay => {
@@ -146,7 +146,7 @@ export function replaceTimers(): void {
 }
 
 function replaceClocks(): void {
-  const realDateMs = real.Date.now
+  const realDateMs = realTime.Date.now
   const realNs = process.hrtime.bigint
   const bigint = (): bigint => realNs() + BigInt(skippedMs) * 1_000_000n
   const hrtime = ([seconds, nanos]: readonly [number, number] = [0, 0]): [number, number] => {
@@ -156,10 +156,10 @@ function replaceClocks(): void {
   const realUptime = process.uptime
   Object.assign(process, { hrtime: Object.assign(hrtime, { bigint }), uptime: () => realUptime() + skippedMs / 1_000 })
   performance.now = nowMs
-  real.Date.now = () => realDateMs() + aheadMs
-  globalThis.Date = new Proxy(real.Date, {
+  realTime.Date.now = () => realDateMs() + aheadMs
+  globalThis.Date = new Proxy(realTime.Date, {
     construct: (target, args, subclass) => Reflect.construct(target, args.length === 0 ? [target.now()] : args, subclass),
     apply: target => new target(target.now()).toString()
   })
-  real.Date.prototype.constructor = globalThis.Date
+  realTime.Date.prototype.constructor = globalThis.Date
 }

@@ -1,30 +1,30 @@
 // Packs the envtest folder as a gzipped POSIX ustar archive, which is the format that `setup-envtest sideload` takes.
 
 import { gzipSync } from 'node:zlib'
-import type { Programs } from './folder.js'
+import type { EnvtestScripts } from './folder.js'
 
 const blockBytes = 512
-const checksumAt = 148
+const checksumOffset = 148
 
-export function archiveOf(programs: Programs): Buffer {
+export function createEnvtestArchive(programs: EnvtestScripts): Buffer {
   const files = Object.entries(programs).map(([name, text]) => {
     const content = Buffer.from(text)
-    return Buffer.concat([head(`controller-tools/envtest/${name}`, content.length), content, rest(content.length)])
+    return Buffer.concat([tarHeader(`controller-tools/envtest/${name}`, content.length), content, padding(content.length)])
   })
   return gzipSync(Buffer.concat([...files, Buffer.alloc(2 * blockBytes)]))
 }
 
-const rest = (bytes: number): Buffer => Buffer.alloc((blockBytes - (bytes % blockBytes)) % blockBytes)
+const padding = (bytes: number): Buffer => Buffer.alloc((blockBytes - (bytes % blockBytes)) % blockBytes)
 
-function head(name: string, bytes: number): Buffer {
+function tarHeader(name: string, bytes: number): Buffer {
   const block = Buffer.alloc(blockBytes)
   const octal = (value: number, digits: number): string => `${value.toString(8).padStart(digits, '0')}\0`
   block.write(name, 0)
   block.write(`${octal(0o755, 7)}${octal(0, 7)}${octal(0, 7)}${octal(bytes, 11)}${octal(0, 11)}`, 100)
-  block.write(' '.repeat(8), checksumAt) // The checksum is computed with its own field filled with spaces.
+  block.write(' '.repeat(8), checksumOffset) // The checksum is computed with its own field filled with spaces.
   block.write('0', 156)
   block.write('ustar\x0000', 257)
   const sum = block.reduce((total, byte) => total + byte, 0)
-  block.write(`${sum.toString(8).padStart(6, '0')}\0 `, checksumAt)
+  block.write(`${sum.toString(8).padStart(6, '0')}\0 `, checksumOffset)
   return block
 }

@@ -5,31 +5,31 @@
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { launchText } from '../../runtime/threads/index.js'
-import { cachedFolder } from '../cached-folder.js'
+import { ensureCachedFolder } from '../cached-folder.js'
 
 const bundleDirectory = fileURLToPath(new URL(import.meta.url.includes('/bundle/') ? './' : '../../../bundle/', import.meta.url))
 
 /** Maps each file name to its script. */
-export type Programs = Readonly<Record<string, string>>
+export type EnvtestScripts = Readonly<Record<string, string>>
 
-const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
+const shellQuote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
 /**
  * `bundle` is the folder with the bundled programs. With `isPlain`, the API server runs without controllers, as upstream's does. Without a
  * `version`, the API server takes it from its environment. With `needsClock`, it starts only for a test that follows its clock.
  */
-export function programsOf(node: string, bundle: string, isPlain = false, version?: string, needsClock = false): Programs {
-  const start = (file: string, flags = ''): string => `#!/bin/sh
+export function buildEnvtestScripts(node: string, bundle: string, isPlain = false, version?: string, needsClock = false): EnvtestScripts {
+  const launcherScript = (file: string, flags = ''): string => `#!/bin/sh
 # kabuki, for envtest
-node=${quoted(node)}
+node=${shellQuote(node)}
 [ -x "$node" ] || node=node
 export KABUKI_PARENT=$PPID
-set -- ${quoted(path.join(bundle, file))}${flags} "$@"
+set -- ${shellQuote(path.join(bundle, file))}${flags} "$@"
 ${launchText('"$node"')}
 `
   const flags =
     (isPlain ? ' --plain' : '') + (needsClock ? ' --clock' : '') + (version === undefined ? '' : ` --kubernetes-version=${version}`)
-  return { etcd: start('envtest-etcd.cjs'), 'kube-apiserver': start('envtest-apiserver.cjs', flags), kubectl }
+  return { etcd: launcherScript('envtest-etcd.cjs'), 'kube-apiserver': launcherScript('envtest-apiserver.cjs', flags), kubectl }
 }
 
 const kubectl = `#!/bin/sh
@@ -48,7 +48,7 @@ exit 127
 `
 
 /** Returns scripts that run this package with the current Node binary. */
-export const envtestPrograms = (isPlain: boolean, version?: string, needsClock = false): Programs =>
-  programsOf(process.execPath, bundleDirectory, isPlain, version, needsClock)
+export const envtestScripts = (isPlain: boolean, version?: string, needsClock = false): EnvtestScripts =>
+  buildEnvtestScripts(process.execPath, bundleDirectory, isPlain, version, needsClock)
 
-export const envtestFolder = (programs: Programs): string => cachedFolder('envtest', programs, () => programs)
+export const envtestFolder = (scripts: EnvtestScripts): string => ensureCachedFolder('envtest', scripts, () => scripts)

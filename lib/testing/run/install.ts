@@ -1,13 +1,13 @@
 // Applies an installation to a cluster. It points the webhooks at the program, and binds the roles to the program's group.
 
 import { ApiError, type Client, type KubernetesObject } from '../client.js'
-import { define } from '../define.js'
-import { type Installation, nameOf, type Sourced } from './installation.js'
-import { isOf, webhookKinds } from './kinds.js'
-import type { Grant } from './rights.js'
+import { applyPrerequisite } from '../define.js'
+import { type Installation, kindAndName, type SourcedObject } from './installation.js'
+import { hasKindIn, webhookKinds } from './kinds.js'
+import type { RoleGrant } from './rights.js'
 
 /** A role that is bound to a program, with its rules as stored in the cluster. */
-export interface BoundRole extends Grant {
+export interface BoundRole extends RoleGrant {
   readonly rules: readonly object[]
 }
 
@@ -33,45 +33,45 @@ export async function install(
   address: WebhookAddress | undefined
 ): Promise<readonly BoundRole[] | undefined> {
   for (const name of new Set([namespace, ...objects.flatMap(({ object }) => object.metadata.namespace ?? [])]))
-    await client.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }).catch(unless(409))
-  const isWebhook = ({ object }: Sourced): boolean => isOf(webhookKinds)(object)
-  const others = objects.filter(one => !isWebhook(one))
-  await defineAll(client, others, address)
-  const roles = grants && (await bind(client, grants, group))
+    await client.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }).catch(ignoreStatus(409))
+  const isWebhook = ({ object }: SourcedObject): boolean => hasKindIn(webhookKinds)(object)
+  const others = objects.filter(item => !isWebhook(item))
+  await applyAll(client, others, address)
+  const roles = grants && (await bindRoles(client, grants, group))
   // Webhooks are installed last, because they reject requests until the program runs.
-  await defineAll(client, objects.filter(isWebhook), address)
+  await applyAll(client, objects.filter(isWebhook), address)
   return roles
 }
 
-async function defineAll(client: Client, objects: readonly Sourced[], address: WebhookAddress | undefined): Promise<void> {
+async function applyAll(client: Client, objects: readonly SourcedObject[], address: WebhookAddress | undefined): Promise<void> {
   for (const { source, object } of objects)
     try {
-      await define(client, address === undefined ? object : pointed(object, address))
+      await applyPrerequisite(client, address === undefined ? object : withWebhookAddress(object, address))
     } catch (error) {
       const isUnknown = error instanceof ApiError && error.status === 404
-      const why = isUnknown ? `${object.apiVersion} is not served by this Kubernetes version` : (error as Error).message
-      throw new Error(`${source}: ${nameOf(object)}: ${why}`, { cause: error })
+      const reason = isUnknown ? `${object.apiVersion} is not served by this Kubernetes version` : (error as Error).message
+      throw new Error(`${source}: ${kindAndName(object)}: ${reason}`, { cause: error })
     }
 }
 
 /** Creates separate bindings, so that the ones in the manifests stay unchanged. */
-async function bind(client: Client, grants: readonly Grant[], group: string): Promise<readonly BoundRole[]> {
+async function bindRoles(client: Client, grants: readonly RoleGrant[], group: string): Promise<readonly BoundRole[]> {
   const roles: BoundRole[] = []
   for (const [at, grant] of grants.entries()) {
     const { kind, name, namespace } = grant
-    const place = namespace === undefined ? {} : { namespace }
+    const scope = namespace === undefined ? {} : { namespace }
     await client.apply({
       apiVersion: `${rbac}/v1`,
       kind: namespace === undefined ? 'ClusterRoleBinding' : 'RoleBinding',
-      metadata: { name: `${group}:${at}`, ...place },
+      metadata: { name: `${group}:${at}`, ...scope },
       roleRef: { apiGroup: rbac, kind, name },
       subjects: [{ apiGroup: rbac, kind: 'Group', name: group }]
     })
-    const reference = { apiVersion: `${rbac}/v1`, kind, metadata: { name, ...place } }
+    const reference = { apiVersion: `${rbac}/v1`, kind, metadata: { name, ...scope } }
     // As in any cluster, a binding may name a role that is not there.
-    let role = await client.read(reference).catch(unless(404))
+    let role = await client.read(reference).catch(ignoreStatus(404))
     if (role?.aggregationRule !== undefined)
-      role = await client.until(reference, one => one?.rules?.length > 0, { timeoutMs: aggregationTimeoutMs }).catch(() => undefined)
+      role = await client.until(reference, item => item?.rules?.length > 0, { timeoutMs: aggregationTimeoutMs }).catch(() => undefined)
     roles.push({ ...grant, rules: role?.rules ?? [] })
   }
   return roles
@@ -81,12 +81,12 @@ export const webhooksOf = (object: KubernetesObject): readonly string[] =>
   hooksOf(object).map(hook => hook.name ?? `conversion of ${object.metadata.name}`)
 
 function hooksOf(object: KubernetesObject): readonly Hook[] {
-  if (isOf(webhookKinds)(object)) return object.webhooks ?? []
+  if (hasKindIn(webhookKinds)(object)) return object.webhooks ?? []
   return object.kind === 'CustomResourceDefinition' && object.spec?.conversion?.webhook ? [object.spec.conversion.webhook] : []
 }
 
-function pointed(given: KubernetesObject, { port, ca }: WebhookAddress): KubernetesObject {
-  const object = structuredClone(given)
+function withWebhookAddress(original: KubernetesObject, { port, ca }: WebhookAddress): KubernetesObject {
+  const object = structuredClone(original)
   for (const hook of hooksOf(object)) {
     const { service, url = '' } = hook.clientConfig ?? {}
     const path = service?.path ?? url.replace(/^\w+:\/\/[^/]*/, '')
@@ -96,7 +96,7 @@ function pointed(given: KubernetesObject, { port, ca }: WebhookAddress): Kuberne
 }
 
 /** A `catch` handler that ignores an ApiError with this status, and rethrows anything else. */
-export const unless =
+export const ignoreStatus =
   (status: number) =>
   (error: unknown): undefined => {
     if (!(error instanceof ApiError && error.status === status)) throw error

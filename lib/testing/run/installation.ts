@@ -4,22 +4,22 @@
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { isCustom, isMap } from '../../kubernetes/object/index.js'
+import { isCustomResource, isMap } from '../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../client.js'
-import { documentsOf, type ManifestFile, manifestFilesIn, manifestOf } from '../manifest-files.js'
+import { type ManifestFile, readManifestFiles, readYamlFile, toManifest } from '../manifest-files.js'
 import {
   bindingKinds,
+  hasKindIn,
   installedKinds,
-  isOf,
-  moved,
+  moveToNamespace,
   namespacePlaceholder,
   roleKinds,
   subjectsOf,
   webhookKinds,
   workloadKinds
 } from './kinds.js'
-import { customize } from './kustomization.js'
-import { type Grant, grantsIn } from './rights.js'
+import { applyKustomization } from './kustomization.js'
+import { findOperatorGrants, type RoleGrant } from './rights.js'
 
 /** Paths of files, folders or kustomizations, or objects. */
 export type Manifests = string | readonly (string | KubernetesObject)[]
@@ -40,91 +40,97 @@ export interface InstallOptions {
 export interface Installation {
   readonly namespace: string
   /** The objects to install, in the order in which they are applied. `source` names the option and the file. */
-  readonly objects: readonly Sourced[]
+  readonly objects: readonly SourcedObject[]
   /** Undefined if the program runs as an administrator. */
-  readonly grants: readonly Grant[] | undefined
+  readonly grants: readonly RoleGrant[] | undefined
   /** The variables that the operator's Deployment sets to its namespace. */
   readonly env: Readonly<Record<string, string>>
   /** The objects that are not installed, such as `Deployment manager`. */
   readonly skipped: readonly string[]
 }
 
-export interface Sourced {
+export interface SourcedObject {
   readonly source: string
   readonly object: KubernetesObject
 }
 
-const wanted = {
+const expectedKinds = {
   crds: { kinds: ['CustomResourceDefinition'], text: 'CustomResourceDefinition' },
   rbac: { kinds: [...roleKinds, ...bindingKinds], text: 'Role, ClusterRole or binding' },
   webhooks: { kinds: webhookKinds, text: 'webhook configuration' }
 }
-const namespaceForm = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
+const namespacePattern = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
 const configDepthMax = 4 // This is deep enough for a path such as config/components/crd/bases/shops.yaml.
 
 /** Throws an Error that names the option and the file. */
 export function readInstallation(options: InstallOptions): Installation {
-  if (options.namespace !== undefined && !namespaceForm.test(options.namespace))
+  if (options.namespace !== undefined && !namespacePattern.test(options.namespace))
     throw new Error(`namespace: ${JSON.stringify(options.namespace)} is not a valid namespace name`)
   const files = new Map<string, readonly ManifestFile[]>() // The same large file may be passed for all three options.
-  const ofOption = (option: keyof typeof wanted): Sourced[] => readOption(option, options[option], files)
-  const [crds, rbac] = [ofOption('crds'), ofOption('rbac')]
-  const read = [...crds, ...rbac, ...ofOption('webhooks')]
-  const project = projectAround([options.rbac ?? [], options.crds ?? []].flat())
+  const readFor = (option: keyof typeof expectedKinds): SourcedObject[] => readOption(option, options[option], files)
+  const [crds, rbac] = [readFor('crds'), readFor('rbac')]
+  const entries = [...crds, ...rbac, ...readFor('webhooks')]
+  const project = findKubebuilderProject([options.rbac ?? [], options.crds ?? []].flat())
   // ENABLE_WEBHOOKS=false tells kubebuilder's main.go not to serve webhooks.
   const mayHaveWebhooks = options.webhooks === undefined && options.env?.ENABLE_WEBHOOKS !== 'false'
-  if (mayHaveWebhooks && !read.some(({ object }) => isOf(webhookKinds)(object)))
-    read.push(...readOption('webhooks', project.webhooks, files))
-  const written = namespaceIn(read.map(({ object }) => object))
-  const namespace = options.namespace ?? (written === namespacePlaceholder ? project.namespace : undefined) ?? written ?? 'default'
-  const place = ({ object }: Sourced): KubernetesObject => moved(object, [written, namespacePlaceholder], namespace)
-  const placed = read.map(one => ({ ...one, object: place(one) }))
-  const distinct = [...new Map(placed.map(one => [keyOf(one.object), one])).values()]
+  if (mayHaveWebhooks && !entries.some(({ object }) => hasKindIn(webhookKinds)(object)))
+    entries.push(...readOption('webhooks', project.webhooks, files))
+  const manifestNamespace = namespaceIn(entries.map(({ object }) => object))
+  const namespace =
+    options.namespace ?? (manifestNamespace === namespacePlaceholder ? project.namespace : undefined) ?? manifestNamespace ?? 'default'
+  const relocate = ({ object }: SourcedObject): KubernetesObject =>
+    moveToNamespace(object, [manifestNamespace, namespacePlaceholder], namespace)
+  const relocated = entries.map(item => ({ ...item, object: relocate(item) }))
+  const distinct = [...new Map(relocated.map(item => [keyOf(item.object), item])).values()]
   const all = distinct.map(({ object }) => object)
   return {
     namespace,
-    objects: installedKinds.flatMap(kind => distinct.filter(({ object }) => isOf([kind])(object))),
-    grants: options.rbac === undefined ? undefined : grantsIn(rbac.map(place), all.filter(isOf(workloadKinds))),
+    objects: installedKinds.flatMap(kind => distinct.filter(({ object }) => hasKindIn([kind])(object))),
+    grants: options.rbac === undefined ? undefined : findOperatorGrants(rbac.map(relocate), all.filter(hasKindIn(workloadKinds))),
     env: Object.fromEntries([...(project.variables ?? []), ...all.flatMap(namespaceVariablesOf)].map(name => [name, namespace])),
-    skipped: all.filter(object => !isOf(installedKinds)(object)).map(nameOf)
+    skipped: all.filter(object => !hasKindIn(installedKinds)(object)).map(kindAndName)
   }
 }
 
-export const nameOf = ({ kind, metadata }: KubernetesObject): string => `${kind} ${metadata.name}`
+export const kindAndName = ({ kind, metadata }: KubernetesObject): string => `${kind} ${metadata.name}`
 
-const keyOf = (object: KubernetesObject): string => `${nameOf(object)} ${object.metadata.namespace} ${isCustom(object)}`
+const keyOf = (object: KubernetesObject): string => `${kindAndName(object)} ${object.metadata.namespace} ${isCustomResource(object)}`
 
-function readOption(option: keyof typeof wanted, given: Manifests | undefined, known: Map<string, readonly ManifestFile[]>): Sourced[] {
-  const list = [given ?? []].flat()
-  const read = list.flatMap((one): readonly Sourced[] => {
-    if (typeof one !== 'string') return [{ source: option, object: manifestOf(option, one) }]
-    const files = known.get(one) ?? manifestFilesIn(option, one, customize)
-    known.set(one, files)
+function readOption(
+  option: keyof typeof expectedKinds,
+  manifests: Manifests | undefined,
+  cache: Map<string, readonly ManifestFile[]>
+): SourcedObject[] {
+  const list = [manifests ?? []].flat()
+  const entries = list.flatMap((item): readonly SourcedObject[] => {
+    if (typeof item !== 'string') return [{ source: option, object: toManifest(option, item) }]
+    const files = cache.get(item) ?? readManifestFiles(option, item, applyKustomization)
+    cache.set(item, files)
     return files.flatMap(({ path, objects }) => objects.map(object => ({ source: `${option}: ${path}`, object })))
   })
-  for (const one of read) refuseMalformed(one)
-  const { kinds, text } = wanted[option]
+  for (const item of entries) validateObject(item)
+  const { kinds, text } = expectedKinds[option]
   // An empty `rbac` list is also an error, because the program would have no permissions at all.
-  if ((list.length > 0 || (option === 'rbac' && given !== undefined)) && !read.some(({ object }) => isOf(kinds)(object)))
-    throw new Error(`${option}: there is no ${text} in ${list.filter(one => typeof one === 'string').join(', ') || 'the given objects'}`)
-  return read
+  if ((list.length > 0 || (option === 'rbac' && manifests !== undefined)) && !entries.some(({ object }) => hasKindIn(kinds)(object)))
+    throw new Error(`${option}: there is no ${text} in ${list.filter(item => typeof item === 'string').join(', ') || 'the given objects'}`)
+  return entries
 }
 
-function refuseMalformed({ source, object }: Sourced): void {
+function validateObject({ source, object }: SourcedObject): void {
   const kind = [...installedKinds, ...workloadKinds].find(known => known.toLowerCase() === object.kind.toLowerCase())
-  if (kind === undefined || isCustom(object)) return
+  if (kind === undefined || isCustomResource(object)) return
   // Otherwise the object would be skipped silently, like any kind that is not installed.
   if (kind !== object.kind) throw new Error(`${source}: unknown kind ${object.kind}: did you mean ${kind}?`)
   if (typeof object.metadata.name !== 'string') throw new Error(`${source}: a ${kind} has no metadata.name`)
   for (const field of ['subjects', 'webhooks']) {
     const list = object[field] ?? []
-    if (!Array.isArray(list) || !list.every(isMap)) throw new Error(`${source}: ${nameOf(object)}: ${field} must be a list of objects`)
+    if (!Array.isArray(list) || !list.every(isMap)) throw new Error(`${source}: ${kindAndName(object)}: ${field} must be a list of objects`)
   }
 }
 
 /** Returns the namespace in which the manifests place the operator. */
 function namespaceIn(objects: readonly KubernetesObject[]): string | undefined {
-  const ofKinds = (kinds: readonly string[]) => objects.filter(isOf(kinds)).map(({ metadata }) => metadata.namespace)
+  const ofKinds = (kinds: readonly string[]) => objects.filter(hasKindIn(kinds)).map(({ metadata }) => metadata.namespace)
   const ofSubjects = objects.flatMap(subjectsOf).map(({ namespace }) => namespace)
   return [...ofKinds(workloadKinds), ...ofKinds(['ServiceAccount']), ...ofSubjects, ...ofKinds(['Role'])].find(Boolean)
 }
@@ -136,26 +142,27 @@ interface Project {
 }
 
 /** Returns the settings that `make deploy` would add, if one of the paths is inside a kubebuilder project's `config`. */
-function projectAround(given: readonly (string | KubernetesObject)[]): Project {
-  const above = (path: string, left: number): readonly string[] => (left === 0 ? [] : [dirname(path), ...above(dirname(path), left - 1)])
-  const folders = given.flatMap(one => (typeof one === 'string' ? above(resolve(one), configDepthMax) : []))
+function findKubebuilderProject(manifests: readonly (string | KubernetesObject)[]): Project {
+  const ancestors = (path: string, depth: number): readonly string[] =>
+    depth === 0 ? [] : [dirname(path), ...ancestors(dirname(path), depth - 1)]
+  const folders = manifests.flatMap(item => (typeof item === 'string' ? ancestors(resolve(item), configDepthMax) : []))
   const config = folders.find(folder => basename(folder) === 'config')
   if (config === undefined) return {}
   const path = join(config, 'default', 'kustomization.yaml')
-  const [deployed] = documentsIfAny(path)
-  const listed = [deployed?.resources ?? [], deployed?.bases ?? []].flat().map(one => resolve(dirname(path), String(one)))
+  const [deployed] = tryReadDocuments(path)
+  const listed = [deployed?.resources ?? [], deployed?.bases ?? []].flat().map(item => resolve(dirname(path), String(item)))
   const candidates = (deployed === undefined ? [join(config, 'webhook')] : listed).filter(folder => basename(folder) === 'webhook')
   const webhooks = candidates.find(folder => existsSync(join(folder, 'manifests.yaml')))
-  const manager = folders.slice(0, folders.indexOf(config) + 1).flatMap(folder => documentsIfAny(join(folder, 'manager', 'manager.yaml')))
+  const manager = folders.slice(0, folders.indexOf(config) + 1).flatMap(folder => tryReadDocuments(join(folder, 'manager', 'manager.yaml')))
   // The user did not name that file, so its WATCH_NAMESPACE must not narrow what the operator watches.
   const variables = manager.flatMap(namespaceVariablesOf).filter(name => !/WATCH/.test(name))
   return { variables, ...(deployed?.namespace && { namespace: deployed.namespace }), ...(webhooks !== undefined && { webhooks }) }
 }
 
 /** The user did not name this file, so it may be missing or be a template. */
-function documentsIfAny(path: string): readonly KubernetesObject[] {
+function tryReadDocuments(path: string): readonly KubernetesObject[] {
   try {
-    return documentsOf(path)
+    return readYamlFile(path)
   } catch {
     return []
   }
@@ -166,7 +173,7 @@ interface Container {
 }
 
 function namespaceVariablesOf(object: KubernetesObject): readonly string[] {
-  const containers: readonly Container[] = isOf(workloadKinds)(object) ? (object.spec?.template?.spec?.containers ?? []) : []
+  const containers: readonly Container[] = hasKindIn(workloadKinds)(object) ? (object.spec?.template?.spec?.containers ?? []) : []
   const variables = containers.flatMap(({ env }) => env ?? [])
   return variables.filter(({ valueFrom }) => valueFrom?.fieldRef?.fieldPath === 'metadata.namespace').map(({ name }) => name)
 }

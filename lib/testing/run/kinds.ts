@@ -1,6 +1,6 @@
 // Lists the kinds that are installed for a program that runs outside the cluster, and moves such objects between namespaces.
 
-import { isCustom } from '../../kubernetes/object/index.js'
+import { isCustomResource } from '../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../client.js'
 
 export const webhookKinds = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']
@@ -21,28 +21,31 @@ const namespacedKinds = ['ServiceAccount', 'ConfigMap', 'Secret', 'Service', 'Ro
 /** kubebuilder writes this placeholder, which kustomize replaces with the real namespace. */
 export const namespacePlaceholder = 'system'
 
-export interface Subject {
+export interface RbacSubject {
   readonly kind: string
   readonly name: string
   readonly namespace?: string
 }
 
-export const isOf =
+export const hasKindIn =
   (kinds: readonly string[]) =>
   (object: KubernetesObject): boolean =>
-    kinds.includes(object.kind) && !isCustom(object)
+    kinds.includes(object.kind) && !isCustomResource(object)
 
-export const subjectsOf = (object: KubernetesObject): readonly Subject[] => (isOf(bindingKinds)(object) ? (object.subjects ?? []) : [])
+export const subjectsOf = (object: KubernetesObject): readonly RbacSubject[] =>
+  hasKindIn(bindingKinds)(object) ? (object.subjects ?? []) : []
 
 /** Moves an object, and the service accounts that it binds, to the namespace `to` if they are in one of `from` or name none. */
-export function moved(object: KubernetesObject, from: readonly (string | undefined)[], to: string): KubernetesObject {
-  const placeOf = (namespace: string | undefined): string => (!namespace || from.includes(namespace) ? to : namespace)
+export function moveToNamespace(object: KubernetesObject, from: readonly (string | undefined)[], to: string): KubernetesObject {
+  const mapNamespace = (namespace: string | undefined): string => (!namespace || from.includes(namespace) ? to : namespace)
   const { namespace, ...metadata } = object.metadata
-  if (object.kind === 'Namespace') metadata.name = placeOf(metadata.name)
-  const subjects = subjectsOf(object).map(one => (one.kind === 'ServiceAccount' ? { ...one, namespace: placeOf(one.namespace) } : one))
+  if (object.kind === 'Namespace') metadata.name = mapNamespace(metadata.name)
+  const subjects = subjectsOf(object).map(subject =>
+    subject.kind === 'ServiceAccount' ? { ...subject, namespace: mapNamespace(subject.namespace) } : subject
+  )
   return {
     ...object,
-    metadata: isOf(namespacedKinds)(object) ? { ...metadata, namespace: placeOf(namespace) } : metadata,
+    metadata: hasKindIn(namespacedKinds)(object) ? { ...metadata, namespace: mapNamespace(namespace) } : metadata,
     ...(subjects.length > 0 && { subjects })
   }
 }

@@ -8,11 +8,11 @@ import { dirname, join } from 'node:path'
 import { applyJsonPatch, applyMergePatch, type Json } from '../../kubernetes/object/index.js'
 import { readDocuments } from '../../kubernetes/yaml/index.js'
 import type { KubernetesObject } from '../client.js'
-import { type Customize, documentsOf } from '../manifest-files.js'
-import { installedKinds, isOf, moved, namespacePlaceholder, webhookKinds } from './kinds.js'
+import { type Customize, readYamlFile } from '../manifest-files.js'
+import { hasKindIn, installedKinds, moveToNamespace, namespacePlaceholder, webhookKinds } from './kinds.js'
 
 /** Selects the objects that a patch applies to. All fields except the selectors are regular expressions. */
-interface Target {
+interface PatchTarget {
   readonly group?: string
   readonly version?: string
   readonly kind?: string
@@ -22,39 +22,42 @@ interface Target {
   readonly annotationSelector?: string
 }
 
-interface Listed {
+interface PatchEntry {
   readonly path?: string
   readonly patch?: string
-  readonly target?: Target
+  readonly target?: PatchTarget
 }
 
 interface Named {
   readonly name: string
 }
 
-export const customize: Customize = (files, kustomization, path) => {
-  const listed: readonly (string | Listed)[] = ['patchesStrategicMerge', 'patches', 'patchesJson6902'].flatMap(
+export const applyKustomization: Customize = (files, kustomization, path) => {
+  const listed: readonly (string | PatchEntry)[] = ['patchesStrategicMerge', 'patches', 'patchesJson6902'].flatMap(
     field => kustomization[field] ?? []
   )
-  const patches = listed.flatMap(one => patchesOf(one, dirname(path)))
+  const patches = listed.flatMap(entry => patchesOf(entry, dirname(path)))
   const from = [namespacePlaceholder, ...files.flatMap(({ objects }) => objects.map(({ metadata }) => metadata.namespace))]
-  const customized = (given: KubernetesObject): KubernetesObject[] => {
-    let object = given
+  const customizeObject = (original: KubernetesObject): KubernetesObject[] => {
+    let object = original
     for (const { target, body } of patches) {
       if (!isTarget(object, target)) continue
       if (body.$patch === 'delete') return []
-      object = patched(object, body, path)
+      object = applyPatch(object, body, path)
     }
-    return [kustomization.namespace ? moved(object, from, kustomization.namespace) : object]
+    return [kustomization.namespace ? moveToNamespace(object, from, kustomization.namespace) : object]
   }
-  return files.map(file => ({ ...file, objects: file.objects.flatMap(customized) }))
+  return files.map(file => ({ ...file, objects: file.objects.flatMap(customizeObject) }))
 }
 
-function patchesOf(listed: string | Listed, folder: string): readonly { readonly target: Target; readonly body: KubernetesObject }[] {
+function patchesOf(
+  listed: string | PatchEntry,
+  folder: string
+): readonly { readonly target: PatchTarget; readonly body: KubernetesObject }[] {
   const isText = typeof listed === 'string' && listed.includes('\n')
-  const { path, patch = '', target }: Listed = typeof listed !== 'string' ? listed : isText ? { patch: listed } : { path: listed }
+  const { path, patch = '', target }: PatchEntry = typeof listed !== 'string' ? listed : isText ? { patch: listed } : { path: listed }
   if (path !== undefined && !existsSync(join(folder, path))) throw new Error(`patch ${path} not found in ${folder}`)
-  const bodies = path === undefined ? (readDocuments(patch) as readonly KubernetesObject[]) : documentsOf(join(folder, path))
+  const bodies = path === undefined ? (readDocuments(patch) as readonly KubernetesObject[]) : readYamlFile(join(folder, path))
   return bodies.map(body => {
     const named = { kind: body.kind, name: body.metadata?.name ?? '' }
     if (!target && !(named.kind && named.name)) throw new Error(`${path ?? 'a patch'} in ${folder} needs a target, or a kind and a name`)
@@ -63,8 +66,8 @@ function patchesOf(listed: string | Listed, folder: string): readonly { readonly
 }
 
 /** A patch that selects by labels or annotations is skipped, because we do not add the labels and annotations that kustomize would. */
-function isTarget(object: KubernetesObject, target: Target): boolean {
-  if (!isOf(installedKinds)(object) || (target.labelSelector ?? target.annotationSelector) !== undefined) return false
+function isTarget(object: KubernetesObject, target: PatchTarget): boolean {
+  if (!hasKindIn(installedKinds)(object) || (target.labelSelector ?? target.annotationSelector) !== undefined) return false
   const [version, group] = object.apiVersion.split('/').reverse()
   const { namespace = 'default', name } = object.metadata
   const matches = (pattern: string | undefined, text = ''): boolean => !pattern || new RegExp(`^(${pattern})$`).test(text)
@@ -77,18 +80,18 @@ function isTarget(object: KubernetesObject, target: Target): boolean {
   )
 }
 
-function patched(object: KubernetesObject, body: KubernetesObject, path: string): KubernetesObject {
+function applyPatch(object: KubernetesObject, body: KubernetesObject, path: string): KubernetesObject {
   const apply = (target: unknown, patch: unknown): unknown => {
     const result = (Array.isArray(patch) ? applyJsonPatch : applyMergePatch)(target as Json, patch as Json)
     if (!result.ok)
-      throw new Error(`${path}: cannot apply a patch to ${object.kind} ${object.metadata.name}: ${result.why ?? result.error.message}`)
+      throw new Error(`${path}: cannot apply a patch to ${object.kind} ${object.metadata.name}: ${result.detail ?? result.error.message}`)
     return result.value
   }
   if (Array.isArray(body)) return apply(object, body) as KubernetesObject
   const { apiVersion, kind, metadata } = object
   const patch: KubernetesObject = { ...body, apiVersion, kind, metadata: { ...body.metadata, name: metadata.name ?? '' } }
   // A merge patch replaces lists. kustomize merges webhooks by name, and kubebuilder's patches rely on that.
-  if (isOf(webhookKinds)(object) && Array.isArray(body.webhooks)) {
+  if (hasKindIn(webhookKinds)(object) && Array.isArray(body.webhooks)) {
     const hooks = new Map<string, unknown>((object.webhooks ?? []).map((hook: Named) => [hook.name, hook]))
     for (const hook of body.webhooks as readonly (Named & { readonly $patch?: string })[])
       if (hook.$patch === 'delete') hooks.delete(hook.name)

@@ -1,7 +1,7 @@
 // Frees a program's Leases, so that its successor does not have to wait 15 s for them to expire.
 
 import type { Client } from '../client.js'
-import { unless } from './install.js'
+import { ignoreStatus } from './install.js'
 
 /**
  * Deletes each expiring Lease that this user wrote last, unless it has an owner and so is one of the program's children. The holder
@@ -16,6 +16,6 @@ export async function freeLeases(client: Client, user: string, writers: Readonly
       spec.leaseDurationSeconds &&
       !metadata.ownerReferences?.length
   )
-  for (const lease of held) await client.delete(lease).catch(unless(404))
+  for (const lease of held) await client.delete(lease).catch(ignoreStatus(404))
   return held.length
 }

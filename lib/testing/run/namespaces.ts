@@ -7,21 +7,21 @@ import { closeSync, lstatSync, mkdirSync, openSync, readdirSync, realpathSync, s
 import { connect, type Server, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { SocketSource } from '../../io/namespace/node/index.js'
-import { executable } from '../../io/process/node/index.js'
+import { findExecutable } from '../../io/process/node/index.js'
 import { webhookFolder } from './webhook-relay.js'
 
 const toolPath = `${process.env.PATH ?? ''}:/usr/sbin:/usr/bin:/sbin:/bin`
-const tool = (name: string): string => executable(name, toolPath, '/') ?? name
+const findTool = (name: string): string => findExecutable(name, toolPath, '/') ?? name
 const probeTimeoutMs = 30_000
 /** We first try without a user namespace. Root does not need one, and would lose file permissions inside it. */
 const userFlags: readonly (readonly string[])[] = [[], ['--map-root-user']]
 
 /** Returns the first of these command prefixes under which `true` runs on this machine. */
-async function working(choices: readonly (readonly string[])[]): Promise<readonly string[] | undefined> {
+async function firstWorkingPrefix(choices: readonly (readonly string[])[]): Promise<readonly string[] | undefined> {
   if (process.platform !== 'linux') return undefined
-  for (const [program = '', ...words] of choices) {
-    const error = await new Promise(resolve => execFile(program, [...words, tool('true')], { timeout: probeTimeoutMs }, resolve))
-    if (error === null) return [program, ...words]
+  for (const [program = '', ...args] of choices) {
+    const error = await new Promise(resolve => execFile(program, [...args, findTool('true')], { timeout: probeTimeoutMs }, resolve))
+    if (error === null) return [program, ...args]
   }
   return undefined
 }
@@ -36,7 +36,7 @@ const mountScript = 'mount=$1; shift; while [ "$1" != -- ]; do "$mount" -n --rbi
  * in controller-runtime needs `namespace`. The command sees `folder` as /var/run, with links to the real contents except `secrets`,
  * since kabuki itself may run in a pod. It also sees the certificates from `home` in /tmp, because many operators hard-code it.
  */
-export async function asInPod(
+export async function podMountPrefix(
   folder: string,
   files: Readonly<Record<string, string>>,
   home: string | undefined
@@ -44,25 +44,25 @@ export async function asInPod(
   try {
     const run = realpathSync('/var/run')
     const account = join(folder, 'secrets/kubernetes.io/serviceaccount')
-    for (const made of [account, join(folder, '.host')]) mkdirSync(made, { recursive: true })
+    for (const directory of [account, join(folder, '.host')]) mkdirSync(directory, { recursive: true })
     for (const [name, text] of Object.entries(files)) writeFileSync(join(account, name), text, { mode: 0o600 })
     for (const name of readdirSync(run)) if (name !== 'secrets' && name !== '.host') symlinkSync(`.host/${name}`, join(folder, name))
     const mounts = [run, join(folder, '.host'), folder, run]
     if (home !== undefined && makeMountPoint(`/tmp/${webhookFolder}`)) mounts.unshift(join(home, webhookFolder), `/tmp/${webhookFolder}`)
-    const mounting = ['--mount', '/bin/sh', '-c', mountScript, 'kabuki', tool('mount'), ...mounts, '--']
-    return (await working(userFlags.map(flags => [tool('unshare'), ...flags, ...mounting]))) ?? []
+    const mountArgs = ['--mount', '/bin/sh', '-c', mountScript, 'kabuki', findTool('mount'), ...mounts, '--']
+    return (await firstWorkingPrefix(userFlags.map(flags => [findTool('unshare'), ...flags, ...mountArgs]))) ?? []
   } catch {
     return [] // There is no /var/run, or it may not be read.
   }
 }
 
 /**
- * Returns an `env` command to put after the prefix from `asInPod`. It restores variables with names such as
+ * Returns an `env` command to put after the prefix from `podMountPrefix`. It restores variables with names such as
  * `log.level`, which the shell in that prefix drops.
  */
-export function restoring(env: Readonly<Record<string, string>>): readonly string[] {
+export function restoreEnvArgs(env: Readonly<Record<string, string>>): readonly string[] {
   const dropped = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name))
-  return dropped.length === 0 ? [] : [tool('env'), '--', ...dropped.map(([name, value]) => `${name}=${value}`)]
+  return dropped.length === 0 ? [] : [findTool('env'), '--', ...dropped.map(([name, value]) => `${name}=${value}`)]
 }
 
 /** Returns whether the folder exists now. It is never removed, because other programs may have something mounted on it. */
@@ -77,7 +77,7 @@ function makeMountPoint(folder: string): boolean {
 
 // The network ------------------------------------------------------------------------------------------
 
-export interface Network {
+export interface ProgramNetwork {
   /** The prefix that runs a command in this network. */
   readonly words: readonly string[]
   /** The processes that relay the program's requests. */
@@ -87,7 +87,7 @@ export interface Network {
   close(): void
 }
 
-export const hostNetwork: Network = {
+export const hostNetwork: ProgramNetwork = {
   words: [],
   pids: [],
   connect: port =>
@@ -97,16 +97,16 @@ export const hostNetwork: Network = {
   close: () => undefined
 }
 
-let isolating: Promise<readonly string[] | undefined> | undefined
+let cachedIsolationPrefix: Promise<readonly string[] | undefined> | undefined
 
-function isolatingWords(): Promise<readonly string[] | undefined> {
+function isolationPrefix(): Promise<readonly string[] | undefined> {
   const script = '"$1" link set lo up && shift 2 && exec "$@"'
-  const inside = ['--net', '/bin/sh', '-c', `[ -x "$2" ] && ${script}`, 'kabuki', tool('ip'), tool('nsenter')]
-  isolating ??= working(userFlags.map(flags => [tool('unshare'), ...flags, ...inside]))
-  return isolating
+  const inside = ['--net', '/bin/sh', '-c', `[ -x "$2" ] && ${script}`, 'kabuki', findTool('ip'), findTool('nsenter')]
+  cachedIsolationPrefix ??= firstWorkingPrefix(userFlags.map(flags => [findTool('unshare'), ...flags, ...inside]))
+  return cachedIsolationPrefix
 }
 
-export const canIsolate = async (): Promise<boolean> => (await isolatingWords()) !== undefined
+export const canIsolate = async (): Promise<boolean> => (await isolationPrefix()) !== undefined
 
 /** Runs in the new network, and passes sockets to this process: a listener on the API's port, and the ones that `connect` requests. */
 const insideScript = `
@@ -131,28 +131,33 @@ const outsideScript = `
     process.send(0)
   })`
 
-/** Creates a network in which only the API is reachable, at its usual address. `connect` works only if `isCalled` is true. */
-export async function ownNetwork(apiPort: number, isCalled: boolean): Promise<Network> {
-  const words = await isolatingWords()
-  if (words === undefined) throw new Error('isolate: requires Linux, `unshare`, `nsenter`, `ip` and permission to create namespaces')
-  const [inside, outside] = [startScript(words, insideScript, apiPort), startScript([], outsideScript, apiPort)] as const
-  const held: number[] = []
+/** Creates a network in which only the API is reachable, at its usual address. `connect` works only if `acceptsConnections` is true. */
+export async function createIsolatedNetwork(apiPort: number, acceptsConnections: boolean): Promise<ProgramNetwork> {
+  const args = await isolationPrefix()
+  if (args === undefined) throw new Error('isolate: requires Linux, `unshare`, `nsenter`, `ip` and permission to create namespaces')
+  const [inside, outside] = [startScript(args, insideScript, apiPort), startScript([], outsideScript, apiPort)] as const
+  const namespaceFds: number[] = []
   const close = (): void => {
     for (const child of [inside, outside]) child.kill('SIGKILL')
-    for (const descriptor of held.splice(0)) closeSync(descriptor)
+    for (const descriptor of namespaceFds.splice(0)) closeSync(descriptor)
   }
   try {
-    const handed = firstMessage(inside).then(server => outside.send(0, server as Server, () => (server as Server).close()))
-    await Promise.all([handed, firstMessage(outside)])
+    const handover = firstMessage(inside).then(server => outside.send(0, server as Server, () => (server as Server).close()))
+    await Promise.all([handover, firstMessage(outside)])
     // An open file descriptor keeps a namespace alive, and lets `nsenter` enter it.
-    const names = words.includes('--map-root-user') ? ['net', 'user'] : ['net']
-    for (const name of names) held.push(openSync(`/proc/${inside.pid}/ns/${name}`, 'r'))
-    const entering = names.map((name, at) => `--${name}=/proc/${process.pid}/fd/${held[at]}`)
+    const names = args.includes('--map-root-user') ? ['net', 'user'] : ['net']
+    for (const name of names) namespaceFds.push(openSync(`/proc/${inside.pid}/ns/${name}`, 'r'))
+    const nsenterFlags = names.map((name, at) => `--${name}=/proc/${process.pid}/fd/${namespaceFds[at]}`)
     const sockets = new SocketSource(inside)
     const connectInside = (port: number) => sockets.request({ port }).catch(() => undefined)
-    if (!isCalled) inside.kill('SIGKILL')
-    for (const child of [inside, outside]) for (const part of [child, child.channel]) part?.unref()
-    return { words: [tool('nsenter'), '--preserve-credentials', ...entering], pids: [outside.pid as number], connect: connectInside, close }
+    if (!acceptsConnections) inside.kill('SIGKILL')
+    for (const child of [inside, outside]) for (const handle of [child, child.channel]) handle?.unref()
+    return {
+      words: [findTool('nsenter'), '--preserve-credentials', ...nsenterFlags],
+      pids: [outside.pid as number],
+      connect: connectInside,
+      close
+    }
   } catch (error) {
     close()
     throw error
@@ -160,10 +165,10 @@ export async function ownNetwork(apiPort: number, isCalled: boolean): Promise<Ne
 }
 
 /** The child process exits when its IPC channel to this process closes. */
-function startScript(before: readonly string[], script: string, port: number): ChildProcess {
+function startScript(prefix: readonly string[], script: string, port: number): ChildProcess {
   const text = `const net = require('node:net'), port = ${port}; process.on('disconnect', () => process.exit()); ${script}`
-  const [program = '', ...words] = [...before, process.execPath, '-e', text]
-  return spawn(program, words, { detached: true, env: {}, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
+  const [program = '', ...args] = [...prefix, process.execPath, '-e', text]
+  return spawn(program, args, { detached: true, env: {}, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
 }
 
 /** Waits for the child's first message, and resolves to the socket attached to it. */

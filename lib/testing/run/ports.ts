@@ -4,30 +4,30 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 
 /** The default start of Linux's ephemeral port range. */
 export const ephemeralPortFirst = 32_768
-const listening = '0A'
+const tcpListenState = '0A'
 
 /** Includes the ports of the process's descendants. Works only on Linux. */
-export function portsOf(pid: number): readonly number[] {
-  const descriptors = familyOf(pid).flatMap(one => namesIn(`/proc/${one}/fd`).map(name => `/proc/${one}/fd/${name}`))
+export function listeningPortsOf(pid: number): readonly number[] {
+  const descriptors = processTreeOf(pid).flatMap(member => namesIn(`/proc/${member}/fd`).map(name => `/proc/${member}/fd/${name}`))
   const open = new Set(descriptors.map(path => orElse('', () => readlinkSync(path))))
-  const rows = ['tcp', 'tcp6'].flatMap(table => textOf(`/proc/${pid}/net/${table}`).split('\n')).map(row => row.trim().split(/\s+/))
-  const own = rows.filter(row => row[3] === listening && open.has(`socket:[${row[9]}]`))
-  return [...new Set(own.map(([, local = '']) => Number.parseInt(local.slice(-4), 16)))].sort((a, b) => a - b)
+  const rows = ['tcp', 'tcp6'].flatMap(table => readText(`/proc/${pid}/net/${table}`).split('\n')).map(row => row.trim().split(/\s+/))
+  const listeners = rows.filter(row => row[3] === tcpListenState && open.has(`socket:[${row[9]}]`))
+  return [...new Set(listeners.map(([, local = '']) => Number.parseInt(local.slice(-4), 16)))].sort((a, b) => a - b)
 }
 
-function familyOf(pid: number): readonly number[] {
-  const children = namesIn(`/proc/${pid}/task`).flatMap(task => textOf(`/proc/${pid}/task/${task}/children`).match(/\d+/g) ?? [])
-  return [pid, ...children.flatMap(child => familyOf(Number(child)))]
+function processTreeOf(pid: number): readonly number[] {
+  const children = namesIn(`/proc/${pid}/task`).flatMap(task => readText(`/proc/${pid}/task/${task}/children`).match(/\d+/g) ?? [])
+  return [pid, ...children.flatMap(child => processTreeOf(Number(child)))]
 }
 
 const namesIn = (folder: string): readonly string[] => orElse([], () => readdirSync(folder))
-const textOf = (path: string): string => orElse('', () => readFileSync(path, 'latin1'))
+const readText = (path: string): string => orElse('', () => readFileSync(path, 'latin1'))
 
 /** Returns a fallback if the read fails. A process may exit at any moment, which removes its files in /proc. */
-function orElse<V>(absent: V, read: () => V): V {
+function orElse<V>(fallback: V, read: () => V): V {
   try {
     return read()
   } catch {
-    return absent
+    return fallback
   }
 }

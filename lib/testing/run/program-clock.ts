@@ -13,12 +13,12 @@ export interface ClockHost {
   hasAsked(user: string): Promise<boolean>
 }
 
-const lookMs = 25
+const pollIntervalMs = 25
 /** A program connects to the clock before its first request, so this timeout only matters for a program that sends no request. */
 const connectMsMax = 10_000
 
 /** The error's name is `ClockError`. */
-const notFollowing = (user: string): Error =>
+const notFollowingError = (user: string): Error =>
   Object.assign(
     new Error(
       `${user} does not follow the cluster's clock. Build a Go program with \`go build "$(npx kabuki clock go-flag)"\`. ` +
@@ -63,15 +63,15 @@ export class ProgramClock {
     if (this.#host.isWanted !== true) return
     const isRestart = this.#isRestart
     this.#isRestart = true
-    for (const untilMs = performance.now() + connectMsMax; isRunning(); await sleep(lookMs)) {
-      if (await this.tell('ask')) return
+    for (const untilMs = performance.now() + connectMsMax; isRunning(); await sleep(pollIntervalMs)) {
+      if (await this.sendAction('ask')) return
       const isLate = performance.now() > untilMs || (!isRestart && (await this.#host.hasAsked(this.#user)))
-      if (isLate && !(await this.tell('ask')) && isRunning()) throw notFollowing(this.#user)
+      if (isLate && !(await this.sendAction('ask')) && isRunning()) throw notFollowingError(this.#user)
     }
   }
 
   /** Resolves to whether the program follows the clock, and to false if the cluster is gone. */
-  async tell(action: 'ask' | 'pause' | 'resume' | 'close'): Promise<boolean> {
+  async sendAction(action: 'ask' | 'pause' | 'resume' | 'close'): Promise<boolean> {
     return this.#isOffered && this.#host.ask({ action, user: this.#user }).catch(() => false)
   }
 }

@@ -8,19 +8,19 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import type { ClaimedPort } from '../../cluster/index.js'
 import { claimProgramPort } from '../../io/network/index.js'
-import { type Exit, Guard, ProcessGroup } from '../../io/process/node/index.js'
+import { type ProcessExit, ProcessGroup, ProcessGuard } from '../../io/process/node/index.js'
 import type { BoundRole } from './install.js'
-import { asInPod, hostNetwork, type Network, restoring } from './namespaces.js'
+import { hostNetwork, type ProgramNetwork, podMountPrefix, restoreEnvArgs } from './namespaces.js'
 import { checkOptions, type OptionTypes } from './options.js'
-import { ephemeralPortFirst, portsOf } from './ports.js'
+import { ephemeralPortFirst, listeningPortsOf } from './ports.js'
 import { type ClockHost, ProgramClock } from './program-clock.js'
-import { type Backend, type WebhookRelay, webhookPortDefault } from './webhook-relay.js'
+import { type WebhookBackend, type WebhookRelay, webhookPortDefault } from './webhook-relay.js'
 
 export interface ReplicaOptions {
   /** If false, the program is prepared but does not run until you call `start()`. */
   readonly start?: boolean
   /** Called when the program exits on its own, after `log` has its last output. If set, a running program keeps this process alive. */
-  readonly onExit?: (exit: Exit) => void
+  readonly onExit?: (exit: ProcessExit) => void
 }
 
 export const replicaOptionTypes: OptionTypes = { start: 'boolean', onExit: 'function' }
@@ -29,7 +29,7 @@ export const replicaOptionTypes: OptionTypes = { start: 'boolean', onExit: 'func
 export type Programs = Map<Program, readonly number[]>
 
 /** The configuration that a program and its replicas share. */
-export interface Template {
+export interface ProgramTemplate {
   /** The program and its arguments. These and the values of `env` may contain placeholders. */
   readonly words: readonly string[]
   readonly env: Readonly<Record<string, string>>
@@ -48,7 +48,7 @@ export interface Template {
   readonly clock: ClockHost
   /** Creates a user. Returns its name, the text of its kubeconfig and, with `inCluster`, the files of its service account. */
   identity(): Promise<{ readonly user: string; readonly kubeconfig: string; readonly login: Readonly<Record<string, string>> | undefined }>
-  network(): Promise<Network>
+  network(): Promise<ProgramNetwork>
   freeLeases(user: string): Promise<number>
 }
 
@@ -73,31 +73,31 @@ export class Program {
   readonly webhooks: readonly string[]
   /** The objects in the program's manifests that were not installed. */
   readonly skipped: readonly string[]
-  readonly #template: Template
+  readonly #template: ProgramTemplate
   readonly #files: Readonly<Record<string, string>>
   readonly #onExit: ReplicaOptions['onExit']
-  readonly #guard: Guard
+  readonly #guard: ProcessGuard
   readonly #clock: ProgramClock
   readonly #claims: ClaimedPort[] = []
   #network = hostNetwork
   /** The command prefix that mounts a pod's files. */
-  #asInPod: readonly string[] = []
+  #podMountPrefix: readonly string[] = []
   #process: ProcessGroup | undefined
   #killed: ProcessGroup | undefined
   #hasRun = false
   #isPaused = false
   #log = ''
-  #exits: readonly Exit[] = []
+  #exits: readonly ProcessExit[] = []
   /** The tail of the promise chain that serializes starts and kills. */
-  #turn: Promise<unknown> = Promise.resolve()
+  #queueTail: Promise<unknown> = Promise.resolve()
   #stopped: Promise<void> | undefined
 
   /** Creates a program. If that fails, it cleans up before it rejects. */
-  static async of(template: Template, { start = true, onExit }: ReplicaOptions): Promise<Program> {
+  static async of(template: ProgramTemplate, { start = true, onExit }: ReplicaOptions): Promise<Program> {
     const identity = await template.identity()
     const program = new Program(template, identity, onExit)
     try {
-      await program.#inTurn(() => program.#prepare(identity.login))
+      await program.#enqueue(() => program.#prepare(identity.login))
       if (start) await program.start()
       return program
     } catch (error) {
@@ -106,9 +106,13 @@ export class Program {
     }
   }
 
-  private constructor(template: Template, identity: Awaited<ReturnType<Template['identity']>>, onExit: ReplicaOptions['onExit']) {
+  private constructor(
+    template: ProgramTemplate,
+    identity: Awaited<ReturnType<ProgramTemplate['identity']>>,
+    onExit: ReplicaOptions['onExit']
+  ) {
     const folder = mkdtempSync(join(tmpdir(), 'kabuki-program-'))
-    this.#guard = new Guard(folder)
+    this.#guard = new ProcessGuard(folder)
     this.#clock = new ProgramClock(template.clock, identity.user, folder)
     this.#template = template
     this.#files = { ...template.files, [kubeconfigFile]: identity.kubeconfig }
@@ -145,25 +149,25 @@ export class Program {
   }
 
   /** The last 1,000 times that the program exited on its own since `clear()`. */
-  get exits(): readonly Exit[] {
+  get exits(): readonly ProcessExit[] {
     return this.#exits
   }
 
   /** Frees the Leases that the previous process held, and starts a new process. */
   start(): Promise<void> {
-    return this.#inTurn(() => this.#start())
+    return this.#enqueue(() => this.#start())
   }
 
   /** Simulates a crash: sends SIGKILL and leaves the Leases in place. Resolves when the process has exited. */
   kill(): Promise<void> {
     // Kill immediately instead of waiting in the queue, because the caller may be holding one of the program's requests.
     const killed = this.#kill()
-    return this.#inTurn(() => killed.then(() => this.#kill()))
+    return this.#enqueue(() => killed.then(() => this.#kill()))
   }
 
   restart(): Promise<void> {
     const killed = this.#kill()
-    return this.#inTurn(() => killed.then(() => this.#kill()).then(() => this.#start()))
+    return this.#enqueue(() => killed.then(() => this.#kill()).then(() => this.#start()))
   }
 
   /** Sends SIGSTOP. The program keeps its connections and memory, but does nothing. */
@@ -171,19 +175,19 @@ export class Program {
     if (this.#process === undefined) throw new Error(`${this.user} is not running`)
     this.#process.signal('SIGSTOP')
     this.#isPaused = true
-    void this.#clock.tell('pause')
+    void this.#clock.sendAction('pause')
     this.#template.relay?.hangUp()
   }
 
   resume(): void {
     this.#process?.signal('SIGCONT')
     this.#isPaused = false
-    void this.#clock.tell('resume')
+    void this.#clock.sendAction('resume')
   }
 
   /** Whether the running process follows the cluster's clock. */
   followsClock(): Promise<boolean> {
-    return this.#clock.tell('ask')
+    return this.#clock.sendAction('ask')
   }
 
   /** Deletes the program's Leases, as if they had expired. Resolves to the number deleted. */
@@ -196,7 +200,7 @@ export class Program {
    * runs that instead, such as another version of the program.
    */
   async replica(options: ReplicaOptions & { readonly command?: readonly string[] } = {}): Promise<Program> {
-    this.#refuseIfStopped()
+    this.#throwIfStopped()
     checkOptions('replica', options, { ...replicaOptionTypes, command: undefined })
     const template = this.#template
     return Program.of(options.command === undefined ? template : { ...template, words: template.wordsOf(options.command) }, options)
@@ -205,7 +209,7 @@ export class Program {
   /** Returns the host ports that the program listens on and that a second copy could not use. Works only on Linux. */
   fixedPorts(): readonly number[] {
     if (this.pid === undefined || this.#network !== hostNetwork) return []
-    return portsOf(this.pid).filter(port => port < ephemeralPortFirst && !this.ports.includes(port))
+    return listeningPortsOf(this.pid).filter(port => port < ephemeralPortFirst && !this.ports.includes(port))
   }
 
   /** Clears `log` and `exits`. */
@@ -223,42 +227,46 @@ export class Program {
       relay?.backends.delete(this.#backend)
       if (relay?.backends.size === 0) relay.close()
       this.#network.close()
-      await this.#clock.tell('close')
+      await this.#clock.sendAction('close')
       await Promise.all([this.#guard.close(), ...this.#claims.map(claim => claim.release())])
     })
     return this.#stopped
   }
 
   async #prepare(login: Readonly<Record<string, string>> | undefined): Promise<void> {
-    const { words, env, namespace } = this.#template
-    for (const _ of [...words, ...Object.values(env)].join(' ').matchAll(/\{port\}/g)) this.#claims.push(await claimProgramPort())
+    const { words: args, env, namespace } = this.#template
+    for (const _ of [...args, ...Object.values(env)].join(' ').matchAll(/\{port\}/g)) this.#claims.push(await claimProgramPort())
     this.#network = await this.#template.network()
     if (this.#stopped === undefined) this.#template.programs.set(this, this.#network.pids)
     await this.#clock.offer(this.group, this.#network.pids)
-    this.#renewFolder()
-    this.#asInPod = await asInPod(join(dirname(this.dir), 'run'), { namespace, ...login }, this.webhooks.length > 0 ? this.dir : undefined)
-    if (login !== undefined && this.#asInPod.length === 0)
+    this.#resetFolder()
+    this.#podMountPrefix = await podMountPrefix(
+      join(dirname(this.dir), 'run'),
+      { namespace, ...login },
+      this.webhooks.length > 0 ? this.dir : undefined
+    )
+    if (login !== undefined && this.#podMountPrefix.length === 0)
       throw new Error('in-cluster login requires Linux, `unshare` and permission to create a mount namespace')
   }
 
   async #start(): Promise<void> {
-    this.#refuseIfStopped()
+    this.#throwIfStopped()
     if (this.#process !== undefined) throw new Error(`${this.user} is already running: call restart() to restart it`)
     if (this.#hasRun) {
       await this.freeLeases()
-      this.#renewFolder()
+      this.#resetFolder()
     }
     const ports = [...this.ports]
-    const filled = (text: string): string =>
+    const fillPlaceholders = (text: string): string =>
       text.replace(placeholder, (_, name: 'port' | 'dir' | 'kubeconfig' | 'namespace') =>
         name === 'port' ? `${ports.shift()}` : this[name]
       )
-    const command = this.#template.words.map(filled)
-    const given = Object.fromEntries(Object.entries(this.#template.env).map(([name, value]) => [name, filled(value)]))
-    const env = { HOME: this.dir, TMPDIR: this.dir, KUBECONFIG: this.kubeconfig, ...given, ...this.#clock.env(given) }
-    const inPod = this.#asInPod.length === 0 ? [] : [...this.#asInPod, ...restoring(env)]
+    const command = this.#template.words.map(fillPlaceholders)
+    const templateEnv = Object.fromEntries(Object.entries(this.#template.env).map(([name, value]) => [name, fillPlaceholders(value)]))
+    const env = { HOME: this.dir, TMPDIR: this.dir, KUBECONFIG: this.kubeconfig, ...templateEnv, ...this.#clock.env(templateEnv) }
+    const inPod = this.#podMountPrefix.length === 0 ? [] : [...this.#podMountPrefix, ...restoreEnvArgs(env)]
     const started = await ProcessGroup.start({
-      words: [...this.#network.words, ...inPod, ...command],
+      args: [...this.#network.words, ...inPod, ...command],
       env,
       cwd: this.#template.cwd,
       guard: this.#guard,
@@ -284,7 +292,7 @@ export class Program {
   }
 
   /** Recreates the program's folder. As in a new container, the files of the previous process are gone. */
-  #renewFolder(): void {
+  #resetFolder(): void {
     rmSync(this.dir, { recursive: true, force: true })
     for (const [name, text] of Object.entries(this.#files)) {
       mkdirSync(dirname(join(this.dir, name)), { recursive: true })
@@ -297,19 +305,20 @@ export class Program {
     if (this.#log.length > 2 * logLengthMax) this.#log = this.log
   }
 
-  #refuseIfStopped(): void {
+  #throwIfStopped(): void {
     if (this.#stopped !== undefined) throw new Error(`${this.user} has been stopped: call run() to start a new program`)
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(work)
-    this.#turn = done.catch(() => undefined)
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    const done = this.#queueTail.then(work)
+    this.#queueTail = done.catch(() => undefined)
     return done
   }
 
-  readonly #backend: Backend = {
+  readonly #backend: WebhookBackend = {
     state: () => (this.#process === undefined || this.#killed === this.#process ? undefined : this.#isPaused ? 'paused' : 'running'),
-    ports: () => (process.platform !== 'linux' ? [...this.ports, webhookPortDefault] : this.pid === undefined ? [] : portsOf(this.pid)),
+    ports: () =>
+      process.platform !== 'linux' ? [...this.ports, webhookPortDefault] : this.pid === undefined ? [] : listeningPortsOf(this.pid),
     connect: port => this.#network.connect(port),
     note: line => this.#write(`kabuki: ${line}\n`)
   }

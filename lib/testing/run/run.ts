@@ -3,14 +3,14 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { FollowParams, HistoryOptions } from '../../cluster/index.js'
-import { executable } from '../../io/process/node/index.js'
+import { findExecutable } from '../../io/process/node/index.js'
 import { isMap } from '../../kubernetes/object/index.js'
 import type { Account } from '../accounts.js'
 import type { Client } from '../client.js'
 import { install, webhooksOf } from './install.js'
 import { type InstallOptions, readInstallation } from './installation.js'
 import { freeLeases } from './leases.js'
-import { hostNetwork, ownNetwork } from './namespaces.js'
+import { createIsolatedNetwork, hostNetwork } from './namespaces.js'
 import { checkOptions, type OptionTypes } from './options.js'
 import { Program, type Programs, type ReplicaOptions, replicaOptionTypes } from './program.js'
 import { WebhookRelay, webhookFolder } from './webhook-relay.js'
@@ -84,7 +84,7 @@ export async function run(host: ProgramHost, command: readonly string[], options
           ask: host.follow,
           hasAsked: async user => (await host.history({ user, reads: true })).length > 0
         },
-        network: async () => (options.isolate === true ? ownNetwork(Number(port), relay !== undefined) : hostNetwork),
+        network: async () => (options.isolate === true ? createIsolatedNetwork(Number(port), relay !== undefined) : hostNetwork),
         freeLeases: async user => freeLeases(client, user, await host.leaseWriters())
       },
       options
@@ -97,7 +97,7 @@ export async function run(host: ProgramHost, command: readonly string[], options
 
 /** Validates the command and the options, and finds the program's absolute path. This needs no cluster. */
 export function readCommand(command: readonly string[], options: RunOptions): { readonly words: readonly string[]; readonly cwd: string } {
-  if (!Array.isArray(command) || !command[0] || command.some(word => typeof word !== 'string'))
+  if (!Array.isArray(command) || !command[0] || command.some(arg => typeof arg !== 'string'))
     throw new TypeError("the command must be an array of strings, such as ['./bin/manager', '--leader-elect']")
   checkOptions('run', options, optionTypes)
   if (!isMap(options.env ?? {})) throw new TypeError("env must be an object, such as { LOG_LEVEL: 'debug' }")
@@ -106,15 +106,15 @@ export function readCommand(command: readonly string[], options: RunOptions): { 
   const cwd = resolve(options.cwd ?? '.')
   if (statSync(cwd, { throwIfNoEntry: false })?.isDirectory() !== true) throw new Error(`cwd: folder ${cwd} not found`)
   const [name, ...rest] = command as [string, ...string[]]
-  const program = executable(name, options.env?.PATH ?? process.env.PATH ?? '', cwd)
-  if (program === undefined) throw new Error(whyNotRunnable(name, cwd))
+  const program = findExecutable(name, options.env?.PATH ?? process.env.PATH ?? '', cwd)
+  if (program === undefined) throw new Error(notRunnableMessage(name, cwd))
   return { words: [program, ...rest], cwd }
 }
 
-function whyNotRunnable(name: string, cwd: string): string {
-  const isThere = existsSync(resolve(cwd, name))
-  if (!isThere && /\s/.test(name)) return `program ${JSON.stringify(name)} not found: pass each argument as a separate string`
-  if (!name.includes('/')) return `program ${name} not found on the PATH${isThere ? `: write ./${name} for the one in ${cwd}` : ''}`
-  if (!isThere) return `program ${name} not found in ${cwd}: build it first`
+function notRunnableMessage(name: string, cwd: string): string {
+  const exists = existsSync(resolve(cwd, name))
+  if (!exists && /\s/.test(name)) return `program ${JSON.stringify(name)} not found: pass each argument as a separate string`
+  if (!name.includes('/')) return `program ${name} not found on the PATH${exists ? `: write ./${name} for the one in ${cwd}` : ''}`
+  if (!exists) return `program ${name} not found in ${cwd}: build it first`
   return `${name} is not executable: put its interpreter before it, or make it executable`
 }

@@ -9,7 +9,7 @@ import * as tls from 'node:tls'
 import { joinSockets } from '../../io/network/index.js'
 
 /** A process that may serve webhooks. */
-export interface Backend {
+export interface WebhookBackend {
   /** Returns undefined while the process is down. */
   state(): 'running' | 'paused' | undefined
   /** The ports that the process may be listening on. */
@@ -24,15 +24,15 @@ export const webhookPortDefault = 9443
 export const webhookFolder = 'k8s-webhook-server'
 const retryMs = 50
 const handshakeTimeoutMs = 2_000
-const noteAfterMs = 5_000 // We warn before the default webhook timeout of 10 s expires.
+const warnAfterMs = 5_000 // We warn before the default webhook timeout of 10 s expires.
 const waitMaxMs = 30_000 // This is the maximum timeout that Kubernetes allows for a webhook.
 
 export class WebhookRelay {
-  readonly backends = new Set<Backend>()
+  readonly backends = new Set<WebhookBackend>()
   readonly #server = createServer(socket => void this.#serve(socket)).unref()
   readonly #sockets = new Set<Socket>()
   /** The port on which each backend served the certificate. */
-  readonly #found = new WeakMap<Backend, number>()
+  readonly #servingPorts = new WeakMap<WebhookBackend, number>()
   readonly #ca: string
 
   constructor(ca: string) {
@@ -57,39 +57,39 @@ export class WebhookRelay {
   async #serve(caller: Socket): Promise<void> {
     this.#sockets.add(caller.unref())
     caller.on('error', () => undefined).once('close', () => this.#sockets.delete(caller))
-    const beganMs = performance.now()
-    for (let isNoted = false; !caller.destroyed; await sleep(retryMs, undefined, { ref: false })) {
+    const startedMs = performance.now()
+    for (let hasWarned = false; !caller.destroyed; await sleep(retryMs, undefined, { ref: false })) {
       const live = [...this.backends].filter(backend => backend.state() !== undefined)
-      const waitedMs = performance.now() - beganMs
+      const waitedMs = performance.now() - startedMs
       if (live.length === 0 || waitedMs > waitMaxMs) return void caller.destroy()
       const running = live.filter(backend => backend.state() === 'running')
       for (const backend of running) {
-        const socket = await this.#reach(backend)
+        const socket = await this.#connectTo(backend)
         if (socket !== undefined) return joinSockets(caller.setNoDelay().unref(), socket.setNoDelay().unref())
       }
-      if (isNoted || waitedMs < noteAfterMs) continue
-      isNoted = true
+      if (hasWarned || waitedMs < warnAfterMs) continue
+      hasWarned = true
       for (const backend of running) backend.note('a webhook call is waiting, but no port of this program serves the certificate in {dir}')
     }
   }
 
-  async #reach(backend: Backend): Promise<Socket | undefined> {
-    const known = this.#found.get(backend)
-    const socket = known === undefined ? undefined : await backend.connect(known)
+  async #connectTo(backend: WebhookBackend): Promise<Socket | undefined> {
+    const cachedPort = this.#servingPorts.get(backend)
+    const socket = cachedPort === undefined ? undefined : await backend.connect(cachedPort)
     if (socket !== undefined) return socket
     const ports = backend.ports()
     // Try the default port first, so that a metrics port does not log a failed handshake.
-    for (const some of [ports.filter(port => port === webhookPortDefault), ports.filter(port => port !== webhookPortDefault)]) {
-      const port = await Promise.any(some.map(one => this.#verify(backend, one))).catch(() => undefined)
+    for (const candidates of [ports.filter(port => port === webhookPortDefault), ports.filter(port => port !== webhookPortDefault)]) {
+      const port = await Promise.any(candidates.map(candidate => this.#verify(backend, candidate))).catch(() => undefined)
       if (port === undefined) continue
-      this.#found.set(backend, port)
+      this.#servingPorts.set(backend, port)
       return backend.connect(port)
     }
     return undefined
   }
 
   /** Resolves to the port if the server on it presents a certificate issued by this cluster. */
-  async #verify(backend: Backend, port: number): Promise<number> {
+  async #verify(backend: WebhookBackend, port: number): Promise<number> {
     const socket = await backend.connect(port)
     if (socket === undefined) throw new Error('nobody listens')
     const secured = tls.connect({ socket, ca: this.#ca, servername: 'localhost' }).on('error', () => undefined)

@@ -1,6 +1,6 @@
 // The API client of a user's controller. Objects carry their own kinds, reads return copies, and failures are thrown.
 
-import { type Informer, isNotFound, type Resource, type Result } from '../../kubernetes/client/index.js'
+import { type ApiResult, type Informer, isNotFound, type Resource } from '../../kubernetes/client/index.js'
 import type { ControllerScope } from '../../kubernetes/controllers/index.js'
 import {
   type ApiObject,
@@ -15,8 +15,8 @@ import type { Client, KubernetesObject } from '../entry-point/index.js'
 import { hasKind, isRecord } from './definition.js'
 
 type Kind = Parameters<Client['get']>[0]
-export type Name = Parameters<Client['get']>[1]
-type Owned = Parameters<Client['create']>[1]
+export type ObjectName = Parameters<Client['get']>[1]
+type OwnerOptions = Parameters<Client['create']>[1]
 
 export class ControllerClient {
   readonly #scope: ControllerScope
@@ -27,41 +27,43 @@ export class ControllerClient {
     this.#informers = informers
   }
 
-  *get(kind: Kind, name: Name): Flow<ApiObject | undefined> {
+  *get(kind: Kind, name: ObjectName): Flow<ApiObject | undefined> {
     const resource = yield* this.#resourceOf(kind)
-    const at = nameIn(resource, name)
+    const target = resolveName(resource, name)
     const informer = this.#informerOf(kind)
-    if (informer !== undefined) return copyOf(informer.store.get(objectKey(at)))
-    const found = yield* this.#scope.client.get(resource, at)
-    return isNotFound(found) ? undefined : valueIn(found)
+    if (informer !== undefined) return copyOf(informer.store.get(objectKey(target)))
+    const found = yield* this.#scope.client.get(resource, target)
+    return isNotFound(found) ? undefined : unwrap(found)
   }
 
   *list(kind: Kind, options: Parameters<Client['list']>[1] = {}): Flow<ApiObject[]> {
     const resource = yield* this.#resourceOf(kind)
-    refuseOthers(options, 'namespace', 'labelSelector')
+    rejectUnknownOptions(options, 'namespace', 'labelSelector')
     const { labelSelector } = options
     const namespace = (resource.namespaced && options.namespace) || undefined
     const informer = this.#informerOf(kind)
     if (informer === undefined) {
-      const { items } = valueIn(yield* this.#scope.client.list(resource, { namespace, labelSelector }))
+      const { items } = unwrap(yield* this.#scope.client.list(resource, { namespace, labelSelector }))
       return items.map(item => ({ ...item, apiVersion: kind.apiVersion, kind: kind.kind }))
     }
-    const read = parseLabelSelector(labelSelector ?? '')
-    if (!read.ok) throw failure('BadRequest', `${JSON.stringify(labelSelector)} is not a valid label selector: ${read.fault}`)
-    const isChosen = ({ metadata }: ApiObject): boolean =>
-      (namespace === undefined || metadata.namespace === namespace) && matchesLabels(read.selector, metadata.labels)
-    return copyOf([...informer.store.values()].filter(isChosen))
+    const parsed = parseLabelSelector(labelSelector ?? '')
+    if (!parsed.ok) throw apiError('BadRequest', `${JSON.stringify(labelSelector)} is not a valid label selector: ${parsed.fault}`)
+    const isSelected = ({ metadata }: ApiObject): boolean =>
+      (namespace === undefined || metadata.namespace === namespace) && matchesLabels(parsed.selector, metadata.labels)
+    return copyOf([...informer.store.values()].filter(isSelected))
   }
 
-  *create(object: KubernetesObject, options: Owned = {}): Flow<ApiObject> {
+  *create(object: KubernetesObject, options: OwnerOptions = {}): Flow<ApiObject> {
     const resource = yield* this.#resourceOf(object)
-    return valueIn(yield* this.#scope.client.create(resource, placed(resource, object, options)))
+    return unwrap(yield* this.#scope.client.create(resource, withNamespaceAndOwner(resource, object, options)))
   }
 
-  *apply(object: KubernetesObject, options: Owned = {}): Flow<ApiObject> {
+  *apply(object: KubernetesObject, options: OwnerOptions = {}): Flow<ApiObject> {
     const resource = yield* this.#resourceOf(object)
-    const whole = placed(resource, object, options)
-    return valueIn(yield* this.#scope.client.patch(resource, nameIn(resource, whole.metadata), whole, { type: 'apply', force: true }))
+    const prepared = withNamespaceAndOwner(resource, object, options)
+    return unwrap(
+      yield* this.#scope.client.patch(resource, resolveName(resource, prepared.metadata), prepared, { type: 'apply', force: true })
+    )
   }
 
   update(object: KubernetesObject): Flow<ApiObject> {
@@ -75,17 +77,17 @@ export class ControllerClient {
   /** If the object has a uid, only that object is deleted, not a later one with the same name. */
   *delete(object: KubernetesObject): Flow<void> {
     const resource = yield* this.#resourceOf(object)
-    const at = nameIn(resource, object.metadata)
+    const target = resolveName(resource, object.metadata)
     const { uid } = object.metadata
     const deletion = { propagationPolicy: 'Background', ...(uid !== undefined && { preconditions: { uid } }) }
-    const deleted = yield* this.#scope.client.delete(resource, { ...at, uid }, deletion)
-    if (!isNotFound(deleted)) valueIn(deleted)
+    const deleted = yield* this.#scope.client.delete(resource, { ...target, uid }, deletion)
+    if (!isNotFound(deleted)) unwrap(deleted)
   }
 
   *#replace(object: KubernetesObject, options: { readonly subresource?: string }): Flow<ApiObject> {
     const resource = yield* this.#resourceOf(object)
-    const metadata = { ...object.metadata, ...nameIn(resource, object.metadata) }
-    return valueIn(yield* this.#scope.client.update(resource, { ...object, metadata } as ApiObject, options))
+    const metadata = { ...object.metadata, ...resolveName(resource, object.metadata) }
+    return unwrap(yield* this.#scope.client.update(resource, { ...object, metadata } as ApiObject, options))
   }
 
   #informerOf({ apiVersion, kind }: Kind): Informer<ApiObject> | undefined {
@@ -93,17 +95,20 @@ export class ControllerClient {
   }
 
   *#resourceOf(kind: Kind): Flow<Resource> {
-    if (!hasKind(kind)) throw failure('BadRequest', 'its first argument needs an apiVersion and a kind')
+    if (!hasKind(kind)) throw apiError('BadRequest', 'its first argument needs an apiVersion and a kind')
     const resource = this.#informerOf(kind)?.resource ?? (yield* this.#scope.kinds.find(kind.apiVersion, kind.kind))
     if (resource === undefined)
-      throw failure('NotFound', `the API does not respond, or does not serve the kind ${kind.kind} in ${kind.apiVersion}`)
+      throw apiError('NotFound', `the API does not respond, or does not serve the kind ${kind.kind} in ${kind.apiVersion}`)
     return resource
   }
 }
 
 /** Throws if the name is missing, because the request would then apply to the whole collection. */
-function nameIn({ namespaced }: Resource, named: Partial<Name> | undefined): { readonly namespace?: string; readonly name: string } {
-  if (typeof named?.name !== 'string' || named.name === '') throw failure('BadRequest', 'the object needs a name')
+function resolveName(
+  { namespaced }: Resource,
+  named: Partial<ObjectName> | undefined
+): { readonly namespace?: string; readonly name: string } {
+  if (typeof named?.name !== 'string' || named.name === '') throw apiError('BadRequest', 'the object needs a name')
   return { ...(namespaced && { namespace: named.namespace || 'default' }), name: named.name }
 }
 
@@ -111,28 +116,28 @@ function nameIn({ namespaced }: Resource, named: Partial<Name> | undefined): { r
  * Returns the object with its namespace and owner reference set. An owner in another namespace is rejected, because the
  * garbage collector would delete the object.
  */
-function placed({ namespaced }: Resource, object: KubernetesObject, options: NonNullable<Owned>): ApiObject {
-  refuseOthers(options, 'owner')
+function withNamespaceAndOwner({ namespaced }: Resource, object: KubernetesObject, options: NonNullable<OwnerOptions>): ApiObject {
+  rejectUnknownOptions(options, 'owner')
   const owner = options.owner as ApiObject | undefined
   const namespace = namespaced ? object.metadata?.namespace || owner?.metadata?.namespace || 'default' : undefined
   const metadata = { ...object.metadata, namespace } as ApiObject['metadata']
   if (owner === undefined) return { ...object, metadata }
-  if (owner.metadata?.uid === undefined) throw failure('BadRequest', 'the owner has no uid: pass an object that you read from the API')
+  if (owner.metadata?.uid === undefined) throw apiError('BadRequest', 'the owner has no uid: pass an object that you read from the API')
   if (owner.metadata.namespace !== undefined && owner.metadata.namespace !== namespace)
-    throw failure('BadRequest', `an owner in the namespace ${owner.metadata.namespace} can only own objects in that namespace`)
+    throw apiError('BadRequest', `an owner in the namespace ${owner.metadata.namespace} can only own objects in that namespace`)
   const others = (metadata.ownerReferences ?? []).filter(({ uid }) => uid !== owner.metadata.uid)
   return { ...object, metadata: { ...metadata, ownerReferences: [...others, controllerReference(owner)] } }
 }
 
-function refuseOthers(options: unknown, ...known: readonly string[]): void {
-  const other = isRecord(options) ? Object.keys(options).find(name => !known.includes(name)) : String(options)
-  if (other !== undefined) throw failure('BadRequest', `there is no option ${other}, only { ${known.join(', ')} }`)
+function rejectUnknownOptions(options: unknown, ...known: readonly string[]): void {
+  const unknownOption = isRecord(options) ? Object.keys(options).find(name => !known.includes(name)) : String(options)
+  if (unknownOption !== undefined) throw apiError('BadRequest', `there is no option ${unknownOption}, only { ${known.join(', ')} }`)
 }
 
-function valueIn<T>(result: Result<T>): T {
+function unwrap<T>(result: ApiResult<T>): T {
   if (result.ok) return result.value
-  throw failure(result.error.code === 0 ? 'Timeout' : result.error.reason, result.error.message)
+  throw apiError(result.error.code === 0 ? 'Timeout' : result.error.reason, result.error.message)
 }
 
-const failure = (reason: string, message: string): Error => Object.assign(new Error(message), { reason })
+const apiError = (reason: string, message: string): Error => Object.assign(new Error(message), { reason })
 const copyOf = <T>(value: T): T => (value === undefined ? value : JSON.parse(JSON.stringify(value)))

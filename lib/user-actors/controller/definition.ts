@@ -8,13 +8,13 @@ const kindExample = "{ apiVersion: 'apps/v1', kind: 'Deployment' }"
 const ruleExample = "{ apiGroups: [''], resources: ['configmaps'], verbs: ['create'] }"
 
 /** If the definition is invalid, throws an error that tells the user how to fix it. */
-export function checkedController(exported: unknown): Controller {
-  const fault = faultOf(exported)
-  if (fault !== undefined) throw new Error(fault)
+export function validateController(exported: unknown): Controller {
+  const problem = findProblem(exported)
+  if (problem !== undefined) throw new Error(problem)
   return exported as Controller
 }
 
-function faultOf(exported: unknown): string | undefined {
+function findProblem(exported: unknown): string | undefined {
   if (!isRecord(exported)) return "it exports no controller: write `export default defineController({ … })`, from 'kabuki/actors'"
   if ('machines' in exported) return 'it exports a system, which runs without a cluster: use `kabuki run` or `kabuki sim`'
   const { name, owns = [], rules = [], reconcile } = exported
@@ -29,12 +29,12 @@ function faultOf(exported: unknown): string | undefined {
 }
 
 export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> => typeof value === 'object' && value !== null
-const isWords = (value: unknown): boolean => Array.isArray(value) && value.every(word => typeof word === 'string')
+const isStringArray = (value: unknown): boolean => Array.isArray(value) && value.every(item => typeof item === 'string')
 
-export const hasKind = (value: unknown): boolean => isRecord(value) && isWords([value.apiVersion, value.kind])
+export const hasKind = (value: unknown): boolean => isRecord(value) && isStringArray([value.apiVersion, value.kind])
 const isKind = (value: unknown): boolean => hasKind(value) && Object.keys(value as object).length === 2
 
 const isRule = (rule: unknown): boolean =>
   isRecord(rule) &&
   ruleFields.every(field => field in rule) &&
-  Object.entries(rule).every(([field, words]) => [...ruleFields, 'resourceNames'].includes(field) && isWords(words))
+  Object.entries(rule).every(([field, values]) => [...ruleFields, 'resourceNames'].includes(field) && isStringArray(values))

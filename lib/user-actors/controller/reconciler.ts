@@ -4,13 +4,13 @@
 // broken rule ends only that call, which is logged, shown as a problem if it persists, and retried after a back-off.
 
 import type { Informer, Resource, WorkQueue } from '../../kubernetes/client/index.js'
-import type { ControllerScope, Reconciled } from '../../kubernetes/controllers/index.js'
+import type { ControllerScope, ReconcileResult } from '../../kubernetes/controllers/index.js'
 import { type ApiObject, controllerOf, objectKey } from '../../kubernetes/object/index.js'
 import { type Flow, isFlow } from '../../runtime/actor/index.js'
 import type { Client, Controller } from '../entry-point/index.js'
-import { type Compiled, Instance, plainCopy, rules } from '../index.js'
-import { ControllerClient, type Name } from './client.js'
-import { checkedController, isRecord } from './definition.js'
+import { type CompiledModule, copyPlainData, ModuleInstance, rules } from '../index.js'
+import { ControllerClient, type ObjectName } from './client.js'
+import { isRecord, validateController } from './definition.js'
 
 const methods = ['get', 'list', 'create', 'apply', 'update', 'updateStatus', 'delete'] as const satisfies readonly (keyof Client)[]
 /**
@@ -23,7 +23,7 @@ const lineCharsMax = 1_000
 const waitRule = 'A controller can only wait with `yield* client.…`: to continue later, return { requeueAfterMs }'
 const flowRule = 'Write `*reconcile(ctx, request)`, and `yield*` before each call of the client'
 /** Some rule messages recommend features that only the actors of a system have. These are their replacements for controllers. */
-const reworded: readonly (readonly [string, string])[] = [
+const ruleReplacements: readonly (readonly [string, string])[] = [
   [rules.timers, waitRule],
   [rules.returns, waitRule],
   [rules.promises, flowRule],
@@ -32,7 +32,7 @@ const reworded: readonly (readonly [string, string])[] = [
 ]
 
 /** A client call, as yielded by the user's flow. The reconciler performs it outside the user's code. */
-class Call {
+class ClientCall {
   readonly method: string
   readonly flow: () => Flow<unknown>
   constructor(method: string, flow: () => Flow<unknown>) {
@@ -43,7 +43,7 @@ class Call {
 
 export class Reconciler {
   readonly #scope: ControllerScope
-  readonly #instance: Instance
+  readonly #instance: ModuleInstance
   readonly #controller: Controller
   readonly #queue: WorkQueue
   readonly #context: Parameters<Controller['reconcile']>[0]
@@ -51,20 +51,20 @@ export class Reconciler {
    * The client calls that the user's code has created but not yet waited for. A call that lacks `yield*` is never sent,
    * which would otherwise go unnoticed.
    */
-  readonly #unsent = new Set<Call>()
+  readonly #unsentCalls = new Set<ClientCall>()
 
   /** `watched` lists the resource of the controller's `for`, followed by the resources of its `owns`. */
-  constructor(scope: ControllerScope, compiled: Compiled, watched: readonly Resource[]) {
+  constructor(scope: ControllerScope, compiled: CompiledModule, watched: readonly Resource[]) {
     const log = (text: string): void => scope.ctx.log('log', { text: String(text).slice(0, lineCharsMax) })
     this.#scope = scope
-    this.#instance = new Instance(compiled, log)
-    this.#controller = checkedController(this.#instance.exported)
+    this.#instance = new ModuleInstance(compiled, log)
+    this.#controller = validateController(this.#instance.exported)
     // With a single worker, each `reconcile` sees the writes of all earlier ones in the cache.
     this.#queue = scope.loop({ workers: 1, reconcile: key => this.#reconcile(key) })
     const informers = watched.map(resource => scope.informer({ resource }))
-    for (const [at, informer] of informers.entries()) this.#follow(informer, at === 0 ? undefined : watched[0])
+    for (const [at, informer] of informers.entries()) this.#enqueueOnChange(informer, at === 0 ? undefined : watched[0])
     this.#context = Object.freeze({
-      client: this.#facadeOf(new ControllerClient(scope, informers)),
+      client: this.#createClientFacade(new ControllerClient(scope, informers)),
       get nowMs() {
         return scope.ctx.clusterMs
       },
@@ -73,32 +73,32 @@ export class Reconciler {
     })
   }
 
-  #follow(informer: Informer<ApiObject>, owners: Resource | undefined): void {
-    const changed = (...objects: readonly ApiObject[]): void => {
+  #enqueueOnChange(informer: Informer<ApiObject>, ownerResource: Resource | undefined): void {
+    const enqueue = (...objects: readonly ApiObject[]): void => {
       for (const object of objects) {
-        const key = owners === undefined ? objectKey(object.metadata) : ownerKey(object, owners)
+        const key = ownerResource === undefined ? objectKey(object.metadata) : ownerKey(object, ownerResource)
         if (key !== undefined) this.#queue.add(key)
       }
     }
-    informer.addHandler({ add: object => changed(object), update: changed, delete: object => changed(object) })
+    informer.addHandler({ add: object => enqueue(object), update: enqueue, delete: object => enqueue(object) })
   }
 
-  #facadeOf(client: ControllerClient): Client {
-    const flowOf = function* (call: Call): Generator<Call, unknown, unknown> {
+  #createClientFacade(client: ControllerClient): Client {
+    const flowOf = function* (call: ClientCall): Generator<ClientCall, unknown, unknown> {
       return yield call
     }
     const methodOf =
       (method: keyof Client) =>
       (...args: unknown[]) => {
-        const copies = args.map(arg => plainCopy(arg, `called client.${method}`, this.#instance.breach))
-        const call = new Call(method, () => Reflect.apply(client[method], client, copies))
-        this.#unsent.add(call)
+        const copies = args.map(arg => copyPlainData(arg, `called client.${method}`, this.#instance.throwViolation))
+        const call = new ClientCall(method, () => Reflect.apply(client[method], client, copies))
+        this.#unsentCalls.add(call)
         return flowOf(call)
       }
     return Object.freeze(Object.fromEntries(methods.map(method => [method, methodOf(method)]))) as unknown as Client
   }
 
-  *#reconcile(key: string): Flow<Reconciled> {
+  *#reconcile(key: string): Flow<ReconcileResult> {
     const slash = key.indexOf('/')
     const request = slash < 0 ? { name: key } : { namespace: key.slice(0, slash), name: key.slice(slash + 1) }
     try {
@@ -106,33 +106,37 @@ export class Reconciler {
       if (afterMs !== undefined) this.#queue.addAfter(key, afterMs, 'cluster')
       return 'done'
     } catch (error) {
-      const message = reworded.reduce((text, [rule, own]) => text.replace(rule, own), (error as Error).message.slice(0, lineCharsMax))
+      const message = ruleReplacements.reduce(
+        (text, [rule, replacement]) => text.replace(rule, replacement),
+        (error as Error).message.slice(0, lineCharsMax)
+      )
       this.#scope.ctx.log('reconcile failed', { key, detail: message })
-      return { heldUp: message }
+      return { blockedBy: message }
     }
   }
 
   /** Returns `requeueAfterMs`. */
-  *#run(who: string, request: Name): Flow<number | undefined> {
-    const guarded = <V>(work: () => V): V => this.#instance.guarded(who, work, 'It is retried after a back-off')
-    this.#unsent.clear()
-    const flow: Generator<unknown, unknown> = guarded(() => this.#controller.reconcile(this.#context, request))
-    if (!isFlow(flow)) throw new Error(`${who} did not return a flow. ${flowRule}.`)
-    let next: IteratorResult<unknown, unknown> = guarded(() => flow.next())
+  *#run(callLabel: string, request: ObjectName): Flow<number | undefined> {
+    const runGuarded = <V>(work: () => V): V => this.#instance.runGuarded(callLabel, work, 'It is retried after a back-off')
+    this.#unsentCalls.clear()
+    const flow: Generator<unknown, unknown> = runGuarded(() => this.#controller.reconcile(this.#context, request))
+    if (!isFlow(flow)) throw new Error(`${callLabel} did not return a flow. ${flowRule}.`)
+    let next: IteratorResult<unknown, unknown> = runGuarded(() => flow.next())
     for (let calls = 0; next.done !== true; calls++) {
-      if (calls === callsMax) throw new Error(`${who} did not return within ${callsMax} calls. ${waitRule}.`)
+      if (calls === callsMax) throw new Error(`${callLabel} did not return within ${callsMax} calls. ${waitRule}.`)
       const call = next.value
-      if (!(call instanceof Call)) throw new Error(`${who} waited for something other than its client. ${waitRule}.`)
-      this.#unsent.delete(call)
-      next = guarded(yield* resumption(flow, call))
+      if (!(call instanceof ClientCall)) throw new Error(`${callLabel} waited for something other than its client. ${waitRule}.`)
+      this.#unsentCalls.delete(call)
+      next = runGuarded(yield* performCall(flow, call))
     }
-    for (const { method } of this.#unsent) throw new Error(`${who} never waited for client.${method}, so it was not sent. ${flowRule}.`)
-    return requeueMsOf(who, next.value)
+    for (const { method } of this.#unsentCalls)
+      throw new Error(`${callLabel} never waited for client.${method}, so it was not sent. ${flowRule}.`)
+    return requeueMsOf(callLabel, next.value)
   }
 }
 
 /** Performs a client call. Returns a function that resumes the user's flow with the result, or throws the error into it. */
-function* resumption(flow: Generator<unknown, unknown>, call: Call): Flow<() => IteratorResult<unknown, unknown>> {
+function* performCall(flow: Generator<unknown, unknown>, call: ClientCall): Flow<() => IteratorResult<unknown, unknown>> {
   try {
     const value = yield* call.flow()
     return () => flow.next(value)
@@ -142,12 +146,12 @@ function* resumption(flow: Generator<unknown, unknown>, call: Call): Flow<() => 
   }
 }
 
-function requeueMsOf(who: string, result: unknown): number | undefined {
+function requeueMsOf(callLabel: string, result: unknown): number | undefined {
   if (result === undefined) return undefined
   const afterMs = isRecord(result) && Object.keys(result).length === 1 ? result.requeueAfterMs : undefined
   // With a delay of zero, `reconcile` would be called again in the same turn, forever.
   if (typeof afterMs === 'number' && afterMs >= 1 && Number.isFinite(afterMs)) return afterMs
-  throw new Error(`${who} returned an invalid result. Return nothing, or { requeueAfterMs } with a value of 1 or more.`)
+  throw new Error(`${callLabel} returned an invalid result. Return nothing, or { requeueAfterMs } with a value of 1 or more.`)
 }
 
 function ownerKey(object: ApiObject, { group, kind, namespaced }: Resource): string | undefined {

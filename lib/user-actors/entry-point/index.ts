@@ -1,7 +1,7 @@
 // The entry point of `kabuki/actors`, for writing actors that run on threads or in the simulator. Every name here must stay compatible;
 // test/user-actors/door.test.ts lists them.
 
-import { Refusal as Declined } from '../../runtime/actor/index.js'
+import { Rejection as Declined } from '../../runtime/actor/index.js'
 import type { Actor, Address, Answer, Body, Flow, Outcome, Refusal, System } from './contract.js'
 
 export type { Actor, Address, Context, Facts, Flow, Outcome, Refusal, System } from './contract.js'

@@ -4,9 +4,9 @@
 
 import { readFileSync, statSync } from 'node:fs'
 import * as path from 'node:path'
-import { savedText } from '../../runtime/std/index.js'
-import { compiledName, doorName, globalNames } from '../index.js'
-import { probesName, SourceError, type Translated, translate } from './translate.js'
+import { decodeTextFile } from '../../runtime/std/index.js'
+import { compiledModuleName, entryPointName, shadowedGlobalNames } from '../index.js'
+import { probesName, SourceError, type TranslatedFile, translate } from './translate.js'
 
 const filesMax = 200
 const fileBytesMax = 1 << 20
@@ -15,62 +15,64 @@ const lineEnd = /[\n\u2028\u2029]/
 
 /** Returns the text of the compiled module. Error messages give file paths relative to the working directory. */
 export function compile(file: string): string {
-  const first = path.resolve(file)
-  const kind = statSync(first, { throwIfNoEntry: false })
-  if (kind === undefined) throw new Error(`${file} does not exist`)
-  if (!kind.isFile() || !extensions.includes(path.extname(first).toLowerCase()))
+  const entryPath = path.resolve(file)
+  const stats = statSync(entryPath, { throwIfNoEntry: false })
+  if (stats === undefined) throw new Error(`${file} does not exist`)
+  if (!stats.isFile() || !extensions.includes(path.extname(entryPath).toLowerCase()))
     throw new Error(`${file} is not a TypeScript or JavaScript file: name one that ends in .ts or .js`)
-  const paths = [first]
+  const paths = [entryPath]
   let text = 'export const files = ['
   for (const source of paths) {
     const name = path.relative('', source)
     try {
-      const translated = translate(read(source), path.extname(source).toLowerCase())
-      const imports = importsOf(source, translated, paths)
+      const translated = translate(readSource(source), path.extname(source).toLowerCase())
+      const imports = resolveImports(source, translated, paths)
       const { code, variables } = translated
       const head = JSON.stringify({ name, line: text.split(lineEnd).length + 1, imports, variables }).slice(0, -1)
-      const bind = `({ ${globalNames.join(', ')} }, ${probesName}) => function (module, exports, require) {{`
+      const bind = `({ ${shadowedGlobalNames.join(', ')} }, ${probesName}) => function (module, exports, require) {{`
       text += `${head}, bind: ${bind}\n${code}\n;return () => [${variables.join(', ')}] }}},\n`
     } catch (error) {
       throw error instanceof SourceError ? new Error(`${name}${error.line === 0 ? '' : `:${error.line}`}: ${error.message}`) : error
     }
   }
-  return `${text}]\n//# sourceURL=${compiledName}\n`
+  return `${text}]\n//# sourceURL=${compiledModuleName}\n`
 }
 
-function read(file: string): string {
+function readSource(file: string): string {
   if (statSync(file).size > fileBytesMax) throw new SourceError(0, `the file is larger than ${fileBytesMax >> 20} MiB`)
   const bytes = readFileSync(file)
   try {
-    return savedText(bytes).replace(/\r\n?/g, '\n')
+    return decodeTextFile(bytes).replace(/\r\n?/g, '\n')
   } catch (error) {
     throw new SourceError(0, (error as Error).message)
   }
 }
 
 /** Maps each relative import to its index in `paths`, and appends the files that are not yet listed there. */
-function importsOf(importer: string, { imports }: Translated, paths: string[]): Record<string, number> {
-  const places: Record<string, number> = {}
+function resolveImports(importer: string, { imports }: TranslatedFile, paths: string[]): Record<string, number> {
+  const indexes: Record<string, number> = {}
   for (const { name, line } of imports) {
-    if (name === doorName) continue
+    if (name === entryPointName) continue
     if (!/^\.\.?(\/|$)/.test(name))
       throw new SourceError(
         line,
-        `${name} cannot be imported. This file also runs in the simulator, so it can only import ${doorName} and your own files`
+        `${name} cannot be imported. This file also runs in the simulator, so it can only import ${entryPointName} and your own files`
       )
-    const found = resolved(path.resolve(path.dirname(importer), name))
+    const found = resolveFile(path.resolve(path.dirname(importer), name))
     if (found === undefined) throw new SourceError(line, `cannot find ${name} as a TypeScript, JavaScript or JSON file`)
     if (!paths.includes(found) && paths.push(found) > filesMax) throw new SourceError(line, `more than ${filesMax} files are imported`)
-    places[name] = paths.indexOf(found)
+    indexes[name] = paths.indexOf(found)
   }
-  return places
+  return indexes
 }
 
 /** As in TypeScript, `./a.js` resolves to `a.ts` if that exists. As in bundlers, the extension may be omitted. */
-function resolved(file: string): string | undefined {
-  const written = [...extensions, '.json'].includes(path.extname(file).toLowerCase()) ? [file.replace(/\.([cm]?)js$/, '.$1ts'), file] : []
-  const completed = [file, path.join(file, 'index')].flatMap(stem => extensions.map(extension => stem + extension))
-  return [...written, ...completed].find(isFile)
+function resolveFile(file: string): string | undefined {
+  const explicitPaths = [...extensions, '.json'].includes(path.extname(file).toLowerCase())
+    ? [file.replace(/\.([cm]?)js$/, '.$1ts'), file]
+    : []
+  const inferredPaths = [file, path.join(file, 'index')].flatMap(stem => extensions.map(extension => stem + extension))
+  return [...explicitPaths, ...inferredPaths].find(isFile)
 }
 
 function isFile(file: string): boolean {

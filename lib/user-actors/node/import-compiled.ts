@@ -1,8 +1,8 @@
 // Imports the text that `compile` produced as a module in this thread.
 
-import type { Compiled } from '../index.js'
+import type { CompiledModule } from '../index.js'
 
-export function importCompiled(text: string): Promise<Compiled> {
+export function importCompiled(text: string): Promise<CompiledModule> {
   const url = `data:text/javascript;base64,${Buffer.from(text).toString('base64')}`
   return import(url)
 }

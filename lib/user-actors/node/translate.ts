@@ -7,7 +7,7 @@ import { transform } from 'sucrase'
 
 export const probesName = '__kabuki'
 
-export interface Translated {
+export interface TranslatedFile {
   readonly code: string
   readonly imports: readonly { readonly name: string; readonly line: number }[]
   /** The names of the file's top-level variables. */
@@ -24,8 +24,8 @@ export class SourceError extends Error {
   }
 }
 
-export function translate(source: string, extension: string): Translated {
-  const { code, program } = parsed(
+export function translate(source: string, extension: string): TranslatedFile {
+  const { code, program } = transformAndParse(
     extension === '.json' ? `module.exports = ${source}` : source.replace(/^#!.*/, ''),
     extension.endsWith('ts')
   )
@@ -33,8 +33,8 @@ export function translate(source: string, extension: string): Translated {
   const insertions: (readonly [number, string])[] = []
   const visit = (node: AnyNode, isInFunction: boolean): void => {
     const line = node.loc?.start.line ?? 0
-    const refusal = refusalOf(node, isInFunction)
-    if (refusal !== undefined) throw new SourceError(line, refusal)
+    const problem = findUnsupportedSyntax(node, isInFunction)
+    if (problem !== undefined) throw new SourceError(line, problem)
     if (node.type === 'CallExpression' && node.callee.type === 'Identifier' && node.callee.name === 'require') {
       const [name] = node.arguments
       if (name?.type !== 'Literal' || typeof name.value !== 'string') throw new SourceError(line, 'require needs a string literal')
@@ -46,12 +46,12 @@ export function translate(source: string, extension: string): Translated {
   visit(program, false)
   insertions.sort(([a], [b]) => a - b)
   const pieces = insertions.map(([at, text], index) => code.slice(insertions[index - 1]?.[0] ?? 0, at) + text)
-  return { code: pieces.join('') + code.slice(insertions.at(-1)?.[0] ?? 0), imports, variables: program.body.flatMap(declaredBy) }
+  return { code: pieces.join('') + code.slice(insertions.at(-1)?.[0] ?? 0), imports, variables: program.body.flatMap(declaredNames) }
 }
 
-function parsed(source: string, isTyped: boolean): { readonly code: string; readonly program: Program } {
+function transformAndParse(source: string, isTypeScript: boolean): { readonly code: string; readonly program: Program } {
   try {
-    const transforms = isTyped ? (['typescript', 'imports'] as const) : (['imports'] as const)
+    const transforms = isTypeScript ? (['typescript', 'imports'] as const) : (['imports'] as const)
     const { code } = transform(source, { transforms: [...transforms], disableESTransforms: true, preserveDynamicImport: true })
     return { code, program: parse(code, { ecmaVersion: 2024, sourceType: 'module', locations: true }) }
   } catch (error) {
@@ -60,7 +60,7 @@ function parsed(source: string, isTyped: boolean): { readonly code: string; read
   }
 }
 
-function refusalOf(node: AnyNode, isInFunction: boolean): string | undefined {
+function findUnsupportedSyntax(node: AnyNode, isInFunction: boolean): string | undefined {
   if (node.type === 'ImportExpression') return 'import(…) returns a promise, which actors cannot wait for: import it at the top'
   if (node.type === 'MetaProperty' && node.meta.name === 'import') return 'import.meta is not available: this file also runs in a browser'
   const isAwait = node.type === 'AwaitExpression' || (node.type === 'ForOfStatement' && node.await)
@@ -90,22 +90,22 @@ function probesFor(node: AnyNode): (readonly [number, string])[] {
   }
 }
 
-function declaredBy(node: AnyNode | null | undefined): string[] {
+function declaredNames(node: AnyNode | null | undefined): string[] {
   switch (node?.type) {
     case 'VariableDeclaration':
-      return node.declarations.flatMap(({ id }) => declaredBy(id))
+      return node.declarations.flatMap(({ id }) => declaredNames(id))
     case 'ClassDeclaration':
-      return declaredBy(node.id)
+      return declaredNames(node.id)
     case 'Identifier':
       return [node.name]
     case 'ObjectPattern':
-      return node.properties.flatMap(property => declaredBy(property.type === 'Property' ? property.value : property))
+      return node.properties.flatMap(property => declaredNames(property.type === 'Property' ? property.value : property))
     case 'ArrayPattern':
-      return node.elements.flatMap(declaredBy)
+      return node.elements.flatMap(declaredNames)
     case 'AssignmentPattern':
-      return declaredBy(node.left)
+      return declaredNames(node.left)
     case 'RestElement':
-      return declaredBy(node.argument)
+      return declaredNames(node.argument)
     default:
       return []
   }

@@ -4,7 +4,7 @@ import { powerLossName } from '../../faults/index.js'
 import type { LoadedSystem, SimulateOptions } from '../index.js'
 import type { ActionName, EventKind } from '../steps/index.js'
 
-export interface Bounds {
+export interface SearchBounds {
   readonly seed: number
   readonly actions: readonly ActionName[]
   readonly forMs: number
@@ -13,7 +13,7 @@ export interface Bounds {
 }
 
 /** An action is allowed if the system enables all faults in at least one of the action's lists. */
-const needs: Readonly<Record<ActionName, readonly (readonly string[])[]>> = {
+const requiredFaults: Readonly<Record<ActionName, readonly (readonly string[])[]>> = {
   kill: [['kill']],
   power: [['kill'], [powerLossName]],
   pause: [['pause']],
@@ -24,17 +24,18 @@ const needs: Readonly<Record<ActionName, readonly (readonly string[])[]>> = {
   repeat: [['duplicate', 'reorder']]
 }
 
-export function boundsOf(
+export function computeSearchBounds(
   system: LoadedSystem,
   seed: number,
   { faults = system.faults, forMs = system.forMs }: Pick<SimulateOptions, 'faults' | 'forMs'>
-): Bounds {
-  const isAllowed = (action: ActionName): boolean => needs[action].some(all => all.every(fault => faults.includes(fault)))
-  const actions = (Object.keys(needs) as ActionName[]).filter(isAllowed)
+): SearchBounds {
+  const isAllowed = (action: ActionName): boolean =>
+    requiredFaults[action].some(required => required.every(fault => faults.includes(fault)))
+  const actions = (Object.keys(requiredFaults) as ActionName[]).filter(isAllowed)
   return { seed, actions, forMs, settleMs: system.settleMs, hasEventually: system.hasEventually }
 }
 
-export const actionsAt: Readonly<Record<EventKind, readonly ActionName[]>> = {
+export const actionsByEventKind: Readonly<Record<EventKind, readonly ActionName[]>> = {
   send: ['kill', 'power', 'pause', 'cut', 'drop', 'hold', 'duplicate', 'repeat'],
   receive: ['kill', 'pause', 'cut'],
   saving: ['kill', 'power'],

@@ -9,24 +9,24 @@ import type { ActorEvent, Fields } from '../steps/index.js'
 import { isWord } from './states.js'
 
 const outlineKeysMax = 12
-const afterChange = ' after a change'
-const late = 'after a send'
+const afterChangeMarker = ' after a change'
+const lateSaveMarker = 'after a send'
 
-export function classOf({ kind, name, value, turn, hasSent, hasChanged }: ActorEvent, role: string): string {
+export function classifyEvent({ kind, name, value, turn, hasSent, hasChanged }: ActorEvent, role: string): string {
   if (kind === 'start') return `${kind}\n${role}\n\n`
-  if (kind === 'send') return `${kind}\n${role} ${name}\n${turn} ${outlineOf(value, 1)}${hasChanged ? afterChange : ''}\n`
+  if (kind === 'send') return `${kind}\n${role} ${name}\n${turn} ${outlineOf(value, 1)}${hasChanged ? afterChangeMarker : ''}\n`
   if (kind !== 'saving' && kind !== 'saved') return `${kind}\n${role} ${name}\n${turn} ${outlineOf(value, 1)}\n`
   const changed = Object.keys(value as Fields).slice(0, outlineKeysMax)
-  return `${kind}\n${role} ${kind === 'saving' && hasSent ? late : ''}\n${turn} ${changed.join()}\n`
+  return `${kind}\n${role} ${kind === 'saving' && hasSent ? lateSaveMarker : ''}\n${turn} ${changed.join()}\n`
 }
 
-export const anySend = 'send\n'
+export const anySendPrefix = 'send\n'
 
-export const typeOf = (name: string): string => name.slice(0, name.indexOf('\n', name.indexOf('\n') + 1) + 1)
+export const classTypePrefix = (name: string): string => name.slice(0, name.indexOf('\n', name.indexOf('\n') + 1) + 1)
 
-export const followsChange = (name: string): boolean => name.endsWith(`${afterChange}\n`)
+export const followsChange = (name: string): boolean => name.endsWith(`${afterChangeMarker}\n`)
 
-export const isLateSave = (name: string): boolean => name.startsWith('saving\n') && typeOf(name).endsWith(`${late}\n`)
+export const isLateSave = (name: string): boolean => name.startsWith('saving\n') && classTypePrefix(name).endsWith(`${lateSaveMarker}\n`)
 
 /** Reduces a value to the parts that distinguish the variants of a message: booleans, short words, and whether lists are empty. */
 function outlineOf(value: unknown, depth: number): string {

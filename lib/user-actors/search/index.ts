@@ -1,8 +1,8 @@
 // The guided search for failures of a user's system. It does no I/O: it produces plans, and the caller runs them.
 
-export { type Bounds, boundsOf } from './bounds.js'
-export type { Plan, PlanResult } from './plan.js'
-export { Planner } from './planner.js'
-export { type UnusedHandlers, unusedHandlers } from './roles.js'
-export { planRunner } from './run-plan.js'
-export { type Failing, failingOf, Shrinker } from './shrinker.js'
+export { computeSearchBounds, type SearchBounds } from './bounds.js'
+export type { PlanResult, SearchPlan } from './plan.js'
+export { SearchPlanner } from './planner.js'
+export { findUnusedHandlers, type UnusedHandlers } from './roles.js'
+export { createPlanRunner } from './run-plan.js'
+export { type FailingRun, Shrinker, toFailingRun } from './shrinker.js'

@@ -1,16 +1,16 @@
 // Defines the plan for one run of the search, and the result of that run. Both are plain data, because they cross threads.
 
-import type { Failure } from '../index.js'
-import type { ActionName, EventKind, Step } from '../steps/index.js'
+import type { RunFailure } from '../index.js'
+import type { ActionName, EventKind, FaultStep } from '../steps/index.js'
 
 /**
  * The events at the receiver that can release a held message. `overtaken` is a later message from the same sender, and
  * `rival` is a message from any other actor.
  */
-export const releases = ['restart', 'overtaken', 'rival', 'next request', 'rare event'] as const
+export const releaseTriggers = ['restart', 'overtaken', 'rival', 'next request', 'rare event'] as const
 
 /** A rule injects a fault at the events whose class name starts with `on`. */
-export interface Rule {
+export interface SearchRule {
   readonly on: string
   readonly action: ActionName
   readonly chance: number
@@ -18,43 +18,43 @@ export interface Rule {
   readonly forMs: number
   readonly timesMax: number
   /** The event that releases a held message before its delay has passed. */
-  readonly release: (typeof releases)[number] | undefined
+  readonly release: (typeof releaseTriggers)[number] | undefined
 }
 
 /** A step of a failing run that targets an event class instead of one exact event, so that it can be tried in other runs. */
-export interface Aim {
+export interface StepTemplate {
   readonly on: string
-  readonly step: Step
+  readonly step: FaultStep
   /** The class of the event that releases a held message. */
   readonly until: string | undefined
 }
 
 /** All that is needed to replay a run. */
-export interface Replay {
+export interface ReplayInput {
   readonly seed: number
   /** Which of the seed's scheduled faults are injected. Undefined means all. */
   readonly strikes: readonly number[] | undefined
-  readonly steps: readonly Step[]
+  readonly steps: readonly FaultStep[]
 }
 
-export interface Plan extends Replay {
+export interface SearchPlan extends ReplayInput {
   /** The seed for choosing additional steps, which are injected between `fromUs` and `untilUs`. */
   readonly choiceSeed: number
   readonly fromUs: number
   readonly untilUs: number
-  readonly rules: readonly Rule[]
+  readonly rules: readonly SearchRule[]
   /** Steps to apply in order, each at one of the next events of its class. */
-  readonly aims?: readonly Aim[]
+  readonly aims?: readonly StepTemplate[]
   /** The time at which to stop early, or undefined to run to the regular end. */
   readonly endUs: number | undefined
 }
 
 export interface PlanResult {
-  readonly failure: Failure | undefined
+  readonly failure: RunFailure | undefined
   readonly isHung: boolean
   readonly endUs: number
   readonly strikes: readonly number[]
-  readonly taken: readonly (Aim & { readonly atUs: number })[]
+  readonly taken: readonly (StepTemplate & { readonly atUs: number })[]
   /** The hashes of the abstract states that the run reached. */
   readonly states: readonly number[]
   readonly classes: readonly (readonly [name: string, kind: EventKind, count: number])[]

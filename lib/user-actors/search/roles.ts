@@ -5,12 +5,12 @@ import { handlerKey, type LoadedSystem } from '../index.js'
 
 /** Maps each address to its role, which is named after the first address that has it. */
 export function rolesOf({ actors }: LoadedSystem): ReadonlyMap<string, string> {
-  const firsts = new Map<string, string>()
+  const roleByCode = new Map<string, string>()
   return new Map(
     [...actors].map(([address, { init, on = {}, timers = {} }]) => {
       const code = [init, ...Object.entries(on), ...Object.entries(timers)].join('\n')
-      if (!firsts.has(code)) firsts.set(code, address)
-      return [address, firsts.get(code) as string]
+      if (!roleByCode.has(code)) roleByCode.set(code, address)
+      return [address, roleByCode.get(code) as string]
     })
   )
 }
@@ -23,13 +23,13 @@ export interface UnusedHandlers {
 }
 
 /** A handler counts as used if it ran at any actor with its role. */
-export function unusedHandlers(system: LoadedSystem, ran: ReadonlySet<string>): UnusedHandlers[] {
+export function findUnusedHandlers(system: LoadedSystem, executedHandlers: ReadonlySet<string>): UnusedHandlers[] {
   const roles = rolesOf(system)
   return [...new Set(roles.values())].flatMap(role => {
     const actors = system.addresses.filter(address => roles.get(address) === role)
     const handlers = (['on', 'timers'] as const).flatMap(table =>
       Object.keys(system.actors.get(role)?.[table] ?? {})
-        .filter(name => !actors.some(address => ran.has(handlerKey(address, table, name))))
+        .filter(name => !actors.some(address => executedHandlers.has(handlerKey(address, table, name))))
         .map(name => `${table}.${name}`)
     )
     return handlers.length === 0 ? [] : [{ actors, handlers }]

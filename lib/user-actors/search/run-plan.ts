@@ -1,21 +1,21 @@
 // Runs one plan of the search.
 
-import { type LoadedSystem, type SimulateOptions, type SupervisorOf, simulate } from '../index.js'
+import { type LoadedSystem, type SimulateOptions, type SupervisorFactory, simulate } from '../index.js'
 import { PlanGuide } from './guide.js'
-import type { Plan, PlanResult } from './plan.js'
+import type { PlanResult, SearchPlan } from './plan.js'
 import { rolesOf } from './roles.js'
 
-export function planRunner(
+export function createPlanRunner(
   system: LoadedSystem,
-  supervisorOf: SupervisorOf
-): (plan: Plan, options: SimulateOptions) => Omit<PlanResult, 'isHung'> {
+  createSupervisor: SupervisorFactory
+): (plan: SearchPlan, options: SimulateOptions) => Omit<PlanResult, 'isHung'> {
   const roles = rolesOf(system)
   return (plan, options) => {
     const { seed, strikes, steps, endUs } = plan
-    let made: PlanGuide | undefined
-    const guideOf: SimulateOptions['guideOf'] = ({ events }, world) => (made = new PlanGuide(plan, roles, world, events))
-    const run = simulate(system, supervisorOf, seed, { ...options, strikes, steps, endUs, guideOf })
-    const guide = made as PlanGuide
+    let createdGuide: PlanGuide | undefined
+    const createGuide: SimulateOptions['createGuide'] = ({ events }, world) => (createdGuide = new PlanGuide(plan, roles, world, events))
+    const run = simulate(system, createSupervisor, seed, { ...options, strikes, steps, endUs, createGuide })
+    const guide = createdGuide as PlanGuide
     const taken = (run.stepper?.taken ?? []).map(({ step, event, atUs, releasedBy }) => ({
       step,
       atUs,

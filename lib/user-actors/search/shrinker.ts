@@ -4,22 +4,22 @@
 // retargets them at other events of the same classes, with the same seed or a new one.
 
 import { integerBelow, type Random, seededRandom } from '../../runtime/std/index.js'
-import type { Failure } from '../index.js'
-import type { Bounds } from './bounds.js'
-import type { Plan, PlanResult, Replay } from './plan.js'
+import type { RunFailure } from '../index.js'
+import type { SearchBounds } from './bounds.js'
+import type { PlanResult, ReplayInput, SearchPlan } from './plan.js'
 
-export interface Failing extends Replay {
+export interface FailingRun extends ReplayInput {
   readonly strikes: readonly number[]
   readonly taken: PlanResult['taken']
-  readonly failure: Failure
+  readonly failure: RunFailure
 }
 
 /** The batch size is fixed, so that the result does not depend on the number of cores. */
 const batchSize = 16
 /** The shrinker gives up after this many runs without a smaller failure. */
-const patienceRuns = 640
+const runsWithoutProgressMax = 640
 
-export const failingOf = ({ seed }: Plan, { strikes, taken }: PlanResult, failure: Failure): Failing => ({
+export const toFailingRun = ({ seed }: SearchPlan, { strikes, taken }: PlanResult, failure: RunFailure): FailingRun => ({
   seed,
   strikes,
   taken,
@@ -27,23 +27,23 @@ export const failingOf = ({ seed }: Plan, { strikes, taken }: PlanResult, failur
   steps: taken.map(({ step }) => step)
 })
 
-const sizeOf = ({ strikes, steps }: Failing): number => strikes.length + steps.length
+const sizeOf = ({ strikes, steps }: FailingRun): number => strikes.length + steps.length
 
-const powerLossesOf = ({ steps }: Failing): number => steps.filter(({ action }) => action === 'power').length
+const powerLossesOf = ({ steps }: FailingRun): number => steps.filter(({ action }) => action === 'power').length
 
 /** Prefers the run with fewer faults, then the one with fewer power losses, then the one that fails earlier. */
-const isSimpler = (a: Failing, b: Failing): boolean =>
+const isSimpler = (a: FailingRun, b: FailingRun): boolean =>
   (sizeOf(a) - sizeOf(b) || powerLossesOf(a) - powerLossesOf(b) || a.failure.atUs - b.failure.atUs) < 0
 
 export class Shrinker {
-  best: Failing
+  best: FailingRun
   runs = 0
-  readonly #bounds: Bounds
+  readonly #bounds: SearchBounds
   readonly #random: Random
-  #removals: Plan[]
+  #removals: SearchPlan[]
   #shrunkAtRun = 0
 
-  constructor(failing: Failing, bounds: Bounds) {
+  constructor(failing: FailingRun, bounds: SearchBounds) {
     this.best = failing
     this.#bounds = bounds
     this.#random = seededRandom(failing.seed)
@@ -51,63 +51,63 @@ export class Shrinker {
   }
 
   get isDone(): boolean {
-    const patience = sizeOf(this.best) > 1 ? patienceRuns : 2 * batchSize
-    return sizeOf(this.best) === 0 || this.runs - this.#shrunkAtRun >= patience
+    const runsMax = sizeOf(this.best) > 1 ? runsWithoutProgressMax : 2 * batchSize
+    return sizeOf(this.best) === 0 || this.runs - this.#shrunkAtRun >= runsMax
   }
 
-  next(runsMax: number): Plan[] {
+  next(runsMax: number): SearchPlan[] {
     const count = Math.min(batchSize, runsMax - this.runs)
     const plans = this.#removals.splice(0, count)
-    while (plans.length < count) plans.push(this.#aimedAgain())
+    while (plans.length < count) plans.push(this.#retargetedPlan())
     return plans
   }
 
   /** A result is undefined if its run crashed. */
-  hear(plans: readonly Plan[], results: readonly (PlanResult | undefined)[]): void {
+  recordResults(plans: readonly SearchPlan[], results: readonly (PlanResult | undefined)[]): void {
     const before = this.best
     this.runs += plans.length
     for (const [at, result] of results.entries()) {
       if (result?.failure?.guarantee !== before.failure.guarantee || result.isHung) continue
-      const failing = failingOf(plans[at] as Plan, result, result.failure)
+      const failing = toFailingRun(plans[at] as SearchPlan, result, result.failure)
       if (isSimpler(failing, this.best)) this.best = failing
     }
     if (sizeOf(this.best) < sizeOf(before)) this.#shrunkAtRun = this.runs
     if (this.best !== before) this.#removals = this.#allRemovals()
   }
 
-  #allRemovals(): Plan[] {
+  #allRemovals(): SearchPlan[] {
     const { strikes, steps, taken, failure } = this.best
-    const early = taken.filter(({ atUs }) => atUs <= failure.atUs).map(({ step }) => step)
-    const plain = steps.map(step => (step.action === 'power' ? { ...step, action: 'kill' as const } : step))
+    const beforeFailure = taken.filter(({ atUs }) => atUs <= failure.atUs).map(({ step }) => step)
+    const withoutPowerLoss = steps.map(step => (step.action === 'power' ? { ...step, action: 'kill' as const } : step))
     return [
-      ...(powerLossesOf(this.best) > 0 && this.#bounds.actions.includes('kill') ? [{ steps: plain }] : []),
-      ...(early.length < steps.length ? [{ steps: early }] : []),
+      ...(powerLossesOf(this.best) > 0 && this.#bounds.actions.includes('kill') ? [{ steps: withoutPowerLoss }] : []),
+      ...(beforeFailure.length < steps.length ? [{ steps: beforeFailure }] : []),
       ...(strikes.length > 1 ? [{ strikes: [] }] : []),
       ...strikes.map(number => ({ strikes: strikes.filter(other => other !== number) })),
       ...steps.map(step => ({ steps: steps.filter(other => other !== step) })).reverse()
     ].map(change => this.#plan(change))
   }
 
-  #aimedAgain(): Plan {
+  #retargetedPlan(): SearchPlan {
     const random = this.#random
     const { strikes, steps, taken } = this.best
     const isNewSeed = random() < 0.6
-    const kept = isNewSeed ? 0 : integerBelow(random, steps.length)
-    const rest = taken.slice(kept)
-    const [left, leftShare] = [integerBelow(random, rest.length + (isNewSeed ? 1 : 0)), 0.6 * random() ** 2]
-    const aims = rest.filter((_, at) => at !== left && random() >= leftShare)
-    const firstUs = aims[0]?.atUs ?? 0
-    const earliestUs = taken[kept - 1]?.atUs ?? 0
+    const prefixLength = isNewSeed ? 0 : integerBelow(random, steps.length)
+    const rest = taken.slice(prefixLength)
+    const [droppedIndex, dropShare] = [integerBelow(random, rest.length + (isNewSeed ? 1 : 0)), 0.6 * random() ** 2]
+    const templates = rest.filter((_, at) => at !== droppedIndex && random() >= dropShare)
+    const firstUs = templates[0]?.atUs ?? 0
+    const earliestUs = taken[prefixLength - 1]?.atUs ?? 0
     return this.#plan({
       ...(isNewSeed && { seed: integerBelow(random, 2 ** 32) }),
       strikes: isNewSeed ? [] : strikes,
-      steps: steps.slice(0, kept),
-      aims,
+      steps: steps.slice(0, prefixLength),
+      aims: templates,
       fromUs: !isNewSeed && random() < 0.5 ? firstUs : Math.floor(earliestUs + (firstUs - earliestUs) * random() ** 3)
     })
   }
 
-  #plan(change: Partial<Plan>): Plan {
+  #plan(change: Partial<SearchPlan>): SearchPlan {
     const { seed, strikes, steps, failure } = this.best
     const { forMs, settleMs } = this.#bounds
     return {

@@ -22,7 +22,7 @@ function hashOf(text: string): number {
   return hash
 }
 
-function mixed(a: number, b: number): number {
+function mixHashes(a: number, b: number): number {
   const hash = Math.imul(a ^ (b + 0x9e3779b9 + (a << 6)), 0x85ebca6b)
   return Math.imul(hash ^ (hash >>> 15), 0xc2b2ae35) ^ (hash >>> 13)
 }
@@ -35,7 +35,7 @@ interface Column {
   readonly hashes: number[]
 }
 
-export class States {
+export class AbstractStates {
   readonly #addresses: readonly string[]
   readonly #roles: readonly number[]
   readonly #columns = new Map<string, Column>()
@@ -43,21 +43,21 @@ export class States {
 
   constructor(roles: ReadonlyMap<string, string>) {
     const counts = new Map<string, number>()
-    const isFollowed = ([, role]: [string, string]): boolean =>
+    const isTracked = ([, role]: [string, string]): boolean =>
       (counts.set(role, (counts.get(role) ?? 0) + 1).get(role) as number) <= peersMax
-    const followed = [...roles].filter(isFollowed).slice(0, actorsMax)
-    this.#addresses = followed.map(([address]) => address)
-    this.#roles = followed.map(([, role]) => hashOf(role))
+    const tracked = [...roles].filter(isTracked).slice(0, actorsMax)
+    this.#addresses = tracked.map(([address]) => address)
+    this.#roles = tracked.map(([, role]) => hashOf(role))
   }
 
   /** Reports a hash for each pair of facts of which one has changed since the last call. */
-  report(reach: (hash: number) => void): void {
+  report(onState: (hash: number) => void): void {
     for (const column of this.#changed)
       for (const other of this.#columns.values()) {
         let hash = 0
         for (let at = 0; at < this.#roles.length; at++)
-          hash = (hash + mixed(this.#roles[at] as number, ((column.hashes[at] ?? 0) + (other.hashes[at] ?? 0)) | 0)) | 0
-        reach(hash)
+          hash = (hash + mixHashes(this.#roles[at] as number, ((column.hashes[at] ?? 0) + (other.hashes[at] ?? 0)) | 0)) | 0
+        onState(hash)
       }
     this.#changed.clear()
   }
@@ -74,10 +74,10 @@ export class States {
     const { key, values, hashes } = column
     if (values[at] === value) return
     values[at] = value
-    for (let one = 0; one < values.length; one++) {
-      const hash = values[one] === undefined ? 0 : mixed(key, this.#abstract(values, one))
-      if (hashes[one] !== hash) this.#changed.add(column)
-      hashes[one] = hash
+    for (let index = 0; index < values.length; index++) {
+      const hash = values[index] === undefined ? 0 : mixHashes(key, this.#abstract(values, index))
+      if (hashes[index] !== hash) this.#changed.add(column)
+      hashes[index] = hash
     }
   }
 
@@ -93,12 +93,12 @@ export class States {
     const equal = count(values, other => other === value)
     const ahead = count(values, other => typeof other === 'string' && other.length > value.length && other.startsWith(head))
     const longer = /^[[{]/.test(value) ? count(values, other => typeof other === 'string' && other.length > value.length) : 0
-    return mixed(equal, ahead + 256 * longer)
+    return mixHashes(equal, ahead + 256 * longer)
   }
 }
 
-function count(values: readonly unknown[], holds: (value: unknown) => boolean): number {
+function count(values: readonly unknown[], predicate: (value: unknown) => boolean): number {
   let total = 0
-  for (const value of values) if (holds(value)) total++
+  for (const value of values) if (predicate(value)) total++
   return total
 }

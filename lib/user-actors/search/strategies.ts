@@ -4,36 +4,48 @@
 
 import type { ActionName } from '../steps/index.js'
 
-export interface Theme {
+export interface FaultProfile {
   /** An action that is listed twice is twice as likely. */
   readonly actions: readonly ActionName[]
   /** The number of rules, and the probability that a rule fires at an event, are picked at random from these two lists. */
-  readonly counts: readonly number[]
-  readonly chances: readonly number[]
+  readonly ruleCounts: readonly number[]
+  readonly probabilities: readonly number[]
   /** Whether a rule targets any one class of events, preferably a rare class, or all messages. */
-  readonly aim: 'class' | 'rare' | 'all'
+  readonly scope: 'class' | 'rare' | 'all'
   /** The minimum duration of a fault, as a multiple of the system's timeout. A fault lasts up to eight times this long. */
   readonly timeouts: number
 }
 
-const high = [0.4, 0.7, 0.9]
-const low = [0.25, 0.45, 0.6]
+const highProbabilities = [0.4, 0.7, 0.9]
+const lowProbabilities = [0.25, 0.45, 0.6]
 
-export const themes = {
+export const faultProfiles = {
   /** A crash with an immediate restart loses what was not saved, and disturbs little else. */
-  restart: { actions: ['kill', 'power'], counts: [1, 2, 4], chances: high, aim: 'rare', timeouts: 0 },
+  restart: { actions: ['kill', 'power'], ruleCounts: [1, 2, 4], probabilities: highProbabilities, scope: 'rare', timeouts: 0 },
   /** One machine is unavailable for long enough that the others act without it. */
-  outage: { actions: ['kill', 'power', 'cut', 'cut', 'pause'], counts: [2, 3, 4, 6], chances: high, aim: 'class', timeouts: 0.4 },
-  message: { actions: ['drop', 'hold', 'hold', 'duplicate', 'repeat'], counts: [1, 2, 3], chances: high, aim: 'rare', timeouts: 0.4 },
+  outage: {
+    actions: ['kill', 'power', 'cut', 'cut', 'pause'],
+    ruleCounts: [2, 3, 4, 6],
+    probabilities: highProbabilities,
+    scope: 'class',
+    timeouts: 0.4
+  },
+  message: {
+    actions: ['drop', 'hold', 'hold', 'duplicate', 'repeat'],
+    ruleCounts: [1, 2, 3],
+    probabilities: highProbabilities,
+    scope: 'rare',
+    timeouts: 0.4
+  },
   /** Lost and late messages make rounds and elections overlap. */
-  noise: { actions: ['drop', 'hold'], counts: [1, 1, 2], chances: low, aim: 'all', timeouts: 0.1 },
-  echo: { actions: ['duplicate', 'repeat'], counts: [1], chances: low, aim: 'all', timeouts: 0.1 }
-} as const satisfies Record<string, Theme>
+  noise: { actions: ['drop', 'hold'], ruleCounts: [1, 1, 2], probabilities: lowProbabilities, scope: 'all', timeouts: 0.1 },
+  echo: { actions: ['duplicate', 'repeat'], ruleCounts: [1], probabilities: lowProbabilities, scope: 'all', timeouts: 0.1 }
+} as const satisfies Record<string, FaultProfile>
 
-export type ThemeName = keyof typeof themes
+export type FaultProfileName = keyof typeof faultProfiles
 
-export interface Strategy {
-  readonly themes: readonly ThemeName[]
+export interface SearchStrategy {
+  readonly profiles: readonly FaultProfileName[]
   /**
    * The possible lengths of the fault period, as multiples of the system's timeout. Races are most likely near the
    * start of a run, and short runs are also the cheapest.
@@ -42,15 +54,15 @@ export interface Strategy {
   readonly weight: number
 }
 
-export const strategies: readonly Strategy[] = [
-  { themes: ['outage'], lengths: [6, 9], weight: 6 },
-  { themes: ['restart'], lengths: [3, 6], weight: 1 },
-  { themes: ['message'], lengths: [3, 6], weight: 2 },
-  { themes: ['noise'], lengths: [1.5, 3, 6], weight: 1 },
-  { themes: ['noise', 'echo'], lengths: [1.5, 3, 6], weight: 1.5 },
-  { themes: ['restart', 'noise'], lengths: [1.5, 1.5, 1.5, 1.5, 4], weight: 12 },
-  { themes: ['restart', 'message'], lengths: [1.5, 3, 6], weight: 4 },
-  { themes: ['restart', 'outage'], lengths: [1.5, 3, 6], weight: 3 },
-  { themes: ['outage', 'message'], lengths: [3, 6], weight: 2 },
-  { themes: ['outage', 'noise'], lengths: [1.5, 4], weight: 1 }
+export const strategies: readonly SearchStrategy[] = [
+  { profiles: ['outage'], lengths: [6, 9], weight: 6 },
+  { profiles: ['restart'], lengths: [3, 6], weight: 1 },
+  { profiles: ['message'], lengths: [3, 6], weight: 2 },
+  { profiles: ['noise'], lengths: [1.5, 3, 6], weight: 1 },
+  { profiles: ['noise', 'echo'], lengths: [1.5, 3, 6], weight: 1.5 },
+  { profiles: ['restart', 'noise'], lengths: [1.5, 1.5, 1.5, 1.5, 4], weight: 12 },
+  { profiles: ['restart', 'message'], lengths: [1.5, 3, 6], weight: 4 },
+  { profiles: ['restart', 'outage'], lengths: [1.5, 3, 6], weight: 3 },
+  { profiles: ['outage', 'message'], lengths: [3, 6], weight: 2 },
+  { profiles: ['outage', 'noise'], lengths: [1.5, 4], weight: 1 }
 ]

@@ -1,11 +1,11 @@
 // Records the event classes seen in earlier runs, and chooses among them the targets for new rules.
 
 import type { Random } from '../../runtime/std/index.js'
-import { type ActionName, type EventKind, isOfMessage } from '../steps/index.js'
-import { actionsAt } from './bounds.js'
-import { followsChange, isLateSave, typeOf } from './classes.js'
+import { type ActionName, type EventKind, isMessageAction } from '../steps/index.js'
+import { actionsByEventKind } from './bounds.js'
+import { classTypePrefix, followsChange, isLateSave } from './classes.js'
 import type { PlanResult } from './plan.js'
-import { weighted } from './weighted.js'
+import { pickWeighted } from './weighted.js'
 
 interface Target {
   readonly on: string
@@ -23,23 +23,23 @@ const weights: Readonly<Record<EventKind, number>> = { send: 3, saved: 3, show: 
 const lateSaveWeight = 6
 const targetsMax = 1_000
 
-export class Targets {
-  readonly #all = new Map<string, Target>()
+export class RuleTargets {
+  readonly #targets = new Map<string, Target>()
   #runs = 0
 
-  hear(classes: PlanResult['classes']): void {
+  recordRun(classes: PlanResult['classes']): void {
     this.#runs++
-    const heard = new Set<Target>()
+    const seen = new Set<Target>()
     for (const [name, kind, count] of classes)
-      for (const on of [name, typeOf(name)]) {
+      for (const on of [name, classTypePrefix(name)]) {
         const weight = isLateSave(on) ? lateSaveWeight : weights[kind]
-        const target = this.#all.get(on) ?? { on, kind, weight, hasChanged: false, events: 0, runs: 0 }
-        if (this.#all.size < targetsMax) this.#all.set(on, target)
+        const target = this.#targets.get(on) ?? { on, kind, weight, hasChanged: false, events: 0, runs: 0 }
+        if (this.#targets.size < targetsMax) this.#targets.set(on, target)
         target.events += count
         target.hasChanged ||= followsChange(name) || kind === 'saving' || kind === 'saved' || kind === 'show'
-        heard.add(target)
+        seen.add(target)
       }
-    for (const target of heard) target.runs++
+    for (const target of seen) target.runs++
   }
 
   /**
@@ -47,11 +47,11 @@ export class Targets {
    * per run, such as a vote rather than a heartbeat.
    */
   choose(random: Random, action: ActionName, prefersRare: boolean): string | undefined {
-    const fitting = [...this.#all.values()].filter(({ kind }) => actionsAt[kind].includes(action))
+    const candidates = [...this.#targets.values()].filter(({ kind }) => actionsByEventKind[kind].includes(action))
     const weightOf = ({ weight, events, runs, hasChanged }: Target): number => {
-      const usual = weight * Math.min(runs, this.#runs / 3) * (hasChanged || isOfMessage(action) ? 1 : 0.3)
-      return prefersRare ? usual / Math.sqrt(3 + events / runs) : usual
+      const baseWeight = weight * Math.min(runs, this.#runs / 3) * (hasChanged || isMessageAction(action) ? 1 : 0.3)
+      return prefersRare ? baseWeight / Math.sqrt(3 + events / runs) : baseWeight
     }
-    return weighted(random, fitting, weightOf)?.on
+    return pickWeighted(random, candidates, weightOf)?.on
   }
 }

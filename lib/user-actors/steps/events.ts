@@ -1,7 +1,7 @@
 // Turns the effects of a user's actors into numbered events that steps can target. Ports, supervisors and cancellations
 // produce no events.
 
-import type { Envelope, Facts } from '../../runtime/actor/index.js'
+import type { ActorFacts, Envelope } from '../../runtime/actor/index.js'
 import type { SimThread } from '../../runtime/sim/index.js'
 import type { EventKind, EventRef } from './step.js'
 
@@ -23,15 +23,15 @@ export interface ActorEvent extends EventRef {
   readonly hasChanged: boolean
 }
 
-interface Memory {
+interface TrackedActor {
   readonly counts: Record<EventKind, Map<string, number>>
   /** The message types of the requests that are waiting for a reply, by request id. */
-  readonly asked: Map<number, string>
+  readonly pendingRequests: Map<number, string>
   turn: string
   hasSent: boolean
   hasChanged: boolean
   isUp: boolean
-  facts: Facts
+  facts: ActorFacts
   saved: Fields
   saving: Fields
   changes: Fields
@@ -39,12 +39,12 @@ interface Memory {
 
 export const responseSuffix = '-response'
 /** A request that times out never gets a reply, so the oldest entries are evicted. */
-const askedMax = 10_000
+const pendingRequestsMax = 10_000
 
 const newTurn = { turn: '', hasSent: false, hasChanged: false }
 
-export class Events {
-  readonly #actors = new Map<string, Memory>()
+export class EventTracker {
+  readonly #actors = new Map<string, TrackedActor>()
   readonly #decode: (record: Uint8Array) => unknown
 
   /** `decode` extracts the saved value from a journal record. */
@@ -62,7 +62,7 @@ export class Events {
       }
       this.#actors.set(address, {
         counts,
-        asked: new Map(),
+        pendingRequests: new Map(),
         turn: '',
         hasSent: false,
         hasChanged: false,
@@ -75,74 +75,74 @@ export class Events {
     }
   }
 
-  ended(address: string): void {
+  recordExit(address: string): void {
     const actor = this.#actors.get(address)
     if (actor === undefined) return
     actor.isUp = false
-    actor.asked.clear()
+    actor.pendingRequests.clear()
   }
 
-  sent(envelope: Envelope, thread: SimThread): ActorEvent | undefined {
+  recordSend(envelope: Envelope, thread: SimThread): ActorEvent | undefined {
     const { kind, from, to, id, type, body } = envelope
     const name = this.#nameOf(envelope)
     // The runtime sends failure replies on behalf of an actor that is down. These do not count as events.
-    if (name === undefined || thread.dispatcher?.lives(from) !== true) return undefined
+    if (name === undefined || thread.dispatcher?.isRunning(from) !== true) return undefined
     if (kind === 'ask') {
-      const { asked } = this.#actors.get(from) as Memory
-      asked.set(id, type).delete(id - askedMax)
+      const { pendingRequests } = this.#actors.get(from) as TrackedActor
+      pendingRequests.set(id, type).delete(id - pendingRequestsMax)
     }
-    return this.#event(from, 'send', name, thread, body, to)
+    return this.#createEvent(from, 'send', name, thread, body, to)
   }
 
-  received(envelope: Envelope, thread: SimThread): ActorEvent | undefined {
+  recordReceive(envelope: Envelope, thread: SimThread): ActorEvent | undefined {
     const name = this.#nameOf(envelope)
-    return name === undefined ? undefined : this.#event(envelope.to, 'receive', name, thread, envelope.body, envelope.from)
+    return name === undefined ? undefined : this.#createEvent(envelope.to, 'receive', name, thread, envelope.body, envelope.from)
   }
 
-  saving(address: string, record: Uint8Array, thread: SimThread): ActorEvent | undefined {
+  recordSaving(address: string, record: Uint8Array, thread: SimThread): ActorEvent | undefined {
     const actor = this.#actors.get(address)
     if (actor === undefined) return undefined
     const value = this.#decode(record)
     const fields = typeof value === 'object' && value !== null && !Array.isArray(value) ? value : { state: value }
     actor.saving = Object.fromEntries(
-      Object.entries(fields).map(([key, one]) => [key, typeof one === 'object' ? JSON.stringify(one) : one])
+      Object.entries(fields).map(([key, field]) => [key, typeof field === 'object' ? JSON.stringify(field) : field])
     )
     actor.changes = Object.fromEntries(Object.entries(fields).filter(([key]) => actor.saving[key] !== actor.saved[key]))
-    return this.#event(address, 'saving', '', thread, actor.changes)
+    return this.#createEvent(address, 'saving', '', thread, actor.changes)
   }
 
-  saved(address: string, thread: SimThread): ActorEvent | undefined {
+  recordSaved(address: string, thread: SimThread): ActorEvent | undefined {
     const actor = this.#actors.get(address)
     if (actor === undefined) return undefined
     actor.saved = actor.saving
-    return this.#event(address, 'saved', '', thread, actor.changes)
+    return this.#createEvent(address, 'saved', '', thread, actor.changes)
   }
 
   /** The first facts that an incarnation publishes produce a `start` event. */
-  shown(address: string, facts: Facts, thread: SimThread): ActorEvent[] {
+  recordFacts(address: string, facts: ActorFacts, thread: SimThread): ActorEvent[] {
     const actor = this.#actors.get(address)
     if (actor === undefined) return []
     const before = actor.facts
     actor.facts = facts
     if (!actor.isUp) {
       actor.isUp = true
-      return [this.#event(address, 'start', '', thread, [before, facts])]
+      return [this.#createEvent(address, 'start', '', thread, [before, facts])]
     }
     const changed = Object.keys({ ...before, ...facts }).filter(name => name !== '' && facts[name] !== before[name])
-    return changed.map(name => this.#event(address, 'show', name, thread, facts[name]))
+    return changed.map(name => this.#createEvent(address, 'show', name, thread, facts[name]))
   }
 
   /** Sleeps and request timeouts have no timer name, so their events are named `sleep` and `timeout`. */
-  timerDue(thread: SimThread): ActorEvent | undefined {
+  recordDueTimer(thread: SimThread): ActorEvent | undefined {
     const { address = '', wait } = thread.dispatcher?.activities.firstWait() ?? {}
     if (wait === undefined || wait.kind === 'serve' || wait.delayMs === 0 || wait.atMs > thread.nowMs() || !this.#actors.has(address))
       return undefined
     if (wait.kind === 'ask' && !this.#actors.has(wait.to)) return undefined
-    return this.#event(address, 'timer', wait.name || (wait.kind === 'ask' ? 'timeout' : 'sleep'), thread, wait.delayMs)
+    return this.#createEvent(address, 'timer', wait.name || (wait.kind === 'ask' ? 'timeout' : 'sleep'), thread, wait.delayMs)
   }
 
   /** Returns the fields that the actor saved last, with object values as JSON text. */
-  savedOf(address: string): Fields {
+  savedFieldsOf(address: string): Fields {
     return this.#actors.get(address)?.saved ?? {}
   }
 
@@ -150,12 +150,12 @@ export class Events {
     const receiver = this.#actors.get(to)
     if (receiver === undefined || !this.#actors.has(from)) return undefined
     if (kind === 'tell' || kind === 'ask') return type
-    const request = kind === 'answer' || kind === 'failure' ? receiver.asked.get(id) : undefined
+    const request = kind === 'answer' || kind === 'failure' ? receiver.pendingRequests.get(id) : undefined
     return request === undefined ? undefined : request + responseSuffix
   }
 
-  #event(address: string, kind: EventKind, name: string, thread: SimThread, value: unknown, peer = ''): ActorEvent {
-    const actor = this.#actors.get(address) as Memory
+  #createEvent(address: string, kind: EventKind, name: string, thread: SimThread, value: unknown, peer = ''): ActorEvent {
+    const actor = this.#actors.get(address) as TrackedActor
     const counts = actor.counts[kind]
     const isInput = kind === 'receive' || kind === 'timer' || kind === 'start'
     const { turn, hasSent, hasChanged } = isInput ? newTurn : actor

@@ -5,7 +5,7 @@
 // - `cut:n1/raft@show.role.2:300ms:n2+n3`
 // - `hold:n1/raft@send.vote.1:900ms:n3/raft@start.2`
 
-import { percentDecoded } from '../../runtime/std/index.js'
+import { percentDecode } from '../../runtime/std/index.js'
 
 const eventKinds = ['start', 'receive', 'send', 'saving', 'saved', 'show', 'timer'] as const
 export type EventKind = (typeof eventKinds)[number]
@@ -29,44 +29,45 @@ export type StepAction =
   | { readonly action: 'duplicate' }
 
 export type ActionName = StepAction['action']
-export type Step = StepAction & { readonly at: EventRef }
+export type FaultStep = StepAction & { readonly at: EventRef }
 
 export const stepsMax = 100
 const forMsMax = 600_000
 
-export const isOfMessage = (action: ActionName): boolean => ['drop', 'hold', 'repeat', 'duplicate'].includes(action)
+export const isMessageAction = (action: ActionName): boolean => ['drop', 'hold', 'repeat', 'duplicate'].includes(action)
 
-const escaped = (name: string): string =>
+const escapeName = (name: string): string =>
   name.replace(/[^\w-]/gu, char => (char < '\x80' ? `%${char.charCodeAt(0).toString(16).padStart(2, '0')}` : encodeURIComponent(char)))
 
-const refText = ({ address, kind, name, nth }: EventRef): string => `${address}@${kind}${name === '' ? '' : `.${escaped(name)}`}.${nth}`
+const formatEventRef = ({ address, kind, name, nth }: EventRef): string =>
+  `${address}@${kind}${name === '' ? '' : `.${escapeName(name)}`}.${nth}`
 
-export function stepText(step: Step): string {
-  const parts = [step.action, refText(step.at)]
+export function formatStep(step: FaultStep): string {
+  const parts = [step.action, formatEventRef(step.at)]
   if ('forMs' in step) parts.push(`${step.forMs}ms`)
   if ('machines' in step) parts.push(step.machines.join('+'))
-  if ('until' in step && step.until !== undefined) parts.push(refText(step.until))
+  if ('until' in step && step.until !== undefined) parts.push(formatEventRef(step.until))
   return parts.join(':')
 }
 
-export const stepsText = (steps: readonly Step[]): string => steps.map(stepText).join(',')
+export const formatSteps = (steps: readonly FaultStep[]): string => steps.map(formatStep).join(',')
 
 /** Throws an error that quotes the first invalid step. */
-export function parseSteps(text: string): Step[] {
+export function parseSteps(text: string): FaultStep[] {
   const texts = text === '' ? [] : text.split(',')
   if (texts.length > stepsMax) throw new Error(`a run can have at most ${stepsMax} steps`)
-  return texts.map(one => {
-    const step = parseStep(one.trim())
+  return texts.map(item => {
+    const step = parseStep(item.trim())
     if (step !== undefined) return step
-    throw new Error(`${JSON.stringify(one.slice(0, 80))} is not a step such as kill:n2/raft@saved.3:1ms. Copy the steps from a report`)
+    throw new Error(`${JSON.stringify(item.slice(0, 80))} is not a step such as kill:n2/raft@saved.3:1ms. Copy the steps from a report`)
   })
 }
 
-function parseStep(text: string): Step | undefined {
+function parseStep(text: string): FaultStep | undefined {
   const [action, first = '', ...rest] = text.split(':')
   const at = parseRef(first)
   const [second = '', third = ''] = rest
-  if (at === undefined || (isOfMessage(action as ActionName) && at.kind !== 'send')) return undefined
+  if (at === undefined || (isMessageAction(action as ActionName) && at.kind !== 'send')) return undefined
   const forMs = /^[1-9]\d{0,5}ms$/.test(second) ? Number.parseInt(second, 10) : Number.POSITIVE_INFINITY
   switch (action) {
     case 'kill':
@@ -90,21 +91,22 @@ function parseStep(text: string): Step | undefined {
 }
 
 function parseRef(text: string): EventRef | undefined {
-  const [, address, word, encoded = '', nth] = /^([a-z0-9/-]+)@([a-z]+)(?:\.([^.]+))?\.([1-9]\d{0,8})$/.exec(text) ?? []
-  const kind = eventKinds.find(one => one === word)
-  const name = percentDecoded(encoded)
+  const [, address, kindName, encoded = '', nth] = /^([a-z0-9/-]+)@([a-z]+)(?:\.([^.]+))?\.([1-9]\d{0,8})$/.exec(text) ?? []
+  const kind = eventKinds.find(item => item === kindName)
+  const name = percentDecode(encoded)
   return address === undefined || kind === undefined || name === undefined ? undefined : { address, kind, name, nth: Number(nth) }
 }
 
 /** Returns an error message if the steps do not fit a system with these addresses, and undefined otherwise. */
-export function stepsRefusal(steps: readonly Step[], addresses: readonly string[]): string | undefined {
+export function validateSteps(steps: readonly FaultStep[], addresses: readonly string[]): string | undefined {
   for (const step of steps) {
-    const named = [step.at.address, ...('until' in step && step.until !== undefined ? [step.until.address] : [])]
-    const isOther = (machine: string): boolean =>
+    const referenced = [step.at.address, ...('until' in step && step.until !== undefined ? [step.until.address] : [])]
+    const isOtherMachine = (machine: string): boolean =>
       addresses.some(address => address.startsWith(`${machine}/`)) && !step.at.address.startsWith(`${machine}/`)
-    const unknown = named.find(address => !addresses.includes(address))
-    if (unknown !== undefined) return `the step ${stepText(step)} names ${unknown}, but the actors are ${addresses.join(', ')}`
-    if ('machines' in step && !step.machines.every(isOther)) return `the step ${stepText(step)} must name other machines of the system`
+    const unknown = referenced.find(address => !addresses.includes(address))
+    if (unknown !== undefined) return `the step ${formatStep(step)} names ${unknown}, but the actors are ${addresses.join(', ')}`
+    if ('machines' in step && !step.machines.every(isOtherMachine))
+      return `the step ${formatStep(step)} must name other machines of the system`
   }
   return undefined
 }

@@ -1,11 +1,11 @@
 // Describes a run as a list of sentences that cover its steps, their consequences, and the last changes of the actors' facts.
 
 import type { ActorEvent } from './events.js'
-import { releaseSentence, restartSentence, sentenceOf, showSentence } from './sentences.js'
-import type { Step } from './step.js'
+import { describeFacts, describeRelease, describeRestart, describeStep } from './sentences.js'
+import type { FaultStep } from './step.js'
 
 export interface TakenStep {
-  step: Step
+  step: FaultStep
   readonly atUs: number
   readonly event: ActorEvent
   releasedUs?: number
@@ -21,32 +21,32 @@ export interface StoryLine {
 }
 
 /** The start of an actor, or a change of one of its facts. */
-export interface Change {
+export interface FactChange {
   readonly atUs: number
   readonly event: ActorEvent
 }
 
-const showsMax = 30
+const factLinesMax = 30
 /** Consecutive changes of one actor within this time are merged into one line. */
-const togetherUs = 1_000
+const groupingWindowUs = 1_000
 
-export function storyOf(
+export function buildStory(
   taken: readonly TakenStep[],
-  changes: readonly Change[],
+  changes: readonly FactChange[],
   untilUs: number,
   nameOf: (address: string) => string
 ): StoryLine[] {
   const line = (atUs: number, text: string, isFault = false): StoryLine => ({ atUs, text, isFault })
-  const shows = grouped(changes.filter(({ atUs, event }) => event.kind === 'show' && atUs <= untilUs))
-  const earlier = shows.splice(0, Math.max(0, shows.length - showsMax))
+  const factGroups = groupChanges(changes.filter(({ atUs, event }) => event.kind === 'show' && atUs <= untilUs))
+  const earlier = factGroups.splice(0, Math.max(0, factGroups.length - factLinesMax))
   const restarts = changes.filter(({ event }) => event.kind === 'start' && event.nth > 1)
   const lines = [
     ...earlier.slice(-1).map(({ atUs }) => line(atUs, `(${earlier.length} earlier changes of facts omitted)`)),
-    ...shows.map(({ atUs, address, facts }) => line(atUs, showSentence(nameOf(address), facts))),
-    ...restarts.map(({ atUs, event }) => line(atUs, restartSentence(event, nameOf))),
+    ...factGroups.map(({ atUs, address, facts }) => line(atUs, describeFacts(nameOf(address), facts))),
+    ...restarts.map(({ atUs, event }) => line(atUs, describeRestart(event, nameOf))),
     ...taken.flatMap(({ step, event, atUs, releasedUs }) => [
-      line(atUs, sentenceOf(step, event, nameOf), true),
-      ...(releasedUs === undefined ? [] : [line(releasedUs, releaseSentence(step, event, nameOf))])
+      line(atUs, describeStep(step, event, nameOf), true),
+      ...(releasedUs === undefined ? [] : [line(releasedUs, describeRelease(step, event, nameOf))])
     ])
   ]
   return lines.filter(({ atUs }) => atUs <= untilUs).sort((a, b) => a.atUs - b.atUs)
@@ -58,11 +58,11 @@ interface Group {
   readonly facts: Map<string, unknown>
 }
 
-function grouped(changes: readonly Change[]): Group[] {
+function groupChanges(changes: readonly FactChange[]): Group[] {
   const groups: Group[] = []
   for (const { atUs, event } of changes) {
     const last = groups.at(-1)
-    if (last?.address === event.address && atUs - last.atUs < togetherUs) {
+    if (last?.address === event.address && atUs - last.atUs < groupingWindowUs) {
       last.facts.set(event.name, event.value)
       last.atUs = atUs
     } else groups.push({ atUs, address: event.address, facts: new Map([[event.name, event.value]]) })

@@ -9,7 +9,7 @@ import { machineMs } from '../../runtime/threads/index.js'
 import type { RunEvent } from '../index.js'
 
 /** An event for the checker, or an event that is only displayed to the user. */
-export type Sighting =
+export type LoggedRunEvent =
   | RunEvent
   | ({ readonly atUs: number } & (
       | { readonly what: 'started'; readonly address: string }
@@ -18,55 +18,55 @@ export type Sighting =
       | { readonly what: 'fault'; readonly stage: 'begins' | 'over' | 'skipped'; readonly text: string }
     ))
 
-type Untimed<One> = One extends unknown ? Omit<One, 'atUs'> : never
+type Untimed<Member> = Member extends unknown ? Omit<Member, 'atUs'> : never
 
-export interface SightingsPlace {
+export interface EventLogOptions {
   readonly file: string
   /** The start time of the run, on the machine's monotonic clock. */
   readonly beganMs: number
 }
 
-const pieceBytes = 1 << 20
+const chunkBytes = 1 << 20
 
-export class Sightings {
+export class RunEventLog {
   /** The number of bytes read from the file so far. */
-  bytes = 0
+  bytesRead = 0
   readonly #descriptor: number
-  readonly #beganMs: number
+  readonly #startedMs: number
   readonly #decoder = new StringDecoder()
-  #piece: Buffer | undefined
-  #rest = ''
+  #buffer: Buffer | undefined
+  #partialLine = ''
   #lastUs = 0
 
-  constructor({ file, beganMs }: SightingsPlace) {
+  constructor({ file, beganMs: startedMs }: EventLogOptions) {
     this.#descriptor = openSync(file, 'a+', 0o600)
-    this.#beganMs = beganMs
+    this.#startedMs = startedMs
   }
 
   /** The time since the run started. It is never earlier than the last event that was read. */
   get nowUs(): number {
-    return Math.max(this.#lastUs, Math.round((machineMs() - this.#beganMs) * 1000))
+    return Math.max(this.#lastUs, Math.round((machineMs() - this.#startedMs) * 1000))
   }
 
-  note(sighting: Untimed<Sighting>): void {
-    writeSync(this.#descriptor, `${JSON.stringify({ ...sighting, atUs: this.nowUs })}\n`)
+  append(event: Untimed<LoggedRunEvent>): void {
+    writeSync(this.#descriptor, `${JSON.stringify({ ...event, atUs: this.nowUs })}\n`)
   }
 
   /**
    * Returns the next batch of events, or undefined if there are none yet. Timestamps are adjusted to be increasing,
    * because a thread that reads the clock later than another may still write first.
    */
-  read(): Sighting[] | undefined {
-    this.#piece ??= Buffer.allocUnsafe(pieceBytes)
-    const length = readSync(this.#descriptor, this.#piece, 0, pieceBytes, this.bytes)
+  read(): LoggedRunEvent[] | undefined {
+    this.#buffer ??= Buffer.allocUnsafe(chunkBytes)
+    const length = readSync(this.#descriptor, this.#buffer, 0, chunkBytes, this.bytesRead)
     if (length === 0) return undefined
-    this.bytes += length
-    const lines = (this.#rest + this.#decoder.write(this.#piece.subarray(0, length))).split('\n')
-    this.#rest = lines.pop() ?? ''
+    this.bytesRead += length
+    const lines = (this.#partialLine + this.#decoder.write(this.#buffer.subarray(0, length))).split('\n')
+    this.#partialLine = lines.pop() ?? ''
     return lines.map(line => {
-      const sighting = JSON.parse(line) as Sighting
-      this.#lastUs = Math.max(this.#lastUs + 1, sighting.atUs)
-      return { ...sighting, atUs: this.#lastUs }
+      const event = JSON.parse(line) as LoggedRunEvent
+      this.#lastUs = Math.max(this.#lastUs + 1, event.atUs)
+      return { ...event, atUs: this.#lastUs }
     })
   }
 

@@ -1,39 +1,39 @@
 // The worker thread for one machine of a user's system.
 
 import { getEnvironmentData } from 'node:worker_threads'
-import { disk } from '../../io/disk/node/port.js'
+import { createDiskPort } from '../../io/disk/node/port.js'
 import type { AnyActor } from '../../runtime/actor/index.js'
-import { immediate, runWorker, type Witness } from '../../runtime/threads/index.js'
-import { actorNameOf, actorOf, loadSystem, type Report } from '../index.js'
+import { immediatePort, runWorker, type ThreadListener } from '../../runtime/threads/index.js'
+import { type ActorReport, actorNameOf, loadSystem, wrapUserActor } from '../index.js'
 import { importCompiled } from '../node/index.js'
-import { callWriter } from './calls.js'
-import { Sightings } from './sightings.js'
-import { type WorkerOrder, workerOrderName } from './worker-order.js'
+import { createCallWriter } from './calls.js'
+import { RunEventLog } from './sightings.js'
+import { type SystemWorkerConfig, workerConfigKey } from './worker-order.js'
 
-const { compiled, place, calls } = getEnvironmentData(workerOrderName) as WorkerOrder
-const sightings = new Sightings(place)
+const { compiled, place: logOptions, calls } = getEnvironmentData(workerConfigKey) as SystemWorkerConfig
+const eventLog = new RunEventLog(logOptions)
 const system = loadSystem(await importCompiled(compiled))
 
 /**
  * Reports for the checker are sent as log events. That way they stay ordered after an earlier save, and are discarded
  * if the turn throws.
  */
-const forJudge = 'report'
+const reportEventName = 'report'
 
-const witness: Witness = {
-  started: address => sightings.note({ what: 'started', address }),
-  ended: (address, reason) => void (system.actors.has(address) && sightings.note({ what: 'down', address, reason })),
+const listener: ThreadListener = {
+  started: address => eventLog.append({ what: 'started', address }),
+  ended: (address, reason) => void (system.actors.has(address) && eventLog.append({ what: 'down', address, reason })),
   logged(address, event, fields) {
-    if (event === forJudge) sightings.note(fields as Report)
-    else if (event === 'log') sightings.note({ what: 'logged', address, text: String(fields.text) })
-    return event === forJudge
+    if (event === reportEventName) eventLog.append(fields as ActorReport)
+    else if (event === 'log') eventLog.append({ what: 'logged', address, text: String(fields.text) })
+    return event === reportEventName
   }
 }
 
 async function load(name: string): Promise<AnyActor> {
-  const address = system.addresses.find(one => actorNameOf(one) === name) as string
-  const onCall = callWriter(calls, system.addresses.indexOf(address))
-  return actorOf({ ...system, onCall }, address, { report: (ctx, report) => ctx.log(forJudge, report) })
+  const address = system.addresses.find(candidate => actorNameOf(candidate) === name) as string
+  const onCall = createCallWriter(calls, system.addresses.indexOf(address))
+  return wrapUserActor({ ...system, onCall }, address, { report: (ctx, report) => ctx.log(reportEventName, report) })
 }
 
-runWorker({ load }, () => ({ disk: immediate(async () => disk) }), witness)
+runWorker({ load }, () => ({ disk: immediatePort(async () => createDiskPort) }), listener)

@@ -8,15 +8,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setEnvironmentData } from 'node:worker_threads'
-import { type Fault, FaultError, formatFault, Injector, kindOf, sentenceOf } from '../../faults/index.js'
+import { describeFault, type Fault, FaultError, faultKindOf, formatFault, Injector } from '../../faults/index.js'
 import { runSteps, ThreadsHost } from '../../faults/threads/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
-import { Recall, Runtime } from '../../runtime/threads/index.js'
+import { Runtime, TraceMerger } from '../../runtime/threads/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
-import { hungAfterMs, hungText, Judge, type LoadedSystem, restartPolicy, type Verdict } from '../index.js'
-import { callOf, callsMemoryFor } from './calls.js'
-import { type Sighting, Sightings } from './sightings.js'
-import { type WorkerOrder, workerOrderName } from './worker-order.js'
+import { type LoadedSystem, RunChecker, type RunVerdict, restartPolicy, turnTimeoutMessage, turnTimeoutMs } from '../index.js'
+import { allocateCallsMemory, readCurrentCall } from './calls.js'
+import { type LoggedRunEvent, RunEventLog } from './sightings.js'
+import { type SystemWorkerConfig, workerConfigKey } from './worker-order.js'
 
 export interface ThreadsRunOptions {
   readonly system: LoadedSystem
@@ -31,13 +31,13 @@ export interface ThreadsRunOptions {
   readonly settleMs: number
   /** Aborting this signal ends the run early. */
   readonly signal: AbortSignal
-  readonly see: (sighting: Sighting) => void
+  readonly onEvent: (event: LoggedRunEvent) => void
   /** Receives the trace records. If this is omitted, the run is not traced. */
   readonly record?: ((record: TraceRecord) => void) | undefined
 }
 
-export interface ThreadsRun {
-  readonly verdict: Verdict
+export interface ThreadsRunResult {
+  readonly verdict: RunVerdict
   readonly endUs: number
   /** How many faults were injected. */
   readonly faults: number
@@ -45,20 +45,20 @@ export interface ThreadsRun {
   readonly cutShort?: string
 }
 
-const lookMs = 20
+const pollIntervalMs = 20
 const startMsMax = 60_000
-const sightingBytesMax = 256 << 20 // The log is limited because the checker keeps all operations in memory.
-const recordsMax = 10_000
-const lastRecordsMs = 50 // The trace lags behind the run, so we wait this long for its last records.
-const outOfMemory = 'its machine has run out of memory; look for a state that only grows'
+const eventLogBytesMax = 256 << 20 // The log is limited because the checker keeps all operations in memory.
+const recordsPerBatchMax = 10_000
+const traceFlushMs = 50 // The trace lags behind the run, so we wait this long for its last records.
+const outOfMemoryMessage = 'its machine has run out of memory; look for a state that only grows'
 
-export async function runOnThreads(options: ThreadsRunOptions): Promise<ThreadsRun> {
+export async function runOnThreads(options: ThreadsRunOptions): Promise<ThreadsRunResult> {
   const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-run-'))
   const remove = (): void => rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 })
   process.once('exit', remove) // This also cleans up when a second Ctrl-C exits the process immediately.
   const run = new Run(options, dataDir)
   try {
-    return await run.play()
+    return await run.run()
   } finally {
     await run.stop()
     remove()
@@ -69,32 +69,32 @@ export async function runOnThreads(options: ThreadsRunOptions): Promise<ThreadsR
 /** Builds the exit reason for a hung thread. The runtime terminates all actors on the thread, so we look up which one was running. */
 function hungReasonOf({ addresses }: LoadedSystem, calls: SharedArrayBuffer, address: string): string {
   const machine = machineOf(address)
-  const who = addresses.map((one, at) => (machineOf(one) === machine ? callOf(calls, at) : '')).find(Boolean)
-  return `failed: ${hungText(who ?? `an actor on ${machine}`)}`
+  const callLabel = addresses.map((item, at) => (machineOf(item) === machine ? readCurrentCall(calls, at) : '')).find(Boolean)
+  return `failed: ${turnTimeoutMessage(callLabel ?? `an actor on ${machine}`)}`
 }
 
 class Run {
   readonly #options: ThreadsRunOptions
   readonly #runtime: Runtime
-  readonly #sightings: Sightings
+  readonly #eventLog: RunEventLog
   readonly #host: ThreadsHost
   readonly #injector: Injector
-  readonly #judge: Judge
-  readonly #recall = new Recall()
+  readonly #checker: RunChecker
+  readonly #traceReader = new TraceMerger()
   readonly #unstarted: Set<string>
   #faults = 0
 
   constructor(options: ThreadsRunOptions, dataDir: string) {
-    const { system, compiled, rosterUrl, seed, record } = options
+    const { system, compiled, rosterUrl: catalogUrl, seed, record } = options
     const ports = { portsOf: () => ({}), memoryBytes: 0, workerUrl: new URL('./system-worker.js', import.meta.url) }
-    const runtime = new Runtime({ dataDir, rosterUrl, seed, hungAfterMs, isTraced: record !== undefined }, ports)
-    const place = { file: join(dataDir, 'sightings.jsonl'), beganMs: runtime.beganMs }
-    const calls = callsMemoryFor(system.addresses.length)
-    setEnvironmentData(workerOrderName, { compiled, place, calls } satisfies WorkerOrder)
+    const runtime = new Runtime({ dataDir, rosterUrl: catalogUrl, seed, hungAfterMs: turnTimeoutMs, isTraced: record !== undefined }, ports)
+    const logOptions = { file: join(dataDir, 'sightings.jsonl'), beganMs: runtime.beganMs }
+    const calls = allocateCallsMemory(system.addresses.length)
+    setEnvironmentData(workerConfigKey, { compiled, place: logOptions, calls } satisfies SystemWorkerConfig)
     this.#options = options
     this.#runtime = runtime
-    this.#sightings = new Sightings(place)
-    this.#judge = new Judge(system)
+    this.#eventLog = new RunEventLog(logOptions)
+    this.#checker = new RunChecker(system)
     this.#unstarted = new Set(system.addresses)
     this.#host = new ThreadsHost({
       runtime,
@@ -103,110 +103,117 @@ class Run {
       supervisorOf: machine => `root/${machine}`
     })
     this.#injector = new Injector(this.#host)
-    this.#injector.listen(({ type, record: { text } }) => type === 'ended' && this.#sightings.note({ what: 'fault', stage: 'over', text }))
+    this.#injector.listen(({ type, record: { text } }) => type === 'ended' && this.#eventLog.append({ what: 'fault', stage: 'over', text }))
     // A thread normally logs the exits of its own actors, but it cannot do so after a power loss or when it is
     // terminated during a turn.
     runtime.facts.listenToEnds((address, reason) => {
       if (!system.actors.has(address)) return
-      this.#sightings.note({ what: 'down', address, reason: reason === 'hung' ? hungReasonOf(system, calls, address) : reason })
+      this.#eventLog.append({ what: 'down', address, reason: reason === 'hung' ? hungReasonOf(system, calls, address) : reason })
     })
   }
 
-  async play(): Promise<ThreadsRun> {
+  async run(): Promise<ThreadsRunResult> {
     const { system, schedule, settleMs } = this.#options
     await this.#runtime.open()
     for (const { name, children } of system.machines)
       await this.#runtime.startActor(`root/${name}`, 'supervisor', { children, policy: restartPolicy })
-    await this.#until(startMsMax * 1000, () => this.#unstarted.size === 0)
+    await this.#waitUntil(startMsMax * 1000, () => this.#unstarted.size === 0)
     if (this.#unstarted.size > 0 && !this.#isOver) throw new Error(`${[...this.#unstarted][0]} has not started in ${startMsMax / 1000} s`)
-    const startedUs = this.#sightings.nowUs
-    for (const { atUs, deed } of schedule) {
-      await this.#until(startedUs + atUs)
-      if (!this.#isOver) await this.#inject(deed)
+    const startedUs = this.#eventLog.nowUs
+    for (const { atUs, deed: fault } of schedule) {
+      await this.#waitUntil(startedUs + atUs)
+      if (!this.#isOver) await this.#inject(fault)
     }
-    await this.#until(this.#sightings.nowUs + settleMs * 1000)
+    await this.#waitUntil(this.#eventLog.nowUs + settleMs * 1000)
     return this.#end()
   }
 
   async stop(): Promise<void> {
     this.#host.stop()
     await this.#runtime.stop()
-    this.#sightings.close()
+    this.#eventLog.close()
   }
 
-  get #cutShort(): string | undefined {
+  get #stopReason(): string | undefined {
     if (this.#options.signal.aborted) return 'it was interrupted'
-    return this.#sightings.bytes > sightingBytesMax ? `its actors have shown and logged ${sightingBytesMax >> 20} MiB` : undefined
+    return this.#eventLog.bytesRead > eventLogBytesMax ? `its actors have shown and logged ${eventLogBytesMax >> 20} MiB` : undefined
   }
 
   get #isOver(): boolean {
-    return this.#judge.failure !== undefined || this.#cutShort !== undefined
+    return this.#checker.failure !== undefined || this.#stopReason !== undefined
   }
 
-  async #until(us: number, isThere = (): boolean => false): Promise<void> {
+  async #waitUntil(us: number, isDone = (): boolean => false): Promise<void> {
     for (;;) {
-      const isMore = this.#hear() !== undefined
-      await this.#trace()
-      const leftMs = (us - this.#sightings.nowUs) / 1000
-      if (leftMs <= 0 || this.#isOver || isThere()) return
-      await sleep(isMore ? 0 : Math.min(lookMs, leftMs))
+      const hasMore = this.#processEvents() !== undefined
+      await this.#collectTrace()
+      const remainingMs = (us - this.#eventLog.nowUs) / 1000
+      if (remainingMs <= 0 || this.#isOver || isDone()) return
+      await sleep(hasMore ? 0 : Math.min(pollIntervalMs, remainingMs))
     }
   }
 
   /** Processes the next batch of logged events. Returns the time of the last one, or undefined if there were none. */
-  #hear(): number | undefined {
-    const sightings = this.#sightings.read()
-    for (const one of sightings ?? []) {
-      if (this.#judge.failure !== undefined) break
-      const sighting = one.what === 'down' && one.reason === 'memory' ? { ...one, reason: `failed: ${one.address}: ${outOfMemory}` } : one
-      this.#options.see(sighting)
-      if (sighting.what === 'started') this.#unstarted.delete(sighting.address)
-      else if (sighting.what !== 'logged' && sighting.what !== 'fault') this.#judge.hear(sighting)
+  #processEvents(): number | undefined {
+    const events = this.#eventLog.read()
+    for (const item of events ?? []) {
+      if (this.#checker.failure !== undefined) break
+      const event =
+        item.what === 'down' && item.reason === 'memory' ? { ...item, reason: `failed: ${item.address}: ${outOfMemoryMessage}` } : item
+      this.#options.onEvent(event)
+      if (event.what === 'started') this.#unstarted.delete(event.address)
+      else if (event.what !== 'logged' && event.what !== 'fault') this.#checker.handleEvent(event)
     }
-    return sightings && (sightings.at(-1)?.atUs ?? 0)
+    return events && (events.at(-1)?.atUs ?? 0)
   }
 
   async #inject(fault: Fault): Promise<void> {
-    const sightings = this.#sightings
+    const eventLog = this.#eventLog
     const text = formatFault(fault)
-    const isHarm = kindOf(fault).mends !== true
+    const isDisruptive = faultKindOf(fault).endsFaults !== true
     try {
-      if (isHarm) {
+      if (isDisruptive) {
         // We resolve the targets first, so that the fault is logged before its effects, and only if it can be injected.
-        await runSteps(this.#injector.aim(fault))
-        sightings.note({ what: 'fault', stage: 'begins', text })
-        sightings.note({ what: 'struck' })
+        await runSteps(this.#injector.resolve(fault))
+        eventLog.append({ what: 'fault', stage: 'begins', text })
+        eventLog.append({ what: 'struck' })
         this.#faults++
       }
-      const deed = { what: 'deed', atUs: sightings.nowUs, deed: fault.action, text: sentenceOf(fault), targets: fault.targets } as const
-      if (this.#faults > 0) this.#options.record?.({ ...deed, isHarm })
+      const actionRecord = {
+        what: 'deed',
+        atUs: eventLog.nowUs,
+        deed: fault.action,
+        text: describeFault(fault),
+        targets: fault.targets
+      } as const
+      if (this.#faults > 0) this.#options.record?.({ ...actionRecord, isHarm: isDisruptive })
       await runSteps(this.#injector.inject(fault))
-      if (!isHarm) sightings.note({ what: 'healed' })
+      if (!isDisruptive) eventLog.append({ what: 'healed' })
     } catch (error) {
       if (!(error instanceof FaultError)) throw error
-      sightings.note({ what: 'fault', stage: 'skipped', text: `${text}: ${error.message.replace(/[:;] `kabuki .*/, '')}` })
+      eventLog.append({ what: 'fault', stage: 'skipped', text: `${text}: ${error.message.replace(/[:;] `kabuki .*/, '')}` })
     }
   }
 
-  async #trace(): Promise<void> {
+  async #collectTrace(): Promise<void> {
     const { record } = this.#options
     if (record === undefined) return
-    this.#recall.look(await this.#runtime.recollect(this.#recall.progress), true)
-    while (!this.#recall.isOver) for (const one of this.#recall.tell(recordsMax)) record(one)
+    this.#traceReader.poll(await this.#runtime.recollect(this.#traceReader.progress), true)
+    while (!this.#traceReader.isDrained) for (const item of this.#traceReader.takeRecords(recordsPerBatchMax)) record(item)
   }
 
-  async #end(): Promise<ThreadsRun> {
-    const cutShort = this.#cutShort
-    const untilUs = this.#sightings.nowUs
-    while ((this.#hear() ?? untilUs) < untilUs);
-    const endUs = this.#sightings.nowUs
-    const verdict = this.#judge.verdict(endUs)
+  async #end(): Promise<ThreadsRunResult> {
+    const stopReason = this.#stopReason
+    const untilUs = this.#eventLog.nowUs
+    while ((this.#processEvents() ?? untilUs) < untilUs);
+    const endUs = this.#eventLog.nowUs
+    const verdict = this.#checker.verdict(endUs)
     const { record } = this.#options
     if (record !== undefined) {
-      await sleep(lastRecordsMs)
-      await this.#trace()
+      await sleep(traceFlushMs)
+      await this.#collectTrace()
       if (verdict.failure !== undefined) record({ what: 'verdict', ...verdict.failure })
     }
-    return { verdict, endUs, faults: this.#faults, ...(cutShort !== undefined && { cutShort }) }
+    return { verdict, endUs, faults: this.#faults, ...(stopReason !== undefined && { cutShort: stopReason }) }
   }
 }

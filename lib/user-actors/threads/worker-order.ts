@@ -1,12 +1,12 @@
 // The environment data that the worker threads of a system receive.
 
-import type { SightingsPlace } from './sightings.js'
+import type { EventLogOptions } from './sightings.js'
 
-export const workerOrderName = 'kabuki system'
+export const workerConfigKey = 'kabuki system'
 
-export interface WorkerOrder {
+export interface SystemWorkerConfig {
   /** The compiled source of the user's file. */
   readonly compiled: string
-  readonly place: SightingsPlace
+  readonly place: EventLogOptions
   readonly calls: SharedArrayBuffer
 }

@@ -2,37 +2,37 @@
 // off and on. Members also restore all of this from snapshots.
 
 import { pick } from '../../runtime/std/index.js'
-import { between, sometimes } from '../draw.js'
-import { onlyAside } from '../store/side-run.js'
-import { storeWorkload } from '../store/workload.js'
+import { randomBetween, withProbability } from '../draw.js'
+import { noKeyValueLoad } from '../store/side-run.js'
+import { defineStoreWorkload } from '../store/workload.js'
 
-export const auth = storeWorkload({
+export const auth = defineStoreWorkload({
   name: 'auth',
-  what: 'store users and roles: permissions that change while in use, passwords, tokens, certificates, and auth turned off and on',
-  demand: random => ({
-    ...onlyAside,
+  description: 'store users and roles: permissions that change while in use, passwords, tokens, certificates, and auth turned off and on',
+  generateLoad: random => ({
+    ...noKeyValueLoad,
     auth: {
-      administrators: between(random, 1, 3),
-      users: between(random, 1, 4),
-      clients: between(random, 3, 8),
-      roles: between(random, 1, 4),
+      administrators: randomBetween(random, 1, 3),
+      users: randomBetween(random, 1, 4),
+      clients: randomBetween(random, 3, 8),
+      roles: randomBetween(random, 1, 4),
       thinkMs: pick(random, [30, 60, 120]),
       administratorThinkMs: pick(random, [60, 150, 300]),
       certificates: pick(random, [0, 0.2, 0.5]),
       nobodies: pick(random, [0, 0.15]),
       mix: {
-        role: between(random, 2, 8),
-        permission: between(random, 2, 8),
-        password: between(random, 0, 3),
-        user: between(random, 0, 2),
-        roles: between(random, 0, 2),
-        switch: sometimes(random, 0.4, 1),
-        query: between(random, 1, 5)
+        role: randomBetween(random, 2, 8),
+        permission: randomBetween(random, 2, 8),
+        password: randomBetween(random, 0, 3),
+        user: randomBetween(random, 0, 2),
+        roles: randomBetween(random, 0, 2),
+        switch: withProbability(random, 0.4, 1),
+        query: randomBetween(random, 1, 5)
       }
     },
     logLimits: { snapshotEntriesMax: pick(random, [5, 20, 80]), tailEntriesMax: pick(random, [0, 0, 5, 20]) }
   }),
-  wanted: [
+  requiredEvents: [
     'election',
     'follower snapshot',
     'rejoin',

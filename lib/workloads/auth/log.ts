@@ -1,6 +1,6 @@
 // Records the requests of the store's administrators and users, with callers and outcomes. It also shares passwords between them.
 
-import { type AuthHistory, type AuthNeed, type AuthOperation, comparesOf, opsOf } from '../../checkers/index.js'
+import { type AuthHistory, type AuthOperation, comparesOf, possibleOpsOf, type RequiredPermission } from '../../checkers/index.js'
 import type { Flow, Outcome, Ref } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'
 import type { StoreAuthProtocol, StoreProtocol, StoreTxn } from '../../store/storage/index.js'
@@ -10,18 +10,18 @@ export type AuthMember = Ref<StoreProtocol & StoreAuthProtocol>
 
 export const rootUser = 'root'
 /** There are only a few key prefixes, so that client requests often race with revocations of the same permission. */
-export const prefixes = ['a', 'b', 'c', 'd'].map(letter => `${keyPrefix}${letter}`)
-export const keysOfPrefix = 3
+export const authKeyPrefixes = ['a', 'b', 'c', 'd'].map(letter => `${keyPrefix}${letter}`)
+export const keysPerPrefix = 3
 
 /** Returns the key range of a prefix, or of all workload keys if the prefix is undefined. */
 export const rangeOfPrefix = (prefix: string | undefined): { readonly key: string; readonly end: string } =>
   prefix === undefined ? { key: keyPrefix, end: keyEnd } : { key: `${prefix}/`, end: `${prefix}0` }
 
-export class AuthLog {
+export class AuthRecorder {
   readonly operations: AuthOperation[] = []
   readonly #passwords = new Map<string, string[]>()
   readonly #world: World
-  #last = 0
+  #lastId = 0
 
   constructor(world: World) {
     this.#world = world
@@ -34,23 +34,23 @@ export class AuthLog {
     return this.#world.timeline.nowUs
   }
 
-  next(): number {
-    return ++this.#last
+  nextId(): number {
+    return ++this.#lastId
   }
 
   /** Generates a password and remembers it before it is sent, because the outcome of the change may be indeterminate. */
-  noteNewPassword(user: string): string {
-    const password = `p${this.next()}`
+  generatePassword(user: string): string {
+    const password = `p${this.nextId()}`
     this.#passwords.set(user, [...(this.#passwords.get(user) ?? []), password])
     return password
   }
 
   /** Forgets a password after the request to set it was rejected. */
-  takeBackPassword(user: string, password: string): void {
+  discardPassword(user: string, password: string): void {
     this.#passwords.set(
       user,
       this.passwordsOf(user)
-        .filter(one => one !== password)
+        .filter(candidate => candidate !== password)
         .reverse()
     )
   }
@@ -60,23 +60,23 @@ export class AuthLog {
     return [...(this.#passwords.get(user) ?? [''])].reverse()
   }
 
-  *record<V>(operation: AuthOperation, perform: () => Flow<Outcome<V>>, told: (value: V) => unknown): Flow<Outcome<V>> {
+  *record<V>(operation: AuthOperation, perform: () => Flow<Outcome<V>>, toRecorded: (value: V) => unknown): Flow<Outcome<V>> {
     this.operations.push(operation)
     const outcome = yield* perform()
-    const own = operation as { outcome: Outcome<unknown> | undefined; returnedUs: number }
-    own.outcome = outcome.ok ? { ok: true, value: told(outcome.value) } : outcome
-    if (outcome.ok || outcome.error.definite) own.returnedUs = this.nowUs
+    const mutable = operation as { outcome: Outcome<unknown> | undefined; returnedUs: number }
+    mutable.outcome = outcome.ok ? { ok: true, value: toRecorded(outcome.value) } : outcome
+    if (outcome.ok || outcome.error.definite) mutable.returnedUs = this.nowUs
     return outcome
   }
 }
 
 /** The permissions that a transaction needs, for all its compares and both branches. */
-export function needsOf(txn: StoreTxn): AuthNeed[] {
-  const keys = ({ key, end }: { readonly key: string; readonly end?: string | undefined }): Omit<AuthNeed, 'access'> =>
+export function requiredPermissionsOf(txn: StoreTxn): RequiredPermission[] {
+  const keys = ({ key, end }: { readonly key: string; readonly end?: string | undefined }): Omit<RequiredPermission, 'access'> =>
     end === undefined ? { key } : { key, end }
   return [
-    ...comparesOf(txn).map((compare): AuthNeed => ({ access: 'read', ...keys(compare) })),
-    ...opsOf(txn).flatMap((op): AuthNeed[] => [
+    ...comparesOf(txn).map((compare): RequiredPermission => ({ access: 'read', ...keys(compare) })),
+    ...possibleOpsOf(txn).flatMap((op): RequiredPermission[] => [
       ...(op.type === 'range' ? [] : [{ access: 'write' as const, ...keys(op.type === 'put' ? { key: op.key } : op) }]),
       ...(op.type === 'range' || op.prevKv === true ? [{ access: 'read' as const, ...keys(op.type === 'put' ? { key: op.key } : op) }] : [])
     ])

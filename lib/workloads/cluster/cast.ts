@@ -1,10 +1,10 @@
 // The actors of a whole-cluster run. The caller passes them in, because this folder imports no actors and reads no files.
 
 import type { AnyActor } from '../../runtime/actor/index.js'
-import type { Handover } from '../../runtime/sim/index.js'
+import type { MessagePassingOptions } from '../../runtime/sim/index.js'
 
 /** The size and settings of the cluster, from which its machines and actors are derived. */
-export interface ChaosShape {
+export interface SimClusterConfig {
   readonly nodes: number
   readonly stores: number
   readonly apiservers: number
@@ -15,21 +15,21 @@ export interface ChaosShape {
   readonly nodeGraceMs: number
 }
 
-export interface ChaosChild {
+export interface SimActorSpec {
   readonly address: string
   readonly actor: string
   readonly args: unknown
   readonly thread: string
 }
 
-export interface ChaosMachine {
+export interface SimMachineSpec {
   readonly name: string
-  readonly children: readonly ChaosChild[]
+  readonly children: readonly SimActorSpec[]
 }
 
-export interface ClusterCast extends Handover {
+export interface ClusterActors extends MessagePassingOptions {
   readonly supervisor: AnyActor
-  readonly plan: (shape: ChaosShape) => readonly ChaosMachine[]
+  readonly topology: (config: SimClusterConfig) => readonly SimMachineSpec[]
   /** The data files that the build generates, keyed by name. */
   readonly resources: ReadonlyMap<string, Uint8Array>
 }

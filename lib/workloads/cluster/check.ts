@@ -5,20 +5,20 @@ import type { Pod } from '../../kubernetes/kinds/index.js'
 import type { ClusterHistory } from './history.js'
 
 export const clusterGuarantees = {
-  held: 'once all faults have ended, what an informer holds and has told its handlers is what there is',
-  told: 'an informer tells its handlers of the changes of an object in their order, each once',
+  informerCache: 'once all faults have ended, what an informer holds and has told its handlers is what there is',
+  informerEvents: 'an informer tells its handlers of the changes of an object in their order, each once',
   majority: 'once a majority of the stores has healed, the cluster becomes what was asked for, whatever the others do',
   convergence: 'once all faults have ended, the cluster becomes what was asked for',
   noFailure: 'no actor fails by a fault of its own'
 } as const
 
-export interface PodFacts {
+export interface PodStats {
   readonly evictions: number
   readonly podsMax: number
 }
 
 /** Counts the taint-based evictions and the peak number of pods in the history. */
-export function podFacts(history: ClusterHistory): PodFacts {
+export function computePodStats(history: ClusterHistory): PodStats {
   const evicted = new Set<string>()
   const alive = new Set<string>()
   let podsMax = 0

@@ -7,8 +7,8 @@
 import { type ApiClient, isAlreadyExists, type Resource, resources } from '../../kubernetes/client/index.js'
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
-import type { Running } from '../store/client.js'
-import { lawResources } from './laws.js'
+import type { RunControl } from '../store/client.js'
+import { policyResources } from './laws.js'
 
 const group = 'unreadable.kabuki.dev'
 const pauseMsMax = 1_000
@@ -16,25 +16,25 @@ const pauseMsMax = 1_000
  * Controllers discover a new kind 100 ms after its CRD is created, and list it a few milliseconds later. The deletion
  * races with that.
  */
-const lifeMs = { min: 80, max: 110 }
+const crdLifetimeMs = { min: 80, max: 110 }
 const unconvertibleShare = 0.04
 const retryMs = 200
 
-export function* clusterDefiner(client: ApiClient, namespace: string, random: Random, running: Running): Flow<void> {
-  for (let number = 0; !running.stopping; number++) {
+export function* runUnlistableCrdClient(client: ApiClient, namespace: string, random: Random, control: RunControl): Flow<void> {
+  for (let number = 0; !control.stopping; number++) {
     const resource = { group, version: 'v1', kind: `Spark${number}`, plural: `sparks${number}`, namespaced: true }
     const isUnconvertible = random() < unconvertibleShare
     const definition = definitionOf(resource, isUnconvertible)
-    yield* client.create(lawResources.definitions, definition)
-    yield* sleep('real', lifeMs.min + random() * (lifeMs.max - lifeMs.min))
+    yield* client.create(policyResources.definitions, definition)
+    yield* sleep('real', crdLifetimeMs.min + random() * (crdLifetimeMs.max - crdLifetimeMs.min))
     if (isUnconvertible) yield* client.create(resource, { metadata: { namespace, name: 'spark', finalizers: [`${group}/held`] } })
-    else yield* client.delete(lawResources.definitions, definition.metadata)
+    else yield* client.delete(policyResources.definitions, definition.metadata)
     yield* sleep('real', random() * pauseMsMax)
   }
   const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'nobody', uid: 'of-nobody' }]
   for (;;) {
-    const made = yield* client.create(resources.secrets, { metadata: { namespace, name: 'garbage', ownerReferences } })
-    if (made.ok || isAlreadyExists(made)) return
+    const created = yield* client.create(resources.secrets, { metadata: { namespace, name: 'garbage', ownerReferences } })
+    if (created.ok || isAlreadyExists(created)) return
     yield* sleep('real', retryMs)
   }
 }

@@ -21,7 +21,7 @@ export const clusterEvents = [
 export type ClusterEventName = (typeof clusterEvents)[number]
 
 /** Each of these must occur in a minimum fraction of seeds. */
-export const clusterEventsWanted: readonly ClusterEventName[] = [
+export const requiredClusterEvents: readonly ClusterEventName[] = [
   'election',
   'follower snapshot',
   'torn tail',

@@ -35,7 +35,7 @@ function parse<T extends ApiObject>(value: Uint8Array): T {
 }
 
 /** Rewrites the storage prefixes of resources that the apiserver does not store directly under their own name. */
-const placed = new Map([
+const storagePrefixes = new Map([
   ['services/specs/', 'services/'],
   ['services/endpoints/', 'endpoints/'],
   ['apiextensions.k8s.io/', ''],
@@ -44,16 +44,16 @@ const placed = new Map([
 
 function keyOf(stored: string): string {
   const key = stored.slice(registryRoot.length)
-  for (const [place, resource] of placed) if (key.startsWith(place)) return resource + key.slice(place.length)
+  for (const [prefix, resource] of storagePrefixes) if (key.startsWith(prefix)) return resource + key.slice(prefix.length)
   return key
 }
 
 export class ClusterHistory {
   readonly #changes: Change[] = []
   revision = 0
-  readonly #objects = new Map<string, readonly ObjectChange<ApiObject>[]>() // Caches the results of `objects`.
+  readonly #parsedByResource = new Map<string, readonly ObjectChange<ApiObject>[]>() // Caches the results of `objects`.
   readonly #stores: readonly StoreRef[]
-  #at = 0
+  #storeIndex = 0
 
   constructor(stores: readonly StoreRef[]) {
     this.#stores = stores
@@ -61,14 +61,14 @@ export class ClusterHistory {
 
   *follow(): Flow<void> {
     for (;;) {
-      yield* this.#session()
-      this.#at++
+      yield* this.#watchOnce()
+      this.#storeIndex++
       yield* sleep('real', pauseMs)
     }
   }
 
-  *#session(): Flow<void> {
-    const store = this.#stores[this.#at % this.#stores.length] as StoreRef
+  *#watchOnce(): Flow<void> {
+    const store = this.#stores[this.#storeIndex % this.#stores.length] as StoreRef
     const request = { key: registryRoot, end: registryEnd, startRevision: this.revision + 1 }
     const opened = yield* open(store, openTimeoutMs, 'watch', request, window)
     if (!opened.ok) return
@@ -77,7 +77,7 @@ export class ClusterHistory {
         const batch = yield* opened.value.next(idleMs)
         if (batch.kind !== 'items') return
         for (const { events, revision } of batch.items) {
-          for (const event of events) this.#take(event)
+          for (const event of events) this.#recordEvent(event)
           this.revision = Math.max(this.revision, revision)
         }
       }
@@ -86,17 +86,21 @@ export class ClusterHistory {
     }
   }
 
-  #take({ type, kv: { key, modRevision: revision, value } }: StoreEvent): void {
+  #recordEvent({ type, kv: { key, modRevision: revision, value } }: StoreEvent): void {
     if (revision > this.revision) this.#changes.push({ revision, key: keyOf(key), value: type === 'delete' ? undefined : value })
   }
 
   /** Returns all changes to a resource. The result is cached, so call this only after the run has ended. */
   objects<T extends ApiObject>(resource: string): readonly ObjectChange<T>[] {
-    const known = this.#objects.get(resource) as readonly ObjectChange<T>[] | undefined
-    if (known !== undefined) return known
-    const own = this.#changes.filter(({ key }) => key.startsWith(`${resource}/`))
-    const objects = own.map(({ key, revision, value }) => ({ key, revision, state: value === undefined ? undefined : parse<T>(value) }))
-    this.#objects.set(resource, objects)
+    const cached = this.#parsedByResource.get(resource) as readonly ObjectChange<T>[] | undefined
+    if (cached !== undefined) return cached
+    const resourceChanges = this.#changes.filter(({ key }) => key.startsWith(`${resource}/`))
+    const objects = resourceChanges.map(({ key, revision, value }) => ({
+      key,
+      revision,
+      state: value === undefined ? undefined : parse<T>(value)
+    }))
+    this.#parsedByResource.set(resource, objects)
     return objects
   }
 
@@ -106,15 +110,15 @@ export class ClusterHistory {
   }
 
   /** The current revision of each object of a resource, by `namespace/name`. */
-  newest(resource: string): ReadonlyMap<string, number> {
-    const there = new Map<string, number>()
+  currentRevisions(resource: string): ReadonlyMap<string, number> {
+    const revisions = new Map<string, number>()
     for (const { key, revision, value } of this.#changes) {
       if (!key.startsWith(`${resource}/`)) continue
       const name = key.slice(resource.length + 1)
-      if (value === undefined) there.delete(name)
-      else there.set(name, revision)
+      if (value === undefined) revisions.delete(name)
+      else revisions.set(name, revision)
     }
-    return there
+    return revisions
   }
 
   /** Yields the stored changes against which the API guarantees are checked. */

@@ -5,13 +5,13 @@ import { type ApiClient, type ClientContext, Informer, type Resource } from '../
 import { type ApiObject, objectKey } from '../../kubernetes/object/index.js'
 
 /** The revision of each object, keyed by `namespace/name`. */
-export type Holdings = ReadonlyMap<string, number>
+export type RevisionsByKey = ReadonlyMap<string, number>
 
-export class Holder {
+export class InformerChecker {
   readonly resource: Resource
   /** Describes each handler call that was inconsistent with the previous call for the same object. */
-  readonly wrong: string[] = []
-  readonly #told = new Map<string, ApiObject>()
+  readonly orderErrors: string[] = []
+  readonly #delivered = new Map<string, ApiObject>()
   #informer: Informer<ApiObject> | undefined
 
   constructor(resource: Resource) {
@@ -22,35 +22,38 @@ export class Holder {
     const informer = new Informer<ApiObject>(ctx, client, { resource: this.resource as Resource<ApiObject> })
     this.#informer = informer
     informer.addHandler({
-      add: object => this.#hear('add', undefined, object),
-      update: (old, object) => this.#hear('update', old, object),
-      delete: object => this.#hear('delete', object, undefined)
+      add: object => this.#handleEvent('add', undefined, object),
+      update: (old, object) => this.#handleEvent('update', old, object),
+      delete: object => this.#handleEvent('delete', object, undefined)
     })
     informer.start()
   }
 
-  #hear(what: string, old: ApiObject | undefined, object: ApiObject | undefined): void {
+  #handleEvent(eventType: string, old: ApiObject | undefined, object: ApiObject | undefined): void {
     const { metadata } = (object ?? old) as ApiObject
     const key = objectKey(metadata)
-    const before = this.#told.get(key)
-    const follows = object === undefined || before === undefined || revisionOf(before) < revisionOf(object)
-    const right = (old === undefined) === (before === undefined) && old?.metadata.uid === before?.metadata.uid && follows
-    if (!right) this.wrong.push(`${what} ${describe(object ?? old)} after ${describe(before)}`)
-    if (object === undefined) this.#told.delete(key)
-    else this.#told.set(key, object)
+    const before = this.#delivered.get(key)
+    const isNewer = object === undefined || before === undefined || revisionOf(before) < revisionOf(object)
+    const isConsistent = (old === undefined) === (before === undefined) && old?.metadata.uid === before?.metadata.uid && isNewer
+    if (!isConsistent) this.orderErrors.push(`${eventType} ${describe(object ?? old)} after ${describe(before)}`)
+    if (object === undefined) this.#delivered.delete(key)
+    else this.#delivered.set(key, object)
   }
 
   /** Lists how the informer's cache, and the objects delivered to its handlers, differ from the store. */
-  differences(there: Holdings): string[] {
-    const held = new Map([...(this.#informer?.store.values() ?? [])].map(object => [objectKey(object.metadata), revisionOf(object)]))
-    const told = new Map([...this.#told].map(([key, object]) => [key, revisionOf(object)]))
-    return [...differencesOf(held, there, 'held'), ...differencesOf(told, there, 'told')].map(text => `${this.resource.plural} ${text}`)
+  differences(stored: RevisionsByKey): string[] {
+    const cached = new Map([...(this.#informer?.store.values() ?? [])].map(object => [objectKey(object.metadata), revisionOf(object)]))
+    const delivered = new Map([...this.#delivered].map(([key, object]) => [key, revisionOf(object)]))
+    return [...differencesOf(cached, stored, 'held'), ...differencesOf(delivered, stored, 'told')].map(
+      text => `${this.resource.plural} ${text}`
+    )
   }
 }
 
-function* differencesOf(held: Holdings, there: Holdings, what: string): Iterable<string> {
-  for (const key of new Set([...held.keys(), ...there.keys()]))
-    if (held.get(key) !== there.get(key)) yield `${key}: ${what} at ${held.get(key) ?? 'none'}, stored at ${there.get(key) ?? 'none'}`
+function* differencesOf(cached: RevisionsByKey, stored: RevisionsByKey, label: string): Iterable<string> {
+  for (const key of new Set([...cached.keys(), ...stored.keys()]))
+    if (cached.get(key) !== stored.get(key))
+      yield `${key}: ${label} at ${cached.get(key) ?? 'none'}, stored at ${stored.get(key) ?? 'none'}`
 }
 
 const revisionOf = ({ metadata }: ApiObject): number => Number(metadata.resourceVersion)

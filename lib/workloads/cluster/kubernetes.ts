@@ -1,26 +1,26 @@
 // The `kubernetes` workload runs a whole cluster with users, watchers and faults.
 
-import type { Run, RunListener, RunOptions } from '../run.js'
+import type { RunListener, RunOptions, WorkloadRun } from '../run.js'
 import type { Workload } from '../workload.js'
-import type { ClusterCast } from './cast.js'
-import { clusterEvents, clusterEventsWanted } from './events.js'
-import { clusterFaults, clusterForMs, clusterPlan } from './plan.js'
+import type { ClusterActors } from './cast.js'
+import { clusterEvents, requiredClusterEvents } from './events.js'
+import { clusterDurationMs, clusterFaults, generateClusterRunConfig } from './plan.js'
 import { ClusterRun } from './run.js'
 
 export interface ClusterWorkload extends Workload {
-  readonly cast: 'cluster'
+  readonly scope: 'cluster'
   /** Runs one seed. The same seed produces the same run, as long as the code and the options are unchanged. */
-  run(seed: number, cast: ClusterCast, options?: RunOptions, listener?: RunListener): Run
+  run(seed: number, actors: ClusterActors, options?: RunOptions, listener?: RunListener): WorkloadRun
 }
 
 export const kubernetes: ClusterWorkload = {
   name: 'kubernetes',
-  what: 'a whole cluster: users, deployments, services and watches, with faults in every component',
-  cast: 'cluster',
-  forMs: clusterForMs,
+  description: 'a whole cluster: users, deployments, services and watches, with faults in every component',
+  scope: 'cluster',
+  forMs: clusterDurationMs,
   forMsMin: 15_000,
   faults: clusterFaults,
   events: clusterEvents,
-  wanted: clusterEventsWanted,
-  run: (seed, cast, options = {}, listener) => new ClusterRun(clusterPlan(seed, options), cast, listener).run()
+  requiredEvents: requiredClusterEvents,
+  run: (seed, actors, options = {}, listener) => new ClusterRun(generateClusterRunConfig(seed, options), actors, listener).run()
 }

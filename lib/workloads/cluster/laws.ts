@@ -7,25 +7,25 @@ import type { RunViolation } from '../run.js'
 import type { ClusterHistory } from './history.js'
 
 const group = 'chaos.kabuki.dev'
-const counted = 'count/secrets'
+const quotaResource = 'count/secrets'
 /** The ClusterRole that aggregates the rules of every role with the aggregation label. */
-const gatherer = 'view'
-const gatheredLabel = `rbac.authorization.k8s.io/aggregate-to-${gatherer}`
+const aggregatedRole = 'view'
+const aggregationLabel = `rbac.authorization.k8s.io/aggregate-to-${aggregatedRole}`
 
-export const lawResources = {
+export const policyResources = {
   definitions: names.customResourceDefinitions as Resource,
   quotas: names.resourceQuotas as Resource,
   roles: names.clusterRoles as Resource
 }
 
-export interface KindOfUser {
+export interface UserCustomKind {
   readonly resource: Resource
   /** The name of the CustomResourceDefinition. */
   readonly definition: string
 }
 
 /** Returns the custom kind of a user, such as `gears0`. Each user defines its own kind, which no other client touches. */
-export function kindOfUser(user: string): KindOfUser {
+export function customKindOfUser(user: string): UserCustomKind {
   const number = user.slice(user.lastIndexOf('-') + 1)
   const plural = `gears${number}`
   return { resource: { group, version: 'v1', kind: `Gear${number}`, plural, namespaced: true }, definition: `${plural}.${group}` }
@@ -38,12 +38,12 @@ export function definitionOf({ kind, plural }: Resource): object {
   return { spec: { group, scope: 'Namespaced', names: { plural, kind }, versions } }
 }
 
-export const gearOf = (teeth: number): object => ({ spec: { teeth } })
+export const customObjectOf = (teeth: number): object => ({ spec: { teeth } })
 export const quotaName = 'few'
-export const quotaOf = (secrets: number): object => ({ spec: { hard: { [counted]: String(secrets) } } })
+export const quotaOf = (secrets: number): object => ({ spec: { hard: { [quotaResource]: String(secrets) } } })
 
 export const roleOf = (number: number): object => ({
-  metadata: { labels: { [gatheredLabel]: 'true' } },
+  metadata: { labels: { [aggregationLabel]: 'true' } },
   rules: [{ apiGroups: [group], resources: [`gears${number}`], verbs: ['get'] }]
 })
 
@@ -60,7 +60,7 @@ interface Role extends ApiObject {
   readonly rules?: readonly { readonly apiGroups?: readonly string[]; readonly resources?: readonly string[] }[]
 }
 
-export interface LawState {
+export interface PolicyState {
   readonly definitions: readonly Definition[]
   readonly quotas: readonly Quota[]
   readonly roles: readonly Role[]
@@ -71,33 +71,33 @@ export interface LawState {
 }
 
 /** Returns a message for each CRD, quota or aggregated role that has not reached its desired state. */
-export function lawsMissing({ definitions, quotas, roles, secrets, kinds }: LawState): string[] {
-  const missing: string[] = []
+export function findPolicyProblems({ definitions, quotas, roles, secrets, kinds }: PolicyState): string[] {
+  const problems: string[] = []
   for (const { metadata, status } of definitions) {
-    if (metadata.deletionTimestamp !== undefined) missing.push(`definition ${metadata.name} is being deleted`)
+    if (metadata.deletionTimestamp !== undefined) problems.push(`definition ${metadata.name} is being deleted`)
     const isEstablished = status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True')
-    if (isEstablished !== true) missing.push(`definition ${metadata.name} is not established`)
+    if (isEstablished !== true) problems.push(`definition ${metadata.name} is not established`)
   }
   for (const { definition, isServed, stored } of kinds) {
     const isDefined = definitions.some(({ metadata }) => metadata.name === definition)
-    if (isServed !== isDefined) missing.push(`objects of ${definition} are ${isServed ? 'served without it' : 'not served'}`)
-    if (!isDefined && stored > 0) missing.push(`${stored} objects of ${definition} exist without it`)
+    if (isServed !== isDefined) problems.push(`objects of ${definition} are ${isServed ? 'served without it' : 'not served'}`)
+    if (!isDefined && stored > 0) problems.push(`${stored} objects of ${definition} exist without it`)
   }
   for (const { metadata, spec, status } of quotas) {
-    const used = status?.used?.[counted]
-    if (used !== String(secrets)) missing.push(`quota ${metadata.name} counts ${used} secrets of ${secrets}`)
-    if (status?.hard?.[counted] !== spec?.hard?.[counted]) missing.push(`quota ${metadata.name} is not observed`)
+    const used = status?.used?.[quotaResource]
+    if (used !== String(secrets)) problems.push(`quota ${metadata.name} counts ${used} secrets of ${secrets}`)
+    if (status?.hard?.[quotaResource] !== spec?.hard?.[quotaResource]) problems.push(`quota ${metadata.name} is not observed`)
   }
-  const own = ({ rules = [] }: Role): string[] =>
+  const customResourcesOf = ({ rules = [] }: Role): string[] =>
     rules.flatMap(({ apiGroups, resources = [] }) => (apiGroups?.includes(group) === true ? resources : []))
-  const given = new Set(roles.filter(({ metadata }) => metadata.labels?.[gatheredLabel] === 'true').flatMap(own))
-  const gathered = new Set(roles.filter(({ metadata }) => metadata.name === gatherer).flatMap(own))
-  const texts = [given, gathered].map(all => [...all].sort().join(' '))
-  if (texts[0] !== texts[1]) missing.push(`role ${gatherer} has gathered "${texts[1]}" of "${texts[0]}"`)
-  return missing
+  const expected = new Set(roles.filter(({ metadata }) => metadata.labels?.[aggregationLabel] === 'true').flatMap(customResourcesOf))
+  const aggregated = new Set(roles.filter(({ metadata }) => metadata.name === aggregatedRole).flatMap(customResourcesOf))
+  const texts = [expected, aggregated].map(all => [...all].sort().join(' '))
+  if (texts[0] !== texts[1]) problems.push(`role ${aggregatedRole} has gathered "${texts[1]}" of "${texts[0]}"`)
+  return problems
 }
 
-export const withinQuota = 'what a quota counts is never created beyond what it allows'
+export const quotaGuarantee = 'what a quota counts is never created beyond what it allows'
 
 /**
  * Checks that no Secret was created in excess of a quota. A creation and its quota update are one transaction, so they
@@ -105,18 +105,18 @@ export const withinQuota = 'what a quota counts is never created beyond what it 
  */
 export function checkQuotas(history: Pick<ClusterHistory, 'objects'>): readonly RunViolation[] {
   const creations = new Set<number>()
-  const there = new Set<string>()
+  const existing = new Set<string>()
   for (const { key, revision, state } of history.objects('secrets')) {
-    if (state === undefined) there.delete(key)
-    else if (!there.has(key)) {
-      there.add(key)
+    if (state === undefined) existing.delete(key)
+    else if (!existing.has(key)) {
+      existing.add(key)
       creations.add(revision)
     }
   }
   return history.objects<Quota>('resourcequotas').flatMap(({ key, revision, state }) => {
-    const [hard, used] = [state?.status?.hard?.[counted], state?.status?.used?.[counted]].map(Number) as [number, number]
+    const [hard, used] = [state?.status?.hard?.[quotaResource], state?.status?.used?.[quotaResource]].map(Number) as [number, number]
     return creations.has(revision) && used > hard
-      ? [{ guarantee: withinQuota, excerpt: `${key} at ${revision}: ${used} secrets of ${hard}` }]
+      ? [{ guarantee: quotaGuarantee, excerpt: `${key} at ${revision}: ${used} secrets of ${hard}` }]
       : []
   })
 }

@@ -1,16 +1,16 @@
 // Derives the configuration of a whole-cluster run from its seed: the cluster's size, the clients' requests and the faults.
 
-import type { Trouble } from '../../runtime/sim/index.js'
+import type { NemesisFaultKind } from '../../runtime/sim/index.js'
 import { pick, type Random, seededRandom } from '../../runtime/std/index.js'
-import { allowed, between } from '../draw.js'
+import { filterRequested, randomBetween } from '../draw.js'
 import type { RunOptions } from '../run.js'
-import { strand } from '../store/plan.js'
-import type { ChaosShape } from './cast.js'
+import { strandFault } from '../store/plan.js'
+import type { SimClusterConfig } from './cast.js'
 import { managedKinds } from './managed/index.js'
 import type { UserMix } from './user-mix.js'
 
 /** The faults that a person would try by hand. Each selects its target by its role in the cluster. */
-export const journeyTroubles = [
+export const componentFaultKinds = [
   'killStoreLeader',
   'powerOffStoreLeader',
   'killApiserver',
@@ -21,11 +21,11 @@ export const journeyTroubles = [
   'killWorker',
   'killControlMachine'
 ] as const
-export type JourneyTrouble = (typeof journeyTroubles)[number]
+export type ComponentFaultKind = (typeof componentFaultKinds)[number]
 
-export interface ClusterRunPlan {
+export interface ClusterRunConfig {
   readonly seed: number
-  readonly shape: ChaosShape
+  readonly shape: SimClusterConfig
   readonly users: number
   readonly deploymentsMax: number // The limit applies to each user.
   readonly replicasMin: number
@@ -37,9 +37,9 @@ export interface ClusterRunPlan {
   /** A user's average delay between a response and the next request. */
   readonly thinkMs: number
   readonly timeoutMs: number
-  readonly journey: readonly JourneyTrouble[]
+  readonly journey: readonly ComponentFaultKind[]
   readonly journeyEveryMs: number
-  readonly troubles: readonly Trouble[]
+  readonly troubles: readonly NemesisFaultKind[]
   readonly troubleEveryMs: number
   /** The machines whose disks may be corrupted. They must be a minority, or else acknowledged writes could legitimately be lost. */
   readonly corruptible: readonly string[]
@@ -70,7 +70,7 @@ export interface ClusterRunPlan {
  * The faults of the generic nemesis. All except disk corruption end by themselves. Message duplication and reordering
  * are left out, because links between threads never do either.
  */
-export const clusterTroubles: readonly Trouble[] = [
+export const clusterNemesisFaults: readonly NemesisFaultKind[] = [
   'crashThread',
   'pauseActor',
   'pauseThread',
@@ -88,37 +88,37 @@ export const clusterTroubles: readonly Trouble[] = [
   'corrupt'
 ]
 
-export const clusterFaults: readonly string[] = [...journeyTroubles, ...clusterTroubles, strand]
+export const clusterFaults: readonly string[] = [...componentFaultKinds, ...clusterNemesisFaults, strandFault]
 
 /** These faults make lease reads unsafe. Runs without them use lease reads, as in production. */
-const clockTroubles: ReadonlySet<Trouble> = new Set(['drift', 'jump'])
+const clockFaults: ReadonlySet<NemesisFaultKind> = new Set(['drift', 'jump'])
 
-const onShare = 0.5
+const enabledShare = 0.5
 const kindsMin = 2 // At least this many component faults and this many nemesis faults are enabled.
-const workerShare = 0.5 // The fraction of runs with a long worker outage. Nothing else causes evictions.
+const workerOutageShare = 0.5 // The fraction of runs with a long worker outage. Nothing else causes evictions.
 const strandShare = 0.4 // The fraction of multi-member runs in which a minority of the stores heals last.
-const usersMost = 4
-const holdShare = 0.25 // The fraction of runs with the informer client, which costs as much as two controllers.
-const defineShare = 0.3 // The fraction of runs with the client that creates unlistable CRDs.
-export const clusterForMs = 60_000
+const usersMax = 4
+const informerCheckShare = 0.25 // The fraction of runs with the informer client, which costs as much as two controllers.
+const unlistableCrdShare = 0.3 // The fraction of runs with the client that creates unlistable CRDs.
+export const clusterDurationMs = 60_000
 
-function some<V>(random: Random, of: readonly V[]): V[] {
-  let on: V[] = []
-  while (on.length < kindsMin) on = of.filter(kind => on.includes(kind) || random() < onShare)
-  return on
+function randomSubset<V>(random: Random, kinds: readonly V[]): V[] {
+  let enabled: V[] = []
+  while (enabled.length < kindsMin) enabled = kinds.filter(kind => enabled.includes(kind) || random() < enabledShare)
+  return enabled
 }
 
-export function clusterPlan(seed: number, options: RunOptions = {}): ClusterRunPlan {
+export function generateClusterRunConfig(seed: number, options: RunOptions = {}): ClusterRunConfig {
   const random = seededRandom(seed ^ 0x436c7573)
   const { faults } = options
   const stores = pick(random, [1, 3, 3, 5])
-  const worker = random() < workerShare
-  const others = some(random, journeyTroubles)
-  const journey = journeyTroubles.filter(kind => others.includes(kind) || (worker && kind === 'killWorker'))
-  const troubles = some(random, clusterTroubles)
-  const befalls = faults === undefined ? troubles : allowed(clusterTroubles, faults)
-  const left = between(random, 1, Math.max(1, (stores - 1) >> 1))
-  const drawn = random() < strandShare
+  const hasWorkerOutage = random() < workerOutageShare
+  const others = randomSubset(random, componentFaultKinds)
+  const componentFaults = componentFaultKinds.filter(kind => others.includes(kind) || (hasWorkerOutage && kind === 'killWorker'))
+  const randomFaults = randomSubset(random, clusterNemesisFaults)
+  const enabledFaults = faults === undefined ? randomFaults : filterRequested(clusterNemesisFaults, faults)
+  const minoritySize = randomBetween(random, 1, Math.max(1, (stores - 1) >> 1))
+  const strandsMinority = random() < strandShare
   return {
     seed,
     shape: {
@@ -131,21 +131,21 @@ export function clusterPlan(seed: number, options: RunOptions = {}): ClusterRunP
       unknownImages: 'simulate',
       nodeGraceMs: 10_000
     },
-    users: Math.min(between(random, 2, usersMost), options.clients ?? usersMost),
+    users: Math.min(randomBetween(random, 2, usersMax), options.clients ?? usersMax),
     deploymentsMax: 2,
     replicasMin: 0,
     replicasMax: 5,
-    mix: drawMix(random, seed),
+    mix: generateUserMix(random, seed),
     kept: managedKinds.map(({ name }) => name),
     // For the same CPU time, many lightly loaded seeds find more bugs than a few heavily loaded ones.
     thinkMs: pick(random, [800, 1600, 3200]),
     timeoutMs: pick(random, [2_000, 10_000]),
-    journey: faults === undefined ? journey : allowed(journeyTroubles, faults),
+    journey: faults === undefined ? componentFaults : filterRequested(componentFaultKinds, faults),
     journeyEveryMs: pick(random, [2_000, 4_000, 8_000]),
-    troubles: befalls,
+    troubles: enabledFaults,
     troubleEveryMs: pick(random, [1_500, 4_000, 10_000]),
-    corruptible: Array.from({ length: (stores - 1) >> 1 }, (_, at) => `control-${stores - 1 - at}`),
-    forMs: options.forMs ?? clusterForMs,
+    corruptible: Array.from({ length: (stores - 1) >> 1 }, (_, index) => `control-${stores - 1 - index}`),
+    forMs: options.forMs ?? clusterDurationMs,
     calmMs: 10_000,
     recoveryMs: 90_000,
     args: {
@@ -154,14 +154,14 @@ export function clusterPlan(seed: number, options: RunOptions = {}): ClusterRunP
         snapshots: { entriesMax: pick(random, [30, 100, 400]), bytesMax: pick(random, [262_144, 1 << 20]) },
         segmentBytesMax: pick(random, [16_384, 131_072, 1 << 20]),
         raft: { tailEntriesMax: pick(random, [5, 20, 100]) },
-        leaseReads: !befalls.some(trouble => clockTroubles.has(trouble)),
+        leaseReads: !enabledFaults.some(fault => clockFaults.has(fault)),
         ...(random() < 0.3 ? { compactEveryMs: 15_000 } : {})
       }
     },
     syncUs: pick(random, [500, 5_000, 20_000]),
-    stranded: stores > 1 && (faults?.includes(strand) ?? drawn) ? left : 0,
-    strandedFirst: between(random, 1, Math.max(1, stores - 1)),
-    ...drawOthers(seed),
+    stranded: stores > 1 && (faults?.includes(strandFault) ?? strandsMinority) ? minoritySize : 0,
+    strandedFirst: randomBetween(random, 1, Math.max(1, stores - 1)),
+    ...generateExtraClients(seed),
     strikes: options.strikes,
     watchersMax: options.watchers ?? Number.POSITIVE_INFINITY,
     operationsMax: options.operations ?? Number.POSITIVE_INFINITY,
@@ -173,19 +173,19 @@ export function clusterPlan(seed: number, options: RunOptions = {}): ClusterRunP
  * Decides which clients run besides the users. Each uses its own random generator, so that adding one does not change
  * the rest of a seed's configuration.
  */
-const drawOthers = (seed: number): Pick<ClusterRunPlan, 'holds' | 'defines' | 'evictEveryMs'> => ({
-  holds: seededRandom(seed ^ 0x486f6c64)() < holdShare,
-  defines: seededRandom(seed ^ 0x44656669)() < defineShare,
+const generateExtraClients = (seed: number): Pick<ClusterRunConfig, 'holds' | 'defines' | 'evictEveryMs'> => ({
+  holds: seededRandom(seed ^ 0x486f6c64)() < informerCheckShare,
+  defines: seededRandom(seed ^ 0x44656669)() < unlistableCrdShare,
   evictEveryMs: pick(seededRandom(seed ^ 0x45766963), [0, 0, 1_000, 4_000])
 })
 
-const drawLaws = (random: Random): Pick<UserMix, 'gear' | 'quota' | 'role'> => ({
+const generatePolicyMix = (random: Random): Pick<UserMix, 'gear' | 'quota' | 'role'> => ({
   gear: pick(random, [0, 0, 20, 60]),
   quota: pick(random, [0, 0, 10]),
   role: pick(random, [0, 0, 20])
 })
 
-function drawMix(random: Random, seed: number): UserMix {
+function generateUserMix(random: Random, seed: number): UserMix {
   return {
     deployment: pick(random, [20, 40, 80]),
     service: pick(random, [10, 20]),
@@ -197,6 +197,6 @@ function drawMix(random: Random, seed: number): UserMix {
     // These weights use separate random generators, so that they do not affect the other values of a seed.
     dependent: pick(seededRandom(seed ^ 0x4f776e73), [0, 10, 40]),
     managed: pick(seededRandom(seed ^ 0x4b656570), [0, 10, 40]),
-    ...drawLaws(seededRandom(seed ^ 0x4c617773))
+    ...generatePolicyMix(seededRandom(seed ^ 0x4c617773))
   }
 }

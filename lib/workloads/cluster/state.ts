@@ -5,12 +5,12 @@ import type { ApiObject } from '../../kubernetes/object/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
 import type { ClusterState } from './convergence.js'
 import type { ClusterHistory } from './history.js'
-import { type KindOfUser, type LawState, lawResources } from './laws.js'
+import { type PolicyState, policyResources, type UserCustomKind } from './laws.js'
 import { managedKinds } from './managed/index.js'
 
 export const apiTimeoutMs = 5_000
 
-const wanted = {
+const listedResources = {
   nodes: resources.nodes,
   deployments: resources.deployments,
   replicaSets: resources.replicaSets,
@@ -21,20 +21,20 @@ const wanted = {
   endpoints: resources.endpoints,
   configMaps: resources.configMaps,
   dependents: resources.secrets,
-  ...lawResources
+  ...policyResources
 }
 
 /** Returns the cluster's state, or an error message if a list request fails. */
-export function* readState(
+export function* readClusterState(
   client: ApiClient,
   namespace: string,
-  ofUsers: readonly KindOfUser[],
+  userKinds: readonly UserCustomKind[],
   history: ClusterHistory
-): Flow<(ClusterState & LawState) | string> {
+): Flow<(ClusterState & PolicyState) | string> {
   const lists: Record<string, readonly ApiObject[]> = {}
-  for (const [name, resource] of Object.entries(wanted)) {
-    const where = resource.namespaced && name !== 'dependents' ? { namespace } : {}
-    const list = yield* client.list(resource as Resource, { ...where, timeoutMs: apiTimeoutMs })
+  for (const [name, resource] of Object.entries(listedResources)) {
+    const scope = resource.namespaced && name !== 'dependents' ? { namespace } : {}
+    const list = yield* client.list(resource as Resource, { ...scope, timeoutMs: apiTimeoutMs })
     if (!list.ok) return `${name}: ${list.error.reason} ${list.error.message}`
     lists[name] = list.value.items
   }
@@ -44,12 +44,12 @@ export function* readState(
     if (!list.ok) return `${resource.plural}: ${list.error.reason} ${list.error.message}`
     kept.push(list.value.items.map(object => ({ ...object, kind: resource.kind })))
   }
-  const kinds: LawState['kinds'][number][] = []
-  for (const { resource, definition } of ofUsers) {
+  const kinds: PolicyState['kinds'][number][] = []
+  for (const { resource, definition } of userKinds) {
     const list = yield* client.list(resource, { namespace, timeoutMs: apiTimeoutMs })
     if (!list.ok && list.error.code !== 404) return `${definition}: ${list.error.reason} ${list.error.message}`
-    kinds.push({ definition, isServed: list.ok, stored: history.newest(resource.plural).size })
+    kinds.push({ definition, isServed: list.ok, stored: history.currentRevisions(resource.plural).size })
   }
   const secrets = (lists.dependents ?? []).filter(({ metadata }) => metadata.namespace === namespace).length
-  return { ...lists, kept, kinds, secrets } as unknown as ClusterState & LawState
+  return { ...lists, kept, kinds, secrets } as unknown as ClusterState & PolicyState
 }

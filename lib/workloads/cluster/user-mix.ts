@@ -5,15 +5,15 @@ import type { Random } from '../../runtime/std/index.js'
 import type { ManagedKind } from './managed/index.js'
 
 /** The default relative weights of a user's operations. */
-export const userMix = { deployment: 40, service: 20, own: 40, count: 45, share: 30, list: 25, get: 20 }
-type Rare = 'dependent' | 'gear' | 'quota' | 'role' | 'managed'
-export type Action = keyof typeof userMix | Rare
-export type UserMix = Readonly<Record<keyof typeof userMix, number>> & Readonly<Partial<Record<Rare, number>>>
+export const defaultUserMix = { deployment: 40, service: 20, own: 40, count: 45, share: 30, list: 25, get: 20 }
+type OptionalAction = 'dependent' | 'gear' | 'quota' | 'role' | 'managed'
+export type UserAction = keyof typeof defaultUserMix | OptionalAction
+export type UserMix = Readonly<Record<keyof typeof defaultUserMix, number>> & Readonly<Partial<Record<OptionalAction, number>>>
 
 /** The number of ConfigMaps in each group: private to one user, shared counters, and shared by all users. */
-export const ownConfigMaps = 4
-export const counters = 2
-export const shared = 6
+export const ownConfigMapCount = 4
+export const counterCount = 2
+export const sharedConfigMapCount = 6
 
 export interface UserOptions {
   readonly name: string
@@ -24,7 +24,7 @@ export interface UserOptions {
   readonly replicasMin?: number
   readonly replicasMax: number
   readonly mix?: UserMix
-  readonly kept?: readonly ManagedKind[]
+  readonly enabledKinds?: readonly ManagedKind[]
   /** A second namespace, for dependents whose owner references point outside their own namespace. */
-  readonly elsewhere?: string
+  readonly otherNamespace?: string
 }

@@ -1,7 +1,7 @@
 // The objects that users create, and the patches that they apply, as JSON.
 
 import type { ApiState } from '../../checkers/index.js'
-import { markAnnotation, tallyField } from '../../checkers/index.js'
+import { counterField, markAnnotation } from '../../checkers/index.js'
 import type { Resource } from '../../kubernetes/client/index.js'
 import { apiVersionOf, type OwnerReference } from '../../kubernetes/object/index.js'
 
@@ -10,7 +10,7 @@ export const images = ['nginx:1.27', 'nginx:1.28', 'nginx:1.29']
 export const tierLabel = 'chaos/tier'
 export const tiers = ['front', 'back']
 
-export interface Named {
+export interface NamespacedName {
   readonly name: string
   readonly namespace?: string
 }
@@ -23,21 +23,21 @@ const tolerations = ['not-ready', 'unreachable'].map(taint => ({
 }))
 
 /** Completes the object and adds an annotation that identifies the write that sends it. */
-export function marked(resource: Resource, at: Named, object: object, mark: string): object {
+export function withWriteMark(resource: Resource, target: NamespacedName, object: object, mark: string): object {
   const { metadata = {} } = object as { metadata?: object }
   const annotations = { [markAnnotation]: mark }
-  return { ...object, apiVersion: apiVersionOf(resource), kind: resource.kind, metadata: { ...metadata, ...at, annotations } }
+  return { ...object, apiVersion: apiVersionOf(resource), kind: resource.kind, metadata: { ...metadata, ...target, annotations } }
 }
 
-export function markedPatch(patch: object, mark: string): object {
+export function patchWithWriteMark(patch: object, mark: string): object {
   const { metadata = {} } = patch as { metadata?: object }
   return { ...patch, metadata: { ...metadata, annotations: { [markAnnotation]: mark } } }
 }
 
-export const counterOf = (tally: number): object => ({ data: { [tallyField]: String(tally) } })
+export const counterOf = (count: number): object => ({ data: { [counterField]: String(count) } })
 
 /** Returns the counter incremented by one. The uid and resource version make the update conditional on the version that was read. */
-export const increasedOf = ({ uid, revision, tally }: ApiState): object => ({
+export const incrementedCounterOf = ({ uid, revision, tally }: ApiState): object => ({
   ...counterOf((tally ?? 0) + 1),
   metadata: { uid, resourceVersion: String(revision) }
 })
@@ -58,7 +58,7 @@ export const deploymentOf = (app: string, replicas: number, image: string): obje
  * Overrides that make an owner reference invalid. The last three name a kind or version that is not served, so the
  * garbage collector cannot tell whether the owner exists.
  */
-export const referenceFaults: readonly Partial<OwnerReference>[] = [
+export const invalidReferenceFields: readonly Partial<OwnerReference>[] = [
   { name: 'nobody' },
   { uid: 'of-nobody' },
   { kind: 'Secret' },
@@ -70,10 +70,10 @@ export const referenceFaults: readonly Partial<OwnerReference>[] = [
 export const ownedBy = (references: readonly OwnerReference[]): object => ({ metadata: { ownerReferences: references } })
 
 /** Returns an owner reference to a ConfigMap. */
-export const referenceTo = ({ key, uid }: ApiState, fault: Partial<OwnerReference> = {}): OwnerReference => ({
+export const ownerReferenceTo = ({ key, uid }: ApiState, overrides: Partial<OwnerReference> = {}): OwnerReference => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   name: key.slice(key.lastIndexOf('/') + 1),
   uid,
-  ...fault
+  ...overrides
 })

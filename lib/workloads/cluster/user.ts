@@ -3,26 +3,26 @@
 import type { ApiClient } from '../../kubernetes/client/index.js'
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
-import type { Running } from '../store/client.js'
-import type { ClusterRunPlan } from './plan.js'
+import type { RunControl } from '../store/client.js'
+import type { ClusterRunConfig } from './plan.js'
 import type { UserScript } from './user-script.js'
 
-const pauseMs = 50 // The delay after a failed request.
+const backoffMs = 50 // The delay after a failed request.
 
-export function* clusterUser(
+export function* runClusterUser(
   script: UserScript,
   client: ApiClient,
-  { thinkMs, timeoutMs }: ClusterRunPlan,
+  { thinkMs, timeoutMs }: ClusterRunConfig,
   random: Random,
-  running: Running
+  control: RunControl
 ): Flow<void> {
-  while (!running.stopping) {
+  while (!control.stopping) {
     yield* sleep('real', -Math.log(1 - random()) * thinkMs)
     // Check again, because the run may have started to stop during the sleep. A write at the very end would not reach the watchers.
-    if (running.stopping || --running.operationsLeft < 0) return
+    if (control.stopping || --control.operationsLeft < 0) return
     const call = script.next()
     const { method, path, body, contentType } = call
     const result = yield* client.call(method, path, body, { timeoutMs, ...(contentType === undefined ? {} : { contentType }) })
-    if (!script.answered(call, result)) yield* sleep('real', pauseMs)
+    if (!script.handleResponse(call, result)) yield* sleep('real', backoffMs)
   }
 }

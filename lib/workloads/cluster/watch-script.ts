@@ -4,10 +4,10 @@
 import type { ApiOperation, ApiRecorder, ApiSelector, ApiState, ApiWatch, ApiWatchSession } from '../../checkers/index.js'
 import {
   type ApiError,
+  type ApiResult,
+  formatQuery,
   isExpired,
-  queryText,
   type Resource,
-  type Result,
   resourcePath,
   statusError,
   type WatchEvent
@@ -30,12 +30,12 @@ export interface WatchScriptOptions {
 export type WatchStep = { readonly kind: 'list' | 'watch'; readonly path: string }
 
 const streamedShare = 0.3 // The fraction of lists that are streamed by the watch.
-const backShare = 0.3 // The fraction of resumptions that go back to the bookmark, despite later events.
-const initialEnd = 'k8s.io/initial-events-end'
+const resumeFromBookmarkShare = 0.3 // The fraction of resumptions that go back to the bookmark, despite later events.
+const initialEventsEndAnnotation = 'k8s.io/initial-events-end'
 
-interface Place {
+interface ResumePoint {
   readonly revision: number
-  readonly known: ReadonlyMap<string, ApiState>
+  readonly objects: ReadonlyMap<string, ApiState>
 }
 
 export class WatchScript {
@@ -43,14 +43,14 @@ export class WatchScript {
   relisted = 0
   bookmarks = 0
   readonly #options: WatchScriptOptions
-  #operation: ApiOperation | undefined // The list request that is in flight.
-  #streamed: Map<string, ApiState> | undefined // The objects that a streaming list has delivered so far.
+  #pendingList: ApiOperation | undefined // The list request that is in flight.
+  #initialObjects: Map<string, ApiState> | undefined // The objects that a streaming list has delivered so far.
   #session: ApiWatchSession | undefined
   #watch: ApiWatch | undefined
-  #known = new Map<string, ApiState>()
+  #objects = new Map<string, ApiState>()
   #revision = 0
-  #goesOn = false // True from the end of a watch until the first event of the next one.
-  #bookmark: Place | undefined
+  #isResuming = false // True from the end of a watch until the first event of the next one.
+  #bookmark: ResumePoint | undefined
 
   constructor(options: WatchScriptOptions) {
     this.#options = options
@@ -74,116 +74,117 @@ export class WatchScript {
     const { random } = this.#options
     if (this.#session === undefined) {
       if (random() < streamedShare) return this.#streamList()
-      this.#operation = this.#begin()
+      this.#pendingList = this.#recordListStart()
       return { kind: 'list', path: this.#path({}) }
     }
-    const back = this.#bookmark
-    if (back !== undefined && back.revision < this.#revision && random() < backShare) this.#enter(back.revision, back.known)
-    this.#watch = this.#options.recorder.watch(this.#session, this.#revision)
-    const query = { watch: true, resourceVersion: this.#revision, allowWatchBookmarks: true, timeoutSeconds: this.#seconds() }
+    const bookmark = this.#bookmark
+    if (bookmark !== undefined && bookmark.revision < this.#revision && random() < resumeFromBookmarkShare)
+      this.#startSession(bookmark.revision, bookmark.objects)
+    this.#watch = this.#options.recorder.startWatch(this.#session, this.#revision)
+    const query = { watch: true, resourceVersion: this.#revision, allowWatchBookmarks: true, timeoutSeconds: this.#randomTimeoutSeconds() }
     return { kind: 'watch', path: this.#path(query) }
   }
 
-  listed(result: Result<unknown>): void {
+  handleList(result: ApiResult<unknown>): void {
     const { recorder, resource } = this.#options
-    const operation = this.#operation as ApiOperation
-    if (!result.ok) return this.#failed(operation, result.error)
+    const operation = this.#pendingList as ApiOperation
+    if (!result.ok) return this.#recordFailure(operation, result.error)
     const list = result.value as ApiList
     const states = recorder.statesOf(resource.plural, list)
     recorder.end(operation, { kind: 'list', revision: Number(list.metadata.resourceVersion), states, more: false })
-    this.#start(Number(list.metadata.resourceVersion), new Map(states.map(state => [state.key, state])))
+    this.#startFromList(Number(list.metadata.resourceVersion), new Map(states.map(state => [state.key, state])))
   }
 
   /** Handles one watch event. Returns false if the server ended the watch with an error. */
-  told({ type, object }: WatchEvent<ApiObject>): boolean {
+  handleEvent({ type, object }: WatchEvent<ApiObject>): boolean {
     const { recorder, resource } = this.#options
     if (type === 'ERROR') {
-      this.ended(statusError((object as { code?: number }).code ?? 500, object))
+      this.handleWatchEnd(statusError((object as { code?: number }).code ?? 500, object))
       return false
     }
-    if (this.#goesOn) this.resumed++
-    this.#goesOn = false
-    if (type === 'BOOKMARK') this.#marked(object)
-    else if (this.#streamed !== undefined) {
+    if (this.#isResuming) this.resumed++
+    this.#isResuming = false
+    if (type === 'BOOKMARK') this.#handleBookmark(object)
+    else if (this.#initialObjects !== undefined) {
       const state = recorder.stateOf(resource.plural, object)
-      this.#streamed.set(state.key, state)
+      this.#initialObjects.set(state.key, state)
     } else {
       const deleted = type === 'DELETED'
       const state = deleted ? recorder.deletedState(resource.plural, object) : recorder.stateOf(resource.plural, object)
       this.#watch?.events.push({ type, state, atUs: recorder.nowUs })
-      if (deleted) this.#known.delete(state.key)
-      else this.#known.set(state.key, state)
+      if (deleted) this.#objects.delete(state.key)
+      else this.#objects.set(state.key, state)
       this.#revision = Math.max(this.#revision, state.revision)
     }
     return true
   }
 
   /** Handles the end of a watch stream. `error` is undefined if the stream closed normally. */
-  ended(error: ApiError | undefined): void {
-    if (this.#streamed !== undefined && this.#operation !== undefined) {
-      this.#streamed = undefined
-      if (error !== undefined) this.#failed(this.#operation, error)
+  handleWatchEnd(error: ApiError | undefined): void {
+    if (this.#initialObjects !== undefined && this.#pendingList !== undefined) {
+      this.#initialObjects = undefined
+      if (error !== undefined) this.#recordFailure(this.#pendingList, error)
       return
     }
     if (this.#watch !== undefined && this.#watch.ended === undefined) this.#watch.ended = error?.reason ?? 'closed'
     // Drop watches without events from the history. They add no information, and there may be many.
     if (this.#watch?.events.length === 0) this.#session?.watches.pop()
     this.#watch = undefined
-    this.#goesOn = true
+    this.#isResuming = true
     if (error !== undefined && isExpired(error)) this.#session = undefined
   }
 
-  #marked({ metadata }: ApiObject): void {
+  #handleBookmark({ metadata }: ApiObject): void {
     const { recorder } = this.#options
     const revision = Number(metadata.resourceVersion)
-    if (this.#streamed !== undefined) {
-      if (metadata.annotations?.[initialEnd] !== 'true') return
-      const known = this.#streamed
-      this.#streamed = undefined
+    if (this.#initialObjects !== undefined) {
+      if (metadata.annotations?.[initialEventsEndAnnotation] !== 'true') return
+      const objects = this.#initialObjects
+      this.#initialObjects = undefined
       // Sort the objects by key, as a regular list does.
-      const states = [...known.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
-      recorder.end(this.#operation as ApiOperation, { kind: 'list', revision, states, more: false })
-      this.#start(revision, known)
-      this.#watch = recorder.watch(this.#session as ApiWatchSession, revision)
+      const states = [...objects.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
+      recorder.end(this.#pendingList as ApiOperation, { kind: 'list', revision, states, more: false })
+      this.#startFromList(revision, objects)
+      this.#watch = recorder.startWatch(this.#session as ApiWatchSession, revision)
       return
     }
     this.bookmarks++
     this.#watch?.events.push({ type: 'BOOKMARK', revision, atUs: recorder.nowUs })
     this.#revision = Math.max(this.#revision, revision)
-    this.#bookmark = { revision, known: new Map(this.#known) }
+    this.#bookmark = { revision, objects: new Map(this.#objects) }
   }
 
   #streamList(): WatchStep {
-    this.#operation = this.#begin()
-    this.#streamed = new Map()
+    this.#pendingList = this.#recordListStart()
+    this.#initialObjects = new Map()
     const streamed = { sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan', allowWatchBookmarks: true }
-    return { kind: 'watch', path: this.#path({ watch: true, ...streamed, timeoutSeconds: this.#seconds() }) }
+    return { kind: 'watch', path: this.#path({ watch: true, ...streamed, timeoutSeconds: this.#randomTimeoutSeconds() }) }
   }
 
-  #start(revision: number, known: ReadonlyMap<string, ApiState>): void {
+  #startFromList(revision: number, objects: ReadonlyMap<string, ApiState>): void {
     if (this.#revision > 0) this.relisted++
-    this.#goesOn = false
+    this.#isResuming = false
     this.#bookmark = undefined
-    this.#enter(revision, known)
+    this.#startSession(revision, objects)
   }
 
-  #enter(revision: number, known: ReadonlyMap<string, ApiState>): void {
+  #startSession(revision: number, objects: ReadonlyMap<string, ApiState>): void {
     const { client, selector, recorder } = this.#options
-    this.#known = new Map(known)
+    this.#objects = new Map(objects)
     this.#revision = revision
-    this.#session = recorder.session(client, this.prefix, selector, known.values(), revision)
+    this.#session = recorder.startSession(client, this.prefix, selector, objects.values(), revision)
   }
 
-  #begin(): ApiOperation {
+  #recordListStart(): ApiOperation {
     const { client, selector, recorder } = this.#options
     return recorder.begin({ client, verb: 'list', key: this.prefix, version: '', selector })
   }
 
-  #failed(operation: ApiOperation, { code, reason, definite }: ApiError): void {
+  #recordFailure(operation: ApiOperation, { code, reason, definite }: ApiError): void {
     this.#options.recorder.end(operation, { kind: 'failed', code, reason, definite })
   }
 
-  #seconds(): number {
+  #randomTimeoutSeconds(): number {
     return 1 + integerBelow(this.#options.random, this.#options.timeoutSecondsMax)
   }
 
@@ -191,7 +192,7 @@ export class WatchScript {
     const { resource, namespace, selector } = this.#options
     const labels = Object.entries(selector ?? {}).map(([name, value]) => `${name}=${value}`)
     return (
-      resourcePath(resource, { namespace }) + queryText({ ...query, labelSelector: labels.length === 0 ? undefined : labels.join(',') })
+      resourcePath(resource, { namespace }) + formatQuery({ ...query, labelSelector: labels.length === 0 ? undefined : labels.join(',') })
     )
   }
 }

@@ -1,6 +1,6 @@
 // A simulated client that watches one kind of object, moving from one apiserver to the next.
 
-import { type ApiClient, type ApiError, statusError, watchEvents } from '../../kubernetes/client/index.js'
+import { type ApiClient, type ApiError, decodeWatchEvents, statusError } from '../../kubernetes/client/index.js'
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 import type { WatchScript } from './watch-script.js'
 
@@ -8,18 +8,18 @@ const pauseMs = 30
 const idleMs = 5_000
 const openTimeoutMs = 5_000
 
-export function* clusterWatcher(script: WatchScript, client: ApiClient): Flow<void> {
+export function* runClusterWatcher(script: WatchScript, client: ApiClient): Flow<void> {
   for (;;) {
     const { kind, path } = script.next()
-    if (kind === 'list') script.listed(yield* client.call('GET', path))
-    else script.ended(yield* watch(script, client, path))
+    if (kind === 'list') script.handleList(yield* client.call('GET', path))
+    else script.handleWatchEnd(yield* watch(script, client, path))
     yield* sleep('real', pauseMs)
   }
 }
 
 /** Runs one watch until it ends. Returns the error that ended it, if any. */
 function* watch(script: WatchScript, client: ApiClient, path: string): Flow<ApiError | undefined> {
-  const opened = yield* client.watchAt(path, openTimeoutMs)
+  const opened = yield* client.watchPath(path, openTimeoutMs)
   if (!opened.ok) return opened.error
   const { source, apiserver } = opened.value
   try {
@@ -30,12 +30,12 @@ function* watch(script: WatchScript, client: ApiClient, path: string): Flow<ApiE
         return undefined
       }
       if (batch.kind === 'failed') {
-        client.failedAt(apiserver)
+        client.reportFailure(apiserver)
         return { ...statusError(0, undefined), reason: batch.error.code }
       }
       if (batch.kind !== 'items') return undefined
       for (const item of batch.items) {
-        for (const event of watchEvents(item)) if (!script.told(event)) return undefined
+        for (const event of decodeWatchEvents(item)) if (!script.handleEvent(event)) return undefined
       }
     }
   } finally {

@@ -1,8 +1,8 @@
 // Counts what a store run exercised, from what clients saw and what members logged.
 
-import { type Operation, performed, type TxnOperation } from '../../checkers/index.js'
-import type { StoreTxn, StoreTxnAnswer } from '../../store/storage/index.js'
-import type { StorePlan } from './plan.js'
+import { executedOps, type StoreOperation, type TxnOperation } from '../../checkers/index.js'
+import type { StoreTxn, StoreTxnResponse } from '../../store/storage/index.js'
+import type { StoreRunConfig } from './plan.js'
 import type { StoreWatcher } from './watcher.js'
 
 export const storeEvents = [
@@ -64,7 +64,7 @@ export const storeEvents = [
 export type StoreEventName = (typeof storeEvents)[number]
 
 /** The event for each kind of membership change. */
-export const changeEvents: Readonly<Record<string, StoreEventName>> = {
+export const membershipChangeEvents: Readonly<Record<string, StoreEventName>> = {
   addLearner: 'member added',
   addVoter: 'member added',
   promote: 'member promoted',
@@ -75,7 +75,7 @@ export const changeEvents: Readonly<Record<string, StoreEventName>> = {
 }
 
 /** The events that are counted whenever a member logs the given message. */
-export const saidEvents: ReadonlyMap<string, StoreEventName> = new Map<string, StoreEventName>([
+export const eventsByLogMessage: ReadonlyMap<string, StoreEventName> = new Map<string, StoreEventName>([
   ['snapshot installed', 'follower snapshot'],
   ['snapshot taken', 'snapshot'],
   ['torn tail cut', 'torn tail'],
@@ -86,11 +86,11 @@ export const saidEvents: ReadonlyMap<string, StoreEventName> = new Map<string, S
 ])
 
 export function countEvents(
-  { members }: StorePlan,
-  operations: readonly Operation[],
+  { members }: StoreRunConfig,
+  operations: readonly StoreOperation[],
   watchers: readonly StoreWatcher[]
 ): Partial<Record<StoreEventName, number>> {
-  const sum = (of: (watcher: StoreWatcher) => number): number => watchers.reduce((all, watcher) => all + of(watcher), 0)
+  const sum = (countOf: (watcher: StoreWatcher) => number): number => watchers.reduce((total, watcher) => total + countOf(watcher), 0)
   return {
     ...countOperations(operations),
     'watch resumed': sum(({ resumed }) => resumed),
@@ -102,9 +102,9 @@ export function countEvents(
   }
 }
 
-type Counts = ReturnType<typeof noneSoFar>
+type Counts = ReturnType<typeof zeroCounts>
 
-const noneSoFar = () => ({
+const zeroCounts = () => ({
   'indefinite write': 0,
   'compare held': 0,
   'compare failed': 0,
@@ -114,8 +114,8 @@ const noneSoFar = () => ({
   compaction: 0
 })
 
-function countOperations(operations: readonly Operation[]): Counts {
-  const counts = noneSoFar()
+function countOperations(operations: readonly StoreOperation[]): Counts {
+  const counts = zeroCounts()
   for (const operation of operations) {
     const { outcome } = operation
     if (operation.kind === 'txn') countTxn(operation, counts)
@@ -137,8 +137,8 @@ function countTxn({ txn, outcome }: TxnOperation, counts: Counts): void {
   if (writesOf(txn, outcome.value) > 1) counts['several keys written']++
 }
 
-function writesOf(txn: StoreTxn, answer: StoreTxnAnswer): number {
+function writesOf(txn: StoreTxn, response: StoreTxnResponse): number {
   let writes = 0
-  for (const [{ type }] of performed(txn, answer)) if (type !== 'range') writes++
+  for (const [{ type }] of executedOps(txn, response)) if (type !== 'range') writes++
   return writes
 }

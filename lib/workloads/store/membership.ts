@@ -2,29 +2,29 @@
 // time, and leadership is transferred.
 
 import { pick } from '../../runtime/std/index.js'
-import { between, sometimes } from '../draw.js'
-import { storeWorkload } from './workload.js'
+import { randomBetween, withProbability } from '../draw.js'
+import { defineStoreWorkload } from './workload.js'
 
-export const membership = storeWorkload({
+export const membership = defineStoreWorkload({
   name: 'membership',
-  what: 'puts and ranges on a store whose members change: learners, promotion, removal, joint replacement and leadership transfer',
-  demand: random => ({
-    clients: between(random, 2, 6),
-    readers: between(random, 0, 3),
-    watchers: between(random, 0, 2),
+  description: 'puts and ranges on a store whose members change: learners, promotion, removal, joint replacement and leadership transfer',
+  generateLoad: random => ({
+    clients: randomBetween(random, 2, 6),
+    readers: randomBetween(random, 0, 3),
+    watchers: randomBetween(random, 0, 2),
     keys: pick(random, [2, 4, 8, 16]),
     valueBytesMax: pick(random, [8, 64, 1024]),
     mix: {
-      put: between(random, 1, 6),
-      compareAndSwap: between(random, 0, 2),
+      put: randomBetween(random, 1, 6),
+      compareAndSwap: randomBetween(random, 0, 2),
       txn: 0,
       multi: 0,
-      delete: sometimes(random, 0.5, 1),
-      range: between(random, 1, 6),
+      delete: withProbability(random, 0.5, 1),
+      range: randomBetween(random, 1, 6),
       oldRange: 0,
-      serializable: sometimes(random, 0.4, 1),
-      revision: sometimes(random, 0.4, 1),
-      compact: sometimes(random, 0.3, 0.2),
+      serializable: withProbability(random, 0.4, 1),
+      revision: withProbability(random, 0.4, 1),
+      compact: withProbability(random, 0.3, 0.2),
       nested: 0,
       sortedRange: 0,
       alarm: 0
@@ -35,7 +35,7 @@ export const membership = storeWorkload({
     leaseReads: random() < 0.3,
     replaceShare: pick(random, [0, 0, 0.2, 0.7]) // This value is generated last, so that it does not affect the other values of a seed.
   }),
-  wanted: [
+  requiredEvents: [
     'election',
     'follower snapshot',
     'torn tail',

@@ -4,11 +4,11 @@
 // Rates and limits vary between seeds by orders of magnitude, and each run disables about half of the possible events.
 // If everything were enabled at once, no single scenario would be explored in depth.
 
-import { diskDefaults, isDamage, type Trouble, troubles } from '../../runtime/sim/index.js'
+import { diskDefaults, isDiskDamage, type NemesisFaultKind, nemesisFaultKinds } from '../../runtime/sim/index.js'
 import { forkSeed, integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
-import type { AuthDemand } from '../auth/script.js'
-import { allowed, between } from '../draw.js'
-import type { LeaseDemand } from '../lease/client.js'
+import type { AuthLoad } from '../auth/script.js'
+import { filterRequested, randomBetween } from '../draw.js'
+import type { LeaseLoad } from '../lease/client.js'
 import type { RunOptions } from '../run.js'
 
 /** The relative weights of a store client's operations. */
@@ -42,7 +42,7 @@ export interface WatcherMix {
 }
 
 /** The part of a run's configuration that the workload generates: its clients and their requests. */
-export interface StoreDemand {
+export interface StoreLoad {
   readonly clients: number
   /** The number of read-only clients. They read often, to catch stale reads from a leader that does not know that it was deposed. */
   readonly readers: number
@@ -57,9 +57,9 @@ export interface StoreDemand {
    * Enables the lease clients. No other client may write, because lease expiries create revisions that belong to no
    * recorded operation.
    */
-  readonly leases?: LeaseDemand
+  readonly leases?: LeaseLoad
   /** Enables the clients that exercise users and roles. No other client may write. */
-  readonly auth?: AuthDemand
+  readonly auth?: AuthLoad
   /** The average interval between membership changes. If it is unset, the membership is fixed. */
   readonly movesEveryMs?: number
   /** The fraction of membership changes that replace several members at once. The default is 0. */
@@ -70,7 +70,7 @@ export interface StoreDemand {
   readonly logLimits?: { readonly snapshotEntriesMax: number; readonly tailEntriesMax: number }
 }
 
-export interface StorePlan extends StoreDemand {
+export interface StoreRunConfig extends StoreLoad {
   readonly seed: number
   /** A per-workload value that is mixed into the seed, so that each workload gets a different configuration from the same seed. */
   readonly salt: number
@@ -85,7 +85,7 @@ export interface StorePlan extends StoreDemand {
   /** The number of members that stay faulty while the majority recovers. `strandedFirst` is the index of the first of them. */
   readonly stranded: number
   readonly strandedFirst: number
-  readonly troubles: readonly Trouble[]
+  readonly troubles: readonly NemesisFaultKind[]
   readonly troublesMin: number
   readonly troubleEveryMs: number
   readonly troubleLastsMsMax: number
@@ -107,76 +107,82 @@ export interface StorePlan extends StoreDemand {
 
 const clusterId = 'chaos'
 const recoveryMs = 15_000
-export const storeForMs = 12_000
+export const storeDurationMs = 12_000
 const slowSyncUs = 20_000 // With syncs this slow, a crash often interrupts a write.
-const troublesMin = 3
-const troubleLastsMsMax = 6_000
+const faultKindsMin = 3
+const faultDurationMsMax = 6_000
 const strandShare = 0.4 // The fraction of multi-member runs in which a minority heals last.
-const all = Number.POSITIVE_INFINITY
+const unlimited = Number.POSITIVE_INFINITY
 
-const storeTroubles: readonly Trouble[] = troubles.filter(trouble => trouble !== 'duplicate')
+const storeNemesisFaults: readonly NemesisFaultKind[] = nemesisFaultKinds.filter(fault => fault !== 'duplicate')
 
 /**
  * The fault in which a minority stays faulty while the majority is healed. Unlike other faults, it happens only at the
  * end of a run.
  */
-export const strand = 'strand'
-export const storeFaults: readonly string[] = [...storeTroubles, strand]
+export const strandFault = 'strand'
+export const storeFaults: readonly string[] = [...storeNemesisFaults, strandFault]
 
-export function storePlan(seed: number, salt: number, demand: (random: Random) => StoreDemand, options: RunOptions): StorePlan {
+export function generateStoreRunConfig(
+  seed: number,
+  salt: number,
+  generateLoad: (random: Random) => StoreLoad,
+  options: RunOptions
+): StoreRunConfig {
   const random = seededRandom(seed ^ salt)
-  const asked = demand(seededRandom(forkSeed(random)))
+  const load = generateLoad(seededRandom(forkSeed(random)))
   const size = pick(random, [1, 1, 3, 3, 3, 3, 3, 5, 5, 5])
-  const members = Array.from({ length: size }, (_, at) => `control-${at}/store`)
+  const members = Array.from({ length: size }, (_, index) => `control-${index}/store`)
   // At most a minority of the disks may be corrupted. Otherwise acknowledged writes could legitimately be lost.
   const minority = (size - 1) >> 1
-  const moves = asked.movesEveryMs !== undefined
-  const decaying = moves ? Math.min(1, minority) : minority // Corrupt at most one disk if the membership can shrink.
-  const corruptible = members.slice(size - decaying).map(member => member.split('/')[0] as string)
-  const left = between(random, 1, Math.max(1, minority))
+  const changesMembership = load.movesEveryMs !== undefined
+  // Corrupt at most one disk if the membership can shrink.
+  const corruptibleCount = changesMembership ? Math.min(1, minority) : minority
+  const corruptible = members.slice(size - corruptibleCount).map(member => member.split('/')[0] as string)
+  const strandedCount = randomBetween(random, 1, Math.max(1, minority))
   const first = integerBelow(random, size)
-  const drawn = random() < strandShare
+  const strandsByDefault = random() < strandShare
   const sync = pick(random, [diskDefaults.syncUs, diskDefaults.syncUs, slowSyncUs])
-  const strands = minority > 0 && (options.faults?.includes(strand) ?? drawn)
-  const may = allowed(storeTroubles, options.faults).filter(trouble => {
-    if (asked.leaseReads === true && (trouble === 'drift' || trouble === 'jump')) return false
-    return !isDamage(trouble) || minority > 0
+  const strands = minority > 0 && (options.faults?.includes(strandFault) ?? strandsByDefault)
+  const allowedFaults = filterRequested(storeNemesisFaults, options.faults).filter(fault => {
+    if (load.leaseReads === true && (fault === 'drift' || fault === 'jump')) return false
+    return !isDiskDamage(fault) || minority > 0
   })
   return {
-    ...asked,
+    ...load,
     seed,
     salt,
     members,
     timeoutMs: pick(random, [300, 1000, 3000]),
     restartMs: pick(random, [50, 300, 1500]),
-    safetyMs: options.forMs ?? storeForMs,
+    safetyMs: options.forMs ?? storeDurationMs,
     recoveryMs,
-    stranded: strands ? left : 0,
+    stranded: strands ? strandedCount : 0,
     strandedFirst: first,
-    troubles: may,
-    troublesMin: options.faults === undefined ? troublesMin : may.length,
+    troubles: allowedFaults,
+    troublesMin: options.faults === undefined ? faultKindsMin : allowedFaults.length,
     troubleEveryMs: pick(random, [150, 400, 1000]),
-    troubleLastsMsMax,
+    troubleLastsMsMax: faultDurationMsMax,
     leaderShare: pick(random, [0, 0, 0.5]),
     corruptible,
     syncUs: options.faults === undefined ? sync : diskDefaults.syncUs,
     remoteClients: random() < 0.5,
     args: {
       clusterId,
-      ...within(drawArgs(random), asked.logLimits),
-      ...(asked.leaseReads === true ? { leaseReads: true } : {}),
-      ...(asked.leases === undefined ? {} : { leaseCheckpointEveryMs: asked.leases.checkpointEveryMs })
+      ...withLogLimits(generateStoreArgs(random), load.logLimits),
+      ...(load.leaseReads === true ? { leaseReads: true } : {}),
+      ...(load.leases === undefined ? {} : { leaseCheckpointEveryMs: load.leases.checkpointEveryMs })
     },
     strikes: options.strikes,
-    clientsMax: options.clients ?? all,
-    watchersMax: options.watchers ?? all,
-    operationsMax: options.operations ?? all,
+    clientsMax: options.clients ?? unlimited,
+    watchersMax: options.watchers ?? unlimited,
+    operationsMax: options.operations ?? unlimited,
     ...options.plan
   }
 }
 
 /** Generates limits far below the defaults, so that snapshots and log rotation happen within seconds. */
-function drawArgs(random: Random) {
+function generateStoreArgs(random: Random) {
   const snapshots = { entriesMax: pick(random, [10, 40, 150, 1000]), bytesMax: pick(random, [4096, 65536, 1 << 20]) }
   return {
     snapshots,
@@ -196,7 +202,7 @@ function drawArgs(random: Random) {
   }
 }
 
-function within(args: ReturnType<typeof drawArgs>, limits: StoreDemand['logLimits']): ReturnType<typeof drawArgs> {
+function withLogLimits(args: ReturnType<typeof generateStoreArgs>, limits: StoreLoad['logLimits']): ReturnType<typeof generateStoreArgs> {
   if (limits === undefined) return args
   const { snapshotEntriesMax: entriesMax, tailEntriesMax } = limits
   return { ...args, snapshots: { ...args.snapshots, entriesMax }, raft: { ...args.raft, tailEntriesMax } }

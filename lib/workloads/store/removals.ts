@@ -7,7 +7,7 @@
 
 import type { LogRecord } from '../../runtime/sim/index.js'
 
-export class Removals {
+export class RemovedMembers {
   readonly #appliedBy = new Map<string, Set<string>>() // Maps each removed member to the members that have applied its removal.
 
   /** Returns the members whose removal at least one member has applied. */
@@ -15,13 +15,13 @@ export class Removals {
     return this.#appliedBy.keys()
   }
 
-  heard({ address, event, fields }: LogRecord): void {
+  handleLogRecord({ address, event, fields }: LogRecord): void {
     if (event !== 'membership changed') return
-    const gone = fields.kind === 'remove' ? [String(fields.member)] : listOf(fields.gone ?? '')
-    for (const member of gone) {
-      const by = this.#appliedBy.get(member)
-      if (by === undefined) this.#appliedBy.set(member, new Set([address]))
-      else by.add(address)
+    const removed = fields.kind === 'remove' ? [String(fields.member)] : parseMemberList(fields.gone ?? '')
+    for (const member of removed) {
+      const appliers = this.#appliedBy.get(member)
+      if (appliers === undefined) this.#appliedBy.set(member, new Set([address]))
+      else appliers.add(address)
     }
   }
 
@@ -29,14 +29,14 @@ export class Removals {
    * Returns whether a removed member must no longer be elected, because it or a majority of the current voters has
    * applied the removal.
    */
-  isOver(member: string, voters: readonly string[]): boolean {
-    const by = this.#appliedBy.get(member)
-    return by !== undefined && (by.has(member) || 2 * voters.filter(voter => by.has(voter)).length > voters.length)
+  isBarredFromLeading(member: string, voters: readonly string[]): boolean {
+    const appliers = this.#appliedBy.get(member)
+    return appliers !== undefined && (appliers.has(member) || 2 * voters.filter(voter => appliers.has(voter)).length > voters.length)
   }
 }
 
 /** Parses the space-separated member list of a log event. */
-export const listOf = (text: unknown): string[] =>
+export const parseMemberList = (text: unknown): string[] =>
   String(text)
     .split(' ')
     .filter(name => name !== '')

@@ -1,32 +1,32 @@
 // The interface for testing a store feature, such as leases or auth, within a store run. Each feature has its own clients and checks.
 
-import type { LeaderFact, Violation } from '../../checkers/index.js'
-import type { Injection, Pending } from '../../runtime/sim/index.js'
-import type { Run } from '../run.js'
+import type { LeaderObservation, Violation } from '../../checkers/index.js'
+import type { Injection, PendingResult } from '../../runtime/sim/index.js'
+import type { WorkloadRun } from '../run.js'
 import type { StoreEventName } from './events.js'
 
-export interface SideRun {
+export interface FeatureRun {
   /** Starts the feature's clients on the given machine. */
-  start(machine: string): Pending<void>[]
+  start(machine: string): PendingResult<void>[]
   /** Makes the final requests, after the store has recovered and all other clients have stopped. */
   finish(): void
   /** Checks the recorded history. `steadyUs` is the time by which the store had recovered, or undefined if it never did. */
-  judge(steadyUs: number | undefined, leaders: readonly LeaderFact[], injections: readonly Injection[]): SideVerdict
+  check(steadyUs: number | undefined, leaders: readonly LeaderObservation[], injections: readonly Injection[]): FeatureVerdict
   readonly operations: readonly unknown[]
-  events(leaders: readonly LeaderFact[]): Partial<Record<StoreEventName, number>>
+  events(leaders: readonly LeaderObservation[]): Partial<Record<StoreEventName, number>>
   /** True if the store creates revisions that belong to no recorded key-value operation, as when a lease expires. */
   readonly isPartial: boolean
 }
 
-export interface SideVerdict {
+export interface FeatureVerdict {
   readonly violations: readonly Violation[]
   readonly unknown?: string | undefined
   /** The histories that the feature's clients recorded. */
-  readonly seen: Pick<Run, 'leases' | 'auth'>
+  readonly histories: Pick<WorkloadRun, 'leases' | 'auth'>
 }
 
 /** A load without key-value clients, for workloads that test only leases or auth. */
-export const onlyAside = {
+export const noKeyValueLoad = {
   clients: 0,
   readers: 0,
   watchers: 0,

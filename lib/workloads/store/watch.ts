@@ -2,29 +2,29 @@
 // resume, and fall behind compactions.
 
 import { pick } from '../../runtime/std/index.js'
-import { between, sometimes } from '../draw.js'
-import { storeWorkload } from './workload.js'
+import { randomBetween, withProbability } from '../draw.js'
+import { defineStoreWorkload } from './workload.js'
 
-export const watch = storeWorkload({
+export const watch = defineStoreWorkload({
   name: 'watch',
-  what: 'many watchers of a store: narrow, wide, slow, roaming, resuming, behind compactions; light writers',
-  demand: random => ({
-    clients: between(random, 1, 4),
+  description: 'many watchers of a store: narrow, wide, slow, roaming, resuming, behind compactions; light writers',
+  generateLoad: random => ({
+    clients: randomBetween(random, 1, 4),
     readers: 0,
-    watchers: between(random, 6, 20),
+    watchers: randomBetween(random, 6, 20),
     keys: pick(random, [2, 8, 32]),
     valueBytesMax: pick(random, [8, 64, 1024]),
     mix: {
-      put: between(random, 4, 8),
+      put: randomBetween(random, 4, 8),
       compareAndSwap: 0,
-      txn: sometimes(random, 0.7, 3),
-      multi: sometimes(random, 0.5, 2),
-      delete: sometimes(random, 0.7, 3),
-      range: sometimes(random, 0.5, 1),
+      txn: withProbability(random, 0.7, 3),
+      multi: withProbability(random, 0.5, 2),
+      delete: withProbability(random, 0.7, 3),
+      range: withProbability(random, 0.5, 1),
       oldRange: 0,
       serializable: 0,
-      revision: sometimes(random, 0.5, 1),
-      compact: sometimes(random, 0.7, 0.5),
+      revision: withProbability(random, 0.5, 1),
+      compact: withProbability(random, 0.7, 0.5),
       nested: 0,
       sortedRange: 0,
       alarm: 0
@@ -37,7 +37,7 @@ export const watch = storeWorkload({
     },
     perSecond: pick(random, [20, 60])
   }),
-  wanted: [
+  requiredEvents: [
     'election',
     'follower snapshot',
     'torn tail',

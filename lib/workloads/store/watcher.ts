@@ -3,8 +3,8 @@
 import { type Flow, open, sleep } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
 import { pick } from '../../runtime/std/index.js'
-import type { Member, Recorder } from '../recorder.js'
-import { keyEnd, keyPrefix, type Running } from './client.js'
+import type { StoreHistoryRecorder, StoreMemberRef } from '../recorder.js'
+import { keyEnd, keyPrefix, type RunControl } from './client.js'
 import type { WatcherMix } from './plan.js'
 
 const openTimeoutMs = 500
@@ -17,7 +17,7 @@ export interface WatcherOptions {
   readonly key: string
   readonly end: string | undefined
   /** The member to watch. If it is undefined, each new watch goes to a random member. */
-  readonly member: Member | undefined
+  readonly member: StoreMemberRef | undefined
   readonly startRevision: number
   readonly window: number
   /** If set, the watcher closes each watch after a random time of up to this long, and opens a new one. */
@@ -26,7 +26,7 @@ export interface WatcherOptions {
   readonly slowMs: number
 }
 
-export function drawWatcher(name: string, members: readonly string[], mix: WatcherMix, random: Random): WatcherOptions {
+export function generateWatcherOptions(name: string, members: readonly string[], mix: WatcherMix, random: Random): WatcherOptions {
   const narrow = random() < mix.narrow
   const roams = random() < mix.roaming
   const slow = random() < mix.slow
@@ -35,7 +35,7 @@ export function drawWatcher(name: string, members: readonly string[], mix: Watch
     name,
     key: `${keyPrefix}${narrow ? '01' : ''}`,
     end: narrow ? undefined : keyEnd,
-    member: roams || random() < 0.5 ? undefined : (pick(random, members) as Member),
+    member: roams || random() < 0.5 ? undefined : (pick(random, members) as StoreMemberRef),
     startRevision: random() < mix.fromStart ? 1 : 0,
     window: pick(random, [2, 256]),
     roamMs: roams ? roamMs : undefined,
@@ -52,58 +52,58 @@ export class StoreWatcher {
   readonly #options: WatcherOptions
   readonly #members: readonly string[]
   readonly #random: Random
-  readonly #recorder: Recorder
-  readonly #running: Running
-  #next: number // The first revision that the watcher has not received yet.
+  readonly #recorder: StoreHistoryRecorder
+  readonly #control: RunControl
+  #nextRevision: number // The first revision that the watcher has not received yet.
 
-  constructor(options: WatcherOptions, members: readonly string[], random: Random, recorder: Recorder, running: Running) {
+  constructor(options: WatcherOptions, members: readonly string[], random: Random, recorder: StoreHistoryRecorder, control: RunControl) {
     this.#options = options
     this.#members = members
     this.#random = random
     this.#recorder = recorder
-    this.#running = running
-    this.#next = options.startRevision
+    this.#control = control
+    this.#nextRevision = options.startRevision
   }
 
   *run(): Flow<void> {
     for (;;) {
-      yield* this.#session()
+      yield* this.#watchOnce()
       yield* sleep('real', pauseMs)
     }
   }
 
-  *#session(): Flow<void> {
+  *#watchOnce(): Flow<void> {
     const { name, key, end, member, window, slowMs, roamMs } = this.#options
-    const to = member ?? (pick(this.#random, this.#members) as Member)
-    const request = { key, end, startRevision: this.#next, prevKv: true }
+    const to = member ?? (pick(this.#random, this.#members) as StoreMemberRef)
+    const request = { key, end, startRevision: this.#nextRevision, prevKv: true }
     const opened = yield* open(to, openTimeoutMs, 'watch', request, window)
     if (!opened.ok) {
       if (opened.error.code !== 'compacted') return
       const record = this.#recorder.watch(name, to, request)
       record.ended = opened.error
-      return this.#startAnew()
+      return this.#restartAfterCompaction()
     }
     const record = this.#recorder.watch(name, to, request)
-    if (this.#next > 0) this.resumed++
+    if (this.#nextRevision > 0) this.resumed++
     const untilUs = roamMs === undefined ? Number.POSITIVE_INFINITY : this.#recorder.nowUs + roamMs * 1000 * this.#random()
     for (;;) {
-      const got = yield* opened.value.next(idleMs)
-      if (got.kind === 'items') {
-        for (const { revision, events } of got.items) {
+      const batch = yield* opened.value.next(idleMs)
+      if (batch.kind === 'items') {
+        for (const { revision, events } of batch.items) {
           record.batches.push({ atUs: this.#recorder.nowUs, revision, events })
-          this.#next = Math.max(this.#next, revision + 1)
+          this.#nextRevision = Math.max(this.#nextRevision, revision + 1)
         }
         if (slowMs > 0 && this.#random() < slowShare) {
           this.paused++
           yield* sleep('real', slowMs)
         }
-      } else if (got.kind !== 'idle') {
-        record.ended = got.kind === 'failed' ? got.error : 'closed'
+      } else if (batch.kind !== 'idle') {
+        record.ended = batch.kind === 'failed' ? batch.error : 'closed'
         this.failed++
-        if (got.kind === 'failed' && got.error.code === 'compacted') this.#startAnew()
+        if (batch.kind === 'failed' && batch.error.code === 'compacted') this.#restartAfterCompaction()
         return
       }
-      if (this.#recorder.nowUs < untilUs || this.#running.stopping) continue
+      if (this.#recorder.nowUs < untilUs || this.#control.stopping) continue
       opened.value.close()
       record.ended = 'closed'
       this.roamed++
@@ -112,8 +112,8 @@ export class StoreWatcher {
   }
 
   /** Restarts from the current revision, as an etcd client does after a compaction, but without listing the keys first. */
-  #startAnew(): void {
+  #restartAfterCompaction(): void {
     this.compacted++
-    this.#next = 0
+    this.#nextRevision = 0
   }
 }

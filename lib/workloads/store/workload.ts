@@ -1,33 +1,34 @@
 // Builds a store workload from its requests and the events that it should exercise. Everything else is shared.
 
 import { crc32c, type Random } from '../../runtime/std/index.js'
-import type { Run, RunListener, RunOptions, StoreCast } from '../run.js'
+import type { RunListener, RunOptions, StoreActors, WorkloadRun } from '../run.js'
 import type { Workload } from '../workload.js'
 import { type StoreEventName, storeEvents } from './events.js'
-import { type StoreDemand, storeFaults, storeForMs, storePlan } from './plan.js'
+import { generateStoreRunConfig, type StoreLoad, storeDurationMs, storeFaults } from './plan.js'
 import { StoreRun } from './run.js'
 
 export interface StoreWorkload extends Workload {
-  readonly cast: 'store'
+  readonly scope: 'store'
   /** Runs one seed. The same seed produces the same run, as long as the code and the options are unchanged. */
-  run(seed: number, cast: StoreCast, options?: RunOptions, listener?: RunListener): Run
+  run(seed: number, actors: StoreActors, options?: RunOptions, listener?: RunListener): WorkloadRun
 }
 
-export const storeWorkload = (own: {
+export const defineStoreWorkload = (definition: {
   readonly name: string
-  readonly what: string
-  readonly demand: (random: Random) => StoreDemand
-  readonly wanted: readonly StoreEventName[]
+  readonly description: string
+  readonly generateLoad: (random: Random) => StoreLoad
+  readonly requiredEvents: readonly StoreEventName[]
 }): StoreWorkload => ({
-  name: own.name,
-  what: own.what,
-  cast: 'store',
-  forMs: storeForMs,
+  name: definition.name,
+  description: definition.description,
+  scope: 'store',
+  forMs: storeDurationMs,
   forMsMin: 500,
   faults: storeFaults,
   events: storeEvents,
-  wanted: [...own.wanted, 'minority left behind', '1 member', '3 members', '5 members'],
-  run: (seed, cast, options = {}, listener) => new StoreRun(storePlan(seed, saltOf(own.name), own.demand, options), cast, listener).run()
+  requiredEvents: [...definition.requiredEvents, 'minority left behind', '1 member', '3 members', '5 members'],
+  run: (seed, actors, options = {}, listener) =>
+    new StoreRun(generateStoreRunConfig(seed, saltOf(definition.name), definition.generateLoad, options), actors, listener).run()
 })
 
 const saltOf = (name: string): number => crc32c(new TextEncoder().encode(name)) | 0

@@ -1,21 +1,27 @@
 // Tests which options of an experiment's `cluster` are accepted, and where.
 
 import t from 'tap'
-import { asGuest, readExperiment, readGiven, refuseHostAccess, refuseUnsimulated } from '../../../lib/chaos/experiment/index.js'
-import { defaultShape } from '../../../lib/topology/index.js'
+import {
+  adaptToSharedCluster,
+  readExperiment,
+  readSubmittedExperiment,
+  rejectHostAccess,
+  rejectUnsimulatedOptions
+} from '../../../lib/chaos/experiment/index.js'
+import { defaultClusterConfig } from '../../../lib/topology/index.js'
 
 const textOf = (cluster: object): string => JSON.stringify({ cluster, steps: [{ wait: '1s' }] })
 const read = (cluster: object) => readExperiment('x.yaml', textOf(cluster), () => '')
 
 t.test('every option accepts its default, and rejects a value of another type', async t => {
-  t.strictSame(read(defaultShape).cluster, JSON.parse(JSON.stringify(defaultShape)))
-  for (const name of Object.keys(defaultShape)) t.throws(() => read({ [name]: -1.5 }), new RegExp(`cluster.${name}: `))
+  t.strictSame(read(defaultClusterConfig).cluster, JSON.parse(JSON.stringify(defaultClusterConfig)))
+  for (const name of Object.keys(defaultClusterConfig)) t.throws(() => read({ [name]: -1.5 }), new RegExp(`cluster.${name}: `))
   t.throws(() => read({ proxymode: 'userspace' }), /cluster.proxymode: is not an option/)
   t.equal(read({ seed: 7 }).seed, 7)
 })
 
 t.test('options that reach the host need consent, which the dashboard and the simulator do not give', async t => {
-  const reaching = {
+  const hostOptions = {
     mounts: ['a:/a'],
     allowHostPorts: [5432],
     advertiseAddress: '192.0.2.1',
@@ -23,19 +29,22 @@ t.test('options that reach the host need consent, which the dashboard and the si
     flags: ['--mount=a:/a'],
     schedulerConfiguration: { extenders: [{}] }
   }
-  for (const [name, value] of Object.entries(reaching)) {
-    t.throws(() => refuseHostAccess(read({ [name]: value }), 'ask'), new RegExp(`cluster.${name}: .*: ask$`))
-    t.throws(() => readGiven({ text: textOf({ [name]: value }) }), /the dashboard does not allow that/)
-    t.throws(() => refuseUnsimulated(read({ [name]: value }), 'command'), /the simulator does not support it/)
+  for (const [name, value] of Object.entries(hostOptions)) {
+    t.throws(() => rejectHostAccess(read({ [name]: value }), 'ask'), new RegExp(`cluster.${name}: .*: ask$`))
+    t.throws(() => readSubmittedExperiment({ text: textOf({ [name]: value }) }), /the dashboard does not allow that/)
+    t.throws(() => rejectUnsimulatedOptions(read({ [name]: value }), 'command'), /the simulator does not support it/)
   }
-  t.doesNotThrow(() => refuseHostAccess(read({ runtime: 'runc', mounts: [], schedulerConfiguration: {} }), 'ask'))
+  t.doesNotThrow(() => rejectHostAccess(read({ runtime: 'runc', mounts: [], schedulerConfiguration: {} }), 'ask'))
 })
 
 t.test('an unsupported option is rejected instead of being ignored', async t => {
-  t.throws(() => refuseUnsimulated(read({ runtime: 'runc' }), 'command'), /supports only simulated/)
-  t.throws(() => refuseUnsimulated(read({ featureGates: {} }), 'browser'), /a browser does not support it/)
-  t.doesNotThrow(() => refuseUnsimulated(read({ runtime: 'simulated', featureGates: {} }), 'command'))
+  t.throws(() => rejectUnsimulatedOptions(read({ runtime: 'runc' }), 'command'), /supports only simulated/)
+  t.throws(() => rejectUnsimulatedOptions(read({ featureGates: {} }), 'browser'), /a browser does not support it/)
+  t.doesNotThrow(() => rejectUnsimulatedOptions(read({ runtime: 'simulated', featureGates: {} }), 'command'))
   const experiment = read({ proxyMode: 'userspace' })
-  t.throws(() => asGuest(experiment, defaultShape, defaultShape), /cluster.proxyMode: the dashboard cannot apply it/)
-  t.doesNotThrow(() => asGuest(experiment, { ...defaultShape, proxyMode: 'userspace' }, defaultShape))
+  t.throws(
+    () => adaptToSharedCluster(experiment, defaultClusterConfig, defaultClusterConfig),
+    /cluster.proxyMode: the dashboard cannot apply it/
+  )
+  t.doesNotThrow(() => adaptToSharedCluster(experiment, { ...defaultClusterConfig, proxyMode: 'userspace' }, defaultClusterConfig))
 })

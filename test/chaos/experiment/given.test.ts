@@ -1,8 +1,8 @@
 // Tests that experiments from the dashboard cannot access the host, and run only in a cluster that meets their requirements.
 
 import t from 'tap'
-import { asGuest, readGiven } from '../../../lib/chaos/experiment/index.js'
-import { defaultShape } from '../../../lib/topology/index.js'
+import { adaptToSharedCluster, readSubmittedExperiment } from '../../../lib/chaos/experiment/index.js'
+import { defaultClusterConfig } from '../../../lib/topology/index.js'
 
 const steps = 'steps: [{ wait: 1s }]'
 
@@ -15,17 +15,24 @@ t.test('an experiment from the dashboard can use only the files sent with it, an
     [{ text: steps, files: 'some' }, /needs `text`/],
     [null, /needs `text`/]
   ] as const
-  for (const [given, why] of rows) t.throws(() => readGiven(given), why)
+  for (const [input, expectedError] of rows) t.throws(() => readSubmittedExperiment(input), expectedError)
   const files = { 'a.yaml': '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }' }
-  t.equal(readGiven({ text: `manifests: a.yaml\n${steps}`, files }).manifests.length, 1)
+  t.equal(readSubmittedExperiment({ text: `manifests: a.yaml\n${steps}`, files }).manifests.length, 1)
 })
 
 t.test('an experiment with cluster options runs in the current cluster only if that meets them', async t => {
   const guest = (cluster: string, actual = {}) =>
-    asGuest(readGiven({ text: `${cluster}\n${steps}` }), { ...defaultShape, ...actual }, defaultShape)
-  t.equal(guest('', { nodes: 1 }).guestNote, undefined)
-  t.equal(guest('cluster: { nodes: 3 }').guestNote, 'It ran here instead of in a cluster of its own.')
-  t.match(guest('cluster: { nodes: 1 }', { nodeGraceMs: 5_000, zones: ['a'] }).guestNote, /--nodes 3, --zones a, --node-grace 5s\.$/)
+    adaptToSharedCluster(
+      readSubmittedExperiment({ text: `${cluster}\n${steps}` }),
+      { ...defaultClusterConfig, ...actual },
+      defaultClusterConfig
+    )
+  t.equal(guest('', { nodes: 1 }).sharedClusterNote, undefined)
+  t.equal(guest('cluster: { nodes: 3 }').sharedClusterNote, 'It ran here instead of in a cluster of its own.')
+  t.match(
+    guest('cluster: { nodes: 1 }', { nodeGraceMs: 5_000, zones: ['a'] }).sharedClusterNote,
+    /--nodes 3, --zones a, --node-grace 5s\.$/
+  )
   t.throws(() => guest('cluster: { nodes: 4 }'), /needs `kabuki up --nodes 4`, and this cluster has --nodes 3:/)
   t.throws(() => guest('cluster: { zones: [a, b], controllerManagers: 2 }'), /--zones a,b --controller-managers 2`, .* no zones, /)
 })

@@ -1,8 +1,8 @@
 // Tests how experiment files are parsed, and where errors are reported.
 
 import t from 'tap'
-import { judge } from '../../../lib/chaos/experiment/condition.js'
-import { readExperiment, refuseCommands } from '../../../lib/chaos/experiment/index.js'
+import { evaluateCondition } from '../../../lib/chaos/experiment/condition.js'
+import { readExperiment, rejectCommands } from '../../../lib/chaos/experiment/index.js'
 
 const files = { 'two.yaml': 'apiVersion: v1\nkind: A\nmetadata: {name: a}\n---\nkind: B\n', 'bad.yaml': 'a: 1\nb: [\n' }
 const load = name => {
@@ -14,7 +14,7 @@ const step = text => `steps:\n  - wait: 1s\n  - ${text}\n`
 
 function problemsOf(text) {
   try {
-    refuseCommands(read(text))
+    rejectCommands(read(text))
     return ''
   } catch (error) {
     return error.message
@@ -61,16 +61,16 @@ t.test('an invalid experiment is rejected with the line and path of the error', 
       'x.yaml:3: probes[0].answered.atLeast: must be a percentage'
     ]
   ]
-  for (const [text, wanted] of cases) t.equal(problemsOf(text).slice(0, wanted.length), wanted)
+  for (const [text, expected] of cases) t.equal(problemsOf(text).slice(0, expected.length), expected)
   t.equal(problemsOf(step(nested(3))), '')
   t.equal(problemsOf('steps: [{wait: 1}, {clock: 2}]\nseed: x').split('\n').length, 3, 'all errors are reported together')
 })
 
 t.test('byte order marks, line endings and trailing separators change neither the result nor its line numbers', async t => {
   const text = `question: why\n${step('fault: {action: kill, targets: [store], for: 10s}')}`
-  const seen = experiment => [JSON.stringify(experiment), experiment.lineOf('steps[1].fault')]
+  const summary = experiment => [JSON.stringify(experiment), experiment.lineOf('steps[1].fault')]
   for (const saved of [`\ufeff${text}`, text.replaceAll('\n', '\r\n'), text.replaceAll('\n', '\r'), `${text}---\n`, text.trimEnd()])
-    t.strictSame(seen(read(saved)), seen(read(text)))
+    t.strictSame(summary(read(saved)), summary(read(text)))
   t.equal(read(`---\n# nothing\n---\n${text}`).lineOf('steps[1].fault'), 7)
   t.equal(read('{\n\t"steps": [\n\t\t{"wait": "1s"}\n\t]\n}').lineOf('steps[0].wait'), 3, 'JSON may be indented with tabs')
 })
@@ -95,8 +95,8 @@ t.test('a condition is evaluated for each object, and the matches are counted', 
     ['where: {spec.nodeName: null}', pods.slice(0, 1), false, 'a: spec.nodeName is worker-1'],
     ['where: {spec.priority: 1}', pods.slice(0, 1), false, 'a: no spec.priority']
   ]
-  for (const [text, items, holds, seen] of cases)
-    t.strictSame(judge(read(step(`expect: {get: pods, ${text}}`)).steps[1].condition, items), { holds, text: seen }, text)
+  for (const [text, items, holds, summary] of cases)
+    t.strictSame(evaluateCondition(read(step(`expect: {get: pods, ${text}}`)).steps[1].condition, items), { holds, text: summary }, text)
 })
 
 t.test('a percentage threshold is parsed without rounding error', async t => {

@@ -2,29 +2,29 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { junitOf, readExperiment, reportLines } from '../../../lib/chaos/experiment/index.js'
+import { formatJunitReport, readExperiment, reportLines } from '../../../lib/chaos/experiment/index.js'
 import { runInSimulator } from '../../../lib/simulation/node/experiment-host.js'
 import { isLong } from '../../long.js'
 
 const folder = 'examples/chaos'
 const load = name => readFileSync(`${folder}/${name}`, 'utf8')
-const small = 'cluster: { nodes: 1, stores: 1 }\n'
-const map = value => `{ apiVersion: v1, kind: ConfigMap, metadata: { name: c }, data: { is: ${value} } }`
+const smallCluster = 'cluster: { nodes: 1, stores: 1 }\n'
+const configMap = value => `{ apiVersion: v1, kind: ConfigMap, metadata: { name: c }, data: { is: ${value} } }`
 
-async function play(text, options = {}) {
-  const deeds = []
-  const record = record => void (record.what === 'deed' && deeds.push(record.deed))
-  return { ...(await runInSimulator(readExperiment('x.yaml', text, load), { seed: 1, record, ...options })), deeds }
+async function runExperiment(text, options = {}) {
+  const actions = []
+  const record = record => void (record.what === 'deed' && actions.push(record.deed))
+  return { ...(await runInSimulator(readExperiment('x.yaml', text, load), { seed: 1, record, ...options })), deeds: actions }
 }
 
 const results = ({ checks }) => checks.map(({ group, result }) => `${group} ${result}`)
 
 t.test('a brief violation, a missed probe threshold and an unmet final condition each fail the experiment', async t => {
-  const report = await play(`${small}manifests: [${map('red')}]
+  const report = await runExperiment(`${smallCluster}manifests: [${configMap('red')}]
 probes: [{ call: api/write, answered: { atLeast: 100% }, longestOutage: { atLeast: 1s } }]
 always: [{ name: "it is <red> & \\e", get: cm/c, where: { data.is: red } }, { get: cm/c }]
 steps:
-  - apply: [${map('blue')}, ${map('red')}]
+  - apply: [${configMap('blue')}, ${configMap('red')}]
   - fault: { action: kill, targets: [apiserver], for: 3s }
   - wait: 3s
 eventually: [{ get: cm/other, within: 1s }]`)
@@ -33,8 +33,8 @@ eventually: [{ get: cm/other, within: 1s }]`)
   t.strictSame(results(report), [...steps, ...always, 'eventually failed', 'eventually passed', 'probe failed', 'probe passed'])
   t.hasStrict(report.checks[3], { line: 4, detail: 'c: data.is is blue' })
   t.equal(report.probes[0].outages[0].fault, 'kill apiserver --for 3s')
-  t.ok(junitOf(report).includes('tests="9" failures="3" errors="0"'))
-  t.ok(junitOf(report).includes('name="always, line 4: it is &#60;red&#62; &#38; \\u001b"'))
+  t.ok(formatJunitReport(report).includes('tests="9" failures="3" errors="0"'))
+  t.ok(formatJunitReport(report).includes('name="always, line 4: it is &#60;red&#62; &#38; \\u001b"'))
   t.match(reportLines(report, 80).at(-1), /^FAILED: 3 of 9 checks/)
 })
 
@@ -42,7 +42,7 @@ t.test('a fault in the last step has time to show before the final conditions ar
   const labels = '{ app: web }'
   const container = '{ name: web, image: nginx, readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 1 } }'
   const pod = `{ metadata: { labels: ${labels} }, spec: { containers: [${container}] } }`
-  const report = await play(`${small}manifests:
+  const report = await runExperiment(`${smallCluster}manifests:
   - { apiVersion: apps/v1, kind: Deployment, metadata: { name: web }, spec: { selector: { matchLabels: ${labels} }, template: ${pod} } }
   - { apiVersion: v1, kind: Service, metadata: { name: web }, spec: { selector: ${labels}, ports: [{ port: 80 }] } }
 probes: [{ call: service/web, answered: { atLeast: 99% } }]
@@ -53,7 +53,7 @@ eventually: [{ get: deployment/web, healthy: true }]`)
 })
 
 t.test('a patch in the last step has time to break what the final conditions check', async t => {
-  const report = await play(`${small}manifests:
+  const report = await runExperiment(`${smallCluster}manifests:
   - { apiVersion: v1, kind: Pod, metadata: { name: web }, spec: { containers: [{ name: web, image: nginx }] } }
 steps: [{ patch: pod/web, with: { spec: { activeDeadlineSeconds: 1 } } }]
 eventually: [{ get: pod/web, condition: Ready, within: 1s }]`)
@@ -61,7 +61,7 @@ eventually: [{ get: pod/web, condition: Ready, within: 1s }]`)
 })
 
 t.test('a failing step cancels parallel and later steps, and heals the faults', async t => {
-  const report = await play(`${small}steps:
+  const report = await runExperiment(`${smallCluster}steps:
   - fault: { action: api, user: ann, fail: 500 }
   - together: [{ wait: 1m }, { wait: { get: pods }, within: 1s }]
   - fault: { action: kill, targets: [store] }`)
@@ -79,8 +79,12 @@ t.test('an unknown target is rejected before the first fault is injected', async
     ['wait: { parts: etcd }', /^x.yaml:4: steps\[1\].wait.parts: there is no component etcd/]
   ]
   for (const [step, error] of isLong ? cases : cases.slice(0, 2)) {
-    const { result, errors, deeds } = await play(`${small}steps:\n  - fault: { action: kill, targets: [store] }\n  - ${step}`)
-    t.strictSame([result, errors.length, deeds], ['error', 1, []], step)
+    const {
+      result,
+      errors,
+      deeds: actions
+    } = await runExperiment(`${smallCluster}steps:\n  - fault: { action: kill, targets: [store] }\n  - ${step}`)
+    t.strictSame([result, errors.length, actions], ['error', 1, []], step)
     t.match(errors[0], error)
   }
 })
@@ -99,15 +103,17 @@ t.test('a kind is found even if the preferred version of its group lacks it', as
   })
   const grant = { apiVersion: 'example.com/v1beta1', kind: 'Grant', metadata: { name: 'g' } }
   const manifests = [definition('Route', 'routes', 'v1'), definition('Grant', 'grants', 'v1beta1'), grant]
-  const { result, errors } = await play(`${small}manifests: ${JSON.stringify(manifests)}\nsteps: [{ expect: { get: grant/g } }]`)
+  const { result, errors } = await runExperiment(
+    `${smallCluster}manifests: ${JSON.stringify(manifests)}\nsteps: [{ expect: { get: grant/g } }]`
+  )
   t.strictSame([result, errors], ['passed', []])
 })
 
 t.test('a seed gives the same run with and without tracing', async t => {
-  const text = `${small}probes: [{ call: api/read }]\nsteps: [{ fault: { action: kill, targets: [store] } }, { wait: 1s }]`
-  const first = await play(text)
-  t.strictSame(await play(text, { record: undefined }), { ...first, deeds: [] })
-  t.not((await play(text, { seed: 2 })).hash, first.hash)
+  const text = `${smallCluster}probes: [{ call: api/read }]\nsteps: [{ fault: { action: kill, targets: [store] } }, { wait: 1s }]`
+  const first = await runExperiment(text)
+  t.strictSame(await runExperiment(text, { record: undefined }), { ...first, deeds: [] })
+  t.not((await runExperiment(text, { seed: 2 })).hash, first.hash)
 })
 
 t.test('each example states a question and an answer, and passes in test:long', async t => {
@@ -124,7 +130,7 @@ t.test('each example states a question and an answer, and passes in test:long', 
 })
 
 t.test('an experiment that injects a fault and observes nothing has no verdict', async t => {
-  const { result, errors } = await play(`${small}steps: [{ fault: { action: kill, targets: [worker-1] } }]`)
+  const { result, errors } = await runExperiment(`${smallCluster}steps: [{ fault: { action: kill, targets: [worker-1] } }]`)
   t.equal(result, 'error')
   t.match(errors[0], /^nothing was checked/)
 })

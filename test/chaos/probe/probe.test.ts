@@ -6,39 +6,40 @@ import {
   backendsOf,
   type ClientSockets,
   callService,
-  chooseCaller,
-  commandTarget,
-  ProbeTally,
-  probeLines,
-  readProbe
+  chooseCallerNode,
+  chooseCommandTarget,
+  formatProbeReport,
+  OutageTracker,
+  parseServiceProbe
 } from '../../../lib/chaos/probe/index.js'
 import type { Pod, Service } from '../../../lib/kubernetes/kinds/index.js'
 
 t.test('a probe target is parsed into its service, namespace, port and path', async t => {
-  t.strictSame(readProbe('service/web'), { text: 'service/web', namespace: 'default', name: 'web', path: '/' })
-  t.hasStrict(readProbe('svc/web.shop:8080/healthz?a=1'), { namespace: 'shop', name: 'web', port: 8080, path: '/healthz?a=1' })
+  t.strictSame(parseServiceProbe('service/web'), { text: 'service/web', namespace: 'default', name: 'web', path: '/' })
+  t.hasStrict(parseServiceProbe('svc/web.shop:8080/healthz?a=1'), { namespace: 'shop', name: 'web', port: 8080, path: '/healthz?a=1' })
   for (const bad of ['web', 'pod/web', 'service/', 'service/Web', 'service/web:0', 'service/web:70000', 'service/web/a b'])
-    t.type(readProbe(bad), 'string', bad)
+    t.type(parseServiceProbe(bad), 'string', bad)
 })
 
 /** Records one call per character, 100 ms apart. An `x` is a failed call. */
-function called(tally: ProbeTally, calls: string): ProbeTally {
-  for (const [at, call] of [...calls].entries()) tally.called(at * 100, { isAnswered: call !== 'x', why: call === 'x' ? 'refused' : '' })
-  return tally
+function recordCalls(stats: OutageTracker, calls: string): OutageTracker {
+  for (const [at, call] of [...calls].entries())
+    stats.recordCall(at * 100, { isAnswered: call !== 'x', why: call === 'x' ? 'refused' : '' })
+  return stats
 }
 
 t.test('consecutive failed calls form one outage, which is attributed to a fault', async t => {
-  const tally = new ProbeTally()
-  tally.fault({ text: 'kill worker-1', atMs: 250 })(250)
-  tally.fault({ text: 'pause scheduler', atMs: 280, isOfControlPlane: true })(500)
-  tally.fault({ text: 'cut worker-2', atMs: 720 })
-  const report = called(tally, 'x..xxx..xx').report()
+  const stats = new OutageTracker()
+  stats.recordFault({ text: 'kill worker-1', atMs: 250 })(250)
+  stats.recordFault({ text: 'pause scheduler', atMs: 280, isOfControlPlane: true })(500)
+  stats.recordFault({ text: 'cut worker-2', atMs: 720 })
+  const report = recordCalls(stats, 'x..xxx..xx').report()
   t.hasStrict(report, { calls: 10, answered: 4, share: 0.4, longestOutageMs: 300, outageCount: 3 })
   t.strictSame(report.outages[1], {
     ...{ atMs: 300, lastedMs: 300, calls: 3, why: 'refused', isOver: true },
     ...{ fault: 'kill worker-1', inForce: ['pause scheduler'] }
   })
-  t.strictSame(probeLines('service/web', report), [
+  t.strictSame(formatProbeReport('service/web', report), [
     'service/web answered 4 of 10 calls (40%); longest outage: 300ms',
     '  60% of the calls between 0ms and 1.0s failed, in 3 outages',
     ...['  at 0ms, for 100ms: refused', '    before any fault'],
@@ -48,32 +49,32 @@ t.test('consecutive failed calls form one outage, which is attributed to a fault
 })
 
 t.test('the report keeps the 1,000 longest outages and counts all of them', async t => {
-  const { outages, outageCount, longestOutageMs } = called(new ProbeTally(), `xxx.${'x.'.repeat(1_200)}`).report()
+  const { outages, outageCount, longestOutageMs } = recordCalls(new OutageTracker(), `xxx.${'x.'.repeat(1_200)}`).report()
   t.strictSame([outages.length, outageCount, longestOutageMs], [1_000, 1_201, 300])
 })
 
 t.test('latency percentiles include timeouts, but not refused connections', async t => {
-  const tally = called(new ProbeTally(), 'xxx')
-  t.equal(tally.report().latencyMs, null)
-  for (let tookMs = 99; tookMs > 0; tookMs--) tally.called(0, { isAnswered: true, why: '', tookMs })
-  tally.called(0, { isAnswered: false, why: 'late', tookMs: 1000 })
-  t.strictSame(tally.report().latencyMs, { p50: 50, p90: 90, p95: 95, p99: 99, max: 1000 })
+  const stats = recordCalls(new OutageTracker(), 'xxx')
+  t.equal(stats.report().latencyMs, null)
+  for (let tookMs = 99; tookMs > 0; tookMs--) stats.recordCall(0, { isAnswered: true, why: '', tookMs })
+  stats.recordCall(0, { isAnswered: false, why: 'late', tookMs: 1000 })
+  t.strictSame(stats.report().latencyMs, { p50: 50, p90: 90, p95: 95, p99: 99, max: 1000 })
 })
 
 t.test('a probe warns if it could not keep its rate', async t => {
-  const tally = called(new ProbeTally(), '.....')
-  t.strictSame(tally.report().warnings, [])
-  tally.called(2_000, { isAnswered: true, why: '' })
-  t.match(tally.report().warnings[0], /^only 6 of 20 calls were started/)
+  const stats = recordCalls(new OutageTracker(), '.....')
+  t.strictSame(stats.report().warnings, [])
+  stats.recordCall(2_000, { isAnswered: true, why: '' })
+  t.match(stats.report().warnings[0], /^only 6 of 20 calls were started/)
 })
 
 t.test('the default client avoids nodes with faults, and warns if those nodes are running', async t => {
   const nodes = (first: object) => ['a', 'b', 'c'].map(name => ({ name, isRunning: true, ...(name === 'a' && first) }))
-  t.strictSame(chooseCaller(undefined, nodes({ isRunning: false }), []), { node: 'b', warnings: [] })
-  t.match(chooseCaller(undefined, nodes({ isProxyDown: true }), []), { node: /^b$/, warnings: [/node: a/] })
-  t.match(chooseCaller(undefined, nodes({}), ['a>b']), { node: /^c$/, warnings: [/node: b/] })
-  t.strictSame(chooseCaller('a', nodes({}), ['a>b']), { node: 'a', warnings: [] })
-  t.equal(chooseCaller('a', nodes({ isRunning: false }), []), "the client's node a is not running")
+  t.strictSame(chooseCallerNode(undefined, nodes({ isRunning: false }), []), { node: 'b', warnings: [] })
+  t.match(chooseCallerNode(undefined, nodes({ isProxyDown: true }), []), { node: /^b$/, warnings: [/node: a/] })
+  t.match(chooseCallerNode(undefined, nodes({}), ['a>b']), { node: /^c$/, warnings: [/node: b/] })
+  t.strictSame(chooseCallerNode('a', nodes({}), ['a>b']), { node: 'a', warnings: [] })
+  t.equal(chooseCallerNode('a', nodes({ isRunning: false }), []), "the client's node a is not running")
 })
 
 t.test('an option that cannot take effect is rejected', async t => {
@@ -92,13 +93,13 @@ t.test('an option that cannot take effect is rejected', async t => {
 })
 
 t.test('a probe warns if a timed fault started and ended between two calls', async t => {
-  const tally = new ProbeTally(1_000)
-  tally.fault({ text: 'missed', atMs: 0 })(500)
-  tally.fault({ text: 'instant', atMs: 100 })(200)
-  tally.fault({ text: 'refused', atMs: 100 })('never')
-  tally.fault({ text: 'seen', atMs: 600 })(1_500)
-  for (const atMs of [0, 1_000]) tally.called(atMs, { isAnswered: true, why: '' })
-  t.strictSame(tally.report().warnings, ['no call was made during `missed`: lower `every`'])
+  const stats = new OutageTracker(1_000)
+  stats.recordFault({ text: 'missed', atMs: 0 })(500)
+  stats.recordFault({ text: 'instant', atMs: 100 })(200)
+  stats.recordFault({ text: 'refused', atMs: 100 })('never')
+  stats.recordFault({ text: 'seen', atMs: 600 })(1_500)
+  for (const atMs of [0, 1_000]) stats.recordCall(atMs, { isAnswered: true, why: '' })
+  t.strictSame(stats.report().warnings, ['no call was made during `missed`: lower `every`'])
 })
 
 const probe = { text: '', namespace: 'default', name: 'web', path: '/' }
@@ -134,7 +135,7 @@ t.test('only the preStop hook and readiness probe of the container that serves t
 })
 
 t.test('a command probe prefers a pod whose kubelet is running, and warns if there is none', async t => {
-  const target = (...down: string[]) => commandTarget({ ...probe, name: 'web-*' }, [podOn('a'), podOn('b')], down)
+  const target = (...down: string[]) => chooseCommandTarget({ ...probe, name: 'web-*' }, [podOn('a'), podOn('b')], down)
   t.strictSame(target('a'), { node: 'b', pod: 'web-b', container: '', warnings: [] })
   t.match(target('a', 'b'), { warnings: [/the kubelet of a/] })
 })

@@ -1,6 +1,6 @@
 // Experiments that show what probes see. They run in the simulator, with stand-ins and with real containers.
 
-import type { Report } from '../../../lib/chaos/experiment/index.js'
+import type { ExperimentReport } from '../../../lib/chaos/experiment/index.js'
 
 export interface Scenario {
   readonly title: string
@@ -30,16 +30,16 @@ export function manifestsOf(container: object, sidecars: readonly object[] = [])
   ]
 }
 
-export const problemsOf = ({ errors, checks }: Report): string[] => [
+export const problemsOf = ({ errors, checks }: ExperimentReport): string[] => [
   ...errors,
   ...checks.filter(({ result }) => result === 'failed').map(({ name, detail }) => `${name}: ${detail}`)
 ]
 
-export const web = { call: 'service/web', every: '50ms' }
-export const half = { answered: { atLeast: '25%', atMost: '75%' } }
-export const few = { answered: { atMost: '25%' } }
-export const most = { answered: { atLeast: '90%' } }
-export const during = (action: string, target: string, options = {}): object[] => [
+export const webProbe = { call: 'service/web', every: '50ms' }
+export const halfSucceed = { answered: { atLeast: '25%', atMost: '75%' } }
+export const fewSucceed = { answered: { atMost: '25%' } }
+export const mostSucceed = { answered: { atLeast: '90%' } }
+export const faultSteps = (action: string, target: string, options = {}): object[] => [
   { fault: { action, targets: [target], ...options } },
   { wait: '8s' }
 ]
@@ -49,36 +49,40 @@ export const scenarios: readonly Scenario[] = [
   {
     title: 'calls to a partitioned node fail, and its own clients lose DNS',
     probes: [
-      { ...web, ...half },
-      { ...web, node: 'worker-1', ...few }
+      { ...webProbe, ...halfSucceed },
+      { ...webProbe, node: 'worker-1', ...fewSucceed }
     ],
-    steps: during('partition', 'worker-1'),
+    steps: faultSteps('partition', 'worker-1'),
     warnings: /clients on worker-1 were hit/
   },
-  { title: 'calls to a partitioned pod fail', probes: [{ ...web, ...half }], steps: during('partition', 'pod/web-*', { pick: 1 }) },
+  {
+    title: 'calls to a partitioned pod fail',
+    probes: [{ ...webProbe, ...halfSucceed }],
+    steps: faultSteps('partition', 'pod/web-*', { pick: 1 })
+  },
   {
     title: 'a slow pod shows in the latency',
-    probes: [{ ...web, ...most, latency: { p90: { atLeast: '150ms' } } }],
-    steps: during('slow', 'pod/web-*', { pick: 1, by: '50ms' })
+    probes: [{ ...webProbe, ...mostSucceed, latency: { p90: { atLeast: '150ms' } } }],
+    steps: faultSteps('slow', 'pod/web-*', { pick: 1, by: '50ms' })
   },
   {
     title: 'a paused pod does not respond',
     probes: [
-      { ...web, ...half },
-      { ...web, protocol: 'tcp' } // A TCP probe succeeds until the server's backlog is full.
+      { ...webProbe, ...halfSucceed },
+      { ...webProbe, protocol: 'tcp' } // A TCP probe succeeds until the server's backlog is full.
     ],
-    steps: during('pause', 'pod/web-*', { pick: 1 }),
+    steps: faultSteps('pause', 'pod/web-*', { pick: 1 }),
     warnings: /still accepts TCP/
   },
   {
     title: 'a killed pod gives a warning',
-    probes: [web],
+    probes: [webProbe],
     steps: [{ fault: { action: 'kill', targets: ['pod/web-*'], pick: 1 } }],
     warnings: /a container exited/
   },
   {
     title: 'a rollout without preStop gives a warning',
-    probes: [web],
+    probes: [webProbe],
     steps: [
       { patch: 'daemonset/web', with: { spec: { template: { metadata: { labels: { version: 'two' } } } } } },
       { wait: { get: 'pods', selector: 'version=two', condition: 'Ready', count: 2 } }
@@ -88,11 +92,11 @@ export const scenarios: readonly Scenario[] = [
   {
     title: 'a dead node loses about half of the calls',
     probes: [
-      { ...web, ...half },
-      { ...web, protocol: 'tcp', ...half },
-      { ...web, call: 'service/headless', ...half },
-      { ...web, node: 'worker-1', ...few }
+      { ...webProbe, ...halfSucceed },
+      { ...webProbe, protocol: 'tcp', ...halfSucceed },
+      { ...webProbe, call: 'service/headless', ...halfSucceed },
+      { ...webProbe, node: 'worker-1', ...fewSucceed }
     ],
-    steps: during('kill', 'worker-1', { stayDown: true })
+    steps: faultSteps('kill', 'worker-1', { stayDown: true })
   }
 ]

@@ -1,12 +1,12 @@
 // Tests what probes see in the simulator, and that they report what they cannot see.
 
 import t from 'tap'
-import { junitOf, readExperiment } from '../../../lib/chaos/experiment/index.js'
+import { formatJunitReport, readExperiment } from '../../../lib/chaos/experiment/index.js'
 import { runInSimulator } from '../../../lib/simulation/node/experiment-host.js'
-import { unlessLong } from '../../long.js'
-import { during, half, manifestsOf, most, problemsOf, scenarios, web } from './scenarios.js'
+import { skipUnlessLong } from '../../long.js'
+import { faultSteps, halfSucceed, manifestsOf, mostSucceed, problemsOf, scenarios, webProbe } from './scenarios.js'
 
-function play(probes: readonly object[], steps: readonly object[], cluster = {}, container = {}, sidecars: object[] = []) {
+function runExperiment(probes: readonly object[], steps: readonly object[], cluster = {}, container = {}, sidecars: object[] = []) {
   const text = JSON.stringify({
     cluster: { nodes: 2, stores: 1, ...cluster },
     manifests: manifestsOf({ image: 'nginx', ...container }, sidecars),
@@ -20,21 +20,21 @@ function play(probes: readonly object[], steps: readonly object[], cluster = {},
 }
 
 for (const { title, probes, steps, warnings } of scenarios)
-  t.test(title, { skip: !/dead node|rollout/.test(title) && unlessLong }, async t => {
-    const report = await play(probes, steps)
+  t.test(title, { skip: !/dead node|rollout/.test(title) && skipUnlessLong }, async t => {
+    const report = await runExperiment(probes, steps)
     t.strictSame(problemsOf(report), [])
     if (warnings !== undefined) t.match(report.warnings.join(), warnings)
   })
 
 t.test('the userspace mode retries on another endpoint', async t => {
-  const report = await play([web], during('kill', 'worker-1', { stayDown: true }), { proxyMode: 'userspace' })
+  const report = await runExperiment([webProbe], faultSteps('kill', 'worker-1', { stayDown: true }), { proxyMode: 'userspace' })
   t.hasStrict(report.probes[0], { share: 1, nodes: ['worker-1', 'worker-2'] })
 })
 
 t.test('a node that cannot reach the API keeps calling an endpoint that was removed', async t => {
   const probes = [
-    { ...web, node: 'worker-1', ...half },
-    { ...web, node: 'worker-2', ...most }
+    { ...webProbe, node: 'worker-1', ...halfSucceed },
+    { ...webProbe, node: 'worker-2', ...mostSucceed }
   ]
   const onlyFirst = {
     spec: { template: { spec: { nodeSelector: { 'kubernetes.io/hostname': 'worker-1' } } }, updateStrategy: { type: 'OnDelete' } }
@@ -44,43 +44,54 @@ t.test('a node that cannot reach the API keeps calling an endpoint that was remo
     { patch: 'daemonset/web', with: onlyFirst },
     { wait: '8s' }
   ]
-  t.strictSame(problemsOf(await play(probes, steps)), [])
+  t.strictSame(problemsOf(await runExperiment(probes, steps)), [])
 })
 
-t.test('a rollout needs preStop and a readiness probe to pass without warnings about its pods', { skip: unlessLong }, async t => {
+t.test('a rollout needs preStop and a readiness probe to pass without warnings about its pods', { skip: skipUnlessLong }, async t => {
   const steps = [{ patch: 'daemonset/web', with: { spec: { template: { metadata: { labels: { version: 'two' } } } } } }, { wait: '5s' }]
   const lifecycle = { preStop: { sleep: { seconds: 1 } } }
-  t.match((await play([web], steps, {}, { lifecycle })).probes[0]?.warnings.join(), /^a pod was started without a readiness probe/)
-  t.strictSame((await play([web], steps, {}, { lifecycle, readinessProbe: { tcpSocket: { port: 80 } } })).probes[0]?.warnings, [])
+  t.match(
+    (await runExperiment([webProbe], steps, {}, { lifecycle })).probes[0]?.warnings.join(),
+    /^a pod was started without a readiness probe/
+  )
+  t.strictSame(
+    (await runExperiment([webProbe], steps, {}, { lifecycle, readinessProbe: { tcpSocket: { port: 80 } } })).probes[0]?.warnings,
+    []
+  )
 })
 
 t.test('a probe option that the simulator does not support gives an error or a warning', async t => {
   const steps = [{ wait: '100ms' }]
-  t.match((await play([{ call: 'pod/web-*', command: 'true' }], steps)).errors[0], /probes\[0\].call: simulated containers run no command/)
-  t.match((await play([{ ...web, body: 'hello' }], steps)).warnings[0], /did not check the port, path, status or body/)
+  t.match(
+    (await runExperiment([{ call: 'pod/web-*', command: 'true' }], steps)).errors[0],
+    /probes\[0\].call: simulated containers run no command/
+  )
+  t.match((await runExperiment([{ ...webProbe, body: 'hello' }], steps)).warnings[0], /did not check the port, path, status or body/)
 })
 
 t.test('a probe with a single call has no verdict, and a fault without any call gives a warning in the JUnit report', async t => {
   const steps = [{ fault: { action: 'partition', targets: ['worker-1'], for: '1s' } }, { wait: '1s' }]
-  const report = await play([{ ...web, ...most, every: '10s' }], steps)
+  const report = await runExperiment([{ ...webProbe, ...mostSucceed, every: '10s' }], steps)
   t.match(report, { result: 'error', errors: [/before its second call/] })
-  t.match(junitOf(report), /<system-out>warning: .*no call was made during `partition worker-1.*\n *<\/testsuite>/)
+  t.match(formatJunitReport(report), /<system-out>warning: .*no call was made during `partition worker-1.*\n *<\/testsuite>/)
 })
 
 const keepDown = (target: string) => ({ fault: { action: 'kill', targets: [target], stayDown: true } })
 
 t.test('killing the kubelet of a dead node does not revive its pods', async t => {
-  const steps = [keepDown('worker-2'), ...during('kill', 'worker-*/kubelet', { for: '30s' })]
-  t.strictSame(problemsOf(await play([{ ...web, ...half }], steps)), [])
+  const steps = [keepDown('worker-2'), ...faultSteps('kill', 'worker-*/kubelet', { for: '30s' })]
+  t.strictSame(problemsOf(await runExperiment([{ ...webProbe, ...halfSucceed }], steps)), [])
 })
 
 t.test('pods on a slow node keep serving without their kubelet', async t => {
-  const steps = [keepDown('worker-2/kubelet'), ...during('slow', 'worker-2', { by: '5ms' })]
-  t.strictSame(problemsOf(await play([{ ...web, ...most }], steps)), [])
+  const steps = [keepDown('worker-2/kubelet'), ...faultSteps('slow', 'worker-2', { by: '5ms' })]
+  t.strictSame(problemsOf(await runExperiment([{ ...webProbe, ...mostSucceed }], steps)), [])
 })
 
 t.test('a paused sidecar does not stop the server', async t => {
-  const steps = during('pause', 'pod/web-*', { container: 'sidecar' })
-  const report = await play([{ ...web, ...most }], steps, {}, { ports: [{ containerPort: 80 }] }, [{ name: 'sidecar', image: 'redis' }])
+  const steps = faultSteps('pause', 'pod/web-*', { container: 'sidecar' })
+  const report = await runExperiment([{ ...webProbe, ...mostSucceed }], steps, {}, { ports: [{ containerPort: 80 }] }, [
+    { name: 'sidecar', image: 'redis' }
+  ])
   t.strictSame(problemsOf(report), [])
 })

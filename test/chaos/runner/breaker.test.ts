@@ -1,11 +1,11 @@
 // Tests that a seed generates the same faults whatever the cluster does, and that all of them are healed afterwards.
 
 import t from 'tap'
-import { Breaker } from '../../../lib/chaos/runner/breaker.js'
-import { isDrawable, liveFaultKinds, planLiveFaults } from '../../../lib/chaos/runner/fault-plan.js'
-import { targetsOf } from '../../../lib/chaos/runner/target.js'
+import { LiveFaultInjector } from '../../../lib/chaos/runner/breaker.js'
+import { hasFaultTarget, liveFaultKinds, planLiveFaults } from '../../../lib/chaos/runner/fault-plan.js'
+import { faultTargetsOf } from '../../../lib/chaos/runner/target.js'
 import { catalogue, readFault } from '../../../lib/faults/index.js'
-import { controllerNamed } from '../../../lib/kubernetes/controllers/index.js'
+import { findController } from '../../../lib/kubernetes/controllers/index.js'
 
 const actor = (address, facts = {}) => ({ address, actor: address.split('/')[1], thread: address, state: 'running', ...facts })
 const status = {
@@ -18,11 +18,12 @@ const status = {
   ],
   leaders: { store: 'control-0/store' }
 }
-const planOf = (of, seed, forMs = 60_000) => planLiveFaults(seed, liveFaultKinds, targetsOf(of), { forMs, scale: 1 })
+const planOf = (clusterStatus, seed, forMs = 60_000) =>
+  planLiveFaults(seed, liveFaultKinds, faultTargetsOf(clusterStatus), { forMs, scale: 1 })
 
 t.test('a seed generates the same faults regardless of the leader and of actors that started later', async t => {
-  const since = [actor('control-0/job-controller', { actor: 'controller' }), actor('worker-1/c-1', { actor: 'container' })]
-  const later = { ...status, actors: [...since, ...status.actors], leaders: { store: 'control-1/store' } }
+  const newActors = [actor('control-0/job-controller', { actor: 'controller' }), actor('worker-1/c-1', { actor: 'container' })]
+  const later = { ...status, actors: [...newActors, ...status.actors], leaders: { store: 'control-1/store' } }
   t.strictSame(planOf(later, 5), planOf(status, 5))
   t.strictNotSame(planOf(status, 6), planOf(status, 5))
 })
@@ -30,41 +31,42 @@ t.test('a seed generates the same faults regardless of the leader and of actors 
 t.test('a long plan covers every fault kind, component and machine, and equal faults never overlap', async t => {
   const plan = planOf(status, 1, 3_600_000)
   for (const kind of liveFaultKinds) t.ok(plan.filter(fault => fault.kind === kind).length > 20, kind)
-  const named = new Set(plan.flatMap(({ fault }) => fault?.targets.slice(0, 1) ?? []))
-  const controllers = [...named].filter(name => controllerNamed(name.split('/')[1]) !== undefined)
+  const targetNames = new Set(plan.flatMap(({ fault }) => fault?.targets.slice(0, 1) ?? []))
+  const controllers = [...targetNames].filter(name => findController(name.split('/')[1]) !== undefined)
   t.equal(controllers.length, 6, 'six existing controllers are targeted')
   t.strictSame(
-    [...named].filter(name => !controllers.includes(name)).sort(),
+    [...targetNames].filter(name => !controllers.includes(name)).sort(),
     [...status.machines.map(({ name }) => name), ...status.actors.map(({ address }) => address), 'root/kubelet-2-9']
       .filter(name => name !== 'root/fabric')
       .sort()
   )
-  const lasting = plan.filter(({ lastsMs }) => lastsMs > 0)
-  const placeOf = ({ kind, fault }) => `${fault?.action ?? kind} ${fault?.targets[0]}`
-  const overlaps = (one, other) => other.atMs < one.atMs + one.lastsMs && other.pod === undefined && placeOf(other) === placeOf(one)
+  const timedFaults = plan.filter(({ lastsMs }) => lastsMs > 0)
+  const faultKeyOf = ({ kind, fault }) => `${fault?.action ?? kind} ${fault?.targets[0]}`
+  const overlaps = (first, other) =>
+    other.atMs < first.atMs + first.lastsMs && other.pod === undefined && faultKeyOf(other) === faultKeyOf(first)
   t.strictSame(
-    lasting.filter((one, at) => lasting.slice(at + 1, at + 20).some(other => overlaps(one, other))),
+    timedFaults.filter((one, at) => timedFaults.slice(at + 1, at + 20).some(other => overlaps(one, other))),
     []
   )
   const faults = plan.flatMap(({ fault, pod }) => (fault ? [readFault(pod === undefined ? fault : { ...fault, targets: ['pod/a'] })] : []))
   t.strictSame(
     [...new Set(faults.map(({ action }) => action))].sort(),
-    catalogue.flatMap(({ name, mends }) => (mends ? [] : [name])).sort(),
+    catalogue.flatMap(({ name, endsFaults }) => (endsFaults ? [] : [name])).sort(),
     'every fault in the catalogue is generated in a valid form (required options must be declared in its catalogue entry)'
   )
   t.ok(
-    lasting.every(({ fault, clock, lastsMs }) => fault?.forMs === lastsMs || clock?.end !== undefined),
+    timedFaults.every(({ fault, clock, lastsMs }) => fault?.forMs === lastsMs || clock?.end !== undefined),
     'every fault with a duration has an end'
   )
 })
 
 t.test('a fault that evicts pods needs a second node', async t => {
   const one = { ...status, actors: status.actors.filter(({ address }) => address !== 'worker-2/kubelet') }
-  t.strictSame([isDrawable('exhaust', targetsOf(status)), isDrawable('exhaust', targetsOf(one))], [true, false])
+  t.strictSame([hasFaultTarget('exhaust', faultTargetsOf(status)), hasFaultTarget('exhaust', faultTargetsOf(one))], [true, false])
 })
 
 /** A fake cluster that only tracks its list of faults. */
-function listing(faults, onFault = () => undefined) {
+function fakeCluster(faults, onFault = () => undefined) {
   const calls = []
   const call = async ({ method, params }) => {
     if (method === 'faults') return { faults }
@@ -75,20 +77,24 @@ function listing(faults, onFault = () => undefined) {
   }
   return { calls, call }
 }
-const drawn = (action, target) => ({ atMs: 0, kind: action, text: action, lastsMs: 50_000, fault: { action, targets: [target] } })
+const plannedFault = (action, target) => ({ atMs: 0, kind: action, text: action, lastsMs: 50_000, fault: { action, targets: [target] } })
 
 t.test('stopping a run during an injection heals that fault and starts no other', async t => {
   const stopping = new AbortController()
-  const target = listing([], () => stopping.abort())
-  await new Breaker(target).run([drawn('pause', 'worker-1'), drawn('pause', 'worker-2')], 60_000, stopping.signal)
+  const target = fakeCluster([], () => stopping.abort())
+  await new LiveFaultInjector(target).run([plannedFault('pause', 'worker-1'), plannedFault('pause', 'worker-2')], 60_000, stopping.signal)
   t.strictSame(target.calls, ['pause worker-1', 'heal worker-1'])
 })
 
 t.test('a run adds its faults on top of existing ones, and heals only its own', async t => {
-  const theirs = (action, name) => ({ id: action, fault: { action, targets: [name] }, targets: [name] })
-  const faults = [theirs('cut', 'worker-1'), theirs('pause', 'worker-2/kubelet')]
-  const target = listing([...faults])
-  await new Breaker(target).run([drawn('cut', 'worker-1'), drawn('kill', 'worker-2')], 1, new AbortController().signal)
+  const existingFault = (action, name) => ({ id: action, fault: { action, targets: [name] }, targets: [name] })
+  const faults = [existingFault('cut', 'worker-1'), existingFault('pause', 'worker-2/kubelet')]
+  const target = fakeCluster([...faults])
+  await new LiveFaultInjector(target).run(
+    [plannedFault('cut', 'worker-1'), plannedFault('kill', 'worker-2')],
+    1,
+    new AbortController().signal
+  )
   t.strictSame(target.calls, ['cut worker-1', 'kill worker-2', 'heal worker-1', 'heal worker-2'])
   t.strictSame((await target.call({ method: 'faults', params: {} })).faults, faults)
 })

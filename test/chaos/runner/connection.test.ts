@@ -6,22 +6,22 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
-import { Connection } from '../../../lib/chaos/runner/connection.js'
+import { ApiConnection } from '../../../lib/chaos/runner/connection.js'
 import { ensurePki } from '../../../lib/cluster/index.js'
 
 t.test('a watch that is rejected with a plain-text response yields no events', async t => {
   const directory = mkdtempSync(path.join(tmpdir(), 'kabuki-test-'))
   t.teardown(() => rmSync(directory, { recursive: true, force: true }))
   const pki = await ensurePki({ directory, nowMs: Date.now() })
-  const own = { cert: pki.server.certPem, key: pki.server.keyPem }
-  const server = createSecureServer({ ...own, allowHTTP1: true }, (_, response) =>
+  const keyPair = { cert: pki.server.certPem, key: pki.server.keyPem }
+  const server = createSecureServer({ ...keyPair, allowHTTP1: true }, (_, response) =>
     response.writeHead(429).end('Too many requests, please try again later.\n')
   )
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   t.teardown(() => void server.close())
-  const credentials = { server: new URL(`https://127.0.0.1:${(server.address() as AddressInfo).port}`), ca: pki.caPem, ...own }
+  const credentials = { server: new URL(`https://127.0.0.1:${(server.address() as AddressInfo).port}`), ca: pki.caPem, ...keyPair }
   for (const protocol of ['HTTP/1.1', 'HTTP/2'] as const) {
-    const connection = new Connection(credentials, protocol)
+    const connection = new ApiConnection(credentials, protocol)
     const lines: string[] = []
     const error = await connection.watch('/api/v1/pods?watch=true', 60_000, line => lines.push(line) > 0)
     connection.close()

@@ -13,10 +13,10 @@ export interface Field {
   readonly declaration: string
 }
 
-export const resolved = (schema: Schema): Schema => (schema.ref === undefined ? schema : (models[schema.ref] as Schema))
+export const resolveRef = (schema: Schema): Schema => (schema.ref === undefined ? schema : (models[schema.ref] as Schema))
 
 export function childOf(parent: Schema, step: string | number): Schema {
-  const { items, properties, additionalProperties } = resolved(parent)
+  const { items, properties, additionalProperties } = resolveRef(parent)
   return items ?? properties?.[step] ?? additionalProperties ?? {}
 }
 
@@ -29,7 +29,7 @@ export const keyOf = ({ goType }: Schema): string => (goType === 'v1.ResourceLis
 /** Lists every field below a schema, and one item of each list and map. A model that contains itself is entered once. */
 export function fieldsOf(schema: Schema, path: Path = [], declaration = '', outer: readonly string[] = []): Field[] {
   if (schema.ref !== undefined && outer.includes(schema.ref)) return []
-  const { properties, items, additionalProperties } = resolved(schema)
+  const { properties, items, additionalProperties } = resolveRef(schema)
   const isStorage = path.includes('capacity') || /VolumeResource|ClaimStatus/.test(declaration)
   const key = isStorage && /Volume/.test(declaration) ? 'storage' : keyOf(schema)
   const steps = items ? [0] : additionalProperties ? [key] : Object.keys(properties ?? {})
@@ -39,29 +39,29 @@ export function fieldsOf(schema: Schema, path: Path = [], declaration = '', oute
   })
 }
 
-export const valueAt = (object: any, path: Path): any => path.reduce((part, step) => part?.[step], object)
+export const valueAt = (object: any, path: Path): any => path.reduce((child, step) => child?.[step], object)
 
 /** Returns a copy with that value at the path; undefined removes it. Parents that are missing come from `sample`. */
 export function withValue(object: any, [step, ...rest]: Path, value: unknown, sample?: any): any {
   if (step === undefined) return value
   const parent = object ?? sample ?? (typeof step === 'number' ? [] : {})
-  const part = withValue(parent[step], rest, value, sample?.[step])
-  if (typeof step === 'number') return [...parent.slice(0, step), ...(part === undefined ? [] : [part]), ...parent.slice(step + 1)]
+  const child = withValue(parent[step], rest, value, sample?.[step])
+  if (typeof step === 'number') return [...parent.slice(0, step), ...(child === undefined ? [] : [child]), ...parent.slice(step + 1)]
   const { [step]: _, ...others } = parent
-  return part === undefined ? others : { ...parent, [step]: part }
+  return child === undefined ? others : { ...parent, [step]: child }
 }
 
 /** Lists the paths of all nested values, with parents before their children. */
 export function pathsIn(value: unknown, path: Path = []): Path[] {
   if (typeof value !== 'object' || value === null) return []
-  return Object.entries(value).flatMap(([name, part]) => {
-    const own = [...path, Array.isArray(value) ? Number(name) : name]
-    return [own, ...pathsIn(part, own)]
+  return Object.entries(value).flatMap(([name, child]) => {
+    const childPath = [...path, Array.isArray(value) ? Number(name) : name]
+    return [childPath, ...pathsIn(child, childPath)]
   })
 }
 
 /** Returns true if the field is an atomic list or struct, or is inside one. */
 export function isInAtomic(schema: Schema, [step, ...rest]: Path): boolean {
-  const { listType, mapType } = { ...resolved(schema), ...schema }
+  const { listType, mapType } = { ...resolveRef(schema), ...schema }
   return listType === 'atomic' || mapType === 'atomic' || (step !== undefined && isInAtomic(childOf(schema, step), rest))
 }

@@ -1,7 +1,7 @@
 // Tests that the field comparison has the coverage that it claims, and that a failing trial is shrunk.
 
 import t from 'tap'
-import { areAlike } from '../difference.js'
+import { areEquivalent } from '../difference.js'
 import { valueAt } from './field.js'
 import { fieldTrials, titleOf } from './plan.js'
 import { shrink } from './shrink.js'
@@ -38,11 +38,11 @@ t.test('three seeds cover every value, method and subresource', async t => {
 
 t.test('a trial shrinks to the steps and fields that it needs', async t => {
   const trial = { field: { path: ['spec', 'a'] }, sample: { spec: { a: 1, b: 1, c: 1 }, status: {} }, steps: [1, 2, 3, 4, 5, 6] }
-  const { steps, sample } = await shrink(trial, async one => one.steps.includes(2) && one.sample.spec.c === 1)
+  const { steps, sample } = await shrink(trial, async candidate => candidate.steps.includes(2) && candidate.sample.spec.c === 1)
   t.strictSame([steps, sample], [[2, 6], { spec: { a: 1, c: 1 } }])
 })
 
 t.test('the fast comparison ignores only server-generated values', async t => {
-  t.ok(areAlike({ metadata: { resourceVersion: '1' } }, { metadata: { resourceVersion: '2' } }))
-  for (const other of [{}, { a: null }, { a: [] }, { a: { b: 1 } }]) t.notOk(areAlike({ a: {} }, other), JSON.stringify(other))
+  t.ok(areEquivalent({ metadata: { resourceVersion: '1' } }, { metadata: { resourceVersion: '2' } }))
+  for (const other of [{}, { a: null }, { a: [] }, { a: { b: 1 } }]) t.notOk(areEquivalent({ a: {} }, other), JSON.stringify(other))
 })

@@ -3,22 +3,22 @@
 import type { Difference } from '../difference.js'
 import type { Report } from '../report.js'
 import { onBoth, type Pair, type Request, type Server } from '../server.js'
-import { Stage } from '../stage.js'
+import { ScenarioContext } from '../stage.js'
 import { isInAtomic } from './field.js'
 import { titleOf } from './plan.js'
 import { shrink } from './shrink.js'
 import { fixtures, type Subject } from './subjects.js'
-import { type Outcome, runTrial, type Trial } from './trial.js'
+import { runTrial, type Trial, type TrialResult } from './trial.js'
 
-const together = 12
+const concurrency = 12
 /** Objects of these kinds compete for a port, or for being the default. */
-const exclusive = ['Service', 'PriorityClass']
+const sequentialKinds = ['Service', 'PriorityClass']
 const progressMs = 30_000
 
 export async function compareFields(servers: Pair<Server>, report: Report, trials: readonly Trial[]): Promise<void> {
   const create = (path: string, body: object) => onBoth(servers, server => server.send({ method: 'POST', path, body }))
   for (const [path, body] of fixtures) await create(path, body)
-  const run = new Run(servers, report)
+  const run = new TrialRunner(servers, report)
   const progress = setInterval(() => console.error(`compare: ${run.done} of ${trials.length} trials`), progressMs)
   for (const subject of new Set<Subject>(trials.map(trial => trial.subject))) {
     const { namespace, collection, kind } = subject
@@ -26,12 +26,12 @@ export async function compareFields(servers: Pair<Server>, report: Report, trial
     for (const name of ['default', 'a']) {
       await create(`/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name }, automountServiceAccountToken: false })
     }
-    await new Stage(servers, report, namespace).until(collection, ({ items }) => items !== undefined)
+    await new ScenarioContext(servers, report, namespace).until(collection, ({ items }) => items !== undefined)
     const queue = trials.filter(trial => trial.subject === subject).values()
     const work = async () => {
       for (const trial of queue) await run.play(trial).catch(error => report.fail(titleOf(trial), error.message))
     }
-    await Promise.all(Array.from({ length: exclusive.includes(kind) ? 1 : together }, work))
+    await Promise.all(Array.from({ length: sequentialKinds.includes(kind) ? 1 : concurrency }, work))
   }
   clearInterval(progress)
   const declarations = new Set(trials.map(({ field }) => field.declaration))
@@ -40,7 +40,7 @@ export async function compareFields(servers: Pair<Server>, report: Report, trial
   if (rejected.length > 0) console.log(`upstream accepted no value for ${rejected.length}: ${rejected.join(' ')}`)
 }
 
-class Run {
+class TrialRunner {
   done = 0
   writes = 0
   /** The declarations for which upstream accepted the valid value at least once. */
@@ -55,16 +55,16 @@ class Run {
   }
 
   /** Every step runs: after a difference or a rejected creation, the remaining steps get a new object. */
-  async play(whole: Trial): Promise<void> {
+  async play(fullTrial: Trial): Promise<void> {
     const fallbacks: Partial<Trial>[] = [
       { creation: { value: 'valid', isApplied: false } },
       { creation: { value: 'bare', isApplied: false } }
     ]
-    for (let trial = whole; trial.steps.length > 0; ) {
+    for (let trial = fullTrial; trial.steps.length > 0; ) {
       const outcome = await runTrial(this.#servers, trial)
       this.writes += outcome.requests.length
-      if (outcome.tookValid) this.accepted.add(trial.field.declaration)
-      await this.#judge({ ...trial, steps: trial.steps.slice(0, outcome.last + 1) }, outcome)
+      if (outcome.acceptedValid) this.accepted.add(trial.field.declaration)
+      await this.#evaluate({ ...trial, steps: trial.steps.slice(0, outcome.last + 1) }, outcome)
       if (outcome.last >= 0) trial = { ...trial, steps: trial.steps.slice(outcome.last + 1) }
       else if (fallbacks.length > 0) trial = { ...trial, ...fallbacks.shift() }
       else return this.#report.fail(trial.subject.kind, 'the smallest object of this kind is rejected, or differs')
@@ -72,11 +72,11 @@ class Run {
     this.done++
   }
 
-  async #judge(trial: Trial, first: Outcome): Promise<void> {
-    const place = placeOf(trial, first)
-    const signatureIn = ({ views }: Outcome) => signatureOf(trial, views === undefined ? [] : this.#report.unknown(place, views))
+  async #evaluate(trial: Trial, first: TrialResult): Promise<void> {
+    const location = locationOf(trial, first)
+    const signatureIn = ({ views }: TrialResult) => signatureOf(trial, views === undefined ? [] : this.#report.unknown(location, views))
     const signature = signatureIn(first)
-    if (signature === '') return this.#report.compare(place, first.views ?? [null, null])
+    if (signature === '') return this.#report.compare(location, first.views ?? [null, null])
     if (this.#seen.has(signature)) return
     this.#seen.add(signature)
     let smallest = first
@@ -86,12 +86,12 @@ class Run {
       if (fails) smallest = outcome
       return fails
     })
-    this.#report.show(place, smallest.views as Pair<unknown>, smallest.requests.map(requestText))
+    this.#report.show(location, smallest.views as Pair<unknown>, smallest.requests.map(requestText))
   }
 }
 
 /** Returns a location such as `fields: v1 Pod.spec.hostname: empty by apply to status`. */
-function placeOf(trial: Trial, { isNoOp }: Outcome): string {
+function locationOf(trial: Trial, { isNoOp }: TrialResult): string {
   const { value, method, subresource } = trial.steps.at(-1) ?? { ...trial.creation, method: 'create', subresource: '' }
   const remark = isNoOp ? `, a no-op${isInAtomic(trial.subject.schema, trial.field.path) ? ' in an atomic value' : ''}` : ''
   return `${trial.countsRevisions ? 'rollouts' : 'fields'}: ${titleOf(trial)}: ${value} by ${method}${subresource && ` to ${subresource}`}${remark}`
@@ -107,10 +107,10 @@ function signatureOf({ field }: Trial, [first]: readonly Difference[]): string {
     String(text)
       .replace(/\S* ?"(?:[^"\\]|\\.)*"|\(.*?\)|[\w[\]]+\.|o\d+/g, '')
       .slice(0, 80)
-  return `${gist(first.real)} ${gist(first.own)}`
+  return `${gist(first.real)} ${gist(first.ours)}`
 }
 
 function requestText({ method, path, body, headers }: Request): string {
-  const shown = JSON.stringify(body, (name, value) => (name === 'managedFields' && method === 'PUT' ? undefined : value))
-  return `${headers?.['content-type']?.replace('application/', '') ?? method} ${path.slice(path.lastIndexOf('/') + 1)} ${shown}`
+  const json = JSON.stringify(body, (name, value) => (name === 'managedFields' && method === 'PUT' ? undefined : value))
+  return `${headers?.['content-type']?.replace('application/', '') ?? method} ${path.slice(path.lastIndexOf('/') + 1)} ${json}`
 }

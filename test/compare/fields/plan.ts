@@ -12,8 +12,8 @@ import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/st
 import { type Field, fieldsOf } from './field.js'
 import { type Method, methods } from './requests.js'
 import { sampleOf, type ValueName, valueNames } from './samples.js'
-import { homeOf, type Subject, subjects } from './subjects.js'
-import type { Step, Trial } from './trial.js'
+import { primarySubresourceOf, type Subject, subjects } from './subjects.js'
+import type { Trial, TrialStep } from './trial.js'
 
 export interface Selection {
   readonly seed: number
@@ -27,48 +27,54 @@ export interface Selection {
 export const titleOf = ({ subject: { apiVersion, kind, parent }, field }: Pick<Trial, 'subject' | 'field'>): string =>
   `${parent === undefined ? `${apiVersion} ${kind}` : `${parent.apiVersion} ${parent.kind}/scale`}.${field.path.join('.')}`
 
-interface Place {
+interface FieldTarget {
   readonly subject: Subject
   readonly field: Field
 }
 
-const placesOf = (chosen: readonly Subject[]): Place[] =>
+const targetsOf = (chosen: readonly Subject[]): FieldTarget[] =>
   chosen.flatMap(subject => fieldsOf(subject.schema).map(field => ({ subject, field })))
 
 export function fieldTrials(selection: Selection): Trial[] {
   const { seed, isExhaustive } = selection
   const random = seededRandom(seed)
-  const places = placesOf(subjects)
-  const thorough = onePerDeclaration(places, random)
+  const targets = targetsOf(subjects)
+  const thorough = onePerDeclaration(targets, random)
   const share = <T>(all: readonly T[], offset: number) => all.filter((_, index) => isExhaustive || (index + offset + seed) % 3 === 0)
-  const trials = places.flatMap((place, number) => {
-    const home = homeOf(place.subject, place.field.path)
-    const isThorough = isExhaustive || thorough.has(place) || place.field.declaration.includes('ScaleSpec')
-    const everyWay = (to: string) => valueNames.flatMap((value, index) => share(methods, index).map(by => stepOf(value, by, to, random)))
-    const oneWay = (to: string, value = pick(valueNames, random)) => stepOf(value, pick(methods, random), to, random)
-    const own = isThorough ? everyWay(home) : share(valueNames, number).map(value => oneWay(home, value))
-    const others = place.subject.subresources.filter(name => name !== home)
+  const trials = targets.flatMap((target, number) => {
+    const primarySubresource = primarySubresourceOf(target.subject, target.field.path)
+    const isThorough = isExhaustive || thorough.has(target) || target.field.declaration.includes('ScaleSpec')
+    const allSteps = (to: string) => valueNames.flatMap((value, index) => share(methods, index).map(by => stepOf(value, by, to, random)))
+    const randomStep = (to: string, value = pick(valueNames, random)) => stepOf(value, pick(methods, random), to, random)
+    const mainSteps = isThorough
+      ? allSteps(primarySubresource)
+      : share(valueNames, number).map(value => randomStep(primarySubresource, value))
+    const others = target.subject.subresources.filter(name => name !== primarySubresource)
     // Each subresource has its own rules for metadata, and only a real change shows them.
-    if (place.field.path[0] === 'metadata' && place.field.path.length === 2) own.push(...others.map(name => oneWay(name, 'other')))
-    const steps = shuffled([...own, ...share(others, number).flatMap(name => (isExhaustive ? everyWay(name) : oneWay(name)))], random)
-    if (!isThorough) return [trialOf(place, steps, random)]
+    if (target.field.path[0] === 'metadata' && target.field.path.length === 2)
+      mainSteps.push(...others.map(name => randomStep(name, 'other')))
+    const steps = shuffled(
+      [...mainSteps, ...share(others, number).flatMap(name => (isExhaustive ? allSteps(name) : randomStep(name)))],
+      random
+    )
+    if (!isThorough) return [trialOf(target, steps, random)]
     // A field that may not change gets its valid value only when the object is created.
-    const setUp = home === '' ? [] : [{ ...stepOf('valid', 'apply', home, random), force: true }]
-    return [trialOf(place, [...setUp, ...steps.splice(steps.length >> 1)], random, 'valid'), trialOf(place, steps, random)]
+    const setUp = primarySubresource === '' ? [] : [{ ...stepOf('valid', 'apply', primarySubresource, random), force: true }]
+    return [trialOf(target, [...setUp, ...steps.splice(steps.length >> 1)], random, 'valid'), trialOf(target, steps, random)]
   })
-  return selected(trials, selection)
+  return filterTrials(trials, selection)
 }
 
 /** One trial for each declaration in a pod template, on a workload that the seed chooses. */
 export function rolloutTrials(selection: Selection): Trial[] {
   const random = seededRandom(selection.seed)
-  const places = placesOf(subjects.filter(({ kind }) => ['DaemonSet', 'Deployment', 'StatefulSet'].includes(kind))).filter(
+  const targets = targetsOf(subjects.filter(({ kind }) => ['DaemonSet', 'Deployment', 'StatefulSet'].includes(kind))).filter(
     ({ field: { path } }) => path[1] === 'template' && !path.includes('ephemeralContainers')
   )
   const stepsOf = () => valueNames.map(value => ({ ...stepOf(value, pick(methods, random), '', random), force: true }))
-  return selected(
-    [...onePerDeclaration(places, random)].map(place => ({
-      ...trialOf(place, shuffled(stepsOf(), random), random),
+  return filterTrials(
+    [...onePerDeclaration(targets, random)].map(target => ({
+      ...trialOf(target, shuffled(stepsOf(), random), random),
       countsRevisions: true
     })),
     selection
@@ -76,20 +82,20 @@ export function rolloutTrials(selection: Selection): Trial[] {
 }
 
 /** Trials are filtered after they are generated, so a seed gives a field the same trial regardless of the filter. */
-const selected = (trials: Trial[], { kind, field }: Selection): Trial[] =>
+const filterTrials = (trials: Trial[], { kind, field }: Selection): Trial[] =>
   trials.filter(trial => (kind ?? trial.subject.kind) === trial.subject.kind && field?.test(titleOf(trial)) !== false)
 
 /** Returns true for the fields in which upstream rejects most values. */
-const isBarren = ({ subject, field: { path, declaration } }: Place): boolean =>
+const isMostlyRejected = ({ subject, field: { path, declaration } }: FieldTarget): boolean =>
   path.slice(0, -1).includes('inlineVolumeSpec') ||
   (path.includes('ephemeralContainers') && !(subject.kind === 'Pod' && declaration.includes('phemeralContainer')))
 
-function onePerDeclaration(places: readonly Place[], random: Random): Set<Place> {
-  const candidates = shuffled(places, random).filter(place => !isBarren(place))
-  return new Set(new Map(candidates.map(place => [place.field.declaration, place])).values())
+function onePerDeclaration(targets: readonly FieldTarget[], random: Random): Set<FieldTarget> {
+  const candidates = shuffled(targets, random).filter(target => !isMostlyRejected(target))
+  return new Set(new Map(candidates.map(target => [target.field.declaration, target])).values())
 }
 
-function trialOf({ subject, field }: Place, steps: readonly Step[], random: Random, value = pick(valueNames, random)): Trial {
+function trialOf({ subject, field }: FieldTarget, steps: readonly TrialStep[], random: Random, value = pick(valueNames, random)): Trial {
   const creation = { value, isApplied: random() < 0.5 }
   return {
     subject,
@@ -103,7 +109,7 @@ function trialOf({ subject, field }: Place, steps: readonly Step[], random: Rand
   }
 }
 
-const stepOf = (value: ValueName, method: Method, subresource: string, random: Random): Step => ({
+const stepOf = (value: ValueName, method: Method, subresource: string, random: Random): TrialStep => ({
   value,
   method,
   subresource,

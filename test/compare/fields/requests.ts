@@ -8,7 +8,7 @@ import { childOf, type Path, valueAt, withValue } from './field.js'
 export const methods = ['update', 'json-patch', 'merge-patch', 'strategic-merge-patch', 'apply', 'apply-field'] as const
 export type Method = (typeof methods)[number]
 
-export interface Change {
+export interface FieldChange {
   readonly schema: Schema
   readonly path: Path
   /** Undefined removes the field. */
@@ -18,32 +18,32 @@ export interface Change {
   readonly current: any
 }
 
-export function requestFor(method: Method, change: Change): Omit<Request, 'path'> {
-  if (method === 'update') return { method: 'PUT', body: wantedBy(change) }
+export function requestFor(method: Method, change: FieldChange): Omit<Request, 'path'> {
+  if (method === 'update') return { method: 'PUT', body: desiredObject(change) }
   const type = method.startsWith('apply') ? 'apply-patch+yaml' : `${method}+json`
   return { method: 'PATCH', body: patches[method](change), headers: { 'content-type': `application/${type}` } }
 }
 
-const wantedBy = ({ current, path, value, sample }: Change) => withValue(current, path, value, sample)
+const desiredObject = ({ current, path, value, sample }: FieldChange) => withValue(current, path, value, sample)
 
 /** Shortens the path to the first segment that the object lacks, because a patch must add that whole subtree. */
-function reachable({ current, path }: Change): Path {
+function reachable({ current, path }: FieldChange): Path {
   const missing = path.findIndex((_, index) => (valueAt(current, path.slice(0, index + 1)) ?? null) === null)
   return missing < 0 ? path : path.slice(0, missing + 1)
 }
 
 const patches = {
-  'json-patch'(change: Change) {
+  'json-patch'(change: FieldChange) {
     const path = reachable(change)
-    const value = path.length === change.path.length ? change.value : valueAt(wantedBy(change), path)
+    const value = path.length === change.path.length ? change.value : valueAt(desiredObject(change), path)
     const op = value === undefined ? 'remove' : valueAt(change.current, path) === undefined ? 'add' : 'replace'
     return [{ op, path: `/${path.join('/')}`, value }]
   },
-  'merge-patch': (change: Change) => branchOf(wantedBy(change), change.schema, reachable(change), null, () => undefined),
-  'strategic-merge-patch': (change: Change) =>
-    branchOf(wantedBy(change), change.schema, reachable(change), null, ({ patchMergeKey: key }) => (key === undefined ? key : [key])),
-  apply: ({ sample, path, value }: Change) => withValue(sample, path, value),
-  'apply-field'({ sample, path, value, schema }: Change) {
+  'merge-patch': (change: FieldChange) => branchOf(desiredObject(change), change.schema, reachable(change), null, () => undefined),
+  'strategic-merge-patch': (change: FieldChange) =>
+    branchOf(desiredObject(change), change.schema, reachable(change), null, ({ patchMergeKey: key }) => (key === undefined ? key : [key])),
+  apply: ({ sample, path, value }: FieldChange) => withValue(sample, path, value),
+  'apply-field'({ sample, path, value, schema }: FieldChange) {
     const { apiVersion, kind, metadata } = sample
     const branch = branchOf(withValue(sample, path, value), schema, path, undefined, list => list.listMapKeys)
     return { apiVersion, kind, ...branch, metadata: { name: metadata.name, ...branch.metadata } }

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
 import { isMap, type Schema } from '../../../lib/kubernetes/object/index.js'
-import { childOf, keyOf, modelOf, type Path, resolved, valueAt } from './field.js'
+import { childOf, keyOf, modelOf, type Path, resolveRef, valueAt } from './field.js'
 
 const examples: Record<string, object[]> = parse(readFileSync('test/compare/fields/examples.yaml', 'utf8'))
 
@@ -20,18 +20,18 @@ const scalars: Record<string, readonly [unknown, unknown]> = {
   boolean: [true, false]
 }
 
-function choicesOf(given: Schema): readonly unknown[] | undefined {
-  const { enum: values, format = '', type = '' } = resolved(given)
+function choicesOf(schema: Schema): readonly unknown[] | undefined {
+  const { enum: values, format = '', type = '' } = resolveRef(schema)
   return values?.filter(Boolean) ?? scalars[format] ?? scalars[type]
 }
 
-/** Builds a valid value that has the field at `path`. `given` comes from an enclosing example, and takes precedence. */
-export function sampleOf(schema: Schema, path: Path = [], given?: any): any {
-  const { properties, items, additionalProperties, required = [] } = resolved(schema)
+/** Builds a valid value that has the field at `path`. `preset` comes from an enclosing example, and takes precedence. */
+export function sampleOf(schema: Schema, path: Path = [], preset?: any): any {
+  const { properties, items, additionalProperties, required = [] } = resolveRef(schema)
   const [step, ...rest] = path
-  if (items) return (given ?? [undefined]).map((item: unknown, index: number) => sampleOf(items, index === step ? rest : [], item))
-  if (!properties && !additionalProperties) return given ?? choicesOf(schema)?.[0] ?? { a: 'a' }
-  const value = properties ? merged(exampleFor(schema, path), given) : (given ?? { [step ?? keyOf(schema)]: undefined })
+  if (items) return (preset ?? [undefined]).map((item: unknown, index: number) => sampleOf(items, index === step ? rest : [], item))
+  if (!properties && !additionalProperties) return preset ?? choicesOf(schema)?.[0] ?? { a: 'a' }
+  const value = properties ? deepMerge(exampleFor(schema, path), preset) : (preset ?? { [step ?? keyOf(schema)]: undefined })
   const names = new Set([...required, ...Object.keys(value).filter(name => value[name] !== null), ...(step === undefined ? [] : [step])])
   return Object.fromEntries(
     [...names].map(name => [name, sampleOf(childOf(schema, name), name === step ? rest : [], value[name] ?? undefined)])
@@ -43,27 +43,27 @@ function exampleFor(schema: Schema, path: Path): object {
   const model = modelOf(schema)
   const [first = {}, ...others] = examples[model] ?? examples[model.split('.').at(-1) ?? ''] ?? []
   const depthIn = (example: object) => path.filter((_, index) => (valueAt(example, path.slice(0, index + 1)) ?? null) !== null).length
-  return merged(
+  return deepMerge(
     first,
     others.reduce((best, example) => (depthIn(example) > depthIn(best) ? example : best), first)
   )
 }
 
-function merged(base: any, over: any): any {
-  if (!isMap(base) || !isMap(over)) return over === undefined ? base : over
-  return Object.fromEntries(Object.keys({ ...base, ...over }).map(name => [name, merged(base[name], over[name])]))
+function deepMerge(base: any, override: any): any {
+  if (!isMap(base) || !isMap(override)) return override === undefined ? base : override
+  return Object.fromEntries(Object.keys({ ...base, ...override }).map(name => [name, deepMerge(base[name], override[name])]))
 }
 
 /** `other` differs from `valid`, and is often valid too: it shows whether a field may change. */
 export const valueNames = ['absent', 'null', 'empty', 'valid', 'other'] as const
 export type ValueName = (typeof valueNames)[number]
 
-export function valueCalled(name: ValueName, schema: Schema, valid: any): unknown {
+export function valueByName(name: ValueName, schema: Schema, valid: any): unknown {
   if (name === 'absent') return undefined
   if (name === 'null') return null
   if (name === 'valid') return valid
   if (name === 'other') return otherThan(valid, schema)
-  if (resolved(schema).format === 'quantity') return '0'
+  if (resolveRef(schema).format === 'quantity') return '0'
   return Array.isArray(valid) ? [] : { string: '', number: 0, boolean: false, object: {} }[typeof valid as 'string']
 }
 
@@ -73,7 +73,7 @@ function otherThan(valid: any, schema: Schema): unknown {
     const name = 'name' in valid ? 'name' : Object.keys(valid)[0]
     return name === undefined ? valid : { ...valid, [name]: otherThan(valid[name], childOf(schema, name)) }
   }
-  if (resolved(schema).type === 'integer') return valid + 1
+  if (resolveRef(schema).type === 'integer') return valid + 1
   if (/^192\.0\.2\./.test(valid)) return valid.replace('192.0.2.', '198.51.100.')
   return choicesOf(schema)?.findLast(choice => choice !== valid) ?? 'b'
 }

@@ -3,12 +3,12 @@
 import { pathsIn, withValue } from './field.js'
 import type { Trial } from './trial.js'
 
-export async function shrink(given: Trial, fails: (trial: Trial) => Promise<boolean>): Promise<Trial> {
-  let trial = given
+export async function shrink(original: Trial, fails: (trial: Trial) => Promise<boolean>): Promise<Trial> {
+  let trial = original
   const attempt = async (change: Partial<Trial>): Promise<boolean> => {
-    const isKept = await fails({ ...trial, ...change })
-    if (isKept) trial = { ...trial, ...change }
-    return isKept
+    const stillFails = await fails({ ...trial, ...change })
+    if (stillFails) trial = { ...trial, ...change }
+    return stillFails
   }
   // The last step stays, since it is the one that fails.
   for (let size = trial.steps.length - 1; size >= 1; size >>= 1) {
@@ -17,7 +17,7 @@ export async function shrink(given: Trial, fails: (trial: Trial) => Promise<bool
     }
   }
   const { path } = trial.field
-  const isBeside = (other: typeof path) => other.findIndex((step, index) => step !== path[index]) === other.length - 1
-  for (const other of pathsIn(trial.sample).filter(isBeside)) await attempt({ sample: withValue(trial.sample, other, undefined) })
+  const isSibling = (other: typeof path) => other.findIndex((step, index) => step !== path[index]) === other.length - 1
+  for (const other of pathsIn(trial.sample).filter(isSibling)) await attempt({ sample: withValue(trial.sample, other, undefined) })
   return trial
 }

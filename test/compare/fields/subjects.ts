@@ -77,9 +77,9 @@ export const fixtures: readonly (readonly [string, object])[] = [
 
 function subjectsOf(kind: Kind, schema: Schema): Subject[] {
   const namespace = `fields-${kind.plural}`
-  const written = kind.subresources.filter(({ name, verbs }) => verbs.includes('update') && name !== 'proxy').map(({ name }) => name)
-  const subresources = ['', ...written.filter(name => name !== 'scale')]
-  const own = {
+  const writable = kind.subresources.filter(({ name, verbs }) => verbs.includes('update') && name !== 'proxy').map(({ name }) => name)
+  const subresources = ['', ...writable.filter(name => name !== 'scale')]
+  const subject = {
     apiVersion: apiVersionOf(kind),
     kind: kind.kind,
     schema,
@@ -88,7 +88,7 @@ function subjectsOf(kind: Kind, schema: Schema): Subject[] {
     subresources
   }
   const scale = { apiVersion: 'autoscaling/v1', kind: 'Scale', schema: { ref: 'io.k8s.api.autoscaling.v1.Scale' }, subresources: ['scale'] }
-  return written.includes('scale') ? [own, { ...own, ...scale, parent: own }] : [own]
+  return writable.includes('scale') ? [subject, { ...subject, ...scale, parent: subject }] : [subject]
 }
 
 const metadata = { ref: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' }
@@ -103,7 +103,7 @@ export const subjects: readonly Subject[] = [
 ]
 
 /** Returns the subresource that is meant for writing a field. */
-export function homeOf({ kind, subresources }: Subject, [outer, inner]: Path): string {
+export function primarySubresourceOf({ kind, subresources }: Subject, [outer, inner]: Path): string {
   if (outer === 'status' && subresources.includes('status')) return 'status'
   if (kind === 'Pod' && inner === 'ephemeralContainers') return 'ephemeralcontainers'
   return subresources[0] as string
@@ -113,10 +113,10 @@ export function homeOf({ kind, subresources }: Subject, [outer, inner]: Path): s
 export const isReconciled = ({ kind }: Subject): boolean => ['APIService', 'CustomResourceDefinition', 'FlowSchema'].includes(kind)
 
 /** Sets a sample's `apiVersion` and `kind`, and a name that is derived from `number`. */
-export function named({ apiVersion, kind, namespace }: Subject, sample: any, number: number): any {
+export function withIdentity({ apiVersion, kind, namespace }: Subject, sample: any, number: number): any {
   const group = `g${number}.example.com`
-  const ofGroup = { APIService: `v1.${group}`, CustomResourceDefinition: `as.${group}` }[kind]
-  const name = kind === 'IPAddress' ? `198.${18 + (number >> 16)}.${(number >> 8) & 255}.${number & 255}` : (ofGroup ?? `o${number}`)
-  const own = { ...sample.metadata, name, ...(sample.metadata?.namespace && { namespace }) }
-  return { ...sample, apiVersion, kind, metadata: own, ...(ofGroup && { spec: { ...sample.spec, group } }) }
+  const groupBasedName = { APIService: `v1.${group}`, CustomResourceDefinition: `as.${group}` }[kind]
+  const name = kind === 'IPAddress' ? `198.${18 + (number >> 16)}.${(number >> 8) & 255}.${number & 255}` : (groupBasedName ?? `o${number}`)
+  const objectMeta = { ...sample.metadata, name, ...(sample.metadata?.namespace && { namespace }) }
+  return { ...sample, apiVersion, kind, metadata: objectMeta, ...(groupBasedName && { spec: { ...sample.spec, group } }) }
 }

@@ -1,14 +1,14 @@
 // A trial creates one object on both servers, and changes one of its fields step by step until the servers differ.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { areAlike } from '../difference.js'
-import { type Answer, onBoth, type Pair, type Request, type Server } from '../server.js'
+import { areEquivalent } from '../difference.js'
+import { onBoth, type Pair, type Request, type Server, type ServerResponse } from '../server.js'
 import { type Field, valueAt, withValue } from './field.js'
 import { type Method, requestFor } from './requests.js'
-import { sampleOf, type ValueName, valueCalled } from './samples.js'
-import { homeOf, isReconciled, named, type Subject } from './subjects.js'
+import { sampleOf, type ValueName, valueByName } from './samples.js'
+import { isReconciled, primarySubresourceOf, type Subject, withIdentity } from './subjects.js'
 
-export interface Step {
+export interface TrialStep {
   readonly value: ValueName
   readonly method: Method
   readonly subresource: string
@@ -26,16 +26,16 @@ export interface Trial {
    * of the sample.
    */
   readonly creation: { readonly value: ValueName | 'bare'; readonly isApplied: boolean }
-  readonly steps: readonly Step[]
+  readonly steps: readonly TrialStep[]
   /** If true, controllers are running, and the workload's number of revisions is compared instead of the object. */
   readonly countsRevisions: boolean
 }
 
-export interface Outcome {
+export interface TrialResult {
   /** The index of the last step that ran; -1 is the creation. */
   readonly last: number
   /** Whether upstream accepted the valid value. */
-  readonly tookValid: boolean
+  readonly acceptedValid: boolean
   /** Whether the last step changed nothing upstream, except for `managedFields` and `generation`. */
   readonly isNoOp: boolean
   /** The results of both servers after the last step, if they differ. */
@@ -45,35 +45,39 @@ export interface Outcome {
 }
 
 const pollMs = 40
-const lookMs = 200
-const looksMax = 10
+const recheckIntervalMs = 200
+const rechecksMax = 10
 const triesMax = 5
 const waitMsMax = 120_000
 
-let objects = 0
+let objectCount = 0
 
-export async function runTrial(servers: Pair<Server>, trial: Trial): Promise<Outcome> {
-  const number = ++objects
+export async function runTrial(servers: Pair<Server>, trial: Trial): Promise<TrialResult> {
+  const number = ++objectCount
   const sides: Pair<Side> = [new Side(servers[0], trial, number), new Side(servers[1], trial, number)]
   const [real] = sides
   let last = -1
   let views = comparable(await onBoth(sides, side => side.create()))
-  let differs = !areAlike(...views)
+  let differs = !areEquivalent(...views)
   for (const step of real.isCreated ? trial.steps : []) {
     if (differs) break
     last++
     // Entries are sorted by the second in which they were written, so the first one may not be the same on both servers.
     if (trial.field.path[1] === 'managedFields' && real.managers !== sides[1].managers) continue
-    views = comparable(await onBoth(sides, side => side.take(step)))
+    views = comparable(await onBoth(sides, side => side.runStep(step)))
     // A workload can roll out without a new generation, so there is no signal for when its controller is done.
-    for (let looks = trial.countsRevisions ? looksMax : 0; looks > 0 && 'revisions' in views[0] && !areAlike(...views); looks--) {
-      await sleep(lookMs)
+    for (
+      let rechecks = trial.countsRevisions ? rechecksMax : 0;
+      rechecks > 0 && 'revisions' in views[0] && !areEquivalent(...views);
+      rechecks--
+    ) {
+      await sleep(recheckIntervalMs)
       views = await onBoth(sides, side => side.revisions())
     }
-    differs = !areAlike(...views)
+    differs = !areEquivalent(...views)
   }
   await onBoth(sides, side => side.remove())
-  return { last, tookValid: real.tookValid, isNoOp: real.isNoOp, requests: real.requests, ...(differs && { views }) }
+  return { last, acceptedValid: real.acceptedValid, isNoOp: real.isNoOp, requests: real.requests, ...(differs && { views }) }
 }
 
 interface Result {
@@ -83,15 +87,15 @@ interface Result {
 }
 
 /** Different status codes are one difference. Equal errors are compared no further, except for the conflicts of an apply. */
-function comparable([real, own]: Pair<Result>): Pair<object> {
+function comparable([real, ours]: Pair<Result>): Pair<object> {
   const brief = ({ status, message }: Result) => ({ answer: `${status} ${message}`.trim() })
-  return real.status === own.status ? [real.view, own.view] : [brief(real), brief(own)]
+  return real.status === ours.status ? [real.view, ours.view] : [brief(real), brief(ours)]
 }
 
 /** Runs a trial against one server. */
 class Side {
   readonly requests: Request[] = []
-  tookValid = false
+  acceptedValid = false
   readonly #server: Server
   readonly #trial: Trial
   readonly #number: number
@@ -104,7 +108,7 @@ class Side {
     this.#server = server
     this.#trial = trial
     this.#number = number
-    this.#sample = named(trial.subject, trial.sample, number)
+    this.#sample = withIdentity(trial.subject, trial.sample, number)
     this.#path = `${trial.subject.collection}/${this.#sample.metadata.name}`
   }
 
@@ -113,7 +117,7 @@ class Side {
   }
 
   get managers(): string {
-    return String(this.#stored?.metadata.managedFields?.map((one: any) => [one.manager, one.operation, one.subresource]))
+    return String(this.#stored?.metadata.managedFields?.map((entry: any) => [entry.manager, entry.operation, entry.subresource]))
   }
 
   get isNoOp(): boolean {
@@ -121,32 +125,33 @@ class Side {
       this.#lastChange?.map(object =>
         ['managedFields', 'generation'].reduce((rest, name) => withValue(rest, ['metadata', name], undefined), object)
       ) ?? []
-    return before !== undefined && areAlike(before, after)
+    return before !== undefined && areEquivalent(before, after)
   }
 
   async create(): Promise<Result> {
     const { subject, field, creation } = this.#trial
     const { parent = subject, collection } = subject
-    const home = homeOf(subject, field.path)
+    const primarySubresource = primarySubresourceOf(subject, field.path)
     // The object keeps its name, so that the steps find it.
     const isBare = creation.value === 'bare' || parent !== subject || ['metadata', 'metadata.name'].includes(field.path.join('.'))
     let body = isBare
-      ? named(parent, sampleOf(parent.schema), this.#number)
+      ? withIdentity(parent, sampleOf(parent.schema), this.#number)
       : withValue(this.#sample, field.path, this.#value(creation.value as ValueName))
-    if (home === 'ephemeralcontainers') body = withValue(body, field.path.slice(0, 2), undefined)
+    if (primarySubresource === 'ephemeralcontainers') body = withValue(body, field.path.slice(0, 2), undefined)
     const headers = { 'content-type': 'application/apply-patch+yaml' }
-    const answer = await this.#send(
+    const response = await this.#send(
       creation.isApplied
         ? { method: 'PATCH', path: `${this.#path}?fieldManager=one`, body, headers }
         : { method: 'POST', path: `${collection}?fieldManager=one`, body }
     )
-    if (answer.status >= 300) return failure(answer)
-    this.tookValid = home === '' && creation.value === 'valid'
-    this.#stored = isReconciled(subject) && !answer.body.metadata.deletionTimestamp ? await this.#until(isJudged) : answer.body
-    return await this.#success(answer, { object: answer.body })
+    if (response.status >= 300) return failure(response)
+    this.acceptedValid = primarySubresource === '' && creation.value === 'valid'
+    this.#stored =
+      isReconciled(subject) && !response.body.metadata.deletionTimestamp ? await this.#until(hasFinalConditions) : response.body
+    return await this.#success(response, { object: response.body })
   }
 
-  async take(step: Step, tries = 1): Promise<Result> {
+  async runStep(step: TrialStep, tries = 1): Promise<Result> {
     const { value, method, subresource, manager, force } = step
     const { subject, field } = this.#trial
     const path = subresource === '' ? this.#path : `${this.#path}/${subresource}`
@@ -161,17 +166,17 @@ class Side {
     // A real write would race with the controller that it wakes.
     const isDry = isReconciled(subject)
     const query = `fieldManager=${manager}${force && method.startsWith('apply') ? '&force=true' : ''}${isDry ? '&dryRun=All' : ''}`
-    const answer = await this.#send({ ...request, path: `${path}?${query}` })
+    const response = await this.#send({ ...request, path: `${path}?${query}` })
     // A controller has written the object since it was read.
-    const mayRetry = isDry && answer.status === 409 && tries < triesMax
+    const mayRetry = isDry && response.status === 409 && tries < triesMax
     if (mayRetry && (await this.#get(path)).metadata.resourceVersion !== current.metadata.resourceVersion)
-      return await this.take(step, tries + 1)
-    if (answer.status >= 300) return failure(answer)
-    this.tookValid ||= value === 'valid' && subresource === homeOf(subject, field.path)
-    const object = subject.parent === undefined ? answer.body : await this.#get(this.#path)
+      return await this.runStep(step, tries + 1)
+    if (response.status >= 300) return failure(response)
+    this.acceptedValid ||= value === 'valid' && subresource === primarySubresourceOf(subject, field.path)
+    const object = subject.parent === undefined ? response.body : await this.#get(this.#path)
     this.#lastChange = [this.#stored, object]
     if (!isDry) this.#stored = object
-    return await this.#success(answer, { object, ...(subject.parent && { scale: answer.body }) })
+    return await this.#success(response, { object, ...(subject.parent && { scale: response.body }) })
   }
 
   async remove(): Promise<void> {
@@ -181,12 +186,12 @@ class Side {
   #value(name: ValueName): unknown {
     const { path, schema } = this.#trial.field
     // The server chooses the values of these fields.
-    const isServers = path.length === 2 && ['metadata.uid', 'metadata.resourceVersion'].includes(path.join('.'))
-    if (isServers && name === 'other') return '1'
-    return valueCalled(name, schema, isServers ? (valueAt(this.#stored, path) ?? '') : valueAt(this.#sample, path))
+    const isServerAssigned = path.length === 2 && ['metadata.uid', 'metadata.resourceVersion'].includes(path.join('.'))
+    if (isServerAssigned && name === 'other') return '1'
+    return valueByName(name, schema, isServerAssigned ? (valueAt(this.#stored, path) ?? '') : valueAt(this.#sample, path))
   }
 
-  async #success({ status }: Answer, view: object): Promise<Result> {
+  async #success({ status }: ServerResponse, view: object): Promise<Result> {
     return { status, message: '', view: this.#trial.countsRevisions ? await this.revisions() : view }
   }
 
@@ -204,10 +209,10 @@ class Side {
     return { revisions: revisions.length, rollouts: Math.max(...revisions) }
   }
 
-  async #until(holds: (object: any) => boolean): Promise<any> {
+  async #until(condition: (object: any) => boolean): Promise<any> {
     for (const deadline = Date.now() + waitMsMax; ; await sleep(pollMs)) {
       const object = await this.#get(this.#path)
-      if (holds(object)) return object
+      if (condition(object)) return object
       if (Date.now() > deadline) throw new Error(`no controller responded to ${JSON.stringify(object)}`)
     }
   }
@@ -216,16 +221,16 @@ class Side {
     return (await this.#server.send({ method: 'GET', path })).body
   }
 
-  #send(request: Request): Promise<Answer> {
+  #send(request: Request): Promise<ServerResponse> {
     this.requests.push(request)
     return this.#server.send(request)
   }
 }
 
-const isJudged = ({ kind, status: { conditions } }: any): boolean =>
-  conditions?.some((one: any) => kind !== 'CustomResourceDefinition' || (one.type === 'Established' && one.reason !== 'Installing'))
+const hasFinalConditions = ({ kind, status: { conditions } }: any): boolean =>
+  conditions?.some((entry: any) => kind !== 'CustomResourceDefinition' || (entry.type === 'Established' && entry.reason !== 'Installing'))
 
-function failure({ status, body }: Answer): Result {
+function failure({ status, body }: ServerResponse): Result {
   const conflicts = status === 409 ? body.details?.causes?.map(({ field, message }: any) => `${field}: ${message}`) : undefined
   return { status, message: body?.message ?? '', view: conflicts === undefined ? {} : { conflicts: conflicts.sort().join(', ') } }
 }

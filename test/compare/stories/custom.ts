@@ -1,6 +1,6 @@
 // Scenarios for CustomResourceDefinitions and custom resources.
 
-import type { Stage, Story } from '../stage.js'
+import type { Scenario, ScenarioContext } from '../stage.js'
 import { isGone } from './samples.js'
 
 const spec = {
@@ -23,48 +23,49 @@ const version = (name: string, more: object = {}) => ({
 })
 
 /** The API group is named after the scenario. */
-const definition = ({ namespace }: Stage, plural: string, versions: object[] = [version('v1')]) => ({
+const definition = ({ namespace }: ScenarioContext, plural: string, versions: object[] = [version('v1')]) => ({
   metadata: { name: `${plural}.${namespace}.example.com` },
   spec: { group: `${namespace}.example.com`, scope: 'Namespaced', names: { plural, kind: 'Widget' }, versions }
 })
-const definitionOf = ({ namespace }: Stage, plural: string) => `customresourcedefinitions/${plural}.${namespace}.example.com`
-const widgetsOf = ({ namespace }: Stage, at = 'v1') => `/apis/${namespace}.example.com/${at}/namespaces/${namespace}/widgets`
-const widget = ({ namespace }: Stage, name: string, its: object, at = 'v1') => ({
-  apiVersion: `${namespace}.example.com/${at}`,
+const definitionPath = ({ namespace }: ScenarioContext, plural: string) => `customresourcedefinitions/${plural}.${namespace}.example.com`
+const widgetsPath = ({ namespace }: ScenarioContext, versionName = 'v1') =>
+  `/apis/${namespace}.example.com/${versionName}/namespaces/${namespace}/widgets`
+const widget = ({ namespace }: ScenarioContext, name: string, widgetSpec: object, versionName = 'v1') => ({
+  apiVersion: `${namespace}.example.com/${versionName}`,
   kind: 'Widget',
   metadata: { name },
-  spec: its
+  spec: widgetSpec
 })
 const isServed = ({ items }: any): boolean => items !== undefined
 
-export const customStories: readonly Story[] = [
+export const customResourceScenarios: readonly Scenario[] = [
   {
     name: 'definitions',
     async play(s) {
       await s.post('customresourcedefinitions', definition(s, 'widgets'))
-      await s.until(widgetsOf(s), isServed)
-      await s.get(definitionOf(s, 'widgets'))
+      await s.until(widgetsPath(s), isServed)
+      await s.get(definitionPath(s, 'widgets'))
       await s.view(`/apis/${s.namespace}.example.com/v1`, ({ resources }) =>
-        Object.fromEntries(resources.map((one: any) => [one.name, one]))
+        Object.fromEntries(resources.map((resource: any) => [resource.name, resource]))
       )
       await s.post('customresourcedefinitions', definition(s, 'gadgets'))
-      await s.until(definitionOf(s, 'gadgets'), ({ status }) => status.conditions?.length > 0)
-      await s.get(definitionOf(s, 'gadgets'))
-      await s.delete(definitionOf(s, 'gadgets'))
-      await s.until(definitionOf(s, 'gadgets'), isGone)
-      await s.post(widgetsOf(s), { ...widget(s, 'held', { size: 1 }), metadata: { name: 'held', finalizers: ['example.com/hold'] } })
-      await s.delete(definitionOf(s, 'widgets'))
-      await s.until(`${widgetsOf(s)}/held`, ({ metadata }) => metadata.deletionTimestamp !== undefined)
-      await s.post(widgetsOf(s), widget(s, 'late', { size: 1 }))
-      await s.get(definitionOf(s, 'widgets'))
-      await s.patch(`${widgetsOf(s)}/held`, { metadata: { finalizers: null } })
-      await s.until(definitionOf(s, 'widgets'), isGone)
+      await s.until(definitionPath(s, 'gadgets'), ({ status }) => status.conditions?.length > 0)
+      await s.get(definitionPath(s, 'gadgets'))
+      await s.delete(definitionPath(s, 'gadgets'))
+      await s.until(definitionPath(s, 'gadgets'), isGone)
+      await s.post(widgetsPath(s), { ...widget(s, 'held', { size: 1 }), metadata: { name: 'held', finalizers: ['example.com/hold'] } })
+      await s.delete(definitionPath(s, 'widgets'))
+      await s.until(`${widgetsPath(s)}/held`, ({ metadata }) => metadata.deletionTimestamp !== undefined)
+      await s.post(widgetsPath(s), widget(s, 'late', { size: 1 }))
+      await s.get(definitionPath(s, 'widgets'))
+      await s.patch(`${widgetsPath(s)}/held`, { metadata: { finalizers: null } })
+      await s.until(definitionPath(s, 'widgets'), isGone)
     }
   },
   {
     name: 'custom-objects',
     async play(s) {
-      const [widgets, old] = [widgetsOf(s), widgetsOf(s, 'v1beta1')]
+      const [widgets, old] = [widgetsPath(s), widgetsPath(s, 'v1beta1')]
       await s.post('customresourcedefinitions', definition(s, 'widgets', [version('v1'), version('v1beta1', { deprecated: true })]))
       await s.until(widgets, isServed)
       const compareEvents = await s.watch(widgets)

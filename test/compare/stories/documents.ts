@@ -1,31 +1,34 @@
 // Scenarios that compare a fresh server's initial objects, discovery and OpenAPI documents. They run first.
 
-import { collectionOf, type Story } from '../stage.js'
+import { collectionOf, type Scenario } from '../stage.js'
 import { kinds } from '../version.js'
 
-const by = <T>(items: readonly T[] | undefined, nameOf: (item: T) => string, shown: (item: T) => unknown = item => item) =>
-  Object.fromEntries((items ?? []).map(item => [`[${nameOf(item)}]`, shown(item)]))
+const keyBy = <T>(items: readonly T[] | undefined, nameOf: (item: T) => string, project: (item: T) => unknown = item => item) =>
+  Object.fromEntries((items ?? []).map(item => [`[${nameOf(item)}]`, project(item)]))
 
 const nameOf = ({ metadata: { namespace, name } }: any): string => (namespace === undefined ? name : `${namespace}/${name}`)
 const versions = [...new Set(kinds.map(kind => collectionOf(kind).replace(/\/[^/]+$/, '')))]
 
 /** Flattens RBAC rules into single permissions, so that their grouping does not matter. */
-function rightsOf(rules: any[] | null | undefined): Record<string, true> {
-  const rights = (rules ?? []).flatMap(({ verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] }) => {
-    const targets = [...nonResourceURLs, ...apiGroups.flatMap((group: string) => resources.map((one: string) => `${group}/${one}`))]
+function flattenRules(rules: any[] | null | undefined): Record<string, true> {
+  const permissions = (rules ?? []).flatMap(({ verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] }) => {
+    const targets = [
+      ...nonResourceURLs,
+      ...apiGroups.flatMap((group: string) => resources.map((resource: string) => `${group}/${resource}`))
+    ]
     return targets.flatMap(target => verbs.map((verb: string) => `[${[verb, target, ...resourceNames].join(' ')}]`))
   })
-  return Object.fromEntries(rights.map(right => [right, true]))
+  return Object.fromEntries(permissions.map(permission => [permission, true]))
 }
 
-function objectShown({ metadata: { managedFields: _, ...metadata }, ...object }: any): unknown {
-  return { metadata, ...object, ...(object.rules?.length > 0 && { rules: rightsOf(object.rules) }) }
+function comparableObject({ metadata: { managedFields: _, ...metadata }, ...object }: any): unknown {
+  return { metadata, ...object, ...(object.rules?.length > 0 && { rules: flattenRules(object.rules) }) }
 }
 
 /** Extracts an OpenAPI document's schemas without descriptions, and the methods of each resource. */
-function fieldsShown({ components, paths }: any): unknown {
+function comparableOpenApi({ components, paths }: any): unknown {
   const models = Object.entries<any>(components.schemas).filter(([name]) => !name.includes('.apimachinery.') || name.endsWith('Meta'))
-  const shown = (key: string, value: any) => {
+  const project = (key: string, value: any) => {
     if (key === 'description' && typeof value === 'string') return undefined
     if (key === 'required' && Array.isArray(value)) return value.toSorted()
     // A reference means the same with and without `allOf` around it.
@@ -33,12 +36,12 @@ function fieldsShown({ components, paths }: any): unknown {
   }
   const resources = Object.keys(paths).filter(path => !/\/watch\/|\/$/.test(path))
   return {
-    ...by(
+    ...keyBy(
       models,
       ([name]) => name,
-      ([, model]) => JSON.parse(JSON.stringify(model, shown))
+      ([, model]) => JSON.parse(JSON.stringify(model, project))
     ),
-    ...by(resources, String, path =>
+    ...keyBy(resources, String, path =>
       Object.keys(paths[path])
         .filter(key => key !== 'parameters')
         .sort()
@@ -46,22 +49,22 @@ function fieldsShown({ components, paths }: any): unknown {
   }
 }
 
-export const documentStories: readonly Story[] = [
+export const discoveryScenarios: readonly Scenario[] = [
   {
     name: 'new-server',
     async play(s) {
       // Skip ComponentStatus, for which a real server would probe fixed local ports that this test does not own.
       for (const kind of kinds.filter(({ plural }) => plural !== 'componentstatuses')) {
-        await s.view(collectionOf(kind), ({ items }) => by(items, nameOf, objectShown))
+        await s.view(collectionOf(kind), ({ items }) => keyBy(items, nameOf, comparableObject))
       }
     }
   },
   {
     name: 'discovery',
     async play(s) {
-      await s.view('/apis', ({ groups }) => by<any>(groups, ({ name }) => name))
+      await s.view('/apis', ({ groups }) => keyBy<any>(groups, ({ name }) => name))
       for (const path of [...versions, '/apis/authentication.k8s.io/v1', '/apis/authorization.k8s.io/v1']) {
-        await s.view(path, ({ resources, ...list }) => ({ ...list, resources: by<any>(resources, ({ name }) => name) }))
+        await s.view(path, ({ resources, ...list }) => ({ ...list, resources: keyBy<any>(resources, ({ name }) => name) }))
       }
       for (const path of ['/apis/apps', '/apis/apps/v2', '/apis/none', '/api/v1/none', '/none', '/livez/ping', '/readyz/none'])
         await s.get(path)
@@ -71,11 +74,11 @@ export const documentStories: readonly Story[] = [
   {
     name: 'openapi',
     async play(s) {
-      for (const path of versions) await s.view(`/openapi/v3${path}`, fieldsShown)
+      for (const path of versions) await s.view(`/openapi/v3${path}`, comparableOpenApi)
     }
   },
   {
     name: 'gates',
-    play: s => s.view('/metrics', (text: string) => by(text.match(/^kubernetes_feature_enabled.*/gm) ?? [], String, Boolean))
+    play: s => s.view('/metrics', (text: string) => keyBy(text.match(/^kubernetes_feature_enabled.*/gm) ?? [], String, Boolean))
   }
 ]

@@ -1,6 +1,6 @@
 // Scenarios for the warnings, validation errors and server-set fields of individual kinds.
 
-import type { Story } from '../stage.js'
+import type { Scenario } from '../stage.js'
 import { claimSpec, container, jobSpec, pod, service, workload } from './samples.js'
 
 const named = (name: string, more: object = {}, metadata: object = {}) => ({ metadata: { name, ...metadata }, ...more })
@@ -8,7 +8,7 @@ const volumeSpec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' 
 const appArmor = 'container.apparmor.security.beta.kubernetes.io/c'
 const avoidPods = 'scheduler.alpha.kubernetes.io/preferAvoidPods'
 
-export const kindStories: readonly Story[] = [
+export const kindScenarios: readonly Scenario[] = [
   {
     name: 'addresses',
     async play(s) {
@@ -140,10 +140,10 @@ export const kindStories: readonly Story[] = [
   {
     name: 'limits',
     async play(s) {
-      const asking = (cpu: string) => ({ containers: [container('v1', { resources: { limits: { cpu } } })] })
+      const withCpuLimit = (cpu: string) => ({ containers: [container('v1', { resources: { limits: { cpu } } })] })
       await s.post('limitranges', named('a', { spec: { limits: [{ type: 'Container', max: { cpu: '1' } }] } }))
       await s.post('resourcequotas', named('a', { spec: { hard: { pods: '1' } } }))
-      await s.post('pods', pod('large', asking('2')))
+      await s.post('pods', pod('large', withCpuLimit('2')))
       await s.patch('resourcequotas/a/status', { status: { hard: { pods: '1' }, used: { pods: '0' } } })
       await s.until('resourcequotas?resourceVersion=0', ({ items }) => items[0]?.status.used !== undefined)
       await s.post('pods', pod('first'))

@@ -1,6 +1,6 @@
 // Builders for the objects that scenarios create.
 
-import type { Read } from '../stage.js'
+import type { ObjectReader } from '../stage.js'
 
 export const container = (image: string, more: object = {}) => ({ name: 'c', image, ...more })
 
@@ -39,13 +39,13 @@ export const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests
 export const eviction = (name: string, more: object = {}) => ({ apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name }, ...more })
 
 /** A ConfigMap that the objects at these paths own. */
-export const owned =
+export const ownedConfigMap =
   (name: string, owners: readonly string[], metadata: object = {}) =>
-  async (read: Read) => {
-    const ownerReferences = (await Promise.all(owners.map(read))).map(({ apiVersion, kind, metadata: { name: its, uid } }) => ({
+  async (read: ObjectReader) => {
+    const ownerReferences = (await Promise.all(owners.map(read))).map(({ apiVersion, kind, metadata: { name: ownerName, uid } }) => ({
       apiVersion,
       kind,
-      name: its,
+      name: ownerName,
       uid,
       blockOwnerDeletion: true
     }))

@@ -1,15 +1,15 @@
 // Scenarios for the responses, errors and watch events of each API verb.
 
-import type { Story } from '../stage.js'
+import type { Scenario } from '../stage.js'
 import { container, eviction, pod, workload } from './samples.js'
 
 const named = (name: string, more: object = {}, metadata: object = {}) => ({ metadata: { name, ...metadata }, ...more })
-const held = { finalizers: ['example.com/hold'] }
+const withFinalizer = { finalizers: ['example.com/hold'] }
 const configMap = { apiVersion: 'v1', kind: 'ConfigMap' }
 const meta = (as: string) => ({ accept: `application/json;as=${as};g=meta.k8s.io;v=v1` })
 const asJane = { 'impersonate-user': 'jane' }
 
-export const verbStories: readonly Story[] = [
+export const verbScenarios: readonly Scenario[] = [
   {
     name: 'writes',
     async play(s) {
@@ -39,8 +39,8 @@ export const verbStories: readonly Story[] = [
   {
     name: 'bodies',
     async play(s) {
-      const odd = '{"metadata":{"name":"a","name":"a"},"date":{"k":"v","k":"w"}}'
-      for (const how of ['Ignore', 'Warn', 'Strict', 'Other']) await s.post(`configmaps?dryRun=All&fieldValidation=${how}`, odd)
+      const malformed = '{"metadata":{"name":"a","name":"a"},"date":{"k":"v","k":"w"}}'
+      for (const mode of ['Ignore', 'Warn', 'Strict', 'Other']) await s.post(`configmaps?dryRun=All&fieldValidation=${mode}`, malformed)
       for (const body of ['', '{', '[]', 'null', '{"kind":"Secret","apiVersion":"v1"}', '{"data":1}']) await s.post('configmaps', body)
       await s.post('configmaps?dryRun=Some', named('a'))
       await s.post('configmaps', 'metadata: {name: yaml}\ndata: {a: "1"}', { 'content-type': 'application/yaml' })
@@ -72,7 +72,10 @@ export const verbStories: readonly Story[] = [
       await s.get('configmaps/a', meta('PartialObjectMetadata'))
       await s.get('configmaps', meta('PartialObjectMetadataList'))
       await s.get('configmaps', meta('PartialObjectMetadata'))
-      const columns = ({ columnDefinitions, rows }: any) => [columnDefinitions.map(({ description: _, ...one }: any) => one), rows.length]
+      const columns = ({ columnDefinitions, rows }: any) => [
+        columnDefinitions.map(({ description: _, ...column }: any) => column),
+        rows.length
+      ]
       for (const plural of ['configmaps', 'pods', 'deployments', 'services', 'nodes', 'jobs']) await s.view(plural, columns, meta('Table'))
     }
   },
@@ -86,7 +89,7 @@ export const verbStories: readonly Story[] = [
         await s.watch('configmaps?fieldSelector=metadata.name%3Db'),
         await s.watch('configmaps?sendInitialEvents=true&resourceVersionMatch=NotOlderThan')
       ]
-      await s.post('configmaps', named('b', {}, held))
+      await s.post('configmaps', named('b', {}, withFinalizer))
       await s.patch('configmaps/b', { metadata: { labels: { in: 'yes' } } })
       await s.patch('configmaps/a', { metadata: { labels: null } })
       await s.delete('configmaps/b')
@@ -125,7 +128,7 @@ export const verbStories: readonly Story[] = [
       const compareEvents = await s.watch('pods')
       for (const name of ['unbound', 'evicted', 'collected']) await s.post('pods', pod(name))
       await s.post('pods', pod('bound', { nodeName: 'a' }))
-      await s.post('pods', pod('held', {}, held))
+      await s.post('pods', pod('held', {}, withFinalizer))
       await s.delete('pods/unbound?dryRun=All')
       await s.delete('pods/unbound')
       await s.post('pods/evicted/eviction', eviction('evicted'))

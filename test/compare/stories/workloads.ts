@@ -1,97 +1,97 @@
 // Scenarios for the workload controllers.
 
-import type { ClusterStage } from '../cluster-stage.js'
-import type { Story } from '../stage.js'
+import type { ClusterScenarioContext } from '../cluster-stage.js'
+import type { Scenario } from '../stage.js'
 import { claimSpec, image, pod, template, workload } from './samples.js'
 
 const oneByOne = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } }
-const everywhere = template('v1', { nodeSelector: {} })
+const anyNodeTemplate = template('v1', { nodeSelector: {} })
 
-export const workloadStories: readonly Story<ClusterStage>[] = [
+export const workloadScenarios: readonly Scenario<ClusterScenarioContext>[] = [
   {
     name: 'deployment-rollout',
     async play(s) {
       await s.post('deployments', workload({ replicas: 2, strategy: oneByOne }))
-      await s.look('made')
-      await s.run('available')
+      await s.compareState('made')
+      await s.runPodsAndCompare('available')
       await s.patch('deployments/web', image('v2'))
-      await s.look('the first new pod')
-      await s.run('rolled out')
+      await s.compareState('the first new pod')
+      await s.runPodsAndCompare('rolled out')
       await s.patch('deployments/web', image('v1'))
-      await s.run('rolled back')
+      await s.runPodsAndCompare('rolled back')
       await s.patch('deployments/web/scale', { spec: { replicas: 1 } })
-      await s.run('scaled down')
+      await s.runPodsAndCompare('scaled down')
     }
   },
   {
     name: 'deployment-stuck',
     async play(s) {
       await s.post('deployments', workload({ replicas: 2, strategy: oneByOne }))
-      await s.run('available')
+      await s.runPodsAndCompare('available')
       await s.patch('deployments/web', image('unready'))
-      await s.run('stuck')
+      await s.runPodsAndCompare('stuck')
       await s.patch('deployments/web', { spec: { replicas: 4 } })
-      await s.run('scaled in proportion')
+      await s.runPodsAndCompare('scaled in proportion')
       await s.patch('deployments/web', { spec: { progressDeadlineSeconds: 1 } })
-      await s.run('past its deadline')
+      await s.runPodsAndCompare('past its deadline')
       await s.patch('deployments/web', { spec: { paused: true } })
-      await s.run('paused')
+      await s.runPodsAndCompare('paused')
     }
   },
   {
     name: 'deployment-recreate',
     async play(s) {
       await s.post('deployments', workload({ strategy: { type: 'Recreate' }, revisionHistoryLimit: 0 }))
-      await s.run('available')
+      await s.runPodsAndCompare('available')
       await s.patch('deployments/web', image('v2'))
-      await s.look('the old pod ends first')
-      await s.run('recreated')
+      await s.compareState('the old pod ends first')
+      await s.runPodsAndCompare('recreated')
     }
   },
   {
     name: 'deployment-refused',
     async play(s) {
       await s.post('deployments', workload({ template: template('v1', { serviceAccountName: 'late' }) }))
-      await s.look('its pods are rejected')
+      await s.compareState('its pods are rejected')
       await s.post('serviceaccounts', { metadata: { name: 'late' } })
       await s.until('deployments/web', ({ status }) => status.replicas === 1)
-      await s.run('available')
+      await s.runPodsAndCompare('available')
     }
   },
   {
     name: 'replicaset-adoption',
     async play(s) {
       await s.post('pods', pod('stray'))
-      await s.run('a pod without an owner')
+      await s.runPodsAndCompare('a pod without an owner')
       await s.post('replicasets', workload({ replicas: 2 }))
-      await s.run('adopted')
+      await s.runPodsAndCompare('adopted')
       await s.patch('pods/stray', { metadata: { labels: { app: 'other' } } })
-      await s.run('released')
+      await s.runPodsAndCompare('released')
       await s.delete('replicasets/web', { propagationPolicy: 'Orphan' })
-      await s.run('orphaned')
+      await s.runPodsAndCompare('orphaned')
     }
   },
   {
     name: 'replicationcontroller',
     async play(s) {
       await s.post('replicationcontrollers', workload({ replicas: 2, selector: { app: 'web' } }))
-      await s.run('available')
+      await s.runPodsAndCompare('available')
       await s.delete('replicationcontrollers/web')
-      await s.run('its pods stay')
+      await s.runPodsAndCompare('its pods stay')
     }
   },
   {
     name: 'statefulset-rollout',
     async play(s) {
       await s.post('statefulsets', workload({ replicas: 2, serviceName: 'web' }))
-      await s.look('the first pod')
-      await s.run('available')
+      await s.compareState('the first pod')
+      await s.runPodsAndCompare('available')
       await s.patch('statefulsets/web', { spec: { ...image('v2').spec, updateStrategy: { rollingUpdate: { partition: 1 } } } })
-      await s.run('rolled out down to its partition')
+      await s.runPodsAndCompare('rolled out down to its partition')
       await s.patch('statefulsets/web', { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } })
-      await s.run('rolled out')
+      await s.runPodsAndCompare('rolled out')
       await s.patch('statefulsets/web', image('unready'))
-      await s.run('stuck')
+      await s.runPodsAndCompare('stuck')
     }
   },
   {
@@ -101,59 +101,59 @@ export const workloadStories: readonly Story<ClusterStage>[] = [
       const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete', whenScaled: 'Delete' }
       const spec = { replicas: 2, podManagementPolicy: 'Parallel', volumeClaimTemplates, persistentVolumeClaimRetentionPolicy }
       await s.post('statefulsets', workload(spec))
-      await s.look('its claims wait for volumes')
+      await s.compareState('its claims wait for volumes')
       await s.patch('statefulsets/web', { spec: { replicas: 1 } })
-      await s.run('scaled down')
+      await s.runPodsAndCompare('scaled down')
       await s.delete('statefulsets/web')
-      await s.run('deleted')
+      await s.runPodsAndCompare('deleted')
     }
   },
   {
     name: 'statefulset-orphaned',
     async play(s) {
       await s.post('statefulsets', workload({ serviceName: 'web' }))
-      await s.run('available')
+      await s.runPodsAndCompare('available')
       await s.delete('statefulsets/web', { propagationPolicy: 'Orphan' })
-      await s.run('orphaned')
+      await s.runPodsAndCompare('orphaned')
       await s.post('statefulsets', workload({ serviceName: 'web' }))
-      await s.look('recreated')
+      await s.compareState('recreated')
     }
   },
   {
     name: 'statefulset-refused',
     async play(s) {
       await s.post('statefulsets', workload({ template: template('v1', { serviceAccountName: 'none' }) }))
-      await s.look('its pod is rejected')
+      await s.compareState('its pod is rejected')
     }
   },
   {
     name: 'daemonset-rollout',
     async play(s) {
-      await s.post('daemonsets', workload({ template: everywhere }))
-      await s.look('made')
-      await s.run('available')
+      await s.post('daemonsets', workload({ template: anyNodeTemplate }))
+      await s.compareState('made')
+      await s.runPodsAndCompare('available')
       await s.patch('daemonsets/web', image('v2'))
-      await s.run('rolled out')
+      await s.runPodsAndCompare('rolled out')
       await s.patch('daemonsets/web', { spec: { template: template('v3', { nodeSelector: { disk: 'none' } }) } })
-      await s.run('on no node')
+      await s.runPodsAndCompare('on no node')
     }
   },
   {
     name: 'daemonset-stuck',
     async play(s) {
       await s.post('daemonsets', workload({ revisionHistoryLimit: 0, updateStrategy: oneByOne }))
-      await s.run('available')
+      await s.runPodsAndCompare('available')
       await s.patch('daemonsets/web', image('v2'))
-      await s.run('rolled out')
+      await s.runPodsAndCompare('rolled out')
       await s.patch('daemonsets/web', image('unready'))
-      await s.run('stuck')
+      await s.runPodsAndCompare('stuck')
     }
   },
   {
     name: 'daemonset-refused',
     async play(s) {
       await s.post('daemonsets', workload({ template: template('v1', { serviceAccountName: 'none' }) }))
-      await s.look('its pod is rejected')
+      await s.compareState('its pod is rejected')
     }
   }
 ]

@@ -8,7 +8,7 @@ import { runcCapabilities } from '../../../lib/containers/runtime/runc-runtime.j
 import { simulatedCapabilities } from '../../../lib/containers/simulated/runtime.js'
 import { standInCapabilities } from '../../../lib/containers/stand-in/stand-in-runtime.js'
 import { startRegistry } from '../../e2e/containers/registry.js'
-import { whyNoContainers } from '../../e2e/containers/system.js'
+import { containerSkipReason } from '../../e2e/containers/system.js'
 import { runtimeContract } from './suite.js'
 
 t.test('the simulated runtime passes the runtime contract', t =>
@@ -20,7 +20,7 @@ t.test('the stand-in runtime passes the runtime contract', t => {
   return runtimeContract(t, { name: 'stand-in', capabilities: standInCapabilities, busybox: 'busybox:1', server })
 })
 
-t.test('the runc runtime passes the runtime contract', { skip: whyNoContainers() ?? false }, async t => {
+t.test('the runc runtime passes the runtime contract', { skip: containerSkipReason() ?? false }, async t => {
   const registry = await startRegistry(['busybox'])
   const cache = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-contract-'))
   t.teardown(async () => {

@@ -52,10 +52,10 @@ class TestPod {
     return this.until('is ready', ({ ready }) => ready)
   }
 
-  until(what: string, holds: (status: ContainerStatus) => boolean): Promise<ContainerStatus> {
-    return until(`${this.name} ${what}`, async () => {
+  until(description: string, condition: (status: ContainerStatus) => boolean): Promise<ContainerStatus> {
+    return until(`${this.name} ${description}`, async () => {
       const status = ((await this.cluster.get('pod', this.name)) as Pod).status?.containerStatuses?.[0]
-      if (status === undefined || !holds(status)) throw new Error(JSON.stringify(status))
+      if (status === undefined || !condition(status)) throw new Error(JSON.stringify(status))
       return status
     })
   }
@@ -72,12 +72,12 @@ class TestPod {
   }
 
   /** Sends an HTTP request through `kubectl port-forward`, and returns the response body. */
-  async forwarded(port: number): Promise<string> {
+  async fetchViaPortForward(port: number): Promise<string> {
     const child = this.cluster.kubectlProcess('port-forward', this.name, `:${port}`)
     try {
       const [line] = await once(child.stdout as NodeJS.ReadableStream, 'data')
-      const answer = await fetch(`http://${/127\.0\.0\.1:\d+/.exec(String(line))?.[0]}/`)
-      return (await answer.text()).trim()
+      const response = await fetch(`http://${/127\.0\.0\.1:\d+/.exec(String(line))?.[0]}/`)
+      return (await response.text()).trim()
     } finally {
       child.kill('SIGKILL')
     }
@@ -126,7 +126,7 @@ const cases: readonly Case[] = [
       await pod.start({ ...server, ...probes, readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 }, lifecycle })
       t.equal(await until('the hook has run', () => pod.run('cat /tmp/hook')), 'hooked')
       t.hasStrict(await pod.cluster.kubectl('exec', pod.name, '--', 'sh', '-c', 'echo out; exit 7'), { code: 7, stdout: 'out\n' })
-      t.equal(await pod.forwarded(8080), pod.name)
+      t.equal(await pod.fetchViaPortForward(8080), pod.name)
     }
   ],
   [
@@ -171,7 +171,7 @@ const cases: readonly Case[] = [
     'namespaces',
     async (t, pod) => {
       await pod.start({ ...sh(serve('127.0.0.1:80')), readinessProbe: { exec: sh('wget -qO- 127.0.0.1'), periodSeconds: 1 } })
-      t.equal(await pod.forwarded(80), pod.name)
+      t.equal(await pod.fetchViaPortForward(80), pod.name)
     }
   ]
 ]
@@ -201,8 +201,8 @@ async function restartNode(t: Test, pod: TestPod, { name, capabilities }: Runtim
     t.equal(lastState?.terminated?.exitCode, isWiped || runtime.includes(fault) ? 137 : 255, fault)
     t.equal((await cluster.get('pod', pod.name)).status.initContainerStatuses[0].restartCount, index + 1, 'the init container runs again')
     if (!capabilities.programs) continue
-    const kept = 'x'.repeat(isWiped ? 1 : index + 2)
-    t.equal(await log(), `${kept},${kept},x\n`)
+    const persisted = 'x'.repeat(isWiped ? 1 : index + 2)
+    t.equal(await log(), `${persisted},${persisted},x\n`)
     t.equal((await cluster.kubectl('logs', pod.name, '--previous')).stdout, isWiped ? '' : before)
   }
   if (!capabilities.programs) return
@@ -237,8 +237,8 @@ export async function runtimeContract(t: Test, runtime: RuntimeUnderTest): Promi
     await cluster.kabukiOk('chaos', 'kill', 'worker-1/kubelet')
     await new TestPod(cluster, 'newcomer', busybox).start()
     t.hasStrict(await pod.until('is ready', ({ ready }) => ready), { containerID, restartCount: 0 })
-    const [one, other] = await Promise.all(['survivor', 'newcomer'].map(name => cluster.get('pod', name)))
-    t.not(one.status.podIP, other.status.podIP)
+    const [survivor, newcomer] = await Promise.all(['survivor', 'newcomer'].map(name => cluster.get('pod', name)))
+    t.not(survivor.status.podIP, newcomer.status.podIP)
   })
   await t.test('a restarted node keeps its on-disk volumes and logs', t => restartNode(t, new TestPod(cluster, 'keeper', busybox), runtime))
 }

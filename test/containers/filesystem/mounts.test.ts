@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { FileTree } from '../../../lib/containers/filesystem/file-tree.js'
-import { mountedAt, newDirectory, providedAt, viewOf } from '../../../lib/containers/filesystem/mount-points.js'
+import { ensurePath, mountAtPath, newDirectory, rootViewOf } from '../../../lib/containers/filesystem/mount-points.js'
 import { Mount, type Propagation } from '../../../lib/containers/filesystem/mounts.js'
 
 const treeOf = (name?: string): FileTree => {
@@ -20,11 +20,11 @@ const paths = (top: Mount): string =>
 /** Creates a node, and one container per propagation mode that mounts the node's /data at /v. */
 function nodeWith(...modes: Propagation[]): { readonly node: Mount; readonly containers: readonly Mount[] } {
   const node = Mount.of(filesystem(), { isShared: true })
-  providedAt(node, '/data/in', newDirectory)
+  ensurePath(node, '/data/in', newDirectory)
   const containers = modes.map(propagation => {
     const top = Mount.of(filesystem())
-    const spot = viewOf(node).spotOf('/data')
-    if (spot !== undefined) mountedAt(Mount.copy(spot, { propagation }), top, '/v')
+    const location = rootViewOf(node).locate('/data')
+    if (location !== undefined) mountAtPath(Mount.copy(location, { propagation }), top, '/v')
     return top
   })
   return { node, containers }
@@ -32,47 +32,49 @@ function nodeWith(...modes: Propagation[]): { readonly node: Mount; readonly con
 
 t.test("mounts and unmounts propagate according to each copy's propagation mode", async t => {
   const { node, containers } = nodeWith('private', 'slave', 'shared', 'shared')
-  const [own, follower, equal, other] = containers as [Mount, Mount, Mount, Mount]
-  const has = (name: string): string =>
-    [node, ...containers].map((top, i) => (viewOf(top).nodeAt(`${i === 0 ? '/data' : '/v'}/in/${name}`) === undefined ? '-' : 'x')).join('')
-  const begun: [by: Mount, at: string, name: string, seen: string][] = [
+  const [privateCopy, slave, peer, other] = containers as [Mount, Mount, Mount, Mount]
+  const visibility = (name: string): string =>
+    [node, ...containers]
+      .map((top, i) => (rootViewOf(top).nodeAt(`${i === 0 ? '/data' : '/v'}/in/${name}`) === undefined ? '-' : 'x'))
+      .join('')
+  const cases: [by: Mount, at: string, name: string, seen: string][] = [
     [node, '/data/in', 'node', 'x-xxx'],
-    [equal, '/v/in', 'equal', 'x-xxx'],
-    [follower, '/v/in', 'follower', '--x--'],
-    [own, '/v/in', 'own', '-x---']
+    [peer, '/v/in', 'equal', 'x-xxx'],
+    [slave, '/v/in', 'follower', '--x--'],
+    [privateCopy, '/v/in', 'own', '-x---']
   ]
-  const made = begun.map(([by, at, name, seen]) => {
+  const mounts = cases.map(([by, at, name, expected]) => {
     const mount = Mount.of(filesystem(name))
-    mountedAt(mount, by, at)
-    t.equal(has(name), seen, name)
+    mountAtPath(mount, by, at)
+    t.equal(visibility(name), expected, name)
     return mount
   })
   t.equal(paths(other), '/=none /v=none /v/in=node /v/in=equal')
-  made[1]?.unmount()
-  t.equal(has('node'), 'x--xx', 'the underlying mount is visible again, except where another mount covers it')
-  made[0]?.unmount()
-  made[2]?.unmount()
-  t.equal(has('equal'), '--x--', 'a propagated mount that has a submount is not unmounted')
+  mounts[1]?.unmount()
+  t.equal(visibility('node'), 'x--xx', 'the underlying mount is visible again, except where another mount covers it')
+  mounts[0]?.unmount()
+  mounts[2]?.unmount()
+  t.equal(visibility('equal'), '--x--', 'a propagated mount that has a submount is not unmounted')
 })
 
 t.test('a bind mount can include submounts or be read-only, and stops receiving mounts once released', async t => {
   const { node } = nodeWith()
   const deep = Mount.of(filesystem('deep'))
-  mountedAt(deep, node, '/data/in')
-  mountedAt(Mount.of(filesystem('beside')), node, '/data/beside')
-  const spot = viewOf(node).spotOf('/data')
-  if (spot === undefined) return t.fail('/data should exist')
-  const copy = Mount.copy(spot, { isReadOnly: true, propagation: 'shared' })
+  mountAtPath(deep, node, '/data/in')
+  mountAtPath(Mount.of(filesystem('beside')), node, '/data/beside')
+  const location = rootViewOf(node).locate('/data')
+  if (location === undefined) return t.fail('/data should exist')
+  const copy = Mount.copy(location, { isReadOnly: true, propagation: 'shared' })
   t.equal(paths(copy), '/=none /in=deep /beside=beside')
-  t.strictSame([copy.isReadOnly, copy.path, viewOf(copy).spotOf('/in')?.mount.isReadOnly], [true, '/data', false])
-  t.equal(paths(Mount.copy(spot, {}, false)), '/=none')
-  t.equal(viewOf(Mount.copy(spot, { isDeeplyReadOnly: true })).spotOf('/in')?.mount.isReadOnly, true)
-  copy.forget()
-  mountedAt(Mount.of(filesystem('later')), node, '/data/later')
+  t.strictSame([copy.isReadOnly, copy.path, rootViewOf(copy).locate('/in')?.mount.isReadOnly], [true, '/data', false])
+  t.equal(paths(Mount.copy(location, {}, false)), '/=none')
+  t.equal(rootViewOf(Mount.copy(location, { isDeeplyReadOnly: true })).locate('/in')?.mount.isReadOnly, true)
+  copy.stopPropagation()
+  mountAtPath(Mount.of(filesystem('later')), node, '/data/later')
   t.notMatch(paths(copy), /later/)
-  t.equal(viewOf(node).nodeAt('/data/in/deep')?.kind, 'file', 'releasing a copy does not affect the original mounts')
-  mountedAt(Mount.of(filesystem()), node, '/data/in')
+  t.equal(rootViewOf(node).nodeAt('/data/in/deep')?.kind, 'file', 'releasing a copy does not affect the original mounts')
+  mountAtPath(Mount.of(filesystem()), node, '/data/in')
   t.throws(() => deep.unmount(), { code: 'EBUSY' })
   deep.unmount(true)
-  t.equal(viewOf(node).nodeAt('/data/in/deep'), undefined)
+  t.equal(rootViewOf(node).nodeAt('/data/in/deep'), undefined)
 })

@@ -6,15 +6,15 @@ import { syncBuiltinESMExports } from 'node:module'
 import * as path from 'node:path'
 import { pack } from 'msgpackr'
 import t, { type Test } from 'tap'
-import { contentOf, FileTree, walk } from '../../../lib/containers/filesystem/file-tree.js'
+import { contentOf, FileTree, walkTree } from '../../../lib/containers/filesystem/file-tree.js'
 import type { FileView } from '../../../lib/containers/filesystem/file-view.js'
-import { viewOf } from '../../../lib/containers/filesystem/mount-points.js'
+import { rootViewOf } from '../../../lib/containers/filesystem/mount-points.js'
 import { Mount } from '../../../lib/containers/filesystem/mounts.js'
 import { VolumeDisk } from '../../../lib/containers/filesystem/volumes/disk.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 
 const nowMs = (): number => 1_700_000_000_123
-const viewIn = (tree: FileTree): FileView => viewOf(Mount.of({ tree, type: 'ext4', source: 'test' }))
+const viewIn = (tree: FileTree): FileView => rootViewOf(Mount.of({ tree, type: 'ext4', source: 'test' }))
 const empty = (): FileTree => new FileTree(2 ** 30, nowMs, 0o777)
 
 const folderOf = (t: Test): string => path.join(t.testdir(), 'volumes')
@@ -27,18 +27,22 @@ async function open(folder: string, bytesMax = 2 ** 30) {
 }
 
 const listOf = (tree: FileTree): string[] =>
-  Array.from(walk(tree.root), ([at, node]) => {
+  Array.from(walkTree(tree.root), ([at, node]) => {
     const content = node.kind === 'file' ? `${node.special ?? ''}${Buffer.from(contentOf(node))}` : node.kind === 'link' ? node.target : ''
     return `${at || '/'} ${node.kind} ${node.mode.toString(8)} ${node.uid}:${node.gid} ${content}`.trim()
   }).sort()
 
 type Call = (...args: never[]) => unknown
 
-/** Replaces the named `node:fs` functions with `by`, until the returned function is called or the test ends. */
-function intercept(t: Test, names: readonly string[], by: (name: string, call: () => unknown, args: unknown[]) => unknown): () => void {
+/** Replaces the named `node:fs` functions with `replacement`, until the returned function is called or the test ends. */
+function intercept(
+  t: Test,
+  names: readonly string[],
+  replacement: (name: string, call: () => unknown, args: unknown[]) => unknown
+): () => void {
   const functions = fs as unknown as Record<string, Call>
   const real = Object.fromEntries(names.map(name => [name, functions[name] as Call]))
-  for (const [name, call] of Object.entries(real)) functions[name] = (...args) => by(name, () => call(...args), args)
+  for (const [name, call] of Object.entries(real)) functions[name] = (...args) => replacement(name, () => call(...args), args)
   syncBuiltinESMExports()
   const restore = (): void => {
     Object.assign(fs, real)
@@ -48,18 +52,28 @@ function intercept(t: Test, names: readonly string[], by: (name: string, call: (
   return restore
 }
 
-const changing = ['writeSync', 'writeFileSync', 'renameSync', 'linkSync', 'symlinkSync', 'mkdirSync', 'unlinkSync', 'rmdirSync', 'rmSync']
+const mutatingFunctions = [
+  'writeSync',
+  'writeFileSync',
+  'renameSync',
+  'linkSync',
+  'symlinkSync',
+  'mkdirSync',
+  'unlinkSync',
+  'rmdirSync',
+  'rmSync'
+]
 
 /** Simulates a crash by failing every disk change after the first `count`. Returns false if `work` finished before that. */
 async function crashAt(t: Test, count: number, work: () => Promise<unknown>): Promise<boolean> {
-  let left = count
-  const restore = intercept(t, changing, (_, call) => {
-    if (--left < 0) throw new Error('crashed')
+  let remaining = count
+  const restore = intercept(t, mutatingFunctions, (_, call) => {
+    if (--remaining < 0) throw new Error('crashed')
     return call()
   })
   await work().catch(() => undefined)
   restore()
-  return left < 0
+  return remaining < 0
 }
 
 t.test('random changes give the same result on disk as in memory, including after restarts', async t => {
@@ -109,8 +123,8 @@ t.test('random changes give the same result on disk as in memory, including afte
   for (let round = 0; round < 12; round++) {
     for (let step = 0; step < 60; step++) {
       const change = pick(changes)()
-      const [real, wanted] = [await change(volume.files).catch(({ code }) => code), await change(viewIn(model)).catch(({ code }) => code)]
-      if (real !== wanted) t.equal(real, wanted, String(change))
+      const [real, expected] = [await change(volume.files).catch(({ code }) => code), await change(viewIn(model)).catch(({ code }) => code)]
+      if (real !== expected) t.equal(real, expected, String(change))
     }
     t.equal(volume.tree.bytes, model.bytes)
     volume = await open(folder)
@@ -125,10 +139,10 @@ t.test('a full index is compacted', async t => {
   await files.link('/a', '/b')
   for (let uid = 1; uid <= 1000; uid++) await files.chown('/a', { uid })
   t.equal(fs.statSync(index).size, 65_536)
-  const again = await open(folder)
-  t.strictSame(listOf(again.tree), listOf(tree))
-  await again.files.chmod('/b', 0o600)
-  t.equal((await again.files.stat('/a')).mode, 0o600, 'the hard links still share one inode')
+  const reopened = await open(folder)
+  t.strictSame(listOf(reopened.tree), listOf(tree))
+  await reopened.files.chmod('/b', 0o600)
+  t.equal((await reopened.files.stat('/a')).mode, 0o600, 'the hard links still share one inode')
 })
 
 t.test('a change is atomic wherever a crash interrupts it', async t => {
@@ -166,15 +180,15 @@ t.test('a change is atomic wherever a crash interrupts it', async t => {
 t.test('an append writes only the new bytes, and a volume enforces its size limit', async t => {
   const { files } = await open(folderOf(t), 2 ** 30)
   await files.truncate('/large', 2 ** 30 - 10)
-  let written = 0
+  let writeLegacyVolume = 0
   const restore = intercept(t, ['writeSync'], (_, call) => {
     const bytes = call() as number
-    written += bytes
+    writeLegacyVolume += bytes
     return bytes
   })
   await files.appendFile('/large', '0123456789')
   restore()
-  t.equal(written, 10)
+  t.equal(writeLegacyVolume, 10)
   t.equal(Buffer.from(await files.readAt('/large', 2 ** 30 - 4, 100)).toString(), '6789')
   await t.rejects(files.writeFile('/more', 'x'), { code: 'ENOSPC' })
   await t.rejects(files.readFile('/large'), { code: 'EFBIG' })
@@ -189,16 +203,16 @@ t.test('sync flushes only the changed files, and reports disk errors', async t =
   await files.mkdir('/d')
   await files.writeFile('/d/new', 'x')
   const synced: number[] = []
-  let fault: Error | null = Object.assign(new Error('broken'), { code: 'EIO' })
+  let syncError: Error | null = Object.assign(new Error('broken'), { code: 'EIO' })
   intercept(t, ['fsync'], (_, __, [descriptor, done]) => {
-    if (fault === null) synced.push(fs.fstatSync(descriptor as number).ino)
-    ;(done as (error: Error | null) => void)(fault)
+    if (syncError === null) synced.push(fs.fstatSync(descriptor as number).ino)
+    ;(done as (error: Error | null) => void)(syncError)
   })
   await t.rejects(files.sync(), { code: 'EIO' })
-  fault = null
+  syncError = null
   await files.sync()
-  const wanted = [index, ...['', 'd', 'd/new'].map(at => path.join(disk.directory, at))]
-  t.strictSame(synced.sort(), wanted.map(at => fs.statSync(at).ino).sort())
+  const expected = [index, ...['', 'd', 'd/new'].map(at => path.join(disk.directory, at))]
+  t.strictSame(synced.sort(), expected.map(at => fs.statSync(at).ino).sort())
 })
 
 const hasMounts = spawnSync('unshare', ['-Urm', 'mount', '-t', 'tmpfs', 'x', '/tmp']).status === 0
@@ -232,17 +246,17 @@ t.test('no operation can reach a file outside the volume', async t => {
   const { files, tree, disk } = await open(path.join(top, 'volumes'))
   await files.mkdir('/d')
   await files.writeFile('/d/secret', 'mine')
-  const [directory, file] = ['/d', '/d/secret'].map(at => viewOf(Mount.copy(files.spotOf(at) as never))) as [FileView, FileView]
+  const [directory, file] = ['/d', '/d/secret'].map(at => rootViewOf(Mount.copy(files.locate(at) as never))) as [FileView, FileView]
   await files.symlink(outside, '/whole')
   await files.symlink('../../outside', '/up')
   // Replace a mounted directory with a symlink on the host. Existing mounts must not follow it.
   fs.rmSync(path.join(disk.directory, 'd'), { recursive: true })
   fs.symlinkSync(outside, path.join(disk.directory, 'd'))
-  const places = [
+  const targets = [
     ...['/whole/secret', '/up/secret', '/d/secret', '/../../outside/secret'].map(at => [files, at] as const),
     ...[[directory, '/secret'] as const, [file, '/'] as const]
   ]
-  for (const [view, at] of places) {
+  for (const [view, at] of targets) {
     const tries = [view.readFile(at), view.writeFile(at, 'x'), view.truncate(at, 0), view.chmod(at, 0o777), view.link(at, '/hard')]
     const more = [view.utimes(at, new Date(0), new Date(0)), view.mv(at, '/taken'), view.rm(at), view.mkdir(`${at}-new`)]
     t.strictSame(new Set((await Promise.allSettled([...tries, ...more])).map(({ status }) => status)), new Set(['rejected']), at)
@@ -263,7 +277,7 @@ t.test('a move is rejected if the resulting path would be too deep for the host'
     ['a', '/n'.repeat(70)],
     ['b', `/${'n'.repeat(250)}`.repeat(9)]
   ]) {
-    for (const one of ['1', '2']) await files.mkdir(`/${top}${one}${levels}`, { recursive: true })
+    for (const item of ['1', '2']) await files.mkdir(`/${top}${item}${levels}`, { recursive: true })
     await t.rejects(files.mv(`/${top}1`, `/${top}2${levels}/in`), { code: 'ENAMETOOLONG' })
   }
 })
@@ -280,23 +294,23 @@ t.test('a damaged volume is rejected with advice, and is left unchanged', async 
     [index => fs.rmSync(index), /damaged: .*volume-\w+ is missing/],
     [(_, directory) => fs.rmSync(directory, { recursive: true }), /damaged: .*claim-\w+ is missing/]
   ]
-  for (const [number, [damage, said]] of rows.entries()) {
+  for (const [number, [damage, expectedError]] of rows.entries()) {
     const folder = path.join(top, String(number))
     const { files, index, disk } = await open(folder)
     await files.writeFile('/a', 'precious')
     damage(index, disk.directory)
-    const left = fs.readdirSync(folder, { recursive: true })
-    await t.rejects(open(folder), said)
-    t.strictSame(fs.readdirSync(folder, { recursive: true }), left)
+    const remaining = fs.readdirSync(folder, { recursive: true })
+    await t.rejects(open(folder), expectedError)
+    t.strictSame(fs.readdirSync(folder, { recursive: true }), remaining)
   }
   const folder = path.join(top, 'emptied')
   const { files, disk, was } = await open(folder)
   await files.writeFile('/a', 'precious')
   fs.rmSync(path.join(disk.directory, 'a'))
-  const again = await open(folder)
-  t.strictSame([was, again.was, again.missing], ['new', 'there', ['/a']])
+  const reopened = await open(folder)
+  t.strictSame([was, reopened.was, reopened.missing], ['new', 'there', ['/a']])
   fs.rmSync(disk.directory, { recursive: true })
-  await t.rejects(again.files.readdir('/'), { code: 'EIO' }, 'reads fail with EIO if the directory disappears while it is mounted')
+  await t.rejects(reopened.files.readdir('/'), { code: 'EIO' }, 'reads fail with EIO if the directory disappears while it is mounted')
   fs.rmSync(folder, { recursive: true })
   t.equal((await open(folder)).was, 'lost')
   await disk.remove()
@@ -306,46 +320,46 @@ t.test('a damaged volume is rejected with advice, and is left unchanged', async 
 t.test('a volume in the legacy single-file format is migrated', async t => {
   const top = t.testdir()
   const { index } = await open(path.join(top, 'named'))
-  const facts = { mode: 0o640, uid: 7, gid: 8, mtimeMs: 1_600_000_000_001 }
+  const attributes = { mode: 0o640, uid: 7, gid: 8, mtimeMs: 1_600_000_000_001 }
   const saved = [
-    { ...facts, path: '', kind: 'directory', mode: 0o2770 },
-    { ...facts, path: '/d', kind: 'directory' },
-    { ...facts, path: '/d/a', kind: 'file', content: Buffer.from('precious') },
-    { ...facts, path: '/b', kind: 'file', sameAs: '/d/a' },
-    { ...facts, path: '/l', kind: 'link', content: '/etc/passwd' },
-    { ...facts, path: '/x', kind: 'file', content: Buffer.from('raw'), special: 'block device', deviceBytes: 8192 }
+    { ...attributes, path: '', kind: 'directory', mode: 0o2770 },
+    { ...attributes, path: '/d', kind: 'directory' },
+    { ...attributes, path: '/d/a', kind: 'file', content: Buffer.from('precious') },
+    { ...attributes, path: '/b', kind: 'file', sameAs: '/d/a' },
+    { ...attributes, path: '/l', kind: 'link', content: '/etc/passwd' },
+    { ...attributes, path: '/x', kind: 'file', content: Buffer.from('raw'), special: 'block device', deviceBytes: 8192 }
   ]
-  const written = (name: string, bytes: Uint8Array): string => {
+  const writeLegacyVolume = (name: string, bytes: Uint8Array): string => {
     fs.mkdirSync(path.join(top, name))
     fs.writeFileSync(path.join(top, name, path.basename(index)), bytes)
     return path.join(top, name)
   }
-  const whole = [
+  const expectedListing = [
     ...['/ directory 2770 7:8', '/b file 640 7:8 precious', '/d directory 640 7:8', '/d/a file 640 7:8 precious'],
     ...['/l link 640 7:8 /etc/passwd', '/x file 640 7:8 block deviceraw']
   ]
   for (let count = 0, hasCrashed = true; hasCrashed; count++) {
-    const folder = written(`crash-${count}`, pack(saved))
+    const folder = writeLegacyVolume(`crash-${count}`, pack(saved))
     hasCrashed = await crashAt(t, count, () => open(folder))
     const { tree, files, was } = await open(folder)
     const [{ links }, { deviceBytes }] = [await files.stat('/b'), await files.stat('/x')]
-    const times = new Set(Array.from(walk(tree.root), ([, node]) => node.mtimeMs))
+    const times = new Set(Array.from(walkTree(tree.root), ([, node]) => node.mtimeMs))
     t.strictSame(
       [listOf(tree), [...times], links, deviceBytes, was],
-      [whole, [facts.mtimeMs], 2, 8192, 'there'],
+      [expectedListing, [attributes.mtimeMs], 2, 8192, 'there'],
       `the migration survives a crash after ${count} steps`
     )
   }
   const bytes = pack(saved)
-  const cuts = [0, 1, 100, bytes.indexOf('precious') + 3, bytes.length - 1].map(length => bytes.subarray(0, length))
-  const wrong = [
+  const truncated = [0, 1, 100, bytes.indexOf('precious') + 3, bytes.length - 1].map(length => bytes.subarray(0, length))
+  const malformed = [
     {},
     [],
-    [...saved, { ...facts, path: '/../out', kind: 'directory' }],
-    [...saved, { ...facts, path: '/l/x', kind: 'directory' }]
+    [...saved, { ...attributes, path: '/../out', kind: 'directory' }],
+    [...saved, { ...attributes, path: '/l/x', kind: 'directory' }]
   ]
-  for (const [number, damaged] of [...cuts, ...wrong.map(one => pack(one))].entries()) {
-    const folder = written(`damaged-${number}`, damaged)
+  for (const [number, damaged] of [...truncated, ...malformed.map(item => pack(item))].entries()) {
+    const folder = writeLegacyVolume(`damaged-${number}`, damaged)
     await t.rejects(open(folder), /is damaged: .* Restore a copy/)
     t.strictSame(fs.readdirSync(folder), [path.basename(index)])
   }

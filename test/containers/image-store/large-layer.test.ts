@@ -6,9 +6,9 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { digestOf } from '../../../lib/containers/registry/node/index.js'
-import { unlessLong } from '../../long.js'
+import { skipUnlessLong } from '../../long.js'
 import { mockRegistry } from './mock-registry.js'
-import { json, oci, skip, storeFor } from './samples.js'
+import { createTestStore, json, oci, skip } from './samples.js'
 
 const run = promisify(execFile)
 const fixture = fileURLToPath(new URL('fixture-pull.js', import.meta.url))
@@ -20,8 +20,8 @@ t.setTimeout(2 * timeout)
 // Image builders give zstd a window of 8 MiB.
 for (const [tool, flags] of Object.entries({ gzip: '-1', zstd: '-1 --zstd=wlog=23' })) {
   const missing = () => spawnSync(tool, ['--version']).status !== 0 && `NO ${tool.toUpperCase()} ON THE PATH`
-  t.test(tool, { skip: unlessLong || skip || missing(), timeout }, async t => {
-    const { home, env } = storeFor(t)
+  t.test(tool, { skip: skipUnlessLong || skip || missing(), timeout }, async t => {
+    const { home, env } = createTestStore(t)
     const make = `head -c 512M /dev/urandom >big; truncate -s 1G big; tar -c big | sha256sum; tar -c big | ${tool} ${flags} | tee layer | sha256sum; rm big`
     const [diffId, digest] = (await run('sh', ['-ec', make], { cwd: home })).stdout.match(/\w{64}/g).map(hex => `sha256:${hex}`)
     const config = json({ rootfs: { diff_ids: [diffId] } })

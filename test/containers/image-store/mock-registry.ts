@@ -6,17 +6,17 @@ import * as http from 'node:http'
 import * as https from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
-import type { Sample } from './samples.js'
+import type { SampleImage } from './samples.js'
 
 /** Returns a truthy value if it has handled the request, which skips the default response. */
 export type Handler = (request: http.IncomingMessage & { url: string }, response: http.ServerResponse) => unknown
 
-export async function mockRegistry(t: Test, tags: Record<string, Sample>, before?: Handler, tls?: https.ServerOptions) {
-  const asked: string[] = []
+export async function mockRegistry(t: Test, tags: Record<string, SampleImage>, intercept?: Handler, tls?: https.ServerOptions) {
+  const requests: string[] = []
   const serve = async (request: http.IncomingMessage, response: http.ServerResponse): Promise<void> => {
     const url = request.url ?? ''
-    asked.push(`${request.method} ${url}`)
-    if (await before?.(Object.assign(request, { url }), response)) return
+    requests.push(`${request.method} ${url}`)
+    if (await intercept?.(Object.assign(request, { url }), response)) return
     const reference = /([^/?]+)(\?.*)?$/.exec(url)?.[1] ?? ''
     const digest = tags[reference]?.digest ?? reference
     const [bytes] = Object.values(tags).flatMap(({ blobs }) => blobs.get(digest) ?? [])
@@ -31,5 +31,5 @@ export async function mockRegistry(t: Test, tags: Record<string, Sample>, before
   await once(server, 'listening')
   t.teardown(() => void server.close().closeAllConnections())
   const { port } = server.address() as AddressInfo
-  return { server, port, host: `127.0.0.1:${port}`, asked, count: (part: string) => asked.filter(line => line.includes(part)).length }
+  return { server, port, host: `127.0.0.1:${port}`, requests, count: (part: string) => requests.filter(line => line.includes(part)).length }
 }

@@ -15,7 +15,7 @@ import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
 import { digestOf } from '../../../lib/containers/registry/node/index.js'
 import { makeAuthority, makeLeaf, selfSigned } from '../../../lib/io/crypto/node/x509/index.js'
 import { type Handler, mockRegistry } from './mock-registry.js'
-import { chunksOf, imageOf, json, loopbackOnly, oci, skip, storeFor, tarOf, treeOf } from './samples.js'
+import { chunksOf, createTestStore, imageOf, json, loopbackOnly, oci, skip, tarOf, treeOf } from './samples.js'
 
 const fixture = fileURLToPath(new URL('fixture-pull.js', import.meta.url))
 const base = tarOf({ name: 'base', body: randomBytes(100_000) })
@@ -56,7 +56,7 @@ t.test('a pull from Docker Hub works with a proxy, a credential helper, expiring
       .pipe(onward)
       .pipe(socket)
   })
-  const { store, home, env } = storeFor(t, { env: { HTTPS_PROXY: `http://me:p%40ss@${proxy.host}` } })
+  const { store, home, env } = createTestStore(t, { env: { HTTPS_PROXY: `http://me:p%40ss@${proxy.host}` } })
   await t.rejects(store.pull('app'), /failed to verify certificate.*NODE_EXTRA_CA_CERTS/)
   logIn(home, { credsStore: 'test' })
   const helper = '#!/bin/sh\n[ "$1 $(cat)" = "get https://index.docker.io/v1/" ] && echo \'{"Username":"user","Secret":"secret"}\''
@@ -65,7 +65,7 @@ t.test('a pull from Docker Hub works with a proxy, a credential helper, expiring
   await promisify(execFile)(process.execPath, [fixture, 'app'], { env: { ...env, NODE_EXTRA_CA_CERTS: `${home}/ca.pem` } })
   t.hasStrict(store.status('app'), { id: app.id, imageRef: `docker.io/library/app@${app.digest}` })
   t.ok(hub.count('GET /token?service=hub&scope=repository%3Alibrary%2Fapp%3Apull'))
-  const atHub = ['Bearer first', 'Bearer second', 'undefined'].map(one => `registry-1.docker.io ${one}`)
+  const atHub = ['Bearer first', 'Bearer second', 'undefined'].map(header => `registry-1.docker.io ${header}`)
   t.strictSame([...seen].sort(), [`auth.hub.test ${basic('user:secret')}`, 'cdn.hub.test undefined', ...atHub])
 })
 
@@ -83,7 +83,7 @@ t.test("a pull tries the pod's credentials, then the user's, and then anonymous 
     const challenge = name === 'basic' ? 'Basic realm="x"' : `Bearer realm="http://${headers.host}/token",error="insufficient_scope"`
     return response.writeHead(401, { 'www-authenticate': challenge }).end()
   })
-  const { store, home } = storeFor(t)
+  const { store, home } = createTestStore(t)
   logIn(home, { credsStore: 'absent' })
   await t.rejects(store.pull(`${host}/basic:1`), /no basic auth credentials \(docker-credential-absent, .* is not on the PATH\)$/)
   await t.rejects(store.pull(`${host}/private:1`), /pull access denied, repository does not exist .*: insufficient_scope/)
@@ -97,19 +97,19 @@ t.test("a pull tries the pod's credentials, then the user's, and then anonymous 
 })
 
 t.test("a mirror is tried first, and never receives the registry's credentials", { skip }, async t => {
-  const given: unknown[] = []
+  const received: unknown[] = []
   const mirror = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
-    given.push(headers.authorization)
+    received.push(headers.authorization)
     return url.includes('/2?') && response.writeHead(401, { 'www-authenticate': 'Basic' }).end()
   })
   const { certPem: cert, keyPem: key } = selfSigned(['other'])
   const origin = await mockRegistry(t, { 2: imageOf([]) }, undefined, { cert, key })
-  const { store, home } = storeFor(t, { env: { KABUKI_REGISTRY_MIRRORS: `*=http://${mirror.host}/cache` } })
+  const { store, home } = createTestStore(t, { env: { KABUKI_REGISTRY_MIRRORS: `*=http://${mirror.host}/cache` } })
   logIn(home, { auths: { [origin.host]: { auth: btoa('user:secret') } } })
   await store.pull(`${origin.host}/app:1`)
-  t.strictSame([mirror.asked[0], origin.asked], [`HEAD /v2/cache/app/manifests/1?ns=${encodeURIComponent(origin.host)}`, []])
+  t.strictSame([mirror.requests[0], origin.requests], [`HEAD /v2/cache/app/manifests/1?ns=${encodeURIComponent(origin.host)}`, []])
   await store.pull(`${origin.host}/app:2`, { credentials: [{ username: 'pod', password: 'secret' }] })
-  t.strictSame(given.filter(Boolean), [])
+  t.strictSame(received.filter(Boolean), [])
   await t.rejects(store.pull(`${origin.host}/app:3`), /app:3: not found; mirror 127/)
 })
 
@@ -117,14 +117,14 @@ t.test('a download resumes after a broken connection, a stall and a Retry-After'
   const ranges: unknown[] = []
   const { host } = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
     if (!url.includes(layer)) return false
-    const turn = ranges.push(headers.range)
-    if (turn === 3) return response.writeHead(429, { 'retry-after': '1' }).end()
-    if (turn > 3) return false
+    const attempt = ranges.push(headers.range)
+    if (attempt === 3) return response.writeHead(429, { 'retry-after': '1' }).end()
+    if (attempt > 3) return false
     response.writeHead(200, { 'content-length': layerBytes.length })
-    response.write(layerBytes.subarray(0, turn * 1000), () => turn === 1 && response.socket?.end())
+    response.write(layerBytes.subarray(0, attempt * 1000), () => attempt === 1 && response.socket?.end())
     return true
   })
-  const { store } = storeFor(t, { stallMs: 500 })
+  const { store } = createTestStore(t, { stallMs: 500 })
   const startMs = Date.now()
   await store.pull(`${host}/app:1`)
   t.equal(ranges.at(-1), 'bytes=2000-')
@@ -132,32 +132,36 @@ t.test('a download resumes after a broken connection, a stall and a Retry-After'
 })
 
 t.test('invalid or unsafe registry responses are rejected', { skip }, async t => {
-  const neighbour = await mockRegistry(t, { 1: app })
+  const otherRegistry = await mockRegistry(t, { 1: app })
   const limit = json({ errors: [{ code: 'TOOMANYREQUESTS', message: 'rate limit' }] })
-  const cases: readonly (readonly [string, (...given: Parameters<Handler>) => unknown, RegExp])[] = [
+  const cases: readonly (readonly [string, (...received: Parameters<Handler>) => unknown, RegExp])[] = [
     [layer, (_, out) => out.end(Buffer.alloc(layerBytes.length)), /unexpected commit digest/],
     [layer, (_, out) => out.end(Buffer.alloc(layerBytes.length + 1)), /unexpected commit size/],
     [app.digest, (_, out) => out.end('{}'), /unexpected commit digest/],
     [layer, ({ url }, out) => out.writeHead(302, { location: url }).end(), /stopped after 10 redirects/],
-    [layer, ({ url }, out) => out.writeHead(302, { location: `http://${neighbour.host}${url}` }).end(), /KABUKI_INSECURE_REGISTRIES/],
-    ['/', (_, out) => out.writeHead(401, { 'www-authenticate': `Bearer realm="http://${neighbour.host}"` }).end(), /local or plain HTTP/],
+    [layer, ({ url }, out) => out.writeHead(302, { location: `http://${otherRegistry.host}${url}` }).end(), /KABUKI_INSECURE_REGISTRIES/],
+    [
+      '/',
+      (_, out) => out.writeHead(401, { 'www-authenticate': `Bearer realm="http://${otherRegistry.host}"` }).end(),
+      /local or plain HTTP/
+    ],
     ['/', (_, out) => out.writeHead(429, { 'retry-after': '3600' }).end(limit), /retry after 3600s - .* toomanyrequests: rate limit$/],
     ['/', (_, out) => out.writeHead(400, 'secret').end('secret'), /: 400 Bad Request$/],
     ['/', (_, out) => out.end(Buffer.alloc(5 << 20)), /is larger than/]
   ]
-  const { store, filesIn } = storeFor(t)
-  for (const [part, answer, error] of cases) {
-    const { host } = await mockRegistry(t, { 1: app }, (request, response) => request.url.includes(part) && answer(request, response))
+  const { store, filesIn } = createTestStore(t)
+  for (const [part, respond, error] of cases) {
+    const { host } = await mockRegistry(t, { 1: app }, (request, response) => request.url.includes(part) && respond(request, response))
     await t.rejects(store.pull(`${host}/app:1`), error)
   }
-  t.strictSame([neighbour.asked, ...['images', 'names', 'work', 'turns', 'holds'].flatMap(filesIn)], [[]])
-  const remote = storeFor(t, { dial: (_, __, signal) => loopbackOnly('127.0.0.1', neighbour.port, signal) })
+  t.strictSame([otherRegistry.requests, ...['images', 'names', 'work', 'turns', 'holds'].flatMap(filesIn)], [[]])
+  const remote = createTestStore(t, { dial: (_, __, signal) => loopbackOnly('127.0.0.1', otherRegistry.port, signal) })
   await t.rejects(remote.store.pull('lan.test/app:1'), /server gave HTTP response to HTTPS client: add lan.test to/)
 })
 
 t.test('concurrent pulls share one download, and images share common layers', { skip }, async t => {
   const { host, count } = await mockRegistry(t, { 1: app, 2: imageOf([base, tarOf('next')]) })
-  const { store, env, filesIn } = storeFor(t)
+  const { store, env, filesIn } = createTestStore(t)
   await Promise.all([1, 2, 3].map(() => new ImageStore({ env }).pull(`${host}/app:1`)))
   await store.pull(`${host}/app:1@${app.digest}`)
   t.equal(count('GET /v2/app/manifests'), 2, 'the index and the manifest are each fetched once')
@@ -174,7 +178,7 @@ t.test("an aborted or killed pull leaves no image, and a dead thread's hold is r
     return response.headersSent
   })
   const [image, stop] = [`${host}/app:1`, new AbortController()]
-  const { store, env, filesIn } = storeFor(t)
+  const { store, env, filesIn } = createTestStore(t)
   onLayer = () => stop.abort(new Error('given up'))
   await t.rejects(store.pull(image, { signal: stop.signal }), { message: /^given up$/ })
   t.strictSame(filesIn('work'), [])
@@ -188,14 +192,14 @@ t.test("an aborted or killed pull leaves no image, and a dead thread's hold is r
   t.strictSame([store.list()[0]?.isInUse, filesIn('work'), filesIn('turns')], [true, [], []])
   await thread.terminate()
   // The operating system thread exits a moment after `terminate` resolves.
-  for (let looks = 0; looks < 1000 && store.list()[0]?.isInUse; looks++) await sleep(10)
+  for (let polls = 0; polls < 1000 && store.list()[0]?.isInUse; polls++) await sleep(10)
   await store.remove([image])
   t.strictSame(['images', 'holds', 'blobs'].flatMap(filesIn), [])
 })
 
 t.test("a registry behind a redirect gets its own token, and not the first registry's credentials", { skip }, async t => {
   const seen = new Set<string>()
-  const guarded =
+  const requireToken =
     (name: string, next: () => string): Handler =>
     ({ url, headers: { host, authorization } }, response) => {
       if (authorization !== undefined) seen.add(`${name} ${authorization}`)
@@ -211,14 +215,14 @@ t.test("a registry behind a redirect gets its own token, and not the first regis
   const second = await mockRegistry(
     t,
     {},
-    guarded('second', () => cdn.host)
+    requireToken('second', () => cdn.host)
   )
   const first = await mockRegistry(
     t,
     {},
-    guarded('first', () => second.host)
+    requireToken('first', () => second.host)
   )
-  const { store, home } = storeFor(t, { env: { KABUKI_INSECURE_REGISTRIES: `${second.host},${cdn.host}` } })
+  const { store, home } = createTestStore(t, { env: { KABUKI_INSECURE_REGISTRIES: `${second.host},${cdn.host}` } })
   const pull = (name: string) => store.pull(`${first.host}/${name}:1`, { credentials: [{ username: 'pod', password: 'secret' }] })
   logIn(home, { auths: { [first.host]: { auth: btoa('pod:secret') } } })
   await pull('app')
@@ -232,10 +236,10 @@ t.test("a registry behind a redirect gets its own token, and not the first regis
 })
 
 t.test('a CDN gets a new signature and the range when a download resumes', { skip }, async t => {
-  const asked: string[] = []
+  const entries: string[] = []
   const cdn = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
     if (url.includes('expired')) return response.writeHead(401).end()
-    if (asked.push(`${url.split('?')[1]} ${headers.range}`) > 1) return false
+    if (entries.push(`${url.split('?')[1]} ${headers.range}`) > 1) return false
     response.writeHead(200, { 'content-length': layerBytes.length }).write(layerBytes.subarray(0, 1000), () => response.socket?.end())
     return true
   })
@@ -243,12 +247,12 @@ t.test('a CDN gets a new signature and the range when a download resumes', { ski
     t,
     { 1: app },
     ({ url }, response) =>
-      url.includes(layer) && response.writeHead(302, { location: `//${cdn.host}${url}?signature=%2F${asked.length}` }).end()
+      url.includes(layer) && response.writeHead(302, { location: `//${cdn.host}${url}?signature=%2F${entries.length}` }).end()
   )
-  const { store } = storeFor(t, { env: { KABUKI_INSECURE_REGISTRIES: cdn.host } })
+  const { store } = createTestStore(t, { env: { KABUKI_INSECURE_REGISTRIES: cdn.host } })
   await t.rejects(store.pull(`${host}/expired:1`), /request to [^?]*: 401 Unauthorized$/)
   await store.pull(`${host}/app:1`)
-  t.strictSame(asked, ['signature=%2F0 undefined', 'signature=%2F1 bytes=1000-'])
+  t.strictSame(entries, ['signature=%2F0 undefined', 'signature=%2F1 bytes=1000-'])
 })
 
 t.test('a pull retries after a rate limit on a token or manifest request', { skip }, async t => {
@@ -257,11 +261,11 @@ t.test('a pull retries after a rate limit on a token or manifest request', { ski
     [app.digest, { 'retry-after': new Date(0).toUTCString() }]
   ])
   const { host } = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
-    for (const [part, asked] of limits) if (url.includes(part) && limits.delete(part)) return response.writeHead(429, asked).end()
+    for (const [part, entries] of limits) if (url.includes(part) && limits.delete(part)) return response.writeHead(429, entries).end()
     if (url.startsWith('/token')) return response.end(json({ token: 't' }))
     return !headers.authorization && response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${headers.host}/token"` }).end()
   })
-  await storeFor(t).store.pull(`${host}/app:1`)
+  await createTestStore(t).store.pull(`${host}/app:1`)
   t.equal(limits.size, 0)
 })
 
@@ -274,7 +278,7 @@ t.test('a pull handles each kind of credential helper output', { skip }, async t
     }
     return !headers.authorization && response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${headers.host}/token"` }).end()
   })
-  const { store, home } = storeFor(t)
+  const { store, home } = createTestStore(t)
   logIn(home, { credsStore: 'absent', credHelpers: { [host]: 'test' } })
   const pull = (script: string) => {
     fs.writeFileSync(`${home}/docker-credential-test`, `#!/bin/sh\n${script}`, { mode: 0o755 })
@@ -299,7 +303,7 @@ t.test('attestations are skipped in both registries and archives', { skip }, asy
   const { host } = await mockRegistry(t, {
     1: { ...app, digest: digestOf(index), blobs: new Map([...app.blobs, [digestOf(index), index]]) }
   })
-  const { store } = storeFor(t)
+  const { store } = createTestStore(t)
   t.equal((await store.pull(`${host}/app:1`)).id, app.id)
   const files = [...app.blobs].map(([digest, body]) => ({ name: `blobs/${digest.replace(':', '/')}`, body }))
   t.hasStrict(await store.load(chunksOf(tarOf(...files, { name: 'index.json', body: index }))), [{ id: app.id }])

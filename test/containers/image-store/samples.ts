@@ -13,13 +13,13 @@ import { digestOf } from '../../../lib/containers/registry/node/index.js'
 import { dialHost } from '../../../lib/io/network/index.js'
 
 /** A string such as `dir/`, `file`, `symlink -> target` or `link => target`, or an object with such a name and more attributes. */
-export type Entry = string | { name: string; body?: string | Buffer; flag?: string; mode?: number; uid?: number }
+export type TarEntrySpec = string | { name: string; body?: string | Buffer; flag?: string; mode?: number; uid?: number }
 
 export const skip = process.platform !== 'linux' && 'ONLY ON LINUX'
 export const oci = 'application/vnd.oci.image'
 export const json = (value: unknown): Buffer => Buffer.from(JSON.stringify(value))
 
-export function tarOf(...entries: readonly Entry[]): Buffer {
+export function tarOf(...entries: readonly TarEntrySpec[]): Buffer {
   const blocks = entries.flatMap(entry => {
     const {
       name: text,
@@ -27,7 +27,7 @@ export function tarOf(...entries: readonly Entry[]): Buffer {
       flag,
       mode = 0o755,
       uid = 0
-    } = typeof entry === 'string' ? ({ name: entry } as Exclude<Entry, string>) : entry
+    } = typeof entry === 'string' ? ({ name: entry } as Exclude<TarEntrySpec, string>) : entry
     const [name = '', arrow, target = ''] = text.split(/ ([-=]>) /)
     const [header, bytes] = [Buffer.alloc(512), Buffer.from(body)]
     const fields = {
@@ -49,7 +49,7 @@ export function tarOf(...entries: readonly Entry[]): Buffer {
   return Buffer.concat([...blocks, Buffer.alloc(1024)])
 }
 
-export interface Sample {
+export interface SampleImage {
   readonly id: string
   /** The digest of the image index. */
   readonly digest: string
@@ -58,7 +58,7 @@ export interface Sample {
 }
 
 /** Builds an index with one image and one attestation. `more` adds fields to the image's configuration. */
-export function imageOf(layers: readonly Buffer[], more = {}, compress: (tar: Buffer) => Buffer = gzipSync): Sample {
+export function imageOf(layers: readonly Buffer[], more = {}, compress: (tar: Buffer) => Buffer = gzipSync): SampleImage {
   const blobs = new Map<string, Buffer>()
   const add = (kind: string, bytes: Buffer) => {
     blobs.set(digestOf(bytes), bytes)
@@ -73,11 +73,11 @@ export function imageOf(layers: readonly Buffer[], more = {}, compress: (tar: Bu
   const manifest = add('manifest.v1+json', json({ schemaVersion: 2, ...image }))
   const attestation = { ...manifest, digest: digestOf('absent'), annotations: { 'vnd.docker.reference.type': 'attestation-manifest' } }
   const { digest } = add('index.v1+json', json({ schemaVersion: 2, manifests: [attestation, manifest] }))
-  return { id: image.config.digest, digest, layers: image.layers.map(one => one.digest), blobs }
+  return { id: image.config.digest, digest, layers: image.layers.map(layer => layer.digest), blobs }
 }
 
 /** Builds a tar archive of an OCI layout. */
-export function layoutOf({ digest, blobs }: Sample, name: string): Buffer {
+export function layoutOf({ digest, blobs }: SampleImage, name: string): Buffer {
   const entry = { mediaType: `${oci}.index.v1+json`, digest, size: 0, annotations: { 'org.opencontainers.image.ref.name': name } }
   const files = [...blobs].map(([digest, body]) => ({ name: `blobs/${digest.replace(':', '/')}`, body }))
   return tarOf(...files, { name: 'index.json', body: json({ schemaVersion: 2, manifests: [entry] }) })
@@ -88,7 +88,7 @@ export const chunksOf = (bytes: Buffer): Readable =>
   Readable.from(Array.from({ length: Math.ceil(bytes.length / 777) }, (_, at) => bytes.subarray(at * 777, (at + 1) * 777)))
 
 /** Creates an image store with its own home directory and environment. It can only connect to 127.0.0.1. */
-export function storeFor(t: Test, { env: more, ...options }: ImageStoreOptions = {}) {
+export function createTestStore(t: Test, { env: more, ...options }: ImageStoreOptions = {}) {
   const home = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-images-'))
   t.teardown(() => void execFileSync('sh', ['-c', 'chmod -R u+rwX "$0"; rm -rf "$0"', home]))
   const env = { HOME: home, PATH: `${home}:/usr/bin:/bin`, ...more }

@@ -5,22 +5,22 @@ import * as fs from 'node:fs'
 import t from 'tap'
 import { cacheBytesMaxOf, similarNames } from '../../../lib/containers/image-store/index.js'
 import { mockRegistry } from './mock-registry.js'
-import { chunksOf, imageOf, layoutOf, skip, storeFor, tarOf } from './samples.js'
+import { chunksOf, createTestStore, imageOf, layoutOf, skip, tarOf } from './samples.js'
 
 /** Builds an image that takes a little over 20 kB in the cache. */
 const sample = () => imageOf([tarOf({ name: 'file', body: randomBytes(10_000) })])
 
 t.test('KABUKI_IMAGE_CACHE_SIZE accepts sizes with units and rejects invalid values', async t => {
-  const of = (text: string): number => cacheBytesMaxOf({ KABUKI_IMAGE_CACHE_SIZE: text })
-  t.strictSame(['', '5', '500M', '1.5Gi', '2GB', '1kib'].map(of), [20 * 2 ** 30, 5, 5e8, 1.5 * 2 ** 30, 2e9, 1024])
-  for (const text of ['0', '-1', 'big', '1X']) t.throws(() => of(text), /expected a size/)
+  const parse = (text: string): number => cacheBytesMaxOf({ KABUKI_IMAGE_CACHE_SIZE: text })
+  t.strictSame(['', '5', '500M', '1.5Gi', '2GB', '1kib'].map(parse), [20 * 2 ** 30, 5, 5e8, 1.5 * 2 ** 30, 2e9, 1024])
+  for (const text of ['0', '-1', 'big', '1X']) t.throws(() => parse(text), /expected a size/)
 })
 
 t.test('the least recently used image is evicted, but never one that is loaded or in use', { skip }, async t => {
   const tags = { a: sample(), b: sample(), c: sample(), d: sample(), e: sample() }
   const { host } = await mockRegistry(t, tags)
-  const { store, folder, filesIn } = storeFor(t, { env: { KABUKI_IMAGE_CACHE_SIZE: '50k' } })
-  const left = () =>
+  const { store, folder, filesIn } = createTestStore(t, { env: { KABUKI_IMAGE_CACHE_SIZE: '50k' } })
+  const cachedTags = () =>
     store
       .list()
       .map(({ names }) => names[0]?.at(-1))
@@ -33,17 +33,17 @@ t.test('the least recently used image is evicted, but never one that is loaded o
   await store.use(tags.a.id).then(used => used.release())
   fs.writeFileSync(`${folder}/pins/dead.pod.${tags.b.id.replace(':', '-')}`, '')
   await run('c')
-  t.strictSame([left(), filesIn('images').length, filesIn('blobs').length], ['ac', 2, 2])
+  t.strictSame([cachedTags(), filesIn('images').length, filesIn('blobs').length], ['ac', 2, 2])
 
   const running = await store.use(tags.a.id)
   await store.pull(`${host}/app:d`)
   await store.load(chunksOf(layoutOf(sample(), 'localhost/app:z')))
-  t.equal(left(), 'acdz', 'images are kept while they are running (a), pinned by a pod (c) or just pulled (d)')
+  t.equal(cachedTags(), 'acdz', 'images are kept while they are running (a), pinned by a pod (c) or just pulled (d)')
   running.release()
   await run('d')
   for (const tag of 'cd') store.pins.removePod(tag)
   await run('e')
-  t.equal(left(), 'ez')
+  t.equal(cachedTags(), 'ez')
   t.strictSame(store.similar('docker.io/library/app:e'), ['localhost/app:z'], 'only loaded images are suggested')
 })
 

@@ -6,16 +6,16 @@ import * as fs from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import t, { type Test } from 'tap'
 import { digestOf } from '../../../lib/containers/registry/node/index.js'
-import { chunksOf, type Entry, imageOf, json, layoutOf, skip, storeFor, tarOf, treeOf } from './samples.js'
+import { chunksOf, createTestStore, imageOf, json, layoutOf, skip, type TarEntrySpec, tarOf, treeOf } from './samples.js'
 
 async function unpacked(t: Test, ...image: Parameters<typeof imageOf>) {
-  const { store } = storeFor(t)
+  const { store } = createTestStore(t)
   await store.load(chunksOf(layoutOf(imageOf(...image), 'app:1')))
   return store.use('app:1')
 }
 
 t.test('layers are applied in order', { skip }, async t => {
-  const cases: Record<string, readonly [lower: Entry[], upper: Entry[], tree: string[]]> = {
+  const cases: Record<string, readonly [lower: TarEntrySpec[], upper: TarEntrySpec[], tree: string[]]> = {
     whiteouts: [['a/b/c', 'd', 'e'], ['.wh.a', '.wh.d', '.wh.none'], ['e']],
     'a whiteout does not remove files of its own layer': [['a/old'], ['a/new', '.wh.a'], ['a/', 'a/new']],
     'an opaque whiteout applies regardless of its position in the layer': [
@@ -56,7 +56,7 @@ t.test('unpacking preserves hard links, modes, times and FIFOs, and warns about 
 })
 
 t.test('long names are read in the ustar, GNU and PAX formats', { skip }, async t => {
-  const { home } = storeFor(t)
+  const { home } = createTestStore(t)
   const deep = `${'d'.repeat(90)}/${'é'.repeat(45)}`
   fs.mkdirSync(`${home}/${deep}`, { recursive: true })
   for (const format of ['ustar', 'gnu', 'pax']) {
@@ -91,7 +91,7 @@ t.test(
 )
 
 t.test('invalid images are rejected without writing any files', { skip }, async t => {
-  const { store, home, filesIn } = storeFor(t, { limits: { bytesMax: 2 ** 20, filesMax: 20 } })
+  const { store, home, filesIn } = createTestStore(t, { limits: { bytesMax: 2 ** 20, filesMax: 20 } })
   fs.writeFileSync(`${home}/outside`, 'mine')
   const up = '../'.repeat(8)
   const cases: readonly (readonly [Parameters<typeof imageOf>, RegExp])[] = [
@@ -117,7 +117,7 @@ t.test('invalid images are rejected without writing any files', { skip }, async 
 })
 
 t.test('Docker archives are loaded, and invalid Docker or OCI archives are rejected', { skip }, async t => {
-  const { store } = storeFor(t)
+  const { store } = createTestStore(t)
   const layer = tarOf('f')
   const { id, blobs } = imageOf([layer, layer])
   const [Config, config] = [`${id.slice(7)}.json`, blobs.get(id) ?? '']
@@ -144,7 +144,7 @@ t.test('Docker archives are loaded, and invalid Docker or OCI archives are rejec
 })
 
 t.test('an image is removed with its last name, unless a container is using it', { skip }, async t => {
-  const { store, filesIn } = storeFor(t)
+  const { store, filesIn } = createTestStore(t)
   const [first, second] = [imageOf([tarOf('first')]), imageOf([tarOf('second')])]
   for (const name of ['a:1', 'b:1']) await store.load(chunksOf(layoutOf(first, name)))
   const used = await store.use('a:1')

@@ -1,12 +1,12 @@
 // Tests the HTTP responses and the output of the agnhost stand-in.
 
 import t from 'tap'
-import { agnhost, play } from './play.js'
+import { agnhost, runProgram } from './play.js'
 
 t.test('the agnhost server subcommands respond to requests', async t => {
-  const { seen, get } = play(agnhost, undefined, ['netexec', '--http-port=8083', '--udp-port', '8084'])
-  t.strictSame([seen.ports, seen.said], [[8083], ['UDP 8084']])
-  const answers: Record<string, string> = {
+  const { recorded, get } = runProgram(agnhost, undefined, ['netexec', '--http-port=8083', '--udp-port', '8084'])
+  t.strictSame([recorded.ports, recorded.socketEvents], [[8083], ['UDP 8084']])
+  const responses: Record<string, string> = {
     '/hostname': '200 web-1',
     '/clientip': '200 127.9.2.1:0',
     '/header': '200 {"User-Agent":["curl/8"],"Host":["web"]}',
@@ -22,28 +22,28 @@ t.test('the agnhost server subcommands respond to requests', async t => {
     '/dial?host=hello&port=80': '400 request parameter not specified. <nil>\n',
     '/nothing': '404 404 page not found\n'
   }
-  for (const [path, expected] of Object.entries(answers)) t.equal(get(path), expected, path)
+  for (const [path, expected] of Object.entries(responses)) t.equal(get(path), expected, path)
   get('/exit?code=4')
-  t.strictSame(seen.exits, [4])
+  t.strictSame(recorded.exits, [4])
 
-  const alive = play(agnhost, undefined, ['liveness'])
-  t.strictSame([alive.seen.ports, alive.get('/healthz')], [[8080], '200 ok'])
-  alive.seen.passedMs = 10_001
+  const alive = runProgram(agnhost, undefined, ['liveness'])
+  t.strictSame([alive.recorded.ports, alive.get('/healthz')], [[8080], '200 ok'])
+  alive.recorded.passedMs = 10_001
   t.match(alive.get('/healthz'), /^500 error: 10/)
 
-  const health = play(agnhost, undefined, ['grpc-health-checking', '--service', 'a'])
-  t.strictSame([health.seen.ports, health.running.health?.('a'), health.running.health?.('')], [[8080, 5000], true, undefined])
+  const health = runProgram(agnhost, undefined, ['grpc-health-checking', '--service', 'a'])
+  t.strictSame([health.recorded.ports, health.running.health?.('a'), health.running.health?.('')], [[8080, 5000], true, undefined])
   health.get('/make-not-serving')
   t.equal(health.running.health?.('a'), false)
 
-  const book = play(agnhost, undefined, ['guestbook', '--http-port', '6379'])
+  const book = runProgram(agnhost, undefined, ['guestbook', '--http-port', '6379'])
   t.strictSame([book.get('/set?key=a&value=b%20c'), book.get('/get?key=a')], ['200 {"message":"Updated"}', '200 {"data":"b c"}'])
-  t.match(play(agnhost, undefined, ['guestbook']).get('/guestbook?cmd=get&key=a'), /^417 /)
+  t.match(runProgram(agnhost, undefined, ['guestbook']).get('/guestbook?cmd=get&key=a'), /^417 /)
 
-  const files = play('registry.k8s.io/test-webserver', undefined, undefined, { '/test-pd/a.txt': 'a' })
+  const files = runProgram('registry.k8s.io/test-webserver', undefined, undefined, { '/test-pd/a.txt': 'a' })
   t.strictSame([files.get('/test-pd/a.txt'), files.get('/test-pd').slice(0, 3), files.get('/none').slice(0, 3)], ['200 a', '301', '404'])
-  t.strictSame(play(agnhost, undefined, ['serve-hostname']).seen.ports, [9376])
-  t.strictSame(play('docker.io/library/busybox:1', undefined, ['sleep', '5']).seen.shell, ['sleep', '5'])
+  t.strictSame(runProgram(agnhost, undefined, ['serve-hostname']).recorded.ports, [9376])
+  t.strictSame(runProgram('docker.io/library/busybox:1', undefined, ['sleep', '5']).recorded.shell, ['sleep', '5'])
 })
 
 t.test('the one-shot agnhost subcommands print the expected output and exit', async t => {
@@ -63,18 +63,18 @@ t.test('the one-shot agnhost subcommands print the expected output and exit', as
     ['nonsense', /unknown command "nonsense" for "app": this stand-in supports audit-proxy, connect, /, 1]
   ]
   for (const [args, out, code] of cases) {
-    const { seen } = play(agnhost, undefined, args.split(' '), conf)
-    if (typeof out === 'string') t.equal(seen.out.at(-1), out, args)
-    else t.match(seen.out.at(-1), out, args)
-    t.strictSame(seen.exits, [code], args)
+    const { recorded } = runProgram(agnhost, undefined, args.split(' '), conf)
+    if (typeof out === 'string') t.equal(recorded.out.at(-1), out, args)
+    else t.match(recorded.out.at(-1), out, args)
+    t.strictSame(recorded.exits, [code], args)
   }
-  t.strictSame(play(agnhost, undefined, ['connect', 'hello:80']).seen.exits, [0])
-  t.strictSame(play(agnhost, undefined, ['connect', 'hello:80', '--protocol=udp']).seen.exits, [0])
-  t.match(play(agnhost, undefined, ['logs-generator', '-t', '2', '-d', '1s']).seen.out, [
+  t.strictSame(runProgram(agnhost, undefined, ['connect', 'hello:80']).recorded.exits, [0])
+  t.strictSame(runProgram(agnhost, undefined, ['connect', 'hello:80', '--protocol=udp']).recorded.exits, [0])
+  t.match(runProgram(agnhost, undefined, ['logs-generator', '-t', '2', '-d', '1s']).recorded.out, [
     /^I0115 08:00:00.000000 .* 0 GET \/api\/v1\/namespaces\//
   ])
   const mounts = { '/proc/mounts': 'overlay / overlay rw 0 0\ntmpfs /v tmpfs rw 0 0\n', '/v/a': 'hello' }
-  const mounted = play(
+  const mounted = runProgram(
     agnhost,
     undefined,
     [
@@ -90,7 +90,7 @@ t.test('the one-shot agnhost subcommands print the expected output and exit', as
     mounts
   )
   t.strictSame(
-    [mounted.seen.out, mounted.seen.exits],
+    [mounted.recorded.out, mounted.recorded.exits],
     [
       [
         'mount type of "/v/b": tmpfs',
@@ -104,9 +104,9 @@ t.test('the one-shot agnhost subcommands print the expected output and exit', as
       [1]
     ]
   )
-  const missing = play(agnhost, undefined, ['mounttest', '--file_content=/v/c'], mounts)
+  const missing = runProgram(agnhost, undefined, ['mounttest', '--file_content=/v/c'], mounts)
   t.strictSame(
-    [missing.seen.out, missing.seen.exits],
+    [missing.recorded.out, missing.recorded.exits],
     [['error reading file content for "/v/c": open /v/c: no such file or directory'], [1]]
   )
 })

@@ -3,18 +3,18 @@
 import t from 'tap'
 import {
   type Certificate,
-  fieldsNotPlayed,
-  has,
-  orderOf,
+  certificateStatusOf,
+  checkUnsupportedFields,
+  desiredSecret,
+  isSecretUpToDate,
+  issueOrderOf,
   reasonToIssue,
   renewalMs,
-  secretOf,
-  statusOf,
   type TlsSecret
 } from '../../../lib/containers/images/cert-manager/certificates.js'
 import { certificatesFor } from '../../../lib/containers/images/cert-manager/ingresses.js'
-import { injected } from '../../../lib/containers/images/cert-manager/injection.js'
-import { readinessOf } from '../../../lib/containers/images/cert-manager/issuers.js'
+import { caBundlePatch } from '../../../lib/containers/images/cert-manager/injection.js'
+import { issuerReadinessOf } from '../../../lib/containers/images/cert-manager/issuers.js'
 import { parseTime } from '../../../lib/kubernetes/object/index.js'
 
 const nowMs = Date.parse('2026-01-01T00:00:00Z')
@@ -25,11 +25,11 @@ const certificate: Certificate = {
   spec: { secretName: 'web-tls', issuerRef: { name: 'own' }, dnsNames: ['a.example', 'b.example'], duration: '24h' }
 }
 const facts = { fromMs: nowMs, untilMs: nowMs + 24 * hourMs, isAuthority: false, differs: [] }
-const secret: TlsSecret = secretOf(certificate, issued)
-const ready = { ...certificate, status: statusOf(certificate, facts, undefined, true, nowMs) }
+const secret: TlsSecret = desiredSecret(certificate, issued)
+const ready = { ...certificate, status: certificateStatusOf(certificate, facts, undefined, true, nowMs) }
 
 t.test("the issuing parameters follow the Certificate's spec", async t => {
-  const order = (spec: object) => orderOf({ spec: { ...certificate.spec, ...spec } }, nowMs, 'OLD')
+  const order = (spec: object) => issueOrderOf({ spec: { ...certificate.spec, ...spec } }, nowMs, 'OLD')
   t.match(order({}), {
     subject: { commonName: { length: 0 }, organizations: { length: 0 } },
     names: [{ kind: 'dns', value: 'a.example' }, { kind: 'dns' }],
@@ -90,7 +90,7 @@ t.test('a certificate is issued when it is missing, invalid, out of date or due 
     ['a certificate is kept until its renewal time', ready, { secret, facts }, renewedAtMs - 1, undefined],
     ['a certificate is renewed after two thirds of its lifetime', ready, { secret, facts }, renewedAtMs, 'Renewing']
   ]
-  for (const [what, of, kept, atMs, reason] of rows) t.equal(reasonToIssue(of, kept, atMs)?.reason, reason, what)
+  for (const [title, object, stored, atMs, reason] of rows) t.equal(reasonToIssue(object, stored, atMs)?.reason, reason, title)
   const renewed = (spec: object): number => (facts.untilMs - renewalMs({ ...certificate.spec, ...spec }, facts)) / hourMs
   t.strictSame(
     [renewed({}), renewed({ renewBefore: '1h' }), renewed({ renewBefore: '25h' }), renewed({ renewBeforePercentage: 25 })],
@@ -98,9 +98,12 @@ t.test('a certificate is issued when it is missing, invalid, out of date or due 
   )
   const early = { ...facts, fromMs: nowMs - 1000 * hourMs }
   t.equal(renewalMs(certificate.spec, early), renewedAtMs, 'a certificate issued while the clock was ahead is not renewed endlessly')
-  t.equal(fieldsNotPlayed(certificate.spec), undefined)
+  t.equal(checkUnsupportedFields(certificate.spec), undefined)
   const more = { keystores: {}, literalSubject: 'CN=x' }
-  t.match(fieldsNotPlayed({ ...certificate.spec, ...more }), { reason: 'NotSimulated', message: /spec\.literalSubject, spec\.keystores/ })
+  t.match(checkUnsupportedFields({ ...certificate.spec, ...more }), {
+    reason: 'NotSimulated',
+    message: /spec\.literalSubject, spec\.keystores/
+  })
 })
 
 t.test('the Secret and the status describe the issued certificate', async t => {
@@ -123,38 +126,38 @@ t.test('the Secret and the status describe the issued certificate', async t => {
     secretTemplate: { labels: { a: 'b' } },
     subject: { organizations: ['a, b', 'c'] }
   }
-  const whole = secretOf({ ...certificate, spec: { ...certificate.spec, ...more } }, issued, 'Opaque')
-  t.hasStrict(whole, {
+  const withExtras = desiredSecret({ ...certificate, spec: { ...certificate.spec, ...more } }, issued, 'Opaque')
+  t.hasStrict(withExtras, {
     type: 'Opaque',
     metadata: { labels: { a: 'b' }, annotations: { 'cert-manager.io/subject-organizations': '"a, b",c' } }
   })
-  t.strictSame([atob(whole.data['tls-combined.pem'] ?? ''), whole.data['key.der']], [`${issued.keyPem}\nC`, 'Sw=='])
-  t.strictSame([has(secret, secretOf(certificate, issued)), has(secret, whole)], [true, false])
+  t.strictSame([atob(withExtras.data['tls-combined.pem'] ?? ''), withExtras.data['key.der']], [`${issued.keyPem}\nC`, 'Sw=='])
+  t.strictSame([isSecretUpToDate(secret, desiredSecret(certificate, issued)), isSecretUpToDate(secret, withExtras)], [true, false])
 
   t.hasStrict(ready.status, {
     revision: 1,
     renewalTime: '2026-01-01T16:00:00Z',
     conditions: [{ type: 'Ready', status: 'True', observedGeneration: 1 }]
   })
-  const waits = statusOf(ready, undefined, { reason: 'DoesNotExist', message: 'why' }, false, nowMs + hourMs)
-  t.hasStrict(waits, {
+  const pending = certificateStatusOf(ready, undefined, { reason: 'DoesNotExist', message: 'why' }, false, nowMs + hourMs)
+  t.hasStrict(pending, {
     revision: 1,
     conditions: [
       { type: 'Ready', status: 'False', message: 'why' },
       { type: 'Issuing', status: 'True' }
     ]
   })
-  t.equal(waits.notAfter, undefined, 'notAfter is unset while there is no certificate')
-  t.equal(parseTime(waits.conditions?.[0]?.lastTransitionTime ?? ''), nowMs + hourMs)
-  t.equal(statusOf({ ...ready, status: waits }, facts, undefined, true, nowMs).conditions?.length, 1)
+  t.equal(pending.notAfter, undefined, 'notAfter is unset while there is no certificate')
+  t.equal(parseTime(pending.conditions?.[0]?.lastTransitionTime ?? ''), nowMs + hourMs)
+  t.equal(certificateStatusOf({ ...ready, status: pending }, facts, undefined, true, nowMs).conditions?.length, 1)
 })
 
 t.test('an annotated Ingress gets a Certificate for each TLS Secret', async t => {
   const tls = [{ hosts: ['a.example', '10.0.0.1'], secretName: 'a-tls' }, { hosts: ['b.example'] }]
-  const asked = (annotations: object) =>
+  const requestedBy = (annotations: object) =>
     certificatesFor({ metadata: { name: 'web', namespace: 'shop', uid: 'u', annotations: { ...annotations } }, spec: { tls } })
-  const by = 'cert-manager.io'
-  t.hasStrict(asked({ [`${by}/cluster-issuer`]: 'own', [`${by}/duration`]: '24h', [`${by}/private-key-size`]: '4096' }), [
+  const prefix = 'cert-manager.io'
+  t.hasStrict(requestedBy({ [`${prefix}/cluster-issuer`]: 'own', [`${prefix}/duration`]: '24h', [`${prefix}/private-key-size`]: '4096' }), [
     {
       metadata: { name: 'a-tls', ownerReferences: [{ uid: 'u', controller: true }] },
       spec: {
@@ -166,14 +169,18 @@ t.test('an annotated Ingress gets a Certificate for each TLS Secret', async t =>
       }
     }
   ])
-  t.hasStrict(asked({ [`${by}/issuer`]: 'own' }), [{ spec: { issuerRef: { kind: 'Issuer' } } }])
-  t.equal(asked({}), undefined)
-  t.equal(asked({ [`${by}/issuer`]: 'a', [`${by}/cluster-issuer`]: 'b' }), undefined, 'an Ingress with both issuer annotations is ignored')
+  t.hasStrict(requestedBy({ [`${prefix}/issuer`]: 'own' }), [{ spec: { issuerRef: { kind: 'Issuer' } } }])
+  t.equal(requestedBy({}), undefined)
+  t.equal(
+    requestedBy({ [`${prefix}/issuer`]: 'a', [`${prefix}/cluster-issuer`]: 'b' }),
+    undefined,
+    'an Ingress with both issuer annotations is ignored'
+  )
 })
 
 t.test('only self-signed issuers and CA issuers with a valid key pair are ready', async t => {
   const ca = { ca: { secretName: 'root' } }
-  const rows: [spec: object, secret: TlsSecret | undefined, facts: Parameters<typeof readinessOf>[2], expected: string][] = [
+  const rows: [spec: object, secret: TlsSecret | undefined, facts: Parameters<typeof issuerReadinessOf>[2], expected: string][] = [
     [{ selfSigned: {} }, undefined, undefined, 'true IsReady'],
     [ca, undefined, undefined, 'false ErrGetKeyPair'],
     [ca, secret, 'bad', 'false ErrGetKeyPair'],
@@ -183,33 +190,33 @@ t.test('only self-signed issuers and CA issuers with a valid key pair are ready'
     [{ vault: {} }, undefined, undefined, 'false NotSimulated']
   ]
   for (const [spec, secret, facts, expected] of rows) {
-    const { isReady, reason } = readinessOf({ spec }, secret, facts)
+    const { isReady, reason } = issuerReadinessOf({ spec }, secret, facts)
     t.equal(`${isReady} ${reason}`, expected, JSON.stringify(spec))
   }
 })
 
 t.test('the CA bundle is injected into webhooks, APIServices and CRD conversion webhooks', async t => {
   const metadata = { name: 'x', annotations: {} }
-  const of = (kind: string, rest: object) => ({ apiVersion: 'a/v1', kind, metadata, ...rest })
-  const told = (rest: object) => ({ apiVersion: 'a/v1', metadata: { name: 'x' }, ...rest })
+  const object = (kind: string, rest: object) => ({ apiVersion: 'a/v1', kind, metadata, ...rest })
+  const patch = (rest: object) => ({ apiVersion: 'a/v1', metadata: { name: 'x' }, ...rest })
   const webhooks = [
     { name: 'one', clientConfig: { caBundle: 'CA' } },
     { name: 'two', clientConfig: {} }
   ]
   const both = ['one', 'two'].map(name => ({ name, clientConfig: { caBundle: 'CA' } }))
   t.strictSame(
-    injected(of('ValidatingWebhookConfiguration', { webhooks }), 'CA'),
-    told({ kind: 'ValidatingWebhookConfiguration', webhooks: both })
+    caBundlePatch(object('ValidatingWebhookConfiguration', { webhooks }), 'CA'),
+    patch({ kind: 'ValidatingWebhookConfiguration', webhooks: both })
   )
   t.equal(
-    injected(of('ValidatingWebhookConfiguration', { webhooks: both }), 'CA'),
+    caBundlePatch(object('ValidatingWebhookConfiguration', { webhooks: both }), 'CA'),
     undefined,
     'an object that already has the bundle is not patched'
   )
-  t.strictSame(injected(of('APIService', { spec: {} }), 'CA'), told({ kind: 'APIService', spec: { caBundle: 'CA' } }))
-  t.equal(injected(of('APIService', { spec: { caBundle: 'CA' } }), 'CA'), undefined)
+  t.strictSame(caBundlePatch(object('APIService', { spec: {} }), 'CA'), patch({ kind: 'APIService', spec: { caBundle: 'CA' } }))
+  t.equal(caBundlePatch(object('APIService', { spec: { caBundle: 'CA' } }), 'CA'), undefined)
   const converts = (strategy: string) =>
-    of('CustomResourceDefinition', { spec: { conversion: { strategy, webhook: { clientConfig: {} } } } })
-  t.hasStrict(injected(converts('Webhook'), 'CA'), { spec: { conversion: { webhook: { clientConfig: { caBundle: 'CA' } } } } })
-  t.equal(injected(converts('None'), 'CA'), undefined)
+    object('CustomResourceDefinition', { spec: { conversion: { strategy, webhook: { clientConfig: {} } } } })
+  t.hasStrict(caBundlePatch(converts('Webhook'), 'CA'), { spec: { conversion: { webhook: { clientConfig: { caBundle: 'CA' } } } } })
+  t.equal(caBundlePatch(converts('None'), 'CA'), undefined)
 })

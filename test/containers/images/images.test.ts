@@ -1,13 +1,13 @@
 // Tests image names, command overrides, and the stand-in programs that have no test file of their own.
 
 import t from 'tap'
-import { argvOf, imageOf, parseImage, resolveImage, runningOf } from '../../../lib/containers/images/index.js'
-import { kindOf } from '../../../lib/containers/images/redis/commands.js'
-import { showReply } from '../../../lib/containers/images/redis/protocol.js'
-import { objectsMadeBy } from '../../../lib/containers/images/unknown/made-objects.js'
-import { trusting } from '../../../lib/containers/images/webhook-certgen.js'
-import { allowed } from '../../../lib/containers/stand-in/container.js'
-import { agnhost, outcome, play } from './play.js'
+import { argvOf, imageOf, parseImage, resolveImage, withoutEntrypointScript } from '../../../lib/containers/images/index.js'
+import { commandKind } from '../../../lib/containers/images/redis/commands.js'
+import { formatReply } from '../../../lib/containers/images/redis/protocol.js'
+import { bootstrapObjectsFor } from '../../../lib/containers/images/unknown/made-objects.js'
+import { withCaBundle } from '../../../lib/containers/images/webhook-certgen.js'
+import { applyResourceLimits } from '../../../lib/containers/stand-in/container.js'
+import { agnhost, runProgram, runSync } from './play.js'
 
 t.test('image references are parsed and normalized', async t => {
   const digest = `sha256:${'a'.repeat(64)}`
@@ -82,19 +82,19 @@ t.test('command and args override ENTRYPOINT and CMD as in Kubernetes', async t 
   t.strictSame(argvOf(image, ['own'], undefined), ['own'])
   t.strictSame(argvOf(image, ['own'], ['arg']), ['own', 'arg'])
   t.strictSame(
-    runningOf(['/docker-entrypoint.sh', 'nginx', '-g', 'x']),
+    withoutEntrypointScript(['/docker-entrypoint.sh', 'nginx', '-g', 'x']),
     ['nginx', '-g', 'x'],
     "an entrypoint script is omitted from the process's command line"
   )
-  t.strictSame(runningOf(['/entry', 'x']), ['/entry', 'x'])
+  t.strictSame(withoutEntrypointScript(['/entry', 'x']), ['/entry', 'x'])
 })
 
 t.test('a simulated unknown image listens on its declared and well-known ports', async t => {
-  const { running, seen } = play('docker.io/library/mysql:8')
-  t.strictSame(seen.said, ['TCP 8080', 'TCP 3306'])
-  const say = (text: string, isOver = false) => {
+  const { running, recorded } = runProgram('docker.io/library/mysql:8')
+  t.strictSame(recorded.socketEvents, ['TCP 8080', 'TCP 3306'])
+  const send = (text: string, isOver = false) => {
     const at = { address: '127.9.2.1', port: 8080 }
-    const answer = running.heard?.({
+    const response = running.onData?.({
       connection: 1,
       transport: 'TCP',
       listener: at,
@@ -102,35 +102,41 @@ t.test('a simulated unknown image listens on its declared and well-known ports',
       bytes: new TextEncoder().encode(text),
       isOver
     })
-    return answer !== undefined && 'bytes' in answer ? `${new TextDecoder().decode(answer.bytes).slice(0, 15)} ${answer.hangsUp}` : ''
+    return response !== undefined && 'bytes' in response
+      ? `${new TextDecoder().decode(response.bytes).slice(0, 15)} ${response.hangsUp}`
+      : ''
   }
-  t.equal(say(''), ' false', 'a connection without data stays open')
-  t.equal(say('GET / HTTP/1.1\r\nhost: a\r\n\r\n'), 'HTTP/1.1 200 OK true')
-  t.equal(say('\u0016\u0003'), ' reset', 'a TLS handshake is reset if there is no certificate')
-  t.equal(say('', true), ' true')
+  t.equal(send(''), ' false', 'a connection without data stays open')
+  t.equal(send('GET / HTTP/1.1\r\nhost: a\r\n\r\n'), 'HTTP/1.1 200 OK true')
+  t.equal(send('\u0016\u0003'), ' reset', 'a TLS handshake is reset if there is no certificate')
+  t.equal(send('', true), ' true')
 
   const flags = ['--web.cert-file=/tls/cert', '--web.key-file=/tls/key']
-  const webhook = play('example.com/operator:1', undefined, flags, { '/tls/cert': 'c', '/tls/key': 'k' })
-  t.strictSame([webhook.seen.ports, webhook.seen.said], [[8080], []], 'it serves TLS with the certificate that its flags name')
+  const webhook = runProgram('example.com/operator:1', undefined, flags, { '/tls/cert': 'c', '/tls/key': 'k' })
+  t.strictSame(
+    [webhook.recorded.ports, webhook.recorded.socketEvents],
+    [[8080], []],
+    'it serves TLS with the certificate that its flags name'
+  )
   const mounts = {
     '/tmp/metrics-certs/tls.crt': 'm',
     '/tmp/metrics-certs/tls.key': 'm',
     '/tmp/serving/tls.crt': 'new',
     '/tmp/serving/tls.key': 'k'
   }
-  const mounting = play('example.com/operator:1', undefined, [], mounts)
-  t.strictSame(mounting.seen.ports, [8080], 'it serves TLS with the certificate in a mounted Secret')
-  outcome(mounting.running.refreshed?.() ?? {})
-  t.strictSame(mounting.seen.said, [], 'an unchanged certificate is not reloaded')
+  const mounting = runProgram('example.com/operator:1', undefined, [], mounts)
+  t.strictSame(mounting.recorded.ports, [8080], 'it serves TLS with the certificate in a mounted Secret')
+  runSync(mounting.running.onVolumeChanged?.() ?? {})
+  t.strictSame(mounting.recorded.socketEvents, [], 'an unchanged certificate is not reloaded')
   mounts['/tmp/serving/tls.crt'] = 'newer'
-  outcome(mounting.running.refreshed?.() ?? {})
-  t.strictSame(mounting.seen.said, ['8080 shows newer'], 'a renewed certificate is reloaded')
-  const asked = (kind: string, request: object): unknown => {
+  runSync(mounting.running.onVolumeChanged?.() ?? {})
+  t.strictSame(mounting.recorded.socketEvents, ['8080 shows newer'], 'a renewed certificate is reloaded')
+  const review = (kind: string, request: object): unknown => {
     const body = new TextEncoder().encode(JSON.stringify({ kind, request: { uid: 'u1', ...request } }))
-    return JSON.parse(String(webhook.answerTo('/review', { method: 'POST', body }).body))
+    return JSON.parse(String(webhook.responseTo('/review', { method: 'POST', body }).body))
   }
-  t.hasStrict(asked('AdmissionReview', {}), { kind: 'AdmissionReview', response: { uid: 'u1', allowed: true } })
-  t.hasStrict(asked('ConversionReview', { desiredAPIVersion: 'a/v2', objects: [{ apiVersion: 'a/v1', spec: 1 }] }), {
+  t.hasStrict(review('AdmissionReview', {}), { kind: 'AdmissionReview', response: { uid: 'u1', allowed: true } })
+  t.hasStrict(review('ConversionReview', { desiredAPIVersion: 'a/v2', objects: [{ apiVersion: 'a/v1', spec: 1 }] }), {
     response: { uid: 'u1', result: { status: 'Success' }, convertedObjects: [{ apiVersion: 'a/v2', spec: 1 }] }
   })
   t.match(
@@ -142,22 +148,26 @@ t.test('a simulated unknown image listens on its declared and well-known ports',
 })
 
 t.test('simulated images of well-known projects create their bootstrap objects', async t => {
-  const made = (image: string, ...argv: string[]): string =>
-    objectsMadeBy(image, argv)
+  const createdBy = (image: string, ...argv: string[]): string =>
+    bootstrapObjectsFor(image, argv)
       .map(({ name }) => name)
       .join(' ')
-  t.equal(made('quay.io/argoproj/argocd:v3.0.1', 'argocd', 'admin', 'redis-initial-password'), 'argocd-redis')
-  t.equal(made('quay.io/argoproj/argocd:v3.0.1', '/usr/local/bin/argocd-server'), '', 'another command of the same image creates nothing')
-  t.equal(made('ghcr.io/kedacore/keda@sha256:1', '/keda'), 'kedaorg-certs')
-  t.equal(made('ghcr.io/projectcontour/contour:main', 'contour', 'certgen', '--kube'), 'contourcert envoycert')
-  t.equal(made('ghcr.io/kedacore/keda-admission-webhooks:2'), '')
+  t.equal(createdBy('quay.io/argoproj/argocd:v3.0.1', 'argocd', 'admin', 'redis-initial-password'), 'argocd-redis')
+  t.equal(
+    createdBy('quay.io/argoproj/argocd:v3.0.1', '/usr/local/bin/argocd-server'),
+    '',
+    'another command of the same image creates nothing'
+  )
+  t.equal(createdBy('ghcr.io/kedacore/keda@sha256:1', '/keda'), 'kedaorg-certs')
+  t.equal(createdBy('ghcr.io/projectcontour/contour:main', 'contour', 'certgen', '--kube'), 'contourcert envoycert')
+  t.equal(createdBy('ghcr.io/kedacore/keda-admission-webhooks:2'), '')
   for (const image of ['docker.io/istio/pilot:1.30', 'localhost:5000/x/pilot@sha256:1'])
-    t.equal(made(image, 'discovery'), 'istio-ca-root-cert')
-  t.equal(made('docker.io/istio/autopilot:1', 'discovery'), '')
+    t.equal(createdBy(image, 'discovery'), 'istio-ca-root-cert')
+  t.equal(createdBy('docker.io/istio/autopilot:1', 'discovery'), '')
 })
 
 t.test('a simulated container exits with code 1 if it cannot create its bootstrap object', async t => {
-  t.match(play('quay.io/argoproj/argocd:v3', undefined, ['admin', 'redis-initial-password']).seen, {
+  t.match(runProgram('quay.io/argoproj/argocd:v3', undefined, ['admin', 'redis-initial-password']).recorded, {
     exits: [1],
     out: [/is simulated/, 'could not make Secret ns/argocd-redis: the API does not answer']
   })
@@ -169,35 +179,52 @@ t.test('stress reports the CPU and memory usage that its arguments request', asy
     ['polinux/stress', undefined, ['-c', '2'], 'uses 2000 0'],
     ['vish/stress', undefined, ['-cpus', '2', '-mem-total', '1Gi'], `uses 2000 ${2 ** 30}`]
   ]
-  for (const [image, command, args, said] of rows) t.equal(play(`docker.io/${image}:1`, command, args).seen.out.at(-1), said, said)
-  t.strictSame(play('docker.io/polinux/stress:1', undefined, ['--wrong']).seen.exits, [1])
-  t.strictSame(allowed({ milliCpu: 2000, memoryBytes: 5 }, { milliCpu: 500, memoryBytes: 5 }), { milliCpu: 500, memoryBytes: 5 })
-  t.equal(allowed({ milliCpu: 0, memoryBytes: 6 }, { memoryBytes: 5 }), undefined, 'a container over its memory limit is killed')
+  for (const [image, command, args, line] of rows)
+    t.equal(runProgram(`docker.io/${image}:1`, command, args).recorded.out.at(-1), line, line)
+  t.strictSame(runProgram('docker.io/polinux/stress:1', undefined, ['--wrong']).recorded.exits, [1])
+  t.strictSame(applyResourceLimits({ milliCpu: 2000, memoryBytes: 5 }, { milliCpu: 500, memoryBytes: 5 }), {
+    milliCpu: 500,
+    memoryBytes: 5
+  })
+  t.equal(
+    applyResourceLimits({ milliCpu: 0, memoryBytes: 6 }, { memoryBytes: 5 }),
+    undefined,
+    'a container over its memory limit is killed'
+  )
 })
 
 t.test('kube-webhook-certgen sets the CA bundle of webhooks, and fails without the API', async t => {
   const webhooks = [{ name: 'a', clientConfig: { service: { name: 's' }, caBundle: 'old' }, failurePolicy: 'Ignore' }]
-  t.strictSame(trusting({ webhooks }, 'new', '').webhooks, [{ ...webhooks[0], clientConfig: { service: { name: 's' }, caBundle: 'new' } }])
-  t.equal(trusting({ webhooks }, 'new', 'Fail').webhooks?.[0]?.failurePolicy, 'Fail')
-  const alone = play('registry.k8s.io/ingress-nginx/kube-webhook-certgen:v1', undefined, ['create', '--secret-name=s', '--namespace=n'])
-  t.strictSame([alone.seen.exits, alone.seen.out], [[1], ['{"level":"fatal","msg":"error getting secret: the API does not answer"}']])
+  t.strictSame(withCaBundle({ webhooks }, 'new', '').webhooks, [
+    { ...webhooks[0], clientConfig: { service: { name: 's' }, caBundle: 'new' } }
+  ])
+  t.equal(withCaBundle({ webhooks }, 'new', 'Fail').webhooks?.[0]?.failurePolicy, 'Fail')
+  const withoutApi = runProgram('registry.k8s.io/ingress-nginx/kube-webhook-certgen:v1', undefined, [
+    'create',
+    '--secret-name=s',
+    '--namespace=n'
+  ])
+  t.strictSame(
+    [withoutApi.recorded.exits, withoutApi.recorded.out],
+    [[1], ['{"level":"fatal","msg":"error getting secret: the API does not answer"}']]
+  )
 })
 
 t.test('the agnhost, Redis and memcached stand-ins handle their TCP and UDP protocols', async t => {
   const client = { address: '127.9.2.7', port: 4000 }
-  const heard = (running: ReturnType<typeof play>['running'], port: number, said: string, connection = 1): string => {
-    const bytes = new TextEncoder().encode(said)
-    const piece = { connection, transport: 'TCP' as const, listener: { address: '', port }, client, bytes, isOver: false }
-    const answer = outcome(running.heard?.(piece) ?? { bytes: new Uint8Array() })
-    return new TextDecoder().decode(answer.bytes) + (answer.hangsUp === undefined ? '' : ` ${answer.hangsUp}`)
+  const exchange = (running: ReturnType<typeof runProgram>['running'], port: number, input: string, connection = 1): string => {
+    const bytes = new TextEncoder().encode(input)
+    const chunk = { connection, transport: 'TCP' as const, listener: { address: '', port }, client, bytes, isOver: false }
+    const response = runSync(running.onData?.(chunk) ?? { bytes: new Uint8Array() })
+    return new TextDecoder().decode(response.bytes) + (response.hangsUp === undefined ? '' : ` ${response.hangsUp}`)
   }
-  const { running } = play(agnhost, undefined, ['netexec'])
+  const { running } = runProgram(agnhost, undefined, ['netexec'])
   const datagrams = { hostname: 'web-1', 'echo a b': 'a b', clientip: '127.9.2.7:4000', serverport: '8081', what: ' reset' }
-  for (const [said, answer] of Object.entries(datagrams)) t.equal(heard(running, 8081, said), answer, said)
+  for (const [line, response] of Object.entries(datagrams)) t.equal(exchange(running, 8081, line), response, line)
 
   const expecting = { BIND_PORT: '80', EXPECTED_CLIENT_DATA: 'abc', CHUNKS: '1', CHUNK_SIZE: '1', CHUNK_INTERVAL: '1' }
-  const tester = play(agnhost, undefined, ['port-forward-tester'], {}, expecting)
-  const over = {
+  const tester = runProgram(agnhost, undefined, ['port-forward-tester'], {}, expecting)
+  const endOfInput = {
     connection: 1,
     transport: 'TCP' as const,
     listener: { address: '', port: 80 },
@@ -205,15 +232,15 @@ t.test('the agnhost, Redis and memcached stand-ins handle their TCP and UDP prot
     bytes: new Uint8Array(),
     isOver: true
   }
-  outcome(tester.running.heard?.(over) ?? { bytes: new Uint8Array() })
-  t.strictSame(tester.seen.out, ['Accepted client connection', 'Expected to read 3 bytes from client, but got 0 instead. err=EOF'])
-  const patient = play(agnhost, undefined, ['port-forward-tester'], {}, { ...expecting, CHUNKS: '2', CHUNK_INTERVAL: '7' })
-  const next = (text: string) => patient.running.heard?.({ ...over, isOver: false, bytes: new TextEncoder().encode(text) })
+  runSync(tester.running.onData?.(endOfInput) ?? { bytes: new Uint8Array() })
+  t.strictSame(tester.recorded.out, ['Accepted client connection', 'Expected to read 3 bytes from client, but got 0 instead. err=EOF'])
+  const chunked = runProgram(agnhost, undefined, ['port-forward-tester'], {}, { ...expecting, CHUNKS: '2', CHUNK_INTERVAL: '7' })
+  const next = (text: string) => chunked.running.onData?.({ ...endOfInput, isOver: false, bytes: new TextEncoder().encode(text) })
   t.hasStrict([next('abc'), next('')], [{ goesOnAfterMs: 7 }, { hangsUp: true }], 'the chunks are sent one at a time')
 
   const config = { '/etc/redis.conf': '# mine\nmaxmemory 2mb\nrequirepass "secret"\n' }
-  const redis = play('docker.io/library/redis:7', undefined, ['redis-server', '/etc/redis.conf', '--port', '7000'], config)
-  t.strictSame(redis.seen.said, ['TCP 7000'])
+  const redis = runProgram('docker.io/library/redis:7', undefined, ['redis-server', '/etc/redis.conf', '--port', '7000'], config)
+  t.strictSame(redis.recorded.socketEvents, ['TCP 7000'])
   const rows: [string, string][] = [
     ['get a\r\n', '-NOAUTH Authentication required.\r\n'],
     ['auth secret\nset a 1\nincr a\n', '+OK\r\n+OK\r\n:2\r\n'],
@@ -228,9 +255,9 @@ t.test('the agnhost, Redis and memcached stand-ins handle their TCP and UDP prot
     ['config get maxmemory\n', '*2\r\n$9\r\nmaxmemory\r\n$7\r\n2097152\r\n'],
     ['object x\n', "-ERR unknown command 'object' of this stand-in\r\n"]
   ]
-  for (const [said, answer] of rows) t.equal(heard(redis.running, 7000, said), answer, said)
-  const cached = play('memcached')
-  t.strictSame(cached.seen.said, ['TCP 11211'])
+  for (const [line, response] of rows) t.equal(exchange(redis.running, 7000, line), response, line)
+  const memcached = runProgram('memcached')
+  t.strictSame(memcached.recorded.socketEvents, ['TCP 11211'])
   const cache: [string, string][] = [
     ['set a 5 0 3\r\nab', ''],
     ['c\r\nget a b\r\n', 'STORED\r\nVALUE a 5 3\r\nabc\r\nEND\r\n'],
@@ -239,19 +266,19 @@ t.test('the agnhost, Redis and memcached stand-ins handle their TCP and UDP prot
     ['set t 0 10 1 noreply\r\nx\r\ndelete a\r\ndelete a\r\nmg a\r\n', 'DELETED\r\nNOT_FOUND\r\nERROR\r\n'],
     ['quit\r\n', ' true']
   ]
-  for (const [said, answer] of cache) t.equal(heard(cached.running, 11_211, said), answer, said)
-  cached.seen.passedMs = 10_001
-  t.equal(heard(cached.running, 11_211, 'get t\r\n', 2), 'END\r\n', 'an expired memcached item is gone')
+  for (const [line, response] of cache) t.equal(exchange(memcached.running, 11_211, line), response, line)
+  memcached.recorded.passedMs = 10_001
+  t.equal(exchange(memcached.running, 11_211, 'get t\r\n', 2), 'END\r\n', 'an expired memcached item is gone')
   t.equal(
-    kindOf('SET') + kindOf('get') + kindOf('info'),
+    commandKind('SET') + commandKind('get') + commandKind('info'),
     'writereadserver',
     'Redis commands are classified as write, read or server commands'
   )
-  redis.seen.passedMs = 10_001
-  t.equal(heard(redis.running, 7000, 'get t\n'), '$-1\r\n', 'an expired Redis key is gone')
-  const parts = { '/a.conf': 'requirepass x\ninclude /b.conf\n', '/b.conf': 'masterauth y\n' }
-  const replica = play('redis', undefined, ['redis-server', '--include', '/a.conf', '--replicaof', 'hello', '7000'], parts)
-  const following: [string, string | RegExp][] = [
+  redis.recorded.passedMs = 10_001
+  t.equal(exchange(redis.running, 7000, 'get t\n'), '$-1\r\n', 'an expired Redis key is gone')
+  const configFiles = { '/a.conf': 'requirepass x\ninclude /b.conf\n', '/b.conf': 'masterauth y\n' }
+  const replica = runProgram('redis', undefined, ['redis-server', '--include', '/a.conf', '--replicaof', 'hello', '7000'], configFiles)
+  const replicaCases: [string, string | RegExp][] = [
     ['get a\n', '-NOAUTH Authentication required.\r\n'],
     ['auth x\nping\n', '+OK\r\n+PONG\r\n'],
     // The fake master echoes the request.
@@ -259,25 +286,27 @@ t.test('the agnhost, Redis and memcached stand-ins handle their TCP and UDP prot
     ['info\n', /role:slave\r\nmaster_host:hello\r\nmaster_port:7000/],
     ['replicaof no one\n', /^-ERR unknown/]
   ]
-  for (const [said, answer] of following) t.match(heard(replica.running, 6379, said), answer, said)
-  const watching = play('redis', undefined, ['redis-sentinel', '/s.conf'], {
+  for (const [line, response] of replicaCases) t.match(exchange(replica.running, 6379, line), response, line)
+  const sentinel = runProgram('redis', undefined, ['redis-sentinel', '/s.conf'], {
     '/s.conf': 'port 26379\nsentinel monitor main 10.0.0.1 6379 2\n'
   })
-  t.strictSame(watching.seen.said, ['TCP 26379'])
-  t.equal(heard(watching.running, 26_379, 'SENTINEL get-master-addr-by-name main\n'), '*2\r\n$8\r\n10.0.0.1\r\n$4\r\n6379\r\n')
-  t.equal(heard(watching.running, 26_379, 'sentinel get-master-addr-by-name other\n'), '$-1\r\n')
-  t.match(heard(watching.running, 26_379, 'sentinel failover main\n'), /^-NOGOODSLAVE/)
-  const secretive = play('bitnami/redis', undefined, undefined, { '/secret': 'x' }, { REDIS_PASSWORD_FILE: '/secret' })
-  t.equal(heard(secretive.running, 6379, 'ping\nauth x\n'), '-NOAUTH Authentication required.\r\n+OK\r\n')
-  t.match(play('bitnami/redis').seen, { out: [/ALLOW_EMPTY_PASSWORD=yes/], exits: [1] })
-  t.match(play('redis', undefined, ['redis-server', '--include', '/none.conf']).seen.out, [/can't open config file '\/none.conf'/])
-  t.match(play('redis', undefined, ['redis-cli', '-h', 'nowhere', 'ping']).seen, { out: [/Could not connect/], exits: [1] })
-  t.equal(showReply('*2\r\n$1\r\na\r\n*1\r\n:5\r\n', true), '1) "a"\n2) 1) (integer) 5')
+  t.strictSame(sentinel.recorded.socketEvents, ['TCP 26379'])
+  t.equal(exchange(sentinel.running, 26_379, 'SENTINEL get-master-addr-by-name main\n'), '*2\r\n$8\r\n10.0.0.1\r\n$4\r\n6379\r\n')
+  t.equal(exchange(sentinel.running, 26_379, 'sentinel get-master-addr-by-name other\n'), '$-1\r\n')
+  t.match(exchange(sentinel.running, 26_379, 'sentinel failover main\n'), /^-NOGOODSLAVE/)
+  const withPasswordFile = runProgram('bitnami/redis', undefined, undefined, { '/secret': 'x' }, { REDIS_PASSWORD_FILE: '/secret' })
+  t.equal(exchange(withPasswordFile.running, 6379, 'ping\nauth x\n'), '-NOAUTH Authentication required.\r\n+OK\r\n')
+  t.match(runProgram('bitnami/redis').recorded, { out: [/ALLOW_EMPTY_PASSWORD=yes/], exits: [1] })
+  t.match(runProgram('redis', undefined, ['redis-server', '--include', '/none.conf']).recorded.out, [
+    /can't open config file '\/none.conf'/
+  ])
+  t.match(runProgram('redis', undefined, ['redis-cli', '-h', 'nowhere', 'ping']).recorded, { out: [/Could not connect/], exits: [1] })
+  t.equal(formatReply('*2\r\n$1\r\na\r\n*1\r\n:5\r\n', true), '1) "a"\n2) 1) (integer) 5')
 
-  const consumer = play('registry.k8s.io/e2e-test-images/resource-consumer:1.13')
+  const consumer = runProgram('registry.k8s.io/e2e-test-images/resource-consumer:1.13')
   const post = (path: string): string => consumer.get(path, { method: 'POST' })
   t.equal(post('/ConsumeCPU?millicores=300&durationSec=30'), '200 ConsumeCPU\n300 millicores\n30 durationSec\n')
-  t.equal(consumer.seen.out.at(-1), 'uses 300 4194304')
+  t.equal(consumer.recorded.out.at(-1), 'uses 300 4194304')
   t.match(post('/ConsumeMem?megabytes=1'), /^400 not given/)
 })
 
@@ -314,21 +343,21 @@ t.test('the stand-ins for tutorial images listen on the right ports and respond'
     ['python:3.12', ['python3', '-m', 'http.server', '80', '--directory', '/other'], 80, '/x', /^404/]
   ]
   for (const [image, args, port, path, expected] of cases) {
-    const { seen, get } = play(image, undefined, args, { '/www/notes.txt': 'x' })
-    t.strictSame(seen.ports, [port], image)
+    const { recorded, get } = runProgram(image, undefined, args, { '/www/notes.txt': 'x' })
+    t.strictSame(recorded.ports, [port], image)
     if (typeof expected === 'string') t.equal(get(path), expected, image)
     else t.match(get(path), expected, image)
   }
-  t.strictSame(play('hashicorp/http-echo').seen.exits, [127])
-  t.match(play('hello-world').seen, { out: [/^Hello/], exits: [0] })
-  t.match(play('python:3.12', undefined, ['python', 'app.py']).seen, { out: [/--image python:3.12=/], exits: [1] })
-  t.strictSame(play('python:3.12', undefined, ['python', '--version']).seen.out, ['Python 3.12'])
+  t.strictSame(runProgram('hashicorp/http-echo').recorded.exits, [127])
+  t.match(runProgram('hello-world').recorded, { out: [/^Hello/], exits: [0] })
+  t.match(runProgram('python:3.12', undefined, ['python', 'app.py']).recorded, { out: [/--image python:3.12=/], exits: [1] })
+  t.strictSame(runProgram('python:3.12', undefined, ['python', '--version']).recorded.out, ['Python 3.12'])
   const releases = ['ubuntu:22.04', 'ubuntu', 'debian:bookworm-slim', 'alpine:3.19'].map(name => {
     const file = imageOf(name, []).files?.({ image: name, pod: { namespace: '', name: '', uid: '', node: '', ip: '', hostname: '' } })
     return /VERSION_ID="(.*)"/.exec(String(file?.['/etc/os-release']))?.[1]
   })
   t.strictSame(releases, ['22.04', '24.04', '12', '3.19'])
-  const job = play('perl:5.34.0', ['perl', '-Mbignum=bpi', '-wle', 'print bpi(60)'])
-  t.strictSame([job.seen.out, job.seen.exits], [['3.14159265358979323846264338327950288419716939937510582097494'], [0]])
-  t.strictSame(play('perl', ['perl', '-e', 'print 1']).seen.exits, [2])
+  const job = runProgram('perl:5.34.0', ['perl', '-Mbignum=bpi', '-wle', 'print bpi(60)'])
+  t.strictSame([job.recorded.out, job.recorded.exits], [['3.14159265358979323846264338327950288419716939937510582097494'], [0]])
+  t.strictSame(runProgram('perl', ['perl', '-e', 'print 1']).recorded.exits, [2])
 })

@@ -1,32 +1,32 @@
 // Runs a stand-in program without a container, and records its output, ports and exit codes.
 
-import { type Answer, argvOf, imageOf, type Process } from '../../../lib/containers/images/index.js'
+import { argvOf, imageOf, type ProgramContext, type ProgramResponse } from '../../../lib/containers/images/index.js'
 import { isFlow } from '../../../lib/containers/images/program.js'
 import type { ShellFiles } from '../../../lib/containers/shell/index.js'
-import { entryOf } from '../../../lib/containers/stand-in/image-files.js'
+import { imageEntryAt } from '../../../lib/containers/stand-in/image-files.js'
 import type { HttpRequest } from '../../../lib/io/http/index.js'
 import type { Flow } from '../../../lib/runtime/actor/index.js'
 
 /** Runs a flow that must finish without waiting. */
-export function outcome<V extends object>(given: V | Flow<V>): V {
-  if (!isFlow(given)) return given
-  const step = given.next()
+export function runSync<V extends object>(value: V | Flow<V>): V {
+  if (!isFlow(value)) return value
+  const step = value.next()
   if (step.done !== true) throw new Error('it waits')
   return step.value
 }
 
-export function play(image: string, command?: string[], args?: string[], mounted: ShellFiles = {}, env: Process['env'] = {}) {
-  const seen = {
+export function runProgram(image: string, command?: string[], args?: string[], mounted: ShellFiles = {}, env: ProgramContext['env'] = {}) {
+  const recorded = {
     out: [] as string[],
     exits: [] as number[],
     ports: [] as number[],
-    said: [] as string[],
+    socketEvents: [] as string[],
     shell: [] as string[],
     passedMs: 0
   }
   const program = imageOf(image, [])
   const pod = { namespace: 'ns', name: 'web-1', uid: 'u', node: 'worker-1', ip: '127.9.2.2', hostname: 'web-1' }
-  const process: Process = {
+  const process: ProgramContext = {
     argv: argvOf(program, command, args),
     env,
     image,
@@ -38,17 +38,18 @@ export function play(image: string, command?: string[], args?: string[], mounted
     cwd: '/www',
     mayEscalate: false,
     get nowMs() {
-      return 1_800_000_000_000 + seen.passedMs
+      return 1_800_000_000_000 + recorded.passedMs
     },
-    out: line => void seen.out.push(line),
-    err: line => void seen.out.push(line),
-    exit: code => void seen.exits.push(code),
-    listenHttp: port => void seen.ports.push(port),
-    identify: (port, { certPem }) => void seen.said.push(`${port} shows ${certPem}`),
-    listenGrpcHealth: port => void seen.ports.push(port),
-    say: (transport, port, bytes) => void seen.said.push(`${transport} ${port} ${new TextDecoder().decode(bytes)}`),
-    hear: (transport, port) => void seen.said.push(`${transport} ${port}`),
-    uses: ({ milliCpu, memoryBytes }) => void seen.out.push(`uses ${milliCpu} ${memoryBytes}`),
+    out: line => void recorded.out.push(line),
+    err: line => void recorded.out.push(line),
+    exit: code => void recorded.exits.push(code),
+    listenHttp: port => void recorded.ports.push(port),
+    setCertificate: (port, { certPem }) => void recorded.socketEvents.push(`${port} shows ${certPem}`),
+    listenGrpcHealth: port => void recorded.ports.push(port),
+    listenWithFixedReply: (transport, port, bytes) =>
+      void recorded.socketEvents.push(`${transport} ${port} ${new TextDecoder().decode(bytes)}`),
+    listenSocket: (transport, port) => void recorded.socketEvents.push(`${transport} ${port}`),
+    reportUsage: ({ milliCpu, memoryBytes }) => void recorded.out.push(`uses ${milliCpu} ${memoryBytes}`),
     // biome-ignore lint/correctness/useYield: a flow that need not wait.
     *exchange({ host }, bytes) {
       return host === 'hello' ? bytes : undefined
@@ -62,7 +63,7 @@ export function play(image: string, command?: string[], args?: string[], mounted
       return { certPem: 'c', keyPem: 'k', caPem: 'ca' }
     },
     // biome-ignore lint/correctness/useYield: a flow that need not wait.
-    *examine() {
+    *inspectCertificate() {
       return 'no certificate'
     },
     // biome-ignore lint/correctness/useYield: a flow that need not wait.
@@ -70,10 +71,10 @@ export function play(image: string, command?: string[], args?: string[], mounted
       return 'secret'
     },
     // biome-ignore lint/correctness/useYield: a flow that need not wait.
-    *isSigned() {
+    *verifySignature() {
       return true
     },
-    shell: argv => void seen.shell.push(...argv),
+    shell: argv => void recorded.shell.push(...argv),
     module: () => undefined,
     signal: () => undefined,
     run: flow => void flow.next(),
@@ -91,19 +92,19 @@ export function play(image: string, command?: string[], args?: string[], mounted
       return { ok: true, value: { code: 0, stdout: new TextEncoder().encode(argv.join(' ')), stderr: new Uint8Array(), timedOut: false } }
     },
     // biome-ignore lint/correctness/useYield: a flow that need not wait.
-    *look(path) {
-      return entryOf({ ...program.files?.({ image, pod }), ...mounted }, path)
+    *readEntry(path) {
+      return imageEntryAt({ ...program.files?.({ image, pod }), ...mounted }, path)
     },
     *open(path) {
-      return (yield* this.look(path)) ?? `open ${path}: no such file or directory`
+      return (yield* this.readEntry(path)) ?? `open ${path}: no such file or directory`
     },
     // biome-ignore lint/correctness/useYield: a flow that need not wait.
     *write(path) {
       return `open ${path}: read-only file system`
     }
   }
-  const running = outcome(program.program.begin(process))
-  const answerTo = (path: string, more: Partial<HttpRequest> = {}): Answer => {
+  const running = runSync(program.program.start(process))
+  const responseTo = (path: string, more: Partial<HttpRequest> = {}): ProgramResponse => {
     const request: HttpRequest = {
       id: 1,
       method: 'GET',
@@ -115,13 +116,13 @@ export function play(image: string, command?: string[], args?: string[], mounted
       localAddress: '127.9.2.2',
       ...more
     }
-    return outcome(running.http?.(request) ?? { status: 0, body: '' })
+    return runSync(running.http?.(request) ?? { status: 0, body: '' })
   }
   const get = (path: string, more: Partial<HttpRequest> = {}): string => {
-    const answer = answerTo(path, more)
-    return `${answer.status} ${typeof answer.body === 'string' ? answer.body : new TextDecoder().decode(answer.body)}`
+    const response = responseTo(path, more)
+    return `${response.status} ${typeof response.body === 'string' ? response.body : new TextDecoder().decode(response.body)}`
   }
-  return { seen, running, get, answerTo }
+  return { recorded, running, get, responseTo }
 }
 
 export const agnhost = 'registry.k8s.io/e2e-test-images/agnhost:2.55'

@@ -2,22 +2,22 @@
 
 import t from 'tap'
 import type { ShellFiles } from '../../../lib/containers/shell/index.js'
-import { play } from './play.js'
+import { runProgram } from './play.js'
 
 t.test('nginx and httpd serve a welcome page, log requests and exit on SIGTERM', async t => {
   for (const [image, name] of [
     ['docker.io/library/nginx:1.27', 'nginx'],
     ['docker.io/library/httpd:2', 'httpd']
   ] as const) {
-    const { seen, running, get } = play(image)
-    t.strictSame(seen.ports, [80])
+    const { recorded, running, get } = runProgram(image)
+    t.strictSame(recorded.ports, [80])
     t.match(get('/'), new RegExp(`^200 [^]*Welcome to ${name}![^]*${image}[^]*ns/web-1[^]*worker-1[^]*127.9.2.2`))
     t.match(get('/x?y'), /^404 /)
-    t.equal(seen.out.at(-1)?.startsWith('127.9.2.1 - - [15/Jan/2027:08:00:00 +0000] "GET /x?y HTTP/1.1" 404 '), true)
+    t.equal(recorded.out.at(-1)?.startsWith('127.9.2.1 - - [15/Jan/2027:08:00:00 +0000] "GET /x?y HTTP/1.1" 404 '), true)
     running.signal?.('SIGTERM')
-    t.strictSame(seen.exits, [0])
+    t.strictSame(recorded.exits, [0])
   }
-  t.strictSame(play('docker.io/library/nginx:1', ['sh', '-c', 'true']).seen.shell, ['sh', '-c', 'true'])
+  t.strictSame(runProgram('docker.io/library/nginx:1', ['sh', '-c', 'true']).recorded.shell, ['sh', '-c', 'true'])
 })
 
 const site = (text: string, more: ShellFiles = {}): ShellFiles => ({
@@ -98,22 +98,22 @@ const sites: [conf: string, answers: Record<string, string | [string, object]>][
 ]
 
 t.test('nginx routes and responds to requests according to its configuration', async t => {
-  for (const [conf, answers] of sites) {
-    const { get } = play('docker.io/library/nginx:1.27', undefined, undefined, site(conf))
-    for (const [path, expected] of Object.entries(answers)) {
+  for (const [conf, responses] of sites) {
+    const { get } = runProgram('docker.io/library/nginx:1.27', undefined, undefined, site(conf))
+    for (const [path, expected] of Object.entries(responses)) {
       const [text, request] = typeof expected === 'string' ? [expected, {}] : expected
-      const answer = get(path, request)
-      t.ok(answer.startsWith(text), `${path} should return ${text} with ${conf}, and returned ${answer}`)
+      const response = get(path, request)
+      t.ok(response.startsWith(text), `${path} should return ${text} with ${conf}, and returned ${response}`)
     }
   }
   const headers =
     'server { server_tokens off; root /srv; expires 1h; add_header X-One 1; location /a { add_header X-Two $host always; } charset utf-8; }'
-  const { answerTo, seen } = play('docker.io/library/nginx:1.27', undefined, undefined, site(headers))
-  const kept = { expires: 'Fri, 15 Jan 2027 09:00:00 GMT', 'cache-control': 'max-age=3600' }
-  t.hasStrict(answerTo('/'), { contentType: 'text/html; charset=utf-8', headers: { 'x-one': '1', server: 'nginx', ...kept } })
-  t.hasStrict(answerTo('/a/none'), { status: 404, headers: { 'x-two': 'web', 'x-one': undefined } })
-  t.hasStrict(answerTo('/a'), { status: 301, headers: { location: 'http://web/a/' } })
-  t.match(seen.out.at(-1), '"GET /a HTTP/1.1" 301 ')
+  const { responseTo, recorded } = runProgram('docker.io/library/nginx:1.27', undefined, undefined, site(headers))
+  const cacheHeaders = { expires: 'Fri, 15 Jan 2027 09:00:00 GMT', 'cache-control': 'max-age=3600' }
+  t.hasStrict(responseTo('/'), { contentType: 'text/html; charset=utf-8', headers: { 'x-one': '1', server: 'nginx', ...cacheHeaders } })
+  t.hasStrict(responseTo('/a/none'), { status: 404, headers: { 'x-two': 'web', 'x-one': undefined } })
+  t.hasStrict(responseTo('/a'), { status: 301, headers: { location: 'http://web/a/' } })
+  t.match(recorded.out.at(-1), '"GET /a HTTP/1.1" 301 ')
 })
 
 t.test('nginx rejects an invalid or unsupported configuration at startup', async t => {
@@ -133,38 +133,38 @@ t.test('nginx rejects an invalid or unsupported configuration at startup', async
     'include /etc/none.conf;': 'open() "/etc/none.conf" failed (2: No such file or directory)'
   }
   for (const [conf, expected] of Object.entries(cases)) {
-    const { seen } = play('docker.io/library/nginx:1.27', undefined, undefined, site(conf))
-    t.ok(seen.out.at(-1)?.startsWith(`nginx: [emerg] ${expected}`), `the error should be ${expected}, and was ${seen.out.at(-1)}`)
-    t.strictSame([seen.exits, seen.ports], [[1], []])
+    const { recorded } = runProgram('docker.io/library/nginx:1.27', undefined, undefined, site(conf))
+    t.ok(recorded.out.at(-1)?.startsWith(`nginx: [emerg] ${expected}`), `the error should be ${expected}, and was ${recorded.out.at(-1)}`)
+    t.strictSame([recorded.exits, recorded.ports], [[1], []])
   }
-  const whole = play('docker.io/library/nginx:1', undefined, undefined, {
+  const customMain = runProgram('docker.io/library/nginx:1', undefined, undefined, {
     '/etc/nginx/nginx.conf': 'events {} http { server { return 200 own; } }'
   })
-  t.equal(whole.get('/'), '200 own')
-  t.equal(play('docker.io/library/nginx:1', ['nginx']).running.isDaemon, true, 'nginx detaches unless "daemon off" is set')
-  t.match(play('docker.io/library/nginx:1', ['nginx', '-t']).seen, { out: [/test is successful/], exits: [0] })
+  t.equal(customMain.get('/'), '200 own')
+  t.equal(runProgram('docker.io/library/nginx:1', ['nginx']).running.isDaemon, true, 'nginx detaches unless "daemon off" is set')
+  t.match(runProgram('docker.io/library/nginx:1', ['nginx', '-t']).recorded, { out: [/test is successful/], exits: [0] })
 })
 
 t.test('nginx serves HTTPS and redirects HTTP to it', async t => {
   const conf = `server { listen 80; return 301 https://$host$request_uri; }
     server { listen 443 ssl; http2 on; ssl_certificate /tls/tls.crt; ssl_certificate_key /tls/tls.key; location / { return 200 "$scheme"; } }`
-  const { get, answerTo, seen } = play(
+  const { get, responseTo, recorded } = runProgram(
     'docker.io/library/nginx:1',
     undefined,
     undefined,
     site(conf, { '/tls/tls.crt': 'c', '/tls/tls.key': 'k' })
   )
-  t.strictSame(seen.ports, [80, 443])
-  t.hasStrict(answerTo('/x?y'), { status: 301, headers: { location: 'https://web/x?y' } })
+  t.strictSame(recorded.ports, [80, 443])
+  t.hasStrict(responseTo('/x?y'), { status: 301, headers: { location: 'https://web/x?y' } })
   t.equal(get('/', { localPort: 443 }), '200 https')
 })
 
 t.test('httpd serves its document root', async t => {
   const root = '/usr/local/apache2/htdocs'
   const mounted = { [`${root}/index.html`]: 'mine', [`${root}/a/b.txt`]: 'b' }
-  const { get } = play('docker.io/library/httpd:2', undefined, undefined, mounted)
+  const { get } = runProgram('docker.io/library/httpd:2', undefined, undefined, mounted)
   t.strictSame([get('/'), get('/a/b.txt'), get('/a').slice(0, 3), get('/none').slice(0, 3)], ['200 mine', '200 b', '301', '404'])
   t.match(get('/a/'), /^200 (.|\n)*Index of \/a(.|\n)*b.txt/)
-  const refused = play('docker.io/library/httpd:2', undefined, undefined, { '/usr/local/apache2/conf/httpd.conf': 'Listen 81' })
-  t.strictSame(refused.seen.exits, [1])
+  const rejected = runProgram('docker.io/library/httpd:2', undefined, undefined, { '/usr/local/apache2/conf/httpd.conf': 'Listen 81' })
+  t.strictSame(rejected.recorded.exits, [1])
 })

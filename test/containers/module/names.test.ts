@@ -7,8 +7,8 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import { routeLookups } from '../../../lib/containers/module/node/names.js'
 
-const ofHost = { address: '192.0.2.1', family: 4 }
-const [four, six] = [
+const hostResult = { address: '192.0.2.1', family: 4 }
+const [ipv4, ipv6] = [
   { address: '10.96.0.7', family: 4 },
   { address: 'fd00::7', family: 6 }
 ]
@@ -20,22 +20,28 @@ t.test('every form of dns.lookup tries the cluster first and then the host', asy
     Object.assign(dns.promises, { lookup: realPromised })
     syncBuiltinESMExports()
   })
-  Object.assign(dns, { lookup: (...args) => args.at(-1)(null, ofHost.address, ofHost.family) })
-  Object.assign(dns.promises, { lookup: async () => ofHost })
+  Object.assign(dns, { lookup: (...args) => args.at(-1)(null, hostResult.address, hostResult.family) })
+  Object.assign(dns.promises, { lookup: async () => hostResult })
   syncBuiltinESMExports()
-  routeLookups(async (name, family) => (name === 'web' ? [family === 6 ? six.address : four.address] : []))
+  routeLookups(async (name, family) => (name === 'web' ? [family === 6 ? ipv6.address : ipv4.address] : []))
 
-  const called = (ask, ...args) =>
-    new Promise(resolve => ask(...args, (_error, address, family) => resolve(family === undefined ? address : { address, family })))
+  const callWithCallback = (lookupWith, ...args) =>
+    new Promise(resolve => lookupWith(...args, (_error, address, family) => resolve(family === undefined ? address : { address, family })))
   const forms = {
-    'dns.lookup': (...args) => called(dns.lookup, ...args),
-    'imported by name': (...args) => called(lookup, ...args),
+    'dns.lookup': (...args) => callWithCallback(dns.lookup, ...args),
+    'imported by name': (...args) => callWithCallback(lookup, ...args),
     promisified: promisify(dns.lookup),
     'dns.promises.lookup': dns.promises.lookup,
     'node:dns/promises': promisedLookup
   }
-  for (const [form, ask] of Object.entries<(...args: any[]) => Promise<unknown>>(forms)) {
-    const answers = [ask('web'), ask('web', 6), ask('web', { family: 'IPv6' }), ask('web', { all: true }), ask('other')]
-    t.strictSame(await Promise.all(answers), [four, six, six, [four], ofHost], form)
+  for (const [form, lookupWith] of Object.entries<(...args: any[]) => Promise<unknown>>(forms)) {
+    const results = [
+      lookupWith('web'),
+      lookupWith('web', 6),
+      lookupWith('web', { family: 'IPv6' }),
+      lookupWith('web', { all: true }),
+      lookupWith('other')
+    ]
+    t.strictSame(await Promise.all(results), [ipv4, ipv6, ipv6, [ipv4], hostResult], form)
   }
 })

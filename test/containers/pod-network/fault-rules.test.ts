@@ -4,20 +4,20 @@ import { type Firewall, noFirewall } from '../../../lib/io/sockets/index.js'
 import type { LinkCondition } from '../../../lib/runtime/actor/index.js'
 
 const machines = { a: '10.244.1.0/24', b: '10.244.2.0/24', api: '10.244.0.10' }
-const whole: FaultedNetwork = { machines, links: new Map(), silent: [], stopped: {}, firewall: noFirewall, moved: [] }
-const links = (given: Record<string, LinkCondition>) => ({ links: new Map(Object.entries(given)) })
-const policy = (given: Partial<Firewall>) => ({ firewall: { ...noFirewall, ...given } })
+const healthy: FaultedNetwork = { machines, links: new Map(), silent: [], stopped: {}, firewall: noFirewall, moved: [] }
+const links = (values: Record<string, LinkCondition>) => ({ links: new Map(Object.entries(values)) })
+const policy = (values: Partial<Firewall>) => ({ firewall: { ...noFirewall, ...values } })
 const [client, server] = ['10.244.1.2', '10.244.2.2']
 const web = [{ transport: 'TCP', first: 80, last: 80 }] as const
 const service = { 'TCP 10.96.0.5:80': [{ address: server, port: 80 }] }
 
 /** Returns the table's rules and sets, without its base chains and the "lost" chain. */
 const rulesOf = (change: Partial<FaultedNetwork>): string[] =>
-  faultRules({ ...whole, ...change })
-    .parts.slice(1)
+  faultRules({ ...healthy, ...change })
+    .definitions.slice(1)
     .map(part => part.replace(/^set (\w+) .*elements = (.*); \}$/, '$1 $2').replace(/^chain (\w+) \{ (.*); \}$/, '$1: $2'))
 
-const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] = [
+const cases: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] = [
   ['a machine without addresses needs no rules', links({ 'a>store': { cut: true } }), []],
   [
     'a one-way cut drops packets in one direction',
@@ -100,6 +100,6 @@ const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
 ]
 
 t.test('faults and NetworkPolicies produce the expected nftables rules', async t => {
-  for (const [name, change, rules] of table) t.strictSame(rulesOf(change), rules, name)
-  t.strictSame(faultRules(whole).hooks, [], 'no hooks are installed without a fault')
+  for (const [name, change, rules] of cases) t.strictSame(rulesOf(change), rules, name)
+  t.strictSame(faultRules(healthy).hooks, [], 'no hooks are installed without a fault')
 })

@@ -1,9 +1,9 @@
 import t from 'tap'
-import { forwarded, type ProgramImage, programPorts, refusalToRun } from '../../../lib/containers/program/index.js'
+import { checkProgramPermissions, type ProgramImage, programPorts, rewriteServiceAddresses } from '../../../lib/containers/program/index.js'
 
 t.test("a pod can change a host program's command, arguments and environment only as far as the image allows", async t => {
-  type Asked = Partial<Parameters<typeof refusalToRun>[1]>
-  const cases: [string, Asked, Partial<ProgramImage>, RegExp | undefined][] = [
+  type Requested = Partial<Parameters<typeof checkProgramPermissions>[1]>
+  const cases: [string, Requested, Partial<ProgramImage>, RegExp | undefined][] = [
     ['node server.js', {}, {}, undefined],
     ['node server.js', { args: ['--eval', '1'] }, {}, undefined],
     ['node server.js', { command: ['node', 'server.js', '-v'] }, {}, undefined],
@@ -26,12 +26,12 @@ t.test("a pod can change a host program's command, arguments and environment onl
     ' '
   ))
     cases.push(['./server', { env: { [name]: 'x' } }, {}, undefined])
-  for (const [command, asked, options, expected] of cases) {
+  for (const [command, requested, options, expected] of cases) {
     const program = { command: command.split(' '), cwd: '/', env: {}, allowArgs: false, trustPods: false, ...options }
-    const refusal = refusalToRun(program, { image: 'app', command: undefined, args: undefined, env: {}, ...asked })
+    const rejection = checkProgramPermissions(program, { image: 'app', command: undefined, args: undefined, env: {}, ...requested })
     t.ok(
-      expected === undefined ? refusal === undefined : expected.test(refusal ?? ''),
-      `${command} with ${JSON.stringify(asked)} gets the expected decision: ${refusal}`
+      expected === undefined ? rejection === undefined : expected.test(rejection ?? ''),
+      `${command} with ${JSON.stringify(requested)} gets the expected decision: ${rejection}`
     )
   }
 })
@@ -61,7 +61,7 @@ t.test('Service addresses in variables and arguments are rewritten to ports on 1
     WEB_PORT_80_TCP_ADDR: host
   })
   const portFor = (_host: string, port: number): number => 10_000 + port
-  t.strictSame(forwarded(links('10.96.0.7', 80), [], portFor).env, links('127.0.0.1', 10_080))
+  t.strictSame(rewriteServiceAddresses(links('10.96.0.7', 80), [], portFor).env, links('127.0.0.1', 10_080))
   const cases: Record<string, string | undefined> = {
     '--to=10.96.0.7:80': '--to=127.0.0.1:10080',
     'http://web/a?b': 'http://127.0.0.1:10080/a?b',
@@ -77,5 +77,5 @@ t.test('Service addresses in variables and arguments are rewritten to ports on 1
     'myapp:1': undefined
   }
   for (const [text, expected] of Object.entries(cases))
-    t.equal(forwarded(links('10.96.0.7', 80), [text], portFor).args[0], expected ?? text)
+    t.equal(rewriteServiceAddresses(links('10.96.0.7', 80), [text], portFor).args[0], expected ?? text)
 })

@@ -2,24 +2,24 @@
 
 import t from 'tap'
 import {
-  challengesOf,
-  configOf,
-  credentialsIn,
+  credentialsForImage,
   loginFor,
-  manifestFor,
-  manifestOf,
+  parseChallenges,
   parseImage,
-  platformOf
+  parseImageConfig,
+  parseManifest,
+  platformOf,
+  selectManifest
 } from '../../../lib/containers/registry/index.js'
 import { checkTarget, endpointsOf, proxyFor } from '../../../lib/containers/registry/node/endpoints.js'
 
-const as = (username: string) => ({ auth: btoa(`${username}:se:cret\n`) })
+const authFor = (username: string) => ({ auth: btoa(`${username}:se:cret\n`) })
 
 t.test("a user's login is used only for its own registry", async t => {
   const auths = {
-    'https://index.docker.io/v1/': as('hub'),
-    'https://A.example/v2/': as('a'),
-    'a.example:5000': as('port'),
+    'https://index.docker.io/v1/': authFor('hub'),
+    'https://A.example/v2/': authFor('a'),
+    'a.example:5000': authFor('port'),
     'b.example': {}
   }
   const text = JSON.stringify({ auths, credsStore: 'desktop', credHelpers: { 'b.example': 'ecr-login', 'a.example': '' } })
@@ -41,7 +41,12 @@ t.test("a user's login is used only for its own registry", async t => {
 })
 
 t.test("pull Secrets match an image as in the kubelet's keyring", async t => {
-  const auths = { '*.example.com': as('glob'), 'r.example.com': as('host'), 'r.example.com/team': as('path'), 'docker.io': as('hub') }
+  const auths = {
+    '*.example.com': authFor('glob'),
+    'r.example.com': authFor('host'),
+    'r.example.com/team': authFor('path'),
+    'docker.io': authFor('hub')
+  }
   const secrets = ['{', JSON.stringify({ auths }), JSON.stringify({ 'https://r.example.com:5000': { username: 'old', password: 'p' } })]
   const cases = [
     ['r.example.com/team/app', 'path host glob'],
@@ -52,8 +57,8 @@ t.test("pull Secrets match an image as in the kubelet's keyring", async t => {
   ] as const
   for (const [image, expected] of cases)
     t.equal(
-      credentialsIn(secrets, image)
-        .map(one => one.username)
+      credentialsForImage(secrets, image)
+        .map(entry => entry.username)
         .join(' '),
       expected,
       image
@@ -61,7 +66,9 @@ t.test("pull Secrets match an image as in the kubelet's keyring", async t => {
 })
 
 t.test('WWW-Authenticate challenges are parsed', async t => {
-  const found = challengesOf('Basic realm="a, b", BEARER Realm="https://t/x?a=b",service=r.example,scope="repository:a:pull,push",e="\\""')
+  const found = parseChallenges(
+    'Basic realm="a, b", BEARER Realm="https://t/x?a=b",service=r.example,scope="repository:a:pull,push",e="\\""'
+  )
   t.strictSame(
     found.map(({ scheme, parameters }) => [scheme, Object.fromEntries(parameters)]),
     [
@@ -77,7 +84,7 @@ t.test("the best manifest for this machine's platform is selected from an index"
       const [os = '', architecture = '', variant = ''] = text.split('/')
       return { mediaType: '', digest: text, size: 0, ...(text !== 'any' && { platform: { os, architecture, variant } }) }
     })
-    return manifestFor(entries, platformOf(arch)).digest
+    return selectManifest(entries, platformOf(arch)).digest
   }
   t.equal(chosen('x64', 'unknown/unknown any windows/amd64 linux/amd64/v3 linux/amd64'), 'linux/amd64')
   t.equal(chosen('x64', 'linux/amd64/v3 linux/amd64/v2'), 'linux/amd64/v2')
@@ -99,10 +106,10 @@ t.test('invalid manifests and non-image artifacts are rejected', async t => {
     [{ config, layers: [{ ...layer, digest: 'sha256:../../x' }] }, /no SHA-256 or SHA-512 digest/],
     [{ config, layers: [{ ...layer, size: -1 }] }, /no size/]
   ] as const
-  for (const [fields, error] of cases) t.throws(() => manifestOf(JSON.stringify({ schemaVersion: 2, ...fields })), error)
-  t.throws(() => configOf('{"rootfs": {"diff_ids": []}}', 1), /mismatched image rootfs and manifest layers/)
-  t.throws(() => configOf('{"config": {"Cmd": "sh"}}', 0), /must be a list/)
-  t.strictSame(configOf('{"config": {"Cmd": null, "Volumes": {"/data": {}}}}', 0).config.volumes, ['/data'])
+  for (const [fields, error] of cases) t.throws(() => parseManifest(JSON.stringify({ schemaVersion: 2, ...fields })), error)
+  t.throws(() => parseImageConfig('{"rootfs": {"diff_ids": []}}', 1), /mismatched image rootfs and manifest layers/)
+  t.throws(() => parseImageConfig('{"config": {"Cmd": "sh"}}', 0), /must be a list/)
+  t.strictSame(parseImageConfig('{"config": {"Cmd": null, "Volumes": {"/data": {}}}}', 0).config.volumes, ['/data'])
   t.equal(parseImage('a.example:1:x/y'), undefined)
   t.equal(parseImage('[::1]:5000/y')?.repository, '[::1]:5000/y')
 })

@@ -6,15 +6,15 @@ import { NodeCgroups } from '../../../lib/containers/runc/cgroups/index.js'
 import { NodeNamespaces } from '../../../lib/containers/runc/node/index.js'
 
 const limits = { cpuShares: 2, cpuPeriodMicros: 100_000, cpuQuotaMicros: 50_000, memoryLimitBytes: 32 << 20 }
-const lookMs = 50
-const looksMax = 1200
+const pollIntervalMs = 50
+const pollsMax = 1200
 
 const node = await NodeNamespaces.open(process.argv[2] as string)
 const cgroups = await NodeCgroups.open(node, 'worker-1')
 
-async function until(is: () => boolean): Promise<boolean> {
-  for (let looks = 0; looks < looksMax && !is(); looks++) await setTimeout(lookMs)
-  return is()
+async function until(condition: () => boolean): Promise<boolean> {
+  for (let polls = 0; polls < pollsMax && !condition(); polls++) await setTimeout(pollIntervalMs)
+  return condition()
 }
 
 async function run(id: string, script: string) {
@@ -57,8 +57,8 @@ if (busy.cgroup.events.length === 0) {
 
 /** Returns a check that the container has written nothing for three polls, which is longer than one CPU quota period. */
 function isStill(): () => boolean {
-  const seen: number[] = []
-  return () => seen.push(count()) > 3 && seen.at(-4) === seen.at(-1)
+  const counts: number[] = []
+  return () => counts.push(count()) > 3 && counts.at(-4) === counts.at(-1)
 }
 cgroups.freezer.setNodeFrozen(true)
 const isFrozen = await until(isStill())

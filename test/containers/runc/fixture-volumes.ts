@@ -2,16 +2,16 @@
 
 import * as fs from 'node:fs'
 import { NodeNamespaces } from '../../../lib/containers/runc/node/index.js'
-import { NodeVolumes, type VolumesNode } from '../../../lib/containers/runc/volumes/index.js'
+import { type NodeMountNamespace, NodeVolumes } from '../../../lib/containers/runc/volumes/index.js'
 import type { Mount, VolumeFiles } from '../../../lib/kubernetes/kubelet/index.js'
 
 const dataDir = process.argv[2] as string
 const node = await NodeNamespaces.open(`${dataDir}/node`)
 let beforeMount = (): void => undefined
-const watched: VolumesNode = {
+const watched: NodeMountNamespace = {
   runFolder: node.runFolder,
   scratchFolder: node.scratchFolder,
-  fromOutside: inside => node.fromOutside(inside),
+  toHostPath: inside => node.toHostPath(inside),
   run(argv) {
     beforeMount()
     return node.run(argv)
@@ -21,21 +21,21 @@ const volumes = new NodeVolumes(watched, { dataDir, machine: 'worker-1' })
 const pod = { uid: 'u' }
 let containers = 0
 
-async function sourcesOf(...wanted: readonly (Partial<VolumeFiles> & Pick<Mount, 'subPath'>)[]): Promise<string[]> {
-  const listed = wanted.map((one, index) => ({ name: 'u/a', of: String(index), files: {}, kept: true, ...one }))
+async function sourcesOf(...specs: readonly (Partial<VolumeFiles> & Pick<Mount, 'subPath'>)[]): Promise<string[]> {
+  const listed = specs.map((spec, index) => ({ name: 'u/a', of: String(index), files: {}, kept: true, ...spec }))
   const mounts = listed.map(({ name, of, at, subPath = at }) => ({ path: `/${of}`, volume: name, of, ...(subPath && { subPath }) }))
-  const made = await volumes.mountsOf({ id: String(++containers), name: 'main', pod, mounts, volumes: listed }, async () => '')
-  return made.map(({ source }) => source)
+  const ociMounts = await volumes.prepareMounts({ id: String(++containers), name: 'main', pod, mounts, volumes: listed }, async () => '')
+  return ociMounts.map(({ source }) => source)
 }
 
-const ofNode = { name: 'host', isNode: true, lasts: true, files: { '/etc/hostname': 'node', '/tmp/': '' } }
+const nodeVolume = { name: 'host', isNode: true, lasts: true, files: { '/etc/hostname': 'node', '/tmp/': '' } }
 const [claim, part, memory, secret, hostname, tmp] = await sourcesOf(
   { name: 'host/claim', lasts: true },
   { name: 'host/claim', lasts: true, subPath: 'part' },
   { name: 'u/memory', filesystem: 'tmpfs', bytesMax: 8192 },
   { name: 'u/secret', kept: false, files: { key: 'word' } },
-  { ...ofNode, at: '/etc/hostname' },
-  { ...ofNode, at: '/tmp' }
+  { ...nodeVolume, at: '/etc/hostname' },
+  { ...nodeVolume, at: '/tmp' }
 )
 const seen = await node.script(`echo kept >${part}/file; cat ${hostname}; ls ${tmp}; stat -fc ' %T' ${secret}; stat -fc '%T %b' ${memory}`)
 
@@ -57,7 +57,7 @@ const rerouted = await sourcesOf({ name: 'host/claim', lasts: true, subPath: 'sa
 await volumes.removePod(pod.uid)
 const mountsLeft = (await node.run(['cat', '/proc/self/mounts'])).split('\n').filter(line => line.includes('/u/'))
 const kept = fs.readFileSync(`${claim}/part/file`, 'utf8')
-await volumes.forget('host/claim')
+await volumes.removeVolume('host/claim')
 console.log(JSON.stringify({ seen, raced, rerouted, mountsLeft, kept, isReclaimed: !fs.existsSync(claim as string) }))
 node.close()
 await node.ended

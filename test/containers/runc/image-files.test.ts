@@ -3,18 +3,18 @@
 import * as fs from 'node:fs'
 import t from 'tap'
 import { checkMountPoints } from '../../../lib/containers/runc/node/bundle.js'
-import { resolveIn, textIn } from '../../../lib/containers/runc/node/image-files.js'
+import { readImageText, resolveInImage } from '../../../lib/containers/runc/node/image-files.js'
 
 const top = t.testdir({ secret: 'outside', root: { secret: 'inside', etc: {}, dev: {} } })
 const root = `${top}/root`
 const links = { up: '../../secret', absolute: `${top}/secret`, loop: 'loop', devices: '/dev' }
 for (const [name, target] of Object.entries(links)) fs.symlinkSync(target, `${root}/etc/${name}`)
 
-t.equal(textIn(root, '/etc/up'), 'inside')
-t.equal(textIn(root, '/etc/absolute'), '')
-t.equal(textIn(root, '/etc'), '')
-t.equal(resolveIn(root, '/etc/devices/../secret/below'), '/secret/below')
-t.throws(() => textIn(root, '/etc/loop'), /too many levels/)
+t.equal(readImageText(root, '/etc/up'), 'inside')
+t.equal(readImageText(root, '/etc/absolute'), '')
+t.equal(readImageText(root, '/etc'), '')
+t.equal(resolveInImage(root, '/etc/devices/../secret/below'), '/secret/below')
+t.throws(() => readImageText(root, '/etc/loop'), /too many levels/)
 
 const mountAt = (destination: string) => () => checkMountPoints(root, [{ destination, type: 'bind', source: '', options: [] }])
 t.doesNotThrow(mountAt('/etc/devices/shm'))

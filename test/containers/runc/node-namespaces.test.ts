@@ -3,11 +3,11 @@
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { runInUserNamespace } from '../../../lib/io/namespace/node/index.js'
-import { whyNoContainers } from '../../e2e/containers/system.js'
+import { containerSkipReason } from '../../e2e/containers/system.js'
 
 t.test(
   "killing a node's thread removes its namespaces without closing other threads' descriptors",
-  { skip: whyNoContainers() ?? false },
+  { skip: containerSkipReason() ?? false },
   async t => {
     const fixture = fileURLToPath(new URL('fixture-node.js', import.meta.url))
     t.strictSame(JSON.parse(await runInUserNamespace([process.execPath, fixture, `${t.testdir()}/a b'c`])), {

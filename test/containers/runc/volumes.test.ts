@@ -8,14 +8,14 @@ import { setImmediate } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import t, { type Test } from 'tap'
-import { giveToGroup, measureDirectory, removeDirectory } from '../../../lib/containers/directories/index.js'
+import { measureDirectory, removeDirectory, setVolumeOwnership } from '../../../lib/containers/directories/index.js'
 import type { HostDirectory } from '../../../lib/containers/filesystem/host-nodes.js'
-import { sharedTreeOf } from '../../../lib/containers/filesystem/lent-tree.js'
+import { openSharedTree } from '../../../lib/containers/filesystem/lent-tree.js'
 import { writeAtomically } from '../../../lib/containers/runc/volumes/atomic-writer.js'
 import { withMappedOwners } from '../../../lib/containers/runc/volumes/owners.js'
-import { provideHostPath, readPlainFile, subPathOf } from '../../../lib/containers/runc/volumes/places.js'
+import { prepareHostPath, readRegularFile, resolveSubPath } from '../../../lib/containers/runc/volumes/places.js'
 import { runInUserNamespace } from '../../../lib/io/namespace/node/index.js'
-import { whyNoContainers } from '../../e2e/containers/system.js'
+import { containerSkipReason } from '../../e2e/containers/system.js'
 
 const skip = process.platform !== 'linux' && 'NO /proc/self/fd HERE'
 const raceRounds = 300
@@ -28,8 +28,8 @@ function folders(t: Test) {
   fs.mkdirSync(`${volume}/a/b`, { recursive: true })
   fs.mkdirSync(outside)
   fs.writeFileSync(`${outside}/secret`, Buffer.alloc(1 << 20, 1), { mode: 0o600 })
-  const seen = () => fs.readdirSync(outside).map(name => `${name} ${fs.statSync(`${outside}/${name}`).mode.toString(8)}`)
-  return { volume, outside, isUntouched: () => t.strictSame(seen(), ['secret 100600']) }
+  const listOutside = () => fs.readdirSync(outside).map(name => `${name} ${fs.statSync(`${outside}/${name}`).mode.toString(8)}`)
+  return { volume, outside, assertUntouched: () => t.strictSame(listOutside(), ['secret 100600']) }
 }
 
 t.test('an env file cannot be read from outside its volume', { skip }, async t => {
@@ -37,14 +37,14 @@ t.test('an env file cannot be read from outside its volume', { skip }, async t =
   fs.writeFileSync(`${volume}/a/env`, 'abc')
   for (const [name, target] of Object.entries({ own: '/a/env', up: '../outside', far: outside }))
     fs.symlinkSync(target, `${volume}/${name}`)
-  t.equal((await readPlainFile(volume, 'own', 3))?.length, 3)
-  t.equal(await readPlainFile(volume, 'own', 2), null)
-  t.equal(await readPlainFile(volume, 'a', 1 << 20), null)
-  for (const at of ['up/secret', 'far/secret']) await t.rejects(readPlainFile(volume, at, 1 << 20), /no such file/)
+  t.equal((await readRegularFile(volume, 'own', 3))?.length, 3)
+  t.equal(await readRegularFile(volume, 'own', 2), null)
+  t.equal(await readRegularFile(volume, 'a', 1 << 20), null)
+  for (const at of ['up/secret', 'far/secret']) await t.rejects(readRegularFile(volume, at, 1 << 20), /no such file/)
 })
 
 t.test('a subPath resolves inside its volume or is rejected', { skip }, async t => {
-  const { volume, outside, isUntouched } = folders(t)
+  const { volume, outside, assertUntouched } = folders(t)
   const links = { near: 'a/b', up: '../outside', far: outside, loop: 'loop', 'a/back': '..', 'a/own': '/a/b', 'a/gone': '../new' }
   for (const [name, target] of Object.entries(links)) fs.symlinkSync(target, `${volume}/${name}`)
   const node = (at: string) => ({ isNode: true, at })
@@ -61,22 +61,22 @@ t.test('a subPath resolves inside its volume or is rejected', { skip }, async t 
     [node('/../..'), '', ''],
     [node('/far'), '', outside.slice(1)]
   ]
-  for (const [place, subPath, leadsTo] of rows) {
+  for (const [options, subPath, expected] of rows) {
     const follow = (): string => {
-      const { handle, names } = subPathOf(volume, place, subPath)
+      const { handle, names } = resolveSubPath(volume, options, subPath)
       handle.close()
       return names.join('/')
     }
-    if (typeof leadsTo === 'string') t.equal(follow(), leadsTo)
-    else t.throws(follow, leadsTo, subPath)
+    if (typeof expected === 'string') t.equal(follow(), expected)
+    else t.throws(follow, expected, subPath)
   }
   t.notOk(fs.existsSync(`${volume}/new`), 'nothing is created outside the base directory')
-  isUntouched()
+  assertUntouched()
 })
 
 t.test('hostPath types are checked, and the OrCreate types create the path', { skip }, async t => {
   const { volume } = folders(t)
-  const provide = (at: string, type: string) => () => provideHostPath(volume, { isNode: true, at }, type)
+  const provide = (at: string, type: string) => () => prepareHostPath(volume, { isNode: true, at }, type)
   t.throws(provide('/c/d', 'Directory'), /hostPath type check failed: \/c\/d is not a directory/)
   t.throws(provide('/c/d', 'FileOrCreate'), /open \/c\/d: no such file/)
   t.doesNotThrow(provide('/c/d', 'DirectoryOrCreate'))
@@ -85,7 +85,7 @@ t.test('hostPath types are checked, and the OrCreate types create the path', { s
 })
 
 t.test('a tree with non-UTF-8 names that is deeper than the path limit is removed', { skip }, async t => {
-  const { volume, outside, isUntouched } = folders(t)
+  const { volume, outside, assertUntouched } = folders(t)
   fs.symlinkSync(outside, Buffer.concat([Buffer.from(`${volume}/a/`), Buffer.of(0xff)]))
   for (let level = 0; level < 1100; level++) {
     fs.mkdirSync(`${volume}/above`)
@@ -94,41 +94,41 @@ t.test('a tree with non-UTF-8 names that is deeper than the path limit is remove
   }
   await removeDirectory(volume)
   t.notOk(fs.existsSync(volume))
-  isUntouched()
+  assertUntouched()
 })
 
 t.test('operations stay inside the volume while a directory is repeatedly swapped for a symlink', { skip }, async t => {
-  const { volume, outside, isUntouched } = folders(t)
+  const { volume, outside, assertUntouched } = folders(t)
   const swap = `const fs = require('node:fs'), { volume, outside } = require('node:worker_threads').workerData
     const steps = [() => fs.mkdirSync(volume + '/d'), () => fs.symlinkSync(outside, volume + '/l'),
       ...['d x', 'x d', 'l x', 'x l'].map(pair => () => fs.renameSync(...pair.split(' ').map(name => volume + '/' + name)))]
     for (;;) for (const step of steps) try { step() } catch {}`
   const swapper = new Worker(swap, { eval: true, workerData: { volume, outside } })
   await once(swapper, 'online')
-  const acts = [
-    () => subPathOf(volume, {}, 'x/made').handle.close(),
-    () => giveToGroup(volume, process.getgid?.() ?? 0),
+  const operations = [
+    () => resolveSubPath(volume, {}, 'x/made').handle.close(),
+    () => setVolumeOwnership(volume, process.getgid?.() ?? 0),
     () => removeDirectory(`${volume}/d`),
     async () => (mostBytes = Math.max(mostBytes, await measureDirectory(volume)))
   ]
   let mostBytes = 0
   for (let round = 0; round < raceRounds; round++) {
-    for (const act of acts) await (async () => act())().catch(() => undefined)
+    for (const operation of operations) await (async () => operation())().catch(() => undefined)
     await setImmediate()
   }
   await swapper.terminate()
   t.ok(mostBytes < 1 << 20)
-  isUntouched()
+  assertUntouched()
 })
 
 t.test("a stand-in's path still refers to its directory after that is swapped for a symlink", { skip }, async t => {
-  const { volume, outside, isUntouched } = folders(t)
-  const at = (sharedTreeOf(volume, Date.now).root.entries.get('a') as HostDirectory).pathOf('written')
+  const { volume, outside, assertUntouched } = folders(t)
+  const at = (openSharedTree(volume, Date.now).root.entries.get('a') as HostDirectory).pathOf('written')
   fs.renameSync(`${volume}/a`, `${volume}/moved`)
   fs.symlinkSync(outside, `${volume}/a`)
   fs.writeFileSync(at, '')
   t.ok(fs.existsSync(`${volume}/moved/written`))
-  isUntouched()
+  assertUntouched()
 })
 
 t.test('projected files are replaced atomically through the ..data symlink', { skip }, async t => {
@@ -147,10 +147,10 @@ t.test('an unmapped fsGroup is rejected, or ignored if the namespace has one ID'
   t.equal(withMappedOwners(volume, { kind: 'single', uids: 1, gids: 1 }).group, undefined)
 })
 
-t.test("a pod's volumes are mounted safely in the kernel and removed afterwards", { skip: whyNoContainers() ?? false }, async t => {
+t.test("a pod's volumes are mounted safely in the kernel and removed afterwards", { skip: containerSkipReason() ?? false }, async t => {
   const fixture = fileURLToPath(new URL('fixture-volumes.js', import.meta.url))
-  const { seen, ...rest } = JSON.parse(await runInUserNamespace([process.execPath, fixture, folders(t).volume]))
-  t.match(seen, /^node tmpfs\ntmpfs [12]\n$/)
+  const { seen: listOutside, ...rest } = JSON.parse(await runInUserNamespace([process.execPath, fixture, folders(t).volume]))
+  t.match(listOutside, /^node tmpfs\ntmpfs [12]\n$/)
   t.strictSame(rest, {
     raced: 'failed to prepare subPath for volumeMount "0" of container "main": it could not be mounted, or was replaced meanwhile',
     rerouted: rest.raced,

@@ -1,7 +1,7 @@
 // Tests how keys edit text in the simulated shell's vi.
 
 import t from 'tap'
-import { Editor } from '../../../lib/containers/shell/node/terminal/editor.js'
+import { ViEditor } from '../../../lib/containers/shell/node/terminal/editor.js'
 
 const esc = '\x1b'
 const rows: [name: string, keys: string, text: string, message?: string | RegExp][] = [
@@ -26,7 +26,7 @@ const rows: [name: string, keys: string, text: string, message?: string | RegExp
 
 t.test('vi commands edit the text', async t => {
   for (const [name, keys, text, message] of rows) {
-    const editor = new Editor('file', 'one two\nthree\n', false)
+    const editor = new ViEditor('file', 'one two\nthree\n', false)
     for (const key of keys) t.strictSame(editor.press(key), {}, `${name}: the editor neither saves nor exits`)
     t.equal(editor.text, text, name)
     if (message !== undefined) t.match(editor.message, message, name)
@@ -34,7 +34,7 @@ t.test('vi commands edit the text', async t => {
 })
 
 t.test('the write and quit commands ask to save and exit', async t => {
-  const ends: [keys: string, wish: object][] = [
+  const cases: [keys: string, wish: object][] = [
     [':w\r', { write: { path: undefined, text: 'a\n' } }],
     [':w other\r', { write: { path: 'other', text: 'a\n' } }],
     [':wq\r', { write: { path: undefined, text: 'a\n' }, isOver: true }],
@@ -42,14 +42,14 @@ t.test('the write and quit commands ask to save and exit', async t => {
     [':q\r', { isOver: true }],
     ['x:q!\r', { isOver: true }]
   ]
-  for (const [keys, wish] of ends) {
-    const editor = new Editor('file', 'a\n', false)
-    t.strictSame([...keys].map(key => editor.press(key)).at(-1), wish, JSON.stringify(keys))
+  for (const [keys, expected] of cases) {
+    const editor = new ViEditor('file', 'a\n', false)
+    t.strictSame([...keys].map(key => editor.press(key)).at(-1), expected, JSON.stringify(keys))
   }
 })
 
 t.test('the view scrolls with the cursor and shows the command line', async t => {
-  const editor = new Editor('', Array.from({ length: 9 }, (_, i) => `line ${i}`).join('\n'), true)
+  const editor = new ViEditor('', Array.from({ length: 9 }, (_, i) => `line ${i}`).join('\n'), true)
   t.strictSame(editor.view(4, 5), { lines: ['line ', 'line ', 'line ', ''], row: 0, column: 0 })
   editor.press('G')
   t.strictSame(editor.view(4, 20), { lines: ['line 6', 'line 7', 'line 8', ''], row: 2, column: 0 })

@@ -1,10 +1,10 @@
 // Tests that the simulated shell reports unsupported features, and that one script cannot bring down another.
 
 import t from 'tap'
-import { FileTree, root } from '../../../lib/containers/filesystem/file-tree.js'
+import { FileTree, rootOwner } from '../../../lib/containers/filesystem/file-tree.js'
 import { programs } from '../../../lib/containers/shell/node/program-table.js'
-import { unlessLong } from '../../long.js'
-import { limitMs, ShellTest } from './harness.js'
+import { skipUnlessLong } from '../../long.js'
+import { ShellTest, testTimeoutMs } from './harness.js'
 
 const warnings: string[] = []
 process.on('warning', ({ name }) => warnings.push(name))
@@ -16,7 +16,7 @@ t.test('every program rejects an unknown option', async t => {
   const withoutOptions = new Set('echo printf yes true false test [ expr clear stty'.split(' '))
   const ignoring: string[] = []
   for (const name of [...programs.keys()].filter(name => !withoutOptions.has(name))) {
-    const { stderr, exit } = await shell.whole([name, '--no-such-option', '1'])
+    const { stderr, exit } = await shell.runToExit([name, '--no-such-option', '1'])
     const isAbsent = exit?.code === 127 && /: (there is no|nothing here)/.test(stderr)
     if (!isAbsent && (exit?.code !== 2 || !stderr.includes('--no-such-option is not supported'))) ignoring.push(`${name}: ${stderr}`)
   }
@@ -46,14 +46,14 @@ t.test('an unsupported feature fails with an error that names it', async t => {
     ['dig +trace a', 'option +trace'],
     ['curl ftp://a', 'the protocol ftp']
   ]
-  for (const [script, named] of rows) {
-    const { stderr, exit } = await shell.whole(['bash', '-c', script])
-    t.strictSame([exit?.code, stderr.includes(`${named} is not supported by kabuki's simulated shell`) || stderr], [2, true], script)
+  for (const [script, feature] of rows) {
+    const { stderr, exit } = await shell.runToExit(['bash', '-c', script])
+    t.strictSame([exit?.code, stderr.includes(`${feature} is not supported by kabuki's simulated shell`) || stderr], [2, true], script)
   }
 })
 
-t.test('a script that exceeds its memory limit is killed without affecting others', { skip: unlessLong }, async t => {
-  const bystander = await shell.begin('x=kept; trap "echo \\$x; exit" TERM; echo up; sleep 1000 & wait')
+t.test('a script that exceeds its memory limit is killed without affecting others', { skip: skipUnlessLong }, async t => {
+  const bystander = await shell.startScript('x=kept; trap "echo \\$x; exit" TERM; echo up; sleep 1000 & wait')
   await shell.until(bystander, ({ stdout }) => stdout === 'up\n')
   const greedy = [
     'x=a; while :; do x=$x$x; done',
@@ -68,16 +68,20 @@ t.test('a script that exceeds its memory limit is killed without affecting other
     'echo a | sed ":a; h; G; ba"'
   ]
   for (const script of greedy) {
-    const { exit, stderr } = await shell.whole(['bash', '-c', script], { memoryBytesMax: 1 << 20 })
+    const { exit, stderr } = await shell.runToExit(['bash', '-c', script], { memoryBytesMax: 1 << 20 })
     t.hasStrict(exit, { code: 137, isOutOfMemory: true }, script)
     t.match(stderr, /^Out of memory: .* 1 MiB, the container's limit\n$/)
   }
-  const probe = await shell.port.must('exec', { id: bystander, argv: ['sh', '-c', 'printf "%999999999d" 1'], timeoutMs: limitMs })
+  const probe = await shell.port.askOrThrow('exec', {
+    id: bystander,
+    argv: ['sh', '-c', 'printf "%999999999d" 1'],
+    timeoutMs: testTimeoutMs
+  })
   t.equal(probe.code, 137, 'an exec that runs out of memory is killed without its container')
   t.match(Buffer.from(probe.stderr).toString(), /128 MiB, what kabuki's simulated shell allows/)
-  await shell.port.must('signal', { id: bystander, signal: 'SIGTERM' })
+  await shell.port.askOrThrow('signal', { id: bystander, signal: 'SIGTERM' })
   t.equal((await shell.until(bystander, ({ exit }) => exit !== undefined)).stdout, 'up\nkept\n')
-  const steady = await shell.whole('x=$(yes | head -c 50000); for i in $(seq 40); do f() { local y=$x; }; f; z=$(echo "$x"); done', {
+  const steady = await shell.runToExit('x=$(yes | head -c 50000); for i in $(seq 40); do f() { local y=$x; }; f; z=$(echo "$x"); done', {
     memoryBytesMax: 4 << 20
   })
   t.strictSame(steady.exit, { code: 0 }, 'freed memory does not count towards the limit')
@@ -85,7 +89,7 @@ t.test('a script that exceeds its memory limit is killed without affecting other
 
 t.test(
   'a script that recurses, forks or loops without limit either fails with a message or can be killed',
-  { skip: unlessLong },
+  { skip: skipUnlessLong },
   async t => {
     const rows: [script: string, said: RegExp][] = [
       ['f() { f; }; f', /maximum nesting level exceeded/],
@@ -96,25 +100,25 @@ t.test(
       ['yes > /tmp/f', /No space left on device/],
       ['touch $(printf "%0300d" 1)', /File name too long/]
     ]
-    for (const [script, said] of rows) {
-      const { stderr, exit } = await shell.whole(['bash', '-c', script])
-      t.match(stderr, said)
+    for (const [script, expected] of rows) {
+      const { stderr, exit } = await shell.runToExit(['bash', '-c', script])
+      t.match(stderr, expected)
       t.not(exit?.code, 0)
     }
     for (const script of ['while :; do :; done', 'awk "BEGIN { for (;;); }"', 'echo | sed ":a; ba"', 'cat /dev/zero > /dev/null']) {
-      const id = await shell.begin(`echo up; ${script}`)
+      const id = await shell.startScript(`echo up; ${script}`)
       await shell.until(id, ({ stdout }) => stdout === 'up\n')
-      await shell.port.must('signal', { id, signal: 'SIGKILL' })
+      await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
       t.equal((await shell.until(id, ({ exit }) => exit !== undefined)).exit?.code, 137, script)
     }
     const hard = `x=${'a'.repeat(60)}; echo $x | grep -E '(a*)*b'; case $x in ${'*a'.repeat(25)}b) ;; *) echo over;; esac`
-    t.equal((await shell.whole(hard)).stdout, 'over\n', 'no pattern takes exponential time')
+    t.equal((await shell.runToExit(hard)).stdout, 'over\n', 'no pattern takes exponential time')
   }
 )
 
 t.test('a filesystem in memory has a bounded number of files', async t => {
   const tree = new FileTree(1, () => 0)
-  const add = (name: string): unknown => tree.enter(tree.root, name, tree.newFile(root, 0o644))
+  const add = (name: string): unknown => tree.enter(tree.root, name, tree.newFile(rootOwner, 0o644))
   for (let at = 0; at < 65_536; at++) add(String(at))
   t.throws(() => add('more'), { code: 'ENOSPC' })
   tree.remove(tree.root, '0')
@@ -129,12 +133,12 @@ t.test("envsubst, jq, special files and signals to the image's program work", as
     ['exec > >(tee /tmp/log) 2>&1; echo first; echo last', 'first\nlast\n'],
     ['echo x > /dev/full || echo failed', 'failed\n']
   ]
-  for (const [script, stdout] of rows) t.equal((await shell.whole(['bash', '-c', script])).stdout, stdout, script)
-  const id = await shell.begin(['sleep', 'infinity'], { standsFor: ['nginx'] })
-  const hook = await shell.port.must('exec', { id, argv: ['pkill', '-HUP', 'nginx'], timeoutMs: limitMs })
-  t.strictSame([hook.code, shell.called, shell.of(id).exit], [0, ['SIGHUP'], undefined], "a signal reaches the image's program")
+  for (const [script, stdout] of rows) t.equal((await shell.runToExit(['bash', '-c', script])).stdout, stdout, script)
+  const id = await shell.startScript(['sleep', 'infinity'], { standsFor: ['nginx'] })
+  const hook = await shell.port.askOrThrow('exec', { id, argv: ['pkill', '-HUP', 'nginx'], timeoutMs: testTimeoutMs })
+  t.strictSame([hook.code, shell.programCalls, shell.outputOf(id).exit], [0, ['SIGHUP'], undefined], "a signal reaches the image's program")
   const probes = Array.from({ length: 30 }, () =>
-    shell.port.must('exec', { id, argv: ['sh', '-c', 'sleep 0.01 & sleep 0.01'], timeoutMs: limitMs })
+    shell.port.askOrThrow('exec', { id, argv: ['sh', '-c', 'sleep 0.01 & sleep 0.01'], timeoutMs: testTimeoutMs })
   )
   await Promise.all(probes)
   t.strictSame(warnings, [], 'many concurrent waits cause no Node warnings')

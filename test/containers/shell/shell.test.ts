@@ -4,13 +4,13 @@ import * as http from 'node:http'
 import type * as net from 'node:net'
 import t from 'tap'
 import type { ExecResult } from '../../../lib/kubernetes/kubelet/index.js'
-import { limitMs, ShellTest } from './harness.js'
+import { ShellTest, testTimeoutMs } from './harness.js'
 
 const shell = await ShellTest.start()
 t.teardown(() => shell.port.kill())
 
 // The archive that `kubectl cp` sends for a directory with the symlinks `bin/f -> ../f` and `h -> /etc/hosts`.
-const linked =
+const archiveWithSymlinks =
   'H4sIAAAAAAACA+3WzQoCIRiFYdddhVfg55g/11NRTJuCNOjys1kOQzELJZj32SiuxMP50IhqzlYphGmt5uvCPlrvlA6qg2cuh4fWaqOMHK83+bv840D+HfO/tM8/pRX5p/2n/86Yxjcj/w4vPGUbvf+Sv5v339Ujbel/c6+dwoYZGfv8/9bM/8EOLtb5L+dykvGeS6b/AAAAAAAAAAAAAPDDG1oqx3wAKAAA'
 
 const scripts: [name: string, script: string | string[], stdout: string | RegExp, code?: number, stderr?: string | RegExp][] = [
@@ -52,7 +52,7 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
   ],
   [
     'tar extracts symlinks',
-    `mkdir /tmp/b; echo ${linked} | base64 -d | gunzip | tar xmf - -C /tmp/b && cd /tmp/b && readlink bin/f h && cat bin/f`,
+    `mkdir /tmp/b; echo ${archiveWithSymlinks} | base64 -d | gunzip | tar xmf - -C /tmp/b && cd /tmp/b && readlink bin/f h && cat bin/f`,
     '../f\n/etc/hosts\nx\n'
   ],
   ['exec', 'echo a; exec echo b; echo c', 'a\nb\n'],
@@ -170,12 +170,12 @@ t.test('scripts produce the expected output and exit codes', async t => {
     '/proc/sys/kernel/shm_rmid_forced': '1\n'
   }
   for (const [name, script, stdout, code = 0, stderr = ''] of scripts) {
-    const seen = await shell.whole(script, { files })
-    if (typeof stdout === 'string') t.equal(seen.stdout, stdout, name)
-    else t.match(seen.stdout, stdout, name)
-    t.equal(seen.exit?.code, code, `${name}: the exit code matches`)
-    if (typeof stderr === 'string') t.equal(seen.stderr, stderr, `${name}: stderr matches`)
-    else t.match(seen.stderr, stderr, `${name}: stderr matches`)
+    const result = await shell.runToExit(script, { files })
+    if (typeof stdout === 'string') t.equal(result.stdout, stdout, name)
+    else t.match(result.stdout, stdout, name)
+    t.equal(result.exit?.code, code, `${name}: the exit code matches`)
+    if (typeof stderr === 'string') t.equal(result.stderr, stderr, `${name}: stderr matches`)
+    else t.match(result.stderr, stderr, `${name}: stderr matches`)
   }
 })
 
@@ -187,29 +187,32 @@ t.test('commands run as a non-root user, and wait for input while stdin is open'
     ['id; id -G; id -u; hostname -i; echo $HOME', 'uid=1000 gid=3000 groups=3000,2000\n3000 2000\n1000\n127.0.0.1\n/\n', 0],
     ['whoami', '', 1]
   ]
-  for (const [script, stdout, code] of cases) t.hasStrict(await shell.whole(script, user), { stdout, exit: { code } }, script)
+  for (const [script, stdout, code] of cases) t.hasStrict(await shell.runToExit(script, user), { stdout, exit: { code } }, script)
   for (const argv of [['sh'], ['/bin/bash', '-i'], ['cat']]) {
-    t.hasStrict((await shell.whole(argv)).exit, { code: 0 }, `${argv} exits when stdin is closed`)
-    const id = await shell.begin(argv, { stdin: true })
-    t.strictSame(await shell.port.must('exec', { id, argv: ['echo'], timeoutMs: limitMs }).then(result => (result as ExecResult).code), 0)
-    t.equal(shell.of(id).exit, undefined, `${argv} waits for input`)
-    await shell.port.must('signal', { id, signal: 'SIGTERM' })
-    t.hasStrict((await shell.until(id, seen => seen.exit !== undefined)).exit, { code: 143 })
+    t.hasStrict((await shell.runToExit(argv)).exit, { code: 0 }, `${argv} exits when stdin is closed`)
+    const id = await shell.startScript(argv, { stdin: true })
+    t.strictSame(
+      await shell.port.askOrThrow('exec', { id, argv: ['echo'], timeoutMs: testTimeoutMs }).then(result => (result as ExecResult).code),
+      0
+    )
+    t.equal(shell.outputOf(id).exit, undefined, `${argv} waits for input`)
+    await shell.port.askOrThrow('signal', { id, signal: 'SIGTERM' })
+    t.hasStrict((await shell.until(id, result => result.exit !== undefined)).exit, { code: 143 })
   }
 })
 
 t.test("a script can call the image's program through the port's owner", async t => {
   const volume = { name: 'signs', files: {} }
-  await shell.port.must('volume', volume)
-  const id = await shell.begin(
+  await shell.port.askOrThrow('volume', volume)
+  const id = await shell.startScript(
     'echo before; own=1; serve a; echo $?; x=$(GIVEN=1 serve b); export GIVEN=2; serve c & until [ -e /signs/go ]; do sleep 0.01; done; kill $!; wait $!; echo $?',
     { programs: ['serve'], mounts: [{ path: '/signs', volume: 'signs' }] }
   )
-  await shell.until(id, () => shell.called.length === 3)
-  await shell.port.must('volume', { ...volume, files: { go: '' } })
-  const seen = await shell.until(id, ({ exit }) => exit !== undefined)
-  t.strictSame(shell.called, ['before\n: serve a', 'before\n3\n: serve b given 1', 'before\n3\n: serve c given 2', 'stop'])
-  t.hasStrict(seen, { stdout: 'before\n3\n143\n', exit: { code: 0 } })
+  await shell.until(id, () => shell.programCalls.length === 3)
+  await shell.port.askOrThrow('volume', { ...volume, files: { go: '' } })
+  const result = await shell.until(id, ({ exit }) => exit !== undefined)
+  t.strictSame(shell.programCalls, ['before\n: serve a', 'before\n3\n: serve b given 1', 'before\n3\n: serve c given 2', 'stop'])
+  t.hasStrict(result, { stdout: 'before\n3\n143\n', exit: { code: 0 } })
 })
 
 t.test('a command name can come from a variable', async t => {
@@ -234,8 +237,8 @@ t.test('a command name can come from a variable', async t => {
     ['set -- echo "a  b"; exec "$@"', 'a  b\n', 0],
     ['x="sh -c"; $x "echo in; exit 3"; echo $?', 'in\n3\n', 0]
   ]
-  for (const [script, stdout, code] of cases) t.hasStrict(await shell.whole(script), { stdout, exit: { code } }, script)
-  t.hasStrict(await shell.whole(['sh', '-c', 'exec "$@"', 'sh', 'echo', 'a  b']), { stdout: 'a  b\n' })
+  for (const [script, stdout, code] of cases) t.hasStrict(await shell.runToExit(script), { stdout, exit: { code } }, script)
+  t.hasStrict(await shell.runToExit(['sh', '-c', 'exec "$@"', 'sh', 'echo', 'a  b']), { stdout: 'a  b\n' })
 })
 
 t.test('output is streamed as it is written', async t => {
@@ -244,10 +247,10 @@ t.test('output is streamed as it is written', async t => {
     'main() { while true; do echo tick; echo hello; sleep 0.05; done; }; main'
   ]
   for (const script of scripts) {
-    const id = await shell.begin(script)
-    const seen = await shell.until(id, ({ stdout }) => (stdout.match(/hello/g)?.length ?? 0) >= 4)
-    t.ok(seen.lines.length >= 4, 'each loop iteration arrives as separate output')
-    t.equal(seen.exit, undefined)
+    const id = await shell.startScript(script)
+    const result = await shell.until(id, ({ stdout }) => (stdout.match(/hello/g)?.length ?? 0) >= 4)
+    t.ok(result.lines.length >= 4, 'each loop iteration arrives as separate output')
+    t.equal(result.exit, undefined)
     t.strictSame(await shell.port.ask('signal', { id, signal: 'SIGTERM' }), { ok: true, value: true })
     t.hasStrict((await shell.until(id, ({ exit }) => exit !== undefined)).exit, { code: 143, signal: 'SIGTERM' })
   }
@@ -264,40 +267,40 @@ t.test('signals terminate a script or run its traps', async t => {
     ['echo up; tail -f /dev/null', 'SIGTERM', 'up\n', { code: 143 }]
   ]
   for (const [script, signal, stdout, exit] of cases) {
-    const id = await shell.begin(script)
-    await shell.until(id, seen => seen.stdout === 'up\n')
-    await shell.port.must('signal', { id, signal })
-    const seen = await shell.until(id, seen => seen.exit !== undefined)
-    t.equal(seen.stdout, stdout, script)
-    t.hasStrict(seen.exit, exit, script)
+    const id = await shell.startScript(script)
+    await shell.until(id, result => result.stdout === 'up\n')
+    await shell.port.askOrThrow('signal', { id, signal })
+    const result = await shell.until(id, result => result.exit !== undefined)
+    t.equal(result.stdout, stdout, script)
+    t.hasStrict(result.exit, exit, script)
   }
-  const ignoring = await shell.begin('trap "" TERM; echo up; sleep 0.05; echo still')
-  await shell.until(ignoring, seen => seen.stdout === 'up\n')
-  await shell.port.must('signal', { id: ignoring, signal: 'SIGTERM' })
-  t.hasStrict(await shell.until(ignoring, seen => seen.exit !== undefined), { stdout: 'up\nstill\n', exit: { code: 0 } })
+  const ignoring = await shell.startScript('trap "" TERM; echo up; sleep 0.05; echo still')
+  await shell.until(ignoring, result => result.stdout === 'up\n')
+  await shell.port.askOrThrow('signal', { id: ignoring, signal: 'SIGTERM' })
+  t.hasStrict(await shell.until(ignoring, result => result.exit !== undefined), { stdout: 'up\nstill\n', exit: { code: 0 } })
   t.strictSame(await shell.port.ask('signal', { id: 99_999, signal: 'SIGTERM' }), { ok: true, value: false })
 })
 
 t.test("sleep follows the cluster's clock", async t => {
-  const id = await shell.begin('echo up; sleep 3600; date -u +%H; sleep 1d')
-  await shell.until(id, seen => seen.stdout === 'up\n')
+  const id = await shell.startScript('echo up; sleep 3600; date -u +%H; sleep 1d')
+  await shell.until(id, result => result.stdout === 'up\n')
   await new Promise(resolve => setTimeout(resolve, 20))
   shell.port.setClock(Math.ceil(Date.now() / 86_400_000) * 86_400_000 + 5 * 3_600_000, 1)
-  t.hasStrict(await shell.until(id, seen => seen.stdout.length > 3), { stdout: 'up\n05\n' })
-  await shell.port.must('signal', { id, signal: 'SIGKILL' })
+  t.hasStrict(await shell.until(id, result => result.stdout.length > 3), { stdout: 'up\n05\n' })
+  await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
 })
 
 t.test('a sidecar can follow a log file with tail -F', async t => {
-  await shell.port.must('volume', { name: 'logs', files: {} })
+  await shell.port.askOrThrow('volume', { name: 'logs', files: {} })
   const mounts = [{ path: '/var/log', volume: 'logs' }]
-  const writer = await shell.begin('i=0; while true; do echo "line $i" >> /var/log/1.log; i=$((i+1)); sleep 0.02; done', { mounts })
-  const reader = await shell.begin(['/bin/sh', '-c', 'tail -n+1 -F /var/log/1.log'], { mounts })
-  const adapter = await shell.begin('tail -n+2 -F /var/log/1.log | grep 1 | while read -r a b; do echo "$b: $a"; done', { mounts })
-  const seen = await shell.until(reader, ({ stdout }) => stdout.includes('line 12\n'))
-  t.match(seen.stdout, /^line 0\nline 1\n/)
+  const writer = await shell.startScript('i=0; while true; do echo "line $i" >> /var/log/1.log; i=$((i+1)); sleep 0.02; done', { mounts })
+  const reader = await shell.startScript(['/bin/sh', '-c', 'tail -n+1 -F /var/log/1.log'], { mounts })
+  const adapter = await shell.startScript('tail -n+2 -F /var/log/1.log | grep 1 | while read -r a b; do echo "$b: $a"; done', { mounts })
+  const result = await shell.until(reader, ({ stdout }) => stdout.includes('line 12\n'))
+  t.match(result.stdout, /^line 0\nline 1\n/)
   const adapted = await shell.until(adapter, ({ stdout }) => stdout.includes('21: line\n'))
   t.match(adapted.stdout, /^1: line\n10: line\n11: line\n(1\d: line\n){8}21: line\n/, 'each line passes through the pipeline exactly once')
-  for (const id of [writer, reader, adapter]) await shell.port.must('signal', { id, signal: 'SIGKILL' })
+  for (const id of [writer, reader, adapter]) await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
 })
 
 t.test('wget, curl, nc and the DNS tools reach servers in the cluster', async t => {
@@ -369,13 +372,13 @@ t.test('wget, curl, nc and the DNS tools reach servers in the cluster', async t 
     ['until nslookup other > /dev/null; do echo waiting; sleep 0.01; done; echo there', /^(waiting\n){2,}there\n$/, 0, '']
   ]
   for (const [script, stdout, code, stderr] of cases) {
-    const id = await shell.begin(script, { files })
+    const id = await shell.startScript(script, { files })
     if (script.startsWith('until')) {
-      await shell.until(id, seen => seen.lines.length >= 2)
+      await shell.until(id, result => result.lines.length >= 2)
       shell.names['other.default.svc.cluster.local'] = ['127.0.0.1']
     }
-    const seen = await shell.until(id, seen => seen.exit !== undefined)
-    t.match(seen, { stdout, stderr, exit: { code } }, script)
+    const result = await shell.until(id, result => result.exit !== undefined)
+    t.match(result, { stdout, stderr, exit: { code } }, script)
   }
 })
 
@@ -396,13 +399,13 @@ t.test("ss and netstat list the pod's listening ports", async t => {
     ['ss -tln dst 10.0.0.1 || echo refused', 'refused\n']
   ]
   const script = cases.map(([command]) => `${command} 2>/dev/null | tr -s ' '; echo --`).join('\n')
-  const id = await shell.begin(`nc -lk -p 8097 -e echo & until nc 127.0.0.1 8097 > /dev/null 2>&1; do sleep 0.01; done; ${script}`, {
+  const id = await shell.startScript(`nc -lk -p 8097 -e echo & until nc 127.0.0.1 8097 > /dev/null 2>&1; do sleep 0.01; done; ${script}`, {
     podIp: '127.0.0.1'
   })
-  const { stdout } = await shell.until(id, seen => seen.exit !== undefined || seen.stdout.split('--\n').length > cases.length)
-  const seen = stdout.split('--\n')
-  for (const [i, [command, expected]] of cases.entries()) t.equal(seen[i], expected, command)
-  await shell.port.must('signal', { id, signal: 'SIGKILL' })
+  const { stdout } = await shell.until(id, result => result.exit !== undefined || result.stdout.split('--\n').length > cases.length)
+  const result = stdout.split('--\n')
+  for (const [i, [command, expected]] of cases.entries()) t.equal(result[i], expected, command)
+  await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
 })
 
 t.test('a container with NET_ADMIN can add dummy interfaces', async t => {
@@ -418,24 +421,24 @@ t.test('a container with NET_ADMIN can add dummy interfaces', async t => {
     ['ip link add name b type bridge', '', 2],
     ['ip addr add 10.0.0.1/24 dev eth0', '', 2]
   ]
-  for (const [script, stdout, code] of cases) t.hasStrict(await shell.whole(script, { files }), { stdout, exit: { code } }, script)
+  for (const [script, stdout, code] of cases) t.hasStrict(await shell.runToExit(script, { files }), { stdout, exit: { code } }, script)
 })
 
 t.test('output is rate-limited, and invalid run requests are rejected', async t => {
-  const id = await shell.begin(
+  const id = await shell.startScript(
     'yes | head -n 0; while :; do echo 0123456789012345678901234567890123456789012345678901234567890123456789; done'
   )
   await shell.until(id, ({ stdout }) => stdout.length > 0)
-  const [startMs, before] = [performance.now(), shell.of(id).stdout.length]
+  const [startMs, before] = [performance.now(), shell.outputOf(id).stdout.length]
   await new Promise(resolve => setTimeout(resolve, 300))
-  const rate = (shell.of(id).stdout.length - before) / (performance.now() - startMs)
+  const rate = (shell.outputOf(id).stdout.length - before) / (performance.now() - startMs)
   t.ok(rate < 2000, `the output rate of ${rate.toFixed()} kB/s is below the limit`)
   await shell.until(id, ({ stdout }) => stdout.length > before)
   t.hasStrict(await shell.port.ask('run', { id, argv: ['true'], env: {}, cwd: '/', hostname: '' }), {
     ok: false,
     error: { code: 'exists' }
   })
-  await shell.port.must('signal', { id, signal: 'SIGKILL' })
+  await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
   const run = { id: 5000, env: {}, cwd: '/', hostname: '' }
   t.hasStrict(await shell.port.ask('run', { ...run, argv: [] }), { ok: false, error: { code: 'invalid' } })
   t.hasStrict(await shell.port.ask('run', { ...run, argv: ['/nosuch'] }), {
@@ -447,8 +450,8 @@ t.test('output is rate-limited, and invalid run requests are rejected', async t 
     ok: false,
     error: { code: 'not found', detail: 'no volume none' }
   })
-  t.strictSame(await shell.port.must('knows', { name: '/bin/sleep' }), true)
-  t.strictSame(await shell.port.must('knows', { name: 'java' }), false)
-  const exited = await shell.whole(['true'])
+  t.strictSame(await shell.port.askOrThrow('knows', { name: '/bin/sleep' }), true)
+  t.strictSame(await shell.port.askOrThrow('knows', { name: 'java' }), false)
+  const exited = await shell.runToExit(['true'])
   t.hasStrict(exited.exit, { code: 0 })
 })

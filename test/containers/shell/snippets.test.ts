@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { limitMs, ShellTest } from './harness.js'
+import { ShellTest, testTimeoutMs } from './harness.js'
 
 type Dialect = 'bash' | 'ash'
 
@@ -43,12 +43,12 @@ function record(busybox: string): void {
   mkdirSync(applets)
   for (const name of execFileSync(busybox, ['--list'], { encoding: 'utf8' }).trim().split('\n')) symlinkSync(busybox, join(applets, name))
   const lines = snippets.map(({ shell, script }, at) => {
-    const known = before.find(line => line.startsWith(JSON.stringify({ shell, script }).slice(0, -1)))
-    if (known !== undefined) return `${known}\n`
+    const existing = before.find(line => line.startsWith(JSON.stringify({ shell, script }).slice(0, -1)))
+    if (existing !== undefined) return `${existing}\n`
     const env = { PATH: shell === 'bash' ? '/usr/bin:/bin' : applets, HOME: '/root', TZ: 'UTC', LC_ALL: 'C' }
     const [out, err] = [join(top, `${at}.out`), join(top, `${at}.err`)]
     const files = [openSync(out, 'a'), openSync(err, 'a')]
-    const options = { cwd: mkdtempSync(join(top, 'run-')), env, timeout: limitMs }
+    const options = { cwd: mkdtempSync(join(top, 'run-')), env, timeout: testTimeoutMs }
     const { status } = spawnSync(shell === 'bash' ? 'bash' : 'sh', ['-c', script], { ...options, stdio: ['ignore', ...files] })
     for (const file of files) closeSync(file)
     return `${JSON.stringify({ shell, script, stdout: readFileSync(out, 'utf8'), code: status, complains: readFileSync(err).length > 0 })}\n`
@@ -62,9 +62,9 @@ if (process.env.KABUKI_RECORD === '1') record(process.env.BUSYBOX ?? '/bin/busyb
 const shell = await ShellTest.start()
 t.teardown(() => shell.port.kill())
 
-async function simulated({ shell: dialect, script }: Snippet): Promise<Result & { readonly stderr: string }> {
+async function runSimulated({ shell: dialect, script }: Snippet): Promise<Result & { readonly stderr: string }> {
   const files = { '/etc/os-release': `ID=${dialect === 'bash' ? 'debian' : 'alpine'}\n` }
-  const { stdout, stderr, exit } = await shell.whole([dialect === 'bash' ? 'bash' : 'sh', '-c', script], { cwd: '/work', files })
+  const { stdout, stderr, exit } = await shell.runToExit([dialect === 'bash' ? 'bash' : 'sh', '-c', script], { cwd: '/work', files })
   return { stdout, code: exit?.code, complains: stderr !== '', stderr }
 }
 
@@ -80,7 +80,7 @@ t.test('the simulated shell matches the recorded results of real shells', async 
   const differences: object[] = []
   const compareRest = async (): Promise<void> => {
     for (let real = recorded.pop(); real !== undefined; real = recorded.pop()) {
-      const { stderr, ...ours } = await simulated(real)
+      const { stderr, ...ours } = await runSimulated(real)
       if (ours.stdout !== real.stdout || ours.code !== real.code || ours.complains !== real.complains)
         differences.push({ real, ours, stderr })
     }

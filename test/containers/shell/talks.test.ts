@@ -1,10 +1,10 @@
 // Tests interactive sessions with a container, as in `kubectl exec` and `kubectl attach`, both over pipes and on a terminal.
 
 import t from 'tap'
-import type { ShellProtocol, ShellTalk } from '../../../lib/containers/shell/index.js'
+import type { ShellProtocol, ShellSessionRequest } from '../../../lib/containers/shell/index.js'
 import { loadShell } from '../../../lib/containers/shell/node/port.js'
-import type { Heard, HttpStreamsProtocol } from '../../../lib/io/http/index.js'
-import type { Later, Ref } from '../../../lib/runtime/actor/index.js'
+import type { HttpStreamsProtocol, SessionInput } from '../../../lib/io/http/index.js'
+import type { DeferredReply, Ref } from '../../../lib/runtime/actor/index.js'
 import { open } from '../../../lib/runtime/actor/index.js'
 import { PortHarness } from '../../io/port-harness.js'
 
@@ -13,14 +13,14 @@ const clientAddress = 'worker-1/client'
 
 /** A fake client that sends input to a command and collects its output. */
 class Client {
-  said = ''
+  output = ''
   end: string | undefined
-  readonly #sent: Heard[] = []
-  #waiting: ((heard: Heard) => void) | undefined
+  readonly #sent: SessionInput[] = []
+  #waiting: ((heard: SessionInput) => void) | undefined
 
-  send(...heard: readonly (string | Heard)[]): void {
+  send(...heard: readonly (string | SessionInput)[]): void {
     for (const one of heard) {
-      const item: Heard = typeof one === 'string' ? { kind: 'bytes', bytes: Buffer.from(one) } : one
+      const item: SessionInput = typeof one === 'string' ? { kind: 'bytes', bytes: Buffer.from(one) } : one
       const waiting = this.#waiting
       this.#waiting = undefined
       if (waiting === undefined) this.#sent.push(item)
@@ -28,16 +28,16 @@ class Client {
     }
   }
 
-  hear(answer: (heard: Heard) => void): void {
+  nextInput(deliver: (heard: SessionInput) => void): void {
     const item = this.#sent.shift()
-    if (item === undefined) this.#waiting = answer
-    else answer(item)
+    if (item === undefined) this.#waiting = deliver
+    else deliver(item)
   }
 
-  async until(truth: () => boolean): Promise<void> {
+  async until(condition: () => boolean): Promise<void> {
     const startMs = performance.now()
-    while (!truth()) {
-      if (performance.now() - startMs > limitMs) throw new Error(`it is at ${JSON.stringify([this.said, this.end])}`)
+    while (!condition()) {
+      if (performance.now() - startMs > limitMs) throw new Error(`it is at ${JSON.stringify([this.output, this.end])}`)
       await new Promise(resolve => setTimeout(resolve, 2))
     }
   }
@@ -49,8 +49,8 @@ const port = await PortHarness.start('shell', loadShell, {
     logs[id] = (logs[id] ?? '') + Buffer.from(bytes).toString()
   },
   shellExit: () => undefined,
-  *'test talk'(ctx, _, { client, ...talk }: ShellTalk & { client: Client }) {
-    const opened = yield* open(ctx.port({ name: 'shell' }) as Ref<ShellProtocol>, limitMs, 'converse', talk)
+  *'test talk'(ctx, _, { client, ...session }: ShellSessionRequest & { client: Client }) {
+    const opened = yield* open(ctx.port({ name: 'shell' }) as Ref<ShellProtocol>, limitMs, 'converse', session)
     if (!opened.ok) {
       client.end = opened.error.code
       return
@@ -66,14 +66,14 @@ port.startActor(clientAddress, {
   init: () => undefined,
   on: {
     hear(ctx, _, { id }) {
-      const later = (ctx as { defer(): Later<Heard> }).defer()
-      clients.get(id)?.hear(heard => port.tell(clientAddress, 'heard', { later, heard }))
+      const later = (ctx as { defer(): DeferredReply<SessionInput> }).defer()
+      clients.get(id)?.nextInput(heard => port.tell(clientAddress, 'heard', { later, heard }))
       return later
     },
     heard: (ctx, _, { later, heard }) => ctx.answer(later, heard),
     say: (_, __, { id, bytes }) => {
       const client = clients.get(id)
-      if (client !== undefined) client.said += Buffer.from(bytes).toString()
+      if (client !== undefined) client.output += Buffer.from(bytes).toString()
     }
   }
 })
@@ -81,10 +81,10 @@ port.startActor(clientAddress, {
 let idLast = 0
 async function run(argv: readonly string[], more: object = {}): Promise<number> {
   const id = ++idLast
-  await port.must('run', { id, argv, env: {}, cwd: '/', hostname: 'pod-1', ...more })
+  await port.askOrThrow('run', { id, argv, env: {}, cwd: '/', hostname: 'pod-1', ...more })
   return id
 }
-function talk(run: number, how: Partial<ShellTalk>): Client {
+function session(run: number, options: Partial<ShellSessionRequest>): Client {
   const id = ++idLast
   const client = new Client()
   clients.set(id, client)
@@ -96,15 +96,15 @@ function talk(run: number, how: Partial<ShellTalk>): Client {
     stderr: true,
     with: { port: clientAddress as Ref<HttpStreamsProtocol>, id }
   }
-  port.tell('worker-1/owner', 'test talk', { ...all, ...how, client })
+  port.tell('worker-1/owner', 'test talk', { ...all, ...options, client })
   return client
 }
 
-const first = await run(['sleep', 'infinity'])
-const end: Heard = { kind: 'end' }
+const container = await run(['sleep', 'infinity'])
+const end: SessionInput = { kind: 'end' }
 
 t.test('an exec session without a terminal passes input, output and the exit code', async t => {
-  const rows: [name: string, argv: readonly string[], sent: readonly (string | Heard)[], said: string, code: string][] = [
+  const rows: [name: string, argv: readonly string[], sent: readonly (string | SessionInput)[], said: string, code: string][] = [
     ['output and exit code', ['sh', '-c', 'echo out; echo err >&2; exit 3'], [], 'out\nerr\n', '3'],
     ['cat', ['cat'], ['one\n', 'two', end], 'one\ntwo', '0'],
     ['stdin can be redirected to a file', ['sh', '-c', 'cat > /tmp/f; wc -c < /tmp/f'], ['1234', '5678', end], '8\n', '0'],
@@ -131,23 +131,23 @@ t.test('an exec session without a terminal passes input, output and the exit cod
       'failed to exec in container: OCI runtime exec failed: exec: "nosuch": executable file not found in $PATH'
     ]
   ]
-  for (const [name, argv, sent, said, code] of rows) {
-    const client = talk(first, { argv })
+  for (const [name, argv, sent, expectedOutput, code] of rows) {
+    const client = session(container, { argv })
     client.send(...sent)
     await client.until(() => client.end !== undefined)
-    t.strictSame([client.said, client.end], [said, code], name)
+    t.strictSame([client.output, client.end], [expectedOutput, code], name)
   }
-  const hung = talk(first, { argv: ['sh', '-c', 'echo up; sleep 1000'] })
-  await hung.until(() => hung.said === 'up\n')
-  hung.send({ kind: 'gone' })
-  await hung.until(() => hung.end !== undefined)
-  t.equal(hung.end, '137', 'a client that disconnects kills the command')
+  const disconnecting = session(container, { argv: ['sh', '-c', 'echo up; sleep 1000'] })
+  await disconnecting.until(() => disconnecting.output === 'up\n')
+  disconnecting.send({ kind: 'gone' })
+  await disconnecting.until(() => disconnecting.end !== undefined)
+  t.equal(disconnecting.end, '137', 'a client that disconnects kills the command')
 })
 
 t.test('an upload is written as it arrives, and completes even if the client disconnects', async t => {
   const uploaded = async (): Promise<string> =>
-    Buffer.from((await port.must('readFile', { id: first, path: '/tmp/upload' })) ?? []).toString()
-  const client = talk(first, { argv: ['sh', '-c', 'cat - > /tmp/upload'] })
+    Buffer.from((await port.askOrThrow('readFile', { id: container, path: '/tmp/upload' })) ?? []).toString()
+  const client = session(container, { argv: ['sh', '-c', 'cat - > /tmp/upload'] })
   client.send('hello')
   for (const untilMs = performance.now() + limitMs; (await uploaded()) !== 'hello' && performance.now() < untilMs; )
     await new Promise(resolve => setTimeout(resolve, 2))
@@ -159,12 +159,12 @@ t.test('an upload is written as it arrives, and completes even if the client dis
 
 t.test('the shell commands that k9s and Lens use open a working terminal', async t => {
   for (const script of ['command -v bash >/dev/null && exec bash || exec sh', 'clear; (bash || ash || sh)']) {
-    const client = talk(first, { argv: ['sh', '-c', script], tty: true })
-    await client.until(() => client.said.endsWith('root@pod-1:/# '))
+    const client = session(container, { argv: ['sh', '-c', script], tty: true })
+    await client.until(() => client.output.endsWith('root@pod-1:/# '))
     client.send('echo $((6*7)); sleep 1000\r')
-    await client.until(() => client.said.includes('42\r\n'))
+    await client.until(() => client.output.includes('42\r\n'))
     client.send('\x03')
-    await client.until(() => client.said.endsWith('^C\r\nroot@pod-1:/# '))
+    await client.until(() => client.output.endsWith('^C\r\nroot@pod-1:/# '))
     client.send('exit 0\r')
     await client.until(() => client.end !== undefined)
     t.equal(client.end, '0', script)
@@ -172,31 +172,31 @@ t.test('the shell commands that k9s and Lens use open a working terminal', async
 })
 
 t.test('Ctrl-C during a command substitution aborts the whole line', async t => {
-  const client = talk(first, { argv: ['bash'], tty: true })
-  await client.until(() => client.said.endsWith('/# '))
+  const client = session(container, { argv: ['bash'], tty: true })
+  await client.until(() => client.output.endsWith('/# '))
   client.send('sleep 1000 $(echo $((6*7)) >&2; sleep 1000); echo late\r')
-  await client.until(() => client.said.endsWith('42\r\n'))
+  await client.until(() => client.output.endsWith('42\r\n'))
   client.send('\x03')
-  await client.until(() => client.said.endsWith('^C\r\nroot@pod-1:/# '))
+  await client.until(() => client.output.endsWith('^C\r\nroot@pod-1:/# '))
   client.send('exit\r')
   await client.until(() => client.end !== undefined)
   t.equal(client.end, '130')
 })
 
 t.test('a terminal session supports resizing, line editing, history, completion and Ctrl-C', async t => {
-  const client = talk(first, { argv: ['sh'], tty: true })
+  const client = session(container, { argv: ['sh'], tty: true })
   const type = async (keys: string, until: string): Promise<void> => {
-    const from = client.said.length
+    const from = client.output.length
     client.send(keys)
-    await client.until(() => client.said.slice(from).includes(until))
+    await client.until(() => client.output.slice(from).includes(until))
   }
-  await client.until(() => client.said === '/ # ')
+  await client.until(() => client.output === '/ # ')
   client.send({ kind: 'resize', columns: 111, rows: 33 })
   await type('stty size\r', '33 111\r\n/ # ')
   await type('x=1; cd /tmp; echo abX\x7fc\r', 'abc\r\n/tmp # ')
   await type('\x1b[A\x01\x1b[C\r', '/tmp # ') // These keys are Up, Home, Right and Enter, which repeat the last command.
   await type('export a=1; export; cd /nowhere\r', 'No such file or directory\r\n/tmp # ')
-  t.match(client.said, /export a='1'\r\n/, 'the output of builtins appears immediately')
+  t.match(client.output, /export a='1'\r\n/, 'the output of builtins appears immediately')
   await type('sleep 1000\r', 'sleep 1000\r\n')
   await type('\x03', '^C\r\n/tmp # ')
   await type('echo $x $?\r', '1 130\r\n/tmp # ')
@@ -218,13 +218,13 @@ t.test('a terminal session supports resizing, line editing, history, completion 
 
 t.test("several clients can attach to a container's main process", async t => {
   const id = await run(['sh'], { stdin: true, tty: true })
-  await port.must('look', { id, path: '/' })
-  const one = talk(id, { tty: true })
-  await one.until(() => one.said.includes('/ # '))
+  await port.askOrThrow('look', { id, path: '/' })
+  const one = session(id, { tty: true })
+  await one.until(() => one.output.includes('/ # '))
   one.send('echo hello\r')
-  await one.until(() => one.said.includes('hello\r\n'))
-  const other = talk(id, { tty: true })
-  await other.until(() => other.said.includes('/ # '))
+  await one.until(() => one.output.includes('hello\r\n'))
+  const other = session(id, { tty: true })
+  await other.until(() => other.output.includes('/ # '))
   other.send('exit 5\r')
   await one.until(() => one.end !== undefined && other.end !== undefined)
   t.strictSame([one.end, other.end], ['5', '5'], 'every attached client receives the exit code')
@@ -238,6 +238,6 @@ t.test('the output of a nested script is streamed immediately', async t => {
     const seen = new Client()
     await seen.until(() => logs[id] === 's1\ns2\n')
     t.pass(script)
-    await port.must('signal', { id, signal: 'SIGKILL' })
+    await port.askOrThrow('signal', { id, signal: 'SIGKILL' })
   }
 })

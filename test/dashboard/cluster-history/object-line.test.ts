@@ -1,17 +1,17 @@
 // Tests that a trace line built from an object's stored text equals the line built by parsing the object.
 
 import t from 'tap'
-import { objectLine, storedObject } from '../../../lib/dashboard/cluster-history/index.js'
-import { packed } from '../../../lib/runtime/std/index.js'
-import { traceLine } from '../../../lib/runtime/trace/index.js'
+import { decodeStoreEvent, formatObjectLine } from '../../../lib/dashboard/cluster-history/index.js'
+import { packValue } from '../../../lib/runtime/std/index.js'
+import { formatTraceLine } from '../../../lib/runtime/trace/index.js'
 
 const key = 'configmaps/default/a'
 const managedFields = [{ manager: 'kubectl', fieldsV1: { 'f:data': { 'f:]"}': {} } } }, { manager: '"managedFields":[{' }]
 const annotations = { 'last-applied': '{"metadata":{"managedFields":[{"a":"\\\\"}],"x":"]"}}\n' }
-const object = (metadata: object, more: object = {}, kind = 'ConfigMap') => ({ kind, apiVersion: 'v1', metadata, ...more })
+const object = (metadata: object, fields: object = {}, kind = 'ConfigMap') => ({ kind, apiVersion: 'v1', metadata, ...fields })
 const kvOf = (value: unknown) => ({
   key: `/registry/${key}`,
-  value: packed(new TextEncoder().encode(typeof value === 'string' ? value : JSON.stringify(value))),
+  value: packValue(new TextEncoder().encode(typeof value === 'string' ? value : JSON.stringify(value))),
   createRevision: 1,
   modRevision: 9,
   version: 1,
@@ -28,11 +28,11 @@ t.test('a trace line has the stored object and its revision, without managed fie
     object({ name: 'a', annotations, ownerReferences: [{ uid: '7' }] }, { spec: { managedFields: [1, 2] } }),
     object({ name: 'a', managedFields: [] }, { data: { much: 'much '.repeat(30_000) } })
   ]
-  for (const one of objects) {
-    const kv = kvOf(one)
-    const line = objectLine(5, key, kv) ?? ''
+  for (const stored of objects) {
+    const kv = kvOf(stored)
+    const line = formatObjectLine(5, key, kv) ?? ''
     t.ok(line.endsWith('}\n') && line.indexOf('\n') === line.length - 1)
-    t.strictSame(JSON.parse(line), JSON.parse(traceLine(storedObject(5, { type: 'put', kv }) as any)))
+    t.strictSame(JSON.parse(line), JSON.parse(formatTraceLine(decodeStoreEvent(5, { type: 'put', kv }) as any)))
   }
 })
 
@@ -45,6 +45,6 @@ t.test('the fast path skips Secrets and values that an apiserver did not write',
     '{"kind":"A","metadata":{}',
     '{\n"kind":"A"}'
   ]
-  for (const other of others) t.equal(objectLine(5, key, kvOf(other)), undefined)
-  t.equal(objectLine(5, key, kvOf(JSON.stringify(object({ name: 'a' }), null, 1))), undefined)
+  for (const other of others) t.equal(formatObjectLine(5, key, kvOf(other)), undefined)
+  t.equal(formatObjectLine(5, key, kvOf(JSON.stringify(object({ name: 'a' }), null, 1))), undefined)
 })

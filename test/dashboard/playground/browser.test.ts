@@ -5,25 +5,25 @@ import { readFileSync } from 'node:fs'
 import type { AddressInfo, Socket } from 'node:net'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { pageFolder, serveFolder } from '../../../bin/commands/playground/page-folder.js'
-import { systemPage } from '../../../bin/commands/playground/system-page.js'
-import { readGiven } from '../../../lib/chaos/experiment/index.js'
-import { Conductor, type Piece, playgroundsOf } from '../../../lib/dashboard/playground/index.js'
+import { playgroundSite, serveSite } from '../../../bin/commands/playground/page-folder.js'
+import { systemSite } from '../../../bin/commands/playground/system-page.js'
+import { readSubmittedExperiment } from '../../../lib/chaos/experiment/index.js'
+import { PlaygroundPlayer, type PlaygroundRun, playgroundFactory } from '../../../lib/dashboard/playground/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
 import { runInSimulator } from '../../../lib/simulation/node/experiment-host.js'
 import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
-import { isLong, unlessLong } from '../../long.js'
+import { isLong, skipUnlessLong } from '../../long.js'
 import { openChromium, unlessChromium } from '../browser.js'
-import { playBuilt } from './built-world.js'
-import { cast, web } from './cast.js'
-import { exampleFile, failingRun } from './examples.js'
+import { playFromBundle } from './built-world.js'
+import { playgroundActors, webManifest } from './cast.js'
+import { exampleFile, findFailingRun } from './examples.js'
 
 const timeout = 120_000
 const idleMs = 3_500 // By this time, the dashboard has requested everything that it preloads (see `later.tsx`).
 
 const textOf = (name: string): string => {
-  const content = pageFolder().get(name)
+  const content = playgroundSite().get(name)
   if (content === undefined) throw new Error(`${name} is missing`)
   return 'text' in content ? content.text : readFileSync(content.file, 'utf8')
 }
@@ -35,50 +35,50 @@ t.test('index.html lists every chunk that the script imports, so that they load 
 })
 
 /** Runs the unbundled playground up to the run's target time, and returns its records. */
-function playSources(piece: Piece): readonly TraceRecord[] {
-  const told: TraceRecord[] = []
-  let isThere = false
-  const audience = {
-    ...{ paced() {}, told() {}, answered() {} },
-    batch: (records: readonly TraceRecord[]) => void told.push(...records),
-    did: () => {
-      isThere = true
+function playFromSource(run: PlaygroundRun): readonly TraceRecord[] {
+  const collected: TraceRecord[] = []
+  let hasReachedGoal = false
+  const listener = {
+    ...{ onSpeedChange() {}, onStatus() {}, onActionResult() {} },
+    onBatch: (records: readonly TraceRecord[]) => void collected.push(...records),
+    onActions: () => {
+      hasReachedGoal = true
     }
   }
-  const conductor = new Conductor(playgroundsOf(cast), piece, audience)
-  while (!isThere) {
-    conductor.advance(0, () => false)
-    conductor.taken()
+  const player = new PlaygroundPlayer(playgroundFactory(playgroundActors), run, listener)
+  while (!hasReachedGoal) {
+    player.advance(0, () => false)
+    player.acknowledgeBatch()
   }
-  return told
+  return collected
 }
 
 t.test('the browser bundle produces the same records as the source code', async t => {
-  const piece = { seed: 7, deeds: [{ atUs: 1_000_000, deed: { action: 'apply', text: web } }], at: { atUs: 1_500_000 } } as const
-  const told = playSources(piece)
-  const built = await playBuilt(piece, piece.at.atUs)
+  const run = { seed: 7, deeds: [{ atUs: 1_000_000, deed: { action: 'apply', text: webManifest } }], at: { atUs: 1_500_000 } } as const
+  const expected = playFromSource(run)
+  const built = await playFromBundle(run, run.at.atUs)
   t.ok(built.length > 1_000, 'the run produced a substantial number of records')
   // Compare record by record, so that a failure shows the first difference.
-  const different = told.findIndex((record, at) => JSON.stringify(record) !== JSON.stringify(built[at]))
+  const firstDifference = expected.findIndex((record, at) => JSON.stringify(record) !== JSON.stringify(built[at]))
   t.equal(
-    different,
+    firstDifference,
     -1,
-    `the source record ${JSON.stringify(told[different])} equals the bundle's record ${JSON.stringify(built[different])}`
+    `the source record ${JSON.stringify(expected[firstDifference])} equals the bundle's record ${JSON.stringify(built[firstDifference])}`
   )
-  t.equal(built.length, told.length)
+  t.equal(built.length, expected.length)
 })
 
 t.test('the simulation continues from the prerecorded startup without missing or repeating records', async t => {
-  const told = playSources({ seed: 7, deeds: [], at: { atUs: 60_000 } })
-  const built = await playBuilt({ seed: 7, deeds: [] }, 60_000, 30)
-  t.ok(told.length > 50, 'the run extends beyond the election')
-  t.equal(JSON.stringify(built.slice(0, told.length)), JSON.stringify(told))
+  const expected = playFromSource({ seed: 7, deeds: [], at: { atUs: 60_000 } })
+  const built = await playFromBundle({ seed: 7, deeds: [] }, 60_000, 30)
+  t.ok(expected.length > 50, 'the run extends beyond the election')
+  t.equal(JSON.stringify(built.slice(0, expected.length)), JSON.stringify(expected))
 })
 
 const phone = { viewport: { width: 390, height: 740 }, hasTouch: true, reducedMotion: 'reduce' } as const
 
 /** Runs in the browser. It advances each frame by the maximum time that the dashboard allows, so a minute of the tour takes seconds. */
-function hurry(): void {
+function speedUpFrames(): void {
   const request = requestAnimationFrame
   let aheadMs = 0
   globalThis.requestAnimationFrame = frame =>
@@ -93,8 +93,8 @@ const membersOn = (page: Page): Promise<string[]> =>
   page.locator('.seat button').evaluateAll(all => all.map(({ ariaLabel }) => String(ariaLabel).replace(/:.*/, '')))
 
 t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
-  const folder = pageFolder()
-  const server = await serveFolder(folder, 0)
+  const folder = playgroundSite()
+  const server = await serveSite(folder, 0)
   const browser = await openChromium()
   t.teardown(async () => {
     await browser.close()
@@ -105,16 +105,16 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     // Each test gets its own context, so that no state is shared. It must be closed, because an open page keeps simulating.
     const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options })
     t.teardown(() => context.close())
-    await context.addInitScript(hurry)
+    await context.addInitScript(speedUpFrames)
     const page = await context.newPage()
-    const faults: string[] = []
-    page.on('pageerror', error => faults.push(error.message))
-    page.on('console', message => message.type() === 'error' && faults.push(message.text()))
+    const errors: string[] = []
+    page.on('pageerror', error => errors.push(error.message))
+    page.on('console', message => message.type() === 'error' && errors.push(message.text()))
     page.setDefaultTimeout(timeout)
     const loaded: string[] = []
     context.on('request', request => loaded.push(request.url()))
     await page.goto(at + link)
-    return { page, faults, loaded }
+    return { page, faults: errors, loaded }
   }
 
   await t.test('the tour starts with under 350 kB loaded, and the first click loads the cluster', async t => {
@@ -124,50 +124,50 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
       fetched.push(url)
       sockets.add(socket)
     })
-    const { page, faults } = await open(t, '')
-    const offer = (name: string) => page.getByRole('region', { name: 'Tour' }).getByRole('button', { name })
-    await Promise.all([offer('Cut its power').waitFor(), page.waitForTimeout(idleMs)])
+    const { page, faults: errors } = await open(t, '')
+    const tourButton = (name: string) => page.getByRole('region', { name: 'Tour' }).getByRole('button', { name })
+    await Promise.all([tourButton('Cut its power').waitFor(), page.waitForTimeout(idleMs)])
     await page.waitForLoadState('networkidle')
     // This includes headers and the requests of workers.
     const bytes = [...sockets].reduce((sum, { bytesWritten }) => sum + bytesWritten, 0)
     t.ok(bytes < 350_000, `the initial load is under 350 kB (${Math.round(bytes / 1000)} kB in ${fetched.length} requests)`)
     t.notOk(fetched.includes('/schemas.json'), "the cluster's schemas are not loaded yet")
-    await offer('Cut its power').click()
+    await tourButton('Cut its power').click()
     await page.waitForFunction(() => location.hash.includes('deeds='))
     t.ok(fetched.includes('/schemas.json'))
-    t.strictSame(faults, [])
+    t.strictSame(errors, [])
   })
 
   // A whole cluster takes half a minute, so it is tested only by `npm run test:long`.
   for (const workload of ['kv', ...(isLong ? ['kubernetes'] : [])])
     await t.test(`seed 7 of ${workload} has the same trace hash as in Node`, async t => {
-      const { page, faults } = await open(t, `#sim=${workload}:7`)
+      const { page, faults: errors } = await open(t, `#sim=${workload}:7`)
       await page.waitForFunction(() => document.documentElement.dataset.traceHash)
       const { traceHash } = (workload === 'kv' ? runStore : runCluster)(7, { workload, options: {} })
       t.equal(await page.evaluate(() => document.documentElement.dataset.traceHash), traceHash)
-      t.strictSame(faults, [])
+      t.strictSame(errors, [])
     })
 
   await t.test('the tour shows an election and a split vote, and its link reproduces them in another session', async t => {
-    const { page, faults } = await open(t, '')
-    const offer = (name: string) => page.getByRole('region', { name: 'Tour' }).getByRole('button', { name })
-    await offer('Cut its power').click()
-    await offer('Go back and try').waitFor()
+    const { page, faults: errors } = await open(t, '')
+    const tourButton = (name: string) => page.getByRole('region', { name: 'Tour' }).getByRole('button', { name })
+    await tourButton('Cut its power').click()
+    await tourButton('Go back and try').waitFor()
     t.match((await membersOn(page)).join('; '), /^control-0, down, term 1; (?=.*leader, term 2).*follower, term 2/)
-    await offer('Go back and try').press('Enter')
-    await offer('Expire both timers').click()
-    await offer('Continue').waitFor()
+    await tourButton('Go back and try').press('Enter')
+    await tourButton('Expire both timers').click()
+    await tourButton('Continue').waitFor()
     t.strictSame(await membersOn(page), ['control-0, down, term 1', 'control-1, candidate, term 2', 'control-2, candidate, term 2'])
-    await offer('Continue').click()
-    await offer('Restart control-0').waitFor()
+    await tourButton('Continue').click()
+    await tourButton('Restart control-0').waitFor()
     t.match((await membersOn(page)).join('; '), /leader, term 3/, 'the next leader is elected in term 3')
     await page.waitForFunction(() => /deeds=[\d.]+:kill:control-0:power:down,[\d.]+:timeout:.+&at=.+&span=/.test(location.hash))
     // The URL is updated once a second.
     await page.waitForTimeout(1_500)
-    const time = (of: typeof page) => of.locator('output').first().textContent()
-    const stage = (of: typeof page) => of.getByRole('navigation', { name: 'Machines' }).textContent()
-    const story = (of: typeof page) => of.locator('.story li:not(.later)').allTextContents()
-    const [staged, told, { hash }] = [await stage(page), await story(page), new URL(page.url())]
+    const time = (target: typeof page) => target.locator('output').first().textContent()
+    const machineList = (target: typeof page) => target.getByRole('navigation', { name: 'Machines' }).textContent()
+    const story = (target: typeof page) => target.locator('.story li:not(.later)').allTextContents()
+    const [machinesText, expected, { hash }] = [await machineList(page), await story(page), new URL(page.url())]
 
     const other = await open(t, hash)
     await other.page.waitForFunction(
@@ -176,15 +176,15 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     )
     await other.page.waitForTimeout(500)
     t.equal(await time(other.page), await time(page))
-    t.equal(await stage(other.page), staged)
-    t.strictSame(await story(other.page), told)
+    t.equal(await machineList(other.page), machinesText)
+    t.strictSame(await story(other.page), expected)
     t.strictSame(await membersOn(other.page), await membersOn(page))
     t.equal(new URL(other.page.url()).hash, hash)
-    t.strictSame([...faults, ...other.faults], [])
+    t.strictSame([...errors, ...other.faults], [])
   })
 
   await t.test('on a phone, the tour appears below the ring and does not reopen after being skipped', async t => {
-    const { page, faults } = await open(t, '', address, phone)
+    const { page, faults: errors } = await open(t, '', address, phone)
     await page.getByRole('button', { name: 'Cut its power' }).waitFor()
     const [ring, tour] = [await page.locator('.ring').boundingBox(), await page.locator('.tour').boundingBox()]
     t.ok(ring.y + ring.height <= tour.y && tour.y + tour.height <= phone.viewport.height)
@@ -194,11 +194,11 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     await page.getByRole('tab', { name: 'Raft' }).tap()
     await page.getByRole('button', { name: 'Take the tour' }).tap()
     await page.getByRole('region', { name: 'Tour' }).waitFor()
-    t.strictSame(faults, [])
+    t.strictSame(errors, [])
   })
 
   await t.test('on a phone with reduced motion, a user can force a timeout and drop the deciding vote', async t => {
-    const { page, faults } = await open(t, '#seed=7&deeds=450:kill:control-0:power:down&at=550&view=raft', address, phone)
+    const { page, faults: errors } = await open(t, '#seed=7&deeds=450:kill:control-0:power:down&at=550&view=raft', address, phone)
     const button = (name: string | RegExp) => page.getByRole('button', { name })
     const sentence = page.getByRole('region', { name: 'Steps' }).locator('[aria-live]')
     const step = async (key: string): Promise<string> => {
@@ -213,20 +213,20 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     await button('Play').focus()
     const vote = button(/“yes, you have my vote”: drop it/)
     for (let steps = 0; steps < 40 && (await vote.count()) === 0; steps++) await step('ArrowRight')
-    const said = await sentence.textContent()
-    t.not(await step('ArrowLeft'), said)
-    t.equal(await step('ArrowRight'), said, 'stepping back and forward returns to the same step')
+    const caption = await sentence.textContent()
+    t.not(await step('ArrowLeft'), caption)
+    t.equal(await step('ArrowRight'), caption, 'stepping back and forward returns to the same step')
     await vote.tap()
     await button(/“yes, you have my vote”, lost/).waitFor()
     t.match(await step('ArrowRight'), /control-1's timer expires again/)
     t.strictSame(await membersOn(page), ['control-0, down, term 1', 'control-1, timed out, term 2', 'control-2, follower, term 2'])
     await button('Play').tap()
     await button(/, leader, term [3-9]/).waitFor()
-    t.strictSame(faults, [])
+    t.strictSame(errors, [])
   })
 
   await t.test('a fault from the catalogue is injected with its options and recorded in the link', async t => {
-    const { page, faults } = await open(t, '#seed=7&at=100')
+    const { page, faults: errors } = await open(t, '#seed=7&at=100')
     await page
       .getByRole('navigation', { name: 'Machines' })
       .getByRole('button', { name: /^worker-1/ })
@@ -237,13 +237,13 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     await page.locator('.more-faults [name=for]').fill('10s')
     await page.getByRole('button', { name: 'Inject' }).click()
     await page.waitForFunction(() => location.hash.includes('deeds=100:lose:worker-1:share=10%25:for=10s'))
-    t.strictSame(faults, [])
+    t.strictSame(errors, [])
   })
 
-  const onlyLong = { skip: unlessLong, timeout: 2 * timeout }
+  const onlyLong = { skip: skipUnlessLong, timeout: 2 * timeout }
 
   await t.test('a user can scale and restart a workload and end a fault, and the link replays these actions', onlyLong, async t => {
-    const { page, faults } = await open(t, '#seed=7&at=2000&view=objects')
+    const { page, faults: errors } = await open(t, '#seed=7&at=2000&view=objects')
     const press = (name: string | RegExp) => page.getByRole('button', { name, exact: true }).click()
     await press('Start with an example…')
     await press('Apply')
@@ -269,47 +269,49 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     const other = await open(t, new URL(page.url()).hash.replace('view=faults', 'view=objects'))
     await other.page.getByText('scaled to zero').waitFor()
     await other.page.getByRole('treeitem').filter({ hasText: 'Deployment web' }).getByText('2 ready').waitFor()
-    t.strictSame([...faults, ...other.faults], [])
+    t.strictSame([...errors, ...other.faults], [])
   })
 
   await t.test('an experiment has the same verdict and trace hash as in Node', onlyLong, async t => {
-    const { page, faults } = await open(t, '#seed=7&at=100&view=experiments')
+    const { page, faults: errors } = await open(t, '#seed=7&at=100&view=experiments')
     const file = 'paused-leader.yaml'
     await page.getByLabel('Experiment', { exact: true }).selectOption(file)
     t.ok(await page.getByRole('button', { name: 'Run in this cluster' }).isDisabled())
     await page.getByRole('button', { name: 'Run in the simulator' }).click()
     await page.getByText(/^Passed after/).waitFor()
-    const { hash } = await runInSimulator(readGiven({ file, text: readFileSync(`examples/chaos/${file}`, 'utf8') }), { seed: 1 })
+    const { hash } = await runInSimulator(readSubmittedExperiment({ file, text: readFileSync(`examples/chaos/${file}`, 'utf8') }), {
+      seed: 1
+    })
     await page.getByText(`trace ${hash}`).waitFor()
     await page.getByRole('button', { name: 'Open this run' }).click()
     await page.getByText('Back button to leave').waitFor()
     await page.goBack()
     await page.getByText('A cluster in this tab').waitFor()
-    t.strictSame(faults, [])
+    t.strictSame(errors, [])
   })
 
   await t.test('a user’s system opens at its failure, and can be rewound and given a different fault', async t => {
     const file = exampleFile('lock')
-    const { failure, link } = await failingRun(file)
-    const own = await serveFolder(await systemPage(file, link), 0)
-    t.teardown(() => void own.close())
-    const { page, faults, loaded } = await open(t, link, `http://127.0.0.1:${(own.address() as AddressInfo).port}/`)
+    const { failure, link } = await findFailingRun(file)
+    const systemServer = await serveSite(await systemSite(file, link), 0)
+    t.teardown(() => void systemServer.close())
+    const { page, faults: errors, loaded } = await open(t, link, `http://127.0.0.1:${(systemServer.address() as AddressInfo).port}/`)
     const verdict = page.getByRole('alert').getByText(failure.guarantee)
     await verdict.waitFor()
     t.equal(await page.locator('.verdict pre').textContent(), failure.excerpt)
     t.equal(await page.getByLabel('Displayed time').first().textContent(), `${(failure.atUs / 1e6).toFixed(3)} s`)
     t.strictSame(await page.getByRole('tab').allTextContents(), ['Messages'])
-    const stage = page.getByRole('navigation', { name: 'Machines' })
-    t.match(await stage.textContent(), /counter value \d+, writes \d+/)
+    const machineList = page.getByRole('navigation', { name: 'Machines' })
+    t.match(await machineList.textContent(), /counter value \d+, writes \d+/)
 
     await page.getByRole('region', { name: 'What happened' }).getByRole('button').nth(1).click()
     await verdict.waitFor({ state: 'detached' })
-    await stage.getByRole('button', { name: 'storage', exact: true }).click()
+    await machineList.getByRole('button', { name: 'storage', exact: true }).click()
     await page.getByRole('button', { name: 'Cut the power' }).click()
-    await stage.getByRole('button', { name: 'storage, down' }).waitFor()
+    await machineList.getByRole('button', { name: 'storage, down' }).waitFor()
     await page.waitForFunction(() => location.hash.includes(':kill:storage:power'))
     t.notMatch(loaded.join(' '), /world\.js|schemas/)
-    t.strictSame(faults, [])
+    t.strictSame(errors, [])
   })
 
   await t.test('an unsupported link shows an error message', async t => {

@@ -1,7 +1,7 @@
 // Runs the playground's browser bundle in a Node worker thread that provides the globals of a web worker.
 
 import { Worker } from 'node:worker_threads'
-import type { Piece } from '../../../lib/dashboard/playground/index.js'
+import type { PlaygroundRun } from '../../../lib/dashboard/playground/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 
 interface FromWorld {
@@ -12,7 +12,7 @@ interface FromWorld {
 }
 
 /** The script delays the schemas until the test releases them, to simulate a slow network. */
-const scope = `
+const workerScript = `
   const { parentPort, workerData } = require('node:worker_threads')
   const allowed = new Promise(resolve => parentPort.on('message', data => (data === 'arrive' ? resolve() : undefined)))
   globalThis.self = globalThis
@@ -27,19 +27,19 @@ const scope = `
  * Returns all records up to `untilUs`. The cluster's code finishes loading after `lateBatches` batches, and the run
  * then continues at real speed.
  */
-export async function playBuilt(piece: Piece, untilUs: number, lateBatches = 0): Promise<readonly TraceRecord[]> {
-  const worker = new Worker(scope, { eval: true, workerData: new URL('../../../resources/page/world.js', import.meta.url).href })
-  const told: TraceRecord[] = []
+export async function playFromBundle(run: PlaygroundRun, untilUs: number, lateBatches = 0): Promise<readonly TraceRecord[]> {
+  const worker = new Worker(workerScript, { eval: true, workerData: new URL('../../../resources/page/world.js', import.meta.url).href })
+  const collected: TraceRecord[] = []
   let batches = 0
   const played = new Promise<readonly TraceRecord[]>((resolve, reject) => {
     worker.on('error', reject).on('message', ({ type, records = [], nowUs = 0, reason }: FromWorld) => {
-      told.push(...records)
+      collected.push(...records)
       if (type === 'failed') return reject(new Error(reason))
-      if (nowUs >= untilUs) return resolve([...told])
+      if (nowUs >= untilUs) return resolve([...collected])
       if (type !== 'loaded' && type !== 'batch') return
-      worker.postMessage(type === 'batch' ? { type: 'taken' } : { type: 'play', piece })
+      worker.postMessage(type === 'batch' ? { type: 'taken' } : { type: 'play', piece: run })
       if (batches++ !== lateBatches) return
-      if (piece.at === undefined) worker.postMessage({ type: 'setSpeed', speed: 1 })
+      if (run.at === undefined) worker.postMessage({ type: 'setSpeed', speed: 1 })
       worker.postMessage({ type: 'load' })
       worker.postMessage('arrive')
     })

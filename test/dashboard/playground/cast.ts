@@ -1,14 +1,14 @@
 // Fixtures for the playground's tests. They use the actors of `kabuki sim` with the playground's cluster configuration.
 
-import { playgroundShape } from '../../../lib/dashboard/playground/index.js'
-import { cast as simulated } from '../../../lib/simulation/node/cluster-seed.js'
+import { playgroundClusterConfig } from '../../../lib/dashboard/playground/index.js'
+import { clusterActors as simulated } from '../../../lib/simulation/node/cluster-seed.js'
 
-export const cast = {
+export const playgroundActors = {
   ...simulated,
-  machines: simulated.plan(playgroundShape)
+  machines: simulated.topology(playgroundClusterConfig)
 }
 
-export const web = `apiVersion: apps/v1
+export const webManifest = `apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: web

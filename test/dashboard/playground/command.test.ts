@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { browserOf } from '../../../bin/browser.js'
+import { browserCommand } from '../../../bin/browser.js'
 import { exampleFile } from './examples.js'
 
 const command = fileURLToPath(new URL('../../../bundle/kabuki.js', import.meta.url))
@@ -18,11 +18,11 @@ const trace = join(directory, 'a run #1.trace')
 writeFileSync(trace, '{"what":"trace"}\n')
 
 /** Sends a request, optionally with a different Host header, and returns the response's status and text. */
-const answerOf = (url: string, host?: string, method = 'GET') =>
+const request = (url: string, host?: string, method = 'GET') =>
   new Promise(resolve => {
     get(url, { method, ...(host === undefined ? {} : { headers: { host } }) }, async response => {
       let text = ''
-      for await (const piece of response.setEncoding('utf8')) text += piece
+      for await (const chunk of response.setEncoding('utf8')) text += chunk
       resolve({ status: response.statusCode, text })
     })
   })
@@ -30,20 +30,20 @@ const answerOf = (url: string, host?: string, method = 'GET') =>
 t.test('the playground is served only to localhost, and exits cleanly on SIGINT', async t => {
   const child = spawn(process.execPath, [command, 'playground', trace, '--no-open', '-o', 'json'], { stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => child.kill('SIGKILL'))
-  let said = ''
-  for await (const piece of child.stdout.setEncoding('utf8')) {
-    said += piece
-    if (said.includes('}')) break
+  let output = ''
+  for await (const chunk of child.stdout.setEncoding('utf8')) {
+    output += chunk
+    if (output.includes('}')) break
   }
-  const { page } = JSON.parse(said)
+  const { page } = JSON.parse(output)
   t.match(page, /^http:\/\/127\.0\.0\.1:\d+\/\?trace=saved\.trace$/)
   const { origin, port } = new URL(page)
-  t.match(await answerOf(page), { status: 200, text: 'data-source="playground"' })
-  t.hasStrict(await answerOf(`${origin}/saved.trace`), { status: 200, text: '{"what":"trace"}\n' })
-  t.hasStrict(await answerOf(page, `localhost:${port}`), { status: 200 })
-  t.match(await answerOf(page, 'rebound.example'), { status: 403, text: /only accepts requests from this machine/ })
-  t.hasStrict(await answerOf(`${origin}/..%2fpackage.json`), { status: 404 })
-  t.hasStrict(await answerOf(page, undefined, 'POST'), { status: 405 })
+  t.match(await request(page), { status: 200, text: 'data-source="playground"' })
+  t.hasStrict(await request(`${origin}/saved.trace`), { status: 200, text: '{"what":"trace"}\n' })
+  t.hasStrict(await request(page, `localhost:${port}`), { status: 200 })
+  t.match(await request(page, 'rebound.example'), { status: 403, text: /only accepts requests from this machine/ })
+  t.hasStrict(await request(`${origin}/..%2fpackage.json`), { status: 404 })
+  t.hasStrict(await request(page, undefined, 'POST'), { status: 405 })
   const ended = new Promise(resolve => child.once('exit', resolve))
   child.kill('SIGINT')
   t.equal(await ended, 0)
@@ -91,8 +91,8 @@ t.test('a browser is opened only from an interactive terminal on a local desktop
     [{}, 'win32', true, 'rundll32']
   ] as const
   for (const [environment, platform, isTerminal, program] of rows) {
-    const found = browserOf(url, { environment, platform, isTerminal })
-    t.equal(found?.[0], program)
-    if (found !== undefined) t.equal(found.at(-1), url, 'the URL is passed as a single argument')
+    const commandLine = browserCommand(url, { environment, platform, isTerminal })
+    t.equal(commandLine?.[0], program)
+    if (commandLine !== undefined) t.equal(commandLine.at(-1), url, 'the URL is passed as a single argument')
   }
 })

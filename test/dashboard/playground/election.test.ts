@@ -1,34 +1,44 @@
 // Tests the playground's election tour, dropped votes and forced timeouts by checking the messages that the store members exchange.
 
 import t from 'tap'
-import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
-import { Conductor, linkText, Playground, playgroundsOf, readLink } from '../../../lib/dashboard/playground/index.js'
-import { ringAt, stepAt, stepBeside, tourAt } from '../../../lib/dashboard/views/index.js'
+import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
+import { formatLink, Playground, PlaygroundPlayer, playgroundFactory, readLink } from '../../../lib/dashboard/playground/index.js'
+import { findAdjacentStep, ringAt, stepAt, tourAt } from '../../../lib/dashboard/views/index.js'
 import { SimulatedCluster } from '../../../lib/faults/sim/index.js'
 import { isLong } from '../../long.js'
-import { cast } from './cast.js'
+import { playgroundActors } from './cast.js'
 
 const ms = 1000
 const [c0, c1, c2] = [0, 1, 2].map(number => `control-${number}/store`)
 const seeds = isLong ? Array.from({ length: 25 }, (_, seed) => seed) : [7]
 
 function play(script, untilUs, seed = 7) {
-  const chronicle = new Chronicle()
-  const refusals = []
-  const record = told => chronicle.add([told])
-  const playground = new Playground({ cast, seed, script, record, refused: (_what, reason) => refusals.push(reason) })
+  const history = new ClusterHistory()
+  const rejections = []
+  const record = traceRecord => history.add([traceRecord])
+  const playground = new Playground({
+    cast: playgroundActors,
+    seed,
+    script,
+    record,
+    onRejected: (_what, reason) => rejections.push(reason)
+  })
   playground.run(untilUs)
-  return { playground, chronicle, refusals }
+  return { playground, chronicle: history, refusals: rejections }
 }
 
-const said = (chronicle, pattern, fromUs = 0) =>
-  chronicle.messages.filter(({ type, text, sentUs }) => type === 'raft' && sentUs >= fromUs && pattern.test(text))
-const termsLed = chronicle => chronicle.events.filter(({ event }) => event === 'became leader').map(({ fields }) => fields.term)
+const raftMessages = (history, pattern, fromUs = 0) =>
+  history.messages.filter(({ type, text, sentUs }) => type === 'raft' && sentUs >= fromUs && pattern.test(text))
+const termsWithLeader = history => history.events.filter(({ event }) => event === 'became leader').map(({ fields }) => fields.term)
 
-function stepsIn(chronicle, fromUs, toUs, grain, direction = 1) {
+function stepsIn(history, fromUs, toUs, granularity, direction = 1) {
   const steps = []
-  let step = stepBeside(chronicle, direction > 0 ? fromUs - 1 : toUs + 1, direction, grain)
-  for (; step !== undefined && fromUs <= step.atUs && step.atUs <= toUs; step = stepBeside(chronicle, step.atUs, direction, grain))
+  let step = findAdjacentStep(history, direction > 0 ? fromUs - 1 : toUs + 1, direction, granularity)
+  for (
+    ;
+    step !== undefined && fromUs <= step.atUs && step.atUs <= toUs;
+    step = findAdjacentStep(history, step.atUs, direction, granularity)
+  )
     steps.push(step)
   return steps
 }
@@ -42,25 +52,25 @@ function takeTour(seed) {
   const stops = []
   let run = play([], 0, seed)
   let us = 0
-  for (let progress = {}; stops.at(-1)?.offer.isLast !== true; ) {
+  for (let progress = {}; stops.at(-1)?.button.isLast !== true; ) {
     let stop = tourAt(run.chronicle, us, progress)
-    for (; stop.offer === undefined; stop = tourAt(run.chronicle, us, progress)) {
+    for (; stop.button === undefined; stop = tourAt(run.chronicle, us, progress)) {
       run.playground.run(us + 50 * ms)
-      us = Math.min(us + 10 * ms, tourAt(run.chronicle, us, progress).holdUs ?? Number.POSITIVE_INFINITY)
+      us = Math.min(us + 10 * ms, tourAt(run.chronicle, us, progress).pauseUs ?? Number.POSITIVE_INFINITY)
     }
     stops.push({ ...stop, us, chronicle: run.chronicle })
-    progress = stop.offer.progress
-    us = stop.offer.fromUs ?? us
-    const script = [...run.playground.deeds, ...stop.offer.actions.map(deed => ({ atUs: us, deed }))]
-    if (stop.offer.actions.length > 0) run = play(script, us, seed)
+    progress = stop.button.progress
+    us = stop.button.rewindToUs ?? us
+    const script = [...run.playground.performedActions, ...stop.button.actions.map(action => ({ atUs: us, deed: action }))]
+    if (stop.button.actions.length > 0) run = play(script, us, seed)
   }
   return { stops, ...run }
 }
 
 for (const seed of seeds)
   t.test(`the tour with seed ${seed} causes a real split vote, which random timeouts resolve`, async t => {
-    const { stops, chronicle, refusals } = takeTour(seed)
-    t.strictSame(refusals, [])
+    const { stops, chronicle: history, refusals: rejections } = takeTour(seed)
+    t.strictSame(rejections, [])
     t.match(
       stops.map(({ text }) => text),
       [
@@ -73,17 +83,17 @@ for (const seed of seeds)
       ]
     )
     t.ok(stops.every(({ text }) => text.length <= 150))
-    const split = said(chronicle, /\bvoteResponse term 2 /, stops[2].us)
+    const split = raftMessages(history, /\bvoteResponse term 2 /, stops[2].us)
     t.strictSame(
       split.map(({ from, text }) => [from, /\bvoteResponse[^;]*/.exec(text)[0]]).sort(),
-      stops[3].about.map(from => [from, 'voteResponse term 2 granted false'])
+      stops[3].highlighted.map(from => [from, 'voteResponse term 2 granted false'])
     )
-    t.notOk(termsLed(chronicle).includes(2), 'no leader is elected in term 2')
-    t.match(ringAt(chronicle, stops[3].us), { headline: /^Split vote in term 2/ })
-    t.ok(ringAt(chronicle, stops[3].us).messages.some(({ word }) => word === 'no, I voted for myself'))
-    const { members } = ringAt(chronicle, stops[5].us)
+    t.notOk(termsWithLeader(history).includes(2), 'no leader is elected in term 2')
+    t.match(ringAt(history, stops[3].us), { headline: /^Split vote in term 2/ })
+    t.ok(ringAt(history, stops[3].us).messages.some(({ label }) => label === 'no, I voted for myself'))
+    const { members } = ringAt(history, stops[5].us)
     t.strictSame(members.map(({ role }) => role).sort(), ['follower', 'follower', 'leader'])
-    const missed = ringAt(chronicle, stops[4].us).lastIndex
+    const missed = ringAt(history, stops[4].us).lastIndex
     t.ok(
       members.every(({ commitIndex }) => commitIndex >= missed),
       'the old leader has caught up'
@@ -91,65 +101,65 @@ for (const seed of seeds)
     t.equal(new Set(members.map(({ term }) => term)).size, 1)
   })
 
-const silence = { atUs: 450 * ms, deed: { action: 'kill', targets: ['control-0'], power: true, stayDown: true } }
-const usual = play([silence], 1200 * ms)
+const powerLoss = { atUs: 450 * ms, deed: { action: 'kill', targets: ['control-0'], power: true, stayDown: true } }
+const baseline = play([powerLoss], 1200 * ms)
 
 t.test('a heartbeat resets the election timer, and a member campaigns when its timer expires', async t => {
-  const { chronicle } = usual
-  const timerOf = (address, us) => ringAt(chronicle, us).members.find(member => member.address === address).timer
-  const beat = said(chronicle, /^heartbeat /, 400 * ms).find(({ to }) => to === c1)
-  const leftOf = us => (timerOf(c1, us).untilUs - us) / (timerOf(c1, us).untilUs - timerOf(c1, us).sinceUs)
-  t.ok(leftOf(beat.atUs - 1) < 0.75)
-  t.ok(leftOf(beat.atUs) > 0.88, 'the timer is full, except for the elapsed part of a tick')
-  t.equal(timerOf(c0, beat.atUs), undefined, 'a leader has no election timer')
-  const [first] = said(chronicle, /^preVote /, silence.atUs)
+  const { chronicle: history } = baseline
+  const timerOf = (address, us) => ringAt(history, us).members.find(member => member.address === address).timer
+  const heartbeat = raftMessages(history, /^heartbeat /, 400 * ms).find(({ to }) => to === c1)
+  const remainingFraction = us => (timerOf(c1, us).untilUs - us) / (timerOf(c1, us).untilUs - timerOf(c1, us).sinceUs)
+  t.ok(remainingFraction(heartbeat.atUs - 1) < 0.75)
+  t.ok(remainingFraction(heartbeat.atUs) > 0.88, 'the timer is full, except for the elapsed part of a tick')
+  t.equal(timerOf(c0, heartbeat.atUs), undefined, 'a leader has no election timer')
+  const [first] = raftMessages(history, /^preVote /, powerLoss.atUs)
   t.ok(Math.abs(timerOf(first.from, 500 * ms).untilUs - first.sentUs) <= 2)
   t.ok(timerOf(first.from === c1 ? c2 : c1, 500 * ms).untilUs > first.sentUs)
 })
 
 t.test('an election can be stepped through in both directions, with an explanation for each step', async t => {
-  const { chronicle } = usual
-  const span = [chronicle, 400 * ms, 1100 * ms]
+  const { chronicle: history } = baseline
+  const span = [history, 400 * ms, 1100 * ms]
   const steps = stepsIn(...span, 'message')
   t.strictSame(stepsIn(...span, 'message', -1).reverse(), steps)
   t.strictSame(
     stepsIn(...span, 'election'),
     steps.filter(({ isRoutine }) => !isRoutine)
   )
-  for (const step of steps) t.strictSame(stepAt(chronicle, step.atUs), step)
-  const unseen = steps.filter(({ atUs, message }) => message && !ringAt(chronicle, atUs).messages.some(({ id }) => id === message))
+  for (const step of steps) t.strictSame(stepAt(history, step.atUs), step)
+  const unseen = steps.filter(({ atUs, message }) => message && !ringAt(history, atUs).messages.some(({ id }) => id === message))
   t.strictSame(unseen, [], 'each message is visible at its step')
   const story =
     /heartbeat.*goes down.*expires with no message from control-0.*would vote.*starts term 2.*votes for.*2 of 3 votes.*commits it/s
   t.match(textIn(...span, 'message'), story)
   t.match(
-    ringAt(chronicle, 1100 * ms).headline,
+    ringAt(history, 1100 * ms).headline,
     /is the leader of term 2: control-0 went silent, its own timer expired, and control-\d voted for it/
   )
 })
 
 t.test('dropping a vote leaves the term without a leader, and the link replays the same run', async t => {
-  const [vote] = said(usual.chronicle, /^voteResponse term 2 granted true/)
-  const { atUs } = stepAt(usual.chronicle, vote.atUs - 1)
-  const { drop } = ringAt(usual.chronicle, atUs).messages.find(({ id }) => id === vote.id)
-  const { playground, chronicle } = play([silence], atUs)
-  t.hasStrict(playground.perform(drop).value, { ok: true })
-  t.match(playground.perform(drop).value, { ok: false, text: /not in flight/ })
+  const [vote] = raftMessages(baseline.chronicle, /^voteResponse term 2 granted true/)
+  const { atUs } = stepAt(baseline.chronicle, vote.atUs - 1)
+  const { dropAction } = ringAt(baseline.chronicle, atUs).messages.find(({ id }) => id === vote.id)
+  const { playground, chronicle: history } = play([powerLoss], atUs)
+  t.hasStrict(playground.perform(dropAction).value, { ok: true })
+  t.match(playground.perform(dropAction).value, { ok: false, text: /not in flight/ })
   playground.run(1500 * ms)
-  t.hasStrict(chronicle.message(vote.id), { isLost: true, text: vote.text })
-  t.strictSame(termsLed(usual.chronicle), [1, 2])
-  t.strictSame(termsLed(chronicle), [1, 3])
+  t.hasStrict(history.message(vote.id), { isLost: true, text: vote.text })
+  t.strictSame(termsWithLeader(baseline.chronicle), [1, 2])
+  t.strictSame(termsWithLeader(history), [1, 3])
   t.match(
-    ringAt(chronicle, atUs).messages.find(({ id }) => id === vote.id),
+    ringAt(history, atUs).messages.find(({ id }) => id === vote.id),
     { state: 'lost' }
   )
-  t.match(textIn(chronicle, atUs, 1500 * ms, 'election'), /You drop “yes, you have my vote”.*No leader was elected.*leader of term 3/s)
-  const { deeds } = readLink(linkText({ seed: 7, deeds: playground.deeds }))
+  t.match(textIn(history, atUs, 1500 * ms, 'election'), /You drop “yes, you have my vote”.*No leader was elected.*leader of term 3/s)
+  const { deeds } = readLink(formatLink({ seed: 7, deeds: playground.performedActions }))
   t.equal(play(deeds, 1500 * ms).playground.hash, playground.hash)
 })
 
 t.test('a forced timeout does not disrupt a healthy leader, and is rejected for a member without a timer', async t => {
-  const { playground, chronicle } = play([], 300 * ms)
+  const { playground, chronicle: history } = play([], 300 * ms)
   const rows = [
     [{ action: 'timeout', targets: [c1, c0] }, /control-0\/store is the leader/],
     [{ action: 'timeout', targets: ['worker-1/kubelet'] }, /not a store member. The members are control-0/],
@@ -159,13 +169,13 @@ t.test('a forced timeout does not disrupt a healthy leader, and is rejected for 
   t.hasStrict(playground.perform({ action: 'timeout', targets: [c1] }).value, { ok: true })
   playground.run(440 * ms)
   t.equal(
-    said(chronicle, /^preVote term 2/).filter(({ sentUs }) => sentUs < 301 * ms).length,
+    raftMessages(history, /^preVote term 2/).filter(({ sentUs }) => sentUs < 301 * ms).length,
     2,
     'the member sends pre-votes to both peers immediately'
   )
-  t.strictSame(said(chronicle, /VoteResponse|^vote/, 300 * ms), [])
-  t.match(textIn(chronicle, 300 * ms, 310 * ms, 'election'), /control-2 does not respond to control-1: it heard from control-0/)
-  t.hasStrict(ringAt(chronicle, 440 * ms).members, [
+  t.strictSame(raftMessages(history, /VoteResponse|^vote/, 300 * ms), [])
+  t.match(textIn(history, 300 * ms, 310 * ms, 'election'), /control-2 does not respond to control-1: it heard from control-0/)
+  t.hasStrict(ringAt(history, 440 * ms).members, [
     { role: 'leader', term: 1 },
     { role: 'follower', term: 1, leader: c0 }
   ])
@@ -176,31 +186,37 @@ t.test('a forced timeout does not disrupt a healthy leader, and is rejected for 
 t.test('a member that missed an entry is denied a vote because its log is shorter', async t => {
   const script = [
     { atUs: 500 * ms, deed: { action: 'cut', targets: ['control-0', 'control-1'] } },
-    { ...silence, atUs: 600 * ms },
+    { ...powerLoss, atUs: 600 * ms },
     { atUs: 700 * ms, deed: { action: 'timeout', targets: [c1, c2] } }
   ]
-  const { chronicle } = play(script, 720 * ms)
-  const [no] = said(chronicle, /^preVoteResponse .*granted false/, 700 * ms)
+  const { chronicle: history } = play(script, 720 * ms)
+  const [denial] = raftMessages(history, /^preVoteResponse .*granted false/, 700 * ms)
   t.hasStrict(
-    ringAt(chronicle, no.sentUs).messages.find(({ id }) => id === no.id),
-    { from: c2, word: 'no, your log is shorter' }
+    ringAt(history, denial.sentUs).messages.find(({ id }) => id === denial.id),
+    { from: c2, label: 'no, your log is shorter' }
   )
-  t.match(ringAt(chronicle, 715 * ms).headline, /^control-2 is the leader of term 2: you forced it to time out/)
+  t.match(ringAt(history, 715 * ms).headline, /^control-2 is the leader of term 2: you forced it to time out/)
 })
 
 t.test('recording a run does not change its trace hash', async t => {
-  const { world } = new SimulatedCluster({ cast, seed: 7 })
+  const { world } = new SimulatedCluster({ cast: playgroundActors, seed: 7 })
   world.run(400)
   t.equal(play([], 400 * ms).playground.hash, world.trace.hash)
 })
 
 t.test('the player fast-forwards to the requested time and then pauses', async t => {
   const reached = []
-  const audience = { batch: (_records, nowUs) => reached.push(nowUs), paced() {}, told() {}, did() {}, answered() {} }
-  const conductor = new Conductor(playgroundsOf(cast), { seed: 7, deeds: [] }, audience)
+  const listener = {
+    onBatch: (_records, nowUs) => reached.push(nowUs),
+    onSpeedChange() {},
+    onStatus() {},
+    onActions() {},
+    onActionResult() {}
+  }
+  const player = new PlaygroundPlayer(playgroundFactory(playgroundActors), { seed: 7, deeds: [] }, listener)
   for (const us of [100 * ms, 110 * ms, 50 * ms]) {
-    conductor.playUntil(us)
-    conductor.skip(3)
+    player.playUntil(us)
+    player.skip(3)
   }
   t.strictSame(reached, [100 * ms, 110 * ms])
 })

@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url'
 import { supervisorOf } from '../../../actors/supervisor.js'
-import { linkText } from '../../../lib/dashboard/playground/index.js'
+import { formatLink } from '../../../lib/dashboard/playground/index.js'
 import { loadSystem, simulate } from '../../../lib/user-actors/index.js'
 import { compile, importCompiled } from '../../../lib/user-actors/node/index.js'
 
@@ -10,12 +10,12 @@ const seedsMax = 200
 
 export const exampleFile = (name: string): string => fileURLToPath(new URL(`../../../../examples/actors/${name}.ts`, import.meta.url))
 
-export async function failingRun(file: string) {
+export async function findFailingRun(file: string) {
   const system = loadSystem(await importCompiled(compile(file)))
   for (let seed = 1; seed <= seedsMax; seed++) {
     const { verdict, strikes } = simulate(system, supervisorOf, seed)
     const { failure } = verdict
-    if (failure !== undefined) return { system, failure, link: `#${linkText({ seed, deeds: strikes, at: { atUs: failure.atUs } })}` }
+    if (failure !== undefined) return { system, failure, link: `#${formatLink({ seed, deeds: strikes, at: { atUs: failure.atUs } })}` }
   }
   throw new Error(`${file} passes ${seedsMax} seeds`)
 }

@@ -1,10 +1,10 @@
 // Tests that playground links round-trip, and that invalid links and links from a newer version are rejected with an explanation.
 
 import t from 'tap'
-import { linkText, readLink } from '../../../lib/dashboard/playground/index.js'
+import { formatLink, readLink } from '../../../lib/dashboard/playground/index.js'
 
-const at = (atUs, deed) => ({ atUs, deed })
-const nasty = 'a: "b, c:d&e=f" # 100 %\n- ~ + \u{1f600} <script>\r\n\t|>'
+const at = (atUs, action) => ({ atUs, deed: action })
+const specialCharacters = 'a: "b, c:d&e=f" # 100 %\n- ~ + \u{1f600} <script>\r\n\t|>'
 
 const links = [
   {
@@ -98,12 +98,12 @@ const links = [
 
 t.test('formatting and parsing a link returns the original run', async t => {
   for (const { text, link } of links) {
-    t.equal(linkText(link), text)
+    t.equal(formatLink(link), text)
     t.strictSame(readLink(`#${text}`), link, text)
   }
-  const written = { seed: 7, deeds: [at(1, { action: 'apply', text: nasty })] }
-  t.strictSame(readLink(linkText(written)), written, 'arbitrary text round-trips')
-  t.match(linkText(written), /^[\x21-\x7e]+$/, 'a link contains only printable ASCII characters')
+  const written = { seed: 7, deeds: [at(1, { action: 'apply', text: specialCharacters })] }
+  t.strictSame(readLink(formatLink(written)), written, 'arbitrary text round-trips')
+  t.match(formatLink(written), /^[\x21-\x7e]+$/, 'a link contains only printable ASCII characters')
   t.strictSame(readLink(''), { seed: 7, deeds: [] }, 'an empty link selects the default seed')
 })
 
@@ -137,17 +137,17 @@ t.test('an invalid link is rejected with a specific error message', async t => {
     ['sim=<b>:7', /invalid: sim must name a workload/],
     ['sim=kv:7&deeds=1:heal', /newer version.*does not support "deeds"/]
   ]
-  for (const [text, refusal] of rows) {
+  for (const [text, expectedError] of rows) {
     const link = readLink(text)
     t.type(link, 'string', text.slice(0, 60))
-    t.match(link, refusal)
+    t.match(link, expectedError)
   }
 })
 
 t.test('no link is produced for a run that exceeds the limits', async t => {
   const deeds = Array.from({ length: 201 }, () => at(1000, { action: 'heal', targets: [], all: true }))
-  t.equal(linkText({ seed: 7, deeds }), undefined)
-  t.equal(linkText({ seed: 7, deeds: [at(1, { action: 'apply', text: 'é'.repeat(5_000) })] }), undefined)
-  t.equal(linkText({ seed: 7, deeds: [], at: { atUs: 3_600_000_001 } }), undefined)
-  t.equal(linkText({ sim: { workload: 'kv', seed: 7, options: { forMs: 3_600_001 } } }), undefined)
+  t.equal(formatLink({ seed: 7, deeds }), undefined)
+  t.equal(formatLink({ seed: 7, deeds: [at(1, { action: 'apply', text: 'é'.repeat(5_000) })] }), undefined)
+  t.equal(formatLink({ seed: 7, deeds: [], at: { atUs: 3_600_000_001 } }), undefined)
+  t.equal(formatLink({ sim: { workload: 'kv', seed: 7, options: { forMs: 3_600_001 } } }), undefined)
 })

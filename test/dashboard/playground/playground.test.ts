@@ -1,10 +1,10 @@
 // Tests that the playground is deterministic for a given seed and actions, and that a rewound run equals one that was never rewound.
 
 import t from 'tap'
-import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
-import { Conductor, Playground, playgroundsOf } from '../../../lib/dashboard/playground/index.js'
-import { hasWords, wordsOf } from '../../../lib/runtime/trace/index.js'
-import { cast, web } from './cast.js'
+import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
+import { Playground, PlaygroundPlayer, playgroundFactory } from '../../../lib/dashboard/playground/index.js'
+import { matchesSearchTerms, parseSearchTerms } from '../../../lib/runtime/trace/index.js'
+import { playgroundActors, webManifest } from './cast.js'
 
 const second = 1_000_000
 const tenth = second / 10
@@ -12,34 +12,43 @@ const upUs = 2 * second
 
 /** Creates a playground and collects its records and rejections. */
 function newPlayground(script = [], seed = 7) {
-  const chronicle = new Chronicle()
+  const history = new ClusterHistory()
   const records = []
-  const refusals = []
-  const record = told => {
-    records.push(told)
-    chronicle.add([told])
+  const rejections = []
+  const record = traceRecord => {
+    records.push(traceRecord)
+    history.add([traceRecord])
   }
-  const playground = new Playground({ cast, seed, script, record, refused: (_done, reason) => refusals.push(reason) })
-  return { playground, chronicle, records, refusals }
+  const playground = new Playground({
+    cast: playgroundActors,
+    seed,
+    script,
+    record,
+    onRejected: (_done, reason) => rejections.push(reason)
+  })
+  return { playground, chronicle: history, records, refusals: rejections }
 }
 
-const answerOf = (playground, pending, limitUs = 10 * second) => {
+const awaitResult = (playground, pending, limitUs = 10 * second) => {
   const untilUs = playground.nowUs + limitUs
   while (!pending.done && playground.nowUs < untilUs) playground.run(playground.nowUs + 10_000)
   return pending.value
 }
-const readyPods = chronicle =>
-  chronicle
-    .objectsAt(chronicle.untilUs, 'pods/')
+const readyPods = history =>
+  history
+    .objectsAt(history.untilUs, 'pods/')
     .filter(pod => pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'))
 const leadersOf = records => records.filter(({ what, event }) => what === 'note' && event === 'became leader').map(({ address }) => address)
 
 t.test('a user can apply objects, kill the leader to cause an election, and delete objects', async t => {
-  const { playground, chronicle, records } = newPlayground()
+  const { playground, chronicle: history, records } = newPlayground()
   playground.run(upUs)
-  t.strictSame(answerOf(playground, playground.perform({ action: 'apply', text: web })), { ok: true, text: 'Deployment web was applied.' })
+  t.strictSame(awaitResult(playground, playground.perform({ action: 'apply', text: webManifest })), {
+    ok: true,
+    text: 'Deployment web was applied.'
+  })
   playground.run(playground.nowUs + 3 * second)
-  t.equal(readyPods(chronicle).length, 4, 'four pods are ready')
+  t.equal(readyPods(history).length, 4, 'four pods are ready')
 
   const [first] = leadersOf(records)
   const killed = playground.perform({ action: 'kill', targets: [first], power: true })
@@ -56,9 +65,9 @@ t.test('a user can apply objects, kill the leader to cause an election, and dele
     'each action is recorded once with its description'
   )
 
-  t.hasStrict(answerOf(playground, playground.perform({ action: 'remove', key: 'deployments/default/web' })), { ok: true })
+  t.hasStrict(awaitResult(playground, playground.perform({ action: 'remove', key: 'deployments/default/web' })), { ok: true })
   playground.run(playground.nowUs + 40 * second)
-  t.strictSame(readyPods(chronicle), [], "the Deployment's pods are deleted")
+  t.strictSame(readyPods(history), [], "the Deployment's pods are deleted")
   t.match(playground.perform({ action: 'remove', key: 'deployments/default/web' }).value, {
     ok: false,
     text: /deployments\/default\/web no longer exists/
@@ -66,8 +75,8 @@ t.test('a user can apply objects, kill the leader to cause an election, and dele
 })
 
 t.test('a machine restarts after a power loss, but waits to be resumed if stayDown is set', async t => {
-  const { playground, chronicle } = newPlayground()
-  const stateOf = address => chronicle.actorAt(address, chronicle.untilUs)?.state
+  const { playground, chronicle: history } = newPlayground()
+  const stateOf = address => history.actorAt(address, history.untilUs)?.state
   playground.run(upUs)
   playground.perform({ action: 'kill', targets: ['worker-1'], power: true })
   playground.run(playground.nowUs + 0.3 * second)
@@ -88,73 +97,73 @@ t.test('a machine restarts after a power loss, but waits to be resumed if stayDo
 })
 
 t.test('a leader that loses power goes silent, and is replaced only after an election timeout', async t => {
-  for (const part of ['machine', 'thread']) {
+  for (const scope of ['machine', 'thread']) {
     const { playground, records } = newPlayground()
     playground.run(upUs)
     const [leader] = leadersOf(records)
     const [machine] = leader.split('/')
-    const target = part === 'machine' ? machine : leader
+    const target = scope === 'machine' ? machine : leader
     playground.perform({ action: 'kill', targets: [target], power: true, stayDown: true })
     playground.run(upUs + 3 * second)
-    const said = records.filter(({ what, from, sentUs }) => what === 'message' && from.startsWith(target) && sentUs > upUs + 100)
+    const sent = records.filter(({ what, from, sentUs }) => what === 'message' && from.startsWith(target) && sentUs > upUs + 100)
     t.strictSame(
-      said.filter(({ to }) => to !== `root/${machine}`),
+      sent.filter(({ to }) => to !== `root/${machine}`),
       [],
-      `only the supervisor is notified that the ${part} is down`
+      `only the supervisor is notified that the ${scope} is down`
     )
     t.ok(records.findLast(({ event }) => event === 'became leader').atUs > upUs + 0.2 * second)
   }
 })
 
 t.test('a controller killed with stayDown stays down when the controller manager restarts', async t => {
-  const { playground, chronicle } = newPlayground()
+  const { playground, chronicle: history } = newPlayground()
   const target = 'control-0/deployment-controller'
-  const after = deed => {
-    const { value } = playground.perform(deed)
+  const performAndRun = action => {
+    const { value } = playground.perform(action)
     playground.run(playground.nowUs + 3 * second)
-    return { ...value, pods: readyPods(chronicle).length }
+    return { ...value, pods: readyPods(history).length }
   }
   playground.run(upUs)
-  t.equal(after({ action: 'apply', text: web }).pods, 4)
-  t.equal(after({ action: 'kill', targets: [target], power: true }).ok, false)
+  t.equal(performAndRun({ action: 'apply', text: webManifest }).pods, 4)
+  t.equal(performAndRun({ action: 'kill', targets: [target], power: true }).ok, false)
   for (const [replicas, end] of [
     [2, { action: 'resume', targets: [target] }],
     [3, { action: 'resume', targets: ['control-0'] }],
     [1, { action: 'heal', targets: [], all: true }]
   ]) {
-    const { pods } = after({ action: 'kill', targets: [target], stayDown: true })
-    t.equal(after({ action: 'apply', text: web.replace('replicas: 4', `replicas: ${replicas}`) }).pods, pods)
-    t.equal(after({ action: 'kill', targets: ['control-0/controller-manager'] }).pods, pods)
-    t.equal(after(end).pods, replicas, JSON.stringify(end))
+    const { pods } = performAndRun({ action: 'kill', targets: [target], stayDown: true })
+    t.equal(performAndRun({ action: 'apply', text: webManifest.replace('replicas: 4', `replicas: ${replicas}`) }).pods, pods)
+    t.equal(performAndRun({ action: 'kill', targets: ['control-0/controller-manager'] }).pods, pods)
+    t.equal(performAndRun(end).pods, replicas, JSON.stringify(end))
   }
 })
 
 t.test('machines can be partitioned, slowed down and healed', async t => {
-  const { playground, chronicle } = newPlayground()
+  const { playground, chronicle: history } = newPlayground()
   playground.run(upUs)
   playground.perform({ action: 'cut', targets: ['worker-1', 'control-0'] })
-  t.strictSame([...chronicle.networkAt(upUs).cuts].sort(), ['control-0>worker-1', 'worker-1>control-0'])
+  t.strictSame([...history.networkAt(upUs).cuts].sort(), ['control-0>worker-1', 'worker-1>control-0'])
   playground.perform({ action: 'slow', targets: ['worker-2', 'control-0'], delayMs: 100 })
-  t.ok(chronicle.networkAt(upUs).slowMs['worker-2>control-0'] >= 100)
+  t.ok(history.networkAt(upUs).slowMs['worker-2>control-0'] >= 100)
   playground.perform({ action: 'pause', targets: ['control-1/store'] })
-  t.equal(chronicle.actorAt('control-1/store', upUs)?.state, 'paused')
+  t.equal(history.actorAt('control-1/store', upUs)?.state, 'paused')
   playground.perform({ action: 'heal', targets: [], all: true })
-  t.match(chronicle.networkAt(upUs), { cuts: { length: 0 }, slowMs: {} })
-  t.equal(chronicle.actorAt('control-1/store', upUs)?.state, 'running')
+  t.match(history.networkAt(upUs), { cuts: { length: 0 }, slowMs: {} })
+  t.equal(history.actorAt('control-1/store', upUs)?.state, 'running')
 })
 
 t.test('a fault on a role waits for the election, is recorded before its effects, and expires in virtual time', async t => {
-  const { playground, chronicle, records } = newPlayground()
-  t.hasStrict(answerOf(playground, playground.perform({ action: 'kill', targets: ['store:leader'], forMs: 1_000 })), { ok: true })
+  const { playground, chronicle: history, records } = newPlayground()
+  t.hasStrict(awaitResult(playground, playground.perform({ action: 'kill', targets: ['store:leader'], forMs: 1_000 })), { ok: true })
   playground.run(playground.nowUs + 0.9 * second)
   const [leader] = leadersOf(records)
   t.hasStrict(
     records.find(({ what }) => what === 'deed'),
     { text: `You kill ${leader}`, targets: [leader] }
   )
-  t.equal(chronicle.actorAt(leader, playground.nowUs)?.state, 'down')
+  t.equal(history.actorAt(leader, playground.nowUs)?.state, 'down')
   playground.run(playground.nowUs + 0.3 * second)
-  t.equal(chronicle.actorAt(leader, playground.nowUs)?.state, 'running')
+  t.equal(history.actorAt(leader, playground.nowUs)?.state, 'running')
 
   const from = records.length
   playground.perform({ action: 'pause', targets: ['scheduler'] })
@@ -171,13 +180,13 @@ t.test('an invalid action is rejected and not recorded', async t => {
     [{ action: 'cut', targets: ['control-9'] }, /no machine "control-9": control-0/],
     [{ action: 'cut', targets: ['worker-1', 'worker-1'] }, /no link to itself/]
   ]
-  for (const [deed, text] of rows) t.match(playground.perform(deed).value, { ok: false, text }, text.source)
-  t.strictSame(playground.deeds, [])
+  for (const [action, text] of rows) t.match(playground.perform(action).value, { ok: false, text }, text.source)
+  t.strictSame(playground.performedActions, [])
   t.notOk(records.some(({ what }) => what === 'deed'))
 })
 
 const script = [
-  { atUs: upUs, deed: { action: 'apply', text: web } },
+  { atUs: upUs, deed: { action: 'apply', text: webManifest } },
   { atUs: upUs + 700_123, deed: { action: 'kill', targets: ['control-0'], power: true } },
   { atUs: upUs + 700_123, deed: { action: 'cut', targets: ['worker-2'] } },
   { atUs: 4 * second, deed: { action: 'heal', targets: [], all: true } }
@@ -190,7 +199,7 @@ t.test('the same seed and actions give the same records, however often the run p
   while (again.playground.nowUs < 8 * second) again.playground.run(Math.min(8 * second, again.playground.nowUs + 33_333))
   t.equal(again.playground.hash, once.playground.hash)
   t.strictSame(again.records, once.records)
-  t.strictSame(again.playground.deeds, script)
+  t.strictSame(again.playground.performedActions, script)
   const other = newPlayground(script, 8)
   other.playground.run(8 * second)
   t.not(other.playground.hash, once.playground.hash)
@@ -200,156 +209,168 @@ t.test('an action with a word cue gives the same run as that action at the time 
   const kill = { action: 'kill', targets: ['control-0/scheduler'] }
   const words = 'scheduler POST bind'
   const planned = [
-    { atUs: upUs, deed: { action: 'apply', text: web } },
+    { atUs: upUs, deed: { action: 'apply', text: webManifest } },
     { words, deed: kill },
     { words: 'no such thing', deed: kill }
   ]
   const once = newPlayground(planned)
   once.playground.run(upUs + tenth)
-  const { deeds } = once.playground
-  t.hasStrict(deeds, [{ atUs: upUs }, { deed: kill }])
-  const said = once.records.find(record => record.what === 'message' && record.atUs >= upUs && hasWords(record, wordsOf(words)))
-  t.ok(Math.abs(deeds[1].atUs - said.atUs) <= 1)
-  for (const script of [planned, deeds]) {
+  const { performedActions } = once.playground
+  t.hasStrict(performedActions, [{ atUs: upUs }, { deed: kill }])
+  const sent = once.records.find(
+    record => record.what === 'message' && record.atUs >= upUs && matchesSearchTerms(record, parseSearchTerms(words))
+  )
+  t.ok(Math.abs(performedActions[1].atUs - sent.atUs) <= 1)
+  for (const script of [planned, performedActions]) {
     const again = newPlayground(script)
     while (again.playground.nowUs < upUs + tenth) again.playground.run(Math.min(upUs + tenth, again.playground.nowUs + 777))
     t.equal(again.playground.hash, once.playground.hash)
   }
-  t.notOk(once.playground.reach({ words: 'became leader' }, 5 * second), 'a cue is not matched before the script has finished')
+  t.notOk(once.playground.runToCue({ words: 'became leader' }, 5 * second), 'a cue is not matched before the script has finished')
   once.playground.run(70 * second)
   t.match(once.refusals, [/no message or event matched “no such thing” within 60 s/])
-  t.equal(deeds.length, 2)
+  t.equal(performedActions.length, 2)
 })
 
 t.test('a run is limited to 1000 actions', async t => {
   const { playground } = newPlayground()
   for (let deeds = 0; deeds < 1000; deeds++) playground.perform({ action: 'heal', targets: [], all: true })
   t.match(playground.perform({ action: 'heal', targets: [], all: true }).value, { ok: false, text: /limited to 1000 actions/ })
-  t.equal(playground.deeds.length, 1000)
+  t.equal(playground.performedActions.length, 1000)
 })
 
 t.test('a script reports an invalid action and continues', async t => {
-  const { playground, refusals } = newPlayground([{ atUs: second, deed: { action: 'kill', targets: ['moon'] } }, ...script])
+  const { playground, refusals: rejections } = newPlayground([{ atUs: second, deed: { action: 'kill', targets: ['moon'] } }, ...script])
   playground.run(upUs + 1)
-  t.match(refusals, [/moon/])
-  t.equal(playground.deeds.length, 1)
+  t.match(rejections, [/moon/])
+  t.equal(playground.performedActions.length, 1)
 })
 
 // The player
 
 /** Creates a player whose listener adds each batch to a history and acknowledges it immediately. */
-function newShow(piece) {
-  const show = { chronicle: new Chronicle(), answers: new Map(), speeds: [], told: [], deeds: [], longest: 0 }
-  const audience = {
-    batch(records, nowUs) {
-      show.chronicle.add(records)
-      show.chronicle.reach(nowUs)
-      show.longest = Math.max(show.longest, records.length)
-      show.conductor.taken()
+function newSession(run) {
+  const session = { chronicle: new ClusterHistory(), answers: new Map(), speeds: [], told: [], deeds: [], longest: 0 }
+  const listener = {
+    onBatch(records, nowUs) {
+      session.chronicle.add(records)
+      session.chronicle.advanceTo(nowUs)
+      session.longest = Math.max(session.longest, records.length)
+      session.conductor.taken()
     },
-    paced: speed => show.speeds.push(speed),
-    told: text => show.told.push(text),
-    did: deeds => {
-      show.deeds = deeds
+    onSpeedChange: speed => session.speeds.push(speed),
+    onStatus: text => session.told.push(text),
+    onActions: deeds => {
+      session.deeds = deeds
     },
-    answered: (id, answer) => show.answers.set(id, answer)
+    onActionResult: (id, answer) => session.answers.set(id, answer)
   }
-  show.conductor = new Conductor(playgroundsOf(cast), piece, audience)
-  show.until = (is, turnsMax = 20_000) => {
-    for (let turns = 0; turns < turnsMax && !is(); turns++) show.conductor.advance(16, () => false)
-    return is()
+  session.conductor = new PlaygroundPlayer(playgroundFactory(playgroundActors), run, listener)
+  session.until = (isDone, turnsMax = 20_000) => {
+    for (let turns = 0; turns < turnsMax && !isDone(); turns++) session.conductor.advance(16, () => false)
+    return isDone()
   }
-  return show
+  return session
 }
-const contentOf = (chronicle, us) => ({
-  messages: chronicle.messagesBetween(0, us).filter(({ atUs }) => atUs <= us),
-  events: chronicle.eventsBetween(0, us),
-  actors: chronicle.actorsAt(us),
-  objects: chronicle.objectsAt(us),
-  network: chronicle.networkAt(us)
+const contentOf = (history, us) => ({
+  messages: history.messagesBetween(0, us).filter(({ atUs }) => atUs <= us),
+  events: history.eventsBetween(0, us),
+  actors: history.actorsAt(us),
+  objects: history.objectsAt(us),
+  network: history.networkAt(us)
 })
 
 t.test('a rewound run continues as if the discarded part had never happened', async t => {
-  const show = newShow({ seed: 7, deeds: script.slice(0, 2), at: { atUs: 5 * second } })
-  t.ok(show.until(() => show.conductor.nowUs >= 5 * second))
+  const session = newSession({ seed: 7, deeds: script.slice(0, 2), at: { atUs: 5 * second } })
+  t.ok(session.until(() => session.conductor.nowUs >= 5 * second))
   const us = 3 * second
-  show.conductor.goOnFrom(us)
-  show.chronicle.truncate(us)
-  show.conductor.perform(1, { action: 'cut', targets: ['worker-1'] })
-  show.conductor.setSpeed(10)
-  t.ok(show.until(() => show.answers.has(1) && show.conductor.nowUs >= 6 * second))
-  t.hasStrict(show.answers.get(1), { ok: true })
+  session.conductor.goOnFrom(us)
+  session.chronicle.truncate(us)
+  session.conductor.perform(1, { action: 'cut', targets: ['worker-1'] })
+  session.conductor.setSpeed(10)
+  t.ok(session.until(() => session.answers.has(1) && session.conductor.nowUs >= 6 * second))
+  t.hasStrict(session.answers.get(1), { ok: true })
 
   const fresh = newPlayground([...script.slice(0, 2), { atUs: us, deed: { action: 'cut', targets: ['worker-1'] } }])
   fresh.playground.run(6 * second)
-  t.strictSame(show.deeds, fresh.playground.deeds)
-  t.strictSame(contentOf(show.chronicle, 6 * second), contentOf(fresh.chronicle, 6 * second))
+  t.strictSame(session.deeds, fresh.playground.performedActions)
+  t.strictSame(contentOf(session.chronicle, 6 * second), contentOf(fresh.chronicle, 6 * second))
 })
 
 t.test('action results in the playground do not suggest CLI commands', async t => {
-  const show = newShow({ seed: 7, deeds: [], at: { atUs: tenth } })
-  show.conductor.perform(1, { action: 'lose', targets: ['worker-1'] })
-  show.conductor.perform(2, { action: 'kill', targets: ['worker-7'] })
-  t.ok(show.until(() => show.answers.size === 2))
-  t.match(show.answers.get(1).text, /until you heal it$/)
-  t.match(show.answers.get(2).text, /the nearest are [^`]+$/)
+  const session = newSession({ seed: 7, deeds: [], at: { atUs: tenth } })
+  session.conductor.perform(1, { action: 'lose', targets: ['worker-1'] })
+  session.conductor.perform(2, { action: 'kill', targets: ['worker-7'] })
+  t.ok(session.until(() => session.answers.size === 2))
+  t.match(session.answers.get(1).text, /until you heal it$/)
+  t.match(session.answers.get(2).text, /the nearest are [^`]+$/)
 })
 
 t.test('the first election and elections caused by the user play in slow motion', async t => {
-  const show = newShow({ seed: 7, deeds: [] })
-  t.ok(show.until(() => show.speeds.length > 0))
-  t.ok(show.speeds[0] < 0.01, 'playback starts slowly')
+  const session = newSession({ seed: 7, deeds: [] })
+  t.ok(session.until(() => session.speeds.length > 0))
+  t.ok(session.speeds[0] < 0.01, 'playback starts slowly')
   t.strictSame(
-    show.chronicle.eventsBetween(0, Number.POSITIVE_INFINITY).filter(({ event }) => event === 'became leader'),
+    session.chronicle.eventsBetween(0, Number.POSITIVE_INFINITY).filter(({ event }) => event === 'became leader'),
     [],
     'there is no leader yet'
   )
-  t.ok(show.until(() => show.speeds.length === 3))
-  t.strictSame([...show.speeds].sort(), show.speeds, 'the speed increases at each change')
-  const [usual] = show.speeds.slice(-1)
-  const { address } = show.chronicle.eventsBetween(0, Number.POSITIVE_INFINITY).find(({ event }) => event === 'became leader')
-  show.conductor.perform(1, { action: 'kill', targets: [address] })
-  t.ok(show.until(() => show.speeds.length === 5))
-  t.ok(show.speeds[3] < usual)
-  t.equal(show.speeds[4], usual)
+  t.ok(session.until(() => session.speeds.length === 3))
+  t.strictSame([...session.speeds].sort(), session.speeds, 'the speed increases at each change')
+  const [defaultSpeed] = session.speeds.slice(-1)
+  const { address } = session.chronicle.eventsBetween(0, Number.POSITIVE_INFINITY).find(({ event }) => event === 'became leader')
+  session.conductor.perform(1, { action: 'kill', targets: [address] })
+  t.ok(session.until(() => session.speeds.length === 5))
+  t.ok(session.speeds[3] < defaultSpeed)
+  t.equal(session.speeds[4], defaultSpeed)
 })
 
 t.test('pausing keeps the automatic speed changes, and choosing a speed disables them', async t => {
-  const show = newShow({ seed: 7, deeds: [] })
-  t.ok(show.until(() => show.speeds.length > 0))
-  const [first] = show.speeds
-  show.conductor.setSpeed(0)
-  const { nowUs } = show.conductor
-  show.until(() => false, 100)
-  t.equal(show.conductor.nowUs, nowUs, 'time does not advance while paused')
-  show.conductor.setSpeed(first)
+  const session = newSession({ seed: 7, deeds: [] })
+  t.ok(session.until(() => session.speeds.length > 0))
+  const [first] = session.speeds
+  session.conductor.setSpeed(0)
+  const { nowUs } = session.conductor
+  session.until(() => false, 100)
+  t.equal(session.conductor.nowUs, nowUs, 'time does not advance while paused')
+  session.conductor.setSpeed(first)
   t.ok(
-    show.until(() => show.speeds.length > 1),
+    session.until(() => session.speeds.length > 1),
     'playback speeds up automatically after resuming'
   )
-  show.conductor.setSpeed(1)
-  const told = show.speeds.length
-  t.ok(show.until(() => show.conductor.nowUs > second))
-  t.equal(show.speeds.length, told)
+  session.conductor.setSpeed(1)
+  const speedChangeCount = session.speeds.length
+  t.ok(session.until(() => session.conductor.nowUs > second))
+  t.equal(session.speeds.length, speedChangeCount)
 })
 
 t.test('the player reaches the time in a link even if nothing happens just before it', async t => {
   for (const atMs of [1_000, 1_020, 1_045, 1_061, 1_080]) {
-    const show = newShow({ seed: 7, deeds: [], at: { atUs: atMs * 1000 } })
-    for (let turns = 0; turns < 100; turns++) show.conductor.advance(16, () => true) // One step at a time.
-    t.equal(show.chronicle.untilUs, atMs * 1000)
+    const session = newSession({ seed: 7, deeds: [], at: { atUs: atMs * 1000 } })
+    for (let turns = 0; turns < 100; turns++) session.conductor.advance(16, () => true) // One step at a time.
+    t.equal(session.chronicle.untilUs, atMs * 1000)
   }
 })
 
 t.test('the simulation waits while the listener does not acknowledge batches', async t => {
   const batches = []
-  const silent = { batch: records => batches.push(records), paced() {}, told() {}, did() {}, answered() {} }
-  const conductor = new Conductor(playgroundsOf(cast), { seed: 7, deeds: [], at: { atUs: 20 * second } }, silent)
-  for (let turns = 0; turns < 100; turns++) conductor.advance(16, () => true)
+  const stalledListener = {
+    onBatch: records => batches.push(records),
+    onSpeedChange() {},
+    onStatus() {},
+    onActions() {},
+    onActionResult() {}
+  }
+  const player = new PlaygroundPlayer(
+    playgroundFactory(playgroundActors),
+    { seed: 7, deeds: [], at: { atUs: 20 * second } },
+    stalledListener
+  )
+  for (let turns = 0; turns < 100; turns++) player.advance(16, () => true)
   t.equal(batches.length, 2)
-  const { nowUs } = conductor
+  const { nowUs } = player
   t.ok(nowUs < second)
-  conductor.taken()
-  conductor.advance(16, () => true)
-  t.ok(conductor.nowUs > nowUs)
+  player.acknowledgeBatch()
+  player.advance(16, () => true)
+  t.ok(player.nowUs > nowUs)
 })

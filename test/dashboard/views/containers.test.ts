@@ -1,9 +1,9 @@
 // Tests the models of the log and terminal panes: a pod's containers, log lines and shell exit messages.
 
 import t from 'tap'
-import { containersOf, LogLines, logLinesMax, refusalIn, shellEndIn } from '../../../lib/dashboard/views/index.js'
+import { containersOf, describeShellExit, LogLines, logLinesMax, parseErrorMessage } from '../../../lib/dashboard/views/index.js'
 import { logLengthMax, logLineLengthMax } from '../../../lib/dashboard/views/objects/log-lines.js'
-import { conclusionOf } from '../../../lib/io/http/index.js'
+import { commandExitStatus } from '../../../lib/io/http/index.js'
 
 t.test('the containers of a pod are listed with their state, the default container first', async t => {
   const crashing = { name: 'app', restartCount: 2, state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated: {} } }
@@ -29,18 +29,18 @@ t.test('the containers of a pod are listed with their state, the default contain
 })
 
 /** Each response consists of the container run from the pod's status, followed by the chunks of text. */
-function linesOf(...answers: readonly (readonly [run: string, ...pieces: string[]])[]): string[] {
+function linesOf(...responses: readonly (readonly [run: string, ...pieces: string[]])[]): string[] {
   const log = new LogLines()
-  for (const [run, ...pieces] of answers) {
-    log.begin(run)
-    for (const piece of pieces) log.take(piece)
-    log.end()
+  for (const [run, ...chunks] of responses) {
+    log.startResponse(run)
+    for (const chunk of chunks) log.take(chunk)
+    log.endResponse()
   }
   return log.lines.map(({ text }) => text)
 }
 
 t.test('log lines are assembled from overlapping responses without duplicates', async t => {
-  const again = 'The container restarted.'
+  const restartNote = 'The container restarted.'
   t.strictSame(
     linesOf(['a', '1 o', 'ne\r\n2 \n3 \u001b[1;31mlast\u001b[0m']),
     ['one', '', 'last'],
@@ -52,16 +52,20 @@ t.test('log lines are assembled from overlapping responses without duplicates', 
     'repeated lines are skipped after an interruption'
   )
   t.strictSame(linesOf(['a', '5 x\n4 y\n']), ['x', 'y'], 'lines are kept if the clock is set back')
-  t.strictSame(linesOf(['a', '5 x\n'], ['b', '1 x\n']), ['x', again, 'x'], 'lines are kept if the clock is set back across a restart')
-  t.strictSame(linesOf(['a', '1 x\n'], ['b', '1 x\n'], ['c', '2 y\n']), ['x', again, 'y'], 'a stale pod status does not duplicate lines')
+  t.strictSame(linesOf(['a', '5 x\n'], ['b', '1 x\n']), ['x', restartNote, 'x'], 'lines are kept if the clock is set back across a restart')
+  t.strictSame(
+    linesOf(['a', '1 x\n'], ['b', '1 x\n'], ['c', '2 y\n']),
+    ['x', restartNote, 'y'],
+    'a stale pod status does not duplicate lines'
+  )
   t.strictSame(
     linesOf(['a', '1 x\n'], ['a', '2 y\n'], ['b', '2 y\n3 z\n']),
-    ['x', again, 'y', 'z'],
+    ['x', restartNote, 'y', 'z'],
     'a restart is detected before the pod status shows it'
   )
   const log = new LogLines()
   for (const text of ['1 x\n2 unfinish', '9 y\n']) {
-    log.begin('a')
+    log.startResponse('a')
     log.take(text)
   }
   t.strictSame(
@@ -80,10 +84,14 @@ t.test('a log is limited in line count, line length and total size', async t => 
 })
 
 t.test('a shell exit is described by its exit code or error', async t => {
-  const said = (end: number | string) => shellEndIn(JSON.stringify(conclusionOf(end).status), { namespace: 'n', pod: 'p', container: 'c' })
-  t.equal(said(0), 'The shell exited with code 0.')
-  t.equal(said(137), 'The shell exited with code 137.')
-  t.match(said('exec: "sh": executable file not found in $PATH'), /^This container has no shell.*kubectl debug -it -n n p --target=c/)
-  t.match(said('too many commands'), /^Cannot open a shell: .*too many commands$/)
-  t.strictSame(['{"kind":"Status","message":"not found"}', 'a sentence\n'].map(refusalIn), ['not found', 'a sentence'])
+  const exitMessage = (end: number | string) =>
+    describeShellExit(JSON.stringify(commandExitStatus(end).status), { namespace: 'n', pod: 'p', container: 'c' })
+  t.equal(exitMessage(0), 'The shell exited with code 0.')
+  t.equal(exitMessage(137), 'The shell exited with code 137.')
+  t.match(
+    exitMessage('exec: "sh": executable file not found in $PATH'),
+    /^This container has no shell.*kubectl debug -it -n n p --target=c/
+  )
+  t.match(exitMessage('too many commands'), /^Cannot open a shell: .*too many commands$/)
+  t.strictSame(['{"kind":"Status","message":"not found"}', 'a sentence\n'].map(parseErrorMessage), ['not found', 'a sentence'])
 })

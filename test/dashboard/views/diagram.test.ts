@@ -1,26 +1,26 @@
 // Tests the message diagram's filters, arrows, actor states and time ticks.
 
 import t from 'tap'
-import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
+import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
 import {
   arrowsOf,
+  compileMessageFilter,
+  countMessagesByActor,
+  disruptedActorsIn,
+  formatMoment,
+  formatTick,
   gapsIn,
-  momentText,
+  indexLanes,
   phasesOf,
-  placesOf,
   strokesOf,
-  struckIn,
-  talkIn,
   ticksIn,
-  tickText,
   topicOf,
-  topics,
-  wisher
+  topics
 } from '../../../lib/dashboard/views/index.js'
 import { message, raft, store } from './talk.js'
 
-const all = new Set(topics)
-const alone = key => ({ key, machine: key.split('/')[0], actors: [key] })
+const allTopics = new Set(topics)
+const singleLane = key => ({ key, machine: key.split('/')[0], actors: [key] })
 
 t.test('each message is assigned one topic', async t => {
   const cases = [
@@ -35,7 +35,7 @@ t.test('each message is assigned one topic', async t => {
     [message('a/x', 'b/y', { kind: 'items', type: '' }), 'watch'],
     [message('a/x', 'b/y', { kind: 'down', type: '' }), 'loss']
   ]
-  for (const [one, topic] of cases) t.equal(topicOf(one), topic, `${one.kind} ${one.text}`)
+  for (const [record, topic] of cases) t.equal(topicOf(record), topic, `${record.kind} ${record.text}`)
 })
 
 t.test('the filter matches by topic, search terms and participant, and excludes messages within an actor', async t => {
@@ -51,39 +51,40 @@ t.test('the filter matches by topic, search terms and participant, and excludes 
     [{ party: 'control-0/apiserver' }, true],
     [{ party: 'control-0/store' }, false]
   ]
-  for (const [wish, isWanted] of cases) t.equal(wisher({ topics: all, text: '', ...wish })(get), isWanted, JSON.stringify(wish))
-  t.equal(wisher({ topics: all, text: '' })(message('a/store', 'a/store:disk')), false)
+  for (const [filter, matches] of cases)
+    t.equal(compileMessageFilter({ topics: allTopics, text: '', ...filter })(get), matches, JSON.stringify(filter))
+  t.equal(compileMessageFilter({ topics: allTopics, text: '' })(message('a/store', 'a/store:disk')), false)
 })
 
 t.test('the participants are the senders, the receivers and up to three actors that died', async t => {
-  const gone = message('a/x', 'c/z', { kind: 'down', type: '' })
-  const parties = messages => [...talkIn(messages, 0, messages.length, () => true).keys()]
-  t.strictSame(parties([message('a/x', 'b/y:disk'), gone]), ['a/x', 'b/y'])
-  t.strictSame(parties([gone]), ['a/x', 'c/z'])
-  const chronicle = new Chronicle()
-  chronicle.add([
+  const exitNotification = message('a/x', 'c/z', { kind: 'down', type: '' })
+  const parties = messages => [...countMessagesByActor(messages, 0, messages.length, () => true).keys()]
+  t.strictSame(parties([message('a/x', 'b/y:disk'), exitNotification]), ['a/x', 'b/y'])
+  t.strictSame(parties([exitNotification]), ['a/x', 'c/z'])
+  const history = new ClusterHistory()
+  history.add([
     store('a/store', 100, {}, 'down'),
     store('a/store', 200),
     ...[...'bcde'].map(name => store(`${name}/store`, 500, {}, 'down'))
   ])
-  t.strictSame(struckIn(chronicle, { fromUs: 50, toUs: 300 }), ['a/store'])
-  t.strictSame(struckIn(chronicle, { fromUs: 150, toUs: 300 }), [])
-  t.strictSame(struckIn(chronicle, { fromUs: 400, toUs: 600 }), [], 'no actors are added if too many died')
+  t.strictSame(disruptedActorsIn(history, { fromUs: 50, toUs: 300 }), ['a/store'])
+  t.strictSame(disruptedActorsIn(history, { fromUs: 150, toUs: 300 }), [])
+  t.strictSame(disruptedActorsIn(history, { fromUs: 400, toUs: 600 }), [], 'no actors are added if too many died')
 })
 
 t.test('an actor without its own lane uses the lane of its machine, or else the shared lane', async t => {
-  const lanes = [alone('a/one'), { key: 'b', machine: 'b', actors: ['b/x', 'b/y'] }, { key: 'others', machine: 'others', actors: [] }]
+  const lanes = [singleLane('a/one'), { key: 'b', machine: 'b', actors: ['b/x', 'b/y'] }, { key: 'others', machine: 'others', actors: [] }]
   const messages = [message('a/one', 'b/z'), message('b/x', 'b/y'), message('c/far', 'a/one'), message('c/far', 'd/far')]
-  t.hasStrict(arrowsOf(messages, placesOf(lanes)), [
+  t.hasStrict(arrowsOf(messages, indexLanes(lanes)), [
     { from: 0, to: 1, topic: 'request' },
     { from: 2, to: 0 }
   ])
 })
 
 t.test('dense messages are aggregated by column, pair of lanes and topic', async t => {
-  const places = placesOf([alone('a/one'), alone('b/two')])
+  const laneIndexes = indexLanes([singleLane('a/one'), singleLane('b/two')])
   const messages = [0, 10, 20, 1000, 1010].flatMap(sentUs => [message('a/one', 'b/two', { sentUs }), message('b/two', 'a/one', { sentUs })])
-  const strokes = strokesOf(arrowsOf(messages, places), 0, 500)
+  const strokes = strokesOf(arrowsOf(messages, laneIndexes), 0, 500)
   t.hasStrict(strokes, [
     { column: 0, from: 0, to: 1, count: 6 },
     { column: 2, from: 0, to: 1, count: 4 }
@@ -97,14 +98,14 @@ t.test('a lane shows the states of its actor within the visible time span', asyn
     store('a/store', 250, { role: 'leader', logIndex: 9 }),
     store('a/store', 300, {}, 'down')
   ]
-  const look = (fromUs, toUs) => phasesOf(states, { fromUs, toUs }).map(phase => [phase.look, phase.fromUs, phase.toUs])
-  t.strictSame(look(0, 400), [
+  const phasesBetween = (fromUs, toUs) => phasesOf(states, { fromUs, toUs }).map(phase => [phase.status, phase.fromUs, phase.toUs])
+  t.strictSame(phasesBetween(0, 400), [
     ['up', 100, 200],
     ['leads', 200, 300],
     ['down', 300, 400]
   ])
-  t.strictSame(look(210, 260), [['leads', 210, 260]])
-  t.strictSame(look(0, 50), [], 'an actor has no state before it starts')
+  t.strictSame(phasesBetween(210, 260), [['leads', 210, 260]])
+  t.strictSame(phasesBetween(0, 50), [], 'an actor has no state before it starts')
 })
 
 t.test('only the gaps that overlap the time span are returned', async t => {
@@ -120,11 +121,11 @@ t.test('ticks fall on round times, are limited in number and have distinct label
   for (const span of [1_000, 16_000, 470_000, 60_000_000]) {
     const ticks = ticksIn({ fromUs: 12_345_678, toUs: 12_345_678 + span }, 7)
     t.ok(ticks.length > 1 && ticks.length <= 8, `a span of ${span} µs has 2 to 8 ticks (got ${ticks.length})`)
-    t.equal(new Set(ticks.map(us => tickText(us, ticks))).size, ticks.length)
+    t.equal(new Set(ticks.map(us => formatTick(us, ticks))).size, ticks.length)
   }
   const late = [2_383_000_000, 2_383_500_000]
   t.strictSame(
-    late.map(us => tickText(us, late)),
+    late.map(us => formatTick(us, late)),
     ['39:43.0', '39:43.5'],
     'ticks use the same format as the displayed time'
   )
@@ -134,10 +135,10 @@ t.test('time-of-day ticks fall on round clock times and wrap at midnight', async
   const originUs = Date.UTC(2026, 0, 1, 23, 59, 58, 300) * 1000
   const ticks = ticksIn({ fromUs: 0, toUs: 3_000_000 }, 3, originUs)
   t.strictSame(
-    ticks.map(us => tickText(us, ticks, originUs)),
+    ticks.map(us => formatTick(us, ticks, originUs)),
     ['23:59:59', '00:00:00', '00:00:01']
   )
-  t.equal(tickText(1_700_000, [1_700_000], originUs), '00:00:00')
-  t.equal(momentText(6_123, 1, originUs), '23:59:58.306123')
-  t.equal(momentText(1_699_900, undefined, originUs), '00:00:00.000')
+  t.equal(formatTick(1_700_000, [1_700_000], originUs), '00:00:00')
+  t.equal(formatMoment(6_123, 1, originUs), '23:59:58.306123')
+  t.equal(formatMoment(1_699_900, undefined, originUs), '00:00:00.000')
 })

@@ -1,23 +1,23 @@
 // Tests the explanations for denied and unanswered vote requests, using handwritten messages.
 
 import t from 'tap'
-import { campaignsIn } from '../../../lib/dashboard/views/index.js'
-import { chronicleOf, raft, store } from './talk.js'
+import { findCampaigns } from '../../../lib/dashboard/views/index.js'
+import { historyFrom, raft, store } from './talk.js'
 
 const [a, b, c] = ['c0/store', 'c1/store', 'c2/store']
 const second = 1_000_000
 
 /** Builds the vote requests from member `a` to its two peers, and a response for each text provided. */
-function asked(type, term, answers, more = {}) {
-  const sentUs = more.sentUs ?? second
-  const questions = [b, c].map(to => raft(a, to, `${type} term ${term} lastIndex 9 lastTerm 1`, { sentUs, ...more }))
+function voteRound(type, term, responseTexts, overrides = {}) {
+  const sentUs = overrides.sentUs ?? second
+  const requests = [b, c].map(to => raft(a, to, `${type} term ${term} lastIndex 9 lastTerm 1`, { sentUs, ...overrides }))
   const replies = [b, c].flatMap((from, at) =>
-    answers[at] === undefined ? [] : [raft(from, a, `${type}Response ${answers[at]}`, { sentUs: sentUs + 400 })]
+    responseTexts[at] === undefined ? [] : [raft(from, a, `${type}Response ${responseTexts[at]}`, { sentUs: sentUs + 400 })]
   )
-  return [...questions, ...replies]
+  return [...requests, ...replies]
 }
 const ballotsOf = (records, kind = 'vote') =>
-  campaignsIn(chronicleOf(records), 0, 9 * second)
+  findCampaigns(historyFrom(records), 0, 9 * second)
     .at(-1)
     .rounds.find(round => round.kind === kind)
     .ballots.map(({ verdict, why }) => `${verdict}${why === '' ? '' : `: ${why}`}`)
@@ -28,17 +28,17 @@ t.test('each denied vote is shown with its reason', async t => {
   const cases = [
     [
       'the voter is in a later term',
-      [...stores(), ...asked('vote', 2, ['term 5 granted false', 'term 2 granted true'])],
+      [...stores(), ...voteRound('vote', 2, ['term 5 granted false', 'term 2 granted true'])],
       ['no: it is already in term 5', 'yes']
     ],
     [
       'the voter follows a leader',
-      [...stores({ leader: c }), ...asked('vote', 2, ['term 2 granted false'])],
+      [...stores({ leader: c }), ...voteRound('vote', 2, ['term 2 granted false'])],
       ['no: it follows c2/store', 'silent']
     ],
     [
       'the voter has a longer log',
-      [...stores({ logIndex: 12 }), ...asked('vote', 2, ['term 2 granted false', 'term 2 granted false'])],
+      [...stores({ logIndex: 12 }), ...voteRound('vote', 2, ['term 2 granted false', 'term 2 granted false'])],
       ['no: its log is longer and ends at entry 12', 'no: its log is newer']
     ],
     [
@@ -46,7 +46,7 @@ t.test('each denied vote is shown with its reason', async t => {
       [
         ...stores(),
         raft(b, c, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second - 10 }),
-        ...asked('vote', 2, ['term 2 granted false'])
+        ...voteRound('vote', 2, ['term 2 granted false'])
       ],
       ['no: it is a candidate itself', 'silent']
     ]
@@ -56,24 +56,24 @@ t.test('each denied vote is shown with its reason', async t => {
 
 t.test('an unanswered vote request is shown with its reason, if one is known', async t => {
   const down = store(b, 10, {}, 'down')
-  t.strictSame(ballotsOf([...stores(), down, ...asked('vote', 2, [])]), ['silent: it is down', 'silent'])
-  t.strictSame(ballotsOf([...stores({ leader: c }), ...asked('vote', 2, [])]), ['silent: it still follows c2/store', 'silent'])
-  t.strictSame(ballotsOf([...stores(), ...asked('vote', 2, [], { isLost: true })]), [
+  t.strictSame(ballotsOf([...stores(), down, ...voteRound('vote', 2, [])]), ['silent: it is down', 'silent'])
+  t.strictSame(ballotsOf([...stores({ leader: c }), ...voteRound('vote', 2, [])]), ['silent: it still follows c2/store', 'silent'])
+  t.strictSame(ballotsOf([...stores(), ...voteRound('vote', 2, [], { isLost: true })]), [
     'silent: the request was lost',
     'silent: the request was lost'
   ])
 })
 
 t.test('a vote is grouped with its pre-vote, and repeated pre-votes count as retries', async t => {
-  const again = [1, 2, 3].flatMap(at => asked('preVote', 2, [], { sentUs: at * 100_000 }))
+  const retries = [1, 2, 3].flatMap(at => voteRound('preVote', 2, [], { sentUs: at * 100_000 }))
   const won = [
-    ...asked('preVote', 2, ['term 2 granted true'], { sentUs: 400_000 }),
-    ...asked('vote', 2, ['term 2 granted true'], { sentUs: 401_000 })
+    ...voteRound('preVote', 2, ['term 2 granted true'], { sentUs: 400_000 }),
+    ...voteRound('vote', 2, ['term 2 granted true'], { sentUs: 401_000 })
   ]
-  const leads = store(a, 402_000, { role: 'leader', term: 2 })
-  t.hasStrict(campaignsIn(chronicleOf(stores(), again, won, leads), 0, second), [
-    { candidate: a, term: 2, triesBefore: 3, outcome: 'elected', untilUs: 402_000, rounds: [{ kind: 'preVote' }, { kind: 'vote' }] }
+  const becameLeader = store(a, 402_000, { role: 'leader', term: 2 })
+  t.hasStrict(findCampaigns(historyFrom(stores(), retries, won, becameLeader), 0, second), [
+    { candidate: a, term: 2, previousAttempts: 3, outcome: 'elected', untilUs: 402_000, rounds: [{ kind: 'preVote' }, { kind: 'vote' }] }
   ])
-  t.hasStrict(campaignsIn(chronicleOf(stores(), again), 0, 9 * second), [{ triesBefore: 2, outcome: 'failed' }])
-  t.strictSame(campaignsIn(chronicleOf(stores()), 0, second), [])
+  t.hasStrict(findCampaigns(historyFrom(stores(), retries), 0, 9 * second), [{ previousAttempts: 2, outcome: 'failed' }])
+  t.strictSame(findCampaigns(historyFrom(stores()), 0, second), [])
 })

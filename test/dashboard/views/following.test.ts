@@ -1,57 +1,57 @@
 // Tests tracing a message's causes and effects in a complete simulated cluster.
 
 import t from 'tap'
-import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
+import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
 import { Playground } from '../../../lib/dashboard/playground/index.js'
-import { campaignsIn, chainOf, makerOf, saying, stepsOf } from '../../../lib/dashboard/views/index.js'
-import { membersAt } from '../../../lib/dashboard/views/raft/members.js'
-import { cast, web } from '../playground/cast.js'
+import { causalChainOf, describeMessage, findCampaigns, findCreatingRequest, summarizeChain } from '../../../lib/dashboard/views/index.js'
+import { inferMembersAt } from '../../../lib/dashboard/views/raft/members.js'
+import { playgroundActors, webManifest } from '../playground/cast.js'
 
 const second = 1_000_000
 
-const leadersIn = chronicle =>
-  chronicle.events.filter(({ event }) => event === 'became leader').map(({ address, fields }) => ({ term: fields.term, leader: address }))
+const leadersIn = history =>
+  history.events.filter(({ event }) => event === 'became leader').map(({ address, fields }) => ({ term: fields.term, leader: address }))
 
-function played(seed) {
-  const chronicle = new Chronicle()
-  const playground = new Playground({ cast, seed, record: record => chronicle.add([record]) })
+function runScenario(seed) {
+  const history = new ClusterHistory()
+  const playground = new Playground({ cast: playgroundActors, seed, record: record => history.add([record]) })
   playground.run(2 * second)
-  playground.perform({ action: 'apply', text: web })
+  playground.perform({ action: 'apply', text: webManifest })
   playground.run(4 * second)
-  const { leader } = leadersIn(chronicle).at(-1)
+  const { leader } = leadersIn(history).at(-1)
   playground.perform({ action: 'kill', targets: [leader.split('/')[0]], power: true, stayDown: true })
   playground.run(6 * second)
-  return { chronicle, leader }
+  return { chronicle: history, leader }
 }
 /** Returns the first run without a split vote, because the tests below assume an election that is decided in one term. */
-function decidedAtOnce(seed = 7) {
-  const run = played(seed)
-  return leadersIn(run.chronicle).at(-1).term === 2 || seed === 16 ? run : decidedAtOnce(seed + 1)
+function findRunWithoutSplitVote(seed = 7) {
+  const run = runScenario(seed)
+  return leadersIn(run.chronicle).at(-1).term === 2 || seed === 16 ? run : findRunWithoutSplitVote(seed + 1)
 }
-const { chronicle, leader } = decidedAtOnce()
-const textsOf = chain => stepsOf(chronicle, chain).steps.map(({ actor, text }) => `${actor} ${text}`)
+const { chronicle: history, leader } = findRunWithoutSplitVote()
+const textsOf = chain => summarizeChain(history, chain).steps.map(({ actor, text }) => `${actor} ${text}`)
 
 t.test('the causal chain of creating a Deployment leads to the start of its containers', async t => {
-  const maker = makerOf(chronicle, 'deployments/default/web')
-  t.hasStrict(maker, { from: 'root/you', type: 'request' })
-  const chain = chainOf(chronicle, maker.id)
-  t.ok(chain.isWhole)
+  const createRequest = findCreatingRequest(history, 'deployments/default/web')
+  t.hasStrict(createRequest, { from: 'root/you', type: 'request' })
+  const chain = causalChainOf(history, createRequest.id)
+  t.ok(chain.isComplete)
   const texts = textsOf(chain)
-  const told = [
+  const expected = [
     /^you create deployments\/default\/web$/,
     /^deployment-controller creates replicasets\/default\/web-/,
     /^replicaset-controller creates 4 pods/,
     /^scheduler binds 4 pods/,
     /kubelet patches the status of .*pods.*: running and ready/
   ]
-  const places = told.map(step => texts.findIndex(text => step.test(text)))
-  t.notOk(places.includes(-1), `the chain has all expected steps: ${texts.join('\n')}`)
+  const positions = expected.map(step => texts.findIndex(text => step.test(text)))
+  t.notOk(positions.includes(-1), `the chain has all expected steps: ${texts.join('\n')}`)
   t.strictSame(
-    places,
-    places.toSorted((a, b) => a - b),
+    positions,
+    positions.toSorted((a, b) => a - b),
     'the steps are in causal order'
   )
-  const pods = chronicle.objectsAt(chronicle.untilUs, 'pods/')
+  const pods = history.objectsAt(history.untilUs, 'pods/')
   const started = chain.messages.filter(({ text }) => /^PATCH .*pods\/web-.*status/.test(text))
   for (const { metadata } of pods)
     t.ok(
@@ -61,9 +61,9 @@ t.test('the causal chain of creating a Deployment leads to the start of its cont
 })
 
 t.test('the start of a container is traced back to the request that created its Deployment', async t => {
-  const last = chronicle.messages.findLast(({ text }) => /^PATCH .*pods\/web-.*status/.test(text))
+  const last = history.messages.findLast(({ text }) => /^PATCH .*pods\/web-.*status/.test(text))
   const pod = /pods\/([^/]+)/.exec(last.text)[1]
-  const texts = textsOf(chainOf(chronicle, last.id))
+  const texts = textsOf(causalChainOf(history, last.id))
   t.match(texts[0], /^you create deployments\/default\/web/)
   t.ok(
     texts.some(text => text.startsWith(`scheduler binds pods/default/${pod} to worker-`)),
@@ -72,44 +72,44 @@ t.test('the start of a container is traced back to the request that created its 
 })
 
 t.test('the chain of a watch event includes the watchers that received it', async t => {
-  const isOfPod = ({ kind, from, text }) => kind === 'items' && from.endsWith('/store') && text.includes('put /registry/pods/')
-  const told = chronicle.messages.find(isOfPod)
-  const heard = chainOf(chronicle, told.id).messages.filter(({ kind, cause }) => kind === 'items' && cause === told.id)
-  t.ok(heard.length >= 3, `at least 3 watchers were notified (got ${heard.length})`)
-  t.ok(heard.some(({ to }) => to.endsWith('/scheduler')))
+  const isPodWatchEvent = ({ kind, from, text }) => kind === 'items' && from.endsWith('/store') && text.includes('put /registry/pods/')
+  const expected = history.messages.find(isPodWatchEvent)
+  const deliveries = causalChainOf(history, expected.id).messages.filter(({ kind, cause }) => kind === 'items' && cause === expected.id)
+  t.ok(deliveries.length >= 3, `at least 3 watchers were notified (got ${deliveries.length})`)
+  t.ok(deliveries.some(({ to }) => to.endsWith('/scheduler')))
 })
 
 t.test('the chain of a heartbeat ends with its response', async t => {
-  const beat = chronicle.messages.findLast(
+  const heartbeat = history.messages.findLast(
     ({ text, from, atUs }) => /^heartbeat term 1/.test(text) && from === leader && atUs < 2.9 * second
   )
-  const { messages } = chainOf(chronicle, beat.id)
-  t.ok(messages.length <= 4, messages.map(message => `${message.from} ${saying(message)}`).join('\n'))
-  t.equal(chainOf(chronicle, 999_999_999), undefined, 'an unknown message has no chain')
+  const { messages } = causalChainOf(history, heartbeat.id)
+  t.ok(messages.length <= 4, messages.map(message => `${message.from} ${describeMessage(message)}`).join('\n'))
+  t.equal(causalChainOf(history, 999_999_999), undefined, 'an unknown message has no chain')
 })
 
 t.test('the election after the leader is killed has a pre-vote round and a vote round', async t => {
-  const last = campaignsIn(chronicle, 4 * second, 6 * second).find(({ outcome }) => outcome === 'elected')
-  t.hasStrict(last, { term: 2, triesBefore: 0 })
+  const last = findCampaigns(history, 4 * second, 6 * second).find(({ outcome }) => outcome === 'elected')
+  t.hasStrict(last, { term: 2, previousAttempts: 0 })
   t.not(last.candidate, leader)
   t.strictSame(
     last.rounds.map(({ kind }) => kind),
     ['preVote', 'vote']
   )
-  for (const { ballots } of last.rounds) t.ok(ballots.some(({ verdict, answeredUs }) => verdict === 'yes' && answeredUs > 4 * second))
-  t.hasStrict(leadersIn(chronicle), [
+  for (const { ballots } of last.rounds) t.ok(ballots.some(({ verdict, respondedUs }) => verdict === 'yes' && respondedUs > 4 * second))
+  t.hasStrict(leadersIn(history), [
     { term: 1, leader },
     { term: 2, leader: last.candidate }
   ])
 })
 
 t.test('the leader has the longest log, and a member that is down keeps its last state', async t => {
-  const members = membersAt(chronicle, 6 * second)
+  const members = inferMembersAt(history, 6 * second)
   t.equal(members.length, 3)
-  const now = members.find(({ role, state }) => role === 'leader' && state === 'running')
-  t.equal(now.term, 2)
+  const currentLeader = members.find(({ role, state }) => role === 'leader' && state === 'running')
+  t.equal(currentLeader.term, 2)
   for (const { logIndex, commitIndex } of members) {
-    t.ok(logIndex <= now.logIndex && commitIndex <= logIndex)
+    t.ok(logIndex <= currentLeader.logIndex && commitIndex <= logIndex)
     t.ok(commitIndex > 0)
   }
   t.hasStrict(

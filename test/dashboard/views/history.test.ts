@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { parse } from 'yaml'
-import { differences, historyOf, isWhole, statedOf, traitsOf, yamlOf } from '../../../lib/dashboard/views/index.js'
+import { changeHistoryOf, detailFieldsOf, diffObjects, isUnredacted, toManifest, yamlOf } from '../../../lib/dashboard/views/index.js'
 import { object, removed, second, stored } from './records.js'
 
 t.test('a diff lists the path, old value and new value of each changed field', t => {
@@ -21,7 +21,7 @@ t.test('a diff lists the path, old value and new value of each changed field', t
     [{ t: { status: 'x' } }, { t: null }, ['t x → ']]
   ]
   for (const [before, after, lines] of table) {
-    const found = differences(before, after).map(one => `${one.path} ${one.before} → ${one.after}`)
+    const found = diffObjects(before, after).map(item => `${item.path} ${item.before} → ${item.after}`)
     t.strictSame(found, lines)
   }
   t.end()
@@ -30,10 +30,10 @@ t.test('a diff lists the path, old value and new value of each changed field', t
 t.test('the history lists changes up to the given time, newest first, and skips versions without differences', t => {
   const web = (replicas: number) => object('Deployment', 'web', { spec: { replicas } })
   const versions = [stored(1, 1, web(1)), stored(2, 2, web(1)), stored(3, 3, web(2)), removed(4, 4, web(2)), stored(5, 5, web(7))]
-  const told = (us: number, since = 0) => historyOf(versions, us, since).map(({ atUs, what }) => `${atUs} ${what}`)
-  t.strictSame(told(4), ['4 deleted', '3 changed', '1 created'])
-  t.strictSame(told(5)[0], '5 created')
-  t.strictSame(told(3, second), ['3 changed', '1 first seen'])
+  const changesUntil = (us: number, since = 0) => changeHistoryOf(versions, us, since).map(({ atUs, what }) => `${atUs} ${what}`)
+  t.strictSame(changesUntil(4), ['4 deleted', '3 changed', '1 created'])
+  t.strictSame(changesUntil(5)[0], '5 created')
+  t.strictSame(changesUntil(3, second), ['3 changed', '1 first seen'])
   t.end()
 })
 
@@ -74,16 +74,16 @@ t.test('formatted YAML parses back to the same values', t => {
 })
 
 t.test('the editable manifest omits the status and server-generated metadata', t => {
-  const one = object('ConfigMap', 'c', { metadata: { resourceVersion: '4', labels: { a: 'b' } }, status: { x: 1 } })
-  const stated = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c', namespace: 'default', labels: { a: 'b' } } }
-  t.strictSame(parse(yamlOf(statedOf({ ...one, data: { k: 'v' } }))), { ...stated, data: { k: 'v' } })
-  t.equal(isWhole({ ...object('Secret', 's'), data: { password: 'c2VjcmV0' } }), true)
+  const item = object('ConfigMap', 'c', { metadata: { resourceVersion: '4', labels: { a: 'b' } }, status: { x: 1 } })
+  const manifest = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c', namespace: 'default', labels: { a: 'b' } } }
+  t.strictSame(parse(yamlOf(toManifest({ ...item, data: { k: 'v' } }))), { ...manifest, data: { k: 'v' } })
+  t.equal(isUnredacted({ ...object('Secret', 's'), data: { password: 'c2VjcmV0' } }), true)
   t.equal(
-    isWhole({ ...object('Secret', 's'), data: { password: '(not shown)' } }),
+    isUnredacted({ ...object('Secret', 's'), data: { password: '(not shown)' } }),
     false,
     'a redacted Secret is detected, because applying it would lose its values'
   )
-  t.hasStrict(traitsOf({ ...one, data: { k: 'v' } }), [
+  t.hasStrict(detailFieldsOf({ ...item, data: { k: 'v' } }), [
     { name: 'status.x', text: '1' },
     { name: 'data.k', text: 'v' },
     { name: 'Labels', text: 'a=b' }

@@ -1,15 +1,15 @@
 // Tests that the diagram's lanes are grouped by machine, keep a stable order and never exceed the limit.
 
 import t from 'tap'
-import { lanesOf, othersInWords, othersKey, sharersInWords } from '../../../lib/dashboard/views/index.js'
+import { assignLanes, formatOthersLane, formatSharedLane, othersKey } from '../../../lib/dashboard/views/index.js'
 
-function talk(pairs) {
-  const spoken = new Map()
+function messageCounts(pairs) {
+  const counts = new Map()
   for (const [pair, count] of Object.entries(pairs))
-    for (const actor of pair.split(' ')) spoken.set(actor, (spoken.get(actor) ?? 0) + count)
-  return spoken
+    for (const actor of pair.split(' ')) counts.set(actor, (counts.get(actor) ?? 0) + count)
+  return counts
 }
-const keysOf = (pairs, lanesMax = 20, kept = []) => lanesOf(talk(pairs), new Set(kept), lanesMax).map(({ key }) => key)
+const keysOf = (pairs, lanesMax = 20, pinned = []) => assignLanes(messageCounts(pairs), new Set(pinned), lanesMax).map(({ key }) => key)
 
 const cluster = {
   'c0/store c1/store': 100,
@@ -34,25 +34,27 @@ const order = [
 ]
 
 t.test('lanes are ordered along the request path, regardless of traffic and the previous order', async t => {
-  for (let chosen = 1; chosen < 2 ** order.length; chosen += 37) {
-    const some = order.filter((_, at) => chosen & (1 << at))
-    const spoken = new Map(some.toReversed().map((actor, at) => [actor, 1 + ((at * chosen) % 50)]))
+  for (let mask = 1; mask < 2 ** order.length; mask += 37) {
+    const subset = order.filter((_, index) => mask & (1 << index))
+    const counts = new Map(subset.toReversed().map((actor, index) => [actor, 1 + ((index * mask) % 50)]))
     t.strictSame(
-      lanesOf(spoken, new Set(), 20, order.toReversed()).map(({ key }) => key),
-      some
+      assignLanes(counts, new Set(), 20, order.toReversed()).map(({ key }) => key),
+      subset
     )
   }
 })
 
 t.test('when lanes run short, the least active actors are merged per machine and then across machines', async t => {
-  const lanes = lanesOf(talk({ ...cluster, 'c0/api c0/one': 2, 'c0/api c0/two': 1 }), new Set(), 7)
+  const lanes = assignLanes(messageCounts({ ...cluster, 'c0/api c0/one': 2, 'c0/api c0/two': 1 }), new Set(), 7)
   t.equal(lanes.length, 7)
   t.hasStrict(
     lanes.find(({ key }) => key === 'c0'),
     { actors: ['c0/two', 'c0/one', 'c0/scheduler'] }
   )
-  const many = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`c0/api w${at}/kubelet`, at < 997 ? 1 + (at % 10) : at]))
-  const few = lanesOf(talk(many), new Set(['w5/kubelet']), 6)
+  const many = Object.fromEntries(
+    Array.from({ length: 1000 }, (_, index) => [`c0/api w${index}/kubelet`, index < 997 ? 1 + (index % 10) : index])
+  )
+  const few = assignLanes(messageCounts(many), new Set(['w5/kubelet']), 6)
   t.equal(few.length, 6)
   t.ok(
     few.some(({ key }) => key === 'w5/kubelet'),
@@ -66,13 +68,13 @@ t.test('when lanes run short, the least active actors are merged per machine and
 })
 
 t.test('many actors of one kind share a lane, even if some could have their own', async t => {
-  const alike = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`c0/api w${at}/kubelet`, 30 + (at % 7)]))
-  const lanes = lanesOf(talk({ ...alike, 'c0/api c0/scheduler': 2, 'c0/api w7/kubelet': 900 }), new Set(['w5/kubelet']), 12)
+  const kubelets = Object.fromEntries(Array.from({ length: 1000 }, (_, index) => [`c0/api w${index}/kubelet`, 30 + (index % 7)]))
+  const lanes = assignLanes(messageCounts({ ...kubelets, 'c0/api c0/scheduler': 2, 'c0/api w7/kubelet': 900 }), new Set(['w5/kubelet']), 12)
   t.strictSame(lanes.map(({ key }) => key).sort(), ['c0/api', 'c0/scheduler', othersKey, 'w5/kubelet', 'w7/kubelet'])
-  t.equal(othersInWords(lanes.find(({ key }) => key === othersKey)), '998 kubelets')
-  const bursts = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`c0/api w${at}/kubelet`, at % 50 === 0 ? 60 : 1]))
+  t.equal(formatOthersLane(lanes.find(({ key }) => key === othersKey)), '998 kubelets')
+  const bursts = Object.fromEntries(Array.from({ length: 1000 }, (_, index) => [`c0/api w${index}/kubelet`, index % 50 === 0 ? 60 : 1]))
   t.strictSame(
-    lanesOf(talk({ ...bursts, 'c0/api c0/scheduler': 2 }), new Set(), 12)
+    assignLanes(messageCounts({ ...bursts, 'c0/api c0/scheduler': 2 }), new Set(), 12)
       .map(({ key }) => key)
       .sort(),
     ['c0/api', 'c0/scheduler', othersKey],
@@ -88,5 +90,5 @@ t.test('without messages, only pinned actors have lanes', async t => {
 t.test('the label of a shared lane does not depend on which actor is busiest', async t => {
   const actors = ['w1/kube-proxy', 'w1/kubelet', 'w1/containers']
   for (const order of [actors, actors.toReversed()])
-    t.equal(sharersInWords({ key: 'w1', machine: 'w1', actors: order }), 'kubelet, containers, kube-proxy')
+    t.equal(formatSharedLane({ key: 'w1', machine: 'w1', actors: order }), 'kubelet, containers, kube-proxy')
 })

@@ -1,9 +1,9 @@
 // Tests the descriptions that are built from the message summaries in a trace.
 
 import t from 'tap'
-import { chainOf, saying, stepsOf } from '../../../lib/dashboard/views/index.js'
-import { apiCallIn, keyOfCall } from '../../../lib/dashboard/views/messages/api-call.js'
-import { chronicleOf, message, raft } from './talk.js'
+import { causalChainOf, describeMessage, summarizeChain } from '../../../lib/dashboard/views/index.js'
+import { keyOfCall, parseApiCall } from '../../../lib/dashboard/views/messages/api-call.js'
+import { historyFrom, message, raft } from './talk.js'
 
 t.test('an API request is parsed into its verb and object key', async t => {
   const cases = [
@@ -16,11 +16,11 @@ t.test('an API request is parsed into its verb and object key', async t => {
     ['DELETE /api/v1/namespaces/default/pods/web-1', 'delete pods/default/web-1'],
     ['GET /readyz', 'read /readyz']
   ]
-  for (const [text, said] of cases) {
-    const call = apiCallIn(text)
-    t.equal(`${call.verb} ${keyOfCall(call)}`, said, text)
+  for (const [text, expected] of cases) {
+    const call = parseApiCall(text)
+    t.equal(`${call.verb} ${keyOfCall(call)}`, expected, text)
   }
-  for (const text of ['', 'status 200', 'FETCH /api/v1/pods', 'GET api']) t.equal(apiCallIn(text), undefined, text)
+  for (const text of ['', 'status 200', 'FETCH /api/v1/pods', 'GET api']) t.equal(parseApiCall(text), undefined, text)
 })
 
 t.test('each kind of message gets a readable description', async t => {
@@ -42,15 +42,17 @@ t.test('each kind of message gets a readable description', async t => {
     [raft(a, b, ''), 'sends a Raft message'],
     [message(a, b, { kind: 'tell', type: '<b>', text: '<img src=x>' }), 'sends <b>: <img src=x>']
   ]
-  for (const [one, said] of cases) t.match(saying(one), said)
+  for (const [record, expected] of cases) t.match(describeMessage(record), expected)
 })
 
 t.test('the sender of an HTTPS request is shown as a client', async t => {
-  const asked = message('c0/apiserver:http', 'c0/apiserver', {
+  const request = message('c0/apiserver:http', 'c0/apiserver', {
     kind: 'tell',
     type: 'httpRequest',
     text: 'DELETE /api/v1/namespaces/default/pods/web-1'
   })
-  const chronicle = chronicleOf(asked)
-  t.match(stepsOf(chronicle, chainOf(chronicle, asked.id)).steps, [{ actor: 'a client', text: /^asks to delete pods\/default\/web-1/ }])
+  const history = historyFrom(request)
+  t.match(summarizeChain(history, causalChainOf(history, request.id)).steps, [
+    { actor: 'a client', text: /^asks to delete pods\/default\/web-1/ }
+  ])
 })

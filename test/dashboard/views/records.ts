@@ -1,18 +1,18 @@
 // Builds minimal trace records of objects and messages for tests.
 
-import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
+import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
 import type { MessageRecord, ObjectRecord, TracedObject, TraceRecord } from '../../../lib/runtime/trace/index.js'
 
 export const second = 1_000_000
 
-export interface Parts {
+export interface ObjectFields {
   readonly owner?: TracedObject
   readonly metadata?: Readonly<Record<string, unknown>>
   readonly spec?: Readonly<Record<string, unknown>>
   readonly status?: Readonly<Record<string, unknown>>
 }
 
-export function object(kind: string, name: string, { owner, metadata, ...rest }: Parts = {}): TracedObject {
+export function object(kind: string, name: string, { owner, metadata, ...rest }: ObjectFields = {}): TracedObject {
   const ownerReferences = owner && [{ kind: owner.kind, name: owner.metadata.name, uid: owner.metadata.uid, controller: true }]
   return {
     apiVersion: 'v1',
@@ -32,20 +32,20 @@ const prefixes: Readonly<Record<string, string>> = {
 export const keyOf = ({ kind, metadata }: TracedObject): string =>
   `${prefixes[kind] ?? `${kind.toLowerCase()}s`}/${kind === 'Node' ? '' : `${metadata.namespace}/`}${metadata.name}`
 
-export const stored = (atUs: number, revision: number, one: TracedObject): ObjectRecord => ({
+export const stored = (atUs: number, revision: number, traced: TracedObject): ObjectRecord => ({
   what: 'object',
   atUs,
   revision,
-  key: keyOf(one),
-  object: one
+  key: keyOf(traced),
+  object: traced
 })
 
-export const removed = (atUs: number, revision: number, one: TracedObject): ObjectRecord => ({
-  ...stored(atUs, revision, one),
+export const removed = (atUs: number, revision: number, traced: TracedObject): ObjectRecord => ({
+  ...stored(atUs, revision, traced),
   object: null
 })
 
-let idLast = 0
+let lastId = 0
 
 export const message = (
   atUs: number,
@@ -53,23 +53,23 @@ export const message = (
   to: string,
   kind: string,
   text = '',
-  parts: Partial<MessageRecord> = {}
+  overrides: Partial<MessageRecord> = {}
 ): MessageRecord => ({
   what: 'message',
   atUs,
   sentUs: atUs,
-  id: ++idLast,
+  id: ++lastId,
   cause: 0,
   from,
   to,
   kind,
   type: '',
   text,
-  ...parts
+  ...overrides
 })
 
-export function chronicleOf(records: readonly TraceRecord[]): Chronicle {
-  const chronicle = new Chronicle()
-  chronicle.add(records)
-  return chronicle
+export function historyFrom(records: readonly TraceRecord[]): ClusterHistory {
+  const history = new ClusterHistory()
+  history.add(records)
+  return history
 }

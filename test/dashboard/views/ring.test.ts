@@ -2,8 +2,8 @@
 // available. The ring must show what is known without guessing.
 
 import t from 'tap'
-import { captionOf, ringAt, stepAt, stepBeside } from '../../../lib/dashboard/views/index.js'
-import { chronicleOf, raft, store } from './talk.js'
+import { captionOf, findAdjacentStep, ringAt, stepAt } from '../../../lib/dashboard/views/index.js'
+import { historyFrom, raft, store } from './talk.js'
 
 const [a, b, c] = ['c0/store', 'c1/store', 'c2/store']
 const second = 1_000_000
@@ -26,18 +26,18 @@ const election = [
 ]
 
 t.test('roles, votes and reasons come from the messages; timers and older terms stay unknown', async t => {
-  const chronicle = chronicleOf(election)
-  t.match(ringAt(chronicle, 600_000), { headline: 'There is no leader: c2 is down, and the others are still waiting for its heartbeat.' })
-  t.hasStrict(ringAt(chronicle, second + 150), {
+  const history = historyFrom(election)
+  t.match(ringAt(history, 600_000), { headline: 'There is no leader: c2 is down, and the others are still waiting for its heartbeat.' })
+  t.hasStrict(ringAt(history, second + 150), {
     members: [{ role: 'preCandidate', term: 1, votes: [a] }],
-    messages: [{ word: 'would you vote in term 2?', progress: 0.5, state: 'flying' }, { to: c }]
+    messages: [{ label: 'would you vote in term 2?', progress: 0.5, state: 'flying' }, { to: c }]
   })
-  t.match(stepBeside(chronicle, second, 1, 'election'), { text: /^c0 asks whether/ }, 'one timeout is one step')
-  const ring = ringAt(chronicle, second + 2000)
+  t.match(findAdjacentStep(history, second, 1, 'election'), { text: /^c0 asks whether/ }, 'one timeout is one step')
+  const ring = ringAt(history, second + 2000)
   t.equal(ring.headline, 'c0 is the leader of term 2: c2 went silent, its own timer expired, and c1 voted for it.')
-  t.match(ring.unknown, /Only the playground/)
+  t.match(ring.missingDataNote, /Only the playground/)
   t.strictSame(
-    ring.members.map(({ vote, timer, timeOut }) => [vote, timer, timeOut]),
+    ring.members.map(({ vote, timer, timeoutAction }) => [vote, timer, timeoutAction]),
     [a, a, c].map(vote => [vote, undefined, undefined])
   )
   t.equal(ring.members[0].entries.map(({ term = '?' }) => term).join(''), '??????1112')
@@ -52,28 +52,28 @@ t.test('a denied vote shows its reason only if the reason is known', async t => 
     [log(12), [], 2, 'no, your log is shorter'],
     [log(9), [], 2, 'no']
   ]
-  for (const [facts, before, term, word] of rows) {
-    const question = raft(a, b, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second })
-    const answer = raft(b, a, `voteResponse term ${term} granted false`, { sentUs: second + 400 })
-    const chronicle = chronicleOf(store(a, 0), store(b, 0, facts), store(c, 0), before, question, answer)
-    t.hasStrict(ringAt(chronicle, second + 500).messages, [{ word, kind: 'no' }])
+  for (const [facts, before, term, label] of rows) {
+    const request = raft(a, b, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second })
+    const response = raft(b, a, `voteResponse term ${term} granted false`, { sentUs: second + 400 })
+    const history = historyFrom(store(a, 0), store(b, 0, facts), store(c, 0), before, request, response)
+    t.hasStrict(ringAt(history, second + 500).messages, [{ label, kind: 'no' }])
   }
 })
 
 t.test('stepping back finds an election behind many heartbeats, and marks unrecorded contents', async t => {
-  const beats = Array.from({ length: 300 }, (_, at) => raft(a, b, '', { sentUs: 2 * second + at * 200_000 }))
-  const chronicle = chronicleOf(election, beats)
-  t.match(stepBeside(chronicle, chronicle.untilUs, -1, 'message'), { text: /not recorded/, isRoutine: true })
-  t.match(stepBeside(chronicle, chronicle.untilUs, -1, 'election'), {
+  const heartbeats = Array.from({ length: 300 }, (_, at) => raft(a, b, '', { sentUs: 2 * second + at * 200_000 }))
+  const history = historyFrom(election, heartbeats)
+  t.match(findAdjacentStep(history, history.untilUs, -1, 'message'), { text: /not recorded/, isRoutine: true })
+  t.match(findAdjacentStep(history, history.untilUs, -1, 'election'), {
     text: 'c0 becomes the leader of term 2: with c1 it has 2 of 3 votes, a majority.'
   })
-  t.equal(stepBeside(chronicle, 2 * second, 1, 'election'), undefined)
-  t.strictSame(ringAt(chronicleOf(), 0).members, [])
+  t.equal(findAdjacentStep(history, 2 * second, 1, 'election'), undefined)
+  t.strictSame(ringAt(historyFrom(), 0).members, [])
 })
 
 t.test('the caption of an old election is replaced by the time since the election', async t => {
-  const chronicle = chronicleOf(election)
-  const captionAt = us => captionOf(stepAt(chronicle, us, 'election'), us)
+  const history = historyFrom(election)
+  const captionAt = us => captionOf(stepAt(history, us, 'election'), us)
   t.match(captionAt(2 * second), /^c0 becomes the leader of term 2/)
   t.equal(captionAt(46.5 * second), 'No member has voted, stopped or started in the last 45 s.')
   t.equal(captionOf(undefined, second), '')

@@ -1,25 +1,25 @@
 // Tests that the explanation of a scheduling decision matches the reasons of the real scheduler.
 
 import t from 'tap'
-import { accountOf, lastScheduled } from '../../../lib/dashboard/views/index.js'
+import { explainScheduling, recentlyScheduledPods } from '../../../lib/dashboard/views/index.js'
 import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { defaultPlugins, explain, Scheduler } from '../../../lib/kubernetes/scheduler/index.js'
 import type { ObjectRecord, TracedObject } from '../../../lib/runtime/trace/index.js'
 import { clusterOf, info, node, pod, schedule } from '../../kubernetes/scheduler/fixtures.js'
-import { chronicleOf, keyOf, stored } from './records.js'
+import { historyFrom, keyOf, stored } from './records.js'
 
-const traced = (one: object): TracedObject => one as TracedObject
-const bound = (one: Pod, nodeName: string): Pod => ({ ...one, spec: { ...one.spec, nodeName } })
+const traced = (item: object): TracedObject => item as TracedObject
+const bound = (item: Pod, nodeName: string): Pod => ({ ...item, spec: { ...item.spec, nodeName } })
 const nodes = [node('a'), node('b', { allocatable: { cpu: '2' } }), node('c', { spec: { unschedulable: true } })]
 
 t.test('the explanation has the same rejections and scores as the scheduling decision', t => {
   const cluster = clusterOf(nodes, { a: [pod('x', { requests: { cpu: '1' } })] })
-  const wanted = info(pod('new', { requests: { cpu: '1', memory: '1Gi' } }))
-  const { plugins, feasible, totals } = explain(wanted, cluster)
+  const newPod = info(pod('new', { requests: { cpu: '1', memory: '1Gi' } }))
+  const { plugins, feasible, totals } = explain(newPod, cluster)
   t.strictSame(feasible, ['a', 'b'])
   t.strictSame(plugins.find(({ name }) => name === 'NodeUnschedulable')?.rejections, new Map([['c', ['node(s) were unschedulable']]]))
   t.equal(plugins.length, defaultPlugins.length)
-  const winner = schedule(wanted, cluster, { random: () => 0, start: 0 }).node?.name ?? ''
+  const winner = schedule(newPod, cluster, { random: () => 0, start: 0 }).node?.name ?? ''
   t.equal(totals.get(winner), Math.max(...totals.values()))
   for (const name of feasible)
     t.equal(
@@ -30,11 +30,11 @@ t.test('the explanation has the same rejections and scores as the scheduling dec
 })
 
 /** Schedules the pods and returns their object records. All bindings have the same time, as in one batch from a store. */
-function story(pods: readonly Pod[]): ObjectRecord[] {
+function schedulingRecords(pods: readonly Pod[]): ObjectRecord[] {
   const scheduler = new Scheduler({ random: () => 0 })
-  for (const one of nodes) scheduler.nodeSet(one, 0)
-  for (const one of pods) scheduler.podSet(one, 0)
-  const records = [...nodes, ...pods].map((one, at) => stored(1, at + 1, traced(one)))
+  for (const item of nodes) scheduler.nodeSet(item, 0)
+  for (const item of pods) scheduler.podSet(item, 0)
+  const records = [...nodes, ...pods].map((item, at) => stored(1, at + 1, traced(item)))
   for (let decision = scheduler.next(0); decision !== undefined; decision = scheduler.next(0))
     if (decision.kind === 'bind') records.push(stored(5, records.length + 1, traced(bound(decision.pod.pod, decision.nodeName))))
   return records
@@ -42,17 +42,17 @@ function story(pods: readonly Pod[]): ObjectRecord[] {
 
 t.test('the explanation names the winning node and its margin, or says that a tie was broken randomly', t => {
   const pods = ['p', 'q', 'r'].map(name => pod(name, { requests: { cpu: '1', memory: '1Gi' } }))
-  const chronicle = chronicleOf(story(pods))
-  for (const one of pods) {
-    const account = accountOf(chronicle, keyOf(traced(one)), 9)
-    t.equal(account?.boundUs, 5)
+  const history = historyFrom(schedulingRecords(pods))
+  for (const item of pods) {
+    const explanation = explainScheduling(history, keyOf(traced(item)), 9)
+    t.equal(explanation?.boundUs, 5)
     t.match(
-      account?.sentences[0],
-      new RegExp(`^${account?.node} (won with \\d+ points, \\d+ more than|and . had \\d+ points each, so the choice was random)`)
+      explanation?.sentences[0],
+      new RegExp(`^${explanation?.node} (won with \\d+ points, \\d+ more than|and . had \\d+ points each, so the choice was random)`)
     )
   }
-  t.strictSame(lastScheduled(chronicle, 9).length, 3)
-  t.match(lastScheduled(chronicle, 1)[0], { boundUs: undefined, node: /^$/ })
+  t.strictSame(recentlyScheduledPods(history, 9).length, 3)
+  t.match(recentlyScheduledPods(history, 1)[0], { boundUs: undefined, node: /^$/ })
   t.end()
 })
 
@@ -68,9 +68,9 @@ t.test('the explanation covers pods that were not placed by scoring', t => {
     ['the pod uses another scheduler', [{ ...big, spec: { ...big.spec, schedulerName: 'mine' } }], 'big', /^The pod is waiting for mine/]
   ]
   for (const [name, versions, pods, sentence] of table) {
-    const records = [...nodes, ...versions].map((one, at) => stored(at + 1, at + 1, traced(one)))
-    t.match(accountOf(chronicleOf(records), `pods/default/${pods}`, 99)?.sentences[0], sentence, name)
+    const records = [...nodes, ...versions].map((item, at) => stored(at + 1, at + 1, traced(item)))
+    t.match(explainScheduling(historyFrom(records), `pods/default/${pods}`, 99)?.sentences[0], sentence, name)
   }
-  t.equal(accountOf(chronicleOf([]), 'pods/default/none', 9), undefined)
+  t.equal(explainScheduling(historyFrom([]), 'pods/default/none', 9), undefined)
   t.end()
 })

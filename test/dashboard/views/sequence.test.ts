@@ -1,20 +1,20 @@
 // Tests which rows the sequence diagram has, and their order.
 
 import t from 'tap'
-import { countsIn, type SequenceOptions, type SequenceRow, sequenceOf } from '../../../lib/dashboard/views/index.js'
+import { buildSequence, countFoldedMessages, type SequenceOptions, type SequenceRow } from '../../../lib/dashboard/views/index.js'
 import { factChanges } from '../../../lib/dashboard/views/sequence/fact-changes.js'
 import type { ActorRecord, MessageRecord, TraceRecord } from '../../../lib/runtime/trace/index.js'
-import { chronicleOf, message } from './records.js'
+import { historyFrom, message } from './records.js'
 
 const ms = 1000
 
 /** These builders take times in milliseconds, and identify an actor by the name of its machine. */
-const shows = (at: number, name: string, facts: ActorRecord['facts'] = {}, state: ActorRecord['state'] = 'running'): ActorRecord => {
+const actorState = (at: number, name: string, facts: ActorRecord['facts'] = {}, state: ActorRecord['state'] = 'running'): ActorRecord => {
   const [address, reason] = [`${name}/x`, state === 'down' ? 'killed' : '']
   return { what: 'actor', atUs: at * ms, address, actor: `own:${address}`, thread: '', state, reason, facts }
 }
-const tells = (at: number, from: string, to: string, type: string, parts: Partial<MessageRecord> = {}): MessageRecord =>
-  message(at * ms + 500, `${from}/x`, `${to}/x`, 'tell', '', { sentUs: at * ms, type, ...parts })
+const tellMessage = (at: number, from: string, to: string, type: string, overrides: Partial<MessageRecord> = {}): MessageRecord =>
+  message(at * ms + 500, `${from}/x`, `${to}/x`, 'tell', '', { sentUs: at * ms, type, ...overrides })
 const fault = (at: number, text: string, isHarm = true): TraceRecord => ({
   what: 'deed',
   atUs: at * ms,
@@ -23,7 +23,7 @@ const fault = (at: number, text: string, isHarm = true): TraceRecord => ({
   targets: [],
   isHarm
 })
-const fails = (at: number, excerpt: string, guarantee = 'always: it holds'): TraceRecord => ({
+const verdict = (at: number, excerpt: string, guarantee = 'always: it holds'): TraceRecord => ({
   what: 'verdict',
   atUs: at * ms,
   guarantee,
@@ -31,103 +31,110 @@ const fails = (at: number, excerpt: string, guarantee = 'always: it holds'): Tra
 })
 
 /** An actor is recorded when it starts, and again when `init` has run. */
-const started = ['a', 'b', 'c'].flatMap(name => [shows(0, name), shows(0, name)])
+const started = ['a', 'b', 'c'].flatMap(name => [actorState(0, name), actorState(0, name)])
 const defaults: SequenceOptions = { untilUs: 1e12, rowsMax: 100, hiddenTypes: new Set(), showsUnrelated: false }
 const diagramOf = (records: readonly TraceRecord[], options: Partial<SequenceOptions> = {}) =>
-  sequenceOf(chronicleOf([...started, ...records]), { ...defaults, ...options })
+  buildSequence(historyFrom([...started, ...records]), { ...defaults, ...options })
 
 function lineOf(row: SequenceRow): string {
-  const words = (...parts: readonly unknown[]): string => parts.filter(Boolean).join(' ').replaceAll('/x', '')
+  const joinParts = (...parts: readonly unknown[]): string => parts.filter(Boolean).join(' ').replaceAll('/x', '')
   if (row.what === 'fault') return row.text
-  if (row.what === 'fold') return words('fold', ...countsIn(row).types)
+  if (row.what === 'fold') return joinParts('fold', ...countFoldedMessages(row).types)
   if (row.what === 'actor')
-    return words(row.address, row.event, row.text, ...row.changes.map(({ name, before, after }) => `${name}:${before}>${after}`))
+    return joinParts(row.address, row.event, row.text, ...row.changes.map(({ name, before, after }) => `${name}:${before}>${after}`))
   const to = row.to.map(({ address, isLost }) => (isLost ? `${address}(lost)` : address))
-  return words(`${row.from}>${to}`, row.type, row.role !== 'request' && row.role, row.text, row.delay?.end)
+  return joinParts(`${row.from}>${to}`, row.type, row.role !== 'request' && row.role, row.text, row.delay?.end)
 }
 
-function asks(at: number, from: string, to: string, type: string, text = '', response = ''): MessageRecord[] {
-  const request = tells(at, from, to, type, { kind: 'ask', text })
-  return [request, tells(at + 0.5, to, from, '', { kind: 'answer', cause: request.id, text: response })]
+function askAndReply(at: number, from: string, to: string, type: string, text = '', response = ''): MessageRecord[] {
+  const request = tellMessage(at, from, to, type, { kind: 'ask', text })
+  return [request, tellMessage(at + 0.5, to, from, '', { kind: 'answer', cause: request.id, text: response })]
 }
 
-const beats = (from: number, count: number): MessageRecord[] =>
-  Array.from({ length: count }, (_, n) => ['b', 'c'].flatMap(to => asks(from + 10 * n, 'a', to, 'beat', `round ${n}`))).flat()
+const heartbeats = (from: number, count: number): MessageRecord[] =>
+  Array.from({ length: count }, (_, n) => ['b', 'c'].flatMap(to => askAndReply(from + 10 * n, 'a', to, 'beat', `round ${n}`))).flat()
 const ending = [1, 2, 3].map(n => fault(900 + n, 'end'))
 const ended = ['end', 'end', 'end']
-const request = tells(1, 'a', 'b', 'get', { kind: 'ask' })
+const request = tellMessage(1, 'a', 'b', 'get', { kind: 'ask' })
 
 const cases: readonly (readonly [string, readonly TraceRecord[], readonly string[], Partial<SequenceOptions>?])[] = [
-  ['a response is named after its request', asks(1, 'a', 'b', 'get', '', '7'), ['a>b get', 'b>a get response 7']],
+  ['a response is named after its request', askAndReply(1, 'a', 'b', 'get', '', '7'), ['a>b get', 'b>a get response 7']],
   [
     'an error shows its code, and notices of the runtime are left out',
     [
       request,
-      tells(2, 'b', 'a', '', { kind: 'failure', cause: request.id, text: 'code taken, definite true' }),
-      tells(3, 'a', 'b', '', { kind: 'cancel' })
+      tellMessage(2, 'b', 'a', '', { kind: 'failure', cause: request.id, text: 'code taken, definite true' }),
+      tellMessage(3, 'a', 'b', '', { kind: 'cancel' })
     ],
     ['a>b get', 'b>a get error taken']
   ],
-  ['a broadcast is one row', [tells(1, 'a', 'b', 'hi'), tells(1, 'a', 'c', 'hi', { isLost: true })], ['a>b,c(lost) hi']],
+  ['a broadcast is one row', [tellMessage(1, 'a', 'b', 'hi'), tellMessage(1, 'a', 'c', 'hi', { isLost: true })], ['a>b,c(lost) hi']],
   [
     'a state change is shown after its message, even if it is recorded a few microseconds earlier',
-    [tells(1, 'a', 'b', 'put', { sentUs: 1495 }), shows(1.49, 'b', { n: 1 }), tells(1.5, 'b', 'a', 'ok')],
+    [tellMessage(1, 'a', 'b', 'put', { sentUs: 1495 }), actorState(1.49, 'b', { n: 1 }), tellMessage(1.5, 'b', 'a', 'ok')],
     ['a>b put', 'b changes n:undefined>1', 'b>a ok']
   ],
   [
     'a restart shows which state was lost',
     [
-      shows(1, 'b', { term: 2, vote: 'a' }),
-      tells(1, 'b', 'a', 'vote'),
+      actorState(1, 'b', { term: 2, vote: 'a' }),
+      tellMessage(1, 'b', 'a', 'vote'),
       fault(1, 'b crashes'),
-      shows(1, 'b', { term: 2, vote: 'a' }, 'down'),
-      shows(1, 'b'),
-      shows(2, 'b', { term: 2, vote: '' })
+      actorState(1, 'b', { term: 2, vote: 'a' }, 'down'),
+      actorState(1, 'b'),
+      actorState(2, 'b', { term: 2, vote: '' })
     ],
     ['b changes term:undefined>2 vote:undefined>a', 'b>a vote', 'b crashes', 'b down killed', 'b restarts vote:a>""']
   ],
   [
     'an actor resumes before it sends',
-    [shows(1, 'a', {}, 'paused'), tells(5, 'a', 'b', 'put'), shows(5, 'a'), fault(5, 'healed', false)],
+    [actorState(1, 'a', {}, 'paused'), tellMessage(5, 'a', 'b', 'put'), actorState(5, 'a'), fault(5, 'healed', false)],
     ['a paused', 'healed', 'a resumes', 'a>b put']
   ],
   [
     'a delayed message has separate rows for sending and arrival',
-    [tells(1, 'a', 'b', 'old', { atUs: 300 * ms }), tells(2, 'a', 'b', 'new'), tells(3, 'a', 'c', 'new')],
+    [tellMessage(1, 'a', 'b', 'old', { atUs: 300 * ms }), tellMessage(2, 'a', 'b', 'new'), tellMessage(3, 'a', 'c', 'new')],
     ['a>b old leaves', 'a>b new', 'a>c new', 'a>b old arrives']
   ],
   [
     'a message whose receiver restarts in the meantime has separate rows for sending and arrival',
-    [shows(1, 'b', {}, 'down'), tells(2, 'a', 'b', 'get'), shows(2.2, 'b')],
+    [actorState(1, 'b', {}, 'down'), tellMessage(2, 'a', 'b', 'get'), actorState(2.2, 'b')],
     ['b down killed', 'a>b get leaves', 'b restarts', 'a>b get arrives']
   ],
   [
     'a message that is overtaken by a state change gets an extra row where it is received',
-    [tells(1, 'a', 'b', 'put'), shows(1.2, 'b', { n: 1 }), shows(1.5, 'b', { n: 2 })],
+    [tellMessage(1, 'a', 'b', 'put'), actorState(1.2, 'b', { n: 1 }), actorState(1.5, 'b', { n: 2 })],
     ['a>b put', 'b changes n:undefined>1', 'b receives put from a', 'b changes n:1>2']
   ],
   [
     'interleaved heartbeats and their responses are folded',
-    [...beats(10, 20), ...ending],
+    [...heartbeats(10, 20), ...ending],
     ['a>b,c beat round 0', 'b>a beat response', 'c>a beat response', 'fold beat,76', ...ended]
   ],
   [
     'a repeated response that changes state stays visible, with its request',
-    [...[1, 2, 3, 4].flatMap(at => asks(at, 'a', 'b', 'get')), shows(5, 'a', { n: 1 }), ...ending],
+    [...[1, 2, 3, 4].flatMap(at => askAndReply(at, 'a', 'b', 'get')), actorState(5, 'a', { n: 1 }), ...ending],
     ['a>b get', 'b>a get response', 'fold get,4', 'a>b get', 'b>a get response', 'a changes n:undefined>1', ...ended]
   ],
   [
     'requests that fail in the same way are folded, whatever they contain',
     [
       ...['x', 'y', 'z'].flatMap((text, at) =>
-        asks(at + 1, 'a', 'b', 'put', text, 'busy').map(one => (one.kind === 'answer' ? { ...one, kind: 'failure' } : one))
+        askAndReply(at + 1, 'a', 'b', 'put', text, 'busy').map(record =>
+          record.kind === 'answer' ? { ...record, kind: 'failure' } : record
+        )
       ),
       ...ending
     ],
     ['a>b put x', 'b>a put error busy', 'fold put,4', ...ended]
   ],
-  ['a message type can be hidden', [...beats(10, 5), tells(15, 'b', 'c', 'hi')], ['b>c hi'], { hiddenTypes: new Set(['beat']) }],
-  ['the diagram ends at the displayed time', [tells(1, 'a', 'b', 'one'), tells(9, 'a', 'b', 'two')], ['a>b one'], { untilUs: 5 * ms }],
+  ['a message type can be hidden', [...heartbeats(10, 5), tellMessage(15, 'b', 'c', 'hi')], ['b>c hi'], { hiddenTypes: new Set(['beat']) }],
+  [
+    'the diagram ends at the displayed time',
+    [tellMessage(1, 'a', 'b', 'one'), tellMessage(9, 'a', 'b', 'two')],
+    ['a>b one'],
+    { untilUs: 5 * ms }
+  ],
   [
     'the end of a partition is shown',
     [
@@ -143,26 +150,26 @@ for (const [title, records, lines, options] of cases)
 
 t.test('only the messages that happened before the violation are shown', async t => {
   const records = [
-    tells(1, 'd', 'c', 'first'),
-    tells(2, 'c', 'b', 'second'),
-    tells(3, 'd', 'c', 'late'),
-    tells(4, 'e', 'a', 'missed', { isLost: true }),
-    tells(5, 'b', 'a', 'third'),
-    shows(6, 'a', { n: 1 }),
-    tells(7, 'a', 'b', 'after')
+    tellMessage(1, 'd', 'c', 'first'),
+    tellMessage(2, 'c', 'b', 'second'),
+    tellMessage(3, 'd', 'c', 'late'),
+    tellMessage(4, 'e', 'a', 'missed', { isLost: true }),
+    tellMessage(5, 'b', 'a', 'third'),
+    actorState(6, 'a', { n: 1 }),
+    tellMessage(7, 'a', 'b', 'after')
   ]
   const causes = ['d>c first', 'c>b second', 'e>a(lost) missed', 'b>a third', 'a changes n:undefined>1']
-  const diagram = diagramOf([...records, fails(6, 'a/x  n=1')])
+  const diagram = diagramOf([...records, verdict(6, 'a/x  n=1')])
   t.strictSame(diagram.rows.map(lineOf), causes)
   t.hasStrict(diagram, { unrelated: 1, lanes: ['a/x', 'b/x', 'c/x', 'd/x', 'e/x'], verdict: { atUs: 6 * ms }, hasEarlier: false })
-  t.equal(diagramOf([...records, fails(6, 'a/x  n=1')], { showsUnrelated: true }).rows.length, causes.length + 1)
+  t.equal(diagramOf([...records, verdict(6, 'a/x  n=1')], { showsUnrelated: true }).rows.length, causes.length + 1)
   t.equal(
-    diagramOf([...records, fails(6, 'a/x  n=1', 'eventually: it holds')]).unrelated,
+    diagramOf([...records, verdict(6, 'a/x  n=1', 'eventually: it holds')]).unrelated,
     0,
     'no message is unrelated to a liveness violation'
   )
   t.equal(
-    diagramOf([...records, shows(4, 'c', { n: 1 }), fails(6, 'a/x  n=1\nc/x  n=1')]).unrelated,
+    diagramOf([...records, actorState(4, 'c', { n: 1 }), verdict(6, 'a/x  n=1\nc/x  n=1')]).unrelated,
     0,
     'the causes include the messages to each actor in the verdict'
   )
@@ -185,20 +192,20 @@ t.test('a change of a long value shows only the changed part', async t => {
 })
 
 t.test('the diagram of 100,000 records reads only the records that its rows need', async t => {
-  const changes = Array.from({ length: 20_000 }, (_, n) => shows(10 * n + 5, 'a', { n }))
-  const chronicle = chronicleOf([...started, ...beats(0, 20_000), ...changes, fails(199_995, 'a/x')].sort((a, b) => a.atUs - b.atUs))
+  const changes = Array.from({ length: 20_000 }, (_, n) => actorState(10 * n + 5, 'a', { n }))
+  const history = historyFrom([...started, ...heartbeats(0, 20_000), ...changes, verdict(199_995, 'a/x')].sort((a, b) => a.atUs - b.atUs))
   const startMs = performance.now()
-  const { rows, hasEarlier } = sequenceOf(chronicle, defaults)
+  const { rows, hasEarlier } = buildSequence(history, defaults)
   const tookMs = performance.now() - startMs
   t.ok(tookMs < 2_000, `the diagram is built within 2 s (took ${Math.round(tookMs)} ms)`)
   t.strictSame([rows.length, hasEarlier], [defaults.rowsMax, true])
-  t.strictSame(sequenceOf(chronicle, { ...defaults, rowsMax: 200 }).rows.slice(-defaults.rowsMax), rows, 'earlier rows are added above')
+  t.strictSame(buildSequence(history, { ...defaults, rowsMax: 200 }).rows.slice(-defaults.rowsMax), rows, 'earlier rows are added above')
 })
 
 t.test('only the latest of 100,000 state changes are compared', async t => {
   let reads = 0
   const changes = Array.from({ length: 100_000 }, (_, n) =>
-    shows(n + 1, 'a', {
+    actorState(n + 1, 'a', {
       get n() {
         reads++
         return n

@@ -1,21 +1,22 @@
 // Tests the sentences of the dashboard's event feed (the story), using small handwritten histories and a simulated cluster.
 
 import t from 'tap'
-import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
+import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
 import { Playground } from '../../../lib/dashboard/playground/index.js'
 import { problemsAt, Story } from '../../../lib/dashboard/views/index.js'
-import { cast, web } from '../playground/cast.js'
+import { playgroundActors, webManifest } from '../playground/cast.js'
 
 const second = 1_000_000
 
-const actor = (atUs, address, more = {}) => {
+const actor = (atUs, address, overrides = {}) => {
   const kind = address.split('/')[1]
-  return { what: 'actor', atUs, address, actor: kind, thread: address, state: 'running', reason: '', facts: {}, ...more }
+  return { what: 'actor', atUs, address, actor: kind, thread: address, state: 'running', reason: '', facts: {}, ...overrides }
 }
-const store = (atUs, machine, role, term, leader, more = {}) => actor(atUs, `${machine}/store`, { facts: { role, term, leader }, ...more })
-const deed = (atUs, deed, text, targets, isHarm = true) => ({ what: 'deed', atUs, deed, text, targets, isHarm })
+const store = (atUs, machine, role, term, leader, overrides = {}) =>
+  actor(atUs, `${machine}/store`, { facts: { role, term, leader }, ...overrides })
+const action = (atUs, name, text, targets, isHarm = true) => ({ what: 'deed', atUs, deed: name, text, targets, isHarm })
 const network = (atUs, cuts) => ({ what: 'network', atUs, cuts, slowMs: {} })
-const wrote = atUs => ({
+const writeResponse = atUs => ({
   what: 'message',
   atUs,
   sentUs: atUs - 1,
@@ -42,25 +43,25 @@ const deployment = (atUs, replicas, ready, generation = 1) =>
     spec: { replicas },
     status: { observedGeneration: generation, replicas: ready, updatedReplicas: ready, readyReplicas: ready }
   })
-const both = (one, others) => others.flatMap(other => [`${one}>${other}`, `${other}>${one}`])
+const bothDirections = (machine, others) => others.flatMap(other => [`${machine}>${other}`, `${other}>${machine}`])
 
 const stores = [
   store(1, 'a', 'leader', 1, 'a/store'),
   store(2, 'b', 'follower', 1, 'a/store'),
   store(3, 'c', 'follower', 1, 'a/store'),
-  wrote(10)
+  writeResponse(10)
 ]
-const begun = ['3 stores start', "a's store becomes leader in term 1", 'The store accepts its first write']
+const startupSentences = ['3 stores start', "a's store becomes leader in term 1", 'The store accepts its first write']
 
-function told(records, truncatedUs) {
-  const chronicle = new Chronicle()
-  const story = new Story(chronicle)
+function storyOf(records, truncatedUs) {
+  const history = new ClusterHistory()
+  const story = new Story(history)
   for (const record of records) {
-    chronicle.add([record])
+    history.add([record])
     story.add([record])
   }
   if (truncatedUs !== undefined) {
-    chronicle.truncate(truncatedUs)
+    history.truncate(truncatedUs)
     story.truncate(truncatedUs)
   }
   return story.sentences().map(({ text, after }) => (after === '' ? text : `${text} · ${after}`))
@@ -70,13 +71,17 @@ const cases = {
   'an empty history has no sentences': [[], []],
   'the story reports a leader that steps down without a majority': [
     [...stores, store(second, 'a', 'follower', 1, ''), store(second + 200_000, 'b', 'leader', 2, 'b/store')],
-    [...begun, "a's store steps down as leader", "b's store becomes leader in term 2 · 200 ms after its predecessor stepped down"]
+    [
+      ...startupSentences,
+      "a's store steps down as leader",
+      "b's store becomes leader in term 2 · 200 ms after its predecessor stepped down"
+    ]
   ],
   'the story reports a leader that is replaced after going silent': [
     [...stores, store(second, 'b', 'follower', 1, ''), store(second + 200_000, 'b', 'leader', 2, 'b/store')],
-    [...begun, "b's store loses its leader", "b's store becomes leader in term 2 · 200 ms after its predecessor went silent"]
+    [...startupSentences, "b's store loses its leader", "b's store becomes leader in term 2 · 200 ms after its predecessor went silent"]
   ],
-  'the story reports the startup of the store': [stores, begun],
+  'the story reports the startup of the store': [stores, startupSentences],
   'the story reports the death and restart of a user’s controller, but not its removal': [
     [
       actor(1, 'controller-x/reconciler'),
@@ -89,17 +94,17 @@ const cases = {
   'the leader loses its power': [
     [
       ...stores,
-      deed(1000, 'kill', 'You cut the power of a', ['a']),
+      action(1000, 'kill', 'You cut the power of a', ['a']),
       store(1000, 'a', 'leader', 1, 'a/store', { state: 'down', reason: 'power lost' }),
       store(2000, 'b', 'follower', 1, ''),
       store(2100, 'c', 'follower', 1, ''),
       store(7000, 'c', 'leader', 2, 'c/store'),
-      wrote(10_000),
-      wrote(11_000),
+      writeResponse(10_000),
+      writeResponse(11_000),
       store(second, 'a', 'follower', 2, 'c/store')
     ],
     [
-      ...begun,
+      ...startupSentences,
       'You cut the power of a, whose store is the leader',
       '2 stores lose their leader · 1 ms after it died',
       "c's store becomes leader in term 2 · 6 ms after its predecessor died",
@@ -111,16 +116,16 @@ const cases = {
   'a pause without consequences adds only the two actions': [
     [
       ...stores,
-      deed(1000, 'pauseActor', 'b/store is paused', ['b/store']),
+      action(1000, 'pauseActor', 'b/store is paused', ['b/store']),
       store(1000, 'b', 'follower', 1, 'a/store', { state: 'paused' }),
-      deed(2000, 'resumeActor', 'b/store goes on', ['b/store'], false),
+      action(2000, 'resumeActor', 'b/store goes on', ['b/store'], false),
       store(2000, 'b', 'follower', 1, 'a/store')
     ],
-    [...begun, "b's store is paused", "b's store goes on"]
+    [...startupSentences, "b's store is paused", "b's store goes on"]
   ],
   'a crash without a user action is reported with its reason': [
     [...stores, store(1000, 'b', 'follower', 1, 'a/store', { state: 'down', reason: 'out of memory' })],
-    [...begun, "b's store dies: out of memory"]
+    [...startupSentences, "b's store dies: out of memory"]
   ],
   'the story reports the creation and scaling of a Deployment': [
     [deployment(1000, 3, 0), deployment(2000, 3, 1), deployment(41_000, 3, 3), deployment(50_000, 2, 3, 2), deployment(52_000, 2, 2, 2)],
@@ -148,7 +153,7 @@ const cases = {
       node(2, 'w', true),
       deployment(3, 2, 0),
       deployment(4, 2, 2),
-      deed(second, 'kill', 'You cut the power of w', ['w']),
+      action(second, 'kill', 'You cut the power of w', ['w']),
       actor(second, 'w/kubelet', { state: 'down', reason: 'power lost' }),
       node(41 * second, 'w', false),
       deployment(41 * second, 2, 1),
@@ -169,25 +174,25 @@ const cases = {
   'simultaneous one-way cuts are reported as one partition': [
     [
       ...stores,
-      ...both('a', ['b', 'c']).flatMap((way, at, ways) => [
-        deed(1000, 'cutWay', way.replace('>', ' can no longer reach '), [way[0]]),
-        network(1000, ways.slice(0, at + 1))
+      ...bothDirections('a', ['b', 'c']).flatMap((link, at, links) => [
+        action(1000, 'cutWay', link.replace('>', ' can no longer reach '), [link[0]]),
+        network(1000, links.slice(0, at + 1))
       ]),
       network(2000, [])
     ],
-    [...begun, 'a is cut off from all others', 'All machines can reach each other again']
+    [...startupSentences, 'a is cut off from all others', 'All machines can reach each other again']
   ],
   'an election is attributed to the partition between the leader and the other members': [
     [
       ...stores,
       actor(20, 'w/kubelet'),
-      deed(1000, 'cut', 'You cut the link between a and b', ['a', 'b']),
-      network(1000, both('a', ['b'])),
-      network(2000, both('a', ['b', 'c'])),
+      action(1000, 'cut', 'You cut the link between a and b', ['a', 'b']),
+      network(1000, bothDirections('a', ['b'])),
+      network(2000, bothDirections('a', ['b', 'c'])),
       store(302_000, 'b', 'leader', 2, 'b/store')
     ],
     [
-      ...begun,
+      ...startupSentences,
       "w's kubelet starts",
       'You cut the link between a, whose store is the leader, and b',
       "b's store becomes leader in term 2 · 300 ms after its predecessor was cut off"
@@ -197,29 +202,29 @@ const cases = {
     [
       ...stores,
       store(1000, 'a', 'leader', 1, 'a/store', { state: 'down', reason: 'killed' }),
-      deed(31_000, 'kill', 'You kill a/store', ['a/store']),
+      action(31_000, 'kill', 'You kill a/store', ['a/store']),
       network(second, ['a>b', 'b>a']),
-      deed(second + 9000, 'cut', 'You cut the link between a and b', ['a', 'b'])
+      action(second + 9000, 'cut', 'You cut the link between a and b', ['a', 'b'])
     ],
-    [...begun, "You kill a's store, which is the leader", 'You cut the link between a and b']
+    [...startupSentences, "You kill a's store, which is the leader", 'You cut the link between a and b']
   ],
   'two actions in quick succession are reported separately': [
     [
       ...stores,
-      deed(1000, 'crashActor', 'b/store is killed', ['b/store']),
+      action(1000, 'crashActor', 'b/store is killed', ['b/store']),
       store(1000, 'b', 'follower', 1, 'a/store', { state: 'down', reason: 'killed' }),
       store(20_000, 'b', 'follower', 1, 'a/store'),
-      deed(100_000, 'pauseActor', 'b/store is paused', ['b/store'])
+      action(100_000, 'pauseActor', 'b/store is paused', ['b/store'])
     ],
-    [...begun, "b's store is killed", "b's store is running again · 19 ms after it died", "b's store is paused"]
+    [...startupSentences, "b's store is killed", "b's store is running again · 19 ms after it died", "b's store is paused"]
   ],
   'actors that died together restart in one sentence, and others in their own': [
     [
       ...['a/apiserver', 'a/kubelet'].map(address => actor(1, address)),
-      deed(second, 'crashMachine', 'a crashes', ['a']),
+      action(second, 'crashMachine', 'a crashes', ['a']),
       ...['a/apiserver', 'a/kubelet'].map(address => actor(second, address, { state: 'down' })),
       ...['a/apiserver', 'a/kubelet'].map(address => actor(2 * second, address)),
-      deed(2.5 * second, 'crashActor', 'a/kubelet is killed', ['a/kubelet']),
+      action(2.5 * second, 'crashActor', 'a/kubelet is killed', ['a/kubelet']),
       actor(2.5 * second, 'a/kubelet', { state: 'down' }),
       actor(2.6 * second, 'a/kubelet')
     ],
@@ -233,42 +238,42 @@ const cases = {
     ]
   ],
   'a write long after startup is not reported as the first write': [
-    [...stores.slice(0, 3), deployment(1000, 0, 0), wrote(14 * second)],
-    [...begun.slice(0, 2), 'Deployment web requests 0 pods']
+    [...stores.slice(0, 3), deployment(1000, 0, 0), writeResponse(14 * second)],
+    [...startupSentences.slice(0, 2), 'Deployment web requests 0 pods']
   ],
   'similar simultaneous actions are merged into one sentence': [
-    ['a', 'b', 'c'].map(name => deed(5, 'fullDisk', `the disk of ${name} is full`, [name])),
+    ['a', 'b', 'c'].map(name => action(5, 'fullDisk', `the disk of ${name} is full`, [name])),
     ['The disk of c is full, and 2 more like it']
   ],
   'a violated guarantee is reported': [
     [{ what: 'verdict', atUs: 5, guarantee: 'a read sees what was written', excerpt: '' }],
     ['Violation: a read sees what was written']
   ],
-  'user-provided text is left unchanged': [[deed(5, 'kill', 'You kill <b>x</b>', ['<b>x</b>'])], ['You kill <b>x</b>']]
+  'user-provided text is left unchanged': [[action(5, 'kill', 'You kill <b>x</b>', ['<b>x</b>'])], ['You kill <b>x</b>']]
 }
 
-for (const [name, [records, expected]] of Object.entries(cases)) t.test(name, async t => t.strictSame(told(records), expected))
+for (const [name, [records, expected]] of Object.entries(cases)) t.test(name, async t => t.strictSame(storyOf(records), expected))
 
 t.test('truncating the story removes the later sentences', async t => {
   const [records] = cases['the leader loses its power']
-  t.strictSame(told(records, 500), begun)
-  t.equal(told(records, 7000).at(-1), "c's store becomes leader in term 2 · 6 ms after its predecessor died")
+  t.strictSame(storyOf(records, 500), startupSentences)
+  t.equal(storyOf(records, 7000).at(-1), "c's store becomes leader in term 2 · 6 ms after its predecessor died")
 })
 
 t.test('the story of a simulated cluster reports an election, a Deployment and a lost node in order', async t => {
-  const chronicle = new Chronicle()
-  const story = new Story(chronicle)
-  const record = told => {
-    chronicle.add([told])
-    story.add([told])
+  const history = new ClusterHistory()
+  const story = new Story(history)
+  const record = traceRecord => {
+    history.add([traceRecord])
+    story.add([traceRecord])
   }
   const script = [
-    { atUs: 2 * second, deed: { action: 'apply', text: web } },
+    { atUs: 2 * second, deed: { action: 'apply', text: webManifest } },
     { atUs: 5 * second, deed: { action: 'kill', targets: ['control-0'], power: true } },
     { atUs: 15 * second, deed: { action: 'kill', targets: ['worker-1'], stayDown: true } },
     { atUs: 25 * second, deed: { action: 'resume', targets: ['worker-1'] } }
   ]
-  new Playground({ cast, seed: 7, script, record }).run(35 * second)
+  new Playground({ cast: playgroundActors, seed: 7, script, record }).run(35 * second)
   const texts = story.sentences().map(({ text, after }) => `${text} ${after}`)
   const expected = [
     /^3 stores start/,
@@ -297,24 +302,27 @@ t.test('the story of a simulated cluster reports an election, a Deployment and a
 })
 
 t.test('the story does not report recovery while a problem remains', async t => {
-  const chronicle = new Chronicle()
-  const story = new Story(chronicle)
-  const record = told => {
-    chronicle.add([told])
-    story.add([told])
+  const history = new ClusterHistory()
+  const story = new Story(history)
+  const record = traceRecord => {
+    history.add([traceRecord])
+    story.add([traceRecord])
   }
   const script = [
-    { atUs: 2 * second, deed: { action: 'apply', text: web.replace('containers:', 'nodeSelector: {some: where}\n      containers:') } },
+    {
+      atUs: 2 * second,
+      deed: { action: 'apply', text: webManifest.replace('containers:', 'nodeSelector: {some: where}\n      containers:') }
+    },
     { atUs: 3 * second, deed: { action: 'kill', targets: ['control-0/store'] } },
     { atUs: 6 * second, deed: { action: 'remove', key: 'deployments/default/web' } }
   ]
-  const playground = new Playground({ cast, seed: 7, script, record })
-  const saidUs = () => story.sentences().flatMap(({ text, atUs }) => (text.startsWith('Everything is') ? [atUs] : []))
+  const playground = new Playground({ cast: playgroundActors, seed: 7, script, record })
+  const recoveryTimesUs = () => story.sentences().flatMap(({ text, atUs }) => (text.startsWith('Everything is') ? [atUs] : []))
   playground.run(5.9 * second)
-  t.match(problemsAt(chronicle, 5.9 * second)[0].text, /^Deployment default\/web: Pod web-\S+ has no node$/)
-  t.strictSame(saidUs(), [])
+  t.match(problemsAt(history, 5.9 * second)[0].text, /^Deployment default\/web: Pod web-\S+ has no node$/)
+  t.strictSame(recoveryTimesUs(), [])
   playground.run(12 * second)
-  const [atUs] = saidUs()
+  const [atUs] = recoveryTimesUs()
   t.ok(atUs > 6 * second)
-  t.strictSame(problemsAt(chronicle, atUs), [])
+  t.strictSame(problemsAt(history, atUs), [])
 })

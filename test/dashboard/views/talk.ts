@@ -1,15 +1,15 @@
 // Builds message and actor records for handwritten cluster histories.
 
-import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
+import { ClusterHistory } from '../../../lib/dashboard/cluster-history/index.js'
 
 let id = 0
 
-export const message = (from, to, more = {}) => {
-  const sentUs = more.sentUs ?? 1_000
-  return { what: 'message', atUs: sentUs + 300, sentUs, id: ++id, cause: 0, from, to, kind: 'ask', type: 'request', text: '', ...more }
+export const message = (from, to, overrides = {}) => {
+  const sentUs = overrides.sentUs ?? 1_000
+  return { what: 'message', atUs: sentUs + 300, sentUs, id: ++id, cause: 0, from, to, kind: 'ask', type: 'request', text: '', ...overrides }
 }
 
-export const raft = (from, to, text, more = {}) => message(from, to, { kind: 'tell', type: 'raft', text, ...more })
+export const raft = (from, to, text, overrides = {}) => message(from, to, { kind: 'tell', type: 'raft', text, ...overrides })
 
 export const store = (address, atUs, facts = {}, state = 'running') => ({
   what: 'actor',
@@ -22,8 +22,8 @@ export const store = (address, atUs, facts = {}, state = 'running') => ({
   facts: { role: 'follower', term: 1, leader: '', ...facts }
 })
 
-export function chronicleOf(...records) {
-  const chronicle = new Chronicle()
-  chronicle.add(records.flat())
-  return chronicle
+export function historyFrom(...records) {
+  const history = new ClusterHistory()
+  history.add(records.flat())
+  return history
 }

@@ -1,36 +1,43 @@
 // Tests the breakdown of a request's latency.
 
 import t from 'tap'
-import { waitsOf } from '../../../lib/dashboard/views/index.js'
+import { breakDownLatency } from '../../../lib/dashboard/views/index.js'
 import type { MessageRecord, TraceRecord } from '../../../lib/runtime/trace/index.js'
-import { chronicleOf, message } from './records.js'
+import { historyFrom, message } from './records.js'
 
 const api = 'c0/apiserver'
 const store = 'c0/store'
 const follower = 'c1/store'
 
 /** Builds a message with the given send time, handling time and cause. */
-const said = (sentUs: number, atUs: number, from: string, to: string, kind: string, cause?: MessageRecord, type = ''): MessageRecord =>
-  message(atUs, from, to, kind, '', { sentUs, type, cause: cause?.id ?? 0 })
+const timedMessage = (
+  sentUs: number,
+  atUs: number,
+  from: string,
+  to: string,
+  kind: string,
+  cause?: MessageRecord,
+  type = ''
+): MessageRecord => message(atUs, from, to, kind, '', { sentUs, type, cause: cause?.id ?? 0 })
 
 /** Registers an actor. If several machines have an actor of that name, it is shown with its machine. */
-const runs = (address: string): TraceRecord => {
-  const parts = { address, actor: 'store', thread: address, state: 'running', reason: '', facts: {} } as const
-  return { what: 'actor', atUs: 0, ...parts }
+const runningActor = (address: string): TraceRecord => {
+  const fields = { address, actor: 'store', thread: address, state: 'running', reason: '', facts: {} } as const
+  return { what: 'actor', atUs: 0, ...fields }
 }
 
 t.test('the breakdown includes only the critical path to the response', t => {
-  const request = said(0, 100, 'c0/scheduler', api, 'ask', undefined, 'request')
-  const txn = said(150, 400, api, store, 'ask', request, 'txn')
-  const append = said(420, 500, store, follower, 'tell', txn, 'raft')
-  const late = said(420, 510, store, 'c2/store', 'tell', txn, 'raft')
-  const appended = said(1_500, 1_600, follower, store, 'tell', append, 'raft')
-  const done = said(1_600, 1_700, store, api, 'answer', txn)
-  const answer = said(1_750, 2_000, api, 'c0/scheduler', 'answer', request)
-  const tooLate = said(5_000, 5_100, 'c2/store', store, 'tell', late, 'raft')
-  const chronicle = chronicleOf([runs(store), runs(follower), request, txn, append, late, appended, done, answer, tooLate])
-  t.strictSame(waitsOf(chronicle, request), {
-    tookUs: 2_000,
+  const request = timedMessage(0, 100, 'c0/scheduler', api, 'ask', undefined, 'request')
+  const txn = timedMessage(150, 400, api, store, 'ask', request, 'txn')
+  const append = timedMessage(420, 500, store, follower, 'tell', txn, 'raft')
+  const late = timedMessage(420, 510, store, 'c2/store', 'tell', txn, 'raft')
+  const appended = timedMessage(1_500, 1_600, follower, store, 'tell', append, 'raft')
+  const done = timedMessage(1_600, 1_700, store, api, 'answer', txn)
+  const response = timedMessage(1_750, 2_000, api, 'c0/scheduler', 'answer', request)
+  const tooLate = timedMessage(5_000, 5_100, 'c2/store', store, 'tell', late, 'raft')
+  const history = historyFrom([runningActor(store), runningActor(follower), request, txn, append, late, appended, done, response, tooLate])
+  t.strictSame(breakDownLatency(history, request), {
+    totalUs: 2_000,
     waits: [
       { text: 'c1/store', us: 1_000 },
       { text: 'waiting for c0/store', us: 350 },
@@ -40,8 +47,8 @@ t.test('the breakdown includes only the critical path to the response', t => {
       { text: 'waiting for c1/store', us: 80 }
     ]
   })
-  t.equal(waitsOf(chronicle, append), undefined, 'a one-way message has no breakdown')
-  t.equal(waitsOf(chronicleOf([request, txn]), request), undefined)
+  t.equal(breakDownLatency(history, append), undefined, 'a one-way message has no breakdown')
+  t.equal(breakDownLatency(historyFrom([request, txn]), request), undefined)
   t.end()
 })
 
@@ -49,7 +56,7 @@ t.test('an HTTPS request is matched to its response by request id', t => {
   const port = `${api}:http`
   const request = message(10, port, api, 'tell', 'GET /api/v1/pods by kubectl (7)', { type: 'httpRequest' })
   const other = message(20, api, port, 'tell', 'id 71, status 200', { type: 'respond', cause: request.id })
-  const answer = message(50, api, port, 'tell', 'id 7, status 200', { type: 'respond', cause: request.id })
-  t.strictSame(waitsOf(chronicleOf([request, other, answer]), request), { tookUs: 40, waits: [{ text: 'apiserver', us: 40 }] })
+  const response = message(50, api, port, 'tell', 'id 7, status 200', { type: 'respond', cause: request.id })
+  t.strictSame(breakDownLatency(historyFrom([request, other, response]), request), { totalUs: 40, waits: [{ text: 'apiserver', us: 40 }] })
   t.end()
 })

@@ -1,23 +1,28 @@
 // Tests traffic between real pods, the API server, DNS and stand-in pods, once the routes from `kabuki node routes` have been applied.
 
 import type { Test } from 'tap'
-import { onStandIn, pod, type Site, service } from './site.js'
+import { type LabCluster, onStandIn, pod, service } from './site.js'
 
-/** Waits until the nginx responses that `ask` returns come from all of `pods` and from no other pod. */
-export async function servedBy(site: Site, pods: readonly any[], what: string, ask: () => Promise<string>): Promise<true> {
-  const wanted = pods.map(({ metadata }) => metadata.name).sort()
-  return site.until(`${what} is served by ${wanted.join(' and ')}`, async () => {
-    const names = [...new Set((await ask()).match(/(?<=^real )\S+/gm))].sort()
-    if (names.join() !== wanted.join()) throw new Error(`by ${names.join(' and ')}`)
+/** Waits until the nginx responses that `sendRequests` returns come from all of `pods` and from no other pod. */
+export async function waitUntilServedBy(
+  site: LabCluster,
+  pods: readonly any[],
+  description: string,
+  sendRequests: () => Promise<string>
+): Promise<true> {
+  const expected = pods.map(({ metadata }) => metadata.name).sort()
+  return site.until(`${description} is served by ${expected.join(' and ')}`, async () => {
+    const names = [...new Set((await sendRequests()).match(/(?<=^real )\S+/gm))].sort()
+    if (names.join() !== expected.join()) throw new Error(`by ${names.join(' and ')}`)
     return true
   })
 }
 
 /** Returns a shell loop that repeats a request often enough to reach every pod. */
-export const often = (line: string): string => `for i in $(seq 20); do ${line} || exit; done`
+export const repeatCommand = (line: string): string => `for i in $(seq 20); do ${line} || exit; done`
 
-export async function services(t: Test, site: Site): Promise<void> {
-  const pods = await site.web()
+export async function testServices(t: Test, site: LabCluster): Promise<void> {
+  const pods = await site.deployWeb()
   t.strictSame(
     pods.map(({ spec }) => spec.nodeName).sort(),
     ['far-1', 'far-2'],
@@ -25,43 +30,48 @@ export async function services(t: Test, site: Site): Promise<void> {
   )
   const { clusterIP, ports } = (await site.get('service', 'web')).spec
   for (const node of site.nodes) {
-    t.ok(await servedBy(site, pods, `the Service on ${node.name}`, () => node.run(often(`curl -sSm5 ${clusterIP}`))))
-    const nodePort = often(`curl -sSm5 ${node.address}:${ports[0].nodePort}`)
-    t.ok(await servedBy(site, pods, `the NodePort on ${node.name}`, () => site.plane.run(nodePort)))
+    t.ok(await waitUntilServedBy(site, pods, `the Service on ${node.name}`, () => node.run(repeatCommand(`curl -sSm5 ${clusterIP}`))))
+    const nodePort = repeatCommand(`curl -sSm5 ${node.address}:${ports[0].nodePort}`)
+    t.ok(await waitUntilServedBy(site, pods, `the NodePort on ${node.name}`, () => site.controlPlane.run(nodePort)))
   }
 }
 
-export async function bothWays(t: Test, site: Site): Promise<void> {
+export async function testTrafficWithStandIns(t: Test, site: LabCluster): Promise<void> {
   await site.apply(
     pod('own', { image: 'nginx' }, onStandIn),
     service('own'),
     pod('shell', { image: 'busybox', command: ['sleep', 'infinity'] }, onStandIn)
   )
-  const [box, web, [own], [shell]] = [await site.box(), await site.web(), await site.ready('own'), await site.ready('shell')]
-  const from = (name: string, line: string): Promise<string> => site.kubectl('exec', name, '--', 'sh', '-c', line)
-  const gets = async (name: string, line: string, wanted: RegExp): Promise<void> => {
-    const what = `${name}: ${line}`
-    t.match(await site.until(what, () => from(name, line)), wanted, what)
+  const [box, web, [standInPod], [shell]] = [
+    await site.startShellPod(),
+    await site.deployWeb(),
+    await site.waitForReadyPods('own'),
+    await site.waitForReadyPods('shell')
+  ]
+  const execIn = (name: string, line: string): Promise<string> => site.kubectl('exec', name, '--', 'sh', '-c', line)
+  const assertOutput = async (name: string, line: string, expected: RegExp): Promise<void> => {
+    const description = `${name}: ${line}`
+    t.match(await site.until(description, () => execIn(name, line)), expected, description)
   }
-  const get = (host: string): string => `timeout 5 wget -qO- http://${host}/`
+  const wgetCommand = (host: string): string => `timeout 5 wget -qO- http://${host}/`
   const apiAddress = (await site.get('service', 'kubernetes')).spec.clusterIP
 
-  await gets('box', 'nslookup -type=a kubernetes.default.svc.cluster.local.', new RegExp(`Address: ${apiAddress}\\b`))
-  await gets('box', get(own.status.podIP), /Welcome to nginx/)
-  await gets('box', get('own'), /Welcome to nginx/)
+  await assertOutput('box', 'nslookup -type=a kubernetes.default.svc.cluster.local.', new RegExp(`Address: ${apiAddress}\\b`))
+  await assertOutput('box', wgetCommand(standInPod.status.podIP), /Welcome to nginx/)
+  await assertOutput('box', wgetCommand('own'), /Welcome to nginx/)
   for (const { status } of web) {
-    await gets('box', get(status.podIP), new RegExp(`sees ${box.status.podIP}\n`))
-    await gets('shell', get(status.podIP), new RegExp(`sees ${shell.status.podIP}\n`))
+    await assertOutput('box', wgetCommand(status.podIP), new RegExp(`sees ${box.status.podIP}\n`))
+    await assertOutput('shell', wgetCommand(status.podIP), new RegExp(`sees ${shell.status.podIP}\n`))
   }
   for (const name of ['box', 'shell'])
-    t.ok(await servedBy(site, web, `the Service web, called from ${name},`, () => from(name, often(get('web')))))
+    t.ok(await waitUntilServedBy(site, web, `the Service web, called from ${name},`, () => execIn(name, repeatCommand(wgetCommand('web')))))
 
   // BusyBox does not verify certificates, so we run the node's curl in the pod's network namespace, with the pod's credentials.
   const [node] = site.nodes
   const account = 'root/var/run/secrets/kubernetes.io/serviceaccount'
   const review = JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' })
-  const asked = `cd /proc/$(ctr -n k8s.io task ls | awk '/^${box.status.containerStatuses[0].containerID.split('//')[1]}/ { print $2 }')
+  const reviewScript = `cd /proc/$(ctr -n k8s.io task ls | awk '/^${box.status.containerStatuses[0].containerID.split('//')[1]}/ { print $2 }')
     nsenter --net=ns/net curl -sSm10 --cacert ${account}/ca.crt -H "Authorization: Bearer $(cat ${account}/token)" \\
       -H 'Content-Type: application/json' -d '${review}' https://${apiAddress}/apis/authentication.k8s.io/v1/selfsubjectreviews`
-  t.match(await site.until('a pod reaches the API', () => node.run(asked)), /system:serviceaccount:default:default/)
+  t.match(await site.until('a pod reaches the API', () => node.run(reviewScript)), /system:serviceaccount:default:default/)
 }

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ensurePki } from '../../../lib/cluster/pki/pki.js'
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 const name = 'hook'
-const registration = 'admissionregistration.k8s.io/v1'
+const admissionApiVersion = 'admissionregistration.k8s.io/v1'
 const rule = { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }
-const files = '/etc/hook'
+const certDir = '/etc/hook'
 
 const server = {
   apiVersion: 'v1',
@@ -21,8 +21,8 @@ const server = {
       {
         name,
         image: 'registry.k8s.io/e2e-test-images/agnhost:2.56',
-        args: ['webhook', `--tls-cert-file=${files}/tls.crt`, `--tls-private-key-file=${files}/tls.key`, '--port=8443'],
-        volumeMounts: [{ name: 'certificate', mountPath: files }],
+        args: ['webhook', `--tls-cert-file=${certDir}/tls.crt`, `--tls-private-key-file=${certDir}/tls.key`, '--port=8443'],
+        volumeMounts: [{ name: 'certificate', mountPath: certDir }],
         readinessProbe: { httpGet: { scheme: 'HTTPS', port: 8443, path: '/readyz' }, periodSeconds: 1 }
       }
     ]
@@ -36,8 +36,8 @@ const service = {
 }
 
 /** Builds a webhook configuration. Its `caBundle` is the serving certificate itself instead of a CA certificate. */
-const configuration = (kind: string, namespace: string, path: string, certPem: string) => ({
-  apiVersion: registration,
+const webhookConfiguration = (kind: string, namespace: string, path: string, certPem: string) => ({
+  apiVersion: admissionApiVersion,
   kind: `${kind}WebhookConfiguration`,
   metadata: { name: `${path}.example.com` },
   webhooks: [
@@ -54,7 +54,7 @@ const configuration = (kind: string, namespace: string, path: string, certPem: s
 
 const policy = (namespace: string) => [
   {
-    apiVersion: registration,
+    apiVersion: admissionApiVersion,
     kind: 'ValidatingAdmissionPolicy',
     metadata: { name: 'short-names' },
     spec: {
@@ -63,7 +63,7 @@ const policy = (namespace: string) => [
     }
   },
   {
-    apiVersion: registration,
+    apiVersion: admissionApiVersion,
     kind: 'ValidatingAdmissionPolicyBinding',
     metadata: { name: 'short-names' },
     spec: {
@@ -74,9 +74,9 @@ const policy = (namespace: string) => [
   }
 ]
 
-export const admission: Topic = {
+export const admission: WorkloadScenario = {
   name: 'admission by others',
-  async play(t, { cluster, namespace, kubectl, apply }) {
+  async run(t, { cluster, namespace, kubectl, apply }) {
     const directory = mkdtempSync(join(tmpdir(), 'kabuki-hook-'))
     t.teardown(() => rmSync(directory, { recursive: true, force: true }))
     const { certPem, keyPem } = (await ensurePki({ directory, hosts: [`${name}.${namespace}.svc`], nowMs: Date.now() })).server
@@ -84,12 +84,12 @@ export const admission: Topic = {
     await apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, type: 'kubernetes.io/tls', data }, server, service)
     await kubectl('wait', `pod/${name}`, '--for=condition=Ready')
     await apply(
-      configuration('Mutating', namespace, 'mutating-configmaps', certPem),
-      configuration('Validating', namespace, 'configmaps', certPem),
+      webhookConfiguration('Mutating', namespace, 'mutating-configmaps', certPem),
+      webhookConfiguration('Validating', namespace, 'configmaps', certPem),
       ...policy(namespace)
     )
-    const create = (map: string, ...literals: string[]) =>
-      cluster.kubectl('-n', namespace, 'create', 'configmap', map, ...literals.map(one => `--from-literal=${one}`))
+    const create = (configMapName: string, ...literals: string[]) =>
+      cluster.kubectl('-n', namespace, 'create', 'configmap', configMapName, ...literals.map(literal => `--from-literal=${literal}`))
     await until('the webhooks are called', async () =>
       /unwanted key/.test((await create('refused', 'webhook-e2e-test=webhook-disallow')).stderr)
     )

@@ -2,11 +2,11 @@
 // the injected CA makes the API server trust the webhook.
 
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const group = 'cert-manager.io'
 const apiVersion = `${group}/v1`
-const free = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
+const openSchema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 
 /** Builds a minimal version of a cert-manager CRD, which is just enough to store its objects. */
 const kind = (kind: string, plural: string, scope = 'Namespaced') => ({
@@ -17,19 +17,19 @@ const kind = (kind: string, plural: string, scope = 'Namespaced') => ({
     group,
     scope,
     names: { kind, plural },
-    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: free }, subresources: { status: {} } }]
+    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: openSchema }, subresources: { status: {} } }]
   }
 })
 
-const program = (name: string) => ({
+const certManagerPod = (name: string) => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name },
   spec: { containers: [{ name, image: `quay.io/jetstack/cert-manager-${name}:v1.19.0` }] }
 })
 
-const files = '/tmp/k8s-webhook-server/serving-certs'
-const hook = {
+const certDir = '/tmp/k8s-webhook-server/serving-certs'
+const webhookPod = {
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'hook', labels: { app: 'hook' } },
@@ -39,8 +39,8 @@ const hook = {
       {
         name: 'hook',
         image: 'registry.k8s.io/e2e-test-images/agnhost:2.56',
-        args: ['webhook', `--tls-cert-file=${files}/tls.crt`, `--tls-private-key-file=${files}/tls.key`, '--port=9443'],
-        volumeMounts: [{ name: 'cert', mountPath: files, readOnly: true }]
+        args: ['webhook', `--tls-cert-file=${certDir}/tls.crt`, `--tls-private-key-file=${certDir}/tls.key`, '--port=9443'],
+        volumeMounts: [{ name: 'cert', mountPath: certDir, readOnly: true }]
       }
     ]
   }
@@ -52,7 +52,7 @@ const service = {
   spec: { selector: { app: 'hook' }, ports: [{ port: 443, targetPort: 9443 }] }
 }
 
-const wishes = (namespace: string) => [
+const certificateObjects = (namespace: string) => [
   { apiVersion, kind: 'Issuer', metadata: { name: 'own' }, spec: { selfSigned: {} } },
   {
     apiVersion,
@@ -77,21 +77,21 @@ const wishes = (namespace: string) => [
   }
 ]
 
-export const issuedCertificates: Topic = {
+export const issuedCertificates: WorkloadScenario = {
   name: 'issued certificates',
-  async play(t, { cluster, namespace, kubectl, apply }) {
+  async run(t, { cluster, namespace, kubectl, apply }) {
     await apply(kind('Issuer', 'issuers'), kind('ClusterIssuer', 'clusterissuers', 'Cluster'), kind('Certificate', 'certificates'))
     await apply(kind('CertificateRequest', 'certificaterequests'))
     await kubectl('create', 'clusterrolebinding', namespace, '--clusterrole=cluster-admin', `--serviceaccount=${namespace}:default`)
-    await apply(program('controller'), program('cainjector'), hook, service)
+    await apply(certManagerPod('controller'), certManagerPod('cainjector'), webhookPod, service)
     await until('the cert-manager kinds are served', async () => (await cluster.kubectl('-n', namespace, 'get', 'issuers')).code === 0)
-    await apply(...wishes(namespace))
+    await apply(...certificateObjects(namespace))
     await kubectl('wait', 'certificate/serving-cert', '--for=condition=Ready')
     await kubectl('wait', 'pod/hook', '--for=condition=Ready')
-    const refused = await until('the webhook is trusted', async () => {
+    const rejection = await until('the webhook is trusted', async () => {
       const { stderr } = await cluster.kubectl('-n', namespace, 'create', 'configmap', 'any')
       return /denied/.test(stderr) && stderr
     })
-    t.match(refused, /admission webhook "certified.example.com" denied the request/)
+    t.match(rejection, /admission webhook "certified.example.com" denied the request/)
   }
 }

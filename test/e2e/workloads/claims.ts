@@ -1,4 +1,4 @@
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const claim = {
   apiVersion: 'v1',
@@ -19,8 +19,8 @@ const pod = (name: string, script: string) => ({
 })
 
 /** A claim for a raw block device instead of a file system. */
-const raw = { ...claim, metadata: { name: 'raw' }, spec: { ...claim.spec, volumeMode: 'Block' } }
-const driller = {
+const blockClaim = { ...claim, metadata: { name: 'raw' }, spec: { ...claim.spec, volumeMode: 'Block' } }
+const blockDevicePod = {
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'driller' },
@@ -38,17 +38,17 @@ const driller = {
   }
 }
 
-export const keptClaims: Topic = {
+export const persistentVolumeClaims: WorkloadScenario = {
   name: 'kept claims',
-  async play(t, { kubectl, apply }) {
-    const done = (name: string) => kubectl('wait', `pod/${name}`, '--for=jsonpath={.status.phase}=Succeeded')
-    await apply(claim, pod('writer', 'echo first >> /diary/page'), raw, driller)
-    await done('writer')
-    await done('driller')
+  async run(t, { kubectl, apply }) {
+    const waitForSuccess = (name: string) => kubectl('wait', `pod/${name}`, '--for=jsonpath={.status.phase}=Succeeded')
+    await apply(claim, pod('writer', 'echo first >> /diary/page'), blockClaim, blockDevicePod)
+    await waitForSuccess('writer')
+    await waitForSuccess('driller')
     t.match(await kubectl('logs', 'driller'), /^1073741824\n(.|\n)*core$/, 'a block volume is a device')
     await kubectl('delete', 'pod', 'writer', '--now')
     await apply(pod('reader', 'cat /diary/page'))
-    await done('reader')
+    await waitForSuccess('reader')
     t.match(await kubectl('logs', 'reader'), /^first$/m, 'a claim keeps the data that the previous pod wrote')
     const volume = await kubectl('get', 'pvc', 'diary', '-o', 'jsonpath={.spec.volumeName}')
     await kubectl('delete', 'pod', 'reader', '--now')

@@ -1,5 +1,5 @@
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const driver = 'devices.example.com'
 const template = {
@@ -9,7 +9,7 @@ const template = {
   spec: { spec: { devices: { requests: [{ name: 'r', exactly: { deviceClassName: driver } }] } } }
 }
 
-const user = (name: string) => ({
+const podWithClaim = (name: string) => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name },
@@ -20,19 +20,19 @@ const user = (name: string) => ({
   }
 })
 
-export const devicesForPods: Topic = {
+export const dynamicResourceAllocation: WorkloadScenario = {
   name: 'devices for pods',
-  async play(t, { kubectl, apply, cluster }) {
+  async run(t, { kubectl, apply, cluster }) {
     const annotate = (text: string) => cluster.kubectlOk('annotate', 'node', 'worker-3', text)
-    await apply(template, user('first'))
+    await apply(template, podWithClaim('first'))
     await annotate(`kabuki.dev/devices=${driver}=1`)
     await kubectl('wait', 'pod/first', '--for=condition=Ready')
     t.equal(await kubectl('get', 'pod', 'first', '-o', 'jsonpath={.spec.nodeName}'), 'worker-3')
     await until('the container logs its device', async () => /DEVICES_DEVICE_0=devices-0/.test(await kubectl('logs', 'first')))
 
-    await apply(user('second'))
-    const why = ['get', 'pod', 'second', '-o', 'jsonpath={.status.conditions[0].message}']
-    await until('the second pod is unschedulable', async () => /cannot allocate all claims/.test(await kubectl(...why)))
+    await apply(podWithClaim('second'))
+    const conditionMessageArgs = ['get', 'pod', 'second', '-o', 'jsonpath={.status.conditions[0].message}']
+    await until('the second pod is unschedulable', async () => /cannot allocate all claims/.test(await kubectl(...conditionMessageArgs)))
     await kubectl('delete', 'pod', 'first')
     await kubectl('wait', 'pod/second', '--for=condition=Ready')
     await kubectl('delete', 'pod', 'second')

@@ -5,15 +5,15 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { until } from '../cluster.js'
-import type { Place, Topic } from './topic.js'
-import { VolumeDriver } from './volume-driver.js'
+import type { ScenarioContext, WorkloadScenario } from './topic.js'
+import { FakeCsiDriver } from './volume-driver.js'
 
 const name = 'files.example.com'
 const node = 'worker-1'
 
 export const kubeletRoots = (dataDir: string): string => join(dataDir, 'kubelets')
 /** Returns the `kabuki up` flags that let a driver on the host find the kubelets' directories. */
-export const driverArgs = (dataDir: string): readonly string[] => ['--kubelet-root-dir', kubeletRoots(dataDir)]
+export const csiDriverArgs = (dataDir: string): readonly string[] => ['--kubelet-root-dir', kubeletRoots(dataDir)]
 
 const csiDriver = {
   apiVersion: 'storage.k8s.io/v1',
@@ -45,7 +45,7 @@ const storage = (namespace: string) => [
   }
 ]
 
-const user = {
+const consumerPod = {
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'user' },
@@ -74,41 +74,47 @@ const user = {
   }
 }
 
-async function play(t: Test, { cluster, kubectl, apply, namespace }: Place): Promise<void> {
-  const driver = new VolumeDriver(name, join(cluster.dataDir, 'driven'))
+async function run(t: Test, { cluster, kubectl, apply, namespace }: ScenarioContext): Promise<void> {
+  const driver = new FakeCsiDriver(name, join(cluster.dataDir, 'driven'))
   t.teardown(() => driver.stop())
   await driver.start(join(kubeletRoots(cluster.dataDir), node))
-  await apply(csiDriver, secret, ...storage(namespace), user)
-  const attachment = ['get', 'volumeattachments', '-o', `jsonpath={.items[?(@.spec.attacher=="${name}")].metadata.name}`]
-  await until('a VolumeAttachment exists', async () => (await kubectl(...attachment)) !== '')
+  await apply(csiDriver, secret, ...storage(namespace), consumerPod)
+  const attachmentNameArgs = ['get', 'volumeattachments', '-o', `jsonpath={.items[?(@.spec.attacher=="${name}")].metadata.name}`]
+  await until('a VolumeAttachment exists', async () => (await kubectl(...attachmentNameArgs)) !== '')
   const attached = { status: { attached: true, attachmentMetadata: { disk: 'sda' } } }
   const patch = ['--subresource=status', '--type=merge', '-p', JSON.stringify(attached)]
-  await kubectl('patch', 'volumeattachment', await kubectl(...attachment), ...patch)
+  await kubectl('patch', 'volumeattachment', await kubectl(...attachmentNameArgs), ...patch)
   await kubectl('wait', 'pod/user', '--for=condition=Ready')
-  const page = join(driver.folder('one'), 'page')
-  await until('the host sees what the pod wrote', async () => existsSync(page) && readFileSync(page, 'utf8') === 'from the pod\n')
+  const sharedFile = join(driver.folder('one'), 'page')
+  await until(
+    'the host sees what the pod wrote',
+    async () => existsSync(sharedFile) && readFileSync(sharedFile, 'utf8') === 'from the pod\n'
+  )
   driver.write('one', 'answer', 'from the host\n')
   await until('the pod sees what the host wrote', async () => /from the host/.test(await kubectl('logs', 'user')))
-  const [stage, publish] = driver.calls.filter(({ asked }) => asked.volumeId === 'one')
-  t.match(stage, { name: 'NodeStageVolume', asked: { secrets: [{ key: 'word', value: 'sesame' }], publishContext: [{ key: 'disk' }] } })
-  t.match(publish, { name: 'NodePublishVolume', asked: { volumeContext: [{ key: 'speed', value: 'high' }] } })
-  const own = driver.calls.find(({ asked }) => asked.volumeId !== 'one')
-  const told = Object.fromEntries((own?.asked.volumeContext ?? []).map(({ key, value }) => [key, value]))
-  t.match(told, { size: 'small', 'csi.storage.k8s.io/pod.name': 'user', 'csi.storage.k8s.io/ephemeral': 'true' })
+  const [stage, publish] = driver.calls.filter(({ csiRequest }) => csiRequest.volumeId === 'one')
+  t.match(stage, {
+    name: 'NodeStageVolume',
+    csiRequest: { secrets: [{ key: 'word', value: 'sesame' }], publishContext: [{ key: 'disk' }] }
+  })
+  t.match(publish, { name: 'NodePublishVolume', csiRequest: { volumeContext: [{ key: 'speed', value: 'high' }] } })
+  const ephemeralCall = driver.calls.find(({ csiRequest }) => csiRequest.volumeId !== 'one')
+  const volumeContext = Object.fromEntries((ephemeralCall?.csiRequest.volumeContext ?? []).map(({ key, value }) => [key, value]))
+  t.match(volumeContext, { size: 'small', 'csi.storage.k8s.io/pod.name': 'user', 'csi.storage.k8s.io/ephemeral': 'true' })
   t.match(await kubectl('get', 'csinode', node, '-o', 'jsonpath={.spec.drivers}'), /"count":5.*node-of-mine.*example.com\/rack/)
   const metrics = await kubectl('get', '--raw', `/api/v1/nodes/${node}/proxy/metrics`)
   t.match(metrics, `kubelet_volume_stats_used_bytes{namespace="${namespace}",persistentvolumeclaim="driven"} 30`)
   await kubectl('delete', 'pod', 'user')
-  const given = driver.calls.slice(3).map(call => call.name)
+  const teardownCalls = driver.calls.slice(3).map(call => call.name)
   t.strictSame(
-    given.sort(),
+    teardownCalls.sort(),
     ['NodeUnpublishVolume', 'NodeUnpublishVolume', 'NodeUnstageVolume'],
     'the volumes are unpublished and unstaged before the pod is deleted'
   )
-  await until('the volume is detached', async () => (await kubectl(...attachment)) === '')
-  t.equal(readFileSync(page, 'utf8'), 'from the pod\n')
+  await until('the volume is detached', async () => (await kubectl(...attachmentNameArgs)) === '')
+  t.equal(readFileSync(sharedFile, 'utf8'), 'from the pod\n')
   await kubectl('delete', 'pvc', 'driven')
   await kubectl('delete', 'pv', 'driven')
 }
 
-export const drivenVolumes: Topic = { name: 'driven volumes', play }
+export const csiVolumes: WorkloadScenario = { name: 'driven volumes', run }

@@ -4,7 +4,7 @@ import { request as plain } from 'node:http'
 import { request as secure } from 'node:https'
 import { join } from 'node:path'
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const app = (name: string) => [
   {
@@ -25,7 +25,7 @@ const app = (name: string) => [
   }
 ]
 
-const path = (where: string, name: string) => ({ path: where, pathType: 'Prefix', backend: { service: { name, port: { number: 80 } } } })
+const path = (prefix: string, name: string) => ({ path: prefix, pathType: 'Prefix', backend: { service: { name, port: { number: 80 } } } })
 
 const ingress = {
   apiVersion: 'networking.k8s.io/v1',
@@ -43,9 +43,9 @@ const ingress = {
 
 const isRoot = process.getuid?.() === 0
 
-export const entrances: Topic = {
+export const ingressAndLoadBalancers: WorkloadScenario = {
   name: 'entrances',
-  async play(t, { kubectl, apply, cluster }) {
+  async run(t, { kubectl, apply, cluster }) {
     const [key, certificate] = ['key.pem', 'cert.pem'].map(name => join(cluster.dataDir, name)) as [string, string]
     const name = ['-subj', '/CN=safe.test', '-addext', 'subjectAltName=DNS:safe.test']
     execFileSync('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', key, '-out', certificate, '-days', '2', ...name], {
@@ -56,13 +56,13 @@ export const entrances: Topic = {
     if (process.platform !== 'linux')
       return t.pass('load balancer and Ingress addresses are reachable', { skip: 'this system has one loopback address' })
 
-    const at = async (what: string) =>
-      until(`${what} has an address`, () => kubectl('get', what, '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'))
-    const said = (host: string, where: string, url = '/', isSecure = false): Promise<string> =>
+    const waitForAddress = async (resource: string) =>
+      until(`${resource} has an address`, () => kubectl('get', resource, '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'))
+    const fetchText = (host: string, address: string, url = '/', isSecure = false): Promise<string> =>
       new Promise((resolve, reject) => {
         const port = (isSecure ? 443 : 80) + (isRoot ? 0 : 50_000)
         const options = {
-          host: where,
+          host: address,
           port,
           path: url,
           headers: { host },
@@ -70,33 +70,37 @@ export const entrances: Topic = {
           ca: isSecure ? readFileSync(certificate) : undefined,
           timeout: 5_000
         }
-        const call = (isSecure ? secure : plain)(options, answer => {
-          let text = `${answer.statusCode} `
-          answer.on('data', part => (text += part)).on('end', () => resolve(text.trim()))
+        const call = (isSecure ? secure : plain)(options, response => {
+          let text = `${response.statusCode} `
+          response.on('data', chunk => (text += chunk)).on('end', () => resolve(text.trim()))
         })
         call.on('error', reject).end()
       })
-    const isSaid = (text: string, ...ask: Parameters<typeof said>) => until(text, async () => (await said(...ask)) === text, 60_000)
+    const waitForResponse = (text: string, ...args: Parameters<typeof fetchText>) =>
+      until(text, async () => (await fetchText(...args)) === text, 60_000)
 
-    t.ok(await isSaid('200 this is shop', 'any', await at('service/shop')), 'the load balancer routes to its pod')
+    t.ok(await waitForResponse('200 this is shop', 'any', await waitForAddress('service/shop')), 'the load balancer routes to its pod')
     await kubectl('patch', 'service', 'shop', '-p', '{"spec":{"externalTrafficPolicy":"Local"}}')
     const healthPort = await kubectl('get', 'service', 'shop', '-o', 'jsonpath={.spec.healthCheckNodePort}')
-    const home = await kubectl('get', 'pod', 'shop', '-o', 'jsonpath={.status.hostIP}')
+    const podHostIp = await kubectl('get', 'pod', 'shop', '-o', 'jsonpath={.status.hostIP}')
     const nodes = (await kubectl('get', 'nodes', '-o', 'jsonpath={.items[*].status.addresses[0].address}')).split(' ')
     const healthOf = (node: string) => fetch(`http://${node}:${healthPort}`).then(({ status }) => status)
-    const mode = await kubectl('exec', 'shop', '--', 'wget', '-qO-', `http://${home}:10249/proxyMode`)
+    const mode = await kubectl('exec', 'shop', '--', 'wget', '-qO-', `http://${podHostIp}:10249/proxyMode`)
     t.equal(mode, 'iptables', 'kube-proxy serves /proxyMode on its own port')
     for (const node of nodes)
       await until(
         `the health check of ${node} reports whether it has a local endpoint`,
-        async () => (await healthOf(node)) === (node === home ? 200 : 503)
+        async () => (await healthOf(node)) === (node === podHostIp ? 200 : 503)
       )
 
-    const entrance = await at('ingress/entrance')
-    t.ok(await isSaid('200 this is shop', 'shop.test', entrance))
-    t.ok(await isSaid('200 this is help', 'shop.test', entrance, '/help/me'))
-    t.match(await said('other.test', entrance), /^404 /)
-    t.match(await said('safe.test', entrance), /^308/, 'a TLS host redirects HTTP to HTTPS')
-    t.ok(await isSaid('200 this is shop', 'safe.test', entrance, '/', true), 'the Ingress serves HTTPS with the configured certificate')
+    const ingressAddress = await waitForAddress('ingress/entrance')
+    t.ok(await waitForResponse('200 this is shop', 'shop.test', ingressAddress))
+    t.ok(await waitForResponse('200 this is help', 'shop.test', ingressAddress, '/help/me'))
+    t.match(await fetchText('other.test', ingressAddress), /^404 /)
+    t.match(await fetchText('safe.test', ingressAddress), /^308/, 'a TLS host redirects HTTP to HTTPS')
+    t.ok(
+      await waitForResponse('200 this is shop', 'safe.test', ingressAddress, '/', true),
+      'the Ingress serves HTTPS with the configured certificate'
+    )
   }
 }

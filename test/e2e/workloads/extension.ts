@@ -11,7 +11,7 @@ import type { TLSSocket } from 'node:tls'
 import { KubeConfig } from '@kubernetes/client-node'
 import { ensurePki } from '../../../lib/cluster/pki/pki.js'
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const group = 'play.example.com'
 const base = `/apis/${group}/v1`
@@ -19,28 +19,28 @@ const gadget = (name: string) => ({ apiVersion: `${group}/v1`, kind: 'Gadget', m
 const verbs = ['get', 'list', 'watch']
 const resources = [{ name: 'gadgets', singularName: 'gadget', namespaced: false, kind: 'Gadget', shortNames: ['gg'], verbs }]
 
-function answer(request: IncomingMessage, response: ServerResponse): void {
+function handleRequest(request: IncomingMessage, response: ServerResponse): void {
   const { pathname, searchParams } = new URL(request.url ?? '', 'https://here')
-  const say = (value: object): void => void response.setHeader('content-type', 'application/json').end(JSON.stringify(value))
+  const sendJson = (value: object): void => void response.setHeader('content-type', 'application/json').end(JSON.stringify(value))
   const isTrusted = (request.socket as TLSSocket).authorized
-  if (pathname === base) return say({ kind: 'APIResourceList', apiVersion: 'v1', groupVersion: `${group}/v1`, resources })
-  if (pathname === `${base}/whoami`) return say({ isTrusted, fields: request.rawHeaders.filter((_, index) => index % 2 === 1) })
+  if (pathname === base) return sendJson({ kind: 'APIResourceList', apiVersion: 'v1', groupVersion: `${group}/v1`, resources })
+  if (pathname === `${base}/whoami`) return sendJson({ isTrusted, fields: request.rawHeaders.filter((_, index) => index % 2 === 1) })
   if (!pathname.endsWith('/gadgets')) return void response.writeHead(404).end()
   if (searchParams.get('watch') === null)
-    return say({ kind: 'GadgetList', apiVersion: `${group}/v1`, metadata: {}, items: [gadget('first')] })
+    return sendJson({ kind: 'GadgetList', apiVersion: `${group}/v1`, metadata: {}, items: [gadget('first')] })
   response.setHeader('content-type', 'application/json')
   response.write(`${JSON.stringify({ type: 'ADDED', object: gadget('second') })}\n`) // The watch stream stays open.
 }
 
-export const extension: Topic = {
+export const aggregatedApi: WorkloadScenario = {
   name: 'groups of others',
-  async play(t, { cluster, namespace, kubectl, apply }) {
+  async run(t, { cluster, namespace, kubectl, apply }) {
     const directory = mkdtempSync(join(tmpdir(), 'kabuki-extension-'))
     const { server, caPem } = await ensurePki({ directory, hosts: [`gadgets.${namespace}.svc`], nowMs: Date.now() })
     rmSync(directory, { recursive: true })
     const { data } = await cluster.get('-n', 'kube-system', 'configmap', 'extension-apiserver-authentication')
     const tls = { cert: server.certPem, key: server.keyPem, ca: data['requestheader-client-ca-file'] }
-    const listener = createServer({ ...tls, requestCert: true, rejectUnauthorized: false }, answer)
+    const listener = createServer({ ...tls, requestCert: true, rejectUnauthorized: false }, handleRequest)
     listener.on('upgrade', (_request, socket) => {
       socket.write('HTTP/1.1 101 Switching Protocols\r\nconnection: Upgrade\r\nupgrade: echo\r\n\r\n')
       socket.pipe(socket)
@@ -69,19 +69,19 @@ export const extension: Topic = {
     t.teardown(() => cluster.kubectl('delete', 'apiservice', `v1.${group}`))
     await kubectl('wait', `apiservice/v1.${group}`, '--for=condition=Available')
     t.match(await kubectl('get', 'gg'), /first/)
-    const said = JSON.parse(
+    const identity = JSON.parse(
       await kubectl('get', '--raw', `${base}/whoami`, '--as', 'jane', '--as-group', 'system:masters', '--as-group', 'b')
     )
-    t.equal(said.isTrusted, true, 'the API server presents a trusted client certificate')
-    for (const field of ['jane', 'system:masters', 'b', 'system:authenticated']) t.ok(said.fields.includes(field), field)
+    t.equal(identity.isTrusted, true, 'the API server presents a trusted client certificate')
+    for (const field of ['jane', 'system:masters', 'b', 'system:authenticated']) t.ok(identity.fields.includes(field), field)
     t.match((await cluster.kubectl('get', '--raw', `${base}/whoami`, '-v=8')).stderr, /X-Kubernetes-Pf-Flowschema-Uid/i)
-    const watching = cluster.kubectlProcess('get', 'gadgets', '--watch-only', '-o', 'name')
-    t.teardown(() => watching.kill())
-    let seen = ''
-    watching.stdout?.on('data', text => {
-      seen += text
+    const watchProcess = cluster.kubectlProcess('get', 'gadgets', '--watch-only', '-o', 'name')
+    t.teardown(() => watchProcess.kill())
+    let watchOutput = ''
+    watchProcess.stdout?.on('data', text => {
+      watchOutput += text
     })
-    await until('the watch delivers an event', () => seen.includes('second'))
+    await until('the watch delivers an event', () => watchOutput.includes('second'))
     const config = new KubeConfig()
     config.loadFromFile(cluster.kubeconfig)
     const options: RequestOptions = { headers: { connection: 'Upgrade', upgrade: 'echo' } }

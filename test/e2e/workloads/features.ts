@@ -1,11 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const image = 'example.com/site:1'
 
 /** Returns the `kabuki up` flags that enable features which are off by default, and that register a folder as an image. */
-export function features(directory: string): string[] {
+export function featureGateArgs(directory: string): string[] {
   const folder = join(directory, 'site')
   mkdirSync(join(folder, 'pages'), { recursive: true })
   writeFileSync(join(folder, 'pages', 'index.html'), 'welcome\n')
@@ -49,9 +49,9 @@ const pod = {
   }
 }
 
-export const gatedFeatures: Topic = {
+export const gatedFeatures: WorkloadScenario = {
   name: 'gated features',
-  async play(t, { kubectl, apply }) {
+  async run(t, { kubectl, apply }) {
     await apply(pod)
     await kubectl('wait', 'pod/reader', '--for=jsonpath={.status.phase}=Succeeded')
     const log = await kubectl('logs', 'reader')

@@ -2,7 +2,7 @@
 // ephemeral storage limit.
 
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const container = (name: string) => ({
   name,
@@ -25,9 +25,9 @@ interface Summary {
   }[]
 }
 
-export const fullDisks: Topic = {
+export const ephemeralStorage: WorkloadScenario = {
   name: 'full disks',
-  async play(t, { kubectl, apply }) {
+  async run(t, { kubectl, apply }) {
     await apply(pod)
     await kubectl('wait', 'pod/hoarder', '--for=condition=Ready', '--timeout=120s')
     const write = (file: string) =>

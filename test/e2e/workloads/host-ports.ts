@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const pod = (name: string, container: object, spec: object = {}) => ({
   apiVersion: 'v1',
@@ -14,7 +14,7 @@ const pod = (name: string, container: object, spec: object = {}) => ({
   spec: { terminationGracePeriodSeconds: 0, containers: [{ name, ...container }], ...spec }
 })
 
-function attempts(port: number): readonly object[] {
+function accessAttempts(port: number): readonly object[] {
   const get = (host: string, path: string) => ({ httpGet: { host, port, path } })
   const urls = ['127.0.0.1', '[::ffff:127.0.0.1]', '0.0.0.0', '127.1', 'alias', 'outside'].map(host => `http://${host}:${port}/shell`)
   const script = `for url in ${urls.map(url => `'${url}'`).join(' ')}; do wget -qO- "$url" 2>/dev/null; done; until wget -qO- http://program/allowed 2>/dev/null; do sleep 0.2; done`
@@ -31,20 +31,20 @@ function attempts(port: number): readonly object[] {
   ]
 }
 
-const pointedAt = (port: number): readonly object[] => [
+const serviceForHostPort = (port: number): readonly object[] => [
   { apiVersion: 'v1', kind: 'Service', metadata: { name: 'program' }, spec: { ports: [{ port: 80 }] } },
   { apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'program' }, subsets: [{ addresses: [{ ip: '127.0.0.1' }], ports: [{ port }] }] }
 ]
 
-export const hostPorts: Topic = {
+export const hostIsolation: WorkloadScenario = {
   name: 'host ports',
-  async play(t, { kubectl, apply }) {
-    const asked: string[] = []
-    const program = createServer(({ url = '' }, response) => response.end(`${asked.push(url)} from the host`))
-    await once(program.listen(0, '127.0.0.1'), 'listening')
-    t.teardown(() => void program.close())
-    const { port } = program.address() as AddressInfo
-    await apply(...pointedAt(port), ...attempts(port))
+  async run(t, { kubectl, apply }) {
+    const requestedPaths: string[] = []
+    const hostServer = createServer(({ url = '' }, response) => response.end(`${requestedPaths.push(url)} from the host`))
+    await once(hostServer.listen(0, '127.0.0.1'), 'listening')
+    t.teardown(() => void hostServer.close())
+    const { port } = hostServer.address() as AddressInfo
+    await apply(...serviceForHostPort(port), ...accessAttempts(port))
     await kubectl('wait', 'pod/proxy', '--for=condition=Ready')
     await kubectl('exec', 'proxy', '--', 'sh', '-c', 'wget -qO- localhost/passed; wget -qO- localhost/sent; true')
     await kubectl('wait', 'pod/shell', '--for=jsonpath={.status.phase}=Succeeded')
@@ -52,6 +52,6 @@ export const hostPorts: Topic = {
       const reasons = await kubectl('get', 'events', '-o=jsonpath={.items[*].reason}')
       return reasons.includes('Unhealthy') && reasons.includes('FailedPostStartHook')
     })
-    t.strictSame(asked, ['/allowed'])
+    t.strictSame(requestedPaths, ['/allowed'])
   }
 }

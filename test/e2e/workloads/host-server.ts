@@ -1,39 +1,39 @@
 // A gRPC server on the host that kubelets call. Tests use it to implement CSI drivers and device plugins.
 
 import * as grpc from '@grpc/grpc-js'
-import type { Codec } from '../../../lib/runtime/protobuf/index.js'
+import type { ProtobufCodec } from '../../../lib/runtime/protobuf/index.js'
 
-type Methods = Readonly<Record<string, { readonly path: string; readonly request: string; readonly answer: string }>>
+type Methods = Readonly<Record<string, { readonly path: string; readonly request: string; readonly response: string }>>
 
-export class HostServer {
+export class GrpcPluginServer {
   readonly #server = new grpc.Server()
 
   /**
-   * Registers unary methods. `answers` is keyed by method name, such as `NodeGetInfo`. A method without a handler
+   * Registers unary methods. `handlers` is keyed by method name, such as `NodeGetInfo`. A method without a handler
    * returns an empty response.
    */
-  serve<Q>(
-    codec: Codec,
+  serveUnary<Q>(
+    codec: ProtobufCodec,
     methods: Methods,
-    answers: Readonly<Record<string, (asked: Q) => object>>,
-    asked?: (name: string, what: Q) => void
+    handlers: Readonly<Record<string, (asked: Q) => object>>,
+    asked?: (name: string, message: Q) => void
   ): void {
-    for (const { path, request, answer } of Object.values(methods)) {
+    for (const { path, request, response } of Object.values(methods)) {
       const name = path.slice(path.lastIndexOf('/') + 1)
-      const handler: grpc.handleUnaryCall<Q, object> = ({ request: what }, done) => {
-        asked?.(name, what)
-        done(null, answers[name]?.(what) ?? {})
+      const handler: grpc.handleUnaryCall<Q, object> = ({ request: message }, done) => {
+        asked?.(name, message)
+        done(null, handlers[name]?.(message) ?? {})
       }
-      const written = (value: object) => Buffer.from(codec.encode(answer, value))
-      this.#server.register(path, handler, written, bytes => codec.decode<Q>(request, bytes), 'unary')
+      const serialize = (value: object) => Buffer.from(codec.encode(response, value))
+      this.#server.register(path, handler, serialize, bytes => codec.decode<Q>(request, bytes), 'unary')
     }
   }
 
   /** Registers a server-streaming method. */
-  tell(codec: Codec, { path, answer }: Methods[string], begin: (write: (value: object) => void) => void): void {
-    const handler: grpc.handleServerStreamingCall<unknown, object> = call => begin(value => call.write(value))
-    const written = (value: object) => Buffer.from(codec.encode(answer, value))
-    this.#server.register(path, handler, written, bytes => bytes, 'serverStream')
+  serveStream(codec: ProtobufCodec, { path, response }: Methods[string], onOpen: (write: (value: object) => void) => void): void {
+    const handler: grpc.handleServerStreamingCall<unknown, object> = call => onOpen(value => call.write(value))
+    const serialize = (value: object) => Buffer.from(codec.encode(response, value))
+    this.#server.register(path, handler, serialize, bytes => bytes, 'serverStream')
   }
 
   start(socket: string): Promise<void> {

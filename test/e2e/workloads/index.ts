@@ -2,51 +2,51 @@
 
 import { admission } from './admission.js'
 import { issuedCertificates } from './certificates.js'
-import { keptClaims } from './claims.js'
-import { devicesForPods } from './devices.js'
-import { drivenVolumes } from './driven-volumes.js'
-import { entrances } from './entrances.js'
-import { extension } from './extension.js'
+import { persistentVolumeClaims } from './claims.js'
+import { dynamicResourceAllocation } from './devices.js'
+import { csiVolumes } from './driven-volumes.js'
+import { ingressAndLoadBalancers } from './entrances.js'
+import { aggregatedApi } from './extension.js'
 import { gatedFeatures } from './features.js'
-import { fullDisks } from './full-disks.js'
-import { guarding } from './guarding.js'
-import { hostPorts } from './host-ports.js'
-import { clusterNames } from './names.js'
-import { placesForPods } from './places.js'
-import { pluggedDevices } from './plugged-devices.js'
+import { ephemeralStorage } from './full-disks.js'
+import { encryptionAndAudit } from './guarding.js'
+import { hostIsolation } from './host-ports.js'
+import { clusterDns } from './names.js'
+import { scheduling } from './places.js'
+import { devicePlugin } from './plugged-devices.js'
 import { networkPolicies } from './policies.js'
-import { moreAddresses } from './ranges.js'
-import { resizedPods } from './resizing.js'
-import { scaling } from './scaling.js'
-import { scraping } from './scraping.js'
-import { mountedSettings } from './settings.js'
-import type { Topic } from './topic.js'
-import { upkeep } from './upkeep.js'
-import { wayIn } from './way-in.js'
+import { serviceCidrs } from './ranges.js'
+import { podResize } from './resizing.js'
+import { autoscaling } from './scaling.js'
+import { prometheusScraping } from './scraping.js'
+import { configMapVolume } from './settings.js'
+import type { WorkloadScenario } from './topic.js'
+import { workloadControllers } from './upkeep.js'
+import { podAccess } from './way-in.js'
 
 // The slowest scenarios come first, because starting them late would lengthen the whole run.
 // biome-ignore format: a line each, so that branches merge.
-export const topics: readonly Topic[] = [
-  placesForPods,
-  keptClaims,
-  upkeep,
+export const scenarios: readonly WorkloadScenario[] = [
+  scheduling,
+  persistentVolumeClaims,
+  workloadControllers,
   issuedCertificates,
   admission,
-  moreAddresses,
-  resizedPods,
-  fullDisks,
-  clusterNames,
-  extension,
-  entrances,
+  serviceCidrs,
+  podResize,
+  ephemeralStorage,
+  clusterDns,
+  aggregatedApi,
+  ingressAndLoadBalancers,
   networkPolicies,
-  hostPorts,
-  scaling,
-  mountedSettings,
-  scraping,
-  guarding,
-  devicesForPods,
+  hostIsolation,
+  autoscaling,
+  configMapVolume,
+  prometheusScraping,
+  encryptionAndAudit,
+  dynamicResourceAllocation,
   gatedFeatures,
-  drivenVolumes,
-  pluggedDevices,
-  wayIn
+  csiVolumes,
+  devicePlugin,
+  podAccess
 ]

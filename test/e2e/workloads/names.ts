@@ -1,8 +1,8 @@
 import { Resolver } from 'node:dns/promises'
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
-const elsewhere = '203.0.113.80' // RFC 5737 reserves this address for documentation, so no machine has it.
+const externalIp = '203.0.113.80' // RFC 5737 reserves this address for documentation, so no machine has it.
 
 const web = [
   {
@@ -15,11 +15,11 @@ const web = [
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name: 'web' },
-    spec: { selector: { app: 'web' }, externalIPs: [elsewhere], ports: [{ name: 'http', port: 80 }] }
+    spec: { selector: { app: 'web' }, externalIPs: [externalIp], ports: [{ name: 'http', port: 80 }] }
   }
 ]
 
-const looksUp = (namespace: string) => ({
+const lookupPod = (namespace: string) => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'asker' },
@@ -32,19 +32,19 @@ const looksUp = (namespace: string) => ({
         command: [
           'sh',
           '-c',
-          `dig +short _http._tcp.web.${namespace}.svc.cluster.local SRV; cat /etc/resolv.conf; wget -qO- web | grep -o '<title>.*</title>'; until wget -qO page ${elsewhere}; do sleep 0.1; done; grep -c Welcome page`
+          `dig +short _http._tcp.web.${namespace}.svc.cluster.local SRV; cat /etc/resolv.conf; wget -qO- web | grep -o '<title>.*</title>'; until wget -qO page ${externalIp}; do sleep 0.1; done; grep -c Welcome page`
         ]
       }
     ]
   }
 })
 
-export const clusterNames: Topic = {
+export const clusterDns: WorkloadScenario = {
   name: 'cluster names',
-  async play(t, { kubectl, apply, cluster, namespace }) {
+  async run(t, { kubectl, apply, cluster, namespace }) {
     await apply(...web)
     await kubectl('wait', 'pod/web', '--for=condition=Ready')
-    await apply(looksUp(namespace))
+    await apply(lookupPod(namespace))
     await kubectl('wait', 'pod/asker', '--for=jsonpath={.status.phase}=Succeeded')
     const log = await kubectl('logs', 'asker')
     const server = (await cluster.get('service', 'kube-dns', '-n', 'kube-system')).spec.clusterIP

@@ -8,28 +8,28 @@ import { deviceCodec, deviceMethods, registerPath } from '../../../lib/kubernete
 import { podResourcesCodec, podResourcesMethods } from '../../../lib/kubernetes/kubelet/plugins/pod-resources.js'
 import { until } from '../cluster.js'
 import { kubeletRoots } from './driven-volumes.js'
-import { HostServer } from './host-server.js'
-import type { Place, Topic } from './topic.js'
+import { GrpcPluginServer } from './host-server.js'
+import type { ScenarioContext, WorkloadScenario } from './topic.js'
 
 const resource = 'example.com/dongle'
 const node = 'worker-2'
 
-interface Asked {
+interface AllocateRequest {
   readonly containerRequests: readonly { readonly devicesIds: readonly string[] }[]
 }
 
-function call<T>(socket: string, path: string, request: Uint8Array, read: (bytes: Uint8Array) => T): Promise<T> {
+function callUnary<T>(socket: string, path: string, request: Uint8Array, decode: (bytes: Uint8Array) => T): Promise<T> {
   const client = new grpc.Client(`unix:${socket}`, grpc.credentials.createInsecure())
   return new Promise((resolve, reject) =>
-    client.makeUnaryRequest(path, Buffer.from, read, request, (error, answer) => {
+    client.makeUnaryRequest(path, Buffer.from, decode, request, (error, response) => {
       client.close()
       if (error) reject(error)
-      else resolve(answer as T)
+      else resolve(response as T)
     })
   )
 }
 
-interface Told {
+interface ListPodResourcesResponse {
   readonly podResources: readonly {
     readonly name: string
     readonly containers: readonly { readonly devices: readonly { readonly deviceIds: readonly string[] }[] }[]
@@ -38,10 +38,10 @@ interface Told {
 
 const register = (socket: string, endpoint: string): Promise<unknown> => {
   const request = { version: 'v1beta1', endpoint, resourceName: resource }
-  return call(socket, registerPath, deviceCodec.encode('Register', request), bytes => bytes)
+  return callUnary(socket, registerPath, deviceCodec.encode('Register', request), bytes => bytes)
 }
 
-const user = (name: string) => ({
+const podWithDevice = (name: string) => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name },
@@ -53,13 +53,13 @@ const user = (name: string) => ({
   }
 })
 
-async function play(t: Test, { cluster, kubectl, apply }: Place): Promise<void> {
+async function run(t: Test, { cluster, kubectl, apply }: ScenarioContext): Promise<void> {
   const directory = join(kubeletRoots(cluster.dataDir), node, 'device-plugins')
   const hostPath = join(cluster.dataDir, 'dongle')
   writeFileSync(hostPath, 'it blinks\n')
-  const server = new HostServer()
+  const server = new GrpcPluginServer()
   t.teardown(() => server.stop())
-  server.serve<Asked>(
+  server.serveUnary<AllocateRequest>(
     deviceCodec,
     { allocate: deviceMethods.allocate },
     {
@@ -71,38 +71,49 @@ async function play(t: Test, { cluster, kubectl, apply }: Place): Promise<void> 
       })
     }
   )
-  let tell = (_list: object): void => undefined
-  const listed = new Promise<void>(resolve =>
-    server.tell(deviceCodec, deviceMethods.list, write => {
-      tell = write
+  let sendDeviceList = (_list: object): void => undefined
+  const listStreamOpened = new Promise<void>(resolve =>
+    server.serveStream(deviceCodec, deviceMethods.list, write => {
+      sendDeviceList = write
       resolve()
     })
   )
   await server.start(join(directory, 'dongle.sock'))
   await register(join(directory, 'kubelet.sock'), 'dongle.sock')
-  await listed
+  await listStreamOpened
   const [one, two] = [
     { ID: 'a', health: 'Healthy' },
     { ID: 'b', health: 'Unhealthy' }
   ]
-  tell({ devices: [one, two] })
-  const count = ['get', 'node', node, '-o', `jsonpath={.status.capacity.example\\.com/dongle} {.status.allocatable.example\\.com/dongle}`]
-  await until('the node reports the devices', async () => (await kubectl(...count)) === '2 1')
-  await apply(user('first'))
+  sendDeviceList({ devices: [one, two] })
+  const deviceCountArgs = [
+    'get',
+    'node',
+    node,
+    '-o',
+    `jsonpath={.status.capacity.example\\.com/dongle} {.status.allocatable.example\\.com/dongle}`
+  ]
+  await until('the node reports the devices', async () => (await kubectl(...deviceCountArgs)) === '2 1')
+  await apply(podWithDevice('first'))
   await kubectl('wait', 'pod/first', '--for=condition=Ready')
   await until('the first pod sees its device', async () => /^a\nit blinks$/m.test(await kubectl('logs', 'first')))
-  await apply(user('second'))
-  tell({ devices: [one, { ...two, health: 'Healthy' }] })
+  await apply(podWithDevice('second'))
+  sendDeviceList({ devices: [one, { ...two, health: 'Healthy' }] })
   await kubectl('wait', 'pod/second', '--for=condition=Ready')
   await until('the second pod gets the other device', async () => /^b$/m.test(await kubectl('logs', 'second')))
-  const { path, request, answer } = podResourcesMethods.list
-  const read = (bytes: Uint8Array) => podResourcesCodec.decode<Told>(answer, bytes)
-  const { podResources } = await call(join(directory, '../pod-resources/kubelet.sock'), path, podResourcesCodec.encode(request, {}), read)
-  const given = podResources.flatMap(({ name, containers }) =>
+  const { path, request, answer: responseType } = podResourcesMethods.list
+  const decode = (bytes: Uint8Array) => podResourcesCodec.decode<ListPodResourcesResponse>(responseType, bytes)
+  const { podResources } = await callUnary(
+    join(directory, '../pod-resources/kubelet.sock'),
+    path,
+    podResourcesCodec.encode(request, {}),
+    decode
+  )
+  const assignments = podResources.flatMap(({ name, containers }) =>
     containers.flatMap(one => one.devices.map(({ deviceIds }) => [name, ...deviceIds]))
   )
   t.strictSame(
-    given.sort(),
+    assignments.sort(),
     [
       ['first', 'a'],
       ['second', 'b']
@@ -113,4 +124,4 @@ async function play(t: Test, { cluster, kubectl, apply }: Place): Promise<void> 
   t.pass('the pods that hold devices can be deleted')
 }
 
-export const pluggedDevices: Topic = { name: 'plugged devices', play }
+export const devicePlugin: WorkloadScenario = { name: 'plugged devices', run }

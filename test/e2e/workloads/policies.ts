@@ -1,6 +1,6 @@
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
-const labelled = (name: string, containers: object[]) => ({
+const labelledPod = (name: string, containers: object[]) => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, labels: { app: name } },
@@ -8,18 +8,18 @@ const labelled = (name: string, containers: object[]) => ({
 })
 
 /** Builds a pod that is Ready only while it can reach the Service "shop". */
-const caller = (name: string) => {
+const clientPod = (name: string) => {
   const readinessProbe = {
     exec: { command: ['wget', '-qO-', '-T', '1', 'http://shop'] },
     periodSeconds: 1,
     timeoutSeconds: 3,
     failureThreshold: 1
   }
-  return labelled(name, [{ name, image: 'busybox', command: ['sleep', '3600'], readinessProbe }])
+  return labelledPod(name, [{ name, image: 'busybox', command: ['sleep', '3600'], readinessProbe }])
 }
 
 const shop = [
-  labelled('shop', [{ name: 'shop', image: 'nginx', ports: [{ name: 'http', containerPort: 80 }] }]),
+  labelledPod('shop', [{ name: 'shop', image: 'nginx', ports: [{ name: 'http', containerPort: 80 }] }]),
   { apiVersion: 'v1', kind: 'Service', metadata: { name: 'shop' }, spec: { selector: { app: 'shop' }, ports: [{ port: 80 }] } }
 ]
 
@@ -33,18 +33,18 @@ const onlyFriends = {
   }
 }
 
-export const networkPolicies: Topic = {
+export const networkPolicies: WorkloadScenario = {
   name: 'network policies',
-  async play(t, { kubectl, apply }) {
-    const reaches = (name: string, isReady: boolean) => kubectl('wait', `pod/${name}`, `--for=condition=Ready=${isReady}`)
+  async run(t, { kubectl, apply }) {
+    const waitForReadiness = (name: string, isReady: boolean) => kubectl('wait', `pod/${name}`, `--for=condition=Ready=${isReady}`)
     await apply(...shop)
     await kubectl('wait', 'pod/shop', '--for=condition=Ready')
-    await apply(caller('stranger'), caller('friend'))
-    t.ok(await reaches('stranger', true), 'any pod can connect while there is no policy')
+    await apply(clientPod('stranger'), clientPod('friend'))
+    t.ok(await waitForReadiness('stranger', true), 'any pod can connect while there is no policy')
     await apply(onlyFriends)
-    t.ok(await reaches('stranger', false))
-    t.ok(await reaches('friend', true))
+    t.ok(await waitForReadiness('stranger', false))
+    t.ok(await waitForReadiness('friend', true))
     await kubectl('delete', 'networkpolicy', 'only-friends')
-    t.ok(await reaches('stranger', true), 'the blocked pod can connect again after the policy is deleted')
+    t.ok(await waitForReadiness('stranger', true), 'the blocked pod can connect again after the policy is deleted')
   }
 }

@@ -1,7 +1,7 @@
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
-const range = {
+const serviceCidr = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'ServiceCIDR',
   metadata: { name: 'more' },
@@ -13,10 +13,10 @@ const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'far' }, 
 
 const token = { 'token-id': 'e2e123', 'token-secret': '0123456789abcdef', 'usage-bootstrap-signing': 'true' }
 
-export const moreAddresses: Topic = {
+export const serviceCidrs: WorkloadScenario = {
   name: 'more addresses',
-  async play(t, { cluster, kubectl, apply }) {
-    await apply(range)
+  async run(t, { cluster, kubectl, apply }) {
+    await apply(serviceCidr)
     await kubectl('wait', 'servicecidr/more', '--for=condition=Ready')
     await until('a Service can use an address from the new range', () => apply(service))
     const holder = await kubectl('get', 'ipaddress', clusterIP, '-o=jsonpath={.spec.parentRef.resource}/{.spec.parentRef.name}')
@@ -31,9 +31,9 @@ export const moreAddresses: Topic = {
     const literals = Object.entries(token).map(([name, value]) => `--from-literal=${name}=${value}`)
     const secret = ['secret', 'generic', 'bootstrap-token-e2e123', '--type=bootstrap.kubernetes.io/token', ...literals]
     await cluster.kubectlOk('-n', 'kube-system', 'create', ...secret)
-    const signature = ['get', 'configmap', 'cluster-info', '-n', 'kube-public', '-o=jsonpath={.data.jws-kubeconfig-e2e123}']
+    const signatureArgs = ['get', 'configmap', 'cluster-info', '-n', 'kube-public', '-o=jsonpath={.data.jws-kubeconfig-e2e123}']
     t.match(
-      await until('cluster-info has a signature for the token', async () => (await cluster.kubectlOk(...signature)) || undefined),
+      await until('cluster-info has a signature for the token', async () => (await cluster.kubectlOk(...signatureArgs)) || undefined),
       /^\S+\.\.\S+$/
     )
   }

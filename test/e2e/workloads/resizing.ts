@@ -1,5 +1,5 @@
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const pod = {
   apiVersion: 'v1',
@@ -20,14 +20,14 @@ const pod = {
   }
 }
 
-export const resizedPods: Topic = {
+export const podResize: WorkloadScenario = {
   name: 'resized pods',
-  async play(t, { kubectl, apply }) {
+  async run(t, { kubectl, apply }) {
     await apply(pod)
     await kubectl('wait', 'pod/growing', '--for=condition=Ready')
     t.match(await kubectl('logs', 'growing'), /^1000 2000$/m, 'new files are owned by runAsUser and fsGroup')
-    const more = { spec: { containers: [{ name: 'app', resources: { requests: { cpu: '200m' } } }] } }
-    await kubectl('patch', 'pod', 'growing', '--subresource=resize', '-p', JSON.stringify(more))
+    const resizePatch = { spec: { containers: [{ name: 'app', resources: { requests: { cpu: '200m' } } }] } }
+    await kubectl('patch', 'pod', 'growing', '--subresource=resize', '-p', JSON.stringify(resizePatch))
     await kubectl('wait', 'pod/growing', '--for=jsonpath={.status.containerStatuses[0].resources.requests.cpu}=200m')
     t.equal(
       await kubectl('get', 'pod', 'growing', '-o', 'jsonpath={.status.containerStatuses[0].restartCount}'),

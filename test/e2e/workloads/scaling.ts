@@ -1,18 +1,18 @@
 // Tests that a HorizontalPodAutoscaler scales a Deployment up and down with the resource usage of its pods.
 
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
-const used = 'kabuki.dev/memory-usage'
+const memoryUsageAnnotation = 'kabuki.dev/memory-usage'
 
-const busy = {
+const deployment = {
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'busy' },
   spec: {
     selector: { matchLabels: { app: 'busy' } },
     template: {
-      metadata: { labels: { app: 'busy' }, annotations: { [used]: '300Mi' } },
+      metadata: { labels: { app: 'busy' }, annotations: { [memoryUsageAnnotation]: '300Mi' } },
       spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'main', image: 'busybox', command: ['sleep', '100000'] }] }
     }
   }
@@ -33,26 +33,26 @@ const autoscaler = {
   }
 }
 
-export const scaling: Topic = {
+export const autoscaling: WorkloadScenario = {
   name: 'scaling',
-  async play(t, { cluster, namespace, kubectl, apply }) {
-    const areSeen = (memory: string) =>
+  async run(t, { cluster, namespace, kubectl, apply }) {
+    const waitForMemoryUsage = (memory: string) =>
       until(`pods use ${memory}`, async () => {
         const { code, stdout } = await cluster.kubectl('-n', namespace, 'top', 'pods', '--no-headers')
         const lines = stdout.trim().split('\n')
         return code === 0 && lines.every(line => line.trim().endsWith(memory))
       })
-    const sized = (count: number) => kubectl('wait', 'deploy/busy', `--for=jsonpath={.spec.replicas}=${count}`)
-    await apply(busy)
-    await areSeen('300Mi')
+    const waitForReplicas = (count: number) => kubectl('wait', 'deploy/busy', `--for=jsonpath={.spec.replicas}=${count}`)
+    await apply(deployment)
+    await waitForMemoryUsage('300Mi')
     await apply(autoscaler)
-    await sized(3)
+    await waitForReplicas(3)
     t.match(await kubectl('describe', 'hpa', 'busy'), /New size: 3; reason: memory resource above target/)
     await kubectl('rollout', 'status', 'deploy/busy')
-    await kubectl('annotate', 'pods', '--all', '--overwrite', `${used}=10Mi`)
-    await areSeen('10Mi')
+    await kubectl('annotate', 'pods', '--all', '--overwrite', `${memoryUsageAnnotation}=10Mi`)
+    await waitForMemoryUsage('10Mi')
     // Changing the autoscaler makes the controller reconcile it immediately.
     await kubectl('patch', 'hpa', 'busy', '-p', '{"spec":{"maxReplicas":4}}')
-    await sized(1)
+    await waitForReplicas(1)
   }
 }

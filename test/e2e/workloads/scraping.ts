@@ -6,12 +6,12 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const program = process.env.KABUKI_PROMETHEUS ?? 'prometheus'
 const account = 'prometheus'
 
-const roleOf = (namespace: string) => [
+const rbacObjects = (namespace: string) => [
   { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: account } },
   {
     apiVersion: 'rbac.authorization.k8s.io/v1',
@@ -32,9 +32,9 @@ const roleOf = (namespace: string) => [
 ]
 
 /** Builds the Prometheus configuration. It is written as JSON, which is valid YAML. */
-function settings(server: string, nodes: readonly string[], token: string): object {
+function prometheusConfig(server: string, nodes: readonly string[], token: string): object {
   const access = { authorization: { credentials: token }, tls_config: { insecure_skip_verify: true } }
-  const kubelets = (path: string) => ({
+  const kubeletJob = (path: string) => ({
     job_name: path,
     scheme: 'https',
     metrics_path: path,
@@ -44,7 +44,7 @@ function settings(server: string, nodes: readonly string[], token: string): obje
   const api = { job_name: 'apiserver', scheme: 'https', ...access, static_configs: [{ targets: [server.replace('https://', '')] }] }
   return {
     global: { scrape_interval: '1s' },
-    scrape_configs: [...['/metrics', '/metrics/cadvisor', '/metrics/probes', '/metrics/resource'].map(kubelets), api]
+    scrape_configs: [...['/metrics', '/metrics/cadvisor', '/metrics/probes', '/metrics/resource'].map(kubeletJob), api]
   }
 }
 
@@ -62,18 +62,18 @@ interface Target {
   readonly scrapePool: string
 }
 
-export const scraping: Topic = {
+export const prometheusScraping: WorkloadScenario = {
   name: 'scraping',
-  async play(t, { cluster, namespace, kubectl, apply }) {
+  async run(t, { cluster, namespace, kubectl, apply }) {
     if (spawnSync(program, ['--version']).status !== 0)
       return t.pass('Prometheus scrapes the cluster', { skip: 'there is no `prometheus` here: see KABUKI_PROMETHEUS' })
-    await apply(...roleOf(namespace))
+    await apply(...rbacObjects(namespace))
     const token = (await kubectl('create', 'token', account)).trim()
     const server = (await kubectl('config', 'view', '-o', 'jsonpath={.clusters[0].cluster.server}')).trim()
     const addresses = '{.items[*].status.addresses[?(@.type=="InternalIP")].address}'
     const nodes = (await kubectl('get', 'nodes', '-o', `jsonpath=${addresses}`)).trim().split(' ')
     const [file, data] = [join(cluster.dataDir, 'prometheus.json'), join(cluster.dataDir, 'prometheus')] as const
-    writeFileSync(file, JSON.stringify(settings(server, nodes, token)))
+    writeFileSync(file, JSON.stringify(prometheusConfig(server, nodes, token)))
     const address = `127.0.0.1:${await freePort()}`
     const child = spawn(program, [`--config.file=${file}`, `--storage.tsdb.path=${data}`, `--web.listen-address=${address}`], {
       stdio: 'ignore'
@@ -82,9 +82,9 @@ export const scraping: Topic = {
       child.kill('SIGKILL')
       rmSync(data, { recursive: true, force: true, maxRetries: 3 })
     })
-    const ask = async (path: string) => ((await (await fetch(`http://${address}/api/v1/${path}`)).json()) as { data: never }).data
+    const queryApi = async (path: string) => ((await (await fetch(`http://${address}/api/v1/${path}`)).json()) as { data: never }).data
     const up = await until('all targets are up', async () => {
-      const { activeTargets = [] } = (await ask('targets')) as { activeTargets?: Target[] }
+      const { activeTargets = [] } = (await queryApi('targets')) as { activeTargets?: Target[] }
       const down = activeTargets.find(({ health }) => health !== 'up')
       if (down !== undefined) throw new Error(`${down.scrapePool}: ${down.lastError}`)
       return activeTargets.length > 1 && activeTargets
@@ -96,7 +96,7 @@ export const scraping: Topic = {
       '/metrics/resource',
       'apiserver'
     ])
-    const { result } = (await ask('query?query=sum(node_memory_working_set_bytes)')) as { result: { value: [number, string] }[] }
+    const { result } = (await queryApi('query?query=sum(node_memory_working_set_bytes)')) as { result: { value: [number, string] }[] }
     t.ok(Number(result[0]?.value[1]) > 1 << 20, 'Prometheus has the memory usage of the nodes')
   }
 }

@@ -1,7 +1,7 @@
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
-const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { greeting: 'hello from a file' } }
+const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { greeting: 'hello from a file' } }
 
 const pod = {
   apiVersion: 'v1',
@@ -21,10 +21,10 @@ const pod = {
   }
 }
 
-export const mountedSettings: Topic = {
+export const configMapVolume: WorkloadScenario = {
   name: 'mounted settings',
-  async play(t, { kubectl, apply }) {
-    await apply(settings, pod)
+  async run(t, { kubectl, apply }) {
+    await apply(configMap, pod)
     await kubectl('wait', 'pod/reader', '--for=jsonpath={.status.phase}=Succeeded')
     t.equal(await until('the pod has written its log', () => kubectl('logs', 'reader')), 'hello from a file')
   }

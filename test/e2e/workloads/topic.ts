@@ -4,7 +4,7 @@
 import type { Test } from 'tap'
 import type { TestCluster } from '../cluster.js'
 
-export interface Place {
+export interface ScenarioContext {
   readonly cluster: TestCluster
   readonly namespace: string
   /** Runs kubectl in the scenario's namespace and returns its standard output. Rejects if kubectl fails. */
@@ -13,7 +13,7 @@ export interface Place {
   readonly apply: (...objects: object[]) => Promise<string>
 }
 
-export interface Topic {
+export interface WorkloadScenario {
   readonly name: string // The test title. It must be a few lowercase words, because the namespace is named after it.
-  readonly play: (t: Test, place: Place) => Promise<void>
+  readonly run: (t: Test, context: ScenarioContext) => Promise<void>
 }

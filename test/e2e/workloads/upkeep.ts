@@ -3,61 +3,61 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { until } from '../cluster.js'
-import type { Topic } from './topic.js'
+import type { WorkloadScenario } from './topic.js'
 
 const template = (app: string, container: object, spec: object = {}) => ({
   metadata: { labels: { app } },
   spec: { ...spec, terminationGracePeriodSeconds: 1, containers: [{ name: 'main', image: 'busybox', ...container }] }
 })
 
-const writes = 'hostname >> /data/names; sleep 100000'
-const count = 2
+const appendHostnameScript = 'hostname >> /data/names; sleep 100000'
+const replicaCount = 2
 
-const named = {
+const statefulSet = {
   apiVersion: 'apps/v1',
   kind: 'StatefulSet',
   metadata: { name: 'store' },
   spec: {
     serviceName: 'store',
-    replicas: count,
+    replicas: replicaCount,
     selector: { matchLabels: { app: 'store' } },
-    template: template('store', { command: ['sh', '-c', writes], volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
+    template: template('store', { command: ['sh', '-c', appendHostnameScript], volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
     volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } } }] // biome-ignore format: one thought
   }
 }
 
-const everywhere = {
+const daemonSet = {
   apiVersion: 'apps/v1',
   kind: 'DaemonSet',
   metadata: { name: 'agent' },
   spec: { selector: { matchLabels: { app: 'agent' } }, template: template('agent', { command: ['sleep', '100000'] }) }
 }
 
-const work = (app: string, script: string) => ({
+const jobSpec = (app: string, script: string) => ({
   template: template(app, { command: ['sh', '-c', script] }, { restartPolicy: 'Never' })
 })
 
-const parts = {
+const indexedJob = {
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata: { name: 'parts' },
-  spec: { completions: 3, parallelism: 3, completionMode: 'Indexed', ...work('parts', 'echo part $JOB_COMPLETION_INDEX') }
+  spec: { completions: 3, parallelism: 3, completionMode: 'Indexed', ...jobSpec('parts', 'echo part $JOB_COMPLETION_INDEX') }
 }
 
-const regular = {
+const cronJob = {
   apiVersion: 'batch/v1',
   kind: 'CronJob',
   metadata: { name: 'regular' },
-  spec: { schedule: '@every 2s', concurrencyPolicy: 'Forbid', jobTemplate: { spec: work('regular', 'date') } }
+  spec: { schedule: '@every 2s', concurrencyPolicy: 'Forbid', jobTemplate: { spec: jobSpec('regular', 'date') } }
 }
 
-const guarded = [
+const budgetObjects = [
   {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata: { name: 'guarded' },
     spec: {
-      replicas: count,
+      replicas: replicaCount,
       selector: { matchLabels: { app: 'guarded' } },
       template: template('guarded', { command: ['sleep', '100000'] })
     }
@@ -66,7 +66,7 @@ const guarded = [
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
     metadata: { name: 'guarded' },
-    spec: { minAvailable: count, selector: { matchLabels: { app: 'guarded' } } }
+    spec: { minAvailable: replicaCount, selector: { matchLabels: { app: 'guarded' } } }
   },
   {
     apiVersion: 'policy/v1',
@@ -76,17 +76,17 @@ const guarded = [
   }
 ]
 
-export const upkeep: Topic = {
+export const workloadControllers: WorkloadScenario = {
   name: 'upkeep',
-  async play(t, { kubectl, apply, cluster, namespace }) {
-    await apply(named, everywhere, parts, regular, ...guarded)
-    const wait = (what: string, path: string) => kubectl('wait', what, `--for=jsonpath=${path}`)
+  async run(t, { kubectl, apply, cluster, namespace }) {
+    await apply(statefulSet, daemonSet, indexedJob, cronJob, ...budgetObjects)
+    const wait = (resource: string, path: string) => kubectl('wait', resource, `--for=jsonpath=${path}`)
     await Promise.all([
-      wait('sts/store', `{.status.availableReplicas}=${count}`),
+      wait('sts/store', `{.status.availableReplicas}=${replicaCount}`),
       kubectl('rollout', 'status', 'ds/agent'),
       wait('job/parts', '{.status.completedIndexes}=0-2'),
       kubectl('wait', 'cronjob/regular', '--for=jsonpath={.status.lastSuccessfulTime}'),
-      wait('pdb/guarded', `{.status.currentHealthy}=${count}`),
+      wait('pdb/guarded', `{.status.currentHealthy}=${replicaCount}`),
       wait('pdb/parts', '{.status.conditions[0].message}=jobs.batch does not implement the scale subresource')
     ])
     // The disruption budget allows no eviction until the Deployment has one more replica.
@@ -98,7 +98,7 @@ export const upkeep: Topic = {
       return stderr
     }
     t.match(await evict(), /disruption budget/)
-    await kubectl('scale', 'deploy/guarded', `--replicas=${count + 1}`)
+    await kubectl('scale', 'deploy/guarded', `--replicas=${replicaCount + 1}`)
     await wait('pdb/guarded', '{.status.disruptionsAllowed}=1')
     t.equal(await evict(), '')
     // The StatefulSet's data must survive a rolling update.

@@ -10,7 +10,7 @@ import { type Outcome, outcomeOf, record } from './outcomes.js'
 import { reports, type Symptom } from './symptoms.js'
 import { type Backend, Testbed } from './testbed.js'
 
-interface Cell {
+interface MatrixCell {
   readonly name: string
   readonly target: TargetKind
   readonly variant: Variant
@@ -26,29 +26,29 @@ const roundsMax = 25
 const excusedRoundsMax = 7
 
 /** When these faults target a component, they affect its whole machine. The tests in ../table cover that. */
-const hitsMachine = ({ takes }: FaultKind, target: string): boolean =>
-  !takes.startsWith('part') && !/^(future )?pod$/.test(takes) && target.startsWith('kube')
+const affectsWholeMachine = ({ targetType }: FaultKind, target: string): boolean =>
+  !targetType.startsWith('part') && !/^(future )?pod$/.test(targetType) && target.startsWith('kube')
 
 /** hostNetwork changes only the path of a pod's traffic. */
-const isLikeAnyPod = ({ takes, name }: FaultKind, target: string): boolean =>
-  target.startsWith('hostNetwork') && takes !== 'link' && name !== 'kill'
+const isLikeAnyPod = ({ targetType, name }: FaultKind, target: string): boolean =>
+  target.startsWith('hostNetwork') && targetType !== 'link' && name !== 'kill'
 
-const allCells: readonly Cell[] = (Object.keys(targets) as TargetKind[]).flatMap(target =>
+const allCells: readonly MatrixCell[] = (Object.keys(targets) as TargetKind[]).flatMap(target =>
   catalogue
-    .filter(kind => kind.mends !== true && !hitsMachine(kind, target) && !isLikeAnyPod(kind, target))
+    .filter(kind => kind.endsFaults !== true && !affectsWholeMachine(kind, target) && !isLikeAnyPod(kind, target))
     .flatMap(({ name: action }) =>
       (variants[action] ?? [{ on: {} }]).map(variant => ({
         name: `${action} ${variant.flags ?? ''}`.trim(),
         target,
         variant,
-        fault: { action, targets: [targets[target], ...(variant.word ? [variant.word] : [])], ...variant.options }
+        fault: { action, targets: [targets[target], ...(variant.extraArgument ? [variant.extraArgument] : [])], ...variant.options }
       }))
     )
 )
 
-export async function runCells(t: Test, runtime: string, start: () => Promise<Backend>, selected = /^/): Promise<void> {
+export async function runFaultMatrix(t: Test, runtime: string, start: () => Promise<Backend>, selected = /^/): Promise<void> {
   let testbed: Testbed | undefined
-  const prepared = async ({ target }: Cell): Promise<Testbed> => {
+  const prepareTestbed = async ({ target }: MatrixCell): Promise<Testbed> => {
     if (testbed === undefined) {
       testbed = new Testbed(await start())
       await testbed.deploy()
@@ -58,10 +58,10 @@ export async function runCells(t: Test, runtime: string, start: () => Promise<Ba
   }
   t.teardown(() => testbed?.backend.stop())
   const [share, shares] = (process.env.SHARE ?? '1/1').split('/').map(Number)
-  for (const cell of allCells.filter((_, at) => Math.floor((at * shares) / allCells.length) === share - 1)) {
+  for (const cell of allCells.filter((_, index) => Math.floor((index * shares) / allCells.length) === share - 1)) {
     const title = `${runtime}: ${cell.name} on ${cell.target}`
     if (!selected.test(title) || !new RegExp(process.env.ONLY ?? '').test(title)) continue
-    const outcome = await runCell(cell, prepared, testbed).catch((error: Error) => error)
+    const outcome = await runCell(cell, prepareTestbed, testbed).catch((error: Error) => error)
     if (outcome instanceof Error) t.fail(`${title}: ${outcome.message}`, { diagnostic: false })
     else {
       if (process.env.KABUKI_RECORD === '1') record(runtime, cell.name, cell.target, outcome)
@@ -74,7 +74,11 @@ export async function runCells(t: Test, runtime: string, start: () => Promise<Ba
   }
 }
 
-async function runCell(cell: Cell, prepared: (cell: Cell) => Promise<Testbed>, running: Testbed | undefined): Promise<Outcome> {
+async function runCell(
+  cell: MatrixCell,
+  prepareTestbed: (cell: MatrixCell) => Promise<Testbed>,
+  running: Testbed | undefined
+): Promise<Outcome> {
   const { fault, variant, target } = cell
   try {
     readFault(fault)
@@ -82,7 +86,7 @@ async function runCell(cell: Cell, prepared: (cell: Cell) => Promise<Testbed>, r
     return 'rejected'
   }
   const expectation = variant.on[target]
-  const testbed = (expectation === undefined && running) || (await prepared(cell))
+  const testbed = (expectation === undefined && running) || (await prepareTestbed(cell))
   const { backend } = testbed
   testbed.clear()
   const injected: Injected | undefined = await backend.inject(fault).catch(() => undefined)
@@ -96,20 +100,20 @@ async function runCell(cell: Cell, prepared: (cell: Cell) => Promise<Testbed>, r
 }
 
 async function observe(testbed: Testbed, expectation: Expectation, warnings: readonly string[]): Promise<Outcome> {
-  const { spared = [], afterwards = [] } = expectation
+  const { unaffected = [], afterwards = [] } = expectation
   const isExcused = ({ warning }: Symptom): boolean => warnings.some(text => warning?.test(text))
-  const isShown = (symptom: Symptom): boolean => symptom.isShown(testbed.observations(symptom.key), testbed.observations)
+  const isShown = (symptom: Symptom): boolean => symptom.isPresent(testbed.observations(symptom.key), testbed.observations)
   const isObservable = ({ key }: Symptom): boolean => testbed.has(key)
   const keysOf = (symptoms: readonly Symptom[]): string[] => symptoms.map(({ key }) => key)
   const problems: string[] = []
-  const note = (what: string, keys: readonly string[]) => keys.length > 0 && problems.push(`${what} ${testbed.describe(keys)}`)
+  const addProblem = (message: string, keys: readonly string[]) => keys.length > 0 && problems.push(`${message} ${testbed.describe(keys)}`)
 
   const symptoms = expectation.symptoms.filter(isObservable)
   if (symptoms.length === 0 && !expectation.symptoms.some(isExcused))
     problems.push('this runtime cannot show the effect, and there is no warning')
   if (symptoms.some(({ needsChange }) => needsChange)) await testbed.change(true)
   const late = await testbed.unmet(symptoms, isShown, excusedRoundsMax)
-  note(
+  addProblem(
     'no effect and no warning:',
     keysOf(
       await testbed.unmet(
@@ -121,10 +125,10 @@ async function observe(testbed: Testbed, expectation: Expectation, warnings: rea
   )
   const missed =
     symptoms.length === 0 ? expectation.symptoms.filter(isExcused) : late.filter(symptom => isExcused(symptom) && !isShown(symptom))
-  note(
+  addProblem(
     'it also hit',
     await testbed.unhealthy(
-      spared.filter(key => testbed.has(key)),
+      unaffected.filter(key => testbed.has(key)),
       roundsMax
     )
   )
@@ -133,7 +137,7 @@ async function observe(testbed: Testbed, expectation: Expectation, warnings: rea
   await testbed.backend.inject({ action: 'heal', all: true })
   // A value was stale only if the change arrives once the fault has ended.
   const arrivals = symptoms.filter(({ needsChange }) => needsChange).map(({ key, subject }) => reports(key, 'failed', subject))
-  note('after the fault:', keysOf(await testbed.unmet([...afterwards.filter(isObservable), ...arrivals], isShown, 4 * roundsMax)))
+  addProblem('after the fault:', keysOf(await testbed.unmet([...afterwards.filter(isObservable), ...arrivals], isShown, 4 * roundsMax)))
   if (problems.length > 0) throw new Error(problems.join('; '))
   return missed.length === 0 ? 'effect' : `warning: ${[...new Set(missed.map(({ subject }) => subject))].join(', ')}`
 }

@@ -1,6 +1,6 @@
 // Lists the effects that each fault has on each kind of target in a real cluster. All runtimes share these expectations.
 
-import { duplicates, fails, isAhead, isNotBuilt, isStale, reorders, reports, type Symptom, stops, timerFires } from './symptoms.js'
+import { duplicates, fails, isAhead, isNotImplemented, isStale, reorders, reports, type Symptom, stops, timerFires } from './symptoms.js'
 
 export const targets = {
   node: 'worker-1',
@@ -19,7 +19,7 @@ export type TargetKind = keyof typeof targets
 export interface Expectation {
   readonly symptoms: readonly Symptom[]
   /** The keys that must stay healthy during the fault. */
-  readonly spared?: readonly string[]
+  readonly unaffected?: readonly string[]
   /** The symptoms that must appear once the fault has ended. */
   readonly afterwards?: readonly Symptom[]
 }
@@ -31,7 +31,7 @@ export interface Variant {
   /** The text that follows the fault's name in test titles. */
   readonly flags?: string
   readonly options?: object
-  readonly word?: string
+  readonly extraArgument?: string
   /** A second fault to inject, without which the first has no visible effect. */
   readonly trigger?: object
   /** The cluster would take minutes to recover, so the next cell gets a new one. */
@@ -41,7 +41,7 @@ export interface Variant {
 
 const onNode = (expectation: Expectation) => ({ node: expectation, 'hostNetwork node': expectation })
 const onPod = (expectation: Expectation) => {
-  const sparing = { ...expectation, spared: [...(expectation.spared ?? []), 'neighbour.service', 'peer.neighbour'] }
+  const sparing = { ...expectation, unaffected: [...(expectation.unaffected ?? []), 'neighbour.service', 'peer.neighbour'] }
   return { pod: sparing, label: sparing, 'hostNetwork pod': sparing }
 }
 
@@ -53,37 +53,40 @@ const restarts = [
   reports('victim.start', 'yes', 'restarts'),
   reports('victim.emptyDir', 'kept', 'emptyDir')
 ]
-const isDown = { symptoms: [stops, ...incoming, notReady], spared: ['peer.canary'] }
-const apiFails = { symptoms: [fails('victim.api'), fails('host.api')], spared: ['victim.service', 'peer.service'] }
+const isDown = { symptoms: [stops, ...incoming, notReady], unaffected: ['peer.canary'] }
+const apiFails = { symptoms: [fails('victim.api'), fails('host.api')], unaffected: ['victim.service', 'peer.service'] }
 
 const staleFiles = isStale('victim.config', 'peer.config', 'files')
 const staleRules = isStale('victim.canary', 'peer.canary', 'Service rules', /kube-proxy/)
 const staleComponents = {
-  kubelet: { symptoms: [staleFiles, isStale('status.newPod', 'host.change', 'status')], spared: ['victim.service', 'peer.service'] },
-  'kube-proxy': { symptoms: [staleRules], spared: ['victim.direct', 'peer.service'] }
+  kubelet: { symptoms: [staleFiles, isStale('status.newPod', 'host.change', 'status')], unaffected: ['victim.service', 'peer.service'] },
+  'kube-proxy': { symptoms: [staleRules], unaffected: ['victim.direct', 'peer.service'] }
 }
 const stoppedComponents = {
   ...staleComponents,
-  DNS: { symptoms: [fails('victim.lookup'), fails('peer.lookup')], spared: ['victim.direct'] },
+  DNS: { symptoms: [fails('victim.lookup'), fails('peer.lookup')], unaffected: ['victim.direct'] },
   'control plane': apiFails
 }
 
 const isolation = {
-  ...onNode({ symptoms: [...incoming, ...outgoing, notReady], spared: ['victim.neighbour', 'peer.canary', 'peer.lookup'] }),
+  ...onNode({ symptoms: [...incoming, ...outgoing, notReady], unaffected: ['victim.neighbour', 'peer.canary', 'peer.lookup'] }),
   ...onPod({
     symptoms: [...incoming, ...outgoing, fails('victim.neighbour'), { ...notReady, warning: /have no traffic/ }],
-    spared: ['victim.time']
+    unaffected: ['victim.time']
   }),
   'control plane': { ...apiFails, symptoms: [fails('victim.api'), isStale('status.newPod', 'host.change', 'status')] }
 }
 
 function noise(symptom: Symptom): Variant['on'] {
-  const expectation = { symptoms: [symptom], spared: ['victim.service'] }
+  const expectation = { symptoms: [symptom], unaffected: ['victim.service'] }
   return { ...onNode(expectation), ...onPod(expectation), 'control plane': inComponents }
 }
 
-const clock = (...symptoms: Symptom[]): Variant['on'] => ({ ...onNode({ symptoms, spared: ['peer.time'] }), 'control plane': inComponents })
-const unsyncedData = isNotBuilt('victim.emptyDir', 'unsynced data', /unsynced/)
+const clock = (...symptoms: Symptom[]): Variant['on'] => ({
+  ...onNode({ symptoms, unaffected: ['peer.time'] }),
+  'control plane': inComponents
+})
+const unsyncedData = isNotImplemented('victim.emptyDir', 'unsynced data', /unsynced/)
 
 /** The variants to test, keyed by fault name. */
 export const variants: Readonly<Record<string, readonly Variant[]>> = {
@@ -114,9 +117,9 @@ export const variants: Readonly<Record<string, readonly Variant[]>> = {
   jump: [{ options: { by: '40m' }, on: clock(...isAhead(2_390), timerFires) }],
   exhaust: [
     {
-      word: 'disk',
+      extraArgument: 'disk',
       isFinal: true,
-      on: onNode({ symptoms: [...isDown.symptoms, isNotBuilt('victim.start', 'the shortage', /do not run out/)] })
+      on: onNode({ symptoms: [...isDown.symptoms, isNotImplemented('victim.start', 'the shortage', /do not run out/)] })
     }
   ],
   shutdown: [{ options: { grace: '0=1s' }, on: onNode(isDown) }],
@@ -126,7 +129,7 @@ export const variants: Readonly<Record<string, readonly Variant[]>> = {
   'fail-disk': [{ options: { share: 1 }, on: { 'control plane': apiFails } }],
   'corrupt-disk': [{ options: { acceptLoss: true }, isFinal: true, on: { 'control plane': apiFails } }],
   crash: [{ on: onPod(isDown) }],
-  'fail-probe': [{ on: onPod({ symptoms: [fails('peer.service'), notReady], spared: ['peer.direct', 'victim.service'] }) }],
+  'fail-probe': [{ on: onPod({ symptoms: [fails('peer.service'), notReady], unaffected: ['peer.direct', 'victim.service'] }) }],
   'fail-pull': [{ trigger: { action: 'kill', targets: ['pod/victim'] }, on: onPod(isDown) }],
   api: [
     {

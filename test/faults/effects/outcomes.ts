@@ -33,10 +33,10 @@ export function effectsTable(): string {
   const rows = faults.flatMap(fault => {
     const accepted = Object.keys(targets).filter(target => columns.some(column => isDistinct(column[fault], target)))
     const cells = accepted.map(target => [target, columns.map(column => textOf(column[fault]?.[target])).join('|')])
-    return merged(cells).map(row => [`\`${fault}\``, row])
+    return mergeRows(cells).map(row => [`\`${fault}\``, row])
   })
   const head = ['Fault', 'Target', ...runtimeNames.map(name => headings[name]), 'Simulator']
-  return [head.join('|'), head.map(() => '---').join('|'), ...merged(rows)].map(row => `|${row}|`).join('\n')
+  return [head.join('|'), head.map(() => '---').join('|'), ...mergeRows(rows)].map(row => `|${row}|`).join('\n')
 }
 
 /** A hostNetwork target is only listed if its outcome differs from that of the same target without hostNetwork. */
@@ -44,7 +44,7 @@ const isDistinct = (outcomes: Outcomes[string], target: string): boolean =>
   outcomes[target] !== undefined && outcomes[target] !== outcomes[/^hostNetwork (.+)/.exec(target)?.[1]]
 
 /** Joins the first cells of the rows whose other cells are equal. */
-function merged(rows: readonly string[][]): string[] {
+function mergeRows(rows: readonly string[][]): string[] {
   const groups = new Map<string, string[]>()
   for (const [first, rest] of rows) groups.set(rest, [...(groups.get(rest) ?? []), first])
   return [...groups].map(([rest, firsts]) => `${firsts.join(', ')}|${rest}`)

@@ -1,9 +1,9 @@
 // Runs the testbed in the simulator. Simulated pods run no program, so the probes of chaos experiments make the calls instead.
 
-import type { Experiment, Later } from '../../../lib/chaos/experiment/index.js'
+import type { Experiment, PendingResult } from '../../../lib/chaos/experiment/index.js'
 import type { Fault } from '../../../lib/faults/index.js'
 import { SimulatedHost } from '../../../lib/simulation/experiment/host.js'
-import { cast } from '../../../lib/simulation/node/cluster-seed.js'
+import { clusterActors } from '../../../lib/simulation/node/cluster-seed.js'
 import { apiKeys, type Backend } from './testbed.js'
 
 const probes = {
@@ -14,11 +14,14 @@ const probes = {
 }
 
 export function simulatorBackend(): Backend {
-  const host = new SimulatedHost({ cluster: { nodes: 2, stores: 1, zones: ['a', 'b'] } } as unknown as Experiment, { cast, seed: 1 })
+  const host = new SimulatedHost({ cluster: { nodes: 2, stores: 1, zones: ['a', 'b'] } } as unknown as Experiment, {
+    cast: clusterActors,
+    seed: 1
+  })
   const { world } = host.cluster
-  const resultOf = <V>(later: Later<V>): V => {
-    if (!world.runUntil(() => later.done, world.nowMs + 60_000) || later.error) throw new Error(later.error ?? 'timed out')
-    return later.value
+  const resultOf = <V>(pending: PendingResult<V>): V => {
+    if (!world.runUntil(() => pending.done, world.nowMs + 60_000) || pending.error) throw new Error(pending.error ?? 'timed out')
+    return pending.value
   }
   world.run(10_000)
   return {

@@ -11,11 +11,11 @@ export interface Symptom {
   readonly warning?: RegExp
   /** The symptom is a change that does not arrive, so the test makes one after the fault begins. */
   readonly needsChange?: true
-  isShown(values: readonly string[], observations: Observations): boolean
+  isPresent(values: readonly string[], observations: Observations): boolean
 }
 
 const endsWith = (values: readonly string[], value: string, count: number): boolean =>
-  values.length >= count && values.slice(-count).every(one => one === value)
+  values.length >= count && values.slice(-count).every(item => item === value)
 
 const digits = '0123456789'
 const clockErrorSecondsMax = 5
@@ -36,28 +36,28 @@ const callSubjects: Readonly<Record<string, readonly [string, RegExp]>> = {
 /** A single failure may be a timeout on a busy machine, so this needs three in a row. */
 export function fails(key: string): Symptom {
   const [subject, warning] = callSubjects[key.split('.')[1]] ?? ['calls']
-  return { key, subject, warning, isShown: values => values.length >= 3 && !values.slice(-3).some(value => isHealthy(key, value)) }
+  return { key, subject, warning, isPresent: values => values.length >= 3 && !values.slice(-3).some(value => isHealthy(key, value)) }
 }
 
-/** `key` still reports its old value, although `witness` has already seen the change. */
-export const isStale = (key: string, witness: string, subject: string, warning?: RegExp): Symptom => ({
+/** `key` still reports its old value, although `controlKey` has already seen the change. */
+export const isStale = (key: string, controlKey: string, subject: string, warning?: RegExp): Symptom => ({
   key,
   subject,
   ...(warning && { warning }),
   needsChange: true,
-  isShown: (values, observations) => endsWith(observations(witness), 'failed', 6) && endsWith(values, 'ok', 2)
+  isPresent: (values, observations) => endsWith(observations(controlKey), 'failed', 6) && endsWith(values, 'ok', 2)
 })
 
 export const reports = (key: string, value: string, subject: string): Symptom => ({
   key,
   subject,
-  isShown: values => values.includes(value)
+  isPresent: values => values.includes(value)
 })
 
 export const stops: Symptom = {
   key: 'victim.time',
   subject: 'execution',
-  isShown: (values, observations) => observations('peer.time').length >= 2 * values.length + 6
+  isPresent: (values, observations) => observations('peer.time').length >= 2 * values.length + 6
 }
 
 export const isAhead = (seconds: number): Symptom[] =>
@@ -65,22 +65,22 @@ export const isAhead = (seconds: number): Symptom[] =>
     key,
     subject: 'clock',
     warning: /true time/,
-    isShown: values => Number(values.at(-1)) >= seconds
+    isPresent: values => Number(values.at(-1)) >= seconds
   }))
 
 export const timerFires: Symptom = { ...reports('victim.timer', 'fired', 'clock'), warning: /true time/ }
 
-export const duplicates: Symptom = { ...fails('victim.udp'), isShown: values => values.some(value => value.length > digits.length) }
+export const duplicates: Symptom = { ...fails('victim.udp'), isPresent: values => values.some(value => value.length > digits.length) }
 
 export const reorders: Symptom = {
   ...fails('victim.udp'),
-  isShown: values => values.some(value => value !== digits && [...value].sort().join('') === digits)
+  isPresent: values => values.some(value => value !== digits && [...value].sort().join('') === digits)
 }
 
 /** No runtime has this effect, so the fault must warn about it wherever a pod can report that key. */
-export const isNotBuilt = (key: string, subject: string, warning: RegExp): Symptom => ({
+export const isNotImplemented = (key: string, subject: string, warning: RegExp): Symptom => ({
   key,
   subject,
   warning,
-  isShown: () => false
+  isPresent: () => false
 })

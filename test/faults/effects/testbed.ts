@@ -58,8 +58,8 @@ export class Testbed {
 
   async deploy(): Promise<void> {
     const { request } = this.backend
-    const expose = (name: string, app: string, more = {}) =>
-      request('POST', `${core}/services`, { metadata: { name }, spec: { selector: { app }, ports: [{ port: ports[app] }], ...more } })
+    const expose = (name: string, app: string, overrides = {}) =>
+      request('POST', `${core}/services`, { metadata: { name }, spec: { selector: { app }, ports: [{ port: ports[app] }], ...overrides } })
     await expose('victim', 'victim', { type: 'NodePort' })
     await expose('victim-pods', 'victim', { clusterIP: 'None', publishNotReadyAddresses: true })
     await expose('canary-pods', 'peer', { clusterIP: 'None' })
@@ -107,12 +107,12 @@ export class Testbed {
 
   /** Observes until each item has been met once. Returns those that were not met within that many rounds. */
   async unmet<T>(items: readonly T[], isMet: (item: T) => boolean, roundsMax: number): Promise<T[]> {
-    let left = [...items]
-    for (let round = 0; round < roundsMax && left.length > 0; round++) {
+    let remaining = [...items]
+    for (let round = 0; round < roundsMax && remaining.length > 0; round++) {
       await this.observe()
-      left = left.filter(item => !isMet(item))
+      remaining = remaining.filter(item => !isMet(item))
     }
-    return left
+    return remaining
   }
 
   describe(keys: readonly string[]): string {
@@ -132,13 +132,13 @@ export class Testbed {
   }
 
   async observe(): Promise<void> {
-    const [reported, ...own] = await Promise.all([
+    const [reported, ...checked] = await Promise.all([
       this.backend.observe(),
       ...Object.entries(this.#checks())
         .filter(([key]) => this.has(key))
         .map(async ([key, check]) => [key, await check().catch(() => 'unknown')] as const)
     ])
-    for (const [key, value] of [...reported, ...own])
+    for (const [key, value] of [...reported, ...checked])
       if (value !== undefined)
         this.#values.set(key, [...this.observations(key), value === true ? 'ok' : value === false ? 'failed' : value])
   }
@@ -170,13 +170,13 @@ export class Testbed {
     await this.backend.request('POST', `${core}/pods`, { metadata: { name, labels: { app: name } }, spec })
   }
 
-  async #until<T>(what: string, attempt: () => Promise<T>): Promise<T> {
+  async #until<T>(description: string, attempt: () => Promise<T>): Promise<T> {
     for (let round = 0; round < setupRoundsMax; round++) {
       const result = await attempt().catch(() => undefined)
       if (result) return result
       await this.backend.observe()
     }
-    throw new Error(`timed out waiting for ${what}`)
+    throw new Error(`timed out waiting for ${description}`)
   }
 }
 

@@ -39,11 +39,11 @@ export class ThreadsBackend implements Backend {
     this.#runtime = runtime
     this.#realImage = realImage
     const inPods = Object.keys(observerKeys).flatMap(name => this.#keysOf(name).map(key => `${name}.${key}`))
-    const own =
+    const runtimeKeys =
       runtime === 'simulated'
         ? ['status.ready', 'status.start', 'status.time']
         : [...inPods, 'victim.start', 'host.nodePort', 'host.ingress']
-    this.keys = [...apiKeys, ...own]
+    this.keys = [...apiKeys, ...runtimeKeys]
   }
 
   async start(port: number): Promise<this> {

@@ -3,7 +3,7 @@
 
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 
-export interface Placed {
+export interface ActorPlacement {
   readonly address: string
   readonly thread: string
 }
@@ -22,30 +22,30 @@ interface Cause {
 }
 
 const machineOf = (address: string): string => address.split('/')[0] as string
-const isHold = ({ effect }: Cause): boolean => effect === 'down' || effect === 'paused'
+const stopsActor = ({ effect }: Cause): boolean => effect === 'down' || effect === 'paused'
 
-export class Model {
-  readonly #actors: readonly Placed[]
+export class FaultModel {
+  readonly #actors: readonly ActorPlacement[]
   readonly #machines: readonly string[]
   readonly #random: Random
   #causes: Cause[] = []
   #step = 0
 
-  constructor(actors: readonly Placed[], seed: number) {
+  constructor(actors: readonly ActorPlacement[], seed: number) {
     this.#actors = actors
     this.#machines = [...new Set(actors.map(({ address }) => machineOf(address)))]
     this.#random = seededRandom(seed)
   }
 
-  works(address: string): boolean {
+  isRunning(address: string): boolean {
     return this.#sum('down', address) + this.#sum('paused', address) === 0
   }
 
   /** Returns the minimum round-trip time, or undefined if a round trip never completes. */
-  roundTripMs(one: string, other: string): number | undefined {
-    const ways = [`${machineOf(one)}>${machineOf(other)}`, `${machineOf(other)}>${machineOf(one)}`]
-    if (!this.works(one) || !this.works(other) || ways.some(way => this.#sum('cut', way) > 0)) return undefined
-    return ways.reduce((sum, way) => sum + this.#sum('delay', way), 0)
+  roundTripMs(first: string, other: string): number | undefined {
+    const links = [`${machineOf(first)}>${machineOf(other)}`, `${machineOf(other)}>${machineOf(first)}`]
+    if (!this.isRunning(first) || !this.isRunning(other) || links.some(link => this.#sum('cut', link) > 0)) return undefined
+    return links.reduce((sum, link) => sum + this.#sum('delay', link), 0)
   }
 
   offsetMs(address: string): number {
@@ -60,27 +60,27 @@ export class Model {
   next(): object {
     this.#step++
     this.#causes = this.#causes.filter(({ untilStep }) => untilStep > this.#step)
-    const chance = this.#random()
-    return (chance < 0.15 ? this.#restart() : chance < 0.4 ? this.#ending() : undefined) ?? this.#fault()
+    const roll = this.#random()
+    return (roll < 0.15 ? this.#randomRestart() : roll < 0.4 ? this.#randomHeal() : undefined) ?? this.#randomFault()
   }
 
-  #fault(): object {
+  #randomFault(): object {
     const id = `f${this.#step}`
     const steps = this.#pick([1, 1, 2, 4, undefined])
-    const add = (effect: Cause['effect'], places: readonly string[], amount = 1): void => {
-      for (const on of places) this.#causes.push({ id, untilStep: this.#step + (steps ?? Number.POSITIVE_INFINITY), effect, on, amount })
+    const add = (effect: Cause['effect'], affected: readonly string[], amount = 1): void => {
+      for (const on of affected) this.#causes.push({ id, untilStep: this.#step + (steps ?? Number.POSITIVE_INFINITY), effect, on, amount })
     }
     const common = { id, ...(steps !== undefined && { forMs: steps * stepMs - 1_000 }) }
     const action = this.#pick(['kill', 'kill', 'pause', 'pause', 'cut', 'lose', 'slow', 'skew', 'jump', 'fill-disk', 'fail-disk'])
     if (action === 'kill' || action === 'pause') {
-      const target = this.#part()
-      add(action === 'kill' ? 'down' : 'paused', this.#within(target))
+      const target = this.#pickTarget()
+      add(action === 'kill' ? 'down' : 'paused', this.#actorsIn(target))
       const options = action === 'kill' ? { stayDown: steps === undefined, power: this.#random() < 0.4 } : {}
       return { ...common, action, targets: [target], ...options }
     }
     if (action === 'cut' || action === 'lose' || action === 'slow') {
-      const [targets, oneWay, delayMs] = [this.#ends(), this.#random() < 0.3, this.#pick([20, 40])]
-      add(action === 'slow' ? 'delay' : 'cut', this.#ways(targets, oneWay), action === 'slow' ? delayMs : 1)
+      const [targets, oneWay, delayMs] = [this.#pickLinkEnds(), this.#random() < 0.3, this.#pick([20, 40])]
+      add(action === 'slow' ? 'delay' : 'cut', this.#linksBetween(targets, oneWay), action === 'slow' ? delayMs : 1)
       return { ...common, action, targets, oneWay, ...(action === 'slow' && { delayMs }), ...(action === 'lose' && { share: 1 }) }
     }
     const machine = this.#pick(this.#machines)
@@ -94,54 +94,54 @@ export class Model {
   }
 
   /** A restart does not end any fault. Returns undefined if the target is already down, because the restart would be rejected. */
-  #restart(): object | undefined {
-    const target = this.#part()
-    if (this.#within(target).every(address => this.#sum('down', address) > 0)) return undefined
+  #randomRestart(): object | undefined {
+    const target = this.#pickTarget()
+    if (this.#actorsIn(target).every(address => this.#sum('down', address) > 0)) return undefined
     return { action: 'kill', targets: [target], power: this.#random() < 0.3 }
   }
 
-  #ending(): object | undefined {
+  #randomHeal(): object | undefined {
     const end = (command: object, isEnded: (cause: Cause) => boolean): object => {
       this.#causes = this.#causes.filter(cause => !isEnded(cause))
       return command
     }
-    const how = this.#pick(['id', 'id', 'id', 'resume', 'resume', 'heal', 'heal', 'everything'])
+    const method = this.#pick(['id', 'id', 'id', 'resume', 'resume', 'heal', 'heal', 'everything'])
     if (this.#causes.length === 0) return undefined
-    if (how === 'id') {
+    if (method === 'id') {
       const { id } = this.#pick(this.#causes)
       return end({ action: 'heal', targets: [id] }, cause => cause.id === id)
     }
-    if (how === 'resume') {
-      const target = this.#part()
-      return end({ action: 'resume', targets: [target] }, cause => isHold(cause) && this.#within(target).includes(cause.on))
+    if (method === 'resume') {
+      const target = this.#pickTarget()
+      return end({ action: 'resume', targets: [target] }, cause => stopsActor(cause) && this.#actorsIn(target).includes(cause.on))
     }
-    if (how === 'heal') {
-      const targets = this.#ends()
-      const places = [...this.#ways(targets, false), ...(targets.length === 1 ? targets : [])]
-      return end({ action: 'heal', targets }, ({ on }) => places.includes(on))
+    if (method === 'heal') {
+      const targets = this.#pickLinkEnds()
+      const affected = [...this.#linksBetween(targets, false), ...(targets.length === 1 ? targets : [])]
+      return end({ action: 'heal', targets }, ({ on }) => affected.includes(on))
     }
-    const what = this.#pick(['resume', 'heal', 'all'])
-    if (what === 'all') return end({ action: 'heal', all: true }, () => true)
-    return end({ action: what }, cause => isHold(cause) === (what === 'resume'))
+    const scope = this.#pick(['resume', 'heal', 'all'])
+    if (scope === 'all') return end({ action: 'heal', all: true }, () => true)
+    return end({ action: scope }, cause => stopsActor(cause) === (scope === 'resume'))
   }
 
-  #part(): string {
+  #pickTarget(): string {
     const { address, thread } = this.#pick(this.#actors)
     return this.#pick([address, thread, machineOf(address)])
   }
 
-  #within(name: string): string[] {
+  #actorsIn(name: string): string[] {
     return this.#actors.filter(({ address, thread }) => [address, thread, machineOf(address)].includes(name)).map(({ address }) => address)
   }
 
-  #ends(): string[] {
-    const one = this.#pick(this.#machines)
-    return this.#random() < 0.5 ? [one] : [one, this.#pick(this.#machines.filter(name => name !== one))]
+  #pickLinkEnds(): string[] {
+    const first = this.#pick(this.#machines)
+    return this.#random() < 0.5 ? [first] : [first, this.#pick(this.#machines.filter(name => name !== first))]
   }
 
-  #ways([one, other]: readonly string[], isOneWay: boolean): string[] {
-    const others = this.#machines.filter(name => name !== one && (other ?? name) === name)
-    return others.flatMap(name => (isOneWay ? [`${one}>${name}`] : [`${one}>${name}`, `${name}>${one}`]))
+  #linksBetween([first, other]: readonly string[], isOneWay: boolean): string[] {
+    const others = this.#machines.filter(name => name !== first && (other ?? name) === name)
+    return others.flatMap(name => (isOneWay ? [`${first}>${name}`] : [`${first}>${name}`, `${name}>${first}`]))
   }
 
   #sum(effect: Cause['effect'], on: string): number {

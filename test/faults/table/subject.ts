@@ -5,19 +5,19 @@ import type { SimulatedCluster } from '../../../lib/faults/sim/index.js'
 import type { RunningCluster } from '../../../lib/testing/index.js'
 
 /** `worker-1` and `worker-3` are in zone a. A node renews its Lease every second, and becomes NotReady after 4 s without a renewal. */
-export const shape = { nodes: 3, stores: 3, zones: ['a', 'b'], nodeGraceMs: 4_000 } as const
+export const clusterConfig = { nodes: 3, stores: 3, zones: ['a', 'b'], nodeGraceMs: 4_000 } as const
 
-export interface Reply {
-  /** The HTTP status, or 0 if no response arrived within `patienceMs`. */
+export interface ApiResult {
+  /** The HTTP status, or 0 if no response arrived within `timeoutMs`. */
   readonly code: number
   readonly body: any
 }
 
-export interface Subject {
+export interface ClusterUnderTest {
   /** Rejects if the cluster does not accept the fault. */
   inject(fault: object): Promise<Injected>
   /** Sends a request as the administrator, without retries. The body of a PATCH is a merge patch. */
-  request(method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE', path: string, body?: object): Promise<Reply>
+  request(method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE', path: string, body?: object): Promise<ApiResult>
   sleep(ms: number): Promise<void>
   /** Advances the cluster's clock. */
   advance(ms: number): Promise<void>
@@ -26,20 +26,24 @@ export interface Subject {
   /** Returns the address of the store's leader, as the members report it. */
   storeLeader(): Promise<string | undefined>
   /** Returns the incarnation number of each running actor by address. It changes when the actor restarts. */
-  lives(): Promise<ReadonlyMap<string, number>>
+  incarnations(): Promise<ReadonlyMap<string, number>>
   /** A healthy component completes its work within this time. */
-  readonly patienceMs: number
+  readonly timeoutMs: number
   /** Exactly one of these two is set, for rows that inspect state which the API does not expose. */
   readonly threads?: RunningCluster
   readonly simulated?: SimulatedCluster
 }
 
-const lookMs = 50
+const pollMs = 50
 
 /** Polls the condition, and returns whether it became true within `withinMs`. */
-export async function becomes(cluster: Subject, isSo: () => Promise<unknown>, withinMs = cluster.patienceMs): Promise<boolean> {
+export async function eventually(
+  cluster: ClusterUnderTest,
+  condition: () => Promise<unknown>,
+  withinMs = cluster.timeoutMs
+): Promise<boolean> {
   const untilMs = cluster.nowMs() + withinMs
-  for (let pauseMs = lookMs; !(await isSo()); pauseMs = Math.min(2 * pauseMs, 20 * lookMs)) {
+  for (let pauseMs = pollMs; !(await condition()); pauseMs = Math.min(2 * pauseMs, 20 * pollMs)) {
     if (cluster.nowMs() >= untilMs) return false
     await cluster.sleep(pauseMs)
   }

@@ -4,19 +4,19 @@
 import type { Test } from 'tap'
 import { isLong } from '../../long.js'
 import { dns } from './aims.js'
-import { type Row, runRow, tidyUp } from './row.js'
+import { cleanUp, type FaultRow, runRow } from './row.js'
 import { apiRows } from './rows/api.js'
 import { clockRows } from './rows/clocks.js'
 import { diskRows } from './rows/disks.js'
 import { linkRows } from './rows/links.js'
 import { nodeRows } from './rows/nodes.js'
-import { partRows } from './rows/parts.js'
+import { componentRows } from './rows/parts.js'
 import { podRows } from './rows/pods.js'
-import { becomes, type Subject } from './subject.js'
-import { runsOn } from './works.js'
+import { type ClusterUnderTest, eventually } from './subject.js'
+import { canRunPodOn } from './works.js'
 
-export const rows: readonly Row[] = [
-  ...partRows, // These rows cover kill and pause.
+export const rows: readonly FaultRow[] = [
+  ...componentRows, // These rows cover kill and pause.
   ...apiRows,
   ...linkRows,
   ...diskRows,
@@ -25,34 +25,37 @@ export const rows: readonly Row[] = [
   ...nodeRows
 ]
 
-const titleOf = ({ fault: { action, ...options }, also = [], mend, isOnce }: Row): string =>
+const titleOf = ({ fault: { action, ...options }, extraArguments = [], healAction, isOnce }: FaultRow): string =>
   [
     action,
     ...(isOnce ? ['once'] : []),
-    ...also,
+    ...extraArguments,
     ...Object.entries(options).map(([name, value]) => `${name}=${value}`),
-    ...(mend ? ['and', mend] : [])
+    ...(healAction ? ['and', healAction] : [])
   ].join(' ')
 
 /** In the short run, every second row uses its first kind of target, with a timed fault. The other rows rotate through the kinds. */
-function isInShortForm(row: Row, at: number, count: number): boolean {
-  const turn = rows.indexOf(row)
-  return row.isCostly !== true && at === (turn % 2 === 1 ? 0 : turn % count)
+function isInShortRun(row: FaultRow, caseIndex: number, count: number): boolean {
+  const rowIndex = rows.indexOf(row)
+  return row.isCostly !== true && caseIndex === (rowIndex % 2 === 1 ? 0 : rowIndex % count)
 }
 
-export async function runTable(t: Test, cluster: Subject, queue: Iterable<Row> = rows): Promise<void> {
-  await becomes(cluster, () => runsOn(cluster, 'worker-3'), 60_000) // Wait until the cluster is ready, because any row may run first.
+export async function runTable(t: Test, cluster: ClusterUnderTest, queue: Iterable<FaultRow> = rows): Promise<void> {
+  // Wait until the cluster is ready, because any row may run first.
+  await eventually(cluster, () => canRunPodOn(cluster, 'worker-3'), 60_000)
   for (const row of queue) {
-    const aims = row.aims.filter(family => family !== dns || cluster.threads !== undefined).flatMap(family => Object.entries(family))
-    const seenWell = new Set<string>()
-    for (const [at, [kind, aimAt]] of aims.entries()) {
+    const cases = row.targetCases
+      .filter(family => family !== dns || cluster.threads !== undefined)
+      .flatMap(family => Object.entries(family))
+    const knownHealthy = new Set<string>()
+    for (const [caseIndex, [kind, buildCase]] of cases.entries()) {
       const title = `${titleOf(row)}: ${kind}`
-      if (!isLong && !isInShortForm(row, at, aims.length)) continue
+      if (!isLong && !isInShortRun(row, caseIndex, cases.length)) continue
       if (!title.includes(process.env.ONLY ?? '')) continue
-      const isTimed = at === 0 && row.mend === undefined && row.isOnce !== true
-      const failure = await runRow(cluster, row, await aimAt(cluster), isTimed, seenWell).catch((error: Error) => error.message)
+      const isTimed = caseIndex === 0 && row.healAction === undefined && row.isOnce !== true
+      const failure = await runRow(cluster, row, await buildCase(cluster), isTimed, knownHealthy).catch((error: Error) => error.message)
       t.equal(failure, undefined, title)
-      await tidyUp(cluster)
+      await cleanUp(cluster)
     }
   }
 }

@@ -2,8 +2,14 @@
 
 import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto'
 import t from 'tap'
-import { type CryptoProtocol, cryptoPort, hashesMax, type IssuedCertificate, type PublicKey } from '../../../lib/io/crypto/index.js'
-import { secrets } from '../../../lib/io/crypto/node/port.js'
+import {
+  type CryptoProtocol,
+  concurrentHashesMax,
+  cryptoPort,
+  type IssuedCertificate,
+  type PublicKey
+} from '../../../lib/io/crypto/index.js'
+import { createCryptoPort } from '../../../lib/io/crypto/node/port.js'
 import { makeAuthority } from '../../../lib/io/crypto/node/x509/certificates.js'
 import { storePorts } from '../../../lib/io/simulated/index.js'
 import { type Actor, ask, type Flow, type Outcome, type Ref } from '../../../lib/runtime/actor/index.js'
@@ -13,7 +19,7 @@ import { PortHarness } from '../port-harness.js'
 type Ask = <T>(type: keyof CryptoProtocol, body?: object) => Promise<Outcome<T>>
 
 interface Owner {
-  pass(what: { readonly type: keyof CryptoProtocol; readonly body?: object }): Outcome<unknown>
+  pass(request: { readonly type: keyof CryptoProtocol; readonly body?: object }): Outcome<unknown>
 }
 const owner: Actor<Owner, undefined, null> = {
   name: 'owner',
@@ -31,13 +37,13 @@ function simulated(seed: number): Ask {
   const address = 'control-0/owner' as string as Ref<Owner>
   world.start(address, owner, undefined)
   return async <T>(type: keyof CryptoProtocol, body?: object) => {
-    const answer = world.client.call(address, 20_000, 'pass', { type, ...(body === undefined ? {} : { body }) })
-    if (!answer.ok) throw new Error(answer.error.detail)
-    return answer.value as Outcome<T>
+    const reply = world.client.call(address, 20_000, 'pass', { type, ...(body === undefined ? {} : { body }) })
+    if (!reply.ok) throw new Error(reply.error.detail)
+    return reply.value as Outcome<T>
   }
 }
 
-const harness = await PortHarness.start('secrets', async () => secrets, {})
+const harness = await PortHarness.start('secrets', async () => createCryptoPort, {})
 t.teardown(() => harness.kill())
 const real: Ask = (type, body) => harness.ask(type, body)
 
@@ -46,22 +52,22 @@ for (const [name, askPort] of [
   ['simulated', simulated(1)]
 ] as const) {
   t.test(`${name}: a password hash matches only its password, is salted, and does not contain the password`, async t => {
-    const make = async <T>(type: keyof CryptoProtocol, body?: object): Promise<T> => {
+    const call = async <T>(type: keyof CryptoProtocol, body?: object): Promise<T> => {
       const outcome = await askPort<T>(type, body)
       if (!outcome.ok) throw new Error(outcome.error.detail)
       return outcome.value
     }
     for (const password of ['', 'pw', 'ü\u{1f600}', 'x'.repeat(1_000)]) {
-      const [one, two] = [await make<string>('hash', { password }), await make<string>('hash', { password })]
-      t.not(one, two)
-      t.match(one, /^[\x21-\x7e]+$/)
-      if (password !== '') t.notOk(one.includes(password))
-      t.equal(await make('matches', { password, hash: one }), true)
-      t.equal(await make('matches', { password: `${password}.`, hash: one }), false)
+      const [first, second] = [await call<string>('hash', { password }), await call<string>('hash', { password })]
+      t.not(first, second)
+      t.match(first, /^[\x21-\x7e]+$/)
+      if (password !== '') t.notOk(first.includes(password))
+      t.equal(await call('matches', { password, hash: first }), true)
+      t.equal(await call('matches', { password: `${password}.`, hash: first }), false)
     }
     for (const hash of ['', 'x', '$2a$10$abcdefghijklmnopqrstuv', 'scrypt$16384$8$1$AAAA$', 'scrypt$999999$99$9$AAAA$AAAA'])
-      t.equal(await make('matches', { password: '', hash }), false, hash)
-    const tokens = await Promise.all(Array.from({ length: 100 }, () => make<string>('token')))
+      t.equal(await call('matches', { password: '', hash }), false, hash)
+    const tokens = await Promise.all(Array.from({ length: 100 }, () => call<string>('token')))
     t.equal(new Set(tokens).size, 100)
     for (const token of tokens.slice(0, 5)) t.match(token, /^[a-zA-Z]{20}$/)
   })
@@ -77,8 +83,8 @@ for (const [name, askPort] of [
     const signature = signed.ok ? signed.value : ''
     t.strictSame(await askPort('isSigned', { keyPem, text: 'a', signature }), { ok: true, value: true })
     t.strictSame(await askPort('isSigned', { keyPem, text: 'b', signature }), { ok: true, value: false })
-    const open = await askPort<PublicKey>('publicKey', { keyPem })
-    const { id = '', jwk = {}, algorithm } = open.ok ? open.value : {}
+    const publicKey = await askPort<PublicKey>('publicKey', { keyPem })
+    const { id = '', jwk = {}, algorithm } = publicKey.ok ? publicKey.value : {}
     for (const part of [id, jwk.x, jwk.y]) t.match(part, /^[\w-]{43,}$/)
     t.equal(algorithm, 'ES256')
   })
@@ -118,14 +124,14 @@ t.test('real: a certificate matches its CSR and expires no later than its CA', a
   const [fromMs, endMs] = [Date.parse('2026-01-01'), Date.parse('2027-01-01')]
   const authority = makeAuthority({ notBefore: new Date(fromMs), notAfter: new Date(endMs) })
   const order = { authority, requestPem, usages: ['client auth'], fromMs, untilMs: endMs + 1e9 }
-  const made = await real<string>('certify', order)
-  const certificate = new X509Certificate(made.ok ? made.value : '')
+  const result = await real<string>('certify', order)
+  const certificate = new X509Certificate(result.ok ? result.value : '')
   t.equal(certificate.subject, 'O=devs\nCN=jane')
   t.equal(Date.parse(certificate.validTo), endMs)
   t.strictSame(certificate.keyUsage, ['1.3.6.1.5.5.7.3.2'], 'the certificate is for client authentication')
   t.ok(certificate.verify(createPublicKey(authority.certPem)))
-  for (const odd of ['none', requestPem.replace('MI', 'MA')])
-    t.hasStrict(await real('certify', { ...order, requestPem: odd }), { ok: false, error: { code: 'invalid' } })
+  for (const malformed of ['none', requestPem.replace('MI', 'MA')])
+    t.hasStrict(await real('certify', { ...order, requestPem: malformed }), { ok: false, error: { code: 'invalid' } })
 })
 
 t.test('real: an issued certificate matches its spec and chains to its CA', async t => {
@@ -143,17 +149,17 @@ t.test('real: an issued certificate matches its spec and chains to its CA', asyn
     fromMs,
     untilMs: fromMs + 3_600_000
   } as const
-  const issue = async (more: object): Promise<IssuedCertificate> => {
-    const made = await real<IssuedCertificate>('issue', { ...order, ...more })
-    if (!made.ok) throw new Error(made.error.detail)
-    return made.value
+  const issue = async (overrides: object): Promise<IssuedCertificate> => {
+    const result = await real<IssuedCertificate>('issue', { ...order, ...overrides })
+    if (!result.ok) throw new Error(result.error.detail)
+    return result.value
   }
   const facts = { fromMs, untilMs: order.untilMs, isAuthority: false }
-  const alone = await issue({})
-  t.match(alone, { keyPem: /BEGIN RSA/, caPem: alone.certPem })
-  t.hasStrict(new X509Certificate(alone.certPem), { subject: 'O=a + O=b\nCN=web', keyUsage: ['1.3.6.1.5.5.7.3.1'] })
-  t.equal(new X509Certificate(alone.certPem).subjectAltName, 'DNS:web.shop.svc, IP Address:127.0.0.1, URI:spiffe://shop/web')
-  t.strictSame(await real('examine', { ...alone, order }), { ok: true, value: { ...facts, differs: [] } })
+  const selfSigned = await issue({})
+  t.match(selfSigned, { keyPem: /BEGIN RSA/, caPem: selfSigned.certPem })
+  t.hasStrict(new X509Certificate(selfSigned.certPem), { subject: 'O=a + O=b\nCN=web', keyUsage: ['1.3.6.1.5.5.7.3.1'] })
+  t.equal(new X509Certificate(selfSigned.certPem).subjectAltName, 'DNS:web.shop.svc, IP Address:127.0.0.1, URI:spiffe://shop/web')
+  t.strictSame(await real('examine', { ...selfSigned, order }), { ok: true, value: { ...facts, differs: [] } })
 
   const others: Record<string, object> = {
     subject: { subject: { commonName: ['web'] } },
@@ -161,9 +167,9 @@ t.test('real: an issued certificate matches its spec and chains to its CA', asyn
     usages: { usages: ['server auth'] },
     key: { key: { algorithm: 'ECDSA', sizeBits: 256 } }
   }
-  for (const [part, more] of Object.entries(others))
+  for (const [part, overrides] of Object.entries(others))
     t.strictSame(
-      await real('examine', { ...alone, order: { ...order, ...more } }),
+      await real('examine', { ...selfSigned, order: { ...order, ...overrides } }),
       { ok: true, value: { ...facts, differs: [part] } },
       part
     )
@@ -180,24 +186,25 @@ t.test('real: an issued certificate matches its spec and chains to its CA', asyn
     const key = { algorithm, sizeBits, encoding: 'PKCS8' }
     const root = await issue({ ...authority, key })
     const middle = await issue({ ...authority, subject: { commonName: ['middle'] }, authority: root, key })
-    const leaf = await issue({ authority: middle, key: { ...key, keyPem: alone.keyPem } })
+    const leaf = await issue({ authority: middle, key: { ...key, keyPem: selfSigned.keyPem } })
     const name = `${algorithm} ${sizeBits}`
     t.ok(new X509Certificate(middle.certPem).verify(createPublicKey(root.certPem)), name)
     t.ok(new X509Certificate(leaf.certPem).checkIssued(new X509Certificate(middle.certPem)), name)
     t.equal(leaf.certPem.match(/BEGIN/g)?.length, 2, 'the chain includes the intermediate certificate')
     t.equal(leaf.caPem, root.certPem, 'caPem is the root certificate')
-    t.equal(createPublicKey(leaf.certPem).equals(createPublicKey(alone.certPem)), true, 'a provided key is reused')
+    t.equal(createPublicKey(leaf.certPem).equals(createPublicKey(selfSigned.certPem)), true, 'a provided key is reused')
   }
-  for (const wrong of [{ usages: ['flying'] }, { key: { algorithm: 'ECDSA', sizeBits: 1 } }, { names: [{ kind: 'ip', value: 'x' }] }])
-    t.hasStrict(await real('issue', { ...order, ...wrong }), { ok: false, error: { code: 'invalid' } })
+  for (const invalidSpec of [{ usages: ['flying'] }, { key: { algorithm: 'ECDSA', sizeBits: 1 } }, { names: [{ kind: 'ip', value: 'x' }] }])
+    t.hasStrict(await real('issue', { ...order, ...invalidSpec }), { ok: false, error: { code: 'invalid' } })
   const other = await issue({})
-  t.hasStrict(await real('examine', { certPem: alone.certPem, keyPem: other.keyPem }), { ok: false, error: { code: 'invalid' } })
+  t.hasStrict(await real('examine', { certPem: selfSigned.certPem, keyPem: other.keyPem }), { ok: false, error: { code: 'invalid' } })
 })
 
 t.test('real: hashes beyond the concurrency limit are rejected', async t => {
-  const outcomes = await Promise.all(Array.from({ length: hashesMax + 3 }, () => real<string>('hash', { password: 'pw' })))
-  t.equal(outcomes.filter(({ ok }) => ok).length, hashesMax)
-  for (const outcome of outcomes.slice(hashesMax)) t.hasStrict(outcome, { ok: false, error: { code: 'overloaded', definite: true } })
+  const outcomes = await Promise.all(Array.from({ length: concurrentHashesMax + 3 }, () => real<string>('hash', { password: 'pw' })))
+  t.equal(outcomes.filter(({ ok }) => ok).length, concurrentHashesMax)
+  for (const outcome of outcomes.slice(concurrentHashesMax))
+    t.hasStrict(outcome, { ok: false, error: { code: 'overloaded', definite: true } })
   t.hasStrict(await real('hash', { password: 'pw' }), { ok: true }, 'hashing works again once the earlier hashes are done')
 })
 

@@ -3,7 +3,7 @@
 import { type DiskProtocol, disk } from '../../../lib/io/disk/index.js'
 import { type Actor, ask, type Outcome } from '../../../lib/runtime/actor/index.js'
 
-export interface KeeperProtocol {
+export interface DiskOwnerProtocol {
   /** Forwards a request to the disk port and replies with the outcome. */
   call(request: { readonly type: string; readonly body?: unknown }): Outcome<unknown>
   /** Replies once the bytes are durable. */
@@ -12,7 +12,7 @@ export interface KeeperProtocol {
 
 const diskTimeoutMs = 20_000
 
-export const keeper: Actor<KeeperProtocol, void, null> = {
+export const diskOwner: Actor<DiskOwnerProtocol, void, null> = {
   name: 'keeper',
   ports: [disk],
   init: () => null,

@@ -1,13 +1,13 @@
 import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { DiskProtocol } from '../../../lib/io/disk/index.js'
 import type { DiskCondition, Outcome, Ref } from '../../../lib/runtime/actor/index.js'
-import { setDisks } from '../../../lib/runtime/threads/index.js'
+import { setDiskConditions } from '../../../lib/runtime/threads/index.js'
 import { bundle } from '../../runtime/threads/bundle.js'
 import { type DiskHarness, diskConformance } from './conformance.js'
-import type { KeeperProtocol } from './keeper.js'
+import type { DiskOwnerProtocol } from './keeper.js'
 import { SmallDisk } from './small-disk.js'
 
-const address = 'm/keeper' as Ref<KeeperProtocol>
+const address = 'm/keeper' as Ref<DiskOwnerProtocol>
 const timeoutMs = 60_000
 
 /** Runs the test actor in a worker thread, with a directory on a real disk. */
@@ -23,14 +23,14 @@ class HostDisk implements DiskHarness {
   }
 
   async call<K extends keyof DiskProtocol>(type: K, body?: unknown): Promise<Outcome<ReturnType<DiskProtocol[K]>>> {
-    const answer = await this.#runtime.call(address, timeoutMs, 'call', { type, body })
-    if (!answer.ok) throw new Error(answer.error.detail)
-    return answer.value as Outcome<ReturnType<DiskProtocol[K]>>
+    const reply = await this.#runtime.call(address, timeoutMs, 'call', { type, body })
+    if (!reply.ok) throw new Error(reply.error.detail)
+    return reply.value as Outcome<ReturnType<DiskProtocol[K]>>
   }
 
   async save(bytes: Uint8Array, segment = 0): Promise<void> {
-    const answer = await this.#runtime.call(address, timeoutMs, 'save', { bytes, segment })
-    if (!answer.ok) throw new Error(answer.error.detail)
+    const reply = await this.#runtime.call(address, timeoutMs, 'save', { bytes, segment })
+    if (!reply.ok) throw new Error(reply.error.detail)
   }
 
   async crash(power: boolean): Promise<void> {
@@ -42,7 +42,7 @@ class HostDisk implements DiskHarness {
   }
 
   setCondition(condition: DiskCondition): Promise<void> {
-    return setDisks(this.#runtime, { m: condition })
+    return setDiskConditions(this.#runtime, { m: condition })
   }
 
   nowMs(): number {

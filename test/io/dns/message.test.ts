@@ -2,51 +2,52 @@
 
 import { type Answer, decode, encode, type Packet } from 'dns-packet'
 import t from 'tap'
-import type { DnsAnswer, DnsRecord } from '../../../lib/io/dns/index.js'
-import { datagramBytesOf, type Query, readQuery, responseTo } from '../../../lib/io/dns/node/message.js'
+import type { DnsRecord, DnsResponse } from '../../../lib/io/dns/index.js'
+import { type DnsQuery, datagramBytesOf, encodeResponse, readQuery } from '../../../lib/io/dns/node/message.js'
 
 const name = 'Web.default.svc.cluster.LOCAL'
-const opt = (more: object = {}): Answer => ({ type: 'OPT', name: '.', udpPayloadSize: 1232, ...more }) as Answer
-const query = (more: Packet = {}): Buffer => encode({ type: 'query', id: 7, flags: 1 << 8, questions: [{ name, type: 'A' }], ...more })
+const opt = (overrides: object = {}): Answer => ({ type: 'OPT', name: '.', udpPayloadSize: 1232, ...overrides }) as Answer
+const query = (overrides: Packet = {}): Buffer =>
+  encode({ type: 'query', id: 7, flags: 1 << 8, questions: [{ name, type: 'A' }], ...overrides })
 const addresses = (count: number): DnsRecord[] =>
   Array.from({ length: count }, (_, n) => ({ type: 'A', name, address: `127.9.${n >> 8}.${n & 255}` }))
-const answer = (records: readonly DnsRecord[], more: Partial<DnsAnswer> = {}): DnsAnswer => ({
+const resultWith = (records: readonly DnsRecord[], overrides: Partial<DnsResponse> = {}): DnsResponse => ({
   status: 'NOERROR',
   records,
   additional: [],
-  ...more
+  ...overrides
 })
 
-function respond(bytes: Buffer, known: DnsAnswer = answer(addresses(1))) {
-  const read = readQuery(bytes) as Query
-  const response = responseTo(read, typeof read.asked === 'string' ? read.asked : known, datagramBytesOf(read))
+function respond(bytes: Buffer, result: DnsResponse = resultWith(addresses(1))) {
+  const read = readQuery(bytes) as DnsQuery
+  const response = encodeResponse(read, typeof read.questionOrError === 'string' ? read.questionOrError : result, datagramBytesOf(read))
   return { ...decode(response), bytes: response }
 }
 
 /** Returns the response code, the flags, and the counts of questions, answers, authority records and additional records. */
-function shapeOf({ bytes, flag_aa, flag_tc, flag_rd }: ReturnType<typeof respond>): string {
+function summarize({ bytes, flag_aa, flag_tc, flag_rd }: ReturnType<typeof respond>): string {
   const flags = Object.entries({ aa: flag_aa, tc: flag_tc, rd: flag_rd }).flatMap(([flag, isSet]) => (isSet ? flag : []))
   return [bytes.readUInt8(3) & 15, ...flags, [4, 6, 8, 10].map(at => bytes.readUInt16BE(at)).join('/')].join(' ')
 }
 
-const withOpt = (more?: object): Buffer => query({ additionals: [opt(more)] })
+const withOpt = (overrides?: object): Buffer => query({ additionals: [opt(overrides)] })
 const version = (bytes: Buffer, number: number): Buffer => bytes.fill(number, bytes.length - 5, bytes.length - 4)
 const header = query().subarray(0, 12)
 const label = Buffer.concat([Buffer.of(63), Buffer.alloc(63, 'a')])
-const rows: readonly (readonly [what: string, query: Buffer, shape: string, answer?: DnsAnswer])[] = [
+const rows: readonly (readonly [what: string, query: Buffer, shape: string, answer?: DnsResponse])[] = [
   ['a plain query gets an authoritative response', query(), '0 aa rd 1/1/0/0'],
   ['the RD flag is only set if the query set it', query({ flags: 0 }), '0 aa 1/1/0/0'],
-  ['29 addresses fit in 512 bytes', query(), '0 aa rd 1/29/0/0', answer(addresses(29))],
-  ['a response with 30 addresses is truncated', query(), '0 aa tc rd 1/29/0/0', answer(addresses(30))],
+  ['29 addresses fit in 512 bytes', query(), '0 aa rd 1/29/0/0', resultWith(addresses(29))],
+  ['a response with 30 addresses is truncated', query(), '0 aa tc rd 1/29/0/0', resultWith(addresses(30))],
   [
     'dropping additional records does not set the TC flag',
     query(),
     '0 aa rd 1/1/0/28',
-    answer(addresses(1), { additional: addresses(40) })
+    resultWith(addresses(1), { additional: addresses(40) })
   ],
-  ['EDNS allows a larger response', withOpt(), '0 aa rd 1/73/0/1', answer(addresses(73))],
-  ['a truncated EDNS response keeps its OPT record', withOpt(), '0 aa tc rd 1/73/0/1', answer(addresses(74))],
-  ['an EDNS size below 512 counts as 512', withOpt({ udpPayloadSize: 1 }), '0 aa tc rd 1/28/0/1', answer(addresses(30))],
+  ['EDNS allows a larger response', withOpt(), '0 aa rd 1/73/0/1', resultWith(addresses(73))],
+  ['a truncated EDNS response keeps its OPT record', withOpt(), '0 aa tc rd 1/73/0/1', resultWith(addresses(74))],
+  ['an EDNS size below 512 counts as 512', withOpt({ udpPayloadSize: 1 }), '0 aa tc rd 1/28/0/1', resultWith(addresses(30))],
   ['an unknown EDNS option is ignored', withOpt({ options: [{ code: 65_001, data: Buffer.of(1) }] }), '0 aa rd 1/1/0/1'],
   ['two OPT records give FORMERR', query({ additionals: [opt(), opt()] }), '1 rd 0/0/0/0'],
   ['a query without a question gives FORMERR', query({ questions: [] }), '1 rd 0/0/0/0'],
@@ -70,12 +71,12 @@ const rows: readonly (readonly [what: string, query: Buffer, shape: string, answ
     'a record with an overlong label gives SERVFAIL',
     query(),
     '2 rd 1/0/0/0',
-    answer([{ type: 'CNAME', name, target: `${'a'.repeat(64)}.test` }])
+    resultWith([{ type: 'CNAME', name, target: `${'a'.repeat(64)}.test` }])
   ]
 ]
 
 t.test('each query gets the expected response code, flags and record counts', async t => {
-  for (const [what, bytes, shape, known] of rows) t.equal(shapeOf(respond(bytes, known)), shape, what)
+  for (const [title, bytes, summary, result] of rows) t.equal(summarize(respond(bytes, result)), summary, title)
   t.equal(readQuery(header.subarray(1)), undefined, 'a message without a full header is ignored')
   t.equal(readQuery(query({ type: 'response' })), undefined, 'a message that is itself a response is ignored')
 })
@@ -95,10 +96,10 @@ t.test('names and records survive encoding unchanged', async t => {
   const authority: DnsRecord[] = [
     { type: 'SOA', name: 'cluster.local', target: 'ns.dns.cluster.local', mailbox: 'hostmaster.cluster.local' }
   ]
-  const { id, questions, answers = [], authorities, bytes } = respond(query(), answer(records, { authority }))
+  const { id, questions, answers = [], authorities, bytes } = respond(query(), resultWith(records, { authority }))
   t.strictSame([id, questions?.[0]?.name], [7, name])
   t.strictSame(
-    answers.map(one => [one.name, 'data' in one && one.data]),
+    answers.map(record => [record.name, 'data' in record && record.data]),
     [
       [name, target],
       [target, 'fd00::a'],
@@ -108,5 +109,5 @@ t.test('names and records survive encoding unchanged', async t => {
   t.hasStrict(authorities?.[0], { name: 'cluster.local', ttl: 30, data: { mname: 'ns.dns.cluster.local', minimum: 30 } })
   t.ok(bytes.includes('\0\x50\x06peer-0\x03web\x07default\x03svc\x07cluster\x05local\0'), 'the target of an SRV record is not compressed')
   const dotted = Buffer.concat([header, Buffer.from('\x03a.b\x01c\0\0\x01\0\x01')])
-  t.strictSame(readQuery(dotted)?.asked, { name: 'a\\046b.c', type: 'A' }, 'a dot within a label is escaped')
+  t.strictSame(readQuery(dotted)?.questionOrError, { name: 'a\\046b.c', type: 'A' }, 'a dot within a label is escaped')
 })

@@ -7,7 +7,7 @@ import { loadDns } from '../../../lib/io/dns/node/port.js'
 import { PortHarness } from '../port-harness.js'
 
 const many = Array.from({ length: 200 }, (_, index) => `127.9.1.${index + 1}`)
-const known = {
+const zone = {
   'A web.test': { records: [{ type: 'A', name: 'web.test', address: '127.9.0.10' }] },
   'A many.test': { records: many.map(address => ({ type: 'A', name: 'many.test', address })) },
   'A alias.test': {
@@ -25,12 +25,12 @@ const known = {
 t.test("the DNS port serves its owner's records over UDP and TCP", async t => {
   const harness = await PortHarness.start('dns', loadDns, {
     question: (_, __, { name, type }) => {
-      const found = known[`${type} ${name}`]
+      const found = zone[`${type} ${name}`]
       return { status: found === undefined ? 'NXDOMAIN' : 'NOERROR', additional: [], records: [], ...found }
     }
   })
   t.teardown(() => harness.kill())
-  const { port } = (await harness.must('serve', { address: '127.0.0.1', port: 0 })) as { port: number }
+  const { port } = (await harness.askOrThrow('serve', { address: '127.0.0.1', port: 0 })) as { port: number }
   const resolver = new Resolver({ timeout: 5_000 })
   resolver.setServers([`127.0.0.1:${port}`])
   const rows: [name: string, type: string, answer: unknown][] = [
@@ -49,8 +49,8 @@ t.test("the DNS port serves its owner's records over UDP and TCP", async t => {
     const found = await resolver.resolve(name, type).catch(error => error.code)
     return type === 'SRV' ? found.map(plain) : found
   }
-  for (const [name, type, answer] of rows)
-    t.strictSame(await ask(name, type), answer, `the ${type} lookup of ${name} has the expected result`)
+  for (const [name, type, expected] of rows)
+    t.strictSame(await ask(name, type), expected, `the ${type} lookup of ${name} has the expected result`)
 
   const socket = dgram.createSocket('udp4')
   for (const bytes of ['', 'no message', '\0'.repeat(12), '\xff'.repeat(600)]) socket.send(Buffer.from(bytes, 'latin1'), port, '127.0.0.1')
@@ -59,8 +59,9 @@ t.test("the DNS port serves its owner's records over UDP and TCP", async t => {
 
   const ids = Array.from({ length: 40 }, (_, id) => id)
   const queries = ids.map(id => streamEncode({ type: 'query', id, questions: [{ name: 'web.test', type: 'A' }] }))
-  const came = Buffer.concat(await connect(port, '127.0.0.1').end(Buffer.concat(queries)).toArray())
-  const answered: unknown[] = []
-  for (let at = 0; at < came.length; at += 2 + came.readUInt16BE(at)) answered.push(decode(came.subarray(at + 2)).id)
-  t.strictSame(answered, ids, 'a TCP client that half-closes still gets all its responses')
+  const received = Buffer.concat(await connect(port, '127.0.0.1').end(Buffer.concat(queries)).toArray())
+  const responseIds: unknown[] = []
+  for (let offset = 0; offset < received.length; offset += 2 + received.readUInt16BE(offset))
+    responseIds.push(decode(received.subarray(offset + 2)).id)
+  t.strictSame(responseIds, ids, 'a TCP client that half-closes still gets all its responses')
 })

@@ -8,7 +8,7 @@ import t, { type Test } from 'tap'
 import { Channel } from '../../../lib/io/grpc/client/channel.js'
 
 const neverMs = 3_600_000
-const request = { method: '/t.S/Call', message: new Uint8Array(0), answerBytesMax: 16, timeoutMs: 20_000 }
+const request = { method: '/t.S/Call', message: new Uint8Array(0), responseBytesMax: 16, timeoutMs: 20_000 }
 
 async function channelTo(t: Test, server: net.Server, timing: { pingEveryMs: number; pingTimeoutMs: number; connectTimeoutMs: number }) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -31,9 +31,9 @@ t.test('a connection to a silent server times out, and the call is reported as n
 
 t.test('a ping that was due between calls is sent with the next call', async t => {
   const pingEveryMs = 200
-  const heard: string[] = []
+  const received: string[] = []
   const server = http2.createServer()
-  server.on('session', session => session.on('ping', () => heard.push('ping')))
+  server.on('session', session => session.on('ping', () => received.push('ping')))
   server.on('stream', stream => stream.respond({ 'content-type': 'application/grpc', 'grpc-status': '0' }, { endStream: true }))
   const call = await channelTo(t, server, { pingEveryMs, pingTimeoutMs: neverMs, connectTimeoutMs: neverMs })
   await call()
@@ -41,5 +41,5 @@ t.test('a ping that was due between calls is sent with the next call', async t =
   // Make two calls, because the second response proves that the server has read everything sent with the first.
   await call()
   await call()
-  t.ok(heard.includes('ping'))
+  t.ok(received.includes('ping'))
 })

@@ -9,22 +9,22 @@ import t from 'tap'
 import { ensurePki } from '../../../lib/cluster/pki/pki.js'
 import { grpcStreamMessagesMax } from '../../../lib/io/grpc/index.js'
 import { type GrpcClientProtocol, grpcClientPort } from '../../../lib/io/grpc-client/index.js'
-import { grpcClient } from '../../../lib/io/grpc-client/node/port.js'
+import { createGrpcClientPort } from '../../../lib/io/grpc-client/node/port.js'
 import { open, type Ref, type Source } from '../../../lib/runtime/actor/index.js'
 import { PortHarness } from '../port-harness.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-grpc-client-'))
 t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 
-const asIs = (bytes: Buffer): Buffer => bytes
+const identity = (bytes: Buffer): Buffer => bytes
 const method = (path: string, streams: boolean) => ({
   path,
   requestStream: streams,
   responseStream: streams,
-  requestSerialize: asIs,
-  requestDeserialize: asIs,
-  responseSerialize: asIs,
-  responseDeserialize: asIs
+  requestSerialize: identity,
+  requestDeserialize: identity,
+  responseSerialize: identity,
+  responseDeserialize: identity
 })
 const service = {
   echo: method('/t.S/Echo', false),
@@ -36,29 +36,29 @@ const floodCount = 5_000
 /** This is slightly more than the port buffers, so some messages are still in the HTTP/2 stream when the server's status arrives. */
 const burstCount = grpcStreamMessagesMax + 10
 
-interface Served {
+interface TestServer {
   readonly server: grpc.Server
   readonly url: string
-  readonly heard: string[]
+  readonly received: string[]
   written: number
 }
 
 /** Starts a test server. Its `fail` method responds with the status that the request names. */
-async function serve(credentials: grpc.ServerCredentials, scheme = 'http', port = 0): Promise<Served> {
+async function serve(credentials: grpc.ServerCredentials, scheme = 'http', port = 0): Promise<TestServer> {
   const server = new grpc.Server()
-  const served = { server, url: '', heard: [] as string[], written: 0 }
+  const testServer = { server, url: '', received: [] as string[], written: 0 }
   server.addService(service as never, {
-    echo: (call: any, back: any) => back(null, Buffer.concat([call.request, Buffer.from(String(call.metadata.get('token')))])),
-    fail: (call: any, back: any) => back({ code: grpc.status[call.request.toString()], details: `it is ${call.request}` }),
+    echo: (call: any, callback: any) => callback(null, Buffer.concat([call.request, Buffer.from(String(call.metadata.get('token')))])),
+    fail: (call: any, callback: any) => callback({ code: grpc.status[call.request.toString()], details: `it is ${call.request}` }),
     hang: (call: any) => {
-      served.heard.push('hang')
-      call.on('cancelled', () => served.heard.push('cancelled'))
+      testServer.received.push('hang')
+      call.on('cancelled', () => testServer.received.push('cancelled'))
     },
     talk(call: any) {
-      call.on('cancelled', () => served.heard.push('cancelled'))
+      call.on('cancelled', () => testServer.received.push('cancelled'))
       call.on('data', (message: Buffer) => {
         const text = message.toString()
-        served.heard.push(text)
+        testServer.received.push(text)
         if (text === 'bye') call.emit('error', { code: grpc.status.OUT_OF_RANGE, details: 'too far' })
         else if (text === 'flood') flood(call)
         else if (text === 'burst') {
@@ -69,9 +69,9 @@ async function serve(credentials: grpc.ServerCredentials, scheme = 'http', port 
     }
   })
   const flood = (call: any): void => {
-    while (served.written < floodCount && !call.cancelled) {
+    while (testServer.written < floodCount && !call.cancelled) {
       const bytes = Buffer.alloc(1000)
-      bytes.writeUInt32BE(served.written++)
+      bytes.writeUInt32BE(testServer.written++)
       if (!call.write(bytes)) return void call.once('drain', () => flood(call))
     }
     call.end()
@@ -79,15 +79,15 @@ async function serve(credentials: grpc.ServerCredentials, scheme = 'http', port 
   const bound = await new Promise<number>((resolve, reject) =>
     server.bindAsync(`127.0.0.1:${port}`, credentials, (error, at) => (error === null ? resolve(at) : reject(error)))
   )
-  served.url = `${scheme}://127.0.0.1:${bound}`
+  testServer.url = `${scheme}://127.0.0.1:${bound}`
   t.teardown(() => server.forceShutdown())
-  return served
+  return testServer
 }
 
 const insecure = grpc.ServerCredentials.createInsecure()
 
 /** Starts the port with an owner that opens a stream and reads it on command. */
-async function portOf() {
+async function startPort() {
   const items: Buffer[] = []
   const ends: unknown[] = []
   let source: Source<Uint8Array> | undefined
@@ -108,16 +108,16 @@ async function portOf() {
     close: () => source?.close()
   }
   const owner = 'worker-1/owner'
-  const harness = await PortHarness.start('grpc-client', async () => () => grpcClient(), on as never, owner)
+  const harness = await PortHarness.start('grpc-client', async () => () => createGrpcClientPort(), on as never, owner)
   t.teardown(() => harness.kill())
   const tell = (type: string, body?: unknown): void => harness.tell(owner, type, body)
   return { harness, items, ends, tell }
 }
 
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+async function until(description: string, condition: () => boolean | Promise<boolean>): Promise<void> {
   const untilMs = performance.now() + 60_000
-  while (!(await holds())) {
-    if (performance.now() > untilMs) throw new Error(`in vain: ${what}`)
+  while (!(await condition())) {
+    if (performance.now() > untilMs) throw new Error(`in vain: ${description}`)
     await new Promise(resolve => setTimeout(resolve, 2))
   }
 }
@@ -126,14 +126,14 @@ const bytes = (text: string): Uint8Array => Buffer.from(text)
 const unary = (endpoint: string, name: string, text = '') => ({ endpoint, method: `/t.S/${name}`, message: bytes(text) })
 
 t.test('a unary call returns the response, and each failure is classified as definite or indefinite', async t => {
-  const { url, server, heard } = await serve(insecure)
-  const { harness } = await portOf()
+  const { url, server, received } = await serve(insecure)
+  const { harness } = await startPort()
   t.hasStrict(await harness.ask('connect', { endpoints: ['nonsense'] }), { ok: false, error: { code: 'invalid', definite: true } })
   t.hasStrict(await harness.ask('connect', { endpoints: ['unix://a'] }), { ok: false, error: { code: 'invalid' } })
-  const nobody = 'http://127.0.0.1:1'
-  await harness.must('connect', { endpoints: [url, nobody], metadata: { token: 'secret' } })
-  t.equal(Buffer.from(await harness.must<Uint8Array>('unary', unary(url, 'Echo', 'hello '))).toString(), 'hello secret')
-  t.hasStrict(await harness.must('state'), [{ endpoint: url, state: 'ready' }, { endpoint: nobody }])
+  const closedEndpoint = 'http://127.0.0.1:1'
+  await harness.askOrThrow('connect', { endpoints: [url, closedEndpoint], metadata: { token: 'secret' } })
+  t.equal(Buffer.from(await harness.askOrThrow<Uint8Array>('unary', unary(url, 'Echo', 'hello '))).toString(), 'hello secret')
+  t.hasStrict(await harness.askOrThrow('state'), [{ endpoint: url, state: 'ready' }, { endpoint: closedEndpoint }])
   t.hasStrict(await harness.ask('unary', unary('http://other', 'Echo')), { error: { code: 'invalid', definite: true } })
   const definite = ['INVALID_ARGUMENT', 'NOT_FOUND', 'PERMISSION_DENIED', 'RESOURCE_EXHAUSTED', 'FAILED_PRECONDITION', 'OUT_OF_RANGE']
   for (const code of [...definite, 'UNAVAILABLE', 'UNKNOWN', 'INTERNAL', 'ABORTED', 'DEADLINE_EXCEEDED', 'CANCELLED']) {
@@ -141,8 +141,10 @@ t.test('a unary call returns the response, and each failure is classified as def
     t.strictSame(await harness.ask('unary', unary(url, 'Fail', code)), { ok: false, error: failure })
   }
   t.hasStrict(await harness.ask('unary', unary(url, 'Absent')), { error: { code: 'UNIMPLEMENTED', definite: true } })
-  t.match(await harness.ask('unary', unary(nobody, 'Echo')), { error: { code: 'UNAVAILABLE', definite: true, detail: /ECONNREFUSED/ } })
-  const times = (word: string): number => heard.filter(one => one === word).length
+  t.match(await harness.ask('unary', unary(closedEndpoint, 'Echo')), {
+    error: { code: 'UNAVAILABLE', definite: true, detail: /ECONNREFUSED/ }
+  })
+  const times = (event: string): number => received.filter(item => item === event).length
   // On a busy machine the port may give up before it has sent anything.
   for (let timeoutMs = 50; times('hang') === 0; timeoutMs *= 2) {
     t.hasStrict(
@@ -150,7 +152,7 @@ t.test('a unary call returns the response, and each failure is classified as def
       { ok: false, error: { definite: false } },
       'an exceeded deadline is an indefinite failure'
     )
-    await harness.must('unary', unary(url, 'Echo')) // This call follows the hanging one on the same connection.
+    await harness.askOrThrow('unary', unary(url, 'Echo')) // This call follows the hanging one on the same connection.
   }
   await until('the server sees the cancellation', () => times('cancelled') === times('hang'))
   const before = times('hang')
@@ -162,26 +164,26 @@ t.test('a unary call returns the response, and each failure is classified as def
 
 t.test('a server that comes back is reached again', async t => {
   const first = await serve(insecure)
-  const { harness } = await portOf()
-  await harness.must('connect', { endpoints: [first.url] })
-  await harness.must('unary', unary(first.url, 'Echo'))
+  const { harness } = await startPort()
+  await harness.askOrThrow('connect', { endpoints: [first.url] })
+  await harness.askOrThrow('unary', unary(first.url, 'Echo'))
   first.server.forceShutdown()
   await until('calls to the stopped server fail', async () => !(await harness.ask('unary', unary(first.url, 'Echo'))).ok)
   await serve(insecure, 'http', Number(new URL(first.url).port))
   await until('calls to the restarted server succeed', async () => (await harness.ask('unary', unary(first.url, 'Echo'))).ok)
-  t.equal((await harness.must<{ state: string }[]>('state'))[0]?.state, 'ready')
+  t.equal((await harness.askOrThrow<{ state: string }[]>('state'))[0]?.state, 'ready')
 })
 
 t.test('a stream is bidirectional, and ends when the server finishes it or its owner closes it or exits', async t => {
-  const { url, heard } = await serve(insecure)
+  const { url, received } = await serve(insecure)
   const talk = (stream: number, text: string) => ({
     call: { stream, endpoint: url, method: '/t.S/Talk', message: bytes(text) },
     window: 16
   })
-  const { harness, items, ends, tell } = await portOf()
-  await harness.must('connect', { endpoints: [url] })
+  const { harness, items, ends, tell } = await startPort()
+  await harness.askOrThrow('connect', { endpoints: [url] })
   tell('open', talk(1, 'one'))
-  await until('the first stream is open', () => heard.includes('one'))
+  await until('the first stream is open', () => received.includes('one'))
   tell('read')
   tell('send', { stream: 1, message: bytes('two') })
   await until('both responses arrive', () => items.length === 2)
@@ -193,31 +195,31 @@ t.test('a stream is bidirectional, and ends when the server finishes it or its o
   await until('the server ends the stream', () => ends.length === 2)
   t.hasStrict(ends[1], { code: 'OUT_OF_RANGE', detail: 'too far' })
   tell('open', talk(2, 'three'))
-  await until('the second stream is open', () => heard.includes('three'))
+  await until('the second stream is open', () => received.includes('three'))
   tell('close')
-  await until('the server sees the cancellation', () => heard.filter(word => word === 'cancelled').length === 2)
+  await until('the server sees the cancellation', () => received.filter(event => event === 'cancelled').length === 2)
   tell('open', talk(3, 'four'))
-  await until('the third stream is open', () => heard.includes('four'))
+  await until('the third stream is open', () => received.includes('four'))
   harness.kill()
-  await until('the stream is cancelled when its owner exits', () => heard.filter(word => word === 'cancelled').length === 3)
+  await until('the stream is cancelled when its owner exits', () => received.filter(event => event === 'cancelled').length === 3)
 })
 
 t.test('an owner that does not read blocks the server, and later receives all messages in order', async t => {
-  const served = await serve(insecure)
-  const { harness, items, ends, tell } = await portOf()
-  await harness.must('connect', { endpoints: [served.url] })
-  tell('open', { call: { stream: 1, endpoint: served.url, method: '/t.S/Talk', message: bytes('flood') }, window: 4 })
+  const testServer = await serve(insecure)
+  const { harness, items, ends, tell } = await startPort()
+  await harness.askOrThrow('connect', { endpoints: [testServer.url] })
+  tell('open', { call: { stream: 1, endpoint: testServer.url, method: '/t.S/Talk', message: bytes('flood') }, window: 4 })
   let before = -1
   await until('the server waits', async () => {
-    const stands = served.written > 0 && served.written === before
-    before = served.written
+    const isBlocked = testServer.written > 0 && testServer.written === before
+    before = testServer.written
     await new Promise(resolve => setTimeout(resolve, 100))
-    return stands
+    return isBlocked
   })
   // HTTP/2's windows absorb some of the messages. Without backpressure, the server would have written all of them.
   t.ok(
-    served.written < floodCount / 2,
-    `the server is blocked after ${served.written} of ${floodCount} messages, with a buffer of ${grpcStreamMessagesMax}`
+    testServer.written < floodCount / 2,
+    `the server is blocked after ${testServer.written} of ${floodCount} messages, with a buffer of ${grpcStreamMessagesMax}`
   )
   tell('read')
   await until('the stream ends', () => ends.length === 1)
@@ -229,13 +231,13 @@ t.test('an owner that does not read blocks the server, and later receives all me
 })
 
 t.test('a late reader receives all messages before the end of the stream', async t => {
-  const served = await serve(insecure)
-  const { harness, items, ends, tell } = await portOf()
-  await harness.must('connect', { endpoints: [served.url] })
-  tell('open', { call: { stream: 1, endpoint: served.url, method: '/t.S/Talk', message: bytes('burst') }, window: 4 })
-  await until('the server is done', () => served.heard.includes('burst'))
+  const testServer = await serve(insecure)
+  const { harness, items, ends, tell } = await startPort()
+  await harness.askOrThrow('connect', { endpoints: [testServer.url] })
+  tell('open', { call: { stream: 1, endpoint: testServer.url, method: '/t.S/Talk', message: bytes('burst') }, window: 4 })
+  await until('the server is done', () => testServer.received.includes('burst'))
   // These calls follow the stream on the same connection.
-  for (let round = 0; round < 20; round++) await harness.must('unary', unary(served.url, 'Echo'))
+  for (let round = 0; round < 20; round++) await harness.askOrThrow('unary', unary(testServer.url, 'Echo'))
   tell('read')
   await until('the stream ends', () => ends.length === 1)
   t.strictSame([items.map(item => item[0]), ends], [Array.from({ length: burstCount }, (_, at) => at), ['end']])
@@ -246,17 +248,17 @@ t.test('a TLS call requires a trusted server certificate and a trusted client ce
   const other = await ensurePki({ directory: join(directory, 'other'), hosts: ['127.0.0.1'], nowMs: Date.now() })
   const pair = { private_key: Buffer.from(pki.server.keyPem), cert_chain: Buffer.from(pki.server.certPem) }
   const { url } = await serve(grpc.ServerCredentials.createSsl(Buffer.from(pki.caPem), [pair], true), 'https')
-  const { harness } = await portOf()
-  const as = async (tls: object): Promise<unknown> => {
-    await harness.must('connect', { endpoints: [url], tls })
+  const { harness } = await startPort()
+  const callWithTls = async (tls: object): Promise<unknown> => {
+    await harness.askOrThrow('connect', { endpoints: [url], tls })
     return harness.ask('unary', unary(url, 'Echo'))
   }
-  t.hasStrict(await as({ caPem: pki.caPem, certPem: pki.admin.certPem, keyPem: pki.admin.keyPem }), { ok: true })
-  t.match(await as({ caPem: other.caPem, certPem: pki.admin.certPem, keyPem: pki.admin.keyPem }), {
+  t.hasStrict(await callWithTls({ caPem: pki.caPem, certPem: pki.admin.certPem, keyPem: pki.admin.keyPem }), { ok: true })
+  t.match(await callWithTls({ caPem: other.caPem, certPem: pki.admin.certPem, keyPem: pki.admin.keyPem }), {
     error: { code: 'UNAVAILABLE', definite: true, detail: /certificate/ }
   })
-  t.hasStrict(await as({ caPem: pki.caPem, certPem: other.admin.certPem, keyPem: other.admin.keyPem }), { ok: false })
-  t.hasStrict(await as({ caPem: pki.caPem }), { ok: false }, 'a call without a client certificate fails')
+  t.hasStrict(await callWithTls({ caPem: pki.caPem, certPem: other.admin.certPem, keyPem: other.admin.keyPem }), { ok: false })
+  t.hasStrict(await callWithTls({ caPem: pki.caPem }), { ok: false }, 'a call without a client certificate fails')
   t.hasStrict(await harness.ask('connect', { endpoints: [url], tls: { caPem: 'x', certPem: 'nonsense', keyPem: 'y' } }), {
     error: { code: 'invalid', definite: true }
   })

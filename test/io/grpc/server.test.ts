@@ -18,8 +18,8 @@ import {
   grpcPort,
   writeFrameHeader
 } from '../../../lib/io/grpc/index.js'
-import { percentEncoded, timeoutOf } from '../../../lib/io/grpc/node/call.js'
-import { grpc } from '../../../lib/io/grpc/node/port.js'
+import { parseTimeoutHeader, percentEncode } from '../../../lib/io/grpc/node/call.js'
+import { createGrpcPort } from '../../../lib/io/grpc/node/port.js'
 import { PortHarness } from '../port-harness.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-grpc-'))
@@ -38,12 +38,12 @@ const frame = (message: Uint8Array): Uint8Array => {
   writeFrameHeader(bytes)
   return bytes
 }
-const refusal = 'etcdserver: 100% “no” of\nit'
+const statusText = 'etcdserver: 100% “no” of\nit'
 const floodBytes = 64 << 10
 
 /** Starts the port with an owner that responds according to the method name and records the events that it receives. */
-async function scene(tls?: GrpcListenOptions['tls']) {
-  const told: [string, number, unknown?][] = []
+async function startServer(tls?: GrpcListenOptions['tls']) {
+  const events: [string, number, unknown?][] = []
   const calls: GrpcCall[] = []
   let flooding: number | undefined
   const on = {
@@ -52,7 +52,7 @@ async function scene(tls?: GrpcListenOptions['tls']) {
       const port = ctx.port(grpcPort)
       const { id, message } = call
       if (call.method.endsWith('Echo')) ctx.tell(port, 'respond', { id, frame: frame(message as Uint8Array) })
-      if (call.method.endsWith('Refuse')) ctx.tell(port, 'finish', { id, code: grpcCodes.outOfRange, text: refusal })
+      if (call.method.endsWith('Refuse')) ctx.tell(port, 'finish', { id, code: grpcCodes.outOfRange, text: statusText })
       if (call.method.endsWith('Flood')) flooding = id
       if (!call.method.endsWith('Count')) return
       for (let i = 0; i < 3; i++) ctx.tell(port, 'send', { ids: [id], frame: frame(Uint8Array.of(i)) })
@@ -64,15 +64,15 @@ async function scene(tls?: GrpcListenOptions['tls']) {
       else ctx.tell(ctx.port(grpcPort), 'send', { ids: [id], frame: frame(message) })
     },
     grpcHalfClosed(ctx: any, _: unknown, { id }: { id: number }) {
-      told.push(['halfClosed', id])
+      events.push(['halfClosed', id])
       ctx.tell(ctx.port(grpcPort), 'finish', { id, code: grpcCodes.ok, text: '' })
     },
-    grpcClosed: (_: unknown, __: unknown, { id }: { id: number }) => void told.push(['closed', id]),
+    grpcClosed: (_: unknown, __: unknown, { id }: { id: number }) => void events.push(['closed', id]),
     grpcStalled(_: unknown, __: unknown, { id, bufferedBytes }: { id: number; bufferedBytes: number }) {
       flooding = undefined
-      told.push(['stalled', id, bufferedBytes])
+      events.push(['stalled', id, bufferedBytes])
     },
-    grpcDrained: (_: unknown, __: unknown, { id }: { id: number }) => void told.push(['drained', id]),
+    grpcDrained: (_: unknown, __: unknown, { id }: { id: number }) => void events.push(['drained', id]),
     /** Keeps sending until the port reports that the stream is stalled. */
     flood(ctx: any) {
       if (flooding === undefined) return
@@ -80,33 +80,33 @@ async function scene(tls?: GrpcListenOptions['tls']) {
       ctx.tell(ctx.self, 'flood')
     }
   }
-  const harness = await PortHarness.start('grpc', async () => grpc, on as never)
+  const harness = await PortHarness.start('grpc', async () => createGrpcPort, on as never)
   const options: GrpcListenOptions = { address: '127.0.0.1', port: 0, methods, messageBytesMax, ...(tls === undefined ? {} : { tls }) }
-  const { port } = await harness.must<{ port: number }>('listen', options)
-  return { harness, told, calls, port, options }
+  const { port } = await harness.askOrThrow<{ port: number }>('listen', options)
+  return { harness, events, calls, port, options }
 }
 
-const bytesPass = (value: Buffer): Buffer => value
+const identity = (value: Buffer): Buffer => value
 type Any = any
 function clientOf(port: number, credentials = grpcJs.credentials.createInsecure()): Any {
-  const shape = (name: string, requestStream: boolean, responseStream: boolean) => ({
+  const methodDefinition = (name: string, requestStream: boolean, responseStream: boolean) => ({
     path: `/test.Service/${name}`,
     requestStream,
     responseStream,
-    requestSerialize: bytesPass,
-    requestDeserialize: bytesPass,
-    responseSerialize: bytesPass,
-    responseDeserialize: bytesPass
+    requestSerialize: identity,
+    requestDeserialize: identity,
+    responseSerialize: identity,
+    responseDeserialize: identity
   })
   const Client = grpcJs.makeGenericClientConstructor(
     {
-      echo: shape('Echo', false, false),
-      refuse: shape('Refuse', false, false),
-      hang: shape('Hang', false, false),
-      unknown: shape('Unknown', false, false),
-      count: shape('Count', false, true),
-      flood: shape('Flood', false, true),
-      talk: shape('Talk', true, true)
+      echo: methodDefinition('Echo', false, false),
+      refuse: methodDefinition('Refuse', false, false),
+      hang: methodDefinition('Hang', false, false),
+      unknown: methodDefinition('Unknown', false, false),
+      count: methodDefinition('Count', false, true),
+      flood: methodDefinition('Flood', false, true),
+      talk: methodDefinition('Talk', true, true)
     },
     'test.Service'
   )
@@ -118,10 +118,10 @@ const unary = (client: Any, method: string, body: Uint8Array, options = {}): Pro
     client[method](body, options, (error: grpcJs.ServiceError | null, value: Buffer) => resolve({ ...(error ? { error } : {}), value }))
   )
 
-async function until(what: string, holds: () => boolean): Promise<void> {
-  const byMs = performance.now() + 60_000
-  while (!holds()) {
-    if (performance.now() > byMs) throw new Error(`never: ${what}`)
+async function until(description: string, condition: () => boolean): Promise<void> {
+  const deadlineMs = performance.now() + 60_000
+  while (!condition()) {
+    if (performance.now() > deadlineMs) throw new Error(`never: ${description}`)
     await new Promise(resolve => setImmediate(resolve))
   }
 }
@@ -129,15 +129,15 @@ async function until(what: string, holds: () => boolean): Promise<void> {
 t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 
 t.test('unary calls carry messages and statuses, and honor deadlines, cancellation and the size limit', async t => {
-  const { harness, told, calls, port, options } = await scene()
+  const { harness, events, calls, port, options } = await startServer()
   const client = clientOf(port)
   for (const size of [0, 1, 300, 70_000, messageBytesMax]) {
     const body = Buffer.alloc(size, size % 251)
     const { value, error } = await unary(client, 'echo', body)
     t.ok(error === undefined && value?.equals(body), `${size} bytes come back`)
   }
-  const refused = await unary(client, 'refuse', Buffer.from('x'))
-  t.hasStrict(refused.error, { code: grpcCodes.outOfRange, details: refusal }, 'a status keeps its text')
+  const rejected = await unary(client, 'refuse', Buffer.from('x'))
+  t.hasStrict(rejected.error, { code: grpcCodes.outOfRange, details: statusText }, 'a status keeps its text')
   const unknown = await unary(client, 'unknown', Buffer.from('x'))
   t.hasStrict(unknown.error, { code: grpcCodes.unimplemented, details: 'unknown method Unknown for service test.Service' })
   const large = await unary(client, 'echo', Buffer.alloc(messageBytesMax + 1))
@@ -147,7 +147,7 @@ t.test('unary calls carry messages and statuses, and honor deadlines, cancellati
   })
   t.equal(calls.filter(call => call.method.endsWith('Echo')).length, 5, 'an oversized message does not reach the owner')
 
-  const isHung = (one: GrpcCall): boolean => one.method.endsWith('Hang')
+  const isHung = (item: GrpcCall): boolean => item.method.endsWith('Hang')
   let deadlineMs = 25
   while (!calls.some(isHung)) {
     deadlineMs *= 2 // On a busy machine a client may give up before it has sent anything.
@@ -156,13 +156,13 @@ t.test('unary calls carry messages and statuses, and honor deadlines, cancellati
   }
   const hung = calls.find(isHung) as GrpcCall
   t.ok(hung.timeoutMs <= deadlineMs, 'the owner receives the timeout of the call')
-  await until('the owner is notified of the deadline', () => told.some(([what, id]) => what === 'closed' && id === hung.id))
+  await until('the owner is notified of the deadline', () => events.some(([type, id]) => type === 'closed' && id === hung.id))
 
   const before = calls.length
   const call = client.hang(Buffer.from('x'), () => undefined)
   await until('the owner receives the call', () => calls.length > before)
   call.cancel()
-  await until('the owner is notified of the cancellation', () => told.some(([what, id]) => what === 'closed' && id === calls.at(-1)?.id))
+  await until('the owner is notified of the cancellation', () => events.some(([type, id]) => type === 'closed' && id === calls.at(-1)?.id))
   const again = await harness.ask('listen', { ...options, port })
   t.hasStrict(again, { ok: false, error: { code: 'EADDRINUSE', definite: true } })
   client.close()
@@ -170,7 +170,7 @@ t.test('unary calls carry messages and statuses, and honor deadlines, cancellati
 })
 
 t.test('a stream delivers messages in order in both directions, and either side can end it', async t => {
-  const { harness, told, port } = await scene()
+  const { harness, events, port } = await startServer()
   const client = clientOf(port)
   const counted: number[] = []
   const status = await new Promise<grpcJs.StatusObject>(resolve => {
@@ -181,18 +181,18 @@ t.test('a stream delivers messages in order in both directions, and either side 
   t.strictSame([counted, status.code], [[0, 1, 2], 0])
 
   const talk = client.talk()
-  const heard: string[] = []
-  talk.on('data', (data: Buffer) => heard.push(data.toString()))
+  const received: string[] = []
+  talk.on('data', (data: Buffer) => received.push(data.toString()))
   const ended = new Promise<grpcJs.StatusObject>(resolve => talk.on('status', resolve))
   for (const text of ['one', 'two', 'x'.repeat(200_000)]) talk.write(Buffer.from(text))
-  await until('three responses arrive', () => heard.length === 3)
+  await until('three responses arrive', () => received.length === 3)
   t.strictSame(
-    heard.map(text => text.slice(0, 3)),
+    received.map(text => text.slice(0, 3)),
     ['one', 'two', 'xxx']
   )
   talk.end()
   t.equal((await ended).code, 0)
-  t.hasStrict(told.at(-1), ['halfClosed'])
+  t.hasStrict(events.at(-1), ['halfClosed'])
 
   const other = client.talk()
   other.on('data', () => undefined)
@@ -207,26 +207,26 @@ t.test('a stream delivers messages in order in both directions, and either side 
 })
 
 t.test('a stream is reported as stalled when its client stops reading, and as drained when it resumes', async t => {
-  const { harness, told, calls, port } = await scene()
+  const { harness, events, calls, port } = await startServer()
   const client = clientOf(port)
   const stream = client.flood(Buffer.from('x'))
   stream.on('error', () => undefined)
   stream.pause()
   await until('the owner receives the call', () => calls.length === 1)
   harness.tell('worker-1/owner', 'flood', undefined)
-  await until('the stream is stalled', () => told.some(([what]) => what === 'stalled'))
-  t.equal(told.filter(([what]) => what === 'drained').length, 0)
+  await until('the stream is stalled', () => events.some(([type]) => type === 'stalled'))
+  t.equal(events.filter(([type]) => type === 'drained').length, 0)
   stream.on('data', () => undefined)
   stream.resume()
-  await until('the stream is drained', () => told.some(([what]) => what === 'drained'))
+  await until('the stream is drained', () => events.some(([type]) => type === 'drained'))
   stream.cancel()
-  await until('the stream is closed', () => told.some(([what]) => what === 'closed'))
+  await until('the stream is closed', () => events.some(([type]) => type === 'closed'))
   client.close()
   harness.kill()
 })
 
 t.test('deliver replies once the client has received the response, has disconnected, or has timed out', async t => {
-  const { harness, calls, port } = await scene()
+  const { harness, calls, port } = await startServer()
   const session = connectHttp2(`http://localhost:${port}`)
   const long = 600_000
   const large = frame(new Uint8Array(1 << 20)) // This exceeds the flow-control window of a client that does not read.
@@ -271,7 +271,7 @@ t.test('deliver replies once the client has received the response, has disconnec
 })
 
 t.test('a client that resets many streams at once does not affect other connections', async t => {
-  const { harness, calls, port } = await scene()
+  const { harness, calls, port } = await startServer()
   const other = clientOf(port)
   t.equal((await unary(other, 'echo', Buffer.from('a'))).value?.toString(), 'a')
   // Avoid grpc-js here. On Node 24 it may not notice that its connection has ended, and its calls then hang.
@@ -294,27 +294,27 @@ t.test('a client that resets many streams at once does not affect other connecti
   await until('all streams are closed', () => ends.length === many)
   t.strictSame(new Set(ends), new Set([constants.NGHTTP2_CANCEL]), "every stream ended with the client's CANCEL code")
   session.destroy()
-  for (const one of [next, other]) one.close()
+  for (const item of [next, other]) item.close()
   harness.kill()
 })
 
 t.test('a TLS listener accepts only clients with a certificate from its CA', async t => {
   const pki = await ensurePki({ directory: join(directory, 'pki'), nowMs: Date.now() })
-  const { harness, calls, port } = await scene({ ...pki.server, clientCaPem: pki.caPem })
+  const { harness, calls, port } = await startServer({ ...pki.server, clientCaPem: pki.caPem })
   const ca = Buffer.from(pki.caPem)
   const client = clientOf(port, grpcJs.credentials.createSsl(ca, Buffer.from(pki.admin.keyPem), Buffer.from(pki.admin.certPem)))
   t.equal((await unary(client, 'echo', Buffer.from('hello'))).value?.toString(), 'hello')
   t.equal(calls.at(-1)?.client, 'kubernetes-admin')
-  const nobody = clientOf(port, grpcJs.credentials.createSsl(ca))
+  const anonymous = clientOf(port, grpcJs.credentials.createSsl(ca))
   t.equal(
-    (await unary(nobody, 'echo', Buffer.from('hello'))).error?.code,
+    (await unary(anonymous, 'echo', Buffer.from('hello'))).error?.code,
     grpcCodes.unavailable,
     'a client without a certificate is rejected'
   )
   const plain = clientOf(port)
   t.equal((await unary(plain, 'echo', Buffer.from('hello'))).error?.code, grpcCodes.unavailable, 'a client without TLS is rejected')
   t.equal(calls.length, 1)
-  for (const one of [client, nobody, plain]) one.close()
+  for (const item of [client, anonymous, plain]) item.close()
   const invalid = await harness.ask('listen', {
     address: '127.0.0.1',
     port: 0,
@@ -327,7 +327,7 @@ t.test('a TLS listener accepts only clients with a certificate from its CA', asy
 })
 
 t.test('garbage input closes only the connection that sent it', async t => {
-  const { harness, port } = await scene()
+  const { harness, port } = await startServer()
   const client = clientOf(port)
   await unary(client, 'echo', Buffer.from('x'))
   for (const garbage of [
@@ -347,7 +347,7 @@ t.test('garbage input closes only the connection that sent it', async t => {
 })
 
 t.test('the grpc-timeout header is parsed, and status messages are percent-encoded', async t => {
-  t.strictSame(['5S', '20m', '1H', '3000u', '9n', undefined, '5', 'xS', '123456789S'].map(timeoutOf), [
+  t.strictSame(['5S', '20m', '1H', '3000u', '9n', undefined, '5', 'xS', '123456789S'].map(parseTimeoutHeader), [
     5000,
     20,
     3_600_000,
@@ -355,5 +355,5 @@ t.test('the grpc-timeout header is parsed, and status messages are percent-encod
     9e-6,
     ...new Array(4).fill(Number.POSITIVE_INFINITY)
   ])
-  t.equal(percentEncoded('50% “x”\n'), '50%25 %E2%80%9Cx%E2%80%9D%0A')
+  t.equal(percentEncode('50% “x”\n'), '50%25 %E2%80%9Cx%E2%80%9D%0A')
 })

@@ -4,14 +4,14 @@
 import { connect } from 'node:http2'
 import { type AddressInfo, createServer } from 'node:net'
 import t from 'tap'
-import { FieldDecoder } from '../../../lib/io/http/node/http2/field-decoder.js'
+import { HpackDecoder } from '../../../lib/io/http/node/http2/field-decoder.js'
 import { field, integer, serveOn, text } from './http2-frames.js'
 
 const hex = (digits: string): Buffer => Buffer.from(digits.replaceAll(' ', ''), 'hex')
 
 /** Returns the fields of the last block, or "error" on a compression error. */
-function decoded(...blocks: readonly Buffer[]): string {
-  const decoder = new FieldDecoder()
+function decodeBlocks(...blocks: readonly Buffer[]): string {
+  const decoder = new HpackDecoder()
   let lines: string[] = []
   try {
     for (const block of blocks) {
@@ -29,12 +29,12 @@ const requests = [
   ':method: GET|:scheme: http|:path: /|:authority: www.example.com|cache-control: no-cache',
   ':method: GET|:scheme: https|:path: /index.html|:authority: www.example.com|custom-key: custom-value'
 ]
-const rest = (second: number): string =>
+const commonFields = (second: number): string =>
   `cache-control: private|date: Mon, 21 Oct 2013 20:13:${second} GMT|location: https://www.example.com`
 const responses = [
-  `:status: 302|${rest(21)}`,
-  `:status: 307|${rest(21)}`,
-  `:status: 200|${rest(22)}|content-encoding: gzip|set-cookie: foo=ASDJKHQKBZXOQWEOPIUAXQWEOIU; max-age=3600; version=1`
+  `:status: 302|${commonFields(21)}`,
+  `:status: 307|${commonFields(21)}`,
+  `:status: 200|${commonFields(22)}|content-encoding: gzip|set-cookie: foo=ASDJKHQKBZXOQWEOPIUAXQWEOIU; max-age=3600; version=1`
 ]
 const examples: readonly (readonly [section: string, blocks: readonly string[], fields: readonly string[]])[] = [
   [
@@ -69,37 +69,41 @@ const examples: readonly (readonly [section: string, blocks: readonly string[], 
 t.test('the examples of RFC 7541 appendix C decode correctly', async t => {
   for (const [section, blocks, fields] of examples)
     for (const [at, expected] of fields.entries())
-      t.equal(decoded(...blocks.slice(0, at + 1).map(hex)), expected, `${section}: block ${at + 1} decodes correctly`)
+      t.equal(decodeBlocks(...blocks.slice(0, at + 1).map(hex)), expected, `${section}: block ${at + 1} decodes correctly`)
 })
 
-const keep = (name: string, value = ''): Buffer => field(name, value, 0x40)
+const indexedLiteral = (name: string, value = ''): Buffer => field(name, value, 0x40)
 const at = (index: number): Buffer => integer(0x80, 7, index)
 const resize = (bytes: number): Buffer => integer(0x20, 5, bytes)
-const all = (...parts: readonly Buffer[]): Buffer => Buffer.concat(parts)
+const concat = (...parts: readonly Buffer[]): Buffer => Buffer.concat(parts)
 
 const rows: readonly (readonly [what: string, blocks: readonly Buffer[], fields: string])[] = [
   ['2.3.1 index 61 is the last static table entry', [at(61)], 'www-authenticate: '],
   [
     '2.3.2 the newest entry has the lowest index, and duplicates are allowed',
-    [all(keep('a'), keep('b'), keep('b')), all(at(62), at(63), at(64))],
+    [concat(indexedLiteral('a'), indexedLiteral('b'), indexedLiteral('b')), concat(at(62), at(63), at(64))],
     'b: |b: |a: '
   ],
-  ['2.3.3 an index beyond both tables is an error', [keep('a'), at(63)], 'error'],
-  ['2.3.3 a name index beyond both tables is an error', [all(integer(0x40, 6, 62), text('a'))], 'error'],
-  ['4.1 an entry that exactly fits the table is stored', [all(resize(34), keep('a', 'b')), at(62)], 'a: b'],
+  ['2.3.3 an index beyond both tables is an error', [indexedLiteral('a'), at(63)], 'error'],
+  ['2.3.3 a name index beyond both tables is an error', [concat(integer(0x40, 6, 62), text('a'))], 'error'],
+  ['4.1 an entry that exactly fits the table is stored', [concat(resize(34), indexedLiteral('a', 'b')), at(62)], 'a: b'],
   [
     '4.1 the size of an entry counts raw bytes, even if they are not UTF-8',
-    [all(resize(68), keep('a', 'b'), keep('c', '\xff')), at(63)],
+    [concat(resize(68), indexedLiteral('a', 'b'), indexedLiteral('c', '\xff')), at(63)],
     'a: b'
   ],
-  ['4.2 two consecutive size updates both apply', [keep('a'), all(resize(0), resize(4096), keep('b')), at(63)], 'error'],
-  ['4.2 a size update after a field is an error', [all(at(2), resize(0))], 'error'],
-  ['4.3 a shrunken table keeps its newest entry', [all(keep('a'), keep('b')), all(resize(33), at(62))], 'b: '],
-  ['4.3 a shrunken table evicts its oldest entry', [all(keep('a'), keep('b')), all(resize(33), at(63))], 'error'],
-  ['4.4 an oversized entry empties the table', [keep('a'), keep('b', 'c'.repeat(4064)), at(62)], 'error'],
+  [
+    '4.2 two consecutive size updates both apply',
+    [indexedLiteral('a'), concat(resize(0), resize(4096), indexedLiteral('b')), at(63)],
+    'error'
+  ],
+  ['4.2 a size update after a field is an error', [concat(at(2), resize(0))], 'error'],
+  ['4.3 a shrunken table keeps its newest entry', [concat(indexedLiteral('a'), indexedLiteral('b')), concat(resize(33), at(62))], 'b: '],
+  ['4.3 a shrunken table evicts its oldest entry', [concat(indexedLiteral('a'), indexedLiteral('b')), concat(resize(33), at(63))], 'error'],
+  ['4.4 an oversized entry empties the table', [indexedLiteral('a'), indexedLiteral('b', 'c'.repeat(4064)), at(62)], 'error'],
   [
     '4.4 an entry can take its name from the entry that it evicts',
-    [all(resize(34), keep('a'), integer(0x40, 6, 62), text('b')), at(62)],
+    [concat(resize(34), indexedLiteral('a'), integer(0x40, 6, 62), text('b')), at(62)],
     'a: b'
   ],
   ['5.1 a truncated integer is an error', [hex('ff80')], 'error'],
@@ -114,24 +118,24 @@ const rows: readonly (readonly [what: string, blocks: readonly Buffer[], fields:
   ['6.1 index 0', [at(0)], 'error'],
   ['6.2.2 a literal without indexing is not stored', [field('a', 'b'), at(62)], 'error'],
   ['6.2.3 a never-indexed literal is not stored', [field('a', 'b', 0x10), at(62)], 'error'],
-  ['6.2.3 a never-indexed literal is decoded', [all(integer(0x10, 4, 23), text('b'))], 'authorization: b'],
+  ['6.2.3 a never-indexed literal is decoded', [concat(integer(0x10, 4, 23), text('b'))], 'authorization: b'],
   ['6.3 a table size above the limit is an error', [resize(4097)], 'error']
 ]
 
 t.test('the HPACK decoder handles the edge cases of tables, integers and strings', async t => {
-  for (const [what, blocks, fields] of rows) t.equal(decoded(...blocks), fields, what)
+  for (const [title, blocks, fields] of rows) t.equal(decodeBlocks(...blocks), fields, title)
 })
 
 t.test('the Huffman code of every byte in UTF-8 text decodes correctly', async t => {
   const server = createServer(socket =>
-    serveOn(socket, exchange => exchange.respond(200, {}, Buffer.from(exchange.asked.headers.said ?? '')))
+    serveOn(socket, exchange => exchange.respond(200, {}, Buffer.from(exchange.metadata.headers.said ?? '')))
   )
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
   t.teardown(() => [session.destroy(), server.close()])
   const points = [9, ...Array.from({ length: 0x7e0 }, (_, n) => 0x20 + n), ...Array.from({ length: 272 }, (_, n) => 0x801 + 0x1000 * n)]
   // The trailing zeros are needed because Node only uses Huffman coding if it shortens the string.
-  const said = `${String.fromCodePoint(...points.filter(point => point !== 0x7f && point !== 0xd801))}${'0'.repeat(30_000)}`
-  const stream = session.request({ ':path': '/', said: Buffer.from(said).toString('latin1') })
-  t.ok(Buffer.concat(await stream.toArray()).toString() === said)
+  const value = `${String.fromCodePoint(...points.filter(point => point !== 0x7f && point !== 0xd801))}${'0'.repeat(30_000)}`
+  const stream = session.request({ ':path': '/', said: Buffer.from(value).toString('latin1') })
+  t.ok(Buffer.concat(await stream.toArray()).toString() === value)
 })

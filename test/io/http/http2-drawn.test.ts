@@ -4,11 +4,11 @@
 import * as http2 from 'node:http2'
 import * as net from 'node:net'
 import t from 'tap'
-import { FieldDecoder } from '../../../lib/io/http/node/http2/field-decoder.js'
-import { codes, flags, frames, numberFrame, settingsFrame } from '../../../lib/io/http/node/http2/frames.js'
+import { HpackDecoder } from '../../../lib/io/http/node/http2/field-decoder.js'
+import { errorCodes, flags, frameTypes, settingsFrame, uint32Frame } from '../../../lib/io/http/node/http2/frames.js'
 import { crc32c, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import { isLong } from '../../long.js'
-import { cut, field, frame, framesOf, integer, preface, serveOn, text } from './http2-frames.js'
+import { field, frame, headerFrames, integer, parseFrames, preface, serveOn, text } from './http2-frames.js'
 
 const seeds = isLong ? 1500 : 60
 const { endHeaders, endStream, padded, priority } = flags
@@ -16,16 +16,16 @@ const { endHeaders, endStream, padded, priority } = flags
 const summary = (method: string, path: string, headers: object, body: Uint8Array): string =>
   JSON.stringify([method, path, Object.entries(headers).filter(([name]) => name.startsWith('x-')), body.length, crc32c(body)])
 
-const ours = net.createServer({ noDelay: true }, socket =>
+const ourServer = net.createServer({ noDelay: true }, socket =>
   serveOn(
     socket.on('error', () => undefined),
     (exchange, body) => {
-      const { method, path, headers } = exchange.asked
+      const { method, path, headers } = exchange.metadata
       exchange.respond(200, {}, Buffer.from(summary(method, path, headers, body)))
     }
   )
 )
-const nodes = http2.createServer().on('stream', (stream, headers) => {
+const nodeServer = http2.createServer().on('stream', (stream, headers) => {
   const chunks: Buffer[] = []
   stream.on('error', () => undefined).on('data', (chunk: Buffer) => chunks.push(chunk))
   if (headers.expect !== undefined && !stream.endAfterHeaders) stream.additionalHeaders({ ':status': 100 })
@@ -36,14 +36,14 @@ const nodes = http2.createServer().on('stream', (stream, headers) => {
       stream.end(summary(String(headers[':method']), String(headers[':path']), headers, Buffer.concat(chunks)))
   })
 })
-for (const server of [ours, nodes]) await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
-t.teardown(() => [ours.close(), nodes.close()])
+for (const server of [ourServer, nodeServer]) await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+t.teardown(() => [ourServer.close(), nodeServer.close()])
 
 /** A client that makes a random choice wherever the protocol allows one. */
-class Client {
+class RandomClient {
   readonly sent: Buffer[] = [preface, settingsFrame([])]
   /** The streams on which a response is expected. */
-  readonly asked: number[] = []
+  readonly requestIds: number[] = []
   lastId = -1
   readonly #random: Random
   readonly #open: number[] = []
@@ -70,14 +70,14 @@ class Client {
     else if (kind < 7) this.#finish(id)
     else if (kind < 8) {
       this.#open.splice(this.#open.indexOf(id), 1)
-      this.sent.push(numberFrame(frames.reset, id, 8))
+      this.sent.push(uint32Frame(frameTypes.reset, id, 8))
     } else
       this.sent.push(
         this.pick([
-          frame(frames.ping, 0, 0, Buffer.alloc(8)),
-          frame(frames.priority, 0, id + 2 * this.below(9), Buffer.of(0, 0, 0, 0, this.below(256))),
+          frame(frameTypes.ping, 0, 0, Buffer.alloc(8)),
+          frame(frameTypes.priority, 0, id + 2 * this.below(9), Buffer.of(0, 0, 0, 0, this.below(256))),
           frame(32 + this.below(200), this.below(256), this.below(9), Buffer.alloc(this.below(20))),
-          numberFrame(frames.window, this.pick([0, id]), 1 + this.below(1000)),
+          uint32Frame(frameTypes.window, this.pick([0, id]), 1 + this.below(1000)),
           settingsFrame([
             [5, 16_384 + this.below(9999)],
             [4, 20_000 + this.below(99_999)],
@@ -90,7 +90,7 @@ class Client {
   #request(): void {
     this.lastId += 2 + 2 * this.below(3)
     const isLast = this.below(2) === 0
-    const own = Array.from(
+    const customFields = Array.from(
       { length: this.below(5) },
       () => [`x-${this.below(4)}`, this.#word(this.pick([0, 1, 1, 126, 127, 300]))] as const
     )
@@ -102,13 +102,13 @@ class Client {
       [':path', `/${this.#word(this.below(3))}`]
     ] as const
     const expects = this.below(4) === 0 ? [['expect', '100-continue'] as const] : []
-    this.#headers(this.lastId, [...first, ...own, ...expects], isLast)
-    ;(isLast ? this.asked : this.#open).push(this.lastId)
+    this.#headers(this.lastId, [...first, ...customFields, ...expects], isLast)
+    ;(isLast ? this.requestIds : this.#open).push(this.lastId)
   }
 
   #finish(id: number): void {
     this.#open.splice(this.#open.indexOf(id), 1)
-    this.asked.push(id)
+    this.requestIds.push(id)
     if (this.below(3) === 0) this.#headers(id, [['x-trailer', this.#word(2)]], true)
     else this.#data(id, endStream)
   }
@@ -116,7 +116,7 @@ class Client {
   #data(id: number, flag: number): void {
     const bytes = Buffer.alloc(Math.min(Math.max(0, this.#bodyBytesLeft >> 1), this.pick([0, 1, 100, 16_000])), this.below(256))
     this.#bodyBytesLeft -= bytes.length + 20
-    this.sent.push(this.#padded(frames.data, flag, id, bytes))
+    this.sent.push(this.#padded(frameTypes.data, flag, id, bytes))
   }
 
   #padded(type: number, flag: number, id: number, ...body: readonly Buffer[]): Buffer {
@@ -128,22 +128,22 @@ class Client {
 
   #headers(id: number, fields: readonly (readonly [string, string])[], isLast: boolean): void {
     const resized = this.below(8) === 0 ? [this.#resize(this.pick([0, 100, 500, 4096]))] : []
-    const block = Buffer.concat([...resized, ...fields.map(one => this.#field(one))])
+    const block = Buffer.concat([...resized, ...fields.map(entry => this.#field(entry))])
     const flag = isLast ? endStream : 0
-    const how = this.below(3)
-    if (how === 0) this.sent.push(cut(id, block, flag, Math.ceil(block.length / (1 + this.below(5)))))
-    else if (how === 1) this.sent.push(this.#padded(frames.headers, flag | endHeaders, id, block))
-    else this.sent.push(this.#padded(frames.headers, flag | endHeaders | priority, id, Buffer.of(0, 0, 0, 0, 7), block))
+    const variant = this.below(3)
+    if (variant === 0) this.sent.push(headerFrames(id, block, flag, Math.ceil(block.length / (1 + this.below(5)))))
+    else if (variant === 1) this.sent.push(this.#padded(frameTypes.headers, flag | endHeaders, id, block))
+    else this.sent.push(this.#padded(frameTypes.headers, flag | endHeaders | priority, id, Buffer.of(0, 0, 0, 0, 7), block))
   }
 
   #field([name, value]: readonly [string, string]): Buffer {
-    const same = this.#table.findIndex(one => one[0] === name && one[1] === value)
+    const same = this.#table.findIndex(entry => entry[0] === name && entry[1] === value)
     if (same >= 0 && this.below(4) > 0) return integer(0x80, 7, 62 + same)
-    const named = this.#table.findIndex(one => one[0] === name)
+    const nameIndex = this.#table.findIndex(entry => entry[0] === name)
     const lead = this.pick([0x40, 0x40, 0, 0x10])
     if (lead === 0x40) this.#table.unshift([name, value])
     this.#resize(this.#tableBytes)
-    return named < 0 ? field(name, value, lead) : Buffer.concat([integer(lead, lead === 0x40 ? 6 : 4, 62 + named), text(value)])
+    return nameIndex < 0 ? field(name, value, lead) : Buffer.concat([integer(lead, lead === 0x40 ? 6 : 4, 62 + nameIndex), text(value)])
   }
 
   #resize(bytes: number): Buffer {
@@ -154,16 +154,16 @@ class Client {
 }
 
 /** Returns byte sequences that each violate the protocol. `id` must be a stream that has not been opened. */
-function faultsAt(id: number): readonly Buffer[] {
+function violationsAt(id: number): readonly Buffer[] {
   const fields = Buffer.concat([Buffer.of(0x82, 0x87, 0x84), field(':authority', 'a')])
-  const request = (flag: number, ...more: readonly Buffer[]): Buffer => cut(id, Buffer.concat([fields, ...more]), flag)
-  const within = (fault: Buffer, ...more: readonly Buffer[]): Buffer => Buffer.concat([request(0, ...more), fault])
+  const request = (flag: number, ...extra: readonly Buffer[]): Buffer => headerFrames(id, Buffer.concat([fields, ...extra]), flag)
+  const afterHeaders = (violation: Buffer, ...extra: readonly Buffer[]): Buffer => Buffer.concat([request(0, ...extra), violation])
   return [
-    ...[frames.data, frames.headers, frames.continuation].map(type => frame(type, 0, 0, Buffer.alloc(1))),
-    ...[frames.ping, frames.goaway].map(type => frame(type, 0, id, Buffer.alloc(8))),
-    ...[frames.ping, frames.goaway, frames.settings, frames.window].map(type => frame(type, 0, 0, Buffer.alloc(7))),
-    numberFrame(frames.window, 0, 0),
-    ...[frames.reset, frames.window].map(type => numberFrame(type, id, 1)),
+    ...[frameTypes.data, frameTypes.headers, frameTypes.continuation].map(type => frame(type, 0, 0, Buffer.alloc(1))),
+    ...[frameTypes.ping, frameTypes.goaway].map(type => frame(type, 0, id, Buffer.alloc(8))),
+    ...[frameTypes.ping, frameTypes.goaway, frameTypes.settings, frameTypes.window].map(type => frame(type, 0, 0, Buffer.alloc(7))),
+    uint32Frame(frameTypes.window, 0, 0),
+    ...[frameTypes.reset, frameTypes.window].map(type => uint32Frame(type, id, 1)),
     ...(
       [
         [2, 2],
@@ -172,19 +172,21 @@ function faultsAt(id: number): readonly Buffer[] {
       ] as const
     ).map(value => settingsFrame([value])),
     ...[Buffer.of(0x80), Buffer.of(0xff, 0x7f), Buffer.of(0x20), Buffer.of(0, 1, 97, 0x81, 0x18)].map(bytes => request(endStream, bytes)),
-    ...[field('A', 'b'), field('connection', 'a'), field('te', 'a'), field(':a', 'b'), Buffer.of(0x82)].map(one => request(endStream, one)),
+    ...[field('A', 'b'), field('connection', 'a'), field('te', 'a'), field(':a', 'b'), Buffer.of(0x82)].map(entry =>
+      request(endStream, entry)
+    ),
     ...['1', 'x'].map(length => request(endStream, field('content-length', length))),
-    cut(id + 1, fields),
-    cut(id, fields.subarray(1)),
-    within(frame(frames.data, endStream, id, Buffer.alloc(2)), field('content-length', '1')),
-    within(frame(frames.data, padded, id, Buffer.of(9))),
-    within(cut(id, field('a', 'b'), 0)),
-    within(cut(id, Buffer.of(0x82))),
-    Buffer.concat([frame(frames.headers, 0, id, fields), frame(frames.ping, 0, 0, Buffer.alloc(8))])
+    headerFrames(id + 1, fields),
+    headerFrames(id, fields.subarray(1)),
+    afterHeaders(frame(frameTypes.data, endStream, id, Buffer.alloc(2)), field('content-length', '1')),
+    afterHeaders(frame(frameTypes.data, padded, id, Buffer.of(9))),
+    afterHeaders(headerFrames(id, field('a', 'b'), 0)),
+    afterHeaders(headerFrames(id, Buffer.of(0x82))),
+    Buffer.concat([frame(frameTypes.headers, 0, id, fields), frame(frameTypes.ping, 0, 0, Buffer.alloc(8))])
   ]
 }
 
-interface Heard {
+interface ServerOutput {
   /** The statuses and the body received on each stream. */
   readonly answers: Record<number, string>
   readonly ended: readonly number[]
@@ -192,55 +194,59 @@ interface Heard {
   readonly code: number | undefined
 }
 
-function heardIn(bytes: Buffer, asked: readonly number[]): Heard {
-  const decoder = new FieldDecoder()
-  const answers: Record<number, string> = {}
+function parseOutput(bytes: Buffer, requestIds: readonly number[]): ServerOutput {
+  const decoder = new HpackDecoder()
+  const responses: Record<number, string> = {}
   const ended: number[] = []
   let code: number | undefined
-  for (const { type, flag, id, body } of framesOf(bytes)) {
-    let said = type === frames.data ? body.toString() : ''
-    if (type === frames.headers)
+  for (const { type, flag, id, body } of parseFrames(bytes)) {
+    let content = type === frameTypes.data ? body.toString() : ''
+    if (type === frameTypes.headers)
       decoder.decode(body, (name, value) => {
-        if (name === ':status') said = `${value} `
+        if (name === ':status') content = `${value} `
       })
-    if (type === frames.reset || type === frames.goaway) code ??= body.readUInt32BE(body.length < 8 ? 0 : 4)
-    if (type > frames.headers || !asked.includes(id)) continue
-    answers[id] = (answers[id] ?? '') + said
+    if (type === frameTypes.reset || type === frameTypes.goaway) code ??= body.readUInt32BE(body.length < 8 ? 0 : 4)
+    if (type > frameTypes.headers || !requestIds.includes(id)) continue
+    responses[id] = (responses[id] ?? '') + content
     if ((flag & endStream) !== 0) ended.push(id)
   }
-  return { answers, ended: ended.sort((a, b) => a - b), code }
+  return { answers: responses, ended: ended.sort((a, b) => a - b), code }
 }
 
 /** Sends the client's frames, and then the violation once all responses have arrived. */
-function play(server: net.Server, { sent, asked }: Client, fault: Buffer): Promise<Heard> {
+function replay(server: net.Server, { sent, requestIds }: RandomClient, violation: Buffer): Promise<ServerOutput> {
   return new Promise(resolve => {
     const socket = net.connect({ host: '127.0.0.1', port: (server.address() as net.AddressInfo).port, noDelay: true })
-    let came = Buffer.alloc(0)
-    let isFaultSent = false
+    let received = Buffer.alloc(0)
+    let isViolationSent = false
     socket.setTimeout(60_000, () => socket.destroy())
-    socket.on('error', () => undefined).on('close', () => resolve(heardIn(came, asked)))
+    socket.on('error', () => undefined).on('close', () => resolve(parseOutput(received, requestIds)))
     socket.on('data', bytes => {
-      came = Buffer.concat([came, bytes])
-      const { ended, code } = heardIn(came, asked)
+      received = Buffer.concat([received, bytes])
+      const { ended, code } = parseOutput(received, requestIds)
       if (code !== undefined) socket.destroy()
-      else if (ended.length === asked.length && !isFaultSent) {
-        isFaultSent = true
-        socket.write(fault)
+      else if (ended.length === requestIds.length && !isViolationSent) {
+        isViolationSent = true
+        socket.write(violation)
       }
     })
-    socket.write(Buffer.concat([...sent, numberFrame(frames.window, 0, 1 << 20)]))
+    socket.write(Buffer.concat([...sent, uint32Frame(frameTypes.window, 0, 1 << 20)]))
   })
 }
 
 t.test(`our HTTP/2 server behaves like Node's on ${seeds} random connections`, async t => {
   for (let seed = 1; seed <= seeds; seed++) {
-    const client = new Client(seed)
-    const faults = faultsAt(client.lastId + 2)
-    const fault = faults[seed % faults.length] as Buffer
-    const [own, other] = await Promise.all([ours, nodes].map(server => play(server, client, fault)))
-    const ended = [...client.asked].sort((a, b) => a - b)
+    const client = new RandomClient(seed)
+    const violations = violationsAt(client.lastId + 2)
+    const violation = violations[seed % violations.length] as Buffer
+    const [ourResult, nodeResult] = await Promise.all([ourServer, nodeServer].map(server => replay(server, client, violation)))
+    const ended = [...client.requestIds].sort((a, b) => a - b)
     // Node reports INTERNAL_ERROR for many violations, whatever nghttp2 found. `http2.test.ts` checks those codes against the RFC.
-    const code = (other?.code === codes.internal ? own?.code : other?.code) ?? 'some code'
-    t.strictSame(own, { answers: other?.answers, ended, code }, `both servers agree for seed ${seed} followed by ${fault.toString('hex')}`)
+    const code = (nodeResult?.code === errorCodes.internal ? ourResult?.code : nodeResult?.code) ?? 'some code'
+    t.strictSame(
+      ourResult,
+      { answers: nodeResult?.answers, ended, code },
+      `both servers agree for seed ${seed} followed by ${violation.toString('hex')}`
+    )
   }
 })

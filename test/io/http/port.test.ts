@@ -16,7 +16,7 @@ import { bufferedBytesMax, type HttpOwner, type HttpRequest, httpPort } from '..
 import { BodyQueue } from '../../../lib/io/http/node/body-queue.js'
 import { onceDrained } from '../../../lib/io/http/node/exchange.js'
 import { IdleGc } from '../../../lib/io/http/node/idle-gc.js'
-import { http } from '../../../lib/io/http/node/port.js'
+import { createHttpPort } from '../../../lib/io/http/node/port.js'
 import { type Actor, ask, type Context, type Flow, type Ref } from '../../../lib/runtime/actor/index.js'
 import { TestHost } from '../../kubernetes/apiserver/fixture-host.js'
 
@@ -55,8 +55,8 @@ function owner(state: OwnerState, pki: Pki | undefined): Actor<OwnerProtocol, vo
         return listened.value
       },
       *identify(ctx, _state, certificate) {
-        const shown = yield* ask(ctx.port(httpPort), 60_000, 'identify', { address: '127.0.0.1', ...certificate })
-        if (!shown.ok) throw new Error(shown.error.detail)
+        const result = yield* ask(ctx.port(httpPort), 60_000, 'identify', { address: '127.0.0.1', ...certificate })
+        if (!result.ok) throw new Error(result.error.detail)
       },
       fan(ctx, _state, { bytes, ids }) {
         ctx.tell(ctx.port(httpPort), 'write', { ids, bytes })
@@ -65,33 +65,34 @@ function owner(state: OwnerState, pki: Pki | undefined): Actor<OwnerProtocol, vo
         const written = yield* ask(ctx.port(httpPort), 60_000, 'write', { ids: [id], bytes })
         return { taken: written.ok }
       },
-      httpRequest(ctx, mine, request) {
-        mine.requests.push(request)
-        const answers = ctx.port(httpPort)
-        if (request.path === '/watch') return ctx.tell(answers, 'begin', { id: request.id, status: 200, headers: { 'x-kind': 'watch' } })
+      httpRequest(ctx, ownerState, request) {
+        ownerState.requests.push(request)
+        const serverPort = ctx.port(httpPort)
+        if (request.path === '/watch') return ctx.tell(serverPort, 'begin', { id: request.id, status: 200, headers: { 'x-kind': 'watch' } })
         if (request.path === '/hang') return
-        if (request.path === '/parts') return ctx.tell(answers, 'respond', { id: request.id, status: 200, headers: {}, body: parts })
-        if (request.path === '/large') return ctx.run(deliver(ctx, mine, request.id))
+        if (request.path === '/parts')
+          return ctx.tell(serverPort, 'respond', { id: request.id, status: 200, headers: {}, body: bodyChunks })
+        if (request.path === '/large') return ctx.run(deliver(ctx, ownerState, request.id))
         const body = { method: request.method, path: request.path, client: request.client, body: text(request.body), fault: request.fault }
-        ctx.tell(answers, 'respond', {
+        ctx.tell(serverPort, 'respond', {
           id: request.id,
           status: request.fault === undefined ? 200 : 413,
           headers: { 'content-type': 'application/json', 'x-said': `${request.headers['x-say'] ?? ''}\n` },
           body: Buffer.from(JSON.stringify(body))
         })
       },
-      httpClosed: (_ctx, mine, { id }) => void mine.closed.push(id),
-      httpStalled: (_ctx, mine, { id }) => void mine.stalled.push(id)
+      httpClosed: (_ctx, ownerState, { id }) => void ownerState.closed.push(id),
+      httpStalled: (_ctx, ownerState, { id }) => void ownerState.stalled.push(id)
     }
   }
 }
 
-const parts = [1, 70_000, 0, 3, 16_384, 200_000, 9].map((length, index) => Buffer.alloc(length, String(index)))
+const bodyChunks = [1, 70_000, 0, 3, 16_384, 200_000, 9].map((length, index) => Buffer.alloc(length, String(index)))
 
 /** Sends a response that is larger than the client's flow-control window. */
-function* deliver(ctx: Context<OwnerProtocol>, mine: OwnerState, id: number): Flow<void> {
-  const answered = yield* ask(ctx.port(httpPort), 60_000, 'respond', { id, status: 200, headers: {}, body: Buffer.alloc(4 << 20) })
-  if (answered.ok) mine.taken.push(id)
+function* deliver(ctx: Context<OwnerProtocol>, ownerState: OwnerState, id: number): Flow<void> {
+  const result = yield* ask(ctx.port(httpPort), 60_000, 'respond', { id, status: 200, headers: {}, body: Buffer.alloc(4 << 20) })
+  if (result.ok) ownerState.taken.push(id)
 }
 
 interface CallerProtocol {
@@ -108,9 +109,9 @@ const caller: Actor<CallerProtocol, void, null> = {
   }
 }
 
-async function scene(pki: Pki | undefined) {
+async function startServer(pki: Pki | undefined) {
   const state: OwnerState = { requests: [], closed: [], stalled: [], taken: [] }
-  const host = new TestHost({ http: http() })
+  const host = new TestHost({ http: createHttpPort() })
   host.start('m/owner', owner(state, pki))
   host.start('m/caller', caller)
   const call = <T>(type: 'serve' | 'identify' | 'fan' | 'flood', body?: unknown): Promise<T> =>
@@ -125,27 +126,27 @@ async function scene(pki: Pki | undefined) {
         body: { type, body, done },
         count: 0
       })
-      host.posted()
+      host.scheduleDrain()
     })
   const { port } = await call<{ port: number }>('serve')
   return { state, host, call, port }
 }
 
-const until = async (what: string, holds: () => boolean): Promise<void> => {
+const until = async (description: string, condition: () => boolean): Promise<void> => {
   const deadline = performance.now() + 60_000
-  while (!holds()) {
-    if (performance.now() > deadline) throw new Error(`never: ${what}`)
+  while (!condition()) {
+    if (performance.now() > deadline) throw new Error(`never: ${description}`)
     await new Promise(resolve => setImmediate(resolve))
   }
 }
 
-interface Answer {
+interface TestResponse {
   readonly status: number
   readonly headers: Record<string, unknown>
   readonly body: string
 }
 
-function h2(session: ClientHttp2Session, method: string, path: string, body?: Uint8Array, headers = {}): Promise<Answer> {
+function h2(session: ClientHttp2Session, method: string, path: string, body?: Uint8Array, headers = {}): Promise<TestResponse> {
   return new Promise((resolve, reject) => {
     const stream = session.request({ ':method': method, ':path': path, ...headers }, { endStream: body === undefined })
     const chunks: Uint8Array[] = []
@@ -160,7 +161,7 @@ function h2(session: ClientHttp2Session, method: string, path: string, body?: Ui
   })
 }
 
-function h1(port: number, tls: object, method: string, path: string, body?: Uint8Array, headers = {}): Promise<Answer> {
+function h1(port: number, tls: object, method: string, path: string, body?: Uint8Array, headers = {}): Promise<TestResponse> {
   return new Promise((resolve, reject) => {
     const options: RequestOptions = { host: '127.0.0.1', port, method, path, agent: false, headers, ...tls }
     const request = httpsRequest(options, response => {
@@ -200,22 +201,22 @@ t.test('certificates are created once with private permissions, and renewed when
 t.test('onceDrained calls back once and removes its listeners', async t => {
   for (const first of ['drain', 'close'] as const) {
     const stream = new EventEmitter()
-    let told = 0
+    let calls = 0
     for (let round = 1; round <= 3; round++) {
-      onceDrained(stream, () => told++)
+      onceDrained(stream, () => calls++)
       stream.emit(first)
-      t.equal(told, round)
+      t.equal(calls, round)
       t.equal(stream.listenerCount('drain') + stream.listenerCount('close'), 0)
     }
     stream.emit('close')
-    t.equal(told, 3)
+    t.equal(calls, 3)
   }
 })
 
 t.test('a large body waits for earlier ones, but is admitted eventually', async t => {
-  const came: string[] = []
-  const guest = (name: string) => ({ goOn: () => void came.push(name) })
-  const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(guest) as [ReturnType<typeof guest>, ...ReturnType<typeof guest>[]]
+  const admitted: string[] = []
+  const queuedBody = (name: string) => ({ resumeBody: () => void admitted.push(name) })
+  const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(queuedBody) as [ReturnType<typeof queuedBody>, ...ReturnType<typeof queuedBody>[]]
   const queue = new BodyQueue(10, 10)
   t.ok(queue.enter(a, 100), 'an oversized body is admitted when the queue is empty')
   for (const [one, bytes] of [
@@ -225,9 +226,9 @@ t.test('a large body waits for earlier ones, but is admitted eventually', async 
   ] as const)
     t.notOk(queue.enter(one as typeof a, bytes))
   queue.leave(a)
-  t.strictSame(came, ['b'], 'bodies are admitted in order')
-  await until('the waiting bodies are admitted after the timeout', () => came.length === 3)
-  t.strictSame(came, ['b', 'c', 'd'])
+  t.strictSame(admitted, ['b'], 'bodies are admitted in order')
+  await until('the waiting bodies are admitted after the timeout', () => admitted.length === 3)
+  t.strictSame(admitted, ['b', 'c', 'd'])
 })
 
 t.test('garbage from large bodies is collected once, when the thread is idle', async t => {
@@ -236,7 +237,7 @@ t.test('garbage from large bodies is collected once, when the thread is idle', a
   const megabytes = [0, 40, 0, 0, 5, 0, 0, 20, 20, 0]
   const after = megabytes.map(size => {
     if (size > 0) idleGc.add(size << 20)
-    idleGc.look()
+    idleGc.collectIfIdle()
     return collected
   })
   t.strictSame(after, [0, 0, 1, 1, 1, 1, 1, 1, 1, 2])
@@ -245,30 +246,30 @@ t.test('garbage from large bodies is collected once, when the thread is idle', a
   const cachedData = new Script('1 + 1').createCachedData()
   const real = new IdleGc()
   real.add(1 << 30)
-  real.look()
-  real.look()
+  real.collectIfIdle()
+  real.collectIfIdle()
   t.notOk(new Script('1 + 1', { cachedData, filename: 'another' }).cachedDataRejected)
 })
 
 t.test('the port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
   const pki = await ensurePki({ directory: join(directory, 'tls'), nowMs })
-  const stranger = await ensurePki({ directory: join(directory, 'stranger'), nowMs })
-  const { state, host, call, port } = await scene(pki)
+  const otherPki = await ensurePki({ directory: join(directory, 'stranger'), nowMs })
+  const { state, host, call, port } = await startServer(pki)
   t.teardown(() => host.close())
   const admin = { ca: pki.caPem, cert: pki.admin.certPem, key: pki.admin.keyPem }
   const session = connect(`https://127.0.0.1:${port}`, admin)
   t.teardown(() => session.destroy())
-  const me = { commonName: 'kubernetes-admin', organizations: ['system:masters'] }
+  const adminIdentity = { commonName: 'kubernetes-admin', organizations: ['system:masters'] }
 
   await t.test('the client certificate identifies the user over both protocols', async t => {
     const two = await h2(session, 'POST', '/a?b=c', Buffer.from('body'))
     t.equal(two.status, 200)
-    t.hasStrict(JSON.parse(two.body), { method: 'POST', path: '/a?b=c', client: me, body: 'body' })
+    t.hasStrict(JSON.parse(two.body), { method: 'POST', path: '/a?b=c', client: adminIdentity, body: 'body' })
     const one = await h1(port, admin, 'PUT', '/x', Buffer.from('é'))
-    t.hasStrict(JSON.parse(one.body), { method: 'PUT', path: '/x', client: me, body: 'é' })
+    t.hasStrict(JSON.parse(one.body), { method: 'PUT', path: '/x', client: adminIdentity, body: 'é' })
     t.equal(one.headers['content-length'], String(Buffer.byteLength(one.body)))
     t.hasStrict(JSON.parse((await h1(port, { ca: pki.caPem }, 'GET', '/')).body), { client: null })
-    const forged = { ca: pki.caPem, cert: stranger.admin.certPem, key: stranger.admin.keyPem }
+    const forged = { ca: pki.caPem, cert: otherPki.admin.certPem, key: otherPki.admin.keyPem }
     t.equal(state.requests.at(-1)?.refusedCertificate, undefined)
     t.hasStrict(JSON.parse((await h1(port, forged, 'GET', '/')).body), { client: null }, 'a certificate from another CA is not trusted')
     t.equal(state.requests.at(-1)?.refusedCertificate, true)
@@ -276,7 +277,7 @@ t.test('the port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
   })
 
   await t.test('the server selects its certificate by SNI name, and can replace the default one', async t => {
-    const shown = (servername: string) =>
+    const presentedCertificate = (servername: string) =>
       new Promise<string>((resolve, reject) => {
         const socket = connectTls({ host: '127.0.0.1', port, servername, rejectUnauthorized: false }, () => {
           resolve(socket.getPeerX509Certificate()?.toString() ?? '')
@@ -284,32 +285,38 @@ t.test('the port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
         })
         socket.on('error', reject)
       })
-    t.strictSame([await shown('any.example'), await shown('kubelet')], [pki.server.certPem, pki.kubelet.certPem])
-    await call('identify', { port, ...stranger.server })
-    t.strictSame([await shown('any.example'), await shown('kubelet')], [stranger.server.certPem, pki.kubelet.certPem])
+    t.strictSame(
+      [await presentedCertificate('any.example'), await presentedCertificate('kubelet')],
+      [pki.server.certPem, pki.kubelet.certPem]
+    )
+    await call('identify', { port, ...otherPki.server })
+    t.strictSame(
+      [await presentedCertificate('any.example'), await presentedCertificate('kubelet')],
+      [otherPki.server.certPem, pki.kubelet.certPem]
+    )
     t.hasStrict(
-      JSON.parse((await h1(port, { ...admin, ca: stranger.caPem }, 'GET', '/')).body),
-      { client: me },
+      JSON.parse((await h1(port, { ...admin, ca: otherPki.caPem }, 'GET', '/')).body),
+      { client: adminIdentity },
       'client certificates still work after the replacement'
     )
     await call('identify', { port, ...pki.server })
   })
 
   await t.test('header values are encoded as UTF-8, without control characters', async t => {
-    const said = 'schön, 世界 😀'
-    const bytes = Buffer.from(said).toString('latin1') // Node represents header values with one character per byte.
+    const value = 'schön, 世界 😀'
+    const bytes = Buffer.from(value).toString('latin1') // Node represents header values with one character per byte.
     for (const ask of [
       h1(port, admin, 'GET', '/', undefined, { 'x-say': bytes }),
       h2(session, 'GET', '/', undefined, { 'x-say': bytes })
     ]) {
       const { headers } = await ask
-      t.equal(state.requests.at(-1)?.headers['x-say'], said)
+      t.equal(state.requests.at(-1)?.headers['x-say'], value)
       t.equal(headers['x-said'], bytes)
     }
   })
 
   await t.test('a response given as chunks arrives as one body', async t => {
-    const whole = text(Buffer.concat(parts))
+    const whole = text(Buffer.concat(bodyChunks))
     for (const { body } of [await h2(session, 'GET', '/parts'), await h1(port, admin, 'GET', '/parts')]) t.ok(body === whole)
   })
 
@@ -344,7 +351,8 @@ t.test('the port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
     const others = [1, 2, 3].flatMap(() => [h2(session, 'POST', '/a', body), h1(port, admin, 'POST', '/a', body)])
     t.hasStrict(JSON.parse((await h2(session, 'POST', '/a', Buffer.from('small'))).body), { body: 'small' })
     for (const stream of holding) stream.close()
-    for (const { status, body: said } of await Promise.all(others)) t.strictSame([status, JSON.parse(said).body.length], [200, body.length])
+    for (const { status, body: value } of await Promise.all(others))
+      t.strictSame([status, JSON.parse(value).body.length], [200, body.length])
     await until(
       'the hanging requests are closed',
       () => state.closed.length === state.requests.filter(({ path }) => path === '/hang').length
@@ -354,7 +362,7 @@ t.test('the port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
 
   await t.test('one write reaches every stream, and a stalled reader is reported once without blocking the others', async t => {
     const readers: { stream: ClientHttp2Stream; bytes: number }[] = []
-    const known = state.requests.length
+    const earlierRequests = state.requests.length
     const lazySession = connect(`https://127.0.0.1:${port}`, { ...admin, settings: { initialWindowSize: 65_535 } })
     lazySession.on('error', () => undefined)
     for (let index = 0; index < 50; index++) {
@@ -364,11 +372,11 @@ t.test('the port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
       })
       readers.push(reader)
     }
-    await until('all streams are open', () => state.requests.length === known + 50)
+    await until('all streams are open', () => state.requests.length === earlierRequests + 50)
     const lazy = lazySession.request({ ':path': '/watch' })
     lazy.pause()
-    await until('the lazy stream is open', () => state.requests.length === known + 51)
-    const ids = state.requests.slice(known).map(request => request.id)
+    await until('the lazy stream is open', () => state.requests.length === earlierRequests + 51)
+    const ids = state.requests.slice(earlierRequests).map(request => request.id)
     const lazyId = ids.at(-1) as number
     const chunk = Buffer.alloc(1 << 16, 'x')
     const writes = bufferedBytesMax / chunk.length + 12
@@ -411,21 +419,21 @@ t.test('the port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
 })
 
 t.test('without TLS the port serves HTTP/1.1, with chunked encoding for streamed responses', async t => {
-  const { state, host, call, port } = await scene(undefined)
+  const { state, host, call, port } = await startServer(undefined)
   t.teardown(() => host.close())
   const socket = connectTcp(port, '127.0.0.1')
   t.teardown(() => socket.destroy())
-  let seen = ''
+  let received = ''
   socket.on('data', bytes => {
-    seen += bytes
+    received += bytes
   })
   socket.write('GET /watch HTTP/1.1\r\nHost: a\r\nX-Twice: 1\r\nX-Twice: 2\r\n\r\n')
-  await until('the response headers arrive', () => seen.includes('\r\n\r\n'))
-  t.match(seen, /^HTTP\/1.1 200 OK\r\nx-kind: watch\r\n/)
-  t.notMatch(seen, /date:/i)
+  await until('the response headers arrive', () => received.includes('\r\n\r\n'))
+  t.match(received, /^HTTP\/1.1 200 OK\r\nx-kind: watch\r\n/)
+  t.notMatch(received, /date:/i)
   t.equal(state.requests[0]?.headers['x-twice'], '1, 2')
   await call('fan', { ids: [state.requests[0]?.id], bytes: Buffer.from('hello\n') })
-  await until('the chunk arrives', () => seen.endsWith('6\r\nhello\n\r\n'))
+  await until('the chunk arrives', () => received.endsWith('6\r\nhello\n\r\n'))
   const busy = await call<{ code?: string }>('serve')
   t.type((busy as { port?: number }).port, 'number')
 })

@@ -8,7 +8,7 @@ import * as net from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { Network, placeServers } from '../../../lib/io/network/index.js'
+import { Network, publishServerMachines } from '../../../lib/io/network/index.js'
 import { loadSockets } from '../../../lib/io/sockets/node/port.js'
 import type { LinkCondition } from '../../../lib/runtime/actor/index.js'
 import { networkFaultsOf } from '../../../lib/runtime/threads/index.js'
@@ -18,14 +18,14 @@ const limitMs = 60_000
 const quietMs = 60 // How long to wait when checking that something does not happen.
 const hourMs = 3_600_000
 
-async function reaching(t: Test, server: net.Server | dgram.Socket) {
+async function setUpLink(t: Test, server: net.Server | dgram.Socket) {
   if (server instanceof net.Server) server.listen(0, '127.0.0.1')
   else server.bind(0, '127.0.0.1')
   await once(server, 'listening')
   const to = { address: '127.0.0.1', port: (server.address() as net.AddressInfo).port, allowsHost: true }
   const port = await PortHarness.start('sockets', loadSockets, {})
   t.teardown(() => [port.kill(), server.close()])
-  await placeServers(port.directory, { [`${to.address}:${to.port}`]: 'control-0' })
+  await publishServerMachines(port.directory, { [`${to.address}:${to.port}`]: 'control-0' })
   const set = (out?: LinkCondition, back?: LinkCondition): void =>
     port.setFaults(networkFaultsOf({ ...(out && { 'worker-1>control-0': out }), ...(back && { 'control-0>worker-1': back }) }))
   const connect = (): Promise<net.Socket> =>
@@ -35,11 +35,12 @@ async function reaching(t: Test, server: net.Server | dgram.Socket) {
   return { to, port, set, connect }
 }
 
-async function until(isSo: () => boolean): Promise<void> {
-  for (const untilMs = performance.now() + limitMs; !isSo(); await sleep(2)) if (performance.now() > untilMs) throw new Error('in vain')
+async function until(condition: () => boolean): Promise<void> {
+  for (const untilMs = performance.now() + limitMs; !condition(); await sleep(2))
+    if (performance.now() > untilMs) throw new Error('in vain')
 }
 
-function counted(socket: net.Socket): () => number {
+function countBytes(socket: net.Socket): () => number {
   let bytes = 0
   socket.on('data', ({ length }) => {
     bytes += length
@@ -49,26 +50,26 @@ function counted(socket: net.Socket): () => number {
 
 t.test('a one-way cut stalls an open connection until it heals, and a new connection times out', async t => {
   const server = net.createServer()
-  const { to, port, set, connect } = await reaching(t, server)
-  const [[far], near] = (await Promise.all([once(server, 'connection'), connect()])) as [[net.Socket], net.Socket]
-  const [there, here] = [counted(far), counted(near)]
+  const { to, port, set, connect } = await setUpLink(t, server)
+  const [[serverSocket], clientSocket] = (await Promise.all([once(server, 'connection'), connect()])) as [[net.Socket], net.Socket]
+  const [serverBytes, clientBytes] = [countBytes(serverSocket), countBytes(clientSocket)]
   set({ cut: true })
-  near.write('held')
-  far.write('a')
-  await until(() => here() === 1)
-  far.write(Buffer.alloc(100_000))
+  clientSocket.write('held')
+  serverSocket.write('a')
+  await until(() => clientBytes() === 1)
+  serverSocket.write(Buffer.alloc(100_000))
   await sleep(quietMs)
-  t.equal(there(), 0, 'nothing passes the cut')
-  t.ok(here() < 15_000, 'the opposite direction stalls without acknowledgements')
+  t.equal(serverBytes(), 0, 'nothing passes the cut')
+  t.ok(clientBytes() < 15_000, 'the opposite direction stalls without acknowledgements')
   t.hasStrict(await port.ask('dial', { ...to, timeoutMs: quietMs }), { error: { code: 'ETIMEDOUT' } })
   set()
-  await until(() => there() === 4 && here() === 100_001)
-  near.destroy()
-  far.destroy()
+  await until(() => serverBytes() === 4 && clientBytes() === 100_001)
+  clientSocket.destroy()
+  serverSocket.destroy()
 })
 
 t.test('all bytes and the end of the stream arrive in order over a slow and lossy link', async t => {
-  const { set, connect } = await reaching(
+  const { set, connect } = await setUpLink(
     t,
     net.createServer({ allowHalfOpen: true }, socket => socket.pipe(socket))
   )
@@ -82,39 +83,39 @@ t.test('all bytes and the end of the stream arrive in order over a slow and loss
 })
 
 t.test('a delayed request arrives as soon as the delay is healed', async t => {
-  let asked = 0
-  const { to, port, set } = await reaching(
+  let requests = 0
+  const { to, port, set } = await setUpLink(
     t,
-    http.createServer((_, response) => response.end(`answer ${++asked}`))
+    http.createServer((_, response) => response.end(`answer ${++requests}`))
   )
   set({ delayMs: hourMs })
-  const fetched = port.must('fetch', { ...to, scheme: 'http', method: 'GET', path: '/', timeoutMs: limitMs, bodyBytesMax: 100 })
+  const fetched = port.askOrThrow('fetch', { ...to, scheme: 'http', method: 'GET', path: '/', timeoutMs: limitMs, bodyBytesMax: 100 })
   await sleep(quietMs)
-  t.equal(asked, 0)
+  t.equal(requests, 0)
   set()
   t.hasStrict(await fetched, { status: 200, body: new TextEncoder().encode('answer 1') })
 })
 
 t.test('datagrams are lost or duplicated only in the direction that has the fault', async t => {
-  let heard = 0
+  let received = 0
   const server = dgram.createSocket('udp4', (bytes, { port, address }) => {
-    heard++
+    received++
     server.send(bytes, port, address)
   })
-  const { to, port, set } = await reaching(t, server)
-  const isAnswered = async (timeoutMs: number): Promise<boolean> =>
+  const { to, port, set } = await setUpLink(t, server)
+  const getsResponse = async (timeoutMs: number): Promise<boolean> =>
     (await port.ask('exchange', { ...to, transport: 'UDP', bytes: Uint8Array.of(1), timeoutMs, bodyBytesMax: 10 })).ok
   set({ loss: 1 })
-  t.strictSame([await isAnswered(quietMs), heard], [false, 0])
+  t.strictSame([await getsResponse(quietMs), received], [false, 0])
   set({ duplicate: 1 }, { cut: true })
-  t.equal(await isAnswered(5 * quietMs), false)
-  await until(() => heard === 2)
+  t.equal(await getsResponse(5 * quietMs), false)
+  await until(() => received === 2)
   set({ delayMs: 5 })
-  t.equal(await isAnswered(limitMs), true)
+  t.equal(await getsResponse(limitMs), true)
 })
 
 t.test('a connection waits for a partition to heal, and fails if a cut remains', async t => {
-  const { set, connect } = await reaching(
+  const { set, connect } = await setUpLink(
     t,
     net.createServer(socket => socket.resume())
   )
@@ -137,8 +138,8 @@ t.test('a client connects through the proxy only if the endpoint accepts', async
   const port = await PortHarness.start('sockets', loadSockets, { connection: () => ({ endpoints: [endpoint] }) })
   t.teardown(() => port.kill())
   const service = { address: '10.96.0.5', port: 80, timeoutMs: limitMs }
-  await port.must('listen', { ...service, transport: 'TCP' })
-  await Promise.all(Array.from({ length: 50 }, () => port.must('dial', service)))
+  await port.askOrThrow('listen', { ...service, transport: 'TCP' })
+  await Promise.all(Array.from({ length: 50 }, () => port.askOrThrow('dial', service)))
   server.close()
   t.hasStrict(await port.ask('dial', service), { error: { code: 'ECONNREFUSED' } })
   for (const scheme of ['http', 'https']) {

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { PassThrough } from 'node:stream'
 import t from 'tap'
-import { carryHostClient } from '../../../lib/io/network/host-clients.js'
+import { applyFaultsToHostClient } from '../../../lib/io/network/host-clients.js'
 
 t.test('a host connection that predates the first fault is reported as a bypass once it carries data', async t => {
   const published: unknown[] = []
@@ -16,7 +16,7 @@ t.test('a host connection that predates the first fault is reported as a bypass 
   }
   const socket = Object.assign(new PassThrough(), { remoteAddress: '127.0.0.1', localAddress: '127.1.1.2' })
   t.teardown(() => socket.destroy())
-  carryHostClient({ addresses: { machineOf: () => 'worker-1' }, routes, services } as never, socket as never)
+  applyFaultsToHostClient({ addresses: { machineOf: () => 'worker-1' }, routes, services } as never, socket as never)
   routes.hasFaults = true
   changed()
   changed()

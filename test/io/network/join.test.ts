@@ -23,8 +23,8 @@ const endOf = (socket: net.Socket): Promise<string> =>
   )
 
 t.test('a response arrives after the client has closed its half', async t => {
-  const [[client, one], [other, server]] = [await pair(t), await pair(t)]
-  joinSockets(one, other)
+  const [[client, inbound], [outbound, server]] = [await pair(t), await pair(t)]
+  joinSockets(inbound, outbound)
   client.end('request')
   t.equal(await endOf(server), 'end')
   server.end('response')
@@ -32,8 +32,8 @@ t.test('a response arrives after the client has closed its half', async t => {
 })
 
 t.test('a reset on one socket is forwarded to the other', async t => {
-  const [[client, one], [other, server]] = [await pair(t), await pair(t)]
-  joinSockets(one, other)
+  const [[client, inbound], [outbound, server]] = [await pair(t), await pair(t)]
+  joinSockets(inbound, outbound)
   server.resetAndDestroy()
   t.equal(await endOf(client), 'ECONNRESET')
 })

@@ -23,14 +23,14 @@ const listening = (server: net.Server): Promise<SocketAddress> =>
 socketsConformance('real', async (decide): Promise<SocketsHarness> => {
   const servers: net.Server[] = []
   const port = await PortHarness.start('sockets', loadSockets, { connection: (_, __, connection) => decide(connection) })
-  const opened = (server: net.Server): Promise<SocketAddress> => {
+  const startServer = (server: net.Server): Promise<SocketAddress> => {
     servers.push(server)
     return listening(server)
   }
   return {
     ask: (type, body) => port.ask(type, body),
-    http: () => opened(http.createServer((request, response) => response.end(`${request.method} ${request.url}`))),
-    taken: () => opened(net.createServer()),
+    http: () => startServer(http.createServer((request, response) => response.end(`${request.method} ${request.url}`))),
+    occupyPort: () => startServer(net.createServer()),
     stop: () => {
       port.kill()
       for (const server of servers) server.close()
@@ -68,19 +68,19 @@ socketsConformance('simulated', async (decide): Promise<SocketsHarness> => {
   const owner = 'm/owner' as Ref<OwnerProtocol>
   world.start(owner, ownerOf(decide))
   world.start('n/server', server)
-  world.runUntil(() => world.lives(owner) && world.lives('n/server'), 1000)
+  world.runUntil(() => world.isRunning(owner) && world.isRunning('n/server'), 1000)
   return {
     async ask<T>(type: string, body?: unknown) {
-      const answer = world.client.call(owner, 20_000, 'ask', { type, body })
-      if (!answer.ok) throw new Error(answer.error.detail)
-      return answer.value as Outcome<T>
+      const reply = world.client.call(owner, 20_000, 'ask', { type, body })
+      if (!reply.ok) throw new Error(reply.error.detail)
+      return reply.value as Outcome<T>
     },
     async http() {
-      const at = { address: '127.0.0.1', port: 8080 }
-      sockets.serve(at, 'n/server' as Ref<SimulatedServer>)
-      return at
+      const endpoint = { address: '127.0.0.1', port: 8080 }
+      sockets.serve(endpoint, 'n/server' as Ref<SimulatedServer>)
+      return endpoint
     },
-    async taken() {
+    async occupyPort() {
       sockets.taken.add('127.0.0.1:8081')
       return { address: '127.0.0.1', port: 8081 }
     },

@@ -4,7 +4,13 @@ import * as net from 'node:net'
 import t from 'tap'
 import { canListen } from '../../../lib/cluster/free-port.js'
 import { AddressTable, addressTableBytes } from '../../../lib/io/network/address-table.js'
-import { type Destination, hostPorts, movedBy, type SocketAddress, type SocketsMetrics } from '../../../lib/io/sockets/index.js'
+import {
+  candidateHostPorts,
+  type Destination,
+  portRemapOffset,
+  type SocketAddress,
+  type SocketsMetrics
+} from '../../../lib/io/sockets/index.js'
 import { loadSockets } from '../../../lib/io/sockets/node/port.js'
 import { PortHarness } from '../port-harness.js'
 
@@ -13,9 +19,9 @@ type Decide = (request: { transport: string; listener: SocketAddress; client: So
   from?: string
 }
 const limitMs = 60_000
-const nobody: Decide = () => ({ endpoints: [] })
+const noEndpoints: Decide = () => ({ endpoints: [] })
 
-const start = (decide: Decide = nobody, owner?: string, addresses?: SharedArrayBuffer): Promise<PortHarness> =>
+const start = (decide: Decide = noEndpoints, owner?: string, addresses?: SharedArrayBuffer): Promise<PortHarness> =>
   PortHarness.start('sockets', loadSockets, { connection: (_: unknown, __: unknown, request) => decide(request) }, owner, addresses)
 
 const table = (): SharedArrayBuffer => new SharedArrayBuffer(addressTableBytes)
@@ -29,7 +35,7 @@ const listening = (server: net.Server, address = '127.0.0.1'): Promise<Destinati
 const connect = (to: SocketAddress, from = '127.0.0.1'): net.Socket =>
   net.connect({ host: to.address, port: to.port, localAddress: from, allowHalfOpen: true })
 
-const collected = (socket: net.Socket): Promise<string> =>
+const readAll = (socket: net.Socket): Promise<string> =>
   new Promise((resolve, reject) => {
     let text = ''
     socket.on('data', chunk => {
@@ -45,22 +51,22 @@ const closedWith = (socket: net.Socket): Promise<string> =>
     socket.on('close', () => resolve('closed'))
   })
 
-const eventually = async (truth: () => boolean | Promise<boolean>): Promise<boolean> => {
+const eventually = async (condition: () => boolean | Promise<boolean>): Promise<boolean> => {
   const untilMs = performance.now() + limitMs
-  while (!(await truth())) {
+  while (!(await condition())) {
     if (performance.now() > untilMs) return false
     await new Promise(resolve => setTimeout(resolve, 5))
   }
   return true
 }
 
-const oneAddress = !(await new Promise(resolve => {
+const hasSingleLoopback = !(await new Promise(resolve => {
   const server = net.createServer().on('error', () => resolve(false))
   server.listen(0, '127.77.77.1', () => server.close(() => resolve(true)))
 }))
 /** A per-process address, so that concurrent tests do not compete for the same fixed port. */
-const ownAddress = oneAddress ? '127.0.0.1' : `127.77.${process.pid % 250}.${(process.pid >> 8) % 250}`
-const skipOneAddress = oneAddress && 'this system has only 127.0.0.1'
+const ownAddress = hasSingleLoopback ? '127.0.0.1' : `127.77.${process.pid % 250}.${(process.pid >> 8) % 250}`
+const skipOneAddress = hasSingleLoopback && 'this system has only 127.0.0.1'
 
 t.test(
   "a connection is proxied to the owner's endpoint, preserving the client's address and half-close",
@@ -69,25 +75,25 @@ t.test(
     const clients: string[] = []
     const server = net.createServer({ allowHalfOpen: true }, socket => {
       clients.push(socket.remoteAddress ?? '')
-      collected(socket).then(text => socket.end(`heard ${text}`))
+      readAll(socket).then(text => socket.end(`heard ${text}`))
     })
     const refusing = { address: '127.0.0.1', port: 1 }
     const endpoint = await listening(server, '127.77.1.9')
-    const asked: unknown[] = []
+    const requests: unknown[] = []
     const port = await start(request => {
-      asked.push(request)
+      requests.push(request)
       return { endpoints: [refusing, endpoint] }
     })
     t.teardown(() => [port.kill(), server.close()])
-    const at = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.77.0.5', port: 0 })
-    t.hasStrict(at, { address: '127.77.0.5', moved: false })
-    const socket = connect(at, '127.77.1.3')
+    const bound = await port.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.77.0.5', port: 0 })
+    t.hasStrict(bound, { address: '127.77.0.5', moved: false })
+    const socket = connect(bound, '127.77.1.3')
     socket.end('hello')
-    t.equal(await collected(socket), 'heard hello', "data sent after the client's half-close arrives")
+    t.equal(await readAll(socket), 'heard hello', "data sent after the client's half-close arrives")
     t.strictSame(clients, ['127.77.1.3'])
-    t.hasStrict(asked, [{ transport: 'TCP', listener: { address: '127.77.0.5', port: at.port }, client: { address: '127.77.1.3' } }])
+    t.hasStrict(requests, [{ transport: 'TCP', listener: { address: '127.77.0.5', port: bound.port }, client: { address: '127.77.1.3' } }])
     t.ok(
-      await eventually(async () => (await port.must<SocketsMetrics>('metrics')).connections === 0),
+      await eventually(async () => (await port.askOrThrow<SocketsMetrics>('metrics')).connections === 0),
       'the closed connection is no longer counted'
     )
   }
@@ -96,11 +102,11 @@ t.test(
 t.test('a connection that no endpoint accepts is reset', async t => {
   const port = await start(() => ({ endpoints: [{ address: '127.0.0.1', port: 1 }] }))
   t.teardown(() => port.kill())
-  const at = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 })
-  t.equal(await closedWith(connect(at)), 'ECONNRESET')
+  const bound = await port.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 })
+  t.equal(await closedWith(connect(bound)), 'ECONNRESET')
   t.hasStrict(await port.ask('metrics'), { ok: true, value: { accepted: 1, refused: 1 } })
-  await port.ask('closeListener', { transport: 'TCP', ...at })
-  t.equal(await closedWith(connect(at)), 'ECONNREFUSED')
+  await port.ask('closeListener', { transport: 'TCP', ...bound })
+  t.equal(await closedWith(connect(bound)), 'ECONNREFUSED')
 })
 
 t.test('a slow reader slows the writer down', async t => {
@@ -111,7 +117,7 @@ t.test('a slow reader slows the writer down', async t => {
   const endpoint = await listening(server)
   const port = await start(() => ({ endpoints: [endpoint] }))
   t.teardown(() => [port.kill(), server.close()])
-  const socket = connect(await port.must('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 }))
+  const socket = connect(await port.askOrThrow('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 }))
   const total = 64 << 20
   const before = process.memoryUsage().arrayBuffers
   let sent = 0
@@ -146,18 +152,18 @@ t.test('a listener is remapped when its port is not available', async t => {
     const other = net.createServer()
     const taken = { address: '127.0.0.1', port: (await listening(other)).port }
     const addresses = table()
-    const port = await start(nobody, 'worker-1/owner', addresses)
-    const elsewhere = await start(nobody, 'worker-2/owner', addresses)
+    const port = await start(noEndpoints, 'worker-1/owner', addresses)
+    const elsewhere = await start(noEndpoints, 'worker-2/owner', addresses)
     t.teardown(() => [port.kill(), elsewhere.kill(), other.close()])
     const listener = { transport: 'TCP', ...taken }
     t.strictSame(await port.ask('probe', listener), { ok: true, value: false })
-    const opened = await port.must<SocketAddress>('listen', { ...listener, serves: Buffer.from('inside') })
+    const opened = await port.askOrThrow<SocketAddress>('listen', { ...listener, serves: Buffer.from('inside') })
     t.hasStrict(opened, { address: '127.0.0.1', moved: true })
-    if (taken.port + movedBy <= 65_535) t.equal(opened.port, taken.port + movedBy)
+    if (taken.port + portRemapOffset <= 65_535) t.equal(opened.port, taken.port + portRemapOffset)
     t.strictSame(await elsewhere.ask('locate', listener), { ok: true, value: { address: '127.0.0.1', port: opened.port } })
     const body = { transport: 'TCP', ...taken, bytes: new Uint8Array(), timeoutMs: limitMs, bodyBytesMax: 100 }
-    const heard = await elsewhere.ask<Uint8Array>('exchange', body)
-    t.equal(heard.ok && Buffer.from(heard.value).toString(), 'inside', 'the table is shared by the threads')
+    const response = await elsewhere.ask<Uint8Array>('exchange', body)
+    t.equal(response.ok && Buffer.from(response.value).toString(), 'inside', 'the table is shared by the threads')
     t.hasStrict(
       await elsewhere.ask('listen', listener),
       { ok: false, error: { code: 'EADDRINUSE', definite: true } },
@@ -168,9 +174,12 @@ t.test('a listener is remapped when its port is not available', async t => {
   })
   t.test('a port that the cluster holds is unavailable until its owner dies', async t => {
     const addresses = table()
-    const [one, two] = [await start(nobody, 'worker-1/a', addresses), await start(nobody, 'worker-1/b', addresses)]
+    const [one, two] = [await start(noEndpoints, 'worker-1/a', addresses), await start(noEndpoints, 'worker-1/b', addresses)]
     t.teardown(() => two.kill())
-    const same = { transport: 'TCP', ...(await one.must<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 })) }
+    const same = {
+      transport: 'TCP',
+      ...(await one.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 }))
+    }
     t.hasStrict(await two.ask('listen', same), { ok: false, error: { code: 'EADDRINUSE' } })
     one.kill()
     t.hasStrict(await two.ask('listen', same), { ok: true, value: { port: same.port, moved: false } })
@@ -188,7 +197,11 @@ t.test('a listener is remapped when its port is not available', async t => {
     t.teardown(() => port.kill())
     if (root) process.seteuid?.(65_534)
     try {
-      const opened = await port.must<SocketAddress & { moved: boolean }>('listen', { transport: 'TCP', address: ownAddress, port: 998 })
+      const opened = await port.askOrThrow<SocketAddress & { moved: boolean }>('listen', {
+        transport: 'TCP',
+        address: ownAddress,
+        port: 998
+      })
       if (!opened.moved) return t.pass('this system lets anybody bind privileged ports')
       t.match(opened, { port: 50_998, moved: true })
     } finally {
@@ -214,14 +227,14 @@ t.test('each cluster port maps to the expected candidate host ports', async t =>
     [0, false, [0]],
     [0, true, [0]]
   ]
-  for (const [port, promised, tried] of cases)
-    t.strictSame(hostPorts(port, promised), tried, `port ${port} has the expected candidates (host-facing: ${promised})`)
+  for (const [port, isHostFacing, tried] of cases)
+    t.strictSame(candidateHostPorts(port, isHostFacing), tried, `port ${port} has the expected candidates (host-facing: ${isHostFacing})`)
 })
 
 t.test('a pod and a host program can use the same port number', { skip: skipOneAddress }, async t => {
-  let wanted = 11_000 + (process.pid % 4000)
-  while (!(await canListen('0.0.0.0', wanted)) || !(await canListen('0.0.0.0', wanted + movedBy))) wanted++
-  const program = (host: string, port = wanted): Promise<net.Server> =>
+  let freePort = 11_000 + (process.pid % 4000)
+  while (!(await canListen('0.0.0.0', freePort)) || !(await canListen('0.0.0.0', freePort + portRemapOffset))) freePort++
+  const startHostProgram = (host: string, port = freePort): Promise<net.Server> =>
     new Promise((resolve, reject) => {
       const server = net.createServer(socket => socket.end('a program of the host'))
       server.once('error', reject)
@@ -229,25 +242,25 @@ t.test('a pod and a host program can use the same port number', { skip: skipOneA
     })
   for (const host of ['0.0.0.0', '::']) {
     const port = await start()
-    const pod = { transport: 'TCP', address: '127.77.1.4', port: wanted }
-    const heard = async (to: object = pod): Promise<unknown> => {
-      const answer = await port.ask<Uint8Array>('exchange', { ...to, bytes: new Uint8Array(), timeoutMs: limitMs, bodyBytesMax: 100 })
-      return answer.ok ? Buffer.from(answer.value).toString() : answer.error.code
+    const pod = { transport: 'TCP', address: '127.77.1.4', port: freePort }
+    const response = async (to: object = pod): Promise<unknown> => {
+      const result = await port.ask<Uint8Array>('exchange', { ...to, bytes: new Uint8Array(), timeoutMs: limitMs, bodyBytesMax: 100 })
+      return result.ok ? Buffer.from(result.value).toString() : result.error.code
     }
-    const before = await program(host)
-    t.equal(await heard(), 'ECONNREFUSED', `${host}: a host program does not receive connections for a pod that is not listening`)
-    const expected = { address: pod.address, port: wanted + movedBy, moved: true }
+    const before = await startHostProgram(host)
+    t.equal(await response(), 'ECONNREFUSED', `${host}: a host program does not receive connections for a pod that is not listening`)
+    const expected = { address: pod.address, port: freePort + portRemapOffset, moved: true }
     t.strictSame(
-      await port.must('listen', { ...pod, serves: Buffer.from('the pod') }),
+      await port.askOrThrow('listen', { ...pod, serves: Buffer.from('the pod') }),
       expected,
       `${host}: a pod can listen after the host program`
     )
-    t.equal(await heard(), 'the pod')
+    t.equal(await response(), 'the pod')
     t.hasStrict(await port.ask('listen', pod), { ok: false, error: { code: 'EADDRINUSE' } }, 'a pod cannot listen twice on one port')
     await new Promise(resolve => before.close(resolve))
-    const after = await program(host)
-    t.equal(await heard(), 'the pod', `${host}: a host program can listen after the pod`)
-    t.equal(await heard({ transport: 'TCP', address: '127.0.0.1', port: wanted, allowsHost: true }), 'a program of the host')
+    const after = await startHostProgram(host)
+    t.equal(await response(), 'the pod', `${host}: a host program can listen after the pod`)
+    t.equal(await response({ transport: 'TCP', address: '127.0.0.1', port: freePort, allowsHost: true }), 'a program of the host')
     await new Promise(resolve => after.close(resolve))
     port.kill()
   }
@@ -258,37 +271,37 @@ t.test('with a single loopback address, all other addresses map to ports of 127.
   new AddressTable(addresses).confine()
   const port = await start(({ listener }) => ({ endpoints: [{ address: '127.77.1.4', port: listener.port }] }), 'root/fabric', addresses)
   t.teardown(() => port.kill())
-  const at = await Promise.all(
+  const bound = await Promise.all(
     ['127.77.1.4', '127.77.1.5'].map(address =>
-      port.must<SocketAddress>('listen', { transport: 'TCP', address, port: 80, serves: Buffer.from(address) })
+      port.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address, port: 80, serves: Buffer.from(address) })
     )
   )
-  for (const place of at) t.hasStrict(place, { address: '127.0.0.1', moved: true })
-  await port.must('listen', { transport: 'TCP', address: '127.78.0.10', port: 80 })
+  for (const endpoint of bound) t.hasStrict(endpoint, { address: '127.0.0.1', moved: true })
+  await port.askOrThrow('listen', { transport: 'TCP', address: '127.78.0.10', port: 80 })
   const cases = { '127.77.1.4': '127.77.1.4', '127.77.1.5': '127.77.1.5', '127.78.0.10': '127.77.1.4', '127.77.1.6': 'ECONNREFUSED' }
   for (const [address, expected] of Object.entries(cases)) {
     const body = { transport: 'TCP', address, port: 80, from: '127.77.1.9', bytes: new Uint8Array(), timeoutMs: limitMs, bodyBytesMax: 100 }
-    const heard = await port.ask<Uint8Array>('exchange', body)
-    t.equal(heard.ok ? Buffer.from(heard.value).toString() : heard.error.code, expected, address)
+    const response = await port.ask<Uint8Array>('exchange', body)
+    t.equal(response.ok ? Buffer.from(response.value).toString() : response.error.code, expected, address)
   }
 })
 
 t.test('UDP datagrams are proxied in one session per client', { skip: skipOneAddress }, async t => {
   const port = await start(() => ({ endpoints: [echo] }))
-  const echo = await port.must<SocketAddress>('listen', { transport: 'UDP', address: '127.77.1.9', port: 0, serves: 'echo' })
-  const at = await port.must<SocketAddress>('listen', { transport: 'UDP', address: '127.77.0.5', port: 0 })
+  const echo = await port.askOrThrow<SocketAddress>('listen', { transport: 'UDP', address: '127.77.1.9', port: 0, serves: 'echo' })
+  const bound = await port.askOrThrow<SocketAddress>('listen', { transport: 'UDP', address: '127.77.0.5', port: 0 })
   t.teardown(() => port.kill())
-  const request = { transport: 'UDP', ...at, from: '127.77.1.3', bytes: Buffer.from('ping'), timeoutMs: limitMs, bodyBytesMax: 100 }
-  const heard = await port.ask<Uint8Array>('exchange', request)
-  t.equal(heard.ok && Buffer.from(heard.value).toString(), 'ping')
+  const request = { transport: 'UDP', ...bound, from: '127.77.1.3', bytes: Buffer.from('ping'), timeoutMs: limitMs, bodyBytesMax: 100 }
+  const response = await port.ask<Uint8Array>('exchange', request)
+  t.equal(response.ok && Buffer.from(response.value).toString(), 'ping')
   t.hasStrict(await port.ask('metrics'), { ok: true, value: { connections: 1 } })
   t.strictSame(await port.ask('sever', { from: '127.77.1.9', to: null }), { ok: true, value: 1 })
   t.hasStrict(await port.ask('metrics'), { ok: true, value: { connections: 0, broken: 1 } })
   const client = dgram.createSocket('udp4')
-  const back: string[] = []
-  client.on('message', bytes => back.push(bytes.toString()))
-  for (const word of ['a', 'b', 'c']) client.send(word, at.port, at.address)
-  t.ok(await eventually(() => back.length === 3), 'datagrams that arrive before an endpoint is chosen are buffered')
+  const replies: string[] = []
+  client.on('message', bytes => replies.push(bytes.toString()))
+  for (const word of ['a', 'b', 'c']) client.send(word, bound.port, bound.address)
+  t.ok(await eventually(() => replies.length === 3), 'datagrams that arrive before an endpoint is chosen are buffered')
   t.hasStrict(await port.ask('metrics'), { ok: true, value: { connections: 1, accepted: 2 } }, 'each client has one session')
   client.close()
   const silent = { ...request, address: '127.0.0.1', port: 9, timeoutMs: 200 }
@@ -304,10 +317,10 @@ t.test('fetch and dial return a result or the system error code', async t => {
     response.writeHead(request.url === '/moved' ? 302 : 200, { 'X-One': 'a', location: '/x' })
     response.end('x'.repeat(1000))
   })
-  const at = await listening(server)
+  const bound = await listening(server)
   const port = await start()
   t.teardown(() => [port.kill(), server.closeAllConnections(), server.close()])
-  const base = { scheme: 'http', method: 'GET', headers: {}, ...at, timeoutMs: limitMs, bodyBytesMax: 100 }
+  const base = { scheme: 'http', method: 'GET', headers: {}, ...bound, timeoutMs: limitMs, bodyBytesMax: 100 }
   t.hasStrict(await port.ask('fetch', { ...base, path: '/a?b' }), { ok: true, value: { status: 200, headers: { 'x-one': 'a' } } })
   const cut = await port.ask<{ body: Uint8Array }>('fetch', { ...base, path: '/' })
   t.equal(cut.ok && cut.value.body.length, 100, 'the body is truncated to the limit')
@@ -317,13 +330,13 @@ t.test('fetch and dial return a result or the system error code', async t => {
     error: { code: 'ETIMEDOUT', definite: true }
   })
   t.hasStrict(await port.ask('fetch', { ...base, path: '/', port: 1 }), { ok: false, error: { code: 'ECONNREFUSED' } })
-  for (const odd of [{ path: '/odd' }, { path: '/a b' }, { path: '/', headers: { 'a b': '' } }, { path: '/', port: 70_000 }])
-    t.equal((await port.ask('fetch', { ...base, ...odd })).ok, false, 'an invalid request or response status is rejected')
-  t.strictSame(await port.ask('dial', { ...at, timeoutMs: limitMs }), { ok: true, value: undefined })
+  for (const invalid of [{ path: '/odd' }, { path: '/a b' }, { path: '/', headers: { 'a b': '' } }, { path: '/', port: 70_000 }])
+    t.equal((await port.ask('fetch', { ...base, ...invalid })).ok, false, 'an invalid request or response status is rejected')
+  t.strictSame(await port.ask('dial', { ...bound, timeoutMs: limitMs }), { ok: true, value: undefined })
   t.hasStrict(await port.ask('dial', { address: '127.0.0.1', port: 1, timeoutMs: limitMs }), { ok: false, error: { code: 'ECONNREFUSED' } })
-  if (!oneAddress) {
+  if (!hasSingleLoopback) {
     await port.ask('fetch', { ...base, path: '/from', from: '127.77.1.3' })
-    t.strictSame(seen.at(-1), ['GET', '/from', `127.0.0.1:${at.port}`, '127.77.1.3'])
+    t.strictSame(seen.at(-1), ['GET', '/from', `127.0.0.1:${bound.port}`, '127.77.1.3'])
   }
 })
 
@@ -334,8 +347,8 @@ t.test('a cut between two machines breaks their connections until it heals', { s
   t.teardown(() => [port.kill(), server.close()])
   await port.ask('place', { range: '127.77.1.0/24', machine: 'worker-1' })
   await port.ask('place', { range: '127.77.2.0/24', machine: 'worker-2' })
-  const at = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.77.0.5', port: 0 })
-  const [ours, same] = [connect(at, '127.77.1.3'), connect(at, '127.77.2.3')]
+  const bound = await port.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.77.0.5', port: 0 })
+  const [ours, same] = [connect(bound, '127.77.1.3'), connect(bound, '127.77.2.3')]
   let echoed = 0
   for (const socket of [ours, same]) {
     socket.write('x')
@@ -347,7 +360,7 @@ t.test('a cut between two machines breaks their connections until it heals', { s
   t.equal(await broken, 'ECONNRESET', 'an open connection is reset')
   same.write('x')
   t.ok(await eventually(() => echoed === 3), 'a connection within one machine keeps working')
-  t.equal(await closedWith(connect(at, '127.77.1.3')), 'ECONNRESET', 'a new connection is reset')
+  t.equal(await closedWith(connect(bound, '127.77.1.3')), 'ECONNRESET', 'a new connection is reset')
   t.hasStrict(await port.ask('dial', { ...endpoint, from: '127.77.1.3', timeoutMs: limitMs }), {
     ok: false,
     error: { code: 'EHOSTUNREACH' }
@@ -364,14 +377,14 @@ t.test('a cut between two machines breaks their connections until it heals', { s
 
 t.test("a port's sockets are closed when its owner exits", async t => {
   const port = await start()
-  const at = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0, serves: 'echo' })
-  const socket = connect(at)
+  const bound = await port.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0, serves: 'echo' })
+  const socket = connect(bound)
   await new Promise(resolve => socket.on('connect', resolve))
   const closed = closedWith(socket)
   port.kill()
   port.startOwner({})
   t.hasStrict(
-    await port.ask('listen', { transport: 'TCP', ...at }),
+    await port.ask('listen', { transport: 'TCP', ...bound }),
     { ok: true, value: { moved: false } },
     'the next incarnation can bind the same port immediately'
   )

@@ -3,7 +3,7 @@
 import t from 'tap'
 import type { FetchRequest } from '../../../lib/io/sockets/index.js'
 import type { AnyActor } from '../../../lib/runtime/actor/index.js'
-import { refuse } from '../../../lib/runtime/actor/index.js'
+import { reject } from '../../../lib/runtime/actor/index.js'
 import { TestCluster } from './fixture-cluster.js'
 
 const group = 'wardle.example.com'
@@ -34,17 +34,17 @@ const documents: Readonly<Record<string, object>> = {
 }
 
 let isUp = true
-let asked: FetchRequest[] = []
+let requests: FetchRequest[] = []
 const sockets = (): AnyActor =>
   ({
     name: 'sockets',
     init: () => null,
     on: {
       fetch(_ctx: unknown, _state: null, request: FetchRequest) {
-        asked.push(request)
-        if (!isUp) return refuse('ECONNREFUSED', '')
-        const answer = documents[request.path] ?? { kind: 'FlunderList', items: [], path: request.path }
-        return { status: 200, headers: { 'content-type': 'application/json' }, body: Buffer.from(JSON.stringify(answer)) }
+        requests.push(request)
+        if (!isUp) return reject('ECONNREFUSED', '')
+        const response = documents[request.path] ?? { kind: 'FlunderList', items: [], path: request.path }
+        return { status: 200, headers: { 'content-type': 'application/json' }, body: Buffer.from(JSON.stringify(response)) }
       }
     }
   }) as AnyActor
@@ -52,7 +52,7 @@ const cluster = await TestCluster.start({ ports: { sockets } })
 t.teardown(() => cluster.close())
 
 const condition = async () => (await cluster.get(`${services}/${name}`)).body.status.conditions?.[0]
-const becomes = (reason: string) => cluster.until(reason, async () => (await condition())?.reason === reason)
+const waitForReason = (reason: string) => cluster.until(reason, async () => (await condition())?.reason === reason)
 
 t.test('an APIService reports each missing prerequisite until it becomes available', async t => {
   const spec = {
@@ -63,21 +63,21 @@ t.test('an APIService reports each missing prerequisite until it becomes availab
     service: { name: 'api', namespace: 'default' }
   }
   t.hasStrict(await cluster.post(services, { metadata: { name }, spec }), { status: 201 })
-  await becomes('ServiceNotFound')
+  await waitForReason('ServiceNotFound')
   t.hasStrict(await condition(), { status: 'False', message: 'service/api in "default" is not present' })
   t.hasStrict(await cluster.get(`${base}/flunders`), { status: 503 })
   const discovered = await cluster.get('/apis')
   t.hasStrict(discovered.body.groups.at(0), { name: 'apiregistration.k8s.io' })
   t.ok(
-    discovered.body.groups.some((one: { name: string }) => one.name === group),
+    discovered.body.groups.some((entry: { name: string }) => entry.name === group),
     'discovery lists the group even while it is unavailable'
   )
   const service = (port: number) => ({ metadata: { name: 'api' }, spec: { ports: [{ port, targetPort: 7443 }] } })
   await cluster.post('/api/v1/namespaces/default/services', service(80))
-  await becomes('ServicePortError')
+  await waitForReason('ServicePortError')
   await cluster.remove('/api/v1/namespaces/default/services/api')
   await cluster.post('/api/v1/namespaces/default/services', service(443))
-  await becomes('EndpointsNotFound')
+  await waitForReason('EndpointsNotFound')
   const slice = (ready: boolean) => ({
     metadata: { name: 'api', labels: { 'kubernetes.io/service-name': 'api' } },
     addressType: 'IPv4',
@@ -86,21 +86,21 @@ t.test('an APIService reports each missing prerequisite until it becomes availab
   })
   const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices'
   t.hasStrict(await cluster.post(slices, slice(false)), { status: 201 })
-  await becomes('MissingEndpoints')
+  await waitForReason('MissingEndpoints')
   isUp = false
   t.hasStrict(await cluster.put(`${slices}/api`, slice(true)), { status: 200 })
-  await becomes('FailedDiscoveryCheck')
+  await waitForReason('FailedDiscoveryCheck')
   t.match(await condition(), { message: /^failing or missing response from .*: dial tcp 10.1.2.3:7443: connect: connection refused$/ })
   isUp = true
-  await becomes('Passed')
+  await waitForReason('Passed')
   t.hasStrict(await condition(), { status: 'True', message: 'all checks passed' })
 })
 
 t.test("a request is proxied to the aggregated server with the user's identity", async t => {
-  asked = []
+  requests = []
   const path = `${base}/namespaces/default/flunders?limit=5`
   t.hasStrict(await cluster.get(path), { status: 200, body: { path } })
-  const { headers, trust, address, port } = asked.at(-1) as FetchRequest
+  const { headers, trust, address, port } = requests.at(-1) as FetchRequest
   t.hasStrict({ address, port }, { address: '10.1.2.3', port: 7443 })
   t.hasStrict(headers, { 'x-remote-user': 'system:root', 'x-remote-group': ['system:masters', 'system:authenticated'] })
   t.match(trust, { serverName: 'api.default.svc', caPem: /^$/ })
@@ -123,28 +123,28 @@ t.test("an aggregated server's OpenAPI documents are merged with the built-in on
 
 t.test('the built-in metrics API is served while its aggregated server is unavailable', async t => {
   const usage = async () => (await cluster.get('/apis/metrics.k8s.io/v1beta1/nodes')).body.kind
-  const at = `${services}/v1beta1.metrics.k8s.io`
-  t.equal((await cluster.get(at)).status, 404, 'the metrics API has no APIService by default')
+  const apiServicePath = `${services}/v1beta1.metrics.k8s.io`
+  t.equal((await cluster.get(apiServicePath)).status, 404, 'the metrics API has no APIService by default')
   t.equal(await usage(), 'NodeMetricsList')
   const service = { name: 'metrics-server', namespace: 'kube-system' }
   const spec = { group: 'metrics.k8s.io', version: 'v1beta1', service, groupPriorityMinimum: 100, versionPriority: 100 }
-  const made = { apiVersion: 'apiregistration.k8s.io/v1', kind: 'APIService', metadata: { name: 'v1beta1.metrics.k8s.io' }, spec }
-  t.equal((await cluster.post(services, made)).status, 201)
+  const apiService = { apiVersion: 'apiregistration.k8s.io/v1', kind: 'APIService', metadata: { name: 'v1beta1.metrics.k8s.io' }, spec }
+  t.equal((await cluster.post(services, apiService)).status, 201)
   await cluster.until(
     'the APIService is unavailable',
-    async () => (await cluster.get(at)).body.status?.conditions?.[0]?.reason === 'ServiceNotFound'
+    async () => (await cluster.get(apiServicePath)).body.status?.conditions?.[0]?.reason === 'ServiceNotFound'
   )
   t.equal(await usage(), 'NodeMetricsList')
-  await cluster.remove(at)
+  await cluster.remove(apiServicePath)
   t.equal(await usage(), 'NodeMetricsList')
 })
 
 t.test('a group returns 503 without its Service, and disappears with its APIService', async t => {
   isUp = false
   await cluster.remove('/api/v1/namespaces/default/services/api')
-  await becomes('ServiceNotFound')
+  await waitForReason('ServiceNotFound')
   t.hasStrict(await cluster.get(`${base}/flunders`), { status: 503, body: { message: 'service unavailable' } })
   await cluster.remove(`${services}/${name}`)
   await cluster.until('the group is removed', async () => (await cluster.get(base)).status === 404)
-  t.notOk((await cluster.get('/apis')).body.groups.some((one: { name: string }) => one.name === group))
+  t.notOk((await cluster.get('/apis')).body.groups.some((entry: { name: string }) => entry.name === group))
 })

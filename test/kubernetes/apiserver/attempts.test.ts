@@ -14,14 +14,14 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { parseTokenFile } from '../../../lib/kubernetes/apiserver/index.js'
 import { TestCluster } from './fixture-cluster.js'
-import { Play } from './fixture-play.js'
-import { partsOf, told } from './told.js'
+import { TranscriptClient } from './fixture-play.js'
+import { formatResponse, splitTranscript } from './told.js'
 
 const directory = 'test/kubernetes/apiserver'
 const file = `${directory}/attempts.txt`
 const record = process.env.KABUKI_RECORD
 const upstream = record?.startsWith('http') ? record : undefined
-const attemptsMin = 100
+const rejectionsMin = 100
 
 t.test('forbidden requests get the responses recorded in attempts.txt', { timeout: 120_000 }, async t => {
   const users = parseTokenFile(readFileSync(`${directory}/users.csv`, 'utf8'))
@@ -29,23 +29,23 @@ t.test('forbidden requests get the responses recorded in attempts.txt', { timeou
   const admissionPlugins = ['OwnerReferencesPermissionEnforcement']
   const settings = { bootstrapTokens: true }
   const cluster = upstream === undefined ? await TestCluster.start({ listen: true, listedTokens, admissionPlugins, settings }) : undefined
-  const play = new Play(upstream ?? `https://127.0.0.1:${cluster?.port}`)
+  const player = new TranscriptClient(upstream ?? `https://127.0.0.1:${cluster?.port}`)
   t.teardown(() => {
-    play.close()
+    player.close()
     cluster?.close()
   })
-  const said: string[] = []
-  let refused = 0
-  for (const part of partsOf(readFileSync(file, 'utf8'))) {
-    const [line = '', ...expected] = part.split('\n')
-    said.push(line)
+  const transcript: string[] = []
+  let rejected = 0
+  for (const entry of splitTranscript(readFileSync(file, 'utf8'))) {
+    const [line = '', ...expected] = entry.split('\n')
+    transcript.push(line)
     if (line === '' || line.startsWith('#')) continue
-    const answer = await play.ask(line)
-    const lines = told(answer).map(text => `  ${text}`)
-    said.push(...lines)
-    if (answer.status >= 400) refused++
+    const response = await player.sendLine(line)
+    const lines = formatResponse(response).map(text => `  ${text}`)
+    transcript.push(...lines)
+    if (response.status >= 400) rejected++
     if (record === undefined) t.strictSame(lines, expected, line)
   }
-  if (record !== undefined) writeFileSync(file, `${said.join('\n')}\n`)
-  t.ok(refused >= attemptsMin, `${refused} requests are rejected`)
+  if (record !== undefined) writeFileSync(file, `${transcript.join('\n')}\n`)
+  t.ok(rejected >= rejectionsMin, `${rejected} requests are rejected`)
 })

@@ -2,22 +2,22 @@
 
 import t from 'tap'
 import { legacyLine } from '../../../lib/kubernetes/apiserver/audit/log-outlet.js'
-import { rulingOf } from '../../../lib/kubernetes/apiserver/audit/policy.js'
-import { type AuditPolicy, auditPolicyOf } from '../../../lib/kubernetes/apiserver/index.js'
-import { type AnyActor, refuse } from '../../../lib/runtime/actor/index.js'
+import { evaluateAuditPolicy } from '../../../lib/kubernetes/apiserver/audit/policy.js'
+import { type AuditPolicy, parseAuditPolicy } from '../../../lib/kubernetes/apiserver/index.js'
+import { type AnyActor, reject } from '../../../lib/runtime/actor/index.js'
 import { TestCluster } from './fixture-cluster.js'
-import { overHttps } from './fixture-https.js'
+import { requestOverHttps } from './fixture-https.js'
 
 const head = { apiVersion: 'audit.k8s.io/v1', kind: 'Policy' }
 
-function policyOf(rules: readonly object[], more = {}): AuditPolicy {
-  const read = auditPolicyOf({ ...head, ...more, rules })
-  if (!read.ok) throw new Error(read.faults.join('\n'))
-  return read.policy
+function policyOf(rules: readonly object[], overrides = {}): AuditPolicy {
+  const parsed = parseAuditPolicy({ ...head, ...overrides, rules })
+  if (!parsed.ok) throw new Error(parsed.faults.join('\n'))
+  return parsed.policy
 }
 
 t.test('an invalid audit policy is reported with the path of the invalid field', async t => {
-  for (const [value, fault] of [
+  for (const [value, expected] of [
     [undefined, 'apiVersion: must be audit.k8s.io/v1'],
     ['text', 'it: must be a map'],
     [{ ...head, rules: [] }, 'rules: there must be at least one'],
@@ -31,21 +31,23 @@ t.test('an invalid audit policy is reported with the path of the invalid field',
     [{ ...head, rules: [{ level: 'None', resources: [{ group: 'apps/v1' }] }] }, /^rules\[0\]\.resources\[0\]\.group/],
     [{ ...head, rules: [{ level: 'None', resources: [{ resourceNames: ['a'] }] }] }, /needs at least one of resources/]
   ] as const) {
-    const read = auditPolicyOf(value)
-    const faults = read.ok ? [] : read.faults
-    const isThere = faults.some(one => (typeof fault === 'string' ? one === fault : fault.test(one)))
-    t.ok(isThere, `${JSON.stringify(value)} gives the expected error among: ${faults}`)
+    const parsed = parseAuditPolicy(value)
+    const problems = parsed.ok ? [] : parsed.faults
+    const isReported = problems.some(problem => (typeof expected === 'string' ? problem === expected : expected.test(problem)))
+    t.ok(isReported, `${JSON.stringify(value)} gives the expected error among: ${problems}`)
   }
 })
 
 t.test('an audit rule matches by user, group, verb, namespace, resource and URL', async t => {
-  const nothing = { group: '', resource: '', subresource: '', namespace: '', name: '' }
-  const of = (verb: string, path: string) => {
+  const emptyAttributes = { group: '', resource: '', subresource: '', namespace: '', name: '' }
+  const attributesFor = (verb: string, path: string) => {
     const [resource = '', subresource = ''] = path.split('/')
-    return path.startsWith('/') ? { ...nothing, verb, path } : { ...nothing, verb, resource, subresource, namespace: 'shop', name: 'a' }
+    return path.startsWith('/')
+      ? { ...emptyAttributes, verb, path }
+      : { ...emptyAttributes, verb, resource, subresource, namespace: 'shop', name: 'a' }
   }
   const bob = { name: 'bob', groups: ['staff', 'system:authenticated'] }
-  for (const [rule, verb, path, fits] of [
+  for (const [rule, verb, path, matches] of [
     [{}, 'get', 'pods', true],
     [{ users: ['bob'] }, 'get', 'pods', true],
     [{ users: ['eve'] }, 'get', 'pods', false],
@@ -70,8 +72,8 @@ t.test('an audit rule matches by user, group, verb, namespace, resource and URL'
     [{ nonResourceURLs: ['*'] }, 'get', 'pods', false]
   ] as const) {
     const policy = policyOf([{ level: 'Request', ...rule }])
-    const { level } = rulingOf(policy, bob, of(verb, path))
-    t.equal(level, fits ? 'Request' : 'None', `the rule ${JSON.stringify(rule)} gives the expected level for ${verb} ${path}`)
+    const { level } = evaluateAuditPolicy(policy, bob, attributesFor(verb, path))
+    t.equal(level, matches ? 'Request' : 'None', `the rule ${JSON.stringify(rule)} gives the expected level for ${verb} ${path}`)
   }
 })
 
@@ -86,7 +88,7 @@ t.test('audit events have the same stages and fields as upstream', async t => {
     init: () => undefined,
     on: {
       append: (_ctx: unknown, _state: unknown, { text }: { text: string }) => {
-        if (isFull) return refuse('io', 'no space left')
+        if (isFull) return reject('io', 'no space left')
         for (const line of text.split('\n')) if (line !== '') lines.push(line)
         return undefined
       }
@@ -100,14 +102,14 @@ t.test('audit events have the same stages and fields as upstream', async t => {
   const audit = { policy: policyOf(rules), log: { path: 'audit.log', rotation, format: 'json', delivery } } as const
   const cluster = await TestCluster.start({ settings: { audit }, ports: { 'named-files': () => file } })
   t.teardown(() => cluster.close())
-  const said = async (count: number): Promise<any[]> => {
+  const takeEvents = async (count: number): Promise<any[]> => {
     await cluster.until(`${count} events`, () => lines.length >= count)
     await cluster.settle()
     return lines.splice(0).map(line => JSON.parse(line))
   }
   const secrets = '/api/v1/namespaces/default/secrets'
   await cluster.post(secrets, { metadata: { name: 'a' }, stringData: { word: 'hush' } })
-  const [received, complete, ...none] = await said(2)
+  const [received, complete, ...none] = await takeEvents(2)
   t.strictSame(none, [])
   t.hasStrict(received, {
     stage: 'RequestReceived',
@@ -130,12 +132,12 @@ t.test('audit events have the same stages and fields as upstream', async t => {
   t.equal(complete.requestObject ?? complete.responseObject, undefined)
 
   await cluster.post('/api/v1/namespaces/default/configmaps', { metadata: { name: 'a' }, data: { k: 'v' } })
-  const [created] = await said(1)
+  const [created] = await takeEvents(1)
   t.match(created, { requestObject: { kind: 'ConfigMap', data: { k: 'v' } }, responseObject: { metadata: { uid: /./ } } })
   t.equal(created.responseObject.metadata.managedFields, undefined)
 
   await cluster.patch('/api/v1/namespaces/default/configmaps/a', 'merge-patch+json', { data: { k: 'w' } }, 'worker-1/kube-proxy')
-  t.hasStrict(await said(1), [
+  t.hasStrict(await takeEvents(1), [
     {
       user: { username: 'system:kube-proxy' },
       responseStatus: { status: 'Failure', reason: 'Forbidden', code: 403 },
@@ -144,7 +146,7 @@ t.test('audit events have the same stages and fields as upstream', async t => {
   ])
 
   cluster.watch('/api/v1/configmaps?watch=1&timeoutSeconds=1')
-  t.hasStrict(await said(2), [
+  t.hasStrict(await takeEvents(2), [
     { stage: 'ResponseStarted', verb: 'watch' },
     { stage: 'ResponseComplete', verb: 'watch', responseStatus: { code: 200 } }
   ])
@@ -176,13 +178,13 @@ t.test('the legacy format writes an event as one line of text', async t => {
       'groups="\\"staff\\",\\"system:authenticated\\"" as="<self>" asgroups="<lookup>" user-agent="kubectl" namespace="shop" ' +
       'uri="/api/v1/namespaces/shop/pods" response="200"'
   )
-  const nobody = {
+  const unauthenticatedEvent = {
     level: 'Metadata',
     requestReceivedTimestamp: '2026-01-31T12:00:00.000000Z',
     impersonatedUser: { username: 'eve', groups: [] }
   }
   t.match(
-    legacyLine(nobody),
+    legacyLine(unauthenticatedEvent),
     /^2026-01-31T12:00:00Z AUDIT: .* ip="<unknown>" .* groups="<none>" as="eve" asgroups="" .* response="<deferred>"$/
   )
 })
@@ -208,23 +210,23 @@ t.test('the audit webhook receives batches with retries, and blocking-strict mod
   const cluster = await TestCluster.start({ listen: true, settings: { audit: { policy, webhook } }, ports: { sockets: () => sockets } })
   t.teardown(() => cluster.close())
   const path = '/api/v1/namespaces/default/configmaps'
-  const make = async (name: string, value = 'v'): Promise<number> => {
-    const { status } = await overHttps(cluster, { path, body: { metadata: { name }, data: { value } } })
+  const create = async (name: string, value = 'v'): Promise<number> => {
+    const { status } = await requestOverHttps(cluster, { path, body: { metadata: { name }, data: { value } } })
     return status
   }
-  t.equal(await make('a'), 500, 'a request that cannot be audited fails')
+  t.equal(await create('a'), 500, 'a request that cannot be audited fails')
   t.equal(posts.length, 5, 'the delivery was attempted five times')
   t.hasStrict(posts[0], { method: 'POST', path: '/events', headers: { authorization: 'Bearer me' }, trust })
   t.hasStrict(posts[0], { kind: 'EventList', apiVersion: 'audit.k8s.io/v1', items: [{ stage: 'RequestReceived', verb: 'create' }] })
   status = 200
   posts.length = 0
-  t.equal(await make('a'), 201)
+  t.equal(await create('a'), 201)
   t.strictSame(
     posts.flatMap(({ items }) => items.map(({ stage }: { stage: string }) => stage)),
     ['RequestReceived', 'ResponseComplete']
   )
   posts.length = 0
-  t.equal(await make('b', 'long'.repeat(1_000)), 201)
+  t.equal(await create('b', 'long'.repeat(1_000)), 201)
   const [complete] = posts.at(-1).items
   t.hasStrict(complete, { stage: 'ResponseComplete', annotations: { 'audit.k8s.io/truncated': 'true' } })
   t.equal(complete.requestObject ?? complete.responseObject, undefined)

@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { RuleCounter, ruleCounterAddress } from '../../../lib/faults/index.js'
 import type { ApiRule } from '../../../lib/kubernetes/apiserver/index.js'
-import { TestCluster, type Watching } from './fixture-cluster.js'
-import { overHttps } from './fixture-https.js'
+import { TestCluster, type TestWatch } from './fixture-cluster.js'
+import { requestOverHttps } from './fixture-https.js'
 
 const cluster = await TestCluster.start({ listen: true })
 cluster.startServer(1)
@@ -21,29 +21,30 @@ t.teardown(() => cluster.close())
 const path = '/api/v1/namespaces/default/configmaps'
 const admin = 'kubernetes-admin'
 const component = 'control-9/apiserver' // This component has all permissions.
-let made = 0
+let ruleCount = 0
 let ruleId = ''
 
 /** Sleeps between polls, because some waits take a second and the fixture's `until` would busy-wait. */
-const until = (what: string, holds: () => boolean): Promise<void> => cluster.until(what, () => holds() || sleep(10, false))
+const until = (description: string, condition: () => boolean): Promise<void> =>
+  cluster.until(description, () => condition() || sleep(10, false))
 
 async function tell(type: string, body: object): Promise<void> {
   cluster.host.dispatcher.deliver({ kind: 'tell', from: 'root/test', to: ruleCounterAddress, life: 0, id: 0, type, body, count: 0 })
-  cluster.host.posted()
+  cluster.host.scheduleDrain()
   await cluster.settle()
 }
 const enforce = (...rules: Omit<ApiRule, 'id'>[]): Promise<void> => {
-  ruleId = `api-${++made}`
-  const named = rules.map((rule, at) => ({ ...rule, id: at === 0 ? ruleId : `${ruleId}-${at}` }))
-  return tell('enforce', { rules: named, apiservers: ['control-0/apiserver', 'control-1/apiserver'] })
+  ruleId = `api-${++ruleCount}`
+  const withIds = rules.map((rule, at) => ({ ...rule, id: at === 0 ? ruleId : `${ruleId}-${at}` }))
+  return tell('enforce', { rules: withIds, apiservers: ['control-0/apiserver', 'control-1/apiserver'] })
 }
-const held = (count: number): Promise<void> => until(`${count} held`, () => counter.counts[ruleId]?.held === count)
-const create = (name: string) => overHttps(cluster, { path, body: { metadata: { name } } })
+const waitUntilHeld = (count: number): Promise<void> => until(`${count} held`, () => counter.counts[ruleId]?.held === count)
+const create = (name: string) => requestOverHttps(cluster, { path, body: { metadata: { name } } })
 const store = (name: string) => cluster.post(path, { metadata: { name } })
 const isStored = async (name: string): Promise<boolean> => (await cluster.get(`${path}/${name}`)).status === 200
 /** Closes the watches. The extra requests give their callers a turn, in which they notify the server. */
-async function close(...watchings: Watching[]): Promise<void> {
-  for (const one of watchings) one.close()
+async function close(...watches: TestWatch[]): Promise<void> {
+  for (const each of watches) each.close()
   for (const from of [component, 'root/test']) await cluster.get('/version', from)
 }
 const fail = (code: number) => ({ is: 'fail', code }) as const
@@ -62,13 +63,13 @@ t.test("an injected failure returns upstream's Status and stores nothing", async
   ] as const) {
     await enforce({ user: admin, effect: fail(code) })
     t.hasStrict(await create('refused'), { status: code, body })
-    t.equal((await overHttps(cluster, { path })).status, code === 409 ? 200 : code, 'a read fails too, except with 409')
+    t.equal((await requestOverHttps(cluster, { path })).status, code === 409 ? 200 : code, 'a read fails too, except with 409')
   }
   t.equal(await isStored('refused'), false)
   await enforce({ effect: { is: 'fail', code: 429, retryAfterSeconds: 7 } })
   t.hasStrict(await cluster.get(path, component), { status: 429, body: { details: { retryAfterSeconds: 7 } } })
-  const watching = cluster.watch(`${path}?watch=true`, { from: component })
-  await until('the watch is rejected', () => watching.refused?.status === 429)
+  const watch = cluster.watch(`${path}?watch=true`, { from: component })
+  await until('the watch is rejected', () => watch.rejection?.status === 429)
 })
 
 t.test('a rule matches only requests that satisfy all its conditions', async t => {
@@ -103,12 +104,12 @@ t.test('a rule matches only requests that satisfy all its conditions', async t =
     [{}, '/apis/apps/v1', false],
     [{}, '/readyz', false]
   ]
-  for (const [rule, asked, isHit] of table) {
+  for (const [rule, requestPath, isAffected] of table) {
     await enforce({ ...rule, effect: fail(500) })
     t.equal(
-      (await cluster.get(asked, component)).status === 500,
-      isHit,
-      `the rule ${JSON.stringify(rule)} matches ${asked} only if expected`
+      (await cluster.get(requestPath, component)).status === 500,
+      isAffected,
+      `the rule ${JSON.stringify(rule)} matches ${requestPath} only if expected`
     )
   }
   await enforce({ name: 'named', effect: fail(500) })
@@ -118,7 +119,7 @@ t.test('a rule matches only requests that satisfy all its conditions', async t =
     'a rule matches the name in the body of a create'
   )
   await enforce({ name: 'web-?????', effect: fail(500) })
-  const generate = async (generateName: string) => (await overHttps(cluster, { path, body: { metadata: { generateName } } })).status
+  const generate = async (generateName: string) => (await requestOverHttps(cluster, { path, body: { metadata: { generateName } } })).status
   t.strictSame([await generate('web-'), await generate('web-a-')], [500, 201], 'a rule matches a name that is yet to be generated')
   await enforce({ effect: fail(500) })
   t.equal((await cluster.get(path)).status, 200, "kabuki's own tools are not affected")
@@ -142,10 +143,10 @@ t.test('nth, times and share count requests across all servers', async t => {
   t.equal(await statuses({ nth: 3, effect }), '..0.........')
   t.equal(await statuses({ nth: 3, times: 2, effect }), '..00........')
   t.equal(await statuses({ times: 1, effect }, { times: 2, effect: fail(503) }), '033.........')
-  const drawn = await statuses({ share: 0.5, seed: 1, effect })
-  t.match(drawn, /0\.|\.0/)
-  t.equal(await statuses({ share: 0.5, seed: 1, effect }), drawn)
-  t.not(await statuses({ share: 0.5, seed: 2, effect }), drawn)
+  const pattern = await statuses({ share: 0.5, seed: 1, effect })
+  t.match(pattern, /0\.|\.0/)
+  t.equal(await statuses({ share: 0.5, seed: 1, effect }), pattern)
+  t.not(await statuses({ share: 0.5, seed: 2, effect }), pattern)
 })
 
 t.test('a write is stored even though its response is lost', async t => {
@@ -161,46 +162,46 @@ for (const at of ['before', 'after'] as const)
   t.test(`a request is held ${at} its commit`, async t => {
     await enforce({ effect: { is: 'wait', at } })
     const creating = create(`held-${at}`)
-    await held(1)
+    await waitUntilHeld(1)
     t.equal(await isStored(`held-${at}`), at === 'after')
     await tell('release', { id: 'another' })
     t.equal(counter.counts[ruleId]?.held, 1)
     await tell('release', { id: ruleId })
     t.equal((await creating).status, 201)
-    const late = await overHttps(cluster, { path: `${path}?timeout=200ms`, body: { metadata: { name: `late-${at}` } } })
+    const late = await requestOverHttps(cluster, { path: `${path}?timeout=200ms`, body: { metadata: { name: `late-${at}` } } })
     t.hasStrict(late, { status: 504, body: { reason: 'Timeout' } })
     t.equal(await isStored(`late-${at}`), at === 'after')
-    await held(0)
+    await waitUntilHeld(0)
     const healed = create(`healed-${at}`)
-    await held(1)
+    await waitUntilHeld(1)
     await enforce()
     t.equal((await healed).status, 201)
   })
 
-for (const [effect, status, isKept] of [
+for (const [effect, status, isCommitted] of [
   [fail(500), 500, false],
   [{ is: 'lose', by: 'timeout' }, 504, true],
   [{ is: 'wait', at: 'before' }, 200, false],
   [{ is: 'wait', at: 'after' }, 200, true]
 ] as const)
   t.test(`a rule with \`changes\` counts only writes that change something: ${JSON.stringify(effect)}`, async t => {
-    const name = `changing-${made}`
-    const put = (value: string, more = {}, query = '') =>
-      cluster.put(`${path}/${name}${query}`, { metadata: { name, ...more }, data: { value } }, component)
+    const name = `changing-${ruleCount}`
+    const put = (value: string, extra = {}, query = '') =>
+      cluster.put(`${path}/${name}${query}`, { metadata: { name, ...extra }, data: { value } }, component)
     const stored = async (): Promise<string> => (await cluster.get(`${path}/${name}`)).body.data.value
     await enforce({ changes: true, nth: 2, effect })
     t.equal((await cluster.post(path, { metadata: { name }, data: { value: 'a' } }, component)).status, 201)
-    const idle = [
+    const unchanged = [
       await cluster.post(path, { metadata: { name } }, component),
       await put('a'),
       await put('b', { resourceVersion: '1' }),
       await put('b', {}, '?dryRun=All'),
       await cluster.remove(`${path}/absent`, undefined, component)
     ]
-    t.strictSame([idle.map(({ status }) => status), counter.counts[ruleId]?.hits], [[409, 200, 409, 200, 404], 0])
+    t.strictSame([unchanged.map(({ status }) => status), counter.counts[ruleId]?.hits], [[409, 200, 409, 200, 404], 0])
     const putting = put('b')
-    await (effect.is === 'wait' ? held(1) : putting)
-    t.equal(await stored(), isKept ? 'b' : 'a')
+    await (effect.is === 'wait' ? waitUntilHeld(1) : putting)
+    t.equal(await stored(), isCommitted ? 'b' : 'a')
     await tell('release', {})
     t.equal((await putting).status, status)
     t.strictSame([await stored(), counter.counts[ruleId]?.hits], [status === 500 ? 'a' : 'b', 1])
@@ -208,9 +209,9 @@ for (const [effect, status, isKept] of [
 
 t.test('a delayed request succeeds after the delay', async t => {
   await enforce({ effect: { is: 'wait', at: 'before', delayMs: 50 } })
-  const beganMs = performance.now()
+  const startMs = performance.now()
   t.equal((await create('delayed')).status, 201)
-  t.ok(performance.now() - beganMs >= 50)
+  t.ok(performance.now() - startMs >= 50)
 })
 
 const namesOf = ({ items }: { items: { metadata: { name: string } }[] }): string[] => items.map(({ metadata }) => metadata.name)
@@ -218,49 +219,49 @@ const namesOf = ({ items }: { items: { metadata: { name: string } }[] }): string
 t.test('a stale list is the snapshot of an older revision', async t => {
   await store('stale-gone')
   await store('stale-changed')
-  const before = (await overHttps(cluster, { path })).body
+  const before = (await requestOverHttps(cluster, { path })).body
   await cluster.remove(`${path}/stale-gone`)
   await cluster.put(`${path}/stale-changed`, { metadata: { name: 'stale-changed' }, data: { a: 'b' } })
   await store('stale-new')
   await enforce({ effect: { is: 'stale', changes: 3 } })
-  t.strictSame((await overHttps(cluster, { path: `${path}?resourceVersion=0&limit=1` })).body, before)
-  t.ok(namesOf((await overHttps(cluster, { path })).body).includes('stale-new'), 'a consistent list is not stale')
-  t.equal((await overHttps(cluster, { path: '/api/v1/secrets?resourceVersion=0' })).status, 200)
+  t.strictSame((await requestOverHttps(cluster, { path: `${path}?resourceVersion=0&limit=1` })).body, before)
+  t.ok(namesOf((await requestOverHttps(cluster, { path })).body).includes('stale-new'), 'a consistent list is not stale')
+  t.equal((await requestOverHttps(cluster, { path: '/api/v1/secrets?resourceVersion=0' })).status, 200)
   t.equal(counter.counts[ruleId]?.hits, 1)
   await enforce({ effect: { is: 'stale', revision: Number(before.metadata.resourceVersion) } })
-  t.strictSame((await overHttps(cluster, { path: `${path}?resourceVersion=0` })).body, before)
-  await overHttps(cluster, { path: '/api/v1/namespaces?resourceVersion=0' })
+  t.strictSame((await requestOverHttps(cluster, { path: `${path}?resourceVersion=0` })).body, before)
+  await requestOverHttps(cluster, { path: '/api/v1/namespaces?resourceVersion=0' })
   t.equal(counter.counts[ruleId]?.hits, 1, 'a list that has not changed since the revision is not counted')
-  const watching = cluster.watch(`${path}?watch=true&resourceVersion=${before.metadata.resourceVersion}`)
-  await until('the watch delivers the missing changes', () => watching.events.length === 3)
-  t.strictSame(watching.types, ['DELETED stale-gone', 'MODIFIED stale-changed', 'ADDED stale-new'])
-  await close(watching)
+  const watch = cluster.watch(`${path}?watch=true&resourceVersion=${before.metadata.resourceVersion}`)
+  await until('the watch delivers the missing changes', () => watch.events.length === 3)
+  t.strictSame(watch.types, ['DELETED stale-gone', 'MODIFIED stale-changed', 'ADDED stale-new'])
+  await close(watch)
 })
 
-async function watchFromNow(from = component, more = ''): Promise<Watching> {
+async function watchFromNow(from = component, extra = ''): Promise<TestWatch> {
   const { resourceVersion } = (await cluster.get(path)).body.metadata
-  const watching = cluster.watch(`${path}?watch=true&resourceVersion=${resourceVersion}${more}`, { from })
+  const watch = cluster.watch(`${path}?watch=true&resourceVersion=${resourceVersion}${extra}`, { from })
   await cluster.settle()
-  return watching
+  return watch
 }
 
 t.test('a held watch delivers all its events after release', async t => {
-  const [early, spared] = [await watchFromNow(), await watchFromNow('root/test')]
+  const [early, unaffected] = [await watchFromNow(), await watchFromNow('root/test')]
   await enforce({ resource: 'configmaps', effect: { is: 'watch', how: 'hold' } })
   const later = await watchFromNow()
-  await held(2)
+  await waitUntilHeld(2)
   for (const name of ['w1', 'w2']) await store(name)
-  await until('the unaffected watch receives the events', () => spared.events.length === 2)
+  await until('the unaffected watch receives the events', () => unaffected.events.length === 2)
   t.strictSame([early.types, later.types], [[], []])
   await tell('release', {})
   await store('w3')
   await until('the released watches receive all events', () => early.events.length + later.events.length === 6)
-  for (const one of [early, later]) t.strictSame([one.types, one.ended], [['ADDED w1', 'ADDED w2', 'ADDED w3'], undefined])
-  await close(early, later, spared)
+  for (const each of [early, later]) t.strictSame([each.types, each.ended], [['ADDED w1', 'ADDED w2', 'ADDED w3'], undefined])
+  await close(early, later, unaffected)
 })
 
 t.test('a watch is held until the last rule that holds it ends', async t => {
-  const watching = await watchFromNow()
+  const watch = await watchFromNow()
   const [short, long] = ['short', 'long'].map(id => ({ id, effect: { is: 'watch', how: 'hold' } }))
   const apiservers = ['control-0/apiserver']
   await tell('enforce', { rules: [short], apiservers })
@@ -269,11 +270,11 @@ t.test('a watch is held until the last rule that holds it ends', async t => {
   await store('stacked-1')
   await tell('enforce', { rules: [long], apiservers })
   await store('stacked-2')
-  t.strictSame(watching.types, [])
+  t.strictSame(watch.types, [])
   await enforce()
-  await until('the watch receives the events', () => watching.events.length === 2)
-  t.strictSame([watching.types, watching.ended], [['ADDED stacked-1', 'ADDED stacked-2'], undefined])
-  await close(watching)
+  await until('the watch receives the events', () => watch.events.length === 2)
+  t.strictSame([watch.types, watch.ended], [['ADDED stacked-1', 'ADDED stacked-2'], undefined])
+  await close(watch)
 })
 
 t.test('a rule that makes a request wait does not hide it from later rules', async t => {
@@ -289,55 +290,55 @@ t.test('a rule that makes a request wait does not hide it from later rules', asy
 })
 
 t.test('a held watch that exceeds its buffer delivers the buffered events and then ends', async t => {
-  const watching = await watchFromNow()
+  const watch = await watchFromNow()
   await enforce({ effect: { is: 'watch', how: 'hold' } })
-  await held(1)
+  await waitUntilHeld(1)
   const names = Array.from({ length: 20 }, (_, at) => `large-${at}`)
   for (const name of names) await cluster.post(path, { metadata: { name }, data: { large: 'x'.repeat(1_000_000) } })
   for (const name of names) await cluster.remove(`${path}/${name}`)
   await tell('release', {})
-  await until('the watch ends', () => watching.ended !== undefined)
-  t.strictSame([watching.types, watching.ended], [names.slice(0, 17).map(name => `ADDED ${name}`), 'end'])
+  await until('the watch ends', () => watch.ended !== undefined)
+  t.strictSame([watch.types, watch.ended], [names.slice(0, 17).map(name => `ADDED ${name}`), 'end'])
 })
 
 t.test('a delayed watch delivers its events in order before it ends', async t => {
   await enforce({ effect: { is: 'watch', how: 'hold', delayMs: 50 } })
-  const watching = await watchFromNow(component, '&timeoutSeconds=1&allowWatchBookmarks=true')
-  const beganMs = performance.now()
+  const watch = await watchFromNow(component, '&timeoutSeconds=1&allowWatchBookmarks=true')
+  const startMs = performance.now()
   await store('late-1')
-  await until('the event arrives', () => watching.events.length > 0)
-  t.ok(performance.now() - beganMs >= 50)
-  await held(0)
-  await until('the watch ends', () => watching.ended !== undefined)
-  t.strictSame([watching.types, watching.ended], [['ADDED late-1', 'BOOKMARK'], 'end'])
+  await until('the event arrives', () => watch.events.length > 0)
+  t.ok(performance.now() - startMs >= 50)
+  await waitUntilHeld(0)
+  await until('the watch ends', () => watch.ended !== undefined)
+  t.strictSame([watch.types, watch.ended], [['ADDED late-1', 'BOOKMARK'], 'end'])
 })
 
 t.test('a silenced watch delivers nothing, and ends when the fault is healed', async t => {
-  const [watching, leaving] = [await watchFromNow(), await watchFromNow()]
+  const [watch, leaving] = [await watchFromNow(), await watchFromNow()]
   await enforce({ effect: { is: 'watch', how: 'silence' } })
-  await held(2)
+  await waitUntilHeld(2)
   await store('unheard')
   await close(leaving)
-  await held(1)
+  await waitUntilHeld(1)
   await enforce()
-  await until('the watch ends', () => watching.ended !== undefined)
-  t.strictSame([watching.types, watching.ended], [[], 'end'])
+  await until('the watch ends', () => watch.ended !== undefined)
+  t.strictSame([watch.types, watch.ended], [[], 'end'])
 })
 
 t.test('a watch gap ends with 410, and the rule counts the watches that missed events', async t => {
-  const [watching, idle] = [
+  const [watch, unchanged] = [
     await watchFromNow(),
     await watchFromNow(component, '&fieldSelector=metadata.name=none&allowWatchBookmarks=true')
   ]
   await enforce({ effect: { is: 'watch', how: 'gap' } })
-  await held(2)
+  await waitUntilHeld(2)
   cluster.servers[0]?.sendBookmarks()
   for (const name of ['gap-1', 'gap-2']) await store(name)
   await cluster.get(path)
   t.strictSame(counter.counts[ruleId], { hits: 2, held: 2, missed: 1 })
   await enforce()
-  await until('both watches end', () => watching.ended !== undefined && idle.ended !== undefined)
-  t.strictSame([watching.events.map(({ type, object }) => [type, object.code]), watching.ended], [[['ERROR', 410]], 'end'])
+  await until('both watches end', () => watch.ended !== undefined && unchanged.ended !== undefined)
+  t.strictSame([watch.events.map(({ type, object }) => [type, object.code]), watch.ended], [[['ERROR', 410]], 'end'])
 })
 
 t.test('only watches from before a revision expire', async t => {
@@ -345,11 +346,11 @@ t.test('only watches from before a revision expire', async t => {
   const before = Number((await store('compacted')).body.metadata.resourceVersion)
   await enforce({ effect: { is: 'watch', how: 'expire', before } })
   const from = (version: number | string) => cluster.watch(`${path}?watch=true&resourceVersion=${version}`, { from: component })
-  const [again, spared] = [from(before - 1), [from(before), from(0), from('')]]
+  const [again, unaffected] = [from(before - 1), [from(before), from(0), from('')]]
   await store('heard')
-  await until('the newer watches receive the event', () => spared.every(({ types }) => types.includes('ADDED heard')))
-  for (const one of [old, again]) t.strictSame([one.events.at(-1)?.object.code, one.ended], [410, 'end'])
-  await close(...spared)
+  await until('the newer watches receive the event', () => unaffected.every(({ types }) => types.includes('ADDED heard')))
+  for (const each of [old, again]) t.strictSame([each.events.at(-1)?.object.code, each.ended], [410, 'end'])
+  await close(...unaffected)
 })
 
 for (const [how, ended, codes, resetCode] of [
@@ -363,7 +364,7 @@ for (const [how, ended, codes, resetCode] of [
     t.teardown(() => session.destroy())
     const stream = session.request({ ':path': `${path}?watch=true&fieldSelector=metadata.name=none` })
     let text = ''
-    stream.on('data', piece => (text += piece)).on('error', () => undefined)
+    stream.on('data', chunk => (text += chunk)).on('error', () => undefined)
     const closed = new Promise(resolve => stream.on('close', resolve))
     await once(stream, 'response')
     await enforce({ times: 2, effect: { is: 'watch', how } })

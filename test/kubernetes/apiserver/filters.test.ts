@@ -6,20 +6,24 @@ import type { Exchange, Filter } from '../../../lib/kubernetes/apiserver/filters
 import { errors } from '../../../lib/kubernetes/object/index.js'
 import { type Flow, sleep } from '../../../lib/runtime/actor/index.js'
 import { TestCluster } from './fixture-cluster.js'
-import { overHttps } from './fixture-https.js'
+import { requestOverHttps } from './fixture-https.js'
 
-const seen: string[] = []
-let faulty: 'before' | 'after' | undefined
+const hookCalls: string[] = []
+let failingHook: 'before' | 'after' | undefined
 let isHeld = false
 
-function* step(hook: typeof faulty, { incoming, attributes: { verb, resource, name }, response }: Exchange): Flow<void> {
-  seen.push(`${hook} ${incoming.user?.name} ${verb} ${resource}/${name} ${response}`)
-  if (faulty !== hook) return
+function* step(hook: typeof failingHook, { incoming, attributes: { verb, resource, name }, responseMode }: Exchange): Flow<void> {
+  hookCalls.push(`${hook} ${incoming.user?.name} ${verb} ${resource}/${name} ${responseMode}`)
+  if (failingHook !== hook) return
   while (isHeld) yield* sleep('real', 1)
   throw errors.serviceUnavailable(`fault ${hook}`)
 }
 
-const fault: Filter = { before: one => step('before', one), after: one => step('after', one), end: () => void seen.push('end') }
+const fault: Filter = {
+  before: exchange => step('before', exchange),
+  after: exchange => step('after', exchange),
+  end: () => void hookCalls.push('end')
+}
 const list = filters as unknown as unknown[]
 list.push([() => fault, ['http', 'message', 'watch']])
 
@@ -29,34 +33,34 @@ t.teardown(() => cluster.close())
 const path = '/api/v1/namespaces/default/configmaps'
 
 for (const [by, user, post] of [
-  ['http', 'kubernetes-admin', (body: object) => overHttps(cluster, { path, body })],
+  ['http', 'kubernetes-admin', (body: object) => requestOverHttps(cluster, { path, body })],
   ['message', 'system:root', (body: object) => cluster.post(path, body)]
 ] as const)
   for (const hook of ['before', 'after'] as const)
     t.test(`a filter can hold and reject a request sent by ${by}, ${hook} it is served`, async t => {
       const name = `${by}-${hook}`
-      ;[faulty, isHeld, seen.length] = [hook, true, 0]
-      const answer = post({ metadata: { name } })
-      await cluster.until('the request is held', () => seen.at(-1)?.startsWith(hook) === true)
+      ;[failingHook, isHeld, hookCalls.length] = [hook, true, 0]
+      const pending = post({ metadata: { name } })
+      await cluster.until('the request is held', () => hookCalls.at(-1)?.startsWith(hook) === true)
       await cluster.settle()
-      t.equal(seen.at(-1), `${hook} ${user} create configmaps/ answer`)
+      t.equal(hookCalls.at(-1), `${hook} ${user} create configmaps/ answer`)
       isHeld = false
-      t.hasStrict(await answer, { status: 503, body: { message: `fault ${hook}` } })
-      t.equal(seen.at(-1), 'end')
-      faulty = undefined
+      t.hasStrict(await pending, { status: 503, body: { message: `fault ${hook}` } })
+      t.equal(hookCalls.at(-1), 'end')
+      failingHook = undefined
       t.equal((await cluster.get(`${path}/${name}`)).status, hook === 'after' ? 200 : 404)
     })
 
 t.test('a filter can see and reject watch, log and exec requests', async t => {
-  ;[faulty, seen.length] = ['before', 0]
-  const watching = cluster.watch(`${path}?watch=true&fieldSelector=metadata.name=a`)
-  await cluster.until('the watch is rejected', () => watching.refused !== undefined)
-  t.equal(watching.refused?.status, 503)
+  ;[failingHook, hookCalls.length] = ['before', 0]
+  const watch = cluster.watch(`${path}?watch=true&fieldSelector=metadata.name=a`)
+  await cluster.until('the watch is rejected', () => watch.rejection !== undefined)
+  t.equal(watch.rejection?.status, 503)
   for (const rest of ['configmaps?watch=true', 'pods/a/log', 'pods/a/exec'])
-    t.equal((await overHttps(cluster, { path: `/api/v1/namespaces/default/${rest}` })).status, 503)
-  faulty = undefined
+    t.equal((await requestOverHttps(cluster, { path: `/api/v1/namespaces/default/${rest}` })).status, 503)
+  failingHook = undefined
   t.strictSame(
-    seen.filter(line => line !== 'end'),
+    hookCalls.filter(line => line !== 'end'),
     [
       'before system:root watch configmaps/a watch',
       'before kubernetes-admin watch configmaps/ watch',
@@ -67,20 +71,22 @@ t.test('a filter can see and reject watch, log and exec requests', async t => {
 })
 
 t.test('policy expressions can use an asynchronous authorizer, which is called once per check', async t => {
-  const asked: string[] = []
+  const checkedVerbs: string[] = []
   function* verdict(verb: string): Flow<object> {
-    asked.push(verb)
+    checkedVerbs.push(verb)
     yield* sleep('real', 1)
     return { decision: verb === 'yes' ? 'allow' : verb === 'no' ? 'deny' : 'no opinion' }
   }
   const decide = (_user: unknown, { resource, verb }: { resource: string; verb: string }) =>
     resource === 'slow' ? verdict(verb) : { decision: 'no opinion' }
-  const authorization = cluster.servers[0]?.parts.authorization
+  const authorization = cluster.servers[0]?.components.authorization
   Object.assign(authorization as object, { authorizers: [{ name: 'Slow', decide }, ...(authorization?.authorizers ?? [])] })
-  const may = (verb: string): string => `authorizer.group("").resource("slow").check(${verb}).allowed()`
+  const checkExpression = (verb: string): string => `authorizer.group("").resource("slow").check(${verb}).allowed()`
   const registration = '/apis/admissionregistration.k8s.io/v1'
   const resourceRules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }]
-  const validations = [{ expression: `${may('"yes"')} ? ${may('object.metadata.name')} : ${may('"never"')}` }]
+  const validations = [
+    { expression: `${checkExpression('"yes"')} ? ${checkExpression('object.metadata.name')} : ${checkExpression('"never"')}` }
+  ]
   const metadata = { name: 'slow' }
   await cluster.post(`${registration}/validatingadmissionpolicies`, {
     metadata,
@@ -92,12 +98,12 @@ t.test('policy expressions can use an asynchronous authorizer, which is called o
   })
   await cluster.get(path) // This consistent read ensures that the cache has the policy and its binding.
   // After "no opinion" the next authorizer decides, and it allows the administrator everything.
-  for (const [name, status, questions] of [
+  for (const [name, status, expectedVerbs] of [
     ['yes', 201, ['yes']],
     ['no', 422, ['yes', 'no']],
     ['other', 201, ['yes', 'other']]
   ] as const) {
     t.equal((await cluster.post(path, { metadata: { name } })).status, status, name)
-    t.strictSame(asked.splice(0), questions)
+    t.strictSame(checkedVerbs.splice(0), expectedVerbs)
   }
 })

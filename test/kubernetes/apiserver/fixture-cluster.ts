@@ -8,10 +8,10 @@ import { type ApiserverArgs, apiserver } from '../../../actors/apiserver.js'
 import { kubectlPath } from '../../../build/kubectl-layer.js'
 import { writeKubeconfig } from '../../../lib/cluster/pki/kubeconfig.js'
 import { ensurePki, type Pki } from '../../../lib/cluster/pki/pki.js'
-import { secrets } from '../../../lib/io/crypto/node/port.js'
-import { http } from '../../../lib/io/http/node/port.js'
-import { processUsage } from '../../../lib/io/process/node/port.js'
-import { resources } from '../../../lib/io/resources/node/port.js'
+import { createCryptoPort } from '../../../lib/io/crypto/node/port.js'
+import { createHttpPort } from '../../../lib/io/http/node/port.js'
+import { createProcessPort } from '../../../lib/io/process/node/port.js'
+import { createResourcesPort } from '../../../lib/io/resources/node/port.js'
 import type { ApiServer } from '../../../lib/kubernetes/apiserver/index.js'
 import type { ApiProtocol, ApiRequest, ApiResponse } from '../../../lib/kubernetes/client/index.js'
 import {
@@ -32,16 +32,16 @@ import { MemoryStore, memberActor } from './fixture-store.js'
 /** The reason to skip tests that need the real kubectl, or false if it is available. */
 export const noKubectl = process.platform !== 'linux' || process.arch !== 'x64' ? 'its executable is for Linux on x86-64' : false
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number
   readonly body: any
 }
 
 /** Collects the events of a watch as they arrive. */
-export class Watching {
+export class TestWatch {
   readonly events: { type: string; object: any }[] = []
   ended: string | undefined
-  refused: Answer | undefined
+  rejection: TestResponse | undefined
   close = (): void => undefined
 
   get types(): string[] {
@@ -51,7 +51,7 @@ export class Watching {
 
 interface CallerProtocol {
   call(job: { path: string; request: ApiRequest; done: (outcome: Outcome<ApiResponse>) => void; to: string }): void
-  watch(job: { request: ApiRequest; watching: Watching; to: string; slow: boolean }): void
+  watch(job: { request: ApiRequest; watching: TestWatch; to: string; slow: boolean }): void
 }
 
 const caller: Actor<CallerProtocol, void, null> = {
@@ -61,25 +61,25 @@ const caller: Actor<CallerProtocol, void, null> = {
     *call(_ctx, _state, { request, done, to }) {
       done(yield* ask(to as Ref<ApiProtocol>, 60_000, 'request', request))
     },
-    *watch(_ctx, _state, { request, watching, to, slow }) {
+    *watch(_ctx, _state, { request, watching: testWatch, to, slow }) {
       const opened: Outcome<Source<Uint8Array>> = yield* open(to as Ref<ApiProtocol>, 60_000, 'watch', request, slow ? 2 : 256)
       if (!opened.ok) {
         const { code, detail } = opened.error
         const body = detail.startsWith('{') ? JSON.parse(detail) : detail
-        watching.refused = { status: code === 'status' ? body.code : 0, body }
+        testWatch.rejection = { status: code === 'status' ? body.code : 0, body }
         return
       }
-      watching.close = () => opened.value.close()
+      testWatch.close = () => opened.value.close()
       if (slow) yield* sleep('real', 300)
       for (;;) {
         const batch = yield* opened.value.next()
         if (batch.kind === 'items') {
           for (const item of batch.items) {
             const lines = Buffer.from(item).toString().split('\n')
-            for (const line of lines) if (line !== '') watching.events.push(JSON.parse(line))
+            for (const line of lines) if (line !== '') testWatch.events.push(JSON.parse(line))
           }
         } else if (batch.kind !== 'idle') {
-          watching.ended = batch.kind === 'failed' ? `failed: ${batch.error.code}` : 'end'
+          testWatch.ended = batch.kind === 'failed' ? `failed: ${batch.error.code}` : 'end'
           return
         }
       }
@@ -106,7 +106,7 @@ export class TestCluster {
   readonly directory = mkdtempSync(join(tmpdir(), 'kabuki-server-'))
   readonly stores: readonly StoreRef[]
   pki: Pki | undefined
-  readonly #given: Pick<ApiserverArgs, 'listedTokens' | 'settings' | 'gates' | 'admissionPlugins' | 'ranges' | 'limits'>
+  readonly #serverArgs: Pick<ApiserverArgs, 'listedTokens' | 'settings' | 'gates' | 'admissionPlugins' | 'ranges' | 'limits'>
   port = 0
   /** The apiserver instances, for tests of internal state that the API does not expose. */
   readonly servers: ApiServer[] = []
@@ -122,8 +122,14 @@ export class TestCluster {
     limits,
     admissionPlugins = []
   }: ClusterOptions) {
-    this.#given = { listedTokens, settings, limits, ...(gates && { gates }), ...(ranges && { ranges }), admissionPlugins }
-    this.host = new TestHost({ http: http(), process: processUsage(), resources: resources(), secrets: secrets(), ...ports })
+    this.#serverArgs = { listedTokens, settings, limits, ...(gates && { gates }), ...(ranges && { ranges }), admissionPlugins }
+    this.host = new TestHost({
+      http: createHttpPort(),
+      process: createProcessPort(),
+      resources: createResourcesPort(),
+      secrets: createCryptoPort(),
+      ...ports
+    })
     this.stores = Array.from({ length: members }, (_, index) => `control-${index}/store` as StoreRef)
   }
 
@@ -142,12 +148,12 @@ export class TestCluster {
     this.host.start(`control-${index}/store`, memberActor, this.store)
   }
 
-  startServer(index: number, port?: number, own: Partial<ApiserverArgs> = {}): void {
+  startServer(index: number, port?: number, overrides: Partial<ApiserverArgs> = {}): void {
     const { pki } = this
     const args: ApiserverArgs = {
       stores: this.stores,
-      ...this.#given,
-      ...own,
+      ...this.#serverArgs,
+      ...overrides,
       ...(port === undefined || pki === undefined
         ? {}
         : {
@@ -158,19 +164,19 @@ export class TestCluster {
             }
           })
     }
-    const seen: typeof apiserver = {
+    const instrumented: typeof apiserver = {
       ...apiserver,
-      init: (ctx, given) => {
-        const state = apiserver.init(ctx, given) as { server: ApiServer }
+      init: (ctx, initArgs) => {
+        const state = apiserver.init(ctx, initArgs) as { server: ApiServer }
         this.servers[index] = state.server
         return state
       }
     }
-    this.host.start(`control-${index}/apiserver`, seen, args)
+    this.host.start(`control-${index}/apiserver`, instrumented, args)
   }
 
   facts(address: string): Readonly<Record<string, unknown>> {
-    return this.host.dispatcher.metrics().find(one => one.address === address)?.facts ?? {}
+    return this.host.dispatcher.metrics().find(actor => actor.address === address)?.facts ?? {}
   }
 
   kubeconfig(): string {
@@ -191,13 +197,18 @@ export class TestCluster {
     // Garbage collection would take a third of the CPU time of this short-lived process.
     const env = { HOME: this.directory, GOGC: 'off' }
     return new Promise(resolve => {
-      const words = [`--kubeconfig=${this.kubeconfig()}`, ...args]
-      execFile(kubectlPath(), words, { cwd, env }, (_error, out, err) => resolve(out + err)).stdin?.end(input)
+      const fullArgs = [`--kubeconfig=${this.kubeconfig()}`, ...args]
+      execFile(kubectlPath(), fullArgs, { cwd, env }, (_error, out, err) => resolve(out + err)).stdin?.end(input)
     })
   }
 
   /** Sends a request by message, as the actor with the address `from`. */
-  request(request: Omit<ApiRequest, 'body'> & { body?: unknown }, from = 'root/test', server = 0, parse = JSON.parse): Promise<Answer> {
+  request(
+    request: Omit<ApiRequest, 'body'> & { body?: unknown },
+    from = 'root/test',
+    server = 0,
+    parse = JSON.parse
+  ): Promise<TestResponse> {
     const { body, ...rest } = request
     const bytes = body === undefined ? {} : { body: Buffer.from(typeof body === 'string' ? body : JSON.stringify(body)) }
     return new Promise((resolve, reject) => {
@@ -210,22 +221,22 @@ export class TestCluster {
     })
   }
 
-  get = (path: string, from?: string): Promise<Answer> => this.request({ method: 'GET', path }, from)
-  post = (path: string, body: unknown, from?: string): Promise<Answer> => this.request({ method: 'POST', path, body }, from)
-  put = (path: string, body: unknown, from?: string): Promise<Answer> => this.request({ method: 'PUT', path, body }, from)
-  remove = (path: string, body?: unknown, from?: string): Promise<Answer> => this.request({ method: 'DELETE', path, body }, from)
-  patch = (path: string, type: string, body: unknown, from?: string): Promise<Answer> =>
+  get = (path: string, from?: string): Promise<TestResponse> => this.request({ method: 'GET', path }, from)
+  post = (path: string, body: unknown, from?: string): Promise<TestResponse> => this.request({ method: 'POST', path, body }, from)
+  put = (path: string, body: unknown, from?: string): Promise<TestResponse> => this.request({ method: 'PUT', path, body }, from)
+  remove = (path: string, body?: unknown, from?: string): Promise<TestResponse> => this.request({ method: 'DELETE', path, body }, from)
+  patch = (path: string, type: string, body: unknown, from?: string): Promise<TestResponse> =>
     this.request({ method: 'PATCH', path, contentType: `application/${type}`, body }, from)
 
-  watch(path: string, options: { from?: string; server?: number; slow?: boolean } & Pick<ApiRequest, 'heads' | 'light'> = {}): Watching {
-    const watching = new Watching()
+  watch(path: string, options: { from?: string; server?: number; slow?: boolean } & Pick<ApiRequest, 'heads' | 'light'> = {}): TestWatch {
+    const testWatch = new TestWatch()
     const { from = 'root/test', server = 0, slow = false, ...form } = options
-    this.#tell(from, 'watch', { request: { method: 'GET', path, ...form }, watching, to: `control-${server}/apiserver`, slow })
-    return watching
+    this.#tell(from, 'watch', { request: { method: 'GET', path, ...form }, watching: testWatch, to: `control-${server}/apiserver`, slow })
+    return testWatch
   }
 
   /** Creates the service account that pods in `default` need. A controller normally does this, but none runs here. */
-  async admitPods(): Promise<void> {
+  async createDefaultServiceAccount(): Promise<void> {
     const account = { metadata: { name: 'default' } }
     await this.until(
       'the default service account is created',
@@ -233,10 +244,10 @@ export class TestCluster {
     )
   }
 
-  async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  async until(description: string, condition: () => boolean | Promise<boolean>): Promise<void> {
     const deadline = performance.now() + 60_000
-    while (!(await holds())) {
-      if (performance.now() > deadline) throw new Error(`never: ${what}`)
+    while (!(await condition())) {
+      if (performance.now() > deadline) throw new Error(`never: ${description}`)
       await new Promise(resolve => setImmediate(resolve))
     }
   }
@@ -257,7 +268,7 @@ export class TestCluster {
       this.host.start(from, caller as unknown as AnyActor)
     }
     this.host.dispatcher.deliver({ kind: 'tell', from, to: from, life: 0, id: 0, type, body, count: 0 })
-    this.host.posted()
+    this.host.scheduleDrain()
   }
 }
 

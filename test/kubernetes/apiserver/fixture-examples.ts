@@ -14,14 +14,14 @@ const formats: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Values for the fields of a CRD schema that have union types, which their own schemas do not describe. */
-const eithers: Readonly<Record<string, readonly unknown[]>> = {
+const unionFieldValues: Readonly<Record<string, readonly unknown[]>> = {
   additionalItems: [true, { type: 'string' }],
   additionalProperties: [true, { type: 'string' }],
   items: [{ type: 'string' }, [{ type: 'string' }, { type: 'integer' }]],
   dependencies: [{ a: ['b', 'c'], b: { type: 'string' } }]
 }
 
-export class Examples {
+export class ExampleGenerator {
   readonly #models: Readonly<Record<string, Schema>>
   readonly #random: Random
 
@@ -35,19 +35,19 @@ export class Examples {
   }
 
   /** Returns undefined if the value would be nested too deeply. */
-  #value(given: Schema, depth: number): unknown {
-    const schema = given.ref === undefined ? given : (this.#models[given.ref] as Schema)
+  #value(declared: Schema, depth: number): unknown {
+    const schema = declared.ref === undefined ? declared : (this.#models[declared.ref] as Schema)
     if (depth > depthMax) return undefined
-    if (schema.enum !== undefined) return this.#of(schema.enum.filter(one => one !== ''))
-    if (schema.intOrString === true || schema.format === 'int-or-string') return this.#of([8080, 'http', -1])
+    if (schema.enum !== undefined) return this.#pick(schema.enum.filter(value => value !== ''))
+    if (schema.intOrString === true || schema.format === 'int-or-string') return this.#pick([8080, 'http', -1])
     if (schema.preserveUnknownFields === true) return { any: { thing: [1, 'a', null] } }
     switch (schema.type) {
       case 'string':
-        return this.#of(formats[schema.format ?? ''] ?? texts)
+        return this.#pick(formats[schema.format ?? ''] ?? texts)
       case 'integer':
-        return this.#of(schema.format === 'int64' ? [1, -1, 2 ** 40, 300] : [1, -1, 300, 2 ** 31 - 1])
+        return this.#pick(schema.format === 'int64' ? [1, -1, 2 ** 40, 300] : [1, -1, 300, 2 ** 31 - 1])
       case 'number':
-        return this.#of([1.5, -2])
+        return this.#pick([1.5, -2])
       case 'boolean':
         return true
       case 'array':
@@ -63,19 +63,22 @@ export class Examples {
   }
 
   #object({ properties, additionalProperties }: Schema, depth: number): unknown {
-    const named =
+    const members =
       properties === undefined && additionalProperties !== undefined
         ? ['b', 'a', 'example.com/c'].map(key => [key, additionalProperties] as const)
         : Object.entries(properties ?? {})
     // Embedded objects omit apiVersion and kind.
     const isObject = properties?.metadata !== undefined
-    const ofSchema = properties?.['x-kubernetes-int-or-string'] !== undefined
-    const entries = named
+    const isJsonSchema = properties?.['x-kubernetes-int-or-string'] !== undefined
+    const entries = members
       .filter(([name]) => !isObject || (name !== 'apiVersion' && name !== 'kind'))
-      .map(([name, schema]) => [name, (ofSchema && eithers[name] && this.#of(eithers[name])) || this.#value(schema, depth + 1)])
+      .map(([name, schema]) => [
+        name,
+        (isJsonSchema && unionFieldValues[name] && this.#pick(unionFieldValues[name])) || this.#value(schema, depth + 1)
+      ])
       .filter(([, value]) => value !== undefined)
     return entries.length === 0 ? undefined : Object.fromEntries(entries)
   }
 
-  #of = <T>(choices: readonly T[]): T => choices[integerBelow(this.#random, choices.length)] as T
+  #pick = <T>(choices: readonly T[]): T => choices[integerBelow(this.#random, choices.length)] as T
 }

@@ -1,13 +1,13 @@
 // A host for tests, which runs one `Dispatcher` and its ports on this thread in real time.
 
-import { type AnyActor, Dispatcher, type Envelope, type PortFactory, type Shell } from '../../../lib/runtime/actor/index.js'
+import { type AnyActor, Dispatcher, type DispatcherHost, type Envelope, type PortFactory } from '../../../lib/runtime/actor/index.js'
 import { type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 
-export class TestHost implements Shell {
+export class TestHost implements DispatcherHost {
   readonly dispatcher = new Dispatcher(this)
   readonly logged: { address: string; event: string; fields: Readonly<Record<string, unknown>> }[] = []
   readonly #ports: Readonly<Record<string, PortFactory>>
-  #life = 0
+  #lastIncarnation = 0
   #ticking = false
   #aheadMs = 0
   #timer: NodeJS.Timeout | undefined
@@ -25,18 +25,18 @@ export class TestHost implements Shell {
   /** Advances the cluster's clock. */
   advance(ms: number): void {
     this.#aheadMs += ms
-    this.posted()
+    this.scheduleDrain()
   }
-  newLife(): number {
-    return ++this.#life
+  nextIncarnation(): number {
+    return ++this.#lastIncarnation
   }
   random(): Random {
-    return seededRandom(this.#life)
+    return seededRandom(this.#lastIncarnation)
   }
   send(envelope: Envelope): boolean {
     setImmediate(() => {
-      this.dispatcher.undeliverable(envelope, 'unreachable', `no actor ${envelope.to}`)
-      this.posted()
+      this.dispatcher.handleUndeliverable(envelope, 'unreachable', `no actor ${envelope.to}`)
+      this.scheduleDrain()
     })
     return true
   }
@@ -44,11 +44,11 @@ export class TestHost implements Shell {
     return true
   }
   spawn(): void {}
-  ended(): void {}
+  onActorExited(): void {}
   log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void {
     this.logged.push({ address, event, fields })
   }
-  posted(): void {
+  scheduleDrain(): void {
     if (this.#ticking) return
     this.#ticking = true
     setImmediate(() => this.#tick())
@@ -60,12 +60,12 @@ export class TestHost implements Shell {
 
   start(address: string, actor: unknown, args?: unknown): void {
     this.dispatcher.start(address, actor as AnyActor, args, undefined)
-    this.posted()
+    this.scheduleDrain()
   }
 
   kill(address: string): void {
     this.dispatcher.kill(address, 'killed')
-    this.posted()
+    this.scheduleDrain()
   }
 
   close(): void {
@@ -75,15 +75,16 @@ export class TestHost implements Shell {
 
   #tick(): void {
     this.#ticking = false
-    this.dispatcher.wake('real', this.nowMs())
-    this.dispatcher.wake('cluster', this.clusterMs())
+    this.dispatcher.fireDueTimers('real', this.nowMs())
+    this.dispatcher.fireDueTimers('cluster', this.clusterMs())
     this.dispatcher.drain(20_000)
     this.dispatcher.settle()
-    if (this.dispatcher.runnable) return this.posted()
+    if (this.dispatcher.runnable) return this.scheduleDrain()
     const now = this.nowMs()
     const due = Math.min(this.dispatcher.dueMs('real'), this.dispatcher.dueMs('cluster') - this.clusterMs() + now)
     clearTimeout(this.#timer)
     this.#timer = undefined
-    if (due !== Number.POSITIVE_INFINITY) this.#timer = setTimeout(() => this.posted(), Math.min(Math.max(0, due - now), 2 ** 31 - 1))
+    if (due !== Number.POSITIVE_INFINITY)
+      this.#timer = setTimeout(() => this.scheduleDrain(), Math.min(Math.max(0, due - now), 2 ** 31 - 1))
   }
 }

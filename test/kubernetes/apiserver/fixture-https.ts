@@ -2,9 +2,9 @@
 
 import { request } from 'node:https'
 import { text } from 'node:stream/consumers'
-import type { Answer, TestCluster } from './fixture-cluster.js'
+import type { TestCluster, TestResponse } from './fixture-cluster.js'
 
-interface Asked {
+interface HttpsRequestOptions {
   readonly path: string
   readonly body?: object
   readonly headers?: Readonly<Record<string, string>>
@@ -12,19 +12,22 @@ interface Asked {
   readonly client?: { readonly certPem: string; readonly keyPem: string } | null
 }
 
-export async function overHttps({ port, pki }: TestCluster, { path, body, headers = {}, client = pki?.admin }: Asked): Promise<Answer> {
+export async function requestOverHttps(
+  { port, pki }: TestCluster,
+  { path, body, headers = {}, client = pki?.admin }: HttpsRequestOptions
+): Promise<TestResponse> {
   const method = body === undefined ? 'GET' : 'POST'
-  const shown = client === null ? {} : { cert: client?.certPem, key: client?.keyPem }
+  const credentials = client === null ? {} : { cert: client?.certPem, key: client?.keyPem }
   const fields = { ...(body !== undefined && { 'content-type': 'application/json' }), ...headers }
   return new Promise((resolve, reject) => {
-    const asking = request(
-      { host: '127.0.0.1', port, path, method, ca: pki?.caPem, agent: false, headers: fields, ...shown },
+    const outgoing = request(
+      { host: '127.0.0.1', port, path, method, ca: pki?.caPem, agent: false, headers: fields, ...credentials },
       async response => {
-        const said = await text(response)
-        resolve({ status: response.statusCode ?? 0, body: said.startsWith('{') ? JSON.parse(said) : said })
+        const responseText = await text(response)
+        resolve({ status: response.statusCode ?? 0, body: responseText.startsWith('{') ? JSON.parse(responseText) : responseText })
       }
     )
-    asking.on('error', reject)
-    asking.end(body === undefined ? undefined : JSON.stringify(body))
+    outgoing.on('error', reject)
+    outgoing.end(body === undefined ? undefined : JSON.stringify(body))
   })
 }

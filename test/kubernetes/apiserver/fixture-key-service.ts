@@ -5,11 +5,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type Http2Server, type ServerHttp2Session } from 'node:http2'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { envelopes } from '../../../lib/kubernetes/apiserver/storage/encryption/kms-envelope.js'
+import { kmsCodec } from '../../../lib/kubernetes/apiserver/storage/encryption/kms-envelope.js'
 
 const headerBytes = 5
 
-export class KeyPlugin {
+export class FakeKmsPlugin {
   readonly socket: string
   readonly calls: string[] = []
   keyId: string
@@ -31,21 +31,21 @@ export class KeyPlugin {
       session.once('close', () => this.#sessions.delete(session))
     })
     server.on('stream', (stream, headers) => {
-      const pieces: Buffer[] = []
+      const chunks: Buffer[] = []
       stream.on('error', () => undefined)
-      stream.on('data', piece => pieces.push(piece))
+      stream.on('data', chunk => chunks.push(chunk))
       stream.on('end', () => {
         const method = String(headers[':path']).replace('/v2.KeyManagementService/', '')
         this.calls.push(method)
-        const answer = this.#answer(method, Buffer.concat(pieces).subarray(headerBytes))
+        const response = this.#handleCall(method, Buffer.concat(chunks).subarray(headerBytes))
         const head = { ':status': 200, 'content-type': 'application/grpc' }
-        if (answer === undefined)
+        if (response === undefined)
           return stream.respond({ ...head, 'grpc-status': '2', 'grpc-message': 'no%20such key' }, { endStream: true })
         stream.respond(head, { waitForTrailers: true })
         stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }))
         const frame = Buffer.alloc(headerBytes)
-        frame.writeUInt32BE(answer.length, 1)
-        stream.end(Buffer.concat([frame, answer]))
+        frame.writeUInt32BE(response.length, 1)
+        stream.end(Buffer.concat([frame, response]))
       })
     })
     this.#server = server
@@ -64,18 +64,19 @@ export class KeyPlugin {
     if (this.#directory !== undefined) rmSync(this.#directory, { recursive: true, force: true })
   }
 
-  #answer(method: string, message: Uint8Array): Uint8Array | undefined {
+  #handleCall(method: string, message: Uint8Array): Uint8Array | undefined {
     const { keyId, health: healthz } = this
-    if (method === 'Status') return envelopes.encode('StatusResponse', { version: 'v2', healthz, keyId })
+    if (method === 'Status') return kmsCodec.encode('StatusResponse', { version: 'v2', healthz, keyId })
     if (method === 'Encrypt') {
-      const { plaintext } = envelopes.decode<{ plaintext: Uint8Array }>('EncryptRequest', message)
+      const { plaintext } = kmsCodec.decode<{ plaintext: Uint8Array }>('EncryptRequest', message)
       const annotations = [{ key: 'way.keys.example', value: Buffer.from('turned') }]
-      return envelopes.encode('EncryptResponse', { ciphertext: turned(plaintext, keyId), keyId, annotations })
+      return kmsCodec.encode('EncryptResponse', { ciphertext: xorWithKeyId(plaintext, keyId), keyId, annotations })
     }
-    const asked = envelopes.decode<{ ciphertext: Uint8Array; keyId: string; annotations: readonly object[] }>('DecryptRequest', message)
-    if (asked.annotations.length !== 1 || !asked.keyId.startsWith('key-')) return undefined
-    return envelopes.encode('DecryptResponse', { plaintext: turned(asked.ciphertext, asked.keyId) })
+    const request = kmsCodec.decode<{ ciphertext: Uint8Array; keyId: string; annotations: readonly object[] }>('DecryptRequest', message)
+    if (request.annotations.length !== 1 || !request.keyId.startsWith('key-')) return undefined
+    return kmsCodec.encode('DecryptResponse', { plaintext: xorWithKeyId(request.ciphertext, request.keyId) })
   }
 }
 
-const turned = (bytes: Uint8Array, keyId: string): Uint8Array => bytes.map((byte, at) => byte ^ keyId.charCodeAt(at % keyId.length))
+const xorWithKeyId = (bytes: Uint8Array, keyId: string): Uint8Array =>
+  bytes.map((byte, index) => byte ^ keyId.charCodeAt(index % keyId.length))

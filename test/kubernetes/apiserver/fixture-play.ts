@@ -2,12 +2,12 @@
 
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { text } from 'node:stream/consumers'
-import type { Answer } from './fixture-cluster.js'
-import { asked } from './told.js'
+import type { TestResponse } from './fixture-cluster.js'
+import { parseRequestLine } from './told.js'
 
-const form = /^(?:(\$\w+) = )?(?:('[^']*'|[$\w-]+)(?: as ([^:]*(?::[^: ]+)*))?: )?([A-Z]+ .*)$/
+const linePattern = /^(?:(\$\w+) = )?(?:('[^']*'|[$\w-]+)(?: as ([^:]*(?::[^: ]+)*))?: )?([A-Z]+ .*)$/
 
-export class Play {
+export class TranscriptClient {
   /** The Warning header of the last response. */
   warning: string | undefined
   readonly #url: string
@@ -23,7 +23,7 @@ export class Play {
   }
 
   /** Reconnects if necessary, because upstream closes the connection of a client that presents an invalid token. */
-  #connected(): ClientHttp2Session {
+  #connect(): ClientHttp2Session {
     if (this.#session !== undefined) return this.#session
     const session = connect(this.#url, { rejectUnauthorized: false })
     session.on('goaway', () => {
@@ -33,42 +33,46 @@ export class Play {
     return session
   }
 
-  async ask(line: string, accept?: string): Promise<Answer> {
-    const [, kept, who = 'admin', claimed, words = ''] = form.exec(line) ?? []
-    if (words === '') throw new Error(`no request: ${line}`)
-    const answer = await this.#send(words, { ...this.#shown(who), ...claims(claimed), ...(accept && { accept }) })
-    if (kept !== undefined) this.#tokens.set(kept, answer.body.status?.token ?? '')
-    return answer
+  async sendLine(line: string, accept?: string): Promise<TestResponse> {
+    const [, tokenVariable, credential = 'admin', impersonated, requestLine = ''] = linePattern.exec(line) ?? []
+    if (requestLine === '') throw new Error(`no request: ${line}`)
+    const response = await this.#send(requestLine, {
+      ...this.#authorizationFor(credential),
+      ...impersonationHeaders(impersonated),
+      ...(accept && { accept })
+    })
+    if (tokenVariable !== undefined) this.#tokens.set(tokenVariable, response.body.status?.token ?? '')
+    return response
   }
 
-  #shown(who: string): Record<string, string> {
-    if (who === 'nobody') return {}
-    if (who.startsWith("'")) return { authorization: who.slice(1, -1) }
-    return { authorization: `Bearer ${who.startsWith('$') ? this.#tokens.get(who) : `${who}-token`}` }
+  #authorizationFor(credential: string): Record<string, string> {
+    if (credential === 'nobody') return {}
+    if (credential.startsWith("'")) return { authorization: credential.slice(1, -1) }
+    return { authorization: `Bearer ${credential.startsWith('$') ? this.#tokens.get(credential) : `${credential}-token`}` }
   }
 
-  async #send(words: string, headers: Record<string, string>): Promise<Answer> {
-    const { method, path, contentType = 'application/json', body } = asked(words)
+  async #send(requestLine: string, headers: Record<string, string>): Promise<TestResponse> {
+    const { method, path, contentType = 'application/json', body } = parseRequestLine(requestLine)
     const head = { ':method': method, ':path': path, 'content-type': contentType, 'user-agent': 'test', ...headers }
-    const stream = this.#connected().request(head, { endStream: body === undefined })
+    const stream = this.#connect().request(head, { endStream: body === undefined })
     const status = new Promise<number>((resolve, reject) =>
-      stream.on('response', given => resolve(Number(given[':status']))).on('error', reject)
+      stream.on('response', responseHeaders => resolve(Number(responseHeaders[':status']))).on('error', reject)
     )
     stream.on('response', ({ warning }) => {
       this.warning = warning
     })
     if (body !== undefined) stream.end(body)
-    const said = { status: await status, text: await text(stream) }
-    return { status: said.status, body: said.text.startsWith('{') ? JSON.parse(said.text) : said.text }
+    const received = { status: await status, text: await text(stream) }
+    return { status: received.status, body: received.text.startsWith('{') ? JSON.parse(received.text) : received.text }
   }
 }
 
 /** Parses `alice,devs` (a user and a group), `,devs` (a group only) or `alice;uid=1;scopes=all` (a uid and extra values). */
-function claims(claimed: string | undefined): Record<string, string> {
-  if (claimed === undefined) return {}
-  const [names = '', ...more] = claimed.split(';')
+function impersonationHeaders(impersonated: string | undefined): Record<string, string> {
+  if (impersonated === undefined) return {}
+  const [names = '', ...pairs] = impersonated.split(';')
   const [user = '', ...groups] = names.split(',')
-  const extra = more.map(one => one.split('=') as [string, string])
+  const extra = pairs.map(pair => pair.split('=') as [string, string])
   return {
     ...(user === '' ? {} : { 'impersonate-user': user }),
     ...(groups.length === 0 ? {} : { 'impersonate-group': groups.join(', ') }),

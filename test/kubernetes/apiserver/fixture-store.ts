@@ -1,7 +1,7 @@
 // An in-memory store for tests. Any number of member actors share one `Mvcc`, so the data survives when a member dies.
 
-import { type Actor, refuse, type Sink, sleep } from '../../../lib/runtime/actor/index.js'
-import { unpacked } from '../../../lib/runtime/std/index.js'
+import { type Actor, reject, type Sink, sleep } from '../../../lib/runtime/actor/index.js'
+import { decodePackedValue } from '../../../lib/runtime/std/index.js'
 import { type Compare, type Failure, Mvcc, type Op, type OpResult, WatchHub } from '../../../lib/store/mvcc/index.js'
 import type {
   StorageProtocol,
@@ -9,7 +9,7 @@ import type {
   StoreOp,
   StoreOpResult,
   StoreTxn,
-  StoreTxnAnswer,
+  StoreTxnResponse,
   StoreWatchBatch
 } from '../../../lib/store/storage/index.js'
 
@@ -27,7 +27,7 @@ interface State {
   watchLast: number
 }
 
-const refusalOf = ({ code, message }: Failure) => refuse(code === 'future' ? 'future revision' : code, message)
+const toRejection = ({ code, message }: Failure) => reject(code === 'future' ? 'future revision' : code, message)
 
 export const memberActor: Actor<StorageProtocol, MemoryStore, State> = {
   name: 'member',
@@ -35,17 +35,17 @@ export const memberActor: Actor<StorageProtocol, MemoryStore, State> = {
   on: {
     range(_ctx, { store }, query) {
       const result = store.mvcc.range(query)
-      if ('code' in result) return refusalOf(result)
-      const kvs = query.packed === true ? result.kvs : result.kvs.map(kv => ({ ...kv, value: unpacked(kv.value) }))
+      if ('code' in result) return toRejection(result)
+      const kvs = query.packed === true ? result.kvs : result.kvs.map(kv => ({ ...kv, value: decodePackedValue(kv.value) }))
       return { ...result, kvs, revision: store.mvcc.revision }
     },
     revision: (_ctx, { store }) => ({ revision: store.mvcc.revision }),
     compact(_ctx, { store }, { revision }) {
       const result = store.mvcc.apply({ type: 'compact', revision })
-      return result.type === 'failed' ? refusalOf(result) : { revision }
+      return result.type === 'failed' ? toRejection(result) : { revision }
     },
     *txn(_ctx, { store }, txn) {
-      const wish = store.onTxn?.(txn)
+      const directive = store.onTxn?.(txn)
       store.txns++
       const result = store.mvcc.apply({
         type: 'txn',
@@ -53,15 +53,15 @@ export const memberActor: Actor<StorageProtocol, MemoryStore, State> = {
         success: txn.success as Op[],
         failure: txn.failure as Op[]
       })
-      if (wish === 'hang after') yield* sleep('real', 60_000)
-      if (result.type === 'failed') return refusalOf(result)
+      if (directive === 'hang after') yield* sleep('real', 60_000)
+      if (result.type === 'failed') return toRejection(result)
       if (result.type !== 'txn') throw new Error(result.type)
       const { succeeded, results } = result
-      const answer: StoreTxnAnswer = { succeeded, revision: store.mvcc.revision, results: results.map(resultOf) }
-      return answer
+      const response: StoreTxnResponse = { succeeded, revision: store.mvcc.revision, results: results.map(resultOf) }
+      return response
     },
     watch(ctx, state, request) {
-      if (request.startRevision > 0 && request.startRevision <= state.store.mvcc.compactRevision) return refuse('compacted', 'compacted')
+      if (request.startRevision > 0 && request.startRevision <= state.store.mvcc.compactRevision) return reject('compacted', 'compacted')
       const id = String(++state.watchLast)
       const sink = ctx.stream()
       state.sinks.set(id, sink)
@@ -71,8 +71,8 @@ export const memberActor: Actor<StorageProtocol, MemoryStore, State> = {
     }
   },
   sink(_ctx, state, sink, event) {
-    for (const [id, mine] of state.sinks) {
-      if (mine !== sink) continue
+    for (const [id, candidate] of state.sinks) {
+      if (candidate !== sink) continue
       if (event === 'credit') return state.hub.resume(id)
       state.hub.remove(id)
       state.sinks.delete(id)
@@ -86,13 +86,13 @@ function pump(state: State): void {
     for (const delivery of state.hub.take()) {
       for (const id of delivery.ids) {
         const sink = state.sinks.get(id)
-        if (delivery.type === 'compacted') sink?.end(refuse('compacted', 'compacted'))
+        if (delivery.type === 'compacted') sink?.end(reject('compacted', 'compacted'))
         else if (sink?.push({ revision: delivery.revision, events: delivery.events }) === false) {
           state.hub.pause(id, delivery.events[0]?.kv.modRevision)
         }
       }
     }
-  } while (state.hub.behind)
+  } while (state.hub.needsCatchUp)
 }
 
 function compareOf(compare: StoreCompare): Compare {

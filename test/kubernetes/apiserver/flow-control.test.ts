@@ -3,12 +3,12 @@
 
 import t from 'tap'
 import type { FetchRequest } from '../../../lib/io/sockets/index.js'
-import type { Attributes } from '../../../lib/kubernetes/apiserver/authorization/authorizer.js'
-import { flowSchemas, priorityLevels } from '../../../lib/kubernetes/apiserver/flowcontrol/default-configuration.js'
-import { type Entrant, Level } from '../../../lib/kubernetes/apiserver/flowcontrol/fair-queuing.js'
-import { inOrder, matches } from '../../../lib/kubernetes/apiserver/flowcontrol/flow-schemas.js'
-import { RetryAfter } from '../../../lib/kubernetes/apiserver/flowcontrol/retry-after.js'
-import { allotted, sharesOf } from '../../../lib/kubernetes/apiserver/flowcontrol/shares.js'
+import type { AuthorizationAttributes } from '../../../lib/kubernetes/apiserver/authorization/authorizer.js'
+import { defaultFlowSchemas, defaultPriorityLevels } from '../../../lib/kubernetes/apiserver/flowcontrol/default-configuration.js'
+import { QueueSet, type SeatRequest } from '../../../lib/kubernetes/apiserver/flowcontrol/fair-queuing.js'
+import { matchesFlowSchema, sortByPrecedence } from '../../../lib/kubernetes/apiserver/flowcontrol/flow-schemas.js'
+import { RetryAfterTracker } from '../../../lib/kubernetes/apiserver/flowcontrol/retry-after.js'
+import { allocateSeats, computeSeatShares } from '../../../lib/kubernetes/apiserver/flowcontrol/shares.js'
 import { shuffleShard } from '../../../lib/kubernetes/apiserver/flowcontrol/shuffle-sharding.js'
 import { sliceMs } from '../../../lib/kubernetes/apiserver/flowcontrol/time-slices.js'
 import type { ApiServer } from '../../../lib/kubernetes/apiserver/index.js'
@@ -16,16 +16,16 @@ import type { FlowSchema, PriorityLevelConfiguration } from '../../../lib/kubern
 import { type AnyActor, type Flow, sleep } from '../../../lib/runtime/actor/index.js'
 import { TestCluster } from './fixture-cluster.js'
 
-const levels = priorityLevels as readonly PriorityLevelConfiguration[]
+const levels = defaultPriorityLevels as readonly PriorityLevelConfiguration[]
 const names = levels.map(({ metadata }) => metadata.name ?? '')
 
 t.test('each request matches the expected default FlowSchema', async t => {
-  const schemas = inOrder(flowSchemas('') as readonly FlowSchema[])
+  const schemas = sortByPrecedence(defaultFlowSchemas('') as readonly FlowSchema[])
   const none = { group: '', resource: '', subresource: '', namespace: '', name: '' }
   const lease = { ...none, group: 'coordination.k8s.io', resource: 'leases', namespace: 'kube-system', verb: 'update' }
   const pods = { ...none, resource: 'pods', namespace: 'default', verb: 'list' }
   const account = 'system:serviceaccount:kube-system:job-controller'
-  const cases: readonly [schema: string, user: string, groups: string, Attributes][] = [
+  const cases: readonly [schema: string, user: string, groups: string, AuthorizationAttributes][] = [
     ['exempt', 'root', 'system:masters', pods],
     ['probes', 'system:anonymous', 'system:unauthenticated', { ...none, verb: 'get', path: '/readyz' }],
     ['probes', 'system:anonymous', 'system:unauthenticated', { ...none, verb: 'get', path: '/livez/ping' }],
@@ -39,7 +39,7 @@ t.test('each request matches the expected default FlowSchema', async t => {
     ['global-default', 'jane', 'system:authenticated', pods]
   ]
   for (const [expected, name, groups, attributes] of cases) {
-    const found = schemas.find(schema => matches(schema, { name, groups: groups.split(' ') }, attributes)) ?? schemas.at(-1)
+    const found = schemas.find(schema => matchesFlowSchema(schema, { name, groups: groups.split(' ') }, attributes)) ?? schemas.at(-1)
     t.equal(
       found?.metadata.name,
       expected,
@@ -49,11 +49,11 @@ t.test('each request matches the expected default FlowSchema', async t => {
 })
 
 t.test('seats are divided among priority levels by their shares and their demand', async t => {
-  const shares = sharesOf(levels)
+  const shares = computeSeatShares(levels)
   const seats = (peaks: Readonly<Record<string, number>>) => {
     const peakOf = (index: number): number => peaks[names[index] ?? ''] ?? 0
     const demands = shares.map((share, index) => ({ ...share, peak: peakOf(index), smoothed: peakOf(index) }))
-    return Object.fromEntries(allotted(demands).map((limit, index) => [names[index], limit]))
+    return Object.fromEntries(allocateSeats(demands).map((limit, index) => [names[index], limit]))
   }
   const nominal = Object.fromEntries(shares.map((share, index) => [names[index], share.nominal]))
   t.hasStrict(nominal, {
@@ -80,52 +80,52 @@ t.test('a priority level dispatches queued requests fairly', async t => {
       return nowMs
     }
   }
-  const entrant = (flow: string, seats = 1): Entrant => ({ flow, seats, state: 'new' })
+  const newRequest = (flow: string, seats = 1): SeatRequest => ({ flow, seats, state: 'new' })
   const queuing = { queues: 64, handSize: 6, queueLengthLimit: 50 }
   t.test('a client with many requests does not starve another', async t => {
-    const level = new Level(clock, 4, queuing)
-    const noisy = Array.from({ length: 250 }, () => entrant('noisy'))
-    const isIn = noisy.map(one => level.arrive(one))
-    t.ok(isIn.every(Boolean))
-    const quiet = entrant('quiet')
-    t.ok(level.arrive(quiet))
+    const level = new QueueSet(clock, 4, queuing)
+    const noisy = Array.from({ length: 250 }, () => newRequest('noisy'))
+    const accepted = noisy.map(item => level.admit(item))
+    t.ok(accepted.every(Boolean))
+    const quiet = newRequest('quiet')
+    t.ok(level.admit(quiet))
     t.equal(quiet.state, 'waiting')
     let turns = 0
     for (; quiet.state === 'waiting'; turns++) {
       nowMs += 3
-      level.leave(noisy.find(({ state }) => state === 'served') as Entrant)
+      level.release(noisy.find(({ state }) => state === 'served') as SeatRequest)
     }
     t.ok(turns <= 7, `the quiet client is served after ${turns} of the 250 other requests`)
   })
   t.test('a full queue rejects requests, and a cancelled request leaves the queue', async t => {
-    const level = new Level(clock, 1, { queues: 1, handSize: 1, queueLengthLimit: 2 })
-    const all = Array.from({ length: 4 }, () => entrant('a'))
+    const level = new QueueSet(clock, 1, { queues: 1, handSize: 1, queueLengthLimit: 2 })
+    const all = Array.from({ length: 4 }, () => newRequest('a'))
     t.strictSame(
-      all.map(one => level.arrive(one)),
+      all.map(item => level.admit(item)),
       [true, true, true, false]
     )
-    level.leave(all[1] as Entrant) // This request's client has disconnected.
-    t.strictSame(level.leave(all[0] as Entrant), [all[2]])
-    t.strictSame(level.leave(all[2] as Entrant), [])
+    level.release(all[1] as SeatRequest) // This request's client has disconnected.
+    t.strictSame(level.release(all[0] as SeatRequest), [all[2]])
+    t.strictSame(level.release(all[2] as SeatRequest), [])
     t.ok(level.isIdle)
   })
   t.test('a wide request waits for all its seats and is not overtaken', async t => {
-    const level = new Level(clock, 4, { queues: 1, handSize: 1, queueLengthLimit: 9 })
-    const [first, wide, last] = [entrant('a', 2), entrant('a', 4), entrant('a')]
-    for (const one of [first, wide, last]) level.arrive(one)
+    const level = new QueueSet(clock, 4, { queues: 1, handSize: 1, queueLengthLimit: 9 })
+    const [first, wide, last] = [newRequest('a', 2), newRequest('a', 4), newRequest('a')]
+    for (const item of [first, wide, last]) level.admit(item)
     t.strictSame([first.state, wide.state, last.state], ['served', 'waiting', 'waiting'])
-    level.leave(first)
+    level.release(first)
     t.strictSame([wide.state, last.state], ['served', 'waiting'])
-    level.leave(wide)
+    level.release(wide)
     t.equal(last.state, 'served')
-    const huge = entrant('a', 10)
-    level.leave(last)
-    level.arrive(huge)
+    const huge = newRequest('a', 10)
+    level.release(last)
+    level.admit(huge)
     t.equal(huge.state, 'served', 'a request that is wider than the level runs when the level is idle')
   })
   t.test('without queues, a request that finds no seat is rejected', async t => {
-    const level = new Level(clock, 1)
-    t.strictSame([level.arrive(entrant('a')), level.arrive(entrant('b'))], [true, false])
+    const level = new QueueSet(clock, 1)
+    t.strictSame([level.admit(newRequest('a')), level.admit(newRequest('b'))], [true, false])
   })
   const hand = shuffleShard('a', 128, 6)
   t.strictSame([new Set(hand).size, shuffleShard('a', 128, 6)], [6, hand])
@@ -133,12 +133,15 @@ t.test('a priority level dispatches queued requests fairly', async t => {
 })
 
 t.test('Retry-After grows while many requests are rejected, and shrinks afterwards', async t => {
-  const retry = new RetryAfter()
-  const told = Array.from({ length: 12 }, (_, second) => Array.from({ length: 40 }, () => retry.refuse(second * 1000)).at(-1) ?? 0)
-  t.equal(told[0], 1)
-  t.ok((told.at(-1) ?? 0) >= 4, told.join())
-  for (let second = 100; second < 200; second += 10) retry.refuse(second * 1000)
-  t.equal(retry.refuse(300_000), 1)
+  const retry = new RetryAfterTracker()
+  const delays = Array.from(
+    { length: 12 },
+    (_, second) => Array.from({ length: 40 }, () => retry.recordRejection(second * 1000)).at(-1) ?? 0
+  )
+  t.equal(delays[0], 1)
+  t.ok((delays.at(-1) ?? 0) >= 4, delays.join())
+  for (let second = 100; second < 200; second += 10) retry.recordRejection(second * 1000)
+  t.equal(retry.recordRejection(300_000), 1)
 })
 
 t.test('requests are queued and rejected according to FlowSchema and PriorityLevelConfiguration objects', async t => {
@@ -166,8 +169,8 @@ t.test('requests are queued and rejected according to FlowSchema and PriorityLev
       ]
     }
   }
-  const made = await cluster.post(`${flowControl}/flowschemas`, schema)
-  t.equal(made.status, 201)
+  const created = await cluster.post(`${flowControl}/flowschemas`, schema)
+  t.equal(created.status, 201)
   const condition = async () => (await cluster.get(`${flowControl}/flowschemas/narrow`)).body.status?.conditions?.[0]
   await cluster.until('the schema is dangling', async () => (await condition())?.status === 'True')
   t.match(await condition(), { type: 'Dangling', reason: 'NotFound', message: /"narrow" but there is no such object$/ })
@@ -176,7 +179,7 @@ t.test('requests are queued and rejected according to FlowSchema and PriorityLev
   const narrow = { nominalConcurrencyShares: 1, borrowingLimitPercent: 0, limitResponse: { type: 'Queue', queuing } }
   const wide = { nominalConcurrencyShares: 1_000_000, limitResponse: { type: 'Reject' } }
   const levelsPath = `${flowControl}/prioritylevelconfigurations`
-  for (const one of [level('narrow', narrow), level('wide', wide)]) t.equal((await cluster.post(levelsPath, one)).status, 201)
+  for (const item of [level('narrow', narrow), level('wide', wide)]) t.equal((await cluster.post(levelsPath, item)).status, 201)
   await cluster.until('the schema is no longer dangling', async () => (await condition())?.status === 'False')
   const rules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['secrets'] }]
   const clientConfig = { url: 'https://127.0.0.1:9443/' }
@@ -190,7 +193,7 @@ t.test('requests are queued and rejected according to FlowSchema and PriorityLev
   }
   const configurations = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations'
   await cluster.post(configurations, { metadata: { name: 'slow' }, webhooks: [webhook] })
-  const gate = cluster.servers[0]?.parts.flowControl
+  const gate = cluster.servers[0]?.components.flowControl
   const create = (name: string) =>
     cluster.post('/api/v1/namespaces/default/secrets', { metadata: { name } }, 'control-0/controller-manager')
   const first = create('first')
@@ -213,16 +216,16 @@ t.test('an overloaded thread serves leader election first, and other users in tu
   await cluster.until('complete', () => cluster.facts('control-0/apiserver').complete === true)
   // Freeze the clock, so that it only advances by `costMs` for each request that starts.
   const { host } = cluster
-  const { flowControl, authorization } = (cluster.servers[0] as ApiServer).parts
+  const { flowControl, authorization } = (cluster.servers[0] as ApiServer).components
   let nowMs = host.nowMs()
   host.nowMs = () => nowMs
   let costMs = sliceMs / 2
-  const begun: string[] = []
+  const started: string[] = []
   const slow = {
-    decide(user: { name: string }, { resource }: Attributes) {
+    decide(user: { name: string }, { resource }: AuthorizationAttributes) {
       if (user.name.startsWith('system:kube-')) {
         nowMs += costMs
-        begun.push(`${user.name} ${resource}`)
+        started.push(`${user.name} ${resource}`)
       }
       return { decision: 'allow' }
     }
@@ -230,17 +233,17 @@ t.test('an overloaded thread serves leader election first, and other users in tu
   Object.assign(authorization, { authorizers: [slow] })
   const [manager, scheduler] = ['control-0/controller-manager', 'control-0/scheduler']
   const many = (count: number) => Array.from({ length: count }, () => cluster.get('/api/v1/namespaces/default/pods/a', manager))
-  const answers = await Promise.all([
+  const responses = await Promise.all([
     ...many(30),
     cluster.get('/api/v1/nodes/a', scheduler),
     cluster.get('/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/a', manager)
   ])
-  t.strictSame(new Set(answers.map(({ status }) => status)), new Set([404]), 'all requests are served')
-  t.ok(begun.indexOf('system:kube-controller-manager leases') <= 3, 'the Lease request waits for at most one time slice')
-  t.ok(begun.indexOf('system:kube-scheduler nodes') <= 5, 'another user waits for at most one round')
+  t.strictSame(new Set(responses.map(({ status }) => status)), new Set([404]), 'all requests are served')
+  t.ok(started.indexOf('system:kube-controller-manager leases') <= 3, 'the Lease request waits for at most one time slice')
+  t.ok(started.indexOf('system:kube-scheduler nodes') <= 5, 'another user waits for at most one round')
 
   costMs = 5_000
-  const refused = (await Promise.all(many(12))).filter(({ status }) => status === 429)
-  t.hasStrict(refused[0]?.body, { details: { retryAfterSeconds: 1 } }, 'a request that would start too late is rejected early')
+  const rejected = (await Promise.all(many(12))).filter(({ status }) => status === 429)
+  t.hasStrict(rejected[0]?.body, { details: { retryAfterSeconds: 1 } }, 'a request that would start too late is rejected early')
   await cluster.until('the level is idle', () => flowControl.stateOf('workload-high')?.isIdle === true)
 })

@@ -11,7 +11,7 @@ t.test('a cluster at or above its pod limit rejects only new pods', async t => {
   const limits = { podsMax: 4 }
   const cluster = await TestCluster.start({ limits })
   t.teardown(() => cluster.close())
-  await cluster.admitPods()
+  await cluster.createDefaultServiceAccount()
   for (const name of ['a', 'b', 'c', 'd']) t.equal((await cluster.post(pods, pod(name))).status, 201)
   await cluster.settle()
   const message = `pods "e" is forbidden: exceeded kabuki's limit of 4 pods in a cluster: scale a workload down, or delete pods that have ended`
@@ -32,12 +32,12 @@ t.test('a cluster at or above its pod limit rejects only new pods', async t => {
 t.test('above the event limit, the least recently written events are deleted', async t => {
   const cluster = await TestCluster.start({ limits: { eventsMax: 20 } })
   t.teardown(() => cluster.close())
-  const tell = (name: string) => cluster.post(events, { metadata: { name }, involvedObject: { kind: 'Pod', namespace: 'default' } })
-  const names = async (): Promise<string[]> => (await cluster.get(events)).body.items.map((one: any) => one.metadata.name)
-  for (let n = 10; n < 30; n++) t.equal((await tell(`e${n}`)).status, 201)
+  const createEvent = (name: string) => cluster.post(events, { metadata: { name }, involvedObject: { kind: 'Pod', namespace: 'default' } })
+  const names = async (): Promise<string[]> => (await cluster.get(events)).body.items.map((event: any) => event.metadata.name)
+  for (let n = 10; n < 30; n++) t.equal((await createEvent(`e${n}`)).status, 201)
   await cluster.patch(`${events}/e10`, 'merge-patch+json', { count: 2 })
   t.equal((await names()).length, 20)
-  await tell('a')
+  await createEvent('a')
   await cluster.until('the oldest events are deleted', async () => (await names()).length === 19)
   t.strictSame((await names()).slice(0, 3), ['a', 'e10', 'e13'])
   cluster.host.advance(2 * 3_600_000)

@@ -2,17 +2,17 @@
 
 import t from 'tap'
 import type { FetchRequest, FetchResponse } from '../../../lib/io/sockets/index.js'
-import { type AnyActor, refuse } from '../../../lib/runtime/actor/index.js'
+import { type AnyActor, reject } from '../../../lib/runtime/actor/index.js'
 import { TestCluster } from './fixture-cluster.js'
 
 const encoder = new TextEncoder()
 const page = '<a href="/next">next</a> <img src=\'//other/x\'> <p>/next</p>'
 const notQuiteJson = '{"a":1,}' // The proxy must pass the body on without parsing it.
-const seen: FetchRequest[] = []
+const proxied: FetchRequest[] = []
 
-function fetch(request: FetchRequest): FetchResponse | ReturnType<typeof refuse> {
-  seen.push(request)
-  if (request.port === 81) return refuse('ECONNREFUSED', '')
+function fetch(request: FetchRequest): FetchResponse | ReturnType<typeof reject> {
+  proxied.push(request)
+  if (request.port === 81) return reject('ECONNREFUSED', '')
   if (request.path === '/page') return { status: 200, headers: { 'content-type': 'text/html' }, body: encoder.encode(page) }
   if (request.path === '/json') return { status: 200, headers: { 'content-type': 'application/json' }, body: encoder.encode(notQuiteJson) }
   if (request.path === '/away') return { status: 302, headers: { location: '/page', 'x-own': 'yes' }, body: encoder.encode('') }
@@ -28,7 +28,7 @@ const { caPem, admin } = cluster.pki as NonNullable<typeof cluster.pki>
 const base = '/api/v1/namespaces/default'
 const { request } = await import('node:https')
 
-function ask(method: string, path: string, body = ''): Promise<{ status: number; location: string; text: string }> {
+function send(method: string, path: string, body = ''): Promise<{ status: number; location: string; text: string }> {
   return new Promise((resolve, reject) => {
     const headers = {
       'content-type': 'application/vnd.kubernetes.protobuf',
@@ -47,11 +47,11 @@ function ask(method: string, path: string, body = ''): Promise<{ status: number;
       key: admin.keyPem,
       agent: false as const
     }
-    request({ host: '127.0.0.1', ...options }, answer => {
-      const parts: Buffer[] = []
-      answer.on('data', part => parts.push(part))
-      answer.on('end', () =>
-        resolve({ status: answer.statusCode ?? 0, location: answer.headers.location ?? '', text: Buffer.concat(parts).toString() })
+    request({ host: '127.0.0.1', ...options }, response => {
+      const chunks: Buffer[] = []
+      response.on('data', chunk => chunks.push(chunk))
+      response.on('end', () =>
+        resolve({ status: response.statusCode ?? 0, location: response.headers.location ?? '', text: Buffer.concat(chunks).toString() })
       )
     })
       .on('error', reject)
@@ -60,7 +60,7 @@ function ask(method: string, path: string, body = ''): Promise<{ status: number;
 }
 
 t.test('a proxy request reaches the right endpoint, and its response is relayed', async t => {
-  await cluster.admitPods()
+  await cluster.createDefaultServiceAccount()
   const containers = [{ name: 'c', image: 'i', ports: [{ containerPort: 8080 }] }]
   await cluster.post(`${base}/pods`, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers } })
   await cluster.post(`${base}/pods`, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'new' }, spec: { containers } })
@@ -109,20 +109,20 @@ t.test('a proxy request reaches the right endpoint, and its response is relayed'
     ['GET /services/away:80/proxy/', 400, /address not allowed/],
     ['GET /pods/ftp:web:1/proxy/', 400, /invalid pod request/]
   ]
-  for (const [what, status, text, to] of cases) {
-    const [method = '', path = ''] = what.split(' ')
-    const answer = await ask(method, path, method === 'POST' ? 'k8s' : '')
-    t.equal(answer.status, status, what)
-    if (typeof text === 'string') t.equal(answer.text, text, what)
-    else t.match(answer.text, text, what)
-    const { scheme, address, port } = seen.at(-1) ?? {}
-    if (to !== undefined) t.equal(`${scheme} ${address}:${port}`, to, what)
+  for (const [requestLine, status, text, to] of cases) {
+    const [method = '', path = ''] = requestLine.split(' ')
+    const response = await send(method, path, method === 'POST' ? 'k8s' : '')
+    t.equal(response.status, status, requestLine)
+    if (typeof text === 'string') t.equal(response.text, text, requestLine)
+    else t.match(response.text, text, requestLine)
+    const { scheme, address, port } = proxied.at(-1) ?? {}
+    if (to !== undefined) t.equal(`${scheme} ${address}:${port}`, to, requestLine)
   }
   t.notOk(
-    seen.some(({ address }) => !address.startsWith('127.9.2.')),
+    proxied.some(({ address }) => !address.startsWith('127.9.2.')),
     'no address outside the cluster was contacted'
   )
-  t.hasStrict(await ask('GET', '/pods/web/proxy?a=1'), { status: 301, location: `${base}/pods/web/proxy/?a=1` })
-  t.hasStrict(await ask('GET', '/pods/web/proxy/away'), { status: 302, location: `${base}/pods/web/proxy/page` })
-  t.hasStrict(seen.at(-1)?.headers, { 'x-mine': 'a', accept: 'image/png', host: '127.9.2.2:8080' })
+  t.hasStrict(await send('GET', '/pods/web/proxy?a=1'), { status: 301, location: `${base}/pods/web/proxy/?a=1` })
+  t.hasStrict(await send('GET', '/pods/web/proxy/away'), { status: 302, location: `${base}/pods/web/proxy/page` })
+  t.hasStrict(proxied.at(-1)?.headers, { 'x-mine': 'a', accept: 'image/png', host: '127.9.2.2:8080' })
 })

@@ -10,41 +10,41 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { type Answer, TestCluster } from './fixture-cluster.js'
-import { type Asked, asked, partsOf, told } from './told.js'
+import { TestCluster, type TestResponse } from './fixture-cluster.js'
+import { formatResponse, parseRequestLine, splitTranscript, type TranscriptRequest } from './told.js'
 
 const file = 'test/kubernetes/apiserver/refusals.txt'
-const servedMs = 3_000 // Upstream needs a moment to start serving a new CRD.
+const crdReadyMs = 3_000 // Upstream needs a moment to start serving a new CRD.
 const record = process.env.KABUKI_RECORD
 const upstream = record?.startsWith('http') ? record : undefined
-async function ofUpstream({ method, path, body, contentType = 'application/json' }: Asked): Promise<Answer> {
-  const answer = await fetch(`${upstream}${path}`, {
+async function sendToUpstream({ method, path, body, contentType = 'application/json' }: TranscriptRequest): Promise<TestResponse> {
+  const response = await fetch(`${upstream}${path}`, {
     method,
     ...(body === undefined ? {} : { body }),
     headers: { 'content-type': contentType, 'user-agent': 'test' }
   })
-  const text = await answer.text()
-  if (method === 'POST' && path.endsWith('/customresourcedefinitions') && answer.ok) await sleep(servedMs)
-  return { status: answer.status, body: text.startsWith('{') ? JSON.parse(text) : text }
+  const text = await response.text()
+  if (method === 'POST' && path.endsWith('/customresourcedefinitions') && response.ok) await sleep(crdReadyMs)
+  return { status: response.status, body: text.startsWith('{') ? JSON.parse(text) : text }
 }
 
 t.test('invalid requests get the responses recorded in refusals.txt', { timeout: 300_000 }, async t => {
   const cluster = upstream === undefined ? await TestCluster.start() : undefined
   t.teardown(() => cluster?.close())
-  const parts = partsOf(readFileSync(file, 'utf8'))
-  const said: string[] = []
-  let refused = 0
-  for (const part of parts) {
-    const [line = '', ...expected] = part.split('\n')
-    said.push(line)
+  const entries = splitTranscript(readFileSync(file, 'utf8'))
+  const transcript: string[] = []
+  let rejected = 0
+  for (const entry of entries) {
+    const [line = '', ...expected] = entry.split('\n')
+    transcript.push(line)
     if (line === '' || line.startsWith('#')) continue
-    const request = asked(line)
-    const answer = await (cluster?.request(request) ?? ofUpstream(request))
-    const lines = told(answer).map(text => `  ${text}`)
-    said.push(...lines)
-    if (answer.status >= 400) refused++
+    const request = parseRequestLine(line)
+    const response = await (cluster?.request(request) ?? sendToUpstream(request))
+    const lines = formatResponse(response).map(text => `  ${text}`)
+    transcript.push(...lines)
+    if (response.status >= 400) rejected++
     if (record === undefined) t.strictSame(lines, expected, line)
   }
-  if (record !== undefined) writeFileSync(file, `${said.join('\n')}\n`)
-  t.ok(refused >= 150, `${refused} requests are rejected`)
+  if (record !== undefined) writeFileSync(file, `${transcript.join('\n')}\n`)
+  t.ok(rejected >= 150, `${rejected} requests are rejected`)
 })

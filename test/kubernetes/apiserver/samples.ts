@@ -5,7 +5,12 @@ export const pods = '/api/v1/namespaces/default/pods'
 export const deployments = '/apis/apps/v1/namespaces/default/deployments'
 export const services = '/api/v1/namespaces/default/services'
 
-export const configMap = (name: string, more: object = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, ...more })
+export const configMap = (name: string, overrides: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name },
+  ...overrides
+})
 export const pod = (name: string, spec: object = {}, meta: object = {}) => ({
   apiVersion: 'v1',
   kind: 'Pod',

@@ -8,7 +8,7 @@ import type { ServerProtocol } from '../../../lib/kubernetes/apiserver/index.js'
 import type { ApiRequest } from '../../../lib/kubernetes/client/index.js'
 import { formatMicroTime } from '../../../lib/kubernetes/object/index.js'
 import { ask, type Flow, open, type Ref } from '../../../lib/runtime/actor/index.js'
-import { inject, World } from '../../../lib/runtime/sim/index.js'
+import { injectChange, World } from '../../../lib/runtime/sim/index.js'
 import { MemoryStore, memberActor } from './fixture-store.js'
 
 const resources = new Map([['schemas.json', new Uint8Array(readFileSync(new URL('../../../resources/schemas.json', import.meta.url)))]])
@@ -25,12 +25,12 @@ class Servers {
     for (const [index, port] of ports.entries()) {
       const args = { stores: ['etcd/store' as Ref<never>], isShared: true, advertised: `192.0.2.${index + 1}`, signingKeyPem: 'key' }
       world.start(server(index), apiserver, { ...args, listen: { address: `127.0.0.${index + 1}`, port } })
-      inject(world, { fault: 'skew', machine: `m${index}`, byMs: skewsMs[index] as number })
-      this.pass(500)
+      injectChange(world, { fault: 'skew', machine: `m${index}`, byMs: skewsMs[index] as number })
+      this.advance(500)
     }
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     this.world.run(this.world.nowMs + ms)
   }
 
@@ -40,21 +40,21 @@ class Servers {
     return pending.value as R
   }
 
-  ask(index: number, method: ApiRequest['method'], path: string, sent?: object): { status: number; body: any } {
+  request(index: number, method: ApiRequest['method'], path: string, sent?: object): { status: number; body: any } {
     const request = { method, path, ...(sent && { body: Buffer.from(JSON.stringify(sent)) }) }
-    const answer = this.run(() => ask(server(index), 60_000, 'request', request))
-    if (!answer.ok) throw new Error(answer.error.code)
-    const text = Buffer.from(answer.value.body).toString()
-    return { status: answer.value.status, body: text.startsWith('{') ? JSON.parse(text) : text }
+    const reply = this.run(() => ask(server(index), 60_000, 'request', request))
+    if (!reply.ok) throw new Error(reply.error.code)
+    const text = Buffer.from(reply.value.body).toString()
+    return { status: reply.value.status, body: text.startsWith('{') ? JSON.parse(text) : text }
   }
 
   /** Describes the Endpoints of the Service `kubernetes`, and also its EndpointSlice if the two differ. */
   endpoints(index = 0): string {
-    const [{ addresses, ports }] = this.ask(index, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.subsets
-    const slice = this.ask(index, 'GET', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes').body
-    const old = `${addresses.map(({ ip }: any) => ip.at(-1))} at ${ports[0].port}`
-    const sliced = `${slice.endpoints.map(({ addresses }: any) => addresses[0].at(-1))} at ${slice.ports[0].port}`
-    return old === sliced ? old : `${old}, but ${sliced}`
+    const [{ addresses, ports }] = this.request(index, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.subsets
+    const slice = this.request(index, 'GET', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes').body
+    const fromEndpoints = `${addresses.map(({ ip }: any) => ip.at(-1))} at ${ports[0].port}`
+    const fromSlice = `${slice.endpoints.map(({ addresses }: any) => addresses[0].at(-1))} at ${slice.ports[0].port}`
+    return fromEndpoints === fromSlice ? fromEndpoints : `${fromEndpoints}, but ${fromSlice}`
   }
 
   link(fault: 'cut' | 'heal', ...indexes: number[]): void {
@@ -63,65 +63,65 @@ class Servers {
         [`m${index}`, 'etcd'],
         ['etcd', `m${index}`]
       ] as const)
-        inject(this.world, { fault, from, to })
+        injectChange(this.world, { fault, from, to })
   }
 }
 
 t.test('the Service kubernetes lists exactly the live servers', async t => {
   const servers = new Servers()
   const { world } = servers
-  const version = (): string => servers.ask(0, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.metadata.resourceVersion
+  const version = (): string => servers.request(0, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.metadata.resourceVersion
   t.equal(servers.endpoints(), '1,2,3 at 6443')
   const before = version()
-  servers.pass(60_000)
+  servers.advance(60_000)
   servers.link('cut', 0, 1, 2)
-  servers.pass(60_000)
+  servers.advance(60_000)
   servers.link('heal', 0)
-  servers.pass(8_000)
+  servers.advance(8_000)
   servers.link('heal', 1, 2)
-  servers.pass(30_000)
+  servers.advance(30_000)
   t.equal(version(), before, 'neither clock skew nor a store outage removes a server')
 
-  inject(world, { fault: 'crashMachine', machine: 'm1', power: true })
-  servers.pass(22_000)
+  injectChange(world, { fault: 'crashMachine', machine: 'm1', power: true })
+  servers.advance(22_000)
   t.equal(servers.endpoints(), '1,3 at 6443')
-  inject(world, { fault: 'restartMachine', machine: 'm1' })
-  servers.pass(1_000)
+  injectChange(world, { fault: 'restartMachine', machine: 'm1' })
+  servers.advance(1_000)
   t.equal(servers.endpoints(), '1,2,3 at 6443')
 
-  servers.ask(0, 'DELETE', '/api/v1/namespaces/default/endpoints/kubernetes')
-  servers.pass(4_000)
+  servers.request(0, 'DELETE', '/api/v1/namespaces/default/endpoints/kubernetes')
+  servers.advance(4_000)
   t.equal(servers.endpoints(), '1,2,3 at 6443', 'deleted Endpoints are recreated')
   servers.run(() => ask(server(2), 1_000, 'leave'))
   t.equal(servers.endpoints(), '1,2 at 6443', 'a server that stops gracefully is removed immediately')
-  servers.pass(10_000)
+  servers.advance(10_000)
   t.equal(servers.endpoints(), '1,2 at 6443')
 })
 
 t.test("if servers use different ports, only those on the oldest server's port are listed", async t => {
   const servers = new Servers([7001, 7002, 7001])
   t.equal(servers.endpoints(), '1,3 at 7001')
-  inject(servers.world, { fault: 'crashMachine', machine: 'm0', power: true })
-  servers.pass(22_000)
+  injectChange(servers.world, { fault: 'crashMachine', machine: 'm0', power: true })
+  servers.advance(22_000)
   t.equal(servers.endpoints(1), '2 at 7002')
 })
 
 t.test('a server that is cut off from the store is not ready, ends its watches, and recovers', async t => {
   const servers = new Servers()
-  const probes = (): number[] => ['livez', 'readyz', 'healthz'].map(probe => servers.ask(1, 'GET', `/${probe}`).status)
+  const probes = (): number[] => ['livez', 'readyz', 'healthz'].map(probe => servers.request(1, 'GET', `/${probe}`).status)
   const watching = servers.world.client.run(function* () {
     const opened = yield* open(server(1), 1_000, 'watch', { method: 'GET', path: '/api/v1/secrets?watch=1' }, 16)
     return opened.ok ? (yield* opened.value.next()).kind : opened.error.code
   })
-  servers.pass(100)
+  servers.advance(100)
   servers.link('cut', 1)
   t.strictSame(probes(), [200, 500, 500])
-  t.match(servers.ask(1, 'GET', '/readyz?verbose').body, '[-]etcd failed')
-  servers.pass(18_000)
+  t.match(servers.request(1, 'GET', '/readyz?verbose').body, '[-]etcd failed')
+  servers.advance(18_000)
   t.equal(watching.value, 'end')
   t.equal(servers.endpoints(), '1,3 at 6443')
   servers.link('heal', 1)
-  servers.pass(7_000)
+  servers.advance(7_000)
   t.strictSame(probes(), [200, 200, 200])
   t.equal(servers.endpoints(1), '1,2,3 at 6443')
 })
@@ -129,30 +129,30 @@ t.test('a server that is cut off from the store is not ready, ends its watches, 
 t.test('an Event expires after an hour regardless of clock skew', async t => {
   const servers = new Servers()
   const events = '/api/v1/namespaces/default/events'
-  const names = (): string[] => servers.ask(0, 'GET', events).body.items.map(({ metadata }: any) => metadata.name)
+  const names = (): string[] => servers.request(0, 'GET', events).body.items.map(({ metadata }: any) => metadata.name)
   const involvedObject = { kind: 'Pod', namespace: 'default', name: 'p' }
-  for (const index of [1, 2]) servers.ask(index, 'POST', events, { metadata: { name: `by-${index}` }, involvedObject })
-  servers.pass(hourMs - 60_000)
+  for (const index of [1, 2]) servers.request(index, 'POST', events, { metadata: { name: `by-${index}` }, involvedObject })
+  servers.advance(hourMs - 60_000)
   t.strictSame(names(), ['by-1', 'by-2'])
-  servers.pass(180_000)
+  servers.advance(180_000)
   t.strictSame(names(), [])
 })
 
 t.test('a token from a server whose clock is ahead is valid immediately', async t => {
   const servers = new Servers()
   const accounts = '/api/v1/namespaces/default/serviceaccounts'
-  servers.ask(1, 'POST', accounts, { metadata: { name: 'robot' } })
-  const { token } = servers.ask(1, 'POST', `${accounts}/robot/token`, { spec: {} }).body.status
-  t.equal(servers.ask(0, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } }).body.status.authenticated, true)
+  servers.request(1, 'POST', accounts, { metadata: { name: 'robot' } })
+  const { token } = servers.request(1, 'POST', `${accounts}/robot/token`, { spec: {} }).body.status
+  t.equal(servers.request(0, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } }).body.status.authenticated, true)
 })
 
 t.test('a scheduler is healthy while its Lease changes, regardless of the timestamp in the Lease', async t => {
   const servers = new Servers()
-  const spec = { holderIdentity: 'm0/scheduler', leaseDurationSeconds: 15, renewTime: formatMicroTime(servers.world.cluster.at(0)) }
-  servers.ask(0, 'POST', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases', { metadata: { name: 'kube-scheduler' }, spec })
+  const spec = { holderIdentity: 'm0/scheduler', leaseDurationSeconds: 15, renewTime: formatMicroTime(servers.world.cluster.readAt(0)) }
+  servers.request(0, 'POST', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases', { metadata: { name: 'kube-scheduler' }, spec })
   const health = (): string[] =>
-    [1, 2].map(index => servers.ask(index, 'GET', '/api/v1/componentstatuses/scheduler').body.conditions[0].status)
+    [1, 2].map(index => servers.request(index, 'GET', '/api/v1/componentstatuses/scheduler').body.conditions[0].status)
   t.strictSame(health(), ['True', 'True'])
-  servers.pass(20_000)
+  servers.advance(20_000)
   t.strictSame(health(), ['False', 'False'])
 })

@@ -1,7 +1,7 @@
 // Parses and formats the transcripts in refusals.txt and attempts.txt. Each request is one line, and its response is indented below it.
 
 import { parse } from 'yaml'
-import type { Answer } from './fixture-cluster.js'
+import type { TestResponse } from './fixture-cluster.js'
 
 const patches: Readonly<Record<string, string>> = {
   merge: 'application/merge-patch+json',
@@ -11,16 +11,16 @@ const patches: Readonly<Record<string, string>> = {
 }
 
 /** Splits a transcript into entries, each a request with its response. */
-export const partsOf = (text: string): readonly string[] => text.trimEnd().split(/\n(?! )/)
+export const splitTranscript = (text: string): readonly string[] => text.trimEnd().split(/\n(?! )/)
 
-export interface Asked {
+export interface TranscriptRequest {
   readonly method: string
   readonly path: string
   readonly contentType?: string
   readonly body?: string
 }
 
-export function asked(line: string): Asked {
+export function parseRequestLine(line: string): TranscriptRequest {
   const [, method = '', patch, path = '', text] = /^([A-Z]+) (?:(\w+) )?(\/\S*)(?: (.*))?$/.exec(line) ?? []
   if (method === '') throw new Error(`no request: ${line}`)
   const body = text === undefined ? {} : { body: text.startsWith('|') ? text.slice(1) : JSON.stringify(parse(text)) }
@@ -28,7 +28,7 @@ export function asked(line: string): Asked {
 }
 
 /** Masks values that differ between runs, and whole objects, which Go prints as its own structs. */
-const settled = (text: string): string =>
+const normalize = (text: string): string =>
   text
     .replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'UID')
     .replace(/(?<=record \()\d+/, 'N')
@@ -36,14 +36,14 @@ const settled = (text: string): string =>
     .replace(/(?<=Invalid value: "?)(\{|\[\{).*[}\]](?="?: )/gs, '{…}')
     .replaceAll('\n', '\\n')
 
-export function told({ status, body }: Answer): string[] {
+export function formatResponse({ status, body }: TestResponse): string[] {
   if (status < 400) return [`${status}`]
   // For an unknown group, upstream responds in plain text, which clients report like this.
   if (body?.kind !== 'Status') return ['404 NotFound: the server could not find the requested resource']
   const { name, kind, group, causes } = body.details ?? {}
-  const about = [[kind, group].filter(Boolean).join('.'), name].filter(Boolean).join('/')
+  const subject = [[kind, group].filter(Boolean).join('.'), name].filter(Boolean).join('/')
   const message = causes === undefined ? body.message : body.message.replace(/( is invalid): .*$/s, '$1')
   const lines = (causes ?? []).map(({ field, reason, message }: any) => `  ${field ?? ''}: ${reason}: ${message}`).sort()
   // Upstream may report the same cause twice.
-  return [...new Set([`${status} ${[body.reason, about].filter(Boolean).join(' ')}: ${message}`, ...lines].map(settled))]
+  return [...new Set([`${status} ${[body.reason, subject].filter(Boolean).join(' ')}: ${message}`, ...lines].map(normalize))]
 }

@@ -13,60 +13,61 @@ import t from 'tap'
 import { parseTokenFile } from '../../../lib/kubernetes/apiserver/index.js'
 import { kubernetesVersions } from '../../../lib/kubernetes/gates/index.js'
 import { TestCluster } from './fixture-cluster.js'
-import { Play } from './fixture-play.js'
-import { partsOf, told } from './told.js'
+import { TranscriptClient } from './fixture-play.js'
+import { formatResponse, splitTranscript } from './told.js'
 
 const file = 'test/kubernetes/apiserver/versions.txt'
 const [recorded, upstream] = process.env.KABUKI_RECORD?.split('=') ?? []
 const settleMs = 2_500 // Upstream needs a moment before new roles, CRDs and policies take effect.
-const parts = partsOf(readFileSync(file, 'utf8')).map(part => part.split('\n'))
+const entries = splitTranscript(readFileSync(file, 'utf8')).map(part => part.split('\n'))
 const isRequest = (line: string): boolean => line !== '' && !line.startsWith('#')
 
-function expectedOf(answers: readonly string[], version: string): string[] {
-  const since = answers.map(line => line.slice(2, 6)).findLast(one => one <= version)
-  return answers.filter(line => line.startsWith(`  ${since}`)).map(line => line.slice(7))
+function expectedOf(responses: readonly string[], version: string): string[] {
+  const since = responses.map(line => line.slice(2, 6)).findLast(candidate => candidate <= version)
+  return responses.filter(line => line.startsWith(`  ${since}`)).map(line => line.slice(7))
 }
 
-async function answerOf(play: Play, line: string): Promise<string[]> {
-  const [asked = '', accept] = line.split(' <= ')
-  const [request = '', path] = asked.replaceAll('LONG', 'x'.repeat(64)).split(' => ')
-  const answer = await play.ask(request, accept)
-  const shown = path && answer.status < 400 ? [`  ${JSON.stringify(path.split('.').reduce((part, key) => part?.[key], answer.body))}`] : []
-  const lines = [...told(answer), ...shown, ...(play.warning ? [`  ${play.warning}`] : [])]
+async function responseLinesOf(client: TranscriptClient, line: string): Promise<string[]> {
+  const [requestPart = '', accept] = line.split(' <= ')
+  const [request = '', path] = requestPart.replaceAll('LONG', 'x'.repeat(64)).split(' => ')
+  const response = await client.sendLine(request, accept)
+  const selected =
+    path && response.status < 400 ? [`  ${JSON.stringify(path.split('.').reduce((part, key) => part?.[key], response.body))}`] : []
+  const lines = [...formatResponse(response), ...selected, ...(client.warning ? [`  ${client.warning}`] : [])]
   return lines.map(text => text.replaceAll('x'.repeat(64), 'LONG').trimEnd())
 }
 
-async function record(play: Play): Promise<void> {
-  const said: string[] = []
-  for (const [line = '', ...answers] of parts) {
-    said.push(line)
+async function record(client: TranscriptClient): Promise<void> {
+  const transcript: string[] = []
+  for (const [line = '', ...responses] of entries) {
+    transcript.push(line)
     if (line.startsWith('#')) await sleep(settleMs)
     if (!isRequest(line)) continue
     let before: string[] = []
-    const lines = await answerOf(play, line)
+    const lines = await responseLinesOf(client, line)
     for (const version of kubernetesVersions) {
-      const own = version === recorded ? lines : expectedOf(answers, version)
-      if (own.join() !== before.join()) said.push(...own.map(text => `  ${version} ${text}`))
-      before = own
+      const versionLines = version === recorded ? lines : expectedOf(responses, version)
+      if (versionLines.join() !== before.join()) transcript.push(...versionLines.map(text => `  ${version} ${text}`))
+      before = versionLines
     }
   }
-  writeFileSync(file, `${said.join('\n')}\n`)
-  play.close()
+  writeFileSync(file, `${transcript.join('\n')}\n`)
+  client.close()
 }
 
-if (upstream !== undefined) await record(new Play(upstream))
+if (upstream !== undefined) await record(new TranscriptClient(upstream))
 
 for (const kubernetesVersion of upstream === undefined ? kubernetesVersions : [])
   t.test(kubernetesVersion, async t => {
     const users = parseTokenFile(readFileSync('test/kubernetes/apiserver/users.csv', 'utf8'))
     const cluster = await TestCluster.start({ listen: true, listedTokens: users.ok ? users.tokens : [], gates: { kubernetesVersion } })
-    const play = new Play(`https://127.0.0.1:${cluster.port}`)
+    const client = new TranscriptClient(`https://127.0.0.1:${cluster.port}`)
     t.teardown(() => {
-      play.close()
+      client.close()
       cluster.close()
     })
-    for (const [line = '', ...answers] of parts)
-      if (isRequest(line)) t.strictSame(await answerOf(play, line), expectedOf(answers, kubernetesVersion), line)
+    for (const [line = '', ...responses] of entries)
+      if (isRequest(line)) t.strictSame(await responseLinesOf(client, line), expectedOf(responses, kubernetesVersion), line)
   })
 
 t.test('version 1.37 serves metrics v1 and /flagz, honors feature gates, and lets a pod impersonate its own node', async t => {
@@ -77,12 +78,12 @@ t.test('version 1.37 serves metrics v1 and /flagz, honors feature gates, and let
   ]
   const gates = { kubernetesVersion: '1.37', featureGates: { ComponentStatusz: false } } as const
   const cluster = await TestCluster.start({ listen: true, listedTokens, gates, settings: { flags: { v: '2' } } })
-  const play = new Play(`https://127.0.0.1:${cluster.port}`)
+  const client = new TranscriptClient(`https://127.0.0.1:${cluster.port}`)
   t.teardown(() => {
-    play.close()
+    client.close()
     cluster.close()
   })
-  const get = async (path: string) => (await play.ask(`GET ${path}`)).body
+  const get = async (path: string) => (await client.sendLine(`GET ${path}`)).body
   t.hasStrict(await get('/apis/metrics.k8s.io'), { versions: [{ version: 'v1' }, { version: 'v1beta1' }] })
   t.hasStrict(await get('/apis/metrics.k8s.io/v1/pods'), { apiVersion: 'metrics.k8s.io/v1', kind: 'PodMetricsList' })
   t.notMatch(await get('/metrics'), 'apiserver_storage_objects')
@@ -98,7 +99,7 @@ t.test('version 1.37 serves metrics v1 and /flagz, honors feature gates, and let
     roleRef: { kind: 'ClusterRole', ...metadata },
     subjects: [{ kind: 'Group', ...metadata }]
   })
-  const asNode = async (node: string) => (await play.ask(`agent as system:node:${node}: GET /api/v1/services`)).status
+  const asNode = async (node: string) => (await client.sendLine(`agent as system:node:${node}: GET /api/v1/services`)).status
   await cluster.until('the pod may impersonate its own node', async () => (await asNode('a')) === 200)
   t.equal(await asNode('b'), 403)
 })

@@ -2,18 +2,18 @@
 // reference for its CEL libraries, and the cost estimates that decide which rules a CRD may have.
 
 import t from 'tap'
-import { compileRule, Programs, type RuleSchema } from '../../../lib/kubernetes/cel/index.js'
+import { compileRule, RegexCache, type RuleSchema } from '../../../lib/kubernetes/cel/index.js'
 import { schema, self } from './fixture-expressions.js'
 
 const budget = 10_000_000
 
-function ask(rule: string, given: RuleSchema = schema, data: unknown = self): string {
-  const result = compileRule({ schema: given, rule: { rule } })
-  if (!result.ok) return result.faults.map(({ message }) => message).join('\n')
-  return result.rule.evaluate({ self: data, budget }).fault?.message ?? 'holds'
+function evaluate(rule: string, ruleSchema: RuleSchema = schema, data: unknown = self): string {
+  const result = compileRule({ schema: ruleSchema, rule: { rule } })
+  if (!result.ok) return result.errors.map(({ message }) => message).join('\n')
+  return result.rule.evaluate({ self: data, budget }).error?.message ?? 'holds'
 }
 
-const holding: Readonly<Record<string, readonly string[]>> = {
+const trueExpressions: Readonly<Record<string, readonly string[]>> = {
   'arithmetic and comparisons across numeric types': [
     'self.int + 1 == 8 && -self.int < 0 && 7 / 2 == 3 && -7 / 2 == -3 && -7 % 2 == -1',
     'self.int > self.double && 1 < 1.5 && 2u > 1 && dyn(1) == 1.0 && !(dyn(1) == "1")',
@@ -87,10 +87,11 @@ const holding: Readonly<Record<string, readonly string[]>> = {
 }
 
 t.test('CEL operators and library functions return the expected values', async t => {
-  for (const [topic, rules] of Object.entries(holding)) for (const rule of rules) t.equal(ask(rule), 'holds', `${topic}: ${rule}`)
+  for (const [topic, rules] of Object.entries(trueExpressions))
+    for (const rule of rules) t.equal(evaluate(rule), 'holds', `${topic}: ${rule}`)
 })
 
-const wrong: readonly (readonly [rule: string, fault: string])[] = [
+const failingExpressions: readonly (readonly [rule: string, fault: string])[] = [
   ['self.nothing == 1', "ERROR: <input>:1:5: undefined field 'nothing'\n | self.nothing == 1\n | ....^"],
   ['self.int + "a" == 1', "found no matching overload for '_+_' applied to '(int, string)'"],
   ['self.text == null', "found no matching overload for '_==_' applied to '(string, null)'"],
@@ -122,8 +123,9 @@ const wrong: readonly (readonly [rule: string, fault: string])[] = [
 ]
 
 t.test('invalid expressions report the same errors as upstream', async t => {
-  for (const [rule, fault] of wrong) t.ok(ask(rule).includes(fault), `${rule.slice(0, 60)}: ${ask(rule).slice(0, 300)}`)
-  t.equal(ask(`${'true && '.repeat(5000)}true`), 'holds')
+  for (const [rule, expectedError] of failingExpressions)
+    t.ok(evaluate(rule).includes(expectedError), `${rule.slice(0, 60)}: ${evaluate(rule).slice(0, 300)}`)
+  t.equal(evaluate(`${'true && '.repeat(5000)}true`), 'holds')
 })
 
 t.test('field names that are not CEL identifiers are escaped', async t => {
@@ -136,9 +138,9 @@ t.test('field names that are not CEL identifiers are escaped', async t => {
     int: 'int'
   }
   for (const [name, escaped] of Object.entries(names)) {
-    t.equal(ask(`self.${escaped} == 1`, { type: 'object', properties: { [name]: { type: 'integer' } } }, { [name]: 1 }), 'holds')
+    t.equal(evaluate(`self.${escaped} == 1`, { type: 'object', properties: { [name]: { type: 'integer' } } }, { [name]: 1 }), 'holds')
   }
-  t.equal(ask('self.namespace == 1', { type: 'object', properties: { namespace: { type: 'integer' } } }, { namespace: 1 }), 'holds')
+  t.equal(evaluate('self.namespace == 1', { type: 'object', properties: { namespace: { type: 'integer' } } }, { namespace: 1 }), 'holds')
 })
 
 const list = (items: RuleSchema, maxItems?: number): RuleSchema => ({
@@ -147,10 +149,10 @@ const list = (items: RuleSchema, maxItems?: number): RuleSchema => ({
   ...(maxItems === undefined ? {} : { maxItems })
 })
 const text = (maxLength?: number): RuleSchema => ({ type: 'string', ...(maxLength === undefined ? {} : { maxLength }) })
-const whole: RuleSchema = { type: 'integer' }
+const integer: RuleSchema = { type: 'integer' }
 const number: RuleSchema = { type: 'number' }
 
-const costs: readonly (readonly [rule: string, schema: RuleSchema, cost: number])[] = [
+const estimatedCosts: readonly (readonly [rule: string, schema: RuleSchema, cost: number])[] = [
   ['self.all(x, true)', list(number), 4718591],
   ['self.all(x, true)', list(number, 10), 32],
   ['self.all(x, self.all(y, true))', list(number, 10), 352],
@@ -162,19 +164,19 @@ const costs: readonly (readonly [rule: string, schema: RuleSchema, cost: number]
   ["self.find('[0-9]+') == ''", text(), 629147],
   ["self.join(' ') == 'aa bb'", list(text(10), 10), 43],
   ['self.isSorted() == true', list(text(10), 10), 52],
-  ['oldSelf.size() == self.size()', { type: 'object', additionalProperties: whole }, 5],
+  ['oldSelf.size() == self.size()', { type: 'object', additionalProperties: integer }, 5],
   ["self.contains('A')", { type: 'string', enum: ['A', 'LongValue'] }, 2],
   ['isQuantity(self)', { 'x-kubernetes-int-or-string': true }, 314574]
 ]
 
 t.test('the estimated cost of a rule depends on the limits in its schema', async t => {
-  for (const [rule, given, cost] of costs) {
-    const result = compileRule({ schema: given, rule: { rule } })
+  for (const [rule, ruleSchema, cost] of estimatedCosts) {
+    const result = compileRule({ schema: ruleSchema, rule: { rule } })
     t.equal(result.ok && result.rule.costMax, cost, rule)
   }
 })
 
-const spent: readonly (readonly [rule: string, cost: number])[] = [
+const actualCosts: readonly (readonly [rule: string, cost: number])[] = [
   ['size(self.array.filter(e, e%2 == 0)) == 3', 68],
   ['self.array.map(e, e * 20).filter(e, e > 50).exists(e, e == 60)', 194],
   ['self.array.transformList(i, e, e > 2, e * 2).size() > 0', 77],
@@ -185,18 +187,18 @@ const spent: readonly (readonly [rule: string, cost: number])[] = [
 ]
 
 t.test('the runtime cost of a rule matches that of upstream', async t => {
-  const given = { type: 'object', properties: { array: list(whole), val: { type: 'object', additionalProperties: whole } } }
+  const ruleSchema = { type: 'object', properties: { array: list(integer), val: { type: 'object', additionalProperties: integer } } }
   const data = { array: [1, 1, 2, 2, 3, 3, 4, 5], val: { b: 1, d: 2 } }
-  for (const [rule, cost] of spent) {
-    const result = compileRule({ schema: given, rule: { rule } })
+  for (const [rule, cost] of actualCosts) {
+    const result = compileRule({ schema: ruleSchema, rule: { rule } })
     t.equal(result.ok && budget - result.rule.evaluate({ self: data, budget }).budget, cost, rule)
   }
 })
 
 t.test('evaluation stops at the cost limit, even for operations that look cheap', async t => {
-  const wide = { type: 'object', properties: { ints: list(whole), text: text() } }
+  const unboundedSchema = { type: 'object', properties: { ints: list(integer), text: text() } }
   const data = { ints: Array.from({ length: 20_000 }, (_, index) => index), text: 'a'.repeat(400_000) }
-  const greedy = [
+  const expensiveRules = [
     'self.ints.all(x, self.ints.all(y, true))',
     'self.ints.all(x, (self.ints + self.ints).size() > 0)', // Upstream does not charge for concatenating lists.
     '[self.ints].map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).map(a, a + a).size() > 0',
@@ -205,21 +207,21 @@ t.test('evaluation stops at the cost limit, even for operations that look cheap'
     'self.ints.all(x, self.text.size() > 0)',
     'self.text.lastIndexOf(self.text + "b") == 0' // This search compares every pair of characters.
   ]
-  for (const rule of greedy) {
-    const result = compileRule({ schema: wide, rule: { rule } })
-    const answer = result.ok ? result.rule.evaluate({ self: data, budget }) : undefined
-    t.equal(answer?.budget, -1, rule)
-    t.match(answer?.fault?.message, "'operation cancelled: actual cost limit exceeded': no further validation rules will be run")
+  for (const rule of expensiveRules) {
+    const result = compileRule({ schema: unboundedSchema, rule: { rule } })
+    const evaluation = result.ok ? result.rule.evaluate({ self: data, budget }) : undefined
+    t.equal(evaluation?.budget, -1, rule)
+    t.match(evaluation?.error?.message, "'operation cancelled: actual cost limit exceeded': no further validation rules will be run")
   }
 })
 
 t.test('the cache of compiled regular expressions evicts entries to stay within its memory limit', async t => {
-  const programs = new Programs(1 << 20)
-  let most = 0
+  const programs = new RegexCache(1 << 20)
+  let peakSize = 0
   for (let n = 0; n < 40; n++) {
     programs.get(`(x{100}){10}${n}`) // Each compiled pattern takes about 200 kB.
-    most = Math.max(most, programs.size)
+    peakSize = Math.max(peakSize, programs.size)
   }
-  t.ok(most > 1 && most < 10, `the cache holds between 2 and 9 patterns at its peak (actual: ${most})`)
+  t.ok(peakSize > 1 && peakSize < 10, `the cache holds between 2 and 9 patterns at its peak (actual: ${peakSize})`)
   t.equal(programs.get('a('), programs.get('a('), 'compile errors are cached too')
 })

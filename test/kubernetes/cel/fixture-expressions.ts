@@ -3,12 +3,12 @@
 import { integerBelow, type Random } from '../../../lib/runtime/std/index.js'
 
 const text = { type: 'string' }
-const whole = { type: 'integer' }
+const integer = { type: 'integer' }
 
 export const schema = {
   type: 'object',
   properties: {
-    int: whole,
+    int: integer,
     double: { type: 'number' },
     bool: { type: 'boolean' },
     text,
@@ -16,16 +16,16 @@ export const schema = {
     time: { type: 'string', format: 'date-time' },
     duration: { type: 'string', format: 'duration' },
     either: { 'x-kubernetes-int-or-string': true },
-    ints: { type: 'array', items: whole },
+    ints: { type: 'array', items: integer },
     texts: { type: 'array', items: text, 'x-kubernetes-list-type': 'set' },
     objects: {
       type: 'array',
-      items: { type: 'object', properties: { name: text, size: whole } },
+      items: { type: 'object', properties: { name: text, size: integer } },
       'x-kubernetes-list-type': 'map',
       'x-kubernetes-list-map-keys': ['name']
     },
-    map: { type: 'object', additionalProperties: whole },
-    absent: { type: 'object', properties: { x: whole } }
+    map: { type: 'object', additionalProperties: integer },
+    absent: { type: 'object', properties: { x: integer } }
   }
 }
 
@@ -52,12 +52,12 @@ const leaves = [
   "semver('1.2.3')", 'format.dns1123Label()', 'optional.of(1)', 'optional.none()'
 ] // biome-ignore format: a list of words
 const operators = ['+', '-', '*', '/', '%', '==', '!=', '<', '<=', '>', '>=', 'in', '&&', '||']
-const members =
+const methodNames =
   'size contains startsWith endsWith matches charAt indexOf lastIndexOf lowerAscii upperAscii trim replace split substring join format ' +
   'isSorted sum min max find findAll getScheme getHost getPort getQuery getEscapedPath isInteger asInteger asApproximateFloat isGreaterThan ' +
   'isLessThan compareTo add sub family isLoopback isGlobalUnicast containsIP containsCIDR ip masked prefixLength validate major value hasValue ' +
   'or orValue first last unwrapOpt getHours getFullYear getDayOfWeek getDayOfYear getMilliseconds unknown'
-const globals =
+const functionNames =
   'size int uint double string bytes bool dyn type duration timestamp quantity isQuantity sign url isURL ip isIP cidr isCIDR semver isSemver has ' +
   'ip.isCanonical sets.contains sets.equivalent sets.intersects strings.quote format.named optional.of optional.ofNonZeroValue optional.unwrap matches'
 const macros = [
@@ -74,25 +74,25 @@ const macros = [
   'optFlatMap'
 ]
 
-export function expression(random: Random, depth: number): string {
-  const pick = <T>(from: readonly T[]): T => from[integerBelow(random, from.length)] as T
+export function randomExpression(random: Random, depth: number): string {
+  const pick = <T>(choices: readonly T[]): T => choices[integerBelow(random, choices.length)] as T
   // The type checker accepts anything that is wrapped in dyn(), so operands of all types get combined at run time.
-  const part = (): string => (random() < 0.5 ? `dyn(${expression(random, depth - 1)})` : expression(random, depth - 1))
-  const some = (most: number): string => Array.from({ length: integerBelow(random, most + 1) }, part).join(', ')
+  const operand = (): string => (random() < 0.5 ? `dyn(${randomExpression(random, depth - 1)})` : randomExpression(random, depth - 1))
+  const operandList = (countMax: number): string => Array.from({ length: integerBelow(random, countMax + 1) }, operand).join(', ')
   if (depth === 0) return pick([() => pick(leaves), () => `self.${pick(fields)}`])()
   return pick([
-    part,
-    () => `(${part()} ${pick(operators)} ${part()})`,
-    () => `(${part()} ${pick(operators)} ${part()})`,
-    () => `(${part()} ? ${part()} : ${part()})`,
-    () => `${pick(['!', '-'])}(${part()})`,
-    () => `${part()}.${pick(members.split(' '))}(${some(2)})`,
-    () => `${part()}.${pick(members.split(' '))}(${some(2)})`,
-    () => `${pick(globals.split(' '))}(${some(2)})`,
-    () => `${part()}.${pick(macros)}(${pick(['x', 'x', 'x, y'])}, ${part()})`,
-    () => `${part()}[${pick(['', '?'])}${part()}]`,
-    () => `${part()}.${pick(['', '?'])}${pick(fields)}`,
-    () => `[${some(3)}]`,
-    () => `{${part()}: ${part()}}`
+    operand,
+    () => `(${operand()} ${pick(operators)} ${operand()})`,
+    () => `(${operand()} ${pick(operators)} ${operand()})`,
+    () => `(${operand()} ? ${operand()} : ${operand()})`,
+    () => `${pick(['!', '-'])}(${operand()})`,
+    () => `${operand()}.${pick(methodNames.split(' '))}(${operandList(2)})`,
+    () => `${operand()}.${pick(methodNames.split(' '))}(${operandList(2)})`,
+    () => `${pick(functionNames.split(' '))}(${operandList(2)})`,
+    () => `${operand()}.${pick(macros)}(${pick(['x', 'x', 'x, y'])}, ${operand()})`,
+    () => `${operand()}[${pick(['', '?'])}${operand()}]`,
+    () => `${operand()}.${pick(['', '?'])}${pick(fields)}`,
+    () => `[${operandList(3)}]`,
+    () => `{${operand()}: ${operand()}}`
   ])()
 }

@@ -1,50 +1,53 @@
 // Tests CEL validation rules in a CRD: how the rules in a schema are checked, and how they are evaluated on creates and updates.
 
 import t from 'tap'
-import { compileRule, definitionFaults, type RuleSchema, type RuleText, rulesOf } from '../../../lib/kubernetes/cel/index.js'
+import { compileRule, type RuleSchema, rulesOf, type ValidationRuleSpec, validateCrdRules } from '../../../lib/kubernetes/cel/index.js'
 import { field } from '../../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
-import { expression, schema, self } from './fixture-expressions.js'
+import { randomExpression, schema, self } from './fixture-expressions.js'
 
 const budget = 10_000_000
-const whole: RuleSchema = { type: 'integer' }
+const integer: RuleSchema = { type: 'integer' }
 const text: RuleSchema = { type: 'string' }
-const ruled = (given: RuleSchema, ...rules: readonly RuleText[]): RuleSchema => ({ ...given, 'x-kubernetes-validations': rules })
+const withRules = (inputSchema: RuleSchema, ...rules: readonly ValidationRuleSpec[]): RuleSchema => ({
+  ...inputSchema,
+  'x-kubernetes-validations': rules
+})
 const object = (properties: Readonly<Record<string, RuleSchema>>): RuleSchema => ({ type: 'object', properties })
 
 t.test('a CRD with an invalid rule is rejected with the path of that rule', async t => {
   const advice = '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)'
   const nested = (rule: string, limits = {}): RuleSchema =>
-    object({ a: { type: 'array', ...limits, items: ruled({ type: 'array', ...limits, items: text }, { rule }) } })
+    object({ a: { type: 'array', ...limits, items: withRules({ type: 'array', ...limits, items: text }, { rule }) } })
   const table: readonly (readonly [RuleSchema, ...string[]])[] = [
-    [ruled(object({ a: whole }), { rule: 'self.a > 0', message: 'must be positive', reason: 'FieldValueInvalid', fieldPath: '.a' })],
-    [ruled(object({}), { rule: ' ' }), 's.x-kubernetes-validations[0].rule: Required value: rule is not specified'],
+    [withRules(object({ a: integer }), { rule: 'self.a > 0', message: 'must be positive', reason: 'FieldValueInvalid', fieldPath: '.a' })],
+    [withRules(object({}), { rule: ' ' }), 's.x-kubernetes-validations[0].rule: Required value: rule is not specified'],
     [
-      ruled(object({}), { rule: 'true\n' }, { rule: 'true &&\ntrue' }),
+      withRules(object({}), { rule: 'true\n' }, { rule: 'true &&\ntrue' }),
       's.x-kubernetes-validations[1].message: Required value: message must be specified if rule contains line breaks'
     ],
     [
-      ruled(object({}), { rule: 'true', reason: 'Why' }),
+      withRules(object({}), { rule: 'true', reason: 'Why' }),
       's.x-kubernetes-validations[0].reason: Unsupported value: "Why": supported values: "FieldValueDuplicate", "FieldValueForbidden", "FieldValueInvalid", "FieldValueRequired"'
     ],
     [
-      ruled(object({}), { rule: 'true', fieldPath: '.b' }),
+      withRules(object({}), { rule: 'true', fieldPath: '.b' }),
       's.x-kubernetes-validations[0].fieldPath: Invalid value: ".b": must be a valid path'
     ],
     [
-      object({ a: ruled(whole, { rule: 'self' }) }),
+      object({ a: withRules(integer, { rule: 'self' }) }),
       's.properties[a].x-kubernetes-validations[0].rule: Invalid value: {"Rule":"self","Message":"","MessageExpression":"","Reason":null,"FieldPath":"","OptionalOldSelf":null}: cel expression must evaluate to a bool'
     ],
     [
-      ruled(whole, { rule: 'true', messageExpression: '1' }),
+      withRules(integer, { rule: 'true', messageExpression: '1' }),
       's.x-kubernetes-validations[0].messageExpression: Invalid value: {"Rule":"true","Message":"","MessageExpression":"1","Reason":null,"FieldPath":"","OptionalOldSelf":null}: messageExpression must evaluate to a string'
     ],
     [
-      ruled(whole, { rule: 'true', optionalOldSelf: true }),
+      withRules(integer, { rule: 'true', optionalOldSelf: true }),
       's.x-kubernetes-validations[0].optionalOldSelf: Invalid value: true: may not be set if oldSelf is not used in rule'
     ],
     [
-      object({ a: { type: 'array', items: ruled(whole, { rule: 'self == oldSelf' }) } }),
+      object({ a: { type: 'array', items: withRules(integer, { rule: 'self == oldSelf' }) } }),
       's.properties[a].items.x-kubernetes-validations[0].rule: Invalid value: "self == oldSelf": oldSelf cannot be used on the uncorrelatable portion of the schema within s.properties[a]'
     ],
     [
@@ -55,12 +58,12 @@ t.test('a CRD with an invalid rule is rejected with the path of that rule', asyn
     ],
     [nested('self.all(x, true)', { maxItems: 100 })]
   ]
-  for (const [given, ...faults] of table) t.strictSame(definitionFaults(given, 's').map(field.fieldErrorText), faults)
+  for (const [inputSchema, ...errors] of table) t.strictSame(validateCrdRules(inputSchema, 's').map(field.fieldErrorText), errors)
 })
 
 t.test('a failed rule is reported according to its message, messageExpression, reason and fieldPath', async t => {
-  const given = object({ a: whole, 'b.c': { type: 'object', additionalProperties: text } })
-  const table: readonly (readonly [Omit<RuleText, 'rule'>, string])[] = [
+  const inputSchema = object({ a: integer, 'b.c': { type: 'object', additionalProperties: text } })
+  const table: readonly (readonly [Omit<ValidationRuleSpec, 'rule'>, string])[] = [
     [{}, 'root: Invalid value: "object": failed rule: self.a > 1'],
     [{ message: ' too small ' }, 'root: Invalid value: "object": too small'],
     [{ messageExpression: '"is " + string(self.a)', message: 'too small' }, 'root: Invalid value: "object": is 1'],
@@ -70,23 +73,23 @@ t.test('a failed rule is reported according to its message, messageExpression, r
     [{ fieldPath: "['b.c'].d", reason: 'FieldValueRequired', message: 'no' }, 'root.b.c[d]: Required value: no'],
     [{ fieldPath: '.a', reason: 'FieldValueDuplicate' }, 'root.a: Duplicate value: "object"']
   ]
-  for (const [rest, wanted] of table) {
-    const result = compileRule({ schema: given, rule: { rule: 'self.a > 1', ...rest } })
-    const fault = result.ok ? result.rule.evaluate({ self: { a: 1 }, budget, path: 'root' }).fault : result.faults[0]
-    t.equal(fault && field.fieldErrorText(fault), wanted)
+  for (const [rest, expected] of table) {
+    const result = compileRule({ schema: inputSchema, rule: { rule: 'self.a > 1', ...rest } })
+    const error = result.ok ? result.rule.evaluate({ self: { a: 1 }, budget, path: 'root' }).error : result.errors[0]
+    t.equal(error && field.fieldErrorText(error), expected)
   }
-  const result = compileRule({ schema: whole, rule: { rule: 'self > 1' } })
-  t.equal(result.ok && result.rule.evaluate({ self: 1, budget }).fault?.message, 'Invalid value: "integer": failed rule: self > 1')
+  const result = compileRule({ schema: integer, rule: { rule: 'self > 1' } })
+  t.equal(result.ok && result.rule.evaluate({ self: 1, budget }).error?.message, 'Invalid value: "integer": failed rule: self > 1')
 })
 
 t.test('transition rules and ratcheting compare an object with its old state', async t => {
-  const keyed = { type: 'array', 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] }
-  const frozen = ruled(object({ name: text, size: whole }), { rule: 'self.size >= oldSelf.size', message: 'may not shrink' })
+  const mapList = { type: 'array', 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] }
+  const growOnlyItem = withRules(object({ name: text, size: integer }), { rule: 'self.size >= oldSelf.size', message: 'may not shrink' })
   const rules = rulesOf(
-    ruled(
+    withRules(
       object({
-        list: { ...keyed, items: frozen },
-        once: ruled(text, { rule: 'oldSelf.hasValue() || self == "new"', optionalOldSelf: true, message: 'must begin as new' })
+        list: { ...mapList, items: growOnlyItem },
+        once: withRules(text, { rule: 'oldSelf.hasValue() || self == "new"', optionalOldSelf: true, message: 'must begin as new' })
       }),
       {
         rule: "self.metadata.name.startsWith('a')",
@@ -109,26 +112,26 @@ t.test('transition rules and ratcheting compare an object with its old state', a
     [named('b', {}), named('b', {}), [], ['<nil>: Invalid value: "object": must be called a']],
     [named('b', {}), named('b', { once: 'new' }), ['<nil>: Invalid value: "object": must be called a']]
   ]
-  for (const [old, now, faults, warnings = []] of table) {
-    const answer = rules?.evaluate({ object: now, old, budget })
-    t.strictSame(answer?.faults.map(field.fieldErrorText), faults)
-    t.strictSame(answer?.warnings.map(field.fieldErrorText), warnings)
+  for (const [old, updated, errors, warnings = []] of table) {
+    const evaluation = rules?.evaluate({ object: updated, old, budget })
+    t.strictSame(evaluation?.errors.map(field.fieldErrorText), errors)
+    t.strictSame(evaluation?.warnings.map(field.fieldErrorText), warnings)
   }
-  t.equal(rulesOf(object({ a: whole })), undefined)
+  t.equal(rulesOf(object({ a: integer })), undefined)
 })
 
 t.test('all rule evaluations for one object share a cost budget', async t => {
-  const rules = rulesOf(object({ a: { type: 'array', items: ruled(whole, { rule: 'self > 0' }) } }))
-  const answer = rules?.evaluate({ object: { a: [1, 1, 1] }, budget: 5 })
-  t.equal(answer?.budget, -1)
-  t.match(answer?.faults, [{ field: 'a[2]', message: /running out of cost budget, no further validation rules will be run/ }])
+  const rules = rulesOf(object({ a: { type: 'array', items: withRules(integer, { rule: 'self > 0' }) } }))
+  const evaluation = rules?.evaluate({ object: { a: [1, 1, 1] }, budget: 5 })
+  t.equal(evaluation?.budget, -1)
+  t.match(evaluation?.errors, [{ field: 'a[2]', message: /running out of cost budget, no further validation rules will be run/ }])
 })
 
 t.test('compiling and evaluating random expressions never throws', async t => {
   const random = seededRandom(1)
   let valid = 0
   for (let round = 0; round < 1500; round++) {
-    const text = expression(random, 1 + (round % 4))
+    const text = randomExpression(random, 1 + (round % 4))
     const result = compileRule({ schema, rule: { rule: `dyn(${text}) == 1` } })
     if (!result.ok) continue
     valid++

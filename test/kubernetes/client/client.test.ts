@@ -1,11 +1,19 @@
 import t from 'tap'
-import { ApiClient, type ApiRef, Informer, isExpired, Recorder, resources, watchEvents } from '../../../lib/kubernetes/client/index.js'
+import {
+  ApiClient,
+  type ApiRef,
+  decodeWatchEvents,
+  EventRecorder,
+  Informer,
+  isExpired,
+  resources
+} from '../../../lib/kubernetes/client/index.js'
 import type { ConfigMap, Event } from '../../../lib/kubernetes/kinds/index.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
 import { integerBelow } from '../../../lib/runtime/std/index.js'
 import { kindOfResource } from '../kinds/kind-of.js'
-import { fakeApiserver, History, type HistoryEvent } from './fake-api.js'
+import { FakeStore, type FakeStoreEvent, fakeApiserver } from './fake-api.js'
 
 const servers = ['control-0/apiserver', 'control-1/apiserver'] as unknown as ApiRef[]
 const configMap = (name: string, value = ''): { metadata: { namespace: string; name: string }; data: Record<string, string> } => ({
@@ -13,9 +21,9 @@ const configMap = (name: string, value = ''): { metadata: { namespace: string; n
   data: { value }
 })
 
-function cluster(seed: number, count = 2): { world: World; history: History; apiservers: ApiRef[] } {
+function startCluster(seed: number, count = 2): { world: World; history: FakeStore; apiservers: ApiRef[] } {
   const world = new World({ seed })
-  const history = new History()
+  const history = new FakeStore()
   const apiservers = servers.slice(0, count)
   for (const address of apiservers) world.start(address, fakeApiserver(history))
   world.run(50)
@@ -23,7 +31,7 @@ function cluster(seed: number, count = 2): { world: World; history: History; api
 }
 
 t.test('the client creates, reads, updates, patches, lists and deletes objects', async t => {
-  const { world, history, apiservers } = cluster(1)
+  const { world, history, apiservers } = startCluster(1)
   const pending = world.client.run(function* (ctx) {
     const client = new ApiClient(ctx, { apiservers, fieldManager: 'test' })
     const { configMaps } = resources
@@ -33,7 +41,7 @@ t.test('the client creates, reads, updates, patches, lists and deletes objects',
     const updated = yield* client.update(configMaps, { ...created.value, data: { value: '2' } })
     const stale = yield* client.update(configMaps, { ...created.value, data: { value: '3' } })
     const patched = yield* client.patch(configMaps, created.value.metadata, { data: { other: 'x' } })
-    const partly = yield* client.patch(configMaps, created.value.metadata, {}, { members: [] })
+    const partly = yield* client.patch(configMaps, created.value.metadata, {}, { responseFields: [] })
     const got = yield* client.get(configMaps, { namespace: 'default', name: 'a' })
     const missing = yield* client.get(configMaps, { namespace: 'default', name: 'b' })
     const listed = yield* client.list(configMaps, { namespace: 'default' })
@@ -58,7 +66,7 @@ t.test('the client creates, reads, updates, patches, lists and deletes objects',
 })
 
 t.test('the client fails over from a dead API server immediately and stays with the next one', async t => {
-  const { world, history, apiservers } = cluster(2)
+  const { world, history, apiservers } = startCluster(2)
   world.killThread('control-0/apiserver')
   const startMs = world.nowMs
   const pending = world.client.run(function* (ctx) {
@@ -75,7 +83,7 @@ t.test('the client fails over from a dead API server immediately and stays with 
 })
 
 t.test('after an indefinite failure, a read is retried but a write is not', async t => {
-  const { world, history, apiservers } = cluster(3)
+  const { world, history, apiservers } = startCluster(3)
   let lost = 0
   history.intercept = request => {
     if (!request.path.includes('configmaps') || lost >= 2) return undefined
@@ -102,57 +110,61 @@ t.test('after an indefinite failure, a read is retried but a write is not', asyn
 })
 
 t.test('the client obeys Retry-After and stops retrying at its deadline', async t => {
-  const { world, history, apiservers } = cluster(4, 1)
-  let refusals = 3
+  const { world, history, apiservers } = startCluster(4, 1)
+  let rejectionsRemaining = 3
   const body = { kind: 'Status', status: 'Failure', code: 429, reason: 'TooManyRequests', details: { retryAfterSeconds: 1 } }
-  history.intercept = () => (refusals-- > 0 ? { status: 429, body: new TextEncoder().encode(JSON.stringify(body)) } : undefined)
+  history.intercept = () => (rejectionsRemaining-- > 0 ? { status: 429, body: new TextEncoder().encode(JSON.stringify(body)) } : undefined)
   const call = (timeoutMs?: number) =>
     world.client.run(function* (ctx) {
       const client = new ApiClient(ctx, { apiservers })
       return yield* client.list(resources.configMaps, timeoutMs === undefined ? {} : { timeoutMs })
     })
   const startMs = world.nowMs
-  const patient = call()
-  t.ok(world.runUntil(() => patient.done, startMs + 60_000))
-  t.hasStrict(patient.value, { ok: true })
+  const callWithoutTimeout = call()
+  t.ok(world.runUntil(() => callWithoutTimeout.done, startMs + 60_000))
+  t.hasStrict(callWithoutTimeout.value, { ok: true })
   t.ok(world.nowMs - startMs >= 3000 && world.nowMs - startMs < 3200)
-  refusals = Number.POSITIVE_INFINITY
-  const hasty = call(2500)
-  t.ok(world.runUntil(() => hasty.done, world.nowMs + 60_000))
-  t.hasStrict(hasty.value, { ok: false, error: { code: 429, retryable: true } })
+  rejectionsRemaining = Number.POSITIVE_INFINITY
+  const callWithTimeout = call(2500)
+  t.ok(world.runUntil(() => callWithTimeout.done, world.nowMs + 60_000))
+  t.hasStrict(callWithTimeout.value, { ok: false, error: { code: 429, retryable: true } })
   world.killThread('control-0/apiserver')
   const fromMs = world.nowMs
-  const dead = call(2000)
-  t.ok(world.runUntil(() => dead.done, fromMs + 60_000))
-  t.hasStrict(dead.value, { ok: false, error: { code: 0, reason: 'unreachable', definite: true } })
+  const callToDeadServer = call(2000)
+  t.ok(world.runUntil(() => callToDeadServer.done, fromMs + 60_000))
+  t.hasStrict(callToDeadServer.value, { ok: false, error: { code: 0, reason: 'unreachable', definite: true } })
   t.ok(world.nowMs - fromMs <= 2100, 'the call ends within its timeout')
 })
 
-interface Seen {
+interface ObservedEvent {
   readonly type: 'add' | 'update' | 'delete'
   readonly name: string
   readonly revision: number
   readonly known: boolean
 }
 
-function follow(world: World, apiservers: readonly ApiRef[], seen: Seen[]): { informer: Informer<ConfigMap> | undefined } {
-  const held: { informer: Informer<ConfigMap> | undefined } = { informer: undefined }
+function startInformer(
+  world: World,
+  apiservers: readonly ApiRef[],
+  observed: ObservedEvent[]
+): { informer: Informer<ConfigMap> | undefined } {
+  const holder: { informer: Informer<ConfigMap> | undefined } = { informer: undefined }
   world.client.perform(ctx => {
     const informer = new Informer<ConfigMap>(ctx, new ApiClient(ctx, { apiservers }), { resource: resources.configMaps })
-    const note = (type: Seen['type'], { metadata }: ConfigMap, known = true): void =>
-      void seen.push({ type, name: metadata.name ?? '', revision: Number(metadata.resourceVersion), known })
+    const record = (type: ObservedEvent['type'], { metadata }: ConfigMap, isFinalStateKnown = true): void =>
+      void observed.push({ type, name: metadata.name ?? '', revision: Number(metadata.resourceVersion), known: isFinalStateKnown })
     informer.addHandler({
-      add: object => note('add', object),
-      update: (_, object) => note('update', object),
-      delete: (object, known) => note('delete', object, known)
+      add: object => record('add', object),
+      update: (_, object) => record('update', object),
+      delete: (object, isFinalStateKnown) => record('delete', object, isFinalStateKnown)
     })
     informer.start()
-    held.informer = informer
+    holder.informer = informer
   })
-  return held
+  return holder
 }
 
-const asSeen = ({ type, revision, object }: HistoryEvent): Seen => ({
+const toObservedEvent = ({ type, revision, object }: FakeStoreEvent): ObservedEvent => ({
   type: type === 'ADDED' ? 'add' : type === 'MODIFIED' ? 'update' : 'delete',
   name: object.metadata.name ?? '',
   revision,
@@ -160,7 +172,7 @@ const asSeen = ({ type, revision, object }: HistoryEvent): Seen => ({
 })
 
 /** Schedules random creates, updates and deletions until `untilMs`. They are written directly to the fake store. */
-function churn(world: World, history: History, untilMs: number): void {
+function churn(world: World, history: FakeStore, untilMs: number): void {
   const names = ['a', 'b', 'c', 'd', 'e']
   for (let ms = world.nowMs; ms < untilMs; ms += 5 + integerBelow(world.random, 30)) {
     const name = names[integerBelow(world.random, names.length)] as string
@@ -179,9 +191,9 @@ function churn(world: World, history: History, untilMs: number): void {
 
 t.test('an informer sees every event once and in order while apiservers die and streams fail', async t => {
   for (let seed = 10; seed < 20; seed++) {
-    const { world, history, apiservers } = cluster(seed)
-    const seen: Seen[] = []
-    const held = follow(world, apiservers, seen)
+    const { world, history, apiservers } = startCluster(seed)
+    const observed: ObservedEvent[] = []
+    const holder = startInformer(world, apiservers, observed)
     churn(world, history, 10_000)
     for (let ms = 300; ms < 9000; ms += 200 + integerBelow(world.random, 600)) {
       const victim = apiservers[integerBelow(world.random, 2)] as string
@@ -190,14 +202,14 @@ t.test('an informer sees every event once and in order while apiservers die and 
     }
     world.at(9500, () => world.restart(() => true))
     world.run(25_000)
-    const { informer } = held
+    const { informer } = holder
     t.equal(informer?.counters.lists, 1, `seed ${seed}: the informer lists once and then only watches`)
     t.ok((informer?.counters.watches ?? 0) > 5, `seed ${seed}: the watch was restarted more than five times`)
-    const first = seen.findIndex(({ type }) => type !== 'add' || history.events.length === 0)
-    const from = seen[Math.max(0, first)]?.revision ?? 0
-    const expected = history.events.filter(({ revision }) => revision >= from).map(asSeen)
+    const first = observed.findIndex(({ type }) => type !== 'add' || history.events.length === 0)
+    const from = observed[Math.max(0, first)]?.revision ?? 0
+    const expected = history.events.filter(({ revision }) => revision >= from).map(toObservedEvent)
     t.strictSame(
-      seen.filter(({ revision }) => revision >= from),
+      observed.filter(({ revision }) => revision >= from),
       expected,
       `seed ${seed}: the observed events equal the written events`
     )
@@ -213,9 +225,9 @@ t.test('an informer sees every event once and in order while apiservers die and 
 
 t.test('after 410 Expired an informer relists and reaches the latest state without duplicate or stale events', async t => {
   for (let seed = 30; seed < 40; seed++) {
-    const { world, history, apiservers } = cluster(seed)
-    const seen: Seen[] = []
-    const held = follow(world, apiservers, seen)
+    const { world, history, apiservers } = startCluster(seed)
+    const observed: ObservedEvent[] = []
+    const holder = startInformer(world, apiservers, observed)
     churn(world, history, 10_000)
     for (let ms = 300; ms < 9000; ms += 500 + integerBelow(world.random, 900)) {
       world.at(ms, () => {
@@ -234,11 +246,11 @@ t.test('after 410 Expired an informer relists and reaches the latest state witho
     })
     world.run(30_000)
     t.ok(
-      (held.informer?.counters.lists ?? 0) > 3,
-      `seed ${seed}: the informer lists more than three times (actual: ${held.informer?.counters.lists})`
+      (holder.informer?.counters.lists ?? 0) > 3,
+      `seed ${seed}: the informer lists more than three times (actual: ${holder.informer?.counters.lists})`
     )
-    const last = new Map<string, Seen>()
-    for (const event of seen) {
+    const last = new Map<string, ObservedEvent>()
+    for (const event of observed) {
       const before = last.get(event.name)
       const ordered = before === undefined || event.revision > before.revision || (event.type === 'delete' && !event.known)
       if (!ordered) t.fail(`seed ${seed}: ${JSON.stringify(before)} must not be followed by ${JSON.stringify(event)}`)
@@ -259,22 +271,22 @@ t.test('after 410 Expired an informer relists and reaches the latest state witho
 })
 
 t.test('an informer merges deltas, ignores a duplicate delta, and relists after a gap', async t => {
-  const { world, history, apiservers } = cluster(4, 1)
+  const { world, history, apiservers } = startCluster(4, 1)
   const key = '/configmaps/default/a'
   history.write(key, { apiVersion: 'v1', kind: 'ConfigMap', ...configMap('a') } as never, undefined)
-  const seen: Seen[] = []
-  const [one, other] = [follow(world, apiservers, seen), follow(world, apiservers, [])]
+  const observed: ObservedEvent[] = []
+  const [firstHolder, secondHolder] = [startInformer(world, apiservers, observed), startInformer(world, apiservers, [])]
   world.run(world.nowMs + 100)
   /** Adds a key to the ConfigMap, and makes the server send the delta the given number of times. */
   const add = (name: string, times: number): void => {
     const old = history.objects.get(key) as ConfigMap
     const { metadata } = history.write(key, { ...old, data: { ...old.data, [name]: '' } } as never, old as never)
     const event = { type: 'MODIFIED', object: { metadata, data: { [name]: '' } }, since: old.metadata.resourceVersion }
-    Object.assign(history.events.at(-1) as HistoryEvent, { text: `${JSON.stringify(event)}\n`.repeat(times) })
+    Object.assign(history.events.at(-1) as FakeStoreEvent, { text: `${JSON.stringify(event)}\n`.repeat(times) })
     for (const ref of history.apiservers) world.client.tell(ref as Ref<{ changed(): void }>, 'changed')
     world.run(world.nowMs + 100)
   }
-  const states = () => [one, other].map(({ informer }) => [informer?.counters.lists, informer?.store.get('default/a')?.data])
+  const states = () => [firstHolder, secondHolder].map(({ informer }) => [informer?.counters.lists, informer?.store.get('default/a')?.data])
   add('b', 1)
   add('c', 2)
   t.strictSame(states(), Array(2).fill([1, { value: '', b: '', c: '' }]))
@@ -282,13 +294,13 @@ t.test('an informer merges deltas, ignores a duplicate delta, and relists after 
   add('e', 1)
   t.strictSame(states(), Array(2).fill([2, { value: '', b: '', c: '', d: '', e: '' }]))
   t.strictSame(
-    seen.map(({ revision }) => revision),
+    observed.map(({ revision }) => revision),
     [101, 102, 103, 105]
   )
 })
 
 t.test('an informer lists in pages, caches only frozen metadata, and fails over from a paused API server', async t => {
-  const { world, history, apiservers } = cluster(50)
+  const { world, history, apiservers } = startCluster(50)
   for (let i = 0; i < 1203; i++) {
     const object = { apiVersion: 'v1', kind: 'ConfigMap', ...configMap(`c${i}`) }
     history.write(`/configmaps/default/c${i}`, object as never, undefined)
@@ -329,22 +341,22 @@ t.test('isExpired recognizes the reasons Expired, Gone and compacted', async t =
 const nameOf = ({ metadata }: Event): string => metadata.name ?? ''
 
 t.test('the event recorder counts repeated events, combines similar ones, and limits their rate', async t => {
-  const { world, history, apiservers } = cluster(60)
-  let recorder: Recorder | undefined
-  const about = { apiVersion: 'v1', kind: 'Pod', namespace: 'default', name: 'web', uid: 'u1' }
+  const { world, history, apiservers } = startCluster(60)
+  let recorder: EventRecorder | undefined
+  const objectRef = { apiVersion: 'v1', kind: 'Pod', namespace: 'default', name: 'web', uid: 'u1' }
   world.client.perform(ctx => {
-    recorder = new Recorder(ctx, new ApiClient(ctx, { apiservers }), { component: 'tester' })
-    for (let i = 0; i < 3; i++) recorder.event(about, 'Normal', 'Pulled', 'same words')
-    for (let i = 0; i < 14; i++) recorder.event(about, 'Warning', 'Failed', `attempt ${i}`)
-    for (let i = 0; i < 30; i++) recorder.event({ ...about, name: 'noisy' }, 'Normal', 'Tick', 'tock')
-    recorder.event({ ...about, name: 'late' }, 'Normal', 'Started', 'told first')
-    recorder.event({ ...about, name: 'late' }, 'Normal', 'Scheduled', 'began before', ctx.clusterMs - 1)
+    recorder = new EventRecorder(ctx, new ApiClient(ctx, { apiservers }), { component: 'tester' })
+    for (let i = 0; i < 3; i++) recorder.event(objectRef, 'Normal', 'Pulled', 'same words')
+    for (let i = 0; i < 14; i++) recorder.event(objectRef, 'Warning', 'Failed', `attempt ${i}`)
+    for (let i = 0; i < 30; i++) recorder.event({ ...objectRef, name: 'noisy' }, 'Normal', 'Tick', 'tock')
+    recorder.event({ ...objectRef, name: 'late' }, 'Normal', 'Started', 'told first')
+    recorder.event({ ...objectRef, name: 'late' }, 'Normal', 'Scheduled', 'began before', ctx.clusterMs - 1)
   })
   world.run(world.nowMs + 2000)
   const events = history.all<Event>(resources.events)
   t.hasStrict(
     events.find(({ reason }) => reason === 'Pulled'),
-    { count: 3, type: 'Normal', source: { component: 'tester' }, involvedObject: about }
+    { count: 3, type: 'Normal', source: { component: 'tester' }, involvedObject: objectRef }
   )
   const failed = events.filter(({ reason }) => reason === 'Failed').map(({ message }) => message)
   t.equal(failed.filter(message => message?.startsWith('attempt')).length, 10)
@@ -360,22 +372,23 @@ t.test('the event recorder counts repeated events, combines similar ones, and li
 })
 
 t.test('a burst of events about many objects is recorded completely, and in order for each object', async t => {
-  const { world, history, apiservers } = cluster(61)
+  const { world, history, apiservers } = startCluster(61)
   const scheduled = Array.from({ length: 1100 }, (_, index) => `p${index}`)
   const pulled = scheduled.slice(0, 100)
-  let recorder: Recorder | undefined
+  let recorder: EventRecorder | undefined
   world.client.perform(ctx => {
-    recorder = new Recorder(ctx, new ApiClient(ctx, { apiservers }), { component: 'tester' })
-    const about = { apiVersion: 'v1', kind: 'Pod', namespace: 'default' }
-    for (const name of scheduled) recorder.event({ ...about, name }, 'Normal', 'Scheduled', 'it has a node')
-    for (const name of pulled) recorder.event({ ...about, name }, 'Normal', 'Pulled', 'it has an image')
+    recorder = new EventRecorder(ctx, new ApiClient(ctx, { apiservers }), { component: 'tester' })
+    const objectRef = { apiVersion: 'v1', kind: 'Pod', namespace: 'default' }
+    for (const name of scheduled) recorder.event({ ...objectRef, name }, 'Normal', 'Scheduled', 'it has a node')
+    for (const name of pulled) recorder.event({ ...objectRef, name }, 'Normal', 'Pulled', 'it has an image')
   })
-  const told = (): readonly Event[] => history.all<Event>(resources.events)
-  for (let left = 100; told().length < scheduled.length + pulled.length && left > 0; left--) world.run(world.nowMs + 500)
-  t.equal(told().length, scheduled.length + pulled.length)
+  const storedEvents = (): readonly Event[] => history.all<Event>(resources.events)
+  for (let attemptsRemaining = 100; storedEvents().length < scheduled.length + pulled.length && attemptsRemaining > 0; attemptsRemaining--)
+    world.run(world.nowMs + 500)
+  t.equal(storedEvents().length, scheduled.length + pulled.length)
   t.equal(recorder?.dropped, 0)
   const revisionOf = new Map(
-    told().map(({ involvedObject, reason, metadata }) => [`${involvedObject.name} ${reason}`, metadata.resourceVersion])
+    storedEvents().map(({ involvedObject, reason, metadata }) => [`${involvedObject.name} ${reason}`, metadata.resourceVersion])
   )
   t.ok(pulled.every(name => Number(revisionOf.get(`${name} Scheduled`)) < Number(revisionOf.get(`${name} Pulled`))))
 })
@@ -393,11 +406,11 @@ t.test('a watch chunk is parsed only once, into frozen events that can be shared
     { type: 'BOOKMARK', object: { metadata: {} } }
   ]
   const text = new TextEncoder()
-  const piece = text.encode(lines.map(line => `${JSON.stringify(line)}\n`).join(''))
-  const events = watchEvents(piece)
+  const chunk = text.encode(lines.map(line => `${JSON.stringify(line)}\n`).join(''))
+  const events = decodeWatchEvents(chunk)
   t.strictSame(events, lines)
-  t.equal(watchEvents(piece), events)
+  t.equal(decodeWatchEvents(chunk), events)
   t.ok(Object.isFrozen(events[0]?.object.metadata.labels))
-  t.not(watchEvents(piece.slice()), events, 'a copy of the chunk is parsed separately')
-  t.throws(() => watchEvents(text.encode('{"type":"ADDED"')))
+  t.not(decodeWatchEvents(chunk.slice()), events, 'a copy of the chunk is parsed separately')
+  t.throws(() => decodeWatchEvents(text.encode('{"type":"ADDED"')))
 })

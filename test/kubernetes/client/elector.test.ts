@@ -1,41 +1,41 @@
 import t from 'tap'
-import { ApiClient, type ApiRef, Elector, resources } from '../../../lib/kubernetes/client/index.js'
+import { ApiClient, type ApiRef, LeaderElector, resources } from '../../../lib/kubernetes/client/index.js'
 import type { Lease } from '../../../lib/kubernetes/kinds/index.js'
 import type { Actor } from '../../../lib/runtime/actor/index.js'
-import { inject, World } from '../../../lib/runtime/sim/index.js'
+import { injectChange, World } from '../../../lib/runtime/sim/index.js'
 import { integerBelow } from '../../../lib/runtime/std/index.js'
-import { fakeApiserver, History } from './fake-api.js'
+import { FakeStore, fakeApiserver } from './fake-api.js'
 
 const apiservers = ['control-0/apiserver', 'control-1/apiserver'] as unknown as ApiRef[]
 
 interface Candidate {
   readonly address: string
-  elector: Elector
-  life: number
+  elector: LeaderElector
+  incarnation: number
 }
 
-type Nothing = Record<never, never>
+type EmptyProtocol = Record<never, never>
 
 /**
- * Returns an actor that runs for election. Each incarnation registers its elector in `living`. The elector of a dead
- * actor does not count as a leader.
+ * Returns an actor that runs for election. Each incarnation registers its elector in `candidates`. The elector of a
+ * dead actor does not count as a leader.
  */
-function candidate(living: Map<string, Candidate>): Actor<Nothing, void, Elector> {
+function candidate(candidates: Map<string, Candidate>): Actor<EmptyProtocol, void, LeaderElector> {
   return {
     name: 'candidate',
     init(ctx) {
       const client = new ApiClient(ctx, { apiservers })
-      const elector: Elector = new Elector(ctx, client, {
+      const elector: LeaderElector = new LeaderElector(ctx, client, {
         namespace: 'kube-system',
         name: 'prize',
-        identity: `${ctx.self}_${ctx.life}`,
-        started: () => ctx.log('started'),
-        stopped: reason => {
+        identity: `${ctx.self}_${ctx.incarnation}`,
+        onStartedLeading: () => ctx.log('started'),
+        onStoppedLeading: reason => {
           ctx.log('stopped', { reason })
           elector.start()
         }
       })
-      living.set(ctx.self, { address: ctx.self, elector, life: ctx.life })
+      candidates.set(ctx.self, { address: ctx.self, elector, incarnation: ctx.incarnation })
       elector.start()
       return elector
     },
@@ -44,20 +44,20 @@ function candidate(living: Map<string, Candidate>): Actor<Nothing, void, Elector
   }
 }
 
-function election(seed: number, count: number) {
+function startElection(seed: number, count: number) {
   const world = new World({ seed })
-  const history = new History()
-  const living = new Map<string, Candidate>()
+  const history = new FakeStore()
+  const candidates = new Map<string, Candidate>()
   for (const address of apiservers) world.start(address, fakeApiserver(history))
   const addresses = Array.from({ length: count }, (_, i) => `machine-${i}/candidate`)
-  for (const address of addresses) world.start(address, candidate(living))
+  for (const address of addresses) world.start(address, candidate(candidates))
   const leaders = (): string[] =>
-    [...living.values()].filter(({ address, elector }) => world.lives(address) && elector.leading).map(({ address }) => address)
-  return { world, history, living, addresses, leaders }
+    [...candidates.values()].filter(({ address, elector }) => world.isRunning(address) && elector.leading).map(({ address }) => address)
+  return { world, history, living: candidates, addresses, leaders }
 }
 
 t.test('one candidate becomes the leader, and holds and renews the Lease', async t => {
-  const { world, history, leaders } = election(1, 3)
+  const { world, history, leaders } = startElection(1, 3)
   t.ok(
     world.runUntil(() => leaders().length === 1, 500),
     'a free Lease is acquired immediately'
@@ -74,23 +74,23 @@ t.test('one candidate becomes the leader, and holds and renews the Lease', async
 
 t.test('creating the Lease is retried quickly at first, and then with backoff', async t => {
   const world = new World({ seed: 7 })
-  const history = new History()
-  const living = new Map<string, Candidate>()
-  const missing = {
+  const history = new FakeStore()
+  const candidates = new Map<string, Candidate>()
+  const notFoundResponse = {
     status: 404,
     body: new TextEncoder().encode(JSON.stringify({ kind: 'Status', code: 404, reason: 'NotFound', message: 'no namespace' }))
   }
-  history.intercept = ({ method }) => (method === 'POST' ? missing : undefined)
+  history.intercept = ({ method }) => (method === 'POST' ? notFoundResponse : undefined)
   for (const address of apiservers) world.start(address, fakeApiserver(history))
-  world.start('machine-0/candidate', candidate(living))
-  const leads = (): boolean => living.get('machine-0/candidate')?.elector.leading === true
+  world.start('machine-0/candidate', candidate(candidates))
+  const isLeading = (): boolean => candidates.get('machine-0/candidate')?.elector.leading === true
   world.run(300)
   history.intercept = undefined
-  t.ok(world.runUntil(leads, 1000), `the candidate leads soon after the Lease becomes writable (${world.nowMs - 300} ms)`)
+  t.ok(world.runUntil(isLeading, 1000), `the candidate leads soon after the Lease becomes writable (${world.nowMs - 300} ms)`)
   world.killThread('machine-0/candidate')
   history.objects.clear()
   history.requests = []
-  history.intercept = ({ method }) => (method === 'POST' ? missing : undefined)
+  history.intercept = ({ method }) => (method === 'POST' ? notFoundResponse : undefined)
   world.restart(() => true)
   world.run(world.nowMs + 20_000)
   const tries = history.requests.filter(line => line.startsWith('POST')).length
@@ -98,7 +98,7 @@ t.test('creating the Lease is retried quickly at first, and then with backoff', 
 })
 
 t.test('a released Lease is taken over immediately, but that of a dead leader only after it expires', async t => {
-  const { world, history, addresses, leaders } = election(2, 2)
+  const { world, history, addresses, leaders } = startElection(2, 2)
   world.runUntil(() => leaders().length === 1, 500)
   world.run(5000)
   const first = leaders()[0] as string
@@ -123,14 +123,14 @@ t.test('a released Lease is taken over immediately, but that of a dead leader on
 })
 
 t.test('a leader that cannot renew stops leading before anyone else may start', async t => {
-  const { world, leaders } = election(3, 2)
+  const { world, leaders } = startElection(3, 2)
   world.runUntil(() => leaders().length === 1, 500)
   world.run(5000)
   const first = leaders()[0] as string
   for (const apiserver of apiservers) world.killThread(apiserver)
-  const cutMs = world.nowMs
-  t.ok(world.runUntil(() => leaders().length === 0, cutMs + 60_000))
-  const lostMs = world.nowMs - cutMs
+  const outageStartMs = world.nowMs
+  t.ok(world.runUntil(() => leaders().length === 0, outageStartMs + 60_000))
+  const lostMs = world.nowMs - outageStartMs
   t.ok(lostMs >= 7_900 && lostMs <= 10_100, `the leader steps down at renewDeadline after its last renewal (${lostMs} ms)`)
   world.restart(() => true)
   t.ok(world.runUntil(() => leaders().length === 1, world.nowMs + 60_000))
@@ -138,13 +138,13 @@ t.test('a leader that cannot renew stops leading before anyone else may start', 
 })
 
 t.test('a leader keeps its Lease while each response takes less than half of the renew deadline', async t => {
-  const { world, history, leaders } = election(4, 1)
+  const { world, history, leaders } = startElection(4, 1)
   world.runUntil(() => leaders().length === 1, 500)
   history.requests = []
   const [first] = apiservers as unknown as string[]
   for (let ms = 1000; ms < 60_000; ms += 4_500) {
-    world.at(ms, () => inject(world, { fault: 'pauseThread', thread: first as string }))
-    world.at(ms + 4_499.9, () => inject(world, { fault: 'resumeThread', thread: first as string }))
+    world.at(ms, () => injectChange(world, { fault: 'pauseThread', thread: first as string }))
+    world.at(ms + 4_499.9, () => injectChange(world, { fault: 'resumeThread', thread: first as string }))
   }
   t.notOk(world.runUntil(() => leaders().length === 0, 60_000))
   t.strictSame(new Set(history.requests.map(line => line.split(' ')[0])), new Set(['PUT']), 'the leader renews without reading the Lease')
@@ -152,37 +152,38 @@ t.test('a leader keeps its Lease while each response takes less than half of the
 
 t.test('there are never two leaders while candidates and servers are killed, restarted or paused', async t => {
   for (let seed = 100; seed < 115; seed++) {
-    const { world, addresses, leaders } = election(seed, 3)
+    const { world, addresses, leaders } = startElection(seed, 3)
     const { random } = world
     // The clocks drift by up to 5%. A Lease cannot guarantee a single leader if one clock runs 50% faster than another.
-    for (const address of addresses) inject(world, { fault: 'drift', machine: address.split('/')[0] as string, rate: 0.95 + random() / 10 })
+    for (const address of addresses)
+      injectChange(world, { fault: 'drift', machine: address.split('/')[0] as string, rate: 0.95 + random() / 10 })
     for (let ms = 1000; ms < 300_000; ms += 2000 + integerBelow(random, 8000)) {
       const victim = (random() < 0.3 ? apiservers : addresses)[integerBelow(random, 2)] as string
-      const lastsMs = integerBelow(random, 30_000)
+      const durationMs = integerBelow(random, 30_000)
       const kind = integerBelow(random, 3)
       world.at(ms, () => {
         if (kind === 0) world.killThread(victim)
-        else if (kind === 1) inject(world, { fault: 'pauseThread', thread: victim })
+        else if (kind === 1) injectChange(world, { fault: 'pauseThread', thread: victim })
         else world.stop(victim, 'test')
       })
-      world.at(ms + lastsMs, () => {
-        if (kind === 1) inject(world, { fault: 'resumeThread', thread: victim })
+      world.at(ms + durationMs, () => {
+        if (kind === 1) injectChange(world, { fault: 'resumeThread', thread: victim })
         else world.restart(() => true)
       })
     }
-    let two: string[] | undefined
-    let ledInstants = 0
+    let simultaneousLeaders: string[] | undefined
+    let stepsWithLeader = 0
     world.runUntil(() => {
-      const now = leaders()
-      if (now.length > 0) ledInstants++
-      if (now.length > 1) two = now
-      return two !== undefined
+      const currentLeaders = leaders()
+      if (currentLeaders.length > 0) stepsWithLeader++
+      if (currentLeaders.length > 1) simultaneousLeaders = currentLeaders
+      return simultaneousLeaders !== undefined
     }, 300_000)
-    t.equal(two, undefined, `seed ${seed}: there is at most one leader at any time`)
+    t.equal(simultaneousLeaders, undefined, `seed ${seed}: there is at most one leader at any time`)
     for (const machine of world.machines.values()) for (const thread of machine.threads.values()) thread.resume()
     world.restart(() => true)
     t.ok(
-      ledInstants > 0 && world.runUntil(() => leaders().length === 1, world.nowMs + 60_000),
+      stepsWithLeader > 0 && world.runUntil(() => leaders().length === 1, world.nowMs + 60_000),
       `seed ${seed}: there is exactly one leader after the faults are healed`
     )
   }

@@ -1,11 +1,11 @@
-// Tests that `OwnWrites` counts a write as seen only once it has reached the informer's cache.
+// Tests that `WriteTracker` counts a write as seen only once it has reached the informer's cache.
 
 import t from 'tap'
-import { ApiClient, type ApiRef, Informer, OwnWrites, resources } from '../../../lib/kubernetes/client/index.js'
+import { ApiClient, type ApiRef, Informer, resources, WriteTracker } from '../../../lib/kubernetes/client/index.js'
 import type { ConfigMap } from '../../../lib/kubernetes/kinds/index.js'
 import type { Flow } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
-import { fakeApiserver, History } from './fake-api.js'
+import { FakeStore, fakeApiserver } from './fake-api.js'
 
 const { configMaps } = resources
 const address = 'control-0/apiserver'
@@ -14,9 +14,9 @@ const lagMs = 1000
 /** Starts an informer that has cached the ConfigMap "a" and receives each later write with a delay of one second. */
 function start(metadata: object = {}, labelSelector?: string) {
   const world = new World({ seed: 1 })
-  const history = new History()
+  const history = new FakeStore()
   const wait = (ms: number): void => world.run(world.nowMs + ms)
-  const writes = new OwnWrites(world)
+  const writes = new WriteTracker(world)
   const a = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'default', name: 'a', uid: 'a', generation: 1, ...metadata } }
   history.write('/configmaps/default/a', a, undefined)
   world.start(address, fakeApiserver(history))
@@ -24,58 +24,58 @@ function start(metadata: object = {}, labelSelector?: string) {
   const options = { apiservers: [address as unknown as ApiRef], writes }
   world.client.perform(ctx => {
     const informer = new Informer(ctx, new ApiClient(ctx, options), { resource: configMaps, labelSelector })
-    writes.follow(informer)
+    writes.trackInformer(informer)
     informer.start()
   })
   wait(50)
   history.lag = { collection: '/configmaps', ms: lagMs }
-  const [known] = history.all(configMaps) as [ConfigMap]
-  const write = (work: Work): void => {
-    world.client.run(ctx => work(new ApiClient(ctx, options), known))
+  const [existing] = history.all(configMaps) as [ConfigMap]
+  const write = (action: WriteAction): void => {
+    world.client.run(ctx => action(new ApiClient(ctx, options), existing))
     wait(50)
   }
-  return { history, wait, write, isSeen: () => writes.isSeen(writes.mark) }
+  return { history, wait, write, isSeen: () => writes.isObserved(writes.lastSequence) }
 }
 
-type Work = (client: ApiClient, known: ConfigMap) => Flow<unknown>
+type WriteAction = (client: ApiClient, existing: ConfigMap) => Flow<unknown>
 
-const creation: Work = client => client.create(configMaps, { metadata: { namespace: 'default', name: 'b' } })
-const deletion: Work = (client, { metadata }) => client.delete(configMaps, metadata)
-const held = { finalizers: ['example.com/held'] }
+const creation: WriteAction = client => client.create(configMaps, { metadata: { namespace: 'default', name: 'b' } })
+const deletion: WriteAction = (client, { metadata }) => client.delete(configMaps, metadata)
+const withFinalizer = { finalizers: ['example.com/held'] }
 
 t.test('a write counts as seen once the informer has received it', async t => {
-  const table: [what: string, metadata: object, Work][] = [
+  const table: [what: string, metadata: object, WriteAction][] = [
     ['a creation', {}, creation],
-    ['an update', {}, (client, known) => client.update(configMaps, { ...known, data: { a: 'b' } })],
+    ['an update', {}, (client, existing) => client.update(configMaps, { ...existing, data: { a: 'b' } })],
     ['a deletion', {}, deletion],
-    ['a deletion that is blocked by a finalizer', held, deletion],
+    ['a deletion that is blocked by a finalizer', withFinalizer, deletion],
     [
       'the removal of the last finalizer',
-      { ...held, deletionTimestamp: '2026-01-01T00:00:00Z' },
+      { ...withFinalizer, deletionTimestamp: '2026-01-01T00:00:00Z' },
       (client, { metadata }) => client.patch(configMaps, metadata, { metadata: { finalizers: null } })
     ]
   ]
-  for (const [what, metadata, work] of table) {
+  for (const [title, metadata, action] of table) {
     const { wait, write, isSeen } = start(metadata)
-    write(work)
+    write(action)
     const before = isSeen()
     wait(lagMs)
-    t.strictSame([before, isSeen()], [false, true], what)
+    t.strictSame([before, isSeen()], [false, true], title)
   }
 })
 
 t.test('a write that the informer may never receive counts as seen immediately', async t => {
-  const table: [what: string, Work, labelSelector?: string][] = [
-    ['a write that changes nothing', (client, known) => client.update(configMaps, known)],
-    ['a rejected write', (client, known) => client.create(configMaps, known)],
-    ['a dry run', (client, known) => client.update(configMaps, { ...known, data: { a: 'b' } }, { dryRun: true })],
+  const table: [what: string, WriteAction, labelSelector?: string][] = [
+    ['a write that changes nothing', (client, existing) => client.update(configMaps, existing)],
+    ['a rejected write', (client, existing) => client.create(configMaps, existing)],
+    ['a dry run', (client, existing) => client.update(configMaps, { ...existing, data: { a: 'b' } }, { dryRun: true })],
     ['a write to another kind', client => client.create(resources.secrets, { metadata: { namespace: 'default', name: 'b' } })],
     ['an informer with a selector', creation, 'app=web']
   ]
-  for (const [what, work, labelSelector] of table) {
+  for (const [title, action, labelSelector] of table) {
     const { write, isSeen } = start({}, labelSelector)
-    write(work)
-    t.ok(isSeen(), what)
+    write(action)
+    t.ok(isSeen(), title)
   }
 })
 

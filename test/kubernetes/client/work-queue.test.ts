@@ -57,17 +57,17 @@ t.test('the backoff doubles up to its limit, and forget() resets it', async t =>
   // Each iteration advances the clock to the time at which the key is due.
   const clocks = clocksAt()
   const queue = new WorkQueue(clocks)
-  const seen: number[] = []
+  const delaysMs: number[] = []
   for (let i = 0; i < 20; i++) {
-    const from = clocks.nowMs
+    const startMs = clocks.nowMs
     queue.addRateLimited('k')
     clocks.nowMs = queue.dueMs('real')
-    seen.push(clocks.nowMs - from)
+    delaysMs.push(clocks.nowMs - startMs)
     t.equal(queue.take(), 'k')
     queue.done('k')
   }
-  t.strictSame(seen.slice(0, 6), [5, 10, 20, 40, 80, 160], 'the delays match those of client-go')
-  t.equal(seen.at(-1), 1_000_000)
+  t.strictSame(delaysMs.slice(0, 6), [5, 10, 20, 40, 80, 160], 'the delays match those of client-go')
+  t.equal(delaysMs.at(-1), 1_000_000)
   t.equal(queue.requeues('k'), 20)
   queue.forget('k')
   t.equal(queue.requeues('k'), 0)
@@ -87,33 +87,33 @@ t.test('no added key is lost, and no key is processed twice at the same time', a
     fc.property(fc.array(op, { maxLength: 60 }), ops => {
       const clocks = clocksAt()
       const queue = new WorkQueue(clocks)
-      const working = new Set<string>()
-      const owed = new Set<string>() // The keys that were added and have not been taken since.
+      const inProgress = new Set<string>()
+      const pending = new Set<string>() // The keys that were added and have not been taken since.
       const take = (): boolean => {
         const key = queue.take()
         if (key === undefined) return false
-        if (working.has(key)) throw new Error(`${key} taken twice`)
-        working.add(key)
-        owed.delete(key)
+        if (inProgress.has(key)) throw new Error(`${key} taken twice`)
+        inProgress.add(key)
+        pending.delete(key)
         return true
       }
       for (const { op, key: index, ms } of ops) {
         const key = `k${index}`
-        if (op === 'add' || op === 'after') owed.add(key)
+        if (op === 'add' || op === 'after') pending.add(key)
         if (op === 'add') queue.add(key)
         else if (op === 'after') queue.addAfter(key, ms, 'real')
         else if (op === 'take') take()
         else if (op === 'pass') clocks.nowMs += ms
-        else if (working.delete(key)) queue.done(key)
+        else if (inProgress.delete(key)) queue.done(key)
       }
       clocks.nowMs += 1000
-      for (const key of working) queue.done(key)
-      working.clear()
+      for (const key of inProgress) queue.done(key)
+      inProgress.clear()
       for (; take(); ) {
-        for (const key of working) queue.done(key)
-        working.clear()
+        for (const key of inProgress) queue.done(key)
+        inProgress.clear()
       }
-      return owed.size === 0
+      return pending.size === 0
     }),
     { seed: 1 }
   )

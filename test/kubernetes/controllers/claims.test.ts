@@ -2,14 +2,14 @@
 
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
-import { Cluster } from './cluster.js'
+import { ControllerTestCluster } from './cluster.js'
 
 t.test('a pod gets exactly one ResourceClaim from its template, even if the watch of claims lags', async t => {
-  const cluster = new Cluster({ seed: 4 })
+  const cluster = new ControllerTestCluster({ seed: 4 })
   const { history, world } = cluster
-  const at = { namespace: 'default', name: 'gpu' }
+  const templateMetadata = { namespace: 'default', name: 'gpu' }
   const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu.example.com' } }] }
-  cluster.call(client => client.create(resources.resourceClaimTemplates, { metadata: at, spec: { spec: { devices } } }))
+  cluster.call(client => client.create(resources.resourceClaimTemplates, { metadata: templateMetadata, spec: { spec: { devices } } }))
   world.run(world.nowMs + 2000)
   history.lag = { collection: 'resource.k8s.io/resourceclaims', ms: 300 }
   const resourceClaims = [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }]
@@ -20,6 +20,6 @@ t.test('a pod gets exactly one ResourceClaim from its template, even if the watc
     world.run(world.nowMs + 5)
   }
   world.run(world.nowMs + 5000)
-  const made = history.events.filter(({ collection, type }) => collection === 'resource.k8s.io/resourceclaims' && type === 'ADDED')
-  t.equal(made.length, 1)
+  const created = history.events.filter(({ collection, type }) => collection === 'resource.k8s.io/resourceclaims' && type === 'ADDED')
+  t.equal(created.length, 1)
 })

@@ -6,8 +6,8 @@ import { ApiClient, type ApiRef, type Resource, resources } from '../../../lib/k
 import type { Deployment, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../lib/kubernetes/object/index.js'
 import type { Flow } from '../../../lib/runtime/actor/index.js'
-import { type Onlooker, World } from '../../../lib/runtime/sim/index.js'
-import { fakeApiserver, History } from '../client/fake-api.js'
+import { World, type WorldObserver } from '../../../lib/runtime/sim/index.js'
+import { FakeStore, fakeApiserver } from '../client/fake-api.js'
 import { type FakeNodeArgs, fakeNode } from './fake-node.js'
 
 interface ClusterOptions {
@@ -16,17 +16,19 @@ interface ClusterOptions {
   readonly manager?: Partial<ControllerManagerArgs>
   readonly node?: Partial<FakeNodeArgs>
   /** Called with the value of the `problem` fact whenever an actor publishes its facts. */
-  readonly shows?: (address: string, problem: unknown) => void
+  readonly onProblem?: (address: string, problem: unknown) => void
 }
 
-export class Cluster {
+export class ControllerTestCluster {
   readonly world: World
-  readonly history = new History()
+  readonly history = new FakeStore()
   readonly apiservers = ['control-0/apiserver', 'control-1/apiserver'] as unknown as ApiRef[]
 
-  constructor({ seed, managers = 1, manager, node, shows }: ClusterOptions) {
-    const onlooker: Onlooker = { record: one => (one.what === 'actor' ? shows?.(one.address, one.facts.problem) : undefined) }
-    this.world = new World({ seed, ports: storePorts, onlooker: shows === undefined ? undefined : onlooker })
+  constructor({ seed, managers = 1, manager, node, onProblem }: ClusterOptions) {
+    const observer: WorldObserver = {
+      record: entry => (entry.what === 'actor' ? onProblem?.(entry.address, entry.facts.problem) : undefined)
+    }
+    this.world = new World({ seed, ports: storePorts, observer: onProblem === undefined ? undefined : observer })
     for (const address of this.apiservers) this.world.start(address, fakeApiserver(this.history))
     this.world.run(30)
     this.call(function* (client) {
@@ -56,9 +58,9 @@ export class Cluster {
   }
 
   /** Runs the simulation until the predicate is true, and returns the elapsed virtual time in milliseconds. */
-  until(what: string, predicate: () => boolean, limitMs = 60_000): number {
+  until(description: string, predicate: () => boolean, limitMs = 60_000): number {
     const fromMs = this.world.nowMs
-    if (!this.world.runUntil(predicate, fromMs + limitMs)) throw new Error(`not in ${limitMs} ms: ${what}`)
+    if (!this.world.runUntil(predicate, fromMs + limitMs)) throw new Error(`not in ${limitMs} ms: ${description}`)
     return this.world.nowMs - fromMs
   }
 
@@ -77,26 +79,26 @@ export class Cluster {
     }
   }
 
-  create(deployment: Omit<Deployment, 'apiVersion' | 'kind'>): void {
+  createDeployment(deployment: Omit<Deployment, 'apiVersion' | 'kind'>): void {
     const result = this.call(client => client.create(resources.deployments, deployment))
     if (!result.ok) throw new Error(result.error.message)
   }
 
-  patch(name: string, spec: object): void {
+  patchDeployment(name: string, spec: object): void {
     this.call(client => client.patch(resources.deployments, { namespace: 'default', name }, { spec }))
   }
 
-  reason(name: string, type = 'Progressing'): string | undefined {
-    const found = this.all(resources.deployments).find(({ metadata }) => metadata.name === name)
-    const { observedGeneration } = found?.status ?? {}
-    if (observedGeneration !== found?.metadata.generation) return undefined
-    return found?.status?.conditions?.find(condition => condition.type === type)?.reason
+  conditionReason(name: string, type = 'Progressing'): string | undefined {
+    const deployment = this.all(resources.deployments).find(({ metadata }) => metadata.name === name)
+    const { observedGeneration } = deployment?.status ?? {}
+    if (observedGeneration !== deployment?.metadata.generation) return undefined
+    return deployment?.status?.conditions?.find(condition => condition.type === type)?.reason
   }
 
-  complete(name: string): boolean {
+  isRolledOut(name: string): boolean {
     const { spec, status } = this.all(resources.deployments).find(({ metadata }) => metadata.name === name) ?? {}
     const counts = [status?.updatedReplicas, status?.availableReplicas, status?.replicas]
-    return this.reason(name) === 'NewReplicaSetAvailable' && counts.every(count => (count ?? 0) === spec?.replicas)
+    return this.conditionReason(name) === 'NewReplicaSetAvailable' && counts.every(count => (count ?? 0) === spec?.replicas)
   }
 
   images(): string[] {

@@ -3,11 +3,11 @@
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { EndpointSlice, Endpoints, Pod } from '../../../lib/kubernetes/kinds/index.js'
-import { Cluster } from './cluster.js'
+import { ControllerTestCluster } from './cluster.js'
 
 t.test('the EndpointSlices and Endpoints of a Service track its pods', async t => {
-  const cluster = new Cluster({ seed: 5 })
-  cluster.create(cluster.deployment('web'))
+  const cluster = new ControllerTestCluster({ seed: 5 })
+  cluster.createDeployment(cluster.deployment('web'))
   const service = {
     metadata: { name: 'web', namespace: 'default' },
     spec: { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8080 }], clusterIP: '127.2.0.9' }
@@ -25,7 +25,7 @@ t.test('the EndpointSlices and Endpoints of a Service track its pods', async t =
     labels: { 'kubernetes.io/service-name': 'web', 'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io' },
     ownerReferences: [{ kind: 'Service', name: 'web' }]
   })
-  cluster.patch('web', { replicas: 0 })
+  cluster.patchDeployment('web', { replicas: 0 })
   cluster.until(
     'no endpoints remain',
     () => ready() === 0 && (endpoints()?.subsets ?? []).length === 0 && slices().every(slice => (slice.endpoints ?? []).length === 0)
@@ -38,8 +38,8 @@ t.test('the EndpointSlices and Endpoints of a Service track its pods', async t =
 // Two races could leave Endpoints wrong forever. The controller could create them while their Service is being deleted,
 // or compare them with a cached state from before its own last write.
 t.test('Endpoints stay correct when the controller has not yet seen its own last write', async () => {
-  const cluster = new Cluster({ seed: 5 })
-  cluster.create(cluster.deployment('web'))
+  const cluster = new ControllerTestCluster({ seed: 5 })
+  cluster.createDeployment(cluster.deployment('web'))
   const metadata = { name: 'web', namespace: 'default' }
   const service = { metadata, spec: { selector: { app: 'web' }, ports: [{ port: 80 }], clusterIP: '127.2.0.9' } }
   cluster.call(client => client.create(resources.services, service))
@@ -48,13 +48,13 @@ t.test('Endpoints stay correct when the controller has not yet seen its own last
   cluster.world.run(cluster.world.nowMs + 1000)
   cluster.history.lag = { collection: '/endpoints', ms: 300 }
   const [pod] = cluster.all<Pod>(resources.pods)
-  const say = (status: string): void => {
+  const setReady = (status: string): void => {
     const conditions = (pod?.status?.conditions ?? []).map(condition => (condition.type === 'Ready' ? { ...condition, status } : condition))
     cluster.call(client => client.patch(resources.pods, pod?.metadata ?? {}, { status: { conditions } }, { subresource: 'status' }))
   }
-  say('False')
+  setReady('False')
   cluster.until('there are two addresses', () => addresses() === 2)
-  say('True')
+  setReady('True')
   cluster.until('there are three addresses again', () => addresses() === 3, 5_000)
   cluster.call(client => client.delete(resources.services, metadata))
   cluster.until('the Endpoints are deleted', () => cluster.all(resources.endpoints).length === 0)
@@ -68,15 +68,15 @@ t.test('Endpoints stay correct when the controller has not yet seen its own last
 // The last Service can be deleted while the controller manager fails over. The new leader must still start the
 // controller to clean up its Endpoints.
 t.test('managed Endpoints without a Service are deleted, and unmanaged Endpoints are kept', async t => {
-  const cluster = new Cluster({ seed: 21 })
-  const named = (name: string, labels: Record<string, string>): Endpoints => ({
+  const cluster = new ControllerTestCluster({ seed: 21 })
+  const endpointsNamed = (name: string, labels: Record<string, string>): Endpoints => ({
     apiVersion: 'v1',
     kind: 'Endpoints',
     metadata: { name, namespace: 'default', labels }
   })
   cluster.call(function* (client) {
-    yield* client.create(resources.endpoints, named('left', { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' }))
-    yield* client.create(resources.endpoints, named('own', {}))
+    yield* client.create(resources.endpoints, endpointsNamed('left', { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' }))
+    yield* client.create(resources.endpoints, endpointsNamed('own', {}))
   })
   cluster.until('the leftover Endpoints are deleted', () =>
     cluster.all(resources.endpoints).every(({ metadata }) => metadata.name === 'own')
@@ -85,13 +85,16 @@ t.test('managed Endpoints without a Service are deleted, and unmanaged Endpoints
 })
 
 t.test('manually written Endpoints of a Service without a selector are mirrored to EndpointSlices', async t => {
-  const cluster = new Cluster({ seed: 22 })
+  const cluster = new ControllerTestCluster({ seed: 22 })
   const metadata = { namespace: 'default', name: 'database' }
   const subset = (...ips: string[]) => [{ addresses: ips.map(ip => ({ ip })), ports: [{ port: 5432 }] }]
   const slices = (): EndpointSlice[] => cluster.all<EndpointSlice>(resources.endpointSlices)
-  const addresses = (): (string | undefined)[] => slices().flatMap(({ endpoints }) => endpoints.map(one => one.addresses[0]))
+  const addresses = (): (string | undefined)[] => slices().flatMap(({ endpoints }) => endpoints.map(endpoint => endpoint.addresses[0]))
   cluster.world.run(cluster.world.nowMs + 3000)
-  t.notOk(cluster.world.lives('control-0/endpointslicemirroring-controller'), 'the mirroring controller does not start before it is needed')
+  t.notOk(
+    cluster.world.isRunning('control-0/endpointslicemirroring-controller'),
+    'the mirroring controller does not start before it is needed'
+  )
   cluster.call(function* (client) {
     yield* client.create(resources.endpoints, { metadata: { ...metadata, labels: { team: 'a' } }, subsets: subset('10.0.0.1', 'fd00::1') })
     yield* client.create(resources.services, { metadata, spec: { ports: [{ port: 5432 }], clusterIP: '127.2.0.9' } })

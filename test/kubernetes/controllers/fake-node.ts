@@ -3,7 +3,7 @@
 // next resync.
 
 import { ApiClient, type ApiRef, Informer, indexers, resources } from '../../../lib/kubernetes/client/index.js'
-import { nodeOf } from '../../../lib/kubernetes/controllers/daemon-set/daemon-pod.js'
+import { targetNodeOf } from '../../../lib/kubernetes/controllers/daemon-set/daemon-pod.js'
 import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { formatMicroTime, formatTime, objectKey } from '../../../lib/kubernetes/object/index.js'
 import type { Actor, Context, Flow } from '../../../lib/runtime/actor/index.js'
@@ -21,40 +21,40 @@ export interface FakeNodeArgs {
   readonly readyMs?: number
 }
 
-interface State {
+interface FakeNodeState {
   readonly client: ApiClient
   readonly args: FakeNodeArgs
   readonly silent: Set<string>
   readonly pods: Informer<Pod>
-  turn: number
+  counter: number
 }
 
 const heartbeatMs = 10_000
 
-export const fakeNode: Actor<FakeNodeProtocol, FakeNodeArgs, State> = {
+export const fakeNode: Actor<FakeNodeProtocol, FakeNodeArgs, FakeNodeState> = {
   name: 'fake-node',
   init(ctx, args) {
     const client = new ApiClient(ctx, { apiservers: args.apiservers })
     const pods = new Informer<Pod>(ctx, client, { resource: resources.pods, indexers: { node: indexers.node }, resyncMs: 5_000 })
-    const state: State = { client, args, silent: new Set(), pods, turn: 0 }
-    const look = (pod: Pod): void => void ctx.run(tend(ctx, state, pod))
-    pods.addHandler({ add: look, update: (_, pod) => look(pod) })
+    const state: FakeNodeState = { client, args, silent: new Set(), pods, counter: 0 }
+    const startSync = (pod: Pod): void => void ctx.run(syncPod(ctx, state, pod))
+    pods.addHandler({ add: startSync, update: (_, pod) => startSync(pod) })
     pods.start()
-    for (const name of args.nodes) ctx.run(beat(ctx, state, name))
+    for (const name of args.nodes) ctx.run(runHeartbeats(ctx, state, name))
     return state
   },
   on: {
     silence(ctx, state, names) {
       state.silent.clear()
       for (const name of names) state.silent.add(name)
-      for (const pod of state.pods.store.values()) ctx.run(tend(ctx, state, pod))
+      for (const pod of state.pods.store.values()) ctx.run(syncPod(ctx, state, pod))
     }
   }
 }
 
 type Ctx = Context<FakeNodeProtocol>
 
-function* beat(ctx: Ctx, { client, silent }: State, name: string): Flow<void> {
+function* runHeartbeats(ctx: Ctx, { client, silent }: FakeNodeState, name: string): Flow<void> {
   const conditions = [{ type: 'Ready', status: 'True', reason: 'KubeletReady', lastTransitionTime: formatTime(ctx.clusterMs) }]
   yield* client.create(resources.nodes, { metadata: { name }, status: { conditions } })
   yield* client.create(resources.leases, { metadata: { namespace: 'kube-node-lease', name }, spec: { holderIdentity: name } })
@@ -71,14 +71,14 @@ function* beat(ctx: Ctx, { client, silent }: State, name: string): Flow<void> {
   }
 }
 
-function* tend(ctx: Ctx, state: State, pod: Pod): Flow<void> {
+function* syncPod(ctx: Ctx, state: FakeNodeState, pod: Pod): Flow<void> {
   const { client, args, silent } = state
   const node = pod.spec.nodeName
   if (node === undefined) {
     if (pod.metadata.deletionTimestamp !== undefined) return
     const alive = args.nodes.filter(name => !silent.has(name))
-    const place = nodeOf(pod) // A DaemonSet pod is created for a specific node.
-    const target = place === undefined ? alive[state.turn++ % alive.length] : alive.find(name => name === place)
+    const requiredNode = targetNodeOf(pod) // A DaemonSet pod is created for a specific node.
+    const target = requiredNode === undefined ? alive[state.counter++ % alive.length] : alive.find(name => name === requiredNode)
     if (target !== undefined) yield* client.bind(pod.metadata, target)
     return
   }
@@ -89,10 +89,10 @@ function* tend(ctx: Ctx, state: State, pod: Pod): Flow<void> {
   }
   if (pod.status?.podIP !== undefined) return
   if (args.readyMs !== undefined) yield { step: 'sleep', clock: 'real', delayMs: args.readyMs }
-  const now = state.pods.store.get(objectKey(pod.metadata))
-  if (now === undefined || now.status?.podIP !== undefined) return
+  const latest = state.pods.store.get(objectKey(pod.metadata))
+  if (latest === undefined || latest.status?.podIP !== undefined) return
   const ready = pod.spec.containers[0]?.image === args.broken ? 'False' : 'True'
-  const ip = `127.9.${state.turn >> 8}.${state.turn++ & 255}`
+  const ip = `127.9.${state.counter >> 8}.${state.counter++ & 255}`
   const conditions = [{ type: 'Ready', status: ready, lastTransitionTime: formatTime(ctx.clusterMs) }]
   yield* client.patch(
     resources.pods,

@@ -4,13 +4,13 @@ import t from 'tap'
 import { type Resource, resources } from '../../../lib/kubernetes/client/index.js'
 import type { Event, Namespace, ReplicaSet } from '../../../lib/kubernetes/kinds/index.js'
 import { type ApiObject, controllerOf } from '../../../lib/kubernetes/object/index.js'
-import { Cluster } from './cluster.js'
+import { ControllerTestCluster } from './cluster.js'
 
 t.test('the garbage collector implements Background, Foreground and Orphan deletion', async t => {
   for (const propagationPolicy of ['Background', 'Foreground', 'Orphan']) {
-    const cluster = new Cluster({ seed: 6 })
-    cluster.create(cluster.deployment('web'))
-    cluster.until('rolled out', () => cluster.complete('web'))
+    const cluster = new ControllerTestCluster({ seed: 6 })
+    cluster.createDeployment(cluster.deployment('web'))
+    cluster.until('rolled out', () => cluster.isRolledOut('web'))
     let deploymentGoneFirst = false
     cluster.call(client => client.delete(resources.deployments, { namespace: 'default', name: 'web' }, { propagationPolicy }))
     const count = (resource: Resource): number => cluster.all(resource).length
@@ -33,128 +33,137 @@ t.test('the garbage collector implements Background, Foreground and Orphan delet
 })
 
 t.test('the garbage collector starts promptly when a cluster first has something to collect', async t => {
-  const wait = 'the deletion finishes within a second'
+  const deadlineMessage = 'the deletion finishes within a second'
   const metadata = { namespace: 'default', name: 'owner' }
   for (const pauseMs of [0, 100, 1000]) {
-    const cluster = new Cluster({ seed: 15 })
-    const left = (): number => cluster.all(resources.configMaps).length
+    const cluster = new ControllerTestCluster({ seed: 15 })
+    const remaining = (): number => cluster.all(resources.configMaps).length
     const owner = cluster.call(client => client.create(resources.configMaps, { metadata }))
     const uid = owner.ok ? (owner.value.metadata.uid ?? '') : ''
     const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid }]
     cluster.call(client => client.create(resources.configMaps, { metadata: { namespace: 'default', name: 'child', ownerReferences } }))
     cluster.world.run(cluster.world.nowMs + pauseMs)
     cluster.call(client => client.delete(resources.configMaps, metadata))
-    t.ok(cluster.until('the owner and its dependent are deleted', () => left() === 0) < 1000, wait)
+    t.ok(cluster.until('the owner and its dependent are deleted', () => remaining() === 0) < 1000, deadlineMessage)
   }
   for (const resource of [resources.configMaps, resources.leases, resources.namespaces] as Resource[]) {
     for (const propagationPolicy of ['Foreground', 'Orphan']) {
-      const cluster = new Cluster({ seed: 16 })
-      const at = { ...(resource.namespaced ? { namespace: 'default' } : {}), name: 'alone' }
-      const left = (): boolean => cluster.all(resource).some(({ metadata: { name } }) => name === 'alone')
-      cluster.call(client => client.create(resource, { metadata: at }))
-      cluster.call(client => client.delete(resource, at, { propagationPolicy }))
+      const cluster = new ControllerTestCluster({ seed: 16 })
+      const objectRef = { ...(resource.namespaced ? { namespace: 'default' } : {}), name: 'alone' }
+      const remaining = (): boolean => cluster.all(resource).some(({ metadata: { name } }) => name === 'alone')
+      cluster.call(client => client.create(resource, { metadata: objectRef }))
+      cluster.call(client => client.delete(resource, objectRef, { propagationPolicy }))
       t.ok(
-        cluster.until(`${resource.plural}: the object is deleted`, () => !left()) < 1000,
-        `${propagationPolicy}, ${resource.plural}: ${wait}`
+        cluster.until(`${resource.plural}: the object is deleted`, () => !remaining()) < 1000,
+        `${propagationPolicy}, ${resource.plural}: ${deadlineMessage}`
       )
     }
   }
-  const cluster = new Cluster({ seed: 17 })
+  const cluster = new ControllerTestCluster({ seed: 17 })
   cluster.call(client => client.create(resources.configMaps, { metadata }))
   cluster.world.run(cluster.world.nowMs + 2000)
   cluster.call(client => client.delete(resources.configMaps, metadata))
   cluster.world.run(cluster.world.nowMs + 10_000)
-  t.notOk(cluster.world.lives('control-0/garbage-collector'), 'deleting an object without dependents does not start the collector')
+  t.notOk(cluster.world.isRunning('control-0/garbage-collector'), 'deleting an object without dependents does not start the collector')
 })
 
 t.test('the collector reads an uncached owner from the server before it deletes a dependent', async t => {
-  const cluster = new Cluster({ seed: 12 })
-  cluster.create(cluster.deployment('web'))
-  cluster.until('the collector runs', () => cluster.world.lives('control-0/garbage-collector'))
+  const cluster = new ControllerTestCluster({ seed: 12 })
+  cluster.createDeployment(cluster.deployment('web'))
+  cluster.until('the collector runs', () => cluster.world.isRunning('control-0/garbage-collector'))
   cluster.world.run(cluster.world.nowMs + 1000)
   cluster.history.lag = { collection: '/configmaps', ms: 5000 }
-  const make = (name: string, ownerReferences: object[]) => ({ metadata: { namespace: 'default', name, ownerReferences } }) as never
-  const owner = cluster.call(client => client.create(resources.configMaps, make('owner', [])))
+  const makeObject = (name: string, ownerReferences: object[]) => ({ metadata: { namespace: 'default', name, ownerReferences } }) as never
+  const owner = cluster.call(client => client.create(resources.configMaps, makeObject('owner', [])))
   const uid = owner.ok ? owner.value.metadata.uid : ''
   const reference = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner' }
-  cluster.call(client => client.create(resources.secrets, make('child', [{ ...reference, uid }])))
-  cluster.call(client => client.create(resources.secrets, make('stray', [{ ...reference, uid: 'of another life' }])))
+  cluster.call(client => client.create(resources.secrets, makeObject('child', [{ ...reference, uid }])))
+  cluster.call(client => client.create(resources.secrets, makeObject('stray', [{ ...reference, uid: 'of another life' }])))
   cluster.call(client =>
     client.create(
       resources.secrets,
-      make('shared', [
+      makeObject('shared', [
         { ...reference, uid },
         { ...reference, uid: 'gone' }
       ])
     )
   )
-  const left = (): (string | undefined)[] =>
+  const remaining = (): (string | undefined)[] =>
     cluster
       .all(resources.secrets)
       .map(({ metadata }) => metadata.name)
       .sort()
-  cluster.until('the dependent with a stale owner uid is deleted', () => !left().includes('stray'), 2000)
+  cluster.until('the dependent with a stale owner uid is deleted', () => !remaining().includes('stray'), 2000)
   cluster.until('the dangling owner reference is removed', () =>
     cluster.all(resources.secrets).every(({ metadata }) => metadata.ownerReferences?.length === 1)
   )
   cluster.world.run(cluster.world.nowMs + 10_000)
-  t.strictSame(left(), ['child', 'shared'])
+  t.strictSame(remaining(), ['child', 'shared'])
   cluster.history.lag = undefined
   cluster.call(client => client.delete(resources.configMaps, { namespace: 'default', name: 'owner' }))
-  cluster.until('the dependents are deleted with their owner', () => left().length === 0, 3000)
+  cluster.until('the dependents are deleted with their owner', () => remaining().length === 0, 3000)
 })
 
 t.test('an object with a live owner is kept, even if other objects have invalid references to that owner', async t => {
-  const cluster = new Cluster({ seed: 13 })
-  const make = (name: string, ownerReferences: object[] = [], namespace = 'default') => {
+  const cluster = new ControllerTestCluster({ seed: 13 })
+  const makeObject = (name: string, ownerReferences: object[] = [], namespace = 'default') => {
     const metadata = { namespace, name, ownerReferences }
     const result = cluster.call(client => client.create(resources.configMaps, { metadata } as never))
     return result.ok ? (result.value.metadata.uid ?? '') : ''
   }
-  const to = (name: string, uid: string, other: object = {}): object => ({ apiVersion: 'v1', kind: 'ConfigMap', name, uid, ...other })
-  const owner = make('owner')
-  const foreign = make('foreign', [], 'kube-system')
-  const right = to('owner', owner)
+  const referenceTo = (name: string, uid: string, other: object = {}): object => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    name,
+    uid,
+    ...other
+  })
+  const owner = makeObject('owner')
+  const otherNamespaceOwner = makeObject('foreign', [], 'kube-system')
+  const validReference = referenceTo('owner', owner)
   // Each row gives what upstream does with the dependent while the owner exists.
   const table: [string, object[], 'kept' | 'gone'][] = [
-    ['right', [right], 'kept'],
-    ['wrong-kind', [to('owner', owner, { kind: 'Secret' })], 'gone'],
-    ['wrong-name', [to('other', owner)], 'gone'],
-    ['wrong-uid', [to('owner', 'nobody')], 'gone'],
-    ['wrong-namespace', [to('foreign', foreign)], 'gone'],
-    ['unknown-kind', [to('owner', owner, { kind: 'Nothing' })], 'kept'],
-    ['unknown-version', [to('owner', owner, { apiVersion: 'v2' })], 'kept'],
-    ['unknown-group', [to('owner', owner, { apiVersion: 'example.com/v1' })], 'kept'],
-    ['one-lives', [to('other', owner), to('foreign', foreign), right], 'kept'],
-    ['one-lives-by-another-name', [to('owner', owner, { kind: 'Secret' }), right], 'kept'],
-    ['none-lives', [to('other', owner), to('owner', 'nobody')], 'gone'],
-    ['one-is-unknown', [to('other', owner), to('owner', owner, { kind: 'Nothing' })], 'kept']
+    ['right', [validReference], 'kept'],
+    ['wrong-kind', [referenceTo('owner', owner, { kind: 'Secret' })], 'gone'],
+    ['wrong-name', [referenceTo('other', owner)], 'gone'],
+    ['wrong-uid', [referenceTo('owner', 'nobody')], 'gone'],
+    ['wrong-namespace', [referenceTo('foreign', otherNamespaceOwner)], 'gone'],
+    ['unknown-kind', [referenceTo('owner', owner, { kind: 'Nothing' })], 'kept'],
+    ['unknown-version', [referenceTo('owner', owner, { apiVersion: 'v2' })], 'kept'],
+    ['unknown-group', [referenceTo('owner', owner, { apiVersion: 'example.com/v1' })], 'kept'],
+    ['one-lives', [referenceTo('other', owner), referenceTo('foreign', otherNamespaceOwner), validReference], 'kept'],
+    ['one-lives-by-another-name', [referenceTo('owner', owner, { kind: 'Secret' }), validReference], 'kept'],
+    ['none-lives', [referenceTo('other', owner), referenceTo('owner', 'nobody')], 'gone'],
+    ['one-is-unknown', [referenceTo('other', owner), referenceTo('owner', owner, { kind: 'Nothing' })], 'kept']
   ]
   // Create the objects with invalid references first. Failed lookups of their owners must not affect the objects with valid references.
-  for (const [name, owners] of [...table].reverse()) make(name, owners)
-  const left = (): string[] => cluster.all(resources.configMaps).map(({ metadata }) => metadata.name ?? '')
-  const doomed = table.filter(([, , fate]) => fate === 'gone').map(([name]) => name)
-  cluster.until('the objects without a live owner are deleted', () => doomed.every(name => !left().includes(name)), 10_000)
-  make('late', [right])
-  cluster.call(client => client.create(resources.namespaces, { metadata: { name: 'team', ownerReferences: [right] } } as never))
+  for (const [name, owners] of [...table].reverse()) makeObject(name, owners)
+  const remaining = (): string[] => cluster.all(resources.configMaps).map(({ metadata }) => metadata.name ?? '')
+  const expectedDeleted = table.filter(([, , outcome]) => outcome === 'gone').map(([name]) => name)
+  cluster.until('the objects without a live owner are deleted', () => expectedDeleted.every(name => !remaining().includes(name)), 10_000)
+  makeObject('late', [validReference])
+  cluster.call(client => client.create(resources.namespaces, { metadata: { name: 'team', ownerReferences: [validReference] } } as never))
   cluster.world.run(cluster.world.nowMs + 10_000)
-  t.strictSame(left().sort(), ['foreign', 'late', 'owner', ...table.flatMap(([name, , fate]) => (fate === 'kept' ? [name] : []))].sort())
+  t.strictSame(
+    remaining().sort(),
+    ['foreign', 'late', 'owner', ...table.flatMap(([name, , outcome]) => (outcome === 'kept' ? [name] : []))].sort()
+  )
   const owners = cluster.all(resources.configMaps).find(({ metadata }) => metadata.name === 'one-lives')?.metadata.ownerReferences
-  t.strictSame(owners, [right], 'an object with one live owner loses its dangling references')
-  const told = cluster.all<Event>(resources.events).filter(({ reason }) => reason === 'OwnerRefInvalidNamespace')
+  t.strictSame(owners, [validReference], 'an object with one live owner loses its dangling references')
+  const warnings = cluster.all<Event>(resources.events).filter(({ reason }) => reason === 'OwnerRefInvalidNamespace')
   t.hasStrict(
-    told.find(({ involvedObject }) => involvedObject.name === 'wrong-namespace'),
+    warnings.find(({ involvedObject }) => involvedObject.name === 'wrong-namespace'),
     {
       type: 'Warning',
       source: { component: 'garbage-collector-controller' },
-      message: `ownerRef [v1/ConfigMap, namespace: default, name: foreign, uid: ${foreign}] does not exist in namespace "default"`
+      message: `ownerRef [v1/ConfigMap, namespace: default, name: foreign, uid: ${otherNamespaceOwner}] does not exist in namespace "default"`
     }
   )
 
   cluster.call(client => client.delete(resources.configMaps, { namespace: 'default', name: 'owner' }))
   cluster.until(
     'the dependents are deleted with their owner',
-    () => !['right', 'late', 'one-lives'].some(name => left().includes(name)),
+    () => !['right', 'late', 'one-lives'].some(name => remaining().includes(name)),
     3000
   )
   cluster.world.run(cluster.world.nowMs + 10_000)
@@ -166,47 +175,47 @@ t.test('an object with a live owner is kept, even if other objects have invalid 
 
 t.test('an owner without owner references or finalizers is fetched once, and its deletion is always noticed', async t => {
   const start = (seed: number) => {
-    const cluster = new Cluster({ seed })
-    const at = (name: string) => ({ namespace: 'default', name })
-    const make = (resource: Resource, name: string, ownerReferences: object[] = []): string => {
-      const result = cluster.call(client => client.create(resource, { metadata: { ...at(name), ownerReferences } } as never))
+    const cluster = new ControllerTestCluster({ seed })
+    const objectRef = (name: string) => ({ namespace: 'default', name })
+    const makeObject = (resource: Resource, name: string, ownerReferences: object[] = []): string => {
+      const result = cluster.call(client => client.create(resource, { metadata: { ...objectRef(name), ownerReferences } } as never))
       return result.ok ? (result.value.metadata.uid ?? '') : ''
     }
     const ownedBy = (name: string, uid: string): object[] => [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid }]
-    make(resources.secrets, 'first', ownedBy('nobody', 'nobody'))
+    makeObject(resources.secrets, 'first', ownedBy('nobody', 'nobody'))
     cluster.until('the collector is running', () => cluster.all(resources.secrets).length === 0)
     cluster.world.run(cluster.world.nowMs + 1000)
-    return { cluster, make, ownedBy, at, left: () => cluster.all(resources.secrets).length }
+    return { cluster, makeObject, ownedBy, objectRef, remaining: () => cluster.all(resources.secrets).length }
   }
   const path = '/api/v1/namespaces/default/configmaps/owner'
-  const remove = ({ cluster, at }: ReturnType<typeof start>): unknown =>
-    cluster.call(client => client.delete(resources.configMaps, at('owner')))
+  const remove = ({ cluster, objectRef }: ReturnType<typeof start>): unknown =>
+    cluster.call(client => client.delete(resources.configMaps, objectRef('owner')))
 
-  const calm = start(21)
-  const { cluster, make, ownedBy, at } = calm
-  const uid = make(resources.configMaps, 'owner')
+  const normalCase = start(21)
+  const { cluster, makeObject, ownedBy, objectRef } = normalCase
+  const uid = makeObject(resources.configMaps, 'owner')
   cluster.history.requests = []
-  for (let n = 0; n < 5; n++) make(resources.secrets, `child-${n}`, ownedBy('owner', uid))
+  for (let n = 0; n < 5; n++) makeObject(resources.secrets, `child-${n}`, ownedBy('owner', uid))
   cluster.world.run(cluster.world.nowMs + 1000)
   const reads = cluster.history.requests.filter(request => request.startsWith('GET /api/v1/namespaces/default/'))
   t.strictSame(reads, [`GET ${path}`], 'the owner is fetched once for all of its dependents')
   const finalizers = ['example.com/held']
   for (const metadata of [{ finalizers }, { finalizers: null }, { labels: { a: 'b' } }]) {
-    cluster.call(client => client.patch(resources.configMaps, at('owner'), { metadata }))
+    cluster.call(client => client.patch(resources.configMaps, objectRef('owner'), { metadata }))
     cluster.world.run(cluster.world.nowMs + 1000)
   }
-  t.equal(calm.left(), 5, 'the dependents are kept when their owner loses its finalizer')
-  remove(calm)
-  cluster.until('the dependents are deleted with their owner', () => calm.left() === 0, 1000)
+  t.equal(normalCase.remaining(), 5, 'the dependents are kept when their owner loses its finalizer')
+  remove(normalCase)
+  cluster.until('the dependents are deleted with their owner', () => normalCase.remaining() === 0, 1000)
 
   // The response that contains the owner arrives a second late, after the watch has already reported its deletion.
-  const hasty = start(22)
-  const owner = hasty.make(resources.configMaps, 'owner')
+  const staleReadCase = start(22)
+  const owner = staleReadCase.makeObject(resources.configMaps, 'owner')
   const encode = (value: unknown) => new TextEncoder().encode(JSON.stringify(value))
   let last: ApiObject | undefined
-  hasty.cluster.history.intercept = ({ method, path: asked }) => {
-    if (method !== 'GET' || asked !== path) return undefined
-    const { history } = hasty.cluster
+  staleReadCase.cluster.history.intercept = ({ method, path: requestPath }) => {
+    if (method !== 'GET' || requestPath !== path) return undefined
+    const { history } = staleReadCase.cluster
     if (last !== undefined) {
       history.intercept = undefined
       return { status: 200, body: encode(last) }
@@ -216,27 +225,35 @@ t.test('an owner without owner references or finalizers is fetched once, and its
     history.write(key, undefined, last as never)
     return { status: 429, body: encode({ kind: 'Status', code: 429, reason: 'TooManyRequests', details: { retryAfterSeconds: 1 } }) }
   }
-  hasty.make(resources.secrets, 'child', hasty.ownedBy('owner', owner))
-  hasty.cluster.until('the dependent is deleted despite the stale response', () => hasty.left() === 0, 3000)
+  staleReadCase.makeObject(resources.secrets, 'child', staleReadCase.ownedBy('owner', owner))
+  staleReadCase.cluster.until('the dependent is deleted despite the stale response', () => staleReadCase.remaining() === 0, 3000)
 
   // No watch event reports the deletion of the owner, because the history is compacted while the API servers are down.
-  const blind = start(23)
-  const { world, history } = blind.cluster
-  blind.make(resources.secrets, 'child', blind.ownedBy('owner', blind.make(resources.configMaps, 'owner')))
-  blind.make(resources.secrets, 'other', blind.ownedBy('other', blind.make(resources.configMaps, 'other')))
+  const compactedCase = start(23)
+  const { world, history } = compactedCase.cluster
+  compactedCase.makeObject(
+    resources.secrets,
+    'child',
+    compactedCase.ownedBy('owner', compactedCase.makeObject(resources.configMaps, 'owner'))
+  )
+  compactedCase.makeObject(
+    resources.secrets,
+    'other',
+    compactedCase.ownedBy('other', compactedCase.makeObject(resources.configMaps, 'other'))
+  )
   world.run(world.nowMs + 1000)
   for (const address of history.apiservers) world.killThread(address)
   const key = '/configmaps/default/owner'
   history.write(key, undefined, history.objects.get(key))
   history.compact()
   world.restart(() => true)
-  blind.cluster.until('the dependent of the deleted owner is deleted', () => blind.left() === 1, 10_000)
+  compactedCase.cluster.until('the dependent of the deleted owner is deleted', () => compactedCase.remaining() === 1, 10_000)
   world.run(world.nowMs + 10_000)
-  t.equal(blind.left(), 1, 'the dependent of the other owner is kept')
+  t.equal(compactedCase.remaining(), 1, 'the dependent of the other owner is kept')
 })
 
 t.test('an object is kept if it is adopted while the delete request of the collector is in flight', async t => {
-  const cluster = new Cluster({ seed: 14 })
+  const cluster = new ControllerTestCluster({ seed: 14 })
   const metadata = {
     namespace: 'default',
     name: 'child',
@@ -261,18 +278,18 @@ t.test('an object is kept if it is adopted while the delete request of the colle
 })
 
 t.test('deleting a namespace deletes all of its objects and waits for their finalizers', async t => {
-  const cluster = new Cluster({ seed: 7 })
-  cluster.create(cluster.deployment('web'))
-  cluster.until('rolled out', () => cluster.complete('web'))
+  const cluster = new ControllerTestCluster({ seed: 7 })
+  cluster.createDeployment(cluster.deployment('web'))
+  cluster.until('rolled out', () => cluster.isRolledOut('web'))
   cluster.call(client =>
     client.create(resources.configMaps, { metadata: { namespace: 'default', name: 'c', finalizers: ['example.com/hold'] } })
   )
   cluster.call(client => client.delete(resources.namespaces, { name: 'default' }))
   const namespace = (): Namespace | undefined =>
     cluster.all<Namespace>(resources.namespaces).find(({ metadata }) => metadata.name === 'default')
-  const inside = (): string[] => [...cluster.history.objects.keys()].filter(key => key.includes('/default/'))
+  const keysInNamespace = (): string[] => [...cluster.history.objects.keys()].filter(key => key.includes('/default/'))
   cluster.until('only the ConfigMap with a finalizer remains', () =>
-    inside().every(key => key.startsWith('/configmaps/') || key.startsWith('/events/'))
+    keysInNamespace().every(key => key.startsWith('/configmaps/') || key.startsWith('/events/'))
   )
   cluster.until(
     'the namespace reports the remaining finalizers',
@@ -281,5 +298,5 @@ t.test('deleting a namespace deletes all of its objects and waits for their fina
   t.equal(namespace()?.status?.phase, 'Terminating')
   cluster.call(client => client.patch(resources.configMaps, { namespace: 'default', name: 'c' }, { metadata: { finalizers: null } }))
   cluster.until('the namespace is deleted', () => namespace() === undefined)
-  t.strictSame(inside(), [])
+  t.strictSame(keysInNamespace(), [])
 })

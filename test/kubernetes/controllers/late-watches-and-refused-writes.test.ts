@@ -4,11 +4,11 @@ import t from 'tap'
 import { type ApiClient, type Resource, resources } from '../../../lib/kubernetes/client/index.js'
 import type { ApiObject } from '../../../lib/kubernetes/object/index.js'
 import type { Flow } from '../../../lib/runtime/actor/index.js'
-import { encode } from '../client/fake-api.js'
-import { Cluster } from './cluster.js'
+import { encodeJson } from '../client/fake-api.js'
+import { ControllerTestCluster } from './cluster.js'
 
 const containers = [{ name: 'c', image: 'i' }]
-const work = (app: string, spec: object = {}) => ({
+const workloadSpec = (app: string, spec: object = {}) => ({
   selector: { matchLabels: { app } },
   template: { metadata: { labels: { app } }, spec: { containers, ...spec } }
 })
@@ -17,18 +17,18 @@ const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu.examp
 const ports = [{ name: 'http', port: 80, protocol: 'TCP' }]
 
 /** These objects give work to every controller that creates objects. */
-const wanted: readonly (readonly [resource: Resource<never>, name: string, spec: object])[] = [
+const initialObjects: readonly (readonly [resource: Resource<never>, name: string, spec: object])[] = [
   [
     resources.statefulSets,
     'db',
-    { spec: { ...work('db'), replicas: 2, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }] } }
+    { spec: { ...workloadSpec('db'), replicas: 2, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }] } }
   ],
   [
     resources.statefulSets,
     'temp',
     {
       spec: {
-        ...work('temp'),
+        ...workloadSpec('temp'),
         replicas: 2,
         podManagementPolicy: 'Parallel',
         persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Delete' },
@@ -36,9 +36,13 @@ const wanted: readonly (readonly [resource: Resource<never>, name: string, spec:
       }
     }
   ],
-  [resources.daemonSets, 'agent', { spec: { ...work('agent'), updateStrategy: { type: 'RollingUpdate', rollingUpdate: {} } } }],
-  [resources.jobs, 'once', { spec: { ...work('once', { restartPolicy: 'Never' }), parallelism: 2, completions: 2, backoffLimit: 6 } }],
-  [resources.replicationControllers, 'old', { spec: { ...work('old'), selector: { app: 'old' }, replicas: 2 } }],
+  [resources.daemonSets, 'agent', { spec: { ...workloadSpec('agent'), updateStrategy: { type: 'RollingUpdate', rollingUpdate: {} } } }],
+  [
+    resources.jobs,
+    'once',
+    { spec: { ...workloadSpec('once', { restartPolicy: 'Never' }), parallelism: 2, completions: 2, backoffLimit: 6 } }
+  ],
+  [resources.replicationControllers, 'old', { spec: { ...workloadSpec('old'), selector: { app: 'old' }, replicas: 2 } }],
   [
     resources.services,
     'web',
@@ -76,28 +80,28 @@ const wanted: readonly (readonly [resource: Resource<never>, name: string, spec:
   [resources.resourceQuotas, 'few', { spec: { hard: { pods: '100' } } }]
 ] as never
 
-const at = ({ namespaced }: Resource<never>, name: string) => (namespaced ? { namespace: 'default', name } : { name })
+const objectRef = ({ namespaced }: Resource<never>, name: string) => (namespaced ? { namespace: 'default', name } : { name })
 
 /**
  * Creates, updates and deletes the objects. Returns how many objects were created in each collection, how many writes
  * happened after the cluster should have settled, and which objects remain at the end.
  */
-function outcome(trouble: (cluster: Cluster) => void = () => undefined): readonly string[] {
-  const cluster = new Cluster({ seed: 5 })
+function runScenario(injectFault: (cluster: ControllerTestCluster) => void = () => undefined): readonly string[] {
+  const cluster = new ControllerTestCluster({ seed: 5 })
   const { history, world } = cluster
   /** Makes a call as the user, whose requests are never rejected. */
-  const call = (work: (client: ApiClient) => Flow<void>): void => {
+  const call = (action: (client: ApiClient) => Flow<void>): void => {
     const { intercept } = history
     history.intercept = undefined
-    cluster.call(work)
+    cluster.call(action)
     history.intercept = intercept
   }
-  cluster.create(cluster.deployment('web', { replicas: 2 }))
-  trouble(cluster)
+  cluster.createDeployment(cluster.deployment('web', { replicas: 2 }))
+  injectFault(cluster)
   call(function* (client: ApiClient): Flow<void> {
-    for (const [resource, name, rest] of wanted) {
-      const made = yield* client.create(resource as unknown as Resource<ApiObject>, { metadata: at(resource, name), ...rest })
-      if (!made.ok) throw new Error(made.error.message)
+    for (const [resource, name, rest] of initialObjects) {
+      const created = yield* client.create(resource as unknown as Resource<ApiObject>, { metadata: objectRef(resource, name), ...rest })
+      if (!created.ok) throw new Error(created.error.message)
     }
   })
   world.run(world.nowMs + 30_000)
@@ -115,53 +119,57 @@ function outcome(trouble: (cluster: Cluster) => void = () => undefined): readonl
     yield* client.patch(resources.statefulSets, { namespace: 'default', name: 'temp' }, { spec: { replicas: 1 } })
   })
   world.run(world.nowMs + 120_000)
-  const isWork = ({ collection }: { collection: string }): boolean => !/leases|events/.test(collection)
-  const writes = (): number => history.events.filter(isWork).length
+  const isRelevant = ({ collection }: { collection: string }): boolean => !/leases|events/.test(collection)
+  const writes = (): number => history.events.filter(isRelevant).length
   const before = writes()
   world.run(world.nowMs + 20_000)
-  const made = new Map<string, number>()
-  for (const { collection, type } of history.events.filter(isWork))
-    if (type === 'ADDED') made.set(collection, (made.get(collection) ?? 0) + 1)
-  const atRest = writes() - before
+  const created = new Map<string, number>()
+  for (const { collection, type } of history.events.filter(isRelevant))
+    if (type === 'ADDED') created.set(collection, (created.get(collection) ?? 0) + 1)
+  const idleWrites = writes() - before
   call(function* (client: ApiClient): Flow<void> {
-    for (const [resource, name] of [[resources.deployments, 'web'] as const, ...wanted]) {
-      yield* client.delete(resource as unknown as Resource<ApiObject>, at(resource, name), { propagationPolicy: 'Background' })
+    for (const [resource, name] of [[resources.deployments, 'web'] as const, ...initialObjects]) {
+      yield* client.delete(resource as unknown as Resource<ApiObject>, objectRef(resource, name), { propagationPolicy: 'Background' })
     }
   })
   world.run(world.nowMs + 60_000)
   // The claims of StatefulSets are expected to remain.
-  const left = [...history.objects.keys()].filter(key => !/leases|events|nodes|namespaces|serviceaccounts/.test(key))
-  return [...[...made].map(([collection, count]) => `${collection} ${count}`).sort(), `${atRest} writes at rest`, ...left.sort()]
+  const remaining = [...history.objects.keys()].filter(key => !/leases|events|nodes|namespaces|serviceaccounts/.test(key))
+  return [
+    ...[...created].map(([collection, count]) => `${collection} ${count}`).sort(),
+    `${idleWrites} writes at rest`,
+    ...remaining.sort()
+  ]
 }
 
-const usual = outcome()
-const quiet = '0 writes at rest'
+const baseline = runScenario()
+const noIdleWrites = '0 writes at rest'
 
 t.test('with any one watch lagging, controllers create no duplicates and eventually stop writing', async t => {
-  t.ok(usual.includes(quiet), usual.join())
-  const collections = usual.slice(0, usual.indexOf(quiet)).map(line => line.slice(0, line.lastIndexOf(' ')))
+  t.ok(baseline.includes(noIdleWrites), baseline.join())
+  const collections = baseline.slice(0, baseline.indexOf(noIdleWrites)).map(line => line.slice(0, line.lastIndexOf(' ')))
   t.ok(collections.length > 15, collections.join())
   for (const collection of collections) {
-    const delay = ({ history }: Cluster): void => {
+    const delay = ({ history }: ControllerTestCluster): void => {
       history.lag = { collection, ms: 300 }
     }
-    t.strictSame(outcome(delay), usual, collection)
+    t.strictSame(runScenario(delay), baseline, collection)
   }
 })
 
 t.test('controllers retry rejected writes and reach the same result', async t => {
-  const refusals = [
+  const rejections = [
     [409, 'Conflict', 'the object has been modified'],
     [500, 'InternalError', 'no'],
     [429, 'TooManyRequests', 'later']
   ] as const
-  for (const [code, reason, message] of refusals) {
-    const refuse = ({ history, world }: Cluster): void => {
-      const body = encode({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message })
+  for (const [code, reason, message] of rejections) {
+    const rejectWrites = ({ history, world }: ControllerTestCluster): void => {
+      const body = encodeJson({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message })
       // Node Leases are exempt, because a node that fails to renew its Lease several times in a row would correctly lose its pods.
       history.intercept = ({ method, path }) =>
         method !== 'GET' && !path.includes('/kube-node-lease/') && world.random() < 0.3 ? { status: code, body } : undefined
     }
-    t.strictSame(outcome(refuse), usual, reason)
+    t.strictSame(runScenario(rejectWrites), baseline, reason)
   }
 })

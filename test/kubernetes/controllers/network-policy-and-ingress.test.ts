@@ -1,9 +1,9 @@
 import t from 'tap'
-import { isKeptOut } from '../../../lib/io/sockets/index.js'
-import { routesOf } from '../../../lib/kubernetes/controllers/ingress/routes.js'
-import { freeAddress } from '../../../lib/kubernetes/controllers/load-balancer/load-balancer.js'
+import { isBlockedByFirewall } from '../../../lib/io/sockets/index.js'
+import { buildRoutes } from '../../../lib/kubernetes/controllers/ingress/routes.js'
+import { findFreeAddress } from '../../../lib/kubernetes/controllers/load-balancer/load-balancer.js'
 import { planNetworkPolicies } from '../../../lib/kubernetes/controllers/network-policy/network-policy-plan.js'
-import { askedOf, routeOf } from '../../../lib/kubernetes/network/index.js'
+import { rewriteUrl, routeOf } from '../../../lib/kubernetes/network/index.js'
 
 const pod = (namespace: string, name: string, podIP: string, port = 80) => ({
   metadata: { namespace, name, labels: { app: name } },
@@ -36,7 +36,7 @@ const slices = [
   }
 ]
 
-const toWeb = { podSelector: { matchLabels: { app: 'web' } } }
+const selectsWeb = { podSelector: { matchLabels: { app: 'web' } } }
 const team = (name: string) => ({ namespaceSelector: { matchLabels: { team: name } } })
 
 // Each case has the policies of the namespace "shop" and the connections to check, written as `from>to:port`. A leading
@@ -48,26 +48,26 @@ const cases: [name: string, specs: object[], ways: string][] = [
     [{ podSelector: {} }],
     '!spy>web:80 !db>web:80 web>spy:80 node>web:80 outside>web:80 !spy>vip:8080 !spy>six:8080 !spy>external:8080 web>web:80'
   ],
-  ['an empty ingress rule allows all sources', [{ ...toWeb, ingress: [{}] }], 'spy>web:80 db>web:80'],
+  ['an empty ingress rule allows all sources', [{ ...selectsWeb, ingress: [{}] }], 'spy>web:80 db>web:80'],
   [
     'an empty pod selector allows the pods of the same namespace',
-    [{ ...toWeb, ingress: [{ from: [{ podSelector: {} }] }] }],
+    [{ ...selectsWeb, ingress: [{ from: [{ podSelector: {} }] }] }],
     'db>web:80 !spy>web:80 spy>db:5432 db>vip:8080 db>external:8080'
   ],
   [
     'a namespace selector allows the pods of that namespace',
-    [{ ...toWeb, ingress: [{ from: [team('other')] }] }],
+    [{ ...selectsWeb, ingress: [{ from: [team('other')] }] }],
     'spy>web:80 !db>web:80 spy>vip:8080 !db>vip:8080'
   ],
   [
     'a peer must match both the namespace selector and the pod selector',
-    [{ ...toWeb, ingress: [{ from: [{ ...team('other'), podSelector: { matchLabels: { app: 'x' } } }] }] }],
+    [{ ...selectsWeb, ingress: [{ from: [{ ...team('other'), podSelector: { matchLabels: { app: 'x' } } }] }] }],
     '!spy>web:80'
   ],
-  ['a port rule allows only that port', [{ ...toWeb, ingress: [{ ports: [{ port: 81 }] }] }], '!spy>web:80 spy>web:81'],
+  ['a port rule allows only that port', [{ ...selectsWeb, ingress: [{ ports: [{ port: 81 }] }] }], '!spy>web:80 spy>web:81'],
   [
     'endPort allows a range of ports',
-    [{ ...toWeb, ingress: [{ ports: [{ port: 79, endPort: 80 }] }] }],
+    [{ ...selectsWeb, ingress: [{ ports: [{ port: 79, endPort: 80 }] }] }],
     'spy>web:80 spy>web:79 !spy>web:81'
   ],
   [
@@ -75,40 +75,44 @@ const cases: [name: string, specs: object[], ways: string][] = [
     [{ podSelector: {}, ingress: [{ ports: [{ port: 'http' }] }] }],
     'spy>web:80 spy>db:5432 !spy>db:80'
   ],
-  ['a UDP rule does not allow TCP', [{ ...toWeb, ingress: [{ ports: [{ port: 80, protocol: 'UDP' }] }] }], '!spy>web:80'],
+  ['a UDP rule does not allow TCP', [{ ...selectsWeb, ingress: [{ ports: [{ port: 80, protocol: 'UDP' }] }] }], '!spy>web:80'],
   [
     'policies are additive',
-    [{ podSelector: {} }, { ...toWeb, ingress: [{ from: [team('other')] }] }],
+    [{ podSelector: {} }, { ...selectsWeb, ingress: [{ from: [team('other')] }] }],
     'spy>web:80 !db>web:80 !spy>db:5432'
   ],
-  ['an egress policy without rules blocks outgoing traffic', [{ ...toWeb, policyTypes: ['Egress'] }], '!web>db:5432 !web>spy:80 db>web:80'],
+  [
+    'an egress policy without rules blocks outgoing traffic',
+    [{ ...selectsWeb, policyTypes: ['Egress'] }],
+    '!web>db:5432 !web>spy:80 db>web:80'
+  ],
   [
     'egress to a pod by its named port',
-    [{ ...toWeb, policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }], ports: [{ port: 'http' }] }] }],
+    [{ ...selectsWeb, policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }], ports: [{ port: 'http' }] }] }],
     'web>db:5432 !web>db:80 !web>spy:80'
   ],
   [
     'an IPv4 ipBlock allows its range minus the exceptions',
-    [{ ...toWeb, ingress: [{ from: [{ ipBlock: { cidr: '127.9.0.0/16', except: ['127.9.2.0/24'] } }] }] }],
+    [{ ...selectsWeb, ingress: [{ from: [{ ipBlock: { cidr: '127.9.0.0/16', except: ['127.9.2.0/24'] } }] }] }],
     'db>web:80 !spy>web:80'
   ],
   [
     'an IPv6 ipBlock allows its range minus the exceptions',
-    [{ ...toWeb, ingress: [{ from: [{ ipBlock: { cidr: 'fd00:9:1::/64', except: ['fd00:9:1::8/125'] } }] }] }],
+    [{ ...selectsWeb, ingress: [{ from: [{ ipBlock: { cidr: 'fd00:9:1::/64', except: ['fd00:9:1::8/125'] } }] }] }],
     'cat>web:80 !fox>web:80 !db>web:80'
   ]
 ]
 
 t.test('network policies allow and block the expected connections', t => {
-  for (const [name, specs, ways] of cases) {
+  for (const [name, specs, connections] of cases) {
     const policies = specs.map(spec => ({ metadata: { namespace: 'shop', name: 'p' }, spec }))
-    const fences = planNetworkPolicies({ policies, pods, namespaces, services, slices })
-    const found = ways.split(' ').map(way => {
-      const [, from, to, port] = /^!?(\w+)>(\w+):(\d+)$/.exec(way)
-      const isOut = isKeptOut(fences, 'TCP', addresses[from], { address: addresses[to], port: Number(port) })
-      return `${isOut ? '!' : ''}${from}>${to}:${port}`
+    const firewall = planNetworkPolicies({ policies, pods, namespaces, services, slices })
+    const actual = connections.split(' ').map(connection => {
+      const [, from, to, port] = /^!?(\w+)>(\w+):(\d+)$/.exec(connection)
+      const isBlocked = isBlockedByFirewall(firewall, 'TCP', addresses[from], { address: addresses[to], port: Number(port) })
+      return `${isBlocked ? '!' : ''}${from}>${to}:${port}`
     })
-    t.equal(found.join(' '), ways, name)
+    t.equal(actual.join(' '), connections, name)
   }
   t.end()
 })
@@ -124,19 +128,23 @@ t.test('a policy that names the pods of CoreDNS opens only port 53 of the built-
     [{ to: to('other') }, ''],
     [{ to: [{ podSelector: {} }] }, '']
   ]
-  for (const [rule, open] of table) {
-    const policies = [{ metadata: { namespace: 'shop' }, spec: { ...toWeb, egress: [rule] } }]
+  for (const [rule, openPorts] of table) {
+    const policies = [{ metadata: { namespace: 'shop' }, spec: { ...selectsWeb, egress: [rule] } }]
     const firewall = planNetworkPolicies({ ...world, policies })
-    const found = ['UDP 53', 'TCP 53', 'TCP 10250'].filter(
-      way => !isKeptOut(firewall, way.slice(0, 3), addresses.web, { address: addresses.node, port: Number(way.slice(4)) })
+    const actual = ['UDP 53', 'TCP 53', 'TCP 10250'].filter(
+      connection =>
+        !isBlockedByFirewall(firewall, connection.slice(0, 3), addresses.web, {
+          address: addresses.node,
+          port: Number(connection.slice(4))
+        })
     )
-    t.equal(found.join(), open, JSON.stringify(rule))
+    t.equal(actual.join(), openPorts, JSON.stringify(rule))
   }
 })
 
 t.test('a request is routed to the Ingress backend that best matches its host and path', t => {
-  const path = (where: string, name: string, pathType = 'Prefix') => ({
-    path: where,
+  const path = (pattern: string, name: string, pathType = 'Prefix') => ({
+    path: pattern,
     pathType,
     backend: { service: { name, port: { number: 80 } } }
   })
@@ -157,14 +165,14 @@ t.test('a request is routed to the Ingress backend that best matches its host an
     ingress({ ingressClassName: 'traefik', rules: [{ host: 'b.test', http: { paths: [path('/', 'foreign')] } }] }),
     ingress({ ingressClassName: 'nginx', rules: [{ host: 'c.test', http: { paths: [path('/', 'nginx')] } }] })
   ]
-  const named = ['root', 'foo', 'exact', 'longer', 'wild', 'own', 'any', 'rest', 'foreign', 'nginx']
-  const services = new Map(named.map(name => [`shop/${name}`, { metadata: {}, spec: { ports: [{ name: 'web', port: 80 }] } }]))
-  const slices = named.map(name => ({
+  const serviceNames = ['root', 'foo', 'exact', 'longer', 'wild', 'own', 'any', 'rest', 'foreign', 'nginx']
+  const services = new Map(serviceNames.map(name => [`shop/${name}`, { metadata: {}, spec: { ports: [{ name: 'web', port: 80 }] } }]))
+  const slices = serviceNames.map(name => ({
     metadata: { namespace: 'shop', labels: { 'kubernetes.io/service-name': name } },
     ports: [{ name: 'web', port: 8080 }],
     endpoints: [{ addresses: [name] }]
   }))
-  const { hosts } = routesOf({ ingresses, classes: [], services, slices, secrets: new Map() })
+  const { hosts } = buildRoutes({ ingresses, classes: [], services, slices, secrets: new Map() })
   const rows: [host: string, url: string, to: string | undefined][] = [
     ['a.test', '/', 'root'],
     ['A.test:80', '/foo?x=/foo/bar', 'foo'],
@@ -182,21 +190,25 @@ t.test('a request is routed to the Ingress backend that best matches its host an
   for (const [host, url, to] of rows) t.equal(routeOf(hosts, host, url)?.path.endpoints[0]?.address, to, `${host}${url}`)
   t.equal(routeOf([], 'a.test', '/'), undefined)
 
-  const rewriting = (target: string, where = '/api', url = '/api/x?y=1') => {
+  const rewrite = (target: string, pattern = '/api', url = '/api/x?y=1') => {
     const annotations = { 'nginx.ingress.kubernetes.io/rewrite-target': target }
-    const one = ingress({ rules: [{ http: { paths: [path(where, 'any')] } }] }, { annotations })
-    const found = routeOf(routesOf({ ingresses: [one], classes: [], services, slices, secrets: new Map() }).hosts, 'a', url)
-    return found === undefined ? undefined : askedOf(found.path, url)
+    const rewritingIngress = ingress({ rules: [{ http: { paths: [path(pattern, 'any')] } }] }, { annotations })
+    const actual = routeOf(
+      buildRoutes({ ingresses: [rewritingIngress], classes: [], services, slices, secrets: new Map() }).hosts,
+      'a',
+      url
+    )
+    return actual === undefined ? undefined : rewriteUrl(actual.path, url)
   }
-  t.equal(rewriting('/'), '/?y=1')
-  t.equal(rewriting('/$2', '/api(/|$)(.*)'), '/x?y=1')
-  t.equal(rewriting('/$2', '/api(/|$)(.*)', '/API'), '/')
-  t.equal(rewriting('/$2', '/api(/|$)(.*)', '/apis'), undefined)
-  t.equal(rewriting('/$1', '/(', '/x'), undefined, 'an invalid regular expression matches no path')
+  t.equal(rewrite('/'), '/?y=1')
+  t.equal(rewrite('/$2', '/api(/|$)(.*)'), '/x?y=1')
+  t.equal(rewrite('/$2', '/api(/|$)(.*)', '/API'), '/')
+  t.equal(rewrite('/$2', '/api(/|$)(.*)', '/apis'), undefined)
+  t.equal(rewrite('/$1', '/(', '/x'), undefined, 'an invalid regular expression matches no path')
 
   const balancer = (ip: string) => ({ status: { loadBalancer: { ingress: [{ ip }] } } })
-  t.equal(freeAddress('127.9.255', { spec: {} }, [balancer('127.9.255.2'), {}]), '127.9.255.3')
-  t.equal(freeAddress('127.9.255', { spec: { loadBalancerIP: '127.9.255.9' } }, []), '127.9.255.9')
-  t.equal(freeAddress('127.9.255', { spec: { loadBalancerIP: '10.0.0.1' } }, []), '127.9.255.2')
+  t.equal(findFreeAddress('127.9.255', { spec: {} }, [balancer('127.9.255.2'), {}]), '127.9.255.3')
+  t.equal(findFreeAddress('127.9.255', { spec: { loadBalancerIP: '127.9.255.9' } }, []), '127.9.255.9')
+  t.equal(findFreeAddress('127.9.255', { spec: { loadBalancerIP: '10.0.0.1' } }, []), '127.9.255.2')
   t.end()
 })

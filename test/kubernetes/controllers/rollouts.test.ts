@@ -3,18 +3,18 @@
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { Event, Pod, ReplicaSet } from '../../../lib/kubernetes/kinds/index.js'
-import { Cluster, setImage } from './cluster.js'
+import { ControllerTestCluster, setImage } from './cluster.js'
 
 t.test('the first Deployment starts its two controllers on demand and rolls out in well under a second', async t => {
-  const cluster = new Cluster({ seed: 1 })
+  const cluster = new ControllerTestCluster({ seed: 1 })
   const { world } = cluster
-  t.notOk(world.lives('control-0/deployment-controller'))
-  t.notOk(world.lives('control-0/replicaset-controller'))
-  cluster.create(cluster.deployment('web'))
-  const tookMs = cluster.until('rolled out', () => cluster.complete('web'))
+  t.notOk(world.isRunning('control-0/deployment-controller'))
+  t.notOk(world.isRunning('control-0/replicaset-controller'))
+  cluster.createDeployment(cluster.deployment('web'))
+  const tookMs = cluster.until('rolled out', () => cluster.isRolledOut('web'))
   t.ok(tookMs < 200, `the rollout takes less than 200 ms of virtual time, including thread startup (actual: ${tookMs.toFixed(1)} ms)`)
-  t.ok(world.lives('control-0/replicaset-controller'))
-  t.notOk(world.lives('control-0/endpointslice-controller'), 'the EndpointSlice controller does not start before it is needed')
+  t.ok(world.isRunning('control-0/replicaset-controller'))
+  t.notOk(world.isRunning('control-0/endpointslice-controller'), 'the EndpointSlice controller does not start before it is needed')
   const [replicaSet] = cluster.all<ReplicaSet>(resources.replicaSets)
   t.hasStrict(replicaSet?.metadata.annotations, {
     'deployment.kubernetes.io/revision': '1',
@@ -39,12 +39,12 @@ t.test('the first Deployment starts its two controllers on demand and rolls out 
 })
 
 t.test('no extra pods are created or deleted while the watch of pods lags', async t => {
-  const cluster = new Cluster({ seed: 11 })
+  const cluster = new ControllerTestCluster({ seed: 11 })
   cluster.history.lag = { collection: '/pods', ms: 300 }
-  cluster.create(cluster.deployment('web', { replicas: 6 }))
-  cluster.until('rolled out', () => cluster.complete('web'))
-  cluster.patch('web', { replicas: 2 })
-  cluster.until('scaled', () => cluster.complete('web'))
+  cluster.createDeployment(cluster.deployment('web', { replicas: 6 }))
+  cluster.until('rolled out', () => cluster.isRolledOut('web'))
+  cluster.patchDeployment('web', { replicas: 2 })
+  cluster.until('scaled', () => cluster.isRolledOut('web'))
   const pods = cluster.history.events.filter(({ collection }) => collection === '/pods')
   t.equal(pods.filter(({ type }) => type === 'ADDED').length, 6)
   cluster.until('four pods are deleted', () => cluster.all(resources.pods).length === 2)
@@ -54,24 +54,25 @@ t.test('no extra pods are created or deleted while the watch of pods lags', asyn
 })
 
 t.test('a Deployment supports rolling updates, undo, a history limit, pausing and scaling', async t => {
-  const cluster = new Cluster({ seed: 2, node: { readyMs: 50 } })
-  cluster.create(cluster.deployment('web', { replicas: 4 }, 'v1'))
-  cluster.until('v1', () => cluster.complete('web'))
+  const cluster = new ControllerTestCluster({ seed: 2, node: { readyMs: 50 } })
+  cluster.createDeployment(cluster.deployment('web', { replicas: 4 }, 'v1'))
+  cluster.until('v1', () => cluster.isRolledOut('web'))
   let mostPods = 0
   let fewestReady = 4
   const watchPods = (): void => {
     const pods = cluster.all<Pod>(resources.pods).filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     const ready = pods.filter(
-      ({ status }) => status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true
+      ({ status }) =>
+        status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True') === true
     )
     mostPods = Math.max(mostPods, pods.length)
     fewestReady = Math.min(fewestReady, ready.length)
   }
   for (const image of ['v2', 'v3', 'v4', 'v5']) {
-    cluster.patch('web', setImage('web', image))
+    cluster.patchDeployment('web', setImage('web', image))
     cluster.until(image, () => {
       watchPods()
-      return cluster.complete('web') && cluster.images().length === 4
+      return cluster.isRolledOut('web') && cluster.images().length === 4
     })
     t.strictSame(cluster.images(), [image, image, image, image])
   }
@@ -85,58 +86,58 @@ t.test('a Deployment supports rolling updates, undo, a history limit, pausing an
       .sort()
   t.strictSame(revisions(), ['3', '4', '5'], 'two old ReplicaSets are kept')
 
-  cluster.patch('web', setImage('web', 'v4')) // This is what `kubectl rollout undo` does.
-  cluster.until('the rollback completes', () => cluster.complete('web') && cluster.images().every(image => image === 'v4'))
+  cluster.patchDeployment('web', setImage('web', 'v4')) // This is what `kubectl rollout undo` does.
+  cluster.until('the rollback completes', () => cluster.isRolledOut('web') && cluster.images().every(image => image === 'v4'))
   t.strictSame(revisions(), ['3', '5', '6'], 'the reused ReplicaSet gets the newest revision')
 
-  cluster.patch('web', { paused: true })
-  cluster.until('paused', () => cluster.reason('web') === 'DeploymentPaused')
-  cluster.patch('web', { replicas: 6, ...setImage('web', 'v7') })
+  cluster.patchDeployment('web', { paused: true })
+  cluster.until('paused', () => cluster.conditionReason('web') === 'DeploymentPaused')
+  cluster.patchDeployment('web', { replicas: 6, ...setImage('web', 'v7') })
   cluster.until('scaled while paused', () => cluster.images().length === 6)
   cluster.world.run(cluster.world.nowMs + 2000)
   t.strictSame(new Set(cluster.images()), new Set(['v4']), 'a paused Deployment scales but does not roll out a new template')
-  cluster.patch('web', { paused: false })
-  cluster.until('resumed', () => cluster.complete('web') && cluster.images().every(image => image === 'v7'))
+  cluster.patchDeployment('web', { paused: false })
+  cluster.until('resumed', () => cluster.isRolledOut('web') && cluster.images().every(image => image === 'v7'))
 })
 
 t.test('the Recreate strategy never runs old and new pods at the same time', async t => {
-  const cluster = new Cluster({ seed: 3, node: { readyMs: 20 } })
-  cluster.create(cluster.deployment('web', { strategy: { type: 'Recreate' } }, 'v1'))
-  cluster.until('v1', () => cluster.complete('web'))
-  cluster.patch('web', setImage('web', 'v2'))
+  const cluster = new ControllerTestCluster({ seed: 3, node: { readyMs: 20 } })
+  cluster.createDeployment(cluster.deployment('web', { strategy: { type: 'Recreate' } }, 'v1'))
+  cluster.until('v1', () => cluster.isRolledOut('web'))
+  cluster.patchDeployment('web', setImage('web', 'v2'))
   let mixed = false
   cluster.until('v2', () => {
     mixed ||= new Set(cluster.all<Pod>(resources.pods).map(({ spec }) => spec.containers[0]?.image)).size > 1
-    return cluster.complete('web') && cluster.images().every(image => image === 'v2')
+    return cluster.isRolledOut('web') && cluster.images().every(image => image === 'v2')
   })
   t.notOk(mixed, 'no new pod exists alongside an old one, even a terminating one')
 })
 
 t.test('a failing rollout keeps the working pods and reports ProgressDeadlineExceeded', async t => {
-  const cluster = new Cluster({ seed: 4, node: { broken: 'bad' } })
-  cluster.create(cluster.deployment('web', { progressDeadlineSeconds: 60 }, 'good'))
-  cluster.until('the working image is rolled out', () => cluster.complete('web'))
-  cluster.patch('web', setImage('web', 'bad'))
-  const tookMs = cluster.until('deadline', () => cluster.reason('web') === 'ProgressDeadlineExceeded', 200_000)
+  const cluster = new ControllerTestCluster({ seed: 4, node: { broken: 'bad' } })
+  cluster.createDeployment(cluster.deployment('web', { progressDeadlineSeconds: 60 }, 'good'))
+  cluster.until('the working image is rolled out', () => cluster.isRolledOut('web'))
+  cluster.patchDeployment('web', setImage('web', 'bad'))
+  const tookMs = cluster.until('deadline', () => cluster.conditionReason('web') === 'ProgressDeadlineExceeded', 200_000)
   t.ok(tookMs >= 59_000 && tookMs < 64_000, `the deadline is reported after about 60 s (${tookMs} ms)`)
   t.strictSame(cluster.images().sort(), ['bad', 'good', 'good', 'good'])
-  cluster.patch('web', setImage('web', 'good'))
-  cluster.until('the rollback completes', () => cluster.complete('web') && cluster.images().length === 3)
+  cluster.patchDeployment('web', setImage('web', 'good'))
+  cluster.until('the rollback completes', () => cluster.isRolledOut('web') && cluster.images().length === 3)
 })
 
 t.test('a Deployment with a million replicas reports rejected pods, backs off, and can be scaled down', async t => {
-  const cluster = new Cluster({ seed: 33 })
+  const cluster = new ControllerTestCluster({ seed: 33 })
   const { world, history } = cluster
   const message = 'pods "web-" is forbidden: there is no room'
   const body = new TextEncoder().encode(JSON.stringify({ kind: 'Status', code: 403, reason: 'Forbidden', message }))
-  let refusals = 0
+  let rejections = 0
   history.intercept = ({ method, path }) => {
     if (method !== 'POST' || !/\/pods(\?|$)/.test(path) || cluster.all(resources.pods).length < 40) return undefined
-    refusals++
+    rejections++
     return { status: 403, body }
   }
-  cluster.create(cluster.deployment('web', { replicas: 1_000_000 }))
-  cluster.until('the Deployment reports FailedCreate', () => cluster.reason('web', 'ReplicaFailure') === 'FailedCreate')
+  cluster.createDeployment(cluster.deployment('web', { replicas: 1_000_000 }))
+  cluster.until('the Deployment reports FailedCreate', () => cluster.conditionReason('web', 'ReplicaFailure') === 'FailedCreate')
   world.run(world.nowMs + 60_000)
   const warning = cluster.all<Event>(resources.events).find(({ reason }) => reason === 'FailedCreate')
   t.equal(
@@ -144,9 +145,9 @@ t.test('a Deployment with a million replicas reports rejected pods, backs off, a
     `Error creating: ${message}`,
     'the warning is recorded even though the creation events have used up the rate limit'
   )
-  refusals = 0
+  rejections = 0
   world.run(world.nowMs + 120_000)
-  t.ok(refusals <= 2, `the retries back off (${refusals} attempts in two minutes)`)
-  cluster.patch('web', { replicas: 3 })
-  cluster.until('scaled down', () => cluster.complete('web') && cluster.reason('web', 'ReplicaFailure') === undefined)
+  t.ok(rejections <= 2, `the retries back off (${rejections} attempts in two minutes)`)
+  cluster.patchDeployment('web', { replicas: 3 })
+  cluster.until('scaled down', () => cluster.isRolledOut('web') && cluster.conditionReason('web', 'ReplicaFailure') === undefined)
 })

@@ -2,51 +2,52 @@
 
 import t from 'tap'
 import { type Resource, resources } from '../../../lib/kubernetes/client/index.js'
-import { status } from '../client/fake-api.js'
-import { Cluster } from './cluster.js'
+import { errorResponse } from '../client/fake-api.js'
+import { ControllerTestCluster } from './cluster.js'
 
 const widgets: Resource = { group: 'example.com', version: 'v1', kind: 'Widget', plural: 'widgets', namespaced: true }
 const gadgets: Resource = { ...widgets, version: 'v1alpha1', kind: 'Gadget', plural: 'gadgets' }
-const at = (name: string) => ({ namespace: 'default', name })
+const objectRef = (name: string) => ({ namespace: 'default', name })
 const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'nobody', uid: 'nobody' }]
 
-const troubles = [
+const failureModes = [
   { what: 'a kind that was removed after discovery', path: '/v1/(namespaces/default/)?widgets', code: 404 },
   { what: 'a broken conversion webhook', path: '/v1/(namespaces/default/)?widgets', code: 500 },
   { what: 'forbidden', path: '/v1/(namespaces/default/)?widgets', code: 403 },
   { what: 'an unavailable APIService', path: '/v1', code: 503 }
 ]
 
-function start(trouble?: (typeof troubles)[number]) {
+function start(failure?: (typeof failureModes)[number]) {
   const problems = new Map<string, unknown>()
-  const cluster = new Cluster({ seed: 1, shows: (address, problem) => problems.set(address, problem) })
+  const cluster = new ControllerTestCluster({ seed: 1, onProblem: (address, problem) => problems.set(address, problem) })
   cluster.history.served.push(widgets, gadgets)
-  const broken = new RegExp(`^/apis/example.com${trouble?.path}(\\?|$)`)
-  cluster.history.intercept = ({ path }) => (trouble !== undefined && broken.test(path) ? status(trouble.code, '', 'no') : undefined)
+  const failingPath = new RegExp(`^/apis/example.com${failure?.path}(\\?|$)`)
+  cluster.history.intercept = ({ path }) =>
+    failure !== undefined && failingPath.test(path) ? errorResponse(failure.code, '', 'no') : undefined
   const wait = (ms: number): void => cluster.world.run(cluster.world.nowMs + ms)
   return { cluster, wait, problemOf: (name: string) => problems.get(`control-0/${name}`) }
 }
 
 t.test('all three propagation policies work while another kind is unreadable', async t => {
-  for (const trouble of troubles) {
-    const { cluster, wait, problemOf } = start(trouble)
-    for (const [propagationPolicy, left] of [
+  for (const failure of failureModes) {
+    const { cluster, wait, problemOf } = start(failure)
+    for (const [propagationPolicy, remaining] of [
       ['Foreground', 0],
       ['Background', 0],
       ['Orphan', 1]
     ] as const) {
-      cluster.create(cluster.deployment('web', { replicas: 0 }))
-      cluster.until('rolled out', () => cluster.complete('web'))
-      cluster.call(client => client.delete(resources.deployments, at('web'), { propagationPolicy }))
+      cluster.createDeployment(cluster.deployment('web', { replicas: 0 }))
+      cluster.until('rolled out', () => cluster.isRolledOut('web'))
+      cluster.call(client => client.delete(resources.deployments, objectRef('web'), { propagationPolicy }))
       wait(2000)
       const counts = [cluster.all(resources.deployments).length, cluster.all(resources.replicaSets).length]
-      t.strictSame(counts, [0, left], `${trouble.what}: ${propagationPolicy}`)
+      t.strictSame(counts, [0, remaining], `${failure.what}: ${propagationPolicy}`)
     }
     t.equal(problemOf('garbage-collector'), undefined, 'the collector does not report a problem immediately')
     wait(10_000)
     t.equal(
       problemOf('garbage-collector'),
-      trouble.code === 503 ? 'cannot discover example.com/v1: no' : 'cannot list widgets.example.com: no'
+      failure.code === 503 ? 'cannot discover example.com/v1: no' : 'cannot list widgets.example.com: no'
     )
     cluster.history.served.splice(cluster.history.served.indexOf(widgets), 1)
     wait(31_000)
@@ -56,12 +57,12 @@ t.test('all three propagation policies work while another kind is unreadable', a
 
 t.test('orphan deletion waits for dependents of a kind that is slow to list', async t => {
   const { cluster, wait } = start()
-  const owner = cluster.call(client => client.create(resources.configMaps, { metadata: at('nobody') }))
-  const references = ownerReferences.map(one => ({ ...one, uid: owner.ok ? (owner.value.metadata.uid ?? '') : '' }))
-  const later = status(429, 'TooManyRequests', 'later', { retryAfterSeconds: 1 })
-  cluster.history.intercept = ({ method, path }) => (method === 'GET' && path.includes('/widgets?') ? later : undefined)
-  cluster.call(client => client.create(widgets, { metadata: { ...at('child'), ownerReferences: references } }))
-  cluster.call(client => client.delete(resources.configMaps, at('nobody'), { propagationPolicy: 'Orphan' }))
+  const owner = cluster.call(client => client.create(resources.configMaps, { metadata: objectRef('nobody') }))
+  const references = ownerReferences.map(reference => ({ ...reference, uid: owner.ok ? (owner.value.metadata.uid ?? '') : '' }))
+  const throttled = errorResponse(429, 'TooManyRequests', 'later', { retryAfterSeconds: 1 })
+  cluster.history.intercept = ({ method, path }) => (method === 'GET' && path.includes('/widgets?') ? throttled : undefined)
+  cluster.call(client => client.create(widgets, { metadata: { ...objectRef('child'), ownerReferences: references } }))
+  cluster.call(client => client.delete(resources.configMaps, objectRef('nobody'), { propagationPolicy: 'Orphan' }))
   wait(5000)
   cluster.history.intercept = undefined
   wait(5000)
@@ -73,52 +74,52 @@ t.test('orphan deletion waits for dependents of a kind that is slow to list', as
 
 t.test('objects in a non-preferred or changed API version are garbage collected and deleted with their namespace', async t => {
   const { cluster, wait } = start()
-  cluster.call(client => client.create(gadgets, { metadata: { ...at('stray'), ownerReferences } }))
+  cluster.call(client => client.create(gadgets, { metadata: { ...objectRef('stray'), ownerReferences } }))
   cluster.until('the object is garbage collected', () => cluster.all(gadgets).length === 0)
   const next = { ...gadgets, version: 'v1beta1' }
   cluster.history.served.splice(-1, 1, next)
   for (const address of cluster.history.apiservers) cluster.world.killThread(address)
   cluster.world.restart(() => true)
   wait(1000)
-  cluster.call(client => client.create(next, { metadata: { ...at('stray'), ownerReferences } }))
+  cluster.call(client => client.create(next, { metadata: { ...objectRef('stray'), ownerReferences } }))
   cluster.until('the object is garbage collected in the new version', () => cluster.all(gadgets).length === 0)
-  cluster.call(client => client.create(next, { metadata: at('kept') }))
+  cluster.call(client => client.create(next, { metadata: objectRef('kept') }))
   cluster.call(client => client.delete(resources.namespaces, { name: 'default' }))
   cluster.until('the namespace is deleted', () => cluster.all(resources.namespaces).length === 2)
   t.strictSame(cluster.all(gadgets), [])
 })
 
 t.test('a quota still counts the other kinds while one kind is unreadable', async t => {
-  for (const trouble of troubles) {
-    const { cluster, wait, problemOf } = start(trouble)
+  for (const failure of failureModes) {
+    const { cluster, wait, problemOf } = start(failure)
     const hard = { pods: '3', 'count/widgets.example.com': '1' }
-    const counted = () => cluster.all(resources.resourceQuotas)[0]?.status
-    cluster.call(client => client.create(resources.resourceQuotas, { metadata: at('few'), spec: { hard } }))
+    const quotaStatus = () => cluster.all(resources.resourceQuotas)[0]?.status
+    cluster.call(client => client.create(resources.resourceQuotas, { metadata: objectRef('few'), spec: { hard } }))
     wait(11_000)
-    t.strictSame(counted(), { hard, used: { pods: '0' } }, trouble.what)
+    t.strictSame(quotaStatus(), { hard, used: { pods: '0' } }, failure.what)
     t.match(problemOf('resourcequota-controller'), /^cannot count quota default\/few: .*: no$/)
     cluster.history.intercept = undefined
     wait(31_000)
-    t.strictSame([counted()?.used, problemOf('resourcequota-controller')], [{ pods: '0', 'count/widgets.example.com': '0' }, undefined])
+    t.strictSame([quotaStatus()?.used, problemOf('resourcequota-controller')], [{ pods: '0', 'count/widgets.example.com': '0' }, undefined])
   }
 })
 
 t.test('a stuck namespace has its other objects deleted, and is retried with backoff', async t => {
-  for (const trouble of [undefined, ...troubles.slice(1)]) {
-    const { cluster, wait, problemOf } = start(trouble)
-    const held = trouble === undefined ? ['example.com/held'] : []
-    cluster.call(client => client.create(resources.configMaps, { metadata: { ...at('held'), finalizers: held } }))
-    cluster.call(client => client.create(resources.secrets, { metadata: at('other') }))
+  for (const failure of [undefined, ...failureModes.slice(1)]) {
+    const { cluster, wait, problemOf } = start(failure)
+    const finalizers = failure === undefined ? ['example.com/held'] : []
+    cluster.call(client => client.create(resources.configMaps, { metadata: { ...objectRef('held'), finalizers: finalizers } }))
+    cluster.call(client => client.create(resources.secrets, { metadata: objectRef('other') }))
     cluster.call(client => client.delete(resources.namespaces, { name: 'default' }))
     wait(60_000)
     cluster.history.requests = []
     wait(60_000)
-    const asked = cluster.history.requests.filter(request => request.includes('/namespaces/default')).length
-    t.ok(asked <= 50, `${trouble?.what ?? 'a finalizer'}: there are at most 50 requests a minute (actual: ${asked})`)
+    const requestCount = cluster.history.requests.filter(request => request.includes('/namespaces/default')).length
+    t.ok(requestCount <= 50, `${failure?.what ?? 'a finalizer'}: there are at most 50 requests a minute (actual: ${requestCount})`)
     t.strictSame([cluster.all(resources.secrets), cluster.all(resources.namespaces).length], [[], 3])
-    if (trouble !== undefined) t.match(problemOf('namespace-controller'), /^cannot empty namespace default: .*no$/)
+    if (failure !== undefined) t.match(problemOf('namespace-controller'), /^cannot empty namespace default: .*no$/)
     cluster.history.intercept = undefined
-    cluster.call(client => client.patch(resources.configMaps, at('held'), { metadata: { finalizers: null } }))
+    cluster.call(client => client.patch(resources.configMaps, objectRef('held'), { metadata: { finalizers: null } }))
     cluster.until('the namespace is deleted', () => cluster.all(resources.namespaces).length === 2, 61_000)
   }
 })

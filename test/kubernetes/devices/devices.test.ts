@@ -1,10 +1,10 @@
 import t from 'tap'
 import { compileDeviceSelector } from '../../../lib/kubernetes/cel/index.js'
 import { planForClaim, planForPod } from '../../../lib/kubernetes/controllers/dra/claim-plan.js'
-import { devicesOf } from '../../../lib/kubernetes/controllers/dra/node-devices.js'
+import { parseDeviceCounts } from '../../../lib/kubernetes/controllers/dra/node-devices.js'
 import { allocate, DevicePools } from '../../../lib/kubernetes/devices/index.js'
 import type { DeviceClass, ExactRequest, Pod, ResourceClaim, ResourceSlice } from '../../../lib/kubernetes/kinds/index.js'
-import { variablesOf } from '../../../lib/kubernetes/kubelet/inputs/devices.js'
+import { claimDeviceVariables } from '../../../lib/kubernetes/kubelet/inputs/devices.js'
 import { pod } from '../scheduler/fixtures.js'
 
 const driver = 'gpu.example.com'
@@ -35,9 +35,9 @@ t.test('a CEL device selector matches devices by driver, attributes and capacity
     [`'A'`, 'must evaluate to bool or the unknown type, not string'],
     [`device.name == 'a'`, "compilation failed: ERROR: <input>:1:7: undefined field 'name'\n | device.name == 'a'\n | ......^"]
   ]
-  for (const [expression, want] of rows) {
+  for (const [expression, expected] of rows) {
     const result = compileDeviceSelector(expression)
-    t.equal(result.ok ? result.selector.matches(driver, gpu) : result.fault, want, expression)
+    t.equal(result.ok ? result.selector.matches(driver, gpu) : result.error, expected, expression)
   }
 })
 
@@ -85,7 +85,7 @@ t.test("the allocator assigns devices that satisfy each claim's requests and con
   const one = (exactly: ExactRequest) => claim({ requests: [{ name: 'r', exactly }] })
   const alternatives = (...models: string[]) =>
     claim({ requests: [{ name: 'r', firstAvailable: models.map(name => ({ name, ...model(name) })) }] })
-  const alike = (...requests: string[]) =>
+  const sameModel = (...requests: string[]) =>
     claim({
       requests: ['r', 's'].map(name => ({ name, exactly: gpus() })),
       constraints: [{ matchAttribute: `${driver}/model`, requests }]
@@ -103,12 +103,12 @@ t.test("the allocator assigns devices that satisfy each claim's requests and con
     ['the allocator backtracks when the greedy choice fails', mixed, [one(gpus()), one(model('x'))], 'r=a1 | r=a0'],
     ['the second alternative is used if the first does not match', mixed, [alternatives('z', 'y')], 'r/y=a1'],
     ['a request fails if no alternative matches', mixed, [alternatives('z')], 'none'],
-    ['matchAttribute picks devices of the same model', mixed, [alike()], 'r=a1 s=a2'],
-    ['a constraint applies only to the requests that it lists', mixed, [alike('r')], 'r=a0 s=a1'],
+    ['matchAttribute picks devices of the same model', mixed, [sameModel()], 'r=a1 s=a2'],
+    ['a constraint applies only to the requests that it lists', mixed, [sameModel('r')], 'r=a0 s=a1'],
     [
       'matchAttribute fails if devices lack the attribute',
       [slice('a', ['x', 'y'], { devices: [{ name: 'a' }, { name: 'b' }] })],
-      [alike()],
+      [sameModel()],
       'none'
     ],
     ['devices on another node are not allocated', [slice('a', ['x'], { nodeName: 'm' })], [one(gpus())], 'none'],
@@ -138,14 +138,15 @@ t.test("the allocator assigns devices that satisfy each claim's requests and con
     ],
     ['a missing device class is reported', mixed, [one(gpus({ deviceClassName: 'none' }))], 'request r: device class none does not exist']
   ]
-  for (const [what, slices, claims, want, taken = ''] of rows) {
+  for (const [title, slices, claims, expected, taken = ''] of rows) {
     const pools = new DevicePools()
     for (const one of slices) pools.set(one)
-    const given = allocate({ claims, classes, taken: new Set([taken]), pools: pools.within({ name: 'n', isSelected: () => false }) })
+    const result = allocate({ claims, classes, taken: new Set([taken]), pools: pools.within({ name: 'n', isSelected: () => false }) })
     const text = (results: readonly { request?: string; device?: string }[] = []): string =>
       results.map(({ request, device }) => `${request}=${device}`).join(' ')
-    const found = 'fault' in given ? given.fault : (given.allocations?.map(({ devices }) => text(devices?.results)).join(' | ') ?? 'none')
-    t.equal(found, want, what)
+    const found =
+      'error' in result ? result.error : (result.allocations?.map(({ devices }) => text(devices?.results)).join(' | ') ?? 'none')
+    t.equal(found, expected, title)
   }
 })
 
@@ -154,60 +155,69 @@ t.test('an allocation includes the node selector and the configuration of its cl
   const term = { matchExpressions: [{ key: 'zone', operator: 'In', values: ['a'] }] }
   pools.set(slice('a', ['x', 'x'], { nodeName: undefined, nodeSelector: { nodeSelectorTerms: [term] } }))
   const opaque = { driver, parameters: { of: 'claim' } }
-  const asked = claim({ requests: ['r', 's'].map(name => ({ name, exactly: gpus() })), config: [{ opaque }, { requests: ['s'], opaque }] })
-  const given = allocate({ claims: [asked], classes, taken: new Set(), pools: pools.within({ name: 'n', isSelected: () => true }) })
-  const [allocation] = 'fault' in given ? [] : (given.allocations ?? [])
+  const requested = claim({
+    requests: ['r', 's'].map(name => ({ name, exactly: gpus() })),
+    config: [{ opaque }, { requests: ['s'], opaque }]
+  })
+  const result = allocate({ claims: [requested], classes, taken: new Set(), pools: pools.within({ name: 'n', isSelected: () => true }) })
+  const [allocation] = 'error' in result ? [] : (result.allocations ?? [])
   t.strictSame(allocation?.nodeSelector, { nodeSelectorTerms: [term] })
   t.strictSame(allocation?.devices?.config, [
     { source: 'FromClass', requests: ['r', 's'], opaque: { driver, parameters: { of: 'class' } } },
     { source: 'FromClaim', opaque },
     { source: 'FromClaim', requests: ['s'], opaque }
   ])
-  const own = { ...asked, status: { allocation: allocation as NonNullable<typeof allocation> } }
-  t.strictSame([variablesOf(own, undefined), variablesOf(own, 's')], [{ A0_DEVICE: 'a0', A1_DEVICE: 'a1' }, { A1_DEVICE: 'a1' }])
+  const own = { ...requested, status: { allocation: allocation as NonNullable<typeof allocation> } }
+  t.strictSame(
+    [claimDeviceVariables(own, undefined), claimDeviceVariables(own, 's')],
+    [{ A0_DEVICE: 'a0', A1_DEVICE: 'a1' }, { A1_DEVICE: 'a1' }]
+  )
 })
 
 // ResourceClaim controller ------------------------------------------------------------------------------------
 
 t.test('the claim controller creates, reserves, releases and deletes the claims of pods', async t => {
   const owner = { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: 'uid-p', controller: true }
-  const wanted = [{ name: 'gpu', resourceClaimTemplateName: 't' }]
-  const made = {
+  const podClaims = [{ name: 'gpu', resourceClaimTemplateName: 't' }]
+  const generated = {
     ...claim({}, 'made'),
     metadata: { ...claim({}, 'made').metadata, ownerReferences: [owner], annotations: { 'resource.kubernetes.io/pod-claim-name': 'gpu' } }
   }
-  const named = { resourceClaimStatuses: [{ name: 'gpu', resourceClaimName: 'made' }] }
-  const plan = (one: Pod, own: readonly ResourceClaim[]): string => {
-    const { make, name, reserve } = planForPod(one, { claim: key => own.find(({ metadata }) => metadata.name === key), own })
+  const claimStatus = { resourceClaimStatuses: [{ name: 'gpu', resourceClaimName: 'made' }] }
+  const plan = (one: Pod, ownedClaims: readonly ResourceClaim[]): string => {
+    const { toCreate, namesToRecord, toReserve } = planForPod(one, {
+      getClaim: key => ownedClaims.find(({ metadata }) => metadata.name === key),
+      ownedClaims
+    })
     return [
-      ...make.map(it => `make ${it.name}`),
-      ...Object.entries(name).map(it => it.join('=')),
-      ...reserve.map(it => `reserve ${it.metadata.name}`)
+      ...toCreate.map(it => `make ${it.name}`),
+      ...Object.entries(namesToRecord).map(it => it.join('=')),
+      ...toReserve.map(it => `reserve ${it.metadata.name}`)
     ].join(' ')
   }
-  const spec = { resourceClaims: wanted }
-  const allocated = { ...made, status: { allocation: {} } }
+  const spec = { resourceClaims: podClaims }
+  const allocated = { ...generated, status: { allocation: {} } }
   t.equal(plan(pod('p', { spec }), []), 'make gpu')
-  t.equal(plan(pod('p', { spec }), [made]), 'gpu=made', "an existing claim is recorded in the pod's status")
-  t.equal(plan(pod('p', { spec, status: named }), [made]), '')
-  t.equal(plan(pod('p', { spec, status: named }), []), 'make gpu', 'a deleted claim is created again')
+  t.equal(plan(pod('p', { spec }), [generated]), 'gpu=made', "an existing claim is recorded in the pod's status")
+  t.equal(plan(pod('p', { spec, status: claimStatus }), [generated]), '')
+  t.equal(plan(pod('p', { spec, status: claimStatus }), []), 'make gpu', 'a deleted claim is created again')
   t.equal(
     plan(pod('p', { spec, status: { resourceClaimStatuses: [{ name: 'gpu' }] } }), []),
     '',
     'no claim is created if the status says that none is needed'
   )
-  t.equal(plan(pod('p', { spec: { ...spec, nodeName: 'n' }, status: named }), [allocated]), 'reserve made')
+  t.equal(plan(pod('p', { spec: { ...spec, nodeName: 'n' }, status: claimStatus }), [allocated]), 'reserve made')
 
   const reserved = {
     ...allocated,
-    metadata: { ...made.metadata, finalizers: ['resource.kubernetes.io/delete-protection'] },
+    metadata: { ...generated.metadata, finalizers: ['resource.kubernetes.io/delete-protection'] },
     status: { allocation: {}, reservedFor: [{ resource: 'pods', name: 'p', uid: 'uid-p' }] }
   }
   const running = pod('p', { spec: { nodeName: 'n' }, status: { phase: 'Running' } })
-  const over = pod('p', { status: { phase: 'Succeeded' } })
+  const finished = pod('p', { status: { phase: 'Succeeded' } })
   const rows: [string, ResourceClaim, Pod | undefined, object][] = [
     ['the claim of a running pod is kept', reserved, running, { unprotect: false, remove: false }],
-    ['the claim of a finished pod is released and deleted', reserved, over, { status: {}, unprotect: true, remove: true }],
+    ['the claim of a finished pod is released and deleted', reserved, finished, { status: {}, unprotect: true, remove: true }],
     ['the claim of a deleted pod is released', reserved, undefined, { status: {}, unprotect: true, remove: false }],
     [
       'a claim is deleted when its pod is replaced by one with the same name',
@@ -217,7 +227,7 @@ t.test('the claim controller creates, reserves, releases and deletes the claims 
     ],
     [
       'a claim without the finalizer keeps its allocation',
-      { ...reserved, metadata: made.metadata },
+      { ...reserved, metadata: generated.metadata },
       undefined,
       { status: { allocation: {} }, unprotect: false, remove: false }
     ],
@@ -228,11 +238,11 @@ t.test('the claim controller creates, reserves, releases and deletes the claims 
       { status: {}, unprotect: true, remove: false }
     ]
   ]
-  for (const [what, one, its, want] of rows)
+  for (const [title, one, ownerPod, expected] of rows)
     t.strictSame(
-      planForClaim(one, () => its),
-      want,
-      what
+      planForClaim(one, () => ownerPod),
+      expected,
+      title
     )
 })
 
@@ -244,8 +254,8 @@ t.test("a node's device annotation is parsed and validated", async t => {
     ['gpu=many', 'gpu needs a number of devices up to 128: gpu=4'],
     ['gpu=129', 'gpu needs a number of devices up to 128: gpu=4']
   ]
-  for (const [text, want] of rows) {
-    const found = devicesOf(text)
-    t.equal(typeof found === 'string' ? found : [...found].flat().join(' '), want, text)
+  for (const [text, expected] of rows) {
+    const found = parseDeviceCounts(text)
+    t.equal(typeof found === 'string' ? found : [...found].flat().join(' '), expected, text)
   }
 })

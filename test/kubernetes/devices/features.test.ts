@@ -2,40 +2,40 @@
 
 import t from 'tap'
 import { clusterPorts } from '../../../lib/io/simulated/index.js'
-import { ApiClient, type ApiRef, type Result, resources } from '../../../lib/kubernetes/client/index.js'
+import { ApiClient, type ApiRef, type ApiResult, resources } from '../../../lib/kubernetes/client/index.js'
 import type { KubernetesVersion } from '../../../lib/kubernetes/gates/index.js'
 import type { Flow } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
-import { cast } from '../../../lib/simulation/node/cluster-seed.js'
+import { clusterActors } from '../../../lib/simulation/node/cluster-seed.js'
 
 type Plural = keyof typeof resources
 const driver = 'gpu.example.com'
 const gpu = (more: object = {}) => ({ deviceClassName: 'gpu', ...more })
 
 function start(kubernetesVersion: KubernetesVersion = '1.37') {
-  const world = new World({ seed: 1, ports: clusterPorts(cast.resources), handover: cast })
-  const machines = cast.plan({ nodes: 2, stores: 1, runtime: 'simulated', kubernetesVersion } as never)
-  for (const { name, children } of machines) world.start(`root/${name}`, cast.supervisor, { children }, 'root/main')
+  const world = new World({ seed: 1, ports: clusterPorts(clusterActors.resources), messagePassing: clusterActors })
+  const machines = clusterActors.topology({ nodes: 2, stores: 1, runtime: 'simulated', kubernetesVersion } as never)
+  for (const { name, children } of machines) world.start(`root/${name}`, clusterActors.supervisor, { children }, 'root/main')
   const apiservers = machines.flatMap(({ children }) =>
-    children.filter(one => one.actor === 'apiserver').map(one => one.address as unknown as ApiRef)
+    children.filter(item => item.actor === 'apiserver').map(item => item.address as unknown as ApiRef)
   )
-  const pass = (ms = 2000) => world.run(world.nowMs + ms)
-  const call = (work: (client: ApiClient) => Flow<Result<any>>): any => {
+  const advance = (ms = 2000) => world.run(world.nowMs + ms)
+  const call = (work: (client: ApiClient) => Flow<ApiResult<any>>): any => {
     const pending = world.client.run(ctx => work(new ApiClient(ctx, { apiservers })))
     world.runUntil(() => pending.done, world.nowMs + 60_000)
-    const result = pending.value as Result<any>
+    const result = pending.value as ApiResult<any>
     if (!result.ok && result.error.reason !== 'NotFound') throw new Error(result.error.message)
     return result.ok ? result.value : undefined
   }
-  const at = (kind: Plural, name: string) => ({ name, ...(resources[kind].namespaced && { namespace: 'default' }) })
+  const keyOf = (kind: Plural, name: string) => ({ name, ...(resources[kind].namespaced && { namespace: 'default' }) })
   const create = (kind: Plural, name: string, spec: object) =>
-    call(client => client.create<any>(resources[kind], { metadata: at(kind, name), spec }))
-  const get = (kind: Plural, name: string) => call(client => client.get<any>(resources[kind], at(kind, name)))
+    call(client => client.create<any>(resources[kind], { metadata: keyOf(kind, name), spec }))
+  const get = (kind: Plural, name: string) => call(client => client.get<any>(resources[kind], keyOf(kind, name)))
   const patch = (kind: Plural, name: string, change: object) => {
-    call(client => client.patch<any>(resources[kind], at(kind, name), change, 'status' in change ? { subresource: 'status' } : {}))
-    pass()
+    call(client => client.patch<any>(resources[kind], keyOf(kind, name), change, 'status' in change ? { subresource: 'status' } : {}))
+    advance()
   }
-  const remove = (kind: Plural, name: string) => call(client => client.delete<any>(resources[kind], at(kind, name)))
+  const remove = (kind: Plural, name: string) => call(client => client.delete<any>(resources[kind], keyOf(kind, name)))
   const slice = (name: string, spec: object, resourceSliceCount = 1, pool = 'p') =>
     create('resourceSlices', name, { driver, pool: { name: pool, resourceSliceCount }, ...spec })
   const results = (name: string): any[] => get('resourceClaims', name).status.allocation?.devices.results ?? []
@@ -47,59 +47,62 @@ function start(kubernetesVersion: KubernetesVersion = '1.37') {
       terminationGracePeriodSeconds: 1,
       resourceClaims: [{ name: 'c', resourceClaimName: name }]
     })
-    pass()
+    advance()
     return results(name)
       .map(({ device }) => device)
       .join()
   }
-  pass(4000)
+  advance(4000)
   create('deviceClasses', 'gpu', { extendedResourceName: 'example.com/gpu' })
-  return { pass, call, create, get, patch, remove, slice, results, use }
+  return { pass: advance, call, create, get, patch, remove, slice, results, use }
 }
 
 t.test('a device taint blocks claims and evicts a pod when its toleration expires', async t => {
-  const { slice, use, pass, get } = start('1.36')
+  const { slice, use, pass: advance, get } = start('1.36')
   slice('s', { allNodes: true, devices: [{ name: 'a', taints: [{ key: 'hot', effect: 'NoExecute' }] }] })
   t.equal(use('strict'), '')
   t.equal(use('patient', { exactly: gpu({ tolerations: [{ key: 'hot', effect: 'NoExecute', tolerationSeconds: 10 }] }) }), 'a')
   t.equal(get('pods', 'patient').status.phase, 'Running')
-  pass(10_000)
+  advance(10_000)
   t.equal(get('pods', 'patient'), undefined)
 })
 
 t.test('a DeviceTaintRule previews its evictions with effect None and performs them with NoExecute', async t => {
-  const { slice, use, pass, get, create, patch, remove, results } = start()
+  const { slice, use, pass: advance, get, create, patch, remove, results } = start()
   slice('s', { allNodes: true, devices: [{ name: 'a' }, { name: 'b' }] })
   t.strictSame([use('one'), use('two')], ['a', 'b'])
   const { timeAdded } = create('deviceTaintRules', 'r', { deviceSelector: { device: 'a' }, taint: { key: 'k', effect: 'None' } }).spec.taint
-  pass()
+  advance()
   const condition = () => get('deviceTaintRules', 'r').status.conditions[0]
   t.match(condition().message, '1 published device selected. 1 allocated device selected. 1 pod would be evicted in 1 namespace')
   patch('deviceTaintRules', 'r', { spec: { taint: { effect: 'NoExecute' } } })
   t.ok(get('deviceTaintRules', 'r').spec.taint.timeAdded > timeAdded)
-  pass(11_000)
+  advance(11_000)
   t.match(condition(), { status: 'False', reason: 'Completed', message: '1 pod evicted since starting the controller.' })
   t.strictSame([get('pods', 'one'), get('pods', 'two').status.phase, use('three')], [undefined, 'Running', ''])
   remove('deviceTaintRules', 'r')
-  pass()
+  advance()
   t.equal(results('three')[0].device, 'a')
 })
 
 t.test('partitions share counters across nodes, once their pool is complete', async t => {
-  const { slice, use, get, pass } = start()
-  const part = (name: string, nodeName: string, value: string) => ({
+  const { slice, use, get, pass: advance } = start()
+  const partition = (name: string, nodeName: string, value: string) => ({
     name,
     nodeName,
     consumesCounters: [{ counterSet: 'card', counters: { memory: { value } } }]
   })
   slice(
     's',
-    { perDeviceNodeSelection: true, devices: [part('a', 'worker-1', '4'), part('whole', 'worker-1', '8'), part('b', 'worker-2', '4')] },
+    {
+      perDeviceNodeSelection: true,
+      devices: [partition('a', 'worker-1', '4'), partition('whole', 'worker-1', '8'), partition('b', 'worker-2', '4')]
+    },
     2
   )
   t.equal(use('one'), '')
   slice('counters', { perDeviceNodeSelection: true, sharedCounters: [{ name: 'card', counters: { memory: { value: '8' } } }] }, 2)
-  pass()
+  advance()
   const second = use('two')
   t.strictSame(
     ['one', 'two'].map(name => get('pods', name).spec.nodeName),
@@ -113,17 +116,20 @@ t.test('capacity is rounded up and shared until it is used up', async t => {
   const capacity = { memory: { value: '8Gi', requestPolicy: { default: '2Gi', validRange: { min: '2Gi', step: '2Gi' } } } }
   slice('s', {
     allNodes: true,
-    devices: [0, 0, 1].map((int, at) => ({ name: `d${at}`, allowMultipleAllocations: true, capacity, attributes: { bus: { int } } }))
+    devices: [0, 0, 1].map((int, keyOf) => ({ name: `d${keyOf}`, allowMultipleAllocations: true, capacity, attributes: { bus: { int } } }))
   })
-  const wants = (memory: string) => ({ exactly: gpu({ capacity: { requests: { memory } } }) })
-  t.strictSame([use('a', wants('5Gi')), use('b', wants('3Gi')), use('c'), use('d', wants('9Gi'))], ['d0', 'd1', 'd0', ''])
+  const requestMemory = (memory: string) => ({ exactly: gpu({ capacity: { requests: { memory } } }) })
+  t.strictSame(
+    [use('a', requestMemory('5Gi')), use('b', requestMemory('3Gi')), use('c'), use('d', requestMemory('9Gi'))],
+    ['d0', 'd1', 'd0', '']
+  )
   t.strictSame(results('a')[0].consumedCapacity, { memory: '6Gi' })
   t.not(results('a')[0].shareID, results('c')[0].shareID)
   t.equal(use('e', { exactly: gpu({ count: 2 }) }, { constraints: [{ distinctAttribute: `${driver}/bus` }] }), 'd1,d2')
 })
 
 t.test('a pod is nominated while its device gets ready, and starts over if that fails', async t => {
-  const { slice, use, get, patch, pass } = start()
+  const { slice, use, get, patch, pass: advance } = start()
   slice('s', {
     allNodes: true,
     devices: [{ name: 'a', bindsToNode: true, bindingConditions: ['Ready'], bindingFailureConditions: ['Broken'] }]
@@ -135,7 +141,7 @@ t.test('a pod is nominated while its device gets ready, and starts over if that 
   }
   const { allocationTimestamp } = get('resourceClaims', 'one').status.allocation
   report('Broken')
-  pass(5000)
+  advance(5000)
   t.ok(get('resourceClaims', 'one').status.allocation.allocationTimestamp > allocationTimestamp)
   const { spec, status } = get('pods', 'one')
   t.equal(spec.nodeName, undefined)
@@ -145,9 +151,9 @@ t.test('a pod is nominated while its device gets ready, and starts over if that 
 })
 
 t.test('an extended resource gets a claim, which a quota counts once', async t => {
-  const { slice, use, get, create, remove, pass, results, call } = start()
+  const { slice, use, get, create, remove, pass: advance, results, call } = start()
   create('resourceQuotas', 'q', { hard: { 'requests.example.com/gpu': '3', 'requests.deviceclass.resource.kubernetes.io/gpu': '9' } })
-  pass()
+  advance()
   const used = () => Object.values(get('resourceQuotas', 'q').status.used).join()
   const container = (name: string, count: string) => ({ name, image: 'i', resources: { limits: { 'example.com/gpu': count } } })
   const { uid } = create('pods', 'p', { initContainers: [container('i', '2')], containers: [container('c', '1')] }).metadata
@@ -159,20 +165,20 @@ t.test('an extended resource gets a claim, which a quota counts once', async t =
     annotations: { 'resource.kubernetes.io/extended-resource-claim': 'true' }
   }
   call(client => client.create(resources.resourceClaims, { metadata, spec: {} }))
-  pass()
+  advance()
   slice('s', { nodeName: 'worker-2', devices: [{ name: 'a' }, { name: 'b' }, { name: 'c' }] })
-  pass(10_000)
+  advance(10_000)
   t.equal(get('resourceClaims', 'left'), undefined, 'a claim that is left over from an earlier attempt is deleted')
   const { phase, extendedResourceClaimStatus: claim } = get('pods', 'p').status
   t.strictSame(
-    claim.requestMappings.map((one: any) => `${one.containerName} ${one.requestName}`),
+    claim.requestMappings.map((item: any) => `${item.containerName} ${item.requestName}`),
     ['c container-1-request-0', 'i container-1-request-0', 'i container-0-request-0']
   )
   t.strictSame([phase, results(claim.resourceClaimName).length, used()], ['Running', 2, '2,2'])
   t.strictSame([use('one'), used()], ['c', '3,3'])
   t.throws(() => use('two'), /exceeded quota/)
   remove('pods', 'p')
-  pass(10_000)
+  advance(10_000)
   t.strictSame([get('resourceClaims', claim.resourceClaimName), used()], [undefined, '1,1'])
 })
 

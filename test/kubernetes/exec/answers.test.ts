@@ -1,10 +1,10 @@
 // Tests which scripted response an exec command gets, and which lists of responses are rejected.
 
 import t from 'tap'
-import { answerTo, checkedAnswers } from '../../../lib/kubernetes/exec/index.js'
+import { findExecAnswer, validateExecAnswers } from '../../../lib/kubernetes/exec/index.js'
 
 t.test('an exec command gets the first scripted response that matches', async t => {
-  const answers = [{ command: 'ctl stop', container: 'main' }, { command: 'stop' }, { container: 'side' }]
+  const responses = [{ command: 'ctl stop', container: 'main' }, { command: 'stop' }, { container: 'side' }]
   for (const [argv, container, index] of [
     [['ctl', 'stop'], 'main', 0],
     [['sh', '-c', 'ctl stop --now'], 'main', 0],
@@ -12,16 +12,16 @@ t.test('an exec command gets the first scripted response that matches', async t 
     [['ctl', 'start'], 'side', 2],
     [['ctl', 'start'], 'main', -1]
   ] as const)
-    t.equal(answerTo(answers, argv, container), answers[index], `${argv.join(' ')} in ${container}`)
+    t.equal(findExecAnswer(responses, argv, container), responses[index], `${argv.join(' ')} in ${container}`)
 })
 
 t.test('a malformed list of scripted responses is rejected', async t => {
-  for (const [value, said] of [
+  for (const [value, expectedError] of [
     [{ stdout: 'ok' }, /must be a list/],
     [['ok'], /answer 1: it must be an object/],
     [[{}, { stdout: true }], /answer 2: stdout must be a string/],
     [[{ code: 1 }], /unknown field "code"/],
     [[{ exitCode: 1.5 }], /exitCode must be a whole number/]
   ] as const)
-    t.throws(() => checkedAnswers(value), said)
+    t.throws(() => validateExecAnswers(value), expectedError)
 })

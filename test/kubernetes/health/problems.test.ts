@@ -1,113 +1,141 @@
 // Tests which problems `kabuki status` and the dashboard report, and which states they consider healthy.
 
 import t from 'tap'
-import { type Part, problemsOf } from '../../../lib/kubernetes/health/index.js'
+import { type ComponentState, problemsOf } from '../../../lib/kubernetes/health/index.js'
 import type { TracedObject } from '../../../lib/runtime/trace/index.js'
 import { object } from '../../dashboard/views/records.js'
 
-const part = (address: string, state: Part['state'] = 'running', facts: Part['facts'] = {}, actor = address.split('/')[1] ?? ''): Part => ({
+const component = (
+  address: string,
+  state: ComponentState['state'] = 'running',
+  facts: ComponentState['facts'] = {},
+  actor = address.split('/')[1] ?? ''
+): ComponentState => ({
   address,
   actor,
   state,
   facts
 })
-const leader = part('a/store', 'running', { role: 'leader' })
-const manager = part('a/controller-manager', 'running', { leader: true })
-const well = [leader, manager, part('b/store'), part('c/store'), part('w/kubelet'), part('w/containers', 'down', { onDemand: true })]
-const both = (one: string, other: string): string[] => [`${one}>${other}`, `${other}>${one}`]
-const lost = 'the store has lost its quorum'
+const leader = component('a/store', 'running', { role: 'leader' })
+const manager = component('a/controller-manager', 'running', { leader: true })
+const healthy = [
+  leader,
+  manager,
+  component('b/store'),
+  component('c/store'),
+  component('w/kubelet'),
+  component('w/containers', 'down', { onDemand: true })
+]
+const bothDirections = (one: string, other: string): string[] => [`${one}>${other}`, `${other}>${one}`]
+const quorumLost = 'the store has lost its quorum'
 
-const ofParts: [what: string, changed: Part[], cuts: string[], says: string[]][] = [
+const componentCases: [what: string, changed: ComponentState[], cuts: string[], says: string[]][] = [
   ['a healthy cluster has no problems', [], [], []],
-  ['a store member that is down is reported', [part('b/store', 'held')], [], ['b is down']],
-  ['two', [part('b/store', 'down'), part('c/store', 'paused')], [], [`${lost}: 1 of its 3 members can vote`, 'b is down', 'c is paused']],
+  ['a store member that is down is reported', [component('b/store', 'held')], [], ['b is down']],
+  [
+    'two',
+    [component('b/store', 'down'), component('c/store', 'paused')],
+    [],
+    [`${quorumLost}: 1 of its 3 members can vote`, 'b is down', 'c is paused']
+  ],
   [
     'a learner does not count towards the quorum',
-    [part('b/store', 'down'), part('d/store', 'down', { role: 'learner' })],
+    [component('b/store', 'down'), component('d/store', 'down', { role: 'learner' })],
     [],
     ['b is down', 'd is down']
   ],
-  ['a removed member is not reported', [part('d/store', 'down', { removed: true })], [], []],
-  ['a store without a leader is reported', [part('a/store')], [], ['store has no leader']],
-  ['a cut link is reported', [], both('a', 'b'), ['a and b are cut off from each other']],
-  ['an isolated machine is reported once', [], ['a', 'b', 'w'].flatMap(name => both('c', name)), ['c is cut off from all others']],
+  ['a removed member is not reported', [component('d/store', 'down', { removed: true })], [], []],
+  ['a store without a leader is reported', [component('a/store')], [], ['store has no leader']],
+  ['a cut link is reported', [], bothDirections('a', 'b'), ['a and b are cut off from each other']],
+  [
+    'an isolated machine is reported once',
+    [],
+    ['a', 'b', 'w'].flatMap(name => bothDirections('c', name)),
+    ['c is cut off from all others']
+  ],
   [
     'cutting all store links loses the quorum',
     [],
     ['a>b', 'b>c', 'c>a'],
     [
-      `${lost}: no 2 of its 3 members can reach each other`,
+      `${quorumLost}: no 2 of its 3 members can reach each other`,
       ...['a and b', 'b and c', 'a and c'].map(two => `${two} are cut off from each other`)
     ]
   ],
-  ['a component that is held down is reported', [part('w/kube-proxy', 'held')], [], ['w/kube-proxy is held down']],
-  ['an API server that is not ready is reported', [part('a/apiserver', 'running', { ready: false })], [], ['a/apiserver is not ready']],
-  ['a store alarm is reported', [part('b/store', 'running', { alarms: 'NOSPACE' })], [], ['b/store has raised the alarm NOSPACE']],
+  ['a component that is held down is reported', [component('w/kube-proxy', 'held')], [], ['w/kube-proxy is held down']],
+  [
+    'an API server that is not ready is reported',
+    [component('a/apiserver', 'running', { ready: false })],
+    [],
+    ['a/apiserver is not ready']
+  ],
+  ['a store alarm is reported', [component('b/store', 'running', { alarms: 'NOSPACE' })], [], ['b/store has raised the alarm NOSPACE']],
   [
     "a controller's own problem is reported",
-    [part('a/gc', 'running', { problem: 'cannot list gears' }, 'controller')],
+    [component('a/gc', 'running', { problem: 'cannot list gears' }, 'controller')],
     [],
     ['a/gc: cannot list gears']
   ],
-  ['a stopped controller that is not needed is not reported', [part('a/gc', 'down', {}, 'controller')], [], []],
+  ['a stopped controller that is not needed is not reported', [component('a/gc', 'down', {}, 'controller')], [], []],
   [
     'a stopped controller that is needed is reported',
-    [part('a/gc', 'down', {}, 'controller'), { ...manager, facts: { leader: true, down: 'a/gc' } }],
+    [component('a/gc', 'down', {}, 'controller'), { ...manager, facts: { leader: true, down: 'a/gc' } }],
     [],
     ['a/gc is down']
   ],
   [
     'a paused controller manager is reported without its controllers',
-    [{ ...manager, state: 'paused' }, part('a/gc', 'paused', {}, 'controller')],
+    [{ ...manager, state: 'paused' }, component('a/gc', 'paused', {}, 'controller')],
     [],
     ['a/controller-manager is paused', 'controller-manager has no leader']
   ]
 ]
 
 t.test('problems of components and network links are reported', async t => {
-  for (const [what, changed, cuts, says] of ofParts) {
-    const parts = [...new Map([...well, ...changed].map(one => [one.address, one])).values()]
+  for (const [title, changed, cuts, expected] of componentCases) {
+    const components = [...new Map([...healthy, ...changed].map(one => [one.address, one])).values()]
     t.strictSame(
-      problemsOf({ parts, cuts, slowMs: {}, objects: [] }).map(({ text }) => text),
-      says,
-      what
+      problemsOf({ components, cuts, slowMs: {}, objects: [] }).map(({ text }) => text),
+      expected,
+      title
     )
   }
-  t.hasStrict(problemsOf({ parts: well, cuts: [], slowMs: { 'a>b': 5 }, objects: 'No answer.' }), [
+  t.hasStrict(problemsOf({ components: healthy, cuts: [], slowMs: { 'a>b': 5 }, objects: 'No answer.' }), [
     { text: 'a and b are slow to reach each other' },
     { text: 'nodes and workloads cannot be checked', detail: 'No answer.' }
   ])
 })
 
-const is = (...types: string[]) => ({ conditions: types.map(type => ({ type, status: 'True' })) })
-const set = (ready: number) => object('ReplicaSet', 'web', { spec: { replicas: 1 }, status: { readyReplicas: ready } })
+const withConditions = (...types: string[]) => ({ conditions: types.map(type => ({ type, status: 'True' })) })
+const replicaSet = (ready: number) => object('ReplicaSet', 'web', { spec: { replicas: 1 }, status: { readyReplicas: ready } })
 const pod = (status: object, more = {}) => object('Pod', 'p', { spec: { nodeName: 'w' }, status: status as never, ...more })
-const waits = (reason: string) => ({ phase: 'Pending', containerStatuses: [{ name: 'c', state: { waiting: { reason } } }] })
-const runs = { phase: 'Running', ...is('Ready') }
+const waiting = (reason: string) => ({ phase: 'Pending', containerStatuses: [{ name: 'c', state: { waiting: { reason } } }] })
+const running = { phase: 'Running', ...withConditions('Ready') }
 const failedMount = { ...object('Event', 'e'), reason: 'FailedMount', involvedObject: { uid: pod({}).metadata.uid } }
 const cronJob = object('CronJob', 'nightly')
-const job = (name: string, end: string) => object('Job', name, { owner: cronJob, metadata: { creationTimestamp: name }, status: is(end) })
-const node = { ...object('Node', 'w', { status: is('Ready') }), metadata: { name: 'w', uid: 'w' } }
+const job = (name: string, end: string) =>
+  object('Job', name, { owner: cronJob, metadata: { creationTimestamp: name }, status: withConditions(end) })
+const node = { ...object('Node', 'w', { status: withConditions('Ready') }), metadata: { name: 'w', uid: 'w' } }
 
-const ofObjects: [what: string, objects: TracedObject[], says: string[]][] = [
-  ['healthy objects have no problems', [node, set(1), pod(runs, { owner: set(1) })], []],
+const objectCases: [what: string, objects: TracedObject[], says: string[]][] = [
+  ['healthy objects have no problems', [node, replicaSet(1), pod(running, { owner: replicaSet(1) })], []],
   [
     "a failed image pull is reported on the pod's owner",
-    [set(0), pod(waits('ErrImagePull'), { owner: set(0) })],
+    [replicaSet(0), pod(waiting('ErrImagePull'), { owner: replicaSet(0) })],
     ['ReplicaSet default/web: Pod p: ErrImagePull']
   ],
-  ['a crash loop is reported', [pod(waits('CrashLoopBackOff'))], ['Pod default/p: CrashLoopBackOff']],
+  ['a crash loop is reported', [pod(waiting('CrashLoopBackOff'))], ['Pod default/p: CrashLoopBackOff']],
   [
     "a static pod's crash loop is reported on the pod",
-    [node, pod(waits('CrashLoopBackOff'), { owner: node })],
+    [node, pod(waiting('CrashLoopBackOff'), { owner: node })],
     ['Pod default/p: CrashLoopBackOff']
   ],
   ['an unscheduled pod is reported', [pod({ conditions: [{ type: 'PodScheduled', status: 'False' }] })], ['Pod default/p: has no node']],
-  ['a failed mount is reported', [pod(waits('ContainerCreating')), failedMount], ['Pod default/p: cannot mount a volume']],
-  ['a failed mount is not reported once the pod runs', [pod(runs), failedMount], []],
-  ['too few ready replicas are reported', [set(0)], ['ReplicaSet default/web: 0 of 1 ready']],
-  ['an evicted pod that was replaced is not reported', [set(1), pod({ phase: 'Failed' }, { owner: set(1) })], []],
-  ['a terminating pod is not reported', [pod(runs, { metadata: { deletionTimestamp: 'now' } })], []],
+  ['a failed mount is reported', [pod(waiting('ContainerCreating')), failedMount], ['Pod default/p: cannot mount a volume']],
+  ['a failed mount is not reported once the pod runs', [pod(running), failedMount], []],
+  ['too few ready replicas are reported', [replicaSet(0)], ['ReplicaSet default/web: 0 of 1 ready']],
+  ['an evicted pod that was replaced is not reported', [replicaSet(1), pod({ phase: 'Failed' }, { owner: replicaSet(1) })], []],
+  ['a terminating pod is not reported', [pod(running, { metadata: { deletionTimestamp: 'now' } })], []],
   ['a running Job is not reported', [object('Job', 'j', { status: { active: 1 } })], []],
   [
     "the failure of a CronJob's latest Job is reported",
@@ -115,7 +143,7 @@ const ofObjects: [what: string, objects: TracedObject[], says: string[]][] = [
     ['CronJob default/nightly: Job 2: failed']
   ],
   ['the failure of an earlier Job is not reported', [cronJob, job('1', 'Failed'), job('2', 'Complete')], []],
-  ['node pressure is reported', [{ ...node, status: is('Ready', 'DiskPressure', 'IsVoter') }], ['Node w: DiskPressure']],
+  ['node pressure is reported', [{ ...node, status: withConditions('Ready', 'DiskPressure', 'IsVoter') }], ['Node w: DiskPressure']],
   [
     'a node that stopped reporting its status is reported',
     [{ ...node, status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }],
@@ -125,12 +153,12 @@ const ofObjects: [what: string, objects: TracedObject[], says: string[]][] = [
 ]
 
 t.test('problems of nodes, pods and workloads are reported', async t => {
-  for (const [what, all, says] of ofObjects) {
+  for (const [title, all, expected] of objectCases) {
     const objects = all.map(one => ({ key: `${one.kind}/${one.metadata.name}`, object: one, atUs: 0 }))
     t.strictSame(
-      problemsOf({ parts: well, cuts: [], slowMs: {}, objects }).map(({ text }) => text),
-      says,
-      what
+      problemsOf({ components: healthy, cuts: [], slowMs: {}, objects }).map(({ text }) => text),
+      expected,
+      title
     )
   }
 })

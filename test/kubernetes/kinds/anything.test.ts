@@ -3,15 +3,15 @@
 // reruns alone.
 
 import t from 'tap'
-import { checkObject, expectedOf } from '../../../lib/kubernetes/apiserver/request/decoding.js'
+import { checkObject, expectedTypeOf } from '../../../lib/kubernetes/apiserver/request/decoding.js'
 import {
   beforeCreate,
   beforeStatusUpdate,
   beforeUpdate,
+  initIpFamilies,
   type Kind,
   kinds,
   selectableFields,
-  settleFamilies,
   toScale,
   warningsOf
 } from '../../../lib/kubernetes/kinds/index.js'
@@ -27,13 +27,13 @@ const decoders = { ...createValidators({ get: name => models[name] }), isKind: (
 
 // Trials ------------------------------------------------------------------------------------------
 
-const warned: string[] = []
+const warnings: string[] = []
 const nowMs = Date.parse('2025-01-02T00:00:00Z')
 
-function decoded(kind: Kind, sent: unknown): ApiObject | undefined {
+function tryDecode(kind: Kind, sent: unknown): ApiObject | undefined {
   try {
-    const object = checkObject(cloneJson(sent), expectedOf(kind), 'Warn', decoders, warned)
-    warned.length = 0
+    const object = checkObject(cloneJson(sent), expectedTypeOf(kind), 'Warn', decoders, warnings)
+    warnings.length = 0
     kind.defaults(object)
     return object
   } catch (error) {
@@ -43,38 +43,38 @@ function decoded(kind: Kind, sent: unknown): ApiObject | undefined {
 }
 
 /** Renders an object's table cells, selectable fields and scale, to check that none of them throws. */
-function show(kind: Kind, object: ApiObject): string {
+function render(kind: Kind, object: ApiObject): string {
   return JSON.stringify([kind.cells(object, nowMs), selectableFields(kind, object), toScale(kind, object) ?? ''])
 }
 
 function create(kind: Kind, object: ApiObject, random: Random): boolean {
-  const faults = beforeCreate(kind, object, { namespace: 'ns', nowMs, uid: 'u', random })
-  errors.invalid({ group: kind.group, kind: kind.kind }, 'x', faults)
-  if (faults.length > 0) return false
-  if (kind.kind === 'Service') settleFamilies(object as never, undefined)
+  const fieldErrors = beforeCreate(kind, object, { namespace: 'ns', nowMs, uid: 'u', random })
+  errors.invalid({ group: kind.group, kind: kind.kind }, 'x', fieldErrors)
+  if (fieldErrors.length > 0) return false
+  if (kind.kind === 'Service') initIpFamilies(object as never, undefined)
   warningsOf(kind, object, undefined)
-  show(kind, object)
+  render(kind, object)
   object.metadata.resourceVersion = '1'
   return true
 }
 
-function update(kind: Kind, object: ApiObject, old: ApiObject, ofStatus: boolean): void {
-  const faults = (ofStatus ? beforeStatusUpdate : beforeUpdate)(kind, object, old)
-  errors.invalid({ group: kind.group, kind: kind.kind }, 'x', faults)
-  if (faults.length > 0) return
-  if (kind.kind === 'Service') settleFamilies(object as never, (old as unknown as { spec: never }).spec)
+function update(kind: Kind, object: ApiObject, old: ApiObject, isStatusUpdate: boolean): void {
+  const fieldErrors = (isStatusUpdate ? beforeStatusUpdate : beforeUpdate)(kind, object, old)
+  errors.invalid({ group: kind.group, kind: kind.kind }, 'x', fieldErrors)
+  if (fieldErrors.length > 0) return
+  if (kind.kind === 'Service') initIpFamilies(object as never, (old as unknown as { spec: never }).spec)
   warningsOf(kind, object, old)
-  show(kind, object)
+  render(kind, object)
 }
 
 /** Creates a mutation of a valid object. If that succeeds, updates it with further mutations. */
-function run(seed: number, seen: Map<string, number>): void {
+function runTrial(seed: number, seen: Map<string, number>): void {
   const random = seededRandom(seed)
   const mutator = new Mutator(random)
   // Kinds take turns, so each gets the same number of trials however many base objects it has.
   const kind = kinds[seed % kinds.length] as Kind
-  const own = bases.filter(({ apiVersion, kind: name }) => kindOf(apiVersion, name) === kind)
-  const base = own[integerBelow(random, own.length)] as ApiObject
+  const kindBases = bases.filter(({ apiVersion, kind: name }) => kindOf(apiVersion, name) === kind)
+  const base = kindBases[integerBelow(random, kindBases.length)] as ApiObject
   let sent: unknown = base
   let stored: ApiObject | undefined
   const steps = 1 + integerBelow(random, 8)
@@ -82,7 +82,7 @@ function run(seed: number, seen: Map<string, number>): void {
     for (let step = 0; step < steps; step++) {
       sent = stored ?? sent
       for (let changes = integerBelow(random, 4); changes >= 0; changes--) sent = mutator.change(sent, { ref: kind.schemaName })
-      const object = decoded(kind, sent)
+      const object = tryDecode(kind, sent)
       if (object === undefined) return
       const name = `${base.apiVersion}/${kind.kind} ${stored === undefined ? 'created' : 'updated'}`
       if (stored !== undefined) {
@@ -100,7 +100,7 @@ function run(seed: number, seen: Map<string, number>): void {
 t.test('no randomly mutated object makes decoding, defaulting or validation throw', async t => {
   t.strictSame(new Set(bases.map(({ apiVersion, kind }) => kindOf(apiVersion, kind))), new Set(kinds), 'every kind has a base object')
   const seen = new Map<string, number>()
-  for (let trial = 0; trial < trials; trial++) run(firstSeed + trial, seen)
+  for (let trial = 0; trial < trials; trial++) runTrial(firstSeed + trial, seen)
   t.comment(Object.fromEntries([...seen].sort()))
   if (trials > 1000) t.equal(seen.size, 2 * kinds.length, 'every kind was both created and updated')
 })

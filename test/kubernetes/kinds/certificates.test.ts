@@ -2,19 +2,19 @@
 
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import t from 'tap'
-import { stubRequestOf } from '../../../lib/io/crypto/node/x509/index.js'
+import { createStubCsr } from '../../../lib/io/crypto/node/x509/index.js'
 import { clusterTrustBundleKind } from '../../../lib/kubernetes/kinds/certificates/cluster-trust-bundle.js'
-import { podCertificateRequestKind, validateIssued } from '../../../lib/kubernetes/kinds/index.js'
+import { podCertificateRequestKind, validateIssuedCertificate } from '../../../lib/kubernetes/kinds/index.js'
 import { type FieldError, formatTime } from '../../../lib/kubernetes/object/index.js'
 import { formatPem } from '../../../lib/runtime/std/index.js'
 import { Signer } from './fixture-signer.js'
 
 const signer = new Signer()
-const stubOf = ({ privateKey }: { privateKey: KeyObject }): string => stubRequestOf(privateKey).request
+const stubOf = ({ privateKey }: { privateKey: KeyObject }): string => createStubCsr(privateKey).request
 const onCurve = (namedCurve: string): string => stubOf(generateKeyPairSync('ec', { namedCurve }))
 const stub = onCurve('P-256')
 const head = { apiVersion: '', kind: '', metadata: {} }
-const textOf = (faults: readonly FieldError[] = []): string => faults.map(({ message }) => message).join('\n')
+const textOf = (errors: readonly FieldError[] = []): string => errors.map(({ message }) => message).join('\n')
 const junk = (type: string): string => formatPem({ type, base64: 'AAAA' })
 const valid = /^$/
 
@@ -30,8 +30,8 @@ t.test('a ClusterTrustBundle must contain distinct, valid CA certificates', asyn
     [signer.issue(stub, 0).certificateChain, /entry 0 does not have the CA bit set$/],
     [pem.padEnd(2 ** 20 + 1), /Too long/]
   ]
-  for (const [trustBundle, wanted] of table)
-    t.match(textOf(clusterTrustBundleKind.validateNew?.({ ...head, spec: { trustBundle } })), wanted)
+  for (const [trustBundle, expected] of table)
+    t.match(textOf(clusterTrustBundleKind.validateNew?.({ ...head, spec: { trustBundle } })), expected)
 })
 
 t.test('a PodCertificateRequest must use a supported key type', async t => {
@@ -43,9 +43,9 @@ t.test('a PodCertificateRequest must use a supported key type', async t => {
     [stubOf(generateKeyPairSync('rsa', { modulusLength: 1024 })), /"1024-bit modulus"/],
     [stubOf(generateKeyPairSync('ed448')), /unknown public key type/]
   ]
-  for (const [stubPKCS10Request, wanted] of table) {
-    const faults = podCertificateRequestKind.validateNew?.({ ...head, spec: { stubPKCS10Request } })
-    t.match(textOf(faults?.filter(({ field }) => field === 'spec.stubPKCS10Request')), wanted)
+  for (const [stubPKCS10Request, expected] of table) {
+    const errors = podCertificateRequestKind.validateNew?.({ ...head, spec: { stubPKCS10Request } })
+    t.match(textOf(errors?.filter(({ field }) => field === 'spec.stubPKCS10Request')), expected)
   }
 })
 
@@ -69,5 +69,6 @@ t.test("an issued certificate must match its request's key and lifetime", async 
     [{ beginRefreshAt: formatTime(3_001_000) }, /10 minutes before/]
   ]
   const spec = { stubPKCS10Request: stub, maxExpirationSeconds: 3600 }
-  for (const [change, wanted] of table) t.match(textOf(validateIssued({ ...head, spec, status: { ...good, ...change } }, 0)), wanted)
+  for (const [change, expected] of table)
+    t.match(textOf(validateIssuedCertificate({ ...head, spec, status: { ...good, ...change } }, 0)), expected)
 })

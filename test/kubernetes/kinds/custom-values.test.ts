@@ -14,7 +14,7 @@ import { seededRandom } from '../../../lib/runtime/std/index.js'
 
 const path = 'test/kubernetes/kinds/custom-values.txt'
 const models: Record<string, Schema> = JSON.parse(readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8'))
-const ofMetadata = createValidators({ get: name => models[name] }).get('io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta')
+const validateObjectMeta = createValidators({ get: name => models[name] }).get('io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta')
 const creation = { namespace: 'ns', nowMs: 0, uid: 'u', random: seededRandom(1) }
 
 function kindOf(schema: object): Kind {
@@ -37,23 +37,23 @@ function definitionOf(schema: object, more: readonly object[] = []) {
 }
 
 /** Decodes, defaults and validates a value as the server does. */
-function said(kind: Kind, text: string): string[] {
-  const [given, before] = text.split(' was ').map(one => parse(one) as unknown)
+function evaluate(kind: Kind, text: string): string[] {
+  const [input, before] = text.split(' was ').map(item => parse(item) as unknown)
   const objectOf = (v: unknown): ApiObject & { v?: unknown } => ({
     apiVersion: 'example.com/v1',
     kind: 'X',
     metadata: { name: 'a', namespace: 'ns', resourceVersion: '1' },
     ...(v === undefined ? {} : { v })
   })
-  const object = objectOf(cloneJson(given))
-  const decoded = ofMetadata === undefined ? undefined : kind.decoder?.(ofMetadata)(object)
+  const object = objectOf(cloneJson(input))
+  const decoded = validateObjectMeta === undefined ? undefined : kind.decoder?.(validateObjectMeta)(object)
   if (decoded?.failure !== undefined) return [`refused: ${decoded.failure.message}`]
   kind.defaults(object)
-  const faults = before === undefined ? beforeCreate(kind, object, creation) : beforeUpdate(kind, object, objectOf(before))
+  const errors = before === undefined ? beforeCreate(kind, object, creation) : beforeUpdate(kind, object, objectOf(before))
   return [
-    ...(deepEqual(object.v, given) ? [] : [`= ${JSON.stringify(object.v)}`]),
+    ...(deepEqual(object.v, input) ? [] : [`= ${JSON.stringify(object.v)}`]),
     ...(decoded?.unknown ?? []).map(name => `unknown: ${name}`),
-    ...faults.map(field.fieldErrorText)
+    ...errors.map(field.fieldErrorText)
   ]
 }
 
@@ -61,9 +61,9 @@ t.test('no combination of custom schema and value makes validation throw', async
   const text = readFileSync(path, 'utf8')
   const schemas = [...text.matchAll(/^schema (.+)$/gm)].map(([, schema = '']) => kindOf(parse(schema) as object))
   const values = [...text.matchAll(/^ {2}(\S.*)$/gm)].map(([, value = '']) => value)
-  let faults = 0
-  for (const kind of schemas) for (const value of values) faults += said(kind, value).length
-  t.ok(faults > schemas.length)
+  let errors = 0
+  for (const kind of schemas) for (const value of values) errors += evaluate(kind, value).length
+  t.ok(errors > schemas.length)
 })
 
 t.test('custom resource values are stored and validated as recorded in custom-values.txt', async t => {
@@ -72,7 +72,7 @@ t.test('custom resource values are stored and validated as recorded in custom-va
   const lines = text.split('\n').flatMap(line => {
     if (line.startsWith('schema ')) kind = kindOf(parse(line.slice('schema '.length)) as object)
     if (line.startsWith('    ')) return []
-    return line.startsWith('  ') && kind !== undefined ? [line, ...said(kind, line.trim()).map(one => `    ${one}`)] : [line]
+    return line.startsWith('  ') && kind !== undefined ? [line, ...evaluate(kind, line.trim()).map(item => `    ${item}`)] : [line]
   })
   const result = lines.join('\n')
   if (process.env.KABUKI_RECORD === '1') writeFileSync(path, result)
@@ -81,11 +81,11 @@ t.test('custom resource values are stored and validated as recorded in custom-va
 })
 
 t.test('a custom kind does not retain its CRD, which can be a megabyte in size', async t => {
-  const made = () => {
+  const build = () => {
     const definition = definitionOf({ type: 'string' }, [{ name: 'v2', served: true, storage: false }])
     return { kinds: customKinds(definition, () => definitionOf({})), definition: new WeakRef(definition) }
   }
-  const { kinds, definition } = made()
+  const { kinds, definition } = build()
   await turn() // A new WeakRef keeps its target alive until the current event loop turn ends.
   setFlagsFromString('--expose-gc')
   runInNewContext('gc')()

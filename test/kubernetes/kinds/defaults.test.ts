@@ -25,28 +25,29 @@ import {
   toScale
 } from '../../../lib/kubernetes/kinds/index.js'
 import { type ApiObject, cloneJson, field, parseTime } from '../../../lib/kubernetes/object/index.js'
-import { podQuality } from '../../../lib/kubernetes/usage/index.js'
+import { computeQosClass } from '../../../lib/kubernetes/usage/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { kindOf, kindOfResource } from './kind-of.js'
 
 /** Builds an object of the given kind as a user would submit it. */
-function written<T extends ApiObject>(kind: Kind<T>, body: object, meta: object = {}): T {
+function userObject<T extends ApiObject>(kind: Kind<T>, body: object, meta: object = {}): T {
   const metadata = { name: 'x', ...(kind.namespaced ? { namespace: 'ns' } : {}), ...meta }
   return { apiVersion: apiVersionOf(kind), kind: kind.kind, metadata, ...cloneJson(body) } as unknown as T
 }
 
 function defaulted<T extends ApiObject>(kind: Kind<T>, body: object, meta?: object): T {
-  const object = written(kind, body, meta)
+  const object = userObject(kind, body, meta)
   kind.defaults(object)
   return object
 }
 
 const creation = { namespace: 'ns', nowMs: parseTime('2025-01-01T00:00:00Z') ?? 0, uid: 'uid-1', random: seededRandom(1) }
-const texts = (errors: readonly { field: string; message: string }[]): string[] => errors.map(error => `${error.field}: ${error.message}`)
+const errorTexts = (errors: readonly { field: string; message: string }[]): string[] =>
+  errors.map(error => `${error.field}: ${error.message}`)
 
 function created<T extends ApiObject>(kind: Kind<T>, body: object, meta?: object): T {
   const object = defaulted(kind, body, meta)
-  t.strictSame(texts(beforeCreate(kind, object, creation)), [])
+  t.strictSame(errorTexts(beforeCreate(kind, object, creation)), [])
   object.metadata.resourceVersion = '1'
   return object
 }
@@ -143,14 +144,14 @@ t.test("the default pull policy depends on the image's tag and digest", async t 
 
 t.test("a pod's QoS class follows from its requests and limits", async t => {
   const spec = (...resources: object[]): Pod['spec'] =>
-    ({ containers: resources.map(one => ({ name: 'c', resources: one })) }) as Pod['spec']
+    ({ containers: resources.map(requirements => ({ name: 'c', resources: requirements })) }) as Pod['spec']
   const full = { limits: { cpu: '1', memory: '1Gi' } }
-  t.equal(podQuality(spec({})), 'BestEffort')
-  t.equal(podQuality(spec(full)), 'Guaranteed')
-  t.equal(podQuality(spec({ ...full, requests: { cpu: '1000m', memory: '1024Mi' } })), 'Guaranteed')
-  t.equal(podQuality(spec(full, {})), 'Burstable')
-  t.equal(podQuality(spec({ ...full, requests: { cpu: '500m' } })), 'Burstable')
-  t.equal(podQuality(spec({ requests: { cpu: '1' } })), 'Burstable')
+  t.equal(computeQosClass(spec({})), 'BestEffort')
+  t.equal(computeQosClass(spec(full)), 'Guaranteed')
+  t.equal(computeQosClass(spec({ ...full, requests: { cpu: '1000m', memory: '1024Mi' } })), 'Guaranteed')
+  t.equal(computeQosClass(spec(full, {})), 'Burstable')
+  t.equal(computeQosClass(spec({ ...full, requests: { cpu: '500m' } })), 'Burstable')
+  t.equal(computeQosClass(spec({ requests: { cpu: '1' } })), 'Burstable')
 })
 
 t.test('a pod gets the default tolerations unless it already tolerates those taints', async t => {
@@ -240,7 +241,7 @@ t.test('an update increments the generation only for relevant changes and keeps 
   const change = (edit: (deployment: Deployment) => void, through = beforeUpdate): Deployment => {
     const next = cloneJson(old)
     edit(next)
-    t.strictSame(texts(through(deploymentKind as Kind, next, old)), [])
+    t.strictSame(errorTexts(through(deploymentKind as Kind, next, old)), [])
     return next
   }
   t.equal(change(() => {}).metadata.generation, 1)
@@ -273,7 +274,7 @@ t.test('updating a Service keeps its allocated cluster IP and node ports', async
   if (old.spec.ports?.[0]) old.spec.ports[0].nodePort = 30000
   const put = (spec: object): unknown => {
     const next = defaulted(serviceKind, { spec }, { resourceVersion: '1' })
-    const errors = texts(beforeUpdate(serviceKind, next, old))
+    const errors = errorTexts(beforeUpdate(serviceKind, next, old))
     return errors.length > 0 ? errors : next.spec
   }
   t.hasStrict(put({ type: 'NodePort', ports: [{ port: 80 }] }), {

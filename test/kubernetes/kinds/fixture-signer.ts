@@ -1,24 +1,33 @@
 // Signs PodCertificateRequests like upstream's test signer, with an Ed25519 root and intermediate. No certificate has a subject.
 
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
-import { extension, ids, signed } from '../../../lib/io/crypto/node/x509/certificates.js'
-import { numbered, sequence, truth } from '../../../lib/io/crypto/node/x509/der.js'
+import { extension, oids, signCertificate } from '../../../lib/io/crypto/node/x509/certificates.js'
+import { contextSpecific, derTrue, sequence } from '../../../lib/io/crypto/node/x509/der.js'
 import { requestedKey } from '../../../lib/kubernetes/kinds/certificates/request.js'
 import { formatTime } from '../../../lib/kubernetes/object/index.js'
 
-const nobody = { issuer: sequence(), subject: sequence() }
+const emptyNames = { issuer: sequence(), subject: sequence() }
 
 function authority(parent?: KeyObject) {
   const { privateKey: key, publicKey } = generateKeyPairSync('ed25519')
   const period = { notBefore: new Date(0), notAfter: new Date('2100-01-01') }
-  const extensions = [extension(ids.constraints, sequence(truth), true)]
+  const extensions = [extension(oids.constraints, sequence(derTrue), true)]
   return {
     key,
-    pem: signed({ ...nobody, ...period, extensions, publicKey: publicKey.export({ type: 'spki', format: 'der' }) }, parent ?? key)
+    pem: signCertificate(
+      { ...emptyNames, ...period, extensions, publicKey: publicKey.export({ type: 'spki', format: 'der' }) },
+      parent ?? key
+    )
   }
 }
 
-export const answer = (type: string) => ({ type, status: 'True', reason: 'Because', message: 'so', lastTransitionTime: formatTime(0) })
+export const signerCondition = (type: string) => ({
+  type,
+  status: 'True',
+  reason: 'Because',
+  message: 'so',
+  lastTransitionTime: formatTime(0)
+})
 
 export class Signer {
   readonly root = authority()
@@ -28,18 +37,18 @@ export class Signer {
   issue(stub: string, fromMs: number, { seconds = 3600, dns = 'server', email = 'a@example.com' } = {}) {
     const untilMs = fromMs + seconds * 1000
     const names = Object.entries({ 1: email, 2: dns, 6: 'spiffe://test/pod' }).map(([tag, name]) =>
-      numbered(Number(tag), Buffer.from(name), true)
+      contextSpecific(Number(tag), Buffer.from(name), true)
     )
     const content = {
-      ...nobody,
+      ...emptyNames,
       publicKey: requestedKey(Buffer.from(stub, 'base64'))?.bytes as Uint8Array,
-      extensions: [extension(ids.alternativeNames, sequence(...names), true)],
+      extensions: [extension(oids.alternativeNames, sequence(...names), true)],
       notBefore: new Date(fromMs),
       notAfter: new Date(untilMs)
     }
     return {
-      conditions: [answer('Issued')],
-      certificateChain: signed(content, this.#intermediate.key) + this.#intermediate.pem,
+      conditions: [signerCondition('Issued')],
+      certificateChain: signCertificate(content, this.#intermediate.key) + this.#intermediate.pem,
       notBefore: formatTime(fromMs),
       beginRefreshAt: formatTime(fromMs + 600_000),
       notAfter: formatTime(untilMs)

@@ -3,13 +3,13 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import {
-  decideGates,
-  gateNames,
   gatesOf,
   kubernetesVersions,
+  parseBooleanSettings,
   parseVersion,
-  switchesOf,
-  upgradeRefusal
+  resolveGates,
+  switchableGateNames,
+  upgradeError
 } from '../../../lib/kubernetes/gates/index.js'
 
 t.test('a Kubernetes version is parsed from its common spellings', async t => {
@@ -36,20 +36,20 @@ t.test('setting a feature gate is accepted or rejected according to the Kubernet
     ['1.36', 'ContainerRestartRules=false', /RestartAllContainersOnContainerExits is enabled, but depends on .*\[ContainerRestartRules\]/],
     ['1.37', 'constructor=true', /^unrecognized feature gate: constructor$/]
   ] as const
-  for (const [kubernetesVersion, text, said] of table) {
-    const { refused, idle } = decideGates({ kubernetesVersion, featureGates: switchesOf(text) })
-    t.match([...refused, ...idle].join(), said, `${kubernetesVersion} ${text}`)
+  for (const [kubernetesVersion, text, expected] of table) {
+    const { errors, ignored } = resolveGates({ kubernetesVersion, featureGates: parseBooleanSettings(text) })
+    t.match([...errors, ...ignored].join(), expected, `${kubernetesVersion} ${text}`)
   }
 })
 
 t.test('data from a Kubernetes version that this kabuki does not support is rejected', async t => {
-  t.match(upgradeRefusal('1.99', '1.99'), /install a newer kabuki/)
+  t.match(upgradeError('1.99', '1.99'), /install a newer kabuki/)
 })
 
 t.test('the manual names every gate that can be switched', async t => {
   const page = readFileSync('docs/reference/versions.md', 'utf8')
   t.strictSame(
-    gateNames.filter(name => !page.includes(`\`${name}\``)),
+    switchableGateNames.filter(name => !page.includes(`\`${name}\``)),
     []
   )
 })

@@ -4,23 +4,23 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { gates } from '../../../lib/kubernetes/gates/gates.js'
 import {
-  decideGates,
   defaultGates,
   type GateName,
   gatedFields,
-  gateNames,
+  gateStateOf,
   kubernetesVersions,
-  stateOf,
-  switchesOf
+  parseBooleanSettings,
+  resolveGates,
+  switchableGateNames
 } from '../../../lib/kubernetes/gates/index.js'
-import { dropGatedFields, kindsWith } from '../../../lib/kubernetes/kinds/index.js'
+import { dropGatedFields, kindsForGates } from '../../../lib/kubernetes/kinds/index.js'
 import type { Schema } from '../../../lib/kubernetes/object/index.js'
 import { modelsOf } from './drawn.js'
 import { kindOf } from './kind-of.js'
 
 const models: Record<string, Schema> = JSON.parse(readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8'))
-const byDefault = gateNames.filter(name => defaultGates.has(name))
-const alphas = gateNames.filter(name => gates[name]?.switches === 'always' && stateOf(name, '1.34')?.stage === 'alpha')
+const byDefault = switchableGateNames.filter(name => defaultGates.has(name))
+const alphas = switchableGateNames.filter(name => gates[name]?.switches === 'always' && gateStateOf(name, '1.34')?.stage === 'alpha')
 const mutation = 'MutatingAdmissionPolicy'
 const version = 'admissionregistration.k8s.io/v1beta1'
 
@@ -42,28 +42,37 @@ t.test('--feature-gates and --runtime-config determine the enabled gates or prod
     ['WinDSR=false', '', [], [], 'cannot set feature gate WinDSR to false, feature is locked to true'],
     ['Foo=false', '', [], [], 'unrecognized feature gate: Foo']
   ]
-  for (const [features, versions, opened, closed, said] of table) {
-    const { open, refused, idle, effective } = decideGates({
-      featureGates: switchesOf(features),
-      runtimeConfig: switchesOf(versions, 'true')
+  for (const [features, versions, enabled, disabled, expectedMessage] of table) {
+    const {
+      enabled: open,
+      errors,
+      ignored,
+      effective
+    } = resolveGates({
+      featureGates: parseBooleanSettings(features),
+      runtimeConfig: parseBooleanSettings(versions, 'true')
     })
-    const expected = [...byDefault, ...opened].filter(name => !closed.includes(name)).sort()
-    t.strictSame([[...open].sort(), [...refused, ...idle].join()], [expected, said], `${features} ${versions}`)
-    t.strictSame(decideGates(effective), { open, refused, idle: [], effective }, 'the effective settings resolve to the same gates again')
+    const expected = [...byDefault, ...enabled].filter(name => !disabled.includes(name)).sort()
+    t.strictSame([[...open].sort(), [...errors, ...ignored].join()], [expected, expectedMessage], `${features} ${versions}`)
+    t.strictSame(
+      resolveGates(effective),
+      { enabled: open, errors, ignored: [], effective },
+      'the effective settings resolve to the same gates again'
+    )
   }
-  t.throws(() => switchesOf('ImageVolume'), { message: 'missing bool value for ImageVolume' })
+  t.throws(() => parseBooleanSettings('ImageVolume'), { message: 'missing bool value for ImageVolume' })
   const invalid = 'invalid value of ImageVolume=maybe, err: strconv.ParseBool: parsing "maybe": invalid syntax'
-  t.throws(() => switchesOf('ImageVolume=maybe'), { message: invalid })
+  t.throws(() => parseBooleanSettings('ImageVolume=maybe'), { message: invalid })
 })
 
 const schemas = { get: (name: string) => models[name] }
 
 t.test('the fields of a disabled gate are dropped, unless the stored object uses that gate', async t => {
-  const ofVersions = kubernetesVersions.map(version => modelsOf(version))
+  const modelsByVersion = kubernetesVersions.map(version => modelsOf(version))
   for (const path of gatedFields.keys()) {
     const at = path.lastIndexOf('.')
     t.ok(
-      ofVersions.some(all => all[path.slice(0, at)]?.properties?.[path.slice(at + 1)]),
+      modelsByVersion.some(all => all[path.slice(0, at)]?.properties?.[path.slice(at + 1)]),
       `${path} is a field`
     )
   }
@@ -77,15 +86,19 @@ t.test('the fields of a disabled gate are dropped, unless the stored object uses
   }
   const deployment = spec => spec && { metadata: {}, spec: { template: { spec: structuredClone(spec) } } }
   for (const [gate, spec] of Object.entries(table)) {
-    const written = (open, old) => {
+    const afterDrop = (open, old) => {
       const object = deployment(spec)
       const inUse = dropGatedFields(schemas, new Set(open), kindOf('apps/v1', 'Deployment'), object, deployment(old))
       return [object.spec.template.spec, inUse.has(gate)]
     }
-    t.strictSame(written([gate], undefined), [spec, true], `fields are kept when ${gate} is enabled`)
-    t.strictSame(written([], undefined), [bare, false], `fields are dropped when ${gate} is disabled`)
+    t.strictSame(afterDrop([gate], undefined), [spec, true], `fields are kept when ${gate} is enabled`)
+    t.strictSame(afterDrop([], undefined), [bare, false], `fields are dropped when ${gate} is disabled`)
     for (const [used, old] of Object.entries(table)) {
-      t.strictSame(written([], old), used === gate ? [spec, true] : [bare, false], `${gate} is disabled and the stored object uses ${used}`)
+      t.strictSame(
+        afterDrop([], old),
+        used === gate ? [spec, true] : [bare, false],
+        `${gate} is disabled and the stored object uses ${used}`
+      )
     }
   }
 })
@@ -116,7 +129,7 @@ t.test('disabled gates drop image volumes with their mounts, and container resta
 })
 
 t.test('a gated kind is served only when its gate is enabled', async t => {
-  const namesWith = (gates: readonly GateName[]) => kindsWith(new Set(gates)).map(({ kind }) => kind)
+  const namesWith = (gates: readonly GateName[]) => kindsForGates(new Set(gates)).map(({ kind }) => kind)
   t.notOk(namesWith([]).includes(mutation))
   t.ok(namesWith([mutation]).includes(mutation))
 })

@@ -32,49 +32,49 @@ import {
   beforeUpdate,
   dropGatedFields,
   type Kind,
-  kindsWith,
+  kindsForGates,
   warningsOf
 } from '../../../lib/kubernetes/kinds/index.js'
 import {
   type ApiObject,
   cloneJson,
-  configKeyFaults,
-  dns1035LabelFaults,
-  dns1123LabelFaults,
-  dns1123SubdomainFaults,
+  configKeyErrors,
+  dns1035LabelErrors,
+  dns1123LabelErrors,
+  dns1123SubdomainErrors,
   field,
-  labelValueFaults,
-  qualifiedNameFaults,
-  searchDomainFaults
+  labelValueErrors,
+  qualifiedNameErrors,
+  searchDomainErrors
 } from '../../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { modelsOf } from './drawn.js'
 
 const directory = 'test/kubernetes/kinds/rules'
-const records = process.env.KABUKI_RECORD === '1'
+const isRecording = process.env.KABUKI_RECORD === '1'
 
 const rules = {
-  label: dns1123LabelFaults('A'),
-  service: dns1035LabelFaults('A'),
-  subdomain: dns1123SubdomainFaults('A'),
-  domain: searchDomainFaults('A'),
-  value: labelValueFaults('a b'),
-  key: configKeyFaults('a b'),
-  name: qualifiedNameFaults('a b').map(fault => fault.replace('name part ', ''))
+  label: dns1123LabelErrors('A'),
+  service: dns1035LabelErrors('A'),
+  subdomain: dns1123SubdomainErrors('A'),
+  domain: searchDomainErrors('A'),
+  value: labelValueErrors('a b'),
+  key: configKeyErrors('a b'),
+  name: qualifiedNameErrors('a b').map(error => error.replace('name part ', ''))
 }
 
 let gates = defaultGates
 let models = modelsOf(defaultVersion)
-let served = kindsWith(gates)
+let served = kindsForGates(gates)
 let schemas = { get: (name: string) => models[name] }
 
-function use(kubernetesVersion: KubernetesVersion, opened: readonly GateName[] = []): void {
+function useVersion(kubernetesVersion: KubernetesVersion, enabled: readonly GateName[] = []): void {
   if (kubernetesVersion !== versionOf(gates)) {
     models = modelsOf(kubernetesVersion)
     schemas = { ...schemas } // A new object is needed, because data derived from the schemas is cached by object identity.
   }
-  gates = new Set([...gatesOf({ kubernetesVersion }), ...opened])
-  served = kindsWith(gates)
+  gates = new Set([...gatesOf({ kubernetesVersion }), ...enabled])
+  served = kindsForGates(gates)
 }
 
 const kindOf = (apiVersion: string, name: string): Kind | undefined =>
@@ -82,52 +82,52 @@ const kindOf = (apiVersion: string, name: string): Kind | undefined =>
 
 const creation = { namespace: 'ns', nowMs: 0, uid: 'u', random: seededRandom(1) }
 
-function created(object: ApiObject): string[] {
+function tryCreate(object: ApiObject): string[] {
   const kind = kindOf(object.apiVersion, object.kind)
   if (kind === undefined) throw new Error(`no kind ${object.apiVersion} ${object.kind}`)
   kind.defaults(object)
   dropGatedFields(schemas, gates, kind, object)
-  const sent = kind.sentWarnings?.(object) ?? []
-  const faults = beforeCreate(kind, object, creation).map(field.fieldErrorText)
-  return faults.length > 0 ? faults : [...sent, ...warningsOf(kind, object, undefined)].map(text => `warning: ${text}`)
+  const sent = kind.warningsBeforeCreate?.(object) ?? []
+  const errors = beforeCreate(kind, object, creation).map(field.fieldErrorText)
+  return errors.length > 0 ? errors : [...sent, ...warningsOf(kind, object, undefined)].map(text => `warning: ${text}`)
 }
 
-function updated(object: ApiObject, old: ApiObject, ofStatus: boolean): string[] {
+function tryUpdate(object: ApiObject, old: ApiObject, isStatusUpdate: boolean): string[] {
   const kind = kindOf(object.apiVersion, object.kind)
   if (kind === undefined) throw new Error(`no kind ${object.apiVersion} ${object.kind}`)
   kind.defaults(object)
   dropGatedFields(schemas, gates, kind, object, old)
-  const faults = (ofStatus ? beforeStatusUpdate(kind, object, old, 0) : beforeUpdate(kind, object, old)).map(field.fieldErrorText)
-  const warnings = (): readonly string[] => (ofStatus ? (kind.statusWarnings?.(object) ?? []) : warningsOf(kind, object, old))
-  return faults.length > 0 ? faults : warnings().map(text => `warning: ${text}`)
+  const errors = (isStatusUpdate ? beforeStatusUpdate(kind, object, old, 0) : beforeUpdate(kind, object, old)).map(field.fieldErrorText)
+  const warnings = (): readonly string[] => (isStatusUpdate ? (kind.statusWarnings?.(object) ?? []) : warningsOf(kind, object, old))
+  return errors.length > 0 ? errors : warnings().map(text => `warning: ${text}`)
 }
 
 /** Returns a copy of the object with `change` applied at a path, as in `spec.containers[0] {image: x}`. */
-function changed(base: ApiObject, place: string, change: object): ApiObject {
+function withChange(base: ApiObject, fieldPath: string, change: object): ApiObject {
   const object = cloneJson(base)
-  let part = object as unknown as Record<string, unknown>
-  for (const step of place.split(/[.[\]]+/).filter(text => text !== '' && text !== 'object')) {
-    part[step] ??= {}
-    part = part[step] as Record<string, unknown>
+  let target = object as unknown as Record<string, unknown>
+  for (const step of fieldPath.split(/[.[\]]+/).filter(text => text !== '' && text !== 'object')) {
+    target[step] ??= {}
+    target = target[step] as Record<string, unknown>
   }
   for (const [name, value] of Object.entries(change)) {
-    if (value === null) delete part[name]
-    else part[name] = value
+    if (value === null) delete target[name]
+    else target[name] = value
   }
   return object
 }
 
 /** Lists every leaf value of an object with its path, such as `spec.ports[0].protocol: "TCP"`. */
-function valuesOf(value: unknown, place = ''): string[] {
-  if (typeof value !== 'object' || value === null || Object.keys(value).length === 0) return [`${place}: ${JSON.stringify(value)}`]
-  if (Array.isArray(value)) return value.flatMap((one, index) => valuesOf(one, `${place}[${index}]`))
-  return Object.entries(value).flatMap(([name, one]) => valuesOf(one, place === '' ? name : `${place}.${name}`))
+function valuesOf(value: unknown, fieldPath = ''): string[] {
+  if (typeof value !== 'object' || value === null || Object.keys(value).length === 0) return [`${fieldPath}: ${JSON.stringify(value)}`]
+  if (Array.isArray(value)) return value.flatMap((item, index) => valuesOf(item, `${fieldPath}[${index}]`))
+  return Object.entries(value).flatMap(([name, item]) => valuesOf(item, fieldPath === '' ? name : `${fieldPath}.${name}`))
 }
 
-function filledIn(object: ApiObject): string[] {
-  const given = valuesOf(object)
+function defaultedValues(object: ApiObject): string[] {
+  const original = valuesOf(object)
   kindOf(object.apiVersion, object.kind)?.defaults(object)
-  return valuesOf(object).filter(one => !given.includes(one))
+  return valuesOf(object).filter(item => !original.includes(item))
 }
 
 const rowOf = (object: ApiObject): string => kindOf(object.apiVersion, object.kind)?.cells(object, 60_000).join(' | ') ?? ''
@@ -137,26 +137,26 @@ function run(text: string): string {
   let base = {} as ApiObject
   let stored = base
   return text.replace(/^(?!#)(.+)\n----\n((?:.+\n)*)/gm, (_all, line: string) => {
-    const [, verb = '', place = '', yaml = ''] = /^(?:(update|status|defaults|row) )?(\S+) (.+)$/.exec(line) ?? []
+    const [, verb = '', fieldPath = '', yaml = ''] = /^(?:(update|status|defaults|row) )?(\S+) (.+)$/.exec(line) ?? []
     const change = parse(yaml) as object
-    let said: string[]
-    if (place === 'gates' || place === 'version') {
-      if (place === 'version') use(parseVersion(yaml))
-      else use(versionOf(gates), change as readonly GateName[])
-      said = []
-    } else if (place === 'base') {
+    let output: string[]
+    if (fieldPath === 'gates' || fieldPath === 'version') {
+      if (fieldPath === 'version') useVersion(parseVersion(yaml))
+      else useVersion(versionOf(gates), change as readonly GateName[])
+      output = []
+    } else if (fieldPath === 'base') {
       base = change as ApiObject
       stored = cloneJson(base)
-      said = created(stored)
+      output = tryCreate(stored)
       stored.metadata.resourceVersion = '1'
     } else if (verb === 'defaults') {
-      const usual = filledIn(cloneJson(base))
-      said = filledIn(changed(base, place, change)).filter(one => place === 'object' || !usual.includes(one))
-    } else if (verb === 'row') said = [rowOf(changed(stored, place, change))]
-    else if (verb === '') said = created(changed(base, place, change))
-    else said = updated(changed(stored, place, change), cloneJson(stored), verb === 'status')
-    const lines = said.map(one => {
-      let short = one
+      const baseDefaults = defaultedValues(cloneJson(base))
+      output = defaultedValues(withChange(base, fieldPath, change)).filter(item => fieldPath === 'object' || !baseDefaults.includes(item))
+    } else if (verb === 'row') output = [rowOf(withChange(stored, fieldPath, change))]
+    else if (verb === '') output = tryCreate(withChange(base, fieldPath, change))
+    else output = tryUpdate(withChange(stored, fieldPath, change), cloneJson(stored), verb === 'status')
+    const lines = output.map(item => {
+      let short = item
       for (const [name, [rule = '']] of Object.entries(rules)) short = short.replaceAll(rule, `{${name}}`)
       return `${short.replaceAll('\n', '\\n')}\n`
     })
@@ -168,9 +168,9 @@ for (const name of readdirSync(directory)) {
   t.test(name, async t => {
     const path = join(directory, name)
     const text = readFileSync(path, 'utf8')
-    use(defaultVersion)
+    useVersion(defaultVersion)
     const result = run(text)
-    if (records) writeFileSync(path, result)
+    if (isRecording) writeFileSync(path, result)
     const expected = text.split(/\n\n+/)
     for (const [index, found] of result.split(/\n\n+/).entries()) t.equal(found, expected[index])
   })

@@ -2,12 +2,18 @@
 
 import t from 'tap'
 import type { Node, Pod, PodSpec } from '../../../lib/kubernetes/kinds/index.js'
-import { foreignness, judge, NodeLoad, seatOf, shortageText } from '../../../lib/kubernetes/kubelet/admission/predicates.js'
-import { preempted } from '../../../lib/kubernetes/kubelet/admission/preemption.js'
-import { factsOf } from '../../../lib/kubernetes/scheduler/index.js'
+import {
+  checkPodFits,
+  checkPodOs,
+  NodeLoad,
+  reservationOf,
+  shortageRejection
+} from '../../../lib/kubernetes/kubelet/admission/predicates.js'
+import { selectPodsToPreempt } from '../../../lib/kubernetes/kubelet/admission/preemption.js'
+import { nodeFactsOf } from '../../../lib/kubernetes/scheduler/index.js'
 import { Cluster } from './cluster.js'
 
-const asking = (requests: Record<string, string>, more: Partial<PodSpec> = {}): Partial<PodSpec> => ({
+const requesting = (requests: Record<string, string>, more: Partial<PodSpec> = {}): Partial<PodSpec> => ({
   containers: [{ name: 'app', image: 'pause', resources: { requests } }],
   ...more
 })
@@ -24,7 +30,7 @@ const podOf = (spec: Partial<PodSpec>, qosClass = 'Burstable', name = `pod-${++u
   status: { qosClass }
 })
 
-const node = factsOf({
+const node = nodeFactsOf({
   apiVersion: 'v1',
   kind: 'Node',
   metadata: { name: 'worker-1', labels: { disk: 'ssd' } },
@@ -36,18 +42,18 @@ const tolerant: Partial<PodSpec> = { tolerations: [{ operator: 'Exists' }] }
 
 t.test("a pod that does not fit is rejected with upstream's reason and message", async t => {
   const load = new NodeLoad()
-  load.add(podOf(asking({ cpu: '500m', memory: '1Gi' })))
+  load.add(podOf(requesting({ cpu: '500m', memory: '1Gi' })))
   load.add(podOf(onPort(80)))
-  const short = (resource: string, requested: number, used: number, capacity: number): string =>
+  const shortageMessage = (resource: string, requested: number, used: number, capacity: number): string =>
     `OutOf${resource}: Node didn't have enough resource: ${resource}, requested: ${requested}, used: ${used}, capacity: ${capacity}`
-  const unfit = (name: string, why: string): string => `${name}: Predicate ${name} failed: ${why}`
+  const unfit = (name: string, detail: string): string => `${name}: Predicate ${name} failed: ${detail}`
   const cases: [spec: Partial<PodSpec>, expected: string][] = [
-    [asking({ cpu: '7500m' }), ''],
-    [asking({ cpu: '7501m' }), short('cpu', 7501, 500, 8000)],
-    [asking({ memory: '16Gi' }), short('memory', 2 ** 34, 2 ** 30, 2 ** 34)],
-    [asking({ 'hugepages-2Mi': '2Mi' }), short('hugepages-2Mi', 2 ** 21, 0, 0)],
-    [asking({ 'example.com/gpu': '2' }), short('example.com/gpu', 2, 0, 1)],
-    [asking({ 'example.com/unknown': '2' }), ''],
+    [requesting({ cpu: '7500m' }), ''],
+    [requesting({ cpu: '7501m' }), shortageMessage('cpu', 7501, 500, 8000)],
+    [requesting({ memory: '16Gi' }), shortageMessage('memory', 2 ** 34, 2 ** 30, 2 ** 34)],
+    [requesting({ 'hugepages-2Mi': '2Mi' }), shortageMessage('hugepages-2Mi', 2 ** 21, 0, 0)],
+    [requesting({ 'example.com/gpu': '2' }), shortageMessage('example.com/gpu', 2, 0, 1)],
+    [requesting({ 'example.com/unknown': '2' }), ''],
     [{ nodeSelector: { disk: 'ssd' } }, ''],
     [{ nodeSelector: { disk: 'hdd' } }, unfit('NodeAffinity', "node(s) didn't match Pod's node affinity/selector")],
     [onPort(80), unfit('NodePorts', "node(s) didn't have free ports for the requested pod ports")],
@@ -58,23 +64,23 @@ t.test("a pod that does not fit is rejected with upstream's reason and message",
   ]
   for (const [spec, expected] of cases) {
     const pod = podOf({ ...tolerant, ...spec })
-    const { shortages, unfit } = judge(pod, seatOf(pod), node, load)
-    const found = foreignness(pod) ?? (shortages[0] === undefined ? unfit : shortageText(shortages[0]))
+    const { shortages, predicateFailure } = checkPodFits(pod, reservationOf(pod), node, load)
+    const found = checkPodOs(pod) ?? (shortages[0] === undefined ? predicateFailure : shortageRejection(shortages[0]))
     t.equal(found === undefined ? '' : `${found.reason}: ${found.message}`, expected)
   }
   load.add(podOf({}))
   const late = podOf(tolerant)
-  t.equal(judge(late, seatOf(late), node, load).shortages[0]?.resource, 'pods')
+  t.equal(checkPodFits(late, reservationOf(late), node, load).shortages[0]?.resource, 'pods')
 })
 
 t.test('preemption for a critical pod picks the fewest pods of the lowest QoS class', async t => {
   const critical = podOf({ priority: 2_000_000_000 })
   const others = [
-    podOf(asking({ cpu: '1' }), 'Guaranteed', 'guaranteed'),
-    podOf(asking({ cpu: '2' }), 'Burstable', 'large'),
-    podOf(asking({ cpu: '1' }), 'Burstable', 'small'),
+    podOf(requesting({ cpu: '1' }), 'Guaranteed', 'guaranteed'),
+    podOf(requesting({ cpu: '2' }), 'Burstable', 'large'),
+    podOf(requesting({ cpu: '1' }), 'Burstable', 'small'),
     podOf({}, 'BestEffort', 'best-effort'),
-    podOf(asking({ cpu: '4' }, { priority: 2_000_000_000 }), 'Burstable', 'as critical')
+    podOf(requesting({ cpu: '4' }, { priority: 2_000_000_000 }), 'Burstable', 'as critical')
   ]
   const cases: [resource: string, lacking: number, names: string][] = [
     ['cpu', 500, 'small'],
@@ -89,14 +95,14 @@ t.test('preemption for a critical pod picks the fewest pods of the lowest QoS cl
     ]
   ]
   for (const [resource, requested, names] of cases) {
-    const chosen = preempted(critical, others, [{ resource, requested, used: 8, capacity: 8 }])
-    t.equal(chosen.ok ? chosen.pods.map(({ metadata }) => metadata.name).join(' ') : chosen.message, names)
+    const victims = selectPodsToPreempt(critical, others, [{ resource, requested, used: 8, capacity: 8 }])
+    t.equal(victims.ok ? victims.pods.map(({ metadata }) => metadata.name).join(' ') : victims.message, names)
   }
 })
 
 t.test('a pod that does not fit fails immediately and can be deleted without a grace period', async t => {
   const cluster = new Cluster()
-  cluster.create('huge', asking({ cpu: '5000' }))
+  cluster.create('huge', requesting({ cpu: '5000' }))
   cluster.until('rejected', () => cluster.pod('huge')?.status?.phase === 'Failed')
   const message = "Node didn't have enough resource: cpu, requested: 5000000, used: 0, capacity: 8000"
   const { status } = cluster.pod('huge') ?? {}
@@ -118,24 +124,24 @@ t.test('admission reuses a released host port and sees node labels that other cl
   cluster.world.killActor('worker-1/kubelet')
   cluster.create('third', onPort(80))
   cluster.until('ready', () => cluster.ready('third'))
-  cluster.create('picky', { ...asking({}), nodeSelector: { disk: 'ssd' } })
+  cluster.create('picky', { ...requesting({}), nodeSelector: { disk: 'ssd' } })
   cluster.until('rejected', () => cluster.pod('picky')?.status?.reason === 'NodeAffinity')
   cluster.call('PATCH', '/api/v1/nodes/worker-1', { metadata: { labels: { disk: 'ssd' } } })
-  cluster.create('pleased', { ...asking({}), nodeSelector: { disk: 'ssd' } })
+  cluster.create('pleased', { ...requesting({}), nodeSelector: { disk: 'ssd' } })
   cluster.until('ready', () => cluster.ready('pleased'))
   t.equal(cluster.pod('second')?.status?.phase, 'Failed', 'a rejection is final')
 })
 
 t.test('a critical pod preempts another pod', async t => {
   const cluster = new Cluster()
-  cluster.create('meek', asking({ cpu: '6' }))
+  cluster.create('meek', requesting({ cpu: '6' }))
   cluster.until('ready', () => cluster.ready('meek'))
-  cluster.create('critical', asking({ cpu: '6' }, { priority: 2_000_001_000 }))
+  cluster.create('critical', requesting({ cpu: '6' }, { priority: 2_000_001_000 }))
   cluster.until('preempted', () => cluster.pod('meek')?.status?.phase === 'Failed')
   t.hasStrict(cluster.pod('meek')?.status, { reason: 'Preempting', message: 'Preempted in order to admit critical pod' })
   const disrupted = cluster.pod('meek')?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget')
   t.hasStrict(disrupted, { status: 'True', reason: 'TerminationByKubelet' })
   cluster.until('ready', () => cluster.ready('critical'))
-  cluster.create('greedy', asking({ cpu: '60' }, { priority: 2_000_001_000 }))
+  cluster.create('greedy', requesting({ cpu: '60' }, { priority: 2_000_001_000 }))
   cluster.until('rejected', () => cluster.pod('greedy')?.status?.reason === 'UnexpectedAdmissionError')
 })

@@ -9,7 +9,7 @@ import type { ApiRef, ApiRequest } from '../../../lib/kubernetes/client/index.js
 import type { ContainerStatus, Event, Pod, PodSpec } from '../../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../lib/kubernetes/object/index.js'
 import type { AnyActor, Ref } from '../../../lib/runtime/actor/index.js'
-import { type PortMaker, World } from '../../../lib/runtime/sim/index.js'
+import { type SimPortFactory, World } from '../../../lib/runtime/sim/index.js'
 import { fakeApi } from './fake-api.js'
 import { simulatedPorts } from './ports.js'
 
@@ -25,12 +25,12 @@ export interface ClusterOptions {
   readonly seed?: number
   readonly args?: Partial<KubeletArgs>
   readonly containers?: ContainersArgs
-  readonly ports?: Readonly<Record<string, PortMaker>>
+  readonly ports?: Readonly<Record<string, SimPortFactory>>
   /** The actor to run at `worker-1/runc`. */
   readonly runc?: AnyActor
 }
 
-const cast: Readonly<Record<string, AnyActor>> = {
+const actors: Readonly<Record<string, AnyActor>> = {
   kubelet: kubelet as AnyActor,
   containers: containers as AnyActor,
   container: container as AnyActor
@@ -49,7 +49,7 @@ export class Cluster {
       { address: containersAddress, actor: 'containers', args: containersArgs, thread: containersAddress, onDemand: true as const },
       { address: 'worker-1/runc', actor: 'runc', args: {}, thread: 'worker-1/runc', onDemand: true as const }
     ]
-    this.world.start('root/worker-1', supervisorOf(name => (cast[name] ?? runc) as AnyActor) as AnyActor, { children })
+    this.world.start('root/worker-1', supervisorOf(name => (actors[name] ?? runc) as AnyActor) as AnyActor, { children })
     this.until('the node is registered', () => this.get('/api/v1/nodes/worker-1') !== undefined)
   }
 
@@ -65,14 +65,14 @@ export class Cluster {
   }
 
   create(name: string, spec: Partial<PodSpec>, metadata: Pod['metadata'] = {}): void {
-    const all: PodSpec = {
+    const fullSpec: PodSpec = {
       nodeName: 'worker-1',
       restartPolicy: 'Always',
       terminationGracePeriodSeconds: 30,
       ...spec,
       containers: spec.containers ?? []
     }
-    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default', generation: 1, ...metadata }, spec: all }
+    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default', generation: 1, ...metadata }, spec: fullSpec }
     this.call('POST', '/api/v1/namespaces/default/pods', pod)
   }
 
@@ -94,15 +94,15 @@ export class Cluster {
   }
 
   /** Advances virtual time until the condition holds. The limit can be generous, because nothing waits in real time. */
-  until(what: string, holds: () => boolean, limitMs = 120_000): void {
+  until(description: string, condition: () => boolean, limitMs = 120_000): void {
     const untilMs = this.world.nowMs + limitMs
-    while (!holds()) {
-      if (this.world.nowMs > untilMs) throw new Error(`never: ${what}`)
+    while (!condition()) {
+      if (this.world.nowMs > untilMs) throw new Error(`never: ${description}`)
       this.world.run(this.world.nowMs + 20)
     }
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     this.world.run(this.world.nowMs + ms)
   }
 }

@@ -4,8 +4,8 @@
 import t from 'tap'
 import type { Node, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { NodePressure } from '../../../lib/kubernetes/kubelet/eviction/node-pressure.js'
-import { evictionText, type PodConsumption, ranked } from '../../../lib/kubernetes/kubelet/eviction/ranking.js'
-import { type Pressure, shortfalls, thresholds } from '../../../lib/kubernetes/kubelet/eviction/thresholds.js'
+import { evictionMessage, type PodConsumption, rankForEviction } from '../../../lib/kubernetes/kubelet/eviction/ranking.js'
+import { findShortfalls, type Pressure, thresholds } from '../../../lib/kubernetes/kubelet/eviction/thresholds.js'
 import { type ShutdownGrace, shutdownGroups } from '../../../lib/kubernetes/kubelet/node/shutdown.js'
 import { Cluster, kubeletAddress } from './cluster.js'
 
@@ -35,12 +35,12 @@ t.test('eviction ranks pods by usage above their requests and by priority', t =>
   const modest = consumption(podOf('modest', { memory: '1Gi' }), 900 * mebi, 9)
   const greedy = consumption(podOf('greedy', { memory: '100Mi' }), 300 * mebi, 1)
   const greedier = consumption(podOf('greedier', { memory: '100Mi' }), 500 * mebi, 2)
-  const dear = consumption(podOf('dear', { memory: '100Mi', priority: 1000 }), 800 * mebi, 3)
+  const highPriority = consumption(podOf('dear', { memory: '100Mi', priority: 1000 }), 800 * mebi, 3)
   const idle = consumption(podOf('idle', { priority: -1 }), 0, 1, 5)
-  const all = [modest, dear, idle, greedy, greedier]
+  const all = [modest, highPriority, idle, greedy, greedier]
   const order = (name: string): string[] => {
-    const of = thresholds.find(one => one.name === name)
-    return of === undefined ? [] : ranked(all, of).map(({ pod }) => pod.metadata.name ?? '')
+    const threshold = thresholds.find(candidate => candidate.name === name)
+    return threshold === undefined ? [] : rankForEviction(all, threshold).map(({ pod }) => pod.metadata.name ?? '')
   }
   t.strictSame(order('memory'), ['greedier', 'greedy', 'dear', 'idle', 'modest'])
   t.strictSame(order('pids'), ['idle', 'modest', 'greedier', 'greedy', 'dear'])
@@ -50,22 +50,22 @@ t.test('eviction ranks pods by usage above their requests and by priority', t =>
 
 t.test("crossing a threshold causes node pressure and an eviction message with the pod's usage", t => {
   const capacity = { memory: 16 * gibi, disk: 100 * gibi, pids: 1000 }
-  const shortOf = (used: Partial<typeof capacity>): string[] =>
-    shortfalls(capacity, { memory: 0, disk: 0, pids: 0, ...used }).map(({ of }) => of.pressure)
-  t.strictSame(shortOf({}), [])
-  t.strictSame(shortOf({ memory: 16 * gibi - 100 * mebi }), [])
-  t.strictSame(shortOf({ memory: 16 * gibi - 99 * mebi }), ['MemoryPressure'])
-  t.strictSame(shortOf({ disk: 86 * gibi, pids: 901 }), ['DiskPressure', 'PIDPressure'])
-  const [short] = shortfalls(capacity, { memory: 16 * gibi - 50 * mebi, disk: 0, pids: 0 })
-  t.ok(short)
-  if (short === undefined) return t.end()
+  const pressuresAt = (used: Partial<typeof capacity>): string[] =>
+    findShortfalls(capacity, { memory: 0, disk: 0, pids: 0, ...used }).map(({ threshold }) => threshold.pressure)
+  t.strictSame(pressuresAt({}), [])
+  t.strictSame(pressuresAt({ memory: 16 * gibi - 100 * mebi }), [])
+  t.strictSame(pressuresAt({ memory: 16 * gibi - 99 * mebi }), ['MemoryPressure'])
+  t.strictSame(pressuresAt({ disk: 86 * gibi, pids: 901 }), ['DiskPressure', 'PIDPressure'])
+  const [shortfall] = findShortfalls(capacity, { memory: 16 * gibi - 50 * mebi, disk: 0, pids: 0 })
+  t.ok(shortfall)
+  if (shortfall === undefined) return t.end()
   const low = 'The node was low on resource: memory. Threshold quantity: 100Mi, available: 50Mi. '
   const rows: [pod: Pod, usedBytes: number, more: string][] = [
     [podOf('a', { memory: '64Mi' }), 64 * mebi, ''],
     [podOf('a', { memory: '64Mi' }), 65 * mebi, 'Container app was using 65Mi, request is 64Mi, has larger consumption of memory. '],
     [podOf('a'), mebi, 'Container app was using 1Mi, request is 0, has larger consumption of memory. ']
   ]
-  for (const [pod, usedBytes, more] of rows) t.equal(evictionText(consumption(pod, usedBytes), short), low + more)
+  for (const [pod, usedBytes, suffix] of rows) t.equal(evictionMessage(consumption(pod, usedBytes), shortfall), low + suffix)
   t.end()
 })
 
@@ -86,11 +86,11 @@ t.test('a node under pressure rejects new pods depending on their QoS class, tol
   ]
   for (const [pressures, pod, message] of rows) {
     const pressure = new NodePressure()
-    pressure.saw(pressures, 1_000)
-    t.equal(pressure.refusal(pod, 2_000)?.message, message, `${pressures} ${pod.metadata.name}`)
-    t.equal(pressure.refusal(pod, 302_000), undefined, 'the pressure ends after five minutes')
-    pressure.isLeaving = true
-    t.equal(pressure.refusal(pod, 2_000)?.reason, 'NodeShutdown')
+    pressure.observe(pressures, 1_000)
+    t.equal(pressure.checkAdmission(pod, 2_000)?.message, message, `${pressures} ${pod.metadata.name}`)
+    t.equal(pressure.checkAdmission(pod, 302_000), undefined, 'the pressure ends after five minutes')
+    pressure.isShuttingDown = true
+    t.equal(pressure.checkAdmission(pod, 2_000)?.reason, 'NodeShutdown')
   }
   t.end()
 })
@@ -143,12 +143,12 @@ t.test('a node that runs out of memory evicts only as many pods as needed, and t
   t.match(cluster.events('worker-1').join('\n'), /EvictionThresholdMet: Attempting to reclaim memory/)
   cluster.create('late', web)
   cluster.until('the late pod is rejected', () => cluster.pod('late')?.status?.reason === 'Evicted')
-  cluster.pass(60_000)
+  cluster.advance(60_000)
   t.ok(cluster.ready('small'), 'the small pod keeps running because enough memory was freed')
   exhaust([])
-  cluster.pass(240_000)
+  cluster.advance(240_000)
   t.match(conditionsOf(cluster).MemoryPressure, /True/)
-  cluster.pass(80_000)
+  cluster.advance(80_000)
   cluster.until('the memory pressure clears', () => conditionsOf(cluster).MemoryPressure === 'False KubeletHasSufficientMemory')
 })
 

@@ -20,11 +20,11 @@ export interface FakeApiProtocol extends ApiProtocol {
 interface Watcher {
   readonly sink: Sink<Uint8Array>
   readonly collection: string
-  readonly chosen: Chosen
+  readonly filter: FieldFilter
 }
 
 /** The values that a field selector requires. */
-interface Chosen {
+interface FieldFilter {
   readonly node?: string | undefined
   readonly name?: string | undefined
 }
@@ -57,11 +57,11 @@ export const fakeApi: Actor<FakeApiProtocol, { readonly objects: readonly ApiObj
     },
     watch(ctx, state, { path }) {
       const [collection = '', query = ''] = path.split('?', 2)
-      const watcher = { sink: ctx.stream(), collection, chosen: chosenBy(query) }
+      const watcher = { sink: ctx.stream(), collection, filter: filterOf(query) }
       state.watchers.push(watcher)
       const from = Number(/resourceVersion=(\d+)/.exec(query)?.[1] ?? 0)
-      for (const { revision, at, object, line } of state.history) {
-        if (revision > from && within(at, collection) && matches(object, watcher.chosen)) watcher.sink.push(line)
+      for (const { revision, at: objectPath, object, line } of state.history) {
+        if (revision > from && isInCollection(objectPath, collection) && matches(object, watcher.filter)) watcher.sink.push(line)
       }
       return watcher.sink
     },
@@ -69,15 +69,15 @@ export const fakeApi: Actor<FakeApiProtocol, { readonly objects: readonly ApiObj
   }
 }
 
-const chosenBy = (query: string): Chosen => ({
+const filterOf = (query: string): FieldFilter => ({
   node: /spec\.nodeName(?:=|%3D)([^&]*)/.exec(query)?.[1],
   name: /metadata\.name(?:=|%3D)([^&]*)/.exec(query)?.[1]
 })
 
-const answer = (status: number, body: unknown): ApiResponse => ({ status, body: encoder.encode(JSON.stringify(body)) })
+const response = (status: number, body: unknown): ApiResponse => ({ status, body: encoder.encode(JSON.stringify(body)) })
 
 const failure = (code: number, reason: string, message: string): ApiResponse =>
-  answer(code, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', reason, code, message })
+  response(code, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', reason, code, message })
 
 function handle(state: FakeApiState, request: ApiRequest, nowMs: number): ApiResponse {
   const [path = '', query = ''] = request.path.split('?', 2)
@@ -86,14 +86,14 @@ function handle(state: FakeApiState, request: ApiRequest, nowMs: number): ApiRes
     case 'GET':
       return read(state, path, query)
     case 'POST': {
-      if (path.endsWith('/token')) return answer(201, { status: { token: `made at ${Math.floor(nowMs / 1000)}` } })
+      if (path.endsWith('/token')) return response(201, { status: { token: `made at ${Math.floor(nowMs / 1000)}` } })
       const object = body as unknown as ApiObject
-      const at = `${path}/${object.metadata.name}`
-      if (state.objects.has(at)) return failure(409, 'AlreadyExists', `${at} already exists`)
+      const objectPath = `${path}/${object.metadata.name}`
+      if (state.objects.has(objectPath)) return failure(409, 'AlreadyExists', `${objectPath} already exists`)
       const uid = object.metadata.uid ?? `uid-${object.metadata.name}-${state.revision}`
-      return answer(
+      return response(
         201,
-        put(state, at, { ...object, metadata: { ...object.metadata, uid, creationTimestamp: formatTime(nowMs) } }, 'ADDED')
+        put(state, objectPath, { ...object, metadata: { ...object.metadata, uid, creationTimestamp: formatTime(nowMs) } }, 'ADDED')
       )
     }
     case 'PUT': // A PUT can be treated as a patch, because kubelets never use it to remove a field.
@@ -108,60 +108,63 @@ function handle(state: FakeApiState, request: ApiRequest, nowMs: number): ApiRes
 
 function read(state: FakeApiState, path: string, query: string): ApiResponse {
   const object = state.objects.get(path)
-  if (object !== undefined) return answer(200, object)
+  if (object !== undefined) return response(200, object)
   const last = path.slice(path.lastIndexOf('/') + 1)
   if (!/^(pods|services|nodes|events|configmaps|secrets)$/.test(last)) return failure(404, 'NotFound', `${path} not found`)
-  const chosen = chosenBy(query)
-  const items = [...state.objects].filter(([at, one]) => within(at, path) && matches(one, chosen)).map(([, one]) => one)
-  return answer(200, { kind: 'List', apiVersion: 'v1', metadata: { resourceVersion: String(state.revision) }, items })
+  const filter = filterOf(query)
+  const items = [...state.objects]
+    .filter(([objectPath, candidate]) => isInCollection(objectPath, path) && matches(candidate, filter))
+    .map(([, candidate]) => candidate)
+  return response(200, { kind: 'List', apiVersion: 'v1', metadata: { resourceVersion: String(state.revision) }, items })
 }
 
 // The collection `/api/v1/pods` includes the pods of all namespaces.
-function within(at: string, collection: string): boolean {
-  const parent = at.slice(0, at.lastIndexOf('/'))
+function isInCollection(objectPath: string, collection: string): boolean {
+  const parent = objectPath.slice(0, objectPath.lastIndexOf('/'))
   return parent === collection || parent.replace(/\/namespaces\/[^/]+/, '') === collection
 }
 
-const matches = (object: ApiObject, { node, name }: Chosen): boolean =>
+const matches = (object: ApiObject, { node, name }: FieldFilter): boolean =>
   (node === undefined || (object as { spec?: { nodeName?: string } }).spec?.nodeName === node) &&
   (name === undefined || object.metadata.name === name)
 
-function put(state: FakeApiState, at: string, object: ApiObject, type: string): ApiObject {
+function put(state: FakeApiState, objectPath: string, object: ApiObject, type: string): ApiObject {
   const stored = { ...object, metadata: { ...object.metadata, resourceVersion: String(++state.revision) } }
-  if (type === 'DELETED') state.objects.delete(at)
-  else state.objects.set(at, stored)
+  if (type === 'DELETED') state.objects.delete(objectPath)
+  else state.objects.set(objectPath, stored)
   const line = encoder.encode(`${JSON.stringify({ type, object: stored })}\n`)
-  state.history.push({ revision: state.revision, at, object: stored, line })
-  for (const { sink, collection, chosen } of state.watchers) if (within(at, collection) && matches(stored, chosen)) sink.push(line)
+  state.history.push({ revision: state.revision, at: objectPath, object: stored, line })
+  for (const { sink, collection, filter } of state.watchers)
+    if (isInCollection(objectPath, collection) && matches(stored, filter)) sink.push(line)
   return stored
 }
 
-function patch(state: FakeApiState, at: string, body: Json, contentType: string): ApiResponse {
-  const old = state.objects.get(at)
-  if (old === undefined) return failure(404, 'NotFound', `${at} not found`)
+function patch(state: FakeApiState, objectPath: string, body: Json, contentType: string): ApiResponse {
+  const old = state.objects.get(objectPath)
+  if (old === undefined) return failure(404, 'NotFound', `${objectPath} not found`)
   const uid = (body as { metadata?: { uid?: string } }).metadata?.uid
   if (uid !== undefined && uid !== old.metadata.uid) return failure(409, 'Conflict', 'the uid in the precondition does not match')
   const target = old as unknown as Json
   const result = contentType.includes('strategic') ? applyStrategicMergePatch(target, body, 'any', schemas) : applyMergePatch(target, body)
   if (!result.ok) return failure(400, 'BadRequest', result.error.message)
-  return answer(200, put(state, at, result.value as unknown as ApiObject, 'MODIFIED'))
+  return response(200, put(state, objectPath, result.value as unknown as ApiObject, 'MODIFIED'))
 }
 
 function remove(
   state: FakeApiState,
-  at: string,
+  objectPath: string,
   options: { gracePeriodSeconds?: number; preconditions?: { uid?: string } } | null,
   nowMs: number
 ): ApiResponse {
-  const old = state.objects.get(at)
-  if (old === undefined) return failure(404, 'NotFound', `${at} not found`)
+  const old = state.objects.get(objectPath)
+  if (old === undefined) return failure(404, 'NotFound', `${objectPath} not found`)
   const uid = options?.preconditions?.uid
   if (uid !== undefined && uid !== old.metadata.uid) return failure(409, 'Conflict', 'the uid in the precondition does not match')
   const seconds = options?.gracePeriodSeconds ?? 30
   if (seconds === 0 || old.kind !== 'Pod') {
-    return answer(200, put(state, at, { ...old, metadata: { ...old.metadata, deletionGracePeriodSeconds: 0 } }, 'DELETED'))
+    return response(200, put(state, objectPath, { ...old, metadata: { ...old.metadata, deletionGracePeriodSeconds: 0 } }, 'DELETED'))
   }
   const deletionTimestamp = formatTime(nowMs + seconds * 1000)
   const metadata = { ...old.metadata, deletionTimestamp, deletionGracePeriodSeconds: seconds }
-  return answer(200, put(state, at, { ...old, metadata }, 'MODIFIED'))
+  return response(200, put(state, objectPath, { ...old, metadata }, 'MODIFIED'))
 }

@@ -3,7 +3,7 @@
 import { similarNames } from '../../../lib/containers/image-store/index.js'
 import type { RuntimeProtocol } from '../../../lib/containers/runtime/index.js'
 import type { ContainerConfig, ContainerReport, ImageStatus, SandboxReport } from '../../../lib/kubernetes/kubelet/index.js'
-import { type Actor, type AnyActor, refuse, sleep } from '../../../lib/runtime/actor/index.js'
+import { type Actor, type AnyActor, reject, sleep } from '../../../lib/runtime/actor/index.js'
 
 export interface FakeRunc {
   readonly actor: AnyActor
@@ -45,7 +45,7 @@ export function fakeRunc(): FakeRunc {
       *pullImage(ctx, _state, { image, auth }) {
         const sink = ctx.stream()
         calls.push(`pull ${auth?.password ?? 'anonymously'}`)
-        if (image.includes('private') && auth?.password !== 'right') return refuse('failed', '401 Unauthorized')
+        if (image.includes('private') && auth?.password !== 'right') return reject('failed', '401 Unauthorized')
         for (let seconds = 0; image.includes('slow') && seconds < 60; seconds++) {
           sink.push({ doneBytes: seconds * 1e6, totalBytes: sizeBytes })
           yield* sleep('real', 1_000)

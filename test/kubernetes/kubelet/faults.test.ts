@@ -4,7 +4,7 @@ import t from 'tap'
 import type { SupervisorProtocol } from '../../../actors/supervisor.js'
 import type { PodFault } from '../../../lib/kubernetes/kubelet/index.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
-import { inject } from '../../../lib/runtime/sim/index.js'
+import { injectChange } from '../../../lib/runtime/sim/index.js'
 import { Cluster, kubeletAddress } from './cluster.js'
 
 const image = 'registry.k8s.io/pause:3.10'
@@ -17,10 +17,10 @@ const byName = { namespace: 'default', names: ['a'] }
 function setFaults(cluster: Cluster, ...faults: PodFault[]): void {
   const supervisor = 'root/worker-1' as Ref<SupervisorProtocol>
   cluster.world.client.tell(supervisor, 'setFaults', { address: kubeletAddress, faults: faults.length === 0 ? undefined : faults })
-  cluster.pass(100)
+  cluster.advance(100)
 }
 
-const waits = (cluster: Cluster, name: string, reason: string): void =>
+const awaitWaitingReason = (cluster: Cluster, name: string, reason: string): void =>
   cluster.until(`${name}: ${reason}`, () => cluster.status(name)?.state?.waiting?.reason === reason)
 
 for (const runtime of ['simulated', 'stand-in'] as const) {
@@ -49,11 +49,11 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
     cluster.create('other', { containers: [main] })
     cluster.until('ready', () => cluster.ready('a') && cluster.ready('other'))
     setFaults(cluster, { effect: 'crash', exitCode: 3, pods: byLabel })
-    waits(cluster, 'a', 'CrashLoopBackOff')
+    awaitWaitingReason(cluster, 'a', 'CrashLoopBackOff')
     t.hasStrict(cluster.status('a')?.lastState, { terminated: { exitCode: 3, reason: 'Error' } })
     t.ok(cluster.events('a').some(event => event.startsWith('BackOff: Back-off restarting failed container main')))
     const restarts = cluster.status('a')?.restartCount ?? 0
-    inject(cluster.world, { fault: 'crashThread', thread: kubeletAddress })
+    injectChange(cluster.world, { fault: 'crashThread', thread: kubeletAddress })
     cluster.create('later', { containers: [main] }, web)
     let wasReady = false
     cluster.until('both crash', () => {
@@ -67,10 +67,10 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
   })
 
   t.test(`${runtime}: a paused pod fails its probes, except over TCP, and only SIGKILL ends it`, async t => {
-    const pace = { periodSeconds: 1, failureThreshold: 2 }
+    const timing = { periodSeconds: 1, failureThreshold: 2 }
     const [http, tcp] = [
-      { httpGet: { port: 80 }, ...pace },
-      { tcpSocket: { port: 80 }, ...pace }
+      { httpGet: { port: 80 }, ...timing },
+      { tcpSocket: { port: 80 }, ...timing }
     ]
     const unknown = { ...main, image: 'example.com/unknown:1' }
     const cluster = clusterOf()
@@ -94,12 +94,12 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
     cluster.create('a', { containers: [probed], terminationGracePeriodSeconds: 1 })
     cluster.until('ready', () => cluster.ready('a'))
     setFaults(cluster, { effect: 'probe', probe: 'readiness', pods: byName })
-    cluster.pass(5_000)
+    cluster.advance(5_000)
     t.hasStrict(cluster.status('a'), { ready: false, restartCount: 0 })
     setFaults(cluster, { effect: 'probe', probe: 'liveness', pods: byName }, { effect: 'probe', probe: 'startup', pods: byName })
-    waits(cluster, 'a', 'CrashLoopBackOff')
-    const told = cluster.events('a').filter(event => /^(Unhealthy|Killing)/.test(event))
-    t.strictSame(told.sort(), [
+    awaitWaitingReason(cluster, 'a', 'CrashLoopBackOff')
+    const events = cluster.events('a').filter(event => /^(Unhealthy|Killing)/.test(event))
+    t.strictSame(events.sort(), [
       'Killing: Container main failed liveness probe, will be restarted',
       'Killing: Container main failed startup probe, will be restarted',
       ...['Liveness', 'Readiness', 'Startup'].map(kind => `Unhealthy: ${kind} probe failed: a fault of \`kabuki chaos\` is in force`)
@@ -114,9 +114,9 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
     cluster.until('ready', () => cluster.ready('a'))
     setFaults(cluster, { effect: 'pull', pods: byLabel })
     cluster.create('later', { containers: [main] }, web)
-    waits(cluster, 'later', 'ErrImagePull')
-    waits(cluster, 'later', 'ImagePullBackOff')
-    cluster.pass(1_000)
+    awaitWaitingReason(cluster, 'later', 'ErrImagePull')
+    awaitWaitingReason(cluster, 'later', 'ImagePullBackOff')
+    cluster.advance(1_000)
     t.strictSame(cluster.events('later').sort(), [
       `BackOff: Back-off pulling image "${image}"`,
       'Failed: Error: ErrImagePull',
@@ -134,9 +134,9 @@ t.test('a restarted kubelet does not report a pod as paused before it has loaded
   const cluster = new Cluster({ args: { runtime: 'simulated' } })
   cluster.create('a', { containers: [main] })
   cluster.until('ready', () => cluster.ready('a'))
-  inject(cluster.world, { fault: 'crashThread', thread: kubeletAddress })
+  injectChange(cluster.world, { fault: 'crashThread', thread: kubeletAddress })
   const ask = () => cluster.world.client.call(kubeletAddress, 1000, 'isPodPaused', { namespace: 'default', name: 'a' })
-  let answer = ask()
-  for (let tries = 0; !answer.ok && tries < 100_000; tries++) answer = ask()
-  t.strictSame(answer, { ok: true, value: false })
+  let reply = ask()
+  for (let tries = 0; !reply.ok && tries < 100_000; tries++) reply = ask()
+  t.strictSame(reply, { ok: true, value: false })
 })

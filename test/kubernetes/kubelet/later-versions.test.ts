@@ -63,8 +63,8 @@ for (const runtime of ['stand-in', 'simulated'] as const) {
           timeoutMs: 1
         })
       cluster.until('the pod is ready again', () => cluster.ready('p'))
-      const again = { restartCount: round, lastState: { terminated: { exitCode: 137, reason: 'RestartingAllContainers' } } }
-      t.hasStrict(cluster.pod('p')?.status, { initContainerStatuses: [again, again], containerStatuses: [again] })
+      const restarted = { restartCount: round, lastState: { terminated: { exitCode: 137, reason: 'RestartingAllContainers' } } }
+      t.hasStrict(cluster.pod('p')?.status, { initContainerStatuses: [restarted, restarted], containerStatuses: [restarted] })
       t.equal(condition(cluster, 'AllContainersRestarting')?.status, 'False')
     }
     t.equal(cluster.pod('other')?.status?.phase, 'Failed')
@@ -87,9 +87,14 @@ t.test('pod-level resources are resized in place', async t => {
   cluster.until('the pod is ready', () => cluster.ready('p'))
   const resize = (cpu: string) => {
     cluster.call('PATCH', path, { spec: { resources: sized(cpu) } })
-    cluster.pass(3_000)
+    cluster.advance(3_000)
     const { resources, allocatedResources, containerStatuses } = cluster.pod('p')?.status ?? {}
-    return [resources, allocatedResources, containerStatuses?.map(one => one.restartCount), condition(cluster, 'PodResizePending')?.reason]
+    return [
+      resources,
+      allocatedResources,
+      containerStatuses?.map(container => container.restartCount),
+      condition(cluster, 'PodResizePending')?.reason
+    ]
   }
   t.strictSame(resize('9'), [sized('2'), { cpu: '2' }, [0, 0, 0], 'Deferred'])
   t.strictSame(resize('3'), [sized('3'), { cpu: '3' }, [1, 0, 0], undefined])

@@ -4,14 +4,14 @@ import t from 'tap'
 import type { FoldersProtocol } from '../../../lib/io/folders/index.js'
 import type { LocalGrpcProtocol } from '../../../lib/io/local-grpc/index.js'
 import type { TextFile, TextFilesProtocol } from '../../../lib/io/text-files/index.js'
-import type { GateChoice } from '../../../lib/kubernetes/gates/index.js'
+import type { GateConfig } from '../../../lib/kubernetes/gates/index.js'
 import type { CSINode, PersistentVolume, PersistentVolumeClaim } from '../../../lib/kubernetes/kinds/index.js'
 import { cdiEnvironment } from '../../../lib/kubernetes/kubelet/plugins/cdi.js'
 import { csiCodec, csiMethods } from '../../../lib/kubernetes/kubelet/plugins/csi/messages.js'
 import { DevicePool } from '../../../lib/kubernetes/kubelet/plugins/device-plugins/pool.js'
 import { type ClaimName, driverCodec, driverMethods, methodOf } from '../../../lib/kubernetes/kubelet/plugins/dra/messages.js'
 import { attachmentName } from '../../../lib/kubernetes/volumes/index.js'
-import { type Actor, type AnyActor, type Refusal, refuse } from '../../../lib/runtime/actor/index.js'
+import { type Actor, type AnyActor, type Rejection, reject } from '../../../lib/runtime/actor/index.js'
 import { Cluster, kubeletAddress } from './cluster.js'
 import { simulatedPorts } from './ports.js'
 
@@ -21,23 +21,23 @@ const devices = [{ name: 'zero', containerEdits: { env: ['CARD=0'] } }]
 const card: TextFile = { file: 'a', text: JSON.stringify({ kind: 'example.com/fpga', devices }) }
 
 /** A fake DRA driver and the CDI files that it writes. */
-class Driver {
+class FakeDraDriver {
   sockets: readonly string[] = [socket]
-  life = 1 // Each incarnation creates a new socket file.
+  incarnation = 1 // Each incarnation creates a new socket file.
   type = 'DRAPlugin'
   service = 'v1.DRAPlugin'
   error = ''
   readonly calls: string[] = []
   readonly files: TextFile[] = []
 
-  answer(method: string, message: Uint8Array): Uint8Array {
-    const called = Object.values(driverMethods).find(one => methodOf(one, this.service).path === method)
-    if (called === undefined) throw new Error(method)
-    const asked = driverCodec.decode<{ readonly claims?: readonly ClaimName[]; readonly error?: string }>(called.request, message)
+  respond(method: string, message: Uint8Array): Uint8Array {
+    const rpc = Object.values(driverMethods).find(candidate => methodOf(candidate, this.service).path === method)
+    if (rpc === undefined) throw new Error(method)
+    const request = driverCodec.decode<{ readonly claims?: readonly ClaimName[]; readonly error?: string }>(rpc.request, message)
     const name = method.slice(method.lastIndexOf('/') + 1)
-    this.calls.push([name, ...(asked.claims ?? []).map(claim => claim.name), ...(asked.error ? [asked.error] : [])].join(' '))
+    this.calls.push([name, ...(request.claims ?? []).map(claim => claim.name), ...(request.error ? [request.error] : [])].join(' '))
     if (name === 'GetInfo') {
-      return driverCodec.encode(called.answer, {
+      return driverCodec.encode(rpc.response, {
         type: this.type,
         name: driver,
         endpoint: '/fpga.sock',
@@ -45,20 +45,21 @@ class Driver {
       })
     }
     const devices = [{ requestNames: ['one'], poolName: 'p', deviceName: 'fpga-0', cdiDeviceIds: ['example.com/fpga=zero'] }]
-    const own = name === 'NodePrepareResources' && this.error === '' ? { devices } : { error: this.error }
-    return driverCodec.encode(called.answer, { claims: (asked.claims ?? []).map(({ uid }) => ({ key: uid, value: own })) })
+    const result = name === 'NodePrepareResources' && this.error === '' ? { devices } : { error: this.error }
+    return driverCodec.encode(rpc.response, { claims: (request.claims ?? []).map(({ uid }) => ({ key: uid, value: result })) })
   }
 }
 
-const filesOf = ({ sockets, life }: Pick<Driver, 'sockets' | 'life'>) => sockets.map(path => ({ path, file: String(life) }))
+const filesOf = ({ sockets, incarnation }: Pick<FakeDraDriver, 'sockets' | 'incarnation'>) =>
+  sockets.map(path => ({ path, file: String(incarnation) }))
 
-function clusterWith(own: Driver, more: object = {}): Cluster {
+function clusterWith(fake: FakeDraDriver, more: object = {}): Cluster {
   const local: Actor<LocalGrpcProtocol> = {
     name: 'local-grpc',
     init: () => undefined,
     on: {
-      sockets: (_ctx, _state, { directory }) => (directory === '/root/plugins_registry' ? filesOf(own) : refuse('not found', directory)),
-      call: (ctx, _state, { socket, method, message }) => (socket.endsWith('stale.sock') ? ctx.defer() : own.answer(method, message)),
+      sockets: (_ctx, _state, { directory }) => (directory === '/root/plugins_registry' ? filesOf(fake) : reject('not found', directory)),
+      call: (ctx, _state, { socket, method, message }) => (socket.endsWith('stale.sock') ? ctx.defer() : fake.respond(method, message)),
       follow: ctx => {
         const sink = ctx.stream()
         const devices = [{ device: { poolName: 'p', deviceName: 'fpga-0' }, health: 2, timeoutSeconds: 20, message: 'too hot' }]
@@ -67,7 +68,7 @@ function clusterWith(own: Driver, more: object = {}): Cluster {
       }
     }
   }
-  const files: Actor<TextFilesProtocol> = { name: 'manifests', init: () => undefined, on: { read: () => own.files } }
+  const files: Actor<TextFilesProtocol> = { name: 'manifests', init: () => undefined, on: { read: () => fake.files } }
   const ports = { ...simulatedPorts().ports, 'local-grpc': () => local as AnyActor, manifests: () => files as AnyActor }
   return new Cluster({ ports, args: { root: '/root', ...more } })
 }
@@ -82,39 +83,39 @@ function claim(cluster: Cluster, pod: string): void {
 }
 
 t.test("the device health that a driver reports appears in the pod's status until it expires", async t => {
-  const own = new Driver()
-  own.files.push(card)
-  const cluster = clusterWith(own, { gates: { kubernetesVersion: '1.36' } })
-  cluster.until('the driver is registered', () => own.calls.includes('NotifyRegistrationStatus'))
+  const fake = new FakeDraDriver()
+  fake.files.push(card)
+  const cluster = clusterWith(fake, { gates: { kubernetesVersion: '1.36' } })
+  cluster.until('the driver is registered', () => fake.calls.includes('NotifyRegistrationStatus'))
   claim(cluster, 'web')
   cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
-  const shown = () => cluster.pod('web')?.status?.containerStatuses?.[0]?.allocatedResourcesStatus
+  const resourceStatus = () => cluster.pod('web')?.status?.containerStatuses?.[0]?.allocatedResourcesStatus
   const resourceID = 'example.com/fpga=zero'
-  t.strictSame(shown(), [{ name: 'claim:c', resources: [{ resourceID, health: 'Unhealthy', message: 'too hot' }] }])
-  cluster.pass(25_000)
-  t.strictSame(shown()?.[0]?.resources, [{ resourceID, health: 'Unknown' }])
+  t.strictSame(resourceStatus(), [{ name: 'claim:c', resources: [{ resourceID, health: 'Unhealthy', message: 'too hot' }] }])
+  cluster.advance(25_000)
+  t.strictSame(resourceStatus()?.[0]?.resources, [{ resourceID, health: 'Unknown' }])
 })
 
 t.test('a pod starts only after its devices are prepared, and is removed only after they are unprepared', async t => {
-  const own = new Driver()
-  own.service = 'v1beta1.DRAPlugin' // Drivers used this service before 1.34.
-  own.sockets = []
-  own.files.push(card)
-  const cluster = clusterWith(own)
+  const fake = new FakeDraDriver()
+  fake.service = 'v1beta1.DRAPlugin' // Drivers used this service before 1.34.
+  fake.sockets = []
+  fake.files.push(card)
+  const cluster = clusterWith(fake)
   claim(cluster, 'web')
-  const told = (text: string) => () =>
+  const hasEvent = (text: string) => () =>
     cluster.events('web').includes(`FailedPrepareDynamicResources: Failed to prepare dynamic resources: ${text}`)
-  cluster.until('the missing driver is reported', told(`prepare dynamic resources: DRA driver ${driver} is not registered`))
-  own.error = 'no power'
-  own.sockets = [socket]
+  cluster.until('the missing driver is reported', hasEvent(`prepare dynamic resources: DRA driver ${driver} is not registered`))
+  fake.error = 'no power'
+  fake.sockets = [socket]
   cluster.until(
     "the driver's error is reported",
-    told('prepare dynamic resources: NodePrepareResources failed for ResourceClaim card: no power')
+    hasEvent('prepare dynamic resources: NodePrepareResources failed for ResourceClaim card: no power')
   )
-  t.strictSame(own.calls.slice(0, 3), ['GetInfo', 'NotifyRegistrationStatus', 'NodePrepareResources card'])
-  own.error = ''
+  t.strictSame(fake.calls.slice(0, 3), ['GetInfo', 'NotifyRegistrationStatus', 'NodePrepareResources card'])
+  fake.error = ''
   cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
-  own.calls.length = 0
+  fake.calls.length = 0
   const outcome = cluster.world.client.call(kubeletAddress, 5_000, 'exec', {
     namespace: 'default',
     pod: 'web',
@@ -124,54 +125,54 @@ t.test('a pod starts only after its devices are prepared, and is removed only af
   })
   t.equal(outcome.ok && new TextDecoder().decode(outcome.value.stdout), '0\n', "the container has the variable from the driver's CDI file")
   cluster.world.killThread(kubeletAddress)
-  cluster.until('the restarted kubelet prepares the claim again', () => own.calls.includes('NodePrepareResources card'))
-  own.error = 'busy'
+  cluster.until('the restarted kubelet prepares the claim again', () => fake.calls.includes('NodePrepareResources card'))
+  fake.error = 'busy'
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', {})
-  cluster.until('the driver is asked to unprepare the claim', () => own.calls.includes('NodeUnprepareResources card'))
-  cluster.pass(2_000)
+  cluster.until('the driver is asked to unprepare the claim', () => fake.calls.includes('NodeUnprepareResources card'))
+  cluster.advance(2_000)
   t.ok(cluster.pod('web'), 'the pod is not removed while it holds devices')
-  own.error = ''
+  fake.error = ''
   cluster.until('the pod is gone', () => cluster.pod('web') === undefined)
 })
 
 t.test('a force-deleted pod holds its devices until they are unprepared', async t => {
-  const own = new Driver()
-  own.files.push(card)
-  const cluster = clusterWith(own)
+  const fake = new FakeDraDriver()
+  fake.files.push(card)
+  const cluster = clusterWith(fake)
   claim(cluster, 'web')
   cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
-  own.error = 'busy'
+  fake.error = 'busy'
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', { gracePeriodSeconds: 0 })
   cluster.call('DELETE', '/apis/resource.k8s.io/v1/namespaces/default/resourceclaims/card', {})
   t.notOk(cluster.pod('web'))
   claim(cluster, 'next')
-  const waits = /^FailedPrepareDynamicResources: .*: old ResourceClaim with same name card and different UID .* still exists/
-  cluster.until('another claim of that name waits', () => cluster.events('next').some(event => waits.test(event)))
-  own.error = ''
+  const waitingEvent = /^FailedPrepareDynamicResources: .*: old ResourceClaim with same name card and different UID .* still exists/
+  cluster.until('another claim of that name waits', () => cluster.events('next').some(event => waitingEvent.test(event)))
+  fake.error = ''
   cluster.until('the next pod runs', () => cluster.pod('next')?.status?.phase === 'Running')
 })
 
 t.test('a plugin of an unknown type is rejected once', async t => {
-  const own = new Driver()
-  own.type = 'OtherPlugin'
-  const cluster = clusterWith(own)
-  cluster.pass(5_000)
-  const why = `RegisterPlugin error -- no handler registered for plugin type: OtherPlugin at socket ${socket}`
-  t.strictSame(own.calls, ['GetInfo', `NotifyRegistrationStatus ${why}`])
+  const fake = new FakeDraDriver()
+  fake.type = 'OtherPlugin'
+  const cluster = clusterWith(fake)
+  cluster.advance(5_000)
+  const error = `RegisterPlugin error -- no handler registered for plugin type: OtherPlugin at socket ${socket}`
+  t.strictSame(fake.calls, ['GetInfo', `NotifyRegistrationStatus ${error}`])
 })
 
 t.test('a driver that restarts between two polls is registered again, and an unresponsive driver does not block others', async t => {
-  const own = new Driver()
-  own.service = 'v0.Wrong'
-  own.sockets = ['/root/plugins_registry/stale.sock', socket]
-  const cluster = clusterWith(own)
-  cluster.pass(3_000)
-  t.match(own.calls.splice(0).join(), /^GetInfo,NotifyRegistrationStatus plugin .* offers v0.Wrong[^,]*$/)
-  own.service = 'v1.DRAPlugin'
-  for (const life of [2, 3]) {
-    own.life = life
-    cluster.pass(3_000)
-    t.strictSame(own.calls.splice(0), ['GetInfo', 'NotifyRegistrationStatus'])
+  const fake = new FakeDraDriver()
+  fake.service = 'v0.Wrong'
+  fake.sockets = ['/root/plugins_registry/stale.sock', socket]
+  const cluster = clusterWith(fake)
+  cluster.advance(3_000)
+  t.match(fake.calls.splice(0).join(), /^GetInfo,NotifyRegistrationStatus plugin .* offers v0.Wrong[^,]*$/)
+  fake.service = 'v1.DRAPlugin'
+  for (const incarnation of [2, 3]) {
+    fake.incarnation = incarnation
+    cluster.advance(3_000)
+    t.strictSame(fake.calls.splice(0), ['GetInfo', 'NotifyRegistrationStatus'])
   }
 })
 
@@ -195,39 +196,39 @@ t.test('CDI device IDs resolve to environment variables', async t => {
 })
 
 /** A fake CSI driver, including the files in the directory that it shares with the kubelet. */
-class VolumeDriver {
+class FakeCsiDriver {
   sockets: readonly string[] = ['/root/plugins_registry/csi.sock']
-  life = 1
+  incarnation = 1
   error = ''
   readonly calls: string[] = []
   readonly files = new Map<string, string>()
   published: object = {}
   volumesMax = 0
 
-  answer(path: string, message: Uint8Array): Uint8Array | Refusal {
+  respond(path: string, message: Uint8Array): Uint8Array | Rejection {
     const name = path.slice(path.lastIndexOf('/') + 1)
     if (name === 'GetInfo')
       return driverCodec.encode('PluginInfo', { type: 'CSIPlugin', name: 'd.io', endpoint: '/d.sock', supportedVersions: ['1.5.0'] })
     if (name === 'NotifyRegistrationStatus') return new Uint8Array()
-    const called = Object.values(csiMethods).find(method => method.path === path)
-    if (called === undefined) throw new Error(path)
-    const asked = csiCodec.decode<{ readonly volumeId?: string; readonly targetPath?: string }>(called.request, message)
-    const { volumeId } = asked
+    const rpc = Object.values(csiMethods).find(method => method.path === path)
+    if (rpc === undefined) throw new Error(path)
+    const request = csiCodec.decode<{ readonly volumeId?: string; readonly targetPath?: string }>(rpc.request, message)
+    const { volumeId } = request
     if (volumeId !== undefined) this.calls.push(name)
-    if (name === 'NodePublishVolume') this.published = asked
-    if (volumeId !== undefined && this.error !== '') return refuse('rpc', this.error)
-    const answers = {
+    if (name === 'NodePublishVolume') this.published = request
+    if (volumeId !== undefined && this.error !== '') return reject('rpc', this.error)
+    const responses = {
       NodeGetInfo: { nodeId: 'me', maxVolumesPerNode: this.volumesMax },
       NodeGetCapabilities: { capabilities: [{ rpc: { type: 1 } }, { rpc: { type: 3 } }] }
     }
-    return csiCodec.encode(called.answer, answers[name as keyof typeof answers] ?? {})
+    return csiCodec.encode(rpc.response, responses[name as keyof typeof responses] ?? {})
   }
 
-  cluster(gates: GateChoice = {}): Cluster {
+  cluster(gates: GateConfig = {}): Cluster {
     const local: Actor<LocalGrpcProtocol> = {
       name: 'local-grpc',
       init: () => undefined,
-      on: { sockets: () => filesOf(this), call: (_ctx, _state, { method, message }) => this.answer(method, message) }
+      on: { sockets: () => filesOf(this), call: (_ctx, _state, { method, message }) => this.respond(method, message) }
     }
     const folders: Actor<FoldersProtocol> = {
       name: 'folders',
@@ -260,37 +261,37 @@ class VolumeDriver {
 }
 
 t.test('a CSI volume is staged once per node and is released even after a kubelet restart', async t => {
-  const driver = new VolumeDriver()
+  const driver = new FakeCsiDriver()
   driver.error = 'rpc error: code = Internal desc = no disk'
   const cluster = driver.cluster()
   driver.use(cluster, 'web')
-  const told = (name: string, text: string) => () => cluster.events(name).includes(`FailedMount: ${text}`)
-  cluster.until('the mount failure is reported', told('web', `MountVolume.MountDevice failed for volume "pv" : ${driver.error}`))
+  const hasEvent = (name: string, text: string) => () => cluster.events(name).includes(`FailedMount: ${text}`)
+  cluster.until('the mount failure is reported', hasEvent('web', `MountVolume.MountDevice failed for volume "pv" : ${driver.error}`))
   driver.error = ''
   cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
   driver.calls.length = 0
   driver.use(cluster, 'second')
   cluster.until('a second pod runs with the same volume', () => cluster.pod('second')?.status?.phase === 'Running')
   t.strictSame(driver.calls, ['NodePublishVolume'])
-  const ofClaim = '/api/v1/namespaces/default/persistentvolumeclaims/data'
-  cluster.call('PATCH', `${ofClaim}/status`, { status: { capacity: { storage: '1Gi' } } })
+  const claimPath = '/api/v1/namespaces/default/persistentvolumeclaims/data'
+  cluster.call('PATCH', `${claimPath}/status`, { status: { capacity: { storage: '1Gi' } } })
   cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { capacity: { storage: '2Gi' } } })
-  cluster.until('the volume is expanded', () => cluster.get<PersistentVolumeClaim>(ofClaim)?.status?.capacity?.storage === '2Gi')
+  cluster.until('the volume is expanded', () => cluster.get<PersistentVolumeClaim>(claimPath)?.status?.capacity?.storage === '2Gi')
   t.ok(driver.calls.includes('NodeExpandVolume'))
   driver.use(cluster, 'own', { csi: { driver: 'd.io' } })
   const mode = 'volume mode "Ephemeral" not supported by driver d.io (only supports ["Persistent"])'
-  const why = `kubernetes.io/csi: mounter.SetupAt failed to check volume lifecycle mode: ${mode}`
-  cluster.until('an inline volume is rejected', told('own', `MountVolume.SetUp failed for volume "v" : ${why}`))
+  const error = `kubernetes.io/csi: mounter.SetupAt failed to check volume lifecycle mode: ${mode}`
+  cluster.until('an inline volume is rejected', hasEvent('own', `MountVolume.SetUp failed for volume "v" : ${error}`))
   cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { volumeMode: 'Block' } })
   const raw = { name: 'app', image: 'busybox', volumeMounts: [{ name: 'v', mountPath: '/v' }] }
   cluster.create('raw', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }], containers: [raw] }, { uid: 'uid-raw' })
   const block = 'volume v has volumeMode Block, but is specified in volumeMounts'
   const unprocessed = 'Unable to attach or mount volumes: unmounted volumes=[v], unattached volumes=[], failed to process volumes=[v]'
-  cluster.until('a block volume in volumeMounts is rejected', told('raw', `${unprocessed}: ${block}`))
-  const drill = { name: 'app', image: 'busybox', volumeDevices: [{ name: 'v', devicePath: '/dev/v' }] }
+  cluster.until('a block volume in volumeMounts is rejected', hasEvent('raw', `${unprocessed}: ${block}`))
+  const deviceContainer = { name: 'app', image: 'busybox', volumeDevices: [{ name: 'v', devicePath: '/dev/v' }] }
   cluster.create(
     'drill',
-    { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }], containers: [drill] },
+    { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }], containers: [deviceContainer] },
     { uid: 'uid-drill' }
   )
   const target = '/root/plugins/kubernetes.io/csi/volumeDevices/publish/pv/uid-drill'
@@ -308,7 +309,7 @@ t.test('a CSI volume is staged once per node and is released even after a kubele
   driver.calls.length = 0
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', {})
   cluster.until('the driver is asked to unpublish the volume', () => driver.calls.includes('NodeUnpublishVolume'))
-  cluster.pass(2_000)
+  cluster.advance(2_000)
   t.ok(cluster.pod('web'), 'the pod is not removed while it has published volumes')
   driver.error = ''
   cluster.until('the pod is gone', () => cluster.pod('web') === undefined)
@@ -316,20 +317,20 @@ t.test('a CSI volume is staged once per node and is released even after a kubele
   t.equal(driver.files.get('/root/volumes.json'), '[]')
 })
 
-const gifts = { envs: [], mounts: [], cdiDevices: [] }
+const emptyResponse = { envs: [], mounts: [], cdiDevices: [] }
 
 t.test('a CSI driver that restarts immediately stays in the CSINode', async t => {
-  const driver = new VolumeDriver()
+  const driver = new FakeCsiDriver()
   const cluster = driver.cluster()
   const names = () => cluster.get<CSINode>('/apis/storage.k8s.io/v1/csinodes/worker-1')?.spec.drivers?.map(({ name }) => name)
   cluster.until('the driver is registered', () => names()?.length === 1)
-  driver.life++
-  cluster.pass(5_000)
+  driver.incarnation++
+  cluster.advance(5_000)
   t.strictSame(names(), ['d.io'])
 })
 
 t.test("since 1.35 a CSI driver can receive tokens as secrets and change the node's volume limit", async t => {
-  const driver = new VolumeDriver()
+  const driver = new FakeCsiDriver()
   const cluster = driver.cluster({ kubernetesVersion: '1.35' })
   const storage = '/apis/storage.k8s.io/v1'
   const count = () => cluster.get<CSINode>(`${storage}/csinodes/worker-1`)?.spec.drivers?.[0]?.allocatable?.count
@@ -364,18 +365,18 @@ t.test('the device pool offers only healthy devices that are free or reusable', 
       ['d', true]
     ])
   )
-  pool.given = [{ pod: 'other', container: 'app', resource, devices: ['a'], gifts }]
-  const few = `requested number of devices unavailable for ${resource}. Requested: `
+  pool.given = [{ pod: 'other', container: 'app', resource, devices: ['a'], gifts: emptyResponse }]
+  const unavailablePrefix = `requested number of devices unavailable for ${resource}. Requested: `
   const rows: [count: number, reusable: string[], expected: unknown][] = [
     [1, [], { free: ['c', 'd'], first: [] }],
     [2, ['c'], { free: ['c', 'd'], first: ['c'] }],
-    [3, [], `${few}3, Available: 2`],
+    [3, [], `${unavailablePrefix}3, Available: 2`],
     [1, ['b'], { free: ['c', 'd'], first: [] }] // The reusable device has become unhealthy.
   ]
-  for (const [count, reusable, expected] of rows) t.strictSame(pool.choice(resource, count, reusable), expected, `${count} ${reusable}`)
+  for (const [count, reusable, expected] of rows) t.strictSame(pool.candidates(resource, count, reusable), expected, `${count} ${reusable}`)
   t.strictSame([...pool.counts], [[resource, { capacity: 4, allocatable: 3 }]])
-  const asking = (limits: Record<string, string>) => pool.wanted({ name: 'app', resources: { limits } })
-  t.strictSame([asking({ [resource]: '2', cpu: '1' }), asking({ 'example.com/other': '1' })], [[[resource, 2]], []])
+  const requested = (limits: Record<string, string>) => pool.requestedBy({ name: 'app', resources: { limits } })
+  t.strictSame([requested({ [resource]: '2', cpu: '1' }), requested({ 'example.com/other': '1' })], [[[resource, 2]], []])
   t.ok(pool.release('other'))
   t.strictSame(
     new DevicePool(pool.state).counts.get(resource),

@@ -3,31 +3,38 @@
 import t from 'tap'
 import { LogBuffer, logBytesMax } from '../../../lib/containers/runtime/log-buffer.js'
 import { cgroupFiles } from '../../../lib/containers/stand-in/cgroup.js'
-import { ownFiles } from '../../../lib/containers/stand-in/own-files.js'
-import { resizePart } from '../../../lib/kubernetes/kinds/core/pod-resize.js'
-import { beforePartUpdate, type Container, type Pod, type PodSpec, type Probe, podKind } from '../../../lib/kubernetes/kinds/index.js'
+import { containerSystemFiles } from '../../../lib/containers/stand-in/own-files.js'
+import { resizeStrategy } from '../../../lib/kubernetes/kinds/core/pod-resize.js'
+import {
+  beforeSubresourceUpdate,
+  type Container,
+  type Pod,
+  type PodSpec,
+  type Probe,
+  podKind
+} from '../../../lib/kubernetes/kinds/index.js'
 import { type ContainerView, newContainerView, type PodView } from '../../../lib/kubernetes/kubelet/container-view.js'
 import { oomScore } from '../../../lib/kubernetes/kubelet/containers/oom-score.js'
-import { recovered } from '../../../lib/kubernetes/kubelet/containers/recovery.js'
+import { recoverContainerViews } from '../../../lib/kubernetes/kubelet/containers/recovery.js'
 import { resolvConf } from '../../../lib/kubernetes/kubelet/containers/resolver.js'
 import { resourcesOf } from '../../../lib/kubernetes/kubelet/containers/resources.js'
 import {
+  type BackOffConfig,
   type BackOffEntry,
-  type BackOffPace,
-  goDuration,
-  quickPace,
-  retryAtMs,
-  tried,
-  usualPace
+  defaultBackOff,
+  formatGoDuration,
+  nextBackOffEntry,
+  reducedBackOff,
+  retryAtMs
 } from '../../../lib/kubernetes/kubelet/crash-back-off.js'
-import { limitedVolumes, storageExcess } from '../../../lib/kubernetes/kubelet/eviction/local-storage.js'
-import { PodAddresses } from '../../../lib/kubernetes/kubelet/index.js'
+import { checkStorageLimits, limitedVolumes } from '../../../lib/kubernetes/kubelet/eviction/local-storage.js'
+import { PodAddressAllocator } from '../../../lib/kubernetes/kubelet/index.js'
 import { resourceValue } from '../../../lib/kubernetes/kubelet/inputs/downward-api.js'
-import { environment, expand, serviceVariables } from '../../../lib/kubernetes/kubelet/inputs/environment.js'
+import { buildEnvironment, expandVariables, serviceVariables } from '../../../lib/kubernetes/kubelet/inputs/environment.js'
 import { planPod } from '../../../lib/kubernetes/kubelet/plan.js'
-import { PodAllocation, type ResizeRefusal } from '../../../lib/kubernetes/kubelet/pods/resize.js'
-import { dueProbes, healthOf, newProbes, probed, probing } from '../../../lib/kubernetes/kubelet/probes/probe.js'
-import { type ContainerConfig, done, type Resize } from '../../../lib/kubernetes/kubelet/runtime.js'
+import { PodAllocation, type ResizeRejection } from '../../../lib/kubernetes/kubelet/pods/resize.js'
+import { dueProbes, healthOf, markProbeStarted, newProbeStates, recordProbeResult } from '../../../lib/kubernetes/kubelet/probes/probe.js'
+import { type ContainerConfig, type ContainerResize, resolvedFlow } from '../../../lib/kubernetes/kubelet/runtime.js'
 import { statusPatch } from '../../../lib/kubernetes/kubelet/status/patch.js'
 import { podStatus } from '../../../lib/kubernetes/kubelet/status/pod-status.js'
 
@@ -55,12 +62,12 @@ const views = {
   running: { run: run('running'), started: true, ready: true },
   unstarted: { run: run('running') },
   unready: { run: run('running'), started: true },
-  sick: { run: run('running'), started: true, unhealthy: 'liveness' },
+  sick: { run: run('running'), started: true, failedProbe: 'liveness' },
   done: { run: run('exited') },
   failed: { run: run('exited', 1) },
   backOff: { run: run('exited', 1), retryAtMs: nowMs + 5000, waiting: { reason: 'CrashLoopBackOff' } },
-  starting: { busy: 'starting' },
-  stopping: { run: run('running'), busy: 'stopping' },
+  starting: { pendingOperation: 'starting' },
+  stopping: { run: run('running'), pendingOperation: 'stopping' },
   old: { run: { ...run('running'), imageAsked: 'nginx:1' }, started: true }
 } satisfies Record<string, Partial<ContainerView>>
 
@@ -70,7 +77,7 @@ const viewOf = (states: Record<string, State>, more: Partial<PodView> = {}): Pod
   containers: new Map(Object.entries(states).map(([name, state]) => [name, { ...newContainerView, ...views[state] }])),
   podIp: '127.9.2.2',
   startedAtMs: nowMs - 10_000,
-  ending: undefined,
+  termination: undefined,
   ...more
 })
 
@@ -81,7 +88,7 @@ const restarts = (operator: string): Partial<PodSpec> => ({
 
 t.test("a pod's plan starts and stops the right containers for each state", async t => {
   const init: Partial<PodSpec> = { initContainers: [{ name: 'a' }, { name: 'side', restartPolicy: 'Always' }, { name: 'b' }] }
-  const deleted = { ending: { why: 'deleted' as const } }
+  const deleted = { termination: { cause: 'deleted' as const } }
   const cases: [
     string,
     Partial<PodSpec>,
@@ -172,16 +179,16 @@ t.test("a pod's plan starts and stops the right containers for each state", asyn
     const plan = planPod(podOf(spec), viewOf(states, more), nowMs)
     t.strictSame(
       {
-        start: plan.start.map(one => one.name).join(' '),
-        stop: plan.stop.map(({ container, why }) => `${container.name} ${why}`).join(' '),
-        over: plan.over,
+        start: plan.start.map(item => item.name).join(' '),
+        stop: plan.stop.map(({ container, stopReason }) => `${container.name} ${stopReason}`).join(' '),
+        over: plan.isTerminated,
         wake: plan.wakeAtMs
       },
       { start: '', stop: '', over: false, wake: Number.POSITIVE_INFINITY, ...expected },
       name
     )
   }
-  t.equal(planPod(podOf({ activeDeadlineSeconds: 9 }), viewOf({ app: 'running' }), nowMs).overdue, true)
+  t.equal(planPod(podOf({ activeDeadlineSeconds: 9 }), viewOf({ app: 'running' }), nowMs).isDeadlineExceeded, true)
 })
 
 t.test("a pod's phase and conditions follow from its containers' states", async t => {
@@ -227,39 +234,39 @@ t.test("a pod's phase and conditions follow from its containers' states", async 
       'True True False:ContainersNotReady False:ContainersNotReady True'
     ]
   ]
-  for (const [name, spec, states, over, phase, conditions] of cases) {
-    const status = podStatus(podOf(spec), viewOf(states), { hostIp: '127.9.2.1', nowMs, over })
+  for (const [name, spec, states, isFinished, phase, conditions] of cases) {
+    const status = podStatus(podOf(spec), viewOf(states), { hostIp: '127.9.2.1', nowMs, isFinished })
     t.equal(status.phase, phase, name)
-    t.equal(status.conditions?.map(one => one.status + (one.reason === undefined ? '' : `:${one.reason}`)).join(' '), conditions, name)
+    t.equal(status.conditions?.map(item => item.status + (item.reason === undefined ? '' : `:${item.reason}`)).join(' '), conditions, name)
   }
   const gated = podOf({ readinessGates: [{ conditionType: 'example.com/gate' }] })
-  const status = podStatus(gated, viewOf({ app: 'running' }), { hostIp: 'h', nowMs, over: false })
+  const status = podStatus(gated, viewOf({ app: 'running' }), { hostIp: 'h', nowMs, isFinished: false })
   t.hasStrict(status.conditions?.[2], {
     status: 'False',
     reason: 'ReadinessGatesNotReady',
     message: 'corresponding condition of pod readiness gate "example.com/gate" does not exist.'
   })
   const open: Pod = { ...gated, status: { conditions: [{ type: 'example.com/gate', status: 'True' }] } }
-  t.equal(podStatus(open, viewOf({ app: 'running' }), { hostIp: 'h', nowMs, over: false }).conditions?.[2]?.status, 'True')
+  t.equal(podStatus(open, viewOf({ app: 'running' }), { hostIp: 'h', nowMs, isFinished: false }).conditions?.[2]?.status, 'True')
 })
 
 t.test('a status patch contains only the fields that changed', async t => {
-  const before = podStatus(podOf({}), viewOf({}), { hostIp: 'h', nowMs, over: false })
+  const before = podStatus(podOf({}), viewOf({}), { hostIp: 'h', nowMs, isFinished: false })
   t.equal(statusPatch(before, before), undefined)
   const conditions = ['PodResizePending', 'PodResizeInProgress', 'example.com/theirs'].map(type => ({ type, status: 'True' as const }))
-  const gone = [
+  const deletions = [
     { $patch: 'delete', type: 'PodResizePending' },
     { $patch: 'delete', type: 'PodResizeInProgress' }
   ]
   t.strictSame(
     statusPatch({ conditions }, { conditions: [] }),
-    { conditions: gone },
+    { conditions: deletions },
     'the resize conditions are deleted when the resize has finished'
   )
   const after = podStatus({ ...podOf({}), status: before }, viewOf({ app: 'running' }, { podIp: '127.9.2.3' }), {
     hostIp: 'h',
     nowMs: nowMs + 1000,
-    over: false
+    isFinished: false
   })
   const patch = statusPatch(before, after)
   t.strictSame(Object.keys(patch ?? {}).sort(), ['conditions', 'containerStatuses', 'phase', 'podIP', 'podIPs'])
@@ -270,22 +277,22 @@ t.test('a status patch contains only the fields that changed', async t => {
 })
 
 t.test('the crash back-off doubles up to its maximum', async t => {
-  const paces: [BackOffPace, seconds: readonly number[]][] = [
-    [usualPace, [0, 10, 20, 40, 80, 160, 300, 300]],
-    [quickPace, [0, 1, 2, 4, 8, 16, 32, 60, 60]]
+  const schedules: [BackOffConfig, seconds: readonly number[]][] = [
+    [defaultBackOff, [0, 10, 20, 40, 80, 160, 300, 300]],
+    [reducedBackOff, [0, 1, 2, 4, 8, 16, 32, 60, 60]]
   ]
-  for (const [pace, seconds] of paces) {
+  for (const [schedule, seconds] of schedules) {
     let entry: BackOffEntry | undefined
     let atMs = nowMs
     for (const expected of seconds) {
-      const dueMs = retryAtMs(entry, atMs, pace)
+      const dueMs = retryAtMs(entry, atMs, schedule)
       t.equal(dueMs - atMs, expected * 1000)
-      entry = tried(entry, atMs, pace)
+      entry = nextBackOffEntry(entry, atMs, schedule)
       atMs = dueMs + 1000
     }
-    t.equal(retryAtMs(entry, atMs + 700_000, pace), atMs + 700_000, 'the back-off resets after a long successful run')
+    t.equal(retryAtMs(entry, atMs + 700_000, schedule), atMs + 700_000, 'the back-off resets after a long successful run')
   }
-  t.strictSame([10_000, 80_000, 300_000, 3_600_000, 250, 1500].map(goDuration), ['10s', '1m20s', '5m0s', '1h0m0s', '250ms', '1.5s'])
+  t.strictSame([10_000, 80_000, 300_000, 3_600_000, 250, 1500].map(formatGoDuration), ['10s', '1m20s', '5m0s', '1h0m0s', '250ms', '1.5s'])
 })
 
 t.test('probes respect their thresholds and delays, and the startup probe runs first', async t => {
@@ -296,10 +303,10 @@ t.test('probes respect their thresholds and delays, and the startup probe runs f
     readinessProbe: probe,
     livenessProbe: { ...probe, successThreshold: 1 }
   }
-  let probes = newProbes(container, nowMs)
+  let probes = newProbeStates(container, nowMs)
   t.strictSame(dueProbes(probes, nowMs).due, ['startup'])
-  t.hasStrict(healthOf(probes), { started: false, ready: false, unhealthy: undefined })
-  probes = probed(probing(probes, 'startup', {}, nowMs), 'startup', {}, true)
+  t.hasStrict(healthOf(probes), { started: false, ready: false, failedProbe: undefined })
+  probes = recordProbeResult(markProbeStarted(probes, 'startup', {}, nowMs), 'startup', {}, true)
   t.strictSame(dueProbes(probes, nowMs), { due: [], wakeAtMs: nowMs + 3000 })
   t.strictSame(dueProbes(probes, nowMs + 3000).due, ['readiness', 'liveness'])
   const results: [('readiness' | 'liveness')[], boolean, boolean, string | undefined][] = [
@@ -312,9 +319,10 @@ t.test('probes respect their thresholds and delays, and the startup probe runs f
     [['liveness'], true, false, undefined],
     [['liveness', 'liveness'], false, false, 'liveness']
   ]
-  for (const [kinds, success, ready, unhealthy] of results) {
-    for (const kind of kinds) probes = probed(probes, kind, kind === 'readiness' ? probe : { ...probe, successThreshold: 1 }, success)
-    t.hasStrict(healthOf(probes), { started: true, ready, unhealthy }, `${kinds} ${success}`)
+  for (const [kinds, success, ready, failedProbe] of results) {
+    for (const kind of kinds)
+      probes = recordProbeResult(probes, kind, kind === 'readiness' ? probe : { ...probe, successThreshold: 1 }, success)
+    t.hasStrict(healthOf(probes), { started: true, ready, failedProbe }, `${kinds} ${success}`)
   }
   t.strictSame(dueProbes(probes, nowMs + 60_000).due, ['readiness'], 'a liveness probe stops after reaching its failure threshold')
 })
@@ -322,7 +330,7 @@ t.test('probes respect their thresholds and delays, and the startup probe runs f
 t.test("a container's environment resolves references, pod fields, Secrets and Services", async t => {
   const env = { A: '1', B: '' }
   const texts = { '$(A)': '1', '$$(A)': '$(A)', '$(C)': '$(C)', 'x$(B)y': 'xy', '$A $(A)$(A)': '$A 11', '$$$(A)': '$1' }
-  for (const [text, expected] of Object.entries(texts)) t.equal(expand(text, env), expected, text)
+  for (const [text, expected] of Object.entries(texts)) t.equal(expandVariables(text, env), expected, text)
   const facts = { nodeName: 'n', hostIp: 'h', podIp: 'p', allocatable: { cpu: '8', memory: '1Gi' } }
   const container: Container = {
     name: 'app',
@@ -338,16 +346,16 @@ t.test("a container's environment resolves references, pod fields, Secrets and S
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: {}, data: { k: btoa('value') } }
   const sources = { configMap: () => undefined, secret: (name: string) => (name === 's' ? secret : undefined) }
   const pod = podOf({}, { labels: { app: 'web' } })
-  t.strictSame(environment(pod, container, {}, sources, facts), { ok: true, env: { IP: 'p', LABEL: 'web', CPU: '2', KEY: 'value' } })
+  t.strictSame(buildEnvironment(pod, container, {}, sources, facts), { ok: true, env: { IP: 'p', LABEL: 'web', CPU: '2', KEY: 'value' } })
   const missing: [Container, string][] = [
     [{ name: 'app', envFrom: [{ configMapRef: { name: 'c' } }] }, 'configmap "c" not found'],
     [{ name: 'app', env: [{ name: 'X', valueFrom: { secretKeyRef: { name: 's', key: 'z' } } }] }, "couldn't find key z in Secret default/s"]
   ]
-  for (const [one, message] of missing) t.strictSame(environment(pod, one, {}, sources, facts), { ok: false, message })
+  for (const [item, message] of missing) t.strictSame(buildEnvironment(pod, item, {}, sources, facts), { ok: false, message })
   t.equal(resourceValue(container, 'limits.memory', '1Mi', facts.allocatable), '1024')
   const limited = podOf({ resources: { limits: { memory: '64Mi' } } })
-  const asked = ['cpu', 'memory'].map(name => ({ name, valueFrom: { resourceFieldRef: { resource: `limits.${name}` } } }))
-  const known = environment(limited, { name: 'app', env: asked }, {}, sources, facts)
+  const limitVariables = ['cpu', 'memory'].map(name => ({ name, valueFrom: { resourceFieldRef: { resource: `limits.${name}` } } }))
+  const known = buildEnvironment(limited, { name: 'app', env: limitVariables }, {}, sources, facts)
   t.strictSame(known, { ok: true, env: { cpu: '8', memory: '67108864' } }, "a pod-level limit takes precedence over the node's capacity")
   const service = (name: string, namespace: string) => ({
     apiVersion: 'v1',
@@ -370,7 +378,7 @@ t.test("a container's environment resolves references, pod fields, Secrets and S
 })
 
 t.test('pod addresses are unique, and released addresses are reused last', async t => {
-  const addresses = new PodAddresses('127.9.2')
+  const addresses = new PodAddressAllocator('127.9.2')
   t.equal(addresses.adopt('127.9.2.3', 'old'), true)
   t.equal(addresses.adopt('127.9.2.3', 'other'), false)
   t.equal(addresses.adopt('127.9.3.3', 'old'), false)
@@ -401,11 +409,11 @@ t.test('the log buffer splits output into lines and limits its size', async t =>
     ]
   )
   t.strictSame(
-    log.read(log.start({ tailLines: 2 }), 10).lines.map(({ text }) => text),
+    log.read(log.findStart({ tailLines: 2 }), 10).lines.map(({ text }) => text),
     ['two', 'rest']
   )
   t.strictSame(
-    log.read(log.start({ sinceMs: 3 }), 10).lines.map(({ text }) => text),
+    log.read(log.findStart({ sinceMs: 3 }), 10).lines.map(({ text }) => text),
     ['two', 'rest']
   )
   for (let i = 0; i < 3000; i++) log.append('stdout', `${'x'.repeat(1000)}\n`, 5)
@@ -424,24 +432,24 @@ t.test('a running container that is missing after a kubelet restart is recovered
     containerID: 'kabuki://9',
     state: { running: { startedAt: '2026-01-01T00:00:00Z' } }
   })
-  const of = (policy: string) =>
-    recovered({ ...podOf({ restartPolicy: policy }), status: { containerStatuses: [running(2)] } }, [], nowMs).get('app')
-  t.hasStrict(of('Always'), { run: undefined, restartCount: 3, last: { exitCode: 137, reason: 'ContainerStatusUnknown' } })
-  t.hasStrict(of('Never'), { restartCount: 2, run: { phase: 'exited', exitCode: 137 } })
+  const recoverWith = (policy: string) =>
+    recoverContainerViews({ ...podOf({ restartPolicy: policy }), status: { containerStatuses: [running(2)] } }, [], nowMs).get('app')
+  t.hasStrict(recoverWith('Always'), { run: undefined, restartCount: 3, previousRun: { exitCode: 137, reason: 'ContainerStatusUnknown' } })
+  t.hasStrict(recoverWith('Never'), { restartCount: 2, run: { phase: 'exited', exitCode: 137 } })
 })
 
 t.test("resolv.conf follows the pod's dnsPolicy and dnsConfig", t => {
   const cluster = 'search shop.svc.cluster.local svc.cluster.local cluster.local\nnameserver 127.9.2.1\noptions ndots:5\n'
-  const own = { nameservers: ['10.0.0.1'], searches: ['shop.example'], options: [{ name: 'ndots', value: '2' }, { name: 'edns0' }] }
+  const dnsConfig = { nameservers: ['10.0.0.1'], searches: ['shop.example'], options: [{ name: 'ndots', value: '2' }, { name: 'edns0' }] }
   const cases: [spec: Partial<PodSpec>, expected: string][] = [
     [{}, cluster],
     [{ dnsPolicy: 'ClusterFirst' }, cluster],
     [{ dnsPolicy: 'ClusterFirst', hostNetwork: true }, 'nameserver 127.9.2.1\n'],
     [{ dnsPolicy: 'ClusterFirstWithHostNet', hostNetwork: true }, cluster],
     [{ dnsPolicy: 'Default' }, 'nameserver 127.9.2.1\n'],
-    [{ dnsPolicy: 'None', dnsConfig: own }, 'search shop.example\nnameserver 10.0.0.1\noptions ndots:2 edns0\n'],
+    [{ dnsPolicy: 'None', dnsConfig: dnsConfig }, 'search shop.example\nnameserver 10.0.0.1\noptions ndots:2 edns0\n'],
     [
-      { dnsConfig: own },
+      { dnsConfig: dnsConfig },
       'search shop.svc.cluster.local svc.cluster.local cluster.local shop.example\nnameserver 127.9.2.1\nnameserver 10.0.0.1\noptions ndots:2 edns0\n'
     ]
   ]
@@ -466,7 +474,7 @@ t.test('a pod is evicted when its emptyDir volumes exceed a storage limit', t =>
   ]
   for (const [emptyDir, limit, bytes, message] of rows) {
     const pod = podOf({ volumes: [{ name: 'v', emptyDir }], containers: [limited(limit)] })
-    t.equal(storageExcess(pod, { 'u1/v': bytes }), message, JSON.stringify([emptyDir, limit]))
+    t.equal(checkStorageLimits(pod, { 'u1/v': bytes }), message, JSON.stringify([emptyDir, limit]))
     t.equal(limitedVolumes(pod).length > 0, message !== undefined || bytes === 1 << 20)
   }
   t.end()
@@ -487,10 +495,10 @@ t.test('a pod is evicted when its containers exceed their ephemeral storage limi
       ...(limit && { resources: { limits: { 'ephemeral-storage': limit } } })
     }))
     const used = new Map(disk.map((bytes, i) => [`c${i}`, { disk: bytes }]))
-    t.equal(storageExcess(podOf({ containers }), {}, used), message, JSON.stringify([limits, disk]))
+    t.equal(checkStorageLimits(podOf({ containers }), {}, used), message, JSON.stringify([limits, disk]))
   }
   const unlimited = podOf({ volumes: [{ name: 'v', emptyDir: { sizeLimit: '0' } }] })
-  t.equal(storageExcess(unlimited, { 'u1/v': 1 }), undefined, 'a size limit of 0 means no limit')
+  t.equal(checkStorageLimits(unlimited, { 'u1/v': 1 }), undefined, 'a size limit of 0 means no limit')
   t.end()
 })
 
@@ -513,17 +521,17 @@ t.test("a container's cgroup files reflect its requests and limits", async t => 
 })
 
 t.test("a container's OOM score depends on its QoS class and memory request", async t => {
-  const asks = (memory: string): NonNullable<Container['resources']> => ({ requests: { memory } })
+  const requesting = (memory: string): NonNullable<Container['resources']> => ({ requests: { memory } })
   const limits = { memory: '1Gi', cpu: '1' }
   const rows: [spec: Partial<PodSpec>, score: number][] = [
     [{}, 1000],
     [{ priorityClassName: 'system-node-critical' }, -997],
     [{ containers: [{ name: 'app', resources: { limits } }] }, -997],
-    [{ containers: [{ name: 'app', resources: asks('1Gi') }] }, 900],
-    [{ containers: [{ name: 'app', resources: asks('1Ki') }] }, 999],
-    [{ containers: [{ name: 'app', resources: asks('10Gi') }] }, 3],
-    [{ resources: asks('4Gi'), containers: [{ name: 'app', resources: asks('1Gi') }, { name: 'other' }] }, 750],
-    [{ containers: [{ name: 'other', resources: asks('2Gi') }], initContainers: [{ name: 'app', restartPolicy: 'Always' }] }, 800]
+    [{ containers: [{ name: 'app', resources: requesting('1Gi') }] }, 900],
+    [{ containers: [{ name: 'app', resources: requesting('1Ki') }] }, 999],
+    [{ containers: [{ name: 'app', resources: requesting('10Gi') }] }, 3],
+    [{ resources: requesting('4Gi'), containers: [{ name: 'app', resources: requesting('1Gi') }, { name: 'other' }] }, 750],
+    [{ containers: [{ name: 'other', resources: requesting('2Gi') }], initContainers: [{ name: 'app', restartPolicy: 'Always' }] }, 800]
   ]
   for (const [spec, score] of rows) {
     const pod = podOf({ containers: [{ name: 'app' }], ...spec })
@@ -535,7 +543,7 @@ t.test("a container's OOM score depends on its QoS class and memory request", as
 t.test('a pod with a user namespace gets its own UID range', async t => {
   const mapOf = (uid: string, hasOwnUsers: boolean): string[] => {
     const config = { pod: { uid }, hasOwnUsers, runAs: {}, sysctls: [], mounts: [], volumes: [] } as unknown as ContainerConfig
-    return (ownFiles(config)['/proc/self/uid_map'] ?? '').trim().split(/ +/)
+    return (containerSystemFiles(config)['/proc/self/uid_map'] ?? '').trim().split(/ +/)
   }
   t.strictSame(mapOf('a', false), ['0', '0', '4294967295'], "a pod without a user namespace uses the node's UIDs")
   const [a, b] = [mapOf('a', true), mapOf('b', true)]
@@ -549,49 +557,55 @@ t.test('an in-place resize is validated, and is then deferred, applied or comple
     status
   })
   const events: string[] = []
-  let room: ResizeRefusal | undefined
-  const told: unknown[] = []
+  let rejection: ResizeRejection | undefined
+  const appliedWeights: unknown[] = []
   const host = {
-    resize: () => room,
+    resize: () => rejection,
     gates: new Set(),
     recorder: { event: (_about: unknown, _type: string, reason: string) => events.push(reason) },
     ctx: { run: (flow: Generator) => flow.next() },
-    runtime: { resize: ({ resources }: Resize) => done({ ok: told.push(cgroupFiles(resources)['cpu.weight']) > 0 }) }
+    runtime: {
+      resize: ({ resources }: ContainerResize) => resolvedFlow({ ok: appliedWeights.push(cgroupFiles(resources)['cpu.weight']) > 0 })
+    }
   }
   const run = { phase: 'running', id: 'first' } as ContainerView['run']
-  const runs = { containers: new Map([['app', { ...newContainerView, run }]]), ending: undefined }
+  const runs = { containers: new Map([['app', { ...newContainerView, run }]]), termination: undefined }
   const allocation = new PodAllocation(host as never, sized('1'), () => undefined)
-  const given = (): unknown => allocation.given('app')?.requests?.cpu
-  t.strictSame([allocation.settle(sized('1'), runs), events], [[], []])
-  room = { reason: 'Deferred', message: 'full' }
-  allocation.settle(sized('2'), runs)
-  allocation.settle(sized('2'), runs)
-  t.strictSame([given(), events.splice(0)], ['1', ['ResizeDeferred']], 'a deferred resize keeps the old resources and is reported once')
-  room = undefined
-  t.strictSame([allocation.settle(sized('2'), runs), given(), events.splice(0)], [[], '2', ['ResizeCompleted']])
+  const allocatedCpu = (): unknown => allocation.allocatedTo('app')?.requests?.cpu
+  t.strictSame([allocation.sync(sized('1'), runs), events], [[], []])
+  rejection = { reason: 'Deferred', message: 'full' }
+  allocation.sync(sized('2'), runs)
+  allocation.sync(sized('2'), runs)
+  t.strictSame(
+    [allocatedCpu(), events.splice(0)],
+    ['1', ['ResizeDeferred']],
+    'a deferred resize keeps the old resources and is reported once'
+  )
+  rejection = undefined
+  t.strictSame([allocation.sync(sized('2'), runs), allocatedCpu(), events.splice(0)], [[], '2', ['ResizeCompleted']])
   const policy = [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }]
-  t.strictSame(told, ['79\n'], "the container's cgroup is updated immediately")
+  t.strictSame(appliedWeights, ['79\n'], "the container's cgroup is updated immediately")
   const restarted = sized('3', { resizePolicy: policy })
-  t.hasStrict(allocation.settle(restarted, runs), [{ name: 'app' }], 'the container restarts if its resize policy requires it')
-  const seen = (id: string): unknown => {
+  t.hasStrict(allocation.sync(restarted, runs), [{ name: 'app' }], 'the container restarts if its resize policy requires it')
+  const statusOf = (id: string): unknown => {
     const containers = new Map([['app', { ...newContainerView, run: { ...run, id } as ContainerView['run'] }]])
-    const view: PodView = { containers, podIp: undefined, startedAtMs: nowMs, ending: undefined, allocation }
-    const { containerStatuses: [app] = [], conditions = [] } = podStatus(restarted, view, { hostIp: '127.8.1.1', nowMs, over: false })
+    const view: PodView = { containers, podIp: undefined, startedAtMs: nowMs, termination: undefined, allocation }
+    const { containerStatuses: [app] = [], conditions = [] } = podStatus(restarted, view, { hostIp: '127.8.1.1', nowMs, isFinished: false })
     const isResized = conditions.some(({ type }) => type === 'PodResizeInProgress')
     return [app?.resources?.requests?.cpu, app?.allocatedResources?.cpu, isResized]
   }
   t.strictSame(
-    [seen('first'), seen('second')],
+    [statusOf('first'), statusOf('second')],
     [
       ['2', '3', true],
       ['3', '3', false]
     ],
     'the old run reports its old resources until it exits'
   )
-  t.equal(told.length, 1)
+  t.equal(appliedWeights.length, 1)
   const known = { containerStatuses: [{ name: 'app', resources: { requests: { cpu: '1' } } }] } as unknown as Pod['status']
   t.equal(
-    new PodAllocation(host as never, sized('2', {}, known), () => undefined).given('app')?.requests?.cpu,
+    new PodAllocation(host as never, sized('2', {}, known), () => undefined).allocatedTo('app')?.requests?.cpu,
     '1',
     'the allocation is recovered from the status after a kubelet restart'
   )
@@ -603,14 +617,14 @@ t.test('an in-place resize is validated, and is then deferred, applied or comple
     [{ resources: { requests: { cpu: '1', 'example.com/gpu': '1' } } }, /only cpu and memory resources are mutable/],
     [{ name: 'other' }, /containers may not be renamed or reordered on resize/]
   ]
-  for (const [change, fault] of rows) {
+  for (const [change, expectedError] of rows) {
     const old = podOf({ containers: [{ name: 'app', image: 'a', resources: { requests: { cpu: '1' } } }] }, { generation: 4 })
     const pod = podOf({ containers: [{ name: 'app', image: 'b', resources: { requests: { cpu: '1' } }, ...change }] })
-    for (const one of [pod, old]) podKind.defaults(one)
+    for (const item of [pod, old]) podKind.defaults(item)
     pod.metadata.resourceVersion = '1'
-    const faults = beforePartUpdate(podKind, resizePart, pod, old)
-    if (fault !== undefined) t.match(faults.map(({ message }) => message).join(), fault)
-    else t.strictSame([faults, pod.spec.containers[0]?.image, pod.metadata.generation], [[], 'a', 5], 'a resize changes no other fields')
+    const errors = beforeSubresourceUpdate(podKind, resizeStrategy, pod, old)
+    if (expectedError !== undefined) t.match(errors.map(({ message }) => message).join(), expectedError)
+    else t.strictSame([errors, pod.spec.containers[0]?.image, pod.metadata.generation], [[], 'a', 5], 'a resize changes no other fields')
   }
   t.end()
 })

@@ -3,9 +3,9 @@
 import t from 'tap'
 import type { Container, Pod, Probe } from '../../../lib/kubernetes/kinds/index.js'
 import { newContainerView } from '../../../lib/kubernetes/kubelet/container-view.js'
-import { isNextToEnd } from '../../../lib/kubernetes/kubelet/plan.js'
+import { isReadyToTerminate } from '../../../lib/kubernetes/kubelet/plan.js'
 import { healthOutcome } from '../../../lib/kubernetes/kubelet/probes/grpc.js'
-import { probeHeaders, redirected } from '../../../lib/kubernetes/kubelet/probes/http.js'
+import { probeHeaders, resolveRedirect } from '../../../lib/kubernetes/kubelet/probes/http.js'
 import { simulatedOutcome } from '../../../lib/kubernetes/kubelet/probes/simulated.js'
 import { Cluster } from './cluster.js'
 import { simulatedPorts } from './ports.js'
@@ -27,7 +27,7 @@ t.test("a redirect's Location is resolved against the request URL", async t => {
     [undefined, undefined]
   ]
   for (const [location, to] of cases) {
-    const found = redirected(from, location)
+    const found = resolveRedirect(from, location)
     t.equal(found && `${found.scheme} ${found.host} ${found.port} ${found.path}`, to, String(location))
   }
 })
@@ -46,10 +46,10 @@ t.test("an HTTP probe sends the configured headers, which override the kubelet's
       { 'user-agent': 'me', 'x-a': ['1', '2'], host: 'shop.example' }
     ]
   ]
-  for (const [given, headers] of cases) {
+  for (const [configured, headers] of cases) {
     t.strictSame(
       probeHeaders(
-        given.map(([name, value]) => ({ name, value })),
+        configured.map(([name, value]) => ({ name, value })),
         'probe'
       ),
       headers
@@ -152,8 +152,8 @@ t.test("failed gRPC probes, redirects and probe errors produce upstream's events
     cluster.create(name, { containers: [{ name: 'app', image: 'pause', readinessProbe: { ...ready, ...probe } }] })
   }
   for (const [name, , event] of events) {
-    const told = (): boolean => cluster.events(name).some(text => text.replace(/127\.9\.2\.\d+/, 'IP') === event)
-    cluster.until(`${name}: ${event}`, told, 5_000)
+    const hasEvent = (): boolean => cluster.events(name).some(text => text.replace(/127\.9\.2\.\d+/, 'IP') === event)
+    cluster.until(`${name}: ${event}`, hasEvent, 5_000)
     t.equal(cluster.ready(name), name === 'away', name)
   }
   loopback.health.set(5000, { code: 0, status: 1, text: '' })
@@ -165,21 +165,21 @@ t.test('a terminating pod runs only readiness probes, and its containers and sid
   const cluster = new Cluster({ ports })
   loopback.health.set(1, { code: 0, status: 1, text: '' })
   const grpc = { ...ready, grpc: { port: 1 } }
-  const deaf = (name: string, more: Partial<Container> = {}): Container => ({
+  const ignoringSigterm = (name: string, more: Partial<Container> = {}): Container => ({
     name,
     image: 'busybox',
     command: ['sh', '-c', 'trap; sleep 1000'],
     ...more
   })
   cluster.create('web', {
-    initContainers: [deaf('first', { restartPolicy: 'Always' }), deaf('second', { restartPolicy: 'Always' })],
-    containers: [deaf('app', { readinessProbe: grpc, livenessProbe: grpc })],
+    initContainers: [ignoringSigterm('first', { restartPolicy: 'Always' }), ignoringSigterm('second', { restartPolicy: 'Always' })],
+    containers: [ignoringSigterm('app', { readinessProbe: grpc, livenessProbe: grpc })],
     terminationGracePeriodSeconds: 10
   })
   cluster.until('ready', () => cluster.ready('web'))
   const fromMs = cluster.world.nowMs
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', { gracePeriodSeconds: 10 })
-  cluster.pass(1500)
+  cluster.advance(1500)
   t.equal(cluster.ready('web'), true)
   loopback.health.set(1, { code: 0, status: 2, text: '' })
   cluster.until('unready', () => !cluster.ready('web'), 3_000)
@@ -196,20 +196,20 @@ t.test('a liveness probe uses its own grace period, and a failed postStart hook 
   const { ports, loopback } = simulatedPorts()
   const cluster = new Cluster({ ports })
   loopback.pages.set(':81/', { status: 500, headers: {}, body: encoder.encode('') })
-  const deaf = { image: 'busybox', command: ['sh', '-c', 'trap; sleep 1000'] }
+  const ignoringSigterm = { image: 'busybox', command: ['sh', '-c', 'trap; sleep 1000'] }
   const livenessProbe = { ...ready, tcpSocket: { port: 1 }, terminationGracePeriodSeconds: 4 }
-  cluster.create('brief', { containers: [{ name: 'app', ...deaf, livenessProbe }], terminationGracePeriodSeconds: 100 })
+  cluster.create('brief', { containers: [{ name: 'app', ...ignoringSigterm, livenessProbe }], terminationGracePeriodSeconds: 100 })
   cluster.until('killing', () => cluster.events('brief').includes('Killing: Container app failed liveness probe, will be restarted'))
   const fromMs = cluster.world.nowMs
   cluster.until('restarted', () => cluster.status('brief')?.restartCount === 1)
   t.ok(Math.abs(cluster.world.nowMs - fromMs - 4_000) < 500)
 
-  const hooked = (handler: object) => ({
-    containers: [{ name: 'app', ...deaf, lifecycle: { postStart: handler } }],
+  const withPostStart = (handler: object) => ({
+    containers: [{ name: 'app', ...ignoringSigterm, lifecycle: { postStart: handler } }],
     terminationGracePeriodSeconds: 3
   })
-  cluster.create('answered', hooked({ httpGet: { port: 81 } }))
-  cluster.create('unheard', hooked({ httpGet: { port: 82 } }))
+  cluster.create('answered', withPostStart({ httpGet: { port: 81 } }))
+  cluster.create('unheard', withPostStart({ httpGet: { port: 82 } }))
   cluster.until('the hook failed', () => cluster.events('unheard').includes('Killing: FailedPostStartHook'))
   t.ok(cluster.events('unheard').includes('FailedPostStartHook: PostStartHook failed'))
   cluster.until('restarted', () => cluster.status('unheard')?.restartCount === 1)
@@ -232,14 +232,14 @@ t.test('main containers stop first, and then sidecars in reverse order', async t
     ['a b', 'b'],
     ['a', 'a']
   ]
-  for (const [running, turn] of cases) {
+  for (const [running, next] of cases) {
     const run = { id: '', attempt: 0, phase: 'running' as const, image: '', imageId: '', startedAtMs: 0 }
     const containers = new Map(running.split(' ').map(name => [name, { ...newContainerView, run }]))
     const all = [...(pod.spec.initContainers ?? []), ...pod.spec.containers].filter(({ name }) => containers.has(name))
-    const view = { containers, podIp: undefined, startedAtMs: undefined, ending: undefined }
+    const view = { containers, podIp: undefined, startedAtMs: undefined, termination: undefined }
     t.strictSame(
-      all.filter(one => isNextToEnd(pod, view, one)).map(({ name }) => name),
-      [turn],
+      all.filter(container => isReadyToTerminate(pod, view, container)).map(({ name }) => name),
+      [next],
       running
     )
   }

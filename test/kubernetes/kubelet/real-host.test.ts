@@ -11,7 +11,7 @@ import { ports } from '../../../lib/cluster/ports.js'
 import type { ApiRef } from '../../../lib/kubernetes/client/index.js'
 import type { Container, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { ask, type Context, type Flow, open, type Ref } from '../../../lib/runtime/actor/index.js'
-import type { HandProtocol } from './roster.js'
+import type { TestDriverProtocol } from './roster.js'
 
 const podPrefix = `127.${200 + (process.pid % 50)}.7` // The prefix depends on the PID, because other test files may run in parallel.
 const api = 'control-0/apiserver' as ApiRef
@@ -29,32 +29,38 @@ const moduleText = `export default async ({ args, env, pod, http, log, signal })
   return 5
 }`
 
-class Node {
+class TestNode {
   readonly runtime: ClusterRuntime
 
   constructor(runtime: ClusterRuntime) {
     this.runtime = runtime
   }
 
-  static async start(directory: string): Promise<Node> {
+  static async start(directory: string): Promise<TestNode> {
     const file = join(directory, 'own.mjs')
     writeFileSync(file, moduleText)
     const modules = [{ name: 'example.com/own', url: pathToFileURL(file).href }]
     const runtime = await ClusterRuntime.start({ rosterUrl: new URL('./roster.js', import.meta.url).href })
-    const own = (address: string, actor: string, args: object, more = {}): object => ({ address, actor, args, thread: address, ...more })
+    const inOwnThread = (address: string, actor: string, args: object, more = {}): object => ({
+      address,
+      actor,
+      args,
+      thread: address,
+      ...more
+    })
     const children = [
-      own(api, 'apiserver', {}),
-      own(kubelet, 'kubelet', { node: 'worker-1', podPrefix, apiservers: [api], supervisor: 'root/all', images: modules }),
-      own('worker-1/containers', 'containers', { modules }, { onDemand: true })
+      inOwnThread(api, 'apiserver', {}),
+      inOwnThread(kubelet, 'kubelet', { node: 'worker-1', podPrefix, apiservers: [api], supervisor: 'root/all', images: modules }),
+      inOwnThread('worker-1/containers', 'containers', { modules }, { onDemand: true })
     ]
     await runtime.startActor('root/hand', 'hand', {})
     await runtime.startActor('root/all', 'supervisor', { children })
-    return new Node(runtime)
+    return new TestNode(runtime)
   }
 
-  run<R>(flow: (ctx: Context<HandProtocol>) => Flow<R>): Promise<R> {
+  run<R>(flow: (ctx: Context<TestDriverProtocol>) => Flow<R>): Promise<R> {
     return new Promise(resolve => {
-      const body = (ctx: Context<HandProtocol>): void => {
+      const body = (ctx: Context<TestDriverProtocol>): void => {
         ctx.run(
           (function* (): Flow<void> {
             resolve(yield* flow(ctx))
@@ -88,17 +94,17 @@ class Node {
     return this.call('GET', `/api/v1/namespaces/default/pods/${name}`) as Promise<Pod | undefined>
   }
 
-  async until(t: Test, name: string, holds: (pod: Pod | undefined) => boolean): Promise<Pod | undefined> {
+  async until(t: Test, name: string, condition: (pod: Pod | undefined) => boolean): Promise<Pod | undefined> {
     for (const untilMs = performance.now() + limitMs; performance.now() < untilMs; await pause(10)) {
       const pod = await this.pod(name)
-      if (holds(pod)) return pod
+      if (condition(pod)) return pod
     }
     t.fail(`pod ${name} did not reach the expected state in time`, { pod: await this.pod(name) })
     throw new Error('never')
   }
 
   /** Polls the log, because a line appears shortly after the event that it describes. */
-  async logged(pod: string, line: RegExp): Promise<string> {
+  async awaitLog(pod: string, line: RegExp): Promise<string> {
     for (const untilMs = performance.now() + limitMs; performance.now() < untilMs; await pause(10)) {
       const log = await this.log(pod)
       if (line.test(log)) return log
@@ -139,7 +145,7 @@ const fetchText = (host: string, port: number, path: string): Promise<string> =>
 const skip = 'shell' in ports ? false : 'this host has no shell port'
 
 t.test('a node runs pods on real worker threads', { skip }, async t => {
-  const node = await Node.start(t.testdir())
+  const node = await TestNode.start(t.testdir())
   t.teardown(async () => {
     await node.runtime.stop()
     // The message ports of killed threads would otherwise keep the event loop alive.
@@ -158,7 +164,7 @@ t.test('a node runs pods on real worker threads', { skip }, async t => {
     const page = await fetchText(ip, 80, '/').catch(() => fetchText(ip, 50_080, '/'))
     t.match(page, /^200 .*Welcome to nginx!/s)
     t.match(page, new RegExp(`docker.io/library/nginx:1.27.*default/web.*worker-1.*${ip}`, 's'))
-    t.match(await node.logged('web', /"GET \/ HTTP/), /"GET \/ HTTP\/1.1" 200/)
+    t.match(await node.awaitLog('web', /"GET \/ HTTP/), /"GET \/ HTTP\/1.1" 200/)
   })
 
   t.test("a hostPort is reachable on 127.0.0.1 and on the node's address", async t => {
@@ -173,24 +179,28 @@ t.test('a node runs pods on real worker threads', { skip }, async t => {
 
   t.test("a user's module serves HTTP, writes logs and connects to other pods", async t => {
     const pod = await node.until(t, 'own', isReady)
-    t.equal(await node.logged('own', /hello/), 'hello from own a+b red\n')
-    const own = pod?.status?.podIP ?? ''
-    t.equal(await fetchText(own, 58_080, '/x'), '200 you asked for /x', 'programs on the host reach the module on its remapped port')
+    t.equal(await node.awaitLog('own', /hello/), 'hello from own a+b red\n')
+    const moduleIp = pod?.status?.podIP ?? ''
+    t.equal(await fetchText(moduleIp, 58_080, '/x'), '200 you asked for /x', 'programs on the host reach the module on its remapped port')
     t.equal(
-      await fetchText(own, 58_080, `/through?to=${own}:8080/y`),
+      await fetchText(moduleIp, 58_080, `/through?to=${moduleIp}:8080/y`),
       '200 you asked for /y',
       "the module's own connections are translated to the remapped port"
     )
-    t.match(await fetchText(own, 58_080, `/through?to=${ip}`), /^200 .*Welcome to nginx!/s)
-    t.equal(await fetchText(own, 58_080, `/through?to=${ip}:8080`), '200 ECONNREFUSED')
-    t.match(await node.logged('web', new RegExp(`^${own} `, 'm')), `${own} - - [`, "the module's connections come from its pod's address")
-    const moved = async (): Promise<number> => {
+    t.match(await fetchText(moduleIp, 58_080, `/through?to=${ip}`), /^200 .*Welcome to nginx!/s)
+    t.equal(await fetchText(moduleIp, 58_080, `/through?to=${ip}:8080`), '200 ECONNREFUSED')
+    t.match(
+      await node.awaitLog('web', new RegExp(`^${moduleIp} `, 'm')),
+      `${moduleIp} - - [`,
+      "the module's connections come from its pod's address"
+    )
+    const countPortEvents = async (): Promise<number> => {
       const { items } = (await node.call('GET', '/api/v1/namespaces/default/events')) as { items: { message: string }[] }
-      const text = `Port 8080 of container app is left to programs of this host and is served on ${own}:58080`
+      const text = `Port 8080 of container app is left to programs of this host and is served on ${moduleIp}:58080`
       return items.filter(({ message }) => message.startsWith(text)).length
     }
-    for (const untilMs = performance.now() + limitMs; (await moved()) === 0 && performance.now() < untilMs; ) await pause(10)
-    t.equal(await moved(), 1, 'an event reports the remapped port')
+    for (const untilMs = performance.now() + limitMs; (await countPortEvents()) === 0 && performance.now() < untilMs; ) await pause(10)
+    t.equal(await countPortEvents(), 1, 'an event reports the remapped port')
   })
 
   t.test('exec works in a container that does not run a shell', async t => {

@@ -4,13 +4,17 @@ import { load as loadCast } from '../../../actors/roster.js'
 import type { Actor, AnyActor, Context } from '../../../lib/runtime/actor/index.js'
 import { fakeApi } from './fake-api.js'
 
-export interface HandProtocol {
-  perform(work: (ctx: Context<HandProtocol>) => void): void
+export interface TestDriverProtocol {
+  perform(work: (ctx: Context<TestDriverProtocol>) => void): void
 }
 
 /** Runs a function of the test inside an actor turn. It lives in the main thread, so that functions can be sent to it. */
-const hand: Actor<HandProtocol, object, null> = { name: 'hand', init: () => null, on: { perform: (ctx, _state, work) => work(ctx) } }
+const testDriver: Actor<TestDriverProtocol, object, null> = {
+  name: 'hand',
+  init: () => null,
+  on: { perform: (ctx, _state, work) => work(ctx) }
+}
 
-const own: Readonly<Record<string, AnyActor>> = { apiserver: fakeApi as AnyActor, hand: hand as AnyActor }
+const testActors: Readonly<Record<string, AnyActor>> = { apiserver: fakeApi as AnyActor, hand: testDriver as AnyActor }
 
-export const load = async (name: string): Promise<AnyActor> => own[name] ?? (await loadCast(name))
+export const load = async (name: string): Promise<AnyActor> => testActors[name] ?? (await loadCast(name))

@@ -21,13 +21,13 @@ t.test('a node registers, renews its lease and keeps its heartbeat', async t => 
     cluster.get<Lease>('/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/worker-1')?.spec?.renewTime
   cluster.until('a lease', () => renewed() !== undefined)
   const first = renewed()
-  cluster.pass(10_500)
+  cluster.advance(10_500)
   t.not(renewed(), first)
   const heartbeat = (): string | undefined => cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.conditions?.[0]?.lastHeartbeatTime
   const before = heartbeat()
-  cluster.pass(100_000)
+  cluster.advance(100_000)
   t.equal(heartbeat(), before, 'an unchanged node status is not written')
-  cluster.pass(220_000)
+  cluster.advance(220_000)
   t.not(heartbeat(), before)
 })
 
@@ -36,7 +36,7 @@ t.test('any image can be pulled, unless its tag says that it does not exist', as
   for (const tag of ['1', 'does-not-exist'])
     cluster.create(`web-${tag}`, { containers: [{ name: 'web', image: `example.com/web:${tag}` }] })
   cluster.until('ready', () => cluster.ready('web-1'))
-  cluster.pass(5_000)
+  cluster.advance(5_000)
   t.match(cluster.status('web-does-not-exist')?.state?.waiting?.reason, /^(ErrImagePull|ImagePullBackOff)$/)
 })
 
@@ -62,7 +62,7 @@ t.test('a pod becomes Running and Ready', async t => {
 })
 
 t.test('a pod becomes unready during an image change only if the new container starts slowly', async t => {
-  for (const [startDelayMs, isMissed] of [
+  for (const [startDelayMs, becomesUnready] of [
     [500, false],
     [3_000, true]
   ] as const) {
@@ -76,7 +76,7 @@ t.test('a pod becomes unready during an image change only if the new container s
       seen.add(cluster.ready('web'))
       return cluster.status('web')?.restartCount === 1 && cluster.ready('web')
     })
-    t.equal(seen.has(false), isMissed, `${startDelayMs} ms`)
+    t.equal(seen.has(false), becomesUnready, `${startDelayMs} ms`)
   }
 })
 
@@ -117,8 +117,8 @@ t.test('a restarted kubelet adopts its pods and keeps their addresses', async t 
   cluster.until('ready', () => cluster.ready('web'))
   const before = cluster.pod('web')
   cluster.world.killActor(kubeletAddress)
-  cluster.pass(5000)
-  t.equal(cluster.world.lives(kubeletAddress), true)
+  cluster.advance(5000)
+  t.equal(cluster.world.isRunning(kubeletAddress), true)
   t.strictSame(cluster.pod('web')?.status, before?.status)
   cluster.create('other', web)
   cluster.until('ready', () => cluster.ready('other'))
@@ -141,12 +141,12 @@ t.test("a restarted kubelet never reassigns a pod's address, in whatever order i
 // The kubelet must check its node's conditions after a single missed renewal, whatever the grace period.
 t.test("a kubelet that missed lease renewals checks its node's status as soon as one succeeds", async t => {
   const cluster = simulated({ leaseRenewMs: 1_000 })
-  cluster.pass(1_500)
+  cluster.advance(1_500)
   const status = (): string | undefined =>
     cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.conditions?.find(({ type }) => type === 'Ready')?.status
   const { world } = cluster
   world.machine('worker-1').threads.get(kubeletAddress)?.pause()
-  cluster.pass(5_000)
+  cluster.advance(5_000)
   const conditions = [{ type: 'Ready', status: 'Unknown', reason: 'NodeStatusUnknown', message: '' }]
   cluster.call('PATCH', '/api/v1/nodes/worker-1/status', { status: { conditions } })
   t.equal(status(), 'Unknown')

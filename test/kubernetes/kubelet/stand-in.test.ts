@@ -6,16 +6,16 @@ import { type Flow, open } from '../../../lib/runtime/actor/index.js'
 import { Cluster, containersAddress, kubeletAddress } from './cluster.js'
 import { simulatedPorts } from './ports.js'
 
-const one = (image: string, more: Partial<Container> = {}) => ({ containers: [{ name: 'app', image, ...more }] })
-const script = (text: string, more: Partial<Container> = {}) => one('busybox', { command: ['sh', '-c', text], ...more })
+const specWith = (image: string, more: Partial<Container> = {}) => ({ containers: [{ name: 'app', image, ...more }] })
+const script = (text: string, more: Partial<Container> = {}) => specWith('busybox', { command: ['sh', '-c', text], ...more })
 const decoder = new TextDecoder()
 
 /** Opens a container's log. The returned `lines` grows as output arrives. */
-function read(cluster: Cluster, query: object): { lines: string; end: string } {
+function readLog(cluster: Cluster, query: object): { lines: string; end: string } {
   const log = { lines: '', end: '' }
-  const all = { namespace: 'default', pod: 'web', container: 'app', ...query }
+  const fullQuery = { namespace: 'default', pod: 'web', container: 'app', ...query }
   cluster.world.client.run(function* (): Flow<void> {
-    const opened = yield* open(kubeletAddress, 5000, 'logs', all)
+    const opened = yield* open(kubeletAddress, 5000, 'logs', fullQuery)
     if (!opened.ok) {
       log.end = `${opened.error.code}: ${opened.error.detail}`
       return
@@ -33,7 +33,7 @@ t.test('an nginx pod becomes ready through its probe, logs requests and terminat
   const { ports, loopback } = simulatedPorts(1023)
   const cluster = new Cluster({ ports })
   const probe = { httpGet: { port: 'http', path: '/' }, periodSeconds: 1 }
-  cluster.create('web', one('nginx:1.27', { ports: [{ containerPort: 80, name: 'http' }], readinessProbe: probe }))
+  cluster.create('web', specWith('nginx:1.27', { ports: [{ containerPort: 80, name: 'http' }], readinessProbe: probe }))
   cluster.until('running', () => cluster.pod('web')?.status?.phase === 'Running')
   cluster.until('ready', () => cluster.ready('web'))
   t.match(cluster.status('web'), {
@@ -47,7 +47,7 @@ t.test('an nginx pod becomes ready through its probe, logs requests and terminat
     /Port 80 of container app cannot be bound on this host and is served on 127.9.2.2:50080; the cluster finds it there/
   )
   cluster.until('annotated', () => cluster.pod('web')?.metadata.annotations?.['kabuki.dev/port-80'] === '127.9.2.2:50080')
-  const log = read(cluster, { follow: true, timestamps: true })
+  const log = readLog(cluster, { follow: true, timestamps: true })
   cluster.until('access log', () => /"GET \/ HTTP\/1.1" 200 \d+ "-" "kube-probe\/1.34"/.test(log.lines))
   t.match(log.lines, /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z /)
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', {})
@@ -73,16 +73,16 @@ t.test('a crash loop doubles the back-off, counts restarts and keeps the previou
   t.ok(
     cluster.events('web').some(text => /^BackOff: Back-off restarting failed container app in pod web_default\(uid-web-\d+\)$/.test(text))
   )
-  const previous = read(cluster, { previous: true })
+  const previous = readLog(cluster, { previous: true })
   cluster.until('log', () => previous.end !== '')
   t.equal(previous.lines, 'hello\n')
 })
 
 t.test('a container that cannot start goes into back-off', async t => {
   const cluster = new Cluster()
-  cluster.create('web', one('busybox', { command: ['nonsense'] }))
+  cluster.create('web', specWith('busybox', { command: ['nonsense'] }))
   cluster.until('back-off', () => cluster.status('web')?.state?.waiting?.reason === 'CrashLoopBackOff', 5_000)
-  cluster.pass(5_000)
+  cluster.advance(5_000)
   t.hasStrict(cluster.status('web'), { restartCount: 1, lastState: { terminated: { reason: 'StartError', exitCode: 128 } } })
   t.match(cluster.events('web').join('\n'), /Failed: Error: failed to create containerd task: exec: "nonsense"/)
   t.notOk(cluster.events('web').some(text => text.startsWith('Started')))
@@ -92,9 +92,9 @@ t.test('logs support tailLines, limitBytes and follow, and an unknown container 
   const cluster = new Cluster()
   cluster.create('web', script('echo one; echo two; sleep 5; echo three; sleep 5; exit 0', {}), {})
   cluster.until('running', () => cluster.status('web')?.state?.running !== undefined)
-  cluster.pass(500)
+  cluster.advance(500)
   const [tail, limited, follow, missing] = [{ tailLines: 1 }, { limitBytes: 5 }, { follow: true }, { container: 'other' }].map(query =>
-    read(cluster, query)
+    readLog(cluster, query)
   )
   cluster.until('the log requests have finished', () => tail?.end === 'end' && limited?.end === 'end' && missing?.end !== '')
   t.equal(tail?.lines, 'two\n')
@@ -137,7 +137,7 @@ t.test('init containers run in order and share volumes, and a sidecar keeps runn
   t.hasStrict(cluster.status('web')?.state, { waiting: { reason: 'PodInitializing' } })
   t.hasStrict(cluster.pod('web')?.status?.conditions?.[1], { status: 'False', message: 'containers with incomplete status: [first side]' })
   cluster.until('running', () => cluster.pod('web')?.status?.phase === 'Running')
-  const log = read(cluster, { follow: true })
+  const log = readLog(cluster, { follow: true })
   cluster.until('succeeded', () => cluster.pod('web')?.status?.phase === 'Succeeded')
   t.equal(log.lines, 'hello')
   t.hasStrict(
@@ -149,39 +149,39 @@ t.test('init containers run in order and share volumes, and a sidecar keeps runn
 
 t.test('unknown and invalid images fail, unless unknown images are simulated', async t => {
   const cluster = new Cluster()
-  cluster.create('unknown', one('example.com/own/thing:1', { imagePullPolicy: 'Always' }))
-  cluster.create('broken', one('nginx:not a tag'))
+  cluster.create('unknown', specWith('example.com/own/thing:1', { imagePullPolicy: 'Always' }))
+  cluster.create('broken', specWith('nginx:not a tag'))
   cluster.until('ErrImagePull', () => cluster.status('unknown')?.state?.waiting?.reason === 'ErrImagePull')
   t.match(cluster.status('unknown')?.state?.waiting?.message, /--image example.com\/own\/thing:1=.*--unknown-images simulate/)
   cluster.until('ImagePullBackOff', () => cluster.status('unknown')?.state?.waiting?.reason === 'ImagePullBackOff')
   cluster.until('InvalidImageName', () => cluster.status('broken')?.state?.waiting?.reason === 'InvalidImageName')
   t.equal(cluster.pod('unknown')?.status?.phase, 'Pending')
   const lenient = new Cluster({ args: { unknownImages: 'simulate' } })
-  lenient.create('unknown', one('example.com/own/thing:1'))
+  lenient.create('unknown', specWith('example.com/own/thing:1'))
   lenient.until('ready', () => lenient.ready('unknown'))
   t.match(lenient.events('unknown').join('\n'), /simulated/)
-  lenient.create('waiting', one('nginx', { envFrom: [{ secretRef: { name: 'made-by-it' } }] }))
+  lenient.create('waiting', specWith('nginx', { envFrom: [{ secretRef: { name: 'made-by-it' } }] }))
   lenient.until('the pod waits for the Secret', () => lenient.status('waiting')?.state?.waiting?.reason === 'CreateContainerConfigError')
   t.match(lenient.status('waiting')?.state?.waiting?.message, /not found: if .*: kubectl create secret generic made-by-it -n default$/)
 })
 
 t.test('changing the image restarts a container under any restart policy and resets its back-offs', async t => {
   const cluster = new Cluster()
-  const give = (name: string, image: string): void => {
-    const spec = { ...cluster.pod(name)?.spec, ...one(image, { command: ['sleep', '1000'] }) }
+  const setImage = (name: string, image: string): void => {
+    const spec = { ...cluster.pod(name)?.spec, ...specWith(image, { command: ['sleep', '1000'] }) }
     cluster.call('PATCH', `/api/v1/namespaces/default/pods/${name}`, { spec })
   }
   cluster.create('once', { ...script('echo first; sleep 1000'), restartPolicy: 'Never' })
-  cluster.create('unknown', one('example.com/typo'))
+  cluster.create('unknown', specWith('example.com/typo'))
   cluster.create('crashing', script('exit 1'))
   cluster.until('ready', () => cluster.ready('once'))
   cluster.until('back-off', () => cluster.status('unknown')?.state?.waiting?.reason === 'ImagePullBackOff')
   cluster.until('crash loop', () => (cluster.status('crashing')?.restartCount ?? 0) >= 4)
-  for (const name of ['once', 'unknown', 'crashing']) give(name, 'alpine')
+  for (const name of ['once', 'unknown', 'crashing']) setImage(name, 'alpine')
   for (const name of ['once', 'unknown', 'crashing']) cluster.until(`${name} runs`, () => cluster.ready(name), 5_000)
   t.match(cluster.status('once'), { restartCount: 1, image: /alpine/, lastState: { terminated: { exitCode: 143 } } })
   t.ok(cluster.events('once').includes('Killing: Container app definition changed, will be restarted'))
-  cluster.pass(20_000)
+  cluster.advance(20_000)
   t.hasStrict(cluster.status('once'), { restartCount: 1 })
 })
 
@@ -198,7 +198,7 @@ t.test('a container waits for a missing ConfigMap and then gets its environment'
   const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace: 'default' }, data: { colour: 'red' } }
   cluster.call('POST', '/api/v1/namespaces/default/configmaps', settings)
   cluster.until('ready', () => cluster.ready('web'))
-  const log = read(cluster, {})
+  const log = readLog(cluster, {})
   cluster.until('log', () => log.end === 'end')
   t.equal(log.lines, 'red\nred on $(NODE) $(NODE)\nworker-1\n')
 })
@@ -222,7 +222,7 @@ t.test('a startup probe delays the other probes, readiness follows its probe, an
   cluster.until('ready', () => cluster.ready('web'))
   t.ok(cluster.events('web').some(text => text.startsWith('Unhealthy: Startup probe failed: cat: /state/up')))
   const liveness = { tcpSocket: { port: 81 }, periodSeconds: 1 }
-  cluster.create('dead', one('nginx', { livenessProbe: liveness }))
+  cluster.create('dead', specWith('nginx', { livenessProbe: liveness }))
   cluster.until('restarted', () => (cluster.status('dead')?.restartCount ?? 0) > 0)
   t.ok(cluster.events('dead').includes('Killing: Container app failed liveness probe, will be restarted'))
   t.ok(
@@ -240,16 +240,16 @@ t.test('a restarted kubelet adopts the containers that kept running', async t =>
   const before = cluster.status('web')
   const held = { addresses: [kubeletAddress] }
   cluster.world.client.tell('root/worker-1' as never, 'hold' as never, held as never)
-  cluster.pass(10)
+  cluster.advance(10)
   cluster.world.killThread(kubeletAddress)
-  cluster.pass(6_000)
-  t.equal(cluster.world.lives(kubeletAddress), false)
+  cluster.advance(6_000)
+  t.equal(cluster.world.isRunning(kubeletAddress), false)
   t.equal(cluster.pod('done')?.status?.phase, 'Running', 'the status is unchanged while the kubelet is down')
   cluster.world.client.tell('root/worker-1' as never, 'release' as never, held as never)
   cluster.until('done', () => cluster.pod('done')?.status?.phase === 'Failed')
   t.hasStrict(cluster.status('done')?.state, { terminated: { exitCode: 4 } })
   t.strictSame(cluster.status('web'), before)
-  const log = read(cluster, { follow: true })
+  const log = readLog(cluster, { follow: true })
   cluster.until('the same run goes on', () => log.lines === 'a\nb\n')
 })
 
@@ -269,10 +269,10 @@ t.test('after a power loss pods restart, except those that were deleted in the m
   for (const name of ['web', 'gone']) cluster.create(name, script('sleep 1000'))
   cluster.until('ready', () => cluster.ready('web') && cluster.ready('gone'))
   cluster.world.killMachine('worker-1', true)
-  cluster.pass(1000)
+  cluster.advance(1000)
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/gone', { gracePeriodSeconds: 0 })
   cluster.create('late', script('sleep 1000'))
-  cluster.pass(3000)
+  cluster.advance(3000)
   cluster.world.restartMachine('worker-1')
   cluster.until('back', () => cluster.status('web')?.restartCount === 1 && cluster.ready('web') && cluster.ready('late'))
   t.hasStrict(cluster.status('web')?.lastState, { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown' } })
@@ -282,7 +282,7 @@ t.test('after a power loss pods restart, except those that were deleted in the m
 t.test('the container of a pod that was deleted while the kubelet was down is cleaned up', async t => {
   const { ports, loopback } = simulatedPorts()
   const cluster = new Cluster({ ports })
-  cluster.create('web', one('nginx'))
+  cluster.create('web', specWith('nginx'))
   cluster.until('ready', () => cluster.ready('web'))
   cluster.world.killThread(kubeletAddress)
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', { gracePeriodSeconds: 0 })

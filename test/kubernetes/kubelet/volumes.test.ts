@@ -2,12 +2,12 @@
 
 import t from 'tap'
 import { LogBuffer } from '../../../lib/containers/runtime/log-buffer.js'
-import { withMessage } from '../../../lib/containers/runtime/termination-message.js'
+import { withTerminationMessage } from '../../../lib/containers/runtime/termination-message.js'
 import type { Container, Node, Pod, PodSpec } from '../../../lib/kubernetes/kinds/index.js'
-import { rootRefusal, subPathRefusal } from '../../../lib/kubernetes/kubelet/containers/config.js'
+import { validateSubPathExprs, verifyRunAsNonRoot } from '../../../lib/kubernetes/kubelet/containers/config.js'
 import { hostnameOf, hostsFile } from '../../../lib/kubernetes/kubelet/containers/hosts-file.js'
-import { cutMessage } from '../../../lib/kubernetes/kubelet/status/pod-status.js'
-import { podVolumes } from '../../../lib/kubernetes/kubelet/volumes/volumes.js'
+import { truncateTerminationMessage } from '../../../lib/kubernetes/kubelet/status/pod-status.js'
+import { buildPodVolumes } from '../../../lib/kubernetes/kubelet/volumes/volumes.js'
 import { Cluster } from './cluster.js'
 
 const encoder = new TextEncoder()
@@ -50,12 +50,12 @@ t.test("each kind of volume yields its files and modes, or upstream's error", as
     [{ name: 'v', nfs: {} }, "volumes of kind nfs are not supported by this node's runtime"]
   ]
   for (const [volume, expected] of cases) {
-    const result = podVolumes(podOf({ volumes: [volume] }, { labels: { app: 'web' } }), sources, facts)
+    const result = buildPodVolumes(podOf({ volumes: [volume] }, { labels: { app: 'web' } }), sources, facts)
     t.strictSame(result.ok ? result.volumes[0]?.files : result.message, expected, JSON.stringify(volume))
   }
   const modes = (volume: NonNullable<PodSpec['volumes']>[number], fsGroup?: number): unknown => {
     const security = fsGroup === undefined ? {} : { securityContext: { fsGroup } }
-    const result = podVolumes(podOf({ volumes: [volume], ...security }), sources, facts)
+    const result = buildPodVolumes(podOf({ volumes: [volume], ...security }), sources, facts)
     return result.ok && Object.entries(result.volumes[0]?.modes ?? {}).map(([path, mode]) => `${path} ${mode.toString(8)}`)
   }
   const items = [
@@ -118,10 +118,10 @@ t.test('runAsNonRoot rejects root and non-numeric users', async t => {
     [undefined, 'app', `container has runAsNonRoot and image has non-numeric user (app), cannot verify user is non-root ${where}`],
     [undefined, undefined, undefined]
   ]
-  for (const [runAsUser, user, refusal] of cases) {
+  for (const [runAsUser, user, error] of cases) {
     const container: Container = { name: 'app', securityContext: runAsUser === undefined ? {} : { runAsUser } }
-    t.equal(rootRefusal(podOf({ securityContext: { runAsNonRoot: true } }), container, user), refusal, `${runAsUser} ${user}`)
-    t.equal(rootRefusal(podOf({}), container, user), undefined)
+    t.equal(verifyRunAsNonRoot(podOf({ securityContext: { runAsNonRoot: true } }), container, user), error, `${runAsUser} ${user}`)
+    t.equal(verifyRunAsNonRoot(podOf({}), container, user), undefined)
   }
 })
 
@@ -133,8 +133,8 @@ t.test('a subPathExpr must expand to a relative path inside its volume', async t
     ['$(ROOT)', 'error SubPath `/tmp` must not be an absolute path'],
     ['$(OTHER)/$(EMPTY)/$(NAME)', 'missing value for EMPTY, OTHER']
   ]
-  for (const [subPathExpr, refusal] of cases) {
-    t.equal(subPathRefusal({ name: 'app', volumeMounts: [{ name: 'v', mountPath: '/v', subPathExpr }] }, env), refusal, subPathExpr)
+  for (const [subPathExpr, error] of cases) {
+    t.equal(validateSubPathExprs({ name: 'app', volumeMounts: [{ name: 'v', mountPath: '/v', subPathExpr }] }, env), error, subPathExpr)
   }
 })
 
@@ -155,16 +155,17 @@ t.test('a termination message comes from its file or the end of the log, and is 
     [fallback, 1, '', long, `${'é'.repeat(1023)}x\n`]
   ]
   for (const [terminationMessagePolicy, exitCode, file, written, message] of cases) {
-    const exit = withMessage({ atMs: 1, exitCode }, { terminationMessagePolicy }, encoder.encode(file), written)
+    const exit = withTerminationMessage({ atMs: 1, exitCode }, { terminationMessagePolicy }, encoder.encode(file), written)
     t.equal(exit.message, message, `${terminationMessagePolicy} ${exitCode} ${file}`)
   }
   t.equal(
-    withMessage({ atMs: 1, exitCode: 1, message: 'why' }, { terminationMessagePolicy: 'File' }, encoder.encode('x'), log).message,
+    withTerminationMessage({ atMs: 1, exitCode: 1, message: 'why' }, { terminationMessagePolicy: 'File' }, encoder.encode('x'), log)
+      .message,
     'why: x'
   )
-  t.equal(cutMessage('x'.repeat(5000), 2).length, 5000)
-  t.equal(cutMessage('x'.repeat(5000), 4).length, 3072)
-  t.equal(cutMessage('é'.repeat(5000), 5), 'é'.repeat(1228))
+  t.equal(truncateTerminationMessage('x'.repeat(5000), 2).length, 5000)
+  t.equal(truncateTerminationMessage('x'.repeat(5000), 4).length, 3072)
+  t.equal(truncateTerminationMessage('é'.repeat(5000), 5), 'é'.repeat(1228))
 })
 
 const api = '/api/v1/namespaces/default'
@@ -244,19 +245,19 @@ t.test("a running pod's token is renewed after 80% of its lifetime", async t => 
     volumes: [{ name: 'me', projected: { sources: [{ serviceAccountToken }] } }]
   })
   cluster.until('ready', () => cluster.ready('web'))
-  const made = (): number => {
+  const tokenIssuedAt = (): number => {
     const command = { namespace: 'default', pod: 'web', container: 'app', argv: ['cat', '/me/token'], timeoutMs: 1000 }
     const outcome = cluster.world.client.call('worker-1/kubelet' as never, 5000, 'exec' as never, command as never) as unknown
     return Number(/\d+/.exec(new TextDecoder().decode((outcome as { value?: { stdout: Uint8Array } }).value?.stdout)))
   }
-  const first = made()
-  cluster.pass(460_000)
-  t.equal(made(), first)
-  cluster.pass(30_000)
-  const second = made()
+  const first = tokenIssuedAt()
+  cluster.advance(460_000)
+  t.equal(tokenIssuedAt(), first)
+  cluster.advance(30_000)
+  const second = tokenIssuedAt()
   t.ok(second - first >= 470 && second - first <= 481, `the token is renewed after about 480 s: ${second - first}`)
-  cluster.pass(480_000)
-  t.ok(made() > second)
+  cluster.advance(480_000)
+  t.ok(tokenIssuedAt() > second)
 })
 
 t.test('a pod starts as soon as its missing Secret is created, however long it has waited', async t => {
@@ -267,7 +268,7 @@ t.test('a pod starts as soon as its missing Secret is created, however long it h
   })
   const event = 'FailedMount: MountVolume.SetUp failed for volume "key" : secret "key" not found'
   cluster.until('the mount failure is reported', () => cluster.events('web').includes(event))
-  cluster.pass(100_000)
+  cluster.advance(100_000)
   t.hasStrict(cluster.status('web')?.state, { waiting: { reason: 'ContainerCreating' } })
   t.hasStrict(cluster.pod('web')?.status?.conditions?.[0], { type: 'PodReadyToStartContainers', status: 'False' })
   t.equal(cluster.pod('web')?.status?.podIP, undefined)
@@ -298,26 +299,26 @@ t.test('a container with runAsNonRoot does not start if its image runs as root',
 
 t.test('a pod stays pending until its node has the handler of its RuntimeClass', async t => {
   const cluster = new Cluster()
-  const classOf = (name: string, handler: string): unknown =>
+  const createRuntimeClass = (name: string, handler: string): unknown =>
     cluster.call('POST', '/apis/node.k8s.io/v1/runtimeclasses', {
       apiVersion: 'node.k8s.io/v1',
       kind: 'RuntimeClass',
       metadata: { name },
       handler
     })
-  classOf('usual', 'runc')
-  classOf('gvisor', 'runsc')
+  createRuntimeClass('usual', 'runc')
+  createRuntimeClass('gvisor', 'runsc')
   const containers = [{ name: 'app', image: 'pause' }]
   for (const runtimeClassName of ['usual', 'gvisor', 'none']) cluster.create(runtimeClassName, { runtimeClassName, containers })
   cluster.until('the pod with the default handler runs', () => cluster.ready('usual'))
-  const refusals = {
+  const errors = {
     gvisor:
       'rpc error: code = Unknown desc = failed to get sandbox runtime: no runtime for "runsc" is configured; ' +
       '`kubectl annotate nodes --all kabuki.dev/runtime-handlers=runsc` adds one',
     none: 'runtimeclass.node.k8s.io "none" not found'
   }
-  for (const [name, why] of Object.entries(refusals)) {
-    const event = `FailedCreatePodSandBox: Failed to create pod sandbox: ${why}`
+  for (const [name, error] of Object.entries(errors)) {
+    const event = `FailedCreatePodSandBox: Failed to create pod sandbox: ${error}`
     cluster.until(`${name} gets a sandbox failure event`, () => cluster.events(name).includes(event))
     t.equal(cluster.pod(name)?.status?.phase, 'Pending')
   }

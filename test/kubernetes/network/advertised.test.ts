@@ -1,16 +1,16 @@
 import t from 'tap'
 import { AddressTable, addressTableBytes } from '../../../lib/io/network/index.js'
 import {
-  advertisedFault,
+  clusterRanges,
+  findNetworkProblems,
   membersMax,
-  networkGaps,
-  rangePlaces,
   realNodeRange,
   realNodesMax,
   routeCommands,
   routedMachines,
   simulatedPrefix,
-  standInRange
+  standInRange,
+  validateAdvertisedAddress
 } from '../../../lib/kubernetes/network/index.js'
 
 t.test('the address ranges of members, nodes and Services never overlap', async t => {
@@ -45,9 +45,9 @@ t.test("only a routable IPv4 address outside the cluster's ranges can be adverti
     ['192.168.1.5', /no IPv6/, '10.96.0.0/16,fd00::/112'],
     ['192.168.1.5', /overlaps/, '10.200.0.0/16']
   ]
-  for (const [address, wanted, services = '10.96.0.0/16'] of table) {
-    const fault = advertisedFault(address, services.split(','))
-    t.ok(wanted?.test(fault ?? '') ?? fault === undefined, `${address} ${services}: ${fault}`)
+  for (const [address, expected, services = '10.96.0.0/16'] of table) {
+    const error = validateAdvertisedAddress(address, services.split(','))
+    t.ok(expected?.test(error ?? '') ?? error === undefined, `${address} ${services}: ${error}`)
   }
 })
 
@@ -74,7 +74,7 @@ t.test('each machine gets a route to the pods of every other machine', async t =
   const machines = routedMachines({ kabukis }, nodes)
   const [toOwn, toFar] = ['ip route replace 10.208.0.0/16 via 192.168.1.1', 'ip route replace 10.244.0.0/24 via 192.168.1.3']
   const toOther = 'ip route replace 10.209.0.0/16 via 192.168.1.2'
-  t.strictSame(Object.fromEntries(machines.map(one => [one.name, routeCommands(one, machines)])), {
+  t.strictSame(Object.fromEntries(machines.map(machine => [machine.name, routeCommands(machine, machines)])), {
     'kabuki-0': ['ip route replace local 10.208.0.0/16 dev lo', toOther, toFar],
     'kabuki-1': [toOwn, 'ip route replace local 10.209.0.0/16 dev lo', toFar],
     far: [toOwn, toOther]
@@ -82,16 +82,16 @@ t.test('each machine gets a route to the pods of every other machine', async t =
 })
 
 t.test('missing routes and unreachable ports are reported', async t => {
-  const whole = { address: '192.168.1.1', kabukis, isRouted: true, failing: [], routes: ['10.244.0.0/16', '10.209.0.0/16'] }
-  t.strictSame(networkGaps(whole, nodes), [])
-  t.match(networkGaps({ ...whole, isRouted: false, routes: ['10.209.0.0/16'] }, nodes), [
+  const complete = { address: '192.168.1.1', kabukis, isRouted: true, failing: [], routes: ['10.244.0.0/16', '10.209.0.0/16'] }
+  t.strictSame(findNetworkProblems(complete, nodes), [])
+  t.match(findNetworkProblems({ ...complete, isRouted: false, routes: ['10.209.0.0/16'] }, nodes), [
     /^the local route 10.208/,
     /^a route to the pods of far,/
   ])
   const failing = ['UDP 10.208.1.1:53 EACCES', 'TCP 10.208.1.2:22 EADDRINUSE']
-  t.match(networkGaps({ ...whole, failing }, nodes), [/below 1024.*:53$/, /program.*:22$/])
+  t.match(findNetworkProblems({ ...complete, failing }, nodes), [/below 1024.*:53$/, /program.*:22$/])
   t.match(
-    networkGaps({ ...whole, isRouted: false }, nodes.slice(1)),
+    findNetworkProblems({ ...complete, isRouted: false }, nodes.slice(1)),
     [/^the local route.*DNS/],
     'a missing local route is reported even without built-in nodes'
   )
@@ -100,8 +100,8 @@ t.test('missing routes and unreachable ports are reported', async t => {
 t.test('routable addresses map to loopback addresses, and remote clients are assigned one', async t => {
   const table = new AddressTable(new SharedArrayBuffer(addressTableBytes))
   t.equal(table.lend('192.168.1.3'), undefined)
-  const ground = { podOctet: 9, serviceOctet: 10, isAdvertised: true, member: 1, routed: { services: '10.96.0.0/16' } }
-  for (const place of rangePlaces(ground, '', ['m1-worker-1'])) table.place(place)
+  const config = { podOctet: 9, serviceOctet: 10, isAdvertised: true, member: 1, routed: { services: '10.96.0.0/16' } }
+  for (const range of clusterRanges(config, '', ['m1-worker-1'])) table.place(range)
   t.strictSame(
     [table.twinOf('10.209.1.5'), table.nameOf('127.9.1.5'), table.twinOf('10.208.1.5')],
     ['127.9.1.5', '10.209.1.5', '10.208.1.5']

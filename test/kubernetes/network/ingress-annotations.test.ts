@@ -4,17 +4,17 @@ import * as http from 'node:http'
 import t from 'tap'
 import { claimAddresses } from '../../../lib/cluster/addresses.js'
 import { routeOptionsOf, unsupportedAnnotations } from '../../../lib/kubernetes/controllers/ingress/ingress-annotations.js'
-import { routesOf } from '../../../lib/kubernetes/controllers/ingress/routes.js'
-import { isPassword } from '../../../lib/kubernetes/network/ingress-router/node/htpasswd.js'
+import { buildRoutes } from '../../../lib/kubernetes/controllers/ingress/routes.js'
+import { verifyPassword } from '../../../lib/kubernetes/network/ingress-router/node/htpasswd.js'
 import { PortHarness } from '../../io/port-harness.js'
 
 t.test('passwords are verified against htpasswd hashes', async t => {
   // These are the examples from Apache's documentation of its password formats.
   for (const hash of ['$apr1$r31.....$HqJZimcKQFAMYayBlzkrA/', '{SHA}VBPuJHI7uixaa6LQGWx4s+5GKNE=', 'myPassword']) {
-    t.ok(isPassword('myPassword', hash), hash)
-    t.notOk(isPassword('mypassword', hash))
+    t.ok(verifyPassword('myPassword', hash), hash)
+    t.notOk(verifyPassword('mypassword', hash))
   }
-  t.notOk(isPassword('$2y$05$abc', '$2y$05$abc'), 'an unsupported hash matches no password, not even its own text')
+  t.notOk(verifyPassword('$2y$05$abc', '$2y$05$abc'), 'an unsupported hash matches no password, not even its own text')
 })
 
 const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 97) / 97 })
@@ -33,11 +33,11 @@ const backend = (name: string): Promise<http.Server & { readonly port: number }>
   })
 
 const prefix = 'nginx.ingress.kubernetes.io/'
-const ingress = (host: string, service: string, say: Record<string, string>) => ({
+const ingress = (host: string, service: string, annotations: Record<string, string>) => ({
   metadata: {
     namespace: 'shop',
     name: `${host}-${service}`,
-    annotations: Object.fromEntries(Object.entries(say).map(([name, value]) => [`${prefix}${name}`, value]))
+    annotations: Object.fromEntries(Object.entries(annotations).map(([name, value]) => [`${prefix}${name}`, value]))
   },
   spec: {
     rules: [{ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: service, port: { number: 80 } } } }] } }]
@@ -100,21 +100,21 @@ t.test("the router handles requests according to their Ingress's annotations", {
     harness.kill()
     for (const server of [old, fresh]) server.close().closeAllConnections()
   })
-  const ingresses = rows.map(([say], at) => ingress(`row${at}.test`, 'old', say))
-  for (const [at, [say]] of canaries.entries())
-    ingresses.push(ingress(`canary${at}.test`, 'old', {}), ingress(`canary${at}.test`, 'new', { canary: 'true', ...say }))
+  const ingresses = rows.map(([annotations], at) => ingress(`row${at}.test`, 'old', annotations))
+  for (const [at, [annotations]] of canaries.entries())
+    ingresses.push(ingress(`canary${at}.test`, 'old', {}), ingress(`canary${at}.test`, 'new', { canary: 'true', ...annotations }))
   ingresses.push(ingress('sticky.test', 'both', { affinity: 'cookie' }), ingress('alias.test', 'old', { 'server-alias': 'other.test' }))
-  const named: [string, number[]][] = [
+  const servicePorts: [string, number[]][] = [
     ['old', [old.port]],
     ['new', [fresh.port]],
     ['both', [old.port, fresh.port]]
   ]
   const users = { metadata: { namespace: 'shop', name: 'users' }, data: { auth: btoa('foo:$apr1$r31.....$HqJZimcKQFAMYayBlzkrA/\n') } }
-  const routes = routesOf({
+  const routes = buildRoutes({
     ingresses,
     classes: [],
-    services: new Map(named.map(([name]) => [`shop/${name}`, { metadata: {}, spec: { ports: [{ port: 80 }] } }])),
-    slices: named.flatMap(([name, ports]) =>
+    services: new Map(servicePorts.map(([name]) => [`shop/${name}`, { metadata: {}, spec: { ports: [{ port: 80 }] } }])),
+    slices: servicePorts.flatMap(([name, ports]) =>
       ports.map(port => ({
         metadata: { namespace: 'shop', labels: { 'kubernetes.io/service-name': name } },
         ports: [{ name: '', port }],
@@ -123,43 +123,43 @@ t.test("the router handles requests according to their Ingress's annotations", {
     ),
     secrets: new Map([['shop/users', users]])
   })
-  const told = await harness.ask<{ moved: { to: { port: number } }[] }>('route', { address, ...routes })
-  if (!told.ok) throw new Error(told.error.detail)
-  const port = told.value.moved[0]?.to.port ?? 80
-  const ask = (host: string, request: string, headers: object): Promise<string> =>
+  const reply = await harness.ask<{ moved: { to: { port: number } }[] }>('route', { address, ...routes })
+  if (!reply.ok) throw new Error(reply.error.detail)
+  const port = reply.value.moved[0]?.to.port ?? 80
+  const send = (host: string, request: string, headers: object): Promise<string> =>
     new Promise((resolve, reject) => {
       const [method, path] = request.split(' ')
-      const asked = http.request({ host: address, port, method, path, agent: false, headers: { host, ...headers } }, answer => {
+      const outgoing = http.request({ host: address, port, method, path, agent: false, headers: { host, ...headers } }, response => {
         let text = ''
-        answer.on('data', data => {
+        response.on('data', data => {
           text += data
         })
-        answer.on('end', () => resolve(`${answer.statusCode} ${text} ${JSON.stringify(answer.headers)}`))
+        response.on('end', () => resolve(`${response.statusCode} ${text} ${JSON.stringify(response.headers)}`))
       })
-      asked.on('error', reject)
-      asked.end()
+      outgoing.on('error', reject)
+      outgoing.end()
     })
-  for (const [at, [say, request, headers, answer]] of rows.entries())
-    t.match(await ask(`row${at}.test`, request, headers), answer, `${request} ${JSON.stringify(say)}`)
-  for (const [at, [say, headers, of, isNew]] of canaries.entries()) {
+  for (const [at, [annotations, request, headers, response]] of rows.entries())
+    t.match(await send(`row${at}.test`, request, headers), response, `${request} ${JSON.stringify(annotations)}`)
+  for (const [at, [annotations, headers, requestCount, canaryCount]] of canaries.entries()) {
     let found = 0
-    for (let i = 0; i < of; i++) if (/^200 new/.test(await ask(`canary${at}.test`, 'GET /', headers))) found++
-    t.equal(found, isNew, `canary ${JSON.stringify(say)} ${JSON.stringify(headers)}`)
+    for (let i = 0; i < requestCount; i++) if (/^200 new/.test(await send(`canary${at}.test`, 'GET /', headers))) found++
+    t.equal(found, canaryCount, `canary ${JSON.stringify(annotations)} ${JSON.stringify(headers)}`)
   }
-  t.match(await ask('other.test', 'GET /', {}), /^200 old/, 'a server alias routes to the same backend')
-  const first = await ask('sticky.test', 'GET /', {})
+  t.match(await send('other.test', 'GET /', {}), /^200 old/, 'a server alias routes to the same backend')
+  const first = await send('sticky.test', 'GET /', {})
   const [, cookie] = /"set-cookie":\["(INGRESSCOOKIE=\w+); Path=\/; HttpOnly"/.exec(first) ?? []
   for (let i = 0; i < 3; i++) {
-    const again = await ask('sticky.test', 'GET /', { cookie })
+    const again = await send('sticky.test', 'GET /', { cookie })
     t.equal(again.slice(0, 7), first.slice(0, 7), 'the affinity cookie sends a client to the same backend')
     t.notMatch(again, /set-cookie/)
   }
 })
 
 t.test('unsupported annotations are reported by name', t => {
-  const given = { affinity: 'ip', 'backend-protocol': 'GRPC', 'auth-url': 'http://x', 'enable-cors': 'true', 'limit-rps': '5' }
+  const annotations = { affinity: 'ip', 'backend-protocol': 'GRPC', 'auth-url': 'http://x', 'enable-cors': 'true', 'limit-rps': '5' }
   t.strictSame(
-    unsupportedAnnotations(ingress('a', 'b', given)),
+    unsupportedAnnotations(ingress('a', 'b', annotations)),
     ['affinity', 'backend-protocol', 'auth-url', 'limit-rps'].map(name => prefix + name)
   )
   t.equal(routeOptionsOf(ingress('a', 'b', {}), new Map()), undefined)

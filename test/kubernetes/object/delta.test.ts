@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import t from 'tap'
-import { deltaOf, excerptOf, Members, withDelta, withoutNulls } from '../../../lib/kubernetes/object/index.js'
+import { applyDelta, deltaOf, excerptOf, JsonMembers, withoutNulls } from '../../../lib/kubernetes/object/index.js'
 
 const name = fc.constantFrom('a', 'ab', 'name', 'data', 'managedFields', '__proto__', 'constructor', '7', 'é"},\\')
 const struct = (value: fc.Arbitrary<unknown>) => fc.array(fc.tuple(name, value), { maxLength: 4 }).map(Object.fromEntries)
@@ -18,15 +18,15 @@ const states = fc.tuple(object, object, fc.boolean()).map(([before, change, isMe
   return [before, isMerged ? { ...before, ...Object.fromEntries(merged) } : change]
 })
 
-const membersOf = (value: unknown, indent = 0): Members => new Members(Buffer.from(JSON.stringify(value, undefined, indent)))
+const membersOf = (value: unknown, indent = 0): JsonMembers => new JsonMembers(Buffer.from(JSON.stringify(value, undefined, indent)))
 const parsed = (text: string) => withoutNulls(JSON.parse(text), '":null')
 const read = (bytes: Uint8Array) => parsed(Buffer.from(bytes).toString())
-function light({ metadata: { managedFields: _, ...metadata }, kind, ...rest }: any, isHead = false) {
-  return parsed(JSON.stringify({ kind, metadata, ...(isHead ? {} : rest) }))
+function expectedExcerpt({ metadata: { managedFields: _, ...metadata }, kind, ...rest }: any, isMetadataOnly = false) {
+  return parsed(JSON.stringify({ kind, metadata, ...(isMetadataOnly ? {} : rest) }))
 }
 
 t.test('members are located correctly, and an excerpt contains everything except managedFields', async t => {
-  const holds = (value: any, indent: number, isHead: boolean): void => {
+  const property = (value: any, indent: number, isMetadataOnly: boolean): void => {
     const members = membersOf(value, indent)
     for (const outer of ['a', 'ab', 'metadata', 'none']) {
       const part = value[outer] ?? null
@@ -34,21 +34,24 @@ t.test('members are located correctly, and an excerpt contains everything except
       const inner = JSON.parse(members.text(members.findIn(members.find(outer), 'a')))
       if (JSON.stringify(inner) !== JSON.stringify(part?.a ?? null)) throw new Error(`${outer}.a`)
     }
-    const excerpt = read(excerptOf(members, isHead ? [] : undefined))
-    if (JSON.stringify(excerpt) !== JSON.stringify(light(value, isHead))) throw new Error('excerpt')
+    const excerpt = read(excerptOf(members, isMetadataOnly ? [] : undefined))
+    if (JSON.stringify(excerpt) !== JSON.stringify(expectedExcerpt(value, isMetadataOnly))) throw new Error('excerpt')
   }
-  t.doesNotThrow(() => fc.assert(fc.property(object, fc.constantFrom(0, 1), fc.boolean(), holds), { seed: 1, numRuns: 1000 }))
+  t.doesNotThrow(() => fc.assert(fc.property(object, fc.constantFrom(0, 1), fc.boolean(), property), { seed: 1, numRuns: 1000 }))
 })
 
 t.test('applying a delta reproduces the later state, including its key order', async t => {
   let deltas = 0
-  const holds = ([before, after]: any[], indent: number, isHead: boolean): boolean => {
-    const delta = deltaOf(membersOf(before), membersOf(after, indent), isHead ? [] : undefined)
+  const property = ([before, after]: any[], indent: number, isMetadataOnly: boolean): boolean => {
+    const delta = deltaOf(membersOf(before), membersOf(after, indent), isMetadataOnly ? [] : undefined)
     if (delta === undefined) return true
     deltas++
-    return JSON.stringify(withDelta(light(before, isHead), read(delta))) === JSON.stringify(light(after, isHead))
+    return (
+      JSON.stringify(applyDelta(expectedExcerpt(before, isMetadataOnly), read(delta))) ===
+      JSON.stringify(expectedExcerpt(after, isMetadataOnly))
+    )
   }
-  fc.assert(fc.property(states, fc.constantFrom(0, 0, 1), fc.boolean(), holds), { seed: 1, numRuns: 3000 })
+  fc.assert(fc.property(states, fc.constantFrom(0, 0, 1), fc.boolean(), property), { seed: 1, numRuns: 3000 })
   t.ok(deltas > 500, `enough cases produced a delta: ${deltas}`)
 })
 
@@ -59,8 +62,8 @@ t.test("a delta contains only the object's identity and its changes", async t =>
   const after = { ...before, metadata: { ...rest, resourceVersion: '2', managedFields: [2] }, spec: { ...before.spec, nodeName: 'n' } }
   const delta = read(deltaOf(membersOf(before), membersOf(after)) as Uint8Array)
   t.strictSame(delta, { kind: 'Pod', metadata: { resourceVersion: '2', name: 'a', namespace: 'b' }, spec: { nodeName: 'n' } })
-  const old = light(before)
-  const next = withDelta(old, delta)
+  const old = expectedExcerpt(before)
+  const next = applyDelta(old, delta)
   t.ok(next.status === old.status && next.spec.containers === old.spec.containers, 'unchanged values are shared with the old object')
   t.ok(Object.isFrozen(next) && Object.isFrozen(next.spec))
   const large = { ...after, status: { phase: 'x'.repeat(50_000) } }

@@ -26,19 +26,19 @@ t.test('integers beyond 2^53 survive a JSON round trip', async t => {
       '["\ufffd9007199254740993",9007199254740993]'
     ]
   ]
-  for (const [text, value, again = text] of rows) {
+  for (const [text, value, rewritten = text] of rows) {
     t.strictSame(readJson(text), value, text)
-    t.equal(writeJson(value), again)
+    t.equal(writeJson(value), rewritten)
   }
   t.throws(() => readJson('{"a":9007199254740993,}'))
 })
 
 /** Excludes long runs of digits, because JavaScript also writes large floats as integers. */
-const hasNone = (json: string): boolean => !/\d{16}/.test(json)
+const hasNoLongNumber = (json: string): boolean => !/\d{16}/.test(json)
 
 t.test('values other than large integers are parsed as by JSON.parse', async t => {
   fc.assert(
-    fc.property(fc.json({ maxDepth: 5 }).filter(hasNone), fc.bigInt(2n ** 53n, 2n ** 63n - 1n), (json, large) => {
+    fc.property(fc.json({ maxDepth: 5 }).filter(hasNoLongNumber), fc.bigInt(2n ** 53n, 2n ** 63n - 1n), (json, large) => {
       t.strictSame(readJson(json), JSON.parse(json))
       const both = `{"a":${json},"b":[${large}]}`
       t.strictSame(readJson(both), { a: JSON.parse(json), b: [large] })

@@ -7,15 +7,15 @@ import { JsonWriter, writeJson } from '../../../lib/kubernetes/object/index.js'
 
 const writer = new JsonWriter()
 
-function written(value: unknown): Uint8Array {
-  writer.begin(Buffer.from('{'))
+function write(value: unknown): Uint8Array {
+  writer.start(Buffer.from('{'))
   writer.member('a', value)
   writer.member('b', 1)
   writer.close()
   return writer.take()
 }
 
-const check = (value: unknown): void => assert.deepEqual(Buffer.from(written(value)), Buffer.from(writeJson({ a: value, b: 1 })))
+const check = (value: unknown): void => assert.deepEqual(Buffer.from(write(value)), Buffer.from(writeJson({ a: value, b: 1 })))
 
 t.test('JsonWriter matches writeJson for edge-case values', async t => {
   const rows: Readonly<Record<string, unknown>> = {
@@ -38,7 +38,7 @@ t.test('JsonWriter matches writeJson for random values', async () => {
 })
 
 t.test('returned bytes are not changed by later writes', async t => {
-  const first = written('first')
-  written('other')
+  const first = write('first')
+  write('other')
   t.equal(Buffer.from(first).toString(), '{"a":"first","b":1}')
 })

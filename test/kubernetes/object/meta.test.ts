@@ -44,8 +44,8 @@ t.test('semantic equality treats null and empty lists as absent, but deep equali
   }
 })
 
-const rule = { namespaced: true, nameFaults: subdomainName }
-const texts = (errors: ReturnType<typeof validateMetadata>): string[] => errors.map(field.fieldErrorText)
+const rule = { namespaced: true, nameErrors: subdomainName }
+const errorTexts = (errors: ReturnType<typeof validateMetadata>): string[] => errors.map(field.fieldErrorText)
 
 t.test("the metadata of a new object is validated with upstream's messages", async t => {
   const table: readonly [ObjectMeta, RegExp[]][] = [
@@ -80,13 +80,13 @@ t.test("the metadata of a new object is validated with upstream's messages", asy
     ]
   ]
   for (const [meta, expected] of table) {
-    const found = texts(validateMetadata(meta, rule))
+    const found = errorTexts(validateMetadata(meta, rule))
     t.equal(found.length, expected.length, JSON.stringify(found))
     expected.forEach((pattern, index) => {
       t.match(found[index], pattern)
     })
   }
-  t.strictSame(texts(validateMetadata({ name: 'a', namespace: 'b' }, { ...rule, namespaced: false })), [
+  t.strictSame(errorTexts(validateMetadata({ name: 'a', namespace: 'b' }, { ...rule, namespaced: false })), [
     'metadata.namespace: Forbidden: not allowed on this type'
   ])
 })
@@ -120,11 +120,11 @@ t.test('an update carries over server-owned metadata and cannot change immutable
       ]
     ]
   ]
-  for (const [change, was, expected] of table) {
-    const before = { ...old, ...was }
+  for (const [change, oldOverrides, expected] of table) {
+    const before = { ...old, ...oldOverrides }
     const meta = { ...old, ...change }
     carryOverMetadata(meta, before)
-    t.strictSame(texts(validateMetadataUpdate(meta, before)), expected, JSON.stringify(change))
+    t.strictSame(errorTexts(validateMetadataUpdate(meta, before)), expected, JSON.stringify(change))
     t.equal(meta.generation, 2)
     t.equal(meta.creationTimestamp, old.creationTimestamp)
   }
@@ -141,8 +141,8 @@ t.test("a condition's transition time changes only with its status", async t => 
   )
   const reworded = setCondition(first, { type: 'Ready', status: 'False', reason: 'Still' }, now + 5000) as Condition[]
   t.equal(reworded[0]?.lastTransitionTime, '1970-01-01T00:16:40Z', 'a new reason alone keeps the transition time')
-  const turned = setCondition(first, { type: 'Ready', status: 'True' }, now + 5000) as Condition[]
-  t.equal(turned[0]?.lastTransitionTime, '1970-01-01T00:16:45Z')
+  const transitioned = setCondition(first, { type: 'Ready', status: 'True' }, now + 5000) as Condition[]
+  t.equal(transitioned[0]?.lastTransitionTime, '1970-01-01T00:16:45Z')
   t.equal(first[0]?.status, 'False', 'the input list is not modified')
 })
 

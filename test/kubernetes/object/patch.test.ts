@@ -335,7 +335,7 @@ t.test('JSON patch agrees with a reference implementation of RFC 6902 on patches
     fc.record({ op: fc.constant('remove'), path }),
     fc.record({ op: fc.constantFrom('move', 'copy'), from: path, path })
   )
-  let taken = 0
+  let compared = 0
   fc.assert(
     fc.property(fc.dictionary(names, tree, plain), operation, (target, step) => {
       const result = applyJsonPatch(target, [step])
@@ -344,12 +344,12 @@ t.test('JSON patch agrees with a reference implementation of RFC 6902 on patches
       const [failure] = applyPatch(reference, [step as Operation])
       // The reference implementation accepts fewer patches. The table above covers the differences.
       if (failure !== null && failure !== undefined) return
-      taken++
+      compared++
       t.strictSame(result.value, reference, JSON.stringify([target, step]))
     }),
     { seed: 6902, numRuns: 500 }
   )
-  t.ok(taken > 50, `${taken} patches compared`)
+  t.ok(compared > 50, `${compared} patches compared`)
 })
 
 t.test('a strategic merge patch is idempotent and handles large lists', async t => {
@@ -359,8 +359,8 @@ t.test('a strategic merge patch is idempotent and handles large lists', async t 
       const patch = containers(...added.map(name => c(name, { image: 'new' })))
       const once = strategic(containers(...old.map(name => c(name))), patch)
       t.strictSame(strategic(once, patch), once)
-      const have = (once as { spec: { containers: { name: string }[] } }).spec.containers.map(one => one.name)
-      return new Set(have).size === have.length && [...old, ...added].every(name => have.includes(name))
+      const resultNames = (once as { spec: { containers: { name: string }[] } }).spec.containers.map(container => container.name)
+      return new Set(resultNames).size === resultNames.length && [...old, ...added].every(name => resultNames.includes(name))
     }),
     { seed: 1 }
   )

@@ -28,7 +28,7 @@ t.test('every served kind has a schema with apiVersion, kind and metadata', asyn
 
 t.test('every schema reference resolves, and every list has a list type', async t => {
   const dangling: string[] = []
-  const listless: string[] = []
+  const withoutListType: string[] = []
   let references = 0
   const visit = (schema: Schema, where: string): void => {
     if (schema.ref !== undefined) {
@@ -38,7 +38,7 @@ t.test('every schema reference resolves, and every list has a list type', async 
     for (const [name, child] of Object.entries(schema.properties ?? {})) {
       visit(child, `${where}.${name}`)
       if (child.type === 'array' && child.listType === undefined && name !== 'items' && !where.startsWith(meta))
-        listless.push(`${where}.${name}`)
+        withoutListType.push(`${where}.${name}`)
     }
     if (schema.items) visit(schema.items, `${where}[]`)
     if (schema.additionalProperties) visit(schema.additionalProperties, `${where}{}`)
@@ -46,23 +46,23 @@ t.test('every schema reference resolves, and every list has a list type', async 
   for (const [name, schema] of Object.entries(models)) visit(schema, name)
   t.ok(references > 500)
   t.strictSame(dangling, [])
-  t.strictSame(listless, [])
+  t.strictSame(withoutListType, [])
 })
 
 t.test('every list map key is a property that is required or has a default', async t => {
-  const wrong: string[] = []
+  const violations: string[] = []
   for (const [name, model] of Object.entries(models)) {
     for (const [field, { listType, listMapKeys, items }] of Object.entries(model.properties ?? {})) {
       if (listType !== 'map') continue
       const element = models[items?.ref ?? '']
       for (const key of listMapKeys ?? ['(none)']) {
         const found = element?.properties?.[key]
-        if (!found || !(element?.required?.includes(key) || found.default !== undefined)) wrong.push(`${name}.${field} by ${key}`)
+        if (!found || !(element?.required?.includes(key) || found.default !== undefined)) violations.push(`${name}.${field} by ${key}`)
       }
     }
   }
   // Upstream requires these keys only in validation, or not at all. A device may legitimately have no share ID.
-  t.strictSame(wrong, [
+  t.strictSame(violations, [
     `${core}.ServiceAccount.secrets by name`,
     'io.k8s.api.flowcontrol.v1.FlowSchemaStatus.conditions by type',
     'io.k8s.api.flowcontrol.v1.PriorityLevelConfigurationStatus.conditions by type',
@@ -78,7 +78,7 @@ t.test("the generated schemas match upstream's merge strategies, types and defau
     listType: 'map',
     listMapKeys: [key, ...keys]
   })
-  const facts: readonly (readonly [model: string, field: string, fact: object])[] = [
+  const expectations: readonly (readonly [model: string, field: string, fact: object])[] = [
     [`${core}.PodSpec`, 'containers', mergeBy('name')],
     [`${core}.PodSpec`, 'initContainers', mergeBy('name')],
     [`${core}.PodSpec`, 'ephemeralContainers', mergeBy('name')],
@@ -136,7 +136,7 @@ t.test("the generated schemas match upstream's merge strategies, types and defau
     [`${meta}.ObjectMeta`, 'managedFields', { listType: 'atomic' }],
     [`${meta}.ObjectMeta`, 'creationTimestamp', { ref: `${meta}.Time` }]
   ]
-  for (const [model, field, fact] of facts) t.hasStrict(property(model, field), fact, `${model}.${field}`)
+  for (const [model, field, expected] of expectations) t.hasStrict(property(model, field), expected, `${model}.${field}`)
   const leaves: Record<string, Schema> = {
     [`${meta}.Time`]: { type: 'string', format: 'date-time' },
     [`${meta}.MicroTime`]: { type: 'string', format: 'date-time-micro' },

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { conversionText } from '../../../lib/kubernetes/object/conversion-text.js'
+import { formatConversionError } from '../../../lib/kubernetes/object/conversion-text.js'
 import type { Schema } from '../../../lib/kubernetes/object/schema.js'
 import { canonicalBase64, isCanonicalBase64 } from '../../../lib/kubernetes/object/validate-base64.js'
 import { findDuplicateFields, mayHaveDuplicates } from '../../../lib/kubernetes/object/validate-duplicates.js'
@@ -9,10 +9,10 @@ import {
   decodeErrorText,
   duplicateFieldText,
   strictErrorText,
-  unknownFieldText,
-  unknownMax
+  unknownFieldsMax,
+  unknownFieldText
 } from '../../../lib/kubernetes/object/validate-schema.js'
-import { canonicalTime, isCanonicalTime, type Precision } from '../../../lib/kubernetes/object/validate-time.js'
+import { canonicalTime, isCanonicalTime, type TimePrecision } from '../../../lib/kubernetes/object/validate-time.js'
 
 const models: Record<string, Schema> = {
   'x.v1.Thing': {
@@ -205,7 +205,7 @@ t.test("a type mismatch is reported with Go's message", async t => {
   for (const [input, message, path, converted = message] of cases) {
     const { failure } = validate(input)
     t.hasStrict(failure, { message, path })
-    t.equal(failure && conversionText(failure), converted)
+    t.equal(failure && formatConversionError(failure), converted)
   }
 })
 
@@ -222,8 +222,8 @@ t.test('keys such as __proto__ and constructor are treated as ordinary names', a
 })
 
 t.test('the number of reported unknown fields is limited', async t => {
-  const input = Object.fromEntries(Array.from({ length: unknownMax + 5 }, (_, i) => [`f${i}`, i]))
-  t.equal(validate(input).unknown.length, unknownMax)
+  const input = Object.fromEntries(Array.from({ length: unknownFieldsMax + 5 }, (_, i) => [`f${i}`, i]))
+  t.equal(validate(input).unknown.length, unknownFieldsMax)
 })
 
 t.test("strict decoding errors have upstream's format", async t => {
@@ -236,7 +236,7 @@ t.test("strict decoding errors have upstream's format", async t => {
 })
 
 t.test("timestamps are converted to UTC or rejected with Go's message", async t => {
-  const cases: readonly (readonly [input: string, precision: Precision, expected: string])[] = [
+  const cases: readonly (readonly [input: string, precision: TimePrecision, expected: string])[] = [
     ['2024-05-01T10:00:00Z', 'seconds', '2024-05-01T10:00:00Z'],
     ['2024-05-01T10:00:00.999999999Z', 'seconds', '2024-05-01T10:00:00Z'],
     ['2024-03-01T00:30:00+01:00', 'seconds', '2024-02-29T23:30:00Z'],
@@ -326,8 +326,8 @@ t.test('duplicate keys are reported with their paths', async t => {
   }
   fc.assert(
     fc.property(fc.json(), text => {
-      const named = findDuplicateFields(JSON.stringify(JSON.parse(text)))
-      return named.length === 0
+      const duplicates = findDuplicateFields(JSON.stringify(JSON.parse(text)))
+      return duplicates.length === 0
     }),
     { seed: 1 }
   )

@@ -6,12 +6,12 @@ import t from 'tap'
 import {
   type ApiObject,
   applyConfiguration,
-  conformityFault,
+  checkApplySchema,
   type FieldSet,
   type ManagedFieldsEntry,
   pathTexts,
+  resolveRequestedEntries,
   type Schema,
-  statedEntries,
   validateFieldManager
 } from '../../../lib/kubernetes/object/index.js'
 import {
@@ -19,10 +19,10 @@ import {
   difference,
   fieldsOf,
   merge,
-  ordered,
   readFieldSet,
+  sortFieldSet,
   union,
-  without
+  withoutSubtrees
 } from '../../../lib/kubernetes/object/structured-merge/index.js'
 
 const text: Schema = { type: 'string' }
@@ -82,10 +82,10 @@ t.test('a merged list keeps the applied order and the positions of live-only ite
     ['ab', 'cd', 'abcd'],
     ['abcd', 'dc', 'abdc']
   ]
-  for (const [live, stated, merged] of table) {
-    const tags = (merge({ spec: { tags: [...live] } }, { spec: { tags: [...stated] } }, root, schemas) as { spec: { tags: string[] } }).spec
-      .tags
-    t.equal(tags.join(''), merged, `applying ${stated} to ${live}`)
+  for (const [live, applied, merged] of table) {
+    const tags = (merge({ spec: { tags: [...live] } }, { spec: { tags: [...applied] } }, root, schemas) as { spec: { tags: string[] } })
+      .spec.tags
+    t.equal(tags.join(''), merged, `applying ${applied} to ${live}`)
   }
   const ports = merge(
     {
@@ -129,7 +129,7 @@ t.test("a configuration that violates its schema is rejected with upstream's mes
       'errors:\n  .spec.size: expected numeric (int or float), got bool\n  .spec.atoms[0]: expected string, got &value.valueUnstructured{Value:1}'
     ]
   ]
-  for (const [stated, fault] of table) t.equal(conformityFault(stated, typed), fault, JSON.stringify(stated))
+  for (const [applied, error] of table) t.equal(checkApplySchema(applied, typed), error, JSON.stringify(applied))
 })
 
 t.test("a configuration's field set contains its leaves, map keys and list items", async t => {
@@ -141,7 +141,7 @@ t.test("a configuration's field set contains its leaves, map keys and list items
     [{ spec: { tags: ['a'] } }, { 'f:spec': { 'f:tags': { 'v:"a"': {} } } }],
     [{ spec: { ports: [{ port: 1 }] } }, { 'f:spec': { 'f:ports': { 'k:{"port":1,"protocol":"TCP"}': { '.': {}, 'f:port': {} } } } }]
   ]
-  for (const [stated, fields] of table) t.strictSame(fieldsOf(stated, root, schemas), fields, JSON.stringify(stated))
+  for (const [applied, fields] of table) t.strictSame(fieldsOf(applied, root, schemas), fields, JSON.stringify(applied))
 })
 
 interface State {
@@ -150,12 +150,12 @@ interface State {
 }
 
 /** Performs a forced apply as `manager`. Conflicts are formatted as `manager path`. */
-function apply(live: ApiObject | undefined, manager: string, stated: Config): State {
+function apply(live: ApiObject | undefined, manager: string, applied: Config): State {
   const applier = { manager, apiVersion: 'v1', time: 'now', reset: {} }
-  const { object, entries, conflicts } = applyConfiguration(live, stated, applier, typed)
-  const made = JSON.parse(JSON.stringify(object), (_name, value) => (value === null ? undefined : value)) as ApiObject
-  made.metadata = { ...made.metadata, managedFields: entries }
-  return { object: made, conflicts: conflicts.flatMap(({ entry, fields }) => pathTexts(fields).map(path => `${entry.manager} ${path}`)) }
+  const { object, entries, conflicts } = applyConfiguration(live, applied, applier, typed)
+  const stored = JSON.parse(JSON.stringify(object), (_name, value) => (value === null ? undefined : value)) as ApiObject
+  stored.metadata = { ...stored.metadata, managedFields: entries }
+  return { object: stored, conflicts: conflicts.flatMap(({ entry, fields }) => pathTexts(fields).map(path => `${entry.manager} ${path}`)) }
 }
 
 const specOf = (object: ApiObject): unknown => (object as ApiObject & { spec?: unknown }).spec
@@ -168,16 +168,16 @@ t.test('several appliers share fields, conflict on them and release them', async
   t.strictSame(two.conflicts, [], 'applying the same value causes no conflict')
   const three = apply(two.object, 'three', config({ size: 3, ports: [{ port: 1, name: 'y' }] }))
   t.strictSame(three.conflicts.toSorted(), ['one .spec.ports[port=1,protocol="TCP"].name', 'one .spec.size', 'two .spec.size'])
-  const less = apply(two.object, 'one', config()).object
-  t.strictSame(specOf(less), { size: 1, tags: ['b', 'c'] }, 'fields that another manager owns are kept')
-  t.strictSame(ownersOf(less), { two: ['.spec.size', '.spec.tags[="b"]', '.spec.tags[="c"]'] }, 'a manager without fields has no entry')
-  const nothing = config({ size: 1, tags: null, atoms: null })
+  const reduced = apply(two.object, 'one', config()).object
+  t.strictSame(specOf(reduced), { size: 1, tags: ['b', 'c'] }, 'fields that another manager owns are kept')
+  t.strictSame(ownersOf(reduced), { two: ['.spec.size', '.spec.tags[="b"]', '.spec.tags[="c"]'] }, 'a manager without fields has no entry')
+  const withNulls = config({ size: 1, tags: null, atoms: null })
   t.strictSame(
-    apply(apply(undefined, 'one', nothing).object, 'two', nothing).conflicts,
+    apply(apply(undefined, 'one', withNulls).object, 'two', withNulls).conflicts,
     ['one .spec.atoms', 'one .spec.tags'],
     'a null is not stored, so it is a change each time'
   )
-  const untracked: ApiObject = { ...less, metadata: { name: 'x' } }
+  const untracked: ApiObject = { ...reduced, metadata: { name: 'x' } }
   t.strictSame(apply(untracked, 'one', config({ size: 2 })).conflicts, ['before-first-apply .spec.size'])
 })
 
@@ -200,7 +200,7 @@ const { spec } = fc.letrec<{ spec: Config }>(tie => ({
 }))
 const anyConfig = fc
   .tuple(spec, fc.dictionary(word, word, { noNullPrototype: true, minKeys: 1 }))
-  .map(([made, labels]) => config(made, labels))
+  .map(([generated, labels]) => config(generated, labels))
 const steps = fc.array(fc.tuple(fc.constantFrom('one', 'two', 'three'), anyConfig), { minLength: 1, maxLength: 5 })
 const parameters = { seed: 20_251, numRuns: 100 }
 const fields = (object: ApiObject): FieldSet => {
@@ -209,7 +209,7 @@ const fields = (object: ApiObject): FieldSet => {
   return difference(rest, { 'f:metadata': { 'f:name': {} } })
 }
 const run = (sequence: readonly (readonly [string, Config])[]): ApiObject =>
-  sequence.reduce<ApiObject | undefined>((live, [manager, stated]) => apply(live, manager, stated).object, undefined) as ApiObject
+  sequence.reduce<ApiObject | undefined>((live, [manager, applied]) => apply(live, manager, applied).object, undefined) as ApiObject
 
 t.test("apply is idempotent, tracks every field's owner and commutes for disjoint fields", async () => {
   const bare = ['one', 'two', 'three'].map(name => [name, config()] as const)
@@ -220,23 +220,23 @@ t.test("apply is idempotent, tracks every field's owner and commutes for disjoin
       assert.deepEqual(apply(object, manager, last), { object, conflicts: [] }, 'applying again changes nothing')
       const managed = (object.metadata.managedFields ?? []).map(entry => entry.fieldsV1 ?? {}).reduce(union, {})
       assert.deepEqual(managed, fields(object), 'exactly the existing fields have an owner')
-      const left = run([...sequence, ...bare])
-      assert.deepEqual([fields(left), left.metadata.managedFields], [{}, []], 'a field is removed when its last owner drops it')
+      const remaining = run([...sequence, ...bare])
+      assert.deepEqual([fields(remaining), remaining.metadata.managedFields], [{}, []], 'a field is removed when its last owner drops it')
     }),
     parameters
   )
-  const part = (letters: readonly string[], port: number, more: Record<string, fc.Arbitrary<unknown>>): fc.Arbitrary<Config> => {
+  const disjointConfig = (letters: readonly string[], port: number, more: Record<string, fc.Arbitrary<unknown>>): fc.Arbitrary<Config> => {
     const some = fc.uniqueArray(fc.constantFrom(...letters), { minLength: 1 })
-    const ports = fc.record({ port: fc.constant(port), name: word }).map(made => [made])
+    const ports = fc.record({ port: fc.constant(port), name: word }).map(generated => [generated])
     return fc
       .tuple(fc.record({ tags: some, ports, ...more }, { requiredKeys: [], noNullPrototype: true }), some)
-      .map(([made, labels]) => config(made, Object.fromEntries(labels.map(label => [label, 'x']))))
+      .map(([generated, labels]) => config(generated, Object.fromEntries(labels.map(label => [label, 'x']))))
   }
-  const mine = part(['a', 'b'], 1, { size: fc.constantFrom(1, 2), deep: fc.constant({ size: 1 }) })
-  const yours = part(['c', 'd'], 2, { atoms: fc.constant(['x']), deep: fc.constant({ tags: ['y'] }) })
+  const firstConfig = disjointConfig(['a', 'b'], 1, { size: fc.constantFrom(1, 2), deep: fc.constant({ size: 1 }) })
+  const secondConfig = disjointConfig(['c', 'd'], 2, { atoms: fc.constant(['x']), deep: fc.constant({ tags: ['y'] }) })
   const together = (...sequence: (readonly [string, Config])[]): Config => ({ ...run(sequence) })
   fc.assert(
-    fc.property(mine, yours, (a, b) => {
+    fc.property(firstConfig, secondConfig, (a, b) => {
       const difference = compare(together(['one', a], ['two', b]), together(['two', b], ['one', a]), root, schemas)
       assert.deepEqual(difference, { changed: {}, removed: {} }, 'applies of disjoint fields give the same result in any order')
     }),
@@ -247,11 +247,11 @@ t.test("apply is idempotent, tracks every field's owner and commutes for disjoin
 t.test("field sets are sorted in upstream's order", async t => {
   const ports = { 'k:{"port":80}': {}, 'k:{"port":9}': { 'f:port': {}, '.': {}, 'f:name': {} }, 'f:b': {}, 'v:"x"': {}, 'f:a': {} }
   t.equal(
-    JSON.stringify(ordered({ 'f:spec': ports, 'f:data': {} })),
+    JSON.stringify(sortFieldSet({ 'f:spec': ports, 'f:data': {} })),
     '{"f:data":{},"f:spec":{"f:a":{},"f:b":{},"k:{\\"port\\":9}":{".":{},"f:name":{},"f:port":{}},"k:{\\"port\\":80}":{},"v:\\"x\\"":{}}}'
   )
-  const known = ordered(ports)
-  t.equal(ordered(known), known, 'a sorted set is returned without being copied')
+  const sorted = sortFieldSet(ports)
+  t.equal(sortFieldSet(sorted), sorted, 'a sorted set is returned without being copied')
 })
 
 t.test('managedFields from a client replace or clear the live entries, unless they are invalid', async t => {
@@ -282,12 +282,13 @@ t.test('managedFields from a client replace or clear the live entries, unless th
     ],
     ['the last entry of a manager wins', [entry(), entry({ fieldsV1: { 'f:kind': {} } })], [entry({ fieldsV1: { 'f:kind': {} } })]]
   ]
-  for (const [name, stated, expected] of table) t.strictSame(statedEntries(stated as ManagedFieldsEntry[], live), expected, name)
+  for (const [name, applied, expected] of table)
+    t.strictSame(resolveRequestedEntries(applied as ManagedFieldsEntry[], live), expected, name)
   let deep: object = {}
   for (let level = 0; level < 200; level++) deep = { 'f:a': deep }
   t.equal(readFieldSet(deep), undefined, 'a field set that is nested too deeply is rejected')
   t.strictSame(
-    ['kubectl', 'a b', 'ö', 'x'.repeat(129), 'a\u0007b'].map(name => validateFieldManager(name, 'p').map(fault => fault.message)),
+    ['kubectl', 'a b', 'ö', 'x'.repeat(129), 'a\u0007b'].map(name => validateFieldManager(name, 'p').map(error => error.message)),
     [[], [], [], ['Too long: may not be more than 128 bytes'], ['Invalid value: "a\\ab": invalid character U+0007 (at position 1)']]
   )
 })
@@ -298,19 +299,19 @@ t.test('a comparison returns sorted, disjoint sets and omits skipped fields', as
   const ports = fc.uniqueArray(port, { selector: one => one.port })
   const spec = fc.record({ tags, size: fc.constantFrom(1, 2), ports, deep: fc.record({ ports }) }, { requiredKeys: [] })
   const labels = fc.dictionary(fc.string({ maxLength: 2 }), fc.constantFrom('x', 'y'), { maxKeys: 40, size: 'max' })
-  const state = fc.tuple(spec, labels).map(([made, given]) => config(made, given))
+  const state = fc.tuple(spec, labels).map(([generated, generatedLabels]) => config(generated, generatedLabels))
   const skipped: FieldSet = { 'f:metadata': {}, 'f:spec': { 'f:deep': { 'f:ports': {} } } }
   fc.assert(
     fc.property(state, state, (old, now) => {
       const { changed, removed } = compare(old, now, root, schemas)
-      assert.equal(ordered(changed), changed, 'the changed set is already sorted')
+      assert.equal(sortFieldSet(changed), changed, 'the changed set is already sorted')
       assert.equal(difference(changed, removed), changed, 'a difference that removes nothing returns the same set')
       const all = union(changed, removed)
       assert.equal(union(all, removed), all, 'a union that adds nothing returns the same set')
       const rest = compare(old, now, root, schemas, skipped)
       assert.deepEqual(
         rest,
-        { changed: without(changed, skipped), removed: without(removed, skipped) },
+        { changed: withoutSubtrees(changed, skipped), removed: withoutSubtrees(removed, skipped) },
         'skipping fields equals removing them afterwards'
       )
     }),

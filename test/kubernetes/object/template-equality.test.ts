@@ -3,7 +3,7 @@
 import t from 'tap'
 import { createValidators, semanticEqual, templatesEqual, withSpellingOf, withZeros } from '../../../lib/kubernetes/object/index.js'
 import { fieldsOf, valueAt, withValue } from '../../compare/fields/field.js'
-import { sampleOf, valueCalled } from '../../compare/fields/samples.js'
+import { sampleOf, valueByName } from '../../compare/fields/samples.js'
 import { models } from '../kinds/drawn.js'
 import { kindOf } from '../kinds/kind-of.js'
 
@@ -19,22 +19,22 @@ function isValid(template: object): boolean {
 }
 
 t.test('two valid templates are equal if and only if they are equal by the schema', async t => {
-  const wrong: string[] = []
+  const mismatches: string[] = []
   const counts = { true: 0, false: 0 }
   for (const { path, schema } of fieldsOf({ ref })) {
     if (path.includes('fileKeyRef')) continue // The feature gate of `fileKeyRef` is disabled here, so the field is not validated.
     const sample = sampleOf({ ref }, path)
     for (const names of ['absent empty', 'valid other']) {
-      const decoded = names.split(' ').map(name => decode(withValue(sample, path, valueCalled(name, schema, valueAt(sample, path)))))
+      const decoded = names.split(' ').map(name => decode(withValue(sample, path, valueByName(name, schema, valueAt(sample, path)))))
       if (!decoded.every(({ object, failure }) => failure === undefined && isValid(object))) continue
       const [a, b] = decoded.map(({ object }) => object)
-      const [stored, other] = [a, b].map(one => withZeros(schemas, ref, one))
+      const [stored, other] = [a, b].map(template => withZeros(schemas, ref, template))
       const expected = semanticEqual(withSpellingOf(schemas, ref, stored, other), other)
       counts[`${expected}`]++
       const isRight = templatesEqual(a, b, 'semantic') === expected && templatesEqual(a, b, 'serialized') === semanticEqual(stored, other)
-      if (!isRight || !templatesEqual(a, stored, 'serialized')) wrong.push(`${path.join('.')}: ${names}`)
+      if (!isRight || !templatesEqual(a, stored, 'serialized')) mismatches.push(`${path.join('.')}: ${names}`)
     }
   }
-  t.strictSame(wrong, [])
+  t.strictSame(mismatches, [])
   t.ok(counts.true > 200 && counts.false > 500, JSON.stringify(counts))
 })

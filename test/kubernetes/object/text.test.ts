@@ -7,22 +7,23 @@ import {
   age,
   byteLength,
   compareQuantities,
-  configKeyFaults,
-  dns1035LabelFaults,
-  dns1123LabelFaults,
-  dns1123SubdomainFaults,
-  envNameFaults,
+  configKeyErrors,
+  dns1035LabelErrors,
+  dns1123LabelErrors,
+  dns1123SubdomainErrors,
+  envNameErrors,
   errors,
   exactField,
   field,
   formatMicroTime,
   formatQuantity,
   formatSelector,
+  formatSelectorAsGo,
   formatTime,
   generateName,
   humanDuration,
   isCanonicalQuantity,
-  labelValueFaults,
+  labelValueErrors,
   matchesFields,
   matchesLabels,
   milliValue,
@@ -31,11 +32,10 @@ import {
   parseLabelSelector,
   parseQuantity,
   parseTime,
-  portNameFaults,
-  qualifiedNameFaults,
+  portNameErrors,
+  qualifiedNameErrors,
   quantity,
   roundUpToMilli,
-  selectorInGo,
   selectorOf,
   subdomainName,
   unitValue
@@ -146,7 +146,7 @@ t.test("an invalid quantity is rejected with upstream's message", async t => {
     ['1Kim', suffix],
     ['9'.repeat(257), regexp]
   ]
-  for (const [text, fault] of table) t.strictSame(parseQuantity(text), { ok: false, fault }, text)
+  for (const [text, expectedError] of table) t.strictSame(parseQuantity(text), { ok: false, fault: expectedError }, text)
 })
 
 t.test('quantity arithmetic is exact', async t => {
@@ -185,47 +185,47 @@ t.test("invalid names are rejected with upstream's messages", async t => {
     "must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyName',  or " +
     "'my.name',  or '123-abc', regex used for validation is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')"
   const table: readonly [(text: string) => readonly string[], string, string[]][] = [
-    [dns1123LabelFaults, 'a-1', []],
-    [dns1123LabelFaults, '1', []],
-    [dns1123LabelFaults, 'A', [label]],
-    [dns1123LabelFaults, '-a', [label]],
-    [dns1123LabelFaults, '', [label]],
-    [dns1123LabelFaults, 'a.b', ['must not contain dots']],
-    [dns1123LabelFaults, 'a'.repeat(64), ['must be no more than 63 characters']],
-    [dns1123SubdomainFaults, 'a.b-c.1', []],
-    [dns1123SubdomainFaults, 'a..b', [subdomain]],
-    [dns1123SubdomainFaults, 'a_b', [subdomain]],
-    [dns1123SubdomainFaults, `${'a'.repeat(254)}`, ['must be no more than 253 characters']],
-    [dns1035LabelFaults, 'a1', []],
-    [dns1035LabelFaults, '1a', [dns1035]],
-    [qualifiedNameFaults, 'a.b/C_d', []],
-    [qualifiedNameFaults, '/a', ['prefix part must be non-empty']],
-    [qualifiedNameFaults, 'a/', ['name part must be non-empty', `name part ${qualified}`]],
+    [dns1123LabelErrors, 'a-1', []],
+    [dns1123LabelErrors, '1', []],
+    [dns1123LabelErrors, 'A', [label]],
+    [dns1123LabelErrors, '-a', [label]],
+    [dns1123LabelErrors, '', [label]],
+    [dns1123LabelErrors, 'a.b', ['must not contain dots']],
+    [dns1123LabelErrors, 'a'.repeat(64), ['must be no more than 63 characters']],
+    [dns1123SubdomainErrors, 'a.b-c.1', []],
+    [dns1123SubdomainErrors, 'a..b', [subdomain]],
+    [dns1123SubdomainErrors, 'a_b', [subdomain]],
+    [dns1123SubdomainErrors, `${'a'.repeat(254)}`, ['must be no more than 253 characters']],
+    [dns1035LabelErrors, 'a1', []],
+    [dns1035LabelErrors, '1a', [dns1035]],
+    [qualifiedNameErrors, 'a.b/C_d', []],
+    [qualifiedNameErrors, '/a', ['prefix part must be non-empty']],
+    [qualifiedNameErrors, 'a/', ['name part must be non-empty', `name part ${qualified}`]],
     [
-      qualifiedNameFaults,
+      qualifiedNameErrors,
       'a/b/c',
       [`a qualified name ${qualified} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`]
     ],
-    [labelValueFaults, '', []],
+    [labelValueErrors, '', []],
     [
-      labelValueFaults,
+      labelValueErrors,
       'a b',
       [
         "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
       ]
     ],
-    [configKeyFaults, '.hidden', []],
-    [configKeyFaults, '..', ["must not be '..'"]],
-    [configKeyFaults, '..a', ["must not start with '..'"]],
-    [envNameFaults, 'my var!', []],
-    [envNameFaults, 'a=b', ["a valid environment variable name must consist only of printable ASCII characters other than '='"]],
-    [portNameFaults, 'http', []],
-    [portNameFaults, '80', ['must contain at least one letter (a-z)']],
-    [portNameFaults, 'a--b', ['must not contain consecutive hyphens']],
-    [portNameFaults, '-a', ['must not begin or end with a hyphen']],
-    [portNameFaults, 'a-very-long-port-name', ['must be no more than 15 characters']]
+    [configKeyErrors, '.hidden', []],
+    [configKeyErrors, '..', ["must not be '..'"]],
+    [configKeyErrors, '..a', ["must not start with '..'"]],
+    [envNameErrors, 'my var!', []],
+    [envNameErrors, 'a=b', ["a valid environment variable name must consist only of printable ASCII characters other than '='"]],
+    [portNameErrors, 'http', []],
+    [portNameErrors, '80', ['must contain at least one letter (a-z)']],
+    [portNameErrors, 'a--b', ['must not contain consecutive hyphens']],
+    [portNameErrors, '-a', ['must not begin or end with a hyphen']],
+    [portNameErrors, 'a-very-long-port-name', ['must be no more than 15 characters']]
   ]
-  for (const [check, text, faults] of table) t.strictSame(check(text), faults, text)
+  for (const [check, text, expectedErrors] of table) t.strictSame(check(text), expectedErrors, text)
   t.strictSame(subdomainName('prefix-', true), [])
   t.not(subdomainName('prefix-', false).length, 0)
   t.equal(byteLength('aé€😀'), new TextEncoder().encode('aé€😀').length)
@@ -284,7 +284,7 @@ t.test('durations are formatted as kubectl prints them', async t => {
 })
 
 t.test('label selectors are parsed, formatted and matched', async t => {
-  const yes = { app: 'web', tier: 'front', n: '5' }
+  const labels = { app: 'web', tier: 'front', n: '5' }
   const table: readonly [string, string, boolean][] = [
     ['', '', true],
     ['app=web', 'app=web', true],
@@ -314,7 +314,7 @@ t.test('label selectors are parsed, formatted and matched', async t => {
       continue
     }
     t.equal(formatSelector(result.selector), printed, text)
-    t.equal(matchesLabels(result.selector, yes), matched, `${text} matches`)
+    t.equal(matchesLabels(result.selector, labels), matched, `${text} matches`)
   }
   t.equal(matchesLabels(selectorOf({}), undefined), true, 'an empty selector selects everything')
   t.equal(matchesLabels(selectorOf(undefined), {}), false, 'an absent selector selects nothing')
@@ -322,9 +322,9 @@ t.test('label selectors are parsed, formatted and matched', async t => {
     formatSelector(selectorOf({ matchLabels: { b: '1' }, matchExpressions: [{ key: 'a', operator: 'In', values: ['y', 'x'] }] })),
     'a in (x,y),b=1'
   )
-  t.equal(selectorInGo(undefined), 'nil')
+  t.equal(formatSelectorAsGo(undefined), 'nil')
   t.equal(
-    selectorInGo({ matchLabels: { b: '1', a: '2' }, matchExpressions: [{ key: 'c', operator: 'In', values: ['y', 'x'] }] }),
+    formatSelectorAsGo({ matchLabels: { b: '1', a: '2' }, matchExpressions: [{ key: 'c', operator: 'In', values: ['y', 'x'] }] }),
     '&LabelSelector{MatchLabels:map[string]string{a: 2,b: 1,},MatchExpressions:[]LabelSelectorRequirement{LabelSelectorRequirement{Key:c,Operator:In,Values:[y x],},},}'
   )
   t.equal(matchesLabels(selectorOf({ matchLabels: { toString: 'x' } }), {}), false)
@@ -343,7 +343,7 @@ t.test("an invalid label selector is rejected with upstream's message", async t 
     ['a>x', "unable to parse requirement: values[0]: Invalid value: \"x\": for 'Gt', 'Lt' operators, the value must be an integer"],
     ['/a=b', 'unable to parse requirement: <nil>: Invalid value: "/a": prefix part must be non-empty']
   ]
-  for (const [text, fault] of table) t.strictSame(parseLabelSelector(text), { ok: false, fault }, text)
+  for (const [text, expectedError] of table) t.strictSame(parseLabelSelector(text), { ok: false, fault: expectedError }, text)
 })
 
 t.test('field selectors match supported fields and reject others', async t => {

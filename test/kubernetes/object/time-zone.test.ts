@@ -1,7 +1,7 @@
 // Tests that time zone names are validated like Go's time.LoadLocation on Linux.
 
 import t from 'tap'
-import { zoneNameFault, zoneOffsetMinutes } from '../../../lib/kubernetes/object/index.js'
+import { checkZoneName, zoneOffsetMinutes } from '../../../lib/kubernetes/object/index.js'
 import { zoneNamesByDirectory } from '../../../lib/kubernetes/object/time-zone-names.js'
 
 t.test('every valid time zone name has an offset on this version of Node', async t => {
@@ -10,13 +10,13 @@ t.test('every valid time zone name has an offset on this version of Node', async
   )
   const zones = [...listed, '', 'Local', 'posixrules', 'posix/Europe/Berlin']
   t.strictSame(
-    zones.filter(zone => zoneNameFault(zone) !== undefined || zoneOffsetMinutes(zone, 0) === undefined),
+    zones.filter(zone => checkZoneName(zone) !== undefined || zoneOffsetMinutes(zone, 0) === undefined),
     []
   )
 })
 
 t.test("an invalid time zone name is rejected with Go's error", async t => {
   for (const zone of ['PST', 'IST', 'utc', 'america/new_york', '+0100', 'SystemV/EST5', 'US/Pacific-New', 'constructor'])
-    t.equal(zoneNameFault(zone), `unknown time zone ${zone}`)
-  t.strictSame(['America', 'UTC/x', 'a..b'].map(zoneNameFault), ['is a directory', 'not a directory', 'time: invalid location name'])
+    t.equal(checkZoneName(zone), `unknown time zone ${zone}`)
+  t.strictSame(['America', 'UTC/x', 'a..b'].map(checkZoneName), ['is a directory', 'not a directory', 'time: invalid location name'])
 })

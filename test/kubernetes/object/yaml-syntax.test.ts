@@ -3,7 +3,7 @@
 import t from 'tap'
 import { formatYaml, readDocuments, readYaml } from '../../../lib/kubernetes/yaml/index.js'
 
-const values: readonly [text: string, value: unknown][] = [
+const validCases: readonly [text: string, value: unknown][] = [
   ["a:\n  b: \"one\n  two\"\n  c: 'it''s\n\nso'", { a: { b: 'one two', c: "it's\nso" } }],
   ['a: "b"#comment\nc: [d]#comment', { a: 'b', c: ['d'] }],
   ['a:\n  b: [\nc,\n\td,\n]\n  e: {\nf: g\n}', { a: { b: ['c', 'd'], e: { f: 'g' } } }],
@@ -20,7 +20,7 @@ const values: readonly [text: string, value: unknown][] = [
   ['a: 1\n---\n[', { a: 1 }]
 ]
 
-const refusals: readonly [text: string, why: string][] = [
+const invalidCases: readonly [text: string, why: string][] = [
   ['a: b: c', 'line 1: mapping values are not allowed in this context'],
   ['a: 1\nb\nc: 2', "line 2: could not find expected ':'"],
   ['a:\n  b: "1"\n c: 2', 'line 3: did not find expected key'],
@@ -35,11 +35,11 @@ const refusals: readonly [text: string, why: string][] = [
 ]
 
 t.test('valid YAML is parsed to the same values as in go-yaml', async t => {
-  for (const [text, value] of values) t.strictSame(readYaml(text).value, value, JSON.stringify(text))
+  for (const [text, value] of validCases) t.strictSame(readYaml(text).value, value, JSON.stringify(text))
 })
 
 t.test("invalid YAML is rejected with go-yaml's message", async t => {
-  for (const [text, why] of refusals) t.throws(() => readYaml(text), new Error(`yaml: ${why}`), JSON.stringify(text))
+  for (const [text, message] of invalidCases) t.throws(() => readYaml(text), new Error(`yaml: ${message}`), JSON.stringify(text))
   t.throws(
     () => readDocuments('  a: "1"\nb: 2'),
     /line 2: did not find expected <document start>/,

@@ -11,9 +11,9 @@ import { PortHarness } from '../../io/port-harness.js'
 const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 97) / 97 })
 t.teardown(() => claimed.release())
 const skip = claimed.loopback === 'one' && 'this system has only 127.0.0.1'
-const [P, S] = [`127.${claimed.podOctet}`, `127.${claimed.serviceOctet}`]
+const [podPrefix, servicePrefix] = [`127.${claimed.podOctet}`, `127.${claimed.serviceOctet}`]
 
-const nodes = [1, 2].map(node => ({ machine: `worker-${node}`, prefix: `${P}.${node}`, proxy: `worker-${node}/kube-proxy` }))
+const nodes = [1, 2].map(node => ({ machine: `worker-${node}`, prefix: `${podPrefix}.${node}`, proxy: `worker-${node}/kube-proxy` }))
 const encoder = new TextEncoder()
 
 interface Objects {
@@ -76,13 +76,13 @@ const slice = (name: string, port: number, endpoints: [address: string, nodeName
 const backend = (address: string, port = 0): Promise<net.Server & { readonly at: number }> =>
   new Promise((resolve, reject) => {
     const server = net.createServer(socket =>
-      socket.on('error', () => undefined).end(`${address.slice(P.length)} sees ${socket.remoteAddress}`)
+      socket.on('error', () => undefined).end(`${address.slice(podPrefix.length)} sees ${socket.remoteAddress}`)
     )
     server.on('error', reject)
     server.listen(port, address, () => resolve(Object.assign(server, { at: (server.address() as net.AddressInfo).port })))
   })
 
-const said = (address: string, port: number, from = '127.0.0.1'): Promise<string> =>
+const readFrom = (address: string, port: number, from = '127.0.0.1'): Promise<string> =>
   new Promise(resolve => {
     let text = ''
     const socket = net.connect({ host: address, port, localAddress: from })
@@ -95,88 +95,88 @@ const said = (address: string, port: number, from = '127.0.0.1'): Promise<string
 
 const onlySecond = /^(\.2\.5[^,]*(,|$))+$/
 
-const eventually = async (what: () => Promise<string>, expected: RegExp | string): Promise<string> => {
+const eventually = async (attempt: () => Promise<string>, expected: RegExp | string): Promise<string> => {
   const matches = (text: string): boolean => (typeof expected === 'string' ? text === expected : expected.test(text))
-  let last = await what()
+  let last = await attempt()
   for (let i = 0; i < 3000 && !matches(last); i++) {
     await new Promise(resolve => setTimeout(resolve, 10))
-    last = await what()
+    last = await attempt()
   }
   return last
 }
 
 t.test("connections to a Service reach its pods and keep the client's address", { skip }, async t => {
   const harness = await PortHarness.start('sockets', loadSockets, {}, 'root/test')
-  const one = await backend(`${P}.1.5`)
-  const two = await backend(`${P}.2.5`, one.at)
+  const firstBackend = await backend(`${podPrefix}.1.5`)
+  const secondBackend = await backend(`${podPrefix}.2.5`, firstBackend.at)
   t.teardown(() => {
     for (const { proxy } of nodes) harness.dispatcher.kill(proxy, 'test')
     harness.dispatcher.kill('root/fabric', 'test')
     harness.kill()
-    one.close()
-    two.close()
+    firstBackend.close()
+    secondBackend.close()
   })
   let nodePort = 10_300 + (process.pid % 600) // Clusters in parallel tests use NodePorts from 30,000 upwards.
   while (!(await canListen('127.0.0.1', nodePort)) || !(await canListen('127.0.0.1', nodePort + 1))) nodePort += 2
   const objects: Objects = {
     services: [
-      service('web', `${S}.0.10`, { type: 'NodePort', ports: [{ port: 80, nodePort, protocol: 'TCP' }] }),
-      service('local', `${S}.0.11`, {
+      service('web', `${servicePrefix}.0.10`, { type: 'NodePort', ports: [{ port: 80, nodePort, protocol: 'TCP' }] }),
+      service('local', `${servicePrefix}.0.11`, {
         type: 'NodePort',
         externalTrafficPolicy: 'Local',
         ports: [{ port: 80, nodePort: nodePort + 1, protocol: 'TCP' }]
       }),
-      service('empty', `${S}.0.12`),
-      service('high', `${S}.0.13`, { ports: [{ port: 8080, protocol: 'TCP' }] }),
-      service('faithful', `${S}.0.14`, { sessionAffinity: 'ClientIP' })
+      service('empty', `${servicePrefix}.0.12`),
+      service('high', `${servicePrefix}.0.13`, { ports: [{ port: 8080, protocol: 'TCP' }] }),
+      service('faithful', `${servicePrefix}.0.14`, { sessionAffinity: 'ClientIP' })
     ],
     endpointslices: [
-      slice('web', one.at, [
-        [`${P}.1.5`, 'worker-1'],
-        [`${P}.2.5`, 'worker-2']
+      slice('web', firstBackend.at, [
+        [`${podPrefix}.1.5`, 'worker-1'],
+        [`${podPrefix}.2.5`, 'worker-2']
       ]),
-      slice('local', one.at, [[`${P}.2.5`, 'worker-2']]),
-      slice('empty', one.at, []),
-      slice('high', one.at, [[`${P}.1.5`, 'worker-1']]),
-      slice('faithful', one.at, [
-        [`${P}.1.5`, 'worker-1'],
-        [`${P}.2.5`, 'worker-2']
+      slice('local', firstBackend.at, [[`${podPrefix}.2.5`, 'worker-2']]),
+      slice('empty', firstBackend.at, []),
+      slice('high', firstBackend.at, [[`${podPrefix}.1.5`, 'worker-1']]),
+      slice('faithful', firstBackend.at, [
+        [`${podPrefix}.1.5`, 'worker-1'],
+        [`${podPrefix}.2.5`, 'worker-2']
       ])
     ]
   }
   const args = { nodes } as unknown as FabricArgs
-  for (const node of [1, 2]) harness.addresses.place({ range: `${P}.${node}.0/24`, machine: `worker-${node}` })
+  for (const node of [1, 2]) harness.addresses.place({ range: `${podPrefix}.${node}.0/24`, machine: `worker-${node}` })
   const events: string[] = []
   harness.startActor('control-0/apiserver', apiserver(objects, events))
   harness.startActor('root/fabric', fabric as unknown as AnyActor, args)
   const startProxy = (node: number): void =>
     harness.startActor(`worker-${node}/kube-proxy`, kubeProxy as unknown as AnyActor, {
       node: `worker-${node}`,
-      nodeAddresses: ['127.0.0.1', `${P}.${node}.1`],
+      nodeAddresses: ['127.0.0.1', `${podPrefix}.${node}.1`],
       apiservers: ['control-0/apiserver'],
       fabric: 'root/fabric',
-      address: `${P}.${node}.1`
+      address: `${podPrefix}.${node}.1`
     })
   for (const node of [1, 2]) startProxy(node)
 
-  await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /)
+  await eventually(() => readFrom(`${servicePrefix}.0.10`, 80, `${podPrefix}.1.7`), / sees /)
   const seen = new Set<string>()
-  for (let i = 0; i < 60 && seen.size < 2; i++) seen.add(await said(`${S}.0.10`, 80, `${P}.1.7`))
+  for (let i = 0; i < 60 && seen.size < 2; i++) seen.add(await readFrom(`${servicePrefix}.0.10`, 80, `${podPrefix}.1.7`))
   t.strictSame(
     [...seen].sort(),
-    [`.1.5 sees ${P}.1.7`, `.2.5 sees ${P}.1.7`],
+    [`.1.5 sees ${podPrefix}.1.7`, `.2.5 sees ${podPrefix}.1.7`],
     "both endpoints are used, and each sees the client's address"
   )
-  t.match(await eventually(() => said('127.0.0.1', nodePort), / sees /), /sees 127\.0\.0\.1/, 'a NodePort is reachable on 127.0.0.1')
-  t.match(await said(`${P}.2.1`, nodePort), / sees /, "a NodePort is reachable on a node's address")
-  t.match(await said(`${P}.2.1`, nodePort, `${P}.1.7`), / sees /, 'a NodePort is reachable from a pod on another node')
-  t.equal(await said(`${S}.0.12`, 80), 'ECONNREFUSED', 'a Service without endpoints refuses connections')
+  t.match(await eventually(() => readFrom('127.0.0.1', nodePort), / sees /), /sees 127\.0\.0\.1/, 'a NodePort is reachable on 127.0.0.1')
+  t.match(await readFrom(`${podPrefix}.2.1`, nodePort), / sees /, "a NodePort is reachable on a node's address")
+  t.match(await readFrom(`${podPrefix}.2.1`, nodePort, `${podPrefix}.1.7`), / sees /, 'a NodePort is reachable from a pod on another node')
+  t.equal(await readFrom(`${servicePrefix}.0.12`, 80), 'ECONNREFUSED', 'a Service without endpoints refuses connections')
   t.match(
-    await eventually(() => said(`${S}.0.13`, 58_080), / sees /),
+    await eventually(() => readFrom(`${servicePrefix}.0.13`, 58_080), / sees /),
     / sees /,
     'a port that is left to host programs is served on a remapped port'
   )
-  const moved = `Port 8080 is left to programs of this host and is served on ${S}.0.13:58080; the cluster finds it there`
+  const moved = `Port 8080 is left to programs of this host and is served on ${servicePrefix}.0.13:58080; the cluster finds it there`
   t.equal(
     await eventually(async () => events.filter(text => text.startsWith('Port 8080')).join(), moved),
     moved,
@@ -184,61 +184,73 @@ t.test("connections to a Service reach its pods and keep the client's address", 
   )
 
   t.match(
-    await eventually(() => said(`${P}.2.1`, nodePort + 1), /sees/),
+    await eventually(() => readFrom(`${podPrefix}.2.1`, nodePort + 1), /sees/),
     /^\.2\.5/,
     'with policy Local, a node with an endpoint serves the NodePort'
   )
-  t.equal(await said(`${P}.1.1`, nodePort + 1), 'ECONNRESET', 'with policy Local, a node without an endpoint resets the connection')
   t.equal(
-    await said(`${P}.1.1`, nodePort + 1, `${P}.2.7`),
+    await readFrom(`${podPrefix}.1.1`, nodePort + 1),
+    'ECONNRESET',
+    'with policy Local, a node without an endpoint resets the connection'
+  )
+  t.equal(
+    await readFrom(`${podPrefix}.1.1`, nodePort + 1, `${podPrefix}.2.7`),
     'ECONNRESET',
     "with policy Local, that node also resets connections from other nodes' pods"
   )
   for (let i = 0; i < 3; i++)
-    t.match(await said('127.0.0.1', nodePort + 1), /^\.2\.5/, 'with policy Local, 127.0.0.1 reaches the node that has an endpoint')
+    t.match(await readFrom('127.0.0.1', nodePort + 1), /^\.2\.5/, 'with policy Local, 127.0.0.1 reaches the node that has an endpoint')
   t.match(
-    await said(`${P}.1.1`, nodePort + 1, `${P}.1.7`),
+    await readFrom(`${podPrefix}.1.1`, nodePort + 1, `${podPrefix}.1.7`),
     /^\.2\.5/,
     'with policy Local, a pod reaches remote endpoints through its own node'
   )
 
-  await eventually(() => said(`${S}.0.14`, 80, `${P}.1.7`), / sees /)
-  const faithful = new Set<string>()
-  for (let i = 0; i < 12; i++) faithful.add(await said(`${S}.0.14`, 80))
-  t.equal(faithful.size, 1, `session affinity also applies to external clients: ${[...faithful]}`)
+  await eventually(() => readFrom(`${servicePrefix}.0.14`, 80, `${podPrefix}.1.7`), / sees /)
+  const stickyResponses = new Set<string>()
+  for (let i = 0; i < 12; i++) stickyResponses.add(await readFrom(`${servicePrefix}.0.14`, 80))
+  t.equal(stickyResponses.size, 1, `session affinity also applies to external clients: ${[...stickyResponses]}`)
 
-  harness.tell('control-0/apiserver', 'change', slice('web', one.at, [[`${P}.2.5`, 'worker-2']], '2'))
+  harness.tell('control-0/apiserver', 'change', slice('web', firstBackend.at, [[`${podPrefix}.2.5`, 'worker-2']], '2'))
   const many = async (): Promise<string> => {
-    const answers: string[] = []
-    for (let i = 0; i < 8; i++) answers.push(await said(`${S}.0.10`, 80, `${P}.1.7`))
-    return answers.join()
+    const responses: string[] = []
+    for (let i = 0; i < 8; i++) responses.push(await readFrom(`${servicePrefix}.0.10`, 80, `${podPrefix}.1.7`))
+    return responses.join()
   }
   t.match(await eventually(many, onlySecond), onlySecond, 'a removed endpoint is no longer used')
-  harness.tell('control-0/apiserver', 'change', slice('empty', one.at, [[`${P}.1.5`, 'worker-1']], '2'))
-  t.match(await eventually(() => said(`${S}.0.12`, 80), / sees /), /^\.1\.5/, 'a new endpoint is used')
-  harness.tell('control-0/apiserver', 'change', slice('empty', one.at, [], '3'))
-  t.equal(await eventually(() => said(`${S}.0.12`, 80), 'ECONNREFUSED'), 'ECONNREFUSED')
+  harness.tell('control-0/apiserver', 'change', slice('empty', firstBackend.at, [[`${podPrefix}.1.5`, 'worker-1']], '2'))
+  t.match(await eventually(() => readFrom(`${servicePrefix}.0.12`, 80), / sees /), /^\.1\.5/, 'a new endpoint is used')
+  harness.tell('control-0/apiserver', 'change', slice('empty', firstBackend.at, [], '3'))
+  t.equal(await eventually(() => readFrom(`${servicePrefix}.0.12`, 80), 'ECONNREFUSED'), 'ECONNREFUSED')
 
   harness.dispatcher.setPaused('worker-1/kube-proxy', true)
-  t.equal(await said(`${S}.0.10`, 80, `${P}.1.7`), 'ECONNRESET', "pods cannot reach Services while their node's kube-proxy is paused")
-  t.match(await said('127.0.0.1', nodePort), / sees /, 'external clients are not affected by one paused kube-proxy')
+  t.equal(
+    await readFrom(`${servicePrefix}.0.10`, 80, `${podPrefix}.1.7`),
+    'ECONNRESET',
+    "pods cannot reach Services while their node's kube-proxy is paused"
+  )
+  t.match(await readFrom('127.0.0.1', nodePort), / sees /, 'external clients are not affected by one paused kube-proxy')
   harness.dispatcher.setPaused('worker-1/kube-proxy', false)
-  harness.posted()
-  t.match(await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /), / sees /)
+  harness.scheduleDrain()
+  t.match(await eventually(() => readFrom(`${servicePrefix}.0.10`, 80, `${podPrefix}.1.7`), / sees /), / sees /)
   harness.dispatcher.kill('worker-1/kube-proxy', 'test')
-  t.equal(await said(`${S}.0.10`, 80, `${P}.1.7`), 'ECONNRESET')
-  t.match(await said(`${S}.0.10`, 80, `${P}.2.7`), / sees /, 'the other node is not affected by a killed kube-proxy')
+  t.equal(await readFrom(`${servicePrefix}.0.10`, 80, `${podPrefix}.1.7`), 'ECONNRESET')
+  t.match(
+    await readFrom(`${servicePrefix}.0.10`, 80, `${podPrefix}.2.7`),
+    / sees /,
+    'the other node is not affected by a killed kube-proxy'
+  )
 
   startProxy(1)
-  t.match(await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /), /^\.2\.5/)
+  t.match(await eventually(() => readFrom(`${servicePrefix}.0.10`, 80, `${podPrefix}.1.7`), / sees /), /^\.2\.5/)
   harness.setFaults({ cut: ['worker-1>worker-2', 'worker-2>worker-1'], slowMs: {} })
-  t.equal(await said(`${S}.0.10`, 80, `${P}.1.7`), 'ECONNRESET', 'a pod on a partitioned machine is unreachable')
+  t.equal(await readFrom(`${servicePrefix}.0.10`, 80, `${podPrefix}.1.7`), 'ECONNRESET', 'a pod on a partitioned machine is unreachable')
   harness.setFaults({ cut: [], slowMs: {} })
   harness.dispatcher.kill('root/fabric', 'test')
-  t.equal(await said(`${S}.0.10`, 80), 'ECONNREFUSED', 'Services refuse connections while the fabric is down')
+  t.equal(await readFrom(`${servicePrefix}.0.10`, 80), 'ECONNREFUSED', 'Services refuse connections while the fabric is down')
   harness.startActor('root/fabric', fabric as unknown as AnyActor, args)
   t.match(
-    await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /),
+    await eventually(() => readFrom(`${servicePrefix}.0.10`, 80, `${podPrefix}.1.7`), / sees /),
     / sees /,
     'a restarted fabric reopens the listeners of Services'
   )
@@ -246,20 +258,23 @@ t.test("connections to a Service reach its pods and keep the client's address", 
 
 t.test('the fabric balances API connections across several API servers', { skip }, async t => {
   const harness = await PortHarness.start('sockets', loadSockets, {}, 'root/test')
-  const one = await backend(`${P}.0.10`)
-  const two = await backend(`${P}.0.11`, one.at)
+  const firstBackend = await backend(`${podPrefix}.0.10`)
+  const secondBackend = await backend(`${podPrefix}.0.11`, firstBackend.at)
   const port = 20_000 + (process.pid % 5000)
-  const targets = [10, 11].map(host => ({ actor: `control-${host}/apiserver`, at: { address: `${P}.0.${host}`, port: one.at } }))
+  const targets = [10, 11].map(host => ({
+    actor: `control-${host}/apiserver`,
+    at: { address: `${podPrefix}.0.${host}`, port: firstBackend.at }
+  }))
   const args = { nodes: [], api: { listen: { address: '127.0.0.1', port }, apiservers: targets } } as unknown as FabricArgs
   harness.startActor('root/fabric', fabric as unknown as AnyActor, args)
   t.teardown(() => {
     harness.dispatcher.kill('root/fabric', 'test')
     harness.kill()
-    two.close()
+    secondBackend.close()
   })
-  await eventually(() => said('127.0.0.1', port), / sees /)
-  const seen = new Set([await said('127.0.0.1', port), await said('127.0.0.1', port)])
+  await eventually(() => readFrom('127.0.0.1', port), / sees /)
+  const seen = new Set([await readFrom('127.0.0.1', port), await readFrom('127.0.0.1', port)])
   t.strictSame([...seen].sort(), ['.0.10 sees 127.0.0.1', '.0.11 sees 127.0.0.1'])
-  await new Promise(resolve => one.close(resolve))
-  for (let i = 0; i < 3; i++) t.match(await said('127.0.0.1', port), /^\.0\.11/, 'an API server that refuses connections is skipped')
+  await new Promise(resolve => firstBackend.close(resolve))
+  for (let i = 0; i < 3; i++) t.match(await readFrom('127.0.0.1', port), /^\.0\.11/, 'an API server that refuses connections is skipped')
 })

@@ -1,19 +1,19 @@
 import t from 'tap'
 import type { EndpointSlice, Node, Service } from '../../../lib/kubernetes/kinds/index.js'
 import {
-  answerTo,
   Balancer,
-  healthAnswer,
+  explainUnproxied,
   healthPortOf,
   isEligible,
-  type NodeView,
+  type ProxyNodeView,
   type ProxyStatus,
   pathOf,
+  proxyStatusResponse,
+  resolveClusterName,
   ruleName,
   rulesOf,
-  statusAnswer,
-  type statusPorts,
-  withoutRules
+  serviceHealthResponse,
+  type statusPorts
 } from '../../../lib/kubernetes/proxy/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 
@@ -38,7 +38,7 @@ const slice = (endpoints: [address: string, node: string, conditions?: Condition
     ...more
   }) as EndpointSlice
 
-const here: NodeView = { node: 'worker-1', zone: 'a', nodeAddresses: ['127.0.0.1', '127.8.1.1'] }
+const nodeView: ProxyNodeView = { node: 'worker-1', zone: 'a', nodeAddresses: ['127.0.0.1', '127.8.1.1'] }
 const terminating = { ready: false, serving: true, terminating: true }
 const two: [string, string][] = [
   ['127.8.1.5', 'worker-1'],
@@ -159,7 +159,7 @@ t.test("a Service's rules list the usable endpoints for each of its listeners", 
   for (const [name, object, slices, expected] of cases) {
     const text = (endpoints: readonly { address: string }[]): string =>
       endpoints.map(({ address }) => address.slice('127.8.'.length)).join(' ')
-    const found = rulesOf(object, slices, here).map(({ listener, endpoints, endpointsInside }) => {
+    const found = rulesOf(object, slices, nodeView).map(({ listener, endpoints, endpointsInside }) => {
       const [outer, inner] = [text(endpoints), text(endpointsInside)]
       return [ruleName(listener), inner === outer ? outer : `${outer}|${inner}`]
     })
@@ -178,7 +178,9 @@ t.test('the health check node port reports whether the node has ready endpoints'
     ['a terminating local endpoint gives 503', [slice([['127.8.1.5', 'worker-1', terminating]])], '503 Service Unavailable']
   ]
   for (const [name, slices, status] of rows) {
-    const [head = '', body = ''] = new TextDecoder().decode(healthAnswer('default/web', slices, 'worker-1').bytes).split('\r\n\r\n')
+    const [head = '', body = ''] = new TextDecoder()
+      .decode(serviceHealthResponse('default/web', slices, 'worker-1').bytes)
+      .split('\r\n\r\n')
     t.ok(head.startsWith(`HTTP/1.1 ${status}`), name)
     t.hasStrict(JSON.parse(body), { service: { namespace: 'default', name: 'web' }, localEndpoints: status === '200 OK' ? 1 : 0 })
   }
@@ -186,8 +188,8 @@ t.test('the health check node port reports whether the node has ready endpoints'
 
 t.test("kube-proxy serves its health, mode and metrics on upstream's paths", async t => {
   const isHealthy = { isEligible: true, nowMs: 0, mode: 'ipvs-rr', serviceChanges: 3, endpointChanges: 4 } as const
-  const ask = (port: keyof typeof statusPorts, request: string, status: Partial<ProxyStatus> = {}): string => {
-    const { bytes, hangsUp } = statusAnswer(port, pathOf(new TextEncoder().encode(request)), { ...isHealthy, ...status })
+  const send = (port: keyof typeof statusPorts, request: string, status: Partial<ProxyStatus> = {}): string => {
+    const { bytes, hangsUp } = proxyStatusResponse(port, pathOf(new TextEncoder().encode(request)), { ...isHealthy, ...status })
     t.ok(hangsUp)
     return new TextDecoder().decode(bytes)
   }
@@ -202,7 +204,8 @@ t.test("kube-proxy serves its health, mode and metrics on upstream's paths", asy
     ['healthz', 'POST /healthz HTTP/1.1\r\n\r\n', /^HTTP\/1.1 404 /],
     ['healthz', 'hello', /^HTTP\/1.1 404 /]
   ]
-  for (const [port, request, answer, status] of rows) t.match(ask(port, request, status), answer, `${port}: ${request.slice(0, 20)}`)
+  for (const [port, request, expectedResponse, status] of rows)
+    t.match(send(port, request, status), expectedResponse, `${port}: ${request.slice(0, 20)}`)
   const node = (spec: Node['spec'], more = {}): Node => ({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'n', ...more }, spec }) as Node
   t.ok(isEligible(node({ taints: [{ key: 'other', effect: 'NoSchedule' }] })))
   t.notOk(
@@ -213,7 +216,7 @@ t.test("kube-proxy serves its health, mode and metrics on upstream's paths", asy
 })
 
 t.test('userspace mode picks endpoints round-robin', async t => {
-  const [rule] = rulesOf(service({}), [slice(two)], here)
+  const [rule] = rulesOf(service({}), [slice(two)], nodeView)
   if (rule === undefined) return t.fail('the Service should have a rule')
   const balancer = new Balancer('userspace', seededRandom(1))
   const first = (client = '127.8.1.7', at = 0) => balancer.choose(rule, client, true, at).endpoints[0]?.address
@@ -222,7 +225,7 @@ t.test('userspace mode picks endpoints round-robin', async t => {
 })
 
 t.test('each proxy mode distributes connections by its own algorithm', async t => {
-  const [rule] = rulesOf(service({}), [slice([...two, ['127.8.3.5', 'worker-3']])], here)
+  const [rule] = rulesOf(service({}), [slice([...two, ['127.8.3.5', 'worker-3']])], nodeView)
   if (rule === undefined) return t.fail('the Service should have a rule')
   const clients = Array.from({ length: 12 }, (_, index) => `127.8.1.${index}`)
   // The columns are the endpoints tried per connection, the distinct endpoints that twelve clients get, and those that one client gets.
@@ -248,7 +251,7 @@ t.test('each proxy mode distributes connections by its own algorithm', async t =
 t.test("loadBalancerSourceRanges restricts access to the load balancer's address", async t => {
   const spec = { ...nodePort, type: 'LoadBalancer', loadBalancerSourceRanges: ['10.0.0.0/8', '127.8.1.0/24'] }
   const object = { ...service(spec), status: { loadBalancer: { ingress: [{ ip: '127.8.255.2' }] } } }
-  const rules = rulesOf(object, [slice(two)], here)
+  const rules = rulesOf(object, [slice(two)], nodeView)
   const balancer = new Balancer('userspace', seededRandom(1))
   const reaches = (client: string): string[] =>
     rules.filter(rule => balancer.choose(rule, client, true, 0).endpoints.length > 0).map(({ listener }) => listener.address)
@@ -265,11 +268,11 @@ t.test('headless, ExternalName and unallocated Services have no rules, and the r
     [{ type: 'ExternalName', externalName: 'db.example.com' }, /stands for db.example.com/],
     [{ clusterIP: '' }, /no address yet/]
   ]
-  for (const [spec, why] of rows) {
+  for (const [spec, reason] of rows) {
     const object = service(spec)
-    if (why === undefined) t.equal(withoutRules(object), why)
-    else t.match(withoutRules(object), why)
-    t.equal(rulesOf(object, [slice(two)], here).length > 0, why === undefined)
+    if (reason === undefined) t.equal(explainUnproxied(object), reason)
+    else t.match(explainUnproxied(object), reason)
+    t.equal(rulesOf(object, [slice(two)], nodeView).length > 0, reason === undefined)
   }
 })
 
@@ -277,7 +280,7 @@ t.test('session affinity keeps a client on one endpoint until it times out', asy
   const sticky = { sessionAffinity: 'ClientIP', sessionAffinityConfig: { clientIP: { timeoutSeconds: 10 } } }
   const object = service({ ...sticky, ...nodePort })
   const many = slice([...two, ['127.8.2.6', 'worker-2']])
-  const rules = rulesOf(object, [many], here)
+  const rules = rulesOf(object, [many], nodeView)
   const balancer = new Balancer('userspace', seededRandom(1))
   const choose = (client: string, nowMs: number, at = 0) =>
     balancer.choose(rules[at] as (typeof rules)[0], client, true, nowMs).endpoints[0]?.address
@@ -287,21 +290,21 @@ t.test('session affinity keeps a client on one endpoint until it times out', asy
   t.equal(choose('a', 18_000), one, 'each connection renews the affinity')
   t.equal(choose('a', 18_500, 1), one, 'the affinity also applies to the NodePort of the same port')
   t.not(choose('a', 60_000), one, 'the affinity ends after its timeout')
-  const held = choose('c', 60_000) as string
+  const stickyAddress = choose('c', 60_000) as string
   const without = rulesOf(
     object,
     [
       slice(
         many.endpoints
           .map(({ addresses, nodeName }) => [addresses[0], nodeName] as [string, string])
-          .filter(([address]) => address !== held)
+          .filter(([address]) => address !== stickyAddress)
       )
     ],
-    here
+    nodeView
   )
   t.not(
     balancer.choose(without[0] as (typeof rules)[0], 'c', true, 60_001).endpoints[0]?.address,
-    held,
+    stickyAddress,
     'the affinity ends when the endpoint is removed'
   )
   const ports = service({
@@ -321,7 +324,7 @@ t.test('session affinity keeps a client on one endpoint until it times out', asy
         ]
       })
     ],
-    here
+    nodeView
   )
   const fresh = new Balancer('userspace', seededRandom(1))
   const pick = (at: number) => fresh.choose(both[at] as (typeof both)[0], 'a', true, 0).endpoints[0]
@@ -330,7 +333,7 @@ t.test('session affinity keeps a client on one endpoint until it times out', asy
 })
 
 /** Returns the object with its namespace, name and Service label set from `key`. */
-const named = <T extends { metadata: object }>(key: string, object: T): T => {
+const withKey = <T extends { metadata: object }>(key: string, object: T): T => {
   const [namespace, name] = key.split('/')
   return { ...object, metadata: { ...object.metadata, namespace, name, labels: { 'kubernetes.io/service-name': name } } }
 }
@@ -361,9 +364,9 @@ t.test('cluster DNS resolves the names of Services, endpoints and pods', t => {
     ]
   ])
   const source = {
-    service: (key: string) => (objects.has(key) ? named(key, objects.get(key)[0]) : undefined),
+    service: (key: string) => (objects.has(key) ? withKey(key, objects.get(key)[0]) : undefined),
     slices: (key: string) => objects.get(key)?.[1] ?? [],
-    services: () => [...objects].map(([key, [one]]) => named(key, one))
+    services: () => [...objects].map(([key, [one]]) => withKey(key, one))
   }
   const names: [name: string, addresses: string[]][] = [
     ['web.default.svc.cluster.local', ['127.9.0.10']],
@@ -390,7 +393,9 @@ t.test('cluster DNS resolves the names of Services, endpoints and pods', t => {
     ['example.com', []]
   ]
   const addressesOf = (name: string) =>
-    ['A', 'AAAA'].flatMap(type => answerTo({ name, type }, source).records.flatMap(record => ('address' in record ? record.address : [])))
+    ['A', 'AAAA'].flatMap(type =>
+      resolveClusterName({ name, type }, source).records.flatMap(record => ('address' in record ? record.address : []))
+    )
   for (const [name, addresses] of names) t.strictSame(addressesOf(name), addresses, name)
 
   const records: [type: string, name: string, answer: string][] = [
@@ -436,7 +441,7 @@ t.test('cluster DNS resolves the names of Services, endpoints and pods', t => {
     ['PTR', '99.1.8.127.in-addr.arpa', 'NXDOMAIN']
   ]
   for (const [type, name, expected] of records) {
-    const { status, records: found, additional } = answerTo({ name, type }, source)
+    const { status, records: found, additional } = resolveClusterName({ name, type }, source)
     const texts = found.map(one =>
       'port' in one ? `${one.port} ${one.target}` : 'target' in one ? one.target : 'text' in one ? one.text : one.address
     )
@@ -453,6 +458,6 @@ t.test('cluster DNS resolves the names of Services, endpoints and pods', t => {
     ['PTR', '99.1.8.127.in-addr.arpa', 'in-addr.arpa']
   ]
   for (const [type, name, zone] of zones)
-    t.equal(answerTo({ name, type }, source).authority?.[0]?.name, zone, `the SOA for ${type} ${name}`)
+    t.equal(resolveClusterName({ name, type }, source).authority?.[0]?.name, zone, `the SOA for ${type} ${name}`)
   t.end()
 })

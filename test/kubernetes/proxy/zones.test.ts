@@ -5,12 +5,12 @@ import { kubeProxy } from '../../../actors/kube-proxy.js'
 import { ApiClient, resources } from '../../../lib/kubernetes/client/index.js'
 import { ask } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
-import { fakeApiserver, History } from '../client/fake-api.js'
+import { FakeStore, fakeApiserver } from '../client/fake-api.js'
 
 t.test("kube-proxy uses the endpoints that are hinted for its node's zone", async t => {
   const world = new World({ seed: 5 })
   const apiservers = ['control-0/apiserver']
-  world.start(apiservers[0], fakeApiserver(new History()))
+  world.start(apiservers[0], fakeApiserver(new FakeStore()))
   world.run(30)
   const call = work => {
     const pending = world.client.run(ctx => work(new ApiClient(ctx, { apiservers })))
@@ -33,13 +33,13 @@ t.test("kube-proxy uses the endpoints that are hinted for its node's zone", asyn
   })
   const address = '127.9.0.1'
   world.start('n1/kube-proxy', kubeProxy, { apiservers, fabric: 'host/fabric', node: 'n1', nodeAddresses: [], address })
-  const behind = () => {
-    const answer = call(() => ask('n1/kube-proxy', 1_000, 'explain', { target: 'default/web' }))
-    return answer.value?.rules[0]?.endpoints.map(({ address }) => address).join()
+  const endpointAddresses = () => {
+    const reply = call(() => ask('n1/kube-proxy', 1_000, 'explain', { target: 'default/web' }))
+    return reply.value?.rules[0]?.endpoints.map(({ address }) => address).join()
   }
   world.run(world.nowMs + 2_000)
-  t.equal(behind(), '127.8.0.5')
+  t.equal(endpointAddresses(), '127.8.0.5')
   call(client => client.patch(resources.nodes, { name: 'n1' }, { metadata: { labels: { 'topology.kubernetes.io/zone': 'b' } } }))
   world.run(world.nowMs + 2_000)
-  t.equal(behind(), '127.8.1.5', "the endpoints change with the node's zone label")
+  t.equal(endpointAddresses(), '127.8.1.5', "the endpoints change with the node's zone label")
 })

@@ -4,13 +4,13 @@ import type { ApiObject } from '../../../lib/kubernetes/object/index.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
 import { eventsOf, type FakeApiRef, type FakeStore, fakeApi, newStore, podsOf } from './fake-api.js'
-import { node, type PodParts, pod } from './fixtures.js'
+import { node, type PodOptions, pod } from './fixtures.js'
 
 const api = 'control-0/apiserver' as FakeApiRef
 const first = 'control-0/scheduler'
 const second = 'control-1/scheduler'
 
-interface Stage {
+interface Fixture {
   readonly world: World
   readonly store: FakeStore
   put(object: ApiObject): void
@@ -19,7 +19,7 @@ interface Stage {
 
 const podPath = (name: string): string => `/api/v1/namespaces/default/pods/${name}`
 
-function stage(seed: number, schedulers: readonly string[] = [first]): Stage {
+function setUp(seed: number, schedulers: readonly string[] = [first]): Fixture {
   const world = new World({ seed })
   const store = newStore()
   world.start(api, fakeApi(store))
@@ -31,7 +31,7 @@ function stage(seed: number, schedulers: readonly string[] = [first]): Stage {
   return { world, store, put, remove: name => world.client.tell(api, 'put', { path: podPath(name), object: undefined }) }
 }
 
-const bound = (store: FakeStore): number => store.bindings.length
+const boundCount = (store: FakeStore): number => store.bindings.length
 const holder = (store: FakeStore): string =>
   store.objects.get('/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler')?.spec.holderIdentity ?? ''
 const messages = (store: FakeStore, reason: string): string[] =>
@@ -42,13 +42,13 @@ const seeds = [1, 2, 3]
 
 t.test('the scheduler binds each pod once and records an event', async t => {
   for (const seed of seeds) {
-    const { world, store, put } = stage(seed)
+    const { world, store, put } = setUp(seed)
     for (let i = 0; i < 10; i++) put(node(`n${i}`))
     for (let i = 0; i < 200; i++) put(pod(`p${i}`, { requests: { cpu: '100m' } }))
     put(pod('foreign', { spec: { schedulerName: 'mine' } }))
     t.ok(
-      world.runUntil(() => bound(store) === 200, 5000),
-      `seed ${seed}: ${bound(store)} bound after ${world.nowMs} ms`
+      world.runUntil(() => boundCount(store) === 200, 5000),
+      `seed ${seed}: ${boundCount(store)} bound after ${world.nowMs} ms`
     )
     world.run(world.nowMs + 2000)
     t.equal(store.bindings.length, 200)
@@ -66,7 +66,7 @@ t.test('the scheduler binds each pod once and records an event', async t => {
 
 t.test('an unschedulable pod is not retried until a suitable node appears', async t => {
   for (const seed of seeds) {
-    const { world, store, put } = stage(seed)
+    const { world, store, put } = setUp(seed)
     put(node('small', { allocatable: { cpu: '1' } }))
     put(pod('p', { requests: { cpu: '2' } }))
     const condition = (): any => store.objects.get(podPath('p'))?.status?.conditions?.[0]
@@ -78,14 +78,14 @@ t.test('an unschedulable pod is not retried until a suitable node appears', asyn
     t.strictSame(messages(store, 'FailedScheduling'), [message], 'the failure is reported only once')
     const beforeMs = world.nowMs
     put(node('large'))
-    t.ok(world.runUntil(() => bound(store) === 1, beforeMs + 1000))
+    t.ok(world.runUntil(() => boundCount(store) === 1, beforeMs + 1000))
     t.ok(world.nowMs - beforeMs < 20, `${world.nowMs - beforeMs} ms after the node appeared`)
     t.strictSame(store.bindings, ['default/p large'])
   }
 })
 
 t.test('the PodScheduled condition is written only when its message changes', async t => {
-  const { world, store, put, remove } = stage(9)
+  const { world, store, put, remove } = setUp(9)
   put(node('x'))
   put(pod('p', { requests: { cpu: '4' }, spec: {} }))
   put(pod('q', { requests: { cpu: '1' } }))
@@ -106,19 +106,19 @@ t.test('the PodScheduled condition is written only when its message changes', as
 
 t.test('after the leader dies, another scheduler binds every remaining pod exactly once', async t => {
   for (const seed of seeds) {
-    const { world, store, put } = stage(seed, [first, second])
+    const { world, store, put } = setUp(seed, [first, second])
     for (let i = 0; i < 10; i++) put(node(`n${i}`, { allocatable: { cpu: '10' } }))
     t.ok(world.runUntil(() => holder(store) !== '', 5000))
     const leader = holder(store)
     for (let i = 0; i < 300; i++) put(pod(`p${i}`, { requests: { cpu: '300m' } }))
-    t.ok(world.runUntil(() => bound(store) > 50, world.nowMs + 5000))
+    t.ok(world.runUntil(() => boundCount(store) > 50, world.nowMs + 5000))
     world.killActor(leader)
-    const before = bound(store)
+    const before = boundCount(store)
     world.run(world.nowMs + 5000)
-    t.ok(bound(store) < 300 && bound(store) - before <= 64, 'only in-flight bindings complete before the lease expires')
+    t.ok(boundCount(store) < 300 && boundCount(store) - before <= 64, 'only in-flight bindings complete before the lease expires')
     t.ok(
-      world.runUntil(() => bound(store) === 300, world.nowMs + 40_000),
-      `seed ${seed}: ${bound(store)} bound`
+      world.runUntil(() => boundCount(store) === 300, world.nowMs + 40_000),
+      `seed ${seed}: ${boundCount(store)} bound`
     )
     t.not(holder(store), leader)
     t.equal(store.bindings.length, 300)
@@ -132,7 +132,7 @@ t.test('after the leader dies, another scheduler binds every remaining pod exact
 })
 
 t.test('a scheduler that is not the leader binds no pods', async t => {
-  const { world, store, put } = stage(21, [first, second])
+  const { world, store, put } = setUp(21, [first, second])
   world.runUntil(() => holder(store) !== '', 5000)
   const other = holder(store) === first ? second : first
   put(node('x'))
@@ -140,26 +140,26 @@ t.test('a scheduler that is not the leader binds no pods', async t => {
   world.run(world.nowMs + 500)
   put(pod('p'))
   world.run(world.nowMs + 8000)
-  t.equal(bound(store), 0)
-  t.ok(world.lives(other))
-  t.ok(world.runUntil(() => bound(store) === 1, world.nowMs + 30_000))
+  t.equal(boundCount(store), 0)
+  t.ok(world.isRunning(other))
+  t.ok(world.runUntil(() => boundCount(store) === 1, world.nowMs + 30_000))
 })
 
 t.test('a failed binding is retried, unless it actually took effect', async t => {
-  for (const made of [false, true]) {
+  for (const isApplied of [false, true]) {
     for (const code of [403, 500]) {
-      const { world, store, put } = stage(31)
+      const { world, store, put } = setUp(31)
       put(node('x', { allocatable: { cpu: '1' } }))
-      world.client.tell(api, 'fail', { bindings: 1, code, made })
+      world.client.tell(api, 'fail', { bindings: 1, code, made: isApplied })
       put(pod('p', { requests: { cpu: '1' } }))
       t.ok(
-        world.runUntil(() => bound(store) === 1, 10_000),
-        `the pod is bound after a ${code} response (binding applied: ${made})`
+        world.runUntil(() => boundCount(store) === 1, 10_000),
+        `the pod is bound after a ${code} response (binding applied: ${isApplied})`
       )
       world.run(world.nowMs + 5000)
       t.strictSame(store.bindings, ['default/p x'])
       const failed = messages(store, 'FailedScheduling')
-      if (!made) t.strictSame(failed, ['binding rejected: running Bind plugin "DefaultBinder": no'])
+      if (!isApplied) t.strictSame(failed, ['binding rejected: running Bind plugin "DefaultBinder": no'])
       else if (code === 500)
         t.strictSame([failed, messages(store, 'Scheduled').length], [[], 1], 'the scheduler finds out that the binding took effect')
     }
@@ -167,26 +167,29 @@ t.test('a failed binding is retried, unless it actually took effect', async t =>
 })
 
 t.test('preemption marks and deletes the victims, and then binds the pod to their node', async t => {
-  const { world, store, put } = stage(41)
-  const important = (name: string, priority: number, parts: PodParts): ApiObject => {
+  const { world, store, put } = setUp(41)
+  const withPriority = (name: string, priority: number, parts: PodOptions): ApiObject => {
     const object = pod(name, parts)
     return { ...object, spec: { ...object.spec, priority } } as ApiObject
   }
   put(node('x'))
-  put(important('low', 1, { requests: { cpu: '3' }, spec: { nodeName: 'x' } }))
+  put(withPriority('low', 1, { requests: { cpu: '3' }, spec: { nodeName: 'x' } }))
   world.run(3000)
-  put(important('high', 100, { requests: { cpu: '2' } }))
+  put(withPriority('high', 100, { requests: { cpu: '2' } }))
   t.ok(world.runUntil(() => store.bindings.length === 1, 10_000))
   world.run(world.nowMs + 1000)
   t.strictSame(store.bindings, ['default/high x'])
   t.strictSame(messages(store, 'Preempted'), ['Preempted by pod uid-high on node x'])
-  const told = store.changes.map(({ line }) => new TextDecoder().decode(line)).find(line => line.includes('DisruptionTarget'))
-  t.match(told, /"reason":"PreemptionByScheduler","message":"default-scheduler: preempting to accommodate a higher priority pod"/)
+  const disruptionUpdate = store.changes.map(({ line }) => new TextDecoder().decode(line)).find(line => line.includes('DisruptionTarget'))
+  t.match(
+    disruptionUpdate,
+    /"reason":"PreemptionByScheduler","message":"default-scheduler: preempting to accommodate a higher priority pod"/
+  )
   t.ok(store.changes.some(({ line }) => new TextDecoder().decode(line).includes('"nominatedNodeName":"x"')))
 })
 
 t.test('a restarted leader resumes immediately because it still holds the lease', async t => {
-  const { world, store, put } = stage(61)
+  const { world, store, put } = setUp(61)
   put(node('x'))
   t.ok(world.runUntil(() => holder(store) === first, 5000))
   world.killActor(first)
@@ -195,13 +198,13 @@ t.test('a restarted leader resumes immediately because it still holds the lease'
   world.run(beforeMs + 100)
   world.restart(() => true)
   t.ok(
-    world.runUntil(() => bound(store) === 1, beforeMs + 1000),
+    world.runUntil(() => boundCount(store) === 1, beforeMs + 1000),
     `the pod is bound within a second: ${world.nowMs - beforeMs} ms`
   )
 })
 
 t.test('a graceful stop hands the lease over at once', async t => {
-  const { world, store, put } = stage(51, [first, second])
+  const { world, store, put } = setUp(51, [first, second])
   put(node('x'))
   world.runUntil(() => holder(store) !== '', 5000)
   const leader = holder(store)
@@ -209,6 +212,6 @@ t.test('a graceful stop hands the lease over at once', async t => {
   const beforeMs = world.nowMs
   world.stop(leader, 'update')
   put(pod('p'))
-  t.ok(world.runUntil(() => bound(store) === 1, beforeMs + 10_000))
+  t.ok(world.runUntil(() => boundCount(store) === 1, beforeMs + 10_000))
   t.ok(world.nowMs - beforeMs < 3000, `the handover takes less than 3 s: ${world.nowMs - beforeMs} ms`)
 })

@@ -1,14 +1,14 @@
 import t from 'tap'
 import type { Node, Pod } from '../../../lib/kubernetes/kinds/index.js'
-import { explain, Scheduler, schedulerSettings } from '../../../lib/kubernetes/scheduler/index.js'
+import { explain, parseSchedulerSettings, Scheduler } from '../../../lib/kubernetes/scheduler/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
-import { clusterOf, info, node, type PodParts, pod } from './fixtures.js'
+import { clusterOf, info, node, type PodOptions, pod } from './fixtures.js'
 
 const header = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration' }
 
 function settingsOf(more: object) {
-  const read = schedulerSettings({ ...header, ...more })
-  if (!read.ok) throw new Error(read.faults.join('; '))
+  const read = parseSchedulerSettings({ ...header, ...more })
+  if (!read.ok) throw new Error(read.errors.join('; '))
   return read.settings
 }
 
@@ -16,10 +16,10 @@ t.test('an invalid, unsupported or unknown scheduler setting is rejected with it
   const profile = (more: object): object => ({ profiles: [more] })
   const one = (more: object): object => ({ urlPrefix: 'http://127.0.0.1:1', ...more })
   const extender = (more: object): object => ({ extenders: [one(more)] })
-  const aUrl = 'must be a URL, such as http://127.0.0.1:8888/scheduler'
+  const urlMessage = 'must be a URL, such as http://127.0.0.1:8888/scheduler'
   const notExtended = 'is an invalid extended resource name'
   const notRead = 'is read only by the kabuki command: put it into caData'
-  const args = (name: string, its: object): object => profile({ pluginConfig: [{ name, args: its }] })
+  const args = (name: string, values: object): object => profile({ pluginConfig: [{ name, args: values }] })
   const rows: [string, unknown, string][] = [
     [
       'a configuration that is not a map',
@@ -28,7 +28,7 @@ t.test('an invalid, unsupported or unknown scheduler setting is rejected with it
     ],
     ['a wrong apiVersion', { ...header, apiVersion: 'v1' }, 'apiVersion: must be kubescheduler.config.k8s.io/v1'],
     ['an unknown field', { profile: [] }, 'profile: is not known'],
-    ['an extender without a URL', { extenders: [{ filterVerb: 'f' }] }, `extenders[0].urlPrefix: ${aUrl}`],
+    ['an extender without a URL', { extenders: [{ filterVerb: 'f' }] }, `extenders[0].urlPrefix: ${urlMessage}`],
     [
       'a prioritizing extender without a weight',
       extender({ prioritizeVerb: 'p' }),
@@ -116,9 +116,9 @@ t.test('an invalid, unsupported or unknown scheduler setting is rejected with it
       'profiles[0].pluginConfig[0].args.defaultingType: must be List when there are defaultConstraints'
     ]
   ]
-  for (const [what, value, want] of rows) {
-    const read = schedulerSettings(Array.isArray(value) ? value : { ...header, ...(value as object) })
-    t.equal(read.ok ? 'taken' : read.faults.join('; '), want, what)
+  for (const [title, value, expected] of rows) {
+    const read = parseSchedulerSettings(Array.isArray(value) ? value : { ...header, ...(value as object) })
+    t.equal(read.ok ? 'taken' : read.errors.join('; '), expected, title)
   }
 })
 
@@ -163,10 +163,10 @@ t.test("a profile's configuration determines its plugins, their order and their 
       `NodePorts:f ${all.replace(' NodePorts:f', '')}`
     ]
   ]
-  for (const [what, plugins, want] of rows) {
+  for (const [title, plugins, expected] of rows) {
     const [profile] = settingsOf({ profiles: [{ plugins }] }).profiles
     const found = profile?.plugins.map(({ name, filter, score, weight }) => `${name}:${filter ? 'f' : ''}${score ? weight : ''}`)
-    t.equal(found?.join(' '), want, what)
+    t.equal(found?.join(' '), expected, title)
   }
 })
 
@@ -174,11 +174,11 @@ t.test('plugin arguments change how nodes are filtered and scored', async t => {
   const zone = (name: string, value: string): Node => node(name, { labels: { 'topology.kubernetes.io/zone': value } })
   const busy = pod('busy', { requests: { cpu: '3', memory: '2Gi', 'example.com/gpu': '1' }, metadata: { labels: { app: 'a' } } })
   const nodes = [zone('x', 'a'), zone('y', 'b'), node('z', { allocatable: { 'example.com/gpu': '2' } })]
-  const ask = (name: string, args: object, parts: PodParts, on: Record<string, Pod[]> = { x: [busy] }): string => {
+  const evaluate = (name: string, args: object, options: PodOptions, on: Record<string, Pod[]> = { x: [busy] }): string => {
     const { profiles } = settingsOf({ profiles: [{ pluginConfig: [{ name, args }] }] })
     const cluster = clusterOf(nodes, on)
     cluster.workloads.setService('default', 's', { app: 'a' })
-    const plugin = explain(info(pod('p', parts)), cluster, profiles[0]?.plugins).plugins.find(one => one.name === name)
+    const plugin = explain(info(pod('p', options)), cluster, profiles[0]?.plugins).plugins.find(one => one.name === name)
     return ['x', 'y', 'z']
       .map(at => plugin?.rejections.get(at)?.[0]?.replace(/.*(enforced|constraints|Insufficient).*/, '$1') ?? plugin?.points.get(at))
       .join(' ')
@@ -190,7 +190,7 @@ t.test('plugin arguments change how nodes are filtered and scored', async t => {
     { utilization: 100, score: 10 }
   ]
   const a = { metadata: { labels: { app: 'a' } } }
-  const rows: [string, string, object, PodParts, string][] = [
+  const rows: [string, string, object, PodOptions, string][] = [
     ['LeastAllocated scoring', 'NodeResourcesFit', {}, half, '12 62 62'],
     ['MostAllocated scoring', 'NodeResourcesFit', strategy('MostAllocated'), half, '87 37 37'],
     [
@@ -252,7 +252,7 @@ t.test('plugin arguments change how nodes are filtered and scored', async t => {
       '87 87 87'
     ]
   ]
-  for (const [what, name, args, parts, want] of rows) t.equal(ask(name, args, parts), want, what)
+  for (const [title, name, args, options, expected] of rows) t.equal(evaluate(name, args, options), expected, title)
 })
 
 t.test('each pod is scheduled with the profile that it names', async t => {

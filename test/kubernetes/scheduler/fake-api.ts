@@ -39,9 +39,9 @@ interface State {
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 const encode = (value: unknown): Uint8Array => encoder.encode(JSON.stringify(value))
-const answer = (body: unknown, status = 200): ApiResponse => ({ status, body: encode(body) })
-const refusal = (code: number, reason: string, message: string): ApiResponse =>
-  answer({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message }, code)
+const response = (body: unknown, status = 200): ApiResponse => ({ status, body: encode(body) })
+const errorResponse = (code: number, reason: string, message: string): ApiResponse =>
+  response({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message }, code)
 
 export const newStore = (): FakeStore => ({ objects: new Map(), bindings: [], changes: [] })
 export const podsOf = (store: FakeStore): any[] =>
@@ -95,19 +95,19 @@ function pump(store: FakeStore, { watchers }: State): void {
   for (const watcher of watchers) {
     for (; watcher.next < store.changes.length; watcher.next++) {
       const { path, line } = store.changes[watcher.next] as Change
-      if (within(path, watcher.prefix) && !watcher.sink.push(line)) break
+      if (isInCollection(path, watcher.prefix) && !watcher.sink.push(line)) break
     }
   }
 }
 
 /** The collection `/api/v1/pods` includes namespaced paths such as `/api/v1/namespaces/default/pods/p`. */
-function within(path: string, collection: string): boolean {
+function isInCollection(path: string, collection: string): boolean {
   return path.startsWith(`${collection}/`) || path.replace(/\/namespaces\/[^/]+\//, '/').startsWith(`${collection}/`)
 }
 
 function serve(store: FakeStore, state: State, { method, path: full, body }: ApiRequest): ApiResponse {
   const path = full.split('?')[0] as string
-  if (path === '/livez') return answer('ok')
+  if (path === '/livez') return response('ok')
   const sent = body === undefined ? undefined : JSON.parse(decoder.decode(body))
   if (path.endsWith('/binding')) return bind(store, state, path.slice(0, -'/binding'.length), sent)
   const target = path.replace(/\/status$/, '')
@@ -115,35 +115,36 @@ function serve(store: FakeStore, state: State, { method, path: full, body }: Api
   switch (method) {
     case 'POST': {
       const created = `${path}/${sent.metadata.name}`
-      if (store.objects.has(created)) return refusal(409, 'AlreadyExists', `${created} already exists`)
-      return answer(write(store, state, created, sent), 201)
+      if (store.objects.has(created)) return errorResponse(409, 'AlreadyExists', `${created} already exists`)
+      return response(write(store, state, created, sent), 201)
     }
     case 'GET': {
-      if (old !== undefined) return answer(old)
-      if (/\/(leases|pods|nodes)\/[^/]+$/.test(path)) return refusal(404, 'NotFound', `${path} not found`)
-      const items = [...store.objects].filter(([one]) => within(one, path)).map(([, object]) => object)
-      return answer({ metadata: { resourceVersion: String(store.changes.length) }, items })
+      if (old !== undefined) return response(old)
+      if (/\/(leases|pods|nodes)\/[^/]+$/.test(path)) return errorResponse(404, 'NotFound', `${path} not found`)
+      const items = [...store.objects].filter(([objectPath]) => isInCollection(objectPath, path)).map(([, object]) => object)
+      return response({ metadata: { resourceVersion: String(store.changes.length) }, items })
     }
     case 'DELETE':
-      return old === undefined ? refusal(404, 'NotFound', 'gone') : answer(write(store, state, target, undefined))
+      return old === undefined ? errorResponse(404, 'NotFound', 'gone') : response(write(store, state, target, undefined))
     case 'PUT':
-      if (old?.metadata.resourceVersion !== sent.metadata.resourceVersion) return refusal(409, 'Conflict', 'the object has been modified')
-      return answer(write(store, state, target, sent))
+      if (old?.metadata.resourceVersion !== sent.metadata.resourceVersion)
+        return errorResponse(409, 'Conflict', 'the object has been modified')
+      return response(write(store, state, target, sent))
     case 'PATCH':
-      return old === undefined ? refusal(404, 'NotFound', 'gone') : answer(write(store, state, target, patched(old, sent)))
+      return old === undefined ? errorResponse(404, 'NotFound', 'gone') : response(write(store, state, target, applyPatch(old, sent)))
   }
 }
 
 function bind(store: FakeStore, state: State, path: string, { target }: { target: { name: string } }): ApiResponse {
   const pod = store.objects.get(path)
-  if (pod === undefined) return refusal(404, 'NotFound', 'gone')
+  if (pod === undefined) return errorResponse(404, 'NotFound', 'gone')
   const { failing } = state
   const fails = failing.bindings > 0
   if (fails) failing.bindings--
-  if (fails && !failing.made) return refusal(failing.code, failing.code === 500 ? 'InternalError' : 'Forbidden', 'no')
+  if (fails && !failing.made) return errorResponse(failing.code, failing.code === 500 ? 'InternalError' : 'Forbidden', 'no')
   const { name, namespace } = pod.metadata
   if ((pod.spec.nodeName ?? '') !== '') {
-    return refusal(
+    return errorResponse(
       409,
       'Conflict',
       `Operation cannot be fulfilled on pods/binding "${name}": pod ${name} is already assigned to node "${pod.spec.nodeName}"`
@@ -151,16 +152,18 @@ function bind(store: FakeStore, state: State, path: string, { target }: { target
   }
   store.bindings.push(`${namespace}/${name} ${target.name}`)
   write(store, state, path, { ...pod, spec: { ...pod.spec, nodeName: target.name } })
-  return fails ? refusal(failing.code, 'InternalError', 'lost') : answer({ kind: 'Status', status: 'Success' }, 201)
+  return fails ? errorResponse(failing.code, 'InternalError', 'lost') : response({ kind: 'Status', status: 'Success' }, 201)
 }
 
-function patched(old: any, patch: any): any {
+function applyPatch(old: any, patch: any): any {
   const conditions: Condition[] = patch.status?.conditions ?? []
   const merged = applyMergePatch(old as Json, patch as Json) as any
   const result = 'value' in merged ? merged.value : merged
   if (conditions.length > 0) {
-    const kept = (old.status?.conditions ?? []).filter((one: Condition) => conditions.every(({ type }) => type !== one.type))
-    result.status.conditions = [...kept, ...conditions]
+    const retained = (old.status?.conditions ?? []).filter((condition: Condition) =>
+      conditions.every(({ type }) => type !== condition.type)
+    )
+    result.status.conditions = [...retained, ...conditions]
   }
   return result
 }

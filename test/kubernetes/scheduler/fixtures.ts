@@ -3,16 +3,16 @@
 import type { Node, NodeSpec, Pod, PodSpec, PodStatus, ResourceList } from '../../../lib/kubernetes/kinds/index.js'
 import type { ObjectMeta } from '../../../lib/kubernetes/object/index.js'
 import { Cluster, defaultPlugins, type PodInfo, podInfo } from '../../../lib/kubernetes/scheduler/index.js'
-import { findNodes, highest, scoreNodes } from '../../../lib/kubernetes/scheduler/schedule.js'
+import { findNodes, scoreNodes, selectBestNode } from '../../../lib/kubernetes/scheduler/schedule.js'
 
-export interface PodParts {
+export interface PodOptions {
   readonly metadata?: ObjectMeta
   readonly spec?: Partial<PodSpec>
   readonly requests?: ResourceList
   readonly status?: PodStatus
 }
 
-export function pod(name: string, { metadata, spec, requests, status }: PodParts = {}): Pod {
+export function pod(name: string, { metadata, spec, requests, status }: PodOptions = {}): Pod {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -26,14 +26,14 @@ export function pod(name: string, { metadata, spec, requests, status }: PodParts
   }
 }
 
-export interface NodeParts {
+export interface NodeOptions {
   readonly labels?: Record<string, string>
   readonly spec?: NodeSpec
   readonly allocatable?: ResourceList
   readonly images?: readonly { readonly names: string[]; readonly sizeBytes: number }[]
 }
 
-export function node(name: string, { labels, spec, allocatable, images }: NodeParts = {}): Node {
+export function node(name: string, { labels, spec, allocatable, images }: NodeOptions = {}): Node {
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -46,15 +46,18 @@ export function node(name: string, { labels, spec, allocatable, images }: NodePa
 /** Builds a scheduler cache from nodes, and from pods keyed by node name. */
 export function clusterOf(nodes: readonly Node[], pods: Readonly<Record<string, readonly Pod[]>> = {}): Cluster {
   const cluster = new Cluster()
-  for (const one of nodes) cluster.setNode(one)
-  for (const [name, placed] of Object.entries(pods)) for (const one of placed) cluster.setPod(info(one), name)
+  for (const object of nodes) cluster.setNode(object)
+  for (const [name, placed] of Object.entries(pods)) for (const object of placed) cluster.setPod(info(object), name)
   return cluster
 }
 
 export const info = (object: Pod): PodInfo => podInfo(object)
 
 /** Returns the node that the default plugins choose, and the number of nodes examined. */
-export function schedule(wanted: PodInfo, cluster: Cluster, { random, start }: { random: () => number; start: number }) {
-  const { visited, nodes } = findNodes(wanted, cluster, { start })
-  return { visited, node: nodes.length <= 1 ? nodes[0] : highest(nodes, scoreNodes(wanted, cluster, nodes, defaultPlugins), random) }
+export function schedule(incoming: PodInfo, cluster: Cluster, { random, start }: { random: () => number; start: number }) {
+  const { visited, nodes } = findNodes(incoming, cluster, { start })
+  return {
+    visited,
+    node: nodes.length <= 1 ? nodes[0] : selectBestNode(nodes, scoreNodes(incoming, cluster, nodes, defaultPlugins), random)
+  }
 }

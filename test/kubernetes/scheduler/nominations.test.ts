@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
-import { type Decision, Scheduler } from '../../../lib/kubernetes/scheduler/index.js'
+import { Scheduler, type SchedulingDecision } from '../../../lib/kubernetes/scheduler/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { node, pod } from './fixtures.js'
 
@@ -17,17 +17,17 @@ const placed = (name: string, priority: number, cpu: string, nodeName: string): 
 const schedulerOf = (nodes: readonly string[], pods: readonly Pod[]): Scheduler => {
   const scheduler = new Scheduler({ random: seededRandom(1) })
   for (const name of nodes) scheduler.nodeSet(node(name), 0)
-  for (const one of pods) scheduler.podSet(one, 0)
+  for (const object of pods) scheduler.podSet(object, 0)
   return scheduler
 }
 
 /** Schedules until no pod is ready, and returns a summary of each binding, preemption or failure. */
 function decisions(scheduler: Scheduler, nowMs: number): string[] {
-  const told: string[] = []
-  for (let next = scheduler.next(nowMs); next !== undefined; next = scheduler.next(nowMs)) told.push(wordsOf(next))
-  return told
+  const summaries: string[] = []
+  for (let next = scheduler.next(nowMs); next !== undefined; next = scheduler.next(nowMs)) summaries.push(summarize(next))
+  return summaries
 }
-function wordsOf(decision: Decision): string {
+function summarize(decision: SchedulingDecision): string {
   const name = decision.pod.pod.metadata.name
   if (decision.kind === 'bind') return `${name} on ${decision.nodeName}`
   if (decision.kind !== 'unschedulable') return `${name} ${decision.kind}`
@@ -46,7 +46,7 @@ t.test('a pod that loses its nomination to a higher-priority pod is retried imme
 t.test('a preempting pod is retried after its back-off if its victim cannot be deleted', async t => {
   const scheduler = schedulerOf(['x'], [placed('low', 1, '4', 'x'), waiting('high', 9, '4')])
   t.strictSame(decisions(scheduler, 0), ['high instead of low'])
-  scheduler.spared('uid-low', 'uid-high', 10)
+  scheduler.preemptionFailed('uid-low', 'uid-high', 10)
   t.strictSame(decisions(scheduler, 10), [])
   t.strictSame(decisions(scheduler, 1000), ['high instead of low'])
 })
@@ -74,14 +74,14 @@ t.test('clearing a nomination requeues the pods that it blocked', async t => {
       ['holder on z', 'other instead of victim']
     ]
   ]
-  for (const [what, happen, want] of rows) {
+  for (const [title, act, expected] of rows) {
     const scheduler = schedulerOf(['x', 'y'], [placed('vip', 9, '4', 'y'), placed('victim', 1, '4', 'x'), waiting('holder', 5, '2')])
     t.strictSame(decisions(scheduler, 0), ['holder instead of victim'])
     scheduler.podSet(holder, 0)
     scheduler.podSet(waiting('other', 3, '4'), 0)
     t.strictSame(decisions(scheduler, 0), ['other waits'])
-    happen(scheduler)
-    t.strictSame(decisions(scheduler, 1), want, what)
+    act(scheduler)
+    t.strictSame(decisions(scheduler, 1), expected, title)
   }
 })
 

@@ -3,15 +3,15 @@ import type { Node, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import {
   type Cluster,
   type ClusterEvent,
+  checkNode,
   defaultPlugins,
-  nodeRejects,
   type Plugin,
   podRequests
 } from '../../../lib/kubernetes/scheduler/index.js'
-import { clusterOf, info, node, type PodParts, pod } from './fixtures.js'
+import { clusterOf, info, node, type PodOptions, pod } from './fixtures.js'
 
 const plugin = (name: string): Plugin => {
-  const found = defaultPlugins.find(one => one.name === name)
+  const found = defaultPlugins.find(item => item.name === name)
   if (found === undefined) throw new Error(name)
   return found
 }
@@ -22,9 +22,9 @@ const plugin = (name: string): Plugin => {
  */
 function verdicts(name: string, object: Pod, cluster: Cluster): Record<string, string> {
   const found: Record<string, string> = {}
-  for (const one of cluster.nodes) {
-    const rejected = nodeRejects(info(object), one, cluster, [plugin(name)])
-    found[one.name] = rejected === undefined ? '' : rejected.reasons.join('; ') + (rejected.resolvable ? '' : '!')
+  for (const item of cluster.nodes) {
+    const rejected = checkNode(info(object), item, cluster, [plugin(name)])
+    found[item.name] = rejected === undefined ? '' : rejected.reasons.join('; ') + (rejected.resolvable ? '' : '!')
   }
   return found
 }
@@ -33,18 +33,18 @@ function verdicts(name: string, object: Pod, cluster: Cluster): Record<string, s
 function scores(name: string, object: Pod, cluster: Cluster): Record<string, number> | undefined {
   const scorer = plugin(name).score?.(info(object), cluster, cluster.nodes)
   if (scorer === undefined) return undefined
-  const list = cluster.nodes.map(one => scorer.score(one))
+  const list = cluster.nodes.map(item => scorer.score(item))
   scorer.normalize?.(list, cluster.nodes)
-  return Object.fromEntries(cluster.nodes.map((one, i) => [one.name, list[i] as number]))
+  return Object.fromEntries(cluster.nodes.map((item, i) => [item.name, list[i] as number]))
 }
 
 interface Row {
-  readonly what: string
+  readonly description: string
   readonly plugin: string
-  readonly pod: PodParts
+  readonly pod: PodOptions
   readonly nodes: readonly Node[]
   readonly on?: Readonly<Record<string, readonly Pod[]>>
-  readonly want: Record<string, string>
+  readonly expected: Record<string, string>
 }
 
 const taint = (key: string, effect: string, value?: string) => ({ key, effect, ...(value === undefined ? {} : { value }) })
@@ -56,9 +56,15 @@ const port = (hostPort: number, protocol?: string, hostIP?: string) => ({
     containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort, ...(protocol ? { protocol } : {}), ...(hostIP ? { hostIP } : {}) }] }]
   }
 })
-const labelled = (name: string, labels: Record<string, string>, parts: PodParts = {}): Pod => pod(name, { ...parts, metadata: { labels } })
+const labelled = (name: string, labels: Record<string, string>, options: PodOptions = {}): Pod =>
+  pod(name, { ...options, metadata: { labels } })
 const zone = (name: string, value: string): Node => node(name, { labels: { zone: value } })
-const near = (side: 'podAffinity' | 'podAntiAffinity', app: string, topologyKey: string, more: object = {}): Partial<Pod['spec']> => ({
+const affinityTo = (
+  side: 'podAffinity' | 'podAntiAffinity',
+  app: string,
+  topologyKey: string,
+  more: object = {}
+): Partial<Pod['spec']> => ({
   affinity: {
     [side]: { requiredDuringSchedulingIgnoredDuringExecution: [{ labelSelector: { matchLabels: { app } }, topologyKey, ...more }] }
   }
@@ -68,35 +74,35 @@ const spread = (topologyKey: string, maxSkew: number, more: object = {}) => ({
     { topologyKey, maxSkew, whenUnsatisfiable: 'DoNotSchedule', labelSelector: { matchLabels: { app: 'a' } }, ...more }
   ]
 })
-const podsNotMatch = "node(s) didn't match Pod's node affinity/selector!"
+const affinityMismatch = "node(s) didn't match Pod's node affinity/selector!"
 const noPorts = "node(s) didn't have free ports for the requested pod ports"
 const skewed = "node(s) didn't match pod topology spread constraints"
 const a = { labels: { app: 'a' } }
 
 const rows: readonly Row[] = [
   {
-    what: 'cordoned',
+    description: 'cordoned',
     plugin: 'NodeUnschedulable',
     pod: {},
     nodes: [node('x', { spec: { unschedulable: true } }), node('y')],
-    want: { x: 'node(s) were unschedulable!', y: '' }
+    expected: { x: 'node(s) were unschedulable!', y: '' }
   },
   {
-    what: 'cordoned, tolerated',
+    description: 'cordoned, tolerated',
     plugin: 'NodeUnschedulable',
     pod: { spec: { tolerations: [{ key: 'node.kubernetes.io/unschedulable', operator: 'Exists' }] } },
     nodes: [node('x', { spec: { unschedulable: true } })],
-    want: { x: '' }
+    expected: { x: '' }
   },
   {
-    what: 'named',
+    description: 'named',
     plugin: 'NodeName',
     pod: { spec: { nodeName: 'y' } },
     nodes: [node('x'), node('y')],
-    want: { x: "node(s) didn't match the requested node name!", y: '' }
+    expected: { x: "node(s) didn't match the requested node name!", y: '' }
   },
   {
-    what: 'untolerated taints reject a node without being named, except PreferNoSchedule',
+    description: 'untolerated taints reject a node without being named, except PreferNoSchedule',
     plugin: 'TaintToleration',
     pod: { spec: { tolerations: [{ key: 'k', value: 'v', effect: 'NoSchedule' }] } },
     nodes: [
@@ -104,26 +110,26 @@ const rows: readonly Row[] = [
       node('y', { spec: { taints: [taint('k', 'NoSchedule', 'w')] } }),
       node('z', { spec: { taints: [taint('p', 'PreferNoSchedule')] } })
     ],
-    want: { x: 'node(s) had untolerated taint(s)!', y: 'node(s) had untolerated taint(s)!', z: '' }
+    expected: { x: 'node(s) had untolerated taint(s)!', y: 'node(s) had untolerated taint(s)!', z: '' }
   },
   {
-    what: 'tolerations without key, effect or value',
+    description: 'tolerations without key, effect or value',
     plugin: 'TaintToleration',
     pod: { spec: { tolerations: [{ operator: 'Exists' }] } },
     nodes: [node('x', { spec: { taints: [taint('k', 'NoSchedule', 'v'), taint('m', 'NoExecute')] } })],
-    want: { x: '' }
+    expected: { x: '' }
   },
   {
-    what: 'nodeSelector and affinity must both hold',
+    description: 'nodeSelector and affinity must both hold',
     plugin: 'NodeAffinity',
     pod: {
       spec: { nodeSelector: { disk: 'ssd' }, ...required({ matchExpressions: [{ key: 'zone', operator: 'In', values: ['1', '2'] }] }) }
     },
     nodes: [node('x', { labels: { disk: 'ssd', zone: '1' } }), node('y', { labels: { disk: 'ssd', zone: '3' } }), zone('z', '1')],
-    want: { x: '', y: podsNotMatch, z: podsNotMatch }
+    expected: { x: '', y: affinityMismatch, z: affinityMismatch }
   },
   {
-    what: 'terms are alternatives; an empty one matches nothing',
+    description: 'terms are alternatives; an empty one matches nothing',
     plugin: 'NodeAffinity',
     pod: {
       spec: required(
@@ -133,10 +139,10 @@ const rows: readonly Row[] = [
       )
     },
     nodes: [node('x', { labels: { cores: '8' } }), node('y', { labels: { cores: '7' } }), node('z', { labels: { gpu: '' } })],
-    want: { x: '', y: podsNotMatch, z: '' }
+    expected: { x: '', y: affinityMismatch, z: '' }
   },
   {
-    what: 'NotIn and DoesNotExist match nodes without the label',
+    description: 'NotIn and DoesNotExist match nodes without the label',
     plugin: 'NodeAffinity',
     pod: {
       spec: required({
@@ -147,33 +153,33 @@ const rows: readonly Row[] = [
       })
     },
     nodes: [node('x'), zone('y', '1'), node('z', { labels: { old: 'yes' } })],
-    want: { x: '', y: podsNotMatch, z: podsNotMatch }
+    expected: { x: '', y: affinityMismatch, z: affinityMismatch }
   },
   {
-    what: 'matchFields',
+    description: 'matchFields',
     plugin: 'NodeAffinity',
     pod: { spec: required({ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['y'] }] }) },
     nodes: [node('x'), node('y')],
-    want: { x: podsNotMatch, y: '' }
+    expected: { x: affinityMismatch, y: '' }
   },
   {
-    what: 'host ports conflict by protocol and address',
+    description: 'host ports conflict by protocol and address',
     plugin: 'NodePorts',
     pod: port(80),
     nodes: ['x', 'y', 'z', 'w'].map(name => node(name)),
     on: { x: [pod('p', port(80))], y: [pod('q', port(80, 'UDP'))], z: [pod('r', port(80, 'TCP', '127.0.0.1'))], w: [pod('s', port(81))] },
-    want: { x: noPorts, y: '', z: noPorts, w: '' }
+    expected: { x: noPorts, y: '', z: noPorts, w: '' }
   },
   {
-    what: 'host ports on different addresses do not conflict',
+    description: 'host ports on different addresses do not conflict',
     plugin: 'NodePorts',
     pod: port(80, 'TCP', '127.0.0.2'),
     nodes: [node('x')],
     on: { x: [pod('r', port(80, 'TCP', '127.0.0.1'))] },
-    want: { x: '' }
+    expected: { x: '' }
   },
   {
-    what: 'an insufficient resource is named, and preemption cannot help if the node lacks it entirely',
+    description: 'an insufficient resource is named, and preemption cannot help if the node lacks it entirely',
     plugin: 'NodeResourcesFit',
     pod: { requests: { cpu: '3', memory: '6Gi', 'example.com/gpu': '1' } },
     nodes: [
@@ -182,26 +188,26 @@ const rows: readonly Row[] = [
       node('z', { allocatable: { 'example.com/gpu': '1', pods: '0' } })
     ],
     on: { y: [pod('p', { requests: { cpu: '1500m', memory: '1Gi' } })] },
-    want: { x: 'Insufficient example.com/gpu!', y: 'Insufficient cpu', z: 'Too many pods' }
+    expected: { x: 'Insufficient example.com/gpu!', y: 'Insufficient cpu', z: 'Too many pods' }
   },
   {
-    what: 'a pod without requests needs only a free pod slot',
+    description: 'a pod without requests needs only a free pod slot',
     plugin: 'NodeResourcesFit',
     pod: {},
     nodes: [node('x', { allocatable: { cpu: '0', memory: '0', pods: '1' } }), node('y', { allocatable: { pods: '1' } })],
     on: { y: [pod('p')] },
-    want: { x: '', y: 'Too many pods' }
+    expected: { x: '', y: 'Too many pods' }
   },
   {
-    what: 'skew is measured against the emptiest domain, including domains without pods',
+    description: 'skew is measured against the emptiest domain, including domains without pods',
     plugin: 'PodTopologySpread',
     pod: { metadata: a, spec: spread('zone', 1) },
     nodes: [zone('x', '1'), zone('y', '1'), zone('z', '2'), node('w')],
     on: { x: [labelled('p', { app: 'a' })] },
-    want: { x: skewed, y: skewed, z: '', w: `${skewed} (missing required label)!` }
+    expected: { x: skewed, y: skewed, z: '', w: `${skewed} (missing required label)!` }
   },
   {
-    what: 'too few domains make the minimum zero, and terminating pods and other namespaces do not count',
+    description: 'too few domains make the minimum zero, and terminating pods and other namespaces do not count',
     plugin: 'PodTopologySpread',
     pod: { metadata: a, spec: spread('zone', 1, { minDomains: 3 }) },
     nodes: [zone('x', '1'), zone('y', '2'), zone('z', '2')],
@@ -212,10 +218,10 @@ const rows: readonly Row[] = [
       ],
       y: [labelled('r', { app: 'a' })]
     },
-    want: { x: '', y: skewed, z: skewed }
+    expected: { x: '', y: skewed, z: skewed }
   },
   {
-    what: 'nodes excluded by affinity or by honored taints are not domains',
+    description: 'nodes excluded by affinity or by honored taints are not domains',
     plugin: 'PodTopologySpread',
     pod: { metadata: a, spec: { nodeSelector: { ok: 'yes' }, ...spread('zone', 1, { nodeTaintsPolicy: 'Honor' }) } },
     nodes: [
@@ -224,54 +230,54 @@ const rows: readonly Row[] = [
       node('z', { labels: { zone: '3', ok: 'yes' }, spec: { taints: [taint('k', 'NoSchedule')] } })
     ],
     on: { x: [labelled('p', { app: 'a' })] },
-    want: { x: '', y: '', z: '' }
+    expected: { x: '', y: '', z: '' }
   },
   {
-    what: 'spread: matchLabelKeys narrow the selector to the pod’s own value',
+    description: 'spread: matchLabelKeys narrow the selector to the pod’s own value',
     plugin: 'PodTopologySpread',
     pod: { metadata: { labels: { app: 'a', hash: '2' } }, spec: spread('zone', 1, { matchLabelKeys: ['hash'] }) },
     nodes: [zone('x', '1'), zone('y', '2')],
     on: { x: [labelled('p', { app: 'a', hash: '1' })] },
-    want: { x: '', y: '' }
+    expected: { x: '', y: '' }
   },
   {
-    what: 'affinity requires a matching pod in the same topology domain',
+    description: 'affinity requires a matching pod in the same topology domain',
     plugin: 'InterPodAffinity',
-    pod: { spec: near('podAffinity', 'db', 'zone') },
+    pod: { spec: affinityTo('podAffinity', 'db', 'zone') },
     nodes: [zone('x', '1'), zone('y', '1'), zone('z', '2'), node('w')],
     on: { x: [labelled('p', { app: 'db' })] },
-    want: { x: '', y: '', z: "node(s) didn't match pod affinity rules!", w: "node(s) didn't match pod affinity rules!" }
+    expected: { x: '', y: '', z: "node(s) didn't match pod affinity rules!", w: "node(s) didn't match pod affinity rules!" }
   },
   {
-    what: 'the first pod with affinity to itself may use any node that has the topology label',
+    description: 'the first pod with affinity to itself may use any node that has the topology label',
     plugin: 'InterPodAffinity',
-    pod: { metadata: a, spec: near('podAffinity', 'a', 'zone') },
+    pod: { metadata: a, spec: affinityTo('podAffinity', 'a', 'zone') },
     nodes: [zone('x', '1'), node('w')],
-    want: { x: '', w: "node(s) didn't match pod affinity rules!" }
+    expected: { x: '', w: "node(s) didn't match pod affinity rules!" }
   },
   {
-    what: 'anti-affinity avoids matching pods in the same namespace only',
+    description: 'anti-affinity avoids matching pods in the same namespace only',
     plugin: 'InterPodAffinity',
-    pod: { spec: near('podAntiAffinity', 'db', 'kubernetes.io/hostname') },
+    pod: { spec: affinityTo('podAntiAffinity', 'db', 'kubernetes.io/hostname') },
     nodes: [node('x'), node('y')],
     on: { x: [labelled('p', { app: 'db' })], y: [pod('q', { metadata: { namespace: 'other', labels: { app: 'db' } } })] },
-    want: { x: "node(s) didn't match pod anti-affinity rules", y: '' }
+    expected: { x: "node(s) didn't match pod anti-affinity rules", y: '' }
   },
   {
-    what: 'an empty namespace selector applies anti-affinity to all namespaces',
+    description: 'an empty namespace selector applies anti-affinity to all namespaces',
     plugin: 'InterPodAffinity',
-    pod: { spec: near('podAntiAffinity', 'db', 'kubernetes.io/hostname', { namespaceSelector: {} }) },
+    pod: { spec: affinityTo('podAntiAffinity', 'db', 'kubernetes.io/hostname', { namespaceSelector: {} }) },
     nodes: [node('y')],
     on: { y: [pod('q', { metadata: { namespace: 'other', labels: { app: 'db' } } })] },
-    want: { y: "node(s) didn't match pod anti-affinity rules" }
+    expected: { y: "node(s) didn't match pod anti-affinity rules" }
   },
   {
-    what: 'the anti-affinity of existing pods also applies',
+    description: 'the anti-affinity of existing pods also applies',
     plugin: 'InterPodAffinity',
     pod: { metadata: a },
     nodes: [zone('x', '1'), zone('y', '1'), zone('z', '2')],
-    on: { x: [pod('p', { spec: near('podAntiAffinity', 'a', 'zone') })] },
-    want: {
+    on: { x: [pod('p', { spec: affinityTo('podAntiAffinity', 'a', 'zone') })] },
+    expected: {
       x: "node(s) didn't satisfy existing pods anti-affinity rules",
       y: "node(s) didn't satisfy existing pods anti-affinity rules",
       z: ''
@@ -281,7 +287,7 @@ const rows: readonly Row[] = [
 
 t.test("filter plugins reject nodes with upstream's reasons", async t => {
   for (const row of rows) {
-    t.strictSame(verdicts(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.want, `${row.plugin}: ${row.what}`)
+    t.strictSame(verdicts(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.expected, `${row.plugin}: ${row.description}`)
   }
 })
 
@@ -297,37 +303,43 @@ const preferring = (...terms: [number, string, string][]): Partial<Pod['spec']> 
 })
 const mebibytes = (count: number): number => count * 1024 * 1024
 
-interface ScoreRow extends Omit<Row, 'want'> {
-  readonly want: Record<string, number> | undefined
+interface ScoreRow extends Omit<Row, 'expected'> {
+  readonly expected: Record<string, number> | undefined
 }
 
 const scoreRows: readonly ScoreRow[] = [
   {
     // The numbers come from upstream's tests. On node x, (4000-3000)/4000 of the CPU and (10000-5000)/10000 of the memory remain free.
-    what: 'the score is the mean share of CPU and memory that remains free',
+    description: 'the score is the mean share of CPU and memory that remains free',
     plugin: 'NodeResourcesFit',
     pod: { requests: { cpu: '3', memory: '5000' } },
     nodes: [node('x', { allocatable: { cpu: '4', memory: '10000' } }), node('y', { allocatable: { cpu: '6', memory: '10000' } })],
-    want: { x: 37, y: 50 }
+    expected: { x: 37, y: 50 }
   },
   {
-    what: 'containers that ask for nothing count as 100m and 200 MiB',
+    description: 'containers that ask for nothing count as 100m and 200 MiB',
     plugin: 'NodeResourcesFit',
     pod: {},
     nodes: [node('x', { allocatable: { cpu: '1', memory: '400Mi' } }), node('y', { allocatable: { cpu: '1', memory: '400Mi' } })],
     on: { y: [pod('p')] },
-    want: { x: 70, y: 40 }
+    expected: { x: 70, y: 40 }
   },
   {
-    what: 'balanced CPU and memory shares score higher',
+    description: 'balanced CPU and memory shares score higher',
     plugin: 'NodeResourcesBalancedAllocation',
     pod: { requests: { cpu: '3', memory: '5000' } },
     nodes: [node('x', { allocatable: { cpu: '4', memory: '10000' } }), node('y', { allocatable: { cpu: '6', memory: '10000' } })],
-    want: { x: 87, y: 100 }
+    expected: { x: 87, y: 100 }
   },
-  { what: 'pods without requests are not scored', plugin: 'NodeResourcesBalancedAllocation', pod: {}, nodes: [node('x')], want: undefined },
   {
-    what: 'fewer untolerated PreferNoSchedule taints',
+    description: 'pods without requests are not scored',
+    plugin: 'NodeResourcesBalancedAllocation',
+    pod: {},
+    nodes: [node('x')],
+    expected: undefined
+  },
+  {
+    description: 'fewer untolerated PreferNoSchedule taints',
     plugin: 'TaintToleration',
     pod: { spec: { tolerations: [{ key: 'k', operator: 'Exists', effect: 'PreferNoSchedule' }] } },
     nodes: [
@@ -335,33 +347,33 @@ const scoreRows: readonly ScoreRow[] = [
       node('y', { spec: { taints: [taint('k', 'PreferNoSchedule'), taint('l', 'PreferNoSchedule')] } }),
       node('z', { spec: { taints: [taint('l', 'PreferNoSchedule'), taint('m', 'PreferNoSchedule')] } })
     ],
-    want: { x: 100, y: 50, z: 0 }
+    expected: { x: 100, y: 50, z: 0 }
   },
   {
-    what: 'the weights of preferred terms are scaled to the best node',
+    description: 'the weights of preferred terms are scaled to the best node',
     plugin: 'NodeAffinity',
     pod: { spec: preferring([2, 'zone', '1'], [5, 'disk', 'ssd']) },
     nodes: [zone('x', '1'), node('y', { labels: { zone: '1', disk: 'ssd' } }), node('z')],
-    want: { x: 28, y: 100, z: 0 }
+    expected: { x: 28, y: 100, z: 0 }
   },
   {
     // As in upstream, a 250 MiB image on one of two nodes counts as 125 MiB, and (125-23)/(1000-23) is 10.4%.
-    what: 'a node with the image scores higher, scaled by how many nodes have it',
+    description: 'a node with the image scores higher, scaled by how many nodes have it',
     plugin: 'ImageLocality',
     pod: { spec: { containers: [{ name: 'c', image: 'gcr.io/250' }] } },
     nodes: [node('x', { images: [{ names: ['gcr.io/250:latest'], sizeBytes: mebibytes(250) }] }), node('y')],
-    want: { x: 10, y: 0 }
+    expected: { x: 10, y: 0 }
   },
   {
-    what: 'nodes with fewer matching pods score higher',
+    description: 'nodes with fewer matching pods score higher',
     plugin: 'PodTopologySpread',
     pod: { metadata: a, spec: spread('kubernetes.io/hostname', 1, { whenUnsatisfiable: 'ScheduleAnyway' }) },
     nodes: [node('x'), node('y'), node('z')],
     on: { x: [labelled('p', { app: 'a' }), labelled('q', { app: 'a' })], y: [labelled('r', { app: 'a' })] },
-    want: { x: 0, y: 33, z: 100 }
+    expected: { x: 0, y: 33, z: 100 }
   },
   {
-    what: 'preferred affinity minus anti-affinity is scaled between the minimum and maximum',
+    description: 'preferred affinity minus anti-affinity is scaled between the minimum and maximum',
     plugin: 'InterPodAffinity',
     pod: {
       spec: {
@@ -381,26 +393,26 @@ const scoreRows: readonly ScoreRow[] = [
     },
     nodes: [zone('x', '1'), zone('y', '1'), zone('z', '2')],
     on: { x: [labelled('p', { app: 'db' })] },
-    want: { x: 50, y: 100, z: 0 }
+    expected: { x: 50, y: 100, z: 0 }
   }
 ]
 
 t.test('score plugins give the same scores as upstream', async t => {
   for (const row of scoreRows) {
-    t.strictSame(scores(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.want, `${row.plugin}: ${row.what}`)
+    t.strictSame(scores(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.expected, `${row.plugin}: ${row.description}`)
   }
 })
 
 t.test('the replicas of a ReplicaSet are spread over nodes and zones by default', async t => {
-  const copy = (name: string): Pod =>
+  const replica = (name: string): Pod =>
     pod(name, {
       metadata: { ...a, ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid: 'u', controller: true }] }
     })
   const zoned = (name: string, value: string): Node => node(name, { labels: { 'topology.kubernetes.io/zone': value } })
-  const cluster = clusterOf([zoned('x', '1'), zoned('y', '1'), zoned('z', '2')], { x: [copy('p')] })
-  t.equal(scores('PodTopologySpread', copy('new'), cluster), undefined, 'pods are not spread while their ReplicaSet is unknown')
+  const cluster = clusterOf([zoned('x', '1'), zoned('y', '1'), zoned('z', '2')], { x: [replica('p')] })
+  t.equal(scores('PodTopologySpread', replica('new'), cluster), undefined, 'pods are not spread while their ReplicaSet is unknown')
   cluster.workloads.setOwner('ReplicaSet', 'default', 'web', { matchLabels: { app: 'a' } })
-  const found = scores('PodTopologySpread', copy('new'), cluster)
+  const found = scores('PodTopologySpread', replica('new'), cluster)
   t.ok(found !== undefined && (found.z as number) > (found.y as number) && (found.y as number) > (found.x as number), JSON.stringify(found))
   t.equal(scores('PodTopologySpread', pod('alone'), cluster), undefined)
   cluster.workloads.setService('default', 'svc', { app: 'lone' })
@@ -426,7 +438,7 @@ t.test("a pod's requests combine its containers, init containers, sidecars and o
     ['pod-level requests replace those of the containers', { containers: [container('1')], resources: { requests: { cpu: '5' } } }, 5000],
     ['a request below one millicore is rounded up', { containers: [container('100u')] }, 1]
   ]
-  for (const [what, spec, want] of rows) t.equal(podRequests(pod('p', { spec }).spec).requests.milliCpu, want, what)
+  for (const [title, spec, expected] of rows) t.equal(podRequests(pod('p', { spec }).spec).requests.milliCpu, expected, title)
   const { requests } = podRequests(pod('p', { requests: { memory: '1Ki', 'ephemeral-storage': '1k', 'hugepages-2Mi': '2Mi' } }).spec)
   t.strictSame([requests.memory, requests.ephemeralStorage, requests.scalars.get('hugepages-2Mi')], [1024, 1000, 2097152])
 })
@@ -443,10 +455,10 @@ t.test("a node accepts no more volumes than its CSI driver's limit", async t => 
   }
   attachments.setNode({ ...meta('x'), spec: { drivers: [{ name: 'd', allocatable: { count: 2 } }] } })
   cluster.setPod(info(using('there', 'a')), 'x')
-  const ask = (...names: string[]) => verdicts('NodeVolumeLimits', using('p', ...names), cluster)
+  const verdictsFor = (...names: string[]) => verdicts('NodeVolumeLimits', using('p', ...names), cluster)
   const full = 'node(s) exceed max volume count'
   t.strictSame(
-    [ask('b'), ask('b', 'c'), ask('a', 'b')],
+    [verdictsFor('b'), verdictsFor('b', 'c'), verdictsFor('a', 'b')],
     [
       { x: '', y: '' },
       { x: full, y: '' },
@@ -455,7 +467,7 @@ t.test("a node accepts no more volumes than its CSI driver's limit", async t => 
   )
   attachments.set({ ...meta('left'), spec: { attacher: 'd', nodeName: 'x', source: { persistentVolumeName: 'c' } } })
   t.strictSame(
-    [ask('b'), ask('c'), ask('file')],
+    [verdictsFor('b'), verdictsFor('c'), verdictsFor('file')],
     [
       { x: full, y: '' },
       { x: '', y: '' },
@@ -487,7 +499,7 @@ t.test('each plugin requeues a pod only for events that may help it', async t =>
   const spreadByBoth = {
     topologySpreadConstraints: terms.map(term => ({ ...term, maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' as const }))
   }
-  const rows: [string, PodParts, ClusterEvent, boolean][] = [
+  const rows: [string, PodOptions, ClusterEvent, boolean][] = [
     ['NodeResourcesFit', { requests: { cpu: '2' } }, added('big'), true],
     ['NodeResourcesFit', { requests: { cpu: '2' } }, added('x'), false],
     ['NodeResourcesFit', { requests: { cpu: '2' } }, gone(pod('p')), true],
@@ -501,9 +513,9 @@ t.test('each plugin requeues a pod only for events that may help it', async t =>
     ['NodeAffinity', { spec: { nodeSelector: { l: '1' } } }, added('big'), false],
     ['NodePorts', port(80), gone(pod('p', port(80))), true],
     ['NodePorts', port(80), gone(pod('p', port(81))), false],
-    ['InterPodAffinity', { spec: near('podAffinity', 'db', 'zone') }, assigned(labelled('p', { app: 'db' })), true],
-    ['InterPodAffinity', { spec: near('podAffinity', 'db', 'zone') }, assigned(labelled('p', { app: 'other' })), false],
-    ['InterPodAffinity', { metadata: a }, gone(pod('p', { spec: near('podAntiAffinity', 'a', 'zone') })), true],
+    ['InterPodAffinity', { spec: affinityTo('podAffinity', 'db', 'zone') }, assigned(labelled('p', { app: 'db' })), true],
+    ['InterPodAffinity', { spec: affinityTo('podAffinity', 'db', 'zone') }, assigned(labelled('p', { app: 'other' })), false],
+    ['InterPodAffinity', { metadata: a }, gone(pod('p', { spec: affinityTo('podAntiAffinity', 'a', 'zone') })), true],
     ['PodTopologySpread', { metadata: a, spec: spread('zone', 1) }, assigned(labelled('p', { app: 'a' })), true],
     ['PodTopologySpread', { metadata: a, spec: spread('zone', 1) }, gone(labelled('p', { app: 'b' })), false],
     ['InterPodAffinity', { spec: both('podAffinity') }, relabelled({ app: 'a' }, { app: 'a', tier: 'b' }), true],
@@ -513,18 +525,18 @@ t.test('each plugin requeues a pod only for events that may help it', async t =>
     ['PodTopologySpread', { spec: spreadByBoth }, relabelled({ app: 'a', tier: 'b' }, { app: 'a' }), true],
     ['PodTopologySpread', { spec: spreadByBoth }, relabelled({ app: 'a' }, { app: 'a', other: '' }), false]
   ]
-  for (const [name, parts, event, want] of rows) {
-    t.equal(plugin(name).helpedBy?.(event, info(pod('new', parts)), cluster), want, `${name} ${event.type} ${want}`)
+  for (const [name, options, event, expected] of rows) {
+    t.equal(plugin(name).helpedBy?.(event, info(pod('new', options)), cluster), expected, `${name} ${event.type} ${expected}`)
   }
 })
 
 t.test('a pod that restarts all its containers needs a node that declares it', async t => {
-  const able = node('able')
+  const capable = node('able')
   const cluster = clusterOf([
     node('old'),
-    { ...able, status: { ...able.status, declaredFeatures: ['RestartAllContainersOnContainerExits'] } }
+    { ...capable, status: { ...capable.status, declaredFeatures: ['RestartAllContainersOnContainerExits'] } }
   ])
-  const needy = { ...pod('p'), spec: { containers: [{ name: 'c', restartPolicyRules: [{ action: 'RestartAllContainers' }] }] } }
-  t.strictSame(verdicts('NodeDeclaredFeatures', needy, cluster), { old: "node(s) didn't match Pod's required features!", able: '' })
+  const restartAllPod = { ...pod('p'), spec: { containers: [{ name: 'c', restartPolicyRules: [{ action: 'RestartAllContainers' }] }] } }
+  t.strictSame(verdicts('NodeDeclaredFeatures', restartAllPod, cluster), { old: "node(s) didn't match Pod's required features!", able: '' })
   t.strictSame(verdicts('NodeDeclaredFeatures', pod('p'), cluster), { old: '', able: '' })
 })

@@ -4,42 +4,42 @@ import type { Node, Pod, PodDisruptionBudget } from '../../../lib/kubernetes/kin
 import {
   type BindDecision,
   Cluster,
-  type Decision,
   feasibleNodesToFind,
   Scheduler,
+  type SchedulingDecision,
   SchedulingQueue,
   type UnschedulableDecision
 } from '../../../lib/kubernetes/scheduler/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
-import { clusterOf, info, node, type PodParts, pod, schedule } from './fixtures.js'
+import { clusterOf, info, node, type PodOptions, pod, schedule } from './fixtures.js'
 
 const newScheduler = (seed = 1): Scheduler => new Scheduler({ random: seededRandom(seed) })
 const tainted = (name: string, key: string): Node => node(name, { spec: { taints: [{ key, effect: 'NoSchedule', value: 'v' }] } })
-const owned = (object: Pod, priority: number): Pod => ({ ...object, spec: { ...object.spec, priority } })
+const withPriority = (object: Pod, priority: number): Pod => ({ ...object, spec: { ...object.spec, priority } })
 
-function unfit(decision: Decision | undefined): UnschedulableDecision {
+function expectUnschedulable(decision: SchedulingDecision | undefined): UnschedulableDecision {
   if (decision?.kind !== 'unschedulable') throw new Error(`not unschedulable: ${decision?.kind}`)
   return decision
 }
-function fit(decision: Decision | undefined): BindDecision {
+function expectBind(decision: SchedulingDecision | undefined): BindDecision {
   if (decision?.kind !== 'bind') throw new Error(`not bound: ${decision === undefined ? 'nothing' : JSON.stringify(decision)}`)
   return decision
 }
 
 /** Returns the FailedScheduling message for a pod that fits no node. */
-function messageOf(parts: PodParts, nodes: readonly Node[], on: Readonly<Record<string, readonly Pod[]>> = {}): string {
+function messageOf(options: PodOptions, nodes: readonly Node[], on: Readonly<Record<string, readonly Pod[]>> = {}): string {
   const scheduler = newScheduler()
-  for (const one of nodes) scheduler.nodeSet(one, 0)
+  for (const item of nodes) scheduler.nodeSet(item, 0)
   for (const [name, placed] of Object.entries(on)) {
-    for (const one of placed) scheduler.podSet({ ...one, spec: { ...one.spec, nodeName: name } }, 0)
+    for (const item of placed) scheduler.podSet({ ...item, spec: { ...item.spec, nodeName: name } }, 0)
   }
-  scheduler.podSet(pod('new', parts), 0)
-  return unfit(scheduler.next(0)).message
+  scheduler.podSet(pod('new', options), 0)
+  return expectUnschedulable(scheduler.next(0)).message
 }
 
 t.test('FailedScheduling messages match upstream', async t => {
   const big = pod('big', { requests: { cpu: '4' } })
-  const afterwards = (counts: string): string => `no new claims to deallocate, preemption: 0/3 nodes are available: ${counts}.`
+  const postFilterMessage = (counts: string): string => `no new claims to deallocate, preemption: 0/3 nodes are available: ${counts}.`
   const nodes = ['x', 'y', 'z'].map(name => node(name))
   const daemon = {
     affinity: {
@@ -61,14 +61,14 @@ t.test('FailedScheduling messages match upstream', async t => {
     [
       'reasons are counted and sorted as text',
       messageOf({ requests: { cpu: '1' } }, [node('x'), tainted('y', 'k'), tainted('z', 'k')], { x: [big] }),
-      `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) had untolerated taint(s). ${afterwards(
+      `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) had untolerated taint(s). ${postFilterMessage(
         '1 No preemption victims found for incoming pod, 2 Preemption is not helpful for scheduling'
       )}`
     ],
     [
       "preemption does not help if the request exceeds every node's capacity",
       messageOf({ requests: { cpu: '5' } }, nodes),
-      `0/3 nodes are available: 3 Insufficient cpu. ${afterwards('3 Preemption is not helpful for scheduling')}`
+      `0/3 nodes are available: 3 Insufficient cpu. ${postFilterMessage('3 Preemption is not helpful for scheduling')}`
     ],
     [
       'two reasons of one node count for both',
@@ -82,14 +82,14 @@ t.test('FailedScheduling messages match upstream', async t => {
     [
       'a PreFilter excludes some nodes',
       messageOf({ requests: { cpu: '1' }, spec: daemon }, nodes, { x: [big] }),
-      `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) didn't satisfy plugin(s) [NodeAffinity]. ${afterwards(
+      `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) didn't satisfy plugin(s) [NodeAffinity]. ${postFilterMessage(
         '1 No preemption victims found for incoming pod, 2 Preemption is not helpful for scheduling'
       )}`
     ],
     [
       'a PreFilter rejects all nodes',
       messageOf({ spec: impossible }, nodes),
-      `0/3 nodes are available: pod affinity terms conflict. ${afterwards('3 Preemption is not helpful for scheduling')}`
+      `0/3 nodes are available: pod affinity terms conflict. ${postFilterMessage('3 Preemption is not helpful for scheduling')}`
     ],
     [
       'a pod that never preempts',
@@ -97,7 +97,7 @@ t.test('FailedScheduling messages match upstream', async t => {
       '0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.'
     ]
   ]
-  for (const [what, found, want] of rows) t.equal(found, want, what)
+  for (const [title, found, expected] of rows) t.equal(found, expected, title)
 })
 
 t.test('the queue orders pods by priority and age, and handles back-off, events and gates', async t => {
@@ -110,7 +110,7 @@ t.test('the queue orders pods by priority and age, and handles back-off, events 
   const fitPlugin = new Set(['NodeResourcesFit'])
   queue.set(info(pod('a')), 0)
   queue.set(info(pod('b')), 0)
-  queue.set(info(owned(pod('c'), 10)), 5)
+  queue.set(info(withPriority(pod('c'), 10)), 5)
   t.strictSame(names(5), ['c', 'a', 'b'])
   t.strictSame(queue.counts().taken, 3)
 
@@ -129,13 +129,13 @@ t.test('the queue orders pods by priority and age, and handles back-off, events 
   t.equal(queue.dueMs(), 2000)
   t.ok(queue.hasNext(2000))
   t.strictSame(names(2000), ['b'])
-  const dues: number[] = []
-  for (let nowMs = 2000; dues.length < 5; nowMs = queue.dueMs()) {
-    if (dues.length > 0) t.strictSame(names(nowMs), ['b'])
+  const delays: number[] = []
+  for (let nowMs = 2000; delays.length < 5; nowMs = queue.dueMs()) {
+    if (delays.length > 0) t.strictSame(names(nowMs), ['b'])
     queue.failed('uid-b', nowMs)
-    dues.push(queue.dueMs() - nowMs)
+    delays.push(queue.dueMs() - nowMs)
   }
-  t.strictSame(dues, [2000, 4000, 8000, 10_000, 10_000], 'the back-off doubles up to 10 s')
+  t.strictSame(delays, [2000, 4000, 8000, 10_000, 10_000], 'the back-off doubles up to 10 s')
 
   queue.delete('uid-b')
   queue.unschedulable('uid-c', fitPlugin, 1_000_000)
@@ -144,7 +144,7 @@ t.test('the queue orders pods by priority and age, and handles back-off, events 
   t.strictSame(names(1_300_000), ['c'], 'an unschedulable pod is retried after five minutes')
 
   queue.unschedulable('uid-c', fitPlugin, 1_300_000)
-  queue.set(info(owned(pod('c', { spec: { tolerations: [{ operator: 'Exists' }] } }), 10)), 1_300_001)
+  queue.set(info(withPriority(pod('c', { spec: { tolerations: [{ operator: 'Exists' }] } }), 10)), 1_300_001)
   t.strictSame(names(1_310_000), ['c'], "a change of the pod's tolerations requeues it")
   queue.unschedulable('uid-c', new Set(), 1_310_000)
   queue.wake(() => false, 1_310_000)
@@ -164,21 +164,25 @@ t.test('a pod is assumed to be on its node while it is being bound, until the bi
   const [first, second] = [pod('p', { requests: { cpu: '1' } }), pod('q', { requests: { cpu: '1' } })]
   scheduler.podSet(first, 0)
   scheduler.podSet(second, 1)
-  t.equal(fit(scheduler.next(2)).pod.key, 'default/p')
-  t.match(unfit(scheduler.next(2)).message, /1 Insufficient cpu/)
+  t.equal(expectBind(scheduler.next(2)).pod.key, 'default/p')
+  t.match(expectUnschedulable(scheduler.next(2)).message, /1 Insufficient cpu/)
   scheduler.podSet(first, 3)
   t.equal(scheduler.next(3), undefined, 'a pod that is being bound is not scheduled again')
   scheduler.bindFailed('uid-p', 10)
   t.equal(scheduler.cluster.podCount, 0)
-  t.equal(fit(scheduler.next(10)).pod.key, 'default/q', "a failed binding frees the node's capacity immediately")
+  t.equal(expectBind(scheduler.next(10)).pod.key, 'default/q', "a failed binding frees the node's capacity immediately")
   scheduler.bound('uid-q')
   scheduler.podSet(second, 11)
   t.equal(scheduler.next(11), undefined, 'a stale update of a bound pod is ignored')
   scheduler.podSet({ ...second, spec: { ...second.spec, nodeName: 'x' } }, 20)
   t.equal(scheduler.cluster.placement('uid-q')?.assumed, false)
-  t.match(unfit(scheduler.next(1010)).message, /1 Insufficient cpu/, 'the pod whose binding failed is retried after its back-off')
+  t.match(
+    expectUnschedulable(scheduler.next(1010)).message,
+    /1 Insufficient cpu/,
+    'the pod whose binding failed is retried after its back-off'
+  )
   scheduler.podDeleted(second, 2000)
-  t.equal(fit(scheduler.next(2000)).pod.key, 'default/p')
+  t.equal(expectBind(scheduler.next(2000)).pod.key, 'default/p')
   scheduler.podSet({ ...first, spec: { ...first.spec, nodeName: 'x' }, status: { phase: 'Succeeded' } }, 3000)
   t.equal(scheduler.cluster.podCount, 0, 'a finished pod uses no resources')
   t.equal(scheduler.queue.size, 0)
@@ -188,7 +192,7 @@ t.test('a pod deleted while it is being bound is not tried again', async t => {
   const scheduler = newScheduler()
   scheduler.nodeSet(node('x'), 0)
   scheduler.podSet(pod('p'), 0)
-  fit(scheduler.next(0))
+  expectBind(scheduler.next(0))
   scheduler.podSet(pod('p', { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } }), 1)
   scheduler.bindFailed('uid-p', 2)
   t.equal(scheduler.next(100_000), undefined)
@@ -198,15 +202,19 @@ t.test('a pod deleted while it is being bound is not tried again', async t => {
 t.test('a volume that was reserved for a failed binding becomes available to other pods', async t => {
   const scheduler = newScheduler()
   const { storage } = scheduler.cluster
-  const as = (name: string, kind: string) => ({ apiVersion: 'v1', kind, metadata: { name, namespace: 'default', uid: `uid-${name}` } })
+  const objectHead = (name: string, kind: string) => ({
+    apiVersion: 'v1',
+    kind,
+    metadata: { name, namespace: 'default', uid: `uid-${name}` }
+  })
   const common = { storageClassName: 'local', accessModes: ['ReadWriteOnce'] }
   storage.classes.set('local', {
-    ...as('local', 'StorageClass'),
+    ...objectHead('local', 'StorageClass'),
     provisioner: 'kubernetes.io/no-provisioner',
     volumeBindingMode: 'WaitForFirstConsumer'
   })
   storage.volumes.set('only', {
-    ...as('only', 'PersistentVolume'),
+    ...objectHead('only', 'PersistentVolume'),
     spec: { ...common, capacity: { storage: '1Gi' } },
     status: { phase: 'Available' }
   })
@@ -214,16 +222,16 @@ t.test('a volume that was reserved for a failed binding becomes available to oth
   scheduler.nodeSet(node('x'), 0)
   for (const name of ['p', 'q']) {
     storage.claims.set(`default/${name}`, {
-      ...as(name, 'PersistentVolumeClaim'),
+      ...objectHead(name, 'PersistentVolumeClaim'),
       spec: { ...common, resources: { requests: { storage: '1Gi' } } }
     })
     scheduler.podSet(using(name), 0)
   }
-  t.equal(fit(scheduler.next(0)).volumes?.bind.length, 1)
-  t.match(unfit(scheduler.next(0)).message, /1 node\(s\) didn't find available persistent volumes to bind/)
+  t.equal(expectBind(scheduler.next(0)).volumes?.bind.length, 1)
+  t.match(expectUnschedulable(scheduler.next(0)).message, /1 node\(s\) didn't find available persistent volumes to bind/)
   scheduler.podSet({ ...using('p'), metadata: { ...using('p').metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }, 1)
   scheduler.bindFailed('uid-p', 2)
-  t.equal(fit(scheduler.next(2)).pod.key, 'default/q')
+  t.equal(expectBind(scheduler.next(2)).pod.key, 'default/q')
 })
 
 t.test('the scheduler skips pods that are terminating, gated, assigned or meant for another scheduler', async t => {
@@ -241,11 +249,11 @@ t.test('a pod is not scheduled or reported as failed until its ResourceClaims ex
   const claim = { name: 'c', resourceClaimTemplateName: 'x' }
   const waiting = pod('p', { spec: { resourceClaims: [claim, { name: 'd', resourceClaimName: 'shared' }] } })
   // A status entry without a claim name means that no claim was needed.
-  const made = { ...waiting, status: { resourceClaimStatuses: [{ name: 'c' }] } }
+  const withClaimStatus = { ...waiting, status: { resourceClaimStatuses: [{ name: 'c' }] } }
   scheduler.nodeSet(node('x'), 0)
   scheduler.podSet(waiting, 0)
   t.equal(scheduler.next(0), undefined)
-  scheduler.podSet(made, 1)
+  scheduler.podSet(withClaimStatus, 1)
   t.equal(scheduler.next(1), undefined, 'the pod stays gated while the shared claim is missing')
   t.equal(scheduler.queue.counts().gated, 1)
   const shared = {
@@ -255,16 +263,16 @@ t.test('a pod is not scheduled or reported as failed until its ResourceClaims ex
     spec: {}
   } as const
   scheduler.cluster.devices.setClaim(shared)
-  scheduler.happened({ type: 'devicesUpdated' }, 2)
-  t.equal(fit(scheduler.next(2)).nodeName, 'x')
+  scheduler.handleEvent({ type: 'devicesUpdated' }, 2)
+  t.equal(expectBind(scheduler.next(2)).nodeName, 'x')
 })
 
 t.test('a new node triggers a retry immediately, but a node heartbeat does not', async t => {
   const scheduler = newScheduler()
   scheduler.podSet(pod('p', { requests: { cpu: '6' } }), 0)
-  unfit(scheduler.next(0))
+  expectUnschedulable(scheduler.next(0))
   scheduler.nodeSet(node('small'), 1000)
-  t.match(unfit(scheduler.next(1000)).message, /1 Insufficient cpu/)
+  t.match(expectUnschedulable(scheduler.next(1000)).message, /1 Insufficient cpu/)
   scheduler.nodeSet(node('small'), 2000)
   scheduler.nodeSet(
     { ...node('small'), metadata: { name: 'small', labels: { 'kubernetes.io/hostname': 'small' }, resourceVersion: '9' } },
@@ -272,14 +280,14 @@ t.test('a new node triggers a retry immediately, but a node heartbeat does not',
   )
   t.equal(scheduler.next(2000), undefined)
   scheduler.nodeSet(node('large', { allocatable: { cpu: '8' } }), 2000)
-  t.equal(fit(scheduler.next(2000)).nodeName, 'large')
+  t.equal(expectBind(scheduler.next(2000)).nodeName, 'large')
 })
 
 t.test('preemption picks the least important victims and reserves the freed capacity for the preemptor', async t => {
   const scheduler = newScheduler()
   const on = (name: string, nodeName: string, priority: number, cpu: string, startTime: string): Pod => ({
-    ...owned(pod(name, { requests: { cpu }, status: { startTime } }), priority),
-    spec: { ...owned(pod(name, { requests: { cpu } }), priority).spec, nodeName }
+    ...withPriority(pod(name, { requests: { cpu }, status: { startTime } }), priority),
+    spec: { ...withPriority(pod(name, { requests: { cpu } }), priority).spec, nodeName }
   })
   for (const name of ['x', 'y', 'z']) scheduler.nodeSet(node(name), 0)
   const victims = [
@@ -289,9 +297,9 @@ t.test('preemption picks the least important victims and reserves the freed capa
     on('z1', 'z', 3, '2', '2026-01-01T00:00:00Z'),
     on('z2', 'z', 3, '2', '2026-01-02T00:00:00Z')
   ]
-  for (const one of victims) scheduler.podSet(one, 0)
-  scheduler.podSet(owned(pod('vip', { requests: { cpu: '2' } }), 100), 0)
-  const decision = unfit(scheduler.next(0))
+  for (const item of victims) scheduler.podSet(item, 0)
+  scheduler.podSet(withPriority(pod('vip', { requests: { cpu: '2' } }), 100), 0)
+  const decision = expectUnschedulable(scheduler.next(0))
   t.strictSame(
     [decision.nominatedNodeName, decision.victims.map(({ key }) => key)],
     ['y', ['default/y2']],
@@ -301,7 +309,7 @@ t.test('preemption picks the least important victims and reserves the freed capa
   t.equal(scheduler.cluster.podCount, 5, 'victims stay in the cache until they are deleted')
 
   scheduler.podDeleted(victims[2] as Pod, 1)
-  scheduler.podSet(owned(pod('thief', { requests: { cpu: '2' } }), 0), 1)
+  scheduler.podSet(withPriority(pod('thief', { requests: { cpu: '2' } }), 0), 1)
   const order: string[] = []
   for (let next = scheduler.next(2000); next !== undefined; next = scheduler.next(2000)) {
     order.push(`${next.pod.key} ${next.kind === 'bind' ? next.nodeName : next.message.split('. ')[0]}`)
@@ -312,12 +320,12 @@ t.test('preemption picks the least important victims and reserves the freed capa
   const again = newScheduler()
   again.nodeSet(node('x'), 0)
   again.podSet(on('x1', 'x', 1, '4', '2026-01-01T00:00:00Z'), 0)
-  again.podSet(owned(pod('vip', { requests: { cpu: '4' } }), 100), 0)
-  unfit(again.next(0))
+  again.podSet(withPriority(pod('vip', { requests: { cpu: '4' } }), 100), 0)
+  expectUnschedulable(again.next(0))
   again.podSet(pod('thief', { requests: { cpu: '4' } }), 0)
   again.podDeleted(on('x1', 'x', 1, '4', ''), 1)
-  t.match(unfit(again.next(1)).message, /1 Insufficient cpu/, 'nominated capacity counts as used')
-  t.equal(fit(again.next(1)).pod.key, 'default/vip')
+  t.match(expectUnschedulable(again.next(1)).message, /1 Insufficient cpu/, 'nominated capacity counts as used')
+  t.equal(expectBind(again.next(1)).pod.key, 'default/vip')
 })
 
 t.test('preemption respects PodDisruptionBudgets where possible', async t => {
@@ -352,7 +360,7 @@ t.test('preemption respects PodDisruptionBudgets where possible', async t => {
     ['the node with the fewest violations is chosen', { x: ['a 1 2', 'a 1 2'], y: ['a 5 4'] }, [budget('a', 'a', 0)], '4', 'y: y0'],
     ['the most important victim is listed first', { x: ['a 1 2', 'b 3 2'] }, [budget('a', 'a', 0)], '4', 'x: x1 x0']
   ]
-  for (const [what, nodes, budgets, cpu, want] of rows) {
+  for (const [title, nodes, budgets, cpu, expected] of rows) {
     const scheduler = newScheduler()
     for (const [name, pods] of Object.entries(nodes)) {
       scheduler.nodeSet(node(name), 0)
@@ -360,17 +368,20 @@ t.test('preemption respects PodDisruptionBudgets where possible', async t => {
         const [app = '', priority, requested = ''] = text.split(' ')
         const object = pod(`${name}${index}`, { requests: { cpu: requested }, metadata: { labels: { app } }, spec: { nodeName: name } })
         scheduler.podSet(
-          owned({ ...object, metadata: { ...object.metadata, name: `${name}${index}`, uid: `uid-${name}${index}` } }, Number(priority)),
+          withPriority(
+            { ...object, metadata: { ...object.metadata, name: `${name}${index}`, uid: `uid-${name}${index}` } },
+            Number(priority)
+          ),
           0
         )
       })
     }
-    for (const one of budgets) scheduler.cluster.budgets.set(one)
-    scheduler.podSet(owned(pod('vip', { requests: { cpu } }), 100), 0)
-    const { nominatedNodeName, victims } = unfit(scheduler.next(0))
-    t.equal(`${nominatedNodeName}: ${victims.map(victim => victim.pod.metadata.name).join(' ')}`, want, what)
+    for (const item of budgets) scheduler.cluster.budgets.set(item)
+    scheduler.podSet(withPriority(pod('vip', { requests: { cpu } }), 100), 0)
+    const { nominatedNodeName, victims } = expectUnschedulable(scheduler.next(0))
+    t.equal(`${nominatedNodeName}: ${victims.map(victim => victim.pod.metadata.name).join(' ')}`, expected, title)
     scheduler.queue.wake(() => true, 5000)
-    const again = unfit(scheduler.next(5000))
+    const again = expectUnschedulable(scheduler.next(5000))
     t.strictSame(
       [again.victims, /terminating pod on the nominated node/.test(again.message)],
       [[], true],
@@ -390,15 +401,15 @@ t.test('in a large cluster the search stops at enough nodes and resumes where it
     [1000, 40, 400],
     [1000, 1, 100]
   ]
-  for (const [nodes, percentage, want] of rows) t.equal(feasibleNodesToFind(nodes, percentage), want, `${percentage} % of ${nodes}`)
+  for (const [nodes, percentage, expected] of rows) t.equal(feasibleNodesToFind(nodes, percentage), expected, `${percentage} % of ${nodes}`)
   const cluster = clusterOf(Array.from({ length: 1000 }, (_, i) => node(`n${i}`)))
   const seen = new Set<string>()
   const random = seededRandom(7)
   for (let start = 0, i = 0; i < 3; i++) {
     const { visited, node: chosen } = schedule(info(pod(`p${i}`)), cluster, { random, start })
     t.equal(visited, 420)
-    const place = (chosen?.index as number) - start
-    t.ok((place + 1000) % 1000 < 420, 'the chosen node is among those examined')
+    const offset = (chosen?.index as number) - start
+    t.ok((offset + 1000) % 1000 < 420, 'the chosen node is among those examined')
     start = (start + visited) % 1000
     seen.add(chosen?.name as string)
   }
@@ -450,33 +461,33 @@ t.test("after any sequence of changes, the cache's totals match a full recount",
       const cluster = new Cluster()
       const model = new Map<string, { node: string; cpu: number; assumed: boolean }>()
       const nodes = new Set<string>()
-      for (const one of steps) {
+      for (const item of steps) {
         // Querying the counts here makes the cache maintain them incrementally from now on.
         for (const group of cluster.groups.all()) cluster.groups.countsBy(group, 'zone')
-        if (one.kind === 'assume' || one.kind === 'set') {
-          const object = info(pod(`p${one.pod}`, { requests: { cpu: String(one.cpu) }, metadata: { labels: { l: String(one.cpu) } } }))
-          if (one.kind === 'assume') cluster.assume(object, `n${one.node}`)
-          else cluster.setPod(object, `n${one.node}`)
-          model.set(object.uid, { node: `n${one.node}`, cpu: one.cpu, assumed: one.kind === 'assume' })
-        } else if (one.kind === 'forget' || one.kind === 'delete') {
-          const uid = `uid-p${one.pod}`
-          if (one.kind === 'forget') cluster.forget(uid)
+        if (item.kind === 'assume' || item.kind === 'set') {
+          const object = info(pod(`p${item.pod}`, { requests: { cpu: String(item.cpu) }, metadata: { labels: { l: String(item.cpu) } } }))
+          if (item.kind === 'assume') cluster.assume(object, `n${item.node}`)
+          else cluster.setPod(object, `n${item.node}`)
+          model.set(object.uid, { node: `n${item.node}`, cpu: item.cpu, assumed: item.kind === 'assume' })
+        } else if (item.kind === 'forget' || item.kind === 'delete') {
+          const uid = `uid-p${item.pod}`
+          if (item.kind === 'forget') cluster.forget(uid)
           else cluster.deletePod(uid)
-          if (one.kind === 'delete' || model.get(uid)?.assumed === true) model.delete(uid)
-        } else if (one.kind === 'node') {
-          cluster.setNode(node(`n${one.node}`, { labels: { zone: one.zone } }))
-          nodes.add(`n${one.node}`)
+          if (item.kind === 'delete' || model.get(uid)?.assumed === true) model.delete(uid)
+        } else if (item.kind === 'node') {
+          cluster.setNode(node(`n${item.node}`, { labels: { zone: item.zone } }))
+          nodes.add(`n${item.node}`)
         } else {
-          cluster.deleteNode(`n${one.node}`)
-          nodes.delete(`n${one.node}`)
+          cluster.deleteNode(`n${item.node}`)
+          nodes.delete(`n${item.node}`)
         }
       }
       t.equal(cluster.podCount, model.size)
       t.strictSame(cluster.nodes.map(({ name }) => name).sort(), [...nodes].sort())
       for (const { name, requested, pods } of cluster.nodes) {
-        const there = [...model.values()].filter(one => one.node === name)
-        t.equal(requested.milliCpu, 1000 * there.reduce((sum, { cpu }) => sum + cpu, 0))
-        t.equal(pods.size, there.length)
+        const podsOnNode = [...model.values()].filter(item => item.node === name)
+        t.equal(requested.milliCpu, 1000 * podsOnNode.reduce((sum, { cpu }) => sum + cpu, 0))
+        t.equal(pods.size, podsOnNode.length)
       }
       const grouped = [...cluster.groups.all()].flatMap(({ nodes: at }) => [...at.values()]).reduce((sum, count) => sum + count, 0)
       t.equal(grouped, model.size)
@@ -486,8 +497,8 @@ t.test("after any sequence of changes, the cache's totals match a full recount",
           const zone = facts.labels.zone ?? ''
           counts.set(zone, (counts.get(zone) ?? 0) + pods)
         }
-        const kept = [...cluster.groups.countsBy(group, 'zone')].filter(([, pods]) => pods > 0)
-        t.strictSame(new Map(kept), counts)
+        const cached = [...cluster.groups.countsBy(group, 'zone')].filter(([, pods]) => pods > 0)
+        t.strictSame(new Map(cached), counts)
       }
     }),
     { numRuns: 100, seed: 11 }

@@ -2,12 +2,12 @@
 
 import t from 'tap'
 import { gatesOf, type KubernetesVersion } from '../../../lib/kubernetes/gates/index.js'
-import { readinessOf } from '../../../lib/kubernetes/scheduler/dra/binding-conditions.js'
-import { Cluster, defaultPlugins, nodeRejects, schedulerSettings } from '../../../lib/kubernetes/scheduler/index.js'
+import { checkDeviceReadiness } from '../../../lib/kubernetes/scheduler/dra/binding-conditions.js'
+import { Cluster, checkNode, defaultPlugins, parseSchedulerSettings } from '../../../lib/kubernetes/scheduler/index.js'
 import { scoreNodes } from '../../../lib/kubernetes/scheduler/schedule.js'
 import { info, node, pod } from './fixtures.js'
 
-const user = info(pod('p', { requests: { cpu: '2' }, spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }] } }))
+const claimPod = info(pod('p', { requests: { cpu: '2' }, spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }] } }))
 
 function clusterOf(kubernetesVersion: KubernetesVersion): Cluster {
   const cluster = new Cluster(gatesOf({ kubernetesVersion }))
@@ -36,17 +36,17 @@ t.test('balance and storage scores, and the check for a missing CSI driver, depe
     ['1.36', '62,62', '0,0', ','],
     ['1.37', '62,62', '50,90', ',csi CSI driver is not installed on the node']
   ] as const
-  for (const [version, ...wanted] of rows) {
+  for (const [version, ...expected] of rows) {
     const cluster = clusterOf(version)
     const scores = (name: string) =>
       scoreNodes(
-        user,
+        claimPod,
         cluster,
         cluster.nodes,
-        defaultPlugins.filter(one => one.name === name)
+        defaultPlugins.filter(item => item.name === name)
       ).join()
-    const rejections = cluster.nodes.map(one => nodeRejects(user, one, cluster)?.reasons).join()
-    t.strictSame([scores('NodeResourcesBalancedAllocation'), scores('VolumeBinding'), rejections], wanted, version)
+    const rejections = cluster.nodes.map(item => checkNode(claimPod, item, cluster)?.reasons).join()
+    t.strictSame([scores('NodeResourcesBalancedAllocation'), scores('VolumeBinding'), rejections], expected, version)
   }
 })
 
@@ -56,9 +56,11 @@ t.test('a plugin argument is rejected unless its feature gate is enabled', async
     { name: 'VolumeBinding', args: { shape: [{ utilization: 0, score: 0 }] } }
   ]
   const file = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration', profiles: [{ pluginConfig }] }
-  const read = (['1.35', '1.36', '1.37'] as const).map(kubernetesVersion => schedulerSettings(file, [], gatesOf({ kubernetesVersion })))
+  const read = (['1.35', '1.36', '1.37'] as const).map(kubernetesVersion =>
+    parseSchedulerSettings(file, [], gatesOf({ kubernetesVersion }))
+  )
   t.strictSame(
-    read.map(one => (one.ok ? 0 : one.faults.length)),
+    read.map(item => (item.ok ? 0 : item.errors.length)),
     [2, 1, 0]
   )
 })
@@ -66,5 +68,5 @@ t.test('a plugin argument is rejected unless its feature gate is enabled', async
 t.test("waiting for a device's binding conditions times out", async t => {
   const allocation = { allocationTimestamp: '1970-01-01T00:00:05Z', devices: { results: [{ bindingConditions: ['Ready'] }] } }
   const claim = { metadata: { name: 'c' }, status: { allocation } } as never
-  t.strictSame([readinessOf(claim, 5000), readinessOf(claim, 5001)], [false, 'device binding timeout: claim=c'])
+  t.strictSame([checkDeviceReadiness(claim, 5000), checkDeviceReadiness(claim, 5001)], [false, 'device binding timeout: claim=c'])
 })

@@ -1,8 +1,8 @@
 // Planted bugs in the actor runtime.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-export const actorAnimals: readonly Animal[] = [
+export const actorMutations: readonly Mutation[] = [
   {
     name: 'an actor accepts a reply addressed to an earlier incarnation',
     modelledOn:

@@ -1,8 +1,8 @@
 // Planted bugs in the API server: its watch cache, lists, watches and preconditions.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-export const apiAnimals: readonly Animal[] = [
+export const apiMutations: readonly Mutation[] = [
   {
     name: 'the watch cache advances to the store’s revision before it receives the events',
     modelledOn: 'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), which breaks consistent reads from the watch cache',

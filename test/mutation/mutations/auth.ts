@@ -1,17 +1,17 @@
 // Planted bugs in the store's access control: where permissions are checked, and how they are cached.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-const write = 'a write is done only if its caller may write there when it takes effect'
-const read = 'a linearizable read tells only what its caller may read when it takes effect'
-const told = 'what is told of users and roles is what the changes up to that auth revision made of them'
-const same = 'members that are at one auth revision hold the same users and roles'
-const nobody = 'while auth is on, who shows nothing is let in nowhere; while it is off, everybody is'
-const revision = 'the auth revision never goes back, and grows by one with each change'
-const token = 'a token is good for nothing once its user has another password or is gone, or auth was turned off'
-const allowed = 'who has the permission all the while is not denied it'
+const writesAuthorized = 'a write is done only if its caller may write there when it takes effect'
+const readsAuthorized = 'a linearizable read tells only what its caller may read when it takes effect'
+const authQueriesAccurate = 'what is told of users and roles is what the changes up to that auth revision made of them'
+const membersAgree = 'members that are at one auth revision hold the same users and roles'
+const anonymousRejected = 'while auth is on, who shows nothing is let in nowhere; while it is off, everybody is'
+const authRevisionMonotonic = 'the auth revision never goes back, and grows by one with each change'
+const staleTokensRejected = 'a token is good for nothing once its user has another password or is gone, or auth was turned off'
+const permittedNeverDenied = 'who has the permission all the while is not denied it'
 
-export const authAnimals: readonly Animal[] = [
+export const authMutations: readonly Mutation[] = [
   {
     name: 'a write is authorized when it is proposed instead of when it is applied',
     modelledOn:
@@ -36,7 +36,7 @@ export const authAnimals: readonly Animal[] = [
     habitat: 'rights',
     caught: { seeds: 14, of: 20 },
     seedsMax: 8,
-    caughtBy: [write, allowed, token, nobody]
+    caughtBy: [writesAuthorized, permittedNeverDenied, staleTokensRejected, anonymousRejected]
   },
   {
     name: 'restoring a snapshot disables auth',
@@ -47,7 +47,7 @@ export const authAnimals: readonly Animal[] = [
     habitat: 'rights',
     caught: { seeds: 18, of: 20 },
     seedsMax: 6,
-    caughtBy: [revision, told, same, nobody, write, read]
+    caughtBy: [authRevisionMonotonic, authQueriesAccurate, membersAgree, anonymousRejected, writesAuthorized, readsAuthorized]
   },
   {
     name: 'cached permissions remain valid after they are revoked',
@@ -58,7 +58,12 @@ export const authAnimals: readonly Animal[] = [
     habitat: 'rights',
     caught: { seeds: 16, of: 20 },
     seedsMax: 7,
-    caughtBy: [write, read, allowed, 'a serializable read tells only what its caller may have read at some time before']
+    caughtBy: [
+      writesAuthorized,
+      readsAuthorized,
+      permittedNeverDenied,
+      'a serializable read tells only what its caller may have read at some time before'
+    ]
   },
   {
     name: 'a token remains valid after a password change',
@@ -69,7 +74,7 @@ export const authAnimals: readonly Animal[] = [
     habitat: 'rights',
     caught: { seeds: 13, of: 20 },
     seedsMax: 8,
-    caughtBy: [token]
+    caughtBy: [staleTokensRejected]
   },
   {
     name: 'a linearizable read is authorized before its read index is confirmed',
@@ -85,6 +90,6 @@ export const authAnimals: readonly Animal[] = [
     habitat: 'rights',
     caught: { seeds: 7, of: 20 },
     seedsMax: 15,
-    caughtBy: [read, allowed, token, nobody]
+    caughtBy: [readsAuthorized, permittedNeverDenied, staleTokensRejected, anonymousRejected]
   }
 ]

@@ -1,8 +1,8 @@
 // Planted bugs in API clients: informers, controllers and the scheduler.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-export const controllerAnimals: readonly Animal[] = [
+export const controllerMutations: readonly Mutation[] = [
   {
     name: 'a controller’s status update overwrites a concurrent write by a user',
     modelledOn:

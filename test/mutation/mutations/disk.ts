@@ -1,23 +1,23 @@
 // Planted bugs in disk durability and space accounting.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-const alice =
+const crashConsistencyPaper =
   '[Pillai et al., OSDI 2014](https://www.usenix.org/conference/osdi14/technical-sessions/presentation/pillai): a file is named before its bytes are durable'
-const decay =
+const corruptionPaper =
   '[Alagappan et al., FAST 2018](https://www.usenix.org/conference/fast18/presentation/alagappan): a corrupt snapshot is accepted as valid'
-const fsync =
+const fsyncFailurePaper =
   '[Rebello et al., ATC 2020](https://www.usenix.org/conference/atc20/presentation/rebello): what could not be written is acknowledged'
-const quota =
+const etcdQuotaDocs =
   '[etcd](https://etcd.io/docs/v3.5/op-guide/maintenance/#space-quota), space quota: a member that runs out of space does not keep going as if it had some'
 
-const alarm =
+const etcdAlarmDocs =
   'etcd [maintenance](https://etcd.io/docs/v3.5/op-guide/maintenance/#space-quota): the alarm of one member stops the writes of all, and outlives its cause'
 
-export const diskAnimals: readonly Animal[] = [
+export const diskMutations: readonly Mutation[] = [
   {
     name: 'a snapshot is recorded in the log before its file is durable',
-    modelledOn: alice,
+    modelledOn: crashConsistencyPaper,
     file: 'lib/store/member/snapshots/snapshotter.ts',
     replace: [
       [
@@ -32,7 +32,7 @@ export const diskAnimals: readonly Animal[] = [
   },
   {
     name: 'snapshot checksums are not verified',
-    modelledOn: decay,
+    modelledOn: corruptionPaper,
     file: 'lib/store/member/snapshots/file-format.ts',
     replace: [["assert(crc32c(bytes, start, end) === view.getUint32(at + 4, true), 'a chunk", "assert(true, 'a chunk"]],
     habitat: 'decay',
@@ -42,7 +42,7 @@ export const diskAnimals: readonly Animal[] = [
   },
   {
     name: 'a member with a full disk acknowledges entries that it has not saved',
-    modelledOn: fsync,
+    modelledOn: fsyncFailurePaper,
     file: 'lib/store/member/consensus/raft-inbox.ts',
     replace: [
       ['this.#held.length === 0 && reserve.checkSpace(bytes)', 'reserve.isDiskFull || reserve.checkSpace(bytes)'],
@@ -55,7 +55,7 @@ export const diskAnimals: readonly Animal[] = [
   },
   {
     name: 'writes are not deducted from the disk reserve',
-    modelledOn: quota,
+    modelledOn: etcdQuotaDocs,
     file: 'lib/store/member/disk/disk-reserve.ts',
     replace: [['    this.#availableBytes -= bytes\n', '']],
     habitat: 'fullDisks',
@@ -65,7 +65,7 @@ export const diskAnimals: readonly Animal[] = [
   },
   {
     name: 'a member’s full-disk status is never cleared',
-    modelledOn: alarm,
+    modelledOn: etcdAlarmDocs,
     file: 'lib/store/member/disk/full-disks.ts',
     replace: [
       ['    else this.#reports.delete(member)\n', ''],

@@ -1,15 +1,15 @@
 // Planted bugs in leases: which member expires them, and what is deleted with them.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-const unconfirmed = '((serve, reply = ctx.defer()) => (serve(reply), reply))('
+const skipLeadershipCheck = '((serve, reply = ctx.defer()) => (serve(reply), reply))('
 
-export const leaseAnimals: readonly Animal[] = [
+export const leaseMutations: readonly Mutation[] = [
   {
     name: 'a deposed leader renews leases',
     modelledOn: 'etcd [#12528](https://github.com/etcd-io/etcd/issues/12528), a stale leader keeps managing leases',
     file: 'lib/store/member/leases/lease-service.ts',
-    replace: [['reads.confirm(ctx, reply => {', `${unconfirmed}reply => {`]],
+    replace: [['reads.confirm(ctx, reply => {', `${skipLeadershipCheck}reply => {`]],
     habitat: 'deposedLeases',
     caught: { seeds: 2, of: 20 },
     seedsMax: 50,
@@ -23,7 +23,10 @@ export const leaseAnimals: readonly Animal[] = [
     modelledOn: 'etcd [#17642](https://github.com/etcd-io/etcd/pull/17642), the remaining TTL was wrong during a leader change',
     file: 'lib/store/member/leases/lease-service.ts',
     replace: [
-      ['reads.confirm(ctx, reply => ctx.answer(reply, this.#readLease(', `${unconfirmed}reply => ctx.answer(reply, this.#readLease(`]
+      [
+        'reads.confirm(ctx, reply => ctx.answer(reply, this.#readLease(',
+        `${skipLeadershipCheck}reply => ctx.answer(reply, this.#readLease(`
+      ]
     ],
     habitat: 'deposedLeases',
     caught: { seeds: 7, of: 20 },

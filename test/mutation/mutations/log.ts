@@ -1,10 +1,10 @@
 // Planted bugs in the on-disk log: what is accepted after a crash, and what is released.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-const withoutMark = ['if (durable !== undefined && isBefore(reached, durable))', 'if (durable === null)'] as const
+const skipDurablePositionCheck = ['if (durable !== undefined && isBefore(reached, durable))', 'if (durable === null)'] as const
 
-export const logAnimals: readonly Animal[] = [
+export const logMutations: readonly Mutation[] = [
   {
     name: 'a torn record is accepted',
     modelledOn: 'etcd [#5230](https://github.com/etcd-io/etcd/issues/5230), writes torn at a page’s end',
@@ -26,7 +26,7 @@ export const logAnimals: readonly Animal[] = [
     modelledOn:
       'etcd [#6191](https://github.com/etcd-io/etcd/issues/6191), a checksum that does not fit: data was lost, and cutting it off would lose acknowledged entries',
     file: 'lib/store/wal/recover.ts',
-    replace: [['const cut = last < end && isTornBody(bytes, at, end)', 'const cut = last < bytes.length'], withoutMark],
+    replace: [['const cut = last < end && isTornBody(bytes, at, end)', 'const cut = last < bytes.length'], skipDurablePositionCheck],
     habitat: 'decay',
     caught: { seeds: 12, of: 30 },
     seedsMax: 50,
@@ -37,7 +37,7 @@ export const logAnimals: readonly Animal[] = [
     modelledOn:
       '[Raft thesis](https://github.com/ongardie/dissertation) §3.8: a server that lost its persistent state may not rejoin as it was',
     file: 'lib/store/wal/recover.ts',
-    replace: [withoutMark],
+    replace: [skipDurablePositionCheck],
     habitat: 'losses',
     caught: { seeds: 27, of: 30 },
     seedsMax: 10,

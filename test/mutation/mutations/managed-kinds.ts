@@ -1,8 +1,8 @@
 // Planted bugs in the handling of disruption budgets, Jobs, volumes, StatefulSets and addresses.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-export const managedKindAnimals: readonly Animal[] = [
+export const managedKindMutations: readonly Mutation[] = [
   {
     name: 'the disruption controller ignores evictions that have not reached its cache',
     modelledOn:

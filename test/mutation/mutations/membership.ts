@@ -1,8 +1,8 @@
 // Planted bugs in membership changes: which members count towards a quorum, and who decides that.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-export const membershipAnimals: readonly Animal[] = [
+export const membershipMutations: readonly Mutation[] = [
   {
     name: 'a learner is counted in the quorum',
     modelledOn:

@@ -1,8 +1,8 @@
 // Planted bugs in the state machine: revisions, transactions and compaction.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-export const mvccAnimals: readonly Animal[] = [
+export const mvccMutations: readonly Mutation[] = [
   {
     name: 'a revision is used again after a restart',
     modelledOn: 'etcd [#17780](https://github.com/etcd-io/etcd/issues/17780), the revision decreased after a crash',

@@ -1,8 +1,8 @@
 // Planted bugs in Raft: elections, replication, commitment and reads.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-export const raftAnimals: readonly Animal[] = [
+export const raftMutations: readonly Mutation[] = [
   {
     name: 'a leader commits entries from older terms by counting replicas',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §5.4.2, figure 8',

@@ -1,8 +1,8 @@
 // Planted bugs in a store member: what it saves, sends and returns, and when.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-export const storeAnimals: readonly Animal[] = [
+export const storeMutations: readonly Mutation[] = [
   {
     name: 'linearizable reads are served from local state without a read index',
     modelledOn: '[Jepsen: etcd and Consul](https://aphyr.com/posts/316-call-me-maybe-etcd-and-consul), reads were not linearizable',

@@ -1,8 +1,8 @@
 // Planted bugs in watches.
 
-import type { Animal } from '../animal.js'
+import type { Mutation } from '../animal.js'
 
-export const watchAnimals: readonly Animal[] = [
+export const watchMutations: readonly Mutation[] = [
   {
     name: 'a watch is resumed one revision late',
     modelledOn: 'Kubernetes [#49956](https://github.com/kubernetes/kubernetes/issues/49956), a watch off by one misses an event',

@@ -19,7 +19,7 @@ export interface Metadata {
   readonly ownerReferences?: readonly { readonly name: string; readonly uid: string }[]
 }
 
-export interface Stored<Spec = unknown> {
+export interface StoredObject<Spec = unknown> {
   readonly metadata: Metadata
   readonly spec: Spec
   readonly status?: Readonly<Record<string, unknown>>
@@ -28,7 +28,7 @@ export interface Stored<Spec = unknown> {
 
 export interface List {
   readonly metadata: { readonly resourceVersion: string }
-  readonly items: readonly Stored[]
+  readonly items: readonly StoredObject[]
 }
 
 const prefixes = {
@@ -53,12 +53,12 @@ export class ApiError extends Error {
 }
 
 /** A `catch` handler that ignores 404 errors. */
-export function unlessMissing(error: unknown): undefined {
+export function ignoreNotFound(error: unknown): undefined {
   if (!(error instanceof ApiError && error.code === 404)) throw error
 }
 
 /** Reads the pod's service account. With `--in-cluster`, these are the only credentials used. */
-function configInPod() {
+function inClusterConfig() {
   const read = (name: string): Buffer => readFileSync(`/var/run/secrets/kubernetes.io/serviceaccount/${name}`)
   const server = `https://${process.env.KUBERNETES_SERVICE_HOST}:${process.env.KUBERNETES_SERVICE_PORT}`
   const cluster = { server, 'certificate-authority-data': read('ca.crt').toString('base64') }
@@ -66,7 +66,7 @@ function configInPod() {
 }
 
 const { clusters, users } = process.argv.includes('--in-cluster')
-  ? configInPod()
+  ? inClusterConfig()
   : JSON.parse(readFileSync(process.env.KUBECONFIG ?? '', 'utf8'))
 const [{ cluster }] = clusters
 const [{ user }] = users
@@ -94,7 +94,7 @@ async function send(method: string, path: string, body?: object, type = 'applica
   return response
 }
 
-export async function ask<T = Stored>(method: string, path: string, body?: object, type?: string): Promise<T> {
+export async function requestJson<T = StoredObject>(method: string, path: string, body?: object, type?: string): Promise<T> {
   return JSON.parse(await text(await send(method, path, body, type)))
 }
 
@@ -102,7 +102,11 @@ export async function ask<T = Stored>(method: string, path: string, body?: objec
  * Yields watch events until the server ends the watch or `signal` aborts. Throws if the connection breaks or the
  * resource version has expired.
  */
-export async function* watch(resource: Resource, version: string, signal?: AbortSignal): AsyncGenerator<{ type: string; object: Stored }> {
+export async function* watch(
+  resource: Resource,
+  version: string,
+  signal?: AbortSignal
+): AsyncGenerator<{ type: string; object: StoredObject }> {
   const response = await send('GET', `${pathOf(resource)}?watch=true&resourceVersion=${version}`)
   try {
     for await (const line of createInterface({ input: response, signal })) {

@@ -6,23 +6,23 @@ import {
   ask,
   type Clock,
   type Context,
-  credit,
+  type DeferredReply,
   type Flow,
-  type Later,
+  type HandlerContext,
   open,
   type PortKind,
   type Ref,
-  type Refusal,
-  refuse,
+  type Rejection,
+  reject,
   type Sink,
   type Source,
   type Stream,
   sleep,
-  type Turn
+  waitForCredit
 } from '../../../lib/runtime/actor/index.js'
 
 /** One action in a puppet's script. The actions of a script run in order within one turn. */
-export type Act =
+export type PuppetAction =
   | { readonly do: 'tell'; readonly to: string; readonly text: string; readonly times?: number }
   | {
       readonly do: 'ask'
@@ -36,7 +36,7 @@ export type Act =
   | {
       readonly do: 'open'
       readonly to: string
-      readonly body: Feed
+      readonly body: FeedOptions
       readonly window: number
       readonly tag: string
       /** The number of batches to read, or all if absent. `after` says whether the stream is then closed or left open. */
@@ -60,7 +60,7 @@ export type Act =
   | { readonly do: 'end' } // Ends every stream that the puppet serves.
   | { readonly do: 'stop'; readonly reason: string }
 
-export interface Feed {
+export interface FeedOptions {
   readonly items: number // -1 means unlimited.
   /** 'push' sends as many items as the credit allows in one turn. 'flow' waits for more credit and continues. */
   readonly how: 'push' | 'flow' | 'late' | 'refuse'
@@ -68,7 +68,7 @@ export interface Feed {
 }
 
 export interface PuppetProtocol {
-  play(acts: readonly Act[]): string
+  play(actions: readonly PuppetAction[]): string
   note(note: { readonly text: string }): void
   echo(text: string): string
   decline(): string
@@ -79,23 +79,23 @@ export interface PuppetProtocol {
   release(text: string): number
   /** Sleeps in a flow, and logs whether the flow finished or was cancelled. */
   linger(wait: { readonly delayMs: number; readonly tag: string }): string
-  blow(acts: readonly Act[]): string
+  blow(actions: readonly PuppetAction[]): string
   left(): number
-  life(): { readonly life: number; readonly handled: number }
-  feed(feed: Feed): Stream<number>
+  life(): { readonly incarnation: number; readonly handled: number }
+  feed(feed: FeedOptions): Stream<number>
 }
 
 export type PuppetRef = Ref<PuppetProtocol>
 
 export interface PuppetArgs {
-  readonly init?: readonly Act[]
+  readonly init?: readonly PuppetAction[]
   readonly settles?: boolean
 }
 
 interface State {
   handled: number
   readonly settles: boolean
-  readonly held: Later<string>[]
+  readonly held: DeferredReply<string>[]
   readonly flows: { cancel(): void }[]
   readonly sinks: Sink<number>[]
 }
@@ -105,86 +105,91 @@ type PuppetActor = Actor<PuppetProtocol, PuppetArgs | undefined, State, 'a' | 'b
 
 export const jar: PortKind<{ keep(text: string): void }> = { name: 'jar' }
 
-function* outcome(ctx: Ctx, act: Extract<Act, { do: 'ask' }>): Flow<void> {
-  const answer = yield* ask(act.to as PuppetRef, act.timeoutMs, act.type as 'echo', act.body as string)
-  ctx.log('outcome', { tag: act.tag, ...(answer.ok ? { value: answer.value } : answer.error) })
+function* askAndLog(ctx: Ctx, action: Extract<PuppetAction, { do: 'ask' }>): Flow<void> {
+  const result = yield* ask(action.to as PuppetRef, action.timeoutMs, action.type as 'echo', action.body as string)
+  ctx.log('outcome', { tag: action.tag, ...(result.ok ? { value: result.value } : result.error) })
 }
 
-function* reader(ctx: Ctx, act: Extract<Act, { do: 'open' }>): Flow<void> {
-  const opened = yield* open(act.to as PuppetRef, 5000, 'feed', act.body, act.window)
-  if (!opened.ok) return ctx.log('stream failed', { tag: act.tag, ...opened.error })
-  ctx.log('opened', { tag: act.tag })
+function* openAndRead(ctx: Ctx, action: Extract<PuppetAction, { do: 'open' }>): Flow<void> {
+  const opened = yield* open(action.to as PuppetRef, 5000, 'feed', action.body, action.window)
+  if (!opened.ok) return ctx.log('stream failed', { tag: action.tag, ...opened.error })
+  ctx.log('opened', { tag: action.tag })
   try {
-    yield* reads(ctx, act, opened.value)
+    yield* readBatches(ctx, action, opened.value)
   } finally {
-    if (act.after !== 'hold') opened.value.close()
+    if (action.after !== 'hold') opened.value.close()
   }
 }
 
-function* reads(ctx: Ctx, act: Extract<Act, { do: 'open' }>, source: Source<number>): Flow<void> {
-  const { tag } = act
-  for (let batches = 0; act.batches === undefined || batches < act.batches; batches++) {
-    const batch = yield* source.next(act.idleMs)
+function* readBatches(ctx: Ctx, action: Extract<PuppetAction, { do: 'open' }>, source: Source<number>): Flow<void> {
+  const { tag } = action
+  for (let batches = 0; action.batches === undefined || batches < action.batches; batches++) {
+    const batch = yield* source.next(action.idleMs)
     if (batch.kind === 'items') ctx.log('items', { tag, items: batch.items })
     else if (batch.kind === 'idle') ctx.log('idle', { tag })
     else return ctx.log(batch.kind, { tag, code: batch.kind === 'failed' ? batch.error.code : '' })
   }
 }
 
-function perform(ctx: Ctx, state: State, act: Act): void {
-  switch (act.do) {
+function perform(ctx: Ctx, state: State, action: PuppetAction): void {
+  switch (action.do) {
     case 'tell':
-      for (let i = 0; i < (act.times ?? 1); i++) ctx.tell(act.to as PuppetRef, 'note', { text: act.text.replace('#', String(i)) })
+      for (let i = 0; i < (action.times ?? 1); i++) ctx.tell(action.to as PuppetRef, 'note', { text: action.text.replace('#', String(i)) })
       return
     case 'ask':
-      for (let i = 0; i < (act.times ?? 1); i++) state.flows.push(ctx.run(outcome(ctx, act)))
+      for (let i = 0; i < (action.times ?? 1); i++) state.flows.push(ctx.run(askAndLog(ctx, action)))
       return
     case 'open':
-      return void state.flows.push(ctx.run(reader(ctx, act)))
+      return void state.flows.push(ctx.run(openAndRead(ctx, action)))
     case 'giveUp':
       for (const flow of state.flows.splice(0)) flow.cancel()
       return
     case 'monitor':
-      return ctx.monitor(act.actor)
+      return ctx.monitor(action.actor)
     case 'demonitor':
-      return ctx.demonitor(act.actor)
+      return ctx.demonitor(action.actor)
     case 'spawn':
-      return void ctx.spawn(act.name, cast[act.actor] as PuppetActor, act.args, act.thread === undefined ? {} : { thread: act.thread })
+      return void ctx.spawn(
+        action.name,
+        testActors[action.actor] as PuppetActor,
+        action.args,
+        action.thread === undefined ? {} : { thread: action.thread }
+      )
     case 'stopActor':
-      return ctx.stopActor(act.actor, act.reason)
+      return ctx.stopActor(action.actor, action.reason)
     case 'timer':
-      return ctx.timer(act.name, act.clock, act.delayMs)
+      return ctx.timer(action.name, action.clock, action.delayMs)
     case 'cancel':
-      return ctx.cancel(act.name)
+      return ctx.cancel(action.name)
     case 'save':
-      return ctx.save(new TextEncoder().encode(act.text))
+      return ctx.save(new TextEncoder().encode(action.text))
     case 'port':
-      return ctx.tell(ctx.port(jar), 'keep', act.text)
+      return ctx.tell(ctx.port(jar), 'keep', action.text)
     case 'log':
-      return ctx.log('note', { text: act.text })
+      return ctx.log('note', { text: action.text })
     case 'random':
       return ctx.log('random', { number: ctx.random() })
     case 'throw':
-      throw new Error(act.text)
+      throw new Error(action.text)
     case 'release':
-      for (const later of state.held) ctx.answer(later, act.text)
+      for (const deferred of state.held) ctx.reply(deferred, action.text)
       return
     case 'push':
-      for (const sink of state.sinks) pushAll(sink, act.items)
+      for (const sink of state.sinks) pushAll(sink, action.items)
       return
     case 'end':
       for (const sink of state.sinks) sink.end()
       return
     case 'stop':
-      return ctx.stop(act.reason)
+      return ctx.stop(action.reason)
   }
 }
 
-const play = (ctx: Ctx, state: State, acts: readonly Act[]): void => {
-  for (const act of acts) perform(ctx, state, act)
+const play = (ctx: Ctx, state: State, actions: readonly PuppetAction[]): void => {
+  for (const action of actions) perform(ctx, state, action)
 }
 
-function* lingering(ctx: Ctx, delayMs: number, tag: string): Flow<string> {
+function* sleepAndLog(ctx: Ctx, delayMs: number, tag: string): Flow<string> {
   let ended = 'returned'
   try {
     yield* sleep('real', delayMs)
@@ -201,26 +206,26 @@ function pushAll(sink: Sink<number>, items: number): number {
   return pushed
 }
 
-function* pushFlow(ctx: Turn<PuppetProtocol, 'a' | 'b', Stream<number>>, { items, finish }: Feed): Flow<void | Refusal> {
+function* pushFlow(ctx: HandlerContext<PuppetProtocol, 'a' | 'b', Stream<number>>, { items, finish }: FeedOptions): Flow<void | Rejection> {
   const sink = ctx.stream()
   let ended = 'returned'
   try {
     for (let n = 0; items < 0 || n < items; n++) {
-      if (!(yield* credit(sink))) {
+      if (!(yield* waitForCredit(sink))) {
         ended = 'closed'
         return
       }
       sink.push(n)
     }
     ended = 'finished'
-    return finish === 'fail' ? refuse('spoilt', 'the feed went bad') : undefined
+    return finish === 'fail' ? reject('spoilt', 'the feed went bad') : undefined
   } finally {
     ctx.log('feed over', { ended })
   }
 }
 
 /** Opens its stream after a delay, and then blocks on a timer instead of on its consumer. */
-function* lateFlow(ctx: Turn<PuppetProtocol, 'a' | 'b', Stream<number>>): Flow<void> {
+function* lateFlow(ctx: HandlerContext<PuppetProtocol, 'a' | 'b', Stream<number>>): Flow<void> {
   yield* sleep('real', 1)
   ctx.stream().push(0)
   try {
@@ -235,13 +240,13 @@ export const puppet: PuppetActor = {
   ports: [jar],
   init(ctx, args) {
     const state: State = { handled: 0, settles: args?.settles ?? false, held: [], flows: [], sinks: [] }
-    ctx.log('started', { life: ctx.life })
+    ctx.log('started', { life: ctx.incarnation })
     play(ctx, state, args?.init ?? [])
     return state
   },
   on: {
-    play(ctx, state, acts) {
-      play(ctx, state, acts)
+    play(ctx, state, actions) {
+      play(ctx, state, actions)
       return 'played'
     },
     note(ctx, state, { text }) {
@@ -252,46 +257,46 @@ export const puppet: PuppetActor = {
       state.handled++
       return text
     },
-    decline: () => refuse('not today', 'declined'),
+    decline: () => reject('not today', 'declined'),
     later(ctx, _state, { delayMs, text }) {
-      const later = ctx.defer()
+      const deferred = ctx.defer()
       ctx.run(
         (function* (): Flow<void> {
           yield* sleep('real', delayMs)
-          ctx.answer(later, text)
+          ctx.reply(deferred, text)
         })()
       )
-      return later
+      return deferred
     },
     hold(ctx, state) {
       ctx.log('held')
-      const later = ctx.defer()
-      state.held.push(later)
-      return later
+      const deferred = ctx.defer()
+      state.held.push(deferred)
+      return deferred
     },
     release(ctx, state, text) {
       const held = state.held.splice(0)
-      for (const later of held) {
-        ctx.answer(later, text)
-        ctx.answer(later, 'twice')
+      for (const deferred of held) {
+        ctx.reply(deferred, text)
+        ctx.reply(deferred, 'twice')
       }
       return held.length
     },
-    linger: (ctx, _state, { delayMs, tag }) => lingering(ctx, delayMs, tag),
-    blow(ctx, state, acts) {
-      play(ctx, state, acts)
+    linger: (ctx, _state, { delayMs, tag }) => sleepAndLog(ctx, delayMs, tag),
+    blow(ctx, state, actions) {
+      play(ctx, state, actions)
       throw new Error('blown')
     },
     left: ctx => ctx.leftMs,
-    life: (ctx, state) => ({ life: ctx.life, handled: state.handled }),
+    life: (ctx, state) => ({ incarnation: ctx.incarnation, handled: state.handled }),
     feed(ctx, state, feed) {
-      if (feed.how === 'refuse') return refuse('not today', 'no feed')
+      if (feed.how === 'refuse') return reject('not today', 'no feed')
       if (feed.how === 'flow') return pushFlow(ctx, feed)
       if (feed.how === 'late') return lateFlow(ctx)
       const sink = ctx.stream()
       state.sinks.push(sink)
       ctx.log('pushed', { count: pushAll(sink, feed.items), credit: sink.credit })
-      if (feed.finish !== 'open') sink.end(feed.finish === 'fail' ? refuse('spoilt', 'the feed went bad') : undefined)
+      if (feed.finish !== 'open') sink.end(feed.finish === 'fail' ? reject('spoilt', 'the feed went bad') : undefined)
       return sink
     }
   },
@@ -321,7 +326,7 @@ export const jarPort = (owner: string): AnyActor => ({
   stopping: (ctx: Context<unknown>) => ctx.log('jar closed', { owner })
 })
 
-export const cast: Readonly<Record<string, PuppetActor>> = {
+export const testActors: Readonly<Record<string, PuppetActor>> = {
   puppet,
   'guarded-puppet': guardedPuppet,
   'small-puppet': smallPuppet

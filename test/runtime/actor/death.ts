@@ -1,25 +1,25 @@
 // Test cases for actor exits. They check which actors are notified, when and with what reason, and what happens to children and ports.
 
-import { type Case, type Harness, linesOf, outcome, play, playThrough, texts } from './harness.js'
+import { awaitOutcome, type Harness, linesOf, loggedTexts, play, playAndFlush, type SemanticsCase } from './harness.js'
 
 const a = 'm1/a'
 const b = 'm2/b'
 
-const told = (h: Harness, watcher = a): unknown[] => linesOf(h, watcher, 'down').map(line => line.fields)
+const downNotifications = (h: Harness, watcher = a): unknown[] => linesOf(h, watcher, 'down').map(line => line.fields)
 
-async function watched(h: Harness): Promise<void> {
+async function startAndMonitor(h: Harness): Promise<void> {
   await h.start(a)
   await h.start(b)
-  await playThrough(h, a, b, { do: 'monitor', actor: b })
+  await playAndFlush(h, a, b, { do: 'monitor', actor: b })
 }
 
-interface Way {
+interface ExitCause {
   readonly how: string
   readonly reason: RegExp
   kill(h: Harness): Promise<unknown>
 }
 
-const ways: readonly Way[] = [
+const exitCauses: readonly ExitCause[] = [
   { how: 'the actor stopping itself', reason: /^enough$/, kill: h => play(h, b, { do: 'stop', reason: 'enough' }) },
   { how: 'a stop request', reason: /^asked$/, kill: h => play(h, a, { do: 'stopActor', actor: b, reason: 'asked' }) },
   { how: 'a failure', reason: /^failed: blown$/, kill: h => h.ask(b, 'blow', []) },
@@ -28,60 +28,60 @@ const ways: readonly Way[] = [
   { how: 'killing its machine', reason: /./, kill: h => h.kill({ machine: 'm2' }) }
 ]
 
-const monitored = ways.map(
-  ({ how, reason, kill }): Case => ({
+const monitorCases = exitCauses.map(
+  ({ how, reason, kill }): SemanticsCase => ({
     name: `a monitor is notified exactly once of an exit caused by ${how}`,
     async run(t, h) {
-      await watched(h)
+      await startAndMonitor(h)
       await kill(h).catch(() => undefined) // A thread that terminates itself may not reply.
-      await h.until('the monitor is notified', () => told(h).length > 0)
+      await h.until('the monitor is notified', () => downNotifications(h).length > 0)
       await h.pass(10)
-      t.match(told(h), [{ actor: b, reason }])
-      t.equal(told(h).length, 1)
+      t.match(downNotifications(h), [{ actor: b, reason }])
+      t.equal(downNotifications(h).length, 1)
     }
   })
 )
 
-const parented = (['actor', 'thread', 'machine'] as const).flatMap(kind =>
+const parentCases = (['actor', 'thread', 'machine'] as const).flatMap(kind =>
   [false, true].map(
-    (monitors): Case => ({
+    (monitors): SemanticsCase => ({
       name: `a parent is notified exactly once when its child’s ${kind} is killed${monitors ? ', though it monitors it too' : ''}`,
       async run(t, h) {
         await h.start(a)
         await play(h, a, { do: 'spawn', name: b, actor: 'puppet', thread: b })
         await h.until('the child has started', () => linesOf(h, b, 'started').length === 1)
-        if (monitors) await playThrough(h, a, b, { do: 'monitor', actor: b })
+        if (monitors) await playAndFlush(h, a, b, { do: 'monitor', actor: b })
         await h.kill(kind === 'actor' ? { actor: b } : kind === 'thread' ? { thread: b } : { machine: 'm2' })
-        await h.until('the parent is notified', () => told(h).length > 0)
+        await h.until('the parent is notified', () => downNotifications(h).length > 0)
         await h.pass(10)
-        t.hasStrict(told(h), [{ actor: b }])
-        t.equal(told(h).length, 1)
+        t.hasStrict(downNotifications(h), [{ actor: b }])
+        t.equal(downNotifications(h).length, 1)
       }
     })
   )
 )
 
-export const death: readonly Case[] = [
-  ...monitored,
-  ...parented,
+export const exitCases: readonly SemanticsCase[] = [
+  ...monitorCases,
+  ...parentCases,
   {
     name: 'an exit caused by a power loss is reported only when the power is restored',
     async run(t, h) {
-      await watched(h)
+      await startAndMonitor(h)
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'begun' })
       await h.until('b has deferred the request', () => linesOf(h, b, 'held').length === 1)
       await h.cutPower('m2')
       await play(h, a, { do: 'ask', to: b, type: 'echo', body: 'x', timeoutMs: 50, tag: 'later' })
-      t.hasStrict(await outcome(h, 'later'), { code: 'timeout' })
-      t.strictSame(told(h), [])
+      t.hasStrict(await awaitOutcome(h, 'later'), { code: 'timeout' })
+      t.strictSame(downNotifications(h), [])
       t.notOk(
         linesOf(h, a, 'outcome').some(({ fields }) => fields.tag === 'begun'),
         'the request in progress is still pending'
       )
       await h.restorePower('m2')
-      t.hasStrict(await outcome(h, 'begun'), { code: 'down', definite: false })
-      await h.until('the monitor is notified', () => told(h).length > 0)
-      t.strictSame(told(h), [{ actor: b, reason: 'power lost' }])
+      t.hasStrict(await awaitOutcome(h, 'begun'), { code: 'down', definite: false })
+      await h.until('the monitor is notified', () => downNotifications(h).length > 0)
+      t.strictSame(downNotifications(h), [{ actor: b, reason: 'power lost' }])
     }
   },
   {
@@ -89,29 +89,29 @@ export const death: readonly Case[] = [
     async run(t, h) {
       await h.start(a)
       await play(h, a, { do: 'monitor', actor: 'm1/nobody' })
-      await h.until('the monitor is notified', () => told(h).length === 1)
-      t.hasStrict(told(h), [{ actor: 'm1/nobody', reason: 'not running' }])
+      await h.until('the monitor is notified', () => downNotifications(h).length === 1)
+      t.hasStrict(downNotifications(h), [{ actor: 'm1/nobody', reason: 'not running' }])
     }
   },
   {
     name: 'no notification arrives after demonitor',
     async run(t, h) {
-      await watched(h)
-      await playThrough(h, a, b, { do: 'demonitor', actor: b })
+      await startAndMonitor(h)
+      await playAndFlush(h, a, b, { do: 'demonitor', actor: b })
       await h.kill({ actor: b })
       await h.pass(10)
-      t.strictSame(told(h), [])
+      t.strictSame(downNotifications(h), [])
     }
   },
   {
     name: 'an exit notification arrives after the last message of the actor',
     async run(t, h) {
-      await watched(h)
+      await startAndMonitor(h)
       await h.ask(b, 'play', [
         { do: 'tell', to: a, text: 'n#', times: 50 },
         { do: 'stop', reason: 'done' }
       ])
-      await h.until('the monitor is notified', () => told(h).length === 1)
+      await h.until('the monitor is notified', () => downNotifications(h).length === 1)
       const seen = h.lines().filter(line => line.address === a && (line.event === 'note' || line.event === 'down'))
       t.equal(seen.length, 51)
       t.equal(seen.at(-1)?.event, 'down')
@@ -120,18 +120,18 @@ export const death: readonly Case[] = [
   {
     name: 'the notification for a killed thread arrives after the messages that its actors sent',
     async run(t, h) {
-      await watched(h)
+      await startAndMonitor(h)
       await h.start('m1/c', 'puppet', {}, a)
       await play(h, a, { do: 'ask', to: b, type: 'echo', body: 'answered', timeoutMs: 60_000, tag: 'q' })
       await h.until('the request has an outcome', () => h.lines().some(line => line.event === 'outcome'))
       await h.pause({ actor: a })
       await play(h, b, { do: 'tell', to: a, text: 'n#', times: 5 }, { do: 'tell', to: 'm1/c', text: 'sent' })
-      await h.until('the messages have arrived', () => texts(h, 'm1/c').length === 1)
+      await h.until('the messages have arrived', () => loggedTexts(h, 'm1/c').length === 1)
       await h.kill({ thread: b })
       await h.pass(10)
       await h.resume({ actor: a })
-      await h.until('the monitor is notified', () => told(h).length === 1)
-      t.strictSame(texts(h, a), ['n0', 'n1', 'n2', 'n3', 'n4'])
+      await h.until('the monitor is notified', () => downNotifications(h).length === 1)
+      t.strictSame(loggedTexts(h, a), ['n0', 'n1', 'n2', 'n3', 'n4'])
       t.equal(
         h
           .lines()
@@ -148,26 +148,26 @@ export const death: readonly Case[] = [
       await h.start(a, 'puppet', {}, thread)
       await h.start('m1/c', 'puppet', {}, thread)
       await h.start(b)
-      await playThrough(h, a, b, { do: 'monitor', actor: b })
+      await playAndFlush(h, a, b, { do: 'monitor', actor: b })
       await h.kill({ actor: a })
       await h.start(a, 'puppet', {}, thread)
       await h.kill({ actor: b })
       await h.pass(10)
       await h.ask(a, 'echo', 'x')
-      t.strictSame(told(h), [])
+      t.strictSame(downNotifications(h), [])
     }
   },
   {
     name: 'a monitor does not carry over to the next incarnation of the monitored actor',
     async run(t, h) {
       await h.start('m2/keeps', 'puppet', {}, b)
-      await watched(h)
+      await startAndMonitor(h)
       await h.kill({ actor: b })
-      await h.until('the monitor is notified', () => told(h).length === 1)
+      await h.until('the monitor is notified', () => downNotifications(h).length === 1)
       await h.start(b, 'puppet', {}, b)
       await h.kill({ thread: b })
       await h.pass(10)
-      t.equal(told(h).length, 1)
+      t.equal(downNotifications(h).length, 1)
     }
   },
   {
@@ -191,11 +191,11 @@ export const death: readonly Case[] = [
       const spawn = { do: 'spawn', name: 'child', actor: 'puppet' } as const
       await play(h, a, spawn)
       await play(h, a, spawn)
-      await h.until('the parent is notified', () => told(h).length === 1)
-      t.hasStrict(told(h), [{ actor: 'm1/child', reason: 'runs already' }])
+      await h.until('the parent is notified', () => downNotifications(h).length === 1)
+      t.hasStrict(downNotifications(h), [{ actor: 'm1/child', reason: 'runs already' }])
       t.strictSame(await h.ask('m1/child', 'echo', 'x'), { ok: true, value: 'x' })
       await h.kill({ actor: 'm1/child' })
-      await h.until('the parent is notified again', () => told(h).length === 2)
+      await h.until('the parent is notified again', () => downNotifications(h).length === 2)
       t.equal(linesOf(h, 'm1/child', 'started').length, 1)
     }
   },
@@ -206,9 +206,9 @@ export const death: readonly Case[] = [
       const args = { init: [{ do: 'throw', text: 'stillborn' }] } as const
       await play(h, a, { do: 'spawn', name: 'near', actor: 'puppet', args })
       await play(h, a, { do: 'spawn', name: 'far', actor: 'puppet', args, thread: 'm1/far' })
-      await h.until('the parent is notified', () => told(h).length === 2)
+      await h.until('the parent is notified', () => downNotifications(h).length === 2)
       t.hasStrict(
-        told(h).sort((x, y) => ((x as { actor: string }).actor < (y as { actor: string }).actor ? -1 : 1)),
+        downNotifications(h).sort((x, y) => ((x as { actor: string }).actor < (y as { actor: string }).actor ? -1 : 1)),
         [
           { actor: 'm1/far', reason: 'failed: stillborn' },
           { actor: 'm1/near', reason: 'failed: stillborn' }
@@ -221,8 +221,8 @@ export const death: readonly Case[] = [
     async run(t, h) {
       await h.start(a)
       await play(h, a, { do: 'spawn', name: 'far', actor: 'puppet', thread: 'm1/far' }, { do: 'tell', to: 'm1/far', text: 'n#', times: 3 })
-      await h.until('the messages have arrived', () => texts(h, 'm1/far').length === 3)
-      t.strictSame(texts(h, 'm1/far'), ['n0', 'n1', 'n2'])
+      await h.until('the messages have arrived', () => loggedTexts(h, 'm1/far').length === 3)
+      t.strictSame(loggedTexts(h, 'm1/far'), ['n0', 'n1', 'n2'])
     }
   },
   {
@@ -240,7 +240,7 @@ export const death: readonly Case[] = [
         order.map(line => line.event),
         ['started', 'jar opened', 'jar', 'jar', 'jar closed', 'started', 'jar opened', 'jar']
       )
-      t.strictSame(told(h), [])
+      t.strictSame(downNotifications(h), [])
     }
   },
   {
@@ -252,10 +252,10 @@ export const death: readonly Case[] = [
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'begun' })
       await h.until('b has deferred the request', () => linesOf(h, b, 'held').length === 1)
       await h.pause({ actor: b })
-      await playThrough(h, a, 'm2/c', { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'waiting' })
+      await playAndFlush(h, a, 'm2/c', { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'waiting' })
       await h.kill({ actor: b })
-      t.hasStrict(await outcome(h, 'begun'), { code: 'down', definite: false })
-      t.hasStrict(await outcome(h, 'waiting'), { code: 'down', definite: true })
+      t.hasStrict(await awaitOutcome(h, 'begun'), { code: 'down', definite: false })
+      t.hasStrict(await awaitOutcome(h, 'waiting'), { code: 'down', definite: true })
     }
   }
 ]

@@ -1,6 +1,6 @@
 // Test cases for link and clock faults, which must behave the same in worker threads and in the simulator.
 
-import { type Case, type Harness, linesOf, play, playThrough, texts } from './harness.js'
+import { type Harness, linesOf, loggedTexts, play, playAndFlush, type SemanticsCase } from './harness.js'
 
 const a = 'm1/a'
 const b = 'm2/b'
@@ -9,7 +9,7 @@ const numbered = (count: number): string[] => Array.from({ length: count }, (_, 
 const fired = (h: Harness, address: string, timer: string) => linesOf(h, address, 'fired').filter(line => line.fields.timer === timer)
 
 /** Reads the real clock and the cluster clock of an actor. */
-export async function clocksOf(h: Harness, address: string): Promise<{ nowMs: number; clusterMs: number }> {
+export async function readClocks(h: Harness, address: string): Promise<{ nowMs: number; clusterMs: number }> {
   const before = fired(h, address, 'b').length
   await play(h, address, { do: 'timer', name: 'b', clock: 'real', delayMs: 0 })
   await h.until('the clocks are reported', () => fired(h, address, 'b').length > before)
@@ -17,33 +17,33 @@ export async function clocksOf(h: Harness, address: string): Promise<{ nowMs: nu
 }
 
 /** Returns how many hours the first actor's cluster clock is ahead of the second's, rounded. */
-export const hoursAhead = async (h: Harness, one: string, other: string): Promise<number> =>
-  Math.round(((await clocksOf(h, one)).clusterMs - (await clocksOf(h, other)).clusterMs) / hourMs) + 0
+export const hoursAhead = async (h: Harness, address: string, other: string): Promise<number> =>
+  Math.round(((await readClocks(h, address)).clusterMs - (await readClocks(h, other)).clusterMs) / hourMs) + 0
 
-export const faults: readonly Case[] = [
+export const faultCases: readonly SemanticsCase[] = [
   {
     name: 'a faulty link can lose, duplicate and reorder messages, but jitter alone preserves their order',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
-      await playThrough(h, a, b)
-      const arriving = async (link: Parameters<Harness['setLinks']>[0][string]): Promise<unknown[]> => {
-        const before = texts(h, b).length
+      await playAndFlush(h, a, b)
+      const sendOver = async (link: Parameters<Harness['setLinks']>[0][string]): Promise<unknown[]> => {
+        const before = loggedTexts(h, b).length
         await h.setLinks({ 'm1>m2': link })
         await play(h, a, { do: 'tell', to: b, text: 'n#', times: 100 })
         await h.setLinks({})
         await h.pass(link.reorder === undefined ? 0 : 100)
-        await playThrough(h, a, b)
-        return texts(h, b).slice(before)
+        await playAndFlush(h, a, b)
+        return loggedTexts(h, b).slice(before)
       }
-      const left = await arriving({ loss: 0.5 })
-      t.ok(left.length > 10 && left.length < 90, `about half of the 100 messages arrive (got ${left.length})`)
+      const delivered = await sendOver({ loss: 0.5 })
+      t.ok(delivered.length > 10 && delivered.length < 90, `about half of the 100 messages arrive (got ${delivered.length})`)
       t.strictSame(
-        await arriving({ duplicate: 1 }),
+        await sendOver({ duplicate: 1 }),
         numbered(100).flatMap(text => [text, text])
       )
-      t.strictSame(await arriving({ delayMs: 1, jitterMs: 10 }), numbered(100))
-      const shuffled = await arriving({ reorder: 0.5 })
+      t.strictSame(await sendOver({ delayMs: 1, jitterMs: 10 }), numbered(100))
+      const shuffled = await sendOver({ reorder: 0.5 })
       t.strictNotSame(shuffled, numbered(100))
       t.strictSame(shuffled.sort(), numbered(100).sort())
     }
@@ -55,7 +55,7 @@ export const faults: readonly Case[] = [
       await h.start(b)
       await h.start('m2/c', 'puppet', {}, b)
       await h.start('m2/stays', 'puppet', {}, b)
-      await playThrough(h, a, b, { do: 'monitor', actor: b }, { do: 'monitor', actor: 'm2/c' })
+      await playAndFlush(h, a, b, { do: 'monitor', actor: b }, { do: 'monitor', actor: 'm2/c' })
       const dead = (): unknown[] => linesOf(h, a, 'down').map(line => line.fields.actor)
       await h.setLinks({ 'm2>m1': { loss: 1 } })
       await h.kill({ actor: b })
@@ -82,7 +82,7 @@ export const faults: readonly Case[] = [
       t.equal(await hoursAhead(h, a, b), -3)
       t.equal(fired(h, a, 'a').length, 0)
 
-      const before = await clocksOf(h, a)
+      const before = await readClocks(h, a)
       await h.setClocks({ m1: { jumps: { first: hourMs } } })
       await h.until('the timer fires', () => fired(h, a, 'a').length === 1)
       await h.setClocks({ m1: { jumps: { first: hourMs, second: hourMs } } })
@@ -90,13 +90,13 @@ export const faults: readonly Case[] = [
       await h.setClocks({})
       t.equal(await hoursAhead(h, a, b), 0)
       t.equal(
-        Math.round(((await clocksOf(h, a)).nowMs - before.nowMs) / hourMs),
+        Math.round(((await readClocks(h, a)).nowMs - before.nowMs) / hourMs),
         2,
         'the real clock does not go back when the fault is healed'
       )
 
       await play(h, a, { do: 'timer', name: 'a', clock: 'real', delayMs: hourMs })
-      const armed = await clocksOf(h, a)
+      const armed = await readClocks(h, a)
       await h.setClocks({ m1: { rate: 100_000 } })
       await h.until('the one-hour timer fires', () => fired(h, a, 'a').length === 2)
       t.ok(

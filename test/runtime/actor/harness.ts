@@ -2,15 +2,15 @@
 
 import type { Test } from 'tap'
 import type { ClockCondition, LinkCondition, Outcome } from '../../../lib/runtime/actor/index.js'
-import type { Act, PuppetArgs, PuppetProtocol } from './cast.js'
+import type { PuppetAction, PuppetArgs, PuppetProtocol } from './cast.js'
 
-export interface Line {
+export interface LogLine {
   readonly address: string
   readonly event: string
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-export type Target = { readonly actor: string } | { readonly thread: string } | { readonly machine: string }
+export type FaultTarget = { readonly actor: string } | { readonly thread: string } | { readonly machine: string }
 
 export interface Harness {
   /** Starts the named test actor in `thread`, or by default in its own thread. Resolves once its `init` has run. */
@@ -22,15 +22,15 @@ export interface Harness {
     timeoutMs?: number
   ): Promise<Outcome<ReturnType<PuppetProtocol[K]>>>
   /** Kills the target immediately. */
-  kill(target: Target): Promise<void>
+  kill(target: FaultTarget): Promise<void>
   cutPower(machine: string): Promise<void>
   restorePower(machine: string): Promise<void>
-  pause(target: Target): Promise<void>
-  resume(target: Target): Promise<void>
+  pause(target: FaultTarget): Promise<void>
+  resume(target: FaultTarget): Promise<void>
   /** Returns all log lines so far. Lines from the same thread are in order. */
-  lines(): readonly Line[]
-  /** Waits until the predicate holds; rejects, naming `what`, if it does not within a generous limit. */
-  until(what: string, predicate: () => boolean | Promise<boolean>): Promise<void>
+  lines(): readonly LogLine[]
+  /** Waits until the predicate holds; rejects, naming `description`, if it does not within a generous limit. */
+  until(description: string, predicate: () => boolean | Promise<boolean>): Promise<void>
   /** Lets real time pass. Use it only to show that something does not happen. */
   pass(ms: number): Promise<void>
   advanceCluster(ms: number): Promise<void>
@@ -49,7 +49,7 @@ export interface Harness {
   close(): Promise<void>
 }
 
-export interface Case {
+export interface SemanticsCase {
   readonly name: string
   /** The harness capability that the case requires. The case is skipped on hosts that lack it. */
   readonly needs?: 'skipTime' | 'fillDisk' | 'slowDisk'
@@ -57,22 +57,22 @@ export interface Case {
 }
 
 /** Makes a puppet perform the actions, and throws if the request fails. */
-export async function play(h: Harness, puppet: string, ...acts: Act[]): Promise<void> {
-  const outcome = await h.ask(puppet, 'play', acts)
-  if (!outcome.ok) throw new Error(`${puppet} did not play: ${JSON.stringify(outcome.error)}`)
+export async function play(h: Harness, puppet: string, ...actions: PuppetAction[]): Promise<void> {
+  const result = await h.ask(puppet, 'play', actions)
+  if (!result.ok) throw new Error(`${puppet} did not play: ${JSON.stringify(result.error)}`)
 }
 
-export const linesOf = (h: Harness, address: string, event: string): Line[] =>
+export const linesOf = (h: Harness, address: string, event: string): LogLine[] =>
   h.lines().filter(line => line.address === address && line.event === event)
 
-export const texts = (h: Harness, address: string): unknown[] => linesOf(h, address, 'note').map(line => line.fields.text)
+export const loggedTexts = (h: Harness, address: string): unknown[] => linesOf(h, address, 'note').map(line => line.fields.text)
 
-export const outcomeOf = (h: Harness, tag: string): Line['fields'] | undefined =>
+export const outcomeOf = (h: Harness, tag: string): LogLine['fields'] | undefined =>
   h.lines().find(line => line.event === 'outcome' && line.fields.tag === tag)?.fields
 
-export async function outcome(h: Harness, tag: string): Promise<Line['fields']> {
+export async function awaitOutcome(h: Harness, tag: string): Promise<LogLine['fields']> {
   await h.until(`an outcome of ${tag}`, () => outcomeOf(h, tag) !== undefined)
-  return outcomeOf(h, tag) as Line['fields']
+  return outcomeOf(h, tag) as LogLine['fields']
 }
 
 let probes = 0
@@ -81,8 +81,8 @@ let probes = 0
  * Makes a puppet perform the actions, and waits until `to` has handled the messages sent to it. An echo request on the
  * same route confirms this.
  */
-export async function playThrough(h: Harness, puppet: string, to: string, ...acts: Act[]): Promise<void> {
+export async function playAndFlush(h: Harness, puppet: string, to: string, ...actions: PuppetAction[]): Promise<void> {
   const tag = `probe ${++probes}`
-  await play(h, puppet, ...acts, { do: 'ask', to, type: 'echo', body: tag, timeoutMs: 60_000, tag })
-  await outcome(h, tag)
+  await play(h, puppet, ...actions, { do: 'ask', to, type: 'echo', body: tag, timeoutMs: 60_000, tag })
+  await awaitOutcome(h, tag)
 }

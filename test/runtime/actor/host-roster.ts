@@ -2,10 +2,10 @@
 
 import type { RosterModule } from '../../../lib/cluster/index.js'
 import type { AnyActor } from '../../../lib/runtime/actor/index.js'
-import { cast, jarPort } from './cast.js'
+import { jarPort, testActors } from './cast.js'
 
 export const load: RosterModule['load'] = async name => {
-  const actor = cast[name]
+  const actor = testActors[name]
   if (actor === undefined) throw new Error(`no actor is called ${name}`)
   return actor as unknown as AnyActor
 }

@@ -1,12 +1,12 @@
 // Test cases for message order, asks and their failures, mailboxes, and turns that throw.
 
-import { type Case, linesOf, outcome, outcomeOf, play, playThrough, texts } from './harness.js'
+import { awaitOutcome, linesOf, loggedTexts, outcomeOf, play, playAndFlush, type SemanticsCase } from './harness.js'
 
 const a = 'm1/a'
 const b = 'm2/b'
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${i}`)
 
-export const messages: readonly Case[] = [
+export const messageCases: readonly SemanticsCase[] = [
   {
     name: 'messages from one sender arrive in order across machines, across threads and within a thread',
     async run(t, h) {
@@ -17,8 +17,8 @@ export const messages: readonly Case[] = [
       for (const to of [b, 'm1/c', 'm1/d']) {
         await play(h, a, { do: 'tell', to, text: 'n#', times: 300 })
         await play(h, a, { do: 'tell', to, text: 'last' })
-        await h.until(`${to} has received all messages`, () => texts(h, to).length === 301)
-        t.strictSame(texts(h, to), [...numbered(300), 'last'], to)
+        await h.until(`${to} has received all messages`, () => loggedTexts(h, to).length === 301)
+        t.strictSame(loggedTexts(h, to), [...numbered(300), 'last'], to)
       }
     }
   },
@@ -39,11 +39,11 @@ export const messages: readonly Case[] = [
       await h.start(a)
       await h.start(b)
       await play(h, a, { do: 'ask', to: b, type: 'later', body: { delayMs: 500, text: 'late' }, timeoutMs: 10, tag: 'late' })
-      t.hasStrict(await outcome(h, 'late'), { code: 'timeout', definite: false })
+      t.hasStrict(await awaitOutcome(h, 'late'), { code: 'timeout', definite: false })
       await h.pass(550)
       t.equal(h.lines().filter(line => line.event === 'outcome').length, 1)
-      const left = await h.ask(a, 'left', undefined, 60_000)
-      t.ok(left.ok && left.value > 0 && left.value <= 60_000, 'the handler sees the remaining timeout of the caller')
+      const remaining = await h.ask(a, 'left', undefined, 60_000)
+      t.ok(remaining.ok && remaining.value > 0 && remaining.value <= 60_000, 'the handler sees the remaining timeout of the caller')
     }
   },
   {
@@ -56,7 +56,7 @@ export const messages: readonly Case[] = [
       await h.until('b has deferred the request', () => linesOf(h, b, 'held').length === 1)
       t.equal(outcomeOf(h, 'held'), undefined)
       t.strictSame(await h.ask(b, 'release', 'free'), { ok: true, value: 1 })
-      t.hasStrict(await outcome(h, 'held'), { value: 'free' })
+      t.hasStrict(await awaitOutcome(h, 'held'), { value: 'free' })
     }
   },
   {
@@ -64,21 +64,21 @@ export const messages: readonly Case[] = [
     async run(t, h) {
       await h.start(a)
       await h.start(b)
-      const lingers = (tag: string): readonly unknown[] => linesOf(h, b, 'linger').filter(line => line.fields.tag === tag)
-      const asks = (tag: string, timeoutMs: number) =>
+      const flowEndLogs = (tag: string): readonly unknown[] => linesOf(h, b, 'linger').filter(line => line.fields.tag === tag)
+      const askLinger = (tag: string, timeoutMs: number) =>
         play(h, a, { do: 'ask', to: b, type: 'linger', body: { delayMs: 120_000, tag }, timeoutMs, tag })
-      await asks('given up', 60_000)
+      await askLinger('given up', 60_000)
       await play(h, a, { do: 'giveUp' })
-      await h.until('the flow ended', () => lingers('given up').length === 1)
-      await asks('timed out', 10)
-      await h.until('the flow ended', () => lingers('timed out').length === 1)
-      await asks('orphaned', 60_000)
+      await h.until('the flow ended', () => flowEndLogs('given up').length === 1)
+      await askLinger('timed out', 10)
+      await h.until('the flow ended', () => flowEndLogs('timed out').length === 1)
+      await askLinger('orphaned', 60_000)
       await h.ask(b, 'echo', 'after it began')
       await h.kill({ actor: a })
-      await h.until('the flow ended', () => lingers('orphaned').length === 1)
-      t.hasStrict(lingers('given up'), [{ fields: { ended: 'returned' } }])
-      t.hasStrict(lingers('timed out'), [{ fields: { ended: 'returned' } }])
-      t.hasStrict(lingers('orphaned'), [{ fields: { ended: 'returned' } }])
+      await h.until('the flow ended', () => flowEndLogs('orphaned').length === 1)
+      t.hasStrict(flowEndLogs('given up'), [{ fields: { ended: 'returned' } }])
+      t.hasStrict(flowEndLogs('timed out'), [{ fields: { ended: 'returned' } }])
+      t.hasStrict(flowEndLogs('orphaned'), [{ fields: { ended: 'returned' } }])
       t.equal(outcomeOf(h, 'given up'), undefined, 'a cancelled caller receives no outcome')
     }
   },
@@ -89,7 +89,7 @@ export const messages: readonly Case[] = [
       await h.start(b)
       await h.pause({ actor: b })
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 10, tag: 'stale' })
-      t.hasStrict(await outcome(h, 'stale'), { code: 'timeout', definite: false })
+      t.hasStrict(await awaitOutcome(h, 'stale'), { code: 'timeout', definite: false })
       await h.pass(30)
       await h.resume({ actor: b })
       await h.ask(b, 'echo', 'x')
@@ -105,10 +105,10 @@ export const messages: readonly Case[] = [
       await h.pause({ actor: b })
       await play(h, a, { do: 'tell', to: b, text: 'n#', times: 10 })
       await play(h, a, { do: 'ask', to: b, type: 'echo', body: 'x', timeoutMs: 60_000, tag: 'refused' })
-      t.hasStrict(await outcome(h, 'refused'), { code: 'overloaded', definite: true })
+      t.hasStrict(await awaitOutcome(h, 'refused'), { code: 'overloaded', definite: true })
       await h.resume({ actor: b })
-      await h.until('b has received four messages', () => texts(h, b).length === 4)
-      t.strictSame(texts(h, b), numbered(4))
+      await h.until('b has received four messages', () => loggedTexts(h, b).length === 4)
+      t.strictSame(loggedTexts(h, b), numbered(4))
       t.hasStrict(await h.counters(b), { deadLetters: 6, refused: 1 })
     }
   },
@@ -117,7 +117,7 @@ export const messages: readonly Case[] = [
     async run(t, h) {
       await h.start(a)
       await h.start(b)
-      await playThrough(h, a, b, { do: 'monitor', actor: b })
+      await playAndFlush(h, a, b, { do: 'monitor', actor: b })
       const outcome = await h.ask(b, 'blow', [
         { do: 'tell', to: a, text: 'never' },
         { do: 'log', text: 'never' },
@@ -126,8 +126,8 @@ export const messages: readonly Case[] = [
       t.hasStrict(outcome, { ok: false, error: { code: 'down', definite: false } })
       await h.until('the monitor is notified', () => linesOf(h, a, 'down').length === 1)
       t.hasStrict(linesOf(h, a, 'down'), [{ fields: { actor: b, reason: 'failed: blown' } }])
-      t.strictSame(texts(h, a), [])
-      t.strictSame(texts(h, b), [])
+      t.strictSame(loggedTexts(h, a), [])
+      t.strictSame(loggedTexts(h, b), [])
       t.strictSame(linesOf(h, 'm2/child', 'started'), [])
     }
   },
@@ -138,13 +138,13 @@ export const messages: readonly Case[] = [
       await h.start(b)
       // This actor keeps the thread alive, so that it can report that the last ask was not handled.
       await h.start('m2/c', 'puppet', {}, b)
-      const acts = [
+      const actions = [
         { do: 'stop', reason: 'one' },
         { do: 'stop', reason: 'two' },
         { do: 'tell', to: a, text: 'last words' }
       ] as const
-      t.strictSame(await h.ask(b, 'play', acts), { ok: true, value: 'played' })
-      await h.until('a has received the message', () => texts(h, a).length === 1)
+      t.strictSame(await h.ask(b, 'play', actions), { ok: true, value: 'played' })
+      await h.until('a has received the message', () => loggedTexts(h, a).length === 1)
       t.hasStrict(await h.ask(b, 'echo', 'x'), { ok: false, error: { definite: true } })
     }
   },
@@ -157,7 +157,7 @@ export const messages: readonly Case[] = [
       const outcome = await h.ask(b, 'blow', [{ do: 'tell', to: a, text: 'never' }])
       t.hasStrict(outcome, { ok: false, error: { code: 'internal', definite: false } })
       t.strictSame(await h.ask(b, 'life'), before, 'the actor has not restarted')
-      t.strictSame(texts(h, a), [])
+      t.strictSame(loggedTexts(h, a), [])
       await h.until('the error is logged', () => linesOf(h, b, 'guarded handler threw').length > 0)
       t.equal(linesOf(h, b, 'guarded handler threw').length, 1)
     }
@@ -176,7 +176,7 @@ export const messages: readonly Case[] = [
       const items = () => linesOf(h, a, 'items').flatMap(line => line.fields.items)
       await h.until('the request is deferred and the items have arrived', () => linesOf(h, b, 'held').length === 1 && items().length === 2)
       await play(h, b, { do: 'timer', name: 'a', clock: 'real', delayMs: 40 })
-      const outcomeOfBlow = await h.ask(b, 'blow', [
+      const throwOutcome = await h.ask(b, 'blow', [
         { do: 'cancel', name: 'a' },
         { do: 'timer', name: 'b', clock: 'real', delayMs: 5 },
         { do: 'timer', name: 'a', clock: 'cluster', delayMs: 60_000 },
@@ -186,16 +186,16 @@ export const messages: readonly Case[] = [
         { do: 'end' },
         { do: 'tell', to: a, text: 'never' }
       ])
-      t.hasStrict(outcomeOfBlow, { ok: false, error: { code: 'internal' } })
+      t.hasStrict(throwOutcome, { ok: false, error: { code: 'internal' } })
       await h.until('the timer fires', () => linesOf(h, b, 'fired').length > 0)
       await h.pass(20)
       t.hasStrict(linesOf(h, b, 'fired'), [{ fields: { timer: 'a' } }])
       t.strictSame(
-        [outcomeOf(h, 'held'), outcomeOf(h, 'never'), texts(h, a), linesOf(h, a, 'held'), linesOf(h, a, 'end')],
+        [outcomeOf(h, 'held'), outcomeOf(h, 'never'), loggedTexts(h, a), linesOf(h, a, 'held'), linesOf(h, a, 'end')],
         [undefined, undefined, [], [], []]
       )
       await play(h, b, { do: 'release', text: 'free' }, { do: 'push', items: 1 }, { do: 'end' })
-      t.hasStrict(await outcome(h, 'held'), { value: 'free' })
+      t.hasStrict(await awaitOutcome(h, 'held'), { value: 'free' })
       await h.until('the stream ends', () => linesOf(h, a, 'end').length === 1)
       t.strictSame(items(), [0, 1, 0])
     }
@@ -208,7 +208,7 @@ export const messages: readonly Case[] = [
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'held' })
       await h.until('b has deferred the request', () => linesOf(h, b, 'held').length === 1)
       t.hasStrict(await h.ask(b, 'blow', [{ do: 'release', text: 'never' }]), { ok: false, error: { code: 'down', definite: false } })
-      t.hasStrict(await outcome(h, 'held'), { code: 'down', definite: false })
+      t.hasStrict(await awaitOutcome(h, 'held'), { code: 'down', definite: false })
     }
   },
   {
@@ -220,16 +220,16 @@ export const messages: readonly Case[] = [
       await h.ask(b, 'echo', 'x')
       const before = await h.ask(b, 'life')
       await h.pause({ actor: b })
-      const question = { do: 'ask', to: b, type: 'echo', body: 'x', timeoutMs: 60_000, tag: 'q' } as const
-      await playThrough(h, a, 'm2/c', { do: 'tell', to: b, text: 'n#', times: 3 }, question)
+      const request = { do: 'ask', to: b, type: 'echo', body: 'x', timeoutMs: 60_000, tag: 'q' } as const
+      await playAndFlush(h, a, 'm2/c', { do: 'tell', to: b, text: 'n#', times: 3 }, request)
       await h.kill({ actor: b })
-      t.hasStrict(await outcome(h, 'q'), { code: 'down', definite: true })
+      t.hasStrict(await awaitOutcome(h, 'q'), { code: 'down', definite: true })
       await h.start(b, 'puppet', {}, b)
       const after = await h.ask(b, 'life')
-      t.strictSame(texts(h, b), [])
+      t.strictSame(loggedTexts(h, b), [])
       t.hasStrict(before, { value: { handled: 1 } })
       t.hasStrict(after, { value: { handled: 0 } })
-      t.not(before.ok && before.value.life, after.ok && after.value.life)
+      t.not(before.ok && before.value.incarnation, after.ok && after.value.incarnation)
     }
   },
   {
@@ -248,7 +248,7 @@ export const messages: readonly Case[] = [
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'new' })
       await held(2)
       await h.ask(b, 'release', 'answer')
-      t.hasStrict(await outcome(h, 'new'), { value: 'answer' })
+      t.hasStrict(await awaitOutcome(h, 'new'), { value: 'answer' })
       t.equal(outcomeOf(h, 'old'), undefined)
     }
   },
@@ -259,7 +259,7 @@ export const messages: readonly Case[] = [
       await h.start(b, 'puppet', { settles: true })
       await h.start('m2/c', 'puppet', {}, b)
       await h.pause({ actor: b })
-      await playThrough(h, a, 'm2/c', { do: 'tell', to: b, text: 'n#', times: 20 })
+      await playAndFlush(h, a, 'm2/c', { do: 'tell', to: b, text: 'n#', times: 20 })
       const before = linesOf(h, b, 'settled').length
       await h.resume({ actor: b })
       await h.until('b has settled', () => linesOf(h, b, 'settled').at(-1)?.fields.handled === 20)

@@ -1,4 +1,4 @@
 import { HostHarness } from '../threads/host-harness.js'
-import { semantics } from './semantics.js'
+import { runSemanticsSuite } from './semantics.js'
 
-semantics('worker threads', () => HostHarness.start())
+runSemanticsSuite('worker threads', () => HostHarness.start())

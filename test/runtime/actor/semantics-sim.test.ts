@@ -1,9 +1,9 @@
 import { Packr, Unpackr } from 'msgpackr'
 import { machineOf, type Outcome } from '../../../lib/runtime/actor/index.js'
-import { inject, setLinks, World } from '../../../lib/runtime/sim/index.js'
-import { type Act, cast, jarPort, type PuppetArgs, type PuppetProtocol, type PuppetRef } from './cast.js'
-import type { Harness, Line, Target } from './harness.js'
-import { semantics } from './semantics.js'
+import { injectChange, setLinkConditions, World } from '../../../lib/runtime/sim/index.js'
+import { jarPort, type PuppetAction, type PuppetArgs, type PuppetProtocol, type PuppetRef, testActors } from './cast.js'
+import type { FaultTarget, Harness, LogLine } from './harness.js'
+import { runSemanticsSuite } from './semantics.js'
 
 const limitMs = 60_000
 const packr = new Packr({ sequential: true })
@@ -16,12 +16,12 @@ const unpackr = new Unpackr({ sequential: true, structures: [] })
 class SimHarness implements Harness {
   readonly skipTime = true
   readonly #world: World
-  readonly #lines: Line[] = []
+  readonly #lines: LogLine[] = []
 
   constructor(seed: number) {
     this.#world = new World({
       seed,
-      handover: { wireCopy: body => unpackr.unpack(packr.pack(body)), wireCopyShare: 0.5 },
+      messagePassing: { wireCopy: body => unpackr.unpack(packr.pack(body)), wireCopyShare: 0.5 },
       ports: { jar: jarPort }
     })
     this.#world.onLog(line => this.#lines.push(line))
@@ -29,7 +29,7 @@ class SimHarness implements Harness {
 
   async start(address: string, actor = 'puppet', args?: PuppetArgs, thread?: string): Promise<void> {
     const before = this.#started(address)
-    this.#world.start(address, cast[actor] as NonNullable<(typeof cast)[string]>, args, thread)
+    this.#world.start(address, testActors[actor] as NonNullable<(typeof testActors)[string]>, args, thread)
     await this.until(`${address} started`, () => this.#started(address) > before)
   }
 
@@ -39,42 +39,42 @@ class SimHarness implements Harness {
     body?: Parameters<PuppetProtocol[K]>[0],
     timeoutMs = limitMs
   ): Promise<Outcome<ReturnType<PuppetProtocol[K]>>> {
-    const outcome = this.#world.client.call(to as PuppetRef, timeoutMs, type as 'play', body as Act[])
+    const outcome = this.#world.client.call(to as PuppetRef, timeoutMs, type as 'play', body as PuppetAction[])
     return outcome as unknown as Outcome<ReturnType<PuppetProtocol[K]>>
   }
 
-  async kill(target: Target): Promise<void> {
-    if ('actor' in target) inject(this.#world, { fault: 'crashActor', ...target })
-    else if ('thread' in target) inject(this.#world, { fault: 'crashThread', ...target })
-    else inject(this.#world, { fault: 'crashMachine', ...target, power: false })
+  async kill(target: FaultTarget): Promise<void> {
+    if ('actor' in target) injectChange(this.#world, { fault: 'crashActor', ...target })
+    else if ('thread' in target) injectChange(this.#world, { fault: 'crashThread', ...target })
+    else injectChange(this.#world, { fault: 'crashMachine', ...target, power: false })
   }
 
   async cutPower(machine: string): Promise<void> {
-    inject(this.#world, { fault: 'crashMachine', machine, power: true })
+    injectChange(this.#world, { fault: 'crashMachine', machine, power: true })
   }
 
   async restorePower(machine: string): Promise<void> {
-    inject(this.#world, { fault: 'restartMachine', machine })
+    injectChange(this.#world, { fault: 'restartMachine', machine })
   }
 
-  async pause(target: Target): Promise<void> {
-    if ('actor' in target) inject(this.#world, { fault: 'pauseActor', ...target })
-    else if ('thread' in target) inject(this.#world, { fault: 'pauseThread', ...target })
-    else inject(this.#world, { fault: 'pauseMachine', ...target })
+  async pause(target: FaultTarget): Promise<void> {
+    if ('actor' in target) injectChange(this.#world, { fault: 'pauseActor', ...target })
+    else if ('thread' in target) injectChange(this.#world, { fault: 'pauseThread', ...target })
+    else injectChange(this.#world, { fault: 'pauseMachine', ...target })
   }
 
-  async resume(target: Target): Promise<void> {
-    if ('actor' in target) inject(this.#world, { fault: 'resumeActor', ...target })
-    else if ('thread' in target) inject(this.#world, { fault: 'resumeThread', ...target })
-    else inject(this.#world, { fault: 'resumeMachine', ...target })
+  async resume(target: FaultTarget): Promise<void> {
+    if ('actor' in target) injectChange(this.#world, { fault: 'resumeActor', ...target })
+    else if ('thread' in target) injectChange(this.#world, { fault: 'resumeThread', ...target })
+    else injectChange(this.#world, { fault: 'resumeMachine', ...target })
   }
 
-  lines(): readonly Line[] {
+  lines(): readonly LogLine[] {
     return this.#lines
   }
 
-  async until(what: string, predicate: () => boolean | Promise<boolean>): Promise<void> {
-    if (!this.#world.runUntil(() => predicate() === true, this.#world.nowMs + limitMs)) throw new Error(`in vain: ${what}`)
+  async until(description: string, predicate: () => boolean | Promise<boolean>): Promise<void> {
+    if (!this.#world.runUntil(() => predicate() === true, this.#world.nowMs + limitMs)) throw new Error(`in vain: ${description}`)
   }
 
   async pass(ms: number): Promise<void> {
@@ -91,16 +91,16 @@ class SimHarness implements Harness {
     return counters
   }
 
-  readonly setLinks: Harness['setLinks'] = async links => setLinks(this.#world, links)
+  readonly setLinks: Harness['setLinks'] = async links => setLinkConditions(this.#world, links)
   readonly setClocks: Harness['setClocks'] = async clocks => this.#world.setClocks(clocks)
 
   async fillDisk(machine: string, full: boolean): Promise<void> {
-    inject(this.#world, { fault: 'fullDisk', machine, full })
+    injectChange(this.#world, { fault: 'fullDisk', machine, full })
   }
 
   async slowDisk(machine: string, ms: number): Promise<void> {
     // A sync takes at least 100 µs times the factor, so this makes it take at least `ms`.
-    inject(this.#world, { fault: 'slowDisk', machine, factor: ms * 10 })
+    injectChange(this.#world, { fault: 'slowDisk', machine, factor: ms * 10 })
   }
 
   async close(): Promise<void> {}
@@ -112,4 +112,4 @@ class SimHarness implements Harness {
 
 let seed = 0
 const rounds = 3
-for (let round = 1; round <= rounds; round++) semantics(`simulator, round ${round}`, async () => new SimHarness(++seed))
+for (let round = 1; round <= rounds; round++) runSemanticsSuite(`simulator, round ${round}`, async () => new SimHarness(++seed))

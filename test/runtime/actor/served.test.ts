@@ -1,63 +1,63 @@
 import t from 'tap'
-import { type AnyActor, ask as askOf, type Envelope, type Flow, Refusal, sleep } from '../../../lib/runtime/actor/index.js'
+import { type AnyActor, ask as askOf, type Envelope, type Flow, Rejection, sleep } from '../../../lib/runtime/actor/index.js'
 import { Mailbox } from '../../../lib/runtime/actor/mailbox.js'
-import { type RequestName, Served } from '../../../lib/runtime/actor/served.js'
+import { IncomingRequests, type RequestKey } from '../../../lib/runtime/actor/served.js'
 import { integerBelow, seededRandom } from '../../../lib/runtime/std/index.js'
 import { TestHost } from '../../kubernetes/apiserver/fixture-host.js'
 
-const ask = (from: string, life: number, id: number): Envelope => ({
+const ask = (from: string, incarnation: number, id: number): Envelope => ({
   kind: 'ask',
   from,
   to: 'm/a',
-  life,
+  life: incarnation,
   id,
   type: 'x',
   body: undefined,
   count: 0
 })
-const nameOf = ({ from, life, id }: RequestName): string => `${id} ${life} ${from}`
+const nameOf = ({ from, life: incarnation, id }: RequestKey): string => `${id} ${incarnation} ${from}`
 
-/** Builds requests from several incarnations, some of which have the same hash in `Served`. */
-function colliding(): Envelope[] {
-  const spread = (life: number): number => Math.imul(life, 0x9e3779b1)
+/** Builds requests from several incarnations, some of which have the same hash in `IncomingRequests`. */
+function collidingRequests(): Envelope[] {
+  const hash = (incarnation: number): number => Math.imul(incarnation, 0x9e3779b1)
   const all: Envelope[] = []
-  for (let life = 1; all.length < 40; life++) {
-    for (const other of [life + 1, life + 2]) {
-      const id = (spread(life) ^ spread(other) ^ 7) | 0
-      if (id > 0) all.push(ask('m/b', life, 7), ask('m/c', other, id))
+  for (let incarnation = 1; all.length < 40; incarnation++) {
+    for (const other of [incarnation + 1, incarnation + 2]) {
+      const id = (hash(incarnation) ^ hash(other) ^ 7) | 0
+      if (id > 0) all.push(ask('m/b', incarnation, 7), ask('m/c', other, id))
     }
-    all.push(ask('m/b', life, 8))
+    all.push(ask('m/b', incarnation, 8))
   }
   return all
 }
 
 t.test('the request table behaves like a Map even when hashes collide', async t => {
-  const requests = colliding()
+  const requests = collidingRequests()
   const random = seededRandom(5)
-  const served = new Served()
-  const known = new Map<string, Envelope>()
-  const wrong: string[] = []
-  let shared = 0
+  const table = new IncomingRequests()
+  const model = new Map<string, Envelope>()
+  const mismatches: string[] = []
+  let collisions = 0
   for (let step = 0; step < 5_000; step++) {
     const request = requests[integerBelow(random, requests.length)] as Envelope
     const name = nameOf(request)
     if (random() < 0.5) {
-      if (served.take(request)?.request !== known.get(name)) wrong.push(`step ${step}: took ${name}`)
-      known.delete(name)
-    } else if (!served.has(request)) {
-      if (served.add(request).next !== undefined) shared++
-      known.set(name, request)
+      if (table.take(request)?.request !== model.get(name)) mismatches.push(`step ${step}: took ${name}`)
+      model.delete(name)
+    } else if (!table.has(request)) {
+      if (table.add(request).next !== undefined) collisions++
+      model.set(name, request)
     }
-    if (served.size !== known.size || served.get(request)?.request !== known.get(name)) wrong.push(`step ${step}: ${name}`)
+    if (table.size !== model.size || table.get(request)?.request !== model.get(name)) mismatches.push(`step ${step}: ${name}`)
   }
-  t.strictSame(wrong, [])
-  t.ok(shared > 100, `more than 100 collisions occurred (got ${shared})`)
+  t.strictSame(mismatches, [])
+  t.ok(collisions > 100, `more than 100 collisions occurred (got ${collisions})`)
   t.strictSame(
-    served
+    table
       .all()
       .map(({ request }) => nameOf(request))
       .sort(),
-    [...known.keys()].sort()
+    [...model.keys()].sort()
   )
 })
 
@@ -66,14 +66,14 @@ t.test('a mailbox keeps its order and size as it grows and empties', async t => 
   const mailbox = new Mailbox(3_000)
   const expected: Envelope[] = []
   let id = 0
-  let fullest = 0
+  let peakSize = 0
   for (let round = 0; round < 400; round++) {
     for (let add = integerBelow(random, round % 40 === 0 ? 4_000 : 30); add > 0 && !mailbox.full; add--) {
       const envelope = { ...ask('m/b', 1, ++id), kind: 'tell' as const }
       mailbox.push(envelope, 0)
       expected.push(envelope)
     }
-    fullest = Math.max(fullest, mailbox.size)
+    peakSize = Math.max(peakSize, mailbox.size)
     for (let take = integerBelow(random, round % 41 === 0 ? 4_000 : 40); take > 0; take--)
       if (mailbox.shift(0, () => t.fail('no message should expire')) !== expected.shift()) {
         t.fail(`messages are out of order in round ${round}`)
@@ -84,7 +84,7 @@ t.test('a mailbox keeps its order and size as it grows and empties', async t => 
       return
     }
   }
-  t.ok(fullest > 2_000, `the mailbox held more than 2,000 messages (peak ${fullest})`)
+  t.ok(peakSize > 2_000, `the mailbox held more than 2,000 messages (peak ${peakSize})`)
   t.strictSame(mailbox.drain(), expected)
   t.equal(mailbox.size, 0)
 })
@@ -93,9 +93,9 @@ t.test('a mailbox keeps its order and size as it grows and empties', async t => 
 // and mistake a rejection for a reply.
 t.test('a rejection is recognized even if another bundle’s copy of the class created it', async t => {
   const copy = new URL('../../../lib/runtime/actor/contract.js?another', import.meta.url).href
-  const { Refusal: Other }: { Refusal: typeof Refusal } = await import(copy)
-  t.not(Other, Refusal)
-  const refuser = {
+  const { Refusal: Other }: { Refusal: typeof Rejection } = await import(copy)
+  t.not(Other, Rejection)
+  const rejecter = {
     name: 'refuser',
     init: () => null,
     on: {
@@ -107,25 +107,25 @@ t.test('a rejection is recognized even if another bundle’s copy of the class c
     }
   } as unknown as AnyActor
   const host = new TestHost()
-  host.start('m/refuser', refuser)
-  const told = new Promise<unknown[]>(resolve => {
-    const asker = {
+  host.start('m/refuser', rejecter)
+  const results = new Promise<unknown[]>(resolve => {
+    const caller = {
       name: 'asker',
-      init: (ctx: any) => void ctx.run(asking(resolve)),
+      init: (ctx: any) => void ctx.run(askBoth(resolve)),
       on: {}
     } as unknown as AnyActor
-    host.start('m/asker', asker)
+    host.start('m/asker', caller)
   })
-  t.strictSame(await told, [
+  t.strictSame(await results, [
     { ok: false, error: { code: 'no', detail: 'as it is', definite: true } },
     { ok: false, error: { code: 'no', detail: 'of a flow', definite: false } }
   ])
   for (const other of [null, undefined, 'no', {}, { code: 'no', detail: '', definite: true }, new Uint8Array(1)])
-    t.notOk(other instanceof Refusal, String(other))
+    t.notOk(other instanceof Rejection, String(other))
   host.close()
 })
 
-function* asking(done: (outcomes: unknown[]) => void): Flow<void> {
+function* askBoth(done: (outcomes: unknown[]) => void): Flow<void> {
   const to = 'm/refuser' as never
   const outcomes: unknown[] = []
   for (const type of ['plain', 'flow']) outcomes.push(yield* askOf(to, 60_000, type as never))

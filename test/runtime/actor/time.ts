@@ -1,11 +1,11 @@
 // Test cases for timers on both clocks, pauses, and the order of messages around a save.
 
-import { type Case, linesOf, outcome, play, playThrough, texts } from './harness.js'
+import { awaitOutcome, linesOf, loggedTexts, play, playAndFlush, type SemanticsCase } from './harness.js'
 
 const a = 'm1/a'
 const b = 'm2/b'
 
-export const time: readonly Case[] = [
+export const timerAndSaveCases: readonly SemanticsCase[] = [
   {
     name: 'a timer fires exactly once, and no earlier than its delay on its own clock',
     async run(t, h) {
@@ -56,7 +56,7 @@ export const time: readonly Case[] = [
     }
   },
   ...(['actor', 'thread', 'machine'] as const).map(
-    (kind): Case => ({
+    (kind): SemanticsCase => ({
       name: `a paused ${kind} holds its messages and timers until it resumes`,
       async run(t, h) {
         await h.start(a)
@@ -67,11 +67,11 @@ export const time: readonly Case[] = [
         const before = linesOf(h, b, 'fired').length // The timer may already have fired if pausing was slow.
         await play(h, a, { do: 'tell', to: b, text: 'n#', times: 3 })
         await h.pass(30)
-        t.strictSame(texts(h, b), [])
+        t.strictSame(loggedTexts(h, b), [])
         t.equal(linesOf(h, b, 'fired').length, before)
         await h.resume(target)
-        await h.until('the actor has resumed', () => texts(h, b).length === 3 && linesOf(h, b, 'fired').length === 1)
-        t.strictSame(texts(h, b), ['n0', 'n1', 'n2'])
+        await h.until('the actor has resumed', () => loggedTexts(h, b).length === 3 && linesOf(h, b, 'fired').length === 1)
+        t.strictSame(loggedTexts(h, b), ['n0', 'n1', 'n2'])
       }
     })
   ),
@@ -80,15 +80,15 @@ export const time: readonly Case[] = [
     async run(t, h) {
       await h.start(a)
       await h.start(b)
-      const kept = (): unknown[] => linesOf(h, `${b}:jar`, 'jar').map(({ fields }) => fields.text)
+      const portTexts = (): unknown[] => linesOf(h, `${b}:jar`, 'jar').map(({ fields }) => fields.text)
       await play(h, b, { do: 'port', text: 'before' })
-      await h.until('the port is open', () => kept().length === 1)
+      await h.until('the port is open', () => portTexts().length === 1)
       await h.pause({ actor: b })
       await play(h, a, { do: 'ask', to: `${b}:jar`, type: 'keep', body: 'meanwhile', timeoutMs: 60_000, tag: 'kept' })
       await h.pass(50)
-      t.strictSame(kept(), ['before'])
+      t.strictSame(portTexts(), ['before'])
       await h.resume({ actor: b })
-      await h.until('the port has resumed', () => kept().length === 2)
+      await h.until('the port has resumed', () => portTexts().length === 2)
     }
   },
   {
@@ -97,15 +97,15 @@ export const time: readonly Case[] = [
       await h.start(a)
       await h.start(b)
       await h.start('m2/c', 'puppet', {}, b)
-      await playThrough(h, a, b, { do: 'monitor', actor: b })
+      await playAndFlush(h, a, b, { do: 'monitor', actor: b })
       await h.pause({ actor: b })
       const stop = { do: 'stopActor', actor: b, reason: 'enough' } as const
-      await playThrough(h, a, 'm2/c', { do: 'tell', to: b, text: 'n#', times: 3 }, stop)
+      await playAndFlush(h, a, 'm2/c', { do: 'tell', to: b, text: 'n#', times: 3 }, stop)
       await h.resume({ actor: b })
       await h.until('the actor has stopped', () => linesOf(h, a, 'down').length === 1)
       t.hasStrict(linesOf(h, b, 'stopping'), [{ fields: { reason: 'enough' } }])
       t.hasStrict(linesOf(h, a, 'down'), [{ fields: { actor: b, reason: 'enough' } }])
-      t.strictSame(texts(h, b), [])
+      t.strictSame(loggedTexts(h, b), [])
     }
   },
   {
@@ -132,14 +132,14 @@ export const time: readonly Case[] = [
         },
         { do: 'ask', to: b, type: 'echo', body: 'x', timeoutMs: 60_000, tag: 'next' }
       )
-      await h.until('the first arrived', () => texts(h, a).length === 1)
-      t.strictSame(texts(h, a), ['before'])
+      await h.until('the first arrived', () => loggedTexts(h, a).length === 1)
+      t.strictSame(loggedTexts(h, a), ['before'])
       await h.pass(15)
-      t.strictSame(texts(h, a), ['before'], 'the second message waits for the save')
+      t.strictSame(loggedTexts(h, a), ['before'], 'the second message waits for the save')
       t.strictSame(linesOf(h, a, 'outcome'), [], 'the next turn waits for the save')
-      t.hasStrict(await outcome(h, 'saved'), { value: 'played' })
-      t.hasStrict(await outcome(h, 'next'), { value: 'x' })
-      t.strictSame(texts(h, a), ['before', 'after'])
+      t.hasStrict(await awaitOutcome(h, 'saved'), { value: 'played' })
+      t.hasStrict(await awaitOutcome(h, 'next'), { value: 'x' })
+      t.strictSame(loggedTexts(h, a), ['before', 'after'])
     }
   },
   {
@@ -160,10 +160,10 @@ export const time: readonly Case[] = [
       await play(h, a, { do: 'ask', to: b, type: 'play', body, timeoutMs: 60_000, tag: 'saved' })
       await h.pass(10)
       await h.kill({ machine: 'm3' })
-      t.hasStrict(await outcome(h, 'to the dead'), { code: 'down', definite: false })
+      t.hasStrict(await awaitOutcome(h, 'to the dead'), { code: 'down', definite: false })
       await h.until('the monitor is notified', () => linesOf(h, b, 'down').length === 1)
-      t.hasStrict(await outcome(h, 'saved'), { value: 'played' })
-      t.strictSame(texts(h, a), ['after'])
+      t.hasStrict(await awaitOutcome(h, 'saved'), { value: 'played' })
+      t.strictSame(loggedTexts(h, a), ['after'])
       const order = h.lines().filter(line => line.address === b && ['note', 'down', 'outcome'].includes(line.event))
       t.strictSame(
         order.map(line => line.event),
@@ -177,17 +177,17 @@ export const time: readonly Case[] = [
     async run(t, h) {
       await h.start(a)
       await h.start(b)
-      await playThrough(h, a, b, { do: 'monitor', actor: b })
+      await playAndFlush(h, a, b, { do: 'monitor', actor: b })
       await h.fillDisk?.('m2', true)
-      const answer = await h.ask(b, 'play', [
+      const result = await h.ask(b, 'play', [
         { do: 'tell', to: a, text: 'before' },
         { do: 'save', text: 'x' },
         { do: 'tell', to: a, text: 'after' }
       ])
-      t.hasStrict(answer, { ok: false, error: { code: 'down', definite: false } })
+      t.hasStrict(result, { ok: false, error: { code: 'down', definite: false } })
       await h.until('the monitor is notified', () => linesOf(h, a, 'down').length === 1)
       t.match(linesOf(h, a, 'down')[0]?.fields.reason, /^save failed: no space/)
-      t.strictSame(texts(h, a), ['before'])
+      t.strictSame(loggedTexts(h, a), ['before'])
     }
   }
 ]

@@ -7,33 +7,33 @@ import { dirname, join } from 'node:path'
 import { loadSync } from '@grpc/proto-loader'
 import fc from 'fast-check'
 import t from 'tap'
-import { Codec, type Descriptor, WireFault, type WireField } from '../../../lib/runtime/protobuf/index.js'
+import { ProtobufCodec, type ProtobufDescriptor, type WireField, WireFormatError } from '../../../lib/runtime/protobuf/index.js'
 
-const descriptor: Descriptor = JSON.parse(readFileSync(new URL('../../../resources/etcd.json', import.meta.url), 'utf8'))
-const codec = new Codec(descriptor, { isKey: field => field === 'key' || field === 'rangeEnd' })
+const descriptor: ProtobufDescriptor = JSON.parse(readFileSync(new URL('../../../resources/etcd.json', import.meta.url), 'utf8'))
+const codec = new ProtobufCodec(descriptor, { isKey: field => field === 'key' || field === 'rangeEnd' })
 const protos = join(dirname(createRequire(import.meta.url).resolve('etcd3/package.json')), 'proto')
 /**
  * The fields that the build adds (`build/schemas/etcd-protos.ts`). They are unknown to protobufjs, which reads the etcd
  * client's proto files.
  */
-const added: ReadonlySet<string> = new Set(['hashedPassword'])
+const addedFields: ReadonlySet<string> = new Set(['hashedPassword'])
 const services: any = loadSync('rpc.proto', { includeDirs: [protos], longs: BigInt as never, enums: Number as never })
 
 /** Generates messages in the codec's representation. The depth is limited because transactions can nest. */
-function messageOf(name: string, depth: number): fc.Arbitrary<Record<string, unknown>> {
+function arbitraryMessage(name: string, depth: number): fc.Arbitrary<Record<string, unknown>> {
   const all = descriptor.messages[name] as readonly WireField[]
-  const fields = all.filter(([, field, type]) => (depth > 0 || type !== 'message') && !added.has(field))
-  return fc.record(Object.fromEntries(fields.map(field => [field[1], fieldOf(field, depth)])), { requiredKeys: [] })
+  const fields = all.filter(([, field, type]) => (depth > 0 || type !== 'message') && !addedFields.has(field))
+  return fc.record(Object.fromEntries(fields.map(field => [field[1], arbitraryField(field, depth)])), { requiredKeys: [] })
 }
 
-function fieldOf([, name, type, repeated, inner]: WireField, depth: number): fc.Arbitrary<unknown> {
-  const one = (): fc.Arbitrary<unknown> => {
+function arbitraryField([, name, type, repeated, inner]: WireField, depth: number): fc.Arbitrary<unknown> {
+  const single = (): fc.Arbitrary<unknown> => {
     switch (type) {
       case 'message':
-        return messageOf(inner as string, depth - 1)
+        return arbitraryMessage(inner as string, depth - 1)
       case 'bytes': {
         const bytes = fc.uint8Array({ maxLength: 300 })
-        return name === 'key' || name === 'rangeEnd' ? bytes.map(one => Buffer.from(one).toString('latin1')) : bytes
+        return name === 'key' || name === 'rangeEnd' ? bytes.map(single => Buffer.from(single).toString('latin1')) : bytes
       }
       case 'string':
         return fc.string({ unit: 'grapheme', maxLength: 20 })
@@ -51,17 +51,17 @@ function fieldOf([, name, type, repeated, inner]: WireField, depth: number): fc.
         return fc.integer()
     }
   }
-  return repeated === 1 ? fc.array(one(), { maxLength: 3 }) : one()
+  return repeated === 1 ? fc.array(single(), { maxLength: 3 }) : single()
 }
 
 /** Converts a value to the representation of protobufjs, with Buffers for bytes and decimal strings for 64-bit integers. */
-function plain(value: unknown, name: string): unknown {
+function toReferenceValue(value: unknown, name: string): unknown {
   if (name === 'key' || name === 'rangeEnd') return Buffer.from(value as string, 'latin1')
   if (value instanceof Uint8Array) return Buffer.from(value)
   if (typeof value === 'bigint') return value.toString()
-  if (Array.isArray(value)) return value.map(item => plain(item, ''))
+  if (Array.isArray(value)) return value.map(item => toReferenceValue(item, ''))
   if (value === null || typeof value !== 'object') return value
-  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, plain(inner, key)]))
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, toReferenceValue(inner, key)]))
 }
 
 const methods = Object.entries(descriptor.methods)
@@ -76,17 +76,18 @@ t.test('the codec and protobufjs decode each other’s output to the same values
       [response, 'response']
     ] as const) {
       fc.assert(
-        fc.property(messageOf(name, 3), message => {
+        fc.property(arbitraryMessage(name, 3), message => {
           const bytes = codec.encode(name, message)
           const decoded = codec.decode<Record<string, unknown>>(name, bytes)
-          const theirs = reference[`${side}Deserialize`](Buffer.from(bytes))
-          const again = reference[`${side}Serialize`](theirs)
+          const referenceDecoded = reference[`${side}Deserialize`](Buffer.from(bytes))
+          const referenceBytes = reference[`${side}Serialize`](referenceDecoded)
           // Re-encoding the protobufjs output must give our original bytes. This compares the values regardless of field order.
-          if (!Buffer.from(codec.encode(name, codec.decode(name, again))).equals(Buffer.from(bytes))) throw new Error('theirs differ')
+          if (!Buffer.from(codec.encode(name, codec.decode(name, referenceBytes))).equals(Buffer.from(bytes)))
+            throw new Error('theirs differ')
           if (!Buffer.from(codec.encode(name, decoded)).equals(Buffer.from(bytes))) throw new Error('it does not come back')
           for (const [field, value] of Object.entries(message)) {
             if (typeof value !== 'object' || value instanceof Uint8Array)
-              t.strictSame(plain(decoded[field], field), plain(value, field), field)
+              t.strictSame(toReferenceValue(decoded[field], field), toReferenceValue(value, field), field)
           }
         }),
         { numRuns: 20, seed: 1 }
@@ -121,8 +122,8 @@ t.test('known messages encode to and decode from the expected bytes', async t =>
 })
 
 t.test('malformed input is rejected and does not affect later calls', async t => {
-  const damaged = ['0a', '0a05', '0a0561', '08', '0801', '18ff', '18ffffffffffffffffffffff', '0b', 'ff', '1a0100']
-  for (const hex of damaged) t.throws(() => codec.decode('etcdserverpb.PutRequest', Buffer.from(hex, 'hex')), { name: 'WireFault' }, hex)
+  const malformed = ['0a', '0a05', '0a0561', '08', '0801', '18ff', '18ffffffffffffffffffffff', '0b', 'ff', '1a0100']
+  for (const hex of malformed) t.throws(() => codec.decode('etcdserverpb.PutRequest', Buffer.from(hex, 'hex')), { name: 'WireFault' }, hex)
   let nested = Buffer.alloc(0)
   for (let i = 0; i < 100; i++) {
     const length = Buffer.from(nested.length < 128 ? [nested.length] : [(nested.length & 127) | 128, nested.length >> 7])
@@ -135,7 +136,7 @@ t.test('malformed input is rejected and does not affect later calls', async t =>
       try {
         codec.decode('etcdserverpb.TxnRequest', bytes)
       } catch (error) {
-        if (!(error instanceof WireFault)) throw error
+        if (!(error instanceof WireFormatError)) throw error
       }
     }),
     { numRuns: 2000, seed: 1 }

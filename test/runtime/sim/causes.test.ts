@@ -4,16 +4,16 @@ import t from 'tap'
 import { ask, sleep } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
 
-const hearer = { name: 'hearer', init: () => undefined, on: { hear: () => undefined, wait: () => sleepy() } }
-function* sleepy() {
+const receiver = { name: 'hearer', init: () => undefined, on: { hear: () => undefined, wait: () => delayedReply() } }
+function* delayedReply() {
   yield* sleep('real', 50)
   return 'late'
 }
 
-const hears = 'm2/hearer'
+const receiverAddress = 'm2/hearer'
 
 /** Performs the operation that each message names, and reports to the receiver. */
-const doer = {
+const worker = {
   name: 'doer',
   init: () => ({ waiting: undefined }),
   on: {
@@ -23,12 +23,12 @@ const doer = {
     spawn: ctx => void ctx.spawn('child', child, undefined, { thread: 'm1/elsewhere' }),
     *sleep() {
       yield* sleep('real', 20)
-      yield* ask(hears, 1_000, 'hear', 'slept')
+      yield* ask(receiverAddress, 1_000, 'hear', 'slept')
       return 'done'
     },
     *both() {
-      const answer = yield* ask(hears, 1_000, 'wait')
-      return answer.value
+      const result = yield* ask(receiverAddress, 1_000, 'wait')
+      return result.value
     },
     defer(ctx, state) {
       state.waiting = ctx.defer()
@@ -39,20 +39,20 @@ const doer = {
     }
   },
   timers: {
-    soon: ctx => ctx.tell(hears, 'hear', 'soon'),
+    soon: ctx => ctx.tell(receiverAddress, 'hear', 'soon'),
     clock(ctx) {
       ctx.timer('clock', 'real', 10)
-      ctx.tell(hears, 'hear', 'tick')
+      ctx.tell(receiverAddress, 'hear', 'tick')
     }
   }
 }
-const child = { name: 'child', init: ctx => ctx.tell(hears, 'hear', 'born'), on: {} }
+const child = { name: 'child', init: ctx => ctx.tell(receiverAddress, 'hear', 'born'), on: {} }
 
-function played(...steps) {
+function runSteps(...steps) {
   const messages = []
-  const world = new World({ seed: 3, onlooker: { record: record => record.what === 'message' && messages.push(record) } })
-  world.start(hears, hearer)
-  world.start('m1/doer', doer)
+  const world = new World({ seed: 3, observer: { record: record => record.what === 'message' && messages.push(record) } })
+  world.start(receiverAddress, receiver)
+  world.start('m1/doer', worker)
   world.run(50)
   for (const step of steps) {
     world.newClient(`root/${step}`).run(() => ask('m1/doer', 8_000, step))
@@ -61,42 +61,42 @@ function played(...steps) {
   world.run(world.nowMs + 6_000)
   const byId = new Map(messages.map(message => [message.id, message]))
   const causes = message => (message === undefined ? [] : [message, ...causes(byId.get(message.cause))])
-  const cameOf = find => causes(messages.find(find)).map(({ kind, type }) => type || kind)
-  return { messages, cameOf, heard: text => cameOf(message => message.type === 'hear' && message.text === text) }
+  const causeChainOf = find => causes(messages.find(find)).map(({ kind, type }) => type || kind)
+  return { messages, causeChainOf, causesOfText: text => causeChainOf(message => message.type === 'hear' && message.text === text) }
 }
 
 t.test('the cause of a message is preserved across a timer and a sleep', async t => {
-  t.hasStrict(played('soon').heard('soon'), ['hear', 'soon'])
-  t.hasStrict(played('sleep').heard('slept'), ['hear', 'sleep'])
+  t.hasStrict(runSteps('soon').causesOfText('soon'), ['hear', 'soon'])
+  t.hasStrict(runSteps('sleep').causesOfText('slept'), ['hear', 'sleep'])
 })
 
 t.test('messages from a periodic timer or a long timer have no cause', async t => {
-  const { messages } = played('clock')
+  const { messages } = runSteps('clock')
   const ticks = messages.filter(({ text }) => text === 'tick')
   t.ok(ticks.length > 10)
   t.ok(ticks[0].cause > 0, 'the first tick is caused by the request')
   t.strictSame([...new Set(ticks.slice(1).map(({ cause }) => cause))], [0], 'later ticks have no cause')
-  t.strictSame(played('late').heard('soon'), ['hear'])
+  t.strictSame(runSteps('late').causesOfText('soon'), ['hear'])
 })
 
 t.test('the first message of a spawned actor is caused by the message that made its parent spawn it', async t => {
-  t.hasStrict(played('spawn').heard('born'), ['hear', 'spawn'])
+  t.hasStrict(runSteps('spawn').causesOfText('born'), ['hear', 'spawn'])
 })
 
 t.test('a deferred reply is caused by its request, whatever was handled in between', async t => {
-  const { messages, cameOf } = played('defer', 'release')
-  const answers = messages.filter(({ kind, to }) => kind === 'answer' && to === 'root/defer')
-  t.equal(answers.length, 1)
+  const { messages, causeChainOf } = runSteps('defer', 'release')
+  const replies = messages.filter(({ kind, to }) => kind === 'answer' && to === 'root/defer')
+  t.equal(replies.length, 1)
   t.hasStrict(
-    cameOf(message => message === answers[0]),
+    causeChainOf(message => message === replies[0]),
     ['answer', 'defer']
   )
 })
 
 t.test('a delivery failure is caused by the undeliverable request', async t => {
   const messages = []
-  const world = new World({ seed: 3, onlooker: { record: record => record.what === 'message' && messages.push(record) } })
-  world.start(hears, hearer)
+  const world = new World({ seed: 3, observer: { record: record => record.what === 'message' && messages.push(record) } })
+  world.start(receiverAddress, receiver)
   world.run(50)
   world.newClient('root/somebody').run(() => ask('m2/nobody', 1_000, 'hear'))
   world.newClient('root/elsewhere').run(() => ask('m9/nobody', 1_000, 'hear'))

@@ -1,7 +1,7 @@
 // A minimal store for tests. It appends numbers to a journal, and acknowledges each one only once it is durable.
 
 import { disk } from '../../../lib/io/disk/index.js'
-import { type Actor, ask, type Context, type Flow, refuse } from '../../../lib/runtime/actor/index.js'
+import { type Actor, ask, type Context, type Flow, reject } from '../../../lib/runtime/actor/index.js'
 
 export interface LedgerProtocol {
   add(number: number): void
@@ -16,7 +16,7 @@ interface State {
 const recordBytes = 700 // A record is larger than a sector, so that it can be torn.
 const diskTimeoutMs = 30_000
 
-function record(number: number): Uint8Array {
+function encodeRecord(number: number): Uint8Array {
   const bytes = new Uint8Array(recordBytes).fill(1 + (number % 255))
   const view = new DataView(bytes.buffer)
   view.setUint32(0, number)
@@ -25,7 +25,7 @@ function record(number: number): Uint8Array {
 }
 
 /** Parses the records up to the first incomplete one. */
-export function parse(bytes: Uint8Array): { numbers: number[]; length: number } {
+export function parseRecords(bytes: Uint8Array): { numbers: number[]; length: number } {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const numbers: number[] = []
   let length = 0
@@ -41,13 +41,13 @@ export function parse(bytes: Uint8Array): { numbers: number[]; length: number } 
 
 function* recover(ctx: Context<LedgerProtocol>, state: State): Flow<void> {
   const port = ctx.port(disk)
-  const found = yield* ask(port, diskTimeoutMs, 'recover')
-  if (!found.ok) return ctx.stop(`recover: ${found.error.detail}`)
-  const last = found.value.segments.at(-1)
+  const recovered = yield* ask(port, diskTimeoutMs, 'recover')
+  if (!recovered.ok) return ctx.stop(`recover: ${recovered.error.detail}`)
+  const last = recovered.value.segments.at(-1)
   const read = last === undefined ? undefined : yield* ask(port, diskTimeoutMs, 'readSegment', last)
   if (read?.ok === false) return ctx.stop(`read: ${read.error.detail}`)
   const bytes = read?.value ?? new Uint8Array(0)
-  const { numbers, length } = parse(bytes)
+  const { numbers, length } = parseRecords(bytes)
   if (last !== undefined) {
     const repaired = yield* ask(port, diskTimeoutMs, 'repair', { sequence: last.sequence, length })
     if (!repaired.ok) return ctx.stop(`repair: ${repaired.error.detail}`)
@@ -67,10 +67,10 @@ export const ledger: Actor<LedgerProtocol, void, State> = {
   },
   on: {
     add(ctx, state, number) {
-      if (!state.ready) return refuse('starting', 'the journal is being read')
+      if (!state.ready) return reject('starting', 'the journal is being read')
       state.numbers = [...state.numbers, number]
-      ctx.save(record(number))
+      ctx.save(encodeRecord(number))
     },
-    read: (_ctx, state) => (state.ready ? state.numbers : refuse('starting', 'the journal is being read'))
+    read: (_ctx, state) => (state.ready ? state.numbers : reject('starting', 'the journal is being read'))
   }
 }

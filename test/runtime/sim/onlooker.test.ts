@@ -15,10 +15,10 @@ t.test('a run is the same with and without an observer', async t => {
   for (const { run, seed, order } of runs) {
     const records = []
     const bodies = []
-    const onlooker = { record: record => records.push(record), message: (_record, { body }) => bodies.push(typeof body) }
-    const watched = run(seed, order, { onlooker })
-    const alone = run(seed, order)
-    t.equal(watched.traceHash, alone.traceHash, order.workload)
+    const observer = { record: record => records.push(record), message: (_record, { body }) => bodies.push(typeof body) }
+    const observed = run(seed, order, { observer })
+    const unobserved = run(seed, order)
+    t.equal(observed.traceHash, unobserved.traceHash, order.workload)
 
     const messages = records.filter(({ what }) => what === 'message')
     const ids = new Set(messages.map(({ id }) => id))

@@ -5,10 +5,10 @@
 
 import t from 'tap'
 import { load } from '../../../actors/roster.js'
-import { cast, runSeed as clusterSeed } from '../../../lib/simulation/node/cluster-seed.js'
+import { clusterActors, runSeed as clusterSeed } from '../../../lib/simulation/node/cluster-seed.js'
 import { runSeed as storeSeed } from '../../../lib/simulation/node/store-seed.js'
 import { wireCopy } from '../../../lib/simulation/node/wire-copy.js'
-import { perform, type WorkloadName, workloads } from '../../../lib/workloads/index.js'
+import { runSeedRequest, type WorkloadName, workloads } from '../../../lib/workloads/index.js'
 import { isLong } from '../../long.js'
 
 t.test('without faults, every write is acknowledged and the expected number of operations runs', async t => {
@@ -19,23 +19,23 @@ t.test('without faults, every write is acknowledged and the expected number of o
   ]
   for (const [workload, perSecond] of rows) {
     for (let seed = 1; seed <= (isLong ? 5 : 2); seed++) {
-      const answer = storeSeed(seed, { workload, options: { faults: [], forMs: 3000 } })
-      const what = `${workload} ${seed}`
-      t.strictSame([answer.violations, answer.unknown], [[], undefined], what)
-      t.strictSame([answer.inDoubt, answer.inflicted, answer.events.election], [0, {}, 0], what)
-      t.ok(answer.acknowledged > 20 && answer.operations > perSecond * 3, `${what}: ${answer.operations} operations`)
+      const result = storeSeed(seed, { workload, options: { faults: [], forMs: 3000 } })
+      const label = `${workload} ${seed}`
+      t.strictSame([result.violations, result.unknown], [[], undefined], label)
+      t.strictSame([result.inDoubt, result.inflicted, result.events.election], [0, {}, 0], label)
+      t.ok(result.acknowledged > 20 && result.operations > perSecond * 3, `${label}: ${result.operations} operations`)
     }
   }
 })
 
 t.test('a run uses only the selected faults, clients and watchers', async t => {
   const { workload, seed } = { workload: 'kv', seed: 4 } as const
-  const whole = storeSeed(seed, { workload, options: { faults: ['skew', 'isolate'] } })
-  t.strictSame(Object.keys(whole.inflicted).sort(), ['isolate', 'skew'])
-  const few = storeSeed(seed, { workload, options: { clients: 1, watchers: 0, operations: 30, strikes: [] } })
-  t.strictSame([few.clients, few.watchers, few.inflicted], [1, 0, {}])
+  const withFaults = storeSeed(seed, { workload, options: { faults: ['skew', 'isolate'] } })
+  t.strictSame(Object.keys(withFaults.inflicted).sort(), ['isolate', 'skew'])
+  const limited = storeSeed(seed, { workload, options: { clients: 1, watchers: 0, operations: 30, strikes: [] } })
+  t.strictSame([limited.clients, limited.watchers, limited.inflicted], [1, 0, {}])
   t.ok(
-    few.operations >= 30 && few.operations <= 30 + 2 * few.members,
+    limited.operations >= 30 && limited.operations <= 30 + 2 * limited.members,
     'the operation limit is exceeded only by the final checks through each member'
   )
 })
@@ -45,11 +45,11 @@ t.test('every fault kind of a workload is injected when it is selected', async t
   for (const workload of isLong ? (['kv', 'txn', 'watch'] as const) : (['kv'] as const)) {
     for (const fault of workloads[workload].faults) {
       const seeds = Array.from({ length: 8 }, (_, at) => at + 1)
-      const met = seeds.some(seed => {
+      const wasInjected = seeds.some(seed => {
         const { inflicted } = storeSeed(seed, { workload, options: { faults: [fault], forMs: 4000, operations: 20 } })
         return (inflicted[fault] ?? 0) > 0
       })
-      t.ok(met, `${workload}: ${fault}`)
+      t.ok(wasInjected, `${workload}: ${fault}`)
     }
   }
 })
@@ -66,39 +66,43 @@ t.test('a cluster without faults acknowledges every request and has no eviction 
 
 t.test('a cluster without nodes is reported as failing to converge', async t => {
   const machines = { nodes: 0, stores: 1, apiservers: 1, controllerManagers: 1, schedulers: 1 }
-  const shape = { ...machines, runtime: 'simulated', unknownImages: 'simulate', nodeGraceMs: 10_000 } as const
-  const plan = { calmMs: 1_000, recoveryMs: 1_000, thinkMs: 300, shape }
+  const clusterConfig = { ...machines, runtime: 'simulated', unknownImages: 'simulate', nodeGraceMs: 10_000 } as const
+  const plan = { calmMs: 1_000, recoveryMs: 1_000, thinkMs: 300, shape: clusterConfig }
   const { violations } = clusterSeed(1, { workload: 'kubernetes', options: { faults: [], forMs: 4_000, plan } })
   t.match(violations[0]?.guarantee, /becomes what was asked for/)
 })
 
 t.test('only a fraction of runs pass their messages through the wire codec', async t => {
   const store = await load('store')
-  const shares = Array.from({ length: 40 }, (_, seed) => {
+  const copyCounts = Array.from({ length: 40 }, (_, seed) => {
     let copied = 0
     const wireCopy = (body: unknown): unknown => {
       copied++
       return body
     }
-    perform({ store: { store, wireCopy } }, seed, { workload: 'kv', options: { faults: [], forMs: 100 } })
+    runSeedRequest({ store: { store, wireCopy } }, seed, { workload: 'kv', options: { faults: [], forMs: 100 } })
     return copied
   })
-  t.ok(shares.some(copied => copied > 100) && shares.some(copied => copied === 0), String(shares))
-  t.throws(() => perform({}, 1, { workload: 'kv', options: {} }), /needs the store/)
+  t.ok(copyCounts.some(copied => copied > 100) && copyCounts.some(copied => copied === 0), String(copyCounts))
+  t.throws(() => runSeedRequest({}, 1, { workload: 'kv', options: {} }), /needs the store/)
 })
 
 t.test('a run is the same whether messages are copied, frozen or passed by reference', async t => {
   const store = await load('store')
-  const ways = [
+  const modes = [
     { wireCopyShare: 1, freezeShare: 0 },
     { wireCopyShare: 0, freezeShare: 1 },
     { wireCopyShare: 0, freezeShare: 0 }
   ]
   for (const workload of ['txn', 'watch', 'lease', 'membership', 'auth'] as const) {
-    const hashes = ways.map(way => perform({ store: { store, wireCopy, ...way } }, 7, { workload, options: { forMs: 1_500 } }).traceHash)
+    const hashes = modes.map(
+      mode => runSeedRequest({ store: { store, wireCopy, ...mode } }, 7, { workload, options: { forMs: 1_500 } }).traceHash
+    )
     t.equal(new Set(hashes).size, 1, `${workload}: ${hashes}`)
   }
   const options = { forMs: 3_000 }
-  const hashes = ways.map(way => perform({ cluster: { ...cast, ...way } }, 7, { workload: 'kubernetes', options }).traceHash)
+  const hashes = modes.map(
+    mode => runSeedRequest({ cluster: { ...clusterActors, ...mode } }, 7, { workload: 'kubernetes', options }).traceHash
+  )
   t.equal(new Set(hashes).size, 1, `kubernetes: ${hashes}`)
 })

@@ -1,8 +1,8 @@
 import t from 'tap'
-import { Chain, type ChainMember, unlink } from '../../../lib/runtime/std/index.js'
+import { LinkedQueue, type LinkedQueueNode, unlink } from '../../../lib/runtime/std/index.js'
 
-class Bead implements ChainMember<Bead> {
-  next: Bead | undefined
+class Item implements LinkedQueueNode<Item> {
+  next: Item | undefined
   readonly name: string
 
   constructor(name: string) {
@@ -11,22 +11,22 @@ class Bead implements ChainMember<Bead> {
 }
 
 t.test('a chain is first in, first out, and items pushed during iteration go into the next batch', async t => {
-  const chain = new Chain<Bead>()
+  const chain = new LinkedQueue<Item>()
   t.ok(chain.isEmpty)
-  t.equal(chain.take(), undefined)
-  for (const name of 'abc') chain.push(new Bead(name))
+  t.equal(chain.takeAll(), undefined)
+  for (const name of 'abc') chain.push(new Item(name))
   t.ok(chain.some(({ name }) => name === 'c'))
   t.notOk(chain.some(({ name }) => name === 'd'))
   const seen: string[] = []
-  for (let bead = chain.take(); bead !== undefined; ) {
-    const following = unlink(bead)
-    seen.push(bead.name)
-    if (bead.name !== 'b') chain.push(bead) // An item can be pushed again as soon as it is unlinked.
-    bead = following
+  for (let item = chain.takeAll(); item !== undefined; ) {
+    const following = unlink(item)
+    seen.push(item.name)
+    if (item.name !== 'b') chain.push(item) // An item can be pushed again as soon as it is unlinked.
+    item = following
   }
   t.strictSame(seen, ['a', 'b', 'c'])
-  const again: string[] = []
-  for (let bead = chain.take(); bead !== undefined; bead = unlink(bead)) again.push(bead.name)
-  t.strictSame(again, ['a', 'c'])
+  const secondBatch: string[] = []
+  for (let item = chain.takeAll(); item !== undefined; item = unlink(item)) secondBatch.push(item.name)
+  t.strictSame(secondBatch, ['a', 'c'])
   t.ok(chain.isEmpty)
 })

@@ -13,7 +13,7 @@ t.test('the checksum matches the published test vectors', async t => {
     ['0 to 31', Uint8Array.from({ length: 32 }, (_, i) => i), 0x46dd794e],
     ['31 to 0', Uint8Array.from({ length: 32 }, (_, i) => 31 - i), 0x113fdb5c]
   ]
-  for (const [name, bytes, sum] of cases) t.equal(crc32c(bytes), sum, name)
+  for (const [name, bytes, checksum] of cases) t.equal(crc32c(bytes), checksum, name)
 })
 
 t.test('an incremental checksum equals the checksum of the whole range, at any offset', async t => {

@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { printable, printableLine } from '../../../lib/runtime/std/index.js'
+import { toPrintable, toPrintableLine } from '../../../lib/runtime/std/index.js'
 
 t.test('control and bidirectional characters are escaped, and other text is unchanged', async t => {
   const cases = [
@@ -12,21 +12,21 @@ t.test('control and bidirectional characters are escaped, and other text is unch
     ['\u202egnp.exe\u2066\u200f\u061c\u2028', '\\u202egnp.exe\\u2066\\u200f\\u061c\\u2028'],
     ['größer\tשלום 👩‍👧\n', 'größer\tשלום 👩‍👧\n']
   ] as const
-  for (const [text, shown] of cases) {
-    t.equal(printable(text), shown)
-    t.equal(JSON.parse(printable(JSON.stringify(text))), text, 'escaping does not change the value of JSON text')
+  for (const [text, escaped] of cases) {
+    t.equal(toPrintable(text), escaped)
+    t.equal(JSON.parse(toPrintable(JSON.stringify(text))), text, 'escaping does not change the value of JSON text')
   }
-  t.equal(printableLine('one\r\n  two\x1b\n'), 'one two\\u001b')
+  t.equal(toPrintableLine('one\r\n  two\x1b\n'), 'one two\\u001b')
 })
 
 t.test('commands print only through the output module', async t => {
   // The exceptions write cursor movements, an archive, or a line for their parent process.
-  const own = /\\x1b|archiveOf\(/
+  const allowedWrite = /\\x1b|archiveOf\(/
   const files = readdirSync('bin', { recursive: true, encoding: 'utf8' }).filter(file => file.endsWith('.ts'))
-  const direct = files.filter(file =>
+  const directWriters = files.filter(file =>
     readFileSync(`bin/${file}`, 'utf8')
       .split('\n')
-      .some(line => /std(out|err)\.write\(|console\./.test(line) && !own.test(line))
+      .some(line => /std(out|err)\.write\(|console\./.test(line) && !allowedWrite.test(line))
   )
-  t.strictSame(direct.sort(), ['cluster-process.ts', 'commands/image/in-namespace.ts', 'outer-process.ts', 'output.ts'])
+  t.strictSame(directWriters.sort(), ['cluster-process.ts', 'commands/image/in-namespace.ts', 'outer-process.ts', 'output.ts'])
 })

@@ -13,12 +13,12 @@ t.test('the hash matches node:crypto however the input is split', async t => {
     const bytes = Uint8Array.from({ length }, () => Math.floor(random() * 256))
     const expected = createHash('sha256').update(bytes).digest('hex')
     t.equal(hex(sha256(bytes)), expected, `${length} bytes`)
-    const parts = newSha256()
-    for (let at = 0; at < length; ) {
+    const hasher = newSha256()
+    for (let offset = 0; offset < length; ) {
       const size = Math.floor(random() * 150)
-      parts.update(bytes.subarray(at, at + size))
-      at += size
+      hasher.update(bytes.subarray(offset, offset + size))
+      offset += size
     }
-    t.equal(hex(parts.digest()), expected, `${length} bytes in parts`)
+    t.equal(hex(hasher.digest()), expected, `${length} bytes in parts`)
   }
 })

@@ -1,7 +1,7 @@
 // Tests when a thread's single wake-up timer is reset.
 
 import t from 'tap'
-import { Alarm } from '../../../lib/runtime/threads/clocks/alarm.js'
+import { WakeupTimer } from '../../../lib/runtime/threads/clocks/alarm.js'
 import { ClusterClock, clockBytes } from '../../../lib/runtime/threads/clocks/clock.js'
 
 const never = Number.POSITIVE_INFINITY
@@ -14,11 +14,11 @@ t.test('the wake-up timer is reset only if its deadline moves earlier or much la
     ['no deadline', 5_000, never, 1]
   ] as const
   const timers = t.capture(globalThis, 'setTimeout')
-  for (const [how, firstMs, thenMs, count] of cases) {
-    const alarm = new Alarm(new ClusterClock(new SharedArrayBuffer(clockBytes)), () => undefined)
+  for (const [change, firstMs, thenMs, count] of cases) {
+    const timer = new WakeupTimer(new ClusterClock(new SharedArrayBuffer(clockBytes)), () => undefined)
     const nowMs = performance.now()
-    alarm.set(nowMs + firstMs, never)
-    alarm.set(nowMs + thenMs, never)
-    t.equal(timers().length, count, `${how}: setTimeout is called the expected number of times`)
+    timer.set(nowMs + firstMs, never)
+    timer.set(nowMs + thenMs, never)
+    t.equal(timers().length, count, `${change}: setTimeout is called the expected number of times`)
   }
 })

@@ -16,11 +16,11 @@ export interface Bundle {
 }
 
 /** The output folder is removed when the process exits. */
-export async function bundle(roster = '../actor/host-roster.js'): Promise<Bundle> {
+export async function bundle(catalog = '../actor/host-roster.js'): Promise<Bundle> {
   const outdir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bundle-'))
   process.once('exit', () => fs.rmSync(outdir, { recursive: true, force: true }))
   await build({
-    entryPoints: { worker: source('../../../lib/cluster/worker-main.js'), roster: source(roster) },
+    entryPoints: { worker: source('../../../lib/cluster/worker-main.js'), roster: source(catalog) },
     outdir,
     outExtension: { '.js': '.mjs' },
     bundle: true,

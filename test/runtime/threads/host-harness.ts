@@ -4,20 +4,20 @@ import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
 import { networkFaultsOf, type RuntimeOptions } from '../../../lib/runtime/threads/index.js'
 import type { PuppetArgs, PuppetProtocol } from '../actor/cast.js'
-import type { Harness, Line, Target } from '../actor/harness.js'
+import type { FaultTarget, Harness, LogLine } from '../actor/harness.js'
 import { type Bundle, bundle } from './bundle.js'
-import { Lines } from './lines.js'
+import { LogReader } from './lines.js'
 
 const limitMs = 60_000
 let bundled: Promise<Bundle> | undefined
 
 export class HostHarness implements Harness {
   readonly runtime: ClusterRuntime
-  readonly #lines: Lines
+  readonly #lines: LogReader
 
   private constructor(runtime: ClusterRuntime) {
     this.runtime = runtime
-    this.#lines = new Lines(runtime.dataDir)
+    this.#lines = new LogReader(runtime.dataDir)
   }
 
   static async start(options: Partial<RuntimeOptions> = {}): Promise<HostHarness> {
@@ -39,7 +39,7 @@ export class HostHarness implements Harness {
     return outcome as unknown as Outcome<ReturnType<PuppetProtocol[K]>>
   }
 
-  async kill(target: Target): Promise<void> {
+  async kill(target: FaultTarget): Promise<void> {
     const { runtime } = this
     if ('actor' in target) return this.#killActor(target.actor)
     await Promise.all(this.#threadsOf(target).map(thread => runtime.killThread(thread, 'killed')))
@@ -53,24 +53,24 @@ export class HostHarness implements Harness {
     await Promise.all(this.#threadsOf({ machine }).map(thread => this.runtime.killThread(thread, 'power lost')))
   }
 
-  async pause(target: Target): Promise<void> {
+  async pause(target: FaultTarget): Promise<void> {
     if ('actor' in target) return void (await this.runtime.pauseActor(target.actor))
     for (const thread of this.#threadsOf(target)) if (!(await this.runtime.pauseThread(thread))) throw new Error(`${thread} does not pause`)
   }
 
-  async resume(target: Target): Promise<void> {
+  async resume(target: FaultTarget): Promise<void> {
     if ('actor' in target) return void (await this.runtime.resumeActor(target.actor))
     for (const thread of this.#threadsOf(target)) this.runtime.resumeThread(thread)
   }
 
-  lines(): readonly Line[] {
+  lines(): readonly LogLine[] {
     return this.#lines.read()
   }
 
-  async until(what: string, predicate: () => boolean | Promise<boolean>): Promise<void> {
+  async until(description: string, predicate: () => boolean | Promise<boolean>): Promise<void> {
     const untilMs = performance.now() + limitMs
     while (!(await predicate())) {
-      if (performance.now() > untilMs) throw new Error(`in vain: ${what}`)
+      if (performance.now() > untilMs) throw new Error(`in vain: ${description}`)
       await this.pass(1)
     }
   }

@@ -2,19 +2,19 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import type { Line } from '../actor/harness.js'
+import type { LogLine } from '../actor/harness.js'
 
-export class Lines {
+export class LogReader {
   readonly #directory: string
   readonly #files = new Map<string, { descriptor: number; position: number; rest: string }>()
-  readonly #lines: Line[] = []
+  readonly #lines: LogLine[] = []
   readonly #buffer = Buffer.alloc(1 << 16)
 
   constructor(dataDir: string) {
     this.#directory = path.join(dataDir, 'logs')
   }
 
-  read(): readonly Line[] {
+  read(): readonly LogLine[] {
     if (!fs.existsSync(this.#directory)) return this.#lines
     for (const name of fs.readdirSync(this.#directory, { recursive: true }) as string[]) if (name.endsWith('.log')) this.#readFile(name)
     return this.#lines

@@ -2,8 +2,8 @@ import { Worker } from 'node:worker_threads'
 import t from 'tap'
 import { withoutPreloads } from '../../../lib/runtime/threads/preloads.js'
 
-const given = process.execArgv
-t.teardown(() => Object.assign(process, { execArgv: given }))
+const originalExecArgv = process.execArgv
+t.teardown(() => Object.assign(process, { execArgv: originalExecArgv }))
 
 t.test("a worker thread does not inherit the process's preload options", async t => {
   const table: [options: string[], left: string[] | undefined][] = [
@@ -13,9 +13,9 @@ t.test("a worker thread does not inherit the process's preload options", async t
     [['--import', 'a.js', '--cpu-prof-dir=b', '--max-old-space-size=4096'], ['--cpu-prof-dir=b']],
     [['-r', 'a.js', '--require=b.js', '--cpu-prof', '--loader', 'c.js'], ['--cpu-prof']]
   ]
-  for (const [options, left] of table) {
+  for (const [options, expected] of table) {
     process.execArgv = options
-    t.strictSame(withoutPreloads().execArgv, left, options.join(' '))
+    t.strictSame(withoutPreloads().execArgv, expected, options.join(' '))
   }
 })
 

@@ -4,11 +4,20 @@
 import { supervisorOf } from '../../../actors/supervisor.js'
 import type { RosterModule } from '../../../lib/cluster/index.js'
 import { tracePort } from '../../../lib/io/trace/index.js'
-import { type Actor, type AnyActor, ask, type Flow, type PortKind, passOn, type Ref, sleep } from '../../../lib/runtime/actor/index.js'
+import {
+  type Actor,
+  type AnyActor,
+  ask,
+  type Flow,
+  type PortKind,
+  propagateFailure,
+  type Ref,
+  sleep
+} from '../../../lib/runtime/actor/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 import * as castRoster from '../actor/host-roster.js'
 
-export interface TroubleProtocol {
+export interface MisbehavingProtocol {
   /** Never ends its turn. */
   hang(): void
   /** Blocks the actor's thread for `ms`. */
@@ -32,7 +41,7 @@ export interface TroubleProtocol {
   tick(everyMs: number): void
 }
 
-export interface HistorianProtocol {
+export interface TraceReaderProtocol {
   /** Returns the trace records since the previous call. */
   read(): readonly TraceRecord[]
 }
@@ -47,9 +56,9 @@ const pesterTimeoutMs = 60_000
 const readTimeoutMs = 60_000
 const bomb: PortKind<{ light(): void }> = { name: 'bomb' }
 
-function* asking(to: Ref<TroubleProtocol>, timeoutMs: number, outcomes: Record<string, number>): Flow<void> {
-  const answer = yield* ask(to, timeoutMs, 'count')
-  const code = answer.ok ? 'answered' : `${answer.error.code} ${answer.error.definite ? 'definite' : 'indefinite'}`
+function* askAndCount(to: Ref<MisbehavingProtocol>, timeoutMs: number, outcomes: Record<string, number>): Flow<void> {
+  const reply = yield* ask(to, timeoutMs, 'count')
+  const code = reply.ok ? 'answered' : `${reply.error.code} ${reply.error.definite ? 'definite' : 'indefinite'}`
   outcomes[code] = (outcomes[code] ?? 0) + 1
 }
 
@@ -59,7 +68,7 @@ const cyclic = (): unknown => {
   return knot
 }
 
-const trouble: Actor<TroubleProtocol, void, State> = {
+const trouble: Actor<MisbehavingProtocol, void, State> = {
   name: 'trouble',
   ports: [bomb],
   init: () => ({ kept: [], outcomes: {}, notes: 0 }),
@@ -75,29 +84,29 @@ const trouble: Actor<TroubleProtocol, void, State> = {
     },
     crash: ctx => ctx.tell(ctx.port(bomb), 'light'),
     tangle(ctx, _state, to) {
-      ctx.tell(to as Ref<TroubleProtocol>, 'note', 'before')
-      ctx.tell(to as Ref<TroubleProtocol>, 'note', cyclic() as string)
-      ctx.tell(to as Ref<TroubleProtocol>, 'note', 'after')
+      ctx.tell(to as Ref<MisbehavingProtocol>, 'note', 'before')
+      ctx.tell(to as Ref<MisbehavingProtocol>, 'note', cyclic() as string)
+      ctx.tell(to as Ref<MisbehavingProtocol>, 'note', 'after')
     },
     knot: cyclic,
     count: (_ctx, state) => state.notes,
     flood(ctx, state, { to, asks, tells, timeoutMs }) {
-      const ref = to as Ref<TroubleProtocol>
+      const ref = to as Ref<MisbehavingProtocol>
       for (let i = 0; i < tells; i++) ctx.tell(ref, 'note', 'flood')
-      for (let i = 0; i < asks; i++) ctx.run(asking(ref, timeoutMs, state.outcomes))
+      for (let i = 0; i < asks; i++) ctx.run(askAndCount(ref, timeoutMs, state.outcomes))
     },
     tally: (_ctx, { outcomes }) => ({ ...outcomes }),
     note: (_ctx, state) => {
       state.notes++
     },
     pester(ctx, _state, to) {
-      function* pestering(): Flow<void> {
+      function* askForever(): Flow<void> {
         for (;;) {
-          yield* ask(to as Ref<TroubleProtocol>, pesterTimeoutMs, 'count')
+          yield* ask(to as Ref<MisbehavingProtocol>, pesterTimeoutMs, 'count')
           yield* sleep('real', 1)
         }
       }
-      ctx.run(pestering())
+      ctx.run(askForever())
     },
     tick(ctx, _state, everyMs) {
       function* ticking(): Flow<void> {
@@ -111,7 +120,7 @@ const trouble: Actor<TroubleProtocol, void, State> = {
   }
 }
 
-const historian: Actor<HistorianProtocol, void, null> = {
+const historian: Actor<TraceReaderProtocol, void, null> = {
   name: 'historian',
   ports: [tracePort],
   init: () => null,
@@ -120,7 +129,7 @@ const historian: Actor<HistorianProtocol, void, null> = {
       const records: TraceRecord[] = []
       for (;;) {
         const next = yield* ask(ctx.port(tracePort), readTimeoutMs, 'next', { recordsMax: 100 })
-        if (!next.ok) return passOn(next.error)
+        if (!next.ok) return propagateFailure(next.error)
         records.push(...next.value.records)
         if (!next.value.isMore) return records
       }
@@ -139,13 +148,13 @@ const bombPort = (): AnyActor => ({
   }
 })
 
-const own: Readonly<Record<string, unknown>> = {
+const extraActors: Readonly<Record<string, unknown>> = {
   trouble,
   historian,
   'guarded-trouble': { ...trouble, name: 'guarded-trouble', guarded: true },
   supervisor: supervisorOf(name => ({ name, init: () => undefined, on: {} }))
 }
 
-export const load: RosterModule['load'] = async name => (own[name] as AnyActor | undefined) ?? castRoster.load(name)
+export const load: RosterModule['load'] = async name => (extraActors[name] as AnyActor | undefined) ?? castRoster.load(name)
 
 export const ports: RosterModule['ports'] = { ...castRoster.ports, bomb: async () => () => bombPort }

@@ -3,9 +3,9 @@
 import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
 import type { Envelope } from '../../../lib/runtime/actor/index.js'
-import type { Directory } from '../../../lib/runtime/threads/directory.js'
+import type { ThreadDirectory } from '../../../lib/runtime/threads/directory.js'
 import type { Link } from '../../../lib/runtime/threads/links/link.js'
-import { Network, type NetworkEvents } from '../../../lib/runtime/threads/links/network.js'
+import { type NetworkEvents, ThreadNetwork } from '../../../lib/runtime/threads/links/network.js'
 
 /** Creates the network of thread 1, whose only link records what is sent. The directory places the actors in `running` in thread 2. */
 function setUp(running: readonly string[] = []) {
@@ -17,7 +17,7 @@ function setUp(running: readonly string[] = []) {
     return running.includes(address) ? 2 : null
   }
   const events = { received() {}, pending() {}, routed() {} } as unknown as NetworkEvents
-  const network = new Network({ ordinal: 1, directory: { route } as Directory, seed: 1 }, events)
+  const network = new ThreadNetwork({ ordinal: 1, directory: { route } as ThreadDirectory, seed: 1 }, events)
   return {
     sent,
     lookups,

@@ -3,14 +3,14 @@ import type { SupervisorProtocol } from '../../../actors/supervisor.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { type NetworkFaults, noFaults, type RuntimeOptions } from '../../../lib/runtime/threads/index.js'
 import { hoursAhead } from '../actor/faults.js'
-import { linesOf, play, playThrough, texts } from '../actor/harness.js'
+import { linesOf, loggedTexts, play, playAndFlush } from '../actor/harness.js'
 import { bundle } from './bundle.js'
 import { HostHarness } from './host-harness.js'
-import type { TroubleProtocol } from './roster.js'
+import type { MisbehavingProtocol } from './roster.js'
 
 const a = 'm1/a'
 const b = 'm2/b'
-const trouble = b as Ref<TroubleProtocol>
+const misbehaving = b as Ref<MisbehavingProtocol>
 const timeoutMs = 60_000
 const hungAfterMs = 1_500 // This is long enough for a slow machine, where threads have to wait for a CPU.
 const bundled = bundle('./roster.js')
@@ -28,14 +28,14 @@ const test = (name: string, body: Body, options: Partial<RuntimeOptions> = {}): 
   })
 }
 
-const reasons = (h: HostHarness, of: string): unknown[] =>
-  linesOf(h, a, 'down').flatMap(line => (line.fields.actor === of ? [line.fields.reason] : []))
+const exitReasons = (h: HostHarness, address: string): unknown[] =>
+  linesOf(h, a, 'down').flatMap(line => (line.fields.actor === address ? [line.fields.reason] : []))
 
-async function watch(h: HostHarness, actor: string): Promise<void> {
+async function startAndMonitor(h: HostHarness, actor: string): Promise<void> {
   await h.start(a)
   await h.start(b, actor)
   // This also waits for the reply to a later ask, which proves that the monitor is in place.
-  await playThrough(h, a, b, { do: 'monitor', actor: b })
+  await playAndFlush(h, a, b, { do: 'monitor', actor: b })
 }
 
 test('each thread has its own worker and reports the actors that run in it', async (t, h) => {
@@ -77,33 +77,37 @@ const deaths: Readonly<Record<string, { actor?: string; reason: RegExp; kill(h: 
   'the actor is killed': { reason: /^killed$/, kill: h => h.kill({ actor: b }) },
   'a handler throws': { reason: /^failed: blown$/, kill: h => h.ask(b, 'blow', []) },
   'the thread is killed': { reason: /^killed$/, kill: h => h.kill({ thread: b }) },
-  'code throws outside a turn': { actor: 'trouble', reason: /^failed: bang$/, kill: h => h.runtime.call(trouble, timeoutMs, 'crash') },
+  'code throws outside a turn': { actor: 'trouble', reason: /^failed: bang$/, kill: h => h.runtime.call(misbehaving, timeoutMs, 'crash') },
   'the actor stops itself': { reason: /^done$/, kill: h => h.ask(b, 'play', [{ do: 'stop', reason: 'done' }]) },
-  'the heap exceeds its budget': { actor: 'trouble', reason: /^memory$/, kill: h => h.runtime.call(trouble, timeoutMs, 'hoard', 100_000) },
-  'a turn without end': { actor: 'trouble', reason: /^hung$/, kill: h => h.runtime.call(trouble, timeoutMs, 'hang') }
+  'the heap exceeds its budget': {
+    actor: 'trouble',
+    reason: /^memory$/,
+    kill: h => h.runtime.call(misbehaving, timeoutMs, 'hoard', 100_000)
+  },
+  'a turn without end': { actor: 'trouble', reason: /^hung$/, kill: h => h.runtime.call(misbehaving, timeoutMs, 'hang') }
 }
 
-for (const [how, { actor = 'puppet', reason, kill }] of Object.entries(deaths)) {
+for (const [cause, { actor = 'puppet', reason, kill }] of Object.entries(deaths)) {
   test(
-    `a monitor learns why an actor in another thread exited: ${how}`,
+    `a monitor learns why an actor in another thread exited: ${cause}`,
     async (t, h) => {
-      await watch(h, actor)
+      await startAndMonitor(h, actor)
       void kill(h).catch(() => undefined)
-      await h.until('the monitor is notified', () => reasons(h, b).length > 0)
-      t.match(reasons(h, b), [reason])
+      await h.until('the monitor is notified', () => exitReasons(h, b).length > 0)
+      t.match(exitReasons(h, b), [reason])
       await h.until('the thread is gone', () => h.runtime.where.named(b) === undefined)
       t.equal(h.runtime.threadOf(b), undefined)
       await h.start(b)
       t.hasStrict(await h.ask(b, 'echo', 'again'), { ok: true, value: 'again' })
     },
-    { heapBudgetBytes: 48 << 20, hungAfterMs: how === 'a turn without end' ? 2_000 : 60_000 }
+    { heapBudgetBytes: 48 << 20, hungAfterMs: cause === 'a turn without end' ? 2_000 : 60_000 }
   )
 }
 
 test("an actor's failure to start is reported to the caller or to its supervisor", async (t, h) => {
   await h.start(a)
-  const stillborn = { init: [{ do: 'throw', text: 'stillborn' }] } as const
-  await t.rejects(h.start('m1/root', 'puppet', stillborn), /m1\/root did not start: failed: stillborn/)
+  const failingInit = { init: [{ do: 'throw', text: 'stillborn' }] } as const
+  await t.rejects(h.start('m1/root', 'puppet', failingInit), /m1\/root did not start: failed: stillborn/)
   await t.rejects(h.start('m1/root', 'nonesuch'), /no actor is called nonesuch/)
   await t.rejects(h.start(a), /m1\/a runs already/)
   await h.start('m1/root')
@@ -128,9 +132,9 @@ test('a supervisor restarts a dead child after a delay, but keeps a held child d
   await h.start(supervisor, 'supervisor', { children: [child], policy: { firstDelayMs: 10, delayMsMax: 40 } } as never, 'root/main')
   const started = () => linesOf(h, b, 'started').length
   await h.until('the child starts', () => started() === 1)
-  for (const life of [2, 3, 4]) {
-    await h.kill(life === 3 ? { actor: b } : { thread: b })
-    await h.until('the child restarts', () => started() === life && h.runtime.threadOf(b) === b)
+  for (const incarnation of [2, 3, 4]) {
+    await h.kill(incarnation === 3 ? { actor: b } : { thread: b })
+    await h.until('the child restarts', () => started() === incarnation && h.runtime.threadOf(b) === b)
   }
   t.equal(h.runtime.where.restartsOf(b), 3)
   const childOf = async () => {
@@ -150,46 +154,46 @@ test('a supervisor restarts a dead child after a delay, but keeps a held child d
 test("when a link's window is full, asks are rejected immediately and tells become dead letters", async (t, h) => {
   await h.start(a, 'trouble')
   await h.start(b, 'trouble')
-  const sender = a as Ref<TroubleProtocol>
+  const sender = a as Ref<MisbehavingProtocol>
   const flood = (asks: number, tells: number) => h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks, tells, timeoutMs: 60_000 })
   t.hasStrict(await flood(1, 0), { ok: true })
-  const tally = async () => {
+  const outcomeCounts = async () => {
     const outcomes = await h.runtime.call(sender, timeoutMs, 'tally')
     return outcomes.ok ? outcomes.value : {}
   }
-  await h.until('the link is established', async () => (await tally()).answered === 1)
+  await h.until('the link is established', async () => (await outcomeCounts()).answered === 1)
   await h.pause({ thread: b })
   const window = 4096 * 16
   for (let sent = 0; sent < window + 20_000; sent += 20_000) t.hasStrict(await flood(0, 20_000), { ok: true })
   await flood(100, 0)
-  await h.until('the asks are rejected', async () => (await tally())['overloaded definite'] === 100)
+  await h.until('the asks are rejected', async () => (await outcomeCounts())['overloaded definite'] === 100)
   const { deadLetters, refused } = await h.counters(a)
   t.equal(refused, 100)
   t.ok(deadLetters > 5000 && deadLetters < 40_000, `the excess tells become dead letters (${deadLetters})`)
   await h.resume({ thread: b })
   await h.until('the receiver gets all other messages', async () => {
-    const count = await h.runtime.call(trouble, timeoutMs, 'count')
+    const count = await h.runtime.call(misbehaving, timeoutMs, 'count')
     return count.ok && count.value === Math.ceil((window + 20_000) / 20_000) * 20_000 - deadLetters
   })
   await flood(1, 1)
-  await h.until('the link accepts messages again', async () => (await tally()).answered === 2)
+  await h.until('the link accepts messages again', async () => (await outcomeCounts()).answered === 2)
 })
 
 test('a thread that has fallen behind reads the replies that have arrived before it times out their asks', async (t, h) => {
   await h.start(a, 'trouble')
   await h.start(b, 'trouble')
-  const sender = a as Ref<TroubleProtocol>
-  const tally = async () => {
+  const sender = a as Ref<MisbehavingProtocol>
+  const outcomeCounts = async () => {
     const outcomes = await h.runtime.call(sender, timeoutMs, 'tally')
     return outcomes.ok ? outcomes.value : {}
   }
   await h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks: 1, tells: 0, timeoutMs })
-  await h.until('the link is established', async () => (await tally()).answered === 1)
+  await h.until('the link is established', async () => (await outcomeCounts()).answered === 1)
   await h.pause({ thread: b })
   await h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks: 1, tells: 0, timeoutMs: 1_000 })
   await Promise.all([h.runtime.call(sender, timeoutMs, 'stall', 2_000), h.pass(100).then(() => h.resume({ thread: b }))])
-  await h.until('both asks complete', async () => Object.values(await tally()).reduce((sum, count) => sum + count) === 2)
-  t.strictSame(await tally(), { answered: 2 })
+  await h.until('both asks complete', async () => Object.values(await outcomeCounts()).reduce((sum, count) => sum + count) === 2)
+  t.strictSame(await outcomeCounts(), { answered: 2 })
 })
 
 test('a message that cannot be serialized fails its sender, and the link keeps working', async (t, h) => {
@@ -202,20 +206,20 @@ test('a message that cannot be serialized fails its sender, and the link keeps w
   await play(h, 'm3/c', { do: 'ask', to: a, type: 'count', timeoutMs, tag: 'watched' })
   await h.until('the monitor is in place', () => linesOf(h, 'm3/c', 'outcome').length === 1)
   const down = () => linesOf(h, 'm3/c', 'down').map(line => line.fields.reason)
-  await h.runtime.call(a as Ref<TroubleProtocol>, timeoutMs, 'tangle', b)
+  await h.runtime.call(a as Ref<MisbehavingProtocol>, timeoutMs, 'tangle', b)
   await h.until('the monitor is notified', () => down().length === 1)
   t.match(down(), [/^failed: cannot send note to m2\/b: /])
-  const count = async () => h.runtime.call(trouble, timeoutMs, 'count')
+  const count = async () => h.runtime.call(misbehaving, timeoutMs, 'count')
   await h.until("the sender's other messages arrive", async () => JSON.stringify(await count()) === '{"ok":true,"value":2}')
   await play(h, 'm1/keeps', { do: 'ask', to: b, type: 'count', timeoutMs, tag: 'after' })
   await h.until('the link still works', () => linesOf(h, 'm1/keeps', 'outcome').some(line => line.fields.value === 2))
   await h.start('m2/guarded', 'guarded-trouble', undefined, b)
-  t.hasStrict(await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'knot'), {
+  t.hasStrict(await h.runtime.call('m2/guarded' as Ref<MisbehavingProtocol>, timeoutMs, 'knot'), {
     error: { code: 'internal', definite: false }
   })
-  await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'tangle', 'm1/keeps')
-  await h.until('the messages before and after the bad one arrive', () => texts(h, 'm1/keeps').length === 2)
-  t.hasStrict(await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'count'), { ok: true }, 'a guarded actor survives')
+  await h.runtime.call('m2/guarded' as Ref<MisbehavingProtocol>, timeoutMs, 'tangle', 'm1/keeps')
+  await h.until('the messages before and after the bad one arrive', () => loggedTexts(h, 'm1/keeps').length === 2)
+  t.hasStrict(await h.runtime.call('m2/guarded' as Ref<MisbehavingProtocol>, timeoutMs, 'count'), { ok: true }, 'a guarded actor survives')
 })
 
 test(
@@ -233,14 +237,14 @@ test(
     t.strictSame(linesOf(h, a, 'outcome'), [])
     await h.resume({ thread: b })
     await h.until('the actor replies', () => linesOf(h, a, 'outcome').length === 1)
-    void h.runtime.call(trouble, timeoutMs, 'hoard', 300)
+    void h.runtime.call(misbehaving, timeoutMs, 'hoard', 300)
     const turns = async () => (await h.runtime.status()).find(({ name }) => name === b)?.actors[0]?.turns ?? 0
     const before = await turns()
     await h.until('the actor is busy', async () => (await turns()) > before)
     await h.pause({ thread: b })
     await h.pass(hungAfterMs + 200)
     await h.resume({ thread: b })
-    await h.until('the actor replies', async () => (await h.runtime.call(trouble, timeoutMs, 'count')).ok)
+    await h.until('the actor replies', async () => (await h.runtime.call(misbehaving, timeoutMs, 'count')).ok)
     t.ok(h.runtime.where.named(b))
   },
   { hungAfterMs }
@@ -249,10 +253,10 @@ test(
 test('cluster time can be scaled and advanced in small steps, and never runs backwards', async (t, h) => {
   await h.start(a, 'trouble')
   await h.start(b, 'trouble')
-  const [startMs, beganMs] = [h.runtime.clock.nowMs(), performance.now()]
-  for (const actor of [a, b]) await h.runtime.call(actor as Ref<TroubleProtocol>, timeoutMs, 'tick', 1000)
+  const [startMs, startedMs] = [h.runtime.clock.nowMs(), performance.now()]
+  for (const actor of [a, b]) await h.runtime.call(actor as Ref<MisbehavingProtocol>, timeoutMs, 'tick', 1000)
   await h.runtime.advanceClock(20_000)
-  const tookMs = () => performance.now() - beganMs // The cluster's clock also advances by the real time that passes.
+  const tookMs = () => performance.now() - startedMs // The cluster's clock also advances by the real time that passes.
   const ticks = (actor: string) => linesOf(h, actor, 'tick').map(line => line.fields.clusterMs as number)
   for (const actor of [a, b]) {
     t.ok(
@@ -284,7 +288,7 @@ test('cluster time can be scaled and advanced in small steps, and never runs bac
   await h.pause({ thread: b })
   await h.runtime.advanceClock(2000)
   await h.resume({ thread: b })
-  void h.runtime.call(b as Ref<TroubleProtocol>, timeoutMs, 'hoard', 300)
+  void h.runtime.call(b as Ref<MisbehavingProtocol>, timeoutMs, 'hoard', 300)
   await h.pass(50)
   const advancing = h.runtime.advanceClock(2000)
   await h.pass(10)
@@ -299,13 +303,13 @@ test('a cut link drops messages in one direction, and a slow link delays them in
   await h.start(a)
   await h.start(b)
   const faults = (changed: Partial<NetworkFaults>) => h.runtime.setFaults({ ...noFaults, ...changed })
-  await playThrough(h, a, b)
+  await playAndFlush(h, a, b)
   await faults({ cut: ['m1>m2'] })
   await play(h, a, { do: 'tell', to: b, text: 'lost' }, { do: 'ask', to: b, type: 'echo', timeoutMs: 50, tag: 'cut' })
   await h.until('the ask times out', () => linesOf(h, a, 'outcome').some(line => line.fields.tag === 'cut'))
   t.hasStrict(linesOf(h, a, 'outcome').at(-1), { fields: { code: 'timeout', definite: false } })
   await play(h, b, { do: 'tell', to: a, text: 'the other way' })
-  await h.until('the message arrives', () => texts(h, a).length === 1)
+  await h.until('the message arrives', () => loggedTexts(h, a).length === 1)
   await h.pause({ thread: a })
   await faults({ slowMs: { 'm1>m2': 100 } })
   await h.resume({ thread: a })
@@ -314,9 +318,9 @@ test('a cut link drops messages in one direction, and a slow link delays them in
   await play(h, a, { do: 'tell', to: b, text: 'n#', times: 40 })
   await faults({})
   await play(h, a, { do: 'tell', to: b, text: 'last' })
-  await h.until('all messages arrive', () => texts(h, b).length === 41)
+  await h.until('all messages arrive', () => loggedTexts(h, b).length === 41)
   t.ok(performance.now() - atMs >= 99, 'the messages are delayed')
-  t.strictSame(texts(h, b), [...Array.from({ length: 40 }, (_, i) => `n${i}`), 'last'])
+  t.strictSame(loggedTexts(h, b), [...Array.from({ length: 40 }, (_, i) => `n${i}`), 'last'])
   await h.start('m2/late')
   await faults({ cut: ['m2>m1', 'm1>m2'] })
   await h.start('m2/later')
@@ -325,20 +329,20 @@ test('a cut link drops messages in one direction, and a slow link delays them in
     { ok: true },
     'a thread that starts later also applies the cut'
   )
-  await playThrough(h, 'm2/later', 'm2/late', { do: 'tell', to: a, text: 'lost' })
-  t.equal(texts(h, a).length, 1)
+  await playAndFlush(h, 'm2/later', 'm2/late', { do: 'tell', to: a, text: 'lost' })
+  t.equal(loggedTexts(h, a).length, 1)
 })
 
 test('machines that share a thread have separate links and clocks, and healing a link releases its delayed messages', async (t, h) => {
   for (const address of [a, b, 'm3/c']) await h.start(address, 'puppet', {}, 'root/shared')
   await h.setLinks({ 'm1>m2': { cut: true } })
-  await playThrough(h, a, 'm3/c', { do: 'tell', to: b, text: 'lost' })
+  await playAndFlush(h, a, 'm3/c', { do: 'tell', to: b, text: 'lost' })
   await h.setLinks({ 'm1>m2': { delayMs: 3_600_000 } })
-  await playThrough(h, a, 'm3/c', { do: 'tell', to: b, text: 'late' })
-  t.strictSame(texts(h, b), [])
+  await playAndFlush(h, a, 'm3/c', { do: 'tell', to: b, text: 'late' })
+  t.strictSame(loggedTexts(h, b), [])
   await h.setLinks({})
-  await playThrough(h, a, b, { do: 'tell', to: b, text: 'last' })
-  t.strictSame(texts(h, b), ['late', 'last'])
+  await playAndFlush(h, a, b, { do: 'tell', to: b, text: 'last' })
+  t.strictSame(loggedTexts(h, b), ['late', 'last'])
   await h.setClocks({ m1: { skewMs: 3_600_000 } })
   t.strictSame([await hoursAhead(h, a, 'm3/c'), await hoursAhead(h, b, 'm3/c')], [1, 0])
 })
@@ -349,12 +353,12 @@ test('stopping the runtime fails pending calls and stops all actors, including t
   await h.start(b, 'trouble')
   await h.start(a, 'trouble', undefined, 'root/main')
   const before = timers()
-  await h.runtime.call(a as Ref<TroubleProtocol>, timeoutMs, 'pester', b)
-  const waiting = h.runtime.call(trouble, timeoutMs, 'hang')
+  await h.runtime.call(a as Ref<MisbehavingProtocol>, timeoutMs, 'pester', b)
+  const waiting = h.runtime.call(misbehaving, timeoutMs, 'hang')
   await h.runtime.stop()
   t.notOk((await waiting).ok)
   t.hasStrict(
-    await h.runtime.call(trouble, timeoutMs, 'count'),
+    await h.runtime.call(misbehaving, timeoutMs, 'count'),
     { ok: false, error: { code: 'unreachable' } },
     'calls after the stop fail too'
   )

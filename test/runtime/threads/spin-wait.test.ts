@@ -2,53 +2,54 @@ import { MessageChannel } from 'node:worker_threads'
 import t from 'tap'
 import type { Envelope } from '../../../lib/runtime/actor/index.js'
 import { Link, linkStateBytes } from '../../../lib/runtime/threads/links/link.js'
-import { awakeMs, SpinWait } from '../../../lib/runtime/threads/spin-wait.js'
+import { SpinWait, spinMsMax } from '../../../lib/runtime/threads/spin-wait.js'
 
 /**
  * Simulates a thread whose successive messages arrive after the given numbers of microseconds. Each poll takes one
  * microsecond. Returns how long the thread spun in each wait.
  */
-function waits(...messagesAfterUs: readonly number[]): number[] {
+function spinTimesUs(...messagesAfterUs: readonly number[]): number[] {
   let nowUs = 0
   const spinWait = new SpinWait(() => nowUs / 1000)
   return messagesAfterUs.map(afterUs => {
-    const restsUs = nowUs
-    spinWait.rest(() => {
+    const waitStartUs = nowUs
+    spinWait.spin(() => {
       nowUs++
-      return nowUs >= restsUs + afterUs
+      return nowUs >= waitStartUs + afterUs
     })
-    const awakeUs = nowUs - restsUs
-    nowUs = Math.max(nowUs, restsUs + afterUs)
-    spinWait.came()
-    return awakeUs
+    const spunUs = nowUs - waitStartUs
+    nowUs = Math.max(nowUs, waitStartUs + afterUs)
+    spinWait.recordArrival()
+    return spunUs
   })
 }
 
 t.test('after a short wait, a thread spins until a message arrives or its spin limit is reached', async t => {
-  const most = awakeMs * 1000
-  const rounded = (...messagesAfterUs: readonly number[]): number[] => waits(...messagesAfterUs).map(us => (us === most + 1 ? most : us))
+  const spinUsMax = spinMsMax * 1000
+  const rounded = (...messagesAfterUs: readonly number[]): number[] =>
+    spinTimesUs(...messagesAfterUs).map(us => (us === spinUsMax + 1 ? spinUsMax : us))
   t.strictSame(rounded(10, 10, 30), [0, 10, 30], 'the thread does not spin in its first wait')
-  t.strictSame(rounded(80, 80, 80), [0, most, most], 'the thread keeps spinning if sleeping would take as long')
-  t.strictSame(rounded(10, 5000, 10, 10), [0, most, 0, 10], 'the thread does not spin after a long wait')
+  t.strictSame(rounded(80, 80, 80), [0, spinUsMax, spinUsMax], 'the thread keeps spinning if sleeping would take as long')
+  t.strictSame(rounded(10, 5000, 10, 10), [0, spinUsMax, 0, 10], 'the thread does not spin after a long wait')
   t.strictSame(rounded(5000, 5000, 200, 101), [0, 0, 0, 0])
 })
 
 t.test('a message before the first wait, and turns without a message, do not affect whether a thread spins', async t => {
   let nowMs = 0
   const spinWait = new SpinWait(() => nowMs)
-  spinWait.came()
-  let looked = 0
-  const look = (): boolean => {
-    looked++
+  spinWait.recordArrival()
+  let polls = 0
+  const poll = (): boolean => {
+    polls++
     return true
   }
-  spinWait.rest(look)
-  t.equal(looked, 0, 'the thread does not spin before it has measured a short wait')
+  spinWait.spin(poll)
+  t.equal(polls, 0, 'the thread does not spin before it has measured a short wait')
   nowMs += 0.02
-  spinWait.came()
-  spinWait.rest(look)
-  spinWait.rest(look)
-  t.equal(looked, 2, 'the thread still spins after a turn that a timer caused')
+  spinWait.recordArrival()
+  spinWait.spin(poll)
+  spinWait.spin(poll)
+  t.equal(polls, 2, 'the thread still spins after a turn that a timer caused')
 })
 
 t.test('a link reports waiting messages from the moment they are posted until they are received', async t => {
@@ -57,25 +58,25 @@ t.test('a link reports waiting messages from the moment they are posted until th
   const taken = new Map<number, () => void>()
   const events = {
     received: (_envelopes: Envelope[], link: Link) => void setImmediate(taken.get(link.peer) as () => void),
-    backlog: { isBehind: false },
+    flushPolicy: { isBehind: false },
     pending: () => undefined,
     unsendable: (_envelope: Envelope, error: unknown) => t.fail(String(error)),
     closed: () => undefined
   }
-  const one = new Link(2, { port: port1, state, side: 0 }, events)
-  const other = new Link(1, { port: port2, state, side: 1 }, events)
+  const first = new Link(2, { port: port1, state, side: 0 }, events)
+  const second = new Link(1, { port: port2, state, side: 1 }, events)
   for (const [from, to] of [
-    [one, other],
-    [other, one],
-    [one, other]
+    [first, second],
+    [second, first],
+    [first, second]
   ] as const) {
     const arrived = new Promise<void>(resolve => taken.set(to.peer, resolve))
     from.send({ kind: 'tell', from: 'm/a', to: 'm/b', life: 0, id: 0, type: 'x', body: 1, count: 0 })
-    t.notOk(to.waiting, 'a message does not count until it is flushed')
+    t.notOk(to.hasIncoming, 'a message does not count until it is flushed')
     from.flush()
-    t.strictSame([to.waiting, from.waiting], [true, false])
+    t.strictSame([to.hasIncoming, from.hasIncoming], [true, false])
     await arrived
-    t.notOk(to.waiting)
+    t.notOk(to.hasIncoming)
   }
-  one.close()
+  first.close()
 })

@@ -1,7 +1,7 @@
 // Tests that any message body is summarized in one line of bounded length.
 
 import t from 'tap'
-import { digest, digestLengthMax, literalDigest } from '../../../lib/runtime/trace/index.js'
+import { summarizeJsonMessage, summarizeMessage, summaryLengthMax } from '../../../lib/runtime/trace/index.js'
 
 t.test('a message body is summarized in one line, without secrets', async t => {
   const rows = [
@@ -15,26 +15,26 @@ t.test('a message body is summarized in one line, without secrets', async t => {
     [{ bytes: new Uint8Array(5) }, 'bytes 5 bytes'],
     [{ name: 'root', password: 'hush', keyPem: '---', token: 7 }, 'name root, password (not shown), keyPem (not shown), token (not shown)']
   ]
-  for (const [body, text] of rows) t.equal(digest(body), text)
+  for (const [body, text] of rows) t.equal(summarizeMessage(body), text)
 })
 
 t.test('the summary of a huge or cyclic body has a bounded length', async t => {
-  const circle: { again?: unknown } = {}
-  circle.again = circle
+  const cyclic: { again?: unknown } = {}
+  cyclic.again = cyclic
   const many = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`field${at}`, 'x'.repeat(1000)]))
   for (const body of [
-    circle,
+    cyclic,
     many,
     'x'.repeat(1e6),
     { method: 'GET', path: `/${'x'.repeat(1e4)}` },
     Array.from({ length: 1e5 }, () => many)
   ])
-    t.ok(digest(body).length <= digestLengthMax)
+    t.ok(summarizeMessage(body).length <= summaryLengthMax)
 })
 
 t.test("a message between a user's actors is summarized with its literal values", async t => {
-  const circle: { again?: unknown } = {}
-  circle.again = circle
+  const cyclic: { again?: unknown } = {}
+  cyclic.again = cyclic
   const rows = [
     [undefined, ''],
     [null, 'null'],
@@ -44,8 +44,8 @@ t.test("a message between a user's actors is summarized with its literal values"
     [[1, 2, 3, 4, 5], '[1, 2, 3, … 5 in all]'],
     [{ messages: [{ type: 'vote', term: 1 }] }, 'messages [{type "vote", term 1}]'],
     [{ user: { password: 'hush' } }, 'user {password (not shown)}'],
-    [circle, 'again {again {again {again {…}}}}']
+    [cyclic, 'again {again {again {again {…}}}}']
   ]
-  for (const [body, text] of rows) t.equal(literalDigest(body), text)
-  t.equal(literalDigest(Array(9).fill('x'.repeat(1000))).length, digestLengthMax)
+  for (const [body, text] of rows) t.equal(summarizeJsonMessage(body), text)
+  t.equal(summarizeJsonMessage(Array(9).fill('x'.repeat(1000))).length, summaryLengthMax)
 })

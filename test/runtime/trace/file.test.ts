@@ -2,7 +2,7 @@
 // newer files are rejected.
 
 import t from 'tap'
-import { messagesText, TraceReader, traceLine, traceVersion } from '../../../lib/runtime/trace/index.js'
+import { encodeMessageBatches, formatTraceLine, TraceReader, traceVersion } from '../../../lib/runtime/trace/index.js'
 
 const head = { what: 'trace', version: traceVersion, source: 'simulator', title: 'a run', beganMs: 0 }
 const object = {
@@ -35,12 +35,12 @@ const records = [
   { what: 'verdict', atUs: 13, guarantee: 'g', excerpt: 'e' },
   { what: 'gap', atUs: 14, sinceUs: 13, messages: 9 }
 ]
-const text = [head, ...records].map(traceLine).join('')
+const text = [head, ...records].map(formatTraceLine).join('')
 
-const read = (whole: string, pieceLength = whole.length || 1) => {
+const read = (whole: string, chunkLength = whole.length || 1) => {
   const reader = new TraceReader()
   const found = []
-  for (let at = 0; at < whole.length; at += pieceLength) found.push(...reader.take(whole.slice(at, at + pieceLength)))
+  for (let at = 0; at < whole.length; at += chunkLength) found.push(...reader.parseChunk(whole.slice(at, at + chunkLength)))
   return { head: reader.head, records: [...found, ...reader.end()] }
 }
 
@@ -62,19 +62,24 @@ const many: any[] = Array.from({ length: 5_000 }, (_, at) => {
 })
 
 t.test('messages that are batched into a few lines are read back unchanged', async t => {
-  const lines = messagesText(many)
+  const lines = encodeMessageBatches(many)
   t.ok(lines.split('\n').length < 9)
-  t.strictSame(read(traceLine(head) + lines).records, many)
-  t.strictSame(read(traceLine({ ...head, version: 1 }) + many.map(traceLine).join('')).records, many, 'format version 1 is still read')
+  t.strictSame(read(formatTraceLine(head) + lines).records, many)
+  t.strictSame(
+    read(formatTraceLine({ ...head, version: 1 }) + many.map(formatTraceLine).join('')).records,
+    many,
+    'format version 1 is still read'
+  )
 })
 
-const together = (change: object) => `${traceLine(head)}${JSON.stringify({ ...JSON.parse(messagesText(many.slice(0, 2))), ...change })}\n`
-const line = (change: object, of = 1) => `${traceLine(head)}${JSON.stringify({ ...records[of], ...change })}\n`
+const batchLineWith = (change: object) =>
+  `${formatTraceLine(head)}${JSON.stringify({ ...JSON.parse(encodeMessageBatches(many.slice(0, 2))), ...change })}\n`
+const recordLineWith = (change: object, index = 1) => `${formatTraceLine(head)}${JSON.stringify({ ...records[index], ...change })}\n`
 let deep: unknown = 1
 for (let depth = 0; depth < 1_000; depth++) deep = [deep]
 
 t.test('an invalid or incomplete trace file is rejected with a helpful message', async t => {
-  const later = traceLine({ ...head, version: traceVersion + 1 })
+  const later = formatTraceLine({ ...head, version: traceVersion + 1 })
   const rows: [string, RegExp][] = [
     ['', /not a trace: it is empty/],
     ['\n\n', /not a trace: it is empty/],
@@ -82,26 +87,26 @@ t.test('an invalid or incomplete trace file is rejected with a helpful message',
     ['{"a":1}\n', /not a trace: `kabuki trace save`/],
     [text.slice(text.indexOf('\n') + 1), /not a trace/],
     [later, /written by a newer kabuki \(format 3, not 2\): upgrade to open it/],
-    [traceLine({ ...head, title: 1 }), /the first line is damaged/],
-    [traceLine({ ...head, version: 0 }), /the first line is damaged/],
+    [formatTraceLine({ ...head, title: 1 }), /the first line is damaged/],
+    [formatTraceLine({ ...head, version: 0 }), /the first line is damaged/],
     [text.slice(0, -20), /^line 12 is incomplete/],
     [text.replace('"tell"', '"tell'), /^line 3 is incomplete/],
-    [line({ what: 'constructor' }), /^line 2 is not a trace record/],
-    [line({ what: undefined }), /^line 2 is not a trace record/],
-    [`${traceLine(head)}[]\n`, /^line 2 is not a trace record/],
-    [line({ atUs: '5' }), /^line 2 is not a trace record/],
-    [line({ atUs: -1 }), /^line 2 is not a trace record/],
-    [line({ sentUs: 1e300 }), /^line 2 has no valid sentUs/],
-    [line({ text: { toString: 1 } }), /has no valid text/],
-    [line({ state: 'asleep' }, 2), /has no valid state/],
-    [line({ facts: { term: {} } }, 2), /has no valid facts/],
-    [line({ fields: deep }, 3), /has no valid fields/],
-    [line({ fields: { deep } }, 3), /has no valid fields/],
-    [line({ object: [] }, 4), /has no valid object/],
-    [line({ object: { ...object, metadata: { name: 'web', labels: 'app' } } }, 4), /has no valid object/],
-    [line({ object: { ...object, metadata: { name: 'web', ownerReferences: {} } } }, 4), /has no valid object/],
-    [line({ object: { ...object, spec: deep } }, 4), /has no valid object/],
-    [line({ cuts: 'a>b' }, 6), /has no valid cuts/],
+    [recordLineWith({ what: 'constructor' }), /^line 2 is not a trace record/],
+    [recordLineWith({ what: undefined }), /^line 2 is not a trace record/],
+    [`${formatTraceLine(head)}[]\n`, /^line 2 is not a trace record/],
+    [recordLineWith({ atUs: '5' }), /^line 2 is not a trace record/],
+    [recordLineWith({ atUs: -1 }), /^line 2 is not a trace record/],
+    [recordLineWith({ sentUs: 1e300 }), /^line 2 has no valid sentUs/],
+    [recordLineWith({ text: { toString: 1 } }), /has no valid text/],
+    [recordLineWith({ state: 'asleep' }, 2), /has no valid state/],
+    [recordLineWith({ facts: { term: {} } }, 2), /has no valid facts/],
+    [recordLineWith({ fields: deep }, 3), /has no valid fields/],
+    [recordLineWith({ fields: { deep } }, 3), /has no valid fields/],
+    [recordLineWith({ object: [] }, 4), /has no valid object/],
+    [recordLineWith({ object: { ...object, metadata: { name: 'web', labels: 'app' } } }, 4), /has no valid object/],
+    [recordLineWith({ object: { ...object, metadata: { name: 'web', ownerReferences: {} } } }, 4), /has no valid object/],
+    [recordLineWith({ object: { ...object, spec: deep } }, 4), /has no valid object/],
+    [recordLineWith({ cuts: 'a>b' }, 6), /has no valid cuts/],
     ...[
       { words: 'a' },
       { words: ['a', 1] },
@@ -110,16 +115,16 @@ t.test('an invalid or incomplete trace file is rejected with a helpful message',
       { numbers: Array(10).fill('0') },
       { atUs: -1 },
       { id: null }
-    ].map((change): [string, RegExp] => [together(change), /^line 2 is not a trace record/]),
-    [together({ numbers: [0, 1e300, 0, 0, 0, 0, 0, 0, 0, 0] }), /^line 2 is not a trace record/]
+    ].map((change): [string, RegExp] => [batchLineWith(change), /^line 2 is not a trace record/]),
+    [batchLineWith({ numbers: [0, 1e300, 0, 0, 0, 0, 0, 0, 0, 0] }), /^line 2 is not a trace record/]
   ]
   for (const [damaged, reason] of rows) t.throws(() => read(damaged), { message: reason }, String(reason))
 })
 
 t.test('an overlong line is rejected instead of being buffered forever', async t => {
   const reader = new TraceReader()
-  reader.take(traceLine(head))
+  reader.parseChunk(formatTraceLine(head))
   t.throws(() => {
-    for (let pieces = 0; pieces < 100; pieces++) reader.take('x'.repeat(1 << 20))
+    for (let chunks = 0; chunks < 100; chunks++) reader.parseChunk('x'.repeat(1 << 20))
   }, /has no end/)
 })

@@ -11,7 +11,7 @@ import {
   type Permission,
   PermittedKeys
 } from '../../../lib/store/auth/index.js'
-import { CommandReader, CommandWriter, hashOf, Mvcc, restore, snapshot } from '../../../lib/store/mvcc/index.js'
+import { CommandReader, CommandWriter, hashStore, Mvcc, restore, snapshot } from '../../../lib/store/mvcc/index.js'
 
 const addUser = (name: string, hash: string | undefined = `hash of ${name}`): AuthChange => ({ type: 'addUser', name, hash })
 const noPassword = (name: string): AuthChange => ({ type: 'addUser', name })
@@ -40,15 +40,15 @@ function authOf(...changes: readonly AuthChange[]): Auth {
   return auth
 }
 
-const on = [addUser('root'), grantRole('root', 'root'), enable]
+const enabledSetup = [addUser('root'), grantRole('root', 'root'), enable]
 
 t.test('each auth change fails with the right error, or bumps the auth revision when it should', async t => {
   const cases: readonly (readonly [before: readonly AuthChange[], change: AuthChange, expected: AuthFailureCode | 'same' | 'new'])[] = [
     [[], enable, 'rootUserNotFound'],
     [[addUser('root')], enable, 'rootRoleNotGranted'],
     [[addUser('root'), grantRole('root', 'root')], enable, 'same'],
-    [on, enable, 'same'],
-    [on, disable, 'new'],
+    [enabledSetup, enable, 'same'],
+    [enabledSetup, disable, 'new'],
     [[], disable, 'same'],
     [[], addUser('a'), 'new'],
     [[], noPassword('a'), 'new'],
@@ -57,7 +57,7 @@ t.test('each auth change fails with the right error, or bumps the auth revision 
     [[], addUser('x'.repeat(authLimits.nameLengthMax + 1)), 'tooManyOfAuth'],
     [[addUser('a')], deleteUser('a'), 'new'],
     [[], deleteUser('a'), 'userNotFound'],
-    [on, deleteUser('root'), 'invalidAuthManagement'],
+    [enabledSetup, deleteUser('root'), 'invalidAuthManagement'],
     [[addUser('root')], deleteUser('root'), 'new'],
     [[addUser('a')], changePassword('a'), 'new'],
     [[noPassword('a')], changePassword('a'), 'new'],
@@ -70,13 +70,13 @@ t.test('each auth change fails with the right error, or bumps the auth revision 
     [[addUser('a'), addRole('r'), grantRole('a', 'r')], revokeRole('a', 'r'), 'new'],
     [[addUser('a'), addRole('r')], revokeRole('a', 'r'), 'roleNotGranted'],
     [[], revokeRole('a', 'r'), 'userNotFound'],
-    [on, revokeRole('root', 'root'), 'invalidAuthManagement'],
+    [enabledSetup, revokeRole('root', 'root'), 'invalidAuthManagement'],
     [[], addRole('r'), 'new'],
     [[], addRole(''), 'roleEmpty'],
     [[addRole('r')], addRole('r'), 'roleExists'],
     [[addRole('r')], deleteRole('r'), 'new'],
     [[], deleteRole('r'), 'roleNotFound'],
-    [[...on, addRole('root')], deleteRole('root'), 'invalidAuthManagement'],
+    [[...enabledSetup, addRole('root')], deleteRole('root'), 'invalidAuthManagement'],
     [[addRole('r')], grant('r', 'read', 'a'), 'new'],
     [[addRole('r'), grant('r', 'read', 'a')], grant('r', 'write', 'a'), 'new'],
     [[], grant('r', 'read', 'a'), 'roleNotFound'],
@@ -90,18 +90,18 @@ t.test('each auth change fails with the right error, or bumps the auth revision 
     [[addRole('r'), grant('r', 'read', 'a')], revoke('r', 'a', ''), 'new'],
     [[], revoke('r', 'a'), 'roleNotFound'],
     [[addUser('a')], logIn('a', 2), 'authNotEnabled'],
-    [[...on, addUser('a')], logIn('a', 4), 'same'],
-    [[...on, addUser('a')], logIn('a', 3), 'authRevisionOld'],
-    [[...on, noPassword('a')], logIn('a', 4), 'authFailed'],
-    [on, logIn('a', 3), 'authFailed']
+    [[...enabledSetup, addUser('a')], logIn('a', 4), 'same'],
+    [[...enabledSetup, addUser('a')], logIn('a', 3), 'authRevisionOld'],
+    [[...enabledSetup, noPassword('a')], logIn('a', 4), 'authFailed'],
+    [enabledSetup, logIn('a', 3), 'authFailed']
   ]
   for (const [before, change, expected] of cases) {
     const auth = authOf(...before)
-    const was = auth.revision
+    const revisionBefore = auth.revision
     const failure = auth.apply(change)
-    const found = failure ?? (auth.revision === was ? 'same' : 'new')
-    t.equal(found, expected, `${JSON.stringify(change)} has the expected result after ${JSON.stringify(before.at(-1))}`)
-    t.equal(auth.revision, found === 'new' ? was + 1 : was)
+    const actual = failure ?? (auth.revision === revisionBefore ? 'same' : 'new')
+    t.equal(actual, expected, `${JSON.stringify(change)} has the expected result after ${JSON.stringify(before.at(-1))}`)
+    t.equal(auth.revision, actual === 'new' ? revisionBefore + 1 : revisionBefore)
   }
   t.equal(new Auth().revision, 1)
 })
@@ -118,7 +118,7 @@ t.test('at the limit, new users and permissions are rejected, but existing ones 
 
 t.test('a user can access exactly the keys that its roles permit', async t => {
   const auth = authOf(
-    ...on,
+    ...enabledSetup,
     ...[
       addRole('r'),
       grant('r', 'readwrite', 'a'),
@@ -157,24 +157,24 @@ t.test('a user can access exactly the keys that its roles permit', async t => {
   ]
   for (const [user, [key, end], access, expected] of cases)
     t.equal(
-      auth.misfitOfKeys({ user, authRevision: revision }, { key, end }, access),
+      auth.checkKeyAccess({ user, authRevision: revision }, { key, end }, access),
       expected,
       `${user} gets the expected decision to ${access} ${JSON.stringify([key, end])}`
     )
-  t.equal(auth.misfitOfKeys(anonymous, { key: 'a' }, 'read'), 'userEmpty')
-  t.equal(auth.misfitOfKeys({ user: 'root', authRevision: revision - 1 }, { key: 'a' }, 'read'), 'authRevisionOld')
+  t.equal(auth.checkKeyAccess(anonymous, { key: 'a' }, 'read'), 'userEmpty')
+  t.equal(auth.checkKeyAccess({ user: 'root', authRevision: revision - 1 }, { key: 'a' }, 'read'), 'authRevisionOld')
   t.strictSame(
-    ['', 'root', 'u', 'not a user'].map(user => auth.misfitOfRoot({ user, authRevision: 1 })),
+    ['', 'root', 'u', 'not a user'].map(user => auth.checkAdmin({ user, authRevision: 1 })),
     ['userEmpty', undefined, 'permissionDenied', 'userNotFound']
   )
   auth.apply(deleteRole('r'))
   const caller = { user: 'u', authRevision: auth.revision }
-  t.equal(auth.misfitOfKeys(caller, { key: 'a' }, 'read'), 'permissionDenied', 'deleting a role removes its permissions')
-  t.equal(auth.misfitOfKeys(caller, { key: 'z' }, 'read'), undefined)
+  t.equal(auth.checkKeyAccess(caller, { key: 'a' }, 'read'), 'permissionDenied', 'deleting a role removes its permissions')
+  t.equal(auth.checkKeyAccess(caller, { key: 'z' }, 'read'), undefined)
   t.strictSame(auth.user('u')?.roles, ['open'])
   auth.apply(grantRole('u', 'root'))
   t.equal(
-    auth.misfitOfKeys({ ...caller, authRevision: auth.revision }, { key: 'a' }, 'write'),
+    auth.checkKeyAccess({ ...caller, authRevision: auth.revision }, { key: 'a' }, 'write'),
     undefined,
     'the role root permits everything'
   )
@@ -185,29 +185,29 @@ t.test('a range is permitted if each of its keys is covered by some permission',
   // along with the test key before it.
   const letters = ['a', 'b', 'c']
   const all = letters.flatMap(one => [one, `${one}\0`, ...letters.map(two => one + two)]).sort()
-  const wrong: string[] = []
+  const mismatches: string[] = []
   let covered = 0
   let split = 0
   for (let seed = 0; seed < 3_000; seed++) {
     const random = seededRandom(seed)
-    const any = (): string => all[integerBelow(random, all.length)] as string
-    const keysOf = () => {
-      const [key, end] = [any(), any()].sort() as [string, string]
+    const randomKey = (): string => all[integerBelow(random, all.length)] as string
+    const randomRange = () => {
+      const [key, end] = [randomKey(), randomKey()].sort() as [string, string]
       const kind = integerBelow(random, 4)
       return kind === 0 || key === end ? { key } : kind === 1 ? { key, end: '\0' } : { key, end }
     }
-    const granted = Array.from({ length: 1 + integerBelow(random, 4) }, keysOf)
+    const granted = Array.from({ length: 1 + integerBelow(random, 4) }, randomRange)
     const isIn = ({ key, end }: { key: string; end?: string }, one: string): boolean =>
       end === undefined ? one === key : one >= key && (end === '\0' || one < end)
     const permitted = new PermittedKeys(granted)
-    const query = keysOf()
+    const query = randomRange()
     const probes = [...all, ...all.map(key => `${key}\0`), ...all.map(key => `${key}zz`), 'd'].filter(key => isIn(query, key))
     const expected = probes.every(key => granted.some(one => isIn(one, key)))
-    if (permitted.has(query) !== expected) wrong.push(`${JSON.stringify(query)} of ${JSON.stringify(granted)}`)
+    if (permitted.has(query) !== expected) mismatches.push(`${JSON.stringify(query)} of ${JSON.stringify(granted)}`)
     if (expected) covered++
     if (expected && !granted.some(one => probes.every(key => isIn(one, key)))) split++
   }
-  t.strictSame(wrong, [])
+  t.strictSame(mismatches, [])
   t.ok(covered > 300 && split > 10, `enough ranges are covered (${covered}), some only by several permissions together (${split})`)
 })
 
@@ -230,10 +230,10 @@ t.test('auth changes and their callers survive log encoding, and an anonymous ca
   writer.add(100, { type: 'put', key: 'k', value: new Uint8Array([1]) }, anonymous)
   expected.push([100, { type: 'put', key: 'k', value: new Uint8Array([1]) }, anonymous])
   const reader = new CommandReader()
-  reader.read(writer.take())
-  const found: unknown[] = []
-  for (let command = reader.next(); command !== undefined; command = reader.next()) found.push([reader.number, command, reader.caller])
-  t.strictSame(JSON.parse(JSON.stringify(found)), JSON.parse(JSON.stringify(expected)))
+  reader.reset(writer.take())
+  const actual: unknown[] = []
+  for (let command = reader.next(); command !== undefined; command = reader.next()) actual.push([reader.number, command, reader.caller])
+  t.strictSame(JSON.parse(JSON.stringify(actual)), JSON.parse(JSON.stringify(expected)))
   const lengthOf = (caller?: { user: string; authRevision: number }): number => {
     writer.add(0, { type: 'put', key: 'k', value: new Uint8Array(0) }, caller)
     return writer.take().length
@@ -244,10 +244,10 @@ t.test('auth changes and their callers survive log encoding, and an anonymous ca
 
 t.test('a snapshot preserves the auth state exactly, and the hash of the keys excludes it', async t => {
   const store = new Mvcc()
-  const before = hashOf(store)
+  const before = hashStore(store)
   for (const change of changes) t.hasStrict(store.apply({ type: 'auth', change }), { type: 'auth' }, JSON.stringify(change))
   t.equal(store.revision, 1, "auth changes do not bump the store's revision")
-  t.strictSame(hashOf(store), before)
+  t.strictSame(hashStore(store), before)
   const bytes = Buffer.concat([...snapshot(store)])
   const restored = restore([bytes])
   t.ok(Buffer.concat([...snapshot(restored)]).equals(bytes))

@@ -2,23 +2,23 @@
 
 import t from 'tap'
 import { grpcCodes } from '../../../lib/io/grpc/index.js'
-import { doubt, type Refusal, refuse } from '../../../lib/runtime/actor/index.js'
+import { failIndefinitely, type Rejection, reject } from '../../../lib/runtime/actor/index.js'
 import { clusterIdOf, memberIdOf } from '../../../lib/store/etcd/index.js'
-import { kv, member, Scene, store } from './scene.js'
+import { GatewayFixture, kv, member, storeStatus } from './scene.js'
 
 t.test("the gateway listens on its machine's port, and every response has a complete header", async t => {
-  const scene = await new Scene({ range: () => ({ kvs: [kv('a', 7)], count: 1, more: false, revision: 9 }) }).ready()
-  t.hasStrict(scene.listened, { address: '127.0.0.1', port: 5001, methods: { '/etcdserverpb.Watch/Watch': { requestStream: true } } })
-  const answer = await scene.answer(scene.call('KV/Range', { key: 'a' }))
-  t.strictSame(answer.header, { clusterId: clusterIdOf('c'), memberId: memberIdOf('c', member), revision: 9, raftTerm: 3n })
-  t.hasStrict(answer.kvs, [{ key: 'a', modRevision: 7 }])
+  const fixture = await new GatewayFixture({ range: () => ({ kvs: [kv('a', 7)], count: 1, more: false, revision: 9 }) }).ready()
+  t.hasStrict(fixture.listened, { address: '127.0.0.1', port: 5001, methods: { '/etcdserverpb.Watch/Watch': { requestStream: true } } })
+  const response = await fixture.awaitResponse(fixture.call('KV/Range', { key: 'a' }))
+  t.strictSame(response.header, { clusterId: clusterIdOf('c'), memberId: memberIdOf('c', member), revision: 9, raftTerm: 3n })
+  t.hasStrict(response.kvs, [{ key: 'a', modRevision: 7 }])
   t.not(memberIdOf('c', member), memberIdOf('d', member))
   t.not(memberIdOf('c', member), memberIdOf('c', 'control-2/store'))
-  scene.host.close()
+  fixture.host.close()
 })
 
 t.test('valid etcd requests are translated for the store, and invalid ones never reach it', async t => {
-  const scene = await new Scene({
+  const fixture = await new GatewayFixture({
     range: () => ({ kvs: [], count: 0, more: false, revision: 9 }),
     txn: () => ({ succeeded: true, revision: 9, results: [] })
   }).ready()
@@ -46,23 +46,23 @@ t.test('valid etcd requests are translated for the store, and invalid ones never
     ]
   ]
   for (const [request, query] of ranges) {
-    await scene.answer(scene.call('KV/Range', request))
-    t.hasStrict(scene.asked.at(-1), ['range', query])
+    await fixture.awaitResponse(fixture.call('KV/Range', request))
+    t.hasStrict(fixture.storeRequests.at(-1), ['range', query])
   }
-  t.notMatch(scene.asked.at(-1)?.[1], { limit: Number }, 'a request without a limit is forwarded without one')
+  t.notMatch(fixture.storeRequests.at(-1)?.[1], { limit: Number }, 'a request without a limit is forwarded without one')
   const rangeOf = (...end: readonly number[]): Uint8Array => Uint8Array.of(0x0a, 1, 97, ...end)
   for (const [message, end] of [
     [rangeOf(0x12, 0), '\0'],
     [rangeOf(0x12, 1, 98), 'b'],
     [rangeOf(), undefined]
   ] as const) {
-    await scene.answer(scene.raw('KV/Range', message))
-    const { end: asked } = (scene.asked.at(-1)?.[1] as { end?: string }) ?? {}
-    t.equal(asked, end, 'a range end that is present but empty means no upper bound')
+    await fixture.awaitResponse(fixture.callRaw('KV/Range', message))
+    const { end: forwarded } = (fixture.storeRequests.at(-1)?.[1] as { end?: string }) ?? {}
+    t.equal(forwarded, end, 'a range end that is present but empty means no upper bound')
   }
   const many = Array.from({ length: 129 }, () => ({ requestRange: { key: 'a' } }))
-  const before = scene.asked.length
-  const wrong: [string, object, string][] = [
+  const before = fixture.storeRequests.length
+  const invalid: [string, object, string][] = [
     ['KV/Range', {}, 'key is not provided'],
     ['KV/Range', { key: 'a', sortTarget: 9 }, 'invalid sort option'],
     ['KV/Put', { value: Uint8Array.of(1) }, 'key is not provided'],
@@ -76,18 +76,21 @@ t.test('valid etcd requests are translated for the store, and invalid ones never
     ['Cluster/MemberAdd', { peerURLs: ['control-3'] }, 'given member URLs are invalid'],
     ['Cluster/MemberAdd', { peerURLs: ['http://elsewhere:2380'] }, 'given member URLs are invalid']
   ]
-  for (const [method, request, text] of wrong) {
-    t.equal((await scene.answer(scene.call(method, request))).text, `etcdserver: ${text}`, `${method} fails with "${text}"`)
+  for (const [method, request, text] of invalid) {
+    t.equal((await fixture.awaitResponse(fixture.call(method, request))).text, `etcdserver: ${text}`, `${method} fails with "${text}"`)
   }
-  t.equal(scene.asked.length, before)
-  t.match(await scene.answer(scene.call('Maintenance/Downgrade', {})), { code: grpcCodes.unimplemented, text: /Downgrade is not part/ })
-  t.hasStrict(await scene.answer(scene.call('Lease/LeaseLeases', {})), {
+  t.equal(fixture.storeRequests.length, before)
+  t.match(await fixture.awaitResponse(fixture.call('Maintenance/Downgrade', {})), {
+    code: grpcCodes.unimplemented,
+    text: /Downgrade is not part/
+  })
+  t.hasStrict(await fixture.awaitResponse(fixture.call('Lease/LeaseLeases', {})), {
     code: grpcCodes.unimplemented,
     text: 'the store of kabuki has no such request'
   })
-  const tell = scene.call('KV/Range', { key: 'a' })
-  await scene.answer(tell)
-  scene.tell('control-1/etcd', 'grpcCall', {
+  const callId = fixture.call('KV/Range', { key: 'a' })
+  await fixture.awaitResponse(callId)
+  fixture.tell('control-1/etcd', 'grpcCall', {
     id: 900,
     method: '/etcdserverpb.KV/Put',
     message: Uint8Array.of(0xff),
@@ -95,37 +98,37 @@ t.test('valid etcd requests are translated for the store, and invalid ones never
     metadata: {},
     client: null
   })
-  await scene.until('the malformed request is rejected', () => scene.ended.has(900))
-  t.match(scene.ended.get(900), { code: grpcCodes.internal, text: /^grpc: error unmarshalling request/ })
-  scene.host.close()
+  await fixture.until('the malformed request is rejected', () => fixture.ended.has(900))
+  t.match(fixture.ended.get(900), { code: grpcCodes.internal, text: /^grpc: error unmarshalling request/ })
+  fixture.host.close()
 })
 
 t.test('a learner serves only requests that need no quorum, and a client that requires a leader fails without one', async t => {
-  const scene = await new Scene({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) }).ready()
-  scene.leader = null
-  scene.tell(member, 'stand', undefined)
-  await scene.until('the gateway reports no leader', () => {
-    const id = scene.call('Watch/Watch', null, { hasleader: 'true' })
-    return id > 0 && [...scene.ended.values()].some(({ text }) => text === 'etcdserver: no leader')
+  const fixture = await new GatewayFixture({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) }).ready()
+  fixture.leader = null
+  fixture.tell(member, 'stand', undefined)
+  await fixture.until('the gateway reports no leader', () => {
+    const id = fixture.call('Watch/Watch', null, { hasleader: 'true' })
+    return id > 0 && [...fixture.ended.values()].some(({ text }) => text === 'etcdserver: no leader')
   })
-  scene.host.kill(member)
-  scene.leader = member
-  scene.isLearner = true
-  scene.startStore({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) })
+  fixture.host.kill(member)
+  fixture.leader = member
+  fixture.isLearner = true
+  fixture.startStore({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) })
   const learner = { code: grpcCodes.unavailable, text: 'etcdserver: rpc not supported for learner' }
   let id = 0
-  await scene.until('the gateway learns that its member is a learner', () => {
-    if (id === 0 || scene.ended.has(id)) {
-      if (scene.ended.get(id)?.text === learner.text) return true
-      id = scene.call('KV/Range', { key: 'a' })
+  await fixture.until('the gateway learns that its member is a learner', () => {
+    if (id === 0 || fixture.ended.has(id)) {
+      if (fixture.ended.get(id)?.text === learner.text) return true
+      id = fixture.call('KV/Range', { key: 'a' })
     }
     return false
   })
-  t.hasStrict(await scene.answer(scene.call('KV/Range', { key: 'a', serializable: true })), { header: { revision: 9 } })
-  t.match(await scene.answer(scene.call('Maintenance/Status', {})), { version: /^3\.5/ })
-  t.strictSame(await scene.answer(scene.call('KV/Put', { key: 'a' })), learner)
-  t.strictSame(await scene.answer(scene.call('Watch/Watch', null)), learner)
-  scene.host.close()
+  t.hasStrict(await fixture.awaitResponse(fixture.call('KV/Range', { key: 'a', serializable: true })), { header: { revision: 9 } })
+  t.match(await fixture.awaitResponse(fixture.call('Maintenance/Status', {})), { version: /^3\.5/ })
+  t.strictSame(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'a' })), learner)
+  t.strictSame(await fixture.awaitResponse(fixture.call('Watch/Watch', null)), learner)
+  fixture.host.close()
 })
 
 t.test('alarms are listed, and also appear among the errors in the status', async t => {
@@ -133,19 +136,19 @@ t.test('alarms are listed, and also appear among the errors in the status', asyn
     { member, alarm: 'noSpace' },
     { member: 'control-2/store', alarm: 'corrupt' }
   ]
-  const status = (): object => ({ ...store(10), alarms, errors: ['etcdserver: no leader'] })
-  const scene = await new Scene({ status, alarms: () => ({ alarms, revision: 10 }) }).ready()
-  const listed = await scene.answer(scene.call('Maintenance/Alarm', {}))
+  const status = (): object => ({ ...storeStatus(10), alarms, errors: ['etcdserver: no leader'] })
+  const fixture = await new GatewayFixture({ status, alarms: () => ({ alarms, revision: 10 }) }).ready()
+  const listed = await fixture.awaitResponse(fixture.call('Maintenance/Alarm', {}))
   t.hasStrict(listed.alarms, [{ alarm: 1 }, { alarm: 2 }])
-  const { errors } = await scene.answer(scene.call('Maintenance/Status', {}))
+  const { errors } = await fixture.awaitResponse(fixture.call('Maintenance/Status', {}))
   const [first, second] = listed.alarms.map(({ memberID }: { memberID: bigint }) => memberID)
   t.strictSame(errors, ['etcdserver: no leader', `memberID:${first} alarm:NOSPACE `, `memberID:${second} alarm:CORRUPT `])
-  scene.host.close()
+  fixture.host.close()
 })
 
 t.test("the store's rejections are mapped to etcd's errors", async t => {
-  let refusal: Refusal = refuse('compacted', 'x')
-  const scene = await new Scene({ range: () => refusal, txn: () => refusal }).ready()
+  let rejection: Rejection = reject('compacted', 'x')
+  const fixture = await new GatewayFixture({ range: () => rejection, txn: () => rejection }).ready()
   const expected: [code: string, status: number, text: string][] = [
     ['compacted', grpcCodes.outOfRange, 'mvcc: required revision has been compacted'],
     ['future revision', grpcCodes.outOfRange, 'mvcc: required revision is a future revision'],
@@ -156,81 +159,84 @@ t.test("the store's rejections are mapped to etcd's errors", async t => {
     ['overloaded', grpcCodes.resourceExhausted, 'too many requests']
   ]
   for (const [code, status, text] of expected) {
-    refusal = refuse(code, 'detail')
-    t.strictSame(await scene.answer(scene.call('KV/Put', { key: 'a' })), { code: status, text: `etcdserver: ${text}` })
+    rejection = reject(code, 'detail')
+    t.strictSame(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'a' })), { code: status, text: `etcdserver: ${text}` })
   }
-  scene.host.close()
+  fixture.host.close()
 })
 
 t.test('without a leader a write is retried until it times out, but an indeterminate write is not retried', async t => {
-  let refused = 3
-  let refusal = (): unknown => refuse('no leader', '')
-  const scene = await new Scene({
-    txn: () => (refused-- > 0 ? refusal() : { succeeded: true, revision: 12, results: [{ type: 'put' }] })
+  let rejectionsLeft = 3
+  let rejection = (): unknown => reject('no leader', '')
+  const fixture = await new GatewayFixture({
+    txn: () => (rejectionsLeft-- > 0 ? rejection() : { succeeded: true, revision: 12, results: [{ type: 'put' }] })
   }).ready()
-  t.hasStrict(await scene.answer(scene.call('KV/Put', { key: 'a' })), { header: { revision: 12 } })
-  t.equal(scene.asked.length, 4)
-  refused = Number.POSITIVE_INFINITY
-  t.strictSame(await scene.answer(scene.call('KV/Put', { key: 'a' }, {}, 100)), {
+  t.hasStrict(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'a' })), { header: { revision: 12 } })
+  t.equal(fixture.storeRequests.length, 4)
+  rejectionsLeft = Number.POSITIVE_INFINITY
+  t.strictSame(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'a' }, {}, 100)), {
     code: grpcCodes.unavailable,
     text: 'etcdserver: request timed out'
   })
-  const asked = scene.asked.length
-  refusal = () => doubt('leader lost', '')
-  t.strictSame(await scene.answer(scene.call('KV/Put', { key: 'a' })), {
+  const forwarded = fixture.storeRequests.length
+  rejection = () => failIndefinitely('leader lost', '')
+  t.strictSame(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'a' })), {
     code: grpcCodes.unavailable,
     text: 'etcdserver: request timed out, possibly due to previous leader failure'
   })
-  t.equal(scene.asked.length, asked + 1)
-  scene.host.close()
+  t.equal(fixture.storeRequests.length, forwarded + 1)
+  fixture.host.close()
 })
 
 t.test('an internal error fails only the call that caused it', async t => {
-  const scene = await new Scene({
+  const fixture = await new GatewayFixture({
     range: () => ({ kvs: [{ key: 'a', value: 5 }], count: 1, more: false, revision: 9 }),
     txn: () => ({ results: null })
   }).ready()
-  t.strictSame(await scene.answer(scene.call('KV/Put', { key: 'a' })), { code: grpcCodes.internal, text: 'etcdserver: internal error' })
-  t.ok(scene.host.logged.some(({ event }) => event === 'call failed'))
-  t.match(await scene.answer(scene.call('Maintenance/Status', {})), { version: /^3/ })
-  scene.host.close()
+  t.strictSame(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'a' })), {
+    code: grpcCodes.internal,
+    text: 'etcdserver: internal error'
+  })
+  t.ok(fixture.host.logged.some(({ event }) => event === 'call failed'))
+  t.match(await fixture.awaitResponse(fixture.call('Maintenance/Status', {})), { version: /^3/ })
+  fixture.host.close()
 })
 
 t.test('large responses wait for earlier large ones, while small responses and writes do not', async t => {
   const large = { ...kv('a', 7), value: new Uint8Array(40 << 20) }
-  const found = (kvs: object[]) => ({ kvs, count: kvs.length, more: false, revision: 9 })
-  const scene = await new Scene({
-    range: ({ key }) => found([key === 'a' ? large : kv(key, 7)]),
+  const rangeResult = (kvs: object[]) => ({ kvs, count: kvs.length, more: false, revision: 9 })
+  const fixture = await new GatewayFixture({
+    range: ({ key }) => rangeResult([key === 'a' ? large : kv(key, 7)]),
     txn: () => ({ succeeded: true, revision: 9, results: [{ type: 'put' }] })
   }).ready()
-  const reads = [1, 2, 3].map(() => scene.call('KV/Range', { key: 'a', rangeEnd: 'b' }))
-  const small = scene.call('KV/Range', { key: 'b', rangeEnd: 'c' })
-  t.hasStrict(await scene.answer(small), { kvs: [{ key: 'b' }] })
-  t.hasStrict(await scene.answer(scene.call('KV/Put', { key: 'b' })), { header: {} })
-  t.strictSame([scene.delivering.length, scene.ended.has(reads[2] as number)], [2, false], 'only two large responses are in flight')
-  const given = scene.call('KV/Range', { key: 'a', rangeEnd: 'b' })
-  t.hasStrict(await scene.answer(scene.call('KV/Put', { key: 'b' })), { header: {} })
-  scene.tell('control-1/etcd', 'grpcClosed', { id: given })
-  scene.delivering.shift()?.()
-  await scene.until('the third response is sent', () => scene.ended.has(reads[2] as number))
-  for (const deliver of scene.delivering.splice(0)) deliver()
-  const last = scene.call('KV/Range', { key: 'a', rangeEnd: 'b' })
-  await scene.until('a later response is sent', () => scene.ended.has(last))
-  t.notOk(scene.ended.has(given), 'no response is sent to a client that has disconnected')
-  scene.host.close()
+  const reads = [1, 2, 3].map(() => fixture.call('KV/Range', { key: 'a', rangeEnd: 'b' }))
+  const small = fixture.call('KV/Range', { key: 'b', rangeEnd: 'c' })
+  t.hasStrict(await fixture.awaitResponse(small), { kvs: [{ key: 'b' }] })
+  t.hasStrict(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'b' })), { header: {} })
+  t.strictSame([fixture.delivering.length, fixture.ended.has(reads[2] as number)], [2, false], 'only two large responses are in flight')
+  const abandoned = fixture.call('KV/Range', { key: 'a', rangeEnd: 'b' })
+  t.hasStrict(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'b' })), { header: {} })
+  fixture.tell('control-1/etcd', 'grpcClosed', { id: abandoned })
+  fixture.delivering.shift()?.()
+  await fixture.until('the third response is sent', () => fixture.ended.has(reads[2] as number))
+  for (const deliver of fixture.delivering.splice(0)) deliver()
+  const last = fixture.call('KV/Range', { key: 'a', rangeEnd: 'b' })
+  await fixture.until('a later response is sent', () => fixture.ended.has(last))
+  t.notOk(fixture.ended.has(abandoned), 'no response is sent to a client that has disconnected')
+  fixture.host.close()
 })
 
 t.test('large watch responses are fragmented if the client asks for that', async t => {
-  const scene = await new Scene().ready()
-  const id = scene.call('Watch/Watch', null)
-  scene.message(id, { createRequest: { key: 'a', fragment: true } })
-  await scene.until('the store watch opens', () => scene.watched.length === 1)
+  const fixture = await new GatewayFixture().ready()
+  const id = fixture.call('Watch/Watch', null)
+  fixture.message(id, { createRequest: { key: 'a', fragment: true } })
+  await fixture.until('the store watch opens', () => fixture.storeWatches.length === 1)
   const events = [11, 12, 13].map(revision => ({ type: 'put', kv: { ...kv('a', revision), value: new Uint8Array(900_000) } }))
-  scene.tell(member, 'push', { at: 0, batch: { revision: 13, events } })
-  await scene.until('three fragments arrive', () => scene.of(id).length === 4)
+  fixture.tell(member, 'push', { at: 0, batch: { revision: 13, events } })
+  await fixture.until('three fragments arrive', () => fixture.messagesOf(id).length === 4)
   t.strictSame(
-    scene
-      .of(id)
+    fixture
+      .messagesOf(id)
       .slice(1)
       .map(({ fragment, events: part }) => [fragment, part[0].kv.modRevision]),
     [
@@ -239,11 +245,11 @@ t.test('large watch responses are fragmented if the client asks for that', async
       [false, 13]
     ]
   )
-  scene.host.close()
+  fixture.host.close()
 })
 
 t.test('the caller is identified to the store by its token, or by its certificate unless the request came through a proxy', async t => {
-  const scene = await new Scene({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) }).ready()
+  const fixture = await new GatewayFixture({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) }).ready()
   const cases: readonly (readonly [metadata: Record<string, string>, client: string | null, caller: object])[] = [
     [{}, null, {}],
     [{ token: 't' }, null, { token: 't' }],
@@ -253,8 +259,8 @@ t.test('the caller is identified to the store by its token, or by its certificat
     [{ 'grpcgateway-accept': '*/*' }, 'cn', {}]
   ]
   for (const [metadata, client, caller] of cases) {
-    await scene.answer(scene.call('KV/Range', { key: 'a' }, metadata, Number.POSITIVE_INFINITY, client))
-    t.strictSame(scene.asked.at(-1), ['range', { key: 'a', caller }], JSON.stringify([metadata, client]))
+    await fixture.awaitResponse(fixture.call('KV/Range', { key: 'a' }, metadata, Number.POSITIVE_INFINITY, client))
+    t.strictSame(fixture.storeRequests.at(-1), ['range', { key: 'a', caller }], JSON.stringify([metadata, client]))
   }
-  scene.host.close()
+  fixture.host.close()
 })

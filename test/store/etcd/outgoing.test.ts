@@ -1,58 +1,58 @@
 // Tests the limits on concurrent requests that may return many keys, and on the bytes of large responses in flight.
 
 import t from 'tap'
-import { bytesOf, isWide, Outgoing } from '../../../lib/store/etcd/outgoing.js'
+import { estimateResponseBytes, isLargeRead, ResponseLimiter } from '../../../lib/store/etcd/outgoing.js'
 
 const mib = 1 << 20
 
 /** Creates a limiter that records, in order, which requests start and which responses are built and delivered. */
-function scene() {
-  const did: string[] = []
-  const outgoing = new Outgoing((id, frame) => did.push(`deliver ${id} ${frame.length / mib}`))
-  const admit = (id: number): void => outgoing.admit(id, () => did.push(`begin ${id}`))
-  const answer = (id: number, mibs: number): void =>
-    outgoing.answer(id, () => {
-      did.push(`make ${id}`)
+function setUp() {
+  const events: string[] = []
+  const limiter = new ResponseLimiter((id, frame) => events.push(`deliver ${id} ${frame.length / mib}`))
+  const admit = (id: number): void => limiter.admit(id, () => events.push(`begin ${id}`))
+  const respond = (id: number, mibs: number): void =>
+    limiter.respond(id, () => {
+      events.push(`make ${id}`)
       return new Uint8Array(mibs * mib)
     })
-  return { outgoing, admit, answer, did, take: () => did.splice(0) }
+  return { outgoing: limiter, admit, answer: respond, did: events, take: () => events.splice(0) }
 }
 
 t.test('at most 32 requests for many keys run at once, and the others start in order as those complete', async t => {
-  const { outgoing, admit, answer, take } = scene()
+  const { outgoing: limiter, admit, answer: respond, take } = setUp()
   for (let id = 1; id <= 35; id++) admit(id)
   t.equal(take().length, 32)
-  t.equal(outgoing.waiting, 3)
-  outgoing.ended(7)
+  t.equal(limiter.waiting, 3)
+  limiter.release(7)
   t.strictSame(take(), ['begin 33'], 'a request that fails or has a small response frees its slot')
-  answer(8, 1)
+  respond(8, 1)
   t.strictSame(take(), ['make 8', 'deliver 8 1', 'begin 34'], 'a slot is freed as soon as the response is being sent')
-  outgoing.gone(35)
-  outgoing.ended(9)
+  limiter.cancel(35)
+  limiter.release(9)
   t.strictSame(take(), [], 'a request whose client has disconnected is not started')
-  outgoing.ended(99)
+  limiter.release(99)
   admit(36)
   t.strictSame(take(), ['begin 36'], 'the end of a call that had no slot is ignored')
 })
 
 t.test('large responses are built only while the bytes in flight are below the limit', async t => {
-  const { outgoing, admit, answer, take } = scene()
+  const { outgoing: limiter, admit, answer: respond, take } = setUp()
   for (const id of [1, 2, 3, 4, 5]) admit(id)
   take()
-  answer(1, 60)
-  answer(2, 40)
-  answer(3, 30)
-  answer(4, 20)
-  answer(5, 10)
+  respond(1, 60)
+  respond(2, 40)
+  respond(3, 30)
+  respond(4, 20)
+  respond(5, 10)
   t.strictSame(take(), ['make 1', 'deliver 1 60', 'make 2', 'deliver 2 40'])
-  t.equal(outgoing.bytes, 100 * mib)
-  outgoing.delivered(2)
+  t.equal(limiter.bytes, 100 * mib)
+  limiter.delivered(2)
   t.strictSame(take(), ['make 3', 'deliver 3 30'], 'the next response is built once only 60 MiB are in flight')
-  outgoing.gone(4)
-  outgoing.delivered(1)
+  limiter.cancel(4)
+  limiter.delivered(1)
   t.strictSame(take(), ['make 5', 'deliver 5 10'], 'a response whose client has disconnected is not built')
-  for (const id of [3, 5, 5, 77]) outgoing.delivered(id)
-  t.strictSame([outgoing.bytes, outgoing.waiting], [0, 0])
+  for (const id of [3, 5, 5, 77]) limiter.delivered(id)
+  t.strictSame([limiter.bytes, limiter.waiting], [0, 0])
   for (let id = 10; id < 42; id++) admit(id)
   t.equal(take().length, 32, 'the five requests no longer occupy slots')
 })
@@ -77,15 +77,15 @@ t.test('a request is limited if its response can contain any number of keys', as
     ['LeaseGrant', { TTL: 1 }, false]
   ]
   for (const [method, request, expected] of requests)
-    t.equal(isWide(method, request), expected, `${method} ${JSON.stringify(request)} is classified correctly`)
+    t.equal(isLargeRead(method, request), expected, `${method} ${JSON.stringify(request)} is classified correctly`)
 })
 
 t.test('the size estimate of a response counts keys at any nesting depth', async t => {
   const pair = { key: 'abc', value: new Uint8Array(1000), createRevision: 1, modRevision: 1, version: 1, lease: 0 }
-  const one = bytesOf({ kvs: [pair] })
-  t.ok(one > 1003 && one < 1100, String(one))
+  const pairBytes = estimateResponseBytes({ kvs: [pair] })
+  t.ok(pairBytes > 1003 && pairBytes < 1100, String(pairBytes))
   const all = { responses: [{ responseRange: { kvs: [pair, pair] } }, { responseTxn: { responses: [{ responsePut: { prevKv: pair } }] } }] }
-  t.equal(bytesOf(all), 3 * one)
-  t.equal(bytesOf({ prevKvs: [pair] }), one)
-  t.equal(bytesOf({ header: {}, ttl: 5 } as object), 0)
+  t.equal(estimateResponseBytes(all), 3 * pairBytes)
+  t.equal(estimateResponseBytes({ prevKvs: [pair] }), pairBytes)
+  t.equal(estimateResponseBytes({ header: {}, ttl: 5 } as object), 0)
 })

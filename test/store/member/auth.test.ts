@@ -10,26 +10,27 @@ import type { AuthChange } from '../../../lib/store/auth/index.js'
 import { Tokens, tokenOf } from '../../../lib/store/member/auth/tokens.js'
 import type { StoreMemberProtocol } from '../../../lib/store/member/index.js'
 import type { StoreAuthRequest, StoreCaller } from '../../../lib/store/storage/index.js'
-import { alone, type Bench, BenchDisk, peers, self } from './bench.js'
+import { FakeDisk, type MemberHarness, peers, self, startSingleMember } from './bench.js'
 
 const encoder = new TextEncoder()
-const nobody: StoreCaller = {}
-const named = (commonName: string): StoreCaller => ({ commonName })
+const anonymous: StoreCaller = {}
+const callerNamed = (commonName: string): StoreCaller => ({ commonName })
 
-function asked(bench: Bench, type: string, body?: unknown): any {
-  const id = bench.put(type, body)
-  for (let turn = 0; turn < 4; turn++) bench.settle()
-  return bench.answer(id) ?? bench.failure(id)
+function sendAndSettle(harness: MemberHarness, type: string, body?: unknown): any {
+  const id = harness.deliver(type, body)
+  for (let turn = 0; turn < 4; turn++) harness.settle()
+  return harness.responseTo(id) ?? harness.failureOf(id)
 }
-const change = (bench: Bench, change: AuthChange, caller?: StoreCaller): any => asked(bench, 'changeAuth', { change, ...by(caller) })
-const by = (caller?: StoreCaller): object => (caller === undefined ? {} : { caller })
-const putOf = (key: string, more: object = {}) => ({ type: 'put', key, value: encoder.encode('v'), ...more })
+const change = (harness: MemberHarness, change: AuthChange, caller?: StoreCaller): any =>
+  sendAndSettle(harness, 'changeAuth', { change, ...callerField(caller) })
+const callerField = (caller?: StoreCaller): object => (caller === undefined ? {} : { caller })
+const putOf = (key: string, overrides: object = {}) => ({ type: 'put', key, value: encoder.encode('v'), ...overrides })
 const txnOf = (...success: object[]) => ({ compares: [], success, failure: [] })
-const put = (bench: Bench, caller: StoreCaller | undefined, key: string, more: object = {}): any =>
-  asked(bench, 'txn', { ...txnOf(putOf(key, more)), ...by(caller) })
+const put = (harness: MemberHarness, caller: StoreCaller | undefined, key: string, overrides: object = {}): any =>
+  sendAndSettle(harness, 'txn', { ...txnOf(putOf(key, overrides)), ...callerField(caller) })
 
 /** These changes create root, a user that may read and write `/u/` and write `/w/`, and a user without a role. */
-const users: readonly AuthChange[] = [
+const authSetup: readonly AuthChange[] = [
   { type: 'addUser', name: 'root', hash: 'h' },
   { type: 'grantRole', user: 'root', role: 'root' },
   { type: 'addUser', name: 'u', hash: 'h' },
@@ -40,62 +41,62 @@ const users: readonly AuthChange[] = [
   { type: 'grantRole', user: 'u', role: 'r' }
 ]
 
-function guardedBench(disk?: BenchDisk): Bench {
-  const bench = alone(disk)
-  for (const one of users) t.hasStrict(change(bench, one), { isEnabled: false })
-  t.hasStrict(asked(bench, 'grantLease', { id: 5, ttlSeconds: 1000 }), { id: 5 })
-  for (const key of ['/u/seed', '/w/seed', '/secret']) put(bench, undefined, key, key === '/secret' ? { lease: 5 } : {})
-  t.hasStrict(change(bench, { type: 'enable' }), { isEnabled: true })
-  return bench
+function startWithAuth(disk?: FakeDisk): MemberHarness {
+  const harness = startSingleMember(disk)
+  for (const authChange of authSetup) t.hasStrict(change(harness, authChange), { isEnabled: false })
+  t.hasStrict(sendAndSettle(harness, 'grantLease', { id: 5, ttlSeconds: 1000 }), { id: 5 })
+  for (const key of ['/u/seed', '/w/seed', '/secret']) put(harness, undefined, key, key === '/secret' ? { lease: 5 } : {})
+  t.hasStrict(change(harness, { type: 'enable' }), { isEnabled: true })
+  return harness
 }
 
-const denied = { code: 'permission denied', definite: true, detail: 'etcdserver: permission denied' }
-const empty = { code: 'user empty', definite: true, detail: 'etcdserver: user name is empty' }
+const deniedError = { code: 'permission denied', definite: true, detail: 'etcdserver: permission denied' }
+const emptyUserError = { code: 'user empty', definite: true, detail: 'etcdserver: user name is empty' }
 
 t.test("a write is rejected if its user's role is revoked between its proposal and its application", async t => {
-  const bench = guardedBench()
-  const revision = (): number => asked(bench, 'revision').revision
+  const harness = startWithAuth()
+  const revision = (): number => sendAndSettle(harness, 'revision').revision
   const before = revision()
   // These requests all go into one log entry, in this order.
-  const [granted, revoked, late, anonymousLate, own] = [
-    bench.put('txn', { ...txnOf(putOf('/u/1')), caller: named('u') }),
-    bench.put('changeAuth', { change: { type: 'revokeRole', user: 'u', role: 'r' } }),
-    bench.put('txn', { ...txnOf(putOf('/u/2')), caller: named('u') }),
-    bench.put('txn', { ...txnOf(putOf('/u/3')), caller: nobody }),
-    bench.put('txn', txnOf(putOf('/u/4')))
+  const [granted, revoked, late, anonymousLate, internalWrite] = [
+    harness.deliver('txn', { ...txnOf(putOf('/u/1')), caller: callerNamed('u') }),
+    harness.deliver('changeAuth', { change: { type: 'revokeRole', user: 'u', role: 'r' } }),
+    harness.deliver('txn', { ...txnOf(putOf('/u/2')), caller: callerNamed('u') }),
+    harness.deliver('txn', { ...txnOf(putOf('/u/3')), caller: anonymous }),
+    harness.deliver('txn', txnOf(putOf('/u/4')))
   ]
-  bench.settle()
-  t.equal(bench.answer(granted).revision, before + 1)
-  t.hasStrict(bench.answer(revoked), { isEnabled: true })
-  t.hasStrict(bench.failure(late), { code: 'auth revision old', definite: true, detail: 'etcdserver: revision of auth store is old' })
-  t.hasStrict(bench.failure(anonymousLate), empty)
-  t.equal(bench.answer(own).revision, before + 2, 'a write from a kabuki component needs no credentials')
-  t.hasStrict(put(bench, named('u'), '/u/5'), denied, 'a new write is denied because the user has no role')
+  harness.settle()
+  t.equal(harness.responseTo(granted).revision, before + 1)
+  t.hasStrict(harness.responseTo(revoked), { isEnabled: true })
+  t.hasStrict(harness.failureOf(late), { code: 'auth revision old', definite: true, detail: 'etcdserver: revision of auth store is old' })
+  t.hasStrict(harness.failureOf(anonymousLate), emptyUserError)
+  t.equal(harness.responseTo(internalWrite).revision, before + 2, 'a write from a kabuki component needs no credentials')
+  t.hasStrict(put(harness, callerNamed('u'), '/u/5'), deniedError, 'a new write is denied because the user has no role')
   t.equal(revision(), before + 2)
   // This imitates a write forwarded by a follower that has not applied the revocation yet.
   const proposal = (authRevision: number): any =>
-    asked(bench, 'propose', { type: 'put', key: '/u/6', value: new Uint8Array(), by: { user: 'u', authRevision } })
+    sendAndSettle(harness, 'propose', { type: 'put', key: '/u/6', value: new Uint8Array(), by: { user: 'u', authRevision } })
   t.hasStrict(proposal(9), { code: 'auth revision old' })
-  t.hasStrict(proposal(10), denied)
+  t.hasStrict(proposal(10), deniedError)
 })
 
 t.test('an anonymous write that was accepted before auth was enabled is rejected when it is applied', async t => {
-  const bench = alone()
-  for (const one of users) change(bench, one)
-  const enabled = bench.put('changeAuth', { change: { type: 'enable' }, caller: nobody })
-  const late = bench.put('txn', { ...txnOf(putOf('a')), caller: nobody })
-  bench.settle()
-  t.hasStrict(bench.answer(enabled), { isEnabled: true })
-  t.hasStrict(bench.failure(late), empty)
+  const harness = startSingleMember()
+  for (const authChange of authSetup) change(harness, authChange)
+  const enabled = harness.deliver('changeAuth', { change: { type: 'enable' }, caller: anonymous })
+  const late = harness.deliver('txn', { ...txnOf(putOf('a')), caller: anonymous })
+  harness.settle()
+  t.hasStrict(harness.responseTo(enabled), { isEnabled: true })
+  t.hasStrict(harness.failureOf(late), emptyUserError)
 })
 
 t.test('each type of request is allowed only for callers with the required permission', async t => {
-  const bench = guardedBench()
-  const root = named('root')
-  const u = named('u')
-  const idle = named('idle')
-  const range = (key: string, end?: string, more: object = {}) =>
-    ['range', { key, ...(end === undefined ? {} : { end }), ...more }] as const
+  const harness = startWithAuth()
+  const root = callerNamed('root')
+  const u = callerNamed('u')
+  const userWithoutRole = callerNamed('idle')
+  const range = (key: string, end?: string, overrides: object = {}) =>
+    ['range', { key, ...(end === undefined ? {} : { end }), ...overrides }] as const
   const txn = (...success: object[]) => ['txn', txnOf(...success)] as const
   const compare = { key: '/secret', target: 'version', result: 'equal', operand: 0 }
   const nested = (inner: object) => txn({ type: 'txn', compares: [], success: [], failure: [inner] })
@@ -151,93 +152,103 @@ t.test('each type of request is allowed only for callers with the required permi
     [['revokeLease', { id: 5 }], 'root'],
     [['compact', { revision: 3 }], 'root']
   ]
-  const isBarred = (found: any): boolean => ['permission denied', 'user empty', 'user not found'].includes(found.code)
-  for (const [[type, body], who] of cases) {
-    const about = `${type} ${JSON.stringify(body)}`
-    const may = { users: [idle, u, root], u: [u, root], root: [root] }[who]
-    for (const caller of [nobody, idle, u, root]) {
-      const found = asked(bench, type, { ...body, caller })
-      if (caller === nobody) t.hasStrict(found, empty, `${about} is rejected for an anonymous caller`)
+  const isDenied = (response: any): boolean => ['permission denied', 'user empty', 'user not found'].includes(response.code)
+  for (const [[type, body], allowedGroup] of cases) {
+    const label = `${type} ${JSON.stringify(body)}`
+    const allowedCallers = { users: [userWithoutRole, u, root], u: [u, root], root: [root] }[allowedGroup]
+    for (const caller of [anonymous, userWithoutRole, u, root]) {
+      const response = sendAndSettle(harness, type, { ...body, caller })
+      if (caller === anonymous) t.hasStrict(response, emptyUserError, `${label} is rejected for an anonymous caller`)
       else
         t.equal(
-          !isBarred(found),
-          may.includes(caller),
-          `${about} is allowed for ${caller.commonName} only with permission: ${JSON.stringify(found)}`
+          !isDenied(response),
+          allowedCallers.includes(caller),
+          `${label} is allowed for ${caller.commonName} only with permission: ${JSON.stringify(response)}`
         )
     }
   }
   const watch = (key: string, caller: StoreCaller): any => {
-    const id = bench.put('watch', [256, { key, startRevision: 0, caller }], 'root/client', 'open')
-    bench.settle()
-    return bench.failure(id)
+    const id = harness.deliver('watch', [256, { key, startRevision: 0, caller }], 'root/client', 'open')
+    harness.settle()
+    return harness.failureOf(id)
   }
   t.equal(watch('/u/a', u), undefined)
-  t.hasStrict(watch('/secret', u), denied)
-  t.hasStrict(watch('/u/a', nobody), empty)
+  t.hasStrict(watch('/secret', u), deniedError)
+  t.hasStrict(watch('/u/a', anonymous), emptyUserError)
   t.hasStrict(
-    asked(bench, 'auth', { type: 'status', caller: nobody }),
+    sendAndSettle(harness, 'auth', { type: 'status', caller: anonymous }),
     { isEnabled: true, authRevision: 11 },
     'an anonymous caller may read the auth status'
   )
 })
 
 t.test('a token is valid until its user changes, it expires from disuse, or the member restarts', async t => {
-  const disk = new BenchDisk()
-  const bench = guardedBench(disk)
-  const authRevision = (): number => asked(bench, 'auth', { type: 'status' }).authRevision
+  const disk = new FakeDisk()
+  const harness = startWithAuth(disk)
+  const authRevision = (): number => sendAndSettle(harness, 'auth', { type: 'status' }).authRevision
   const logIn = (user: string): string =>
-    change(bench, { type: 'authenticate', user, token: `token-${user}`, authRevision: authRevision() }).token
-  const read = (token: string, of = bench): any => asked(of, 'range', { key: '/u/seed', caller: { token, commonName: 'root' } })
-  const invalid = { code: 'invalid auth token', definite: true, detail: 'etcdserver: invalid auth token' }
+    change(harness, { type: 'authenticate', user, token: `token-${user}`, authRevision: authRevision() }).token
+  const read = (token: string, target = harness): any =>
+    sendAndSettle(target, 'range', { key: '/u/seed', caller: { token, commonName: 'root' } })
+  const invalidTokenError = { code: 'invalid auth token', definite: true, detail: 'etcdserver: invalid auth token' }
   const token = logIn('u')
   t.match(token, /^token-u\.\d+$/)
   t.hasStrict(read(token), { count: 1 })
-  t.hasStrict(put(bench, { token }, '/u/token'), { succeeded: true })
-  t.hasStrict(read('token-u.1'), invalid, 'an invalid token is rejected even with a valid client certificate')
-  t.hasStrict(read('garbage'), invalid)
-  bench.nowMs += 299_000
+  t.hasStrict(put(harness, { token }, '/u/token'), { succeeded: true })
+  t.hasStrict(read('token-u.1'), invalidTokenError, 'an invalid token is rejected even with a valid client certificate')
+  t.hasStrict(read('garbage'), invalidTokenError)
+  harness.nowMs += 299_000
   t.hasStrict(read(token), { count: 1 })
-  bench.nowMs += 299_000
+  harness.nowMs += 299_000
   t.hasStrict(read(token), { count: 1 }, "a token's lifetime counts from its last use")
-  bench.nowMs += 300_001
-  t.hasStrict(read(token), invalid)
+  harness.nowMs += 300_001
+  t.hasStrict(read(token), invalidTokenError)
   const second = logIn('u')
-  change(bench, { type: 'changePassword', name: 'u', hash: 'new' })
-  t.hasStrict(read(second), invalid)
+  change(harness, { type: 'changePassword', name: 'u', hash: 'new' })
+  t.hasStrict(read(second), invalidTokenError)
   const third = logIn('u')
   t.hasStrict(read(third), { count: 1 })
-  t.hasStrict(change(bench, { type: 'authenticate', user: 'u', token: 'x', authRevision: 3 }), { code: 'auth revision old' })
-  const next = alone(disk, undefined, 2)
-  t.hasStrict(read(third, next), invalid, 'a restart invalidates the token, because the log does not record the time of the login')
-  t.hasStrict(asked(next, 'range', { key: '/u/seed', caller: named('u') }), { count: 1 }, 'users survive a restart')
-  t.hasStrict(asked(next, 'range', { key: '/secret', caller: named('u') }), denied)
+  t.hasStrict(change(harness, { type: 'authenticate', user: 'u', token: 'x', authRevision: 3 }), { code: 'auth revision old' })
+  const next = startSingleMember(disk, undefined, 2)
+  t.hasStrict(
+    read(third, next),
+    invalidTokenError,
+    'a restart invalidates the token, because the log does not record the time of the login'
+  )
+  t.hasStrict(sendAndSettle(next, 'range', { key: '/u/seed', caller: callerNamed('u') }), { count: 1 }, 'users survive a restart')
+  t.hasStrict(sendAndSettle(next, 'range', { key: '/secret', caller: callerNamed('u') }), deniedError)
 })
 
 t.test('a member that has not applied a login yet catches up before it rejects the token', async t => {
-  const bench = guardedBench()
-  const { authRevision } = asked(bench, 'auth', { type: 'status' })
-  const logIn = (token: string): string => change(bench, { type: 'authenticate', user: 'u', token, authRevision }).token
+  const harness = startWithAuth()
+  const { authRevision } = sendAndSettle(harness, 'auth', { type: 'status' })
+  const logIn = (token: string): string => change(harness, { type: 'authenticate', user: 'u', token, authRevision }).token
   const next = 1 + Number(logIn('first').split('.')[1])
   const body = { key: '/u/seed', caller: { token: `second.${next}` } }
-  const [early, forged] = [bench.put('range', body), bench.put('range', { ...body, caller: { token: `none.${next + 100}` } })]
-  bench.settle()
-  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: self, type: 'revision' })
-  t.equal(bench.answer(early) ?? bench.failure(early), undefined)
+  const [early, forged] = [harness.deliver('range', body), harness.deliver('range', { ...body, caller: { token: `none.${next + 100}` } })]
+  harness.settle()
+  t.hasStrict(harness.effects.at(-1), { kind: 'ask', to: self, type: 'revision' })
+  t.equal(harness.responseTo(early) ?? harness.failureOf(early), undefined)
   t.equal(logIn('second'), `second.${next}`)
-  bench.reply(self, 'revision', { revision: 9 })
-  t.hasStrict(bench.failure(forged), { code: 'invalid auth token' }, 'a forged token is rejected once the member has caught up')
-  bench.effects.splice(
-    bench.effects.findLastIndex(effect => effect.kind === 'ask' && effect.type === 'revision'),
+  harness.reply(self, 'revision', { revision: 9 })
+  t.hasStrict(harness.failureOf(forged), { code: 'invalid auth token' }, 'a forged token is rejected once the member has caught up')
+  harness.effects.splice(
+    harness.effects.findLastIndex(effect => effect.kind === 'ask' && effect.type === 'revision'),
     1
   )
-  bench.reply(self, 'revision', { revision: 9 })
-  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: self, type: 'range', body })
-  bench.reply(self, 'range', { count: 1 })
-  t.hasStrict(bench.answer(early), { count: 1 })
-  const watch = bench.put('watch', [256, { key: '/u/a', startRevision: 0, caller: { token: `third.${next + 1}` } }], 'root/client', 'open')
-  bench.settle()
+  harness.reply(self, 'revision', { revision: 9 })
+  t.hasStrict(harness.effects.at(-1), { kind: 'ask', to: self, type: 'range', body })
+  harness.reply(self, 'range', { count: 1 })
+  t.hasStrict(harness.responseTo(early), { count: 1 })
+  const watch = harness.deliver(
+    'watch',
+    [256, { key: '/u/a', startRevision: 0, caller: { token: `third.${next + 1}` } }],
+    'root/client',
+    'open'
+  )
+  harness.settle()
   t.hasStrict(
-    bench.failure(watch),
+    harness.failureOf(watch),
     { code: 'no leader', definite: true },
     'a watch with a token that is not applied yet fails with a retriable error'
   )
@@ -283,10 +294,10 @@ t.test('logins and acknowledged auth changes at one member take effect at all th
     { type: 'addRole', name: 'r' },
     { type: 'grantPermission', role: 'r', permission: { access: 'readwrite', key: 'a' } }
   ] as StoreAuthRequest[])
-    t.hasStrict(auth(1, { ...request, caller: nobody }), { isEnabled: false }, JSON.stringify(request))
+    t.hasStrict(auth(1, { ...request, caller: anonymous }), { isEnabled: false }, JSON.stringify(request))
   const logIn = (at: number, name: string, password: string): any => call(at, 'authenticate', { name, password })
   t.hasStrict(logIn(0, 'u', 'pw'), { code: 'auth not enabled' })
-  t.hasStrict(auth(2, { type: 'enable', caller: nobody }), { isEnabled: true })
+  t.hasStrict(auth(2, { type: 'enable', caller: anonymous }), { isEnabled: true })
   t.hasStrict(logIn(0, 'u', 'wrong'), { code: 'auth failed', detail: 'etcdserver: authentication failed, invalid user ID or password' })
   t.hasStrict(logIn(0, 'cn', 'x'), { code: 'no password user' })
   t.hasStrict(logIn(0, 'who', 'x'), { code: 'auth failed' })
@@ -298,14 +309,14 @@ t.test('logins and acknowledged auth changes at one member take effect at all th
       t.hasStrict(call(at, 'txn', { ...txnOf(putOf('root')), caller: root }), { succeeded: true }, `member ${at} accepts the token`)
     const u = { token: logIn(round + 1, 'u', 'pw').token }
     const read = (): any => call(round + 2, 'range', { key: 'a', caller: u })
-    t.hasStrict(read(), denied)
+    t.hasStrict(read(), deniedError)
     t.hasStrict(auth(round, { type: 'grantRole', user: 'u', role: 'r', caller: root }), { isEnabled: true })
     t.hasStrict(read(), { count: round === 0 ? 0 : 1 }, 'a role granted at one member takes effect at another')
     const written = call(round + 1, 'txn', { ...txnOf(putOf('a')), caller: u })
     t.ok(written.succeeded === true || written.code === 'auth revision old', JSON.stringify(written))
     if (written.succeeded !== true) call(round, 'txn', txnOf(putOf('a')))
     t.hasStrict(auth(round + 1, { type: 'revokeRole', user: 'u', role: 'r', caller: root }), { isEnabled: true })
-    t.hasStrict(read(), denied, 'a role revoked at one member is also revoked at another')
+    t.hasStrict(read(), deniedError, 'a role revoked at one member is also revoked at another')
     t.hasStrict(auth(round + 2, { type: 'changePassword', name: 'u', password: 'pw', caller: root }), { isEnabled: true })
     t.hasStrict(read(), { code: 'invalid auth token' })
   }

@@ -6,7 +6,7 @@ import { Cell, type Effect, type Envelope } from '../../../lib/runtime/actor/ind
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { encodeSnapshot } from '../../../lib/store/member/index.js'
 import { Mvcc } from '../../../lib/store/mvcc/index.js'
-import { foundedBy, type Membership, type Message } from '../../../lib/store/raft/index.js'
+import { initialMembership, type Membership, type Message } from '../../../lib/store/raft/index.js'
 import type { StoreOp } from '../../../lib/store/storage/index.js'
 
 export const self = 'control-0/store'
@@ -14,15 +14,15 @@ export const peers = ['control-1/store', 'control-2/store'] as const
 const tickMs = 25
 
 /** An in-memory disk. Pass it to a new harness to simulate a restart of the member. */
-export class BenchDisk {
+export class FakeDisk {
   segments: { sequence: number; bytes: Uint8Array }[] = []
   files = new Map<string, Uint8Array>()
-  readonly begun = new Map<string, Uint8Array>()
+  readonly uncommittedFiles = new Map<string, Uint8Array>()
   readonly calls: string[] = []
   full = false
   reservedBytes = 0
   slow = false // If true, an append to a file only completes on the next tick.
-  readonly #written = new WeakMap<ArrayBuffer, number>() // The number of bytes in use in each buffer that backs a segment.
+  readonly #usedBytes = new WeakMap<ArrayBuffer, number>() // The number of bytes in use in each buffer that backs a segment.
 
   save(bytes: Uint8Array, segment: number): void {
     if (this.full && bytes.length > this.reservedBytes) throw new Error('no space left on device')
@@ -42,20 +42,20 @@ export class BenchDisk {
   #append(before: Uint8Array, bytes: Uint8Array): Uint8Array {
     const length = before.length + bytes.length
     let buffer = before.buffer as ArrayBuffer
-    if (this.#written.get(buffer) !== before.length || length > buffer.byteLength) {
+    if (this.#usedBytes.get(buffer) !== before.length || length > buffer.byteLength) {
       buffer = new ArrayBuffer(2 * length)
       new Uint8Array(buffer).set(before)
     }
     new Uint8Array(buffer).set(bytes, before.length)
-    this.#written.set(buffer, length)
+    this.#usedBytes.set(buffer, length)
     return new Uint8Array(buffer, 0, length)
   }
 
-  answer(type: string, body: any): unknown {
+  handleRequest(type: string, body: any): unknown {
     this.calls.push(type)
     switch (type) {
       case 'recover':
-        return { segments: this.segments.map(({ sequence, bytes }) => ({ sequence, length: bytes.length })), files: this.#names() }
+        return { segments: this.segments.map(({ sequence, bytes }) => ({ sequence, length: bytes.length })), files: this.#listFiles() }
       case 'readSegment':
         return this.segments.find(({ sequence }) => sequence === body.sequence)?.bytes.slice() ?? null
       case 'repair': {
@@ -75,14 +75,14 @@ export class BenchDisk {
         if (!this.full) this.reservedBytes = Math.max(this.reservedBytes, body.bytes)
         return { bytes: Math.min(this.reservedBytes, body.bytes) }
       case 'beginFile':
-        return void this.begun.set(body.name, new Uint8Array(0))
+        return void this.uncommittedFiles.set(body.name, new Uint8Array(0))
       case 'appendFile':
-        return void this.begun.set(body.name, Buffer.concat([this.begun.get(body.name) as Uint8Array, body.bytes]))
+        return void this.uncommittedFiles.set(body.name, Buffer.concat([this.uncommittedFiles.get(body.name) as Uint8Array, body.bytes]))
       case 'commitFile':
-        this.files.set(body.name, this.begun.get(body.name) as Uint8Array)
-        return void this.begun.delete(body.name)
+        this.files.set(body.name, this.uncommittedFiles.get(body.name) as Uint8Array)
+        return void this.uncommittedFiles.delete(body.name)
       case 'abandonFile':
-        return void this.begun.delete(body.name)
+        return void this.uncommittedFiles.delete(body.name)
       case 'readPart': {
         const file = this.files.get(body.name)
         return file === undefined ? null : { bytes: file.slice(body.offset, body.offset + body.length), fileBytes: file.length }
@@ -92,68 +92,74 @@ export class BenchDisk {
       case 'removeFile':
         return void this.files.delete(body.name)
       case 'files':
-        return { files: this.#names() }
+        return { files: this.#listFiles() }
       default:
         throw new Error(`no ${type}`)
     }
   }
 
-  #names(): { name: string }[] {
+  #listFiles(): { name: string }[] {
     return [...this.files.keys()].sort().map(name => ({ name }))
   }
 }
 
-export class Bench {
-  readonly disk: BenchDisk
+export class MemberHarness {
+  readonly disk: FakeDisk
   readonly cell: Cell
   /** All effects so far, in order, except for requests to the disk port. */
   readonly effects: Effect[] = []
   nowMs = 0
   /** How far the cluster's clock is ahead of real time. */
   advancedMs = 0
-  #waiting: Envelope[] = [] // The appends that a slow disk completes on the next tick.
-  #idLast = 0
+  #delayedAppends: Envelope[] = [] // The appends that a slow disk completes on the next tick.
+  #lastId = 0
 
-  constructor(members: readonly string[], disk = new BenchDisk(), args: Partial<StoreArgs> = {}, life = 1) {
+  constructor(members: readonly string[], disk = new FakeDisk(), args: Partial<StoreArgs> = {}, incarnation = 1) {
     this.disk = disk
-    this.cell = new Cell(self, store, life, { nowMs: () => this.nowMs, clusterMs: () => this.nowMs + this.advancedMs }, seededRandom(life))
+    this.cell = new Cell(
+      self,
+      store,
+      incarnation,
+      { nowMs: () => this.nowMs, clusterMs: () => this.nowMs + this.advancedMs },
+      seededRandom(incarnation)
+    )
     this.cell.start({ clusterId: 'c', members, ...args })
-    this.#perform()
+    this.#performEffects()
   }
 
   /** Delivers a message to the member, and returns the ID for looking up the response. */
-  put(type: string, body: unknown, from = 'root/client', kind: 'ask' | 'tell' | 'open' = 'ask'): number {
-    const id = kind === 'tell' ? 0 : ++this.#idLast
+  deliver(type: string, body: unknown, from = 'root/client', kind: 'ask' | 'tell' | 'open' = 'ask'): number {
+    const id = kind === 'tell' ? 0 : ++this.#lastId
     this.cell.receive({ kind, from, to: self, life: 7, id, type, body, count: 0 })
-    this.#perform()
+    this.#performEffects()
     return id
   }
 
   write(key: string, value = 'v'): number {
     const op: StoreOp = { type: 'put', key, value: new TextEncoder().encode(value) }
-    return this.put('txn', { compares: [], success: [op], failure: [] })
+    return this.deliver('txn', { compares: [], success: [op], failure: [] })
   }
 
-  raft(...messages: Message[]): void {
-    this.put('raft', { messages }, messages[0]?.from, 'tell')
+  deliverRaft(...messages: Message[]): void {
+    this.deliver('raft', { messages }, messages[0]?.from, 'tell')
   }
 
   /** Notifies the member that a peer has died. */
-  dies(peer: string): void {
+  reportPeerDown(peer: string): void {
     this.cell.receive({ kind: 'down', from: peer, to: self, life: 0, id: 0, type: '', body: 'killed', count: 0 })
-    this.#perform()
+    this.#performEffects()
   }
 
   settle(): void {
     this.cell.settle()
-    this.#perform()
+    this.#performEffects()
   }
 
   tick(times = 1): void {
     for (let at = 0; at < times; at++) {
       this.nowMs += tickMs
-      for (const waiting of this.#waiting.splice(0)) this.#disk(waiting)
-      while (this.cell.wake('real', this.nowMs)) this.#perform()
+      for (const waiting of this.#delayedAppends.splice(0)) this.#handleDiskRequest(waiting)
+      while (this.cell.fireDueTimer('real', this.nowMs)) this.#performEffects()
       this.settle()
     }
   }
@@ -163,19 +169,19 @@ export class Bench {
     const ask = this.effects.findLast(effect => effect.kind === 'ask' && effect.to === to && effect.type === type) as Envelope | undefined
     if (ask === undefined) return false
     this.cell.receive({ kind: 'answer', from: to, to: self, life: ask.life, id: ask.id, type: '', body: value, count: 0 })
-    this.#perform()
+    this.#performEffects()
     return true
   }
 
   /** Acts as `peer`, and replies to the member's requests for snapshot chunks with the latest snapshot on the disk `from`. */
-  send(peer: string, from: BenchDisk): void {
+  serveSnapshot(peer: string, from: FakeDisk): void {
     const file = [...from.files].findLast(([name]) => name.startsWith('snapshot-'))
     if (file === undefined) throw new Error('there is no snapshot')
     const index = Number(file[0].slice('snapshot-'.length))
-    for (let asked = 0; ; ) {
+    for (let nextEffectIndex = 0; ; ) {
       const at = this.effects.findLastIndex(effect => effect.kind === 'ask' && effect.to === peer && effect.type === 'snapshotPart')
-      if (at < asked) return
-      asked = at + 1
+      if (at < nextEffectIndex) return
+      nextEffectIndex = at + 1
       const { offset } = (this.effects[at] as Envelope).body as { offset: number }
       const bytes = file[1].slice(offset, offset + (1 << 20))
       this.reply(peer, 'snapshotPart', { index, fileBytes: file[1].length, bytes })
@@ -186,7 +192,7 @@ export class Bench {
    * Summarizes the effects from index `from` on as short strings, such as "save", "append control-1/store", "answer 3"
    * or "failure 4 no leader".
    */
-  words(from = 0): string[] {
+  summarizeEffects(from = 0): string[] {
     return this.effects.slice(from).flatMap(effect => {
       if (effect.kind === 'save') return ['save']
       if (effect.kind === 'tell' && effect.type === 'raft')
@@ -197,17 +203,17 @@ export class Bench {
     })
   }
 
-  messages(): Message[] {
+  sentRaftMessages(): Message[] {
     return this.effects.flatMap(effect =>
       effect.kind === 'tell' && effect.type === 'raft' ? (effect.body as { messages: Message[] }).messages : []
     )
   }
 
-  answer(id: number): any {
+  responseTo(id: number): any {
     return (this.effects.find(effect => effect.kind === 'answer' && effect.id === id) as Envelope | undefined)?.body
   }
 
-  failure(id: number): any {
+  failureOf(id: number): any {
     return (this.effects.find(effect => effect.kind === 'failure' && effect.id === id) as Envelope | undefined)?.body
   }
 
@@ -215,20 +221,20 @@ export class Bench {
     return this.effects.flatMap(effect => (effect.kind === 'log' && effect.event === event ? [effect.fields] : []))
   }
 
-  #disk(asked: Envelope): void {
-    const refused = this.disk.full && ['writeFile', 'beginFile', 'appendFile'].includes(asked.type)
-    const body = refused ? { code: 'no space', definite: true, detail: '' } : this.disk.answer(asked.type, asked.body)
-    this.cell.receive({ ...asked, kind: refused ? 'failure' : 'answer', from: asked.to, to: self, body })
-    this.#perform()
+  #handleDiskRequest(request: Envelope): void {
+    const isRejected = this.disk.full && ['writeFile', 'beginFile', 'appendFile'].includes(request.type)
+    const body = isRejected ? { code: 'no space', definite: true, detail: '' } : this.disk.handleRequest(request.type, request.body)
+    this.cell.receive({ ...request, kind: isRejected ? 'failure' : 'answer', from: request.to, to: self, body })
+    this.#performEffects()
   }
 
-  #perform(): void {
+  #performEffects(): void {
     const { effects } = this.cell
     while (effects.length > 0) {
       const effect = effects.shift() as Effect
       if (effect.kind === 'ask' && effect.to === `${self}:disk`) {
-        if (this.disk.slow && effect.type === 'appendFile') this.#waiting.push(effect as Envelope)
-        else this.#disk(effect as Envelope)
+        if (this.disk.slow && effect.type === 'appendFile') this.#delayedAppends.push(effect as Envelope)
+        else this.#handleDiskRequest(effect as Envelope)
         continue
       }
       if (effect.kind === 'save') this.disk.save(effect.bytes, effect.segment)
@@ -238,52 +244,68 @@ export class Bench {
 }
 
 /** Starts a store with a single member, and waits until that member is the leader. */
-export function alone(disk?: BenchDisk, args?: Partial<StoreArgs>, life?: number): Bench {
-  const bench = new Bench([self], disk, args, life)
-  bench.settle()
-  bench.tick(60)
-  return bench
+export function startSingleMember(disk?: FakeDisk, args?: Partial<StoreArgs>, incarnation?: number): MemberHarness {
+  const harness = new MemberHarness([self], disk, args, incarnation)
+  harness.settle()
+  harness.tick(60)
+  return harness
 }
 
 /** Starts one member of a three-member store, and makes it the leader with the first peer's vote. */
-export function leading(args?: Partial<StoreArgs>): Bench {
-  const bench = new Bench([self, ...peers], undefined, args)
-  bench.tick(60)
+export function startLeader(args?: Partial<StoreArgs>): MemberHarness {
+  const harness = new MemberHarness([self, ...peers], undefined, args)
+  harness.tick(60)
   for (const type of ['preVote', 'vote'] as const) {
-    const request = bench.messages().findLast(message => message.type === type && message.to === peers[0])
+    const request = harness.sentRaftMessages().findLast(message => message.type === type && message.to === peers[0])
     if (request?.type !== type) throw new Error(`no ${type}`)
     const { term, campaign } = request
-    bench.raft({ type: `${type}Response`, from: peers[0], to: self, term, campaign, granted: true })
-    bench.settle()
+    harness.deliverRaft({ type: `${type}Response`, from: peers[0], to: self, term, campaign, granted: true })
+    harness.settle()
   }
-  acknowledge(bench)
-  return bench
+  acknowledgeLastAppend(harness)
+  return harness
 }
 
 /** Makes the first peer acknowledge all entries that were sent to it. */
-export function acknowledge(bench: Bench): void {
-  const append = bench.messages().findLast(message => message.type === 'append' && message.to === peers[0])
+export function acknowledgeLastAppend(harness: MemberHarness): void {
+  const append = harness.sentRaftMessages().findLast(message => message.type === 'append' && message.to === peers[0])
   if (append?.type !== 'append') throw new Error('no append')
   const index = append.prevIndex + append.entries.length
-  bench.raft({ type: 'appendResponse', from: peers[0], to: self, term: append.term, index, rejected: false, hintIndex: 0, hintTerm: 0 })
-  bench.settle()
+  harness.deliverRaft({
+    type: 'appendResponse',
+    from: peers[0],
+    to: self,
+    term: append.term,
+    index,
+    rejected: false,
+    hintIndex: 0,
+    hintTerm: 0
+  })
+  harness.settle()
 }
 
 /** Creates a disk that holds a snapshot of an empty store. */
-export function snapshotOf(voters: readonly string[], index: number, term: number, more: Partial<Membership> = {}): BenchDisk {
-  const pieces = [...encodeSnapshot({ clusterId: 'c', index, term, membership: { ...foundedBy(voters), ...more } }, new Mvcc())]
-  const disk = new BenchDisk()
+export function createDiskWithSnapshot(
+  voters: readonly string[],
+  index: number,
+  term: number,
+  overrides: Partial<Membership> = {}
+): FakeDisk {
+  const pieces = [
+    ...encodeSnapshot({ clusterId: 'c', index, term, membership: { ...initialMembership(voters), ...overrides } }, new Mvcc())
+  ]
+  const disk = new FakeDisk()
   disk.files.set(`snapshot-${String(index).padStart(16, '0')}`, new Uint8Array(Buffer.concat(pieces)))
   return disk
 }
 
 /** Makes the peer `from` acknowledge the log up to `index`. */
-export function heardFrom(bench: Bench, from: string, index: number): void {
-  const { term } = bench.answer(bench.put('currentTerm', undefined))
-  bench.raft({ type: 'appendResponse', from, to: self, term, index, rejected: false, hintIndex: 0, hintTerm: 0 })
-  bench.settle()
+export function acknowledgeUpTo(harness: MemberHarness, from: string, index: number): void {
+  const { term } = harness.responseTo(harness.deliver('currentTerm', undefined))
+  harness.deliverRaft({ type: 'appendResponse', from, to: self, term, index, rejected: false, hintIndex: 0, hintTerm: 0 })
+  harness.settle()
 }
 
 /** Returns the recipients of all one-way messages of this type that the member has sent. */
-export const told = (bench: Bench, type: string): unknown[] =>
-  bench.effects.flatMap(effect => (effect.kind === 'tell' && effect.type === type ? [effect.to] : []))
+export const recipientsOf = (harness: MemberHarness, type: string): unknown[] =>
+  harness.effects.flatMap(effect => (effect.kind === 'tell' && effect.type === type ? [effect.to] : []))

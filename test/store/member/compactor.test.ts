@@ -3,39 +3,39 @@
 import t from 'tap'
 import type { StoreStatus } from '../../../lib/store/member/index.js'
 import { Compactor } from '../../../lib/store/member/kv/compactor.js'
-import { Bench, self } from './bench.js'
+import { MemberHarness, self } from './bench.js'
 
 const hourMs = 3_600_000
 const value = 'x'.repeat(500_000)
 
 const cases = [
-  { title: 'a large, old history is compacted to its newest 4 MiB', writes: 17, stepMs: hourMs, args: {}, kept: 8 },
-  { title: 'a small history is not compacted when the clock is advanced', writes: 4, stepMs: hourMs, args: {}, kept: 4 },
-  { title: 'a recent history is not compacted when the clock is advanced', writes: 17, stepMs: 18_000, args: {}, kept: 17 },
+  { title: 'a large, old history is compacted to its newest 4 MiB', writes: 17, stepMs: hourMs, args: {}, retained: 8 },
+  { title: 'a small history is not compacted when the clock is advanced', writes: 4, stepMs: hourMs, args: {}, retained: 4 },
+  { title: 'a recent history is not compacted when the clock is advanced', writes: 17, stepMs: 18_000, args: {}, retained: 17 },
   {
     title: 'a configured compaction interval only counts real time',
     writes: 17,
     stepMs: hourMs,
     args: { compactEveryMs: hourMs },
-    kept: 17
+    retained: 17
   }
 ]
 
-for (const { title, writes, stepMs, args, kept } of cases)
+for (const { title, writes, stepMs, args, retained } of cases)
   t.test(title, async t => {
-    const bench = new Bench([self], undefined, args)
-    bench.tick(20)
-    bench.settle()
+    const harness = new MemberHarness([self], undefined, args)
+    harness.tick(20)
+    harness.settle()
     for (let count = 0; count < writes; count++) {
-      bench.write('a', value)
-      bench.settle()
-      bench.advancedMs += stepMs
-      bench.tick(20)
-      bench.put('status', undefined) // This request wakes the member, which stops ticking while it is idle.
-      bench.settle()
+      harness.write('a', value)
+      harness.settle()
+      harness.advancedMs += stepMs
+      harness.tick(20)
+      harness.deliver('status', undefined) // This request wakes the member, which stops ticking while it is idle.
+      harness.settle()
     }
-    const { revision, compactRevision } = bench.answer(bench.put('status', undefined)) as StoreStatus
-    t.equal(Math.min(writes, revision - compactRevision + 1), kept)
+    const { revision, compactRevision } = harness.responseTo(harness.deliver('status', undefined)) as StoreStatus
+    t.equal(Math.min(writes, revision - compactRevision + 1), retained)
   })
 
 t.test('the next leader proposes a compaction that became due during an election, exactly once', async t => {

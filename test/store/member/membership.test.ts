@@ -3,290 +3,317 @@
 import t from 'tap'
 import { machineOf } from '../../../lib/runtime/actor/index.js'
 import { planReplacement } from '../../../lib/store/member/index.js'
-import { foundedBy, type Membership } from '../../../lib/store/raft/index.js'
-import { alone, Bench, BenchDisk, heardFrom, leading, peers, self } from './bench.js'
-import { commit, fourth, healthy, lastOf } from './changing.js'
+import { initialMembership, type Membership } from '../../../lib/store/raft/index.js'
+import { acknowledgeUpTo, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './bench.js'
+import { commitAll, fourthMember, lastLogIndexOf, startHealthyLeader } from './changing.js'
 
-const addresses = (answer: { members: { address: string; isLearner: boolean }[] }): string[] =>
-  answer.members.map(({ address, isLearner }) => (isLearner ? `${address} (learner)` : address))
+const addresses = (response: { members: { address: string; isLearner: boolean }[] }): string[] =>
+  response.members.map(({ address, isLearner }) => (isLearner ? `${address} (learner)` : address))
 
 t.test('a learner can be added, promoted once it is in sync, and removed permanently', async t => {
-  const bench = healthy()
-  const add = bench.put('addMember', { address: fourth, isLearner: true })
-  bench.settle()
-  t.notOk(bench.answer(add), 'the response waits until the change is committed')
-  commit(bench)
-  t.strictSame(addresses(bench.answer(add)), [self, ...peers, `${fourth} (learner)`])
+  const harness = startHealthyLeader()
+  const add = harness.deliver('addMember', { address: fourthMember, isLearner: true })
+  harness.settle()
+  t.notOk(harness.responseTo(add), 'the response waits until the change is committed')
+  commitAll(harness)
+  t.strictSame(addresses(harness.responseTo(add)), [self, ...peers, `${fourthMember} (learner)`])
   t.ok(
-    bench.messages().some(message => message.type === 'append' && message.to === fourth),
+    harness.sentRaftMessages().some(message => message.type === 'append' && message.to === fourthMember),
     'the leader sends the log to the learner'
   )
-  const early = bench.put('promoteMember', { address: fourth })
-  t.hasStrict(bench.failure(early), { code: 'learner not ready', definite: true })
-  const second = bench.put('addMember', { address: 'control-4/store', isLearner: true })
-  t.hasStrict(bench.failure(second), { code: 'too many learners' })
-  heardFrom(bench, fourth, lastOf(bench))
-  const promote = bench.put('promoteMember', { address: fourth })
-  const again = bench.put('promoteMember', { address: fourth })
-  t.hasStrict(bench.failure(again), { code: 'overloaded', detail: 'a change is pending' })
-  commit(bench)
-  t.strictSame(addresses(bench.answer(promote)), [self, ...peers, fourth])
-  const write = bench.write('a')
-  bench.settle()
-  heardFrom(bench, peers[0], lastOf(bench))
-  t.notOk(bench.answer(write), 'two of four voters cannot commit a write')
-  heardFrom(bench, fourth, lastOf(bench))
-  t.ok(bench.answer(write))
-  const remove = bench.put('removeMember', { address: fourth })
-  commit(bench)
-  t.strictSame(addresses(bench.answer(remove)), [self, ...peers])
-  t.hasStrict(bench.failure(bench.put('addMember', { address: fourth, isLearner: false })), {
+  const early = harness.deliver('promoteMember', { address: fourthMember })
+  t.hasStrict(harness.failureOf(early), { code: 'learner not ready', definite: true })
+  const second = harness.deliver('addMember', { address: 'control-4/store', isLearner: true })
+  t.hasStrict(harness.failureOf(second), { code: 'too many learners' })
+  acknowledgeUpTo(harness, fourthMember, lastLogIndexOf(harness))
+  const promote = harness.deliver('promoteMember', { address: fourthMember })
+  const duplicate = harness.deliver('promoteMember', { address: fourthMember })
+  t.hasStrict(harness.failureOf(duplicate), { code: 'overloaded', detail: 'a change is pending' })
+  commitAll(harness)
+  t.strictSame(addresses(harness.responseTo(promote)), [self, ...peers, fourthMember])
+  const write = harness.write('a')
+  harness.settle()
+  acknowledgeUpTo(harness, peers[0], lastLogIndexOf(harness))
+  t.notOk(harness.responseTo(write), 'two of four voters cannot commit a write')
+  acknowledgeUpTo(harness, fourthMember, lastLogIndexOf(harness))
+  t.ok(harness.responseTo(write))
+  const remove = harness.deliver('removeMember', { address: fourthMember })
+  commitAll(harness)
+  t.strictSame(addresses(harness.responseTo(remove)), [self, ...peers])
+  t.hasStrict(harness.failureOf(harness.deliver('addMember', { address: fourthMember, isLearner: false })), {
     code: 'member exists',
     detail: 'an address that was removed is never used again'
   })
-  bench.raft({ type: 'preVote', from: fourth, to: self, term: 99, campaign: 1, lastIndex: 99, lastTerm: 98 })
-  t.hasStrict(bench.effects.at(-1), { kind: 'tell', to: fourth, type: 'removed' }, 'the removed member is notified when it requests a vote')
+  harness.deliverRaft({ type: 'preVote', from: fourthMember, to: self, term: 99, campaign: 1, lastIndex: 99, lastTerm: 98 })
+  t.hasStrict(
+    harness.effects.at(-1),
+    { kind: 'tell', to: fourthMember, type: 'removed' },
+    'the removed member is notified when it requests a vote'
+  )
 })
 
 t.test('a membership change that could cost the store its quorum is rejected, as in etcd', async t => {
-  const bench = healthy()
-  const list = bench.put('members', undefined)
-  bench.settle()
-  const beat = bench.messages().findLast(message => message.type === 'heartbeat' && message.round > 0)
-  if (beat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat to confirm the read')
-  bench.raft({ type: 'heartbeatResponse', from: peers[0], to: self, term: beat.term, round: beat.round })
-  bench.settle()
+  const harness = startHealthyLeader()
+  const list = harness.deliver('members', undefined)
+  harness.settle()
+  const heartbeat = harness.sentRaftMessages().findLast(message => message.type === 'heartbeat' && message.round > 0)
+  if (heartbeat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat to confirm the read')
+  harness.deliverRaft({ type: 'heartbeatResponse', from: peers[0], to: self, term: heartbeat.term, round: heartbeat.round })
+  harness.settle()
   t.strictSame(
-    bench.answer(list).members,
+    harness.responseTo(list).members,
     [self, ...peers].map(address => ({ address, isLearner: false, isStarted: true }))
   )
-  t.hasStrict(bench.failure(bench.put('addMember', { address: self, isLearner: false })), { code: 'member exists' })
-  t.hasStrict(bench.failure(bench.put('addMember', { address: 'no address', isLearner: false })), { code: 'invalid' })
-  t.hasStrict(bench.failure(bench.put('removeMember', { address: fourth })), { code: 'member not found' })
-  t.hasStrict(bench.failure(bench.put('promoteMember', { address: fourth })), { code: 'member not found' })
-  t.hasStrict(bench.failure(bench.put('promoteMember', { address: peers[0] })), { code: 'not learner' })
-  t.hasStrict(bench.failure(bench.put('transferLeadership', { to: fourth })), { code: 'bad leader transferee' })
-  t.strictSame(bench.answer(bench.put('transferLeadership', { to: self })), {})
+  t.hasStrict(harness.failureOf(harness.deliver('addMember', { address: self, isLearner: false })), { code: 'member exists' })
+  t.hasStrict(harness.failureOf(harness.deliver('addMember', { address: 'no address', isLearner: false })), { code: 'invalid' })
+  t.hasStrict(harness.failureOf(harness.deliver('removeMember', { address: fourthMember })), { code: 'member not found' })
+  t.hasStrict(harness.failureOf(harness.deliver('promoteMember', { address: fourthMember })), { code: 'member not found' })
+  t.hasStrict(harness.failureOf(harness.deliver('promoteMember', { address: peers[0] })), { code: 'not learner' })
+  t.hasStrict(harness.failureOf(harness.deliver('transferLeadership', { to: fourthMember })), { code: 'bad leader transferee' })
+  t.strictSame(harness.responseTo(harness.deliver('transferLeadership', { to: self })), {})
 
-  const half = leading() // The second peer has never responded to this leader.
-  t.hasStrict(half.failure(half.put('addMember', { address: fourth, isLearner: true })), { code: 'unhealthy' })
-  t.hasStrict(half.failure(half.put('addMember', { address: fourth, isLearner: false })), { code: 'not enough started members' })
-  t.hasStrict(half.failure(half.put('removeMember', { address: peers[0] })), { code: 'not enough started members' })
-  const dead = half.put('removeMember', { address: peers[1] })
-  half.settle()
-  heardFrom(half, peers[0], lastOf(half))
-  t.strictSame(addresses(half.answer(dead)), [self, peers[0]], 'a member that is down can be removed')
+  const degraded = startLeader() // The second peer has never responded to this leader.
+  t.hasStrict(degraded.failureOf(degraded.deliver('addMember', { address: fourthMember, isLearner: true })), { code: 'unhealthy' })
+  t.hasStrict(degraded.failureOf(degraded.deliver('addMember', { address: fourthMember, isLearner: false })), {
+    code: 'not enough started members'
+  })
+  t.hasStrict(degraded.failureOf(degraded.deliver('removeMember', { address: peers[0] })), { code: 'not enough started members' })
+  const removeDeadPeer = degraded.deliver('removeMember', { address: peers[1] })
+  degraded.settle()
+  acknowledgeUpTo(degraded, peers[0], lastLogIndexOf(degraded))
+  t.strictSame(addresses(degraded.responseTo(removeDeadPeer)), [self, peers[0]], 'a member that is down can be removed')
 
-  const lone = alone()
-  t.hasStrict(lone.failure(lone.put('removeMember', { address: self })), { code: 'not enough started members' })
-  const grown = lone.put('addMember', { address: fourth, isLearner: false })
-  lone.settle()
-  t.strictSame(addresses(lone.answer(grown)), [self, fourth])
-  const write = lone.write('a')
-  lone.settle()
-  t.notOk(lone.answer(write), 'a write needs the acknowledgement of the new voter')
+  const singleMember = startSingleMember()
+  t.hasStrict(singleMember.failureOf(singleMember.deliver('removeMember', { address: self })), { code: 'not enough started members' })
+  const addSecondMember = singleMember.deliver('addMember', { address: fourthMember, isLearner: false })
+  singleMember.settle()
+  t.strictSame(addresses(singleMember.responseTo(addSecondMember)), [self, fourthMember])
+  const write = singleMember.write('a')
+  singleMember.settle()
+  t.notOk(singleMember.responseTo(write), 'a write needs the acknowledgement of the new voter')
 })
 
 // The following tests replace several members at once.
 
-const [d = '', e = '', f = ''] = [fourth, 'control-4/store', 'control-5/store']
+const [d = '', e = '', f = ''] = [fourthMember, 'control-4/store', 'control-5/store']
 
 t.test('the replacement planner returns the next step or the reason for a rejection', async t => {
-  const three = foundedBy([self, ...peers])
-  const learning = (...learners: string[]): Membership => ({ ...three, learners })
+  const threeVoters = initialMembership([self, ...peers])
+  const withLearners = (...learners: string[]): Membership => ({ ...threeVoters, learners })
   const add = (...members: string[]) => members.map(member => ({ kind: 'addLearner', member }) as const)
-  const swap = (come: string[], go: string[]) => ({
+  const swap = (added: string[], removed: string[]) => ({
     kind: 'joint',
-    changes: [...come.map(member => ({ kind: 'promote', member })), ...go.map(member => ({ kind: 'remove', member }))]
+    changes: [...added.map(member => ({ kind: 'promote', member })), ...removed.map(member => ({ kind: 'remove', member }))]
   })
   interface Case {
     readonly add?: string[]
     readonly remove?: string[]
-    readonly of?: Membership
-    readonly away?: string[]
+    readonly membership?: Membership
+    readonly unreachable?: string[]
     readonly behind?: Record<string, number>
     readonly saved?: number
-    readonly gives: object
+    readonly expected: object
   }
-  const all = [d, e, f]
+  const newMembers = [d, e, f]
   const cases: Readonly<Record<string, Case>> = {
-    'an empty replacement is rejected': { gives: { code: 'invalid', detail: /nobody is to come/ } },
-    'an invalid address is rejected': { add: ['Control'], gives: { code: 'invalid', detail: /machine\/actor/ } },
+    'an empty replacement is rejected': { expected: { code: 'invalid', detail: /nobody is to come/ } },
+    'an invalid address is rejected': { add: ['Control'], expected: { code: 'invalid', detail: /machine\/actor/ } },
     'more than seven new members are rejected': {
       add: Array.from({ length: 8 }, (_, at) => `m/n${at}`),
-      gives: { code: 'invalid', detail: /at most 7/ }
+      expected: { code: 'invalid', detail: /at most 7/ }
     },
-    'a member cannot be both added and removed': { add: [d], remove: [d], gives: { code: 'invalid', detail: /named twice/ } },
+    'a member cannot be both added and removed': { add: [d], remove: [d], expected: { code: 'invalid', detail: /named twice/ } },
     'a removed address cannot be added again': {
       add: [d],
-      of: { ...three, removed: [d] },
-      gives: { code: 'member exists', detail: /name another/ }
+      membership: { ...threeVoters, removed: [d] },
+      expected: { code: 'member exists', detail: /name another/ }
     },
-    'an unknown member cannot be removed': { add: [d], remove: ['m/x'], gives: { code: 'member not found', detail: /m\/x/ } },
+    'an unknown member cannot be removed': { add: [d], remove: ['m/x'], expected: { code: 'member not found', detail: /m\/x/ } },
     'three learners are added in one change': {
-      add: all,
+      add: newMembers,
       remove: [...peers],
-      gives: { step: 'learning', change: { kind: 'joint', changes: add(...all) } }
+      expected: { step: 'learning', change: { kind: 'joint', changes: add(...newMembers) } }
     },
     'a single learner is added without a joint change': {
       add: [d],
       remove: [self],
-      gives: { step: 'learning', change: add(d)[0] as object }
+      expected: { step: 'learning', change: add(d)[0] as object }
     },
-    'only the missing learners are added': { add: all, of: learning(d), gives: { step: 'learning', change: { changes: add(e, f) } } },
+    'only the missing learners are added': {
+      add: newMembers,
+      membership: withLearners(d),
+      expected: { step: 'learning', change: { changes: add(e, f) } }
+    },
     'too many learners are rejected': {
-      add: all,
-      of: learning('m/1', 'm/2', 'm/3', 'm/4', 'm/5'),
-      gives: { code: 'too many learners', detail: /m\/5/ }
+      add: newMembers,
+      membership: withLearners('m/1', 'm/2', 'm/3', 'm/4', 'm/5'),
+      expected: { code: 'too many learners', detail: /m\/5/ }
     },
     'no learner is added while a remaining voter is unreachable': {
       add: [d],
       remove: [self],
-      away: [peers[1]],
-      gives: { code: 'unhealthy', detail: /control-2\/store does not answer/ }
+      unreachable: [peers[1]],
+      expected: { code: 'unhealthy', detail: /control-2\/store does not answer/ }
     },
     'an unreachable voter can be replaced': {
       add: [d],
       remove: [peers[1]],
-      away: [peers[1]],
-      gives: { step: 'learning', change: add(d)[0] as object }
+      unreachable: [peers[1]],
+      expected: { step: 'learning', change: add(d)[0] as object }
     },
-    'no learner is added while a majority is unreachable': { add: [d], remove: [...peers], away: [...peers], gives: { code: 'unhealthy' } },
+    'no learner is added while a majority is unreachable': {
+      add: [d],
+      remove: [...peers],
+      unreachable: [...peers],
+      expected: { code: 'unhealthy' }
+    },
     'the replacement waits for a learner that is behind': {
-      add: all,
+      add: newMembers,
       remove: [self],
-      of: learning(...all),
+      membership: withLearners(...newMembers),
       behind: { [e]: 20 },
-      gives: { step: 'learning', change: undefined }
+      expected: { step: 'learning', change: undefined }
     },
     'the replacement waits for a learner that lacks 5% of a long log': {
       add: [d],
       remove: [self],
-      of: learning(d),
+      membership: withLearners(d),
       saved: 1e6,
       behind: { [d]: 5e4 },
-      gives: { step: 'learning', change: undefined }
+      expected: { step: 'learning', change: undefined }
     },
     'a learner that has nearly caught up is promoted': {
-      add: all,
+      add: newMembers,
       remove: [self, ...peers],
-      of: learning(...all),
+      membership: withLearners(...newMembers),
       behind: { [e]: 10 },
-      gives: { step: 'joint', change: swap(all, [self, ...peers]) }
+      expected: { step: 'joint', change: swap(newMembers, [self, ...peers]) }
     },
-    'an unreachable learner is not promoted': { add: [d], remove: [self], of: learning(d), away: [d], gives: { code: 'unhealthy' } },
+    'an unreachable learner is not promoted': {
+      add: [d],
+      remove: [self],
+      membership: withLearners(d),
+      unreachable: [d],
+      expected: { code: 'unhealthy' }
+    },
     'the joint change tolerates one unreachable remaining voter': {
       add: [d],
       remove: [self],
-      of: learning(d),
-      away: [peers[0]],
-      gives: { step: 'joint', change: swap([d], [self]) }
+      membership: withLearners(d),
+      unreachable: [peers[0]],
+      expected: { step: 'joint', change: swap([d], [self]) }
     },
-    'a removal that leaves no reachable majority is rejected': { remove: [self], away: [peers[0]], gives: { code: 'unhealthy' } },
-    'removing all voters is rejected': { remove: [self, ...peers], gives: { code: 'not enough started members' } },
-    'removing several voters takes a joint change': { remove: [...peers], gives: { step: 'joint', change: swap([], [...peers]) } },
+    'a removal that leaves no reachable majority is rejected': { remove: [self], unreachable: [peers[0]], expected: { code: 'unhealthy' } },
+    'removing all voters is rejected': { remove: [self, ...peers], expected: { code: 'not enough started members' } },
+    'removing several voters takes a joint change': { remove: [...peers], expected: { step: 'joint', change: swap([], [...peers]) } },
     'removing one voter takes a simple change': {
       remove: [peers[0]],
-      gives: { step: 'replaced', change: { kind: 'remove', member: peers[0] } }
+      expected: { step: 'replaced', change: { kind: 'remove', member: peers[0] } }
     },
     'promoting one learner takes a simple change': {
       add: [d],
-      of: learning(d),
-      gives: { step: 'replaced', change: { kind: 'promote', member: d } }
+      membership: withLearners(d),
+      expected: { step: 'replaced', change: { kind: 'promote', member: d } }
     },
     'promoting several learners takes a joint change': {
       add: [d, e],
-      of: learning(d, e),
-      gives: { step: 'joint', change: swap([d, e], []) }
+      membership: withLearners(d, e),
+      expected: { step: 'joint', change: swap([d, e], []) }
     },
     'removing a learner takes a simple change': {
       remove: [d],
-      of: learning(d),
-      gives: { step: 'replaced', change: { kind: 'remove', member: d } }
+      membership: withLearners(d),
+      expected: { step: 'replaced', change: { kind: 'remove', member: d } }
     },
     'no change is proposed during joint consensus': {
-      add: all,
+      add: newMembers,
       remove: [self],
-      of: { ...three, outgoing: [self] },
-      gives: { step: 'joint', change: undefined }
+      membership: { ...threeVoters, outgoing: [self] },
+      expected: { step: 'joint', change: undefined }
     },
     'a finished replacement needs no change': {
       add: [self],
       remove: [d],
-      of: { ...three, removed: [d] },
-      gives: { step: 'replaced', change: undefined }
+      membership: { ...threeVoters, removed: [d] },
+      expected: { step: 'replaced', change: undefined }
     }
   }
-  for (const [name, { add: come = [], remove = [], of = three, away = [], behind = {}, saved = 100, gives }] of Object.entries(cases)) {
+  for (const [
+    name,
+    { add: added = [], remove = [], membership = threeVoters, unreachable = [], behind = {}, saved = 100, expected }
+  ] of Object.entries(cases)) {
     const view = {
-      membership: of,
+      membership: membership,
       saved,
       matchIndex: (address: string) => saved - (behind[address] ?? 0),
-      isHealthy: (address: string) => !away.includes(address)
+      isHealthy: (address: string) => !unreachable.includes(address)
     }
-    t.match(planReplacement({ add: come, remove }, view), gives, name)
+    t.match(planReplacement({ add: added, remove }, view), expected, name)
   }
 })
 
 t.test('all three members can be replaced by adding learners and going through joint consensus', async t => {
-  const bench = healthy({ supervisor: 'root/cluster' })
-  const wish = { add: [d, e, f], remove: [self, ...peers] }
-  const first = bench.put('replaceMembers', wish)
-  commit(bench)
-  t.hasStrict(bench.answer(first), { step: 'learning', learning: wish.add.map(address => ({ address, has: 0 })) })
-  for (const peer of peers) heardFrom(bench, peer, lastOf(bench))
-  t.strictSame(addresses(bench.answer(first)), [self, ...peers, ...wish.add.map(address => `${address} (learner)`)])
-  const early = bench.put('replaceMembers', wish)
-  t.hasStrict(bench.answer(early), { step: 'learning' }, 'a repeated request stays at the same step while the learners are behind')
-  const at = lastOf(bench)
-  for (const learner of wish.add) heardFrom(bench, learner, at)
-  const second = bench.put('replaceMembers', wish)
-  t.hasStrict(bench.failure(bench.put('replaceMembers', wish)), { code: 'overloaded', detail: 'a change is pending' })
-  commit(bench)
-  t.match(bench.answer(second), { step: 'joint', learning: { length: 0 } })
+  const harness = startHealthyLeader({ supervisor: 'root/cluster' })
+  const replacement = { add: [d, e, f], remove: [self, ...peers] }
+  const first = harness.deliver('replaceMembers', replacement)
+  commitAll(harness)
+  t.hasStrict(harness.responseTo(first), { step: 'learning', learning: replacement.add.map(address => ({ address, has: 0 })) })
+  for (const peer of peers) acknowledgeUpTo(harness, peer, lastLogIndexOf(harness))
+  t.strictSame(addresses(harness.responseTo(first)), [self, ...peers, ...replacement.add.map(address => `${address} (learner)`)])
+  const early = harness.deliver('replaceMembers', replacement)
+  t.hasStrict(harness.responseTo(early), { step: 'learning' }, 'a repeated request stays at the same step while the learners are behind')
+  const at = lastLogIndexOf(harness)
+  for (const learner of replacement.add) acknowledgeUpTo(harness, learner, at)
+  const second = harness.deliver('replaceMembers', replacement)
+  t.hasStrict(harness.failureOf(harness.deliver('replaceMembers', replacement)), { code: 'overloaded', detail: 'a change is pending' })
+  commitAll(harness)
+  t.match(harness.responseTo(second), { step: 'joint', learning: { length: 0 } })
   t.strictSame(
-    bench.answer(second).members.map(({ address, isLeaving }: any) => [address, isLeaving === true]),
-    [...wish.add.map(address => [address, false]), ...[self, ...peers].map(address => [address, true])],
+    harness.responseTo(second).members.map(({ address, isLeaving }: any) => [address, isLeaving === true]),
+    [...replacement.add.map(address => [address, false]), ...[self, ...peers].map(address => [address, true])],
     'both the old and the new members are listed'
   )
-  t.hasStrict(bench.answer(bench.put('replaceMembers', wish)), { step: 'joint' })
-  t.hasStrict(bench.failure(bench.put('removeMember', { address: peers[0] })), { code: 'overloaded', detail: 'a change is pending' })
-  const displaced = (): string[] =>
-    bench.effects.flatMap(effect =>
+  t.hasStrict(harness.responseTo(harness.deliver('replaceMembers', replacement)), { step: 'joint' })
+  t.hasStrict(harness.failureOf(harness.deliver('removeMember', { address: peers[0] })), {
+    code: 'overloaded',
+    detail: 'a change is pending'
+  })
+  const stoppedMembers = (): string[] =>
+    harness.effects.flatMap(effect =>
       effect.kind === 'tell' && effect.type === 'displace' ? [(effect.body as { address: string }).address] : []
     )
-  t.strictSame(displaced(), [], 'the old voters keep running until joint consensus ends')
-  const write = bench.write('a')
-  commit(bench)
-  t.notOk(bench.answer(write), 'the old voters alone cannot commit a write')
-  for (const learner of [d, e]) heardFrom(bench, learner, lastOf(bench))
-  t.ok(bench.answer(write))
-  heardFrom(bench, f, lastOf(bench))
-  bench.tick(10)
-  const told = bench.messages().findLast(message => message.type === 'timeoutNow')
+  t.strictSame(stoppedMembers(), [], 'the old voters keep running until joint consensus ends')
+  const write = harness.write('a')
+  commitAll(harness)
+  t.notOk(harness.responseTo(write), 'the old voters alone cannot commit a write')
+  for (const learner of [d, e]) acknowledgeUpTo(harness, learner, lastLogIndexOf(harness))
+  t.ok(harness.responseTo(write))
+  acknowledgeUpTo(harness, f, lastLogIndexOf(harness))
+  harness.tick(10)
+  const timeoutNow = harness.sentRaftMessages().findLast(message => message.type === 'timeoutNow')
   t.ok(
-    told !== undefined && wish.add.includes(told.to),
-    `the leader transfers its leadership to a new member before it leaves: ${told?.to}`
+    timeoutNow !== undefined && replacement.add.includes(timeoutNow.to),
+    `the leader transfers its leadership to a new member before it leaves: ${timeoutNow?.to}`
   )
 })
 
 t.test('a leader that is not replaced keeps leading, and stops the replaced members', async t => {
-  const bench = healthy({ supervisor: 'root/cluster' })
-  const wish = { add: [d, e], remove: [...peers] }
-  bench.put('replaceMembers', wish)
-  commit(bench)
-  for (const peer of peers) heardFrom(bench, peer, lastOf(bench))
-  for (const learner of wish.add) heardFrom(bench, learner, lastOf(bench))
-  const joined = bench.put('replaceMembers', wish)
-  commit(bench)
-  const done = bench.put('replaceMembers', wish)
-  t.hasStrict([bench.answer(joined), bench.answer(done)], [{ step: 'joint' }, { step: 'joint' }])
-  for (const member of [...peers, ...wish.add]) heardFrom(bench, member, lastOf(bench))
-  const last = bench.put('replaceMembers', wish)
-  t.match(bench.answer(last), { step: 'replaced', learning: { length: 0 } })
-  t.strictSame(addresses(bench.answer(last)), [self, d, e])
+  const harness = startHealthyLeader({ supervisor: 'root/cluster' })
+  const replacement = { add: [d, e], remove: [...peers] }
+  harness.deliver('replaceMembers', replacement)
+  commitAll(harness)
+  for (const peer of peers) acknowledgeUpTo(harness, peer, lastLogIndexOf(harness))
+  for (const learner of replacement.add) acknowledgeUpTo(harness, learner, lastLogIndexOf(harness))
+  const joined = harness.deliver('replaceMembers', replacement)
+  commitAll(harness)
+  const done = harness.deliver('replaceMembers', replacement)
+  t.hasStrict([harness.responseTo(joined), harness.responseTo(done)], [{ step: 'joint' }, { step: 'joint' }])
+  for (const member of [...peers, ...replacement.add]) acknowledgeUpTo(harness, member, lastLogIndexOf(harness))
+  const last = harness.deliver('replaceMembers', replacement)
+  t.match(harness.responseTo(last), { step: 'replaced', learning: { length: 0 } })
+  t.strictSame(addresses(harness.responseTo(last)), [self, d, e])
   t.strictSame(
-    bench.logs('membership changed').map(({ kind, voters, outgoing }) => [kind, voters, outgoing]),
+    harness.logs('membership changed').map(({ kind, voters, outgoing }) => [kind, voters, outgoing]),
     [
       ['joint', [self, ...peers].join(' '), [self, ...peers].join(' ')],
       ['leave', [self, ...peers].join(' '), undefined],
@@ -294,112 +321,121 @@ t.test('a leader that is not replaced keeps leading, and stops the replaced memb
       ['leave', [self, d, e].join(' '), undefined]
     ]
   )
-  const displaced = bench.effects.flatMap(effect =>
+  const stoppedMembers = harness.effects.flatMap(effect =>
     effect.kind === 'tell' && effect.type === 'displace' ? [(effect.body as { address: string }).address] : []
   )
-  t.strictSame(new Set(displaced), new Set(peers))
-  bench.raft({ type: 'preVote', from: peers[0], to: self, term: 99, campaign: 1, lastIndex: 99, lastTerm: 98 })
-  t.hasStrict(bench.effects.at(-1), { kind: 'tell', to: peers[0], type: 'removed' })
+  t.strictSame(new Set(stoppedMembers), new Set(peers))
+  harness.deliverRaft({ type: 'preVote', from: peers[0], to: self, term: 99, campaign: 1, lastIndex: 99, lastTerm: 98 })
+  t.hasStrict(harness.effects.at(-1), { kind: 'tell', to: peers[0], type: 'removed' })
 })
 
 t.test('the membership survives a restart, both from the log and from a snapshot', async t => {
   for (const entriesMax of [1, 1000]) {
-    const disk = new BenchDisk()
+    const disk = new FakeDisk()
     const args = { snapshots: { entriesMax, bytesMax: 1 << 20 } }
-    const bench = alone(disk, args)
-    bench.put('addMember', { address: fourth, isLearner: true })
-    bench.settle()
-    bench.write('a')
-    bench.settle()
-    bench.settle()
-    const next = alone(disk, args, 2)
-    const list = next.put('members', undefined)
-    next.settle()
-    t.strictSame(addresses(next.answer(list)), [self, `${fourth} (learner)`])
-    t.hasStrict(next.answer(next.put('status', undefined)), { isLearner: false })
+    const harness = startSingleMember(disk, args)
+    harness.deliver('addMember', { address: fourthMember, isLearner: true })
+    harness.settle()
+    harness.write('a')
+    harness.settle()
+    harness.settle()
+    const restarted = startSingleMember(disk, args, 2)
+    const list = restarted.deliver('members', undefined)
+    restarted.settle()
+    t.strictSame(addresses(restarted.responseTo(list)), [self, `${fourthMember} (learner)`])
+    t.hasStrict(restarted.responseTo(restarted.deliver('status', undefined)), { isLearner: false })
   }
 })
 
 // Only the leader knows that its removal is committed, so it notifies the other members before it steps down.
 t.test('a removed leader responds, announces the commit, stops, and cannot be restarted', async t => {
-  const disk = new BenchDisk()
-  const bench = new Bench([self, ...peers], disk, { supervisor: 'root/cluster', beside: [{ actor: 'etcd', args: 'its' }] })
-  bench.tick(60)
+  const disk = new FakeDisk()
+  const harness = new MemberHarness([self, ...peers], disk, { supervisor: 'root/cluster', beside: [{ actor: 'etcd', args: 'its' }] })
+  harness.tick(60)
   for (const type of ['preVote', 'vote'] as const) {
-    const request = bench.messages().findLast(message => message.type === type)
+    const request = harness.sentRaftMessages().findLast(message => message.type === type)
     if (request?.type !== type) return t.fail('the member did not start an election')
     const { term, campaign } = request
-    bench.raft({ type: `${type}Response`, from: peers[0], to: self, term, campaign, granted: true })
-    bench.settle()
+    harness.deliverRaft({ type: `${type}Response`, from: peers[0], to: self, term, campaign, granted: true })
+    harness.settle()
   }
-  const placed = (): number =>
-    bench.effects.filter(({ kind, type, body }: any) => kind === 'tell' && type === 'place' && body.address === peers[1]).length
-  const once = placed()
-  for (let i = 0; i < 100 && placed() === once; i++) {
-    heardFrom(bench, peers[0], lastOf(bench)) // Without this response, the leader would step down.
-    bench.tick()
+  const countStartRequests = (): number =>
+    harness.effects.filter(({ kind, type, body }: any) => kind === 'tell' && type === 'place' && body.address === peers[1]).length
+  const initialCount = countStartRequests()
+  for (let i = 0; i < 100 && countStartRequests() === initialCount; i++) {
+    acknowledgeUpTo(harness, peers[0], lastLogIndexOf(harness)) // Without this response, the leader would step down.
+    harness.tick()
   }
-  t.ok(placed() > once, 'the leader asks the supervisor again to start a member that never responds')
-  commit(bench)
+  t.ok(countStartRequests() > initialCount, 'the leader asks the supervisor again to start a member that never responds')
+  commitAll(harness)
   for (const [address, actor] of [
     [self, 'store'],
     [`${machineOf(self)}/etcd`, 'etcd']
   ])
     t.hasStrict(
-      bench.effects.find(({ kind, type, body }: any) => kind === 'tell' && type === 'place' && body.address === address),
+      harness.effects.find(({ kind, type, body }: any) => kind === 'tell' && type === 'place' && body.address === address),
       { to: 'root/cluster', body: { actor, thread: self } },
       `the leader asks the supervisor to run ${actor} in the member's thread`
     )
-  const remove = bench.put('removeMember', { address: self })
-  bench.settle()
-  const at = lastOf(bench)
-  heardFrom(bench, peers[0], at)
-  t.strictSame(addresses(bench.answer(remove)), [...peers])
+  const remove = harness.deliver('removeMember', { address: self })
+  harness.settle()
+  const at = lastLogIndexOf(harness)
+  acknowledgeUpTo(harness, peers[0], at)
+  t.strictSame(addresses(harness.responseTo(remove)), [...peers])
   t.ok(
-    bench.messages().some(message => message.type === 'heartbeat' && message.to === peers[0] && message.commit === at),
+    harness.sentRaftMessages().some(message => message.type === 'heartbeat' && message.to === peers[0] && message.commit === at),
     'the leader sends the commit index to the peer that has the entry'
   )
-  t.hasStrict(bench.effects.filter(effect => effect.kind === 'tell' && effect.type === 'displace').slice(-2), [
+  t.hasStrict(harness.effects.filter(effect => effect.kind === 'tell' && effect.type === 'displace').slice(-2), [
     { to: 'root/cluster', body: { address: self } },
     { to: 'root/cluster', body: { address: `${machineOf(self)}/etcd` } }
   ])
-  t.hasStrict(bench.effects.at(-1), { kind: 'exit' })
-  const next = new Bench([self, ...peers], disk, {}, 2)
-  t.match(next.logs('cannot begin'), [{ reason: /removed from the store/ }])
-  t.match(next.effects.at(-1), { kind: 'exit', reason: /removed from the store/ })
-  const toldBy = ({ effects }: Bench) => effects.filter(effect => effect.kind === 'tell' && effect.type === 'decided')
+  t.hasStrict(harness.effects.at(-1), { kind: 'exit' })
+  const restarted = new MemberHarness([self, ...peers], disk, {}, 2)
+  t.match(restarted.logs('cannot begin'), [{ reason: /removed from the store/ }])
+  t.match(restarted.effects.at(-1), { kind: 'exit', reason: /removed from the store/ })
+  const commitAnnouncementsOf = ({ effects }: MemberHarness) =>
+    effects.filter(effect => effect.kind === 'tell' && effect.type === 'decided')
   const decided = peers.map(to => ({ to, body: { index: at } }))
   // If one of two voters is removed and dies before telling the other, the other would wait for its vote forever.
-  t.hasStrict(toldBy(next), decided, 'the next incarnation repeats the announcement, which may have been lost')
+  t.hasStrict(commitAnnouncementsOf(restarted), decided, 'the next incarnation repeats the announcement, which may have been lost')
   for (const text of [JSON.stringify(peers), '{', '{"members":[],"decided":{"index":"1"}}']) {
     disk.files.set('removed', new TextEncoder().encode(text))
-    t.strictSame(toldBy(new Bench([self, ...peers], disk, {}, 4)), [], `no commit is announced for the tombstone ${text}`)
+    t.strictSame(
+      commitAnnouncementsOf(new MemberHarness([self, ...peers], disk, {}, 4)),
+      [],
+      `no commit is announced for the tombstone ${text}`
+    )
   }
   disk.files.delete('removed')
-  const later = new Bench([self, ...peers], disk, {}, 3)
-  later.settle()
-  t.strictSame([later.messages(), later.logs('removed').length], [[], 1], 'without a tombstone, the member finds its removal in the log')
-  t.hasStrict(toldBy(later), decided, 'a member that finds its removal in the log also announces the commit')
+  const withoutTombstone = new MemberHarness([self, ...peers], disk, {}, 3)
+  withoutTombstone.settle()
+  t.strictSame(
+    [withoutTombstone.sentRaftMessages(), withoutTombstone.logs('removed').length],
+    [[], 1],
+    'without a tombstone, the member finds its removal in the log'
+  )
+  t.hasStrict(commitAnnouncementsOf(withoutTombstone), decided, 'a member that finds its removal in the log also announces the commit')
 })
 
 t.test('a leadership transfer either makes the requested member the leader or reports a timeout', async t => {
-  const bench = healthy()
-  const moved = bench.put('transferLeadership', { to: peers[1] })
-  bench.settle()
-  t.hasStrict(bench.messages().at(-1), { type: 'timeoutNow', to: peers[1] })
-  const write = bench.write('a')
-  bench.settle()
-  t.hasStrict(bench.failure(write), { code: 'no leader', definite: true }, 'writes are rejected during the transfer')
-  const { term } = bench.answer(bench.put('currentTerm', undefined))
-  bench.raft({ type: 'heartbeat', from: peers[1], to: self, term: term + 1, commit: 0, round: 1 })
-  bench.settle()
-  t.strictSame(bench.answer(moved), {})
+  const harness = startHealthyLeader()
+  const transferId = harness.deliver('transferLeadership', { to: peers[1] })
+  harness.settle()
+  t.hasStrict(harness.sentRaftMessages().at(-1), { type: 'timeoutNow', to: peers[1] })
+  const write = harness.write('a')
+  harness.settle()
+  t.hasStrict(harness.failureOf(write), { code: 'no leader', definite: true }, 'writes are rejected during the transfer')
+  const { term } = harness.responseTo(harness.deliver('currentTerm', undefined))
+  harness.deliverRaft({ type: 'heartbeat', from: peers[1], to: self, term: term + 1, commit: 0, round: 1 })
+  harness.settle()
+  t.strictSame(harness.responseTo(transferId), {})
 
-  const other = healthy()
-  const late = other.put('transferLeadership', { to: peers[1] })
+  const other = startHealthyLeader()
+  const late = other.deliver('transferLeadership', { to: peers[1] })
   other.settle()
   other.tick(1)
-  heardFrom(other, peers[0], lastOf(other))
+  acknowledgeUpTo(other, peers[0], lastLogIndexOf(other))
   other.tick(20)
-  t.hasStrict(other.failure(late), { code: 'transfer timeout' })
+  t.hasStrict(other.failureOf(late), { code: 'transfer timeout' })
 })

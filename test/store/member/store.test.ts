@@ -1,68 +1,68 @@
 import t from 'tap'
 import { isSnapshotDue, Snapshotter, snapshotLimitsDefault } from '../../../lib/store/member/snapshots/snapshotter.js'
 import { Mvcc } from '../../../lib/store/mvcc/index.js'
-import { acknowledge, alone, Bench, BenchDisk, leading, peers, self } from './bench.js'
+import { acknowledgeLastAppend, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './bench.js'
 
 const range = { key: 'a', end: 'z' }
 
 /** Takes a snapshot on the leader, and returns its index together with a new disk that holds the file. */
-function stateOf(leader: Bench): { index: number; from: BenchDisk } {
+function exportSnapshot(leader: MemberHarness): { index: number; from: FakeDisk } {
   const { disk } = leader
   const segments = disk.segments.map(segment => ({ ...segment }))
-  const asked = leader.put('freshSnapshot', undefined)
+  const requestId = leader.deliver('freshSnapshot', undefined)
   leader.settle()
-  const from = new BenchDisk()
+  const from = new FakeDisk()
   for (const [name, bytes] of disk.files) from.files.set(name, bytes)
   disk.segments = segments // Restore the log, as if another member had taken the snapshot.
   disk.files.clear()
-  return { index: leader.answer(asked).index, from }
+  return { index: leader.responseTo(requestId).index, from }
 }
 
 t.test('a batch of writes becomes one entry and one save, and is sent to followers before it is saved', async t => {
-  const bench = leading()
-  const from = bench.effects.length
-  const ids = Array.from({ length: 50 }, (_, at) => bench.write(`k${at}`))
-  t.strictSame(bench.words(from), [], 'nothing is sent or saved before the batch ends')
-  bench.settle()
+  const harness = startLeader()
+  const from = harness.effects.length
+  const ids = Array.from({ length: 50 }, (_, at) => harness.write(`k${at}`))
+  t.strictSame(harness.summarizeEffects(from), [], 'nothing is sent or saved before the batch ends')
+  harness.settle()
   t.strictSame(
-    bench.words(from),
+    harness.summarizeEffects(from),
     [`append ${peers[0]}`, 'save'],
     'only the first peer gets the append, because the second has not responded to its probe'
   )
-  const told = bench.effects.length
-  acknowledge(bench)
-  const words = bench.words(told)
+  const sentCount = harness.effects.length
+  acknowledgeLastAppend(harness)
+  const summaries = harness.summarizeEffects(sentCount)
   t.strictSame(
-    words.filter(word => word.startsWith('answer')),
+    summaries.filter(summary => summary.startsWith('answer')),
     ids.map(id => `answer ${id}`)
   )
-  t.notOk(words.includes('save'), 'a new commit index alone does not cause a save')
+  t.notOk(summaries.includes('save'), 'a new commit index alone does not cause a save')
   t.strictSame(
-    ids.map(id => bench.answer(id).revision),
+    ids.map(id => harness.responseTo(id).revision),
     ids.map((_, at) => at + 2)
   )
 })
 
 t.test('a single member responds to a write only after saving it', async t => {
-  const bench = alone()
-  const from = bench.effects.length
-  const id = bench.write('a')
-  bench.settle()
-  t.strictSame(bench.words(from), ['save', `answer ${id}`])
+  const harness = startSingleMember()
+  const from = harness.effects.length
+  const id = harness.write('a')
+  harness.settle()
+  t.strictSame(harness.summarizeEffects(from), ['save', `answer ${id}`])
 })
 
 t.test('a single member publishes its log index even if it is never idle', async t => {
-  const bench = alone()
+  const harness = startSingleMember()
   for (let write = 0; write < 10; write++) {
-    bench.write('a')
-    bench.tick(10)
+    harness.write('a')
+    harness.tick(10)
   }
-  const shown = bench.effects.flatMap(effect => (effect.kind === 'show' ? [Number(effect.facts.logIndex)] : []))
-  t.ok((shown.at(-1) ?? 0) > 5, `the published log index advances: ${shown}`)
+  const publishedIndexes = harness.effects.flatMap(effect => (effect.kind === 'show' ? [Number(effect.facts.logIndex)] : []))
+  t.ok((publishedIndexes.at(-1) ?? 0) > 5, `the published log index advances: ${publishedIndexes}`)
 })
 
 t.test('the failure branch of a transaction does not see later writes of the same batch', async t => {
-  const bench = alone()
+  const harness = startSingleMember()
   const value = new Uint8Array([1])
   const creation = {
     compares: [{ key: 'a', target: 'create', result: 'equal', operand: 0 }],
@@ -72,23 +72,23 @@ t.test('the failure branch of a transaction does not see later writes of the sam
       { type: 'range', key: 'b' }
     ]
   }
-  const [first, second] = [bench.put('txn', creation), bench.put('txn', creation)]
-  bench.write('a', 'later')
-  bench.settle()
-  t.hasStrict(bench.answer(first), { succeeded: true, revision: 2 })
+  const [first, second] = [harness.deliver('txn', creation), harness.deliver('txn', creation)]
+  harness.write('a', 'later')
+  harness.settle()
+  t.hasStrict(harness.responseTo(first), { succeeded: true, revision: 2 })
   const found = { type: 'range', kvs: [{ key: 'a', value, modRevision: 2 }], count: 1 }
-  t.match(bench.answer(second), { succeeded: false, revision: 2, results: [found, { type: 'range', kvs: { length: 0 }, count: 0 }] })
+  t.match(harness.responseTo(second), { succeeded: false, revision: 2, results: [found, { type: 'range', kvs: { length: 0 }, count: 0 }] })
 })
 
 t.test('a history with too many revisions is compacted regardless of its age', async t => {
-  const bench = alone()
+  const harness = startSingleMember()
   for (let batch = 0; batch < 62; batch++) {
-    for (let i = 0; i < 1000; i++) bench.write('a')
-    bench.settle()
+    for (let i = 0; i < 1000; i++) harness.write('a')
+    harness.settle()
   }
-  bench.settle()
-  const id = bench.put('hash', { revision: 0 })
-  const { compactRevision, revision } = bench.answer(id) as { compactRevision: number; revision: number }
+  harness.settle()
+  const id = harness.deliver('hash', { revision: 0 })
+  const { compactRevision, revision } = harness.responseTo(id) as { compactRevision: number; revision: number }
   t.equal(revision, 62_001)
   t.ok(
     compactRevision > 35_000 && compactRevision < revision - 19_000,
@@ -97,144 +97,156 @@ t.test('a history with too many revisions is compacted regardless of its age', a
 })
 
 t.test('a history over its size limit is compacted to its newest quarter', async t => {
-  const bench = new Bench([self], undefined, { historyBytesMax: 100_000 })
-  bench.tick(20)
-  bench.settle()
-  const facts = (): { compactRevision: number; revision: number } => {
-    const id = bench.put('hash', { revision: 0 })
-    return bench.answer(id) as { compactRevision: number; revision: number }
+  const harness = new MemberHarness([self], undefined, { historyBytesMax: 100_000 })
+  harness.tick(20)
+  harness.settle()
+  const readRevisions = (): { compactRevision: number; revision: number } => {
+    const id = harness.deliver('hash', { revision: 0 })
+    return harness.responseTo(id) as { compactRevision: number; revision: number }
   }
   const write = (count: number): void => {
     for (let i = 0; i < count; i++) {
-      bench.write('a', 'x'.repeat(1000))
-      bench.settle()
+      harness.write('a', 'x'.repeat(1000))
+      harness.settle()
     }
-    bench.settle()
+    harness.settle()
   }
   write(100)
-  t.equal(facts().compactRevision, 0, 'a history at the limit is not compacted')
+  t.equal(readRevisions().compactRevision, 0, 'a history at the limit is not compacted')
   write(2)
-  t.equal(facts().revision - facts().compactRevision, 25, `a quarter of the history is retained: ${JSON.stringify(facts())}`)
+  t.equal(
+    readRevisions().revision - readRevisions().compactRevision,
+    25,
+    `a quarter of the history is retained: ${JSON.stringify(readRevisions())}`
+  )
   write(50)
-  t.equal(facts().revision - facts().compactRevision, 75, 'the history is not compacted again below the limit')
+  t.equal(readRevisions().revision - readRevisions().compactRevision, 75, 'the history is not compacted again below the limit')
   write(100)
-  t.ok(facts().revision - facts().compactRevision < 101, 'the history is compacted again above the limit')
+  t.ok(readRevisions().revision - readRevisions().compactRevision < 101, 'the history is compacted again above the limit')
 })
 
 t.test('a follower acknowledges entries and grants votes only after saving them', async t => {
-  const bench = new Bench([self, ...peers])
-  bench.settle()
-  const from = bench.effects.length
+  const harness = new MemberHarness([self, ...peers])
+  harness.settle()
+  const from = harness.effects.length
   const entry = { index: 1, term: 1, kind: 'normal', data: new Uint8Array(0) } as const
-  bench.raft({ type: 'append', from: peers[0], to: self, term: 1, prevIndex: 0, prevTerm: 0, entries: [entry], commit: 0 })
-  bench.settle()
-  t.strictSame(bench.words(from), ['save', `appendResponse ${peers[0]}`])
-  const voted = bench.effects.length
-  bench.raft({ type: 'vote', from: peers[1], to: self, term: 2, campaign: 1, lastIndex: 1, lastTerm: 1 })
-  bench.settle()
-  t.strictSame(bench.words(voted), [], 'a follower with an active leader ignores a vote request')
-  bench.tick(30)
-  const free = bench.effects.length
-  bench.raft({ type: 'vote', from: peers[1], to: self, term: 2, campaign: 9, lastIndex: 1, lastTerm: 1 })
-  bench.settle()
-  t.strictSame(bench.words(free), ['save', `voteResponse ${peers[1]}`])
-  t.hasStrict(bench.messages().at(-1), { granted: true, campaign: 9 })
+  harness.deliverRaft({ type: 'append', from: peers[0], to: self, term: 1, prevIndex: 0, prevTerm: 0, entries: [entry], commit: 0 })
+  harness.settle()
+  t.strictSame(harness.summarizeEffects(from), ['save', `appendResponse ${peers[0]}`])
+  const beforeFirstVote = harness.effects.length
+  harness.deliverRaft({ type: 'vote', from: peers[1], to: self, term: 2, campaign: 1, lastIndex: 1, lastTerm: 1 })
+  harness.settle()
+  t.strictSame(harness.summarizeEffects(beforeFirstVote), [], 'a follower with an active leader ignores a vote request')
+  harness.tick(30)
+  const beforeSecondVote = harness.effects.length
+  harness.deliverRaft({ type: 'vote', from: peers[1], to: self, term: 2, campaign: 9, lastIndex: 1, lastTerm: 1 })
+  harness.settle()
+  t.strictSame(harness.summarizeEffects(beforeSecondVote), ['save', `voteResponse ${peers[1]}`])
+  t.hasStrict(harness.sentRaftMessages().at(-1), { granted: true, campaign: 9 })
 })
 
 t.test('the reads of a batch share one heartbeat round, and complete once a majority confirms it', async t => {
-  const bench = leading()
-  const from = bench.effects.length
-  const ids = [bench.put('range', range), bench.put('range', { ...range, countOnly: true }), bench.put('revision', undefined)]
-  bench.settle()
-  t.strictSame(bench.words(from).sort(), [`heartbeat ${peers[0]}`, `heartbeat ${peers[1]}`])
-  const beat = bench.messages().at(-1)
-  if (beat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat')
-  const { term, round } = beat
-  bench.raft({ type: 'heartbeatResponse', from: peers[1], to: self, term, round: round - 1 })
-  bench.settle()
+  const harness = startLeader()
+  const from = harness.effects.length
+  const ids = [
+    harness.deliver('range', range),
+    harness.deliver('range', { ...range, countOnly: true }),
+    harness.deliver('revision', undefined)
+  ]
+  harness.settle()
+  t.strictSame(harness.summarizeEffects(from).sort(), [`heartbeat ${peers[0]}`, `heartbeat ${peers[1]}`])
+  const heartbeat = harness.sentRaftMessages().at(-1)
+  if (heartbeat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat')
+  const { term, round } = heartbeat
+  harness.deliverRaft({ type: 'heartbeatResponse', from: peers[1], to: self, term, round: round - 1 })
+  harness.settle()
   t.notOk(
-    bench.words(from).some(word => word.startsWith('answer')),
+    harness.summarizeEffects(from).some(summary => summary.startsWith('answer')),
     'a response to an earlier round does not confirm the reads'
   )
-  bench.raft({ type: 'heartbeatResponse', from: peers[1], to: self, term, round })
-  bench.settle()
+  harness.deliverRaft({ type: 'heartbeatResponse', from: peers[1], to: self, term, round })
+  harness.settle()
   t.strictSame(
-    bench.words(from).filter(word => word.startsWith('answer')),
+    harness.summarizeEffects(from).filter(summary => summary.startsWith('answer')),
     ids.map(id => `answer ${id}`)
   )
-  const old = bench.put('range', { ...range, serializable: true })
-  t.match(bench.answer(old), { kvs: { length: 0 }, revision: 1 }, 'a serializable read completes immediately')
+  const serializableRead = harness.deliver('range', { ...range, serializable: true })
+  t.match(harness.responseTo(serializableRead), { kvs: { length: 0 }, revision: 1 }, 'a serializable read completes immediately')
 })
 
 // A restarted member must not serve reads until it has reapplied all entries that it had applied before.
 t.test('the first serializable read waits until the member has caught up, and later ones complete immediately', async t => {
-  const bench = leading()
-  const from = bench.effects.length
-  const first = bench.put('range', { ...range, serializable: true })
-  bench.settle()
-  const beat = bench.messages().at(-1)
-  if (beat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat to confirm the first read')
-  t.notOk(bench.words(from).includes(`answer ${first}`))
-  bench.raft({ type: 'heartbeatResponse', from: peers[1], to: self, term: beat.term, round: beat.round })
-  bench.settle()
-  t.match(bench.answer(first), { kvs: { length: 0 }, revision: 1 })
-  const then = bench.effects.length
-  const second = bench.put('range', { ...range, serializable: true })
-  t.strictSame(bench.words(then), [`answer ${second}`])
+  const harness = startLeader()
+  const from = harness.effects.length
+  const first = harness.deliver('range', { ...range, serializable: true })
+  harness.settle()
+  const heartbeat = harness.sentRaftMessages().at(-1)
+  if (heartbeat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat to confirm the first read')
+  t.notOk(harness.summarizeEffects(from).includes(`answer ${first}`))
+  harness.deliverRaft({ type: 'heartbeatResponse', from: peers[1], to: self, term: heartbeat.term, round: heartbeat.round })
+  harness.settle()
+  t.match(harness.responseTo(first), { kvs: { length: 0 }, revision: 1 })
+  const beforeSecondRead = harness.effects.length
+  const second = harness.deliver('range', { ...range, serializable: true })
+  t.strictSame(harness.summarizeEffects(beforeSecondRead), [`answer ${second}`])
 })
 
 t.test('a request is rejected definitely if there is no leader, it is too large, or its revision is unavailable', async t => {
-  const bench = new Bench([self, ...peers])
-  bench.settle()
+  const harness = new MemberHarness([self, ...peers])
+  harness.settle()
   const noLeader = [
-    bench.write('a'),
-    bench.put('range', range),
-    bench.put('compact', { revision: 1 }),
-    bench.put('propose', { type: 'txn', compares: [], success: [], failure: [] })
+    harness.write('a'),
+    harness.deliver('range', range),
+    harness.deliver('compact', { revision: 1 }),
+    harness.deliver('propose', { type: 'txn', compares: [], success: [], failure: [] })
   ]
-  bench.settle()
-  for (const id of noLeader) t.hasStrict(bench.failure(id), { code: 'no leader', definite: true })
-  const lone = alone(undefined, { txnBytesMax: 100 })
-  const large = lone.write('a', 'x'.repeat(200))
-  t.hasStrict(lone.failure(large), { code: 'request too large', definite: true, detail: 'etcdserver: request is too large' })
-  const one = lone.write('a')
-  lone.settle()
-  t.equal(lone.answer(one).revision, 2)
-  const future = lone.put('range', { ...range, revision: 9 })
-  lone.settle()
-  t.hasStrict(lone.failure(future), { code: 'future revision', definite: true })
-  const compacted = lone.put('compact', { revision: 2 })
-  lone.settle()
-  t.ok(lone.answer(compacted))
-  const past = lone.put('range', { ...range, revision: 1 })
-  const watch = lone.put('watch', [256, { ...range, startRevision: 1 }], 'root/client', 'open')
-  lone.settle()
-  for (const id of [past, watch]) t.hasStrict(lone.failure(id), { code: 'compacted' })
+  harness.settle()
+  for (const id of noLeader) t.hasStrict(harness.failureOf(id), { code: 'no leader', definite: true })
+  const singleMember = startSingleMember(undefined, { txnBytesMax: 100 })
+  const large = singleMember.write('a', 'x'.repeat(200))
+  t.hasStrict(singleMember.failureOf(large), { code: 'request too large', definite: true, detail: 'etcdserver: request is too large' })
+  const writeId = singleMember.write('a')
+  singleMember.settle()
+  t.equal(singleMember.responseTo(writeId).revision, 2)
+  const future = singleMember.deliver('range', { ...range, revision: 9 })
+  singleMember.settle()
+  t.hasStrict(singleMember.failureOf(future), { code: 'future revision', definite: true })
+  const compacted = singleMember.deliver('compact', { revision: 2 })
+  singleMember.settle()
+  t.ok(singleMember.responseTo(compacted))
+  const past = singleMember.deliver('range', { ...range, revision: 1 })
+  const watch = singleMember.deliver('watch', [256, { ...range, startRevision: 1 }], 'root/client', 'open')
+  singleMember.settle()
+  for (const id of [past, watch]) t.hasStrict(singleMember.failureOf(id), { code: 'compacted' })
 })
 
 t.test('a deposed leader reports its pending writes as indeterminate', async t => {
-  const bench = leading()
-  const id = bench.write('a')
-  bench.settle()
-  bench.raft({ type: 'heartbeat', from: peers[1], to: self, term: 99, commit: 0, round: 1 })
-  bench.settle()
-  t.hasStrict(bench.failure(id), { code: 'leader lost', definite: false })
-  t.equal(bench.put('txn', { compares: [], success: [], failure: [] }), id + 1)
-  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: peers[1], type: 'propose' }, 'the deposed leader forwards new writes')
-  bench.reply(peers[1], 'propose', { succeeded: true, revision: 5, results: [] })
-  t.strictSame(bench.answer(id + 1), { succeeded: true, revision: 5, results: [], leader: peers[1] }, 'the response names the new leader')
+  const harness = startLeader()
+  const id = harness.write('a')
+  harness.settle()
+  harness.deliverRaft({ type: 'heartbeat', from: peers[1], to: self, term: 99, commit: 0, round: 1 })
+  harness.settle()
+  t.hasStrict(harness.failureOf(id), { code: 'leader lost', definite: false })
+  t.equal(harness.deliver('txn', { compares: [], success: [], failure: [] }), id + 1)
+  t.hasStrict(harness.effects.at(-1), { kind: 'ask', to: peers[1], type: 'propose' }, 'the deposed leader forwards new writes')
+  harness.reply(peers[1], 'propose', { succeeded: true, revision: 5, results: [] })
+  t.strictSame(
+    harness.responseTo(id + 1),
+    { succeeded: true, revision: 5, results: [], leader: peers[1] },
+    'the response names the new leader'
+  )
 })
 
 // This includes segments that start with a snapshot marker, and segments that follow a torn one.
 t.test('a member deletes the log segments that a snapshot covers, and restarts from that snapshot', async t => {
-  const disk = new BenchDisk()
+  const disk = new FakeDisk()
   const args = { snapshots: { entriesMax: 10, bytesMax: 1 << 20 }, segmentBytesMax: 500 }
-  const bench = alone(disk, args)
+  const harness = startSingleMember(disk, args)
   for (let at = 0; at < 60; at++) {
-    bench.write('a', `${at}`)
-    bench.settle()
+    harness.write('a', `${at}`)
+    harness.settle()
   }
-  t.ok(bench.logs('snapshot taken').length >= 5)
+  t.ok(harness.logs('snapshot taken').length >= 5)
   t.equal(disk.files.size, 1, 'one snapshot is kept')
   t.ok(
     disk.segments.length <= 3 && (disk.segments[0]?.sequence ?? 0) > 3,
@@ -242,10 +254,10 @@ t.test('a member deletes the log segments that a snapshot covers, and restarts f
   )
   const calls = disk.calls.filter(call => ['commitFile', 'release'].includes(call))
   t.equal(calls[0], 'commitFile', 'the snapshot file is committed before the log is deleted')
-  const next = alone(disk, args, 2)
-  const id = next.put('range', { key: 'a' })
-  next.settle()
-  t.hasStrict(next.answer(id), { revision: 61, kvs: [{ modRevision: 61, version: 60 }] })
+  const restarted = startSingleMember(disk, args, 2)
+  const id = restarted.deliver('range', { key: 'a' })
+  restarted.settle()
+  t.hasStrict(restarted.responseTo(id), { revision: 61, kvs: [{ modRevision: 61, version: 60 }] })
 })
 
 t.test('the interval between snapshots grows with the size of the state, up to a limit', async t => {
@@ -284,27 +296,27 @@ t.test('no snapshot starts while another is being written', async t => {
 t.test('a large snapshot captures the state at its start, and the member keeps serving while it is written', async t => {
   // A real disk replies immediately, because its port is an actor in the member's own thread.
   for (const slow of [true, false]) {
-    const disk = new BenchDisk()
+    const disk = new FakeDisk()
     const args = { snapshots: { entriesMax: 1000, bytesMax: 9 << 20 } }
     disk.slow = slow
-    const bench = alone(disk, args)
+    const harness = startSingleMember(disk, args)
     for (let i = 0; i < 9; i++) {
-      bench.write(`key-${i}`, String(i).repeat(1 << 20))
-      bench.settle()
+      harness.write(`key-${i}`, String(i).repeat(1 << 20))
+      harness.settle()
     }
-    bench.settle()
-    t.strictSame(bench.logs('snapshot taken'), [])
-    const id = bench.write('key-0', 'later')
-    bench.settle()
-    t.ok(bench.answer(id), 'a write completes while the snapshot is being written')
+    harness.settle()
+    t.strictSame(harness.logs('snapshot taken'), [])
+    const id = harness.write('key-0', 'later')
+    harness.settle()
+    t.ok(harness.responseTo(id), 'a write completes while the snapshot is being written')
     t.equal(disk.files.size, 0)
-    bench.tick(20)
-    t.hasStrict(bench.logs('snapshot taken'), [{ index: 10 }])
+    harness.tick(20)
+    t.hasStrict(harness.logs('snapshot taken'), [{ index: 10 }])
     t.equal(disk.files.size, 1)
-    const next = alone(disk, args, 2)
-    const read = next.put('range', { key: 'key-', end: 'key0' })
-    next.settle()
-    const values = (next.answer(read) as { kvs: { value: Uint8Array }[] }).kvs.map(({ value }) => value)
+    const restarted = startSingleMember(disk, args, 2)
+    const read = restarted.deliver('range', { key: 'key-', end: 'key0' })
+    restarted.settle()
+    const values = (restarted.responseTo(read) as { kvs: { value: Uint8Array }[] }).kvs.map(({ value }) => value)
     t.strictSame(
       values.map(({ length }) => length),
       [5, ...Array(8).fill(1 << 20)],
@@ -315,134 +327,165 @@ t.test('a large snapshot captures the state at its start, and the member keeps s
 
 // Unless the leader is notified, the follower stays behind.
 t.test('a follower that cannot store a snapshot notifies the sender after a delay', async t => {
-  const former = alone()
-  former.write('a')
-  former.settle()
-  const { index, from } = stateOf(former)
+  const sourceMember = startSingleMember()
+  sourceMember.write('a')
+  sourceMember.settle()
+  const { index, from } = exportSnapshot(sourceMember)
 
-  const disk = new BenchDisk()
+  const disk = new FakeDisk()
   disk.full = true
-  const bench = new Bench([self, ...peers], disk)
+  const harness = new MemberHarness([self, ...peers], disk)
   const snapshot = { meta: { index, term: 1, membership: { voters: [self, ...peers], learners: [], removed: [] } } }
   const send = (): void => {
-    bench.raft({ type: 'snapshot', from: peers[0], to: self, term: 5, snapshot })
-    bench.send(peers[0], from)
+    harness.deliverRaft({ type: 'snapshot', from: peers[0], to: self, term: 5, snapshot })
+    harness.serveSnapshot(peers[0], from)
   }
-  const told = (): number => bench.effects.filter(effect => effect.kind === 'tell' && effect.type === 'snapshotFailed').length
+  const sentCount = (): number => harness.effects.filter(effect => effect.kind === 'tell' && effect.type === 'snapshotFailed').length
   send()
-  bench.tick(10)
-  t.equal(told(), 0)
-  bench.tick(40)
-  t.equal(told(), 1)
-  t.strictSame(bench.logs('snapshot installed'), [])
+  harness.tick(10)
+  t.equal(sentCount(), 0)
+  harness.tick(40)
+  t.equal(sentCount(), 1)
+  t.strictSame(harness.logs('snapshot installed'), [])
   disk.full = false
   send()
-  bench.settle()
-  t.hasStrict(bench.logs('snapshot installed'), [{ index }])
-  t.hasStrict(bench.messages().at(-1), { type: 'appendResponse', index })
+  harness.settle()
+  t.hasStrict(harness.logs('snapshot installed'), [{ index }])
+  t.hasStrict(harness.sentRaftMessages().at(-1), { type: 'appendResponse', index })
 })
 
 // The retry comes after a second, so that a leader with a failing disk does not serialize its whole state in every turn.
 t.test('a member retries a failed snapshot write after a delay', async t => {
-  const disk = new BenchDisk()
-  const bench = alone(disk, { snapshots: { entriesMax: 1, bytesMax: 1 << 20 } })
-  const before = bench.logs('snapshot taken').length
+  const disk = new FakeDisk()
+  const harness = startSingleMember(disk, { snapshots: { entriesMax: 1, bytesMax: 1 << 20 } })
+  const before = harness.logs('snapshot taken').length
   disk.full = true
-  bench.write('a')
-  bench.settle()
-  for (let at = 0; at < 10; at++) bench.settle()
-  t.equal(bench.logs('snapshot not written').length, 1)
+  harness.write('a')
+  harness.settle()
+  for (let at = 0; at < 10; at++) harness.settle()
+  t.equal(harness.logs('snapshot not written').length, 1)
   disk.full = false
-  bench.tick(60)
-  t.ok(bench.logs('snapshot taken').length > before)
+  harness.tick(60)
+  t.ok(harness.logs('snapshot taken').length > before)
 })
 
 t.test('a member reports its status and streams each leadership change', async t => {
-  const bench = new Bench([self, ...peers])
-  bench.settle()
-  const open = bench.put('standing', [256, undefined], 'root/client', 'open')
-  const standings = (): unknown[] =>
-    bench.effects.flatMap(effect => (effect.kind === 'items' && effect.id === open ? (effect.body as unknown[]) : []))
-  bench.settle()
-  t.strictSame(standings(), [{ term: 0, leader: null, isLearner: false }])
-  bench.raft({ type: 'append', from: peers[0], to: self, term: 3, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 })
-  bench.settle()
-  t.strictSame(standings().at(-1), { term: 3, leader: peers[0], isLearner: false })
-  const status = bench.answer(bench.put('status', undefined))
+  const harness = new MemberHarness([self, ...peers])
+  harness.settle()
+  const open = harness.deliver('standing', [256, undefined], 'root/client', 'open')
+  const leadershipUpdates = (): unknown[] =>
+    harness.effects.flatMap(effect => (effect.kind === 'items' && effect.id === open ? (effect.body as unknown[]) : []))
+  harness.settle()
+  t.strictSame(leadershipUpdates(), [{ term: 0, leader: null, isLearner: false }])
+  harness.deliverRaft({ type: 'append', from: peers[0], to: self, term: 3, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 })
+  harness.settle()
+  t.strictSame(leadershipUpdates().at(-1), { term: 3, leader: peers[0], isLearner: false })
+  const status = harness.responseTo(harness.deliver('status', undefined))
   t.match(status, { address: self, leader: peers[0], term: 3, revision: 1, isLearner: false, errors: { length: 0 } })
 })
 
 /** Summarizes each batch that a watch has received as one string, with its events and its revision. */
-function batchesOf(bench: Bench, id: number): string[] {
-  return bench.effects
+function batchesOf(harness: MemberHarness, id: number): string[] {
+  return harness.effects
     .filter(effect => effect.kind === 'items' && effect.id === id)
     .flatMap((effect: any) => effect.body as { revision: number; events: { type: string; kv: { key: string } }[] }[])
     .map(({ revision, events }) => [...events.map(({ type, kv }) => `${type} ${kv.key}`), revision].join(', '))
 }
-const watchOf = (bench: Bench, of: object, window = 256): number =>
-  bench.put('watch', [window, { ...range, startRevision: 0, ...of }], 'root/client', 'open')
+const openWatch = (harness: MemberHarness, options: object, window = 256): number =>
+  harness.deliver('watch', [window, { ...range, startRevision: 0, ...options }], 'root/client', 'open')
 
 t.test('watches get filtered events, and progress notifications on request and by timer that never run ahead of their events', async t => {
-  const bench = alone(undefined, { watchProgressEveryMs: 60_000 })
+  const harness = startSingleMember(undefined, { watchProgressEveryMs: 60_000 })
   const write = (key: string): void => {
-    bench.write(key)
-    bench.settle()
+    harness.write(key)
+    harness.settle()
   }
   write('a')
-  const puts = watchOf(bench, { noDelete: true, group: 'g', progressNotify: true })
-  const deletes = watchOf(bench, { noPut: true, startRevision: 1, group: 'g' })
-  const narrow = watchOf(bench, { window: 1, key: 'b', end: undefined, startRevision: 1, group: 'g' }, 1)
-  bench.settle()
+  const puts = openWatch(harness, { noDelete: true, group: 'g', progressNotify: true })
+  const deletes = openWatch(harness, { noPut: true, startRevision: 1, group: 'g' })
+  const smallWindowWatch = openWatch(harness, { window: 1, key: 'b', end: undefined, startRevision: 1, group: 'g' }, 1)
+  harness.settle()
   write('b')
-  bench.put('txn', { compares: [], success: [{ type: 'delete', key: 'a' }], failure: [] })
-  bench.settle()
+  harness.deliver('txn', { compares: [], success: [{ type: 'delete', key: 'a' }], failure: [] })
+  harness.settle()
   write('b')
-  t.strictSame(batchesOf(bench, puts), ['put b, 3', 'put b, 5'])
-  t.strictSame(batchesOf(bench, deletes), ['delete a, 4'])
-  t.strictSame(batchesOf(bench, narrow), ['put b, 3'], 'a watch without credit is paused and does not block the others')
-  t.strictSame(bench.answer(bench.put('requestProgress', { group: 'g' })), { watches: 3 })
-  bench.settle()
-  t.equal(batchesOf(bench, puts).at(-1), '5')
-  t.equal(batchesOf(bench, deletes).at(-1), '5', 'progress advances past events that were filtered out')
-  t.equal(batchesOf(bench, narrow).length, 1, 'a watch that is behind gets no progress notification')
-  bench.cell.receive({ kind: 'credit', from: 'root/client', to: self, life: 7, id: narrow, type: '', body: undefined, count: 1 })
-  bench.settle()
-  t.strictSame(batchesOf(bench, narrow), ['put b, 3', 'put b, 5'], 'a resumed watch first gets the events that it missed')
-  bench.cell.receive({ kind: 'credit', from: 'root/client', to: self, life: 7, id: narrow, type: '', body: undefined, count: 2 })
-  bench.settle()
-  t.strictSame(batchesOf(bench, narrow).at(-1), '5', 'the progress notification follows the missed events')
-  const before = batchesOf(bench, puts).length
-  bench.tick(2 * 2400 + 10)
-  t.ok(batchesOf(bench, puts).length > before, 'the timer sends a progress notification')
-  t.equal(batchesOf(bench, deletes).filter(word => word === '5').length, 1, 'a watch that did not request periodic progress gets none')
+  t.strictSame(batchesOf(harness, puts), ['put b, 3', 'put b, 5'])
+  t.strictSame(batchesOf(harness, deletes), ['delete a, 4'])
+  t.strictSame(batchesOf(harness, smallWindowWatch), ['put b, 3'], 'a watch without credit is paused and does not block the others')
+  t.strictSame(harness.responseTo(harness.deliver('requestProgress', { group: 'g' })), { watches: 3 })
+  harness.settle()
+  t.equal(batchesOf(harness, puts).at(-1), '5')
+  t.equal(batchesOf(harness, deletes).at(-1), '5', 'progress advances past events that were filtered out')
+  t.equal(batchesOf(harness, smallWindowWatch).length, 1, 'a watch that is behind gets no progress notification')
+  harness.cell.receive({
+    kind: 'credit',
+    from: 'root/client',
+    to: self,
+    life: 7,
+    id: smallWindowWatch,
+    type: '',
+    body: undefined,
+    count: 1
+  })
+  harness.settle()
+  t.strictSame(batchesOf(harness, smallWindowWatch), ['put b, 3', 'put b, 5'], 'a resumed watch first gets the events that it missed')
+  harness.cell.receive({
+    kind: 'credit',
+    from: 'root/client',
+    to: self,
+    life: 7,
+    id: smallWindowWatch,
+    type: '',
+    body: undefined,
+    count: 2
+  })
+  harness.settle()
+  t.strictSame(batchesOf(harness, smallWindowWatch).at(-1), '5', 'the progress notification follows the missed events')
+  const before = batchesOf(harness, puts).length
+  harness.tick(2 * 2400 + 10)
+  t.ok(batchesOf(harness, puts).length > before, 'the timer sends a progress notification')
+  t.equal(
+    batchesOf(harness, deletes).filter(summary => summary === '5').length,
+    1,
+    'a watch that did not request periodic progress gets none'
+  )
 })
 
 t.test('a throttled watch gets the events from its pause in one batch, in order and without duplicates', async t => {
-  const bench = alone()
+  const harness = startSingleMember()
   const write = (key: string): void => {
-    bench.write(key)
-    bench.settle()
+    harness.write(key)
+    harness.settle()
   }
-  const resting = watchOf(bench, { restMs: 100 })
-  const narrow = watchOf(bench, { window: 1, restMs: 100 }, 1)
-  const other = watchOf(bench, {})
-  bench.settle()
+  const throttledWatch = openWatch(harness, { restMs: 100 })
+  const smallWindowWatch = openWatch(harness, { window: 1, restMs: 100 }, 1)
+  const other = openWatch(harness, {})
+  harness.settle()
   for (const key of ['a', 'b', 'c']) write(key)
-  t.strictSame(batchesOf(bench, resting), ['put a, 2'], 'the first event is not delayed')
-  t.equal(batchesOf(bench, other).length, 3, 'an unthrottled watch is not delayed')
-  bench.tick(2)
+  t.strictSame(batchesOf(harness, throttledWatch), ['put a, 2'], 'the first event is not delayed')
+  t.equal(batchesOf(harness, other).length, 3, 'an unthrottled watch is not delayed')
+  harness.tick(2)
   write('d')
-  t.equal(batchesOf(bench, resting).length, 1, 'no events are sent halfway through the pause')
-  bench.tick(3)
-  t.strictSame(batchesOf(bench, resting).slice(1), ['put b, put c, put d, 5'])
-  t.equal(batchesOf(bench, narrow).length, 1, 'a watch without credit gets no events after the pause')
+  t.equal(batchesOf(harness, throttledWatch).length, 1, 'no events are sent halfway through the pause')
+  harness.tick(3)
+  t.strictSame(batchesOf(harness, throttledWatch).slice(1), ['put b, put c, put d, 5'])
+  t.equal(batchesOf(harness, smallWindowWatch).length, 1, 'a watch without credit gets no events after the pause')
   write('e')
-  bench.tick(5)
-  t.strictSame(batchesOf(bench, resting).slice(2), ['put e, 6'])
-  bench.cell.receive({ kind: 'credit', from: 'root/client', to: self, life: 7, id: narrow, type: '', body: undefined, count: 1 })
-  bench.settle()
-  t.strictSame(batchesOf(bench, narrow), ['put a, 2', 'put b, put c, put d, put e, 6'])
-  bench.tick(20)
+  harness.tick(5)
+  t.strictSame(batchesOf(harness, throttledWatch).slice(2), ['put e, 6'])
+  harness.cell.receive({
+    kind: 'credit',
+    from: 'root/client',
+    to: self,
+    life: 7,
+    id: smallWindowWatch,
+    type: '',
+    body: undefined,
+    count: 1
+  })
+  harness.settle()
+  t.strictSame(batchesOf(harness, smallWindowWatch), ['put a, 2', 'put b, put c, put d, put e, 6'])
+  harness.tick(20)
   write('f')
-  t.strictSame(batchesOf(bench, resting).slice(3), ['put f, 7'], 'the first event after an idle period is not delayed')
+  t.strictSame(batchesOf(harness, throttledWatch).slice(3), ['put f, 7'], 'the first event after an idle period is not delayed')
 })

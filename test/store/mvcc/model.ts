@@ -7,7 +7,6 @@ import {
   type Command,
   type CommandResult,
   type Compare,
-  contains,
   type Delete,
   type Event,
   failed,
@@ -19,10 +18,11 @@ import {
   type Put,
   prefixEnd,
   type RangeQuery,
+  rangeContains,
   type Txn
 } from '../../../lib/store/mvcc/index.js'
 
-export class Model {
+export class ReferenceModel {
   versions: KeyValue[] = []
   revision = 1
   compactRevision = 0
@@ -35,7 +35,7 @@ export class Model {
   }
 
   inRange(range: KeyRange, revision: number): KeyValue[] {
-    const keys = [...new Set(this.versions.map(kv => kv.key))].sort().filter(key => contains(range, key))
+    const keys = [...new Set(this.versions.map(kv => kv.key))].sort().filter(key => rangeContains(range, key))
     return keys.map(key => this.at(key, revision)).filter(kv => kv !== undefined)
   }
 
@@ -47,13 +47,13 @@ export class Model {
     if (query.revision && query.revision < this.compactRevision) return failed('compacted')
     const count = this.inRange(query, revision).length
     if (query.countOnly) return { kvs: [], count, more: false }
-    const kvs = this.#chosen(query, this.inRange(query, revision))
+    const kvs = this.#filterAndSort(query, this.inRange(query, revision))
     const cut = kvs.slice(0, query.limit || undefined)
     return { kvs: cut.map(kv => (query.keysOnly ? { ...kv, value: new Uint8Array(0) } : kv)), count, more: cut.length < kvs.length }
   }
 
   /** Filters the results and sorts them with a simple bubble sort. */
-  #chosen(query: RangeQuery, all: KeyValue[]): KeyValue[] {
+  #filterAndSort(query: RangeQuery, all: KeyValue[]): KeyValue[] {
     const { sortOrder = 'none', sortTarget = 'key' } = query
     const bounds = [query.minModRevision, query.maxModRevision, query.minCreateRevision, query.maxCreateRevision].map(bound => bound || 0)
     const [minMod = 0, maxMod = 0, minCreate = 0, maxCreate = 0] = bounds
@@ -71,11 +71,11 @@ export class Model {
       const field = { version: 'version', create: 'createRevision', mod: 'modRevision' } as const
       return a[field[sortTarget]] < b[field[sortTarget]]
     }
-    const isWrong = (a: KeyValue, b: KeyValue): boolean => (sortOrder === 'descend' ? isBefore(a, b) : isBefore(b, a))
+    const isOutOfOrder = (a: KeyValue, b: KeyValue): boolean => (sortOrder === 'descend' ? isBefore(a, b) : isBefore(b, a))
     for (let end = kvs.length; end > 0; end--) {
       for (let at = 1; at < end; at++) {
         const [a, b] = [kvs[at - 1] as KeyValue, kvs[at] as KeyValue]
-        if (isWrong(a, b)) kvs.splice(at - 1, 2, b, a)
+        if (isOutOfOrder(a, b)) kvs.splice(at - 1, 2, b, a)
       }
     }
     return kvs
@@ -84,7 +84,7 @@ export class Model {
   /** Returns the events that a watch must receive for the revisions `from` through `to`. */
   events(range: KeyRange & { noPut?: boolean; noDelete?: boolean }, from: number, to: number): Event[] {
     return this.versions
-      .filter(kv => kv.modRevision >= from && kv.modRevision <= to && contains(range, kv.key))
+      .filter(kv => kv.modRevision >= from && kv.modRevision <= to && rangeContains(range, kv.key))
       .map((kv): Event => {
         const prev = this.at(kv.key, kv.modRevision - 1)
         return { type: kv.version === 0 ? 'delete' : 'put', kv, ...(prev === undefined ? {} : { prev }) }
@@ -94,25 +94,25 @@ export class Model {
 
   apply(command: Command): CommandResult {
     const before = this.versions.length
-    const barred = this.#barred(command)
-    if (barred !== undefined) return barred
-    const result = this.#do(command)
+    const alarmFailure = this.#checkAlarms(command)
+    if (alarmFailure !== undefined) return alarmFailure
+    const result = this.#execute(command)
     if (this.versions.length > before) this.revision++
     return result
   }
 
-  #barred(command: Command) {
-    const parts = command.type === 'txn' ? [...placed(command)].map(({ op }) => op.type) : [command.type]
-    const has = (...types: string[]): boolean => parts.some(type => types.includes(type))
+  #checkAlarms(command: Command) {
+    const opTypes = command.type === 'txn' ? [...nestedOps(command)].map(({ op }) => op.type) : [command.type]
+    const has = (...types: string[]): boolean => opTypes.some(type => types.includes(type))
     if (this.alarms.some(({ alarm }) => alarm === 'corrupt') && has('put', 'delete', 'compact', 'leaseGrant', 'leaseRevoke'))
       return failed('corrupt')
     return this.alarms.some(({ alarm }) => alarm === 'noSpace') && has('put', 'leaseGrant') ? failed('noSpace') : undefined
   }
 
-  #do(command: Command): CommandResult {
+  #execute(command: Command): CommandResult {
     switch (command.type) {
       case 'put':
-        return this.#misfit(command) ?? (this.#op(command) as CommandResult)
+        return this.#validate(command) ?? (this.#op(command) as CommandResult)
       case 'delete':
         return this.#op(command) as CommandResult
       case 'txn':
@@ -133,12 +133,12 @@ export class Model {
       case 'leaseCheckpoint':
         return command
       case 'alarm': {
-        const is = (alarm: Alarm): boolean =>
+        const matches = (alarm: Alarm): boolean =>
           (command.member ?? alarm.member) === alarm.member && (command.alarm ?? alarm.alarm) === alarm.alarm
-        const alarms = this.alarms.filter(is)
-        if (command.action === 'deactivate') this.alarms = this.alarms.filter(alarm => !is(alarm))
+        const alarms = this.alarms.filter(matches)
+        if (command.action === 'deactivate') this.alarms = this.alarms.filter(alarm => !matches(alarm))
         else if (alarms.length === 0) alarms.push({ member: command.member, alarm: command.alarm })
-        if (command.action === 'activate' && !this.alarms.some(is)) this.alarms.push(...alarms)
+        if (command.action === 'activate' && !this.alarms.some(matches)) this.alarms.push(...alarms)
         return { type: 'alarm', alarms }
       }
       case 'auth':
@@ -150,10 +150,10 @@ export class Model {
     return this.inRange({ key: '\0', end: '\0' }, Number.POSITIVE_INFINITY)
   }
 
-  #misfit(op: Op) {
+  #validate(op: Op) {
     if (op.type === 'range') {
-      const answer = this.range(op)
-      return 'type' in answer ? answer : undefined
+      const result = this.range(op)
+      return 'type' in result ? result : undefined
     }
     if (op.type !== 'put') return undefined
     if (op.ignoreValue && op.value.length > 0) return failed('valueProvided')
@@ -163,17 +163,17 @@ export class Model {
   }
 
   #txn(txn: Txn): CommandResult {
-    const all = [...placed(txn)]
+    const all = [...nestedOps(txn)]
     for (const { op } of all) {
       if (op.type === 'put' && op.ignoreValue && op.value.length > 0) return failed('valueProvided')
       if (op.type === 'put' && op.ignoreLease && op.lease) return failed('leaseProvided')
     }
-    if (all.some((one, at) => all.some((other, place) => place > at && areDouble(one, other)))) return failed('duplicateKey')
-    const taken = this.#taken(txn)
+    if (all.some((one, at) => all.some((other, otherIndex) => otherIndex > at && conflictOnKey(one, other)))) return failed('duplicateKey')
+    const selected = this.#selectedOps(txn)
     for (const type of ['put', 'range'])
-      for (const op of taken) {
-        const misfit = op.type === type ? this.#misfit(op) : undefined
-        if (misfit !== undefined) return misfit
+      for (const op of selected) {
+        const error = op.type === type ? this.#validate(op) : undefined
+        if (error !== undefined) return error
       }
     const before = this.versions.length
     return this.#branch(txn, before) as CommandResult
@@ -183,9 +183,9 @@ export class Model {
    * Returns the operations that will run, with nested transactions flattened. All comparisons are evaluated before any
    * operation runs.
    */
-  #taken({ compares, success, failure }: Txn): Op[] {
+  #selectedOps({ compares, success, failure }: Txn): Op[] {
     const ops = compares.every(compare => this.#holds(compare)) ? success : failure
-    return ops.flatMap(op => (op.type === 'txn' ? this.#taken(op) : [op]))
+    return ops.flatMap(op => (op.type === 'txn' ? this.#selectedOps(op) : [op]))
   }
 
   /** `before` is the number of versions before the outermost transaction started. Comparisons are evaluated against that state. */
@@ -236,32 +236,32 @@ export class Model {
 }
 
 /** An operation at any depth of a transaction. `path` has the branch of each enclosing transaction that leads to it. */
-interface Placed {
+interface NestedOp {
   readonly op: Exclude<Op, Txn>
   readonly path: ReadonlyMap<Txn, string>
 }
 
-function* placed(txn: Txn, path: ReadonlyMap<Txn, string> = new Map()): Generator<Placed> {
+function* nestedOps(txn: Txn, path: ReadonlyMap<Txn, string> = new Map()): Generator<NestedOp> {
   for (const branch of ['success', 'failure'] as const) {
-    const there = new Map([...path, [txn, branch]])
+    const branchPath = new Map([...path, [txn, branch]])
     for (const op of txn[branch]) {
-      if (op.type === 'txn') yield* placed(op, there)
-      else yield { op, path: there }
+      if (op.type === 'txn') yield* nestedOps(op, branchPath)
+      else yield { op, path: branchPath }
     }
   }
 }
 
 /** Returns whether both operations can run in one execution and change the same key, and at least one of them is a put. */
-function areDouble(one: Placed, other: Placed): boolean {
+function conflictOnKey(one: NestedOp, other: NestedOp): boolean {
   if ([...one.path].some(([txn, branch]) => (other.path.get(txn) ?? branch) !== branch)) return false
   const [a, b] = [one.op, other.op]
-  if (a.type === 'put') return (b.type === 'put' && a.key === b.key) || (b.type === 'delete' && contains(b, a.key))
-  return a.type === 'delete' && b.type === 'put' && contains(a, b.key)
+  if (a.type === 'put') return (b.type === 'put' && a.key === b.key) || (b.type === 'delete' && rangeContains(b, a.key))
+  return a.type === 'delete' && b.type === 'put' && rangeContains(a, b.key)
 }
 
 const keys = ['a', 'b', 'b/1', 'b/2', 'b/3', 'b/3/x', 'c', 'é', '日', '\u{1F600}', '\uffee', 'z'].map(keyOfText)
 
-export class Chance {
+export class CommandGenerator {
   readonly #random: Random
   constructor(random: Random) {
     this.#random = random
@@ -272,11 +272,11 @@ export class Chance {
   maybe(share: number): boolean {
     return this.#random() < share
   }
-  of<T>(items: readonly T[]): T {
+  pick<T>(items: readonly T[]): T {
     return items[this.below(items.length)] as T
   }
   key(): string {
-    return this.of(keys)
+    return this.pick(keys)
   }
   range(): { key: string; end?: string | undefined } {
     const key = this.key()
@@ -286,7 +286,7 @@ export class Chance {
     if (kind === 3) return { key, end: '\0' }
     return { key, end: kind === 4 ? prefixEnd(key) : this.key() }
   }
-  query(model: Model): RangeQuery {
+  query(model: ReferenceModel): RangeQuery {
     const revision = this.maybe(0.4) ? 0 : this.below(model.revision + 3)
     const bound = (): number => (this.maybe(0.2) ? this.below(model.revision + 2) : 0)
     return {
@@ -295,8 +295,8 @@ export class Chance {
       limit: this.below(5),
       keysOnly: this.maybe(0.2),
       countOnly: this.maybe(0.1),
-      sortOrder: this.of(['none', 'none', 'ascend', 'descend'] as const),
-      sortTarget: this.of(['key', 'key', 'version', 'create', 'mod', 'value'] as const),
+      sortOrder: this.pick(['none', 'none', 'ascend', 'descend'] as const),
+      sortTarget: this.pick(['key', 'key', 'version', 'create', 'mod', 'value'] as const),
       minModRevision: bound(),
       maxModRevision: bound(),
       minCreateRevision: bound(),
@@ -317,20 +317,20 @@ export class Chance {
     const range = this.maybe(0.7) ? { key: this.key() } : this.range()
     return { type: 'delete', ...range, prevKv: this.maybe(0.5) }
   }
-  compare(model: Model): Compare {
-    const result = this.of(['equal', 'notEqual', 'less', 'greater'] as const)
+  compare(model: ReferenceModel): Compare {
+    const result = this.pick(['equal', 'notEqual', 'less', 'greater'] as const)
     const range = this.maybe(0.8) ? { key: this.key() } : this.range()
     if (this.maybe(0.3)) return { ...range, result, target: 'value', value: this.value() }
-    const target = this.of(['version', 'create', 'mod', 'lease'] as const)
+    const target = this.pick(['version', 'create', 'mod', 'lease'] as const)
     const number = (target === 'version' || target === 'lease' ? this.below(5) : this.below(model.revision + 3)) - 1
     return { ...range, result, target, number }
   }
-  op(model: Model, depth = 0): Op {
+  op(model: ReferenceModel, depth = 0): Op {
     if (depth < 3 && this.maybe(0.2)) return this.txn(model, depth + 1)
     if (this.maybe(0.5)) return this.put()
     return this.maybe(0.5) ? this.delete() : { type: 'range', ...this.query(model) }
   }
-  txn(model: Model, depth = 0): Txn {
+  txn(model: ReferenceModel, depth = 0): Txn {
     const list = <T>(max: number, make: () => T): T[] => Array.from({ length: this.below(max) }, make)
     return {
       type: 'txn',
@@ -339,12 +339,12 @@ export class Chance {
       failure: list(4, () => this.op(model, depth))
     }
   }
-  alarm(model: Model): Command {
+  alarm(model: ReferenceModel): Command {
     const some = { member: this.maybe(0.5) ? 'm1' : 'm2', alarm: this.maybe(0.5) ? ('noSpace' as const) : ('corrupt' as const) }
     if (model.alarms.length === 0 && this.maybe(0.5)) return { type: 'alarm', action: 'activate', ...some }
     return this.maybe(0.7) ? { type: 'alarm', action: 'deactivate' } : { type: 'alarm', action: 'deactivate', member: some.member }
   }
-  command(model: Model): Command {
+  command(model: ReferenceModel): Command {
     if (this.maybe(model.alarms.length > 0 ? 0.2 : 0.04)) return this.alarm(model)
     const kind = this.#random()
     if (kind < 0.4) return this.put()

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert'
 import t from 'tap'
-import { Model as CheckerModel } from '../../../lib/checkers/index.js'
+import { StoreModel as CheckerModel } from '../../../lib/checkers/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { toTxnCommand } from '../../../lib/store/member/index.js'
 import {
@@ -10,7 +10,7 @@ import {
   type CommandResult,
   CommandWriter,
   type Compare,
-  hashOf,
+  hashStore,
   keyOfBytes,
   keyOfText,
   Mvcc,
@@ -22,29 +22,29 @@ import {
   textOfKey
 } from '../../../lib/store/mvcc/index.js'
 import type { StoreCompare, StoreOp, StoreTxn } from '../../../lib/store/storage/index.js'
-import { Chance, Model } from './model.js'
+import { CommandGenerator, ReferenceModel } from './model.js'
 
 const value = (...bytes: number[]): Uint8Array => Uint8Array.from(bytes)
 const put = (key: string, ...bytes: number[]): Command => ({ type: 'put', key, value: value(...bytes) })
 const all = { key: '\0', end: '\0' }
 
 /** Deep equality in which an absent field and one that is undefined are the same. */
-function agree(a: unknown, b: unknown): void {
+function assertEquivalent(a: unknown, b: unknown): void {
   const [one, other] = [textOf(a), textOf(b)]
   if (one !== other) deepStrictEqual(JSON.parse(one), JSON.parse(other)) // The texts may differ only in the order of their fields.
 }
 const textOf = (data: unknown): string =>
-  JSON.stringify(data, (_key, part: unknown) => (part instanceof Uint8Array ? Buffer.from(part).toString('hex') : part))
+  JSON.stringify(data, (_key, child: unknown) => (child instanceof Uint8Array ? Buffer.from(child).toString('hex') : child))
 
 t.test('the MVCC store agrees with the reference model across encoding, compaction and restores', async t => {
   const seen = new Map<string, number>()
   for (let seed = 0; seed < 60; seed++) {
-    const chance = new Chance(seededRandom(seed))
-    const model = new Model()
+    const generator = new CommandGenerator(seededRandom(seed))
+    const model = new ReferenceModel()
     const follower = new Mvcc()
     let store = new Mvcc()
     for (let step = 0; step < 120; step++) {
-      const commands = Array.from({ length: 1 + chance.below(4) }, () => chance.command(model))
+      const commands = Array.from({ length: 1 + generator.below(4) }, () => generator.command(model))
       const writer = new CommandWriter(`life-${seed}`)
       const expected: CommandResult[] = []
       for (const [at, command] of commands.entries()) {
@@ -53,25 +53,25 @@ t.test('the MVCC store agrees with the reference model across encoding, compacti
       }
       const entry = writer.take()
       const results: CommandResult[] = []
-      store.applyEntry(entry, (life, number, result) => {
-        agree([life, number], [`life-${seed}`, step * 10 + results.length])
+      store.applyEntry(entry, (incarnation, number, result) => {
+        assertEquivalent([incarnation, number], [`life-${seed}`, step * 10 + results.length])
         results.push(result)
       })
-      agree(results, expected)
+      assertEquivalent(results, expected)
       follower.applyEntry(entry)
       for (const result of expected) {
         const name = result.type === 'failed' ? result.code : result.type
         seen.set(name, (seen.get(name) ?? 0) + 1)
       }
-      agree([store.revision, store.compactRevision], [model.revision, model.compactRevision])
+      assertEquivalent([store.revision, store.compactRevision], [model.revision, model.compactRevision])
       for (let i = 0; i < 4; i++) {
-        const query = chance.query(model)
-        agree(store.range(query), model.range(query))
+        const query = generator.query(model)
+        assertEquivalent(store.range(query), model.range(query))
       }
-      if (chance.maybe(0.05)) store = restore([...snapshot(store)])
+      if (generator.maybe(0.05)) store = restore([...snapshot(store)])
     }
-    agree(hashOf(store), hashOf(follower))
-    agree([...snapshot(store)], [...snapshot(follower)])
+    assertEquivalent(hashStore(store), hashStore(follower))
+    assertEquivalent([...snapshot(store)], [...snapshot(follower)])
   }
   for (const name of [
     'put',
@@ -113,12 +113,12 @@ t.test("the checker's model agrees with the MVCC store on random transactions, i
   let done = 0
   let nested = 0
   for (let seed = 0; seed < 60; seed++) {
-    const chance = new Chance(seededRandom(1000 + seed))
-    const naive = new Model() // This model only supplies the revision for generating commands.
+    const generator = new CommandGenerator(seededRandom(1000 + seed))
+    const naive = new ReferenceModel() // This model only supplies the revision for generating commands.
     const store = new Mvcc()
     const checker = new CheckerModel()
     for (let step = 0; step < 150; step++) {
-      const txn = asStoreTxn(chance.txn(naive))
+      const txn = asStoreTxn(generator.txn(naive))
       const result = store.apply(toTxnCommand(txn))
       // A failed transaction changes nothing. The previous test checks that failures are correct.
       if (result.type === 'failed') continue
@@ -126,7 +126,7 @@ t.test("the checker's model agrees with the MVCC store on random transactions, i
       done++
       if ([...txn.success, ...txn.failure].some(({ type }) => type === 'txn')) nested++
       naive.revision = store.revision
-      agree(checker.apply(txn), { succeeded: result.succeeded, revision: store.revision, results: result.results })
+      assertEquivalent(checker.apply(txn), { succeeded: result.succeeded, revision: store.revision, results: result.results })
     }
   }
   t.ok(done > 3000 && nested > 500, `enough transactions succeed (${done}, of which ${nested} are nested)`)
@@ -227,7 +227,7 @@ t.test('a truncated or corrupted snapshot is rejected, and an intact one is read
   const bytes = Buffer.concat(chunks)
   const pieces = Array.from({ length: Math.ceil(bytes.length / 1000) }, (_, i) => bytes.subarray(i * 1000, i * 1000 + 1000))
   const restored = restore(pieces)
-  t.strictSame(hashOf(restored), hashOf(store))
+  t.strictSame(hashStore(restored), hashStore(store))
   t.ok(Buffer.concat([...snapshot(restored)]).equals(bytes), 'the restored store produces an identical snapshot')
   for (const cut of [0, 7, 100, bytes.length - 1, bytes.length - 12, (chunks[0] as Uint8Array).length]) {
     t.throws(() => restore([bytes.subarray(0, cut)]), `cut at ${cut}`)
@@ -263,12 +263,12 @@ t.test('after a compaction, a value does not keep the rest of its log entry in m
   writer.add(2, { type: 'put', key: 'large', value: new Uint8Array(1 << 20) })
   const store = new Mvcc()
   store.applyEntry(writer.take())
-  const kept = (): number | undefined => store.keyspace.current('small')?.value.buffer.byteLength
-  t.ok((kept() ?? 0) > 1 << 20, 'before the compaction, the value is a view into the entry')
+  const bufferBytes = (): number | undefined => store.keyspace.current('small')?.value.buffer.byteLength
+  t.ok((bufferBytes() ?? 0) > 1 << 20, 'before the compaction, the value is a view into the entry')
   store.apply(put('other'))
   store.apply(put('other'))
   store.apply({ type: 'compact', revision: store.revision })
-  t.strictSame([kept(), store.keyspace.current('small')?.value], [3, value(1, 2, 3)])
+  t.strictSame([bufferBytes(), store.keyspace.current('small')?.value], [3, value(1, 2, 3)])
 })
 
 t.test('compaction keeps the later versions of a key that was deleted and recreated', async t => {
@@ -283,11 +283,11 @@ t.test('compaction keeps the later versions of a key that was deleted and recrea
 t.test('the hash at a revision is not affected by later writes', async t => {
   const store = new Mvcc()
   for (let i = 0; i < 10; i++) store.apply(put('a', i))
-  const then = hashOf(store)
-  t.not(hashOf(store, 5).hash, then.hash)
+  const earlier = hashStore(store)
+  t.not(hashStore(store, 5).hash, earlier.hash)
   store.apply({ type: 'delete', key: 'a' })
-  t.strictSame(hashOf(store, then.revision), then)
-  t.not(hashOf(store).hash, then.hash)
+  t.strictSame(hashStore(store, earlier.revision), earlier)
+  t.not(hashStore(store).hash, earlier.hash)
 })
 
 t.test('keys round-trip as bytes and sort in byte order', async t => {
@@ -336,8 +336,9 @@ t.test('command batches can be concatenated and keep their numbers, and invalid 
   const reader = new CommandReader()
   const read = (bytes: Uint8Array): unknown[] => {
     const found: unknown[] = []
-    reader.read(bytes)
-    for (let command = reader.next(); command !== undefined; command = reader.next()) found.push([reader.life, reader.number, command])
+    reader.reset(bytes)
+    for (let command = reader.next(); command !== undefined; command = reader.next())
+      found.push([reader.incarnation, reader.number, command])
     return found
   }
   t.strictSame(read(joined), [

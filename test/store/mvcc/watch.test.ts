@@ -3,9 +3,9 @@ import t from 'tap'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import {
   type Command,
-  contains,
   LeaseClock,
   Mvcc,
+  rangeContains,
   restore,
   snapshot,
   type WatchDelivery,
@@ -14,7 +14,7 @@ import {
   watchLimits
 } from '../../../lib/store/mvcc/index.js'
 import { RangeIndex } from '../../../lib/store/mvcc/range-index.js'
-import { Chance, Model } from './model.js'
+import { CommandGenerator, ReferenceModel } from './model.js'
 
 const value = (...bytes: number[]): Uint8Array => Uint8Array.from(bytes)
 const put = (key: string, ...bytes: number[]): Command => ({ type: 'put', key, value: value(...bytes) })
@@ -28,9 +28,9 @@ interface Client {
 }
 
 /** Simulates watch clients that randomly gain and lose flow-control credit, and checks each delivery against the reference model. */
-class Play {
-  readonly chance: Chance
-  readonly model = new Model()
+class WatchSimulation {
+  readonly generator: CommandGenerator
+  readonly model = new ReferenceModel()
   readonly clients = new Map<string, Client>()
   readonly seen = { events: 0, pauses: 0, refusals: 0, compacted: 0, shared: 0, restored: 0, resumed: 0, split: 0 }
   store = new Mvcc()
@@ -38,46 +38,46 @@ class Play {
   #ids = 0
 
   constructor(seed: number) {
-    this.chance = new Chance(seededRandom(seed))
+    this.generator = new CommandGenerator(seededRandom(seed))
     this.hub = new WatchHub(this.store, {
-      deliveryEventsMax: 1 + this.chance.below(5),
-      catchUpWatchersMax: 1 + this.chance.below(4),
-      catchUpChangesMax: 1 + this.chance.below(9)
+      deliveryEventsMax: 1 + this.generator.below(5),
+      catchUpWatchersMax: 1 + this.generator.below(4),
+      catchUpChangesMax: 1 + this.generator.below(9)
     })
   }
 
   step(): void {
-    const { chance, hub, model } = this
-    for (let count = chance.below(6); count > 0; count--) {
-      const command = chance.command(model)
+    const { generator, hub, model } = this
+    for (let count = generator.below(6); count > 0; count--) {
+      const command = generator.command(model)
       model.apply(command)
       this.store.apply(command)
-      if (chance.maybe(0.1)) this.#add()
-      if (chance.maybe(0.1)) this.#toggle()
+      if (generator.maybe(0.1)) this.#add()
+      if (generator.maybe(0.1)) this.#toggleCredit()
     }
-    if (chance.maybe(0.03)) {
+    if (generator.maybe(0.03)) {
       // Restore from another member that is further ahead.
       this.store = restore([...snapshot(this.store)])
-      for (let count = chance.below(8); count > 0; count--) {
-        const command = chance.command(model)
+      for (let count = generator.below(8); count > 0; count--) {
+        const command = generator.command(model)
         model.apply(command)
         this.store.apply(command)
       }
-      hub.restored(this.store)
+      hub.replaceStore(this.store)
       this.seen.restored++
     }
-    if (chance.maybe(0.3)) this.#add()
-    if (chance.maybe(0.4)) this.#toggle()
-    if (chance.maybe(0.05)) this.#leave()
-    if (chance.maybe(0.7)) this.take()
+    if (generator.maybe(0.3)) this.#add()
+    if (generator.maybe(0.4)) this.#toggleCredit()
+    if (generator.maybe(0.05)) this.#removeClient()
+    if (generator.maybe(0.7)) this.take()
     this.#checkProgress()
   }
 
   take(): void {
-    const refused = new Set<string>()
+    const rejected = new Set<string>()
     for (const delivery of this.hub.take()) {
       if (delivery.ids.length > 1) this.seen.shared++
-      for (const id of delivery.ids) this.#receive(id, delivery, refused)
+      for (const id of delivery.ids) this.#receive(id, delivery, rejected)
     }
   }
 
@@ -89,7 +89,7 @@ class Play {
     }
     for (let turn = 0; turn < 10_000; turn++) {
       this.take()
-      if (!this.hub.behind && [...this.clients.values()].every(client => client.credit)) break
+      if (!this.hub.needsCatchUp && [...this.clients.values()].every(client => client.credit)) break
       for (const [id, client] of this.clients) {
         client.credit = true
         this.hub.resume(id)
@@ -101,12 +101,12 @@ class Play {
     deepStrictEqual(this.hub.progress([...this.clients.keys()]), this.model.revision)
   }
 
-  #receive(id: string, delivery: WatchDelivery, refused: Set<string>): void {
+  #receive(id: string, delivery: WatchDelivery, rejected: Set<string>): void {
     const client = this.clients.get(id)
     if (client === undefined) throw new Error(`a delivery to ${id}, which is gone`)
-    if (refused.has(id)) {
+    if (rejected.has(id)) {
       // A client may pause again for each delivery that it rejects.
-      if (delivery.type === 'events' && this.chance.maybe(0.5)) this.hub.pause(id, delivery.events[0]?.kv.modRevision)
+      if (delivery.type === 'events' && this.generator.maybe(0.5)) this.hub.pause(id, delivery.events[0]?.kv.modRevision)
       return
     }
     if (delivery.type === 'compacted') {
@@ -118,8 +118,8 @@ class Play {
     }
     if (!client.credit) throw new Error(`a delivery to ${id}, which has no credit`)
     const first = delivery.events[0]?.kv.modRevision as number
-    if (this.chance.maybe(0.1)) {
-      refused.add(id)
+    if (this.generator.maybe(0.1)) {
+      rejected.add(id)
       client.credit = false
       this.hub.pause(id, first)
       this.seen.refusals++
@@ -128,10 +128,10 @@ class Play {
     this.#check(client, delivery)
     client.cursor = delivery.revision + 1
     this.seen.events += delivery.events.length
-    if (this.chance.maybe(0.1)) {
+    if (this.generator.maybe(0.1)) {
       client.credit = false
       // Treat the rest of this batch as rejected, because it may hold more deliveries for this client.
-      refused.add(id)
+      rejected.add(id)
       this.hub.pause(id, client.cursor)
       this.seen.pauses++
     }
@@ -149,15 +149,15 @@ class Play {
     )
     if (expected.some((event, at) => event.kv.modRevision === expected[at - 1]?.kv.modRevision)) this.seen.split++
     for (const [at, { kv, prev }] of delivery.events.entries()) {
-      const was = request.prevKv === true ? expected[at]?.prev : undefined
+      const expectedPrev = request.prevKv === true ? expected[at]?.prev : undefined
       const mayBeGone = kv.modRevision <= this.model.compactRevision
       if (prev !== undefined || !mayBeGone)
-        deepStrictEqual(prev && { ...prev }, was, `the previous value of the event at ${kv.modRevision} is correct`)
+        deepStrictEqual(prev && { ...prev }, expectedPrev, `the previous value of the event at ${kv.modRevision} is correct`)
     }
   }
 
   #checkProgress(): void {
-    const ids = [...this.clients.keys()].filter(() => this.chance.maybe(0.3))
+    const ids = [...this.clients.keys()].filter(() => this.generator.maybe(0.3))
     const revision = this.hub.progress(ids)
     if (revision === undefined) return
     for (const id of ids) {
@@ -171,19 +171,19 @@ class Play {
   }
 
   #add(): void {
-    const { chance, model } = this
-    const kind = chance.below(10)
-    const startRevision = kind < 4 ? 0 : kind < 6 ? model.revision + chance.below(6) : 1 + chance.below(model.revision + 1)
-    const like = chance.maybe(0.5) ? chance.of([...this.clients.values()])?.request : undefined
-    const fresh = { ...chance.range(), prevKv: chance.maybe(0.4), noPut: chance.maybe(0.1), noDelete: chance.maybe(0.1) }
-    const request = { ...(like ?? fresh), id: chance.maybe(0.2) ? `w${chance.below(5)}` : `n${this.#ids++}`, startRevision }
+    const { generator, model } = this
+    const kind = generator.below(10)
+    const startRevision = kind < 4 ? 0 : kind < 6 ? model.revision + generator.below(6) : 1 + generator.below(model.revision + 1)
+    const template = generator.maybe(0.5) ? generator.pick([...this.clients.values()])?.request : undefined
+    const fresh = { ...generator.range(), prevKv: generator.maybe(0.4), noPut: generator.maybe(0.1), noDelete: generator.maybe(0.1) }
+    const request = { ...(template ?? fresh), id: generator.maybe(0.2) ? `w${generator.below(5)}` : `n${this.#ids++}`, startRevision }
     if (this.clients.has(request.id) || this.clients.size > 40) return
     this.hub.add(request)
     this.clients.set(request.id, { request, cursor: startRevision === 0 ? model.revision + 1 : startRevision, credit: true })
   }
 
-  #toggle(): void {
-    const found = this.chance.of([...this.clients])
+  #toggleCredit(): void {
+    const found = this.generator.pick([...this.clients])
     if (found === undefined) return
     const [id, client] = found
     client.credit = !client.credit
@@ -192,8 +192,8 @@ class Play {
     if (client.credit) this.seen.resumed++
   }
 
-  #leave(): void {
-    const found = this.chance.of([...this.clients.keys()])
+  #removeClient(): void {
+    const found = this.generator.pick([...this.clients.keys()])
     if (found === undefined) return
     this.hub.remove(found)
     this.clients.delete(found)
@@ -203,14 +203,14 @@ class Play {
 t.test('every watcher gets exactly its events despite flow control, compactions and restores', async t => {
   const seen: Record<string, number> = {}
   for (let seed = 0; seed < 150; seed++) {
-    const play = new Play(seed)
+    const simulation = new WatchSimulation(seed)
     try {
-      for (let step = 0; step < 80; step++) play.step()
-      play.finish()
+      for (let step = 0; step < 80; step++) simulation.step()
+      simulation.finish()
     } catch (error) {
       return t.fail(`seed ${seed}: ${error}`)
     }
-    for (const [name, count] of Object.entries(play.seen)) seen[name] = (seen[name] ?? 0) + count
+    for (const [name, count] of Object.entries(simulation.seen)) seen[name] = (seen[name] ?? 0) + count
   }
   for (const [name, count] of Object.entries(seen)) t.ok(count > 100, `the case "${name}" is exercised often enough (${count} times)`)
 })
@@ -280,12 +280,12 @@ t.test('the events of a transaction are never split across deliveries', async t 
     hub.take().map(delivery => delivery.type === 'events' && [delivery.events.length, delivery.revision]),
     [[10, 3]]
   )
-  t.ok(hub.behind)
+  t.ok(hub.needsCatchUp)
   t.strictSame(
     hub.take().map(delivery => delivery.type === 'events' && [delivery.events.length, delivery.revision]),
     [[1, 4]]
   )
-  t.notOk(hub.behind)
+  t.notOk(hub.needsCatchUp)
 })
 
 t.test('identical watchers share a delivery, and a paused watcher catches up after it resumes', async t => {
@@ -308,7 +308,7 @@ t.test('identical watchers share a delivery, and a paused watcher catches up aft
   hub.resume('w7')
   let count = 0
   do for (const delivery of hub.take()) count += delivery.type === 'events' ? delivery.events.length : 0
-  while (hub.behind)
+  while (hub.needsCatchUp)
   t.equal(count, 5001)
   t.equal(hub.progress(['w7']), 5002)
   for (let i = 0; i < 100; i++) t.ok(hub.remove(`w${i}`))
@@ -316,15 +316,15 @@ t.test('identical watchers share a delivery, and a paused watcher catches up aft
 })
 
 t.test('the range index finds the same ranges as a linear search', async t => {
-  const chance = new Chance(seededRandom(5))
+  const generator = new CommandGenerator(seededRandom(5))
   const index = new RangeIndex<{ key: string; end?: string | undefined }>()
   let ranges: { key: string; end?: string | undefined }[] = []
-  const random = (): string => Array.from({ length: 1 + chance.below(3) }, () => chance.of(['a', 'b', 'c', '\xff'])).join('')
+  const random = (): string => Array.from({ length: 1 + generator.below(3) }, () => generator.pick(['a', 'b', 'c', '\xff'])).join('')
   for (let step = 0; step < 6000; step++) {
     const growing = step % 2000 < 1200
-    if (chance.maybe(growing ? 0.7 : 0.3)) {
+    if (generator.maybe(growing ? 0.7 : 0.3)) {
       const key = random()
-      const range = chance.of<{ key: string; end?: string }>([
+      const range = generator.pick<{ key: string; end?: string }>([
         { key },
         { key, end: '\0' },
         { key, end: random() },
@@ -333,17 +333,17 @@ t.test('the range index finds the same ranges as a linear search', async t => {
       index.add(range)
       ranges.push(range)
     } else if (ranges.length > 0) {
-      const gone = chance.of(ranges)
-      index.remove(gone)
-      ranges = ranges.filter(range => range !== gone)
-      if (chance.maybe(0.1)) {
-        index.add(gone)
-        ranges.push(gone)
+      const removed = generator.pick(ranges)
+      index.remove(removed)
+      ranges = ranges.filter(range => range !== removed)
+      if (generator.maybe(0.1)) {
+        index.add(removed)
+        ranges.push(removed)
       }
     }
     const key = random()
     const found = new Set(index.find(key))
-    const expected = ranges.filter(range => contains(range, key))
+    const expected = ranges.filter(range => rangeContains(range, key))
     if (found.size !== expected.length || expected.some(range => !found.has(range)))
       return t.fail(`the index should find the right ranges for key ${key} at step ${step}`)
   }
@@ -351,7 +351,7 @@ t.test('the range index finds the same ranges as a linear search', async t => {
 })
 
 t.test("leases expire by the leader's clock", async t => {
-  const clock = LeaseClock.promoted(
+  const clock = LeaseClock.forNewLeader(
     [
       { id: 1, ttlSeconds: 10, remainingTtlSeconds: 0, keys: new Set() },
       { id: 2, ttlSeconds: 10, remainingTtlSeconds: 4, keys: new Set() }
@@ -359,19 +359,19 @@ t.test("leases expire by the leader's clock", async t => {
     1000,
     500
   )
-  clock.granted(3, 2, 1000)
+  clock.grant(3, 2, 1000)
   t.equal(clock.nextMs, 3000)
-  t.strictSame(clock.due(2999, 10, 100), [])
+  t.strictSame(clock.takeExpired(2999, 10, 100), [])
   t.equal(clock.keepAlive(3, 2999), 2)
-  t.strictSame(clock.due(4998, 10, 100), [], 'a renewed lease is not due')
-  t.strictSame(clock.due(5000, 10, 100), [3])
+  t.strictSame(clock.takeExpired(4998, 10, 100), [], 'a renewed lease is not due')
+  t.strictSame(clock.takeExpired(5000, 10, 100), [3])
   t.equal(clock.keepAlive(3, 5001), undefined, 'an expired lease cannot be renewed')
-  t.strictSame(clock.due(5050, 10, 100), [], 'a lease is not due again while its revocation is in progress')
-  t.strictSame(clock.due(5100, 10, 100), [3], 'the revocation is retried later, in case it was lost')
-  clock.revoked(3)
+  t.strictSame(clock.takeExpired(5050, 10, 100), [], 'a lease is not due again while its revocation is in progress')
+  t.strictSame(clock.takeExpired(5100, 10, 100), [3], 'the revocation is retried later, in case it was lost')
+  clock.revoke(3)
   t.equal(clock.remainingMs(2, 5000), 500, 'the remaining time is the checkpointed TTL plus the extension')
-  t.strictSame(clock.due(20_000, 1, 100), [2], 'the number of due leases is limited')
-  t.strictSame(clock.due(20_000, 5, 100), [1])
+  t.strictSame(clock.takeExpired(20_000, 1, 100), [2], 'the number of due leases is limited')
+  t.strictSame(clock.takeExpired(20_000, 5, 100), [1])
   t.equal(clock.keepAlive(9, 0), undefined)
   t.equal(clock.keepAlive(1, 20_000), undefined)
 })
@@ -380,14 +380,14 @@ t.test('the remaining TTL of an unrenewed lease is checkpointed regularly for th
   const clock = new LeaseClock()
   const everyMs = 300_000
   const checkpoints = (nowMs: number, max = 9): string[] =>
-    clock.checkpoints(nowMs, everyMs, max).map(({ id, remainingTtlSeconds }) => `${id}: ${remainingTtlSeconds}`)
+    clock.takeCheckpoints(nowMs, everyMs, max).map(({ id, remainingTtlSeconds }) => `${id}: ${remainingTtlSeconds}`)
   for (const [id, ttlSeconds] of [
     [1, 60],
     [2, 60],
     [3, 2],
     [4, 36_000]
   ] as const)
-    clock.granted(id, ttlSeconds, 0)
+    clock.grant(id, ttlSeconds, 0)
   clock.keepAlive(2, 0)
   t.strictSame(checkpoints(999), [])
   t.strictSame(checkpoints(1_000), ['3: 1'], 'a lease is checkpointed at most once per second')
@@ -399,7 +399,7 @@ t.test('the remaining TTL of an unrenewed lease is checkpointed regularly for th
   t.strictSame(checkpoints(56_000), ['1: 4', '2: 24'], 'from then on it is checkpointed like an unrenewed lease')
   t.strictSame(checkpoints(299_999), [])
   t.strictSame(checkpoints(300_000), ['4: 35700'], 'a long lease is checkpointed every five minutes, as in etcd')
-  for (const id of [5, 6, 7]) clock.granted(id, 60, 400_000)
+  for (const id of [5, 6, 7]) clock.grant(id, 60, 400_000)
   t.strictSame(
     [checkpoints(406_000, 2), checkpoints(412_000, 2)],
     [

@@ -6,10 +6,10 @@
 
 import { assert } from '../../../lib/runtime/std/index.js'
 import {
-  type Decided,
+  type CommittedPosition,
   type Entry,
-  foundedBy,
   type HardState,
+  initialMembership,
   isVoterOf,
   type LeaseReads,
   type Membership,
@@ -22,29 +22,29 @@ import {
   type SnapshotMeta
 } from '../../../lib/store/raft/index.js'
 
-export interface Disk {
+export interface FakeDisk {
   hardState: HardState
   entries: Entry[] // The entries start right after the snapshot, unless a tail of older entries was kept.
   snapshot: SnapshotMeta | null
 }
 
-export interface Member {
+export interface TestMember {
   readonly id: string
-  disk: Disk
+  disk: FakeDisk
   raft: Raft | null // Null while crashed.
   saving: Ready | null
   applied: number
   membership: Membership // The membership that the member's Raft instance last reported.
-  gone: boolean // The member has learned that it was removed, and has stopped permanently.
-  lost: boolean // The member's disk lost synced data. It does not take part until it has rejoined.
-  ghost: Disk | null // The contents of the disk before it was lost.
+  isRemoved: boolean // The member has learned that it was removed, and has stopped permanently.
+  hasLostDisk: boolean // The member's disk lost synced data. It does not take part until it has rejoined.
+  lostDisk: FakeDisk | null // The contents of the disk before it was lost.
   commit: number
   reads: Map<number, number> // Maps each read context to the last acknowledged index when the read started.
   ledTerm: number
   ledLast: number
 }
 
-export interface Options {
+export interface RaftTestClusterOptions {
   readonly size: number
   readonly spares?: number // The number of extra servers that run but are not members until they are added.
   readonly leaseReads?: (id: string) => LeaseReads
@@ -57,45 +57,45 @@ export interface Options {
 
 const decoder = new TextDecoder()
 
-export class Cluster {
-  readonly members: Member[]
+export class RaftTestCluster {
+  readonly members: TestMember[]
   readonly ids: string[]
   readonly network: Message[] = []
   readonly cut = new Set<string>() // The links that are cut, each written as 'a>b'.
-  readonly answers = new Map<number, number>() // Maps each completed read's context to its read index.
-  readonly lost = new Set<number>()
+  readonly readResults = new Map<number, number>() // Maps each completed read's context to its read index.
+  readonly lostReads = new Set<number>()
   /** Every entry that any member has applied, in index order. The safety checks compare against this list. */
   readonly committed: Entry[] = []
-  readonly #options: Options
-  readonly #founded: Membership
+  readonly #options: RaftTestClusterOptions
+  readonly #initialMembership: Membership
   readonly #leaders = new Map<number, string>()
   readonly #votes = new Map<string, string>()
-  readonly #known = new Map<string, { data: string; prevTerm: number | undefined }>()
+  readonly #seenEntries = new Map<string, { data: string; prevTerm: number | undefined }>()
   /** The committed memberships, oldest first, each with the index of its change. */
   readonly memberships: { readonly index: number; readonly membership: Membership }[]
-  #decided: Membership // The membership under which the last election or commit was decided.
-  readonly #sharing = new Map<string, boolean>()
-  readonly #lastWords = new Map<string, { readonly members: readonly string[]; readonly decided: Decided }>()
+  #lastDecidingMembership: Membership // The membership under which the last election or commit was decided.
+  readonly #intersectionCache = new Map<string, boolean>()
+  readonly #departureNotices = new Map<string, { readonly members: readonly string[]; readonly decided: CommittedPosition }>()
   rejoined = 0
   #rejoining = new Map<string, { readonly leader: string; readonly term: number; readonly index: number }>()
 
-  constructor(options: Options) {
+  constructor(options: RaftTestClusterOptions) {
     this.#options = options
     const { size, spares = 0 } = options
     this.ids = Array.from({ length: size + spares }, (_, i) => String.fromCharCode(97 + i))
-    this.#founded = foundedBy(this.ids.slice(0, size))
-    this.memberships = [{ index: 0, membership: this.#founded }]
-    this.#decided = this.#founded
+    this.#initialMembership = initialMembership(this.ids.slice(0, size))
+    this.memberships = [{ index: 0, membership: this.#initialMembership }]
+    this.#lastDecidingMembership = this.#initialMembership
     this.members = this.ids.map(id => ({
       id,
       disk: { hardState: { term: 0, vote: null, commit: 0 }, entries: [], snapshot: null },
       raft: null,
       saving: null,
       applied: 0,
-      membership: this.#founded,
-      gone: false,
-      lost: false,
-      ghost: null,
+      membership: this.#initialMembership,
+      isRemoved: false,
+      hasLostDisk: false,
+      lostDisk: null,
       commit: 0,
       reads: new Map(),
       ledTerm: 0,
@@ -104,7 +104,7 @@ export class Cluster {
     for (const { id } of this.members) this.restart(id)
   }
 
-  member(id: string): Member {
+  member(id: string): TestMember {
     const found = this.members.find(member => member.id === id)
     assert(found !== undefined, 'a member of the test', { id })
     return found
@@ -135,12 +135,12 @@ export class Cluster {
 
   restart(id: string): void {
     const member = this.member(id)
-    if (member.lost || member.gone) return
+    if (member.hasLostDisk || member.isRemoved) return
     const { disk } = member
     const recovered = { hardState: disk.hardState, entries: [...disk.entries], snapshot: disk.snapshot }
     member.applied = disk.snapshot?.index ?? 0
     const { limits, leaseReads, random } = this.#options
-    const config = { ...limits, id, membership: this.#founded, leaseReads: leaseReads?.(id), random: random(id) }
+    const config = { ...limits, id, membership: this.#initialMembership, leaseReads: leaseReads?.(id), random: random(id) }
     const isNew = disk.hardState.term === 0 && disk.entries.length === 0 && disk.snapshot === null
     member.raft = new Raft(config, isNew ? null : recovered, member.applied)
     member.membership = member.raft.membership
@@ -148,12 +148,12 @@ export class Cluster {
   }
 
   /** Wipes the member's disk. Its earlier votes and acknowledgements still count in the safety checks. */
-  lose(id: string): void {
+  loseDisk(id: string): void {
     this.crash(id)
     const member = this.member(id)
-    member.ghost = member.disk
+    member.lostDisk = member.disk
     member.disk = { hardState: { term: 0, vote: null, commit: 0 }, entries: [], snapshot: null }
-    member.lost = true
+    member.hasLostDisk = true
   }
 
   /**
@@ -163,18 +163,18 @@ export class Cluster {
   rejoin(id: string, leader: string): void {
     const member = this.member(id)
     const { raft, applied } = this.member(leader)
-    if (!member.lost || raft === null || !raft.isLeader) return
-    const asked = this.#rejoining.get(id)
-    if (asked === undefined || asked.leader !== leader || asked.term !== raft.term) {
+    if (!member.hasLostDisk || raft === null || !raft.isLeader) return
+    const pending = this.#rejoining.get(id)
+    if (pending === undefined || pending.leader !== leader || pending.term !== raft.term) {
       this.act(leader, raft => {
         const proposed = raft.proposeChange({ kind: 'demote', member: id })
         if (proposed.accepted) this.#rejoining.set(id, { leader, term: proposed.term, index: proposed.index })
       })
-    } else if (applied >= asked.index && this.member(leader).saving === null) {
+    } else if (applied >= pending.index && this.member(leader).saving === null) {
       this.#rejoining.delete(id)
       const snapshot = raft.snapshotMeta(applied)
       member.disk = { hardState: { term: raft.term, vote: leader, commit: snapshot.index }, entries: [], snapshot }
-      member.lost = false
+      member.hasLostDisk = false
       this.rejoined++
       this.restart(id)
     }
@@ -199,10 +199,10 @@ export class Cluster {
     return accepted
   }
 
-  /** `kept` is the number of records of the unfinished save that reached the disk. */
-  crash(id: string, kept = 0): void {
+  /** `durableRecords` is the number of records of the unfinished save that reached the disk. */
+  crash(id: string, durableRecords = 0): void {
     const member = this.member(id)
-    if (member.saving !== null) this.#write(member, member.saving, kept)
+    if (member.saving !== null) this.#write(member, member.saving, durableRecords)
     member.raft = null
     member.saving = null
     member.reads.clear()
@@ -289,7 +289,7 @@ export class Cluster {
   }
 
   /** Advances time for all running members, delivering all messages after each tick. */
-  pass(ticks: number): void {
+  advanceTicks(ticks: number): void {
     for (let i = 0; i < ticks; i++) {
       for (const id of this.ids) this.tick(id)
       this.settle()
@@ -320,7 +320,7 @@ export class Cluster {
     member.raft.compact(meta)
   }
 
-  #finish(member: Member): void {
+  #finish(member: TestMember): void {
     const ready = member.saving
     assert(ready !== null && member.raft !== null, 'a save is under way')
     this.#write(member, ready, Number.POSITIVE_INFINITY)
@@ -331,53 +331,54 @@ export class Cluster {
       assert(index > member.applied, 'a snapshot moves the state machine forward', { id: member.id, index })
       assert(this.committed[index - 1]?.term === term, 'State machine safety: a snapshot is of what was applied', { index })
       const { membership } = ready.snapshot.meta
-      const right = this.memberships.findLast(one => one.index <= index)?.membership
-      assert(same(membership, right), 'A snapshot has the membership of its index', { index })
+      const expected = this.memberships.findLast(change => change.index <= index)?.membership
+      assert(same(membership, expected), 'A snapshot has the membership of its index', { index })
       member.applied = index
       member.membership = membership
     }
     for (const entry of ready.committed) this.#apply(member, entry)
-    for (const { index, contexts } of ready.readStates) for (const context of contexts) this.#answer(member, context, index)
+    for (const { index, contexts } of ready.readStates) for (const context of contexts) this.#completeRead(member, context, index)
     for (const context of ready.readsLost) {
-      this.lost.add(context)
+      this.lostReads.add(context)
       member.reads.delete(context)
     }
     member.raft.saved()
     if (this.#options.leaves === true && member.membership.removed.includes(member.id)) this.#leave(member)
   }
 
-  #leave(member: Member): void {
-    this.#farewell(member)
+  #leave(member: TestMember): void {
+    this.#recordDepartureNotice(member)
     this.crash(member.id)
-    member.gone = true
+    member.isRemoved = true
   }
 
   /** Records the departing member's last committed entry. A removed member sends this to its former peers each time it starts. */
-  #farewell({ raft, membership, id }: Member): void {
+  #recordDepartureNotice({ raft, membership, id }: TestMember): void {
     if (raft === null) return
-    this.#lastWords.set(id, { members: membersOf(membership), decided: raft.decided })
+    this.#departureNotices.set(id, { members: membersOf(membership), decided: raft.lastCommitted })
   }
 
-  tellLastWords(): void {
-    for (const { members, decided } of this.#lastWords.values()) for (const id of members) this.act(id, raft => raft.learn(decided))
+  deliverDepartureNotices(): void {
+    for (const { members, decided } of this.#departureNotices.values())
+      for (const id of members) this.act(id, raft => raft.learnCommitted(decided))
   }
 
-  #write(member: Member, ready: Ready, records: number): void {
+  #write(member: TestMember, ready: Ready, records: number): void {
     const { disk } = member
-    let left = records
-    if (ready.snapshot !== null && left-- > 0) {
+    let remaining = records
+    if (ready.snapshot !== null && remaining-- > 0) {
       disk.snapshot = ready.snapshot.meta
       disk.entries = []
     }
     for (const entry of ready.entries) {
-      if (left-- <= 0) break
+      if (remaining-- <= 0) break
       const first = disk.entries[0]?.index ?? (disk.snapshot?.index ?? 0) + 1
       assert(entry.index - first <= disk.entries.length, 'the saved log has no gap', { id: member.id, index: entry.index })
       this.#checkMatching(disk, entry, first)
       disk.entries.length = entry.index - first
       disk.entries.push(entry)
     }
-    if (ready.hardState !== null && left-- > 0) disk.hardState = ready.hardState
+    if (ready.hardState !== null && remaining-- > 0) disk.hardState = ready.hardState
   }
 
   #send(message: Message): void {
@@ -392,7 +393,7 @@ export class Cluster {
     this.network.push(message)
   }
 
-  #apply(member: Member, entry: Entry): void {
+  #apply(member: TestMember, entry: Entry): void {
     assert(entry.index === member.applied + 1, 'State machine safety: applied in order, without gap', { id: member.id, index: entry.index })
     member.applied = entry.index
     if (entry.kind === 'config') member.membership = (member.raft as Raft).applyChange(entry).membership
@@ -404,47 +405,47 @@ export class Cluster {
     }
     this.committed[entry.index - 1] = entry
     // The quorum depends on the membership that the leader had applied, which may be one change behind the latest.
-    const holders = this.members.filter(({ disk, ghost }) => holds(disk, entry) || holds(ghost, entry)).map(({ id }) => id)
-    const held = this.memberships.slice(-2).some(({ membership }) => decides(membership, holders))
+    const holders = this.members.filter(({ disk, lostDisk }) => hasEntry(disk, entry) || hasEntry(lostDisk, entry)).map(({ id }) => id)
+    const held = this.memberships.slice(-2).some(({ membership }) => isQuorum(membership, holders))
     assert(held, 'Durability: what is applied is on the disks of a majority', { index: entry.index })
     if (entry.kind === 'config') this.memberships.push({ index: entry.index, membership: member.membership })
   }
 
-  #answer(member: Member, context: number, index: number): void {
+  #completeRead(member: TestMember, context: number, index: number): void {
     const floor = member.reads.get(context)
     if (floor === undefined) return // The read began before a restart.
     assert(index >= floor, 'Linearizable reads: a read sees what was acknowledged before it', { id: member.id, index, floor })
     member.reads.delete(context)
-    this.answers.set(context, index)
+    this.readResults.set(context, index)
   }
 
   /** Checks the Log Matching property by induction: an index and a term identify one entry, which has one predecessor. */
-  #checkMatching(disk: Disk, entry: Entry, first: number): void {
+  #checkMatching(disk: FakeDisk, entry: Entry, first: number): void {
     const before = entry.index - 1
     const prevTerm = before >= first ? disk.entries[before - first]?.term : before === disk.snapshot?.index ? disk.snapshot.term : undefined
     const data = decoder.decode(entry.data)
     const key = `${entry.index} ${entry.term}`
-    const known = this.#known.get(key)
-    if (known === undefined) this.#known.set(key, { data, prevTerm })
+    const seen = this.#seenEntries.get(key)
+    if (seen === undefined) this.#seenEntries.set(key, { data, prevTerm })
     else {
-      const same = known.data === data && (known.prevTerm === prevTerm || known.prevTerm === undefined || prevTerm === undefined)
+      const same = seen.data === data && (seen.prevTerm === prevTerm || seen.prevTerm === undefined || prevTerm === undefined)
       assert(same, 'Log matching: one entry per index and term, one history before it', { key })
     }
   }
 
   /** Checks that the quorums of any two consecutive elections or commits share a member. */
-  #checkDecision({ id, raft }: Member): void {
+  #checkDecision({ id, raft }: TestMember): void {
     const { membership } = raft as Raft
     assert(isVoterOf(membership, id), 'Only a voter decides', { id })
-    const [now, before] = [votersText(membership), votersText(this.#decided)]
+    const [now, before] = [votersText(membership), votersText(this.#lastDecidingMembership)]
     const key = `${now} after ${before}`
-    const shared = this.#sharing.get(key) ?? shareMember(membership, this.#decided)
-    this.#sharing.set(key, shared)
+    const shared = this.#intersectionCache.get(key) ?? quorumsIntersect(membership, this.#lastDecidingMembership)
+    this.#intersectionCache.set(key, shared)
     assert(shared, 'Two disjoint majorities never decide', { id, voters: now, before })
-    this.#decided = membership
+    this.#lastDecidingMembership = membership
   }
 
-  #checkLeader(member: Member): void {
+  #checkLeader(member: TestMember): void {
     const { raft } = member
     if (raft === null) return
     const { term, lastIndex, saved, commit } = raft.status()
@@ -469,9 +470,9 @@ export class Cluster {
    * Checks that a new leader has every committed entry. We can look at its disk, which holds its whole log except for
    * the first entry of its own term.
    */
-  #checkCompleteness({ id, disk }: Member): void {
+  #checkCompleteness({ id, disk }: TestMember): void {
     for (const entry of this.committed.slice(disk.snapshot?.index ?? 0)) {
-      assert(holds(disk, entry), 'Leader completeness: a new leader has all that was committed', { id, index: entry.index })
+      assert(hasEntry(disk, entry), 'Leader completeness: a new leader has all that was committed', { id, index: entry.index })
     }
   }
 }
@@ -483,17 +484,17 @@ const votersText = ({ voters, outgoing }: Membership): string =>
  * The definition of a quorum (Raft §6): more than half of the voters, and in a joint configuration more than half of
  * both the old and the new voters.
  */
-export const decides = ({ voters, outgoing = voters }: Membership, agreeing: readonly string[]): boolean =>
+export const isQuorum = ({ voters, outgoing = voters }: Membership, agreeing: readonly string[]): boolean =>
   [voters, outgoing].every(list => list.filter(voter => agreeing.includes(voter)).length * 2 > list.length)
 
 /** Returns whether every quorum of `a` shares a member with every quorum of `b`, by trying all subsets. */
-export function shareMember(a: Membership, b: Membership): boolean {
+export function quorumsIntersect(a: Membership, b: Membership): boolean {
   const all = [...new Set([a, b].flatMap(({ voters, outgoing = [] }) => [...voters, ...outgoing]))]
   for (let code = 0; code < 2 ** all.length; code++) {
     const inside = all.filter((_, at) => (code >> at) & 1)
     if (
-      decides(a, inside) &&
-      decides(
+      isQuorum(a, inside) &&
+      isQuorum(
         b,
         all.filter(member => !inside.includes(member))
       )
@@ -505,7 +506,7 @@ export function shareMember(a: Membership, b: Membership): boolean {
 
 const same = (a: Membership, b: Membership | undefined): boolean => JSON.stringify(a) === JSON.stringify(b)
 
-function holds(disk: Disk | null, entry: Entry): boolean {
+function hasEntry(disk: FakeDisk | null, entry: Entry): boolean {
   if (disk === null) return false
   if (disk.snapshot !== null && entry.index <= disk.snapshot.index) return true
   const first = disk.entries[0]?.index
@@ -514,12 +515,12 @@ function holds(disk: Disk | null, entry: Entry): boolean {
 
 /** Ticks once, and checks that a tick that Raft declared idle really has no effect, so that a caller can safely sleep through it. */
 function tickOnce(raft: Raft): void {
-  const { quietTicks } = raft
-  const before = quietTicks > 0 ? raft.status() : undefined
+  const { idleTicks } = raft
+  const before = idleTicks > 0 ? raft.status() : undefined
   const had = raft.hasReady()
   raft.tick()
   if (before === undefined) return
   const { role, term, leader } = raft.status()
   assert(raft.hasReady() === had && role === before.role && term === before.term && leader === before.leader, 'a quiet tick does nothing')
-  assert(raft.quietTicks === quietTicks - 1 || quietTicks === Number.POSITIVE_INFINITY, 'quiet ticks are counted', { quietTicks })
+  assert(raft.idleTicks === idleTicks - 1 || idleTicks === Number.POSITIVE_INFINITY, 'quiet ticks are counted', { quietTicks: idleTicks })
 }

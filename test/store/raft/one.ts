@@ -3,20 +3,25 @@
 import {
   type Entry,
   encodeChange,
-  foundedBy,
   type HardState,
+  initialMembership,
   type JointChange,
   type MembershipChange,
   type Message,
+  type PersistedRaftState,
   Raft,
-  type RaftLimits,
-  type Recovered
+  type RaftLimits
 } from '../../../lib/store/raft/index.js'
 
-export type Of<T extends Message['type']> = Message & { readonly type: T }
+export type MessageOfType<T extends Message['type']> = Message & { readonly type: T }
 export const voters = ['a', 'b', 'c', 'd', 'e']
-export const text = new TextEncoder()
-export const entry = (index: number, term: number, data = `${index}`): Entry => ({ index, term, kind: 'normal', data: text.encode(data) })
+export const encoder = new TextEncoder()
+export const entry = (index: number, term: number, data = `${index}`): Entry => ({
+  index,
+  term,
+  kind: 'normal',
+  data: encoder.encode(data)
+})
 
 /** Builds a log from the terms of its entries, such as `1 1 2`, starting at index 1. */
 export const log = (terms: string): Entry[] =>
@@ -26,7 +31,7 @@ export const log = (terms: string): Entry[] =>
     .map((term, at) => entry(at + 1, Number(term)))
 
 /** One Raft member, whose saves complete immediately. */
-export class One {
+export class SingleMember {
   readonly raft: Raft
   readonly sent: Message[] = []
   readonly saved: { hardState: HardState | null; entries: readonly Entry[] }[] = []
@@ -35,12 +40,16 @@ export class One {
 
   constructor(state: Partial<HardState> & { log?: string } = {}, limits: Partial<RaftLimits> = {}) {
     const { log: terms = '', ...hardState } = state
-    const recovered: Recovered = { hardState: { term: 0, vote: null, commit: 0, ...hardState }, entries: log(terms), snapshot: null }
-    this.raft = new Raft({ id: 'a', membership: foundedBy(voters), random: () => 0, ...limits }, recovered)
+    const recovered: PersistedRaftState = {
+      hardState: { term: 0, vote: null, commit: 0, ...hardState },
+      entries: log(terms),
+      snapshot: null
+    }
+    this.raft = new Raft({ id: 'a', membership: initialMembership(voters), random: () => 0, ...limits }, recovered)
   }
 
   /** Processes all pending output: sends the messages, saves the state and applies the committed entries. */
-  go(): this {
+  processReady(): this {
     while (this.raft.hasReady()) {
       const ready = this.raft.ready()
       this.sent.push(...ready.messagesBeforeSave)
@@ -54,10 +63,10 @@ export class One {
     return this
   }
 
-  hear(...messages: Message[]): this {
+  receive(...messages: Message[]): this {
     for (const message of messages) {
       this.raft.step(message)
-      this.go()
+      this.processReady()
     }
     return this
   }
@@ -65,17 +74,17 @@ export class One {
   tick(times: number): this {
     for (let i = 0; i < times; i++) {
       this.raft.tick()
-      this.go()
+      this.processReady()
     }
     return this
   }
 
-  said<T extends Message['type']>(type: T): Of<T>[] {
-    return this.sent.filter((message): message is Of<T> => message.type === type)
+  sentOfType<T extends Message['type']>(type: T): MessageOfType<T>[] {
+    return this.sent.filter((message): message is MessageOfType<T> => message.type === type)
   }
 
-  last<T extends Message['type']>(type: T): Of<T> | undefined {
-    return this.said(type).at(-1)
+  lastSent<T extends Message['type']>(type: T): MessageOfType<T> | undefined {
+    return this.sentOfType(type).at(-1)
   }
 
   get terms(): string {
@@ -86,14 +95,14 @@ export class One {
   }
 
   /** Wins an election with the votes of b and c. */
-  lead(): this {
+  becomeLeader(): this {
     this.raft.campaign()
-    this.go()
+    this.processReady()
     for (const type of ['preVote', 'vote'] as const) {
-      const asked = this.last(type)
-      if (asked === undefined) throw new Error(`no ${type}`)
+      const request = this.lastSent(type)
+      if (request === undefined) throw new Error(`no ${type}`)
       for (const from of ['b', 'c'])
-        this.hear({ type: `${type}Response`, from, to: 'a', term: asked.term, campaign: asked.campaign, granted: true })
+        this.receive({ type: `${type}Response`, from, to: 'a', term: request.term, campaign: request.campaign, granted: true })
     }
     return this
   }
@@ -120,7 +129,7 @@ export const vote = (term: number, last: [number, number], from = 'b'): Message 
   lastTerm: last[1]
 })
 
-export const has = (from: string, term: number, index: number): Message => ({
+export const appendAck = (from: string, term: number, index: number): Message => ({
   type: 'appendResponse',
   from,
   to: 'a',
@@ -131,30 +140,37 @@ export const has = (from: string, term: number, index: number): Message => ({
   hintTerm: 0
 })
 
-export const beat = (term: number, commit = 0, round = 1): Message => ({ type: 'heartbeat', from: 'b', to: 'a', term, commit, round })
-export const several = (...changes: (readonly [MembershipChange['kind'], string])[]): JointChange => ({
+export const heartbeat = (term: number, commit = 0, round = 1): Message => ({ type: 'heartbeat', from: 'b', to: 'a', term, commit, round })
+export const jointChange = (...changes: (readonly [MembershipChange['kind'], string])[]): JointChange => ({
   kind: 'joint',
   changes: changes.map(([kind, member]) => ({ kind, member }))
 })
 
 /** Changes the voters from a, b, c, d and e to a, f and g. */
-export const toThree = several(['remove', 'b'], ['remove', 'c'], ['remove', 'd'], ['remove', 'e'], ['addVoter', 'f'], ['addVoter', 'g'])
+export const changeToThree = jointChange(
+  ['remove', 'b'],
+  ['remove', 'c'],
+  ['remove', 'd'],
+  ['remove', 'e'],
+  ['addVoter', 'f'],
+  ['addVoter', 'g']
+)
 
 /** Returns a member that has applied the joint configuration, has lost its leader, and is campaigning. */
-export function candidate(change = toThree): One {
+export function jointCandidate(change = changeToThree): SingleMember {
   const data = encodeChange(change, '')
-  const one = new One().hear(append(1, [0, 0], [entry(1, 1), { index: 2, term: 1, kind: 'config', data }], 2))
-  one.raft.peerDown('b')
-  one.raft.campaign()
-  return one.go()
+  const node = new SingleMember().receive(append(1, [0, 0], [entry(1, 1), { index: 2, term: 1, kind: 'config', data }], 2))
+  node.raft.peerDown('b')
+  node.raft.campaign()
+  return node.processReady()
 }
 
-export const grant = (one: One, ...froms: string[]): void => {
+export const grantVotes = (node: SingleMember, ...senders: string[]): void => {
   for (const type of ['preVote', 'vote'] as const) {
-    const asked = one.last(type)
-    if (asked === undefined) return
-    for (const from of froms)
-      one.hear({ type: `${type}Response`, from, to: 'a', term: asked.term, campaign: asked.campaign, granted: true })
+    const request = node.lastSent(type)
+    if (request === undefined) return
+    for (const from of senders)
+      node.receive({ type: `${type}Response`, from, to: 'a', term: request.term, campaign: request.campaign, granted: true })
   }
 }
 
@@ -163,5 +179,5 @@ export const snapshot = (index: number, term: number): Message => ({
   from: 'b',
   to: 'a',
   term: 5,
-  snapshot: { meta: { index, term, membership: foundedBy(['a', 'b', 'c']) } }
+  snapshot: { meta: { index, term, membership: initialMembership(['a', 'b', 'c']) } }
 })

@@ -3,21 +3,21 @@
 import t from 'tap'
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import {
-  changedBy,
   decodeChange,
   encodeChange,
-  foundedBy,
+  initialMembership,
   type Membership,
   type MembershipChange,
   majority,
+  membershipAfter,
   membersOf,
-  misfitOfChange,
   type ProposedChange,
   reachedByMajority,
-  type Verdict,
-  verdict
+  type VoteResult,
+  validateMembershipChange,
+  voteResult
 } from '../../../lib/store/raft/index.js'
-import { decides, shareMember } from './cluster.js'
+import { isQuorum, quorumsIntersect } from './cluster.js'
 
 const sizes = [1, 2, 3, 4, 5, 6, 7]
 
@@ -34,9 +34,9 @@ t.test('the value that a majority has reached is the greatest that more than hal
     for (let round = 0; round < 300; round++) {
       const values = Array.from({ length: size }, () => integerBelow(random, 6))
       const reached = (floor: number): boolean => values.filter(value => value >= floor).length * 2 > size
-      const naive = Math.max(...values.filter(reached))
-      const mine = reachedByMajority([...values])
-      if (mine !== naive) t.fail(`the majority value of ${values} should be ${naive}, but is ${mine}`)
+      const expected = Math.max(...values.filter(reached))
+      const actual = reachedByMajority([...values])
+      if (actual !== expected) t.fail(`the majority value of ${values} should be ${expected}, but is ${actual}`)
     }
   }
   t.pass('all results match the definition')
@@ -53,37 +53,40 @@ t.test('an election is decided exactly when no further vote can change it', asyn
       for (let i = 0, rest = code; i < size; i++, rest = Math.floor(rest / 3)) if (rest % 3 < 2) votes.set(`m${i}`, rest % 3 === 1)
       const granted = voters.filter(voter => votes.get(voter) === true).length
       const open = voters.filter(voter => !votes.has(voter)).length
-      const naive: Verdict = granted * 2 > size ? 'won' : (granted + open) * 2 > size ? 'open' : 'lost'
-      if (verdict(votes, voters) !== naive)
-        t.fail(`with ${granted} of ${size} votes and ${open} pending, the result should be ${naive}, but is ${verdict(votes, voters)}`)
+      const expected: VoteResult = granted * 2 > size ? 'won' : (granted + open) * 2 > size ? 'open' : 'lost'
+      if (voteResult(votes, voters) !== expected)
+        t.fail(
+          `with ${granted} of ${size} votes and ${open} pending, the result should be ${expected}, but is ${voteResult(votes, voters)}`
+        )
     }
   }
   t.pass('all results match the definition')
 })
 
-// For joint configurations, the definition is given by `decides` and `shareMember` in `test/store/raft/cluster.ts`,
-// which try all subsets of members.
+// For joint configurations, the definition is given by `isQuorum` and `quorumsIntersect` in
+// `test/store/raft/cluster.ts`, which try all subsets of members.
 
-const drawn = (random: Random, most = 5): string[] =>
-  ['a', 'b', 'c', 'd', 'e', 'f', 'g'].filter(() => random() < 0.6).slice(0, 1 + integerBelow(random, most))
+const randomVoters = (random: Random, max = 5): string[] =>
+  ['a', 'b', 'c', 'd', 'e', 'f', 'g'].filter(() => random() < 0.6).slice(0, 1 + integerBelow(random, max))
 
 t.test('a joint election is decided exactly when no further vote can change it', async t => {
   const random = seededRandom(7)
   let open = 0
   for (let round = 0; round < 400; round++) {
-    const [voters, outgoing] = [drawn(random), drawn(random)]
+    const [voters, outgoing] = [randomVoters(random), randomVoters(random)]
     if (voters.length === 0 || outgoing.length === 0) continue
     const all = [...new Set([...voters, ...outgoing])]
-    const membership = { ...foundedBy(voters), outgoing }
+    const membership = { ...initialMembership(voters), outgoing }
     for (let code = 0; code < 3 ** all.length; code += 1 + integerBelow(random, 5)) {
       const vote = (at: number): number => Math.floor(code / 3 ** at) % 3
       const votes = new Map(all.flatMap((id, at) => (vote(at) < 2 ? [[id, vote(at) === 1] as const] : [])))
       const granted = all.filter(id => votes.get(id) === true)
       const mayGrant = all.filter(id => votes.get(id) !== false)
-      const naive: Verdict = decides(membership, granted) ? 'won' : decides(membership, mayGrant) ? 'open' : 'lost'
-      if (naive === 'open') open++
-      const mine = verdict(votes, voters, outgoing)
-      if (mine !== naive) t.fail(`with the votes ${granted} among ${voters} and ${outgoing}, the result should be ${naive}, but is ${mine}`)
+      const expected: VoteResult = isQuorum(membership, granted) ? 'won' : isQuorum(membership, mayGrant) ? 'open' : 'lost'
+      if (expected === 'open') open++
+      const actual = voteResult(votes, voters, outgoing)
+      if (actual !== expected)
+        t.fail(`with the votes ${granted} among ${voters} and ${outgoing}, the result should be ${expected}, but is ${actual}`)
     }
   }
   t.ok(open > 1000, 'enough undecided elections are tested')
@@ -91,22 +94,22 @@ t.test('a joint election is decided exactly when no further vote can change it',
 
 const kinds = ['addVoter', 'addLearner', 'promote', 'demote', 'remove'] as const
 
-function drawChange(random: Random, membership: Membership): ProposedChange {
-  const one = (): MembershipChange => ({
+function randomChange(random: Random, membership: Membership): ProposedChange {
+  const singleChange = (): MembershipChange => ({
     kind: kinds[integerBelow(random, kinds.length)] as (typeof kinds)[number],
     member: 'abcdefghij'[integerBelow(random, 10)] as string
   })
-  if (random() < 0.3) return one()
-  const changes = Array.from({ length: 1 + integerBelow(random, 6) }, one).filter(
-    (change, at, all) => all.findIndex(({ member }) => member === change.member) === at && fits(membership, change)
+  if (random() < 0.3) return singleChange()
+  const changes = Array.from({ length: 1 + integerBelow(random, 6) }, singleChange).filter(
+    (change, at, all) => all.findIndex(({ member }) => member === change.member) === at && isValidAlone(membership, change)
   )
   return { kind: 'joint', changes }
 }
 
 /** Returns whether the change is valid on its own, or fails only because it removes the only voter. */
-const fits = (membership: Membership, change: MembershipChange): boolean => {
-  const misfit = misfitOfChange(membership, change)
-  return misfit === undefined || misfit === 'is the only voter'
+const isValidAlone = (membership: Membership, change: MembershipChange): boolean => {
+  const error = validateMembershipChange(membership, change)
+  return error === undefined || error === 'is the only voter'
 }
 
 t.test('the quorums before and after any membership change overlap, and each member has one role', async t => {
@@ -114,16 +117,16 @@ t.test('the quorums before and after any membership change overlap, and each mem
   let joint = 0
   let swapped = 0
   for (let round = 0; round < 300; round++) {
-    let membership = foundedBy(['a', 'b', 'c', 'd', 'e'].slice(0, 1 + integerBelow(random, 5)))
+    let membership = initialMembership(['a', 'b', 'c', 'd', 'e'].slice(0, 1 + integerBelow(random, 5)))
     for (let step = 0; step < 12; step++) {
       const before = membership
       const isJoint = before.outgoing !== undefined
-      const change = isJoint && random() < 0.5 ? ({ kind: 'leave' } as const) : drawChange(random, before)
-      if (misfitOfChange(before, change) !== undefined) continue
+      const change = isJoint && random() < 0.5 ? ({ kind: 'leave' } as const) : randomChange(random, before)
+      if (validateMembershipChange(before, change) !== undefined) continue
       if (isJoint && change.kind !== 'leave') t.fail('a joint configuration should be left before any other change')
-      membership = changedBy(before, decodeChange(encodeChange(change, 'x')).change)
+      membership = membershipAfter(before, decodeChange(encodeChange(change, 'x')).change)
       const text = `${JSON.stringify(change)} on ${JSON.stringify(before)}`
-      if (!shareMember(before, membership)) t.fail(`the quorums should overlap: ${text}`)
+      if (!quorumsIntersect(before, membership)) t.fail(`the quorums should overlap: ${text}`)
       if (new Set(membersOf(membership)).size < membersOf(membership).length) t.fail(`no member should be listed twice: ${text}`)
       if (membership.voters.length === 0) t.fail(`a voter should remain: ${text}`)
       if (membersOf(membership).some(member => membership.removed.includes(member)))
@@ -134,7 +137,7 @@ t.test('the quorums before and after any membership change overlap, and each mem
         t.fail(`a removed server should stay listed as removed: ${text}`)
       if (change.kind !== 'joint') continue
       joint++
-      if (!shareMember(before, foundedBy(membership.voters))) swapped++
+      if (!quorumsIntersect(before, initialMembership(membership.voters))) swapped++
     }
   }
   t.comment(`${joint} joint changes, ${swapped} between memberships that decide without each other`)
@@ -155,7 +158,7 @@ t.test('a joint change removes learners immediately, and voters when the joint c
       { kind: 'addLearner', member: 'h' }
     ]
   } as const
-  const joint = changedBy(from, change)
+  const joint = membershipAfter(from, change)
   t.strictSame(joint, {
     voters: ['c', 'd', 'e', 'g'],
     learners: ['h'],
@@ -163,7 +166,7 @@ t.test('a joint change removes learners immediately, and voters when the joint c
     outgoing: ['a', 'b', 'c'],
     learnersNext: ['b']
   })
-  t.strictSame(changedBy(joint, { kind: 'leave' }), { voters: ['c', 'd', 'e', 'g'], learners: ['h', 'b'], removed: ['z', 'f', 'a'] })
+  t.strictSame(membershipAfter(joint, { kind: 'leave' }), { voters: ['c', 'd', 'e', 'g'], learners: ['h', 'b'], removed: ['z', 'f', 'a'] })
 })
 
 t.test('invalid membership changes are rejected, and valid ones have a stable encoding', async t => {
@@ -184,14 +187,14 @@ t.test('invalid membership changes are rejected, and valid ones have a stable en
     [joint(['remove', 'a'], ['demote', 'b']), 'no voter is left'],
     [joint(['remove', 'a'], ['remove', 'b'], ['promote', 'c']), undefined]
   ] as const
-  for (const [change, misfit] of cases) t.equal(misfitOfChange(plain, change), misfit, JSON.stringify(change))
-  t.equal(misfitOfChange(plain, { kind: 'leave' }), 'is not joint')
-  const within = { ...plain, outgoing: ['a'] }
-  t.equal(misfitOfChange(within, { kind: 'remove', member: 'b' }), 'is joint')
-  t.equal(misfitOfChange({ ...plain, voters: ['a'] }, { kind: 'remove', member: 'a' }), 'is the only voter')
+  for (const [change, error] of cases) t.equal(validateMembershipChange(plain, change), error, JSON.stringify(change))
+  t.equal(validateMembershipChange(plain, { kind: 'leave' }), 'is not joint')
+  const inJoint = { ...plain, outgoing: ['a'] }
+  t.equal(validateMembershipChange(inJoint, { kind: 'remove', member: 'b' }), 'is joint')
+  t.equal(validateMembershipChange({ ...plain, voters: ['a'] }, { kind: 'remove', member: 'a' }), 'is the only voter')
   const many = { ...plain, removed: Array.from({ length: 9_999 }, (_, at) => `r${at}`) }
-  t.equal(misfitOfChange(many, joint(['remove', 'a'], ['promote', 'c'])), undefined)
-  t.equal(misfitOfChange(many, joint(['remove', 'a'], ['remove', 'c'])), 'too many were removed')
+  t.equal(validateMembershipChange(many, joint(['remove', 'a'], ['promote', 'c'])), undefined)
+  t.equal(validateMembershipChange(many, joint(['remove', 'a'], ['remove', 'c'])), 'too many were removed')
 
   const bytes = (change: Parameters<typeof encodeChange>[0]): string => new TextDecoder().decode(encodeChange(change, 'life'))
   t.equal(

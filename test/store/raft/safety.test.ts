@@ -4,7 +4,7 @@
 
 import t from 'tap'
 import { isLong } from '../../long.js'
-import { migration, storm, stuck } from './storm.js'
+import { checkConvergence, fuzzRaft, membershipFuzzOptions } from './storm.js'
 
 const seeds = Number(process.env.RAFT_SEEDS ?? (isLong ? 1000 : 150))
 
@@ -13,28 +13,30 @@ const last = process.env.RAFT_SEED === undefined ? seeds : first
 
 t.test('Raft stays safe and converges under random faults, membership changes, disk losses and leadership transfers', async t => {
   let committed = 0
-  let answered = 0
+  let completedReads = 0
   let changed = 0
   let joint = 0
   let rejoined = 0
   for (let seed = first; seed <= last; seed++) {
     try {
-      const cluster = storm(seed, migration(seed))
+      const cluster = fuzzRaft(seed, membershipFuzzOptions(seed))
       committed += cluster.acknowledged
-      answered += cluster.answers.size
+      completedReads += cluster.readResults.size
       changed += cluster.memberships.length - 1
       joint += cluster.memberships.filter(({ membership }) => membership.outgoing !== undefined).length
-      const problem = stuck(cluster)
+      const problem = checkConvergence(cluster)
       rejoined += cluster.rejoined
       if (problem !== undefined) t.fail(`seed ${seed} does not converge: ${problem}`)
     } catch (error) {
       t.fail(`seed ${seed}: ${error instanceof Error ? error.message : error}`, { stack: (error instanceof Error && error.stack) || '' })
     }
   }
-  t.comment(`${committed} entries committed, ${answered} reads answered, ${changed} changes, ${joint} of them joint, ${rejoined} rejoined`)
+  t.comment(
+    `${committed} entries committed, ${completedReads} reads answered, ${changed} changes, ${joint} of them joint, ${rejoined} rejoined`
+  )
   if (process.env.RAFT_SEED !== undefined) return
   t.ok(committed > seeds * 10, 'entries are committed')
-  t.ok(answered > seeds * 3, 'reads complete')
+  t.ok(completedReads > seeds * 3, 'reads complete')
   t.ok(changed > seeds * 2, 'the membership changes')
   t.ok(joint > seeds / 6, 'joint changes occur')
   t.ok(rejoined > seeds / 10, 'members rejoin')
@@ -42,27 +44,27 @@ t.test('Raft stays safe and converges under random faults, membership changes, d
 
 t.test('Raft stays safe under random faults, and converges after they end', async t => {
   let committed = 0
-  let answered = 0
+  let completedReads = 0
   let terms = 0
   let snapshots = 0
   for (let seed = first; seed <= last; seed++) {
     try {
-      const cluster = storm(seed)
+      const cluster = fuzzRaft(seed)
       committed += cluster.acknowledged
-      answered += cluster.answers.size
+      completedReads += cluster.readResults.size
       terms += Math.max(...cluster.members.map(member => member.disk.hardState.term))
-      const problem = stuck(cluster)
+      const problem = checkConvergence(cluster)
       snapshots += cluster.members.filter(member => member.disk.snapshot !== null).length
       if (problem !== undefined) t.fail(`seed ${seed} does not converge: ${problem}`)
     } catch (error) {
       t.fail(`seed ${seed}: ${error instanceof Error ? error.message : error}`, { stack: (error instanceof Error && error.stack) || '' })
     }
   }
-  t.comment(`${committed} entries committed, ${answered} reads answered, ${terms} terms, ${snapshots} members with snapshots`)
+  t.comment(`${committed} entries committed, ${completedReads} reads answered, ${terms} terms, ${snapshots} members with snapshots`)
   if (process.env.RAFT_SEED !== undefined) return
   // A run in which nothing happens would prove nothing.
   t.ok(committed > seeds * 10, 'entries are committed')
-  t.ok(answered > seeds * 3, 'reads complete')
+  t.ok(completedReads > seeds * 3, 'reads complete')
   t.ok(terms > seeds * 3, 'leaders change')
   t.ok(snapshots > seeds, 'snapshots are taken')
 })

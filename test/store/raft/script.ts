@@ -10,7 +10,7 @@
 // `a` has the smallest.
 
 import {
-  type DecidedChange,
+  type ConfigChange,
   defaultLimits,
   isVoterOf,
   type Membership,
@@ -18,26 +18,26 @@ import {
   type Message,
   type ProposedChange
 } from '../../../lib/store/raft/index.js'
-import { Cluster } from './cluster.js'
+import { RaftTestCluster } from './cluster.js'
 
 /** Runs a script, and returns its text with the actual output filled in. */
-export function play(script: string): string {
-  const stage = new Stage()
+export function runScript(script: string): string {
+  const runner = new ScriptRunner()
   return `${script
     .split('\n\n')
-    .map(block => playBlock(stage, block.trim()))
+    .map(block => runBlock(runner, block.trim()))
     .join('\n\n')}\n`
 }
 
-function playBlock(stage: Stage, block: string): string {
+function runBlock(runner: ScriptRunner, block: string): string {
   const lines = block.split('\n')
   const at = lines.findIndex(line => line !== '' && !line.startsWith('#'))
   if (at < 0) return block
-  const output = stage.run(lines[at] as string)
+  const output = runner.run(lines[at] as string)
   return [...lines.slice(0, at + 1), '----', ...output].join('\n')
 }
 
-const name = ({ voters, outgoing, learnersNext, learners, removed, returning }: Membership): string =>
+const formatMembership = ({ voters, outgoing, learnersNext, learners, removed, returning }: Membership): string =>
   [
     `voters ${voters.join(' ')}`,
     ...(outgoing === undefined ? [] : [`outgoing ${outgoing.join(' ')}`]),
@@ -47,12 +47,14 @@ const name = ({ voters, outgoing, learnersNext, learners, removed, returning }: 
     ...(removed.length > 0 ? [`removed ${removed.join(' ')}`] : [])
   ].join(', ')
 
-function told(message: Message): string {
+function formatMessage(message: Message): string {
   const head = `${message.from}>${message.to} ${message.type} term ${message.term}`
   switch (message.type) {
     case 'append': {
       const { prevIndex, prevTerm, entries, commit } = message
-      const texts = entries.map(({ kind, data }) => (kind === 'config' ? changeText(data) : JSON.stringify(new TextDecoder().decode(data))))
+      const texts = entries.map(({ kind, data }) =>
+        kind === 'config' ? formatChange(data) : JSON.stringify(new TextDecoder().decode(data))
+      )
       return `${head} after ${prevIndex}/${prevTerm} [${texts.join(' ')}] commit ${commit}`
     }
     case 'appendResponse':
@@ -70,7 +72,7 @@ function told(message: Message): string {
     case 'voteResponse':
       return `${head} ${message.granted ? 'granted' : 'refused'}`
     case 'snapshot':
-      return `${head} at ${message.snapshot.meta.index}: ${name(message.snapshot.meta.membership)}`
+      return `${head} at ${message.snapshot.meta.index}: ${formatMembership(message.snapshot.meta.membership)}`
     case 'readIndexResponse':
       return `${head} index ${message.index}`
     default:
@@ -78,23 +80,23 @@ function told(message: Message): string {
   }
 }
 
-function changeText(data: Uint8Array): string {
-  const change = JSON.parse(new TextDecoder().decode(data)) as DecidedChange
+function formatChange(data: Uint8Array): string {
+  const change = JSON.parse(new TextDecoder().decode(data)) as ConfigChange
   const single = ({ kind, member }: MembershipChange): string => `${kind} ${member}`
   if (change.kind === 'joint') return `joint ${change.changes.map(single).join(', ')}`
   return change.kind === 'leave' ? change.kind : single(change)
 }
 
 /** The commands whose only output is the messages that members send as a result. */
-const silently: Readonly<Record<string, (cluster: Cluster, args: readonly string[]) => void>> = {
+const commandsWithoutOutput: Readonly<Record<string, (cluster: RaftTestCluster, args: readonly string[]) => void>> = {
   campaign: (cluster, [id = '']) => cluster.act(id, raft => raft.campaign()),
   down: (cluster, [id = '', peer = '']) => cluster.act(id, raft => raft.peerDown(peer)),
-  release: (cluster, [id = '', term = '0']) => cluster.act(id, raft => raft.release(Number(term))),
+  release: (cluster, [id = '', term = '0']) => cluster.act(id, raft => raft.releaseLease(Number(term))),
   tick: (cluster, [id = '', times = '1']) => cluster.tick(id, Number(times)),
   compact: (cluster, [id = '']) => cluster.compact(id),
   crash: (cluster, [id = '']) => cluster.crash(id),
   restart: (cluster, [id = '']) => cluster.restart(id),
-  lose: (cluster, [id = '']) => cluster.lose(id),
+  lose: (cluster, [id = '']) => cluster.loseDisk(id),
   rejoin: (cluster, [id = '', leader = '']) => cluster.rejoin(id, leader),
   isolate: (cluster, [id = '']) => cluster.isolate(id),
   cut: (cluster, [a = '', b = '']) => cluster.disconnect(a, b),
@@ -105,13 +107,13 @@ const silently: Readonly<Record<string, (cluster: Cluster, args: readonly string
   }
 }
 
-class Stage {
-  #cluster: Cluster | undefined
+class ScriptRunner {
+  #cluster: RaftTestCluster | undefined
   #nowMs = 0
   #clocksAgree = true
   readonly #seen = new Set<string>()
 
-  get #made(): Cluster {
+  get #activeCluster(): RaftTestCluster {
     if (this.#cluster === undefined) throw new Error('a script begins with `new`')
     return this.#cluster
   }
@@ -119,23 +121,23 @@ class Stage {
   run(line: string): string[] {
     const [command = '', ...args] = line.split(' ')
     const before = this.#cluster?.network.slice() ?? []
-    const output = this.#do(command, args)
+    const output = this.#execute(command, args)
     if (this.#cluster === undefined || ['settle', 'pass', 'deliver', 'status', 'network'].includes(command)) return output
-    return [...output, ...this.#made.network.filter(message => !before.includes(message)).map(told)]
+    return [...output, ...this.#activeCluster.network.filter(message => !before.includes(message)).map(formatMessage)]
   }
 
-  #do(command: string, args: readonly string[]): string[] {
-    const silent = silently[command]
+  #execute(command: string, args: readonly string[]): string[] {
+    const silent = commandsWithoutOutput[command]
     if (silent !== undefined) {
-      silent(this.#made, args)
+      silent(this.#activeCluster, args)
       return []
     }
     const [first = '', second = '', third = ''] = args
     switch (command) {
       case 'new':
-        return this.#make(args)
+        return this.#createCluster(args)
       case 'propose':
-        return [this.#made.propose(first, second) ? 'accepted' : 'refused']
+        return [this.#activeCluster.propose(first, second) ? 'accepted' : 'refused']
       case 'change':
         return [this.#change(first, { kind: second as MembershipChange['kind'], member: third })]
       case 'joint': {
@@ -145,7 +147,7 @@ class Stage {
       case 'transfer':
         return [this.#transfer(first, second)]
       case 'read':
-        return [this.#made.read(first, Number(second)) ? 'accepted' : 'refused', ...this.#answers()]
+        return [this.#activeCluster.read(first, Number(second)) ? 'accepted' : 'refused', ...this.#newReadResults()]
       case 'clock':
         this.#nowMs += Number(first)
         return []
@@ -159,10 +161,10 @@ class Stage {
       case 'settle':
         return this.#settle()
       case 'pass':
-        this.#made.pass(Number(first))
-        return [...this.#answers(), ...this.#status()]
+        this.#activeCluster.advanceTicks(Number(first))
+        return [...this.#newReadResults(), ...this.#status()]
       case 'network':
-        return this.#made.network.map(told)
+        return this.#activeCluster.network.map(formatMessage)
       case 'status':
         return this.#status()
       default:
@@ -170,20 +172,20 @@ class Stage {
     }
   }
 
-  #make(args: readonly string[]): string[] {
+  #createCluster(args: readonly string[]): string[] {
     const options = Object.fromEntries(args.map(arg => arg.split('='))) as Record<string, string>
     const { size, spares, leaseMs, ...limits } = options
-    let lives = 0
-    this.#cluster = new Cluster({
+    let incarnations = 0
+    this.#cluster = new RaftTestCluster({
       size: Number(size ?? 3),
       spares: Number(spares ?? 0),
       limits: { ...defaultLimits, ...Object.fromEntries(Object.entries(limits).map(([key, value]) => [key, Number(value)])) },
       random: id => {
-        let drawn = false
+        let hasDrawn = false
         return () => {
-          if (drawn) return (id.charCodeAt(0) - 97) / 10
-          drawn = true
-          return ++lives / 100
+          if (hasDrawn) return (id.charCodeAt(0) - 97) / 10
+          hasDrawn = true
+          return ++incarnations / 100
         }
       },
       ...(leaseMs === undefined
@@ -195,7 +197,7 @@ class Stage {
 
   #change(id: string, change: ProposedChange): string {
     let text = ''
-    this.#made.act(id, raft => {
+    this.#activeCluster.act(id, raft => {
       const proposed = raft.proposeChange(change)
       text = proposed.accepted ? `entry ${proposed.index}` : `refused: ${proposed.reason}`
     })
@@ -204,7 +206,7 @@ class Stage {
 
   #transfer(id: string, to: string): string {
     let text = ''
-    this.#made.act(id, raft => {
+    this.#activeCluster.act(id, raft => {
       const moved = raft.transferLeadership(to)
       text = moved.accepted ? 'accepted' : `refused: ${moved.reason}`
     })
@@ -213,43 +215,46 @@ class Stage {
 
   /** Drops all messages, or those on the link `a>b`. */
   #drop([link]: readonly string[]): string[] {
-    const { network } = this.#made
-    const gone = network.filter(({ from, to }) => link === undefined || link === `${from}>${to}`)
-    network.splice(0, network.length, ...network.filter(message => !gone.includes(message)))
-    return gone.map(told)
+    const { network } = this.#activeCluster
+    const dropped = network.filter(({ from, to }) => link === undefined || link === `${from}>${to}`)
+    network.splice(0, network.length, ...network.filter(message => !dropped.includes(message)))
+    return dropped.map(formatMessage)
   }
 
   #deliver(count: number): string[] {
     const lines: string[] = []
-    for (let i = 0; i < count && this.#made.network.length > 0; i++) {
-      const [message] = this.#made.network
-      const before = this.#made.network.slice(1)
-      this.#made.deliver(0)
-      lines.push(told(message as Message), ...this.#made.network.filter(one => !before.includes(one)).map(one => `  ${told(one)}`))
+    for (let i = 0; i < count && this.#activeCluster.network.length > 0; i++) {
+      const [message] = this.#activeCluster.network
+      const before = this.#activeCluster.network.slice(1)
+      this.#activeCluster.deliver(0)
+      lines.push(
+        formatMessage(message as Message),
+        ...this.#activeCluster.network.filter(sent => !before.includes(sent)).map(sent => `  ${formatMessage(sent)}`)
+      )
     }
-    return [...lines, ...this.#answers()]
+    return [...lines, ...this.#newReadResults()]
   }
 
   #settle(): string[] {
-    this.#made.settle()
-    return [...this.#answers(), ...this.#status()]
+    this.#activeCluster.settle()
+    return [...this.#newReadResults(), ...this.#status()]
   }
 
-  #answers(): string[] {
-    const answered = [...this.#made.answers].map(([context, index]) => `read ${context} sees ${index}`)
-    const lost = [...this.#made.lost].map(context => `read ${context} is lost`)
-    const fresh = [...answered, ...lost].filter(line => !this.#seen.has(line))
+  #newReadResults(): string[] {
+    const completed = [...this.#activeCluster.readResults].map(([context, index]) => `read ${context} sees ${index}`)
+    const lost = [...this.#activeCluster.lostReads].map(context => `read ${context} is lost`)
+    const fresh = [...completed, ...lost].filter(line => !this.#seen.has(line))
     for (const line of fresh) this.#seen.add(line)
     return fresh
   }
 
   /** Formats the status of each server, except for spare servers that have not been contacted yet. */
   #status(): string[] {
-    return this.#made.members.flatMap(({ id, raft, lost }) => {
-      if (raft === null) return [`${id} ${lost ? 'lost its past' : 'down'}`]
+    return this.#activeCluster.members.flatMap(({ id, raft, hasLostDisk }) => {
+      if (raft === null) return [`${id} ${hasLostDisk ? 'lost its past' : 'down'}`]
       const { role, term, vote, commit, lastIndex, membership } = raft.status()
       if (term === 0 && !isVoterOf(membership, id)) return []
-      return [`${id} ${role} term ${term} vote ${vote ?? '-'} commit ${commit} last ${lastIndex}; ${name(membership)}`]
+      return [`${id} ${role} term ${term} vote ${vote ?? '-'} commit ${commit} last ${lastIndex}; ${formatMembership(membership)}`]
     })
   }
 }

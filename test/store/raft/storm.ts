@@ -4,13 +4,14 @@
 
 import { forkSeed, integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import { type JointChange, type MembershipChange, membersOf, type ProposedChange, type RaftLimits } from '../../../lib/store/raft/index.js'
-import { Cluster } from './cluster.js'
+import { RaftTestCluster } from './cluster.js'
 
 const stepsMax = 4000
 const networkMax = 120
-const moversSalt = 0x5bd1e995 // Membership changes use a separate random sequence, so that they do not alter the runs that have none.
+/** Membership changes use a separate random sequence, so that they do not alter the runs that have none. */
+const membershipSeedMask = 0x5bd1e995
 
-interface Weather {
+interface FaultRates {
   readonly loss: number
   readonly duplication: number
   readonly disorder: number // The next message to deliver is picked from this many at the front of the queue.
@@ -28,7 +29,7 @@ interface Weather {
 
 const pick = <T>(random: Random, list: readonly T[]): T => list[integerBelow(random, list.length)] as T
 
-function forecast(random: Random): Weather {
+function randomFaultRates(random: Random): FaultRates {
   return {
     loss: pick(random, [0, 0.02, 0.15]),
     duplication: pick(random, [0, 0.05]),
@@ -47,7 +48,7 @@ function forecast(random: Random): Weather {
 }
 
 /** Returns the options for a run with membership changes. */
-export function migration(seed: number): StormPlan {
+export function membershipFuzzOptions(seed: number): RaftFuzzOptions {
   const random = seededRandom(~seed)
   return {
     size: pick(random, [1, 2, 3, 3, 4, 5]),
@@ -63,7 +64,7 @@ export function migration(seed: number): StormPlan {
 }
 
 /** Options that override the values derived from the seed. */
-export interface StormPlan extends Partial<Weather> {
+export interface RaftFuzzOptions extends Partial<FaultRates> {
   readonly size?: number
   readonly spares?: number
   readonly leases?: boolean
@@ -71,10 +72,10 @@ export interface StormPlan extends Partial<Weather> {
   readonly limits?: Partial<RaftLimits>
 }
 
-export function storm(seed: number, { size, spares, leases, leaves, limits, ...told }: StormPlan = {}): Cluster {
+export function fuzzRaft(seed: number, { size, spares, leases, leaves, limits, ...overrides }: RaftFuzzOptions = {}): RaftTestCluster {
   const random = seededRandom(seed)
   const time = { ticks: 0 }
-  const cluster = new Cluster({
+  const cluster = new RaftTestCluster({
     size: size ?? pick(random, [3, 3, 5, 1, 2]),
     asyncSave: true,
     ...(leaves === true ? { leaves } : {}),
@@ -97,15 +98,15 @@ export function storm(seed: number, { size, spares, leases, leaves, limits, ...t
       ...limits
     }
   })
-  const weather = { ...forecast(random), ...told }
-  const movers = seededRandom(seed ^ moversSalt)
+  const rates = { ...randomFaultRates(random), ...overrides }
+  const membershipRandom = seededRandom(seed ^ membershipSeedMask)
   let context = 0
   for (let step = 0; step < stepsMax; step++) {
-    const id = pick(random, spares === undefined || movers() < 0.05 ? cluster.ids : membersOf(cluster.membership))
-    fault(cluster, weather, random, id)
-    move(cluster, weather, movers)
+    const id = pick(random, spares === undefined || membershipRandom() < 0.05 ? cluster.ids : membersOf(cluster.membership))
+    maybeInjectFault(cluster, rates, random, id)
+    maybeChangeMembership(cluster, rates, membershipRandom)
     const choice = random()
-    if (choice < 0.45) deliverOne(cluster, weather, random)
+    if (choice < 0.45) deliverOne(cluster, rates, random)
     else if (choice < 0.66) cluster.finishSave(id)
     else if (choice < 0.72) {
       time.ticks++
@@ -118,22 +119,22 @@ export function storm(seed: number, { size, spares, leases, leaves, limits, ...t
   return cluster
 }
 
-function deliverOne(cluster: Cluster, weather: Weather, random: Random): void {
+function deliverOne(cluster: RaftTestCluster, rates: FaultRates, random: Random): void {
   const { network } = cluster
   if (network.length > networkMax) network.splice(0, network.length - networkMax)
   for (let i = 0; i < 3 && network.length > 0; i++) {
-    const at = integerBelow(random, Math.min(network.length, weather.disorder))
-    if (random() < weather.loss) network.splice(at, 1)
-    else cluster.deliver(at, random() < weather.duplication)
+    const at = integerBelow(random, Math.min(network.length, rates.disorder))
+    if (random() < rates.loss) network.splice(at, 1)
+    else cluster.deliver(at, random() < rates.duplication)
   }
 }
 
-function fault(cluster: Cluster, weather: Weather, random: Random, id: string): void {
+function maybeInjectFault(cluster: RaftTestCluster, rates: FaultRates, random: Random, id: string): void {
   const member = cluster.member(id)
   if (member.raft === null) {
-    if (random() < weather.restarts) cluster.restart(id)
-  } else if (random() < weather.crashes) cluster.crash(id, pick(random, [0, 1, 2, 3, 1000]))
-  if (random() < weather.cuts) {
+    if (random() < rates.restarts) cluster.restart(id)
+  } else if (random() < rates.crashes) cluster.crash(id, pick(random, [0, 1, 2, 3, 1000]))
+  if (random() < rates.cuts) {
     const other = pick(random, cluster.ids)
     const kind = random()
     if (kind < 0.3) cluster.isolate(id)
@@ -141,29 +142,29 @@ function fault(cluster: Cluster, weather: Weather, random: Random, id: string): 
     else if (kind < 0.6) cluster.cut.add(`${id}>${other}`)
     else cluster.heal()
   }
-  if (random() < weather.hints) cluster.act(id, raft => raft.peerDown(pick(random, cluster.ids)))
-  if (weather.tears > 0 && member.saving !== null && random() < weather.tears) cluster.crash(id)
-  if (weather.coups > 0 && random() < weather.coups) overthrow(cluster, random)
+  if (random() < rates.hints) cluster.act(id, raft => raft.peerDown(pick(random, cluster.ids)))
+  if (rates.tears > 0 && member.saving !== null && random() < rates.tears) cluster.crash(id)
+  if (rates.coups > 0 && random() < rates.coups) deposeLeader(cluster, random)
 }
 
 /** Randomly changes the membership, transfers leadership, wipes disks and rejoins members. */
-function move(cluster: Cluster, { changes, joints, losses, transfers }: Weather, random: Random): void {
+function maybeChangeMembership(cluster: RaftTestCluster, { changes, joints, losses, transfers }: FaultRates, random: Random): void {
   if (changes > 0 && random() < changes) {
     const leader = pick(random, cluster.leaders.length === 0 ? cluster.ids : cluster.leaders)
-    const change = joints > 0 && random() < joints ? drawJoint(cluster, random) : drawChange(cluster, random)
+    const change = joints > 0 && random() < joints ? randomJointChange(cluster, random) : randomChange(cluster, random)
     if (mayChange(cluster, change, losses > 0)) cluster.change(leader, change)
   }
   if (transfers > 0 && random() < transfers)
     cluster.act(pick(random, cluster.ids), raft => raft.transferLeadership(pick(random, cluster.ids)))
   if (losses === 0) return
   const id = pick(random, cluster.ids)
-  if (random() < losses && canLose(cluster, id)) cluster.lose(id)
+  if (random() < losses && canLose(cluster, id)) cluster.loseDisk(id)
   for (const member of cluster.members)
-    if (member.lost && random() < 0.05) for (const leader of cluster.leaders) cluster.rejoin(member.id, leader)
+    if (member.hasLostDisk && random() < 0.05) for (const leader of cluster.leaders) cluster.rejoin(member.id, leader)
 }
 
 /** Generates a joint change that removes, demotes, promotes and adds any number of members. It is usually valid. */
-function drawJoint(cluster: Cluster, random: Random): JointChange {
+function randomJointChange(cluster: RaftTestCluster, random: Random): JointChange {
   const { voters, learners } = cluster.membership
   const share = pick(random, [0.3, 0.6, 1])
   const others = cluster.ids.filter(id => !voters.includes(id) && !learners.includes(id) && !cluster.membership.removed.includes(id))
@@ -176,13 +177,13 @@ function drawJoint(cluster: Cluster, random: Random): JointChange {
 }
 
 /** Prevents changes after which a quorum could depend on a member that has lost its disk. */
-function mayChange(cluster: Cluster, change: ProposedChange, isLossy: boolean): boolean {
+function mayChange(cluster: RaftTestCluster, change: ProposedChange, isLossy: boolean): boolean {
   if (change.kind === 'joint') return !isLossy || canLose(cluster, undefined)
-  return change.kind === 'remove' ? canLose(cluster, change.member) : !cluster.member(change.member).lost
+  return change.kind === 'remove' ? canLose(cluster, change.member) : !cluster.member(change.member).hasLostDisk
 }
 
 /** Generates a single change, which is usually valid. */
-function drawChange(cluster: Cluster, random: Random): MembershipChange {
+function randomChange(cluster: RaftTestCluster, random: Random): MembershipChange {
   const { voters, learners } = cluster.membership
   const member = pick(random, cluster.ids)
   if (random() < 0.1) return { kind: pick(random, ['addVoter', 'addLearner', 'promote', 'remove']), member }
@@ -196,15 +197,15 @@ function drawChange(cluster: Cluster, random: Random): MembershipChange {
  * may apply by then. No protocol could recover otherwise. `id` is undefined for a joint change, which may remove and
  * add several members.
  */
-function canLose(cluster: Cluster, id: string | undefined): boolean {
+function canLose(cluster: RaftTestCluster, id: string | undefined): boolean {
   const { voters } = cluster.membership
-  if (cluster.members.some(member => member.lost) || cluster.isChanging) return false
+  if (cluster.members.some(member => member.hasLostDisk) || cluster.isChanging) return false
   // A voter that has not applied the last change still computes quorums from the previous membership.
   if (voters.some(voter => cluster.member(voter).applied < cluster.changedAt)) return false
   return id === undefined || voters.length > 2 || !voters.includes(id)
 }
 
-function overthrow(cluster: Cluster, random: Random): void {
+function deposeLeader(cluster: RaftTestCluster, random: Random): void {
   const [leader] = cluster.leaders
   if (leader === undefined) return
   if (random() < 0.5) cluster.isolate(leader)
@@ -213,7 +214,7 @@ function overthrow(cluster: Cluster, random: Random): void {
 }
 
 /** Heals all faults and runs the cluster. Returns undefined if it converges, and otherwise the status of its members. */
-export function stuck(cluster: Cluster): string | undefined {
+export function checkConvergence(cluster: RaftTestCluster): string | undefined {
   cluster.heal()
   for (const member of cluster.members) if (member.raft === null) cluster.restart(member.id)
   for (const id of cluster.ids) cluster.finishSaves(id)
@@ -229,8 +230,8 @@ export function stuck(cluster: Cluster): string | undefined {
       cluster.finishSaves(to)
     }
     const [leader] = cluster.leaders
-    if (round === 20) cluster.tellLastWords()
-    if (leader !== undefined) for (const { id, lost } of cluster.members) if (lost) cluster.rejoin(id, leader)
+    if (round === 20) cluster.deliverDepartureNotices()
+    if (leader !== undefined) for (const { id, hasLostDisk } of cluster.members) if (hasLostDisk) cluster.rejoin(id, leader)
     if (leader !== undefined && round > 30 && !proposed) proposed = cluster.propose(leader, 'the last')
     const last = cluster.committed.at(-1)
     const caughtUp = membersOf(cluster.membership).every(id => cluster.member(id).applied === cluster.acknowledged)

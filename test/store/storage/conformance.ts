@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { featureCases } from './features.js'
-import { type StorageHarness, scopeOf } from './harness.js'
+import { createScope, type StorageHarness } from './harness.js'
 import { packedCases } from './packed.js'
 import { requestCases } from './requests.js'
 import { watchCases } from './watches.js'
@@ -16,7 +16,7 @@ export function storageConformance(name: string, start: () => Promise<StorageHar
     try {
       await storage.until('the storage responds', async () => (await storage.ask('revision')).ok)
       for (const { name, run } of [...requestCases, ...watchCases, ...featureCases, ...packedCases]) {
-        await t.test(name, { timeout: timeoutMs }, async t => run(t, storage, await scopeOf(storage)))
+        await t.test(name, { timeout: timeoutMs }, async t => run(t, storage, await createScope(storage)))
       }
     } finally {
       await storage.close()

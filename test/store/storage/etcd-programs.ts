@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process'
 import * as path from 'node:path'
-import { unpacked } from '../../../build/debian.js'
+import { unpackDebianPackage } from '../../../build/debian.js'
 
 type Found = { readonly path: string } | { readonly missing: string }
 
@@ -13,7 +13,7 @@ export function findProgram(name: keyof typeof packages): Found {
   const runs = (file: string): boolean => spawnSync(file, ['--help']).error === undefined
   if (runs(name)) return { path: name }
   try {
-    const file = path.join(unpacked(packages[name]), 'usr', 'bin', name)
+    const file = path.join(unpackDebianPackage(packages[name]), 'usr', 'bin', name)
     if (runs(file)) return { path: file }
     throw new Error('it does not run')
   } catch (error) {

@@ -4,8 +4,8 @@
 import t from 'tap'
 import { storageConformance } from './conformance.js'
 import { fakeEtcd } from './fake-etcd.js'
-import { linesOf, must, put, type StorageHarness, write } from './harness.js'
-import { hostStorage } from './host-storage.js'
+import { eventLinesOf, mustSucceed, put, type StorageHarness, write } from './harness.js'
+import { startStorageOnThreads } from './host-storage.js'
 import { findEtcd, RealEtcd } from './real-etcd.js'
 
 const found = findEtcd()
@@ -15,19 +15,19 @@ const attemptMs = 1_000
 const everyKey = { key: '\0', end: '\0', startRevision: 0 }
 
 const address = 'control-0/etcd-storage'
-const storageOf = (servers: readonly string[], prefix = '/registry', compactEveryMs = 0): ReturnType<typeof hostStorage> =>
-  hostStorage([{ address, actor: 'etcd-storage', args: { servers, prefix, compactEveryMs } }])
+const startStorage = (servers: readonly string[], prefix = '/registry', compactEveryMs = 0): ReturnType<typeof startStorageOnThreads> =>
+  startStorageOnThreads([{ address, actor: 'etcd-storage', args: { servers, prefix, compactEveryMs } }])
 
 async function commit(storage: StorageHarness, key: string, value: string): Promise<number> {
   const [type, body] = write(put(key, value))
-  return (await must(storage, type, body)).revision
+  return (await mustSucceed(storage, type, body)).revision
 }
 
-const answers = (storage: StorageHarness): Promise<void> =>
+const waitUntilServing = (storage: StorageHarness): Promise<void> =>
   storage.until('the storage responds', async () => (await storage.ask('revision')).ok)
 
 /** Writes until `stopping` returns true. Like an API server, it checks whether an indeterminate write happened before it retries. */
-async function writeOn(storage: StorageHarness, key: string, stopping: () => boolean): Promise<number> {
+async function keepWriting(storage: StorageHarness, key: string, stopping: () => boolean): Promise<number> {
   for (let at = 1; ; at++) {
     const revision = (await storage.ask('range', { key }, attemptMs)) as {
       ok: true
@@ -43,7 +43,7 @@ async function writeOn(storage: StorageHarness, key: string, stopping: () => boo
 }
 
 /** A watch on one key that reopens where it left off, as the API server's does. */
-class Follower {
+class ResumingWatch {
   readonly lines: string[] = []
   opened = 0
   readonly #storage: StorageHarness
@@ -76,7 +76,7 @@ class Follower {
     const seen = await this.#storage.seen(this.#name)
     const batches = seen.batches.slice(this.#read)
     this.#read += batches.length
-    for (const line of linesOf({ batches, end: null })) this.lines.push(line)
+    for (const line of eventLinesOf({ batches, end: null })) this.lines.push(line)
     this.#revision = batches.at(-1)?.revision ?? this.#revision
     if (seen.end === null) return
     if (seen.end !== 'end' && seen.end.code === 'compacted') throw new Error('what it had not seen is gone')
@@ -91,7 +91,7 @@ if ('missing' in found) t.test('the storage works on a real etcd', { skip: found
 else {
   storageConformance('a real etcd passes the storage conformance suite', async () => {
     const etcd = await RealEtcd.start(found.etcd, 3)
-    const storage = await storageOf(etcd.urls)
+    const storage = await startStorage(etcd.urls)
     const close = async (): Promise<void> => {
       await storage.close()
       await etcd.stop()
@@ -102,21 +102,27 @@ else {
   t.test('two clusters can share one etcd and its compaction', { timeout: timeoutMs }, async t => {
     const etcd = await RealEtcd.start(found.etcd, 3)
     const compactEveryMs = 400
-    const [one, two] = await Promise.all([storageOf(etcd.urls, '/registry', compactEveryMs), storageOf(etcd.urls, '/two', compactEveryMs)])
+    const [one, two] = await Promise.all([
+      startStorage(etcd.urls, '/registry', compactEveryMs),
+      startStorage(etcd.urls, '/two', compactEveryMs)
+    ])
     t.teardown(async () => {
       await Promise.all([one.close(), two.close()])
       await etcd.stop()
     })
-    await Promise.all([answers(one), answers(two)])
+    await Promise.all([waitUntilServing(one), waitUntilServing(two)])
 
     await t.test("a write under another prefix advances a watch's revision but produces no event", async t => {
       await one.watch('one', everyKey)
-      const mine = await commit(one, '/registry/a', '1')
-      const theirs = await commit(two, '/registry/a', '2')
-      t.equal((await must(one, 'revision')).revision >= theirs, true)
-      await one.until(`the watch reaches revision ${theirs}`, async () => ((await one.seen('one')).batches.at(-1)?.revision ?? 0) >= theirs)
-      t.strictSame(linesOf(await one.seen('one')), [`put /registry/a 1 @${mine}`])
-      t.match((await must(one, 'range', { key: '/registry/', end: '/registry0' })).count, 1)
+      const ownRevision = await commit(one, '/registry/a', '1')
+      const otherRevision = await commit(two, '/registry/a', '2')
+      t.equal((await mustSucceed(one, 'revision')).revision >= otherRevision, true)
+      await one.until(
+        `the watch reaches revision ${otherRevision}`,
+        async () => ((await one.seen('one')).batches.at(-1)?.revision ?? 0) >= otherRevision
+      )
+      t.strictSame(eventLinesOf(await one.seen('one')), [`put /registry/a 1 @${ownRevision}`])
+      t.match((await mustSucceed(one, 'range', { key: '/registry/', end: '/registry0' })).count, 1)
       t.hasStrict(await one.ask('range', { key: '/two/a' }), { ok: false, error: { code: 'invalid', definite: true } })
     })
 
@@ -147,40 +153,40 @@ else {
     },
     async t => {
       const etcd = await RealEtcd.start(found.etcd, 3)
-      const storage = await storageOf(etcd.urls)
+      const storage = await startStorage(etcd.urls)
       t.teardown(async () => {
         await storage.close()
         await etcd.stop()
       })
-      await answers(storage)
+      await waitUntilServing(storage)
       const inUse = async (): Promise<string> => String(storage.runtime.facts.of(address)?.endpoint)
-      for (const [what, victim, isKilled] of [
+      for (const [scenario, victim, isKilled] of [
         ['the leader dies', () => etcd.leader(), true],
         ['the member in use dies', inUse, true],
         ['the member in use holds still', inUse, false]
       ] as const) {
-        const key = `/registry/counters/${what.replaceAll(' ', '-')}`
-        const { revision } = await must(storage, 'revision')
-        const follower = new Follower(storage, key, revision)
+        const key = `/registry/counters/${scenario.replaceAll(' ', '-')}`
+        const { revision } = await mustSucceed(storage, 'revision')
+        const watcher = new ResumingWatch(storage, key, revision)
         let stopping = false
-        const writing = writeOn(storage, key, () => stopping)
-        await follower.until(20)
-        const struck = await victim()
-        if (isKilled) await etcd.kill(struck)
-        else etcd.pause(struck, true)
-        await follower.until(follower.lines.length + 20)
+        const writing = keepWriting(storage, key, () => stopping)
+        await watcher.until(20)
+        const victimUrl = await victim()
+        if (isKilled) await etcd.kill(victimUrl)
+        else etcd.pause(victimUrl, true)
+        await watcher.until(watcher.lines.length + 20)
         stopping = true
         const total = await writing
-        await follower.until(total)
-        await follower.close()
+        await watcher.until(total)
+        await watcher.close()
         t.strictSame(
-          follower.lines.map(line => Number(line.split(' ')[2])),
+          watcher.lines.map(line => Number(line.split(' ')[2])),
           Array.from({ length: total }, (_, at) => at + 1),
-          `${what}: all ${total} writes are seen once, across ${follower.opened} watches`
+          `${scenario}: all ${total} writes are seen once, across ${watcher.opened} watches`
         )
-        if (isKilled) etcd.restart(struck)
-        else etcd.pause(struck, false)
-        await etcd.whole()
+        if (isKilled) etcd.restart(victimUrl)
+        else etcd.pause(victimUrl, false)
+        await etcd.waitUntilHealthy()
       }
     }
   )
@@ -196,12 +202,12 @@ else {
         RealEtcd.start(found.etcd, 1)
       ])
       const [urlA, urlB] = [a.urls[0] as string, b.urls[0] as string]
-      await guarded.demandUsers()
+      await guarded.enableAuth()
       const [tooOld, both, other, denied] = await Promise.all([
-        storageOf([old.url]),
-        storageOf([urlA, urlB]),
-        storageOf([urlB]),
-        storageOf(guarded.urls)
+        startStorage([old.url]),
+        startStorage([urlA, urlB]),
+        startStorage([urlB]),
+        startStorage(guarded.urls)
       ])
       t.teardown(async () => {
         old.stop()
@@ -218,11 +224,11 @@ else {
         problem: /denies read access .*: etcdserver: user name is empty/
       })
 
-      await Promise.all([answers(both), answers(other)])
+      await Promise.all([waitUntilServing(both), waitUntilServing(other)])
       const inUse = String(both.runtime.facts.of(address)?.endpoint)
       t.ok([urlA, urlB].includes(inUse))
       const [used, unused] = inUse === urlA ? [a, b] : [b, a]
-      const { revision } = await must(both, 'revision')
+      const { revision } = await mustSucceed(both, 'revision')
       used.pause(inUse, true)
       const [type, body] = write(put('/registry/a', '1'))
       t.hasStrict(
@@ -236,11 +242,11 @@ else {
         'the storage does not fail over to a different etcd cluster'
       )
       used.pause(inUse, false)
-      await answers(both)
+      await waitUntilServing(both)
       t.equal(both.runtime.facts.of(address)?.endpoint, inUse)
-      t.ok((await must(both, 'revision')).revision <= revision + 1)
-      const untouched = await storageOf(unused.urls)
-      await answers(untouched)
+      t.ok((await mustSucceed(both, 'revision')).revision <= revision + 1)
+      const untouched = await startStorage(unused.urls)
+      await waitUntilServing(untouched)
       t.hasStrict(await untouched.ask('range', { key: '/registry/a' }), { ok: true, value: { count: 0, revision: 1 } })
       await untouched.close()
     }

@@ -6,21 +6,21 @@
 import type { Test } from 'tap'
 import type { Failure, Outcome } from '../../../lib/runtime/actor/index.js'
 import type { StoreCompare, StoreOp, StoreWatch, StoreWatchBatch } from '../../../lib/store/storage/index.js'
-import type { Seen } from './probe.js'
+import type { WatchRecord } from './probe.js'
 
 export interface StorageHarness {
   ask(type: string, body?: unknown, timeoutMs?: number): Promise<Outcome<any>>
   watch(name: string, watch: StoreWatch, options?: { readonly window?: number; readonly held?: boolean }): Promise<Outcome<null>>
   release(name: string): Promise<void>
   closeWatch(name: string): Promise<void>
-  seen(name: string): Promise<Seen>
-  /** Waits until the condition holds. After a generous timeout, it rejects with an error that includes `what`. */
-  until(what: string, holds: () => Promise<boolean>): Promise<void>
+  seen(name: string): Promise<WatchRecord>
+  /** Waits until the condition holds. After a generous timeout, it rejects with an error that includes `description`. */
+  until(description: string, condition: () => Promise<boolean>): Promise<void>
   close(): Promise<void>
 }
 
 /** The key prefix and the starting revision of one case. */
-export interface Scope {
+export interface CaseScope {
   key(name: string): string
   /** The range that covers all keys of the case. */
   readonly all: { readonly key: string; readonly end: string }
@@ -30,21 +30,21 @@ export interface Scope {
 
 export interface StorageCase {
   readonly name: string
-  readonly run: (t: Test, storage: StorageHarness, scope: Scope) => Promise<void>
+  readonly run: (t: Test, storage: StorageHarness, scope: CaseScope) => Promise<void>
 }
 
 let scopes = 0
 
-export async function scopeOf(storage: StorageHarness): Promise<Scope> {
+export async function createScope(storage: StorageHarness): Promise<CaseScope> {
   const prefix = `/registry/conformance/${++scopes}/`
   return {
     key: name => prefix + name,
     all: { key: prefix, end: `${prefix.slice(0, -1)}0` },
-    revision: (await must(storage, 'revision')).revision
+    revision: (await mustSucceed(storage, 'revision')).revision
   }
 }
 
-export async function must(storage: StorageHarness, type: string, body?: unknown): Promise<any> {
+export async function mustSucceed(storage: StorageHarness, type: string, body?: unknown): Promise<any> {
   const outcome = await storage.ask(type, body)
   if (!outcome.ok) throw new Error(`${type} failed: ${JSON.stringify(outcome.error)}`)
   return outcome.value
@@ -52,22 +52,22 @@ export async function must(storage: StorageHarness, type: string, body?: unknown
 
 // Requests and responses.
 
-export type Step = readonly [request: readonly [type: string, body?: unknown], gives: unknown]
+export type ScriptStep = readonly [request: readonly [type: string, body?: unknown], gives: unknown]
 
 /** Builds a case from a list of requests and their expected outcomes. */
-export const script = (name: string, steps: (scope: Scope) => readonly Step[]): StorageCase => ({
+export const scriptedCase = (name: string, steps: (scope: CaseScope) => readonly ScriptStep[]): StorageCase => ({
   name,
   async run(t, storage, scope) {
-    for (const [[type, body], gives] of steps(scope)) {
-      const outcome = legible(await storage.ask(type, body))
-      t.strictSame(projected(outcome, gives), gives, `${type} ${JSON.stringify(legible(body))} has the expected outcome`)
+    for (const [[type, body], expected] of steps(scope)) {
+      const outcome = bytesToText(await storage.ask(type, body))
+      t.strictSame(projectOnto(outcome, expected), expected, `${type} ${JSON.stringify(bytesToText(body))} has the expected outcome`)
     }
   }
 })
 
-export const gives = (value: unknown) => ({ ok: true, value })
+export const succeedsWith = (value: unknown) => ({ ok: true, value })
 /** The expected outcome of a request that is rejected without any effect. */
-export const refused = (code: string, detail?: string) => ({
+export const rejectedWith = (code: string, detail?: string) => ({
   ok: false,
   error: { code, definite: true, ...(detail === undefined ? {} : { detail }) }
 })
@@ -99,51 +99,53 @@ export const kv = (key: string, value: string, createRevision: number, modRevisi
 })
 
 /** Converts all byte arrays in a value to strings, so that expectations are readable. */
-export function legible(value: unknown): unknown {
+export function bytesToText(value: unknown): unknown {
   if (value instanceof Uint8Array) return String.fromCharCode(...value)
-  if (Array.isArray(value)) return value.map(legible)
+  if (Array.isArray(value)) return value.map(bytesToText)
   if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, legible(member)]))
+  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, bytesToText(member)]))
 }
 
 /** Reduces a value to the fields that `pattern` has. Arrays keep all their items. */
-export function projected(value: unknown, pattern: unknown): unknown {
-  if (Array.isArray(value) && Array.isArray(pattern)) return value.map((item, at) => projected(item, pattern[at]))
+export function projectOnto(value: unknown, pattern: unknown): unknown {
+  if (Array.isArray(value) && Array.isArray(pattern)) return value.map((item, at) => projectOnto(item, pattern[at]))
   if (typeof value !== 'object' || value === null || typeof pattern !== 'object' || pattern === null || Array.isArray(value)) return value
-  const known = value as Readonly<Record<string, unknown>>
-  return Object.fromEntries(Object.entries(pattern).flatMap(([name, of]) => (name in known ? [[name, projected(known[name], of)]] : [])))
+  const record = value as Readonly<Record<string, unknown>>
+  return Object.fromEntries(
+    Object.entries(pattern).flatMap(([name, subpattern]) => (name in record ? [[name, projectOnto(record[name], subpattern)]] : []))
+  )
 }
 
 // Watches --------------------------------------------------------------------------------------------
 
 /** Formats an event, such as `put /key v1 @5` or `delete /key @6`. */
-export const line = ({ type, kv: { key, value, modRevision } }: StoreWatchBatch['events'][number]): string =>
-  type === 'put' ? `put ${key} ${legible(value)} @${modRevision}` : `delete ${key} @${modRevision}`
+export const formatEvent = ({ type, kv: { key, value, modRevision } }: StoreWatchBatch['events'][number]): string =>
+  type === 'put' ? `put ${key} ${bytesToText(value)} @${modRevision}` : `delete ${key} @${modRevision}`
 
-export const linesOf = ({ batches }: Seen): string[] => batches.flatMap(batch => batch.events.map(line))
+export const eventLinesOf = ({ batches }: WatchRecord): string[] => batches.flatMap(batch => batch.events.map(formatEvent))
 
 export const endOf = async (storage: StorageHarness, name: string): Promise<Failure | 'end' | null> => (await storage.seen(name)).end
 
 /** Waits for at least `count` events, and returns all events so far as text. */
-export async function eventsOf(storage: StorageHarness, name: string, count: number): Promise<string[]> {
-  await storage.until(`the watch ${name} receives ${count} events`, async () => linesOf(await storage.seen(name)).length >= count)
-  return linesOf(await storage.seen(name))
+export async function waitForEvents(storage: StorageHarness, name: string, count: number): Promise<string[]> {
+  await storage.until(`the watch ${name} receives ${count} events`, async () => eventLinesOf(await storage.seen(name)).length >= count)
+  return eventLinesOf(await storage.seen(name))
 }
 
 /** Returns a description of each event or batch that a watch delivered twice or out of order. */
-export function disorderOf({ batches }: Seen): string[] {
-  const found: string[] = []
-  let told = 0
+export function findOrderViolations({ batches }: WatchRecord): string[] {
+  const violations: string[] = []
+  let lastBatchRevision = 0
   let last = 0
   for (const { revision, events } of batches) {
-    if (revision < told) found.push(`batch of ${revision} after one of ${told}`)
+    if (revision < lastBatchRevision) violations.push(`batch of ${revision} after one of ${lastBatchRevision}`)
     for (const { kv } of events) {
-      if (kv.modRevision <= told) found.push(`event of ${kv.modRevision} after ${told} was told`)
-      if (kv.modRevision < last) found.push(`event of ${kv.modRevision} after one of ${last}`)
-      if (kv.modRevision > revision) found.push(`event of ${kv.modRevision} in a batch of ${revision}`)
+      if (kv.modRevision <= lastBatchRevision) violations.push(`event of ${kv.modRevision} after ${lastBatchRevision} was told`)
+      if (kv.modRevision < last) violations.push(`event of ${kv.modRevision} after one of ${last}`)
+      if (kv.modRevision > revision) violations.push(`event of ${kv.modRevision} in a batch of ${revision}`)
       last = kv.modRevision
     }
-    told = revision
+    lastBatchRevision = revision
   }
-  return found
+  return violations
 }

@@ -1,11 +1,11 @@
 // Tests the translation of keys, versions and failures between our storage protocol and etcd.
 
 import t from 'tap'
-import { isOfMember, isOfTls, refusalOf } from '../../../lib/store/etcd-storage/failures.js'
-import { History } from '../../../lib/store/etcd-storage/history.js'
-import { KeyPrefix, Translation } from '../../../lib/store/etcd-storage/index.js'
-import { type Call, verify } from '../../../lib/store/etcd-storage/verification.js'
-import { misfitOfVersion, progressIsReliable } from '../../../lib/store/etcd-storage/version.js'
+import { isMemberFailure, isTlsFailure, toStorageRejection } from '../../../lib/store/etcd-storage/failures.js'
+import { ObservedHistory } from '../../../lib/store/etcd-storage/history.js'
+import { EtcdTranslator, KeyPrefix } from '../../../lib/store/etcd-storage/index.js'
+import { type Call, verifyMember } from '../../../lib/store/etcd-storage/verification.js'
+import { checkEtcdVersion, hasReliableProgress } from '../../../lib/store/etcd-storage/version.js'
 
 t.test('keys are mapped under the etcd prefix, with or without slashes around it', async t => {
   const table: readonly (readonly [prefix: string, key: string, inEtcd: string | undefined])[] = [
@@ -26,10 +26,10 @@ t.test('keys are mapped under the etcd prefix, with or without slashes around it
   t.strictSame(prefix.rangeToEtcd('\0', '\0'), { key: '/a/', end: '/a0' }, 'the range of all keys maps to the prefix only')
   t.strictSame(prefix.rangeToEtcd('/registry/', '/registry0'), { key: '/a/', end: '/a0' })
   t.equal(prefix.rangeToEtcd('/registry/', '\0'), undefined, 'an open-ended range is rejected because it would exceed the prefix')
-  const translation = new Translation(prefix)
+  const translation = new EtcdTranslator(prefix)
   const inTxn = { compares: [], success: [{ type: 'put', key: '/elsewhere', value: new Uint8Array(0) }], failure: [] } as const
-  for (const refused of [translation.rangeRequest({ key: '/elsewhere' }), translation.txnRequest(inTxn)])
-    t.match(refused, { code: 'invalid', definite: true, detail: /elsewhere/ })
+  for (const rejection of [translation.rangeRequest({ key: '/elsewhere' }), translation.txnRequest(inTxn)])
+    t.match(rejection, { code: 'invalid', definite: true, detail: /elsewhere/ })
 })
 
 t.test('a watch on all of etcd returns only our events, but advances its revision past the others', async t => {
@@ -38,7 +38,7 @@ t.test('a watch on all of etcd returns only our events, but advances its revisio
   // While a watch catches up, etcd sends old events with the newest revision in the header.
   const header = { clusterId: 1n, memberId: 1n, revision: 20 }
   const response = { header, created: false, canceled: false, compactRevision: 0, cancelReason: '', events }
-  const translation = new Translation(new KeyPrefix('/a'))
+  const translation = new EtcdTranslator(new KeyPrefix('/a'))
   t.match(translation.watchBatch(response), { revision: 8, events: { length: 1, 0: { kv: { key: '/registry/pods/b' } } } })
   t.strictSame(translation.watchBatch({ ...response, events: [] }), { revision: 20, events: [] })
 })
@@ -58,8 +58,8 @@ t.test('the etcd version determines whether it is usable and whether its progres
     ['', false, false]
   ]
   for (const [version, usable, progress] of table) {
-    t.equal(misfitOfVersion(version) === undefined, usable, `version ${version} is accepted or rejected correctly`)
-    t.equal(progressIsReliable(version), progress, `the progress notifications of version ${version} are classified correctly`)
+    t.equal(checkEtcdVersion(version) === undefined, usable, `version ${version} is accepted or rejected correctly`)
+    t.equal(hasReliableProgress(version), progress, `the progress notifications of version ${version} are classified correctly`)
   }
 })
 
@@ -78,11 +78,11 @@ t.test('each etcd failure maps to an error code, to definite or indefinite, and 
     ['timeout', '', true, 'unavailable', false, true],
     ['UNKNOWN', 'raft proposal dropped', true, 'unavailable', false, true]
   ]
-  for (const [code, detail, sent, called, definite, another] of table) {
+  for (const [code, detail, sent, expectedCode, definite, triesOtherMember] of table) {
     const definiteHere = !sent || code === 'OUT_OF_RANGE' || code === 'INVALID_ARGUMENT'
     const failure = { code, detail, definite: definiteHere }
-    t.hasStrict(refusalOf(failure), { code: called, definite }, detail)
-    t.equal(isOfMember(failure), another, `the failover decision is correct for "${detail}"`)
+    t.hasStrict(toStorageRejection(failure), { code: expectedCode, definite }, detail)
+    t.equal(isMemberFailure(failure), triesOtherMember, `the failover decision is correct for "${detail}"`)
   }
   for (const detail of [
     'self-signed certificate',
@@ -90,14 +90,14 @@ t.test('each etcd failure maps to an error code, to definite or indefinite, and 
     'wrong version number',
     'ERR_TLS_CERT_ALTNAME_INVALID'
   ])
-    t.ok(isOfTls({ code: 'UNAVAILABLE', detail, definite: true }), detail)
-  t.notOk(isOfTls({ code: 'UNAVAILABLE', detail: 'connect ECONNREFUSED 127.0.0.1:1', definite: true }))
+    t.ok(isTlsFailure({ code: 'UNAVAILABLE', detail, definite: true }), detail)
+  t.notOk(isTlsFailure({ code: 'UNAVAILABLE', detail: 'connect ECONNREFUSED 127.0.0.1:1', definite: true }))
 })
 
 t.test('an etcd member is accepted even if it hides its version from non-root users and has compacted the last seen revision', async t => {
-  const history = new History()
+  const history = new ObservedHistory()
   const kv = { key: '/registry/a', createRevision: 5, modRevision: 5, version: 1, value: new Uint8Array(1), lease: 0 }
-  history.watched({ created: false, canceled: false, compactRevision: 0, cancelReason: '', events: [{ type: 0, kv }] })
+  history.recordWatchResponse({ created: false, canceled: false, compactRevision: 0, cancelReason: '', events: [{ type: 0, kv }] })
   const outcomes = [
     { ok: false, error: { code: 'PERMISSION_DENIED', detail: 'etcdserver: permission denied', definite: true } },
     { ok: true, value: { header: { clusterId: 7n, revision: 1_000 }, kvs: [] } },
@@ -106,7 +106,7 @@ t.test('an etcd member is accepted even if it hides its version from non-root us
   const call: Call = function* () {
     return yield { step: 'sleep', clock: 'real', delayMs: 0 }
   }
-  const flow = verify('e', call, { prefix: new KeyPrefix('/registry'), clusterId: 7n, history })
+  const flow = verifyMember('e', call, { prefix: new KeyPrefix('/registry'), clusterId: 7n, history })
   const last = outcomes.reduce((_step, outcome) => flow.next(outcome), flow.next())
   t.strictSame(last, { done: true, value: { clusterId: 7n, version: '' } })
 })

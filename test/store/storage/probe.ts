@@ -19,7 +19,7 @@ export interface ProbeProtocol {
   /** Reads a watch that was held. */
   release(watch: { readonly name: string }): void
   close(watch: { readonly name: string }): void
-  seen(watch: { readonly name: string }): Seen
+  seen(watch: { readonly name: string }): WatchRecord
 }
 
 export interface WatchRequest {
@@ -30,7 +30,7 @@ export interface WatchRequest {
   readonly held: boolean
 }
 
-export interface Seen {
+export interface WatchRecord {
   readonly batches: readonly StoreWatchBatch[]
   /** How the stream ended, if it did. */
   readonly end: Failure | 'end' | null
@@ -54,9 +54,9 @@ export const probe: Actor<ProbeProtocol, void, Map<string, Watch>> = {
     *watch(ctx, state, { to, name, watch, window, held }) {
       const opened = yield* open(to as string as StoreRef, openTimeoutMs, 'watch', watch, window)
       if (!opened.ok) return opened
-      const kept: Watch = { source: opened.value, batches: [], end: null }
-      state.set(name, kept)
-      if (!held) read(ctx, kept)
+      const entry: Watch = { source: opened.value, batches: [], end: null }
+      state.set(name, entry)
+      if (!held) read(ctx, entry)
       return { ok: true, value: null } as const
     },
     release(ctx, state, { name }) {

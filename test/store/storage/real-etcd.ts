@@ -93,7 +93,7 @@ export class RealEtcd {
   }
 
   /** Enables authentication. This works only without TLS. */
-  async demandUsers(): Promise<void> {
+  async enableAuth(): Promise<void> {
     const url = await this.leader()
     const user = { name: 'root', password: 'secret' }
     for (const [path, body] of [
@@ -102,13 +102,13 @@ export class RealEtcd {
       ['user/grant', { user: 'root', role: 'root' }],
       ['enable', {}]
     ] as const) {
-      const answer = await fetch(`${url}/v3/auth/${path}`, { method: 'POST', body: JSON.stringify(body) })
-      if (!answer.ok) throw new Error(`${path}: ${await answer.text()}`)
+      const response = await fetch(`${url}/v3/auth/${path}`, { method: 'POST', body: JSON.stringify(body) })
+      if (!response.ok) throw new Error(`${path}: ${await response.text()}`)
     }
   }
 
   /** Waits until all members follow the same leader. This works only without TLS. */
-  whole(): Promise<void> {
+  waitUntilHealthy(): Promise<void> {
     return this.until('all members follow the same leader', async () => {
       const leaders = await Promise.all(this.#members.map(async ({ url }) => (await this.#status(url))?.leader))
       return leaders[0] !== undefined && leaders.every(leader => leader === leaders[0] && leader !== '0')
@@ -118,8 +118,8 @@ export class RealEtcd {
   async #status(url: string): Promise<{ readonly header: { readonly member_id: string }; readonly leader?: string } | undefined> {
     try {
       const signal = AbortSignal.timeout(statusTimeoutMs)
-      const answer = await fetch(`${url}/v3/maintenance/status`, { method: 'POST', body: '{}', signal })
-      return (await answer.json()) as { header: { member_id: string }; leader?: string }
+      const response = await fetch(`${url}/v3/maintenance/status`, { method: 'POST', body: '{}', signal })
+      return (await response.json()) as { header: { member_id: string }; leader?: string }
     } catch {
       return undefined
     }
@@ -128,9 +128,9 @@ export class RealEtcd {
   /** Kills a member immediately, as a power loss would. */
   async kill(url: string): Promise<void> {
     const { process } = this.#memberAt(url)
-    const gone = new Promise(resolve => process.once('exit', resolve))
+    const exited = new Promise(resolve => process.once('exit', resolve))
     process.kill('SIGKILL')
-    await gone
+    await exited
   }
 
   restart(url: string): void {
@@ -140,15 +140,15 @@ export class RealEtcd {
   /** Stops a member briefly to copy its files. Returns a function that restores that copy. This works only without TLS. */
   async backUp(url: string): Promise<() => Promise<void>> {
     const files = path.join(this.#directory, this.#memberAt(url).name)
-    const stopped = async (work: () => void): Promise<void> => {
+    const whileStopped = async (work: () => void): Promise<void> => {
       await this.kill(url)
       work()
       this.restart(url)
       await this.leader()
     }
-    await stopped(() => cpSync(files, `${files}.copy`, { recursive: true }))
+    await whileStopped(() => cpSync(files, `${files}.copy`, { recursive: true }))
     return () =>
-      stopped(() => {
+      whileStopped(() => {
         rmSync(files, { recursive: true })
         renameSync(`${files}.copy`, files)
       })
@@ -181,10 +181,10 @@ export class RealEtcd {
   }
 
   /** Waits until the condition holds. The timeout error includes the members' output. */
-  async until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  async until(description: string, condition: () => Promise<boolean>): Promise<void> {
     const untilMs = performance.now() + startTimeoutMs
-    while (!(await holds())) {
-      if (performance.now() > untilMs) throw new Error(`in vain: ${what}\n${this.#members.map(({ output }) => output).join('\n')}`)
+    while (!(await condition())) {
+      if (performance.now() > untilMs) throw new Error(`in vain: ${description}\n${this.#members.map(({ output }) => output).join('\n')}`)
       await sleep(pollMs)
     }
   }

@@ -14,8 +14,17 @@ const packr = new Packr({ sequential: true })
 const unpackr = new Unpackr({ sequential: true, structures: [] })
 
 /** `to` is the member that receives the requests. */
-export async function simStorage(seed: number, store: AnyActor, members: readonly string[], to: string): Promise<StorageHarness> {
-  const world = new World({ seed, ports: storePorts, handover: { wireCopy: body => unpackr.unpack(packr.pack(body)), wireCopyShare: 0.5 } })
+export async function startSimulatedStorage(
+  seed: number,
+  store: AnyActor,
+  members: readonly string[],
+  to: string
+): Promise<StorageHarness> {
+  const world = new World({
+    seed,
+    ports: storePorts,
+    messagePassing: { wireCopy: body => unpackr.unpack(packr.pack(body)), wireCopyShare: 0.5 }
+  })
   for (const member of members) world.start(member, store, { clusterId: 'conformance', members })
   world.start(address, probe)
   const call = <T>(type: string, body: unknown): T => {
@@ -24,7 +33,7 @@ export async function simStorage(seed: number, store: AnyActor, members: readonl
     return outcome.value as T
   }
   // Yield before running the simulation, so that concurrent requests are all sent before the first one completes.
-  const together = async <T>(type: string, body: unknown): Promise<T> => {
+  const callConcurrently = async <T>(type: string, body: unknown): Promise<T> => {
     const pending = world.client.ask(address, limitMs, type as 'ask', body as never)
     await Promise.resolve()
     if (!world.runUntil(() => pending.done, world.nowMs + limitMs)) throw new Error('the world stands still')
@@ -33,15 +42,15 @@ export async function simStorage(seed: number, store: AnyActor, members: readonl
     return outcome.value as T
   }
   return {
-    ask: (type, body, timeoutMs = limitMs / 2) => together('ask', { to, type, body, timeoutMs }),
+    ask: (type, body, timeoutMs = limitMs / 2) => callConcurrently('ask', { to, type, body, timeoutMs }),
     watch: async (name, watch, { window = 256, held = false } = {}) => call('watch', { to, name, watch, window, held }),
     release: async name => call('release', { name }),
     closeWatch: async name => call('close', { name }),
     seen: async name => call('seen', { name }),
-    async until(what, holds) {
+    async until(description, condition) {
       const untilMs = world.nowMs + limitMs
-      while (!(await holds())) {
-        if (world.nowMs > untilMs) throw new Error(`in vain: ${what}`)
+      while (!(await condition())) {
+        if (world.nowMs > untilMs) throw new Error(`in vain: ${description}`)
         world.run(world.nowMs + pollMs)
       }
     },

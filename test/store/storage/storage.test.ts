@@ -5,22 +5,24 @@ import type { EtcdArgs } from '../../../actors/etcd.js'
 import { load } from '../../../actors/roster.js'
 import { canListen } from '../../../lib/cluster/free-port.js'
 import { storageConformance } from './conformance.js'
-import { hostStorage } from './host-storage.js'
-import { simStorage } from './sim-storage.js'
+import { startStorageOnThreads } from './host-storage.js'
+import { startSimulatedStorage } from './sim-storage.js'
 
 const members = ['control-0/store', 'control-1/store', 'control-2/store']
 const store = await load('store')
 const args = { clusterId: 'conformance', members }
 
 storageConformance('our store passes the conformance suite on worker threads', () =>
-  hostStorage(members.map(address => ({ address, actor: 'store', args })))
+  startStorageOnThreads(members.map(address => ({ address, actor: 'store', args })))
 )
-storageConformance('our store passes the conformance suite in the simulator', () => simStorage(2, store, members, members[1] as string))
+storageConformance('our store passes the conformance suite in the simulator', () =>
+  startSimulatedStorage(2, store, members, members[1] as string)
+)
 storageConformance('our store passes the conformance suite through its etcd API', async () => {
   // Each gateway listens on the first port plus its machine's number.
   let firstPort = 16_000 + (process.pid % 900) * members.length // Stay below the ephemeral port range, which starts at 32,768.
   const free = (): Promise<boolean[]> => Promise.all(members.map((_, at) => canListen('127.0.0.1', firstPort + at)))
-  while (!(await free()).every(one => one)) firstPort += members.length
+  while (!(await free()).every(isFree => isFree)) firstPort += members.length
   const servers = members.map((_, at) => `http://127.0.0.1:${firstPort + at}`)
   const gateway: EtcdArgs = { cluster: 'conformance', listen: { address: '127.0.0.1', firstPort } }
   const to = 'client-0/etcd-storage'
@@ -29,5 +31,5 @@ storageConformance('our store passes the conformance suite through its etcd API'
     ...members.map((_, at) => ({ address: `control-${at}/etcd`, actor: 'etcd', args: gateway })),
     { address: to, actor: 'etcd-storage', args: { servers, prefix: '/registry', compactEveryMs: 0 } }
   ]
-  return hostStorage(actors, to)
+  return startStorageOnThreads(actors, to)
 })

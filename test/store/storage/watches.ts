@@ -5,17 +5,17 @@
 // - A watch on all keys reaches every revision.
 
 import {
+  bytesToText,
   del,
-  disorderOf,
   endOf,
-  eventsOf,
-  legible,
-  linesOf,
-  must,
-  projected,
+  eventLinesOf,
+  findOrderViolations,
+  mustSucceed,
+  projectOnto,
   put,
   type StorageCase,
   type StorageHarness,
+  waitForEvents,
   write
 } from './harness.js'
 
@@ -24,14 +24,14 @@ const everyKey = { key: '\0', end: '\0' }
 
 async function commit(storage: StorageHarness, ...ops: Parameters<typeof write>): Promise<number> {
   const [type, body] = write(...ops)
-  return (await must(storage, type, body)).revision
+  return (await mustSucceed(storage, type, body)).revision
 }
 
 /**
  * A watch "from now" starts at the revision of the member that serves it, which may lag behind the member that
  * acknowledged a write.
  */
-const reached = (storage: StorageHarness, key: string, revision: number): Promise<void> =>
+const waitForRevision = (storage: StorageHarness, key: string, revision: number): Promise<void> =>
   storage.until(`the member reaches revision ${revision}`, async () => {
     const read = await storage.ask('range', { key, serializable: true })
     return read.ok && read.value.revision >= revision
@@ -41,19 +41,19 @@ export const watchCases: readonly StorageCase[] = [
   {
     name: 'a watch from now receives only later puts and deletes in its range',
     async run(t, storage, { key, revision: r }) {
-      await reached(storage, key('b1'), await commit(storage, put(key('b1'), 'before')))
+      await waitForRevision(storage, key('b1'), await commit(storage, put(key('b1'), 'before')))
       t.strictSame(await storage.watch('now', { key: key('b'), end: key('c'), startRevision: 0 }), ok)
       await commit(storage, put(key('a')))
       await commit(storage, put(key('b1'), 'after'))
       await commit(storage, put(key('c')))
       await commit(storage, del(key('b1')))
       await commit(storage, put(key('b1'), 'again'))
-      t.strictSame(await eventsOf(storage, 'now', 3), [
+      t.strictSame(await waitForEvents(storage, 'now', 3), [
         `put ${key('b1')} after @${r + 3}`,
         `delete ${key('b1')} @${r + 5}`,
         `put ${key('b1')} again @${r + 6}`
       ])
-      t.strictSame(disorderOf(await storage.seen('now')), [])
+      t.strictSame(findOrderViolations(await storage.seen('now')), [])
     }
   },
   {
@@ -64,16 +64,16 @@ export const watchCases: readonly StorageCase[] = [
       await commit(storage, del(key('b')))
       t.strictSame(await storage.watch('past', { ...all, startRevision: r + 2 }), ok)
       t.strictSame(await storage.watch('one', { key: key('b'), startRevision: r + 1 }), ok)
-      await eventsOf(storage, 'past', 3)
+      await waitForEvents(storage, 'past', 3)
       await commit(storage, put(key('c'), '4'))
-      t.strictSame(await eventsOf(storage, 'past', 4), [
+      t.strictSame(await waitForEvents(storage, 'past', 4), [
         `put ${key('a')} 2 @${r + 2}`,
         `put ${key('b')} 2 @${r + 2}`,
         `delete ${key('b')} @${r + 3}`,
         `put ${key('c')} 4 @${r + 4}`
       ])
-      t.strictSame(await eventsOf(storage, 'one', 2), [`put ${key('b')} 2 @${r + 2}`, `delete ${key('b')} @${r + 3}`])
-      t.strictSame(disorderOf(await storage.seen('past')), [])
+      t.strictSame(await waitForEvents(storage, 'one', 2), [`put ${key('b')} 2 @${r + 2}`, `delete ${key('b')} @${r + 3}`])
+      t.strictSame(findOrderViolations(await storage.seen('past')), [])
     }
   },
   {
@@ -85,11 +85,11 @@ export const watchCases: readonly StorageCase[] = [
       await commit(storage, ...names.map(name => del(name)))
       await storage.watch('past', { ...all, startRevision: r + 1 })
       for (const name of ['live', 'past']) {
-        const lines = await eventsOf(storage, name, 200)
+        const lines = await waitForEvents(storage, name, 200)
         t.strictSame(lines, [...names.map(name => `put ${name} v @${r + 1}`), ...names.map(name => `delete ${name} @${r + 2}`)])
         for (const at of [r + 1, r + 2]) {
-          const having = (await storage.seen(name)).batches.filter(batch => batch.events.some(event => event.kv.modRevision === at))
-          t.equal(having.length, 1, `the watch ${name} receives revision ${at} in one batch`)
+          const containing = (await storage.seen(name)).batches.filter(batch => batch.events.some(event => event.kv.modRevision === at))
+          t.equal(containing.length, 1, `the watch ${name} receives revision ${at} in one batch`)
         }
       }
     }
@@ -102,19 +102,19 @@ export const watchCases: readonly StorageCase[] = [
       await commit(storage, put(key('a'), '1'))
       await commit(storage, put(key('a'), '2'))
       await commit(storage, del(key('a')))
-      await eventsOf(storage, 'prev', 3)
-      await eventsOf(storage, 'plain', 3)
+      await waitForEvents(storage, 'prev', 3)
+      await waitForEvents(storage, 'plain', 3)
       const first = { key: key('a'), value: '1', createRevision: r + 1, modRevision: r + 1, version: 1, lease: 0 }
       const second = { ...first, value: '2', modRevision: r + 2, version: 2 }
-      const gone = { key: key('a'), value: '', createRevision: 0, modRevision: r + 3, version: 0, lease: 0 }
+      const tombstone = { key: key('a'), value: '', createRevision: 0, modRevision: r + 3, version: 0, lease: 0 }
       const events = async (name: string) =>
-        (await storage.seen(name)).batches.flatMap(batch => legible(batch.events) as { prev?: object }[])
+        (await storage.seen(name)).batches.flatMap(batch => bytesToText(batch.events) as { prev?: object }[])
       const expected = [
         { type: 'put', kv: first },
         { type: 'put', kv: second, prev: first },
-        { type: 'delete', kv: gone, prev: second }
+        { type: 'delete', kv: tombstone, prev: second }
       ]
-      t.strictSame(projected(await events('prev'), expected), expected)
+      t.strictSame(projectOnto(await events('prev'), expected), expected)
       t.notOk((await events('prev'))[0]?.prev, 'the first put has no previous value')
       t.notOk(
         (await events('plain')).some(event => event.prev),
@@ -127,14 +127,14 @@ export const watchCases: readonly StorageCase[] = [
     async run(t, storage, { key, all, revision: r }) {
       t.strictSame(await storage.watch('future', { ...all, startRevision: r + 3 }), ok)
       for (const value of ['1', '2', '3', '4']) await commit(storage, put(key('a'), value))
-      t.strictSame(await eventsOf(storage, 'future', 2), [`put ${key('a')} 3 @${r + 3}`, `put ${key('a')} 4 @${r + 4}`])
+      t.strictSame(await waitForEvents(storage, 'future', 2), [`put ${key('a')} 3 @${r + 3}`, `put ${key('a')} 4 @${r + 4}`])
     }
   },
   {
     name: 'a watch from a compacted revision fails before any event, and one from a retained revision works',
     async run(t, storage, { key, all, revision: r }) {
       for (const value of ['1', '2', '3']) await commit(storage, put(key('a'), value))
-      await must(storage, 'compact', { revision: r + 2 })
+      await mustSucceed(storage, 'compact', { revision: r + 2 })
       await storage.until(
         'the member has compacted',
         async () => !(await storage.ask('range', { ...all, revision: r + 1, serializable: true })).ok
@@ -144,10 +144,10 @@ export const watchCases: readonly StorageCase[] = [
       if (opened.ok) {
         await storage.until('the watch ends', async () => (await endOf(storage, 'gone')) !== null)
         t.hasStrict(await endOf(storage, 'gone'), { code: 'compacted' })
-        t.strictSame(linesOf(await storage.seen('gone')), [])
+        t.strictSame(eventLinesOf(await storage.seen('gone')), [])
       } else t.hasStrict(opened.error, { code: 'compacted', definite: true })
       t.strictSame(await storage.watch('there', { ...all, startRevision: r + 2 }), ok)
-      t.strictSame(await eventsOf(storage, 'there', 2), [`put ${key('a')} 2 @${r + 2}`, `put ${key('a')} 3 @${r + 3}`])
+      t.strictSame(await waitForEvents(storage, 'there', 2), [`put ${key('a')} 2 @${r + 2}`, `put ${key('a')} 3 @${r + 3}`])
       t.equal(await endOf(storage, 'there'), null, 'the watch stays open')
     }
   },
@@ -156,10 +156,10 @@ export const watchCases: readonly StorageCase[] = [
     async run(t, storage, { key, all, revision: r }) {
       await storage.watch('on', { ...all, startRevision: r + 1 })
       for (const value of ['1', '2']) await commit(storage, put(key('a'), value))
-      await eventsOf(storage, 'on', 2)
-      await must(storage, 'compact', { revision: r + 2 })
+      await waitForEvents(storage, 'on', 2)
+      await mustSucceed(storage, 'compact', { revision: r + 2 })
       await commit(storage, put(key('a'), '3'))
-      t.strictSame((await eventsOf(storage, 'on', 3)).at(-1), `put ${key('a')} 3 @${r + 3}`)
+      t.strictSame((await waitForEvents(storage, 'on', 3)).at(-1), `put ${key('a')} 3 @${r + 3}`)
     }
   },
   {
@@ -174,11 +174,11 @@ export const watchCases: readonly StorageCase[] = [
       for (let round = 1; from < r + count; round++) {
         const name = `round ${round}`
         await storage.watch(name, { ...all, startRevision: from + 1 }, { window: 2 })
-        await storage.until(`the watch of ${name} receives an event`, async () => linesOf(await storage.seen(name)).length > 0)
+        await storage.until(`the watch of ${name} receives an event`, async () => eventLinesOf(await storage.seen(name)).length > 0)
         const seen = await storage.seen(name)
         await storage.closeWatch(name)
-        t.strictSame(disorderOf(seen), [])
-        lines.push(...linesOf(seen))
+        t.strictSame(findOrderViolations(seen), [])
+        lines.push(...eventLinesOf(seen))
         from = (seen.batches.at(-1) as { revision: number }).revision
       }
       await writing
@@ -198,31 +198,31 @@ export const watchCases: readonly StorageCase[] = [
       for (let at = 0; at < count; at += 20) {
         await Promise.all(Array.from({ length: 20 }, (_, more) => commit(storage, put(key(String(at + more)), value))))
       }
-      t.equal((await eventsOf(storage, 'fast', count)).length, count)
-      t.strictSame(linesOf(await storage.seen('slow')), [])
+      t.equal((await waitForEvents(storage, 'fast', count)).length, count)
+      t.strictSame(eventLinesOf(await storage.seen('slow')), [])
       await storage.release('slow')
       const revisions = async (name: string) =>
         (await storage.seen(name)).batches.flatMap(batch => batch.events.map(event => event.kv.modRevision))
-      await eventsOf(storage, 'slow', count)
+      await waitForEvents(storage, 'slow', count)
       t.strictSame(
         await revisions('slow'),
         Array.from({ length: count }, (_, at) => r + 1 + at)
       )
-      t.strictSame(disorderOf(await storage.seen('slow')), [])
+      t.strictSame(findOrderViolations(await storage.seen('slow')), [])
     }
   },
   {
     name: 'a watch on all keys reaches every acknowledged revision',
     async run(t, storage, { key, revision: r }) {
       await storage.watch('every', { ...everyKey, startRevision: r + 1 })
-      const told = async (): Promise<number> => (await storage.seen('every')).batches.at(-1)?.revision ?? 0
+      const watchRevision = async (): Promise<number> => (await storage.seen('every')).batches.at(-1)?.revision ?? 0
       for (let round = 1; round <= 3; round++) {
         await commit(storage, put(key('a'), 'x'), put(key('b'), 'y'))
-        const { revision } = await must(storage, 'revision')
-        await storage.until(`the watch reaches revision ${revision}`, async () => (await told()) >= revision)
-        t.equal(await told(), r + round, 'the watch does not report a future revision')
+        const { revision } = await mustSucceed(storage, 'revision')
+        await storage.until(`the watch reaches revision ${revision}`, async () => (await watchRevision()) >= revision)
+        t.equal(await watchRevision(), r + round, 'the watch does not report a future revision')
       }
-      t.strictSame(disorderOf(await storage.seen('every')), [])
+      t.strictSame(findOrderViolations(await storage.seen('every')), [])
     }
   }
 ]

@@ -3,10 +3,10 @@
 import t from 'tap'
 import { crc32c, integerBelow, seededRandom } from '../../../lib/runtime/std/index.js'
 import { sectorBytes, type WalBatch, type WalEntry, type WalSegment, WalWriter } from '../../../lib/store/wal/index.js'
-import { Disk, identity, isState, recover, verdictOf, write } from './logs.js'
+import { FakeDisk, identity, matchesState, recover, verdictOf, writeRandomLog } from './logs.js'
 
 t.test('after a crash at any byte of the last save, recovery returns exactly the earlier batches', async t => {
-  const { disk, states } = write(5, 16, 70, 800, 1536)
+  const { disk, states } = writeRandomLog(5, 16, 70, 800, 1536)
   let done = 0
   let checked = 0
   let segment = 1
@@ -15,11 +15,11 @@ t.test('after a crash at any byte of the last save, recovery returns exactly the
     const last = ends.at(-1) as number
     for (let cut = 0; cut <= last; cut++) {
       const count = done + ends.filter(end => end <= cut).length
-      const whole = cut === 0 || ends.includes(cut)
+      const isAtBatchEnd = cut === 0 || ends.includes(cut)
       for (const crash of [(b: Uint8Array) => b.slice(0, cut), (b: Uint8Array) => b.fill(0, cut)]) {
         const recovered = recover(disk.with(sequence, crash, false), identity)
         checked++
-        if (recovered.verdict === (whole ? 'clean' : 'torn') && isState(recovered, states[count])) continue
+        if (recovered.verdict === (isAtBatchEnd ? 'clean' : 'torn') && matchesState(recovered, states[count])) continue
         return t.fail(`segment ${sequence} should be recovered when truncated at ${cut}`, { recovered, ends, bytes: bytes.length })
       }
     }
@@ -36,7 +36,7 @@ t.test(
     const random = seededRandom(11)
     let torn = 0
     for (let round = 0; round < 250; round++) {
-      const { disk, states } = write(round, 1 + integerBelow(random, 8), 1500, 1 << 20)
+      const { disk, states } = writeRandomLog(round, 1 + integerBelow(random, 8), 1500, 1 << 20)
       const end = (disk.ends.at(-1) as { end: number }).end
       const start = disk.ends.at(-2)?.end ?? 0
       const lost = (bytes: Uint8Array): Uint8Array => {
@@ -50,11 +50,12 @@ t.test(
       const segments = disk.with(1, lost)
       const recovered = recover(segments, identity)
       const intact = segments[0]?.bytes.every((byte, at) => byte === disk.segments.get(1)?.[at])
-      if (!isState(recovered, states.at(intact ? -1 : -2))) return t.fail(`round ${round} should recover the expected state`, { recovered })
+      if (!matchesState(recovered, states.at(intact ? -1 : -2)))
+        return t.fail(`round ${round} should recover the expected state`, { recovered })
       if (recovered.verdict !== 'torn') continue
       torn++
       if (recovered.tail.length !== start) return t.fail('the tail should be where the last save started', { recovered, start })
-      const repaired = new Disk()
+      const repaired = new FakeDisk()
       repaired.segments.set(1, (segments[0] as WalSegment).bytes.fill(0, recovered.tail.length))
       const member = new WalWriter(identity, recovered.tail, recovered)
       const next = (recovered.entries.at(-1)?.index ?? recovered.snapshot?.index ?? 0) + 1
@@ -68,7 +69,7 @@ t.test(
 )
 
 t.test('a flipped bit in any byte of the log is detected as corruption', async t => {
-  const { disk, states } = write(5, 16, 70, 800, 1536)
+  const { disk, states } = writeRandomLog(5, 16, 70, 800, 1536)
   let flips = 0
   for (const [sequence] of disk.segments) {
     const end = disk.ends.filter(at => at.sequence === sequence).at(-1)?.end as number
@@ -83,11 +84,11 @@ t.test('a flipped bit in any byte of the log is detected as corruption', async t
         return t.fail(`flipping bit ${bit} of byte ${at} in segment ${sequence} should be detected`, { recovered })
     }
     // The bytes after the last batch are not part of the log.
-    const behind = recover(
+    const afterEnd = recover(
       disk.with(sequence, bytes => flip(bytes, end, 3)),
       identity
     )
-    if (behind.verdict !== 'damaged' && !isState(behind, states.at(-1)))
+    if (afterEnd.verdict !== 'damaged' && !matchesState(afterEnd, states.at(-1)))
       return t.fail(`a flipped bit after the end of segment ${sequence} should not change the recovered state`)
   }
   t.pass(`all ${flips} flipped bits are detected`)
@@ -101,7 +102,7 @@ const flip = (bytes: Uint8Array, at: number, bit: number): Uint8Array => {
 t.test('any change to a batch other than the last is detected as corruption', async t => {
   const random = seededRandom(77)
   for (let round = 0; round < 300; round++) {
-    const { disk } = write(round % 20, 24, 400, 4000, 16384)
+    const { disk } = writeRandomLog(round % 20, 24, 400, 4000, 16384)
     const victim = disk.ends[integerBelow(random, disk.ends.length - 1)] as { sequence: number; end: number }
     const original = disk.segments.get(victim.sequence) as Uint8Array
     const from = integerBelow(random, victim.end)
@@ -125,7 +126,7 @@ t.test('any change to a batch other than the last is detected as corruption', as
 t.test('a lost sector before the last batch is detected as corruption', async t => {
   let lost = 0
   for (let seed = 0; seed < 15; seed++) {
-    const { disk } = write(seed, 12, 250, 3000, 8192)
+    const { disk } = writeRandomLog(seed, 12, 250, 3000, 8192)
     const last = disk.ends.at(-1) as { sequence: number; end: number }
     for (const [sequence, original] of disk.segments) {
       const ends = disk.ends.filter(end => end.sequence === sequence)
@@ -152,8 +153,8 @@ t.test('a lost sector before the last batch is detected as corruption', async t 
 })
 
 t.test('batches from a different log are detected as corruption', async t => {
-  const log = (fill: number, segmentBytesMax: number): Disk => {
-    const disk = new Disk(4096)
+  const log = (fill: number, segmentBytesMax: number): FakeDisk => {
+    const disk = new FakeDisk(4096)
     const writer = new WalWriter({ ...identity, segmentBytesMax })
     for (let index = 1; index <= 4; index++) {
       disk.save(writer.encode({ entries: [{ index, term: 1, kind: 'normal', data: new Uint8Array(100).fill(fill) }] }))
@@ -175,10 +176,10 @@ t.test('batches from a different log are detected as corruption', async t => {
 })
 
 t.test('an entry that contains a copy of a log is not mistaken for log batches', async t => {
-  const copy = write(3, 12, 60, 1 << 20)
+  const copy = writeRandomLog(3, 12, 60, 1 << 20)
     .disk.segments.get(1)
     ?.slice(192, 192 + 2048) as Uint8Array
-  const disk = new Disk()
+  const disk = new FakeDisk()
   const writer = new WalWriter(identity)
   disk.save(writer.encode({ entries: [{ index: 1, term: 1, kind: 'normal', data: new Uint8Array(100) }] }))
   const start = disk.ends[0]?.end as number
@@ -198,7 +199,7 @@ t.test('a corrupted last batch is recovered either unchanged or not at all', asy
   const random = seededRandom(78)
   const verdicts = { clean: 0, torn: 0, damaged: 0 }
   for (let round = 0; round < 300; round++) {
-    const { disk, states } = write(round % 20, 9, 900, 1 << 20)
+    const { disk, states } = writeRandomLog(round % 20, 9, 900, 1 << 20)
     const end = (disk.ends.at(-1) as { end: number }).end
     const start = disk.ends.at(-2)?.end as number
     const from = start + integerBelow(random, end - start)
@@ -210,18 +211,18 @@ t.test('a corrupted last batch is recovered either unchanged or not at all', asy
     })
     const recovered = recover(segments, identity)
     verdicts[recovered.verdict]++
-    if (recovered.verdict === 'torn' && !isState(recovered, states.at(-2)))
+    if (recovered.verdict === 'torn' && !matchesState(recovered, states.at(-2)))
       return t.fail(`in round ${round}, a torn log should recover the state before the last batch`, { recovered })
-    if (recovered.verdict === 'clean' && !isState(recovered, states.at(-1)) && !isState(recovered, states.at(-2)))
+    if (recovered.verdict === 'clean' && !matchesState(recovered, states.at(-1)) && !matchesState(recovered, states.at(-2)))
       return t.fail(`in round ${round}, a clean log should recover the state before or after the last batch`)
   }
   t.ok(verdicts.torn > 30 && verdicts.damaged > 30, JSON.stringify(verdicts))
 })
 
 t.test('a missing, swapped or zeroed segment, or one from another log, is detected as corruption', async t => {
-  const { disk } = write(5, 24, 90, 1000, 2048)
+  const { disk } = writeRandomLog(5, 24, 90, 1000, 2048)
   const segments = disk.list()
-  const other = write(6, 24, 90, 1000, 2048).disk.list()
+  const other = writeRandomLog(6, 24, 90, 1000, 2048).disk.list()
   const [one, , three] = segments as [WalSegment, WalSegment, WalSegment]
   const cases: readonly [string, readonly WalSegment[], RegExp][] = [
     ['a missing segment', [one, three], /segment 2 is missing/],
@@ -241,7 +242,7 @@ t.test('a missing, swapped or zeroed segment, or one from another log, is detect
 })
 
 t.test('segments of another cluster, another member or a newer format are reported as foreign, not as corrupted', async t => {
-  const segments = write(5, 24, 90, 1000, 2048).disk.list()
+  const segments = writeRandomLog(5, 24, 90, 1000, 2048).disk.list()
   t.hasStrict(verdictOf(segments, { ...identity, clusterId: 'b' }), {
     verdict: 'foreign',
     reason: 'it belongs to cluster cluster-a, not b'
@@ -275,7 +276,7 @@ t.test('a log with contradictory records is reported as corrupted, even if its c
     ]
   ]
   for (const [name, batches, reason] of cases) {
-    const disk = new Disk()
+    const disk = new FakeDisk()
     const writer = new WalWriter(identity)
     for (const batch of batches) disk.save(writer.encode(batch))
     t.match(recover(disk.list(), identity), { verdict: 'damaged', reason }, name)

@@ -2,33 +2,33 @@
 
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import {
-  Recovery,
   type WalBatch,
   type WalDamaged,
   type WalEntry,
-  type WalForeign,
   type WalIdentity,
+  type WalIncompatible,
   type WalRecovered,
+  WalRecovery,
   type WalSegment,
   WalWriter
 } from '../../../lib/store/wal/index.js'
 
 export const identity = { clusterId: 'cluster-a', memberId: 'control-0' }
-export const verdictOf = (segments: readonly WalSegment[], of: WalIdentity = identity): WalRecovered | WalDamaged | WalForeign => {
-  const recovery = new Recovery(of)
+export const verdictOf = (segments: readonly WalSegment[], owner: WalIdentity = identity): WalRecovered | WalDamaged | WalIncompatible => {
+  const recovery = new WalRecovery(owner)
   for (const segment of segments) recovery.add(segment)
   return recovery.finish()
 }
 
 /** Recovers the segments, and throws if they belong to another member or cluster. */
-export const recover = (segments: readonly WalSegment[], of?: WalIdentity): WalRecovered | WalDamaged => {
-  const verdict = verdictOf(segments, of)
+export const recover = (segments: readonly WalSegment[], owner?: WalIdentity): WalRecovered | WalDamaged => {
+  const verdict = verdictOf(segments, owner)
   if (verdict.verdict === 'foreign') throw new Error(verdict.reason)
   return verdict
 }
 
 /** An in-memory disk whose segments have a fixed length and are prefilled with zeros. */
-export class Disk {
+export class FakeDisk {
   readonly segments = new Map<number, Uint8Array>()
   readonly ends: { sequence: number; end: number }[] = []
   readonly #length: number
@@ -44,22 +44,25 @@ export class Disk {
   list(): { sequence: number; bytes: Uint8Array }[] {
     return [...this.segments].map(([sequence, bytes]) => ({ sequence, bytes }))
   }
-  /** Returns the segments, with `change` applied to a copy of one of them. If `later` is false, the segments after it are dropped. */
-  with(sequence: number, change: (bytes: Uint8Array) => Uint8Array, later = true): WalSegment[] {
+  /**
+   * Returns the segments, with `change` applied to a copy of one of them. If `keepLater` is false, the segments after
+   * it are dropped.
+   */
+  with(sequence: number, change: (bytes: Uint8Array) => Uint8Array, keepLater = true): WalSegment[] {
     return this.list()
-      .filter(segment => later || segment.sequence <= sequence)
+      .filter(segment => keepLater || segment.sequence <= sequence)
       .map(segment => (segment.sequence === sequence ? { sequence, bytes: change(segment.bytes.slice()) } : segment))
   }
 }
 
-function bytesOf(random: Random, length: number): Uint8Array {
+function randomBytes(random: Random, length: number): Uint8Array {
   const bytes = new Uint8Array(length)
   for (let at = 0; at < length; at++) bytes[at] = integerBelow(random, 256)
   return bytes
 }
 
 /** Generates the batches that a Raft member may save: appends, overwrites of the tail, votes and snapshots. */
-export class Member {
+export class BatchGenerator {
   readonly random: Random
   state: { entries: WalEntry[]; hardState: WalBatch['hardState']; snapshot: WalBatch['snapshot'] } = {
     entries: [],
@@ -83,7 +86,7 @@ export class Member {
     const count = 1 + integerBelow(random, 4)
     const entries = Array.from({ length: count }, (_, i): WalEntry => {
       const kind = random() < 0.1 ? 'config' : 'normal'
-      return { index: next + i, term: this.term, kind, data: bytesOf(random, integerBelow(random, dataMax)) }
+      return { index: next + i, term: this.term, kind, data: randomBytes(random, integerBelow(random, dataMax)) }
     })
     state.entries = [...state.entries.slice(0, next - 1 - base), ...entries]
     this.commit = Math.max(this.commit, random() < 0.5 ? next - 1 : this.commit)
@@ -103,27 +106,27 @@ export class Member {
 }
 
 interface Log {
-  readonly disk: Disk
+  readonly disk: FakeDisk
   readonly writer: WalWriter
-  readonly states: Member['state'][] // The state at index n is the one that recovery must return after n batches.
+  readonly states: BatchGenerator['state'][] // The state at index n is the one that recovery must return after n batches.
 }
 
-export function write(seed: number, batches: number, dataMax: number, segmentBytesMax: number, length?: number): Log {
-  const member = new Member(seed)
-  const disk = new Disk(length)
+export function writeRandomLog(seed: number, batches: number, dataMax: number, segmentBytesMax: number, length?: number): Log {
+  const generator = new BatchGenerator(seed)
+  const disk = new FakeDisk(length)
   const writer = new WalWriter({ ...identity, segmentBytesMax })
-  const states = [structuredClone(member.state)]
+  const states = [structuredClone(generator.state)]
   for (let i = 0; i < batches; i++) {
-    disk.save(writer.encode(member.batch(dataMax)))
-    states.push(structuredClone(member.state))
+    disk.save(writer.encode(generator.batch(dataMax)))
+    states.push(structuredClone(generator.state))
   }
   return { disk, writer, states }
 }
 
-export const isState = (recovered: WalRecovered | WalDamaged, state: Member['state'] | undefined): boolean =>
-  recovered.verdict !== 'damaged' && state !== undefined && JSON.stringify(plain(recovered)) === JSON.stringify(plain(state))
+export const matchesState = (recovered: WalRecovered | WalDamaged, state: BatchGenerator['state'] | undefined): boolean =>
+  recovered.verdict !== 'damaged' && state !== undefined && JSON.stringify(toComparable(recovered)) === JSON.stringify(toComparable(state))
 
-const plain = ({ entries, hardState, snapshot }: Pick<WalRecovered, 'entries' | 'hardState' | 'snapshot'>) => ({
+const toComparable = ({ entries, hardState, snapshot }: Pick<WalRecovered, 'entries' | 'hardState' | 'snapshot'>) => ({
   entries: entries.map(({ index, term, kind, data }) => ({ index, term, kind, data: Buffer.from(data).toString('latin1') })),
   hardState: hardState ?? null,
   snapshot: snapshot ?? null

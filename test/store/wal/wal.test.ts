@@ -2,13 +2,13 @@
 
 import t from 'tap'
 import { emptyTail, removableSegments, type WalEntry, WalWriter } from '../../../lib/store/wal/index.js'
-import { Disk, identity, isState, Member, recover, write } from './logs.js'
+import { BatchGenerator, FakeDisk, identity, matchesState, recover, writeRandomLog } from './logs.js'
 
 t.test('recovery returns what was saved, and a new writer continues at the end of the log', async t => {
   for (let seed = 0; seed < 60; seed++) {
-    const { disk, writer, states } = write(seed, 40, 300, 3000)
+    const { disk, writer, states } = writeRandomLog(seed, 40, 300, 3000)
     const recovered = recover(disk.list(), identity)
-    if (!isState(recovered, states.at(-1)) || recovered.verdict !== 'clean')
+    if (!matchesState(recovered, states.at(-1)) || recovered.verdict !== 'clean')
       return t.fail(`seed ${seed} should recover cleanly`, { recovered })
     t.strictSame(recovered.tail, writer.tail)
     if (seed % 10 > 0) continue
@@ -29,7 +29,7 @@ t.test('an empty log recovers cleanly, and a segment of garbage is reported as c
 
 t.test('segments that a snapshot covers can be removed', async t => {
   const entry = (index: number): WalEntry => ({ index, term: 1, kind: 'normal', data: new Uint8Array(400) })
-  const disk = new Disk()
+  const disk = new FakeDisk()
   const writer = new WalWriter({ ...identity, segmentBytesMax: 1000 })
   disk.save(writer.encode({ hardState: { term: 1, vote: 'b', commit: 0 } }))
   for (let index = 1; index <= 20; index++) disk.save(writer.encode({ entries: [entry(index)] }))
@@ -37,31 +37,33 @@ t.test('segments that a snapshot covers can be removed', async t => {
   disk.save(writer.encode({ snapshot }))
   const all = recover(disk.list(), identity)
   if (all.verdict === 'damaged') return t.fail(all.reason)
-  const gone = removableSegments(all.segments, 15)
-  t.ok(gone.length > 3)
-  const kept = disk.list().filter(segment => !gone.includes(segment.sequence))
-  const less = recover(kept, identity)
+  const removable = removableSegments(all.segments, 15)
+  t.ok(removable.length > 3)
+  const kept = disk.list().filter(segment => !removable.includes(segment.sequence))
+  const afterRemoval = recover(kept, identity)
   t.hasStrict(
-    less,
+    afterRemoval,
     { verdict: 'clean', snapshot, hardState: { term: 1, vote: 'b', commit: 0 } },
     'the vote is recovered even though its segment was removed'
   )
-  t.strictSame(less.verdict !== 'damaged' && less.entries.map(one => one.index), [16, 17, 18, 19, 20])
+  t.strictSame(afterRemoval.verdict !== 'damaged' && afterRemoval.entries.map(item => item.index), [16, 17, 18, 19, 20])
   t.match(recover(kept.slice(1), identity), { verdict: 'damaged', reason: /are missing and no snapshot covers them/ })
   t.strictSame(removableSegments(all.segments, 0), [])
   t.strictSame(
     removableSegments(all.segments, 1000),
-    all.segments.slice(0, -1).map(one => one.sequence),
+    all.segments.slice(0, -1).map(item => item.sequence),
     'the last segment is never removable'
   )
 
-  const received = new WalWriter(identity)
-  const own = new Disk()
-  own.save(received.encode({ entries: [entry(1), entry(2)] }))
-  own.save(received.encode({ snapshot: { index: 9, term: 4, fileName: 's9' }, hardState: { term: 4, vote: null, commit: 9 } }))
-  own.save(received.encode({ entries: [{ ...entry(10), term: 4 }] }))
+  const followerWriter = new WalWriter(identity)
+  const followerDisk = new FakeDisk()
+  followerDisk.save(followerWriter.encode({ entries: [entry(1), entry(2)] }))
+  followerDisk.save(
+    followerWriter.encode({ snapshot: { index: 9, term: 4, fileName: 's9' }, hardState: { term: 4, vote: null, commit: 9 } })
+  )
+  followerDisk.save(followerWriter.encode({ entries: [{ ...entry(10), term: 4 }] }))
   t.hasStrict(
-    recover(own.list(), identity),
+    recover(followerDisk.list(), identity),
     { verdict: 'clean', entries: [{ index: 10 }], snapshot: { index: 9 } },
     'a snapshot from the leader replaces the log'
   )
@@ -71,7 +73,7 @@ t.test('segments that a snapshot covers can be removed', async t => {
 // snapshot record covers them.
 t.test('entries can overwrite entries whose segment was removed after a snapshot', async t => {
   const entry = (index: number, term: number): WalEntry => ({ index, term, kind: 'normal', data: new Uint8Array(400) })
-  const disk = new Disk()
+  const disk = new FakeDisk()
   const writer = new WalWriter({ ...identity, segmentBytesMax: 1000 })
   for (let index = 1; index <= 3; index++) disk.save(writer.encode({ entries: [entry(index, 1)] }))
   // A new leader overwrites the log from index 2. So the second segment starts with the old entry 3, followed by the new entry 2.
@@ -91,16 +93,16 @@ t.test('entries can overwrite entries whose segment was removed after a snapshot
 t.test('removing segments after each snapshot does not change the recovered state', async t => {
   let removed = 0
   for (let seed = 0; seed < 60; seed++) {
-    const member = new Member(seed)
-    const disk = new Disk(4096)
+    const generator = new BatchGenerator(seed)
+    const disk = new FakeDisk(4096)
     const writer = new WalWriter({ ...identity, segmentBytesMax: 300 })
     for (let batch = 0; batch < 60; batch++) {
-      disk.save(writer.encode(member.batch(80)))
+      disk.save(writer.encode(generator.batch(80)))
       const recovered = recover(disk.list(), identity)
-      if (!isState(recovered, member.state))
+      if (!matchesState(recovered, generator.state))
         return t.fail(`seed ${seed} should recover the state after batch ${batch}: ${JSON.stringify(recovered).slice(0, 300)}`)
       if (recovered.verdict === 'damaged') return
-      for (const sequence of removableSegments(recovered.segments, member.state.snapshot?.index ?? 0)) {
+      for (const sequence of removableSegments(recovered.segments, generator.state.snapshot?.index ?? 0)) {
         disk.segments.delete(sequence)
         removed++
       }
@@ -112,7 +114,7 @@ t.test('removing segments after each snapshot does not change the recovered stat
 // This is a power loss right after a segment was created. The log must continue in that empty segment, because the
 // previous one can no longer be truncated.
 t.test('the log continues in a segment that was created but never written', async t => {
-  const disk = new Disk()
+  const disk = new FakeDisk()
   const writer = new WalWriter({ ...identity, segmentBytesMax: 300 })
   const entry = (index: number): WalEntry => ({ index, term: 1, kind: 'normal', data: new Uint8Array(400) })
   disk.save(writer.encode({ entries: [entry(1)], hardState: { term: 1, vote: 'b', commit: 0 } }))

@@ -13,11 +13,11 @@ import * as path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
 import { type VolumeFolders, volumePaths } from '../../directories/index.js'
-import { confinementOf } from '../confined-links.js'
-import { type DirectoryNode, type FileTree, type Inode, walk } from '../file-tree.js'
+import { confinementMarkerPath } from '../confined-links.js'
+import { type DirectoryNode, type FileTree, type Inode, walkTree } from '../file-tree.js'
 import { type HostTree, syncPath } from '../host-tree.js'
-import { readVolumeFile } from './first-format.js'
-import { DamagedFile, VolumeIndex } from './index-file.js'
+import { readLegacyVolumeFile } from './first-format.js'
+import { DamagedFileError, VolumeIndex } from './index-file.js'
 import { VolumeTree } from './tree.js'
 
 export interface DiskVolume {
@@ -28,105 +28,107 @@ export interface DiskVolume {
 }
 
 const filesPerTurnMax = 256
-const asideEnding = '.aside'
+const tempSuffix = '.aside'
 
 export class VolumeDisk {
-  readonly #index: string
-  readonly #mark: string
+  readonly #indexFile: string
+  readonly #markerFile: string
   readonly directory: string
   /** The directory's name while it is being created or removed. */
-  readonly #aside: string
+  readonly #tempDirectory: string
 
   constructor(folders: VolumeFolders, name: string) {
     const { directory, index, mark } = volumePaths(folders, name)
-    this.#index = index
+    this.#indexFile = index
     this.directory = directory
-    this.#mark = mark
-    this.#aside = this.directory + asideEnding
+    this.#markerFile = mark
+    this.#tempDirectory = this.directory + tempSuffix
   }
 
   /**
-   * Opens the volume, or creates it with the content that `first` returns. On failure, it leaves existing data
+   * Opens the volume, or creates it with the content that `initialContent` returns. On failure, it leaves existing data
    * unchanged and throws an error with advice.
    */
-  async open(bytesMax: number, nowMs: () => number, first: () => FileTree): Promise<DiskVolume> {
+  async open(bytesMax: number, nowMs: () => number, initialContent: () => FileTree): Promise<DiskVolume> {
     try {
-      const isNew = !exists(this.#index) && !exists(this.directory)
-      const was = !isNew ? 'there' : exists(this.#mark) ? 'lost' : 'new'
-      if (isNew) await this.#make(first(), nowMs)
-      else if (exists(this.#index) && !VolumeIndex.isAt(this.#index)) await this.#make(readVolumeFile(fs.readFileSync(this.#index)), nowMs)
-      if (!exists(this.directory) && exists(this.#aside)) {
-        fs.renameSync(this.#aside, this.directory)
+      const isNew = !exists(this.#indexFile) && !exists(this.directory)
+      const was = !isNew ? 'there' : exists(this.#markerFile) ? 'lost' : 'new'
+      if (isNew) await this.#create(initialContent(), nowMs)
+      else if (exists(this.#indexFile) && !VolumeIndex.isIndexFile(this.#indexFile))
+        await this.#create(readLegacyVolumeFile(fs.readFileSync(this.#indexFile)), nowMs)
+      if (!exists(this.directory) && exists(this.#tempDirectory)) {
+        fs.renameSync(this.#tempDirectory, this.directory)
         await syncPath(fs.realpathSync(path.dirname(this.directory)))
       }
       this.check()
       const tree = new VolumeTree(this.directory, bytesMax, nowMs)
-      const missing = await tree.load(new VolumeIndex(this.#index))
-      if (!exists(this.#mark)) {
-        fs.mkdirSync(path.dirname(this.#mark), { recursive: true, mode: 0o700 })
-        fs.writeFileSync(this.#mark, '')
+      const missing = await tree.load(new VolumeIndex(this.#indexFile))
+      if (!exists(this.#markerFile)) {
+        fs.mkdirSync(path.dirname(this.#markerFile), { recursive: true, mode: 0o700 })
+        fs.writeFileSync(this.#markerFile, '')
       }
       return { tree, was, missing }
     } catch (error) {
-      throw error instanceof DamagedFile ? this.#damage(`${this.#index} is damaged: ${error.message}`) : error
+      throw error instanceof DamagedFileError ? this.#damageError(`${this.#indexFile} is damaged: ${error.message}`) : error
     }
   }
 
   /** Throws if the index or the directory is missing. */
   check(): void {
-    for (const part of [this.#index, this.directory]) if (!exists(part)) throw this.#damage(`the volume is damaged: ${part} is missing`)
+    for (const part of [this.#indexFile, this.directory])
+      if (!exists(part)) throw this.#damageError(`the volume is damaged: ${part} is missing`)
   }
 
-  #damage(what: string): Error {
-    const parts = [this.#index, this.directory].filter(exists)
-    const way = parts.length === 0 ? 'start the node again' : `move ${parts.join(' and ')} away`
-    return new Error(`${what}. Restore a copy, or ${way} to begin with an empty volume`)
+  #damageError(problem: string): Error {
+    const parts = [this.#indexFile, this.directory].filter(exists)
+    const remedy = parts.length === 0 ? 'start the node again' : `move ${parts.join(' and ')} away`
+    return new Error(`${problem}. Restore a copy, or ${remedy} to begin with an empty volume`)
   }
 
-  async #make(content: FileTree, nowMs: () => number): Promise<void> {
-    if (exists(this.directory)) throw new DamagedFile('it was written by an earlier release than the directory next to it')
-    await removeAll(this.#aside)
-    fs.mkdirSync(this.#aside, { recursive: true, mode: 0o700 })
-    const tree = new VolumeTree(this.#aside, Number.POSITIVE_INFINITY, nowMs)
+  async #create(content: FileTree, nowMs: () => number): Promise<void> {
+    if (exists(this.directory)) throw new DamagedFileError('it was written by an earlier release than the directory next to it')
+    await removeAll(this.#tempDirectory)
+    fs.mkdirSync(this.#tempDirectory, { recursive: true, mode: 0o700 })
+    const tree = new VolumeTree(this.#tempDirectory, Number.POSITIVE_INFINITY, nowMs)
     try {
-      await copy(content, tree)
+      await copyTree(content, tree)
       await tree.sync()
       // Sync the parent folders too, because they may be new.
-      for (const up of ['..', '../..', '../../..']) await syncPath(fs.realpathSync(path.join(this.#aside, up)))
+      for (const up of ['..', '../..', '../../..']) await syncPath(fs.realpathSync(path.join(this.#tempDirectory, up)))
     } catch (error) {
-      await removeAll(this.#aside) // Remove the partial copy, so that it does not keep the disk full.
+      await removeAll(this.#tempDirectory) // Remove the partial copy, so that it does not keep the disk full.
       throw error
     }
-    new VolumeIndex(this.#index).replace(tree.changes())
+    new VolumeIndex(this.#indexFile).replace(tree.changes())
   }
 
   /** Removes the volume without following its symlinks. */
   async remove(): Promise<void> {
-    for (const mark of [this.#mark, confinementOf(this.directory)]) fs.rmSync(mark, { force: true })
+    for (const mark of [this.#markerFile, confinementMarkerPath(this.directory)]) fs.rmSync(mark, { force: true })
     if (exists(this.directory)) {
-      await removeAll(this.#aside)
-      fs.renameSync(this.directory, this.#aside)
+      await removeAll(this.#tempDirectory)
+      fs.renameSync(this.directory, this.#tempDirectory)
     }
-    fs.rmSync(this.#index, { force: true })
-    await removeAll(this.#aside)
+    fs.rmSync(this.#indexFile, { force: true })
+    await removeAll(this.#tempDirectory)
   }
 }
 
-const exists = (at: string): boolean => fs.lstatSync(at, { throwIfNoEntry: false }) !== undefined
+const exists = (file: string): boolean => fs.lstatSync(file, { throwIfNoEntry: false }) !== undefined
 
-const removeAll = (at: string): Promise<void> => fs.promises.rm(at, { recursive: true, force: true })
+const removeAll = (file: string): Promise<void> => fs.promises.rm(file, { recursive: true, force: true })
 
-export async function copy(from: FileTree, to: HostTree): Promise<void> {
+export async function copyTree(from: FileTree, to: HostTree): Promise<void> {
   const { mode, uid, gid } = from.root
   to.setAccess(to.root, { mode, uid, gid })
   const copies = new Map<Inode, Inode>([[from.root, to.root]])
-  for (const [, directory] of walk(from.root)) {
+  for (const [, directory] of walkTree(from.root)) {
     if (directory.kind !== 'directory') continue
-    const its = copies.get(directory) as DirectoryNode
+    const target = copies.get(directory) as DirectoryNode
     for (const [name, node] of directory.entries) {
-      copies.set(node, to.enter(its, name, copies.get(node) ?? node))
+      copies.set(node, to.enter(target, name, copies.get(node) ?? node))
       if (copies.size % filesPerTurnMax === 0) await setImmediate()
     }
-    to.setTime(its, directory.mtimeMs)
+    to.setTime(target, directory.mtimeMs)
   }
 }

@@ -10,16 +10,16 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { crc32c } from '../../../runtime/std/index.js'
-import { opened } from '../host-nodes.js'
-import { type Change, syncPath } from '../host-tree.js'
+import { withOpenFile } from '../host-nodes.js'
+import { syncPath, type TreeChange } from '../host-tree.js'
 
 /** Thrown when a volume's file is corrupt. The message describes the damage. */
-export class DamagedFile extends Error {}
+export class DamagedFileError extends Error {}
 
 export interface IndexContent {
-  readonly changes: readonly Change[]
+  readonly changes: readonly TreeChange[]
   /** A change that was started but may not have been applied. */
-  readonly doubtful: Change | undefined
+  readonly indeterminate: TreeChange | undefined
 }
 
 const magic = 'kabuki volume '
@@ -33,7 +33,7 @@ export class VolumeIndex {
   #bytes = 0
   #end = 0
   /** True if the file is out of date and must be rewritten before anything is appended. */
-  isBehind = true
+  isStale = true
   #isSynced = true
 
   constructor(file: string) {
@@ -41,89 +41,90 @@ export class VolumeIndex {
   }
 
   /** Returns true if the file starts with an index header of any format version. */
-  static isAt(file: string): boolean {
+  static isIndexFile(file: string): boolean {
     const start = Buffer.alloc(magic.length)
-    opened(file, O_RDONLY, descriptor => fs.readSync(descriptor, start))
+    withOpenFile(file, O_RDONLY, descriptor => fs.readSync(descriptor, start))
     return start.toString() === magic
   }
 
   read(): IndexContent {
     const bytes = fs.readFileSync(this.#file)
-    let at = bytes.indexOf(lineBreak) + 1
-    const [, itsFormat, length] = /^kabuki volume (\d+) (\d+)\n$/.exec(bytes.toString('latin1', 0, at)) ?? []
-    if (itsFormat === undefined) throw new DamagedFile('its first line cannot be read')
-    if (Number(itsFormat) !== format)
-      throw new Error(`${this.#file} has format ${itsFormat}: use the later release of kabuki that wrote it`)
-    if (Number(length) !== bytes.length) throw new DamagedFile(`it has ${bytes.length} bytes instead of ${length}`)
-    const changes: Change[] = []
-    for (let end = bytes.indexOf(lineBreak, at); end >= 0; end = bytes.indexOf(lineBreak, at)) {
-      const change = changeOf(bytes.subarray(at, end))
-      if (change === undefined) throw new DamagedFile(`the checksum of line ${changes.length + 2} is wrong`)
+    let position = bytes.indexOf(lineBreak) + 1
+    const [, fileFormat, length] = /^kabuki volume (\d+) (\d+)\n$/.exec(bytes.toString('latin1', 0, position)) ?? []
+    if (fileFormat === undefined) throw new DamagedFileError('its first line cannot be read')
+    if (Number(fileFormat) !== format)
+      throw new Error(`${this.#file} has format ${fileFormat}: use the later release of kabuki that wrote it`)
+    if (Number(length) !== bytes.length) throw new DamagedFileError(`it has ${bytes.length} bytes instead of ${length}`)
+    const changes: TreeChange[] = []
+    for (let end = bytes.indexOf(lineBreak, position); end >= 0; end = bytes.indexOf(lineBreak, position)) {
+      const change = decodeChange(bytes.subarray(position, end))
+      if (change === undefined) throw new DamagedFileError(`the checksum of line ${changes.length + 2} is wrong`)
       changes.push(change)
-      at = end + 1
+      position = end + 1
     }
-    const rest = bytes.subarray(at, Math.max(at, bytes.findLastIndex(byte => byte !== 0) + 1))
-    if (changes.length === 0) throw new DamagedFile('it lists nothing')
-    if (rest.includes(0) || changeOf(rest.subarray(0, -1)) !== undefined) throw new DamagedFile('it has extra bytes after its last line')
+    const rest = bytes.subarray(position, Math.max(position, bytes.findLastIndex(byte => byte !== 0) + 1))
+    if (changes.length === 0) throw new DamagedFileError('it lists nothing')
+    if (rest.includes(0) || decodeChange(rest.subarray(0, -1)) !== undefined)
+      throw new DamagedFileError('it has extra bytes after its last line')
     this.#bytes = bytes.length
-    this.#end = at
-    this.isBehind = rest.length > 0
+    this.#end = position
+    this.isStale = rest.length > 0
     this.#isSynced = false // The process that wrote it may not have synced it.
-    return { changes, doubtful: changeOf(rest) }
+    return { changes, indeterminate: decodeChange(rest) }
   }
 
   /**
-   * Ensures that there is space for a change, and rewrites the index if necessary. `all` returns the changes that
+   * Ensures that there is space for a change, and rewrites the index if necessary. `snapshot` returns the changes that
    * recreate the current tree.
    */
-  reserve(change: Change, all: () => Iterable<Change>): void {
-    const bytes = lineOf(change).length
-    if (this.isBehind || this.#end + bytes > this.#bytes) this.replace(all(), bytes)
+  reserve(change: TreeChange, snapshot: () => Iterable<TreeChange>): void {
+    const bytes = encodeChange(change).length
+    if (this.isStale || this.#end + bytes > this.#bytes) this.replace(snapshot(), bytes)
   }
 
-  /** Appends a change for which space was reserved, and calls `act` to apply it. If that throws, the line is erased. */
-  add(change: Change, act: () => void): void {
-    const line = lineOf(change)
-    opened(this.#file, O_WRONLY, descriptor => {
+  /** Appends a change for which space was reserved, and calls `apply` to apply it. If that throws, the line is erased. */
+  add(change: TreeChange, apply: () => void): void {
+    const line = encodeChange(change)
+    withOpenFile(this.#file, O_WRONLY, descriptor => {
       const write = (bytes: Uint8Array, offset: number): void => {
         for (let done = 0; done < bytes.length; )
           done += fs.writeSync(descriptor, bytes, done, bytes.length - done, this.#end + offset + done)
       }
       this.#isSynced = false
-      this.isBehind = true // The index is stale until the line is either complete or erased.
+      this.isStale = true // The index is stale until the line is either complete or erased.
       write(line.subarray(0, -1), 0)
       try {
-        act()
+        apply()
       } catch (error) {
         write(new Uint8Array(line.length), 0)
-        this.isBehind = false
+        this.isStale = false
         throw error
       }
       write(line.subarray(-1), line.length - 1)
       this.#end += line.length
-      this.isBehind = false
+      this.isStale = false
     })
   }
 
   /** Rewrites the index with twice the space that it needs, so that the amortized cost of a change is constant. */
-  replace(changes: Iterable<Change>, spareBytes = 0): void {
-    const lines = Buffer.concat(Array.from(changes, lineOf))
+  replace(changes: Iterable<TreeChange>, spareBytes = 0): void {
+    const lines = Buffer.concat(Array.from(changes, encodeChange))
     const bytes = Buffer.alloc(Math.max(bytesMin, 2 * (lines.length + spareBytes)))
-    const headBytes = bytes.write(`${magic}${format} ${bytes.length}\n`)
-    bytes.set(lines, headBytes)
+    const headerBytes = bytes.write(`${magic}${format} ${bytes.length}\n`)
+    bytes.set(lines, headerBytes)
     const temporary = `${this.#file}.tmp`
     try {
       fs.writeFileSync(temporary, bytes, { mode: 0o600 })
-      opened(temporary, O_RDONLY, fs.fsyncSync)
+      withOpenFile(temporary, O_RDONLY, fs.fsyncSync)
       fs.renameSync(temporary, this.#file)
     } catch (error) {
       fs.rmSync(temporary, { force: true })
       throw error
     }
     this.#bytes = bytes.length
-    this.#end = headBytes + lines.length
-    this.isBehind = false
-    opened(fs.realpathSync(path.dirname(this.#file)), O_RDONLY, fs.fsyncSync)
+    this.#end = headerBytes + lines.length
+    this.isStale = false
+    withOpenFile(fs.realpathSync(path.dirname(this.#file)), O_RDONLY, fs.fsyncSync)
   }
 
   async sync(): Promise<void> {
@@ -136,14 +137,14 @@ export class VolumeIndex {
   }
 }
 
-const sumOf = (bytes: Uint8Array): string => `${(crc32c(bytes) >>> 0).toString(16).padStart(8, '0')} `
+const formatChecksum = (bytes: Uint8Array): string => `${(crc32c(bytes) >>> 0).toString(16).padStart(8, '0')} `
 
-function lineOf(change: Change): Buffer {
+function encodeChange(change: TreeChange): Buffer {
   const json = JSON.stringify(change)
-  return Buffer.from(`${sumOf(Buffer.from(json))}${json}\n`)
+  return Buffer.from(`${formatChecksum(Buffer.from(json))}${json}\n`)
 }
 
-function changeOf(line: Buffer): Change | undefined {
+function decodeChange(line: Buffer): TreeChange | undefined {
   const json = line.subarray(9)
-  return json.length > 0 && line.toString('latin1', 0, 9) === sumOf(json) ? (JSON.parse(json.toString()) as Change) : undefined
+  return json.length > 0 && line.toString('latin1', 0, 9) === formatChecksum(json) ? (JSON.parse(json.toString()) as TreeChange) : undefined
 }

@@ -19,12 +19,12 @@ import * as path from 'node:path'
 import type { ImageConfig } from '../../registry/index.js'
 import { digestOf } from '../../registry/node/index.js'
 import { type ImageLimits, imagesToEvict, type StoredImage } from '../index.js'
-import { ageMs, isAbandoned, namesIn, newOwnedName } from './owner.js'
-import { Pins } from './pins.js'
-import { inTurn, ownerOf, quietly } from './turns.js'
-import { type Layer, unpack, type Watch } from './unpacking.js'
+import { ageMs, isAbandoned, listFolder, newOwnedName } from './owner.js'
+import { ImagePins } from './pins.js'
+import { bestEffort, checkLockOwner, withLock } from './turns.js'
+import { type Layer, type ProgressOptions, unpackLayers } from './unpacking.js'
 
-export type Name = Pick<StoredImage, 'name' | 'id' | 'imageRef'>
+export type ImageNameEntry = Pick<StoredImage, 'name' | 'id' | 'imageRef'>
 
 export interface NewImage extends Pick<StoredImage, 'id' | 'config' | 'sizeBytes'> {
   readonly layers: readonly Layer[]
@@ -43,57 +43,57 @@ const strayBlobMsMax = 3_600_000
 export const fileNameOf = (digest: string): string => digest.replace(':', '-')
 
 /** Returns true for an image that was loaded from an archive, and so cannot be pulled again. */
-export const isLoaded = ({ id, imageRef }: Name): boolean => imageRef === id
+export const isLoaded = ({ id, imageRef }: ImageNameEntry): boolean => imageRef === id
 
-export class Cache {
-  readonly pins: Pins
+export class ImageCache {
+  readonly pins: ImagePins
   readonly folder: string
   readonly limits: ImageLimits
 
   constructor({ XDG_CACHE_HOME = '', HOME }: NodeJS.ProcessEnv, limits: ImageLimits) {
     this.folder = path.join(path.isAbsolute(XDG_CACHE_HOME) ? XDG_CACHE_HOME : path.resolve(HOME || homedir(), '.cache'), 'kabuki/images')
     this.limits = limits
-    this.pins = new Pins(`${this.folder}/pins`)
+    this.pins = new ImagePins(`${this.folder}/pins`)
   }
 
-  named(name: string): Name | undefined {
+  findName(name: string): ImageNameEntry | undefined {
     return readJson(this.#nameFile(name))
   }
 
-  names(): readonly Name[] {
-    return namesIn(`${this.folder}/names`).flatMap(file => readJson<Name>(`${this.folder}/names/${file}`) ?? [])
+  names(): readonly ImageNameEntry[] {
+    return listFolder(`${this.folder}/names`).flatMap(file => readJson<ImageNameEntry>(`${this.folder}/names/${file}`) ?? [])
   }
 
   ids(): readonly string[] {
-    return namesIn(`${this.folder}/images`).map(name => name.replace('-', ':'))
+    return listFolder(`${this.folder}/images`).map(name => name.replace('-', ':'))
   }
 
   image(id: string): ImageFile | undefined {
     return readJson(`${this.#imageFolder(id)}/image.json`)
   }
 
-  blob(digest: string): string {
+  blobPath(digest: string): string {
     return `${this.folder}/blobs/${fileNameOf(digest)}`
   }
 
   heldIds(): ReadonlySet<string> {
     const folder = `${this.folder}/holds`
-    return new Set(namesIn(folder).flatMap(name => (isAbandoned(folder, name) ? [] : name.replace(/.*\./, '').replace('-', ':'))))
+    return new Set(listFolder(folder).flatMap(name => (isAbandoned(folder, name) ? [] : name.replace(/.*\./, '').replace('-', ':'))))
   }
 
   /** Protects an image from removal, even if it does not exist yet. Returns a function that releases the hold. */
   hold(id: string): Promise<() => void> {
     const file = `${this.folder}/holds/${newOwnedName()}.${fileNameOf(id)}`
-    return this.inTurn('names', {}, () => {
+    return this.withLock('names', {}, () => {
       fs.writeFileSync(file, '')
       // The folder's modification time records when the image was last used.
-      quietly(() => fs.utimesSync(this.#imageFolder(id), new Date(), new Date()))
+      bestEffort(() => fs.utimesSync(this.#imageFolder(id), new Date(), new Date()))
       return () => fs.rmSync(file, { force: true })
     })
   }
 
   /** The caller must have a hold on the image. */
-  addName(name: Name): void {
+  addName(name: ImageNameEntry): void {
     const file = `${this.folder}/work/${newOwnedName()}`
     fs.writeFileSync(file, JSON.stringify(name))
     fs.renameSync(file, this.#nameFile(name.name))
@@ -104,19 +104,19 @@ export class Cache {
   }
 
   /** Adds an image by hard-linking and unpacking its layer files. The caller must have a hold on its ID. */
-  async addImage({ id, layers, ...rest }: NewImage, watch: Watch): Promise<void> {
+  async addImage({ id, layers, ...rest }: NewImage, progressOptions: ProgressOptions): Promise<void> {
     if (this.image(id) !== undefined) return
-    await this.inScratch(async scratch => {
-      const made = `${scratch}/image`
-      fs.mkdirSync(made)
-      for (const [index, { file }] of layers.entries()) fs.linkSync(file, `${made}/layer-${index}`)
-      const unpackedBytes = await this.#unpack(layers, `${made}/${rootName()}`, watch)
+    await this.withScratchFolder(async scratch => {
+      const staging = `${scratch}/image`
+      fs.mkdirSync(staging)
+      for (const [index, { file }] of layers.entries()) fs.linkSync(file, `${staging}/layer-${index}`)
+      const unpackedBytes = await this.#unpack(layers, `${staging}/${rootName()}`, progressOptions)
       const file: ImageFile = { ...rest, unpackedBytes, diffIds: layers.map(({ diffId }) => diffId) }
-      fs.writeFileSync(`${made}/image.json`, JSON.stringify(file))
-      await this.inTurn('names', {}, () => {
+      fs.writeFileSync(`${staging}/image.json`, JSON.stringify(file))
+      await this.withLock('names', {}, () => {
         if (this.image(id) !== undefined) return
-        quietly(() => fs.renameSync(this.#imageFolder(id), `${scratch}/damaged`))
-        fs.renameSync(made, this.#imageFolder(id))
+        bestEffort(() => fs.renameSync(this.#imageFolder(id), `${scratch}/damaged`))
+        fs.renameSync(staging, this.#imageFolder(id))
       })
     })
   }
@@ -127,19 +127,19 @@ export class Cache {
    */
   async rootOf(id: string, { diffIds }: ImageFile): Promise<{ readonly root: string; readonly notes: readonly string[] }> {
     const folder = `${this.#imageFolder(id)}/${rootName()}`
-    const again = async (scratch: string): Promise<void> => {
+    const unpackAgain = async (scratch: string): Promise<void> => {
       if (fs.existsSync(folder)) return
       const layers = diffIds.map((diffId, index) => ({ diffId, file: `${this.#imageFolder(id)}/layer-${index}` }))
       await this.#unpack(layers, `${scratch}/root`, {})
       if (!fs.existsSync(folder)) fs.renameSync(`${scratch}/root`, folder)
     }
-    if (!fs.existsSync(folder)) await this.inTurn(fileNameOf(id), {}, () => this.inScratch(again))
+    if (!fs.existsSync(folder)) await this.withLock(fileNameOf(id), {}, () => this.withScratchFolder(unpackAgain))
     return { root: `${folder}/rootfs`, notes: readJson(`${folder}/notes.json`) ?? [] }
   }
 
   /** Evicts unused pulled images until the cache fits the limit or no such image remains. */
   async trim(bytesMax: number): Promise<void> {
-    const hasEvicted = await this.inTurn('names', {}, () => {
+    const hasEvicted = await this.withLock('names', {}, () => {
       // Read the holds first, because names and pins are written before a hold is released.
       const used = [...this.heldIds(), ...this.pins.prune()]
       const names = this.names()
@@ -151,34 +151,37 @@ export class Cache {
       for (const { id, name } of names) if (evicted.includes(id)) this.removeName(name)
       return evicted.length > 0
     })
-    if (hasEvicted) await this.sweep(0)
+    if (hasEvicted) await this.collectGarbage(0)
   }
 
   /** Removes images that have no name and no hold, and files left by dead threads. Returns the paths that could not be removed. */
-  async sweep(blobMsMax = strayBlobMsMax): Promise<readonly string[]> {
-    const at = (part: string): string[] => namesIn(`${this.folder}/${part}`).map(name => `${this.folder}/${part}/${name}`)
-    const abandoned = (part: string): string[] => at(part).filter(file => isAbandoned(path.dirname(file), path.basename(file)))
-    await this.inTurn('names', {}, () => {
+  async collectGarbage(blobMsMax = strayBlobMsMax): Promise<readonly string[]> {
+    const listPaths = (subfolder: string): string[] =>
+      listFolder(`${this.folder}/${subfolder}`).map(name => `${this.folder}/${subfolder}/${name}`)
+    const abandoned = (subfolder: string): string[] =>
+      listPaths(subfolder).filter(file => isAbandoned(path.dirname(file), path.basename(file)))
+    await this.withLock('names', {}, () => {
       // Read the holds first, because a name is written before its hold is released.
-      const kept = new Set([...this.heldIds(), ...this.names().map(({ id }) => id)])
+      const referenced = new Set([...this.heldIds(), ...this.names().map(({ id }) => id)])
       // The new name has no valid owner, so the folder counts as abandoned and is deleted below.
-      for (const id of this.ids()) if (!kept.has(id)) fs.renameSync(this.#imageFolder(id), `${this.folder}/work/removed-${newOwnedName()}`)
+      for (const id of this.ids())
+        if (!referenced.has(id)) fs.renameSync(this.#imageFolder(id), `${this.folder}/work/removed-${newOwnedName()}`)
     })
-    for (const turn of at('turns')) ownerOf(turn)
-    const resisting: string[] = []
-    for (const file of [...abandoned('holds'), ...abandoned('work')]) if (!(await removeAll(file))) resisting.push(file)
-    for (const blob of at('blobs'))
+    for (const lock of listPaths('turns')) checkLockOwner(lock)
+    const undeletable: string[] = []
+    for (const file of [...abandoned('holds'), ...abandoned('work')]) if (!(await removeAll(file))) undeletable.push(file)
+    for (const blob of listPaths('blobs'))
       if (fs.statSync(blob, { throwIfNoEntry: false })?.nlink === 1 && ageMs(blob) >= blobMsMax) fs.rmSync(blob, { force: true })
-    return resisting
+    return undeletable
   }
 
-  inTurn<T>(key: string, watch: Watch, work: (watch: Watch) => Promise<T> | T): Promise<T> {
-    this.#make()
-    return inTurn(this.folder, key, watch, work)
+  withLock<T>(key: string, progressOptions: ProgressOptions, work: (progressOptions: ProgressOptions) => Promise<T> | T): Promise<T> {
+    this.#ensureFolders()
+    return withLock(this.folder, key, progressOptions, work)
   }
 
-  async inScratch<T>(work: (scratch: string) => Promise<T>): Promise<T> {
-    this.#make()
+  async withScratchFolder<T>(work: (scratch: string) => Promise<T>): Promise<T> {
+    this.#ensureFolders()
     const scratch = `${this.folder}/work/${newOwnedName()}`
     fs.mkdirSync(scratch)
     try {
@@ -188,21 +191,21 @@ export class Cache {
     }
   }
 
-  async #unpack(layers: readonly Layer[], folder: string, watch: Watch): Promise<number> {
+  async #unpack(layers: readonly Layer[], folder: string, progressOptions: ProgressOptions): Promise<number> {
     fs.mkdirSync(folder)
-    const { notes, bytes } = await unpack(layers, `${folder}/rootfs`, this.limits, watch)
+    const { notes, bytes } = await unpackLayers(layers, `${folder}/rootfs`, this.limits, progressOptions)
     fs.writeFileSync(`${folder}/notes.json`, JSON.stringify(notes))
     return bytes
   }
 
   /** Creates the cache's folders. This runs before every operation, because users may delete the cache at any time. */
-  #make(): void {
+  #ensureFolders(): void {
     fs.mkdirSync(this.folder, { recursive: true, mode: 0o700 })
     const { uid, mode } = fs.statSync(this.folder)
     if (uid !== process.getuid?.()) throw new Error(`${this.folder} belongs to another user: set XDG_CACHE_HOME to a folder of your own`)
     if ((mode & 0o77) !== 0) fs.chmodSync(this.folder, 0o700)
-    for (const part of ['names', 'images', 'blobs', 'holds', 'pins', 'work', 'turns'])
-      fs.mkdirSync(`${this.folder}/${part}`, { recursive: true })
+    for (const subfolder of ['names', 'images', 'blobs', 'holds', 'pins', 'work', 'turns'])
+      fs.mkdirSync(`${this.folder}/${subfolder}`, { recursive: true })
   }
 
   #nameFile(name: string): string {

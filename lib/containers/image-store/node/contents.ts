@@ -1,9 +1,9 @@
 // Resolves an image index or manifest to the configuration and layers for this machine's platform.
 
-import { checkPlatform, configOf, type Descriptor, manifestFor, manifestOf, platformOf } from '../../registry/index.js'
+import { checkPlatform, type Descriptor, parseImageConfig, parseManifest, platformOf, selectManifest } from '../../registry/index.js'
 
 /** A registry or an archive. Both verify content against its digest. */
-export interface Source {
+export interface ImageSource {
   manifest(digest: string): Promise<Buffer>
   config(descriptor: Descriptor): Promise<Buffer>
 }
@@ -11,15 +11,15 @@ export interface Source {
 const indexesMax = 4
 export const hostPlatform = platformOf(process.arch)
 
-export async function contentsOf(source: Source, top: Pick<Descriptor, 'digest' | 'platform'>) {
+export async function resolveImageContents(source: ImageSource, top: Pick<Descriptor, 'digest' | 'platform'>) {
   for (let [chosen, depth] = [top, 0]; depth <= indexesMax; depth++) {
-    const manifest = manifestOf((await source.manifest(chosen.digest)).toString())
+    const manifest = parseManifest((await source.manifest(chosen.digest)).toString())
     if (manifest.kind === 'index') {
-      chosen = manifestFor(manifest.manifests, hostPlatform)
+      chosen = selectManifest(manifest.manifests, hostPlatform)
       continue
     }
     const { layers, config: descriptor } = manifest
-    const { config, platform, diffIds } = configOf((await source.config(descriptor)).toString(), layers.length)
+    const { config, platform, diffIds } = parseImageConfig((await source.config(descriptor)).toString(), layers.length)
     // Like containerd, trust the platform in the index. Cross-compiling tools often write their own platform into the configuration.
     checkPlatform(chosen.platform ?? platform, hostPlatform)
     const sizeBytes = layers.reduce((sum, { size }) => sum + size, descriptor.size)

@@ -6,7 +6,7 @@
 import { pipeline } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { createGunzip } from 'node:zlib'
-import { ByteReader, type Chunks } from './byte-reader.js'
+import { type ByteChunks, ByteReader } from './byte-reader.js'
 
 export const chunkBytes = 256 << 10
 /** The largest window that fzstd supports. Image builders use 8 MiB. */
@@ -15,7 +15,7 @@ const blockBytesMax = 128 << 10
 const zstdMagic = 0xfd2fb528
 const isSkippable = (magic: number): boolean => magic >>> 4 === 0x184d2a5
 
-export async function* decompressed(chunks: Chunks): AsyncGenerator<Uint8Array> {
+export async function* decompress(chunks: ByteChunks): AsyncGenerator<Uint8Array> {
   const reader = new ByteReader(chunks)
   const head = Buffer.concat([await reader.peek(10)], 10)
   const text = head.toString('latin1')
@@ -29,9 +29,9 @@ export async function* decompressed(chunks: Chunks): AsyncGenerator<Uint8Array> 
 async function* zstdFrames(reader: ByteReader): AsyncGenerator<Uint8Array> {
   const { Decompress } = await import('fzstd')
   while ((await reader.peek(1)).length > 0) {
-    const start = await reader.exactly(4)
+    const start = await reader.readExactly(4)
     if (isSkippable(start.readUInt32LE())) {
-      await reader.skip((await reader.exactly(4)).readUInt32LE())
+      await reader.skip((await reader.readExactly(4)).readUInt32LE())
       continue
     }
     if (start.readUInt32LE() !== zstdMagic) throw new Error('zstd: invalid input: magic number mismatch')
@@ -47,8 +47,8 @@ async function* zstdFrames(reader: ByteReader): AsyncGenerator<Uint8Array> {
       isLast = (fields & 1) === 1
       // Push each block in two pieces. fzstd retains every input until it has to join two, so whole blocks would keep
       // the whole layer in memory.
-      frame.push(await reader.exactly(1))
-      frame.push(await reader.exactly(2 + (isRepeated ? 1 : size) + (isLast ? checksumBytes : 0)), isLast)
+      frame.push(await reader.readExactly(1))
+      frame.push(await reader.readExactly(2 + (isRepeated ? 1 : size) + (isLast ? checksumBytes : 0)), isLast)
       yield* expanded.splice(0)
       await setImmediate()
     }
@@ -59,7 +59,7 @@ async function frameHeader(reader: ByteReader): Promise<Buffer> {
   const flags = (await reader.peek(1))[0] ?? 0
   const isOneSegment = (flags & 32) !== 0
   const sizeBytes = flags >> 6 === 0 ? Number(isOneSegment) : 1 << (flags >> 6)
-  const header = await reader.exactly((isOneSegment ? 1 : 2) + ([0, 1, 2, 4][flags & 3] ?? 0) + sizeBytes)
+  const header = await reader.readExactly((isOneSegment ? 1 : 2) + ([0, 1, 2, 4][flags & 3] ?? 0) + sizeBytes)
   const windowBytes = isOneSegment
     ? header.subarray(-sizeBytes).reduceRight((sum, byte) => sum * 256 + byte, 0)
     : 2 ** (10 + (header.readUInt8(1) >> 3)) * (1 + (header.readUInt8(1) & 7) / 8)

@@ -10,7 +10,7 @@ import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
 import { promisify } from 'node:util'
 import type { ImageLimits } from '../index.js'
-import { quoted, type TarEntry } from './tar.js'
+import { quoteName, type TarEntry } from './tar.js'
 
 type Attributes = Pick<TarEntry, 'mode' | 'uid' | 'gid' | 'mtimeSeconds'>
 
@@ -29,7 +29,7 @@ interface Directory extends Node {
 }
 
 /** The number of UIDs and GIDs that are available, starting at 0. */
-export interface Ids {
+export interface IdCounts {
   readonly uids: number
   readonly gids: number
 }
@@ -41,22 +41,22 @@ const pathBytesMax = 3072
 const fifosMax = 256
 const whiteout = '.wh.'
 const opaque = '.wh..wh..opq'
-const implied: Attributes = { mode: 0o755, uid: 0, gid: 0, mtimeSeconds: 0 }
+const defaultAttributes: Attributes = { mode: 0o755, uid: 0, gid: 0, mtimeSeconds: 0 }
 const isDirectory = (node: Node | undefined): node is Directory => node?.children !== undefined
 
-export class FlatRoot {
-  readonly #root: Directory = { path: '', layer: 0, children: new Map(), attributes: implied }
+export class RootfsBuilder {
+  readonly #root: Directory = { path: '', layer: 0, children: new Map(), attributes: defaultAttributes }
   readonly #folder: string
   readonly #prefix: string
-  readonly #ids: Ids
+  readonly #ids: IdCounts
   readonly #limits: ImageLimits
-  readonly #notes = new Map<string, string>()
+  readonly #warnings = new Map<string, string>()
   #layer = 0
   #files = 0
   #fifos = 0
 
   /** Creates the folder, which must not exist yet. */
-  constructor(folder: string, ids: Ids, limits: ImageLimits) {
+  constructor(folder: string, ids: IdCounts, limits: ImageLimits) {
     fs.mkdirSync(folder, 0o700)
     this.#folder = folder
     this.#prefix = Buffer.from(folder).toString('latin1')
@@ -67,13 +67,13 @@ export class FlatRoot {
   async apply(entries: AsyncIterable<TarEntry>): Promise<void> {
     this.#layer++
     for await (const entry of entries) {
-      this.#count()
+      this.#countFile()
       try {
         await this.#add(entry)
       } catch (error) {
         const { code, syscall } = error as NodeJS.ErrnoException
         if (syscall === undefined || code === 'ENOSPC') throw error
-        throw new Error(`${syscall} ${quoted(entry.name)}: ${code}`) // Rethrow without revealing the host path.
+        throw new Error(`${syscall} ${quoteName(entry.name)}: ${code}`) // Rethrow without revealing the host path.
       }
     }
   }
@@ -85,19 +85,19 @@ export class FlatRoot {
   finish(): readonly string[] {
     const directories = [this.#root]
     for (const { children } of directories) for (const child of children.values()) if (isDirectory(child)) directories.push(child)
-    for (const { path, attributes } of directories.reverse()) this.#describe(path, attributes)
-    return [...this.#notes].map(([note, first]) => `${note}; the first is ${quoted(first)}`)
+    for (const { path, attributes } of directories.reverse()) this.#applyAttributes(path, attributes)
+    return [...this.#warnings].map(([note, first]) => `${note}; the first is ${quoteName(first)}`)
   }
 
   async #add(entry: TarEntry): Promise<void> {
-    const parts = partsOf(entry.name, entry)
+    const parts = splitEntryPath(entry.name, entry)
     const name = parts.pop()
     if (name === undefined || entry.type === 'device') return
     const parent = this.#resolve(parts, entry, true)
     if (name.startsWith(whiteout)) {
       const hidden = name.slice(whiteout.length)
-      if (['', '.', '..'].includes(hidden)) throw new Error(`invalid whiteout name: ${quoted(entry.name)}`)
-      return this.#hide(parent, name === opaque ? [...parent.children.keys()] : [hidden])
+      if (['', '.', '..'].includes(hidden)) throw new Error(`invalid whiteout name: ${quoteName(entry.name)}`)
+      return this.#applyWhiteout(parent, name === opaque ? [...parent.children.keys()] : [hidden])
     }
     const [path, old] = [pathOf(parent, name), parent.children.get(name)]
     const { mode, uid, gid, mtimeSeconds } = entry
@@ -105,73 +105,74 @@ export class FlatRoot {
       Object.assign(old, { layer: this.#layer, attributes: { mode, uid, gid, mtimeSeconds } })
       return
     }
-    const source = entry.type === 'link' ? this.#sourceOf(entry) : undefined
+    const source = entry.type === 'link' ? this.#hardLinkSource(entry) : undefined
     if (source?.path === path) return
     if (old !== undefined) await this.#remove(parent, name)
     if (entry.type === 'directory') return void this.#makeDirectory(parent, name, { mode, uid, gid, mtimeSeconds })
     parent.children.set(name, { layer: this.#layer, target: entry.type === 'symlink' ? entry.target : source?.target })
-    if (source !== undefined) return fs.linkSync(this.#onDisk(source.path), this.#onDisk(path))
-    if (entry.type === 'symlink') fs.symlinkSync(Buffer.from(entry.target, 'latin1'), this.#onDisk(path))
+    if (source !== undefined) return fs.linkSync(this.#hostPath(source.path), this.#hostPath(path))
+    if (entry.type === 'symlink') fs.symlinkSync(Buffer.from(entry.target, 'latin1'), this.#hostPath(path))
     else if (entry.type === 'fifo') await this.#makeFifo(path)
-    else await writeEntry(entry, this.#onDisk(path))
-    this.#describe(path, entry, entry.type === 'symlink')
-    if (entry.hasCapabilities) this.#note('files have lost their capabilities (setcap)', path)
+    else await writeEntry(entry, this.#hostPath(path))
+    this.#applyAttributes(path, entry, entry.type === 'symlink')
+    if (entry.hasCapabilities) this.#warn('files have lost their capabilities (setcap)', path)
   }
 
   /** Resolves path components to a directory. Absolute symlinks are allowed, but a symlink that leads above the root is rejected. */
-  #resolve(parts: readonly string[], entry: TarEntry, mayMake: boolean): Directory {
-    const [way, left] = [[this.#root], parts.toReversed()]
-    for (let links = 0, part = left.pop(); part !== undefined; part = left.pop()) {
-      if (part === '..') way.pop()
-      const here = way.at(-1)
-      if (here === undefined) throw new Error(`${quoted(entry.name)} goes through a link that leads out of the image`)
+  #resolve(parts: readonly string[], entry: TarEntry, canCreate: boolean): Directory {
+    const [stack, remaining] = [[this.#root], parts.toReversed()]
+    for (let links = 0, part = remaining.pop(); part !== undefined; part = remaining.pop()) {
+      if (part === '..') stack.pop()
+      const current = stack.at(-1)
+      if (current === undefined) throw new Error(`${quoteName(entry.name)} goes through a link that leads out of the image`)
       if (part === '' || part === '.' || part === '..') continue
-      const node = here.children.get(part)
-      if (isDirectory(node)) way.push(node)
+      const node = current.children.get(part)
+      if (isDirectory(node)) stack.push(node)
       else if (node?.target !== undefined) {
-        if (++links > linksMax) throw new Error(`${quoted(entry.name)}: too many links`)
-        if (node.target.startsWith('/')) way.length = 1
-        left.push(...node.target.split('/').reverse())
-      } else if (!mayMake || node?.layer === this.#layer) throw new Error(`${quoted(entry.name)}: ${quoted(part)} is not a directory`)
+        if (++links > linksMax) throw new Error(`${quoteName(entry.name)}: too many links`)
+        if (node.target.startsWith('/')) stack.length = 1
+        remaining.push(...node.target.split('/').reverse())
+      } else if (!canCreate || node?.layer === this.#layer)
+        throw new Error(`${quoteName(entry.name)}: ${quoteName(part)} is not a directory`)
       else {
-        if (node !== undefined) fs.unlinkSync(this.#onDisk(pathOf(here, part)))
-        this.#count()
-        way.push(this.#makeDirectory(here, part, implied))
+        if (node !== undefined) fs.unlinkSync(this.#hostPath(pathOf(current, part)))
+        this.#countFile()
+        stack.push(this.#makeDirectory(current, part, defaultAttributes))
       }
     }
-    if (mayMake) for (const directory of way) directory.layer = this.#layer
-    return way.at(-1) ?? this.#root
+    if (canCreate) for (const directory of stack) directory.layer = this.#layer
+    return stack.at(-1) ?? this.#root
   }
 
-  #sourceOf(link: TarEntry): { readonly path: string; readonly target: string | undefined } {
-    const parts = partsOf(link.target, link)
+  #hardLinkSource(link: TarEntry): { readonly path: string; readonly target: string | undefined } {
+    const parts = splitEntryPath(link.target, link)
     const name = parts.pop() ?? ''
     const parent = this.#resolve(parts, link, false)
     const node = parent.children.get(name)
     if (node === undefined || isDirectory(node))
-      throw new Error(`${quoted(link.name)} links to ${quoted(link.target)}, which is not a file`)
+      throw new Error(`${quoteName(link.name)} links to ${quoteName(link.target)}, which is not a file`)
     return { path: pathOf(parent, name), target: node.target }
   }
 
   /** A whiteout removes only the files of lower layers, regardless of its position within its own layer. */
-  async #hide(parent: Directory, names: readonly string[]): Promise<void> {
+  async #applyWhiteout(parent: Directory, names: readonly string[]): Promise<void> {
     for (const name of names) {
       const node = parent.children.get(name)
       if (node !== undefined && node.layer < this.#layer) await this.#remove(parent, name)
-      else if (isDirectory(node)) await this.#hide(node, [...node.children.keys()])
+      else if (isDirectory(node)) await this.#applyWhiteout(node, [...node.children.keys()])
     }
   }
 
   async #remove(parent: Directory, name: string): Promise<void> {
-    const place = this.#onDisk(pathOf(parent, name))
-    if (isDirectory(parent.children.get(name))) await fs.promises.rm(place, { recursive: true })
-    else fs.unlinkSync(place)
+    const hostPath = this.#hostPath(pathOf(parent, name))
+    if (isDirectory(parent.children.get(name))) await fs.promises.rm(hostPath, { recursive: true })
+    else fs.unlinkSync(hostPath)
     parent.children.delete(name)
   }
 
   #makeDirectory(parent: Directory, name: string, attributes: Attributes): Directory {
     const directory = { path: pathOf(parent, name), layer: this.#layer, children: new Map(), attributes }
-    fs.mkdirSync(this.#onDisk(directory.path), 0o700)
+    fs.mkdirSync(this.#hostPath(directory.path), 0o700)
     parent.children.set(name, directory)
     return directory
   }
@@ -180,44 +181,44 @@ export class FlatRoot {
   async #makeFifo(path: string): Promise<void> {
     if (++this.#fifos > fifosMax) throw new Error(`it has more than ${fifosMax} named pipes`)
     await promisify(execFile)('mkfifo', [`${this.#folder}.fifo`])
-    fs.renameSync(`${this.#folder}.fifo`, this.#onDisk(path))
+    fs.renameSync(`${this.#folder}.fifo`, this.#hostPath(path))
   }
 
   /**
    * Sets a file's owner, mode and time. An owner that is not mapped in the namespace becomes root, and the file loses
    * its setuid or setgid bit.
    */
-  #describe(path: string, { mode, uid, gid, mtimeSeconds }: Attributes, isSymlink = false): void {
-    const place = this.#onDisk(path)
+  #applyAttributes(path: string, { mode, uid, gid, mtimeSeconds }: Attributes, isSymlink = false): void {
+    const hostPath = this.#hostPath(path)
     const [hasUser, hasGroup] = [uid < this.#ids.uids, gid < this.#ids.gids]
-    if (this.#ids.uids > 1) fs.lchownSync(place, hasUser ? uid : 0, hasGroup ? gid : 0)
+    if (this.#ids.uids > 1) fs.lchownSync(hostPath, hasUser ? uid : 0, hasGroup ? gid : 0)
     if (this.#ids.uids > 1 && !(hasUser && hasGroup))
-      this.#note('files belong to root, since their ids are beyond /etc/subuid’s range', path)
+      this.#warn('files belong to root, since their ids are beyond /etc/subuid’s range', path)
     // This must follow chown, which clears the setuid and setgid bits.
-    if (!isSymlink) fs.chmodSync(place, mode & ~(hasUser ? 0 : 0o4000) & ~(hasGroup ? 0 : 0o2000))
+    if (!isSymlink) fs.chmodSync(hostPath, mode & ~(hasUser ? 0 : 0o4000) & ~(hasGroup ? 0 : 0o2000))
     const time = mtimeSeconds > 0 && mtimeSeconds < 2 ** 33 ? mtimeSeconds : 0
-    fs.lutimesSync(place, time, time)
+    fs.lutimesSync(hostPath, time, time)
   }
 
-  #note(note: string, path: string): void {
-    if (!this.#notes.has(note)) this.#notes.set(note, path)
+  #warn(note: string, path: string): void {
+    if (!this.#warnings.has(note)) this.#warnings.set(note, path)
   }
 
-  #count(): void {
+  #countFile(): void {
     if (++this.#files > this.#limits.filesMax)
       throw new Error(`it unpacks to more than ${this.#limits.filesMax} files, the limit for an image`)
   }
 
-  #onDisk(path: string): Buffer {
+  #hostPath(path: string): Buffer {
     return Buffer.from(`${this.#prefix}${path}`, 'latin1')
   }
 }
 
 /** Splits a tar entry's name, which may start with a slash, into normalized components. */
-function partsOf(name: string, entry: TarEntry): string[] {
+function splitEntryPath(name: string, entry: TarEntry): string[] {
   const parts: string[] = []
   for (const part of name.split('/')) {
-    if (part === '..' && parts.pop() === undefined) throw new Error(`${quoted(entry.name)} leads out of the image`)
+    if (part === '..' && parts.pop() === undefined) throw new Error(`${quoteName(entry.name)} leads out of the image`)
     if (part !== '' && part !== '.' && part !== '..') parts.push(part)
   }
   return parts
@@ -225,19 +226,19 @@ function partsOf(name: string, entry: TarEntry): string[] {
 
 function pathOf(parent: Directory, name: string): string {
   const path = `${parent.path}/${name}`
-  if (path.length > pathBytesMax || name.includes('\0')) throw new Error(`${quoted(path)} is too long or is not a valid file name`)
+  if (path.length > pathBytesMax || name.includes('\0')) throw new Error(`${quoteName(path)} is too long or is not a valid file name`)
   return path
 }
 
 /** Writes the content of a tar entry to a new file. */
-export async function writeEntry(entry: TarEntry, file: fs.PathLike, seen?: (bytes: Buffer) => void): Promise<void> {
+export async function writeEntry(entry: TarEntry, file: fs.PathLike, onChunk?: (bytes: Buffer) => void): Promise<void> {
   const descriptor = fs.openSync(file, 'wx', 0o600)
   try {
-    for (let left = entry.size; left > 0; ) {
+    for (let remaining = entry.size; remaining > 0; ) {
       const bytes = await entry.read()
-      for (let at = 0; at < bytes.length; ) at += fs.writeSync(descriptor, bytes, at)
-      seen?.(bytes)
-      left -= bytes.length
+      for (let offset = 0; offset < bytes.length; ) offset += fs.writeSync(descriptor, bytes, offset)
+      onChunk?.(bytes)
+      remaining -= bytes.length
     }
   } finally {
     fs.closeSync(descriptor)

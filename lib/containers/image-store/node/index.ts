@@ -1,3 +1,3 @@
 // Implements the on-disk image cache.
 
-export { ImageStore, type ImageStoreOptions, type UsedImage } from './store.js'
+export { type AcquiredImage, ImageStore, type ImageStoreOptions } from './store.js'

@@ -8,20 +8,20 @@ import { randomBytes } from 'node:crypto'
 import * as fs from 'node:fs'
 
 /** How long a file is kept if its owner cannot be checked because it is in another PID namespace, as when containers share a cache. */
-const unseenMsMax = 7 * 86_400_000
+const unknownOwnerMsMax = 7 * 86_400_000
 
-let own: readonly string[] | undefined
+let cachedFields: readonly string[] | undefined
 
 /** Returns this thread's boot ID, PID namespace, thread ID and start time. */
 function ownFields(): readonly string[] {
-  if (own !== undefined) return own
+  if (cachedFields !== undefined) return cachedFields
   const thread = fs.readlinkSync('/proc/thread-self').replace(/.*\//, '')
   const boot = fs.readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').slice(0, 8)
-  own = [boot, fs.readlinkSync('/proc/self/ns/pid').replace(/\D/g, ''), thread, startOf(thread) ?? '']
-  return own
+  cachedFields = [boot, fs.readlinkSync('/proc/self/ns/pid').replace(/\D/g, ''), thread, threadStartTime(thread) ?? '']
+  return cachedFields
 }
 
-function startOf(thread: string): string | undefined {
+function threadStartTime(thread: string): string | undefined {
   try {
     const fields = fs.readFileSync(`/proc/${thread}/stat`, 'utf8').replace(/.*\) /s, '').split(' ')
     return fields[0] === 'Z' ? undefined : fields[19]
@@ -34,19 +34,20 @@ function startOf(thread: string): string | undefined {
 export const newOwnedName = (): string => [...ownFields(), randomBytes(6).toString('hex')].join('-')
 
 /** Returns an owner name that stays valid until this process exits. */
-export const processName = (): string => [...ownFields().slice(0, 2), process.pid, startOf(String(process.pid)), 'process'].join('-')
+export const processOwnerName = (): string =>
+  [...ownFields().slice(0, 2), process.pid, threadStartTime(String(process.pid)), 'process'].join('-')
 
 export function isAbandoned(folder: string, name: string): boolean {
-  const [[boot, space, thread = '', start], [ownBoot, ownSpace]] = [name.split('-'), ownFields()]
+  const [[boot, pidNamespace, thread = '', start], [ownBoot, ownPidNamespace]] = [name.split('-'), ownFields()]
   if (boot !== ownBoot) return true
-  return space === ownSpace ? startOf(thread) !== start : ageMs(`${folder}/${name}`) > unseenMsMax
+  return pidNamespace === ownPidNamespace ? threadStartTime(thread) !== start : ageMs(`${folder}/${name}`) > unknownOwnerMsMax
 }
 
 /** Returns the time since a file was last written or linked, or 0 if it does not exist. */
 export const ageMs = (file: string): number => Date.now() - (fs.lstatSync(file, { throwIfNoEntry: false })?.ctimeMs ?? Date.now())
 
 /** Returns an empty list if the folder does not exist. */
-export function namesIn(folder: string): string[] {
+export function listFolder(folder: string): string[] {
   try {
     return fs.readdirSync(folder)
   } catch (error) {

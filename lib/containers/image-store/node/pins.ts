@@ -4,41 +4,41 @@
 // not keep an image that the user removes.
 
 import * as fs from 'node:fs'
-import { ageMs, isAbandoned, namesIn, processName } from './owner.js'
-import { quietly } from './turns.js'
+import { ageMs, isAbandoned, listFolder, processOwnerName } from './owner.js'
+import { bestEffort } from './turns.js'
 
 /** This name is used in place of a pod UID from when the kubelet finds or pulls an image until it starts the container. */
-const expected = 'expected'
-const expectedMsMax = 120_000 // This matches the kubelet's imageMinimumGCAge.
+const placeholderPod = 'expected'
+const placeholderMsMax = 120_000 // This matches the kubelet's imageMinimumGCAge.
 
-export class Pins {
+export class ImagePins {
   readonly #folder: string
 
   constructor(folder: string) {
     this.#folder = folder
   }
 
-  add(id: string, podUid = expected): void {
+  add(id: string, podUid = placeholderPod): void {
     const fileOf = (pod: string): string => `${this.#folder}/${prefixOf(pod)}${id.replace(':', '-')}`
     // A cache from an older release lacks this folder until the next hold creates it.
-    quietly(() => fs.writeFileSync(fileOf(podUid), ''))
-    if (podUid !== expected) fs.rmSync(fileOf(expected), { force: true })
+    bestEffort(() => fs.writeFileSync(fileOf(podUid), ''))
+    if (podUid !== placeholderPod) fs.rmSync(fileOf(placeholderPod), { force: true })
   }
 
   removePod(uid: string): void {
     const prefix = prefixOf(uid)
-    for (const name of namesIn(this.#folder)) if (name.startsWith(prefix)) fs.rmSync(`${this.#folder}/${name}`, { force: true })
+    for (const name of listFolder(this.#folder)) if (name.startsWith(prefix)) fs.rmSync(`${this.#folder}/${name}`, { force: true })
   }
 
   /** Removes expired and abandoned pins, and returns the image IDs of the rest. */
   prune(): readonly string[] {
-    return namesIn(this.#folder).flatMap(name => {
+    return listFolder(this.#folder).flatMap(name => {
       const [file, [, pod, id = '']] = [`${this.#folder}/${name}`, name.split('.')]
-      const isOver = isAbandoned(this.#folder, name) || (pod === expected && ageMs(file) > expectedMsMax)
-      if (isOver) fs.rmSync(file, { force: true })
-      return isOver ? [] : id.replace('-', ':')
+      const isExpired = isAbandoned(this.#folder, name) || (pod === placeholderPod && ageMs(file) > placeholderMsMax)
+      if (isExpired) fs.rmSync(file, { force: true })
+      return isExpired ? [] : id.replace('-', ':')
     })
   }
 }
 
-const prefixOf = (pod: string): string => `${processName()}.${pod.replace(/[^\w-]/g, '_')}.`
+const prefixOf = (pod: string): string => `${processOwnerName()}.${pod.replace(/[^\w-]/g, '_')}.`

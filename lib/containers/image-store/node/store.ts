@@ -6,7 +6,7 @@
 
 import { dialHost, hasOwnNetwork, runOnHost } from '../../../io/network/index.js'
 import { formatImage, isDigest, parseImage } from '../../registry/index.js'
-import type { Client } from '../../registry/node/index.js'
+import type { RegistryClient } from '../../registry/node/index.js'
 import {
   cacheBytesMaxOf,
   type ImageLimits,
@@ -16,16 +16,16 @@ import {
   type StoredImage,
   similarNames
 } from '../index.js'
-import type { Chunks } from './byte-reader.js'
-import { Cache, isLoaded, type Name } from './cache.js'
-import { type LoadOptions, load } from './load.js'
-import { type PullOptions, pull } from './pull.js'
+import type { ByteChunks } from './byte-reader.js'
+import { ImageCache, type ImageNameEntry, isLoaded } from './cache.js'
+import { type LoadOptions, loadArchive } from './load.js'
+import { type PullOptions, pullImage } from './pull.js'
 
-export interface ImageStoreOptions extends Partial<Client> {
+export interface ImageStoreOptions extends Partial<RegistryClient> {
   readonly limits?: ImageLimits
 }
 
-export interface UsedImage {
+export interface AcquiredImage {
   readonly image: StoredImage
   /** The folder with all layers applied. It must not be modified, and its symlinks come unchanged from the image. */
   readonly root: string
@@ -35,29 +35,29 @@ export interface UsedImage {
 }
 
 export class ImageStore {
-  readonly #cache: Cache
-  readonly #client: Client
+  readonly #cache: ImageCache
+  readonly #client: RegistryClient
 
   constructor({ env = process.env, dial = dialHost, limits = imageLimits, ...rest }: ImageStoreOptions = {}) {
-    this.#cache = new Cache(env, limits)
+    this.#cache = new ImageCache(env, limits)
     this.#client = { run: hasOwnNetwork() ? runOnHost : undefined, ...rest, env, dial }
   }
 
   /** Looks up an image by name or ID. */
   status(image: string): StoredImage | undefined {
-    const name = isDigest(image) ? this.#nameOfId(image) : this.#cache.named(keyOf(image) ?? '')
+    const name = isDigest(image) ? this.#nameOfId(image) : this.#cache.findName(keyOf(image) ?? '')
     const file = name && this.#cache.image(name.id)
     return name && file && { ...name, sizeBytes: file.sizeBytes, config: file.config }
   }
 
   /** The pins that protect the images of pods from eviction. */
-  get pins(): Cache['pins'] {
+  get pins(): ImageCache['pins'] {
     return this.#cache.pins
   }
 
   /** Returns the names of loaded images that nearly match this normalized name. */
   similar(image: string): readonly string[] {
-    const loaded = this.#cache.names().flatMap(one => (isLoaded(one) ? one.name : []))
+    const loaded = this.#cache.names().flatMap(entry => (isLoaded(entry) ? entry.name : []))
     return similarNames(image, loaded)
   }
 
@@ -66,7 +66,7 @@ export class ImageStore {
     const reference = parseImage(image)
     if (reference === undefined) throw new Error(`failed to parse image reference "${image}": invalid reference format`)
     try {
-      await pull(this.#cache, this.#client, reference, options)
+      await pullImage(this.#cache, this.#client, reference, options)
     } catch (error) {
       options.signal?.throwIfAborted()
       const cached = this.status(image)
@@ -78,7 +78,7 @@ export class ImageStore {
   }
 
   /** Acquires an image. Its files are kept until `release` is called or this thread exits. */
-  async use(nameOrId: string): Promise<UsedImage> {
+  async use(nameOrId: string): Promise<AcquiredImage> {
     const image = this.status(nameOrId) ?? notFound(nameOrId)
     const release = await this.#cache.hold(image.id)
     try {
@@ -90,9 +90,9 @@ export class ImageStore {
   }
 
   /** Loads an archive. An older image with one of the same names is removed, unless it has another name or is in use. */
-  async load(archive: Chunks, options: LoadOptions = {}): Promise<readonly StoredImage[]> {
+  async load(archive: ByteChunks, options: LoadOptions = {}): Promise<readonly StoredImage[]> {
     const bytesMax = cacheBytesMaxOf(this.#client.env)
-    const names = await load(this.#cache, archive, options)
+    const names = await loadArchive(this.#cache, archive, options)
     await this.#cache.trim(bytesMax)
     return names.flatMap(name => this.status(name) ?? [])
   }
@@ -101,20 +101,20 @@ export class ImageStore {
   list(): readonly ListedImage[] {
     const [all, held] = [this.#cache.names(), this.#cache.heldIds()]
     const images = this.#cache.ids().flatMap(id => {
-      const [file, own] = [this.#cache.image(id), all.flatMap(one => (one.id === id ? one.name : [])).sort()]
-      if (file === undefined || (own.length === 0 && !held.has(id))) return []
+      const [file, imageNames] = [this.#cache.image(id), all.flatMap(entry => (entry.id === id ? entry.name : [])).sort()]
+      if (file === undefined || (imageNames.length === 0 && !held.has(id))) return []
       const { sizeBytes, unpackedBytes } = file
       return {
         id,
-        names: own.filter(isTagged),
-        digests: own.filter(name => !isTagged(name)),
+        names: imageNames.filter(isTagged),
+        digests: imageNames.filter(name => !isTagged(name)),
         sizeBytes,
         unpackedBytes,
         isInUse: held.has(id)
       }
     })
-    const first = ({ names, digests }: ListedImage): string => names[0] ?? digests[0] ?? '~'
-    return images.sort((one, other) => (first(one) < first(other) ? -1 : 1))
+    const sortKey = ({ names, digests }: ListedImage): string => names[0] ?? digests[0] ?? '~'
+    return images.sort((entry, other) => (sortKey(entry) < sortKey(other) ? -1 : 1))
   }
 
   /**
@@ -125,25 +125,25 @@ export class ImageStore {
    */
   async remove(images: readonly string[]): Promise<{ readonly removed: readonly RemovedImage[]; readonly resisting: readonly string[] }> {
     const listed = this.list()
-    const asked = images.map(image => this.#namesFor(image, listed))
+    const requested = images.map(image => this.#namesFor(image, listed))
     const changes = listed.flatMap(({ id, names, digests }) => {
-      const own = asked.filter(one => one.id === id)
-      const isGoing = (name: string): boolean => own.some(one => one.name === undefined || one.name === name)
-      const isLast = names.every(isGoing) && own.some(({ name }) => name === undefined || isTagged(name))
-      return own.length === 0 ? [] : { id, names: [...names, ...digests].filter(name => isLast || isGoing(name)) }
+      const requests = requested.filter(entry => entry.id === id)
+      const isRequested = (name: string): boolean => requests.some(entry => entry.name === undefined || entry.name === name)
+      const isLast = names.every(isRequested) && requests.some(({ name }) => name === undefined || isTagged(name))
+      return requests.length === 0 ? [] : { id, names: [...names, ...digests].filter(name => isLast || isRequested(name)) }
     })
     for (const name of changes.flatMap(({ names }) => names)) this.#cache.removeName(name)
-    const resisting = await this.#cache.sweep(0)
-    const left = this.list()
+    const undeletable = await this.#cache.collectGarbage(0)
+    const remaining = this.list()
     const removed = changes.map((change): RemovedImage => {
-      const kept = left.find(({ id }) => id === change.id)
+      const kept = remaining.find(({ id }) => id === change.id)
       return kept === undefined ? change : { ...change, keptFor: kept.names.length + kept.digests.length > 0 ? 'names' : 'containers' }
     })
-    return { removed, resisting }
+    return { removed, resisting: undeletable }
   }
 
   #namesFor(image: string, listed: readonly ListedImage[]): { readonly id: string; readonly name?: string } {
-    const named = this.#cache.named(keyOf(image) ?? '')
+    const named = this.#cache.findName(keyOf(image) ?? '')
     if (named !== undefined) return named
     const [, algorithm = 'sha256:', start] = /^(sha\d+:)?([0-9a-f]{4,})$/.exec(image) ?? []
     const [found, another] = listed.filter(({ id }) => start !== undefined && id.startsWith(`${algorithm}${start}`))
@@ -152,8 +152,8 @@ export class ImageStore {
     return { id: found.id }
   }
 
-  #nameOfId(id: string): Name {
-    return this.#cache.names().find(one => one.id === id) ?? { id, name: id, imageRef: id }
+  #nameOfId(id: string): ImageNameEntry {
+    return this.#cache.names().find(entry => entry.id === id) ?? { id, name: id, imageRef: id }
   }
 }
 

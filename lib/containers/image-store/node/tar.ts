@@ -4,7 +4,7 @@
 // Names are binary strings with one character per byte. File names need not be UTF-8, although tar libraries assume
 // that they are.
 
-import { ByteReader, type Chunks } from './byte-reader.js'
+import { type ByteChunks, ByteReader } from './byte-reader.js'
 
 export interface TarEntry {
   readonly type: 'file' | 'link' | 'symlink' | 'device' | 'directory' | 'fifo'
@@ -23,53 +23,53 @@ export interface TarEntry {
 const blockBytes = 512
 const extensionBytesMax = 1 << 20
 const types: readonly TarEntry['type'][] = ['file', 'link', 'symlink', 'device', 'device', 'directory', 'fifo', 'file']
-const invalid = (): Error => new Error('invalid tar header')
+const invalidHeaderError = (): Error => new Error('invalid tar header')
 
-export const quoted = (name: string): string => JSON.stringify(Buffer.from(name.slice(0, 200), 'latin1').toString())
+export const quoteName = (name: string): string => JSON.stringify(Buffer.from(name.slice(0, 200), 'latin1').toString())
 
 /** Yields each entry. It consumes the whole stream, including any data after the archive. */
-export async function* tarEntries(chunks: Chunks): AsyncGenerator<TarEntry> {
+export async function* tarEntries(chunks: ByteChunks): AsyncGenerator<TarEntry> {
   const reader = new ByteReader(chunks)
   let extended = new Map<string, string>()
   while ((await reader.peek(blockBytes)).some(byte => byte !== 0)) {
-    const header = await reader.exactly(blockBytes)
-    checkSum(header)
+    const header = await reader.readExactly(blockBytes)
+    verifyChecksum(header)
     const flag = textAt(header, 156, 1)
     if (/[xgLK]/.test(flag)) {
       const size = numberAt(header, 124, 12)
-      if (size < 0 || size > extensionBytesMax) throw invalid()
-      const body = await reader.exactly(size)
-      if (flag === 'x') extended = new Map([...recordsOf(body), ...[...extended].filter(([key]) => /^(link)?path$/.test(key))])
+      if (size < 0 || size > extensionBytesMax) throw invalidHeaderError()
+      const body = await reader.readExactly(size)
+      if (flag === 'x') extended = new Map([...parsePaxRecords(body), ...[...extended].filter(([key]) => /^(link)?path$/.test(key))])
       else if (flag !== 'g') extended.set(flag === 'L' ? 'path' : 'linkpath', textAt(body, 0, size))
       await reader.skip(-size & (blockBytes - 1))
       continue
     }
-    const entry = entryOf(header, flag, extended)
-    let left = entry.size
+    const entry = parseHeader(header, flag, extended)
+    let remaining = entry.size
     const read = async (): Promise<Buffer> => {
-      const bytes = await reader.some(left)
-      if (left > 0 && bytes.length === 0) throw new Error('unexpected EOF')
-      left -= bytes.length
+      const bytes = await reader.readUpTo(remaining)
+      if (remaining > 0 && bytes.length === 0) throw new Error('unexpected EOF')
+      remaining -= bytes.length
       return bytes
     }
     yield { ...entry, read }
-    if ((await reader.skip(left)) > 0) throw new Error('unexpected EOF')
+    if ((await reader.skip(remaining)) > 0) throw new Error('unexpected EOF')
     await reader.skip(-entry.size & (blockBytes - 1))
     extended = new Map()
   }
   await reader.skip(Infinity)
 }
 
-function entryOf(header: Buffer, flag: string, extended: ReadonlyMap<string, string>): Omit<TarEntry, 'read'> {
+function parseHeader(header: Buffer, flag: string, extended: ReadonlyMap<string, string>): Omit<TarEntry, 'read'> {
   const prefix = textAt(header, 257, 6) === 'ustar' ? textAt(header, 345, 155) : ''
   const name = extended.get('path') || `${prefix && `${prefix}/`}${textAt(header, 0, 100)}`
   const type = flag === '' && name.endsWith('/') ? 'directory' : /^\d?$/.test(flag) ? types[Number(flag)] : undefined
   const isSparse = flag === 'S' || [...extended.keys()].some(key => key.startsWith('GNU.sparse.'))
-  if (isSparse) throw new Error(`${quoted(name)} is a sparse file: make the archive without --sparse`)
-  if (type === undefined) throw new Error(`unhandled tar header type ${quoted(flag)} of ${quoted(name)}`)
-  const number = (key: string, at: number, length: number): number => Number(extended.get(key) || numberAt(header, at, length))
+  if (isSparse) throw new Error(`${quoteName(name)} is a sparse file: make the archive without --sparse`)
+  if (type === undefined) throw new Error(`unhandled tar header type ${quoteName(flag)} of ${quoteName(name)}`)
+  const number = (key: string, offset: number, length: number): number => Number(extended.get(key) || numberAt(header, offset, length))
   const [uid, gid, size] = [number('uid', 108, 8), number('gid', 116, 8), type === 'file' ? number('size', 124, 12) : 0]
-  if (![uid, gid, size].every(value => Number.isSafeInteger(value) && value >= 0)) throw invalid()
+  if (![uid, gid, size].every(value => Number.isSafeInteger(value) && value >= 0)) throw invalidHeaderError()
   return {
     type,
     name,
@@ -84,36 +84,37 @@ function entryOf(header: Buffer, flag: string, extended: ReadonlyMap<string, str
 }
 
 /** Each PAX record has the form `LENGTH key=value\n`. */
-function* recordsOf(body: Buffer): Generator<[string, string]> {
+function* parsePaxRecords(body: Buffer): Generator<[string, string]> {
   const text = body.toString('latin1')
-  for (let at = 0; at < text.length; ) {
-    const length = Number.parseInt(text.slice(at, at + 20), 10)
-    const [, key, value] = /^\d+ ([^=]+)=(.*)\n$/s.exec(text.slice(at, at + length)) ?? []
-    if (key === undefined || value === undefined) throw invalid()
+  for (let offset = 0; offset < text.length; ) {
+    const length = Number.parseInt(text.slice(offset, offset + 20), 10)
+    const [, key, value] = /^\d+ ([^=]+)=(.*)\n$/s.exec(text.slice(offset, offset + length)) ?? []
+    if (key === undefined || value === undefined) throw invalidHeaderError()
     yield [key, value]
-    at += length
+    offset += length
   }
 }
 
-function checkSum(header: Buffer): void {
+function verifyChecksum(header: Buffer): void {
   let [unsigned, signed] = [0, 0]
-  for (let at = 0; at < blockBytes; at++) {
-    const byte = at >= 148 && at < 156 ? 32 : (header[at] as number)
+  for (let offset = 0; offset < blockBytes; offset++) {
+    const byte = offset >= 148 && offset < 156 ? 32 : (header[offset] as number)
     unsigned += byte
     signed += (byte << 24) >> 24
   }
-  if (![unsigned, signed].includes(numberAt(header, 148, 8))) throw invalid()
+  if (![unsigned, signed].includes(numberAt(header, 148, 8))) throw invalidHeaderError()
 }
 
-function textAt(bytes: Buffer, at: number, length: number): string {
-  const end = bytes.indexOf(0, at)
-  return bytes.toString('latin1', at, end < 0 ? at + length : Math.min(end, at + length))
+function textAt(bytes: Buffer, offset: number, length: number): string {
+  const end = bytes.indexOf(0, offset)
+  return bytes.toString('latin1', offset, end < 0 ? offset + length : Math.min(end, offset + length))
 }
 
 /** Parses a numeric field. It is octal text, or a two's complement number if its first bit is set. */
-function numberAt(header: Buffer, at: number, length: number): number {
-  if (header.readUInt8(at) >= 0x80) return Number(BigInt.asIntN(length * 8 - 1, BigInt(`0x${header.toString('hex', at, at + length)}`)))
-  const text = textAt(header, at, length).trim()
-  if (!/^[0-7]*$/.test(text)) throw invalid()
+function numberAt(header: Buffer, offset: number, length: number): number {
+  if (header.readUInt8(offset) >= 0x80)
+    return Number(BigInt.asIntN(length * 8 - 1, BigInt(`0x${header.toString('hex', offset, offset + length)}`)))
+  const text = textAt(header, offset, length).trim()
+  if (!/^[0-7]*$/.test(text)) throw invalidHeaderError()
   return Number.parseInt(text || '0', 8)
 }

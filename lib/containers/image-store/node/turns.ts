@@ -9,70 +9,75 @@
 import * as fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PullProgress } from '../index.js'
-import { ageMs, isAbandoned, namesIn, newOwnedName } from './owner.js'
-import type { Watch } from './unpacking.js'
+import { ageMs, isAbandoned, listFolder, newOwnedName } from './owner.js'
+import type { ProgressOptions } from './unpacking.js'
 
-const lookEveryMs = 20
-const signEveryMs = 500
+const pollIntervalMs = 20
+const heartbeatIntervalMs = 500
 /**
  * Heartbeats are padded to this size and overwrite the file in place. The file is never recreated, because the lock may
  * have been lost.
  */
-const signBytes = 100
-const silenceMsMax = 30_000
+const heartbeatBytes = 100
+const heartbeatTimeoutMs = 30_000
 
 /** Runs `work` while holding the lock for `key`. Progress that `work` reports through its argument also reaches the waiters. */
-export async function inTurn<T>(cache: string, key: string, watch: Watch, work: (watch: Watch) => Promise<T> | T): Promise<T> {
-  const [turn, name] = [`${cache}/turns/${key}`, newOwnedName()]
-  await take(turn, `${cache}/work/${name}`, name, watch)
+export async function withLock<T>(
+  cache: string,
+  key: string,
+  progressOptions: ProgressOptions,
+  work: (progressOptions: ProgressOptions) => Promise<T> | T
+): Promise<T> {
+  const [lockFolder, name] = [`${cache}/turns/${key}`, newOwnedName()]
+  await acquire(lockFolder, `${cache}/work/${name}`, name, progressOptions)
   let latest: PullProgress | undefined
-  const sign = (): void =>
-    quietly(() => fs.writeFileSync(`${turn}/${name}`, (JSON.stringify(latest) ?? '').padEnd(signBytes), { flag: 'r+' }))
-  const timer = setInterval(sign, signEveryMs)
+  const heartbeat = (): void =>
+    bestEffort(() => fs.writeFileSync(`${lockFolder}/${name}`, (JSON.stringify(latest) ?? '').padEnd(heartbeatBytes), { flag: 'r+' }))
+  const timer = setInterval(heartbeat, heartbeatIntervalMs)
   const onProgress = (progress: PullProgress): void => {
     latest = progress
-    watch.onProgress?.(progress)
+    progressOptions.onProgress?.(progress)
   }
   try {
-    return await work({ signal: watch.signal, onProgress })
+    return await work({ signal: progressOptions.signal, onProgress })
   } finally {
     clearInterval(timer)
-    fs.rmSync(`${turn}/${name}`, { force: true })
-    quietly(() => fs.rmdirSync(turn))
+    fs.rmSync(`${lockFolder}/${name}`, { force: true })
+    bestEffort(() => fs.rmdirSync(lockFolder))
   }
 }
 
-async function take(turn: string, made: string, name: string, { signal, onProgress }: Watch): Promise<void> {
-  for (; ; await sleep(lookEveryMs)) {
+async function acquire(lockFolder: string, staging: string, name: string, { signal, onProgress }: ProgressOptions): Promise<void> {
+  for (; ; await sleep(pollIntervalMs)) {
     signal?.throwIfAborted()
-    const other = ownerOf(turn)
-    if (other !== undefined) {
-      quietly(() => onProgress?.(JSON.parse(fs.readFileSync(`${turn}/${other}`, 'utf8'))))
+    const owner = checkLockOwner(lockFolder)
+    if (owner !== undefined) {
+      bestEffort(() => onProgress?.(JSON.parse(fs.readFileSync(`${lockFolder}/${owner}`, 'utf8'))))
       continue
     }
-    fs.mkdirSync(made)
-    fs.writeFileSync(`${made}/${name}`, '')
+    fs.mkdirSync(staging)
+    fs.writeFileSync(`${staging}/${name}`, '')
     try {
-      return fs.renameSync(made, turn)
+      return fs.renameSync(staging, lockFolder)
     } catch (error) {
-      fs.rmSync(made, { recursive: true })
+      fs.rmSync(staging, { recursive: true })
       if (!['ENOTEMPTY', 'EEXIST'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
     }
   }
 }
 
 /** Returns the owner of a lock. If the owner is dead or has stopped sending heartbeats, this releases the lock instead. */
-export function ownerOf(turn: string): string | undefined {
-  const [name] = namesIn(turn)
-  if (name === undefined || (!isAbandoned(turn, name) && ageMs(`${turn}/${name}`) < silenceMsMax)) return name
-  fs.rmSync(`${turn}/${name}`, { force: true })
-  quietly(() => fs.rmdirSync(turn))
+export function checkLockOwner(lockFolder: string): string | undefined {
+  const [name] = listFolder(lockFolder)
+  if (name === undefined || (!isAbandoned(lockFolder, name) && ageMs(`${lockFolder}/${name}`) < heartbeatTimeoutMs)) return name
+  fs.rmSync(`${lockFolder}/${name}`, { force: true })
+  bestEffort(() => fs.rmdirSync(lockFolder))
   return undefined
 }
 
 /** Ignores any error. Use this for operations that may lose a race with another thread. */
-export function quietly(act: () => void): void {
+export function bestEffort(action: () => void): void {
   try {
-    act()
+    action()
   } catch {}
 }

@@ -4,10 +4,10 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ShellFiles } from '../../shell/index.js'
 import { osRelease } from '../os-release.js'
-import type { Image, Process, Running } from '../program.js'
-import { ending } from '../web/answers.js'
+import type { Image, ProgramContext, ProgramHandlers } from '../program.js'
+import { exitOnTermination } from '../web/answers.js'
 import { inClusterClient, issuerDiscovery } from './api-clients.js'
-import { certificateFile } from './certificate.js'
+import { placeholderCertificate } from './certificate.js'
 import { connect, dnsServerList, dnsSuffix, entrypointTester, etcHosts, logsGenerator } from './commands.js'
 import { portForwardTester, tcpReset } from './connections.js'
 import { conversionWebhook } from './conversion-webhook.js'
@@ -21,7 +21,7 @@ import { resourceConsumer, resourceConsumerController } from './resource-consume
 import { auditProxy, fakeGitServer, liveness, porter, serveHostname, testWebserver } from './servers.js'
 import { webhook } from './webhook.js'
 
-export type Subcommand = (process: Process, args: readonly string[]) => Running | Flow<Running>
+export type Subcommand = (process: ProgramContext, args: readonly string[]) => ProgramHandlers | Flow<ProgramHandlers>
 
 const subcommands: Readonly<Record<string, Subcommand>> = {
   'audit-proxy': auditProxy,
@@ -55,15 +55,21 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
   webhook
 }
 
-const image = (repositories: readonly string[], entrypoint: readonly string[], cmd: readonly string[], more: ShellFiles = {}): Image => ({
+const image = (
+  repositories: readonly string[],
+  entrypoint: readonly string[],
+  cmd: readonly string[],
+  extraFiles: ShellFiles = {}
+): Image => ({
   repositories,
   entrypoint,
   cmd,
   stopSignal: 'SIGTERM',
   env: { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' },
-  files: () => ({ '/agnhost': '#!/bin/sh\nagnhost "$@"\n', ...more }), // This script lets shell commands call the program by its path.
+  // This script lets shell commands call the program by its path.
+  files: () => ({ '/agnhost': '#!/bin/sh\nagnhost "$@"\n', ...extraFiles }),
   commands: ['agnhost'],
-  program: { begin }
+  program: { start }
 })
 
 /** The image defines a user with an extra group, for tests of supplemental groups. */
@@ -72,7 +78,7 @@ const users: ShellFiles = {
   '/etc/group': 'root:x:0:\nuser-defined-in-image:x:1000:\ngroup-defined-in-image:x:50000:user-defined-in-image\n'
 }
 
-export const agnhost = image(['registry.k8s.io/agnhost'], ['/agnhost'], ['pause'], { ...users, '/localhost.crt': certificateFile })
+export const agnhost = image(['registry.k8s.io/agnhost'], ['/agnhost'], ['pause'], { ...users, '/localhost.crt': placeholderCertificate })
 /** These were separate images before they became agnhost subcommands, and old examples still use them. */
 export const hostnameServer = image(
   ['registry.k8s.io/serve_hostname', 'registry.k8s.io/serve-hostname'],
@@ -81,16 +87,16 @@ export const hostnameServer = image(
 )
 export const testServer = image(['registry.k8s.io/test-webserver'], ['/agnhost', 'test-webserver'], [])
 /** The images from the rolling update examples. They differ only in /data.json. */
-export const pictures = ['nautilus', 'kitten'].map(name =>
+export const updateDemoImages = ['nautilus', 'kitten'].map(name =>
   image([`registry.k8s.io/${name}`], ['/agnhost', 'test-webserver'], [], {
     ...osRelease('alpine', ''),
     '/data.json': `{\n  "image": "${name}.jpg"\n}\n`
   })
 )
-export const consumer = image(['registry.k8s.io/resource-consumer'], ['/consumer'], [])
+export const resourceConsumerImage = image(['registry.k8s.io/resource-consumer'], ['/consumer'], [])
 export const livenessServer = image(['registry.k8s.io/liveness'], ['/server'], [])
 
-function begin(process: Process): Running | Flow<Running> {
+function start(process: ProgramContext): ProgramHandlers | Flow<ProgramHandlers> {
   const [program = '', name = 'pause', ...args] = process.argv
   if (program === '/server') return liveness(process, [])
   if (program === '/consumer' || program === './consumer') return resourceConsumer(process, process.argv.slice(1))
@@ -100,14 +106,14 @@ function begin(process: Process): Running | Flow<Running> {
   }
   const subcommand = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined
   if (subcommand !== undefined) return subcommand(process, args)
-  const known = Object.keys(subcommands).join(', ')
-  if (name === 'help' || name === '--help') process.out(`Usage:\n  app [command]\n\nAvailable Commands of this stand-in: ${known}`)
-  else process.err(`Error: unknown command "${name}" for "app": this stand-in supports ${known}`)
+  const supported = Object.keys(subcommands).join(', ')
+  if (name === 'help' || name === '--help') process.out(`Usage:\n  app [command]\n\nAvailable Commands of this stand-in: ${supported}`)
+  else process.err(`Error: unknown command "${name}" for "app": this stand-in supports ${supported}`)
   process.exit(name === 'help' || name === '--help' ? 0 : 1)
   return {}
 }
 
-function pause(process: Process): Running {
+function pause(process: ProgramContext): ProgramHandlers {
   process.out('Paused')
-  return { signal: ending(process) }
+  return { signal: exitOnTermination(process) }
 }

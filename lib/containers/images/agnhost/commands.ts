@@ -2,23 +2,23 @@
 
 import { formatTime } from '../../../kubernetes/object/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { Arguments, durationMs } from '../arguments.js'
-import type { Process, Running } from '../program.js'
+import { durationMs, GoFlags } from '../arguments.js'
+import type { ProgramContext, ProgramHandlers } from '../program.js'
 
-const none: Running = {}
+const noHandlers: ProgramHandlers = {}
 
-export function entrypointTester(process: Process): Running {
+export function entrypointTester(process: ProgramContext): ProgramHandlers {
   process.out(`[${process.argv.join(' ')}]`)
   process.exit(0)
-  return none
+  return noHandlers
 }
 
 /** Tests a connection. Upstream's tests match the prefix of the error message, such as `DNS` or `TIMEOUT`. */
-export function* connect(process: Process, args: readonly string[]): Flow<Running> {
-  const flags = new Arguments(args, 'timeout protocol')
+export function* connect(process: ProgramContext, args: readonly string[]): Flow<ProgramHandlers> {
+  const flags = new GoFlags(args, 'timeout protocol')
   const [, host, port] = /^\[?([^\]]+?)\]?:(\d+)$/.exec(flags.rest[0] ?? '') ?? []
   const timeoutMs = durationMs(flags.text('timeout', '0')) || 30_000
-  const fault = yield* (function* (): Flow<string | undefined> {
+  const error = yield* (function* (): Flow<string | undefined> {
     const protocol = flags.text('protocol', 'tcp')
     const isUdp = protocol === 'udp'
     if (!isUdp && protocol !== 'tcp') return `UNKNOWN: this stand-in does not support protocol "${protocol}"`
@@ -28,50 +28,50 @@ export function* connect(process: Process, args: readonly string[]): Flow<Runnin
     const result = yield* process.exec(command, timeoutMs + 1000, isUdp ? 'hostname\n' : undefined)
     // With UDP, only a response proves that a server is listening.
     if (result.ok && result.value.code === 0) return isUdp && result.value.stdout.length === 0 ? 'TIMEOUT' : undefined
-    const said = result.ok ? new TextDecoder().decode(result.value.stderr).trim() : result.error.detail
-    return /refused/.test(said) ? 'REFUSED' : /timed out|No route/.test(said) ? 'TIMEOUT' : `OTHER: ${said}`
+    const stderr = result.ok ? new TextDecoder().decode(result.value.stderr).trim() : result.error.detail
+    return /refused/.test(stderr) ? 'REFUSED' : /timed out|No route/.test(stderr) ? 'TIMEOUT' : `OTHER: ${stderr}`
   })()
-  if (fault !== undefined) process.err(fault)
-  process.exit(fault === undefined ? 0 : 1)
-  return none
+  if (error !== undefined) process.err(error)
+  process.exit(error === undefined ? 0 : 1)
+  return noHandlers
 }
 
-function* readLines(process: Process, file: string): Flow<readonly string[]> {
-  const entry = yield* process.look(file)
+function* readLines(process: ProgramContext, file: string): Flow<readonly string[]> {
+  const entry = yield* process.readEntry(file)
   return entry?.kind === 'file' ? new TextDecoder().decode(entry.bytes).split('\n') : []
 }
 
 /** Creates a subcommand that prints the values of a resolv.conf keyword, separated by commas. */
-const resolverList = (word: string) =>
-  function* (process: Process): Flow<Running> {
+const resolverList = (keyword: string) =>
+  function* (process: ProgramContext): Flow<ProgramHandlers> {
     const lines = yield* readLines(process, '/etc/resolv.conf')
-    const found = lines.flatMap(line => (line.startsWith(`${word} `) ? line.slice(word.length).trim().split(/\s+/) : []))
+    const found = lines.flatMap(line => (line.startsWith(`${keyword} `) ? line.slice(keyword.length).trim().split(/\s+/) : []))
     process.out(found.join(','))
     process.exit(0)
-    return none
+    return noHandlers
   }
 
 export const dnsSuffix = resolverList('search')
 export const dnsServerList = resolverList('nameserver')
 
-export function* etcHosts(process: Process): Flow<Running> {
+export function* etcHosts(process: ProgramContext): Flow<ProgramHandlers> {
   process.out((yield* readLines(process, '/etc/hosts')).join('\n').trimEnd())
   process.exit(0)
-  return none
+  return noHandlers
 }
 
 const methods = ['GET', 'POST', 'PUT']
 const namespaces = ['kube-system', 'default', 'ns']
 
 /** Prints the requested number of API-server-style log lines, spread evenly over the given duration. */
-export function logsGenerator(process: Process, args: readonly string[]): Running {
-  const flags = new Arguments(args, 'log-lines-total run-duration', '', { t: 'log-lines-total', d: 'run-duration' })
+export function logsGenerator(process: ProgramContext, args: readonly string[]): ProgramHandlers {
+  const flags = new GoFlags(args, 'log-lines-total run-duration', '', { t: 'log-lines-total', d: 'run-duration' })
   const total = flags.number('log-lines-total', 0)
   const durationOfRunMs = durationMs(flags.text('run-duration', '0')) ?? 0
   if (!(total > 0) || durationOfRunMs <= 0) {
     process.err(total > 0 ? `Invalid duration: ${flags.text('run-duration', '0')}` : `Invalid total number of lines: ${total}`)
     process.exit(255)
-    return none
+    return noHandlers
   }
   process.run(
     (function* (): Flow<void> {
@@ -86,5 +86,5 @@ export function logsGenerator(process: Process, args: readonly string[]): Runnin
       process.exit(0)
     })()
   )
-  return none
+  return noHandlers
 }

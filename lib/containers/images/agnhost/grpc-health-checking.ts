@@ -1,11 +1,11 @@
 // Implements agnhost's `grpc-health-checking`. It serves grpc.health.v1, and HTTP requests switch its status.
 
-import { Arguments } from '../arguments.js'
-import type { Process, Running } from '../program.js'
-import { ending, text } from '../web/answers.js'
+import { GoFlags } from '../arguments.js'
+import type { ProgramContext, ProgramHandlers } from '../program.js'
+import { exitOnTermination, textResponse } from '../web/answers.js'
 
-export function grpcHealthChecking(process: Process, args: readonly string[]): Running {
-  const flags = new Arguments(args, 'port http-port delay-unhealthy-sec service tls-cert-file tls-private-key-file')
+export function grpcHealthChecking(process: ProgramContext, args: readonly string[]): ProgramHandlers {
+  const flags = new GoFlags(args, 'port http-port delay-unhealthy-sec service tls-cert-file tls-private-key-file')
   if (flags.text('tls-cert-file') !== '') {
     process.err('--tls-cert-file is not supported by this stand-in')
     process.exit(1)
@@ -13,20 +13,20 @@ export function grpcHealthChecking(process: Process, args: readonly string[]): R
   }
   const startedMs = process.nowMs
   const delaySeconds = flags.number('delay-unhealthy-sec', -1)
-  let told: boolean | undefined
+  let isServing: boolean | undefined
   const elapsed = (): number => (process.nowMs - startedMs) / 1000
   process.listenHttp(flags.number('http-port', 8080))
   process.listenGrpcHealth(flags.number('port', 5000))
   return {
     http({ path }) {
-      if (path !== '/make-serving' && path !== '/make-not-serving') return text(404, '404 page not found\n')
-      told = path === '/make-serving'
-      return text(200, `${elapsed()}s`)
+      if (path !== '/make-serving' && path !== '/make-not-serving') return textResponse(404, '404 page not found\n')
+      isServing = path === '/make-serving'
+      return textResponse(200, `${elapsed()}s`)
     },
     health(service) {
       if (service !== flags.text('service')) return undefined
-      return told !== false && !(delaySeconds >= 0 && elapsed() >= delaySeconds)
+      return isServing !== false && !(delaySeconds >= 0 && elapsed() >= delaySeconds)
     },
-    signal: ending(process)
+    signal: exitOnTermination(process)
   }
 }

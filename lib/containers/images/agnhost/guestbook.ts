@@ -3,74 +3,76 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
-import { Arguments } from '../arguments.js'
-import type { Answer, Process, Running } from '../program.js'
-import { answering, parametersOf, text } from '../web/answers.js'
+import { GoFlags } from '../arguments.js'
+import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import { parseQuery, serveHttp, textResponse } from '../web/answers.js'
 
-const registerForMs = 15_000
+const registerTimeoutMs = 15_000
 const retryMs = 1_000
 const timeoutMs = 5_000
 const keysMax = 10_000
 
-interface Book {
-  readonly process: Process
+interface GuestbookState {
+  readonly process: ProgramContext
   readonly backendPort: number
   readonly replicas: Set<string>
   store: Map<string, string>
 }
 
-export function guestbook(process: Process, args: readonly string[]): Running {
-  const flags = new Arguments(args, 'http-port backend-port replicaof')
-  const book: Book = { process, backendPort: flags.number('backend-port', 6379), replicas: new Set(), store: new Map() }
+export function guestbook(process: ProgramContext, args: readonly string[]): ProgramHandlers {
+  const flags = new GoFlags(args, 'http-port backend-port replicaof')
+  const book: GuestbookState = { process, backendPort: flags.number('backend-port', 6379), replicas: new Set(), store: new Map() }
   const primary = flags.text('replicaof')
   if (primary !== '') process.run(register(book, primary))
-  return answering(process, flags.number('http-port', 80), ({ path }) => handle(book, path))
+  return serveHttp(process, flags.number('http-port', 80), ({ path }) => handle(book, path))
 }
 
-function handle(book: Book, path: string): Answer | Flow<Answer> {
-  const { key = '', value = '', host = '', cmd = '' } = parametersOf(path)
+function handle(book: GuestbookState, path: string): ProgramResponse | Flow<ProgramResponse> {
+  const { key = '', value = '', host = '', cmd = '' } = parseQuery(path)
   book.process.out(`GET ${path}`)
   switch (path.split('?', 1)[0]) {
     case '/register':
       book.replicas.add(host)
-      return text(200, JSON.stringify({ data: Object.fromEntries(book.store) }))
+      return textResponse(200, JSON.stringify({ data: Object.fromEntries(book.store) }))
     case '/get':
-      return text(200, JSON.stringify({ data: key === '' ? Object.fromEntries(book.store) : (book.store.get(key) ?? '') }))
+      return textResponse(200, JSON.stringify({ data: key === '' ? Object.fromEntries(book.store) : (book.store.get(key) ?? '') }))
     case '/set':
       return set(book, key, value)
     case '/guestbook':
-      return pass(book, cmd.toLowerCase(), key, value)
+      return forwardToBackend(book, cmd.toLowerCase(), key, value)
     default:
-      return text(404, '404 page not found\n')
+      return textResponse(404, '404 page not found\n')
   }
 }
 
-function* set({ process, store, replicas, backendPort }: Book, key: string, value: string): Flow<Answer> {
-  if (key === '') return text(400, 'cannot set with empty key.\n')
-  if (store.size >= keysMax && !store.has(key)) return text(507, `there are ${keysMax} keys already\n`)
+function* set({ process, store, replicas, backendPort }: GuestbookState, key: string, value: string): Flow<ProgramResponse> {
+  if (key === '') return textResponse(400, 'cannot set with empty key.\n')
+  if (store.size >= keysMax && !store.has(key)) return textResponse(507, `there are ${keysMax} keys already\n`)
   store.set(key, value)
   for (const replica of replicas) {
     if ((yield* get(process, replica, backendPort, setPath(key, value))) === undefined)
-      return text(417, `encountered error while propagating to replica '${replica}'\n`)
+      return textResponse(417, `encountered error while propagating to replica '${replica}'\n`)
   }
-  return text(200, JSON.stringify({ message: 'Updated' }))
+  return textResponse(200, JSON.stringify({ message: 'Updated' }))
 }
 
-function* pass({ process, backendPort }: Book, cmd: string, key: string, value: string): Flow<Answer> {
-  if (cmd !== 'get' && cmd !== 'set') return text(400, `unsupported cmd: '${cmd}'\n`)
-  if (cmd === 'set' && key === '') return text(400, 'cannot set with empty key.\n')
+function* forwardToBackend({ process, backendPort }: GuestbookState, cmd: string, key: string, value: string): Flow<ProgramResponse> {
+  if (cmd !== 'get' && cmd !== 'set') return textResponse(400, `unsupported cmd: '${cmd}'\n`)
+  if (cmd === 'set' && key === '') return textResponse(400, 'cannot set with empty key.\n')
   const host = cmd === 'set' ? 'agnhost-primary' : 'agnhost-replica'
-  const answer = yield* get(process, host, backendPort, cmd === 'set' ? setPath(key, value) : `/get?key=${encodeURIComponent(key)}`)
-  return answer === undefined ? text(417, `encountered error: no answer from ${joinHostPort(host, backendPort)}\n`) : text(200, answer)
+  const response = yield* get(process, host, backendPort, cmd === 'set' ? setPath(key, value) : `/get?key=${encodeURIComponent(key)}`)
+  return response === undefined
+    ? textResponse(417, `encountered error: no answer from ${joinHostPort(host, backendPort)}\n`)
+    : textResponse(200, response)
 }
 
-function* register(book: Book, primary: string): Flow<void> {
+function* register(book: GuestbookState, primary: string): Flow<void> {
   const { process, backendPort } = book
-  const untilMs = process.nowMs + registerForMs
+  const untilMs = process.nowMs + registerTimeoutMs
   while (process.nowMs < untilMs) {
-    const answer = yield* get(process, primary, backendPort, `/register?host=${process.pod.ip}`)
-    if (answer !== undefined) {
-      book.store = new Map(Object.entries((JSON.parse(answer) as { data: Record<string, string> }).data))
+    const response = yield* get(process, primary, backendPort, `/register?host=${process.pod.ip}`)
+    if (response !== undefined) {
+      book.store = new Map(Object.entries((JSON.parse(response) as { data: Record<string, string> }).data))
       return process.out(`Registered to node: ${primary}`)
     }
     yield* sleep('cluster', retryMs)
@@ -81,7 +83,7 @@ function* register(book: Book, primary: string): Flow<void> {
 
 const setPath = (key: string, value: string): string => `/set?key=${encodeURIComponent(key)}&value=${encodeURIComponent(value)}`
 
-function* get(process: Process, host: string, port: number, path: string): Flow<string | undefined> {
-  const answer = yield* process.fetch({ host, port, method: 'GET', path, headers: {}, timeoutMs })
-  return answer?.status === 200 ? new TextDecoder().decode(answer.body) : undefined
+function* get(process: ProgramContext, host: string, port: number, path: string): Flow<string | undefined> {
+  const response = yield* process.fetch({ host, port, method: 'GET', path, headers: {}, timeoutMs })
+  return response?.status === 200 ? new TextDecoder().decode(response.body) : undefined
 }

@@ -3,52 +3,54 @@
 // (test/images/agnhost/mounttest).
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { utf8Text } from '../../../runtime/std/index.js'
-import type { ShellEntry } from '../../shell/index.js'
-import { Arguments } from '../arguments.js'
-import type { Process, Running } from '../program.js'
+import { decodeUtf8 } from '../../../runtime/std/index.js'
+import type { ShellFileEntry } from '../../shell/index.js'
+import { GoFlags } from '../arguments.js'
+import type { ProgramContext, ProgramHandlers } from '../program.js'
 
 const fileFlags = 'fs_type file_mode file_perm file_owner new_file_0644 new_file_0666 new_file_0660 new_file_0777 file_content'
 const initialContent = 'mount-tester new file\n'
 const loopMs = 2_000
-const ext4 = 61267 // Upstream prints the magic number of a filesystem type that it has no name for.
+const ext4Magic = 61267 // Upstream prints the magic number of a filesystem type that it has no name for.
 
-export function* mounttest(process: Process, args: readonly string[]): Flow<Running> {
-  const flags = new Arguments(args, `${fileFlags} file_content_in_loop retry_time break_on_expected_content`)
+export function* mounttest(process: ProgramContext, args: readonly string[]): Flow<ProgramHandlers> {
+  const flags = new GoFlags(args, `${fileFlags} file_content_in_loop retry_time break_on_expected_content`)
   if (flags.unknown !== undefined) {
     process.err(`Error: unknown flag: ${flags.unknown}`)
     process.exit(1)
     return {}
   }
   let ok = true
-  const say = function* (flag: string, tell: (path: string) => Flow<boolean>): Flow<void> {
+  const runIfSet = function* (flag: string, action: (path: string) => Flow<boolean>): Flow<void> {
     const path = flags.text(flag)
-    if (path !== '' && !(yield* tell(path))) ok = false
+    if (path !== '' && !(yield* action(path))) ok = false
   }
-  yield* say('fs_type', path => tellType(process, path))
-  for (const mode of [0o644, 0o666, 0o660, 0o777]) yield* say(`new_file_0${mode.toString(8)}`, path => writeNew(process, path, mode))
-  yield* say('file_mode', path => tell(process, path, 'Stat', entry => [`mode of file "${path}": ${modeText(entry)}`]))
-  yield* say('file_perm', path => tell(process, path, 'Stat', ({ mode }) => [`perms of file "${path}": -${bits(mode)}`]))
-  yield* say('file_owner', path =>
-    tell(process, path, 'stat', ({ uid, gid }) => [`owner UID of "${path}": ${uid}`, `owner GID of "${path}": ${gid}`])
+  yield* runIfSet('fs_type', path => printFsType(process, path))
+  for (const mode of [0o644, 0o666, 0o660, 0o777]) yield* runIfSet(`new_file_0${mode.toString(8)}`, path => writeNew(process, path, mode))
+  yield* runIfSet('file_mode', path => printStat(process, path, 'Stat', entry => [`mode of file "${path}": ${formatMode(entry)}`]))
+  yield* runIfSet('file_perm', path =>
+    printStat(process, path, 'Stat', ({ mode }) => [`perms of file "${path}": -${formatPermissions(mode)}`])
   )
-  yield* say('file_content', path => tellContent(process, path))
+  yield* runIfSet('file_owner', path =>
+    printStat(process, path, 'stat', ({ uid, gid }) => [`owner UID of "${path}": ${uid}`, `owner GID of "${path}": ${gid}`])
+  )
+  yield* runIfSet('file_content', path => printContent(process, path))
   const looped = flags.text('file_content_in_loop')
   if (looped === '') process.exit(ok ? 0 : 1)
-  else process.run(follow(process, looped, flags, ok))
+  else process.run(pollContent(process, looped, flags, ok))
   return {}
 }
 
 /** Rereads the file until it has the expected content or the retry time has passed. */
-function* follow(process: Process, path: string, flags: Arguments, ok: boolean): Flow<void> {
+function* pollContent(process: ProgramContext, path: string, flags: GoFlags, ok: boolean): Flow<void> {
   const untilMs = process.nowMs + flags.number('retry_time', 180) * 1000
-  const stops = flags.text('break_on_expected_content', 'true') !== 'false'
+  const stopsOnMatch = flags.text('break_on_expected_content', 'true') !== 'false'
   let found = true
   while (process.nowMs < untilMs) {
     const content = yield* read(process, path)
     found = 'text' in content
-    process.out('text' in content ? `content of file "${path}": ${content.text}` : `Error reading file ${path}: ${content.fault}, retrying`)
-    if (stops && 'text' in content) {
+    process.out('text' in content ? `content of file "${path}": ${content.text}` : `Error reading file ${path}: ${content.error}, retrying`)
+    if (stopsOnMatch && 'text' in content) {
       if (content.text === initialContent) break
       process.out(`Unexpected content. Expected: ${initialContent}. Retrying`)
     }
@@ -57,48 +59,53 @@ function* follow(process: Process, path: string, flags: Arguments, ok: boolean):
   process.exit(ok && found ? 0 : 1)
 }
 
-function* read(process: Process, path: string): Flow<{ readonly text: string } | { readonly fault: string }> {
+function* read(process: ProgramContext, path: string): Flow<{ readonly text: string } | { readonly error: string }> {
   const entry = yield* process.open(path)
-  if (typeof entry === 'string') return { fault: entry }
-  return entry.kind === 'file' ? { text: utf8Text(entry.bytes) } : { fault: `read ${path}: is a directory` }
+  if (typeof entry === 'string') return { error: entry }
+  return entry.kind === 'file' ? { text: decodeUtf8(entry.bytes) } : { error: `read ${path}: is a directory` }
 }
 
-function* tellContent(process: Process, path: string): Flow<boolean> {
+function* printContent(process: ProgramContext, path: string): Flow<boolean> {
   const content = yield* read(process, path)
   process.out(
-    'text' in content ? `content of file "${path}": ${content.text}` : `error reading file content for "${path}": ${content.fault}`
+    'text' in content ? `content of file "${path}": ${content.text}` : `error reading file content for "${path}": ${content.error}`
   )
   return 'text' in content
 }
 
-function* writeNew(process: Process, path: string, mode: number): Flow<boolean> {
-  const fault = yield* process.write(path, new TextEncoder().encode(initialContent), mode)
-  if (fault === undefined) return yield* tellContent(process, path)
-  process.out(`error writing new file "${path}": ${fault}`)
+function* writeNew(process: ProgramContext, path: string, mode: number): Flow<boolean> {
+  const error = yield* process.write(path, new TextEncoder().encode(initialContent), mode)
+  if (error === undefined) return yield* printContent(process, path)
+  process.out(`error writing new file "${path}": ${error}`)
   return false
 }
 
 /** Prints the filesystem type of the innermost mount that contains the path. */
-function* tellType(process: Process, path: string): Flow<boolean> {
+function* printFsType(process: ProgramContext, path: string): Flow<boolean> {
   const table = yield* read(process, '/proc/mounts')
   const mounts = ('text' in table ? table.text : '').split('\n').map(line => line.split(' '))
-  const over = mounts.filter(([, at = '-']) => at === '/' || `${path}/`.startsWith(`${at}/`))
-  const [, , type] = over.reduce((best, one) => ((one[1] ?? '').length >= (best[1] ?? '').length ? one : best), [])
-  process.out(`mount type of "${path}": ${type === 'tmpfs' ? type : ext4}`)
+  const enclosing = mounts.filter(([, at = '-']) => at === '/' || `${path}/`.startsWith(`${at}/`))
+  const [, , type] = enclosing.reduce((best, mount) => ((mount[1] ?? '').length >= (best[1] ?? '').length ? mount : best), [])
+  process.out(`mount type of "${path}": ${type === 'tmpfs' ? type : ext4Magic}`)
   return true
 }
 
-function* tell(process: Process, path: string, call: string, lines: (entry: ShellEntry) => readonly string[]): Flow<boolean> {
+function* printStat(
+  process: ProgramContext,
+  path: string,
+  call: string,
+  lines: (entry: ShellFileEntry) => readonly string[]
+): Flow<boolean> {
   const entry = yield* process.open(path)
   if (typeof entry === 'string') process.out(`error from ${call}("${path}"): ${entry.replace('open', 'stat')}`)
   else for (const line of lines(entry)) process.out(line)
   return typeof entry !== 'string'
 }
 
-const bits = (mode: number): string => [...'rwxrwxrwx'].map((letter, at) => ((mode >> (8 - at)) & 1 ? letter : '-')).join('')
+const formatPermissions = (mode: number): string => [...'rwxrwxrwx'].map((letter, at) => ((mode >> (8 - at)) & 1 ? letter : '-')).join('')
 
 /** Formats a mode as Go does, with the type and special bits before the permissions. */
-function modeText({ kind, mode }: ShellEntry): string {
+function formatMode({ kind, mode }: ShellFileEntry): string {
   const special = [kind === 'directory' ? 'd' : '', mode & 0o4000 ? 'u' : '', mode & 0o2000 ? 'g' : '', mode & 0o1000 ? 't' : ''].join('')
-  return (special === '' ? '-' : special) + bits(mode)
+  return (special === '' ? '-' : special) + formatPermissions(mode)
 }

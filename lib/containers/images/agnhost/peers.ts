@@ -2,9 +2,9 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { getOwn, joinHostPort, setOwn, splitHostPort } from '../../../runtime/std/index.js'
-import { Arguments } from '../arguments.js'
-import type { Answer, Process, Running } from '../program.js'
-import { answering, json, parametersOf, text } from '../web/answers.js'
+import { GoFlags } from '../arguments.js'
+import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import { jsonResponse, parseQuery, serveHttp, textResponse } from '../web/answers.js'
 
 const roundMs = 5_000
 const roundsMax = 15
@@ -13,7 +13,7 @@ const logLinesMax = 500
 const decoder = new TextDecoder()
 const encoder = new TextEncoder()
 
-interface Meeting {
+interface NettestState {
   readonly Hostname: string
   readonly Sent: Record<string, number>
   readonly Received: Record<string, number>
@@ -23,80 +23,80 @@ interface Meeting {
 }
 
 /** Every pod of a Service sends requests to every other. `/status` reports whether this pod has exchanged requests with all of them. */
-export function nettest(process: Process, args: readonly string[]): Running {
-  const flags = new Arguments(args, 'port peers service namespace delay-shutdown')
+export function nettest(process: ProgramContext, args: readonly string[]): ProgramHandlers {
+  const flags = new GoFlags(args, 'port peers service namespace delay-shutdown')
   const [service, port, peers] = [flags.text('service', 'nettest'), flags.number('port', 8080), flags.number('peers', 8)]
   const { hostname: Hostname } = process.pod
-  const meeting: Meeting = { Hostname, Sent: {}, Received: {}, Errors: [], Log: [], StillContactingPeers: true }
-  process.run(visit(process, meeting, `${service}.${flags.text('namespace', 'default')}.svc.cluster.local`, port))
-  const running = answering(process, port, ({ path, body }) => {
+  const state: NettestState = { Hostname, Sent: {}, Received: {}, Errors: [], Log: [], StillContactingPeers: true }
+  process.run(contactPeers(process, state, `${service}.${flags.text('namespace', 'default')}.svc.cluster.local`, port))
+  const running = serveHttp(process, port, ({ path, body }) => {
     switch (path.split('?', 1)[0]) {
       case '/read':
-        return text(200, JSON.stringify(meeting, null, '\t'))
+        return textResponse(200, JSON.stringify(state, null, '\t'))
       case '/write':
-        return written(meeting, decoder.decode(body))
+        return handleWrite(state, decoder.decode(body))
       case '/status':
-        return text(200, statusOf(meeting, peers))
+        return textResponse(200, statusOf(state, peers))
       case '/quit':
         process.exit(0)
-        return text(200, '')
+        return textResponse(200, '')
       default:
-        return text(404, '404 page not found\n')
+        return textResponse(404, '404 page not found\n')
     }
   })
   const delayMs = flags.number('delay-shutdown', 0) * 1000
   return delayMs <= 0
     ? running
-    : { ...running, signal: signal => (signal === 'SIGTERM' ? process.run(endLater(process, delayMs)) : undefined) }
+    : { ...running, signal: signal => (signal === 'SIGTERM' ? process.run(exitAfter(process, delayMs)) : undefined) }
 }
 
-function* endLater(process: Process, delayMs: number): Flow<void> {
+function* exitAfter(process: ProgramContext, delayMs: number): Flow<void> {
   yield* sleep('cluster', delayMs)
   process.exit(0)
 }
 
-function written(meeting: Meeting, body: string): Answer {
+function handleWrite(state: NettestState, body: string): ProgramResponse {
   const { Source = '' } = (body.startsWith('{') ? JSON.parse(body) : {}) as { Source?: string }
-  if (Source === '') meeting.Errors.push(`${meeting.Hostname}: Got request with no source`)
-  else setOwn(meeting.Received, Source, (getOwn(meeting.Received, Source) ?? 0) + 1)
-  return json({ Hostname: meeting.Hostname })
+  if (Source === '') state.Errors.push(`${state.Hostname}: Got request with no source`)
+  else setOwn(state.Received, Source, (getOwn(state.Received, Source) ?? 0) + 1)
+  return jsonResponse({ Hostname: state.Hostname })
 }
 
-function statusOf({ Sent, Received, StillContactingPeers }: Meeting, peers: number): string {
+function statusOf({ Sent, Received, StillContactingPeers }: NettestState, peers: number): string {
   if (Object.keys(Sent).length >= peers && Object.keys(Received).length >= peers) return 'pass'
   return StillContactingPeers ? 'running' : 'fail'
 }
 
 /** Contacts all peers. Upstream reads the Endpoints, but resolving the headless Service gives the same addresses. */
-function* visit(process: Process, meeting: Meeting, name: string, port: number): Flow<void> {
+function* contactPeers(process: ProgramContext, state: NettestState, name: string, port: number): Flow<void> {
   const log = (line: string): void => {
-    meeting.Log.push(line)
-    if (meeting.Log.length > logLinesMax) meeting.Log.shift()
+    state.Log.push(line)
+    if (state.Log.length > logLinesMax) state.Log.shift()
   }
   for (let round = 0; round < roundsMax; round++) {
     for (const host of yield* process.resolve(name)) {
       log(`Attempting to contact http://${joinHostPort(host, port)}`)
-      const body = encoder.encode(JSON.stringify({ Dest: `http://${joinHostPort(host, port)}`, Source: meeting.Hostname }))
-      const answer = yield* process.fetch({ host, port, method: 'POST', path: '/write', headers: {}, body, timeoutMs })
-      if (answer?.status !== 200) log(`Warning: unable to contact the endpoint "http://${joinHostPort(host, port)}"`)
+      const body = encoder.encode(JSON.stringify({ Dest: `http://${joinHostPort(host, port)}`, Source: state.Hostname }))
+      const response = yield* process.fetch({ host, port, method: 'POST', path: '/write', headers: {}, body, timeoutMs })
+      if (response?.status !== 200) log(`Warning: unable to contact the endpoint "http://${joinHostPort(host, port)}"`)
       else {
-        const { Hostname } = JSON.parse(decoder.decode(answer.body)) as { Hostname: string }
-        setOwn(meeting.Sent, Hostname, (getOwn(meeting.Sent, Hostname) ?? 0) + 1)
+        const { Hostname } = JSON.parse(decoder.decode(response.body)) as { Hostname: string }
+        setOwn(state.Sent, Hostname, (getOwn(state.Sent, Hostname) ?? 0) + 1)
       }
     }
     yield* sleep('cluster', roundMs)
   }
-  meeting.StillContactingPeers = false
+  state.StillContactingPeers = false
 }
 
-function* get(process: Process, to: string, path: string): Flow<{ readonly status: number; readonly said: string } | undefined> {
+function* get(process: ProgramContext, to: string, path: string): Flow<{ readonly status: number; readonly body: string } | undefined> {
   const [host, port] = splitHostPort(to)
-  const answer = yield* process.fetch({ host, port: Number(port || 80), method: 'GET', path, headers: {}, timeoutMs })
-  return answer && { status: answer.status, said: decoder.decode(answer.body) }
+  const response = yield* process.fetch({ host, port: Number(port || 80), method: 'GET', path, headers: {}, timeoutMs })
+  return response && { status: response.status, body: decoder.decode(response.body) }
 }
 
 /** Checks that other pods see this pod's own IP as the source address. */
-export function noSnatTest(process: Process, args: readonly string[]): Running {
+export function noSnatTest(process: ProgramContext, args: readonly string[]): ProgramHandlers {
   const { POD_IP = '', NODE_IP = '' } = process.env
   const missing = POD_IP === '' ? 'POD_IP' : NODE_IP === '' ? 'NODE_IP' : undefined
   if (missing !== undefined) {
@@ -104,28 +104,30 @@ export function noSnatTest(process: Process, args: readonly string[]): Running {
     process.exit(1)
     return {}
   }
-  return answering(
+  return serveHttp(
     process,
-    new Arguments(args, 'port').number('port', 8080),
-    function* ({ path, remoteAddress, remotePort }): Flow<Answer> {
-      if (path === '/whoami') return text(200, joinHostPort(remoteAddress, remotePort ?? 0))
-      if (!path.startsWith('/checknosnat')) return text(404, '404 page not found\n')
-      const faults: string[] = []
-      for (const to of (parametersOf(path).ips ?? '').split(',')) {
-        const seen = (yield* get(process, to, '/whoami'))?.said.split(':', 1)[0]
-        if (seen === undefined) faults.push(`Get "http://${to}/whoami": connection refused`)
-        else if (seen !== POD_IP)
-          faults.push(`Returned ip "${seen}" != my Pod ip "${POD_IP}"${seen === NODE_IP ? ', == my Node ip - SNAT' : ''}`)
+    new GoFlags(args, 'port').number('port', 8080),
+    function* ({ path, remoteAddress, remotePort }): Flow<ProgramResponse> {
+      if (path === '/whoami') return textResponse(200, joinHostPort(remoteAddress, remotePort ?? 0))
+      if (!path.startsWith('/checknosnat')) return textResponse(404, '404 page not found\n')
+      const errors: string[] = []
+      for (const to of (parseQuery(path).ips ?? '').split(',')) {
+        const observedIp = (yield* get(process, to, '/whoami'))?.body.split(':', 1)[0]
+        if (observedIp === undefined) errors.push(`Get "http://${to}/whoami": connection refused`)
+        else if (observedIp !== POD_IP)
+          errors.push(`Returned ip "${observedIp}" != my Pod ip "${POD_IP}"${observedIp === NODE_IP ? ', == my Node ip - SNAT' : ''}`)
       }
-      return faults.length === 0 ? text(200, '') : text(500, faults.join(', '))
+      return errors.length === 0 ? textResponse(200, '') : textResponse(500, errors.join(', '))
     }
   )
 }
 
-export function noSnatTestProxy(process: Process, args: readonly string[]): Running {
-  return answering(process, new Arguments(args, 'port').number('port', 31_235), function* ({ path }): Flow<Answer> {
-    const { target = '', ips = '' } = parametersOf(path)
-    const answer = yield* get(process, target, `/checknosnat?ips=${ips}`)
-    return answer === undefined ? text(500, `error querying "http://${target}/checknosnat"`) : text(answer.status, answer.said)
+export function noSnatTestProxy(process: ProgramContext, args: readonly string[]): ProgramHandlers {
+  return serveHttp(process, new GoFlags(args, 'port').number('port', 31_235), function* ({ path }): Flow<ProgramResponse> {
+    const { target = '', ips = '' } = parseQuery(path)
+    const response = yield* get(process, target, `/checknosnat?ips=${ips}`)
+    return response === undefined
+      ? textResponse(500, `error querying "http://${target}/checknosnat"`)
+      : textResponse(response.status, response.body)
   })
 }

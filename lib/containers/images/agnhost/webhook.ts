@@ -2,106 +2,107 @@
 // test has marked for it.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import type { Process, Running } from '../program.js'
-import { type Named, type ReviewRequest, serveReviews } from './tls-server.js'
+import type { ProgramContext, ProgramHandlers } from '../program.js'
+import { type NamedContainer, type ReviewRequest, serveReviews } from './tls-server.js'
 
-const mark = 'webhook-e2e-test'
+const testKey = 'webhook-e2e-test'
 const delayMs = 5_000
 const foreverMs = 3_600_000
 const allowed = { allowed: true }
 
-const refused = (message: string): object => ({ allowed: false, status: { message } })
-const patched = (path: string, value: unknown, op = 'add'): object => ({
+const deny = (message: string): object => ({ allowed: false, status: { message } })
+const allowWithPatch = (path: string, value: unknown, op = 'add'): object => ({
   allowed: true,
   patchType: 'JSONPatch',
   patch: btoa(JSON.stringify([{ op, path, value }]))
 })
 
 /** Rejects writing data that is marked as disallowed, and deleting data that is marked as non-deletable. */
-const keeping = (what: string, request: ReviewRequest): object => {
+const validateData = (resource: string, request: ReviewRequest): object => {
   const isDeletion = request.operation === 'DELETE'
-  const given = (isDeletion ? request.oldObject : request.object)?.data?.[mark]
+  const value = (isDeletion ? request.oldObject : request.object)?.data?.[testKey]
   const reason = isDeletion
-    ? `the ${what} cannot be deleted because it contains unwanted key and value`
-    : what === 'configmap'
+    ? `the ${resource} cannot be deleted because it contains unwanted key and value`
+    : resource === 'configmap'
       ? 'the configmap contains unwanted key and value'
       : 'the custom resource contains unwanted data'
-  return given === (isDeletion ? 'webhook-nondeletable' : 'webhook-disallow') ? { allowed: false, status: { reason } } : allowed
+  return value === (isDeletion ? 'webhook-nondeletable' : 'webhook-disallow') ? { allowed: false, status: { reason } } : allowed
 }
 
 /** Mutates an object in two stages. The second stage applies only after the first. */
-function staged({ object }: ReviewRequest): object {
-  if (object?.data?.['mutation-stage-1'] === 'yes') return patched('/data/mutation-stage-2', 'yes')
-  return object?.data?.['mutation-start'] === 'yes' ? patched('/data/mutation-stage-1', 'yes') : allowed
+function mutateInStages({ object }: ReviewRequest): object {
+  if (object?.data?.['mutation-stage-1'] === 'yes') return allowWithPatch('/data/mutation-stage-2', 'yes')
+  return object?.data?.['mutation-start'] === 'yes' ? allowWithPatch('/data/mutation-stage-1', 'yes') : allowed
 }
 
-function labelled({ object }: ReviewRequest): object {
+function addLabel({ object }: ReviewRequest): object {
   const { labels } = object?.metadata ?? {}
-  if (labels === undefined || Object.keys(labels).length === 0) return patched('/metadata/labels', { 'added-label': 'yes' })
-  if (labels['added-label'] === undefined) return patched('/metadata/labels/added-label', 'yes')
-  return labels['added-label'] === 'yes' ? allowed : patched('/metadata/labels/added-label', 'yes', 'replace')
+  if (labels === undefined || Object.keys(labels).length === 0) return allowWithPatch('/metadata/labels', { 'added-label': 'yes' })
+  if (labels['added-label'] === undefined) return allowWithPatch('/metadata/labels/added-label', 'yes')
+  return labels['added-label'] === 'yes' ? allowed : allowWithPatch('/metadata/labels/added-label', 'yes', 'replace')
 }
 
-function* judgedPod({ object }: ReviewRequest): Flow<object> {
-  const label = object?.metadata?.labels?.[mark]
+function* validatePod({ object }: ReviewRequest): Flow<object> {
+  const label = object?.metadata?.labels?.[testKey]
   if (label === 'wait-forever') yield* sleep('real', foreverMs)
-  const faults = label === 'webhook-disallow' ? ['the pod contains unwanted label;'] : []
+  const errors = label === 'webhook-disallow' ? ['the pod contains unwanted label;'] : []
   for (const { name } of object?.spec?.containers ?? []) {
-    if (name.includes('webhook-disallow')) faults.push('the pod contains unwanted container name;')
+    if (name.includes('webhook-disallow')) errors.push('the pod contains unwanted container name;')
   }
-  return faults.length === 0 ? allowed : refused(faults.join(' '))
+  return errors.length === 0 ? allowed : deny(errors.join(' '))
 }
 
-function* late(): Flow<object> {
+function* allowAfterDelay(): Flow<object> {
   yield* sleep('real', delayMs)
   return allowed
 }
 
-const has = (containers: readonly Named[] | undefined, name: string): boolean => containers?.some(one => one.name === name) === true
+const hasContainer = (containers: readonly NamedContainer[] | undefined, name: string): boolean =>
+  containers?.some(container => container.name === name) === true
 
 function withInitContainer({ object }: ReviewRequest): object {
   const name = 'webhook-added-init-container'
-  if (object?.metadata?.name !== 'webhook-to-be-mutated' || has(object.spec?.initContainers, name)) return allowed
-  return patched('/spec/initContainers', [{ image: 'webhook-added-image', name, resources: {} }])
+  if (object?.metadata?.name !== 'webhook-to-be-mutated' || hasContainer(object.spec?.initContainers, name)) return allowed
+  return allowWithPatch('/spec/initContainers', [{ image: 'webhook-added-image', name, resources: {} }])
 }
 
 function withSidecar({ object }: ReviewRequest, image: string): object {
   const name = 'webhook-added-sidecar'
   if (image === '') return { allowed: false, status: { code: 500, message: 'No image specified by the sidecar-image parameter' } }
-  return has(object?.spec?.containers, name) ? allowed : patched('/spec/containers/-', { image, name, resources: {} })
+  return hasContainer(object?.spec?.containers, name) ? allowed : allowWithPatch('/spec/containers/-', { image, name, resources: {} })
 }
 
-const attached = ({ name, object }: ReviewRequest): object =>
+const validateAttach = ({ name, object }: ReviewRequest): object =>
   name === 'to-be-attached-pod' && object?.stdin === true && object.container === 'container1'
-    ? refused("attaching to pod 'to-be-attached-pod' is not allowed")
+    ? deny("attaching to pod 'to-be-attached-pod' is not allowed")
     : allowed
 
-export const webhook = (process: Process, args: readonly string[]): Flow<Running> =>
+export const webhook = (process: ProgramContext, args: readonly string[]): Flow<ProgramHandlers> =>
   serveReviews(process, args, (path, request, flags) => {
     switch (path) {
       case '/always-allow-delay-5s':
-        return late()
+        return allowAfterDelay()
       case '/always-deny':
-        return refused('this webhook denies all requests')
+        return deny('this webhook denies all requests')
       case '/add-label':
-        return labelled(request)
+        return addLabel(request)
       case '/pods':
-        return judgedPod(request)
+        return validatePod(request)
       case '/pods/attach':
-        return attached(request)
+        return validateAttach(request)
       case '/mutating-pods':
         return withInitContainer(request)
       case '/mutating-pods-sidecar':
         return withSidecar(request, flags.text('sidecar-image'))
       case '/configmaps':
-        return keeping('configmap', request)
+        return validateData('configmap', request)
       case '/custom-resource':
-        return keeping('custom resource', request)
+        return validateData('custom resource', request)
       case '/mutating-configmaps':
       case '/mutating-custom-resource':
-        return staged(request)
+        return mutateInStages(request)
       case '/crd':
-        return request.object?.metadata?.labels?.[mark] === 'webhook-disallow' ? refused('the crd contains unwanted label') : allowed
+        return request.object?.metadata?.labels?.[testKey] === 'webhook-disallow' ? deny('the crd contains unwanted label') : allowed
       default:
         return undefined
     }

@@ -2,22 +2,22 @@
 // that they are not simulated. The webhook allows every request.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { Arguments, durationMs } from '../arguments.js'
-import { type Answered, askApi, faultOf } from '../own-account.js'
-import { pathOf } from '../own-objects.js'
-import type { Certificate, Image, Process, Program, Running } from '../program.js'
-import { agreementTo } from '../unknown/simulated.js'
-import { CertificateController, secrets } from './controller.js'
-import { Injector } from './injection.js'
+import { durationMs, GoFlags } from '../arguments.js'
+import { errorMessageOf, type InClusterResponse, requestApi } from '../own-account.js'
+import { objectPath } from '../own-objects.js'
+import type { Certificate, Image, Program, ProgramContext, ProgramHandlers } from '../program.js'
+import { approveReview } from '../unknown/simulated.js'
+import { CertificateController, secretsPath } from './controller.js'
+import { CaInjector } from './injection.js'
 
 const yearMs = 365 * 86_400_000
 
 /** Parses the flags from cert-manager's install manifests. Flags that the stand-in does not need are ignored. */
-const flagsOf = (process: Process): Arguments => new Arguments(process.argv.slice(1), '')
+const flagsOf = (process: ProgramContext): GoFlags => new GoFlags(process.argv.slice(1), '')
 
-/** `before` lists the image's names in earlier cert-manager versions. */
-const image = (name: string, program: Program, before: readonly string[] = []): Image => ({
-  repositories: [name, ...before].map(name => `quay.io/jetstack/cert-manager-${name}`),
+/** `formerNames` lists the image's names in earlier cert-manager versions. */
+const image = (name: string, program: Program, formerNames: readonly string[] = []): Image => ({
+  repositories: [name, ...formerNames].map(name => `quay.io/jetstack/cert-manager-${name}`),
   entrypoint: [`/app/cmd/${name}/${name}`],
   cmd: [],
   stopSignal: 'SIGTERM',
@@ -26,27 +26,27 @@ const image = (name: string, program: Program, before: readonly string[] = []): 
 })
 
 /** Responds to health and metrics requests on every port that the pod declares. */
-function serving(process: Process): Running {
+function serveHealth(process: ProgramContext): ProgramHandlers {
   for (const { port } of process.declaredPorts) process.listenHttp(port)
   return { http: () => ({ status: 200, body: 'ok' }), signal: signal => (signal === 'SIGHUP' ? undefined : process.exit(0)) }
 }
 
 const controller: Program = {
-  begin(process) {
+  start(process) {
     new CertificateController(process, flagsOf(process).text('cluster-resource-namespace', 'kube-system')).start()
-    return serving(process)
+    return serveHealth(process)
   }
 }
 
 const cainjector: Program = {
-  begin(process) {
-    new Injector(process).start()
-    return serving(process)
+  start(process) {
+    new CaInjector(process).start()
+    return serveHealth(process)
   }
 }
 
 const webhook: Program = {
-  *begin(process): Flow<Running> {
+  *start(process): Flow<ProgramHandlers> {
     const securePort = Number(flagsOf(process).text('secure-port', '10250'))
     const pair = yield* servingCertificate(process)
     if (typeof pair === 'string') {
@@ -57,30 +57,35 @@ const webhook: Program = {
     process.listenHttp(securePort, pair)
     for (const { port } of process.declaredPorts) if (port !== securePort) process.listenHttp(port)
     return {
-      http: ({ body }) => agreementTo(body) ?? { status: 200, body: 'ok' },
+      http: ({ body }) => approveReview(body) ?? { status: 200, body: 'ok' },
       signal: signal => (signal === 'SIGHUP' ? undefined : process.exit(0))
     }
   }
 }
 
 /** Issues a certificate from the CA that all replicas share in a Secret. cainjector passes that CA to the API server. */
-function* servingCertificate(process: Process): Flow<Certificate | string> {
+function* servingCertificate(process: ProgramContext): Flow<Certificate | string> {
   const flags = flagsOf(process)
   const [namespace, name] = [flags.text('dynamic-serving-ca-secret-namespace'), flags.text('dynamic-serving-ca-secret-name')]
   const hosts = process.argv.flatMap(arg => /^--dynamic-serving-dns-names=(.+)$/.exec(arg)?.[1]?.split(',') ?? [])
   const key = { algorithm: 'ECDSA', sizeBits: 384, encoding: 'PKCS1' } as const
   const order = { key, usages: ['digital signature'], fromMs: process.nowMs, untilMs: process.nowMs + yearMs }
-  const path = pathOf(secrets, { namespace, name })
-  let found = yield* askApi(process, 'GET', path)
+  const path = objectPath(secretsPath, { namespace, name })
+  let found = yield* requestApi(process, 'GET', path)
   if (found?.status === 404) {
-    const own = yield* process.issue({ ...order, subject: { commonName: [name] }, names: [], isAuthority: true })
-    if (typeof own === 'string') return own
-    const data = { 'tls.crt': btoa(own.certPem), 'tls.key': btoa(own.keyPem), 'ca.crt': btoa(own.caPem) }
+    const newCa = yield* process.issue({ ...order, subject: { commonName: [name] }, names: [], isAuthority: true })
+    if (typeof newCa === 'string') return newCa
+    const data = { 'tls.crt': btoa(newCa.certPem), 'tls.key': btoa(newCa.keyPem), 'ca.crt': btoa(newCa.caPem) }
     const metadata = { name, annotations: { 'cert-manager.io/allow-direct-injection': 'true' } }
-    const made = yield* askApi(process, 'POST', path.slice(0, path.lastIndexOf('/')), { apiVersion: 'v1', kind: 'Secret', metadata, data })
-    found = made?.status === 409 ? yield* askApi(process, 'GET', path) : made
+    const created = yield* requestApi(process, 'POST', path.slice(0, path.lastIndexOf('/')), {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata,
+      data
+    })
+    found = created?.status === 409 ? yield* requestApi(process, 'GET', path) : created
   }
-  if (found === undefined || found.status >= 300) return faultOf(found)
+  if (found === undefined || found.status >= 300) return errorMessageOf(found)
   const { data = {} } = found.body as { readonly data?: Readonly<Record<string, string>> }
   const authority = { certPem: atob(data['tls.crt'] ?? ''), keyPem: atob(data['tls.key'] ?? '') }
   const names = hosts.map(value => ({ kind: 'dns', value }) as const)
@@ -94,7 +99,7 @@ const retryMs = 5_000
  * that the webhook is reachable and trusted.
  */
 const startupapicheck: Program = {
-  begin(process) {
+  start(process) {
     const waitMs = durationMs(flagsOf(process).text('wait', '0s')) ?? 0
     const { namespace } = process.pod
     const issuerRef = { name: 'cmapichecker' }
@@ -102,19 +107,19 @@ const startupapicheck: Program = {
       certificaterequests: { kind: 'CertificateRequest', spec: { request: btoa('cmapichecker'), issuerRef } },
       certificates: { kind: 'Certificate', spec: { secretName: 'cmapichecker', dnsNames: ['cmapichecker.example'], issuerRef } }
     }
-    const make = function* (list: keyof typeof probes): Flow<Answered | undefined> {
+    const dryRunCreate = function* (list: keyof typeof probes): Flow<InClusterResponse | undefined> {
       const path = `/apis/cert-manager.io/v1/namespaces/${namespace}/${list}?dryRun=All`
       const object = { apiVersion: 'cert-manager.io/v1', metadata: { generateName: 'cmapichecker-' }, ...probes[list] }
-      return yield* askApi(process, 'POST', path, object)
+      return yield* requestApi(process, 'POST', path, object)
     }
     const check = function* (): Flow<void> {
       for (const untilMs = process.nowMs + waitMs; ; yield* sleep('cluster', retryMs)) {
-        const made = yield* make('certificaterequests')
-        if (made?.status === 201 || (made?.status === 403 && (yield* make('certificates'))?.status === 201)) {
+        const created = yield* dryRunCreate('certificaterequests')
+        if (created?.status === 201 || (created?.status === 403 && (yield* dryRunCreate('certificates'))?.status === 201)) {
           process.out('The cert-manager API is ready')
           return process.exit(0)
         }
-        process.err(`Not ready: ${faultOf(made)}`)
+        process.err(`Not ready: ${errorMessageOf(created)}`)
         if (process.nowMs >= untilMs) return process.exit(1)
       }
     }

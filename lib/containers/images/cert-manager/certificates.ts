@@ -3,11 +3,17 @@
 //
 // This follows cert-manager's internal/controller/certificates/policies and pkg/controller/certificates.
 
-import type { CertificateFacts, CertificateName, CertificateSubject, IssuedCertificate, IssueOrder } from '../../../io/crypto/index.js'
+import type {
+  CertificateInfo,
+  CertificateSubject,
+  IssueCertificateRequest,
+  IssuedCertificate,
+  SubjectAltName
+} from '../../../io/crypto/index.js'
 import { type Condition, formatTime } from '../../../kubernetes/object/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import { durationMs } from '../arguments.js'
-import type { OwnMeta } from '../own-objects.js'
+import type { InformerMetadata } from '../own-objects.js'
 
 export interface IssuerRef {
   readonly name: string
@@ -16,7 +22,7 @@ export interface IssuerRef {
 }
 
 export interface Certificate {
-  readonly metadata: OwnMeta
+  readonly metadata: InformerMetadata
   readonly spec: CertificateSpec
   readonly status?: CertificateStatus
 }
@@ -41,7 +47,7 @@ interface CertificateSpec {
     readonly encoding?: 'PKCS1' | 'PKCS8'
     readonly rotationPolicy?: 'Always' | 'Never'
   }
-  readonly secretTemplate?: { readonly annotations?: Texts; readonly labels?: Texts }
+  readonly secretTemplate?: { readonly annotations?: StringMap; readonly labels?: StringMap }
   readonly additionalOutputFormats?: readonly { readonly type: string }[]
 }
 
@@ -53,16 +59,16 @@ export interface CertificateStatus {
   readonly revision?: number
 }
 
-type Texts = Readonly<Record<string, string>>
+type StringMap = Readonly<Record<string, string>>
 
 export interface TlsSecret {
-  readonly metadata: OwnMeta
+  readonly metadata: InformerMetadata
   readonly type?: string
-  readonly data?: Texts
+  readonly data?: StringMap
 }
 
 /** The reason and message of a condition, worded as in cert-manager. */
-export interface Finding {
+export interface ConditionReason {
   readonly reason: string
   readonly message: string
 }
@@ -70,22 +76,26 @@ export interface Finding {
 const dayMs = 86_400_000
 const durationDefaultMs = 90 * dayMs
 const usagesDefault = ['digital signature', 'key encipherment']
-const subjectParts = ['organizations', 'countries', 'organizationalUnits', 'localities', 'provinces', 'streetAddresses', 'postalCodes']
+const subjectFields = ['organizations', 'countries', 'organizationalUnits', 'localities', 'provinces', 'streetAddresses', 'postalCodes']
 /** Fields that would change the certificate or its Secret, but that the stand-in does not support. */
-const notPlayed = ['literalSubject', 'otherNames', 'nameConstraints', 'signatureAlgorithm', 'keystores', 'renewal']
+const unsupportedFields = ['literalSubject', 'otherNames', 'nameConstraints', 'signatureAlgorithm', 'keystores', 'renewal']
 
 const durationOf = ({ duration }: CertificateSpec): number => durationMs(duration ?? '') ?? durationDefaultMs
 
-export function fieldsNotPlayed(spec: CertificateSpec): Finding | undefined {
-  const fields = notPlayed.filter(name => (spec as unknown as Readonly<Record<string, unknown>>)[name] !== undefined)
+export function checkUnsupportedFields(spec: CertificateSpec): ConditionReason | undefined {
+  const fields = unsupportedFields.filter(name => (spec as unknown as Readonly<Record<string, unknown>>)[name] !== undefined)
   if (fields.length === 0) return undefined
   return { reason: 'NotSimulated', message: `kabuki's cert-manager does not support ${fields.map(name => `spec.${name}`).join(', ')}` }
 }
 
-export function orderOf({ spec }: Pick<Certificate, 'spec'>, nowMs: number, keyPem?: string): Omit<IssueOrder, 'authority'> {
+export function issueOrderOf(
+  { spec }: Pick<Certificate, 'spec'>,
+  nowMs: number,
+  keyPem?: string
+): Omit<IssueCertificateRequest, 'authority'> {
   const { algorithm = 'RSA', size, encoding = 'PKCS1', rotationPolicy } = spec.privateKey ?? {}
   const sizeBits = size ?? (algorithm === 'ECDSA' ? 256 : 2048)
-  const names = (kind: CertificateName['kind'], values: readonly string[] = []): CertificateName[] => values.map(value => ({ kind, value }))
+  const names = (kind: SubjectAltName['kind'], values: readonly string[] = []): SubjectAltName[] => values.map(value => ({ kind, value }))
   return {
     subject: subjectOf(spec),
     names: [
@@ -105,54 +115,58 @@ export function orderOf({ spec }: Pick<Certificate, 'spec'>, nowMs: number, keyP
 function subjectOf({ commonName = '', subject = {} }: CertificateSpec): CertificateSubject {
   const { serialNumber } = subject
   return {
-    ...Object.fromEntries(subjectParts.map(part => [part, (subject[part] as readonly string[] | undefined) ?? []])),
+    ...Object.fromEntries(subjectFields.map(part => [part, (subject[part] as readonly string[] | undefined) ?? []])),
     commonName: commonName === '' ? [] : [commonName],
     serialNumber: typeof serialNumber === 'string' && serialNumber !== '' ? [serialNumber] : []
   }
 }
 
 /** Returns the renewal time. By default this is when a third of the certificate's lifetime remains. */
-export function renewalMs(spec: CertificateSpec, { fromMs, untilMs }: CertificateFacts): number {
+export function renewalMs(spec: CertificateSpec, { fromMs, untilMs }: CertificateInfo): number {
   // A certificate that was issued while the cluster's clock was ahead has a longer lifetime than requested.
-  const lastsMs = Math.min(untilMs - fromMs, durationOf(spec))
+  const lifetimeMs = Math.min(untilMs - fromMs, durationOf(spec))
   const beforeMs = durationMs(spec.renewBefore ?? '') ?? 0
   const percentage = spec.renewBeforePercentage ?? 0
-  if (beforeMs > 0 && beforeMs < lastsMs) return untilMs - beforeMs
-  return untilMs - (percentage > 0 && percentage < 100 ? (lastsMs * percentage) / 100 : lastsMs / 3)
+  if (beforeMs > 0 && beforeMs < lifetimeMs) return untilMs - beforeMs
+  return untilMs - (percentage > 0 && percentage < 100 ? (lifetimeMs * percentage) / 100 : lifetimeMs / 3)
 }
 
 const issuerText = ({ name, kind = '', group = '' }: IssuerRef): string => `${kind || 'Issuer'}.${group || 'cert-manager.io'}/${name}`
 
-export interface Kept {
+export interface StoredCertificate {
   readonly secret: TlsSecret | undefined
   /** Details of the stored certificate, or an error message. */
-  readonly facts: CertificateFacts | string | undefined
+  readonly facts: CertificateInfo | string | undefined
 }
 
 /** Returns why a certificate must be issued, or undefined if the stored one is up to date. */
-export function reasonToIssue({ metadata, spec, status }: Certificate, { secret, facts }: Kept, nowMs: number): Finding | undefined {
-  const found = (reason: string, message: string): Finding => ({ reason, message })
-  if (secret === undefined) return found('DoesNotExist', 'Issuing certificate as Secret does not exist')
-  for (const [file, what] of [['tls.key', 'private key'] as const, ['tls.crt', 'certificate'] as const])
-    if ((secret.data?.[file] ?? '') === '') return found('MissingData', `Issuing certificate as Secret does not contain a ${what}`)
-  if (typeof facts !== 'object') return found('InvalidKeyPair', `Issuing certificate as Secret contains an invalid key-pair: ${facts}`)
+export function reasonToIssue(
+  { metadata, spec, status }: Certificate,
+  { secret, facts }: StoredCertificate,
+  nowMs: number
+): ConditionReason | undefined {
+  const because = (reason: string, message: string): ConditionReason => ({ reason, message })
+  if (secret === undefined) return because('DoesNotExist', 'Issuing certificate as Secret does not exist')
+  for (const [file, description] of [['tls.key', 'private key'] as const, ['tls.crt', 'certificate'] as const])
+    if ((secret.data?.[file] ?? '') === '') return because('MissingData', `Issuing certificate as Secret does not contain a ${description}`)
+  if (typeof facts !== 'object') return because('InvalidKeyPair', `Issuing certificate as Secret contains an invalid key-pair: ${facts}`)
   const { annotations = {} } = secret.metadata
   const { [`${prefix}issuer-name`]: name, [`${prefix}issuer-kind`]: kind, [`${prefix}issuer-group`]: group } = annotations
   const issuer = name === undefined ? undefined : issuerText({ name, ...(kind && { kind }), ...(group && { group }) })
   if (issuer !== undefined && issuer !== issuerText(spec.issuerRef))
-    return found('IncorrectIssuer', `Issuing certificate as Secret was previously issued by ${JSON.stringify(issuer)}`)
+    return because('IncorrectIssuer', `Issuing certificate as Secret was previously issued by ${JSON.stringify(issuer)}`)
   const owner = ownerOf(secret)
-  if (owner !== undefined && owner !== metadata.name) return found('IncorrectCertificate', foreign(owner))
-  if (facts.differs.includes('key')) return found('SecretMismatch', 'Existing private key is not up to date for spec')
+  if (owner !== undefined && owner !== metadata.name) return because('IncorrectCertificate', otherOwnerMessage(owner))
+  if (facts.differs.includes('key')) return because('SecretMismatch', 'Existing private key is not up to date for spec')
   const isNewSpec = status?.conditions?.find(({ type }) => type === 'Ready')?.observedGeneration !== metadata.generation
-  const lasts = isNewSpec && Math.abs(facts.untilMs - facts.fromMs - durationOf(spec)) > 1000 ? ['duration'] : []
-  const differs = [...facts.differs, ...lasts]
-  if (differs.length > 0) return found('RequestChanged', `The certificate is not up to date for spec: ${differs.join(', ')}`)
+  const durationChange = isNewSpec && Math.abs(facts.untilMs - facts.fromMs - durationOf(spec)) > 1000 ? ['duration'] : []
+  const differs = [...facts.differs, ...durationChange]
+  if (differs.length > 0) return because('RequestChanged', `The certificate is not up to date for spec: ${differs.join(', ')}`)
   const atMs = renewalMs(spec, facts)
-  return nowMs < atMs ? undefined : found('Renewing', `Renewing certificate as renewal was scheduled at ${formatTime(atMs)}`)
+  return nowMs < atMs ? undefined : because('Renewing', `Renewing certificate as renewal was scheduled at ${formatTime(atMs)}`)
 }
 
-const foreign = (owner: string): string =>
+const otherOwnerMessage = (owner: string): string =>
   `Secret was issued for ${JSON.stringify(owner)}. If this message is not transient, you might have two conflicting Certificates pointing to the same secret.`
 
 /** The Certificate that a Secret was issued for. */
@@ -163,18 +177,18 @@ export const ownerOf = ({ metadata }: TlsSecret): string | undefined => metadata
 const prefix = 'cert-manager.io/'
 
 /** Builds the Secret to apply. Pass the existing Secret's `type`, because that field is immutable. */
-export function secretOf({ metadata, spec }: Certificate, issued: IssuedCertificate, type = 'kubernetes.io/tls') {
+export function desiredSecret({ metadata, spec }: Certificate, issued: IssuedCertificate, type = 'kubernetes.io/tls') {
   const { name, kind = 'Issuer', group = 'cert-manager.io' } = spec.issuerRef
   const details: Readonly<Record<string, readonly string[] | undefined>> = {
-    'subject-organizations': listed(spec.subject?.organizations),
-    'subject-organizationalunits': listed(spec.subject?.organizationalUnits),
-    'subject-countries': listed(spec.subject?.countries),
-    'subject-provinces': listed(spec.subject?.provinces),
-    'subject-localities': listed(spec.subject?.localities),
-    'subject-postalcodes': listed(spec.subject?.postalCodes),
-    'subject-streetaddresses': listed(spec.subject?.streetAddresses),
-    'subject-serialnumber': listed(spec.subject?.serialNumber),
-    'email-sans': listed(spec.emailAddresses),
+    'subject-organizations': nonEmptyList(spec.subject?.organizations),
+    'subject-organizationalunits': nonEmptyList(spec.subject?.organizationalUnits),
+    'subject-countries': nonEmptyList(spec.subject?.countries),
+    'subject-provinces': nonEmptyList(spec.subject?.provinces),
+    'subject-localities': nonEmptyList(spec.subject?.localities),
+    'subject-postalcodes': nonEmptyList(spec.subject?.postalCodes),
+    'subject-streetaddresses': nonEmptyList(spec.subject?.streetAddresses),
+    'subject-serialnumber': nonEmptyList(spec.subject?.serialNumber),
+    'email-sans': nonEmptyList(spec.emailAddresses),
     'alt-names': spec.dnsNames ?? [],
     'ip-sans': spec.ipAddresses ?? [],
     'uri-sans': spec.uris ?? [],
@@ -206,7 +220,7 @@ export function secretOf({ metadata, spec }: Certificate, issued: IssuedCertific
 }
 
 /** Returns the values as a list, or undefined if they are all empty. */
-function listed(values: readonly string[] | string | undefined): readonly string[] | undefined {
+function nonEmptyList(values: readonly string[] | string | undefined): readonly string[] | undefined {
   const all = typeof values === 'string' ? [values] : (values ?? [])
   return all.filter(value => value !== '').length === 0 ? undefined : all
 }
@@ -215,29 +229,32 @@ const csv = (values: readonly string[]): string =>
   values.map(value => (/[",\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value)).join(',')
 
 /** Returns true if the Secret already has all the desired data, annotations and labels. */
-export function has(secret: TlsSecret, wanted: ReturnType<typeof secretOf>): boolean {
-  const holds = (found: Texts = {}, asked: Texts): boolean => Object.entries(asked).every(([key, text]) => getOwn(found, key) === text)
+export function isSecretUpToDate(secret: TlsSecret, desired: ReturnType<typeof desiredSecret>): boolean {
+  const contains = (actual: StringMap = {}, expected: StringMap): boolean =>
+    Object.entries(expected).every(([key, text]) => getOwn(actual, key) === text)
   const { metadata, data } = secret
   return (
-    holds(data, wanted.data) && holds(metadata.annotations, wanted.metadata.annotations) && holds(metadata.labels, wanted.metadata.labels)
+    contains(data, desired.data) &&
+    contains(metadata.annotations, desired.metadata.annotations) &&
+    contains(metadata.labels, desired.metadata.labels)
   )
 }
 
-/** Computes a Certificate's status. `finding` is the reason why it is not ready, if any. `isIssued` is true if it was just issued. */
-export function statusOf(
+/** Computes a Certificate's status. `problem` is the reason why it is not ready, if any. `isIssued` is true if it was just issued. */
+export function certificateStatusOf(
   { metadata, spec, status = {} }: Certificate,
-  facts: CertificateFacts | undefined,
-  finding: Finding | undefined,
+  facts: CertificateInfo | undefined,
+  problem: ConditionReason | undefined,
   isIssued: boolean,
   nowMs: number
 ): CertificateStatus {
-  const ready = finding ?? { reason: 'Ready', message: 'Certificate is up to date and has not expired' }
-  const conditions = withCondition(status.conditions, 'Ready', finding === undefined, ready, metadata.generation, nowMs)
+  const ready = problem ?? { reason: 'Ready', message: 'Certificate is up to date and has not expired' }
+  const conditions = withCondition(status.conditions, 'Ready', problem === undefined, ready, metadata.generation, nowMs)
   const { notBefore: _from, notAfter: _until, renewalTime: _at, ...others } = status
   return {
     ...others,
     conditions:
-      finding === undefined
+      problem === undefined
         ? conditions.filter(({ type }) => type !== 'Issuing')
         : withCondition(conditions, 'Issuing', true, ready, metadata.generation, nowMs),
     ...(isIssued && { revision: (status.revision ?? 0) + 1 }),
@@ -253,13 +270,13 @@ export function withCondition(
   conditions: readonly Condition[] = [],
   type: string,
   isTrue: boolean,
-  { reason, message }: Finding,
+  { reason, message }: ConditionReason,
   observedGeneration: number | undefined,
   nowMs: number
 ): readonly Condition[] {
   const status = isTrue ? 'True' : 'False'
-  const known = conditions.find(condition => condition.type === type)
-  const lastTransitionTime = known?.status === status ? known.lastTransitionTime : formatTime(nowMs)
+  const existing = conditions.find(condition => condition.type === type)
+  const lastTransitionTime = existing?.status === status ? existing.lastTransitionTime : formatTime(nowMs)
   const changed = {
     type,
     status,
@@ -268,5 +285,5 @@ export function withCondition(
     lastTransitionTime,
     ...(observedGeneration !== undefined && { observedGeneration })
   } as Condition
-  return known === undefined ? [...conditions, changed] : conditions.map(condition => (condition === known ? changed : condition))
+  return existing === undefined ? [...conditions, changed] : conditions.map(condition => (condition === existing ? changed : condition))
 }

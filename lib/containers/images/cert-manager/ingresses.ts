@@ -2,17 +2,17 @@
 // This follows cert-manager's pkg/controller/certificate-shim.
 
 import { getOwn } from '../../../runtime/std/index.js'
-import type { OwnMeta } from '../own-objects.js'
+import type { InformerMetadata } from '../own-objects.js'
 import type { Certificate } from './certificates.js'
 
 export interface Ingress {
-  readonly metadata: OwnMeta
+  readonly metadata: InformerMetadata
   readonly spec?: { readonly tls?: readonly { readonly hosts?: readonly string[]; readonly secretName?: string }[] }
 }
 
 const prefix = 'cert-manager.io/'
-const texts = { 'common-name': 'commonName', duration: 'duration', 'renew-before': 'renewBefore' } as const
-const ofKeys = {
+const specAnnotations = { 'common-name': 'commonName', duration: 'duration', 'renew-before': 'renewBefore' } as const
+const privateKeyAnnotations = {
   'private-key-algorithm': 'algorithm',
   'private-key-encoding': 'encoding',
   'private-key-rotation-policy': 'rotationPolicy',
@@ -22,15 +22,17 @@ const isAddress = (host: string): boolean => /^\d+(\.\d+){3}$/.test(host) || hos
 
 /** Returns undefined if the Ingress does not request certificates. */
 export function certificatesFor({ metadata, spec }: Ingress): readonly Certificate[] | undefined {
-  const said = (name: string): string | undefined => getOwn(metadata.annotations, prefix + name)
-  const [own, shared] = [said('issuer'), said('cluster-issuer')]
+  const annotation = (name: string): string | undefined => getOwn(metadata.annotations, prefix + name)
+  const [issuer, clusterIssuer] = [annotation('issuer'), annotation('cluster-issuer')]
   // cert-manager treats it as an error if both annotations are set.
-  if ((own === undefined) === (shared === undefined)) return undefined
-  const kind = said('issuer-kind') ?? (own === undefined ? 'ClusterIssuer' : 'Issuer')
-  const issuerRef = { name: own ?? shared ?? '', kind, group: said('issuer-group') ?? 'cert-manager.io' }
-  const more = (names: Readonly<Record<string, string>>): Record<string, string> =>
-    Object.fromEntries(Object.entries(names).flatMap(([name, field]) => (said(name) === undefined ? [] : [[field, said(name) ?? '']])))
-  const { size, ...key } = more(ofKeys)
+  if ((issuer === undefined) === (clusterIssuer === undefined)) return undefined
+  const kind = annotation('issuer-kind') ?? (issuer === undefined ? 'ClusterIssuer' : 'Issuer')
+  const issuerRef = { name: issuer ?? clusterIssuer ?? '', kind, group: annotation('issuer-group') ?? 'cert-manager.io' }
+  const fieldsFrom = (names: Readonly<Record<string, string>>): Record<string, string> =>
+    Object.fromEntries(
+      Object.entries(names).flatMap(([name, field]) => (annotation(name) === undefined ? [] : [[field, annotation(name) ?? '']]))
+    )
+  const { size, ...key } = fieldsFrom(privateKeyAnnotations)
   const privateKey = { ...key, ...(size !== undefined && { size: Number(size) }) }
   const { name, namespace, uid = '', labels } = metadata
   const owner = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name, uid, controller: true, blockOwnerDeletion: true }
@@ -46,13 +48,13 @@ export function certificatesFor({ metadata, spec }: Ingress): readonly Certifica
         issuerRef,
         ...(dnsNames.length > 0 && { dnsNames }),
         ...(ipAddresses.length > 0 && { ipAddresses }),
-        usages: said('usages')?.split(',') ?? ['digital signature', 'key encipherment'],
-        ...more(texts),
+        usages: annotation('usages')?.split(',') ?? ['digital signature', 'key encipherment'],
+        ...fieldsFrom(specAnnotations),
         ...(Object.keys(privateKey).length > 0 && { privateKey })
       }
     }
   })
 }
 
-export const isOwnedBy = ({ ownerReferences = [] }: OwnMeta, { uid }: OwnMeta): boolean =>
+export const isOwnedBy = ({ ownerReferences = [] }: InformerMetadata, { uid }: InformerMetadata): boolean =>
   ownerReferences.some(owner => owner.controller === true && owner.uid === uid)

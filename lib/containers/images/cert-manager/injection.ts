@@ -3,21 +3,21 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import { askApi, faultOf } from '../own-account.js'
-import { type OwnMeta, OwnObjects, pathOf } from '../own-objects.js'
-import type { Process } from '../program.js'
+import { errorMessageOf, requestApi } from '../own-account.js'
+import { InClusterInformer, type InformerMetadata, objectPath } from '../own-objects.js'
+import type { ProgramContext } from '../program.js'
 import { type Certificate, ownerOf, type TlsSecret } from './certificates.js'
-import { certificates, secrets } from './controller.js'
+import { certificatesPath, secretsPath } from './controller.js'
 
 interface ClientConfig {
   readonly caBundle?: string
 }
 
 /** The relevant fields of an object that can receive a CA bundle. */
-export interface Target {
+export interface InjectionTarget {
   readonly apiVersion: string
   readonly kind: string
-  readonly metadata: OwnMeta
+  readonly metadata: InformerMetadata
   readonly webhooks?: readonly { readonly name: string; readonly clientConfig?: ClientConfig }[]
   readonly spec?: ClientConfig & {
     readonly conversion?: { readonly strategy?: string; readonly webhook?: { readonly clientConfig?: ClientConfig } }
@@ -30,75 +30,79 @@ const targets = [
   '/apis/apiregistration.k8s.io/v1/apiservices',
   '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 ]
-const wishes = ['inject-ca-from', 'inject-ca-from-secret', 'inject-apiserver-ca'].map(name => `cert-manager.io/${name}`)
-const allowing = 'cert-manager.io/allow-direct-injection'
-const clusterAuthority = '/var/run/secrets/kubernetes.io/serviceaccount/ca.crt'
-const manager = 'cert-manager-cainjector'
+const injectAnnotations = ['inject-ca-from', 'inject-ca-from-secret', 'inject-apiserver-ca'].map(name => `cert-manager.io/${name}`)
+const allowInjectionAnnotation = 'cert-manager.io/allow-direct-injection'
+const clusterCaFile = '/var/run/secrets/kubernetes.io/serviceaccount/ca.crt'
+const fieldManager = 'cert-manager-cainjector'
 
 /** Returns the patch that sets `caBundle`, which is in base64. Returns undefined if the object already has it or needs none. */
-export function injected({ apiVersion, kind, metadata, webhooks, spec }: Target, caBundle: string): object | undefined {
-  const told = { apiVersion, kind, metadata: { name: metadata.name } }
+export function caBundlePatch({ apiVersion, kind, metadata, webhooks, spec }: InjectionTarget, caBundle: string): object | undefined {
+  const base = { apiVersion, kind, metadata: { name: metadata.name } }
   if (webhooks !== undefined) {
     if (webhooks.every(({ clientConfig }) => clientConfig?.caBundle === caBundle)) return undefined
-    return { ...told, webhooks: webhooks.map(({ name }) => ({ name, clientConfig: { caBundle } })) }
+    return { ...base, webhooks: webhooks.map(({ name }) => ({ name, clientConfig: { caBundle } })) }
   }
-  if (kind === 'APIService') return spec?.caBundle === caBundle ? undefined : { ...told, spec: { caBundle } }
+  if (kind === 'APIService') return spec?.caBundle === caBundle ? undefined : { ...base, spec: { caBundle } }
   const { strategy, webhook } = spec?.conversion ?? {}
   if (strategy !== 'Webhook' || webhook?.clientConfig?.caBundle === caBundle) return undefined
-  return { ...told, spec: { conversion: { webhook: { clientConfig: { caBundle } } } } }
+  return { ...base, spec: { conversion: { webhook: { clientConfig: { caBundle } } } } }
 }
 
-export class Injector {
-  readonly #process: Process
-  readonly #objects: OwnObjects
+export class CaInjector {
+  readonly #process: ProgramContext
+  readonly #informer: InClusterInformer
 
-  constructor(process: Process) {
+  constructor(process: ProgramContext) {
     this.#process = process
-    this.#objects = new OwnObjects(process)
+    this.#informer = new InClusterInformer(process)
   }
 
   start(): void {
-    this.#objects.follow([...targets, certificates, secrets], () => this.#settle())
+    this.#informer.watch([...targets, certificatesPath, secretsPath], () => this.#reconcile())
   }
 
-  *#settle(): Flow<boolean> {
-    let isWell = true
+  *#reconcile(): Flow<boolean> {
+    let succeeded = true
     for (const list of targets)
-      for (const meta of this.#objects.all(list)) {
-        if (meta.deletionTimestamp !== undefined || !wishes.some(wish => getOwn(meta.annotations, wish) !== undefined)) continue
-        const caBundle = yield* this.#authorityFor(meta.annotations ?? {})
-        if (caBundle !== undefined && !(yield* this.#inject(list, meta, caBundle))) isWell = false
+      for (const meta of this.#informer.all(list)) {
+        if (
+          meta.deletionTimestamp !== undefined ||
+          !injectAnnotations.some(annotation => getOwn(meta.annotations, annotation) !== undefined)
+        )
+          continue
+        const caBundle = yield* this.#caBundleFor(meta.annotations ?? {})
+        if (caBundle !== undefined && !(yield* this.#inject(list, meta, caBundle))) succeeded = false
       }
-    return isWell
+    return succeeded
   }
 
-  *#inject(list: string, meta: OwnMeta, caBundle: string): Flow<boolean> {
-    const target = yield* this.#objects.read<Target>(list, meta)
-    const change = target && injected(target, caBundle)
+  *#inject(list: string, meta: InformerMetadata, caBundle: string): Flow<boolean> {
+    const target = yield* this.#informer.read<InjectionTarget>(list, meta)
+    const change = target && caBundlePatch(target, caBundle)
     if (change === undefined) return true
-    const path = `${pathOf(list, meta)}?fieldManager=${manager}&force=true`
-    const applied = yield* askApi(this.#process, 'PATCH', path, change, { 'content-type': 'application/apply-patch+yaml' })
-    if (applied?.status === 200) this.#objects.note(list, applied.body as Target)
-    else this.#process.err(`could not tell ${target?.kind} ${meta.name} whom to trust: ${faultOf(applied)}`)
+    const path = `${objectPath(list, meta)}?fieldManager=${fieldManager}&force=true`
+    const applied = yield* requestApi(this.#process, 'PATCH', path, change, { 'content-type': 'application/apply-patch+yaml' })
+    if (applied?.status === 200) this.#informer.recordWrite(list, applied.body as InjectionTarget)
+    else this.#process.err(`could not tell ${target?.kind} ${meta.name} whom to trust: ${errorMessageOf(applied)}`)
     return applied?.status === 200
   }
 
   /** Returns the CA bundle that the annotations request, or undefined if it does not exist yet or may not be used. */
-  *#authorityFor(annotations: Readonly<Record<string, string>>): Flow<string | undefined> {
-    const [fromCertificate, fromSecret, fromCluster] = wishes.map(wish => getOwn(annotations, wish))
+  *#caBundleFor(annotations: Readonly<Record<string, string>>): Flow<string | undefined> {
+    const [fromCertificate, fromSecret, fromCluster] = injectAnnotations.map(annotation => getOwn(annotations, annotation))
     if (fromCertificate !== undefined) {
       const [namespace = '', name = ''] = fromCertificate.split('/')
-      const certificate = yield* this.#objects.read<Certificate>(certificates, { namespace, name })
-      const secret = certificate && (yield* this.#objects.read<TlsSecret>(secrets, { namespace, name: certificate.spec.secretName }))
+      const certificate = yield* this.#informer.read<Certificate>(certificatesPath, { namespace, name })
+      const secret = certificate && (yield* this.#informer.read<TlsSecret>(secretsPath, { namespace, name: certificate.spec.secretName }))
       return secret !== undefined && ownerOf(secret) === name ? secret.data?.['ca.crt'] : undefined
     }
     if (fromSecret !== undefined) {
       const [namespace = '', name = ''] = fromSecret.split('/')
-      const secret = yield* this.#objects.read<TlsSecret>(secrets, { namespace, name })
-      return secret?.metadata.annotations?.[allowing] === 'true' ? secret.data?.['ca.crt'] : undefined
+      const secret = yield* this.#informer.read<TlsSecret>(secretsPath, { namespace, name })
+      return secret?.metadata.annotations?.[allowInjectionAnnotation] === 'true' ? secret.data?.['ca.crt'] : undefined
     }
     if (fromCluster !== 'true') return undefined
-    const file = yield* this.#process.look(clusterAuthority)
+    const file = yield* this.#process.readEntry(clusterCaFile)
     return file?.kind === 'file' ? btoa(new TextDecoder().decode(file.bytes)) : undefined
   }
 }

@@ -1,7 +1,7 @@
 // Implements the `allow` and `deny` directives. The first rule that matches an address decides, and an address that
 // matches none is allowed.
 
-import { type Directive, emergency } from './syntax.js'
+import { configError, type Directive } from './syntax.js'
 
 export interface AccessRule {
   readonly allows: boolean
@@ -9,23 +9,23 @@ export interface AccessRule {
   readonly block: { readonly address: number; readonly bits: number } | undefined
 }
 
-export function accessRuleOf({ name, args, at }: Directive): AccessRule {
+export function parseAccessRule({ name, args, at }: Directive): AccessRule {
   const [text = ''] = args
   const [, address = '', bits = '32'] = /^([\d.]+)(?:\/(\d+))?$/.exec(text) ?? []
-  const number = numberOf(address)
-  if (text !== 'all' && (number === undefined || Number(bits) > 32)) throw emergency(`invalid parameter "${text}"`, at)
+  const number = parseIpv4(address)
+  if (text !== 'all' && (number === undefined || Number(bits) > 32)) throw configError(`invalid parameter "${text}"`, at)
   return { allows: name === 'allow', block: number === undefined ? undefined : { address: number, bits: Number(bits) } }
 }
 
-export function mayEnter(rules: readonly AccessRule[], client: string): boolean {
-  const number = numberOf(client) ?? 0
+export function isClientAllowed(rules: readonly AccessRule[], client: string): boolean {
+  const number = parseIpv4(client) ?? 0
   const size = (bits: number): number => 2 ** (32 - bits)
-  const fits = ({ block }: AccessRule): boolean =>
+  const matches = ({ block }: AccessRule): boolean =>
     block === undefined || Math.floor(number / size(block.bits)) === Math.floor(block.address / size(block.bits))
-  return rules.find(fits)?.allows ?? true
+  return rules.find(matches)?.allows ?? true
 }
 
-function numberOf(address: string): number | undefined {
+function parseIpv4(address: string): number | undefined {
   const parts = address.split('.').map(Number)
   return parts.length === 4 && parts.every(part => part >= 0 && part <= 255) ? parts.reduce((sum, part) => sum * 256 + part, 0) : undefined
 }

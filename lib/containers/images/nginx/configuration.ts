@@ -1,45 +1,45 @@
 // Interprets the parts of an nginx configuration that a static server and a simple proxy need.
 //
 // An unsupported directive that would affect responses is rejected at startup, just as nginx rejects unknown
-// directives. The directives in `tuning` do not affect this server's responses, so they are ignored.
+// directives. The directives in `ignoredDirectives` do not affect this server's responses, so they are ignored.
 
-import { typesByEnding } from '../web/mime.js'
-import { type AccessRule, accessRuleOf } from './access.js'
-import { type Change, changeOf } from './changes.js'
-import { type Expiry, expiryOf } from './expiry.js'
-import { mapOf, type VariableMap } from './maps.js'
-import { type Directive, emergency } from './syntax.js'
+import { mediaTypesByExtension } from '../web/mime.js'
+import { type AccessRule, parseAccessRule } from './access.js'
+import { parseRewriteRule, type RewriteRule } from './changes.js'
+import { type Expiry, parseExpiry } from './expiry.js'
+import { parseMap, type VariableMap } from './maps.js'
+import { configError, type Directive } from './syntax.js'
 import { checkVariables } from './variables.js'
 
-export interface Configuration {
-  readonly servers: readonly Server[]
+export interface NginxConfig {
+  readonly servers: readonly ServerBlock[]
   readonly upstreams: ReadonlyMap<string, readonly string[]> // Maps each upstream's name to its `host:port` addresses.
   readonly maps: ReadonlyMap<string, VariableMap>
   readonly isDaemon: boolean
 }
 
-export interface Server {
+export interface ServerBlock {
   readonly listens: readonly { readonly port: number; readonly isDefault: boolean; readonly isSecure: boolean; readonly at: string }[]
   readonly names: readonly string[]
-  readonly scope: Scope
-  readonly changes: readonly Change[]
-  readonly locations: readonly Location[]
+  readonly scope: BlockSettings
+  readonly rewriteRules: readonly RewriteRule[]
+  readonly locations: readonly LocationBlock[]
 }
 
-export interface Location {
+export interface LocationBlock {
   readonly modifier: '' | '=' | '^~' | '~' | '~*' | '@'
   readonly path: string
   readonly pattern: RegExp | undefined
-  readonly scope: Scope
+  readonly scope: BlockSettings
   readonly alias: string | undefined
   readonly isInternal: boolean
-  readonly changes: readonly Change[]
+  readonly rewriteRules: readonly RewriteRule[]
   readonly isStatus: boolean // True if the location has a `stub_status` directive.
   readonly proxy: string | undefined
 }
 
 /** The settings of a block, including those that it inherits from enclosing blocks. */
-export interface Scope {
+export interface BlockSettings {
   readonly root: string
   readonly index: readonly string[]
   readonly headers: readonly { readonly name: string; readonly value: string; readonly always: boolean }[]
@@ -55,17 +55,17 @@ export interface Scope {
   readonly access: readonly AccessRule[]
   readonly certificate: { readonly cert: string; readonly key: string } // The paths of the certificate and key files.
   readonly redirects: { readonly absolute: boolean; readonly withPort: boolean }
-  readonly answer: { readonly code: number; readonly text: string } | undefined // The block's `return` directive.
-  readonly tries: readonly string[] | undefined // The arguments of the block's `try_files` directive.
+  readonly returnDirective: { readonly code: number; readonly text: string } | undefined // The block's `return` directive.
+  readonly tryFiles: readonly string[] | undefined // The arguments of the block's `try_files` directive.
 }
 
-const outermost: Scope = {
+const defaultSettings: BlockSettings = {
   root: '/etc/nginx/html',
   index: ['index.html'],
   headers: [],
   proxyHeaders: [],
   errorPages: new Map(),
-  types: typesByEnding,
+  types: mediaTypesByExtension,
   defaultType: 'text/plain',
   showsVersion: true,
   logs: true,
@@ -74,11 +74,11 @@ const outermost: Scope = {
   access: [],
   certificate: { cert: '', key: '' },
   redirects: { absolute: true, withPort: true },
-  answer: undefined,
-  tries: undefined
+  returnDirective: undefined,
+  tryFiles: undefined
 }
 
-const tuning = new Set(
+const ignoredDirectives = new Set(
   (
     'user worker_processes worker_connections worker_rlimit_nofile worker_priority worker_shutdown_timeout multi_accept use pid error_log log_format ' +
     'sendfile sendfile_max_chunk tcp_nopush tcp_nodelay keepalive_timeout keepalive_requests keepalive reset_timedout_connection ' +
@@ -97,7 +97,7 @@ const tuning = new Set(
   ).split(' ')
 )
 
-const places = {
+const directivesByContext = {
   main: 'daemon events http',
   http: 'server upstream map',
   server: 'listen server_name location rewrite set',
@@ -107,105 +107,116 @@ const places = {
     'port_in_redirect expires allow deny auth_basic ssl_certificate ssl_certificate_key'
 } as const
 
-export function configurationOf(directives: readonly Directive[]): Configuration {
+export function buildConfig(directives: readonly Directive[]): NginxConfig {
   const http: Directive[] = []
   let isDaemon = true
   for (const directive of directives) {
     if (directive.name === 'http') http.push(...blockOf(directive))
-    else if (directive.name === 'events') for (const inner of blockOf(directive)) known(inner, '')
+    else if (directive.name === 'events') for (const inner of blockOf(directive)) checkDirective(inner, '')
     else if (directive.name === 'daemon') isDaemon = directive.args[0] !== 'off'
-    else known(directive, '')
+    else checkDirective(directive, '')
   }
-  const scope = scopeOf(http, outermost, places.http)
-  const maps = new Map(http.filter(({ name }) => name === 'map').map(mapOf))
-  checkNames(http, new Set([...maps.keys(), ...settingsOf(http)]))
-  const servers = http.filter(({ name }) => name === 'server').map(directive => serverOf(directive, scope))
-  const upstreams = http.filter(({ name }) => name === 'upstream').map(upstreamOf)
+  const scope = parseSettings(http, defaultSettings, directivesByContext.http)
+  const maps = new Map(http.filter(({ name }) => name === 'map').map(parseMap))
+  checkVariableNames(http, new Set([...maps.keys(), ...assignedVariables(http)]))
+  const servers = http.filter(({ name }) => name === 'server').map(directive => parseServer(directive, scope))
+  const upstreams = http.filter(({ name }) => name === 'upstream').map(parseUpstream)
   return { servers, upstreams: new Map(upstreams), maps, isDaemon }
 }
 
 /** Returns the names of the variables that `set` directives define. */
-const settingsOf = (directives: readonly Directive[]): readonly string[] =>
-  directives.flatMap(({ name, args, block = [] }) => (name === 'set' ? [(args[0] ?? '').slice(1)] : settingsOf(block)))
+const assignedVariables = (directives: readonly Directive[]): readonly string[] =>
+  directives.flatMap(({ name, args, block = [] }) => (name === 'set' ? [(args[0] ?? '').slice(1)] : assignedVariables(block)))
 
-function checkNames(directives: readonly Directive[], own: ReadonlySet<string>): void {
+function checkVariableNames(directives: readonly Directive[], userVariables: ReadonlySet<string>): void {
   for (const { name, args, block = [], at } of directives) {
-    if (tuning.has(name)) continue
-    if (name !== 'location') for (const arg of args) checkVariables(arg, at, own)
-    if (name !== 'types' && name !== 'map') checkNames(block, own)
+    if (ignoredDirectives.has(name)) continue
+    if (name !== 'location') for (const arg of args) checkVariables(arg, at, userVariables)
+    if (name !== 'types' && name !== 'map') checkVariableNames(block, userVariables)
   }
 }
 
 /** Throws unless the directive is in `names` or can be ignored. */
-function known(directive: Directive, names: string): void {
+function checkDirective(directive: Directive, names: string): void {
   const { name, at } = directive
-  if (tuning.has(name) || names.split(' ').includes(name)) return
-  const elsewhere = Object.values(places).some(place => place.split(' ').includes(name))
-  if (elsewhere) throw emergency(`"${name}" directive is not allowed here`, at)
-  throw emergency(
+  if (ignoredDirectives.has(name) || names.split(' ').includes(name)) return
+  const isValidElsewhere = Object.values(directivesByContext).some(allowed => allowed.split(' ').includes(name))
+  if (isValidElsewhere) throw configError(`"${name}" directive is not allowed here`, at)
+  throw configError(
     `unknown directive "${name}"`,
     `${at} (kabuki's stand-in for nginx serves files and passes requests on; it has no other modules)`
   )
 }
 
 function blockOf({ name, block, at }: Directive): readonly Directive[] {
-  if (block === undefined) throw emergency(`directive "${name}" has no opening "{"`, at)
+  if (block === undefined) throw configError(`directive "${name}" has no opening "{"`, at)
   return block
 }
 
-function upstreamOf(directive: Directive): readonly [string, readonly string[]] {
+function parseUpstream(directive: Directive): readonly [string, readonly string[]] {
   const servers: string[] = []
   for (const inner of blockOf(directive)) {
-    if (inner.name === 'server') servers.push(one(inner, 'any'))
-    else if (inner.name !== 'zone') known(inner, '')
+    if (inner.name === 'server') servers.push(singleArg(inner, 'any'))
+    else if (inner.name !== 'zone') checkDirective(inner, '')
   }
-  if (servers.length === 0) throw emergency('no servers are inside upstream', directive.at)
-  return [one(directive), servers]
+  if (servers.length === 0) throw configError('no servers are inside upstream', directive.at)
+  return [singleArg(directive), servers]
 }
 
-function serverOf(directive: Directive, around: Scope): Server {
+function parseServer(directive: Directive, parent: BlockSettings): ServerBlock {
   const block = blockOf(directive)
-  const scope = scopeOf(block, around, places.server)
-  const listens = block.filter(({ name }) => name === 'listen').map(listenOf)
+  const scope = parseSettings(block, parent, directivesByContext.server)
+  const listens = block.filter(({ name }) => name === 'listen').map(parseListen)
   const names = block.filter(({ name }) => name === 'server_name').flatMap(({ args }) => args)
   for (const name of names) if (name.startsWith('~')) patternOf(name.slice(1), true, directive.at)
-  const locations = block.filter(({ name }) => name === 'location').flatMap(inner => locationsOf(inner, scope))
-  const usual = { port: 80, isDefault: false, isSecure: false, at: directive.at }
-  return { listens: listens.length === 0 ? [usual] : listens, names, scope, changes: block.flatMap(one => changeOf(one) ?? []), locations }
+  const locations = block.filter(({ name }) => name === 'location').flatMap(inner => parseLocations(inner, scope))
+  const defaultListen = { port: 80, isDefault: false, isSecure: false, at: directive.at }
+  return {
+    listens: listens.length === 0 ? [defaultListen] : listens,
+    names,
+    scope,
+    rewriteRules: block.flatMap(inner => parseRewriteRule(inner) ?? []),
+    locations
+  }
 }
 
-function listenOf(directive: Directive): Server['listens'][number] {
+function parseListen(directive: Directive): ServerBlock['listens'][number] {
   const { args, at } = directive
   const address = args[0] ?? ''
   const port = Number(/(?:^|:)(\d+)$/.exec(address)?.[1] ?? 80)
-  const refused = args.slice(1).find(option => ['quic', 'proxy_protocol'].includes(option)) ?? (address.startsWith('unix:') ? address : '')
-  if (refused !== '') throw emergency(`"${refused}" of "listen" is not supported by kabuki's stand-in for nginx`, at)
-  if (args.length === 0 || port < 1 || port > 65_535) throw emergency(`invalid port in "${address}" of the "listen" directive`, at)
+  const unsupported =
+    args.slice(1).find(option => ['quic', 'proxy_protocol'].includes(option)) ?? (address.startsWith('unix:') ? address : '')
+  if (unsupported !== '') throw configError(`"${unsupported}" of "listen" is not supported by kabuki's stand-in for nginx`, at)
+  if (args.length === 0 || port < 1 || port > 65_535) throw configError(`invalid port in "${address}" of the "listen" directive`, at)
   return { port, isDefault: args.includes('default_server') || args.includes('default'), isSecure: args.includes('ssl'), at }
 }
 
-function locationsOf(directive: Directive, around: Scope): Location[] {
+function parseLocations(directive: Directive, parent: BlockSettings): LocationBlock[] {
   const { args, at } = directive
   const block = blockOf(directive)
   const [first = '', second] = args
   const joined = /^(=|\^~|~\*|~|@)(.+)$/.exec(first)
   const [modifier, path] = second !== undefined ? [first, second] : joined === null ? ['', first] : [joined[1] ?? '', joined[2] ?? '']
-  if (args.length === 0 || args.length > 2) throw emergency('invalid number of arguments in "location" directive', at)
-  if (!['', '=', '^~', '~', '~*', '@'].includes(modifier)) throw emergency(`invalid location modifier "${modifier}"`, at)
-  const scope = scopeOf(block, { ...around, answer: undefined, tries: undefined }, `${places.location} location`)
-  const value = (name: string): string | undefined => block.filter(inner => inner.name === name).map(inner => one(inner))[0]
+  if (args.length === 0 || args.length > 2) throw configError('invalid number of arguments in "location" directive', at)
+  if (!['', '=', '^~', '~', '~*', '@'].includes(modifier)) throw configError(`invalid location modifier "${modifier}"`, at)
+  const scope = parseSettings(
+    block,
+    { ...parent, returnDirective: undefined, tryFiles: undefined },
+    `${directivesByContext.location} location`
+  )
+  const value = (name: string): string | undefined => block.filter(inner => inner.name === name).map(inner => singleArg(inner))[0]
   const location = {
-    modifier: modifier as Location['modifier'],
+    modifier: modifier as LocationBlock['modifier'],
     path,
     pattern: modifier.startsWith('~') ? patternOf(path, modifier === '~*', at) : undefined,
     scope,
     alias: value('alias'),
     isInternal: block.some(({ name }) => name === 'internal'),
-    changes: block.flatMap(inner => changeOf(inner) ?? []),
+    rewriteRules: block.flatMap(inner => parseRewriteRule(inner) ?? []),
     isStatus: block.some(({ name }) => name === 'stub_status'),
     proxy: value('proxy_pass')
   }
-  const inner = block.filter(({ name }) => name === 'location').flatMap(nested => locationsOf(nested, scope))
+  const inner = block.filter(({ name }) => name === 'location').flatMap(nested => parseLocations(nested, scope))
   return [location, ...inner]
 }
 
@@ -213,19 +224,19 @@ function patternOf(text: string, ignoresCase: boolean, at: string): RegExp {
   try {
     return new RegExp(text, ignoresCase ? 'i' : '')
   } catch {
-    throw emergency(`the regular expression "${text}" cannot be read`, at)
+    throw configError(`the regular expression "${text}" cannot be read`, at)
   }
 }
 
-function scopeOf(block: readonly Directive[], around: Scope, more: string): Scope {
-  const own: { -readonly [K in keyof Scope]?: Scope[K] } = {}
+function parseSettings(block: readonly Directive[], parent: BlockSettings, extraDirectives: string): BlockSettings {
+  const own: { -readonly [K in keyof BlockSettings]?: BlockSettings[K] } = {}
   for (const directive of block) {
     const { name, args, at } = directive
-    known(directive, `${places.scope} ${more}`)
-    if (tuning.has(name)) continue
+    checkDirective(directive, `${directivesByContext.scope} ${extraDirectives}`)
+    if (ignoredDirectives.has(name)) continue
     switch (name) {
       case 'root':
-        own.root = one(directive)
+        own.root = singleArg(directive)
         break
       case 'index':
         own.index = args
@@ -237,86 +248,92 @@ function scopeOf(block: readonly Directive[], around: Scope, more: string): Scop
         own.proxyHeaders = [...(own.proxyHeaders ?? []), { name: (args[0] ?? '').toLowerCase(), value: args[1] ?? '' }]
         break
       case 'error_page':
-        own.errorPages = new Map([...(own.errorPages ?? []), ...errorPagesOf(directive)])
+        own.errorPages = new Map([...(own.errorPages ?? []), ...parseErrorPages(directive)])
         break
       case 'types':
-        own.types = new Map(blockOf(directive).flatMap(inner => inner.args.map(ending => [ending.toLowerCase(), inner.name] as const)))
+        own.types = new Map(
+          blockOf(directive).flatMap(inner => inner.args.map(extension => [extension.toLowerCase(), inner.name] as const))
+        )
         break
       case 'default_type':
-        own.defaultType = one(directive)
+        own.defaultType = singleArg(directive)
         break
       case 'server_tokens':
-        own.showsVersion = one(directive) !== 'off'
+        own.showsVersion = singleArg(directive) !== 'off'
         break
       case 'access_log':
         own.logs = args[0] !== 'off'
         break
       case 'charset':
-        own.charset = one(directive) === 'off' ? '' : one(directive)
+        own.charset = singleArg(directive) === 'off' ? '' : singleArg(directive)
         break
       case 'absolute_redirect':
-        own.redirects = { ...(own.redirects ?? around.redirects), absolute: one(directive) !== 'off' }
+        own.redirects = { ...(own.redirects ?? parent.redirects), absolute: singleArg(directive) !== 'off' }
         break
       case 'port_in_redirect':
-        own.redirects = { ...(own.redirects ?? around.redirects), withPort: one(directive) !== 'off' }
+        own.redirects = { ...(own.redirects ?? parent.redirects), withPort: singleArg(directive) !== 'off' }
         break
       case 'return':
-        own.answer ??= returnOf(directive)
+        own.returnDirective ??= parseReturn(directive)
         break
       case 'try_files':
-        if (args.length < 2) throw emergency('invalid number of arguments in "try_files" directive', at)
-        own.tries = args
+        if (args.length < 2) throw configError('invalid number of arguments in "try_files" directive', at)
+        own.tryFiles = args
         break
       default:
-        admit(directive, own, around)
+        parseAccessDirective(directive, own, parent)
     }
   }
-  return { ...around, ...own }
+  return { ...parent, ...own }
 }
 
 /** Parses the directives for access control, TLS certificates and cache expiry. */
-function admit(directive: Directive, own: { -readonly [K in keyof Scope]?: Scope[K] }, around: Scope): void {
+function parseAccessDirective(
+  directive: Directive,
+  own: { -readonly [K in keyof BlockSettings]?: BlockSettings[K] },
+  parent: BlockSettings
+): void {
   switch (directive.name) {
     case 'expires':
-      own.expiry = expiryOf(directive)
+      own.expiry = parseExpiry(directive)
       break
     case 'allow':
     case 'deny':
-      own.access = [...(own.access ?? []), accessRuleOf(directive)]
+      own.access = [...(own.access ?? []), parseAccessRule(directive)]
       break
     case 'auth_basic':
-      if (one(directive) !== 'off')
-        throw emergency(`kabuki's stand-in for nginx does not support passwords: "auth_basic" can only be off`, directive.at)
+      if (singleArg(directive) !== 'off')
+        throw configError(`kabuki's stand-in for nginx does not support passwords: "auth_basic" can only be off`, directive.at)
       break
     case 'ssl_certificate':
-      own.certificate = { ...(own.certificate ?? around.certificate), cert: one(directive) }
+      own.certificate = { ...(own.certificate ?? parent.certificate), cert: singleArg(directive) }
       break
     case 'ssl_certificate_key':
-      own.certificate = { ...(own.certificate ?? around.certificate), key: one(directive) }
+      own.certificate = { ...(own.certificate ?? parent.certificate), key: singleArg(directive) }
   }
 }
 
-function one({ name, args, at }: Directive, count: 'one' | 'any' = 'one'): string {
+function singleArg({ name, args, at }: Directive, count: 'one' | 'any' = 'one'): string {
   if (args[0] === undefined || (count === 'one' && args.length > 1))
-    throw emergency(`invalid number of arguments in "${name}" directive`, at)
+    throw configError(`invalid number of arguments in "${name}" directive`, at)
   return args[0]
 }
 
-function returnOf({ args, at }: Directive): { code: number; text: string } {
+function parseReturn({ args, at }: Directive): { code: number; text: string } {
   const [first = '', ...rest] = args
   if (/^(https?:\/\/|\$scheme)/.test(first)) return { code: 302, text: first }
-  if (!/^\d{3}$/.test(first) || rest.length > 1) throw emergency(`invalid return code "${first}"`, at)
+  if (!/^\d{3}$/.test(first) || rest.length > 1) throw configError(`invalid return code "${first}"`, at)
   return { code: Number(first), text: rest[0] ?? '' }
 }
 
 // Parses forms such as `error_page 404 /404.html`, `error_page 404 =200 /empty.gif` and `error_page 404 = @fallback`.
-function errorPagesOf({ args, at }: Directive): [number, { uri: string; code: number | undefined }][] {
+function parseErrorPages({ args, at }: Directive): [number, { uri: string; code: number | undefined }][] {
   const uri = args.at(-1) ?? ''
   const before = args.slice(0, -1)
   const change = before.find(arg => arg.startsWith('='))
   const codes = before.filter(arg => arg !== change).map(Number)
-  const wrong = codes.find(code => !(code >= 300 && code <= 599))
-  if (codes.length === 0 || wrong !== undefined) throw emergency(`invalid value "${wrong ?? uri}" in "error_page"`, at)
+  const invalid = codes.find(code => !(code >= 300 && code <= 599))
+  if (codes.length === 0 || invalid !== undefined) throw configError(`invalid value "${invalid ?? uri}" in "error_page"`, at)
   const code = change === undefined ? undefined : Number(change.slice(1))
   return codes.map(status => [status, { uri, code }])
 }

@@ -1,6 +1,6 @@
 // Implements the `expires` directive, which sets the Expires and Cache-Control response headers.
 
-import { type Directive, emergency } from './syntax.js'
+import { configError, type Directive } from './syntax.js'
 
 export type Expiry = 'off' | 'epoch' | 'max' | number // A number is a duration in seconds.
 
@@ -9,21 +9,21 @@ const tenYears = 315_360_000
 const days = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat']
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 
-export function expiryOf({ args, at }: Directive): Expiry {
+export function parseExpiry({ args, at }: Directive): Expiry {
   const [text = ''] = args
   if (text === 'off' || text === 'epoch' || text === 'max') return text
   const [, sign, number, unit = ''] = /^(-?)(\d+)([smhdwMy]?)$/.exec(text) ?? []
-  if (number === undefined || args.length !== 1) throw emergency(`invalid value in "expires" directive`, at)
+  if (number === undefined || args.length !== 1) throw configError(`invalid value in "expires" directive`, at)
   return Number(number) * (unitSeconds[unit] ?? 1) * (sign === '-' ? -1 : 1)
 }
 
-/** `timeOf` must format a time like `2027-01-15T08:00:00Z`. */
-export function expiryHeaders(expiry: Expiry, nowMs: number, timeOf: (ms: number) => string): Readonly<Record<string, string>> {
+/** `formatTime` must format a time like `2027-01-15T08:00:00Z`. */
+export function expiryHeaders(expiry: Expiry, nowMs: number, formatTime: (ms: number) => string): Readonly<Record<string, string>> {
   if (expiry === 'off') return {}
   if (expiry === 'epoch') return { expires: 'Thu, 01 Jan 1970 00:00:01 GMT', 'cache-control': 'no-cache' }
   if (expiry === 'max') return { expires: 'Thu, 31 Dec 2037 23:55:55 GMT', 'cache-control': `max-age=${tenYears}` }
   const atMs = nowMs + expiry * 1000
-  const [, year, month, day, time] = /^(\d+)-(\d+)-(\d+)T([\d:]+)/.exec(timeOf(atMs)) ?? []
+  const [, year, month, day, time] = /^(\d+)-(\d+)-(\d+)T([\d:]+)/.exec(formatTime(atMs)) ?? []
   const weekday = days[(Math.floor(atMs / 86_400_000) + 4) % 7]
   const cache = expiry < 0 ? 'no-cache' : `max-age=${expiry}`
   return { expires: `${weekday}, ${day} ${months[Number(month) - 1]} ${year} ${time} GMT`, 'cache-control': cache }

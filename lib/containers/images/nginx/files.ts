@@ -2,13 +2,13 @@
 
 import type { ShellFiles } from '../../shell/index.js'
 import { osRelease } from '../os-release.js'
-import type { Process } from '../program.js'
+import type { ProgramContext } from '../program.js'
 import { mediaTypes } from '../web/mime.js'
 import { welcomePage } from '../web/welcome.js'
 
-export const mainFile = '/etc/nginx/nginx.conf'
+export const mainConfigFile = '/etc/nginx/nginx.conf'
 
-const main = `user nginx;
+const mainConfig = `user nginx;
 worker_processes auto;
 events { worker_connections 1024; }
 http {
@@ -18,7 +18,7 @@ http {
 }
 `
 
-const site = (port: number): string => `server {
+const defaultSiteConfig = (port: number): string => `server {
   listen ${port};
   server_name localhost;
   location / {
@@ -32,22 +32,22 @@ const site = (port: number): string => `server {
 }
 `
 
-const types = `types {\n${Object.entries(mediaTypes)
-  .map(([type, endings]) => `  ${type} ${endings};\n`)
+const mimeTypesConfig = `types {\n${Object.entries(mediaTypes)
+  .map(([type, extensions]) => `  ${type} ${extensions};\n`)
   .join('')}}\n`
 
-const unavailable = `<!DOCTYPE html>
+const errorPage = `<!DOCTYPE html>
 <html>
 <head><title>Error</title></head>
 <body><h1>An error occurred.</h1><p>The page you are looking for is unavailable at the moment.</p></body>
 </html>
 `
 
-export const imageFiles = (of: Pick<Process, 'image' | 'pod'>): ShellFiles => ({
+export const imageFiles = (container: Pick<ProgramContext, 'image' | 'pod'>): ShellFiles => ({
   ...osRelease('debian', ''),
-  [mainFile]: main,
-  '/etc/nginx/mime.types': types,
-  '/etc/nginx/conf.d/default.conf': site(of.image.includes('unprivileged') ? 8080 : 80),
-  '/usr/share/nginx/html/index.html': welcomePage(of, 'nginx'),
-  '/usr/share/nginx/html/50x.html': unavailable
+  [mainConfigFile]: mainConfig,
+  '/etc/nginx/mime.types': mimeTypesConfig,
+  '/etc/nginx/conf.d/default.conf': defaultSiteConfig(container.image.includes('unprivileged') ? 8080 : 80),
+  '/usr/share/nginx/html/index.html': welcomePage(container, 'nginx'),
+  '/usr/share/nginx/html/50x.html': errorPage
 })

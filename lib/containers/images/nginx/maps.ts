@@ -1,6 +1,6 @@
 // Implements `map SOURCE $NAME { VALUE RESULT; … }`, which derives a variable from other variables.
 
-import { type Directive, emergency } from './syntax.js'
+import { configError, type Directive } from './syntax.js'
 
 export interface VariableMap {
   readonly source: string
@@ -10,16 +10,16 @@ export interface VariableMap {
 
 const switches = ['hostnames', 'volatile']
 
-export function mapOf({ args, block = [], at }: Directive): readonly [name: string, map: VariableMap] {
+export function parseMap({ args, block = [], at }: Directive): readonly [name: string, map: VariableMap] {
   const [source = '', name = ''] = args
-  if (args.length !== 2 || !name.startsWith('$')) throw emergency('invalid number of arguments in "map" directive', at)
-  const given = block.filter(row => !(switches.includes(row.name) && row.args.length === 0))
-  const rows = given.filter(row => row.name !== 'default').map(row => ({ pattern: patternOf(row), result: row.args[0] ?? '' }))
-  return [name.slice(1), { source, rows, otherwise: given.find(row => row.name === 'default')?.args[0] ?? '' }]
+  if (args.length !== 2 || !name.startsWith('$')) throw configError('invalid number of arguments in "map" directive', at)
+  const entries = block.filter(row => !(switches.includes(row.name) && row.args.length === 0))
+  const rows = entries.filter(row => row.name !== 'default').map(row => ({ pattern: patternOf(row), result: row.args[0] ?? '' }))
+  return [name.slice(1), { source, rows, otherwise: entries.find(row => row.name === 'default')?.args[0] ?? '' }]
 }
 
 /** As in nginx, an exact match takes precedence over any regular expression. */
-export function resultOf({ rows, otherwise }: VariableMap, value: string): string {
+export function evaluateMap({ rows, otherwise }: VariableMap, value: string): string {
   const exact = rows.find(({ pattern }) => typeof pattern === 'string' && pattern.toLowerCase() === value.toLowerCase())
   return (exact ?? rows.find(({ pattern }) => typeof pattern !== 'string' && pattern.test(value)))?.result ?? otherwise
 }
@@ -30,6 +30,6 @@ function patternOf({ name, at }: Directive): string | RegExp {
   try {
     return new RegExp(text, mark === '~*' ? 'i' : '')
   } catch {
-    throw emergency(`the regular expression "${text}" cannot be read`, at)
+    throw configError(`the regular expression "${text}" cannot be read`, at)
   }
 }

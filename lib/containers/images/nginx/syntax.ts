@@ -11,9 +11,9 @@ export interface Directive {
 }
 
 /** A fatal configuration error, which nginx logs as `[emerg] …` at startup. */
-export class Emergency extends Error {}
+export class ConfigError extends Error {}
 
-export const emergency = (text: string, at?: string): Emergency => new Emergency(at === undefined ? text : `${text} in ${at}`)
+export const configError = (text: string, at?: string): ConfigError => new ConfigError(at === undefined ? text : `${text} in ${at}`)
 
 interface Token {
   readonly kind: 'word' | ';' | '{' | '}' | 'end'
@@ -22,32 +22,32 @@ interface Token {
 }
 
 export function parseConfiguration(text: string, file: string): readonly Directive[] {
-  const tokens = tokensOf(text, file)
+  const tokens = tokenize(text, file)
   let at = 0
   const take = (): Token => tokens[at++] as Token
-  const directives = (depth: number): Directive[] => {
+  const parseBlock = (depth: number): Directive[] => {
     const found: Directive[] = []
     for (;;) {
       const words: string[] = []
       const first = tokens[at] as Token
       let token = take()
       for (; token.kind === 'word'; token = take()) words.push(token.text)
-      const place = `${file}:${token.line}`
+      const location = `${file}:${token.line}`
       if (words.length === 0) {
         if (token.kind === 'end' && depth === 0) return found
         if (token.kind === '}' && depth > 0) return found
-        throw emergency(token.kind === 'end' ? 'unexpected end of file, expecting "}"' : `unexpected "${token.kind}"`, place)
+        throw configError(token.kind === 'end' ? 'unexpected end of file, expecting "}"' : `unexpected "${token.kind}"`, location)
       }
-      if (token.kind === 'end') throw emergency('unexpected end of file, expecting ";" or "}"', place)
-      if (token.kind === '}') throw emergency('unexpected "}"', place)
-      const block = token.kind === '{' ? directives(depth + 1) : undefined
+      if (token.kind === 'end') throw configError('unexpected end of file, expecting ";" or "}"', location)
+      if (token.kind === '}') throw configError('unexpected "}"', location)
+      const block = token.kind === '{' ? parseBlock(depth + 1) : undefined
       found.push({ name: words[0] as string, args: words.slice(1), block, at: `${file}:${first.line}` })
     }
   }
-  return directives(0)
+  return parseBlock(0)
 }
 
-function tokensOf(text: string, file: string): Token[] {
+function tokenize(text: string, file: string): Token[] {
   const tokens: Token[] = []
   let line = 1
   for (let i = 0; i < text.length; ) {
@@ -59,8 +59,8 @@ function tokensOf(text: string, file: string): Token[] {
       tokens.push({ kind: char, text: char, line })
       i++
     } else {
-      const word = char === '"' || char === "'" ? quoted(text, i, char) : bare(text, i)
-      if (word === undefined) throw emergency(`unexpected end of file, expecting "${char}"`, `${file}:${line}`)
+      const word = char === '"' || char === "'" ? readQuoted(text, i, char) : readUnquoted(text, i)
+      if (word === undefined) throw configError(`unexpected end of file, expecting "${char}"`, `${file}:${line}`)
       tokens.push({ kind: 'word', text: word.text, line })
       for (const passed of text.slice(i, word.end)) if (passed === '\n') line++
       i = word.end
@@ -72,7 +72,7 @@ function tokensOf(text: string, file: string): Token[] {
 
 const escapes: Readonly<Record<string, string>> = { t: '\t', r: '\r', n: '\n', '"': '"', "'": "'", '\\': '\\' }
 
-function quoted(text: string, from: number, quote: string): { text: string; end: number } | undefined {
+function readQuoted(text: string, from: number, quote: string): { text: string; end: number } | undefined {
   let word = ''
   for (let i = from + 1; i < text.length; i++) {
     const char = text[i] as string
@@ -84,7 +84,7 @@ function quoted(text: string, from: number, quote: string): { text: string; end:
   return undefined
 }
 
-function bare(text: string, from: number): { text: string; end: number } {
+function readUnquoted(text: string, from: number): { text: string; end: number } {
   let word = ''
   let end = from
   for (; end < text.length; end++) {

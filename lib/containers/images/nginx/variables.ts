@@ -3,18 +3,18 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import { formatTime } from '../../../kubernetes/object/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import type { Process } from '../program.js'
+import type { ProgramContext } from '../program.js'
 import { queryOf } from '../web/request-path.js'
-import { resultOf, type VariableMap } from './maps.js'
-import { emergency } from './syntax.js'
+import { evaluateMap, type VariableMap } from './maps.js'
+import { configError } from './syntax.js'
 
 /** The state of one request while the server handles it. */
-export interface Visit {
-  readonly process: Process
+export interface RequestContext {
+  readonly process: ProgramContext
   request: HttpRequest // A `rewrite` directive replaces this.
-  readonly asked: string // The path as the client sent it.
+  readonly originalPath: string // The path as the client sent it.
   readonly isSecure: boolean // True if the request arrived over TLS.
-  readonly own: Map<string, string> // The variables that `set` directives have assigned.
+  readonly variables: Map<string, string> // The variables that `set` directives have assigned.
   readonly maps: ReadonlyMap<string, VariableMap>
   isRewritten: boolean
   readonly serverName: string
@@ -23,15 +23,15 @@ export interface Visit {
   readonly requestCount: number // The number of earlier requests, which is used to choose an upstream server round-robin.
 }
 
-const values: Readonly<Record<string, (visit: Visit) => string>> = {
+const builtInVariables: Readonly<Record<string, (context: RequestContext) => string>> = {
   uri: ({ uri }) => uri,
   document_uri: ({ uri }) => uri,
-  request_uri: ({ asked }) => asked,
+  request_uri: ({ originalPath }) => originalPath,
   request_method: ({ request }) => request.method,
   args: ({ request }) => queryOf(request.path),
   query_string: ({ request }) => queryOf(request.path),
   is_args: ({ request }) => (queryOf(request.path) === '' ? '' : '?'),
-  host: visit => hostOf(visit.request) || visit.serverName,
+  host: context => hostOf(context.request) || context.serverName,
   hostname: ({ process }) => process.pod.hostname,
   server_name: ({ serverName }) => serverName,
   server_port: ({ request }) => String(request.localPort ?? 80),
@@ -50,35 +50,36 @@ const values: Readonly<Record<string, (visit: Visit) => string>> = {
   msec: ({ process }) => (process.nowMs / 1000).toFixed(3)
 }
 
-const variable = /\$(?:\{(\w+)\}|(\w+))/g
+const variablePattern = /\$(?:\{(\w+)\}|(\w+))/g
 
 export const hostOf = ({ headers }: HttpRequest): string => (headers.host ?? '').replace(/:\d+$/, '').toLowerCase()
 
-/** Rejects unknown variables, as nginx does at startup. `own` lists the variables that the configuration defines. */
-export function checkVariables(text: string, at: string, own: ReadonlySet<string>): void {
-  for (const [, braced, bare] of text.matchAll(variable)) {
+/** Rejects unknown variables, as nginx does at startup. `userVariables` lists the variables that the configuration defines. */
+export function checkVariables(text: string, at: string, userVariables: ReadonlySet<string>): void {
+  for (const [, braced, bare] of text.matchAll(variablePattern)) {
     const name = braced ?? bare ?? ''
-    if (!Object.hasOwn(values, name) && !own.has(name) && !/^(http_|arg_|\d$)/.test(name)) throw emergency(`unknown "${name}" variable`, at)
+    if (!Object.hasOwn(builtInVariables, name) && !userVariables.has(name) && !/^(http_|arg_|\d$)/.test(name))
+      throw configError(`unknown "${name}" variable`, at)
   }
 }
 
 /** Substitutes the variables in a text. `groups` holds the regular expression's captures, starting with `$1`. */
-export function expand(text: string, visit: Visit, groups: readonly (string | undefined)[] = []): string {
-  return text.replace(variable, (_, braced: string | undefined, bare: string | undefined) => {
+export function expandVariables(text: string, context: RequestContext, groups: readonly (string | undefined)[] = []): string {
+  return text.replace(variablePattern, (_, braced: string | undefined, bare: string | undefined) => {
     const name = braced ?? bare ?? ''
     if (/^\d$/.test(name)) return groups[Number(name) - 1] ?? ''
-    if (name.startsWith('http_')) return getOwn(visit.request.headers, name.slice('http_'.length).replaceAll('_', '-')) ?? ''
-    if (name.startsWith('arg_')) return argumentOf(visit.request, name.slice('arg_'.length))
-    const map = visit.maps.get(name)
-    if (map !== undefined) return expand(resultOf(map, expand(map.source, visit)), visit)
-    return visit.own.get(name) ?? getOwn(values, name)?.(visit) ?? ''
+    if (name.startsWith('http_')) return getOwn(context.request.headers, name.slice('http_'.length).replaceAll('_', '-')) ?? ''
+    if (name.startsWith('arg_')) return argumentOf(context.request, name.slice('arg_'.length))
+    const map = context.maps.get(name)
+    if (map !== undefined) return expandVariables(evaluateMap(map, expandVariables(map.source, context)), context)
+    return context.variables.get(name) ?? getOwn(builtInVariables, name)?.(context) ?? ''
   })
 }
 
-function argumentOf({ path }: HttpRequest, wanted: string): string {
+function argumentOf({ path }: HttpRequest, name: string): string {
   for (const pair of queryOf(path).split('&')) {
     const at = pair.indexOf('=')
-    if (at > 0 && pair.slice(0, at) === wanted) return pair.slice(at + 1)
+    if (at > 0 && pair.slice(0, at) === name) return pair.slice(at + 1)
   }
   return ''
 }

@@ -4,11 +4,11 @@
 import type { ShellFiles } from '../../shell/index.js'
 
 const scripts = '/opt/bitnami/scripts'
-export const entrypoint = `${scripts}/redis/entrypoint.sh`
-export const runner = `${scripts}/redis/run.sh`
+export const bitnamiEntrypoint = `${scripts}/redis/entrypoint.sh`
+export const bitnamiRunScript = `${scripts}/redis/run.sh`
 
 const levels = ['info', 'warn', 'error', 'debug']
-const log = levels
+const logLibrary = levels
   .map(level => {
     const line = `printf '%s %s %s ==> %s\\n' "\${MODULE:-}" "$(date +%T)" ${level.toUpperCase()} "$*" >&2`
     return `${level}() { ${level === 'debug' ? `[ "\${BITNAMI_DEBUG:-false}" != true ] || ` : ''}${line}; }\n`
@@ -16,7 +16,7 @@ const log = levels
   .join('')
 
 /** `retry_while COMMAND [TIMES] [SECONDS]` retries a command until it succeeds. */
-const retry = `retry_while() {
+const retryLibrary = `retry_while() {
   local left="\${2:-12}"
   while [ "$left" -gt 0 ]; do
     eval "$1" && return 0
@@ -27,10 +27,10 @@ const retry = `retry_while() {
 }
 `
 
-export const bitnamiFiles = (): ShellFiles => ({ [`${scripts}/liblog.sh`]: log, [`${scripts}/libos.sh`]: retry })
+export const bitnamiFiles = (): ShellFiles => ({ [`${scripts}/liblog.sh`]: logLibrary, [`${scripts}/libos.sh`]: retryLibrary })
 
 /** Converts environment variables to server options. Returns undefined if a password is required but not set. */
-export function optionsOf(env: Readonly<Record<string, string>>, passwordOfFile: string): readonly string[] | undefined {
+export function optionsFromEnv(env: Readonly<Record<string, string>>, passwordOfFile: string): readonly string[] | undefined {
   const password = passwordOfFile || (env.REDIS_PASSWORD ?? '')
   if (password === '' && !/^(yes|true|1)$/i.test(env.ALLOW_EMPTY_PASSWORD ?? '')) return undefined
   const { REDIS_MASTER_HOST: host = '', REDIS_MASTER_PORT_NUMBER: port = '6379', REDIS_MASTER_PASSWORD: secret = password } = env

@@ -1,9 +1,9 @@
 // Encodes and decodes version 2 of the Redis protocol (RESP). It also accepts inline commands, which can be typed into `nc`.
 
-export type Reply = string | number | null | Fault | Simple | readonly Reply[]
+export type RedisReply = string | number | null | ErrorReply | SimpleString | readonly RedisReply[]
 
 /** A status reply such as `+OK`. */
-export class Simple {
+export class SimpleString {
   readonly text: string
 
   constructor(text: string) {
@@ -11,7 +11,7 @@ export class Simple {
   }
 }
 
-export class Fault {
+export class ErrorReply {
   readonly text: string // For example, `ERR unknown command …`.
 
   constructor(text: string) {
@@ -22,58 +22,58 @@ export class Fault {
 export const commandBytesMax = 1 << 20
 
 /** Encodes a reply. Each character represents one byte, so lengths are correct for any value. */
-export function encodeReply(reply: Reply): string {
+export function encodeReply(reply: RedisReply): string {
   if (reply === null) return '$-1\r\n'
   if (typeof reply === 'number') return `:${reply}\r\n`
   if (typeof reply === 'string') return `$${reply.length}\r\n${reply}\r\n`
-  if (reply instanceof Simple) return `+${reply.text}\r\n`
-  if (reply instanceof Fault) return `-${reply.text}\r\n`
+  if (reply instanceof SimpleString) return `+${reply.text}\r\n`
+  if (reply instanceof ErrorReply) return `-${reply.text}\r\n`
   return `*${reply.length}\r\n${reply.map(encodeReply).join('')}`
 }
 
-export const encodeCommand = (words: readonly string[]): string => encodeReply(words)
+export const encodeCommand = (args: readonly string[]): string => encodeReply(args)
 
 /** Returns the first command and the remaining input, or undefined if the command is incomplete. */
-export function decodeCommand(text: string): { readonly words: readonly string[]; readonly rest: string } | undefined {
+export function decodeCommand(text: string): { readonly args: readonly string[]; readonly rest: string } | undefined {
   const end = text.indexOf('\r\n') < 0 ? text.indexOf('\n') : text.indexOf('\r\n')
   if (end < 0) return undefined
   const [line, after] = [text.slice(0, end), text.slice(end + (text[end] === '\r' ? 2 : 1))]
-  if (!line.startsWith('*')) return { words: line.split(/\s+/).filter(word => word !== ''), rest: after }
-  const words: string[] = []
+  if (!line.startsWith('*')) return { args: line.split(/\s+/).filter(word => word !== ''), rest: after }
+  const args: string[] = []
   let rest = after
-  for (let left = Number(line.slice(1)); left > 0; left--) {
+  for (let remaining = Number(line.slice(1)); remaining > 0; remaining--) {
     const [, size] = /^\$(\d+)\r\n/.exec(rest) ?? []
     if (size === undefined) return undefined
     const from = size.length + 3
     if (rest.length < from + Number(size) + 2) return undefined
-    words.push(rest.slice(from, from + Number(size)))
+    args.push(rest.slice(from, from + Number(size)))
     rest = rest.slice(from + Number(size) + 2)
   }
-  return { words, rest }
+  return { args, rest }
 }
 
 /** Formats a reply as `redis-cli` does. Returns undefined if the reply is incomplete. */
-export function showReply(text: string, isForPeople: boolean): string | undefined {
-  const read = (at: number, indent: string): { shown: string; end: number } | undefined => {
+export function formatReply(text: string, isInteractive: boolean): string | undefined {
+  const read = (at: number, indent: string): { formatted: string; end: number } | undefined => {
     const line = text.indexOf('\r\n', at)
     if (line < 0) return undefined
     const [kind, value, end] = [text[at], text.slice(at + 1, line), line + 2]
-    if (kind === '+' || kind === '-') return { shown: `${kind === '-' && isForPeople ? '(error) ' : ''}${value}`, end }
-    if (kind === ':') return { shown: isForPeople ? `(integer) ${value}` : value, end }
-    if (Number(value) < 0) return { shown: isForPeople ? '(nil)' : '', end }
+    if (kind === '+' || kind === '-') return { formatted: `${kind === '-' && isInteractive ? '(error) ' : ''}${value}`, end }
+    if (kind === ':') return { formatted: isInteractive ? `(integer) ${value}` : value, end }
+    if (Number(value) < 0) return { formatted: isInteractive ? '(nil)' : '', end }
     if (kind === '$') {
       const content = text.slice(end, end + Number(value))
-      return { shown: isForPeople ? JSON.stringify(content) : content, end: end + Number(value) + 2 }
+      return { formatted: isInteractive ? JSON.stringify(content) : content, end: end + Number(value) + 2 }
     }
     const items: string[] = []
     let next = end
     for (let i = 0; i < Number(value); i++) {
       const item = read(next, `${indent}   `)
       if (item === undefined) return undefined
-      items.push(isForPeople ? `${i === 0 ? '' : indent}${i + 1}) ${item.shown}` : item.shown)
+      items.push(isInteractive ? `${i === 0 ? '' : indent}${i + 1}) ${item.formatted}` : item.formatted)
       next = item.end
     }
-    return { shown: items.length === 0 && isForPeople ? '(empty array)' : items.join('\n'), end: next }
+    return { formatted: items.length === 0 && isInteractive ? '(empty array)' : items.join('\n'), end: next }
   }
-  return read(0, '')?.shown
+  return read(0, '')?.formatted
 }

@@ -3,11 +3,11 @@
 // table.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { askApi, faultOf } from '../own-account.js'
-import { OwnObjects } from '../own-objects.js'
-import type { Process } from '../program.js'
+import { errorMessageOf, requestApi } from '../own-account.js'
+import { InClusterInformer } from '../own-objects.js'
+import type { ProgramContext } from '../program.js'
 
-interface MadeObject {
+interface BootstrapObject {
   /** The last one or two path segments of the image name. */
   readonly image: string
   /** If set, the object is created only if the command line contains this argument. */
@@ -19,44 +19,44 @@ interface MadeObject {
    * The data key for a generated password. By default the object is empty, which is enough for TLS Secrets because
    * simulated containers serve their kubelet's certificate.
    */
-  readonly password?: string
+  readonly passwordKey?: string
   /** The data key for a generated CA certificate. */
-  readonly authority?: string
+  readonly caKey?: string
   /** If set, the object is created in every namespace except `kube-*`. By default it is created in the pod's namespace. */
-  readonly isEverywhere?: true
+  readonly isInAllNamespaces?: true
 }
 
-const madeObjects: readonly MadeObject[] = [
-  { image: 'argoproj/argocd', command: 'redis-initial-password', name: 'argocd-redis', password: 'auth' },
+const bootstrapObjects: readonly BootstrapObject[] = [
+  { image: 'argoproj/argocd', command: 'redis-initial-password', name: 'argocd-redis', passwordKey: 'auth' },
   { image: 'kedacore/keda', name: 'kedaorg-certs' },
   { image: 'projectcontour/contour', command: 'certgen', name: 'contourcert' },
   { image: 'projectcontour/contour', command: 'certgen', name: 'envoycert' },
-  { image: 'metallb/controller', name: 'memberlist', password: 'secretkey' },
-  { image: 'pilot', command: 'discovery', kind: 'ConfigMap', name: 'istio-ca-root-cert', authority: 'root-cert.pem', isEverywhere: true }
+  { image: 'metallb/controller', name: 'memberlist', passwordKey: 'secretkey' },
+  { image: 'pilot', command: 'discovery', kind: 'ConfigMap', name: 'istio-ca-root-cert', caKey: 'root-cert.pem', isInAllNamespaces: true }
 ]
 
 const namespaces = '/api/v1/namespaces'
 const yearMs = 365 * 86_400_000
 
 /** `image` is the normalized name, as in a pod's status. */
-export function objectsMadeBy(image: string, argv: readonly string[]): readonly MadeObject[] {
+export function bootstrapObjectsFor(image: string, argv: readonly string[]): readonly BootstrapObject[] {
   const name = `/${image.replace(/[:@][^/]*$/, '')}`
-  return madeObjects.filter(made => name.endsWith(`/${made.image}`) && (made.command === undefined || argv.includes(made.command)))
+  return bootstrapObjects.filter(spec => name.endsWith(`/${spec.image}`) && (spec.command === undefined || argv.includes(spec.command)))
 }
 
 /** Creates the objects that do not exist yet. Returns false on failure, where the real program would exit. */
-export function* makeObjects(process: Process): Flow<boolean> {
-  for (const made of objectsMadeBy(process.image, process.argv)) {
-    const data = yield* contentOf(process, made)
-    if (made.isEverywhere) makeEverywhere(process, made, data)
-    else if (!(yield* make(process, made, process.pod.namespace, data))) return false
+export function* createBootstrapObjects(process: ProgramContext): Flow<boolean> {
+  for (const spec of bootstrapObjectsFor(process.image, process.argv)) {
+    const data = yield* contentOf(process, spec)
+    if (spec.isInAllNamespaces) createInAllNamespaces(process, spec, data)
+    else if (!(yield* ensureObject(process, spec, process.pod.namespace, data))) return false
   }
   return true
 }
 
-function* contentOf(process: Process, { name, password, authority }: MadeObject): Flow<Readonly<Record<string, string>>> {
-  if (password !== undefined) return { [password]: yield* process.token() }
-  if (authority === undefined) return {}
+function* contentOf(process: ProgramContext, { name, passwordKey, caKey }: BootstrapObject): Flow<Readonly<Record<string, string>>> {
+  if (passwordKey !== undefined) return { [passwordKey]: yield* process.token() }
+  if (caKey === undefined) return {}
   const { nowMs } = process
   const key = { algorithm: 'ECDSA', sizeBits: 256, encoding: 'PKCS8' } as const
   const order = {
@@ -69,16 +69,16 @@ function* contentOf(process: Process, { name, password, authority }: MadeObject)
     untilMs: nowMs + 10 * yearMs
   }
   const issued = yield* process.issue(order)
-  return typeof issued === 'string' ? {} : { [authority]: issued.certPem }
+  return typeof issued === 'string' ? {} : { [caKey]: issued.certPem }
 }
 
-function makeEverywhere(process: Process, made: MadeObject, data: Readonly<Record<string, string>>): void {
-  const objects = new OwnObjects(process)
+function createInAllNamespaces(process: ProgramContext, spec: BootstrapObject, data: Readonly<Record<string, string>>): void {
+  const objects = new InClusterInformer(process)
   const done = new Set<string>()
-  objects.follow([namespaces], function* () {
+  objects.watch([namespaces], function* () {
     for (const { name, deletionTimestamp } of objects.all(namespaces)) {
       if (name.startsWith('kube-') || deletionTimestamp !== undefined || done.has(name)) continue
-      if (!(yield* make(process, made, name, data))) return false
+      if (!(yield* ensureObject(process, spec, name, data))) return false
       done.add(name)
     }
     return true
@@ -86,19 +86,19 @@ function makeEverywhere(process: Process, made: MadeObject, data: Readonly<Recor
 }
 
 /** Returns false if the object is missing and could not be created. */
-function* make(
-  process: Process,
-  { kind = 'Secret', name }: MadeObject,
+function* ensureObject(
+  process: ProgramContext,
+  { kind = 'Secret', name }: BootstrapObject,
   namespace: string,
   data: Readonly<Record<string, string>>
 ): Flow<boolean> {
   const path = `${namespaces}/${namespace}/${kind === 'Secret' ? 'secrets' : 'configmaps'}`
-  const known = yield* askApi(process, 'GET', `${path}/${name}`)
-  if (known?.status === 200) return true
+  const existing = yield* requestApi(process, 'GET', `${path}/${name}`)
+  if (existing?.status === 200) return true
   const object = { apiVersion: 'v1', kind, metadata: { name }, [kind === 'Secret' ? 'stringData' : 'data']: data }
-  const made = yield* askApi(process, 'POST', path, object)
-  const what = `${kind} ${namespace}/${name}`
-  if (made?.status === 201) process.out(`made ${what}, as ${process.image} does`)
-  else if (made?.status !== 409) process.err(`could not make ${what}: ${faultOf(made)}`)
-  return made?.status === 201 || made?.status === 409
+  const created = yield* requestApi(process, 'POST', path, object)
+  const description = `${kind} ${namespace}/${name}`
+  if (created?.status === 201) process.out(`made ${description}, as ${process.image} does`)
+  else if (created?.status !== 409) process.err(`could not make ${description}: ${errorMessageOf(created)}`)
+  return created?.status === 201 || created?.status === 409
 }

@@ -5,51 +5,51 @@
 // successful.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Answer, Certificate, Heard, Image, Process, Running } from '../program.js'
-import { makeObjects } from './made-objects.js'
-import { usualPorts } from './usual-ports.js'
+import type { Certificate, Image, ProgramContext, ProgramHandlers, ProgramResponse, SocketReply } from '../program.js'
+import { createBootstrapObjects } from './made-objects.js'
+import { wellKnownPorts } from './usual-ports.js'
 
-const nothing = new Uint8Array(0)
+const noBytes = new Uint8Array(0)
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('latin1')
-const handshake = 22 // The first byte of a TLS handshake.
+const tlsHandshakeByte = 22 // The first byte of a TLS handshake.
 const accountFiles = '/var/run/secrets/kubernetes.io/'
-const startBytesMax = 2_048
+const requestLineBytesMax = 2_048
 
 export const simulated: Image = {
   repositories: [],
   entrypoint: ['(simulated)'],
   cmd: [],
   stopSignal: 'SIGTERM',
-  program: { begin }
+  program: { start }
 }
 
-function* begin(process: Process): Flow<Running> {
+function* start(process: ProgramContext): Flow<ProgramHandlers> {
   process.out(
     `${process.image} is not known here: this container is simulated: it answers its probes, takes connections and says hello over HTTP`
   )
-  if (!(yield* makeObjects(process))) {
+  if (!(yield* createBootstrapObjects(process))) {
     process.exit(1)
     return {}
   }
-  const secure = process.declaredPorts.filter(isSecure)
-  const own = secure.length === 0 ? undefined : yield* certificateOf(process)
-  const certificate = own ?? process.kubeletCertificate
-  let shown = certificate?.certPem
-  const ports = new Set([...process.declaredPorts.map(({ port }) => port), ...usualPorts(process.image)])
+  const tlsPorts = process.declaredPorts.filter(isTlsPort)
+  const mountedCertificate = tlsPorts.length === 0 ? undefined : yield* findCertificate(process)
+  const certificate = mountedCertificate ?? process.kubeletCertificate
+  let servedPem = certificate?.certPem
+  const ports = new Set([...process.declaredPorts.map(({ port }) => port), ...wellKnownPorts(process.image)])
   // The real program would register its CA with the API server. Until a CA is registered, the API server trusts the
   // kubelet's certificate.
   const tls = certificate && { ...certificate, other: process.kubeletCertificate }
-  if (tls !== undefined) for (const { port } of secure) if (ports.delete(port)) process.listenHttp(port, tls)
-  for (const port of ports) process.hear('TCP', port)
+  if (tls !== undefined) for (const { port } of tlsPorts) if (ports.delete(port)) process.listenHttp(port, tls)
+  for (const port of ports) process.listenSocket('TCP', port)
   return {
-    http: ({ path, body }) => discoveryAt(path) ?? agreementTo(body) ?? { status: 200, body: greetingOf(process) },
-    heard: ({ bytes, isOver }) => answerTo(process, bytes, isOver),
-    *refreshed() {
-      const now = secure.length === 0 ? undefined : yield* certificateOf(process)
-      if (now === undefined || now.certPem === shown) return
-      shown = now.certPem
-      for (const { port } of secure) process.identify(port, now)
+    http: ({ path, body }) => discoveryResponse(path) ?? approveReview(body) ?? { status: 200, body: greetingOf(process) },
+    onData: ({ bytes, isOver }) => handleTcpData(process, bytes, isOver),
+    *onVolumeChanged() {
+      const current = tlsPorts.length === 0 ? undefined : yield* findCertificate(process)
+      if (current === undefined || current.certPem === servedPem) return
+      servedPem = current.certPem
+      for (const { port } of tlsPorts) process.setCertificate(port, current)
     },
     signal: signal => (signal === 'SIGHUP' ? undefined : process.exit(0))
   }
@@ -59,14 +59,14 @@ function* begin(process: Process): Flow<Running> {
  * Guesses whether a port uses TLS from its number (443, 8443, 9443 and so on) or its name. `visibility` is the port of
  * Kueue's API server.
  */
-const isSecure = ({ port, name }: Process['declaredPorts'][number]): boolean =>
+const isTlsPort = ({ port, name }: ProgramContext['declaredPorts'][number]): boolean =>
   port % 1000 === 443 || /https|tls|webhook|visibility/.test(name)
 
 /**
  * Serves an empty discovery document for a simulated aggregated API. It returns 503 for metrics.k8s.io, so that
  * kabuki's API server serves the real metrics.
  */
-function discoveryAt(path: string): Answer | undefined {
+function discoveryResponse(path: string): ProgramResponse | undefined {
   const [, group, version] = /^\/apis\/([^/?]+)\/([^/?]+)(?:\?.*)?$/.exec(path) ?? []
   if (group === undefined) return undefined
   if (group === 'metrics.k8s.io') return { status: 503, body: 'kabuki serves these metrics itself\n' }
@@ -79,29 +79,29 @@ function discoveryAt(path: string): Answer | undefined {
  * `--validating-webhook-key=/certs/key`. It then checks mounted TLS Secrets, as controller-runtime does, and tries
  * those for metrics last.
  */
-function* certificateOf(process: Process): Flow<Certificate | undefined> {
+function* findCertificate(process: ProgramContext): Flow<Certificate | undefined> {
   const files = process.argv.flatMap(arg => {
     const [, name, path] = /^--?([\w.-]+)=(\/.+)$/.exec(arg) ?? []
     return name === undefined || path === undefined ? [] : [{ name, path }]
   })
-  const named = (sign: RegExp): string | undefined => files.find(({ name }) => sign.test(name))?.path
+  const flagValue = (pattern: RegExp): string | undefined => files.find(({ name }) => pattern.test(name))?.path
   const isForMetrics = (path: string): number => Number(path.includes('metrics'))
   const mounted = process.mountPaths
     .filter(path => !path.startsWith(accountFiles))
     .sort((one, other) => isForMetrics(one) - isForMetrics(other))
   const pairs = [
-    [named(/cert(ificate)?(-file)?$/), named(/key(-file)?$/)] as const,
+    [flagValue(/cert(ificate)?(-file)?$/), flagValue(/key(-file)?$/)] as const,
     ...mounted.map(path => [`${path}/tls.crt`, `${path}/tls.key`] as const)
   ]
   for (const [certPath, keyPath] of pairs) {
-    const [certPem, keyPem] = [yield* textAt(process, certPath), yield* textAt(process, keyPath)]
+    const [certPem, keyPem] = [yield* readTextFile(process, certPath), yield* readTextFile(process, keyPath)]
     if (certPem !== undefined && keyPem !== undefined) return { certPem, keyPem }
   }
   return undefined
 }
 
-function* textAt(process: Process, path: string | undefined): Flow<string | undefined> {
-  const entry = path === undefined ? null : yield* process.look(path)
+function* readTextFile(process: ProgramContext, path: string | undefined): Flow<string | undefined> {
+  const entry = path === undefined ? null : yield* process.readEntry(path)
   return entry?.kind === 'file' ? decoder.decode(entry.bytes) : undefined
 }
 
@@ -115,28 +115,28 @@ interface Review {
  * Allows any admission review, and converts objects by changing only their `apiVersion`. Returns undefined if the body
  * is not a review.
  */
-export function agreementTo(body: Uint8Array): Answer | undefined {
+export function approveReview(body: Uint8Array): ProgramResponse | undefined {
   try {
     const { apiVersion, kind, request } = JSON.parse(new TextDecoder().decode(body)) as Review
-    const given = { uid: request?.uid }
+    const base = { uid: request?.uid }
     const convertedObjects = (request?.objects ?? []).map(object => ({ ...object, apiVersion: request?.desiredAPIVersion }))
     const response =
       kind === 'AdmissionReview'
-        ? { ...given, allowed: true }
-        : kind === 'ConversionReview' && { ...given, convertedObjects, result: { status: 'Success' } }
+        ? { ...base, allowed: true }
+        : kind === 'ConversionReview' && { ...base, convertedObjects, result: { status: 'Success' } }
     return response ? { status: 200, contentType: 'application/json', body: JSON.stringify({ apiVersion, kind, response }) } : undefined
   } catch {
     return undefined
   }
 }
 
-const greetingOf = ({ image, pod, container }: Process): string =>
+const greetingOf = ({ image, pod, container }: ProgramContext): string =>
   `${image} is simulated by kabuki: container ${container} of pod ${pod.name}\n`
 
-function answerTo(process: Process, bytes: Uint8Array, isOver: boolean): Heard {
-  const [, method] = /^([A-Z]+) \S+ HTTP\/1\.[01]\r?\n/.exec(decoder.decode(bytes.subarray(0, startBytesMax))) ?? []
+function handleTcpData(process: ProgramContext, bytes: Uint8Array, isOver: boolean): SocketReply {
+  const [, method] = /^([A-Z]+) \S+ HTTP\/1\.[01]\r?\n/.exec(decoder.decode(bytes.subarray(0, requestLineBytesMax))) ?? []
   // Reset a TLS client, so that it does not wait for a handshake.
-  if (method === undefined) return { bytes: nothing, hangsUp: bytes[0] === handshake ? 'reset' : isOver }
+  if (method === undefined) return { bytes: noBytes, hangsUp: bytes[0] === tlsHandshakeByte ? 'reset' : isOver }
   const body = greetingOf(process)
   const head = `HTTP/1.1 200 OK\r\ncontent-type: text/plain\r\ncontent-length: ${encoder.encode(body).length}\r\nconnection: close\r\n\r\n`
   return { bytes: encoder.encode(method === 'HEAD' ? head : head + body), hangsUp: true }

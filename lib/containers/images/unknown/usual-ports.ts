@@ -31,7 +31,7 @@ const ports: Readonly<Record<string, readonly number[]>> = {
 }
 
 /** `image` is the normalized name, as in a pod's status. */
-export function usualPorts(image: string): readonly number[] {
+export function wellKnownPorts(image: string): readonly number[] {
   const name = image.slice(image.lastIndexOf('/') + 1).replace(/[:@].*$/, '')
   return Object.hasOwn(ports, name) ? (ports[name] as readonly number[]) : []
 }

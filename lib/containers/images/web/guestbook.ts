@@ -1,12 +1,12 @@
 // A stand-in for the frontend of the guestbook tutorial. It writes messages to the Redis leader and reads them from a follower.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { joinHostPort, utf8Text } from '../../../runtime/std/index.js'
-import type { Answer, Image, Process, Running } from '../program.js'
-import { encodeCommand, showReply } from '../redis/protocol.js'
-import { answering, json, parametersOf, text } from './answers.js'
+import { decodeUtf8, joinHostPort } from '../../../runtime/std/index.js'
+import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import { encodeCommand, formatReply } from '../redis/protocol.js'
+import { jsonResponse, parseQuery, serveHttp, textResponse } from './answers.js'
 
-export const guestbookPage: Image = {
+export const guestbookFrontend: Image = {
   repositories: [
     'gcr.io/google-samples/gb-frontend',
     'gcr.io/google_samples/gb-frontend',
@@ -15,7 +15,7 @@ export const guestbookPage: Image = {
   entrypoint: [],
   cmd: ['apache2-foreground'],
   stopSignal: 'SIGTERM',
-  program: { begin }
+  program: { start }
 }
 
 const redisPort = 6379
@@ -23,37 +23,40 @@ const redisPort = 6379
 const hostsOf = (image: string): readonly [leader: string, follower: string] =>
   /:v?[1-4]$/.test(image) ? ['redis-master', 'redis-slave'] : ['redis-leader', 'redis-follower']
 
-function begin(process: Process): Running {
+function start(process: ProgramContext): ProgramHandlers {
   if (process.argv[0] !== 'apache2-foreground') {
     process.shell(process.argv)
     return {}
   }
-  return answering(process, 80, request => {
+  return serveHttp(process, 80, request => {
     process.out(`${request.remoteAddress} "${request.method} ${request.path}"`)
     const [path] = request.path.split('?', 1)
-    if (path === '/' || path === '/index.html') return text(200, page, 'text/html; charset=utf-8')
-    return path === '/guestbook.php' ? ask(process, parametersOf(request.path)) : text(404, 'Not Found\n')
+    if (path === '/' || path === '/index.html') return textResponse(200, page, 'text/html; charset=utf-8')
+    return path === '/guestbook.php' ? queryRedis(process, parseQuery(request.path)) : textResponse(404, 'Not Found\n')
   })
 }
 
-function* ask(process: Process, { cmd = '', key = 'messages', value = '' }: Readonly<Record<string, string>>): Flow<Answer> {
+function* queryRedis(
+  process: ProgramContext,
+  { cmd = '', key = 'messages', value = '' }: Readonly<Record<string, string>>
+): Flow<ProgramResponse> {
   const [leader, follower] = hostsOf(process.image)
   const isSet = cmd === 'set'
-  const named = isSet ? leader : follower
-  const variable = `${named.toUpperCase().replace('-', '_')}_SERVICE_HOST`
-  const host = process.env.GET_HOSTS_FROM === 'env' ? (process.env[variable] ?? named) : named
-  const command = encodeCommand(isSet ? ['set', key, bytesIn(value)] : ['get', key])
-  const answer = yield* process.exchange(
+  const service = isSet ? leader : follower
+  const variable = `${service.toUpperCase().replace('-', '_')}_SERVICE_HOST`
+  const host = process.env.GET_HOSTS_FROM === 'env' ? (process.env[variable] ?? service) : service
+  const command = encodeCommand(isSet ? ['set', key, toBinaryString(value)] : ['get', key])
+  const response = yield* process.exchange(
     { transport: 'TCP', host, port: redisPort },
     Uint8Array.from(command, char => char.charCodeAt(0))
   )
-  const said = answer && showReply(Array.from(answer, byte => String.fromCharCode(byte)).join(''), false)
-  if (said === undefined) return text(500, `no answer from ${joinHostPort(host, redisPort)}\n`)
-  return json(isSet ? { message: 'Updated' } : { data: utf8Text(Uint8Array.from(said, char => char.charCodeAt(0))) })
+  const reply = response && formatReply(Array.from(response, byte => String.fromCharCode(byte)).join(''), false)
+  if (reply === undefined) return textResponse(500, `no answer from ${joinHostPort(host, redisPort)}\n`)
+  return jsonResponse(isSet ? { message: 'Updated' } : { data: decodeUtf8(Uint8Array.from(reply, char => char.charCodeAt(0))) })
 }
 
 /** Encodes text as UTF-8, with one character per byte. */
-const bytesIn = (value: string): string => Array.from(new TextEncoder().encode(value), byte => String.fromCharCode(byte)).join('')
+const toBinaryString = (value: string): string => Array.from(new TextEncoder().encode(value), byte => String.fromCharCode(byte)).join('')
 
 const page = `<!DOCTYPE html>
 <html>

@@ -4,10 +4,10 @@
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { osRelease } from '../os-release.js'
-import type { Answer, Image, Process, Running } from '../program.js'
-import { endingOf, typesByEnding } from './mime.js'
-import { queryOf, requestPath } from './request-path.js'
-import { accessLine, errorPage, escapeHtml, welcomePage } from './welcome.js'
+import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import { extensionOf, mediaTypesByExtension } from './mime.js'
+import { normalizeRequestPath, queryOf } from './request-path.js'
+import { errorPage, escapeHtml, formatAccessLog, welcomePage } from './welcome.js'
 
 const port = 80
 const documentRoot = '/usr/local/apache2/htdocs'
@@ -21,23 +21,23 @@ export const httpd: Image = {
   stopSignal: 'SIGWINCH',
   env: { PATH: '/usr/local/apache2/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' },
   cwd: '/usr/local/apache2',
-  files: of => ({
+  files: container => ({
     ...osRelease('debian', ''),
-    [`${documentRoot}/index.html`]: welcomePage(of, 'httpd'),
+    [`${documentRoot}/index.html`]: welcomePage(container, 'httpd'),
     [configurationFile]: configuration
   }),
   commands: ['httpd-foreground', 'httpd'],
-  program: { begin }
+  program: { start: runCommand }
 }
 
-function begin(process: Process): Running | Flow<Running> {
+function runCommand(process: ProgramContext): ProgramHandlers | Flow<ProgramHandlers> {
   if (process.argv[0] === 'httpd-foreground' || process.argv[0] === 'httpd') return start(process)
   process.shell(process.argv)
   return {}
 }
 
-function* start(process: Process): Flow<Running> {
-  const entry = yield* process.look(configurationFile)
+function* start(process: ProgramContext): Flow<ProgramHandlers> {
+  const entry = yield* process.readEntry(configurationFile)
   if (entry?.kind !== 'file' || new TextDecoder().decode(entry.bytes) !== configuration) {
     process.err(
       `httpd: ${configurationFile} is not the image's: kabuki's stand-in for httpd serves ${documentRoot} and reads no configuration`
@@ -50,10 +50,10 @@ function* start(process: Process): Flow<Running> {
   const isForeground = process.argv[0] === 'httpd-foreground' || process.argv.some(arg => arg.endsWith('FOREGROUND'))
   return {
     ...(!isForeground && { isDaemon: true }),
-    *http(request): Flow<Answer> {
-      const answer = yield* serve(process, request.method, request.path)
-      process.out(accessLine(request, answer, formatTime(process.nowMs)))
-      return answer
+    *http(request): Flow<ProgramResponse> {
+      const response = yield* serve(process, request.method, request.path)
+      process.out(formatAccessLog(request, response, formatTime(process.nowMs)))
+      return response
     },
     signal(signal) {
       if (signal === 'SIGTERM' || signal === 'SIGWINCH' || signal === 'SIGINT') process.exit(0)
@@ -61,24 +61,24 @@ function* start(process: Process): Flow<Running> {
   }
 }
 
-function* serve(process: Process, method: string, target: string): Flow<Answer> {
-  const path = requestPath(target)
+function* serve(process: ProgramContext, method: string, target: string): Flow<ProgramResponse> {
+  const path = normalizeRequestPath(target)
   if (path === undefined) return errorPage(400, 'Bad Request', 'Apache')
   if (method !== 'GET' && method !== 'HEAD') return errorPage(405, 'Method Not Allowed', 'Apache')
-  const found = yield* process.look(`${documentRoot}${path}`.replace(/\/$/, ''))
+  const found = yield* process.readEntry(`${documentRoot}${path}`.replace(/\/$/, ''))
   if (found?.kind === 'directory' && !path.endsWith('/')) {
     const query = queryOf(target)
     return { ...errorPage(301, 'Moved Permanently', 'Apache'), headers: { location: `${path}/${query === '' ? '' : `?${query}`}` } }
   }
   const isIndex = found?.kind === 'directory' && found.names.includes('index.html')
-  const entry = isIndex ? yield* process.look(`${documentRoot}${path}index.html`) : found
-  if (entry?.kind === 'directory') return indexOf(path, entry.names)
+  const entry = isIndex ? yield* process.readEntry(`${documentRoot}${path}index.html`) : found
+  if (entry?.kind === 'directory') return directoryListing(path, entry.names)
   if (entry === null || (path.endsWith('/') && !isIndex)) return errorPage(404, 'Not Found', 'Apache')
-  return { status: 200, contentType: typesByEnding.get(isIndex ? 'html' : endingOf(path)) ?? 'text/plain', body: entry.bytes }
+  return { status: 200, contentType: mediaTypesByExtension.get(isIndex ? 'html' : extensionOf(path)) ?? 'text/plain', body: entry.bytes }
 }
 
 // Lists a directory like mod_autoindex, which the real image enables.
-function indexOf(path: string, names: readonly string[]): Answer {
+function directoryListing(path: string, names: readonly string[]): ProgramResponse {
   const items = names.map(name => `<li><a href="${encodeURIComponent(name)}"> ${escapeHtml(name)}</a></li>\n`).join('')
   const title = `Index of ${escapeHtml(path.replace(/(.)\/$/, '$1'))}`
   const body = `<html>\n<head><title>${title}</title></head>\n<body>\n<h1>${title}</h1>\n<ul>\n${items}</ul>\n</body></html>\n`

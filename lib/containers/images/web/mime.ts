@@ -29,11 +29,11 @@ export const mediaTypes: Readonly<Record<string, string>> = {
   'video/webm': 'webm'
 }
 
-export const typesByEnding: ReadonlyMap<string, string> = new Map(
-  Object.entries(mediaTypes).flatMap(([type, endings]) => endings.split(' ').map(ending => [ending, type] as const))
+export const mediaTypesByExtension: ReadonlyMap<string, string> = new Map(
+  Object.entries(mediaTypes).flatMap(([type, extensions]) => extensions.split(' ').map(extension => [extension, type] as const))
 )
 
-export function endingOf(path: string): string {
+export function extensionOf(path: string): string {
   const name = path.slice(path.lastIndexOf('/') + 1)
   return name.includes('.') ? name.slice(name.lastIndexOf('.') + 1).toLowerCase() : ''
 }

@@ -3,10 +3,10 @@
 
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Answer, Image, Process, Running } from '../program.js'
-import { text } from './answers.js'
-import { endingOf, typesByEnding } from './mime.js'
-import { requestPath } from './request-path.js'
+import type { Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../program.js'
+import { textResponse } from './answers.js'
+import { extensionOf, mediaTypesByExtension } from './mime.js'
+import { normalizeRequestPath } from './request-path.js'
 import { escapeHtml } from './welcome.js'
 
 export const python: Image = {
@@ -15,10 +15,10 @@ export const python: Image = {
   cmd: ['python3'],
   stopSignal: 'SIGTERM',
   commands: ['python', 'python3'],
-  program: { begin }
+  program: { start }
 }
 
-function begin(process: Process): Running {
+function start(process: ProgramContext): ProgramHandlers {
   const [program = '', ...args] = process.argv
   const at = args.findIndex((arg, i) => arg === 'http.server' && args[i - 1] === '-m')
   if (!/^(.*\/)?python[\d.]*$/.test(program)) process.shell(process.argv)
@@ -36,7 +36,7 @@ function begin(process: Process): Running {
 }
 
 /** Serves files. The arguments are `[PORT] [--directory DIRECTORY] [--bind ADDRESS]`. */
-function serve(process: Process, args: readonly string[]): Running {
+function serve(process: ProgramContext, args: readonly string[]): ProgramHandlers {
   const valueAfter = (...names: readonly string[]): string | undefined => args[args.findIndex(arg => names.includes(arg)) + 1]
   const hasDirectory = args.includes('-d') || args.includes('--directory')
   const root = hasDirectory ? `/${valueAfter('-d', '--directory')}` : process.cwd
@@ -44,25 +44,26 @@ function serve(process: Process, args: readonly string[]): Running {
   process.listenHttp(port)
   process.out(`Serving HTTP on 0.0.0.0 port ${port} (http://0.0.0.0:${port}/) ...`)
   return {
-    *http({ method, path, remoteAddress }): Flow<Answer> {
-      const answer = yield* fileAt(process, root.replaceAll(/\/{2,}/g, '/'), path)
-      process.err(`${remoteAddress} - - [${formatTime(process.nowMs)}] "${method} ${path} HTTP/1.1" ${answer.status} -`)
-      return answer
+    *http({ method, path, remoteAddress }): Flow<ProgramResponse> {
+      const response = yield* serveFile(process, root.replaceAll(/\/{2,}/g, '/'), path)
+      process.err(`${remoteAddress} - - [${formatTime(process.nowMs)}] "${method} ${path} HTTP/1.1" ${response.status} -`)
+      return response
     },
     signal: signal => (signal === 'SIGINT' ? process.exit(0) : process.exit(143))
   }
 }
 
-function* fileAt(process: Process, root: string, target: string): Flow<Answer> {
-  const path = requestPath(target)
+function* serveFile(process: ProgramContext, root: string, target: string): Flow<ProgramResponse> {
+  const path = normalizeRequestPath(target)
   const at = `${root}${path}`.replaceAll(/\/{2,}/g, '/').replace(/(.)\/$/, '$1')
-  const found = path === undefined ? null : yield* process.look(at)
-  if (path === undefined || found === null) return text(404, '<h1>Error response</h1>\n<p>Error code: 404</p>\n', 'text/html;charset=utf-8')
+  const found = path === undefined ? null : yield* process.readEntry(at)
+  if (path === undefined || found === null)
+    return textResponse(404, '<h1>Error response</h1>\n<p>Error code: 404</p>\n', 'text/html;charset=utf-8')
   if (found.kind === 'file')
-    return { status: 200, contentType: typesByEnding.get(endingOf(path)) ?? 'application/octet-stream', body: found.bytes }
-  if (!path.endsWith('/')) return { ...text(301, ''), headers: { location: `${path}/` } }
-  if (found.names.includes('index.html')) return yield* fileAt(process, root, `${path}index.html`)
+    return { status: 200, contentType: mediaTypesByExtension.get(extensionOf(path)) ?? 'application/octet-stream', body: found.bytes }
+  if (!path.endsWith('/')) return { ...textResponse(301, ''), headers: { location: `${path}/` } }
+  if (found.names.includes('index.html')) return yield* serveFile(process, root, `${path}index.html`)
   const items = found.names.map(name => `<li><a href="${encodeURIComponent(name)}">${escapeHtml(name)}</a></li>\n`).join('')
   const title = `Directory listing for ${escapeHtml(path)}`
-  return text(200, `<!DOCTYPE HTML>\n<title>${title}</title>\n<h1>${title}</h1>\n<ul>\n${items}</ul>\n`, 'text/html; charset=utf-8')
+  return textResponse(200, `<!DOCTYPE HTML>\n<title>${title}</title>\n<h1>${title}</h1>\n<ul>\n${items}</ul>\n`, 'text/html; charset=utf-8')
 }

@@ -1,7 +1,7 @@
 // Normalizes a request path as a web server does. It decodes the path, and removes `.`, `..` and repeated slashes.
 
 /** Returns undefined if the path is invalid or leads outside the root. */
-export function requestPath(target: string): string | undefined {
+export function normalizeRequestPath(target: string): string | undefined {
   let path: string
   try {
     path = decodeURIComponent(target.split(/[?#]/, 1)[0] ?? '')

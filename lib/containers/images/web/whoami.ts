@@ -2,21 +2,21 @@
 // balancers often use it as a backend.
 
 import { fieldValues } from '../../../io/sockets/index.js'
-import { Arguments } from '../arguments.js'
-import type { Image, Process, Running } from '../program.js'
-import { answering, json, parametersOf, text } from './answers.js'
+import { GoFlags } from '../arguments.js'
+import type { Image, ProgramContext, ProgramHandlers } from '../program.js'
+import { jsonResponse, parseQuery, serveHttp, textResponse } from './answers.js'
 
 export const whoami: Image = {
   repositories: ['docker.io/traefik/whoami', 'docker.io/containous/whoami', 'ghcr.io/traefik/whoami'],
   entrypoint: ['/whoami'],
   cmd: [],
   stopSignal: 'SIGTERM',
-  program: { begin }
+  program: { start }
 }
 
-function begin(process: Process): Running {
+function start(process: ProgramContext): ProgramHandlers {
   const { argv, env, pod } = process
-  const flags = new Arguments(argv.slice(1), 'port name cert key cacert allowed-origins', 'verbose')
+  const flags = new GoFlags(argv.slice(1), 'port name cert key cacert allowed-origins', 'verbose')
   if (flags.text('cert') !== '') {
     process.err('--cert is not supported by this stand-in: it has no TLS')
     process.exit(1)
@@ -26,25 +26,27 @@ function begin(process: Process): Running {
   const name = flags.text('name', env.WHOAMI_NAME ?? '')
   process.err(`Starting up on port ${port}`)
   let health = 200
-  return answering(process, port, request => {
+  return serveHttp(process, port, request => {
     const { method, path, headers, body, remoteAddress } = request
     const { host = '', ...others } = headers
-    const sent = Object.keys(others).flatMap(header => fieldValues(request, header).map(value => [titleCase(header), value] as const))
-    const showsEnv = parametersOf(path).env === 'true'
+    const headerLines = Object.keys(others).flatMap(header =>
+      fieldValues(request, header).map(value => [titleCase(header), value] as const)
+    )
+    const showsEnv = parseQuery(path).env === 'true'
     switch (path.split('?', 1)[0]) {
       case '/health':
         if (method === 'POST') health = Number(new TextDecoder().decode(body)) || 400
-        return text(method === 'POST' ? 200 : health, '')
+        return textResponse(method === 'POST' ? 200 : health, '')
       case '/bench':
-        return text(200, '1')
+        return textResponse(200, '1')
       case '/api': {
-        const seen = {
+        const details = {
           hostname: pod.hostname,
           ip: ['127.0.0.1', pod.ip],
           headers: Object.fromEntries(Object.keys(others).map(header => [titleCase(header), fieldValues(request, header)]))
         }
-        return json({
-          ...seen,
+        return jsonResponse({
+          ...details,
           url: path,
           host,
           method,
@@ -54,7 +56,7 @@ function begin(process: Process): Running {
         })
       }
       default: {
-        const facts = [
+        const summary = [
           `Hostname: ${pod.hostname}`,
           'IP: 127.0.0.1',
           `IP: ${pod.ip}`,
@@ -62,9 +64,14 @@ function begin(process: Process): Running {
           `${method} ${path} HTTP/1.1`,
           `Host: ${host}`
         ]
-        const lines = [...(name === '' ? [] : [`Name: ${name}`]), ...facts, ...sent.map(([header, value]) => `${header}: ${value}`), '']
+        const lines = [
+          ...(name === '' ? [] : [`Name: ${name}`]),
+          ...summary,
+          ...headerLines.map(([header, value]) => `${header}: ${value}`),
+          ''
+        ]
         if (showsEnv) lines.push(...Object.entries(env).map(([variable, value]) => `${variable}=${value}`))
-        return text(200, `${lines.join('\n')}\n`)
+        return textResponse(200, `${lines.join('\n')}\n`)
       }
     }
   })

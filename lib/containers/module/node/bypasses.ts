@@ -3,16 +3,20 @@
 import { syncBuiltinESMExports } from 'node:module'
 import type { ConnectionOptions } from 'node:tls'
 import { bypassName, type Network } from '../../../io/network/index.js'
-import type { Bypass } from '../../../io/sockets/index.js'
+import type { FaultBypass } from '../../../io/sockets/index.js'
 
 export function reportBypasses({ services }: Network, address: string): void {
-  const watched = <F extends (...args: never[]) => unknown>(open: F, traffic: string, applies = (_args: unknown[]): boolean => true): F => {
+  const reportOnUse = <F extends (...args: never[]) => unknown>(
+    open: F,
+    traffic: string,
+    applies = (_args: unknown[]): boolean => true
+  ): F => {
     let isReported = false
     return new Proxy(open, {
       apply(target, self, args) {
         if (!isReported && applies(args)) {
           isReported = true
-          services.directory.publish(bypassName, { address, traffic } satisfies Bypass).catch(() => undefined)
+          services.directory.publish(bypassName, { address, traffic } satisfies FaultBypass).catch(() => undefined)
         }
         return Reflect.apply(target, self, args)
       }
@@ -23,8 +27,8 @@ export function reportBypasses({ services }: Network, address: string): void {
   const dgram = process.getBuiltinModule('node:dgram')
   const http2 = process.getBuiltinModule('node:http2')
   const tls = process.getBuiltinModule('node:tls')
-  dgram.createSocket = watched(dgram.createSocket, 'datagrams sent with node:dgram')
-  http2.connect = watched(http2.connect, 'open node:http2 sessions')
-  tls.connect = watched(tls.connect, 'connections that were upgraded to TLS', hasSocket)
+  dgram.createSocket = reportOnUse(dgram.createSocket, 'datagrams sent with node:dgram')
+  http2.connect = reportOnUse(http2.connect, 'open node:http2 sessions')
+  tls.connect = reportOnUse(tls.connect, 'connections that were upgraded to TLS', hasSocket)
   syncBuiltinESMExports()
 }

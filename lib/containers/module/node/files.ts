@@ -12,7 +12,7 @@ import type { Mount, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
 import { writeProjected } from '../../program/node/index.js'
 
 /** The functions of `node:fs` whose first argument is a path to read. */
-const readers = [
+const readFunctions = [
   ...[
     'access',
     'accessSync',
@@ -30,7 +30,7 @@ const readers = [
   ...['watch', 'watchFile']
 ]
 
-type Read = (at: unknown, ...rest: unknown[]) => unknown
+type Read = (file: unknown, ...rest: unknown[]) => unknown
 
 export class ModuleFiles {
   readonly #mounts: readonly Mount[]
@@ -47,10 +47,11 @@ export class ModuleFiles {
     for (const [index, { name }] of volumes.entries()) this.#directories.set(name, path.join(this.#root, String(index)))
     this.refresh(volumes)
     for (const functions of [fs, fs.promises] as unknown as Record<string, Read | undefined>[]) {
-      for (const name of readers) {
+      for (const name of readFunctions) {
         const read = functions[name]
         if (read === undefined) continue
-        const apply = (_: Read, self: unknown, [at, ...rest]: unknown[]): unknown => Reflect.apply(read, self, [this.#located(at), ...rest])
+        const apply = (_: Read, self: unknown, [file, ...rest]: unknown[]): unknown =>
+          Reflect.apply(read, self, [this.#translatePath(file), ...rest])
         functions[name] = new Proxy(read, { apply })
       }
     }
@@ -68,12 +69,12 @@ export class ModuleFiles {
     if (this.#root !== undefined) fs.rmSync(this.#root, { recursive: true, force: true })
   }
 
-  #located(at: unknown): unknown {
-    if (typeof at !== 'string' && !(at instanceof URL && at.protocol === 'file:')) return at
-    const wanted = path.resolve(typeof at === 'string' ? at : fileURLToPath(at))
-    if (this.#root === undefined || wanted.startsWith(this.#root)) return at
-    const mount = this.#mounts.find(one => wanted === one.path || wanted.startsWith(`${one.path}/`))
+  #translatePath(file: unknown): unknown {
+    if (typeof file !== 'string' && !(file instanceof URL && file.protocol === 'file:')) return file
+    const requested = path.resolve(typeof file === 'string' ? file : fileURLToPath(file))
+    if (this.#root === undefined || requested.startsWith(this.#root)) return file
+    const mount = this.#mounts.find(candidate => requested === candidate.path || requested.startsWith(`${candidate.path}/`))
     const directory = mount && this.#directories.get(mount.volume)
-    return directory === undefined ? at : path.join(directory, mount?.subPath ?? '', wanted.slice(mount?.path.length))
+    return directory === undefined ? file : path.join(directory, mount?.subPath ?? '', requested.slice(mount?.path.length))
   }
 }

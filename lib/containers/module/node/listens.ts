@@ -10,35 +10,35 @@ import { openTcp } from '../../../io/sockets/node/index.js'
 import type { ModuleOwner } from '../index.js'
 
 type Method<Self> = (this: Self, ...args: unknown[]) => Self
-type Moved = Parameters<ModuleOwner['modulePortMoved']>[0]
+type PortMapping = Parameters<ModuleOwner['modulePortMoved']>[0]
 
-const everywhere: readonly unknown[] = [undefined, '', '0.0.0.0', '::']
+const wildcardHosts: readonly unknown[] = [undefined, '', '0.0.0.0', '::']
 
-export class ModuleListens {
+export class ModuleListeners {
   /** True once the module has tried to listen on a port of its pod. */
-  hasAsked = false
+  hasPodListener = false
   readonly #addresses: AddressTable
   readonly #podIp: string
-  readonly #moved: (moved: Moved) => void
+  readonly #onPortMoved: (moved: PortMapping) => void
   readonly #closers = new Set<() => void>()
   readonly #opening = new Set<Promise<unknown>>()
   #isClosed = false
 
-  constructor(addresses: AddressTable, podIp: string, moved: (moved: Moved) => void) {
+  constructor(addresses: AddressTable, podIp: string, moved: (moved: PortMapping) => void) {
     this.#addresses = addresses
     this.#podIp = podIp
-    this.#moved = moved
-    const listens = this
+    this.#onPortMoved = moved
+    const listeners = this
     const servers = net.Server.prototype as unknown as { listen: Method<net.Server> }
     const sockets = dgram.Socket.prototype as unknown as { bind: Method<dgram.Socket> }
     const [listen, bindDatagrams] = [servers.listen, sockets.bind]
     servers.listen = function (...args) {
-      listens.#listen(this, args, (...changed) => listen.apply(this, changed))
+      listeners.#listen(this, args, (...changed) => listen.apply(this, changed))
       return this
     }
     sockets.bind = function (...args) {
-      if (listens.#isClosed) return this
-      listens.#keep(this, () => {
+      if (listeners.#isClosed) return this
+      listeners.#track(this, () => {
         this.close()
         this.close = () => this // The module may also close the socket, and a second close would throw.
       })
@@ -46,7 +46,7 @@ export class ModuleListens {
     }
   }
 
-  async opened(): Promise<void> {
+  async waitUntilListening(): Promise<void> {
     await Promise.all(this.#opening)
   }
 
@@ -61,43 +61,43 @@ export class ModuleListens {
     const [first, second, ...rest] = args
     const options = typeof first === 'object' && first !== null ? (first as { port?: unknown; host?: unknown }) : undefined
     const { port, host } = options ?? { port: first, host: typeof second === 'string' ? second : undefined }
-    this.#watch(server)
-    if (Number(port) > 0 && everywhere.includes(host)) {
+    this.#trackServer(server)
+    if (Number(port) > 0 && wildcardHosts.includes(host)) {
       const listening = args.find(arg => typeof arg === 'function')
       if (listening !== undefined) server.once('listening', listening as () => void)
-      const opening = this.#onPod(server, Number(port), listen).catch(error => process.nextTick(() => server.emit('error', error)))
+      const opening = this.#listenOnPod(server, Number(port), listen).catch(error => process.nextTick(() => server.emit('error', error)))
       this.#opening.add(opening)
       void opening.then(() => this.#opening.delete(opening))
-      this.hasAsked = true
+      this.hasPodListener = true
       return
     }
     // A pod's IPv6 or routable address is only an alias, so bind the host address that it maps to.
-    const own = typeof host === 'string' && (net.isIPv6(host) || this.#addresses.hasGuests) ? this.#addresses.standIn(host) : host
-    if (own === host) listen(...args)
-    else if (options === undefined) listen(first, own, ...rest)
-    else listen({ ...options, host: own }, ...args.slice(1))
+    const hostAddress = typeof host === 'string' && (net.isIPv6(host) || this.#addresses.hasGuests) ? this.#addresses.standIn(host) : host
+    if (hostAddress === host) listen(...args)
+    else if (options === undefined) listen(first, hostAddress, ...rest)
+    else listen({ ...options, host: hostAddress }, ...args.slice(1))
   }
 
-  async #onPod(server: net.Server, port: number, listen: (options: net.ListenOptions) => void): Promise<void> {
-    const { socket, moved, ...at } = await bind(this.#addresses, { transport: 'TCP', address: this.#podIp, port }, openTcp)
+  async #listenOnPod(server: net.Server, port: number, listen: (options: net.ListenOptions) => void): Promise<void> {
+    const { socket, moved, ...bound } = await bind(this.#addresses, { transport: 'TCP', address: this.#podIp, port }, openTcp)
     await new Promise(closed => socket.close(closed))
-    const forget = (): void => {
-      if (this.#addresses.boundAt('TCP', this.#podIp, port) === at.port) this.#addresses.note('TCP', this.#podIp, port, null)
+    const unregister = (): void => {
+      if (this.#addresses.boundAt('TCP', this.#podIp, port) === bound.port) this.#addresses.note('TCP', this.#podIp, port, null)
     }
-    if (this.#isClosed) return forget()
-    server.once('close', forget)
-    listen({ host: at.address, port: at.port, exclusive: true })
-    if (moved) this.#moved({ from: port, to: at })
+    if (this.#isClosed) return unregister()
+    server.once('close', unregister)
+    listen({ host: bound.address, port: bound.port, exclusive: true })
+    if (moved) this.#onPortMoved({ from: port, to: bound })
   }
 
-  #watch(server: net.Server): void {
-    server.on('connection', socket => this.#keep(socket, () => socket.destroy()))
-    this.#keep(server, () => void server.close())
+  #trackServer(server: net.Server): void {
+    server.on('connection', socket => this.#track(socket, () => socket.destroy()))
+    this.#track(server, () => void server.close())
     server.once('listening', () => this.#isClosed && server.close())
   }
 
-  #keep(open: NodeJS.EventEmitter, close: () => void): void {
+  #track(resource: NodeJS.EventEmitter, close: () => void): void {
     this.#closers.add(close)
-    open.once('close', () => this.#closers.delete(close))
+    resource.once('close', () => this.#closers.delete(close))
   }
 }

@@ -4,40 +4,40 @@ import dns from 'node:dns'
 import { syncBuiltinESMExports } from 'node:module'
 import { isIP } from 'node:net'
 import { promisify } from 'node:util'
-import { nameServerPort, namesToTry, type Resolving } from '../../../io/dns/index.js'
+import { nameServerPort, namesToTry, type ResolverConfig } from '../../../io/dns/index.js'
 import type { Network } from '../../../io/network/index.js'
 
-type Given = dns.LookupOptions | number | undefined
-type Found = dns.LookupAddress | dns.LookupAddress[]
-type Done = (error: NodeJS.ErrnoException | null, address?: string | dns.LookupAddress[], family?: number) => void
+type LookupArgument = dns.LookupOptions | number | undefined
+type LookupResult = dns.LookupAddress | dns.LookupAddress[]
+type LookupCallback = (error: NodeJS.ErrnoException | null, address?: string | dns.LookupAddress[], family?: number) => void
 
 /**
  * Resolves a name with the cluster's DNS, for the given IP family or else the first that has records. The result is
  * empty for an unknown name. Rejects on timeout.
  */
-export type Find = (name: string, family?: 4 | 6) => Promise<readonly string[]>
+export type ClusterResolver = (name: string, family?: 4 | 6) => Promise<readonly string[]>
 
 const timeoutMs = 2_000
 const families: Readonly<Record<string, 4 | 6>> = { 4: 4, 6: 6, IPv4: 4, IPv6: 6 }
 
-export function findIn(network: Network, resolving: Resolving, podIp: string): Find {
+export function createClusterResolver(network: Network, resolverConfig: ResolverConfig, podIp: string): ClusterResolver {
   return async (name, family) => {
     if (isIP(name) !== 0 || name === 'localhost') return []
     // Each lookup has its own resolver, because a resolver's servers cannot be changed while a query is pending.
     const resolver = new dns.promises.Resolver({ timeout: timeoutMs, tries: 2 })
-    const own = network.localAddress(podIp)
-    if (own !== undefined) resolver.setLocalAddress(own)
-    const ask = (candidate: string, version: 4 | 6): Promise<readonly string[] | 'none'> =>
+    const localAddress = network.localAddress(podIp)
+    if (localAddress !== undefined) resolver.setLocalAddress(localAddress)
+    const query = (candidate: string, version: 4 | 6): Promise<readonly string[] | 'none'> =>
       (version === 4 ? resolver.resolve4(candidate) : resolver.resolve6(candidate)).catch(({ code }) => {
         if (code !== 'ETIMEOUT') return code === 'ENODATA' ? [] : 'none'
         throw Object.assign(new Error(`getaddrinfo EAI_AGAIN ${name}`), { code: 'EAI_AGAIN', syscall: 'getaddrinfo', hostname: name })
       })
     // Locate the DNS server on every lookup, because it may have moved after a restart.
-    const servers = resolving.servers.map(address => network.locate('UDP', { address, port: nameServerPort }))
+    const servers = resolverConfig.servers.map(address => network.locate('UDP', { address, port: nameServerPort }))
     resolver.setServers(servers.map(({ address, port }) => `${address}:${port}`))
-    for (const candidate of namesToTry(name, resolving)) {
-      const first = await ask(candidate, family ?? 4)
-      const found = first !== 'none' && first.length === 0 && family === undefined ? await ask(candidate, 6) : first
+    for (const candidate of namesToTry(name, resolverConfig)) {
+      const first = await query(candidate, family ?? 4)
+      const found = first !== 'none' && first.length === 0 && family === undefined ? await query(candidate, 6) : first
       if (found !== 'none' && found.length > 0) return found
     }
     return []
@@ -45,27 +45,27 @@ export function findIn(network: Network, resolving: Resolving, podIp: string): F
 }
 
 /** Patches `lookup` in `node:dns` and `node:dns/promises` to try the cluster first. */
-export function routeLookups(find: Find): void {
-  const ofHost = dns.lookup as unknown as (name: string, options: dns.LookupOptions, done: Done) => void
-  const promisedOfHost = dns.promises.lookup
-  const ofCluster = async (name: string, { family, all }: dns.LookupOptions): Promise<Found | undefined> => {
-    const addresses = await find(name, families[family ?? 0])
+export function routeLookups(resolveName: ClusterResolver): void {
+  const hostLookup = dns.lookup as unknown as (name: string, options: dns.LookupOptions, done: LookupCallback) => void
+  const hostLookupAsync = dns.promises.lookup
+  const clusterLookup = async (name: string, { family, all }: dns.LookupOptions): Promise<LookupResult | undefined> => {
+    const addresses = await resolveName(name, families[family ?? 0])
     const found = addresses.map(address => ({ address, family: isIP(address) }))
     return all === true && found.length > 0 ? found : found[0]
   }
-  const lookup = (name: string, given: Given | Done, last?: Done): void => {
-    const [options, done] = typeof given === 'function' ? [{}, given] : [optionsOf(given), last as Done]
-    void ofCluster(name, options).then(found => {
-      if (found === undefined) ofHost(name, options, done)
+  const lookup = (name: string, argument: LookupArgument | LookupCallback, last?: LookupCallback): void => {
+    const [options, done] = typeof argument === 'function' ? [{}, argument] : [optionsOf(argument), last as LookupCallback]
+    void clusterLookup(name, options).then(found => {
+      if (found === undefined) hostLookup(name, options, done)
       else if (Array.isArray(found)) done(null, found)
       else done(null, found.address, found.family)
     }, done)
   }
-  const promised = async (name: string, given: Given): Promise<Found> =>
-    (await ofCluster(name, optionsOf(given))) ?? promisedOfHost(name, optionsOf(given))
-  Object.assign(dns, { lookup: Object.assign(lookup, { [promisify.custom]: promised }) })
-  Object.assign(dns.promises, { lookup: promised })
+  const lookupAsync = async (name: string, argument: LookupArgument): Promise<LookupResult> =>
+    (await clusterLookup(name, optionsOf(argument))) ?? hostLookupAsync(name, optionsOf(argument))
+  Object.assign(dns, { lookup: Object.assign(lookup, { [promisify.custom]: lookupAsync }) })
+  Object.assign(dns.promises, { lookup: lookupAsync })
   syncBuiltinESMExports() // This applies the patch to named imports too.
 }
 
-const optionsOf = (given: Given): dns.LookupOptions => (typeof given === 'number' ? { family: given } : (given ?? {}))
+const optionsOf = (argument: LookupArgument): dns.LookupOptions => (typeof argument === 'number' ? { family: argument } : (argument ?? {}))

@@ -6,27 +6,35 @@ import { Writable } from 'node:stream'
 import { readResolvConf } from '../../../io/dns/index.js'
 import { Network } from '../../../io/network/index.js'
 import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
-import { type AnyActor, type Context, type Later, type PortFactory, type Ref, type Refusal, refuse } from '../../../runtime/actor/index.js'
-import { type PortServices, scratchIn } from '../../../runtime/threads/index.js'
+import {
+  type AnyActor,
+  type Context,
+  type DeferredReply,
+  type PortFactory,
+  type Ref,
+  type Rejection,
+  reject
+} from '../../../runtime/actor/index.js'
+import { type PortServices, scratchDirOf } from '../../../runtime/threads/index.js'
 import type { ModuleOwner, ModuleProtocol, ModuleRun } from '../index.js'
 import { reportBypasses } from './bypasses.js'
-import { routeDials } from './dials.js'
+import { routeOutgoingConnections } from './dials.js'
 import { ModuleFiles } from './files.js'
-import { ModuleListens } from './listens.js'
-import { findIn, routeLookups } from './names.js'
-import { ModuleServers, type Serve } from './servers.js'
+import { ModuleListeners } from './listens.js'
+import { createClusterResolver, routeLookups } from './names.js'
+import { type FetchHandler, ModuleServers } from './servers.js'
 
 type Main = (container: object) => unknown
 
-interface Notices {
-  threadChanged(request: { readonly later: Later<unknown> }): void
+interface InternalMessages {
+  threadChanged(request: { readonly later: DeferredReply<unknown> }): void
   loaded(outcome: { readonly error?: string }): void
   wrote(output: { readonly stream: 'stdout' | 'stderr'; readonly text: string }): void
   ended(exit: { readonly code: number; readonly detail?: string }): void
   bound(port: Parameters<ModuleOwner['modulePortMoved']>[0]): void
 }
 
-type Tell = <K extends keyof Notices & string>(type: K, body: Parameters<Notices[K]>[0]) => void
+type PostMessage = <K extends keyof InternalMessages & string>(type: K, body: Parameters<InternalMessages[K]>[0]) => void
 
 const terminatedCode = 143
 
@@ -35,36 +43,40 @@ export const module =
   (owner, post) => {
     const to = owner as Ref<ModuleOwner>
     const running = new RunningModule(services, post)
-    let waiting: Later<unknown> | undefined
-    const on: Record<keyof ModuleProtocol | keyof Notices, (ctx: Context<Notices>, state: undefined, body: never) => unknown> = {
-      run(ctx, _, run: ModuleRun): Refusal | undefined {
-        if (waiting !== undefined) return refuse('exists', 'the module runs')
-        waiting = (ctx as unknown as { defer(): Later<unknown> }).defer()
-        void running.play(run)
+    let pendingReply: DeferredReply<unknown> | undefined
+    const on: Record<
+      keyof ModuleProtocol | keyof InternalMessages,
+      (ctx: Context<InternalMessages>, state: undefined, body: never) => unknown
+    > = {
+      run(ctx, _, run: ModuleRun): Rejection | undefined {
+        if (pendingReply !== undefined) return reject('exists', 'the module runs')
+        pendingReply = (ctx as unknown as { defer(): DeferredReply<unknown> }).defer()
+        void running.execute(run)
         return undefined
       },
       signal: (_ctx, _state, { name }: { readonly name: string }) => running.signal(name),
       refresh: (_ctx, _state, volumes: readonly VolumeFiles[]) => running.files?.refresh(volumes),
       setThreadPaused(ctx, _, { address, isPaused }: Parameters<ModuleProtocol['setThreadPaused']>[0]) {
-        const later = (ctx as unknown as { defer(): Later<unknown> }).defer()
+        const deferredReply = (ctx as unknown as { defer(): DeferredReply<unknown> }).defer()
         // The call fails only while the cluster stops.
         services.directory.setChildPaused(address, isPaused).then(
-          () => post('threadChanged', { later }),
+          () => post('threadChanged', { later: deferredReply }),
           () => undefined
         )
-        return later
+        return deferredReply
       },
-      threadChanged: (ctx, _, { later }: Parameters<Notices['threadChanged']>[0]) => ctx.answer(later, undefined),
+      threadChanged: (ctx, _, { later: deferredReply }: Parameters<InternalMessages['threadChanged']>[0]) =>
+        ctx.reply(deferredReply, undefined),
       loaded(ctx, _, { error }: { readonly error?: string }) {
         if (error !== undefined) running.close()
-        if (waiting !== undefined) ctx.answer(waiting, error === undefined ? undefined : refuse('invalid', error))
+        if (pendingReply !== undefined) ctx.reply(pendingReply, error === undefined ? undefined : reject('invalid', error))
       },
-      wrote: (ctx, _, output: Parameters<Notices['wrote']>[0]) => ctx.tell(to, 'moduleOutput', output),
-      ended(ctx, _, exit: Parameters<Notices['ended']>[0]) {
+      wrote: (ctx, _, output: Parameters<InternalMessages['wrote']>[0]) => ctx.tell(to, 'moduleOutput', output),
+      ended(ctx, _, exit: Parameters<InternalMessages['ended']>[0]) {
         running.close()
         ctx.tell(to, 'moduleExit', exit)
       },
-      bound: (ctx, _, moved: Parameters<Notices['bound']>[0]) => ctx.tell(to, 'modulePortMoved', moved)
+      bound: (ctx, _, moved: Parameters<InternalMessages['bound']>[0]) => ctx.tell(to, 'modulePortMoved', moved)
     }
     const stopping = (): void => {
       running.signal('SIGKILL')
@@ -76,30 +88,30 @@ export const module =
 class RunningModule {
   files: ModuleFiles | undefined
   readonly #network: Network
-  readonly #tell: Tell
+  readonly #post: PostMessage
   readonly #servers: ModuleServers
   readonly #abort = new AbortController()
-  #listens: ModuleListens | undefined
+  #listeners: ModuleListeners | undefined
 
-  constructor(services: PortServices, tell: Tell) {
+  constructor(services: PortServices, post: PostMessage) {
     this.#network = new Network(services)
-    this.#tell = tell
-    this.#servers = new ModuleServers(this.#network.addresses, moved => tell('bound', moved))
+    this.#post = post
+    this.#servers = new ModuleServers(this.#network.addresses, moved => post('bound', moved))
   }
 
-  async play(run: ModuleRun): Promise<void> {
-    const listens = this.#surround(run)
-    const main = await this.#load(run, listens)
-    if (typeof main === 'string') return this.#tell('loaded', { error: main })
+  async execute(run: ModuleRun): Promise<void> {
+    const listeners = this.#prepareThread(run)
+    const main = await this.#load(run, listeners)
+    if (typeof main === 'string') return this.#post('loaded', { error: main })
     try {
-      const ending = (async () => main(this.#containerOf(run)))()
-      ending.catch(() => undefined) // The promise is awaited below. This only prevents an unhandled rejection until then.
-      await Promise.all([this.#servers.opened(), listens.opened()])
-      this.#tell('loaded', {})
-      const code = await ending
-      this.#tell('ended', { code: typeof code === 'number' && Number.isInteger(code) ? code & 255 : 0 })
+      const result = (async () => main(this.#containerOf(run)))()
+      result.catch(() => undefined) // The promise is awaited below. This only prevents an unhandled rejection until then.
+      await Promise.all([this.#servers.waitUntilListening(), listeners.waitUntilListening()])
+      this.#post('loaded', {})
+      const code = await result
+      this.#post('ended', { code: typeof code === 'number' && Number.isInteger(code) ? code & 255 : 0 })
     } catch (error) {
-      this.#tell('ended', { code: 1, detail: error instanceof Error ? (error.stack ?? error.message) : String(error) })
+      this.#post('ended', { code: 1, detail: error instanceof Error ? (error.stack ?? error.message) : String(error) })
     }
   }
 
@@ -115,34 +127,34 @@ class RunningModule {
 
   #stopServing(): void {
     this.#servers.close()
-    this.#listens?.close()
+    this.#listeners?.close()
   }
 
   /** Makes this thread look like the container. */
-  #surround({ resolvConf, pod, env }: ModuleRun): ModuleListens {
-    const find = findIn(this.#network, readResolvConf(resolvConf), pod.ip)
-    routeDials(this.#network, pod.ip, find)
-    routeLookups(find)
+  #prepareThread({ resolvConf, pod, env }: ModuleRun): ModuleListeners {
+    const resolveName = createClusterResolver(this.#network, readResolvConf(resolvConf), pod.ip)
+    routeOutgoingConnections(this.#network, pod.ip, resolveName)
+    routeLookups(resolveName)
     reportBypasses(this.#network, pod.ip)
     Object.assign(process.env, env)
     const toLog = (stream: 'stdout' | 'stderr'): Writable =>
-      new Writable({ decodeStrings: false, write: (text, _, done) => done(void this.#tell('wrote', { stream, text })) })
+      new Writable({ decodeStrings: false, write: (text, _, done) => done(void this.#post('wrote', { stream, text })) })
     globalThis.console = new Console(toLog('stdout'), toLog('stderr'))
-    this.#listens = new ModuleListens(this.#network.addresses, pod.ip, moved => this.#tell('bound', moved))
-    return this.#listens
+    this.#listeners = new ModuleListeners(this.#network.addresses, pod.ip, moved => this.#post('bound', moved))
+    return this.#listeners
   }
 
   /**
    * Imports the module and returns its main function, or an error message. Mounts are set up first, because it may read
    * files while it loads. A module that only opens a server runs until it is stopped.
    */
-  async #load({ url, mounts, volumes }: ModuleRun, listens: ModuleListens): Promise<Main | string> {
+  async #load({ url, mounts, volumes }: ModuleRun, listeners: ModuleListeners): Promise<Main | string> {
     const { signal } = this.#abort
     try {
-      this.files = new ModuleFiles(mounts, volumes, scratchIn(this.#network.services.dataDir))
+      this.files = new ModuleFiles(mounts, volumes, scratchDirOf(this.#network.services.dataDir))
       const main = ((await import(url)) as { default?: unknown }).default
       if (typeof main === 'function') return main as Main
-      if (!listens.hasAsked) return 'its default export is not a function'
+      if (!listeners.hasPodListener) return 'its default export is not a function'
       return async () => (signal.aborted || (await once(signal, 'abort'))) && terminatedCode
     } catch (error) {
       return error instanceof Error ? error.message : String(error)
@@ -152,9 +164,9 @@ class RunningModule {
   #containerOf({ args, env, pod, image }: ModuleRun): object {
     const line =
       (stream: 'stdout' | 'stderr') =>
-      (...words: unknown[]) =>
-        this.#tell('wrote', { stream, text: `${words.map(String).join(' ')}\n` })
-    const http = (port: number, serve: Serve) => this.#servers.listen(pod.ip, port, serve)
+      (...values: unknown[]) =>
+        this.#post('wrote', { stream, text: `${values.map(String).join(' ')}\n` })
+    const http = (port: number, serve: FetchHandler) => this.#servers.listen(pod.ip, port, serve)
     return { args, env, pod, image, signal: this.#abort.signal, log: line('stdout'), error: line('stderr'), http }
   }
 }

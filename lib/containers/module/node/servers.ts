@@ -5,7 +5,7 @@ import type * as net from 'node:net'
 import { type AddressTable, bind, type TryBind } from '../../../io/network/index.js'
 import type { ModuleOwner } from '../index.js'
 
-export type Serve = (request: Request) => Response | Promise<Response>
+export type FetchHandler = (request: Request) => Response | Promise<Response>
 
 interface Server {
   readonly http: http.Server
@@ -17,23 +17,23 @@ const bodyBytesMax = 16 << 20
 
 export class ModuleServers {
   readonly #addresses: AddressTable
-  readonly #moved: (moved: Parameters<ModuleOwner['modulePortMoved']>[0]) => void
+  readonly #onPortMoved: (moved: Parameters<ModuleOwner['modulePortMoved']>[0]) => void
   readonly #servers = new Set<Server>()
   readonly #opening: Promise<unknown>[] = []
 
   constructor(addresses: AddressTable, moved: (moved: Parameters<ModuleOwner['modulePortMoved']>[0]) => void) {
     this.#addresses = addresses
-    this.#moved = moved
+    this.#onPortMoved = moved
   }
 
-  listen(address: string, port: number, serve: Serve): Promise<{ readonly port: number; close(): void }> {
+  listen(address: string, port: number, serve: FetchHandler): Promise<{ readonly port: number; close(): void }> {
     const opening = this.#listen(address, port, serve)
     this.#opening.push(opening)
     return opening
   }
 
   /** Waits for the pending listeners. As with stand-in images, the initial ports are open before the container counts as started. */
-  async opened(): Promise<void> {
+  async waitUntilListening(): Promise<void> {
     await Promise.allSettled(this.#opening)
   }
 
@@ -44,12 +44,12 @@ export class ModuleServers {
     }
   }
 
-  async #listen(address: string, port: number, serve: Serve): Promise<{ readonly port: number; close(): void }> {
-    const open: TryBind<http.Server> = (at, port) => openHttp(at, port, (request, response) => void answer(request, response, serve))
+  async #listen(address: string, port: number, serve: FetchHandler): Promise<{ readonly port: number; close(): void }> {
+    const open: TryBind<http.Server> = (at, port) => openHttp(at, port, (request, response) => void handleRequest(request, response, serve))
     const { socket, moved, ...at } = await bind(this.#addresses, { transport: 'TCP', address, port }, open)
     const server = { http: socket, address, port: port === 0 ? at.port : port }
     this.#servers.add(server)
-    if (moved) this.#moved({ from: port, to: at })
+    if (moved) this.#onPortMoved({ from: port, to: at })
     return { port: server.port, close: () => this.#close(server) }
   }
 
@@ -71,7 +71,7 @@ function openHttp(address: string, port: number, serve: http.RequestListener): P
   })
 }
 
-async function answer(request: http.IncomingMessage, response: http.ServerResponse, serve: Serve): Promise<void> {
+async function handleRequest(request: http.IncomingMessage, response: http.ServerResponse, serve: FetchHandler): Promise<void> {
   try {
     const { method = 'GET', url = '/', headers } = request
     const chunks: Buffer[] = []
@@ -90,8 +90,8 @@ async function answer(request: http.IncomingMessage, response: http.ServerRespon
     response.end(Buffer.from(await result.arrayBuffer()))
   } catch (error) {
     response.writeHead(500, { 'content-type': 'text/plain' })
-    response.end(text(error))
+    response.end(errorMessage(error))
   }
 }
 
-const text = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+const errorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error))

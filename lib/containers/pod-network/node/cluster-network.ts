@@ -6,7 +6,7 @@ import { clusterRoutes, clusterRules, clusterSysctls, type NetworkRanges } from 
 
 const commandTimeoutMs = 30_000
 const outputBytesMax = 16 << 20
-const modules = 'veth nf_tables nft_ct nft_chain_nat nft_nat nft_masq nft_numgen nft_hash nft_reject_ipv4'
+const kernelModules = 'veth nf_tables nft_ct nft_chain_nat nft_nat nft_masq nft_numgen nft_hash nft_reject_ipv4'
 
 /** Call this once, and only inside the cluster's own network namespace. Throws an error with advice for the user. */
 export async function setUpNetwork(ranges: NetworkRanges): Promise<void> {
@@ -15,7 +15,7 @@ export async function setUpNetwork(ranges: NetworkRanges): Promise<void> {
       const file = `/proc/sys/net/${name}`
       if (!name.startsWith('ipv6/') || fs.existsSync(file)) fs.writeFileSync(file, value)
     }
-    await Promise.all([feed('ip -batch -', clusterRoutes(ranges)), loadRules(clusterRules(ranges))])
+    await Promise.all([runWithInput('ip -batch -', clusterRoutes(ranges)), loadRules(clusterRules(ranges))])
   } catch (error) {
     throwUnsupported(error as Error)
   }
@@ -23,14 +23,14 @@ export async function setUpNetwork(ranges: NetworkRanges): Promise<void> {
 
 export function throwUnsupported({ message }: Error): never {
   const needs = 'It needs nft 1.0 or later, and a kernel with policy routing, conntrack zones and NAT in nftables'
-  throw new Error(`cannot set up the pod network: ${message}\n${needs}. Try \`sudo modprobe -a ${modules}\``)
+  throw new Error(`cannot set up the pod network: ${message}\n${needs}. Try \`sudo modprobe -a ${kernelModules}\``)
 }
 
 /** Loads rules atomically. They go through `cat` because Node's pipes are sockets, which nft 1.0.9 cannot read. */
-export const loadRules = (rules: string): Promise<unknown> => feed('cat | nft -f -', rules)
+export const loadRules = (rules: string): Promise<unknown> => runWithInput('cat | nft -f -', rules)
 
 /** Runs a shell command with that input, and returns its output. */
-export const feed = (command: string, input: string): Promise<string> =>
+export const runWithInput = (command: string, input: string): Promise<string> =>
   new Promise((resolve, reject) => {
     const child = execFile('/bin/sh', ['-c', command], { timeout: commandTimeoutMs, maxBuffer: outputBytesMax }, (error, stdout, stderr) =>
       error === null

@@ -3,7 +3,7 @@
 // When `set` resolves, the change is active in the kernel. Changes that arrive during a load are batched into the next
 // one.
 
-import { contains, noFirewall } from '../../../io/sockets/index.js'
+import { cidrContains, noFirewall } from '../../../io/sockets/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import {
   delayOf,
@@ -33,10 +33,10 @@ export class KernelRules {
   readonly unmarkedNodes = new Set<string>()
   readonly services: KernelServices
   readonly #load = batched(() => this.#write())
-  #wanted: FaultedNetwork = { machines: {}, links: new Map(), silent: [], stopped: {}, firewall: noFirewall, moved: [] }
+  #desired: FaultedNetwork = { machines: {}, links: new Map(), silent: [], stopped: {}, firewall: noFirewall, moved: [] }
   #loaded = ''
-  #names: readonly [next: string, loaded: string] = ['kabuki-faults-a', 'kabuki-faults-b']
-  #cutWays: ReadonlySet<string> = new Set()
+  #tableNames: readonly [next: string, loaded: string] = ['kabuki-faults-a', 'kabuki-faults-b']
+  #cutLinks: ReadonlySet<string> = new Set()
   #tunnel: Promise<Tunnel> | undefined
 
   constructor(serviceRanges: readonly string[]) {
@@ -45,13 +45,13 @@ export class KernelRules {
 
   /** Rejects with the error output of `nft`, and then leaves the table unchanged. */
   async set(change: Partial<FaultedNetwork>): Promise<void> {
-    this.#wanted = { ...this.#wanted, ...change }
+    this.#desired = { ...this.#desired, ...change }
     await Promise.all([this.#load(), change.moved && this.services.setMoved(change.moved)])
   }
 
   /** Makes link faults apply to new connections from the node's `hostNetwork` pods, if the system supports that. */
   async addHostNetwork({ machine, cgroup }: HostNetworkNode): Promise<void> {
-    const range = getOwn(this.#wanted.machines, machine)
+    const range = getOwn(this.#desired.machines, machine)
     const loaded = cgroup && range && (await loadRules(hostNetworkRules(range, cgroup)).catch(() => undefined))
     if (loaded === undefined) return void this.unmarkedNodes.add(machine)
     this.unmarkedNodes.delete(machine)
@@ -68,19 +68,19 @@ export class KernelRules {
   }
 
   async #write(): Promise<void> {
-    const wanted = this.#wanted
+    const desired = this.#desired
     const tags = new Map<string, number>()
-    const { links } = new LinkMap(wanted)
+    const { links } = new LinkMap(desired)
     for (const { condition } of links) {
       const delay = delayOf(condition)
       if (delay !== undefined) tags.set(JSON.stringify(delay), (await this.openTunnel()).tagFor(delay))
     }
-    const table = faultRules(wanted, tags)
-    const text = [...table.parts, ...table.hooks].join('\n')
+    const table = faultRules(desired, tags)
+    const text = [...table.definitions, ...table.hooks].join('\n')
     if (text === this.#loaded) return
-    const [name, before] = this.#names
+    const [name, before] = this.#tableNames
     for (const transaction of transactionsOf(table, name, before)) await loadRules(transaction)
-    this.#names = [before, name]
+    this.#tableNames = [before, name]
     this.#loaded = text
     const tunnel = await this.#tunnel?.catch(() => undefined)
     tunnel?.retain(new Set(tags.values()))
@@ -89,12 +89,12 @@ export class KernelRules {
 
   /** A cut resets a connection through a Service at its next packet. So idle connections are prompted to send one, if there is a tunnel. */
   async #wakeCutConnections(links: readonly FaultedLink[]): Promise<void> {
-    const before = this.#cutWays
+    const before = this.#cutLinks
     const cuts = new Map(links.filter(link => link.isRejecting).map(({ from, to }) => [`${from.end}>${to.end}`, from.ranges]))
-    this.#cutWays = new Set(cuts.keys())
-    const ranges = [...new Set([...cuts].flatMap(([way, senders]) => (before.has(way) ? [] : senders)))]
+    this.#cutLinks = new Set(cuts.keys())
+    const ranges = [...new Set([...cuts].flatMap(([link, senders]) => (before.has(link) ? [] : senders)))]
     if (ranges.length === 0) return
-    const connections = (await podConnections()).filter(({ local }) => ranges.some(range => contains(range, local.address)))
+    const connections = (await podConnections()).filter(({ local }) => ranges.some(range => cidrContains(range, local.address)))
     const tunnel = connections.length === 0 ? undefined : await this.openTunnel().catch(() => undefined)
     for (const { local, remote } of connections) tunnel?.send(keepaliveFrame(remote, local))
   }

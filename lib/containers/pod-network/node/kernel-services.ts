@@ -13,7 +13,7 @@ import {
   serviceTable
 } from '../index.js'
 import { batched } from './batched.js'
-import { feed, loadRules } from './cluster-network.js'
+import { loadRules, runWithInput } from './cluster-network.js'
 
 const zonesMax = 65_535
 
@@ -69,18 +69,18 @@ export class KernelServices {
 
   async recent(): Promise<RecentConnection[]> {
     const lists = (['TCP', 'UDP'] as const).map(async transport =>
-      recentConnections(await feed(`nft --json list set ${serviceTable} recent-${transport.toLowerCase()}`, ''), transport)
+      recentConnections(await runWithInput(`nft --json list set ${serviceTable} recent-${transport.toLowerCase()}`, ''), transport)
     )
     return (await Promise.all(lists)).flat()
   }
 
   async #write(): Promise<void> {
-    const wanted = new Map(this.#objects())
+    const desired = new Map(this.#objects())
     const loaded = this.#loaded
-    const commands = [...(loaded === undefined ? [emptyServiceTable(this.#ranges)] : []), ...serviceCommands(loaded ?? new Map(), wanted)]
+    const commands = [...(loaded === undefined ? [emptyServiceTable(this.#ranges)] : []), ...serviceCommands(loaded ?? new Map(), desired)]
     this.#loaded = undefined
     for (const batch of batchesOf(commands)) if (batch !== '') await loadRules(batch)
-    this.#loaded = wanted
+    this.#loaded = desired
   }
 
   /** If two Services claim one address, the first keeps it. */

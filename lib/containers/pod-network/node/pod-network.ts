@@ -12,7 +12,7 @@ import { type PodLink, podLink, podRoutes, podUnlink } from '../index.js'
 export interface NodeShell {
   script(lines: string, input?: string): Promise<unknown>
   /** Registers commands to run when the node stops for any reason. */
-  atEnd(lines: string): void
+  addExitScript(lines: string): void
 }
 
 export class PodNetwork {
@@ -28,7 +28,7 @@ export class PodNetwork {
     this.#markSockets = markSockets
     this.#node = node
     this.#loopback = new AddressTable(portMemory).loopbackRanges()
-    node.atEnd(`ip link del group ${this.#group} 2>/dev/null`)
+    node.addExitScript(`ip link del group ${this.#group} 2>/dev/null`)
   }
 
   /** Sets up `lo`, `eth0` and the routes in the network namespace of the process `pid`. Rejects with the error output of `ip`. */

@@ -3,11 +3,11 @@
 // A child exits when its channel closes, which also happens when this thread is killed. Its namespace and link disappear with it.
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { refusalOf, socketError } from '../../../io/network/index.js'
-import { type Later, portOf } from '../../../runtime/actor/index.js'
+import { errorToRejection, socketError } from '../../../io/network/index.js'
+import { type DeferredReply, definePort } from '../../../runtime/actor/index.js'
 import type { PortLoader } from '../../../runtime/threads/index.js'
 import type { ClientSocketsProtocol } from '../index.js'
-import { feed } from './cluster-network.js'
+import { runWithInput } from './cluster-network.js'
 import { PodNetwork } from './pod-network.js'
 
 /** Beyond this number, the client that was used least recently is closed. */
@@ -60,7 +60,7 @@ interface Reply {
 class Client {
   readonly attached: Promise<void>
   readonly #child: ChildProcess
-  readonly #waiting = new Map<number, (reply: Reply) => void>()
+  readonly #pending = new Map<number, (reply: Reply) => void>()
   #lastId = 0
 
   constructor(network: PodNetwork, address: string) {
@@ -70,9 +70,9 @@ class Client {
       serialization: 'advanced'
     })
     const fail = (): void => {
-      for (const settle of this.#waiting.values()) settle({ code: 'EPIPE' })
+      for (const settle of this.#pending.values()) settle({ code: 'EPIPE' })
     }
-    child.on('message', (reply: Reply & { readonly id: number }) => this.#waiting.get(reply.id)?.(reply))
+    child.on('message', (reply: Reply & { readonly id: number }) => this.#pending.get(reply.id)?.(reply))
     this.#child = child.on('error', fail).on('exit', fail)
     this.attached = this.request('ping', {}).then(() => network.attach(address, address, child.pid as number))
     this.attached.catch(() => this.close())
@@ -85,8 +85,8 @@ class Client {
   request(operation: string, request: object): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const id = ++this.#lastId
-      this.#waiting.set(id, ({ value, code }) => {
-        this.#waiting.delete(id)
+      this.#pending.set(id, ({ value, code }) => {
+        this.#pending.delete(id)
         if (code === undefined) resolve(value)
         else reject(socketError(code, `${operation} failed in the client's process`))
       })
@@ -100,29 +100,29 @@ class Client {
 }
 
 interface Events {
-  finished(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
+  finished(event: { readonly later: DeferredReply<unknown>; readonly outcome: unknown }): void
 }
 
 export const loadClientSockets: PortLoader = async () => services => (_owner, post) => {
-  const network = new PodNetwork(services, { script: (lines, input = '') => feed(lines, input), atEnd: () => undefined })
+  const network = new PodNetwork(services, { script: (lines, input = '') => runWithInput(lines, input), addExitScript: () => undefined })
   const clients = new Map<string, Client>()
   const clientAt = async (address = ''): Promise<Client> => {
-    const known = clients.get(address)
-    const client = known?.isAlive ? known : new Client(network, address)
+    const existing = clients.get(address)
+    const client = existing?.isAlive ? existing : new Client(network, address)
     clients.delete(address)
     for (const [oldest, unused] of clients) if (clients.size >= clientsMax && clients.delete(oldest)) unused.close()
     clients.set(address, client)
     await client.attached
     return client
   }
-  const respond = <R>(ctx: { defer(): Later<R> }, work: Promise<unknown>): Later<R> => {
-    const later = ctx.defer()
-    void work.catch(refusalOf).then(outcome => post('finished', { later, outcome }))
-    return later
+  const respond = <R>(ctx: { defer(): DeferredReply<R> }, work: Promise<unknown>): DeferredReply<R> => {
+    const deferredReply = ctx.defer()
+    void work.catch(errorToRejection).then(outcome => post('finished', { later: deferredReply, outcome }))
+    return deferredReply
   }
   const forward = async (operation: string, request: { readonly from?: string }): Promise<unknown> =>
     (await clientAt(request.from)).request(operation, request)
-  return portOf<ClientSocketsProtocol & Events>({
+  return definePort<ClientSocketsProtocol & Events>({
     name: 'client-sockets',
     on: {
       attach: (ctx, _state, { address }) =>
@@ -133,7 +133,7 @@ export const loadClientSockets: PortLoader = async () => services => (_owner, po
       dial: (ctx, _state, request) => respond(ctx, forward('dial', request)),
       fetch: (ctx, _state, request) => respond(ctx, forward('fetch', request)),
       exchange: (ctx, _state, request) => respond(ctx, forward('exchange', request)),
-      finished: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome)
+      finished: (ctx, _state, { later: deferredReply, outcome }) => ctx.reply(deferredReply, outcome)
     },
     stopping() {
       for (const client of clients.values()) client.close()

@@ -3,9 +3,9 @@
 
 import * as dgram from 'node:dgram'
 import { type MessagePort, parentPort, receiveMessageOnPort } from 'node:worker_threads'
-import { drawArrivals, type LinkCondition } from '../../../runtime/actor/index.js'
-import { DelayLine } from '../../../runtime/threads/index.js'
-import { isTcp, sealFrame, tagOf, tunnelDevice, tunnelSocket } from '../index.js'
+import { type LinkCondition, randomDeliveries } from '../../../runtime/actor/index.js'
+import { DelayQueue } from '../../../runtime/threads/index.js'
+import { finalizeFrame, isTcp, tagOf, tunnelDevice, tunnelSocket } from '../index.js'
 
 export type TunnelCommand =
   | { readonly type: 'add'; readonly tag: number; readonly link: LinkCondition }
@@ -21,16 +21,16 @@ const receiveBufferBytes = 8 << 20
 
 const parent = parentPort as MessagePort
 const socket = dgram.createSocket({ type: 'udp4', recvBufferSize: receiveBufferBytes })
-const delays = new Map<number, { readonly link: LinkCondition; readonly line: DelayLine<Uint8Array> }>()
+const delays = new Map<number, { readonly link: LinkCondition; readonly line: DelayQueue<Uint8Array> }>()
 let queuedBytes = 0
 
 const send = (frame: Uint8Array): void => socket.send(frame, tunnelDevice.port, tunnelDevice.address)
 
 function handleCommand(command: TunnelCommand): void {
   if (command.type === 'send') send(command.frame)
-  else if (command.type === 'add') delays.set(command.tag, { link: command.link, line: new DelayLine(release) })
+  else if (command.type === 'add') delays.set(command.tag, { link: command.link, line: new DelayQueue(release) })
   else {
-    delays.get(command.tag)?.line.hurry(0)
+    delays.get(command.tag)?.line.capDelay(0)
     delays.delete(command.tag)
   }
 }
@@ -40,10 +40,10 @@ function handleFrame(frame: Uint8Array): void {
   // A tag is posted before the kernel uses it, but the event loop may read the socket first.
   if (!delays.has(tag)) for (let next = receiveMessageOnPort(parent); next; next = receiveMessageOnPort(parent)) handleCommand(next.message)
   const delay = delays.get(tag)
-  sealFrame(frame)
+  finalizeFrame(frame)
   if (delay === undefined) return send(frame)
   const bytes = frame.length + packetOverheadBytes
-  for (const { delayMs, isInOrder } of drawArrivals(delay.link, Math.random))
+  for (const { delayMs, isInOrder } of randomDeliveries(delay.link, Math.random))
     if (queuedBytes + bytes <= queuedBytesMax && delay.line.send(frame, delayMs, isInOrder && isTcp(frame))) queuedBytes += bytes
 }
 

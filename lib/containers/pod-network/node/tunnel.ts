@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads'
 import type { LinkCondition } from '../../../runtime/actor/index.js'
 import { withoutPreloads } from '../../../runtime/threads/index.js'
 import { tunnelRemote, tunnelRemoval, tunnelRoutes, tunnelRules, tunnelSysctls } from '../index.js'
-import { feed, loadRules } from './cluster-network.js'
+import { loadRules, runWithInput } from './cluster-network.js'
 import type { TunnelCommand } from './tunnel-worker.js'
 
 const tagsMax = 0xffff
@@ -24,12 +24,12 @@ export class Tunnel {
       await once(worker, 'message')
       worker.unref()
       await loadRules(tunnelRules)
-      await feed('ip -batch -', tunnelRoutes)
-      await feed('bridge -batch -', tunnelRemote)
+      await runWithInput('ip -batch -', tunnelRoutes)
+      await runWithInput('bridge -batch -', tunnelRemote)
       for (const [name, value] of Object.entries(tunnelSysctls)) fs.writeFileSync(`/proc/sys/net/${name}`, value)
       return new Tunnel(worker)
     } catch (error) {
-      await Promise.all([worker.terminate(), feed(`${tunnelRemoval}; true`, '')])
+      await Promise.all([worker.terminate(), runWithInput(`${tunnelRemoval}; true`, '')])
       throw error
     }
   }
@@ -40,11 +40,11 @@ export class Tunnel {
 
   /** Returns the tag with which the kernel must mark the packets that are to get this delay. */
   tagFor(link: LinkCondition): number {
-    const wanted = JSON.stringify(link)
-    for (const [tag, condition] of this.#conditions) if (condition === wanted) return tag
+    const key = JSON.stringify(link)
+    for (const [tag, condition] of this.#conditions) if (condition === key) return tag
     do this.#lastTag = (this.#lastTag % tagsMax) + 1
     while (this.#conditions.has(this.#lastTag))
-    this.#conditions.set(this.#lastTag, wanted)
+    this.#conditions.set(this.#lastTag, key)
     this.#post({ type: 'add', tag: this.#lastTag, link })
     return this.#lastTag
   }

@@ -11,7 +11,7 @@ import type { ProgramRun } from '../index.js'
 import { writeFiles, writeProjected } from './projected-folder.js'
 
 const accountPath = '/var/run/secrets/kubernetes.io/serviceaccount'
-const lastWordsBytesMax = 4096
+const terminationMessageBytesMax = 4096
 
 export class ProgramFiles {
   readonly folder: string
@@ -35,20 +35,21 @@ export class ProgramFiles {
   /** Sets up the container's mounts, and throws if one is not possible. */
   mount(folders: ProgramRun['folders']): void {
     const { mounts, volumes, terminationMessagePath } = this.#config
-    const outerFirst = mounts.map(mount => ({ ...mount, at: this.#located(mount.path) })).sort((a, b) => a.at.length - b.at.length)
-    const words = path.dirname(this.#located(terminationMessagePath))
-    const made = outerFirst.some(({ at }) => `${words}/`.startsWith(`${at}/`)) || !words.startsWith(this.#root)
-    if (!made) fs.mkdirSync(words, { recursive: true })
-    for (const { at, volume: name, subPath = '', path: asked } of outerFirst) {
-      const volume = volumes.find(one => one.name === name)
+    const outerFirst = mounts.map(mount => ({ ...mount, at: this.#hostPath(mount.path) })).sort((a, b) => a.at.length - b.at.length)
+    const terminationLogFolder = path.dirname(this.#hostPath(terminationMessagePath))
+    const skipsFolder =
+      outerFirst.some(({ at }) => `${terminationLogFolder}/`.startsWith(`${at}/`)) || !terminationLogFolder.startsWith(this.#root)
+    if (!skipsFolder) fs.mkdirSync(terminationLogFolder, { recursive: true })
+    for (const { at, volume: name, subPath = '', path: mountPath } of outerFirst) {
+      const volume = volumes.find(candidate => candidate.name === name)
       if (volume === undefined || volume.filesystem === 'cgroup2') continue
       if (at === this.#root || this.#crossesLink(path.dirname(at)))
-        throw new Error(`a host program cannot have a mount at ${asked}, inside another volume`)
+        throw new Error(`a host program cannot have a mount at ${mountPath}, inside another volume`)
       fs.mkdirSync(path.dirname(at), { recursive: true })
       fs.rmSync(at, { recursive: true, force: true }) // A mount hides any existing content.
       const folder = Object.hasOwn(folders, name) ? folders[name] : undefined
       if (folder !== undefined) fs.symlinkSync(path.join(folder, path.resolve('/', subPath)), at)
-      else if (subPath !== '') this.#takePart(volume, subPath, at)
+      else if (subPath !== '') this.#copySubPath(volume, subPath, at)
       else {
         writeProjected(at, volume)
         this.#projected.push({ volume: name, at })
@@ -65,7 +66,7 @@ export class ProgramFiles {
    * renewals take effect.
    */
   writeKubeconfig(server: string): string | undefined {
-    const account = this.#located(accountPath)
+    const account = this.#hostPath(accountPath)
     if (!this.#projected.some(({ at }) => at === account)) return undefined
     const file = path.join(this.folder, 'kubeconfig')
     const name = 'kabuki'
@@ -86,12 +87,12 @@ export class ProgramFiles {
    * Reads the file at `terminationMessagePath`. It does not follow symlinks, because any user who can read the pod sees
    * the content.
    */
-  lastWords(): Uint8Array | undefined {
-    const file = this.#located(this.#config.terminationMessagePath)
+  readTerminationMessage(): Uint8Array | undefined {
+    const file = this.#hostPath(this.#config.terminationMessagePath)
     try {
       if (this.#crossesLink(file) || !fs.statSync(file).isFile()) return undefined
       const descriptor = fs.openSync(file, 'r')
-      const bytes = new Uint8Array(lastWordsBytesMax)
+      const bytes = new Uint8Array(terminationMessageBytesMax)
       const count = fs.readSync(descriptor, bytes, 0, bytes.length, Math.max(0, fs.fstatSync(descriptor).size - bytes.length))
       fs.closeSync(descriptor)
       return bytes.slice(0, count)
@@ -101,15 +102,15 @@ export class ProgramFiles {
   }
 
   /** A `subPath` mount is a snapshot, and does not receive updates. */
-  #takePart(volume: VolumeFiles, subPath: string, at: string): void {
-    const whole = fs.mkdtempSync(path.join(this.folder, 'volume-'))
-    writeFiles(whole, volume)
-    const part = path.join(whole, path.resolve('/', subPath))
-    if (fs.existsSync(part)) fs.renameSync(part, at)
+  #copySubPath(volume: VolumeFiles, subPath: string, at: string): void {
+    const volumeCopy = fs.mkdtempSync(path.join(this.folder, 'volume-'))
+    writeFiles(volumeCopy, volume)
+    const source = path.join(volumeCopy, path.resolve('/', subPath))
+    if (fs.existsSync(source)) fs.renameSync(source, at)
     else fs.mkdirSync(at)
   }
 
-  #located(inContainer: string): string {
+  #hostPath(inContainer: string): string {
     return path.resolve(this.#root, `.${path.resolve('/', inContainer)}`)
   }
 

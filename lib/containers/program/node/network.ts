@@ -19,7 +19,7 @@ import {
 import { openTcp, Pipe } from '../../../io/sockets/node/index.js'
 import type { ContainerConfig, MovedPort } from '../../../kubernetes/kubelet/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
-import { forwarded, portVariables, programPorts } from '../index.js'
+import { portVariables, programPorts, rewriteServiceAddresses } from '../index.js'
 
 type Env = Readonly<Record<string, string>>
 
@@ -49,33 +49,36 @@ export class ProgramNetwork {
     if (ports.length === 0) this.notes.push(`Container ${name} declares no port, so the cluster cannot reach its PORT`)
     const claims = new Map<number, ClaimedPort>()
     for (const { port, transport } of ports) {
-      const known = transport === 'TCP' && !claims.has(port) ? this.#network.addresses.placeOf(transport, pod.ip, port) : undefined
+      const existing = transport === 'TCP' && !claims.has(port) ? this.#network.addresses.placeOf(transport, pod.ip, port) : undefined
       // Check the port itself, because a thread that died may have left a stale entry in the table.
-      if (known !== undefined && !(await isPortFree(known.address, known.port))) throw new Error(`port ${port} of the pod is in use`)
+      if (existing !== undefined && !(await isPortFree(existing.address, existing.port)))
+        throw new Error(`port ${port} of the pod is in use`)
       const claim = claims.get(port) ?? (await this.#claim())
       claims.set(port, claim)
       // A claim binds the UDP port, so it must be released before the program can use it.
       if (transport === 'UDP') await claim.release()
-      await this.#lead({ transport, port, at: { address: loopback, port: claim.port } })
+      await this.#registerPort({ transport, port, at: { address: loopback, port: claim.port } })
     }
-    const onHost = new Map([...claims].map(([port, claim]) => [port, claim.port]))
-    const [first = (await this.#claim()).port] = onHost.values()
-    return { ...portVariables(ports, onHost), PORT: String(first) }
+    const hostPorts = new Map([...claims].map(([port, claim]) => [port, claim.port]))
+    const [first = (await this.#claim()).port] = hostPorts.values()
+    return { ...portVariables(ports, hostPorts), PORT: String(first) }
   }
 
   /** Opens a local forwarder for each Service in the environment or arguments, and returns both with the addresses rewritten. */
-  async forward(args: readonly string[]): Promise<ReturnType<typeof forwarded>> {
+  async forward(args: readonly string[]): Promise<ReturnType<typeof rewriteServiceAddresses>> {
     const { env, name } = this.#config
-    const wanted = new Map<string, { readonly host: string; readonly port: number }>()
-    forwarded(env, args, (host, port) => void wanted.set(joinHostPort(host, port), { host, port }))
-    if (wanted.size > forwardsMax) throw new Error(`the pod refers to over ${forwardsMax} Service ports: set enableServiceLinks to false`)
-    const ways = new Map<string, number>()
-    for (const [key, { host, port }] of wanted) {
-      const own = await this.#listen(loopback, 0, socket => void this.#dial(socket, host, port))
-      ways.set(key, own)
-      if (net.isIP(host) === 0) this.notes.push(`Container ${name} is given ${loopback}:${own} instead of ${key}, and reaches it there`)
+    const destinations = new Map<string, { readonly host: string; readonly port: number }>()
+    rewriteServiceAddresses(env, args, (host, port) => void destinations.set(joinHostPort(host, port), { host, port }))
+    if (destinations.size > forwardsMax)
+      throw new Error(`the pod refers to over ${forwardsMax} Service ports: set enableServiceLinks to false`)
+    const localPorts = new Map<string, number>()
+    for (const [key, { host, port }] of destinations) {
+      const localPort = await this.#listen(loopback, 0, socket => void this.#dial(socket, host, port))
+      localPorts.set(key, localPort)
+      if (net.isIP(host) === 0)
+        this.notes.push(`Container ${name} is given ${loopback}:${localPort} instead of ${key}, and reaches it there`)
     }
-    return forwarded(env, args, (host, port) => ways.get(joinHostPort(host, port)))
+    return rewriteServiceAddresses(env, args, (host, port) => localPorts.get(joinHostPort(host, port)))
   }
 
   close(): void {
@@ -91,7 +94,7 @@ export class ProgramNetwork {
     return claim
   }
 
-  async #lead(moved: MovedPort): Promise<void> {
+  async #registerPort(moved: MovedPort): Promise<void> {
     const { transport, port, at } = moved
     const { addresses } = this.#network
     const { ip } = this.#config.pod

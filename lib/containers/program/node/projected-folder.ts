@@ -14,9 +14,11 @@ export function writeProjected(directory: string, { files, modes = {} }: Pick<Vo
 
 /** Writes files into a directory. No path can escape it, and every file is readable by its owner. */
 export function writeFiles(directory: string, { files, modes = {} }: Pick<VolumeFiles, 'files' | 'modes'>): void {
-  for (const [at, content] of Object.entries(files)) {
-    const file = path.join(directory, path.resolve('/', at))
+  for (const [relativePath, content] of Object.entries(files)) {
+    const file = path.join(directory, path.resolve('/', relativePath))
     fs.mkdirSync(path.dirname(file), { recursive: true })
-    fs.writeFileSync(file, content, { mode: (((Object.hasOwn(modes, at) ? modes[at] : undefined) ?? 0o644) & 0o777) | 0o400 })
+    fs.writeFileSync(file, content, {
+      mode: (((Object.hasOwn(modes, relativePath) ? modes[relativePath] : undefined) ?? 0o644) & 0o777) | 0o400
+    })
   }
 }

@@ -2,13 +2,13 @@
 
 import { createHash } from 'node:crypto'
 
-export interface Hashing {
+export interface Hasher {
   add(bytes: Uint8Array): void
   digest(): string
 }
 
 /** Creates a hasher with the same algorithm as the digest `like`. */
-export function hashFor(like = 'sha256:'): Hashing {
+export function hashFor(like = 'sha256:'): Hasher {
   const algorithm = like.startsWith('sha512:') ? 'sha512' : 'sha256'
   const hash = createHash(algorithm)
   return { add: bytes => hash.update(bytes), digest: () => `${algorithm}:${hash.digest('hex')}` }
@@ -20,13 +20,13 @@ export function digestOf(bytes: Uint8Array | string, like?: string): string {
   return hash.digest()
 }
 
-export async function* hashed(chunks: AsyncIterable<Uint8Array>, hash: Hashing): AsyncGenerator<Uint8Array> {
+export async function* hashChunks(chunks: AsyncIterable<Uint8Array>, hash: Hasher): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
     hash.add(chunk)
     yield chunk
   }
 }
 
-export function checkDigest(found: string, expected: string): void {
-  if (found !== expected) throw new Error(`unexpected commit digest ${found}, expected ${expected}: failed precondition`)
+export function checkDigest(actual: string, expected: string): void {
+  if (actual !== expected) throw new Error(`unexpected commit digest ${actual}, expected ${expected}: failed precondition`)
 }

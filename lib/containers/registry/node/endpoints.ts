@@ -4,11 +4,11 @@
 // therefore never direct the client to plain HTTP, to an unverified certificate or to the host itself. Only the user's
 // configuration can allow those.
 
-import { isInRange, parseIp, parseIpRange, scopeOf } from '../../../runtime/std/index.js'
+import { ipScopeOf, isInRange, parseIp, parseIpRange } from '../../../runtime/std/index.js'
 
 export type Env = Readonly<Record<string, string | undefined>>
 
-export interface Endpoint {
+export interface RegistryEndpoint {
   /** The registry name under which this endpoint's credentials are stored. */
   readonly registry: string
   /** The base URL, which ends with `/v2/` or with a mirror's path below that. */
@@ -18,19 +18,19 @@ export interface Endpoint {
   readonly isMirror: boolean
 }
 
-const listIn = (text = ''): string[] => text.split(/[\s,]+/).filter(Boolean)
+const splitList = (text = ''): string[] => text.split(/[\s,]+/).filter(Boolean)
 export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '')
 export const portOf = (url: URL): number => Number(url.port || (url.protocol === 'https:' ? 443 : 80))
 export const isLocalName = (host: string): boolean => /(^|\.)localhost\.?$/.test(host)
 
-function scopeOfHost(url: URL): ReturnType<typeof scopeOf> {
+function scopeOfHost(url: URL): ReturnType<typeof ipScopeOf> {
   const ip = parseIp(hostOf(url))
-  return isLocalName(url.hostname) ? 'loopback' : ip && scopeOf(ip)
+  return isLocalName(url.hostname) ? 'loopback' : ip && ipScopeOf(ip)
 }
 
 /** Returns the mirrors in the configured order, followed by the registry itself. */
-export function endpointsOf(registry: string, env: Env): readonly Endpoint[] {
-  const endpoint = (address: string, isMirror: boolean): Endpoint => {
+export function endpointsOf(registry: string, env: Env): readonly RegistryEndpoint[] {
+  const endpoint = (address: string, isMirror: boolean): RegistryEndpoint => {
     const text = address.includes('://') ? address : `https://${address}`
     const url = URL.canParse(text) ? new URL(text) : undefined
     if (url === undefined || !/^https?:$/.test(url.protocol) || url.username !== '')
@@ -39,9 +39,9 @@ export function endpointsOf(registry: string, env: Env): readonly Endpoint[] {
     const isInsecure = scopeOfHost(url) === 'loopback' || isListedInsecure(url, env)
     return { registry: isMirror ? url.host : registry, url, isInsecure, isMirror }
   }
-  const mirrors = listIn(env.KABUKI_REGISTRY_MIRRORS)
+  const mirrors = splitList(env.KABUKI_REGISTRY_MIRRORS)
     .map(entry => (entry.includes('=') ? entry.split('=') : ['docker.io', entry]))
-    .filter(([of]) => of === registry || of === '*')
+    .filter(([mirroredRegistry]) => mirroredRegistry === registry || mirroredRegistry === '*')
   return [
     ...mirrors.map(([, url = '']) => endpoint(url, true)),
     endpoint(registry === 'docker.io' ? 'registry-1.docker.io' : registry, false)
@@ -49,7 +49,7 @@ export function endpointsOf(registry: string, env: Env): readonly Endpoint[] {
 }
 
 /** Throws unless a redirect or a challenge's realm may point to this URL. The result says whether to skip certificate verification. */
-export function checkTarget(url: URL, from: Endpoint, env: Env): { readonly isInsecure: boolean } {
+export function checkTarget(url: URL, from: RegistryEndpoint, env: Env): { readonly isInsecure: boolean } {
   if (!/^https?:$/.test(url.protocol)) throw new Error('the registry points to an address that is neither HTTP nor HTTPS')
   if (url.origin === from.url.origin) return from
   if (isListedInsecure(url, env)) return { isInsecure: true }
@@ -61,7 +61,7 @@ export function checkTarget(url: URL, from: Endpoint, env: Env): { readonly isIn
 
 /** As in Docker's `insecure-registries`, an entry is `host`, `host:port` or a CIDR range. */
 const isListedInsecure = (url: URL, env: Env): boolean =>
-  listIn(env.KABUKI_INSECURE_REGISTRIES?.toLowerCase())
+  splitList(env.KABUKI_INSECURE_REGISTRIES?.toLowerCase())
     .map(entry => entry.replace(/^https?:\/\/|\/$/g, ''))
     .some(entry => entry === url.host || entry === `${url.hostname}:${portOf(url)}` || isInRangeOf(entry, url))
 
@@ -73,10 +73,10 @@ function isInRangeOf(entry: string, url: URL): boolean {
 /** Reads the proxy variables as Go does (golang.org/x/net/http/httpproxy), which matches Docker and containerd. */
 export function proxyFor(url: URL, env: Env): URL | undefined {
   const name = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'
-  const given = env[name] || env[name.toLowerCase()]
-  if (!given || scopeOfHost(url) === 'loopback') return undefined
-  if (listIn((env.NO_PROXY || env.no_proxy)?.toLowerCase()).some(entry => isExempt(url, entry))) return undefined
-  const text = given.includes('://') ? given : `http://${given}`
+  const proxy = env[name] || env[name.toLowerCase()]
+  if (!proxy || scopeOfHost(url) === 'loopback') return undefined
+  if (splitList((env.NO_PROXY || env.no_proxy)?.toLowerCase()).some(entry => isExempt(url, entry))) return undefined
+  const text = proxy.includes('://') ? proxy : `http://${proxy}`
   if (!/^https?:/i.test(text) || !URL.canParse(text)) throw new Error(`${name} must be a URL that begins with http:// or https://`)
   return new URL(text)
 }

@@ -4,20 +4,20 @@
 import { open } from 'node:fs/promises'
 import { type Descriptor, isDigest, manifestBytesMax, manifestTypes } from '../index.js'
 import { checkDigest, digestOf, hashFor } from './digest.js'
-import { bytesOf, Denied, type Session, triesMax, unexpected } from './session.js'
-import { NetworkError, type Response } from './transport.js'
+import { AccessDeniedError, type RegistrySession, readBody, triesMax, unexpectedStatusError } from './session.js'
+import { NetworkError, type RegistryResponse } from './transport.js'
 
 const accept = `${manifestTypes.join(', ')}, */*`
 /** How often one blob download may resume, provided that each attempt makes progress. */
 const resumesMax = 100
 
 export class Repository {
-  readonly #session: Session
+  readonly #session: RegistrySession
   readonly #path: string
   readonly #query: string
 
   /** If the endpoint is a mirror, `mirrored` is the name of the original registry. */
-  constructor(session: Session, path: string, mirrored?: string) {
+  constructor(session: RegistrySession, path: string, mirrored?: string) {
     this.#session = session
     this.#path = path
     this.#query = mirrored === undefined ? '' : `?ns=${encodeURIComponent(mirrored)}`
@@ -38,18 +38,18 @@ export class Repository {
     for (let tries = 1; ; tries++) {
       const response = await this.#get(`manifests/${reference}`, { accept }, name)
       try {
-        const bytes = await bytesOf(response, manifestBytesMax)
+        const bytes = await readBody(response, manifestBytesMax)
         if (isDigest(reference)) checkDigest(digestOf(bytes, reference), reference)
         return bytes
       } catch (error) {
         if (!(error instanceof NetworkError) || tries === triesMax) throw error
       }
-      await this.#session.wait(tries)
+      await this.#session.backOff(tries)
     }
   }
 
-  /** Downloads a blob to a new file, and resumes if the connection breaks. `tell` receives the number of bytes so far. */
-  async download({ digest, size }: Descriptor, file: string, tell: (bytes: number) => void): Promise<void> {
+  /** Downloads a blob to a new file, and resumes if the connection breaks. `onProgress` receives the number of bytes so far. */
+  async download({ digest, size }: Descriptor, file: string, onProgress: (bytes: number) => void): Promise<void> {
     const handle = await open(file, 'wx', 0o600)
     let [hash, done, furthest] = [hashFor(digest), 0, 0]
     try {
@@ -63,7 +63,7 @@ export class Repository {
             for (let at = 0; at < chunk.length; ) at += (await handle.write(chunk, at, chunk.length - at, done + at)).bytesWritten
             hash.add(chunk)
             done += chunk.length
-            tell(done)
+            onProgress(done)
           }
         } catch (error) {
           if (!(error instanceof NetworkError)) throw error
@@ -72,7 +72,7 @@ export class Repository {
         if (done === size) break
         if (done > furthest) [furthest, tries] = [done, 1]
         if (tries === triesMax || resumes === resumesMax) throw failure
-        await this.#session.wait(tries)
+        await this.#session.backOff(tries)
       }
     } finally {
       await handle.close()
@@ -80,15 +80,15 @@ export class Repository {
     checkDigest(hash.digest(), digest)
   }
 
-  async #get(path: string, headers: Record<string, string>, name: string): Promise<Response> {
+  async #get(path: string, headers: Record<string, string>, name: string): Promise<RegistryResponse> {
     const response = await this.#send('GET', path, headers)
     if (response.status === 200 || (response.status === 206 && 'range' in headers)) return response
-    if (response.status !== 404) throw await unexpected('GET', response)
+    if (response.status !== 404) throw await unexpectedStatusError('GET', response)
     response.discard()
-    throw new Denied(`${name}: not found`) // Some registries return 404 for content that the caller may not access.
+    throw new AccessDeniedError(`${name}: not found`) // Some registries return 404 for content that the caller may not access.
   }
 
-  #send(method: 'HEAD' | 'GET', path: string, headers: Record<string, string>): Promise<Response> {
+  #send(method: 'HEAD' | 'GET', path: string, headers: Record<string, string>): Promise<RegistryResponse> {
     return this.#session.send(method, `${this.#path}/${path}${this.#query}`, headers)
   }
 }

@@ -13,14 +13,14 @@ import { type Env, hostOf, isLocalName, portOf, proxyFor } from './endpoints.js'
 
 export type Dial = (host: string, port: number, signal: AbortSignal) => Promise<Duplex>
 
-export interface Request {
+export interface RegistryRequest {
   readonly method: 'HEAD' | 'GET' | 'POST'
   readonly url: URL
   readonly headers: Readonly<Record<string, string>>
   readonly body?: string
 }
 
-export interface Response {
+export interface RegistryResponse {
   readonly url: URL
   readonly status: number
   readonly headers: IncomingHttpHeaders
@@ -33,21 +33,21 @@ export class NetworkError extends Error {
    * True if the connection broke or stalled. A refused connection or an unknown host is not retried here, and is left
    * to the kubelet's back-off.
    */
-  readonly isPassing: boolean
+  readonly isTransient: boolean
 
-  constructor({ method, url }: Request, cause: unknown) {
+  constructor({ method, url }: RegistryRequest, cause: unknown) {
     const { code = '', message } = cause as NodeJS.ErrnoException
     super(
-      `failed to do request: ${method[0]}${method.slice(1).toLowerCase()} "${shown(url)}": ${inGoWords(code, url) ?? (message || code)}`
+      `failed to do request: ${method[0]}${method.slice(1).toLowerCase()} "${redactUrl(url)}": ${goErrorMessage(code, url) ?? (message || code)}`
     )
-    this.isPassing = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'ERR_STREAM_PREMATURE_CLOSE'].includes(code)
+    this.isTransient = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'ERR_STREAM_PREMATURE_CLOSE'].includes(code)
   }
 }
 
 /** Formats a URL without its query, which may contain a CDN signature. */
-export const shown = (url: URL): string => `${url.origin}${url.pathname}`.slice(0, 400)
+export const redactUrl = (url: URL): string => `${url.origin}${url.pathname}`.slice(0, 400)
 
-function inGoWords(code: string, url: URL): string | undefined {
+function goErrorMessage(code: string, url: URL): string | undefined {
   const insecure = `add ${url.host} to KABUKI_INSECURE_REGISTRIES`
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return `dial tcp: lookup ${url.hostname}: no such host`
   if (code === 'ECONNREFUSED') return `dial tcp ${url.hostname}:${portOf(url)}: connect: connection refused`
@@ -56,7 +56,7 @@ function inGoWords(code: string, url: URL): string | undefined {
   return undefined
 }
 
-export class Transport {
+export class RegistryTransport {
   readonly #agents = new Map<string, Agent>()
   readonly #sockets = new Set<Duplex>()
   readonly #env: Env
@@ -81,21 +81,21 @@ export class Transport {
   }
 
   /** Sends a request. Both the promise and the response body can fail with a `NetworkError`. */
-  async send(asked: Request, isInsecure: boolean): Promise<Response> {
+  async send(options: RegistryRequest, isInsecure: boolean): Promise<RegistryResponse> {
     this.closed.throwIfAborted()
-    const { method, url, body } = asked
+    const { method, url, body } = options
     const proxy = proxyFor(url, this.#env)
     const isForwarded = proxy !== undefined && url.protocol === 'http:'
     const outgoing = request({
       agent: this.#agentFor(url, proxy, isInsecure),
       method,
       path: `${isForwarded ? url.origin : ''}${url.pathname}${url.search}`,
-      headers: { host: url.host, 'user-agent': 'kabuki', ...(isForwarded && proxyHeaders(proxy)), ...asked.headers }
+      headers: { host: url.host, 'user-agent': 'kabuki', ...(isForwarded && proxyHeaders(proxy)), ...options.headers }
     })
-    const answered = new Promise<IncomingMessage>((resolve, reject) => outgoing.on('response', resolve).on('error', reject).end(body))
-    const incoming = await this.#inTime(asked, answered, outgoing)
+    const responded = new Promise<IncomingMessage>((resolve, reject) => outgoing.on('response', resolve).on('error', reject).end(body))
+    const incoming = await this.#withStallTimeout(options, responded, outgoing)
     const chunks = incoming.on('error', () => undefined)[Symbol.asyncIterator]()
-    const next = () => this.#inTime(asked, chunks.next(), outgoing)
+    const next = () => this.#withStallTimeout(options, chunks.next(), outgoing)
     const discard = (): void => void (incoming.complete || method === 'HEAD' ? incoming.resume() : incoming.destroy())
     return { url, status: incoming.statusCode ?? 0, headers: incoming.headers, body: { [Symbol.asyncIterator]: () => ({ next }) }, discard }
   }
@@ -104,7 +104,7 @@ export class Transport {
    * Rejects on a stall or on close. This must be done explicitly, because a request that is still waiting for its
    * connection emits no event when it is destroyed.
    */
-  #inTime<T>(asked: Request, step: Promise<T>, outgoing: { destroy(): void }): Promise<T> {
+  #withStallTimeout<T>(options: RegistryRequest, step: Promise<T>, outgoing: { destroy(): void }): Promise<T> {
     return new Promise((resolve, reject) => {
       const end = (): void => {
         clearTimeout(timer)
@@ -113,7 +113,7 @@ export class Transport {
       const fail = (cause: unknown): void => {
         end()
         outgoing.destroy()
-        reject(this.closed.reason ?? new NetworkError(asked, cause))
+        reject(this.closed.reason ?? new NetworkError(options, cause))
       }
       const stalled = () => fail({ code: 'ETIMEDOUT', message: `no progress in ${this.#stallMs / 1000}s: i/o timeout` })
       const timer = setTimeout(stalled, this.#stallMs)
@@ -126,8 +126,8 @@ export class Transport {
     const agent =
       this.#agents.get(url.origin) ??
       Object.assign(new Agent({ keepAlive: true }), {
-        createConnection: (_: unknown, made: (error: unknown, socket?: Duplex) => void): void =>
-          void this.#connect(url, proxy, isInsecure).then(socket => made(null, socket), made)
+        createConnection: (_: unknown, callback: (error: unknown, socket?: Duplex) => void): void =>
+          void this.#connect(url, proxy, isInsecure).then(socket => callback(null, socket), callback)
       })
     this.#agents.set(url.origin, agent)
     return agent
@@ -135,28 +135,28 @@ export class Transport {
 
   async #connect(url: URL, proxy: URL | undefined, isInsecure: boolean): Promise<Duplex> {
     const dial = async (to: URL) =>
-      this.#kept(await this.#dial(isLocalName(to.hostname) ? 'localhost' : hostOf(to), portOf(to), this.closed))
-    if (proxy === undefined) return this.#secured(await dial(url), url, isInsecure)
+      this.#track(await this.#dial(isLocalName(to.hostname) ? 'localhost' : hostOf(to), portOf(to), this.closed))
+    if (proxy === undefined) return this.#startTls(await dial(url), url, isInsecure)
     const socket = await dial(proxy)
-      .then(plain => this.#secured(plain, proxy, false))
+      .then(plain => this.#startTls(plain, proxy, false))
       .catch(error => Promise.reject(new Error(`proxyconnect tcp ${proxy.host}: ${error.code ?? error.message}`)))
     if (url.protocol === 'http:') return socket
     const path = `${url.hostname}:${portOf(url)}`
     const tunnel = request({ createConnection: () => socket, method: 'CONNECT', path, headers: { host: path, ...proxyHeaders(proxy) } })
     const [{ statusCode }] = await once(tunnel.end(), 'connect')
     if (statusCode !== 200) throw new Error(`the proxy ${proxy.host} returned ${statusCode}`)
-    return this.#secured(socket, url, isInsecure)
+    return this.#startTls(socket, url, isInsecure)
   }
 
-  async #secured(socket: Duplex, url: URL, isInsecure: boolean): Promise<Duplex> {
+  async #startTls(socket: Duplex, url: URL, isInsecure: boolean): Promise<Duplex> {
     if (url.protocol === 'http:') return socket
     const host = hostOf(url)
-    const secure = this.#kept(connectTls({ socket, host, rejectUnauthorized: !isInsecure, ...(isIP(host) === 0 && { servername: host }) }))
+    const secure = this.#track(connectTls({ socket, host, rejectUnauthorized: !isInsecure, ...(isIP(host) === 0 && { servername: host }) }))
     await once(secure, 'secureConnect')
     return secure
   }
 
-  #kept(socket: Duplex): Duplex {
+  #track(socket: Duplex): Duplex {
     this.#sockets.add(socket)
     socket.on('error', () => undefined).on('close', () => this.#sockets.delete(socket))
     if (this.closed.aborted) socket.destroy()
@@ -165,7 +165,8 @@ export class Transport {
   }
 }
 
-export const basic = (username: string, password: string): string => `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
+export const basicAuthHeader = (username: string, password: string): string =>
+  `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
 
 const proxyHeaders = ({ username, password }: URL): Record<string, string> =>
-  username === '' ? {} : { 'proxy-authorization': basic(percentDecoded(username), percentDecoded(password)) }
+  username === '' ? {} : { 'proxy-authorization': basicAuthHeader(percentDecoded(username), percentDecoded(password)) }

@@ -4,23 +4,23 @@ import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import * as path from 'node:path'
-import { savedText } from '../../../runtime/std/index.js'
-import { type Credentials, type Login, loginFor, objectIn } from '../index.js'
+import { decodeTextFile } from '../../../runtime/std/index.js'
+import { loginFor, parseJsonObject, type RegistryCredentials, type RegistryLogin } from '../index.js'
 import type { Env } from './endpoints.js'
 
 /** Runs a program as the user. Fails if it cannot be started. */
-export type Run = (argv: readonly string[], input: string) => Promise<{ readonly code: number; readonly stdout: string }>
+export type CommandRunner = (argv: readonly string[], input: string) => Promise<{ readonly code: number; readonly stdout: string }>
 
 export interface UserLogin {
-  readonly credentials?: Credentials | undefined
+  readonly credentials?: RegistryCredentials | undefined
   /** The reason why credentials could not be read. This does not prevent pulling a public image. */
   readonly problem?: string
 }
 
 const helperMsMax = 60_000
 
-const runHere =
-  (env: Env): Run =>
+const runAsChild =
+  (env: Env): CommandRunner =>
   ([program = '', ...args], input) =>
     new Promise((resolve, reject) => {
       const child = execFile(program, args, { env, timeout: helperMsMax, killSignal: 'SIGKILL' }, (error, stdout) =>
@@ -29,11 +29,11 @@ const runHere =
       child.stdin?.on('error', () => undefined).end(input)
     })
 
-export async function userLogin(registry: string, env: Env, run = runHere(env)): Promise<UserLogin> {
-  let login: Login
+export async function loadUserLogin(registry: string, env: Env, run = runAsChild(env)): Promise<UserLogin> {
+  let login: RegistryLogin
   try {
     const file = path.join(env.DOCKER_CONFIG || path.join(env.HOME || homedir(), '.docker'), 'config.json')
-    login = loginFor(savedText(await readFile(file)), registry)
+    login = loginFor(decodeTextFile(await readFile(file)), registry)
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
     return code === 'ENOENT' ? {} : { problem: `Docker’s config.json cannot be read: ${code ?? message}` }
@@ -45,7 +45,7 @@ export async function userLogin(registry: string, env: Env, run = runHere(env)):
     const { code, stdout } = await run([program, 'get'], helper.server)
     if (code !== 0 && /credentials not found/.test(stdout)) return { credentials }
     if (code !== 0) return { credentials, problem: `${program} failed: try \`echo ${helper.server} | ${program} get\`` }
-    const { Username, Secret } = objectIn(stdout, 'its answer')
+    const { Username, Secret } = parseJsonObject(stdout, 'its answer')
     if (typeof Username !== 'string' || typeof Secret !== 'string' || Secret === '') return { credentials }
     return { credentials: Username === '<token>' ? { identityToken: Secret } : { username: Username, password: Secret } }
   } catch (error) {

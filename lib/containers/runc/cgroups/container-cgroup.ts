@@ -5,13 +5,13 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { ContainerResources, RuntimeEvent } from '../../../kubernetes/kubelet/index.js'
-import { unless } from '../../directories/index.js'
-import { type Cgroup, type Delegation, membersOf } from './delegation.js'
-import { numberIn, settingsOf, unenforced } from './limits.js'
-import { textOf, type Usage, usageOfProcesses } from './processes.js'
+import { ignoreErrors } from '../../directories/index.js'
+import { type Cgroup, cgroupPids, type Delegation } from './delegation.js'
+import { cgroupSettings, parseCounter, unenforcedLimitsMessage } from './limits.js'
+import { readFileOrEmpty, type Usage, usageOfProcesses } from './processes.js'
 
 const removalTriesMax = 200
-const betweenTriesMs = 10
+const retryIntervalMs = 10
 
 export class ContainerCgroup {
   /** The value for `linux.cgroupsPath`, or undefined if the container has no cgroup. */
@@ -50,17 +50,17 @@ export class ContainerCgroup {
   }
 
   #unenforced(resources: ContainerResources): string | undefined {
-    const what = unenforced(resources, controller => this.#cgroup?.controllers[controller] !== undefined)
-    return what && `${what}: ${this.#advice}`
+    const message = unenforcedLimitsMessage(resources, controller => this.#cgroup?.controllers[controller] !== undefined)
+    return message && `${message}: ${this.#advice}`
   }
 
   #write(resources: ContainerResources): void {
     if (this.#cgroup === undefined) return
-    for (const { controller, file, value, isOptional } of settingsOf(this.#cgroup.version, resources)) {
+    for (const { controller, file, value, isOptional } of cgroupSettings(this.#cgroup.version, resources)) {
       const directory = this.#cgroup.controllers[controller]
       if (directory === undefined) continue
       try {
-        unless(isOptional ? ['ENOENT', 'ENOTSUP'] : [], () => fs.writeFileSync(path.join(directory, file), value, { flag: 'r+' }))
+        ignoreErrors(isOptional ? ['ENOENT', 'ENOTSUP'] : [], () => fs.writeFileSync(path.join(directory, file), value, { flag: 'r+' }))
       } catch (error) {
         throw new Error(`the kernel rejected ${value} for ${file} of the container's cgroup (${(error as NodeJS.ErrnoException).code})`)
       }
@@ -69,7 +69,7 @@ export class ContainerCgroup {
 
   /** Returns true if the OOM killer has killed any process in the container. */
   wasOomKilled(): boolean {
-    return numberIn(this.#read('memory', this.#cgroup?.version === 2 ? 'memory.events' : 'memory.oom_control'), 'oom_kill') > 0
+    return parseCounter(this.#read('memory', this.#cgroup?.version === 2 ? 'memory.events' : 'memory.oom_control'), 'oom_kill') > 0
   }
 
   /** `pid` is the container's main process, in the node's PID namespace. */
@@ -84,7 +84,7 @@ export class ContainerCgroup {
 
   #cpuSeconds(): number | undefined {
     // cgroup v2 reports CPU usage even without the cpu controller.
-    if (this.#cgroup?.version === 2) return numberIn(textOf(`${this.#cgroup.directories[0]}/cpu.stat`), 'usage_usec') / 1e6
+    if (this.#cgroup?.version === 2) return parseCounter(readFileOrEmpty(`${this.#cgroup.directories[0]}/cpu.stat`), 'usage_usec') / 1e6
     const nanos = this.#read('cpuacct', 'cpuacct.usage')
     return nanos === '' ? undefined : Number(nanos) / 1e9
   }
@@ -94,12 +94,12 @@ export class ContainerCgroup {
     const [file, inactive] =
       this.#cgroup?.version === 2 ? ['memory.current', 'inactive_file'] : ['memory.usage_in_bytes', 'total_inactive_file']
     const bytes = this.#read('memory', file)
-    return bytes === '' ? undefined : Math.max(0, Number(bytes) - numberIn(this.#read('memory', 'memory.stat'), inactive))
+    return bytes === '' ? undefined : Math.max(0, Number(bytes) - parseCounter(this.#read('memory', 'memory.stat'), inactive))
   }
 
   #read(controller: string, file: string): string {
     const directory = this.#cgroup?.controllers[controller]
-    return directory === undefined ? '' : textOf(path.join(directory, file))
+    return directory === undefined ? '' : readFileOrEmpty(path.join(directory, file))
   }
 
   /**
@@ -107,12 +107,12 @@ export class ContainerCgroup {
    * container's main process. If removal fails, the cgroup is removed with the node.
    */
   async remove(): Promise<void> {
-    let left = this.#cgroup?.directories ?? []
+    let remaining = this.#cgroup?.directories ?? []
     for (let tries = 0; tries < removalTriesMax; tries++) {
-      left = left.filter(directory => !unless(['EBUSY'], () => unless(['ENOENT'], () => fs.rmdirSync(directory))))
-      if (left[0] === undefined) return
-      for (const pid of membersOf(left[0])) if (pid > 0) unless(['ESRCH'], () => process.kill(pid, 'SIGKILL'))
-      await setTimeout(betweenTriesMs)
+      remaining = remaining.filter(directory => !ignoreErrors(['EBUSY'], () => ignoreErrors(['ENOENT'], () => fs.rmdirSync(directory))))
+      if (remaining[0] === undefined) return
+      for (const pid of cgroupPids(remaining[0])) if (pid > 0) ignoreErrors(['ESRCH'], () => process.kill(pid, 'SIGKILL'))
+      await setTimeout(retryIntervalMs)
     }
   }
 }

@@ -7,7 +7,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { Hierarchy } from './hierarchies.js'
 import type { CgroupVersion } from './limits.js'
-import { descendantsOf, textOf } from './processes.js'
+import { descendantsOf, readFileOrEmpty } from './processes.js'
 
 /** One cgroup, across all mounted hierarchies. */
 export interface Cgroup {
@@ -27,10 +27,10 @@ export interface Delegation {
 
 const probeTimeoutMs = 3_000
 const moveRoundsMax = 5 // Processes may fork while they are moved.
-const wanted = ['cpu', 'memory']
-const noDelegation =
+const requiredControllers = ['cpu', 'memory']
+const noDelegationAdvice =
   'the system delegates no cgroup to this cluster. Limits need cgroup v2 and a systemd in which `systemd-run --user --scope true` works'
-const noController =
+const noControllerAdvice =
   'the cgroup of this cluster lacks the controller. Set `Delegate=cpu memory pids` by `sudo systemctl edit user@.service`, and log in again'
 
 /**
@@ -42,11 +42,11 @@ export async function delegationPrefix(): Promise<string[]> {
   const manager = process.getuid?.() === 0 ? [] : ['--user']
   const flags = [...manager, '--scope', '--quiet', '--collect', '--description=kabuki', '--property=Delegate=yes', '--']
   // --expand-environment was added in systemd 254. Earlier versions do not expand `$` in a scope's command.
-  for (const words of [['--expand-environment=no', ...flags], flags]) {
+  for (const args of [['--expand-environment=no', ...flags], flags]) {
     const error = await new Promise<ExecFileException | null>(done =>
-      execFile('systemd-run', [...words, 'true'], { timeout: probeTimeoutMs }, done)
+      execFile('systemd-run', [...args, 'true'], { timeout: probeTimeoutMs }, done)
     )
-    if (error === null) return ['systemd-run', ...words]
+    if (error === null) return ['systemd-run', ...args]
     if (error.killed === true) break
   }
   return []
@@ -55,22 +55,22 @@ export async function delegationPrefix(): Promise<string[]> {
 /** Returns the cgroup under which this process may create others. Several threads may call this concurrently. */
 export function delegationOf(hierarchies: readonly Hierarchy[]): Delegation {
   const [first] = hierarchies
-  if (first === undefined || !hierarchies.every(({ directory }) => isWritable(directory))) return { advice: noDelegation }
+  if (first === undefined || !hierarchies.every(({ directory }) => isWritable(directory))) return { advice: noDelegationAdvice }
   if (hierarchies.some(({ version }) => version === 1)) {
     const controllers = Object.fromEntries(hierarchies.flatMap(({ controllers, directory }) => controllers.map(name => [name, directory])))
     const cgroup: Cgroup = { version: 1, path: '', directories: hierarchies.map(({ directory }) => directory), controllers }
     return { cgroup, advice: 'this system has not mounted the controller in /sys/fs/cgroup' }
   }
   try {
-    const top = vacate(first.directory)
-    if (top === undefined) return { advice: noDelegation }
+    const top = moveProcessesToLeaf(first.directory)
+    if (top === undefined) return { advice: noDelegationAdvice }
     const controllers = Object.fromEntries(enableControllers(top).map(name => [name, top]))
     return {
       cgroup: { version: 2, path: `/${path.relative(first.mountPoint, top)}`, directories: [top], controllers },
-      advice: noController
+      advice: noControllerAdvice
     }
   } catch (error) {
-    return { advice: `${noDelegation} (${(error as Error).message})` }
+    return { advice: `${noDelegationAdvice} (${(error as Error).message})` }
   }
 }
 
@@ -78,12 +78,12 @@ export function delegationOf(hierarchies: readonly Hierarchy[]): Delegation {
  * Moves the cluster's processes into a child cgroup, because in cgroup v2 only the root may both hold processes and
  * delegate controllers. Returns the parent, or undefined if it contains unrelated processes.
  */
-function vacate(own: string): string | undefined {
+function moveProcessesToLeaf(ownDirectory: string): string | undefined {
   const leafName = `kabuki-${process.pid}`
-  const top = path.basename(own) === leafName ? path.dirname(own) : own
+  const top = path.basename(ownDirectory) === leafName ? path.dirname(ownDirectory) : ownDirectory
   if (!fs.existsSync(path.join(top, 'cgroup.type'))) return top // Only the root cgroup has no cgroup.type file.
   for (let round = 0; round < moveRoundsMax; round++) {
-    const members = membersOf(top)
+    const members = cgroupPids(top)
     if (members.length === 0) return top
     const ours = descendantsOf(process.pid)
     if (members.some(pid => !ours.has(pid) && (pid === 0 || fs.existsSync(`/proc/${pid}`)))) return undefined
@@ -101,19 +101,20 @@ function vacate(own: string): string | undefined {
 
 /** Enables the cpu and memory controllers for a cgroup's children, and returns those that were available. */
 export function enableControllers(directory: string): readonly string[] {
-  const available = textOf(path.join(directory, 'cgroup.controllers')).split(/\s+/)
-  const names = wanted.filter(name => available.includes(name))
+  const available = readFileOrEmpty(path.join(directory, 'cgroup.controllers')).split(/\s+/)
+  const names = requiredControllers.filter(name => available.includes(name))
   if (names.length > 0) fs.writeFileSync(path.join(directory, 'cgroup.subtree_control'), names.map(name => `+${name}`).join(' '))
   return names
 }
 
 /** Lists the PIDs in a cgroup. A process in another PID namespace is listed as 0. */
-export const membersOf = (directory: string): number[] => (textOf(path.join(directory, 'cgroup.procs')).match(/\d+/g) ?? []).map(Number)
+export const cgroupPids = (directory: string): number[] =>
+  (readFileOrEmpty(path.join(directory, 'cgroup.procs')).match(/\d+/g) ?? []).map(Number)
 
-export function childOf({ version, path: above, directories, controllers }: Cgroup, name: string): Cgroup {
+export function childCgroup({ version, path: parentPath, directories, controllers }: Cgroup, name: string): Cgroup {
   return {
     version,
-    path: path.join(above, name),
+    path: path.join(parentPath, name),
     directories: directories.map(directory => path.join(directory, name)),
     controllers: Object.fromEntries(Object.entries(controllers).map(([controller, directory]) => [controller, path.join(directory, name)]))
   }

@@ -7,18 +7,18 @@ import * as fs from 'node:fs'
 import { constants } from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { unless } from '../../directories/index.js'
+import { ignoreErrors } from '../../directories/index.js'
 import { isStopped, parentOf, pidsIn, processesOfContainer } from './processes.js'
 
 interface Node {
-  fromOutside(inside: string): string
+  toHostPath(inside: string): string
   kill(signal: number, ...pids: readonly number[]): void
 }
 
 const { SIGSTOP, SIGCONT } = constants.signals
-const allOfNode = -1 // In kill(2), -1 means every process in the PID namespace except PID 1.
+const allProcesses = -1 // In kill(2), -1 means every process in the PID namespace except PID 1.
 const stopTriesMax = 300
-const betweenTriesMs = 10
+const retryIntervalMs = 10
 
 export class Freezer {
   readonly #node: Node
@@ -34,9 +34,9 @@ export class Freezer {
 
   setNodeFrozen(isFrozen: boolean): void {
     if (this.#setCgroupFrozen('.', isFrozen)) return
-    if (isFrozen || this.#stopped.size === 0) return this.#node.kill(isFrozen ? SIGSTOP : SIGCONT, allOfNode)
+    if (isFrozen || this.#stopped.size === 0) return this.#node.kill(isFrozen ? SIGSTOP : SIGCONT, allProcesses)
     try {
-      const proc = this.#node.fromOutside('/proc')
+      const proc = this.#node.toHostPath('/proc')
       // runc would forward SIGCONT to its container, so the ancestors stay stopped too. Iterating over a Set also
       // visits the entries that are added during the loop.
       for (const pids of this.#stopped.values()) for (const pid of pids) if (parentOf(proc, pid) > 1) pids.add(parentOf(proc, pid))
@@ -62,18 +62,18 @@ export class Freezer {
   }
 
   /** A process may fork before the signal reaches it, so this repeats until it finds no new process and none that runs. */
-  async #stop(name: string, first: number): Promise<void> {
-    const proc = this.#node.fromOutside('/proc')
+  async #stop(name: string, mainPid: number): Promise<void> {
+    const proc = this.#node.toHostPath('/proc')
     const stopped = this.#stopped.get(name) ?? new Set()
     this.#stopped.set(name, stopped)
     for (let tries = 0; this.#stopped.get(name) === stopped; tries++) {
       const running = [...stopped].filter(pid => !isStopped(proc, pid))
-      running.push(...processesOfContainer(proc, first).filter(pid => !stopped.has(pid)))
+      running.push(...processesOfContainer(proc, mainPid).filter(pid => !stopped.has(pid)))
       if (running.length === 0) return
       if (tries === stopTriesMax) throw new Error(`${running.length} processes of the container did not stop`)
       for (const pid of running) stopped.add(pid)
       this.#node.kill(SIGSTOP, ...running)
-      await sleep(betweenTriesMs)
+      await sleep(retryIntervalMs)
     }
   }
 
@@ -81,6 +81,6 @@ export class Freezer {
   #setCgroupFrozen(child: string, isFrozen: boolean): boolean {
     if (this.#directory === undefined) return false
     const file = path.join(this.#directory, child, 'cgroup.freeze')
-    return unless(['ENOENT'], () => fs.writeFileSync(file, isFrozen ? '1' : '0', { flag: 'r+' }))
+    return ignoreErrors(['ENOENT'], () => fs.writeFileSync(file, isFrozen ? '1' : '0', { flag: 'r+' }))
   }
 }

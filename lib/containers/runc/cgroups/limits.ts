@@ -7,7 +7,7 @@ import type { ContainerResources } from '../../../kubernetes/kubelet/index.js'
 
 export type CgroupVersion = 1 | 2
 
-export interface Setting {
+export interface CgroupSetting {
   readonly controller: 'cpu' | 'memory'
   readonly file: string
   readonly value: string
@@ -15,19 +15,19 @@ export interface Setting {
   readonly isOptional?: true
 }
 
-const shares = { least: 2, most: 262_144 }
+const shares = { min: 2, max: 262_144 }
 const weightMax = 10_000
 
 /** Returns the settings in the order in which they must be written. Containers get no swap, which is upstream's default. */
-export function settingsOf(version: CgroupVersion, resources: ContainerResources): readonly Setting[] {
+export function cgroupSettings(version: CgroupVersion, resources: ContainerResources): readonly CgroupSetting[] {
   const { cpuShares, cpuPeriodMicros, cpuQuotaMicros, memoryLimitBytes } = resources
-  const cpu = (file: string, value: string | number): Setting => ({ controller: 'cpu', file, value: String(value) })
-  const memory = (file: string, value: string | number): Setting => ({ controller: 'memory', file, value: String(value) })
-  const optional = (setting: Setting): Setting => ({ ...setting, isOptional: true })
-  const bandwidth = cpuQuotaMicros === undefined ? optional : (setting: Setting) => setting
+  const cpu = (file: string, value: string | number): CgroupSetting => ({ controller: 'cpu', file, value: String(value) })
+  const memory = (file: string, value: string | number): CgroupSetting => ({ controller: 'memory', file, value: String(value) })
+  const optional = (setting: CgroupSetting): CgroupSetting => ({ ...setting, isOptional: true })
+  const bandwidth = cpuQuotaMicros === undefined ? optional : (setting: CgroupSetting) => setting
   if (version === 2)
     return [
-      cpu('cpu.weight', 1 + Math.floor(((cpuShares - shares.least) * (weightMax - 1)) / (shares.most - shares.least))),
+      cpu('cpu.weight', 1 + Math.floor(((cpuShares - shares.min) * (weightMax - 1)) / (shares.max - shares.min))),
       bandwidth(cpu('cpu.max', `${cpuQuotaMicros ?? 'max'} ${cpuPeriodMicros}`)),
       memory('memory.max', memoryLimitBytes ?? 'max'),
       optional(memory('memory.swap.max', 0)),
@@ -45,15 +45,15 @@ export function settingsOf(version: CgroupVersion, resources: ContainerResources
 }
 
 /** Returns a warning about limits whose controller is missing, or undefined if all are enforced. */
-export function unenforced(
+export function unenforcedLimitsMessage(
   { cpuQuotaMicros, memoryLimitBytes }: ContainerResources,
-  has: (controller: string) => boolean
+  hasController: (controller: string) => boolean
 ): string | undefined {
-  const asked = { cpu: cpuQuotaMicros, memory: memoryLimitBytes }
-  const names = (['cpu', 'memory'] as const).filter(name => asked[name] !== undefined && !has(name))
+  const requested = { cpu: cpuQuotaMicros, memory: memoryLimitBytes }
+  const names = (['cpu', 'memory'] as const).filter(name => requested[name] !== undefined && !hasController(name))
   if (names.length === 0) return undefined
   return names.length === 1 ? `The ${names[0]} limit is not enforced` : 'The cpu and memory limits are not enforced'
 }
 
 /** The number after `key` in a file of lines such as `oom_kill 1`; 0 if there is none. */
-export const numberIn = (text: string, key: string): number => Number(new RegExp(`^${key}\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0)
+export const parseCounter = (text: string, key: string): number => Number(new RegExp(`^${key}\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0)

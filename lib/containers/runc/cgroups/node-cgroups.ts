@@ -10,40 +10,41 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { ContainerResources } from '../../../kubernetes/kubelet/index.js'
 import { ContainerCgroup } from './container-cgroup.js'
-import { childOf, type Delegation, delegationOf, enableControllers, isWritable } from './delegation.js'
+import { childCgroup, type Delegation, delegationOf, enableControllers, isWritable } from './delegation.js'
 import { Freezer } from './freezer.js'
-import { type Hierarchy, hierarchiesOf } from './hierarchies.js'
-import { textOf } from './processes.js'
+import { type Hierarchy, parseHierarchies } from './hierarchies.js'
+import { readFileOrEmpty } from './processes.js'
 
 /** The operations that are needed inside the node's namespaces. */
 export interface CgroupsNode {
-  fromOutside(inside: string): string
+  toHostPath(inside: string): string
   run(argv: readonly string[]): Promise<string>
   /** Synchronously tells the node's init process to send a signal. */
   kill(signal: number, ...pids: readonly number[]): void
-  atEnd(lines: string): void
+  addExitScript(lines: string): void
 }
 
 const removalTriesMax = 500 // The attempts are 10 ms apart. A process with a lot of memory takes a while to exit.
 
-const ownHierarchies = (): readonly Hierarchy[] => hierarchiesOf(textOf('/proc/self/cgroup'), textOf('/proc/self/mountinfo'))
+const ownHierarchies = (): readonly Hierarchy[] =>
+  parseHierarchies(readFileOrEmpty('/proc/self/cgroup'), readFileOrEmpty('/proc/self/mountinfo'))
 
 export class NodeCgroups {
   readonly freezer: Freezer
   readonly #node: CgroupsNode
-  readonly #own: Delegation
+  readonly #delegation: Delegation
 
   static async open(node: CgroupsNode, machine: string, hierarchies = ownHierarchies()): Promise<NodeCgroups> {
-    const { cgroup: above, advice } = delegationOf(hierarchies)
-    if (above === undefined) {
+    const { cgroup: parent, advice } = delegationOf(hierarchies)
+    if (parent === undefined) {
       // Make the hierarchies read-only. Without a path, runc would create a cgroup wherever it can (next to the
       // cluster's in v2), and it would never be removed.
       for (const { mountPoint } of hierarchies.filter(({ version, directory }) => version === 2 || isWritable(directory)))
         await node.run(['mount', '-n', '-o', 'remount,bind,ro', mountPoint])
       return new NodeCgroups(node, { advice })
     }
-    const cgroup = childOf(above, `kabuki-${process.pid}-${machine}-${randomBytes(3).toString('hex')}`)
-    node.atEnd(removalScript(cgroup.directories))
+    const cgroup = childCgroup(parent, `kabuki-${process.pid}-${machine}-${randomBytes(3).toString('hex')}`)
+    node.addExitScript(removalScript(cgroup.directories))
     if (cgroup.version === 2) {
       const [directory = ''] = cgroup.directories
       fs.mkdirSync(directory)
@@ -52,16 +53,16 @@ export class NodeCgroups {
     return new NodeCgroups(node, { cgroup, advice })
   }
 
-  private constructor(node: CgroupsNode, own: Delegation) {
+  private constructor(node: CgroupsNode, delegation: Delegation) {
     this.#node = node
-    this.#own = own
-    this.freezer = new Freezer(node, own.cgroup?.version === 2 ? own.cgroup.directories[0] : undefined)
+    this.#delegation = delegation
+    this.freezer = new Freezer(node, delegation.cgroup?.version === 2 ? delegation.cgroup.directories[0] : undefined)
   }
 
   /** Returns the node's cgroup of version 2, by which nftables can match its sockets. Systems with version 1 usually mount both. */
   socketCgroup(): { readonly path: string; readonly level: number } | undefined {
     const root = ownHierarchies().find(({ version }) => version === 2)?.mountPoint
-    const directory = this.#own.cgroup?.directories.find(one => one.startsWith(`${root}/`))
+    const directory = this.#delegation.cgroup?.directories.find(candidate => candidate.startsWith(`${root}/`))
     if (root === undefined || directory === undefined) return undefined
     fs.mkdirSync(directory, { recursive: true })
     return { path: path.relative('/sys/fs/cgroup', directory), level: path.relative(root, directory).split('/').length }
@@ -69,16 +70,18 @@ export class NodeCgroups {
 
   /** Creates a container's cgroup. `id` must be a valid directory name. */
   create(id: string, resources: ContainerResources | undefined): ContainerCgroup {
-    const { cgroup, advice } = this.#own
-    return new ContainerCgroup({ ...(cgroup && { cgroup: childOf(cgroup, id) }), advice }, resources, () => this.#node.fromOutside('/proc'))
+    const { cgroup, advice } = this.#delegation
+    return new ContainerCgroup({ ...(cgroup && { cgroup: childCgroup(cgroup, id) }), advice }, resources, () =>
+      this.#node.toHostPath('/proc')
+    )
   }
 }
 
 /** A cgroup can be removed once its processes have died. */
 function removalScript(directories: readonly string[]): string {
-  const words = directories.map(directory => `'${directory.replaceAll("'", "'\\''")}'`).join(' ')
+  const quotedPaths = directories.map(directory => `'${directory.replaceAll("'", "'\\''")}'`).join(' ')
   return `tries=0
-for cgroup in ${words}; do
+for cgroup in ${quotedPaths}; do
   while [ -d "$cgroup" ] && [ $tries -lt ${removalTriesMax} ]; do
     rmdir "$cgroup"/*/ "$cgroup" 2>/dev/null || [ ! -d "$cgroup" ] || { tries=$((tries + 1)); sleep 0.01; }
   done

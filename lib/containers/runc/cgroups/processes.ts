@@ -1,7 +1,7 @@
 // Reads process information from /proc (proc(5)). This is used to measure containers that have no cgroup.
 
 import * as fs from 'node:fs'
-import { numberIn } from './limits.js'
+import { parseCounter } from './limits.js'
 
 export interface Usage {
   readonly cpuSeconds: number // The total CPU time since the container started.
@@ -11,7 +11,7 @@ export interface Usage {
 const ticksPerSecond = 100 // This is the kernel's USER_HZ.
 
 /** Returns '' if the file cannot be read, because processes and cgroups can disappear at any time. */
-export const textOf = (file: string): string => orEmpty(() => fs.readFileSync(file, 'utf8'))
+export const readFileOrEmpty = (file: string): string => orEmpty(() => fs.readFileSync(file, 'utf8'))
 
 function orEmpty(read: () => string): string {
   try {
@@ -25,7 +25,7 @@ export const pidsIn = (proc: string): number[] => fs.readdirSync(proc).map(Numbe
 
 /** Returns the fields of /proc/PID/stat, starting with the third. The second is the command name, which may contain any character. */
 function statOf(proc: string, pid: number): readonly number[] {
-  const text = textOf(`${proc}/${pid}/stat`)
+  const text = readFileOrEmpty(`${proc}/${pid}/stat`)
   return text
     .slice(text.lastIndexOf(')') + 2)
     .split(' ')
@@ -36,22 +36,22 @@ function statOf(proc: string, pid: number): readonly number[] {
 export const parentOf = (proc: string, pid: number): number => statOf(proc, pid)[1] ?? 0
 
 /** Whether a process that was sent SIGSTOP runs no more code. One in an uninterruptible wait stops when it wakes. */
-export const isStopped = (proc: string, pid: number): boolean => !/^State:\s+[RS]/m.test(textOf(`${proc}/${pid}/status`))
+export const isStopped = (proc: string, pid: number): boolean => !/^State:\s+[RS]/m.test(readFileOrEmpty(`${proc}/${pid}/status`))
 
 /** Returns a process and all its descendants. */
 export const descendantsOf = (pid: number): ReadonlySet<number> => withDescendants('/proc', [pid])
 
 function withDescendants(proc: string, pids: readonly number[]): ReadonlySet<number> {
-  const parents = pidsIn(proc).map(one => [one, parentOf(proc, one)] as const)
+  const parents = pidsIn(proc).map(other => [other, parentOf(proc, other)] as const)
   const found = new Set(pids)
-  for (const known of found) for (const [one, parent] of parents) if (parent === known) found.add(one)
+  for (const ancestor of found) for (const [other, parent] of parents) if (parent === ancestor) found.add(other)
   return found
 }
 
 function inMountNamespaceOf(proc: string, pid: number): number[] {
-  const namespaceOf = (one: number): string => orEmpty(() => fs.readlinkSync(`${proc}/${one}/ns/mnt`))
-  const own = namespaceOf(pid)
-  return own === '' ? [] : pidsIn(proc).filter(one => namespaceOf(one) === own)
+  const namespaceOf = (other: number): string => orEmpty(() => fs.readlinkSync(`${proc}/${other}/ns/mnt`))
+  const namespace = namespaceOf(pid)
+  return namespace === '' ? [] : pidsIn(proc).filter(other => namespaceOf(other) === namespace)
 }
 
 /** The processes of the container whose first process is `pid`, including those of `kubectl exec`, in ascending order. */
@@ -66,7 +66,7 @@ export function usageOfProcesses(proc: string, pid: number): Usage {
   let [ticks, kibibytes] = [0, 0]
   for (const member of inMountNamespaceOf(proc, pid)) {
     for (const spent of statOf(proc, member).slice(11, 15)) ticks += spent // These fields are utime, stime, cutime and cstime.
-    kibibytes += numberIn(textOf(`${proc}/${member}/smaps_rollup`), 'Pss:')
+    kibibytes += parseCounter(readFileOrEmpty(`${proc}/${member}/smaps_rollup`), 'Pss:')
   }
   return { cpuSeconds: ticks / ticksPerSecond, memoryBytes: kibibytes * 1024 }
 }

@@ -8,10 +8,10 @@ import * as fs from 'node:fs'
 import { posix } from 'node:path'
 import type { ContainerConfig } from '../../../kubernetes/kubelet/index.js'
 import { isReservedPath, type OciMount } from '../index.js'
-import { resolveIn, statIn } from './image-files.js'
-import { type NodeNamespaces, shellWords } from './node-namespaces.js'
-import { stateFolderOf } from './runc-process.js'
-import { bind } from './sandbox.js'
+import { resolveInImage, statInImage } from './image-files.js'
+import { type NodeNamespaces, shellQuote } from './node-namespaces.js'
+import { runcStateFolderOf } from './runc-process.js'
+import { bindMount } from './sandbox.js'
 
 const terminationMessageBytesMax = 4096
 
@@ -20,18 +20,20 @@ const terminationMessageBytesMax = 4096
  * because their contents need not survive a crash.
  */
 const overlayOptions = 'lowerdir=image,upperdir=disk/upper,workdir=disk/work,userxattr,volatile'
-const mountOverlay = (name: string): readonly string[] => ['mount', '-nc', '-t', 'overlay', '-o', overlayOptions, name, 'rootfs']
+const overlayMountCommand = (name: string): readonly string[] => ['mount', '-nc', '-t', 'overlay', '-o', overlayOptions, name, 'rootfs']
 
 /**
  * Prepares the directory for the containers' writable layers. It is on the node's disk, or in memory if that filesystem
  * cannot hold an overlay (as with NFS or another overlay).
  */
-export async function layersFolderOf(node: NodeNamespaces): Promise<{ readonly folder: string; readonly isInMemory: boolean }> {
+export async function prepareLayersFolder(node: NodeNamespaces): Promise<{ readonly folder: string; readonly isInMemory: boolean }> {
   const folder = `${node.scratchFolder}/layers`
   for (const name of ['image', 'rootfs', 'disk/upper', 'disk/work']) fs.mkdirSync(`${folder}/${name}`, { recursive: true })
-  const tried = shellWords(['unshare', '--mount', ...mountOverlay('trial')])
-  const said = await node.script(`${shellWords(['cd', folder])}\n${tried} || { mount -n -t tmpfs -o mode=700 layers "$PWD"; echo memory; }`)
-  return { folder, isInMemory: said !== '' }
+  const trialMount = shellQuote(['unshare', '--mount', ...overlayMountCommand('trial')])
+  const output = await node.script(
+    `${shellQuote(['cd', folder])}\n${trialMount} || { mount -n -t tmpfs -o mode=700 layers "$PWD"; echo memory; }`
+  )
+  return { folder, isInMemory: output !== '' }
 }
 
 export class Bundle {
@@ -42,7 +44,7 @@ export class Bundle {
   readonly #disk: string
   readonly #node: NodeNamespaces
 
-  /** `layers` is the directory that `layersFolderOf` returned. */
+  /** `layers` is the directory that `prepareLayersFolder` returned. */
   constructor(node: NodeNamespaces, layers: string, id: string) {
     this.name = id
       .replace(/^.*\/\//, '')
@@ -54,18 +56,18 @@ export class Bundle {
   }
 
   /** The path at which this thread can read the container's writable layer. */
-  get upper(): string {
-    return this.#node.fromOutside(`${this.#disk}/upper`)
+  get upperDir(): string {
+    return this.#node.toHostPath(`${this.#disk}/upper`)
   }
 
   get mountCommand(): readonly string[] {
-    return mountOverlay(this.name)
+    return overlayMountCommand(this.name)
   }
 
   write(imageRoot: string, spec: object): void {
-    const [folder, disk] = [this.#node.fromOutside(this.folder), this.#node.fromOutside(this.#disk)]
-    for (const made of [folder, `${folder}/rootfs`, disk, this.upper, `${disk}/work`]) fs.mkdirSync(made)
-    fs.chmodSync(this.upper, 0o755)
+    const [folder, disk] = [this.#node.toHostPath(this.folder), this.#node.toHostPath(this.#disk)]
+    for (const directory of [folder, `${folder}/rootfs`, disk, this.upperDir, `${disk}/work`]) fs.mkdirSync(directory)
+    fs.chmodSync(this.upperDir, 0o755)
     fs.writeFileSync(`${disk}/termination-log`, '')
     fs.chmodSync(`${disk}/termination-log`, 0o666)
     fs.symlinkSync(imageRoot, `${folder}/image`)
@@ -74,19 +76,19 @@ export class Bundle {
   }
 
   terminationMounts({ terminationMessagePath: path }: ContainerConfig): readonly OciMount[] {
-    return path === '' ? [] : [bind(`${this.#disk}/termination-log`, posix.resolve('/', path))]
+    return path === '' ? [] : [bindMount(`${this.#disk}/termination-log`, posix.resolve('/', path))]
   }
 
   /** Returns mounts that keep the image's VOLUME directories writable, as they are under containerd, which copies them. */
   imageVolumeMounts(imageRoot: string, volumes: readonly string[]): readonly OciMount[] {
-    const paths = volumes.map(path => resolveIn(imageRoot, path))
-    const usable = paths.filter(path => !isReservedPath(path) && statIn(imageRoot, path)?.isDirectory() === true)
-    return usable.map(path => bind(`${this.folder}/rootfs${path}`, path))
+    const paths = volumes.map(path => resolveInImage(imageRoot, path))
+    const usable = paths.filter(path => !isReservedPath(path) && statInImage(imageRoot, path)?.isDirectory() === true)
+    return usable.map(path => bindMount(`${this.folder}/rootfs${path}`, path))
   }
 
   /** Returns the last bytes of the termination log. Upstream's kubelet also reads the end of the file. */
   terminationMessage(): Uint8Array {
-    const fd = fs.openSync(this.#node.fromOutside(`${this.#disk}/termination-log`), 'r')
+    const fd = fs.openSync(this.#node.toHostPath(`${this.#disk}/termination-log`), 'r')
     try {
       const bytes = new Uint8Array(terminationMessageBytesMax)
       return bytes.slice(0, fs.readSync(fd, bytes, 0, bytes.length, Math.max(0, fs.fstatSync(fd).size - bytes.length)))
@@ -97,20 +99,22 @@ export class Bundle {
 
   /** Kills every process whose root filesystem is this bundle's overlay. */
   async killProcesses(): Promise<void> {
-    const find = shellWords(['grep', '-lsE', `^[^ ]+ [^ ]+ [^ ]+ / / .* - overlay ${this.name} `])
+    const find = shellQuote(['grep', '-lsE', `^[^ ]+ [^ ]+ [^ ]+ / / .* - overlay ${this.name} `])
     await this.#node.script(`for file in $(${find} /proc/[0-9]*/mountinfo); do file=\${file#/proc/}; kill -9 \${file%/*} || :; done`)
   }
 
   /** Removes the bundle's files. This is safe because `rm` does not follow symlinks and the container has no processes left. */
   async remove(): Promise<void> {
-    await this.#node.run(['rm', '-rf', this.folder, this.#disk, `${stateFolderOf(this.#node)}/${this.name}`])
+    await this.#node.run(['rm', '-rf', this.folder, this.#disk, `${runcStateFolderOf(this.#node)}/${this.name}`])
   }
 }
 
 /** Throws if a symlink in the image, or one of the mounts, would occupy a path where runc mounts /proc, /sys or /dev. */
 export function checkMountPoints(imageRoot: string, mounts: readonly OciMount[]): void {
-  const link = ['/proc', '/sys', '/dev'].find(path => statIn(imageRoot, path)?.isDirectory() === false)
+  const link = ['/proc', '/sys', '/dev'].find(path => statInImage(imageRoot, path)?.isDirectory() === false)
   if (link !== undefined) throw new Error(`${link} of the image is not a directory`)
-  const wrong = mounts.find(({ destination: path }) => isReservedPath(posix.resolve(path)) || isReservedPath(resolveIn(imageRoot, path)))
-  if (wrong !== undefined) throw new Error(`cannot mount at ${wrong.destination}: the runtime reserves that path`)
+  const reservedMount = mounts.find(
+    ({ destination: path }) => isReservedPath(posix.resolve(path)) || isReservedPath(resolveInImage(imageRoot, path))
+  )
+  if (reservedMount !== undefined) throw new Error(`cannot mount at ${reservedMount.destination}: the runtime reserves that path`)
 }

@@ -9,26 +9,26 @@ const linksMax = 40
 const fileBytesMax = 4 << 20
 
 /** Resolves `name` to an absolute path within the image. The result contains no symlinks and need not exist. */
-export function resolveIn(root: string, name: string): string {
-  const [done, left] = [[] as string[], name.split('/')]
-  for (let links = 0; left.length > 0; ) {
-    const part = left.shift() as string
-    if (part === '..') done.pop()
-    if (part === '' || part === '.' || part === '..') continue
-    const at = `/${[...done, part].join('/')}`
-    if (statIn(root, at)?.isSymbolicLink() !== true) done.push(part)
+export function resolveInImage(root: string, name: string): string {
+  const [resolved, remaining] = [[] as string[], name.split('/')]
+  for (let links = 0; remaining.length > 0; ) {
+    const segment = remaining.shift() as string
+    if (segment === '..') resolved.pop()
+    if (segment === '' || segment === '.' || segment === '..') continue
+    const candidate = `/${[...resolved, segment].join('/')}`
+    if (statInImage(root, candidate)?.isSymbolicLink() !== true) resolved.push(segment)
     else if (++links > linksMax) throw new Error(`${name}: too many levels of symbolic links`)
     else {
-      const target = fs.readlinkSync(root + at)
-      if (target.startsWith('/')) done.length = 0
-      left.unshift(...target.split('/'))
+      const target = fs.readlinkSync(root + candidate)
+      if (target.startsWith('/')) resolved.length = 0
+      remaining.unshift(...target.split('/'))
     }
   }
-  return `/${done.join('/')}`
+  return `/${resolved.join('/')}`
 }
 
 /** Only the last segment of `resolved` may be a symlink. */
-export function statIn(root: string, resolved: string): fs.Stats | undefined {
+export function statInImage(root: string, resolved: string): fs.Stats | undefined {
   try {
     return fs.lstatSync(root + resolved)
   } catch (error) {
@@ -38,9 +38,9 @@ export function statIn(root: string, resolved: string): fs.Stats | undefined {
 }
 
 /** Returns the file's text, or an empty string if the path is not a regular file. */
-export function textIn(root: string, name: string): string {
-  const resolved = resolveIn(root, name)
-  const stats = statIn(root, resolved)
+export function readImageText(root: string, name: string): string {
+  const resolved = resolveInImage(root, name)
+  const stats = statInImage(root, resolved)
   if (stats?.isFile() !== true) return ''
   if (stats.size > fileBytesMax) throw new Error(`${name} of the image is larger than ${fileBytesMax >> 20} MiB`)
   return fs.readFileSync(root + resolved, 'utf8')

@@ -26,16 +26,16 @@ export interface NodeProcess {
 
 type Pipes = Pick<NodeProcess, 'stdin' | 'stdout' | 'stderr'>
 
-const complaintCharsMax = 2_000
+const stderrCharsMax = 2_000
 const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const { O_RDONLY, O_RDWR, O_NONBLOCK } = fs.constants
 
 /** Quotes the arguments and joins them into a command line for sh. */
-export const shellWords = (words: readonly string[]): string =>
-  words.map(word => `'${word.replaceAll('\0', '').replaceAll("'", "'\\''")}'`).join(' ')
+export const shellQuote = (args: readonly string[]): string =>
+  args.map(word => `'${word.replaceAll('\0', '').replaceAll("'", "'\\''")}'`).join(' ')
 
 export class NodeNamespaces {
-  /** The path of a tmpfs that is mounted only inside the node. This thread accesses it through `fromOutside`. */
+  /** The path of a tmpfs that is mounted only inside the node. This thread accesses it through `toHostPath`. */
   readonly runFolder: string
   /** A directory on disk that has the same path inside and outside the node. It is removed when the node stops. */
   readonly scratchFolder: string
@@ -43,17 +43,17 @@ export class NodeNamespaces {
   readonly ended: Promise<string>
   /** The PATH for commands that run in the node. */
   readonly path = [...(process.env.PATH ?? '').split(':').filter(path.isAbsolute), systemPath].join(':')
-  readonly #holder: ChildProcessWithoutNullStreams
+  readonly #initShell: ChildProcessWithoutNullStreams
   readonly #listeners = new Map<string, (word: string, value: number) => void>()
-  readonly #lastScripts: string[] = []
-  #whyEnded: string | undefined
-  #jobLast = 0
+  readonly #exitScripts: string[] = []
+  #endReason: string | undefined
+  #lastJobId = 0
   #pid = 0
 
   /** `folder` must belong to this node alone, because everything that earlier incarnations left in it is removed. */
   static async open(folder: string): Promise<NodeNamespaces> {
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
-    const earlier = fs.readdirSync(folder).map(name => path.join(folder, name))
+    const leftovers = fs.readdirSync(folder).map(name => path.join(folder, name))
     const node = new NodeNamespaces(fs.mkdtempSync(path.join(fs.realpathSync(folder), 'life-')))
     const mounts = [
       ['-t', 'proc', '-o', 'nosuid,nodev,noexec', 'proc', '/proc'],
@@ -64,12 +64,12 @@ export class NodeNamespaces {
       // that user from changing their modes.
       ['-o', 'remount,bind,ro', '/dev']
     ]
-    const prepare = mounts.map(words => shellWords(['mount', '-n', ...words])).join(' && ')
-    if ((await node.#job(() => prepare)) !== 0) {
+    const prepare = mounts.map(args => shellQuote(['mount', '-n', ...args])).join(' && ')
+    if ((await node.#runJob(() => prepare)) !== 0) {
       node.close()
       throw new Error(await node.ended)
     }
-    if (earlier.length > 0) void node.run(['rm', '-rf', '--', ...earlier]).catch(() => undefined)
+    if (leftovers.length > 0) void node.run(['rm', '-rf', '--', ...leftovers]).catch(() => undefined)
     return node
   }
 
@@ -79,28 +79,28 @@ export class NodeNamespaces {
     fs.mkdirSync(this.runFolder)
     const env = { PATH: this.path, LC_ALL: 'C' }
     const flags = ['--mount', '--propagation', 'slave', '--pid', '--ipc', '--fork']
-    this.#holder = spawn('unshare', [...flags, 'sh'], { env, cwd: '/', detached: true })
-    let complaint = ''
-    this.#holder.stderr.on('data', (bytes: Buffer) => (complaint = `${complaint}${bytes}`.slice(-complaintCharsMax)))
-    this.#holder.stdin.on('error', () => undefined) // The failure is reported through `ended`.
-    createInterface({ input: this.#holder.stdout }).on('line', line => {
+    this.#initShell = spawn('unshare', [...flags, 'sh'], { env, cwd: '/', detached: true })
+    let stderrTail = ''
+    this.#initShell.stderr.on('data', (bytes: Buffer) => (stderrTail = `${stderrTail}${bytes}`.slice(-stderrCharsMax)))
+    this.#initShell.stdin.on('error', () => undefined) // The failure is reported through `ended`.
+    createInterface({ input: this.#initShell.stdout }).on('line', line => {
       const [job = '', word = '', value] = line.split(' ')
       this.#listeners.get(job)?.(word, Number(value))
     })
     this.ended = new Promise<string>(resolve => {
-      this.#holder.on('error', error => resolve(error.message)).on('close', () => resolve(complaint.trim()))
-    }).then(why => {
-      this.#whyEnded = `the node's namespaces have ended${why === '' ? '' : `: ${why}`}`
+      this.#initShell.on('error', error => resolve(error.message)).on('close', () => resolve(stderrTail.trim()))
+    }).then(reason => {
+      this.#endReason = `the node's namespaces have ended${reason === '' ? '' : `: ${reason}`}`
       for (const listener of [...this.#listeners.values()]) listener('exit', 137)
-      return this.#whyEnded
+      return this.#endReason
     })
     this.#listeners.set('first', (_word, pid) => {
       this.#listeners.delete('first')
       this.#pid = pid
     })
     // This reads the host PID, because the host's /proc is still mounted.
-    this.#holder.stdin.write('read pid _ </proc/self/stat; echo first is $pid\n')
-    this.atEnd(':')
+    this.#initShell.stdin.write('read pid _ </proc/self/stat; echo first is $pid\n')
+    this.addExitScript(':')
   }
 
   /** The host PID of the node's init process. */
@@ -112,31 +112,31 @@ export class NodeNamespaces {
    * Converts an absolute path inside the node to a path that this thread can open. The path must not pass through an
    * absolute symlink.
    */
-  fromOutside(inside: string): string {
-    if (this.#whyEnded !== undefined) throw new Error(this.#whyEnded)
+  toHostPath(inside: string): string {
+    if (this.#endReason !== undefined) throw new Error(this.#endReason)
     return `/proc/${this.#pid}/root${inside}`
   }
 
   /** Runs a command to completion and returns its stdout. Rejects with its stderr if the exit code is not 0. */
   run(argv: readonly string[], input?: string): Promise<string> {
-    return this.script(shellWords(argv), input)
+    return this.script(shellQuote(argv), input)
   }
 
   /** Like `run`, but takes a shell script. The script stops at the first command that fails. */
   async script(lines: string, input = ''): Promise<string> {
     let files: readonly string[] = []
-    const code = await this.#job(job => {
-      files = this.#filesOf(job)
-      const [from, out, err] = files.map(file => shellWords([file]))
-      fs.writeFileSync(this.fromOutside(files[0] as string), input)
-      return `(set -e\n${lines}\n) <${from} >${out} 2>${err}`
+    const code = await this.#runJob(job => {
+      files = this.#stdioFilesOf(job)
+      const [stdinFile, out, err] = files.map(file => shellQuote([file]))
+      fs.writeFileSync(this.toHostPath(files[0] as string), input)
+      return `(set -e\n${lines}\n) <${stdinFile} >${out} 2>${err}`
     })
     const [, out = '', err = ''] = files.map(file => {
-      const text = fs.readFileSync(this.fromOutside(file), 'utf8')
-      fs.unlinkSync(this.fromOutside(file))
+      const text = fs.readFileSync(this.toHostPath(file), 'utf8')
+      fs.unlinkSync(this.toHostPath(file))
       return text
     })
-    if (code !== 0) throw new Error(err.trim().slice(-complaintCharsMax) || `exit code ${code}`)
+    if (code !== 0) throw new Error(err.trim().slice(-stderrCharsMax) || `exit code ${code}`)
     return out
   }
 
@@ -146,15 +146,15 @@ export class NodeNamespaces {
       let files: readonly string[] = []
       let pipes: Promise<Pipes> | undefined
       let hasStarted = false
-      const lineOf = (job: string): string => {
-        files = this.#filesOf(job)
-        const [from, out, err] = files.map(file => shellWords([file]))
+      const buildScript = (job: string): string => {
+        files = this.#stdioFilesOf(job)
+        const [stdinFile, out, err] = files.map(file => shellQuote([file]))
         // Opening a FIFO blocks until its other end is opened.
-        const opened = `${shellWords(['cd', cwd])} || exit; exec 4<${from} 5>${out} 6>${err}; read pid _ </proc/self/stat; echo ${job} started $pid`
-        return `mkfifo ${from} ${out} ${err} && echo ${job} made && (${opened}; exec ${shellWords(argv)} <&4 >&5 2>&6 4<&- 5>&- 6>&-)`
+        const opened = `${shellQuote(['cd', cwd])} || exit; exec 4<${stdinFile} 5>${out} 6>${err}; read pid _ </proc/self/stat; echo ${job} started $pid`
+        return `mkfifo ${stdinFile} ${out} ${err} && echo ${job} made && (${opened}; exec ${shellQuote(argv)} <&4 >&5 2>&6 4<&- 5>&- 6>&-)`
       }
-      const exited: Promise<number> = this.#job(lineOf, (word, pid) => {
-        const outside = files.map(file => this.fromOutside(file))
+      const exited: Promise<number> = this.#runJob(buildScript, (word, pid) => {
+        const outside = files.map(file => this.toHostPath(file))
         hasStarted = word === 'started'
         pipes ??= openPipes(outside)
         pipes
@@ -167,7 +167,7 @@ export class NodeNamespaces {
       })
       exited
         .then(async () => {
-          if (!hasStarted) reject(new Error(this.#whyEnded ?? `could not start ${argv[0]}`))
+          if (!hasStarted) reject(new Error(this.#endReason ?? `could not start ${argv[0]}`))
           const streams = await pipes
           streams?.stdin.destroy()
         })
@@ -177,41 +177,41 @@ export class NodeNamespaces {
 
   /** Sends a signal to processes of the node. Processes that have already exited are skipped. */
   kill(signal: number, ...pids: readonly number[]): void {
-    if (pids.length > 0) this.#holder.stdin.write(`kill -s ${signal} -- ${pids.join(' ')} 2>/dev/null\n`)
+    if (pids.length > 0) this.#initShell.stdin.write(`kill -s ${signal} -- ${pids.join(' ')} 2>/dev/null\n`)
   }
 
   /**
    * Registers a script that the node's init process runs on exit, even if kabuki is killed with SIGKILL. By then, all
    * other processes of the node have been sent SIGKILL.
    */
-  atEnd(lines: string): void {
-    this.#lastScripts.push(lines)
+  addExitScript(lines: string): void {
+    this.#exitScripts.push(lines)
     // Directories of persistent volumes are mounted below the scratch folder, so `rm` may only run once they are unmounted.
-    const remove = `${shellWords(['umount', '-ncl', this.scratchFolder])} && ${shellWords(['rm', '-rf', '--', this.scratchFolder])}`
-    const all = ['kill -9 -1 2>/dev/null', ...this.#lastScripts.map(one => `(${one}\n)`), remove].join('\n')
-    this.#holder.stdin.write(`${shellWords(['trap', `trap '' PIPE\n${all}`, 'EXIT'])}\n`)
+    const remove = `${shellQuote(['umount', '-ncl', this.scratchFolder])} && ${shellQuote(['rm', '-rf', '--', this.scratchFolder])}`
+    const all = ['kill -9 -1 2>/dev/null', ...this.#exitScripts.map(script => `(${script}\n)`), remove].join('\n')
+    this.#initShell.stdin.write(`${shellQuote(['trap', `trap '' PIPE\n${all}`, 'EXIT'])}\n`)
   }
 
   close(): void {
-    this.#holder.stdin.end()
+    this.#initShell.stdin.end()
   }
 
-  #filesOf(job: string): readonly string[] {
+  #stdioFilesOf(job: string): readonly string[] {
     return ['in', 'out', 'err'].map(name => `${this.runFolder}/${job}.${name}`)
   }
 
   /** Runs a script in the background. It uses `setsid` because commands started with `&` would ignore SIGINT and SIGQUIT. */
-  #job(lineOf: (job: string) => string, heard?: (word: string, value: number) => void): Promise<number> {
+  #runJob(buildScript: (job: string) => string, onEvent?: (word: string, value: number) => void): Promise<number> {
     return new Promise(resolve => {
-      if (this.#whyEnded !== undefined) throw new Error(this.#whyEnded)
-      const job = String(++this.#jobLast)
-      const line = `trap 'echo ${job} exit $?' EXIT\n${lineOf(job)}`
+      if (this.#endReason !== undefined) throw new Error(this.#endReason)
+      const job = String(++this.#lastJobId)
+      const line = `trap 'echo ${job} exit $?' EXIT\n${buildScript(job)}`
       this.#listeners.set(job, (word, value) => {
-        if (word !== 'exit') return heard?.(word, value)
+        if (word !== 'exit') return onEvent?.(word, value)
         this.#listeners.delete(job)
         resolve(value)
       })
-      this.#holder.stdin.write(`${shellWords(['setsid', '-f', 'sh', '-c', line])} </dev/null || echo ${job} exit 126\n`)
+      this.#initShell.stdin.write(`${shellQuote(['setsid', '-f', 'sh', '-c', line])} </dev/null || echo ${job} exit 126\n`)
     })
   }
 }
@@ -236,8 +236,8 @@ async function openPipes(files: readonly string[]): Promise<Pipes> {
 async function openForSocket(file: string, flags: number): Promise<number> {
   const handle = await fs.promises.open(file, flags)
   const { fd } = handle
-  const parts: readonly { releaseFD?(): void }[] = Reflect.ownKeys(handle).map(key => Reflect.get(handle, key))
-  const native = parts.find(part => typeof part?.releaseFD === 'function')
+  const properties: readonly { releaseFD?(): void }[] = Reflect.ownKeys(handle).map(key => Reflect.get(handle, key))
+  const native = properties.find(property => typeof property?.releaseFD === 'function')
   if (native?.releaseFD === undefined) throw new Error(`real containers do not work with Node ${process.version}: use Node 20 to 26`)
   native.releaseFD()
   return fd

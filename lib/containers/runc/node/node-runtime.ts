@@ -9,66 +9,69 @@ import type { PortServices } from '../../../runtime/threads/index.js'
 import type { ImageStore } from '../../image-store/node/index.js'
 import { PodNetwork } from '../../pod-network/node/index.js'
 import { NodeCgroups } from '../cgroups/index.js'
-import { type Exec, hasKnownRaces, type Started } from '../index.js'
+import { type ContainerStartResult, hasKnownRaces, type RuncExecRequest } from '../index.js'
 import { NodeVolumes } from '../volumes/index.js'
-import { layersFolderOf } from './bundle.js'
+import { prepareLayersFolder } from './bundle.js'
 import { NodeNamespaces } from './node-namespaces.js'
-import { type NodeParts, RunningContainer } from './running-container.js'
-import { mountShm, nodeShmOf, Sandbox } from './sandbox.js'
-import type { Task } from './task.js'
+import { type RuncNodeDependencies, RunningContainer } from './running-container.js'
+import { mountShmScript, nodeShmOf, Sandbox } from './sandbox.js'
+import type { ContainerTask } from './task.js'
 
 const execsMax = 512
 
-const rootsInMemory: RuntimeEvent = {
+const rootInMemoryEvent: RuntimeEvent = {
   type: 'Normal',
   reason: 'RootInMemory',
   message: "Container writes outside volumes are kept in memory: the data directory's filesystem does not support overlays"
 }
-const oldRunc: RuntimeEvent = {
+const runcOutdatedEvent: RuntimeEvent = {
   type: 'Warning',
   reason: 'RuncOutdated',
   message: 'As root, a hostile pod can escape from this runc (CVE-2025-52881): install 1.2.8, 1.3.3 or later, or run kabuki as another user'
 }
 
 export class NodeRuntime {
-  readonly parts: NodeParts
+  readonly dependencies: RuncNodeDependencies
   readonly version: string
   readonly #events: readonly RuntimeEvent[] // These events are reported for every pod.
   readonly #network: PodNetwork
   readonly #sandboxes = new Map<string, Sandbox>() // Keyed by pod UID.
   readonly #containers = new Map<string, RunningContainer>()
-  readonly #execs = new Map<string, Task>()
+  readonly #execs = new Map<string, ContainerTask>()
 
   static async open(services: PortServices, machine: string, images: ImageStore): Promise<NodeRuntime> {
     const { dataDir } = services
     const node = await NodeNamespaces.open(path.join(dataDir, 'disks', machine, 'containers'))
     try {
-      const [said, layers, cgroups] = await Promise.all([
+      const [versionOutput, layers, cgroups] = await Promise.all([
         node.run(['runc', '--version']),
-        layersFolderOf(node),
+        prepareLayersFolder(node),
         NodeCgroups.open(node, machine),
-        node.script(mountShm(nodeShmOf(node)))
+        node.script(mountShmScript(nodeShmOf(node)))
       ])
-      const [version, ids] = [/version (\S+)/.exec(said)?.[1] ?? 'unknown', idMapping()]
+      const [version, ids] = [/version (\S+)/.exec(versionOutput)?.[1] ?? 'unknown', idMapping()]
       images.pins.prune() // Removes the pins that earlier clusters left behind.
       const oomScoreMin = Number(fs.readFileSync('/proc/self/oom_score_adj', 'utf8'))
       const volumes = new NodeVolumes(node, { dataDir, machine })
-      const parts = { node, layers: layers.folder, images, volumes, cgroups, ids, oomScoreMin }
-      const events = [...(layers.isInMemory ? [rootsInMemory] : []), ...(ids.kind === 'root' && hasKnownRaces(version) ? [oldRunc] : [])]
+      const dependencies = { node, layers: layers.folder, images, volumes, cgroups, ids, oomScoreMin }
+      const events = [
+        ...(layers.isInMemory ? [rootInMemoryEvent] : []),
+        ...(ids.kind === 'root' && hasKnownRaces(version) ? [runcOutdatedEvent] : [])
+      ]
       const network = new PodNetwork(services, node, () =>
         services.directory.publish(hostNetworkName, { machine, cgroup: cgroups.socketCgroup() })
       )
-      return new NodeRuntime(parts, network, version, events)
+      return new NodeRuntime(dependencies, network, version, events)
     } catch (error) {
       node.close()
       throw error
     }
   }
 
-  private constructor(parts: NodeParts, network: PodNetwork, version: string, events: readonly RuntimeEvent[]) {
+  private constructor(dependencies: RuncNodeDependencies, network: PodNetwork, version: string, events: readonly RuntimeEvent[]) {
     this.version = version
     this.#events = events
-    this.parts = parts
+    this.dependencies = dependencies
     this.#network = network
   }
 
@@ -78,8 +81,8 @@ export class NodeRuntime {
 
   async runSandbox(config: SandboxConfig): Promise<SandboxReport> {
     if (this.#sandboxes.get(config.pod.uid)?.isLost === true) await this.stopSandbox(config.pod.uid)
-    const earlier = this.#sandboxes.get(config.pod.uid)
-    const sandbox = earlier?.isStopped === false ? earlier : new Sandbox(this.parts.node, this.#network, config, earlier?.stop())
+    const existing = this.#sandboxes.get(config.pod.uid)
+    const sandbox = existing?.isStopped === false ? existing : new Sandbox(this.dependencies.node, this.#network, config, existing?.stop())
     this.#sandboxes.set(config.pod.uid, sandbox)
     try {
       const report = await sandbox.ready
@@ -100,15 +103,17 @@ export class NodeRuntime {
     await Promise.all([...this.#containersOf(uid).map(({ config }) => this.remove(config.id)), this.stopSandbox(uid)])
     if (this.#sandboxes.get(uid) !== sandbox) return // The sandbox was recreated in the meantime.
     this.#sandboxes.delete(uid)
-    await this.parts.volumes.removePod(uid)
-    this.parts.images.pins.removePod(uid)
+    await this.dependencies.volumes.removePod(uid)
+    this.dependencies.images.pins.removePod(uid)
   }
 
-  start(config: ContainerConfig): Promise<Started> {
+  start(config: ContainerConfig): Promise<ContainerStartResult> {
     const sandbox = this.#sandboxes.get(config.pod.uid)
     if (sandbox?.isStopped !== false) throw new Error(`the sandbox of pod ${config.pod.name} is not running`)
-    const target = this.#containersOf(config.pod.uid).find(one => one.isRunning && one.config.name === config.sight?.container)
-    const container = new RunningContainer(this.parts, sandbox, config, target)
+    const target = this.#containersOf(config.pod.uid).find(
+      candidate => candidate.isRunning && candidate.config.name === config.sight?.container
+    )
+    const container = new RunningContainer(this.dependencies, sandbox, config, target)
     this.#containers.set(config.id, container)
     return container.started
   }
@@ -121,7 +126,7 @@ export class NodeRuntime {
     this.#containers.delete(id)
   }
 
-  exec(command: Exec): Task {
+  exec(command: RuncExecRequest): ContainerTask {
     if (this.#execs.size >= execsMax) throw new Error(`${execsMax} commands are already running in this node's containers`)
     const task = this.container(command.container).exec(command)
     this.#execs.set(command.id, task)
@@ -136,11 +141,11 @@ export class NodeRuntime {
   }
 
   signal(id: string, name: string | undefined): Promise<void> | undefined {
-    return this.#containers.get(id)?.signal(name) ?? this.#execs.get(id)?.use(process => process.abort())
+    return this.#containers.get(id)?.signal(name) ?? this.#execs.get(id)?.withProcess(process => process.abort())
   }
 
   /** Returns the task of a container or exec command, or undefined if it no longer exists. */
-  task(id: string): Task | undefined {
+  task(id: string): ContainerTask | undefined {
     return this.#containers.get(id)?.task ?? this.#execs.get(id)
   }
 

@@ -11,7 +11,7 @@ import type { Writable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { findTool } from '../../../io/namespace/node/index.js'
 import type { TerminalSize } from '../index.js'
-import { type NodeNamespaces, type NodeProcess, shellWords } from './node-namespaces.js'
+import { type NodeNamespaces, type NodeProcess, shellQuote } from './node-namespaces.js'
 
 export interface RuncCommand {
   /** The working directory of runc. Each command has its own, below the node's `runFolder`. */
@@ -26,9 +26,9 @@ export interface RuncCommand {
 
 const startMsMax = 100_000
 const [pollMsMin, pollMsMax] = [3, 100]
-const complaintCharsMax = 2_000
+const errorCharsMax = 2_000
 
-export const stateFolderOf = (node: NodeNamespaces): string => `${node.runFolder}/runc`
+export const runcStateFolderOf = (node: NodeNamespaces): string => `${node.runFolder}/runc`
 
 export class RuncProcess {
   /** The PID in the node's PID namespace. */
@@ -42,7 +42,7 @@ export class RuncProcess {
   /** Rejects with runc's error message if the process cannot be started. */
   static async start(node: NodeNamespaces, command: RuncCommand): Promise<RuncProcess> {
     const read = (name: string): string => {
-      const file = node.fromOutside(`${command.folder}/${name}`)
+      const file = node.toHostPath(`${command.folder}/${name}`)
       return fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : ''
     }
     if (command.terminal !== undefined && findTool('script') === undefined)
@@ -50,15 +50,15 @@ export class RuncProcess {
     const runc = await node.start(argvOf(node, command), command.folder)
     let hasExited = false
     const exited = runc.exited.then(() => (hasExited = true))
-    for (const beganMs = performance.now(); ; ) {
+    for (const startedMs = performance.now(); ; ) {
       const pid = Number(read('pid'))
       if (pid > 0) return new RuncProcess(node, runc, pid, command.terminal && Number(read('runc-pid')))
       if (hasExited) break
-      const waitedMs = performance.now() - beganMs
+      const waitedMs = performance.now() - startedMs
       if (waitedMs > startMsMax) node.kill(9, runc.pid)
       await Promise.race([exited, sleep(Math.min(pollMsMax, Math.max(pollMsMin, waitedMs / 16)))])
     }
-    const [logged, written] = [errorIn(read('log')), await Promise.all([runc.stderr, runc.stdout].map(textOf))]
+    const [logged, written] = [lastLoggedError(read('log')), await Promise.all([runc.stderr, runc.stdout].map(readErrorText))]
     throw new Error(logged ?? (written.join('').trim() || `runc exited with ${await runc.exited}`))
   }
 
@@ -72,16 +72,19 @@ export class RuncProcess {
   }
 
   /**
-   * Resolves with the exit code once all output has been written to `to`. If that stream closes early, the remaining
-   * output is dropped.
+   * Resolves with the exit code once all output has been written to `destination`. If that stream closes early, the
+   * remaining output is dropped.
    */
-  async pipe(to: Writable): Promise<number> {
+  async pipe(destination: Writable): Promise<number> {
     const { stdout, stderr, exited } = this.#runc
-    const flow = (): void => void [stdout.resume(), stderr.resume()]
-    to.on('drain', flow).on('close', flow)
-    const copied = Object.entries({ stdout, stderr }).map(([stream, from]) => {
-      from.on('data', (bytes: Buffer) => to.destroyed || to.write({ stream, bytes: new Uint8Array(bytes) }) || from.pause())
-      return from.closed || new Promise(resolve => from.once('close', resolve))
+    const resume = (): void => void [stdout.resume(), stderr.resume()]
+    destination.on('drain', resume).on('close', resume)
+    const copied = Object.entries({ stdout, stderr }).map(([stream, source]) => {
+      source.on(
+        'data',
+        (bytes: Buffer) => destination.destroyed || destination.write({ stream, bytes: new Uint8Array(bytes) }) || source.pause()
+      )
+      return source.closed || new Promise(resolve => source.once('close', resolve))
     })
     await Promise.all(copied)
     return exited
@@ -99,7 +102,7 @@ export class RuncProcess {
   /** Resizes runc's terminal. runc then receives SIGWINCH and resizes the container's terminal. */
   async resize(size: TerminalSize): Promise<void> {
     if (!this.#hasTerminal || this.#hasExited) return
-    await this.#node.run(['stty', '-F', `/proc/${this.#runcPid}/fd/0`, ...sizeWords(size)]).catch(() => undefined)
+    await this.#node.run(['stty', '-F', `/proc/${this.#runcPid}/fd/0`, ...sttySizeArgs(size)]).catch(() => undefined)
   }
 
   signal(number: number): void {
@@ -112,26 +115,31 @@ export class RuncProcess {
   }
 }
 
-const sizeWords = ({ columns, rows }: TerminalSize): readonly string[] => ['cols', String(columns & 0xffff), 'rows', String(rows & 0xffff)]
+const sttySizeArgs = ({ columns, rows }: TerminalSize): readonly string[] => [
+  'cols',
+  String(columns & 0xffff),
+  'rows',
+  String(rows & 0xffff)
+]
 
 function argvOf(node: NodeNamespaces, { folder, verb, flags, container, mount, terminal }: RuncCommand): readonly string[] {
-  const global = ['--root', stateFolderOf(node), '--rootless=true', '--log', `${folder}/log`, '--log-format', 'json']
+  const global = ['--root', runcStateFolderOf(node), '--rootless=true', '--log', `${folder}/log`, '--log-format', 'json']
   let argv = ['runc', ...global, verb, '--pid-file', `${folder}/pid`, ...flags, container]
   // runc can only give the container a terminal if it runs on one itself. Node.js cannot create a terminal, so script(1) does.
   if (terminal !== undefined) {
-    const line = `echo $$ >runc-pid; ${shellWords(['stty', '-echo', ...sizeWords(terminal)])}; exec ${shellWords(argv)}`
+    const line = `echo $$ >runc-pid; ${shellQuote(['stty', '-echo', ...sttySizeArgs(terminal)])}; exec ${shellQuote(argv)}`
     argv = ['script', '--quiet', '--return', '--command', line, '/dev/null']
   }
   if (mount === undefined) return argv
-  return ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', `${shellWords(mount)} && exec "$@"`, 'sh', ...argv]
+  return ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', `${shellQuote(mount)} && exec "$@"`, 'sh', ...argv]
 }
 
-function errorIn(log: string): string | undefined {
+function lastLoggedError(log: string): string | undefined {
   const messages = log.split('\n').flatMap(line => /"level":"(?:error|fatal)".*?"msg":("(?:[^"\\]|\\.)*")/.exec(line)?.slice(1) ?? [])
-  return messages.length === 0 ? undefined : (JSON.parse(messages.at(-1) as string) as string).slice(0, complaintCharsMax)
+  return messages.length === 0 ? undefined : (JSON.parse(messages.at(-1) as string) as string).slice(0, errorCharsMax)
 }
 
-async function textOf(stream: Socket): Promise<string> {
+async function readErrorText(stream: Socket): Promise<string> {
   if (stream.destroyed) return ''
-  return Buffer.concat(await stream.toArray()).toString('utf8', 0, complaintCharsMax)
+  return Buffer.concat(await stream.toArray()).toString('utf8', 0, errorCharsMax)
 }

@@ -5,31 +5,31 @@
 
 import * as fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ContainerConfig, ContainerResources, Work } from '../../../kubernetes/kubelet/index.js'
+import type { ContainerConfig, ContainerResources, ObservedUsage } from '../../../kubernetes/kubelet/index.js'
 import { measureDirectory } from '../../directories/index.js'
-import type { ImageStore, UsedImage } from '../../image-store/node/index.js'
+import type { AcquiredImage, ImageStore } from '../../image-store/node/index.js'
 import type { NodeCgroups } from '../cgroups/index.js'
 import {
-  type Exec,
+  buildOciSpec,
+  type ContainerStartResult,
   execProcessOf,
   type OciProcess,
+  type RuncExecRequest,
+  resolveUser,
   type SpecInputs,
-  type Started,
   sigkill,
-  signalNumber,
-  specOf,
-  userOf
+  signalNumber
 } from '../index.js'
 import type { NodeVolumes } from '../volumes/index.js'
 import { Bundle, checkMountPoints } from './bundle.js'
-import { textIn } from './image-files.js'
+import { readImageText } from './image-files.js'
 import type { NodeNamespaces } from './node-namespaces.js'
 import { RuncProcess } from './runc-process.js'
 import type { Sandbox } from './sandbox.js'
-import { Task } from './task.js'
+import { ContainerTask } from './task.js'
 
 /** The services and settings that all containers of a node share. */
-export interface NodeParts extends Pick<SpecInputs, 'ids' | 'oomScoreMin'> {
+export interface RuncNodeDependencies extends Pick<SpecInputs, 'ids' | 'oomScoreMin'> {
   readonly node: NodeNamespaces
   readonly layers: string
   readonly images: ImageStore
@@ -38,37 +38,37 @@ export interface NodeParts extends Pick<SpecInputs, 'ids' | 'oomScoreMin'> {
 }
 
 /** An error in the pod's spec. It is reported as CreateContainerConfigError. */
-export class UnfitError extends Error {}
+export class ContainerConfigError extends Error {}
 
 const sizeWaitMs = 250 // A client that has a terminal sends its size before anything else.
-const usualSize = { columns: 80, rows: 24 }
+const defaultTerminalSize = { columns: 80, rows: 24 }
 const exitPollMs = 200
-const measureEveryMs = 10_000
+const measureIntervalMs = 10_000
 
 export class RunningContainer {
   readonly config: ContainerConfig
-  readonly task: Task
-  readonly started: Promise<Started>
+  readonly task: ContainerTask
+  readonly started: Promise<ContainerStartResult>
   /** Resolves when all of the container's resources have been released. It never rejects. */
   readonly ended: Promise<void>
-  readonly #parts: NodeParts
+  readonly #dependencies: RuncNodeDependencies
   readonly #bundle: Bundle
-  readonly #images: UsedImage[] = []
+  readonly #images: AcquiredImage[] = []
   #cgroup: ReturnType<NodeCgroups['create']> | undefined
   #spec: OciProcess | undefined
   #process: RuncProcess | undefined // Set only while the container is running.
   #stopSignal = 15
   #execCount = 0
-  #root = { bytes: 0, measuredMs: performance.now() }
+  #rootUsage = { bytes: 0, measuredMs: performance.now() }
 
   /** `target` is the container whose PID namespace this container joins, if any. */
-  constructor(parts: NodeParts, sandbox: Sandbox, config: ContainerConfig, target: RunningContainer | undefined) {
+  constructor(dependencies: RuncNodeDependencies, sandbox: Sandbox, config: ContainerConfig, target: RunningContainer | undefined) {
     this.config = config
-    this.#parts = parts
-    this.#bundle = new Bundle(parts.node, parts.layers, config.id)
+    this.#dependencies = dependencies
+    this.#bundle = new Bundle(dependencies.node, dependencies.layers, config.id)
     this.started = this.#start(sandbox, target)
-    this.task = new Task(() => this.started.then(() => this.#process))
-    this.ended = this.#watch(config.sight !== undefined)
+    this.task = new ContainerTask(() => this.started.then(() => this.#process))
+    this.ended = this.#awaitExitAndCleanUp(config.sight !== undefined)
   }
 
   /** The node-level PID of the container's first process, while it runs. */
@@ -81,22 +81,22 @@ export class RunningContainer {
   }
 
   async signal(name: string | undefined): Promise<void> {
-    await this.task.use(process => process.signal(name === undefined ? this.#stopSignal : (signalNumber(name) ?? sigkill)))
-    if (name === 'SIGKILL') this.#parts.cgroups.freezer.continue(this.#bundle.name) // runc must run to report the exit.
+    await this.task.withProcess(process => process.signal(name === undefined ? this.#stopSignal : (signalNumber(name) ?? sigkill)))
+    if (name === 'SIGKILL') this.#dependencies.cgroups.freezer.continue(this.#bundle.name) // runc must run to report the exit.
   }
 
-  exec({ argv, tty, stdin }: Exec): Task {
-    const { node } = this.#parts
-    return new Task(async ({ output, sized }) => {
+  exec({ argv, tty, stdin }: RuncExecRequest): ContainerTask {
+    const { node } = this.#dependencies
+    return new ContainerTask(async ({ output, initialSize }) => {
       await this.started
-      const terminal = tty ? await Promise.race([sized, sleep(sizeWaitMs, usualSize)]) : undefined
+      const terminal = tty ? await Promise.race([initialSize, sleep(sizeWaitMs, defaultTerminalSize)]) : undefined
       if (this.#spec === undefined || !this.isRunning) throw new Error(`container ${this.config.name} is not running`)
       const folder = `${this.#bundle.folder}-${++this.#execCount}`
       const consoleSize = terminal && { width: terminal.columns, height: terminal.rows }
-      fs.mkdirSync(node.fromOutside(folder))
+      fs.mkdirSync(node.toHostPath(folder))
       try {
         fs.writeFileSync(
-          node.fromOutside(`${folder}/process.json`),
+          node.toHostPath(`${folder}/process.json`),
           JSON.stringify({ ...execProcessOf(this.#spec, argv, tty), consoleSize })
         )
         const flags = ['--process', `${folder}/process.json`]
@@ -109,13 +109,13 @@ export class RunningContainer {
       } catch (error) {
         throw new Error(`failed to exec in container: failed to start exec: OCI runtime exec failed: ${(error as Error).message}`)
       } finally {
-        fs.rmSync(node.fromOutside(folder), { recursive: true, force: true })
+        fs.rmSync(node.toHostPath(folder), { recursive: true, force: true })
       }
     })
   }
 
   async setPaused(isPaused: boolean): Promise<void> {
-    if (this.pid !== undefined) await this.#parts.cgroups.freezer.setContainerFrozen(this.#bundle.name, this.pid, isPaused)
+    if (this.pid !== undefined) await this.#dependencies.cgroups.freezer.setContainerFrozen(this.#bundle.name, this.pid, isPaused)
   }
 
   resize(resources: ContainerResources): void {
@@ -123,85 +123,94 @@ export class RunningContainer {
   }
 
   /** Returns the resource usage. The writable layer is measured in the background, so its size dates from an earlier call. */
-  work(): Work {
+  usage(): ObservedUsage {
     if (this.#process === undefined || this.#cgroup === undefined) return { cpuCores: 0, memoryBytes: 0, isWhole: true }
-    if (performance.now() - this.#root.measuredMs > measureEveryMs) {
-      this.#root.measuredMs = Number.POSITIVE_INFINITY
-      const measured = measureDirectory(this.#bundle.upper).catch(() => this.#root.bytes)
-      void measured.then(bytes => (this.#root = { bytes, measuredMs: performance.now() }))
+    if (performance.now() - this.#rootUsage.measuredMs > measureIntervalMs) {
+      this.#rootUsage.measuredMs = Number.POSITIVE_INFINITY
+      const measured = measureDirectory(this.#bundle.upperDir).catch(() => this.#rootUsage.bytes)
+      void measured.then(bytes => (this.#rootUsage = { bytes, measuredMs: performance.now() }))
     }
-    return { cpuCores: 0, ...this.#cgroup.usage(this.#process.pid), isWhole: true, written: { rootBytes: this.#root.bytes, logBytes: 0 } }
+    return {
+      cpuCores: 0,
+      ...this.#cgroup.usage(this.#process.pid),
+      isWhole: true,
+      written: { rootBytes: this.#rootUsage.bytes, logBytes: 0 }
+    }
   }
 
-  async #start(sandbox: Sandbox, target: RunningContainer | undefined): Promise<Started> {
+  async #start(sandbox: Sandbox, target: RunningContainer | undefined): Promise<ContainerStartResult> {
     const { config } = this
     await sandbox.ready
-    const image = await this.#use(config.imageId)
-    this.#cgroup = this.#parts.cgroups.create(this.#bundle.name, config.resources)
-    const { spec, events } = await this.#specOf(sandbox, image, target).catch((error: Error) => {
-      throw new UnfitError(error.message)
+    const image = await this.#acquireImage(config.imageId)
+    this.#cgroup = this.#dependencies.cgroups.create(this.#bundle.name, config.resources)
+    const { spec, events } = await this.#buildSpec(sandbox, image, target).catch((error: Error) => {
+      throw new ContainerConfigError(error.message)
     })
     this.#spec = spec.process
     this.#bundle.write(image.root, spec)
     const { uid, gid, additionalGids: groups = [gid] } = spec.process.user
-    const lost = image.notes.map(message => ({ type: 'Warning', reason: 'ImageIncomplete', message }) as const)
-    const told = {
+    const imageWarnings = image.notes.map(message => ({ type: 'Warning', reason: 'ImageIncomplete', message }) as const)
+    const result = {
       process: { uid, gid, groups, command: spec.process.args.join(' ') },
-      events: [...events, ...this.#cgroup.events, ...lost]
+      events: [...events, ...this.#cgroup.events, ...imageWarnings]
     }
     try {
-      this.#process = await RuncProcess.start(this.#parts.node, {
+      this.#process = await RuncProcess.start(this.#dependencies.node, {
         folder: this.#bundle.folder,
         verb: 'run',
         // `--keep` preserves the cgroup after the exit, so that we can check for an OOM kill.
         flags: ['--no-new-keyring', ...(this.#cgroup.path === undefined ? [] : ['--keep'])],
         container: this.#bundle.name,
         mount: this.#bundle.mountCommand,
-        terminal: config.tty === true ? usualSize : undefined
+        terminal: config.tty === true ? defaultTerminalSize : undefined
       })
     } catch (error) {
-      const why = (error as Error).message.replace(/^runc run failed/, 'runc create failed')
-      return { ...told, startError: `failed to create containerd task: failed to create shim task: OCI runtime create failed: ${why}` }
+      const reason = (error as Error).message.replace(/^runc run failed/, 'runc create failed')
+      return { ...result, startError: `failed to create containerd task: failed to create shim task: OCI runtime create failed: ${reason}` }
     }
     if (config.stdin !== true) this.#process.endInput()
-    return told
+    return result
   }
 
-  async #specOf(sandbox: Sandbox, { root, image }: UsedImage, target: RunningContainer | undefined) {
+  async #buildSpec(sandbox: Sandbox, { root, image }: AcquiredImage, target: RunningContainer | undefined) {
     const { config } = this
-    const { ids, oomScoreMin, volumes } = this.#parts
+    const { ids, oomScoreMin, volumes } = this.#dependencies
     const stopSignal = config.stopSignal ?? (image.config.stopSignal || 'SIGTERM')
     this.#stopSignal = signalNumber(stopSignal) ?? fail(`failed to parse stop signal ${JSON.stringify(stopSignal)}`)
-    const user = userOf(config.runAs, { user: image.config.user, passwd: textIn(root, '/etc/passwd'), group: textIn(root, '/etc/group') })
+    const user = resolveUser(config.runAs, {
+      user: image.config.user,
+      passwd: readImageText(root, '/etc/passwd'),
+      group: readImageText(root, '/etc/group')
+    })
     if (typeof user === 'string') return fail(user)
-    const ofVolumes = await volumes.mountsOf(config, async id => (await this.#use(id)).root)
-    const mounts = [...sandbox.mounts(config.readOnlyRootFilesystem), ...ofVolumes, ...this.#bundle.terminationMounts(config)]
+    const volumeMounts = await volumes.prepareMounts(config, async id => (await this.#acquireImage(id)).root)
+    const mounts = [...sandbox.mounts(config.readOnlyRootFilesystem), ...volumeMounts, ...this.#bundle.terminationMounts(config)]
     checkMountPoints(root, mounts)
     const name = config.sight?.container
-    const seen = name === undefined ? undefined : (target?.pid ?? fail(`target container ${name} is not running`))
-    const made = specOf({
+    const targetPid = name === undefined ? undefined : (target?.pid ?? fail(`target container ${name} is not running`))
+    const result = buildOciSpec({
       config,
       image: image.config,
       user,
       sandbox: sandbox.config,
       ids,
-      namespaces: { ...sandbox.namespaces, ...(seen !== undefined && { pid: `/proc/${seen}/ns/pid` }) },
+      namespaces: { ...sandbox.namespaces, ...(targetPid !== undefined && { pid: `/proc/${targetPid}/ns/pid` }) },
       imageVolumes: config.readOnlyRootFilesystem ? this.#bundle.imageVolumeMounts(root, image.config.volumes) : [],
       mounts,
       cgroupsPath: this.#cgroup?.path,
       oomScoreMin
     })
-    return typeof made === 'string' ? fail(made) : made
+    return typeof result === 'string' ? fail(result) : result
   }
 
-  async #use(imageId: string): Promise<UsedImage> {
-    const used = await this.#parts.images.use(imageId)
+  async #acquireImage(imageId: string): Promise<AcquiredImage> {
+    const used = await this.#dependencies.images.use(imageId)
     this.#images.push(used)
-    this.#parts.images.pins.add(used.image.id, this.config.pod.uid)
+    this.#dependencies.images.pins.add(used.image.id, this.config.pod.uid)
     return used
   }
 
-  async #watch(sharesProcesses: boolean): Promise<void> {
+  async #awaitExitAndCleanUp(sharesProcesses: boolean): Promise<void> {
     const { output } = this.task
     await this.started.catch(() => undefined)
     const process = this.#process
@@ -210,14 +219,14 @@ export class RunningContainer {
       if (sharesProcesses) this.#killLeftovers(process).catch(() => undefined)
       const exitCode = await process.pipe(output)
       this.#process = undefined
-      this.#parts.cgroups.freezer.continue(this.#bundle.name)
+      this.#dependencies.cgroups.freezer.continue(this.#bundle.name)
       if (sharesProcesses) await this.#bundle.killProcesses()
       const isOom = exitCode !== 0 && this.#cgroup?.wasOomKilled() === true
       output.end({ exitCode, ...(isOom && { reason: 'OOMKilled' }), terminationMessage: this.#bundle.terminationMessage() })
     } catch (error) {
       output.destroy(error as Error)
     } finally {
-      await Promise.allSettled([this.#cgroup?.remove(), this.#parts.volumes.release(this.config), this.#bundle.remove()])
+      await Promise.allSettled([this.#cgroup?.remove(), this.#dependencies.volumes.release(this.config), this.#bundle.remove()])
       for (const image of this.#images) image.release()
     }
   }
@@ -229,7 +238,7 @@ export class RunningContainer {
   async #killLeftovers(process: RuncProcess): Promise<void> {
     while (this.isRunning) {
       await sleep(exitPollMs)
-      if (this.isRunning && !fs.existsSync(this.#parts.node.fromOutside(`/proc/${process.pid}`))) await this.#bundle.killProcesses()
+      if (this.isRunning && !fs.existsSync(this.#dependencies.node.toHostPath(`/proc/${process.pid}`))) await this.#bundle.killProcesses()
     }
   }
 }

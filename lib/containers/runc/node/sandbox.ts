@@ -9,9 +9,9 @@ import * as fs from 'node:fs'
 import type { RuntimeEvent, SandboxConfig, SandboxReport } from '../../../kubernetes/kubelet/index.js'
 import type { PodNetwork } from '../../pod-network/node/index.js'
 import type { OciMount, SpecInputs } from '../index.js'
-import { type NodeNamespaces, shellWords } from './node-namespaces.js'
+import { type NodeNamespaces, shellQuote } from './node-namespaces.js'
 
-export const bind = (source: string, destination: string, isReadOnly = false): OciMount => ({
+export const bindMount = (source: string, destination: string, isReadOnly = false): OciMount => ({
   destination,
   type: 'bind',
   source,
@@ -21,8 +21,8 @@ export const bind = (source: string, destination: string, isReadOnly = false): O
 export const nodeShmOf = (node: NodeNamespaces): string => `${node.runFolder}/shm`
 
 /** Returns a shell command that mounts a tmpfs for /dev/shm at `folder`. */
-export const mountShm = (folder: string): string =>
-  `${shellWords(['mount', '-n', '-t', 'tmpfs', '-o', 'nosuid,nodev,noexec,mode=1777,size=65536k,X-mount.mkdir', 'shm', folder])}`
+export const mountShmScript = (folder: string): string =>
+  `${shellQuote(['mount', '-n', '-t', 'tmpfs', '-o', 'nosuid,nodev,noexec,mode=1777,size=65536k,X-mount.mkdir', 'shm', folder])}`
 
 /**
  * The init process of a shared PID namespace. It detaches from the host's filesystem, prints its node-level PID and
@@ -40,20 +40,20 @@ export class Sandbox {
   readonly ready: Promise<SandboxReport>
   readonly #node: NodeNamespaces
   readonly #network: PodNetwork
-  readonly #files: string // These files are on disk because containers may write to them.
+  readonly #etcFolder: string // These files are on disk because containers may write to them.
   readonly #shm: string
-  #holder: number | undefined
-  #pause: number | undefined
+  #holderPid: number | undefined
+  #pausePid: number | undefined
   #stopped: Promise<void> | undefined
 
-  /** The sandbox is created once `after` has resolved. */
-  constructor(node: NodeNamespaces, network: PodNetwork, config: SandboxConfig, after: Promise<void> | undefined) {
+  /** The sandbox is created once `previousStopped` has resolved. */
+  constructor(node: NodeNamespaces, network: PodNetwork, config: SandboxConfig, previousStopped: Promise<void> | undefined) {
     this.config = config
     this.#node = node
     this.#network = network
-    this.#files = fs.mkdtempSync(`${node.scratchFolder}/pod-`)
-    this.#shm = config.hostIpc ? nodeShmOf(node) : `${node.runFolder}/shm-${this.#files.slice(-6)}`
-    this.ready = (after ?? Promise.resolve()).then(() => this.#make())
+    this.#etcFolder = fs.mkdtempSync(`${node.scratchFolder}/pod-`)
+    this.#shm = config.hostIpc ? nodeShmOf(node) : `${node.runFolder}/shm-${this.#etcFolder.slice(-6)}`
+    this.ready = (previousStopped ?? Promise.resolve()).then(() => this.#create())
   }
 
   get isStopped(): boolean {
@@ -62,69 +62,69 @@ export class Sandbox {
 
   /** True if a process that held the sandbox's namespaces has been killed from the host. */
   get isLost(): boolean {
-    return [this.#holder, this.#pause].some(pid => pid !== undefined && !fs.existsSync(this.#node.fromOutside(`/proc/${pid}/ns/uts`)))
+    return [this.#holderPid, this.#pausePid].some(pid => pid !== undefined && !fs.existsSync(this.#node.toHostPath(`/proc/${pid}/ns/uts`)))
   }
 
   get report(): SandboxReport {
     const { pod, hostNetwork, hostPid } = this.config
-    const hasNetwork = !hostNetwork && this.#holder !== undefined && !this.isStopped
+    const hasNetwork = !hostNetwork && this.#holderPid !== undefined && !this.isStopped
     const message = "hostPID shows only this pod's processes, because the node's processes can access host files"
     const events: readonly RuntimeEvent[] = hostPid ? [{ type: 'Warning', reason: 'PrivilegesWithheld', message }] : []
-    return { pod, events, ...(hasNetwork && { networkNamespace: this.#node.fromOutside(`/proc/${this.#holder}/ns/net`) }) }
+    return { pod, events, ...(hasNetwork && { networkNamespace: this.#node.toHostPath(`/proc/${this.#holderPid}/ns/net`) }) }
   }
 
   get namespaces(): SpecInputs['namespaces'] {
-    const held = `/proc/${this.#holder}/ns`
+    const namespaceDir = `/proc/${this.#holderPid}/ns`
     return {
-      uts: `${held}/uts`,
-      ...(!this.config.hostNetwork && { network: `${held}/net` }),
-      ...(!this.config.hostIpc && { ipc: `${held}/ipc` }),
-      ...(this.#pause !== undefined && { pid: `/proc/${this.#pause}/ns/pid` })
+      uts: `${namespaceDir}/uts`,
+      ...(!this.config.hostNetwork && { network: `${namespaceDir}/net` }),
+      ...(!this.config.hostIpc && { ipc: `${namespaceDir}/ipc` }),
+      ...(this.#pausePid !== undefined && { pid: `/proc/${this.#pausePid}/ns/pid` })
     }
   }
 
   mounts(isRootReadOnly: boolean): readonly OciMount[] {
-    const file = (name: string, isReadOnly: boolean): OciMount => bind(`${this.#files}/${name}`, `/etc/${name}`, isReadOnly)
-    return [bind(this.#shm, '/dev/shm'), file('hosts', false), file('hostname', isRootReadOnly), file('resolv.conf', isRootReadOnly)]
+    const file = (name: string, isReadOnly: boolean): OciMount => bindMount(`${this.#etcFolder}/${name}`, `/etc/${name}`, isReadOnly)
+    return [bindMount(this.#shm, '/dev/shm'), file('hosts', false), file('hostname', isRootReadOnly), file('resolv.conf', isRootReadOnly)]
   }
 
   /** Prevents new containers from starting, and destroys the sandbox once its existing containers have ended. It never rejects. */
   stop(containersEnded?: Promise<unknown>): Promise<void> {
-    this.#stopped ??= Promise.allSettled([this.ready, containersEnded]).then(() => this.#unmake().catch(() => undefined))
+    this.#stopped ??= Promise.allSettled([this.ready, containersEnded]).then(() => this.#destroy().catch(() => undefined))
     return this.#stopped
   }
 
-  async #make(): Promise<SandboxReport> {
+  async #create(): Promise<SandboxReport> {
     const { pod, hosts, resolvConf, hostNetwork, hostIpc, hostPid, sharesProcesses, hasOwnUsers } = this.config
     if (hasOwnUsers) throw new Error('hostUsers: false is not supported: all pods share the user namespace of the cluster')
     for (const [name, text] of Object.entries({ hosts, hostname: `${pod.hostname}\n`, 'resolv.conf': resolvConf })) {
-      fs.writeFileSync(`${this.#files}/${name}`, text)
-      fs.chmodSync(`${this.#files}/${name}`, 0o644)
+      fs.writeFileSync(`${this.#etcFolder}/${name}`, text)
+      fs.chmodSync(`${this.#etcFolder}/${name}`, 0o644)
     }
     const flags = ['--uts', ...(hostNetwork ? [] : ['--net']), ...(hostIpc ? [] : ['--ipc'])]
-    const hold = shellWords(['unshare', ...flags, 'sh', '-c', 'sleep 2147483647 >/dev/null 2>&1 & echo $!'])
-    this.#holder = Number(await this.#node.script(hostIpc ? hold : `${mountShm(this.#shm)}\n${hold}`))
+    const holderCommand = shellQuote(['unshare', ...flags, 'sh', '-c', 'sleep 2147483647 >/dev/null 2>&1 & echo $!'])
+    this.#holderPid = Number(await this.#node.script(hostIpc ? holderCommand : `${mountShmScript(this.#shm)}\n${holderCommand}`))
     if (hostNetwork) await this.#network.shareHostNetwork()
-    else await this.#network.attach(pod.uid, pod.ip, this.#holder)
+    else await this.#network.attach(pod.uid, pod.ip, this.#holderPid)
     if (sharesProcesses || hostPid) await this.#startPause()
     return this.report
   }
 
   async #startPause(): Promise<void> {
     const process = await this.#node.start(['unshare', '--mount', '--pid', '--fork', 'env', '-i', 'sh'])
-    process.stdin.write(`PATH=${shellWords([this.#node.path])}\n${pauseScript}`)
-    const failed = process.stderr.toArray().then(pieces => Promise.reject(new Error(`cannot share a pid namespace: ${pieces.join('')}`)))
-    const [said] = await Promise.race([once(process.stdout, 'data'), failed])
-    this.#pause = Number(String(said))
+    process.stdin.write(`PATH=${shellQuote([this.#node.path])}\n${pauseScript}`)
+    const failed = process.stderr.toArray().then(chunks => Promise.reject(new Error(`cannot share a pid namespace: ${chunks.join('')}`)))
+    const [pidOutput] = await Promise.race([once(process.stdout, 'data'), failed])
+    this.#pausePid = Number(String(pidOutput))
   }
 
-  async #unmake(): Promise<void> {
+  async #destroy(): Promise<void> {
     const { pod, hostNetwork, hostIpc } = this.config
-    if (!hostNetwork && this.#holder !== undefined) await this.#network.detach(pod.uid)
-    this.#node.kill(9, ...[this.#holder, this.#pause].filter(pid => pid !== undefined))
-    const remove = shellWords(['rm', '-rf', this.#files])
+    if (!hostNetwork && this.#holderPid !== undefined) await this.#network.detach(pod.uid)
+    this.#node.kill(9, ...[this.#holderPid, this.#pausePid].filter(pid => pid !== undefined))
+    const remove = shellQuote(['rm', '-rf', this.#etcFolder])
     await this.#node.script(
-      hostIpc ? remove : `${remove}\n${shellWords(['umount', '-ncl', this.#shm])}\n${shellWords(['rmdir', this.#shm])}`
+      hostIpc ? remove : `${remove}\n${shellQuote(['umount', '-ncl', this.#shm])}\n${shellQuote(['rmdir', this.#shm])}`
     )
   }
 }

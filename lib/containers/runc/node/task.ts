@@ -9,29 +9,29 @@ import type { RuncProcess } from './runc-process.js'
 
 const bufferedItems = 2
 
-export class Task {
+export class ContainerTask {
   /** A stream of `Output` objects. */
   // The stream's reader handles the error.
   readonly output = new PassThrough({ objectMode: true, highWaterMark: bufferedItems }).on('error', () => undefined)
   /** Resolves when the terminal size is first set. */
-  readonly sized: Promise<TerminalSize>
+  readonly initialSize: Promise<TerminalSize>
   readonly #process: Promise<RuncProcess | undefined>
   #setSize!: (size: TerminalSize) => void
 
   /** `start` resolves with undefined, or rejects, if the process does not run. */
-  constructor(start: (task: Task) => Promise<RuncProcess | undefined>) {
-    this.sized = new Promise(resolve => (this.#setSize = resolve))
+  constructor(start: (task: ContainerTask) => Promise<RuncProcess | undefined>) {
+    this.initialSize = new Promise(resolve => (this.#setSize = resolve))
     this.#process = start(this).catch(error => void this.output.destroy(error))
   }
 
   /** Calls `action` once the process has started. Does nothing if it failed to start. */
-  async use(action: (process: RuncProcess) => unknown): Promise<void> {
+  async withProcess(action: (process: RuncProcess) => unknown): Promise<void> {
     const process = await this.#process
     if (process !== undefined) await action(process)
   }
 
   resize(size: TerminalSize): Promise<void> {
     this.#setSize(size)
-    return this.use(process => process.resize(size))
+    return this.withProcess(process => process.resize(size))
   }
 }

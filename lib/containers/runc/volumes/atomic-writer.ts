@@ -7,42 +7,42 @@ import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import { switchDataLink } from '../../directories/index.js'
 
-export type Content = Pick<VolumeFiles, 'files' | 'modes' | 'owners' | 'group' | 'rootMode'>
+export type VolumeContent = Pick<VolumeFiles, 'files' | 'modes' | 'owners' | 'group' | 'rootMode'>
 
-const groupReads = 0o440
-const groupEnters = 0o2550
+const fsGroupFileBits = 0o440
+const fsGroupDirectoryBits = 0o2550
 
 /** Creates the directory, or replaces its content. */
-export function writeAtomically(directory: string, content: Content): void {
-  const at = (name: string): string => path.join(directory, name)
+export function writeAtomically(directory: string, content: VolumeContent): void {
+  const pathOf = (name: string): string => path.join(directory, name)
   const isNew = !fs.existsSync(directory)
   if (isNew) makeDirectory(directory, content.rootMode ?? 0o777, content.group)
   const time = new Date().toISOString().slice(0, 19).replace(/[-T:]/g, '_')
-  const fresh = path.basename(fs.mkdtempSync(at(`..${time}.`)))
+  const newDataDir = path.basename(fs.mkdtempSync(pathOf(`..${time}.`)))
   try {
-    fill(at(fresh), content)
+    writeFiles(pathOf(newDataDir), content)
   } catch (error) {
-    fs.rmSync(isNew ? directory : at(fresh), { recursive: true, force: true })
+    fs.rmSync(isNew ? directory : pathOf(newDataDir), { recursive: true, force: true })
     throw error
   }
-  switchDataLink(directory, fresh)
+  switchDataLink(directory, newDataDir)
 }
 
-function fill(top: string, { files, modes = {}, owners = {}, group }: Content): void {
-  makeDirectory(top, 0o755, group)
+function writeFiles(root: string, { files, modes = {}, owners = {}, group }: VolumeContent): void {
+  makeDirectory(root, 0o755, group)
   for (const [name, bytes] of Object.entries(files)) {
-    const parts = name.split('/')
-    if (parts.includes('..')) throw new Error(`invalid path: must not contain '..': ${name}`)
-    for (let depth = 1; depth < parts.length; depth++) makeDirectory(path.join(top, ...parts.slice(0, depth)), 0o755, group)
-    const file = path.join(top, name)
+    const segments = name.split('/')
+    if (segments.includes('..')) throw new Error(`invalid path: must not contain '..': ${name}`)
+    for (let depth = 1; depth < segments.length; depth++) makeDirectory(path.join(root, ...segments.slice(0, depth)), 0o755, group)
+    const file = path.join(root, name)
     fs.writeFileSync(file, bytes)
     fs.chownSync(file, getOwn(owners, name) ?? -1, group ?? -1)
-    fs.chmodSync(file, (getOwn(modes, name) ?? 0o644) | (group === undefined ? 0 : groupReads))
+    fs.chmodSync(file, (getOwn(modes, name) ?? 0o644) | (group === undefined ? 0 : fsGroupFileBits))
   }
 }
 
-function makeDirectory(at: string, mode: number, group: number | undefined): void {
-  fs.mkdirSync(at, { recursive: true })
-  fs.chownSync(at, -1, group ?? -1)
-  fs.chmodSync(at, mode | (group === undefined ? 0 : groupEnters))
+function makeDirectory(directory: string, mode: number, group: number | undefined): void {
+  fs.mkdirSync(directory, { recursive: true })
+  fs.chownSync(directory, -1, group ?? -1)
+  fs.chmodSync(directory, mode | (group === undefined ? 0 : fsGroupDirectoryBits))
 }

@@ -1,4 +1,4 @@
 // Provides the volumes of real containers, backed by real files.
 
 export { NodeVolumes } from './node-volumes.js'
-export type { VolumesNode } from './volumes-node.js'
+export type { NodeMountNamespace } from './volumes-node.js'

@@ -6,9 +6,9 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path/posix'
 import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
-import { Handle, type Resolved, type ResolveOptions, resolve, setAccess } from '../../directories/index.js'
+import { PathHandle, type ResolvedPath, type ResolveOptions, resolveBeneath, setAccess } from '../../directories/index.js'
 
-type Place = Pick<VolumeFiles, 'at' | 'isNode'>
+type VolumeLocation = Pick<VolumeFiles, 'at' | 'isNode'>
 
 const hostPathTypes: Readonly<Record<string, readonly [is: (stats: fs.Stats) => boolean, text: string]>> = {
   Directory: [stats => stats.isDirectory(), 'directory'],
@@ -18,54 +18,60 @@ const hostPathTypes: Readonly<Record<string, readonly [is: (stats: fs.Stats) => 
   BlockDevice: [stats => stats.isBlockDevice(), 'block device']
 }
 
-/** Checks or creates a hostPath according to its type. Throws the same errors as the kubelet. `top` is the volume's directory. */
-export function provideHostPath(top: string, { at = '/', isNode = false }: Place, type: string): void {
+/**
+ * Checks or creates a hostPath according to its type. Throws the same errors as the kubelet. `volumeRoot` is the
+ * volume's directory.
+ */
+export function prepareHostPath(volumeRoot: string, { at = '/', isNode = false }: VolumeLocation, type: string): void {
   const makeFile = (file: Buffer, isLast: boolean): void => {
     if (!isLast) throw new Error(`open ${at}: no such file or directory`)
     fs.writeFileSync(file, '', { flag: 'wx' })
     setMode(file, 0o644)
   }
-  const make = { DirectoryOrCreate: directoryMaker(0o755), FileOrCreate: makeFile }[type]
-  const found = resolve(top, at, { isRoot: isNode, ...(make && { make }) })
-  found?.handle.close()
-  const [is, text = type] = hostPathTypes[type.replace(/OrCreate$/, '')] ?? []
-  if (found === undefined || is?.(found.handle.stats) !== true) throw new Error(`hostPath type check failed: ${at} is not a ${text}`)
+  const create = { DirectoryOrCreate: directoryMaker(0o755), FileOrCreate: makeFile }[type]
+  const resolved = resolveBeneath(volumeRoot, at, { isRoot: isNode, ...(create && { create }) })
+  resolved?.handle.close()
+  const [hasType, text = type] = hostPathTypes[type.replace(/OrCreate$/, '')] ?? []
+  if (resolved === undefined || hasType?.(resolved.handle.stats) !== true)
+    throw new Error(`hostPath type check failed: ${at} is not a ${text}`)
 }
 
 /**
  * Resolves the path in a volume that a pod mounts. A missing hostPath without a type is created as a directory, as
  * container runtimes do.
  */
-export const baseOf = (top: string, { at = '/', isNode = false }: Place): Resolved =>
-  found(resolve(top, at, { isRoot: isNode, make: directoryMaker(0o755) }))
+export const resolveVolumeBase = (volumeRoot: string, { at = '/', isNode = false }: VolumeLocation): ResolvedPath =>
+  requireResolved(resolveBeneath(volumeRoot, at, { isRoot: isNode, create: directoryMaker(0o755) }))
 
 /**
  * Resolves `subPath` below the volume's base path. Missing directories are created with the mode of the base, as in
  * upstream's SafeMakeDir.
  */
-export function subPathOf(top: string, place: Place, subPath: string, mayMake = true): Resolved {
-  const { handle, names } = baseOf(top, place)
+export function resolveSubPath(volumeRoot: string, location: VolumeLocation, subPath: string, canCreate = true): ResolvedPath {
+  const { handle, names } = resolveVolumeBase(volumeRoot, location)
   handle.close()
-  const make = mayMake && { make: directoryMaker(handle.stats.mode) }
-  return found(resolve(top, path.join(...names, subPath), { isRoot: place.isNode === true, within: names, ...make }))
+  const make = canCreate && { create: directoryMaker(handle.stats.mode) }
+  return requireResolved(
+    resolveBeneath(volumeRoot, path.join(...names, subPath), { isRoot: location.isNode === true, within: names, ...make })
+  )
 }
 
 /**
  * Creates the mount point for a nested mount in a read-only volume, where runc cannot create it. See upstream's
  * MakeNestedMountpoints.
  */
-export function makeMountPoint(top: string, at: string, isDirectory: boolean): void {
-  const make = (place: Buffer, isLast: boolean): void =>
-    isLast && !isDirectory ? fs.writeFileSync(place, '') : directoryMaker(0o755)(place, isLast)
-  resolve(top, at, { make })?.handle.close()
+export function makeMountPoint(volumeRoot: string, at: string, isDirectory: boolean): void {
+  const create = (location: Buffer, isLast: boolean): void =>
+    isLast && !isDirectory ? fs.writeFileSync(location, '') : directoryMaker(0o755)(location, isLast)
+  resolveBeneath(volumeRoot, at, { create })?.handle.close()
 }
 
 /**
  * Returns null if the path is not a regular file or is larger than `bytesMax`. Data that a container appends during the
  * read is ignored.
  */
-export async function readPlainFile(top: string, at: string, bytesMax: number): Promise<Uint8Array | null> {
-  const { handle } = found(resolve(top, at, { isRoot: true }))
+export async function readRegularFile(volumeRoot: string, at: string, bytesMax: number): Promise<Uint8Array | null> {
+  const { handle } = requireResolved(resolveBeneath(volumeRoot, at, { isRoot: true }))
   try {
     const { size } = handle.stats
     if (!handle.stats.isFile() || size > bytesMax) return null
@@ -77,13 +83,13 @@ export async function readPlainFile(top: string, at: string, bytesMax: number): 
   }
 }
 
-function found(resolved: Resolved | undefined): Resolved {
+function requireResolved(resolved: ResolvedPath | undefined): ResolvedPath {
   if (resolved === undefined) throw new Error('no such file or directory')
   return resolved
 }
 
 const directoryMaker =
-  (mode: number): NonNullable<ResolveOptions['make']> =>
+  (mode: number): NonNullable<ResolveOptions['create']> =>
   at => {
     fs.mkdirSync(at, 0o700)
     setMode(at, mode)
@@ -91,11 +97,11 @@ const directoryMaker =
 
 /** Sets the exact mode, regardless of the umask. */
 function setMode(at: Buffer, mode: number): void {
-  const made = Handle.at(at)
+  const handle = PathHandle.openNoFollow(at)
   try {
     // A container may have moved a file of its own there, which must not become setgid.
-    if (made !== undefined) setAccess(made, { mode: made.stats.isDirectory() ? mode : mode & 0o777 })
+    if (handle !== undefined) setAccess(handle, { mode: handle.stats.isDirectory() ? mode : mode & 0o777 })
   } finally {
-    made?.close()
+    handle?.close()
   }
 }

@@ -3,10 +3,10 @@
 import * as fs from 'node:fs'
 
 /** The node's namespaces, as far as volumes need them. All paths are as seen from inside the node. */
-export interface VolumesNode {
+export interface NodeMountNamespace {
   readonly runFolder: string
   readonly scratchFolder: string
-  fromOutside(inside: string): string
+  toHostPath(inside: string): string
   run(argv: readonly string[]): Promise<string>
 }
 
@@ -14,12 +14,13 @@ export interface VolumesNode {
 const script = `cd -P -- "$0" && [ "$(pwd -P; echo .)" = "$0\n." ] || { echo 'a directory was removed, or replaced by a link' >&2; exit 1; }
 exec mount -n --no-canonicalize "$@"`
 
-/** Runs mount(8) in `directory`, which `words` can refer to as `.`. Fails if a symlink has redirected that path. */
-export const mountIn = (node: VolumesNode, directory: string, ...words: readonly string[]): Promise<string> =>
-  node.run(['sh', '-c', script, directory, ...words])
+/** Runs mount(8) in `directory`, which `args` can refer to as `.`. Fails if a symlink has redirected that path. */
+export const mountInDirectory = (node: NodeMountNamespace, directory: string, ...args: readonly string[]): Promise<string> =>
+  node.run(['sh', '-c', script, directory, ...args])
 
 /**
  * Unmounts by removing the mount point from another mount namespace. Since Linux 3.18, this detaches the mount without
  * touching its files.
  */
-export const unmount = (at: string): void => (fs.lstatSync(at).isDirectory() ? fs.rmdirSync(at) : fs.unlinkSync(at))
+export const unmount = (mountPoint: string): void =>
+  fs.lstatSync(mountPoint).isDirectory() ? fs.rmdirSync(mountPoint) : fs.unlinkSync(mountPoint)

@@ -11,13 +11,13 @@ interface LoggedContainer {
   readonly attempt: number
 }
 
-const rotatedOf = (file: string): string => `${file}.1`
+const rotatedPathOf = (file: string): string => `${file}.1`
 
-export const namesIn = (folder: string): string[] => (fs.existsSync(folder) ? fs.readdirSync(folder) : [])
+export const listDirectory = (folder: string): string[] => (fs.existsSync(folder) ? fs.readdirSync(folder) : [])
 
-export function logsIn(podFolder: string): (LoggedContainer & { readonly file: string })[] {
+export function listPodLogs(podFolder: string): (LoggedContainer & { readonly file: string })[] {
   const folder = path.join(podFolder, 'logs')
-  return namesIn(folder).flatMap(base => {
+  return listDirectory(folder).flatMap(base => {
     const [, name, attempt, id = ''] = /^([^_]+)_(\d+)_(.+)\.log$/.exec(base) ?? []
     return name === undefined ? [] : [{ name, attempt: Number(attempt), id: decodeURIComponent(id), file: path.join(folder, base) }]
   })
@@ -28,8 +28,8 @@ export class LogFile {
   #bytes = 0
 
   constructor(podFolder: string, { id, name, attempt }: LoggedContainer) {
-    const outdated = logsIn(podFolder).filter(old => old.name === name && old.attempt < attempt - 1)
-    for (const file of outdated.flatMap(old => [rotatedOf(old.file), old.file])) fs.rmSync(file, { force: true })
+    const outdated = listPodLogs(podFolder).filter(old => old.name === name && old.attempt < attempt - 1)
+    for (const file of outdated.flatMap(old => [rotatedPathOf(old.file), old.file])) fs.rmSync(file, { force: true })
     this.#file = path.join(podFolder, 'logs', `${name}_${attempt}_${encodeURIComponent(id)}.log`)
     fs.mkdirSync(path.dirname(this.#file), { recursive: true, mode: 0o700 })
     fs.writeFileSync(this.#file, '')
@@ -37,7 +37,7 @@ export class LogFile {
 
   append(lines: readonly LogLine[]): void {
     if (this.#bytes > logBytesMax) {
-      fs.renameSync(this.#file, rotatedOf(this.#file))
+      fs.renameSync(this.#file, rotatedPathOf(this.#file))
       this.#bytes = 0
     }
     const bytes = Buffer.from(lines.map(line => `${JSON.stringify(line)}\n`).join(''))
@@ -48,7 +48,7 @@ export class LogFile {
 
 export function readLogFile(file: string): LogBuffer {
   const log = new LogBuffer()
-  const texts = [rotatedOf(file), file].flatMap(one => (fs.existsSync(one) ? fs.readFileSync(one, 'utf8').split('\n') : []))
+  const texts = [rotatedPathOf(file), file].flatMap(logPath => (fs.existsSync(logPath) ? fs.readFileSync(logPath, 'utf8').split('\n') : []))
   for (const text of texts) {
     try {
       log.push(JSON.parse(text) as LogLine)

@@ -16,13 +16,13 @@ export class PipeInput implements ShellInput {
   readonly #pipe = new Pipe()
   /** The end of the pipe that the command reads from. */
   readonly stream = this.#pipe.reader()
-  hasBeenFed = false
-  readonly #writer = this.#pipe.writer().hold()
+  hasReceivedInput = false
+  readonly #writer = this.#pipe.writer().retain()
   readonly #ended = new AbortController()
 
   /** The bytes are dropped if the pipe has no reader left. */
   async feed(bytes: Uint8Array): Promise<void> {
-    this.hasBeenFed = true
+    this.hasReceivedInput = true
     await this.#writer.write(fromBuffer(bytes), this.#ended.signal).catch(() => undefined)
   }
 

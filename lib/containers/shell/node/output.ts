@@ -4,15 +4,15 @@
 const delayMs = 5
 const chunkBytes = 64 << 10
 
-export class Output {
-  readonly #tell: (stream: 'stdout' | 'stderr', bytes: Uint8Array) => void
+export class OutputBatcher {
+  readonly #send: (stream: 'stdout' | 'stderr', bytes: Uint8Array) => void
   #stream: 'stdout' | 'stderr' = 'stdout'
   #chunks: Uint8Array[] = []
   #bytes = 0
   #timer: NodeJS.Timeout | undefined
 
-  constructor(tell: (stream: 'stdout' | 'stderr', bytes: Uint8Array) => void) {
-    this.#tell = tell
+  constructor(send: (stream: 'stdout' | 'stderr', bytes: Uint8Array) => void) {
+    this.#send = send
   }
 
   write(stream: 'stdout' | 'stderr', bytes: Uint8Array): void {
@@ -31,7 +31,7 @@ export class Output {
     const bytes = new Uint8Array(Buffer.concat(this.#chunks))
     this.#chunks = []
     this.#bytes = 0
-    this.#tell(this.#stream, bytes)
+    this.#send(this.#stream, bytes)
   }
 }
 
@@ -39,22 +39,22 @@ const bytesPerSecond = 1 << 20
 const burstBytes = 1 << 18
 
 /** A token bucket that limits how fast a process may write. */
-export class Pace {
+export class OutputRateLimiter {
   #budgetBytes = burstBytes
-  #atMs = performance.now()
+  #lastRefillMs = performance.now()
 
   /** Returns how long the process must wait after writing this many bytes. */
   delayMs(bytes: number): number {
     const nowMs = performance.now()
-    const earned = ((nowMs - this.#atMs) / 1000) * bytesPerSecond
-    this.#budgetBytes = Math.min(burstBytes, this.#budgetBytes + earned) - bytes
-    this.#atMs = nowMs
+    const refillBytes = ((nowMs - this.#lastRefillMs) / 1000) * bytesPerSecond
+    this.#budgetBytes = Math.min(burstBytes, this.#budgetBytes + refillBytes) - bytes
+    this.#lastRefillMs = nowMs
     return Math.max(0, (-this.#budgetBytes / bytesPerSecond) * 1000)
   }
 }
 
 /** Converts line endings to CRLF, as a terminal requires. */
-export const returned = (bytes: Uint8Array): Uint8Array =>
+export const toCrlf = (bytes: Uint8Array): Uint8Array =>
   Buffer.from(
     Buffer.from(bytes)
       .toString('latin1')

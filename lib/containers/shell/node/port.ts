@@ -6,50 +6,57 @@
 
 import type { HttpStreamsProtocol } from '../../../io/http/index.js'
 import { hasOwnNetwork, Network } from '../../../io/network/index.js'
-import type { ExecResult, TalkEnd } from '../../../kubernetes/kubelet/index.js'
+import type { ExecResult, SessionResult } from '../../../kubernetes/kubelet/index.js'
 import {
   type AnyActor,
   ask,
   type Context,
+  type DeferredReply,
   type Flow,
-  type Later,
   machineOf,
   type Outcome,
   type Ref,
-  type Refusal,
-  refuse
+  type Rejection,
+  reject
 } from '../../../runtime/actor/index.js'
-import { type PortLoader, type PortServices, scratchIn } from '../../../runtime/threads/index.js'
-import { newRoot, podsFolderOf, provideSubPath, type RunFiles, ShellVolumes, volumeFolders } from '../../filesystem/index.js'
+import { type PortLoader, type PortServices, scratchDirOf } from '../../../runtime/threads/index.js'
 import {
-  type CalledProgram,
-  lastWordsBytesMax,
+  type ContainerFiles,
+  createContainerRoot,
+  podsFolderOf,
+  prepareSubPath,
+  ShellVolumes,
+  volumeFolders
+} from '../../filesystem/index.js'
+import {
   type ProgramCall,
   type ProgramEnd,
-  type ShellEntry,
+  type ProgramInvocation,
   type ShellExec,
   type ShellExit,
+  type ShellFileEntry,
   type ShellOwner,
   type ShellProtocol,
   type ShellRun,
   type ShellSignal,
-  type ShellWrite
+  type ShellWrite,
+  terminationMessageBytesMax
 } from '../index.js'
-import { notFound, runToEnd, ShellCommand } from './command.js'
-import { lookAt, readFrom, readVolumeFile, writeTo } from './file-access.js'
+import { executableNotFound, runToCompletion, ShellCommand } from './command.js'
+import { readEntry, readFileOrNull, readVolumeFile, writeRunFile } from './file-access.js'
 import { PipeInput } from './input.js'
-import { Output } from './output.js'
-import { OwnerAsks } from './owner-asks.js'
-import { Sleeps } from './sleeps.js'
+import { OutputBatcher } from './output.js'
+import { OwnerClient } from './owner-asks.js'
+import { SleepTimers } from './sleeps.js'
 import { ProcessTable, type ProgramResult } from './system/process-table.js'
-import type { AskClient, ShellTalk } from './talk.js'
-import { ShellTalks, type TalksHost } from './talks.js'
+import type { AskClient, ClientSession } from './talk.js'
+import { ExecSessions, type ExecSessionsHost } from './talks.js'
 import { ShellTerminal } from './terminal/terminal.js'
 
 const runsMax = 512
 const resolveTimeoutMs = 5000
-const talkMsMax = 2 ** 31 - 1 // A terminal session can stay idle for days.
-const lookerBytesMax = 4 << 20 // An attached client that falls further behind than this is dropped.
+const sessionTimeoutMs = 2 ** 31 - 1 // A terminal session can stay idle for days.
+const attachBacklogBytesMax = 4 << 20 // An attached client that falls further behind than this is dropped.
 const mailboxMax = 1 << 18 // No message may be lost. The actual depth is bounded by the number of runs and their pending requests.
 
 /** The interpreter and its programs are loaded when a container first runs something. */
@@ -66,12 +73,12 @@ export const loadShell: PortLoader = async () => services => {
   })
   return (owner, post) => {
     machine = machineOf(owner)
-    return shellActor(new Shell(services, owner, post, volumes), owner, scratchIn(services.dataDir))
+    return shellActor(new Shell(services, owner, post, volumes), owner, scratchDirOf(services.dataDir))
   }
 }
 
 /** The messages that the port sends to itself. */
-interface Notices {
+interface InternalMessages {
   worked(work: { readonly id: number; readonly outcome: unknown }): void
   wrote(output: { readonly id: number; readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }): void
   ended(exit: ShellExit): void
@@ -79,94 +86,96 @@ interface Notices {
   gaveUp(call: ProgramCall): void
   /** A script has begun to sleep. Traces show this name. */
   napping(sleeper: { readonly id: number; readonly delayMs: number }): void
-  asked(question: {
+  asked(request: {
     readonly id: number
     readonly to: string
     readonly type: string
     readonly body: object
     readonly timeoutMs: number
   }): void
-  talked(end: { readonly id: number; readonly outcome: TalkEnd | Refusal }): void
+  talked(end: { readonly id: number; readonly outcome: SessionResult | Rejection }): void
 }
 
 type Handlers = {
-  [K in keyof ShellProtocol]: (ctx: Context<Notices>, state: undefined, ...body: Parameters<ShellProtocol[K]>) => unknown
+  [K in keyof ShellProtocol]: (ctx: Context<InternalMessages>, state: undefined, ...body: Parameters<ShellProtocol[K]>) => unknown
 }
-type NoticeHandlers = { [K in keyof Notices]: (ctx: Context<Notices>, state: undefined, ...body: Parameters<Notices[K]>) => unknown }
+type InternalHandlers = {
+  [K in keyof InternalMessages]: (ctx: Context<InternalMessages>, state: undefined, ...body: Parameters<InternalMessages[K]>) => unknown
+}
 
-const nothing = (): undefined => undefined
-const unfit = (fault: string | undefined): Refusal | undefined => (fault === undefined ? undefined : refuse('unfit', fault))
+const discardResult = (): undefined => undefined
+const rejectIfError = (problem: string | undefined): Rejection | undefined => (problem === undefined ? undefined : reject('unfit', problem))
 
 function shellActor(shell: Shell, owner: string, scratch: string): AnyActor {
-  const to = owner as Ref<ShellOwner>
-  const talks = new ShellTalks(shell)
-  const on: Handlers & NoticeHandlers = {
-    volume: (ctx, _, volume) => shell.begin(ctx, shell.volumes.set(volume).then(nothing)),
-    openVolume: (ctx, _, volume) => shell.begin(ctx, shell.volumes.open(volume)),
-    directoryOf: (ctx, _, { volume, confinesLinks }) => shell.begin(ctx, shell.volumes.directoryOf(volume, confinesLinks, scratch)),
-    removeVolume: (ctx, _, { name }) => shell.begin(ctx, shell.volumes.remove(name)),
-    provide: (ctx, _, place) => shell.begin(ctx, shell.volumes.provide(place).then(unfit)),
-    provideSubPath: (ctx, _, place) => shell.begin(ctx, provideSubPath(shell.volumes, place)),
-    readVolumeFile: (ctx, _, file) => shell.begin(ctx, readVolumeFile(shell.volumes, file)),
+  const ownerRef = owner as Ref<ShellOwner>
+  const sessions = new ExecSessions(shell)
+  const on: Handlers & InternalHandlers = {
+    volume: (ctx, _, volume) => shell.replyWhenDone(ctx, shell.volumes.set(volume).then(discardResult)),
+    openVolume: (ctx, _, volume) => shell.replyWhenDone(ctx, shell.volumes.open(volume)),
+    directoryOf: (ctx, _, { volume, confinesLinks }) => shell.replyWhenDone(ctx, shell.volumes.directoryOf(volume, confinesLinks, scratch)),
+    removeVolume: (ctx, _, { name }) => shell.replyWhenDone(ctx, shell.volumes.remove(name)),
+    provide: (ctx, _, request) => shell.replyWhenDone(ctx, shell.volumes.provide(request).then(rejectIfError)),
+    provideSubPath: (ctx, _, request) => shell.replyWhenDone(ctx, prepareSubPath(shell.volumes, request)),
+    readVolumeFile: (ctx, _, file) => shell.replyWhenDone(ctx, readVolumeFile(shell.volumes, file)),
     measure: (_, __, { names }) => Object.fromEntries(names.map(name => [name, shell.volumes.get(name)?.tree.bytes ?? 0])),
-    run: (ctx, _, run) => shell.reserve(run) ?? shell.begin(ctx, shell.run(run)),
+    run: (ctx, _, run) => shell.reserve(run) ?? shell.replyWhenDone(ctx, shell.run(run)),
     exec: (ctx, _, command) =>
-      shell.has(command.id) ? shell.begin(ctx, shell.exec(command)) : refuse('not found', `no run ${command.id}`),
-    converse: (ctx, _, talk) => talks.begin(ctx, talk),
+      shell.has(command.id) ? shell.replyWhenDone(ctx, shell.exec(command)) : reject('not found', `no run ${command.id}`),
+    converse: (ctx, _, session) => sessions.start(ctx, session),
     signal: (_, __, { id, signal }) => shell.signal(id, signal),
     setPaused: (_, __, { isPaused }) => shell.setPaused(isPaused),
-    readFile: (ctx, _, { id, path }) => shell.begin(ctx, readFrom(shell.filesOf(id)?.asRoot, path)),
-    written: (_, __, { id }) => shell.filesOf(id)?.own.writtenBytes ?? 0,
-    look: (ctx, _, { id, path }) => shell.begin(ctx, shell.look(id, path)),
-    write: (ctx, _, file) => shell.begin(ctx, shell.write(file)),
+    readFile: (ctx, _, { id, path }) => shell.replyWhenDone(ctx, readFileOrNull(shell.filesOf(id)?.asRoot, path)),
+    written: (_, __, { id }) => shell.filesOf(id)?.rootTree.writtenBytes ?? 0,
+    look: (ctx, _, { id, path }) => shell.replyWhenDone(ctx, shell.readEntry(id, path)),
+    write: (ctx, _, file) => shell.replyWhenDone(ctx, shell.write(file)),
     programEnded: (_, __, end) => shell.programEnded(end),
     knows: (ctx, _, { name }) =>
-      shell.begin(
+      shell.replyWhenDone(
         ctx,
         loadPrograms().then(programs => programs.has(name.slice(name.lastIndexOf('/') + 1)))
       ),
-    worked: (ctx, _, { id, outcome }) => shell.worked(ctx, id, outcome),
-    wrote: (ctx, _, output) => ctx.tell(to, 'shellOutput', output),
-    ended: (ctx, _, exit) => ctx.tell(to, 'shellExit', exit),
-    called: (ctx, _, call) => ctx.tell(to, 'shellProgram', call),
-    gaveUp: (ctx, _, call) => ctx.tell(to, 'shellProgramStopped', call),
-    napping: (ctx, _, { id, delayMs }) => shell.sleeps.begin(ctx, id, delayMs),
-    talked: (_, __, { id, outcome }) => talks.ended(id, outcome),
-    *asked(_, __, { id, to: other, type, body, timeoutMs }): Flow<void> {
-      shell.answered(id, yield* ask(other as Ref<HttpStreamsProtocol>, timeoutMs, type as 'say', body as never))
+    worked: (ctx, _, { id, outcome }) => shell.sendReply(ctx, id, outcome),
+    wrote: (ctx, _, output) => ctx.tell(ownerRef, 'shellOutput', output),
+    ended: (ctx, _, exit) => ctx.tell(ownerRef, 'shellExit', exit),
+    called: (ctx, _, call) => ctx.tell(ownerRef, 'shellProgram', call),
+    gaveUp: (ctx, _, call) => ctx.tell(ownerRef, 'shellProgramStopped', call),
+    napping: (ctx, _, { id, delayMs }) => shell.sleeps.startTimer(ctx, id, delayMs),
+    talked: (_, __, { id, outcome }) => sessions.finish(id, outcome),
+    *asked(_, __, { id, to: recipient, type, body, timeoutMs }): Flow<void> {
+      shell.handleReply(id, yield* ask(recipient as Ref<HttpStreamsProtocol>, timeoutMs, type as 'say', body as never))
     }
   }
   return {
     name: 'shell',
     init: () => undefined,
     on: on as AnyActor['on'],
-    sink: (_ctx, _state, sink, event) => (event === 'closed' ? talks.hangUp(sink) : undefined),
+    sink: (_ctx, _state, sink, event) => (event === 'closed' ? sessions.hangUp(sink) : undefined),
     stopping: () => shell.close(),
     mailboxMax
   }
 }
 
-interface Entry {
+interface RunState {
   process: ShellCommand | undefined
-  files: RunFiles | undefined
+  files: ContainerFiles | undefined
   table: ProcessTable | undefined
   readonly run: ShellRun
-  readonly output: Output
-  readonly lookers: Map<ShellTalk, (code: number) => void>
+  readonly output: OutputBatcher
+  readonly attachedClients: Map<ClientSession, (code: number) => void>
 }
 
-class Shell implements TalksHost {
+class Shell implements ExecSessionsHost {
   readonly volumes: ShellVolumes
   readonly #services: PortServices
   readonly #owner: string
   readonly #network: Network
-  readonly #post: <K extends keyof Notices & string>(type: K, body: Parameters<Notices[K]>[0]) => void
-  readonly #runs = new Map<number, Entry>()
-  readonly #works = new Map<number, Later<unknown>>()
-  readonly sleeps: Sleeps
-  readonly #questions = new Map<number, { resolve(answer: unknown): void; reject(error: Error): void }>()
+  readonly #post: <K extends keyof InternalMessages & string>(type: K, body: Parameters<InternalMessages[K]>[0]) => void
+  readonly #runs = new Map<number, RunState>()
+  readonly #deferredReplies = new Map<number, DeferredReply<unknown>>()
+  readonly sleeps: SleepTimers
+  readonly #pendingRequests = new Map<number, { resolve(reply: unknown): void; reject(error: Error): void }>()
   readonly #calls = new Map<number, (result: ProgramResult) => void>() // Pending calls from runs to programs that the owner implements.
-  #idLast = 0
+  #lastId = 0
   #closed = false
   #resumed: Promise<void> | undefined // Set only while the runs are paused.
   #resume = (): void => undefined
@@ -177,85 +186,87 @@ class Shell implements TalksHost {
     this.#network = new Network(services)
     this.volumes = volumes
     this.#post = post
-    this.sleeps = new Sleeps(sleeper => this.#post('napping', sleeper))
+    this.sleeps = new SleepTimers(sleeper => this.#post('napping', sleeper))
   }
 
   // Requests ----------------------------------------------------------------------------------------
 
-  begin(ctx: Context<Notices>, work: Promise<unknown>): undefined {
-    const id = ++this.#idLast
-    this.#works.set(id, (ctx as unknown as { defer(): Later<unknown> }).defer())
+  replyWhenDone(ctx: Context<InternalMessages>, work: Promise<unknown>): undefined {
+    const id = ++this.#lastId
+    this.#deferredReplies.set(id, (ctx as unknown as { defer(): DeferredReply<unknown> }).defer())
     const settle = (outcome: unknown): void => {
       if (!this.#closed) this.#post('worked', { id, outcome })
     }
-    work.then(settle, error => settle(refuse('failed', error instanceof Error ? error.message : String(error))))
+    work.then(settle, error => settle(reject('failed', error instanceof Error ? error.message : String(error))))
     return undefined
   }
 
-  worked(ctx: Context<Notices>, id: number, outcome: unknown): void {
-    const later = this.#works.get(id)
-    this.#works.delete(id)
-    if (later !== undefined) ctx.answer(later, outcome)
+  sendReply(ctx: Context<InternalMessages>, id: number, outcome: unknown): void {
+    const deferredReply = this.#deferredReplies.get(id)
+    this.#deferredReplies.delete(id)
+    if (deferredReply !== undefined) ctx.reply(deferredReply, outcome)
   }
 
   /** Validates a run and reserves its ID. Returns a rejection if the run cannot be started. */
-  reserve(run: ShellRun): Refusal | undefined {
+  reserve(run: ShellRun): Rejection | undefined {
     const { id, argv, mounts = [] } = run
-    if (argv.length === 0) return refuse('invalid', 'no command')
-    if (this.#runs.has(id)) return refuse('exists', `run ${id}`)
-    if (this.#runs.size >= runsMax) return refuse('overloaded', `${runsMax} runs`)
+    if (argv.length === 0) return reject('invalid', 'no command')
+    if (this.#runs.has(id)) return reject('exists', `run ${id}`)
+    if (this.#runs.size >= runsMax) return reject('overloaded', `${runsMax} runs`)
     const missing = mounts.find(({ volume }) => this.volumes.get(volume) === undefined)
-    if (missing !== undefined) return refuse('not found', `no volume ${missing.volume}`)
-    const output = new Output((stream, bytes) => this.#post('wrote', { id, stream, bytes }))
-    this.#runs.set(id, { process: undefined, files: undefined, table: undefined, run, output, lookers: new Map() })
+    if (missing !== undefined) return reject('not found', `no volume ${missing.volume}`)
+    const output = new OutputBatcher((stream, bytes) => this.#post('wrote', { id, stream, bytes }))
+    this.#runs.set(id, { process: undefined, files: undefined, table: undefined, run, output, attachedClients: new Map() })
     return undefined
   }
 
-  async run(run: ShellRun): Promise<undefined | Refusal> {
+  async run(run: ShellRun): Promise<undefined | Rejection> {
     const { id } = run
     const entry = this.#runs.get(id)
-    if (entry === undefined) return refuse('not found', `run ${id}`)
+    if (entry === undefined) return reject('not found', `run ${id}`)
     const programs = await loadPrograms()
-    if (this.#closed) return refuse('down', 'the port closed')
+    if (this.#closed) return reject('down', 'the port closed')
     const clusterMs = (): number => this.#services.clusterMsOf(machineOf(this.#owner))
     entry.table = new ProcessTable({
       run,
       programs,
-      owner: new OwnerAsks((type, body) => this.#asks(this.#owner, type, { id, ...body }, resolveTimeoutMs), run.seesOthers),
+      owner: new OwnerClient((type, body) => this.#ask(this.#owner, type, { id, ...body }, resolveTimeoutMs), run.seesOthers),
       network: this.#network,
       machine: machineOf(this.#owner),
       clusterMs,
       resumed: () => this.#resumed,
       sleep: (delayMs, signal) => this.sleeps.sleep(delayMs, signal),
-      call: (program, signal) => this.#call(id, program, signal)
+      call: (program, signal) => this.#callProgram(id, program, signal)
     })
     const commands = [...programs.keys(), ...(run.programs ?? [])]
-    const files = newRoot(run, this.volumes, commands, clusterMs)
+    const files = createContainerRoot(run, this.volumes, commands, clusterMs)
     const output = (stream: 'stdout' | 'stderr', bytes: Uint8Array): undefined => {
       entry.output.write(stream, bytes)
-      for (const looker of entry.lookers.keys()) {
-        if (looker.waitingBytes > lookerBytesMax) entry.lookers.delete(looker)
-        else void looker.write(stream, bytes)
+      for (const client of entry.attachedClients.keys()) {
+        if (client.waitingBytes > attachBacklogBytesMax) entry.attachedClients.delete(client)
+        else void client.write(stream, bytes)
       }
     }
     const input = run.tty ? new ShellTerminal(text => output('stdout', Buffer.from(text))) : run.stdin ? new PipeInput() : undefined
-    const exited = (exit: Omit<ShellExit, 'id'>): void => void this.#exited({ id, ...exit }, run, files.asRoot)
+    const exited = (exit: Omit<ShellExit, 'id'>): void => void this.#handleExit({ id, ...exit }, run, files.asRoot)
     entry.files = files
     entry.process = new ShellCommand(entry.table, files.fs, run.argv, { input, output, exited })
-    const fault = await entry.process.start()
-    if (fault === undefined) return undefined
+    const problem = await entry.process.start()
+    if (problem === undefined) return undefined
     this.#runs.delete(id)
-    return fault === notFound ? refuse('not found', `exec: ${JSON.stringify(run.argv[0])}: ${fault}`) : refuse('invalid', fault)
+    return problem === executableNotFound
+      ? reject('not found', `exec: ${JSON.stringify(run.argv[0])}: ${problem}`)
+      : reject('invalid', problem)
   }
 
   has(id: number): boolean {
     return this.#runs.get(id)?.process !== undefined
   }
 
-  async exec(command: ShellExec): Promise<ExecResult | Refusal> {
+  async exec(command: ShellExec): Promise<ExecResult | Rejection> {
     const entry = this.#runs.get(command.id)
     const { table, files } = entry ?? {}
-    return table && files ? runToEnd(table, files.fs, command) : refuse('not found', `no run ${command.id}`)
+    return table && files ? runToCompletion(table, files.fs, command) : reject('not found', `no run ${command.id}`)
   }
 
   // Exec and attach sessions
@@ -264,24 +275,24 @@ class Shell implements TalksHost {
     return this.#runs.get(run)?.process
   }
 
-  beside(id: number, argv: readonly string[], talk: ShellTalk, exited: (code: number) => void): ShellCommand {
+  createExecCommand(id: number, argv: readonly string[], session: ClientSession, exited: (code: number) => void): ShellCommand {
     const { table, files } = this.#runs.get(id) ?? {}
     if (table?.get(table.firstPid) === undefined || files === undefined) throw new Error('the container ended')
-    const output = (stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> => talk.write(stream, bytes)
-    return new ShellCommand(table, files.fs, argv, { input: talk.input, output, exited: ({ code }) => exited(code) })
+    const output = (stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> => session.write(stream, bytes)
+    return new ShellCommand(table, files.fs, argv, { input: session.input, output, exited: ({ code }) => exited(code) })
   }
 
-  lookOn(id: number, looker: ShellTalk, exited: (code: number) => void): () => void {
-    const { lookers } = this.#runs.get(id) ?? {}
-    lookers?.set(looker, exited)
-    return () => lookers?.delete(looker)
+  attach(id: number, client: ClientSession, exited: (code: number) => void): () => void {
+    const { attachedClients } = this.#runs.get(id) ?? {}
+    attachedClients?.set(client, exited)
+    return () => attachedClients?.delete(client)
   }
 
-  askerOf(port: string): AskClient {
-    return (type, body) => this.#asks(port, type, body, talkMsMax)
+  clientFor(port: string): AskClient {
+    return (type, body) => this.#ask(port, type, body, sessionTimeoutMs)
   }
 
-  ended(id: number, outcome: TalkEnd | Refusal): void {
+  onSessionEnded(id: number, outcome: SessionResult | Rejection): void {
     if (!this.#closed) this.#post('talked', { id, outcome })
   }
 
@@ -296,55 +307,56 @@ class Shell implements TalksHost {
     this.#resumed = isPaused ? (this.#resumed ?? new Promise(resolve => (this.#resume = resolve))) : undefined
   }
 
-  filesOf(id: number): RunFiles | undefined {
+  filesOf(id: number): ContainerFiles | undefined {
     return this.#runs.get(id)?.files
   }
 
-  async look(id: number, path: string): Promise<ShellEntry | Refusal> {
+  async readEntry(id: number, path: string): Promise<ShellFileEntry | Rejection> {
     const fs = this.#runs.get(id)?.files?.fs
-    return fs === undefined ? refuse('not found', `no run ${id}`) : lookAt(fs, path)
+    return fs === undefined ? reject('not found', `no run ${id}`) : readEntry(fs, path)
   }
 
-  async write(write: ShellWrite): Promise<undefined | Refusal> {
+  async write(write: ShellWrite): Promise<undefined | Rejection> {
     const fs = this.#runs.get(write.id)?.files?.fs
-    return fs === undefined ? refuse('not found', `no run ${write.id}`) : writeTo(fs, write)
+    return fs === undefined ? reject('not found', `no run ${write.id}`) : writeRunFile(fs, write)
   }
 
   close(): void {
     this.#closed = true
     for (const { process } of this.#runs.values()) process?.kill()
-    this.sleeps.end()
+    this.sleeps.close()
     this.setPaused(false)
   }
 
   // Callbacks from runs
 
-  async #exited(exit: ShellExit, { id, lastWordsPath }: ShellRun, fs: RunFiles['asRoot']): Promise<void> {
+  async #handleExit(exit: ShellExit, { id, lastWordsPath: terminationMessagePath }: ShellRun, fs: ContainerFiles['asRoot']): Promise<void> {
     if (this.#closed) return
     const entry = this.#runs.get(id)
     entry?.output.flush()
-    for (const told of entry?.lookers.values() ?? []) told(exit.code)
+    for (const notifyExit of entry?.attachedClients.values() ?? []) notifyExit(exit.code)
     this.#runs.delete(id)
-    const written = lastWordsPath === undefined ? undefined : await fs.readFileBuffer(lastWordsPath).catch(() => undefined)
-    const lastWords = written?.slice(-lastWordsBytesMax)
-    if (!this.#closed) this.#post('ended', { ...exit, ...(lastWords !== undefined && { lastWords }) })
+    const written =
+      terminationMessagePath === undefined ? undefined : await fs.readFileBuffer(terminationMessagePath).catch(() => undefined)
+    const terminationMessage = written?.slice(-terminationMessageBytesMax)
+    if (!this.#closed) this.#post('ended', { ...exit, ...(terminationMessage !== undefined && { lastWords: terminationMessage }) })
   }
 
-  #call(id: number, program: CalledProgram, signal: AbortSignal): Promise<ProgramResult> {
+  #callProgram(id: number, program: ProgramInvocation, signal: AbortSignal): Promise<ProgramResult> {
     return new Promise(resolve => {
-      const call = ++this.#idLast
-      const giveUp = (): void => {
+      const call = ++this.#lastId
+      const cancel = (): void => {
         if (!this.#closed) this.#post('gaveUp', { id, call })
         this.programEnded({ id, call, code: 143 })
       }
       this.#calls.set(call, result => {
-        signal.removeEventListener('abort', giveUp)
+        signal.removeEventListener('abort', cancel)
         resolve(result)
       })
-      signal.addEventListener('abort', giveUp, { once: true })
+      signal.addEventListener('abort', cancel, { once: true })
       this.#runs.get(id)?.output.flush() // The program writes to the log directly, so flush earlier output to preserve the order.
       this.#post('called', { id, call, ...program })
-      if (signal.aborted) giveUp() // The signal was aborted before the listener was added.
+      if (signal.aborted) cancel() // The signal was aborted before the listener was added.
     })
   }
 
@@ -354,18 +366,18 @@ class Shell implements TalksHost {
     resolve?.({ stdout, stderr, exitCode: code })
   }
 
-  #asks(to: string, type: string, body: object, timeoutMs: number): Promise<unknown> {
+  #ask(to: string, type: string, body: object, timeoutMs: number): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      const id = ++this.#idLast
-      this.#questions.set(id, { resolve, reject })
+      const id = ++this.#lastId
+      this.#pendingRequests.set(id, { resolve, reject })
       this.#post('asked', { id, to, type, body, timeoutMs })
     })
   }
 
-  answered(id: number, outcome: Outcome<unknown>): void {
-    const question = this.#questions.get(id)
-    this.#questions.delete(id)
-    if (outcome.ok) question?.resolve(outcome.value)
-    else question?.reject(new Error(outcome.error.detail))
+  handleReply(id: number, outcome: Outcome<unknown>): void {
+    const request = this.#pendingRequests.get(id)
+    this.#pendingRequests.delete(id)
+    if (outcome.ok) request?.resolve(outcome.value)
+    else request?.reject(new Error(outcome.error.detail))
   }
 }

@@ -8,11 +8,11 @@ import { filePrograms } from './programs/files/files.js'
 import { find } from './programs/files/find.js'
 import { listingPrograms } from './programs/files/listings.js'
 import { loopPrograms } from './programs/files/loop-devices.js'
-import { modePrograms } from './programs/files/modes.js'
+import { permissionPrograms } from './programs/files/modes.js'
 import { mountPrograms } from './programs/files/mounts.js'
-import { identityPrograms } from './programs/identity.js'
+import { systemInfoPrograms } from './programs/identity.js'
 import { launcherPrograms } from './programs/launchers.js'
-import { libraryPrograms } from './programs/library.js'
+import { justBashPrograms } from './programs/library.js'
 import { curl } from './programs/network/curl.js'
 import { interfacePrograms } from './programs/network/ip.js'
 import { lookupPrograms } from './programs/network/lookups.js'
@@ -21,7 +21,7 @@ import { socketListPrograms } from './programs/network/socket-list.js'
 import { wget } from './programs/network/wget.js'
 import { packagePrograms } from './programs/packages.js'
 import { processPrograms } from './programs/processes.js'
-import { screenPrograms } from './programs/screens.js'
+import { fullScreenPrograms } from './programs/screens.js'
 import { testPrograms } from './programs/test.js'
 import { diff } from './programs/text/diff.js'
 import { digestPrograms } from './programs/text/digests.js'
@@ -32,11 +32,11 @@ import { streamingPrograms } from './programs/text/pipes.js'
 import { printingPrograms } from './programs/text/printers.js'
 import { sed } from './programs/text/sed.js'
 import { sort } from './programs/text/sort.js'
-import { Failure } from './system/failures.js'
+import { ProgramError } from './system/failures.js'
 import type { Program } from './system/process.js'
 
 /** The error messages for well-known programs that the simulated shell cannot provide. */
-const instead: Readonly<Record<string, string>> = {
+const unavailableProgramHints: Readonly<Record<string, string>> = {
   ping: 'there is no ICMP here; nc -zv HOST PORT tries a port',
   traceroute: 'there is no ICMP here; nc -zv HOST PORT tries a port',
   systemctl: 'nothing here was started by systemd',
@@ -49,11 +49,13 @@ const instead: Readonly<Record<string, string>> = {
 
 export const programs: ReadonlyMap<string, Program> = new Map(
   Object.entries({
-    ...{ ...shells, ...launcherPrograms, ...processPrograms, ...identityPrograms, ...packagePrograms, ...screenPrograms, date },
-    ...{ ...filePrograms, ...copyingPrograms, ...listingPrograms, ...modePrograms, ...mountPrograms, ...loopPrograms, find },
+    ...{ ...shells, ...launcherPrograms, ...processPrograms, ...systemInfoPrograms, ...packagePrograms, ...fullScreenPrograms, date },
+    ...{ ...filePrograms, ...copyingPrograms, ...listingPrograms, ...permissionPrograms, ...mountPrograms, ...loopPrograms, find },
     ...{ ...printingPrograms, ...streamingPrograms, ...filterPrograms, ...grepPrograms, ...testPrograms, sort, sed, awk },
-    ...{ ...digestPrograms, ...dumpPrograms, ...libraryPrograms, diff },
+    ...{ ...digestPrograms, ...dumpPrograms, ...justBashPrograms, diff },
     ...{ ...lookupPrograms, ...interfacePrograms, ...socketListPrograms, curl, wget, nc },
-    ...Object.fromEntries(Object.entries(instead).map(([name, why]) => [name, () => Promise.reject(new Failure(why, 127))]))
+    ...Object.fromEntries(
+      Object.entries(unavailableProgramHints).map(([name, hint]) => [name, () => Promise.reject(new ProgramError(hint, 127))])
+    )
   })
 )

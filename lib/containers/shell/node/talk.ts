@@ -4,8 +4,8 @@
 // The client is another port, possibly on another thread. Output that is written while a chunk is in flight is sent
 // with the next chunk.
 
-import type { Heard } from '../../../io/http/index.js'
-import type { ShellTalk as Asked } from '../index.js'
+import type { SessionInput } from '../../../io/http/index.js'
+import type { ShellSessionRequest as SessionRequest } from '../index.js'
 import { PipeInput, type ShellInput } from './input.js'
 import { ShellTerminal } from './terminal/terminal.js'
 
@@ -13,23 +13,23 @@ import { ShellTerminal } from './terminal/terminal.js'
 export type AskClient = (type: 'hear' | 'say', body: object) => Promise<unknown>
 
 type StreamName = 'stdout' | 'stderr'
-const pieceBytes = 64 << 10
+const chunkBytes = 64 << 10
 const waitingBytesMax = 256 << 10
 
-export class ShellTalk {
+export class ClientSession {
   readonly input: ShellInput
   readonly #ask: AskClient
-  readonly #asked: Asked
-  readonly #waiting: { readonly stream: StreamName; readonly bytes: Uint8Array }[] = []
+  readonly #request: SessionRequest
+  readonly #queue: { readonly stream: StreamName; readonly bytes: Uint8Array }[] = []
   #waitingBytes = 0
   #sending: Promise<void> | undefined
-  #relieved: (() => void)[] = []
+  #drainWaiters: (() => void)[] = []
 
-  constructor(asked: Asked, ask: AskClient) {
-    this.#asked = asked
+  constructor(request: SessionRequest, ask: AskClient) {
+    this.#request = request
     this.#ask = ask
-    this.input = asked.tty ? new ShellTerminal(text => void this.write('stdout', Buffer.from(text))) : new PipeInput()
-    if (!asked.stdin && !asked.tty) this.input.end()
+    this.input = request.tty ? new ShellTerminal(text => void this.write('stdout', Buffer.from(text))) : new PipeInput()
+    if (!request.stdin && !request.tty) this.input.end()
   }
 
   get waitingBytes(): number {
@@ -38,13 +38,14 @@ export class ShellTalk {
 
   /** Queues output for the client. Resolves when the queue can accept more. */
   write(name: StreamName, bytes: Uint8Array): Promise<void> {
-    const stream = this.#asked.tty ? 'stdout' : name
-    if (!this.#asked[stream] || bytes.length === 0) return Promise.resolve()
-    for (let at = 0; at < bytes.length; at += pieceBytes) this.#waiting.push({ stream, bytes: bytes.subarray(at, at + pieceBytes) })
+    const stream = this.#request.tty ? 'stdout' : name
+    if (!this.#request[stream] || bytes.length === 0) return Promise.resolve()
+    for (let offset = 0; offset < bytes.length; offset += chunkBytes)
+      this.#queue.push({ stream, bytes: bytes.subarray(offset, offset + chunkBytes) })
     this.#waitingBytes += bytes.length
     this.#sending ??= this.#send()
     if (this.#waitingBytes < waitingBytesMax) return Promise.resolve()
-    return new Promise(resolve => this.#relieved.push(resolve))
+    return new Promise(resolve => this.#drainWaiters.push(resolve))
   }
 
   /** Resolves when all queued output has been sent. */
@@ -53,21 +54,21 @@ export class ShellTalk {
   }
 
   /**
-   * Forwards the client's input to `to` until the client disconnects. Calls `ended` if the client closes its input but
-   * stays connected.
+   * Forwards the client's input to `input` until the client disconnects. Calls `onInputEnd` if the client closes its
+   * input but stays connected.
    */
-  async listen(to: ShellInput, ended: () => void): Promise<void> {
+  async forwardInput(input: ShellInput, onInputEnd: () => void): Promise<void> {
     for (;;) {
-      const heard = (await this.#ask('hear', { id: this.#asked.with.id }).catch(() => ({ kind: 'gone' }))) as Heard
-      switch (heard.kind) {
+      const event = (await this.#ask('hear', { id: this.#request.with.id }).catch(() => ({ kind: 'gone' }))) as SessionInput
+      switch (event.kind) {
         case 'bytes':
-          await to.feed(heard.bytes)
+          await input.feed(event.bytes)
           break
         case 'resize':
-          if (to instanceof ShellTerminal) Object.assign(to, { columns: heard.columns, rows: heard.rows })
+          if (input instanceof ShellTerminal) Object.assign(input, { columns: event.columns, rows: event.rows })
           break
         case 'end':
-          ended()
+          onInputEnd()
           break
         case 'gone':
           return
@@ -77,18 +78,18 @@ export class ShellTalk {
 
   async #send(): Promise<void> {
     await undefined // Yield once, so that consecutive synchronous writes are sent together.
-    for (let first = this.#waiting[0]; first !== undefined; first = this.#waiting[0]) {
+    for (let first = this.#queue[0]; first !== undefined; first = this.#queue[0]) {
       const { stream } = first
-      const pieces: Uint8Array[] = []
+      const chunks: Uint8Array[] = []
       let bytes = 0
-      while (this.#waiting[0]?.stream === stream && bytes < pieceBytes) {
-        const piece = (this.#waiting.shift() as typeof first).bytes
-        pieces.push(piece)
-        bytes += piece.length
+      while (this.#queue[0]?.stream === stream && bytes < chunkBytes) {
+        const chunk = (this.#queue.shift() as typeof first).bytes
+        chunks.push(chunk)
+        bytes += chunk.length
       }
-      await this.#ask('say', { id: this.#asked.with.id, stream, bytes: new Uint8Array(Buffer.concat(pieces)) }).catch(() => undefined)
+      await this.#ask('say', { id: this.#request.with.id, stream, bytes: new Uint8Array(Buffer.concat(chunks)) }).catch(() => undefined)
       this.#waitingBytes -= bytes
-      if (this.#waitingBytes < waitingBytesMax) for (const relieved of this.#relieved.splice(0)) relieved()
+      if (this.#waitingBytes < waitingBytesMax) for (const wake of this.#drainWaiters.splice(0)) wake()
     }
     this.#sending = undefined
   }

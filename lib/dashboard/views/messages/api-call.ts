@@ -11,31 +11,32 @@ export interface ApiCall {
   /** Empty for requests to a collection, including creates. */
   readonly name: string
   /** The subresource, such as "status" or "scale". It is empty for the object itself. */
-  readonly part: string
+  readonly subresource: string
   readonly isWrite: boolean
 }
 
 const verbs: Readonly<Record<string, string>> = { GET: 'read', POST: 'create', PUT: 'update', PATCH: 'patch', DELETE: 'delete' }
-const call = /^(GET|POST|PUT|PATCH|DELETE) (\/[^?\s]*)(\?\S*)?(?: by .*)?$/ // The text of an HTTP request ends with the client's name.
-const resource = /^\/(?:api\/[^/]+|apis\/[^/]+\/[^/]+)\/(?:namespaces\/([^/]+)\/)?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/
+/** The text of an HTTP request ends with the client's name. */
+const requestPattern = /^(GET|POST|PUT|PATCH|DELETE) (\/[^?\s]*)(\?\S*)?(?: by .*)?$/
+const resourcePathPattern = /^\/(?:api\/[^/]+|apis\/[^/]+\/[^/]+)\/(?:namespaces\/([^/]+)\/)?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/
 
 /** Returns undefined if the text does not describe an apiserver request. */
-export function apiCallIn(text: string): ApiCall | undefined {
-  const [, method = '', path = '', query = ''] = call.exec(text) ?? []
+export function parseApiCall(text: string): ApiCall | undefined {
+  const [, method = '', path = '', query = ''] = requestPattern.exec(text) ?? []
   const verb = verbs[method]
   if (verb === undefined) return undefined
   const isWrite = method !== 'GET'
-  const [, namespace = '', kind, name = '', part = ''] = resource.exec(path) ?? []
-  if (kind === undefined) return { verb, resource: path, namespace: '', name: '', part: '', isWrite }
-  if (part === 'binding') return { verb: 'bind', resource: kind, namespace, name, part: '', isWrite }
-  if (part === 'eviction') return { verb: 'evict', resource: kind, namespace, name, part: '', isWrite }
-  if (/[?&]watch=(true|1)/.test(query)) return { verb: 'watch', resource: kind, namespace, name, part, isWrite }
-  return { verb: method === 'GET' && name === '' ? 'list' : verb, resource: kind, namespace, name, part, isWrite }
+  const [, namespace = '', kind, name = '', subresource = ''] = resourcePathPattern.exec(path) ?? []
+  if (kind === undefined) return { verb, resource: path, namespace: '', name: '', subresource: '', isWrite }
+  if (subresource === 'binding') return { verb: 'bind', resource: kind, namespace, name, subresource: '', isWrite }
+  if (subresource === 'eviction') return { verb: 'evict', resource: kind, namespace, name, subresource: '', isWrite }
+  if (/[?&]watch=(true|1)/.test(query)) return { verb: 'watch', resource: kind, namespace, name, subresource, isWrite }
+  return { verb: method === 'GET' && name === '' ? 'list' : verb, resource: kind, namespace, name, subresource, isWrite }
 }
 
 /** Returns the API call in a message, whether it came from an actor or over HTTPS. */
 export function apiCallOf({ kind, type, text }: MessageRecord): ApiCall | undefined {
-  return (kind === 'ask' && type === 'request') || kind === 'open' || type === 'httpRequest' ? apiCallIn(text) : undefined
+  return (kind === 'ask' && type === 'request') || kind === 'open' || type === 'httpRequest' ? parseApiCall(text) : undefined
 }
 
 /** Returns the store key, such as `pods/default/web-1`, or as much of it as the path specifies. */

@@ -1,46 +1,46 @@
 // Finds the causal chain of a message: everything that led to it and everything that it caused.
 
 import type { MessageRecord } from '../../../runtime/trace/index.js'
-import type { Chronicle } from '../../cluster-history/index.js'
-import { isOfPage } from '../short-names.js'
+import type { ClusterHistory } from '../../cluster-history/index.js'
+import { isDashboardMessage } from '../short-names.js'
 import { apiCallOf, keyOfCall } from './api-call.js'
-import { revisionsTold, revisionWritten, writeOf } from './revisions.js'
+import { findWrite, watchRevisionsOf, writtenRevisionOf } from './revisions.js'
 
-export interface Chain {
-  readonly chosen: MessageRecord
+export interface CausalChain {
+  readonly selected: MessageRecord
   /** The messages in the order in which they were handled, including the selected one. */
   readonly messages: readonly MessageRecord[]
   readonly ids: ReadonlySet<number>
   /** False if the chain was truncated because it is too long. */
-  readonly isWhole: boolean
+  readonly isComplete: boolean
 }
 
 const causesMax = 400
-const afterMax = 20_000
-const silenceUsMax = 5_000_000 // The search ends if the chain has no further message for this long.
+const consequencesMax = 20_000
+const idleUsMax = 5_000_000 // The search ends if the chain has no further message for this long.
 const passesMax = 4
 
 /** Returns undefined if the message is no longer in the history. */
-export function chainOf(chronicle: Chronicle, id: number): Chain | undefined {
-  const chosen = chronicle.message(id)
-  if (chosen === undefined) return undefined
-  const causes = causesOf(chronicle, chosen)
-  const { came, isWhole } = consequencesOf(chronicle, chosen)
-  const messages = [...causes.reverse(), ...came]
-  return { chosen, messages, ids: new Set(messages.map(message => message.id)), isWhole }
+export function causalChainOf(history: ClusterHistory, id: number): CausalChain | undefined {
+  const selected = history.message(id)
+  if (selected === undefined) return undefined
+  const causes = causesOf(history, selected)
+  const { caused, isComplete } = consequencesOf(history, selected)
+  const messages = [...causes.reverse(), ...caused]
+  return { selected, messages, ids: new Set(messages.map(message => message.id)), isComplete }
 }
 
 /** Returns the message's causes, starting with the direct one. */
-function causesOf(chronicle: Chronicle, chosen: MessageRecord): MessageRecord[] {
+function causesOf(history: ClusterHistory, selected: MessageRecord): MessageRecord[] {
   const causes: MessageRecord[] = []
-  const seen = new Set([chosen.id])
-  let about = ''
-  for (let message: MessageRecord | undefined = chosen; message !== undefined && causes.length < causesMax; ) {
+  const seen = new Set([selected.id])
+  let objectKey = ''
+  for (let message: MessageRecord | undefined = selected; message !== undefined && causes.length < causesMax; ) {
     const call = apiCallOf(message)
-    if (call !== undefined && call.name !== '') about = keyOfCall(call)
-    const revisions = revisionsTold(message)
-    const write: MessageRecord | undefined = revisions && writeOf(chronicle, revisions, message.atUs, about)
-    message = write ?? chronicle.message(message.cause)
+    if (call !== undefined && call.name !== '') objectKey = keyOfCall(call)
+    const revisions = watchRevisionsOf(message)
+    const write: MessageRecord | undefined = revisions && findWrite(history, revisions, message.atUs, objectKey)
+    message = write ?? history.message(message.cause)
     if (message === undefined || seen.has(message.id)) break
     seen.add(message.id)
     causes.push(message)
@@ -49,47 +49,47 @@ function causesOf(chronicle: Chronicle, chosen: MessageRecord): MessageRecord[] 
 }
 
 interface Consequences {
-  readonly came: readonly MessageRecord[]
-  readonly isWhole: boolean
+  readonly caused: readonly MessageRecord[]
+  readonly isComplete: boolean
 }
 
 /**
  * A watch may report a write before the writer gets its response. A single pass would miss that event, so the scan
  * repeats while it finds new revisions.
  */
-function consequencesOf(chronicle: Chronicle, chosen: MessageRecord): Consequences {
+function consequencesOf(history: ClusterHistory, selected: MessageRecord): Consequences {
   const revisions = new Set<number>()
-  let found: Consequences = { came: [chosen], isWhole: true }
-  for (let pass = 0, known = -1; pass < passesMax && revisions.size > known; pass++) {
-    known = revisions.size
-    found = passOf(chronicle, chosen, revisions)
+  let found: Consequences = { caused: [selected], isComplete: true }
+  for (let pass = 0, previousCount = -1; pass < passesMax && revisions.size > previousCount; pass++) {
+    previousCount = revisions.size
+    found = scanConsequences(history, selected, revisions)
   }
   return found
 }
 
-function passOf(chronicle: Chronicle, chosen: MessageRecord, revisions: Set<number>): Consequences {
-  const { messages } = chronicle
-  const came = [chosen]
-  const ids = new Set([chosen.id])
-  let lastUs = chosen.atUs
-  for (let at = chronicle.placeOf(chosen.atUs - 1); at < messages.length; at++) {
-    const message = messages[at] as MessageRecord
-    if (message.atUs - lastUs > silenceUsMax) break
-    if (ids.has(message.id) || !comesOf(message, ids, revisions)) continue
-    if (came.length === afterMax) return { came, isWhole: false }
+function scanConsequences(history: ClusterHistory, selected: MessageRecord, revisions: Set<number>): Consequences {
+  const { messages } = history
+  const caused = [selected]
+  const ids = new Set([selected.id])
+  let lastUs = selected.atUs
+  for (let index = history.messageCountAt(selected.atUs - 1); index < messages.length; index++) {
+    const message = messages[index] as MessageRecord
+    if (message.atUs - lastUs > idleUsMax) break
+    if (ids.has(message.id) || !isCausedBy(message, ids, revisions)) continue
+    if (caused.length === consequencesMax) return { caused, isComplete: false }
     ids.add(message.id)
-    came.push(message)
+    caused.push(message)
     lastUs = message.atUs
-    const revision = revisionWritten(message)
+    const revision = writtenRevisionOf(message)
     if (revision !== undefined) revisions.add(revision)
   }
-  return { came, isWhole: true }
+  return { caused, isComplete: true }
 }
 
-function comesOf(message: MessageRecord, ids: ReadonlySet<number>, revisions: ReadonlySet<number>): boolean {
-  if (isOfPage(message)) return false
-  const told = revisionsTold(message)
-  if (told === undefined) return ids.has(message.cause)
-  for (let revision = told.first; revision <= told.last; revision++) if (revisions.has(revision)) return true
+function isCausedBy(message: MessageRecord, ids: ReadonlySet<number>, revisions: ReadonlySet<number>): boolean {
+  if (isDashboardMessage(message)) return false
+  const range = watchRevisionsOf(message)
+  if (range === undefined) return ids.has(message.cause)
+  for (let revision = range.first; revision <= range.last; revision++) if (revisions.has(revision)) return true
   return false
 }

@@ -11,20 +11,20 @@ export interface Segment {
 }
 
 /** The text is written along the segment, which runs through its middle. */
-export interface Label extends Segment {
+export interface ArrowLabel extends Segment {
   /** The index of the arrow that the label belongs to. */
   readonly at: number
   readonly text: string
 }
 
-interface Named extends Segment {
+interface NamedArrow extends Segment {
   /** The possible label texts, in order of preference. */
   readonly names: readonly string[]
   /** A response is preferably labelled on the right and other messages on the left, so that a request is read before its response. */
-  readonly isAnswer: boolean
+  readonly isResponse: boolean
 }
 
-interface Room {
+interface LayoutArea {
   /** The diagram's bounds, from the top left corner to the bottom right one. */
   readonly box: Segment
   /** The y positions of the lanes, which horizontal text must avoid. */
@@ -32,27 +32,27 @@ interface Room {
   readonly widthOf: (text: string) => number
 }
 
-const halfPx = 6
-const awayPx = 9 // The distance from the middle of a parallel label to its arrow.
+const halfTextHeightPx = 6
+const labelOffsetPx = 9 // The distance from the middle of a parallel label to its arrow.
 const gapPx = 6.5 // The distance from the near end of a horizontal label to its arrow.
-const freePx = 14 // The free space beyond a horizontal label, so that it does not seem to belong to the next arrow.
-const twinPx = 4 // Arrows closer than this count as overlapping, as a request and its response often do.
-const headPx = 8 // The space that stays free at both ends of an arrow.
-const shares = [0.5, 0.25, 0.75]
+const clearancePx = 14 // The free space beyond a horizontal label, so that it does not seem to belong to the next arrow.
+const overlapPx = 4 // Arrows closer than this count as overlapping, as a request and its response often do.
+const arrowheadPx = 8 // The space that stays free at both ends of an arrow.
+const anchorFractions = [0.5, 0.25, 0.75]
 
 /** Places the labels greedily, so earlier arrows have priority. */
-export function labelsOf(arrows: readonly Named[], { box, ys, widthOf }: Room): Label[] {
-  const labels: Label[] = []
-  for (const [at, arrow] of arrows.entries()) {
-    const isFree = ({ place, needs }: Candidate): boolean =>
-      isWithin(place, box) &&
-      (!isLevel(place) || ys.every(y => Math.abs(y - place.y1) > halfPx)) &&
-      arrows.every(other => other === arrow || areApart(needs, other, halfPx + 1)) &&
-      labels.every(other => areApart(place, other, 2 * halfPx))
+export function placeLabels(arrows: readonly NamedArrow[], { box, ys, widthOf }: LayoutArea): ArrowLabel[] {
+  const labels: ArrowLabel[] = []
+  for (const [arrowIndex, arrow] of arrows.entries()) {
+    const isFree = ({ position, clearance }: Candidate): boolean =>
+      isWithin(position, box) &&
+      (!isHorizontal(position) || ys.every(y => Math.abs(y - position.y1) > halfTextHeightPx)) &&
+      arrows.every(other => other === arrow || areApart(clearance, other, halfTextHeightPx + 1)) &&
+      labels.every(other => areApart(position, other, 2 * halfTextHeightPx))
     for (const name of arrow.names) {
       const found = candidatesOf(arrow, name, widthOf).find(isFree)
       if (found === undefined) continue
-      labels.push({ ...found.place, at, text: found.text })
+      labels.push({ ...found.position, at: arrowIndex, text: found.text })
       break
     }
   }
@@ -61,40 +61,41 @@ export function labelsOf(arrows: readonly Named[], { box, ys, widthOf }: Room): 
 
 interface Candidate {
   readonly text: string
-  readonly place: Segment
+  readonly position: Segment
   /** The segment that other arrows must keep clear of. */
-  readonly needs: Segment
+  readonly clearance: Segment
 }
 
 /**
  * Returns the possible positions of a label. Horizontal text is easier to read, so it comes first, unless the arrow is
  * nearly horizontal itself. Time runs to the right, so `x2` is never less than `x1`.
  */
-function candidatesOf({ x1, y1, x2, y2, isAnswer }: Named, name: string, widthOf: Room['widthOf']): Candidate[] {
+function candidatesOf({ x1, y1, x2, y2, isResponse }: NamedArrow, name: string, widthOf: LayoutArea['widthOf']): Candidate[] {
   const [dx, dy] = [x2 - x1, y2 - y1]
   const length = Math.hypot(dx, dy)
   const [ux, uy] = [dx / length, dy / length]
   // Two overlapping vertical arrows look like one with two heads, so each label shows its arrow's direction.
-  const text = dx >= twinPx ? name : `${name} ${dy > 0 ? '↓' : '↑'}`
-  const [width, levelWidth] = [widthOf(name), widthOf(text)]
-  const level: Candidate[] = []
-  const along: Candidate[] = []
-  for (const share of shares) {
-    const [x, y] = [x1 + dx * share, y1 + dy * share]
-    for (const side of isAnswer ? [1, -1] : [-1, 1]) {
-      const near = x + side * (gapPx + halfPx * Math.abs(dx / dy))
+  const text = dx >= overlapPx ? name : `${name} ${dy > 0 ? '↓' : '↑'}`
+  const [width, horizontalWidth] = [widthOf(name), widthOf(text)]
+  const horizontal: Candidate[] = []
+  const parallel: Candidate[] = []
+  for (const fraction of anchorFractions) {
+    const [x, y] = [x1 + dx * fraction, y1 + dy * fraction]
+    for (const side of isResponse ? [1, -1] : [-1, 1]) {
+      const near = x + side * (gapPx + halfTextHeightPx * Math.abs(dx / dy))
       const across = (a: number, b: number): Segment => ({ x1: Math.min(a, b), y1: y, x2: Math.max(a, b), y2: y })
-      const far = near + side * levelWidth
-      if (Math.abs(dy) > dx / 2) level.push({ text, place: across(near, far), needs: across(near + side * twinPx, far + side * freePx) })
-      const [cx, cy] = [x + side * uy * awayPx, y - side * ux * awayPx]
-      const place = { x1: cx - (ux * width) / 2, y1: cy - (uy * width) / 2, x2: cx + (ux * width) / 2, y2: cy + (uy * width) / 2 }
-      if (Math.min(share, 1 - share) * length >= width / 2 + headPx) along.push({ text: name, place, needs: place })
+      const far = near + side * horizontalWidth
+      if (Math.abs(dy) > dx / 2)
+        horizontal.push({ text, position: across(near, far), clearance: across(near + side * overlapPx, far + side * clearancePx) })
+      const [cx, cy] = [x + side * uy * labelOffsetPx, y - side * ux * labelOffsetPx]
+      const position = { x1: cx - (ux * width) / 2, y1: cy - (uy * width) / 2, x2: cx + (ux * width) / 2, y2: cy + (uy * width) / 2 }
+      if (Math.min(fraction, 1 - fraction) * length >= width / 2 + arrowheadPx) parallel.push({ text: name, position, clearance: position })
     }
   }
-  return [...level, ...along]
+  return [...horizontal, ...parallel]
 }
 
-const isLevel = ({ y1, y2 }: Segment): boolean => y1 === y2
+const isHorizontal = ({ y1, y2 }: Segment): boolean => y1 === y2
 
 const isWithin = ({ x1, y1, x2, y2 }: Segment, box: Segment): boolean =>
   x1 >= box.x1 && x2 <= box.x2 && Math.min(y1, y2) >= box.y1 && Math.max(y1, y2) <= box.y2

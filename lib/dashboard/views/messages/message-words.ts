@@ -1,13 +1,13 @@
 // Classifies a message by topic and describes it in a few words. If its content was not recorded, the description uses only its kind.
 
-import { type MessageRecord, type RaftWords, readRaftText } from '../../../runtime/trace/index.js'
-import { isClients } from '../short-names.js'
+import { type MessageRecord, parseRaftSummary, type RaftMessageSummary } from '../../../runtime/trace/index.js'
+import { isClientPort } from '../short-names.js'
 import { apiCallOf, keyOfCall } from './api-call.js'
 
 /** Each topic has the same colour in all views. 'loss' covers notifications that an actor is gone. */
-export type Topic = 'vote' | 'log' | 'request' | 'watch' | 'loss'
+export type MessageTopic = 'vote' | 'log' | 'request' | 'watch' | 'loss'
 
-export const topics: readonly Topic[] = ['vote', 'log', 'request', 'watch', 'loss']
+export const topics: readonly MessageTopic[] = ['vote', 'log', 'request', 'watch', 'loss']
 
 const streamKinds = new Set(['open', 'opened', 'items', 'end', 'credit'])
 /** The message types of a streamed HTTPS response. */
@@ -16,35 +16,35 @@ const lossKinds = new Set(['down', 'lost', 'stop', 'monitor', 'demonitor'])
 
 /** The text is checked as well as the type, because a user's actors may use the same message types as ours. */
 export const isRaft = ({ type, text }: MessageRecord): boolean => type === 'raft' && /^$|^\w+ term \d/.test(text)
-export const isResponse = ({ type, to }: MessageRecord): boolean => type === 'respond' && isClients(to)
+export const isResponse = ({ type, to }: MessageRecord): boolean => type === 'respond' && isClientPort(to)
 
-export function topicOf(message: MessageRecord): Topic {
+export function topicOf(message: MessageRecord): MessageTopic {
   const { kind, type, text, to } = message
   if (isRaft(message)) return /vote|timeoutNow/i.test(text) ? 'vote' : 'log'
-  if (streamKinds.has(kind) || (streamTypes.has(type) && isClients(to))) return 'watch'
+  if (streamKinds.has(kind) || (streamTypes.has(type) && isClientPort(to))) return 'watch'
   return lossKinds.has(kind) ? 'loss' : 'request'
 }
 
 /** Returns a phrase to follow the sender's name, such as "asks for a vote in term 2". */
-export function saying(message: MessageRecord): string {
+export function describeMessage(message: MessageRecord): string {
   const { kind, type, text } = message
   const call = apiCallOf(message)
-  if (call !== undefined) return `asks to ${call.verb} ${keyOfCall(call)}${call.part === '' ? '' : `/${call.part}`}`
-  if (isRaft(message)) return raftSaying(text)
-  if (isResponse(message)) return `responds${behind(text)}`
+  if (call !== undefined) return `asks to ${call.verb} ${keyOfCall(call)}${call.subresource === '' ? '' : `/${call.subresource}`}`
+  if (isRaft(message)) return describeRaftText(text)
+  if (isResponse(message)) return `responds${detailSuffix(text)}`
   switch (kind) {
     case 'ask':
-      return requestSaying(type, text)
+      return describeRequest(type, text)
     case 'open':
-      return `opens ${type === 'watch' ? 'a watch' : type}${behind(text)}`
+      return `opens ${type === 'watch' ? 'a watch' : type}${detailSuffix(text)}`
     case 'opened':
       return 'accepts the stream'
     case 'answer':
-      return `responds${behind(text)}`
+      return `responds${detailSuffix(text)}`
     case 'failure':
-      return `rejects the request${behind(text.replace(/^code ([^,]*), definite (true|false), detail /, '$1, '))}`
+      return `rejects the request${detailSuffix(text.replace(/^code ([^,]*), definite (true|false), detail /, '$1, '))}`
     case 'items':
-      return `sends changes${behind(text)}`
+      return `sends changes${detailSuffix(text)}`
     case 'end':
       return 'ends the stream'
     case 'credit':
@@ -53,35 +53,35 @@ export function saying(message: MessageRecord): string {
       return 'cancels the request'
     case 'down':
     case 'lost':
-      return `is gone${behind(text)}`
+      return `is gone${detailSuffix(text)}`
     case 'stop':
-      return `tells it to stop${behind(text)}`
+      return `tells it to stop${detailSuffix(text)}`
     default:
-      return `sends ${type === '' ? kind : type}${behind(text)}`
+      return `sends ${type === '' ? kind : type}${detailSuffix(text)}`
   }
 }
 
-const behind = (text: string): string => (text === '' ? '' : `: ${text}`)
+const detailSuffix = (text: string): string => (text === '' ? '' : `: ${text}`)
 const storedKey = /key \/registry\/([^\s,]+)/
 const operation = /^(put|delete)[a-zA-Z]* \/registry\/(\S+)$/
 
 /** Returns the key of the object that a store transaction writes, or '' for other messages. */
-export const keyWritten = ({ text }: MessageRecord): string => operation.exec(text)?.[2] ?? ''
+export const writtenKeyOf = ({ text }: MessageRecord): string => operation.exec(text)?.[2] ?? ''
 
-function requestSaying(type: string, text: string): string {
+function describeRequest(type: string, text: string): string {
   const write = operation.exec(text)
   if (write !== null) return `asks to ${write[1] === 'put' ? 'write' : 'delete'} ${write[2]}`
   const key = storedKey.exec(text)?.[1]
   if (type === 'range' && key !== undefined) return `asks to read ${key}`
-  return `requests ${type}${behind(text)}`
+  return `requests ${type}${detailSuffix(text)}`
 }
 
-function raftSaying(text: string): string {
-  const said = readRaftText(text).map(raftWords)
-  return said.length === 0 ? 'sends a Raft message' : said.join('; ')
+function describeRaftText(text: string): string {
+  const descriptions = parseRaftSummary(text).map(describeRaftMessage)
+  return descriptions.length === 0 ? 'sends a Raft message' : descriptions.join('; ')
 }
 
-function raftWords(message: RaftWords): string {
+function describeRaftMessage(message: RaftMessageSummary): string {
   const { type, term, fields } = message
   switch (type) {
     case 'preVote':

@@ -3,36 +3,41 @@
 import { getOwn } from '../../../runtime/std/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
 
-type News = (before: TracedObject | undefined, after: TracedObject) => string
+type ChangeSummarizer = (before: TracedObject | undefined, after: TracedObject) => string
 
 interface Condition {
   readonly type: string
   readonly status: string
 }
 
-const isTrue = (object: TracedObject | undefined, type: string): boolean =>
+const isConditionTrue = (object: TracedObject | undefined, type: string): boolean =>
   ((object?.status?.conditions ?? []) as readonly Condition[]).some(condition => condition.type === type && condition.status === 'True')
 
-const ofPod: News = (before, after) => {
+const summarizePod: ChangeSummarizer = (before, after) => {
   const { phase } = after.status ?? {}
   if (after.metadata.deletionTimestamp !== undefined && before?.metadata.deletionTimestamp === undefined) return 'terminating'
-  if (isTrue(after, 'Ready') !== isTrue(before, 'Ready')) return isTrue(after, 'Ready') ? 'running and ready' : 'no longer ready'
+  if (isConditionTrue(after, 'Ready') !== isConditionTrue(before, 'Ready'))
+    return isConditionTrue(after, 'Ready') ? 'running and ready' : 'no longer ready'
   return typeof phase === 'string' && phase !== before?.status?.phase && phase !== 'Pending' ? phase : ''
 }
 
-const ofNode: News = (before, after) =>
-  before === undefined || isTrue(before, 'Ready') === isTrue(after, 'Ready') ? '' : isTrue(after, 'Ready') ? 'ready' : 'not ready'
+const summarizeNode: ChangeSummarizer = (before, after) =>
+  before === undefined || isConditionTrue(before, 'Ready') === isConditionTrue(after, 'Ready')
+    ? ''
+    : isConditionTrue(after, 'Ready')
+      ? 'ready'
+      : 'not ready'
 
-const replicasOf = (field: string): News => {
+const replicaSummarizer = (field: string): ChangeSummarizer => {
   const count = (object: TracedObject | undefined): number => Number(object?.status?.[field] ?? 0)
   return (before, after) => (count(before) === count(after) ? '' : `${count(after)} of ${after.spec?.replicas ?? 1} are ready`)
 }
 
-const kinds: Readonly<Record<string, News>> = {
-  Pod: ofPod,
-  Node: ofNode,
-  Deployment: replicasOf('availableReplicas'),
-  ReplicaSet: replicasOf('readyReplicas')
+const summarizers: Readonly<Record<string, ChangeSummarizer>> = {
+  Pod: summarizePod,
+  Node: summarizeNode,
+  Deployment: replicaSummarizer('availableReplicas'),
+  ReplicaSet: replicaSummarizer('readyReplicas')
 }
 
-export const newsOf: News = (before, after) => getOwn(kinds, after.kind)?.(before, after) ?? ''
+export const summarizeChange: ChangeSummarizer = (before, after) => getOwn(summarizers, after.kind)?.(before, after) ?? ''

@@ -2,7 +2,7 @@
 
 import type { TracedObject } from '../../../runtime/trace/index.js'
 
-export interface Container {
+export interface ContainerView {
   readonly name: string
   /** The container's name, with a suffix for init and debug containers. */
   readonly title: string
@@ -21,26 +21,26 @@ const roles = [
   { spec: 'ephemeralContainers', status: 'ephemeralContainerStatuses', suffix: ' (debug)' }
 ]
 
-interface State {
+interface ContainerState {
   readonly running?: object
   readonly waiting?: { readonly reason?: string }
   readonly terminated?: { readonly exitCode: number; readonly reason?: string }
 }
 
 /** Returns the pod's containers, starting with the one that kubectl would use by default. */
-export function containersOf({ metadata, spec, status }: TracedObject): Container[] {
+export function containersOf({ metadata, spec, status }: TracedObject): ContainerView[] {
   const all = roles.flatMap(role =>
-    ((spec?.[role.spec] ?? []) as readonly { readonly name: string }[]).map(({ name }): Container => {
-      const found = status?.[role.status]?.find((one: { readonly name: string }) => one.name === name)
-      const restarts = found?.restartCount ?? 0
+    ((spec?.[role.spec] ?? []) as readonly { readonly name: string }[]).map(({ name }): ContainerView => {
+      const containerStatus = status?.[role.status]?.find((entry: { readonly name: string }) => entry.name === name)
+      const restarts = containerStatus?.restartCount ?? 0
       return {
         name,
         title: name + role.suffix,
         run: `${metadata.uid}/${restarts}`,
-        isRunning: found?.state?.running !== undefined,
-        state: stateInWords(found?.state ?? {}),
+        isRunning: containerStatus?.state?.running !== undefined,
+        state: formatState(containerStatus?.state ?? {}),
         restarts,
-        hasPrevious: found?.lastState?.terminated !== undefined
+        hasPrevious: containerStatus?.lastState?.terminated !== undefined
       }
     })
   )
@@ -48,7 +48,7 @@ export function containersOf({ metadata, spec, status }: TracedObject): Containe
   return all.sort((a, b) => Number(b.name === preferred) - Number(a.name === preferred))
 }
 
-function stateInWords({ running, waiting, terminated }: State): string {
+function formatState({ running, waiting, terminated }: ContainerState): string {
   if (running !== undefined) return 'running'
   const reason = (terminated ?? waiting)?.reason
   return (terminated === undefined ? 'waiting' : `exited with code ${terminated.exitCode}`) + (reason ? ` (${reason})` : '')
@@ -61,7 +61,7 @@ interface Status {
 }
 
 /** The API server responds with a Status object. Kubelets and the dashboard's server respond with plain text. */
-function statusIn(text: string): Status {
+function parseStatus(text: string): Status {
   try {
     return { ...JSON.parse(text) }
   } catch {
@@ -70,11 +70,11 @@ function statusIn(text: string): Status {
 }
 
 /** Returns the message in the body of an error response to a log or terminal request. */
-export const refusalIn = (text: string): string => String(statusIn(text).message ?? text)
+export const parseErrorMessage = (text: string): string => String(parseStatus(text).message ?? text)
 
 /** `text` is the data from the error channel of `pods/exec`. */
-export function shellEndIn(text: string, { namespace, pod, container }: Record<'namespace' | 'pod' | 'container', string>): string {
-  const { status, message = text, details } = statusIn(text)
+export function describeShellExit(text: string, { namespace, pod, container }: Record<'namespace' | 'pod' | 'container', string>): string {
+  const { status, message = text, details } = parseStatus(text)
   const code = status === 'Success' ? '0' : details?.causes?.find(({ reason }) => reason === 'ExitCode')?.message
   if (code !== undefined) return `The shell exited with code ${code}.`
   if (!message.includes('executable file not found')) return `Cannot open a shell: ${message}`

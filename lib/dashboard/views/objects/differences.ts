@@ -15,12 +15,19 @@ export interface Difference {
 
 type Fields = Readonly<Record<string, unknown>>
 
-const namesOfEntries = ['type', 'name', 'uid', 'ip', 'key', 'containerPort', 'port']
-const beats = new Set(['resourceVersion', 'managedFields', 'lastHeartbeatTime', 'lastProbeTime', 'lastTransitionTime', 'lastUpdateTime'])
+const mergeKeys = ['type', 'name', 'uid', 'ip', 'key', 'containerPort', 'port']
+const ignoredFields = new Set([
+  'resourceVersion',
+  'managedFields',
+  'lastHeartbeatTime',
+  'lastProbeTime',
+  'lastTransitionTime',
+  'lastUpdateTime'
+])
 const valueLengthMax = 80
 const depthMax = 12
 
-export function differences(before: unknown, after: unknown): Difference[] {
+export function diffObjects(before: unknown, after: unknown): Difference[] {
   const found: Difference[] = []
   compare('', before, after, found, 0)
   return found
@@ -31,16 +38,16 @@ function compare(path: string, before: unknown, after: unknown, found: Differenc
   if (depth < depthMax) {
     if (isMap(before) && isMap(after)) return compareFields(path, before, after, found, depth)
     if (Array.isArray(before) && Array.isArray(after)) {
-      const name = nameOfEntries([...before, ...after])
+      const name = findMergeKey([...before, ...after])
       if (name !== undefined) return compareEntries(path, name, before, after, found, depth)
       // Entries without a merge key, such as endpoints, are compared by position.
       if (before.length === after.length && [...before, ...after].every(isMap))
-        return before.forEach((entry, at) => {
-          compare(`${path}[${at}]`, entry, after[at], found, depth + 1)
+        return before.forEach((entry, index) => {
+          compare(`${path}[${index}]`, entry, after[index], found, depth + 1)
         })
     }
   }
-  const difference = { path, before: textOf(before), after: textOf(after) }
+  const difference = { path, before: formatValue(before), after: formatValue(after) }
   if (difference.before !== difference.after) found.push(difference)
 }
 
@@ -49,14 +56,15 @@ function compareFields(path: string, before: Fields, after: Fields, found: Diffe
   for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
     // Skip a condition's message if its reason also changed, because the reason is shorter.
     if (isCondition && name === 'message' && before.reason !== after.reason) continue
-    if (!beats.has(name)) compare(path === '' ? name : `${path}.${name}`, getOwn(before, name), getOwn(after, name), found, depth + 1)
+    if (!ignoredFields.has(name))
+      compare(path === '' ? name : `${path}.${name}`, getOwn(before, name), getOwn(after, name), found, depth + 1)
   }
 }
 
 /** Returns the first known merge key that all entries have. */
-function nameOfEntries(entries: readonly unknown[]): string | undefined {
+function findMergeKey(entries: readonly unknown[]): string | undefined {
   if (entries.length === 0 || !entries.every(isMap)) return undefined
-  return namesOfEntries.find(name =>
+  return mergeKeys.find(name =>
     entries.every(entry => typeof (entry as Fields)[name] === 'string' || typeof (entry as Fields)[name] === 'number')
   )
 }
@@ -71,15 +79,17 @@ function compareEntries(
 ): void {
   const byName = (entries: readonly unknown[]): Map<string, unknown> =>
     new Map(entries.map(entry => [String((entry as Fields)[name]), entry]))
-  const old = byName(before)
-  const now = byName(after)
-  for (const key of new Set([...old.keys(), ...now.keys()])) compare(`${path}[${key}]`, old.get(key), now.get(key), found, depth + 1)
+  const oldEntries = byName(before)
+  const newEntries = byName(after)
+  for (const key of new Set([...oldEntries.keys(), ...newEntries.keys()]))
+    compare(`${path}[${key}]`, oldEntries.get(key), newEntries.get(key), found, depth + 1)
 }
 
 /** Formats a value briefly. A condition is shown as its status and reason. */
-function textOf(value: unknown): string {
+function formatValue(value: unknown): string {
   if (value === undefined || value === null) return ''
   if (isMap(value) && typeof value.status === 'string') return [value.status, value.reason].filter(Boolean).join(', ')
-  const text = typeof value === 'string' ? value : JSON.stringify(value, (name, part) => (beats.has(name) ? undefined : part))
+  const text =
+    typeof value === 'string' ? value : JSON.stringify(value, (name, fieldValue) => (ignoredFields.has(name) ? undefined : fieldValue))
   return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax - 1)}…` : text
 }

@@ -3,76 +3,76 @@
 // The index is rebuilt for each moment, but an object's health is computed only once per version. Events are indexed on demand, because
 // they are most of a large cluster's objects and are rarely viewed.
 
-import { type Item, isWorkload, itemOf, itemsOf } from '../../../kubernetes/health/index.js'
+import { buildOwnershipGraph, createOwnershipNode, isWorkload, type OwnershipNode } from '../../../kubernetes/health/index.js'
 import { matchesLabels, selectorOfMap } from '../../../kubernetes/object/index.js'
-import { addTo, counted } from '../../../runtime/std/index.js'
+import { addToMultimap, formatCount } from '../../../runtime/std/index.js'
 import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
 
-export interface Part {
-  readonly item: Item
+export interface ObjectTreeNode {
+  readonly item: OwnershipNode
   /** The object's relation to its parent, such as "receives traffic". It may be empty. */
   readonly note: string
   /** Marks the object as unhealthy regardless of its own status. */
   readonly isBad?: boolean
   /** The approximate number of children. The exact list is computed on demand. */
-  readonly partCount: number
-  readonly parts: () => readonly Part[]
+  readonly childCount: number
+  readonly children: () => readonly ObjectTreeNode[]
 }
 
 const eventsPrefix = 'events/'
-const lateUs = 1_000_000 // An Event that precedes an object's last change by more than this does not explain its current state.
-const noParts = { partCount: 0, parts: (): readonly Part[] => [] } as const
+const staleEventUs = 1_000_000 // An Event that precedes an object's last change by more than this does not explain its current state.
+const noChildren = { childCount: 0, children: (): readonly ObjectTreeNode[] => [] } as const
 
-export class Objects {
-  readonly #items: readonly Item[]
-  readonly #told: readonly ObjectRecord[]
-  #toldItems: readonly Item[] | undefined
-  readonly #byKey = new Map<string, Item>()
-  readonly #byUid: ReadonlyMap<string, Item>
-  readonly #byKind = new Map<string, Item[]>()
-  readonly #byNode = new Map<string, Item[]>()
-  readonly #slices = new Map<string, Item[]>() // Keyed by the namespace and name of the Service.
-  readonly #events = new Map<string, Item[]>() // Keyed by the UID of the involved object.
+export class ObjectIndex {
+  readonly #items: readonly OwnershipNode[]
+  readonly #eventRecords: readonly ObjectRecord[]
+  #cachedEventItems: readonly OwnershipNode[] | undefined
+  readonly #byKey = new Map<string, OwnershipNode>()
+  readonly #byUid: ReadonlyMap<string, OwnershipNode>
+  readonly #byKind = new Map<string, OwnershipNode[]>()
+  readonly #byNode = new Map<string, OwnershipNode[]>()
+  readonly #slices = new Map<string, OwnershipNode[]>() // Keyed by the namespace and name of the Service.
+  readonly #events = new Map<string, OwnershipNode[]>() // Keyed by the UID of the involved object.
 
   constructor(records: readonly ObjectRecord[]) {
-    this.#told = records.filter(({ key }) => key.startsWith(eventsPrefix))
-    this.#byUid = itemsOf(records)
+    this.#eventRecords = records.filter(({ key }) => key.startsWith(eventsPrefix))
+    this.#byUid = buildOwnershipGraph(records)
     this.#items = [...this.#byUid.values()]
     for (const item of this.#items) this.#put(item)
   }
 
-  #put(item: Item): void {
+  #put(item: OwnershipNode): void {
     const { key, object } = item
     this.#byKey.set(key, item)
-    addTo(this.#byKind, object.kind, item)
-    if (object.kind === 'Pod' && object.spec?.nodeName) addTo(this.#byNode, object.spec.nodeName, item)
-    if (object.kind === 'EndpointSlice') addTo(this.#slices, serviceOf(object), item)
+    addToMultimap(this.#byKind, object.kind, item)
+    if (object.kind === 'Pod' && object.spec?.nodeName) addToMultimap(this.#byNode, object.spec.nodeName, item)
+    if (object.kind === 'EndpointSlice') addToMultimap(this.#slices, serviceOf(object), item)
   }
 
   /** Indexes the Events on first use. They have neither owners nor dependents. */
-  #eventItems(): readonly Item[] {
-    this.#toldItems ??= this.#told.flatMap(({ key, object, atUs }) => {
+  #eventItems(): readonly OwnershipNode[] {
+    this.#cachedEventItems ??= this.#eventRecords.flatMap(({ key, object, atUs }) => {
       if (object === null) return []
-      const item = itemOf(key, object, atUs)
-      addTo(this.#events, (object.involvedObject ?? object.regarding)?.uid ?? '', item)
+      const item = createOwnershipNode(key, object, atUs)
+      addToMultimap(this.#events, (object.involvedObject ?? object.regarding)?.uid ?? '', item)
       return [item]
     })
-    return this.#toldItems
+    return this.#cachedEventItems
   }
 
-  get items(): readonly Item[] {
+  get items(): readonly OwnershipNode[] {
     return [...this.#items, ...this.#eventItems()]
   }
 
   get isEmpty(): boolean {
-    return this.#items.length + this.#told.length === 0
+    return this.#items.length + this.#eventRecords.length === 0
   }
 
-  get(key: string): Item | undefined {
+  get(key: string): OwnershipNode | undefined {
     return key.startsWith(eventsPrefix) ? this.#eventItems().find(item => item.key === key) : this.#byKey.get(key)
   }
 
-  ofKind(kind: string): readonly Item[] {
+  ofKind(kind: string): readonly OwnershipNode[] {
     return kind === 'Event' ? this.#eventItems() : (this.#byKind.get(kind) ?? [])
   }
 
@@ -80,25 +80,25 @@ export class Objects {
     return [...this.#byKind.keys(), ...(this.#eventItems().length > 0 ? ['Event'] : [])].sort()
   }
 
-  podsOn(node: string): readonly Item[] {
+  podsOn(node: string): readonly OwnershipNode[] {
     return this.#byNode.get(node) ?? []
   }
 
   /** Returns the objects without an owner that run pods, directly or through their dependents. */
-  workloads(): readonly Item[] {
+  workloads(): readonly OwnershipNode[] {
     return this.#items.filter(isWorkload)
   }
 
   /** Returns the Events about an object, newest first. */
   eventsOf(object: TracedObject): readonly TracedObject[] {
-    return this.#toldOf(object).map(event => event.object)
+    return this.#eventItemsOf(object).map(event => event.object)
   }
 
-  #toldOf({ kind, metadata }: TracedObject): readonly Item[] {
+  #eventItemsOf({ kind, metadata }: TracedObject): readonly OwnershipNode[] {
     this.#eventItems()
-    const own = this.#events.get(metadata.uid ?? '') ?? []
+    const byUid = this.#events.get(metadata.uid ?? '') ?? []
     // A kubelet uses its node's name as the UID in Events, because it may not know the real UID yet.
-    const all = kind === 'Node' && metadata.uid !== metadata.name ? [...own, ...(this.#events.get(metadata.name) ?? [])] : own
+    const all = kind === 'Node' && metadata.uid !== metadata.name ? [...byUid, ...(this.#events.get(metadata.name) ?? [])] : byUid
     return [...all].sort((a, b) => b.atUs - a.atUs)
   }
 
@@ -106,18 +106,18 @@ export class Objects {
    * Explains why an object is unhealthy. It uses the reason from the object's condition, or else the latest Event
    * unless that is stale.
    */
-  reasonOf({ object, atUs, health: { level, reason } }: Item): string {
+  reasonOf({ object, atUs, health: { level, reason } }: OwnershipNode): string {
     if (reason !== '' || level === 'good' || level === 'over') return reason
-    const [event] = this.#toldOf(object)
-    if (event === undefined || event.atUs < atUs - lateUs) return ''
+    const [event] = this.#eventItemsOf(object)
+    if (event === undefined || event.atUs < atUs - staleEventUs) return ''
     return `${event.object.reason}: ${event.object.message ?? event.object.note ?? ''}`
   }
 
-  nodes(isShown: (pod: Item) => boolean): readonly Part[] {
+  nodes(isShown: (pod: OwnershipNode) => boolean): readonly ObjectTreeNode[] {
     return this.ofKind('Node').map(item => {
       const pods = this.podsOn(item.object.metadata.name).filter(isShown)
-      const note = pods.length === 0 ? '' : counted(pods.length, 'pod')
-      return { item, note, partCount: pods.length, parts: () => pods.map(pod => ({ item: pod, note: '', ...noParts })) }
+      const note = pods.length === 0 ? '' : formatCount(pods.length, 'pod')
+      return { item, note, childCount: pods.length, children: () => pods.map(pod => ({ item: pod, note: '', ...noChildren })) }
     })
   }
 
@@ -125,37 +125,42 @@ export class Objects {
    * Returns each Service with the pods that it selects. A pod appears under its EndpointSlice, or directly under the
    * Service if it is in none.
    */
-  services(): readonly Part[] {
+  services(): readonly ObjectTreeNode[] {
     return this.ofKind('Service').map(item => {
-      const slices = this.#slices.get(nameOf(item)) ?? []
-      const isBad = selects(item) && !slices.some(({ object }) => (object.endpoints ?? []).some(isReady))
-      const partCount = slices.length + (selects(item) ? 1 : 0)
-      return { item, note: isBad ? 'no ready endpoints' : '', isBad, partCount, parts: () => this.#behind(item, slices) }
+      const slices = this.#slices.get(namespacedNameOf(item)) ?? []
+      const isBad = hasSelector(item) && !slices.some(({ object }) => (object.endpoints ?? []).some(isReady))
+      const childCount = slices.length + (hasSelector(item) ? 1 : 0)
+      return { item, note: isBad ? 'no ready endpoints' : '', isBad, childCount, children: () => this.#backendsOf(item, slices) }
     })
   }
 
-  #behind(service: Item, slices: readonly Item[]): readonly Part[] {
-    const listed = new Set<Item>()
-    const parts = slices.map(slice => {
+  #backendsOf(service: OwnershipNode, slices: readonly OwnershipNode[]): readonly ObjectTreeNode[] {
+    const listed = new Set<OwnershipNode>()
+    const sliceNodes = slices.map(slice => {
       const pods = this.#endpoints(slice)
       for (const { item } of pods) listed.add(item)
-      return { item: slice, note: counted((slice.object.endpoints ?? []).length, 'endpoint'), partCount: pods.length, parts: () => pods }
+      return {
+        item: slice,
+        note: formatCount((slice.object.endpoints ?? []).length, 'endpoint'),
+        childCount: pods.length,
+        children: () => pods
+      }
     })
-    const others = this.#selected(service).filter(item => !listed.has(item))
-    return [...parts, ...others.map(item => ({ item, note: 'not in any EndpointSlice', ...noParts }))]
+    const others = this.#selectedPods(service).filter(item => !listed.has(item))
+    return [...sliceNodes, ...others.map(item => ({ item, note: 'not in any EndpointSlice', ...noChildren }))]
   }
 
-  #endpoints(slice: Item): readonly Part[] {
+  #endpoints(slice: OwnershipNode): readonly ObjectTreeNode[] {
     const endpoints: readonly any[] = slice.object.endpoints ?? []
     return endpoints.flatMap(({ targetRef, conditions = {}, addresses = [] }) => {
       const item = this.#byUid.get(targetRef?.uid)
       const note = conditions.ready === false ? 'receives no traffic' : `receives traffic at ${addresses[0] ?? '?'}`
-      return item === undefined ? [] : [{ item, note, ...noParts }]
+      return item === undefined ? [] : [{ item, note, ...noChildren }]
     })
   }
 
-  #selected(service: Item): readonly Item[] {
-    if (!selects(service)) return []
+  #selectedPods(service: OwnershipNode): readonly OwnershipNode[] {
+    if (!hasSelector(service)) return []
     const { metadata, spec } = service.object
     const selector = selectorOfMap(spec.selector)
     return this.ofKind('Pod').filter(
@@ -165,7 +170,7 @@ export class Objects {
 }
 
 const isReady = ({ conditions }: { readonly conditions?: { readonly ready?: boolean } }): boolean => conditions?.ready !== false
-const selects = ({ object: { spec } }: Item): boolean => Object.keys(spec?.selector ?? {}).length > 0
-export const nameOf = ({ object: { metadata } }: Item): string => `${metadata.namespace ?? ''}/${metadata.name}`
+const hasSelector = ({ object: { spec } }: OwnershipNode): boolean => Object.keys(spec?.selector ?? {}).length > 0
+export const namespacedNameOf = ({ object: { metadata } }: OwnershipNode): string => `${metadata.namespace ?? ''}/${metadata.name}`
 const serviceOf = ({ metadata }: TracedObject): string =>
   `${metadata.namespace ?? ''}/${(metadata.labels as any)?.['kubernetes.io/service-name'] ?? ''}`

@@ -3,16 +3,16 @@
 import { formatLabelSelector, formatSelector, parseTime, selectorOfMap } from '../../../kubernetes/object/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import type { ClockRecord, ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
-import { type Difference, differences } from './differences.js'
+import { type Difference, diffObjects } from './differences.js'
 
-export interface Trait {
+export interface DetailField {
   readonly name: string
   readonly text: string
   /** The store key of the object that the field refers to. */
   readonly key?: string
 }
 
-export interface Said {
+export interface ConditionView {
   readonly type: string
   readonly status: string
   readonly text: string
@@ -20,13 +20,13 @@ export interface Said {
   readonly sinceUs: number | undefined
 }
 
-const traitsMax = 24
+const fieldsMax = 24
 const textLengthMax = 160
 
-export function traitsOf(object: TracedObject): Trait[] {
-  const traits = (getOwn(byKind, object.kind) ?? anything)(object)
+export function detailFieldsOf(object: TracedObject): DetailField[] {
+  const fields = (getOwn(fieldsByKind, object.kind) ?? genericFields)(object)
   const { labels } = object.metadata as { readonly labels?: Record<string, string> }
-  const own =
+  const labelFields =
     labels === undefined
       ? []
       : [
@@ -37,16 +37,16 @@ export function traitsOf(object: TracedObject): Trait[] {
               .join(', ')
           }
         ]
-  return [...traits, ...own].filter(({ text }) => text !== '')
+  return [...fields, ...labelFields].filter(({ text }) => text !== '')
 }
 
 const text = (value: unknown): string => (value === undefined || value === null ? '' : String(value))
-const few = (parts: readonly unknown[]): string => parts.filter(part => part !== undefined && part !== '').join(', ')
+const joinNonEmpty = (parts: readonly unknown[]): string => parts.filter(part => part !== undefined && part !== '').join(', ')
 
-const workload = ({ spec = {}, status = {} }: TracedObject): Trait[] => [
+const workloadFields = ({ spec = {}, status = {} }: TracedObject): DetailField[] => [
   {
     name: 'Replicas',
-    text: few(
+    text: joinNonEmpty(
       [
         `${spec.replicas ?? 1} desired`,
         `${status.readyReplicas ?? 0} ready`,
@@ -56,15 +56,15 @@ const workload = ({ spec = {}, status = {} }: TracedObject): Trait[] => [
   },
   { name: 'Images', text: imagesOf(spec.template?.spec) },
   { name: 'Selector', text: spec.selector === undefined ? '' : formatLabelSelector(spec.selector) },
-  { name: 'Strategy', text: few([spec.strategy?.type ?? spec.updateStrategy?.type]) }
+  { name: 'Strategy', text: joinNonEmpty([spec.strategy?.type ?? spec.updateStrategy?.type]) }
 ]
 
-const imagesOf = (spec: TracedObject['spec']): string => few([...new Set((spec?.containers ?? []).map(({ image }: any) => image))])
+const imagesOf = (spec: TracedObject['spec']): string => joinNonEmpty([...new Set((spec?.containers ?? []).map(({ image }: any) => image))])
 
-const byKind: Readonly<Record<string, (object: TracedObject) => Trait[]>> = {
-  Deployment: workload,
-  ReplicaSet: workload,
-  StatefulSet: workload,
+const fieldsByKind: Readonly<Record<string, (object: TracedObject) => DetailField[]>> = {
+  Deployment: workloadFields,
+  ReplicaSet: workloadFields,
+  StatefulSet: workloadFields,
   Pod: ({ spec = {}, status = {} }) => [
     { name: 'Node', text: text(spec.nodeName), key: `minions/${spec.nodeName}` },
     { name: 'IP', text: text(status.podIP) },
@@ -72,7 +72,7 @@ const byKind: Readonly<Record<string, (object: TracedObject) => Trait[]>> = {
     { name: 'Requests', text: requestsOf(spec) },
     {
       name: 'Restarts',
-      text: text((status.containerStatuses ?? []).reduce((sum: number, one: any) => sum + (one.restartCount ?? 0), 0) || '')
+      text: text((status.containerStatuses ?? []).reduce((sum: number, container: any) => sum + (container.restartCount ?? 0), 0) || '')
     },
     { name: 'Priority', text: spec.priority ? text(spec.priority) : '' },
     { name: 'Node selector', text: spec.nodeSelector === undefined ? '' : formatSelector(selectorOfMap(spec.nodeSelector)) }
@@ -80,9 +80,12 @@ const byKind: Readonly<Record<string, (object: TracedObject) => Trait[]>> = {
   Node: ({ spec = {}, status = {} }) => [
     {
       name: 'Allocatable',
-      text: few(['cpu', 'memory', 'pods'].map(name => status.allocatable?.[name] && `${status.allocatable[name]} ${name}`))
+      text: joinNonEmpty(['cpu', 'memory', 'pods'].map(name => status.allocatable?.[name] && `${status.allocatable[name]} ${name}`))
     },
-    { name: 'Taints', text: few((spec.taints ?? []).map(({ key, value, effect }: any) => `${key}${value ? `=${value}` : ''}:${effect}`)) },
+    {
+      name: 'Taints',
+      text: joinNonEmpty((spec.taints ?? []).map(({ key, value, effect }: any) => `${key}${value ? `=${value}` : ''}:${effect}`))
+    },
     { name: 'Pod CIDR', text: text(spec.podCIDR) },
     { name: 'Kubelet', text: text(status.nodeInfo?.kubeletVersion) }
   ],
@@ -91,7 +94,9 @@ const byKind: Readonly<Record<string, (object: TracedObject) => Trait[]>> = {
     { name: 'Cluster IP', text: text(spec.clusterIP) },
     {
       name: 'Ports',
-      text: few((spec.ports ?? []).map(({ port, targetPort = port, protocol }: any) => `${port} → ${targetPort} ${protocol ?? ''}`.trim()))
+      text: joinNonEmpty(
+        (spec.ports ?? []).map(({ port, targetPort = port, protocol }: any) => `${port} → ${targetPort} ${protocol ?? ''}`.trim())
+      )
     },
     { name: 'Selector', text: spec.selector === undefined ? '' : formatSelector(selectorOfMap(spec.selector)) }
   ]
@@ -99,7 +104,7 @@ const byKind: Readonly<Record<string, (object: TracedObject) => Trait[]>> = {
 
 function requestsOf(spec: TracedObject['spec']): string {
   const containers: readonly any[] = spec?.containers ?? []
-  return few(
+  return joinNonEmpty(
     containers.flatMap(({ name, resources }) =>
       Object.entries(resources?.requests ?? {}).map(
         ([resource, amount]) => `${containers.length > 1 ? `${name}: ` : ''}${amount} ${resource}`
@@ -109,24 +114,24 @@ function requestsOf(spec: TracedObject['spec']): string {
 }
 
 /** The fallback for other kinds: lists the fields as they are. */
-function anything({ apiVersion: _version, kind: _kind, metadata: _metadata, ...rest }: TracedObject): Trait[] {
-  const traits: Trait[] = []
-  collect('', rest, traits)
-  return traits
+function genericFields({ apiVersion: _version, kind: _kind, metadata: _metadata, ...rest }: TracedObject): DetailField[] {
+  const fields: DetailField[] = []
+  collect('', rest, fields)
+  return fields
 }
 
-function collect(path: string, value: unknown, traits: Trait[]): void {
-  if (traits.length >= traitsMax || path === 'status.conditions') return
+function collect(path: string, value: unknown, fields: DetailField[]): void {
+  if (fields.length >= fieldsMax || path === 'status.conditions') return
   const isNested = typeof value === 'object' && value !== null && !Array.isArray(value)
   if (isNested) {
-    for (const [name, part] of Object.entries(value)) collect(path === '' ? name : `${path}.${name}`, part, traits)
+    for (const [name, part] of Object.entries(value)) collect(path === '' ? name : `${path}.${name}`, part, fields)
     return
   }
-  const whole = typeof value === 'string' ? value : (JSON.stringify(value) ?? '')
-  traits.push({ name: path, text: whole.length > textLengthMax ? `${whole.slice(0, textLengthMax - 1)}…` : whole })
+  const fullText = typeof value === 'string' ? value : (JSON.stringify(value) ?? '')
+  fields.push({ name: path, text: fullText.length > textLengthMax ? `${fullText.slice(0, textLengthMax - 1)}…` : fullText })
 }
 
-export function conditionsOf({ status }: TracedObject, clock: ClockRecord | undefined, us: number): Said[] {
+export function conditionsOf({ status }: TracedObject, clock: ClockRecord | undefined, us: number): ConditionView[] {
   const conditions: readonly any[] = Array.isArray(status?.conditions) ? status.conditions : []
   return conditions.map(({ type, status: state, reason = '', message = '', lastTransitionTime }) => ({
     type: text(type),
@@ -146,7 +151,7 @@ export function agoUs(time: unknown, clock: ClockRecord | undefined, us: number)
 
 // History ---------------------------------------------------------------------------------------------
 
-export interface Change {
+export interface ObjectChange {
   readonly atUs: number
   readonly revision: number
   readonly what: 'created' | 'changed' | 'deleted' | 'first seen'
@@ -159,8 +164,8 @@ const changesMax = 100
  * Returns the object's changes up to `us`, newest first. An object that already existed at `knownSinceUs` is reported
  * as 'first seen' instead of 'created'.
  */
-export function historyOf(versions: readonly ObjectRecord[], us: number, knownSinceUs = 0): Change[] {
-  const changes: Change[] = []
+export function changeHistoryOf(versions: readonly ObjectRecord[], us: number, knownSinceUs = 0): ObjectChange[] {
+  const changes: ObjectChange[] = []
   for (let i = versions.length - 1; i >= 0 && changes.length < changesMax; i--) {
     const { atUs, revision, object } = versions[i] as ObjectRecord
     if (atUs > us) continue
@@ -174,7 +179,7 @@ export function historyOf(versions: readonly ObjectRecord[], us: number, knownSi
         differences: []
       })
     else {
-      const found = differences(before, object)
+      const found = diffObjects(before, object)
       if (found.length > 0) changes.push({ atUs, revision, what: 'changed', differences: found })
     }
   }
@@ -184,11 +189,11 @@ export function historyOf(versions: readonly ObjectRecord[], us: number, knownSi
 const base64 = /^[A-Za-z0-9+/]*={0,2}$/
 
 /** Returns false for a Secret whose values were redacted. Applying such an object would lose its values. */
-export const isWhole = ({ kind, data }: TracedObject): boolean =>
+export const isUnredacted = ({ kind, data }: TracedObject): boolean =>
   kind !== 'Secret' || Object.values(data ?? {}).every(value => typeof value === 'string' && base64.test(value))
 
 /** Returns the manifest that a user would write, without the status and metadata that the apiserver and controllers add. */
-export function statedOf({ status: _status, metadata, apiVersion, kind, ...rest }: TracedObject): Record<string, unknown> {
+export function toManifest({ status: _status, metadata, apiVersion, kind, ...rest }: TracedObject): Record<string, unknown> {
   const { name, namespace, labels, annotations } = metadata
   return { apiVersion, kind, metadata: { name, namespace, labels, annotations }, ...rest }
 }

@@ -2,11 +2,11 @@
 //
 // A member's own report can be a second old. Its later messages bring that report up to date, if their content was recorded.
 
-import { type ActorRecord, type MessageRecord, readRaftText } from '../../../runtime/trace/index.js'
-import type { Chronicle } from '../../cluster-history/index.js'
-import { hasLeft } from '../leaders.js'
+import { type ActorRecord, type MessageRecord, parseRaftSummary } from '../../../runtime/trace/index.js'
+import type { ClusterHistory } from '../../cluster-history/index.js'
+import { isRemovalReason } from '../leaders.js'
 
-export interface Member {
+export interface InferredMember {
   readonly address: string
   readonly state: ActorRecord['state']
   role: 'leader' | 'candidate' | 'follower' | 'learner' | 'recovering'
@@ -19,32 +19,33 @@ export interface Member {
 }
 
 const recentUs = 1_200_000 // This covers the time since the last report, because a member publishes its indexes once a second.
-const recentMax = 4_000
+const recentMessagesMax = 4_000
 
 /** Returns the state of each member at the given time. Members that were removed from the store are omitted. */
-export function membersAt(chronicle: Chronicle, us: number): Member[] {
-  const stores = chronicle.actorsAt(us).filter(({ actor, reason }) => actor === 'store' && !hasLeft(reason))
-  const members = new Map(stores.map(store => [store.address, shown(store)]))
+export function inferMembersAt(history: ClusterHistory, us: number): InferredMember[] {
+  const stores = history.actorsAt(us).filter(({ actor, reason }) => actor === 'store' && !isRemovalReason(reason))
+  const members = new Map(stores.map(store => [store.address, memberFromFacts(store)]))
   const sinceUs = new Map(stores.map(({ address, atUs }) => [address, atUs]))
-  const recent = chronicle.messagesBetween(us - recentUs, us).filter(({ type }) => type === 'raft')
-  for (const message of recent.slice(-recentMax)) {
+  const recent = history.messagesBetween(us - recentUs, us).filter(({ type }) => type === 'raft')
+  for (const message of recent.slice(-recentMessagesMax)) {
     const { from, to, atUs, sentUs, isLost } = message
     const sender = members.get(from)
     const receiver = members.get(to)
-    if (sender?.state === 'running' && sentUs > (sinceUs.get(from) ?? 0)) spoke(sender, message)
-    if (receiver?.state === 'running' && isLost !== true && atUs <= us && atUs > (sinceUs.get(to) ?? 0)) heard(receiver, message)
+    if (sender?.state === 'running' && sentUs > (sinceUs.get(from) ?? 0)) applySentMessage(sender, message)
+    if (receiver?.state === 'running' && isLost !== true && atUs <= us && atUs > (sinceUs.get(to) ?? 0))
+      applyReceivedMessage(receiver, message)
   }
   return [...members.values()].sort((a, b) => (a.address < b.address ? -1 : 1))
 }
 
-const roles: readonly unknown[] = ['leader', 'follower', 'learner', 'recovering'] satisfies Member['role'][]
+const roles: readonly unknown[] = ['leader', 'follower', 'learner', 'recovering'] satisfies InferredMember['role'][]
 
-function shown({ address, state, facts }: ActorRecord): Member {
+function memberFromFacts({ address, state, facts }: ActorRecord): InferredMember {
   const number = (name: string): number => Number(facts[name] ?? 0)
   return {
     address,
     state,
-    role: roles.includes(facts.role) ? (facts.role as Member['role']) : 'follower',
+    role: roles.includes(facts.role) ? (facts.role as InferredMember['role']) : 'follower',
     term: number('term'),
     leader: String(facts.leader ?? ''),
     logIndex: number('logIndex'),
@@ -52,23 +53,24 @@ function shown({ address, state, facts }: ActorRecord): Member {
   }
 }
 
-const numberIn = (fields: Readonly<Record<string, number | boolean>>, name: string): number => Number(fields[name] ?? 0)
+const numberField = (fields: Readonly<Record<string, number | boolean>>, name: string): number => Number(fields[name] ?? 0)
 
-function decided(member: Member, commit: number): void {
+function advanceCommitIndex(member: InferredMember, commit: number): void {
   member.commitIndex = Math.max(member.commitIndex, commit)
 }
 
 /** Updates a member's state from a message that it sent. */
-function spoke(member: Member, { text }: MessageRecord): void {
-  for (const { type, term, fields } of readRaftText(text)) {
-    const last = type === 'append' ? numberIn(fields, 'prevIndex') + numberIn(fields, 'entries') : 0
+function applySentMessage(member: InferredMember, { text }: MessageRecord): void {
+  for (const { type, term, fields } of parseRaftSummary(text)) {
+    const last = type === 'append' ? numberField(fields, 'prevIndex') + numberField(fields, 'entries') : 0
     if (type === 'append' || type === 'heartbeat') {
       member.role = 'leader'
       member.leader = member.address
       member.term = term
       member.logIndex = Math.max(member.logIndex, last)
-      decided(member, numberIn(fields, 'commit'))
-    } else if (type === 'appendResponse' && fields.rejected !== true) member.logIndex = Math.max(member.logIndex, numberIn(fields, 'index'))
+      advanceCommitIndex(member, numberField(fields, 'commit'))
+    } else if (type === 'appendResponse' && fields.rejected !== true)
+      member.logIndex = Math.max(member.logIndex, numberField(fields, 'index'))
     else if (type === 'vote' || type === 'preVote') {
       member.role = 'candidate'
       member.leader = ''
@@ -78,14 +80,14 @@ function spoke(member: Member, { text }: MessageRecord): void {
 }
 
 /** Updates a member's state from the appends and heartbeats that it received from a leader. */
-function heard(member: Member, { from, text }: MessageRecord): void {
-  for (const { type, term, fields } of readRaftText(text)) {
+function applyReceivedMessage(member: InferredMember, { from, text }: MessageRecord): void {
+  for (const { type, term, fields } of parseRaftSummary(text)) {
     if ((type !== 'append' && type !== 'heartbeat') || term < member.term) continue
     if (member.role !== 'learner') member.role = 'follower'
     member.term = term
     member.leader = from
-    if (type === 'append' && numberIn(fields, 'entries') > 0)
-      member.logIndex = Math.max(member.logIndex, numberIn(fields, 'prevIndex') + numberIn(fields, 'entries'))
-    decided(member, Math.min(member.logIndex, numberIn(fields, 'commit')))
+    if (type === 'append' && numberField(fields, 'entries') > 0)
+      member.logIndex = Math.max(member.logIndex, numberField(fields, 'prevIndex') + numberField(fields, 'entries'))
+    advanceCommitIndex(member, Math.min(member.logIndex, numberField(fields, 'commit')))
   }
 }

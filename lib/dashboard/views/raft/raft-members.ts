@@ -1,11 +1,17 @@
 // Each store member's Raft state at one moment. The simulator records it after every turn (lib/store/member/maintenance/raft-details.ts). For a running
 // cluster or a file it is inferred from reports and messages, and anything that cannot be inferred is undefined.
 
-import { type ActorRecord, type DetailRecord, type MessageRecord, type RaftWords, readRaftText } from '../../../runtime/trace/index.js'
-import type { Chronicle } from '../../cluster-history/index.js'
-import { hasLeft } from '../leaders.js'
-import { actorIn, byNumber, listed, machineOf } from '../naming.js'
-import { type Member, membersAt } from './members.js'
+import {
+  type ActorRecord,
+  type DetailRecord,
+  type MessageRecord,
+  parseRaftSummary,
+  type RaftMessageSummary
+} from '../../../runtime/trace/index.js'
+import type { ClusterHistory } from '../../cluster-history/index.js'
+import { isRemovalReason } from '../leaders.js'
+import { actorNameOf, compareNatural, formatNameList, machineOf } from '../naming.js'
+import { type InferredMember, inferMembersAt } from './members.js'
 
 export interface RaftMember {
   readonly address: string
@@ -32,7 +38,7 @@ export interface RaftMember {
 }
 
 /** A request or response of a vote or pre-vote. */
-export interface Vote extends RaftWords {
+export interface VoteMessage extends RaftMessageSummary {
   readonly message: MessageRecord
 }
 
@@ -44,70 +50,71 @@ const campaignUsMax = 400_000 // A candidate that is still campaigning repeats i
  * Returns the display name of a member, such as `control-2`. The machine's name is enough, because each machine runs at
  * most one member.
  */
-export const memberName = (address: string): string => (actorIn(address) === 'store' ? machineOf(address) : address)
+export const memberName = (address: string): string => (actorNameOf(address) === 'store' ? machineOf(address) : address)
 
-export const memberNames = (addresses: readonly string[]): string => listed(addresses.map(memberName))
+export const memberNames = (addresses: readonly string[]): string => formatNameList(addresses.map(memberName))
 
-export const storesAt = (chronicle: Chronicle, us: number): ActorRecord[] =>
-  chronicle.actorsAt(us).filter(({ actor, reason }) => actor === 'store' && !hasLeft(reason))
+export const storesAt = (history: ClusterHistory, us: number): ActorRecord[] =>
+  history.actorsAt(us).filter(({ actor, reason }) => actor === 'store' && !isRemovalReason(reason))
 
-export function raftMembersAt(chronicle: Chronicle, us: number): RaftMember[] {
-  const stores = storesAt(chronicle, us)
-  const told = stores.flatMap(store => {
-    const detail = chronicle.detailAt(store.address, us)
-    return detail === undefined ? [] : [toldOf(store, detail)]
+export function raftMembersAt(history: ClusterHistory, us: number): RaftMember[] {
+  const stores = storesAt(history, us)
+  const recorded = stores.flatMap(store => {
+    const detail = history.detailAt(store.address, us)
+    return detail === undefined ? [] : [memberFromDetails(store, detail)]
   })
-  const votes = told.length === stores.length ? undefined : votesBy(chronicle, us)
-  const all = votes === undefined ? told : membersAt(chronicle, us).map(member => inferred(member, votes, us))
-  return all.sort((a, b) => byNumber(memberName(a.address), memberName(b.address)))
+  const votes = recorded.length === stores.length ? undefined : votesSentUntil(history, us)
+  const all = votes === undefined ? recorded : inferMembersAt(history, us).map(member => withInferredVotes(member, votes, us))
+  return all.sort((a, b) => compareNatural(memberName(a.address), memberName(b.address)))
 }
 
-export const raftMemberAt = (chronicle: Chronicle, address: string, us: number): RaftMember | undefined =>
-  raftMembersAt(chronicle, us).find(member => member.address === address)
+export const raftMemberAt = (history: ClusterHistory, address: string, us: number): RaftMember | undefined =>
+  raftMembersAt(history, us).find(member => member.address === address)
 
 /** Returns the term of a log entry, or undefined if the member has no such entry or its term was not recorded. */
 export const termOfEntry = (member: RaftMember | undefined, index: number): number | undefined =>
   member?.details?.terms[member.details.terms.length - 1 - (member.logIndex - index)]
 
-const parsed = new WeakMap<MessageRecord, readonly Vote[]>() // The votes are cached because every frame needs them.
+const parsedVotesCache = new WeakMap<MessageRecord, readonly VoteMessage[]>() // The votes are cached because every frame needs them.
 
-export function votesIn(message: MessageRecord): readonly Vote[] {
-  const votes = parsed.get(message) ?? readRaftText(message.text).flatMap(said => (/vote/i.test(said.type) ? [{ ...said, message }] : []))
-  parsed.set(message, votes)
+export function votesIn(message: MessageRecord): readonly VoteMessage[] {
+  const votes =
+    parsedVotesCache.get(message) ?? parseRaftSummary(message.text).flatMap(vote => (/vote/i.test(vote.type) ? [{ ...vote, message }] : []))
+  parsedVotesCache.set(message, votes)
   return votes
 }
 
 /** Returns the most recent election messages that were sent up to the given time, in order of arrival. */
-export const votesBy = (chronicle: Chronicle, us: number): Vote[] => chronicle.votesBefore(us, votesMax).flatMap(votesIn)
+export const votesSentUntil = (history: ClusterHistory, us: number): VoteMessage[] => history.votesBefore(us, votesMax).flatMap(votesIn)
 
-export const isQuestion = ({ type }: RaftWords): boolean => type === 'preVote' || type === 'vote'
+export const isVoteRequest = ({ type }: RaftMessageSummary): boolean => type === 'preVote' || type === 'vote'
 
 /**
  * Returns the time at which the candidate sent the first request of this round. In the simulator all requests have the
  * same time, but on real threads they are sent one after another.
  */
-export function askedUs(chronicle: Chronicle, { type, term, message: { from, sentUs } }: Vote): number {
-  if (chronicle.detailAt(from, sentUs) !== undefined) return sentUs
-  const round = votesBy(chronicle, sentUs).filter(said => said.type === type && said.term === term && said.message.from === from)
+export function roundStartUs(history: ClusterHistory, { type, term, message: { from, sentUs } }: VoteMessage): number {
+  if (history.detailAt(from, sentUs) !== undefined) return sentUs
+  const round = votesSentUntil(history, sentUs).filter(vote => vote.type === type && vote.term === term && vote.message.from === from)
   return Math.min(sentUs, ...round.map(({ message }) => message.sentUs).filter(us => us > sentUs - roundUsMax))
 }
 
 /** Returns the members whose granted votes had reached the candidate by the given time. */
-export const supportersOf = (votes: readonly Vote[], { type, term, message }: Vote, us: number): string[] =>
+export const supportersOf = (votes: readonly VoteMessage[], { type, term, message }: VoteMessage, us: number): string[] =>
   votes
-    .filter(answer => answer.type === `${type}Response` && answer.term === term && answer.fields.granted === true)
+    .filter(response => response.type === `${type}Response` && response.term === term && response.fields.granted === true)
     .filter(({ message: { to, sentUs, atUs, isLost } }) => to === message.from && sentUs >= message.sentUs && atUs <= us && isLost !== true)
-    .map(answer => answer.message.from)
+    .map(response => response.message.from)
 
 /** Returns whether all running voters are candidates in the same term. Each has then voted for itself, so none can win. */
-export function isSplit(members: readonly RaftMember[]): boolean {
+export function isSplitVote(members: readonly RaftMember[]): boolean {
   const voters = members.filter(({ state, role }) => state === 'running' && role !== 'learner')
   return voters.length > 1 && voters.every(({ role, term }) => role === 'candidate' && term === voters[0]?.term)
 }
 
-function toldOf({ address, state }: ActorRecord, { facts, timeout }: DetailRecord): RaftMember {
+function memberFromDetails({ address, state }: ActorRecord, { facts, timeout }: DetailRecord): RaftMember {
   const { role, term = 0, leader = '', vote = '', votes = '', logIndex = 0, commitIndex = 0, terms = '', isBound } = facts
-  const words = (text: unknown): string[] => String(text).split(' ').filter(Boolean)
+  const splitTokens = (text: unknown): string[] => String(text).split(' ').filter(Boolean)
   return {
     address,
     state,
@@ -116,25 +123,28 @@ function toldOf({ address, state }: ActorRecord, { facts, timeout }: DetailRecor
     leader: String(leader),
     vote: String(vote),
     // Raft counts a candidate's own vote only once it is on disk, but the view shows it as soon as it is cast.
-    votes: role === 'candidate' ? [...new Set([address, ...words(votes)])] : words(votes),
+    votes: role === 'candidate' ? [...new Set([address, ...splitTokens(votes)])] : splitTokens(votes),
     logIndex: Number(logIndex),
     commitIndex: Number(commitIndex),
-    details: { terms: words(terms).map(Number), isBound: isBound === true, timeout }
+    details: { terms: splitTokens(terms).map(Number), isBound: isBound === true, timeout }
   }
 }
 
-function inferred(member: Member, votes: readonly Vote[], us: number): RaftMember {
+function withInferredVotes(member: InferredMember, votes: readonly VoteMessage[], us: number): RaftMember {
   const { address, role, term } = member
-  const own = votes.filter(({ message }) => message.from === address)
-  const cast = own.findLast(said => said.term === term && (said.type === 'vote' || (said.type === 'voteResponse' && said.fields.granted)))
+  const sentVotes = votes.filter(({ message }) => message.from === address)
+  const castVote = sentVotes.findLast(
+    vote => vote.term === term && (vote.type === 'vote' || (vote.type === 'voteResponse' && vote.fields.granted))
+  )
   // A member's published facts do not reveal a campaign. They only say that it has no leader.
-  const last = member.leader === '' && role !== 'recovering' ? own.findLast(isQuestion) : undefined
-  const isOfTerm = last?.term === (last?.type === 'preVote' ? term + 1 : term)
-  const asked = last !== undefined && isOfTerm && us - last.message.sentUs < campaignUsMax ? last : undefined
+  const lastRequest = member.leader === '' && role !== 'recovering' ? sentVotes.findLast(isVoteRequest) : undefined
+  const isCurrentTerm = lastRequest?.term === (lastRequest?.type === 'preVote' ? term + 1 : term)
+  const activeRequest =
+    lastRequest !== undefined && isCurrentTerm && us - lastRequest.message.sentUs < campaignUsMax ? lastRequest : undefined
   return {
     ...member,
-    role: asked === undefined ? role : asked.type === 'preVote' ? 'preCandidate' : 'candidate',
-    vote: role === 'leader' || cast?.type === 'vote' ? address : cast?.message.to,
-    votes: asked === undefined ? [] : [address, ...supportersOf(votes, asked, us)]
+    role: activeRequest === undefined ? role : activeRequest.type === 'preVote' ? 'preCandidate' : 'candidate',
+    vote: role === 'leader' || castVote?.type === 'vote' ? address : castVote?.message.to,
+    votes: activeRequest === undefined ? [] : [address, ...supportersOf(votes, activeRequest, us)]
   }
 }

@@ -5,28 +5,28 @@
 // together grant each other's pre-vote, and links preserve order, so each becomes a candidate before the other's vote request arrives.
 
 import type { Action } from '../../actions/index.js'
-import type { Chronicle } from '../../cluster-history/index.js'
-import { duration, machineOf } from '../naming.js'
-import { isSplit, memberName, memberNames, raftMembersAt, storesAt, supportersOf, votesBy } from './raft-members.js'
+import type { ClusterHistory } from '../../cluster-history/index.js'
+import { formatDurationUs, machineOf } from '../naming.js'
+import { isSplitVote, memberName, memberNames, raftMembersAt, storesAt, supportersOf, votesSentUntil } from './raft-members.js'
 
 export interface TourStop {
   readonly text: string
   readonly chapter: number
-  readonly of: number
+  readonly chapterCount: number
   /** The members that the text refers to. */
-  readonly about: readonly string[]
+  readonly highlighted: readonly string[]
   /** Playback skips ahead to this time. It is undefined if nothing is skipped, or if the time is not known yet. */
-  readonly beginUs?: number | undefined
+  readonly skipToUs?: number | undefined
   /** Playback pauses at this time. It is undefined if the time is not known yet. */
-  readonly holdUs: number | undefined
-  /** The button that continues the tour. It is present only once playback has reached `holdUs`. */
-  readonly offer?: TourOffer
+  readonly pauseUs: number | undefined
+  /** The button that continues the tour. It is present only once playback has reached `pauseUs`. */
+  readonly button?: TourButton
 }
 
-export interface TourOffer {
+export interface TourButton {
   readonly title: string
   /** The time to rewind to before the actions are applied. */
-  readonly fromUs?: number
+  readonly rewindToUs?: number
   readonly actions: readonly Action[]
   readonly progress: TourProgress
   readonly isLast?: true
@@ -36,25 +36,25 @@ export interface TourOffer {
 export interface TourProgress {
   readonly part?: 'silence' | 'again' | 'split' | 'chance' | 'return'
   /** The leader whose power was cut. */
-  readonly fallen?: string
+  readonly oldLeader?: string
   /** The time at which the user started the current chapter. */
   readonly sinceUs?: number
 }
 
-interface Scene extends Required<Omit<TourProgress, 'part'>> {
-  readonly chronicle: Chronicle
+interface TourContext extends Required<Omit<TourProgress, 'part'>> {
+  readonly history: ClusterHistory
   readonly us: number
   readonly others: readonly string[]
 }
 
 /** One chapter of the tour. `text` is displayed during playback, and `stop` replaces it when playback pauses. */
-interface Chapter extends Pick<TourStop, 'text' | 'about' | 'beginUs' | 'holdUs'> {
-  readonly stop?: Pick<TourStop, 'text' | 'about'> & { readonly offer: TourOffer }
+interface Chapter extends Pick<TourStop, 'text' | 'highlighted' | 'skipToUs' | 'pauseUs'> {
+  readonly stop?: Pick<TourStop, 'text' | 'highlighted'> & { readonly button: TourButton }
 }
 
-const parts = [undefined, 'silence', 'again', 'split', 'chance', 'return'] as const
+const chapterOrder = [undefined, 'silence', 'again', 'split', 'chance', 'return'] as const
 /** The cluster has finished its startup writes after this time. */
-const calmUs = 120_000
+const startupUs = 120_000
 /** The tour first pauses two heartbeats after startup. The prerecorded opening extends slightly beyond this time. */
 export const firstStopUs = 450_000
 /** This long after the power cut, all of the old leader's messages have arrived and no election timer has expired yet. */
@@ -62,142 +62,175 @@ const silenceUs = 100_000
 /** This long after an election, the new leader's first entry has been replicated. */
 const settledUs = 2_500
 /** If the event that a chapter waits for does not happen within this time, the user has done something else, and the tour ends. */
-const patienceUs = 3_000_000
+const chapterTimeoutUs = 3_000_000
 
-export function tourAt(chronicle: Chronicle, us: number, { part, fallen = '', sinceUs = 0 }: TourProgress): TourStop {
-  const others = storesAt(chronicle, us).flatMap(({ address }) => (address === fallen ? [] : [address]))
-  const scene = { chronicle, us, fallen, sinceUs, others: others.sort() }
-  const chapter = part === undefined ? heartbeats(scene) : { silence, again, split, chance, return: comeback }[part](scene)
-  const { stop, ...running } = chapter.holdUs === undefined && us > sinceUs + patienceUs ? astray(scene) : chapter
-  const isThere = running.holdUs !== undefined && us >= running.holdUs
-  return { chapter: parts.indexOf(part) + 1, of: parts.length, ...running, ...(isThere ? stop : {}) }
+export function tourAt(history: ClusterHistory, us: number, { part, oldLeader = '', sinceUs = 0 }: TourProgress): TourStop {
+  const others = storesAt(history, us).flatMap(({ address }) => (address === oldLeader ? [] : [address]))
+  const context = { history, us, oldLeader, sinceUs, others: others.sort() }
+  const chapter =
+    part === undefined
+      ? heartbeatsChapter(context)
+      : {
+          silence: leaderDownChapter,
+          again: rewindChapter,
+          split: splitVoteChapter,
+          chance: randomTimeoutsChapter,
+          return: restartChapter
+        }[part](context)
+  const { stop, ...running } = chapter.pauseUs === undefined && us > sinceUs + chapterTimeoutUs ? divergedChapter(context) : chapter
+  const hasReachedStop = running.pauseUs !== undefined && us >= running.pauseUs
+  return { chapter: chapterOrder.indexOf(part) + 1, chapterCount: chapterOrder.length, ...running, ...(hasReachedStop ? stop : {}) }
 }
 
-const leaderAt = (chronicle: Chronicle, us: number): string | undefined =>
-  raftMembersAt(chronicle, us).find(({ state, role }) => state === 'running' && role === 'leader')?.address
+const leaderAt = (history: ClusterHistory, us: number): string | undefined =>
+  raftMembersAt(history, us).find(({ state, role }) => state === 'running' && role === 'leader')?.address
 
-function heartbeats({ chronicle, us, others }: Scene): Chapter {
-  const leader = leaderAt(chronicle, us)
+function heartbeatsChapter({ history, us, others }: TourContext): Chapter {
+  const leader = leaderAt(history, us)
   if (leader === undefined)
     return {
       text: 'Three store members hold the state of this cluster. They are electing a leader.',
-      about: others,
-      beginUs: calmUs,
-      holdUs: undefined
+      highlighted: others,
+      skipToUs: startupUs,
+      pauseUs: undefined
     }
   const name = memberName(leader)
   const kill: Action = { action: 'kill', targets: [machineOf(leader)], power: true, stayDown: true }
   const text = `${name} is the leader. The other members' timers count down, and each message from ${name} resets them.`
-  const offer: TourOffer = { title: 'Cut its power', actions: [kill], progress: { part: 'silence', fallen: leader, sinceUs: us } }
+  const button: TourButton = { title: 'Cut its power', actions: [kill], progress: { part: 'silence', oldLeader: leader, sinceUs: us } }
   return {
     text,
-    about: [leader],
-    beginUs: calmUs,
-    holdUs: firstStopUs,
-    stop: { text: `${text} What if it goes silent?`, about: [leader], offer }
+    highlighted: [leader],
+    skipToUs: startupUs,
+    pauseUs: firstStopUs,
+    stop: { text: `${text} What if it goes silent?`, highlighted: [leader], button }
   }
 }
 
 /** Returns the first election that was won after the current chapter started. */
-function victoryIn({ chronicle, sinceUs, others }: Scene) {
+function findElectionWin({ history, sinceUs, others }: TourContext) {
   const [won] = others
-    .flatMap(address => chronicle.actorStates(address).filter(({ atUs, facts }) => atUs > sinceUs && facts.role === 'leader'))
+    .flatMap(address => history.actorStates(address).filter(({ atUs, facts }) => atUs > sinceUs && facts.role === 'leader'))
     .sort((a, b) => a.atUs - b.atUs)
   if (won === undefined) return undefined
   const { address, atUs, facts } = won
-  const votes = votesBy(chronicle, atUs)
-  const asked = votes.findLast(({ type, message }) => type === 'vote' && message.from === address)
+  const votes = votesSentUntil(history, atUs)
+  const request = votes.findLast(({ type, message }) => type === 'vote' && message.from === address)
   const first = votes.find(({ type, message }) => type === 'preVote' && message.sentUs > sinceUs)?.message
-  return { address, atUs, term: facts.term, first, voters: memberNames(asked === undefined ? [] : supportersOf(votes, asked, atUs)) }
+  return { address, atUs, term: facts.term, first, voters: memberNames(request === undefined ? [] : supportersOf(votes, request, atUs)) }
 }
 
 /** Describes the current phase of the election. Returns undefined if no election timer has expired yet. */
-function campaigning({ chronicle, us, fallen, sinceUs }: Scene): Pick<Chapter, 'text' | 'about'> | undefined {
-  const before = raftMembersAt(chronicle, sinceUs)
-  const members = raftMembersAt(chronicle, us).filter(
-    ({ address, role, term }, at) => address !== fallen && role !== 'follower' && (role !== before[at]?.role || term !== before[at]?.term)
+function describeCampaign({ history, us, oldLeader, sinceUs }: TourContext): Pick<Chapter, 'text' | 'highlighted'> | undefined {
+  const before = raftMembersAt(history, sinceUs)
+  const members = raftMembersAt(history, us).filter(
+    ({ address, role, term }, at) =>
+      address !== oldLeader && role !== 'follower' && (role !== before[at]?.role || term !== before[at]?.term)
   )
-  const about = members.map(({ address }) => address)
+  const highlighted = members.map(({ address }) => address)
   const [first] = members
   if (first === undefined) return undefined
-  const name = memberNames(about)
-  if (first.role === 'leader') return { text: `${name} has won. Its first entry is committed once a majority has it.`, about }
-  if (first.role === 'preCandidate') return { text: `${name} has timed out. It first asks whether it could win an election.`, about }
-  return { text: `${name} could win, so it starts term ${first.term}, votes for itself, and needs one more vote.`, about }
+  const name = memberNames(highlighted)
+  if (first.role === 'leader') return { text: `${name} has won. Its first entry is committed once a majority has it.`, highlighted }
+  if (first.role === 'preCandidate') return { text: `${name} has timed out. It first asks whether it could win an election.`, highlighted }
+  return { text: `${name} could win, so it starts term ${first.term}, votes for itself, and needs one more vote.`, highlighted }
 }
 
-function silence(scene: Scene): Chapter {
-  const { fallen, sinceUs, others } = scene
-  const waiting = { text: `The others are not told that ${memberName(fallen)} is down, but nothing resets their timers.`, about: others }
-  const running = campaigning(scene) ?? waiting
-  const won = victoryIn(scene)
-  if (won === undefined) return { ...running, holdUs: undefined }
-  const why = won.first?.from === won.address ? 'its timer expired first' : 'the first candidate got no votes, then its own timer expired'
-  const text = `${memberName(won.address)} won: ${why}, and ${won.voters} voted for it. What if both timers expire together?`
-  const fromUs = sinceUs + silenceUs
-  const offer: TourOffer = { title: 'Go back and try', fromUs, actions: [], progress: { part: 'again', fallen, sinceUs: fromUs } }
-  return { ...running, holdUs: won.atUs + settledUs, stop: { text, about: [won.address], offer } }
-}
-
-function again({ us, fallen, sinceUs, others }: Scene): Chapter {
-  const running = { text: `You are back before the election: ${memberName(fallen)} is down, and both timers are running.`, about: others }
-  const offer: TourOffer = {
-    title: 'Expire both timers',
-    ...(us === sinceUs ? {} : { fromUs: sinceUs }),
-    actions: [{ action: 'timeout', targets: others }],
-    progress: { part: 'split', fallen, sinceUs }
+function leaderDownChapter(context: TourContext): Chapter {
+  const { oldLeader, sinceUs, others } = context
+  const waiting = {
+    text: `The others are not told that ${memberName(oldLeader)} is down, but nothing resets their timers.`,
+    highlighted: others
   }
-  return { ...running, holdUs: sinceUs, stop: { ...running, offer } }
+  const running = describeCampaign(context) ?? waiting
+  const won = findElectionWin(context)
+  if (won === undefined) return { ...running, pauseUs: undefined }
+  const reason =
+    won.first?.from === won.address ? 'its timer expired first' : 'the first candidate got no votes, then its own timer expired'
+  const text = `${memberName(won.address)} won: ${reason}, and ${won.voters} voted for it. What if both timers expire together?`
+  const rewindToUs = sinceUs + silenceUs
+  const button: TourButton = {
+    title: 'Go back and try',
+    rewindToUs,
+    actions: [],
+    progress: { part: 'again', oldLeader, sinceUs: rewindToUs }
+  }
+  return { ...running, pauseUs: won.atUs + settledUs, stop: { text, highlighted: [won.address], button } }
 }
 
-function split({ chronicle, fallen, sinceUs, others }: Scene): Chapter {
-  const running = { text: 'Both ask at the same moment, and each would vote for the other, so both become candidates.', about: others }
-  const refusals = votesBy(chronicle, sinceUs + silenceUs / 2)
+function rewindChapter({ us, oldLeader, sinceUs, others }: TourContext): Chapter {
+  const running = {
+    text: `You are back before the election: ${memberName(oldLeader)} is down, and both timers are running.`,
+    highlighted: others
+  }
+  const button: TourButton = {
+    title: 'Expire both timers',
+    ...(us === sinceUs ? {} : { rewindToUs: sinceUs }),
+    actions: [{ action: 'timeout', targets: others }],
+    progress: { part: 'split', oldLeader, sinceUs }
+  }
+  return { ...running, pauseUs: sinceUs, stop: { ...running, button } }
+}
+
+function splitVoteChapter({ history, oldLeader, sinceUs, others }: TourContext): Chapter {
+  const running = {
+    text: 'Both ask at the same moment, and each would vote for the other, so both become candidates.',
+    highlighted: others
+  }
+  const rejections = votesSentUntil(history, sinceUs + silenceUs / 2)
     .filter(({ type, fields, message }) => type === 'voteResponse' && fields.granted !== true && message.sentUs > sinceUs)
     .map(({ message }) => message)
-  const last = refusals[1]
-  if (last === undefined || !isSplit(raftMembersAt(chronicle, last.atUs))) return { ...running, holdUs: undefined }
-  const holdUs = Math.floor((last.sentUs + last.atUs) / 2) // Pause while the second rejection is in flight.
+  const last = rejections[1]
+  if (last === undefined || !isSplitVote(raftMembersAt(history, last.atUs))) return { ...running, pauseUs: undefined }
+  const pauseUs = Math.floor((last.sentUs + last.atUs) / 2) // Pause while the second rejection is in flight.
   const text = 'The vote is split. Each member voted for itself, so neither has 2 of 3 votes. How is the tie broken?'
-  const offer: TourOffer = { title: 'Continue', actions: [], progress: { part: 'chance', fallen, sinceUs: holdUs } }
-  return { ...running, holdUs, stop: { text, about: others, offer } }
+  const button: TourButton = { title: 'Continue', actions: [], progress: { part: 'chance', oldLeader, sinceUs: pauseUs } }
+  return { ...running, pauseUs, stop: { text, highlighted: others, button } }
 }
 
-function chance(scene: Scene): Chapter {
-  const { chronicle, us, fallen, sinceUs, others } = scene
+function randomTimeoutsChapter(context: TourContext): Chapter {
+  const { history, us, oldLeader, sinceUs, others } = context
   const waits = others.map(address => {
-    const leftUs = (chronicle.detailAt(address, sinceUs)?.timeout?.untilUs ?? sinceUs) - sinceUs
-    return `${memberName(address)} has ${duration(leftUs)}`
+    const remainingUs = (history.detailAt(address, sinceUs)?.timeout?.untilUs ?? sinceUs) - sinceUs
+    return `${memberName(address)} has ${formatDurationUs(remainingUs)}`
   })
-  const running = campaigning(scene) ?? { text: `Each member picked a new random timeout: ${waits.join(', ')}.`, about: others }
-  const won = victoryIn(scene)
-  if (won === undefined) return { ...running, holdUs: undefined }
-  const text = `${memberName(won.address)} had the shorter timeout, and ${won.voters} could vote again in term ${won.term}. This is why timeouts are random.`
-  const offer: TourOffer = {
-    title: `Restart ${memberName(fallen)}`,
-    actions: [{ action: 'resume', targets: [machineOf(fallen)] }],
-    progress: { part: 'return', fallen, sinceUs: us }
+  const running = describeCampaign(context) ?? {
+    text: `Each member picked a new random timeout: ${waits.join(', ')}.`,
+    highlighted: others
   }
-  return { ...running, holdUs: won.atUs + settledUs, stop: { text, about: [won.address], offer } }
+  const won = findElectionWin(context)
+  if (won === undefined) return { ...running, pauseUs: undefined }
+  const text = `${memberName(won.address)} had the shorter timeout, and ${won.voters} could vote again in term ${won.term}. This is why timeouts are random.`
+  const button: TourButton = {
+    title: `Restart ${memberName(oldLeader)}`,
+    actions: [{ action: 'resume', targets: [machineOf(oldLeader)] }],
+    progress: { part: 'return', oldLeader, sinceUs: us }
+  }
+  return { ...running, pauseUs: won.atUs + settledUs, stop: { text, highlighted: [won.address], button } }
 }
 
-function comeback({ chronicle, fallen, sinceUs }: Scene): Chapter {
-  const name = memberName(fallen)
-  const running = { text: `${name} reads its term and log from disk and waits to hear from a leader.`, about: [fallen] }
-  const follows = chronicle
-    .actorStates(fallen)
+function restartChapter({ history, oldLeader, sinceUs }: TourContext): Chapter {
+  const name = memberName(oldLeader)
+  const running = { text: `${name} reads its term and log from disk and waits to hear from a leader.`, highlighted: [oldLeader] }
+  const followerState = history
+    .actorStates(oldLeader)
     .find(({ atUs, state, facts }) => atUs > sinceUs && state === 'running' && (facts.leader ?? '') !== '')
-  if (follows === undefined) return { ...running, holdUs: undefined }
-  const text = `${name} has learned of term ${follows.facts.term} and has caught up. ${yours}`
+  if (followerState === undefined) return { ...running, pauseUs: undefined }
+  const text = `${name} has learned of term ${followerState.facts.term} and has caught up. ${closingText}`
   // Skip ahead, because the machine's other components also start and cause many writes.
-  return { ...running, beginUs: follows.atUs + calmUs, holdUs: follows.atUs + calmUs, stop: { text, about: [fallen], offer: done } }
+  return {
+    ...running,
+    skipToUs: followerState.atUs + startupUs,
+    pauseUs: followerState.atUs + startupUs,
+    stop: { text, highlighted: [oldLeader], button: doneButton }
+  }
 }
 
-const yours = 'Now step through the election, drop a message, or break any machine.'
-const done: TourOffer = { title: 'Done', actions: [], progress: {}, isLast: true }
+const closingText = 'Now step through the election, drop a message, or break any machine.'
+const doneButton: TourButton = { title: 'Done', actions: [], progress: {}, isLast: true }
 
-function astray({ sinceUs }: Scene): Chapter {
-  const stop = { text: `This run no longer matches the tour. ${yours}`, about: [] }
-  const offer: TourOffer = { ...done, title: 'Heal all', actions: [{ action: 'heal', targets: [], all: true }] }
-  return { ...stop, holdUs: sinceUs + patienceUs, stop: { ...stop, offer } }
+function divergedChapter({ sinceUs }: TourContext): Chapter {
+  const stop = { text: `This run no longer matches the tour. ${closingText}`, highlighted: [] }
+  const button: TourButton = { ...doneButton, title: 'Heal all', actions: [{ action: 'heal', targets: [], all: true }] }
+  return { ...stop, pauseUs: sinceUs + chapterTimeoutUs, stop: { ...stop, button } }
 }

@@ -2,7 +2,7 @@
 // Distributed System", 1978).
 
 import type { ActorRecord, MessageRecord, VerdictRecord } from '../../../runtime/trace/index.js'
-import type { Chronicle } from '../../cluster-history/index.js'
+import type { ClusterHistory } from '../../cluster-history/index.js'
 
 /**
  * The simulator dates a change of state at the start of a batch of turns, but a message at its own turn, which takes up to 20 µs. So a
@@ -12,10 +12,10 @@ export const turnUsMax = 20
 export const batchUsMax = 10 * turnUsMax
 
 /** Returns, for each actor that the violation is about, the time of its last relevant event. */
-function startingPoints(chronicle: Chronicle, { atUs, guarantee, excerpt }: VerdictRecord): Map<string, number> {
-  const words = new Set(excerpt.split(/[\s,]+/))
-  const all = chronicle.actorsAt(atUs)
-  const named = all.filter(({ address }) => words.has(address))
+function startingPoints(history: ClusterHistory, { atUs, guarantee, excerpt }: VerdictRecord): Map<string, number> {
+  const tokens = new Set(excerpt.split(/[\s,]+/))
+  const all = history.actorsAt(atUs)
+  const named = all.filter(({ address }) => tokens.has(address))
   // A change of state violates `always`. Other checks can also fail because of a response, or because nothing happened.
   const lastUs = (state: ActorRecord): number => (guarantee.startsWith('always: ') ? state.atUs : atUs) + batchUsMax
   const isAboutAll = named.length === 0 || guarantee.startsWith('eventually: ')
@@ -26,8 +26,8 @@ function startingPoints(chronicle: Chronicle, { atUs, guarantee, excerpt }: Verd
  * Keeps a message if its sending or its arrival happened before the violation. A lost message counts as if it had arrived, because it
  * explains what its receiver did not know. `messages` must be in the order of arrival.
  */
-export function causesOf(chronicle: Chronicle, verdict: VerdictRecord, messages: readonly MessageRecord[]): MessageRecord[] {
-  const untilUs = startingPoints(chronicle, verdict)
+export function causesOf(history: ClusterHistory, verdict: VerdictRecord, messages: readonly MessageRecord[]): MessageRecord[] {
+  const untilUs = startingPoints(history, verdict)
   const matters = (address: string, us: number): boolean => us <= (untilUs.get(address) ?? -1)
   for (const { from, to, sentUs, atUs, isLost } of messages.toReversed())
     if (isLost !== true && matters(to, atUs) && !matters(from, sentUs)) untilUs.set(from, sentUs)

@@ -22,14 +22,14 @@ const depthMax = 3
 export function factChanges(before: Facts, after: Facts): FactChange[] {
   return namesIn(before, after).flatMap(name => {
     const [old, now] = [getOwn(before, name), getOwn(after, name)]
-    return old === now ? [] : changesOf(name, parsed(old), parsed(now), depthMax)
+    return old === now ? [] : changesOf(name, parseFact(old), parseFact(now), depthMax)
   })
 }
 
 const namesIn = (before: Fields, after: Fields): string[] => [...new Set([...Object.keys(after), ...Object.keys(before)])]
 
 /** Arrays and objects are recorded as JSON. */
-function parsed(value: unknown): unknown {
+function parseFact(value: unknown): unknown {
   if (typeof value !== 'string' || !/^[[{]/.test(value)) return value
   try {
     return JSON.parse(value)
@@ -42,14 +42,14 @@ const isFields = (value: unknown): value is Fields => typeof value === 'object' 
 
 const textOf = (value: unknown): string | undefined => (typeof value === 'string' && value !== '' ? value : JSON.stringify(value))
 
-const clipped = (text: string | undefined): string | undefined =>
+const truncate = (text: string | undefined): string | undefined =>
   text !== undefined && text.length > valueLengthMax ? `${text.slice(0, valueLengthMax - 1)}…` : text
 
 function changesOf(name: string, before: unknown, after: unknown, depth: number): FactChange[] {
   if (JSON.stringify(before) === JSON.stringify(after)) return []
   const [old, now] = [textOf(before), textOf(after)]
   if (old === undefined || now === undefined || Math.max(old.length, now.length) <= wholeLengthMax)
-    return [{ name, before: clipped(old), after: clipped(now) }]
+    return [{ name, before: truncate(old), after: truncate(now) }]
   if (depth > 0 && isFields(before) && isFields(after))
     return namesIn(before, after).flatMap(key => changesOf(`${name}.${key}`, getOwn(before, key), getOwn(after, key), depth - 1))
   return [Array.isArray(before) && Array.isArray(after) ? itemsChange(name, before, after) : textChange(name, old, now)]
@@ -68,13 +68,14 @@ function itemsChange(name: string, before: readonly unknown[], after: readonly u
   const [old, now] = [before.map(item => JSON.stringify(item)), after.map(item => JSON.stringify(item))]
   const [start, end] = commonEnds(old, now)
   const last = Math.max(old.length, now.length) - end - 1
-  const part = (items: readonly string[]): string | undefined => clipped(items.slice(start, items.length - end).join(', ') || undefined)
-  return { name: `${name}[${last > start ? `${start}…${last}` : start}]`, before: part(old), after: part(now) }
+  const changedPart = (items: readonly string[]): string | undefined =>
+    truncate(items.slice(start, items.length - end).join(', ') || undefined)
+  return { name: `${name}[${last > start ? `${start}…${last}` : start}]`, before: changedPart(old), after: changedPart(now) }
 }
 
 function textChange(name: string, before: string, after: string): FactChange {
   const [start = 0, end = 0] = commonEnds(before, after).map(length => Math.max(0, length - contextLength))
-  const part = (text: string): string | undefined =>
-    clipped(`${start > 0 ? '…' : ''}${text.slice(start, text.length - end)}${end > 0 ? '…' : ''}`)
-  return { name, before: part(before), after: part(after) }
+  const changedPart = (text: string): string | undefined =>
+    truncate(`${start > 0 ? '…' : ''}${text.slice(start, text.length - end)}${end > 0 ? '…' : ''}`)
+  return { name, before: changedPart(before), after: changedPart(after) }
 }

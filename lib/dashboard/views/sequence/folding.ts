@@ -4,9 +4,9 @@
 
 import type { FoldRow, MessageRow, SequenceRow } from './rows.js'
 
-const lastRowsKept = 3
+const unfoldedTailRows = 3
 
-export function withBroadcasts(rows: readonly SequenceRow[]): SequenceRow[] {
+export function mergeBroadcasts(rows: readonly SequenceRow[]): SequenceRow[] {
   const joined: SequenceRow[] = []
   for (const row of rows) {
     const last = joined.at(-1)
@@ -26,8 +26,8 @@ const isSameBroadcast = (a: MessageRow, b: MessageRow): boolean =>
   a.delay === b.delay &&
   !a.to.some(({ address }) => address === b.to[0]?.address)
 
-export function folded(rows: readonly SequenceRow[]): SequenceRow[] {
-  const foldable = foldableIn(rows)
+export function foldRepeats(rows: readonly SequenceRow[]): SequenceRow[] {
+  const foldable = findFoldableRows(rows)
   const result: SequenceRow[] = []
   let run: MessageRow[] = []
   for (const row of rows) {
@@ -44,8 +44,8 @@ export function folded(rows: readonly SequenceRow[]): SequenceRow[] {
 }
 
 /** The request of a visible response stays visible too. A request that fails with a repeated error is folded, whatever its content. */
-function foldableIn(rows: readonly SequenceRow[]): Set<MessageRow> {
-  const repeats = repeatsIn(rows.slice(0, -lastRowsKept))
+function findFoldableRows(rows: readonly SequenceRow[]): Set<MessageRow> {
+  const repeats = findRepeats(rows.slice(0, -unfoldedTailRows))
   const responses = new Map<string, MessageRow>()
   for (const row of rows.toReversed()) {
     if (row.what !== 'message') continue
@@ -66,7 +66,7 @@ function foldableIn(rows: readonly SequenceRow[]): Set<MessageRow> {
  * A message is a repeat if an equal one came before. As long as no state changes, numbers may differ too, because heartbeats often carry a
  * counter or a time.
  */
-function repeatsIn(rows: readonly SequenceRow[]): Set<MessageRow> {
+function findRepeats(rows: readonly SequenceRow[]): Set<MessageRow> {
   const repeats = new Set<MessageRow>()
   const [seen, seenSinceChange] = [new Set<string>(), new Set<string>()]
   for (const row of rows) {
@@ -84,7 +84,7 @@ function repeatsIn(rows: readonly SequenceRow[]): Set<MessageRow> {
 }
 
 /** Counts a fold's messages by type, including responses, and those that were lost. */
-export function countsIn({ rows }: FoldRow): { readonly types: ReadonlyMap<string, number>; readonly lost: number } {
+export function countFoldedMessages({ rows }: FoldRow): { readonly types: ReadonlyMap<string, number>; readonly lost: number } {
   const types = new Map<string, number>()
   for (const { type, to } of rows) types.set(type, (types.get(type) ?? 0) + to.length)
   return { types, lost: rows.reduce((sum, { to }) => sum + to.filter(({ isLost }) => isLost).length, 0) }

@@ -4,16 +4,16 @@
 // a second row shows its arrival. If the receiver only did something else first, and the message then changed its
 // state, a short note marks the arrival.
 
-import { addTo } from '../../../runtime/std/index.js'
+import { addToMultimap } from '../../../runtime/std/index.js'
 import type { MessageRecord } from '../../../runtime/trace/index.js'
-import type { Chronicle } from '../../cluster-history/index.js'
+import type { ClusterHistory } from '../../cluster-history/index.js'
 import { batchUsMax, turnUsMax } from './causes.js'
 import type { ActorRow, FaultRow, MessageRow, SequenceRow } from './rows.js'
 
 /** The order of things that happen in the same microsecond. */
 const ranks = { healing: 0, start: 1, arrival: 2, change: 3, send: 4, fault: 5, stop: 6 }
 
-interface Entry {
+interface TimedRow {
   readonly us: number
   readonly rank: number
   readonly row: SequenceRow
@@ -26,21 +26,21 @@ const effectUsMax = 50_000
 const delayFactor = 10
 const delayUsMin = 10_000
 
-export function orderedRows(chronicle: Chronicle, messages: readonly MessageRecord[], others: readonly (ActorRow | FaultRow)[]) {
-  const entries = placed(messages, others)
+export function orderedRows(history: ClusterHistory, messages: readonly MessageRecord[], others: readonly (ActorRow | FaultRow)[]) {
+  const entries = positionRows(messages, others)
   for (const message of messages) {
-    const row = messageRow(chronicle, message)
+    const row = messageRow(history, message)
     entries.push({ us: message.sentUs, rank: ranks.send, row, message })
     // A message's arrival must never sort before its sending.
     if (message.isLost !== true)
       entries.push({ us: message.atUs, rank: message.atUs > message.sentUs ? ranks.arrival : ranks.send, row, message })
   }
   entries.sort((a, b) => a.us - b.us || a.rank - b.rank || (a.message?.id ?? 0) - (b.message?.id ?? 0))
-  const flights = Float64Array.from(messages.flatMap(({ atUs, sentUs, isLost }) => (isLost === true ? [] : [atUs - sentUs]))).sort()
-  return rowsOf(entries, Math.max(delayUsMin, delayFactor * (flights[(flights.length - 1) >> 1] ?? 0)))
+  const flightTimesUs = Float64Array.from(messages.flatMap(({ atUs, sentUs, isLost }) => (isLost === true ? [] : [atUs - sentUs]))).sort()
+  return rowsOf(entries, Math.max(delayUsMin, delayFactor * (flightTimesUs[(flightTimesUs.length - 1) >> 1] ?? 0)))
 }
 
-function messageRow(chronicle: Chronicle, { id, cause, from, to, kind, type, text, sentUs, isLost }: MessageRecord): MessageRow {
+function messageRow(history: ClusterHistory, { id, cause, from, to, kind, type, text, sentUs, isLost }: MessageRecord): MessageRow {
   const role = kind === 'answer' ? 'response' : kind === 'failure' ? 'error' : 'request'
   return {
     what: 'message',
@@ -48,7 +48,7 @@ function messageRow(chronicle: Chronicle, { id, cause, from, to, kind, type, tex
     atUs: sentUs,
     from,
     to: [{ address: to, isLost: isLost === true }],
-    type: type || chronicle.message(cause)?.type || 'unknown',
+    type: type || history.message(cause)?.type || 'unknown',
     role,
     text: role === 'error' ? (/^code (.*?), definite /.exec(text)?.[1] ?? text) : text,
     hasEffect: false
@@ -59,17 +59,17 @@ function messageRow(chronicle: Chronicle, { id, cause, from, to, kind, type, tex
  * Positions each actor row after the messages of the same batch of turns (see `turnUsMax`), and each fault next to the
  * crash that it causes.
  */
-function placed(messages: readonly MessageRecord[], rows: readonly (ActorRow | FaultRow)[]): Entry[] {
+function positionRows(messages: readonly MessageRecord[], rows: readonly (ActorRow | FaultRow)[]): TimedRow[] {
   const arrivals = new Map<string, number[]>()
   const sends = new Map<string, number[]>()
   for (const { from, to, sentUs, atUs, isLost } of messages) {
-    addTo(sends, from, sentUs)
-    if (isLost !== true) addTo(arrivals, to, atUs)
+    addToMultimap(sends, from, sentUs)
+    if (isLost !== true) addToMultimap(arrivals, to, atUs)
   }
   const [arrivedUs, sentUs] = [arrivals, sends].map(all => new Map([...all].map(([address, times]) => [address, new Set(times)])))
-  const latest = new Map<string, Entry>()
+  const latest = new Map<string, TimedRow>()
   const crashes = new Map<number, number>()
-  const entries = rows.flatMap((row): Entry[] => {
+  const entries = rows.flatMap((row): TimedRow[] => {
     if (row.what === 'fault') return []
     const { address, atUs, event } = row
     const isTurn = event === 'changes' || event === 'logs'
@@ -77,9 +77,9 @@ function placed(messages: readonly MessageRecord[], rows: readonly (ActorRow | F
     // After a save, the change and the messages of a turn have exactly the same time.
     const isExact = isTurn ? sentUs?.get(address)?.has(atUs) === true : !isStop
     const us = isExact ? atUs : batchEndUs(arrivedUs?.get(address), atUs)
-    const own = { us, rank: isTurn ? ranks.change : isStop ? ranks.stop : ranks.start, row }
+    const ownEntry = { us, rank: isTurn ? ranks.change : isStop ? ranks.stop : ranks.start, row }
     const before = latest.get(address)
-    const entry = before !== undefined && (before.us - us || before.rank - own.rank) > 0 ? { ...before, row } : own
+    const entry = before !== undefined && (before.us - us || before.rank - ownEntry.rank) > 0 ? { ...before, row } : ownEntry
     latest.set(address, entry)
     if (isStop) crashes.set(atUs, Math.min(entry.us, crashes.get(atUs) ?? entry.us))
     return [entry]
@@ -95,7 +95,7 @@ function batchEndUs(arrivals: ReadonlySet<number> | undefined, startUs: number):
   return endUs
 }
 
-function rowsOf(entries: readonly Entry[], delayedUs: number): SequenceRow[] {
+function rowsOf(entries: readonly TimedRow[], delayedUs: number): SequenceRow[] {
   const rows: (SequenceRow | undefined)[] = []
   const sentAt = new Map<MessageRecord, number>()
   const actedAt = new Map<string, number>() // The last row in which each actor sent a message or changed.

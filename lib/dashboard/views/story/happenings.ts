@@ -10,16 +10,16 @@ import type {
   TraceRecord,
   VerdictRecord
 } from '../../../runtime/trace/index.js'
-import type { Chronicle } from '../../cluster-history/index.js'
-import { hasLeft, saysItLeads } from '../leaders.js'
+import type { ClusterHistory } from '../../cluster-history/index.js'
+import { claimsLeadership, isRemovalReason } from '../leaders.js'
 import { machineOf } from '../naming.js'
-import { isOwn, type Remark, remarksOfFacts, remarksOfNote } from './own-actors.js'
+import { isUserActor, reportsFromFacts, reportsFromLog, type UserActorReport } from './own-actors.js'
 
-export type Happening =
+export type StoryEvent =
   | ActionRecord
   | VerdictRecord
   | NoteRecord
-  | Remark
+  | UserActorReport
   | {
       readonly what: 'network'
       readonly atUs: number
@@ -28,17 +28,17 @@ export type Happening =
       /** The addresses of the store's members. */
       readonly stores: readonly string[]
     }
-  | ActorHappening
+  | ActorStoryEvent
   | { readonly what: 'leads'; readonly atUs: number; readonly address: string; readonly actor: string; readonly term: number }
-  /** A store member has lost its leader. `hasLed` is true if the member was the leader itself. */
-  | { readonly what: 'orphaned'; readonly atUs: number; readonly address: string; readonly hasLed: boolean }
+  /** A store member has lost its leader. `wasLeader` is true if the member was the leader itself. */
+  | { readonly what: 'orphaned'; readonly atUs: number; readonly address: string; readonly wasLeader: boolean }
   /** The store acknowledged a write. */
   | { readonly what: 'wrote'; readonly atUs: number; readonly address: string }
   | { readonly what: 'node'; readonly atUs: number; readonly name: string; readonly isReady: boolean; readonly isNew: boolean }
-  | WorkloadHappening
-  | PodHappening
+  | WorkloadStoryEvent
+  | PodStoryEvent
 
-export interface ActorHappening {
+export interface ActorStoryEvent {
   readonly what: 'began' | 'died' | 'rose' | 'paused' | 'resumed'
   readonly atUs: number
   readonly address: string
@@ -46,7 +46,7 @@ export interface ActorHappening {
 }
 
 /** A pod cannot run (`failing`), or is being evicted from a node that is not ready (`givenUp`). */
-export interface PodHappening {
+export interface PodStoryEvent {
   readonly what: 'failing' | 'givenUp'
   readonly atUs: number
   readonly name: string
@@ -58,7 +58,7 @@ export interface PodHappening {
 }
 
 /** A change in a top-level workload, such as a Deployment or a standalone pod. */
-export interface WorkloadHappening {
+export interface WorkloadStoryEvent {
   readonly what: 'asked' | 'changed' | 'scaled' | 'deleted' | 'met' | 'lacking'
   readonly atUs: number
   readonly key: string
@@ -67,14 +67,14 @@ export interface WorkloadHappening {
   readonly replicas: number
   readonly ready: number
   /** The desired number of replicas before the change. */
-  readonly before: number
+  readonly previousReplicas: number
 }
 
 /**
  * The components whose failures the story reports. Individual controllers and containers are omitted, because they
  * start and stop with these.
  */
-const components = new Set([
+const reportedComponents = new Set([
   'store',
   'apiserver',
   'controller-manager',
@@ -85,66 +85,66 @@ const components = new Set([
   'etcd-storage',
   'reconciler'
 ])
-const workloads = new Set(['deployments', 'statefulsets', 'daemonsets', 'replicasets', 'pods', 'jobs'])
-const notes = new Set(['log damaged', 'rejoined', 'membership changed', 'cannot begin'])
+const workloadResources = new Set(['deployments', 'statefulsets', 'daemonsets', 'replicasets', 'pods', 'jobs'])
+const reportedLogEvents = new Set(['log damaged', 'rejoined', 'membership changed', 'cannot begin'])
 
 /** Returns the notable events in a record. The record must already have been added to the cluster history. */
-export function happeningsOf(record: TraceRecord, chronicle: Chronicle): Happening[] {
+export function extractStoryEvents(record: TraceRecord, history: ClusterHistory): StoryEvent[] {
   switch (record.what) {
     case 'deed':
     case 'verdict':
       return [record]
     case 'note':
-      if (isOwn(chronicle.actorAt(record.address, record.atUs))) return remarksOfNote(record)
-      return notes.has(record.event) ? [record] : []
+      if (isUserActor(history.actorAt(record.address, record.atUs))) return reportsFromLog(record)
+      return reportedLogEvents.has(record.event) ? [record] : []
     case 'network': {
-      const actors = chronicle.actorsAt(record.atUs)
+      const actors = history.actorsAt(record.atUs)
       const machines = new Set(actors.map(({ address }) => machineOf(address)))
-      const stores = actors.filter(({ actor, reason }) => actor === 'store' && !hasLeft(reason)).map(({ address }) => address)
+      const stores = actors.filter(({ actor, reason }) => actor === 'store' && !isRemovalReason(reason)).map(({ address }) => address)
       machines.delete('root') // The root machine only observes and controls the cluster, and is never partitioned.
       return [{ what: 'network', atUs: record.atUs, cuts: record.cuts, machines: [...machines], stores }]
     }
     case 'actor':
-      return ofActor(record, previous(chronicle.actorStates(record.address), record))
+      return actorEvents(record, previousVersion(history.actorStates(record.address), record))
     case 'object':
-      return ofObject(record, previous(chronicle.objectVersions(record.key), record), chronicle)
+      return objectEvents(record, previousVersion(history.objectVersions(record.key), record), history)
     default:
       return []
   }
 }
 
-function previous<T>(versions: readonly T[], record: T): T | undefined {
+function previousVersion<T>(versions: readonly T[], record: T): T | undefined {
   return versions[versions.lastIndexOf(record) - 1]
 }
 
-function ofActor(record: ActorRecord, before: ActorRecord | undefined): Happening[] {
+function actorEvents(record: ActorRecord, before: ActorRecord | undefined): StoryEvent[] {
   const { atUs, address, actor, state, reason, facts } = record
-  if (!components.has(actor) && !isOwn(record)) return []
-  const found: Happening[] = []
-  if (before === undefined && !isOwn(record)) found.push({ what: 'began', atUs, address, reason: '' })
+  if (!reportedComponents.has(actor) && !isUserActor(record)) return []
+  const events: StoryEvent[] = []
+  if (before === undefined && !isUserActor(record)) events.push({ what: 'began', atUs, address, reason: '' })
   const wasDown = before?.state === 'down'
-  if (state === 'down' && !wasDown) found.push({ what: 'died', atUs, address, reason })
-  if (state !== 'down' && wasDown) found.push({ what: 'rose', atUs, address, reason: '' })
-  if (state === 'paused' && before?.state === 'running') found.push({ what: 'paused', atUs, address, reason: '' })
-  if (state === 'running' && before?.state === 'paused') found.push({ what: 'resumed', atUs, address, reason: '' })
-  if (isOwn(record)) return [...found, ...remarksOfFacts(record, before)]
-  const led = before !== undefined && saysItLeads(before) && before.facts.term === facts.term
-  if (saysItLeads(record) && !led) found.push({ what: 'leads', atUs, address, actor, term: Number(facts.term ?? 0) })
+  if (state === 'down' && !wasDown) events.push({ what: 'died', atUs, address, reason })
+  if (state !== 'down' && wasDown) events.push({ what: 'rose', atUs, address, reason: '' })
+  if (state === 'paused' && before?.state === 'running') events.push({ what: 'paused', atUs, address, reason: '' })
+  if (state === 'running' && before?.state === 'paused') events.push({ what: 'resumed', atUs, address, reason: '' })
+  if (isUserActor(record)) return [...events, ...reportsFromFacts(record, before)]
+  const wasLeader = before !== undefined && claimsLeadership(before) && before.facts.term === facts.term
+  if (claimsLeadership(record) && !wasLeader) events.push({ what: 'leads', atUs, address, actor, term: Number(facts.term ?? 0) })
   if (actor === 'store' && state === 'running' && facts.leader === '' && (before?.facts.leader ?? '') !== '')
-    found.push({ what: 'orphaned', atUs, address, hasLed: before?.facts.role === 'leader' })
-  return found
+    events.push({ what: 'orphaned', atUs, address, wasLeader: before?.facts.role === 'leader' })
+  return events
 }
 
-function ofObject({ atUs, key, object }: ObjectRecord, version: ObjectRecord | undefined, chronicle: Chronicle): Happening[] {
+function objectEvents({ atUs, key, object }: ObjectRecord, version: ObjectRecord | undefined, history: ClusterHistory): StoryEvent[] {
   const resource = key.slice(0, key.indexOf('/'))
   const before = version?.object ?? undefined
-  if (resource === 'minions') return ofNode(atUs, object, before)
-  if (!workloads.has(resource)) return []
-  const own = isOwned(object ?? before) ? [] : ofWorkload(atUs, key, object, before)
-  return resource === 'pods' && object !== null ? [...own, ...ofPod(atUs, object, before, chronicle)] : own
+  if (resource === 'minions') return nodeEvents(atUs, object, before)
+  if (!workloadResources.has(resource)) return []
+  const topLevelEvents = isOwned(object ?? before) ? [] : workloadEvents(atUs, key, object, before)
+  return resource === 'pods' && object !== null ? [...topLevelEvents, ...podEvents(atUs, object, before, history)] : topLevelEvents
 }
 
-function ofNode(atUs: number, node: TracedObject | null, before: TracedObject | undefined): Happening[] {
+function nodeEvents(atUs: number, node: TracedObject | null, before: TracedObject | undefined): StoryEvent[] {
   if (node === null) return []
   const isReady = isNodeReady(node)
   if (before !== undefined && isNodeReady(before) === isReady) return []
@@ -168,53 +168,53 @@ const replicasOf = ({ kind, spec, status }: TracedObject): number =>
   kind === 'Pod' ? 1 : kind === 'DaemonSet' ? Number(status?.desiredNumberScheduled ?? 0) : Number(spec?.replicas ?? spec?.completions ?? 1)
 
 /** Returns whether the workload runs exactly the desired number of replicas, all at the desired version. */
-const isMet = (object: TracedObject): boolean => {
+const isAtDesiredState = (object: TracedObject): boolean => {
   const { level } = healthOf(object)
   return (level === 'good' || level === 'over') && Number(object.status?.replicas ?? 0) <= replicasOf(object)
 }
 
-function ofWorkload(atUs: number, key: string, object: TracedObject | null, before: TracedObject | undefined): Happening[] {
+function workloadEvents(atUs: number, key: string, object: TracedObject | null, before: TracedObject | undefined): StoryEvent[] {
   const now = object ?? before
   if (now === undefined) return []
   const { kind, metadata } = now
-  const of = (what: WorkloadHappening['what']): WorkloadHappening => ({
+  const createEvent = (what: WorkloadStoryEvent['what']): WorkloadStoryEvent => ({
     what,
     atUs,
     key,
     kind,
     name: metadata.name,
     replicas: replicasOf(now),
-    ready: readyOf(now),
-    before: before === undefined ? 0 : replicasOf(before)
+    ready: readyReplicasOf(now),
+    previousReplicas: before === undefined ? 0 : replicasOf(before)
   })
-  if (object === null) return [of('deleted')]
-  const found: Happening[] = []
+  if (object === null) return [createEvent('deleted')]
+  const events: StoryEvent[] = []
   const isNewSpec = before === undefined || (kind !== 'Pod' && before.metadata.generation !== metadata.generation)
-  if (before === undefined) found.push(of('asked'))
-  else if (kind !== 'Pod' && replicasOf(before) !== replicasOf(object)) found.push(of('scaled'))
-  else if (isNewSpec) found.push(of('changed'))
-  const wasMet = before !== undefined && !isNewSpec && isMet(before)
-  if (isMet(object) && !wasMet) found.push(of('met'))
-  const isFewer = before !== undefined && !isNewSpec && readyOf(object) < readyOf(before)
-  if (!isMet(object) && (wasMet || isFewer)) found.push(of('lacking'))
-  return found
+  if (before === undefined) events.push(createEvent('asked'))
+  else if (kind !== 'Pod' && replicasOf(before) !== replicasOf(object)) events.push(createEvent('scaled'))
+  else if (isNewSpec) events.push(createEvent('changed'))
+  const wasAtDesiredState = before !== undefined && !isNewSpec && isAtDesiredState(before)
+  if (isAtDesiredState(object) && !wasAtDesiredState) events.push(createEvent('met'))
+  const hasFewerReady = before !== undefined && !isNewSpec && readyReplicasOf(object) < readyReplicasOf(before)
+  if (!isAtDesiredState(object) && (wasAtDesiredState || hasFewerReady)) events.push(createEvent('lacking'))
+  return events
 }
 
-const readyOf = ({ status }: TracedObject): number => Number(status?.readyReplicas ?? status?.numberReady ?? 0)
+const readyReplicasOf = ({ status }: TracedObject): number => Number(status?.readyReplicas ?? status?.numberReady ?? 0)
 
-function ofPod(atUs: number, pod: TracedObject, before: TracedObject | undefined, chronicle: Chronicle): Happening[] {
+function podEvents(atUs: number, pod: TracedObject, before: TracedObject | undefined, history: ClusterHistory): StoryEvent[] {
   const { name } = pod.metadata
   const node = String(pod.spec?.nodeName ?? '')
-  const owner = ownerOf(pod, chronicle, atUs)
-  const isEnding = pod.metadata.deletionTimestamp !== undefined
-  if (isEnding && before !== undefined && before.metadata.deletionTimestamp === undefined && node !== '') {
-    const host = chronicle.objectAt(`minions/${node}`, atUs)
+  const owner = topLevelOwnerOf(pod, history, atUs)
+  const isTerminating = pod.metadata.deletionTimestamp !== undefined
+  if (isTerminating && before !== undefined && before.metadata.deletionTimestamp === undefined && node !== '') {
+    const host = history.objectAt(`minions/${node}`, atUs)
     return host === undefined || host === null || isNodeReady(host)
       ? []
       : [{ what: 'givenUp', atUs, name, owner, node, reason: '', detail: '' }]
   }
   const health = healthOf(pod)
-  if (isEnding || health.level !== 'bad' || (before !== undefined && healthOf(before).level === 'bad')) return []
+  if (isTerminating || health.level !== 'bad' || (before !== undefined && healthOf(before).level === 'bad')) return []
   return [{ what: 'failing', atUs, name, owner, node, reason: health.text, detail: health.reason }]
 }
 
@@ -222,9 +222,9 @@ function ofPod(atUs: number, pod: TracedObject, before: TracedObject | undefined
  * Returns the name of the pod's owner. For a ReplicaSet's pod this is the Deployment, if there is one. For a standalone
  * pod it is the pod's own name.
  */
-function ownerOf(pod: TracedObject, chronicle: Chronicle, us: number): string {
+function topLevelOwnerOf(pod: TracedObject, history: ClusterHistory, us: number): string {
   const [owner] = ownersOf(pod)
   if (owner === undefined) return pod.metadata.name
-  const set = chronicle.objectAt(`replicasets/${pod.metadata.namespace}/${owner.name}`, us) ?? undefined
-  return ownersOf(set)[0]?.name ?? owner.name
+  const replicaSet = history.objectAt(`replicasets/${pod.metadata.namespace}/${owner.name}`, us) ?? undefined
+  return ownersOf(replicaSet)[0]?.name ?? owner.name
 }

@@ -1,6 +1,6 @@
 // Collects sentences in time order, and merges similar events that happen together into one sentence.
 
-import { duration } from '../naming.js'
+import { formatDurationUs } from '../naming.js'
 
 export interface Sentence {
   readonly atUs: number
@@ -18,7 +18,7 @@ export interface Sentence {
   readonly subject: string
 }
 
-export interface Lapse {
+export interface ElapsedTime {
   readonly after: string
   readonly sinceUs: number
 }
@@ -27,21 +27,21 @@ export interface Lapse {
  * Describes an elapsed time, such as "6 ms after it died". The text is empty if the two times are equal, because times
  * from before the recording started are only accurate to a second.
  */
-export const lapse = (atUs: number, sinceUs: number, what: string): Lapse => ({
+export const elapsedSince = (atUs: number, sinceUs: number, cause: string): ElapsedTime => ({
   sinceUs,
-  after: atUs > sinceUs ? `${duration(atUs - sinceUs)} after ${what}` : ''
+  after: atUs > sinceUs ? `${formatDurationUs(atUs - sinceUs)} after ${cause}` : ''
 })
 
-export interface Saying extends Partial<Lapse> {
+export interface SentenceOptions extends Partial<ElapsedTime> {
   readonly atUs: number
   readonly tone: Sentence['tone']
   readonly subject: string
-  /** Events with the same key are merged into one sentence, as long as each follows the previous one within `withinUs`. */
-  readonly alike?: string
-  readonly withinUs?: number
+  /** Events with the same key are merged into one sentence, as long as each follows the previous one within `mergeWindowUs`. */
+  readonly mergeKey?: string
+  readonly mergeWindowUs?: number
 }
 
-interface Draft extends Saying {
+interface Draft extends SentenceOptions {
   lastUs: number
   count: number
   readonly names: Set<string>
@@ -49,24 +49,24 @@ interface Draft extends Saying {
   text: (names: readonly string[], count: number) => string
 }
 
-export class Sentences {
+export class SentenceCollector {
   readonly #drafts: Draft[] = []
-  readonly #open = new Map<string, Draft>()
+  readonly #draftsByMergeKey = new Map<string, Draft>()
 
   /** Adds an event about the subject `name`. `text` is called later, with the names from all the events that were merged. */
-  say(saying: Saying, name: string, text: Draft['text']): void {
-    const { alike, atUs, withinUs = 0 } = saying
-    const open = alike === undefined ? undefined : this.#open.get(alike)
-    if (open !== undefined && atUs - open.lastUs <= withinUs) {
+  add(options: SentenceOptions, name: string, text: Draft['text']): void {
+    const { mergeKey, atUs, mergeWindowUs = 0 } = options
+    const open = mergeKey === undefined ? undefined : this.#draftsByMergeKey.get(mergeKey)
+    if (open !== undefined && atUs - open.lastUs <= mergeWindowUs) {
       open.lastUs = atUs
       open.count++
       open.names.add(name)
       open.text = text
       return
     }
-    const draft: Draft = { ...saying, lastUs: atUs, count: 1, names: new Set([name]), text }
+    const draft: Draft = { ...options, lastUs: atUs, count: 1, names: new Set([name]), text }
     this.#drafts.push(draft)
-    if (alike !== undefined) this.#open.set(alike, draft)
+    if (mergeKey !== undefined) this.#draftsByMergeKey.set(mergeKey, draft)
   }
 
   all(): Sentence[] {

@@ -4,83 +4,86 @@
 // the cluster history.
 
 import type { ActionRecord, MessageRecord, TraceRecord } from '../../../runtime/trace/index.js'
-import type { Chronicle } from '../../cluster-history/index.js'
-import { type Happening, happeningsOf } from './happenings.js'
-import { covers, isOfNetwork, Narrator, type WellFrom } from './narrator.js'
+import type { ClusterHistory } from '../../cluster-history/index.js'
+import { extractStoryEvents, type StoryEvent } from './happenings.js'
+import { type FindHealthyTime, isNetworkAction, Narrator, targetIncludes } from './narrator.js'
 import { problemsAt } from './problems.js'
 import type { Sentence } from './sentences.js'
 
-const happeningsMax = 20_000
-const forgottenShare = 0.25 // The fraction of the events that is dropped when the limit is exceeded.
-const togetherUs = 50_000
-const lateUs = 300_000 // A running cluster records an action only when it completes, which can be this long after its first effects.
+const eventsMax = 20_000
+const evictedFraction = 0.25 // The fraction of the events that is dropped when the limit is exceeded.
+const immediateEffectUs = 50_000
+/** A running cluster records an action only when it completes, which can be this long after its first effects. */
+const actionDelayUsMax = 300_000
 const settledUs = 1_000_000 // Records may still arrive for this much of the recent past.
-const finestUs = 512
+const searchResolutionUs = 512
 
 export class Story {
-  readonly #chronicle: Chronicle
-  #happenings: Happening[] = []
-  #ordered: readonly Happening[] | undefined
-  #told: readonly Sentence[] | undefined
-  #toldSinceUs = 0
+  readonly #history: ClusterHistory
+  #events: StoryEvent[] = []
+  #ordered: readonly StoryEvent[] | undefined
+  #cachedSentences: readonly Sentence[] | undefined
+  #cachedSinceUs = 0
   #awaitsHealth = false
   /** Caches whether the cluster was healthy at a given time, because the sentences are regenerated often. */
-  readonly #verdicts = new Map<number, boolean>()
+  readonly #healthCache = new Map<number, boolean>()
   /** The time at which the store's leader was elected, or undefined once it has acknowledged a write. */
-  #quietUs: number | undefined
+  #awaitingWriteSinceUs: number | undefined
   /** The time of the first object change after that election. */
-  #writtenUs: number | undefined
+  #firstWriteUs: number | undefined
 
-  constructor(chronicle: Chronicle) {
-    this.#chronicle = chronicle
+  constructor(history: ClusterHistory) {
+    this.#history = history
   }
 
   /** Adds records to the story. They must already have been added to the cluster history. */
   add(records: readonly TraceRecord[]): void {
     for (const record of records) {
-      if (record.what === 'message' && this.#quietUs === undefined) continue
-      if (this.#awaitsHealth && (record.what === 'actor' || record.what === 'object')) this.#told = undefined
-      if (record.what === 'object' && this.#quietUs !== undefined && record.atUs > this.#quietUs) this.#writtenUs ??= record.atUs
-      for (const happening of record.what === 'message' ? this.#write(record) : happeningsOf(record, this.#chronicle)) this.#take(happening)
+      if (record.what === 'message' && this.#awaitingWriteSinceUs === undefined) continue
+      if (this.#awaitsHealth && (record.what === 'actor' || record.what === 'object')) this.#cachedSentences = undefined
+      if (record.what === 'object' && this.#awaitingWriteSinceUs !== undefined && record.atUs > this.#awaitingWriteSinceUs)
+        this.#firstWriteUs ??= record.atUs
+      for (const event of record.what === 'message' ? this.#detectFirstWrite(record) : extractStoryEvents(record, this.#history))
+        this.#insertEvent(event)
     }
-    if (this.#happenings.length > happeningsMax) this.#happenings.splice(0, happeningsMax * forgottenShare)
+    if (this.#events.length > eventsMax) this.#events.splice(0, eventsMax * evictedFraction)
   }
 
   /** Discards all events after the given time. */
   truncate(us: number): void {
-    this.#happenings = this.#happenings.filter(({ atUs }) => atUs <= us)
+    this.#events = this.#events.filter(({ atUs }) => atUs <= us)
     this.#ordered = undefined
-    this.#told = undefined
-    this.#verdicts.clear()
-    const last = this.#happenings.findLast(({ what }) => what === 'wrote' || what === 'leads')
+    this.#cachedSentences = undefined
+    this.#healthCache.clear()
+    const last = this.#events.findLast(({ what }) => what === 'wrote' || what === 'leads')
     this.#awaitWrite(last?.what === 'leads' && last.actor === 'store' ? last.atUs : undefined)
   }
 
   /** Replaces the contents of this story and its cluster history with those of a story that was built in the background. */
-  adopt(other: Story): void {
-    this.#chronicle.adopt(other.#chronicle)
-    this.#happenings = other.#happenings
-    this.#quietUs = other.#quietUs
-    this.#writtenUs = other.#writtenUs
+  replaceWith(other: Story): void {
+    this.#history.replaceWith(other.#history)
+    this.#events = other.#events
+    this.#awaitingWriteSinceUs = other.#awaitingWriteSinceUs
+    this.#firstWriteUs = other.#firstWriteUs
     this.#ordered = undefined
-    this.#told = undefined
-    this.#verdicts.clear()
+    this.#cachedSentences = undefined
+    this.#healthCache.clear()
   }
 
   /** Returns the sentences for the whole retained history, oldest first. */
   sentences(): readonly Sentence[] {
-    const { sinceUs } = this.#chronicle
-    if (this.#told !== undefined && this.#toldSinceUs === sinceUs) return this.#told
-    this.#toldSinceUs = sinceUs
-    const narrator = narratorOf(this.happenings(), (fromUs, untilUs) => this.#wellFrom(fromUs, untilUs))
-    this.#told = narrator.sentences().filter(({ atUs }) => atUs >= sinceUs)
+    const { sinceUs } = this.#history
+    if (this.#cachedSentences !== undefined && this.#cachedSinceUs === sinceUs) return this.#cachedSentences
+    this.#cachedSinceUs = sinceUs
+    const narrator = narrate(this.events(), (fromUs, untilUs) => this.#findHealthyTime(fromUs, untilUs))
+    this.#cachedSentences = narrator.sentences().filter(({ atUs }) => atUs >= sinceUs)
     this.#awaitsHealth = narrator.awaitsHealth
-    return this.#told
+    return this.#cachedSentences
   }
 
   /** Returns the events in time order, with each action before its effects. */
-  happenings(): readonly Happening[] {
-    this.#ordered ??= causesFirst(this.#happenings)
+  events(): readonly StoryEvent[] {
+    this.#ordered ??= moveCausesFirst(this.#events)
     return this.#ordered
   }
 
@@ -88,93 +91,92 @@ export class Story {
    * Finds the time at which the cluster became healthy. It uses binary search, because each health check costs time
    * proportional to the cluster's size.
    */
-  #wellFrom(fromUs: number, untilUs: number): number | undefined {
+  #findHealthyTime(fromUs: number, untilUs: number): number | undefined {
     // Times before the retained history need no check, because their sentences are dropped.
-    if (fromUs < this.#chronicle.sinceUs || this.#isWell(fromUs)) return fromUs
-    let [illUs, wellUs] = [fromUs, Math.min(untilUs, this.#chronicle.untilUs)]
-    if (wellUs <= illUs || !this.#isWell(wellUs)) return undefined
+    if (fromUs < this.#history.sinceUs || this.#isHealthyAt(fromUs)) return fromUs
+    let [unhealthyUs, healthyUs] = [fromUs, Math.min(untilUs, this.#history.untilUs)]
+    if (healthyUs <= unhealthyUs || !this.#isHealthyAt(healthyUs)) return undefined
     // Steps that are powers of two probe the same times in every search, so the cached results are reused.
-    for (let stepUs = 2 ** Math.floor(Math.log2(wellUs - illUs)); stepUs >= finestUs; stepUs /= 2) {
-      if (illUs + stepUs >= wellUs) continue
-      if (this.#isWell(illUs + stepUs)) wellUs = illUs + stepUs
-      else illUs += stepUs
+    for (let stepUs = 2 ** Math.floor(Math.log2(healthyUs - unhealthyUs)); stepUs >= searchResolutionUs; stepUs /= 2) {
+      if (unhealthyUs + stepUs >= healthyUs) continue
+      if (this.#isHealthyAt(unhealthyUs + stepUs)) healthyUs = unhealthyUs + stepUs
+      else unhealthyUs += stepUs
     }
-    return wellUs
+    return healthyUs
   }
 
-  #isWell(us: number): boolean {
-    const isWell = this.#verdicts.get(us) ?? problemsAt(this.#chronicle, us).length === 0
-    if (this.#verdicts.size >= happeningsMax) this.#verdicts.clear()
-    if (us < this.#chronicle.untilUs - settledUs) this.#verdicts.set(us, isWell)
-    return isWell
+  #isHealthyAt(us: number): boolean {
+    const isHealthy = this.#healthCache.get(us) ?? problemsAt(this.#history, us).length === 0
+    if (this.#healthCache.size >= eventsMax) this.#healthCache.clear()
+    if (us < this.#history.untilUs - settledUs) this.#healthCache.set(us, isHealthy)
+    return isHealthy
   }
 
-  #take(happening: Happening): void {
-    let at = this.#happenings.length
-    while (at > 0 && (this.#happenings[at - 1] as Happening).atUs > happening.atUs) at--
-    this.#happenings.splice(at, 0, happening)
+  #insertEvent(event: StoryEvent): void {
+    let at = this.#events.length
+    while (at > 0 && (this.#events[at - 1] as StoryEvent).atUs > event.atUs) at--
+    this.#events.splice(at, 0, event)
     this.#ordered = undefined
-    this.#told = undefined
-    if (happening.what === 'leads' && happening.actor === 'store' && happening.atUs >= this.#chronicle.sinceUs)
-      this.#awaitWrite(happening.atUs)
+    this.#cachedSentences = undefined
+    if (event.what === 'leads' && event.actor === 'store' && event.atUs >= this.#history.sinceUs) this.#awaitWrite(event.atUs)
   }
 
   #awaitWrite(sinceUs: number | undefined): void {
-    this.#quietUs = sinceUs
-    this.#writtenUs = undefined
+    this.#awaitingWriteSinceUs = sinceUs
+    this.#firstWriteUs = undefined
   }
 
   /** Reports only the first write that a new leader acknowledges. */
-  #write(message: MessageRecord): Happening[] {
+  #detectFirstWrite(message: MessageRecord): StoryEvent[] {
     const { from, sentUs, atUs } = message
-    if (!isWrite(message) || this.#quietUs === undefined || sentUs < this.#quietUs) return []
-    const beganUs = this.#writtenUs ?? atUs
+    if (!isWriteAck(message) || this.#awaitingWriteSinceUs === undefined || sentUs < this.#awaitingWriteSinceUs) return []
+    const firstWriteUs = this.#firstWriteUs ?? atUs
     this.#awaitWrite(undefined)
     // A cluster does not record message contents while no dashboard is open. If an object changed much earlier, this
     // was not the first acknowledgement.
-    return atUs - beganUs > togetherUs ? [] : [{ what: 'wrote', atUs, address: from }]
+    return atUs - firstWriteUs > immediateEffectUs ? [] : [{ what: 'wrote', atUs, address: from }]
   }
 }
 
-const isWrite = ({ kind, from, text }: MessageRecord): boolean =>
+const isWriteAck = ({ kind, from, text }: MessageRecord): boolean =>
   kind === 'answer' && from.endsWith('/store') && text.startsWith('succeeded true')
 
-function narratorOf(happenings: readonly Happening[], wellFrom: WellFrom): Narrator {
-  const narrator = new Narrator(wellFrom)
-  const lastNetworks = new Map<number, Happening>()
-  for (const happening of happenings) if (happening.what === 'network') lastNetworks.set(happening.atUs, happening)
-  for (const happening of happenings) narrator.hear(happening, lastNetworks.get(happening.atUs) === happening)
+function narrate(events: readonly StoryEvent[], findHealthyTime: FindHealthyTime): Narrator {
+  const narrator = new Narrator(findHealthyTime)
+  const lastNetworks = new Map<number, StoryEvent>()
+  for (const event of events) if (event.what === 'network') lastNetworks.set(event.atUs, event)
+  for (const event of events) narrator.handleEvent(event, lastNetworks.get(event.atUs) === event)
   return narrator
 }
 
 /** Moves each action in front of its first effect, and gives it the time of that effect. */
-function causesFirst(heard: readonly Happening[]): readonly Happening[] {
-  const happenings = [...heard]
-  for (const [place, action] of heard.entries()) {
+function moveCausesFirst(received: readonly StoryEvent[]): readonly StoryEvent[] {
+  const events = [...received]
+  for (const [position, action] of received.entries()) {
     if (action.what !== 'deed') continue
-    let first = place
-    for (let at = place - 1; at >= 0 && action.atUs - (happenings[at] as Happening).atUs <= lateUs; at--)
-      if (comesOf(happenings[at] as Happening, action) && !isExplained(happenings, at)) first = at
-    if (first === place) continue
-    happenings.splice(place, 1)
-    happenings.splice(first, 0, { ...action, atUs: (happenings[first] as Happening).atUs })
+    let first = position
+    for (let at = position - 1; at >= 0 && action.atUs - (events[at] as StoryEvent).atUs <= actionDelayUsMax; at--)
+      if (isCausedBy(events[at] as StoryEvent, action) && !hasEarlierCause(events, at)) first = at
+    if (first === position) continue
+    events.splice(position, 1)
+    events.splice(first, 0, { ...action, atUs: (events[first] as StoryEvent).atUs })
   }
-  return happenings
+  return events
 }
 
 /** Returns whether an earlier action caused the event at the given position. */
-function isExplained(happenings: readonly Happening[], place: number): boolean {
-  const happening = happenings[place] as Happening
-  for (let at = place - 1; at >= 0; at--) {
-    const before = happenings[at] as Happening
-    if (happening.atUs - before.atUs > togetherUs) return false
-    if (before.what === 'deed' && comesOf(happening, before)) return true
+function hasEarlierCause(events: readonly StoryEvent[], position: number): boolean {
+  const event = events[position] as StoryEvent
+  for (let at = position - 1; at >= 0; at--) {
+    const before = events[at] as StoryEvent
+    if (event.atUs - before.atUs > immediateEffectUs) return false
+    if (before.what === 'deed' && isCausedBy(event, before)) return true
   }
   return false
 }
 
-function comesOf(happening: Happening, action: ActionRecord): boolean {
+function isCausedBy(event: StoryEvent, action: ActionRecord): boolean {
   const { targets } = action
-  if (happening.what === 'network') return isOfNetwork(action)
-  return (happening.what === 'died' || happening.what === 'paused') && targets.some(target => covers(target, happening.address))
+  if (event.what === 'network') return isNetworkAction(action)
+  return (event.what === 'died' || event.what === 'paused') && targets.some(target => targetIncludes(target, event.address))
 }

@@ -1,13 +1,13 @@
 // Indexes the latest object changes by resource, to count those that a watcher has not received yet.
 
 import { matchesLabels, type Selector } from '../../../kubernetes/object/index.js'
-import { addTo } from '../../../runtime/std/index.js'
+import { addToMultimap } from '../../../runtime/std/index.js'
 import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
-import type { Chronicle } from '../../cluster-history/index.js'
+import type { ClusterHistory } from '../../cluster-history/index.js'
 import { systemNamespaces } from '../objects/object-rows.js'
 
 /** Describes which objects a watch selects. */
-export interface Question {
+export interface WatchQuery {
   readonly resource: string
   readonly namespace: string
   readonly labels: Selector | undefined
@@ -17,8 +17,8 @@ export interface Question {
   /** All terms of the watch's field selector. */
   readonly fields?: readonly FieldTerm[]
   /** Whether the watch only tracks owners and deletions. It then receives few updates, but every deletion. */
-  readonly isTied?: boolean
-  readonly which: string
+  readonly isOwnershipOnly?: boolean
+  readonly filterText: string
   /** Whether the request predates the recording or was truncated. The watch may then select fewer objects than this query does. */
   readonly isGuessed?: boolean
 }
@@ -37,21 +37,21 @@ interface Change {
   readonly object: TracedObject
 }
 
-export class Changes {
+export class ChangeIndex {
   revision = 0
   readonly #byResource = new Map<string, Change[]>()
   /** Pod changes are also indexed by node, because each kubelet watches only its own pods. */
   readonly #byNode = new Map<string, Change[]>()
 
-  constructor(chronicle: Chronicle, us: number) {
-    for (const record of chronicle.objectRecordsAt(us)) {
-      const object = record.object ?? lastOf(chronicle.objectVersions(record.key), record)
+  constructor(history: ClusterHistory, us: number) {
+    for (const record of history.objectRecordsAt(us)) {
+      const object = record.object ?? lastVersionBefore(history.objectVersions(record.key), record)
       if (object === undefined) continue
       const { revision, atUs } = record
       const change = { revision, atUs, object, isDeletion: record.object === null }
       this.revision = Math.max(this.revision, revision)
-      addTo(this.#byResource, resourceOf(object.kind), change)
-      if (object.kind === 'Pod') addTo(this.#byNode, object.spec?.nodeName ?? '', change)
+      addToMultimap(this.#byResource, resourceOf(object.kind), change)
+      if (object.kind === 'Pod') addToMultimap(this.#byNode, object.spec?.nodeName ?? '', change)
     }
     for (const changes of [...this.#byResource.values(), ...this.#byNode.values()]) changes.sort((a, b) => b.revision - a.revision)
   }
@@ -66,14 +66,14 @@ export class Changes {
   }
 
   /** Counts the matching changes after `revision`, and returns the time of the oldest. */
-  missedBy(question: Question, revision: number): { readonly behind: number; readonly behindSinceUs: number | undefined } {
-    const { node } = question
-    const changes = node === undefined ? this.#byResource.get(question.resource) : this.#byNode.get(node)
+  missedBy(query: WatchQuery, revision: number): { readonly behind: number; readonly behindSinceUs: number | undefined } {
+    const { node } = query
+    const changes = node === undefined ? this.#byResource.get(query.resource) : this.#byNode.get(node)
     let behind = 0
     let behindSinceUs: number | undefined
     for (const change of changes ?? []) {
-      if (change.revision <= revision || revision === 0 || question.isGuessed === true) break
-      if (!isAsked(question, change.object) || (question.isTied === true && !change.isDeletion)) continue
+      if (change.revision <= revision || revision === 0 || query.isGuessed === true) break
+      if (!matchesQuery(query, change.object) || (query.isOwnershipOnly === true && !change.isDeletion)) continue
       behind++
       behindSinceUs = change.atUs
     }
@@ -90,10 +90,10 @@ function isFromUser({ apiVersion, kind, metadata: { name, namespace } }: TracedO
   return !systemNamespaces.includes(namespace) && !builtIn.test(`${kind}/${name}`)
 }
 
-const lastOf = (versions: readonly ObjectRecord[], until: ObjectRecord): TracedObject | undefined =>
+const lastVersionBefore = (versions: readonly ObjectRecord[], until: ObjectRecord): TracedObject | undefined =>
   versions.slice(0, versions.indexOf(until)).findLast(({ object }) => object !== null)?.object ?? undefined
 
-function isAsked({ namespace, labels, name, node, fields = [] }: Question, object: TracedObject): boolean {
+function matchesQuery({ namespace, labels, name, node, fields = [] }: WatchQuery, object: TracedObject): boolean {
   const { metadata, spec } = object
   const valueAt = (path: readonly string[]): string => String(path.reduce((part: any, step) => part?.[step], object) ?? '')
   if (fields.some(({ path, value, isEqual }) => (valueAt(path) === value) !== isEqual)) return false
@@ -104,18 +104,18 @@ function isAsked({ namespace, labels, name, node, fields = [] }: Question, objec
 
 // Kinds and resources ------------------------------------------------------------------------------------------
 
-const resourcesMax = 10_000
-const resources = new Map<string, string>()
+const resourceCacheMax = 10_000
+const resourceCache = new Map<string, string>()
 
 /** Returns the resource name of a kind by forming its English plural, as all built-in resources do. */
 export function resourceOf(kind: string): string {
-  let resource = resources.get(kind)
+  let resource = resourceCache.get(kind)
   if (resource !== undefined) return resource
   const name = kind.toLowerCase()
   if (name === '' || name === 'endpoints') resource = name
   else if (/(?:s|x|ch|sh)$/.test(name)) resource = `${name}es`
   else resource = /[^aeiou]y$/.test(name) ? `${name.slice(0, -1)}ies` : `${name}s`
-  if (resources.size >= resourcesMax) resources.clear()
-  resources.set(kind, resource)
+  if (resourceCache.size >= resourceCacheMax) resourceCache.clear()
+  resourceCache.set(kind, resource)
   return resource
 }

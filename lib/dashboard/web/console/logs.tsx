@@ -2,12 +2,12 @@
 
 import { useSignal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
-import { counted } from '../../../runtime/std/index.js'
+import { formatCount } from '../../../runtime/std/index.js'
 import type { LogLine } from '../../views/index.js'
 import { LogFollower } from './log-follower.js'
 import type { ConsoleProps } from './pane.js'
 
-const endPixels = 4 // A scroll position within this distance of the end counts as the end.
+const endTolerancePixels = 4 // A scroll position within this distance of the end counts as the end.
 
 export function Logs({ target, container }: ConsoleProps) {
   const isPrevious = useSignal(false)
@@ -15,7 +15,7 @@ export function Logs({ target, container }: ConsoleProps) {
   useEffect(() => () => follower.stop(), [follower])
   useEffect(() => follower.update(container))
   const { value: problem } = follower.problem
-  const restarts = container.restarts === 0 ? '' : `, ${counted(container.restarts, 'restart')}`
+  const restarts = container.restarts === 0 ? '' : `, ${formatCount(container.restarts, 'restart')}`
   return (
     <>
       <Lines lines={follower.lines.value} empty={problem === '' ? 'The log is empty.' : ''} resetBy={follower} />
@@ -37,14 +37,14 @@ export function Logs({ target, container }: ConsoleProps) {
 function Lines({ lines, empty, resetBy }: { readonly lines: readonly LogLine[]; readonly empty: string; readonly resetBy: object }) {
   const box = useRef<HTMLDivElement>(null)
   const isFollowing = useSignal(true)
-  const shown = useRef(lines)
+  const displayed = useRef(lines)
   const followedTop = useRef(0)
   // Check the position directly, because a scroll event fires a frame late and new lines may arrive before it.
-  const hasLeft = (): boolean => box.current !== null && box.current.scrollTop < followedTop.current && !isAtEnd(box.current)
-  const follows = isFollowing.value && !hasLeft()
+  const hasScrolledUp = (): boolean => box.current !== null && box.current.scrollTop < followedTop.current && !isAtEnd(box.current)
+  const shouldFollow = isFollowing.value && !hasScrolledUp()
   // While the user is scrolled up, skip updates that drop lines from the top, because they would shift the text being read.
-  if (follows || lines.length === 0 || lines[0] === shown.current[0]) shown.current = lines
-  const toEnd = (): void => {
+  if (shouldFollow || lines.length === 0 || lines[0] === displayed.current[0]) displayed.current = lines
+  const scrollToEnd = (): void => {
     if (box.current === null) return
     box.current.scrollTop = box.current.scrollHeight
     followedTop.current = box.current.scrollTop
@@ -53,30 +53,30 @@ function Lines({ lines, empty, resetBy }: { readonly lines: readonly LogLine[]; 
     followedTop.current = 0
     isFollowing.value = true
   }
-  const scrolled = ({ currentTarget }: { readonly currentTarget: HTMLElement }): void => {
+  const handleScroll = ({ currentTarget }: { readonly currentTarget: HTMLElement }): void => {
     if (isAtEnd(currentTarget)) followedTop.current = currentTarget.scrollTop
-    isFollowing.value = isAtEnd(currentTarget) || (isFollowing.value && !hasLeft())
+    isFollowing.value = isAtEnd(currentTarget) || (isFollowing.value && !hasScrolledUp())
   }
-  useLayoutEffect(() => void (follows && toEnd()))
+  useLayoutEffect(() => void (shouldFollow && scrollToEnd()))
   useEffect(follow, [resetBy])
   useEffect(() => {
     box.current?.focus()
-    const observer = new ResizeObserver(() => isFollowing.value && toEnd())
+    const observer = new ResizeObserver(() => isFollowing.value && scrollToEnd())
     observer.observe(box.current as HTMLElement)
     return () => observer.disconnect()
   }, [])
   return (
     <div class="console-body">
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: keys scroll it. */}
-      <div class="console-log" role="log" aria-live="off" aria-label="Lines" tabIndex={0} ref={box} onScroll={scrolled}>
-        {shown.current.map(({ id, time, text }) => (
+      <div class="console-log" role="log" aria-live="off" aria-label="Lines" tabIndex={0} ref={box} onScroll={handleScroll}>
+        {displayed.current.map(({ id, time, text }) => (
           <div key={id} class={time === '' ? 'console-note' : undefined}>
             {text}
           </div>
         ))}
         {lines.length === 0 && <p class="soft">{empty}</p>}
       </div>
-      {!follows && (
+      {!shouldFollow && (
         <button
           type="button"
           class="console-to-end"
@@ -92,4 +92,5 @@ function Lines({ lines, empty, resetBy }: { readonly lines: readonly LogLine[]; 
   )
 }
 
-const isAtEnd = ({ scrollHeight, scrollTop, clientHeight }: HTMLElement): boolean => scrollHeight - scrollTop - clientHeight <= endPixels
+const isAtEnd = ({ scrollHeight, scrollTop, clientHeight }: HTMLElement): boolean =>
+  scrollHeight - scrollTop - clientHeight <= endTolerancePixels

@@ -3,8 +3,8 @@
 import { useComputed, useSignal } from '@preact/signals'
 import { useRef } from 'preact/hooks'
 import type { TracedObject } from '../../../runtime/trace/index.js'
-import { type Container, containersOf } from '../../views/index.js'
-import type { Play } from '../play.js'
+import { type ContainerView, containersOf } from '../../views/index.js'
+import type { DashboardState } from '../play.js'
 import { Logs } from './logs.js'
 import { Terminal } from './terminal.js'
 
@@ -13,11 +13,11 @@ export type ConsoleKind = 'logs' | 'terminal'
 export interface ConsoleProps {
   /** The query parameters that identify the container to the dashboard's server. */
   readonly target: Record<'namespace' | 'pod' | 'container', string>
-  readonly container: Container
+  readonly container: ContainerView
 }
 
 interface PaneProps {
-  readonly play: Play
+  readonly dashboard: DashboardState
   readonly kind: ConsoleKind
   readonly title: string
   /** The pod's key in the store. */
@@ -25,28 +25,28 @@ interface PaneProps {
   readonly close: () => void
 }
 
-export function Pane({ play, kind, title, name, close }: PaneProps) {
-  const { pod, containers } = usePod(play, name)
-  const chosen = useSignal('')
+export function ConsolePane({ dashboard, kind, title, name, close }: PaneProps) {
+  const { pod, containers } = usePod(dashboard, name)
+  const selectedName = useSignal('')
   const isLarge = useSignal(false)
-  const container = containers.find(one => one.name === chosen.value) ?? containers[0]
+  const container = containers.find(item => item.name === selectedName.value) ?? containers[0]
   if (pod === undefined || container === undefined) return null
   const target = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name, container: container.name }
   const Body = kind === 'logs' ? Logs : Terminal
-  const press = (event: KeyboardEvent): void => {
+  const handleKeyDown = (event: KeyboardEvent): void => {
     event.stopPropagation()
     if (event.key === 'Escape' && kind === 'logs') close()
   }
   return (
-    <section class={isLarge.value ? 'console console-large' : 'console'} aria-label={`${title} of ${target.pod}`} onKeyDown={press}>
+    <section class={isLarge.value ? 'console console-large' : 'console'} aria-label={`${title} of ${target.pod}`} onKeyDown={handleKeyDown}>
       <div class="console-head">
         <h2 title={`${target.namespace}/${target.pod}`}>
           {title} <span class="soft">{target.pod}</span>
         </h2>
-        <select aria-label="Container" value={container.name} onChange={event => (chosen.value = event.currentTarget.value)}>
-          {containers.map(one => (
-            <option key={one.name} value={one.name}>
-              {one.title}
+        <select aria-label="Container" value={container.name} onChange={event => (selectedName.value = event.currentTarget.value)}>
+          {containers.map(item => (
+            <option key={item.name} value={item.name}>
+              {item.title}
             </option>
           ))}
         </select>
@@ -63,12 +63,15 @@ export function Pane({ play, kind, title, name, close }: PaneProps) {
 }
 
 /** Returns the current version of the pod, or its last version if it was deleted. */
-function usePod(play: Play, name: string): { readonly pod: TracedObject | undefined; readonly containers: readonly Container[] } {
-  const versions = (_changes?: number) => play.chronicle.objectVersions(name)
-  const now = useComputed(() => versions(play.changes.value).at(-1)?.object).value
+function usePod(
+  dashboard: DashboardState,
+  name: string
+): { readonly pod: TracedObject | undefined; readonly containers: readonly ContainerView[] } {
+  const versions = (_changes?: number) => dashboard.history.objectVersions(name)
+  const latest = useComputed(() => versions(dashboard.historyVersion.value).at(-1)?.object).value
   const last = useRef<TracedObject | undefined>(undefined)
-  last.current = now ?? last.current ?? versions().findLast(({ object }) => object !== null)?.object ?? undefined
+  last.current = latest ?? last.current ?? versions().findLast(({ object }) => object !== null)?.object ?? undefined
   const containers = last.current === undefined ? [] : containersOf(last.current)
-  const gone = { isRunning: false, hasPrevious: false, state: 'gone: its pod was deleted' }
-  return { pod: last.current, containers: now ? containers : containers.map(one => ({ ...one, ...gone })) }
+  const deletedState = { isRunning: false, hasPrevious: false, state: 'gone: its pod was deleted' }
+  return { pod: last.current, containers: latest ? containers : containers.map(item => ({ ...item, ...deletedState })) }
 }

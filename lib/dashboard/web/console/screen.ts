@@ -5,7 +5,7 @@
 import { effect } from '@preact/signals'
 import { FitAddon } from '@xterm/addon-fit'
 import { Terminal } from '@xterm/xterm'
-import { colouring } from '../theme.js'
+import { colourScheme } from '../theme.js'
 import { allowXtermStyles } from './xterm-styles.js'
 
 export interface ScreenListener {
@@ -15,30 +15,30 @@ export interface ScreenListener {
 
 const scrollbackLinesMax = 5_000
 /** A WebSocket has no backpressure. Beyond this limit the oldest output is dropped, so that Ctrl-C visibly takes effect soon. */
-const waitingBytesMax = 1 << 20
+const pendingBytesMax = 1 << 20
 /** Operating System Commands for titles, links and the clipboard. */
 const ignoredCommands = [0, 1, 2, 8, 52]
 const contrastMin = 4.5 // Enforce the WCAG AA contrast ratio, because programs choose their colours for a black background.
 const encoder = new TextEncoder()
 
-export class Screen {
-  readonly tell: (text: string) => void
+export class TerminalScreen {
+  readonly notify: (text: string) => void
   readonly #terminal: Terminal
   readonly #cleanUps: (() => void)[] = [allowXtermStyles()]
   #listener: ScreenListener | undefined
-  #waiting: Uint8Array[] = []
-  #waitingBytes = 0
+  #pending: Uint8Array[] = []
+  #pendingBytes = 0
   #isWriting = false
 
-  constructor(box: HTMLElement, tell: (text: string) => void) {
-    this.tell = tell
+  constructor(box: HTMLElement, notify: (text: string) => void) {
+    this.notify = notify
     const { fontFamily } = getComputedStyle(box)
     const terminal = new Terminal({ fontFamily, fontSize: 13, scrollback: scrollbackLinesMax, minimumContrastRatio: contrastMin })
     this.#terminal = terminal
     for (const command of ignoredCommands) terminal.parser.registerOscHandler(command, () => true)
-    terminal.attachCustomKeyEventHandler(event => this.#takes(event))
+    terminal.attachCustomKeyEventHandler(event => this.#handlesKey(event))
     terminal.onData(text => this.#listener?.typed(encoder.encode(text)))
-    terminal.onBinary(text => this.#listener?.typed(Uint8Array.from(text, sign => sign.charCodeAt(0))))
+    terminal.onBinary(text => this.#listener?.typed(Uint8Array.from(text, character => character.charCodeAt(0))))
     terminal.onResize(({ cols, rows }) => this.#listener?.resized(cols, rows))
     const fit = new FitAddon()
     terminal.loadAddon(fit)
@@ -46,8 +46,8 @@ export class Screen {
     fit.fit()
     const observer = new ResizeObserver(() => fit.fit())
     observer.observe(box)
-    const stopColouring = effect(() => this.#colour(box, colouring.value))
-    this.#cleanUps.push(() => observer.disconnect(), stopColouring)
+    const stopThemeUpdates = effect(() => this.#applyTheme(box, colourScheme.value))
+    this.#cleanUps.push(() => observer.disconnect(), stopThemeUpdates)
     terminal.focus()
   }
 
@@ -58,13 +58,13 @@ export class Screen {
   }
 
   write(bytes: Uint8Array): void {
-    this.#waiting.push(bytes)
-    this.#waitingBytes += bytes.length
-    if (this.#waitingBytes > waitingBytesMax) {
-      let gone = 0
-      while (this.#waitingBytes > waitingBytesMax / 2 && gone < this.#waiting.length - 1)
-        this.#waitingBytes -= this.#waiting[gone++]?.length ?? 0
-      if (this.#waiting.splice(0, gone).length > 0) this.tell('Output arrived too fast to display, so some was dropped.')
+    this.#pending.push(bytes)
+    this.#pendingBytes += bytes.length
+    if (this.#pendingBytes > pendingBytesMax) {
+      let dropCount = 0
+      while (this.#pendingBytes > pendingBytesMax / 2 && dropCount < this.#pending.length - 1)
+        this.#pendingBytes -= this.#pending[dropCount++]?.length ?? 0
+      if (this.#pending.splice(0, dropCount).length > 0) this.notify('Output arrived too fast to display, so some was dropped.')
     }
     if (!this.#isWriting) this.#drain()
   }
@@ -75,25 +75,25 @@ export class Screen {
   }
 
   /** Screen reader mode is off by default, because on-screen keyboards do not work with it. */
-  setHeard(isHeard: boolean): void {
-    this.#terminal.options.screenReaderMode = isHeard
+  setScreenReaderMode(isEnabled: boolean): void {
+    this.#terminal.options.screenReaderMode = isEnabled
   }
 
   dispose(): void {
-    this.#waiting = []
+    this.#pending = []
     this.#terminal.dispose()
     for (const cleanUp of this.#cleanUps) cleanUp()
   }
 
   #drain(): void {
-    const pieces = this.#waiting.splice(0)
-    this.#waitingBytes = 0
-    this.#isWriting = pieces.length > 0
-    for (const [at, piece] of pieces.entries()) this.#terminal.write(piece, at === pieces.length - 1 ? () => this.#drain() : undefined)
+    const chunks = this.#pending.splice(0)
+    this.#pendingBytes = 0
+    this.#isWriting = chunks.length > 0
+    for (const [at, chunk] of chunks.entries()) this.#terminal.write(chunk, at === chunks.length - 1 ? () => this.#drain() : undefined)
   }
 
   /** Returns whether the terminal handles the key. Otherwise the browser's default action applies. */
-  #takes({ type, key, shiftKey, ctrlKey }: KeyboardEvent): boolean {
+  #handlesKey({ type, key, shiftKey, ctrlKey }: KeyboardEvent): boolean {
     if (key === 'Tab') return !shiftKey && this.#listener !== undefined
     if (!(ctrlKey && key === 'c' && this.#terminal.hasSelection())) return true
     // Clear the selection once it is copied, so that the next Ctrl-C interrupts the program.
@@ -101,7 +101,7 @@ export class Screen {
     return false
   }
 
-  #colour(box: HTMLElement, _colouring: string): void {
+  #applyTheme(box: HTMLElement, _colourScheme: string): void {
     // Wait a frame, because the theme is applied to the document only after its signal changes.
     requestAnimationFrame(() => {
       if (!box.isConnected) return

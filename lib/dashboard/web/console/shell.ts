@@ -1,8 +1,8 @@
 // Connects a screen to a shell in a container, using the WebSocket protocol of `pods/exec`. Each message starts with its channel number.
 
-import { refusalIn, shellEndIn } from '../../views/index.js'
+import { describeShellExit, parseErrorMessage } from '../../views/index.js'
 import type { ConsoleProps } from './pane.js'
-import type { Screen } from './screen.js'
+import type { TerminalScreen } from './screen.js'
 
 const channels = { stdin: 0, stdout: 1, error: 3, resize: 4 } as const
 const protocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io']
@@ -13,21 +13,21 @@ const protocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io']
 const unsentBytesMax = 1 << 20
 const encoder = new TextEncoder()
 
-/** Opens a shell and returns a function that disconnects it. If the shell ends by itself, `ended` is called once with the reason. */
-export function openShell(target: ConsoleProps['target'], screen: Screen, ended: (text: string) => void): () => void {
+/** Opens a shell and returns a function that disconnects it. If the shell ends by itself, `onEnd` is called once with the reason. */
+export function openShell(target: ConsoleProps['target'], screen: TerminalScreen, onEnd: (text: string) => void): () => void {
   const url = new URL(`terminal?${new URLSearchParams(target)}`, location.href)
   const socket = new WebSocket(url.href.replace(/^http/, 'ws'), protocols)
   socket.binaryType = 'arraybuffer'
-  const early: Uint8Array<ArrayBuffer>[] = []
+  const queued: Uint8Array<ArrayBuffer>[] = []
   let isOpened = false
-  let isHungUp = false
-  let last = ''
+  let isClosedLocally = false
+  let exitStatus = ''
   const send = (channel: number, bytes: Uint8Array): void => {
     const message = new Uint8Array(1 + bytes.length)
     message.set([channel])
     message.set(bytes, 1)
-    if (socket.readyState === WebSocket.CONNECTING) early.push(message)
-    else if (socket.bufferedAmount > unsentBytesMax) screen.tell('The program is not reading its input, so some was dropped.')
+    if (socket.readyState === WebSocket.CONNECTING) queued.push(message)
+    else if (socket.bufferedAmount > unsentBytesMax) screen.notify('The program is not reading its input, so some was dropped.')
     else if (socket.readyState === WebSocket.OPEN) socket.send(message)
   }
   screen.connect({
@@ -36,21 +36,26 @@ export function openShell(target: ConsoleProps['target'], screen: Screen, ended:
   })
   socket.onopen = () => {
     isOpened = true
-    for (const message of early.splice(0)) socket.send(message)
+    for (const message of queued.splice(0)) socket.send(message)
   }
   socket.onmessage = ({ data }: MessageEvent<ArrayBuffer>) => {
     const message = new Uint8Array(data)
     if (message[0] === channels.stdout) screen.write(message.subarray(1))
-    else if (message[0] === channels.error) last = new TextDecoder().decode(message.subarray(1))
+    else if (message[0] === channels.error) exitStatus = new TextDecoder().decode(message.subarray(1))
   }
   socket.onclose = async () => {
-    const text = !isOpened && !isHungUp ? await whyRefused(url) : last ? shellEndIn(last, target) : 'The connection to the shell was lost.'
-    if (isHungUp) return
+    const text =
+      !isOpened && !isClosedLocally
+        ? await fetchRejectionReason(url)
+        : exitStatus
+          ? describeShellExit(exitStatus, target)
+          : 'The connection to the shell was lost.'
+    if (isClosedLocally) return
     screen.connect(undefined)
-    ended(text)
+    onEnd(text)
   }
   return () => {
-    isHungUp = true
+    isClosedLocally = true
     socket.close()
   }
 }
@@ -59,10 +64,10 @@ export function openShell(target: ConsoleProps['target'], screen: Screen, ended:
  * Browsers do not reveal why a WebSocket was rejected. The same request without an upgrade returns the reason, and does
  * not start a shell.
  */
-async function whyRefused(url: URL): Promise<string> {
+async function fetchRejectionReason(url: URL): Promise<string> {
   try {
-    const answer = await fetch(url)
-    const reason = refusalIn(await answer.text()) || `the cluster rejected the request (${answer.status})`
+    const response = await fetch(url)
+    const reason = parseErrorMessage(await response.text()) || `the cluster rejected the request (${response.status})`
     return `Cannot open a shell: ${reason === 'Upgrade request required' ? 'the kubelet is not responding, or the container has exited' : reason}.`
   } catch {
     return 'Cannot open a shell: the cluster is not responding.'

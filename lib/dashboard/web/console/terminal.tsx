@@ -3,26 +3,26 @@
 import { useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import type { ConsoleProps } from './pane.js'
-import type { Screen } from './screen.js'
+import type { TerminalScreen } from './screen.js'
 import { openShell } from './shell.js'
 
 export function Terminal({ target, container }: ConsoleProps) {
   const box = useRef<HTMLDivElement>(null)
-  const screen = useSignal<Screen | undefined>(undefined)
+  const screen = useSignal<TerminalScreen | undefined>(undefined)
   const note = useSignal('')
   /** The reason why the shell ended, or empty if it has not ended. */
-  const end = useSignal('')
+  const endReason = useSignal('')
   const attempts = useSignal(0)
-  const isHeard = useSignal(false)
+  const isScreenReaderMode = useSignal(false)
   useEffect(() => {
-    const tell = (text: string): void => {
+    const notify = (text: string): void => {
       note.value = text
     }
-    const made = import('./screen.js').then(
-      ({ Screen }) => (screen.value = box.current === null ? undefined : new Screen(box.current, tell)),
-      () => void tell('The terminal could not be loaded. Reload the page.')
+    const created = import('./screen.js').then(
+      ({ TerminalScreen }) => (screen.value = box.current === null ? undefined : new TerminalScreen(box.current, notify)),
+      () => void notify('The terminal could not be loaded. Reload the page.')
     )
-    return () => void made.then(one => one?.dispose())
+    return () => void created.then(instance => instance?.dispose())
   }, [])
   // The shell opens once the container is running. This flag then stays set, because an open shell detects the
   // container's exit by itself.
@@ -30,31 +30,32 @@ export function Terminal({ target, container }: ConsoleProps) {
   hasRun.current ||= container.isRunning
   useEffect(() => {
     if (screen.value === undefined || !hasRun.current) return
-    return openShell(target, screen.value, text => (end.value = text))
+    return openShell(target, screen.value, text => (endReason.value = text))
   }, [screen.value, hasRun.current, attempts.value])
-  const again = (): void => {
-    end.value = note.value = ''
+  const restartShell = (): void => {
+    endReason.value = note.value = ''
     hasRun.current = false
     screen.value?.reset()
     attempts.value++
   }
-  const hear = (): void => {
-    isHeard.value = !isHeard.value
-    screen.value?.setHeard(isHeard.value)
+  const toggleScreenReaderMode = (): void => {
+    isScreenReaderMode.value = !isScreenReaderMode.value
+    screen.value?.setScreenReaderMode(isScreenReaderMode.value)
   }
   const stopped = container.isRunning ? '' : `Container ${container.state}.${hasRun.current ? '' : ' A shell will open when it starts.'}`
   return (
     <>
-      <button type="button" class="console-for-readers" aria-pressed={isHeard.value} onClick={hear}>
+      <button type="button" class="console-for-readers" aria-pressed={isScreenReaderMode.value} onClick={toggleScreenReaderMode}>
         Screen reader mode
       </button>
       <div class="console-body console-screen" ref={box} />
       <div class="console-foot">
-        <p role="status" class={end.value || stopped ? '' : 'soft'}>
-          {[end.value, stopped].filter(Boolean).join(' ') || `Shift+Tab leaves the terminal. ${note.value || 'Closing it ends the shell.'}`}
+        <p role="status" class={endReason.value || stopped ? '' : 'soft'}>
+          {[endReason.value, stopped].filter(Boolean).join(' ') ||
+            `Shift+Tab leaves the terminal. ${note.value || 'Closing it ends the shell.'}`}
         </p>
-        {end.value !== '' && (
-          <button type="button" onClick={again}>
+        {endReason.value !== '' && (
+          <button type="button" onClick={restartShell}>
             New shell
           </button>
         )}

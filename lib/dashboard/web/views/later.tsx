@@ -1,18 +1,18 @@
 // Loads a view's code when the user opens it, or soon after the first render, because the server may be gone later.
 
 import { type Signal, signal } from '@preact/signals'
-import type { Play } from '../play.js'
+import type { DashboardState } from '../play.js'
 import type { View } from './view.js'
 
-const soonMs = 3000
+const preloadDelayMs = 3000
 
 /** Creates a view that loads its code on demand. `name` and `title` must match those of the loaded view. */
-export function later(name: string, title: string, load: () => Promise<View>, isPreloaded = true): View {
+export function lazyView(name: string, title: string, load: () => Promise<View>, isPreloaded = true): View {
   const loaded: Signal<View | string | undefined> = signal(undefined)
-  let isAsked = false
-  const ask = (): void => {
-    if (isAsked) return
-    isAsked = true
+  let isRequested = false
+  const startLoading = (): void => {
+    if (isRequested) return
+    isRequested = true
     load().then(
       view => {
         loaded.value = view
@@ -22,12 +22,12 @@ export function later(name: string, title: string, load: () => Promise<View>, is
       }
     )
   }
-  if (isPreloaded && document.documentElement.dataset.source !== 'system') setTimeout(ask, soonMs)
-  function Later({ play }: { readonly play: Play }) {
-    ask()
+  if (isPreloaded && document.documentElement.dataset.source !== 'system') setTimeout(startLoading, preloadDelayMs)
+  function LazyView({ dashboard }: { readonly dashboard: DashboardState }) {
+    startLoading()
     const { value: view } = loaded
-    if (typeof view === 'object') return <view.Component play={play} />
+    if (typeof view === 'object') return <view.Component dashboard={dashboard} />
     return <p role="status">{view}</p>
   }
-  return { name, title, Component: Later }
+  return { name, title, Component: LazyView }
 }

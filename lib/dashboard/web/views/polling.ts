@@ -2,20 +2,20 @@
 
 import { useEffect } from 'preact/hooks'
 
-const restMs = 500
+const intervalMs = 500
 
-/** Polls with one request at a time, and skips requests while the tab is hidden. `ask` must not reject. */
-export function usePolling(ask: (() => Promise<void>) | undefined): void {
+/** Polls with one request at a time, and skips requests while the tab is hidden. `request` must not reject. */
+export function usePolling(request: (() => Promise<void>) | undefined): void {
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined
-    let isOver = false
+    let isStopped = false
     const poll = async (): Promise<void> => {
-      if (!document.hidden) await ask?.()
-      if (!isOver) timer = setTimeout(poll, restMs)
+      if (!document.hidden) await request?.()
+      if (!isStopped) timer = setTimeout(poll, intervalMs)
     }
-    if (ask !== undefined) void poll()
+    if (request !== undefined) void poll()
     return () => {
-      isOver = true
+      isStopped = true
       clearTimeout(timer)
     }
   }, [])

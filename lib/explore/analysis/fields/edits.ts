@@ -2,12 +2,12 @@
 // most likely to find a bug come first.
 
 import { type ApiObject, deepEqual, isMap } from '../../../kubernetes/object/index.js'
-import { isContainer, knownValuesOf, triedProperties } from './known-values.js'
-import { childOf, type FieldSchema, type Path, schemaOf, withValue } from './schema.js'
-import { leastOf, scalarsOf } from './values.js'
+import { isContainerSchema, knownValuesOf, propertiesToEdit } from './known-values.js'
+import { childOf, childSchemaOf, type FieldPath, type FieldSchema, withValue } from './schema.js'
+import { minimalValueOf, scalarCandidates } from './values.js'
 
-export interface Edit {
-  readonly path: Path
+export interface FieldEdit {
+  readonly path: FieldPath
   /** `change` goes from one generated value to another if the sample lacks the field. `break` uses a value with which no pod can run. */
   readonly how: 'set' | 'change' | 'remove' | 'empty' | 'zero' | 'break'
   /** The values to choose from, best first. Undefined removes the field. */
@@ -20,7 +20,7 @@ export interface Edit {
 }
 
 interface Field {
-  readonly path: Path
+  readonly path: FieldPath
   readonly schema: FieldSchema
   /** The field's value in the sample object. */
   readonly value: unknown
@@ -31,42 +31,42 @@ interface Field {
 
 export const editsMax = 2_000
 const depthMax = 12
-const notSpec = ['apiVersion', 'kind', 'metadata', 'status']
-const costs: Readonly<Record<Edit['how'], number>> = { set: 0, break: 0, change: 0, remove: 1, empty: 1, zero: 3 }
+const nonSpecFields = ['apiVersion', 'kind', 'metadata', 'status']
+const rankPenalties: Readonly<Record<FieldEdit['how'], number>> = { set: 0, break: 0, change: 0, remove: 1, empty: 1, zero: 3 }
 
-export function editsOf(sample: ApiObject, schema: FieldSchema): Edit[] {
+export function generateFieldEdits(sample: ApiObject, schema: FieldSchema): FieldEdit[] {
   const root = { path: [], schema, value: sample, isRequired: true, absentParents: 0 }
-  const names = Object.keys(schema.properties ?? {}).filter(name => !notSpec.includes(name))
-  return names.flatMap(name => editsWithin(fieldIn(root, name))).sort((a, b) => a.rank - b.rank)
+  const names = Object.keys(schema.properties ?? {}).filter(name => !nonSpecFields.includes(name))
+  return names.flatMap(name => editsWithin(childField(root, name))).sort((a, b) => a.rank - b.rank)
 }
 
 /** Returns the sample with the value at the path. Missing parents get their required fields. */
-export const edited = (sample: ApiObject, schema: FieldSchema, path: Path, value: unknown): ApiObject =>
-  withValue(sample, path, value, parent => leastOf(nameOf(parent), parent.reduce(schemaOf, schema)))
+export const applyFieldEdit = (sample: ApiObject, schema: FieldSchema, path: FieldPath, value: unknown): ApiObject =>
+  withValue(sample, path, value, parent => minimalValueOf(nameOf(parent), parent.reduce(childSchemaOf, schema)))
 
-const nameOf = (path: Path): string => path.findLast(part => typeof part === 'string') ?? ''
+const nameOf = (path: FieldPath): string => path.findLast(segment => typeof segment === 'string') ?? ''
 
-const fieldIn = (parent: Field, part: Path[number]): Field => ({
-  path: [...parent.path, part],
-  schema: schemaOf(parent.schema, part) ?? {},
-  value: childOf(parent.value, part),
-  isRequired: typeof part === 'number' || parent.schema.required?.includes(part) === true,
+const childField = (parent: Field, segment: FieldPath[number]): Field => ({
+  path: [...parent.path, segment],
+  schema: childSchemaOf(parent.schema, segment) ?? {},
+  value: childOf(parent.value, segment),
+  isRequired: typeof segment === 'number' || parent.schema.required?.includes(segment) === true,
   absentParents: parent.absentParents + (parent.value === undefined ? 1 : 0)
 })
 
-function editsWithin(field: Field): Edit[] {
+function editsWithin(field: Field): FieldEdit[] {
   const { path, schema, value, isRequired, absentParents } = field
   if (path.length > depthMax) return []
   const current = value ?? schema.default
   const known = knownValuesOf(nameOf(path), schema, current)
   const rank = path.length / 2 + absentParents + (known === undefined ? 1 : 0)
-  const edit = (how: Edit['how'], values: readonly unknown[], more?: Partial<Edit>): Edit => ({
-    ...{ path, how, values, rank: rank + costs[how] },
-    ...more
+  const edit = (how: FieldEdit['how'], values: readonly unknown[], overrides?: Partial<FieldEdit>): FieldEdit => ({
+    ...{ path, how, values, rank: rank + rankPenalties[how] },
+    ...overrides
   })
-  const inner = known === undefined ? partsOf(field).flatMap(part => editsWithin(fieldIn(field, part))) : []
-  const values = [...new Set(known?.good ?? valuesOf(field))].filter(one => !deepEqual(one, current))
-  if (inner.length + values.length === 0) return []
+  const childEdits = known === undefined ? childSegmentsOf(field).flatMap(segment => editsWithin(childField(field, segment))) : []
+  const values = [...new Set(known?.working ?? candidateValuesOf(field))].filter(candidate => !deepEqual(candidate, current))
+  if (childEdits.length + values.length === 0) return []
   const guess = known === undefined && isText(schema) ? { isGuess: true as const } : {}
   const mayBeZero = schema.type === 'integer' && schema.enum === undefined && (schema.minimum ?? 0) <= 0 && current !== 0
   return [
@@ -77,10 +77,10 @@ function editsWithin(field: Field): Edit[] {
       edit('change', values, { ...guess, isBetweenValues: true, rank: rank + 2 }),
     known?.broken !== undefined && edit('break', [known.broken]),
     value !== undefined && !isRequired && edit('remove', [undefined]),
-    inner.length > 0 && schema.type === 'object' && current === undefined && edit('empty', [leastOf('', schema)]),
+    childEdits.length > 0 && schema.type === 'object' && current === undefined && edit('empty', [minimalValueOf('', schema)]),
     mayBeZero && edit('zero', [0]),
-    ...inner
-  ].filter(one => one !== false)
+    ...childEdits
+  ].filter(candidate => candidate !== false)
 }
 
 const valueSchemaOf = ({ items, additionalProperties }: FieldSchema): FieldSchema | undefined =>
@@ -89,17 +89,18 @@ const valueSchemaOf = ({ items, additionalProperties }: FieldSchema): FieldSchem
 const isText = (schema: FieldSchema): boolean => (valueSchemaOf(schema) ?? schema).type === 'string' && schema.enum === undefined
 
 /** Returns the children of a field that are edited. In a list, only the first item is edited. */
-function partsOf({ schema }: Field): Path {
-  return schema.items?.properties === undefined ? triedProperties(schema) : [0]
+function childSegmentsOf({ schema }: Field): FieldPath {
+  return schema.items?.properties === undefined ? propertiesToEdit(schema) : [0]
 }
 
 /** Returns the values to try for a field. For a list or a map, each is the current value with one more entry. */
-function valuesOf({ path, schema, value }: Field): readonly unknown[] {
+function candidateValuesOf({ path, schema, value }: Field): readonly unknown[] {
   const name = nameOf(path)
   const current = value ?? schema.default
-  const inner = valueSchemaOf(schema)
-  if (inner === undefined) return scalarsOf(name, schema, current)
-  const entries = inner.type === 'object' ? [anotherOf(name, inner, current)] : scalarsOf(name, inner, undefined)
+  const entrySchema = valueSchemaOf(schema)
+  if (entrySchema === undefined) return scalarCandidates(name, schema, current)
+  const entries =
+    entrySchema.type === 'object' ? [createExtraItem(name, entrySchema, current)] : scalarCandidates(name, entrySchema, undefined)
   if (schema.type !== 'array') return entries.map(entry => ({ ...(isMap(current) ? current : {}), kabuki: entry }))
   const items = Array.isArray(current) ? current : []
   return entries.filter(entry => !items.some(item => deepEqual(item, entry))).map(entry => [...items, entry])
@@ -109,9 +110,9 @@ function valuesOf({ path, schema, value }: Field): readonly unknown[] {
  * Creates a new entry for a list or map. A renamed copy of an existing entry is preferred, because it is more likely to
  * work than a generated one.
  */
-function anotherOf(name: string, schema: FieldSchema, items: unknown): unknown {
+function createExtraItem(name: string, schema: FieldSchema, items: unknown): unknown {
   const last = typeof items === 'object' && items !== null ? Object.values(items).at(-1) : undefined
-  if (!isMap(last) || isContainer(schema)) return leastOf(name, schema)
+  if (!isMap(last) || isContainerSchema(schema)) return minimalValueOf(name, schema)
   const key = Object.keys(last).find(field => /name$/i.test(field) && typeof last[field] === 'string')
   return key === undefined ? last : { ...last, [key]: 'kabuki' }
 }

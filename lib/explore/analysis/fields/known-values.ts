@@ -7,13 +7,13 @@ import { type FieldSchema, hasProperties } from './schema.js'
 
 export interface KnownValues {
   /** Distinct values with which pods can run. */
-  readonly good: readonly unknown[]
+  readonly working: readonly unknown[]
   /** A value that the API accepts, but with which no pod can run. */
   readonly broken?: unknown
 }
 
 interface KnownType {
-  is(name: string, schema: FieldSchema): boolean
+  matches(name: string, schema: FieldSchema): boolean
   values(current: unknown): KnownValues
 }
 
@@ -22,8 +22,11 @@ const isTextMap = ({ additionalProperties: value }: FieldSchema): boolean => typ
 const isListOf = ({ items }: FieldSchema, ...names: readonly string[]): boolean => items !== undefined && hasProperties(items, ...names)
 const listOf = (current: unknown): readonly unknown[] => (Array.isArray(current) ? current : [])
 const mapOf = (current: unknown): object => (isMap(current) ? current : {})
-const twice = (make: (word: string, count: number) => unknown): KnownValues => ({ good: [make('kabuki-a', 1), make('kabuki-b', 2)] })
-const appended = (current: unknown, make: (word: string) => unknown): KnownValues => twice(word => [...listOf(current), make(word)])
+const twoVariants = (make: (word: string, count: number) => unknown): KnownValues => ({
+  working: [make('kabuki-a', 1), make('kabuki-b', 2)]
+})
+const appendVariants = (current: unknown, make: (word: string) => unknown): KnownValues =>
+  twoVariants(word => [...listOf(current), make(word)])
 
 /** The simulated runtime fails to pull this tag. */
 const missingTag = 'does-not-exist'
@@ -31,91 +34,91 @@ const linux = { 'kubernetes.io/os': 'linux' }
 const hostname = 'kubernetes.io/hostname'
 
 /** Increases the last number in the text by `count`, so that a version string remains valid. */
-export const bumped = (text: string, count: number): string =>
+export const bumpLastNumber = (text: string, count: number): string =>
   /\d/.test(text) ? text.replace(/\d+(?=\D*$)/, digits => String(Number(digits) + count)) : `${text}-${count + 1}`
 
-function images(current: unknown): KnownValues {
+function imageValues(current: unknown): KnownValues {
   const [, name = '', tag = '1.0.0'] = /^(.*?)(?::([^:/@]*))?(?:@.*)?$/.exec(String(current ?? 'example.com/kabuki')) ?? []
-  return { ...twice((_, count) => `${name}:${bumped(tag, count)}`), broken: `${name}:${missingTag}` }
+  return { ...twoVariants((_, count) => `${name}:${bumpLastNumber(tag, count)}`), broken: `${name}:${missingTag}` }
 }
 
 const resources = (cpu: string, memory: string): object => ({ requests: { cpu, memory }, limits: { cpu, memory } })
 
 const knownTypes: readonly KnownType[] = [
-  { is: (name, schema) => /image$/i.test(name) && isText(schema), values: images },
+  { matches: (name, schema) => /image$/i.test(name) && isText(schema), values: imageValues },
   {
-    is: (name, schema) => /^(version|tag)$|imageTag$/.test(name) && isText(schema) && schema.enum === undefined,
-    values: current => ({ ...twice((_, count) => bumped(String(current ?? '1.0.0'), count)), broken: missingTag })
+    matches: (name, schema) => /^(version|tag)$|imageTag$/.test(name) && isText(schema) && schema.enum === undefined,
+    values: current => ({ ...twoVariants((_, count) => bumpLastNumber(String(current ?? '1.0.0'), count)), broken: missingTag })
   },
   {
-    is: (_, schema) => hasProperties(schema, 'limits', 'requests'),
+    matches: (_, schema) => hasProperties(schema, 'limits', 'requests'),
     values: current =>
       JSON.stringify(current ?? '').includes('"storage"')
-        ? twice((_, count) => ({ requests: { storage: `${500 + count}Gi` } }))
-        : { good: [resources('3', '5Gi'), resources('4', '6Gi')], broken: resources('100k', '5Gi') }
+        ? twoVariants((_, count) => ({ requests: { storage: `${500 + count}Gi` } }))
+        : { working: [resources('3', '5Gi'), resources('4', '6Gi')], broken: resources('100k', '5Gi') }
   },
   {
-    is: (_, schema) => isListOf(schema, 'name', 'value', 'valueFrom'),
-    values: current => appended(current, value => ({ name: 'KABUKI', value }))
+    matches: (_, schema) => isListOf(schema, 'name', 'value', 'valueFrom'),
+    values: current => appendVariants(current, value => ({ name: 'KABUKI', value }))
   },
   {
-    is: (_, schema) => isListOf(schema, 'key', 'effect', 'tolerationSeconds'),
-    values: current => appended(current, key => ({ key, operator: 'Exists', effect: 'NoSchedule' }))
+    matches: (_, schema) => isListOf(schema, 'key', 'effect', 'tolerationSeconds'),
+    values: current => appendVariants(current, key => ({ key, operator: 'Exists', effect: 'NoSchedule' }))
   },
   {
-    is: (_, schema) => isListOf(schema, 'maxSkew', 'topologyKey'),
-    values: () => twice((_, maxSkew) => [{ maxSkew, topologyKey: hostname, whenUnsatisfiable: 'ScheduleAnyway' }])
+    matches: (_, schema) => isListOf(schema, 'maxSkew', 'topologyKey'),
+    values: () => twoVariants((_, maxSkew) => [{ maxSkew, topologyKey: hostname, whenUnsatisfiable: 'ScheduleAnyway' }])
   },
   {
-    is: (_, schema) => isListOf(schema, 'name', 'emptyDir', 'configMap'),
-    values: current => appended(current, name => ({ name, emptyDir: {} }))
+    matches: (_, schema) => isListOf(schema, 'name', 'emptyDir', 'configMap'),
+    values: current => appendVariants(current, name => ({ name, emptyDir: {} }))
   },
   {
-    is: (name, schema) => /pullSecrets$/i.test(name) && isListOf(schema, 'name'),
-    values: current => appended(current, name => ({ name }))
+    matches: (name, schema) => /pullSecrets$/i.test(name) && isListOf(schema, 'name'),
+    values: current => appendVariants(current, name => ({ name }))
   },
   {
-    is: (_, schema) => hasProperties(schema, 'nodeAffinity', 'podAntiAffinity'),
+    matches: (_, schema) => hasProperties(schema, 'nodeAffinity', 'podAntiAffinity'),
     values: () =>
-      twice(word => {
+      twoVariants(word => {
         const nodeSelectorTerms = [{ matchExpressions: [{ key: hostname, operator: 'NotIn', values: [word] }] }]
         return { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } }
       })
   },
   {
-    is: (_, schema) => hasProperties(schema, 'runAsUser', 'seLinuxOptions'),
-    values: current => twice((_, count) => ({ ...mapOf(current), runAsUser: 2_000 + count }))
+    matches: (_, schema) => hasProperties(schema, 'runAsUser', 'seLinuxOptions'),
+    values: current => twoVariants((_, count) => ({ ...mapOf(current), runAsUser: 2_000 + count }))
   },
   {
-    is: (_, schema) => hasProperties(schema, 'httpGet', 'tcpSocket', 'periodSeconds'),
-    values: current => twice((_, count) => ({ ...mapOf(current ?? { exec: { command: ['true'] } }), timeoutSeconds: 20 + count }))
+    matches: (_, schema) => hasProperties(schema, 'httpGet', 'tcpSocket', 'periodSeconds'),
+    values: current => twoVariants((_, count) => ({ ...mapOf(current ?? { exec: { command: ['true'] } }), timeoutSeconds: 20 + count }))
   },
   {
-    is: (name, schema) => /nodeSelector$/i.test(name) && isTextMap(schema),
-    values: () => ({ good: [linux], broken: { [hostname]: missingTag } })
+    matches: (name, schema) => /nodeSelector$/i.test(name) && isTextMap(schema),
+    values: () => ({ working: [linux], broken: { [hostname]: missingTag } })
   },
   {
-    is: (name, schema) => /(labels|annotations)$/i.test(name) && name !== 'matchLabels' && isTextMap(schema),
-    values: current => twice(word => ({ ...mapOf(current), 'example.com/kabuki': word }))
+    matches: (name, schema) => /(labels|annotations)$/i.test(name) && name !== 'matchLabels' && isTextMap(schema),
+    values: current => twoVariants(word => ({ ...mapOf(current), 'example.com/kabuki': word }))
   },
-  { is: (name, schema) => /pullPolicy$/i.test(name) && isText(schema), values: () => ({ good: ['Always', 'IfNotPresent'] }) },
-  { is: (name, schema) => /^storageClass(Name)?$/.test(name) && isText(schema), values: () => ({ good: ['standard'] }) },
-  { is: (name, schema) => /^serviceAccount(Name)?$/.test(name) && isText(schema), values: () => ({ good: ['default'] }) },
-  { is: (name, schema) => name === 'priorityClassName' && isText(schema), values: () => ({ good: ['system-cluster-critical'] }) },
+  { matches: (name, schema) => /pullPolicy$/i.test(name) && isText(schema), values: () => ({ working: ['Always', 'IfNotPresent'] }) },
+  { matches: (name, schema) => /^storageClass(Name)?$/.test(name) && isText(schema), values: () => ({ working: ['standard'] }) },
+  { matches: (name, schema) => /^serviceAccount(Name)?$/.test(name) && isText(schema), values: () => ({ working: ['default'] }) },
+  { matches: (name, schema) => name === 'priorityClassName' && isText(schema), values: () => ({ working: ['system-cluster-critical'] }) },
   {
-    is: (name, schema) => /serviceType$/i.test(name) && isText(schema) && schema.enum === undefined,
-    values: () => ({ good: ['NodePort', 'ClusterIP'] })
+    matches: (name, schema) => /serviceType$/i.test(name) && isText(schema) && schema.enum === undefined,
+    values: () => ({ working: ['NodePort', 'ClusterIP'] })
   },
   {
-    is: (name, schema) =>
+    matches: (name, schema) =>
       /(storage|size|memory|cpu|capacity)$/i.test(name) && (isText(schema) || schema.pattern?.includes('KMGTPE') === true),
-    values: current => twice((_, count) => (current === undefined ? `${count}Gi` : bumped(String(current), count)))
+    values: current => twoVariants((_, count) => (current === undefined ? `${count}Gi` : bumpLastNumber(String(current), count)))
   }
 ]
 
 /** Returns the values to try if the field has a known Kubernetes type. `current` is the sample's value, or the schema's default. */
 export const knownValuesOf = (name: string, schema: FieldSchema, current: unknown): KnownValues | undefined =>
-  knownTypes.find(type => type.is(name, schema))?.values(current)
+  knownTypes.find(type => type.matches(name, schema))?.values(current)
 
 /**
  * Large Kubernetes types, recognized by the properties in `has`. Operators copy these as a whole, so it is enough to
@@ -136,9 +139,9 @@ const embeddedTypes: readonly { readonly has: readonly string[]; readonly tried:
   { has: ['mountPath', 'subPathExpr'], tried: [] }
 ]
 
-export const triedProperties = (schema: FieldSchema): readonly string[] =>
+export const propertiesToEdit = (schema: FieldSchema): readonly string[] =>
   embeddedTypes.find(({ has }) => hasProperties(schema, ...has))?.tried.filter(name => hasProperties(schema, name)) ??
   Object.keys(schema.properties ?? {})
 
 /** Recognizes the schema of a container. A container needs an image, although its schema does not mark the field as required. */
-export const isContainer = (schema: FieldSchema): boolean => hasProperties(schema, 'name', 'image', 'terminationMessagePath')
+export const isContainerSchema = (schema: FieldSchema): boolean => hasProperties(schema, 'name', 'image', 'terminationMessagePath')

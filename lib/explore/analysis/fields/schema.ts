@@ -19,30 +19,32 @@ export interface FieldSchema {
   readonly 'x-kubernetes-int-or-string'?: boolean
 }
 
-export type Path = readonly (string | number)[]
+export type FieldPath = readonly (string | number)[]
 
-export const pathText = (path: Path): string => path.map(part => (typeof part === 'number' ? `[${part}]` : `.${part}`)).join('')
+export const formatFieldPath = (path: FieldPath): string =>
+  path.map(segment => (typeof segment === 'number' ? `[${segment}]` : `.${segment}`)).join('')
 
-export function childOf(value: unknown, part: Path[number]): unknown {
-  if (typeof part === 'number') return Array.isArray(value) ? value[part] : undefined
-  return (isMap(value) ? getOwn(value, part) : undefined) ?? undefined
+export function childOf(value: unknown, segment: FieldPath[number]): unknown {
+  if (typeof segment === 'number') return Array.isArray(value) ? value[segment] : undefined
+  return (isMap(value) ? getOwn(value, segment) : undefined) ?? undefined
 }
 
-export const schemaOf = (schema: FieldSchema | undefined, part: Path[number]): FieldSchema | undefined =>
-  typeof part === 'number' ? schema?.items : getOwn(schema?.properties, part)
+export const childSchemaOf = (schema: FieldSchema | undefined, segment: FieldPath[number]): FieldSchema | undefined =>
+  typeof segment === 'number' ? schema?.items : getOwn(schema?.properties, segment)
 
 export const hasProperties = ({ properties }: FieldSchema, ...names: readonly string[]): boolean =>
   names.every(name => getOwn(properties, name) !== undefined)
 
 /** Returns a copy with the value at the path, or without the field if the value is undefined. `create` supplies missing parents. */
-export function withValue<T>(object: T, path: Path, value: unknown, create: (path: Path) => unknown = () => ({})): T {
+export function withValue<T>(object: T, path: FieldPath, value: unknown, create: (path: FieldPath) => unknown = () => ({})): T {
   const put = (parent: unknown, depth: number): unknown => {
-    const part = path[depth]
-    if (part === undefined) return value
-    const holder = parent ?? create(path.slice(0, depth))
-    const child = put(childOf(holder, part), depth + 1)
-    if (typeof part === 'number') return (Array.isArray(holder) ? holder : []).toSpliced(part, 1, ...(child === undefined ? [] : [child]))
-    return Object.fromEntries(Object.entries({ ...(holder as object), [part]: child }).filter(([, one]) => one !== undefined))
+    const segment = path[depth]
+    if (segment === undefined) return value
+    const container = parent ?? create(path.slice(0, depth))
+    const child = put(childOf(container, segment), depth + 1)
+    if (typeof segment === 'number')
+      return (Array.isArray(container) ? container : []).toSpliced(segment, 1, ...(child === undefined ? [] : [child]))
+    return Object.fromEntries(Object.entries({ ...(container as object), [segment]: child }).filter(([, entry]) => entry !== undefined))
   }
   return put(object, 0) as T
 }

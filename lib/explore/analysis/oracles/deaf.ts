@@ -1,25 +1,27 @@
 // Detects an operator that stops watching after a watch error: it drops a watch, or ignores a step that it acts on in the reference.
 
 import type { Oracle, Symptom } from '../oracle.js'
-import { state } from './state.js'
+import { stateOracle } from './state.js'
 
-export const deaf: Oracle = context => {
-  const { fault, step, phase, isStepOfFault, isAfterUnseen, expected } = context
+export const lostWatchOracle: Oracle = context => {
+  const { fault, step, phase, isFaultStep, isAfterUnseen, expected } = context
   if (fault === 'silent')
-    return state(context).some(({ excuse }) => excuse === undefined) && (step.unwatched ?? []).length > 0
-      ? [waiting(step.unwatched ?? [])]
+    return stateOracle(context).some(({ excuse: noteReason }) => noteReason === undefined) && (step.unwatched ?? []).length > 0
+      ? [silentWatchSymptom(step.unwatched ?? [])]
       : []
   if (fault !== 'break' && fault !== 'gap' && fault !== 'late') return []
-  const lost = step.unwatched ?? []
+  const lostWatches = step.unwatched ?? []
   // If the fault withheld this step's events, the operator may be inactive even though its watches still work.
-  const wasTold = fault === 'break' || !(isStepOfFault || isAfterUnseen)
-  const isSilent = wasTold && phase.requests.length === 0 && expected.samples.every(one => one.step.requests.some(({ changed }) => changed))
-  if ((lost.length === 0 && !isSilent) || state(context).every(({ excuse }) => excuse !== undefined)) return []
-  const line = lost.length > 0 ? `it no longer watches ${lost.join(', ')}` : `it writes nothing in step ${step.name}`
+  const wasNotified = fault === 'break' || !(isFaultStep || isAfterUnseen)
+  const hasIgnoredStep =
+    wasNotified && phase.requests.length === 0 && expected.samples.every(sample => sample.step.requests.some(({ changed }) => changed))
+  if ((lostWatches.length === 0 && !hasIgnoredStep) || stateOracle(context).every(({ excuse: noteReason }) => noteReason !== undefined))
+    return []
+  const line = lostWatches.length > 0 ? `it no longer watches ${lostWatches.join(', ')}` : `it writes nothing in step ${step.name}`
   return [{ oracle: 'deaf', id: 'deaf', rank: 'deaf', title: 'The operator stops watching after a watch error', line, mayHeal: true }]
 }
 
-function waiting(resources: readonly string[]): Symptom {
+function silentWatchSymptom(resources: readonly string[]): Symptom {
   const line = `after an hour it still waits for events of ${resources.join(', ')}`
   return {
     oracle: 'deaf',

@@ -3,27 +3,33 @@
 
 import { isMissing } from '../differences.js'
 import type { Oracle } from '../oracle.js'
-import { resourceOf } from '../requests.js'
+import { qualifiedResourceOf } from '../requests.js'
 import { isBenign } from './benign.js'
 
-export const drift: Oracle = context => {
-  const { reading, step, isStepOfFault, differences } = context
-  const child = reading.run.plan?.child
-  if (child === undefined || !isStepOfFault) return []
+export const driftOracle: Oracle = context => {
+  const { normalized, step, isFaultStep, differences } = context
+  const child = normalized.run.plan?.child
+  if (child === undefined || !isFaultStep) return []
   const isDeleted = child.how === 'delete'
-  const end = ` ${child.namespace && `${child.namespace}/`}${child.name}`
-  const isLeft = (one: (typeof differences)[number]): boolean =>
-    one.key.endsWith(end) && (isDeleted ? isMissing(one) : one.path === `.${child.path?.join('.')}`)
-  const left = differences.find(one => isLeft(one) && !isBenign(context, one))
-  if (left === undefined) return []
-  const made = reading.run.steps.flatMap(({ requests }) => requests).filter(({ changes }) => changes.some(({ type }) => type === 'created'))
-  const watchesChildren = made.some(request => step.watched.includes(resourceOf(request)))
-  const knowsHow = step.restart?.changes.some(
-    ({ revision, object }) => reading.writerOf(revision) && reading.names.key(object) === left.key
+  const keySuffix = ` ${child.namespace && `${child.namespace}/`}${child.name}`
+  const isUnrestored = (difference: (typeof differences)[number]): boolean =>
+    difference.key.endsWith(keySuffix) && (isDeleted ? isMissing(difference) : difference.path === `.${child.path?.join('.')}`)
+  const unrestored = differences.find(difference => isUnrestored(difference) && !isBenign(context, difference))
+  if (unrestored === undefined) return []
+  const creations = normalized.run.steps
+    .flatMap(({ requests }) => requests)
+    .filter(({ changes }) => changes.some(({ type }) => type === 'created'))
+  const watchesChildren = creations.some(request => step.watched.includes(qualifiedResourceOf(request)))
+  const isRestoredByRestart = step.restart?.changes.some(
+    ({ revision, object }) => normalized.requestAtRevision(revision) && normalized.names.key(object) === unrestored.key
   )
-  const isMeant = watchesChildren && knowsHow === true
+  const isRestoreIntended = watchesChildren && isRestoredByRestart === true
   const title = `The operator does not restore a child that someone else ${isDeleted ? 'deleted' : 'edited'}`
-  const line = `${left.key} is not ${isDeleted ? 'recreated' : `reverted at ${left.path}`}`
-  const excuse = isMeant ? undefined : 'This may be intended: it does not watch its children, or a restart does not restore it either.'
-  return [{ oracle: 'state', id: isDeleted ? 'not-restored' : 'not-reverted', rank: 'deaf', title, line, mayHeal: true, excuse }]
+  const line = `${unrestored.key} is not ${isDeleted ? 'recreated' : `reverted at ${unrestored.path}`}`
+  const noteReason = isRestoreIntended
+    ? undefined
+    : 'This may be intended: it does not watch its children, or a restart does not restore it either.'
+  return [
+    { oracle: 'state', id: isDeleted ? 'not-restored' : 'not-reverted', rank: 'deaf', title, line, mayHeal: true, excuse: noteReason }
+  ]
 }

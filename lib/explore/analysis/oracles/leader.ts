@@ -2,8 +2,8 @@
 
 import type { Oracle } from '../oracle.js'
 
-export const leader: Oracle = ({ reading, step, phase }) => {
-  const { deposed, fired, steps } = reading.run
+export const deposedLeaderOracle: Oracle = ({ normalized, step, phase }) => {
+  const { deposed, fired, steps } = normalized.run
   if (deposed === undefined || steps.indexOf(step) < steps.findIndex(({ name }) => name === fired?.step)) return []
   const writes = phase.requests.filter(
     ({ user, verb, resource, revision = Number.POSITIVE_INFINITY }) =>
@@ -13,11 +13,13 @@ export const leader: Oracle = ({ reading, step, phase }) => {
       !/^(leases|events)$/.test(resource)
   )
   // A no-op write has no revision, so only its timestamp shows whether it was sent before the lease was lost.
-  const lostAtMs = reading.run.history.findLast(({ revision = Number.POSITIVE_INFINITY }) => revision <= deposed.revision)?.atMs ?? 0
-  const late = writes.filter(({ atMs, tookMs }) => atMs - tookMs >= lostAtMs)
-  const write = late.find(({ changed }) => changed) ?? late[0]
+  const lostAtMs = normalized.run.history.findLast(({ revision = Number.POSITIVE_INFINITY }) => revision <= deposed.revision)?.atMs ?? 0
+  const lateWrites = writes.filter(({ atMs, tookMs }) => atMs - tookMs >= lostAtMs)
+  const write = lateWrites.find(({ changed }) => changed) ?? lateWrites[0]
   if (write === undefined) return []
   const title = 'The operator keeps writing after it loses leadership'
-  const line = `writes by the former leader: ${late.length}`
-  return [{ oracle: 'leader', id: 'two-leaders', rank: 'process', title, line, mayHeal: false, harm: () => reading.textOf(write) }]
+  const line = `writes by the former leader: ${lateWrites.length}`
+  return [
+    { oracle: 'leader', id: 'two-leaders', rank: 'process', title, line, mayHeal: false, harm: () => normalized.formatRequest(write) }
+  ]
 }

@@ -1,55 +1,64 @@
 // Checks masked values within their own run instead of against the reference: a password must stay the same, and its copies must match it.
 
-import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
-import type { State } from '../state.js'
+import { type Oracle, type StepContext, type Symptom, symptomId } from '../oracle.js'
+import type { NormalizedState } from '../state.js'
 
 /** Shorter values are not checked, because they are too often equal by chance. */
 const lengthMin = 8
 
-interface Place {
+interface FieldLocation {
   readonly key: string
   readonly path: string
 }
 
-export const masked: Oracle = context => {
-  const { reference, reading, phase, fault, unseen } = context
-  if (fault === undefined || fault === 'drift' || unseen !== undefined) return []
-  const state = reading.state(phase)
-  const places = [...state].flatMap(([key, { objects, fields }]) =>
+export const maskedValuesOracle: Oracle = context => {
+  const { reference, normalized, phase, fault, unseenStep } = context
+  if (fault === undefined || fault === 'drift' || unseenStep !== undefined) return []
+  const state = normalized.state(phase)
+  const locations = [...state].flatMap(([key, { objects, fields }]) =>
     [...fields]
-      .filter(([path, value]) => objects.length === 1 && value.length >= lengthMin && reference.anyValue.has(`${key} ${path}`))
+      .filter(([path, value]) => objects.length === 1 && value.length >= lengthMin && reference.maskedFields.has(`${key} ${path}`))
       // Skip fields that the operator writes at startup, such as a webhook certificate. Each new process may replace them.
       .filter(([path]) => !reference.steps.values().next().value?.samples[0].state.get(key)?.fields.has(path))
-      .map(([path]): Place => ({ key, path }))
+      .map(([path]): FieldLocation => ({ key, path }))
   )
-  return [...places.flatMap(place => changed(context, place)), ...places.flatMap(place => apart(context, place, places))]
+  return [
+    ...locations.flatMap(location => checkUnchanged(context, location)),
+    ...locations.flatMap(location => checkCopiesMatch(context, location, locations))
+  ]
 }
 
-const valueAt = (state: State | undefined, { key, path }: Place): string | undefined => state?.get(key)?.fields.get(path)
+const valueAt = (state: NormalizedState | undefined, { key, path }: FieldLocation): string | undefined => state?.get(key)?.fields.get(path)
 
-function changed({ reading, step, phase, expected }: StepContext, place: Place): Symptom[] {
+function checkUnchanged({ normalized, step, phase, expected }: StepContext, location: FieldLocation): Symptom[] {
   // Recreated objects are skipped here, because the oracle in `counts.ts` reports them.
-  const isNew = reading
+  const isNew = normalized
     .state(phase)
-    .get(place.key)
-    ?.objects.some(object => reading.lifeOf(object)?.born?.phase === phase)
-  if (isNew || /^\.(status|metadata)\./.test(place.path)) return []
-  const isKept =
-    phase !== step || expected.samples.every(one => valueAt(one.reading.stateBefore(one.step), place) === valueAt(one.state, place))
-  const was = valueAt(phase === step ? reading.stateBefore(step) : reading.state(step), place)
-  if (!isKept || was === undefined || was === valueAt(reading.state(phase), place)) return []
-  const title = `${place.key} gets a new value for ${place.path}`
-  return [{ oracle: 'state', id: idOf('renewed', place.key, place.path), rank: 'field', title, line: title, mayHeal: false }]
+    .get(location.key)
+    ?.objects.some(object => normalized.lifetimeOf(object)?.born?.phase === phase)
+  if (isNew || /^\.(status|metadata)\./.test(location.path)) return []
+  const mustStayEqual =
+    phase !== step ||
+    expected.samples.every(sample => valueAt(sample.normalized.stateBefore(sample.step), location) === valueAt(sample.state, location))
+  const previous = valueAt(phase === step ? normalized.stateBefore(step) : normalized.state(step), location)
+  if (!mustStayEqual || previous === undefined || previous === valueAt(normalized.state(phase), location)) return []
+  const title = `${location.key} gets a new value for ${location.path}`
+  return [{ oracle: 'state', id: symptomId('renewed', location.key, location.path), rank: 'field', title, line: title, mayHeal: false }]
 }
 
-function apart({ reading, phase, expected }: StepContext, source: Place, places: readonly Place[]): Symptom[] {
+function checkCopiesMatch(
+  { normalized, phase, expected }: StepContext,
+  source: FieldLocation,
+  locations: readonly FieldLocation[]
+): Symptom[] {
   // Skip labels and annotations, which may identify the process or the reconcile that wrote them.
   if (source.path.startsWith('.metadata.')) return []
-  const has = (state: State, copy: Place): boolean => valueAt(state, copy)?.includes(valueAt(state, source) ?? '\0') === true
-  return places
-    .filter(copy => !has(reading.state(phase), copy) && expected.samples.every(({ state }) => has(state, copy)))
+  const containsSource = (state: NormalizedState, copy: FieldLocation): boolean =>
+    valueAt(state, copy)?.includes(valueAt(state, source) ?? '\0') === true
+  return locations
+    .filter(copy => !containsSource(normalized.state(phase), copy) && expected.samples.every(({ state }) => containsSource(state, copy)))
     .map(copy => {
       const title = `${copy.key} ${copy.path} does not match ${source.key} ${source.path}`
-      return { oracle: 'state', id: idOf('mismatch', copy.key, copy.path), rank: 'field', title, line: title, mayHeal: true }
+      return { oracle: 'state', id: symptomId('mismatch', copy.key, copy.path), rank: 'field', title, line: title, mayHeal: true }
     })
 }

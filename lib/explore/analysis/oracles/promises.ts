@@ -1,18 +1,19 @@
 // Reports the user's `always` and `eventually` invariants that were violated.
 
-import { idOf, type Oracle } from '../oracle.js'
-import type { Run } from '../run.js'
+import { type Oracle, symptomId } from '../oracle.js'
+import type { RecordedRun } from '../run.js'
 
-export const promises: Oracle = ({ reference, reading: { run, names }, step, phase, fault }) => {
+export const invariantsOracle: Oracle = ({ reference, normalized: { run, names }, step, phase, fault }) => {
   if (phase !== step && fault !== 'upgrade') return []
-  const breaks = (other: Run, promise: string): boolean => other.broken.some(({ guarantee }) => guarantee === promise)
+  const violates = (other: RecordedRun, invariant: string): boolean => other.broken.some(({ guarantee }) => guarantee === invariant)
   // A violation that occurs in every reference run is reported for those runs only, so that it does not hide the effects of a fault.
-  const isNews = (promise: string): boolean => run.plan === undefined || !reference.runs.every(other => breaks(other, promise))
+  const isNewViolation = (invariant: string): boolean =>
+    run.plan === undefined || !reference.runs.every(other => violates(other, invariant))
   return run.broken
-    .filter(one => one.step === step.name && isNews(one.guarantee))
+    .filter(violation => violation.step === step.name && isNewViolation(violation.guarantee))
     .map(({ guarantee, excerpt }) => ({
       oracle: 'promise',
-      id: idOf('broken', guarantee.toLowerCase()),
+      id: symptomId('broken', guarantee.toLowerCase()),
       rank: 'promise',
       title: `Invariant violated: ${guarantee}`,
       line: names.withoutSecrets(excerpt).replaceAll('\n', ', '),

@@ -5,60 +5,63 @@
 
 import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
-import { addTo } from '../../../runtime/std/index.js'
-import { didIt } from '../harm.js'
-import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
-import type { Change } from '../run.js'
+import { addToMultimap } from '../../../runtime/std/index.js'
+import { describeWrite } from '../harm.js'
+import { type Oracle, type StepContext, type Symptom, symptomId } from '../oracle.js'
+import type { StoreChange } from '../run.js'
 
 const dayMs = 86_400_000
 /** The writes allowed per object and day. This leaves room for controller-runtime, which resyncs two or three times a day. */
 const dailyWritesMax = 10
-const heartbeat = 'Only the status changes. That costs a write each time, but harms nothing.'
+const statusOnlyReason = 'Only the status changes. That costs a write each time, but harms nothing.'
 
-export const atRest: Oracle = context => {
-  const since = context.reading.run.fired?.revision ?? 0
-  const changes = context.phase.changes.filter(({ revision, object }) => revision > since && !isOfJob(object))
-  return [...loops(context, changes), ...losses(context, changes, since)]
+export const idleActivityOracle: Oracle = context => {
+  const faultRevision = context.normalized.run.fired?.revision ?? 0
+  const changes = context.phase.changes.filter(({ revision, object }) => revision > faultRevision && !belongsToJob(object))
+  return [...findWriteLoops(context, changes), ...findDeletions(context, changes, faultRevision)]
 }
 
 /** Jobs and their pods are ignored, because they are meant to be short-lived. */
-const isOfJob = ({ kind, metadata }: ApiObject): boolean =>
+const belongsToJob = ({ kind, metadata }: ApiObject): boolean =>
   kind === 'Job' || (metadata.ownerReferences ?? []).some(owner => owner.kind === 'Job')
 
-function loops({ reading, phase }: StepContext, changes: readonly Change[]): Symptom[] {
+function findWriteLoops({ normalized, phase }: StepContext, changes: readonly StoreChange[]): Symptom[] {
   const writes = new Map<string, HistoryEntry[]>()
   for (const { object, revision } of changes) {
-    const [life, write] = [reading.lifeOf(object), reading.writerOf(revision)]
-    if (life !== undefined && write !== undefined) addTo(writes, life.key, write)
+    const [lifetime, write] = [normalized.lifetimeOf(object), normalized.requestAtRevision(revision)]
+    if (lifetime !== undefined && write !== undefined) addToMultimap(writes, lifetime.key, write)
   }
   const allowed = dailyWritesMax * Math.max(1, Math.round(phase.ms / dayMs))
-  return [...writes].flatMap(([key, all]): Symptom[] => {
-    if (all.length <= allowed) return []
-    const others = all.filter(({ subresource }) => subresource !== 'status')
-    const excuse = others.length > allowed ? undefined : heartbeat
-    const title = `${excuse === undefined ? key : `The status of ${key}`} is written in a loop while nothing changes`
-    const line = `${key} is written ${all.length} times in ${Math.ceil(phase.ms / 60_000)} minutes`
-    const harm = () => didIt(reading, excuse === undefined ? others[0] : all[0])
-    return [{ oracle: 'rest', id: idOf('loop', key), rank: 'rest', title, line, mayHeal: false, excuse, harm }]
+  return [...writes].flatMap(([key, objectWrites]): Symptom[] => {
+    if (objectWrites.length <= allowed) return []
+    const nonStatusWrites = objectWrites.filter(({ subresource }) => subresource !== 'status')
+    const noteReason = nonStatusWrites.length > allowed ? undefined : statusOnlyReason
+    const title = `${noteReason === undefined ? key : `The status of ${key}`} is written in a loop while nothing changes`
+    const line = `${key} is written ${objectWrites.length} times in ${Math.ceil(phase.ms / 60_000)} minutes`
+    const describeCause = () => describeWrite(normalized, noteReason === undefined ? nonStatusWrites[0] : objectWrites[0])
+    return [
+      { oracle: 'rest', id: symptomId('loop', key), rank: 'rest', title, line, mayHeal: false, excuse: noteReason, harm: describeCause }
+    ]
   })
 }
 
-function losses({ reading, phase }: StepContext, changes: readonly Change[], since: number): Symptom[] {
-  const earlier = reading.run.steps.flatMap(step => step.changes).filter(({ revision }) => revision <= since)
+function findDeletions({ normalized, phase }: StepContext, changes: readonly StoreChange[], faultRevision: number): Symptom[] {
+  const earlier = normalized.run.steps.flatMap(step => step.changes).filter(({ revision }) => revision <= faultRevision)
   return changes.flatMap(({ type, object }): Symptom[] => {
-    const life = reading.lifeOf(object)
-    if (type !== 'deleted' || life === undefined || (life.born?.revision ?? 0) > since) return []
+    const lifetime = normalized.lifetimeOf(object)
+    if (type !== 'deleted' || lifetime === undefined || (lifetime.born?.revision ?? 0) > faultRevision) return []
     const before = earlier.findLast(change => change.object.metadata.uid === object.metadata.uid)?.object
     if (
-      life.kind === 'Pod' &&
+      lifetime.kind === 'Pod' &&
       ['Succeeded', 'Failed'].includes((before as { status?: { phase?: string } } | undefined)?.status?.phase ?? '')
     )
       return []
-    const what = !reading.state(phase).has(life.key) ? 'disappears' : life.kind === 'Pod' ? 'restarts' : 'is recreated'
-    const title = `${life.key} ${what} while nothing changes`
+    const outcome = !normalized.state(phase).has(lifetime.key) ? 'disappears' : lifetime.kind === 'Pod' ? 'restarts' : 'is recreated'
+    const title = `${lifetime.key} ${outcome} while nothing changes`
     // If Kubernetes deleted the object, the cause is an earlier write by the operator, such as a change to the pod template.
-    const harm = () => didIt(reading, life.deletion ?? changes.map(({ revision }) => reading.writerOf(revision)).find(Boolean))
-    const rank = life.deletion === undefined ? 'dependent' : 'object'
-    return [{ oracle: 'rest', id: idOf('lost-at-rest', life.key), rank, title, line: title, mayHeal: false, harm }]
+    const describeCause = () =>
+      describeWrite(normalized, lifetime.deletion ?? changes.map(({ revision }) => normalized.requestAtRevision(revision)).find(Boolean))
+    const rank = lifetime.deletion === undefined ? 'dependent' : 'object'
+    return [{ oracle: 'rest', id: symptomId('lost-at-rest', lifetime.key), rank, title, line: title, mayHeal: false, harm: describeCause }]
   })
 }

@@ -2,7 +2,7 @@
 
 import { appliedSteps, type Planner } from './draft.js'
 
-const ways = [
+const watchEndings = [
   {
     how: 'reset',
     text: "the operator's watch connections are reset",
@@ -17,13 +17,13 @@ const ways = [
   }
 ] as const
 
-export const brokenWatches: Planner = outline =>
+export const planBrokenWatches: Planner = outline =>
   appliedSteps(outline)
     .filter(({ role, applied }) => role !== 'again' && applied.length > 0)
-    .flatMap(({ name: step }, at) =>
+    .flatMap(({ name: step }, index) =>
       // Try every ending in the first step, and only two in later steps. The handling of a broken watch hardly depends
       // on the step, but the point where the watch resumes does.
-      ways
-        .filter(({ how }) => at === 0 || how === 'end' || how === 'silence')
-        .map(way => ({ ...way, kind: 'break', step, words: [way.how], rank: at === 0 ? 1 : 3 }))
+      watchEndings
+        .filter(({ how }) => index === 0 || how === 'end' || how === 'silence')
+        .map(ending => ({ ...ending, kind: 'break', step, idParts: [ending.how], rank: index === 0 ? 1 : 3 }))
     )

@@ -1,13 +1,14 @@
 // `conflict` plans let someone else change an object just before the operator writes it. They find conflicts that are dropped or retried
 // wrongly. A write without a resource version cannot conflict, so it gets no plan.
 
-import { writeKey } from '../outline.js'
+import { requestKey } from '../outline.js'
 import { type Planner, plannedWrites } from './draft.js'
 
-export const conflicts: Planner = outline =>
+export const planConflicts: Planner = outline =>
   plannedWrites(outline)
     .filter(
-      ({ step, write, isRoutine }) => !isRoutine && outline.steps.some(one => one.name === step && one.versioned.includes(writeKey(write)))
+      ({ step, write, isRoutine }) =>
+        !isRoutine && outline.steps.some(candidate => candidate.name === step && candidate.versioned.includes(requestKey(write)))
     )
     .map(({ phrase, isRoutine: _, ...planned }) => ({
       ...planned,

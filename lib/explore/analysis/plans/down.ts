@@ -1,26 +1,26 @@
 // `down` plans stop the operator during a step. They find work that only an event triggers.
 
-import { appliedSteps, type Draft, missableSteps, type Planner } from './draft.js'
+import { appliedSteps, missableSteps, type PlanDraft, type Planner } from './draft.js'
 
 const why = 'An operator is down during every upgrade and while its node is drained.'
 
-export const downs: Planner = outline => [
+export const planDowntime: Planner = outline => [
   ...missableSteps(outline).map(
-    ([{ name: step }, next]): Draft => ({
+    ([{ name: step }, next]): PlanDraft => ({
       kind: 'down',
       step,
       skips: true,
-      words: ['and', next.name],
+      idParts: ['and', next.name],
       rank: 1,
       text: `the operator is down during this step and ${next.name}`,
       why
     })
   ),
   ...appliedSteps(outline).map(
-    ({ name: step, role }): Draft => ({
+    ({ name: step, role }): PlanDraft => ({
       kind: 'down',
       step,
-      words: [],
+      idParts: [],
       rank: role === 'again' ? 3 : 1,
       text: 'the operator is down during this step',
       why

@@ -1,16 +1,16 @@
 // `gap` plans make a watch miss events and end with 410, forcing a relist. They find code that must see every event, especially deletions.
 
-import { appliedSteps, type Draft, missableSteps, type Planner, watchesOf } from './draft.js'
+import { appliedSteps, missableSteps, type PlanDraft, type Planner, watchTargetsOf } from './draft.js'
 
 const why = 'A watch that was cut off for a few minutes cannot resume, since etcd has compacted what it missed.'
 
-export const gaps: Planner = outline => [
+export const planWatchGaps: Planner = outline => [
   ...missableSteps(outline).map(
-    ([{ name: step }, next]): Draft => ({
+    ([{ name: step }, next]): PlanDraft => ({
       kind: 'gap',
       step,
       skips: true,
-      words: ['and', next.name],
+      idParts: ['and', next.name],
       rank: 1,
       text: `the operator's watches miss this step and ${next.name}, then end with 410 Gone`,
       why
@@ -20,12 +20,12 @@ export const gaps: Planner = outline => [
     const { name, role, changed, deleted, applied } = step
     // A relist delivers missed creations and updates just as a delayed watch does, and `late` plans cover those.
     const resources = changed.filter(resource => deleted.includes(resource) || (applied.includes(resource) && role !== 'again'))
-    return watchesOf(step, resources).map(
-      ({ resource, words, phrase }): Draft => ({
+    return watchTargetsOf(step, resources).map(
+      ({ resource, idParts, phrase }): PlanDraft => ({
         kind: 'gap',
         step: name,
         resource,
-        words,
+        idParts,
         rank: applied.includes(resource) && !deleted.includes(resource) ? 2 : 1,
         text: `${phrase} misses this step, then ends with 410 Gone`,
         why

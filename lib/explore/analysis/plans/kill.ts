@@ -2,7 +2,7 @@
 
 import { type Planner, plannedWrites } from './draft.js'
 
-export const kills: Planner = outline =>
+export const planKills: Planner = outline =>
   plannedWrites(outline).map(({ phrase, isRoutine, ...planned }) => ({
     ...planned,
     kind: 'kill',

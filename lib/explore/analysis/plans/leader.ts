@@ -3,14 +3,14 @@
 import { appliedSteps, type Planner } from './draft.js'
 
 /** One plan is enough, since what a process does about a lost lease does not depend on the step. */
-export const secondLeaders: Planner = outline =>
+export const planLeaderTakeover: Planner = outline =>
   appliedSteps(outline)
-    .filter(({ writes }) => outline.isElected && writes.length > 0)
+    .filter(({ writes }) => outline.usesLeaderElection && writes.length > 0)
     .slice(0, 1)
     .map(({ name: step }) => ({
       kind: 'leader',
       step,
-      words: [],
+      idParts: [],
       rank: 1,
       text: 'the operator cannot renew its lease, and a second process takes it before this step',
       why: 'Lease renewals can fail or time out until the lease expires, and then a standby takes over.'

@@ -1,10 +1,10 @@
 // `lose-late` plans drop the response to a write while the watch of its kind lags. The operator then sees the write in
 // neither the response nor its cache. These plans find operators that track only the writes that were acknowledged.
 
-import { type Draft, type Planner, plannedWrites } from './draft.js'
+import { type PlanDraft, type Planner, plannedWrites } from './draft.js'
 
-export const lostAndLate: Planner = outline =>
-  plannedWrites(outline).flatMap(({ phrase, isRoutine: _, ...planned }): Draft[] => {
+export const planLostResponsesWithLateWatch: Planner = outline =>
+  plannedWrites(outline).flatMap(({ phrase, isRoutine: _, ...planned }): PlanDraft[] => {
     const { verb, name, nth } = planned.write
     const [resource = ''] = planned.write.resource.split('/')
     const isGenerated = verb === 'create' && name.includes('*')

@@ -2,7 +2,7 @@
 
 import { type Planner, plannedWrites } from './draft.js'
 
-export const lostAnswers: Planner = outline =>
+export const planLostResponses: Planner = outline =>
   plannedWrites(outline).map(({ phrase, isRoutine, ...planned }) => ({
     ...planned,
     kind: 'lose',

@@ -4,20 +4,20 @@
 
 import type { StepOutline } from '../outline.js'
 import { shortResource } from '../requests.js'
-import { appliedSteps, type Draft, type Planner, waking } from './draft.js'
+import { appliedSteps, type PlanDraft, type Planner, withCatchUpDuringWrite } from './draft.js'
 
 /** A stale list goes back at most this many steps that changed its kind. */
 const stepsBackMax = 2
 
-export const oldLists: Planner = outline => {
+export const planStaleLists: Planner = outline => {
   const steps = appliedSteps(outline)
-  return steps.flatMap((step, at) =>
+  return steps.flatMap((step, index) =>
     step.changed
       .filter(resource => step.listedAtAnyVersion.includes(resource))
       .flatMap(resource => {
         if (!step.applied.includes(resource)) return step.role === 'user' ? [draftOf(step, resource, step, 'before', 3)] : []
-        const earlier = steps.slice(0, at + 1).filter(({ applied }) => applied.includes(resource))
-        return earlier.slice(-stepsBackMax).flatMap(then => viewsOf(step, resource, then))
+        const earlier = steps.slice(0, index + 1).filter(({ applied }) => applied.includes(resource))
+        return earlier.slice(-stepsBackMax).flatMap(pastStep => staleListDrafts(step, resource, pastStep))
       })
   )
 }
@@ -26,28 +26,28 @@ export const oldLists: Planner = outline => {
  * Returns the plans for a resource that the steps write. They show the operator an old spec or an old deletion, since
  * those cause the damage.
  */
-function viewsOf(step: StepOutline, resource: string, then: StepOutline): Draft[] {
-  const before = draftOf(step, resource, then, 'before', then === step && step.role === 'user' ? 1 : 2)
+function staleListDrafts(step: StepOutline, resource: string, pastStep: StepOutline): PlanDraft[] {
+  const before = draftOf(step, resource, pastStep, 'before', pastStep === step && step.role === 'user' ? 1 : 2)
   // Without a finalizer the object disappears at once, so the list right after the deletion equals the list before the next step.
-  if (then.role === 'delete' && !then.waitsForFinalizer) return [before]
-  const applied = draftOf(step, resource, then, 'applied', then.role === 'delete' ? 1 : 3)
-  return [applied, ...(then.role === 'delete' ? [waking(applied)] : []), before]
+  if (pastStep.role === 'delete' && !pastStep.waitsForFinalizer) return [before]
+  const applied = draftOf(step, resource, pastStep, 'applied', pastStep.role === 'delete' ? 1 : 3)
+  return [applied, ...(pastStep.role === 'delete' ? [withCatchUpDuringWrite(applied)] : []), before]
 }
 
 function draftOf(
   { name: step }: StepOutline,
   resource: string,
-  then: StepOutline,
+  pastStep: StepOutline,
   moment: 'before' | 'applied',
-  rank: Draft['rank']
-): Draft {
-  const when = moment === 'before' ? `before step ${then.name}` : `right after step ${then.name} was applied`
+  rank: PlanDraft['rank']
+): PlanDraft {
+  const when = moment === 'before' ? `before step ${pastStep.name}` : `right after step ${pastStep.name} was applied`
   return {
     kind: 'old-list',
     step,
     resource,
-    asOf: { step: then.name, moment },
-    words: [shortResource(resource), moment === 'before' ? 'before' : 'in', then.name],
+    asOf: { step: pastStep.name, moment },
+    idParts: [shortResource(resource), moment === 'before' ? 'before' : 'in', pastStep.name],
     rank,
     text: `the operator restarts after this step, and lists ${resource} as they were ${when}`,
     why: "A list with resourceVersion=0 may be served from an API server's stale cache."

@@ -1,22 +1,22 @@
 // `read` plans fail one get or list once. They find code that takes any error to mean that the object does not exist.
 
 import { shortResource } from '../requests.js'
-import { type Draft, type Planner, phraseOf } from './draft.js'
+import { describeRequest, type PlanDraft, type Planner } from './draft.js'
 
-export const failedReads: Planner = ({ steps }) => {
+export const planFailedReads: Planner = ({ steps }) => {
   const applied = steps.flatMap(step => step.applied)
   return steps.flatMap(({ name: step, role, reads }) =>
     reads
       // At startup every informer lists its kind with the same code, so the kinds that the steps write are enough.
       .filter(({ resource }) => role !== 'again' && (role !== 'start' || applied.includes(resource)))
       .map(
-        ({ followsWrite, ...read }): Draft => ({
+        ({ followsWrite, ...read }): PlanDraft => ({
           kind: 'read',
           step,
           write: read,
-          words: [read.verb, shortResource(read.resource), read.name || 'all', read.nth],
+          idParts: [read.verb, shortResource(read.resource), read.name || 'all', read.nth],
           rank: role === 'user' && (read.nth === 1 || followsWrite) ? 2 : 3,
-          text: `the operator gets one 500 error for ${phraseOf(read)}`,
+          text: `the operator gets one 500 error for ${describeRequest(read)}`,
           why: 'An API server fails reads while etcd elects a leader or is overloaded.'
         })
       )

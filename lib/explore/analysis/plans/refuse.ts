@@ -2,7 +2,7 @@
 
 import { type Planner, plannedWrites } from './draft.js'
 
-export const refusals: Planner = outline =>
+export const planRejectedWrites: Planner = outline =>
   plannedWrites(outline).map(({ phrase, isRoutine, ...planned }) => ({
     ...planned,
     kind: 'refuse',

@@ -2,11 +2,11 @@
 
 import { appliedSteps, type Planner } from './draft.js'
 
-export const restarts: Planner = outline =>
+export const planRestarts: Planner = outline =>
   appliedSteps(outline).map(({ name: step, role }) => ({
     kind: 'restart',
     step,
-    words: [],
+    idParts: [],
     rank: role === 'user' ? 1 : 3,
     text: 'the operator is restarted after the cluster has settled',
     why: 'Every upgrade restarts the operator.'

@@ -3,15 +3,15 @@
 
 import type { Planner } from './draft.js'
 
-export const upgrades: Planner = ({ steps, hasOldVersion }) => {
-  const own = hasOldVersion ? steps.filter(({ role }) => role === 'user') : []
+export const planUpgrades: Planner = ({ steps, hasOldVersion }) => {
+  const userSteps = hasOldVersion ? steps.filter(({ role }) => role === 'user') : []
   // Before the operator's first write there is nothing to take over.
-  const first = own.findIndex(({ writes }) => writes.length > 0)
-  return own.slice(Math.max(0, first)).map(({ name: step }, at, all) => ({
+  const first = userSteps.findIndex(({ writes }) => writes.length > 0)
+  return userSteps.slice(Math.max(0, first)).map(({ name: step }, index, all) => ({
     kind: 'upgrade',
     step,
-    words: [],
-    rank: at === 0 || at === all.length - 1 ? 1 : 2,
+    idParts: [],
+    rank: index === 0 || index === all.length - 1 ? 1 : 2,
     text: 'the new version of the operator takes over from the old one, which has run the steps so far',
     why: 'Every release has to take over the objects that the previous one created.'
   }))

@@ -1,19 +1,19 @@
 // Turns the verdicts of update plans into findings and notes.
 
-import { counted, firstLines } from '../../../runtime/std/index.js'
-import type { Finding, Repeats } from '../findings.js'
-import type { Difference } from '../oracle.js'
+import { firstLines, formatCount } from '../../../runtime/std/index.js'
+import type { Finding, ReproductionCount } from '../findings.js'
+import type { StateDifference } from '../oracle.js'
 import type { UpdateSymptom } from './compare.js'
-import { isReal, type UpdateVerdict } from './verdict.js'
+import { isBugSymptom, type UpdateVerdict } from './verdict.js'
 
-export type Change = NonNullable<Finding['change']>
+export type SpecChange = NonNullable<Finding['change']>
 
 /** A group of update plans whose symptoms have the same cause. */
 export interface UpdateCase {
-  readonly change: Change
+  readonly change: SpecChange
   readonly verdict: UpdateVerdict
   readonly status: Finding['verdict']
-  readonly repeats: Repeats
+  readonly repeats: ReproductionCount
   /** Maps the id of each other plan in the group to the id of its leading symptom. */
   readonly others: ReadonlyMap<string, string>
   readonly manifests?: Finding['manifests']
@@ -23,10 +23,10 @@ const linesMax = 8
 
 export function findingOfCase({ change, verdict, status, repeats, others, manifests }: UpdateCase): Finding {
   const lead = verdict.symptoms[0] as UpdateSymptom
-  const lines = [...new Set(verdict.symptoms.filter(one => isReal(one) === isReal(lead)).map(({ line }) => line))]
-  const named = (id: string): string => (status === 'note' ? `note:${id}` : id)
+  const lines = [...new Set(verdict.symptoms.filter(symptom => isBugSymptom(symptom) === isBugSymptom(lead)).map(({ line }) => line))]
+  const withNotePrefix = (id: string): string => (status === 'note' ? `note:${id}` : id)
   return {
-    ...{ id: named(lead.id), ids: [...new Set([lead.id, ...others.values()])].map(named), verdict: status },
+    ...{ id: withNotePrefix(lead.id), ids: [...new Set([lead.id, ...others.values()])].map(withNotePrefix), verdict: status },
     ...{
       oracle: lead.oracle,
       title: lead.title,
@@ -45,12 +45,12 @@ export function noEffectNote(fields: readonly string[], { run, step }: UpdateVer
   const none = { times: 0, of: 0 }
   return {
     ...{ id: 'note:no-effect', ids: ['note:no-effect'], verdict: 'note', oracle: 'update', step, lines: fields },
-    title: `${counted(fields.length, 'field')} changed nothing: ${firstLines(fields, linesMax).join(', ')}`,
+    title: `${formatCount(fields.length, 'field')} changed nothing: ${firstLines(fields, linesMax).join(', ')}`,
     why: 'Such a field may need another field, or reach only the application.',
     ...{ withFault: none, withoutFault: none, otherPlans: [], run }
   }
 }
 
 /** Returns the differences in which the reference itself is wrong. */
-export const wrongDifferences = ({ symptoms }: UpdateVerdict): Difference[] =>
-  symptoms.filter(isReal).flatMap(({ difference }) => difference ?? [])
+export const referenceErrorsOf = ({ symptoms }: UpdateVerdict): StateDifference[] =>
+  symptoms.filter(isBugSymptom).flatMap(({ difference }) => difference ?? [])

@@ -3,9 +3,9 @@
 
 import type { ApiObject } from '../../../kubernetes/object/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import type { Difference } from '../oracle.js'
+import type { StateDifference } from '../oracle.js'
 
-const immutable: Readonly<Record<string, RegExp>> = {
+const immutablePathsByKind: Readonly<Record<string, RegExp>> = {
   Pod: /^\.spec\./,
   Job: /^\.spec\.(template|selector|completion|podFailurePolicy|successPolicy)/,
   StatefulSet: /^\.spec\.(selector|serviceName|volumeClaimTemplates|podManagementPolicy)/,
@@ -18,15 +18,15 @@ const immutable: Readonly<Record<string, RegExp>> = {
   ClusterRoleBinding: /^\.roleRef/
 }
 
-export function isImmutable(object: ApiObject, { path = '', expected, actual }: Difference): boolean {
+export function isImmutableField(object: ApiObject, { path = '', expected, actual }: StateDifference): boolean {
   // The image of a pod's container can change, but containers cannot be added or removed.
   if (object.kind === 'Pod' && /ontainers\[[^\]]*\]\.image$/.test(path)) return expected === undefined || actual === undefined
   if ((object as { immutable?: unknown }).immutable === true) return /^\.(data|binaryData|immutable)/.test(path)
-  return getOwn(immutable, object.kind)?.test(path) === true
+  return getOwn(immutablePathsByKind, object.kind)?.test(path) === true
 }
 
 /** Returns why an object may stay although the spec no longer asks for it. */
-export function whyKept({ kind, status }: ApiObject & { readonly status?: { readonly phase?: string } }): string | undefined {
+export function retentionReasonOf({ kind, status }: ApiObject & { readonly status?: { readonly phase?: string } }): string | undefined {
   if (kind === 'PersistentVolumeClaim') return 'Claims are usually kept, because they hold data.'
   return kind === 'Job' || (kind === 'Pod' && status?.phase === 'Succeeded') ? 'Finished work is usually kept as a record.' : undefined
 }

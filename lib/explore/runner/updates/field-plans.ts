@@ -3,13 +3,21 @@
 // Each value is first sent as a dry run, while the operator is running. So the schema, its rules and the webhooks all accept it.
 
 import { type ApiObject, deepEqual } from '../../../kubernetes/object/index.js'
-import { fitted, matchesGlob } from '../../../runtime/std/index.js'
+import { matchesGlob, truncateToWidth } from '../../../runtime/std/index.js'
 import { ApiError, type Client, type KubernetesObject } from '../../../testing/index.js'
-import { type Edit, edited, editsMax, editsOf, type FieldSchema, mergePatchOf, pathText } from '../../analysis/index.js'
+import {
+  applyFieldEdit,
+  editsMax,
+  type FieldEdit,
+  type FieldSchema,
+  formatFieldPath,
+  generateFieldEdits,
+  mergePatchOf
+} from '../../analysis/index.js'
 import { ExploreError } from '../explore-error.js'
-import type { SearchOptions, Step } from '../options.js'
-import type { Pool } from '../pool.js'
-import { freshSteps, objectsIn, routesBetween, type UpdatePlan } from './update-plans.js'
+import type { SearchOptions, WorkloadStep } from '../options.js'
+import type { ClusterPool } from '../pool.js'
+import { freshSteps, objectsInSteps, routesBetween, type UpdatePlan } from './update-plans.js'
 
 export interface FieldPlans {
   readonly plans: readonly UpdatePlan[]
@@ -17,7 +25,7 @@ export interface FieldPlans {
   readonly rejected: readonly string[]
 }
 
-interface Subject {
+interface SampleObject {
   readonly object: KubernetesObject
   readonly schema: FieldSchema
   /** The object's URL path. */
@@ -29,33 +37,33 @@ interface Subject {
 interface Candidate {
   readonly id: string
   readonly field: string
-  readonly subject: Subject
-  readonly edit: Edit
+  readonly sampleObject: SampleObject
+  readonly edit: FieldEdit
 }
 
-const hastyQuietMs = 500
+const probeIdleMs = 500
 const dryRunsAtOnce = 4
 const valueLengthMax = 100
-const pausing = /paus|suspend|hibernat|managed|reconcil/i
+const pauseFieldPattern = /paus|suspend|hibernat|managed|reconcil/i
 
-export async function fieldPlansOf(pool: Pool, options: SearchOptions, signal: AbortSignal): Promise<FieldPlans> {
+export async function buildFieldPlans(pool: ClusterPool, options: SearchOptions, signal: AbortSignal): Promise<FieldPlans> {
   const steps = freshSteps(options.steps)
   let screening: Promise<FieldPlans> | undefined
-  const screen: Step = {
+  const screen: WorkloadStep = {
     name: 'dry runs',
     async run({ client }) {
-      screening = screened(client, options)
+      screening = screenCandidates(client, options)
       await screening.catch(error => (error instanceof ExploreError ? undefined : Promise.reject(error)))
     }
   }
-  const { run } = await pool.run(() => ({ route: { steps: [...steps, screen] }, patienceMs: hastyQuietMs }), 'first', signal)
+  const { run } = await pool.run(() => ({ route: { steps: [...steps, screen] }, patienceMs: probeIdleMs }), 'first', signal)
   if (screening !== undefined) return screening
   const message = `the objects cannot be created in their last version: ${run.steps.at(-1)?.refusal ?? 'the operator exits'}`
   throw new ExploreError('step-refused', message, '--fields starts from that version. Pass only the first step.', run.log)
 }
 
-async function screened(client: Client, { steps, plans: patterns = [] }: SearchOptions): Promise<FieldPlans> {
-  const all = candidatesOf(await subjectsOf(client, steps))
+async function screenCandidates(client: Client, { steps, plans: patterns = [] }: SearchOptions): Promise<FieldPlans> {
+  const all = candidatesOf(await findSamples(client, steps))
   const chosen = all.filter(({ id }) => patterns.some(pattern => matchesGlob(pattern, id)))
   const candidates = chosen.length > 0 ? chosen : all
   const accepted = new Map<Candidate, readonly unknown[]>()
@@ -77,36 +85,41 @@ async function screened(client: Client, { steps, plans: patterns = [] }: SearchO
 const specOf = ({ metadata: _, status: __, ...rest }: KubernetesObject): object => rest
 
 /** The definitions come from the cluster, because some operators install their own. */
-async function subjectsOf(client: Client, steps: readonly Step[]): Promise<Subject[]> {
+async function findSamples(client: Client, steps: readonly WorkloadStep[]): Promise<SampleObject[]> {
   const definitions = await client.list('apiextensions.k8s.io/v1', 'CustomResourceDefinition')
-  const subjects = objectsIn(freshSteps(steps)).flatMap(object => {
+  const samples = objectsInSteps(freshSteps(steps)).flatMap(object => {
     const { apiVersion, kind, metadata } = object
-    const spec = definitions.find(one => one.spec.names.kind === kind && apiVersion.startsWith(`${one.spec.group}/`))?.spec
+    const spec = definitions.find(item => item.spec.names.kind === kind && apiVersion.startsWith(`${item.spec.group}/`))?.spec
     if (spec === undefined) return []
     const schema = spec.versions.find(({ name }: { name: string }) => apiVersion.endsWith(`/${name}`))?.schema?.openAPIV3Schema ?? {}
     const namespace = spec.scope === 'Namespaced' ? `namespaces/${metadata.namespace || 'default'}/` : ''
     return { object, schema, path: `/apis/${apiVersion}/${namespace}${spec.names.plural}/${encodeURIComponent(metadata.name ?? '')}` }
   })
-  if (subjects.length > 0)
-    return Promise.all(subjects.map(async one => ({ ...one, stored: specOf(await client.request('GET', one.path)) })))
+  if (samples.length > 0)
+    return Promise.all(samples.map(async item => ({ ...item, stored: specOf(await client.request('GET', item.path)) })))
   throw new ExploreError('no-fields', 'no step applies a custom object', '--fields needs a sample of a kind that a CRD defines.')
 }
 
-function candidatesOf(subjects: readonly Subject[]): Candidate[] {
+function candidatesOf(samples: readonly SampleObject[]): Candidate[] {
   const uses = new Map<string, number>()
-  const candidates = subjects.flatMap(subject =>
-    editsOf(subject.object, subject.schema).map((edit): Candidate => {
-      const { kind, metadata } = subject.object
-      const id = ['field', metadata.name ?? '', edit.path.join('.'), edit.how].map(word => word.replaceAll(/[^\w.-]/g, '_')).join(':')
+  const candidates = samples.flatMap(sampleObject =>
+    generateFieldEdits(sampleObject.object, sampleObject.schema).map((edit): Candidate => {
+      const { kind, metadata } = sampleObject.object
+      const id = ['field', metadata.name ?? '', edit.path.join('.'), edit.how].map(segment => segment.replaceAll(/[^\w.-]/g, '_')).join(':')
       const use = (uses.get(id) ?? 0) + 1
       uses.set(id, use)
-      return { id: use === 1 ? id : `${id}+${use}`, field: `${subjects.length > 1 ? `${kind} ` : ''}${pathText(edit.path)}`, subject, edit }
+      return {
+        id: use === 1 ? id : `${id}+${use}`,
+        field: `${samples.length > 1 ? `${kind} ` : ''}${formatFieldPath(edit.path)}`,
+        sampleObject,
+        edit
+      }
     })
   )
   if (candidates.length > 0) return candidates.sort((a, b) => a.edit.rank - b.edit.rank).slice(0, editsMax)
   throw new ExploreError(
     'no-fields',
-    `the schema of ${[...new Set(subjects.map(({ object }) => object.kind))].join(' and ')} has no field with a type`,
+    `the schema of ${[...new Set(samples.map(({ object }) => object.kind))].join(' and ')} has no field with a type`,
     'Describe the fields under `properties` in the CRD, or write the updates as steps and omit --fields.'
   )
 }
@@ -115,12 +128,12 @@ function candidatesOf(subjects: readonly Subject[]): Candidate[] {
  * Returns the values that the API accepts, up to the number that the edit needs. A value is skipped if the server
  * normalizes it to the one already stored.
  */
-async function acceptedValues(client: Client, { subject, edit }: Candidate, rejections: string[]): Promise<unknown[]> {
-  const { object, schema, path, stored } = subject
+async function acceptedValues(client: Client, { sampleObject, edit }: Candidate, rejections: string[]): Promise<unknown[]> {
+  const { object, schema, path, stored } = sampleObject
   const accepted: unknown[] = []
   for (const value of edit.values) {
     try {
-      const patch = mergePatchOf(object, edited(object, schema, edit.path, value))
+      const patch = mergePatchOf(object, applyFieldEdit(object, schema, edit.path, value))
       if (!deepEqual(stored, specOf(await client.request('PATCH', `${path}?dryRun=All`, patch, 'application/merge-patch+json'))))
         accepted.push(value)
     } catch (error) {
@@ -134,18 +147,18 @@ async function acceptedValues(client: Client, { subject, edit }: Candidate, reje
   return accepted
 }
 
-function planOf(steps: readonly Step[], { id, field, subject, edit }: Candidate, values: readonly unknown[]): UpdatePlan | [] {
+function planOf(steps: readonly WorkloadStep[], { id, field, sampleObject, edit }: Candidate, values: readonly unknown[]): UpdatePlan | [] {
   if (values.length < (edit.isBetweenValues ? 2 : 1)) return []
-  const { object, schema } = subject
-  const withValue = (value: unknown): ApiObject => edited(object, schema, edit.path, value)
+  const { object, schema } = sampleObject
+  const withValue = (value: unknown): ApiObject => applyFieldEdit(object, schema, edit.path, value)
   const versions = () => [edit.isBetweenValues ? withValue(values[0]) : object, withValue(values.at(-1))] as const
-  const facts = { isGuess: edit.isGuess === true, isPausing: pausing.test(String(edit.path.at(-1))) }
-  const routesFor = (those: ReturnType<typeof versions>) => routesBetween(steps, those, facts)
-  const [first, last] = [values[0], values.at(-1)].map(value => fitted(JSON.stringify(value) ?? '', valueLengthMax))
+  const flags = { isGuess: edit.isGuess === true, isPausing: pauseFieldPattern.test(String(edit.path.at(-1))) }
+  const routesFor = (pair: ReturnType<typeof versions>) => routesBetween(steps, pair, flags)
+  const [first, last] = [values[0], values.at(-1)].map(value => truncateToWidth(JSON.stringify(value) ?? '', valueLengthMax))
   const change = edit.how === 'remove' ? 'is removed' : edit.isBetweenValues ? `changes from ${first} to ${last}` : `is set to ${last}`
   return {
     ...{ id, field, isNeutral: edit.how === 'empty' || edit.how === 'remove', step: steps.at(-1)?.name ?? '' },
-    text: `${pathText(edit.path)} of ${object.kind} ${object.metadata.name} ${change}`,
+    text: `${formatFieldPath(edit.path)} of ${object.kind} ${object.metadata.name} ${change}`,
     routes: () => routesFor(versions()),
     sample: { versions, schema, routesFor }
   }

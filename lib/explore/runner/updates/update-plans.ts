@@ -1,10 +1,10 @@
 // Builds update plans. Such a plan injects no fault. It reaches the same spec by two routes, an update and a fresh
 // start, so that the results can be compared.
 
-import { type ApiObject, deepEqual, isCustom } from '../../../kubernetes/object/index.js'
+import { type ApiObject, deepEqual, isCustomResource } from '../../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../../../testing/index.js'
-import { type FieldSchema, mergePatchOf, type UpdateSteps, type Versions } from '../../analysis/index.js'
-import type { Step } from '../options.js'
+import { type FieldSchema, mergePatchOf, type UpdateSteps, type VersionPair } from '../../analysis/index.js'
+import type { WorkloadStep } from '../options.js'
 
 export interface UpdatePlan {
   readonly id: string
@@ -15,36 +15,37 @@ export interface UpdatePlan {
   readonly field?: string
   /** The edit is not expected to have an effect. */
   readonly isNeutral?: boolean
-  routes(): Routes
+  routes(): UpdateRoutes
   /** Set if the update changes one custom object. */
-  readonly sample?: Sample
+  readonly sample?: UpdateSample
 }
 
-export interface Routes {
-  readonly fresh: readonly Step[]
-  readonly updated: readonly Step[]
+export interface UpdateRoutes {
+  readonly fresh: readonly WorkloadStep[]
+  readonly updated: readonly WorkloadStep[]
   readonly steps: UpdateSteps
 }
 
-export interface Sample {
-  versions(): Versions
+export interface UpdateSample {
+  versions(): VersionPair
   readonly schema?: FieldSchema
   /** Returns the routes for other versions of the object. */
-  routesFor(versions: Versions): Routes
+  routesFor(versions: VersionPair): UpdateRoutes
 }
 
 /** These step names cannot collide with the user's, which contain no spaces. */
-const update = 'with the change'
-export const undo = 'without the change'
+const updateStepName = 'with the change'
+export const undoStepName = 'without the change'
 
 export const keyOf = ({ apiVersion, kind, metadata }: ApiObject): string =>
   `${apiVersion.replace(/\/?[^/]*$/, '')} ${kind} ${metadata.namespace || 'default'} ${metadata.name}`
 
-export const objectsIn = (steps: readonly Step[]): KubernetesObject[] => steps.flatMap(step => ('objects' in step ? step.objects : []))
+export const objectsInSteps = (steps: readonly WorkloadStep[]): KubernetesObject[] =>
+  steps.flatMap(step => ('objects' in step ? step.objects : []))
 
 /** Returns steps that create each object in its last version and never update it. `others` take the place of those versions. */
-export function freshSteps(steps: readonly Step[], ...others: readonly ApiObject[]): Step[] {
-  const last = new Map([...objectsIn(steps), ...others].map(object => [keyOf(object), object as KubernetesObject]))
+export function freshSteps(steps: readonly WorkloadStep[], ...others: readonly ApiObject[]): WorkloadStep[] {
+  const last = new Map([...objectsInSteps(steps), ...others].map(object => [keyOf(object), object as KubernetesObject]))
   const take = (key: string): KubernetesObject | [] => {
     const object = last.get(key)
     last.delete(key)
@@ -58,16 +59,16 @@ export function freshSteps(steps: readonly Step[], ...others: readonly ApiObject
 }
 
 /** The updated run goes from the first version to the second and back. */
-export function routesBetween(steps: readonly Step[], [first, second]: Versions, more: Partial<UpdateSteps> = {}): Routes {
-  const patching = (name: string, from: ApiObject, to: ApiObject): Step => ({
+export function routesBetween(steps: readonly WorkloadStep[], [first, second]: VersionPair, more: Partial<UpdateSteps> = {}): UpdateRoutes {
+  const patchStep = (name: string, from: ApiObject, to: ApiObject): WorkloadStep => ({
     name,
     run: ({ client }) => client.patch(mergePatchOf(from, to) as KubernetesObject)
   })
   const fresh = freshSteps(steps, second)
   return {
     fresh,
-    updated: [...freshSteps(steps, first), patching(update, first, second), patching(undo, second, first)],
-    steps: { ...more, update, undo, fresh: fresh.at(-1)?.name ?? '' }
+    updated: [...freshSteps(steps, first), patchStep(updateStepName, first, second), patchStep(undoStepName, second, first)],
+    steps: { ...more, update: updateStepName, undo: undoStepName, fresh: fresh.at(-1)?.name ?? '' }
   }
 }
 
@@ -75,25 +76,25 @@ export function routesBetween(steps: readonly Step[], [first, second]: Versions,
  * Returns a plan for each step that changes an object of an earlier step. There are no plans from the first `run` step
  * on, because its effect on the specs is unknown.
  */
-export function updatePlansOf(steps: readonly Step[]): UpdatePlan[] {
+export function buildUpdatePlans(steps: readonly WorkloadStep[]): UpdatePlan[] {
   return steps.flatMap(({ name }, at): UpdatePlan | [] => {
     const updated = steps.slice(0, at + 1)
     if (updated.some(step => 'run' in step)) return []
-    const earlier = new Map(objectsIn(steps.slice(0, at)).map(object => [keyOf(object), object]))
-    const changes = objectsIn(updated.slice(at)).flatMap((object): Versions[] => {
+    const earlier = new Map(objectsInSteps(steps.slice(0, at)).map(object => [keyOf(object), object]))
+    const changes = objectsInSteps(updated.slice(at)).flatMap((object): VersionPair[] => {
       const before = earlier.get(keyOf(object))
       return before === undefined || deepEqual(before, object) ? [] : [[before, object]]
     })
     const [change, ...others] = changes
     if (change === undefined) return []
     const fresh = freshSteps(updated)
-    const sample = { versions: () => change, routesFor: (versions: Versions) => routesBetween(updated, versions) }
+    const sample = { versions: () => change, routesFor: (versions: VersionPair) => routesBetween(updated, versions) }
     return {
       id: `update:${name}`,
       text: `step ${name} updates ${changes.map(([{ kind, metadata }]) => `${kind} ${metadata.name}`).join(', ')}`,
       step: name,
       routes: () => ({ fresh, updated, steps: { update: name, fresh: fresh.at(-1)?.name ?? '' } }),
-      ...(others.length === 0 && isCustom(change[0]) && { sample })
+      ...(others.length === 0 && isCustomResource(change[0]) && { sample })
     }
   })
 }

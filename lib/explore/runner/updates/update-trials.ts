@@ -4,39 +4,39 @@
 
 import { formatYaml } from '../../../kubernetes/yaml/index.js'
 import {
-  cutsOf,
+  canLeaveStep,
+  evaluateUpdate,
+  type FieldPath,
   type Finding,
   findingOfCase,
-  isOver,
-  isReal,
+  findRemovablePaths,
+  isBugSymptom,
   noEffectNote,
-  type Path,
+  type RecordedRun,
   type Reference,
-  type Run,
-  redacted,
+  redactRunSecrets,
+  referenceErrorsOf,
+  removePaths,
   type UpdateCase,
   type UpdateVerdict,
-  usualTimerMsMax,
-  verdictOf,
-  withoutCuts,
-  wrongDifferences
+  usualTimerMsMax
 } from '../../analysis/index.js'
-import type { Step } from '../options.js'
-import type { Urgency } from '../pool.js'
+import type { WorkloadStep } from '../options.js'
+import type { JobPriority } from '../pool.js'
 import type { RunSpec } from '../run-record.js'
-import type { Trials } from '../trials.js'
-import { type Routes, type Sample, type UpdatePlan, undo } from './update-plans.js'
+import type { AnomalyConfirmer } from '../trials.js'
+import { type UpdatePlan, type UpdateRoutes, type UpdateSample, undoStepName } from './update-plans.js'
 
 export interface UpdateRunner {
-  readonly trials: Pick<Trials, 'reference' | 'setMistakes'>
-  readonly shortPatienceMs: number
-  run(spec: () => Omit<RunSpec, 'reference'>, urgency: Urgency): Promise<Run>
-  patienceFor(run: Run): number
+  readonly trials: Pick<AnomalyConfirmer, 'reference' | 'setReferenceErrors'>
+  readonly shortTimeoutMs: number
+  run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority): Promise<RecordedRun>
+  confirmTimeoutFor(run: RecordedRun): number
 }
 
-export interface Attempt {
+export interface UpdateAttempt {
   readonly verdict: UpdateVerdict
-  readonly fresh: Run
+  readonly fresh: RecordedRun
   readonly ms: number
 }
 
@@ -50,10 +50,10 @@ interface OpenCase extends UpdateCase {
 const shrinkAttemptsMax = 8
 
 export class UpdateTrials {
-  alarms = 0
+  anomalyCount = 0
   confirming = 0
   readonly #runner: UpdateRunner
-  readonly #userSteps: readonly Step[]
+  readonly #userSteps: readonly WorkloadStep[]
   /** The cases found so far, keyed by cause. */
   readonly #cases = new Map<string, OpenCase>()
   /** Maps the id of each symptom to its cause. */
@@ -62,7 +62,7 @@ export class UpdateTrials {
   readonly #effects = new Map<string, boolean>()
   #withoutEffect: UpdateVerdict | undefined
 
-  constructor(runner: UpdateRunner, userSteps: readonly Step[]) {
+  constructor(runner: UpdateRunner, userSteps: readonly WorkloadStep[]) {
     this.#runner = runner
     this.#userSteps = userSteps
   }
@@ -73,30 +73,30 @@ export class UpdateTrials {
     return [...[...this.#cases.values()].map(findingOfCase), ...note]
   }
 
-  async try(plan: UpdatePlan): Promise<Attempt> {
+  async runPlan(plan: UpdatePlan): Promise<UpdateAttempt> {
     // The reference has already run the user's own updates.
     const attempt = await this.#attempt(plan.routes(), 'in-turn', plan.field === undefined ? this.#reference.runs[0] : undefined)
     const { verdict } = attempt
-    if (plan.field === undefined) this.#runner.trials.setMistakes(plan.step, wrongDifferences(verdict))
-    else if (verdict.skipped === undefined && !(plan.isNeutral && verdict.hasNoEffect))
+    if (plan.field === undefined) this.#runner.trials.setReferenceErrors(plan.step, referenceErrorsOf(verdict))
+    else if (verdict.skipReason === undefined && !(plan.isNeutral && verdict.hasNoEffect))
       this.#effects.set(plan.field, this.#effects.get(plan.field) === true || !verdict.hasNoEffect)
     if (verdict.hasNoEffect) this.#withoutEffect ??= verdict
     return attempt
   }
 
   /** Resolves to whether the attempt had any symptom. */
-  async judge(plan: UpdatePlan, first: Attempt): Promise<boolean> {
-    const [lead] = first.verdict.symptoms
-    if (lead === undefined) return false
-    if (!isReal(lead)) return this.#file(plan, first.verdict, 'note', 1) !== undefined
-    this.alarms++
-    const cause = this.#causeOf(lead)
+  async confirmAnomalies(plan: UpdatePlan, first: UpdateAttempt): Promise<boolean> {
+    const [mainSymptom] = first.verdict.symptoms
+    if (mainSymptom === undefined) return false
+    if (!isBugSymptom(mainSymptom)) return this.#recordCase(plan, first.verdict, 'note', 1) !== undefined
+    this.anomalyCount++
+    const cause = this.#causeOf(mainSymptom)
     for (let leader = this.#cases.get(cause); leader !== undefined; leader = this.#cases.get(cause)) {
-      leader.others.set(plan.id, lead.id)
+      leader.others.set(plan.id, mainSymptom.id)
       if (leader.status === 'finding') return true
       await leader.confirming
     }
-    const open = this.#file(plan, first.verdict, 'unconfirmed', 1) as OpenCase
+    const open = this.#recordCase(plan, first.verdict, 'unconfirmed', 1) as OpenCase
     this.confirming++
     const confirming = this.#confirm(plan, first, cause, open).finally(() => this.confirming--)
     open.confirming = confirming
@@ -116,15 +116,15 @@ export class UpdateTrials {
   }
 
   /** Returns the case if it is new. */
-  #file({ id, text }: UpdatePlan, verdict: UpdateVerdict, status: OpenCase['status'], times: number): OpenCase | undefined {
-    const [lead] = verdict.symptoms
-    if (lead === undefined) return undefined
-    const cause = `${status === 'note' ? 'note ' : ''}${this.#causeOf(lead)}`
-    const known = this.#cases.get(cause)
-    known?.others.set(id, lead.id)
-    if (known !== undefined && known.status !== 'unconfirmed') return undefined
+  #recordCase({ id, text }: UpdatePlan, verdict: UpdateVerdict, status: OpenCase['status'], times: number): OpenCase | undefined {
+    const [mainSymptom] = verdict.symptoms
+    if (mainSymptom === undefined) return undefined
+    const cause = `${status === 'note' ? 'note ' : ''}${this.#causeOf(mainSymptom)}`
+    const existing = this.#cases.get(cause)
+    existing?.others.set(id, mainSymptom.id)
+    if (existing !== undefined && existing.status !== 'unconfirmed') return undefined
     const filed = {
-      change: { id, text: verdict.step === undo ? `${text}, and then changed back` : text },
+      change: { id, text: verdict.step === undoStepName ? `${text}, and then changed back` : text },
       verdict,
       status,
       repeats: { times, of: times },
@@ -138,30 +138,30 @@ export class UpdateTrials {
    * Repeats both runs with a long timeout, because the fresh run may also have ended too early. Resolves to the case if
    * it is a new finding.
    */
-  async #confirm(plan: UpdatePlan, first: Attempt, cause: string, open: OpenCase): Promise<OpenCase | undefined> {
+  async #confirm(plan: UpdatePlan, first: UpdateAttempt, cause: string, open: OpenCase): Promise<OpenCase | undefined> {
     const routes = plan.routes()
-    const patienceMs = this.#runner.patienceFor(first.verdict.run)
+    const patienceMs = this.#runner.confirmTimeoutFor(first.verdict.run)
     const isFreshWrong = first.verdict.run === first.fresh
-    const [again, updated] = await Promise.all([
+    const [secondFresh, updated] = await Promise.all([
       this.#runFresh(routes, 'first', first.verdict.symptoms[0]?.difference && Math.min(patienceMs, usualTimerMsMax)),
       isFreshWrong ? undefined : this.#runUpdated(routes, first.fresh, patienceMs)
     ])
-    const verdictWith = (run: Run | undefined): UpdateVerdict =>
-      verdictOf(this.#reference, routes.steps, { fresh: [first.fresh, again], ...(run && { updated: run }) })
+    const verdictWith = (run: RecordedRun | undefined): UpdateVerdict =>
+      evaluateUpdate(this.#reference, routes.steps, { fresh: [first.fresh, secondFresh], ...(run && { updated: run }) })
     const verdict = verdictWith(updated)
     const before = isFreshWrong ? first.verdict : verdictWith(first.verdict.run)
-    const symptoms = verdict.symptoms.filter(one => isReal(one) && before.symptoms.some(({ id }) => id === one.id))
+    const symptoms = verdict.symptoms.filter(item => isBugSymptom(item) && before.symptoms.some(({ id }) => id === item.id))
     if (this.#cases.get(cause) === open) this.#cases.delete(cause)
-    if (plan.field === undefined) this.#runner.trials.setMistakes(plan.step, wrongDifferences({ ...verdict, symptoms }))
+    if (plan.field === undefined) this.#runner.trials.setReferenceErrors(plan.step, referenceErrorsOf({ ...verdict, symptoms }))
     if (symptoms.length > 0) {
-      const found = this.#file(plan, { ...verdict, symptoms }, 'finding', 2)
+      const found = this.#recordCase(plan, { ...verdict, symptoms }, 'finding', 2)
       if (symptoms[0] !== undefined && this.#causeOf(symptoms[0]) === cause)
         for (const [id, symptom] of open.others) found?.others.set(id, symptom)
       return found
     }
-    const wasSlow = updated?.steps.some(({ silenceMs }) => silenceMs > this.#runner.shortPatienceMs)
-    if (verdict.symptoms.length > 0) this.#file(plan, verdict, 'note', 1)
-    else if (!wasSlow) this.#file(plan, before, 'note', 1)
+    const wasSlow = updated?.steps.some(({ silenceMs }) => silenceMs > this.#runner.shortTimeoutMs)
+    if (verdict.symptoms.length > 0) this.#recordCase(plan, verdict, 'note', 1)
+    else if (!wasSlow) this.#recordCase(plan, before, 'note', 1)
     return undefined
   }
 
@@ -169,57 +169,64 @@ export class UpdateTrials {
    * Shrinks the manifests by removing as many fields at once as possible. If a group of removals makes the finding
    * disappear, its halves are tried separately.
    */
-  async #shrink(sample: Sample, found: OpenCase): Promise<void> {
+  async #shrink(sample: UpdateSample, found: OpenCase): Promise<void> {
     const versions = sample.versions()
-    const made: Path[] = []
-    const show = (): void => {
-      const [first, second] = withoutCuts(versions, made).map(one => redacted(this.#reference, found.verdict.run, formatYaml(one)))
+    const appliedCuts: FieldPath[] = []
+    const updateManifests = (): void => {
+      const [first, second] = removePaths(versions, appliedCuts).map(item =>
+        redactRunSecrets(this.#reference, found.verdict.run, formatYaml(item))
+      )
       found.manifests = [first as string, second as string]
     }
-    show()
-    const groups = [cutsOf(versions, sample.schema)].filter(cuts => cuts.length > 0)
+    updateManifests()
+    const groups = [findRemovablePaths(versions, sample.schema)].filter(cuts => cuts.length > 0)
     for (const cuts of groups) {
       if (groups.indexOf(cuts) === shrinkAttemptsMax) return
-      const { verdict } = await this.#attempt(sample.routesFor(withoutCuts(versions, [...made, ...cuts])), 'first')
-      if (verdict.symptoms.some(one => isReal(one) && one.id === found.verdict.symptoms[0]?.id)) made.push(...cuts)
+      const { verdict } = await this.#attempt(sample.routesFor(removePaths(versions, [...appliedCuts, ...cuts])), 'first')
+      if (verdict.symptoms.some(item => isBugSymptom(item) && item.id === found.verdict.symptoms[0]?.id)) appliedCuts.push(...cuts)
       else if (cuts.length > 1) groups.push(cuts.slice(0, cuts.length >> 1), cuts.slice(cuts.length >> 1))
-      show()
+      updateManifests()
     }
   }
 
-  async #attempt(routes: Routes, urgency: Urgency, known?: Run): Promise<Attempt> {
-    const fresh = await this.#runFresh(routes, urgency)
-    const alone = verdictOf(this.#reference, routes.steps, { fresh: [fresh] })
-    if (alone.symptoms.length > 0 || alone.skipped !== undefined) return { verdict: alone, fresh, ms: fresh.ms }
-    const updated = known ?? (await this.#runUpdated(routes, fresh, this.#runner.shortPatienceMs))
+  async #attempt(routes: UpdateRoutes, priority: JobPriority, existingRun?: RecordedRun): Promise<UpdateAttempt> {
+    const fresh = await this.#runFresh(routes, priority)
+    const freshVerdict = evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh] })
+    if (freshVerdict.symptoms.length > 0 || freshVerdict.skipReason !== undefined) return { verdict: freshVerdict, fresh, ms: fresh.ms }
+    const updated = existingRun ?? (await this.#runUpdated(routes, fresh, this.#runner.shortTimeoutMs))
     return {
-      verdict: verdictOf(this.#reference, routes.steps, { fresh: [fresh], updated }),
+      verdict: evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], updated }),
       fresh,
-      ms: fresh.ms + (known ? 0 : updated.ms)
+      ms: fresh.ms + (existingRun ? 0 : updated.ms)
     }
   }
 
-  #runFresh({ fresh, steps }: Routes, urgency: Urgency, lastMs = this.#runner.shortPatienceMs): Promise<Run> {
-    const { shortPatienceMs } = this.#runner
-    return this.#run(fresh, urgency, lastMs, (run, quietMs) => run.steps.at(-1)?.name !== steps.fresh && quietMs >= shortPatienceMs)
+  #runFresh({ fresh, steps }: UpdateRoutes, priority: JobPriority, lastMs = this.#runner.shortTimeoutMs): Promise<RecordedRun> {
+    const { shortTimeoutMs } = this.#runner
+    return this.#run(fresh, priority, lastMs, (run, quietMs) => run.steps.at(-1)?.name !== steps.fresh && quietMs >= shortTimeoutMs)
   }
 
-  #runUpdated({ updated, steps }: Routes, fresh: Run, patienceMs: number): Promise<Run> {
-    const verdicts = new WeakMap<Run, UpdateVerdict>()
+  #runUpdated({ updated, steps }: UpdateRoutes, fresh: RecordedRun, patienceMs: number): Promise<RecordedRun> {
+    const verdicts = new WeakMap<RecordedRun, UpdateVerdict>()
     return this.#run(updated, 'first', patienceMs, (run, quietMs) => {
-      const hasWaited = quietMs >= this.#runner.shortPatienceMs
+      const hasWaited = quietMs >= this.#runner.shortTimeoutMs
       const step = run.steps.at(-1)?.name ?? ''
       if (step !== steps.update && step !== steps.undo) return hasWaited
-      const verdict = verdicts.get(run) ?? verdictOf(this.#reference, steps, { fresh: [fresh], updated: run })
+      const verdict = verdicts.get(run) ?? evaluateUpdate(this.#reference, steps, { fresh: [fresh], updated: run })
       verdicts.set(run, verdict)
-      return isOver(verdict, step, hasWaited)
+      return canLeaveStep(verdict, step, hasWaited)
     })
   }
 
   /** While the steps match the user's, the reference determines when each is finished. `isDone` decides for the remaining steps. */
-  #run(steps: readonly Step[], urgency: Urgency, patienceMs: number, isDone: (run: Run, quietMs: number) => boolean): Promise<Run> {
+  #run(
+    steps: readonly WorkloadStep[],
+    priority: JobPriority,
+    patienceMs: number,
+    isDone: (run: RecordedRun, quietMs: number) => boolean
+  ): Promise<RecordedRun> {
     const differsAt = steps.findIndex((step, at) => step !== this.#userSteps[at])
-    const own = steps.slice(differsAt).map(({ name }) => name)
-    return this.#runner.run(() => ({ route: { steps, own, isDone }, patienceMs }), urgency)
+    const uncomparedSteps = steps.slice(differsAt).map(({ name }) => name)
+    return this.#runner.run(() => ({ route: { steps, own: uncomparedSteps, isDone }, patienceMs }), priority)
   }
 }

@@ -20,9 +20,9 @@ const socketPathMax = 100 // The system's own limit is about 107 bytes.
 const idleTimeoutMs = 10 * 60_000
 const folderPrefix = 'kabuki-control-'
 
-const besideOf = (dataDir: string): string => path.join(path.resolve(dataDir), 'control.sock')
-const fits = (socket: string): boolean => Buffer.byteLength(socket) <= socketPathMax
-const inTemporary = (name: string): string => path.join(fits(path.join(os.tmpdir(), name)) ? os.tmpdir() : '/tmp', name)
+const defaultSocketPath = (dataDir: string): string => path.join(path.resolve(dataDir), 'control.sock')
+const isShortEnough = (socket: string): boolean => Buffer.byteLength(socket) <= socketPathMax
+const temporaryPath = (name: string): string => path.join(isShortEnough(path.join(os.tmpdir(), name)) ? os.tmpdir() : '/tmp', name)
 
 /**
  * Returns the path of the socket, which is normally in the data directory. If that path is too long for a socket, a
@@ -30,24 +30,24 @@ const inTemporary = (name: string): string => path.join(fits(path.join(os.tmpdir
  * earlier releases used, unless another user owns that file.
  */
 export function controlSocketPath(dataDir: string): string {
-  const beside = besideOf(dataDir)
-  const linked = linkedFrom(beside)
+  const defaultPath = defaultSocketPath(dataDir)
+  const linked = readSocketLink(defaultPath)
   if (linked !== undefined) return linked
-  if (fits(beside)) return beside
-  const named = inTemporary(`kabuki-${createHash('sha256').update(beside).digest('hex').slice(0, 16)}.sock`)
-  const owner = fs.lstatSync(named, { throwIfNoEntry: false })?.uid
-  return owner === undefined || owner === process.getuid?.() ? named : path.join(os.devNull, 'control.sock')
+  if (isShortEnough(defaultPath)) return defaultPath
+  const legacyPath = temporaryPath(`kabuki-${createHash('sha256').update(defaultPath).digest('hex').slice(0, 16)}.sock`)
+  const owner = fs.lstatSync(legacyPath, { throwIfNoEntry: false })?.uid
+  return owner === undefined || owner === process.getuid?.() ? legacyPath : path.join(os.devNull, 'control.sock')
 }
 
 /** Returns whether this is a temporary folder that was created only to hold a control socket. */
 export const isControlFolder = (folder: string): boolean => path.basename(folder).startsWith(folderPrefix)
 
-function linkedFrom(beside: string): string | undefined {
+function readSocketLink(defaultPath: string): string | undefined {
   try {
-    const target = fs.readlinkSync(beside)
+    const target = fs.readlinkSync(defaultPath)
     const folder = path.dirname(target)
     // Check the owner, because a reboot removes the folder and any user could then create one with the same name.
-    return isControlFolder(folder) && fs.lstatSync(folder).uid === fs.lstatSync(beside).uid ? target : undefined
+    return isControlFolder(folder) && fs.lstatSync(folder).uid === fs.lstatSync(defaultPath).uid ? target : undefined
   } catch {
     return undefined
   }
@@ -57,26 +57,27 @@ function linkedFrom(beside: string): string | undefined {
  * Like `serveControl`, but for the socket of a data directory. If that path is too long, the socket goes in a temporary
  * folder with an unpredictable name.
  */
-export async function serveControlOf(dataDir: string, handle: Parameters<typeof serveControl>[1]): Promise<() => Promise<void>> {
-  const beside = besideOf(dataDir)
-  if (fits(beside)) return serveControl(beside, handle)
-  const pattern = path.dirname(inTemporary(`${folderPrefix}XXXXXX/control.sock`))
+export async function serveControlInDataDir(dataDir: string, handle: Parameters<typeof serveControl>[1]): Promise<() => Promise<void>> {
+  const defaultPath = defaultSocketPath(dataDir)
+  if (isShortEnough(defaultPath)) return serveControl(defaultPath, handle)
+  const pattern = path.dirname(temporaryPath(`${folderPrefix}XXXXXX/control.sock`))
   const socket = path.join(fs.mkdtempSync(pattern.slice(0, -'XXXXXX'.length)), 'control.sock')
-  fs.symlinkSync(socket, beside)
+  fs.symlinkSync(socket, defaultPath)
   const close = await serveControl(socket, handle)
   return () => {
-    if (linkedFrom(beside) === socket) removeControlSocket(dataDir) // After this, another cluster may take over the data directory.
+    // After this, another cluster may take over the data directory.
+    if (readSocketLink(defaultPath) === socket) removeControlSocket(dataDir)
     return close()
   }
 }
 
 /** Removes the socket, along with its symlink and temporary folder if it has them. */
 export function removeControlSocket(dataDir: string): void {
-  const [beside, socket] = [besideOf(dataDir), controlSocketPath(dataDir)]
-  const linked = linkedFrom(beside)
+  const [defaultPath, socket] = [defaultSocketPath(dataDir), controlSocketPath(dataDir)]
+  const linked = readSocketLink(defaultPath)
   if (fs.existsSync(socket)) fs.rmSync(socket)
   if (linked !== undefined) fs.rmdirSync(path.dirname(linked))
-  if (fs.lstatSync(beside, { throwIfNoEntry: false }) !== undefined) fs.unlinkSync(beside)
+  if (fs.lstatSync(defaultPath, { throwIfNoEntry: false }) !== undefined) fs.unlinkSync(defaultPath)
 }
 
 /** Serves requests until it is closed. Open connections do not delay closing. A handler's error becomes the reply's `error`. */
@@ -122,14 +123,14 @@ export async function serveControl(
 }
 
 async function reply(line: string, handle: (request: ControlRequest) => Promise<unknown>): Promise<string> {
-  let answer: ControlReply
+  let response: ControlReply
   try {
     const { method, params } = JSON.parse(line) as ControlRequest
-    answer = { result: (await handle({ method, params })) ?? null }
+    response = { result: (await handle({ method, params })) ?? null }
   } catch (error) {
-    answer = { error: error instanceof Error ? error.message : String(error) }
+    response = { error: error instanceof Error ? error.message : String(error) }
   }
-  return `${JSON.stringify(answer)}\n`
+  return `${JSON.stringify(response)}\n`
 }
 
 /** No cluster is listening on the socket. */
@@ -150,11 +151,11 @@ export function callControl(socketPath: string, request: ControlRequest, timeout
     connection.on('connect', () => connection.write(`${JSON.stringify(request)}\n`))
     connection.on('error', (error: NodeJS.ErrnoException) => {
       const absent = ['ENOENT', 'ENOTDIR', 'ECONNREFUSED', 'ENOTSOCK'].includes(error.code ?? '')
-      const isOthers = error.code === 'EACCES' || error.code === 'EPERM'
+      const isOtherUser = error.code === 'EACCES' || error.code === 'EPERM'
       if (absent) fail(new NotRunning(`no cluster listens at ${socketPath}`))
       else
         fail(
-          isOthers ? new Error(`the cluster at ${path.dirname(socketPath)} belongs to another user: only that user can reach it`) : error
+          isOtherUser ? new Error(`the cluster at ${path.dirname(socketPath)} belongs to another user: only that user can reach it`) : error
         )
     })
     connection.on('close', () => fail(new NotRunning('the cluster ended')))
@@ -165,9 +166,9 @@ export function callControl(socketPath: string, request: ControlRequest, timeout
       clearTimeout(timer)
       connection.removeAllListeners('close')
       connection.end()
-      const answer = JSON.parse(received.slice(0, end)) as ControlReply
-      if ('error' in answer) reject(new Error(answer.error))
-      else resolve(answer.result)
+      const response = JSON.parse(received.slice(0, end)) as ControlReply
+      if ('error' in response) reject(new Error(response.error))
+      else resolve(response.result)
     })
   })
 }

@@ -8,5 +8,5 @@ export {
   NotRunning,
   removeControlSocket,
   serveControl,
-  serveControlOf
+  serveControlInDataDir
 } from './control-socket.js'

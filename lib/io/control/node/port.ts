@@ -1,23 +1,23 @@
 // The Node.js implementation of the control port. It uses the control socket as CLI commands do, so the cluster treats both alike.
 
-import { type Later, type PortFactory, portOf, refuse } from '../../../runtime/actor/index.js'
+import { type DeferredReply, definePort, type PortFactory, reject } from '../../../runtime/actor/index.js'
 import type { ControlProtocol } from '../index.js'
 import { callControl } from './control-socket.js'
 
 interface ControlEvents {
-  answered(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
+  answered(event: { readonly deferredReply: DeferredReply<unknown>; readonly outcome: unknown }): void
 }
 
 export const control = (): PortFactory => (_owner, post) =>
-  portOf<ControlProtocol & ControlEvents>({
+  definePort<ControlProtocol & ControlEvents>({
     name: 'control',
     on: {
       request(ctx, _state, { socket, method, params, timeoutMs }) {
-        const later = ctx.defer()
-        const done = (outcome: unknown): void => post('answered', { later, outcome })
-        callControl(socket, { method, params }, timeoutMs).then(done, (error: Error) => done(refuse('refused', error.message)))
-        return later
+        const deferredReply = ctx.defer()
+        const done = (outcome: unknown): void => post('answered', { later: deferredReply, outcome })
+        callControl(socket, { method, params }, timeoutMs).then(done, (error: Error) => done(reject('refused', error.message)))
+        return deferredReply
       },
-      answered: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome)
+      answered: (ctx, _state, { deferredReply, outcome }) => ctx.reply(deferredReply, outcome)
     }
   })

@@ -4,7 +4,7 @@
 
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto'
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js'
-import type { Cipher, SealOrder, SealPiece } from '../index.js'
+import type { Cipher, CipherInput, CipherRequest } from '../index.js'
 
 const newKeyBytes = 32
 const blockBytes = 16
@@ -12,52 +12,53 @@ const secretboxNonceBytes = 24
 const gcmNonceBytes = 12
 const gcmTagBytes = 16
 const seedInfoBytes = 32
-const tooShort = 'the stored data was shorter than the required size'
+const tooShortMessage = 'the stored data was shorter than the required size'
 
 export const newKey = (): string => randomBytes(newKeyBytes).toString('base64')
 
 /** Throws if the secret is not a valid key for the cipher. */
-export const seal = ({ cipher, secret, pieces }: SealOrder) => pieces.map(piece => forms[cipher].seal(Buffer.from(secret, 'base64'), piece))
-export const unseal = ({ cipher, secret, pieces }: SealOrder) =>
-  pieces.map(piece => forms[cipher].unseal(Buffer.from(secret, 'base64'), piece))
+export const seal = ({ cipher, secret, pieces }: CipherRequest) =>
+  pieces.map(input => ciphers[cipher].seal(Buffer.from(secret, 'base64'), input))
+export const unseal = ({ cipher, secret, pieces }: CipherRequest) =>
+  pieces.map(input => ciphers[cipher].unseal(Buffer.from(secret, 'base64'), input))
 
-interface Form {
-  seal(key: Buffer, piece: SealPiece): Uint8Array
+interface CipherImplementation {
+  seal(key: Buffer, input: CipherInput): Uint8Array
   /** Returns the plaintext, or an error message. */
-  unseal(key: Buffer, piece: SealPiece): Uint8Array | string
+  unseal(key: Buffer, input: CipherInput): Uint8Array | string
 }
 
-const aesgcm: Form = {
+const aesgcm: CipherImplementation = {
   seal(key, { bytes, context }) {
     const nonce = randomBytes(gcmNonceBytes)
     const cipher = createCipheriv(`aes-${key.length * 8}-gcm` as 'aes-256-gcm', key, nonce).setAAD(Buffer.from(context, 'latin1'))
     return Buffer.concat([nonce, cipher.update(bytes), cipher.final(), cipher.getAuthTag()])
   },
   unseal(key, { bytes, context }) {
-    if (bytes.length < gcmNonceBytes + gcmTagBytes) return tooShort
+    if (bytes.length < gcmNonceBytes + gcmTagBytes) return tooShortMessage
     const decipher = createDecipheriv(`aes-${key.length * 8}-gcm` as 'aes-256-gcm', key, bytes.subarray(0, gcmNonceBytes), {
       authTagLength: gcmTagBytes
     })
       .setAAD(Buffer.from(context, 'latin1'))
       .setAuthTag(bytes.subarray(-gcmTagBytes))
-    const text = bytes.subarray(gcmNonceBytes, -gcmTagBytes)
-    return attempt('cipher: message authentication failed', () => [decipher.update(text), decipher.final()])
+    const ciphertext = bytes.subarray(gcmNonceBytes, -gcmTagBytes)
+    return tryDecrypt('cipher: message authentication failed', () => [decipher.update(ciphertext), decipher.final()])
   }
 }
 
 /** Derives a 32-byte key with HKDF-Expand (RFC 5869), which needs only one block for that length. */
-const derived = (seed: Buffer, info: Uint8Array): Buffer => createHmac('sha256', seed).update(info).update(Uint8Array.of(1)).digest()
+const deriveKey = (seed: Buffer, info: Uint8Array): Buffer => createHmac('sha256', seed).update(info).update(Uint8Array.of(1)).digest()
 
-const forms: Readonly<Record<Cipher, Form>> = {
+const ciphers: Readonly<Record<Cipher, CipherImplementation>> = {
   aesgcm,
   seedgcm: {
-    seal(seed, piece) {
+    seal(seed, input) {
       const info = randomBytes(seedInfoBytes)
-      return Buffer.concat([info, aesgcm.seal(derived(seed, info), piece)])
+      return Buffer.concat([info, aesgcm.seal(deriveKey(seed, info), input)])
     },
     unseal(seed, { bytes, context }) {
-      if (bytes.length < seedInfoBytes) return tooShort
-      return aesgcm.unseal(derived(seed, bytes.subarray(0, seedInfoBytes)), { bytes: bytes.subarray(seedInfoBytes), context })
+      if (bytes.length < seedInfoBytes) return tooShortMessage
+      return aesgcm.unseal(deriveKey(seed, bytes.subarray(0, seedInfoBytes)), { bytes: bytes.subarray(seedInfoBytes), context })
     }
   },
   aescbc: {
@@ -67,10 +68,10 @@ const forms: Readonly<Record<Cipher, Form>> = {
       return Buffer.concat([iv, cipher.update(bytes), cipher.final()])
     },
     unseal(key, { bytes }) {
-      if (bytes.length < blockBytes) return tooShort
+      if (bytes.length < blockBytes) return tooShortMessage
       if (bytes.length % blockBytes !== 0) return 'the stored data is not a multiple of the block size'
       const decipher = createDecipheriv(`aes-${key.length * 8}-cbc`, key, bytes.subarray(0, blockBytes))
-      return attempt('invalid padding on input', () => [decipher.update(bytes.subarray(blockBytes)), decipher.final()])
+      return tryDecrypt('invalid padding on input', () => [decipher.update(bytes.subarray(blockBytes)), decipher.final()])
     }
   },
   secretbox: {
@@ -79,17 +80,17 @@ const forms: Readonly<Record<Cipher, Form>> = {
       return Buffer.concat([nonce, xsalsa20poly1305(key, nonce).encrypt(bytes)])
     },
     unseal(key, { bytes }) {
-      if (bytes.length < secretboxNonceBytes) return tooShort
+      if (bytes.length < secretboxNonceBytes) return tooShortMessage
       const box = xsalsa20poly1305(key, bytes.subarray(0, secretboxNonceBytes))
-      return attempt('output array was not large enough for encryption', () => [box.decrypt(bytes.subarray(secretboxNonceBytes))])
+      return tryDecrypt('output array was not large enough for encryption', () => [box.decrypt(bytes.subarray(secretboxNonceBytes))])
     }
   }
 }
 
-function attempt(fault: string, parts: () => readonly Uint8Array[]): Uint8Array | string {
+function tryDecrypt(errorMessage: string, decrypt: () => readonly Uint8Array[]): Uint8Array | string {
   try {
-    return Buffer.concat(parts())
+    return Buffer.concat(decrypt())
   } catch {
-    return fault
+    return errorMessage
   }
 }

@@ -2,18 +2,18 @@
 
 import { constants, createHash, createPrivateKey, createPublicKey, type JsonWebKey, type KeyObject, sign, verify } from 'node:crypto'
 import { getOwn } from '../../../runtime/std/index.js'
-import type { PublicKey, SignedOrder } from '../index.js'
+import type { JwkVerifyRequest, PublicKey } from '../index.js'
 
-export const signatureOf = (keyPem: string, text: string): string =>
-  sign('sha256', Buffer.from(text), { key: keysOf(keyPem).own, dsaEncoding: 'ieee-p1363' }).toString('base64url')
+export const signText = (keyPem: string, text: string): string =>
+  sign('sha256', Buffer.from(text), { key: parseKeyPair(keyPem).privateKey, dsaEncoding: 'ieee-p1363' }).toString('base64url')
 
 export function isSigned(keyPem: string, text: string, signature: string): boolean {
-  const key = keyPem.includes('PUBLIC KEY') ? createPublicKey(keyPem) : keysOf(keyPem).open
+  const key = keyPem.includes('PUBLIC KEY') ? createPublicKey(keyPem) : parseKeyPair(keyPem).publicKey
   return verify('sha256', Buffer.from(text), { key, dsaEncoding: 'ieee-p1363' }, Buffer.from(signature, 'base64url'))
 }
 
 export function publicKeyOf(keyPem: string): PublicKey {
-  const key = keysOf(keyPem).open
+  const key = parseKeyPair(keyPem).publicKey
   const jwk = key.export({ format: 'jwk' }) as Record<string, string>
   const algorithm = getOwn(algorithms, jwk.crv ?? jwk.kty ?? '')
   if (algorithm === undefined) throw new Error('it is not an RSA or P-256 key')
@@ -23,45 +23,45 @@ export function publicKeyOf(keyPem: string): PublicKey {
 
 const algorithms: Readonly<Record<string, PublicKey['algorithm']>> = { 'P-256': 'ES256', RSA: 'RS256' }
 
-interface Keys {
-  readonly own: KeyObject
-  readonly open: KeyObject
+interface ParsedKeyPair {
+  readonly privateKey: KeyObject
+  readonly publicKey: KeyObject
 }
 
-const keysMax = 16
-const keys = new Map<string, Keys>()
+const cachedKeysMax = 16
+const keyCache = new Map<string, ParsedKeyPair>()
 
 /** Parsed keys are cached, because parsing a key takes ten times as long as signing with it. */
-function keysOf(pem: string): Keys {
-  const known = keys.get(pem)
-  if (known !== undefined) return known
-  const own = createPrivateKey(pem)
-  const made = { own, open: createPublicKey(own) }
-  if (keys.size >= keysMax) keys.clear()
-  keys.set(pem, made)
-  return made
+function parseKeyPair(pem: string): ParsedKeyPair {
+  const cached = keyCache.get(pem)
+  if (cached !== undefined) return cached
+  const privateKey = createPrivateKey(pem)
+  const pair = { privateKey, publicKey: createPublicKey(privateKey) }
+  if (keyCache.size >= cachedKeysMax) keyCache.clear()
+  keyCache.set(pem, pair)
+  return pair
 }
 
 const curves: Readonly<Record<string, string>> = { '256': 'prime256v1', '384': 'secp384r1', '512': 'secp521r1' }
 
 /** Verifies a signature with a JSON Web Key. Returns false if the algorithm does not match the type of the key. */
-export function isSignedBy({ jwk, algorithm, text, signature }: SignedOrder): boolean {
+export function isSignedBy({ jwk, algorithm, text, signature }: JwkVerifyRequest): boolean {
   const [, family, bits = ''] = /^(ES|RS|PS)(256|384|512)$/.exec(algorithm) ?? []
   if (family === undefined || (jwk.alg !== undefined && jwk.alg !== algorithm)) return false
   try {
     const key = createPublicKey({ key: jwk as JsonWebKey, format: 'jwk' })
-    if (!isOf(key, family, bits)) return false
-    const how =
+    if (!isKeyForAlgorithm(key, family, bits)) return false
+    const options =
       family === 'ES'
         ? { key, dsaEncoding: 'ieee-p1363' as const }
         : family === 'RS'
           ? { key, padding: constants.RSA_PKCS1_PADDING }
           : { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST }
-    return verify(`sha${bits}`, Buffer.from(text), how, Buffer.from(signature, 'base64url'))
+    return verify(`sha${bits}`, Buffer.from(text), options, Buffer.from(signature, 'base64url'))
   } catch {
     return false // The JSON Web Key is malformed.
   }
 }
 
-const isOf = ({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject, family: string, bits: string): boolean =>
+const isKeyForAlgorithm = ({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject, family: string, bits: string): boolean =>
   family === 'ES' ? type === 'ec' && details?.namedCurve === curves[bits] : type === 'rsa'

@@ -4,19 +4,19 @@
 // To bound the work, a query is read in a single pass and its compression pointers are never followed.
 
 import { parseIp } from '../../../runtime/std/index.js'
-import { type DnsAnswer, type DnsQuestion, type DnsRecord, dnsPriority, dnsSoaTimes, dnsTtlSeconds, dnsTypes } from '../index.js'
+import { type DnsQuestion, type DnsRecord, type DnsResponse, dnsSoaTimes, dnsSrvPriority, dnsTtlSeconds, dnsTypes } from '../index.js'
 
-export interface Query {
+export interface DnsQuery {
   readonly id: number
   readonly flags: number
   /** The question section exactly as received, because resolvers compare it byte by byte. This is empty if the query is malformed. */
   readonly questionBytes: Buffer
   readonly edns: { readonly datagramBytes: number; readonly flags: number } | undefined
   /** The question to send to the port's owner, or the response code that rejects the query. */
-  readonly asked: DnsQuestion | Code
+  readonly questionOrError: DnsQuestion | ResponseCode
 }
 
-type Code = keyof typeof codes
+type ResponseCode = keyof typeof codes
 
 export const messageBytesMax = 65_535
 const plainDatagramBytes = 512
@@ -31,25 +31,25 @@ const codes = { NOERROR: 0, FORMERR: 1, SERVFAIL: 2, NXDOMAIN: 3, NOTIMP: 4, REF
 const types = { ...dnsTypes, OPT: 41, IXFR: 251, AXFR: 252 } as const
 const typeNames = new Map<number, string>(Object.entries(types).map(([name, number]) => [number, name]))
 const classes = { internet: 1, any: 255 } as const
-const none = Buffer.alloc(0)
+const emptyBuffer = Buffer.alloc(0)
 
 /** Returns undefined if the message must be ignored, because it has no header or is itself a response. */
-export function readQuery(bytes: Buffer): Query | undefined {
+export function readQuery(bytes: Buffer): DnsQuery | undefined {
   if (bytes.length < headerBytes || (bytes.readUInt16BE(2) & flags.response) !== 0) return undefined
   const head = { id: bytes.readUInt16BE(0), flags: bytes.readUInt16BE(2) }
   const isQuery = (head.flags & flags.opcode) === 0
   try {
     if (bytes.readUInt16BE(4) !== 1) throw new RangeError('not one question') // RFC 9619 allows only one question.
     const { name, end } = nameOfQuestion(bytes)
-    const [type, itsClass] = [bytes.readUInt16BE(end), bytes.readUInt16BE(end + 2)]
+    const [type, queryClass] = [bytes.readUInt16BE(end), bytes.readUInt16BE(end + 2)]
     const edns = ednsOf(bytes, end + 4)
-    const isServed = (itsClass === classes.internet || itsClass === classes.any) && type !== types.AXFR && type !== types.IXFR
+    const isServed = (queryClass === classes.internet || queryClass === classes.any) && type !== types.AXFR && type !== types.IXFR
     const question = { name, type: typeNames.get(type) ?? `TYPE${type}` }
-    const asked = (edns?.version ?? 0) > 0 ? 'BADVERS' : !isQuery ? 'NOTIMP' : isServed ? question : 'REFUSED'
-    return { ...head, questionBytes: Buffer.from(bytes.subarray(headerBytes, end + 4)), edns, asked }
+    const questionOrError = (edns?.version ?? 0) > 0 ? 'BADVERS' : !isQuery ? 'NOTIMP' : isServed ? question : 'REFUSED'
+    return { ...head, questionBytes: Buffer.from(bytes.subarray(headerBytes, end + 4)), edns, questionOrError }
   } catch {
     // A truncated query also ends up here.
-    return { ...head, questionBytes: none, edns: undefined, asked: isQuery ? 'FORMERR' : 'NOTIMP' }
+    return { ...head, questionBytes: emptyBuffer, edns: undefined, questionOrError: isQuery ? 'FORMERR' : 'NOTIMP' }
   }
 }
 
@@ -59,89 +59,91 @@ export function readQuery(bytes: Buffer): Query | undefined {
  */
 function nameOfQuestion(bytes: Buffer): { readonly name: string; readonly end: number } {
   const labels: string[] = []
-  let at = headerBytes
-  for (let length = bytes.readUInt8(at); length > 0; length = bytes.readUInt8(at)) {
-    if (length > labelBytesMax || at + length + 2 - headerBytes > nameBytesMax) throw new RangeError('no name')
-    const label = bytes.toString('latin1', at + 1, at + 1 + length)
-    labels.push(label.replace(/[^\w*-]/g, odd => `\\${String(odd.charCodeAt(0)).padStart(3, '0')}`))
-    at += 1 + length
+  let offset = headerBytes
+  for (let length = bytes.readUInt8(offset); length > 0; length = bytes.readUInt8(offset)) {
+    if (length > labelBytesMax || offset + length + 2 - headerBytes > nameBytesMax) throw new RangeError('no name')
+    const label = bytes.toString('latin1', offset + 1, offset + 1 + length)
+    labels.push(label.replace(/[^\w*-]/g, character => `\\${String(character.charCodeAt(0)).padStart(3, '0')}`))
+    offset += 1 + length
   }
-  return { name: labels.join('.'), end: at + 1 }
+  return { name: labels.join('.'), end: offset + 1 }
 }
 
 /** Searches the records after the question section for the EDNS OPT record. */
-function ednsOf(bytes: Buffer, from: number): (Query['edns'] & { readonly version: number }) | undefined {
-  const before = bytes.readUInt16BE(6) + bytes.readUInt16BE(8)
+function ednsOf(bytes: Buffer, from: number): (DnsQuery['edns'] & { readonly version: number }) | undefined {
+  const recordsBeforeAdditional = bytes.readUInt16BE(6) + bytes.readUInt16BE(8)
   let edns: ReturnType<typeof ednsOf>
-  for (let index = 0, at = from; index < before + bytes.readUInt16BE(10); index++) {
-    const isRoot = bytes[at] === 0
-    while (bytes.readUInt8(at) > 0 && bytes.readUInt8(at) <= labelBytesMax) at += 1 + bytes.readUInt8(at)
-    at += bytes[at] === 0 ? 1 : 2
-    if (bytes.readUInt16BE(at) === types.OPT) {
-      if (edns !== undefined || !isRoot || index < before) throw new RangeError('a misplaced OPT') // See RFC 6891, 6.1.1.
-      edns = { datagramBytes: bytes.readUInt16BE(at + 2), version: bytes.readUInt8(at + 5), flags: bytes.readUInt16BE(at + 6) }
+  for (let index = 0, offset = from; index < recordsBeforeAdditional + bytes.readUInt16BE(10); index++) {
+    const isRoot = bytes[offset] === 0
+    while (bytes.readUInt8(offset) > 0 && bytes.readUInt8(offset) <= labelBytesMax) offset += 1 + bytes.readUInt8(offset)
+    offset += bytes[offset] === 0 ? 1 : 2
+    if (bytes.readUInt16BE(offset) === types.OPT) {
+      // See RFC 6891, 6.1.1.
+      if (edns !== undefined || !isRoot || index < recordsBeforeAdditional) throw new RangeError('a misplaced OPT')
+      edns = { datagramBytes: bytes.readUInt16BE(offset + 2), version: bytes.readUInt8(offset + 5), flags: bytes.readUInt16BE(offset + 6) }
     }
-    at += 10 + bytes.readUInt16BE(at + 8)
-    if (at > bytes.length) throw new RangeError('it ends within a record')
+    offset += 10 + bytes.readUInt16BE(offset + 8)
+    if (offset > bytes.length) throw new RangeError('it ends within a record')
   }
   return edns
 }
 
 /** Returns the size of the largest datagram that the client accepts (RFC 6891, 6.2.3). */
-export const datagramBytesOf = ({ edns }: Query): number =>
+export const datagramBytesOf = ({ edns }: DnsQuery): number =>
   Math.min(datagramBytesMax, Math.max(plainDatagramBytes, edns?.datagramBytes ?? 0))
 
 /**
  * Encodes a response with as many whole records as fit. If records are left out, it is marked as truncated, unless they
  * all belong to the additional section (RFC 2181, 9).
  */
-export function responseTo(query: Query, answer: DnsAnswer | Code, bytesMax: number): Buffer {
+export function encodeResponse(query: DnsQuery, response: DnsResponse | ResponseCode, bytesMax: number): Buffer {
   const {
     status,
     records,
     authority = [],
     additional
-  } = typeof answer === 'string' ? { status: answer, records: [], authority: [], additional: [] } : answer
+  } = typeof response === 'string' ? { status: response, records: [], authority: [], additional: [] } : response
   const writer = new RecordWriter(query, bytesMax - (query.edns === undefined ? 0 : optBytes))
   let counts: number[]
   try {
     counts = [records, authority, additional].map(section => writer.add(section))
   } catch {
-    return responseTo(query, 'SERVFAIL', bytesMax) // An ExternalName Service may have a label that cannot be encoded.
+    return encodeResponse(query, 'SERVFAIL', bytesMax) // An ExternalName Service may have a label that cannot be encoded.
   }
   const [answers = 0, authorities = 0, additionals = 0] = counts
-  const isCut = answers < records.length || authorities < authority.length
-  const isKnown = status === 'NOERROR' || status === 'NXDOMAIN'
-  const own = flags.response | (isKnown ? flags.authoritative : 0) | (isCut ? flags.truncated : 0) | (codes[status] & 15)
+  const isTruncated = answers < records.length || authorities < authority.length
+  const isAuthoritative = status === 'NOERROR' || status === 'NXDOMAIN'
+  const responseFlags =
+    flags.response | (isAuthoritative ? flags.authoritative : 0) | (isTruncated ? flags.truncated : 0) | (codes[status] & 15)
   const { id, edns, questionBytes } = query
   const sizes = [Math.min(1, questionBytes.length), answers, authorities, additionals + (edns === undefined ? 0 : 1)]
-  const header = words(id, own | (query.flags & (flags.opcode | flags.echoed)), ...sizes)
-  const opt = edns && [Buffer.of(0), words(types.OPT, datagramBytesMax, (codes[status] >> 4) << 8, edns.flags & flags.dnssecOk, 0)]
-  return Buffer.concat([header, questionBytes, ...writer.parts, ...(opt ?? [])])
+  const header = encodeUint16s(id, responseFlags | (query.flags & (flags.opcode | flags.echoed)), ...sizes)
+  const opt = edns && [Buffer.of(0), encodeUint16s(types.OPT, datagramBytesMax, (codes[status] >> 4) << 8, edns.flags & flags.dnssecOk, 0)]
+  return Buffer.concat([header, questionBytes, ...writer.chunks, ...(opt ?? [])])
 }
 
-function words(...values: readonly number[]): Buffer {
+function encodeUint16s(...values: readonly number[]): Buffer {
   const bytes = Buffer.alloc(2 * values.length)
   values.forEach((value, index) => void bytes.writeUInt16BE(value, 2 * index))
   return bytes
 }
 
-const doubleWords = (...values: readonly number[]): Buffer => words(...values.flatMap(value => [value >>> 16, value & 0xffff]))
+const encodeUint32s = (...values: readonly number[]): Buffer => encodeUint16s(...values.flatMap(value => [value >>> 16, value & 0xffff]))
 
 class RecordWriter {
-  readonly parts: Buffer[] = []
+  readonly chunks: Buffer[] = []
   readonly #bytesMax: number
   /** The offset of each name and name suffix written so far, for compression (RFC 1035, 4.1.4). */
-  readonly #places = new Map<string, number>()
+  readonly #nameOffsets = new Map<string, number>()
   #length: number
   #isFull = false
 
-  constructor({ asked, questionBytes }: Query, bytesMax: number) {
+  constructor({ questionOrError, questionBytes }: DnsQuery, bytesMax: number) {
     this.#bytesMax = bytesMax
     this.#length = headerBytes + questionBytes.length
-    const labels = typeof asked === 'string' || asked.name === '' ? [] : asked.name.split('.')
-    for (let index = 0, at = 0; index < labels.length; index++, at += 1 + questionBytes.readUInt8(at))
-      this.#places.set(labels.slice(index).join('.'), headerBytes + at)
+    const labels = typeof questionOrError === 'string' || questionOrError.name === '' ? [] : questionOrError.name.split('.')
+    for (let index = 0, offset = 0; index < labels.length; index++, offset += 1 + questionBytes.readUInt8(offset))
+      this.#nameOffsets.set(labels.slice(index).join('.'), headerBytes + offset)
   }
 
   /** Writes records and returns how many fit. Once a record does not fit, no more are written. */
@@ -149,54 +151,63 @@ class RecordWriter {
     let count = 0
     for (const record of records) {
       if (this.#isFull) break
-      const name = this.#name(record.name, this.#length)
-      const data = this.#data(record, this.#length + name.length + 10)
-      const bytes = Buffer.concat([name, words(types[record.type], classes.internet), doubleWords(dnsTtlSeconds), words(data.length), data])
+      const name = this.#encodeName(record.name, this.#length)
+      const data = this.#encodeData(record, this.#length + name.length + 10)
+      const bytes = Buffer.concat([
+        name,
+        encodeUint16s(types[record.type], classes.internet),
+        encodeUint32s(dnsTtlSeconds),
+        encodeUint16s(data.length),
+        data
+      ])
       this.#isFull = this.#length + bytes.length > this.#bytesMax
       if (this.#isFull) break
-      this.parts.push(bytes)
+      this.chunks.push(bytes)
       this.#length += bytes.length
       count++
     }
     return count
   }
 
-  #data(record: DnsRecord, at: number): Buffer {
+  #encodeData(record: DnsRecord, offset: number): Buffer {
     switch (record.type) {
       case 'A':
       case 'AAAA':
-        return doubleWords(...(parseIp(record.address) ?? [0, 0, 0, 0]).slice(record.type === 'A' ? 3 : 0))
+        return encodeUint32s(...(parseIp(record.address) ?? [0, 0, 0, 0]).slice(record.type === 'A' ? 3 : 0))
       case 'TXT':
-        return counted(record.text, nameBytesMax)
+        return encodeWithLength(record.text, nameBytesMax)
       case 'SRV':
         // The target of an SRV record must not be compressed (RFC 2782).
-        return Buffer.concat([words(dnsPriority, record.weight, record.port), this.#name(record.target, at + 6, false)])
+        return Buffer.concat([
+          encodeUint16s(dnsSrvPriority, record.weight, record.port),
+          this.#encodeName(record.target, offset + 6, false)
+        ])
       case 'SOA': {
-        const server = this.#name(record.target, at)
-        return Buffer.concat([server, this.#name(record.mailbox, at + server.length), doubleWords(...dnsSoaTimes)])
+        const server = this.#encodeName(record.target, offset)
+        return Buffer.concat([server, this.#encodeName(record.mailbox, offset + server.length), encodeUint32s(...dnsSoaTimes)])
       }
       default:
-        return this.#name(record.target, at)
+        return this.#encodeName(record.target, offset)
     }
   }
 
-  #name(name: string, from: number, mayPoint = true): Buffer {
+  #encodeName(name: string, from: number, canCompress = true): Buffer {
     const labels = name === '' ? [] : name.split('.')
-    const parts: Buffer[] = []
-    for (let index = 0, at = from; index < labels.length; index++) {
-      const ending = labels.slice(index).join('.')
-      const known = this.#places.get(ending)
-      if (known !== undefined && mayPoint) return Buffer.concat([...parts, words(pointer | known)])
-      if (known === undefined && at < 1 << 14) this.#places.set(ending, at)
-      const label = counted(labels[index] as string, labelBytesMax)
-      parts.push(label)
-      at += label.length
+    const chunks: Buffer[] = []
+    for (let index = 0, offset = from; index < labels.length; index++) {
+      const suffix = labels.slice(index).join('.')
+      const suffixOffset = this.#nameOffsets.get(suffix)
+      if (suffixOffset !== undefined && canCompress) return Buffer.concat([...chunks, encodeUint16s(pointer | suffixOffset)])
+      if (suffixOffset === undefined && offset < 1 << 14) this.#nameOffsets.set(suffix, offset)
+      const label = encodeWithLength(labels[index] as string, labelBytesMax)
+      chunks.push(label)
+      offset += label.length
     }
-    return Buffer.concat([...parts, Buffer.of(0)])
+    return Buffer.concat([...chunks, Buffer.of(0)])
   }
 }
 
-function counted(text: string, bytesMax: number): Buffer {
+function encodeWithLength(text: string, bytesMax: number): Buffer {
   const bytes = Buffer.from(text)
   if (bytes.length === 0 || bytes.length > bytesMax) throw new RangeError('a text of such a length')
   return Buffer.concat([Buffer.of(bytes.length), bytes])

@@ -1,16 +1,16 @@
 // Implements the folders port (lib/io/folders/protocol.ts) on the real file system.
 
 import * as fs from 'node:fs'
-import { attempt, type PortFactory, portOf } from '../../../runtime/actor/index.js'
+import { definePort, type PortFactory, rejectOnThrow } from '../../../runtime/actor/index.js'
 import type { FoldersProtocol } from '../index.js'
 
 const mode = 0o750 // The upstream kubelet uses the same mode.
 
-export const folders = (): PortFactory => () =>
-  portOf<FoldersProtocol>({
+export const createFoldersPort = (): PortFactory => () =>
+  definePort<FoldersProtocol>({
     name: 'folders',
     on: {
-      make: (_ctx, _state, { path }) => attempt('io', () => void fs.mkdirSync(path, { recursive: true, mode })),
+      make: (_ctx, _state, { path }) => rejectOnThrow('io', () => void fs.mkdirSync(path, { recursive: true, mode })),
       remove(_ctx, _state, { path }) {
         try {
           if (fs.lstatSync(path).isDirectory()) fs.rmdirSync(path)
@@ -21,7 +21,7 @@ export const folders = (): PortFactory => () =>
         return true
       },
       write: (_ctx, _state, { path, text }) =>
-        attempt('io', () => {
+        rejectOnThrow('io', () => {
           fs.writeFileSync(`${path}.part`, text, { mode: 0o600 })
           fs.renameSync(`${path}.part`, path)
         }),

@@ -2,13 +2,13 @@
 // never sent twice.
 
 import { type ClientHttp2Session, type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'node:http2'
-import { percentDecoded } from '../../../runtime/std/index.js'
+import { percentDecode } from '../../../runtime/std/index.js'
 import { FrameReader, frameOf, type GrpcStatus, grpcCodes } from '../index.js'
 
 export interface CallRequest {
   readonly method: string
   readonly message: Uint8Array
-  readonly answerBytesMax: number
+  readonly responseBytesMax: number
   readonly metadata?: Readonly<Record<string, string>>
   /** The timeout includes the time spent waiting for a connection. Without it, the call has no deadline. */
   readonly timeoutMs?: number
@@ -18,12 +18,12 @@ export interface CallRequest {
   readonly waitsForReady?: true
 }
 
-export interface Listener {
+export interface CallListener {
   message(message: Uint8Array): void
-  ended(ending: Ending): void
+  ended(result: CallResult): void
 }
 
-export interface Ending extends GrpcStatus {
+export interface CallResult extends GrpcStatus {
   /**
    * `client` means that the deadline passed, the call was cancelled, or the response is unreadable. `connection` means
    * that the call ended without a status.
@@ -35,17 +35,17 @@ export interface Ending extends GrpcStatus {
 
 const timeoutMsMax = 99_999_999 // The grpc-timeout header allows at most eight digits.
 
-export class Call {
+export class ClientCall {
   readonly request: CallRequest
-  isOver = false
-  readonly #listener: Listener
+  hasEnded = false
+  readonly #listener: CallListener
   readonly #unsent: Uint8Array[]
   readonly #deadlineMs: number
   readonly #timer: NodeJS.Timeout | undefined
   #stream: ClientHttp2Stream | undefined
   #httpStatus: number | undefined
 
-  constructor(request: CallRequest, listener: Listener) {
+  constructor(request: CallRequest, listener: CallListener) {
     const { message, timeoutMs = Number.POSITIVE_INFINITY } = request
     this.request = request
     this.#listener = listener
@@ -59,8 +59,8 @@ export class Call {
   start(session: ClientHttp2Session): number {
     const { method, metadata, staysOpen } = this.request
     const timeout = this.#timer && { 'grpc-timeout': `${Math.max(1, Math.ceil(this.#deadlineMs - performance.now()))}m` }
-    const head = { ':method': 'POST', ':path': method, 'content-type': 'application/grpc', te: 'trailers', ...metadata, ...timeout }
-    const stream = session.request(head)
+    const headers = { ':method': 'POST', ':path': method, 'content-type': 'application/grpc', te: 'trailers', ...metadata, ...timeout }
+    const stream = session.request(headers)
     this.#stream = stream
     this.#read(stream)
     for (const message of this.#unsent.splice(0)) this.send(message)
@@ -69,7 +69,7 @@ export class Call {
   }
 
   send(message: Uint8Array): void {
-    if (this.isOver) return
+    if (this.hasEnded) return
     if (this.#stream === undefined) this.#unsent.push(message)
     else this.#stream.write(frameOf(message))
   }
@@ -84,36 +84,38 @@ export class Call {
     this.#end('client', grpcCodes.cancelled, 'context canceled')
   }
 
-  lose(reason: string): void {
+  failUnavailable(reason: string): void {
     this.#end('connection', grpcCodes.unavailable, reason)
   }
 
   #read(stream: ClientHttp2Stream): void {
-    const reader = new FrameReader(this.request.answerBytesMax)
-    let last: IncomingHttpHeaders = {} // The status is in the trailers, or in the headers of a trailers-only response.
-    stream.on('response', head => {
-      last = head
-      this.#httpStatus = head[':status']
+    const reader = new FrameReader(this.request.responseBytesMax)
+    let statusHeaders: IncomingHttpHeaders = {} // The status is in the trailers, or in the headers of a trailers-only response.
+    stream.on('response', headers => {
+      statusHeaders = headers
+      this.#httpStatus = headers[':status']
     })
-    stream.on('trailers', trailers => (last = trailers))
+    stream.on('trailers', trailers => (statusHeaders = trailers))
     stream.on('data', (chunk: Uint8Array) => {
-      const fault = this.isOver || this.#httpStatus !== 200 ? undefined : reader.read(chunk, this.#listener.message)
-      if (fault !== undefined) this.#end('client', fault.code, fault.text)
+      const error = this.hasEnded || this.#httpStatus !== 200 ? undefined : reader.read(chunk, this.#listener.message)
+      if (error !== undefined) this.#end('client', error.code, error.text)
     })
     const ended = (): void => {
-      const { 'grpc-status': code, 'grpc-message': text = '' } = last
-      if (code === undefined) this.lose('Connection dropped')
-      else this.#end('server', Number(code), percentDecoded(String(text)) ?? String(text))
+      const { 'grpc-status': code, 'grpc-message': text = '' } = statusHeaders
+      if (code === undefined) this.failUnavailable('Connection dropped')
+      else this.#end('server', Number(code), percentDecode(String(text)) ?? String(text))
     }
     stream.on('end', ended) // This event fires only after the last message has been read.
     stream.on('error', () => undefined) // The `close` event follows and handles the failure.
     // A broken stream may still hold unread messages. Report that as a failure, even if an OK status has already arrived.
-    stream.on('close', () => (last['grpc-status'] === '0' && stream.readableLength > 0 ? this.lose('Connection dropped') : ended()))
+    stream.on('close', () =>
+      statusHeaders['grpc-status'] === '0' && stream.readableLength > 0 ? this.failUnavailable('Connection dropped') : ended()
+    )
   }
 
-  #end(by: Ending['by'], code: number, text: string): void {
-    if (this.isOver) return
-    this.isOver = true
+  #end(by: CallResult['by'], code: number, text: string): void {
+    if (this.hasEnded) return
+    this.hasEnded = true
     clearTimeout(this.#timer)
     const stream = this.#stream
     if (by !== 'server' || this.request.staysOpen)

@@ -4,13 +4,13 @@
 
 import { type ClientHttp2Session, connect } from 'node:http2'
 import type { Socket } from 'node:net'
-import { Call, type CallRequest, type Ending, type Listener } from './call.js'
+import { type CallListener, type CallRequest, type CallResult, ClientCall } from './call.js'
 
 interface Connection {
   /** This is undefined until the socket exists. */
   session?: ClientHttp2Session
   /** The calls that wait for the connection. This is undefined once the connection is ready. */
-  waiting: Set<Call> | undefined
+  pendingCalls: Set<ClientCall> | undefined
   /** Set if a ping was due while no call was active. The ping is sent with the next call. */
   ping?: (() => void) | undefined
 }
@@ -29,7 +29,7 @@ const streamIdMax = 2 ** 30 // Stream ids have 31 bits. A connection is replaced
 export class Channel {
   state: 'idle' | 'connecting' | 'ready' | 'failing' = 'idle'
   /** The number of calls in progress. */
-  calls = 0
+  activeCalls = 0
   readonly #origin: string
   readonly #dial: () => Socket | Promise<Socket>
   readonly #pings: boolean
@@ -44,25 +44,25 @@ export class Channel {
     this.#timing = timing
   }
 
-  call(request: CallRequest, { message, ended }: Listener): Call {
-    this.calls++
-    const call: Call = new Call(request, {
+  call(request: CallRequest, { message, ended }: CallListener): ClientCall {
+    this.activeCalls++
+    const call: ClientCall = new ClientCall(request, {
       message,
-      ended: ending => {
-        this.calls--
-        this.#connection?.waiting?.delete(call)
-        ended(ending)
+      ended: result => {
+        this.activeCalls--
+        this.#connection?.pendingCalls?.delete(call)
+        ended(result)
       }
     })
-    this.#place(call)
+    this.#dispatch(call)
     return call
   }
 
-  /** `answer` is undefined unless the server sent exactly one message. */
-  unary(request: CallRequest, done: (ending: Ending, answer: Uint8Array | undefined) => void): void {
-    let answer: Uint8Array | undefined
+  /** `response` is undefined unless the server sent exactly one message. */
+  unary(request: CallRequest, done: (result: CallResult, response: Uint8Array | undefined) => void): void {
+    let response: Uint8Array | undefined
     let count = 0
-    this.call(request, { message: one => (answer = ++count === 1 ? one : undefined), ended: ending => done(ending, answer) })
+    this.call(request, { message: message => (response = ++count === 1 ? message : undefined), ended: result => done(result, response) })
   }
 
   /** Closes the connection. Calls that were already sent may finish, unless `now` is set. The next call reconnects. */
@@ -72,17 +72,18 @@ export class Channel {
     if (this.#connection?.session === undefined) this.#connection = undefined
   }
 
-  #place(call: Call): void {
-    if (call.isOver) return
-    const known = this.#connection
-    const { session, waiting, ping } = known === undefined || known.session?.closed || known.session?.destroyed ? this.#connect() : known
-    if (waiting !== undefined) waiting.add(call)
+  #dispatch(call: ClientCall): void {
+    if (call.hasEnded) return
+    const current = this.#connection
+    const { session, pendingCalls, ping } =
+      current === undefined || current.session?.closed || current.session?.destroyed ? this.#connect() : current
+    if (pendingCalls !== undefined) pendingCalls.add(call)
     else if (session !== undefined && call.start(session) > streamIdMax) session.close()
     else ping?.()
   }
 
   #connect(): Connection {
-    const connection: Connection = { waiting: new Set() }
+    const connection: Connection = { pendingCalls: new Set() }
     const dialled = this.#dial()
     this.state = 'connecting'
     this.#connection = connection
@@ -90,13 +91,13 @@ export class Channel {
     else
       dialled.then(
         socket => this.#open(connection, this.#connection === connection ? socket : socket.destroy()),
-        (error: Error) => this.#lost(connection, error.message)
+        (error: Error) => this.#handleDisconnect(connection, error.message)
       )
     return connection
   }
 
   #open(connection: Connection, socket: Socket): void {
-    if (socket.destroyed) return this.#lost(connection, 'the connection was given up')
+    if (socket.destroyed) return this.#handleDisconnect(connection, 'the connection was given up')
     // Node's default limit of 10 MB per connection would reject calls while large ones are in progress.
     const session = connect(this.#origin, { createConnection: () => socket, maxSessionMemory: Number.MAX_SAFE_INTEGER })
     connection.session = session
@@ -109,38 +110,38 @@ export class Channel {
     session.on('error', fail)
     socket.on('error', fail) // If the server rejects our certificate, Node's session emits no error and leaves the socket open.
     const { connectTimeoutMs } = this.#timing
-    const late = this.#pings ? setTimeout(() => fail(new Error('the server does not answer')), connectTimeoutMs).unref() : undefined
-    socket.once('close', () => clearTimeout(late))
+    const connectTimer = this.#pings ? setTimeout(() => fail(new Error('the server does not answer')), connectTimeoutMs).unref() : undefined
+    socket.once('close', () => clearTimeout(connectTimer))
     session.once('remoteSettings', () => {
-      clearTimeout(late)
-      const { waiting = [] } = connection
-      connection.waiting = undefined
+      clearTimeout(connectTimer)
+      const { pendingCalls = [] } = connection
+      connection.pendingCalls = undefined
       if (this.#connection === connection) this.state = 'ready'
       if (this.#pings) this.#keepAlive(connection, session, socket)
-      for (const call of waiting) this.#place(call)
+      for (const call of pendingCalls) this.#dispatch(call)
     })
-    socket.once('close', () => this.#lost(connection, reason ?? 'the server closed the connection'))
+    socket.once('close', () => this.#handleDisconnect(connection, reason ?? 'the server closed the connection'))
   }
 
-  #lost(connection: Connection, reason: string): void {
+  #handleDisconnect(connection: Connection, reason: string): void {
     if (this.#connection === connection) {
-      this.state = connection.waiting === undefined ? 'idle' : 'failing'
+      this.state = connection.pendingCalls === undefined ? 'idle' : 'failing'
       this.#connection = undefined
     }
-    for (const call of connection.waiting ?? []) {
-      if (call.request.waitsForReady) setTimeout(() => this.#place(call), retryMs)
-      else call.lose(reason)
+    for (const call of connection.pendingCalls ?? []) {
+      if (call.request.waitsForReady) setTimeout(() => this.#dispatch(call), retryMs)
+      else call.failUnavailable(reason)
     }
   }
 
   #keepAlive(connection: Connection, session: ClientHttp2Session, socket: Socket): void {
     const { pingEveryMs, pingTimeoutMs } = this.#timing
     const ping = (): void => {
-      connection.ping = this.calls === 0 ? ping : undefined
-      if (this.calls === 0 || session.destroyed) return
+      connection.ping = this.activeCalls === 0 ? ping : undefined
+      if (this.activeCalls === 0 || session.destroyed) return
       timer.refresh()
-      const late = setTimeout(() => socket.destroy(), pingTimeoutMs).unref()
-      session.ping(() => clearTimeout(late))
+      const pongTimer = setTimeout(() => socket.destroy(), pingTimeoutMs).unref()
+      session.ping(() => clearTimeout(pongTimer))
     }
     const timer = setTimeout(ping, pingEveryMs).unref()
     socket.once('close', () => clearTimeout(timer))

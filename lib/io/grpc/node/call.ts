@@ -5,22 +5,22 @@
 
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
 import { bufferedMessageBytesMax, FrameReader, grpcCodes } from '../index.js'
-import { spareError } from './spared-error.js'
+import { setSharedCloseError } from './spared-error.js'
 
 export interface CallEvents {
   /** Called for each complete message. */
-  message(call: Call, message: Uint8Array): void
-  halfClosed(call: Call): void
+  message(call: ServerCall, message: Uint8Array): void
+  halfClosed(call: ServerCall): void
   /** Called if the call ends before the port's owner finishes it. */
-  closed(call: Call): void
-  drained(call: Call): void
+  closed(call: ServerCall): void
+  drained(call: ServerCall): void
 }
 
-const responseHead = { ':status': 200, 'content-type': 'application/grpc' }
+const responseHeaders = { ':status': 200, 'content-type': 'application/grpc' }
 const okTrailers = { 'grpc-status': '0' }
 const timeoutMsMax = 2 ** 31 - 1 // The limit of setTimeout. Longer timeouts never fire.
 
-export class Call {
+export class ServerCall {
   readonly id: number
   readonly method: string
   readonly timeoutMs: number
@@ -30,28 +30,28 @@ export class Call {
   readonly stream: ServerHttp2Stream
   readonly #events: CallEvents
   readonly #reader: FrameReader
-  #began = false
+  #headersSent = false
   #trailers: Record<string, string> = okTrailers
   #deadline: NodeJS.Timeout | undefined
 
   constructor(id: number, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, messageBytesMax: number, events: CallEvents) {
     this.id = id
     this.method = headers[':path'] as string
-    this.timeoutMs = timeoutOf(headers['grpc-timeout'] as string | undefined)
+    this.timeoutMs = parseTimeoutHeader(headers['grpc-timeout'] as string | undefined)
     this.stream = stream
     this.#events = events
     this.#reader = new FrameReader(messageBytesMax)
     stream.on('error', () => undefined) // The `close` event follows and handles the failure.
     stream.on('close', () => {
-      spareError(stream)
-      this.#closed()
+      setSharedCloseError(stream)
+      this.#handleClose()
     })
   }
 
   /** Starts reading the request and emitting events. */
   read(): void {
-    this.stream.on('data', (chunk: Uint8Array) => this.#received(chunk))
-    this.stream.on('end', () => this.#ended())
+    this.stream.on('data', (chunk: Uint8Array) => this.#handleData(chunk))
+    this.stream.on('end', () => this.#handleRequestEnd())
     if (this.timeoutMs < timeoutMsMax) this.#deadline = setTimeout(() => this.#expire(), this.timeoutMs)
   }
 
@@ -60,10 +60,10 @@ export class Call {
   }
 
   respond(frame: Uint8Array): void {
-    if (!this.#finished()) return
-    this.#begin()
+    if (!this.#markEnded()) return
+    this.#sendHeaders()
     this.stream.end(frame)
-    this.#letGo()
+    this.#closeRequestSide()
   }
 
   /** Works like `respond`, and calls `done` once the stream has closed. The stream is reset if it is still open after `withinMs`. */
@@ -71,9 +71,9 @@ export class Call {
     this.respond(frame)
     const { stream } = this
     if (stream.closed || stream.destroyed) return done()
-    const late = setTimeout(() => stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM), withinMs)
+    const timer = setTimeout(() => stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM), withinMs)
     stream.once('close', () => {
-      clearTimeout(late)
+      clearTimeout(timer)
       done()
     })
   }
@@ -84,7 +84,7 @@ export class Call {
    */
   send(frame: Uint8Array): boolean {
     if (this.over || this.stream.destroyed) return true
-    this.#begin()
+    this.#sendHeaders()
     if (this.stream.write(frame) || this.stalled || this.bufferedBytes <= bufferedMessageBytesMax) return true
     this.stalled = true
     this.stream.once('drain', () => {
@@ -95,14 +95,14 @@ export class Call {
   }
 
   finish(code: number, text: string): void {
-    if (!this.#finished()) return
+    if (!this.#markEnded()) return
     const trailers: Record<string, string> = { 'grpc-status': String(code) }
-    if (text !== '') trailers['grpc-message'] = percentEncoded(text)
-    if (this.#began) {
+    if (text !== '') trailers['grpc-message'] = percentEncode(text)
+    if (this.#headersSent) {
       this.#trailers = trailers
       this.stream.end()
-    } else this.stream.respond({ ...responseHead, ...trailers }, { endStream: true })
-    this.#letGo()
+    } else this.stream.respond({ ...responseHeaders, ...trailers }, { endStream: true })
+    this.#closeRequestSide()
   }
 
   abort(): void {
@@ -110,29 +110,29 @@ export class Call {
   }
 
   /** Returns false if no response can be sent, because the call had already ended or its stream is closed. */
-  #finished(): boolean {
+  #markEnded(): boolean {
     if (this.over) return false
     this.over = true
     if (this.#deadline !== undefined) clearTimeout(this.#deadline)
     return !this.stream.destroyed && !this.stream.closed
   }
 
-  #begin(): void {
-    if (this.#began) return
-    this.#began = true
-    this.stream.respond(responseHead, { waitForTrailers: true })
+  #sendHeaders(): void {
+    if (this.#headersSent) return
+    this.#headersSent = true
+    this.stream.respond(responseHeaders, { waitForTrailers: true })
     this.stream.once('wantTrailers', () => this.stream.sendTrailers(this.#trailers))
   }
 
   /** If the client is still sending, closes the stream after the response. It would otherwise stay half-open. */
-  #letGo(): void {
+  #closeRequestSide(): void {
     const stream = this.stream
     if (stream.readableEnded || stream.endAfterHeaders) return
     stream.resume()
     stream.once('finish', () => setImmediate(() => void (stream.destroyed || stream.close(constants.NGHTTP2_NO_ERROR))))
   }
 
-  #closed(): void {
+  #handleClose(): void {
     if (!this.over) this.#fail()
   }
 
@@ -148,33 +148,33 @@ export class Call {
   }
 
   #fail(): void {
-    this.#finished()
+    this.#markEnded()
     this.#events.closed(this)
   }
 
-  #ended(): void {
+  #handleRequestEnd(): void {
     if (this.over) return
-    if (this.#reader.isWithinMessage) return this.#end(grpcCodes.internal, 'the stream ended within a message')
+    if (this.#reader.hasPartialMessage) return this.#end(grpcCodes.internal, 'the stream ended within a message')
     this.#events.halfClosed(this)
   }
 
-  #received(chunk: Uint8Array): void {
+  #handleData(chunk: Uint8Array): void {
     if (this.over) return
-    const fault = this.#reader.read(chunk, message => this.over || this.#events.message(this, message))
-    if (fault !== undefined) this.#end(fault.code, fault.text)
+    const error = this.#reader.read(chunk, message => this.over || this.#events.message(this, message))
+    if (error !== undefined) this.#end(error.code, error.text)
   }
 }
 
 const unitsMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 }
 
 /** Parses a grpc-timeout value such as `100m`, which has up to eight digits and a unit, into milliseconds. */
-export function timeoutOf(header: string | undefined): number {
+export function parseTimeoutHeader(header: string | undefined): number {
   const match = header === undefined ? null : /^(\d{1,8})([HMSmun])$/.exec(header)
   return match === null ? Number.POSITIVE_INFINITY : Number(match[1]) * (unitsMs[match[2] as string] as number)
 }
 
 /** Percent-encodes the UTF-8 bytes of `%` and of every character that is not printable ASCII. */
-export const percentEncoded = (text: string): string =>
+export const percentEncode = (text: string): string =>
   text.replace(/[^\x20-\x24\x26-\x7e]+/g, part =>
     [...Buffer.from(part)].map(byte => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join('')
   )

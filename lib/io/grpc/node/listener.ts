@@ -18,14 +18,14 @@ import {
 } from 'node:http2'
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import { acceptedBy, closed, opened, resetLimits } from '../../network/index.js'
+import { registerListener, resetLimits, trackConnections, unregisterListener } from '../../network/index.js'
 import { type GrpcListenOptions, grpcCodes } from '../index.js'
-import { Call, type CallEvents } from './call.js'
+import { type CallEvents, ServerCall } from './call.js'
 
-export interface ListenerEvents extends CallEvents {
-  callId(): number
+export interface GrpcListenerEvents extends CallEvents {
+  nextCallId(): number
   /** Reports a new call with its request message. For a client stream, `message` is null and the messages are reported separately. */
-  called(call: Call, message: Uint8Array | null, headers: IncomingHttpHeaders, client: string | null): void
+  called(call: ServerCall, message: Uint8Array | null, headers: IncomingHttpHeaders, client: string | null): void
 }
 
 export const callsMax = 65_536
@@ -39,13 +39,13 @@ const headersBytesMax = 16_384 // This limit follows grpc-go's default settings.
 export class GrpcListener {
   readonly server: Http2Server | Http2SecureServer
   readonly #options: GrpcListenOptions
-  readonly #events: ListenerEvents
+  readonly #events: GrpcListenerEvents
   readonly #sockets: ReadonlySet<Socket>
   readonly #clients = new WeakMap<object, string | null>()
-  readonly #waiting = new Map<Call, IncomingHttpHeaders>() // Unary calls whose request message has not arrived yet.
+  readonly #awaitingMessage = new Map<ServerCall, IncomingHttpHeaders>() // Unary calls whose request message has not arrived yet.
   #calls = 0
 
-  constructor(options: GrpcListenOptions, events: ListenerEvents) {
+  constructor(options: GrpcListenOptions, events: GrpcListenerEvents) {
     this.#options = options
     this.#events = events
     const settings = {
@@ -54,9 +54,9 @@ export class GrpcListener {
       settings: { maxConcurrentStreams: streamsPerConnectionMax, initialWindowSize: streamWindowBytes, maxHeaderListSize: headersBytesMax }
     }
     this.server = options.tls === undefined ? createServer(settings) : secureServer(options.tls, settings)
-    this.#sockets = acceptedBy(this.server)
-    this.#prepare()
-    opened(this)
+    this.#sockets = trackConnections(this.server)
+    this.#attachHandlers()
+    registerListener(this)
   }
 
   get calls(): number {
@@ -64,12 +64,12 @@ export class GrpcListener {
   }
 
   close(): void {
-    closed(this)
+    unregisterListener(this)
     this.server.close()
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  #prepare(): void {
+  #attachHandlers(): void {
     const { server } = this
     server.on('sessionError', () => undefined)
     server.on('session', (session: ServerHttp2Session) => {
@@ -77,25 +77,25 @@ export class GrpcListener {
       session.setLocalWindowSize(connectionWindowBytes)
     })
     server.removeAllListeners('stream')
-    server.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => this.#stream(stream, headers))
+    server.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => this.#handleStream(stream, headers))
   }
 
-  #stream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+  #handleStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
     if (headers[':method'] !== 'POST' || headers['content-type']?.startsWith('application/grpc') !== true) {
       stream.on('error', () => undefined)
       stream.respond({ ':status': headers[':method'] === 'POST' ? 415 : 405 }, { endStream: true })
       return
     }
-    const call = new Call(this.#events.callId(), stream, headers, this.#options.messageBytesMax, this.#callEvents)
+    const call = new ServerCall(this.#events.nextCallId(), stream, headers, this.#options.messageBytesMax, this.#callEvents)
     this.#calls++
     stream.on('close', () => this.#calls--)
     const { methods } = this.#options
     const method = Object.hasOwn(methods, call.method) ? methods[call.method] : undefined
-    if (method === undefined) return call.finish(grpcCodes.unimplemented, unknownText(call.method, methods))
+    if (method === undefined) return call.finish(grpcCodes.unimplemented, unknownMethodMessage(call.method, methods))
     if (this.#calls > callsMax) return call.finish(grpcCodes.resourceExhausted, `${callsMax} calls are open`)
     call.requestStream = method.requestStream
     if (method.requestStream) this.#events.called(call, null, headers, this.#clientOf(stream))
-    else this.#waiting.set(call, headers)
+    else this.#awaitingMessage.set(call, headers)
     call.read()
   }
 
@@ -103,17 +103,17 @@ export class GrpcListener {
   readonly #callEvents: CallEvents = {
     message: (call, message) => {
       if (call.requestStream) return this.#events.message(call, message)
-      const headers = this.#waiting.get(call)
+      const headers = this.#awaitingMessage.get(call)
       if (headers === undefined) return // Ignore extra messages, as grpc-go does.
-      this.#waiting.delete(call)
+      this.#awaitingMessage.delete(call)
       this.#events.called(call, message, headers, this.#clientOf(call.stream))
     },
     halfClosed: call => {
       if (call.requestStream) return this.#events.halfClosed(call)
-      if (this.#waiting.delete(call)) call.finish(grpcCodes.internal, 'no message where one was expected')
+      if (this.#awaitingMessage.delete(call)) call.finish(grpcCodes.internal, 'no message where one was expected')
     },
     closed: call => {
-      if (!this.#waiting.delete(call)) this.#events.closed(call)
+      if (!this.#awaitingMessage.delete(call)) this.#events.closed(call)
     },
     drained: call => this.#events.drained(call)
   }
@@ -121,8 +121,8 @@ export class GrpcListener {
   #clientOf(stream: ServerHttp2Stream): string | null {
     const { session } = stream
     if (session === undefined || this.#options.tls?.clientCaPem === undefined) return null
-    const known = this.#clients.get(session)
-    if (known !== undefined) return known
+    const cached = this.#clients.get(session)
+    if (cached !== undefined) return cached
     const subject = (session.socket as TLSSocket).getPeerCertificate().subject as { CN?: string | string[] } | undefined
     const client = [subject?.CN ?? []].flat()[0] ?? null
     this.#clients.set(session, client)
@@ -131,10 +131,10 @@ export class GrpcListener {
 }
 
 // The wording matches grpc-go.
-function unknownText(path: string, methods: GrpcListenOptions['methods']): string {
+function unknownMethodMessage(path: string, methods: GrpcListenOptions['methods']): string {
   const [, service = '', method = ''] = path.split('/')
-  const known = Object.keys(methods).some(one => one.startsWith(`/${service}/`))
-  return known ? `unknown method ${method} for service ${service}` : `unknown service ${service}`
+  const isKnownService = Object.keys(methods).some(servedPath => servedPath.startsWith(`/${service}/`))
+  return isKnownService ? `unknown method ${method} for service ${service}` : `unknown service ${service}`
 }
 
 function secureServer(tls: NonNullable<GrpcListenOptions['tls']>, settings: object): Http2SecureServer {

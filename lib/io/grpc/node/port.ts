@@ -1,33 +1,36 @@
 // Implements the gRPC server port with node:http2. Its guarantees are described in lib/io/grpc/protocol.ts.
 
 import type { IncomingHttpHeaders } from 'node:http2'
-import type { Actor, AnyActor, Later, PortFactory, Ref, Refusal } from '../../../runtime/actor/index.js'
-import { refuse } from '../../../runtime/actor/index.js'
+import type { Actor, AnyActor, DeferredReply, PortFactory, Ref, Rejection } from '../../../runtime/actor/index.js'
+import { reject } from '../../../runtime/actor/index.js'
 import { Listeners } from '../../network/index.js'
 import type { GrpcCall, GrpcListenOptions, GrpcOwner, GrpcProtocol } from '../index.js'
-import type { Call } from './call.js'
-import { GrpcListener, type ListenerEvents } from './listener.js'
+import type { ServerCall } from './call.js'
+import { GrpcListener, type GrpcListenerEvents } from './listener.js'
 
 /** Socket events, which the port sends to itself as messages. */
 interface GrpcEvents {
-  called(event: { readonly call: Call; readonly told: GrpcCall }): void
-  received(event: { readonly call: Call; readonly message: Uint8Array }): void
-  halfClosed(call: Call): void
-  gone(call: Call): void
-  drained(call: Call): void
-  delivered(event: { readonly later: Later<object> }): void
-  listening(event: { readonly later: Later<{ readonly port: number }>; readonly outcome: { readonly port: number } | Refusal }): void
+  called(event: { readonly call: ServerCall; readonly told: GrpcCall }): void
+  received(event: { readonly call: ServerCall; readonly message: Uint8Array }): void
+  halfClosed(call: ServerCall): void
+  gone(call: ServerCall): void
+  drained(call: ServerCall): void
+  delivered(event: { readonly later: DeferredReply<object> }): void
+  listening(event: {
+    readonly later: DeferredReply<{ readonly port: number }>
+    readonly outcome: { readonly port: number } | Rejection
+  }): void
 }
 
 interface State {
   readonly owner: Ref<GrpcOwner>
   readonly listeners: Listeners<GrpcListener>
-  readonly calls: Map<number, Call>
+  readonly calls: Map<number, ServerCall>
 }
 
 const transportHeaders = new Set(['te', 'content-type', 'user-agent', 'grpc-timeout', 'grpc-encoding', 'grpc-accept-encoding'])
 
-export const grpc = (): PortFactory => (owner, post) => {
+export const createGrpcPort = (): PortFactory => (owner, post) => {
   const events = eventsOf(post)
   const port: Actor<GrpcProtocol & GrpcEvents, undefined, State> = {
     name: 'grpc',
@@ -35,31 +38,31 @@ export const grpc = (): PortFactory => (owner, post) => {
     init: () => ({ owner: owner as Ref<GrpcOwner>, listeners: new Listeners(), calls: new Map() }),
     on: {
       listen(ctx, state, options) {
-        const later = ctx.defer()
-        listen(state, options, events, outcome => post('listening', { later, outcome }))
-        return later
+        const deferredReply = ctx.defer()
+        listen(state, options, events, outcome => post('listening', { later: deferredReply, outcome }))
+        return deferredReply
       },
-      closeListener: (_ctx, { listeners }, at) => listeners.close(at),
-      respond: (_ctx, state, { id, frame }) => take(state, id)?.respond(frame),
+      closeListener: (_ctx, { listeners }, address) => listeners.close(address),
+      respond: (_ctx, state, { id, frame }) => removeCall(state, id)?.respond(frame),
       deliver(ctx, state, { id, frame, withinMs }) {
-        const call = take(state, id)
+        const call = removeCall(state, id)
         if (call === undefined) return {}
-        const later = ctx.defer()
-        call.deliver(frame, withinMs, () => post('delivered', { later }))
-        return later
+        const deferredReply = ctx.defer()
+        call.deliver(frame, withinMs, () => post('delivered', { later: deferredReply }))
+        return deferredReply
       },
-      delivered: (ctx, _state, { later }) => ctx.answer(later, {}),
+      delivered: (ctx, _state, { later: deferredReply }) => ctx.reply(deferredReply, {}),
       send(ctx, state, { ids, frame }) {
         for (const id of ids) {
           const call = state.calls.get(id)
           if (call !== undefined && !call.send(frame)) ctx.tell(state.owner, 'grpcStalled', { id, bufferedBytes: call.bufferedBytes })
         }
       },
-      finish: (_ctx, state, { id, code, text }) => take(state, id)?.finish(code, text),
-      called(ctx, state, { call, told }) {
+      finish: (_ctx, state, { id, code, text }) => removeCall(state, id)?.finish(code, text),
+      called(ctx, state, { call, told: request }) {
         if (call.over) return
         state.calls.set(call.id, call)
-        ctx.tell(state.owner, 'grpcCall', told)
+        ctx.tell(state.owner, 'grpcCall', request)
       },
       received(ctx, state, { call, message }) {
         if (state.calls.has(call.id)) ctx.tell(state.owner, 'grpcMessage', { id: call.id, message })
@@ -73,17 +76,17 @@ export const grpc = (): PortFactory => (owner, post) => {
       drained(ctx, state, { id }) {
         if (state.calls.has(id)) ctx.tell(state.owner, 'grpcDrained', { id })
       },
-      listening: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome)
+      listening: (ctx, _state, { later: deferredReply, outcome }) => ctx.reply(deferredReply, outcome)
     },
     stopping: (_ctx, { listeners }) => listeners.closeAll()
   }
   return port as AnyActor
 }
 
-function eventsOf(post: (type: string, body: unknown) => void): ListenerEvents {
-  let idLast = 0
+function eventsOf(post: (type: string, body: unknown) => void): GrpcListenerEvents {
+  let lastId = 0
   return {
-    callId: () => ++idLast,
+    nextCallId: () => ++lastId,
     called: (call, message, headers, client) => {
       const { id, method, timeoutMs } = call
       post('called', { call, told: { id, method, message, timeoutMs, metadata: metadataOf(headers), client } })
@@ -98,19 +101,19 @@ function eventsOf(post: (type: string, body: unknown) => void): ListenerEvents {
 function listen(
   state: State,
   options: GrpcListenOptions,
-  events: ListenerEvents,
-  done: (outcome: { readonly port: number } | Refusal) => void
+  events: GrpcListenerEvents,
+  done: (outcome: { readonly port: number } | Rejection) => void
 ): void {
   let listener: GrpcListener
   try {
     listener = new GrpcListener(options, events)
   } catch (error) {
-    return done(refuse('invalid', String(error))) // The certificates are invalid.
+    return done(reject('invalid', String(error))) // The certificates are invalid.
   }
   state.listeners.listen(listener, options, done)
 }
 
-function take(state: State, id: number): Call | undefined {
+function removeCall(state: State, id: number): ServerCall | undefined {
   const call = state.calls.get(id)
   state.calls.delete(id)
   return call

@@ -3,13 +3,13 @@
 
 import type { ServerHttp2Stream } from 'node:http2'
 
-const over = new Error('the stream is over')
+const sharedCloseError = new Error('the stream is over')
 
 /**
  * Gives a closed stream a preallocated error, so that Node does not create one. Call this only if nothing else waits
  * for the stream to finish.
  */
-export function spareError(stream: ServerHttp2Stream): void {
+export function setSharedCloseError(stream: ServerHttp2Stream): void {
   const { _writableState: state } = stream as { readonly _writableState?: { errored?: unknown } }
-  if (state?.errored === null) state.errored = over
+  if (state?.errored === null) state.errored = sharedCloseError
 }

@@ -4,72 +4,72 @@
 // Bodies are admitted in order, and each is admitted eventually. If none has finished for a while, the next is admitted
 // anyway, because an admitted request may depend on a waiting one, for example through a webhook.
 
-export interface Guest {
+export interface QueuedBody {
   /** Called when the waiting body is admitted. */
-  goOn(): void
+  resumeBody(): void
 }
 
 const stuckMsDefault = 1_000
 
 export class BodyQueue {
-  #leftBytes: number
+  #freeBytes: number
   readonly #stuckMs: number
-  readonly #inside = new Map<Guest, number>()
-  readonly #waiting = new Map<Guest, number>()
+  readonly #admitted = new Map<QueuedBody, number>()
+  readonly #waiting = new Map<QueuedBody, number>()
   #timer: NodeJS.Timeout | undefined
 
   constructor(bytesMax: number, stuckMs = stuckMsDefault) {
-    this.#leftBytes = bytesMax
+    this.#freeBytes = bytesMax
     this.#stuckMs = stuckMs
   }
 
-  /** Returns false if the body must wait until `goOn` is called. */
-  enter(guest: Guest, bytes: number): boolean {
-    if (this.#waiting.size === 0 && this.#hasRoom(bytes)) {
-      this.#take(guest, bytes)
+  /** Returns false if the body must wait until `resumeBody` is called. */
+  enter(body: QueuedBody, bytes: number): boolean {
+    if (this.#waiting.size === 0 && this.#hasCapacity(bytes)) {
+      this.#reserve(body, bytes)
       return true
     }
-    this.#waiting.set(guest, bytes)
-    this.#timer ??= setTimeout(() => this.#unstick(), this.#stuckMs).unref()
+    this.#waiting.set(body, bytes)
+    this.#timer ??= setTimeout(() => this.#forceAdmitNext(), this.#stuckMs).unref()
     return false
   }
 
   /** Frees the body's capacity. Call this once the response is sent or the client has disconnected. */
-  leave(guest: Guest): void {
-    this.#waiting.delete(guest)
-    const bytes = this.#inside.get(guest)
+  leave(body: QueuedBody): void {
+    this.#waiting.delete(body)
+    const bytes = this.#admitted.get(body)
     if (bytes === undefined) return
-    this.#inside.delete(guest)
-    this.#leftBytes += bytes
+    this.#admitted.delete(body)
+    this.#freeBytes += bytes
     this.#timer?.refresh()
     for (const [next, size] of this.#waiting) {
-      if (!this.#hasRoom(size)) return
+      if (!this.#hasCapacity(size)) return
       this.#admit(next, size)
     }
   }
 
   /** A body that exceeds the total capacity is admitted on its own. */
-  #hasRoom(bytes: number): boolean {
-    return bytes <= this.#leftBytes || this.#inside.size === 0
+  #hasCapacity(bytes: number): boolean {
+    return bytes <= this.#freeBytes || this.#admitted.size === 0
   }
 
-  #take(guest: Guest, bytes: number): void {
-    this.#inside.set(guest, bytes)
-    this.#leftBytes -= bytes
+  #reserve(body: QueuedBody, bytes: number): void {
+    this.#admitted.set(body, bytes)
+    this.#freeBytes -= bytes
   }
 
-  #admit(guest: Guest, bytes: number): void {
-    this.#waiting.delete(guest)
-    this.#take(guest, bytes)
-    guest.goOn()
+  #admit(body: QueuedBody, bytes: number): void {
+    this.#waiting.delete(body)
+    this.#reserve(body, bytes)
+    body.resumeBody()
   }
 
-  #unstick(): void {
+  #forceAdmitNext(): void {
     this.#timer = undefined
     for (const [next, size] of this.#waiting) {
       this.#admit(next, size)
       break
     }
-    if (this.#waiting.size > 0) this.#timer = setTimeout(() => this.#unstick(), this.#stuckMs).unref()
+    if (this.#waiting.size > 0) this.#timer = setTimeout(() => this.#forceAdmitNext(), this.#stuckMs).unref()
   }
 }

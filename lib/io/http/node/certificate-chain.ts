@@ -2,16 +2,22 @@
 
 import { X509Certificate } from 'node:crypto'
 
-const chainMax = 8
+const chainLengthMax = 8
 
 /** Returns true if a CA in `caPem` issued the certificate, directly or through intermediates that the client presented. */
-export function isIssuedBy(shown: X509Certificate | undefined, caPem = ''): boolean {
+export function isIssuedBy(presented: X509Certificate | undefined, caPem = ''): boolean {
   const authorities = (caPem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(pem => new X509Certificate(pem))
-  let certificate = shown
-  for (let steps = 0; certificate !== undefined && steps < chainMax; steps++) {
-    const one = certificate
-    if (authorities.some(by => by.fingerprint256 === one.fingerprint256 || (one.checkIssued(by) && one.verify(by.publicKey)))) return true
-    certificate = one.issuerCertificate
+  let certificate = presented
+  for (let steps = 0; certificate !== undefined && steps < chainLengthMax; steps++) {
+    const current = certificate
+    if (
+      authorities.some(
+        authority =>
+          authority.fingerprint256 === current.fingerprint256 || (current.checkIssued(authority) && current.verify(authority.publicKey))
+      )
+    )
+      return true
+    certificate = current.issuerCertificate
   }
   return false
 }

@@ -5,28 +5,28 @@
 import type { EventEmitter } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { encoded, fieldsOf } from '../../network/index.js'
-import type { SentHeaders as Head } from '../../sockets/index.js'
+import { encodeHeaders, readHeaderFields } from '../../network/index.js'
+import type { OutgoingHeaders as Head } from '../../sockets/index.js'
 import type { HttpRequest } from '../index.js'
-import type { BodyQueue, Guest } from './body-queue.js'
+import type { BodyQueue, QueuedBody } from './body-queue.js'
 import type { IdleGc } from './idle-gc.js'
-import { type Bytes, Parts, pieceBytesMax } from './parts.js'
+import { type BodyBytes, ChunkedBytes, socketWriteBytesMax } from './parts.js'
 
 export interface ExchangeEvents {
   /** Resets the connection. Returns false if the connection no longer exists. */
   reset?(): boolean
   drop?(): void
   authenticated?(): void
-  complete(exchange: Exchange, body: Uint8Array, fault: 'too large' | undefined): void
+  complete(exchange: Exchange, body: Uint8Array, bodyError: 'too large' | undefined): void
   closed(exchange: Exchange): void
 }
 
 /** A request without its body. */
-export type Asked = Pick<HttpRequest, 'method' | 'path' | 'headers' | 'repeated'>
+export type RequestMetadata = Pick<HttpRequest, 'method' | 'path' | 'headers' | 'repeated'>
 
 /** The memory budget that all partly received request bodies share. */
 export interface BodyBudget {
-  leftBytes: number
+  remainingBytes: number
   /** The queue in which large bodies wait. Without it, all bodies are received concurrently. */
   readonly queue?: BodyQueue
   readonly idleGc?: IdleGc
@@ -39,42 +39,42 @@ export const largeBodyBytes = 64 << 10
 export type BodyWriter = Pick<Exchange, 'write' | 'end' | 'onDrained' | 'bufferedBytes'>
 
 /** Body chunks are merged in batches of this size, because a client may send one byte at a time and each chunk is an object. */
-const loosePiecesMax = 256
-const none = new Uint8Array(0)
+const unmergedChunksMax = 256
+const emptyBytes = new Uint8Array(0)
 
-export abstract class Exchange implements Guest {
+export abstract class Exchange implements QueuedBody {
   readonly id: number
-  readonly asked: Asked
+  readonly metadata: RequestMetadata
   /** The time at which the client could start sending the body. It is used to time out bodies that never arrive. */
   startedMs: number
   /** True while the body waits in the queue for large bodies. */
-  isHeld = false
+  isBodyPaused = false
   /** True once the whole request has been delivered. */
   complete = false
-  answered = false
+  responded = false
   closed = false
   stalled = false
   /** This is the exchange itself, unless the response is compressed. */
   writer: BodyWriter = this
   readonly #events: ExchangeEvents
-  #leaving: (() => void)[] = []
+  #closeCallbacks: (() => void)[] = []
   readonly #bodyBytesMax: number
   readonly #budget: BodyBudget
   #chunks: Uint8Array[] = []
   #joinedCount = 0
   #bytes = 0
-  #isGuest = false
+  #isInBodyQueue = false
 
-  constructor(id: number, asked: Asked, bodyBytesMax: number, budget: BodyBudget, events: ExchangeEvents) {
+  constructor(id: number, metadata: RequestMetadata, bodyBytesMax: number, budget: BodyBudget, events: ExchangeEvents) {
     this.id = id
-    this.asked = asked
+    this.metadata = metadata
     this.#budget = budget
     this.startedMs = performance.now()
     this.#bodyBytesMax = bodyBytesMax
     this.#events = events
   }
 
-  abstract respond(status: number, headers: Head, body: Bytes): void
+  abstract respond(status: number, headers: Head, body: BodyBytes): void
   abstract begin(status: number, headers: Head): void
   /** Returns false if the data had to be buffered because the client is not ready for it. */
   abstract write(bytes: Uint8Array): boolean
@@ -96,69 +96,70 @@ export abstract class Exchange implements Guest {
   }
 
   /** Calls back once, when the client disconnects or the response is complete. */
-  onGone(left: () => void): void {
-    this.#leaving.push(left)
+  onClosed(callback: () => void): void {
+    this.#closeCallbacks.push(callback)
   }
 
-  protected announce(contentLength: string | undefined): void {
-    if (contentLength !== undefined && Number(contentLength) > this.#bodyBytesMax) this.received('too large')
+  protected checkContentLength(contentLength: string | undefined): void {
+    if (contentLength !== undefined && Number(contentLength) > this.#bodyBytesMax) this.completeRequest('too large')
   }
 
-  protected chunk(bytes: Uint8Array): void {
+  protected appendChunk(bytes: Uint8Array): void {
     if (this.complete) return // Discard the rest of an oversized body.
-    if (this.#bytes + bytes.length > this.#bodyBytesMax) return this.received('too large')
-    if (bytes.length > this.#budget.leftBytes) return this.abort()
+    if (this.#bytes + bytes.length > this.#bodyBytesMax) return this.completeRequest('too large')
+    if (bytes.length > this.#budget.remainingBytes) return this.abort()
     this.#bytes += bytes.length
-    this.#budget.leftBytes -= bytes.length
+    this.#budget.remainingBytes -= bytes.length
     this.#chunks.push(bytes)
-    if (this.#chunks.length - this.#joinedCount === loosePiecesMax)
+    if (this.#chunks.length - this.#joinedCount === unmergedChunksMax)
       this.#chunks.push(Buffer.concat(this.#chunks.splice(this.#joinedCount++)))
-    if (this.#bytes > largeBodyBytes && !this.#isGuest) this.#enter()
+    if (this.#bytes > largeBodyBytes && !this.#isInBodyQueue) this.#enterBodyQueue()
   }
 
   /** Resumes receiving the body, after the queue has admitted it. */
-  goOn(): void {
-    this.isHeld = false
+  resumeBody(): void {
+    this.isBodyPaused = false
     this.startedMs = performance.now()
-    this.readOn()
+    this.resumeReading()
   }
 
-  protected abstract readOn(): void
+  protected abstract resumeReading(): void
   /** Applies backpressure to the client. */
-  protected abstract hold(): void
+  protected abstract pauseReading(): void
 
-  #enter(): void {
+  #enterBodyQueue(): void {
     const { queue, idleGc } = this.#budget
     if (queue === undefined) return
-    this.#isGuest = true
-    const announced = Number(this.asked.headers['content-length'])
-    idleGc?.add(announced > 0 ? announced : this.#bytes)
-    if (queue.enter(this, announced > 0 ? announced : this.#bodyBytesMax)) return
-    this.isHeld = true
-    this.hold()
+    this.#isInBodyQueue = true
+    const declaredBytes = Number(this.metadata.headers['content-length'])
+    idleGc?.add(declaredBytes > 0 ? declaredBytes : this.#bytes)
+    if (queue.enter(this, declaredBytes > 0 ? declaredBytes : this.#bodyBytesMax)) return
+    this.isBodyPaused = true
+    this.pauseReading()
   }
 
-  protected received(fault?: 'too large'): void {
+  protected completeRequest(bodyError?: 'too large'): void {
     if (this.complete || this.closed) return
     this.complete = true
     const chunks = this.#chunks
-    this.#forget()
-    const body = fault !== undefined || chunks.length === 0 ? none : chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks)
-    this.#events.complete(this, body, fault)
+    this.#releaseBody()
+    const body =
+      bodyError !== undefined || chunks.length === 0 ? emptyBytes : chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks)
+    this.#events.complete(this, body, bodyError)
   }
 
-  protected gone(): void {
+  protected handleClose(): void {
     if (this.closed) return
     this.closed = true
-    this.isHeld = false
-    if (this.#isGuest) this.#budget.queue?.leave(this)
-    this.#forget()
+    this.isBodyPaused = false
+    if (this.#isInBodyQueue) this.#budget.queue?.leave(this)
+    this.#releaseBody()
     this.#events.closed(this)
-    for (const left of this.#leaving.splice(0)) left()
+    for (const callback of this.#closeCallbacks.splice(0)) callback()
   }
 
-  #forget(): void {
-    this.#budget.leftBytes += this.#bytes
+  #releaseBody(): void {
+    this.#budget.remainingBytes += this.#bytes
     this.#bytes = 0
     this.#chunks = []
   }
@@ -190,46 +191,46 @@ export class Http1Exchange extends Exchange {
     budget: BodyBudget,
     events: ExchangeEvents
   ) {
-    super(id, { method: request.method ?? '', path: request.url ?? '', ...fieldsOf(request) }, bodyBytesMax, budget, events)
+    super(id, { method: request.method ?? '', path: request.url ?? '', ...readHeaderFields(request) }, bodyBytesMax, budget, events)
     this.#request = request
     this.#response = response
     response.sendDate = false
     response.on('error', () => undefined)
-    response.on('close', () => this.gone())
-    this.announce(request.headers['content-length'])
-    request.on('data', (chunk: Uint8Array) => this.chunk(chunk))
-    request.on('end', () => this.received())
-    request.on('error', () => this.gone())
+    response.on('close', () => this.handleClose())
+    this.checkContentLength(request.headers['content-length'])
+    request.on('data', (chunk: Uint8Array) => this.appendChunk(chunk))
+    request.on('end', () => this.completeRequest())
+    request.on('error', () => this.handleClose())
   }
 
   get bufferedBytes(): number {
     return this.#response.writableLength
   }
 
-  respond(status: number, headers: Head, body: Bytes): void {
+  respond(status: number, headers: Head, body: BodyBytes): void {
     // In a response that cannot have a body, Content-Length would describe a different response.
-    const isBodiless = status === 204 || status === 304 || (this.asked.method === 'HEAD' && body.length === 0)
-    if (!this.#head(status, headers, isBodiless ? undefined : body.length)) return
-    if (body instanceof Parts) this.#sendFrom(body, 0)
+    const isBodiless = status === 204 || status === 304 || (this.metadata.method === 'HEAD' && body.length === 0)
+    if (!this.#writeHead(status, headers, isBodiless ? undefined : body.length)) return
+    if (body instanceof ChunkedBytes) this.#sendFrom(body, 0)
     else this.#response.end(body)
   }
 
   /** Sends the body in batches, each after the previous one has been flushed. */
-  #sendFrom(body: Parts, from: number): void {
+  #sendFrom(body: ChunkedBytes, from: number): void {
     const response = this.#response
-    const to = Math.min(from + pieceBytesMax, body.length)
-    const parts: Uint8Array[] = []
-    body.visit(from, to, part => void parts.push(part))
-    const last = parts.pop() ?? new Uint8Array(0)
+    const to = Math.min(from + socketWriteBytesMax, body.length)
+    const chunks: Uint8Array[] = []
+    body.visit(from, to, chunk => void chunks.push(chunk))
+    const last = chunks.pop() ?? new Uint8Array(0)
     response.cork()
-    for (const part of parts) response.write(part)
+    for (const chunk of chunks) response.write(chunk)
     if (to === body.length) response.end(last)
     else response.write(last, error => void (error ?? this.#sendFrom(body, to)))
     response.uncork()
   }
 
   begin(status: number, headers: Head): void {
-    if (this.#head(status, headers, undefined)) this.#response.flushHeaders()
+    if (this.#writeHead(status, headers, undefined)) this.#response.flushHeaders()
   }
 
   write(bytes: Uint8Array): boolean {
@@ -248,21 +249,25 @@ export class Http1Exchange extends Exchange {
     onceDrained(this.#response, drained)
   }
 
-  protected readOn(): void {
+  protected resumeReading(): void {
     this.#request.resume()
   }
 
-  protected hold(): void {
+  protected pauseReading(): void {
     this.#request.pause()
   }
 
-  #head(status: number, headers: Head, length: number | undefined): boolean {
+  #writeHead(status: number, headers: Head, length: number | undefined): boolean {
     const response = this.#response
     if (response.destroyed || response.headersSent) return false
     // The connection cannot be reused if it still holds the unread rest of this request.
     const close = this.#request.complete ? {} : { connection: 'close' }
     if (!this.#request.complete) linger(this.#request.socket)
-    response.writeHead(status, { ...encoded(headers), ...close, ...(length === undefined ? {} : { 'content-length': String(length) }) })
+    response.writeHead(status, {
+      ...encodeHeaders(headers),
+      ...close,
+      ...(length === undefined ? {} : { 'content-length': String(length) })
+    })
     return true
   }
 }

@@ -18,7 +18,7 @@ export class GzippedBody implements BodyWriter {
     })
     gzip.on('end', () => exchange.end())
     gzip.on('error', () => exchange.abort())
-    exchange.onGone(() => gzip.destroy())
+    exchange.onClosed(() => gzip.destroy())
   }
 
   get bufferedBytes(): number {

@@ -5,12 +5,12 @@
 import { collectGarbage } from '../../../runtime/threads/index.js'
 
 /** The amount of garbage that justifies a collection. */
-const worthBytes = 32 << 20
+const thresholdBytes = 32 << 20
 
 export class IdleGc {
   readonly #collect: () => void
   #bytes = 0
-  #isFresh = false
+  #hasRecentActivity = false
 
   constructor(collect = collectGarbage) {
     this.#collect = collect
@@ -18,14 +18,14 @@ export class IdleGc {
 
   add(bytes: number): void {
     this.#bytes += bytes
-    this.#isFresh = true
+    this.#hasRecentActivity = true
   }
 
   /** Call this every few seconds. The thread counts as idle if no large body has arrived since the previous call. */
-  look(): void {
-    const isCalm = !this.#isFresh
-    this.#isFresh = false
-    if (!isCalm || this.#bytes < worthBytes) return
+  collectIfIdle(): void {
+    const isIdle = !this.#hasRecentActivity
+    this.#hasRecentActivity = false
+    if (!isIdle || this.#bytes < thresholdBytes) return
     this.#bytes = 0
     this.#collect()
   }

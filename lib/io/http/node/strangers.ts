@@ -4,36 +4,36 @@
 // its oldest connection. So a client that authenticates promptly is served, however many connections other clients hold
 // open.
 
-export interface StrangerLimits {
+export interface UnauthenticatedLimits {
   readonly connectionsMax: number
-  readonly connectionsOfOneMax: number
+  readonly connectionsPerAddressMax: number
   /** The limit on new connections per address, each of which costs a handshake. Connections that authenticate do not count. */
   readonly arrivalsPerSecondMax: number
   readonly ageMsMax: number
   /** The limits on the total bytes received, per connection and across all connections. */
-  readonly bytesOfOneMax: number
+  readonly bytesPerConnectionMax: number
   readonly bytesMax: number
   /** The limit on open connections per address, including authenticated ones. */
-  readonly knownOfOneMax: number
+  readonly totalPerAddressMax: number
 }
 
-export const strangerLimits: StrangerLimits = {
+export const unauthenticatedLimits: UnauthenticatedLimits = {
   connectionsMax: 1024,
-  connectionsOfOneMax: 128,
+  connectionsPerAddressMax: 128,
   arrivalsPerSecondMax: 256,
   ageMsMax: 30_000,
-  bytesOfOneMax: 5 << 20, // A token is only checked once its whole request has arrived, and a request can have 4 MiB.
+  bytesPerConnectionMax: 5 << 20, // A token is only checked once its whole request has arrived, and a request can have 4 MiB.
   bytesMax: 64 << 20,
-  knownOfOneMax: 4096
+  totalPerAddressMax: 4096
 }
 
 /** The subset of a socket that this module uses. */
-export interface Connection {
+export interface TrackedSocket {
   readonly bytesRead: number
   destroy(): unknown
 }
 
-interface Stranger {
+interface ConnectionUsage {
   readonly address: string
   readonly sinceMs: number
   chargedBytes: number
@@ -43,47 +43,47 @@ interface Stranger {
 
 const secondMs = 1000
 
-export class Strangers {
-  readonly #limits: StrangerLimits
-  readonly #all = new Map<Connection, Stranger>() // Ordered from oldest to newest.
+export class UnauthenticatedConnections {
+  readonly #limits: UnauthenticatedLimits
+  readonly #connections = new Map<TrackedSocket, ConnectionUsage>() // Ordered from oldest to newest.
   readonly #open = new Map<string, number>() // The number of open connections per address, authenticated or not.
   readonly #counts = new Map<string, number>()
   readonly #arrivals = new Map<string, number>()
   #arrivalsSinceMs = 0
   #bytes = 0
 
-  constructor(limits = strangerLimits) {
+  constructor(limits = unauthenticatedLimits) {
     this.#limits = limits
   }
 
-  /** Registers a new connection. The caller must call `closed` when the connection closes. */
-  arrived(connection: Connection, address: string, nowMs: number): void {
-    const { arrivalsPerSecondMax, knownOfOneMax, connectionsOfOneMax, connectionsMax } = this.#limits
+  /** Registers a new connection. The caller must call `unregister` when the connection closes. */
+  register(connection: TrackedSocket, address: string, nowMs: number): void {
+    const { arrivalsPerSecondMax, totalPerAddressMax, connectionsPerAddressMax, connectionsMax } = this.#limits
     if (nowMs - this.#arrivalsSinceMs >= secondMs) {
       this.#arrivals.clear()
       this.#arrivalsSinceMs = nowMs
     }
-    if (add(this.#open, address, 1) > knownOfOneMax || add(this.#arrivals, address, 1) > arrivalsPerSecondMax) {
+    if (add(this.#open, address, 1) > totalPerAddressMax || add(this.#arrivals, address, 1) > arrivalsPerSecondMax) {
       connection.destroy()
       return
     }
-    this.#all.set(connection, { address, sinceMs: nowMs, chargedBytes: 0, bytes: 0 })
-    if (add(this.#counts, address, 1) > connectionsOfOneMax) this.#endOldestOf(address)
-    else if (this.#all.size > connectionsMax) this.#endOldestOf(greatest(this.#counts))
+    this.#connections.set(connection, { address, sinceMs: nowMs, chargedBytes: 0, bytes: 0 })
+    if (add(this.#counts, address, 1) > connectionsPerAddressMax) this.#endOldestOf(address)
+    else if (this.#connections.size > connectionsMax) this.#endOldestOf(addressWithLargestSum(this.#counts))
   }
 
-  closed(connection: Connection, address: string): void {
+  unregister(connection: TrackedSocket, address: string): void {
     add(this.#open, address, -1)
-    this.#forget(connection)
+    this.#untrack(connection)
   }
 
-  has(connection: Connection): boolean {
-    return this.#all.has(connection)
+  has(connection: TrackedSocket): boolean {
+    return this.#connections.has(connection)
   }
 
   /** Exempts the connection from the limits for unauthenticated clients. */
-  proved(connection: Connection): void {
-    const address = this.#forget(connection)
+  markAuthenticated(connection: TrackedSocket): void {
+    const address = this.#untrack(connection)
     if (address !== undefined) add(this.#arrivals, address, -1)
   }
 
@@ -91,62 +91,63 @@ export class Strangers {
    * Charges extra bytes for a request. A request uses more memory than its size on the wire, because its headers are
    * compressed and it needs a response.
    */
-  charge(connection: Connection, bytes: number): void {
-    const stranger = this.#all.get(connection)
-    if (stranger === undefined) return
-    stranger.chargedBytes += bytes
-    this.#count(connection, stranger)
-    this.#makeRoom()
+  charge(connection: TrackedSocket, bytes: number): void {
+    const usage = this.#connections.get(connection)
+    if (usage === undefined) return
+    usage.chargedBytes += bytes
+    this.#updateUsage(connection, usage)
+    this.#enforceByteLimit()
   }
 
   /** Closes connections that exceed the age or byte limits. Call this several times a second. */
   sweep(nowMs: number): void {
-    for (const [connection, stranger] of this.#all)
-      if (nowMs - stranger.sinceMs > this.#limits.ageMsMax) this.#end(connection)
-      else this.#count(connection, stranger)
-    this.#makeRoom()
+    for (const [connection, usage] of this.#connections)
+      if (nowMs - usage.sinceMs > this.#limits.ageMsMax) this.#end(connection)
+      else this.#updateUsage(connection, usage)
+    this.#enforceByteLimit()
   }
 
-  #count(connection: Connection, stranger: Stranger): void {
-    const bytes = stranger.chargedBytes + connection.bytesRead
-    this.#bytes += bytes - stranger.bytes
-    stranger.bytes = bytes
-    if (bytes > this.#limits.bytesOfOneMax) this.#end(connection)
+  #updateUsage(connection: TrackedSocket, usage: ConnectionUsage): void {
+    const bytes = usage.chargedBytes + connection.bytesRead
+    this.#bytes += bytes - usage.bytes
+    usage.bytes = bytes
+    if (bytes > this.#limits.bytesPerConnectionMax) this.#end(connection)
   }
 
-  #makeRoom(): void {
+  #enforceByteLimit(): void {
     while (this.#bytes > this.#limits.bytesMax) {
-      const held = new Map<string, number>()
-      for (const { address, bytes } of this.#all.values()) add(held, address, bytes)
-      this.#endOldestOf(greatest(held))
+      const bytesByAddress = new Map<string, number>()
+      for (const { address, bytes } of this.#connections.values()) add(bytesByAddress, address, bytes)
+      this.#endOldestOf(addressWithLargestSum(bytesByAddress))
     }
   }
 
   #endOldestOf(address: string): void {
-    for (const [connection, stranger] of this.#all) if (stranger.address === address) return this.#end(connection)
+    for (const [connection, usage] of this.#connections) if (usage.address === address) return this.#end(connection)
   }
 
-  #end(connection: Connection): void {
-    this.#forget(connection)
+  #end(connection: TrackedSocket): void {
+    this.#untrack(connection)
     connection.destroy()
   }
 
-  #forget(connection: Connection): string | undefined {
-    const stranger = this.#all.get(connection)
-    if (stranger === undefined) return undefined
-    this.#all.delete(connection)
-    this.#bytes -= stranger.bytes
-    add(this.#counts, stranger.address, -1)
-    return stranger.address
+  #untrack(connection: TrackedSocket): string | undefined {
+    const usage = this.#connections.get(connection)
+    if (usage === undefined) return undefined
+    this.#connections.delete(connection)
+    this.#bytes -= usage.bytes
+    add(this.#counts, usage.address, -1)
+    return usage.address
   }
 }
 
 /** Adds to an address's sum and returns the result. An entry that reaches zero is deleted. */
-function add(sums: Map<string, number>, address: string, more: number): number {
-  const sum = (sums.get(address) ?? 0) + more
+function add(sums: Map<string, number>, address: string, delta: number): number {
+  const sum = (sums.get(address) ?? 0) + delta
   if (sum > 0) sums.set(address, sum)
   else sums.delete(address)
   return sum
 }
 
-const greatest = (sums: ReadonlyMap<string, number>): string => [...sums].reduce((most, one) => (one[1] > most[1] ? one : most))[0]
+const addressWithLargestSum = (sums: ReadonlyMap<string, number>): string =>
+  [...sums].reduce((largest, entry) => (entry[1] > largest[1] ? entry : largest))[0]

@@ -7,50 +7,53 @@ import { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
-let offering: typeof IncomingMessage | undefined
+let requestClass: typeof IncomingMessage | undefined
 
 /**
  * Returns the class for a server's `IncomingMessage` option. It is created lazily, so a thread without a server does
  * not load `node:http`.
  */
-export function offeringRequest(): typeof IncomingMessage {
-  offering ??= class OfferingRequest extends IncomingMessage {
+export function upgradeAwareRequestClass(): typeof IncomingMessage {
+  requestClass ??= class OfferingRequest extends IncomingMessage {
     /** This field is only declared, because Node's constructor sets it before this class's fields would be initialized. */
     declare isOffered: boolean
 
     get upgrade(): boolean {
-      return this.isOffered && (this.method === 'CONNECT' || (isTaken(this.headers) && isFree(this.socket)))
+      return this.isOffered && (this.method === 'CONNECT' || (isUpgradeAllowed(this.headers) && hasNoPendingResponse(this.socket)))
     }
 
     set upgrade(isOffered: boolean | null) {
       this.isOffered = isOffered === true
     }
   }
-  return offering
+  return requestClass
 }
 
 /** HTTP/2 is negotiated through TLS (RFC 9113, 3.1). A relayed `h2c` upgrade would let later requests bypass the server's checks. */
-const isTaken = ({ upgrade = '', 'content-length': length = '0', 'transfer-encoding': coding }: IncomingMessage['headers']): boolean =>
-  Number(length) === 0 && coding === undefined && !/\bh2c?\b/i.test(upgrade)
+const isUpgradeAllowed = ({
+  upgrade = '',
+  'content-length': length = '0',
+  'transfer-encoding': coding
+}: IncomingMessage['headers']): boolean => Number(length) === 0 && coding === undefined && !/\bh2c?\b/i.test(upgrade)
 
 /** A connection cannot be upgraded while an earlier request waits for its response. Node stores that response in `_httpMessage`. */
-const isFree = (socket: Socket): boolean => !(socket as { _httpMessage?: unknown })._httpMessage
+const hasNoPendingResponse = (socket: Socket): boolean => !(socket as { _httpMessage?: unknown })._httpMessage
 
 /**
  * Creates a response other than 101 on a connection that Node has already released for an upgrade. Afterwards
  * `serveNext` takes over the connection if the client wants keep-alive. Otherwise, or without `serveNext`, the
  * connection is closed.
  */
-export function responseOn(socket: Duplex, request: IncomingMessage, serveNext?: () => void): ServerResponse {
+export function createResponseOnSocket(socket: Duplex, request: IncomingMessage, serveNext?: () => void): ServerResponse {
   const response = new ServerResponse(request)
-  const isKept = serveNext !== undefined && request.httpVersion === '1.1' && !/\bclose\b/i.test(request.headers.connection ?? '')
-  response.shouldKeepAlive = isKept
+  const isKeepAlive = serveNext !== undefined && request.httpVersion === '1.1' && !/\bclose\b/i.test(request.headers.connection ?? '')
+  response.shouldKeepAlive = isKeepAlive
   response.assignSocket(socket as Socket)
   const drained = (): void => void response.emit('drain') // Normally Node's server forwards this event.
   socket.on('drain', drained)
   response.on('finish', () => {
     socket.off('drain', drained)
-    if (!isKept) return void socket.end().resume() // Keep reading, or the socket would never notice that the client has closed.
+    if (!isKeepAlive) return void socket.end().resume() // Keep reading, or the socket would never notice that the client has closed.
     response.detachSocket(socket as Socket)
     socket.removeAllListeners('pause').removeAllListeners('resume') // The server adds its own listeners again.
     serveNext()

@@ -4,70 +4,71 @@
 import { type BigIntStats, readdirSync, statSync } from 'node:fs'
 import { connect as dial } from 'node:net'
 import { join } from 'node:path'
-import { type Actor, type AnyActor, type Later, type PortFactory, type Refusal, refuse } from '../../../runtime/actor/index.js'
-import { type AnswerNotices, AnswerStreams, Channel, type Ending } from '../../grpc/client/index.js'
+import { type Actor, type AnyActor, type DeferredReply, type PortFactory, type Rejection, reject } from '../../../runtime/actor/index.js'
+import { type CallResult, Channel, type ResponseStreamEvents, ResponseStreams } from '../../grpc/client/index.js'
 import { grpcCodeName, grpcCodes } from '../../grpc/index.js'
-import { type LocalGrpcProtocol, type LocalSocket, localAnswerBytesMax } from '../index.js'
+import { type LocalGrpcProtocol, type LocalSocket, localResponseBytesMax } from '../index.js'
 
-interface Notices extends AnswerNotices {
-  answered(answer: { readonly later: Later<Uint8Array>; readonly outcome: Uint8Array | Refusal }): void
+interface LocalGrpcEvents extends ResponseStreamEvents {
+  answered(response: { readonly later: DeferredReply<Uint8Array>; readonly outcome: Uint8Array | Rejection }): void
 }
 
 /** The channels by socket path. `file` identifies the socket file as of the last call. */
-type Programs = Map<string, { readonly channel: Channel; file: string | undefined }>
+type PluginChannels = Map<string, { readonly channel: Channel; file: string | undefined }>
 
 const socketsMax = 64
 const depthMax = 4 // How many directory levels are searched for sockets.
 
-export const localGrpc = (): PortFactory => (_owner, post) => {
-  const streams = new AnswerStreams(post, refusalOf)
-  const port: Actor<LocalGrpcProtocol & Notices, undefined, Programs> = {
+export const createLocalGrpcPort = (): PortFactory => (_owner, post) => {
+  const streams = new ResponseStreams(post, toRejection)
+  const port: Actor<LocalGrpcProtocol & LocalGrpcEvents, undefined, PluginChannels> = {
     name: 'local-grpc',
     guarded: true,
     init: () => new Map(),
     on: {
-      call(ctx, programs, { socket, method, message, timeoutMs }) {
-        const channel = channelOf(programs, socket)
-        if (channel === undefined) return refuse('overloaded', `${socketsMax} programs are asked`)
-        const later = ctx.defer()
-        channel.unary({ method, message, answerBytesMax: localAnswerBytesMax, timeoutMs, waitsForReady: true }, (ending, answer) => {
-          const outcome = answer === undefined ? failed(grpcCodes.internal, 'the answer is no message of gRPC') : new Uint8Array(answer)
-          post('answered', { later, outcome: refusalOf(ending) ?? outcome })
+      call(ctx, plugins, { socket, method, message, timeoutMs }) {
+        const channel = channelOf(plugins, socket)
+        if (channel === undefined) return reject('overloaded', `${socketsMax} programs are asked`)
+        const deferredReply = ctx.defer()
+        channel.unary({ method, message, responseBytesMax: localResponseBytesMax, timeoutMs, waitsForReady: true }, (result, response) => {
+          const outcome =
+            response === undefined ? rpcRejection(grpcCodes.internal, 'the answer is no message of gRPC') : new Uint8Array(response)
+          post('answered', { later: deferredReply, outcome: toRejection(result) ?? outcome })
         })
-        return later
+        return deferredReply
       },
-      follow(ctx, programs, { socket, method, message }) {
-        const channel = channelOf(programs, socket)
-        if (channel === undefined) return refuse('overloaded', `${socketsMax} programs are asked`)
-        return streams.begin(ctx.stream(), channel, { method, message, answerBytesMax: localAnswerBytesMax })
+      follow(ctx, plugins, { socket, method, message }) {
+        const channel = channelOf(plugins, socket)
+        if (channel === undefined) return reject('overloaded', `${socketsMax} programs are asked`)
+        return streams.start(ctx.stream(), channel, { method, message, responseBytesMax: localResponseBytesMax })
       },
-      received: (_ctx, _programs, { sink }) => streams.flush(sink),
-      answered: (ctx, _programs, { later, outcome }) => ctx.answer(later, outcome),
-      sockets(_ctx, _programs, { directory }) {
+      received: (_ctx, _plugins, { sink }) => streams.flush(sink),
+      answered: (ctx, _plugins, { later: deferredReply, outcome }) => ctx.reply(deferredReply, outcome),
+      sockets(_ctx, _plugins, { directory }) {
         try {
           return socketsIn(directory)
         } catch (error) {
-          return refuse('not found', String(error))
+          return reject('not found', String(error))
         }
       }
     },
-    sink: (_ctx, _programs, sink, event) => streams.told(sink, event),
-    stopping(_ctx, programs) {
-      for (const { channel } of programs.values()) channel.disconnect({ now: true })
+    sink: (_ctx, _plugins, sink, event) => streams.handleSinkEvent(sink, event),
+    stopping(_ctx, plugins) {
+      for (const { channel } of plugins.values()) channel.disconnect({ now: true })
     }
   }
   return port as AnyActor
 }
 
 function socketsIn(directory: string): readonly LocalSocket[] {
-  const found: (LocalSocket & { readonly madeMs: number })[] = []
+  const found: (LocalSocket & { readonly createdMs: number })[] = []
   for (const path of socketPaths(directory, depthMax)) {
     const stats = statsOf(path)
-    const file = fileOf(stats)
-    if (file !== undefined) found.push({ path, file, madeMs: Number(stats?.mtimeMs) })
+    const file = fileIdOf(stats)
+    if (file !== undefined) found.push({ path, file, createdMs: Number(stats?.mtimeMs) })
     if (found.length === socketsMax) break
   }
-  return found.sort((a, b) => a.madeMs - b.madeMs).map(({ path, file }) => ({ path, file }))
+  return found.sort((a, b) => a.createdMs - b.createdMs).map(({ path, file }) => ({ path, file }))
 }
 
 function* socketPaths(directory: string, depth: number): Generator<string> {
@@ -92,29 +93,29 @@ function statsOf(path: string): BigIntStats | undefined {
 }
 
 /** The id includes the modification time, because file systems reuse inode numbers. */
-const fileOf = (stats: BigIntStats | undefined): string | undefined => stats && `${stats.ino} ${stats.mtimeNs}`
+const fileIdOf = (stats: BigIntStats | undefined): string | undefined => stats && `${stats.ino} ${stats.mtimeNs}`
 
 /** Returns undefined if the limit on channels is reached. */
-function channelOf(programs: Programs, socket: string): Channel | undefined {
-  const file = socket.startsWith('@') ? undefined : fileOf(statsOf(socket))
-  const known = programs.get(socket)
-  if (known !== undefined) {
-    if (file !== undefined && file !== known.file) known.channel.disconnect()
-    known.file = file ?? known.file
-    return known.channel
+function channelOf(plugins: PluginChannels, socket: string): Channel | undefined {
+  const file = socket.startsWith('@') ? undefined : fileIdOf(statsOf(socket))
+  const existing = plugins.get(socket)
+  if (existing !== undefined) {
+    if (file !== undefined && file !== existing.file) existing.channel.disconnect()
+    existing.file = file ?? existing.file
+    return existing.channel
   }
-  for (const [other, { channel }] of programs) if (channel.calls === 0 && channel.state !== 'ready') programs.delete(other)
-  if (programs.size >= socketsMax) return undefined
+  for (const [other, { channel }] of plugins) if (channel.activeCalls === 0 && channel.state !== 'ready') plugins.delete(other)
+  if (plugins.size >= socketsMax) return undefined
   const channel = new Channel('http://localhost', () => dial({ path: socket.replace(/^@/, '\0') }))
-  programs.set(socket, { channel, file })
+  plugins.set(socket, { channel, file })
   return channel
 }
 
 /** Converts a failed call to a rejection with the message of Go's client. Returns undefined on success. */
-const refusalOf = ({ by, code, text }: Ending): Refusal | undefined =>
-  code === grpcCodes.ok ? undefined : failed(code, by === 'connection' ? 'error reading from server: EOF' : text)
+const toRejection = ({ by, code, text }: CallResult): Rejection | undefined =>
+  code === grpcCodes.ok ? undefined : rpcRejection(code, by === 'connection' ? 'error reading from server: EOF' : text)
 
-function failed(code: number, text: string): Refusal {
+function rpcRejection(code: number, text: string): Rejection {
   const name = grpcCodeName(code) ?? `code(${code})`
-  return refuse('rpc', `rpc error: code = ${name.charAt(0).toUpperCase()}${name.slice(1)} desc = ${text}`)
+  return reject('rpc', `rpc error: code = ${name.charAt(0).toUpperCase()}${name.slice(1)} desc = ${text}`)
 }

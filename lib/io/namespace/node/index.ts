@@ -1,7 +1,7 @@
 // Exports the functions that create a user namespace in which the current user is root, and that inspect the current namespace.
 
 export { type IdMapping, idMapping, subordinateRange } from './id-mapping.js'
-export { restrictionText } from './restrictions.js'
+export { explainUnshareFailure } from './restrictions.js'
 export { SocketSource } from './socket-source.js'
 export { findTool, withSystemPath } from './tools.js'
 export { runInUserNamespace, unshare } from './user-namespace.js'

@@ -7,18 +7,18 @@ const systemFolders = ['/usr/local/sbin', '/usr/sbin', '/sbin', '/usr/bin', '/bi
 
 /** Appends the system directories to the user's PATH. */
 export function withSystemPath(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv & { readonly PATH: string } {
-  const own = (env.PATH ?? '').split(':').filter(folder => folder !== '')
-  return { ...env, PATH: [...new Set([...own, ...systemFolders])].join(':') }
+  const userFolders = (env.PATH ?? '').split(':').filter(folder => folder !== '')
+  return { ...env, PATH: [...new Set([...userFolders, ...systemFolders])].join(':') }
 }
 
 export function findTool(name: string, env = process.env): string | undefined {
   const files = withSystemPath(env)
     .PATH.split(':')
     .map(folder => path.resolve(folder, name))
-  return files.find(isProgram)
+  return files.find(isExecutable)
 }
 
-function isProgram(file: string): boolean {
+function isExecutable(file: string): boolean {
   try {
     fs.accessSync(file, fs.constants.X_OK)
     return fs.statSync(file).isFile()

@@ -10,7 +10,7 @@ import * as os from 'node:os'
 import type { Duplex } from 'node:stream'
 import { promisify } from 'node:util'
 import { identityMap, subordinateRange } from './id-mapping.js'
-import { restrictionText } from './restrictions.js'
+import { explainUnshareFailure } from './restrictions.js'
 import { findTool, withSystemPath } from './tools.js'
 
 export interface UnshareOptions {
@@ -25,37 +25,37 @@ export interface UnshareOptions {
   readonly detached?: boolean
 }
 
-export interface Unshared {
+export interface UnsharedProcess {
   /** The child process, whose pid is also the program's. */
   readonly child: ChildProcess
   /** The reason why only root is mapped. This is undefined if other ids are mapped too. */
-  readonly whySingle: string | undefined
+  readonly singleIdReason: string | undefined
 }
 
 /** Thrown if the system does not allow the namespace. The message explains how to fix that. */
 export class UnshareError extends Error {
-  constructor(said: string) {
+  constructor(output: string) {
     const read = (file: string) => (fs.existsSync(`/proc/${file}`) ? fs.readFileSync(`/proc/${file}`, 'latin1') : undefined)
-    super(restrictionText(said, process.getuid?.() === 0, read))
+    super(explainUnshareFailure(output, process.getuid?.() === 0, read))
   }
 }
 
-const saidCharactersMax = 4096
+const outputCharactersMax = 4096
 const mapTimeoutMs = 30_000
 
 /** Resolves when the namespace is ready and the program is about to start. */
-export async function unshare(command: readonly string[], options: UnshareOptions): Promise<Unshared> {
+export async function unshare(command: readonly string[], options: UnshareOptions): Promise<UnsharedProcess> {
   if (process.platform !== 'linux') throw new Error('user namespaces need Linux')
   if (findTool('unshare') === undefined) throw new Error('user namespaces need `unshare`: install util-linux')
-  if (process.getuid?.() === 0) return { child: await start(command, options, mapIdentity), whySingle: undefined }
-  let whySingle: string
+  if (process.getuid?.() === 0) return { child: await start(command, options, mapIdentity), singleIdReason: undefined }
+  let singleIdReason: string
   try {
-    return { child: await start(command, options, subordinateMapper()), whySingle: undefined }
+    return { child: await start(command, options, subordinateMapper()), singleIdReason: undefined }
   } catch (error) {
     if (error instanceof UnshareError) throw error
-    whySingle = (error as Error).message
+    singleIdReason = (error as Error).message
   }
-  return { child: await start(command, options, mapSingle), whySingle }
+  return { child: await start(command, options, mapSingle), singleIdReason }
 }
 
 /** Runs the command to completion and returns its output. If it fails, rejects with its standard error. */
@@ -64,28 +64,28 @@ export async function runInUserNamespace(command: readonly string[]): Promise<st
   const closed = new Promise(resolve => child.once('close', resolve))
   const textOf = async (stream: ChildProcess['stdout']): Promise<string> => ((await stream?.setEncoding('utf8').toArray()) ?? []).join('')
   const [output, errors, code] = await Promise.all([textOf(child.stdout), textOf(child.stderr), closed])
-  if (code !== 0) throw new Error(errors.trim().slice(-saidCharactersMax) || `${command[0]} ended with ${code ?? child.signalCode}`)
+  if (code !== 0) throw new Error(errors.trim().slice(-outputCharactersMax) || `${command[0]} ended with ${code ?? child.signalCode}`)
   return output
 }
 
-type Mapper = (pid: number) => unknown
+type IdMapper = (pid: number) => unknown
 
 // File descriptor 4 is a pipe to this process. Until the program starts, standard error goes to that pipe, and the
 // original is saved as descriptor 5.
-const outside = 'exec 5>&2 2>&4; exec "$@"'
-const inside = (prepare: string): string => `set -e; echo made >&4; read -r _ <&4; ${prepare}
+const outerScript = 'exec 5>&2 2>&4; exec "$@"'
+const innerScript = (prepare: string): string => `set -e; echo made >&4; read -r _ <&4; ${prepare}
 echo ready >&4; exec "$@" 2>&5 4>&- 5>&-`
 
-async function start(command: readonly string[], options: UnshareOptions, map: Mapper): Promise<ChildProcess> {
+async function start(command: readonly string[], options: UnshareOptions, map: IdMapper): Promise<ChildProcess> {
   const { flags = [], prefix = [], prepare = '', stdio, env = process.env, detached = false } = options
-  const words = [...prefix, 'unshare', '--user', ...flags, '/bin/sh', '-c', inside(prepare), 'sh', ...command]
-  const child = spawn('/bin/sh', ['-c', outside, 'sh', ...words], {
+  const args = [...prefix, 'unshare', '--user', ...flags, '/bin/sh', '-c', innerScript(prepare), 'sh', ...command]
+  const child = spawn('/bin/sh', ['-c', outerScript, 'sh', ...args], {
     stdio: [stdio[0], stdio[1], stdio[2], stdio[3] ?? 'ignore', 'pipe'],
     env: withSystemPath(env),
     detached
   })
   const channel = (child.stdio[4] as Duplex).setEncoding('utf8')
-  let said = ''
+  let output = ''
   try {
     await new Promise<void>((resolve, reject) => {
       const mapIds = async (): Promise<void> => {
@@ -94,11 +94,11 @@ async function start(command: readonly string[], options: UnshareOptions, map: M
       }
       child.once('error', reject)
       channel.on('error', () => undefined)
-      channel.on('close', () => reject(new UnshareError(said.replace('made\n', '').trim() || 'unshare exited with no output')))
+      channel.on('close', () => reject(new UnshareError(output.replace('made\n', '').trim() || 'unshare exited with no output')))
       channel.on('data', text => {
-        said = (said + text).slice(-saidCharactersMax)
-        if (said.endsWith('made\n')) mapIds().catch(reject)
-        if (said.endsWith('ready\n')) resolve()
+        output = (output + text).slice(-outputCharactersMax)
+        if (output.endsWith('made\n')) mapIds().catch(reject)
+        if (output.endsWith('ready\n')) resolve()
       })
     })
     return child
@@ -118,13 +118,13 @@ function writeMaps(pid: number, files: Readonly<Record<string, string>>): void {
   }
 }
 
-const mapIdentity: Mapper = pid => writeMaps(pid, { uid_map: identityMap('uid_map'), gid_map: identityMap('gid_map') })
+const mapIdentity: IdMapper = pid => writeMaps(pid, { uid_map: identityMap('uid_map'), gid_map: identityMap('gid_map') })
 
-const mapSingle: Mapper = pid =>
+const mapSingle: IdMapper = pid =>
   writeMaps(pid, { setgroups: 'deny', uid_map: `0 ${process.getuid?.()} 1\n`, gid_map: `0 ${process.getgid?.()} 1\n` })
 
 /** Throws a descriptive error if the user has no subordinate ids or the mapping tools are missing. */
-function subordinateMapper(): Mapper {
+function subordinateMapper(): IdMapper {
   const owners = [String(process.getuid?.()), ...userNames()]
   const commands = (['uid', 'gid'] as const).map(id => {
     const [file, tool] = [`/etc/sub${id}`, findTool(`new${id}map`)]

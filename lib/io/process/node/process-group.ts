@@ -11,16 +11,16 @@ import type { Socket } from 'node:net'
 import { delimiter, resolve } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 
-export interface Exit {
+export interface ProcessExit {
   readonly code: number | null
   readonly signal: string | null
 }
 
-interface Launch {
-  readonly words: readonly string[]
+interface LaunchOptions {
+  readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
   readonly cwd: string
-  readonly guard: Guard
+  readonly guard: ProcessGuard
   /** Whether the caller writes to standard input. Otherwise standard input is empty. */
   readonly hasInput?: boolean
   /** Whether the caller waits for the command to exit, which keeps this process alive. */
@@ -32,7 +32,7 @@ const outputTimeoutMs = 1_000 // A descendant that left the group may hold the p
 export class ProcessGroup {
   readonly pid: number
   /** Resolves when all processes have exited and their remaining output has been delivered. */
-  readonly ended: Promise<Exit>
+  readonly ended: Promise<ProcessExit>
   readonly stdin: Writable | undefined
   /** The caller must start reading these streams immediately. */
   readonly output: Readonly<Record<'stdout' | 'stderr', Readable>>
@@ -40,8 +40,8 @@ export class ProcessGroup {
   #hasEnded = false
 
   /** Rejects with the system's error. */
-  static async start({ words: [program = '', ...words], env, cwd, guard, hasInput, isAwaited }: Launch): Promise<ProcessGroup> {
-    const child = spawn(program, words, { env, cwd, detached: true, stdio: [hasInput === true ? 'pipe' : 'ignore', 'pipe', 'pipe'] })
+  static async start({ args: [program = '', ...args], env, cwd, guard, hasInput, isAwaited }: LaunchOptions): Promise<ProcessGroup> {
+    const child = spawn(program, args, { env, cwd, detached: true, stdio: [hasInput === true ? 'pipe' : 'ignore', 'pipe', 'pipe'] })
     if (child.pid === undefined) throw (await once(child, 'error'))[0]
     guard.watch(child.pid)
     for (const stream of [child.stdout, child.stderr]) (stream as Socket).unref()
@@ -49,7 +49,7 @@ export class ProcessGroup {
     return new ProcessGroup(child, child.pid, guard)
   }
 
-  private constructor(child: ChildProcess, pid: number, guard: Guard) {
+  private constructor(child: ChildProcess, pid: number, guard: ProcessGuard) {
     this.#child = child
     this.pid = pid
     this.stdin = child.stdin?.on('error', () => undefined) // Writes fail once the process has stopped reading.
@@ -58,7 +58,7 @@ export class ProcessGroup {
       child.once('exit', (code, signal) => {
         this.signal('SIGKILL')
         this.#hasEnded = true // Send no more signals, because the pid may be reused.
-        guard.forget(pid)
+        guard.unwatch(pid)
         const timer = setTimeout(() => [child.stdout, child.stderr].map(stream => stream?.destroy()), outputTimeoutMs)
         child.once('close', () => {
           clearTimeout(timer)
@@ -90,7 +90,7 @@ export class ProcessGroup {
 const guardScript =
   'while read -r line; do groups=$line; done; for group in $groups; do kill -9 "-$group"; done; rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }'
 
-export class Guard {
+export class ProcessGuard {
   readonly #child: ChildProcess
   readonly #ended: Promise<unknown>
   readonly #groups = new Set<number>()
@@ -105,15 +105,15 @@ export class Guard {
 
   watch(group: number): void {
     this.#groups.add(group)
-    this.#tell()
+    this.#sendGroups()
   }
 
-  forget(group: number): void {
+  unwatch(group: number): void {
     this.#groups.delete(group)
-    this.#tell()
+    this.#sendGroups()
   }
 
-  #tell(): void {
+  #sendGroups(): void {
     this.#child.stdin?.write(`${[...this.#groups].join(' ')}\n`)
   }
 
@@ -126,12 +126,12 @@ export class Guard {
 }
 
 /** Searches `path` for an executable, as a shell would. Returns undefined if there is none. */
-export function executable(name: string, path: string, cwd: string): string | undefined {
+export function findExecutable(name: string, path: string, cwd: string): string | undefined {
   const folders = name.includes('/') ? [''] : path.split(delimiter)
-  return folders.map(folder => resolve(cwd, folder, name)).find(mayRun)
+  return folders.map(folder => resolve(cwd, folder, name)).find(isExecutable)
 }
 
-function mayRun(file: string): boolean {
+function isExecutable(file: string): boolean {
   try {
     accessSync(file, constants.X_OK)
     return statSync(file).isFile()

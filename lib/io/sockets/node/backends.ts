@@ -3,20 +3,20 @@
 import * as net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { AddressTable } from '../../network/index.js'
-import { type AwaitedBackends, type SocketAddress, scanAddressEnd } from '../index.js'
+import { type AwaitedBackends, type SocketAddress, scanAddressSuffix } from '../index.js'
 
 /** Real pods are polled with exponential backoff. */
-const pollMs = { first: 5, most: 100 }
+const pollMs = { first: 5, max: 100 }
 const scanTimeoutMs = 500
 
 export class BackendWatch {
   readonly #addresses: AddressTable
-  readonly #found: (names: readonly string[]) => void
+  readonly #onListening: (names: readonly string[]) => void
   #awaited = new Set<AwaitedBackends>()
 
-  constructor(addresses: AddressTable, found: (names: readonly string[]) => void) {
+  constructor(addresses: AddressTable, onListening: (names: readonly string[]) => void) {
     this.#addresses = addresses
-    this.#found = found
+    this.#onListening = onListening
   }
 
   /** Replaces the list. Each entry is reported once. */
@@ -27,13 +27,13 @@ export class BackendWatch {
 
   async #watch(awaited: Set<AwaitedBackends>): Promise<void> {
     const addresses = this.#addresses
-    for (let waitMs = pollMs.first; awaited === this.#awaited && awaited.size > 0; waitMs = Math.min(2 * waitMs, pollMs.most)) {
+    for (let waitMs = pollMs.first; awaited === this.#awaited && awaited.size > 0; waitMs = Math.min(2 * waitMs, pollMs.max)) {
       const { changes } = addresses
       const checked = await Promise.all(
-        [...awaited].map(async one => ((await this.#mayListen(one)) && awaited.delete(one) ? [one.name] : []))
+        [...awaited].map(async entry => ((await this.#mayListen(entry)) && awaited.delete(entry) ? [entry.name] : []))
       )
       if (awaited !== this.#awaited) return
-      if (checked.flat().length > 0) this.#found(checked.flat())
+      if (checked.flat().length > 0) this.#onListening(checked.flat())
       if (awaited.size > 0) await (addresses.isRouted ? sleep(waitMs, undefined, { ref: false }) : addresses.changedFrom(changes))
     }
   }
@@ -51,7 +51,12 @@ export class BackendWatch {
 /** A half-open scan: the kernel drops the last packet of this address's handshakes, so the server never accepts them. */
 const scan = ({ address, port }: SocketAddress): Promise<boolean> =>
   new Promise(resolve => {
-    const socket = net.connect({ host: address, port, localAddress: address.replace(/\d+\.\d+$/, scanAddressEnd), timeout: scanTimeoutMs })
+    const socket = net.connect({
+      host: address,
+      port,
+      localAddress: address.replace(/\d+\.\d+$/, scanAddressSuffix),
+      timeout: scanTimeoutMs
+    })
     socket.on('connect', () => socket.resetAndDestroy()).on('timeout', () => socket.destroy())
     socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code !== 'ECONNREFUSED')).on('close', () => resolve(true))
   })

@@ -6,30 +6,30 @@ import { isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import {
-  carryDatagram,
-  connectionOf,
-  distrustOf,
-  encoded,
-  faultOf,
-  fieldsOf,
+  applyFaultsToDatagram,
+  connectionOptionsFor,
+  type DialTarget,
+  dialError,
+  encodeHeaders,
+  informationalStatusError,
   type Network,
-  noFinalStatus,
-  signedPeer,
+  normalizeCertificateError,
+  readHeaderFields,
   socketError,
-  trusting,
-  type Way
+  tlsOptionsFor,
+  verifyPeerChain
 } from '../../network/index.js'
 import type { Destination, ExchangeRequest, FetchRequest, FetchResponse, SocketAddress } from '../index.js'
 import { createSocket, familyOf } from './udp.js'
 
 /** Starts an operation and returns a function that cancels it. A cancelled operation does not call `done`. */
-export type Work<T> = (done: (error: Error | undefined, value?: T) => void) => () => void
+export type CancellableOperation<T> = (done: (error: Error | undefined, value?: T) => void) => () => void
 
 export function dial(
   network: Network,
   machine: string,
   options: Destination & { readonly from?: string; readonly timeoutMs: number }
-): Work<undefined> {
+): CancellableOperation<undefined> {
   return done => {
     const socket = network.connect(options, options.from, machine, options.timeoutMs, error => {
       socket.destroy()
@@ -39,17 +39,17 @@ export function dial(
   }
 }
 
-export function fetchOnce(network: Network, machine: string, request: FetchRequest): Work<FetchResponse> {
-  return once(request.timeoutMs, 'fetch', finish => {
+export function fetchOnce(network: Network, machine: string, request: FetchRequest): CancellableOperation<FetchResponse> {
+  return withTimeout(request.timeoutMs, 'fetch', finish => {
     const { connectTimeoutMs, from } = request
-    const timer = connectTimeoutMs === undefined ? undefined : setTimeout(() => finish(faultOf('dropped', request)), connectTimeoutMs)
+    const timer = connectTimeoutMs === undefined ? undefined : setTimeout(() => finish(dialError('dropped', request)), connectTimeoutMs)
     let call: http.ClientRequest | undefined
-    const cancel = network.approach(request, from, machine, (way, carry) => {
-      if (way === 'dropped') return // The request fails when its timeout expires.
-      if (typeof way === 'string') return finish(faultOf(way, request))
+    const cancel = network.prepareDial(request, from, machine, (target, applyFaults) => {
+      if (target === 'dropped') return // The request fails when its timeout expires.
+      if (typeof target === 'string') return finish(dialError(target, request))
       try {
-        call = send(way, request, finish).once('socket', socket => {
-          carry(socket)
+        call = send(target, request, finish).once('socket', socket => {
+          applyFaults(socket)
           if (socket.connecting) socket.once('connect', () => clearTimeout(timer))
           else clearTimeout(timer)
         })
@@ -66,43 +66,43 @@ export function fetchOnce(network: Network, machine: string, request: FetchReque
 }
 
 function send(
-  way: Extract<Way, object>,
+  target: Extract<DialTarget, object>,
   request: FetchRequest,
   finish: (error?: Error, response?: FetchResponse) => void
 ): http.ClientRequest {
   const { scheme, method, path, headers, body, bodyBytesMax, trust } = request
   const secure = scheme === 'https'
   const options = {
-    ...connectionOf(way, secure),
+    ...connectionOptionsFor(target, secure),
     method,
     path,
     // Node does not set Content-Length for the body of a GET or DELETE request.
     headers: {
       host: hostHeader(request, secure),
-      ...encoded(headers),
+      ...encodeHeaders(headers),
       ...(body && { 'content-length': body.length }),
       connection: 'close'
     },
-    ...(secure && trusting(trust)),
+    ...(secure && tlsOptionsFor(trust)),
     located: true
   }
   const call = (secure ? https : http).request(options)
-  call.once('socket', socket => checkPod(socket as TLSSocket, request))
-  call.on('error', error => finish(trust === undefined ? error : distrustOf(error)))
+  call.once('socket', socket => verifyPodCertificate(socket as TLSSocket, request))
+  call.on('error', error => finish(trust === undefined ? error : normalizeCertificateError(error)))
   call.on('upgrade', (_, socket) => {
     socket.destroy()
-    finish(noFinalStatus(101))
+    finish(informationalStatusError(101))
   })
   call.on('response', response => {
     const { statusCode: status = 0 } = response
-    if (status < 200) return finish(noFinalStatus(status))
+    if (status < 200) return finish(informationalStatusError(status))
     const chunks: Buffer[] = []
-    let left = bodyBytesMax
-    const complete = (): void => finish(undefined, { status, ...fieldsOf(response), body: joined(chunks) })
+    let remainingBytes = bodyBytesMax
+    const complete = (): void => finish(undefined, { status, ...readHeaderFields(response), body: concatChunks(chunks) })
     response.on('data', (chunk: Buffer) => {
-      chunks.push(chunk.subarray(0, left))
-      left -= chunk.length
-      if (left > 0) return
+      chunks.push(chunk.subarray(0, remainingBytes))
+      remainingBytes -= chunk.length
+      if (remainingBytes > 0) return
       complete()
       response.destroy()
     })
@@ -112,30 +112,30 @@ function send(
   return call.end(body)
 }
 
-function checkPod(socket: TLSSocket, { podCaPem, trust, address }: FetchRequest): void {
+function verifyPodCertificate(socket: TLSSocket, { podCaPem, trust, address }: FetchRequest): void {
   if (podCaPem === undefined) return
   socket.once('secureConnect', () => {
-    const [peer, name] = [signedPeer(socket, podCaPem), trust?.serverName ?? address]
+    const [peer, name] = [verifyPeerChain(socket, podCaPem), trust?.serverName ?? address]
     const match = isIP(name) === 0 ? peer?.checkHost(name, { subject: 'never' }) : peer?.checkIP(name)
     if (match === undefined) socket.destroy(socketError('untrusted', `no trusted certificate for ${name}`))
   })
 }
 
-export function exchange(network: Network, machine: string, request: ExchangeRequest): Work<Uint8Array> {
+export function exchange(network: Network, machine: string, request: ExchangeRequest): CancellableOperation<Uint8Array> {
   return request.transport === 'UDP' ? exchangeUdp(network, machine, request) : exchangeTcp(network, machine, request)
 }
 
-function exchangeTcp(network: Network, machine: string, request: ExchangeRequest): Work<Uint8Array> {
+function exchangeTcp(network: Network, machine: string, request: ExchangeRequest): CancellableOperation<Uint8Array> {
   return done => {
     const chunks: Buffer[] = []
-    let left = request.bodyBytesMax
-    let over = false
+    let remainingBytes = request.bodyBytesMax
+    let isFinished = false
     const finish = (error?: Error): void => {
-      if (over) return
-      over = true
+      if (isFinished) return
+      isFinished = true
       clearTimeout(timer)
       socket.destroy()
-      if (error === undefined || chunks.length > 0) done(undefined, joined(chunks))
+      if (error === undefined || chunks.length > 0) done(undefined, concatChunks(chunks))
       else done(error)
     }
     const timer = setTimeout(() => finish(), request.timeoutMs)
@@ -143,26 +143,26 @@ function exchangeTcp(network: Network, machine: string, request: ExchangeRequest
       if (error !== undefined) return finish(error)
       socket.on('error', finish)
       socket.on('data', (chunk: Buffer) => {
-        chunks.push(chunk.subarray(0, left))
-        left -= chunk.length
-        if (left <= 0) finish()
+        chunks.push(chunk.subarray(0, remainingBytes))
+        remainingBytes -= chunk.length
+        if (remainingBytes <= 0) finish()
       })
       socket.on('end', () => finish())
       socket.end(request.bytes)
     })
     return () => {
-      over = true
+      isFinished = true
       clearTimeout(timer)
       socket.destroy()
     }
   }
 }
 
-function exchangeUdp(network: Network, machine: string, request: ExchangeRequest): Work<Uint8Array> {
-  return once(request.timeoutMs, 'no answer', finish => {
-    const way = network.wayTo('UDP', request, request.from, machine)
-    if (typeof way === 'string') return () => undefined // The datagram is dropped silently, so the request times out.
-    const socket = createSocket(familyOf(way.host))
+function exchangeUdp(network: Network, machine: string, request: ExchangeRequest): CancellableOperation<Uint8Array> {
+  return withTimeout(request.timeoutMs, 'no answer', finish => {
+    const target = network.resolveTarget('UDP', request, request.from, machine)
+    if (typeof target === 'string') return () => undefined // The datagram is dropped silently, so the request times out.
+    const socket = createSocket(familyOf(target.host))
     let closed = false
     const close = (): void => {
       if (closed) return
@@ -171,12 +171,12 @@ function exchangeUdp(network: Network, machine: string, request: ExchangeRequest
     }
     socket.on('error', finish)
     const route = () => network.routeTo(request, request.from, machine)
-    socket.on('message', bytes => carryDatagram(route()?.back, () => finish(undefined, bytes.subarray(0, request.bodyBytesMax))))
-    socket.bind({ port: 0, ...(way.localAddress !== undefined && { address: way.localAddress }) }, () => {
+    socket.on('message', bytes => applyFaultsToDatagram(route()?.back, () => finish(undefined, bytes.subarray(0, request.bodyBytesMax))))
+    socket.bind({ port: 0, ...(target.localAddress !== undefined && { address: target.localAddress }) }, () => {
       if (closed) return
-      socket.connect(way.port, way.host, (error?: Error) => {
+      socket.connect(target.port, target.host, (error?: Error) => {
         if (error !== undefined) finish(error)
-        else carryDatagram(route()?.out, () => closed || socket.send(request.bytes))
+        else applyFaultsToDatagram(route()?.out, () => closed || socket.send(request.bytes))
       })
     })
     return close
@@ -184,18 +184,22 @@ function exchangeUdp(network: Network, machine: string, request: ExchangeRequest
 }
 
 /** Wraps an operation so that it calls back once, within `timeoutMs`, and has released its resources by then. */
-function once<T>(timeoutMs: number, what: string, start: (finish: (error?: Error, value?: T) => void) => () => void): Work<T> {
+function withTimeout<T>(
+  timeoutMs: number,
+  description: string,
+  start: (finish: (error?: Error, value?: T) => void) => () => void
+): CancellableOperation<T> {
   return done => {
-    let over = false
+    let isFinished = false
     let release: (() => void) | undefined
     const end = (): void => {
-      over = true
+      isFinished = true
       clearTimeout(timer)
       release?.()
     }
-    const timer = setTimeout(() => finish(socketError('ETIMEDOUT', `${what} within ${timeoutMs} ms`)), timeoutMs)
+    const timer = setTimeout(() => finish(socketError('ETIMEDOUT', `${description} within ${timeoutMs} ms`)), timeoutMs)
     const finish = (error?: Error, value?: T): void => {
-      if (over) return
+      if (isFinished) return
       end()
       done(error, value)
     }
@@ -204,9 +208,9 @@ function once<T>(timeoutMs: number, what: string, start: (finish: (error?: Error
     } catch (error) {
       finish(error as Error)
     }
-    if (over) release?.()
+    if (isFinished) release?.()
     return () => {
-      if (!over) end()
+      if (!isFinished) end()
     }
   }
 }
@@ -214,4 +218,4 @@ function once<T>(timeoutMs: number, what: string, start: (finish: (error?: Error
 const hostHeader = ({ address, port }: SocketAddress, secure: boolean): string =>
   port === (secure ? 443 : 80) ? address : joinHostPort(address, port)
 
-const joined = (chunks: readonly Buffer[]): Uint8Array => new Uint8Array(Buffer.concat(chunks))
+const concatChunks = (chunks: readonly Buffer[]): Uint8Array => new Uint8Array(Buffer.concat(chunks))

@@ -10,8 +10,8 @@ import type * as net from 'node:net'
 import { outside } from '../../../runtime/actor/index.js'
 import { formatIp, type IpRange, ipAt, joinHostPort } from '../../../runtime/std/index.js'
 import type { Network } from '../../network/index.js'
-import { type Exposure, isGateway, type Listener, realNodePorts } from '../index.js'
-import type { Hearing } from './hearing.js'
+import { type ExposureStatus, isGateway, type Listener, realNodePorts } from '../index.js'
+import type { OwnerResponder } from './hearing.js'
 import { Pipe } from './pipe.js'
 import { openTcp } from './tcp.js'
 import { openUdp, UdpListener, type UdpSession } from './udp.js'
@@ -19,73 +19,75 @@ import { openUdp, UdpListener, type UdpSession } from './udp.js'
 /** Limit for TCP connections and, separately, UDP sessions. It is half the limit of the fabric, to which NodePorts lead. */
 const connectionsMax = 4096
 /** This limit prevents one client from using up all connections. */
-const connectionsOfOneMax = 1024
+const connectionsPerClientMax = 1024
 /** Every DNS query creates a session, which can hold a socket for 30 s. */
-const sessionsOfOneMax = 256
-const lookMs = 50
-const failingShownMax = 8
+const sessionsPerClientMax = 256
+const pollIntervalMs = 50
+const reportedFailuresMax = 8
 /** kubeadm writes this file before it starts a kubelet, and `kubeadm reset` removes it. */
 const kubeletConfigFile = '/var/lib/kubelet/config.yaml'
 
 export class Gateway {
   readonly #network: Network
-  readonly #hearing: Hearing
+  readonly #responder: OwnerResponder
   readonly #range: IpRange
-  readonly #open = new Map<string, { close(): unknown }>()
+  readonly #servers = new Map<string, { close(): unknown }>()
   readonly #failing = new Map<string, string>() // Maps each listener that could not be bound to the system's error code.
-  readonly #pipes = new Clients<Pipe>()
-  readonly #sessions = new Clients<UdpSession>()
+  readonly #pipes = new ConnectionsByClient<Pipe>()
+  readonly #sessions = new ConnectionsByClient<UdpSession>()
   readonly #timer: NodeJS.Timeout
-  #seen = -1
+  #syncedChangeCount = -1
   #isRealNode = false
   #isBusy = false
   #isClosed = false
 
-  constructor(network: Network, hearing: Hearing, range: IpRange) {
+  constructor(network: Network, responder: OwnerResponder, range: IpRange) {
     this.#network = network
-    this.#hearing = hearing
+    this.#responder = responder
     this.#range = range
-    this.#timer = setInterval(() => void this.#follow(), lookMs).unref()
+    this.#timer = setInterval(() => void this.#syncListeners(), pollIntervalMs).unref()
   }
 
   /** Checks whether the range is configured on this machine, and retries the listeners that failed. */
-  async check(): Promise<Exposure> {
+  async check(): Promise<ExposureStatus> {
     const isRouted = await openUdp(formatIp(ipAt(this.#range, 1)), 0).then(
       ({ socket }) => Boolean(socket.close()),
       ({ code }) => code !== 'EADDRNOTAVAIL' && this.#network.addresses.isExposed
     )
-    if (isRouted !== this.#network.addresses.isExposed || this.#failing.size > 0) this.#seen = -1
+    if (isRouted !== this.#network.addresses.isExposed || this.#failing.size > 0) this.#syncedChangeCount = -1
     this.#network.addresses.isExposed = isRouted
     const isRealNode = existsSync(kubeletConfigFile)
-    if (isRealNode !== this.#isRealNode) this.#seen = -1
+    if (isRealNode !== this.#isRealNode) this.#syncedChangeCount = -1
     this.#isRealNode = isRealNode
-    await this.#follow()
-    return { isRouted, failing: [...this.#failing].slice(0, failingShownMax).map(([name, code]) => `${name} ${code}`) }
+    await this.#syncListeners()
+    return { isRouted, failing: [...this.#failing].slice(0, reportedFailuresMax).map(([name, code]) => `${name} ${code}`) }
   }
 
   close(): void {
     this.#isClosed = true
     clearInterval(this.#timer)
-    for (const server of this.#open.values()) server.close()
+    for (const server of this.#servers.values()) server.close()
     for (const pipe of [...this.#pipes.all]) pipe.break()
   }
 
-  async #follow(): Promise<void> {
+  async #syncListeners(): Promise<void> {
     const { addresses } = this.#network
-    if (this.#isBusy || this.#isClosed || this.#seen === addresses.changes) return
+    if (this.#isBusy || this.#isClosed || this.#syncedChangeCount === addresses.changes) return
     this.#isBusy = true
-    this.#seen = addresses.changes
+    this.#syncedChangeCount = addresses.changes
     const isFree = ({ address, port }: Listener): boolean => !(this.#isRealNode && isGateway(address) && realNodePorts.includes(port))
-    const wanted = new Map((addresses.isExposed ? addresses.listenersIn(this.#range) : []).filter(isFree).map(one => [nameOf(one), one]))
-    for (const name of this.#failing.keys()) if (!wanted.has(name)) this.#failing.delete(name)
-    for (const [name, server] of this.#open) if (!wanted.has(name) && this.#open.delete(name)) server.close()
-    for (const [name, listener] of wanted) {
-      if (this.#open.has(name)) continue
+    const desired = new Map(
+      (addresses.isExposed ? addresses.listenersIn(this.#range) : []).filter(isFree).map(listener => [listenerKey(listener), listener])
+    )
+    for (const name of this.#failing.keys()) if (!desired.has(name)) this.#failing.delete(name)
+    for (const [name, server] of this.#servers) if (!desired.has(name) && this.#servers.delete(name)) server.close()
+    for (const [name, listener] of desired) {
+      if (this.#servers.has(name)) continue
       try {
         const server = await (listener.transport === 'TCP' ? this.#listenTcp(listener) : this.#listenUdp(listener))
         this.#failing.delete(name)
         if (this.#isClosed) server.close()
-        else this.#open.set(name, server)
+        else this.#servers.set(name, server)
       } catch (error) {
         this.#failing.set(name, (error as NodeJS.ErrnoException).code ?? 'failed')
       }
@@ -97,7 +99,8 @@ export class Gateway {
     const { socket: server } = await openTcp(address, port)
     return server.on('connection', socket => {
       const client = this.#network.clientOf(socket)
-      if (this.#pipes.all.size >= connectionsMax || this.#pipes.of(client.address).size >= connectionsOfOneMax) return void socket.destroy()
+      if (this.#pipes.all.size >= connectionsMax || this.#pipes.forClient(client.address).size >= connectionsPerClientMax)
+        return void socket.destroy()
       const pipe: Pipe = new Pipe(socket, { address, port }, client, () => this.#pipes.delete(pipe))
       this.#pipes.add(pipe)
       pipe.connect(this.#network, [{ address, port }], client.address, outside)
@@ -106,39 +109,42 @@ export class Gateway {
 
   async #listenUdp({ address, port }: Listener): Promise<UdpListener> {
     const { socket } = await openUdp(address, port)
-    const begun = (session: UdpSession): boolean => {
+    const onSessionStarted = (session: UdpSession): boolean => {
       // Most sessions are idle long before they expire, so evict the oldest at the limit.
-      const own = this.#sessions.of(session.client.address)
-      const [oldest] = own.size >= sessionsOfOneMax ? own : this.#sessions.all.size >= connectionsMax ? this.#sessions.all : []
+      const sameClient = this.#sessions.forClient(session.client.address)
+      const [oldest] =
+        sameClient.size >= sessionsPerClientMax ? sameClient : this.#sessions.all.size >= connectionsMax ? this.#sessions.all : []
       oldest?.end()
       this.#sessions.add(session)
       session.connect(this.#network, { address, port }, session.client.address, outside)
       return true
     }
-    return new UdpListener(socket, { address, port }, undefined, this.#hearing, begun, session => this.#sessions.delete(session))
+    return new UdpListener(socket, { address, port }, undefined, this.#responder, onSessionStarted, session =>
+      this.#sessions.delete(session)
+    )
   }
 }
 
-const nameOf = ({ transport, address, port }: Listener): string => `${transport} ${joinHostPort(address, port)}`
+const listenerKey = ({ transport, address, port }: Listener): string => `${transport} ${joinHostPort(address, port)}`
 
 /** A set of connections in arrival order, with an index by client address. */
-class Clients<C extends { readonly client: { readonly address: string } }> {
+class ConnectionsByClient<C extends { readonly client: { readonly address: string } }> {
   readonly all = new Set<C>()
   readonly #byAddress = new Map<string, Set<C>>()
 
-  of(address: string): Set<C> {
+  forClient(address: string): Set<C> {
     return this.#byAddress.get(address) ?? new Set()
   }
 
-  add(one: C): void {
-    this.all.add(one)
-    this.#byAddress.set(one.client.address, this.of(one.client.address).add(one))
+  add(connection: C): void {
+    this.all.add(connection)
+    this.#byAddress.set(connection.client.address, this.forClient(connection.client.address).add(connection))
   }
 
-  delete(one: C): void {
-    const own = this.of(one.client.address)
-    this.all.delete(one)
-    own.delete(one)
-    if (own.size === 0) this.#byAddress.delete(one.client.address)
+  delete(connection: C): void {
+    const sameClient = this.forClient(connection.client.address)
+    this.all.delete(connection)
+    sameClient.delete(connection)
+    if (sameClient.size === 0) this.#byAddress.delete(connection.client.address)
   }
 }

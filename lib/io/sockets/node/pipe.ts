@@ -5,33 +5,33 @@
 // side fails, the other is reset.
 
 import type * as net from 'node:net'
-import { type Network, type Route, resetSocket, synTimeoutMs } from '../../network/index.js'
+import { type Network, type RouteConditions, resetSocket, synTimeoutMs } from '../../network/index.js'
 import type { Destination, SocketAddress } from '../index.js'
 
 export class Pipe {
   readonly client: SocketAddress
   readonly listener: SocketAddress
   endpoint: SocketAddress | undefined
-  route = (): Route | undefined => undefined
+  route = (): RouteConditions | undefined => undefined
   readonly #socket: net.Socket
-  readonly #ended: (pipe: Pipe, refused: boolean) => void
+  readonly #onEnded: (pipe: Pipe, refused: boolean) => void
   #upstream: net.Socket | undefined
-  #over = false
+  #hasEnded = false
 
   /** `ended` is called once, when both sides are closed. Its `refused` argument is true if no endpoint was reached. */
   constructor(socket: net.Socket, listener: SocketAddress, client: SocketAddress, ended: (pipe: Pipe, refused: boolean) => void) {
     this.#socket = socket
     this.listener = listener
     this.client = client
-    this.#ended = ended
+    this.#onEnded = ended
     socket.setNoDelay(true)
     socket.on('error', () => this.break())
-    socket.on('close', () => this.#closed())
+    socket.on('close', () => this.#handleClose())
   }
 
   /** Tries the endpoints in order. If none accepts, the client's connection is reset. */
   connect(network: Network, endpoints: readonly Destination[], from: string, machine: string | undefined): void {
-    if (this.#over) return
+    if (this.#hasEnded) return
     const [endpoint, ...others] = endpoints
     if (endpoint === undefined) return this.break()
     this.endpoint = endpoint
@@ -39,7 +39,7 @@ export class Pipe {
     const source = network.sourceFor(from, endpoint)
     this.route = () => network.routeTo(to, source, machine)
     this.#upstream = network.connect(to, source, machine, synTimeoutMs, (error, upstream) => {
-      if (this.#over) upstream.destroy()
+      if (this.#hasEnded) upstream.destroy()
       else if (error !== undefined) {
         this.endpoint = undefined
         this.connect(network, others, from, machine)
@@ -52,27 +52,27 @@ export class Pipe {
 
   /** Resets both sides. This is used when a link is cut or the endpoints refuse the connection. */
   break(): void {
-    if (this.#over) return
-    this.#over = true
+    if (this.#hasEnded) return
+    this.#hasEnded = true
     resetSocket(this.#socket)
     if (this.#upstream !== undefined) resetSocket(this.#upstream)
-    this.#ended(this, this.endpoint === undefined)
+    this.#onEnded(this, this.endpoint === undefined)
   }
 
   #join(upstream: net.Socket): void {
     upstream.on('error', () => this.break())
-    upstream.on('close', () => this.#closed())
+    upstream.on('close', () => this.#handleClose())
     this.#socket.pipe(upstream)
     upstream.pipe(this.#socket)
   }
 
-  #closed(): void {
-    if (this.#over || !this.#socket.closed) return
+  #handleClose(): void {
+    if (this.#hasEnded || !this.#socket.closed) return
     if (this.#upstream !== undefined && !this.#upstream.closed) {
       if (!this.#socket.readableEnded || !this.#socket.writableFinished) this.break()
       return
     }
-    this.#over = true
-    this.#ended(this, this.endpoint === undefined)
+    this.#hasEnded = true
+    this.#onEnded(this, this.endpoint === undefined)
   }
 }

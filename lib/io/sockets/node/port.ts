@@ -8,24 +8,24 @@ import {
   type AnyActor,
   ask,
   type Context,
+  type DeferredReply,
   type Flow,
-  type Later,
   machineOf,
   outside,
   type Ref,
-  refuse
+  reject
 } from '../../../runtime/actor/index.js'
 import { type IpRange, joinHostPort, parseIpRange } from '../../../runtime/std/index.js'
 import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
 import {
   assignmentName,
   bind,
+  errorToRejection,
   isCut,
   loopback,
-  movedName,
+  movedListenersPrefix,
   Network,
   natName,
-  refusalOf,
   serveOnHost,
   setFirewall
 } from '../../network/index.js'
@@ -35,24 +35,24 @@ import {
   type Destination,
   decisionTimeoutMs,
   type ExchangeRequest,
-  type Exposure,
+  type ExposureStatus,
   type FetchRequest,
   type Firewall,
-  type HeardPiece,
   type Listener,
   type ListenOptions,
   type MovedListener,
+  type ReceivedChunk,
   type SocketAddress,
-  type SocketsHearer,
+  type SocketDataHandler,
   type SocketsMetrics,
   type SocketsOwner,
   type SocketsProtocol,
   type Transport
 } from '../index.js'
 import { BackendWatch } from './backends.js'
-import { dial, exchange, fetchOnce, type Work } from './client.js'
+import { type CancellableOperation, dial, exchange, fetchOnce } from './client.js'
 import { Gateway } from './gateway.js'
-import { Hearing } from './hearing.js'
+import { OwnerResponder } from './hearing.js'
 import { Pipe } from './pipe.js'
 import { openTcp } from './tcp.js'
 import { openUdp, UdpListener, type UdpSession } from './udp.js'
@@ -60,60 +60,61 @@ import { openUdp, UdpListener, type UdpSession } from './udp.js'
 export const loadSockets: PortLoader = async () => services => (owner, post) => socketsActor(new Sockets(services, owner, post), owner)
 
 /** The messages that the port sends to itself. */
-interface Notices extends BackendWaiter {
-  worked(work: { readonly id: number; readonly outcome: unknown }): void
+interface SocketsEvents extends BackendWaiter {
+  worked(operation: { readonly id: number; readonly outcome: unknown }): void
   arrived(arrival: {
     readonly id: number
     readonly transport: Transport
     readonly listener: SocketAddress
     readonly client: SocketAddress
   }): void
-  heard(question: { readonly id: number; readonly piece: HeardPiece }): void
+  heard(request: { readonly id: number; readonly piece: ReceivedChunk }): void
 }
 
 type Handlers = {
-  [K in keyof SocketsProtocol]: (ctx: Context<Notices>, state: undefined, ...body: Parameters<SocketsProtocol[K]>) => unknown
+  [K in keyof SocketsProtocol]: (ctx: Context<SocketsEvents>, state: undefined, ...body: Parameters<SocketsProtocol[K]>) => unknown
 }
 
-// No message may be dropped. Their number is already bounded by `connectionsMax` and `worksMax`.
+// No message may be dropped. Their number is already bounded by `connectionsMax` and `operationsMax`.
 const mailboxMax = 1 << 18
-const worksMax = 8192
-const answerTimeoutMs = 3_600_000 // The owner may be a paused container.
+const operationsMax = 8192
+const ownerTimeoutMs = 3_600_000 // The owner may be a paused container.
 
 function socketsActor(sockets: Sockets, owner: string): AnyActor {
-  const on: Handlers & Record<keyof Notices, unknown> = {
-    listen: (ctx, _, options) => sockets.begin(ctx, sockets.listen(options)),
-    reserve: (ctx, _, listener) => sockets.begin(ctx, sockets.reserve(listener)),
+  const on: Handlers & Record<keyof SocketsEvents, unknown> = {
+    listen: (ctx, _, options) => sockets.startOperation(ctx, sockets.listen(options)),
+    reserve: (ctx, _, listener) => sockets.startOperation(ctx, sockets.reserve(listener)),
     awaitBackends: (_, __, { awaited }) => sockets.backends.set(awaited),
-    backendsListened: (ctx: Context<Notices>, _: unknown, found: { names: readonly string[] }) =>
+    backendsListened: (ctx: Context<SocketsEvents>, _: unknown, found: { names: readonly string[] }) =>
       ctx.tell(owner as Ref<BackendWaiter>, 'backendsListened', found),
     closeListener: (_, __, listener) => sockets.closeListener(listener),
-    probe: (ctx, _, listener) => sockets.begin(ctx, sockets.probe(listener)),
+    probe: (ctx, _, listener) => sockets.startOperation(ctx, sockets.probe(listener)),
     locate: (_, __, { transport, ...at }) => sockets.network.locate(transport, at),
     moved: (_, __, { from, to }) => void sockets.network.addresses.note(from.transport, from.address, from.port, to),
-    place: (_, __, place) => void sockets.network.addresses.place(place),
-    fence: (ctx, _, firewall) => sockets.begin(ctx, sockets.fence(firewall)),
-    translate: (ctx, _, update) => sockets.begin(ctx, sockets.publish(natName, update)),
-    assign: (ctx, _, assignment) => sockets.begin(ctx, sockets.publish(assignmentName, assignment)),
-    expose: (ctx, _, { range }) => sockets.begin(ctx, sockets.expose(range)),
-    dial: (ctx, _, options) => sockets.begin(ctx, dial(sockets.network, sockets.machine, options)),
-    fetch: (ctx, _, request: FetchRequest) => sockets.begin(ctx, fetchOnce(sockets.network, sockets.machine, request)),
-    exchange: (ctx, _, request: ExchangeRequest) => sockets.begin(ctx, exchange(sockets.network, sockets.machine, request)),
+    place: (_, __, spec) => void sockets.network.addresses.place(spec),
+    fence: (ctx, _, firewall) => sockets.startOperation(ctx, sockets.applyFirewall(firewall)),
+    translate: (ctx, _, update) => sockets.startOperation(ctx, sockets.publish(natName, update)),
+    assign: (ctx, _, assignment) => sockets.startOperation(ctx, sockets.publish(assignmentName, assignment)),
+    expose: (ctx, _, { range }) => sockets.startOperation(ctx, sockets.expose(range)),
+    dial: (ctx, _, options) => sockets.startOperation(ctx, dial(sockets.network, sockets.machine, options)),
+    fetch: (ctx, _, request: FetchRequest) => sockets.startOperation(ctx, fetchOnce(sockets.network, sockets.machine, request)),
+    exchange: (ctx, _, request: ExchangeRequest) => sockets.startOperation(ctx, exchange(sockets.network, sockets.machine, request)),
     sever: (_, __, { from, to }) => sockets.sever(from, to),
     metrics: () => sockets.metrics(),
-    worked: (ctx: Context<Notices>, _: unknown, { id, outcome }: { id: number; outcome: unknown }) => sockets.worked(ctx, id, outcome),
+    worked: (ctx: Context<SocketsEvents>, _: unknown, { id, outcome }: { id: number; outcome: unknown }) =>
+      sockets.finishOperation(ctx, id, outcome),
     *arrived(_: unknown, __: unknown, { id, ...request }: { id: number } & Parameters<SocketsOwner['connection']>[0]): Flow<void> {
       const { isolated } = sockets.network.routes
-      const answer = yield* ask(owner as Ref<SocketsOwner>, decisionTimeoutMs, 'connection', {
+      const reply = yield* ask(owner as Ref<SocketsOwner>, decisionTimeoutMs, 'connection', {
         ...request,
         ...(isolated.length > 0 && { isolated })
       })
-      const { endpoints, from, isFewest } = answer.ok ? answer.value : { endpoints: [] }
-      sockets.decided(id, isFewest === true ? sockets.withFewest(endpoints) : endpoints, from ?? request.client.address)
+      const { endpoints, from, isFewest } = reply.ok ? reply.value : { endpoints: [] }
+      sockets.connectToEndpoints(id, isFewest === true ? sockets.pickLeastConnected(endpoints) : endpoints, from ?? request.client.address)
     },
-    *heard(_: unknown, __: unknown, { id, piece }: Parameters<Notices['heard']>[0]): Flow<void> {
-      const answer = yield* ask(owner as Ref<SocketsHearer>, answerTimeoutMs, 'heard', piece)
-      sockets.hearing.answered(id, answer.ok ? answer.value : undefined)
+    *heard(_: unknown, __: unknown, { id, piece: chunk }: Parameters<SocketsEvents['heard']>[0]): Flow<void> {
+      const reply = yield* ask(owner as Ref<SocketDataHandler>, ownerTimeoutMs, 'heard', chunk)
+      sockets.responder.handleReply(id, reply.ok ? reply.value : undefined)
     }
   }
   return {
@@ -128,11 +129,11 @@ function socketsActor(sockets: Sockets, owner: string): AnyActor {
 class Sockets {
   readonly network: Network
   readonly machine: string
-  readonly hearing: Hearing
+  readonly responder: OwnerResponder
   readonly backends: BackendWatch
-  readonly #post: (type: keyof Notices & string, body: unknown) => void
-  readonly #works = new Map<number, { readonly later: Later<unknown>; cancel: () => void }>()
-  readonly #servers = new Map<string, { readonly asked: Listener; close(): void }>()
+  readonly #post: (type: keyof SocketsEvents & string, body: unknown) => void
+  readonly #operations = new Map<number, { readonly deferredReply: DeferredReply<unknown>; cancel: () => void }>()
+  readonly #servers = new Map<string, { readonly requested: Listener; close(): void }>()
   readonly #pipes = new Map<number, Pipe>()
   readonly #sessions = new Map<number, UdpSession>()
   readonly #served = new Set<net.Socket>()
@@ -143,67 +144,67 @@ class Sockets {
   #accepted = 0
   #refused = 0
   #broken = 0
-  #idLast = 0
+  #lastId = 0
   #closed = false
 
   constructor(services: PortServices, owner: string, post: (type: string, body: unknown) => void) {
     this.network = new Network(services)
-    this.hearing = new Hearing(this.network, question => this.#post('heard', question))
+    this.responder = new OwnerResponder(this.network, request => this.#post('heard', request))
     this.backends = new BackendWatch(this.network.addresses, names => this.#post('backendsListened', { names }))
     this.machine = machineOf(owner)
     this.#owner = owner
     this.#post = post
-    this.#unsubscribe = services.onFaults(() => this.#breakCut())
+    this.#unsubscribe = services.onFaults(() => this.#resetCutConnections())
   }
 
-  begin(ctx: Context<Notices>, work: Work<unknown>): unknown {
-    if (this.#works.size >= worksMax) return refuse('overloaded', `${worksMax} requests are under way`)
-    const id = ++this.#idLast
-    const entry = { later: (ctx as unknown as { defer(): Later<unknown> }).defer(), cancel: (): void => undefined }
-    this.#works.set(id, entry)
-    entry.cancel = work((error, value) => {
+  startOperation(ctx: Context<SocketsEvents>, operation: CancellableOperation<unknown>): unknown {
+    if (this.#operations.size >= operationsMax) return reject('overloaded', `${operationsMax} requests are under way`)
+    const id = ++this.#lastId
+    const entry = { deferredReply: (ctx as unknown as { defer(): DeferredReply<unknown> }).defer(), cancel: (): void => undefined }
+    this.#operations.set(id, entry)
+    entry.cancel = operation((error, value) => {
       if (this.#closed) return
-      this.#post('worked', { id, outcome: error === undefined ? value : refusalOf(error) })
+      this.#post('worked', { id, outcome: error === undefined ? value : errorToRejection(error) })
     })
     return undefined
   }
 
-  worked(ctx: Context<Notices>, id: number, outcome: unknown): void {
-    const work = this.#works.get(id)
-    this.#works.delete(id)
-    if (work !== undefined) ctx.answer(work.later, outcome)
+  finishOperation(ctx: Context<SocketsEvents>, id: number, outcome: unknown): void {
+    const operation = this.#operations.get(id)
+    this.#operations.delete(id)
+    if (operation !== undefined) ctx.reply(operation.deferredReply, outcome)
   }
 
-  listen(options: ListenOptions): Work<Place> {
+  listen(options: ListenOptions): CancellableOperation<BoundEndpoint> {
     return fromPromise(async () => {
-      if (!isListenable(options)) throw invalid(options)
+      if (!isListenable(options)) throw invalidAddressError(options)
       const { address, port, moved, close } = options.transport === 'TCP' ? await this.#listenTcp(options) : await this.#listenUdp(options)
       if (this.#closed) close()
       return { address, port, moved }
     })
   }
 
-  reserve(listener: Listener & { readonly promised?: boolean }): Work<Place> {
+  reserve(listener: Listener & { readonly promised?: boolean }): CancellableOperation<BoundEndpoint> {
     return fromPromise(async () => {
-      if (!isListenable(listener)) throw invalid(listener)
+      if (!isListenable(listener)) throw invalidAddressError(listener)
       const { addresses } = this.network
-      const { socket, ...place } = await bind<{ close(): unknown }>(addresses, listener, listener.transport === 'TCP' ? openTcp : openUdp)
+      const { socket, ...bound } = await bind<{ close(): unknown }>(addresses, listener, listener.transport === 'TCP' ? openTcp : openUdp)
       await new Promise<void>(resolve => (socket as net.Server).close(() => resolve()))
-      return place
+      return bound
     })
   }
 
-  fence(firewall: Firewall): Work<void> {
+  applyFirewall(firewall: Firewall): CancellableOperation<void> {
     return fromPromise(() => setFirewall(this.network.services.directory, firewall))
   }
 
-  publish(name: string, value: unknown): Work<void> {
+  publish(name: string, value: unknown): CancellableOperation<void> {
     return fromPromise(() => this.network.services.directory.publish(name, value))
   }
 
-  expose(range: string): Work<Exposure> {
+  expose(range: string): CancellableOperation<ExposureStatus> {
     return fromPromise(() => {
-      this.#gateway ??= new Gateway(this.network, this.hearing, parseIpRange(range) as IpRange)
+      this.#gateway ??= new Gateway(this.network, this.responder, parseIpRange(range) as IpRange)
       return this.#gateway.check()
     })
   }
@@ -213,7 +214,7 @@ class Sockets {
     this.#servers.get(key)?.close()
   }
 
-  probe({ transport, address, port }: Listener): Work<boolean> {
+  probe({ transport, address, port }: Listener): CancellableOperation<boolean> {
     const at = this.network.addresses.standIn(address)
     return fromPromise(async () => {
       try {
@@ -226,7 +227,7 @@ class Sockets {
     })
   }
 
-  withFewest(endpoints: readonly Destination[]): readonly Destination[] {
+  pickLeastConnected(endpoints: readonly Destination[]): readonly Destination[] {
     const open = [...this.#pipes.values(), ...this.#sessions.values()]
     const load = ({ address, port }: SocketAddress): number =>
       open.filter(({ endpoint }) => endpoint?.address === address && endpoint.port === port).length
@@ -234,7 +235,7 @@ class Sockets {
     return least === undefined ? [] : [least.endpoint]
   }
 
-  decided(id: number, endpoints: readonly Destination[], from: string): void {
+  connectToEndpoints(id: number, endpoints: readonly Destination[], from: string): void {
     const machine = endpoints[0]?.isOwn === true ? undefined : outside // No partition separates the host from the API or the dashboard.
     this.#pipes.get(id)?.connect(this.network, endpoints, from, machine)
     this.#sessions.get(id)?.connect(this.network, endpoints[0], from, machine)
@@ -255,7 +256,7 @@ class Sockets {
     this.#unsubscribe()
     this.backends.set([])
     this.#gateway?.close()
-    for (const { cancel } of this.#works.values()) cancel()
+    for (const { cancel } of this.#operations.values()) cancel()
     for (const server of [...this.#servers.values()]) server.close()
     for (const pipe of [...this.#pipes.values()]) pipe.break()
     for (const session of [...this.#sessions.values()]) session.end()
@@ -264,28 +265,28 @@ class Sockets {
 
   // Listeners ---------------------------------------------------------------------------------------
 
-  async #listenTcp(options: ListenOptions): Promise<Opened> {
+  async #listenTcp(options: ListenOptions): Promise<OpenListener> {
     const { address, serves } = options
     const { socket: server, ...bound } = await bind(this.network.addresses, options, openTcp)
-    const asked = { address, port: options.port === 0 ? bound.port : options.port }
-    if (serves === undefined) this.network.addresses.noteProxy(address, asked.port)
-    server.on('connection', socket => (serves === undefined ? this.#accept(socket, asked) : this.#serve(socket, serves, asked)))
-    return this.#opened({ ...options, ...asked }, bound, () => server.close())
+    const requested = { address, port: options.port === 0 ? bound.port : options.port }
+    if (serves === undefined) this.network.addresses.noteProxy(address, requested.port)
+    server.on('connection', socket => (serves === undefined ? this.#accept(socket, requested) : this.#serve(socket, serves, requested)))
+    return this.#registerListener({ ...options, ...requested }, bound, () => server.close())
   }
 
-  async #listenUdp(options: ListenOptions): Promise<Opened> {
+  async #listenUdp(options: ListenOptions): Promise<OpenListener> {
     const { address, serves } = options
     const { socket, ...bound } = await bind(this.network.addresses, options, openUdp)
-    const asked = { address, port: options.port === 0 ? bound.port : options.port }
+    const requested = { address, port: options.port === 0 ? bound.port : options.port }
     const ids = new Map<UdpSession, number>()
-    const begun = (session: UdpSession): boolean => {
+    const onSessionStarted = (session: UdpSession): boolean => {
       if (this.#sessions.size >= connectionsMax) return false
-      const id = ++this.#idLast
+      const id = ++this.#lastId
       ids.set(session, id)
       this.#sessions.set(id, session)
       this.#accepted++
       const client = this.network.clientOf({ remoteAddress: session.client.address, remotePort: session.client.port })
-      this.#post('arrived', { id, transport: 'UDP', listener: asked, client })
+      this.#post('arrived', { id, transport: 'UDP', listener: requested, client })
       return true
     }
     const ended = (session: UdpSession): void => {
@@ -293,33 +294,33 @@ class Sockets {
       this.#sessions.delete(ids.get(session) ?? 0)
       ids.delete(session)
     }
-    const listener = new UdpListener(socket, asked, serves, this.hearing, begun, ended)
-    return this.#opened({ ...options, ...asked }, bound, () => listener.close())
+    const listener = new UdpListener(socket, requested, serves, this.responder, onSessionStarted, ended)
+    return this.#registerListener({ ...options, ...requested }, bound, () => listener.close())
   }
 
-  async #opened(asked: ListenOptions, bound: Place, closeSocket: () => void): Promise<Opened> {
+  async #registerListener(requested: ListenOptions, bound: BoundEndpoint, closeSocket: () => void): Promise<OpenListener> {
     const { addresses } = this.network
-    const { transport, address, port } = asked
-    const key = listenerKey(asked)
-    const closeHere = (): void => {
+    const { transport, address, port } = requested
+    const key = listenerKey(requested)
+    const closeLocally = (): void => {
       addresses.note(transport, address, port, null)
-      if (this.#moved.delete(key)) this.#tellMoved()
+      if (this.#moved.delete(key)) this.#publishMovedListeners()
       closeSocket()
     }
     if (bound.moved && addresses.isRouted && address !== loopback) {
       this.#moved.set(key, { listener: { transport, address, port }, at: { address: bound.address, port: bound.port } })
-      this.#tellMoved()
+      this.#publishMovedListeners()
     }
-    const { close, ...place } = await serveOnHost(addresses, asked, { ...bound, close: closeHere })
+    const { close, ...exposed } = await serveOnHost(addresses, requested, { ...bound, close: closeLocally })
     const closeOnce = (): void => void (this.#servers.delete(key) && close())
-    this.#servers.set(key, { asked, close: closeOnce })
-    return { ...place, close: closeOnce }
+    this.#servers.set(key, { requested, close: closeOnce })
+    return { ...exposed, close: closeOnce }
   }
 
-  #tellMoved(): void {
+  #publishMovedListeners(): void {
     const { services } = this.network
     services.directory
-      .publish(movedName + this.#owner, [...this.#moved.values()])
+      .publish(movedListenersPrefix + this.#owner, [...this.#moved.values()])
       .catch((error: Error) => services.log(this.#owner, 'cannot lead pods to moved ports', { detail: error.message }))
   }
 
@@ -329,7 +330,7 @@ class Sockets {
       socket.resetAndDestroy()
       return
     }
-    const id = ++this.#idLast
+    const id = ++this.#lastId
     const client = this.network.clientOf(socket)
     const ended = (_: Pipe, refused: boolean): void => {
       this.#pipes.delete(id)
@@ -347,7 +348,7 @@ class Sockets {
     socket.on('error', () => undefined)
     socket.on('close', () => this.#served.delete(socket))
     if (serves === 'echo') socket.pipe(socket)
-    else if (serves === 'owner') void this.hearing.connection(socket, listener)
+    else if (serves === 'owner') void this.responder.serveConnection(socket, listener)
     else {
       socket.resume()
       socket.end(serves)
@@ -356,7 +357,7 @@ class Sockets {
 
   // Faults ------------------------------------------------------------------------------------------
 
-  #breakCut(): void {
+  #resetCutConnections(): void {
     if (this.network.routes.hasCuts) this.#break(open => isCut(open.route()))
   }
 
@@ -373,9 +374,9 @@ class Sockets {
   }
 }
 
-type Place = SocketAddress & { readonly moved: boolean }
+type BoundEndpoint = SocketAddress & { readonly moved: boolean }
 
-interface Opened extends Place {
+interface OpenListener extends BoundEndpoint {
   close(): void
 }
 
@@ -383,10 +384,10 @@ const listenerKey = ({ transport, address, port }: Listener): string => `${trans
 
 const isListenable = ({ address, port }: SocketAddress): boolean => net.isIP(address) !== 0 && port >= 0 && port <= 65_535
 
-const invalid = ({ address, port }: SocketAddress): Error =>
+const invalidAddressError = ({ address, port }: SocketAddress): Error =>
   Object.assign(new Error(`cannot listen on ${joinHostPort(address, port)}: not an address and a port`), { code: 'invalid' })
 
-function fromPromise<T>(start: () => Promise<T>): Work<T> {
+function fromPromise<T>(start: () => Promise<T>): CancellableOperation<T> {
   return done => {
     start().then(
       value => done(undefined, value),

@@ -5,9 +5,9 @@
 // for each lookup and would exhaust the sessions.
 
 import * as dgram from 'node:dgram'
-import { carryDatagram, type Network, type Route } from '../../network/index.js'
+import { applyFaultsToDatagram, type Network, type RouteConditions } from '../../network/index.js'
 import type { Destination, ListenOptions, SocketAddress } from '../index.js'
-import type { Hearing } from './hearing.js'
+import type { OwnerResponder } from './hearing.js'
 
 /** Avoids `dgram.createSocket`, which a module's thread watches to notice the module's own sockets. */
 export const createSocket = (type: dgram.SocketType): dgram.Socket => Reflect.construct(dgram.Socket, [type])
@@ -25,15 +25,15 @@ export class UdpSession {
   #socket: dgram.Socket | undefined
   #waiting: Buffer[] | undefined = []
   #timer: NodeJS.Timeout
-  route = (): Route | undefined => undefined
-  #over = false
+  route = (): RouteConditions | undefined => undefined
+  #hasEnded = false
   /** The IDs of the pending DNS queries, or undefined if this session does not track them. */
   #queries: Set<number> | undefined
 
   constructor(listener: UdpListener, client: SocketAddress) {
     this.listener = listener
     this.client = client
-    this.#queries = listener.asked.port === dnsPort ? new Set() : undefined
+    this.#queries = listener.requested.port === dnsPort ? new Set() : undefined
     this.#timer = setTimeout(() => this.end(), sessionIdleMs).unref()
   }
 
@@ -41,31 +41,31 @@ export class UdpSession {
     this.#timer.refresh()
     if (bytes.length < dnsHeaderBytes || this.#queries?.size === queriesMax) this.#queries = undefined
     this.#queries?.add(bytes.readUInt16BE(0))
-    if (this.#waiting === undefined) carryDatagram(this.route()?.out, () => this.#over || this.#socket?.send(bytes))
+    if (this.#waiting === undefined) applyFaultsToDatagram(this.route()?.out, () => this.#hasEnded || this.#socket?.send(bytes))
     else if (this.#waiting.length < waitingMax) this.#waiting.push(bytes)
   }
 
   /** UDP has no handshake that could fail, so only one endpoint is tried. */
   connect(network: Network, endpoint: Destination | undefined, from: string, machine: string | undefined): void {
-    if (this.#over) return
+    if (this.#hasEnded) return
     if (endpoint === undefined) return this.end()
-    const way = network.wayTo('UDP', endpoint, network.sourceFor(from, endpoint), machine)
-    if (typeof way === 'string') return this.end()
+    const target = network.resolveTarget('UDP', endpoint, network.sourceFor(from, endpoint), machine)
+    if (typeof target === 'string') return this.end()
     this.endpoint = endpoint
-    const via = { client: network.addresses.nameOf(this.client.address), listener: this.listener.asked }
+    const via = { client: network.addresses.nameOf(this.client.address), listener: this.listener.requested }
     this.route = () => network.routeTo({ ...endpoint, via }, from, machine)
-    const socket = createSocket(familyOf(way.host))
+    const socket = createSocket(familyOf(target.host))
     this.#socket = socket
     socket.on('error', () => this.end())
     socket.on('message', bytes => {
       this.#timer.refresh()
-      carryDatagram(this.route()?.back, () => this.#over || this.#reply(bytes))
+      applyFaultsToDatagram(this.route()?.back, () => this.#hasEnded || this.#reply(bytes))
     })
-    socket.bind({ port: 0, ...(way.localAddress !== undefined && { address: way.localAddress }) }, () => {
-      if (this.#over) return
-      socket.connect(way.port, way.host, (error?: Error) => {
+    socket.bind({ port: 0, ...(target.localAddress !== undefined && { address: target.localAddress }) }, () => {
+      if (this.#hasEnded) return
+      socket.connect(target.port, target.host, (error?: Error) => {
         if (error !== undefined) return this.end()
-        if (this.#over) return
+        if (this.#hasEnded) return
         const waiting = this.#waiting ?? []
         this.#waiting = undefined
         for (const bytes of waiting) this.send(bytes)
@@ -79,39 +79,39 @@ export class UdpSession {
   }
 
   end(): void {
-    if (this.#over) return
-    this.#over = true
+    if (this.#hasEnded) return
+    this.#hasEnded = true
     clearTimeout(this.#timer)
     this.#waiting = undefined
     this.#socket?.close()
-    this.listener.forget(this)
+    this.listener.removeSession(this)
   }
 }
 
 export class UdpListener {
-  readonly asked: SocketAddress
+  readonly requested: SocketAddress
   readonly sessions = new Map<string, UdpSession>()
   readonly #socket: dgram.Socket
-  readonly #ended: (session: UdpSession) => void
+  readonly #onSessionEnded: (session: UdpSession) => void
 
-  /** `begun` is called for each new client, and returns false to reject it. */
+  /** `onSessionStarted` is called for each new client, and returns false to reject it. */
   constructor(
     socket: dgram.Socket,
-    asked: SocketAddress,
+    requested: SocketAddress,
     serves: ListenOptions['serves'],
-    hearing: Hearing,
-    begun: (session: UdpSession) => boolean,
-    ended: (session: UdpSession) => void
+    responder: OwnerResponder,
+    onSessionStarted: (session: UdpSession) => boolean,
+    onSessionEnded: (session: UdpSession) => void
   ) {
-    this.asked = asked
+    this.requested = requested
     this.#socket = socket
-    this.#ended = ended
+    this.#onSessionEnded = onSessionEnded
     socket.on('error', () => undefined)
     socket.on('message', (bytes, { address, port }) => {
       const client = { address, port }
       if (serves === 'owner') {
-        const piece = { listener: asked, client, bytes: new Uint8Array(bytes) }
-        return void hearing.datagram(piece, answer => this.reply(answer, client))
+        const chunk = { listener: requested, client, bytes: new Uint8Array(bytes) }
+        return void responder.serveDatagram(chunk, response => this.reply(response, client))
       }
       if (serves !== undefined) return this.reply(serves === 'echo' ? bytes : serves, client)
       const key = `${address}:${port}`
@@ -119,7 +119,7 @@ export class UdpListener {
       if (session === undefined) {
         session = new UdpSession(this, { address, port })
         this.sessions.set(key, session)
-        if (!begun(session)) return session.end()
+        if (!onSessionStarted(session)) return session.end()
       }
       session.send(bytes)
     })
@@ -129,9 +129,9 @@ export class UdpListener {
     this.#socket.send(bytes, client.port, client.address, () => undefined)
   }
 
-  forget(session: UdpSession): void {
+  removeSession(session: UdpSession): void {
     this.sessions.delete(`${session.client.address}:${session.client.port}`)
-    this.#ended(session)
+    this.#onSessionEnded(session)
   }
 
   close(): void {

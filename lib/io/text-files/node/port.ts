@@ -2,52 +2,52 @@
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { type PortFactory, portOf, refuse } from '../../../runtime/actor/index.js'
-import { savedText } from '../../../runtime/std/index.js'
+import { definePort, type PortFactory, reject } from '../../../runtime/actor/index.js'
+import { decodeTextFile } from '../../../runtime/std/index.js'
 import { type TextFile, type TextFilesProtocol, textFileBytesMax, textFilesMax, textFilesPort } from '../index.js'
 
 /** The cached files of one directory, keyed by path. */
-type Known = Map<string, { readonly stamp: string; readonly content: TextFile }>
+type FileCache = Map<string, { readonly stamp: string; readonly content: TextFile }>
 
-export function textFiles(): PortFactory {
-  const directories = new Map<string, Known>()
+export function createTextFilesPort(): PortFactory {
+  const directories = new Map<string, FileCache>()
   return () =>
-    portOf<TextFilesProtocol>({
+    definePort<TextFilesProtocol>({
       name: textFilesPort.name,
       on: {
         read(_ctx, _state, { directory }) {
           try {
-            const known = readAll(directory, directories.get(directory))
-            directories.set(directory, known)
-            return [...known.values()].map(({ content }) => content)
+            const files = readAll(directory, directories.get(directory))
+            directories.set(directory, files)
+            return [...files.values()].map(({ content }) => content)
           } catch (error) {
-            return refuse('not found', String(error))
+            return reject('not found', String(error))
           }
         }
       }
     })
 }
 
-function readAll(directory: string, before: Known | undefined): Known {
+function readAll(directory: string, previous: FileCache | undefined): FileCache {
   const names = statSync(directory).isFile() ? [''] : readdirSync(directory).filter(name => !name.startsWith('.'))
-  const known: Known = new Map()
+  const files: FileCache = new Map()
   for (const file of names.sort().map(name => join(directory, name))) {
-    const refuseFile = (fault: string): void => void known.set(file, { stamp: '', content: { file, text: '', fault } })
-    if (known.size === textFilesMax) {
-      refuseFile(`only ${textFilesMax} files are read: this one and the rest are skipped`)
+    const recordError = (message: string): void => void files.set(file, { stamp: '', content: { file, text: '', fault: message } })
+    if (files.size === textFilesMax) {
+      recordError(`only ${textFilesMax} files are read: this one and the rest are skipped`)
       break
     }
     try {
-      const found = statSync(file, { throwIfNoEntry: false })
-      if (found?.isFile() !== true) continue
-      const stamp = `${found.mtimeMs} ${found.size} ${found.ino}`
-      const same = before?.get(file)
-      if (same?.stamp === stamp) known.set(file, same)
-      else if (found.size > textFileBytesMax) refuseFile(`it has more than ${textFileBytesMax} bytes`)
-      else known.set(file, { stamp, content: { file, text: savedText(readFileSync(file)) } })
+      const stats = statSync(file, { throwIfNoEntry: false })
+      if (stats?.isFile() !== true) continue
+      const stamp = `${stats.mtimeMs} ${stats.size} ${stats.ino}`
+      const cached = previous?.get(file)
+      if (cached?.stamp === stamp) files.set(file, cached)
+      else if (stats.size > textFileBytesMax) recordError(`it has more than ${textFileBytesMax} bytes`)
+      else files.set(file, { stamp, content: { file, text: decodeTextFile(readFileSync(file)) } })
     } catch (error) {
-      refuseFile((error as Error).message)
+      recordError((error as Error).message)
     }
   }
-  return known
+  return files
 }

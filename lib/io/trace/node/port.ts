@@ -1,56 +1,57 @@
 // Implements the trace port. It reads the threads' trace buffers directly, and asks the main thread only for the list
 // of threads and the current state.
 
-import { type Actor, type AnyActor, type Later, type PortFactory, type Refusal, refuse } from '../../../runtime/actor/index.js'
-import { type PortServices, Recall, type Recollection } from '../../../runtime/threads/index.js'
+import { type Actor, type AnyActor, type DeferredReply, type PortFactory, type Rejection, reject } from '../../../runtime/actor/index.js'
+import { type PortServices, TraceMerger, type TraceUpdate } from '../../../runtime/threads/index.js'
 import type { TraceProtocol } from '../index.js'
 
-type Answer = ReturnType<TraceProtocol['next']>
+type TraceBatch = ReturnType<TraceProtocol['next']>
 
 interface TraceEvents {
-  recalled(event: { readonly found: Recollection | Refusal }): void
+  recalled(event: { readonly found: TraceUpdate | Rejection }): void
 }
 
 interface State {
-  readonly recall: Recall
+  readonly recall: TraceMerger
   isWatched: boolean
   /** The requests that wait for the main thread's reply. */
-  asking: { readonly later: Later<Answer>; readonly recordsMax: number }[]
+  pendingRequests: { readonly deferredReply: DeferredReply<TraceBatch>; readonly recordsMax: number }[]
 }
 
-export const trace =
+export const createTracePort =
   (services: PortServices): PortFactory =>
   (_owner, post) => {
     const port: Actor<TraceProtocol & TraceEvents, undefined, State> = {
       name: 'trace',
       guarded: true,
-      init: () => ({ recall: new Recall(), isWatched: false, asking: [] }),
+      init: () => ({ recall: new TraceMerger(), isWatched: false, pendingRequests: [] }),
       on: {
         next(ctx, state, { recordsMax }) {
-          if (!(recordsMax > 0)) return refuse('invalid', `recordsMax is to be above 0, not ${recordsMax}`)
-          if (state.asking.length === 0 && !state.recall.isOver) return told(state.recall, recordsMax)
-          const later = ctx.defer()
-          state.asking.push({ later, recordsMax })
-          if (state.asking.length > 1) return later
-          const done = (found: Recollection | Refusal): void => post('recalled', { found })
-          services.directory.recollect(state.recall.progress).then(done, (error: Error) => done(refuse('not traced', error.message)))
-          return later
+          if (!(recordsMax > 0)) return reject('invalid', `recordsMax is to be above 0, not ${recordsMax}`)
+          if (state.pendingRequests.length === 0 && !state.recall.isDrained) return readBatch(state.recall, recordsMax)
+          const deferredReply = ctx.defer()
+          state.pendingRequests.push({ deferredReply, recordsMax })
+          if (state.pendingRequests.length > 1) return deferredReply
+          const done = (result: TraceUpdate | Rejection): void => post('recalled', { found: result })
+          services.directory.recollect(state.recall.progress).then(done, (error: Error) => done(reject('not traced', error.message)))
+          return deferredReply
         },
         watch(_ctx, state, { isWatched }) {
           state.isWatched = isWatched
         },
-        recalled(ctx, state, { found }) {
-          const { asking, recall, isWatched } = state
-          state.asking = []
-          if ('nowUs' in found) recall.look(found, isWatched)
-          for (const { later, recordsMax } of asking) ctx.answer(later, 'nowUs' in found ? told(recall, recordsMax) : found)
+        recalled(ctx, state, { found: result }) {
+          const { pendingRequests, recall, isWatched } = state
+          state.pendingRequests = []
+          if ('nowUs' in result) recall.poll(result, isWatched)
+          for (const { deferredReply, recordsMax } of pendingRequests)
+            ctx.reply(deferredReply, 'nowUs' in result ? readBatch(recall, recordsMax) : result)
         }
       }
     }
     return port as AnyActor
   }
 
-function told(recall: Recall, recordsMax: number): Answer {
-  const records = recall.tell(recordsMax)
-  return { records, isMore: !recall.isOver }
+function readBatch(recall: TraceMerger, recordsMax: number): TraceBatch {
+  const records = recall.takeRecords(recordsMax)
+  return { records, isMore: !recall.isDrained }
 }

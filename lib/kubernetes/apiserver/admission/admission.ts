@@ -5,21 +5,21 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { defaultGates, type Gates } from '../../gates/index.js'
 import type { ApiObject } from '../../object/index.js'
 import type { Resource } from '../resources/catalogue.js'
-import { tidyMetadata } from './metadata.js'
-import type { Admission, Handled, Operation, Plugin, PluginContext, TxnPart } from './plugin.js'
+import { repairMetadata } from './metadata.js'
+import type { Admission, AdmissionPlugin, Operation, PluginContext, PluginMatchRule, TxnPart } from './plugin.js'
 
-interface Handlers {
-  readonly admit: readonly Plugin[]
-  readonly allocate: readonly Plugin[]
-  readonly validate: readonly Plugin[]
-  readonly txnPart: readonly Plugin[]
+interface PluginsByPhase {
+  readonly admit: readonly AdmissionPlugin[]
+  readonly allocate: readonly AdmissionPlugin[]
+  readonly validate: readonly AdmissionPlugin[]
+  readonly txnPart: readonly AdmissionPlugin[]
 }
 
-export interface PluginChoice {
+export interface PluginSelection {
   /** The optional plugins to enable. */
-  readonly wanted: readonly string[]
+  readonly enabled: readonly string[]
   /** The plugins to disable. */
-  readonly unwanted: readonly string[]
+  readonly disabled: readonly string[]
   readonly gates: Gates
 }
 
@@ -29,39 +29,39 @@ export interface TxnParts {
   readonly txnParts: readonly TxnPart[]
 }
 
-const nobody: readonly TxnPart[] = []
+const noTxnParts: readonly TxnPart[] = []
 
 export class AdmissionChain {
   readonly #context: PluginContext
-  readonly #plugins: readonly Plugin[]
-  readonly #known = new WeakMap<Resource, Map<string, Handlers>>() // The inner map is keyed by operation and subresource.
+  readonly #plugins: readonly AdmissionPlugin[]
+  readonly #cache = new WeakMap<Resource, Map<string, PluginsByPhase>>() // The inner map is keyed by operation and subresource.
 
   constructor(
-    plugins: readonly Plugin[],
+    plugins: readonly AdmissionPlugin[],
     context: PluginContext,
-    { wanted = [], unwanted = [], gates = defaultGates }: Partial<PluginChoice> = {}
+    { enabled = [], disabled = [], gates = defaultGates }: Partial<PluginSelection> = {}
   ) {
     this.#context = context
-    const open = plugins.filter(({ gate }) => gate === undefined || gates.has(gate))
-    this.#plugins = open.filter(({ name, isOptional }) => (isOptional !== true || wanted.includes(name)) && !unwanted.includes(name))
+    const available = plugins.filter(({ gate }) => gate === undefined || gates.has(gate))
+    this.#plugins = available.filter(({ name, isOptional }) => (isOptional !== true || enabled.includes(name)) && !disabled.includes(name))
   }
 
   /** Runs mutating admission, which precedes validation. Plugins may fill in defaults or reject the request. */
   *admit(admission: Admission): Flow<void> {
     const entries = admission.object?.metadata?.managedFields
     if (yield* this.#admitOnce(admission)) yield* this.#admitOnce(admission)
-    if (admission.object?.metadata !== undefined) tidyMetadata(admission.call, admission.object, entries)
+    if (admission.object?.metadata !== undefined) repairMetadata(admission.call, admission.object, entries)
   }
 
   /** Returns true if all plugins must be invoked again. */
   *#admitOnce(admission: Admission): Flow<boolean> {
-    let isAgain = false
+    let needsReinvocation = false
     for (const plugin of this.#handlersOf(admission).admit) {
       const admitted = plugin.admit?.(this.#context, admission)
-      const said = typeof admitted === 'object' ? yield* admitted : admitted
-      if (said === 'again') isAgain = true
+      const result = typeof admitted === 'object' ? yield* admitted : admitted
+      if (result === 'again') needsReinvocation = true
     }
-    return isAgain
+    return needsReinvocation
   }
 
   /** Returns the request with allocated values set in its object, or the same request if nothing was allocated. */
@@ -77,54 +77,54 @@ export class AdmissionChain {
   /** Runs validating admission, after the object has passed validation. */
   *validate(admission: Admission): Flow<void> {
     for (const plugin of this.#handlersOf(admission).validate) {
-      const waiting = plugin.validate?.(this.#context, admission)
-      if (waiting !== undefined) yield* waiting
+      const flow = plugin.validate?.(this.#context, admission)
+      if (flow !== undefined) yield* flow
     }
   }
 
   /** Runs both phases for operations without object validation in between, which are delete and connect. */
-  *admitWhole(admission: Admission): Flow<void> {
+  *admitAndValidate(admission: Admission): Flow<void> {
     yield* this.admit(admission)
     yield* this.validate(admission)
   }
 
   *collectTxnParts(admission: Admission): Flow<TxnParts> {
     const plugins = this.#handlersOf(admission).txnPart
-    if (plugins.length === 0) return { object: admission.object, txnParts: nobody }
+    if (plugins.length === 0) return { object: admission.object, txnParts: noTxnParts }
     const txnParts: TxnPart[] = []
     let { object } = admission
-    let isWhole = false
+    let isComplete = false
     try {
       for (const plugin of plugins) {
-        const asked = plugin.txnPart?.(this.#context, object === admission.object ? admission : { ...admission, object })
-        const part = asked !== undefined && 'next' in asked ? yield* asked : asked
+        const result = plugin.txnPart?.(this.#context, object === admission.object ? admission : { ...admission, object })
+        const part = result !== undefined && 'next' in result ? yield* result : result
         if (part === undefined) continue
         txnParts.push(part)
         object = part.object ?? object
       }
-      isWhole = true
+      isComplete = true
     } finally {
       // Release the parts, because other requests may be queued behind them.
-      if (!isWhole) for (const part of txnParts) part.settled?.(undefined)
+      if (!isComplete) for (const part of txnParts) part.onSettled?.(undefined)
     }
     return { object, txnParts }
   }
 
-  #handlersOf({ call, operation }: Admission): Handlers {
+  #handlersOf({ call, operation }: Admission): PluginsByPhase {
     const { subresource } = call.target
     const name = subresource === '' ? operation : `${operation} ${subresource}`
-    return this.#known.get(call.resource)?.get(name) ?? this.#learn(call.resource, subresource, operation, name)
+    return this.#cache.get(call.resource)?.get(name) ?? this.#findAndCache(call.resource, subresource, operation, name)
   }
 
-  #learn(resource: Resource, subresource: string, operation: Operation, name: string): Handlers {
+  #findAndCache(resource: Resource, subresource: string, operation: Operation, name: string): PluginsByPhase {
     const found = this.#find(resource, subresource, operation)
-    const known = this.#known.get(resource) ?? new Map<string, Handlers>()
-    this.#known.set(resource, known.set(name, found))
+    const byOperation = this.#cache.get(resource) ?? new Map<string, PluginsByPhase>()
+    this.#cache.set(resource, byOperation.set(name, found))
     return found
   }
 
-  #find(resource: Resource, subresource: string, operation: Operation): Handlers {
-    const found = this.#plugins.filter(({ handles }) => handles.some(one => covers(one, resource, subresource, operation)))
+  #find(resource: Resource, subresource: string, operation: Operation): PluginsByPhase {
+    const found = this.#plugins.filter(({ handles }) => handles.some(rule => matchesRule(rule, resource, subresource, operation)))
     return {
       admit: found.filter(({ admit }) => admit !== undefined),
       allocate: found.filter(({ allocate }) => allocate !== undefined),
@@ -134,8 +134,8 @@ export class AdmissionChain {
   }
 }
 
-function covers(
-  { operations, group, resources, namespaced, custom }: Handled,
+function matchesRule(
+  { operations, group, resources, namespaced, custom }: PluginMatchRule,
   { kind }: Resource,
   subresource: string,
   operation: Operation

@@ -19,16 +19,16 @@ export interface GroupVersionKind {
 }
 
 /** The resource and kind of a request in one group and version. */
-export interface Named {
+export interface ResourceIdentity {
   readonly resource: GroupVersionResource
   readonly kind: GroupVersionKind
   /** The resource that the request's objects must be converted to for this version. */
   readonly view: Resource
 }
 
-export interface Attributes {
+export interface AdmissionAttributes {
   readonly admission: Admission
-  readonly asked: Named
+  readonly requested: ResourceIdentity
   readonly subresource: string
   /** For a Namespace object, this is its own name. */
   readonly namespace: string
@@ -36,35 +36,38 @@ export interface Attributes {
   readonly name: string
 }
 
-export function attributesOf(admission: Admission): Attributes {
+export function attributesOf(admission: Admission): AdmissionAttributes {
   const { call, object } = admission
   const { target, resource } = call
   const { subresource } = target
   const name = target.verb === 'deletecollection' ? '' : target.name || (object?.metadata.name ?? '')
   const isNamespace = resource.kind.plural === 'namespaces' && resource.kind.group === ''
-  return { admission, asked: namedAs(resource, subresource), subresource, namespace: isNamespace ? name : target.namespace, name }
+  return { admission, requested: identityOf(resource, subresource), subresource, namespace: isNamespace ? name : target.namespace, name }
 }
 
-function namedAs(view: Resource, subresource: string): Named {
+function identityOf(view: Resource, subresource: string): ResourceIdentity {
   const { group, version, plural, kind, subresources } = view.kind
-  const own = subresources.find(one => one.name === subresource)
+  const definition = subresources.find(candidate => candidate.name === subresource)
   return {
     view,
     resource: { group, version, resource: plural },
-    kind: { group: own?.group ?? group, version: own?.version ?? version, kind: own?.kind ?? kind }
+    kind: { group: definition?.group ?? group, version: definition?.version ?? version, kind: definition?.kind ?? kind }
   }
 }
 
 /** The other versions and groups under which the same objects are served. */
-export const equivalentsOf = ({ catalogue }: CacheReader, { asked: { view }, subresource }: Attributes): readonly Named[] =>
+export const equivalentsOf = (
+  { catalogue }: CacheReader,
+  { requested: { view }, subresource }: AdmissionAttributes
+): readonly ResourceIdentity[] =>
   catalogue.all.flatMap(other => {
-    const isSame = other !== view && other.stored.storedUnder === view.stored.storedUnder
-    const hasPart = subresource === '' || other.kind.subresources.some(({ name }) => name === subresource)
-    return isSame && hasPart ? [namedAs(other, subresource)] : []
+    const isSame = other !== view && other.stored.storagePrefix === view.stored.storagePrefix
+    const hasSubresource = subresource === '' || other.kind.subresources.some(({ name }) => name === subresource)
+    return isSame && hasSubresource ? [identityOf(other, subresource)] : []
   })
 
 /** Admission configurations are exempt from webhooks and policies, so that a broken one can always be fixed. */
-export function isExempt({ asked: { resource } }: Attributes): boolean {
+export function isExempt({ requested: { resource } }: AdmissionAttributes): boolean {
   return resource.group === 'admissionregistration.k8s.io'
 }
 

@@ -2,32 +2,36 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import {
-  type AccessQuestion,
+  type AccessCheckRequest,
+  type AdmissionEnvironment,
+  AdmissionEvaluator,
+  type AdmissionVariables,
   Authorizer,
   BudgetExceeded,
-  type Compiled,
-  type Environment,
-  Evaluation,
-  matchCostMax,
-  type Subject
+  type CompiledExpression,
+  matchConditionsCostMax
 } from '../../cel/index.js'
 import type { MatchCondition } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 import { serviceAccount } from '../authentication/user.js'
-import { type Verdict, verdictOf } from '../authorization/authorizer.js'
-import type { Attributes, Named } from './attributes.js'
+import { type AuthorizationVerdict, verdictOf } from '../authorization/authorizer.js'
+import type { AdmissionAttributes, ResourceIdentity } from './attributes.js'
 import type { PluginContext } from './plugin.js'
-import { requestOf } from './webhooks/review.js'
+import { buildAdmissionRequest } from './webhooks/review.js'
 
-export interface Shown {
+export interface VersionedObjects {
   readonly object: ApiObject | undefined
   readonly old: ApiObject | undefined
 }
 
-export const subjectOf = (attributes: Attributes, named: Named, { object, old }: Shown): Subject => ({
+export const subjectOf = (
+  attributes: AdmissionAttributes,
+  identity: ResourceIdentity,
+  { object, old }: VersionedObjects
+): AdmissionVariables => ({
   object,
   oldObject: old,
-  request: requestOf(attributes, named)
+  request: buildAdmissionRequest(attributes, identity)
 })
 
 /**
@@ -35,64 +39,71 @@ export const subjectOf = (attributes: Attributes, named: Named, { object, old }:
  * authorization webhook, so such a check is denied provisionally and the result is discarded. The expression runs again
  * once the webhook has responded. Its cost limit bounds the number of checks.
  */
-export function* evaluated<T>(
+export function* evaluateWithAuthorizer<T>(
   context: PluginContext,
-  attributes: Attributes,
-  subject: Subject,
-  evaluate: (subject: Subject) => T
+  attributes: AdmissionAttributes,
+  subject: AdmissionVariables,
+  evaluate: (subject: AdmissionVariables) => T
 ): Flow<T> {
-  const { admission, asked, subresource, namespace, name } = attributes
-  const answers = new Map<string, Verdict>()
-  const open: [key: string, asking: Flow<Verdict>][] = []
-  const authorize = (question: AccessQuestion) => {
-    const { account, ...wanted } = question
-    const key = JSON.stringify(question)
+  const { admission, requested, subresource, namespace, name } = attributes
+  const verdicts = new Map<string, AuthorizationVerdict>()
+  const pending: [key: string, asking: Flow<AuthorizationVerdict>][] = []
+  const authorize = (check: AccessCheckRequest) => {
+    const { account, ...access } = check
+    const key = JSON.stringify(check)
     const user = account === undefined ? admission.call.user : serviceAccount(account.namespace, account.name)
-    const verdict = answers.get(key) ?? verdictOf(context.authorization, user, wanted)
+    const verdict = verdicts.get(key) ?? verdictOf(context.authorization, user, access)
     if ('decision' in verdict) return { allowed: verdict.decision === 'allow', reason: verdict.reason ?? '' }
-    open.push([key, verdict])
+    pending.push([key, verdict])
     return { allowed: false, reason: '' }
   }
   const authorizer = new Authorizer(authorize, {
-    group: asked.resource.group,
-    resource: asked.resource.resource,
+    group: requested.resource.group,
+    resource: requested.resource.resource,
     subresource,
     namespace,
     name
   })
   for (;;) {
     const result = evaluate({ ...subject, gates: context.gates, authorizer })
-    const [first] = open.splice(0) // Resolve only the first check, because later ones may result from its provisional denial.
+    const [first] = pending.splice(0) // Resolve only the first check, because later ones may result from its provisional denial.
     if (first === undefined) return result
-    answers.set(first[0], yield* first[1])
+    verdicts.set(first[0], yield* first[1])
   }
 }
 
-export interface Condition {
+export interface CompiledCondition {
   readonly expression: string
-  readonly compiled: Compiled | string
+  readonly compiled: CompiledExpression | string
 }
 
-export const conditionsOf = (conditions: readonly MatchCondition[] | undefined, environment: Environment): readonly Condition[] =>
+export const compileConditions = (
+  conditions: readonly MatchCondition[] | undefined,
+  environment: AdmissionEnvironment
+): readonly CompiledCondition[] =>
   (conditions ?? []).map(({ expression = '' }) => ({ expression, compiled: environment.compile(expression, ['bool']) }))
 
 /**
  * Returns false if any condition is false, even if others fail to evaluate. Otherwise returns true, or the evaluation
  * errors as a message.
  */
-export function holds(conditions: readonly Condition[], environment: Environment, subject: Subject): boolean | string {
+export function evaluateConditions(
+  conditions: readonly CompiledCondition[],
+  environment: AdmissionEnvironment,
+  subject: AdmissionVariables
+): boolean | string {
   if (conditions.length === 0) return true
-  const evaluation = new Evaluation(environment, subject, matchCostMax)
-  const faults: string[] = []
+  const evaluation = new AdmissionEvaluator(environment, subject, matchConditionsCostMax)
+  const problems: string[] = []
   try {
     for (const { expression, compiled } of conditions) {
       const result = evaluation.evaluate(expression, compiled)
-      if ('fault' in result) faults.push(result.fault)
+      if ('error' in result) problems.push(result.error)
       else if (result.value === false) return false
     }
   } catch (error) {
     if (error instanceof BudgetExceeded) return error.message
     throw error
   }
-  return faults.length === 0 ? true : faults.length === 1 ? (faults[0] as string) : `[${faults.join(', ')}]`
+  return problems.length === 0 ? true : problems.length === 1 ? (problems[0] as string) : `[${problems.join(', ')}]`
 }

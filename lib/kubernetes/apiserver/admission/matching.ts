@@ -6,9 +6,9 @@ import { type MatchRule, namespaceKind } from '../../kinds/index.js'
 import { errors, type LabelSelector, matchesLabels, type StatusError, selectorOf } from '../../object/index.js'
 import { findEntry } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
-import { type Attributes, equivalentsOf, labelsOf, type Named } from './attributes.js'
+import { type AdmissionAttributes, equivalentsOf, labelsOf, type ResourceIdentity } from './attributes.js'
 
-export interface Criteria {
+export interface MatchCriteria {
   /** Without rules, every request matches. */
   readonly rules?: readonly MatchRule[] | undefined
   readonly excluded?: readonly MatchRule[] | undefined
@@ -21,13 +21,18 @@ export interface Criteria {
  * Returns the group and version in which the request matches, or undefined if it does not match. Throws if a namespace
  * selector needs a namespace that does not exist.
  */
-export function* matched(reader: CacheReader, attributes: Attributes, criteria: Criteria): Flow<Named | undefined> {
+export function* matchRequest(
+  reader: CacheReader,
+  attributes: AdmissionAttributes,
+  criteria: MatchCriteria
+): Flow<ResourceIdentity | undefined> {
   if (!selectsObject(criteria.objectSelector, attributes)) return undefined
-  if (ruled(reader, attributes, criteria.excluded ?? [], criteria.matchPolicy) !== undefined) return undefined
-  const named = criteria.rules === undefined ? attributes.asked : ruled(reader, attributes, criteria.rules, criteria.matchPolicy)
-  if (named === undefined || isEmpty(criteria.namespaceSelector)) return named
+  if (matchRules(reader, attributes, criteria.excluded ?? [], criteria.matchPolicy) !== undefined) return undefined
+  const identity =
+    criteria.rules === undefined ? attributes.requested : matchRules(reader, attributes, criteria.rules, criteria.matchPolicy)
+  if (identity === undefined || isEmpty(criteria.namespaceSelector)) return identity
   const isSelected = yield* selectsNamespace(reader, criteria.namespaceSelector as LabelSelector, attributes)
-  return isSelected ? named : undefined
+  return isSelected ? identity : undefined
 }
 
 const isEmpty = (selector: LabelSelector | undefined): boolean =>
@@ -35,51 +40,61 @@ const isEmpty = (selector: LabelSelector | undefined): boolean =>
 
 // Rules --------------------------------------------------------------------------------------------
 
-function ruled(reader: CacheReader, attributes: Attributes, rules: readonly MatchRule[], policy = 'Equivalent'): Named | undefined {
-  const { asked } = attributes
-  if (rules.some(rule => covers(rule, asked, attributes))) return asked
+function matchRules(
+  reader: CacheReader,
+  attributes: AdmissionAttributes,
+  rules: readonly MatchRule[],
+  policy = 'Equivalent'
+): ResourceIdentity | undefined {
+  const { requested } = attributes
+  if (rules.some(rule => matchesRule(rule, requested, attributes))) return requested
   if (policy === 'Exact' || rules.length === 0) return undefined
   const others = equivalentsOf(reader, attributes)
   for (const rule of rules) {
-    const other = others.find(named => covers(rule, named, attributes))
+    const other = others.find(identity => matchesRule(rule, identity, attributes))
     if (other !== undefined) return other
   }
   return undefined
 }
 
-const includes = (given: readonly string[] | undefined, wanted: string): boolean =>
-  given !== undefined && (given.includes(wanted) || given.includes('*'))
+const includes = (values: readonly string[] | undefined, value: string): boolean =>
+  values !== undefined && (values.includes(value) || values.includes('*'))
 
-function covers(rule: MatchRule, { resource }: Named, { admission, subresource, namespace, name }: Attributes): boolean {
+function matchesRule(
+  rule: MatchRule,
+  { resource }: ResourceIdentity,
+  { admission, subresource, namespace, name }: AdmissionAttributes
+): boolean {
   const { apiGroups, apiVersions, operations, resources = [], scope = '*', resourceNames = [] } = rule
   if (!includes(operations, admission.operation) || !includes(apiGroups, resource.group) || !includes(apiVersions, resource.version))
     return false
-  const isOfCluster = namespace === '' || (resource.group === '' && resource.resource === 'namespaces')
-  if (scope !== '*' && (scope === 'Cluster') !== isOfCluster) return false
+  const isClusterScoped = namespace === '' || (resource.group === '' && resource.resource === 'namespaces')
+  if (scope !== '*' && (scope === 'Cluster') !== isClusterScoped) return false
   if (resourceNames.length > 0 && !resourceNames.includes(name)) return false
   return resources.some(text => {
-    const [plural, part = ''] = text.split('/')
-    return (plural === '*' || plural === resource.resource) && (part === '*' || part === subresource)
+    const [plural, ruleSubresource = ''] = text.split('/')
+    return (plural === '*' || plural === resource.resource) && (ruleSubresource === '*' || ruleSubresource === subresource)
   })
 }
 
 // Selectors ----------------------------------------------------------------------------------------
 
-function selectsObject(selector: LabelSelector | undefined, { admission: { object, old } }: Attributes): boolean {
+function selectsObject(selector: LabelSelector | undefined, { admission: { object, old } }: AdmissionAttributes): boolean {
   if (isEmpty(selector)) return true
-  const asked = selectorOf(selector)
-  return [object, old].some(one => one?.metadata !== undefined && matchesLabels(asked, labelsOf(one)))
+  const parsed = selectorOf(selector)
+  return [object, old].some(candidate => candidate?.metadata !== undefined && matchesLabels(parsed, labelsOf(candidate)))
 }
 
 /** Cluster-scoped objects always match, except that a Namespace is matched by its own labels. */
 function* selectsNamespace(
   reader: CacheReader,
   selector: LabelSelector,
-  { admission, asked, subresource, namespace }: Attributes
+  { admission, requested, subresource, namespace }: AdmissionAttributes
 ): Flow<boolean> {
   if (namespace === '') return true
-  const isItself = asked.resource.resource === 'namespaces' && subresource === '' && ['CREATE', 'UPDATE'].includes(admission.operation)
-  if (isItself) return matchesLabels(selectorOf(selector), labelsOf(admission.object))
+  const isNamespaceWrite =
+    requested.resource.resource === 'namespaces' && subresource === '' && ['CREATE', 'UPDATE'].includes(admission.operation)
+  if (isNamespaceWrite) return matchesLabels(selectorOf(selector), labelsOf(admission.object))
   const entry = yield* findEntry(reader, namespaceKind, namespace)
   if (entry === undefined) throw namespaceMissing(namespace)
   return matchesLabels(selectorOf(selector), entry.labels)

@@ -4,13 +4,13 @@
 // returns a flow if it needs to wait. A plugin's own writes and comparisons form a `TxnPart`. They commit in the same
 // transaction as the object, so nothing is counted or allocated twice.
 
-import type { Flow, Joins } from '../../../runtime/actor/index.js'
+import type { Flow, ParallelFlows } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
 import type { Feature } from '../../gates/index.js'
 import type { ApiObject, DeleteOptions } from '../../object/index.js'
 import type { Scheme } from '../apply/versions.js'
-import type { Authorizing } from '../authorization/authorizer.js'
-import type { Call } from '../request/call.js'
+import type { AuthorizationContext } from '../authorization/authorizer.js'
+import type { ResourceCall } from '../request/call.js'
 import type { KeyedQueue } from '../storage/keyed-queue.js'
 import type { ServiceRanges } from './services/addresses.js'
 
@@ -19,7 +19,7 @@ export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT'
 /** A request as a plugin sees it. `call` holds the user, the target and the query. */
 export interface Admission {
   readonly operation: Operation
-  readonly call: Call
+  readonly call: ResourceCall
   /**
    * The new object, which `admit` may mutate. It is undefined for a deletion. A subresource may have its own kind, such
    * as Binding or Eviction.
@@ -36,9 +36,9 @@ export interface Admission {
  * write through `txnPart`.
  */
 export interface PluginContext extends Scheme {
-  readonly authorization: Authorizing
+  readonly authorization: AuthorizationContext
   readonly keyedQueue: KeyedQueue
-  readonly joins: Joins
+  readonly joins: ParallelFlows
   readonly ranges: ServiceRanges
   /** The limit for the whole cluster. */
   readonly podsMax: number
@@ -48,20 +48,20 @@ export interface PluginContext extends Scheme {
   readonly isPlain: boolean
 }
 
-export type Admitted = void | undefined | 'again'
+export type AdmitResult = void | undefined | 'again'
 
-export interface Plugin {
+export interface AdmissionPlugin {
   readonly name: string // The plugin's name, as in upstream.
   /** An optional plugin only runs if it is enabled by name. */
   readonly isOptional?: true
   /** The plugin only runs if this feature gate is enabled. */
   readonly gate?: Feature
-  readonly handles: readonly Handled[]
+  readonly handles: readonly PluginMatchRule[]
   /**
    * Mutates or rejects the object before validation. Returns 'again' if it changed something that other plugins depend
    * on. All plugins then run a second time, but never a third.
    */
-  admit?(context: PluginContext, admission: Admission): Flow<Admitted> | Admitted
+  admit?(context: PluginContext, admission: Admission): Flow<AdmitResult> | AdmitResult
   /**
    * Allocates values that must be unique among objects. It runs before `validate` on every attempt, and returns an
    * updated copy of the object or undefined.
@@ -76,7 +76,7 @@ export interface Plugin {
   txnPart?(context: PluginContext, admission: Admission): Flow<TxnPart | undefined> | TxnPart | undefined
 }
 
-export interface Handled {
+export interface PluginMatchRule {
   readonly operations: readonly Operation[]
   /** The API group, where `''` is the core group. If it is absent, all groups match. */
   readonly group?: string
@@ -92,7 +92,7 @@ export interface Handled {
 export interface TxnPart {
   readonly compares: readonly StoreCompare[]
   readonly ops: readonly StoreOp[]
-  /** The keys whose current values are passed to `refused` if the transaction fails. */
+  /** The keys whose current values are passed to `onConflict` if the transaction fails. */
   readonly keys: readonly string[]
   /** A copy of the object with this attempt's changes, which is written instead of the original. */
   readonly object?: ApiObject
@@ -100,7 +100,7 @@ export interface TxnPart {
    * Called with the current values of `keys` if the transaction's comparisons fail. Throws if a retry cannot help, or
    * if this was the last attempt.
    */
-  refused?(found: readonly (StoreKeyValue | undefined)[], isLast: boolean): void
+  onConflict?(current: readonly (StoreKeyValue | undefined)[], isLast: boolean): void
   /** Called when the attempt ends, whatever its outcome. `revision` is set if the write is known to have succeeded. */
-  settled?(revision: number | undefined): void
+  onSettled?(revision: number | undefined): void
 }

@@ -7,7 +7,7 @@ import { podCertificateValidation } from './certificates/pod-certificate.js'
 import { certificateRequester } from './certificates/requester.js'
 import { certificateSignature } from './certificates/signature.js'
 import { certificateSubjectRestriction } from './certificates/subject-restriction.js'
-import type { Plugin } from './plugin.js'
+import type { AdmissionPlugin } from './plugin.js'
 import { claimResize } from './plugins/claim-resize.js'
 import { objectLifecycle } from './plugins/crd-lifecycle.js'
 import { definitionNames } from './plugins/crd-names.js'
@@ -40,7 +40,7 @@ import { serviceEndpoints } from './services/endpoints.js'
 import { mutatingWebhooks } from './webhooks/mutating.js'
 import { validatingWebhooks } from './webhooks/validating.js'
 
-export const plugins: readonly Plugin[] = [
+export const plugins: readonly AdmissionPlugin[] = [
   namespaceLifecycle,
   limitRanger,
   serviceAccount,

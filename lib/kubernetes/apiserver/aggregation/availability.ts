@@ -4,7 +4,7 @@
 // Each apiserver probes independently. It does so whenever the APIService, its Service or the endpoints change, soon
 // after a failure, and every 30 seconds.
 
-import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
+import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import {
   type ApiService,
   apiServiceKind,
@@ -15,115 +15,118 @@ import {
   serviceKind
 } from '../../kinds/index.js'
 import { type ApiObject, type Condition, setCondition } from '../../object/index.js'
-import type { Send } from '../context/loopback.js'
-import { type Called, callRemote } from '../remote/call.js'
-import { coreObject, placesOfService } from '../remote/service-place.js'
-import type { Aggregating } from './forwarding.js'
-import { aggregator, configOf, identityOf } from './forwarding.js'
-import type { Heard, Remote } from './remotes.js'
-import { documentIn, resourcesOf } from './resources.js'
+import type { LoopbackClient } from '../context/loopback.js'
+import { callRemote, type RemoteCallResult } from '../remote/call.js'
+import { getCachedCoreObject, listServiceEndpoints } from '../remote/service-place.js'
+import type { AggregationContext } from './forwarding.js'
+import { aggregatorUser, configOf, identityHeadersOf } from './forwarding.js'
+import type { RemoteApiService, RemoteDiscovery } from './remotes.js'
+import { findOpenApiUrl, parseResourceList } from './resources.js'
 
-const lookTimeoutMs = 5_000
-const lookEveryMs = 30_000
+const probeTimeoutMs = 5_000
+const probeIntervalMs = 30_000
 const firstRetryMs = 5
 const retryMs = 500
 const triesMax = 20
 
-const followed = [apiServiceKind, serviceKind, endpointsKind, endpointSliceKind] as readonly unknown[] as readonly Kind[]
+const watchedKinds = [apiServiceKind, serviceKind, endpointsKind, endpointSliceKind] as readonly unknown[] as readonly Kind[]
 
-interface Watched {
-  readonly basis: string
-  readonly running: Running
+interface ActiveProbe {
+  readonly fingerprint: string
+  readonly running: FlowHandle
 }
 
-export class Availability {
-  readonly #aggregation: Aggregating
-  readonly #patch: Send
-  readonly #watched = new Map<string, Watched>()
+export class AvailabilityController {
+  readonly #aggregation: AggregationContext
+  readonly #patch: LoopbackClient
+  readonly #watched = new Map<string, ActiveProbe>()
 
   /** `patch` sends merge patches. */
-  constructor(aggregation: Aggregating, patch: Send) {
+  constructor(aggregation: AggregationContext, patch: LoopbackClient) {
     this.#aggregation = aggregation
     this.#patch = patch
   }
 
   start(): void {
-    for (const kind of followed) this.#aggregation.cache.follow(kind, () => this.#follow())
+    for (const kind of watchedKinds) this.#aggregation.cache.subscribe(kind, () => this.#sync())
   }
 
-  #follow(): void {
+  #sync(): void {
     const { ctx, remotes } = this.#aggregation
-    const gone = new Set(this.#watched.keys())
+    const removed = new Set(this.#watched.keys())
     for (const remote of remotes.all) {
-      gone.delete(remote.name)
-      const basis = this.#basisOf(remote)
+      removed.delete(remote.name)
+      const fingerprint = this.#fingerprintOf(remote)
       const watched = this.#watched.get(remote.name)
-      if (watched?.basis === basis) continue
+      if (watched?.fingerprint === fingerprint) continue
       watched?.running.cancel()
-      this.#watched.set(remote.name, { basis, running: ctx.run(this.#watch(remote)) })
+      this.#watched.set(remote.name, { fingerprint, running: ctx.run(this.#probeLoop(remote)) })
     }
-    for (const name of gone) {
+    for (const name of removed) {
       this.#watched.get(name)?.running.cancel()
       this.#watched.delete(name)
-      ctx.run(this.#handBack(name))
+      ctx.run(this.#markLocal(name))
     }
   }
 
   /** Serializes the inputs of a probe, so that a change triggers a new one. The probe's own result is not included. */
-  #basisOf(remote: Remote): string {
+  #fingerprintOf(remote: RemoteApiService): string {
     const { name = '', namespace = '', port } = remote.service
-    const fault = faultOf(this.#aggregation, remote)
-    const { spec } = coreObject<Service>(this.#aggregation, 'services', namespace, name) ?? {}
-    const isFollowed = fault === undefined && spec?.type === 'ClusterIP'
-    const places = isFollowed ? placesOfService(this.#aggregation, { namespace, name, port: String(port) }) : spec
-    return JSON.stringify([remote.spec, fault?.message, places])
+    const failure = checkBackingService(this.#aggregation, remote)
+    const { spec } = getCachedCoreObject<Service>(this.#aggregation, 'services', namespace, name) ?? {}
+    const usesEndpoints = failure === undefined && spec?.type === 'ClusterIP'
+    const endpoints = usesEndpoints ? listServiceEndpoints(this.#aggregation, { namespace, name, port: String(port) }) : spec
+    return JSON.stringify([remote.spec, failure?.message, endpoints])
   }
 
   /** Called when an APIService is deleted or no longer references a Service. */
-  *#handBack(name: string): Flow<void> {
-    for (let tries = 1; tries <= triesMax && !(yield* this.#write({ name }, local)); tries++) yield* sleep('real', retryMs)
+  *#markLocal(name: string): Flow<void> {
+    for (let tries = 1; tries <= triesMax && !(yield* this.#writeCondition({ name }, local)); tries++) yield* sleep('real', retryMs)
   }
 
-  *#watch(remote: Remote): Flow<void> {
+  *#probeLoop(remote: RemoteApiService): Flow<void> {
     for (let waitMs = firstRetryMs; ; ) {
-      const fault = faultOf(this.#aggregation, remote)
-      const said = fault === undefined ? yield* this.#look(remote) : undefined
-      const failed = typeof said === 'string' ? said : undefined
-      this.#aggregation.remotes.hear(remote.name, typeof said === 'string' ? undefined : said)
-      const isWritten = yield* this.#write(remote, fault ?? (failed === undefined ? passed : unavailable('FailedDiscoveryCheck', failed)))
-      const isSettled = isWritten && failed === undefined
-      yield* sleep('real', isSettled ? lookEveryMs : waitMs)
-      waitMs = isSettled ? firstRetryMs : Math.min(lookEveryMs, waitMs * 2)
+      const failure = checkBackingService(this.#aggregation, remote)
+      const result = failure === undefined ? yield* this.#probe(remote) : undefined
+      const probeError = typeof result === 'string' ? result : undefined
+      this.#aggregation.remotes.recordDiscovery(remote.name, typeof result === 'string' ? undefined : result)
+      const isWritten = yield* this.#writeCondition(
+        remote,
+        failure ?? (probeError === undefined ? passed : unavailable('FailedDiscoveryCheck', probeError))
+      )
+      const isSettled = isWritten && probeError === undefined
+      yield* sleep('real', isSettled ? probeIntervalMs : waitMs)
+      waitMs = isSettled ? firstRetryMs : Math.min(probeIntervalMs, waitMs * 2)
     }
   }
 
   /** Returns the server's discovery data, or an error message. */
-  *#look(remote: Remote): Flow<Omit<Heard, 'isCurrent'> | string> {
+  *#probe(remote: RemoteApiService): Flow<Omit<RemoteDiscovery, 'isCurrent'> | string> {
     const path = `/apis/${remote.group}/${remote.version}`
-    const called = yield* this.#ask(remote, path)
+    const result = yield* this.#get(remote, path)
     const { name, namespace, port } = remote.service
     const url = `https://${name}.${namespace}.svc:${port}${path}`
-    if (!called.ok) return `failing or missing response from ${url}: ${called.why}`
-    const { status, body } = called.response
+    if (!result.ok) return `failing or missing response from ${url}: ${result.errorMessage}`
+    const { status, body } = result.response
     if (status < 200 || status > 299) return `failing or missing response from ${url}: bad status from ${url}: ${status}`
-    const index = yield* this.#ask(remote, '/openapi/v3')
-    return { resources: resourcesOf(body) ?? [], document: index.ok ? documentIn(index.response.body, path) : undefined }
+    const index = yield* this.#get(remote, '/openapi/v3')
+    return { resources: parseResourceList(body) ?? [], document: index.ok ? findOpenApiUrl(index.response.body, path) : undefined }
   }
 
-  #ask(remote: Remote, path: string): Flow<Called> {
+  #get(remote: RemoteApiService, path: string): Flow<RemoteCallResult> {
     const { frontProxy } = this.#aggregation
     return callRemote(this.#aggregation, configOf(remote), {
       method: 'GET',
       path,
-      headers: { accept: 'application/json', ...identityOf(aggregator) },
-      timeoutMs: lookTimeoutMs,
-      trustsAnybody: true, // Like upstream, skip TLS verification, because an impostor gains nothing from this probe.
+      headers: { accept: 'application/json', ...identityHeadersOf(aggregatorUser) },
+      timeoutMs: probeTimeoutMs,
+      skipTlsVerify: true, // Like upstream, skip TLS verification, because an impostor gains nothing from this probe.
       ...(frontProxy && { client: frontProxy })
     })
   }
 
   /** Returns false if the write conflicts with another, or if the store does not respond. */
-  *#write({ name }: Pick<Remote, 'name'>, condition: Condition): Flow<boolean> {
+  *#writeCondition({ name }: Pick<RemoteApiService, 'name'>, condition: Condition): Flow<boolean> {
     const { cache, ctx } = this.#aggregation
     const cacher = cache.cacherOf(apiServiceKind)
     const service = cacher.get(cacher.prefix + name)?.object() as (ApiService & ApiObject) | undefined
@@ -132,11 +135,11 @@ export class Availability {
     const conditions = setCondition(status?.conditions, condition, ctx.clusterMs)
     if (conditions === status?.conditions) return true
     const { resourceVersion } = metadata
-    const written = yield* this.#patch('PATCH', `/apis/apiregistration.k8s.io/v1/apiservices/${name}/status`, {
+    const statusCode = yield* this.#patch('PATCH', `/apis/apiregistration.k8s.io/v1/apiservices/${name}/status`, {
       metadata: { resourceVersion },
       status: { conditions }
     })
-    return written < 300
+    return statusCode < 300
   }
 }
 
@@ -145,20 +148,20 @@ const local: Condition = { type: 'Available', status: 'True', reason: 'Local', m
 const passed: Condition = { type: 'Available', status: 'True', reason: 'Passed', message: 'all checks passed' }
 
 /** Checks the Service and its endpoints in the cache. Returns an unavailable condition if there is a problem. */
-export function faultOf(
-  aggregation: Aggregating,
-  { service: { name = '', namespace = '', port = 443 } }: Pick<Remote, 'service'>
+export function checkBackingService(
+  aggregation: AggregationContext,
+  { service: { name = '', namespace = '', port = 443 } }: Pick<RemoteApiService, 'service'>
 ): Condition | undefined {
-  const at = `service/${name} in ${JSON.stringify(namespace)}`
-  const service = coreObject<Service>(aggregation, 'services', namespace, name)
-  if (service === undefined) return unavailable('ServiceNotFound', `${at} is not present`)
+  const serviceText = `service/${name} in ${JSON.stringify(namespace)}`
+  const service = getCachedCoreObject<Service>(aggregation, 'services', namespace, name)
+  if (service === undefined) return unavailable('ServiceNotFound', `${serviceText} is not present`)
   if (service.spec.type !== 'ClusterIP') return undefined
-  const served = service.spec.ports?.find(one => one.port === port)
-  if (served === undefined) return unavailable('ServicePortError', `${at} is not listening on port ${port}`)
-  const found = placesOfService(aggregation, { namespace, name, port: String(port) })
-  if (found === undefined) return unavailable('EndpointsNotFound', `cannot find endpointslices for ${at}`)
+  const served = service.spec.ports?.find(candidate => candidate.port === port)
+  if (served === undefined) return unavailable('ServicePortError', `${serviceText} is not listening on port ${port}`)
+  const found = listServiceEndpoints(aggregation, { namespace, name, port: String(port) })
+  if (found === undefined) return unavailable('EndpointsNotFound', `cannot find endpointslices for ${serviceText}`)
   const portName = JSON.stringify(served.name ?? '')
   return found.length > 0
     ? undefined
-    : unavailable('MissingEndpoints', `endpointslices for ${at} have no addresses with port name ${portName}`)
+    : unavailable('MissingEndpoints', `endpointslices for ${serviceText} have no addresses with port name ${portName}`)
 }

@@ -4,10 +4,10 @@
 import { getOwn } from '../../../runtime/std/index.js'
 import type { ApiService } from '../../kinds/index.js'
 
-export const managed = 'kube-aggregator.kubernetes.io/automanaged'
+export const autoManagedLabel = 'kube-aggregator.kubernetes.io/automanaged'
 /** Label value for APIServices that are added while the server runs and may be removed again. */
-export const whileServed = 'true'
-const atStart = 'onstart'
+export const manageContinuously = 'true'
+const manageOnStart = 'onstart'
 
 const priorities: Readonly<Record<string, number>> = {
   'apiregistration.k8s.io': 20_001, // This group has no APIService, and is listed before all others.
@@ -44,12 +44,12 @@ const versionPriorities: Readonly<Record<string, number>> = {
 const versionPriority = 15
 
 /** Discovery lists groups and versions with a higher priority first. */
-export interface Order {
+export interface DiscoveryPriority {
   readonly group: number
   readonly version: number
 }
 
-export function orderOf(group: string, version: string, isCustom: boolean): Order {
+export function priorityOf(group: string, version: string, isCustom: boolean): DiscoveryPriority {
   if (isCustom) return { group: customPriority, version: customVersionPriority }
   const name = group === '' ? version : `${group}/${version}`
   return { group: getOwn(priorities, group) ?? customPriority, version: getOwn(versionPriorities, name) ?? versionPriority }
@@ -59,17 +59,17 @@ export function orderOf(group: string, version: string, isCustom: boolean): Orde
 export const hasLocalService = (group: string): boolean => getOwn(priorities, group) !== undefined
 
 export function localService(group: string, version: string, isCustom: boolean, now: string): ApiService {
-  const order = orderOf(group, version, isCustom)
+  const priority = priorityOf(group, version, isCustom)
   const available = { type: 'Available', status: 'True', reason: 'Local', message: 'Local APIServices are always available' }
   return {
     apiVersion: 'apiregistration.k8s.io/v1',
     kind: 'APIService',
-    metadata: { name: `${version}.${group}`, labels: { [managed]: isCustom ? whileServed : atStart } },
+    metadata: { name: `${version}.${group}`, labels: { [autoManagedLabel]: isCustom ? manageContinuously : manageOnStart } },
     spec: {
       ...(group === '' ? {} : { group }),
       version,
-      groupPriorityMinimum: order.group,
-      versionPriority: order.version
+      groupPriorityMinimum: priority.group,
+      versionPriority: priority.version
     },
     status: { conditions: [{ ...available, lastTransitionTime: now }] }
   }

@@ -6,12 +6,12 @@
 import { type ApiService, type ApiServiceSpec, apiServiceKind } from '../../kinds/index.js'
 import { type ApiObject, isConditionTrue } from '../../object/index.js'
 import type { Catalogue } from '../resources/catalogue.js'
-import type { Entry } from '../storage/watch-cache/entry.js'
+import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { WatchCache } from '../storage/watch-cache/watch-cache.js'
-import { type Order, orderOf } from './local-api-services.js'
+import { type DiscoveryPriority, priorityOf } from './local-api-services.js'
 import type { DiscoveredResource } from './resources.js'
 
-export interface Remote {
+export interface RemoteApiService {
   /** The APIService's name, such as `v1alpha1.wardle.example.com`. */
   readonly name: string
   readonly group: string
@@ -22,7 +22,7 @@ export interface Remote {
   readonly isAvailable: boolean
 }
 
-export interface Heard {
+export interface RemoteDiscovery {
   /** This is undefined until the server has responded once. */
   readonly resources: readonly DiscoveredResource[] | undefined
   /** The URL of the server's OpenAPI v3 document, if it has one, such as `/openapi/v3/apis/wardle.example.com/v1alpha1?hash=…`. */
@@ -31,36 +31,36 @@ export interface Heard {
   readonly isCurrent: boolean
 }
 
-const nothing: Heard = { resources: undefined, document: undefined, isCurrent: false }
+const emptyDiscovery: RemoteDiscovery = { resources: undefined, document: undefined, isCurrent: false }
 /** This also matches OpenAPI v3 paths, because an aggregated server serves its own documents. */
 const versionPath = /^(?:\/openapi\/v3)?\/apis\/([^/?]+)\/([^/?]+)/
 
-export class Remotes {
+export class RemoteApiServices {
   readonly #cache: WatchCache
   readonly #catalogue: Catalogue
-  readonly #virtuals: readonly Pick<Remote, 'group' | 'version'>[]
-  readonly #read = new WeakMap<Entry, ApiService>()
-  readonly #heard = new Map<string, Heard>()
+  readonly #virtuals: readonly Pick<RemoteApiService, 'group' | 'version'>[]
+  readonly #decoded = new WeakMap<CacheEntry, ApiService>()
+  readonly #discovery = new Map<string, RemoteDiscovery>()
   #isStale = true
-  #all = new Map<string, Remote>() // This map and the next are keyed by `GROUP/VERSION`.
-  #orders = new Map<string, Order>()
+  #all = new Map<string, RemoteApiService>() // This map and the next are keyed by `GROUP/VERSION`.
+  #priorities = new Map<string, DiscoveryPriority>()
 
-  constructor(cache: WatchCache, catalogue: Catalogue, virtuals: readonly Pick<Remote, 'group' | 'version'>[]) {
+  constructor(cache: WatchCache, catalogue: Catalogue, virtuals: readonly Pick<RemoteApiService, 'group' | 'version'>[]) {
     this.#virtuals = virtuals
     this.#cache = cache
     this.#catalogue = catalogue
-    cache.follow(apiServiceKind, () => {
+    cache.subscribe(apiServiceKind, () => {
       this.#isStale = true
     })
   }
 
-  get all(): Iterable<Remote> {
-    this.#catchUp()
+  get all(): Iterable<RemoteApiService> {
+    this.#refresh()
     return this.#all.values()
   }
 
-  get(group: string, version: string): Remote | undefined {
-    this.#catchUp()
+  get(group: string, version: string): RemoteApiService | undefined {
+    this.#refresh()
     return this.#all.get(`${group}/${version}`)
   }
 
@@ -68,61 +68,61 @@ export class Remotes {
    * Returns the aggregated server for a path, if any. While that server is unavailable, a group version that also
    * exists locally is served locally.
    */
-  serving(path: string): Remote | undefined {
-    this.#catchUp()
+  findForPath(path: string): RemoteApiService | undefined {
+    this.#refresh()
     if (this.#all.size === 0) return undefined
     const [, group = '', version = ''] = versionPath.exec(path) ?? []
     const remote = this.#all.get(`${group}/${version}`)
-    return remote === undefined || remote.isAvailable || !this.#isKnownHere(group, version) ? remote : undefined
+    return remote === undefined || remote.isAvailable || !this.#isServedLocally(group, version) ? remote : undefined
   }
 
   /** Returns the priority that determines a version's position in discovery. */
-  order(group: string, version: string): Order {
-    this.#catchUp()
-    return this.#orders.get(`${group}/${version}`) ?? orderOf(group, version, false)
+  priorityOf(group: string, version: string): DiscoveryPriority {
+    this.#refresh()
+    return this.#priorities.get(`${group}/${version}`) ?? priorityOf(group, version, false)
   }
 
-  heard({ name }: Pick<Remote, 'name'>): Heard {
-    return this.#heard.get(name) ?? nothing
+  discoveryOf({ name }: Pick<RemoteApiService, 'name'>): RemoteDiscovery {
+    return this.#discovery.get(name) ?? emptyDiscovery
   }
 
   /** Pass undefined if the probe failed. The previous data is then retained and marked as stale. */
-  hear(name: string, said: Omit<Heard, 'isCurrent'> | undefined): void {
-    const { resources, document } = said ?? this.heard({ name })
-    this.#heard.set(name, { resources, document, isCurrent: said !== undefined })
+  recordDiscovery(name: string, discovery: Omit<RemoteDiscovery, 'isCurrent'> | undefined): void {
+    const { resources, document } = discovery ?? this.discoveryOf({ name })
+    this.#discovery.set(name, { resources, document, isCurrent: discovery !== undefined })
   }
 
-  #isKnownHere(group: string, version: string): boolean {
+  #isServedLocally(group: string, version: string): boolean {
     return (
       this.#catalogue.versions(group)?.includes(version) === true ||
-      this.#virtuals.some(one => one.group === group && one.version === version)
+      this.#virtuals.some(virtual => virtual.group === group && virtual.version === version)
     )
   }
 
-  #catchUp(): void {
+  #refresh(): void {
     if (!this.#isStale) return
     this.#isStale = false
     this.#all = new Map()
-    this.#orders = new Map()
+    this.#priorities = new Map()
     if (this.#catalogue.get(apiServiceKind.group, apiServiceKind.version, apiServiceKind.plural) === undefined) return
     const cacher = this.#cache.cacherOf(apiServiceKind)
     cacher.visit(cacher.prefix, '', entry => {
-      const known = this.#read.get(entry) ?? (entry.object() as ApiService & ApiObject)
-      this.#read.set(entry, known)
-      this.#add(known)
+      const apiService = this.#decoded.get(entry) ?? (entry.object() as ApiService & ApiObject)
+      this.#decoded.set(entry, apiService)
+      this.#add(apiService)
       return undefined
     })
     const names = new Set([...this.#all.values()].map(({ name }) => name))
-    for (const name of this.#heard.keys()) if (!names.has(name)) this.#heard.delete(name)
+    for (const name of this.#discovery.keys()) if (!names.has(name)) this.#discovery.delete(name)
   }
 
   #add({ metadata, spec, status }: ApiService): void {
     const { group = '', version = '', groupPriorityMinimum, versionPriority, service } = spec
-    const at = `${group}/${version}`
-    this.#orders.set(at, { group: groupPriorityMinimum, version: versionPriority })
+    const groupVersion = `${group}/${version}`
+    this.#priorities.set(groupVersion, { group: groupPriorityMinimum, version: versionPriority })
     // The core group is always served locally, because the cluster cannot work without it.
     if (service === undefined || group === '') return
     const isAvailable = isConditionTrue(status?.conditions, 'Available')
-    this.#all.set(at, { name: metadata.name ?? '', group, version, service, spec, isAvailable })
+    this.#all.set(groupVersion, { name: metadata.name ?? '', group, version, service, spec, isAvailable })
   }
 }

@@ -37,11 +37,11 @@ interface ResponseKind {
 const decoder = new TextDecoder()
 
 /** Parses an APIResourceList. Returns undefined for any other body. */
-export function resourcesOf(body: Uint8Array): readonly DiscoveredResource[] | undefined {
+export function parseResourceList(body: Uint8Array): readonly DiscoveredResource[] | undefined {
   try {
     const { kind, resources = [] } = JSON.parse(decoder.decode(body)) as { kind?: unknown; resources?: readonly ListedResource[] }
     return kind === 'APIResourceList'
-      ? resources.filter(({ name = '' }) => !name.includes('/')).map(one => discovered(one, resources))
+      ? resources.filter(({ name = '' }) => !name.includes('/')).map(resource => toDiscoveredResource(resource, resources))
       : undefined
   } catch {
     return undefined
@@ -49,7 +49,7 @@ export function resourcesOf(body: Uint8Array): readonly DiscoveredResource[] | u
 }
 
 /** Returns the URL that an OpenAPI v3 index lists for the path. */
-export function documentIn(index: Uint8Array, path: string): string | undefined {
+export function findOpenApiUrl(index: Uint8Array, path: string): string | undefined {
   try {
     const { paths = {} } = JSON.parse(decoder.decode(index)) as { paths?: Record<string, { serverRelativeURL?: unknown } | undefined> }
     const url = paths[path.slice(1)]?.serverRelativeURL
@@ -59,22 +59,22 @@ export function documentIn(index: Uint8Array, path: string): string | undefined 
   }
 }
 
-function discovered(one: ListedResource, all: readonly ListedResource[]): DiscoveredResource {
-  const { name = '', namespaced, singularName = '', verbs = [], shortNames = [], categories = [] } = one
-  const parts = all.filter(part => part.name?.startsWith(`${name}/`))
+function toDiscoveredResource(resource: ListedResource, all: readonly ListedResource[]): DiscoveredResource {
+  const { name = '', namespaced, singularName = '', verbs = [], shortNames = [], categories = [] } = resource
+  const children = all.filter(child => child.name?.startsWith(`${name}/`))
   return {
     resource: name,
-    responseKind: kindOf(one),
+    responseKind: kindOf(resource),
     scope: namespaced === true ? 'Namespaced' : 'Cluster',
     singularResource: singularName,
     verbs,
     ...(shortNames.length > 0 && { shortNames }),
     ...(categories.length > 0 && { categories }),
-    ...(parts.length > 0 && {
-      subresources: parts.map(part => ({
-        subresource: (part.name as string).slice(name.length + 1),
-        responseKind: kindOf(part),
-        verbs: part.verbs ?? []
+    ...(children.length > 0 && {
+      subresources: children.map(child => ({
+        subresource: (child.name as string).slice(name.length + 1),
+        responseKind: kindOf(child),
+        verbs: child.verbs ?? []
       }))
     })
   }

@@ -1,20 +1,20 @@
 // Builds the error for a server-side apply that would overwrite the fields of other managers. The wording matches
 // upstream, because kubectl and users read it.
 
-import { type Conflict, errors, type ManagedFieldsEntry, pathTexts, type StatusError } from '../../object/index.js'
+import { type ApplyConflict, errors, type ManagedFieldsEntry, pathTexts, type StatusError } from '../../object/index.js'
 
-export function conflictError(conflicts: readonly Conflict[]): StatusError {
-  const found = conflicts
+export function conflictError(conflicts: readonly ApplyConflict[]): StatusError {
+  const byManager = conflicts
     .map(({ entry, fields }) => ({ id: idOf(entry), manager: managerText(entry), paths: pathTexts(fields) }))
     .sort((a, b) => (a.id < b.id ? -1 : 1))
-  const count = found.reduce((sum, { paths }) => sum + paths.length, 0)
+  const count = byManager.reduce((sum, { paths }) => sum + paths.length, 0)
   const error = errors.conflict({ group: '', resource: '' }, '')
   error.status.message =
     count === 1
-      ? `Apply failed with 1 conflict: conflict with ${found[0]?.manager}: ${found[0]?.paths[0]}`
-      : `Apply failed with ${count} conflicts: ${found.map(({ manager, paths }) => [`conflicts with ${manager}:`, ...paths].join('\n- ')).join('\n')}`
+      ? `Apply failed with 1 conflict: conflict with ${byManager[0]?.manager}: ${byManager[0]?.paths[0]}`
+      : `Apply failed with ${count} conflicts: ${byManager.map(({ manager, paths }) => [`conflicts with ${manager}:`, ...paths].join('\n- ')).join('\n')}`
   error.status.details = {
-    causes: found.flatMap(({ manager, paths }) =>
+    causes: byManager.flatMap(({ manager, paths }) =>
       paths.map(path => ({ reason: 'FieldManagerConflict', message: `conflict with ${manager}`, field: path }))
     )
   }

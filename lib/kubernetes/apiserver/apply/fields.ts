@@ -4,7 +4,7 @@
 // have no owner.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Part } from '../../kinds/index.js'
+import type { SubresourceStrategy } from '../../kinds/index.js'
 import {
   type ApiObject,
   errors,
@@ -12,45 +12,50 @@ import {
   type FieldSet,
   formatTime,
   type ManagedFieldsEntry,
-  managerOfAgent,
+  managerFromUserAgent,
+  resolveRequestedEntries,
   StatusError,
-  statedEntries,
   updateManagedFields,
   validateManagedFields,
-  withoutEntries
+  withoutManagedFields
 } from '../../object/index.js'
-import type { Call } from '../request/call.js'
-import type { Expected } from '../request/decoding.js'
-import { hasOtherVersions, type Scheme, Versions } from './versions.js'
+import type { ResourceCall } from '../request/call.js'
+import type { ExpectedType } from '../request/decoding.js'
+import { CrossVersionOwnership, hasOtherVersions, type Scheme } from './versions.js'
 
 /** The type of the written object, which is that of the resource or of its subresource. */
-type Typed = Pick<Expected, 'apiVersion' | 'schemaName'>
+type ObjectType = Pick<ExpectedType, 'apiVersion' | 'schemaName'>
 
-const typedOf = ({ resource }: Call): Typed => ({ apiVersion: resource.apiVersion, schemaName: resource.kind.schemaName })
+const objectTypeOf = ({ resource }: ResourceCall): ObjectType => ({ apiVersion: resource.apiVersion, schemaName: resource.kind.schemaName })
 
 /** Sets the managedFields of a new object. Its creator owns all fields. */
-export function attributeNew(scheme: Scheme, call: Call, object: ApiObject, { apiVersion, schemaName } = typedOf(call)): void {
+export function trackFieldsOnCreate(
+  scheme: Scheme,
+  call: ResourceCall,
+  object: ApiObject,
+  { apiVersion, schemaName } = objectTypeOf(call)
+): void {
   const typed = { schemas: scheme.schemas, schemaName }
-  const stated = entriesOf(call, object, []).filter(entry => entry.apiVersion === apiVersion)
-  setEntries(object, updateManagedFields(object, undefined, managerOf(scheme, call, apiVersion), typed, stated))
+  const initial = entriesOf(call, object, []).filter(entry => entry.apiVersion === apiVersion)
+  setEntries(object, updateManagedFields(object, undefined, managerOf(scheme, call, apiVersion), typed, initial))
 }
 
 /** Sets the managedFields of `object`, which is an update of `old`. */
-export function* attribute(
+export function* trackFieldsOnUpdate(
   scheme: Scheme,
-  call: Call,
+  call: ResourceCall,
   object: ApiObject,
   old: ApiObject,
-  { apiVersion, schemaName } = typedOf(call)
+  { apiVersion, schemaName } = objectTypeOf(call)
 ): Flow<void> {
   const live = old.metadata.managedFields ?? []
-  const stated = entriesOf(call, object, live)
+  const initial = entriesOf(call, object, live)
   const manager = managerOf(scheme, call, apiVersion)
-  let entries = updateManagedFields(object, old, manager, { schemas: scheme.schemas, schemaName }, stated)
+  let entries = updateManagedFields(object, old, manager, { schemas: scheme.schemas, schemaName }, initial)
   if (hasOtherVersions(entries, apiVersion)) {
     try {
-      const versions = new Versions(scheme, call.resource)
-      entries = (yield* versions.settled(entries, withoutEntries(old), withoutEntries(object), resetFields(call))).entries
+      const versions = new CrossVersionOwnership(scheme, call.resource)
+      entries = (yield* versions.updateEntries(entries, withoutManagedFields(old), withoutManagedFields(object), resetFields(call))).entries
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
       entries = live // As upstream, the update proceeds even if a conversion for its managedFields fails.
@@ -60,40 +65,40 @@ export function* attribute(
 }
 
 /** Returns the entries that a write starts from. A write to a subresource ignores the entries in the request. */
-function entriesOf({ resource, target }: Call, { metadata }: ApiObject, live: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
-  const stated = target.subresource === '' ? statedEntries(metadata.managedFields, live) : live
-  const faults = stated === live ? [] : validateManagedFields(stated, 'metadata.managedFields')
-  if (faults.length > 0) throw errors.invalid(resource.groupKind, metadata.name ?? '', faults)
-  return stated
+function entriesOf({ resource, target }: ResourceCall, { metadata }: ApiObject, live: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
+  const initial = target.subresource === '' ? resolveRequestedEntries(metadata.managedFields, live) : live
+  const fieldErrors = initial === live ? [] : validateManagedFields(initial, 'metadata.managedFields')
+  if (fieldErrors.length > 0) throw errors.invalid(resource.groupKind, metadata.name ?? '', fieldErrors)
+  return initial
 }
 
-export const managerOf = ({ ctx }: Scheme, call: Call, apiVersion: string): FieldManager => ({
-  manager: call.query.get('fieldManager') || managerOfAgent(call.agent),
+export const managerOf = ({ ctx }: Scheme, call: ResourceCall, apiVersion: string): FieldManager => ({
+  manager: call.query.get('fieldManager') || managerFromUserAgent(call.agent),
   apiVersion,
   time: formatTime(ctx.clusterMs),
   subresource: call.target.subresource,
   reset: resetFields(call)
 })
 
-const partOf = ({ resource, target: { subresource } }: Call): Part | undefined =>
+const partOf = ({ resource, target: { subresource } }: ResourceCall): SubresourceStrategy | undefined =>
   subresource === '' ? undefined : resource.kind.subresources.find(({ name }) => name === subresource)?.part
 
-const nothing: FieldSet = {}
-const status: FieldSet = { 'f:status': {} }
-const spec: FieldSet = { 'f:spec': {} }
+const noFields: FieldSet = {}
+const statusField: FieldSet = { 'f:status': {} }
+const specField: FieldSet = { 'f:spec': {} }
 
 /**
  * Returns the fields that the request cannot write, whose ownership it therefore leaves unchanged (GetResetFields of
  * upstream's strategies).
  */
-export function resetFields(call: Call): FieldSet {
+export function resetFields(call: ResourceCall): FieldSet {
   const { kind } = call.resource
-  if (call.target.subresource === 'status') return kind.statusResets ?? spec
-  if (call.target.subresource === 'scale') return nothing
-  const resets = partOf(call)?.resets ?? kind.resets
+  if (call.target.subresource === 'status') return kind.statusResetFields ?? specField
+  if (call.target.subresource === 'scale') return noFields
+  const resets = partOf(call)?.resetFields ?? kind.resetFields
   if (resets !== undefined) return resets
   // In a custom resource without a status subresource, the status is an ordinary field.
-  return kind.schema === undefined || kind.subresources.some(({ name }) => name === 'status') ? status : nothing
+  return kind.schema === undefined || kind.subresources.some(({ name }) => name === 'status') ? statusField : noFields
 }
 
 export function setEntries(object: ApiObject, entries: ManagedFieldsEntry[]): void {

@@ -6,51 +6,57 @@
 
 import {
   type ApiObject,
+  type ApplyConflict,
   annotationBytesMax,
   byteLength,
-  type Conflict,
-  conformityFault,
+  checkApplySchema,
   difference,
   isEmptySet,
+  type ObjectSchemaRef,
   readJson,
-  statedFields,
-  type TypedBy,
-  withSortedNames,
+  unchangedAppliedFields,
+  withSortedKeys,
   writeJson
 } from '../../object/index.js'
-import type { Configuration } from './configuration.js'
+import type { ApplyConfiguration } from './configuration.js'
 
 const annotation = 'kubectl.kubernetes.io/last-applied-configuration'
 export const kubectlManager = 'kubectl'
 
 /** Removes the conflicts on fields whose current value was set by kubectl's client-side apply. */
-export function foreignConflicts(conflicts: readonly Conflict[], live: ApiObject, typed: TypedBy): readonly Conflict[] {
-  const stated = read(live.metadata.annotations?.[annotation])
-  if (stated === undefined || stated.apiVersion !== live.apiVersion || conformityFault(stated, typed) !== undefined) return conflicts
-  const own = statedFields(stated, live, typed)
+export function excludeLastAppliedConflicts(
+  conflicts: readonly ApplyConflict[],
+  live: ApiObject,
+  typed: ObjectSchemaRef
+): readonly ApplyConflict[] {
+  const configuration = parseAnnotation(live.metadata.annotations?.[annotation])
+  if (configuration === undefined || configuration.apiVersion !== live.apiVersion || checkApplySchema(configuration, typed) !== undefined)
+    return conflicts
+  const appliedFields = unchangedAppliedFields(configuration, live, typed)
   return conflicts.flatMap(({ entry, fields }) => {
-    const left = difference(fields, own)
-    return isEmptySet(left) ? [] : [{ entry, fields: left }]
+    const remaining = difference(fields, appliedFields)
+    return isEmptySet(remaining) ? [] : [{ entry, fields: remaining }]
   })
 }
 
-function read(text: string | undefined): Configuration | undefined {
+function parseAnnotation(text: string | undefined): ApplyConfiguration | undefined {
   if (text === undefined || text === '') return undefined
   try {
     const value = readJson(text)
-    return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Configuration) : undefined
+    return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as ApplyConfiguration) : undefined
   } catch {
     return undefined
   }
 }
 
 /** Updates the annotation to the applied configuration, if the object has the annotation. */
-export function followLastApplied(object: ApiObject, stated: Configuration): void {
+export function updateLastApplied(object: ApiObject, configuration: ApplyConfiguration): void {
   const { annotations } = object.metadata
   if (annotations === undefined || !annotations[annotation]) return
-  const { [annotation]: _old, ...rest } = (stated.metadata?.annotations ?? {}) as Record<string, unknown>
-  const metadata = stated.metadata?.annotations === undefined ? stated.metadata : { ...stated.metadata, annotations: rest }
-  annotations[annotation] = `${sortedJson({ ...stated, metadata })}\n`
+  const { [annotation]: _old, ...rest } = (configuration.metadata?.annotations ?? {}) as Record<string, unknown>
+  const metadata =
+    configuration.metadata?.annotations === undefined ? configuration.metadata : { ...configuration.metadata, annotations: rest }
+  annotations[annotation] = `${sortedJson({ ...configuration, metadata })}\n`
   let bytes = 0
   for (const [name, value] of Object.entries(annotations)) bytes += byteLength(name) + byteLength(value)
   if (bytes > annotationBytesMax) delete annotations[annotation]
@@ -58,7 +64,7 @@ export function followLastApplied(object: ApiObject, stated: Configuration): voi
 
 /** Serializes with sorted keys, and escapes the characters that are unsafe in HTML. */
 const sortedJson = (value: unknown): string =>
-  writeJson(withSortedNames(value)).replaceAll(
+  writeJson(withSortedKeys(value)).replaceAll(
     /[<>&\u2028\u2029]/g,
     character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
   )

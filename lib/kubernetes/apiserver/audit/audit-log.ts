@@ -6,32 +6,32 @@ import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { attributesOf } from '../authorization/authorizer.js'
 import type { ServerContext } from '../context/context.js'
-import type { Incoming } from '../request/incoming.js'
+import type { IncomingRequest } from '../request/incoming.js'
 import { parseTarget } from '../request/request-info.js'
 import { makeUid } from '../resources/uid.js'
-import { AuditedRequest, type Sink } from './audited-request.js'
-import { type AuditEvent, EventQueue } from './event-queue.js'
-import { type LogSettings, logOutlet } from './log-outlet.js'
-import { type AuditPolicy, rulingOf } from './policy.js'
-import { type WebhookSettings, webhookOutlet } from './webhook-outlet.js'
+import { AuditedRequest, type AuditSink } from './audited-request.js'
+import { type AuditEvent, AuditEventQueue } from './event-queue.js'
+import { type AuditLogSettings, createLogBackend } from './log-outlet.js'
+import { type AuditPolicy, evaluateAuditPolicy } from './policy.js'
+import { type AuditWebhookSettings, createWebhookBackend } from './webhook-outlet.js'
 
 export interface AuditSettings {
   readonly policy: AuditPolicy
-  readonly log?: LogSettings | undefined
-  readonly webhook?: WebhookSettings | undefined
+  readonly log?: AuditLogSettings | undefined
+  readonly webhook?: AuditWebhookSettings | undefined
 }
 
-export class AuditLog implements Sink {
+export class AuditLog implements AuditSink {
   readonly #ctx: ServerContext
   readonly #policy: AuditPolicy
-  readonly queues: readonly EventQueue[]
+  readonly queues: readonly AuditEventQueue[]
 
   constructor(ctx: ServerContext, { policy, log, webhook }: AuditSettings) {
     this.#ctx = ctx
     this.#policy = policy
     this.queues = [
-      ...(log === undefined ? [] : [new EventQueue(ctx, log.delivery, logOutlet(ctx, log))]),
-      ...(webhook === undefined ? [] : [new EventQueue(ctx, webhook.delivery, webhookOutlet(ctx, webhook))])
+      ...(log === undefined ? [] : [new AuditEventQueue(ctx, log.delivery, createLogBackend(ctx, log))]),
+      ...(webhook === undefined ? [] : [new AuditEventQueue(ctx, webhook.delivery, createWebhookBackend(ctx, webhook))])
     ]
   }
 
@@ -40,7 +40,7 @@ export class AuditLog implements Sink {
   }
 
   /** Starts auditing a request, or returns undefined if its audit level is None. `request` is only set for HTTP requests. */
-  receive({ method, url, user, headers, agent: component }: Incoming, request: HttpRequest | undefined): AuditedRequest | undefined {
+  receive({ method, url, user, headers, agent: component }: IncomingRequest, request: HttpRequest | undefined): AuditedRequest | undefined {
     let target: ReturnType<typeof parseTarget>
     try {
       target = parseTarget(method, url)
@@ -48,14 +48,14 @@ export class AuditLog implements Sink {
       return undefined // The path is invalid, so the request will be rejected.
     }
     const attributes = attributesOf(method, target)
-    const ruling = rulingOf(this.#policy, user, attributes)
-    if (ruling.level === 'None') return undefined
+    const decision = evaluateAuditPolicy(this.#policy, user, attributes)
+    if (decision.level === 'None') return undefined
     const version = target.resource?.version ?? ''
     const { 'user-agent': client = '', 'audit-id': id = '', 'x-forwarded-for': forwarded = '', 'x-real-ip': real = '' } = headers
-    const told = [...forwarded.split(','), real].map(address => address.trim()).filter(address => address !== '')
-    const addresses = [...new Set([...told, request?.remoteAddress ?? '127.0.0.1'])]
+    const forwardedAddresses = [...forwarded.split(','), real].map(address => address.trim()).filter(address => address !== '')
+    const addresses = [...new Set([...forwardedAddresses, request?.remoteAddress ?? '127.0.0.1'])]
     const agent = request === undefined ? component : client
-    return new AuditedRequest(this, ruling, { id: id || makeUid(this.#ctx), uri: url, attributes, version, addresses, agent, user })
+    return new AuditedRequest(this, decision, { id: id || makeUid(this.#ctx), uri: url, attributes, version, addresses, agent, user })
   }
 
   write(event: AuditEvent): void {
@@ -66,9 +66,9 @@ export class AuditLog implements Sink {
    * In the blocking modes, waits until the queued events are written. Returns false if events were lost and the mode
    * requires the request to fail.
    */
-  *settled(): Flow<boolean> {
-    let isKept = true
-    for (const queue of this.queues) isKept = (yield* queue.settled()) && isKept
-    return isKept
+  *waitForDelivery(): Flow<boolean> {
+    let mayProceed = true
+    for (const queue of this.queues) mayProceed = (yield* queue.waitForDelivery()) && mayProceed
+    return mayProceed
   }
 }

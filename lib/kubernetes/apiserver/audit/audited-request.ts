@@ -1,22 +1,22 @@
 // Collects the audit data of one request, and emits an audit.k8s.io/v1 Event for each stage (apiserver,
 // pkg/audit/request.go and endpoints/filters/audit.go).
 //
-// Handlers report data as it becomes available, and only the data that the audit level requires is retained. `over` may
-// be called any number of times.
+// Handlers report data as it becomes available, and only the data that the audit level requires is retained. `complete`
+// may be called any number of times.
 
 import { setOwn } from '../../../runtime/std/index.js'
 import { type ApiObject, formatMicroTime, readJson, type Status } from '../../object/index.js'
 import { type User, userInfoOf } from '../authentication/user.js'
-import type { Attributes } from '../authorization/authorizer.js'
-import type { AuditRecord, Reply } from '../request/call.js'
+import type { AuthorizationAttributes } from '../authorization/authorizer.js'
+import type { AuditRecord, HttpReply } from '../request/call.js'
 import type { AuditEvent } from './event-queue.js'
-import { levels, type Ruling, type Stage } from './policy.js'
+import { type AuditDecision, type AuditStage, auditLevels } from './policy.js'
 
 /** The data that is available when a request arrives. */
-export interface Arrival {
+export interface AuditRequestInfo {
   readonly id: string
   readonly uri: string
-  readonly attributes: Attributes
+  readonly attributes: AuthorizationAttributes
   readonly version: string
   readonly addresses: readonly string[]
   readonly agent: string
@@ -25,7 +25,7 @@ export interface Arrival {
 }
 
 /** The destination for audit events. */
-export interface Sink {
+export interface AuditSink {
   readonly nowMs: number
   write(event: AuditEvent): void
 }
@@ -34,40 +34,40 @@ const agentCharactersMax = 1024 // Upstream truncates the user agent at the same
 const decoder = new TextDecoder()
 
 export class AuditedRequest implements AuditRecord {
-  readonly #sink: Sink
-  readonly #ruling: Ruling
-  readonly #arrival: Arrival
+  readonly #sink: AuditSink
+  readonly #decision: AuditDecision
+  readonly #info: AuditRequestInfo
   readonly #receivedMs: number
   readonly #annotations: Record<string, string> = {}
-  readonly #reference: Record<string, string> | undefined
+  readonly #objectRef: Record<string, string> | undefined
   #impersonated: User | undefined
   #constraint: string | undefined
   #requestObject: unknown
   #response: { readonly status: object; readonly object?: unknown } | undefined
   #isStarted = false
-  #isOver = false
+  #isComplete = false
 
-  constructor(sink: Sink, ruling: Ruling, arrival: Arrival) {
+  constructor(sink: AuditSink, decision: AuditDecision, info: AuditRequestInfo) {
     this.#sink = sink
-    this.#ruling = ruling
-    this.#arrival = arrival
+    this.#decision = decision
+    this.#info = info
     this.#receivedMs = sink.nowMs
-    const { path, resource, namespace, name, group, subresource } = arrival.attributes
+    const { path, resource, namespace, name, group, subresource } = info.attributes
     if (path === undefined)
-      this.#reference = stated({ resource, namespace, name, apiGroup: group, apiVersion: arrival.version, subresource })
-    if (arrival.user !== undefined) this.#tell('RequestReceived')
+      this.#objectRef = withoutEmpty({ resource, namespace, name, apiGroup: group, apiVersion: info.version, subresource })
+    if (info.user !== undefined) this.#emit('RequestReceived')
   }
 
   get id(): string {
-    return this.#arrival.id
+    return this.#info.id
   }
 
   /** Whether the audit level includes the request body, or both the request and the response body. */
-  wants(level: 'Request' | 'RequestResponse'): boolean {
-    return levels.indexOf(this.#ruling.level) >= levels.indexOf(level)
+  isLevelAtLeast(level: 'Request' | 'RequestResponse'): boolean {
+    return auditLevels.indexOf(this.#decision.level) >= auditLevels.indexOf(level)
   }
 
-  impersonates(user: User, constraint: string | undefined): void {
+  recordImpersonation(user: User, constraint: string | undefined): void {
     this.#constraint = constraint
     this.#impersonated = user
   }
@@ -78,54 +78,54 @@ export class AuditedRequest implements AuditRecord {
   }
 
   /** Records the request's object, after defaulting and before any mutation. */
-  asksWith(object: ApiObject): void {
+  recordRequestObject(object: ApiObject): void {
     const { metadata } = object
     const { name, namespace, uid, resourceVersion } = metadata ?? {}
     for (const [key, value] of Object.entries({ namespace, name, uid, resourceVersion }))
-      if (value && this.#reference !== undefined) this.#reference[key] ||= value
-    if (this.wants('Request')) this.#requestObject ??= this.#kept(object)
+      if (value && this.#objectRef !== undefined) this.#objectRef[key] ||= value
+    if (this.isLevelAtLeast('Request')) this.#requestObject ??= this.#snapshot(object)
   }
 
   /** Records the patch as the client sent it. */
-  patches(patch: unknown): void {
-    if (this.wants('Request')) this.#requestObject = structuredClone(patch)
+  recordPatch(patch: unknown): void {
+    if (this.isLevelAtLeast('Request')) this.#requestObject = structuredClone(patch)
   }
 
   /** Records that a long-running response has started. */
-  begins(code: number): void {
-    if (this.#isStarted || this.#isOver) return
+  recordResponseStart(code: number): void {
+    if (this.#isStarted || this.#isComplete) return
     this.#isStarted = true
     this.#response ??= { status: { metadata: {}, code } }
-    this.#tell('ResponseStarted')
+    this.#emit('ResponseStarted')
   }
 
-  answers({ status: code, contentType, body }: Reply): void {
-    if (this.#isOver) return
-    const isRead = contentType.startsWith('application/json') && (this.wants('RequestResponse') || isStatusText(body))
-    const object = isRead ? parsed(body) : undefined
+  recordResponse({ status: code, contentType, body }: HttpReply): void {
+    if (this.#isComplete) return
+    const shouldParse = contentType.startsWith('application/json') && (this.isLevelAtLeast('RequestResponse') || isStatusText(body))
+    const object = shouldParse ? tryParse(body) : undefined
     const { kind, apiVersion, ...status } = (object ?? {}) as Partial<Status>
     const isStatus = kind === 'Status' && apiVersion === 'v1'
-    const isShown = this.wants('RequestResponse') && object !== undefined && (isStatus || this.#reference !== undefined)
+    const includesObject = this.isLevelAtLeast('RequestResponse') && object !== undefined && (isStatus || this.#objectRef !== undefined)
     this.#response = {
       status: isStatus ? { metadata: {}, ...status, code } : { metadata: {}, code },
-      ...(isShown && { object: this.#kept(object as ApiObject) })
+      ...(includesObject && { object: this.#snapshot(object as ApiObject) })
     }
-    this.over()
+    this.complete()
   }
 
   /** Emits the request's final event. */
-  over(): void {
-    if (this.#isOver) return
-    this.#isOver = true
+  complete(): void {
+    if (this.#isComplete) return
+    this.#isComplete = true
     this.#response ??= { status: { metadata: {}, status: 'Success', message: 'Connection closed early', code: 200 } }
     // As upstream, a request that fails authentication has only the ResponseStarted stage.
-    this.#tell(this.#arrival.user === undefined ? 'ResponseStarted' : 'ResponseComplete')
+    this.#emit(this.#info.user === undefined ? 'ResponseStarted' : 'ResponseComplete')
   }
 
-  #tell(stage: Stage): void {
-    const { omitStages, level } = this.#ruling
+  #emit(stage: AuditStage): void {
+    const { omitStages, level } = this.#decision
     if (omitStages.includes(stage)) return
-    const { id, uri, attributes, user, addresses, agent } = this.#arrival
+    const { id, uri, attributes, user, addresses, agent } = this.#info
     const receivedMs = this.#receivedMs
     const response = this.#response
     const annotations = this.#annotations
@@ -142,7 +142,7 @@ export class AuditedRequest implements AuditRecord {
       ...(this.#constraint && { authenticationMetadata: { impersonationConstraint: this.#constraint } }),
       sourceIPs: addresses,
       userAgent: agent.length > agentCharactersMax ? `${agent.slice(0, agentCharactersMax)}...TRUNCATED` : agent,
-      ...(this.#reference && { objectRef: this.#reference }),
+      ...(this.#objectRef && { objectRef: this.#objectRef }),
       ...(response && { responseStatus: response.status }),
       ...(this.#requestObject !== undefined && { requestObject: this.#requestObject }),
       ...(response?.object !== undefined && { responseObject: response.object }),
@@ -153,20 +153,20 @@ export class AuditedRequest implements AuditRecord {
   }
 
   /** Copies the object, so that later mutations do not affect the event. */
-  #kept(object: ApiObject): unknown {
+  #snapshot(object: ApiObject): unknown {
     const copy = structuredClone(object)
-    if (this.#ruling.omitManagedFields) forgetManagers(copy)
+    if (this.#decision.omitManagedFields) removeManagedFields(copy)
     return copy
   }
 }
 
-const stated = (fields: Readonly<Record<string, string>>): Record<string, string> =>
+const withoutEmpty = (fields: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''))
 
-const statusHead = '{"kind":"Status"'
-const isStatusText = (body: Uint8Array): boolean => decoder.decode(body.subarray(0, statusHead.length)) === statusHead
+const statusPrefix = '{"kind":"Status"'
+const isStatusText = (body: Uint8Array): boolean => decoder.decode(body.subarray(0, statusPrefix.length)) === statusPrefix
 
-function parsed(body: Uint8Array): unknown {
+function tryParse(body: Uint8Array): unknown {
   try {
     return readJson(decoder.decode(body))
   } catch {
@@ -174,15 +174,15 @@ function parsed(body: Uint8Array): unknown {
   }
 }
 
-interface MaybeMany {
+interface ObjectOrCollection {
   readonly metadata?: { managedFields?: unknown }
-  readonly items?: readonly MaybeMany[]
-  readonly rows?: readonly { readonly object?: MaybeMany }[]
+  readonly items?: readonly ObjectOrCollection[]
+  readonly rows?: readonly { readonly object?: ObjectOrCollection }[]
 }
 
 /** Removes managedFields from an object, from the items of a list and from the rows of a table. */
-function forgetManagers({ metadata, items, rows }: MaybeMany): void {
+function removeManagedFields({ metadata, items, rows }: ObjectOrCollection): void {
   if (metadata !== undefined) delete metadata.managedFields
-  for (const item of items ?? []) forgetManagers(item)
-  for (const { object } of rows ?? []) if (object !== undefined) forgetManagers(object)
+  for (const item of items ?? []) removeManagedFields(item)
+  for (const { object } of rows ?? []) if (object !== undefined) removeManagedFields(object)
 }

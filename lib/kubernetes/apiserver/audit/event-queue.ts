@@ -7,7 +7,7 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
 
-export interface Delivery {
+export interface AuditDeliveryOptions {
   /** `batch` does not delay requests, and `blocking` does. `blocking-strict` also fails a request if its arrival cannot be logged. */
   readonly mode: 'batch' | 'blocking' | 'blocking-strict'
   readonly waitingMax: number
@@ -19,7 +19,7 @@ export interface Delivery {
   readonly truncation?: { readonly eventBytesMax: number; readonly batchBytesMax: number } | undefined
 }
 
-export interface Outlet {
+export interface AuditBackend {
   /** The backend's name in metrics. */
   readonly plugin: 'log' | 'webhook'
   /** The limit on concurrent deliveries. */
@@ -39,48 +39,49 @@ export interface AuditEvent {
 
 const waitingCharactersMax = 32 << 20
 const batchCharactersMax = 1 << 20
-const settleEveryMs = 2
+const pollIntervalMs = 2
 
-export class EventQueue {
-  readonly plugin: Outlet['plugin']
+export class AuditEventQueue {
+  readonly plugin: AuditBackend['plugin']
   readonly #ctx: ServerContext
-  readonly #delivery: Delivery
-  readonly #outlet: Outlet
+  readonly #delivery: AuditDeliveryOptions
+  readonly #backend: AuditBackend
   #lines: string[] = []
   #characters = 0
   #deliveries = 0
   /** True if the batch should be sent now, because its wait time has passed or batching is off. */
   #isDue = false
   #isWaiting = false
-  #lostUntold = 0
+  #unloggedLosses = 0
   #tokens: number
   #tokensMs: number
   /** These three counters are totals since startup. */
-  told = 0
+  received = 0
   written = 0
   lost = 0
 
-  constructor(ctx: ServerContext, delivery: Delivery, outlet: Outlet) {
+  constructor(ctx: ServerContext, delivery: AuditDeliveryOptions, backend: AuditBackend) {
     this.#ctx = ctx
     this.#delivery = delivery
-    this.#outlet = outlet
-    this.plugin = outlet.plugin
+    this.#backend = backend
+    this.plugin = backend.plugin
     this.#tokens = delivery.throttle?.burst ?? 0
     this.#tokensMs = ctx.nowMs
   }
 
   add(event: AuditEvent): void {
-    this.told++
+    this.received++
     const line = this.#lineOf(event)
     const { waitingMax, mode, batchEventsMax, batchWaitMs } = this.#delivery
-    if (line === undefined) return this.#lose(1, 'event is too large even after truncating')
-    if (this.#lines.length >= waitingMax || this.#characters + line.length > waitingCharactersMax) return this.#lose(1, 'too many waited')
+    if (line === undefined) return this.#recordLoss(1, 'event is too large even after truncating')
+    if (this.#lines.length >= waitingMax || this.#characters + line.length > waitingCharactersMax)
+      return this.#recordLoss(1, 'too many waited')
     this.#lines.push(line)
     this.#characters += line.length
     const waits = mode === 'batch' && batchWaitMs > 0
     if (!waits) this.#isDue = true
     else if (!this.#isWaiting && !this.#isDue) this.#ctx.run(this.#wait(batchWaitMs))
-    if ((this.#isDue || this.#lines.length >= batchEventsMax) && this.#deliveries < this.#outlet.deliveriesMax)
+    if ((this.#isDue || this.#lines.length >= batchEventsMax) && this.#deliveries < this.#backend.deliveriesMax)
       this.#ctx.run(this.#deliver())
   }
 
@@ -88,10 +89,10 @@ export class EventQueue {
    * In the blocking modes, waits until all events added so far are written or lost. Returns false if the mode is
    * `blocking-strict` and an event was lost in the meantime.
    */
-  *settled(): Flow<boolean> {
-    const { told, lost } = this
+  *waitForDelivery(): Flow<boolean> {
+    const { received, lost } = this
     if (this.#delivery.mode === 'batch') return true
-    while (this.written + this.lost < told) yield* sleep('real', settleEveryMs)
+    while (this.written + this.lost < received) yield* sleep('real', pollIntervalMs)
     return this.#delivery.mode === 'blocking' || this.lost === lost
   }
 
@@ -100,23 +101,23 @@ export class EventQueue {
     yield* sleep('real', ms)
     this.#isWaiting = false
     this.#isDue = true
-    if (this.#lines.length > 0 && this.#deliveries < this.#outlet.deliveriesMax) this.#ctx.run(this.#deliver())
+    if (this.#lines.length > 0 && this.#deliveries < this.#backend.deliveriesMax) this.#ctx.run(this.#deliver())
   }
 
   *#deliver(): Flow<void> {
     this.#deliveries++
     while (this.#lines.length > 0 && (this.#isDue || this.#lines.length >= this.#delivery.batchEventsMax)) {
-      yield* this.#throttled()
-      const lines = this.#next()
+      yield* this.#throttle()
+      const lines = this.#takeBatch()
       if (lines.length === 0) break // A concurrent delivery took the events.
-      const fault = yield* this.#outlet.deliver(lines)
-      if (fault === undefined) this.written += lines.length
-      else this.#lose(lines.length, fault)
+      const failure = yield* this.#backend.deliver(lines)
+      if (failure === undefined) this.written += lines.length
+      else this.#recordLoss(lines.length, failure)
     }
     this.#deliveries--
   }
 
-  #next(): string[] {
+  #takeBatch(): string[] {
     const { batchEventsMax, truncation } = this.#delivery
     const charactersMax = truncation?.batchBytesMax ?? batchCharactersMax
     let characters = 0
@@ -135,15 +136,15 @@ export class EventQueue {
   /** Returns undefined if the event is too large even after truncation. */
   #lineOf(event: AuditEvent): string | undefined {
     const { truncation } = this.#delivery
-    const line = this.#outlet.lineOf(event)
+    const line = this.#backend.lineOf(event)
     if (truncation === undefined || JSON.stringify(event).length <= truncation.eventBytesMax) return line
     const { requestObject, responseObject, ...rest } = event
     if (requestObject === undefined && responseObject === undefined) return undefined
-    const short = { ...rest, annotations: { ...event.annotations, 'audit.k8s.io/truncated': 'true' } }
-    return JSON.stringify(short).length <= truncation.eventBytesMax ? this.#outlet.lineOf(short) : undefined
+    const truncated = { ...rest, annotations: { ...event.annotations, 'audit.k8s.io/truncated': 'true' } }
+    return JSON.stringify(truncated).length <= truncation.eventBytesMax ? this.#backend.lineOf(truncated) : undefined
   }
 
-  *#throttled(): Flow<void> {
+  *#throttle(): Flow<void> {
     const { throttle } = this.#delivery
     if (throttle === undefined) return
     for (;;) {
@@ -157,16 +158,16 @@ export class EventQueue {
   }
 
   /** Losses are logged after the current turn, so that a burst of them produces only one log line. */
-  #lose(count: number, why: string): void {
+  #recordLoss(count: number, reason: string): void {
     this.lost += count
-    this.#lostUntold += count
-    if (this.#lostUntold > count) return
-    this.#ctx.run(this.#tell(why))
+    this.#unloggedLosses += count
+    if (this.#unloggedLosses > count) return
+    this.#ctx.run(this.#logLosses(reason))
   }
 
-  *#tell(why: string): Flow<void> {
+  *#logLosses(reason: string): Flow<void> {
     yield* sleep('real', 0)
-    this.#ctx.log('audit events lost', { count: this.#lostUntold, why })
-    this.#lostUntold = 0
+    this.#ctx.log('audit events lost', { count: this.#unloggedLosses, why: reason })
+    this.#unloggedLosses = 0
   }
 }

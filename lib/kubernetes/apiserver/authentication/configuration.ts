@@ -1,11 +1,11 @@
 // Parses the file of `--authentication-config`, which lists the accepted token issuers and maps their claims to users
 // (apiserver.config.k8s.io/v1; apiserver, pkg/apis/apiserver/validation).
 
-import { compileSettingExpression } from '../../cel/index.js'
-import { Fields } from '../../object/index.js'
+import { compileAuthConfigExpression } from '../../cel/index.js'
+import { ConfigReader } from '../../object/index.js'
 
 /** The source of a user attribute: a claim with a prefix, or the value of an expression. */
-export type Mapping = { readonly claim: string; readonly prefix: string } | { readonly expression: string }
+export type ClaimMapping = { readonly claim: string; readonly prefix: string } | { readonly expression: string }
 
 export interface TokenRule {
   readonly expression: string
@@ -22,9 +22,9 @@ export interface IssuerSettings {
   /** A token must be meant for one of these audiences. */
   readonly audiences: readonly string[]
   readonly algorithms: readonly string[]
-  readonly username: Mapping
-  readonly groups?: Mapping | undefined
-  readonly uid?: Mapping | undefined
+  readonly username: ClaimMapping
+  readonly groups?: ClaimMapping | undefined
+  readonly uid?: ClaimMapping | undefined
   readonly extra: readonly { readonly key: string; readonly expression: string }[]
   readonly requiredClaims: readonly { readonly claim: string; readonly value: string }[]
   readonly claimRules: readonly TokenRule[]
@@ -32,7 +32,7 @@ export interface IssuerSettings {
 }
 
 /** Whether anonymous requests are allowed, and for which paths. */
-export interface Anonymity {
+export interface AnonymousAuthSettings {
   readonly isAllowed: boolean
   readonly paths?: readonly string[] | undefined
 }
@@ -40,10 +40,10 @@ export interface Anonymity {
 export interface AuthenticationConfiguration {
   readonly issuers: readonly IssuerSettings[]
   /** If absent, the flags decide. */
-  readonly anonymity?: Anonymity | undefined
+  readonly anonymity?: AnonymousAuthSettings | undefined
 }
 
-export type ReadAuthentication =
+export type ParsedAuthenticationConfig =
   | { readonly ok: true; readonly configuration: AuthenticationConfiguration }
   | { readonly ok: false; readonly faults: readonly string[] }
 
@@ -51,21 +51,21 @@ export const signingAlgorithms = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', '
 const issuersMax = 64
 
 /** `value` is the parsed content of the file. */
-export function authenticationOf(value: unknown): ReadAuthentication {
-  const fields = new Fields(value)
+export function parseAuthenticationConfig(value: unknown): ParsedAuthenticationConfig {
+  const fields = new ConfigReader(value)
   const versions = ['v1', 'v1beta1', 'v1alpha1'].map(version => `apiserver.config.k8s.io/${version}`)
   if (!versions.includes(String(fields.raw('apiVersion')))) fields.fault('apiVersion', `must be ${versions[0]}`)
   if (fields.raw('kind') !== 'AuthenticationConfiguration') fields.fault('kind', 'must be AuthenticationConfiguration')
   const issuers = fields.maps('jwt').map(issuerOf)
   if (issuers.length > issuersMax) fields.fault('jwt', `must have at most ${issuersMax} items`)
-  const twice = issuers.find(({ url }, index) => issuers.findIndex(one => one.url === url) !== index)
-  if (twice !== undefined) fields.fault('jwt', `has the issuer ${JSON.stringify(twice.url)} twice`)
+  const duplicate = issuers.find(({ url }, index) => issuers.findIndex(other => other.url === url) !== index)
+  if (duplicate !== undefined) fields.fault('jwt', `has the issuer ${JSON.stringify(duplicate.url)} twice`)
   const anonymity = fields.raw('anonymous') === undefined ? undefined : anonymityOf(fields.map('anonymous'))
   fields.end()
   return fields.faults.length === 0 ? { ok: true, configuration: { issuers, anonymity } } : { ok: false, faults: fields.faults }
 }
 
-function anonymityOf(fields: Fields): Anonymity {
+function anonymityOf(fields: ConfigReader): AnonymousAuthSettings {
   const isAllowed = fields.flag('enabled', false)
   const paths = fields.maps('conditions').map(condition => {
     const path = condition.text('path')
@@ -77,7 +77,7 @@ function anonymityOf(fields: Fields): Anonymity {
   return { isAllowed, ...(paths.length > 0 && { paths }) }
 }
 
-function issuerOf(fields: Fields): IssuerSettings {
+function issuerOf(fields: ConfigReader): IssuerSettings {
   const issuer = fields.map('issuer')
   const url = urlOf(issuer, 'url')
   const discoveryUrl = urlOf(issuer, 'discoveryURL')
@@ -113,23 +113,23 @@ function issuerOf(fields: Fields): IssuerSettings {
   return settings
 }
 
-function urlOf(fields: Fields, name: string): string {
+function urlOf(fields: ConfigReader, name: string): string {
   const text = fields.text(name)
   if (text !== '' && !/^https:\/\/[^/?#@\s]+(?:\/[^?#\s]*)?$/.test(text))
     fields.fault(name, 'must be an https URL without a user, a query or a fragment')
   return text
 }
 
-function compiled(fields: Fields, name: string, about: 'claims' | 'user'): string {
+function readExpression(fields: ConfigReader, name: string, variable: 'claims' | 'user'): string {
   const expression = fields.text(name)
-  const result = expression === '' ? undefined : compileSettingExpression(expression, about)
+  const result = expression === '' ? undefined : compileAuthConfigExpression(expression, variable)
   if (typeof result === 'string') fields.fault(name, result)
   return expression
 }
 
-function mappingOf(fields: Fields, hasPrefix: boolean): Mapping | undefined {
+function mappingOf(fields: ConfigReader, hasPrefix: boolean): ClaimMapping | undefined {
   const claim = fields.text('claim')
-  const expression = compiled(fields, 'expression', 'claims')
+  const expression = readExpression(fields, 'expression', 'claims')
   const prefix = hasPrefix ? fields.raw('prefix') : undefined
   if (claim !== '' && expression !== '') fields.fault('', "claim and expression can't both be set")
   if (expression !== '' && prefix !== undefined) fields.fault('prefix', "can't be set when expression is set")
@@ -139,7 +139,7 @@ function mappingOf(fields: Fields, hasPrefix: boolean): Mapping | undefined {
   return claim === '' ? undefined : { claim, prefix: hasPrefix ? fields.text('prefix') : '' }
 }
 
-function claimRuleOf(fields: Fields): TokenRule | { readonly claim: string; readonly value: string } {
+function claimRuleOf(fields: ConfigReader): TokenRule | { readonly claim: string; readonly value: string } {
   const claim = fields.text('claim')
   const value = fields.text('requiredValue')
   if (claim === '') return ruleOf(fields, 'claims')
@@ -148,30 +148,30 @@ function claimRuleOf(fields: Fields): TokenRule | { readonly claim: string; read
   return { claim, value }
 }
 
-function ruleOf(fields: Fields, about: 'claims' | 'user'): TokenRule {
-  const expression = compiled(fields, 'expression', about)
+function ruleOf(fields: ConfigReader, variable: 'claims' | 'user'): TokenRule {
+  const expression = readExpression(fields, 'expression', variable)
   if (expression === '') fields.fault('expression', 'is missing')
   const message = fields.text('message')
   fields.end()
   return { expression, message }
 }
 
-const keyForm = /^[a-z0-9.-]+\.[a-z0-9.-]+\/\S+$/
+const keyPattern = /^[a-z0-9.-]+\.[a-z0-9.-]+\/\S+$/
 const reserved = /(?:^|\.)(?:k8s|kubernetes)\.io\//
 
-function extraOf(fields: Fields): { readonly key: string; readonly expression: string } {
+function extraOf(fields: ConfigReader): { readonly key: string; readonly expression: string } {
   const key = fields.text('key')
-  if (!keyForm.test(key) || key !== key.toLowerCase())
+  if (!keyPattern.test(key) || key !== key.toLowerCase())
     fields.fault('key', 'must be a domain-prefixed path in lower case, such as example.org/foo')
   else if (reserved.test(key)) fields.fault('key', 'k8s.io, kubernetes.io and their subdomains are reserved for Kubernetes use')
-  const expression = compiled(fields, 'valueExpression', 'claims')
+  const expression = readExpression(fields, 'valueExpression', 'claims')
   if (expression === '') fields.fault('valueExpression', 'is missing')
   fields.end()
   return { key, expression }
 }
 
 /** A username from `claims.email` requires a check of `email_verified`, because users can enter an address that is not theirs. */
-function checkEmail(fields: Fields, { username, extra, claimRules }: IssuerSettings): void {
+function checkEmail(fields: ConfigReader, { username, extra, claimRules }: IssuerSettings): void {
   if (!('expression' in username) || !/claims\.email\b(?!_)/.test(username.expression)) return
   const others = [username, ...extra, ...claimRules]
   if (others.some(({ expression }) => /claims\.\??email_verified\b/.test(expression))) return

@@ -3,17 +3,17 @@
 //
 // Only the cluster's own process issues them, with the key that signs service account tokens. No API request can obtain one.
 
-import { holderFor, jwtPartOf, type TokenAuthenticator } from './token-authenticator.js'
+import { decodeJwtSegment, type TokenAuthenticator, withApiAudiences } from './token-authenticator.js'
 
-const form = /^kabuki-program\.([\w-]{1,4096})\.[\w-]{1,2048}$/
+const tokenPattern = /^kabuki-program\.([\w-]{1,4096})\.[\w-]{1,2048}$/
 
 export const programTokens: TokenAuthenticator = {
   name: 'programs',
-  *holderOf(authentication, token, audiences) {
-    const [, claims] = form.exec(token) ?? []
+  *authenticateToken(authentication, token, audiences) {
+    const [, claims] = tokenPattern.exec(token) ?? []
     const { signingKey } = authentication
-    if (claims === undefined || signingKey === undefined || !(yield* signingKey.isGenuine(token))) return undefined
-    const named = jwtPartOf<{ readonly user: string; readonly groups: readonly string[] }>(claims)
-    return holderFor(authentication, named && { name: named.user, groups: named.groups }, audiences)
+    if (claims === undefined || signingKey === undefined || !(yield* signingKey.hasValidSignature(token))) return undefined
+    const identity = decodeJwtSegment<{ readonly user: string; readonly groups: readonly string[] }>(claims)
+    return withApiAudiences(authentication, identity && { name: identity.user, groups: identity.groups }, audiences)
   }
 }

@@ -5,17 +5,17 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
-import type { Anonymity, AuthenticationConfiguration } from './configuration.js'
+import type { AnonymousAuthSettings, AuthenticationConfiguration } from './configuration.js'
 import { OidcAuthenticator } from './oidc/oidc-authenticator.js'
-import { type ProxySettings, proxiedUser } from './request-header.js'
-import type { Authenticating, AuthenticatorSettings, Holder, TokenAuthenticator } from './token-authenticator.js'
+import { proxiedUser, type RequestHeaderSettings } from './request-header.js'
+import type { AuthenticationContext, AuthenticatorSettings, TokenAuthenticator, TokenUser } from './token-authenticator.js'
 import { authenticatorsOf } from './token-authenticators.js'
-import { anonymous, authenticated, type User, unauthenticated } from './user.js'
+import { anonymous, authenticatedGroup, type User, unauthenticatedGroup } from './user.js'
 
 export class RequestAuthenticator {
   readonly #authenticators: readonly TokenAuthenticator[]
-  readonly #proxies: ProxySettings | undefined
-  readonly #anonymity: Anonymity | undefined
+  readonly #proxies: RequestHeaderSettings | undefined
+  readonly #anonymity: AnonymousAuthSettings | undefined
 
   constructor(ctx: ServerContext, settings: AuthenticatorSettings) {
     this.#authenticators = authenticatorsOf(ctx, settings)
@@ -24,54 +24,54 @@ export class RequestAuthenticator {
   }
 
   /** Applies a reloaded configuration. As upstream, the settings for anonymous requests are only read at startup. */
-  use({ issuers }: AuthenticationConfiguration): void {
-    for (const one of this.#authenticators) if (one instanceof OidcAuthenticator) one.use(issuers)
+  reconfigure({ issuers }: AuthenticationConfiguration): void {
+    for (const authenticator of this.#authenticators) if (authenticator instanceof OidcAuthenticator) authenticator.setIssuers(issuers)
   }
 
   /** Returns undefined if authentication fails. Only token authentication returns a flow. */
-  userBehind(authentication: Authenticating, request: HttpRequest): Flow<User | undefined> | User | undefined {
+  authenticate(authentication: AuthenticationContext, request: HttpRequest): Flow<User | undefined> | User | undefined {
     const proxied = this.#proxies && proxiedUser(this.#proxies, request)
-    if (proxied !== undefined) return known(proxied)
+    if (proxied !== undefined) return withAuthenticatedGroup(proxied)
     if (request.client !== null) return userOfClient(request.client)
     if (request.refusedCertificate) return undefined
     const token = /^\s*bearer +(\S+)/i.exec(request.headers.authorization ?? '')?.[1]
     if (token !== undefined) return this.userOfToken(authentication, token)
-    return this.#anonymity === undefined || isOpen(this.#anonymity, request.path) ? anonymous : undefined
+    return this.#anonymity === undefined || allowsAnonymous(this.#anonymity, request.path) ? anonymous : undefined
   }
 
   /** Returns undefined if the token is invalid or is not meant for any of the audiences. */
   *userOfToken(
-    authentication: Authenticating,
+    authentication: AuthenticationContext,
     token: string,
     audiences: readonly string[] = authentication.issuers
-  ): Flow<Holder | undefined> {
-    for (const one of this.#authenticators) {
-      const holder = yield* one.holderOf(authentication, token, audiences)
-      if (holder !== undefined) return known(holder)
+  ): Flow<TokenUser | undefined> {
+    for (const authenticator of this.#authenticators) {
+      const user = yield* authenticator.authenticateToken(authentication, token, audiences)
+      if (user !== undefined) return withAuthenticatedGroup(user)
     }
     return undefined
   }
 }
 
 /** The key is the certificate's subject object, which all requests on a connection share. */
-const certified = new WeakMap<object, User>()
+const usersByCertificate = new WeakMap<object, User>()
 
 /** As upstream, the common name is the user and the organizations are its groups. */
 function userOfClient(client: NonNullable<HttpRequest['client']>): User {
-  const known = certified.get(client)
-  if (known !== undefined) return known
+  const cached = usersByCertificate.get(client)
+  if (cached !== undefined) return cached
   const { commonName, organizations, digest } = client
   const extra = digest === undefined ? {} : { extra: { 'authentication.kubernetes.io/credential-id': [`X509SHA256=${digest}`] } }
-  const user: User = { name: commonName, groups: [...organizations, authenticated], ...extra }
-  certified.set(client, user)
+  const user: User = { name: commonName, groups: [...organizations, authenticatedGroup], ...extra }
+  usersByCertificate.set(client, user)
   return user
 }
 
-const isOpen = ({ isAllowed, paths }: Anonymity, url: string): boolean =>
+const allowsAnonymous = ({ isAllowed, paths }: AnonymousAuthSettings, url: string): boolean =>
   isAllowed && (paths === undefined || paths.includes(url.replace(/\?.*$/, '')))
 
 /** Adds the group system:authenticated, unless the user is anonymous or in system:unauthenticated. */
-const known = <T extends User>(user: T): T =>
-  user.groups.includes(authenticated) || user.groups.includes(unauthenticated) || user.name === anonymous.name
+const withAuthenticatedGroup = <T extends User>(user: T): T =>
+  user.groups.includes(authenticatedGroup) || user.groups.includes(unauthenticatedGroup) || user.name === anonymous.name
     ? user
-    : { ...user, groups: [...user.groups, authenticated] }
+    : { ...user, groups: [...user.groups, authenticatedGroup] }

@@ -4,10 +4,10 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { fieldValues, type HeaderFields } from '../../../io/sockets/index.js'
-import { percentDecoded, setOwn } from '../../../runtime/std/index.js'
+import { percentDecode, setOwn } from '../../../runtime/std/index.js'
 import type { User } from './user.js'
 
-export interface ProxySettings {
+export interface RequestHeaderSettings {
   readonly caPem: string
   /** The allowed common names. If empty, any name is allowed. */
   readonly allowedNames: readonly string[]
@@ -18,13 +18,13 @@ export interface ProxySettings {
 }
 
 /** Returns undefined unless the request comes from a trusted proxy and names a user. */
-export function proxiedUser(settings: ProxySettings, request: HttpRequest): User | undefined {
+export function proxiedUser(settings: RequestHeaderSettings, request: HttpRequest): User | undefined {
   const { proxy } = request
   if (proxy === undefined || (settings.allowedNames.length > 0 && !settings.allowedNames.includes(proxy))) return undefined
-  const first = (names: readonly string[]): string => names.flatMap(one => valuesOf(request, one))[0] ?? ''
+  const first = (names: readonly string[]): string => names.flatMap(headerName => valuesOf(request, headerName))[0] ?? ''
   const name = first(settings.userHeaders)
   if (name === '') return undefined
-  const groups = settings.groupHeaders.flatMap(one => valuesOf(request, one))
+  const groups = settings.groupHeaders.flatMap(headerName => valuesOf(request, headerName))
   const uid = first(settings.uidHeaders)
   const extra = extraOf(request, settings.extraPrefixes)
   return { name, groups, ...(uid !== '' && { uid }), ...(extra !== undefined && { extra }) }
@@ -40,10 +40,10 @@ export const valuesOf = (fields: HeaderFields, name: string): readonly string[] 
 export function extraOf(fields: HeaderFields, prefixes: readonly string[]): User['extra'] {
   let extra: Record<string, readonly string[]> | undefined
   for (const prefix of prefixes)
-    for (const header of Object.keys(fields.headers).filter(one => one.startsWith(prefix.toLowerCase()))) {
+    for (const header of Object.keys(fields.headers).filter(headerName => headerName.startsWith(prefix.toLowerCase()))) {
       const key = header.slice(prefix.length)
       extra ??= {}
-      setOwn(extra, percentDecoded(key) ?? key, valuesOf(fields, header))
+      setOwn(extra, percentDecode(key) ?? key, valuesOf(fields, header))
     }
   return extra
 }

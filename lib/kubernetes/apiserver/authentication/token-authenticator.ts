@@ -5,13 +5,13 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { decodeBase64Url } from '../../../runtime/std/index.js'
 import type { CacheReader } from '../storage/storage.js'
 import type { AuthenticationConfiguration } from './configuration.js'
-import type { ProxySettings } from './request-header.js'
+import type { RequestHeaderSettings } from './request-header.js'
 import type { SigningKey } from './service-account/signing-key.js'
 import type { TokenWebhookSettings } from './token-webhook.js'
 import type { User } from './user.js'
 
 /** The keys and settings that are needed to verify tokens. */
-export interface Authenticating extends CacheReader {
+export interface AuthenticationContext extends CacheReader {
   /** The key that signs service account tokens. Without it, such tokens are disabled. */
   readonly signingKey: SigningKey | undefined
   readonly issuers: readonly string[]
@@ -28,7 +28,7 @@ export interface AuthenticatorSettings {
   /** A webhook that authenticates tokens. */
   readonly tokenWebhook?: TokenWebhookSettings
   /** Authenticating proxies, which name the user in request headers. */
-  readonly proxies?: ProxySettings
+  readonly proxies?: RequestHeaderSettings
 }
 
 export interface AuthenticationSettings extends AuthenticationConfiguration {
@@ -36,7 +36,7 @@ export interface AuthenticationSettings extends AuthenticationConfiguration {
   readonly file?: string
 }
 
-export interface Holder extends User {
+export interface TokenUser extends User {
   /** The requested audiences for which the token is valid. */
   readonly audiences: readonly string[]
 }
@@ -44,17 +44,21 @@ export interface Holder extends User {
 export interface TokenAuthenticator {
   readonly name: string
   /** Returns undefined if the token is unrecognized, invalid, or not meant for any of the audiences. */
-  holderOf(authentication: Authenticating, token: string, audiences: readonly string[]): Flow<Holder | undefined>
+  authenticateToken(authentication: AuthenticationContext, token: string, audiences: readonly string[]): Flow<TokenUser | undefined>
 }
 
 /** A token that names no audience is meant for the API server. */
-export function holderFor({ issuers }: Authenticating, user: User | undefined, audiences: readonly string[]): Holder | undefined {
-  const meant = audiences.filter(one => issuers.includes(one))
-  return user !== undefined && meant.length > 0 ? { ...user, audiences: meant } : undefined
+export function withApiAudiences(
+  { issuers }: AuthenticationContext,
+  user: User | undefined,
+  audiences: readonly string[]
+): TokenUser | undefined {
+  const matching = audiences.filter(audience => issuers.includes(audience))
+  return user !== undefined && matching.length > 0 ? { ...user, audiences: matching } : undefined
 }
 
 /** Decodes the header or the claims of a JWT. Returns undefined if the segment is not a JSON object. */
-export function jwtPartOf<Part>(text: string): Part | undefined {
+export function decodeJwtSegment<Part>(text: string): Part | undefined {
   try {
     const value: unknown = JSON.parse(new TextDecoder().decode(decodeBase64Url(text)))
     return typeof value === 'object' && value !== null ? (value as Part) : undefined

@@ -6,22 +6,22 @@ import { oidcAuthenticator } from './oidc/oidc-authenticator.js'
 import { programTokens } from './program-tokens.js'
 import { accountTokens } from './service-account/tokens.js'
 import type { AuthenticatorSettings } from './token-authenticator.js'
-import { holderFor, type TokenAuthenticator } from './token-authenticator.js'
+import { type TokenAuthenticator, withApiAudiences } from './token-authenticator.js'
 import { webhookTokens } from './token-webhook.js'
 
 /** Authenticates the static tokens from `--token-auth-file`. */
-const listedTokens: TokenAuthenticator = {
+const staticTokens: TokenAuthenticator = {
   name: 'listed',
   // biome-ignore lint/correctness/useYield: it never has to wait.
-  *holderOf(authentication, token, audiences) {
-    return holderFor(authentication, authentication.listedTokens.get(token), audiences)
+  *authenticateToken(authentication, token, audiences) {
+    return withApiAudiences(authentication, authentication.listedTokens.get(token), audiences)
   }
 }
 
-type Make = (ctx: ServerContext, settings: AuthenticatorSettings) => TokenAuthenticator | undefined
+type AuthenticatorFactory = (ctx: ServerContext, settings: AuthenticatorSettings) => TokenAuthenticator | undefined
 
-const all: readonly Make[] = [
-  () => listedTokens,
+const factories: readonly AuthenticatorFactory[] = [
+  () => staticTokens,
   () => programTokens,
   () => accountTokens,
   bootstrapTokens,
@@ -30,4 +30,4 @@ const all: readonly Make[] = [
 ]
 
 export const authenticatorsOf = (ctx: ServerContext, settings: AuthenticatorSettings): readonly TokenAuthenticator[] =>
-  all.flatMap(make => make(ctx, settings) ?? [])
+  factories.flatMap(create => create(ctx, settings) ?? [])

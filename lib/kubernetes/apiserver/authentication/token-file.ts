@@ -4,18 +4,18 @@
 
 import type { User } from './user.js'
 
-export interface ListedToken {
+export interface StaticToken {
   readonly token: string
   readonly user: User
 }
 
-export type TokenFile = { readonly ok: true; readonly tokens: readonly ListedToken[] } | { readonly ok: false; readonly fault: string }
+export type TokenFile = { readonly ok: true; readonly tokens: readonly StaticToken[] } | { readonly ok: false; readonly fault: string }
 
 const columnsMin = 3
 
 export function parseTokenFile(text: string): TokenFile {
-  const tokens: ListedToken[] = []
-  const rows = rowsOf(text.replace(/^\uFEFF/, ''))
+  const tokens: StaticToken[] = []
+  const rows = parseCsv(text.replace(/^\uFEFF/, ''))
   if ('fault' in rows) return { ok: false, fault: rows.fault }
   for (const { line, cells } of rows.rows) {
     const [token = '', name = '', uid = '', groups] = cells
@@ -36,23 +36,23 @@ interface Row {
 }
 
 /** A quoted cell may contain commas, line breaks and doubled quotes. */
-function rowsOf(text: string): { readonly rows: readonly Row[] } | { readonly fault: string } {
+function parseCsv(text: string): { readonly rows: readonly Row[] } | { readonly fault: string } {
   const rows: Row[] = []
   let cells: string[] = []
   let line = 1
-  let begun = 1
+  let startLine = 1
   const cell = /(?:"((?:[^"]|"")*)"|([^",\r\n][^,\r\n]*|))(,|\r\n|\r|\n|$)/y
   while (cell.lastIndex < text.length || cells.length > 0) {
-    const found = cell.exec(text)
-    if (found === null) return { fault: `line ${line}: a quote is out of place` }
-    const [, quoted, plain = '', end] = found
+    const match = cell.exec(text)
+    if (match === null) return { fault: `line ${line}: a quote is out of place` }
+    const [, quoted, plain = '', end] = match
     if (quoted === undefined && plain.includes('"')) return { fault: `line ${line}: a quote is out of place` }
     cells.push(quoted === undefined ? plain : quoted.replaceAll('""', '"'))
     line += (quoted ?? '').split('\n').length - 1
     if (end === ',') continue
-    if (cells.length > 1 || cells[0] !== '') rows.push({ line: begun, cells }) // Skip empty lines.
+    if (cells.length > 1 || cells[0] !== '') rows.push({ line: startLine, cells }) // Skip empty lines.
     cells = []
-    begun = ++line
+    startLine = ++line
   }
   return { rows }
 }

@@ -4,7 +4,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
 import { type ConfiguredServer, postReview } from '../remote/configured.js'
-import type { Authenticating, AuthenticatorSettings, Holder, TokenAuthenticator } from './token-authenticator.js'
+import type { AuthenticationContext, AuthenticatorSettings, TokenAuthenticator, TokenUser } from './token-authenticator.js'
 
 export interface TokenWebhookSettings {
   readonly server: ConfiguredServer
@@ -24,12 +24,12 @@ interface ReviewStatus {
   }
 }
 
-interface Known {
-  readonly holder: Holder | undefined
+interface CachedReview {
+  readonly user: TokenUser | undefined
   readonly untilMs: number
 }
 
-const knownMax = 4096
+const cacheEntriesMax = 4096
 
 export const webhookTokens = (ctx: ServerContext, { tokenWebhook }: AuthenticatorSettings): TokenAuthenticator | undefined =>
   tokenWebhook === undefined ? undefined : new WebhookTokens(ctx, tokenWebhook)
@@ -38,17 +38,17 @@ class WebhookTokens implements TokenAuthenticator {
   readonly name = 'webhook'
   readonly #ctx: ServerContext
   readonly #settings: TokenWebhookSettings
-  readonly #known = new Map<string, Known>()
+  readonly #cache = new Map<string, CachedReview>()
 
   constructor(ctx: ServerContext, settings: TokenWebhookSettings) {
     this.#ctx = ctx
     this.#settings = settings
   }
 
-  *holderOf(authentication: Authenticating, token: string, audiences: readonly string[]): Flow<Holder | undefined> {
-    const name = JSON.stringify([token, audiences])
-    const known = this.#known.get(name)
-    if (known !== undefined && known.untilMs > this.#ctx.nowMs) return known.holder
+  *authenticateToken(authentication: AuthenticationContext, token: string, audiences: readonly string[]): Flow<TokenUser | undefined> {
+    const cacheKey = JSON.stringify([token, audiences])
+    const cached = this.#cache.get(cacheKey)
+    if (cached !== undefined && cached.untilMs > this.#ctx.nowMs) return cached.user
     const { server, version } = this.#settings
     const review = {
       kind: 'TokenReview',
@@ -62,17 +62,21 @@ class WebhookTokens implements TokenAuthenticator {
       this.#ctx.log('token webhook failed', { why: status })
       return undefined
     }
-    const holder = holderIn(status, audiences, authentication.issuers)
-    if (this.#known.size >= knownMax) this.#known.clear()
-    this.#known.set(name, { holder, untilMs: this.#ctx.nowMs + this.#settings.keptMs })
-    return holder
+    const user = userFromStatus(status, audiences, authentication.issuers)
+    if (this.#cache.size >= cacheEntriesMax) this.#cache.clear()
+    this.#cache.set(cacheKey, { user, untilMs: this.#ctx.nowMs + this.#settings.keptMs })
+    return user
   }
 }
 
 /** A response without audiences means that the token is valid for the API server's audiences. */
-function holderIn(status: ReviewStatus, audiences: readonly string[], issuers: readonly string[]): Holder | undefined {
-  const { authenticated: isKnown, user: { username: name = '', uid = '', groups = [], extra } = {}, audiences: given = [] } = status
-  const meant = audiences.filter(one => (given.length === 0 ? issuers : given).includes(one))
-  if (isKnown !== true || meant.length === 0) return undefined
-  return { name, groups, ...(uid !== '' && { uid }), ...(extra !== undefined && { extra }), audiences: meant }
+function userFromStatus(status: ReviewStatus, audiences: readonly string[], issuers: readonly string[]): TokenUser | undefined {
+  const {
+    authenticated: isAuthenticated,
+    user: { username: name = '', uid = '', groups = [], extra } = {},
+    audiences: tokenAudiences = []
+  } = status
+  const matching = audiences.filter(audience => (tokenAudiences.length === 0 ? issuers : tokenAudiences).includes(audience))
+  if (isAuthenticated !== true || matching.length === 0) return undefined
+  return { name, groups, ...(uid !== '' && { uid }), ...(extra !== undefined && { extra }), audiences: matching }
 }

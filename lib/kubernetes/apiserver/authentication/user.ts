@@ -15,13 +15,13 @@ export const userInfoOf = ({ name, uid, groups, extra }: User): object => ({
   ...(extra === undefined ? {} : { extra })
 })
 
-export const authenticated = 'system:authenticated'
-export const unauthenticated = 'system:unauthenticated'
-export const anonymous: User = { name: 'system:anonymous', groups: [unauthenticated] }
+export const authenticatedGroup = 'system:authenticated'
+export const unauthenticatedGroup = 'system:unauthenticated'
+export const anonymous: User = { name: 'system:anonymous', groups: [unauthenticatedGroup] }
 export const mastersGroup = 'system:masters'
 export const nodesGroup = 'system:nodes'
 
 export const serviceAccount = (namespace: string, name: string): User => ({
   name: `system:serviceaccount:${namespace}:${name}`,
-  groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`, authenticated]
+  groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`, authenticatedGroup]
 })

@@ -12,13 +12,13 @@ import type { PodRelations } from './node/pod-relations.js'
 import type { RoleIndex } from './rbac/role-index.js'
 
 /** The ordered authorizers, and the indexes that they use. */
-export interface Authorizing {
+export interface AuthorizationContext {
   readonly authorizers: readonly Authorizer[]
   readonly roles: RoleIndex
   readonly relations: PodRelations
 }
 
-export interface Attributes {
+export interface AuthorizationAttributes {
   readonly verb: string
   readonly group: string
   readonly resource: string
@@ -33,24 +33,24 @@ export interface Attributes {
   readonly path?: string
 }
 
-const byName = /(?:^|,)metadata\.name==?([^,=/%]+)(?:,|$)/
+const nameSelectorPattern = /(?:^|,)metadata\.name==?([^,=/%]+)(?:,|$)/
 
 /**
  * Returns the attributes of a request. As upstream, a list or watch that selects a single name is authorized as a
  * request for that object.
  */
-export function attributesOf(method: string, { path, resource, query }: RequestTarget): Attributes {
-  if (resource === undefined) return { ...nothing, verb: method.toLowerCase(), path }
+export function attributesOf(method: string, { path, resource, query }: RequestTarget): AuthorizationAttributes {
+  if (resource === undefined) return { ...emptyAttributes, verb: method.toLowerCase(), path }
   if (resource.name !== '') return resource
   const selected = query.get('fieldSelector')
   const labels = query.get('labelSelector')
   if (selected === undefined && labels === undefined) return resource
-  return { ...resource, selector: selected, labels, name: byName.exec(selected ?? '')?.[1] ?? resource.name }
+  return { ...resource, selector: selected, labels, name: nameSelectorPattern.exec(selected ?? '')?.[1] ?? resource.name }
 }
 
-const nothing = { group: '', resource: '', subresource: '', namespace: '', name: '' }
+const emptyAttributes = { group: '', resource: '', subresource: '', namespace: '', name: '' }
 
-export interface Verdict {
+export interface AuthorizationVerdict {
   readonly decision: 'allow' | 'deny' | 'no opinion'
   /** The reason is included in the error for a denied request. */
   readonly reason?: string
@@ -59,76 +59,82 @@ export interface Verdict {
 export interface Authorizer {
   readonly name: string
   /** Returns a flow if it has to ask another server. */
-  decide(user: User, attributes: Attributes, authorization: Authorizing): Verdict | Flow<Verdict>
+  decide(
+    user: User,
+    attributes: AuthorizationAttributes,
+    authorization: AuthorizationContext
+  ): AuthorizationVerdict | Flow<AuthorizationVerdict>
   /** Lists everything that this authorizer allows the user, for `kubectl auth can-i --list`. */
-  rules?(user: User, namespace: string, authorization: Authorizing): Rules
+  rules?(user: User, namespace: string, authorization: AuthorizationContext): UserRules
 }
 
 /** A user's permissions, in the format of a SelfSubjectRulesReview's status. */
-export interface Rules {
+export interface UserRules {
   readonly resourceRules: readonly object[]
   readonly nonResourceRules: readonly object[]
   /** The reason why the list is incomplete, if it is. */
   readonly incomplete?: string
 }
 
-export interface RulesStatus extends Omit<Rules, 'incomplete'> {
+export interface RulesStatus extends Omit<UserRules, 'incomplete'> {
   readonly incomplete: boolean
   readonly evaluationError?: string
 }
 
-export const allowed: Verdict = { decision: 'allow' }
-export const noOpinion: Verdict = { decision: 'no opinion' }
+export const allowed: AuthorizationVerdict = { decision: 'allow' }
+export const noOpinion: AuthorizationVerdict = { decision: 'no opinion' }
 
 /**
- * Runs the authorizers from index `from` on. Returns a flow only if one has to wait. `silent` is the result if none has
- * an opinion, and carries the latest reason.
+ * Runs the authorizers from index `startIndex` on. Returns a flow only if one has to wait. `fallback` is the result if
+ * none has an opinion, and carries the latest reason.
  */
 export function verdictOf(
-  authorization: Authorizing,
+  authorization: AuthorizationContext,
   user: User,
-  attributes: Attributes,
-  from = 0,
-  silent = noOpinion
-): Verdict | Flow<Verdict> {
-  const verdict = authorization.authorizers[from]?.decide(user, attributes, authorization)
-  if (verdict === undefined) return silent
-  if ('next' in verdict) return verdictAfter(verdict, authorization, user, attributes, from, silent)
+  attributes: AuthorizationAttributes,
+  startIndex = 0,
+  fallback = noOpinion
+): AuthorizationVerdict | Flow<AuthorizationVerdict> {
+  const verdict = authorization.authorizers[startIndex]?.decide(user, attributes, authorization)
+  if (verdict === undefined) return fallback
+  if ('next' in verdict) return verdictAfter(verdict, authorization, user, attributes, startIndex, fallback)
   if (verdict.decision !== 'no opinion') return verdict
-  return verdictOf(authorization, user, attributes, from + 1, verdict.reason === undefined ? silent : verdict)
+  return verdictOf(authorization, user, attributes, startIndex + 1, verdict.reason === undefined ? fallback : verdict)
 }
 
 function* verdictAfter(
-  asking: Flow<Verdict>,
-  ...[authorization, user, attributes, from = 0, silent]: Parameters<typeof verdictOf>
-): Flow<Verdict> {
-  const verdict = yield* asking
+  pending: Flow<AuthorizationVerdict>,
+  ...[authorization, user, attributes, startIndex = 0, fallback]: Parameters<typeof verdictOf>
+): Flow<AuthorizationVerdict> {
+  const verdict = yield* pending
   if (verdict.decision !== 'no opinion') return verdict
-  return yield* awaited(verdictOf(authorization, user, attributes, from + 1, verdict.reason === undefined ? silent : verdict))
+  return yield* resolveVerdict(
+    verdictOf(authorization, user, attributes, startIndex + 1, verdict.reason === undefined ? fallback : verdict)
+  )
 }
 
-export function* awaited(verdict: Verdict | Flow<Verdict>): Flow<Verdict> {
+export function* resolveVerdict(verdict: AuthorizationVerdict | Flow<AuthorizationVerdict>): Flow<AuthorizationVerdict> {
   return 'next' in verdict ? yield* verdict : verdict
 }
 
-export const decide = (authorization: Authorizing, user: User, attributes: Attributes): Flow<Verdict> =>
-  awaited(verdictOf(authorization, user, attributes))
+export const decide = (authorization: AuthorizationContext, user: User, attributes: AuthorizationAttributes): Flow<AuthorizationVerdict> =>
+  resolveVerdict(verdictOf(authorization, user, attributes))
 
 /** Builds a Forbidden error that names the user and the denied action. */
-export const denialOf = (user: User, { subresource, ...denied }: Attributes, { reason }: Verdict): StatusError =>
+export const denialOf = (user: User, { subresource, ...denied }: AuthorizationAttributes, { reason }: AuthorizationVerdict): StatusError =>
   errors.denied({ ...denied, user: user.name, ...(subresource === '' ? {} : { subresource }) }, reason)
 
-export function* requireAllowed(authorization: Authorizing, user: User, attributes: Attributes): Flow<void> {
+export function* requireAllowed(authorization: AuthorizationContext, user: User, attributes: AuthorizationAttributes): Flow<void> {
   const verdict = yield* decide(authorization, user, attributes)
   if (verdict.decision !== 'allow') throw denialOf(user, attributes, verdict)
 }
 
-export function rulesFor(authorization: Authorizing, user: User, namespace: string): RulesStatus {
-  const known = authorization.authorizers.map(authorizer => authorizer.rules?.(user, namespace, authorization))
-  const reasons = known.flatMap(rules => rules?.incomplete ?? [])
+export function rulesFor(authorization: AuthorizationContext, user: User, namespace: string): RulesStatus {
+  const ruleSets = authorization.authorizers.map(authorizer => authorizer.rules?.(user, namespace, authorization))
+  const reasons = ruleSets.flatMap(rules => rules?.incomplete ?? [])
   return {
-    resourceRules: known.flatMap(rules => rules?.resourceRules ?? []),
-    nonResourceRules: known.flatMap(rules => rules?.nonResourceRules ?? []),
+    resourceRules: ruleSets.flatMap(rules => rules?.resourceRules ?? []),
+    nonResourceRules: ruleSets.flatMap(rules => rules?.nonResourceRules ?? []),
     incomplete: reasons.length > 0,
     ...(reasons.length === 0 ? {} : { evaluationError: reasons.join(', ') })
   }

@@ -36,14 +36,14 @@ const builtIn: Readonly<Record<BuiltInAuthorizer, Authorizer>> = {
 /** An authorizer that is consulted after `masters`. */
 export type AuthorizerSettings = { readonly type: BuiltInAuthorizer } | WebhookAuthorizerSettings
 
-interface Options {
+interface AuthorizerOptions {
   readonly allowsAll?: boolean | undefined
   readonly settings?: { readonly authorizers?: readonly AuthorizerSettings[] } | undefined
 }
 
-export function authorizersOf(ctx: ServerContext, { allowsAll = false, settings }: Options): readonly Authorizer[] {
-  const chosen = settings?.authorizers
-  if (chosen !== undefined)
-    return [masters, ...chosen.map(one => (one.type === 'Webhook' ? new WebhookAuthorizer(ctx, one) : builtIn[one.type]))]
+export function authorizersOf(ctx: ServerContext, { allowsAll = false, settings }: AuthorizerOptions): readonly Authorizer[] {
+  const configured = settings?.authorizers
+  if (configured !== undefined)
+    return [masters, ...configured.map(entry => (entry.type === 'Webhook' ? new WebhookAuthorizer(ctx, entry) : builtIn[entry.type]))]
   return [masters, nodeAuthorizer, rbacAuthorizer, ...(allowsAll ? [alwaysAllow] : [])]
 }

@@ -1,7 +1,7 @@
 // Parses the file of `--authorization-config`, which lists the authorizers in order (apiserver.config.k8s.io/v1).
 
-import { compileSettingExpression } from '../../cel/index.js'
-import { dns1123SubdomainFaults, Fields } from '../../object/index.js'
+import { compileAuthConfigExpression } from '../../cel/index.js'
+import { ConfigReader, dns1123SubdomainErrors } from '../../object/index.js'
 
 export interface AuthorizationWebhook {
   readonly type: 'Webhook'
@@ -23,7 +23,7 @@ export type BuiltInAuthorizer = (typeof builtIn)[number]
 /** `file` is the path of the webhook's kubeconfig. */
 export type ConfiguredAuthorizer = { readonly type: BuiltInAuthorizer } | (AuthorizationWebhook & { readonly file: string })
 
-export type ReadAuthorization =
+export type ParsedAuthorizationConfig =
   | { readonly ok: true; readonly authorizers: readonly ConfiguredAuthorizer[] }
   | { readonly ok: false; readonly faults: readonly string[] }
 
@@ -31,37 +31,37 @@ const timeoutMsMax = 30_000
 const conditionsMax = 64
 
 /** `value` is the parsed content of the file. */
-export function authorizationOf(value: unknown): ReadAuthorization {
-  const fields = new Fields(value)
+export function parseAuthorizationConfig(value: unknown): ParsedAuthorizationConfig {
+  const fields = new ConfigReader(value)
   const versions = ['v1', 'v1beta1', 'v1alpha1'].map(version => `apiserver.config.k8s.io/${version}`)
   if (!versions.includes(String(fields.raw('apiVersion')))) fields.fault('apiVersion', `must be ${versions[0]}`)
   if (fields.raw('kind') !== 'AuthorizationConfiguration') fields.fault('kind', 'must be AuthorizationConfiguration')
   const names = new Set<string>()
   const types = new Set<string>()
-  const authorizers = fields.maps('authorizers').flatMap(one => {
-    const name = one.text('name')
-    const type = one.text('type', ['Webhook', ...builtIn])
-    const [fault] = name === '' ? ['is missing'] : dns1123SubdomainFaults(name)
-    if (fault !== undefined || names.has(name)) one.fault('name', fault ?? `${name} is listed twice`)
-    if (type !== 'Webhook' && types.has(type)) one.fault('type', `${type} is listed twice`)
+  const authorizers = fields.maps('authorizers').flatMap(entry => {
+    const name = entry.text('name')
+    const type = entry.text('type', ['Webhook', ...builtIn])
+    const [nameError] = name === '' ? ['is missing'] : dns1123SubdomainErrors(name)
+    if (nameError !== undefined || names.has(name)) entry.fault('name', nameError ?? `${name} is listed twice`)
+    if (type !== 'Webhook' && types.has(type)) entry.fault('type', `${type} is listed twice`)
     names.add(name)
     types.add(type)
-    const webhook = one.raw('webhook')
+    const webhook = entry.raw('webhook')
     if ((type === 'Webhook') !== (webhook !== undefined))
-      one.fault('webhook', type === 'Webhook' ? 'required when type=Webhook' : 'may only be specified when type=Webhook')
-    const read = type === 'Webhook' ? webhookOf(one.map('webhook'), name) : { type: type as BuiltInAuthorizer }
-    one.end()
-    return type === '' ? [] : [read]
+      entry.fault('webhook', type === 'Webhook' ? 'required when type=Webhook' : 'may only be specified when type=Webhook')
+    const authorizer = type === 'Webhook' ? webhookOf(entry.map('webhook'), name) : { type: type as BuiltInAuthorizer }
+    entry.end()
+    return type === '' ? [] : [authorizer]
   })
   if (authorizers.length === 0) fields.fault('authorizers', 'at least one authorization mode must be defined')
   fields.end()
   return fields.faults.length === 0 ? { ok: true, authorizers } : { ok: false, faults: fields.faults }
 }
 
-function webhookOf(fields: Fields, name: string): AuthorizationWebhook & { readonly file: string } {
-  const positive = (field: string, most = Number.POSITIVE_INFINITY): number => {
+function webhookOf(fields: ConfigReader, name: string): AuthorizationWebhook & { readonly file: string } {
+  const positive = (field: string, max = Number.POSITIVE_INFINITY): number => {
     const ms = fields.duration(field) ?? 0
-    if (ms <= 0 || ms > most) fields.fault(field, most === timeoutMsMax ? 'must be > 0s and <= 30s' : 'must be > 0s')
+    if (ms <= 0 || ms > max) fields.fault(field, max === timeoutMsMax ? 'must be > 0s and <= 30s' : 'must be > 0s')
     return ms
   }
   const required = <T extends string>(field: string, choices: readonly T[]): T => {
@@ -69,9 +69,10 @@ function webhookOf(fields: Fields, name: string): AuthorizationWebhook & { reado
     return fields.text(field, choices) as T
   }
   const timeoutMs = positive('timeout', timeoutMsMax)
-  const kept = (field: string, isKept: string): number => (fields.flag(isKept, true) ? positive(field) : positive(field) * 0)
-  const allowedMs = kept('authorizedTTL', 'cacheAuthorizedRequests')
-  const deniedMs = kept('unauthorizedTTL', 'cacheUnauthorizedRequests')
+  const readCacheTtl = (field: string, enabledField: string): number =>
+    fields.flag(enabledField, true) ? positive(field) : positive(field) * 0
+  const allowedMs = readCacheTtl('authorizedTTL', 'cacheAuthorizedRequests')
+  const deniedMs = readCacheTtl('unauthorizedTTL', 'cacheUnauthorizedRequests')
   const version = required('subjectAccessReviewVersion', ['v1', 'v1beta1'])
   const onFailure = required('failurePolicy', ['NoOpinion', 'Deny'])
   const connection = fields.map('connectionInfo')
@@ -83,14 +84,14 @@ function webhookOf(fields: Fields, name: string): AuthorizationWebhook & { reado
   connection.end()
   const conditions = fields.maps('matchConditions').map(condition => {
     const expression = condition.text('expression')
-    const compiled = compileSettingExpression(expression, 'request', 'bool')
+    const compiled = compileAuthConfigExpression(expression, 'request', 'bool')
     if (typeof compiled === 'string') condition.fault('expression', expression === '' ? 'is missing' : compiled)
     condition.end()
     return expression
   })
   if (conditions.length > conditionsMax) fields.fault('matchConditions', `must have at most ${conditionsMax} items`)
-  const isReviewed = fields.text('matchConditionSubjectAccessReviewVersion', ['v1']) !== ''
-  if (conditions.length > 0 && !isReviewed)
+  const hasReviewVersion = fields.text('matchConditionSubjectAccessReviewVersion', ['v1']) !== ''
+  if (conditions.length > 0 && !hasReviewVersion)
     fields.fault('matchConditionSubjectAccessReviewVersion', 'required if match conditions are specified')
   fields.end()
   return { type: 'Webhook', name, version, timeoutMs, allowedMs, deniedMs, onFailure, conditions, file }

@@ -4,18 +4,18 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { type Service, type ServiceCIDR, serviceCIDRKind, serviceKind } from '../../kinds/index.js'
-import { firstServiceRange } from '../../names/index.js'
+import { defaultServiceCidrName } from '../../names/index.js'
 import { addressLabels, isAddressTaken, serviceReference } from '../admission/services/addresses.js'
-import type { Send } from '../context/loopback.js'
+import type { LoopbackClient } from '../context/loopback.js'
 import { entriesOf } from '../storage/lookup.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
-import { type BootstrapContext, firstRange, markRangeReady, rangesPath } from './bootstrap.js'
+import { type BootstrapContext, defaultServiceCidr, markRangeReady, serviceCidrsPath } from './bootstrap.js'
 
 /** Earlier releases stored one key per allocated address and port under these prefixes. */
-const formerPrefixes = ['/registry/ranges/serviceips/', '/registry/ranges/servicenodeports/']
+const legacyPrefixes = ['/registry/ranges/serviceips/', '/registry/ranges/servicenodeports/']
 
-export function* repairAddresses(context: BootstrapContext, send: Send): Flow<void> {
+export function* repairAddresses(context: BootstrapContext, send: LoopbackClient): Flow<void> {
   const { ctx, cache, store } = context
   yield* ask(ctx.self, freshTimeoutMs, 'fresh')
   for (const entry of entriesOf(context, serviceKind)) {
@@ -27,21 +27,21 @@ export function* repairAddresses(context: BootstrapContext, send: Send): Flow<vo
       yield* send('POST', '/apis/networking.k8s.io/v1/ipaddresses', object)
     }
   }
-  yield* renewRange(context, send)
-  if (![...cache.taken].some(key => formerPrefixes.some(prefix => key.startsWith(prefix)))) return
-  const former = formerPrefixes.map(key => ({ type: 'delete', key, end: prefixEnd(key) }) as const)
-  yield* store.txn({ compares: [], success: former, failure: [] }, ctx.nowMs + freshTimeoutMs, true)
+  yield* recreateDefaultRange(context, send)
+  if (![...cache.allocatedKeys].some(key => legacyPrefixes.some(prefix => key.startsWith(prefix)))) return
+  const deletions = legacyPrefixes.map(key => ({ type: 'delete', key, end: prefixEnd(key) }) as const)
+  yield* store.txn({ compares: [], success: deletions, failure: [] }, ctx.nowMs + freshTimeoutMs, true)
 }
 
 /** The ranges of a ServiceCIDR are immutable, so it is deleted and recreated. */
-function* renewRange(context: BootstrapContext, send: Send): Flow<void> {
+function* recreateDefaultRange(context: BootstrapContext, send: LoopbackClient): Flow<void> {
   const { serviceCidrs } = context
-  const known = entriesOf(context, serviceCIDRKind).find(entry => entry.object().metadata.name === firstServiceRange)
-  const range = known?.object() as ServiceCIDR | undefined
+  const stored = entriesOf(context, serviceCIDRKind).find(entry => entry.object().metadata.name === defaultServiceCidrName)
+  const range = stored?.object() as ServiceCIDR | undefined
   if (range === undefined || range.spec.cidrs?.join() === serviceCidrs.join()) return
   const { finalizers: _, resourceVersion: __, ...metadata } = range.metadata
-  yield* send('PUT', `${rangesPath}/${firstServiceRange}`, { ...range, metadata })
-  yield* send('DELETE', `${rangesPath}/${firstServiceRange}`, {})
-  yield* send('POST', rangesPath, firstRange(serviceCidrs, context.ctx.clusterMs, context.isPlain))
+  yield* send('PUT', `${serviceCidrsPath}/${defaultServiceCidrName}`, { ...range, metadata })
+  yield* send('DELETE', `${serviceCidrsPath}/${defaultServiceCidrName}`, {})
+  yield* send('POST', serviceCidrsPath, defaultServiceCidr(serviceCidrs, context.ctx.clusterMs, context.isPlain))
   yield* markRangeReady(context, send, context.ctx.clusterMs)
 }

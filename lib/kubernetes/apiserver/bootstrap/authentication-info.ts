@@ -1,8 +1,8 @@
 // Builds the ConfigMap that aggregated API servers read at startup to authenticate their clients (apiserver,
 // pkg/controlplane/controller/clusterauthenticationtrust).
 
-import type { ProxySettings } from '../authentication/request-header.js'
-import type { KubeletClient } from '../remote/call.js'
+import type { RequestHeaderSettings } from '../authentication/request-header.js'
+import type { KubeletClientCredentials } from '../remote/call.js'
 
 const name = 'extension-apiserver-authentication'
 export const authenticationInfoPath = `/api/v1/namespaces/kube-system/configmaps/${name}`
@@ -10,8 +10,8 @@ export const authenticationInfoPath = `/api/v1/namespaces/kube-system/configmaps
 /** The CAs and front proxies that this server trusts. */
 export interface ClientTrust {
   readonly clientCaPem: string | undefined
-  readonly frontProxy: KubeletClient | undefined
-  readonly proxies: ProxySettings | undefined
+  readonly frontProxy: KubeletClientCredentials | undefined
+  readonly proxies: RequestHeaderSettings | undefined
 }
 
 /**

@@ -5,17 +5,17 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { type ServiceCIDR, serviceCIDRKind, standardStorageClass, systemPriorityClasses } from '../../kinds/index.js'
-import { firstServiceRange, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
+import { defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
 import { formatTime } from '../../object/index.js'
 import { addressAt, parseCidr } from '../admission/services/cidr.js'
 import type { NameServer } from '../context/context.js'
-import type { Send } from '../context/loopback.js'
+import type { LoopbackClient } from '../context/loopback.js'
 import { cachedEntry } from '../storage/lookup.js'
 import type { Storage } from '../storage/storage.js'
 import type { ClientTrust } from './authentication-info.js'
 import { ensureClusterDns } from './cluster-dns.js'
-import { ensure } from './ensure.js'
-import { ownEndpoints } from './own-endpoints.js'
+import { writeWithRetry } from './ensure.js'
+import { kubernetesEndpoints } from './own-endpoints.js'
 
 export interface BootstrapContext extends Storage {
   readonly serviceCidrs: readonly string[]
@@ -29,7 +29,7 @@ export interface BootstrapContext extends Storage {
 export const systemNamespaces = ['default', 'kube-node-lease', 'kube-public', 'kube-system']
 
 /** The properties of the cluster that the initial objects depend on. */
-export interface Surroundings {
+export interface BootstrapEnvironment {
   readonly nowMs: number // The time on the cluster's clock.
   /** The address at which this server is reached. */
   readonly endpoint: { readonly address: string; readonly port: number }
@@ -46,28 +46,28 @@ export interface Surroundings {
   readonly runtimeClasses?: readonly string[] | undefined
 }
 
-export function* bootstrap(context: BootstrapContext, send: Send, around: Surroundings): Flow<void> {
+export function* bootstrap(context: BootstrapContext, send: LoopbackClient, environment: BootstrapEnvironment): Flow<void> {
   const { serviceCidrs, isPlain, isShared } = context
   const [serviceCidr = ''] = serviceCidrs
-  const { nowMs, endpoint, advertised = endpoint.address, rootCaPem, nameServer, hasNodes, member } = around
+  const { nowMs, endpoint, advertised = endpoint.address, rootCaPem, nameServer, hasNodes, member } = environment
   for (const name of systemNamespaces)
-    yield* ensure(send, 'POST', '/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+    yield* writeWithRetry(send, 'POST', '/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
   for (const priority of systemPriorityClasses) {
     const object = { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', ...priority }
-    yield* ensure(send, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', object)
+    yield* writeWithRetry(send, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', object)
   }
   const standard = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', ...standardStorageClass }
-  if (hasNodes) yield* ensure(send, 'POST', '/apis/storage.k8s.io/v1/storageclasses', standard)
-  for (const handler of around.runtimeClasses ?? []) {
+  if (hasNodes) yield* writeWithRetry(send, 'POST', '/apis/storage.k8s.io/v1/storageclasses', standard)
+  for (const handler of environment.runtimeClasses ?? []) {
     const object = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: handler }, handler }
-    yield* ensure(send, 'POST', '/apis/node.k8s.io/v1/runtimeclasses', object)
+    yield* writeWithRetry(send, 'POST', '/apis/node.k8s.io/v1/runtimeclasses', object)
   }
-  yield* ensure(send, 'POST', rangesPath, firstRange(serviceCidrs, nowMs, isPlain))
-  const range = cachedEntry(context, serviceCIDRKind, firstServiceRange)?.object() as ServiceCIDR | undefined
+  yield* writeWithRetry(send, 'POST', serviceCidrsPath, defaultServiceCidr(serviceCidrs, nowMs, isPlain))
+  const range = cachedEntry(context, serviceCIDRKind, defaultServiceCidrName)?.object() as ServiceCIDR | undefined
   if (range?.status?.conditions === undefined) yield* markRangeReady(context, send, nowMs)
   const labels = { component: 'apiserver', provider: 'kubernetes' }
   const clusterIP = addressAt(parseCidr(serviceCidr), 1)
-  yield* ensure(send, 'POST', '/api/v1/namespaces/default/services', {
+  yield* writeWithRetry(send, 'POST', '/api/v1/namespaces/default/services', {
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name: 'kubernetes', labels },
@@ -81,19 +81,20 @@ export function* bootstrap(context: BootstrapContext, send: Send, around: Surrou
   })
   // Use apply, because the address may have changed since the last start. Without leases, the apiserver that started
   // last is the only endpoint.
-  if (!isShared) for (const { path, object } of ownEndpoints([advertised], endpoint.port)) yield* ensure(send, 'PATCH', path, object)
+  if (!isShared)
+    for (const { path, object } of kubernetesEndpoints([advertised], endpoint.port)) yield* writeWithRetry(send, 'PATCH', path, object)
   if (nameServer !== undefined) yield* ensureClusterDns(send, serviceCidr)
   // If several kabuki processes form one cluster, only the first publishes its address in cluster-info.
   if (rootCaPem === undefined || (member === undefined ? !hasNodes : member > 0)) return
-  if (member === undefined) return yield* ensure(send, 'PATCH', `${clusterInfoPath}&force=true`, clusterInfo(endpoint, rootCaPem))
+  if (member === undefined) return yield* writeWithRetry(send, 'PATCH', `${clusterInfoPath}&force=true`, clusterInfo(endpoint, rootCaPem))
   // Do not force the apply, because an administrator may have entered a load balancer's address.
-  yield* ensure(send, 'PATCH', clusterInfoPath, clusterInfo({ ...endpoint, address: advertised }, rootCaPem))
+  yield* writeWithRetry(send, 'PATCH', clusterInfoPath, clusterInfo({ ...endpoint, address: advertised }, rootCaPem))
 }
 
 const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info?fieldManager=kube-apiserver'
 
 /** Builds the cluster-info ConfigMap as kubeadm does. It tells clients with a bootstrap token how to reach the cluster. */
-function clusterInfo({ address, port }: Surroundings['endpoint'], rootCaPem: string): object {
+function clusterInfo({ address, port }: BootstrapEnvironment['endpoint'], rootCaPem: string): object {
   const kubeconfig = [
     'apiVersion: v1',
     'clusters:',
@@ -111,22 +112,22 @@ function clusterInfo({ address, port }: Surroundings['endpoint'], rootCaPem: str
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { kubeconfig: kubeconfig.join('\n') } }
 }
 
-export const rangesPath = '/apis/networking.k8s.io/v1/servicecidrs'
+export const serviceCidrsPath = '/apis/networking.k8s.io/v1/servicecidrs'
 
 /** Writes the default ServiceCIDR's status separately, in versions that drop the status on creation. */
-export function* markRangeReady({ gates, serviceCidrs, isPlain }: BootstrapContext, send: Send, nowMs: number): Flow<void> {
+export function* markRangeReady({ gates, serviceCidrs, isPlain }: BootstrapContext, send: LoopbackClient, nowMs: number): Flow<void> {
   if (gates.has('ServiceCIDRStatusFieldWiping'))
-    yield* send('PUT', `${rangesPath}/${firstServiceRange}/status`, firstRange(serviceCidrs, nowMs, isPlain))
+    yield* send('PUT', `${serviceCidrsPath}/${defaultServiceCidrName}/status`, defaultServiceCidr(serviceCidrs, nowMs, isPlain))
 }
 
 /**
  * Builds the default ServiceCIDR in its reconciled state, so that its controller need not start. A standalone server
  * has no controller, so it omits the finalizer.
  */
-export const firstRange = (cidrs: readonly string[], nowMs: number, isPlain = false): object => ({
+export const defaultServiceCidr = (cidrs: readonly string[], nowMs: number, isPlain = false): object => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'ServiceCIDR',
-  metadata: { name: firstServiceRange, ...(!isPlain && { finalizers: [serviceRangeFinalizer] }) },
+  metadata: { name: defaultServiceCidrName, ...(!isPlain && { finalizers: [serviceRangeFinalizer] }) },
   spec: { cidrs },
   status: {
     conditions: [

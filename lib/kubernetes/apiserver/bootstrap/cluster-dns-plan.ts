@@ -10,7 +10,7 @@ import type { EndpointSlice, Endpoints, Service } from '../../kinds/index.js'
 import { dnsReplacedAnnotation, dnsSliceManager } from '../../names/index.js'
 import type { ApiObject } from '../../object/index.js'
 import type { NameServer } from '../context/context.js'
-import type { Send } from '../context/loopback.js'
+import type { LoopbackClient } from '../context/loopback.js'
 
 export interface DnsObjects {
   readonly service: Service | undefined
@@ -18,7 +18,7 @@ export interface DnsObjects {
   readonly slices: readonly EndpointSlice[]
 }
 
-export type DnsWrite = Parameters<Send>
+export type DnsWrite = Parameters<LoopbackClient>
 
 const manager = 'kube-apiserver'
 const managedByLabel = 'endpointslice.kubernetes.io/managed-by'
@@ -87,14 +87,14 @@ function ownSliceWrites(slices: readonly EndpointSlice[], { address, member, adv
 }
 
 /**
- * A process that has died cannot mark its DNS server as not ready, so the others do. `living` holds the advertised
- * addresses of the API servers that have a lease.
+ * A process that has died cannot mark its DNS server as not ready, so the others do. `liveAddresses` holds the
+ * advertised addresses of the API servers that have a lease.
  */
-export const planDnsReadiness = (slices: readonly EndpointSlice[], living: readonly string[]): DnsWrite[] =>
+export const planDnsReadiness = (slices: readonly EndpointSlice[], liveAddresses: readonly string[]): DnsWrite[] =>
   slices.filter(isBuiltIn).flatMap(slice => {
     const machine = slice.metadata.annotations?.[machineAnnotation]
     if (machine === undefined) return []
-    const ready = living.includes(machine)
+    const ready = liveAddresses.includes(machine)
     const endpoints = slice.endpoints ?? []
     if (endpoints.every(({ conditions }) => conditions?.ready === ready)) return []
     return [update(slicesPath, { ...slice, endpoints: endpoints.map(endpoint => ({ ...endpoint, conditions: { ready } })) })]

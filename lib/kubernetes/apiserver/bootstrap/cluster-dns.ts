@@ -17,22 +17,22 @@ import { isAddressTaken } from '../admission/services/addresses.js'
 import { addressAt, parseCidr } from '../admission/services/cidr.js'
 import { rule } from '../authorization/rbac/role-rows.js'
 import type { NameServer } from '../context/context.js'
-import type { Send } from '../context/loopback.js'
-import { cachedEntry, entriesOf, oncePerEntry } from '../storage/lookup.js'
+import type { LoopbackClient } from '../context/loopback.js'
+import { cachedEntry, entriesOf, memoizePerEntry } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import { type DnsObjects, dnsPorts, dnsServicesPath, planClusterDns, planDnsReadiness } from './cluster-dns-plan.js'
-import { ensure } from './ensure.js'
+import { writeWithRetry } from './ensure.js'
 
 const namespace = 'kube-system'
 const name = 'kube-dns'
 const pauseMsMin = 100
 const pauseMsMax = 10_000
-const objectOf = oncePerEntry(entry => entry.object())
+const objectOf = memoizePerEntry(entry => entry.object())
 
-export function* ensureClusterDns(send: Send, serviceCidr: string): Flow<void> {
+export function* ensureClusterDns(send: LoopbackClient, serviceCidr: string): Flow<void> {
   const clusterIP = addressAt(parseCidr(serviceCidr), clusterDnsIndex)
-  yield* ensure(send, 'POST', dnsServicesPath, {
+  yield* writeWithRetry(send, 'POST', dnsServicesPath, {
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name, labels: { 'k8s-app': name, 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' } },
@@ -40,8 +40,8 @@ export function* ensureClusterDns(send: Send, serviceCidr: string): Flow<void> {
   })
   const head = { apiVersion: `${rbacGroup}/v1`, metadata: { name: dnsUser } }
   const rules = [rule('list watch', 'core', 'services'), rule('list watch', 'discovery.k8s.io', 'endpointslices')]
-  yield* ensure(send, 'POST', `/apis/${head.apiVersion}/clusterroles`, { ...head, kind: 'ClusterRole', rules })
-  yield* ensure(send, 'POST', `/apis/${head.apiVersion}/clusterrolebindings`, {
+  yield* writeWithRetry(send, 'POST', `/apis/${head.apiVersion}/clusterroles`, { ...head, kind: 'ClusterRole', rules })
+  yield* writeWithRetry(send, 'POST', `/apis/${head.apiVersion}/clusterrolebindings`, {
     ...head,
     kind: 'ClusterRoleBinding',
     roleRef: { apiGroup: rbacGroup, kind: 'ClusterRole', name: dnsUser },
@@ -53,18 +53,22 @@ export function* ensureClusterDns(send: Send, serviceCidr: string): Flow<void> {
  * Recreates the Service if the Service range has changed. Kubelets then expect DNS at another address, and a cluster IP
  * is immutable.
  */
-export function* moveClusterDns(reader: CacheReader, send: Send, serviceCidr: string): Flow<void> {
+export function* moveClusterDns(reader: CacheReader, send: LoopbackClient, serviceCidr: string): Flow<void> {
   const { service } = dnsObjects(reader)
   const clusterIP = addressAt(parseCidr(serviceCidr), clusterDnsIndex)
   if (service === undefined || service.spec.clusterIP === clusterIP || isAddressTaken(reader, clusterIP)) return
   const { uid, resourceVersion: _, ...metadata } = service.metadata
   yield* send('DELETE', `${dnsServicesPath}/${name}`, { preconditions: { uid } })
   yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
-  yield* ensure(send, 'POST', dnsServicesPath, { ...service, metadata, spec: { ...service.spec, clusterIP, clusterIPs: [clusterIP] } })
+  yield* writeWithRetry(send, 'POST', dnsServicesPath, {
+    ...service,
+    metadata,
+    spec: { ...service.spec, clusterIP, clusterIPs: [clusterIP] }
+  })
 }
 
 /** Returns after the first round of writes, and continues in the background. */
-export function* keepDnsEndpoints(reader: CacheReader, send: Send, server: NameServer): Flow<void> {
+export function* maintainDnsEndpoints(reader: CacheReader, send: LoopbackClient, server: NameServer): Flow<void> {
   const { ctx, cache } = reader
   const plan = () => planClusterDns(dnsObjects(reader), server)
   let isBusy = false
@@ -76,18 +80,18 @@ export function* keepDnsEndpoints(reader: CacheReader, send: Send, server: NameS
     }
     isBusy = false
   }
-  const changed = (): void => {
+  const onChange = (): void => {
     if (isBusy || plan().length === 0) return
     isBusy = true
     ctx.run(reconcile())
   }
   for (const write of plan()) yield* send(...write)
-  for (const kind of [serviceKind, endpointSliceKind]) cache.follow(kind as unknown as Kind, changed)
-  changed()
+  for (const kind of [serviceKind, endpointSliceKind]) cache.subscribe(kind as unknown as Kind, onChange)
+  onChange()
 }
 
-export function* updateDnsReadiness(reader: CacheReader, send: Send, living: readonly string[]): Flow<void> {
-  for (const write of planDnsReadiness(dnsObjects(reader).slices, living)) yield* send(...write)
+export function* updateDnsReadiness(reader: CacheReader, send: LoopbackClient, liveAddresses: readonly string[]): Flow<void> {
+  for (const write of planDnsReadiness(dnsObjects(reader).slices, liveAddresses)) yield* send(...write)
 }
 
 function dnsObjects(reader: CacheReader): DnsObjects {

@@ -7,15 +7,15 @@
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { apiServiceKind, flowSchemaKind, priorityLevelConfigurationKind } from '../../kinds/index.js'
 import { formatTime } from '../../object/index.js'
-import { hasLocalService, localService, managed, whileServed } from '../aggregation/local-api-services.js'
-import type { Send } from '../context/loopback.js'
-import { flowSchemas, priorityLevels } from '../flowcontrol/default-configuration.js'
+import { autoManagedLabel, hasLocalService, localService, manageContinuously } from '../aggregation/local-api-services.js'
+import type { LoopbackClient } from '../context/loopback.js'
+import { defaultFlowSchemas, defaultPriorityLevels } from '../flowcontrol/default-configuration.js'
 import { cachedEntry, entriesOf } from '../storage/lookup.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import { virtualResources } from '../virtual/virtual-resources.js'
 import { authenticationInfo, authenticationInfoPath } from './authentication-info.js'
 import type { BootstrapContext } from './bootstrap.js'
-import { createAll, type Default, defaultsOf } from './first-write.js'
+import { createAll, type DefaultObject, defaultsOf } from './first-write.js'
 
 const servicesPath = '/apis/apiregistration.k8s.io/v1/apiservices'
 const retryMs = 500
@@ -23,30 +23,30 @@ const triesMax = 60
 
 export class DefaultObjects {
   readonly #context: BootstrapContext
-  readonly #send: Send
-  #isBegun = false
+  readonly #send: LoopbackClient
+  #hasStarted = false
   #isBusy = false
   #isStale = false
 
-  constructor(context: BootstrapContext, send: Send) {
+  constructor(context: BootstrapContext, send: LoopbackClient) {
     this.#context = context
     this.#send = send
-    context.catalogue.follow(() => this.#changed())
+    context.catalogue.subscribe(() => this.#onKindsChanged())
   }
 
   *write(): Flow<void> {
     const now = formatTime(this.#context.ctx.clusterMs)
-    const ofFlow = [
-      ...defaultsOf(this.#context, priorityLevelConfigurationKind, priorityLevels),
-      ...defaultsOf(this.#context, flowSchemaKind, flowSchemas(now))
+    const flowControlObjects = [
+      ...defaultsOf(this.#context, priorityLevelConfigurationKind, defaultPriorityLevels),
+      ...defaultsOf(this.#context, flowSchemaKind, defaultFlowSchemas(now))
     ]
-    const services = [...this.#served(false)].map(([, [group, version]]) => localService(group, version, false, now))
-    for (const all of [ofFlow, defaultsOf(this.#context, apiServiceKind, services)]) {
+    const services = [...this.#servedVersions(false)].map(([, [group, version]]) => localService(group, version, false, now))
+    for (const all of [flowControlObjects, defaultsOf(this.#context, apiServiceKind, services)]) {
       if (all.length > 0 && !(yield* createAll(this.#context, all))) yield* this.#createEach(all)
     }
     if (this.#context.trust.clientCaPem) yield* this.#applyAuthentication()
-    this.#isBegun = true
-    yield* this.#follow()
+    this.#hasStarted = true
+    yield* this.#reconcileWithRetries()
   }
 
   /** This runs at every startup, because the CAs may have changed. */
@@ -58,38 +58,38 @@ export class DefaultObjects {
     }
   }
 
-  *#createEach(all: readonly Default[]): Flow<void> {
-    let left = all
-    for (let tries = 1; left.length > 0 && tries <= triesMax; tries++) {
+  *#createEach(all: readonly DefaultObject[]): Flow<void> {
+    let remaining = all
+    for (let tries = 1; remaining.length > 0 && tries <= triesMax; tries++) {
       if (tries > 1) yield* sleep('real', retryMs)
-      const failed: Default[] = []
-      for (const one of left) if (!(yield* this.#create(one))) failed.push(one)
-      left = failed
+      const failed: DefaultObject[] = []
+      for (const item of remaining) if (!(yield* this.#create(item))) failed.push(item)
+      remaining = failed
     }
   }
 
   /** Returns false if the store does not respond. */
-  *#create({ resource: { kind, stored }, object }: Default): Flow<boolean> {
+  *#create({ resource: { kind, stored }, object }: DefaultObject): Flow<boolean> {
     if (cachedEntry(this.#context, stored, object.metadata.name ?? '') !== undefined) return true
     return (yield* this.#send('POST', `/apis/${kind.group}/${kind.version}/${kind.plural}`, object)) < 500
   }
 
   /** Returns the served group versions by APIService name. `custom` selects those of CRDs instead of the built-in ones. */
-  #served(custom: boolean): Map<string, readonly [group: string, version: string]> {
+  #servedVersions(custom: boolean): Map<string, readonly [group: string, version: string]> {
     const kinds = this.#context.catalogue.all.filter(({ kind }) => (kind.schema !== undefined) === custom).map(({ kind }) => kind)
     const all = custom ? kinds : [...kinds, ...virtualResources].filter(({ group }) => hasLocalService(group))
-    const named = all.filter(({ group }) => group !== apiServiceKind.group)
-    return new Map(named.map(({ group, version }) => [`${version}.${group}`, [group, version]]))
+    const registered = all.filter(({ group }) => group !== apiServiceKind.group)
+    return new Map(registered.map(({ group, version }) => [`${version}.${group}`, [group, version]]))
   }
 
   // The methods below keep the APIServices in sync with the CRDs.
 
-  #changed(): void {
+  #onKindsChanged(): void {
     this.#isStale = true
-    if (this.#isBegun && !this.#isBusy) this.#context.ctx.run(this.#follow())
+    if (this.#hasStarted && !this.#isBusy) this.#context.ctx.run(this.#reconcileWithRetries())
   }
 
-  *#follow(): Flow<void> {
+  *#reconcileWithRetries(): Flow<void> {
     this.#isBusy = true
     try {
       for (let tries = 1; this.#isStale && tries <= triesMax; tries++) {
@@ -107,14 +107,14 @@ export class DefaultObjects {
   *#reconcile(): Flow<boolean> {
     const { ctx } = this.#context
     if (!(yield* ask(ctx.self, freshTimeoutMs, 'fresh')).ok) return false
-    const wanted = this.#served(true)
+    const desired = this.#servedVersions(true)
     const stored = entriesOf(this.#context, apiServiceKind).map(entry => entry.object().metadata)
-    const known = new Set(stored.map(({ name = '' }) => name))
-    const gone = stored.filter(({ name = '', labels }) => labels?.[managed] === whileServed && !wanted.has(name))
+    const existing = new Set(stored.map(({ name = '' }) => name))
+    const obsolete = stored.filter(({ name = '', labels }) => labels?.[autoManagedLabel] === manageContinuously && !desired.has(name))
     let isDone = true
-    for (const { name } of gone) isDone = (yield* this.#send('DELETE', `${servicesPath}/${name}`, {})) < 500 && isDone
-    for (const [name, [group, version]] of wanted) {
-      if (known.has(name)) continue
+    for (const { name } of obsolete) isDone = (yield* this.#send('DELETE', `${servicesPath}/${name}`, {})) < 500 && isDone
+    for (const [name, [group, version]] of desired) {
+      if (existing.has(name)) continue
       const service = localService(group, version, true, formatTime(ctx.clusterMs))
       isDone = (yield* this.#send('POST', servicesPath, service)) < 500 && isDone
     }

@@ -1,12 +1,12 @@
 // Retries one of the server's own writes until the store responds.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import type { Send } from '../context/loopback.js'
+import type { LoopbackClient } from '../context/loopback.js'
 
 const retryMs = 200
 const triesMax = 150 // This allows for a store outage of 30 seconds. The next apiserver to start tries again.
 
-export function* ensure(send: Send, method: 'POST' | 'PATCH', path: string, object: object): Flow<void> {
+export function* writeWithRetry(send: LoopbackClient, method: 'POST' | 'PATCH', path: string, object: object): Flow<void> {
   for (let tries = 0; tries < triesMax; tries++) {
     const status = yield* send(method, path, object)
     if (status < 500 && status !== 404) return // The write succeeded, the object already exists, or the rejection is permanent.

@@ -10,28 +10,28 @@ import type { Storage } from '../storage/storage.js'
 
 const writeTimeoutMs = 5_000
 
-export interface Default {
+export interface DefaultObject {
   readonly resource: Resource
   /** The object to store, without per-cluster fields such as the uid and the creation time. */
   readonly object: ApiObject
 }
 
 /** Returns an empty list if the kind is not served. */
-export function defaultsOf({ catalogue }: Storage, kind: Kind, objects: readonly ApiObject[]): Default[] {
+export function defaultsOf({ catalogue }: Storage, kind: Kind, objects: readonly ApiObject[]): DefaultObject[] {
   const resource = catalogue.get(kind.group, kind.version, kind.plural)
   return resource === undefined ? [] : objects.map(object => ({ resource, object }))
 }
 
 /** Returns false if any of the objects already exists, or if the outcome is unknown. */
-export function* createAll({ ctx, cache, store }: Storage, all: readonly Default[]): Flow<boolean> {
+export function* createAll({ ctx, cache, store }: Storage, all: readonly DefaultObject[]): Flow<boolean> {
   const compares: StoreCompare[] = []
   const success: StoreOp[] = []
   const creationTimestamp = formatTime(ctx.clusterMs)
   for (const { resource, object } of all) {
     const { name = '', namespace = '' } = object.metadata
     const key = keyOf(resource, namespace, name)
-    const counted = resource.kind.generationChanged === undefined ? {} : { generation: 1 }
-    const metadata = { ...object.metadata, uid: makeUid(ctx), ...counted, creationTimestamp }
+    const generation = resource.kind.generationChanged === undefined ? {} : { generation: 1 }
+    const metadata = { ...object.metadata, uid: makeUid(ctx), ...generation, creationTimestamp }
     compares.push({ key, target: 'create', result: 'equal', operand: 0 })
     success.push({ type: 'put', key, value: cache.cacherOf(resource.stored).format.encode(resource.withZeros({ ...object, metadata })) })
   }

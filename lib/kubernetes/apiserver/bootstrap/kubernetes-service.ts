@@ -5,16 +5,16 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type Kind, serviceKind } from '../../kinds/index.js'
 import type { CacheReader } from '../storage/storage.js'
 
-/** `make` creates any missing objects. It runs immediately, and again whenever the Service is deleted. */
-export function* keepOwnService({ cache, ctx }: CacheReader, make: () => Flow<void>): Flow<void> {
-  yield* make()
+/** `create` creates any missing objects. It runs immediately, and again whenever the Service is deleted. */
+export function* maintainKubernetesService({ cache, ctx }: CacheReader, create: () => Flow<void>): Flow<void> {
+  yield* create()
   let isBusy = false
-  const remake = function* (): Flow<void> {
+  const recreate = function* (): Flow<void> {
     isBusy = true
-    yield* make()
+    yield* create()
     isBusy = false
   }
-  cache.follow(serviceKind as unknown as Kind, cacher => {
-    if (!isBusy && cacher.get(`${cacher.prefix}default/kubernetes`) === undefined) ctx.run(remake())
+  cache.subscribe(serviceKind as unknown as Kind, cacher => {
+    if (!isBusy && cacher.get(`${cacher.prefix}default/kubernetes`) === undefined) ctx.run(recreate())
   })
 }

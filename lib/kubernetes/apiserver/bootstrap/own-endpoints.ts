@@ -4,20 +4,20 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { familyOf } from '../../../runtime/std/index.js'
 import { endpointSliceKind, endpointsKind, type Kind } from '../../kinds/index.js'
 import { type ApiObject, semanticEqual } from '../../object/index.js'
-import type { Send } from '../context/loopback.js'
+import type { LoopbackClient } from '../context/loopback.js'
 import { cachedEntry } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
 
 const name = 'kubernetes'
-const applied = `${name}?fieldManager=kube-apiserver&force=true`
+const applySuffix = `${name}?fieldManager=kube-apiserver&force=true`
 
 /** Returns both objects, each with the path to apply it to. `addresses` must not be empty. */
-export function ownEndpoints(addresses: readonly string[], port: number) {
+export function kubernetesEndpoints(addresses: readonly string[], port: number) {
   const ports = [{ name: 'https', port, protocol: 'TCP' }]
   return [
     {
       kind: endpointSliceKind as unknown as Kind,
-      path: `/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/${applied}`,
+      path: `/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/${applySuffix}`,
       object: {
         apiVersion: 'discovery.k8s.io/v1',
         kind: 'EndpointSlice',
@@ -29,7 +29,7 @@ export function ownEndpoints(addresses: readonly string[], port: number) {
     },
     {
       kind: endpointsKind as unknown as Kind,
-      path: `/api/v1/namespaces/default/endpoints/${applied}`,
+      path: `/api/v1/namespaces/default/endpoints/${applySuffix}`,
       object: {
         apiVersion: 'v1',
         kind: 'Endpoints',
@@ -41,10 +41,10 @@ export function ownEndpoints(addresses: readonly string[], port: number) {
 }
 
 /** Writes the objects that differ from the cache. It does not retry, because it is called periodically. */
-export function* reconcileEndpoints(reader: CacheReader, send: Send, addresses: readonly string[], port: number): Flow<void> {
-  for (const { kind, path, object } of ownEndpoints(addresses, port)) {
+export function* reconcileEndpoints(reader: CacheReader, send: LoopbackClient, addresses: readonly string[], port: number): Flow<void> {
+  for (const { kind, path, object } of kubernetesEndpoints(addresses, port)) {
     const stored = cachedEntry(reader, kind, name, 'default')?.object() as (ApiObject & Record<string, unknown>) | undefined
-    const { metadata: _, apiVersion: __, kind: ___, ...wanted } = object
-    if (!Object.entries(wanted).every(([field, value]) => semanticEqual(stored?.[field], value))) yield* send('PATCH', path, object)
+    const { metadata: _, apiVersion: __, kind: ___, ...desired } = object
+    if (!Object.entries(desired).every(([field, value]) => semanticEqual(stored?.[field], value))) yield* send('PATCH', path, object)
   }
 }

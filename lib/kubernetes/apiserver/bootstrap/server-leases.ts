@@ -8,13 +8,13 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
-import type { Send } from '../context/loopback.js'
+import type { LoopbackClient } from '../context/loopback.js'
 import type { Storage } from '../storage/storage.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
 import { updateDnsReadiness } from './cluster-dns.js'
 import { reconcileEndpoints } from './own-endpoints.js'
 
-interface Place {
+interface ServerEndpoint {
   readonly address: string
   readonly port: number
 }
@@ -30,43 +30,46 @@ const renewTimeoutMs = 3_000
 
 export class ServerLeases {
   readonly #storage: Storage
-  readonly #send: Send
-  readonly #own: Place
+  readonly #send: LoopbackClient
+  readonly #endpoint: ServerEndpoint
   readonly #key: string
   /** The revision of each key, and the real time at which we first saw that revision. */
   #seen = new Map<string, { readonly revision: number; readonly sinceMs: number }>()
 
-  constructor(storage: Storage, send: Send, own: Place) {
+  constructor(storage: Storage, send: LoopbackClient, endpoint: ServerEndpoint) {
     this.#storage = storage
     this.#send = send
-    this.#own = own
-    this.#key = prefix + joinHostPort(own.address, own.port)
+    this.#endpoint = endpoint
+    this.#key = prefix + joinHostPort(endpoint.address, endpoint.port)
   }
 
-  /** Call this after a first `renew`. `lapsed` is called whenever this server's lease has gone a whole duration without a renewal. */
-  *keep(lapsed: () => void): Flow<void> {
+  /**
+   * Call this after a first `renew`. `onExpired` is called whenever this server's lease has gone a whole duration
+   * without a renewal.
+   */
+  *renewPeriodically(onExpired: () => void): Flow<void> {
     const { ctx } = this.#storage
     for (let sinceMs = ctx.nowMs; ; ) {
       yield* sleep('real', renewEveryMs)
       const isRenewed = yield* this.renew()
       if (!isRenewed && ctx.nowMs - sinceMs < leaseDurationMs) continue
-      if (!isRenewed) lapsed()
+      if (!isRenewed) onExpired()
       sinceMs = ctx.nowMs
     }
   }
 
   /** Returns false if the store does not respond. */
   renew(): Flow<boolean> {
-    return this.#round({ type: 'put', key: this.#key, value: new TextEncoder().encode(JSON.stringify(this.#own)) })
+    return this.#updateAndReconcile({ type: 'put', key: this.#key, value: new TextEncoder().encode(JSON.stringify(this.#endpoint)) })
   }
 
   /** Deletes this server's lease. As upstream, the last server stays in the Endpoints. */
   release(): Flow<boolean> {
-    return this.#round({ type: 'delete', key: this.#key })
+    return this.#updateAndReconcile({ type: 'delete', key: this.#key })
   }
 
   /** Writes this server's lease, reads all leases, and updates the Endpoints to match. */
-  *#round(change: StoreOp): Flow<boolean> {
+  *#updateAndReconcile(change: StoreOp): Flow<boolean> {
     const { ctx, store, ages } = this.#storage
     const success: StoreOp[] = [change, { type: 'range', key: prefix, end: prefixEnd(prefix) }]
     const { outcome } = yield* store.txn({ compares: [], success, failure: [], mayUseReserve: true }, ctx.nowMs + renewTimeoutMs, true)
@@ -75,34 +78,34 @@ export class ServerLeases {
       this.#seen.clear()
       return false
     }
-    ages?.saw(outcome.value.revision, ctx.clusterMs)
-    const living = yield* this.#living(read.kvs)
-    const { addresses, port } = endpointsOf(living)
+    ages?.observe(outcome.value.revision, ctx.clusterMs)
+    const liveLeases = yield* this.#removeExpired(read.kvs)
+    const { addresses, port } = endpointsOf(liveLeases)
     if (addresses.length > 0) yield* reconcileEndpoints(this.#storage, this.#send, addresses, port)
-    const machines = living.flatMap(placeOf).map(({ address }) => address)
+    const machines = liveLeases.flatMap(parseLease).map(({ address }) => address)
     yield* updateDnsReadiness(this.#storage, this.#send, machines)
     return true
   }
 
   /** Deletes the expired leases and returns the others. */
-  *#living(leases: readonly StoreKeyValue[]): Flow<StoreKeyValue[]> {
+  *#removeExpired(leases: readonly StoreKeyValue[]): Flow<StoreKeyValue[]> {
     const { ctx, store } = this.#storage
     const { nowMs } = ctx
     const before = this.#seen
     this.#seen = new Map()
-    const living: StoreKeyValue[] = []
+    const liveLeases: StoreKeyValue[] = []
     for (const lease of leases) {
       const { key, modRevision: revision } = lease
-      const known = before.get(key)
-      const sinceMs = known?.revision === revision ? known.sinceMs : nowMs
+      const previous = before.get(key)
+      const sinceMs = previous?.revision === revision ? previous.sinceMs : nowMs
       this.#seen.set(key, { revision, sinceMs })
       if (nowMs - sinceMs >= leaseDurationMs) {
         const compares = [{ key, target: 'mod', result: 'equal', operand: revision } as const]
         yield* store.txn({ compares, success: [{ type: 'delete', key }], failure: [] }, ctx.nowMs + renewTimeoutMs, true)
         ctx.log('the lease of an apiserver ran out', { server: key.slice(prefix.length) })
-      } else living.push(lease)
+      } else liveLeases.push(lease)
     }
-    return living
+    return liveLeases
   }
 }
 
@@ -111,15 +114,15 @@ export class ServerLeases {
  * out until one of them is the oldest.
  */
 function endpointsOf(leases: readonly StoreKeyValue[]): { readonly addresses: readonly string[]; readonly port: number } {
-  const places = leases.toSorted((a, b) => a.createRevision - b.createRevision).flatMap(placeOf)
-  const port = places[0]?.port ?? 0
-  return { addresses: places.flatMap(place => (place.port === port ? place.address : [])).sort(), port }
+  const endpoints = leases.toSorted((a, b) => a.createRevision - b.createRevision).flatMap(parseLease)
+  const port = endpoints[0]?.port ?? 0
+  return { addresses: endpoints.flatMap(server => (server.port === port ? server.address : [])).sort(), port }
 }
 
 /** Returns an empty list if the value is not a lease written by kabuki. */
-function placeOf({ value }: StoreKeyValue): Place[] {
+function parseLease({ value }: StoreKeyValue): ServerEndpoint[] {
   try {
-    const { address, port } = JSON.parse(new TextDecoder().decode(value)) as Place
+    const { address, port } = JSON.parse(new TextDecoder().decode(value)) as ServerEndpoint
     return typeof address === 'string' && Number.isInteger(port) ? [{ address, port }] : []
   } catch {
     return []

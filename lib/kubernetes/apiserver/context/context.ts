@@ -13,15 +13,15 @@ export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
    * Replies once the cache includes every write that was acknowledged before this request. Rejects if the store cannot
    * confirm its revision.
    */
-  fresh(): Reached
+  fresh(): CacheRevision
   /** Replies once the cache has reached the revision. */
-  reach(target: Reached): Reached
+  reach(target: CacheRevision): CacheRevision
   /** The supervisor sends this when nodes are added or removed. It is rejected while the server is starting. */
   revise(args: { readonly nameServer?: NameServer; readonly hasNodes?: boolean }): Record<string, never>
   /** Announces that the process is about to stop. Replies once the Service `kubernetes` routes only to the other servers. */
   leave(): void
   /** Returns the open watches, and the revision up to which all of them have received events. */
-  watches(): { readonly revision: number; readonly watches: readonly AskedWatch[] }
+  watches(): { readonly revision: number; readonly watches: readonly WatchDescription[] }
   /**
    * Returns the requests in progress, if the cluster records a history. Replies once the history has received all
    * finished requests.
@@ -32,9 +32,9 @@ export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
   /** Replies when a request that already has its seats may start executing. */
   slice(request: { readonly id: number; readonly flow: string }): void
   /** Replies when the ticket reaches the front of its queue. */
-  turn(ticket: Ticket): void
+  turn(ticket: QueueTicket): void
   /** Replaces the active fault rules. */
-  setFaults(now: { readonly faults?: ApiFaults | undefined }): Record<string, never>
+  setFaults(update: { readonly faults?: ApiFaults | undefined }): Record<string, never>
   /**
    * Decrypts stored values, with null for those that cannot be decrypted. Only the root machine, which runs the
    * checkers, may request this.
@@ -53,12 +53,12 @@ export interface NameServer {
 export type ServerTimer = 'bookmarks' | 'expiry'
 export type ServerContext = Context<ServerProtocol, ServerTimer>
 
-export interface Reached {
+export interface CacheRevision {
   readonly revision: number
 }
 
 /** Describes an open watch, for users who inspect the cluster. */
-export interface AskedWatch {
+export interface WatchDescription {
   readonly isTied?: boolean
   /** The watcher's actor address, or that of the HTTP port for an HTTP watch. */
   readonly from: string
@@ -72,7 +72,7 @@ export interface AskedWatch {
 }
 
 /** A position in one of the server's keyed queues. */
-export interface Ticket {
+export interface QueueTicket {
   readonly id: number
   readonly line: string
 }

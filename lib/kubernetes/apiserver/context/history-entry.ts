@@ -6,7 +6,7 @@
 import type { PolicyRule } from '../../kinds/index.js'
 
 /** What a request asks for, in RBAC terms. A field that does not apply is ''. */
-export interface Asked {
+export interface RequestAttributes {
   /** `get`, `list`, `watch`, `create`, `update`, `patch`, `delete` or `deletecollection`. An exec is a `create`, or over WebSocket a `get`. */
   readonly verb: string
   readonly apiGroup: string
@@ -18,13 +18,13 @@ export interface Asked {
   readonly name: string
 }
 
-export interface Asker {
+export interface RequestUser {
   readonly user: string
   readonly groups: readonly string[]
 }
 
 /** A request as the API server records it. */
-export interface RecordedRequest extends Asked, Asker {
+export interface RecordedRequest extends RequestAttributes, RequestUser {
   readonly tookMs: number
   /** The response's status code. 0 if the client was gone or its connection was reset. */
   readonly code: number
@@ -36,7 +36,7 @@ export interface RecordedRequest extends Asked, Asker {
   /** The request ended while its write was pending in the store, so the write may have taken effect. */
   readonly uncertain?: true
   /** The permission that the user lacked. Absent for a 403 from a fault rule, a quota or a webhook. */
-  readonly denied?: Asked
+  readonly denied?: RequestAttributes
   /** For a write to a role or binding: the rules that the user needed in order to grant them. */
   readonly granted?: readonly PolicyRule[]
   /** The ID of the fault rule that affected the request. */
@@ -67,7 +67,7 @@ export interface StoredChange {
   readonly revision: number
 }
 
-export interface OpenRequest extends Asked, Asker {
+export interface OpenRequest extends RequestAttributes, RequestUser {
   /**
    * `streaming` means that a watch, a log or a connection has started. `held` means that a fault rule is holding the
    * request or its events.

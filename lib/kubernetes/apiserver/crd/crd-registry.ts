@@ -9,13 +9,13 @@ import { type CustomResourceDefinition, cleanupFinalizer, customKinds, isServed,
 import { findCondition } from '../../object/index.js'
 import type { Catalogue } from '../resources/catalogue.js'
 import type { CacheReader } from '../storage/storage.js'
-import type { Entry } from '../storage/watch-cache/entry.js'
+import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
-import { outlineOf } from './outline.js'
+import { parseCrdWithoutSchemas } from './outline.js'
 
 type Names = NonNullable<CustomResourceDefinition['spec']['names']>
 
-export interface Definition {
+export interface CrdSummary {
   readonly name: string
   readonly uid: string
   readonly group: string
@@ -26,10 +26,10 @@ export interface Definition {
   /** True if the CRD has no NamesAccepted condition yet and is not being deleted. */
   readonly isNew: boolean
   /** True if at least one of the requested names has not been accepted. */
-  readonly isContested: boolean
+  readonly hasUnacceptedNames: boolean
   readonly isTerminating: boolean
   /** True if the CRD's objects must be deleted before the CRD itself can be removed. */
-  readonly holdsObjects: boolean
+  readonly hasCleanupFinalizer: boolean
   /** The names of all versions in the spec, whether or not they are served. */
   readonly versions: readonly string[]
   readonly kinds: readonly Kind[]
@@ -39,78 +39,79 @@ export interface CrdReader extends CacheReader {
   readonly definitions: CrdRegistry
 }
 
-interface Known extends Definition {
+interface CachedCrd extends CrdSummary {
   /** Identifies the inputs from which `kinds` was built. The kinds are rebuilt only when this value changes. */
-  readonly edition: string
-  readonly source: { entry: Entry }
+  readonly fingerprint: string
+  readonly source: { entry: CacheEntry }
 }
 
 export class CrdRegistry {
   readonly #catalogue: Catalogue
   readonly #gates: Gates
-  readonly #known = new Map<string, Known>() // Keyed by CRD name.
-  readonly #ofKind = new Map<string, string>() // Maps `group/plural` to the CRD name.
+  readonly #crds = new Map<string, CachedCrd>() // Keyed by CRD name.
+  readonly #crdNameByResource = new Map<string, string>() // Maps `group/plural` to the CRD name.
 
   constructor(catalogue: Catalogue, gates: Gates) {
     this.#gates = gates
     this.#catalogue = catalogue
   }
 
-  get all(): Iterable<Definition> {
-    return this.#known.values()
+  get all(): Iterable<CrdSummary> {
+    return this.#crds.values()
   }
 
-  get(name: string): Definition | undefined {
-    return this.#known.get(name)
+  get(name: string): CrdSummary | undefined {
+    return this.#crds.get(name)
   }
 
   /** Returns the CRD that defines the kind, or undefined for a built-in kind. */
-  of({ group, plural }: Kind): Definition | undefined {
-    return this.#known.get(this.#ofKind.get(`${group}/${plural}`) ?? '')
+  forKind({ group, plural }: Kind): CrdSummary | undefined {
+    return this.#crds.get(this.#crdNameByResource.get(`${group}/${plural}`) ?? '')
   }
 
   /** Updates the registry and the catalogue from the watch cache. Call this whenever a CRD changes. */
-  follow(cacher: Cacher): void {
+  sync(cacher: Cacher): void {
     const present = new Set<string>()
     const added: Kind[] = []
     const removed: Kind[] = []
     cacher.visit(cacher.prefix, '', entry => {
       const name = entry.key.slice(cacher.prefix.length)
       present.add(name)
-      const before = this.#known.get(name)
-      if (before?.revision === entry.revision) return undefined
-      const now = this.#read(name, entry, before)
-      this.#known.set(name, now)
-      if (now.kinds === before?.kinds) return undefined
-      added.push(...now.kinds)
-      const versions = now.kinds.map(({ version }) => version)
-      removed.push(...(before?.kinds ?? []).filter(({ version }) => !versions.includes(version)))
+      const previous = this.#crds.get(name)
+      if (previous?.revision === entry.revision) return undefined
+      const current = this.#summarize(name, entry, previous)
+      this.#crds.set(name, current)
+      if (current.kinds === previous?.kinds) return undefined
+      added.push(...current.kinds)
+      const versions = current.kinds.map(({ version }) => version)
+      removed.push(...(previous?.kinds ?? []).filter(({ version }) => !versions.includes(version)))
       return undefined
     })
-    for (const [name, { kinds }] of [...this.#known]) {
+    for (const [name, { kinds }] of [...this.#crds]) {
       if (present.has(name)) continue
-      this.#known.delete(name)
+      this.#crds.delete(name)
       removed.push(...kinds)
     }
-    this.#serve(added, removed)
+    this.#updateCatalogue(added, removed)
   }
 
-  #serve(added: readonly Kind[], removed: readonly Kind[]): void {
-    for (const { group, plural } of removed) this.#ofKind.delete(`${group}/${plural}`)
-    for (const { kinds, name } of this.#known.values()) for (const { group, plural } of kinds) this.#ofKind.set(`${group}/${plural}`, name)
+  #updateCatalogue(added: readonly Kind[], removed: readonly Kind[]): void {
+    for (const { group, plural } of removed) this.#crdNameByResource.delete(`${group}/${plural}`)
+    for (const { kinds, name } of this.#crds.values())
+      for (const { group, plural } of kinds) this.#crdNameByResource.set(`${group}/${plural}`, name)
     if (removed.length > 0) this.#catalogue.remove(removed)
     if (added.length > 0) this.#catalogue.add(added)
   }
 
-  #read(name: string, entry: Entry, before: Known | undefined): Known {
-    const definition = outlineOf(entry.text)
+  #summarize(name: string, entry: CacheEntry, previous: CachedCrd | undefined): CachedCrd {
+    const definition = parseCrdWithoutSchemas(entry.text)
     const { metadata, spec, status } = definition
     const { uid = '', generation, deletionTimestamp, finalizers = [] } = metadata
     const acceptedNames = status?.acceptedNames ?? {}
     const versions = servedVersions(definition).map(version => version.name)
-    const edition = JSON.stringify([uid, generation, acceptedNames, isServed(definition), versions])
-    const isSame = edition === before?.edition
-    const source = isSame ? before.source : { entry }
+    const fingerprint = JSON.stringify([uid, generation, acceptedNames, isServed(definition), versions])
+    const isSame = fingerprint === previous?.fingerprint
+    const source = isSame ? previous.source : { entry }
     source.entry = entry
     return {
       name,
@@ -120,23 +121,23 @@ export class CrdRegistry {
       revision: entry.revision,
       acceptedNames,
       isNew: deletionTimestamp === undefined && findCondition(status?.conditions, 'NamesAccepted') === undefined,
-      isContested: findCondition(status?.conditions, 'NamesAccepted')?.status !== 'True',
+      hasUnacceptedNames: findCondition(status?.conditions, 'NamesAccepted')?.status !== 'True',
       isTerminating: deletionTimestamp !== undefined,
-      holdsObjects: finalizers.includes(cleanupFinalizer),
+      hasCleanupFinalizer: finalizers.includes(cleanupFinalizer),
       versions: (spec.versions ?? []).map(version => version.name ?? ''),
-      kinds: isSame ? before.kinds : this.#kindsOf(definition, source),
-      edition,
+      kinds: isSame ? previous.kinds : this.#kindsOf(definition, source),
+      fingerprint,
       source
     }
   }
 
   /** Builds the kinds to serve for a CRD. It omits any kind that would replace a built-in one. */
-  #kindsOf(definition: CustomResourceDefinition, source: { readonly entry: Entry }): readonly Kind[] {
+  #kindsOf(definition: CustomResourceDefinition, source: { readonly entry: CacheEntry }): readonly Kind[] {
     if (!isServed(definition)) return []
     const read = () => source.entry.object() as CustomResourceDefinition
     return customKinds(definition, read, this.#gates).filter(({ group, plural, version }) => {
-      const known = this.#catalogue.get(group, version, plural)
-      return known === undefined || this.of(known.kind) !== undefined
+      const existing = this.#catalogue.get(group, version, plural)
+      return existing === undefined || this.forKind(existing.kind) !== undefined
     })
   }
 }

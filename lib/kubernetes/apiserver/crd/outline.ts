@@ -4,25 +4,25 @@ import { endOfJsonString } from '../../../runtime/std/index.js'
 import type { CustomResourceDefinition } from '../../kinds/index.js'
 import { withoutNulls } from '../../object/index.js'
 
-const schemaName = '"openAPIV3Schema":'
+const schemaKey = '"openAPIV3Schema":'
 const quoteMark = 0x22
-const [opening, closing] = [0x7b, 0x7d]
+const [openBrace, closeBrace] = [0x7b, 0x7d]
 
 /** `text` must be compact JSON without whitespace, as the server writes it. */
-export function outlineOf(text: string): CustomResourceDefinition {
-  let outline = ''
+export function parseCrdWithoutSchemas(text: string): CustomResourceDefinition {
+  let stripped = ''
   let from = 0
   // A plain text search is safe. Inside a string the key's quotes would be escaped, and a match inside a schema is
   // skipped with that schema.
-  for (let at = text.indexOf(schemaName); at >= 0; at = text.indexOf(schemaName, from)) {
-    const start = at + schemaName.length
-    const end = text.charCodeAt(start) === opening ? endOfObject(text, start) : start
-    outline += text.slice(from, start)
-    if (end > start) outline += '{}'
+  for (let at = text.indexOf(schemaKey); at >= 0; at = text.indexOf(schemaKey, from)) {
+    const start = at + schemaKey.length
+    const end = text.charCodeAt(start) === openBrace ? endOfObject(text, start) : start
+    stripped += text.slice(from, start)
+    if (end > start) stripped += '{}'
     from = end
   }
-  outline += text.slice(from)
-  return withoutNulls(JSON.parse(outline) as CustomResourceDefinition, outline)
+  stripped += text.slice(from)
+  return withoutNulls(JSON.parse(stripped) as CustomResourceDefinition, stripped)
 }
 
 function endOfObject(text: string, start: number): number {
@@ -30,8 +30,8 @@ function endOfObject(text: string, start: number): number {
   for (let at = start; at < text.length; at++) {
     const character = text.charCodeAt(at)
     if (character === quoteMark) at = endOfString(text, at)
-    else if (character === opening) depth++
-    else if (character === closing && --depth === 0) return at + 1
+    else if (character === openBrace) depth++
+    else if (character === closeBrace && --depth === 0) return at + 1
   }
   throw new SyntaxError('an object ends too early')
 }

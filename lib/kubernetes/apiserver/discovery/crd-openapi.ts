@@ -8,42 +8,42 @@ import type { Kind } from '../../kinds/index.js'
 import { documentOf } from '../../openapi/index.js'
 import type { Catalogue, Resource } from '../resources/catalogue.js'
 
-export interface CustomDocument {
+export interface CrdOpenApiDocument {
   readonly resources: readonly Resource[]
   readonly hash: string
 }
 
-interface Known {
+interface CachedDocuments {
   readonly edition: number
-  readonly documents: ReadonlyMap<string, CustomDocument>
+  readonly documents: ReadonlyMap<string, CrdOpenApiDocument>
 }
 
-const known = new WeakMap<Catalogue, Known>()
+const documentCache = new WeakMap<Catalogue, CachedDocuments>()
 const hashes = new WeakMap<Resource, string>()
 const encoder = new TextEncoder()
 
 /** Returns the documents keyed by name, such as `apis/example.com/v1`. */
-export function customDocumentsOf(catalogue: Catalogue): ReadonlyMap<string, CustomDocument> {
-  const last = known.get(catalogue)
-  if (last?.edition === catalogue.edition) return last.documents
-  const found = new Map<string, Resource[]>()
+export function crdOpenApiDocumentsOf(catalogue: Catalogue): ReadonlyMap<string, CrdOpenApiDocument> {
+  const cached = documentCache.get(catalogue)
+  if (cached?.edition === catalogue.generation) return cached.documents
+  const resourcesByDocument = new Map<string, Resource[]>()
   for (const resource of catalogue.all) {
     if (resource.kind.schema === undefined) continue
     const name = documentOf(resource.kind)
-    found.set(name, [...(found.get(name) ?? []), resource])
+    resourcesByDocument.set(name, [...(resourcesByDocument.get(name) ?? []), resource])
   }
   const documents = new Map(
-    [...found].map(([name, resources]) => [name, { resources, hash: hashOf(resources.map(hashOfResource).join()) }])
+    [...resourcesByDocument].map(([name, resources]) => [name, { resources, hash: documentHash(resources.map(hashOfResource).join()) }])
   )
-  known.set(catalogue, { edition: catalogue.edition, documents })
+  documentCache.set(catalogue, { edition: catalogue.generation, documents })
   return documents
 }
 
 function hashOfResource(resource: Resource): string {
   let hash = hashes.get(resource)
   if (hash === undefined) {
-    const { subresources, namespaced, kind, edition = checksum(resource.kind) } = resource.kind
-    hash = hashOf(JSON.stringify([resource.groupResource, resource.apiVersion, kind, namespaced, subresources, edition]))
+    const { subresources, namespaced, kind, schemaFingerprint = checksum(resource.kind) } = resource.kind
+    hash = documentHash(JSON.stringify([resource.groupResource, resource.apiVersion, kind, namespaced, subresources, schemaFingerprint]))
     hashes.set(resource, hash)
   }
   return hash
@@ -51,8 +51,8 @@ function hashOfResource(resource: Resource): string {
 
 /** Returns the length and CRC of the kind's schema, which is ten times faster than hashing the schema. */
 function checksum({ schema, openApi }: Kind): string {
-  const said = encoder.encode(JSON.stringify(openApi?.() ?? schema?.()))
-  return `${said.length} ${crc32c(said)}`
+  const schemaBytes = encoder.encode(JSON.stringify(openApi?.() ?? schema?.()))
+  return `${schemaBytes.length} ${crc32c(schemaBytes)}`
 }
 
-export const hashOf = (text: string): string => hexOf(sha256(text)).toUpperCase()
+export const documentHash = (text: string): string => hexOf(sha256(text)).toUpperCase()

@@ -5,17 +5,17 @@
 
 import { encodeBase64, sha256 } from '../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, type Subresource } from '../../kinds/index.js'
-import type { Aggregating } from '../aggregation/forwarding.js'
+import type { AggregationContext } from '../aggregation/forwarding.js'
 import { type MediaType, parseAccept } from '../request/negotiation.js'
-import { handlerOf } from '../subresources/handlers.js'
+import { subresourceHandlerOf } from '../subresources/handlers.js'
 import { type VirtualResource, verbsOf } from '../virtual/virtual-resources.js'
 
-export interface Discovery extends Aggregating {
+export interface DiscoveryContext extends AggregationContext {
   readonly virtuals: readonly VirtualResource[]
 }
 
 const aggregated = { g: 'apidiscovery.k8s.io', v: 'v2', as: 'APIGroupDiscoveryList' }
-export const aggregatedType = `application/json;g=${aggregated.g};v=${aggregated.v};as=${aggregated.as}`
+export const aggregatedDiscoveryContentType = `application/json;g=${aggregated.g};v=${aggregated.v};as=${aggregated.as}`
 
 export function wantsAggregated(accept: string | undefined): boolean {
   if (accept === undefined || !accept.includes(aggregated.as)) return false
@@ -27,34 +27,34 @@ const isAggregated = ({ parameters }: MediaType): boolean =>
   parameters.as === aggregated.as && parameters.g === aggregated.g && parameters.v === aggregated.v
 
 /** Returns the aggregated discovery document for `/api` if `core` is true, or else for `/apis`. */
-export function aggregatedDiscovery(discovery: Discovery, core: boolean): object {
+export function aggregatedDiscovery(discovery: DiscoveryContext, core: boolean): object {
   const groups = groupsOf(discovery).filter(group => (group === '') === core)
   const items = groups.map(group => ({
     metadata: core ? { creationTimestamp: null } : { name: group, creationTimestamp: null },
-    versions: versionsOf(discovery, group).map(version => discoveredVersion(discovery, group, version))
+    versions: versionsOf(discovery, group).map(version => aggregatedVersionEntry(discovery, group, version))
   }))
   return { kind: 'APIGroupDiscoveryList', apiVersion: 'apidiscovery.k8s.io/v2', metadata: {}, items }
 }
 
-function discoveredVersion(discovery: Discovery, group: string, version: string): object {
-  const remote = discovery.remotes.serving(`/apis/${group}/${version}`)
+function aggregatedVersionEntry(discovery: DiscoveryContext, group: string, version: string): object {
+  const remote = discovery.remotes.findForPath(`/apis/${group}/${version}`)
   if (remote !== undefined) {
-    const { resources, isCurrent } = discovery.remotes.heard(remote)
+    const { resources, isCurrent } = discovery.remotes.discoveryOf(remote)
     return { version, freshness: isCurrent ? 'Current' : 'Stale', ...(resources !== undefined && { resources }) }
   }
-  const virtuals = virtualOf(discovery, group, version).map(one => ({
-    resource: one.plural,
-    responseKind: responseKindOf({ kind: one.kind }),
-    scope: one.namespaced ? 'Namespaced' : 'Cluster',
-    singularResource: one.singular,
-    verbs: verbsOf(one)
+  const virtuals = virtualResourcesOf(discovery, group, version).map(virtual => ({
+    resource: virtual.plural,
+    responseKind: responseKindOf({ kind: virtual.kind }),
+    scope: virtual.namespaced ? 'Namespaced' : 'Cluster',
+    singularResource: virtual.singular,
+    verbs: verbsOf(virtual)
   }))
-  const resources = [...virtuals, ...kindsOf(discovery, group, version).map(discoveredKind)]
+  const resources = [...virtuals, ...kindsOf(discovery, group, version).map(aggregatedResourceEntry)]
   return { version, freshness: 'Current', resources: resources.sort((a, b) => (a.resource < b.resource ? -1 : 1)) }
 }
 
-function discoveredKind(kind: Kind): { readonly resource: string; readonly [name: string]: unknown } {
-  const subresources = servedOf(kind).map(subresource => ({
+function aggregatedResourceEntry(kind: Kind): { readonly resource: string; readonly [name: string]: unknown } {
+  const subresources = servedSubresources(kind).map(subresource => ({
     subresource: subresource.name,
     responseKind: responseKindOf(subresource),
     verbs: subresource.verbs
@@ -71,7 +71,8 @@ function discoveredKind(kind: Kind): { readonly resource: string; readonly [name
   }
 }
 
-export const servedOf = (kind: Kind): readonly Subresource[] => kind.subresources.filter(one => handlerOf(kind, one) !== undefined)
+export const servedSubresources = (kind: Kind): readonly Subresource[] =>
+  kind.subresources.filter(subresource => subresourceHandlerOf(kind, subresource) !== undefined)
 
 /** As upstream, an empty group and version stand for the group and version of the enclosing entry. */
 const responseKindOf = ({ group = '', version = '', kind }: Pick<Subresource, 'group' | 'version' | 'kind'>): object => ({
@@ -88,7 +89,7 @@ export const coreVersions = (): object => ({
 })
 
 /** Returns the document served at `/apis`. */
-export const groupList = (discovery: Discovery): object => ({
+export const groupList = (discovery: DiscoveryContext): object => ({
   kind: 'APIGroupList',
   apiVersion: 'v1',
   groups: groupsOf(discovery)
@@ -97,24 +98,24 @@ export const groupList = (discovery: Discovery): object => ({
 })
 
 /** Returns the paths of all named groups and their versions, such as `/apis/apps` and `/apis/apps/v1`. */
-export const groupPaths = (discovery: Discovery): string[] =>
+export const groupPaths = (discovery: DiscoveryContext): string[] =>
   groupsOf(discovery)
     .filter(group => group !== '')
     .flatMap(group => [`/apis/${group}`, ...versionsOf(discovery, group).map(version => `/apis/${group}/${version}`)])
 
 /** Returns the document for a group path such as `/apis/apps`, or undefined if the group does not exist. */
-export function groupDocument(discovery: Discovery, group: string): object | undefined {
+export function groupDocument(discovery: DiscoveryContext, group: string): object | undefined {
   if (group === '' || !groupsOf(discovery).includes(group)) return undefined
   return { kind: 'APIGroup', apiVersion: 'v1', ...groupOf(discovery, group) }
 }
 
-function groupOf(discovery: Discovery, name: string): object {
+function groupOf(discovery: DiscoveryContext, name: string): object {
   const versions = versionsOf(discovery, name).map(version => ({ groupVersion: `${name}/${version}`, version }))
   return { name, versions, preferredVersion: versions[0] }
 }
 
 /** Returns the document for a path such as `/api/v1` or `/apis/apps/v1`, or undefined if the version does not exist. */
-export function resourceList(discovery: Discovery, group: string, version: string): object | undefined {
+export function resourceList(discovery: DiscoveryContext, group: string, version: string): object | undefined {
   if (!versionsOf(discovery, group).includes(version)) return undefined
   const entries = kindsOf(discovery, group, version).flatMap(kind => [
     {
@@ -128,7 +129,7 @@ export function resourceList(discovery: Discovery, group: string, version: strin
       // A kind that cannot be created is never stored, so it has no storage version.
       ...(kind.verbs.includes('create') ? { storageVersionHash: storageVersionHash(discovery.catalogue.of(kind).stored) } : {})
     },
-    ...servedOf(kind).map(subresource => ({
+    ...servedSubresources(kind).map(subresource => ({
       name: `${kind.plural}/${subresource.name}`,
       singularName: '',
       namespaced: kind.namespaced,
@@ -137,12 +138,12 @@ export function resourceList(discovery: Discovery, group: string, version: strin
       verbs: subresource.verbs
     }))
   ])
-  const virtuals = virtualOf(discovery, group, version).map(one => ({
-    name: one.plural,
-    singularName: one.singular,
-    namespaced: one.namespaced,
-    kind: one.kind,
-    verbs: verbsOf(one)
+  const virtuals = virtualResourcesOf(discovery, group, version).map(virtual => ({
+    name: virtual.plural,
+    singularName: virtual.singular,
+    namespaced: virtual.namespaced,
+    kind: virtual.kind,
+    verbs: verbsOf(virtual)
   }))
   const groupVersion = apiVersionOf({ group, version })
   // Upstream omits `apiVersion` from the resource list of the core group.
@@ -165,28 +166,28 @@ function storageVersionHash({ group, version, kind }: Kind): string {
 const hashBytes = 8
 
 /** Returns the groups in the order in which clients should search them. As upstream, they are sorted by APIService priority. */
-function groupsOf(discovery: Discovery): string[] {
+function groupsOf(discovery: DiscoveryContext): string[] {
   const { catalogue, remotes, virtuals } = discovery
-  const all = new Set([...catalogue.groups, ...virtuals.map(one => one.group), ...[...remotes.all].map(one => one.group)])
+  const all = new Set([...catalogue.groups, ...virtuals.map(api => api.group), ...[...remotes.all].map(api => api.group)])
   const ranked = [...all].map(group => ({
     group,
-    rank: Math.max(...servedVersions(discovery, group).map(version => remotes.order(group, version).group))
+    rank: Math.max(...servedVersions(discovery, group).map(version => remotes.priorityOf(group, version).group))
   }))
   return ranked.sort((a, b) => b.rank - a.rank || (a.group < b.group ? -1 : 1)).map(({ group }) => group)
 }
 
-function versionsOf(discovery: Discovery, group: string): string[] {
-  const rank = (version: string): number => discovery.remotes.order(group, version).version
+function versionsOf(discovery: DiscoveryContext, group: string): string[] {
+  const rank = (version: string): number => discovery.remotes.priorityOf(group, version).version
   return servedVersions(discovery, group).sort((a, b) => rank(b) - rank(a))
 }
 
-function servedVersions({ catalogue, remotes, virtuals }: Discovery, group: string): string[] {
-  const others = [...virtuals, ...remotes.all].filter(one => one.group === group).map(one => one.version)
+function servedVersions({ catalogue, remotes, virtuals }: DiscoveryContext, group: string): string[] {
+  const others = [...virtuals, ...remotes.all].filter(api => api.group === group).map(api => api.version)
   return [...new Set([...(catalogue.versions(group) ?? []), ...others])]
 }
 
-const kindsOf = ({ catalogue }: Discovery, group: string, version: string): Kind[] =>
+const kindsOf = ({ catalogue }: DiscoveryContext, group: string, version: string): Kind[] =>
   catalogue.all.map(({ kind }) => kind).filter(kind => kind.group === group && kind.version === version)
 
-const virtualOf = ({ virtuals }: Discovery, group: string, version: string): VirtualResource[] =>
-  virtuals.filter(one => one.group === group && one.version === version)
+const virtualResourcesOf = ({ virtuals }: DiscoveryContext, group: string, version: string): VirtualResource[] =>
+  virtuals.filter(virtual => virtual.group === group && virtual.version === version)

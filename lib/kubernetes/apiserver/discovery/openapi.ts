@@ -7,199 +7,214 @@
 
 import { resourcesPort } from '../../../io/resources/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { resourceOf, versionOf } from '../../gates/index.js'
+import { versionedResourceName, versionOf } from '../../gates/index.js'
 import type { Kind } from '../../kinds/index.js'
 import { errors, type Schema, writeJson } from '../../object/index.js'
 import {
+  aggregatedFragmentOf,
   buildIndex,
   type CustomKind,
+  type CustomKindTemplate,
   customDocuments,
   type Json,
-  type Machinery,
   OpenApiEncoder,
-  type Part,
-  partOfKind,
-  partOfOther
+  type SwaggerFragment,
+  swaggerFragmentOf
 } from '../../openapi/index.js'
-import { type Aggregating, documentOfRemote } from '../aggregation/forwarding.js'
-import type { Remote } from '../aggregation/remotes.js'
-import type { Reply } from '../request/call.js'
-import type { Pieces } from '../request/list-pieces.js'
+import { type AggregationContext, fetchOpenApiV2 } from '../aggregation/forwarding.js'
+import type { RemoteApiService } from '../aggregation/remotes.js'
+import type { HttpReply } from '../request/call.js'
+import type { BodyChunks } from '../request/list-pieces.js'
 import { jsonType, type MediaType, parseAccept } from '../request/negotiation.js'
-import { type CustomDocument, customDocumentsOf, hashOf } from './crd-openapi.js'
-import type { PathRequest } from './paths.js'
-import { type Swagger, swaggerJson, swaggerProtobuf } from './swagger.js'
+import { type CrdOpenApiDocument, crdOpenApiDocumentsOf, documentHash } from './crd-openapi.js'
+import type { NonResourceRequest } from './paths.js'
+import { encodeSwaggerJson, encodeSwaggerProtobuf, type Swagger } from './swagger.js'
 
 const resourceTimeoutMs = 5_000
 const yearSeconds = 31_536_000
-const none = new Uint8Array(0)
+const emptyBody = new Uint8Array(0)
 
-interface Form {
+interface DocumentFormat {
   readonly extension: 'json' | 'pb'
   readonly types: readonly string[]
   /** The Content-Type of the response. */
   readonly contentType: string
 }
 
-const json: Form = { extension: 'json', types: [jsonType], contentType: jsonType }
+const json: DocumentFormat = { extension: 'json', types: [jsonType], contentType: jsonType }
 /** The media type with `@` is the older spelling, which kubectl still sends. */
-const protobufOf = (version: string): Form => {
+const protobufFormat = (version: string): DocumentFormat => {
   const contentType = `application/com.github.proto-openapi.spec.${version}.v1.0+protobuf`
   return { extension: 'pb', types: [`application/com.github.proto-openapi.spec.${version}@v1.0+protobuf`, contentType], contentType }
 }
-const formsOf: Readonly<Record<string, readonly Form[]>> = { v2: [json, protobufOf('v2')], v3: [json, protobufOf('v3')] }
+const formatsByVersion: Readonly<Record<string, readonly DocumentFormat[]>> = {
+  v2: [json, protobufFormat('v2')],
+  v3: [json, protobufFormat('v3')]
+}
 
 /**
  * Serves `/openapi/v2`, `/openapi/v3` and paths such as `/openapi/v3/apis/apps/v1`. The last argument holds the path
  * segments after `/openapi`.
  */
-export function* answerOpenApi(aggregation: Aggregating, { accept, headers, query }: PathRequest, parts: readonly string[]): Flow<Reply> {
+export function* serveOpenApi(
+  aggregation: AggregationContext,
+  { accept, headers, query }: NonResourceRequest,
+  segments: readonly string[]
+): Flow<HttpReply> {
   const { catalogue, remotes } = aggregation
-  const name = parts.join('/')
+  const name = segments.join('/')
   const hashes = yield* readJson<Record<string, string>>(aggregation, 'hashes.json')
-  const custom = customDocumentsOf(catalogue)
-  const others = [...remotes.all].flatMap(remote => (remote.isAvailable ? { remote, document: remotes.heard(remote).document } : []))
-  const isWritten = custom.size + others.length > 0 && (name === 'v2' || name === 'v3' || custom.has(name.slice('v3/'.length)))
-  const built = Object.hasOwn(hashes, name) ? hashes[name] : undefined
-  const hash = isWritten ? writtenHash(name, built, custom, others) : built
+  const custom = crdOpenApiDocumentsOf(catalogue)
+  const remoteApis = [...remotes.all].flatMap(remote =>
+    remote.isAvailable ? { remote, document: remotes.discoveryOf(remote).document } : []
+  )
+  const isGenerated = custom.size + remoteApis.length > 0 && (name === 'v2' || name === 'v3' || custom.has(name.slice('v3/'.length)))
+  const prebuilt = Object.hasOwn(hashes, name) ? hashes[name] : undefined
+  const hash = isGenerated ? generatedDocumentHash(name, prebuilt, custom, remoteApis) : prebuilt
   if (hash === undefined) throw errors.unknownPath()
   // The v3 index is always JSON, regardless of the Accept header.
-  const form = name === 'v3' ? json : negotiated(accept, formsOf[parts[0] as string] as readonly Form[])
-  const compressed = name === 'v2' && !isWritten && acceptsGzip(headers['accept-encoding'])
-  const asked = query.get('hash')
-  const isFixed = asked !== undefined && asked !== '' && name !== 'v2' && name !== 'v3'
-  if (isFixed && asked !== hash) {
-    return { status: 301, contentType: form.contentType, body: none, headers: { location: `/openapi/${name}?hash=${hash}` } }
+  const format = name === 'v3' ? json : negotiateFormat(accept, formatsByVersion[segments[0] as string] as readonly DocumentFormat[])
+  const compressed = name === 'v2' && !isGenerated && acceptsGzip(headers['accept-encoding'])
+  const requestedHash = query.get('hash')
+  const isImmutable = requestedHash !== undefined && requestedHash !== '' && name !== 'v2' && name !== 'v3'
+  if (isImmutable && requestedHash !== hash) {
+    return { status: 301, contentType: format.contentType, body: emptyBody, headers: { location: `/openapi/${name}?hash=${hash}` } }
   }
   const reply = {
     status: 200,
-    contentType: form.contentType,
+    contentType: format.contentType,
     headers: {
       etag: `"${hash}"`,
       vary: name === 'v2' ? 'Accept, Accept-Encoding' : 'Accept',
-      ...(isFixed ? { 'cache-control': `public, immutable, max-age=${yearSeconds}` } : {}),
+      ...(isImmutable ? { 'cache-control': `public, immutable, max-age=${yearSeconds}` } : {}),
       ...(compressed ? { 'content-encoding': 'gzip' } : {})
     }
   }
-  if (isKnown(headers['if-none-match'], hash)) return { ...reply, status: 304, body: none }
-  if (isWritten && name === 'v2') {
-    return { ...reply, body: none, pieces: yield* writtenSwagger(aggregation, form, custom, others) }
+  if (matchesEtag(headers['if-none-match'], hash)) return { ...reply, status: 304, body: emptyBody }
+  if (isGenerated && name === 'v2') {
+    return { ...reply, body: emptyBody, chunks: yield* generateV2Document(aggregation, format, custom, remoteApis) }
   }
-  if (isWritten) return { ...reply, body: yield* written(aggregation, name, form, custom, others) }
+  if (isGenerated) return { ...reply, body: yield* generateV3Document(aggregation, name, format, custom, remoteApis) }
   // These files are large and rarely requested, so they are read on demand and not cached.
-  const file = name === 'v3' ? 'index.json' : `${name}.${form.extension}${compressed ? '.gz' : ''}`
-  return { ...reply, body: yield* read(aggregation, file) }
+  const file = name === 'v3' ? 'index.json' : `${name}.${format.extension}${compressed ? '.gz' : ''}`
+  return { ...reply, body: yield* readBundledFile(aggregation, file) }
 }
 
 /** An aggregated API server and the OpenAPI document that it advertises. */
-interface Other {
-  readonly remote: Remote
+interface RemoteApi {
+  readonly remote: RemoteApiService
   /** The relative URL of the server's OpenAPI v3 document. */
   readonly document: string | undefined
 }
 
-const writtenHash = (
+const generatedDocumentHash = (
   name: string,
-  built: string | undefined,
-  custom: ReadonlyMap<string, CustomDocument>,
-  others: readonly Other[]
+  prebuilt: string | undefined,
+  custom: ReadonlyMap<string, CrdOpenApiDocument>,
+  remoteApis: readonly RemoteApi[]
 ): string | undefined =>
   custom.get(name.slice('v3/'.length))?.hash ??
-  hashOf([built, ...[...custom.values()].map(({ hash }) => hash), ...others.map(({ remote, document }) => document ?? remote.name)].join())
+  documentHash(
+    [prebuilt, ...[...custom.values()].map(({ hash }) => hash), ...remoteApis.map(({ remote, document }) => document ?? remote.name)].join()
+  )
 
-function* written(
-  aggregation: Aggregating,
+function* generateV3Document(
+  aggregation: AggregationContext,
   name: string,
-  form: Form,
-  custom: ReadonlyMap<string, CustomDocument>,
-  others: readonly Other[]
+  format: DocumentFormat,
+  custom: ReadonlyMap<string, CrdOpenApiDocument>,
+  remoteApis: readonly RemoteApi[]
 ): Flow<Uint8Array> {
   if (name === 'v3') {
     const index = yield* readJson<{ readonly paths: Json }>(aggregation, 'index.json')
-    const own = buildIndex(new Map([...custom].map(([document, { hash }]) => [document, hash]))) as typeof index
-    const theirs = others.flatMap(({ remote, document }) =>
+    const crdIndex = buildIndex(new Map([...custom].map(([document, { hash }]) => [document, hash]))) as typeof index
+    const remotePaths = remoteApis.flatMap(({ remote, document }) =>
       document === undefined ? [] : [[`apis/${remote.group}/${remote.version}`, { serverRelativeURL: document }]]
     )
-    return encoder.encode(JSON.stringify({ paths: { ...index.paths, ...own.paths, ...Object.fromEntries(theirs) } }))
+    return encoder.encode(JSON.stringify({ paths: { ...index.paths, ...crdIndex.paths, ...Object.fromEntries(remotePaths) } }))
   }
-  const machinery = yield* readJson<Machinery>(aggregation, 'machinery.json')
-  const { resources } = custom.get(name.slice('v3/'.length)) as CustomDocument
+  const machinery = yield* readJson<CustomKindTemplate>(aggregation, 'machinery.json')
+  const { resources } = custom.get(name.slice('v3/'.length)) as CrdOpenApiDocument
   const document = customDocuments(
     machinery,
-    resources.map(({ kind }) => statedBy(kind))
+    resources.map(({ kind }) => toCustomKind(kind))
   ).get(name.slice('v3/'.length))
   if (document === undefined) throw errors.unknownPath()
-  return form.extension === 'pb' ? new OpenApiEncoder(3).encode(document) : encoder.encode(writeJson(document))
+  return format.extension === 'pb' ? new OpenApiEncoder(3).encode(document) : encoder.encode(writeJson(document))
 }
 
 /**
  * Generates the v2 document in chunks, because it contains every kind. Aggregated servers that do not return a document
  * are omitted.
  */
-function* writtenSwagger(
-  aggregation: Aggregating,
-  { extension }: Form,
-  custom: ReadonlyMap<string, CustomDocument>,
-  others: readonly Other[]
-): Flow<Pieces> {
-  const built = yield* readJson<Swagger>(aggregation, 'v2.json')
-  const machinery = yield* readJson<Machinery>(aggregation, 'machinery.json')
+function* generateV2Document(
+  aggregation: AggregationContext,
+  { extension }: DocumentFormat,
+  custom: ReadonlyMap<string, CrdOpenApiDocument>,
+  remoteApis: readonly RemoteApi[]
+): Flow<BodyChunks> {
+  const prebuilt = yield* readJson<Swagger>(aggregation, 'v2.json')
+  const machinery = yield* readJson<CustomKindTemplate>(aggregation, 'machinery.json')
   const resources = [...custom.values()].flatMap(document => document.resources)
-  let definitions: Json = { ...built.definitions, ...Object.fromEntries(resources.map(({ kind }) => [kind.schemaName, {}])) }
-  const theirs: Part[] = []
-  for (const { remote } of others) {
-    const document = yield* documentOfRemote(aggregation, remote)
+  let definitions: Json = { ...prebuilt.definitions, ...Object.fromEntries(resources.map(({ kind }) => [kind.schemaName, {}])) }
+  const remoteFragments: SwaggerFragment[] = []
+  for (const { remote } of remoteApis) {
+    const document = yield* fetchOpenApiV2(aggregation, remote)
     if (document === undefined) continue
-    const part = partOfOther(definitions, document, `/apis/${remote.group}/${remote.version}/`)
-    definitions = { ...definitions, ...part.definitions }
-    theirs.push(part)
+    const fragment = aggregatedFragmentOf(definitions, document, `/apis/${remote.group}/${remote.version}/`)
+    definitions = { ...definitions, ...fragment.definitions }
+    remoteFragments.push(fragment)
   }
-  const parts = function* (): Generator<Part> {
-    yield* theirs
-    for (const { kind } of resources) yield partOfKind(machinery, statedBy(kind))
+  const fragments = function* (): Generator<SwaggerFragment> {
+    yield* remoteFragments
+    for (const { kind } of resources) yield swaggerFragmentOf(machinery, toCustomKind(kind))
   }
-  return extension === 'pb' ? swaggerProtobuf(yield* read(aggregation, 'v2.pb'), parts()) : swaggerJson(built, parts())
+  return extension === 'pb'
+    ? encodeSwaggerProtobuf(yield* readBundledFile(aggregation, 'v2.pb'), fragments())
+    : encodeSwaggerJson(prebuilt, fragments())
 }
 
 const encoder = new TextEncoder()
 
-const text: Schema = { type: 'string' }
-const header: Schema = {
+const stringSchema: Schema = { type: 'string' }
+const baseObjectSchema: Schema = {
   type: 'object',
-  properties: { apiVersion: text, kind: text, metadata: { ref: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' } }
+  properties: { apiVersion: stringSchema, kind: stringSchema, metadata: { ref: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' } }
 }
-const anything: Json = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
+const unconstrainedSchema: Json = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 
 /**
  * Converts a kind to the input of the document generator. The kind's schema is compiled only if it has no OpenAPI
  * schema of its own.
  */
-function statedBy({ schema, openApi, ...kind }: Kind): CustomKind {
-  if (openApi !== undefined) return { ...kind, schema: header, openApi: openApi() ?? anything }
+function toCustomKind({ schema, openApi, ...kind }: Kind): CustomKind {
+  if (openApi !== undefined) return { ...kind, schema: baseObjectSchema, openApi: openApi() ?? unconstrainedSchema }
   return schema === undefined ? kind : { ...kind, schema: schema() }
 }
 
-function* readJson<T>(aggregation: Aggregating, name: string): Flow<T> {
-  return JSON.parse(new TextDecoder().decode(yield* read(aggregation, name))) as T
+function* readJson<T>(aggregation: AggregationContext, name: string): Flow<T> {
+  return JSON.parse(new TextDecoder().decode(yield* readBundledFile(aggregation, name))) as T
 }
 
-function* read({ ctx, gates }: Aggregating, name: string): Flow<Uint8Array> {
-  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: resourceOf(versionOf(gates), `openapi/${name}`) })
+function* readBundledFile({ ctx, gates }: AggregationContext, name: string): Flow<Uint8Array> {
+  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', {
+    name: versionedResourceName(versionOf(gates), `openapi/${name}`)
+  })
   if (!file.ok) throw errors.internalError(file.error.detail)
   return file.value
 }
 
-function negotiated(accept: string | undefined, forms: readonly Form[]): Form {
+function negotiateFormat(accept: string | undefined, formats: readonly DocumentFormat[]): DocumentFormat {
   for (const { type } of parseAccept(accept || '*/*')) {
-    const form = type === '*/*' || type === 'application/*' ? forms[0] : forms.find(({ types }) => types.includes(type))
-    if (form !== undefined) return form
+    const format = type === '*/*' || type === 'application/*' ? formats[0] : formats.find(({ types }) => types.includes(type))
+    if (format !== undefined) return format
   }
-  throw errors.notAcceptable(forms.flatMap(({ types }) => types))
+  throw errors.notAcceptable(formats.flatMap(({ types }) => types))
 }
 
 const acceptsGzip = (encodings: string | undefined): boolean =>
   encodings !== undefined && parseAccept(encodings).some(({ type }: MediaType) => type === 'gzip' || type === '*')
 
 /** Returns whether an If-None-Match header matches the hash. Tags are compared weakly, as for every GET (RFC 9110, 13.1.2). */
-export const isKnown = (tags: string | undefined, hash: string): boolean =>
+export const matchesEtag = (tags: string | undefined, hash: string): boolean =>
   tags?.split(',').some(tag => tag.trim() === '*' || tag.trim().replace(/^W\//, '') === `"${hash}"`) ?? false

@@ -3,29 +3,33 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
-import type { Authenticating } from '../authentication/token-authenticator.js'
-import type { Reply } from '../request/call.js'
+import type { AuthenticationContext } from '../authentication/token-authenticator.js'
+import type { HttpReply } from '../request/call.js'
 import { jsonReply } from '../request/presentation.js'
 
-export const discoveryPath = '/.well-known/openid-configuration'
-export const keysPath = '/openid/v1/jwks'
-const keysType = 'application/jwk-set+json'
+export const oidcDiscoveryPath = '/.well-known/openid-configuration'
+export const jwksPath = '/openid/v1/jwks'
+const jwksContentType = 'application/jwk-set+json'
 const headers = { 'cache-control': 'public, max-age=3600' }
 
 /**
  * `host` is the address at which the client reached this server, and is used in the URL of the keys. Upstream uses a
  * single configured address instead.
  */
-export function* answerIssuer({ signingKey, issuers: [issuer] }: Authenticating, path: string, host: string): Flow<Reply> {
+export function* serveIssuerDocument(
+  { signingKey, issuers: [issuer] }: AuthenticationContext,
+  path: string,
+  host: string
+): Flow<HttpReply> {
   const key = signingKey && (yield* signingKey.publicKey())
   if (key === undefined) throw errors.unknownPath()
-  if (path === keysPath) {
+  if (path === jwksPath) {
     const keys = [{ use: 'sig', kid: key.id, alg: key.algorithm, ...key.jwk }]
-    return { ...jsonReply({ keys }), contentType: keysType, headers }
+    return { ...jsonReply({ keys }), contentType: jwksContentType, headers }
   }
   const discovery = {
     issuer,
-    jwks_uri: `https://${host}${keysPath}`,
+    jwks_uri: `https://${host}${jwksPath}`,
     response_types_supported: ['id_token'],
     subject_types_supported: ['public'],
     id_token_signing_alg_values_supported: [key.algorithm]

@@ -4,37 +4,37 @@
 // With hundreds of kinds the document is tens of megabytes, and older clients request it every time they start.
 
 import { writeJson } from '../../object/index.js'
-import { type Json, OpenApiEncoder, type Part } from '../../openapi/index.js'
-import type { Pieces } from '../request/list-pieces.js'
+import { type Json, OpenApiEncoder, type SwaggerFragment } from '../../openapi/index.js'
+import type { BodyChunks } from '../request/list-pieces.js'
 
-export interface Swagger extends Part {
+export interface Swagger extends SwaggerFragment {
   readonly [member: string]: unknown
 }
 
 const encoder = new TextEncoder()
 
-export function* swaggerJson({ paths, definitions, ...head }: Swagger, parts: Iterable<Part>): Pieces {
+export function* encodeSwaggerJson({ paths, definitions, ...head }: Swagger, fragments: Iterable<SwaggerFragment>): BodyChunks {
   yield [encoder.encode(`${JSON.stringify(head).slice(0, -1)},"paths":{${membersOf(paths)}`)]
-  const defined = [encoder.encode(`},"definitions":{${membersOf(definitions)}`)]
-  for (const part of parts) {
-    yield [encoder.encode(next(part.paths))]
-    defined.push(encoder.encode(next(part.definitions)))
+  const definitionChunks = [encoder.encode(`},"definitions":{${membersOf(definitions)}`)]
+  for (const fragment of fragments) {
+    yield [encoder.encode(membersWithLeadingComma(fragment.paths))]
+    definitionChunks.push(encoder.encode(membersWithLeadingComma(fragment.definitions)))
   }
-  defined.push(encoder.encode('}}'))
-  return defined
+  definitionChunks.push(encoder.encode('}}'))
+  return definitionChunks
 }
 
 const membersOf = (json: Json): string => writeJson(json).slice(1, -1)
 
-function next(json: Json): string {
+function membersWithLeadingComma(json: Json): string {
   const members = membersOf(json)
   return members === '' ? '' : `,${members}`
 }
 
 /** Concatenated protobuf messages parse as one message with their repeated fields joined (protobuf encoding guide, "Last One Wins"). */
-export function* swaggerProtobuf(built: Uint8Array, parts: Iterable<Part>): Pieces {
-  yield [built]
+export function* encodeSwaggerProtobuf(prebuilt: Uint8Array, fragments: Iterable<SwaggerFragment>): BodyChunks {
+  yield [prebuilt]
   const openApi = new OpenApiEncoder(2)
-  for (const part of parts) yield [openApi.encode(part)]
+  for (const fragment of fragments) yield [openApi.encode(fragment)]
   return []
 }

@@ -11,44 +11,46 @@ import type { User } from '../authentication/user.js'
 import { denialOf } from '../authorization/authorizer.js'
 import type { ApiFaults, ApiRule, RequestEffect, StaleEffect } from '../context/api-rule.js'
 import type { ServerContext } from '../context/context.js'
-import type { Around, Exchange } from '../filters/filter.js'
-import { callOf, type Routing } from '../filters/routing.js'
+import type { Exchange, WrappingFilter } from '../filters/filter.js'
+import { buildResourceCall, type RoutingDependencies } from '../filters/routing.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import { TooManyRequests } from '../flowcontrol/too-many-requests.js'
 import type { CommitHooks } from '../request/call.js'
-import { createdNames } from '../request/created-names.js'
-import { type Answer, errorReply } from '../request/replies.js'
-import { isRead } from '../request/request-info.js'
-import { type Asked, counterTimeoutMs, draw, matches } from './matching.js'
+import { readNameFromBody } from '../request/created-names.js'
+import { errorReply, type RequestResult } from '../request/replies.js'
+import { isReadVerb } from '../request/request-info.js'
+import { counterTimeoutMs, type FaultCandidate, matchesFaultRule, pickFiringRule } from './matching.js'
 
-export interface FaultParts extends Routing {
+export interface RequestFaultDependencies extends RoutingDependencies {
   readonly ctx: ServerContext
   readonly flowControl: FlowControl
 }
 
 /** A request that at least one fault rule matches. */
-interface Matched {
-  readonly parts: FaultParts
+interface MatchedRequest {
+  readonly deps: RequestFaultDependencies
   readonly faults: ApiFaults
   readonly exchange: Exchange
-  readonly asked: Asked
-  readonly serve: () => Flow<Answer | undefined>
+  readonly candidate: FaultCandidate
+  readonly serve: () => Flow<RequestResult | undefined>
 }
 
 export const requestFaults =
-  (parts: FaultParts, faults: ApiFaults): Around =>
+  (deps: RequestFaultDependencies, faults: ApiFaults): WrappingFilter =>
   (exchange, serve) => {
     const { origin, incoming, attributes } = exchange
-    const about = { user: incoming.user as User, from: origin.by === 'http' ? undefined : origin.from, attributes }
-    const isNamed = attributes.verb === 'create' && attributes.name === '' && faults.rules.some(({ name }) => name !== undefined)
-    const asked = isNamed ? { ...about, attributes: { ...attributes, name: nameToMatch(parts, exchange) } } : about
-    const matched = faults.rules.filter(rule => matches(rule, asked) && canBefall(rule, exchange))
-    return matched.length === 0 ? serve() : befall({ parts, faults, exchange, asked, serve }, matched)
+    const baseCandidate = { user: incoming.user as User, from: origin.by === 'http' ? undefined : origin.from, attributes }
+    const needsNameFromBody = attributes.verb === 'create' && attributes.name === '' && faults.rules.some(({ name }) => name !== undefined)
+    const candidate = needsNameFromBody
+      ? { ...baseCandidate, attributes: { ...attributes, name: nameToMatch(deps, exchange) } }
+      : baseCandidate
+    const matched = faults.rules.filter(rule => matchesFaultRule(rule, candidate) && canAffect(rule, exchange))
+    return matched.length === 0 ? serve() : applyRules({ deps, faults, exchange, candidate, serve }, matched)
   }
 
 /** Returns the name of the object being created. For `generateName`, each character of the random suffix is represented by `?`. */
-function nameToMatch({ loaded }: FaultParts, { incoming }: Exchange): string {
-  const { name, generateName } = createdNames(incoming, loaded.protobuf)
+function nameToMatch({ loaded }: RequestFaultDependencies, { incoming }: Exchange): string {
+  const { name, generateName } = readNameFromBody(incoming, loaded.protobuf)
   return name === '' && generateName !== '' ? `${generateName.slice(0, generatedPrefixMax)}?????` : name
 }
 
@@ -56,15 +58,15 @@ function nameToMatch({ loaded }: FaultParts, { incoming }: Exchange): string {
 const generatedPrefixMax = 58
 
 /** Returns whether the rule's effect can apply to the request. If it cannot, the request does not count towards the rule. */
-function canBefall({ effect, changes }: ApiRule, exchange: Exchange): boolean {
-  if (changes === true) return exchange.call !== undefined && exchange.response === 'answer' && !isRead(exchange.attributes.verb)
+function canAffect({ effect, changes }: ApiRule, exchange: Exchange): boolean {
+  if (changes === true) return exchange.call !== undefined && exchange.responseMode === 'answer' && !isReadVerb(exchange.attributes.verb)
   switch (effect.is) {
     case 'fail':
-      return effect.code !== 409 || !isRead(exchange.attributes.verb)
+      return effect.code !== 409 || !isReadVerb(exchange.attributes.verb)
     case 'lose':
-      return exchange.response === 'answer'
+      return exchange.responseMode === 'answer'
     case 'wait':
-      return effect.at === 'before' || exchange.response === 'answer'
+      return effect.at === 'before' || exchange.responseMode === 'answer'
     case 'stale':
       return staleRevision(exchange, effect) !== undefined
     case 'watch':
@@ -76,91 +78,99 @@ function canBefall({ effect, changes }: ApiRule, exchange: Exchange): boolean {
  * Rules that apply to any request are evaluated on arrival. Rules limited to changes are evaluated once the request is
  * known to change something.
  */
-function* befall(matched: Matched, rules: readonly ApiRule[]): Flow<Answer | undefined> {
-  const ofChanges = rules.filter(({ changes }) => changes === true)
-  const rule = yield* draw(
+function* applyRules(matched: MatchedRequest, rules: readonly ApiRule[]): Flow<RequestResult | undefined> {
+  const changeRules = rules.filter(({ changes }) => changes === true)
+  const rule = yield* pickFiringRule(
     matched.faults,
     rules.filter(({ changes }) => changes !== true)
   )
-  routeAgain(matched)
+  rerouteIfKindChanged(matched)
   if (rule !== undefined)
-    return yield* suffer(
-      passingOn(matched, rule, [
-        ...after(
+    return yield* injectFault(
+      withRemainingRules(matched, rule, [
+        ...rulesAfter(
           rule,
           rules.filter(({ changes }) => changes !== true)
         ),
-        ...ofChanges
+        ...changeRules
       ]),
       rule
     )
-  return yield* ofChanges.length === 0 ? matched.serve() : befallChange(matched, ofChanges)
+  return yield* changeRules.length === 0 ? matched.serve() : applyChangeRules(matched, changeRules)
 }
 
-const after = (rule: ApiRule, rules: readonly ApiRule[]): readonly ApiRule[] => rules.slice(rules.indexOf(rule) + 1)
+const rulesAfter = (rule: ApiRule, rules: readonly ApiRule[]): readonly ApiRule[] => rules.slice(rules.indexOf(rule) + 1)
 
 /**
  * A rule that only delays a request does not exempt it from the other rules. Those are evaluated when the request is
  * finally served.
  */
-const passingOn = (matched: Matched, { effect }: ApiRule, others: readonly ApiRule[]): Matched =>
-  effect.is === 'wait' && others.length > 0 ? { ...matched, serve: () => befall(matched, others) } : matched
+const withRemainingRules = (matched: MatchedRequest, { effect }: ApiRule, others: readonly ApiRule[]): MatchedRequest =>
+  effect.is === 'wait' && others.length > 0 ? { ...matched, serve: () => applyRules(matched, others) } : matched
 
 /**
  * Applies the rules that are limited to changes. A rule that fires before the commit aborts the verb handler, so that
  * the request does not block any queue while it waits. If the rule then lets the request continue, it is served again
  * from the start.
  */
-function* befallChange(matched: Matched, rules: readonly ApiRule[]): Flow<Answer | undefined> {
+function* applyChangeRules(matched: MatchedRequest, rules: readonly ApiRule[]): Flow<RequestResult | undefined> {
   const { exchange, faults } = matched
-  const early = rules.filter(rule => !actsAfter(rule))
-  const seen: { fired?: ApiRule | undefined; hasChanged?: true } = {}
-  function* drawEarly(): Flow<void> {
-    commits.before = undefined // A request counts once, however many writes it takes.
-    seen.fired = yield* draw(faults, early)
-    if (seen.fired !== undefined) throw errors.internalError(`stopped by the fault ${seen.fired.id}`)
+  const preCommitRules = rules.filter(rule => !actsAfter(rule))
+  const state: { fired?: ApiRule | undefined; hasChanged?: true } = {}
+  function* checkPreCommitRules(): Flow<void> {
+    commitHooks.before = undefined // A request counts once, however many writes it takes.
+    state.fired = yield* pickFiringRule(faults, preCommitRules)
+    if (state.fired !== undefined) throw errors.internalError(`stopped by the fault ${state.fired.id}`)
   }
-  const commits: CommitHooks = {
-    before: early.length === 0 ? undefined : drawEarly,
+  const commitHooks: CommitHooks = {
+    before: preCommitRules.length === 0 ? undefined : checkPreCommitRules,
     after() {
-      seen.hasChanged = true
+      state.hasChanged = true
     }
   }
-  exchange.incoming.commits = commits
-  exchange.call &&= { ...exchange.call, commits }
-  const answer = yield* matched.serve()
-  const late = rules.filter(actsAfter)
-  if (seen.fired !== undefined) return yield* suffer(passingOn(matched, seen.fired, [...after(seen.fired, early), ...late]), seen.fired)
-  return seen.hasChanged ? yield* befallAnswer(matched, late, answer) : answer
+  exchange.incoming.commitHooks = commitHooks
+  exchange.call &&= { ...exchange.call, commitHooks }
+  const response = yield* matched.serve()
+  const postCommitRules = rules.filter(actsAfter)
+  if (state.fired !== undefined)
+    return yield* injectFault(
+      withRemainingRules(matched, state.fired, [...rulesAfter(state.fired, preCommitRules), ...postCommitRules]),
+      state.fired
+    )
+  return state.hasChanged ? yield* applyResponseRules(matched, postCommitRules, response) : response
 }
 
 /** Applies rules to a request that has already been served. */
-function* befallAnswer(matched: Matched, rules: readonly ApiRule[], answer: Answer | undefined): Flow<Answer | undefined> {
-  const rule = yield* draw(matched.faults, rules)
-  if (rule === undefined) return answer
-  const given = yield* suffer(matched, rule, answer)
-  return rule.effect.is === 'wait' && given === answer ? yield* befallAnswer(matched, after(rule, rules), answer) : given
+function* applyResponseRules(
+  matched: MatchedRequest,
+  rules: readonly ApiRule[],
+  response: RequestResult | undefined
+): Flow<RequestResult | undefined> {
+  const rule = yield* pickFiringRule(matched.faults, rules)
+  if (rule === undefined) return response
+  const result = yield* injectFault(matched, rule, response)
+  return rule.effect.is === 'wait' && result === response ? yield* applyResponseRules(matched, rulesAfter(rule, rules), response) : result
 }
 
 const actsAfter = ({ effect }: ApiRule): boolean => effect.is === 'lose' || (effect.is === 'wait' && effect.at === 'after')
 
-/** Applies the rule's effect. `served` is the response, if the verb handler has already produced one. */
-function* suffer(matched: Matched, rule: ApiRule, served?: Answer): Flow<Answer | undefined> {
+/** Applies the rule's effect. `existingResponse` is the response, if the verb handler has already produced one. */
+function* injectFault(matched: MatchedRequest, rule: ApiRule, existingResponse?: RequestResult): Flow<RequestResult | undefined> {
   const { exchange, serve } = matched
-  exchange.incoming.record?.hit(rule.id)
-  const answer = actsAfter(rule) ? (served ?? (yield* serve())) : undefined
+  exchange.incoming.historyRecord?.recordFault(rule.id)
+  const response = actsAfter(rule) ? (existingResponse ?? (yield* serve())) : undefined
   const effect = rule.effect as RequestEffect
   switch (effect.is) {
     case 'fail':
-      return refused(matched, errorOf(rule.id, effect, matched))
+      return errorResponse(matched, errorOf(rule.id, effect, matched))
     case 'lose':
-      if (effect.by === 'timeout') return refused(matched, timedOut())
+      if (effect.by === 'timeout') return errorResponse(matched, timeoutError())
       if (exchange.origin.by === 'http') exchange.origin.stream.reset()
       return undefined
     case 'wait':
-      if (!(yield* wait(matched, rule.id, effect.delayMs))) return refused(matched, timedOut())
-      if (effect.at === 'after') return answer
-      routeAgain(matched)
+      if (!(yield* holdRequest(matched, rule.id, effect.delayMs))) return errorResponse(matched, timeoutError())
+      if (effect.at === 'after') return response
+      rerouteIfKindChanged(matched)
       return yield* serve()
     case 'stale': {
       const { call } = exchange
@@ -175,10 +185,10 @@ function* suffer(matched: Matched, rule: ApiRule, served?: Answer): Flow<Answer 
  * A kind can be redefined while a request waits. The request's cacher then no longer receives updates, so the request
  * must be routed again.
  */
-function routeAgain({ parts, exchange }: Matched): void {
+function rerouteIfKindChanged({ deps, exchange }: MatchedRequest): void {
   const before = exchange.call
-  if (before === undefined || parts.storage.catalogue.has(before.resource)) return
-  const call = callOf(parts, exchange.incoming, exchange.target)
+  if (before === undefined || deps.storage.catalogue.has(before.resource)) return
+  const call = buildResourceCall(deps, exchange.incoming, exchange.target)
   if (call === undefined) throw errors.unknownPath()
   exchange.call = { ...call, deadlineMs: before.deadlineMs }
 }
@@ -187,19 +197,19 @@ function routeAgain({ parts, exchange }: Matched): void {
  * Holds the request until the delay or the rule ends, and returns false if the request times out first. It releases the
  * flow control seat, so that other clients are not blocked.
  */
-function* wait({ parts, faults, exchange }: Matched, id: string, delayMs = Number.POSITIVE_INFINITY): Flow<boolean> {
-  const leftMs = exchange.call === undefined ? exchange.incoming.timeoutMs : exchange.call.deadlineMs - parts.ctx.nowMs
-  parts.flowControl.leave(exchange.seat)
+function* holdRequest({ deps, faults, exchange }: MatchedRequest, id: string, delayMs = Number.POSITIVE_INFINITY): Flow<boolean> {
+  const remainingMs = exchange.call === undefined ? exchange.incoming.timeoutMs : exchange.call.deadlineMs - deps.ctx.nowMs
+  deps.flowControl.release(exchange.seat)
   const hold = yield* open(faults.counter, counterTimeoutMs, 'hold', { id })
   if (!hold.ok) return true
-  const { record } = exchange.incoming
+  const { historyRecord } = exchange.incoming
   // A finite delay ends by itself, so it does not count as a hold.
-  if (record !== undefined) record.isHeld = delayMs === Number.POSITIVE_INFINITY
+  if (historyRecord !== undefined) historyRecord.isHeld = delayMs === Number.POSITIVE_INFINITY
   try {
-    const { kind } = yield* hold.value.next(Math.max(1, Math.min(delayMs, leftMs)))
-    return kind !== 'idle' || delayMs < leftMs
+    const { kind } = yield* hold.value.next(Math.max(1, Math.min(delayMs, remainingMs)))
+    return kind !== 'idle' || delayMs < remainingMs
   } finally {
-    if (record !== undefined) record.isHeld = false
+    if (historyRecord !== undefined) historyRecord.isHeld = false
     hold.value.close()
   }
 }
@@ -210,22 +220,22 @@ function staleRevision({ call }: Exchange, effect: StaleEffect): number | undefi
     return undefined
   const { cacher, resource, target } = call
   const prefix = resource.kind.namespaced && target.namespace !== '' ? `${resource.prefix}${target.namespace}/` : resource.prefix
-  const since = 'revision' in effect ? effect.revision : cacher.since
+  const since = 'revision' in effect ? effect.revision : cacher.historyStartRevision
   const events = cacher.eventsSince(since)?.filter(({ entry }) => entry.key.startsWith(prefix)) ?? []
   if ('revision' in effect) return events.length === 0 ? undefined : since
   const first = events[Math.max(0, events.length - effect.changes)]
-  return first !== undefined && first.revision > Math.max(1, cacher.since) ? first.revision - 1 : undefined
+  return first !== undefined && first.revision > Math.max(1, cacher.historyStartRevision) ? first.revision - 1 : undefined
 }
 
-function errorOf(id: string, { code, retryAfterSeconds }: Extract<RequestEffect, { is: 'fail' }>, matched: Matched): StatusError {
-  const { user, attributes } = matched.asked
+function errorOf(id: string, { code, retryAfterSeconds }: Extract<RequestEffect, { is: 'fail' }>, matched: MatchedRequest): StatusError {
+  const { user, attributes } = matched.candidate
   switch (code) {
     case 403:
       return denialOf(user, matched.exchange.attributes, { decision: 'deny' })
     case 409:
       return errors.conflict(
         attributes,
-        matched.exchange.attributes.name || createdNames(matched.exchange.incoming, matched.parts.loaded.protobuf).name
+        matched.exchange.attributes.name || readNameFromBody(matched.exchange.incoming, matched.deps.loaded.protobuf).name
       )
     case 429:
       return new TooManyRequests({}, retryAfterSeconds ?? 1)
@@ -235,17 +245,17 @@ function errorOf(id: string, { code, retryAfterSeconds }: Extract<RequestEffect,
       return error
     }
     case 504:
-      return timedOut()
+      return timeoutError()
     default:
       return errors.internalError(`injected by the fault ${id}`)
   }
 }
 
 /** Returns the same error as upstream's timeout filter (server/filters/timeout.go). */
-const timedOut = (): StatusError => errors.timeout('request did not complete within the allotted timeout')
+const timeoutError = (): StatusError => errors.timeout('request did not complete within the allotted timeout')
 
-function refused({ parts, exchange: { origin, target } }: Matched, error: StatusError): Answer {
+function errorResponse({ deps, exchange: { origin, target } }: MatchedRequest, error: StatusError): RequestResult {
   const isPlain = error instanceof TooManyRequests && origin.by === 'http'
   const form = isPlain ? 'forwarded' : undefined
-  return { reply: isPlain ? error.reply : errorReply(parts.ctx, error), warnings: [], form, asked: target.resource }
+  return { reply: isPlain ? error.reply : errorReply(deps.ctx, error), warnings: [], form, resourceRequest: target.resource }
 }

@@ -6,14 +6,14 @@
 // last rule releases it.
 
 import { type Flow, open, type Sink, type Source, sleep } from '../../../runtime/actor/index.js'
-import { binaryText } from '../../../runtime/std/index.js'
+import { toBinaryString } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
 import { attributesOf } from '../authorization/authorizer.js'
 import type { ApiFaults, ApiRule, WatchEffect } from '../context/api-rule.js'
 import type { ServerContext } from '../context/context.js'
-import { flag } from '../request/request-info.js'
+import { queryFlag } from '../request/request-info.js'
 import type { OpenWatch } from '../verbs/open-watch.js'
-import { counterTimeoutMs, draw, matches } from './matching.js'
+import { counterTimeoutMs, matchesFaultRule, pickFiringRule } from './matching.js'
 
 /**
  * The maximum size of the events held back for one watch. If it is exceeded, the watch ends after the held events are
@@ -21,43 +21,48 @@ import { counterTimeoutMs, draw, matches } from './matching.js'
  */
 const heldBytesMax = 16 << 20
 /** The minimum interval at which a delayed watch with an empty buffer polls for new events. */
-const lookMsMin = 10
+const pollIntervalMsMin = 10
 
 /** Returns the flow that applies the matching rules, or undefined if no rule matches the watch. */
-export function watchFaults(ctx: ServerContext, faults: ApiFaults, rules: readonly ApiRule[], watch: OpenWatch): Flow<void> | undefined {
-  const { user, target, query, inside } = watch.call
+export function applyWatchFaults(
+  ctx: ServerContext,
+  faults: ApiFaults,
+  rules: readonly ApiRule[],
+  watch: OpenWatch
+): Flow<void> | undefined {
+  const { user, target, query, isInternal } = watch.call
   const attributes = attributesOf('GET', { path: '', query, resource: target })
-  const asked = { user, from: inside ? watch.client.asked.from : undefined, attributes }
-  const matched = rules.filter(rule => rule.effect.is === 'watch' && matches(rule, asked) && canBefall(rule.effect, watch))
-  return matched.length === 0 ? undefined : befall(ctx, faults, matched, watch)
+  const candidate = { user, from: isInternal ? watch.client.watchRequest.from : undefined, attributes }
+  const matched = rules.filter(rule => rule.effect.is === 'watch' && matchesFaultRule(rule, candidate) && canAffect(rule.effect, watch))
+  return matched.length === 0 ? undefined : applyRules(ctx, faults, matched, watch)
 }
 
-const holds = ({ how }: WatchEffect): boolean => how === 'hold' || how === 'silence' || how === 'gap'
+const withholdsEvents = ({ how }: WatchEffect): boolean => how === 'hold' || how === 'silence' || how === 'gap'
 
-function canBefall(effect: WatchEffect, { call: { query } }: OpenWatch): boolean {
+function canAffect(effect: WatchEffect, { call: { query } }: OpenWatch): boolean {
   if (effect.before === undefined) return true
   const revision = Number(query.get('resourceVersion'))
-  return revision > 0 && revision < effect.before && !flag(query, 'sendInitialEvents')
+  return revision > 0 && revision < effect.before && !queryFlag(query, 'sendInitialEvents')
 }
 
 function expire(watch: OpenWatch): void {
-  if (!watch.isOver) watch.client.tell(watch.presentation.eventOf('ERROR', errors.watchTooOld().status))
+  if (!watch.isClosed) watch.client.tell(watch.serializer.syntheticEvent('ERROR', errors.watchTooOld().status))
   watch.close('end')
 }
 
-function* befall(ctx: ServerContext, faults: ApiFaults, rules: readonly ApiRule[], watch: OpenWatch): Flow<void> {
-  const rule = yield* draw(faults, rules)
-  if (rule === undefined || watch.isOver) return
+function* applyRules(ctx: ServerContext, faults: ApiFaults, rules: readonly ApiRule[], watch: OpenWatch): Flow<void> {
+  const rule = yield* pickFiringRule(faults, rules)
+  if (rule === undefined || watch.isClosed) return
   const effect = rule.effect as WatchEffect
   if (effect.how === 'expire') return expire(watch)
-  if (!holds(effect)) return watch.close(effect.how === 'reset' ? 'abort' : effect.how === 'drop' ? 'drop' : 'end')
-  const held = (watch.isDiverted && heldOf.get(watch)) || new HeldEvents(ctx)
+  if (!withholdsEvents(effect)) return watch.close(effect.how === 'reset' ? 'abort' : effect.how === 'drop' ? 'drop' : 'end')
+  const held = (watch.isDiverted && heldEventsByWatch.get(watch)) || new HeldEvents(ctx)
   const holder = { effect, onFirstEvent: faults.countsMissed && (() => ctx.tell(faults.counter, 'missed', { id: rule.id })) }
   held.add(holder)
   if (!watch.isDiverted) watch.divert(held)
-  heldOf.set(watch, held)
+  heldEventsByWatch.set(watch, held)
   ctx.run(holdBack(ctx, faults, rule.id, watch, held, holder))
-  yield* befall(ctx, faults, rules.slice(rules.indexOf(rule) + 1), watch)
+  yield* applyRules(ctx, faults, rules.slice(rules.indexOf(rule) + 1), watch)
 }
 
 /** One rule's hold on a watch. */
@@ -66,7 +71,7 @@ interface Holder {
   onFirstEvent: (() => void) | undefined
 }
 
-const heldOf = new WeakMap<OpenWatch, HeldEvents>()
+const heldEventsByWatch = new WeakMap<OpenWatch, HeldEvents>()
 
 /** A sink that replaces the client of a watch and buffers the events for that client. */
 class HeldEvents implements Sink<Uint8Array> {
@@ -79,7 +84,7 @@ class HeldEvents implements Sink<Uint8Array> {
   loss: 'silence' | 'gap' | undefined
   readonly holders = new Set<Holder>()
   readonly #ctx: ServerContext
-  readonly #pieces: { readonly bytes: Uint8Array; readonly cameMs: number }[] = []
+  readonly #chunks: { readonly bytes: Uint8Array; readonly receivedMs: number }[] = []
   #bytes = 0
   #isSending = false
 
@@ -100,7 +105,7 @@ class HeldEvents implements Sink<Uint8Array> {
 
   /** The time at which the oldest chunk is due, or undefined if the buffer is empty. */
   get dueMs(): number | undefined {
-    return this.#pieces[0] && this.#pieces[0].cameMs + this.delayMs
+    return this.#chunks[0] && this.#chunks[0].receivedMs + this.delayMs
   }
 
   push(bytes: Uint8Array): boolean {
@@ -112,7 +117,7 @@ class HeldEvents implements Sink<Uint8Array> {
     if (this.loss !== undefined) return true
     if (this.#bytes > heldBytesMax) this.open = false
     if (!this.open) return false
-    this.#pieces.push({ bytes, cameMs: this.#ctx.nowMs })
+    this.#chunks.push({ bytes, receivedMs: this.#ctx.nowMs })
     this.#bytes += bytes.length
     return true
   }
@@ -123,10 +128,10 @@ class HeldEvents implements Sink<Uint8Array> {
 
   /** Sends the chunks that are due, as fast as the client reads them. Only one flow sends at a time, which preserves the order. */
   *send(watch: OpenWatch): Flow<void> {
-    while (this.#isSending) yield* sleep('real', lookMsMin)
+    while (this.#isSending) yield* sleep('real', pollIntervalMsMin)
     this.#isSending = true
-    while (!watch.isOver && this.dueMs !== undefined && this.dueMs <= this.#ctx.nowMs) {
-      const { bytes } = this.#pieces.shift() as { readonly bytes: Uint8Array }
+    while (!watch.isClosed && this.dueMs !== undefined && this.dueMs <= this.#ctx.nowMs) {
+      const { bytes } = this.#chunks.shift() as { readonly bytes: Uint8Array }
       this.#bytes -= bytes.length
       if (!(yield* watch.client.send(bytes))) watch.close('abort')
     }
@@ -135,21 +140,21 @@ class HeldEvents implements Sink<Uint8Array> {
 }
 
 /** Checking the first bytes is enough, because an event starts with its type in both JSON and protobuf. */
-const isBookmark = (event: Uint8Array): boolean => binaryText(event.subarray(0, 24)).includes('BOOKMARK')
+const isBookmark = (event: Uint8Array): boolean => toBinaryString(event.subarray(0, 24)).includes('BOOKMARK')
 
 function* holdBack(ctx: ServerContext, { counter }: ApiFaults, id: string, watch: OpenWatch, held: HeldEvents, holder: Holder): Flow<void> {
-  const { record } = watch.call
+  const { historyRecord } = watch.call
   const hold = yield* open(counter, counterTimeoutMs, 'hold', { id })
   if (hold.ok) {
-    if (record !== undefined) record.isHeld = true
-    yield* untilReleased(ctx, hold.value, watch, held, holder)
+    if (historyRecord !== undefined) historyRecord.isHeld = true
+    yield* waitUntilReleased(ctx, hold.value, watch, held, holder)
     hold.value.close()
   }
   held.holders.delete(holder)
   // Once events have been dropped, the rules that only delay events have nothing left to deliver.
   if (held.loss !== undefined && Number.isFinite(held.delayMs)) held.holders.clear()
   if (held.holders.size > 0) return
-  if (record !== undefined) record.isHeld = false
+  if (historyRecord !== undefined) historyRecord.isHeld = false
   yield* held.send(watch)
   if (held.holders.size > 0) return // Another rule started to hold the watch during the send.
   if (held.loss === 'gap') return expire(watch)
@@ -159,13 +164,18 @@ function* holdBack(ctx: ServerContext, { counter }: ApiFaults, id: string, watch
 }
 
 /** A watch may still count as held for this long after its client has disconnected. */
-const goneMsMax = 500
+const disconnectCheckIntervalMs = 500
 
-function* untilReleased(ctx: ServerContext, hold: Source<null>, watch: OpenWatch, held: HeldEvents, holder: Holder): Flow<void> {
+function* waitUntilReleased(ctx: ServerContext, hold: Source<null>, watch: OpenWatch, held: HeldEvents, holder: Holder): Flow<void> {
   const { delayMs } = holder.effect
-  while (!watch.isOver) {
-    const waitMs = delayMs === undefined ? goneMsMax : held.dueMs === undefined ? Math.max(lookMsMin, delayMs) : held.dueMs - ctx.nowMs
-    if ((yield* hold.next(Math.max(1, Math.min(goneMsMax, waitMs)))).kind !== 'idle') return
+  while (!watch.isClosed) {
+    const waitMs =
+      delayMs === undefined
+        ? disconnectCheckIntervalMs
+        : held.dueMs === undefined
+          ? Math.max(pollIntervalMsMin, delayMs)
+          : held.dueMs - ctx.nowMs
+    if ((yield* hold.next(Math.max(1, Math.min(disconnectCheckIntervalMs, waitMs)))).kind !== 'idle') return
     if (delayMs === undefined) continue
     yield* held.send(watch)
     if (!held.open && held.dueMs === undefined) return

@@ -11,19 +11,19 @@ export function audit({ audit: log }: { audit: AuditLog | undefined }): Filter {
     *before(exchange) {
       const { origin, incoming } = exchange
       const audited = log.receive(incoming, origin.by === 'http' ? origin.request : undefined)
-      if (audited !== undefined) exchange.marks = { 'audit-id': audited.id }
-      incoming.audited = audited
-      if (origin.by !== 'http' || (yield* log.settled())) return
-      incoming.audited = undefined // Write no further audit events for this request.
+      if (audited !== undefined) exchange.responseHeaders = { 'audit-id': audited.id }
+      incoming.auditRecord = audited
+      if (origin.by !== 'http' || (yield* log.waitForDelivery())) return
+      incoming.auditRecord = undefined // Write no further audit events for this request.
       throw errors.internalError('failed to store audit event')
     },
-    *after({ origin, incoming, answer }) {
-      if (answer === undefined) return
-      incoming.audited?.answers(answer.reply)
-      if (origin.by === 'http') yield* log.settled()
+    *after({ origin, incoming, answer: response }) {
+      if (response === undefined) return
+      incoming.auditRecord?.recordResponse(response.reply)
+      if (origin.by === 'http') yield* log.waitForDelivery()
     },
     end({ origin, incoming }) {
-      if (origin.by === 'http') incoming.audited?.over()
+      if (origin.by === 'http') incoming.auditRecord?.complete()
     }
   }
 }

@@ -8,17 +8,17 @@ import { type Flow, machineOf } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import { dnsActor, dnsUser } from '../../names/index.js'
 import type { RequestAuthenticator } from '../authentication/request-authenticator.js'
-import type { Authenticating } from '../authentication/token-authenticator.js'
-import { anonymous, authenticated, mastersGroup, nodesGroup, serviceAccount, type User } from '../authentication/user.js'
+import type { AuthenticationContext } from '../authentication/token-authenticator.js'
+import { anonymous, authenticatedGroup, mastersGroup, nodesGroup, serviceAccount, type User } from '../authentication/user.js'
 import { hasController } from '../authorization/rbac/default-policy.js'
 import type { Exchange, Filter } from './filter.js'
 
-export const authentication = (parts: { authenticator: RequestAuthenticator; authentication: Authenticating }): Filter => ({
+export const authentication = (deps: { authenticator: RequestAuthenticator; authentication: AuthenticationContext }): Filter => ({
   before(exchange) {
     const { origin, incoming } = exchange
     const user =
       origin.by === 'http'
-        ? parts.authenticator.userBehind(parts.authentication, origin.request)
+        ? deps.authenticator.authenticate(deps.authentication, origin.request)
         : (incoming.user ?? userOfAddress(origin.from))
     if (user !== undefined && 'next' in user) return awaitUser(exchange, user)
     incoming.user = user
@@ -29,49 +29,49 @@ function* awaitUser({ incoming }: Exchange, user: Flow<User | undefined>): Flow<
   incoming.user = yield* user
 }
 
-const knownMax = 8192
-const known = new Map<string, User>()
+const cachedUsersMax = 8192
+const userCache = new Map<string, User>()
 
 /** Returns the user for an actor address. Sender addresses cannot be forged, because the host sets them. */
 export function userOfAddress(address: string): User {
-  const user = known.get(address) ?? userAnew(address)
-  if (known.size >= knownMax) known.clear()
-  known.set(address, user)
+  const user = userCache.get(address) ?? deriveUser(address)
+  if (userCache.size >= cachedUsersMax) userCache.clear()
+  userCache.set(address, user)
   return user
 }
 
-function userAnew(address: string): User {
+function deriveUser(address: string): User {
   const machine = machineOf(address)
   const actor = address.slice(machine.length + 1)
   switch (actor) {
     case 'scheduler':
-      return component('system:kube-scheduler')
+      return componentUser('system:kube-scheduler')
     case 'controller-manager':
     // As upstream, the token controller uses the controller manager's identity, because the other controllers depend on it.
     case 'serviceaccount-token-controller':
-      return component('system:kube-controller-manager')
+      return componentUser('system:kube-controller-manager')
     case 'apiserver':
-      return { name: 'system:apiserver', groups: [mastersGroup, authenticated] }
+      return { name: 'system:apiserver', groups: [mastersGroup, authenticatedGroup] }
     case 'kubelet':
-      return { name: `system:node:${machine}`, groups: [nodesGroup, authenticated] }
+      return { name: `system:node:${machine}`, groups: [nodesGroup, authenticatedGroup] }
     case 'kube-proxy':
-      return component('system:kube-proxy')
+      return componentUser('system:kube-proxy')
     case 'reconciler': // This is a user's controller, which runs on its own machine.
-      return component(`kabuki:${machine}`)
+      return componentUser(`kabuki:${machine}`)
   }
   // When many nodes share a thread, the actor name contains the node name. For example, `worker-1/kubelet-7` is the
   // kubelet of node `7`.
   const { node } = /^kubelet-(?<node>.+)$/.exec(actor)?.groups ?? {}
-  if (node !== undefined) return { name: `system:node:${node}`, groups: [nodesGroup, authenticated] }
-  if (actor.startsWith('scheduler-plugin-')) return component('system:kube-scheduler')
-  if (address === dnsActor) return component(dnsUser)
-  if (machine === 'root') return { name: 'system:root', groups: [mastersGroup, authenticated] }
-  const controller = getOwn(accounts, actor) ?? actor
+  if (node !== undefined) return { name: `system:node:${node}`, groups: [nodesGroup, authenticatedGroup] }
+  if (actor.startsWith('scheduler-plugin-')) return componentUser('system:kube-scheduler')
+  if (address === dnsActor) return componentUser(dnsUser)
+  if (machine === 'root') return { name: 'system:root', groups: [mastersGroup, authenticatedGroup] }
+  const controller = getOwn(serviceAccountByController, actor) ?? actor
   return hasController(controller) ? serviceAccount('kube-system', controller) : anonymous
 }
 
 /** Maps a controller to the upstream service account whose roles it uses, where the two names differ. */
-const accounts: Readonly<Record<string, string>> = {
+const serviceAccountByController: Readonly<Record<string, string>> = {
   'daemonset-controller': 'daemon-set-controller',
   'garbage-collector': 'generic-garbage-collector',
   'node-lifecycle-controller': 'node-controller',
@@ -89,4 +89,4 @@ const accounts: Readonly<Record<string, string>> = {
   'storage-protection-controller': 'pvc-protection-controller'
 }
 
-const component = (name: string): User => ({ name, groups: [authenticated] })
+const componentUser = (name: string): User => ({ name, groups: [authenticatedGroup] })

@@ -6,14 +6,14 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow, Sink } from '../../../runtime/actor/index.js'
-import type { Remote } from '../aggregation/remotes.js'
-import type { Attributes } from '../authorization/authorizer.js'
+import type { RemoteApiService } from '../aggregation/remotes.js'
+import type { AuthorizationAttributes } from '../authorization/authorizer.js'
 import type { Seat } from '../flowcontrol/flow-control.js'
-import { type Marks, noMarks } from '../request/heads.js'
-import type { Incoming } from '../request/incoming.js'
-import type { Answer } from '../request/replies.js'
+import { type FilterHeaders, noFilterHeaders } from '../request/heads.js'
+import type { IncomingRequest } from '../request/incoming.js'
+import type { RequestResult } from '../request/replies.js'
 import type { RequestTarget } from '../request/request-info.js'
-import type { StreamedAnswer } from '../request/streamed-answer.js'
+import type { ResponseStream } from '../request/streamed-answer.js'
 import type { RoutedCall } from '../subresources/handlers.js'
 
 export interface Filter {
@@ -32,37 +32,37 @@ export interface Filter {
  * A filter that wraps the verb handler, which it invokes through `serve`. It returns undefined if the response was
  * streamed or must be dropped.
  */
-export type Around = (exchange: Exchange, serve: () => Flow<Answer | undefined>) => Flow<Answer | undefined>
+export type WrappingFilter = (exchange: Exchange, serve: () => Flow<RequestResult | undefined>) => Flow<RequestResult | undefined>
 
 /** Describes how a request arrived. A loopback request is one that the server sends to itself. */
-export type Origin =
-  | { readonly by: 'http'; readonly request: HttpRequest; readonly stream: StreamedAnswer }
+export type RequestOrigin =
+  | { readonly by: 'http'; readonly request: HttpRequest; readonly stream: ResponseStream }
   | { readonly by: 'message' | 'loopback'; readonly from: string }
   | { readonly by: 'watch'; readonly from: string; readonly open: () => Sink<Uint8Array> }
 
 /** A request together with the state that the filters have added to it so far. */
 export class Exchange {
-  readonly origin: Origin
+  readonly origin: RequestOrigin
   /** The request. The `authentication` filter sets its user. */
-  readonly incoming: Incoming
+  readonly incoming: IncomingRequest
   /** The `requestInfo` filter sets both of these fields. The attributes include the verb, the resource and the name. */
   target!: RequestTarget
-  attributes!: Attributes
-  marks: Marks = noMarks
+  attributes!: AuthorizationAttributes
+  responseHeaders: FilterHeaders = noFilterHeaders
   seat: Seat | undefined
   /**
    * The type of response, set by the `routing` filter. A connection is proxied to a kubelet or a pod, and a relay to an
    * aggregated API server.
    */
-  response: 'answer' | 'watch' | 'log' | 'connection' | 'relay' = 'answer'
+  responseMode: 'answer' | 'watch' | 'log' | 'connection' | 'relay' = 'answer'
   /** This is undefined if the request is not for a stored resource. */
   call: RoutedCall | undefined
-  remote: Remote | undefined
+  remote: RemoteApiService | undefined
   /** The time at which the request started to count as in flight, or undefined if it is not in flight. */
-  inflightMs: number | undefined
-  answer: Answer | undefined
+  inflightSinceMs: number | undefined
+  answer: RequestResult | undefined
 
-  constructor(origin: Origin, incoming: Incoming) {
+  constructor(origin: RequestOrigin, incoming: IncomingRequest) {
     this.origin = origin
     this.incoming = incoming
   }

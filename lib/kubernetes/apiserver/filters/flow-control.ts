@@ -7,13 +7,14 @@ import type { Filter } from './filter.js'
 
 export const flowControl = ({ flowControl: seats }: { flowControl: FlowControl }): Filter => ({
   before(exchange) {
-    const { incoming, target, attributes, marks } = exchange
+    const { incoming, target, attributes, responseHeaders } = exchange
     // As upstream, long-running requests take no seat, except for the initialization of a watch.
     if (incoming.user === undefined || isLongRunning(attributes.subresource)) return
-    const seat = seats.arrive(incoming.user, target, attributes)
+    const seat = seats.requestSeat(incoming.user, target, attributes)
     exchange.seat = seat
-    exchange.marks = incoming.audited === undefined ? seat.class.headers : { ...marks, ...seat.class.headers }
-    if (!seats.mayBegin(seat, attributes)) return seats.wait(seat, incoming.user, attributes, incoming.timeoutMs)
+    exchange.responseHeaders =
+      incoming.auditRecord === undefined ? seat.classification.headers : { ...responseHeaders, ...seat.classification.headers }
+    if (!seats.canStart(seat, attributes)) return seats.wait(seat, incoming.user, attributes, incoming.timeoutMs)
   },
-  end: ({ seat }) => seats.leave(seat)
+  end: ({ seat }) => seats.release(seat)
 })

@@ -5,42 +5,49 @@
 // recorded. Their Lease writes are skipped, because they would crowd out everything else.
 
 import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'
-import { binaryText } from '../../../runtime/std/index.js'
+import { toBinaryString } from '../../../runtime/std/index.js'
 import type { PolicyRule } from '../../kinds/index.js'
 import type { User } from '../authentication/user.js'
-import type { Attributes } from '../authorization/authorizer.js'
+import type { AuthorizationAttributes } from '../authorization/authorizer.js'
 import type { ServerContext } from '../context/context.js'
-import type { Asked, Asker, HistoryProtocol, OpenRequest, RecordedRequest, StoredChange } from '../context/history-entry.js'
+import type {
+  HistoryProtocol,
+  OpenRequest,
+  RecordedRequest,
+  RequestAttributes,
+  RequestUser,
+  StoredChange
+} from '../context/history-entry.js'
 import type { HistoryRecord } from '../request/call.js'
-import { createdNames } from '../request/created-names.js'
-import { isRead } from '../request/request-info.js'
+import { readNameFromBody } from '../request/created-names.js'
+import { isReadVerb } from '../request/request-info.js'
 import type { Exchange, Filter } from './filter.js'
-import type { Loaded } from './readiness.js'
+import type { StartupState } from './readiness.js'
 
-export function history({ recorder }: { recorder: Recorder | undefined }): Filter {
+export function history({ recorder }: { recorder: RequestRecorder | undefined }): Filter {
   if (recorder === undefined) return {}
   return {
     before(exchange) {
       const { incoming, target } = exchange
-      if (target.resource !== undefined && incoming.user !== undefined) incoming.record = new Recording(recorder, exchange)
+      if (target.resource !== undefined && incoming.user !== undefined) incoming.historyRecord = new RequestRecording(recorder, exchange)
     },
-    end: ({ incoming }) => incoming.record?.ends()
+    end: ({ incoming }) => incoming.historyRecord?.complete()
   }
 }
 
-const keeperTimeoutMs = 10_000
+const historyTimeoutMs = 10_000
 
-export class Recorder {
+export class RequestRecorder {
   readonly ctx: ServerContext
-  readonly loaded: Loaded
-  readonly open = new Set<Recording>()
-  readonly #keeper: Ref<HistoryProtocol>
+  readonly loaded: StartupState
+  readonly open = new Set<RequestRecording>()
+  readonly #historyActor: Ref<HistoryProtocol>
   #unsent: RecordedRequest[] = []
 
-  constructor(ctx: ServerContext, loaded: Loaded, keeper: Ref<HistoryProtocol>) {
+  constructor(ctx: ServerContext, loaded: StartupState, historyActor: Ref<HistoryProtocol>) {
     this.ctx = ctx
     this.loaded = loaded
-    this.#keeper = keeper
+    this.#historyActor = historyActor
   }
 
   add(request: RecordedRequest): void {
@@ -53,78 +60,78 @@ export class Recorder {
    */
   send(): void {
     if (this.#unsent.length === 0) return
-    this.ctx.tell(this.#keeper, 'add', this.#unsent)
+    this.ctx.tell(this.#historyActor, 'add', this.#unsent)
     this.#unsent = []
   }
 
   /** Returns the requests that are currently open, once the history actor has received all requests that ended earlier. */
-  *report(): Flow<readonly OpenRequest[]> {
-    const open = [...this.open].map(recording => recording.shown)
+  *listOpenRequests(): Flow<readonly OpenRequest[]> {
+    const open = [...this.open].map(recording => recording.snapshot)
     this.send()
-    yield* ask(this.#keeper, keeperTimeoutMs, 'add', [])
+    yield* ask(this.#historyActor, historyTimeoutMs, 'add', [])
     return open
   }
 }
 
-type Notes = { -readonly [Name in 'denied' | 'granted' | 'fault' | 'generateName']?: NonNullable<RecordedRequest[Name]> }
+type OptionalFields = { -readonly [Name in 'denied' | 'granted' | 'fault' | 'generateName']?: NonNullable<RecordedRequest[Name]> }
 
-class Recording implements HistoryRecord {
+class RequestRecording implements HistoryRecord {
   isHeld = false
-  committing = 0
-  readonly #recorder: Recorder
+  pendingWrites = 0
+  readonly #recorder: RequestRecorder
   readonly #exchange: Exchange
   readonly #startMs: number
   readonly #changes: StoredChange[] = []
-  readonly #notes: Notes = {}
+  readonly #optionalFields: OptionalFields = {}
   #name: string | undefined
-  #hasBegun = false
+  #hasResponseStarted = false
 
-  constructor(recorder: Recorder, exchange: Exchange) {
+  constructor(recorder: RequestRecorder, exchange: Exchange) {
     this.#recorder = recorder
     this.#exchange = exchange
     this.#startMs = recorder.ctx.nowMs
     recorder.open.add(this)
   }
 
-  get shown(): OpenRequest {
-    const { response, attributes } = this.#exchange
-    const isStreaming = this.#hasBegun || (response === 'relay' && attributes.verb === 'watch')
-    return { ...this.#asker, ...askedOf(attributes), state: this.isHeld ? 'held' : isStreaming ? 'streaming' : 'serving' }
+  get snapshot(): OpenRequest {
+    const { responseMode, attributes } = this.#exchange
+    const isStreaming = this.#hasResponseStarted || (responseMode === 'relay' && attributes.verb === 'watch')
+    return { ...this.#caller, ...toRecordedAttributes(attributes), state: this.isHeld ? 'held' : isStreaming ? 'streaming' : 'serving' }
   }
 
-  names(name = '', generateName = ''): void {
+  recordName(name = '', generateName = ''): void {
     this.#name = name
-    if (name === '' && generateName !== '') this.#notes.generateName = generateName
+    if (name === '' && generateName !== '') this.#optionalFields.generateName = generateName
   }
 
-  stored(change: StoredChange): void {
+  recordChange(change: StoredChange): void {
     this.#changes.push(change)
     if (change.type === 'created') this.#name = change.name
   }
 
-  lacks(right: Attributes): void {
-    this.#notes.denied = askedOf(right)
+  recordDenial(permission: AuthorizationAttributes): void {
+    this.#optionalFields.denied = toRecordedAttributes(permission)
   }
 
-  grants(rules: readonly PolicyRule[]): void {
-    this.#notes.granted = rules
+  recordGrants(rules: readonly PolicyRule[]): void {
+    this.#optionalFields.granted = rules
   }
 
-  hit(rule: string): void {
-    this.#notes.fault = rule
+  recordFault(rule: string): void {
+    this.#optionalFields.fault = rule
   }
 
-  begins(code: number): void {
-    if (!this.#hasBegun) this.#record(code)
-    this.#hasBegun = true
+  recordResponseStarted(code: number): void {
+    if (!this.#hasResponseStarted) this.#record(code)
+    this.#hasResponseStarted = true
   }
 
-  ends(): void {
+  complete(): void {
     this.#recorder.open.delete(this)
-    if (!this.#hasBegun) this.#record(this.#exchange.answer?.reply.status ?? 0)
+    if (!this.#hasResponseStarted) this.#record(this.#exchange.answer?.reply.status ?? 0)
   }
 
-  get #asker(): Asker {
+  get #caller(): RequestUser {
     const { name, groups } = this.#exchange.incoming.user as User
     return { user: name, groups }
   }
@@ -132,33 +139,34 @@ class Recording implements HistoryRecord {
   #record(code: number): void {
     const { incoming, attributes, target } = this.#exchange
     const { verb, resource, subresource } = attributes
-    if (incoming.inside && (isRead(verb) || resource === 'leases')) return
+    if (incoming.isInternal && (isReadVerb(verb) || resource === 'leases')) return
     // The create was rejected before the handler decoded its body, so extract the name here.
     if (verb === 'create' && attributes.name === '' && this.#name === undefined) {
-      const { name, generateName } = createdNames(incoming, this.#recorder.loaded.protobuf)
-      this.names(name, generateName)
+      const { name, generateName } = readNameFromBody(incoming, this.#recorder.loaded.protobuf)
+      this.recordName(name, generateName)
     }
     const changes = this.#changes
     const revision = changes.at(-1)?.revision
     const { query } = target
     this.#recorder.add({
-      ...this.#asker,
-      ...askedOf(attributes),
+      ...this.#caller,
+      ...toRecordedAttributes(attributes),
       name: this.#name ?? attributes.name,
       code,
       changed: revision !== undefined,
       changes,
       ...(revision !== undefined && { revision }),
-      ...(this.committing > 0 && code !== 503 && { uncertain: true }), // A 503 means that the store definitely did not apply the write.
-      ...this.#notes,
+      // A 503 means that the store definitely did not apply the write.
+      ...(this.pendingWrites > 0 && code !== 503 && { uncertain: true }),
+      ...this.#optionalFields,
       ...((verb === 'list' || verb === 'watch') && { resourceVersion: query.get('resourceVersion') ?? '' }),
-      ...(verb === 'patch' && !incoming.inside && binaryText(incoming.body).includes('resourceVersion"') && { versioned: true }),
+      ...(verb === 'patch' && !incoming.isInternal && toBinaryString(incoming.body).includes('resourceVersion"') && { versioned: true }),
       ...(subresource === 'exec' && { command: query.all('command'), container: query.get('container') ?? '' }),
       tookMs: Math.round(this.#recorder.ctx.nowMs - this.#startMs)
     })
   }
 }
 
-function askedOf({ verb, group, resource, subresource, namespace, name }: Attributes): Asked {
+function toRecordedAttributes({ verb, group, resource, subresource, namespace, name }: AuthorizationAttributes): RequestAttributes {
   return { verb, apiGroup: group, resource, subresource, namespace, name }
 }

@@ -5,48 +5,54 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { StatusError } from '../../object/index.js'
 import type { ServerContext } from '../context/context.js'
 import type { Metrics } from '../monitoring/metrics.js'
-import type { Call } from '../request/call.js'
-import type { Incoming } from '../request/incoming.js'
+import type { ResourceCall } from '../request/call.js'
+import type { IncomingRequest } from '../request/incoming.js'
 import type { Exchange, Filter } from './filter.js'
 
-export interface Measuring {
+export interface MetricsDependencies {
   readonly ctx: ServerContext
   readonly metrics: Metrics
 }
 
-export function metrics({ ctx, metrics }: Measuring): Filter {
+export function metrics({ ctx, metrics }: MetricsDependencies): Filter {
   function end(exchange: Exchange): void {
-    if (exchange.inflightMs !== undefined) metrics.inflight(exchange.incoming, -1, ctx.nowMs)
-    exchange.inflightMs = undefined
+    if (exchange.inflightSinceMs !== undefined) metrics.trackInflight(exchange.incoming, -1, ctx.nowMs)
+    exchange.inflightSinceMs = undefined
   }
   return {
     before(exchange) {
-      if (exchange.response !== 'answer') return
-      exchange.inflightMs = ctx.nowMs
-      metrics.inflight(exchange.incoming, 1, ctx.nowMs)
+      if (exchange.responseMode !== 'answer') return
+      exchange.inflightSinceMs = ctx.nowMs
+      metrics.trackInflight(exchange.incoming, 1, ctx.nowMs)
     },
     after(exchange) {
-      const { incoming, answer, inflightMs = 0 } = exchange
-      if (answer?.asked !== undefined) metrics.request(incoming, answer.asked, answer.reply.status, ctx.nowMs - inflightMs)
+      const { incoming, answer: response, inflightSinceMs = 0 } = exchange
+      if (response?.resourceRequest !== undefined)
+        metrics.recordRequest(incoming, response.resourceRequest, response.reply.status, ctx.nowMs - inflightSinceMs)
       end(exchange) // The time that the client takes to read the response is not counted.
     },
     end
   }
 }
 
-export function* measuredStay({ ctx, metrics }: Measuring, incoming: Incoming, { target }: Call, stay: Flow<void>): Flow<void> {
+export function* measureLongRunning(
+  { ctx, metrics }: MetricsDependencies,
+  incoming: IncomingRequest,
+  { target }: ResourceCall,
+  handler: Flow<void>
+): Flow<void> {
   const startMs = ctx.nowMs
   let code = 200
-  metrics.long(incoming, target, 1)
-  if (incoming.inside) incoming.audited?.begins(code)
+  metrics.trackLongRunning(incoming, target, 1)
+  if (incoming.isInternal) incoming.auditRecord?.recordResponseStart(code)
   try {
-    yield* stay
+    yield* handler
   } catch (error) {
     code = error instanceof StatusError ? error.code : 500
     throw error
   } finally {
-    metrics.long(incoming, target, -1)
-    if (code === 200) incoming.audited?.over() // On an error, the code that catches it audits the response.
-    metrics.request(incoming, target, code, ctx.nowMs - startMs)
+    metrics.trackLongRunning(incoming, target, -1)
+    if (code === 200) incoming.auditRecord?.complete() // On an error, the code that catches it audits the response.
+    metrics.recordRequest(incoming, target, code, ctx.nowMs - startMs)
   }
 }

@@ -7,28 +7,38 @@ import type { Gates } from '../../gates/index.js'
 import { mastersGroup } from '../authentication/user.js'
 import type { ServerContext } from '../context/context.js'
 import { mentionsProtobuf } from '../request/negotiation.js'
-import { loadProtobuf, type ProtobufForm } from '../request/protobuf/protobuf.js'
-import { type Feed, freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { loadProtobuf, type ProtobufCodec } from '../request/protobuf/protobuf.js'
+import { type CacheReflector, freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import type { Filter } from './filter.js'
 
 /** State that becomes available only after the server has started listening. */
-export interface Loaded {
+export interface StartupState {
   /** True once the default objects that every cluster has are in the store. */
-  hasBegun: boolean
+  isBootstrapped: boolean
   hasRoles: boolean
-  protobuf: ProtobufForm | undefined
+  protobuf: ProtobufCodec | undefined
 }
 
 const rolesPath = '/apis/rbac.authorization.k8s.io/'
-const pauseMs = 10
-const pausesMax = 300
+const pollIntervalMs = 10
+const pollsMax = 300
 
-export function readiness({ ctx, gates, feed, loaded }: { ctx: ServerContext; gates: Gates; feed: Feed; loaded: Loaded }): Filter {
+export function readiness({
+  ctx,
+  gates,
+  feed,
+  loaded
+}: {
+  ctx: ServerContext
+  gates: Gates
+  feed: CacheReflector
+  loaded: StartupState
+}): Filter {
   function* wait({ path, client, headers }: HttpRequest): Flow<void> {
     const needsRoles = /^\/apis?\//.test(path) && client?.organizations.includes(mastersGroup) !== true
     if (!feed.ready && needsRoles) yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
     // Only requests for RBAC resources wait until the default roles of a new cluster are written.
-    for (let tries = 0; !loaded.hasRoles && tries < pausesMax && path.startsWith(rolesPath); tries++) yield* sleep('real', pauseMs)
+    for (let tries = 0; !loaded.hasRoles && tries < pollsMax && path.startsWith(rolesPath); tries++) yield* sleep('real', pollIntervalMs)
     if (mentionsProtobuf(headers)) loaded.protobuf ??= yield* loadProtobuf(ctx, gates)
   }
   return {

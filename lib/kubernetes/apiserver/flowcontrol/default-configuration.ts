@@ -27,7 +27,7 @@ const levels: Readonly<Record<string, LevelRow>> = {
   'workload-low': { shares: 100, lendable: 90, queues: [128, 6, 50] }
 }
 
-function levelOf([name, { shares, lendable, queues }]: readonly [string, LevelRow]): ApiObject {
+function buildLimitedLevel([name, { shares, lendable, queues }]: readonly [string, LevelRow]): ApiObject {
   const [count, handSize, queueLengthLimit] = queues ?? []
   const limitResponse =
     queues === undefined ? { type: 'Reject' } : { type: 'Queue', queuing: { handSize, queueLengthLimit, queues: count } }
@@ -38,22 +38,22 @@ function levelOf([name, { shares, lendable, queues }]: readonly [string, LevelRo
 const level = (name: string, spec: object): ApiObject =>
   ({ apiVersion, kind: 'PriorityLevelConfiguration', metadata: { name, annotations }, spec, status: {} }) as ApiObject
 
-export const priorityLevels: readonly ApiObject[] = [
+export const defaultPriorityLevels: readonly ApiObject[] = [
   level('exempt', { exempt: { lendablePercent: 0, nominalConcurrencyShares: 0 }, type: 'Exempt' }),
-  ...Object.entries(levels).map(levelOf)
+  ...Object.entries(levels).map(buildLimitedLevel)
 ]
 
 const group = (name: string) => ({ kind: 'Group', group: { name } })
 const user = (name: string) => ({ kind: 'User', user: { name } })
-const accountsOfSystem = { kind: 'ServiceAccount', serviceAccount: { name: '*', namespace: 'kube-system' } }
-const everybody = [group('system:unauthenticated'), group('system:authenticated')]
+const kubeSystemAccounts = { kind: 'ServiceAccount', serviceAccount: { name: '*', namespace: 'kube-system' } }
+const allUsers = [group('system:unauthenticated'), group('system:authenticated')]
 
 const all = ['*']
 const everyPath = { nonResourceURLs: all, verbs: all }
 const everyResource = { apiGroups: all, clusterScope: true, namespaces: all, resources: all, verbs: all }
-const anything = { nonResourceRules: [everyPath], resourceRules: [everyResource] }
+const matchAllRules = { nonResourceRules: [everyPath], resourceRules: [everyResource] }
 const leases = (verbs: readonly string[]) => ({ apiGroups: ['coordination.k8s.io'], namespaces: all, resources: ['leases'], verbs })
-const ofNodes = { apiGroups: [''], clusterScope: true, namespaces: all, resources: ['nodes', 'nodes/status'], verbs: all }
+const nodeRule = { apiGroups: [''], clusterScope: true, namespaces: all, resources: ['nodes', 'nodes/status'], verbs: all }
 const health = { nonResourceRules: [{ nonResourceURLs: ['/healthz', '/readyz', '/livez'], verbs: ['get'] }] }
 
 type SchemaRow = readonly [
@@ -66,31 +66,31 @@ type SchemaRow = readonly [
 ]
 
 const schemas: readonly SchemaRow[] = [
-  ['exempt', 1, 'exempt', undefined, [group('system:masters')], anything],
-  ['probes', 2, 'exempt', undefined, everybody, health],
+  ['exempt', 1, 'exempt', undefined, [group('system:masters')], matchAllRules],
+  ['probes', 2, 'exempt', undefined, allUsers, health],
   [
     'system-leader-election',
     100,
     'leader-election',
     'ByUser',
-    [user('system:kube-controller-manager'), user('system:kube-scheduler'), accountsOfSystem],
+    [user('system:kube-controller-manager'), user('system:kube-scheduler'), kubeSystemAccounts],
     { resourceRules: [leases(['get', 'create', 'update'])] }
   ],
-  ['system-node-high', 400, 'node-high', 'ByUser', [group('system:nodes')], { resourceRules: [ofNodes, leases(all)] }],
-  ['system-nodes', 500, 'system', 'ByUser', [group('system:nodes')], anything],
-  ['kube-controller-manager', 800, 'workload-high', 'ByNamespace', [user('system:kube-controller-manager')], anything],
-  ['kube-scheduler', 800, 'workload-high', 'ByNamespace', [user('system:kube-scheduler')], anything],
-  ['kube-system-service-accounts', 900, 'workload-high', 'ByNamespace', [accountsOfSystem], anything],
-  ['service-accounts', 9000, 'workload-low', 'ByUser', [group('system:serviceaccounts')], anything],
-  ['global-default', 9900, 'global-default', 'ByUser', everybody, anything],
-  ['catch-all', 10_000, 'catch-all', 'ByUser', everybody, anything]
+  ['system-node-high', 400, 'node-high', 'ByUser', [group('system:nodes')], { resourceRules: [nodeRule, leases(all)] }],
+  ['system-nodes', 500, 'system', 'ByUser', [group('system:nodes')], matchAllRules],
+  ['kube-controller-manager', 800, 'workload-high', 'ByNamespace', [user('system:kube-controller-manager')], matchAllRules],
+  ['kube-scheduler', 800, 'workload-high', 'ByNamespace', [user('system:kube-scheduler')], matchAllRules],
+  ['kube-system-service-accounts', 900, 'workload-high', 'ByNamespace', [kubeSystemAccounts], matchAllRules],
+  ['service-accounts', 9000, 'workload-low', 'ByUser', [group('system:serviceaccounts')], matchAllRules],
+  ['global-default', 9900, 'global-default', 'ByUser', allUsers, matchAllRules],
+  ['catch-all', 10_000, 'catch-all', 'ByUser', allUsers, matchAllRules]
 ]
 
 /** `now` becomes the transition time of each schema's Dangling condition. */
-export const flowSchemas = (now: string): readonly ApiObject[] =>
-  schemas.map(([name, matchingPrecedence, levelName, by, subjects, rules]) => {
+export const defaultFlowSchemas = (now: string): readonly ApiObject[] =>
+  schemas.map(([name, matchingPrecedence, levelName, distinguisher, subjects, rules]) => {
     const spec = {
-      ...(by === undefined ? {} : { distinguisherMethod: { type: by } }),
+      ...(distinguisher === undefined ? {} : { distinguisherMethod: { type: distinguisher } }),
       matchingPrecedence,
       priorityLevelConfiguration: { name: levelName },
       rules: [{ ...rules, subjects }]

@@ -8,27 +8,27 @@
 import { shuffleShard } from './shuffle-sharding.js'
 
 /** The state of one request within its priority level. */
-export interface Entrant {
+export interface SeatRequest {
   /** Requests of the same flow share one shuffle-sharded set of queues, called a hand. */
   readonly flow: string
   readonly seats: number
   state: 'new' | 'waiting' | 'served' | 'gone'
   queue?: Queue
-  servedMs?: number
+  dispatchedMs?: number
 }
 
-export interface Queuing {
+export interface QueuingConfig {
   readonly queues: number
   readonly handSize: number
   readonly queueLengthLimit: number
 }
 
 interface Queue {
-  readonly waiting: Set<Entrant>
+  readonly waiting: Set<SeatRequest>
   seatsWaiting: number
-  served: number
+  executing: number
   /** The work that this queue has dispatched so far, in seat-milliseconds. It determines which queue is served next. */
-  start: number
+  virtualStart: number
 }
 
 export interface Clock {
@@ -36,29 +36,29 @@ export interface Clock {
 }
 
 /** The duration that is assumed for a request until it finishes. */
-const estimateMs = 3
-const handsMax = 4096
+const estimatedDurationMs = 3
+const cachedHandsMax = 4096
 
-export class Level {
+export class QueueSet {
   readonly #clock: Clock
   /** The seat limit, which is infinite for an exempt level. */
   #limit: number
   /** If this is undefined, a request that finds no free seat is rejected. */
-  #queuing: Queuing | undefined
+  #queuing: QueuingConfig | undefined
   readonly #queues = new Map<number, Queue>()
   readonly #hands = new Map<string, readonly number[]>()
   /**
    * The virtual start time of the queue that was served last. A newly active queue starts from here, so it earns no
    * credit while idle.
    */
-  #reached = 0
+  #virtualTime = 0
   #waiting = 0
   #seatsWaiting = 0
   #seatsInUse = 0
   /** The highest number of seats in use or waited for since the last call to `takePeak`. */
   #peak = 0
 
-  constructor(clock: Clock, limit: number, queuing?: Queuing) {
+  constructor(clock: Clock, limit: number, queuing?: QueuingConfig) {
     this.#clock = clock
     this.#limit = limit
     this.#queuing = queuing
@@ -83,81 +83,81 @@ export class Level {
   }
 
   /** Applies a new configuration, and returns the waiting requests that were dispatched as a result. */
-  configure(limit: number, queuing: Queuing | undefined): readonly Entrant[] {
+  configure(limit: number, queuing: QueuingConfig | undefined): readonly SeatRequest[] {
     this.#limit = limit
     if (queuing?.queues !== this.#queuing?.queues || queuing?.handSize !== this.#queuing?.handSize) this.#hands.clear()
     this.#queuing = queuing
-    return this.#serveWaiting()
+    return this.#dispatchWaiting()
   }
 
   /** Dispatches or queues a request. Returns false if the request is rejected. */
-  arrive(entrant: Entrant): boolean {
-    if (this.#waiting === 0 && this.#hasRoom(entrant.seats)) {
-      this.#serve(entrant)
+  admit(request: SeatRequest): boolean {
+    if (this.#waiting === 0 && this.#hasCapacity(request.seats)) {
+      this.#dispatch(request)
       return true
     }
     if (this.#queuing === undefined) return false
-    const queue = this.#queueFor(entrant.flow, this.#queuing)
+    const queue = this.#queueFor(request.flow, this.#queuing)
     if (this.#seatsInUse >= this.#limit && queue.waiting.size >= this.#queuing.queueLengthLimit) return false
-    if (queue.waiting.size === 0) queue.start = Math.max(queue.start, this.#reached)
-    queue.waiting.add(entrant)
-    queue.seatsWaiting += entrant.seats
+    if (queue.waiting.size === 0) queue.virtualStart = Math.max(queue.virtualStart, this.#virtualTime)
+    queue.waiting.add(request)
+    queue.seatsWaiting += request.seats
     this.#waiting++
-    this.#seatsWaiting += entrant.seats
+    this.#seatsWaiting += request.seats
     this.#peak = Math.max(this.#peak, this.#seatsInUse + this.#seatsWaiting)
-    entrant.state = 'waiting'
-    entrant.queue = queue
-    this.#serveWaiting()
+    request.state = 'waiting'
+    request.queue = queue
+    this.#dispatchWaiting()
     return true
   }
 
   /** Removes a request that has finished or stopped waiting. Returns the waiting requests that were dispatched as a result. */
-  leave(entrant: Entrant): readonly Entrant[] {
-    const { state, queue, seats } = entrant
-    if (state === 'gone' || state === 'new') return nobody
-    entrant.state = 'gone'
-    if (state === 'waiting') this.#unqueue(entrant)
+  release(request: SeatRequest): readonly SeatRequest[] {
+    const { state, queue, seats } = request
+    if (state === 'gone' || state === 'new') return noRequests
+    request.state = 'gone'
+    if (state === 'waiting') this.#dequeue(request)
     else {
       this.#seatsInUse -= seats
       if (queue !== undefined) {
-        queue.served--
+        queue.executing--
         // Replace the estimated duration with the actual one.
-        queue.start += seats * (this.#clock.nowMs - (entrant.servedMs ?? 0) - estimateMs)
+        queue.virtualStart += seats * (this.#clock.nowMs - (request.dispatchedMs ?? 0) - estimatedDurationMs)
       }
     }
-    return this.#waiting === 0 ? this.#forget() : this.#serveWaiting()
+    return this.#waiting === 0 ? this.#resetQueues() : this.#dispatchWaiting()
   }
 
   /** As upstream, a request that needs more seats than the level has may run when no other request is running. */
-  #hasRoom(seats: number): boolean {
+  #hasCapacity(seats: number): boolean {
     return this.#seatsInUse + seats <= this.#limit || this.#seatsInUse === 0
   }
 
-  #serve(entrant: Entrant): void {
-    entrant.state = 'served'
-    this.#seatsInUse += entrant.seats
+  #dispatch(request: SeatRequest): void {
+    request.state = 'served'
+    this.#seatsInUse += request.seats
     if (this.#seatsInUse > this.#peak) this.#peak = this.#seatsInUse
   }
 
-  #unqueue(entrant: Entrant): void {
-    const queue = entrant.queue as Queue
-    queue.waiting.delete(entrant)
-    queue.seatsWaiting -= entrant.seats
+  #dequeue(request: SeatRequest): void {
+    const queue = request.queue as Queue
+    queue.waiting.delete(request)
+    queue.seatsWaiting -= request.seats
     this.#waiting--
-    this.#seatsWaiting -= entrant.seats
+    this.#seatsWaiting -= request.seats
   }
 
-  #serveWaiting(): readonly Entrant[] {
-    const served: Entrant[] = []
+  #dispatchWaiting(): readonly SeatRequest[] {
+    const served: SeatRequest[] = []
     while (this.#waiting > 0 && (this.#seatsInUse < this.#limit || this.#seatsInUse === 0)) {
-      const [index, queue, first] = this.#next()
-      if (!this.#hasRoom(first.seats)) break // Do not skip to a smaller request, or requests that need many seats would starve.
-      this.#unqueue(first)
-      this.#serve(first)
-      first.servedMs = this.#clock.nowMs
-      this.#reached = queue.start
-      queue.start += first.seats * estimateMs
-      queue.served++
+      const [index, queue, first] = this.#nextQueue()
+      if (!this.#hasCapacity(first.seats)) break // Do not skip to a smaller request, or requests that need many seats would starve.
+      this.#dequeue(first)
+      this.#dispatch(first)
+      first.dispatchedMs = this.#clock.nowMs
+      this.#virtualTime = queue.virtualStart
+      queue.virtualStart += first.seats * estimatedDurationMs
+      queue.executing++
       // Move the queue to the end, so that the most recently served queue loses a tie.
       this.#queues.delete(index)
       this.#queues.set(index, queue)
@@ -167,41 +167,41 @@ export class Level {
   }
 
   /** Returns the queue whose first request has the earliest virtual finish time. */
-  #next(): readonly [number, Queue, Entrant] {
-    let best: readonly [number, Queue, Entrant] | undefined
+  #nextQueue(): readonly [number, Queue, SeatRequest] {
+    let best: readonly [number, Queue, SeatRequest] | undefined
     let bestEnd = Number.POSITIVE_INFINITY
     for (const [index, queue] of this.#queues) {
       const [first] = queue.waiting
       if (first === undefined) continue
-      const end = queue.start + first.seats * estimateMs
+      const end = queue.virtualStart + first.seats * estimatedDurationMs
       if (end >= bestEnd) continue
       best = [index, queue, first]
       bestEnd = end
     }
-    return best as readonly [number, Queue, Entrant]
+    return best as readonly [number, Queue, SeatRequest]
   }
 
   /** Picks the least loaded queue in the flow's shuffle-sharded hand. */
-  #queueFor(flow: string, { queues, handSize }: Queuing): Queue {
+  #queueFor(flow: string, { queues, handSize }: QueuingConfig): Queue {
     let hand = this.#hands.get(flow)
     if (hand === undefined) {
-      if (this.#hands.size >= handsMax) this.#hands.clear()
+      if (this.#hands.size >= cachedHandsMax) this.#hands.clear()
       hand = shuffleShard(flow, queues, handSize)
       this.#hands.set(flow, hand)
     }
     let best = hand[0] as number
     for (const index of hand) if ((this.#queues.get(index)?.seatsWaiting ?? 0) < (this.#queues.get(best)?.seatsWaiting ?? 0)) best = index
-    const queue = this.#queues.get(best) ?? { waiting: new Set(), seatsWaiting: 0, served: 0, start: this.#reached }
+    const queue = this.#queues.get(best) ?? { waiting: new Set(), seatsWaiting: 0, executing: 0, virtualStart: this.#virtualTime }
     this.#queues.set(best, queue)
     return queue
   }
 
   /** Discards the queues. When no request is waiting, their past usage no longer matters. */
-  #forget(): readonly Entrant[] {
+  #resetQueues(): readonly SeatRequest[] {
     if (this.#queues.size > 0) this.#queues.clear()
-    this.#reached = 0
-    return nobody
+    this.#virtualTime = 0
+    return noRequests
   }
 }
 
-const nobody: readonly Entrant[] = []
+const noRequests: readonly SeatRequest[] = []

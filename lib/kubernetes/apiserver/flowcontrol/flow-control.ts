@@ -5,8 +5,8 @@
 // requests that must wait. A request that finds free seats continues in the same turn, unless the thread is overloaded
 // (see `time-slices.ts`).
 
-import { ask, type Flow, type Later } from '../../../runtime/actor/index.js'
-import type { Family } from '../../../runtime/std/index.js'
+import { ask, type DeferredReply, type Flow } from '../../../runtime/actor/index.js'
+import type { MetricFamily } from '../../../runtime/std/index.js'
 import {
   type FlowSchema,
   flowSchemaKind,
@@ -15,81 +15,81 @@ import {
   priorityLevelConfigurationKind
 } from '../../kinds/index.js'
 import type { User } from '../authentication/user.js'
-import type { Attributes } from '../authorization/authorizer.js'
+import type { AuthorizationAttributes } from '../authorization/authorizer.js'
 import type { ServerContext } from '../context/context.js'
 import type { RequestTarget } from '../request/request-info.js'
 import type { CacheReader } from '../storage/storage.js'
-import { Counts, flowFamilies, type Refused } from './counts.js'
-import { type Entrant, Level, type Queuing } from './fair-queuing.js'
-import { distinguisherOf, matches } from './flow-schemas.js'
-import { configured, isOf } from './priority-levels.js'
-import { RetryAfter } from './retry-after.js'
-import { allotted, type Share, seatsTotal, sharesOf } from './shares.js'
+import { type FlowRejectionReason, FlowSchemaCounters, flowControlMetricFamilies } from './counts.js'
+import { QueueSet, type QueuingConfig, type SeatRequest } from './fair-queuing.js'
+import { distinguisherOf, matchesFlowSchema } from './flow-schemas.js'
+import { readFlowControlConfig, referencesLevel } from './priority-levels.js'
+import { RetryAfterTracker } from './retry-after.js'
+import { allocateSeats, computeSeatShares, type SeatShare, seatsTotal } from './shares.js'
 import { TimeSlices } from './time-slices.js'
 import { TooManyRequests } from './too-many-requests.js'
-import { widthOf } from './width.js'
+import { estimateSeats } from './width.js'
 
 /** The share of its timeout that a request may wait in a queue, as upstream. */
-const waitShare = 1 / 4
+const queueWaitFraction = 1 / 4
 const waitMsMax = 60_000
 /**
  * The share of its timeout that a request may spend waiting for seats and for the thread together. A request that
  * started later would time out, and its client would not know the outcome.
  */
-const waitsShare = 2 / 3
+const totalWaitFraction = 2 / 3
 /** The minimum interval between redistributions of seats. They are triggered when a request has to wait. */
-const borrowEveryMs = 10_000
+const borrowIntervalMs = 10_000
 const widthMax = 100
 /** The weight that the previous smoothed demand keeps at each redistribution of seats. */
-const peakKept = 0.977
-const classesMax = 4096
+const demandSmoothingFactor = 0.977
+const cachedClassificationsMax = 4096
 
 /** The flow schema and priority level that a request belongs to. */
-interface Class {
+interface Classification {
   readonly schema: FlowSchema
-  readonly level: OpenLevel
+  readonly level: PriorityLevelState
   /** The response headers that identify the flow schema and the priority level. */
   readonly headers: Readonly<Record<string, string>>
-  readonly counts: Counts
+  readonly counts: FlowSchemaCounters
 }
 
-interface OpenLevel {
+interface PriorityLevelState {
   readonly name: string
-  readonly seats: Level
-  readonly retryAfter: RetryAfter
-  share: Share
+  readonly queueSet: QueueSet
+  readonly retryAfter: RetryAfterTracker
+  share: SeatShare
   /** The current seat limit. For an exempt level it is reported but not enforced. */
   limit: number
-  queuing: Queuing | undefined
+  queuing: QueuingConfig | undefined
   widthMax: number
   smoothed: number
 }
 
-/** One request's seat. The holder must call `leave`. */
-export interface Seat extends Entrant {
+/** One request's seat. The holder must call `release`. */
+export interface Seat extends SeatRequest {
   readonly id: number
-  readonly class: Class
-  later?: Later<void>
+  readonly classification: Classification
+  deferredReply?: DeferredReply<void>
 }
 
 /**
  * Exempt requests and leader election requests never wait for the thread. Node leases do wait, because there are many
  * and they are less urgent.
  */
-const isUrgent = (seat: Seat, { resource, namespace }: Attributes): boolean =>
-  seat.class.level.share.isExempt || (resource === 'leases' && namespace !== 'kube-node-lease')
+const isUrgent = (seat: Seat, { resource, namespace }: AuthorizationAttributes): boolean =>
+  seat.classification.level.share.isExempt || (resource === 'leases' && namespace !== 'kube-node-lease')
 
 export class FlowControl {
   readonly slices: TimeSlices
   readonly #ctx: ServerContext
   readonly #reader: CacheReader
   #isStale = true
-  #schemas: readonly { readonly schema: FlowSchema; readonly of: Class }[] = []
-  #levels = new Map<string, OpenLevel>()
-  readonly #classes = new Map<string, Class>()
-  readonly #names = new WeakMap<User, string>() // Caches a key made of each user's name and groups.
+  #schemas: readonly { readonly schema: FlowSchema; readonly classification: Classification }[] = []
+  #levels = new Map<string, PriorityLevelState>()
+  readonly #classificationCache = new Map<string, Classification>()
+  readonly #userKeys = new WeakMap<User, string>() // Caches a key made of each user's name and groups.
   readonly #waiting = new Map<number, Seat>()
-  #borrowedMs = Number.NEGATIVE_INFINITY
+  #lastRebalanceMs = Number.NEGATIVE_INFINITY
   #lastId = 0
 
   constructor(reader: CacheReader) {
@@ -97,45 +97,45 @@ export class FlowControl {
     this.#reader = reader
     this.slices = new TimeSlices(reader.ctx)
     for (const kind of [flowSchemaKind, priorityLevelConfigurationKind] as readonly unknown[] as readonly Kind[])
-      reader.cache.follow(kind, () => {
+      reader.cache.subscribe(kind, () => {
         this.#isStale = true
       })
   }
 
   /** Returns whether the request can start immediately. If not, the caller must call `wait`. */
-  mayBegin(seat: Seat, attributes: Attributes): boolean {
-    return seat.state !== 'waiting' && (this.slices.hasRoom() || isUrgent(seat, attributes))
+  canStart(seat: Seat, attributes: AuthorizationAttributes): boolean {
+    return seat.state !== 'waiting' && (this.slices.canStart() || isUrgent(seat, attributes))
   }
 
   /**
    * Waits for seats and then for the thread, for a fraction of the request's timeout. Throws `TooManyRequests` if that
    * time runs out.
    */
-  *wait(seat: Seat, user: User, attributes: Attributes, timeoutMs: number): Flow<void> {
-    const untilMs = this.#ctx.nowMs + timeoutMs * waitsShare
+  *wait(seat: Seat, user: User, attributes: AuthorizationAttributes, timeoutMs: number): Flow<void> {
+    const deadlineMs = this.#ctx.nowMs + timeoutMs * totalWaitFraction
     if (seat.state === 'waiting') yield* this.#waitInQueue(seat, timeoutMs)
-    if (this.mayBegin(seat, attributes)) return
+    if (this.canStart(seat, attributes)) return
     // The key includes the user, regardless of the schema's distinguisher, so that every controller gets a turn. It
     // includes the level so that a kubelet's Lease renewal does not wait behind its pod requests.
-    const flow = `${seat.class.level.name} ${user.name}`
-    if (yield* this.slices.wait(seat.id, flow, Math.max(1, untilMs - this.#ctx.nowMs))) return
+    const flow = `${seat.classification.level.name} ${user.name}`
+    if (yield* this.slices.wait(seat.id, flow, Math.max(1, deadlineMs - this.#ctx.nowMs))) return
     // Ask for a retry after one second. The request has already waited a long time, and a longer pause would leave the thread idle.
-    throw this.#refusal(seat.class, 'time-out', 1)
+    throw this.#reject(seat.classification, 'time-out', 1)
   }
 
   *#waitInQueue(seat: Seat, timeoutMs: number): Flow<void> {
     this.#waiting.set(seat.id, seat)
-    const { counts } = seat.class
+    const { counts } = seat.classification
     counts.waiting++
-    let isIn = false
+    let isAdmitted = false
     try {
-      const answer = yield* ask(this.#ctx.self, Math.min(waitMsMax, timeoutMs * waitShare), 'seat', { id: seat.id })
-      if (!answer.ok) throw this.#refusal(seat.class, 'time-out')
-      isIn = true
+      const reply = yield* ask(this.#ctx.self, Math.min(waitMsMax, timeoutMs * queueWaitFraction), 'seat', { id: seat.id })
+      if (!reply.ok) throw this.#reject(seat.classification, 'time-out')
+      isAdmitted = true
     } finally {
       this.#waiting.delete(seat.id)
       counts.waiting--
-      if (!isIn) this.leave(seat) // The request was rejected, or its client disconnected.
+      if (!isAdmitted) this.release(seat) // The request was rejected, or its client disconnected.
     }
   }
 
@@ -143,76 +143,77 @@ export class FlowControl {
    * Returns a seat that is either granted or queued. If it is queued, the caller must call `wait`. Throws
    * `TooManyRequests` if the request cannot be queued.
    */
-  arrive(user: User, target: RequestTarget, attributes: Attributes): Seat {
+  requestSeat(user: User, target: RequestTarget, attributes: AuthorizationAttributes): Seat {
     if (this.#isStale) this.#configure()
-    const found = this.#classOf(user, attributes)
-    const { level, schema } = found
-    const seats = level.share.isExempt ? 1 : widthOf(this.#reader, target, level.widthMax)
+    const classification = this.#classify(user, attributes)
+    const { level, schema } = classification
+    const seats = level.share.isExempt ? 1 : estimateSeats(this.#reader, target, level.widthMax)
     const flow = level.queuing === undefined ? '' : `${schema.metadata.name} ${distinguisherOf(schema, user, attributes)}`
-    const seat: Seat = { id: ++this.#lastId, class: found, flow, seats, state: 'new' }
-    found.counts.served++
-    if (level.seats.arrive(seat) && seat.state === 'served') return seat
-    this.#borrow()
-    if (seat.state === 'new' && !level.seats.arrive(seat))
-      throw this.#refusal(found, level.queuing === undefined ? 'concurrency-limit' : 'queue-full')
+    const seat: Seat = { id: ++this.#lastId, classification: classification, flow, seats, state: 'new' }
+    classification.counts.dispatched++
+    if (level.queueSet.admit(seat) && seat.state === 'served') return seat
+    this.#rebalanceIfDue()
+    if (seat.state === 'new' && !level.queueSet.admit(seat))
+      throw this.#reject(classification, level.queuing === undefined ? 'concurrency-limit' : 'queue-full')
     return seat
   }
 
   /** Registers a deferred reply, which is sent when the request gets its seats. */
-  announce(id: number, later: Later<void>): void {
+  registerWaiter(id: number, deferredReply: DeferredReply<void>): void {
     const seat = this.#waiting.get(id)
-    if (seat?.state === 'waiting') seat.later = later
-    else this.#ctx.answer(later, undefined)
+    if (seat?.state === 'waiting') seat.deferredReply = deferredReply
+    else this.#ctx.reply(deferredReply, undefined)
   }
 
-  families(): readonly Family[] {
+  metricFamilies(): readonly MetricFamily[] {
     if (this.#isStale) this.#configure()
     const levels = [...this.#levels.values()].map(({ name, share, limit }) => ({ ...share, name, limit }))
-    return flowFamilies(
-      this.#schemas.map(({ of }) => of.counts),
+    return flowControlMetricFamilies(
+      this.#schemas.map(({ classification }) => classification.counts),
       levels
     )
   }
 
   /** Returns the current load of a priority level. */
-  stateOf(name: string): Pick<Level, 'seatsInUse' | 'waiting' | 'isIdle'> | undefined {
-    return this.#levels.get(name)?.seats
+  stateOf(name: string): Pick<QueueSet, 'seatsInUse' | 'waiting' | 'isIdle'> | undefined {
+    return this.#levels.get(name)?.queueSet
   }
 
   /** Releases the seat. It is safe to call this more than once. */
-  leave(seat: Seat | undefined): void {
-    if (seat !== undefined) this.#call(seat.class.level.seats.leave(seat))
+  release(seat: Seat | undefined): void {
+    if (seat !== undefined) this.#wake(seat.classification.level.queueSet.release(seat))
   }
 
-  #call(served: readonly Entrant[]): void {
-    for (const { later } of served as readonly Seat[]) if (later !== undefined) this.#ctx.answer(later, undefined)
+  #wake(served: readonly SeatRequest[]): void {
+    for (const { deferredReply } of served as readonly Seat[]) if (deferredReply !== undefined) this.#ctx.reply(deferredReply, undefined)
   }
 
-  #refusal({ level, headers, counts }: Class, why: Refused, afterSeconds?: number): TooManyRequests {
-    counts.served--
-    counts.refuse(why)
-    return new TooManyRequests(headers, afterSeconds ?? level.retryAfter.refuse(this.#ctx.nowMs))
+  #reject({ level, headers, counts }: Classification, reason: FlowRejectionReason, afterSeconds?: number): TooManyRequests {
+    counts.dispatched--
+    counts.countRejection(reason)
+    return new TooManyRequests(headers, afterSeconds ?? level.retryAfter.recordRejection(this.#ctx.nowMs))
   }
 
-  #classOf(user: User, attributes: Attributes): Class {
+  #classify(user: User, attributes: AuthorizationAttributes): Classification {
     const { verb, group, resource, subresource, namespace, path } = attributes
-    const asked = path ?? `${group}/${resource}/${subresource}/${namespace}`
-    const key = `${this.#nameOf(user)} ${verb} ${asked}`
-    let found = this.#classes.get(key)
-    if (found === undefined) {
+    const requestPath = path ?? `${group}/${resource}/${subresource}/${namespace}`
+    const key = `${this.#userKeyOf(user)} ${verb} ${requestPath}`
+    let classification = this.#classificationCache.get(key)
+    if (classification === undefined) {
       // The last schema is the catch-all.
-      found = (this.#schemas.find(({ schema }) => matches(schema, user, attributes)) ?? this.#schemas.at(-1))?.of as Class
-      if (this.#classes.size >= classesMax) this.#classes.clear()
-      this.#classes.set(key, found)
+      classification = (this.#schemas.find(({ schema }) => matchesFlowSchema(schema, user, attributes)) ?? this.#schemas.at(-1))
+        ?.classification as Classification
+      if (this.#classificationCache.size >= cachedClassificationsMax) this.#classificationCache.clear()
+      this.#classificationCache.set(key, classification)
     }
-    return found
+    return classification
   }
 
-  #nameOf(user: User): string {
-    let name = this.#names.get(user)
+  #userKeyOf(user: User): string {
+    let name = this.#userKeys.get(user)
     if (name === undefined) {
       name = `${user.name} ${user.groups.join()}`
-      this.#names.set(user, name)
+      this.#userKeys.set(user, name)
     }
     return name
   }
@@ -221,55 +222,63 @@ export class FlowControl {
 
   #configure(): void {
     this.#isStale = false
-    const { schemas, levels } = configured(this.#reader)
-    const shares = sharesOf(levels)
-    const open = levels.map((level, index) => this.#opened(level, shares[index] as Share))
-    this.#levels = new Map(open.map(level => [level.name, level]))
-    this.#classes.clear()
+    const { schemas, levels } = readFlowControlConfig(this.#reader)
+    const shares = computeSeatShares(levels)
+    const levelStates = levels.map((level, index) => this.#upsertLevel(level, shares[index] as SeatShare))
+    this.#levels = new Map(levelStates.map(level => [level.name, level]))
+    this.#classificationCache.clear()
     this.#schemas = schemas.map(schema => {
-      const index = levels.findIndex(level => isOf(schema, level))
+      const index = levels.findIndex(level => referencesLevel(schema, level))
       const headers = {
         'x-kubernetes-pf-flowschema-uid': schema.metadata.uid ?? '',
         'x-kubernetes-pf-prioritylevel-uid': levels[index]?.metadata.uid ?? ''
       }
-      const level = open[index] as OpenLevel
-      const known = this.#schemas.find(one => one.schema.metadata.name === schema.metadata.name && one.of.level === level)
-      const counts = known?.of.counts ?? new Counts(schema.metadata.name ?? '', level.name)
-      return { schema, of: { schema, level, headers, counts } }
+      const level = levelStates[index] as PriorityLevelState
+      const existing = this.#schemas.find(
+        entry => entry.schema.metadata.name === schema.metadata.name && entry.classification.level === level
+      )
+      const counts = existing?.classification.counts ?? new FlowSchemaCounters(schema.metadata.name ?? '', level.name)
+      return { schema, classification: { schema, level, headers, counts } }
     })
-    this.#lend()
-    this.#borrowedMs = Number.NEGATIVE_INFINITY // No waiting request caused this redistribution, so it must not delay the next one.
+    this.#rebalance()
+    // No waiting request caused this redistribution, so it must not delay the next one.
+    this.#lastRebalanceMs = Number.NEGATIVE_INFINITY
   }
 
-  #opened({ metadata: { name = '' }, spec: { limited } }: PriorityLevelConfiguration, share: Share): OpenLevel {
-    const given = limited?.limitResponse?.queuing
-    const queuing = given && { queues: given.queues ?? 1, handSize: given.handSize ?? 1, queueLengthLimit: given.queueLengthLimit ?? 1 }
+  #upsertLevel({ metadata: { name = '' }, spec: { limited } }: PriorityLevelConfiguration, share: SeatShare): PriorityLevelState {
+    const queuingSpec = limited?.limitResponse?.queuing
+    const queuing = queuingSpec && {
+      queues: queuingSpec.queues ?? 1,
+      handSize: queuingSpec.handSize ?? 1,
+      queueLengthLimit: queuingSpec.queueLengthLimit ?? 1
+    }
     // As upstream, a request takes at most 15% of its level's seats, and at most the level's seats divided by the hand size.
-    const most = queuing === undefined ? widthMax : Math.min(Math.ceil(share.nominal * 0.15), Math.floor(share.nominal / queuing.handSize))
-    const width = Math.min(widthMax, Math.max(1, most))
-    const known = this.#levels.get(name)
-    if (known !== undefined) return Object.assign(known, { share, queuing, widthMax: width })
-    const seats = new Level(this.#ctx, share.isExempt ? Number.POSITIVE_INFINITY : share.nominal, queuing)
-    return { name, seats, retryAfter: new RetryAfter(), share, limit: share.nominal, queuing, widthMax: width, smoothed: 0 }
+    const seatsMax =
+      queuing === undefined ? widthMax : Math.min(Math.ceil(share.nominal * 0.15), Math.floor(share.nominal / queuing.handSize))
+    const width = Math.min(widthMax, Math.max(1, seatsMax))
+    const existing = this.#levels.get(name)
+    if (existing !== undefined) return Object.assign(existing, { share, queuing, widthMax: width })
+    const queueSet = new QueueSet(this.#ctx, share.isExempt ? Number.POSITIVE_INFINITY : share.nominal, queuing)
+    return { name, queueSet, retryAfter: new RetryAfterTracker(), share, limit: share.nominal, queuing, widthMax: width, smoothed: 0 }
   }
 
-  #borrow(): void {
-    if (this.#ctx.nowMs - this.#borrowedMs >= borrowEveryMs) this.#lend()
+  #rebalanceIfDue(): void {
+    if (this.#ctx.nowMs - this.#lastRebalanceMs >= borrowIntervalMs) this.#rebalance()
   }
 
   /** Recomputes the seat limits, so that busy levels temporarily borrow the seats that other levels do not need. */
-  #lend(): void {
-    this.#borrowedMs = this.#ctx.nowMs
+  #rebalance(): void {
+    this.#lastRebalanceMs = this.#ctx.nowMs
     const levels = [...this.#levels.values()]
     const demands = levels.map(level => {
-      const peak = level.seats.takePeak()
-      level.smoothed = Math.max(peak, peakKept * level.smoothed + (1 - peakKept) * peak)
+      const peak = level.queueSet.takePeak()
+      level.smoothed = Math.max(peak, demandSmoothingFactor * level.smoothed + (1 - demandSmoothingFactor) * peak)
       return { ...level.share, peak, smoothed: level.smoothed }
     })
-    const limits = allotted(demands)
+    const limits = allocateSeats(demands)
     for (const [index, level] of levels.entries()) {
       level.limit = limits[index] ?? seatsTotal
-      this.#call(level.seats.configure(level.share.isExempt ? Number.POSITIVE_INFINITY : level.limit, level.queuing))
+      this.#wake(level.queueSet.configure(level.share.isExempt ? Number.POSITIVE_INFINITY : level.limit, level.queuing))
     }
   }
 }

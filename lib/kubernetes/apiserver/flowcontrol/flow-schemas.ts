@@ -3,22 +3,26 @@
 
 import type { FlowSchema, PolicyRules } from '../../kinds/index.js'
 import type { User } from '../authentication/user.js'
-import type { Attributes } from '../authorization/authorizer.js'
+import type { AuthorizationAttributes } from '../authorization/authorizer.js'
 
-const accountsOf = 'system:serviceaccount:'
+const serviceAccountPrefix = 'system:serviceaccount:'
 
 /** Returns the schemas in the order in which they are matched. */
-export const inOrder = (schemas: readonly FlowSchema[]): readonly FlowSchema[] =>
+export const sortByPrecedence = (schemas: readonly FlowSchema[]): readonly FlowSchema[] =>
   [...schemas].sort(
     (a, b) =>
       (a.spec.matchingPrecedence ?? 0) - (b.spec.matchingPrecedence ?? 0) || ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1)
   )
 
-export const matches = ({ spec: { rules = [] } }: FlowSchema, user: User, attributes: Attributes): boolean =>
-  rules.some(rule => isOf(user, rule.subjects) && (attributes.path === undefined ? isResource(rule, attributes) : isPath(rule, attributes)))
+export const matchesFlowSchema = ({ spec: { rules = [] } }: FlowSchema, user: User, attributes: AuthorizationAttributes): boolean =>
+  rules.some(
+    rule =>
+      matchesSubject(user, rule.subjects) &&
+      (attributes.path === undefined ? matchesResourceRule(rule, attributes) : matchesNonResourceRule(rule, attributes))
+  )
 
 /** Returns the flow distinguisher, which divides a schema's requests into flows. */
-export function distinguisherOf({ spec }: FlowSchema, user: User, { namespace }: Attributes): string {
+export function distinguisherOf({ spec }: FlowSchema, user: User, { namespace }: AuthorizationAttributes): string {
   switch (spec.distinguisherMethod?.type) {
     case 'ByUser':
       return user.name
@@ -29,7 +33,7 @@ export function distinguisherOf({ spec }: FlowSchema, user: User, { namespace }:
   }
 }
 
-const isOf = ({ name, groups }: User, subjects: PolicyRules['subjects'] = []): boolean =>
+const matchesSubject = ({ name, groups }: User, subjects: PolicyRules['subjects'] = []): boolean =>
   subjects.some(({ kind, user, group, serviceAccount }) => {
     switch (kind) {
       case 'User':
@@ -37,7 +41,7 @@ const isOf = ({ name, groups }: User, subjects: PolicyRules['subjects'] = []): b
       case 'Group':
         return group?.name === '*' || groups.includes(group?.name ?? '')
       case 'ServiceAccount': {
-        const prefix = `${accountsOf}${serviceAccount?.namespace}:`
+        const prefix = `${serviceAccountPrefix}${serviceAccount?.namespace}:`
         return serviceAccount?.name === '*' ? name.startsWith(prefix) : name === `${prefix}${serviceAccount?.name}`
       }
       default:
@@ -45,21 +49,26 @@ const isOf = ({ name, groups }: User, subjects: PolicyRules['subjects'] = []): b
     }
   })
 
-const has = (list: readonly string[] = [], one: string): boolean => (list.length === 1 && list[0] === '*') || list.includes(one)
+const matchesValue = (list: readonly string[] = [], value: string): boolean =>
+  (list.length === 1 && list[0] === '*') || list.includes(value)
 
-function isResource({ resourceRules = [] }: PolicyRules, { verb, group, resource, subresource, namespace }: Attributes): boolean {
-  const named = subresource === '' ? resource : `${resource}/${subresource}`
+function matchesResourceRule(
+  { resourceRules = [] }: PolicyRules,
+  { verb, group, resource, subresource, namespace }: AuthorizationAttributes
+): boolean {
+  const resourcePath = subresource === '' ? resource : `${resource}/${subresource}`
   return resourceRules.some(
     rule =>
-      has(rule.verbs, verb) &&
-      has(rule.resources, named) &&
-      has(rule.apiGroups, group) &&
-      (namespace === '' ? rule.clusterScope === true : has(rule.namespaces, namespace))
+      matchesValue(rule.verbs, verb) &&
+      matchesValue(rule.resources, resourcePath) &&
+      matchesValue(rule.apiGroups, group) &&
+      (namespace === '' ? rule.clusterScope === true : matchesValue(rule.namespaces, namespace))
   )
 }
 
-const isPath = ({ nonResourceRules = [] }: PolicyRules, { verb, path = '' }: Attributes): boolean =>
+const matchesNonResourceRule = ({ nonResourceRules = [] }: PolicyRules, { verb, path = '' }: AuthorizationAttributes): boolean =>
   nonResourceRules.some(
     ({ verbs, nonResourceURLs = [] }) =>
-      has(verbs, verb) && nonResourceURLs.some(url => url === '*' || url === path || path.startsWith(`${url.replace(/\/?\*?$/, '')}/`))
+      matchesValue(verbs, verb) &&
+      nonResourceURLs.some(url => url === '*' || url === path || path.startsWith(`${url.replace(/\/?\*?$/, '')}/`))
   )

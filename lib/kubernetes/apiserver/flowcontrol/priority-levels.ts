@@ -10,36 +10,37 @@ import {
 import type { ApiObject } from '../../object/index.js'
 import { entriesOf } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
-import { flowSchemas, priorityLevels } from './default-configuration.js'
-import { inOrder } from './flow-schemas.js'
+import { defaultFlowSchemas, defaultPriorityLevels } from './default-configuration.js'
+import { sortByPrecedence } from './flow-schemas.js'
 
 /** Without the schemas and levels of these names, some requests would have no priority level. */
-export const mandatory: readonly string[] = ['exempt', 'catch-all']
+export const mandatoryObjectNames: readonly string[] = ['exempt', 'catch-all']
 
-export interface Configured {
+export interface FlowControlConfig {
   readonly schemas: readonly FlowSchema[]
   readonly levels: readonly PriorityLevelConfiguration[]
 }
 
 /** The defaults apply until the store has objects of the kind. The schemas are returned in matching order. */
-export function configured(reader: CacheReader): Configured {
-  const levels = withDefaults(stored<PriorityLevelConfiguration>(reader, priorityLevelConfigurationKind), priorityLevels)
-  const schemas = withDefaults(stored<FlowSchema>(reader, flowSchemaKind), flowSchemas(''))
-  return { levels, schemas: inOrder(schemas.filter(schema => levels.some(level => isOf(schema, level)))) }
+export function readFlowControlConfig(reader: CacheReader): FlowControlConfig {
+  const levels = withDefaults(listStored<PriorityLevelConfiguration>(reader, priorityLevelConfigurationKind), defaultPriorityLevels)
+  const schemas = withDefaults(listStored<FlowSchema>(reader, flowSchemaKind), defaultFlowSchemas(''))
+  return { levels, schemas: sortByPrecedence(schemas.filter(schema => levels.some(level => referencesLevel(schema, level)))) }
 }
 
-export const isOf = ({ spec }: FlowSchema, { metadata }: PriorityLevelConfiguration): boolean =>
+export const referencesLevel = ({ spec }: FlowSchema, { metadata }: PriorityLevelConfiguration): boolean =>
   spec.priorityLevelConfiguration?.name === metadata.name
 
-function stored<T extends ApiObject>(reader: CacheReader, kind: Kind<T>): readonly T[] {
+function listStored<T extends ApiObject>(reader: CacheReader, kind: Kind<T>): readonly T[] {
   const { group, version, plural } = kind
   if (reader.catalogue.get(group, version, plural) === undefined) return []
   return entriesOf(reader, kind as unknown as Kind).map(entry => entry.object() as ApiObject as T)
 }
 
-function withDefaults<T extends ApiObject>(found: readonly T[], defaults: readonly ApiObject[]): readonly T[] {
+function withDefaults<T extends ApiObject>(existing: readonly T[], defaults: readonly ApiObject[]): readonly T[] {
   const missing = defaults.filter(
-    ({ metadata: { name = '' } }) => (found.length === 0 || mandatory.includes(name)) && !found.some(one => one.metadata.name === name)
+    ({ metadata: { name = '' } }) =>
+      (existing.length === 0 || mandatoryObjectNames.includes(name)) && !existing.some(object => object.metadata.name === name)
   )
-  return [...found, ...(missing as readonly ApiObject[] as readonly T[])]
+  return [...existing, ...(missing as readonly ApiObject[] as readonly T[])]
 }

@@ -14,44 +14,44 @@ import {
   priorityLevelConfigurationKind
 } from '../../kinds/index.js'
 import { type ApiObject, type Condition, findCondition, formatTime, semanticEqual } from '../../object/index.js'
-import type { Send } from '../context/loopback.js'
+import type { LoopbackClient } from '../context/loopback.js'
 import { entriesOf } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
-import { flowSchemas, priorityLevels } from './default-configuration.js'
-import { isOf, mandatory } from './priority-levels.js'
+import { defaultFlowSchemas, defaultPriorityLevels } from './default-configuration.js'
+import { mandatoryObjectNames, referencesLevel } from './priority-levels.js'
 
 const root = '/apis/flowcontrol.apiserver.k8s.io/v1'
-const manager = 'api-priority-and-fairness-config-consumer-v1'
+const fieldManager = 'api-priority-and-fairness-config-consumer-v1'
 const retryMs = 500
-const restoreMs = 60_000
-const autoUpdate = 'apf.kubernetes.io/autoupdate-spec'
+const restoreDelayMs = 60_000
+const autoUpdateAnnotation = 'apf.kubernetes.io/autoupdate-spec'
 const kinds = [flowSchemaKind, priorityLevelConfigurationKind] as readonly unknown[] as readonly [Kind, Kind]
 
 export class FlowControlReconciler {
   readonly #reader: CacheReader
-  readonly #send: Send
+  readonly #send: LoopbackClient
   #isStale = false
   #isBusy = false
   #isRestoring = false
 
-  constructor(reader: CacheReader, send: Send) {
+  constructor(reader: CacheReader, send: LoopbackClient) {
     this.#reader = reader
     this.#send = send
   }
 
   /** Call this once the default objects have been created. */
   start(): void {
-    for (const kind of kinds) this.#reader.cache.follow(kind, () => this.#changed())
-    this.#changed()
+    for (const kind of kinds) this.#reader.cache.subscribe(kind, () => this.#handleChange())
+    this.#handleChange()
   }
 
-  #changed(): void {
+  #handleChange(): void {
     this.#isStale = true
-    if (!this.#isBusy) this.#reader.ctx.run(this.#follow())
+    if (!this.#isBusy) this.#reader.ctx.run(this.#reconcileLoop())
   }
 
-  *#follow(): Flow<void> {
+  *#reconcileLoop(): Flow<void> {
     this.#isBusy = true
     try {
       while (this.#isStale) {
@@ -71,40 +71,40 @@ export class FlowControlReconciler {
     const [schemas, levels] = this.#read()
     const now = formatTime(this.#reader.ctx.clusterMs)
     let isDone = true
-    for (const { method, path, object } of this.#repairs()) {
-      if (method === 'POST' && mandatory.includes(object.metadata.name ?? ''))
+    for (const { method, path, object } of this.#neededRepairs()) {
+      if (method === 'POST' && mandatoryObjectNames.includes(object.metadata.name ?? ''))
         isDone = (yield* this.#send(method, path, object)) < 500 && isDone
       else if (!this.#isRestoring) this.#reader.ctx.run(this.#restore())
     }
     for (const schema of schemas) {
-      const condition = danglingOf(schema, levels)
-      const known = findCondition(schema.status?.conditions, condition.type)
-      if (known?.status === condition.status && known.reason === condition.reason && known.message === condition.message) continue
+      const condition = danglingCondition(schema, levels)
+      const existing = findCondition(schema.status?.conditions, condition.type)
+      if (existing?.status === condition.status && existing.reason === condition.reason && existing.message === condition.message) continue
       const { name = '' } = schema.metadata
       const status = { conditions: [{ ...condition, lastTransitionTime: now }] }
-      const said = { apiVersion: 'flowcontrol.apiserver.k8s.io/v1', kind: 'FlowSchema', metadata: { name }, status }
-      const path = `${root}/flowschemas/${name}/status?fieldManager=${manager}&force=true`
-      isDone = (yield* this.#send('PATCH', path, said)) < 500 && isDone
+      const patch = { apiVersion: 'flowcontrol.apiserver.k8s.io/v1', kind: 'FlowSchema', metadata: { name }, status }
+      const path = `${root}/flowschemas/${name}/status?fieldManager=${fieldManager}&force=true`
+      isDone = (yield* this.#send('PATCH', path, patch)) < 500 && isDone
     }
     return isDone
   }
 
   *#restore(): Flow<void> {
     this.#isRestoring = true
-    yield* sleep('cluster', restoreMs)
-    for (const { method, path, object } of this.#repairs()) yield* this.#send(method, path, object)
+    yield* sleep('cluster', restoreDelayMs)
+    for (const { method, path, object } of this.#neededRepairs()) yield* this.#send(method, path, object)
     this.#isRestoring = false
-    this.#changed()
+    this.#handleChange()
   }
 
   #read(): [FlowSchema[], PriorityLevelConfiguration[]] {
     return kinds.map(kind => entriesOf(this.#reader, kind).map(entry => entry.object())) as [FlowSchema[], PriorityLevelConfiguration[]]
   }
 
-  #repairs(): readonly Repair[] {
+  #neededRepairs(): readonly Repair[] {
     const [schemas, levels] = this.#read()
-    const defaults = flowSchemas(formatTime(this.#reader.ctx.clusterMs))
-    return [...repairsOf('prioritylevelconfigurations', levels, priorityLevels), ...repairsOf('flowschemas', schemas, defaults)]
+    const defaults = defaultFlowSchemas(formatTime(this.#reader.ctx.clusterMs))
+    return [...repairsOf('prioritylevelconfigurations', levels, defaultPriorityLevels), ...repairsOf('flowschemas', schemas, defaults)]
   }
 }
 
@@ -114,28 +114,28 @@ interface Repair {
   readonly object: ApiObject
 }
 
-type Specified = ApiObject & { readonly spec?: unknown }
+type ObjectWithSpec = ApiObject & { readonly spec?: unknown }
 
 /**
  * Returns the writes that restore the default objects. A user can keep a change by setting the object's autoupdate
  * annotation to `false`.
  */
-function repairsOf(plural: string, found: readonly Specified[], defaults: readonly Specified[]): readonly Repair[] {
-  return defaults.flatMap((wanted): Repair[] => {
-    const { name } = wanted.metadata
-    const stored = found.find(({ metadata }) => metadata.name === name)
-    if (stored === undefined) return [{ method: 'POST', path: `${root}/${plural}`, object: wanted }]
-    if (stored.metadata.annotations?.[autoUpdate] !== 'true' || semanticEqual(stored.spec, wanted.spec)) return []
-    return [{ method: 'PUT', path: `${root}/${plural}/${name}`, object: { ...stored, spec: wanted.spec } as Specified }]
+function repairsOf(plural: string, existing: readonly ObjectWithSpec[], defaults: readonly ObjectWithSpec[]): readonly Repair[] {
+  return defaults.flatMap((desired): Repair[] => {
+    const { name } = desired.metadata
+    const stored = existing.find(({ metadata }) => metadata.name === name)
+    if (stored === undefined) return [{ method: 'POST', path: `${root}/${plural}`, object: desired }]
+    if (stored.metadata.annotations?.[autoUpdateAnnotation] !== 'true' || semanticEqual(stored.spec, desired.spec)) return []
+    return [{ method: 'PUT', path: `${root}/${plural}/${name}`, object: { ...stored, spec: desired.spec } as ObjectWithSpec }]
   })
 }
 
 /** Returns the Dangling condition, which is true if the schema's priority level does not exist. */
-export function danglingOf(schema: FlowSchema, levels: readonly PriorityLevelConfiguration[]): Condition {
-  const isThere = levels.some(level => isOf(schema, level))
+export function danglingCondition(schema: FlowSchema, levels: readonly PriorityLevelConfiguration[]): Condition {
+  const levelExists = levels.some(level => referencesLevel(schema, level))
   const name = JSON.stringify(schema.spec.priorityLevelConfiguration?.name ?? '')
   const message = `This FlowSchema references the PriorityLevelConfiguration object named ${name}`
-  return isThere
+  return levelExists
     ? { type: 'Dangling', status: 'False', reason: 'Found', message: `${message} and it exists` }
     : { type: 'Dangling', status: 'True', reason: 'NotFound', message: `${message} but there is no such object` }
 }

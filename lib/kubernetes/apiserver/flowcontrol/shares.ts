@@ -8,70 +8,71 @@ import type { PriorityLevelConfiguration } from '../../kinds/index.js'
 export const seatsTotal = 600
 
 /** The concurrency limits of a priority level, in seats. */
-export interface Share {
+export interface SeatShare {
   readonly nominal: number
   /** The number of seats that the level never lends. */
-  readonly least: number
+  readonly lowerLimit: number
   /** The maximum number of seats, including borrowed ones. */
-  readonly most: number
+  readonly upperLimit: number
   readonly isExempt: boolean
 }
 
-export function sharesOf(levels: readonly PriorityLevelConfiguration[]): readonly Share[] {
-  const given = levels.map(({ spec: { limited, exempt } }) => limited ?? exempt ?? {})
-  const sum = given.reduce((all, { nominalConcurrencyShares = 0 }) => all + nominalConcurrencyShares, 0)
+export function computeSeatShares(levels: readonly PriorityLevelConfiguration[]): readonly SeatShare[] {
+  const configs = levels.map(({ spec: { limited, exempt } }) => limited ?? exempt ?? {})
+  const sum = configs.reduce((all, { nominalConcurrencyShares = 0 }) => all + nominalConcurrencyShares, 0)
   return levels.map(({ spec: { type, limited } }, index) => {
-    const { nominalConcurrencyShares = 0, lendablePercent = 0 } = given[index] ?? {}
+    const { nominalConcurrencyShares = 0, lendablePercent = 0 } = configs[index] ?? {}
     const nominal = sum === 0 ? 0 : Math.ceil((seatsTotal * nominalConcurrencyShares) / sum)
     const percent = limited?.borrowingLimitPercent
     return {
       nominal,
-      least: nominal - Math.round((nominal * lendablePercent) / 100),
-      most: nominal + (percent === undefined ? seatsTotal : Math.round((nominal * percent) / 100)),
+      lowerLimit: nominal - Math.round((nominal * lendablePercent) / 100),
+      upperLimit: nominal + (percent === undefined ? seatsTotal : Math.round((nominal * percent) / 100)),
       isExempt: type === 'Exempt'
     }
   })
 }
 
-export interface Demand extends Share {
+export interface SeatDemand extends SeatShare {
   /** The highest number of seats recently in use or waited for. */
   readonly peak: number
   /** The peak demand, smoothed so that it decays slowly. */
   readonly smoothed: number
 }
 
-const targetLeast = 0.001
+const targetMin = 0.001
 
 /**
  * Returns the new seat limit of each level. The value for an exempt level is used only for accounting and does not
  * limit that level.
  */
-export function allotted(levels: readonly Demand[]): readonly number[] {
-  const sumOf = (part: (level: Demand) => number, isExempt = false): number =>
-    levels.reduce((sum, level) => sum + (level.isExempt === isExempt ? part(level) : 0), 0)
+export function allocateSeats(levels: readonly SeatDemand[]): readonly number[] {
+  const sumOf = (select: (level: SeatDemand) => number, isExempt = false): number =>
+    levels.reduce((sum, level) => sum + (level.isExempt === isExempt ? select(level) : 0), 0)
   const total = sumOf(({ nominal }) => nominal) + sumOf(({ nominal }) => nominal, true)
-  const needed = (level: Demand): number => Math.max(level.least, level.isExempt ? level.peak : Math.min(level.nominal, level.peak))
-  const left = total - sumOf(needed, true)
-  const least = sumOf(level => level.least)
-  const wantedNow = sumOf(needed)
-  if (left <= least) return levels.map(level => (level.isExempt ? needed(level) : level.least))
-  if (left <= wantedNow) {
-    const share = (left - least) / (wantedNow - least)
-    return levels.map(level => (level.isExempt ? needed(level) : level.least + Math.round((needed(level) - level.least) * share)))
+  const needed = (level: SeatDemand): number =>
+    Math.max(level.lowerLimit, level.isExempt ? level.peak : Math.min(level.nominal, level.peak))
+  const remaining = total - sumOf(needed, true)
+  const lowerLimitSum = sumOf(level => level.lowerLimit)
+  const neededSum = sumOf(needed)
+  if (remaining <= lowerLimitSum) return levels.map(level => (level.isExempt ? needed(level) : level.lowerLimit))
+  if (remaining <= neededSum) {
+    const share = (remaining - lowerLimitSum) / (neededSum - lowerLimitSum)
+    return levels.map(level => (level.isExempt ? needed(level) : level.lowerLimit + Math.round((needed(level) - level.lowerLimit) * share)))
   }
-  const wanted = (level: Demand, factor: number): number =>
-    Math.min(level.most, Math.max(needed(level), factor * Math.max(targetLeast, needed(level), level.smoothed)))
-  const factor = factorFor(total, one => sumOf(level => wanted(level, one)))
-  return levels.map(level => Math.round(level.isExempt ? needed(level) : wanted(level, factor)))
+  const targetSeats = (level: SeatDemand, factor: number): number =>
+    Math.min(level.upperLimit, Math.max(needed(level), factor * Math.max(targetMin, needed(level), level.smoothed)))
+  const factor = findScaleFactor(total, candidate => sumOf(level => targetSeats(level, candidate)))
+  return levels.map(level => Math.round(level.isExempt ? needed(level) : targetSeats(level, factor)))
 }
 
-const factorMax = seatsTotal / targetLeast
-const steps = 60
+const factorMax = seatsTotal / targetMin
+const bisectionSteps = 60
 
 /** Finds by bisection the factor at which the levels' scaled demands add up to `total`. `sumBy` must grow with the factor. */
-function factorFor(total: number, sumBy: (factor: number) => number): number {
+function findScaleFactor(total: number, sumBy: (factor: number) => number): number {
   let [low, high] = [0, factorMax]
-  for (let step = 0; step < steps; step++) {
+  for (let step = 0; step < bisectionSteps; step++) {
     const middle = (low + high) / 2
     if (sumBy(middle) < total) low = middle
     else high = middle

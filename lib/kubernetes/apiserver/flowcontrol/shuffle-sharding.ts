@@ -5,15 +5,15 @@ import { sha256 } from '../../../runtime/std/index.js'
 
 const hashBytes = 8
 
-/** Returns `size` distinct queue indexes. The result is always the same for a given flow. */
-export function shuffleShard(flow: string, queues: number, size: number): readonly number[] {
+/** Returns `handSize` distinct queue indexes. The result is always the same for a given flow. */
+export function shuffleShard(flow: string, queues: number, handSize: number): readonly number[] {
   let entropy = 0n
   for (const byte of sha256(flow).subarray(0, hashBytes)) entropy = (entropy << 8n) | BigInt(byte)
-  const left = Array.from({ length: queues }, (_, index) => index)
+  const remaining = Array.from({ length: queues }, (_, index) => index)
   const hand: number[] = []
-  for (let count = Math.min(size, queues); count > 0; count--) {
-    hand.push(...left.splice(Number(entropy % BigInt(left.length)), 1))
-    entropy /= BigInt(left.length + 1)
+  for (let count = Math.min(handSize, queues); count > 0; count--) {
+    hand.push(...remaining.splice(Number(entropy % BigInt(remaining.length)), 1))
+    entropy /= BigInt(remaining.length + 1)
   }
   return hand
 }

@@ -8,41 +8,41 @@
 // A slice is measured in time rather than in requests. A server that keeps up delays no request, however slow its
 // webhooks or its store are.
 
-import { ask, type Flow, type Later, type Ref, sleep } from '../../../runtime/actor/index.js'
+import { ask, type DeferredReply, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
 import type { ServerProtocol } from '../context/context.js'
 
 /** The length of a slice. A Lease renewal needs the thread two or three times and must finish within five seconds. */
 export const sliceMs = 200
 
-interface Host {
+interface TimeSliceContext {
   readonly self: Ref<Pick<ServerProtocol, 'slice'>>
   readonly nowMs: number
   run(flow: Flow<void>): unknown
-  answer(later: Later<void>, nothing: undefined): void
+  reply(deferredReply: DeferredReply<void>, nothing: undefined): void
 }
 
 export class TimeSlices {
-  readonly #host: Host
+  readonly #ctx: TimeSliceContext
   /** The waiting requests, keyed by flow and request ID. The first flow in the map is served next. */
-  readonly #flows = new Map<string, Map<number, Later<void>>>()
-  #beganMs: number | undefined
+  readonly #flows = new Map<string, Map<number, DeferredReply<void>>>()
+  #sliceStartMs: number | undefined
   #isPausing = false
 
-  constructor(host: Host) {
-    this.#host = host
+  constructor(ctx: TimeSliceContext) {
+    this.#ctx = ctx
   }
 
   /** Returns whether a new request can start immediately. If not, the caller must call `wait`. */
-  hasRoom(): boolean {
+  canStart(): boolean {
     return this.#flows.size === 0 && this.#hasTime()
   }
 
   /** Waits until the request can start. Returns false on timeout. */
   *wait(id: number, flow: string, timeoutMs: number): Flow<boolean> {
     try {
-      const answer = yield* ask(this.#host.self, timeoutMs, 'slice', { id, flow })
-      if (answer.ok && this.#hasTime()) this.#callNext()
-      return answer.ok
+      const reply = yield* ask(this.#ctx.self, timeoutMs, 'slice', { id, flow })
+      if (reply.ok && this.#hasTime()) this.#wakeNext()
+      return reply.ok
     } finally {
       const waiting = this.#flows.get(flow)
       if (waiting?.delete(id) === true && waiting.size === 0) this.#flows.delete(flow)
@@ -50,14 +50,14 @@ export class TimeSlices {
   }
 
   /** Registers a deferred reply, which is sent when the request can start. */
-  announce(id: number, flow: string, later: Later<void>): void {
-    this.#flows.set(flow, (this.#flows.get(flow) ?? new Map()).set(id, later))
+  registerWaiter(id: number, flow: string, deferredReply: DeferredReply<void>): void {
+    this.#flows.set(flow, (this.#flows.get(flow) ?? new Map()).set(id, deferredReply))
   }
 
   /** Call this after each batch of messages. */
-  settled(): void {
-    this.#beganMs = undefined
-    if (this.#flows.size > 0 && !this.#isPausing) this.#host.run(this.#pause())
+  endBatch(): void {
+    this.#sliceStartMs = undefined
+    if (this.#flows.size > 0 && !this.#isPausing) this.#ctx.run(this.#pause())
   }
 
   /** Yields to the event loop before the next slice. The timer fires only after the thread has read its links and sockets. */
@@ -68,24 +68,24 @@ export class TimeSlices {
     } finally {
       this.#isPausing = false
     }
-    this.#beganMs = this.#host.nowMs
-    this.#callNext()
+    this.#sliceStartMs = this.#ctx.nowMs
+    this.#wakeNext()
   }
 
   #hasTime(): boolean {
-    const { nowMs } = this.#host
-    this.#beganMs ??= nowMs
-    return nowMs - this.#beganMs < sliceMs
+    const { nowMs } = this.#ctx
+    this.#sliceStartMs ??= nowMs
+    return nowMs - this.#sliceStartMs < sliceMs
   }
 
-  #callNext(): void {
+  #wakeNext(): void {
     const [next] = this.#flows
     if (next === undefined) return
     const [flow, waiting] = next
-    const [id, later] = waiting.entries().next().value as [number, Later<void>]
+    const [id, deferredReply] = waiting.entries().next().value as [number, DeferredReply<void>]
     waiting.delete(id)
     this.#flows.delete(flow)
     if (waiting.size > 0) this.#flows.set(flow, waiting)
-    this.#host.answer(later, undefined)
+    this.#ctx.reply(deferredReply, undefined)
   }
 }

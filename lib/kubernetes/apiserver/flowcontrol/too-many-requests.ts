@@ -1,12 +1,12 @@
 // The 429 error for a request that can get neither a seat nor a place in a queue. As upstream, the HTTP response is plain text.
 
 import { errors, StatusError } from '../../object/index.js'
-import type { Reply } from '../request/call.js'
+import type { HttpReply } from '../request/call.js'
 import { plainError } from '../request/presentation.js'
 
 export class TooManyRequests extends StatusError {
   /** The response for HTTP clients. In-process components receive the Status instead. */
-  readonly reply: Reply
+  readonly reply: HttpReply
 
   constructor(headers: Readonly<Record<string, string>>, retryAfterSeconds: number) {
     const { status } = errors.tooManyRequests(undefined, retryAfterSeconds)

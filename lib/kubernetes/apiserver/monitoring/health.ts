@@ -13,13 +13,13 @@
 // legacy token tracking.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { expositionType, type Family, formatFamilies, type Sample } from '../../../runtime/std/index.js'
+import { formatFamilies, type MetricFamily, type MetricSample, prometheusContentType } from '../../../runtime/std/index.js'
 import type { Gates } from '../../gates/index.js'
 import { errors } from '../../object/index.js'
-import type { Reply } from '../request/call.js'
+import type { HttpReply } from '../request/call.js'
 import type { Query } from '../request/request-info.js'
-import { failureText } from '../storage/store-client.js'
-import type { Monitoring } from './metrics.js'
+import { formatStoreFailure } from '../storage/store-client.js'
+import type { MonitoringContext } from './metrics.js'
 
 const hooks = [
   ...['start-apiserver-admission-initializer', 'generic-apiserver-start-informers', 'priority-and-fairness-config-consumer'],
@@ -36,77 +36,88 @@ const lastHooks = [
   'poststarthook/apiservice-openapi-controller',
   'poststarthook/apiservice-openapiv3-controller'
 ]
-const always = ['ping', 'log', 'etcd', 'shutdown'] // These checks can pass before startup has finished.
+const startupIndependentChecks = ['ping', 'log', 'etcd', 'shutdown'] // These checks can pass before startup has finished.
 const etcdTimeoutMs = 2_000 // The default of upstream's --etcd-healthcheck-timeout.
 
 const probes = ['healthz', 'livez', 'readyz'] as const
 type Probe = (typeof probes)[number]
 
-interface Check {
+interface CheckResult {
   readonly name: string
   /** The reason why the check failed, or an empty string if it passed. */
-  readonly whyNot: string
+  readonly failure: string
 }
 
 /** Returns the paths of the three probes and of each individual check. */
-export const checkPaths = (gates: Gates): readonly string[] =>
-  probes.flatMap(probe => [`/${probe}`, ...namesOf(probe, false, gates).map(name => `/${probe}/${name}`)])
+export const healthCheckPaths = (gates: Gates): readonly string[] =>
+  probes.flatMap(probe => [`/${probe}`, ...checkNames(probe, false, gates).map(name => `/${probe}/${name}`)])
 
 /** `name` selects a single check. An empty name selects all checks. */
-export function* answerHealth(monitoring: Monitoring, probe: Probe, name: string, query: Query, hasBegun: boolean): Flow<Reply> {
-  const checks = yield* checksOf(monitoring, probe, hasBegun)
+export function* serveHealth(
+  monitoring: MonitoringContext,
+  probe: Probe,
+  name: string,
+  query: Query,
+  isBootstrapped: boolean
+): Flow<HttpReply> {
+  const checks = yield* runChecks(monitoring, probe, isBootstrapped)
   if (name !== '') {
-    const check = checks.find(one => one.name === name)
+    const check = checks.find(candidate => candidate.name === name)
     if (check === undefined) throw errors.unknownPath()
-    return check.whyNot === '' ? textReply(200, 'ok') : textReply(500, `internal server error: ${check.whyNot}\n`)
+    return check.failure === '' ? textReply(200, 'ok') : textReply(500, `internal server error: ${check.failure}\n`)
   }
   const excluded = query.all('exclude')
-  const isWell = checks.every(check => excluded.includes(check.name) || check.whyNot === '')
-  if (isWell && query.get('verbose') === undefined) return textReply(200, 'ok')
+  const isHealthy = checks.every(check => excluded.includes(check.name) || check.failure === '')
+  if (isHealthy && query.get('verbose') === undefined) return textReply(200, 'ok')
   const lines = checks.map(check => {
     if (excluded.includes(check.name)) return `[+]${check.name} excluded: ok`
-    return check.whyNot === '' ? `[+]${check.name} ok` : `[-]${check.name} failed: reason withheld`
+    return check.failure === '' ? `[+]${check.name} ok` : `[-]${check.name} failed: reason withheld`
   })
-  return textReply(isWell ? 200 : 500, `${lines.join('\n')}\n${probe} check ${isWell ? 'passed' : 'failed'}\n`)
+  return textReply(isHealthy ? 200 : 500, `${lines.join('\n')}\n${probe} check ${isHealthy ? 'passed' : 'failed'}\n`)
 }
 
 /** Serves `/metrics/slis`, which reports the current result of each check and how often it has run. */
-export function* answerSlis(monitoring: Monitoring, hasBegun: boolean): Flow<Reply> {
-  const now: Sample[] = []
+export function* serveSlis(monitoring: MonitoringContext, isBootstrapped: boolean): Flow<HttpReply> {
+  const samples: MetricSample[] = []
   for (const type of probes)
-    for (const { name, whyNot } of yield* checksOf(monitoring, type, hasBegun))
-      now.push({ labels: { name, type }, value: whyNot === '' ? 1 : 0 })
-  const families: Family[] = [
-    { name: 'kubernetes_healthcheck', type: 'gauge', help: 'Whether a check passes.', samples: now },
-    { name: 'kubernetes_healthchecks_total', type: 'counter', help: 'Checks by how they ended.', samples: monitoring.metrics.checks() }
+    for (const { name, failure } of yield* runChecks(monitoring, type, isBootstrapped))
+      samples.push({ labels: { name, type }, value: failure === '' ? 1 : 0 })
+  const families: MetricFamily[] = [
+    { name: 'kubernetes_healthcheck', type: 'gauge', help: 'Whether a check passes.', samples: samples },
+    {
+      name: 'kubernetes_healthchecks_total',
+      type: 'counter',
+      help: 'Checks by how they ended.',
+      samples: monitoring.metrics.healthCheckSamples()
+    }
   ]
-  return { status: 200, contentType: expositionType, body: encoder.encode(formatFamilies(families)) }
+  return { status: 200, contentType: prometheusContentType, body: encoder.encode(formatFamilies(families)) }
 }
 
-function* checksOf(monitoring: Monitoring, probe: Probe, hasBegun: boolean): Flow<readonly Check[]> {
-  const services = yield* monitoring.transformer.health()
-  const isStarted = hasBegun || probe === 'livez'
+function* runChecks(monitoring: MonitoringContext, probe: Probe, isBootstrapped: boolean): Flow<readonly CheckResult[]> {
+  const kmsErrors = yield* monitoring.transformer.health()
+  const isStarted = isBootstrapped || probe === 'livez'
   const { ctx, store } = monitoring
-  const read = probe !== 'livez' && store.isWaitedFor ? yield* store.revision(ctx.nowMs + etcdTimeoutMs) : undefined
-  const whyNot = (name: string): string => {
-    if (name.startsWith('etcd') && read?.ok === false) return `error getting data from etcd: ${failureText(read.error)}`
-    if (name === 'kms-providers') return services?.join(', ') ?? ''
-    return isStarted || always.includes(name) ? '' : 'not finished'
+  const read = probe !== 'livez' && store.hasSingleEndpoint ? yield* store.revision(ctx.nowMs + etcdTimeoutMs) : undefined
+  const failureOf = (name: string): string => {
+    if (name.startsWith('etcd') && read?.ok === false) return `error getting data from etcd: ${formatStoreFailure(read.error)}`
+    if (name === 'kms-providers') return kmsErrors?.join(', ') ?? ''
+    return isStarted || startupIndependentChecks.includes(name) ? '' : 'not finished'
   }
-  const checks = namesOf(probe, services !== undefined, monitoring.gates).map(name => ({ name, whyNot: whyNot(name) }))
-  for (const check of checks) monitoring.metrics.checked(probe, check.name, check.whyNot === '')
+  const checks = checkNames(probe, kmsErrors !== undefined, monitoring.gates).map(name => ({ name, failure: failureOf(name) }))
+  for (const check of checks) monitoring.metrics.recordHealthCheck(probe, check.name, check.failure === '')
   return checks
 }
 
-function namesOf(probe: Probe, hasKeyServices: boolean, gates: Gates): string[] {
-  const own = hooks.filter(name => !name.endsWith('/storage-readiness') || gates.has('WatchCacheInitializationPostStartHook'))
+function checkNames(probe: Probe, hasKmsProviders: boolean, gates: Gates): string[] {
+  const enabledHooks = hooks.filter(name => !name.endsWith('/storage-readiness') || gates.has('WatchCacheInitializationPostStartHook'))
   const [first, last] = probe === 'readyz' ? [['etcd-readiness', 'informer-sync'], ['shutdown']] : [[], []]
-  return [...['ping', 'log', 'etcd', ...(hasKeyServices ? ['kms-providers'] : []), ...first], ...own, ...lastHooks, ...last]
+  return [...['ping', 'log', 'etcd', ...(hasKmsProviders ? ['kms-providers'] : []), ...first], ...enabledHooks, ...lastHooks, ...last]
 }
 
 const encoder = new TextEncoder()
 
-export const textReply = (status: number, text: string): Reply => ({
+export const textReply = (status: number, text: string): HttpReply => ({
   status,
   contentType: 'text/plain; charset=utf-8',
   body: encoder.encode(text)

@@ -5,13 +5,20 @@
 
 import { processPort } from '../../../io/process/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { Durations, expositionType, type Family, formatFamilies, type Labels, type Sample } from '../../../runtime/std/index.js'
-import { allGates, stateOf, versionOf } from '../../gates/index.js'
+import {
+  DurationHistogram,
+  formatFamilies,
+  type MetricFamily,
+  type MetricLabels,
+  type MetricSample,
+  prometheusContentType
+} from '../../../runtime/std/index.js'
+import { allGates, gateStateOf, versionOf } from '../../gates/index.js'
 import type { AuditLog } from '../audit/audit-log.js'
 import { serverVersion } from '../context/server-version.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
-import type { Reply } from '../request/call.js'
-import type { Incoming } from '../request/incoming.js'
+import type { HttpReply } from '../request/call.js'
+import type { IncomingRequest } from '../request/incoming.js'
 import { isLongRunning, type ResourceRequest } from '../request/request-info.js'
 import type { Resource } from '../resources/catalogue.js'
 import type { Storage } from '../storage/storage.js'
@@ -21,7 +28,7 @@ const inflightWindowMs = 1000
 const usageTimeoutMs = 1000
 
 /** The components whose state /metrics and the health checks report. */
-export interface Monitoring extends Storage {
+export interface MonitoringContext extends Storage {
   readonly metrics: Metrics
   readonly flowControl: FlowControl
   readonly audit: AuditLog | undefined
@@ -30,31 +37,31 @@ export interface Monitoring extends Storage {
 }
 
 /** The metrics of the requests that share one set of labels. */
-interface Series {
-  readonly labels: Labels
+interface RequestSeries {
+  readonly labels: MetricLabels
   readonly codes: Map<number, number>
-  readonly durations: Durations
+  readonly durations: DurationHistogram
   /** The number of open watches, log streams and connections. */
   open: number
-  isLong: boolean
+  isLongRunning: boolean
 }
 
 export class Metrics {
-  readonly #requests = new Map<string, Series>()
-  readonly #store = new Map<string, { readonly labels: Labels; readonly durations: Durations }>()
-  readonly #watchEvents = new Map<string, { readonly labels: Labels; count: number }>()
-  readonly #checks = new Map<string, { readonly labels: Labels; value: number }>()
-  readonly #readOnly = new Inflight()
-  readonly #mutating = new Inflight()
+  readonly #requests = new Map<string, RequestSeries>()
+  readonly #store = new Map<string, { readonly labels: MetricLabels; readonly durations: DurationHistogram }>()
+  readonly #watchEvents = new Map<string, { readonly labels: MetricLabels; count: number }>()
+  readonly #checks = new Map<string, { readonly labels: MetricLabels; value: number }>()
+  readonly #readOnly = new InflightTracker()
+  readonly #mutating = new InflightTracker()
 
   /** Counts a request as in flight (+1) or finished (-1). Read-only and mutating requests are counted separately. */
-  inflight({ method }: Incoming, change: 1 | -1, nowMs: number): void {
-    const of = method === 'GET' || method === 'HEAD' ? this.#readOnly : this.#mutating
-    of.change(change, nowMs)
+  trackInflight({ method }: IncomingRequest, change: 1 | -1, nowMs: number): void {
+    const tracker = method === 'GET' || method === 'HEAD' ? this.#readOnly : this.#mutating
+    tracker.change(change, nowMs)
   }
 
   /** Records the status code and duration of a completed request. */
-  request(incoming: Incoming, target: ResourceRequest, code: number, ms: number): void {
+  recordRequest(incoming: IncomingRequest, target: ResourceRequest, code: number, ms: number): void {
     const series = this.#seriesOf(incoming, target)
     if (series === undefined) return
     series.codes.set(code, (series.codes.get(code) ?? 0) + 1)
@@ -62,25 +69,25 @@ export class Metrics {
   }
 
   /** Counts a long-running request as started (+1) or ended (-1). */
-  long(incoming: Incoming, target: ResourceRequest, change: 1 | -1): void {
+  trackLongRunning(incoming: IncomingRequest, target: ResourceRequest, change: 1 | -1): void {
     const series = this.#seriesOf(incoming, target)
     if (series === undefined) return
-    series.isLong = true
+    series.isLongRunning = true
     series.open += change
   }
 
-  stored(operation: string, { groupResource: { group, resource } }: Resource, ms: number): void {
+  recordStoreRequest(operation: string, { groupResource: { group, resource } }: Resource, ms: number): void {
     const key = `${operation}\n${group}\n${resource}`
     let series = this.#store.get(key)
     if (series === undefined) {
       if (this.#store.size >= seriesMax) return
-      series = { labels: { operation, group, resource }, durations: new Durations() }
+      series = { labels: { operation, group, resource }, durations: new DurationHistogram() }
       this.#store.set(key, series)
     }
     series.durations.observe(ms)
   }
 
-  watchEvents({ kind }: Resource, count: number): void {
+  recordWatchEvents({ kind }: Resource, count: number): void {
     const key = `${kind.group}\n${kind.version}\n${kind.plural}`
     const events = this.#watchEvents.get(key)
     if (events !== undefined) events.count += count
@@ -90,40 +97,42 @@ export class Metrics {
   }
 
   /** Counts the result of a health check. There are few checks, so these series need no limit. */
-  checked(type: string, name: string, isWell: boolean): void {
-    const status = isWell ? 'success' : 'error'
+  recordHealthCheck(type: string, name: string, isHealthy: boolean): void {
+    const status = isHealthy ? 'success' : 'error'
     const key = `${type} ${name} ${status}`
-    const known = this.#checks.get(key)
-    if (known === undefined) this.#checks.set(key, { labels: { name, status, type }, value: 1 })
-    else known.value++
+    const existing = this.#checks.get(key)
+    if (existing === undefined) this.#checks.set(key, { labels: { name, status, type }, value: 1 })
+    else existing.value++
   }
 
-  checks = (): Sample[] => [...this.#checks.values()]
+  healthCheckSamples = (): MetricSample[] => [...this.#checks.values()]
 
-  #seriesOf({ method, url, contentType }: Incoming, target: ResourceRequest): Series | undefined {
+  #seriesOf({ method, url, contentType }: IncomingRequest, target: ResourceRequest): RequestSeries | undefined {
     const { verb, group, version, resource, subresource, name, namespace } = target
     const isDryRun = url.includes('dryRun=')
     const scope = name !== '' || verb === 'create' ? 'resource' : namespace !== '' ? 'namespace' : 'cluster'
-    const said = isLongRunning(subresource) ? 'CONNECT' : (reported[verb] ?? (contentType?.includes('apply-patch') ? 'APPLY' : method))
-    const key = `${said}\n${group}\n${version}\n${resource}\n${subresource}\n${scope}\n${isDryRun}`
-    const known = this.#requests.get(key)
-    if (known !== undefined || this.#requests.size >= seriesMax) return known
-    const labels = { verb: said, dry_run: isDryRun ? 'All' : '', group, version, resource, subresource, scope, component: 'apiserver' }
-    const series = { labels, codes: new Map(), durations: new Durations(), open: 0, isLong: false }
+    const verbLabel = isLongRunning(subresource)
+      ? 'CONNECT'
+      : (verbLabels[verb] ?? (contentType?.includes('apply-patch') ? 'APPLY' : method))
+    const key = `${verbLabel}\n${group}\n${version}\n${resource}\n${subresource}\n${scope}\n${isDryRun}`
+    const existing = this.#requests.get(key)
+    if (existing !== undefined || this.#requests.size >= seriesMax) return existing
+    const labels = { verb: verbLabel, dry_run: isDryRun ? 'All' : '', group, version, resource, subresource, scope, component: 'apiserver' }
+    const series = { labels, codes: new Map(), durations: new DurationHistogram(), open: 0, isLongRunning: false }
     this.#requests.set(key, series)
     return series
   }
 
-  families(nowMs: number): Family[] {
+  families(nowMs: number): MetricFamily[] {
     const requests = [...this.#requests.values()]
     const ended = requests.filter(({ codes }) => codes.size > 0)
     const totals = ended.flatMap(({ labels, codes }) =>
-      [...codes].map(([code, value]): Sample => ({ labels: { ...labels, code: String(code) }, value }))
+      [...codes].map(([code, value]): MetricSample => ({ labels: { ...labels, code: String(code) }, value }))
     )
-    const long = requests.filter(({ isLong }) => isLong)
-    const inflight: Sample[] = [
-      { labels: { request_kind: 'mutating' }, value: this.#mutating.most(nowMs) },
-      { labels: { request_kind: 'readOnly' }, value: this.#readOnly.most(nowMs) }
+    const longRunning = requests.filter(({ isLongRunning }) => isLongRunning)
+    const inflight: MetricSample[] = [
+      { labels: { request_kind: 'mutating' }, value: this.#mutating.recentPeak(nowMs) },
+      { labels: { request_kind: 'readOnly' }, value: this.#readOnly.recentPeak(nowMs) }
     ]
     const stored = [...this.#store.values()].flatMap(({ labels, durations }) => durations.samples(labels))
     return [
@@ -137,7 +146,7 @@ export class Metrics {
       gauge(
         'apiserver_longrunning_requests',
         'Watches, logs and connections that are open.',
-        long.map(({ labels: { dry_run: _, ...labels }, open }) => ({ labels, value: open }))
+        longRunning.map(({ labels: { dry_run: _, ...labels }, open }) => ({ labels, value: open }))
       ),
       gauge('apiserver_current_inflight_requests', 'The most requests that were served at once in the last second.', inflight),
       counter(
@@ -150,56 +159,56 @@ export class Metrics {
   }
 }
 
-const reported: Partial<Record<ResourceRequest['verb'], string>> = { get: 'GET', list: 'LIST', watch: 'WATCH' } // HEAD counts as GET.
+const verbLabels: Partial<Record<ResourceRequest['verb'], string>> = { get: 'GET', list: 'LIST', watch: 'WATCH' } // HEAD counts as GET.
 
 /** Tracks the number of requests in flight and its peak within a time window. */
-class Inflight {
-  #now = 0
-  #most = 0
-  #before = 0 // The peak of the previous window.
-  #sinceMs = 0
+class InflightTracker {
+  #current = 0
+  #peak = 0
+  #previousPeak = 0 // The peak of the previous window.
+  #windowStartMs = 0
 
   change(change: 1 | -1, nowMs: number): void {
-    this.#turn(nowMs)
-    this.#now += change
-    if (this.#now > this.#most) this.#most = this.#now
+    this.#advanceWindow(nowMs)
+    this.#current += change
+    if (this.#current > this.#peak) this.#peak = this.#current
   }
 
-  most(nowMs: number): number {
-    this.#turn(nowMs)
-    return Math.max(this.#most, this.#before)
+  recentPeak(nowMs: number): number {
+    this.#advanceWindow(nowMs)
+    return Math.max(this.#peak, this.#previousPeak)
   }
 
-  #turn(nowMs: number): void {
-    const passedMs = nowMs - this.#sinceMs
-    if (passedMs < inflightWindowMs) return
-    this.#before = passedMs < 2 * inflightWindowMs ? this.#most : this.#now
-    this.#most = this.#now
-    this.#sinceMs = nowMs
+  #advanceWindow(nowMs: number): void {
+    const elapsedMs = nowMs - this.#windowStartMs
+    if (elapsedMs < inflightWindowMs) return
+    this.#previousPeak = elapsedMs < 2 * inflightWindowMs ? this.#peak : this.#current
+    this.#peak = this.#current
+    this.#windowStartMs = nowMs
   }
 }
 
-const counter = (name: string, help: string, samples: readonly Sample[]): Family => ({ name, type: 'counter', help, samples })
-const gauge = (name: string, help: string, samples: readonly Sample[]): Family => ({ name, type: 'gauge', help, samples })
+const counter = (name: string, help: string, samples: readonly MetricSample[]): MetricFamily => ({ name, type: 'counter', help, samples })
+const gauge = (name: string, help: string, samples: readonly MetricSample[]): MetricFamily => ({ name, type: 'gauge', help, samples })
 
 /** Returns the response to a request for /metrics. */
-export function* answerMetrics(monitoring: Monitoring): Flow<Reply> {
+export function* serveMetrics(monitoring: MonitoringContext): Flow<HttpReply> {
   const { ctx, flowControl, metrics } = monitoring
   const families = [
     ...metrics.families(ctx.nowMs),
-    ...flowControl.families(),
-    featuresOf(monitoring),
-    ...objectsOf(monitoring),
-    ...auditOf(monitoring),
+    ...flowControl.metricFamilies(),
+    featureGateMetrics(monitoring),
+    ...objectCountMetrics(monitoring),
+    ...auditMetrics(monitoring),
     buildInfo(serverVersion(monitoring.gates)),
-    ...(yield* processOf(monitoring))
+    ...(yield* processMetrics(monitoring))
   ]
-  return { status: 200, contentType: expositionType, body: new TextEncoder().encode(formatFamilies(families)) }
+  return { status: 200, contentType: prometheusContentType, body: new TextEncoder().encode(formatFamilies(families)) }
 }
 
-function featuresOf({ gates }: Monitoring): Family {
+function featureGateMetrics({ gates }: MonitoringContext): MetricFamily {
   const samples = allGates.flatMap(name => {
-    const { stage = 'removed' } = stateOf(name, versionOf(gates)) ?? {}
+    const { stage = 'removed' } = gateStateOf(name, versionOf(gates)) ?? {}
     const labels = { name, stage: stage === 'stable' ? '' : stage.toUpperCase() }
     return stage === 'removed' ? [] : { labels, value: Number(gates.has(name)) }
   })
@@ -208,7 +217,7 @@ function featuresOf({ gates }: Monitoring): Family {
   return gauge('kubernetes_feature_enabled', 'Whether a feature gate is on.', [...stages, ...samples])
 }
 
-function auditOf({ audit }: Monitoring): Family[] {
+function auditMetrics({ audit }: MonitoringContext): MetricFamily[] {
   if (audit === undefined) return []
   const lost = audit.queues.flatMap(queue => (queue.lost === 0 ? [] : [{ labels: { plugin: queue.plugin }, value: queue.lost }]))
   const written = Math.max(...audit.queues.map(queue => queue.written))
@@ -218,7 +227,7 @@ function auditOf({ audit }: Monitoring): Family[] {
   ]
 }
 
-function objectsOf({ cache, gates }: Monitoring): Family[] {
+function objectCountMetrics({ cache, gates }: MonitoringContext): MetricFamily[] {
   const cachers = [...cache.cachers].map(({ format: { kind }, size }) => ({ group: kind.group, resource: kind.plural, size }))
   const named = cachers.map(({ group, resource, size }) => ({
     labels: { resource: group === '' ? resource : `${resource}.${group}` },
@@ -233,7 +242,7 @@ function objectsOf({ cache, gates }: Monitoring): Family[] {
   ]
 }
 
-const buildInfo = (version: ReturnType<typeof serverVersion>): Family =>
+const buildInfo = (version: ReturnType<typeof serverVersion>): MetricFamily =>
   gauge('kubernetes_build_info', 'The version that is served; always 1.', [
     {
       labels: {
@@ -252,17 +261,17 @@ const buildInfo = (version: ReturnType<typeof serverVersion>): Family =>
   ])
 
 /** Metrics of the whole process, which contains all the cluster's machines. */
-function* processOf({ ctx }: Monitoring): Flow<Family[]> {
-  const asked = yield* ask(ctx.port(processPort), usageTimeoutMs, 'usage')
-  if (!asked.ok) return []
-  const { cpuSeconds, residentBytes, startedSeconds, virtualBytes, openFiles, openFilesMax } = asked.value
-  const one = (value: number | undefined): Sample[] => (value === undefined ? [] : [{ labels: {}, value }])
+function* processMetrics({ ctx }: MonitoringContext): Flow<MetricFamily[]> {
+  const usage = yield* ask(ctx.port(processPort), usageTimeoutMs, 'usage')
+  if (!usage.ok) return []
+  const { cpuSeconds, residentBytes, startedSeconds, virtualBytes, openFiles, openFilesMax } = usage.value
+  const toSamples = (value: number | undefined): MetricSample[] => (value === undefined ? [] : [{ labels: {}, value }])
   return [
-    counter('process_cpu_seconds_total', 'Processor time that the process used.', one(cpuSeconds)),
-    gauge('process_resident_memory_bytes', 'Memory that the process has.', one(residentBytes)),
-    gauge('process_virtual_memory_bytes', 'Addresses that the process has.', one(virtualBytes)),
-    gauge('process_start_time_seconds', 'When the process started, since 1970.', one(startedSeconds)),
-    gauge('process_open_fds', 'Files that are open.', one(openFiles)),
-    gauge('process_max_fds', 'Files that may be open.', one(openFilesMax))
+    counter('process_cpu_seconds_total', 'Processor time that the process used.', toSamples(cpuSeconds)),
+    gauge('process_resident_memory_bytes', 'Memory that the process has.', toSamples(residentBytes)),
+    gauge('process_virtual_memory_bytes', 'Addresses that the process has.', toSamples(virtualBytes)),
+    gauge('process_start_time_seconds', 'When the process started, since 1970.', toSamples(startedSeconds)),
+    gauge('process_open_fds', 'Files that are open.', toSamples(openFiles)),
+    gauge('process_max_fds', 'Files that may be open.', toSamples(openFilesMax))
   ]
 }

@@ -19,36 +19,36 @@ import {
   serviceCIDRKind,
   serviceKind
 } from '../../kinds/index.js'
-import { isOwnNodeName, standInSettings, standInSettingsMap } from '../../names/index.js'
+import { isKabukiNodeName, standInSettings, standInSettingsMap } from '../../names/index.js'
 import { clusterPodRange } from '../../network/index.js'
 import { formatTime } from '../../object/index.js'
-import type { Send } from '../context/loopback.js'
-import { cachedEntry, entriesOf, oncePerEntry } from '../storage/lookup.js'
+import type { LoopbackClient } from '../context/loopback.js'
+import { cachedEntry, entriesOf, memoizePerEntry } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
-import { type Claimed, isOpenServingRequest, judgeServingRequest, type Verdict } from './serving-request.js'
-import { isTainting, needsTaint, tainted } from './stand-in-taint.js'
+import { type ClaimedAddresses, type CsrVerdict, isPendingServingCsr, reviewServingCsr } from './serving-request.js'
+import { isStandInTaintEnabled, needsStandInTaint, withStandInTaint } from './stand-in-taint.js'
 
-const requestsPath = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
+const csrPath = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
 /** The annotation that explains why a CSR was left for manual approval. */
-const waitsAnnotation = 'kabuki.dev/not-approved'
+const notApprovedAnnotation = 'kabuki.dev/not-approved'
 /** The pause between two passes over all nodes. Thousands of nodes may be changing constantly. */
-const restMs = 200
+const syncIntervalMs = 200
 
-const factsOf = oncePerEntry(entry => {
+const nodeInfoOf = memoizePerEntry(entry => {
   const node = entry.object() as Node
-  const isReal = !isOwnNodeName(node.metadata.name ?? '') && (node.status?.nodeInfo?.kubeletVersion ?? '') !== ''
-  return { isReal, needsTaint: needsTaint(node) }
+  const isReal = !isKabukiNodeName(node.metadata.name ?? '') && (node.status?.nodeInfo?.kubeletVersion ?? '') !== ''
+  return { isReal, needsTaint: needsStandInTaint(node) }
 })
 
-export class RealNodes {
+export class RealNodeReconciler {
   readonly #reader: CacheReader
-  readonly #send: Send
+  readonly #send: LoopbackClient
   readonly #address: string
   #isBusy = false
   #isStale = false
 
   /** `send` must send patches as merge patches. `address` is the address at which other machines reach this server. */
-  constructor(reader: CacheReader, send: Send, address: string) {
+  constructor(reader: CacheReader, send: LoopbackClient, address: string) {
     this.#reader = reader
     this.#send = send
     this.#address = address
@@ -56,23 +56,23 @@ export class RealNodes {
 
   start(): void {
     for (const kind of [nodeKind, configMapKind, certificateSigningRequestKind])
-      this.#reader.cache.follow(kind as unknown as Kind, () => this.#changed())
-    this.#changed()
+      this.#reader.cache.subscribe(kind as unknown as Kind, () => this.#handleChange())
+    this.#handleChange()
   }
 
-  #changed(): void {
+  #handleChange(): void {
     this.#isStale = true
-    if (!this.#isBusy) this.#reader.ctx.run(this.#follow())
+    if (!this.#isBusy) this.#reader.ctx.run(this.#reconcileLoop())
   }
 
-  *#follow(): Flow<void> {
+  *#reconcileLoop(): Flow<void> {
     this.#isBusy = true
     try {
       while (this.#isStale) {
         this.#isStale = false
-        yield* this.#judgeRequests()
-        yield* this.#taint()
-        yield* sleep('real', restMs)
+        yield* this.#reviewCsrs()
+        yield* this.#taintStandInNodes()
+        yield* sleep('real', syncIntervalMs)
       }
     } finally {
       this.#isBusy = false
@@ -80,55 +80,55 @@ export class RealNodes {
   }
 
   /** Schedules a retry after a store failure. A conflict needs no retry, because the conflicting change triggers another pass. */
-  *#write(...request: Parameters<Send>): Flow<void> {
+  *#write(...request: Parameters<LoopbackClient>): Flow<void> {
     if ((yield* this.#send(...request)) >= 500) this.#isStale = true
   }
 
-  *#taint(): Flow<void> {
+  *#taintStandInNodes(): Flow<void> {
     const nodes = entriesOf(this.#reader, nodeKind)
-    const isWanted = isTainting(this.#reader)
-    if (isWanted === undefined && nodes.some(entry => factsOf(entry).isReal))
+    const isTaintEnabled = isStandInTaintEnabled(this.#reader)
+    if (isTaintEnabled === undefined && nodes.some(entry => nodeInfoOf(entry).isReal))
       yield* this.#write('POST', `/api/v1/namespaces/${standInSettings.namespace}/configmaps`, standInSettingsMap)
-    for (const entry of isWanted === true ? nodes.filter(one => factsOf(one).needsTaint) : []) {
+    for (const entry of isTaintEnabled === true ? nodes.filter(nodeEntry => nodeInfoOf(nodeEntry).needsTaint) : []) {
       const node = entry.object() as Node
       const { name, resourceVersion } = node.metadata
-      const { annotations, taints } = tainted(node)
+      const { annotations, taints } = withStandInTaint(node)
       yield* this.#write('PATCH', `/api/v1/nodes/${name}`, { metadata: { resourceVersion, annotations }, spec: { taints } })
     }
   }
 
-  *#judgeRequests(): Flow<void> {
-    const open = this.#all<CertificateSigningRequest>(certificateSigningRequestKind).filter(isOpenServingRequest)
-    if (open.length === 0) return
-    const claimed = this.#claimed()
-    for (const request of open) yield* this.#answer(request, judgeServingRequest(request, claimed))
+  *#reviewCsrs(): Flow<void> {
+    const pending = this.#list<CertificateSigningRequest>(certificateSigningRequestKind).filter(isPendingServingCsr)
+    if (pending.length === 0) return
+    const claimed = this.#claimedAddresses()
+    for (const request of pending) yield* this.#applyVerdict(request, reviewServingCsr(request, claimed))
   }
 
-  *#answer({ metadata: { name, resourceVersion, annotations } }: CertificateSigningRequest, verdict: Verdict): Flow<void> {
-    const path = `${requestsPath}/${name}`
+  *#applyVerdict({ metadata: { name, resourceVersion, annotations } }: CertificateSigningRequest, verdict: CsrVerdict): Flow<void> {
+    const path = `${csrPath}/${name}`
     if (verdict.is === 'wait') {
-      if (annotations?.[waitsAnnotation] === verdict.why) return
-      return yield* this.#write('PATCH', path, { metadata: { resourceVersion, annotations: { [waitsAnnotation]: verdict.why } } })
+      if (annotations?.[notApprovedAnnotation] === verdict.why) return
+      return yield* this.#write('PATCH', path, { metadata: { resourceVersion, annotations: { [notApprovedAnnotation]: verdict.why } } })
     }
-    const said =
+    const decision =
       verdict.is === 'approve'
         ? { type: 'Approved', reason: 'AutoApproved', message: "It is a node's own request, for its own name and addresses." }
         : { type: 'Denied', reason: 'NotItsOwn', message: verdict.why }
-    const condition = { ...said, status: 'True', lastUpdateTime: formatTime(this.#reader.ctx.clusterMs) }
+    const condition = { ...decision, status: 'True', lastUpdateTime: formatTime(this.#reader.ctx.clusterMs) }
     yield* this.#write('PATCH', `${path}/approval`, { metadata: { resourceVersion }, status: { conditions: [condition] } })
   }
 
-  #claimed(): Claimed {
+  #claimedAddresses(): ClaimedAddresses {
     const api = cachedEntry(this.#reader, endpointsKind, 'kubernetes', 'default')?.object() as Endpoints | undefined
     return {
-      nodes: this.#all<Node>(nodeKind),
-      services: this.#all<Service>(serviceKind),
+      nodes: this.#list<Node>(nodeKind),
+      services: this.#list<Service>(serviceKind),
       apiAddresses: [this.#address, ...(api?.subsets ?? []).flatMap(({ addresses = [] }) => addresses.map(({ ip }) => ip))],
-      ranges: [clusterPodRange, ...this.#all<ServiceCIDR>(serviceCIDRKind).flatMap(({ spec }) => spec.cidrs ?? [])]
+      ranges: [clusterPodRange, ...this.#list<ServiceCIDR>(serviceCIDRKind).flatMap(({ spec }) => spec.cidrs ?? [])]
     }
   }
 
-  #all<T>(kind: Kind): readonly T[] {
+  #list<T>(kind: Kind): readonly T[] {
     return entriesOf(this.#reader, kind).map(entry => entry.object() as T)
   }
 }

@@ -2,12 +2,12 @@
 
 import { type Gates, minorOf, versionOf } from '../../gates/index.js'
 
-const olderMax = 3
+const minorSkewMax = 3
 
 /** Returns an error message, or undefined if the version is supported or cannot be parsed. */
-export function skewFault(kubeletVersion: string, gates: Gates): string | undefined {
+export function checkKubeletVersionSkew(kubeletVersion: string, gates: Gates): string | undefined {
   const [, major, minor] = /^v?(\d+)\.(\d+)\b/.exec(kubeletVersion) ?? []
   const newest = minorOf(versionOf(gates))
-  if (major === undefined || (major === '1' && Number(minor) <= newest && Number(minor) >= newest - olderMax)) return undefined
-  return `kubelet ${kubeletVersion} is not supported by this cluster: install a version from 1.${newest - olderMax} to 1.${newest}`
+  if (major === undefined || (major === '1' && Number(minor) <= newest && Number(minor) >= newest - minorSkewMax)) return undefined
+  return `kubelet ${kubeletVersion} is not supported by this cluster: install a version from 1.${newest - minorSkewMax} to 1.${newest}`
 }

@@ -1,52 +1,52 @@
 // Calls the servers that the apiserver's flags configure through kubeconfig files, such as the audit webhook and the
 // token authentication webhook (apiserver, pkg/util/webhook).
 //
-// Every call ends within its timeout, and a response has at most `answerBytesMax` bytes.
+// Every call ends within its timeout, and a response has at most `responseBytesMax` bytes.
 
-import { type FetchResponse, socketsPort, type Trust } from '../../../io/sockets/index.js'
+import { type FetchResponse, socketsPort, type TlsTrust } from '../../../io/sockets/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
-import { answerBytesMax, answerOf } from './call.js'
-import { followRedirects, followRetries, type Send } from './following.js'
+import { responseBytesMax, responseOrError } from './call.js'
+import { followRedirects, type SendHop, sendWithRetries } from './following.js'
 import { authorityOf, cleanPath, type Url } from './url.js'
 
 export interface ConfiguredServer extends Url {
-  readonly trust: Trust
+  readonly trust: TlsTrust
   /** The value of the Authorization header. */
   readonly authorization?: string | undefined
 }
 
 type Context = Pick<ServerContext, 'port' | 'nowMs'>
 
-export const configuredTimeoutMs = 30_000
+export const configuredServerTimeoutMs = 30_000
 const graceMs = 1000 // Extra time, so that the sockets port reports the timeout first.
 
 /**
  * Posts JSON to a webhook, as client-go does. Returns the response regardless of its status, or an error message if
  * there is no response.
  */
-export function postConfigured(
+export function postToConfiguredServer(
   ctx: Context,
   server: ConfiguredServer,
   json: string,
-  timeoutMs = configuredTimeoutMs
+  timeoutMs = configuredServerTimeoutMs
 ): Flow<FetchResponse | string> {
   const url = { ...server, path: server.path.replace(/^[^?]*/, path => cleanPath(path) || '/') }
-  return followRetries(ctx, { url, method: 'POST', body: new TextEncoder().encode(json), timeoutMs }, senderTo(ctx, server))
+  return sendWithRetries(ctx, { url, method: 'POST', body: new TextEncoder().encode(json), timeoutMs }, createSender(ctx, server))
 }
 
 /** Fetches a document from a token issuer. Like Go's plain HTTP client, it leaves the path unchanged and ignores `Retry-After`. */
-export const getConfigured = (ctx: Context, server: ConfiguredServer, timeoutMs: number): Flow<FetchResponse | string> =>
-  followRedirects(ctx, { url: server, method: 'GET', body: undefined, timeoutMs }, senderTo(ctx, server))
+export const getFromConfiguredServer = (ctx: Context, server: ConfiguredServer, timeoutMs: number): Flow<FetchResponse | string> =>
+  followRedirects(ctx, { url: server, method: 'GET', body: undefined, timeoutMs }, createSender(ctx, server))
 
-const senderTo = (ctx: Context, server: ConfiguredServer): Send =>
+const createSender = (ctx: Context, server: ConfiguredServer): SendHop =>
   function* ({ url, method, body, timeoutMs }) {
-    const place = { address: url.host, port: url.port, allowsHost: true } as const
-    const isOwn = url.host === server.host
+    const destination = { address: url.host, port: url.port, allowsHost: true } as const
+    const isSameHost = url.host === server.host
     // Do not send the credentials after a redirect to another host, or from HTTPS to HTTP.
-    const authorization = isOwn && (url.scheme === 'https' || server.scheme === 'http') ? server.authorization : undefined
+    const authorization = isSameHost && (url.scheme === 'https' || server.scheme === 'http') ? server.authorization : undefined
     const fetched = yield* ask(ctx.port(socketsPort), timeoutMs + graceMs, 'fetch', {
-      ...place,
+      ...destination,
       scheme: url.scheme,
       method,
       path: url.path,
@@ -59,15 +59,15 @@ const senderTo = (ctx: Context, server: ConfiguredServer): Send =>
       },
       ...(body !== undefined && { body }),
       timeoutMs,
-      bodyBytesMax: answerBytesMax,
-      trust: isOwn ? server.trust : { ...server.trust, serverName: url.host }
+      bodyBytesMax: responseBytesMax,
+      trust: isSameHost ? server.trust : { ...server.trust, serverName: url.host }
     })
-    return answerOf(fetched, place)
+    return responseOrError(fetched, destination)
   }
 
 const reviewTriesMax = 5
 const reviewRetryMs = 500
-const growth = 1.5
+const backoffFactor = 1.5
 
 /**
  * Posts a TokenReview or SubjectAccessReview and returns its status, or an error message. It retries after network
@@ -80,16 +80,16 @@ export function* postReview<Status>(
   timeoutMs?: number
 ): Flow<Partial<Status> | string> {
   for (let tries = 1; ; tries++) {
-    const said = yield* postConfigured(ctx, server, JSON.stringify(review), timeoutMs)
-    if (typeof said !== 'string' && said.status < 300) {
+    const response = yield* postToConfiguredServer(ctx, server, JSON.stringify(review), timeoutMs)
+    if (typeof response !== 'string' && response.status < 300) {
       try {
-        return JSON.parse(new TextDecoder().decode(said.body)).status ?? {}
+        return JSON.parse(new TextDecoder().decode(response.body)).status ?? {}
       } catch {
         return 'it answers no JSON'
       }
     }
-    const isFinal = typeof said !== 'string' && said.status < 500 && said.status !== 429
-    if (isFinal || tries === reviewTriesMax) return typeof said === 'string' ? said : `it answers ${said.status}`
-    yield* sleep('real', reviewRetryMs * growth ** (tries - 1))
+    const isFinal = typeof response !== 'string' && response.status < 500 && response.status !== 429
+    if (isFinal || tries === reviewTriesMax) return typeof response === 'string' ? response : `it answers ${response.status}`
+    yield* sleep('real', reviewRetryMs * backoffFactor ** (tries - 1))
   }
 }

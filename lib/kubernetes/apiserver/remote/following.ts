@@ -9,7 +9,7 @@ import type { ServerContext } from '../context/context.js'
 import { authorityOf, resolveUrl, type Url } from './url.js'
 
 /** One request in a chain of redirects or retries. */
-export interface Hop {
+export interface RequestHop {
   readonly url: Url
   readonly method: string
   readonly body: Uint8Array | undefined
@@ -17,56 +17,57 @@ export interface Hop {
 }
 
 /** Sends one request, and returns the response or an error message. */
-export type Send = (hop: Hop) => Flow<FetchResponse | string>
+export type SendHop = (hop: RequestHop) => Flow<FetchResponse | string>
 
 type Clock = Pick<ServerContext, 'nowMs'>
 
 const requestsMax = 10 // Limit for one chain of redirects, as in Go.
 const retriesMax = 10
-const redirects = [301, 302, 303, 307, 308]
+const redirectCodes = [301, 302, 303, 307, 308]
 /** These redirects preserve the method and body. The other redirects turn a POST into a GET. */
-const keepingBody = [307, 308]
+const bodyPreservingCodes = [307, 308]
 
 /** Formats an error as Go's HTTP client does (`Post "https://…": reason`), because users search for that text. */
-export const failureText = ({ method, url }: Pick<Hop, 'method' | 'url'>, why: string): string => {
+export const formatRequestError = ({ method, url }: Pick<RequestHop, 'method' | 'url'>, reason: string): string => {
   // The URL of a Service always includes the port.
   const authority = url.host.endsWith('.svc') ? `${url.host}:${url.port}` : authorityOf(url)
-  return `${method.charAt(0)}${method.slice(1).toLowerCase()} "${url.scheme}://${authority}${url.path}": ${why}`
+  return `${method.charAt(0)}${method.slice(1).toLowerCase()} "${url.scheme}://${authority}${url.path}": ${reason}`
 }
 
-export function* followRedirects(clock: Clock, first: Hop, send: Send): Flow<FetchResponse | string> {
+export function* followRedirects(clock: Clock, first: RequestHop, send: SendHop): Flow<FetchResponse | string> {
   const deadlineMs = clock.nowMs + first.timeoutMs
   for (let [hop, requests] = [first, 1]; ; requests++) {
-    const answer = yield* send(hop)
-    if (typeof answer === 'string') return failureText({ ...first, url: hop.url }, answer)
-    const { location = '' } = answer.headers
-    if (!redirects.includes(answer.status) || location === '') return answer
+    const response = yield* send(hop)
+    if (typeof response === 'string') return formatRequestError({ ...first, url: hop.url }, response)
+    const { location = '' } = response.headers
+    if (!redirectCodes.includes(response.status) || location === '') return response
     const url = resolveUrl(hop.url, location)
-    if (url === undefined) return failureText({ ...first, url: hop.url }, `failed to parse Location header ${JSON.stringify(location)}`)
-    if (requests === requestsMax) return failureText({ ...first, url }, `stopped after ${requestsMax} redirects`)
+    if (url === undefined)
+      return formatRequestError({ ...first, url: hop.url }, `failed to parse Location header ${JSON.stringify(location)}`)
+    if (requests === requestsMax) return formatRequestError({ ...first, url }, `stopped after ${requestsMax} redirects`)
     const timeoutMs = deadlineMs - clock.nowMs
-    if (timeoutMs <= 0) return failureText({ ...first, url }, 'context deadline exceeded')
-    hop = keepingBody.includes(answer.status) ? { ...hop, url, timeoutMs } : { url, method: 'GET', body: undefined, timeoutMs }
+    if (timeoutMs <= 0) return formatRequestError({ ...first, url }, 'context deadline exceeded')
+    hop = bodyPreservingCodes.includes(response.status) ? { ...hop, url, timeoutMs } : { url, method: 'GET', body: undefined, timeoutMs }
   }
 }
 
 /** Follows redirects, and retries from the first URL after a 429 or 5xx response that has a `Retry-After` in seconds. */
-export function* followRetries(clock: Clock, first: Hop, send: Send): Flow<FetchResponse | string> {
+export function* sendWithRetries(clock: Clock, first: RequestHop, send: SendHop): Flow<FetchResponse | string> {
   const deadlineMs = clock.nowMs + first.timeoutMs
   for (let retries = 0; ; retries++) {
-    const answer = yield* followRedirects(clock, { ...first, timeoutMs: Math.max(1, deadlineMs - clock.nowMs) }, send)
-    if (typeof answer === 'string' || (answer.status !== 429 && answer.status < 500) || retries === retriesMax) return answer
-    const seconds = answer.headers['retry-after'] ?? ''
-    if (!/^[-+]?\d+$/.test(seconds)) return answer
+    const response = yield* followRedirects(clock, { ...first, timeoutMs: Math.max(1, deadlineMs - clock.nowMs) }, send)
+    if (typeof response === 'string' || (response.status !== 429 && response.status < 500) || retries === retriesMax) return response
+    const seconds = response.headers['retry-after'] ?? ''
+    if (!/^[-+]?\d+$/.test(seconds)) return response
     yield* sleep('real', Math.max(0, Math.min(Number(seconds) * 1000, deadlineMs - clock.nowMs)))
-    if (clock.nowMs >= deadlineMs) return failureText(first, 'context deadline exceeded')
+    if (clock.nowMs >= deadlineMs) return formatRequestError(first, 'context deadline exceeded')
   }
 }
 
 // Error responses ----------------------------------------
 
 const textCharactersMax = 2048
-const meanings: Readonly<Record<number, string>> = {
+const statusMessages: Readonly<Record<number, string>> = {
   400: 'the server rejected our request for an unknown reason',
   401: 'the server has asked for the client to provide credentials',
   404: 'the server could not find the requested resource',
@@ -82,19 +83,19 @@ const meanings: Readonly<Record<number, string>> = {
  * Returns the error that client-go would report for a response, or undefined on success. This is the message of the
  * Status in the body, or else a standard text for the code.
  */
-export function statusFault({ status, headers, body }: FetchResponse): string | undefined {
+export function responseErrorMessage({ status, headers, body }: FetchResponse): string | undefined {
   if (status >= 200 && status <= 206) return undefined
   const text = new TextDecoder().decode(body)
   const isText = (headers['content-type'] ?? 'text/').startsWith('text/')
-  const said = isText ? text.slice(0, textCharactersMax).trim() : 'unknown'
-  const known = messageOf(text) ?? meanings[status]
-  if (known !== undefined) return known
-  if (status === 403 || status === 406 || status === 415) return said
-  if (status >= 500) return `an error on the server (${JSON.stringify(said)}) has prevented the request from succeeding`
+  const bodyText = isText ? text.slice(0, textCharactersMax).trim() : 'unknown'
+  const message = parseStatusMessage(text) ?? statusMessages[status]
+  if (message !== undefined) return message
+  if (status === 403 || status === 406 || status === 415) return bodyText
+  if (status >= 500) return `an error on the server (${JSON.stringify(bodyText)}) has prevented the request from succeeding`
   return `the server responded with the status code ${status} but did not return more information`
 }
 
-function messageOf(text: string): string | undefined {
+function parseStatusMessage(text: string): string | undefined {
   try {
     const value = readJson(text)
     const isFailure = isMap(value) && value.kind === 'Status' && value.status === 'Failure'

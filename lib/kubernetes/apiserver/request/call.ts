@@ -1,6 +1,6 @@
 // Defines a request for a stored resource, as verb handlers and admission plugins see it, and its response.
 
-import type { SentHeaders } from '../../../io/sockets/index.js'
+import type { OutgoingHeaders } from '../../../io/sockets/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { PolicyRule } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
@@ -8,27 +8,27 @@ import type { User } from '../authentication/user.js'
 import type { StoredChange } from '../context/history-entry.js'
 import type { Resource } from '../resources/catalogue.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
-import type { Pieces } from './list-pieces.js'
-import type { Accepted } from './negotiation.js'
-import type { ProtobufForm } from './protobuf/protobuf.js'
+import type { BodyChunks } from './list-pieces.js'
+import type { NegotiatedFormat } from './negotiation.js'
+import type { ProtobufCodec } from './protobuf/protobuf.js'
 import type { Query, ResourceRequest } from './request-info.js'
 
 /** A resource request that is being served. */
-export interface Call {
+export interface ResourceCall {
   readonly user: User
   readonly resource: Resource
   readonly cacher: Cacher
   readonly target: ResourceRequest
   readonly query: Query
-  readonly accepted: Accepted
+  readonly accepted: NegotiatedFormat
   /** This is undefined if the request is not audited. */
-  readonly audited: AuditRecord | undefined
+  readonly auditRecord: AuditRecord | undefined
   /** This is undefined if the cluster records no history. */
-  readonly record: HistoryRecord | undefined
+  readonly historyRecord: HistoryRecord | undefined
   /** This is set if the request matches a fault rule that applies only to requests that change something. */
-  readonly commits: CommitHooks | undefined
+  readonly commitHooks: CommitHooks | undefined
   /** The protobuf codec. It is always set if the client uses protobuf. */
-  readonly protobuf: ProtobufForm | undefined
+  readonly protobuf: ProtobufCodec | undefined
   readonly contentType: string | undefined
   readonly body: Uint8Array
   readonly deadlineMs: number
@@ -40,7 +40,7 @@ export interface Call {
   readonly remoteAddress?: string | undefined
   readonly warnings: string[]
   /** True if the request came as an actor message from a cluster component, rather than from an HTTP client. */
-  readonly inside: boolean
+  readonly isInternal: boolean
 }
 
 /**
@@ -48,14 +48,14 @@ export interface Call {
  * `audited-request.ts`).
  */
 export interface AuditRecord {
-  wants(level: 'Request' | 'RequestResponse'): boolean
-  impersonates(user: User, constraint: string | undefined): void
+  isLevelAtLeast(level: 'Request' | 'RequestResponse'): boolean
+  recordImpersonation(user: User, constraint: string | undefined): void
   annotate(key: string, value: string): void
-  asksWith(object: ApiObject): void
-  patches(patch: unknown): void
-  begins(code: number): void
-  answers(reply: Reply): void
-  over(): void
+  recordRequestObject(object: ApiObject): void
+  recordPatch(patch: unknown): void
+  recordResponseStart(code: number): void
+  recordResponse(reply: HttpReply): void
+  complete(): void
 }
 
 /**
@@ -66,16 +66,16 @@ export interface HistoryRecord {
   /** True while a fault rule holds back the request or its watch events. */
   isHeld: boolean
   /** The number of this request's writes that were sent to the store and whose outcome is unknown. */
-  committing: number
+  pendingWrites: number
   /** Records the object name from the body of a create request. */
-  names(name: string | undefined, generateName: string | undefined): void
-  stored(change: StoredChange): void
-  lacks(right: Readonly<Record<'verb' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name', string>>): void
-  grants(rules: readonly PolicyRule[]): void
-  hit(rule: string): void
+  recordName(name: string | undefined, generateName: string | undefined): void
+  recordChange(change: StoredChange): void
+  recordDenial(permission: Readonly<Record<'verb' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name', string>>): void
+  recordGrants(rules: readonly PolicyRule[]): void
+  recordFault(rule: string): void
   /** Records the start of a response that is streamed or relayed from another server. */
-  begins(code: number): void
-  ends(): void
+  recordResponseStarted(code: number): void
+  complete(): void
 }
 
 export interface CommitHooks {
@@ -88,15 +88,15 @@ export interface CommitHooks {
 const warningsMax = 256
 
 /** Adds warnings to the response. Duplicates are skipped, because a retried write produces the same warnings again. */
-export function warn({ warnings }: Call, texts: readonly string[]): void {
+export function addWarnings({ warnings }: ResourceCall, texts: readonly string[]): void {
   for (const text of texts) if (warnings.length < warningsMax && !warnings.includes(text)) warnings.push(text)
 }
 
-export interface Reply {
+export interface HttpReply {
   readonly status: number
   readonly contentType: string
   readonly body: Uint8Array
   /** A chunked body, which replaces `body` for a response that may be large. */
-  readonly pieces?: Pieces
-  readonly headers?: SentHeaders
+  readonly chunks?: BodyChunks
+  readonly headers?: OutgoingHeaders
 }

@@ -2,22 +2,22 @@
 // URL of a create does not contain the name.
 
 import { parseBody } from './decoding.js'
-import type { Incoming } from './incoming.js'
+import type { IncomingRequest } from './incoming.js'
 import { protobufType } from './negotiation.js'
-import type { ProtobufForm } from './protobuf/protobuf.js'
+import type { ProtobufCodec } from './protobuf/protobuf.js'
 
 /** The maximum length of an object name. Names are truncated to it, because they have not been validated yet. */
-const lengthMax = 253
+const nameLengthMax = 253
 
-const textOf = (value: unknown): string => (typeof value === 'string' ? value.slice(0, lengthMax) : '')
+const textOf = (value: unknown): string => (typeof value === 'string' ? value.slice(0, nameLengthMax) : '')
 
 /** Returns an empty string for a missing field. It ignores a malformed body, which the verb handler rejects later. */
-export function createdNames(
-  { body, contentType }: Incoming,
-  protobuf: ProtobufForm | undefined
+export function readNameFromBody(
+  { body, contentType }: IncomingRequest,
+  protobuf: ProtobufCodec | undefined
 ): { readonly name: string; readonly generateName: string } {
   try {
-    const json = contentType?.startsWith(protobufType) ? protobuf?.jsonOf(body) : undefined
+    const json = contentType?.startsWith(protobufType) ? protobuf?.toJsonBytes(body) : undefined
     const { value } = json === undefined ? parseBody(body, contentType, '') : parseBody(json, undefined, '')
     const { metadata } = value as { metadata?: { name?: unknown; generateName?: unknown } }
     return { name: textOf(metadata?.name), generateName: textOf(metadata?.generateName) }

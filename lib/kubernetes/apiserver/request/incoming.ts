@@ -8,7 +8,7 @@ import type { AuditRecord, CommitHooks, HistoryRecord } from './call.js'
 /** Upstream's size limit for a request body. */
 export const bodyBytesMax = 3 << 20
 
-export interface Incoming {
+export interface IncomingRequest {
   readonly method: string
   readonly url: string
   readonly body: Uint8Array
@@ -19,7 +19,7 @@ export interface Incoming {
   readonly repeated?: HttpRequest['repeated']
   readonly remoteAddress?: string | undefined
   /** True if the request arrived as an actor message. */
-  readonly inside: boolean
+  readonly isInternal: boolean
   /**
    * Options of in-process requests. `heads` means that the metadata of large objects is enough, and its value 'tied'
    * also selects only objects with an owner or finalizer. `light` marks a request from an informer.
@@ -30,17 +30,17 @@ export interface Incoming {
   /** The filters set this field and the next three. The user stays undefined if the credentials are invalid. */
   user: User | undefined
   /** This is undefined if the request is not audited. */
-  audited: AuditRecord | undefined
-  record: HistoryRecord | undefined
-  commits: CommitHooks | undefined
+  auditRecord: AuditRecord | undefined
+  historyRecord: HistoryRecord | undefined
+  commitHooks: CommitHooks | undefined
   readonly tooLarge: boolean
   readonly timeoutMs: number
 }
 
-const none = new Uint8Array(0)
+const emptyBody = new Uint8Array(0)
 const noHeaders: HttpRequest['headers'] = {}
 
-export function incomingOfHttp(request: HttpRequest, timeoutMs: number): Incoming {
+export function requestFromHttp(request: HttpRequest, timeoutMs: number): IncomingRequest {
   const { headers } = request
   return {
     method: request.method,
@@ -51,39 +51,39 @@ export function incomingOfHttp(request: HttpRequest, timeoutMs: number): Incomin
     headers,
     repeated: request.repeated,
     remoteAddress: request.remoteAddress,
-    inside: false,
+    isInternal: false,
     heads: undefined,
     light: false,
     agent: (headers['user-agent'] ?? 'unknown').split('/')[0] as string,
     user: undefined,
-    audited: undefined,
-    record: undefined,
-    commits: undefined,
+    auditRecord: undefined,
+    historyRecord: undefined,
+    commitHooks: undefined,
     tooLarge: request.fault === 'too large',
     timeoutMs
   }
 }
 
-export function incomingOfMessage(from: string, request: ApiRequest, timeoutMs: number): Incoming {
+export function requestFromMessage(from: string, request: ApiRequest, timeoutMs: number): IncomingRequest {
   const actor = from.slice(from.indexOf('/') + 1)
   const agent = actor === 'apiserver' ? 'kube-apiserver' : actor // Other components set their upstream name through `fieldManager`.
   return {
     method: request.method,
     url: request.path,
-    body: request.body ?? none,
+    body: request.body ?? emptyBody,
     contentType: request.contentType,
     accept: undefined,
     headers: noHeaders,
     repeated: undefined,
     remoteAddress: undefined,
-    inside: true,
+    isInternal: true,
     heads: request.heads,
     light: request.light === true,
     agent,
     user: undefined,
-    audited: undefined,
-    record: undefined,
-    commits: undefined,
+    auditRecord: undefined,
+    historyRecord: undefined,
+    commitHooks: undefined,
     tooLarge: (request.body?.length ?? 0) > bodyBytesMax,
     timeoutMs
   }

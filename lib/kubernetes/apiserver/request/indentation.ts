@@ -3,52 +3,52 @@
 
 const [quote, backslash, comma, colon] = [0x22, 0x5c, 0x2c, 0x3a]
 const [brace, braceEnd, bracket, bracketEnd] = [0x7b, 0x7d, 0x5b, 0x5d]
-const [space, lineEnd] = [0x20, 0x0a]
-const width = 2
+const [space, newline] = [0x20, 0x0a]
+const indentWidth = 2
 
-export class Indentation {
+export class JsonIndenter {
   #out = new Uint8Array(0)
   #length = 0
   #depth = 0
   /** True if the previous token opened an object or an array. */
-  #isOpen = false
-  #isText = false
+  #isAfterOpener = false
+  #isInString = false
   #isEscaped = false
 
   /** Indents the next chunk of input. */
-  of(json: Uint8Array): Uint8Array {
+  indent(json: Uint8Array): Uint8Array {
     this.#out = new Uint8Array(json.length * 2)
     this.#length = 0
     for (let at = 0; at < json.length; at++) {
       const byte = json[at] as number
-      if (this.#isText) this.#text(byte)
-      else if (byte > space) this.#sign(byte)
+      if (this.#isInString) this.#writeStringByte(byte)
+      else if (byte > space) this.#writeTokenByte(byte)
     }
     return this.#out.subarray(0, this.#length)
   }
 
-  #text(byte: number): void {
+  #writeStringByte(byte: number): void {
     this.#put(byte)
     if (this.#isEscaped) this.#isEscaped = false
     else if (byte === backslash) this.#isEscaped = true
-    else if (byte === quote) this.#isText = false
+    else if (byte === quote) this.#isInString = false
   }
 
-  #sign(byte: number): void {
+  #writeTokenByte(byte: number): void {
     const isEnd = byte === braceEnd || byte === bracketEnd
     if (isEnd) this.#depth--
-    if (isEnd !== this.#isOpen) this.#line()
-    this.#isOpen = byte === brace || byte === bracket
+    if (isEnd !== this.#isAfterOpener) this.#writeNewline()
+    this.#isAfterOpener = byte === brace || byte === bracket
     this.#put(byte)
-    if (this.#isOpen) this.#depth++
-    else if (byte === quote) this.#isText = true
-    else if (byte === comma) this.#line()
+    if (this.#isAfterOpener) this.#depth++
+    else if (byte === quote) this.#isInString = true
+    else if (byte === comma) this.#writeNewline()
     else if (byte === colon) this.#put(space)
   }
 
-  #line(): void {
-    this.#put(lineEnd)
-    for (let count = this.#depth * width; count > 0; count--) this.#put(space)
+  #writeNewline(): void {
+    this.#put(newline)
+    for (let count = this.#depth * indentWidth; count > 0; count--) this.#put(space)
   }
 
   #put(byte: number): void {

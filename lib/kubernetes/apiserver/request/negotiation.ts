@@ -5,19 +5,19 @@ import type { HttpRequest } from '../../../io/http/index.js'
 import { errors, type IncludeObject, type MetaVersion } from '../../object/index.js'
 import { parseTarget, type Query } from './request-info.js'
 
-export type Shape = 'object' | 'table' | 'partial'
-export type Form = 'json' | 'yaml' | 'protobuf'
+export type ResponseShape = 'object' | 'table' | 'partial'
+export type WireFormat = 'json' | 'yaml' | 'protobuf'
 
-export interface Accepted {
-  readonly shape: Shape
-  readonly form: Form
+export interface NegotiatedFormat {
+  readonly shape: ResponseShape
+  readonly form: WireFormat
   readonly include: IncludeObject // How much of the object each table row includes.
   /** The API version for a table or a metadata-only response. */
   readonly metaVersion: MetaVersion
   /** True if the client asked for PartialObjectMetadata, which is not valid for a list. */
-  readonly isOfOne?: boolean
+  readonly isSingleObject?: boolean
   /** True if list items include their kind and API version, which upstream's typed lists omit. */
-  readonly namesItems?: boolean
+  readonly includesItemTypeMeta?: boolean
   /** True if only the metadata of large objects is returned. */
   readonly heads?: boolean
   /** True if only objects with an owner reference or a finalizer are returned. */
@@ -34,10 +34,10 @@ export interface MediaType {
 export const jsonType = 'application/json'
 export const yamlType = 'application/yaml'
 export const protobufType = 'application/vnd.kubernetes.protobuf'
-const served = [jsonType, yamlType, protobufType]
-const streamed = [`${jsonType};stream=watch`, `${protobufType};stream=watch`]
-const plain: Accepted = { shape: 'object', form: 'json', include: 'Metadata', metaVersion: 'meta.k8s.io/v1' }
-const forms = new Map<string, Form>([
+const supportedTypes = [jsonType, yamlType, protobufType]
+const watchTypes = [`${jsonType};stream=watch`, `${protobufType};stream=watch`]
+const defaultFormat: NegotiatedFormat = { shape: 'object', form: 'json', include: 'Metadata', metaVersion: 'meta.k8s.io/v1' }
+const formatByMediaType = new Map<string, WireFormat>([
   [jsonType, 'json'],
   [yamlType, 'yaml'],
   [protobufType, 'protobuf'],
@@ -46,39 +46,39 @@ const forms = new Map<string, Form>([
 ])
 
 /** The format for in-process components, which cache list items exactly as they receive them. */
-export const insideForm: Accepted = { ...plain, namesItems: true }
+export const internalClientFormat: NegotiatedFormat = { ...defaultFormat, includesItemTypeMeta: true }
 /** The format for in-process components that cache only metadata. */
-export const headsForm: Accepted = { ...insideForm, heads: true }
+export const metadataOnlyFormat: NegotiatedFormat = { ...internalClientFormat, heads: true }
 /** The format for in-process components that need only the objects with an owner or a finalizer. */
-export const tiedForm: Accepted = { ...headsForm, tied: true }
+export const ownedOrFinalizedFormat: NegotiatedFormat = { ...metadataOnlyFormat, tied: true }
 
 /**
  * Returns the supported format that the client prefers most, or throws 406 if there is none. Protobuf is not available
  * for tables or custom objects, but it is for the metadata of custom objects.
  */
-export function negotiate(accept: string | undefined, query: Query, isCustom = false): Accepted {
-  if (accept === undefined || accept === '' || accept === jsonType || accept === '*/*') return plain
+export function negotiate(accept: string | undefined, query: Query, isCustom = false): NegotiatedFormat {
+  if (accept === undefined || accept === '' || accept === jsonType || accept === '*/*') return defaultFormat
   for (const { type, parameters } of parseAccept(accept)) {
-    const form = forms.get(type)
+    const form = formatByMediaType.get(type)
     if (form === undefined) continue
     const { as, g, v, stream = '', sv = '' } = parameters
     if ((stream !== '' && (stream !== 'watch' || form === 'yaml')) || sv !== '') continue
     if (as === undefined && g === undefined && v === undefined) {
       if (form === 'protobuf' && isCustom) continue
-      return form === 'json' ? plain : { ...plain, form }
+      return form === 'json' ? defaultFormat : { ...defaultFormat, form }
     }
     if (g !== 'meta.k8s.io' || (v !== 'v1' && v !== 'v1beta1')) continue
     const metaVersion = `${g}/${v}` as const
-    if (as === 'Table' && form !== 'protobuf') return { shape: 'table', form, include: includeOf(query), metaVersion }
+    if (as === 'Table' && form !== 'protobuf') return { shape: 'table', form, include: parseIncludeObject(query), metaVersion }
     if (as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList')
-      return { ...plain, shape: 'partial', form, metaVersion, isOfOne: as === 'PartialObjectMetadata' }
+      return { ...defaultFormat, shape: 'partial', form, metaVersion, isSingleObject: as === 'PartialObjectMetadata' }
   }
-  throw errors.notAcceptable(served)
+  throw errors.notAcceptable(supportedTypes)
 }
 
 /** Rejects a watch in YAML, which has no framing to separate events. */
-export function checkStreamed({ form }: Accepted): void {
-  if (form === 'yaml') throw errors.notAcceptable(streamed)
+export function checkWatchFormat({ form }: NegotiatedFormat): void {
+  if (form === 'yaml') throw errors.notAcceptable(watchTypes)
 }
 
 export const mentionsProtobuf = ({ accept, 'content-type': contentType }: HttpRequest['headers']): boolean =>
@@ -90,19 +90,19 @@ export const mentionsProtobuf = ({ accept, 'content-type': contentType }: HttpRe
  */
 export function prefersProtobuf(accept = ''): boolean {
   if (!accept.includes(protobufType)) return false
-  const first = parseAccept(accept).find(({ type, parameters }) => forms.has(type) && parameters.as === undefined)
+  const first = parseAccept(accept).find(({ type, parameters }) => formatByMediaType.has(type) && parameters.as === undefined)
   return first?.type === protobufType
 }
 
 /** Returns whether the client accepts only a table or partial metadata. Both exist only for stored objects. */
-export const isShapedOnly = (accept = ''): boolean =>
+export const acceptsOnlyTableOrMetadata = (accept = ''): boolean =>
   accept.includes('as=') && parseAccept(accept).every(({ parameters }) => parameters.as !== undefined)
 
 /** Returns whether to indent the response, because the client asks for it or is a browser, curl or wget (upstream's isPrettyPrint). */
-export function isForPeople({ path, headers }: HttpRequest): boolean {
+export function wantsPrettyPrint({ path, headers }: HttpRequest): boolean {
   if (path.includes('pretty=')) {
-    const asked = parseTarget('GET', path).query.get('pretty')
-    if (asked) return ['1', 't', 'T', 'true', 'True', 'TRUE'].includes(asked)
+    const pretty = parseTarget('GET', path).query.get('pretty')
+    if (pretty) return ['1', 't', 'T', 'true', 'True', 'TRUE'].includes(pretty)
   }
   return /^(curl|Wget|Mozilla\/5\.0)/.test(headers['user-agent'] ?? '') || /;\s*pretty=1\b/.test(headers.accept ?? '')
 }
@@ -114,10 +114,10 @@ export const isUpgrade = ({ upgrade }: HttpRequest['headers']): boolean => upgra
 export function parseAccept(accept: string): MediaType[] {
   const types = accept.split(',').map(parseMediaType)
   const quality = (type: MediaType): number => Number(type.parameters.q ?? 1) || 0
-  return types.filter(type => quality(type) > 0).sort((a, b) => quality(b) - quality(a) || wildness(a) - wildness(b))
+  return types.filter(type => quality(type) > 0).sort((a, b) => quality(b) - quality(a) || wildcardRank(a) - wildcardRank(b))
 }
 
-const wildness = ({ type }: MediaType): number => (type.startsWith('*') ? 2 : type.endsWith('/*') ? 1 : 0)
+const wildcardRank = ({ type }: MediaType): number => (type.startsWith('*') ? 2 : type.endsWith('/*') ? 1 : 0)
 
 export function parseMediaType(text: string): MediaType {
   const [type = '', ...rest] = text.split(';')
@@ -129,7 +129,7 @@ export function parseMediaType(text: string): MediaType {
   return { type: type.trim().toLowerCase(), parameters }
 }
 
-function includeOf(query: Query): IncludeObject {
+function parseIncludeObject(query: Query): IncludeObject {
   const include = query.get('includeObject')
   switch (include) {
     case undefined:
@@ -145,7 +145,7 @@ function includeOf(query: Query): IncludeObject {
 }
 
 /** Returns the media type of a request body, which defaults to JSON. Throws if the type is not supported. */
-export function bodyType(contentType: string | undefined, accepted: readonly string[] = served): string {
+export function bodyType(contentType: string | undefined, accepted: readonly string[] = supportedTypes): string {
   if (contentType === undefined || contentType === '') return accepted[0] as string
   const { type } = parseMediaType(contentType)
   // A protobuf body has already been converted to JSON at this point.

@@ -7,38 +7,40 @@
 import { goDurationMs } from '../../../runtime/std/index.js'
 import { errors, type FieldError, field, validateFieldManager } from '../../object/index.js'
 import { isApply } from './negotiation.js'
-import { flag, type Query, type ResourceRequest, type ResourceVerb } from './request-info.js'
+import { type Query, queryFlag, type ResourceRequest, type ResourceVerb } from './request-info.js'
 
-const optionsOf: Partial<Record<ResourceVerb, string>> = { create: 'CreateOptions', update: 'UpdateOptions', patch: 'PatchOptions' }
+const optionsKindByVerb: Partial<Record<ResourceVerb, string>> = { create: 'CreateOptions', update: 'UpdateOptions', patch: 'PatchOptions' }
 
 export function checkQuery({ verb }: ResourceRequest, query: Query, contentType: string | undefined): void {
-  if (verb === 'get' && flag(query, 'export')) {
+  if (verb === 'get' && queryFlag(query, 'export')) {
     throw errors.badRequest('the export parameter, deprecated since v1.14, is no longer supported')
   }
-  const options = optionsOf[verb]
+  const options = optionsKindByVerb[verb]
   if (options === undefined) return
-  const faults = writeFaults(verb, query, contentType)
-  if (faults.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: options }, '', faults)
+  const fieldErrors = validateWriteOptions(verb, query, contentType)
+  if (fieldErrors.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: options }, '', fieldErrors)
 }
 
-function writeFaults(verb: ResourceVerb, query: Query, contentType: string | undefined): readonly FieldError[] {
+function validateWriteOptions(verb: ResourceVerb, query: Query, contentType: string | undefined): readonly FieldError[] {
   const manager = query.get('fieldManager') ?? ''
-  const faults = manager === '' ? [] : validateFieldManager(manager, 'fieldManager')
-  if (verb !== 'patch') return faults
+  const fieldErrors = manager === '' ? [] : validateFieldManager(manager, 'fieldManager')
+  if (verb !== 'patch') return fieldErrors
   if (isApply({ contentType })) {
-    return manager === '' ? [field.required('fieldManager', 'is required for apply patch')] : faults
+    return manager === '' ? [field.required('fieldManager', 'is required for apply patch')] : fieldErrors
   }
-  return query.get('force') === undefined ? faults : [field.forbidden('force', 'may not be specified for non-apply patch'), ...faults]
+  return query.get('force') === undefined
+    ? fieldErrors
+    : [field.forbidden('force', 'may not be specified for non-apply patch'), ...fieldErrors]
 }
 
 /** Parses a parameter such as `timeout=1m30s`. Returns infinity if it is missing or not positive. */
-export function timeoutOf(query: Query): number {
+export function parseTimeoutMs(query: Query): number {
   const text = query.get('timeout')
   if (text === undefined || text === '') return Number.POSITIVE_INFINITY
   const ms = goDurationMs(text)
   if (ms === undefined) {
-    const why = /\d$/.test(text) ? 'missing unit in' : 'invalid'
-    throw errors.badRequest(`invalid timeout specified in the request URL - time: ${why} duration ${JSON.stringify(text)}`)
+    const problem = /\d$/.test(text) ? 'missing unit in' : 'invalid'
+    throw errors.badRequest(`invalid timeout specified in the request URL - time: ${problem} duration ${JSON.stringify(text)}`)
   }
   return ms > 0 ? ms : Number.POSITIVE_INFINITY
 }

@@ -5,119 +5,127 @@ import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { concatBytes } from '../../../runtime/std/index.js'
 import { errors, StatusError } from '../../object/index.js'
 import type { ServerContext } from '../context/context.js'
-import type { Reply } from './call.js'
-import { headersOf, type Marks } from './heads.js'
-import { eachOf, type Piece, type Pieces } from './list-pieces.js'
-import { type Form, isForPeople, isUpgrade, prefersProtobuf } from './negotiation.js'
-import { indented, inProtobuf, statusReply } from './presentation.js'
-import type { ProtobufForm } from './protobuf/protobuf.js'
+import type { HttpReply } from './call.js'
+import { type FilterHeaders, responseHeadersOf } from './heads.js'
+import { type BodyChunk, type BodyChunks, iterateChunks } from './list-pieces.js'
+import { isUpgrade, prefersProtobuf, type WireFormat, wantsPrettyPrint } from './negotiation.js'
+import { prettyPrintReply, statusReply, toProtobufReply } from './presentation.js'
+import type { ProtobufCodec } from './protobuf/protobuf.js'
 import type { ResourceRequest } from './request-info.js'
-import type { StreamedAnswer } from './streamed-answer.js'
+import type { ResponseStream } from './streamed-answer.js'
 
-const none = new Uint8Array(0)
+const emptyBody = new Uint8Array(0)
 
-export interface Answer {
-  readonly reply: Reply
+export interface RequestResult {
+  readonly reply: HttpReply
   readonly warnings: readonly string[]
   /**
    * The negotiated format. If it is undefined, as for errors and objects that are not stored, the Accept header
    * decides. A forwarded response is sent unchanged.
    */
-  readonly form?: Form | 'forwarded' | undefined
+  readonly form?: WireFormat | 'forwarded' | undefined
   /** The resource request that was served. It is absent for a non-resource request. */
-  readonly asked?: ResourceRequest | undefined
+  readonly resourceRequest?: ResourceRequest | undefined
 }
 
 /** Sends a short response, such as an error, without waiting for the client. */
-export function respond(ctx: ServerContext, request: HttpRequest, answer: Answer, protobuf: ProtobufForm | undefined, marks?: Marks): void {
-  const reply = formed(request, answer, protobuf)
-  const response = responseOf(request, reply, answer.warnings, marks)
-  const isWhole = reply.pieces === undefined || request.method === 'HEAD'
-  ctx.tell(ctx.port(httpPort), 'respond', isWhole ? response : { ...response, body: [...eachOf(reply.pieces)].flat() })
+export function sendResponseNow(
+  ctx: ServerContext,
+  request: HttpRequest,
+  result: RequestResult,
+  protobuf: ProtobufCodec | undefined,
+  filterHeaders?: FilterHeaders
+): void {
+  const reply = encodeForClient(request, result, protobuf)
+  const response = responseOf(request, reply, result.warnings, filterHeaders)
+  const isWhole = reply.chunks === undefined || request.method === 'HEAD'
+  ctx.tell(ctx.port(httpPort), 'respond', isWhole ? response : { ...response, body: [...iterateChunks(reply.chunks)].flat() })
 }
 
 /**
  * Sends a response, and waits until the client has read it if it is large. This stops a slow client from piling up many
  * large responses.
  */
-export function* deliver(
+export function* sendResponse(
   ctx: ServerContext,
   request: HttpRequest,
-  answer: Answer,
-  protobuf: ProtobufForm | undefined,
-  marks: Marks,
-  stream: StreamedAnswer
+  result: RequestResult,
+  protobuf: ProtobufCodec | undefined,
+  filterHeaders: FilterHeaders,
+  stream: ResponseStream
 ): Flow<void> {
-  const { warnings } = answer
-  const reply = formed(request, answer, protobuf)
-  const response = responseOf(request, reply, warnings, marks)
-  const first = request.method === 'HEAD' ? undefined : reply.pieces?.next()
+  const { warnings } = result
+  const reply = encodeForClient(request, result, protobuf)
+  const response = responseOf(request, reply, warnings, filterHeaders)
+  const first = request.method === 'HEAD' ? undefined : reply.chunks?.next()
   if (first?.done === false) {
-    const mayCompress = takesGzip(request, answer)
-    const begin = (bytes: number): void => stream.begin(reply, warnings, marks, mayCompress && bytes > largeBytes ? 'gzip' : undefined)
-    return yield* deliverPieces(stream, reply.pieces as Pieces, first.value, mayCompress ? largeBytes : -1, begin)
+    const mayCompress = acceptsGzip(request, result)
+    const sendHeaders = (bytes: number): void =>
+      stream.begin(reply, warnings, filterHeaders, mayCompress && bytes > largeResponseBytes ? 'gzip' : undefined)
+    return yield* sendChunks(stream, reply.chunks as BodyChunks, first.value, mayCompress ? largeResponseBytes : -1, sendHeaders)
   }
   const whole = first === undefined ? response : { ...response, body: first.value }
-  if (bytesIn(first?.value ?? [reply.body]) <= largeBytes || request.method === 'HEAD') ctx.tell(ctx.port(httpPort), 'respond', whole)
-  else yield* ask(ctx.port(httpPort), takenTimeoutMs, 'respond', takesGzip(request, answer) ? { ...whole, encoding: 'gzip' } : whole)
+  if (byteLengthOf(first?.value ?? [reply.body]) <= largeResponseBytes || request.method === 'HEAD')
+    ctx.tell(ctx.port(httpPort), 'respond', whole)
+  else yield* ask(ctx.port(httpPort), sendTimeoutMs, 'respond', acceptsGzip(request, result) ? { ...whole, encoding: 'gzip' } : whole)
 }
 
 /**
  * As upstream (endpoints/handlers/responsewriters), objects are compressed if the client lists `gzip` without a weight.
  * Forwarded responses are left unchanged, and OpenAPI documents have their own rules.
  */
-const takesGzip = ({ headers, path }: HttpRequest, { form }: Answer): boolean =>
+const acceptsGzip = ({ headers, path }: HttpRequest, { form }: RequestResult): boolean =>
   form !== 'forwarded' &&
   !path.startsWith('/openapi/') &&
   !isUpgrade(headers) &&
   (headers['accept-encoding'] ?? '').split(',').some(coding => coding.trim() === 'gzip')
 
 /**
- * Sends the chunks and yields to other requests after each one. The headers are sent once more than `heldBytes` are
+ * Sends the chunks and yields to other requests after each one. The headers are sent once more than `bufferBytes` are
  * buffered or the body is complete.
  */
-function* deliverPieces(
-  stream: StreamedAnswer,
-  pieces: Pieces,
-  first: Piece,
-  heldBytes: number,
-  begin: (bytes: number) => void
+function* sendChunks(
+  stream: ResponseStream,
+  chunks: BodyChunks,
+  first: BodyChunk,
+  bufferBytes: number,
+  sendHeaders: (bytes: number) => void
 ): Flow<void> {
-  let held = first
-  let isAll = false
-  while (!isAll && bytesIn(held) <= heldBytes) {
+  let buffered = first
+  let isComplete = false
+  while (!isComplete && byteLengthOf(buffered) <= bufferBytes) {
     yield* sleep('real', 0)
-    const next = pieces.next()
-    held = held.concat(next.value)
-    isAll = next.done === true
+    const next = chunks.next()
+    buffered = buffered.concat(next.value)
+    isComplete = next.done === true
   }
-  begin(bytesIn(held))
-  if (!(yield* delivered(stream, held))) return
-  for (const piece of isAll ? [] : eachOf(pieces)) if (!(yield* delivered(stream, piece))) return
+  sendHeaders(byteLengthOf(buffered))
+  if (!(yield* sendChunk(stream, buffered))) return
+  for (const chunk of isComplete ? [] : iterateChunks(chunks)) if (!(yield* sendChunk(stream, chunk))) return
   stream.end()
 }
 
-function* delivered(stream: StreamedAnswer, piece: Piece): Flow<boolean> {
-  if (bytesIn(piece) > 0) return yield* stream.send(concatBytes(piece))
+function* sendChunk(stream: ResponseStream, chunk: BodyChunk): Flow<boolean> {
+  if (byteLengthOf(chunk) > 0) return yield* stream.send(concatBytes(chunk))
   yield* sleep('real', 0)
   return true
 }
 
-function bytesIn(piece: Piece): number {
+function byteLengthOf(chunk: BodyChunk): number {
   let bytes = 0
-  for (const part of piece) bytes += part.length
+  for (const part of chunk) bytes += part.length
   return bytes
 }
 
 /** Joins a chunked body into one buffer, for consumers that cannot handle chunks. */
-export function* gathered(reply: Reply): Flow<Reply> {
-  const { pieces, ...whole } = reply
-  if (pieces === undefined) return reply
-  const first = pieces.next()
+export function* joinChunks(reply: HttpReply): Flow<HttpReply> {
+  const { chunks, ...whole } = reply
+  if (chunks === undefined) return reply
+  const first = chunks.next()
   const parts = [...first.value]
   if (!first.done) {
-    for (const piece of eachOf(pieces)) {
-      for (const part of piece) parts.push(part)
+    for (const chunk of iterateChunks(chunks)) {
+      for (const part of chunk) parts.push(part)
       yield* sleep('real', 0)
     }
   }
@@ -125,22 +133,22 @@ export function* gathered(reply: Reply): Flow<Reply> {
 }
 
 /** A smaller response fits in a socket's buffer, and upstream compresses larger ones. */
-const largeBytes = 128 << 10
-const takenTimeoutMs = 60_000
+const largeResponseBytes = 128 << 10
+const sendTimeoutMs = 60_000
 
-function responseOf(request: HttpRequest, reply: Reply, warnings: readonly string[], marks?: Marks): HttpResponse {
-  const headers = headersOf(reply, warnings, marks)
-  return { id: request.id, status: reply.status, headers, body: request.method === 'HEAD' ? none : reply.body }
+function responseOf(request: HttpRequest, reply: HttpReply, warnings: readonly string[], filterHeaders?: FilterHeaders): HttpResponse {
+  const headers = responseHeadersOf(reply, warnings, filterHeaders)
+  return { id: request.id, status: reply.status, headers, body: request.method === 'HEAD' ? emptyBody : reply.body }
 }
 
-function formed(request: HttpRequest, { reply, form }: Answer, protobuf: ProtobufForm | undefined): Reply {
+function encodeForClient(request: HttpRequest, { reply, form }: RequestResult, protobuf: ProtobufCodec | undefined): HttpReply {
   if (form === 'forwarded') return reply
   const isProtobuf = form === undefined ? prefersProtobuf(request.headers.accept) : form === 'protobuf'
-  if (isProtobuf && protobuf !== undefined) return inProtobuf(reply, protobuf)
-  return isForPeople(request) ? indented(reply) : reply
+  if (isProtobuf && protobuf !== undefined) return toProtobufReply(reply, protobuf)
+  return wantsPrettyPrint(request) ? prettyPrintReply(reply) : reply
 }
 
-export function errorReply(ctx: ServerContext, error: unknown): Reply {
+export function errorReply(ctx: ServerContext, error: unknown): HttpReply {
   if (error instanceof StatusError) {
     const retryAfter = error.status.details?.retryAfterSeconds
     const reply = statusReply(error.status)

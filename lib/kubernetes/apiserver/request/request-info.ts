@@ -1,6 +1,6 @@
 // Parses the method and path of a request into its verb and resource, as upstream's RequestInfo does.
 
-import { addTo } from '../../../runtime/std/index.js'
+import { addToMultimap } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
 
 export interface Query {
@@ -29,7 +29,7 @@ export interface RequestTarget {
   readonly resource: ResourceRequest | undefined
 }
 
-export const isRead = (verb: string): boolean => verb === 'get' || verb === 'list' || verb === 'watch'
+export const isReadVerb = (verb: string): boolean => verb === 'get' || verb === 'list' || verb === 'watch'
 
 const longRunning = ['attach', 'exec', 'log', 'portforward', 'proxy']
 
@@ -39,46 +39,47 @@ export const isLongRunning = (subresource: string): boolean => subresource !== '
 const queryPairsMax = 256
 
 /** Caches the last result, because several stages parse the same request one after another. */
-let last: { readonly method: string; readonly url: string; readonly target: RequestTarget } | undefined
+let lastParsed: { readonly method: string; readonly url: string; readonly target: RequestTarget } | undefined
 
 export function parseTarget(method: string, url: string): RequestTarget {
-  if (last === undefined || last.url !== url || last.method !== method) last = { method, url, target: parse(method, url) }
-  return last.target
+  if (lastParsed === undefined || lastParsed.url !== url || lastParsed.method !== method)
+    lastParsed = { method, url, target: parse(method, url) }
+  return lastParsed.target
 }
 
 function parse(method: string, url: string): RequestTarget {
-  const mark = url.indexOf('?')
-  const path = mark < 0 ? url : url.slice(0, mark)
-  const query = mark < 0 ? emptyQuery : parseQuery(url.slice(mark + 1))
+  const queryStart = url.indexOf('?')
+  const path = queryStart < 0 ? url : url.slice(0, queryStart)
+  const query = queryStart < 0 ? emptyQuery : parseQuery(url.slice(queryStart + 1))
   return { path, query, resource: parseResource(method, path, query) }
 }
 
 const isTrue = (text: string | undefined): boolean => text !== undefined && text.toLowerCase() !== 'false' && text !== '0'
 
 /** Reads a boolean query parameter. As upstream, any value except `false` and `0` is true. */
-export const flag = (query: Query, name: string): boolean => isTrue(query.get(name))
+export const queryFlag = (query: Query, name: string): boolean => isTrue(query.get(name))
 
 function parseResource(method: string, path: string, query: Query): ResourceRequest | undefined {
-  const parts = partsOf(decode(path))
-  const head = parts[0]
-  if (parts.length < 3 || (head !== 'api' && head !== 'apis') || (head === 'apis' && parts.length < 4)) return undefined
-  const group = head === 'api' ? '' : (parts[1] as string)
+  const segments = splitPath(decode(path))
+  const head = segments[0]
+  if (segments.length < 3 || (head !== 'api' && head !== 'apis') || (head === 'apis' && segments.length < 4)) return undefined
+  const group = head === 'api' ? '' : (segments[1] as string)
   let at = head === 'api' ? 2 : 3
-  const version = parts[at - 1] as string
-  const oldWatch = parts[at] === 'watch' && parts.length > at + 1
-  if (oldWatch) at++
+  const version = segments[at - 1] as string
+  const isLegacyWatch = segments[at] === 'watch' && segments.length > at + 1
+  if (isLegacyWatch) at++
   let namespace = ''
   // A Namespace is itself a resource, so `status` and `finalize` after its name are its subresources.
-  const below = parts[at + 2]
-  if (parts[at] === 'namespaces' && below !== undefined && below !== 'status' && below !== 'finalize') {
-    namespace = parts[at + 1] as string
+  const afterNamespace = segments[at + 2]
+  if (segments[at] === 'namespaces' && afterNamespace !== undefined && afterNamespace !== 'status' && afterNamespace !== 'finalize') {
+    namespace = segments[at + 1] as string
     at += 2
   }
-  const { [at]: resource = '', [at + 1]: name = '', [at + 2]: subresource = '' } = parts
+  const { [at]: resource = '', [at + 1]: name = '', [at + 2]: subresource = '' } = segments
   if (resource === 'namespaces' && name !== '') namespace = name
   // The target of a proxy may support methods that the API itself does not.
-  const verb = oldWatch ? 'watch' : verbOf(method === 'OPTIONS' && subresource === 'proxy' ? 'GET' : method, name, query)
-  const rest = parts.length > at + 3 ? parts.slice(at + 3).join('/') : ''
+  const verb = isLegacyWatch ? 'watch' : verbOf(method === 'OPTIONS' && subresource === 'proxy' ? 'GET' : method, name, query)
+  const rest = segments.length > at + 3 ? segments.slice(at + 3).join('/') : ''
   return verb === undefined ? undefined : { verb, group, version, resource, subresource, namespace, name, rest }
 }
 
@@ -86,7 +87,7 @@ function parseResource(method: string, path: string, query: Query): ResourceRequ
  * Splits a decoded path into segments. As in Go, an escaped slash is also a separator, and leading and trailing slashes
  * are ignored.
  */
-function partsOf(path: string): readonly string[] {
+function splitPath(path: string): readonly string[] {
   const isPlain = path.startsWith('/') && !path.startsWith('//') && !path.endsWith('/')
   return (isPlain ? path.slice(1) : path.replace(/^\/+|(?<!\/)\/+$/g, '')).split('/')
 }
@@ -95,7 +96,7 @@ function verbOf(method: string, name: string, query: Query): ResourceVerb | unde
   switch (method) {
     case 'GET':
     case 'HEAD':
-      return name !== '' ? 'get' : flag(query, 'watch') ? 'watch' : 'list'
+      return name !== '' ? 'get' : queryFlag(query, 'watch') ? 'watch' : 'list'
     case 'POST':
       return 'create'
     case 'PUT':
@@ -109,8 +110,8 @@ function verbOf(method: string, name: string, query: Query): ResourceVerb | unde
   }
 }
 
-const none: readonly string[] = []
-const emptyQuery: Query = { get: () => undefined, all: () => none }
+const noValues: readonly string[] = []
+const emptyQuery: Query = { get: () => undefined, all: () => noValues }
 
 function parseQuery(text: string): Query {
   const values = new Map<string, string[]>()
@@ -119,14 +120,14 @@ function parseQuery(text: string): Query {
   for (const pair of pairs) {
     if (pair === '') continue
     const equals = pair.indexOf('=')
-    const name = decode(plus(equals < 0 ? pair : pair.slice(0, equals)))
-    const value = equals < 0 ? '' : decode(plus(pair.slice(equals + 1)))
-    addTo(values, name, value)
+    const name = decode(plusToSpace(equals < 0 ? pair : pair.slice(0, equals)))
+    const value = equals < 0 ? '' : decode(plusToSpace(pair.slice(equals + 1)))
+    addToMultimap(values, name, value)
   }
-  return { get: name => values.get(name)?.[0], all: name => values.get(name) ?? none }
+  return { get: name => values.get(name)?.[0], all: name => values.get(name) ?? noValues }
 }
 
-const plus = (text: string): string => text.replaceAll('+', ' ')
+const plusToSpace = (text: string): string => text.replaceAll('+', ' ')
 
 function decode(text: string): string {
   if (!text.includes('%')) return text

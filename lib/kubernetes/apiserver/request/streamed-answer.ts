@@ -3,13 +3,13 @@
 import { httpPort } from '../../../io/http/index.js'
 import { ask, type Flow, type Outcome } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
-import type { Reply } from './call.js'
-import { headersOf, type Marks } from './heads.js'
+import type { HttpReply } from './call.js'
+import { type FilterHeaders, responseHeadersOf } from './heads.js'
 
 const writeTimeoutMs = 60_000 // How long a client may take to read one chunk of a watch or a log.
 
-export class StreamedAnswer {
-  hasBegun = false
+export class ResponseStream {
+  hasStarted = false
   /** True if the HTTP port relays the response from another server, and also ends it. */
   isRelayed = false
   readonly #ctx: ServerContext
@@ -20,9 +20,14 @@ export class StreamedAnswer {
     this.#ids = [id]
   }
 
-  begin(reply: Pick<Reply, 'status' | 'contentType' | 'headers'>, warnings: readonly string[], marks: Marks, encoding?: 'gzip'): void {
-    this.hasBegun = true
-    const headers = headersOf(reply, warnings, marks)
+  begin(
+    reply: Pick<HttpReply, 'status' | 'contentType' | 'headers'>,
+    warnings: readonly string[],
+    filterHeaders: FilterHeaders,
+    encoding?: 'gzip'
+  ): void {
+    this.hasStarted = true
+    const headers = responseHeadersOf(reply, warnings, filterHeaders)
     this.#ctx.tell(this.#ctx.port(httpPort), 'begin', { id: this.#ids[0], status: reply.status, headers, ...(encoding && { encoding }) })
   }
 
@@ -33,7 +38,7 @@ export class StreamedAnswer {
   }
 
   /** Writes and waits until the client has accepted the bytes. Returns false if the client is gone. */
-  readonly send = (bytes: Uint8Array): Flow<boolean> => sent(this.#ctx, this.#ids, bytes)
+  readonly send = (bytes: Uint8Array): Flow<boolean> => writeAndWait(this.#ctx, this.#ids, bytes)
 
   end(): void {
     if (!this.isRelayed) this.#ctx.tell(this.#ctx.port(httpPort), 'end', { ids: this.#ids })
@@ -52,7 +57,7 @@ export class StreamedAnswer {
   }
 }
 
-function* sent(ctx: ServerContext, ids: readonly number[], bytes: Uint8Array): Flow<boolean> {
-  const taken: Outcome<void> = yield* ask(ctx.port(httpPort), writeTimeoutMs, 'write', { ids, bytes })
-  return taken.ok
+function* writeAndWait(ctx: ServerContext, ids: readonly number[], bytes: Uint8Array): Flow<boolean> {
+  const result: Outcome<void> = yield* ask(ctx.port(httpPort), writeTimeoutMs, 'write', { ids, bytes })
+  return result.ok
 }

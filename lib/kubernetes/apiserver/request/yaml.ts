@@ -4,17 +4,17 @@
 // which rejects or changes some valid JSON. The fast path therefore takes only the bodies on which both parsers are
 // sure to agree.
 
-import { findDuplicateFields, mayHaveDuplicates, nestingMax, readJson, sizeFault } from '../../object/index.js'
-import { keyCharactersMax, type ReadYaml, readYaml, YamlError } from '../../yaml/index.js'
+import { checkSizeLimits, findDuplicateFields, mayHaveDuplicates, nestingMax, readJson } from '../../object/index.js'
+import { keyCharactersMax, readYaml, type YamlDocument, YamlError } from '../../yaml/index.js'
 
 /** Throws an error with go-yaml's message if the text is invalid. */
-export function parseYaml(text: string): ReadYaml {
-  const json = text.startsWith('{') && !textMayDiffer(text) ? jsonOrNone(text) : undefined
-  const fault = text.length > 2 * nestingMax ? sizeFault(json) : undefined
-  if (fault !== undefined) throw new Error(`yaml: ${fault}`)
-  const isPlain = json !== undefined && !valueMayDiffer(json) && !(mayHaveDuplicates(text, json) && findDuplicateFields(text).length > 0)
+export function parseYaml(text: string): YamlDocument {
+  const json = text.startsWith('{') && !textMayDiffer(text) ? tryParseJson(text) : undefined
+  const problem = text.length > 2 * nestingMax ? checkSizeLimits(json) : undefined
+  if (problem !== undefined) throw new Error(`yaml: ${problem}`)
+  const canUseJson = json !== undefined && !valueMayDiffer(json) && !(mayHaveDuplicates(text, json) && findDuplicateFields(text).length > 0)
   try {
-    return isPlain ? { value: json, duplicates: undefined } : readYaml(text, 'body')
+    return canUseJson ? { value: json, duplicates: undefined } : readYaml(text, 'body')
   } catch (error) {
     throw error instanceof YamlError ? new Error(error.upstreamMessage) : error
   }
@@ -24,10 +24,10 @@ export function parseYaml(text: string): ReadYaml {
  * Matches text that YAML may parse differently from JSON. This covers control characters, Unicode line breaks, `\/`,
  * escaped surrogates, and a colon that may be too far from its key.
  */
-const doubtfulText = /[\x7f-\x9f\u2028\u2029\ufffe\uffff]|\\(?:\/|u[dD][89a-fA-F])|"[ \t\r\n]+:/
+const ambiguousTextPattern = /[\x7f-\x9f\u2028\u2029\ufffe\uffff]|\\(?:\/|u[dD][89a-fA-F])|"[ \t\r\n]+:/
 
 /** YAML allows tabs between the braces, but not at the start of a line after the closing brace. */
-const textMayDiffer = (text: string): boolean => doubtfulText.test(text) || text.includes('\t', text.lastIndexOf('}'))
+const textMayDiffer = (text: string): boolean => ambiguousTextPattern.test(text) || text.includes('\t', text.lastIndexOf('}'))
 
 /** A quoted key of this length is within YAML's limit, even if every character is written as a six-character escape. */
 const safeKeyLengthMax = Math.floor((keyCharactersMax - 2) / 6)
@@ -40,7 +40,7 @@ function valueMayDiffer(value: unknown): boolean {
   return false
 }
 
-function jsonOrNone(text: string): object | undefined {
+function tryParseJson(text: string): object | undefined {
   try {
     return readJson(text) as object
   } catch {

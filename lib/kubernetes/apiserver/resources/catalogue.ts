@@ -5,7 +5,7 @@
 // Several resources can be views of one storage, such as the Events of core/v1 and events.k8s.io/v1, or the versions of
 // a custom kind. One kind is stored, and the others are converted from it.
 
-import { apiVersionOf, type Kind, type View } from '../../kinds/index.js'
+import { apiVersionOf, type Kind, type KindView } from '../../kinds/index.js'
 import { type GroupKind, type GroupResource, type Schemas, withZeros } from '../../object/index.js'
 
 export interface Resource {
@@ -18,13 +18,13 @@ export interface Resource {
   /** The key prefix, such as `/registry/pods/`. A key consists of this prefix, the namespace if any, and the name. */
   readonly prefix: string
   /** This is absent if objects are stored in the form in which they are served. */
-  readonly convert?: View
+  readonly convert?: KindView
   /** Returns the object as Go would serialize it, with zero values for the fields that are never omitted. */
   withZeros<T extends object>(object: T, writesNulls?: boolean): T
 }
 
 /** A replaced resource appears in both lists, so its watches must restart. */
-export interface Change {
+export interface CatalogueChange {
   readonly added: readonly Resource[]
   readonly removed: readonly Resource[]
 }
@@ -32,11 +32,11 @@ export interface Change {
 export class Catalogue {
   #all: readonly Resource[] = []
   /** Increases with every change. Data derived from the catalogue is valid while this number stays the same. */
-  edition = 0
+  generation = 0
   readonly #byPath = new Map<string, Resource>()
   readonly #byKind = new Map<string, Resource>()
   #groups = new Map<string, readonly string[]>() // The versions of each group, the preferred one first.
-  readonly #followers: ((change: Change) => void)[] = []
+  readonly #listeners: ((change: CatalogueChange) => void)[] = []
 
   readonly schemas: Schemas
 
@@ -54,19 +54,19 @@ export class Catalogue {
   /** Adds kinds, and replaces any existing kind with the same group, version and plural. */
   add(kinds: readonly Kind[]): void {
     const added = kinds.map(kind => resourceOf(kind, this.schemas))
-    this.#change(added, added.map(pathOf))
+    this.#applyChange(added, added.map(pathOf))
   }
 
   /** Removes kinds, so that requests for them get 404. Their objects stay in the store and reappear if the kind is added again. */
   remove(kinds: readonly Kind[]): void {
-    this.#change(
+    this.#applyChange(
       [],
       kinds.map(kind => pathOf({ kind }))
     )
   }
 
-  follow(follower: (change: Change) => void): void {
-    this.#followers.push(follower)
+  subscribe(listener: (change: CatalogueChange) => void): void {
+    this.#listeners.push(listener)
   }
 
   get(group: string, version: string, plural: string): Resource | undefined {
@@ -98,7 +98,7 @@ export class Catalogue {
     return found
   }
 
-  #change(added: readonly Resource[], paths: readonly string[]): void {
+  #applyChange(added: readonly Resource[], paths: readonly string[]): void {
     const removed = paths.flatMap(path => this.#byPath.get(path) ?? [])
     for (const resource of removed) {
       this.#byPath.delete(pathOf(resource))
@@ -109,19 +109,19 @@ export class Catalogue {
       this.#byKind.set(`${resource.apiVersion}/${resource.kind.kind}`, resource)
     }
     // A replaced resource keeps its position, so that the discovery documents do not change needlessly.
-    const kept = this.#all.flatMap(resource => this.#byPath.get(pathOf(resource)) ?? [])
-    this.#all = [...new Set([...kept, ...added])]
+    const retained = this.#all.flatMap(resource => this.#byPath.get(pathOf(resource)) ?? [])
+    this.#all = [...new Set([...retained, ...added])]
     const groups = new Map<string, string[]>()
     for (const { kind } of this.#all) groups.set(kind.group, [...(groups.get(kind.group) ?? []), kind.version])
     this.#groups = new Map([...groups].map(([group, versions]) => [group, [...new Set(versions)].sort(byPreference)]))
-    this.edition++
-    for (const follower of this.#followers) follower({ added, removed })
+    this.generation++
+    for (const listener of this.#listeners) listener({ added, removed })
   }
 }
 
 export const registryRoot = '/registry/'
 
-export const prefixOf = (kind: Kind): string => `${registryRoot}${kind.storedUnder}/`
+export const prefixOf = (kind: Kind): string => `${registryRoot}${kind.storagePrefix}/`
 
 export const keyOf = (resource: Resource, namespace: string, name: string): string =>
   resource.kind.namespaced ? `${resource.prefix}${namespace}/${name}` : resource.prefix + name

@@ -4,7 +4,7 @@
 // `kabuki status` therefore report them.
 
 import { type Feature, type Gates, gatesOf, type KubernetesVersion, kubernetesVersions, versionOf } from '../../gates/index.js'
-import { type Kind, kindsWith } from '../../kinds/index.js'
+import { type Kind, kindsForGates } from '../../kinds/index.js'
 
 interface Release {
   readonly version: KubernetesVersion
@@ -12,7 +12,7 @@ interface Release {
   readonly kinds: readonly Kind[]
 }
 
-export class LaterFeatures {
+export class NewerFeatureTracker {
   /** Called with the oldest version that supports all the features used so far, and with their names. */
   onChange: ((version: KubernetesVersion, names: readonly string[]) => void) | undefined
   readonly #version: KubernetesVersion
@@ -34,7 +34,7 @@ export class LaterFeatures {
   #note(nameIn: (release: Release) => string | undefined): void {
     this.#releases ??= kubernetesVersions.slice(kubernetesVersions.indexOf(this.#version)).map(version => {
       const gates = gatesOf({ kubernetesVersion: version })
-      return { version, gates, kinds: kindsWith(gates) }
+      return { version, gates, kinds: kindsForGates(gates) }
     })
     const first = this.#releases.find(nameIn)
     const name = first && nameIn(first)

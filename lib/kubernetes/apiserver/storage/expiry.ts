@@ -1,10 +1,10 @@
 // Deletes Events when their TTL expires, and deletes the oldest ones early if there are too many. Every apiserver does
 // this, and the first delete wins.
 
-import type { Flow, Joins } from '../../../runtime/actor/index.js'
+import type { Flow, ParallelFlows } from '../../../runtime/actor/index.js'
 import { type ApiObject, parseTime } from '../../object/index.js'
 import type { Storage } from './storage.js'
-import type { Entry } from './watch-cache/entry.js'
+import type { CacheEntry } from './watch-cache/entry.js'
 import type { Cacher } from './watch-cache/watch-cache.js'
 
 /**
@@ -13,26 +13,26 @@ import type { Cacher } from './watch-cache/watch-cache.js'
  */
 export const eventsMaxDefault = 100_000
 /** The share of the limit that is kept. Finding the oldest events needs a full sort, so many are removed at once. */
-const keptShare = 0.95
+const retainedFraction = 0.95
 const expiredPerRound = 5_000
 /** This exceeds the number of concurrent writes of a component, so that Events are deleted faster than they are created. */
-const togetherMax = 128
-const deadlineMs = 10_000
+const concurrentDeletesMax = 128
+const deleteTimeoutMs = 10_000
 
-interface Stored {
+interface KeyRevision {
   readonly key: string
   readonly revision: number
 }
 
-export class Expiry {
+export class EventExpiry {
   readonly #storage: Storage
-  readonly #joins: Joins
+  readonly #joins: ParallelFlows
   readonly #eventsMax: number
   /** Caches each Event's time, because parsing all Events in every round would block the server for almost a second. */
-  readonly #lastTimesMs = new WeakMap<Entry, number>()
+  readonly #lastTimesMs = new WeakMap<CacheEntry, number>()
   #isTrimming = false
 
-  constructor(storage: Storage, joins: Joins, eventsMax: number) {
+  constructor(storage: Storage, joins: ParallelFlows, eventsMax: number) {
     this.#storage = storage
     this.#joins = joins
     this.#eventsMax = eventsMax
@@ -44,33 +44,33 @@ export class Expiry {
     for (const cacher of cache.cachers) {
       const { ttlSeconds } = cacher.format.kind
       if (ttlSeconds === undefined) continue
-      const beforeMs = ctx.clusterMs - ttlSeconds * 1000
-      const oldRevision = ages?.revisionBefore(beforeMs)
-      const old: Stored[] = []
+      const cutoffMs = ctx.clusterMs - ttlSeconds * 1000
+      const oldRevision = ages?.revisionBefore(cutoffMs)
+      const expired: KeyRevision[] = []
       cacher.visit(cacher.prefix, '', entry => {
-        const isOld = oldRevision === undefined ? this.#lastTimeMs(entry) < beforeMs : entry.revision <= oldRevision
-        if (isOld) old.push({ key: entry.key, revision: entry.revision })
-        return old.length < expiredPerRound
+        const isExpired = oldRevision === undefined ? this.#lastTimeMs(entry) < cutoffMs : entry.revision <= oldRevision
+        if (isExpired) expired.push({ key: entry.key, revision: entry.revision })
+        return expired.length < expiredPerRound
       })
-      yield* this.#delete(old)
+      yield* this.#delete(expired)
     }
   }
 
   /** Call this whenever Events have changed. */
-  follow(events: Cacher): void {
+  trimIfNeeded(events: Cacher): void {
     if (events.size > this.#eventsMax && !this.#isTrimming) this.#storage.ctx.run(this.#trim(events))
   }
 
-  #lastTimeMs(entry: Entry): number {
+  #lastTimeMs(entry: CacheEntry): number {
     const timeMs = this.#lastTimesMs.get(entry) ?? lastTimeMs(entry.object())
     this.#lastTimesMs.set(entry, timeMs)
     return timeMs
   }
 
   *#trim(events: Cacher): Flow<void> {
-    const all: Stored[] = []
+    const all: KeyRevision[] = []
     events.visit(events.prefix, '', ({ key, revision }) => void all.push({ key, revision }))
-    all.sort((a, b) => a.revision - b.revision).splice(all.length - Math.floor(keptShare * this.#eventsMax))
+    all.sort((a, b) => a.revision - b.revision).splice(all.length - Math.floor(retainedFraction * this.#eventsMax))
     this.#isTrimming = true
     try {
       yield* this.#delete(all)
@@ -83,15 +83,15 @@ export class Expiry {
    * Deletes each object in its own revision, unless it has been modified. It stops if the store fails, and leaves the
    * rest to the next round.
    */
-  *#delete(objects: readonly Stored[]): Flow<void> {
+  *#delete(objects: readonly KeyRevision[]): Flow<void> {
     const { ctx, store } = this.#storage
-    function* deleteOne({ key, revision }: Stored): Flow<boolean> {
+    function* deleteOne({ key, revision }: KeyRevision): Flow<boolean> {
       const unchanged = { key, target: 'mod', result: 'equal', operand: revision } as const
       const txn = { compares: [unchanged], success: [{ type: 'delete', key }], failure: [] } as const
-      return (yield* store.txn(txn, ctx.nowMs + deadlineMs, true)).outcome.ok
+      return (yield* store.txn(txn, ctx.nowMs + deleteTimeoutMs, true)).outcome.ok
     }
-    for (let first = 0; first < objects.length; first += togetherMax) {
-      const deleted = yield* this.#joins.all(objects.slice(first, first + togetherMax).map(deleteOne))
+    for (let first = 0; first < objects.length; first += concurrentDeletesMax) {
+      const deleted = yield* this.#joins.all(objects.slice(first, first + concurrentDeletesMax).map(deleteOne))
       if (deleted.includes(false)) return
     }
   }
@@ -101,6 +101,6 @@ export class Expiry {
 function lastTimeMs(object: ApiObject): number {
   const event = object as ApiObject & { lastTimestamp?: string; eventTime?: string; series?: { lastObservedTime?: string } }
   const times = [event.series?.lastObservedTime, event.lastTimestamp, event.eventTime, event.metadata.creationTimestamp]
-  const known = times.map(time => (time === undefined ? undefined : parseTime(time))).filter(time => time !== undefined)
-  return known.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...known)
+  const parsedTimes = times.map(time => (time === undefined ? undefined : parseTime(time))).filter(time => time !== undefined)
+  return parsedTimes.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...parsedTimes)
 }

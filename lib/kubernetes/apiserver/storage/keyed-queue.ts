@@ -4,26 +4,26 @@
 // The queue only saves retries, because each write is still a compare-and-swap. A write that waits too long therefore
 // goes ahead anyway.
 
-import { ask, type Flow, type Later } from '../../../runtime/actor/index.js'
-import type { ServerContext, Ticket } from '../context/context.js'
+import { ask, type DeferredReply, type Flow } from '../../../runtime/actor/index.js'
+import type { QueueTicket, ServerContext } from '../context/context.js'
 import { freshTimeoutMs } from './watch-cache/feed.js'
 
 const waitMsMax = 5_000
 
-interface Place extends Ticket {
+interface Waiter extends QueueTicket {
   /** The reply to send when this waiter reaches the front of the queue. */
-  later?: Later<void>
+  deferredReply?: DeferredReply<void>
 }
 
-interface Line {
-  places: Place[]
+interface WaitQueue {
+  waiters: Waiter[]
   /** The revision that the previous holder wrote. It is infinite if the outcome of that write is unknown. */
   revision: number
 }
 
 export class KeyedQueue {
   readonly #ctx: ServerContext
-  readonly #lines = new Map<string, Line>() // Empty queues are kept, because the next holder needs the last written revision.
+  readonly #queues = new Map<string, WaitQueue>() // Empty queues are kept, because the next holder needs the last written revision.
   #lastId = 0
 
   constructor(ctx: ServerContext) {
@@ -32,54 +32,54 @@ export class KeyedQueue {
 
   /**
    * Waits until all earlier holders have finished and the cache contains their writes. The caller must pass the ticket
-   * to `leave` afterwards.
+   * to `release` afterwards.
    */
-  *take(name: string): Flow<Ticket> {
-    const ticket: Place = { id: ++this.#lastId, line: name }
-    const line = this.#lineOf(name)
-    line.places.push(ticket)
-    let isTaken = false
+  *acquire(name: string): Flow<QueueTicket> {
+    const ticket: Waiter = { id: ++this.#lastId, line: name }
+    const queue = this.#queueOf(name)
+    queue.waiters.push(ticket)
+    let isAcquired = false
     try {
-      if (line.places.length > 1) {
+      if (queue.waiters.length > 1) {
         const first = yield* ask(this.#ctx.self, waitMsMax, 'turn', { line: name, id: ticket.id })
-        if (!first.ok) line.places = line.places.filter(({ id }) => id >= ticket.id)
+        if (!first.ok) queue.waiters = queue.waiters.filter(({ id }) => id >= ticket.id)
       }
-      const { revision } = line
+      const { revision } = queue
       if (revision === Number.POSITIVE_INFINITY) yield* ask(this.#ctx.self, freshTimeoutMs, 'fresh')
       else if (revision > 0) yield* ask(this.#ctx.self, freshTimeoutMs, 'reach', { revision })
-      line.revision = 0
-      isTaken = true
+      queue.revision = 0
+      isAcquired = true
     } finally {
-      if (!isTaken) this.leave(ticket, line.revision) // The caller was cancelled while waiting.
+      if (!isAcquired) this.release(ticket, queue.revision) // The caller was cancelled while waiting.
     }
     return ticket
   }
 
-  leave({ line: name, id }: Ticket, revision: number): void {
-    const line = this.#lineOf(name)
-    line.places = line.places.filter(one => one.id !== id)
-    line.revision = Math.max(line.revision, revision)
-    this.#tellFirst(line)
+  release({ line: name, id }: QueueTicket, revision: number): void {
+    const queue = this.#queueOf(name)
+    queue.waiters = queue.waiters.filter(candidate => candidate.id !== id)
+    queue.revision = Math.max(queue.revision, revision)
+    this.#wakeFirst(queue)
   }
 
   /** Registers a deferred reply, which is sent when the ticket reaches the front of its queue. */
-  announce({ line: name, id }: Ticket, later: Later<void>): void {
-    const line = this.#lineOf(name)
-    const place = line.places.find(one => one.id === id)
-    if (place === undefined) return this.#ctx.answer(later, undefined)
-    place.later = later
-    this.#tellFirst(line)
+  registerWaiter({ line: name, id }: QueueTicket, deferredReply: DeferredReply<void>): void {
+    const queue = this.#queueOf(name)
+    const waiter = queue.waiters.find(candidate => candidate.id === id)
+    if (waiter === undefined) return this.#ctx.reply(deferredReply, undefined)
+    waiter.deferredReply = deferredReply
+    this.#wakeFirst(queue)
   }
 
-  #lineOf(name: string): Line {
-    const line = this.#lines.get(name) ?? { places: [], revision: 0 }
-    this.#lines.set(name, line)
-    return line
+  #queueOf(name: string): WaitQueue {
+    const queue = this.#queues.get(name) ?? { waiters: [], revision: 0 }
+    this.#queues.set(name, queue)
+    return queue
   }
 
-  #tellFirst({ places: [first] }: Line): void {
-    if (first?.later === undefined) return
-    this.#ctx.answer(first.later, undefined)
-    delete first.later
+  #wakeFirst({ waiters: [first] }: WaitQueue): void {
+    if (first?.deferredReply === undefined) return
+    this.#ctx.reply(first.deferredReply, undefined)
+    delete first.deferredReply
   }
 }

@@ -5,22 +5,22 @@
 // written before this server started.
 
 /** With one observation every few seconds, this covers more than the one-hour TTL of an Event. */
-const sightingsMax = 2048
+const observationsMax = 2048
 
 export class RevisionAges {
-  readonly #sightings: { readonly revision: number; readonly atMs: number }[] = []
+  readonly #observations: { readonly revision: number; readonly atMs: number }[] = []
 
   /** Records that the store had reached the revision at the given time. */
-  saw(revision: number, atMs: number): void {
-    if (this.#sightings.push({ revision, atMs }) > sightingsMax) this.#sightings.shift()
+  observe(revision: number, atMs: number): void {
+    if (this.#observations.push({ revision, atMs }) > observationsMax) this.#observations.shift()
   }
 
   /** Returns the newest revision known to have been written before the given time, or 0 if there is none. */
-  revisionBefore(thenMs: number): number {
-    return this.#sightings.findLast(({ atMs }) => atMs < thenMs)?.revision ?? 0
+  revisionBefore(cutoffMs: number): number {
+    return this.#observations.findLast(({ atMs }) => atMs < cutoffMs)?.revision ?? 0
   }
 
   ageMs(revision: number, nowMs: number): number {
-    return nowMs - (this.#sightings.find(one => one.revision >= revision)?.atMs ?? nowMs)
+    return nowMs - (this.#observations.find(observation => observation.revision >= revision)?.atMs ?? nowMs)
   }
 }

@@ -26,7 +26,7 @@ export interface Storage extends CacheReader {
    */
   readonly ages?: RevisionAges | undefined
   readonly metrics: {
-    stored(operation: string, resource: Resource, ms: number): void
-    watchEvents(resource: Resource, count: number): void
+    recordStoreRequest(operation: string, resource: Resource, ms: number): void
+    recordWatchEvents(resource: Resource, count: number): void
   }
 }

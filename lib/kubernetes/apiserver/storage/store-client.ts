@@ -10,24 +10,24 @@
 // - Once the store is found to have been restored from a backup, every request fails.
 
 import { ask, type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
-import { packed } from '../../../runtime/std/index.js'
+import { packValue } from '../../../runtime/std/index.js'
 import type {
   StoreEvent,
   StoreKeyValue,
   StoreOp,
   StoreOpResult,
   StoreRange,
-  StoreRangeAnswer,
+  StoreRangeResponse,
   StoreRef,
   StoreTxn,
-  StoreTxnAnswer,
+  StoreTxnResponse,
   StoreWatchBatch
 } from '../../../store/storage/index.js'
 import { errors } from '../../object/index.js'
 import type { EncryptionTransformer } from './encryption/encryption-transformer.js'
 
 /** These failures are caused by the request itself, so every member would respond in the same way. */
-const final = new Set([
+const nonRetryableCodes = new Set([
   ...['compacted', 'future revision', 'no space', 'over quota', 'corrupt', 'invalid', 'unknown message', 'denied', 'restored'],
   ...['request too large', 'too many ops', 'duplicate key', 'empty key', 'key not found', 'lease not found']
 ])
@@ -45,14 +45,14 @@ const retryDelayMsMax = 200
  * After a member times out, hints that it is the leader are ignored for this long. The other members may be able to
  * reach it while this client cannot.
  */
-const avoidedMs = 30_000
-const silence = 'timeout'
+const avoidMemberMs = 30_000
+const timeoutCode = 'timeout'
 
 // A range is read in pages, so that no message is too large.
 const pageKeys = 2000
 const pageBytes = 8 << 20
 
-interface Surroundings {
+interface StoreClientContext {
   readonly nowMs: number
   run(flow: Flow<void>): void
 }
@@ -66,26 +66,26 @@ interface KeyRange {
 export type FindStores = () => Flow<readonly StoreRef[]>
 
 export interface TxnOutcome {
-  readonly outcome: Outcome<StoreTxnAnswer>
+  readonly outcome: Outcome<StoreTxnResponse>
   /** True if an earlier attempt may have been applied. A failed comparison may then be caused by our own write. */
   readonly uncertain: boolean
 }
 
 export class StoreClient {
-  readonly #around: Surroundings
+  readonly #ctx: StoreClientContext
   readonly #find: FindStores | undefined
   readonly #transformer: EncryptionTransformer | undefined
   #stores: readonly StoreRef[]
   /** This is set permanently once the store has lost revisions that it had already reported. */
   restored: Failure | undefined
-  #at = 0
-  #isFinding = false
-  readonly #avoided = new Map<StoreRef, number>() // The time until which each member is avoided.
+  #currentIndex = 0
+  #isDiscovering = false
+  readonly #avoidedUntilMs = new Map<StoreRef, number>() // The time until which each member is avoided.
 
-  constructor(stores: readonly StoreRef[], around: Surroundings, find?: FindStores, transformer?: EncryptionTransformer) {
+  constructor(stores: readonly StoreRef[], ctx: StoreClientContext, find?: FindStores, transformer?: EncryptionTransformer) {
     this.#transformer = transformer
     this.#stores = stores
-    this.#around = around
+    this.#ctx = ctx
     this.#find = find
   }
 
@@ -93,79 +93,81 @@ export class StoreClient {
    * True if there is no member to fail over to, so the client can only wait. An external etcd is behind a single
    * storage actor, which does its own failover.
    */
-  get isWaitedFor(): boolean {
+  get hasSingleEndpoint(): boolean {
     return this.#stores.length === 1 && this.#find === undefined
   }
 
   /** The member that receives the next request, which is normally the one that responded last. */
   get current(): StoreRef {
-    return this.#stores[this.#at % this.#stores.length] as StoreRef
+    return this.#stores[this.#currentIndex % this.#stores.length] as StoreRef
   }
 
   /** Switches to the next member if `failed` is still the current one. `code` is the code of its failure. */
-  leave(failed: StoreRef, code = silence): void {
+  failOver(failed: StoreRef, code = timeoutCode): void {
     if (this.current !== failed) return
-    if (code === silence) this.#avoided.set(failed, this.#around.nowMs + avoidedMs)
-    this.#at = (this.#at + 1) % this.#stores.length
-    if (this.#at !== 0 || this.#find === undefined || this.#isFinding) return
-    this.#isFinding = true
-    this.#around.run(this.#findAgain(this.#find))
+    if (code === timeoutCode) this.#avoidedUntilMs.set(failed, this.#ctx.nowMs + avoidMemberMs)
+    this.#currentIndex = (this.#currentIndex + 1) % this.#stores.length
+    if (this.#currentIndex !== 0 || this.#find === undefined || this.#isDiscovering) return
+    this.#isDiscovering = true
+    this.#ctx.run(this.#rediscoverMembers(this.#find))
   }
 
   /** Switches to the leader, unless it recently timed out. */
-  #follow(leader: string): void {
-    const at = this.#stores.indexOf(leader as StoreRef)
-    if (at >= 0 && (this.#avoided.get(leader as StoreRef) ?? 0) <= this.#around.nowMs) this.#at = at
+  #switchToLeader(leader: string): void {
+    const index = this.#stores.indexOf(leader as StoreRef)
+    if (index >= 0 && (this.#avoidedUntilMs.get(leader as StoreRef) ?? 0) <= this.#ctx.nowMs) this.#currentIndex = index
   }
 
-  *#findAgain(find: FindStores): Flow<void> {
+  *#rediscoverMembers(find: FindStores): Flow<void> {
     const found = yield* find()
-    this.#isFinding = false
+    this.#isDiscovering = false
     if (found.length === 0) return
     const { current } = this
     this.#stores = found
-    this.#avoided.clear()
-    this.#at = Math.max(0, found.indexOf(current))
+    this.#avoidedUntilMs.clear()
+    this.#currentIndex = Math.max(0, found.indexOf(current))
   }
 
   /** Returns one page, which may have fewer keys than the limit. Throws a StatusError if an object cannot be decrypted. */
-  *range(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeAnswer>> {
+  *range(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeResponse>> {
     const read = yield* this.rawRange(query, deadlineMs)
-    return read.ok ? { ok: true, value: { ...read.value, kvs: yield* this.#opened(read.value.kvs, query.end !== undefined) } } : read
+    return read.ok
+      ? { ok: true, value: { ...read.value, kvs: yield* this.#decryptOrThrow(read.value.kvs, query.end !== undefined) } }
+      : read
   }
 
   /** Like `range`, but does not decrypt the values. */
-  *rawRange(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeAnswer>> {
+  *rawRange(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeResponse>> {
     const page = query.end === undefined ? query : { ...query, bytesMax: pageBytes }
     return yield* this.#read(deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'range', page))
   }
 
-  *#opened(kvs: readonly StoreKeyValue[], isList: boolean): Flow<readonly StoreKeyValue[]> {
+  *#decryptOrThrow(kvs: readonly StoreKeyValue[], isList: boolean): Flow<readonly StoreKeyValue[]> {
     const transformer = this.#transformer
-    const opened = transformer === undefined ? kvs : yield* transformer.decrypted(kvs)
-    if (transformer === undefined || opened.length === kvs.length) return opened
-    const keys = kvs.flatMap(({ key }) => (transformer.faultOf(key) === undefined ? [] : key))
+    const decrypted = transformer === undefined ? kvs : yield* transformer.decryptValues(kvs)
+    if (transformer === undefined || decrypted.length === kvs.length) return decrypted
+    const keys = kvs.flatMap(({ key }) => (transformer.decryptErrorOf(key) === undefined ? [] : key))
     throw isList ? transformer.listError(keys) : transformer.readError(keys[0] ?? '')
   }
 
-  /** Reads a whole range into one array. See `pages`. */
-  *all(range: KeyRange, revision: number, deadlineMs: number): Flow<StoreKeyValue[] | 'compacted' | 'failed'> {
+  /** Reads a whole range into one array. See `readPages`. */
+  *readAll(range: KeyRange, revision: number, deadlineMs: number): Flow<StoreKeyValue[] | 'compacted' | 'failed'> {
     const kvs: StoreKeyValue[] = []
-    const end = yield* this.pages(range, revision, deadlineMs - this.#around.nowMs, page => kvs.push(...page))
+    const end = yield* this.readPages(range, revision, deadlineMs - this.#ctx.nowMs, page => kvs.push(...page))
     return end === 'done' ? kvs : end
   }
 
   /** Reads a range at a revision, and skips values that cannot be decrypted. `timeoutMs` applies to each page separately. */
-  *pages(
+  *readPages(
     range: KeyRange,
     revision: number,
     timeoutMs: number,
-    take: (page: readonly StoreKeyValue[]) => void
+    onPage: (page: readonly StoreKeyValue[]) => void
   ): Flow<'done' | 'compacted' | 'failed'> {
     for (let { key } = range; ; ) {
-      const page = yield* this.rawRange({ key, end: range.end, revision, limit: pageKeys, packed: true }, this.#around.nowMs + timeoutMs)
+      const page = yield* this.rawRange({ key, end: range.end, revision, limit: pageKeys, packed: true }, this.#ctx.nowMs + timeoutMs)
       if (!page.ok) return page.error.code === 'compacted' ? 'compacted' : 'failed'
-      take(this.#transformer === undefined ? page.value.kvs : yield* this.#transformer.decrypted(page.value.kvs))
+      onPage(this.#transformer === undefined ? page.value.kvs : yield* this.#transformer.decryptValues(page.value.kvs))
       const last = page.value.kvs.at(-1)
       if (!page.value.more || last === undefined) return 'done'
       key = `${last.key}\0`
@@ -177,19 +179,19 @@ export class StoreClient {
   }
 
   /** Decrypts the events of a watch, and drops those that cannot be decrypted. */
-  *batches(told: readonly StoreWatchBatch[]): Flow<readonly StoreWatchBatch[]> {
+  *decryptBatches(received: readonly StoreWatchBatch[]): Flow<readonly StoreWatchBatch[]> {
     const transformer = this.#transformer
-    if (transformer === undefined) return told
-    const kvs = told.flatMap(({ events }) => events.flatMap(({ type, kv }) => (type === 'put' ? [kv] : [])))
-    const opened = yield* transformer.decrypted(kvs)
-    for (const { events } of told) for (const { type, kv } of events) if (type === 'delete') transformer.forget(kv.key)
-    if (opened === kvs) return told
-    const byKv = new Map(opened.map(kv => [`${kv.modRevision} ${kv.key}`, kv]))
-    const eventAs = (event: StoreEvent): readonly StoreEvent[] => {
+    if (transformer === undefined) return received
+    const kvs = received.flatMap(({ events }) => events.flatMap(({ type, kv }) => (type === 'put' ? [kv] : [])))
+    const decrypted = yield* transformer.decryptValues(kvs)
+    for (const { events } of received) for (const { type, kv } of events) if (type === 'delete') transformer.forget(kv.key)
+    if (decrypted === kvs) return received
+    const byKv = new Map(decrypted.map(kv => [`${kv.modRevision} ${kv.key}`, kv]))
+    const decryptedEvent = (event: StoreEvent): readonly StoreEvent[] => {
       const kv = event.type === 'delete' ? event.kv : byKv.get(`${event.kv.modRevision} ${event.kv.key}`)
       return kv === undefined ? [] : [{ ...event, kv }]
     }
-    return told.map(batch => ({ ...batch, events: batch.events.flatMap(eventAs) }))
+    return received.map(batch => ({ ...batch, events: batch.events.flatMap(decryptedEvent) }))
   }
 
   /**
@@ -201,7 +203,7 @@ export class StoreClient {
    */
   *txn(txn: StoreTxn, deadlineMs: number, repeatable: boolean): Flow<TxnOutcome> {
     let uncertain = false
-    const success = this.#transformer === undefined ? txn.success : yield* this.#transformer.encrypted(txn.success)
+    const success = this.#transformer === undefined ? txn.success : yield* this.#transformer.encryptOps(txn.success)
     if (typeof success === 'string') throw errors.internalError(success)
     const { compares, failure, mayUseReserve = false } = txn
     const encrypted: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true, mayUseReserve }
@@ -210,59 +212,60 @@ export class StoreClient {
       if (this.restored !== undefined) return { outcome: { ok: false, error: this.restored }, uncertain }
       // If the transaction cannot be resent and there is no other member, the single attempt gets all the remaining time.
       const isOnlyAttempt = !repeatable && this.#stores.length === 1
-      const timeoutMs = isOnlyAttempt ? Math.max(1, deadlineMs - this.#around.nowMs) : this.#attemptMs(tries, deadlineMs)
+      const timeoutMs = isOnlyAttempt ? Math.max(1, deadlineMs - this.#ctx.nowMs) : this.#attemptTimeoutMs(tries, deadlineMs)
       const outcome = yield* ask(store, timeoutMs, 'txn', encrypted)
       if (outcome.ok) {
         const { succeeded, revision, leader } = outcome.value
-        if (leader !== undefined) this.#follow(leader)
-        return { outcome: { ok: true, value: { succeeded, revision, results: yield* this.#results(outcome.value) } }, uncertain }
+        if (leader !== undefined) this.#switchToLeader(leader)
+        return { outcome: { ok: true, value: { succeeded, revision, results: yield* this.#decryptResults(outcome.value) } }, uncertain }
       }
       uncertain ||= !outcome.error.definite
-      if (final.has(outcome.error.code)) return { outcome, uncertain }
-      this.leave(store, outcome.error.code)
+      if (nonRetryableCodes.has(outcome.error.code)) return { outcome, uncertain }
+      this.failOver(store, outcome.error.code)
       if (uncertain && !repeatable) return { outcome, uncertain }
-      if (!(yield* this.#pause(tries, deadlineMs))) return { outcome, uncertain }
+      if (!(yield* this.#backOff(tries, deadlineMs))) return { outcome, uncertain }
     }
   }
 
-  *#results({ results }: StoreTxnAnswer): Flow<readonly StoreOpResult[]> {
+  *#decryptResults({ results }: StoreTxnResponse): Flow<readonly StoreOpResult[]> {
     if (!results.some(result => result.type === 'range' && result.kvs.length > 0)) return results
-    const made: StoreOpResult[] = []
-    for (const result of results) made.push(result.type === 'range' ? { ...result, kvs: yield* this.#opened(result.kvs, false) } : result)
-    return made
+    const decryptedResults: StoreOpResult[] = []
+    for (const result of results)
+      decryptedResults.push(result.type === 'range' ? { ...result, kvs: yield* this.#decryptOrThrow(result.kvs, false) } : result)
+    return decryptedResults
   }
 
   *#read<T>(deadlineMs: number, attempt: (store: StoreRef, timeoutMs: number) => Flow<Outcome<T>>): Flow<Outcome<T>> {
     for (let tries = 1; ; tries++) {
       const store = this.current
       if (this.restored !== undefined) return { ok: false, error: this.restored }
-      const outcome: Outcome<T> = yield* attempt(store, this.#attemptMs(tries, deadlineMs))
-      if (outcome.ok || final.has(outcome.error.code)) return outcome
-      this.leave(store, outcome.error.code)
-      if (!(yield* this.#pause(tries, deadlineMs))) return outcome
+      const outcome: Outcome<T> = yield* attempt(store, this.#attemptTimeoutMs(tries, deadlineMs))
+      if (outcome.ok || nonRetryableCodes.has(outcome.error.code)) return outcome
+      this.failOver(store, outcome.error.code)
+      if (!(yield* this.#backOff(tries, deadlineMs))) return outcome
     }
   }
 
-  #attemptMs(tries: number, deadlineMs: number): number {
+  #attemptTimeoutMs(tries: number, deadlineMs: number): number {
     const rounds = Math.floor((tries - 1) / this.#stores.length)
-    const patienceMs = Math.min(attemptTimeoutMs * 2 ** rounds, attemptTimeoutMsMax)
-    return Math.max(1, Math.min(patienceMs, deadlineMs - this.#around.nowMs))
+    const timeoutMs = Math.min(attemptTimeoutMs * 2 ** rounds, attemptTimeoutMsMax)
+    return Math.max(1, Math.min(timeoutMs, deadlineMs - this.#ctx.nowMs))
   }
 
   /** Sleeps only after every member has been tried. Returns false if the deadline has passed. */
-  *#pause(tries: number, deadlineMs: number): Flow<boolean> {
-    if (this.#around.nowMs >= deadlineMs) return false
+  *#backOff(tries: number, deadlineMs: number): Flow<boolean> {
+    if (this.#ctx.nowMs >= deadlineMs) return false
     const rounds = Math.floor(tries / this.#stores.length)
     if (tries % this.#stores.length === 0) yield* sleep('real', Math.min(retryDelayMsMax, retryDelayMs * 2 ** Math.min(rounds, 10)))
-    return this.#around.nowMs < deadlineMs
+    return this.#ctx.nowMs < deadlineMs
   }
 }
 
 /** Compresses a large value before it is sent, because it is copied to every member and comes back through the watch. */
 function packedOp(op: StoreOp): StoreOp {
   if (op.type !== 'put') return op
-  const value = packed(op.value)
+  const value = packValue(op.value)
   return value === op.value ? op : { ...op, value }
 }
 
-export const failureText = ({ code, detail }: Failure): string => (detail === '' ? code : `${code}: ${detail}`)
+export const formatStoreFailure = ({ code, detail }: Failure): string => (detail === '' ? code : `${code}: ${detail}`)

@@ -3,36 +3,36 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Pod, validateBinding, validateBoundAnnotations } from '../../kinds/index.js'
 import { type ApiObject, errors, type FieldError, formatTime } from '../../object/index.js'
-import type { Call, Reply } from '../request/call.js'
-import type { Expected } from '../request/decoding.js'
+import type { HttpReply, ResourceCall } from '../request/call.js'
+import type { ExpectedType } from '../request/decoding.js'
 import { statusReply } from '../request/presentation.js'
-import { change, preconditionFault } from '../verbs/change.js'
-import { receive } from '../verbs/create.js'
+import { guaranteedUpdate, preconditionFailure } from '../verbs/change.js'
+import { admitSubresourceBody } from '../verbs/create.js'
 import type { SubresourceRegistry } from './handlers.js'
 
-const expected: Expected = { apiVersion: 'v1', kind: 'Binding', schemaName: 'io.k8s.api.core.v1.Binding' }
+const expected: ExpectedType = { apiVersion: 'v1', kind: 'Binding', schemaName: 'io.k8s.api.core.v1.Binding' }
 
 interface Binding extends ApiObject {
   target: { kind?: string; name?: string }
 }
 
-export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
+export function* bind(registry: SubresourceRegistry, call: ResourceCall): Flow<HttpReply> {
   // Do not clear the system fields, because the Binding's UID is a precondition.
-  const admission = yield* receive(registry, call, expected, () => undefined)
+  const admission = yield* admitSubresourceBody(registry, call, expected, () => undefined)
   const { dryRun } = admission
   const binding = admission.object as Binding
   const { target, resource } = call
   if (binding.metadata.name !== target.name) throw errors.badRequest('name in URL does not match name in Binding object')
-  refuseFor(target.name, validateBinding(binding, registry.gates))
+  throwIfInvalid(target.name, validateBinding(binding, registry.gates))
   yield* registry.admission.validate(admission)
   const bindingResource = { group: '', resource: 'pods/binding' }
   const node = binding.target.name ?? ''
-  const changed = yield* change(registry, call, dryRun, function* (found) {
-    const pod = found.object as Pod
-    const conflict = (why: string) => errors.conflict(bindingResource, target.name, why)
+  const changed = yield* guaranteedUpdate(registry, call, dryRun, function* (current) {
+    const pod = current.object as Pod
+    const conflict = (message: string) => errors.conflict(bindingResource, target.name, message)
     const { uid, resourceVersion, annotations, labels } = binding.metadata
-    const fault = preconditionFault(found, uid || undefined, resourceVersion || undefined)
-    if (fault !== undefined) throw conflict(fault)
+    const preconditionError = preconditionFailure(current, uid || undefined, resourceVersion || undefined)
+    if (preconditionError !== undefined) throw conflict(preconditionError)
     if (pod.metadata.deletionTimestamp !== undefined) throw conflict(`pod ${target.name} is being deleted, cannot be assigned to a host`)
     if (pod.spec.nodeName) throw conflict(`pod ${target.name} is already assigned to node ${JSON.stringify(pod.spec.nodeName)}`)
     if ((pod.spec.schedulingGates ?? []).length > 0) throw conflict(`pod ${target.name} has non-empty .spec.schedulingGates`)
@@ -40,13 +40,13 @@ export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
     if (annotations !== undefined) {
       const old = { ...pod.metadata }
       pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations }
-      if (registry.gates.has('BindingMetadataValidated')) refuseFor('', validateBoundAnnotations(pod, old))
+      if (registry.gates.has('BindingMetadataValidated')) throwIfInvalid('', validateBoundAnnotations(pod, old))
     }
     if (labels !== undefined && registry.gates.has('PodTopologyLabelsAdmission'))
       pod.metadata.labels = { ...pod.metadata.labels, ...labels }
     const status = pod.status ?? {}
     const now = formatTime(registry.ctx.clusterMs)
-    const conditions = (status.conditions ?? []).filter(one => one.type !== 'PodScheduled')
+    const conditions = (status.conditions ?? []).filter(condition => condition.type !== 'PodScheduled')
     pod.status = { ...status, conditions: [...conditions, { type: 'PodScheduled', status: 'True', lastTransitionTime: now }] }
     if (registry.gates.has('ClearingNominatedNodeNameAfterBinding')) delete pod.status.nominatedNodeName
     // As upstream, the fields that a binding sets get no field manager.
@@ -56,6 +56,6 @@ export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
   return statusReply({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
 }
 
-function refuseFor(name: string, faults: readonly FieldError[]): void {
-  if (faults.length > 0) throw errors.invalid({ group: '', kind: 'Binding' }, name, faults)
+function throwIfInvalid(name: string, fieldErrors: readonly FieldError[]): void {
+  if (fieldErrors.length > 0) throw errors.invalid({ group: '', kind: 'Binding' }, name, fieldErrors)
 }

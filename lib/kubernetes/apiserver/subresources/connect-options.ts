@@ -4,24 +4,28 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, errors, writeJson } from '../../object/index.js'
 import { decide } from '../authorization/authorizer.js'
-import type { Call } from '../request/call.js'
-import type { Incoming } from '../request/incoming.js'
-import { flag, parseTarget } from '../request/request-info.js'
+import type { ResourceCall } from '../request/call.js'
+import type { IncomingRequest } from '../request/incoming.js'
+import { parseTarget, queryFlag } from '../request/request-info.js'
 import type { Registry } from '../verbs/registry.js'
 
-type Options = Record<string, unknown>
+type ConnectOptions = Record<string, unknown>
 
 const streams = ['stdin', 'stdout', 'stderr', 'tty']
 
 /** Runs admission and returns the request with any mutations applied. */
-export function* admitConnection(registry: Registry, call: Call, incoming: Incoming): Flow<readonly [Call, Incoming]> {
+export function* admitConnection(
+  registry: Registry,
+  call: ResourceCall,
+  incoming: IncomingRequest
+): Flow<readonly [ResourceCall, IncomingRequest]> {
   if (call.query.get('dryRun') !== undefined) throw errors.badRequest('dryRun is not supported')
   const { kind = '' } = call.resource.kind.subresources.find(({ name }) => name === call.target.subresource) ?? {}
   const object = { kind, apiVersion: 'v1', ...optionsOf(call, incoming) }
-  const asked = writeJson(object)
-  yield* registry.admission.admitWhole({ operation: 'CONNECT', call, object: object as ApiObject, old: undefined, dryRun: false })
+  const originalJson = writeJson(object)
+  yield* registry.admission.admitAndValidate({ operation: 'CONNECT', call, object: object as ApiObject, old: undefined, dryRun: false })
   if (registry.gates.has('AuthorizePodWebsocketUpgradeCreatePermission')) yield* requireCreate(registry, call, incoming)
-  if (writeJson(object) === asked) return [call, incoming]
+  if (writeJson(object) === originalJson) return [call, incoming]
   const url = urlOf(call, incoming, object)
   return [
     { ...call, query: parseTarget(incoming.method, url).query },
@@ -30,17 +34,21 @@ export function* admitConnection(registry: Registry, call: Call, incoming: Incom
 }
 
 /** Requires the `create` permission. A WebSocket starts with a GET, but read permission must not give access to a pod's containers. */
-function* requireCreate({ authorization }: Registry, { user, target, resource }: Call, { record }: Incoming): Flow<void> {
+function* requireCreate(
+  { authorization }: Registry,
+  { user, target, resource }: ResourceCall,
+  { historyRecord }: IncomingRequest
+): Flow<void> {
   if (target.verb === 'create' || target.subresource === 'proxy') return
   const attributes = { ...target, verb: 'create' }
   const { decision, reason = '' } = yield* decide(authorization, user, attributes)
   if (decision === 'allow') return
-  record?.lacks(attributes)
+  historyRecord?.recordDenial(attributes)
   throw errors.forbidden(resource.groupResource, target.name, reason)
 }
 
-function optionsOf({ target: { subresource, rest }, query }: Call, { url }: Incoming): Options {
-  const options: Options = {}
+function optionsOf({ target: { subresource, rest }, query }: ResourceCall, { url }: IncomingRequest): ConnectOptions {
+  const options: ConnectOptions = {}
   if (subresource === 'proxy') {
     const path = (rest === '' ? '' : `/${rest}`) + (/^[^?]*\/(\?|$)/.test(url) ? '/' : '')
     return path === '' ? options : { path }
@@ -49,19 +57,23 @@ function optionsOf({ target: { subresource, rest }, query }: Call, { url }: Inco
     const ports = query.all('ports').flatMap(text => text.split(',').map(Number))
     return ports.length === 0 ? options : { ports }
   }
-  for (const name of streams) if (flag(query, name)) options[name] = true
+  for (const name of streams) if (queryFlag(query, name)) options[name] = true
   if (query.get('container')) options.container = query.get('container')
   if (subresource === 'exec') options.command = query.all('command').length === 0 ? null : query.all('command')
   return options
 }
 
-function urlOf({ target }: Call, { url }: Incoming, { kind: _kind, apiVersion: _version, ...options }: Options): string {
+function urlOf(
+  { target }: ResourceCall,
+  { url }: IncomingRequest,
+  { kind: _kind, apiVersion: _version, ...options }: ConnectOptions
+): string {
   const { namespace, resource, name, subresource } = target
   const prefix = `/api/v1/${namespace === '' ? '' : `namespaces/${namespace}/`}${resource}/${encodeURIComponent(name)}/${subresource}`
   const query = url.includes('?') ? url.slice(url.indexOf('?')) : ''
   if (subresource === 'proxy') return prefix + encodeURI(String(options.path ?? '').replace(/^(?=[^/])/, '/')) + query
-  const pairs = Object.entries(options).flatMap(([name, given]) =>
-    [given ?? []].flat().map(value => `${encodeURIComponent(name)}=${encodeURIComponent(String(value))}`)
+  const pairs = Object.entries(options).flatMap(([name, option]) =>
+    [option ?? []].flat().map(value => `${encodeURIComponent(name)}=${encodeURIComponent(String(value))}`)
   )
   return `${prefix}?${pairs.join('&')}`
 }

@@ -6,73 +6,76 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Kind, Subresource } from '../../kinds/index.js'
-import type { Authenticating } from '../authentication/token-authenticator.js'
-import type { Call, Reply } from '../request/call.js'
-import type { Incoming } from '../request/incoming.js'
+import type { AuthenticationContext } from '../authentication/token-authenticator.js'
+import type { HttpReply, ResourceCall } from '../request/call.js'
+import type { IncomingRequest } from '../request/incoming.js'
 import { isUpgrade } from '../request/negotiation.js'
-import { answer } from '../verbs/answer.js'
+import { serveVerb } from '../verbs/answer.js'
 import type { Registry } from '../verbs/registry.js'
-import type { AnsweredCommand } from './answered-commands.js'
+import type { StubbedExec } from './answered-commands.js'
 import { bind } from './binding.js'
 import { admitConnection } from './connect-options.js'
 import { evict } from './eviction.js'
-import type { Way } from './kubelets.js'
-import { type LogChannel, logs } from './logs.js'
+import type { RelayRoute } from './kubelets.js'
+import { type LogChannel, servePodLogs } from './logs.js'
 import { proxyNode } from './node-proxy.js'
 import { connectProxy, proxy } from './proxy.js'
 import { scale } from './scale.js'
-import { streamed } from './streaming.js'
+import { resolveStreamRoute } from './streaming.js'
 import { requestToken } from './token-request.js'
 
 export interface SubresourceRegistry extends Registry {
   /** Issues the tokens of service accounts. */
-  readonly authentication: Authenticating
+  readonly authentication: AuthenticationContext
 }
 
-export type Handler =
-  | { readonly answer: (registry: SubresourceRegistry, call: Call) => Flow<Reply> }
+export type SubresourceHandler =
+  | { readonly respond: (registry: SubresourceRegistry, call: ResourceCall) => Flow<HttpReply> }
   /** Streams text to the client, such as a log. */
-  | { readonly stream: (registry: SubresourceRegistry, call: Call, channel: LogChannel) => Flow<void> }
+  | { readonly stream: (registry: SubresourceRegistry, call: ResourceCall, channel: LogChannel) => Flow<void> }
   /** Forwards the method, query, headers and body to another server. */
-  | { readonly forward: (registry: SubresourceRegistry, call: Call, incoming: Incoming) => Flow<Reply>; readonly connect: FindWay }
+  | {
+      readonly forward: (registry: SubresourceRegistry, call: ResourceCall, incoming: IncomingRequest) => Flow<HttpReply>
+      readonly connect: RouteResolver
+    }
   /** Relays the whole request, and the connection that follows it, to another server. */
-  | { readonly way: FindWay }
+  | { readonly route: RouteResolver }
 
-export interface RoutedCall extends Call {
+export interface RoutedCall extends ResourceCall {
   /** This is undefined if the request is for the resource itself. */
-  readonly handler: Handler | undefined
+  readonly handler: SubresourceHandler | undefined
 }
 
-type FindWay = (registry: SubresourceRegistry, call: Call, incoming: Incoming) => Flow<Way | AnsweredCommand>
+type RouteResolver = (registry: SubresourceRegistry, call: ResourceCall, incoming: IncomingRequest) => Flow<RelayRoute | StubbedExec>
 
 /** Returns the function that resolves where to relay a connection, or undefined if the request expects an ordinary response. */
-export function wayOf({ handler }: RoutedCall, { headers }: Incoming): FindWay | undefined {
+export function routeResolverOf({ handler }: RoutedCall, { headers }: IncomingRequest): RouteResolver | undefined {
   if (handler === undefined) return undefined
-  const find = 'way' in handler ? handler.way : 'connect' in handler && isUpgrade(headers) ? handler.connect : undefined
-  if (find === undefined) return undefined
+  const resolveRoute = 'route' in handler ? handler.route : 'connect' in handler && isUpgrade(headers) ? handler.connect : undefined
+  if (resolveRoute === undefined) return undefined
   return function* (registry, call, incoming) {
-    return yield* find(registry, ...(yield* admitConnection(registry, call, incoming)))
+    return yield* resolveRoute(registry, ...(yield* admitConnection(registry, call, incoming)))
   }
 }
 
 /** Keys have the form `pods/binding`. A key without a resource applies to every kind that has that subresource. */
-const handlers: Readonly<Record<string, Handler>> = {
-  'nodes/proxy': { way: proxyNode },
-  'pods/attach': { way: streamed },
-  'pods/binding': { answer: bind },
-  'pods/eviction': { answer: evict },
-  'pods/exec': { way: streamed },
-  'pods/log': { stream: logs },
-  'pods/portforward': { way: streamed },
+const handlers: Readonly<Record<string, SubresourceHandler>> = {
+  'nodes/proxy': { route: proxyNode },
+  'pods/attach': { route: resolveStreamRoute },
+  'pods/binding': { respond: bind },
+  'pods/eviction': { respond: evict },
+  'pods/exec': { route: resolveStreamRoute },
+  'pods/log': { stream: servePodLogs },
+  'pods/portforward': { route: resolveStreamRoute },
   'pods/proxy': { forward: proxy, connect: connectProxy },
-  scale: { answer: scale },
-  'serviceaccounts/token': { answer: requestToken },
+  scale: { respond: scale },
+  'serviceaccounts/token': { respond: requestToken },
   'services/proxy': { forward: proxy, connect: connectProxy },
-  status: { answer }
+  status: { respond: serveVerb }
 }
 
-const ofPart: Handler = { answer }
+const partialUpdateHandler: SubresourceHandler = { respond: serveVerb }
 
 /** Returns undefined if the subresource is not implemented. */
-export const handlerOf = ({ plural }: Kind, { name, part }: Subresource): Handler | undefined =>
-  part === undefined ? (handlers[`${plural}/${name}`] ?? handlers[name]) : ofPart
+export const subresourceHandlerOf = ({ plural }: Kind, { name, part }: Subresource): SubresourceHandler | undefined =>
+  part === undefined ? (handlers[`${plural}/${name}`] ?? handlers[name]) : partialUpdateHandler

@@ -3,33 +3,34 @@
 import type { LogRequest } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { errors, type FieldError, field, parseTime } from '../../object/index.js'
-import type { Call } from '../request/call.js'
-import { flag, type Query } from '../request/request-info.js'
-import { integer } from '../verbs/list-options.js'
+import type { ResourceCall } from '../request/call.js'
+import { type Query, queryFlag } from '../request/request-info.js'
+import { queryInteger } from '../verbs/list-options.js'
 
 export type LogOptions = Omit<LogRequest, 'namespace' | 'pod'>
 
-export function logOptionsOf({ query, target }: Call): LogOptions {
-  const faults: FieldError[] = []
-  const tailLines = integer(query, 'tailLines')
-  const limitBytes = integer(query, 'limitBytes')
-  const sinceSeconds = integer(query, 'sinceSeconds')
-  const sinceTime = timeOf(query)
-  if (tailLines !== undefined && tailLines < 0) faults.push(field.invalid('tailLines', tailLines, 'must be greater than or equal to 0'))
-  if (limitBytes !== undefined && limitBytes < 1) faults.push(field.invalid('limitBytes', limitBytes, 'must be greater than 0'))
+export function parseLogOptions({ query, target }: ResourceCall): LogOptions {
+  const fieldErrors: FieldError[] = []
+  const tailLines = queryInteger(query, 'tailLines')
+  const limitBytes = queryInteger(query, 'limitBytes')
+  const sinceSeconds = queryInteger(query, 'sinceSeconds')
+  const sinceTime = parseSinceTime(query)
+  if (tailLines !== undefined && tailLines < 0)
+    fieldErrors.push(field.invalid('tailLines', tailLines, 'must be greater than or equal to 0'))
+  if (limitBytes !== undefined && limitBytes < 1) fieldErrors.push(field.invalid('limitBytes', limitBytes, 'must be greater than 0'))
   if (sinceSeconds !== undefined && sinceTime !== undefined) {
-    faults.push(field.forbidden('', 'at most one of `sinceTime` or `sinceSeconds` may be specified'))
+    fieldErrors.push(field.forbidden('', 'at most one of `sinceTime` or `sinceSeconds` may be specified'))
   } else if (sinceSeconds !== undefined && sinceSeconds < 1) {
-    faults.push(field.invalid('sinceSeconds', sinceSeconds, 'must be greater than 0'))
+    fieldErrors.push(field.invalid('sinceSeconds', sinceSeconds, 'must be greater than 0'))
   }
   // The PodLogsQuerySplitStreams feature gate is off by default.
-  if (query.get('stream') !== undefined) faults.push(field.forbidden('stream', 'may not be specified'))
-  if (faults.length > 0) throw errors.invalid({ group: '', kind: 'PodLogOptions' }, target.name, faults)
+  if (query.get('stream') !== undefined) fieldErrors.push(field.forbidden('stream', 'may not be specified'))
+  if (fieldErrors.length > 0) throw errors.invalid({ group: '', kind: 'PodLogOptions' }, target.name, fieldErrors)
   return {
     container: query.get('container') ?? '',
-    follow: flag(query, 'follow'),
-    previous: flag(query, 'previous'),
-    timestamps: flag(query, 'timestamps'),
+    follow: queryFlag(query, 'follow'),
+    previous: queryFlag(query, 'previous'),
+    timestamps: queryFlag(query, 'timestamps'),
     ...(tailLines === undefined ? {} : { tailLines }),
     ...(limitBytes === undefined ? {} : { limitBytes }),
     ...(sinceSeconds === undefined ? {} : { sinceSeconds }),
@@ -37,7 +38,7 @@ export function logOptionsOf({ query, target }: Call): LogOptions {
   }
 }
 
-function timeOf(query: Query): string | undefined {
+function parseSinceTime(query: Query): string | undefined {
   const text = query.get('sinceTime')
   if (text === undefined || text === '' || text === 'null') return undefined
   if (parseTime(text) === undefined) {
@@ -47,16 +48,16 @@ function timeOf(query: Query): string | undefined {
 }
 
 /** Returns the name of the requested container. The request must specify one if the pod has several. */
-export function containerOf({ metadata, spec }: Pod, wanted: string): string {
+export function resolveContainerName({ metadata, spec }: Pod, requested: string): string {
   const names = (containers: readonly { readonly name: string }[] | undefined): string[] => (containers ?? []).map(({ name }) => name)
   const main = names(spec.containers)
   const init = names(spec.initContainers)
   const pod = metadata.name ?? ''
-  if (wanted !== '') {
-    if (![...main, ...init, ...names(spec.ephemeralContainers)].includes(wanted)) {
-      throw errors.badRequest(`container ${wanted} is not valid for pod ${pod}`)
+  if (requested !== '') {
+    if (![...main, ...init, ...names(spec.ephemeralContainers)].includes(requested)) {
+      throw errors.badRequest(`container ${requested} is not valid for pod ${pod}`)
     }
-    return wanted
+    return requested
   }
   if (main.length === 1) return main[0] as string
   const orInit = init.length > 0 ? ` or one of the init containers: [${init.join(' ')}]` : ''

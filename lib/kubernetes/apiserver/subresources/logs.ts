@@ -1,19 +1,19 @@
 // Serves pods/log by proxying the log from the kubelet of the pod's node. It uses actor messages, or HTTPS for an external node.
 
-import type { SentHeaders } from '../../../io/sockets/index.js'
+import type { OutgoingHeaders } from '../../../io/sockets/index.js'
 import { type Failure, type Flow, open } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
-import type { KubeletRef, KubeletRefusal, LogRequest } from '../../client/index.js'
+import type { KubeletRef, KubeletRejection, LogRequest } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { errors, type StatusError } from '../../object/index.js'
-import type { Call } from '../request/call.js'
-import { flag } from '../request/request-info.js'
+import type { ResourceCall } from '../request/call.js'
+import { queryFlag } from '../request/request-info.js'
 import { keyOf } from '../resources/catalogue.js'
-import { failureText } from '../storage/store-client.js'
+import { formatStoreFailure } from '../storage/store-client.js'
 import type { Registry } from '../verbs/registry.js'
 import { awaitRevision } from '../verbs/revision.js'
-import { isForeign, kubeletOf, send } from './kubelets.js'
-import { containerOf, logOptionsOf } from './log-options.js'
+import { isExternalNode, kubeletRouteOf, sendRelay } from './kubelets.js'
+import { parseLogOptions, resolveContainerName } from './log-options.js'
 
 const openTimeoutMs = 10_000
 const windowItems = 16
@@ -26,23 +26,28 @@ export interface LogChannel {
    * This is set for an HTTP client. It holds the request ID, the response headers, and a callback for when the port
    * starts sending the response itself.
    */
-  readonly direct?: { readonly id: number; head(): SentHeaders; begun(): void }
+  readonly direct?: { readonly id: number; head(): OutgoingHeaders; onStarted(): void }
 }
 
 /** Streams a container's log. It throws a `StatusError` only before the response has started. */
-export function* logs(registry: Registry, call: Call, channel: LogChannel): Flow<void> {
+export function* servePodLogs(registry: Registry, call: ResourceCall, channel: LogChannel): Flow<void> {
   const { resource, target } = call
-  const options = logOptionsOf(call)
+  const options = parseLogOptions(call)
   yield* awaitRevision(registry, '', call.deadlineMs)
   const entry = call.cacher.get(keyOf(resource, target.namespace, target.name))
   if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
   const pod = entry.object() as Pod
-  const request: LogRequest = { ...options, namespace: target.namespace, pod: target.name, container: containerOf(pod, options.container) }
+  const request: LogRequest = {
+    ...options,
+    namespace: target.namespace,
+    pod: target.name,
+    container: resolveContainerName(pod, options.container)
+  }
   const node = pod.spec.nodeName
   if (!node) return channel.begin(204) // An unscheduled pod has no log yet. Upstream also responds with 204.
-  if (isForeign(registry, node)) return yield* relayLog(registry, call, node, request, channel)
+  if (isExternalNode(registry, node)) return yield* relayLog(registry, call, node, request, channel)
   const opened = yield* open(`${node}/kubelet` as KubeletRef, openTimeoutMs, 'logs', request, windowItems)
-  if (!opened.ok) throw logRefusal(opened.error, target.name, node)
+  if (!opened.ok) throw kubeletLogError(opened.error, target.name, node)
   const source = opened.value
   channel.begin()
   try {
@@ -57,21 +62,21 @@ export function* logs(registry: Registry, call: Call, channel: LogChannel): Flow
   }
 }
 
-const refusals: Readonly<Record<number, KubeletRefusal>> = { 400: 'bad request', 404: 'not found' }
-const alwaysVerified = '; kabuki verifies a kubelet also with insecureSkipTLSVerifyBackend'
+const rejectionCodeByStatus: Readonly<Record<number, KubeletRejection>> = { 400: 'bad request', 404: 'not found' }
+const alwaysVerifiedHint = '; kabuki verifies a kubelet also with insecureSkipTLSVerifyBackend'
 
-function* relayLog(registry: Registry, call: Call, node: string, request: LogRequest, { direct }: LogChannel): Flow<void> {
-  const kubelet = kubeletOf(registry, node)
+function* relayLog(registry: Registry, call: ResourceCall, node: string, request: LogRequest, { direct }: LogChannel): Flow<void> {
+  const kubelet = kubeletRouteOf(registry, node)
   if (direct === undefined) throw errors.badRequest(`node ${node} runs elsewhere: ask for its logs over HTTPS`)
   const { namespace, pod, container, ...options } = request
   const query = Object.entries(options).flatMap(([name, value]) => (value === false ? [] : `${name}=${encodeURIComponent(value)}`))
   const path = `/containerLogs/${namespace}/${pod}/${container}?${query.join('&')}`
-  const asked = { method: 'GET', path, headers: { host: joinHostPort(kubelet.address, kubelet.port) }, body: new Uint8Array(0) }
-  const advice = flag(call.query, 'insecureSkipTLSVerifyBackend') ? alwaysVerified : ''
-  const { status, withheld } = yield* send(registry, { ...kubelet, ...asked, id: direct.id, bodyUnder: direct.head() }, advice)
-  if (withheld === undefined) return direct.begun()
-  const [code, detail] = [refusals[status], withheld.trim()]
-  if (code !== undefined) throw logRefusal({ code, detail, definite: true }, pod, node)
+  const httpRequest = { method: 'GET', path, headers: { host: joinHostPort(kubelet.address, kubelet.port) }, body: new Uint8Array(0) }
+  const advice = queryFlag(call.query, 'insecureSkipTLSVerifyBackend') ? alwaysVerifiedHint : ''
+  const { status, withheld } = yield* sendRelay(registry, { ...kubelet, ...httpRequest, id: direct.id, bodyUnder: direct.head() }, advice)
+  if (withheld === undefined) return direct.onStarted()
+  const [code, detail] = [rejectionCodeByStatus[status], withheld.trim()]
+  if (code !== undefined) throw kubeletLogError({ code, detail, definite: true }, pod, node)
   throw errors.internalError(`the kubelet of node ${node} answered ${status}: ${detail}`)
 }
 
@@ -79,8 +84,8 @@ function* relayLog(registry: Registry, call: Call, node: string, request: LogReq
  * Maps a kubelet's rejection to the same error as upstream (GenericHttpResponseChecker). Any other failure is reported
  * as an unresponsive kubelet.
  */
-export function logRefusal({ code, detail }: Failure, pod: string, node: string): StatusError {
-  switch (code as KubeletRefusal) {
+export function kubeletLogError({ code, detail }: Failure, pod: string, node: string): StatusError {
+  switch (code as KubeletRejection) {
     case 'bad request':
       return errors.badRequest(detail)
     case 'not found': {
@@ -91,6 +96,6 @@ export function logRefusal({ code, detail }: Failure, pod: string, node: string)
     case 'not supported':
       return errors.serviceUnavailable(detail)
     default:
-      return errors.internalError(`the kubelet of node ${node} does not answer: ${failureText({ code, detail, definite: false })}`)
+      return errors.internalError(`the kubelet of node ${node} does not answer: ${formatStoreFailure({ code, detail, definite: false })}`)
   }
 }

@@ -5,69 +5,75 @@
 // Responses are buffered in full so that their links can be rewritten. An upgraded connection is relayed directly
 // instead.
 
-import { clusterPodRange, contains, endToEnd, type FetchResponse, socketsPort } from '../../../io/sockets/index.js'
+import { cidrContains, clusterPodRange, endToEndHeaders, type FetchResponse, socketsPort } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { joinHostPort, parseIp, utf8Text } from '../../../runtime/std/index.js'
+import { decodeUtf8, joinHostPort, parseIp } from '../../../runtime/std/index.js'
 import { type Node, nodeKind, type Pod } from '../../kinds/index.js'
 import { prefixOf } from '../../network/index.js'
 import { errors, type StatusError } from '../../object/index.js'
-import { coreObject, placeOfService, portNumber } from '../remote/service-place.js'
-import type { Call, Reply } from '../request/call.js'
-import type { Incoming } from '../request/incoming.js'
-import { entriesOf, oncePerEntry } from '../storage/lookup.js'
+import { getCachedCoreObject, parsePortNumber, pickServiceEndpoint } from '../remote/service-place.js'
+import type { HttpReply, ResourceCall } from '../request/call.js'
+import type { IncomingRequest } from '../request/incoming.js'
+import { entriesOf, memoizePerEntry } from '../storage/lookup.js'
 import type { Registry } from '../verbs/registry.js'
 import { awaitRevision } from '../verbs/revision.js'
-import { onwardHeaders, type Way } from './kubelets.js'
+import { type RelayRoute, relayHeaders } from './kubelets.js'
 
-const answerBytesMax = 16 << 20
-const addressed = /^(\/api\/v1\/namespaces\/[^/]+\/(?:pods|services)\/[^/]+\/proxy)([^?]*)(\?.*)?$/s
+const responseBytesMax = 16 << 20
+const proxyUrlPattern = /^(\/api\/v1\/namespaces\/[^/]+\/(?:pods|services)\/[^/]+\/proxy)([^?]*)(\?.*)?$/s
 
-interface Place {
+interface ProxyDestination {
   readonly scheme: 'http' | 'https'
   readonly address: string
   readonly port: number
 }
 
-export function* proxy(registry: Registry, call: Call, incoming: Incoming): Flow<Reply> {
+export function* proxy(registry: Registry, call: ResourceCall, incoming: IncomingRequest): Flow<HttpReply> {
   const { method, url, body } = incoming
-  const [, prefix = '', path = '', query = ''] = addressed.exec(url) ?? []
+  const [, prefix = '', path = '', query = ''] = proxyUrlPattern.exec(url) ?? []
   yield* awaitRevision(registry, '', call.deadlineMs)
-  const place = call.resource.kind.plural === 'pods' ? podPlace(registry, call) : servicePlace(registry, call)
+  const destination = call.resource.kind.plural === 'pods' ? podDestination(registry, call) : serviceDestination(registry, call)
   // Redirect to add the trailing slash, without which the page's relative links would resolve incorrectly.
-  if (path === '' && (method === 'GET' || method === 'HEAD')) return movedTo(`${prefix}/${query}`)
+  if (path === '' && (method === 'GET' || method === 'HEAD')) return redirectReply(`${prefix}/${query}`)
   const timeoutMs = Math.max(1, call.deadlineMs - registry.ctx.nowMs)
   const request = {
-    ...place,
+    ...destination,
     method,
     path: `${path || '/'}${query}`,
-    headers: onwardHeaders(incoming, place),
+    headers: relayHeaders(incoming, destination),
     ...(body.length > 0 && { body }),
     timeoutMs,
-    bodyBytesMax: answerBytesMax
+    bodyBytesMax: responseBytesMax
   }
   const fetched = yield* ask(registry.ctx.port(socketsPort), timeoutMs + 1000, 'fetch', request)
   if (!fetched.ok) {
     const { code, detail } = fetched.error
-    const why = code === 'ECONNREFUSED' ? 'connect: connection refused' : detail || code
-    throw errors.serviceUnavailable(`error trying to reach service: dial tcp ${joinHostPort(place.address, place.port)}: ${why}`)
+    const reason = code === 'ECONNREFUSED' ? 'connect: connection refused' : detail || code
+    throw errors.serviceUnavailable(
+      `error trying to reach service: dial tcp ${joinHostPort(destination.address, destination.port)}: ${reason}`
+    )
   }
-  if (fetched.value.body.length >= answerBytesMax)
-    throw errors.serviceUnavailable(`error trying to reach service: its answer is longer than ${answerBytesMax} bytes`)
-  return replyOf(fetched.value, prefix)
+  if (fetched.value.body.length >= responseBytesMax)
+    throw errors.serviceUnavailable(`error trying to reach service: its answer is longer than ${responseBytesMax} bytes`)
+  return rewriteResponse(fetched.value, prefix)
 }
 
 /** Returns the route for a request that upgrades to another protocol. */
-export function* connectProxy(registry: Registry, call: Call, { url }: Incoming): Flow<Way> {
-  const [, , path = '', query = ''] = addressed.exec(url) ?? []
+export function* connectProxy(registry: Registry, call: ResourceCall, { url }: IncomingRequest): Flow<RelayRoute> {
+  const [, , path = '', query = ''] = proxyUrlPattern.exec(url) ?? []
   yield* awaitRevision(registry, '', call.deadlineMs)
-  const place = call.resource.kind.plural === 'pods' ? podPlace(registry, call) : servicePlace(registry, call)
-  return { ...place, path: `${path || '/'}${query}` }
+  const destination = call.resource.kind.plural === 'pods' ? podDestination(registry, call) : serviceDestination(registry, call)
+  return { ...destination, path: `${path || '/'}${query}` }
 }
 
 // Resolving the destination ----------------------------------------
 
 /** Parses the name in the URL, which has the form `[scheme:]name[:port]`. */
-function addressOf({ target, resource }: Call): { readonly scheme: Place['scheme']; readonly name: string; readonly port: string } {
+function parseProxyName({ target, resource }: ResourceCall): {
+  readonly scheme: ProxyDestination['scheme']
+  readonly name: string
+  readonly port: string
+} {
   const parts = target.name.split(':')
   const [scheme = '', name = '', port = ''] = parts.length === 3 ? parts : ['', ...parts]
   if (parts.length > 3 || name === '' || !['', 'http', 'https'].includes(scheme))
@@ -75,22 +81,22 @@ function addressOf({ target, resource }: Call): { readonly scheme: Place['scheme
   return { scheme: scheme === 'https' ? 'https' : 'http', name, port }
 }
 
-function podPlace(registry: Registry, call: Call): Place {
-  const { scheme, name, port } = addressOf(call)
-  const pod = coreObject<Pod>(registry, 'pods', call.target.namespace, name)
+function podDestination(registry: Registry, call: ResourceCall): ProxyDestination {
+  const { scheme, name, port } = parseProxyName(call)
+  const pod = getCachedCoreObject<Pod>(registry, 'pods', call.target.namespace, name)
   if (pod === undefined) throw errors.notFound(call.resource.groupResource, name)
-  const own = pod.spec.containers.find(({ ports = [] }) => ports.length > 0)?.ports?.[0]?.containerPort
+  const defaultPort = pod.spec.containers.find(({ ports = [] }) => ports.length > 0)?.ports?.[0]?.containerPort
   const address = pod.status?.podIP
   if (address === undefined) throw notAllowed() // Upstream returns the same error for a pod without an IP.
-  checkInside(registry, address)
-  return { scheme, address, port: portNumber(port) ?? own ?? (scheme === 'https' ? 443 : 80) }
+  checkAddressInCluster(registry, address)
+  return { scheme, address, port: parsePortNumber(port) ?? defaultPort ?? (scheme === 'https' ? 443 : 80) }
 }
 
-function servicePlace(registry: Registry, call: Call): Place {
-  const { scheme, name, port } = addressOf(call)
-  const place = placeOfService(registry, { namespace: call.target.namespace, name, port }, call.target.name)
-  checkInside(registry, place.address)
-  return { scheme, ...place }
+function serviceDestination(registry: Registry, call: ResourceCall): ProxyDestination {
+  const { scheme, name, port } = parseProxyName(call)
+  const destination = pickServiceEndpoint(registry, { namespace: call.target.namespace, name, port }, call.target.name)
+  checkAddressInCluster(registry, destination.address)
+  return { scheme, ...destination }
 }
 
 const notAllowed = (): StatusError => errors.badRequest('address not allowed')
@@ -102,37 +108,37 @@ const notAllowed = (): StatusError => errors.badRequest('address not allowed')
  * A kabuki node owns all addresses that share its prefix. The addresses next to a real node belong to other machines,
  * so only its own address and the pod range of its CNI are allowed.
  */
-function checkInside(registry: Registry, address: string): void {
-  const wanted = [prefixOf(address), address, ...(contains(clusterPodRange, address) ? [clusterPodRange] : [])]
-  if (!entriesOf(registry, nodeKind).some(node => networksOf(node).some(network => wanted.includes(network)))) throw notAllowed()
+function checkAddressInCluster(registry: Registry, address: string): void {
+  const candidateNetworks = [prefixOf(address), address, ...(cidrContains(clusterPodRange, address) ? [clusterPodRange] : [])]
+  if (!entriesOf(registry, nodeKind).some(node => networksOf(node).some(network => candidateNetworks.includes(network)))) throw notAllowed()
 }
 
-const networksOf = oncePerEntry(entry => {
+const networksOf = memoizePerEntry(entry => {
   const { spec, status } = entry.object() as Node
   const [first = ''] = (spec?.podCIDR ?? '').split('/')
   return (status?.addresses ?? []).flatMap(({ type, address }) => {
     if (type !== 'InternalIP' || parseIp(address) === undefined) return []
-    const isReal = contains(clusterPodRange, first) && !contains(clusterPodRange, address) && !contains('127.0.0.0/8', address)
+    const isReal = cidrContains(clusterPodRange, first) && !cidrContains(clusterPodRange, address) && !cidrContains('127.0.0.0/8', address)
     return isReal ? [address, clusterPodRange] : [prefixOf(address)]
   })
 })
 
 // Building the response ----------------------------------------
 
-function movedTo(location: string): Reply {
+function redirectReply(location: string): HttpReply {
   const body = new TextEncoder().encode(`<a href="${location}">Moved Permanently</a>.\n\n`)
   return { status: 301, contentType: 'text/html; charset=utf-8', headers: { location }, body }
 }
 
-const links = /(<[^>]*?\s(?:action|background|cite|data|href|longdesc|src)\s*=\s*["']?)(\/(?!\/)[^"'\s>]*)/gi
+const linkPattern = /(<[^>]*?\s(?:action|background|cite|data|href|longdesc|src)\s*=\s*["']?)(\/(?!\/)[^"'\s>]*)/gi
 
 /** Prepends the proxy prefix to absolute paths in HTML links and in the Location header. */
-function replyOf(response: FetchResponse, prefix: string): Reply {
+function rewriteResponse(response: FetchResponse, prefix: string): HttpReply {
   const { status, headers, body } = response
   const { 'content-type': contentType = '', location } = headers
-  const rest = endToEnd(response, name => name === 'content-length' || name === 'content-type')
-  const isPage = contentType.startsWith('text/html') && headers['content-encoding'] === undefined
-  const text = isPage ? utf8Text(body).replace(links, `$1${prefix.replaceAll('$', '$$$$')}$2`) : undefined
+  const rest = endToEndHeaders(response, name => name === 'content-length' || name === 'content-type')
+  const isHtml = contentType.startsWith('text/html') && headers['content-encoding'] === undefined
+  const text = isHtml ? decodeUtf8(body).replace(linkPattern, `$1${prefix.replaceAll('$', '$$$$')}$2`) : undefined
   return {
     status,
     contentType,

@@ -3,10 +3,10 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { componentStatusKind } from '../../kinds/index.js'
 import { errors } from '../../object/index.js'
-import type { Call, Reply } from '../request/call.js'
+import type { HttpReply, ResourceCall } from '../request/call.js'
 import { isApply } from '../request/negotiation.js'
 import { apply } from './apply.js'
-import { readComponents } from './components.js'
+import { readComponentStatuses } from './components.js'
 import { create } from './create.js'
 import { remove, removeCollection } from './deletion.js'
 import { patch } from './patch.js'
@@ -14,8 +14,8 @@ import { get, list } from './reading.js'
 import type { Registry } from './registry.js'
 import { update } from './update.js'
 
-export function answer(registry: Registry, call: Call): Flow<Reply> {
-  if (call.resource.kind.schemaName === componentStatusKind.schemaName) return readComponents(registry, call)
+export function serveVerb(registry: Registry, call: ResourceCall): Flow<HttpReply> {
+  if (call.resource.kind.schemaName === componentStatusKind.schemaName) return readComponentStatuses(registry, call)
   switch (call.target.verb) {
     case 'create':
       return create(registry, call)

@@ -1,73 +1,73 @@
 // Broadcasts changes to watchers. Watchers with the same selectors and format form one group. Each event is filtered
 // and encoded once per group, and all events of one turn are sent to the group in a single write.
 
-import { refuse, type Sink } from '../../../runtime/actor/index.js'
-import { addTo, concatBytes } from '../../../runtime/std/index.js'
+import { reject, type Sink } from '../../../runtime/actor/index.js'
+import { addToMultimap, concatBytes } from '../../../runtime/std/index.js'
 import { exactField } from '../../object/index.js'
-import type { AskedWatch } from '../context/context.js'
-import type { EventType } from '../request/events.js'
-import type { Presentation } from '../request/presentation.js'
+import type { WatchDescription } from '../context/context.js'
+import type { WatchEventType } from '../request/events.js'
+import type { ResponseSerializer } from '../request/presentation.js'
 import type { Resource } from '../resources/catalogue.js'
-import type { Entry } from '../storage/watch-cache/entry.js'
+import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { CacheEvent, Cacher } from '../storage/watch-cache/watch-cache.js'
 import { indexedFields, isSelected, type Selection } from './selection.js'
 
-export interface Outlet {
+export interface WatchOutput {
   /** Writes the same bytes to each of the HTTP streams. */
   write(ids: readonly number[], bytes: Uint8Array): void
   end(ids: readonly number[]): void
   /** Queues events that a conversion webhook must convert before they are sent. */
-  convert(audience: Audience, events: readonly CacheEvent[]): void
+  convert(group: WatcherGroup, events: readonly CacheEvent[]): void
   /** Records in the metrics how many events of a resource were sent. */
   count(resource: Resource, events: number): void
   readonly nowMs: number
 }
 
-interface Seen {
+interface EncodedBatch {
   readonly bytes: Uint8Array
   readonly count: number
 }
 
 /** The receiver of a watch, which is either an HTTP stream or an actor stream. */
-export type Listener = { readonly id: number } | { readonly sink: Sink<Uint8Array> }
+export type WatchListener = { readonly id: number } | { readonly sink: Sink<Uint8Array> }
 
-export class Audience {
+export class WatcherGroup {
   readonly key: string
   readonly cacher: Cacher
   readonly selection: Selection
-  readonly presentation: Presentation
+  readonly serializer: ResponseSerializer
   /** The IDs of the HTTP streams. The array is replaced rather than mutated, because a pending write may still refer to it. */
   ids: readonly number[] = []
   readonly sinks = new Set<Sink<Uint8Array>>()
-  readonly #bookmarked = new Set<Listener>()
+  readonly #bookmarked = new Set<WatchListener>()
   /** True once all watches of the group have been ended. */
-  isOver = false
+  isClosed = false
 
-  constructor(key: string, cacher: Cacher, selection: Selection, presentation: Presentation) {
+  constructor(key: string, cacher: Cacher, selection: Selection, serializer: ResponseSerializer) {
     this.key = key
     this.cacher = cacher
     this.selection = selection
-    this.presentation = presentation
+    this.serializer = serializer
   }
 
   get size(): number {
     return this.ids.length + this.sinks.size
   }
 
-  add(listener: Listener, bookmarks: boolean): void {
+  add(listener: WatchListener, bookmarks: boolean): void {
     if ('id' in listener) this.ids = [...this.ids, listener.id]
     else this.sinks.add(listener.sink)
     if (bookmarks) this.#bookmarked.add(listener)
   }
 
-  remove(listener: Listener): void {
+  remove(listener: WatchListener): void {
     if ('id' in listener) this.ids = this.ids.filter(id => id !== listener.id)
     else this.sinks.delete(listener.sink)
     this.#bookmarked.delete(listener)
   }
 
   /** The members of the group that requested bookmarks. */
-  get bookmarked(): Pick<Audience, 'ids' | 'sinks'> {
+  get bookmarked(): Pick<WatcherGroup, 'ids' | 'sinks'> {
     const ids: number[] = []
     const sinks = new Set<Sink<Uint8Array>>()
     for (const listener of this.#bookmarked) {
@@ -78,117 +78,117 @@ export class Audience {
   }
 
   /** Encodes and counts the events that match this group. Returns undefined if none matches. */
-  written(events: readonly CacheEvent[], nowMs: number, written = new Written()): Seen | undefined {
-    const seen: Uint8Array[] = []
+  encodeEvents(events: readonly CacheEvent[], nowMs: number, eventCache = new EncodedEventCache()): EncodedBatch | undefined {
+    const encoded: Uint8Array[] = []
     for (const event of events) {
-      const one = this.#event(event, nowMs, written)
-      if (one !== undefined) seen.push(one)
+      const eventBytes = this.#encodeEvent(event, nowMs, eventCache)
+      if (eventBytes !== undefined) encoded.push(eventBytes)
     }
-    return seen.length === 0 ? undefined : { bytes: concatBytes(seen), count: seen.length }
+    return encoded.length === 0 ? undefined : { bytes: concatBytes(encoded), count: encoded.length }
   }
 
-  #event(event: CacheEvent, nowMs: number, written: Written): Uint8Array | undefined {
-    const { selection, presentation } = this
+  #encodeEvent(event: CacheEvent, nowMs: number, eventCache: EncodedEventCache): Uint8Array | undefined {
+    const { selection, serializer } = this
     const { entry, prev } = event
     if (!entry.key.startsWith(selection.prefix)) return undefined
-    const now = event.type !== 'DELETED' && isSelected(selection, presentation, entry)
-    const before = prev !== undefined && isSelected(selection, presentation, prev)
-    if (!now && !before) return undefined
-    if (selection.tied && now && !entry.isTiedUnlike(before ? prev : undefined)) return undefined
-    const type = now ? (before ? 'MODIFIED' : 'ADDED') : 'DELETED'
+    const isSelectedNow = event.type !== 'DELETED' && isSelected(selection, serializer, entry)
+    const wasSelected = prev !== undefined && isSelected(selection, serializer, prev)
+    if (!isSelectedNow && !wasSelected) return undefined
+    if (selection.tied && isSelectedNow && !entry.gcFieldsDifferFrom(wasSelected ? prev : undefined)) return undefined
+    const type = isSelectedNow ? (wasSelected ? 'MODIFIED' : 'ADDED') : 'DELETED'
     // An object that stops matching the selector is reported as deleted, with its previous state and the revision of the change.
-    const shown = now || event.type === 'DELETED' ? entry : (prev as Entry).at(event.revision)
-    if (!presentation.isRaw) return presentation.event(type, shown, nowMs)
+    const eventEntry = isSelectedNow || event.type === 'DELETED' ? entry : (prev as CacheEntry).atRevision(event.revision)
+    if (!serializer.isRaw) return serializer.event(type, eventEntry, nowMs)
     // A watch for owner and finalizer changes skips other updates, so it cannot be sent a delta from the previous state.
-    return written.of(presentation, type, shown, nowMs, before && !selection.tied ? prev : undefined)
+    return eventCache.encode(serializer, type, eventEntry, nowMs, wasSelected && !selection.tied ? prev : undefined)
   }
 }
 
-export class Broadcast {
+export class WatchBroadcaster {
   /** The watches that have been sent all events so far. */
-  readonly watches = new Map<Listener, AskedWatch>()
-  readonly #audiences = new Map<Cacher, Map<string, Audience>>()
+  readonly watches = new Map<WatchListener, WatchDescription>()
+  readonly #groups = new Map<Cacher, Map<string, WatcherGroup>>()
   /**
    * The watcher groups of each cacher, indexed by the node or object name that they select, so that an event need not
    * be checked against every group.
    */
-  readonly #indexed = new Map<Cacher, Map<string, Set<Audience>>>()
+  readonly #indexed = new Map<Cacher, Map<string, Set<WatcherGroup>>>()
 
   get size(): number {
     let size = 0
-    for (const audiences of this.#audiences.values()) for (const audience of audiences.values()) size += audience.size
+    for (const groups of this.#groups.values()) for (const group of groups.values()) size += group.size
     return size
   }
 
   /** Returns the request of each watch in `watches`. */
-  asked(): AskedWatch[] {
-    return [...this.watches].map(([listener, asked]) => ('sink' in listener ? { ...asked, stream: listener.sink.id } : asked))
+  watchRequests(): WatchDescription[] {
+    return [...this.watches].map(([listener, request]) => ('sink' in listener ? { ...request, stream: listener.sink.id } : request))
   }
 
-  join(cacher: Cacher, selection: Selection, presentation: Presentation, listener: Listener, bookmarks: boolean): Audience {
-    const key = `${presentation.key}\n${selection.key}`
-    const audiences = this.#audiences.get(cacher) ?? new Map<string, Audience>()
-    this.#audiences.set(cacher, audiences)
-    const audience = audiences.get(key) ?? new Audience(key, cacher, selection, presentation)
-    audiences.set(key, audience)
-    audience.add(listener, bookmarks)
-    this.#index(cacher, indexOf(audience)).add(audience)
-    return audience
+  join(cacher: Cacher, selection: Selection, serializer: ResponseSerializer, listener: WatchListener, bookmarks: boolean): WatcherGroup {
+    const key = `${serializer.key}\n${selection.key}`
+    const groups = this.#groups.get(cacher) ?? new Map<string, WatcherGroup>()
+    this.#groups.set(cacher, groups)
+    const group = groups.get(key) ?? new WatcherGroup(key, cacher, selection, serializer)
+    groups.set(key, group)
+    group.add(listener, bookmarks)
+    this.#index(cacher, indexKeyOf(group)).add(group)
+    return group
   }
 
-  leave(audience: Audience, listener: Listener): void {
+  leave(group: WatcherGroup, listener: WatchListener): void {
     this.watches.delete(listener)
-    audience.remove(listener)
-    if (audience.size > 0) return
-    this.#audiences.get(audience.cacher)?.delete(audience.key)
-    const index = indexOf(audience)
-    const set = this.#index(audience.cacher, index)
-    set.delete(audience)
-    if (set.size === 0) this.#indexed.get(audience.cacher)?.delete(index)
+    group.remove(listener)
+    if (group.size > 0) return
+    this.#groups.get(group.cacher)?.delete(group.key)
+    const index = indexKeyOf(group)
+    const set = this.#index(group.cacher, index)
+    set.delete(group)
+    if (set.size === 0) this.#indexed.get(group.cacher)?.delete(index)
   }
 
-  /** Ends all watches of a group. `last` is an optional final event that gives the reason. */
-  end(audience: Audience, outlet: Outlet, last?: Uint8Array): void {
-    const { ids } = audience
-    audience.isOver = true
+  /** Ends all watches of a group. `finalEvent` is an optional final event that gives the reason. */
+  end(group: WatcherGroup, output: WatchOutput, finalEvent?: Uint8Array): void {
+    const { ids } = group
+    group.isClosed = true
     if (ids.length > 0) {
-      if (last !== undefined) outlet.write(ids, last)
-      outlet.end(ids)
+      if (finalEvent !== undefined) output.write(ids, finalEvent)
+      output.end(ids)
     }
-    for (const sink of [...audience.sinks]) {
-      this.leave(audience, { sink })
-      if (last !== undefined) sink.push(last)
+    for (const sink of [...group.sinks]) {
+      this.leave(group, { sink })
+      if (finalEvent !== undefined) sink.push(finalEvent)
       sink.end()
     }
   }
 
-  audiences(): Audience[] {
-    return [...this.#audiences.values()].flatMap(audiences => [...audiences.values()])
+  watcherGroups(): WatcherGroup[] {
+    return [...this.#groups.values()].flatMap(groups => [...groups.values()])
   }
 
-  publish(cacher: Cacher, events: readonly CacheEvent[], outlet: Outlet): void {
-    const written = new Written()
-    for (const [audience, its] of this.#concerned(cacher, events)) {
-      if (audience.presentation.resource.convert?.webhook !== undefined) {
-        outlet.convert(audience, its)
+  publish(cacher: Cacher, events: readonly CacheEvent[], output: WatchOutput): void {
+    const eventCache = new EncodedEventCache()
+    for (const [group, groupEvents] of this.#candidateGroups(cacher, events)) {
+      if (group.serializer.resource.convert?.webhook !== undefined) {
+        output.convert(group, groupEvents)
         continue
       }
-      const seen = audience.written(its, outlet.nowMs, written)
-      if (seen === undefined) continue
-      outlet.count(audience.presentation.resource, seen.count * audience.size)
-      deliver(audience, seen.bytes, outlet)
+      const encoded = group.encodeEvents(groupEvents, output.nowMs, eventCache)
+      if (encoded === undefined) continue
+      output.count(group.serializer.resource, encoded.count * group.size)
+      sendToWatchers(group, encoded.bytes, output)
     }
   }
 
   /** Returns each group together with the events that may match its selectors. */
-  #concerned(cacher: Cacher, events: readonly CacheEvent[]): Iterable<readonly [Audience, readonly CacheEvent[]]> {
+  #candidateGroups(cacher: Cacher, events: readonly CacheEvent[]): Iterable<readonly [WatcherGroup, readonly CacheEvent[]]> {
     const indexed = this.#indexed.get(cacher)
     if (indexed === undefined) return []
-    const ofAll = [...(indexed.get(unindexed) ?? none)].map(audience => [audience, events] as const)
-    if (indexed.size === (ofAll.length > 0 ? 1 : 0)) return ofAll
-    const found = new Map<Audience, CacheEvent[]>()
+    const unindexedGroups = [...(indexed.get(unindexed) ?? none)].map(group => [group, events] as const)
+    if (indexed.size === (unindexedGroups.length > 0 ? 1 : 0)) return unindexedGroups
+    const eventsByGroup = new Map<WatcherGroup, CacheEvent[]>()
     const add = (key: string, event: CacheEvent): void => {
-      for (const audience of indexed.get(key) ?? none) addTo(found, audience, event)
+      for (const group of indexed.get(key) ?? none) addToMultimap(eventsByGroup, group, event)
     }
     const fields = indexedFields.filter(name => cacher.format.kind.selectableFields.includes(name))
     for (const event of events) {
@@ -201,13 +201,13 @@ export class Broadcast {
         if (old !== undefined && old !== value) add(`${name}=${old}`, event)
       }
     }
-    return [...ofAll, ...found]
+    return [...unindexedGroups, ...eventsByGroup]
   }
 
-  #index(cacher: Cacher, key: string): Set<Audience> {
-    const indexed = this.#indexed.get(cacher) ?? new Map<string, Set<Audience>>()
+  #index(cacher: Cacher, key: string): Set<WatcherGroup> {
+    const indexed = this.#indexed.get(cacher) ?? new Map<string, Set<WatcherGroup>>()
     this.#indexed.set(cacher, indexed)
-    const set = indexed.get(key) ?? new Set<Audience>()
+    const set = indexed.get(key) ?? new Set<WatcherGroup>()
     indexed.set(key, set)
     return set
   }
@@ -217,8 +217,8 @@ const none: readonly never[] = []
 
 const unindexed = ''
 
-function indexOf({ selection, presentation }: Audience): string {
-  if (selection.fields === undefined || presentation.resource.convert !== undefined) return unindexed
+function indexKeyOf({ selection, serializer }: WatcherGroup): string {
+  if (selection.fields === undefined || serializer.resource.convert !== undefined) return unindexed
   for (const name of [...indexedFields, 'metadata.name']) {
     const value = exactField(selection.fields, name)
     if (value !== undefined) return `${name}=${value}`
@@ -226,30 +226,36 @@ function indexOf({ selection, presentation }: Audience): string {
   return unindexed
 }
 
-export function deliver(audience: Pick<Audience, 'ids' | 'sinks'>, bytes: Uint8Array, outlet: Outlet): void {
-  if (audience.ids.length > 0) outlet.write(audience.ids, bytes)
-  for (const sink of audience.sinks) {
+export function sendToWatchers(group: Pick<WatcherGroup, 'ids' | 'sinks'>, bytes: Uint8Array, output: WatchOutput): void {
+  if (group.ids.length > 0) output.write(group.ids, bytes)
+  for (const sink of group.sinks) {
     // End the watch of a slow reader. Like a slow HTTP client, it resumes from the last revision that it received.
-    if (!sink.push(bytes)) sink.end(refuse('slow', 'the watcher does not read'))
+    if (!sink.push(bytes)) sink.end(reject('slow', 'the watcher does not read'))
   }
 }
 
 /** Caches encoded events during one broadcast, so that other groups can reuse the bytes. */
-class Written {
-  readonly #byVariant: (Map<Entry, WrittenEvent> | undefined)[] = []
+class EncodedEventCache {
+  readonly #byVariant: (Map<CacheEntry, EncodedEvent> | undefined)[] = []
 
-  of(presentation: Presentation, type: EventType, entry: Entry, nowMs: number, before: Entry | undefined): Uint8Array {
-    const events = this.#byVariant[presentation.variant] ?? new Map<Entry, WrittenEvent>()
-    this.#byVariant[presentation.variant] = events
-    const known = events.get(entry)
-    if (known?.type === type) return known.bytes
-    const bytes = presentation.event(type, entry, nowMs, before)
+  encode(
+    serializer: ResponseSerializer,
+    type: WatchEventType,
+    entry: CacheEntry,
+    nowMs: number,
+    previous: CacheEntry | undefined
+  ): Uint8Array {
+    const events = this.#byVariant[serializer.variant] ?? new Map<CacheEntry, EncodedEvent>()
+    this.#byVariant[serializer.variant] = events
+    const cached = events.get(entry)
+    if (cached?.type === type) return cached.bytes
+    const bytes = serializer.event(type, entry, nowMs, previous)
     events.set(entry, { type, bytes })
     return bytes
   }
 }
 
-interface WrittenEvent {
-  readonly type: EventType
+interface EncodedEvent {
+  readonly type: WatchEventType
   readonly bytes: Uint8Array
 }

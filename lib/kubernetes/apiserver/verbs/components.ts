@@ -4,42 +4,44 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ComponentStatus, type Lease, leaseKind } from '../../kinds/index.js'
 import { type ApiObject, errors, parseTime } from '../../object/index.js'
-import type { Call, Reply } from '../request/call.js'
-import { Presentation } from '../request/presentation.js'
+import type { HttpReply, ResourceCall } from '../request/call.js'
+import { ResponseSerializer } from '../request/presentation.js'
 import { cachedEntry } from '../storage/lookup.js'
 import type { Storage } from '../storage/storage.js'
-import { failureText } from '../storage/store-client.js'
-import { Entry } from '../storage/watch-cache/entry.js'
+import { formatStoreFailure } from '../storage/store-client.js'
+import { CacheEntry } from '../storage/watch-cache/entry.js'
 import { entryReply, listReply } from './reading.js'
 import type { Registry } from './registry.js'
 
-export function* readComponents(registry: Registry, call: Call): Flow<Reply> {
+export function* readComponentStatuses(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   const store = yield* registry.store.revision(call.deadlineMs)
-  const faults: Readonly<Record<string, string | undefined>> = {
-    'controller-manager': faultOf(registry, 'kube-controller-manager'),
-    'etcd-0': store.ok ? undefined : failureText(store.error),
-    scheduler: faultOf(registry, registry.schedulerLease)
+  const errorsByComponent: Readonly<Record<string, string | undefined>> = {
+    'controller-manager': checkLeaderLease(registry, 'kube-controller-manager'),
+    'etcd-0': store.ok ? undefined : formatStoreFailure(store.error),
+    scheduler: checkLeaderLease(registry, registry.schedulerLease)
   }
   const { resource, cacher, target } = call
-  const entries = Object.entries(faults).map(([name, error]) => {
+  const entries = Object.entries(errorsByComponent).map(([name, error]) => {
     const health = error === undefined ? { status: 'True', message: 'ok' } : { status: 'False', error }
     const object: Pick<ComponentStatus, 'conditions' | 'metadata'> = { metadata: { name }, conditions: [{ type: 'Healthy', ...health }] }
     const key = resource.prefix + name
-    return new Entry(cacher.format, key, cacher.format.encode(object as ApiObject), 0)
+    return new CacheEntry(cacher.format, key, cacher.format.encode(object as ApiObject), 0)
   })
-  if (target.verb === 'list') return listReply(registry, new Presentation(resource, call.accepted), { entries, metadata: {} })
+  if (target.verb === 'list') return listReply(registry, new ResponseSerializer(resource, call.accepted), { entries, metadata: {} })
   const entry = entries.find(({ key }) => key === resource.prefix + target.name)
   if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
   return entryReply(registry, call, entry)
 }
 
 /** Returns an error message, or undefined if the Lease has a live holder. */
-function faultOf(storage: Storage, name: string): string | undefined {
+function checkLeaderLease(storage: Storage, name: string): string | undefined {
   const entry = cachedEntry(storage, leaseKind, name, 'kube-system')
   const { spec } = (entry?.object() ?? {}) as Partial<Lease>
   const renewedMs = parseTime(spec?.renewTime ?? '')
   if (entry === undefined || renewedMs === undefined || !spec?.holderIdentity) return `no ${name} leads`
   const { clusterMs } = storage.ctx
-  const silentMs = storage.ages?.ageMs(entry.revision, clusterMs) ?? clusterMs - renewedMs
-  return silentMs > (spec.leaseDurationSeconds ?? 0) * 1000 ? `no ${name} has led for ${Math.round(silentMs / 1000)} s` : undefined
+  const sinceRenewalMs = storage.ages?.ageMs(entry.revision, clusterMs) ?? clusterMs - renewedMs
+  return sinceRenewalMs > (spec.leaseDurationSeconds ?? 0) * 1000
+    ? `no ${name} has led for ${Math.round(sinceRenewalMs / 1000)} s`
+    : undefined
 }

@@ -1,6 +1,6 @@
 // Encodes and parses continue tokens in upstream's format. A token is an opaque value that says where the next page of a list starts.
 
-import { binaryText, decodeBase64Url, encodeBase64Url } from '../../../runtime/std/index.js'
+import { decodeBase64Url, encodeBase64Url, toBinaryString } from '../../../runtime/std/index.js'
 import { errors, parseJson } from '../../object/index.js'
 
 export interface Continuation {
@@ -19,12 +19,12 @@ interface Token {
 const version = 'meta.k8s.io/v1'
 
 /** The token omits the list's key prefix, so that it cannot be used to read another namespace. */
-export function continueToken({ revision, start }: Continuation, prefix: string): string {
+export function encodeContinueToken({ revision, start }: Continuation, prefix: string): string {
   const token: Token = { v: version, rv: revision, start: start.slice(prefix.length) }
   return encodeBase64Url(JSON.stringify(token))
 }
 
-export function parseContinue(text: string, prefix: string): Continuation {
+export function parseContinueToken(text: string, prefix: string): Continuation {
   const token = decode(text)
   if (token?.v !== version) throw invalid(`: server does not recognize this encoded version ${token?.v ?? ''}`)
   const { rv, start } = token
@@ -35,7 +35,7 @@ export function parseContinue(text: string, prefix: string): Continuation {
   return { revision: rv, start: prefix + path }
 }
 
-const invalid = (why: string) => errors.badRequest(`invalid continue token: continue key is not valid${why}`)
+const invalid = (detail: string) => errors.badRequest(`invalid continue token: continue key is not valid${detail}`)
 
 function decode(text: string): Token | undefined {
   const illegal = text.search(/[^\w-]/)
@@ -43,7 +43,7 @@ function decode(text: string): Token | undefined {
   const at = illegal >= 0 ? illegal : text.length % 4 === 1 ? text.length - 1 : -1
   if (at >= 0) throw invalid(`: illegal base64 data at input byte ${at}`)
   try {
-    return parseJson(binaryText(decodeBase64Url(text))) as Token
+    return parseJson(toBinaryString(decodeBase64Url(text))) as Token
   } catch (error) {
     throw invalid(`: ${error instanceof Error ? error.message : String(error)}`)
   }

@@ -3,65 +3,65 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors, StatusError } from '../../object/index.js'
-import type { Egress } from '../remote/call.js'
-import { prepare } from '../request/conversion.js'
+import type { EgressContext } from '../remote/call.js'
+import { convertEntries } from '../request/conversion.js'
 import type { CacheEvent } from '../storage/watch-cache/watch-cache.js'
-import { type Audience, type Broadcast, deliver, type Outlet } from './broadcast.js'
-import { bookmark } from './watching.js'
+import { sendToWatchers, type WatchBroadcaster, type WatcherGroup, type WatchOutput } from './broadcast.js'
+import { bookmarkEvent } from './watching.js'
 
 export class ConvertedWatches {
-  readonly #egress: Egress
-  readonly #broadcast: Broadcast
-  readonly #outlet: () => Outlet
-  readonly #waiting = new Map<Audience, CacheEvent[]>()
+  readonly #egress: EgressContext
+  readonly #broadcast: WatchBroadcaster
+  readonly #output: () => WatchOutput
+  readonly #pending = new Map<WatcherGroup, CacheEvent[]>()
 
-  constructor(egress: Egress, broadcast: Broadcast, outlet: () => Outlet) {
+  constructor(egress: EgressContext, broadcast: WatchBroadcaster, output: () => WatchOutput) {
     this.#egress = egress
     this.#broadcast = broadcast
-    this.#outlet = outlet
+    this.#output = output
   }
 
   /** Sends a bookmark to every watcher group that has no events waiting for conversion. */
   sendBookmarks(): void {
     const { revision } = this.#egress.cache
-    for (const audience of this.#broadcast.audiences()) {
-      if (!this.#waiting.has(audience)) deliver(audience.bookmarked, bookmark(audience.presentation, revision), this.#outlet())
+    for (const group of this.#broadcast.watcherGroups()) {
+      if (!this.#pending.has(group)) sendToWatchers(group.bookmarked, bookmarkEvent(group.serializer, revision), this.#output())
     }
   }
 
-  tell(audience: Audience, events: readonly CacheEvent[]): void {
-    const waiting = this.#waiting.get(audience)
-    if (waiting !== undefined) {
-      waiting.push(...events)
+  enqueue(group: WatcherGroup, events: readonly CacheEvent[]): void {
+    const pending = this.#pending.get(group)
+    if (pending !== undefined) {
+      pending.push(...events)
       return
     }
-    this.#waiting.set(audience, [...events])
-    this.#egress.ctx.run(this.#deliver(audience))
+    this.#pending.set(group, [...events])
+    this.#egress.ctx.run(this.#deliver(group))
   }
 
-  *#deliver(audience: Audience): Flow<void> {
-    const { presentation } = audience
-    const waiting = this.#waiting.get(audience) as CacheEvent[]
+  *#deliver(group: WatcherGroup): Flow<void> {
+    const { serializer } = group
+    const pending = this.#pending.get(group) as CacheEvent[]
     try {
-      while (waiting.length > 0 && !audience.isOver && audience.size > 0) {
-        const events = waiting.slice()
-        yield* prepare(this.#egress, presentation.resource, statesOf(events))
-        waiting.splice(0, events.length)
-        const outlet = this.#outlet()
-        const seen = audience.written(events, outlet.nowMs)
-        if (seen === undefined) continue
-        outlet.count(presentation.resource, seen.count * audience.size)
-        deliver(audience, seen.bytes, outlet)
+      while (pending.length > 0 && !group.isClosed && group.size > 0) {
+        const events = pending.slice()
+        yield* convertEntries(this.#egress, serializer.resource, entriesOfEvents(events))
+        pending.splice(0, events.length)
+        const output = this.#output()
+        const encoded = group.encodeEvents(events, output.nowMs)
+        if (encoded === undefined) continue
+        output.count(serializer.resource, encoded.count * group.size)
+        sendToWatchers(group, encoded.bytes, output)
       }
     } catch (error) {
       const { status } = error instanceof StatusError ? error : errors.internalError(String(error))
-      this.#broadcast.end(audience, this.#outlet(), presentation.eventOf('ERROR', status))
+      this.#broadcast.end(group, this.#output(), serializer.syntheticEvent('ERROR', status))
     } finally {
-      this.#waiting.delete(audience)
+      this.#pending.delete(group)
     }
   }
 }
 
 /** Returns the new and previous entries of the events, all of which must be converted before the events are sent. */
-export const statesOf = (events: readonly CacheEvent[]) =>
+export const entriesOfEvents = (events: readonly CacheEvent[]) =>
   events.flatMap(({ entry, prev }) => (prev === undefined ? [entry] : [entry, prev]))

@@ -3,60 +3,61 @@
 
 import { type DeleteOptions, decodeErrorText, errors, type FieldError, field } from '../../object/index.js'
 import type { Scheme } from '../apply/versions.js'
-import { type Call, warn } from '../request/call.js'
+import { addWarnings, type ResourceCall } from '../request/call.js'
 import { parseBody } from '../request/decoding.js'
-import { flag, type Query } from '../request/request-info.js'
-import { integer } from './list-options.js'
+import { type Query, queryFlag } from '../request/request-info.js'
+import { queryInteger } from './list-options.js'
 
 const schemaName = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions'
 const policies = ['Foreground', 'Background', 'Orphan']
-const unsafe = 'ignoreStoreReadErrorWithClusterBreakingPotential'
+const unsafeOption = 'ignoreStoreReadErrorWithClusterBreakingPotential'
 
-export function deleteOptionsOf(scheme: Scheme, call: Call): DeleteOptions {
-  const options = statedOptions(scheme, call)
+export function deleteOptionsOf(scheme: Scheme, call: ResourceCall): DeleteOptions {
+  const options = parseDeleteOptions(scheme, call)
   // Upstream's audit log records the options with this internal version.
-  if (call.body.length > 0) call.audited?.patches({ ...options, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' })
+  if (call.body.length > 0) call.auditRecord?.recordPatch({ ...options, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' })
   const { orphanWarning } = call.resource.kind
-  const isSilent = options.propagationPolicy === undefined && options.orphanDependents === undefined
-  if (orphanWarning !== undefined && isSilent) warn(call, [orphanWarning])
-  if (!scheme.gates.has('AllowUnsafeMalformedObjectDeletion')) return checkedOptions(options)
-  if (call.body.length === 0 && flag(call.query, unsafe)) options[unsafe] = true
-  return checkedOptions(options, options[unsafe] ? unsafeFaults(options, call) : [])
+  const hasNoPolicy = options.propagationPolicy === undefined && options.orphanDependents === undefined
+  if (orphanWarning !== undefined && hasNoPolicy) addWarnings(call, [orphanWarning])
+  if (!scheme.gates.has('AllowUnsafeMalformedObjectDeletion')) return validateDeleteOptions(options)
+  if (call.body.length === 0 && queryFlag(call.query, unsafeOption)) options[unsafeOption] = true
+  return validateDeleteOptions(options, options[unsafeOption] ? validateUnsafeDelete(options, call) : [])
 }
 
-export const isUnsafe = ({ gates }: Scheme, options: DeleteOptions): boolean =>
-  options[unsafe] === true && gates.has('AllowUnsafeMalformedObjectDeletion')
+export const isUnsafeDelete = ({ gates }: Scheme, options: DeleteOptions): boolean =>
+  options[unsafeOption] === true && gates.has('AllowUnsafeMalformedObjectDeletion')
 
-function unsafeFaults(options: DeleteOptions, { target }: Call): FieldError[] {
+function validateUnsafeDelete(options: DeleteOptions, { target }: ResourceCall): FieldError[] {
   const others = ['propagationPolicy', 'orphanDependents', 'gracePeriodSeconds', 'preconditions'] as const
-  const whys = others.flatMap(name => (options[name] === undefined ? [] : `cannot be set together with .${name}`))
-  if (whys.length === 0 && target.name === '') whys.push('is not allowed with DELETECOLLECTION, try again after removing the option')
-  return whys.map(why => field.invalid(unsafe, true, why))
+  const messages = others.flatMap(name => (options[name] === undefined ? [] : `cannot be set together with .${name}`))
+  if (messages.length === 0 && target.name === '')
+    messages.push('is not allowed with DELETECOLLECTION, try again after removing the option')
+  return messages.map(message => field.invalid(unsafeOption, true, message))
 }
 
-type Stating = Pick<Call, 'body' | 'contentType' | 'query' | 'target'>
+type DeleteRequest = Pick<ResourceCall, 'body' | 'contentType' | 'query' | 'target'>
 
-export const statedOptions = (scheme: Pick<Scheme, 'decoders'>, call: Stating): DeleteOptions =>
+export const parseDeleteOptions = (scheme: Pick<Scheme, 'decoders'>, call: DeleteRequest): DeleteOptions =>
   call.body.length > 0 ? bodyOptions(scheme, call) : queryOptions(call.query, call.target.name !== '')
 
 /** Returns the normalized options, or throws if they are invalid. */
-export function checkedOptions(options: DeleteOptions, more: readonly FieldError[] = []): DeleteOptions {
+export function validateDeleteOptions(options: DeleteOptions, extraErrors: readonly FieldError[] = []): DeleteOptions {
   const { propagationPolicy: policy, orphanDependents, dryRun = [] } = options
-  const faults: FieldError[] = []
+  const fieldErrors: FieldError[] = []
   if (policy !== undefined && orphanDependents !== undefined) {
-    faults.push(field.invalid('propagationPolicy', policy, 'orphanDependents and deletionPropagation cannot be both set'))
+    fieldErrors.push(field.invalid('propagationPolicy', policy, 'orphanDependents and deletionPropagation cannot be both set'))
   }
   if (policy !== undefined && !policies.includes(policy)) {
-    faults.push(field.notSupported('propagationPolicy', policy, [...policies, 'nil']))
+    fieldErrors.push(field.notSupported('propagationPolicy', policy, [...policies, 'nil']))
   }
-  if (dryRun.some(value => value !== 'All')) faults.push(field.notSupported('dryRun', dryRun, ['All']))
-  faults.push(...more)
-  if (faults.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', faults)
+  if (dryRun.some(value => value !== 'All')) fieldErrors.push(field.notSupported('dryRun', dryRun, ['All']))
+  fieldErrors.push(...extraErrors)
+  if (fieldErrors.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', fieldErrors)
   // Upstream treats a negative grace period as one second.
   return (options.gracePeriodSeconds ?? 0) < 0 ? { ...options, gracePeriodSeconds: 1 } : options
 }
 
-function bodyOptions({ decoders }: Pick<Scheme, 'decoders'>, { body, contentType }: Stating): DeleteOptions {
+function bodyOptions({ decoders }: Pick<Scheme, 'decoders'>, { body, contentType }: DeleteRequest): DeleteOptions {
   const { value } = parseBody(body, contentType, 'DeleteOptions')
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw errors.badRequest('the body of a deletion must be DeleteOptions')
@@ -71,22 +72,22 @@ function bodyOptions({ decoders }: Pick<Scheme, 'decoders'>, { body, contentType
   return (checked?.object ?? value) as DeleteOptions
 }
 
-function queryPreconditions(query: Query, isOne: boolean): Pick<DeleteOptions, 'preconditions'> {
+function queryPreconditions(query: Query, isSingleObject: boolean): Pick<DeleteOptions, 'preconditions'> {
   const uid = query.get('uid') ?? ''
   // For a collection, the resource version is a list option rather than a precondition.
-  const resourceVersion = isOne ? (query.get('resourceVersion') ?? '') : ''
+  const resourceVersion = isSingleObject ? (query.get('resourceVersion') ?? '') : ''
   if (uid === '' && resourceVersion === '') return {}
   return { preconditions: { ...(uid === '' ? {} : { uid }), ...(resourceVersion === '' ? {} : { resourceVersion }) } }
 }
 
-function queryOptions(query: Query, isOne: boolean): DeleteOptions {
-  const grace = integer(query, 'gracePeriodSeconds')
+function queryOptions(query: Query, isSingleObject: boolean): DeleteOptions {
+  const grace = queryInteger(query, 'gracePeriodSeconds')
   const policy = query.get('propagationPolicy')
   return {
     ...(query.get('dryRun') === undefined ? {} : { dryRun: [...query.all('dryRun')] }),
-    ...queryPreconditions(query, isOne),
+    ...queryPreconditions(query, isSingleObject),
     ...(grace === undefined ? {} : { gracePeriodSeconds: grace }),
     ...(policy === undefined ? {} : { propagationPolicy: policy }),
-    ...(query.get('orphanDependents') === undefined ? {} : { orphanDependents: flag(query, 'orphanDependents') })
+    ...(query.get('orphanDependents') === undefined ? {} : { orphanDependents: queryFlag(query, 'orphanDependents') })
   }
 }

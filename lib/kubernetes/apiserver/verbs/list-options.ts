@@ -2,14 +2,14 @@
 // conversions, and ValidateListOptions in meta/internalversion/validation).
 
 import { errors, type FieldError, field } from '../../object/index.js'
-import { flag, type Query } from '../request/request-info.js'
+import { type Query, queryFlag } from '../request/request-info.js'
 
 export interface ListOptions {
   readonly watch: boolean
   readonly version: string // The `resourceVersion` parameter, or '' if it is absent.
   readonly match: string // The `resourceVersionMatch` parameter.
   readonly limit: number // 0 means no limit.
-  readonly continued: string // The continue token, or '' for the first page.
+  readonly continueToken: string // The continue token, or '' for the first page.
   readonly sendInitialEvents: boolean | undefined
   readonly bookmarks: boolean
   readonly timeoutSeconds: number // 0 means no timeout.
@@ -18,19 +18,19 @@ export interface ListOptions {
 const exact = 'Exact'
 const notOlderThan = 'NotOlderThan'
 
-export function listOptionsOf(query: Query): ListOptions {
+export function parseListOptions(query: Query): ListOptions {
   const options: ListOptions = {
-    watch: flag(query, 'watch'),
+    watch: queryFlag(query, 'watch'),
     version: query.get('resourceVersion') ?? '',
     match: query.get('resourceVersionMatch') ?? '',
-    limit: Math.max(0, integer(query, 'limit') ?? 0),
-    continued: query.get('continue') ?? '',
-    sendInitialEvents: query.get('sendInitialEvents') === undefined ? undefined : flag(query, 'sendInitialEvents'),
-    bookmarks: flag(query, 'allowWatchBookmarks'),
-    timeoutSeconds: Math.max(0, integer(query, 'timeoutSeconds') ?? 0)
+    limit: Math.max(0, queryInteger(query, 'limit') ?? 0),
+    continueToken: query.get('continue') ?? '',
+    sendInitialEvents: query.get('sendInitialEvents') === undefined ? undefined : queryFlag(query, 'sendInitialEvents'),
+    bookmarks: queryFlag(query, 'allowWatchBookmarks'),
+    timeoutSeconds: Math.max(0, queryInteger(query, 'timeoutSeconds') ?? 0)
   }
-  const faults = options.watch ? watchFaults(options) : listFaults(options)
-  if (faults.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', faults)
+  const fieldErrors = options.watch ? validateWatchOptions(options) : validateListOptions(options)
+  if (fieldErrors.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', fieldErrors)
   return options
 }
 
@@ -38,46 +38,48 @@ export function listOptionsOf(query: Query): ListOptions {
  * Parses an integer query parameter, or returns undefined if it is absent. As upstream, an invalid value gets the error
  * of Go's ParseInt.
  */
-export function integer(query: Query, name: string): number | undefined {
+export function queryInteger(query: Query, name: string): number | undefined {
   const text = query.get(name)
   if (text === undefined) return undefined
-  const why = /^[-+]?\d+$/.test(text) ? 'value out of range' : 'invalid syntax'
-  const value = why === 'invalid syntax' ? Number.NaN : Number(text)
-  if (!Number.isSafeInteger(value)) throw errors.badRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: ${why}`)
+  const problem = /^[-+]?\d+$/.test(text) ? 'value out of range' : 'invalid syntax'
+  const value = problem === 'invalid syntax' ? Number.NaN : Number(text)
+  if (!Number.isSafeInteger(value)) throw errors.badRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: ${problem}`)
   return value
 }
 
 const matchField = 'resourceVersionMatch'
 const eventsField = 'sendInitialEvents'
 
-function listFaults({ match, version, continued, sendInitialEvents }: ListOptions): FieldError[] {
-  const faults: FieldError[] = []
+function validateListOptions({ match, version, continueToken, sendInitialEvents }: ListOptions): FieldError[] {
+  const fieldErrors: FieldError[] = []
   if (match !== '') {
-    if (version === '') faults.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden unless resourceVersion is provided'))
-    if (continued !== '') faults.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided'))
-    if (match !== exact && match !== notOlderThan) faults.push(field.notSupported(matchField, match, [exact, notOlderThan, '']))
+    if (version === '')
+      fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden unless resourceVersion is provided'))
+    if (continueToken !== '') fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided'))
+    if (match !== exact && match !== notOlderThan) fieldErrors.push(field.notSupported(matchField, match, [exact, notOlderThan, '']))
     if (match === exact && version === '0') {
-      faults.push(field.forbidden(matchField, 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"'))
+      fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"'))
     }
   }
-  if (sendInitialEvents !== undefined) faults.push(field.forbidden(eventsField, 'sendInitialEvents is forbidden for list'))
-  return faults
+  if (sendInitialEvents !== undefined) fieldErrors.push(field.forbidden(eventsField, 'sendInitialEvents is forbidden for list'))
+  return fieldErrors
 }
 
-function watchFaults({ match, version, continued, sendInitialEvents }: ListOptions): FieldError[] {
-  const faults: FieldError[] = []
+function validateWatchOptions({ match, version, continueToken, sendInitialEvents }: ListOptions): FieldError[] {
+  const fieldErrors: FieldError[] = []
   // For a watch without a specific resource version, upstream defaults `resourceVersionMatch` and `sendInitialEvents`.
   const isDefaulted = match === '' && sendInitialEvents === undefined && (version === '' || version === '0')
-  if (isDefaulted && continued !== '') return [field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided')]
+  if (isDefaulted && continueToken !== '')
+    return [field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided')]
   if (sendInitialEvents !== undefined && match !== notOlderThan) {
-    faults.push(field.forbidden(matchField, `sendInitialEvents requires setting resourceVersionMatch to ${notOlderThan}`))
+    fieldErrors.push(field.forbidden(matchField, `sendInitialEvents requires setting resourceVersionMatch to ${notOlderThan}`))
   }
   if (match !== '') {
     if (sendInitialEvents === undefined) {
-      faults.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided'))
+      fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided'))
     }
-    if (match !== notOlderThan) faults.push(field.notSupported(matchField, match, [notOlderThan]))
-    if (continued !== '') faults.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided'))
+    if (match !== notOlderThan) fieldErrors.push(field.notSupported(matchField, match, [notOlderThan]))
+    if (continueToken !== '') fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided'))
   }
-  return faults
+  return fieldErrors
 }

@@ -5,20 +5,20 @@
 // watch replaces its listener in that group.
 
 import type { Flow, Sink } from '../../../runtime/actor/index.js'
-import type { AskedWatch } from '../context/context.js'
-import type { Call } from '../request/call.js'
-import type { Presentation } from '../request/presentation.js'
-import type { Audience, Broadcast, Listener } from './broadcast.js'
+import type { WatchDescription } from '../context/context.js'
+import type { ResourceCall } from '../request/call.js'
+import type { ResponseSerializer } from '../request/presentation.js'
+import type { WatchBroadcaster, WatcherGroup, WatchListener } from './broadcast.js'
 import type { Selection } from './selection.js'
 
 /** The transport that carries a watch's bytes to its client. */
-export interface Channel {
-  readonly listener: Listener
-  readonly asked: AskedWatch
+export interface WatchChannel {
+  readonly listener: WatchListener
+  readonly watchRequest: WatchDescription
   /** Starts the response. After this call, errors must be sent as watch events. */
   begin(): void
   /** Called once the client has received all initial events and is waiting for new ones. */
-  joined(): void
+  onCaughtUp(): void
   /** Writes without waiting. Returns false if the bytes were not accepted because the buffer is full. */
   tell(bytes: Uint8Array): boolean
   /** Writes and waits until the bytes are accepted. Returns false if the client has disconnected. */
@@ -38,67 +38,67 @@ export class OpenWatches {
 }
 
 export class OpenWatch {
-  readonly call: Call
-  readonly presentation: Presentation
-  readonly client: Channel
-  isOver = false
-  readonly #broadcast: Broadcast
-  #listener: Listener
-  #detour: Sink<Uint8Array> | undefined
-  #place: { readonly audience: Audience; readonly bookmarks: boolean } | undefined
+  readonly call: ResourceCall
+  readonly serializer: ResponseSerializer
+  readonly client: WatchChannel
+  isClosed = false
+  readonly #broadcast: WatchBroadcaster
+  #listener: WatchListener
+  #diversion: Sink<Uint8Array> | undefined
+  #membership: { readonly group: WatcherGroup; readonly bookmarks: boolean } | undefined
 
-  constructor(broadcast: Broadcast, call: Call, presentation: Presentation, client: Channel) {
+  constructor(broadcast: WatchBroadcaster, call: ResourceCall, serializer: ResponseSerializer, client: WatchChannel) {
     this.#broadcast = broadcast
     this.call = call
-    this.presentation = presentation
+    this.serializer = serializer
     this.client = client
     this.#listener = client.listener
   }
 
   get isDiverted(): boolean {
-    return this.#detour !== undefined && !this.isOver
+    return this.#diversion !== undefined && !this.isClosed
   }
 
   tell(bytes: Uint8Array): boolean {
-    return !this.isOver && (this.#detour === undefined ? this.client.tell(bytes) : this.#detour.push(bytes))
+    return !this.isClosed && (this.#diversion === undefined ? this.client.tell(bytes) : this.#diversion.push(bytes))
   }
 
   *send(bytes: Uint8Array): Flow<boolean> {
-    return this.#detour === undefined && !this.isOver ? yield* this.client.send(bytes) : this.tell(bytes)
+    return this.#diversion === undefined && !this.isClosed ? yield* this.client.send(bytes) : this.tell(bytes)
   }
 
   /** Subscribes the watch to future events. Returns its watcher group, or undefined if the watch has ended. */
-  join(selection: Selection, bookmarks: boolean): Audience | undefined {
-    if (this.isOver) return undefined
-    const audience = this.#broadcast.join(this.call.cacher, selection, this.presentation, this.#listener, bookmarks)
-    this.#place = { audience, bookmarks }
-    if (this.#detour === undefined) this.#broadcast.watches.set(this.#listener, this.client.asked)
-    return audience
+  join(selection: Selection, bookmarks: boolean): WatcherGroup | undefined {
+    if (this.isClosed) return undefined
+    const group = this.#broadcast.join(this.call.cacher, selection, this.serializer, this.#listener, bookmarks)
+    this.#membership = { group, bookmarks }
+    if (this.#diversion === undefined) this.#broadcast.watches.set(this.#listener, this.client.watchRequest)
+    return group
   }
 
   /** Unsubscribes the watch after its last event. */
   leave(): void {
-    if (this.#place !== undefined) this.#broadcast.leave(this.#place.audience, this.#listener)
-    this.#place = undefined
-    this.#detour?.end()
+    if (this.#membership !== undefined) this.#broadcast.leave(this.#membership.group, this.#listener)
+    this.#membership = undefined
+    this.#diversion?.end()
   }
 
   /** Redirects all further output, including the end of the stream, to the sink. Pass undefined to send it to the client again. */
-  divert(detour: Sink<Uint8Array> | undefined): void {
-    const before = this.#listener
-    this.#detour = detour
-    this.#listener = detour === undefined ? this.client.listener : { sink: detour }
-    if (this.#place === undefined) return
-    const { audience, bookmarks } = this.#place
-    if (audience.isOver) return detour?.end()
-    audience.add(this.#listener, bookmarks)
-    this.#broadcast.leave(audience, before)
-    if (detour === undefined) this.#broadcast.watches.set(this.#listener, this.client.asked)
+  divert(diversion: Sink<Uint8Array> | undefined): void {
+    const previousListener = this.#listener
+    this.#diversion = diversion
+    this.#listener = diversion === undefined ? this.client.listener : { sink: diversion }
+    if (this.#membership === undefined) return
+    const { group, bookmarks } = this.#membership
+    if (group.isClosed) return diversion?.end()
+    group.add(this.#listener, bookmarks)
+    this.#broadcast.leave(group, previousListener)
+    if (diversion === undefined) this.#broadcast.watches.set(this.#listener, this.client.watchRequest)
   }
 
   close(how: 'end' | 'abort' | 'drop'): void {
-    if (this.isOver) return
-    this.isOver = true
+    if (this.isClosed) return
+    this.isClosed = true
     this.leave()
     this.client.close(how)
   }

@@ -5,83 +5,83 @@
 // where the previous one ended, at the same revision.
 
 import type { Flow, Outcome } from '../../../runtime/actor/index.js'
-import { unpackedBytes } from '../../../runtime/std/index.js'
-import type { StoreRangeAnswer } from '../../../store/storage/index.js'
+import { unpackedLength } from '../../../runtime/std/index.js'
+import type { StoreRangeResponse } from '../../../store/storage/index.js'
 import { errors, type ListMeta } from '../../object/index.js'
-import type { Call } from '../request/call.js'
-import { prepare, prepareCacher } from '../request/conversion.js'
-import type { Presentation } from '../request/presentation.js'
-import type { Entry } from '../storage/watch-cache/entry.js'
+import type { ResourceCall } from '../request/call.js'
+import { convertCachedEntries, convertEntries } from '../request/conversion.js'
+import type { ResponseSerializer } from '../request/presentation.js'
+import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
-import { continueToken, parseContinue } from './continuation.js'
+import { encodeContinueToken, parseContinueToken } from './continuation.js'
 import type { ListOptions } from './list-options.js'
 import type { Registry } from './registry.js'
 import { awaitRevision, parseRevision } from './revision.js'
-import { isListed, readSelectables, type Selection, selectionOf, visitSelected } from './selection.js'
+import { isListed, preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selection.js'
 
 const storePageMax = 1000 // The maximum number of keys per store read, when the cache cannot serve the list.
 /** An in-process component receives a page as one message, so its pages end at this size even if the limit has not been reached. */
-const insidePageBytes = 64 << 20
+const internalPageBytesMax = 64 << 20
 
-export interface Page {
-  readonly entries: readonly Entry[]
+export interface ListPage {
+  readonly entries: readonly CacheEntry[]
   readonly metadata: ListMeta
 }
 
-interface Reading {
+interface ListContext {
   readonly registry: Registry
-  readonly call: Call
-  readonly shown: Presentation
+  readonly call: ResourceCall
+  readonly serializer: ResponseSerializer
   readonly selection: Selection
   readonly limit: number // 0 means no limit.
 }
 
 /** Collects the objects of a page until it is full. */
-class Filling {
-  readonly entries: Entry[] = []
-  readonly #reading: Reading
+class PageBuilder {
+  readonly entries: CacheEntry[] = []
+  readonly #context: ListContext
   #bytes = 0
 
-  constructor(reading: Reading) {
-    this.#reading = reading
+  constructor(listContext: ListContext) {
+    this.#context = listContext
   }
 
   get isFull(): boolean {
-    const { limit, call } = this.#reading
-    return limit > 0 && (this.entries.length === limit || (call.inside && this.#bytes >= insidePageBytes))
+    const { limit, call } = this.#context
+    return limit > 0 && (this.entries.length === limit || (call.isInternal && this.#bytes >= internalPageBytesMax))
   }
 
-  add(entry: Entry): void {
+  add(entry: CacheEntry): void {
     this.entries.push(entry)
-    this.#bytes += unpackedBytes(entry.kept)
+    this.#bytes += unpackedLength(entry.rawBytes)
   }
 }
 
 /** The rest of a list, described by its first key and the number of remaining keys. */
-interface Rest {
+interface Remainder {
   readonly next: string
   readonly remaining: number
 }
 
-export function* readPage(registry: Registry, call: Call, shown: Presentation, options: ListOptions): Flow<Page> {
-  const { limit, version, match, continued } = options
-  const reading: Reading = { registry, call, shown, selection: selectionOf(call), limit }
-  const { prefix } = reading.selection
+export function* readPage(registry: Registry, call: ResourceCall, serializer: ResponseSerializer, options: ListOptions): Flow<ListPage> {
+  const { limit, version, match, continueToken } = options
+  const listContext: ListContext = { registry, call, serializer, selection: selectionOf(call), limit }
+  const { prefix } = listContext.selection
   checkReadable(registry, prefix)
-  if (continued !== '') {
-    const { revision, start } = parseContinue(continued, prefix)
+  if (continueToken !== '') {
+    const { revision, start } = parseContinueToken(continueToken, prefix)
     if (version !== '' && version !== '0') throw errors.badRequest('specifying resource version is not allowed when using continue')
     // A token without a revision continues at the latest revision. The server offers such a token in an `Expired` error.
-    if (revision > 0) return yield* pageAt(reading, revision, start, true)
+    if (revision > 0) return yield* readPageAtRevision(listContext, revision, start, true)
     yield* awaitRevision(registry, '', call.deadlineMs)
-    yield* prepareAll(reading)
-    return fromCache(reading, start, registry.cache.revision)
+    yield* prepareForSelection(listContext)
+    return readPageFromCache(listContext, start, registry.cache.revision)
   }
   const exact = match === 'Exact' || (match === '' && limit > 0 && version !== '' && version !== '0')
-  if (exact) return yield* pageAt(reading, parseRevision(version), prefix, false)
+  if (exact) return yield* readPageAtRevision(listContext, parseRevision(version), prefix, false)
   yield* awaitRevision(registry, version, call.deadlineMs)
-  yield* prepareAll(reading)
-  return fromCache(reading, prefix, call.cacher.frozenAt ?? registry.cache.revision)
+  yield* prepareForSelection(listContext)
+  return readPageFromCache(listContext, prefix, call.cacher.frozenAt ?? registry.cache.revision)
 }
 
 /** Throws if an object under the prefix cannot be decrypted, because omitting it from a list would imply that it was deleted. */
@@ -90,88 +90,88 @@ export function checkReadable({ transformer }: Registry, prefix: string): void {
   if (keys.length > 0) throw transformer.listError(keys)
 }
 
-function* pageAt(reading: Reading, revision: number, start: string, continued: boolean): Flow<Page> {
-  const { registry, call, shown, selection, limit } = reading
+function* readPageAtRevision(listContext: ListContext, revision: number, start: string, isContinuation: boolean): Flow<ListPage> {
+  const { registry, call, serializer, selection, limit } = listContext
   const { cache, store } = registry
   const { cacher } = call
   if (revision <= cache.revision && revision >= cacher.lastRevision) {
     // A token must expire when the store is compacted, even if the cache could still serve it, so that clients see the expiry.
-    const known = continued ? yield* store.range({ key: start, revision, limit: 1 }, call.deadlineMs) : undefined
-    if (known?.ok === false) throw historyError(reading, known.error.code, revision, start)
-    yield* prepareAll(reading)
+    const probe = isContinuation ? yield* store.range({ key: start, revision, limit: 1 }, call.deadlineMs) : undefined
+    if (probe?.ok === false) throw historyError(listContext, probe.error.code, revision, start)
+    yield* prepareForSelection(listContext)
     // The cache may have advanced while we waited. In that case, read from the store.
-    if (cacher.lastRevision <= revision) return fromCache(reading, start, revision)
+    if (cacher.lastRevision <= revision) return readPageFromCache(listContext, start, revision)
   }
-  const filling = new Filling(reading)
+  const builder = new PageBuilder(listContext)
   const end = prefixEnd(selection.prefix)
-  let rest: Rest | undefined = { next: start, remaining: 0 }
+  let rest: Remainder | undefined = { next: start, remaining: 0 }
   // As upstream, the batch size doubles in each round, because a selector may skip nearly all objects.
   for (
-    let wanted = limit === 0 ? storePageMax : Math.min(storePageMax, limit);
+    let batchSize = limit === 0 ? storePageMax : Math.min(storePageMax, limit);
     rest !== undefined;
-    wanted = Math.min(storePageMax, wanted * 2)
+    batchSize = Math.min(storePageMax, batchSize * 2)
   ) {
-    if (filling.isFull) break
+    if (builder.isFull) break
     const startMs = registry.ctx.nowMs
-    const page: Outcome<StoreRangeAnswer> = yield* store.range({ key: rest.next, end, revision, limit: wanted }, call.deadlineMs)
-    registry.metrics.stored('list', call.resource, registry.ctx.nowMs - startMs)
-    if (!page.ok) throw historyError(reading, page.error.code, revision, continued ? start : undefined)
-    let taken = 0
+    const page: Outcome<StoreRangeResponse> = yield* store.range({ key: rest.next, end, revision, limit: batchSize }, call.deadlineMs)
+    registry.metrics.recordStoreRequest('list', call.resource, registry.ctx.nowMs - startMs)
+    if (!page.ok) throw historyError(listContext, page.error.code, revision, isContinuation ? start : undefined)
+    let consumed = 0
     let last = ''
     for (const { key, value, modRevision } of page.value.kvs) {
-      if (filling.isFull) break
-      taken++
+      if (builder.isFull) break
+      consumed++
       last = key
       const entry = cacher.entryOf({ key, value, modRevision })
       if (entry === undefined) continue
-      yield* prepare(registry, call.resource, [entry])
-      if (isListed(selection, shown, entry)) filling.add(entry)
+      yield* convertEntries(registry, call.resource, [entry])
+      if (isListed(selection, serializer, entry)) builder.add(entry)
     }
-    const remaining: number = page.value.count - taken
-    rest = taken > 0 && remaining > 0 ? { next: `${last}\0`, remaining } : undefined
+    const remaining: number = page.value.count - consumed
+    rest = consumed > 0 && remaining > 0 ? { next: `${last}\0`, remaining } : undefined
   }
-  return pageOf(reading, filling.entries, revision, rest)
+  return buildPage(listContext, builder.entries, revision, rest)
 }
 
 /** Converts the cached objects and reads their labels and fields, because selectors apply to the requested version. */
-function* prepareAll({ registry, call, selection, shown }: Reading): Flow<void> {
-  yield* prepareCacher(registry, call.resource, call.cacher, selection.prefix)
-  yield* readSelectables(call.cacher, selection, shown)
+function* prepareForSelection({ registry, call, selection, serializer }: ListContext): Flow<void> {
+  yield* convertCachedEntries(registry, call.resource, call.cacher, selection.prefix)
+  yield* preloadSelectorValues(call.cacher, selection, serializer)
 }
 
-function historyError({ registry, selection }: Reading, code: string, revision: number, start: string | undefined) {
+function historyError({ registry, selection }: ListContext, code: string, revision: number, start: string | undefined) {
   if (code === 'future revision') return errors.tooLargeResourceVersion(revision, registry.cache.revision)
   if (code !== 'compacted') return errors.timeout(`the store does not answer: ${code}`)
-  return start === undefined ? errors.listTooOld() : errors.continueTooOld(continueToken({ revision: -1, start }, selection.prefix))
+  return start === undefined ? errors.listTooOld() : errors.continueTooOld(encodeContinueToken({ revision: -1, start }, selection.prefix))
 }
 
-function fromCache(reading: Reading, start: string, revision: number): Page {
-  const { call, shown, selection } = reading
-  const filling = new Filling(reading)
+function readPageFromCache(listContext: ListContext, start: string, revision: number): ListPage {
+  const { call, serializer, selection } = listContext
+  const builder = new PageBuilder(listContext)
   let next: string | undefined
-  visitSelected(call.cacher, selection, shown, start, entry => {
-    if (filling.isFull) {
+  visitSelected(call.cacher, selection, serializer, start, entry => {
+    if (builder.isFull) {
       next = entry.key
       return false
     }
-    filling.add(entry)
+    builder.add(entry)
     return undefined
   })
-  if (next === undefined) return pageOf(reading, filling.entries, revision, undefined)
-  return pageOf(reading, filling.entries, revision, {
+  if (next === undefined) return buildPage(listContext, builder.entries, revision, undefined)
+  return buildPage(listContext, builder.entries, revision, {
     next,
-    remaining: isCounted(selection) ? call.cacher.count(selection.prefix, next) : 0
+    remaining: canCountRemaining(selection) ? call.cacher.count(selection.prefix, next) : 0
   })
 }
 
 /** With a selector, the number of remaining objects that match is unknown. */
-const isCounted = ({ labels, fields }: Selection): boolean => labels === undefined && fields === undefined
+const canCountRemaining = ({ labels, fields }: Selection): boolean => labels === undefined && fields === undefined
 
-function pageOf({ selection }: Reading, entries: readonly Entry[], revision: number, rest: Rest | undefined): Page {
+function buildPage({ selection }: ListContext, entries: readonly CacheEntry[], revision: number, rest: Remainder | undefined): ListPage {
   const metadata: ListMeta = { resourceVersion: String(revision) }
   if (rest !== undefined) {
-    metadata.continue = continueToken({ revision, start: rest.next }, selection.prefix)
-    if (isCounted(selection)) metadata.remainingItemCount = rest.remaining
+    metadata.continue = encodeContinueToken({ revision, start: rest.next }, selection.prefix)
+    if (canCountRemaining(selection)) metadata.remainingItemCount = rest.remaining
   }
   return { entries, metadata }
 }

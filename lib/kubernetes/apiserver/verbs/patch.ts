@@ -11,11 +11,11 @@ import {
   applyMergePatch,
   applyStrategicMergePatch,
   cloneJson,
-  conversionText,
   duplicateFieldText,
   errors,
   field,
   findDuplicateFields,
+  formatConversionError,
   goText,
   isMap,
   type Json,
@@ -25,23 +25,23 @@ import {
   type StatusError,
   strictErrorText,
   unknownFieldText,
-  withoutEntries,
+  withoutManagedFields,
   withZeros,
   writeJson
 } from '../../object/index.js'
-import { attribute } from '../apply/fields.js'
-import { type Call, type Reply, warn } from '../request/call.js'
+import { trackFieldsOnUpdate } from '../apply/fields.js'
+import { addWarnings, type HttpReply, type ResourceCall } from '../request/call.js'
 import {
   checkIsKind,
-  type Expected,
-  expectedOf,
+  clearsManagedFields,
+  type ExpectedType,
+  expectedTypeOf,
   type FieldValidation,
   fieldValidationOf,
-  forgetsManagers,
   isDryRun
 } from '../request/decoding.js'
 import { applyType, bodyType } from '../request/negotiation.js'
-import { change } from './change.js'
+import { guaranteedUpdate } from './change.js'
 import { entryReply } from './reading.js'
 import type { Registry } from './registry.js'
 import { checkNames, decideUpdate } from './update.js'
@@ -54,20 +54,20 @@ export const patchTypes = {
 } as const
 const acceptedPatches: readonly string[] = Object.values(patchTypes)
 // As upstream, strategic merge patch works only for built-in types.
-const ofCustomKinds = acceptedPatches.filter(type => type !== patchTypes.strategic)
+const customKindPatchTypes = acceptedPatches.filter(type => type !== patchTypes.strategic)
 
-export function* patch(registry: Registry, call: Call): Flow<Reply> {
+export function* patch(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   const { resource, target, query } = call
   const dryRun = isDryRun(query.all('dryRun'), 'PatchOptions')
-  const patched = patchOf(registry, call, expectedOf(resource.kind))
+  const applyPatch = createPatchFunction(registry, call, expectedTypeOf(resource.kind))
   const warnings = new Set<string>()
-  const changed = yield* change(registry, call, dryRun, function* (found) {
-    const object = patched(found.object, warnings)
-    warn(call, [...warnings]) // Add the warnings first, so that a rejected request gets them too.
+  const changed = yield* guaranteedUpdate(registry, call, dryRun, function* (found) {
+    const object = applyPatch(found.object, warnings)
+    addWarnings(call, [...warnings]) // Add the warnings first, so that a rejected request gets them too.
     checkNames(call, object)
     resource.kind.defaults(object)
-    resource.kind.stamp?.(object, registry.ctx.clusterMs)
-    yield* attribute(registry, call, object, found.object)
+    resource.kind.defaultTimestamps?.(object, registry.ctx.clusterMs)
+    yield* trackFieldsOnUpdate(registry, call, object, found.object)
     return yield* decideUpdate(registry, call, object, found)
   })
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
@@ -75,14 +75,14 @@ export function* patch(registry: Registry, call: Call): Flow<Reply> {
 }
 
 /** Returns a patched copy of the object. Unknown fields become warnings or errors, depending on the request's `fieldValidation`. */
-type Patched = (current: ApiObject, warnings: Set<string>) => ApiObject
+type PatchFunction = (current: ApiObject, warnings: Set<string>) => ApiObject
 
 /** Parses the request's patch, and returns a function that applies it to an object. */
-export function patchOf(registry: Registry, call: Call, expected: Expected): Patched {
-  const type = bodyType(call.contentType, call.resource.kind.schema === undefined ? acceptedPatches : ofCustomKinds)
+export function createPatchFunction(registry: Registry, call: ResourceCall, expected: ExpectedType): PatchFunction {
+  const type = bodyType(call.contentType, call.resource.kind.schema === undefined ? acceptedPatches : customKindPatchTypes)
   const validation = fieldValidationOf(call.query, 'PatchOptions')
-  const { value, faults } = readPatch(call.body, type, validation, registry.gates)
-  call.audited?.patches(value)
+  const { value, strictErrors } = readPatch(call.body, type, validation, registry.gates)
+  call.auditRecord?.recordPatch(value)
   const apply = (current: Json): PatchResult => {
     // The paths of a JSON patch refer to the object as the client saw it, including nulls and zero values.
     if (type === patchTypes.json) return applyJsonPatch(withZeros(registry.schemas, expected.schemaName, current as object) as Json, value)
@@ -93,95 +93,101 @@ export function patchOf(registry: Registry, call: Call, expected: Expected): Pat
   return (current, warnings) => {
     const result = apply(current as unknown as Json)
     if (!result.ok) throw result.error
-    const refusal = (why: string): StatusError => unfit(isStrategic ? goText(value) : writeJson(result.value), why)
-    const made = ownCopy(result.value, current)
+    const rejection = (reason: string): StatusError => invalidPatchError(isStrategic ? goText(value) : writeJson(result.value), reason)
+    const patchedObject = clonePatchResult(result.value, current)
     // Upstream decodes the result of a strategic merge patch into the resource's type, regardless of its `kind` and `apiVersion`.
-    if (isStrategic) Object.assign(made, { apiVersion: expected.apiVersion, kind: expected.kind })
-    else if (!expected.isCustom) made.kind ||= expected.kind
-    const { apiVersion, kind } = made
-    if (expected.isCustom && kind) checkIsKind(made, expected)
+    if (isStrategic) Object.assign(patchedObject, { apiVersion: expected.apiVersion, kind: expected.kind })
+    else if (!expected.isCustom) patchedObject.kind ||= expected.kind
+    const { apiVersion, kind } = patchedObject
+    if (expected.isCustom && kind) checkIsKind(patchedObject, expected)
     if (apiVersion !== expected.apiVersion || kind !== expected.kind) {
-      throw refusal(`no kind ${JSON.stringify(kind ?? '')} is registered for version ${JSON.stringify(apiVersion ?? '')} of this resource`)
+      throw rejection(
+        `no kind ${JSON.stringify(kind ?? '')} is registered for version ${JSON.stringify(apiVersion ?? '')} of this resource`
+      )
     }
-    const checked = registry.decoders.get(expected.schemaName)?.(made)
+    const checked = registry.decoders.get(expected.schemaName)?.(patchedObject)
     if (checked?.failure !== undefined) {
-      throw refusal(isStrategic ? conversionText(checked.failure) : checked.failure.message)
+      throw rejection(isStrategic ? formatConversionError(checked.failure) : checked.failure.message)
     }
-    const found = validation === 'Ignore' ? [] : [...faults, ...(checked?.unknown ?? []).map(unknownFieldText)]
-    if (found.length > 0 && validation === 'Strict') throw refusal(strictErrorText(found))
-    for (const fault of found) warnings.add(fault)
-    const object = (checked?.object ?? made) as ApiObject
+    const problems = validation === 'Ignore' ? [] : [...strictErrors, ...(checked?.unknown ?? []).map(unknownFieldText)]
+    if (problems.length > 0 && validation === 'Strict') throw rejection(strictErrorText(problems))
+    for (const message of problems) warnings.add(message)
+    const object = (checked?.object ?? patchedObject) as ApiObject
     object.metadata ??= {}
-    if (forgetsManagers(made.metadata)) object.metadata.managedFields = []
+    if (clearsManagedFields(patchedObject.metadata)) object.metadata.managedFields = []
     return object
   }
 }
 
-const unfit = (what: string, why: string): StatusError => errors.invalid({ group: '', kind: '' }, '', [field.invalid('patch', what, why)])
+const invalidPatchError = (patchText: string, reason: string): StatusError =>
+  errors.invalid({ group: '', kind: '' }, '', [field.invalid('patch', patchText, reason)])
 
 /**
  * Copies the patch result, because it shares values with its inputs. Managed fields that the patch did not touch are
  * omitted, so that they are not decoded again.
  */
-function ownCopy(value: Json, current: ApiObject): Partial<ApiObject> {
+function clonePatchResult(value: Json, current: ApiObject): Partial<ApiObject> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw unfit(JSON.stringify(value), `json: cannot unmarshal ${Array.isArray(value) ? 'array' : typeof value} into Go value of type map`)
+    throw invalidPatchError(
+      JSON.stringify(value),
+      `json: cannot unmarshal ${Array.isArray(value) ? 'array' : typeof value} into Go value of type map`
+    )
   }
   const { metadata } = value as unknown as Partial<ApiObject>
   const isUntouched = isMap(metadata) && metadata.managedFields === current.metadata.managedFields
-  return cloneJson(isUntouched ? withoutEntries(value as unknown as ApiObject) : value) as Partial<ApiObject>
+  return cloneJson(isUntouched ? withoutManagedFields(value as unknown as ApiObject) : value) as Partial<ApiObject>
 }
 
-interface ReadPatch {
+interface ParsedPatch {
   readonly value: Json
   /** The errors that strict decoding finds in the patch itself. */
-  readonly faults: readonly string[]
+  readonly strictErrors: readonly string[]
 }
 
 const decoder = new TextDecoder()
 
-function readPatch(body: Uint8Array, type: string, validation: FieldValidation, gates: Gates): ReadPatch {
+function readPatch(body: Uint8Array, type: string, validation: FieldValidation, gates: Gates): ParsedPatch {
   const isJsonPatch = type === patchTypes.json
-  const refusal = (why: string): StatusError =>
-    errors.badRequest(validation === 'Ignore' || type === patchTypes.strategic ? why : `error decoding patch: ${why}`)
+  const rejection = (reason: string): StatusError =>
+    errors.badRequest(validation === 'Ignore' || type === patchTypes.strategic ? reason : `error decoding patch: ${reason}`)
   const text = decoder.decode(body)
   let value: Json
   try {
     value = parseJson(text) as Json
   } catch (error) {
     if (gates.has('EarlyPatchDecoding') && error instanceof SyntaxError) throw errors.badRequest('invalid JSON patch')
-    throw refusal(error instanceof Error ? error.message : String(error))
+    throw rejection(error instanceof Error ? error.message : String(error))
   }
   if (Array.isArray(value) !== isJsonPatch || typeof value !== 'object' || value === null) {
     const target = isJsonPatch ? (validation === 'Ignore' ? 'jsonpatch.Patch' : '[]handlers.jsonPatchOp') : 'map[string]interface {}'
-    throw refusal(`json: cannot unmarshal ${jsonType(value)} into Go value of type ${target}`)
+    throw rejection(`json: cannot unmarshal ${goJsonTypeName(value)} into Go value of type ${target}`)
   }
-  if (validation === 'Ignore') return { value, faults: [] }
+  if (validation === 'Ignore') return { value, strictErrors: [] }
   const duplicates = mayHaveDuplicates(text, value) ? findDuplicateFields(text).map(duplicateFieldText) : []
-  if (!Array.isArray(value)) return { value, faults: duplicates }
-  return { value, faults: [...duplicates, ...value.flatMap(unknownMembers)].map(fault => `json patch ${fault}`) }
+  if (!Array.isArray(value)) return { value, strictErrors: duplicates }
+  return { value, strictErrors: [...duplicates, ...value.flatMap(unknownOperationFields)].map(message => `json patch ${message}`) }
 }
 
-const members = ['op', 'path', 'from', 'value']
+const operationFields = ['op', 'path', 'from', 'value']
 
-function unknownMembers(operation: Json, index: number): string[] {
+function unknownOperationFields(operation: Json, index: number): string[] {
   if (typeof operation !== 'object' || operation === null) {
     throw errors.badRequest(
-      `error decoding patch: json: cannot unmarshal ${jsonType(operation)} into Go value of type handlers.jsonPatchOp`
+      `error decoding patch: json: cannot unmarshal ${goJsonTypeName(operation)} into Go value of type handlers.jsonPatchOp`
     )
   }
   for (const [name, value] of Object.entries(operation)) {
-    if (name === 'value' || value === null || typeof value === 'string' || !members.includes(name)) continue
-    const why = `json: cannot unmarshal ${jsonType(value)} into Go struct field jsonPatchOp.${name} of type string`
-    throw errors.badRequest(`error decoding patch: ${why}`)
+    if (name === 'value' || value === null || typeof value === 'string' || !operationFields.includes(name)) continue
+    const reason = `json: cannot unmarshal ${goJsonTypeName(value)} into Go struct field jsonPatchOp.${name} of type string`
+    throw errors.badRequest(`error decoding patch: ${reason}`)
   }
   return Object.keys(operation)
-    .filter(name => !members.includes(name))
+    .filter(name => !operationFields.includes(name))
     .map(name => unknownFieldText(`[${index}].${name}`))
 }
 
 /** Returns the name that Go's encoding/json uses for the value's type in errors. */
-function jsonType(value: Json): string {
+function goJsonTypeName(value: Json): string {
   if (value === null) return 'null'
   if (Array.isArray(value)) return 'array'
   return typeof value === 'boolean' ? 'bool' : typeof value

@@ -1,18 +1,18 @@
 // The dependencies that verb handlers need to serve any stored resource (upstream's generic registry).
 
-import type { Joins } from '../../../runtime/actor/index.js'
+import type { ParallelFlows } from '../../../runtime/actor/index.js'
 import type { AdmissionChain } from '../admission/admission.js'
 import type { Scheme } from '../apply/versions.js'
-import type { Authorizing } from '../authorization/authorizer.js'
-import type { LaterFeatures } from '../resources/later-features.js'
+import type { AuthorizationContext } from '../authorization/authorizer.js'
+import type { NewerFeatureTracker } from '../resources/later-features.js'
 import type { Storage } from '../storage/storage.js'
 
 export interface Registry extends Storage, Scheme {
-  readonly later: LaterFeatures
+  readonly newerFeatures: NewerFeatureTracker
   readonly admission: AdmissionChain
   /** An update that creates its object is authorized a second time, as a create. */
-  readonly authorization: Authorizing
-  readonly joins: Joins
+  readonly authorization: AuthorizationContext
+  readonly joins: ParallelFlows
   /** The name of the Lease that determines the scheduler's ComponentStatus. */
   readonly schedulerLease: string
 }

@@ -4,7 +4,7 @@
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors, field } from '../../object/index.js'
 import type { Storage } from '../storage/storage.js'
-import { failureText } from '../storage/store-client.js'
+import { formatStoreFailure } from '../storage/store-client.js'
 import { freshTimeoutMs, readTimeoutMsOf } from '../storage/watch-cache/feed.js'
 
 /** Waits until the cache is recent enough to serve a read with this resource version. */
@@ -14,7 +14,7 @@ export function* awaitRevision(storage: Storage, version: string | undefined, de
     const timeoutMs = Math.max(1, Math.min(readTimeoutMsOf(storage.store), deadlineMs - ctx.nowMs))
     const fresh = yield* ask(ctx.self, timeoutMs, 'fresh')
     if (!fresh.ok && fresh.error.code === 'restored') throw errors.serviceUnavailable(fresh.error.detail)
-    if (!fresh.ok) throw errors.timeout(`the store does not answer: ${failureText(fresh.error)}`)
+    if (!fresh.ok) throw errors.timeout(`the store does not answer: ${formatStoreFailure(fresh.error)}`)
     return
   }
   const revision = parseRevision(version)
@@ -25,6 +25,6 @@ export function* awaitRevision(storage: Storage, version: string | undefined, de
 
 export function parseRevision(text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text)
-  const why = `strconv.ParseUint: parsing ${JSON.stringify(text)}: ${/^\d+$/.test(text) ? 'value out of range' : 'invalid syntax'}`
-  throw errors.badRequest(`invalid resource version: ${field.fieldErrorText(field.invalid('resourceVersion', text, why))}`)
+  const detail = `strconv.ParseUint: parsing ${JSON.stringify(text)}: ${/^\d+$/.test(text) ? 'value out of range' : 'invalid syntax'}`
+  throw errors.badRequest(`invalid resource version: ${field.fieldErrorText(field.invalid('resourceVersion', text, detail))}`)
 }

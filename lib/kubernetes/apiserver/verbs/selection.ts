@@ -2,20 +2,20 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import {
+  adaptLabelMessage,
   errors,
   exactField,
   type FieldSelector,
-  labelWording,
   matchesFields,
   matchesLabels,
   parseFieldSelector,
   parseLabelSelector,
   type Selector
 } from '../../object/index.js'
-import type { Call } from '../request/call.js'
-import type { Presentation } from '../request/presentation.js'
-import type { Entry } from '../storage/watch-cache/entry.js'
-import type { Indexed } from '../storage/watch-cache/entry-index.js'
+import type { ResourceCall } from '../request/call.js'
+import type { ResponseSerializer } from '../request/presentation.js'
+import type { CacheEntry } from '../storage/watch-cache/entry.js'
+import type { IndexSpec } from '../storage/watch-cache/entry-index.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 
 export interface Selection {
@@ -32,19 +32,22 @@ export interface Selection {
   readonly key: string
 }
 
-export function selectionOf({ resource, target, query, accepted }: Call): Selection {
+export function selectionOf({ resource, target, query, accepted }: ResourceCall): Selection {
   const labelText = query.get('labelSelector') ?? ''
   const labels = parseLabelSelector(labelText)
-  if (!labels.ok) throw errors.badRequest(labelWording(labels.fault, resource.kind.gates))
+  if (!labels.ok) throw errors.badRequest(adaptLabelMessage(labels.fault, resource.kind.gates))
   const fieldText = query.get('fieldSelector') ?? ''
-  const { selectableFields, schema, fieldRefusal } = resource.kind
-  const namespaced = resource.kind.namespaced && !resource.kind.refusesNamespaceField
+  const { selectableFields, schema, unsupportedFieldMessage } = resource.kind
+  const namespaced = resource.kind.namespaced && !resource.kind.rejectsNamespaceSelector
   // A custom kind may declare selectable fields, so it rejects unknown ones in the same way even if it declares none.
-  const hasOwn = selectableFields.length > 0 || schema !== undefined
-  const fields = parseFieldSelector(fieldText, hasOwn ? { names: selectableFields, namespaced, refusal: fieldRefusal } : undefined)
+  const hasKindFields = selectableFields.length > 0 || schema !== undefined
+  const fields = parseFieldSelector(
+    fieldText,
+    hasKindFields ? { names: selectableFields, namespaced, unsupportedMessage: unsupportedFieldMessage } : undefined
+  )
   if (!fields.ok) throw errors.badRequest(fields.fault)
   const name = target.name !== '' ? `metadata.name=${target.name}` : ''
-  const named =
+  const fieldSelector =
     name === ''
       ? fields.selector
       : { requirements: [...fields.selector.requirements, { field: 'metadata.name', operator: '=' as const, value: target.name }] }
@@ -53,20 +56,20 @@ export function selectionOf({ resource, target, query, accepted }: Call): Select
   return {
     prefix,
     labels: labels.selector.requirements.length === 0 ? undefined : labels.selector,
-    fields: named.requirements.length === 0 ? undefined : named,
+    fields: fieldSelector.requirements.length === 0 ? undefined : fieldSelector,
     tied,
     key: `${prefix}\n${labelText}\n${fieldText}\n${name}\n${tied}`
   }
 }
 
 /** Returns whether a list includes the entry. */
-export const isListed = (selection: Selection, presentation: Presentation, entry: Entry): boolean =>
-  (!selection.tied || entry.isTied) && isSelected(selection, presentation, entry)
+export const isListed = (selection: Selection, serializer: ResponseSerializer, entry: CacheEntry): boolean =>
+  (!selection.tied || entry.hasGcFields) && isSelected(selection, serializer, entry)
 
 /** Returns whether the entry matches the label and field selectors. */
-export function isSelected({ labels, fields }: Selection, presentation: Presentation, entry: Entry): boolean {
+export function isSelected({ labels, fields }: Selection, serializer: ResponseSerializer, entry: CacheEntry): boolean {
   if (labels === undefined && fields === undefined) return true
-  const selectable = presentation.selectable(entry)
+  const selectable = serializer.selectable(entry)
   if (labels !== undefined && !matchesLabels(labels, selectable.labels)) return false
   return fields === undefined || matchesFields(fields, selectable)
 }
@@ -75,53 +78,53 @@ export function isSelected({ labels, fields }: Selection, presentation: Presenta
 export const indexedFields: readonly string[] = ['spec.nodeName']
 
 /** A field or label value that all selected objects must have, so that an index can find them. */
-interface Equality {
-  readonly by: Indexed
+interface IndexLookup {
+  readonly index: IndexSpec
   readonly value: string
   /** True if the selection has no other requirement. */
-  readonly isAll: boolean
+  readonly isOnlyRequirement: boolean
 }
 
-function equalityOf({ prefix, labels, fields, tied }: Selection, { resource }: Presentation): Equality | undefined {
+function findIndexLookup({ prefix, labels, fields, tied }: Selection, { resource }: ResponseSerializer): IndexLookup | undefined {
   if (resource.convert !== undefined) return undefined // Indexes cover objects only in their stored version.
-  const isAll = !tied && (labels?.requirements.length ?? 0) + (fields?.requirements.length ?? 0) === 1
+  const isOnlyRequirement = !tied && (labels?.requirements.length ?? 0) + (fields?.requirements.length ?? 0) === 1
   for (const name of indexedFields) {
     const value = fields && exactField(fields, name)
-    if (value !== undefined) return { by: { prefix, of: 'field', name }, value, isAll }
+    if (value !== undefined) return { index: { prefix, of: 'field', name }, value, isOnlyRequirement }
   }
-  const label = labels?.requirements.find(({ operator, values }) => equalities.includes(operator) && values.length === 1)
-  return label && { by: { prefix, of: 'label', name: label.key }, value: label.values[0] as string, isAll }
+  const label = labels?.requirements.find(({ operator, values }) => equalityOperators.includes(operator) && values.length === 1)
+  return label && { index: { prefix, of: 'label', name: label.key }, value: label.values[0] as string, isOnlyRequirement }
 }
 
-const equalities: readonly string[] = ['=', '==', 'in']
+const equalityOperators: readonly string[] = ['=', '==', 'in']
 
 /** How many bytes of objects are parsed before yielding. This takes about 10 ms. */
-const readBytesMax = 512 << 10
+const parsedBytesPerTurnMax = 512 << 10
 
 /**
  * Reads and caches the labels and fields that the selectors need, for all candidate objects. It yields regularly,
  * because 50,000 new objects take a second.
  */
-export function* readSelectables(cacher: Cacher, selection: Selection, presentation: Presentation): Flow<void> {
+export function* preloadSelectorValues(cacher: Cacher, selection: Selection, serializer: ResponseSerializer): Flow<void> {
   const { labels, fields, prefix } = selection
   if (labels === undefined && fields === undefined) return
-  if (presentation.resource.convert !== undefined || (fields && exactField(fields, 'metadata.name')) !== undefined) return
-  const equality = equalityOf(selection, presentation)
+  if (serializer.resource.convert !== undefined || (fields && exactField(fields, 'metadata.name')) !== undefined) return
+  const lookup = findIndexLookup(selection, serializer)
   const { format } = cacher
   for (let from = prefix; ; yield* sleep('real', 0)) {
-    const until = format.readBytes + readBytesMax
-    const read = (entry: Entry): boolean => {
-      if (equality?.by.of === 'field') entry.field(equality.by.name)
+    const until = format.parsedBytes + parsedBytesPerTurnMax
+    const read = (entry: CacheEntry): boolean => {
+      if (lookup?.index.of === 'field') entry.field(lookup.index.name)
       else if (labels !== undefined) void entry.labels
-      if (equality?.isAll !== true) isSelected(selection, presentation, entry)
+      if (lookup?.isOnlyRequirement !== true) isSelected(selection, serializer, entry)
       from = entry.key
-      return format.readBytes < until
+      return format.parsedBytes < until
     }
     // An existing index catches up cheaply, because the history is bounded. Only fields other than the indexed one may
     // then need parsing.
-    if (equality === undefined || !cacher.hasIndex(equality.by)) cacher.visit(prefix, from, read)
-    else if (fields !== undefined && !equality.isAll) cacher.visitWith(equality.by, equality.value, from, read)
-    if (format.readBytes < until) return
+    if (lookup === undefined || !cacher.hasIndex(lookup.index)) cacher.visit(prefix, from, read)
+    else if (fields !== undefined && !lookup.isOnlyRequirement) cacher.visitIndexed(lookup.index, lookup.value, from, read)
+    if (format.parsedBytes < until) return
   }
 }
 
@@ -129,21 +132,21 @@ export function* readSelectables(cacher: Cacher, selection: Selection, presentat
 export function visitSelected(
   cacher: Cacher,
   selection: Selection,
-  presentation: Presentation,
+  serializer: ResponseSerializer,
   from: string,
-  visit: (entry: Entry) => boolean | undefined
+  visit: (entry: CacheEntry) => boolean | undefined
 ): void {
   const name = selection.fields && exactField(selection.fields, 'metadata.name')
-  if (name !== undefined && (selection.prefix !== cacher.prefix || !presentation.resource.kind.namespaced)) {
+  if (name !== undefined && (selection.prefix !== cacher.prefix || !serializer.resource.kind.namespaced)) {
     const entry = cacher.get(selection.prefix + name)
-    if (entry !== undefined && entry.key >= from && isListed(selection, presentation, entry)) visit(entry)
+    if (entry !== undefined && entry.key >= from && isListed(selection, serializer, entry)) visit(entry)
     return
   }
-  const visitListed = (entry: Entry): false | undefined => {
+  const visitListed = (entry: CacheEntry): false | undefined => {
     if (name !== undefined && entry.name !== name) return undefined // The name is part of the key, so the object need not be parsed.
-    return isListed(selection, presentation, entry) && visit(entry) === false ? false : undefined
+    return isListed(selection, serializer, entry) && visit(entry) === false ? false : undefined
   }
-  const equality = name === undefined ? equalityOf(selection, presentation) : undefined
-  if (equality === undefined) cacher.visit(selection.prefix, from, visitListed)
-  else cacher.visitWith(equality.by, equality.value, from, equality.isAll ? visit : visitListed)
+  const lookup = name === undefined ? findIndexLookup(selection, serializer) : undefined
+  if (lookup === undefined) cacher.visit(selection.prefix, from, visitListed)
+  else cacher.visitIndexed(lookup.index, lookup.value, from, lookup.isOnlyRequirement ? visit : visitListed)
 }

@@ -6,34 +6,38 @@
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
 import { decide } from '../authorization/authorizer.js'
-import type { Call, Reply } from '../request/call.js'
+import type { HttpReply, ResourceCall } from '../request/call.js'
 import { statusReply } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
-import { failureText } from '../storage/store-client.js'
+import { formatStoreFailure } from '../storage/store-client.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import type { Registry } from './registry.js'
-import { write } from './writing.js'
+import { writeObject } from './writing.js'
 
 const verb = 'unsafe-delete-ignore-read-errors'
 
-export function* removeUnreadable(registry: Registry, call: Call, dryRun: boolean): Flow<Reply> {
+export function* removeUnreadable(registry: Registry, call: ResourceCall, dryRun: boolean): Flow<HttpReply> {
   const { resource, target, cacher } = call
-  const about = [resource.groupResource, target.name] as const
-  call.audited?.annotate('apiserver.k8s.io/unsafe-delete-ignore-read-error', '')
+  const errorSubject = [resource.groupResource, target.name] as const
+  call.auditRecord?.annotate('apiserver.k8s.io/unsafe-delete-ignore-read-error', '')
   const { decision, reason = '' } = yield* decide(registry.authorization, call.user, { ...target, verb })
-  if (decision !== 'allow') throw errors.forbidden(...about, `not permitted to do "${verb}", reason: ${reason}`)
+  if (decision !== 'allow') throw errors.forbidden(...errorSubject, `not permitted to do "${verb}", reason: ${reason}`)
   const key = keyOf(resource, target.namespace, target.name)
   const read = yield* registry.store.rawRange({ key }, call.deadlineMs)
-  if (!read.ok) throw errors.timeout(`the store does not answer: ${failureText(read.error)}`)
+  if (!read.ok) throw errors.timeout(`the store does not answer: ${formatStoreFailure(read.error)}`)
   const [stored] = read.value.kvs
-  if (stored === undefined) throw errors.notFound(...about)
-  const [value] = yield* registry.transformer.revealed([stored])
+  if (stored === undefined) throw errors.notFound(...errorSubject)
+  const [value] = yield* registry.transformer.decryptHistorical([stored])
   if (value && cacher.format.decode(key, value, stored.modRevision) !== undefined) {
-    const why = 'unsafe deletion is not allowed because the object is decodable from storage'
-    throw errors.conflict(...about, `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ${why}`)
+    const message = 'unsafe deletion is not allowed because the object is decodable from storage'
+    throw errors.conflict(
+      ...errorSubject,
+      `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ${message}`
+    )
   }
   if (!dryRun) {
-    if (!(yield* write(registry, call, { key, expected: stored.modRevision, value: undefined })).ok) throw errors.conflict(...about)
+    if (!(yield* writeObject(registry, call, { key, expectedRevision: stored.modRevision, value: undefined })).ok)
+      throw errors.conflict(...errorSubject)
     // Wait until the cache has seen the deletion. That clears the decryption error and makes the name available again.
     yield* ask(registry.ctx.self, freshTimeoutMs, 'fresh')
   }

@@ -1,26 +1,26 @@
 // Serves a watch request, from its first event to its end.
 //
 // The watch first sends the initial state or the past events that the client requested, as fast as the client reads
-// them. In the same turn in which it catches up, it joins an `Audience` (see `broadcast.ts`) to receive live events, so
-// no event is lost or sent twice.
+// them. In the same turn in which it catches up, it joins an `WatcherGroup` (see `broadcast.ts`) to receive live
+// events, so no event is lost or sent twice.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { concatBytes } from '../../../runtime/std/index.js'
 import { errors, StatusError } from '../../object/index.js'
-import type { Call } from '../request/call.js'
-import { isAtHand, prepare, prepareCacher } from '../request/conversion.js'
-import { Presentation } from '../request/presentation.js'
+import type { ResourceCall } from '../request/call.js'
+import { convertCachedEntries, convertEntries, isConversionReady } from '../request/conversion.js'
+import { ResponseSerializer } from '../request/presentation.js'
 import type { Query } from '../request/request-info.js'
-import type { Entry } from '../storage/watch-cache/entry.js'
+import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
-import { Audience, type Broadcast } from './broadcast.js'
-import { statesOf } from './converted-watches.js'
-import { listOptionsOf } from './list-options.js'
-import { type Channel, OpenWatch, type OpenWatches } from './open-watch.js'
+import { type WatchBroadcaster, WatcherGroup } from './broadcast.js'
+import { entriesOfEvents } from './converted-watches.js'
+import { parseListOptions } from './list-options.js'
+import { OpenWatch, type OpenWatches, type WatchChannel } from './open-watch.js'
 import { checkReadable } from './page.js'
 import type { Registry } from './registry.js'
 import { awaitRevision, parseRevision } from './revision.js'
-import { readSelectables, type Selection, selectionOf, visitSelected } from './selection.js'
+import { preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selection.js'
 
 /**
  * The default of upstream's --min-request-timeout. A watch without its own timeout ends at a random time between this
@@ -29,15 +29,15 @@ import { readSelectables, type Selection, selectionOf, visitSelected } from './s
 const watchTimeoutMs = 1_800_000
 const timeoutSecondsMax = 2 ** 31
 /** How often a watch checks whether the server has ended it. This limits how long an ended watch keeps the watched data in memory. */
-const lookEveryMs = 300_000
+const endPollIntervalMs = 300_000
 /** How often a finished watch whose output is diverted by a fault checks whether the end of the stream has reached the client. */
-const divertedLookMs = 1_000
+const divertedPollIntervalMs = 1_000
 /** The number of bytes to send before waiting for the client to read them. */
-const pieceBytesMax = 256 << 10
+const chunkBytesMax = 256 << 10
 
-export interface Watching {
+export interface WatchContext {
   readonly registry: Registry
-  readonly broadcast: Broadcast
+  readonly broadcast: WatchBroadcaster
   readonly watches: OpenWatches
 }
 
@@ -45,69 +45,75 @@ interface WatchOptions {
   /** The `resourceVersion` query parameter, or '' if it is absent. */
   readonly version: string
   /** Whether the watch starts with an ADDED event for each existing object. */
-  readonly initial: boolean
+  readonly sendsInitialEvents: boolean
   /** Whether a bookmark marks the end of the initial events. */
-  readonly marksEnd: boolean
+  readonly marksInitialEventsEnd: boolean
   readonly bookmarks: boolean
   readonly timeoutMs: number
 }
 
 /** Throws a `StatusError` only before the response has started. Later errors are sent as ERROR events. */
-export function* watch({ registry, broadcast, watches }: Watching, call: Call, channel: Channel): Flow<void> {
+export function* watch({ registry, broadcast, watches }: WatchContext, call: ResourceCall, channel: WatchChannel): Flow<void> {
   const { ctx } = registry
   const options = watchOptionsOf(call.query, () => ctx.random())
   const selection = selectionOf(call)
-  const presentation = new Presentation(call.resource, call.accepted, call.protobuf)
-  const endsMs = ctx.nowMs + options.timeoutMs
+  const presentation = new ResponseSerializer(call.resource, call.accepted, call.protobuf)
+  const deadlineMs = ctx.nowMs + options.timeoutMs
   // A watch that resumes from a revision waits here only until the cache is initialized. For other watches, a failure
   // to reach the requested state is reported in the stream.
-  if (!needsState(options)) yield* awaitRevision(registry, '0', call.deadlineMs)
+  if (!needsCurrentState(options)) yield* awaitRevision(registry, '0', call.deadlineMs)
   checkReadable(registry, selection.prefix)
   channel.begin()
-  const open = new OpenWatch(broadcast, call, presentation, channel)
-  watches.all.add(open)
+  const openWatch = new OpenWatch(broadcast, call, presentation, channel)
+  watches.all.add(openWatch)
   try {
-    const filtered = watches.filter?.(open)
+    const filtered = watches.filter?.(openWatch)
     if (filtered !== undefined) yield* filtered
-    if (!open.isOver) yield* follow(registry, open, selection, options, endsMs)
-    while (open.isDiverted) yield* sleep('real', divertedLookMs)
+    if (!openWatch.isClosed) yield* streamEvents(registry, openWatch, selection, options, deadlineMs)
+    while (openWatch.isDiverted) yield* sleep('real', divertedPollIntervalMs)
   } finally {
-    open.isOver = true
-    watches.all.delete(open)
+    openWatch.isClosed = true
+    watches.all.delete(openWatch)
   }
 }
 
-const needsState = ({ initial, version }: WatchOptions): boolean => initial || version === ''
+const needsCurrentState = ({ sendsInitialEvents, version }: WatchOptions): boolean => sendsInitialEvents || version === ''
 
-function* follow(registry: Registry, open: OpenWatch, selection: Selection, options: WatchOptions, endsMs: number): Flow<void> {
+function* streamEvents(
+  registry: Registry,
+  openWatch: OpenWatch,
+  selection: Selection,
+  options: WatchOptions,
+  deadlineMs: number
+): Flow<void> {
   const { ctx } = registry
-  const { call, presentation } = open
+  const { call, serializer } = openWatch
   try {
-    if (needsState(options)) yield* awaitRevision(registry, options.version, call.deadlineMs)
+    if (needsCurrentState(options)) yield* awaitRevision(registry, options.version, call.deadlineMs)
     // A watch with neither initial events nor a revision starts at the latest revision.
     const since = options.version === '' || options.version === '0' ? registry.cache.revision : parseRevision(options.version)
-    const position = options.initial ? yield* sendState(registry, open, selection, options) : since
-    if (position === undefined || !(yield* awaitPosition(registry, position, endsMs))) return
-    const audience = yield* join(registry, open, selection, options, position)
+    const position = options.sendsInitialEvents ? yield* sendInitialEvents(registry, openWatch, selection, options) : since
+    if (position === undefined || !(yield* awaitPosition(registry, position, deadlineMs))) return
+    const audience = yield* catchUpAndJoin(registry, openWatch, selection, options, position)
     if (audience === undefined) return
-    open.client.joined()
-    for (let leftMs = endsMs - ctx.nowMs; leftMs > 0; leftMs = endsMs - ctx.nowMs) {
-      yield* sleep('real', Math.min(leftMs, lookEveryMs))
-      if (audience.isOver || open.isOver) return
+    openWatch.client.onCaughtUp()
+    for (let remainingMs = deadlineMs - ctx.nowMs; remainingMs > 0; remainingMs = deadlineMs - ctx.nowMs) {
+      yield* sleep('real', Math.min(remainingMs, endPollIntervalMs))
+      if (audience.isClosed || openWatch.isClosed) return
     }
-    if (options.bookmarks) open.tell(bookmark(presentation, registry.cache.revision))
+    if (options.bookmarks) openWatch.tell(bookmarkEvent(serializer, registry.cache.revision))
   } catch (error) {
     const status = error instanceof StatusError ? error : errors.internalError(String(error))
-    open.tell(presentation.eventOf('ERROR', status.status))
+    openWatch.tell(serializer.syntheticEvent('ERROR', status.status))
   } finally {
-    open.leave()
+    openWatch.leave()
   }
 }
 
 /** Waits until the cache has reached `revision`. Returns false if the watch times out first. */
-function* awaitPosition(registry: Registry, revision: number, endsMs: number): Flow<boolean> {
+function* awaitPosition(registry: Registry, revision: number, deadlineMs: number): Flow<boolean> {
   while (revision > registry.cache.revision) {
-    if (registry.ctx.nowMs >= endsMs) return false
+    if (registry.ctx.nowMs >= deadlineMs) return false
     const reached = yield* ask(registry.ctx.self, freshTimeoutMs, 'reach', { revision })
     if (!reached.ok && reached.error.code === 'restored') throw errors.serviceUnavailable(reached.error.detail)
   }
@@ -115,62 +121,74 @@ function* awaitPosition(registry: Registry, revision: number, endsMs: number): F
 }
 
 /** Sends an ADDED event for each selected object. Returns the revision of that state, or undefined if the client has disconnected. */
-function* sendState(registry: Registry, open: OpenWatch, selection: Selection, options: WatchOptions): Flow<number | undefined> {
-  const { call, presentation } = open
-  yield* prepareCacher(registry, call.resource, call.cacher, selection.prefix)
-  yield* readSelectables(call.cacher, selection, presentation)
+function* sendInitialEvents(
+  registry: Registry,
+  openWatch: OpenWatch,
+  selection: Selection,
+  options: WatchOptions
+): Flow<number | undefined> {
+  const { call, serializer } = openWatch
+  yield* convertCachedEntries(registry, call.resource, call.cacher, selection.prefix)
+  yield* preloadSelectorValues(call.cacher, selection, serializer)
   const { revision } = registry.cache
   const nowMs = registry.ctx.clusterMs
-  const entries: Entry[] = []
-  visitSelected(call.cacher, selection, presentation, '', entry => void entries.push(entry))
-  if (entries.length > 0) registry.metrics.watchEvents(call.resource, entries.length)
+  const entries: CacheEntry[] = []
+  visitSelected(call.cacher, selection, serializer, '', entry => void entries.push(entry))
+  if (entries.length > 0) registry.metrics.recordWatchEvents(call.resource, entries.length)
   // Each chunk is encoded only after the client has read the previous one, so a large initial state does not block other requests.
-  let piece: Uint8Array[] = []
+  let chunk: Uint8Array[] = []
   let cost = 0
   for (const entry of entries) {
-    const event = presentation.event('ADDED', entry, nowMs)
-    piece.push(event)
-    cost += presentation.isRaw ? event.length : Math.max(event.length, entry.keptBytes)
-    if (cost < pieceBytesMax) continue
-    if (!(yield* open.send(concatBytes(piece)))) return undefined
-    piece = []
+    const event = serializer.event('ADDED', entry, nowMs)
+    chunk.push(event)
+    cost += serializer.isRaw ? event.length : Math.max(event.length, entry.sizeBytes)
+    if (cost < chunkBytesMax) continue
+    if (!(yield* openWatch.send(concatBytes(chunk)))) return undefined
+    chunk = []
     cost = 0
   }
-  if (options.marksEnd) piece.push(bookmark(presentation, revision, true))
-  return piece.length === 0 || (yield* open.send(concatBytes(piece))) ? revision : undefined
+  if (options.marksInitialEventsEnd) chunk.push(bookmarkEvent(serializer, revision, true))
+  return chunk.length === 0 || (yield* openWatch.send(concatBytes(chunk))) ? revision : undefined
 }
 
 /**
  * Sends the events after the revision `from`, and subscribes to live events in the same turn. Returns undefined if the
  * client has disconnected or the resource is no longer served.
  */
-function* join(registry: Registry, open: OpenWatch, selection: Selection, options: WatchOptions, from: number): Flow<Audience | undefined> {
-  const { call, presentation } = open
+function* catchUpAndJoin(
+  registry: Registry,
+  openWatch: OpenWatch,
+  selection: Selection,
+  options: WatchOptions,
+  from: number
+): Flow<WatcherGroup | undefined> {
+  const { call, serializer } = openWatch
   const { cache } = registry
-  const alone = new Audience('', call.cacher, selection, presentation)
+  const catchUpGroup = new WatcherGroup('', call.cacher, selection, serializer)
   for (let position = from; ; ) {
     if (!registry.catalogue.has(call.resource)) return undefined // The resource was removed in the meantime.
     const events = call.cacher.eventsSince(position)
-    if (events === undefined) throw errors.tooOldForCache(String(position), String(call.cacher.since))
-    if (statesOf(events).some(entry => !isAtHand(call.resource, entry))) {
-      yield* prepare(registry, call.resource, statesOf(events))
+    if (events === undefined) throw errors.tooOldForCache(String(position), String(call.cacher.historyStartRevision))
+    if (entriesOfEvents(events).some(entry => !isConversionReady(call.resource, entry))) {
+      yield* convertEntries(registry, call.resource, entriesOfEvents(events))
       continue
     }
-    const seen = alone.written(events, registry.ctx.clusterMs)
-    if (seen !== undefined) registry.metrics.watchEvents(call.resource, seen.count)
+    const encoded = catchUpGroup.encodeEvents(events, registry.ctx.clusterMs)
+    if (encoded !== undefined) registry.metrics.recordWatchEvents(call.resource, encoded.count)
     position = cache.revision
-    if (seen === undefined || (seen.bytes.length <= pieceBytesMax && open.tell(seen.bytes))) return open.join(selection, options.bookmarks)
-    if (!(yield* open.send(seen.bytes))) return undefined
+    if (encoded === undefined || (encoded.bytes.length <= chunkBytesMax && openWatch.tell(encoded.bytes)))
+      return openWatch.join(selection, options.bookmarks)
+    if (!(yield* openWatch.send(encoded.bytes))) return undefined
   }
 }
 
 /** Encodes a BOOKMARK event, which means that all events up to `revision` have been sent. */
-export function bookmark(presentation: Presentation, revision: number, endsState = false): Uint8Array {
+export function bookmarkEvent(presentation: ResponseSerializer, revision: number, marksInitialEventsEnd = false): Uint8Array {
   const { resource, accepted } = presentation
   const metadata = {
     resourceVersion: String(revision),
     creationTimestamp: null,
-    ...(endsState ? { annotations: { 'k8s.io/initial-events-end': 'true' } } : {})
+    ...(marksInitialEventsEnd ? { annotations: { 'k8s.io/initial-events-end': 'true' } } : {})
   }
   const object = { kind: resource.kind.kind, apiVersion: resource.apiVersion, metadata }
   const partial = { kind: 'PartialObjectMetadata', apiVersion: accepted.metaVersion, metadata }
@@ -181,19 +199,19 @@ export function bookmark(presentation: Presentation, revision: number, endsState
     columnDefinitions: resource.kind.columns,
     rows: [{ cells: resource.kind.columns.map(() => null), object: partial }]
   }
-  const shown = accepted.shape === 'object' ? object : accepted.shape === 'partial' ? partial : table
-  return presentation.eventOf('BOOKMARK', shown)
+  const payload = accepted.shape === 'object' ? object : accepted.shape === 'partial' ? partial : table
+  return presentation.syntheticEvent('BOOKMARK', payload)
 }
 
 export function watchOptionsOf(query: Query, random: () => number): WatchOptions {
-  const { watch: asked, version, sendInitialEvents: sends, bookmarks, timeoutSeconds } = listOptionsOf(query)
+  const { watch: isWatch, version, sendInitialEvents, bookmarks, timeoutSeconds } = parseListOptions(query)
   if (version !== '') parseRevision(version)
   // As in upstream, a watch without a starting revision sends initial events by default.
-  const initial = sends ?? (version === '' || version === '0')
+  const sendsInitialEvents = sendInitialEvents ?? (version === '' || version === '0')
   return {
     version,
-    initial,
-    marksEnd: initial && bookmarks && asked,
+    sendsInitialEvents,
+    marksInitialEventsEnd: sendsInitialEvents && bookmarks && isWatch,
     bookmarks,
     timeoutMs: timeoutSeconds > 0 ? Math.min(timeoutSeconds, timeoutSecondsMax) * 1000 : watchTimeoutMs * (1 + random())
   }

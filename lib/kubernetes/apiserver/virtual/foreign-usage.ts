@@ -7,26 +7,26 @@
 // node.
 
 import { socketsPort } from '../../../io/sockets/index.js'
-import { ask, type Flow, type Joins } from '../../../runtime/actor/index.js'
-import { utf8Text } from '../../../runtime/std/index.js'
-import type { Usage } from '../../client/index.js'
+import { ask, type Flow, type ParallelFlows } from '../../../runtime/actor/index.js'
+import { decodeUtf8 } from '../../../runtime/std/index.js'
+import type { ResourceUsage } from '../../client/index.js'
 import { type Node, nodeKind } from '../../kinds/index.js'
 import { findCondition, parseTime, StatusError } from '../../object/index.js'
-import type { Egress } from '../remote/call.js'
-import { cachedEntry, oncePerEntry } from '../storage/lookup.js'
-import { isForeign, kubeletOf } from '../subresources/kubelets.js'
+import type { EgressContext } from '../remote/call.js'
+import { cachedEntry, memoizePerEntry } from '../storage/lookup.js'
+import { isExternalNode, kubeletRouteOf } from '../subresources/kubelets.js'
 
-export interface Scraping extends Egress {
-  readonly joins: Joins
+export interface ScrapeContext extends EgressContext {
+  readonly joins: ParallelFlows
 }
 
-export type Amounts = Pick<Usage, 'cpuCores' | 'memoryBytes'>
+export type UsageAmounts = Pick<ResourceUsage, 'cpuCores' | 'memoryBytes'>
 
 /** The fields of a `NodeUsage` that the metrics API needs. */
-export interface Measured extends Amounts {
+export interface UsageSample extends UsageAmounts {
   readonly atMs: number
   readonly windowMs: number
-  readonly pods: readonly { readonly uid: string; readonly containers: readonly (Amounts & { readonly name: string })[] }[]
+  readonly pods: readonly { readonly uid: string; readonly containers: readonly (UsageAmounts & { readonly name: string })[] }[]
 }
 
 const scrapeTimeoutMs = 3_000
@@ -36,25 +36,25 @@ const summaryBytesMax = 4 << 20
  * How long a scrape result is cached. Autoscalers send requests in quick succession, and a kubelet does not measure
  * more often than this. Failures are cached too, so that only the first request waits for an unresponsive node.
  */
-const keptMs = 5_000
+const cacheTtlMs = 5_000
 const windowMs = 10_000 // cAdvisor's housekeeping interval.
 
-const lastScrape = oncePerEntry((): { untilMs: number; usage?: Measured | undefined } => ({ untilMs: 0 }))
+const lastScrape = memoizePerEntry((): { untilMs: number; usage?: UsageSample | undefined } => ({ untilMs: 0 }))
 
 /** Returns an entry for each external node in `names`. The value is undefined if the node did not respond. */
-export function* foreignUsages(context: Scraping, names: Iterable<string>): Flow<Map<string, Measured | undefined>> {
-  const usages = new Map<string, Measured | undefined>()
-  for (const name of names) if (isForeign(context, name)) usages.set(name, undefined)
-  const left = [...usages.keys()]
+export function* scrapeExternalNodes(context: ScrapeContext, names: Iterable<string>): Flow<Map<string, UsageSample | undefined>> {
+  const usages = new Map<string, UsageSample | undefined>()
+  for (const name of names) if (isExternalNode(context, name)) usages.set(name, undefined)
+  const remaining = [...usages.keys()]
   const untilMs = context.ctx.nowMs + scrapeTimeoutMs
-  function* lane(): Flow<void> {
-    for (let name = left.pop(); name !== undefined; name = left.pop()) usages.set(name, yield* usageOf(context, name, untilMs))
+  function* worker(): Flow<void> {
+    for (let name = remaining.pop(); name !== undefined; name = remaining.pop()) usages.set(name, yield* usageOf(context, name, untilMs))
   }
-  yield* context.joins.all(left.slice(0, scrapesMax).map(lane))
+  yield* context.joins.all(remaining.slice(0, scrapesMax).map(worker))
   return usages
 }
 
-function* usageOf(context: Scraping, name: string, untilMs: number): Flow<Measured | undefined> {
+function* usageOf(context: ScrapeContext, name: string, untilMs: number): Flow<UsageSample | undefined> {
   const { ctx } = context
   const entry = cachedEntry(context, nodeKind, name)
   if (entry === undefined || findCondition((entry.object() as Node).status?.conditions, 'Ready')?.status === 'Unknown') return undefined
@@ -63,15 +63,15 @@ function* usageOf(context: Scraping, name: string, untilMs: number): Flow<Measur
   const timeoutMs = untilMs - ctx.nowMs
   if (timeoutMs <= 0) return undefined
   last.usage = yield* scrape(context, name, timeoutMs)
-  last.untilMs = ctx.nowMs + keptMs
+  last.untilMs = ctx.nowMs + cacheTtlMs
   return last.usage
 }
 
-function* scrape(context: Scraping, name: string, timeoutMs: number): Flow<Measured | undefined> {
-  const asked = { method: 'GET', path: '/stats/summary?only_cpu_and_memory=true', headers: {}, timeoutMs, bodyBytesMax: summaryBytesMax }
+function* scrape(context: ScrapeContext, name: string, timeoutMs: number): Flow<UsageSample | undefined> {
+  const request = { method: 'GET', path: '/stats/summary?only_cpu_and_memory=true', headers: {}, timeoutMs, bodyBytesMax: summaryBytesMax }
   try {
-    const fetched = yield* ask(context.ctx.port(socketsPort), timeoutMs, 'fetch', { ...kubeletOf(context, name), ...asked })
-    return fetched.ok && fetched.value.status === 200 ? readSummary(utf8Text(fetched.value.body)) : undefined
+    const fetched = yield* ask(context.ctx.port(socketsPort), timeoutMs, 'fetch', { ...kubeletRouteOf(context, name), ...request })
+    return fetched.ok && fetched.value.status === 200 ? parseSummary(decodeUtf8(fetched.value.body)) : undefined
   } catch (error) {
     if (error instanceof StatusError) return undefined
     throw error
@@ -95,17 +95,17 @@ interface Summary {
  * Returns undefined if the text is not a valid summary. As in metrics-server, a pod is omitted until all its containers
  * have been measured.
  */
-function readSummary(text: string): Measured | undefined {
+function parseSummary(text: string): UsageSample | undefined {
   try {
     const { node, pods } = JSON.parse(text) as Summary
     const [amounts, atMs] = [amountsOf(node), parseTime(node.cpu?.time ?? '')]
     if (amounts === undefined || atMs === undefined) return undefined
-    const measured = (pods ?? []).flatMap(({ podRef, containers: all }) => {
-      const containers = (all ?? []).flatMap(one => {
-        const its = amountsOf(one)
-        return its === undefined ? [] : { name: String(one.name), ...its }
+    const measured = (pods ?? []).flatMap(({ podRef, containers: containerStats }) => {
+      const containers = (containerStats ?? []).flatMap(container => {
+        const containerUsage = amountsOf(container)
+        return containerUsage === undefined ? [] : { name: String(container.name), ...containerUsage }
       })
-      return containers.length > 0 && containers.length === all?.length ? { uid: podRef.uid, containers } : []
+      return containers.length > 0 && containers.length === containerStats?.length ? { uid: podRef.uid, containers } : []
     })
     return { ...amounts, atMs, windowMs, pods: measured }
   } catch {
@@ -115,7 +115,7 @@ function readSummary(text: string): Measured | undefined {
 
 const isAmount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0
 
-function amountsOf({ cpu, memory }: Stats): Amounts | undefined {
+function amountsOf({ cpu, memory }: Stats): UsageAmounts | undefined {
   const [nanoCores, memoryBytes] = [cpu?.usageNanoCores, memory?.workingSetBytes]
   return isAmount(nanoCores) && isAmount(memoryBytes) ? { cpuCores: nanoCores / 1e9, memoryBytes } : undefined
 }

@@ -11,37 +11,37 @@ import { type ApiObject, errors, formatTime, matchesLabels, parseLabelSelector }
 import type { Query, ResourceRequest } from '../request/request-info.js'
 import { entriesOf } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
-import { type Amounts, foreignUsages, type Measured, type Scraping } from './foreign-usage.js'
+import { type ScrapeContext, scrapeExternalNodes, type UsageAmounts, type UsageSample } from './foreign-usage.js'
 
 const usageTimeoutMs = 5_000
 
-const amounts = ({ cpuCores, memoryBytes }: Amounts): object => ({
+const formatUsage = ({ cpuCores, memoryBytes }: UsageAmounts): object => ({
   cpu: `${Math.round(cpuCores * 1e9)}n`,
   memory: `${Math.ceil(memoryBytes / 1024)}Ki`
 })
 
-const timesOf = ({ atMs, windowMs }: Measured): object => ({ timestamp: formatTime(atMs), window: `${windowMs / 1000}s` })
+const timesOf = ({ atMs, windowMs }: UsageSample): object => ({ timestamp: formatTime(atMs), window: `${windowMs / 1000}s` })
 
 /** Returns the NodeMetrics of the named node, or a list for all nodes that match the label selector. */
-export function* nodeMetrics(reader: Scraping, { name, version }: ResourceRequest, query: Query): Flow<object> {
-  const nodes = selected<Node>(reader, 'nodes', '', name, query)
+export function* nodeMetrics(reader: ScrapeContext, { name, version }: ResourceRequest, query: Query): Flow<object> {
+  const nodes = selectObjects<Node>(reader, 'nodes', '', name, query)
   const items: object[] = []
-  const foreign = yield* foreignUsages(
+  const externalUsages = yield* scrapeExternalNodes(
     reader,
     nodes.map(({ metadata }) => metadata.name ?? '')
   )
   for (const { metadata } of nodes) {
     const { name: node = '' } = metadata
-    const usage = foreign.has(node) ? foreign.get(node) : yield* usageOf(node)
-    if (usage !== undefined) items.push({ metadata: shown(metadata), ...timesOf(usage), usage: amounts(usage) })
+    const usage = externalUsages.has(node) ? externalUsages.get(node) : yield* usageOf(node)
+    if (usage !== undefined) items.push({ metadata: metricsMetadata(metadata), ...timesOf(usage), usage: formatUsage(usage) })
   }
-  return answered(version, 'NodeMetrics', 'nodes', name, items)
+  return buildResponse(version, 'NodeMetrics', 'nodes', name, items)
 }
 
 /** Returns the PodMetrics of the named pod, or a list for one namespace or all namespaces. */
-export function* podMetrics(reader: Scraping, { name, namespace, version }: ResourceRequest, query: Query): Flow<object> {
-  const pods = selected<Pod>(reader, 'pods', namespace, name, query)
-  const usages = yield* foreignUsages(
+export function* podMetrics(reader: ScrapeContext, { name, namespace, version }: ResourceRequest, query: Query): Flow<object> {
+  const pods = selectObjects<Pod>(reader, 'pods', namespace, name, query)
+  const usages = yield* scrapeExternalNodes(
     reader,
     pods.flatMap(({ spec }) => spec.nodeName || [])
   )
@@ -52,15 +52,15 @@ export function* podMetrics(reader: Scraping, { name, namespace, version }: Reso
     if (!usages.has(nodeName)) usages.set(nodeName, yield* usageOf(nodeName))
     const usage = usages.get(nodeName)
     // Upstream's kubelet reports a static pod under a UID that differs from the UID of its mirror pod.
-    const used = usage?.pods.find(({ uid }) => uid === metadata.uid || uid === metadata.annotations?.['kubernetes.io/config.mirror'])
-    if (usage === undefined || used === undefined) continue
-    const containers = used.containers.map(one => ({ name: one.name, usage: amounts(one) }))
-    items.push({ metadata: shown(metadata), ...timesOf(usage), containers })
+    const podUsage = usage?.pods.find(({ uid }) => uid === metadata.uid || uid === metadata.annotations?.['kubernetes.io/config.mirror'])
+    if (usage === undefined || podUsage === undefined) continue
+    const containers = podUsage.containers.map(container => ({ name: container.name, usage: formatUsage(container) }))
+    items.push({ metadata: metricsMetadata(metadata), ...timesOf(usage), containers })
   }
-  return answered(version, 'PodMetrics', 'pods', name, items)
+  return buildResponse(version, 'PodMetrics', 'pods', name, items)
 }
 
-function answered(version: string, kind: string, resource: string, name: string, items: readonly object[]): object {
+function buildResponse(version: string, kind: string, resource: string, name: string, items: readonly object[]): object {
   const apiVersion = `metrics.k8s.io/${version}`
   if (name === '') return { kind: `${kind}List`, apiVersion, metadata: {}, items }
   const [item] = items
@@ -68,14 +68,20 @@ function answered(version: string, kind: string, resource: string, name: string,
   return { kind, apiVersion, ...item }
 }
 
-const shown = ({ name, namespace, labels, creationTimestamp }: ApiObject['metadata']): object => ({
+const metricsMetadata = ({ name, namespace, labels, creationTimestamp }: ApiObject['metadata']): object => ({
   name,
   ...(namespace !== undefined && { namespace }),
   ...(labels !== undefined && { labels }),
   creationTimestamp
 })
 
-function selected<T extends ApiObject>(reader: CacheReader, plural: string, namespace: string, name: string, query: Query): readonly T[] {
+function selectObjects<T extends ApiObject>(
+  reader: CacheReader,
+  plural: string,
+  namespace: string,
+  name: string,
+  query: Query
+): readonly T[] {
   const resource = reader.catalogue.get('', 'v1', plural)
   if (resource === undefined) return []
   const parsed = parseLabelSelector(query.get('labelSelector') ?? '')
@@ -86,7 +92,7 @@ function selected<T extends ApiObject>(reader: CacheReader, plural: string, name
     .filter(({ metadata }) => matchesLabels(parsed.selector, metadata.labels ?? {}))
 }
 
-function* usageOf(node: string): Flow<Measured | undefined> {
-  const asked = yield* ask(`${node}/kubelet` as KubeletRef, usageTimeoutMs, 'usage')
-  return asked.ok ? asked.value : undefined
+function* usageOf(node: string): Flow<UsageSample | undefined> {
+  const reply = yield* ask(`${node}/kubelet` as KubeletRef, usageTimeoutMs, 'usage')
+  return reply.ok ? reply.value : undefined
 }

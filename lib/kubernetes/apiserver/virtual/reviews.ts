@@ -5,13 +5,13 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import {
   type ApiObject,
+  adaptLabelErrors,
   errors,
   type FieldError,
   field,
   formatTime,
-  labelValueFaults,
-  qualifiedNameFaults,
-  withLabelWording
+  labelValueErrors,
+  qualifiedNameErrors
 } from '../../object/index.js'
 import { type User, userInfoOf } from '../authentication/user.js'
 import { decide, rulesFor } from '../authorization/authorizer.js'
@@ -61,13 +61,13 @@ interface TokenReview extends ApiObject {
 const group = 'authorization.k8s.io'
 
 export function* reviewAccess(context: VirtualContext, user: User, review: AccessReview): Flow<object> {
-  refuse([...faultsOf(context, review), ...metadataFaults(review)])
-  return { ...review, status: yield* mayThey(context, user, review) }
+  throwIfInvalid([...validateAccessReview(context, review), ...validateEmptyMetadata(review)])
+  return { ...review, status: yield* authorizeReview(context, user, review) }
 }
 
 export function* reviewSubject(context: VirtualContext, _user: User, review: SubjectReview): Flow<object> {
-  refuse([...faultsOf(context, review), ...subjectFaults(review), ...metadataFaults(review)])
-  return { ...review, status: yield* mayThey(context, subjectOf(review), review) }
+  throwIfInvalid([...validateAccessReview(context, review), ...validateSubject(review), ...validateEmptyMetadata(review)])
+  return { ...review, status: yield* authorizeReview(context, subjectOf(review), review) }
 }
 
 /** Serves a LocalSubjectAccessReview, for callers who may review access only within one namespace. */
@@ -77,18 +77,19 @@ export function* reviewLocalSubject(
   review: SubjectReview,
   { namespace }: ResourceRequest
 ): Flow<object> {
-  const { resourceAttributes: asked, nonResourceAttributes: path } = review.spec ?? {}
+  const { resourceAttributes: attributes, nonResourceAttributes: path } = review.spec ?? {}
   const { namespace: _, ...meta } = review.metadata
-  const faults = [
-    ...faultsOf(context, review),
-    ...subjectFaults(review),
-    ...metadataFaults({ ...review, metadata: meta }, 'must be empty except for namespace')
+  const fieldErrors = [
+    ...validateAccessReview(context, review),
+    ...validateSubject(review),
+    ...validateEmptyMetadata({ ...review, metadata: meta }, 'must be empty except for namespace')
   ]
-  if (path !== undefined) faults.push(field.invalid('spec.nonResourceAttributes', shown(path), 'disallowed on this kind of request'))
-  if (asked !== undefined && (asked.namespace ?? '') !== namespace)
-    faults.push(field.invalid('spec.resourceAttributes.namespace', asked.namespace ?? '', 'must match metadata.namespace'))
-  refuse(faults)
-  return { ...review, metadata: { ...review.metadata, namespace }, status: yield* mayThey(context, subjectOf(review), review) }
+  if (path !== undefined)
+    fieldErrors.push(field.invalid('spec.nonResourceAttributes', withGoFieldNames(path), 'disallowed on this kind of request'))
+  if (attributes !== undefined && (attributes.namespace ?? '') !== namespace)
+    fieldErrors.push(field.invalid('spec.resourceAttributes.namespace', attributes.namespace ?? '', 'must match metadata.namespace'))
+  throwIfInvalid(fieldErrors)
+  return { ...review, metadata: { ...review.metadata, namespace }, status: yield* authorizeReview(context, subjectOf(review), review) }
 }
 
 export function reviewRules(context: VirtualContext, user: User, review: RulesReview): object {
@@ -106,77 +107,83 @@ export const reviewSelf = ({ ctx }: VirtualContext, user: User, review: ApiObjec
 export function* reviewToken(context: VirtualContext, _user: User, review: TokenReview): Flow<object> {
   const { token = '', audiences = [] } = review.spec ?? {}
   if (token === '') throw errors.badRequest('token is required for TokenReview in authentication')
-  const holder = yield* context.authenticator.userOfToken(
+  const tokenUser = yield* context.authenticator.userOfToken(
     context.authentication,
     token,
     audiences.length === 0 ? context.authentication.issuers : audiences
   )
-  if (holder === undefined) return { ...review, status: { user: {}, error: 'invalid bearer token' } }
-  return { ...review, status: { authenticated: true, user: userInfoOf(holder), audiences: holder.audiences } }
+  if (tokenUser === undefined) return { ...review, status: { user: {}, error: 'invalid bearer token' } }
+  return { ...review, status: { authenticated: true, user: userInfoOf(tokenUser), audiences: tokenUser.audiences } }
 }
 
 function subjectOf({ spec: { user: name = '', groups = [], uid, extra } = {} }: SubjectReview): User {
   return { name, groups, ...(uid === undefined ? {} : { uid }), ...(extra === undefined ? {} : { extra }) }
 }
 
-function refuse(faults: readonly FieldError[]): void {
+function throwIfInvalid(fieldErrors: readonly FieldError[]): void {
   // The kind is empty in upstream's error too, because its internal object has no kind set.
-  if (faults.length > 0) throw errors.invalid({ group, kind: '' }, '', faults)
+  if (fieldErrors.length > 0) throw errors.invalid({ group, kind: '' }, '', fieldErrors)
 }
 
-function faultsOf(
+function validateAccessReview(
   { gates }: VirtualContext,
-  { spec: { resourceAttributes: asked, nonResourceAttributes: path } = {} }: AccessReview
+  { spec: { resourceAttributes: attributes, nonResourceAttributes: path } = {} }: AccessReview
 ): FieldError[] {
-  const why = 'exactly one of nonResourceAttributes or resourceAttributes must be specified'
-  if (gates.has('AccessReviewUnionErrors') && !asked === !path) return [field.invalid('spec', path && shown(path), why)]
-  if (asked !== undefined && path !== undefined)
-    return [field.invalid('spec.nonResourceAttributes', shown(path), 'cannot be specified in combination with resourceAttributes')]
-  if (asked !== undefined)
+  const message = 'exactly one of nonResourceAttributes or resourceAttributes must be specified'
+  if (gates.has('AccessReviewUnionErrors') && !attributes === !path) return [field.invalid('spec', path && withGoFieldNames(path), message)]
+  if (attributes !== undefined && path !== undefined)
     return [
-      ...selectorFaults('fieldSelector', asked.fieldSelector),
-      ...withLabelWording(selectorFaults('labelSelector', asked.labelSelector), gates)
+      field.invalid('spec.nonResourceAttributes', withGoFieldNames(path), 'cannot be specified in combination with resourceAttributes')
+    ]
+  if (attributes !== undefined)
+    return [
+      ...validateSelector('fieldSelector', attributes.fieldSelector),
+      ...adaptLabelErrors(validateSelector('labelSelector', attributes.labelSelector), gates)
     ]
   if (path !== undefined) return []
-  return [field.invalid('spec.resourceAttributes', null, why)]
+  return [field.invalid('spec.resourceAttributes', null, message)]
 }
 
-function selectorFaults(name: string, selector: Selector | undefined): FieldError[] {
+function validateSelector(name: string, selector: Selector | undefined): FieldError[] {
   if (selector === undefined) return []
   const path = `spec.resourceAttributes.${name}`
   const { rawSelector: raw = '', requirements = [] } = selector
-  const faults: FieldError[] = []
+  const fieldErrors: FieldError[] = []
   if (raw !== '' && requirements.length > 0)
-    faults.push(field.invalid(`${path}.rawSelector`, raw, 'may not specified at the same time as requirements'))
+    fieldErrors.push(field.invalid(`${path}.rawSelector`, raw, 'may not specified at the same time as requirements'))
   if (raw === '' && requirements.length === 0)
-    faults.push(field.required(`${path}.requirements`, `when ${path} is specified, requirements or rawSelector is required`))
+    fieldErrors.push(field.required(`${path}.requirements`, `when ${path} is specified, requirements or rawSelector is required`))
   for (const [index, { key = '', operator = '', values = [] }] of requirements.entries()) {
-    if (field.isOverfull(faults)) break
-    const place = `${path}.requirements[${index}]`
+    if (field.isErrorListFull(fieldErrors)) break
+    const requirementPath = `${path}.requirements[${index}]`
     if (name === 'labelSelector') {
-      for (const fault of qualifiedNameFaults(key)) field.addFault(faults, () => field.invalid(`${place}.key`, key, fault))
+      for (const message of qualifiedNameErrors(key))
+        field.addError(fieldErrors, () => field.invalid(`${requirementPath}.key`, key, message))
       for (const [at, value] of values.entries())
-        for (const fault of labelValueFaults(value)) field.addFault(faults, () => field.invalid(`${place}.values[${at}]`, value, fault))
-    } else if (key === '') field.addFault(faults, () => field.required(`${place}.key`, 'must be specified'))
+        for (const message of labelValueErrors(value))
+          field.addError(fieldErrors, () => field.invalid(`${requirementPath}.values[${at}]`, value, message))
+    } else if (key === '') field.addError(fieldErrors, () => field.required(`${requirementPath}.key`, 'must be specified'))
     const needsValues = operator === 'In' || operator === 'NotIn'
     if (needsValues && values.length === 0)
-      field.addFault(faults, () => field.required(`${place}.values`, "must be specified when `operator` is 'In' or 'NotIn'"))
+      field.addError(fieldErrors, () => field.required(`${requirementPath}.values`, "must be specified when `operator` is 'In' or 'NotIn'"))
     if ((operator === 'Exists' || operator === 'DoesNotExist') && values.length > 0)
-      field.addFault(faults, () => field.forbidden(`${place}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"))
+      field.addError(fieldErrors, () =>
+        field.forbidden(`${requirementPath}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")
+      )
   }
-  return faults
+  return fieldErrors
 }
 
 /** Uses the field names of the Go struct, which appear in upstream's error messages. */
-const shown = ({ path = '', verb = '' }: { path?: string; verb?: string }): object => ({ Path: path, Verb: verb })
+const withGoFieldNames = ({ path = '', verb = '' }: { path?: string; verb?: string }): object => ({ Path: path, Verb: verb })
 
 /** A review must not have a name, labels or any other metadata. */
-function metadataFaults({ metadata }: ApiObject, detail = 'must be empty'): FieldError[] {
+function validateEmptyMetadata({ metadata }: ApiObject, detail = 'must be empty'): FieldError[] {
   const { managedFields: _, ...meta } = metadata ?? {}
   return Object.values(meta).some(value => value !== undefined && value !== '') ? [field.invalid('metadata', metadata, detail)] : []
 }
 
-const subjectFaults = ({ spec: { user = '', groups = [] } = {} }: SubjectReview): FieldError[] =>
+const validateSubject = ({ spec: { user = '', groups = [] } = {} }: SubjectReview): FieldError[] =>
   user === '' && groups.length === 0 ? [field.invalid('spec.user', '', 'at least one of user or group must be specified')] : []
 
 type Requirement = NonNullable<Selector['requirements']>[number]
@@ -185,32 +192,32 @@ type Requirement = NonNullable<Selector['requirements']>[number]
  * Formats a selector in query-string syntax. Requirements that this syntax cannot express are omitted, which can only
  * broaden the access being checked.
  */
-const selectorText = (selector: Selector | undefined, textOf: (requirement: Requirement) => string | undefined): string | undefined =>
-  selector?.rawSelector || selector?.requirements?.flatMap(one => textOf(one) ?? []).join(',')
+const formatSelector = (selector: Selector | undefined, textOf: (requirement: Requirement) => string | undefined): string | undefined =>
+  selector?.rawSelector || selector?.requirements?.flatMap(requirement => textOf(requirement) ?? []).join(',')
 
-function fieldText({ key = '', operator, values = [] }: Requirement): string | undefined {
+function formatFieldRequirement({ key = '', operator, values = [] }: Requirement): string | undefined {
   const sign = operator === 'In' ? '=' : operator === 'NotIn' ? '!=' : undefined
   return sign === undefined || values.length !== 1 || /[,=!\\]/.test(key + values[0]) ? undefined : key + sign + values[0]
 }
 
-function labelText({ key = '', operator, values = [] }: Requirement): string | undefined {
+function formatLabelRequirement({ key = '', operator, values = [] }: Requirement): string | undefined {
   if (operator === 'In' || operator === 'NotIn') return `${key} ${operator.toLowerCase()} (${values.join(',')})`
   return operator === 'Exists' ? key : operator === 'DoesNotExist' ? `!${key}` : undefined
 }
 
-function* mayThey(context: VirtualContext, user: User, { spec }: AccessReview): Flow<object> {
-  const asked = spec?.resourceAttributes
+function* authorizeReview(context: VirtualContext, user: User, { spec }: AccessReview): Flow<object> {
+  const attributes = spec?.resourceAttributes
   const path = spec?.nonResourceAttributes
   const { decision, reason } = yield* decide(context.authorization, user, {
-    verb: asked?.verb ?? path?.verb ?? '',
-    group: asked?.group ?? '',
-    version: asked?.version || '*', // As in upstream, an empty version means any version.
-    resource: asked?.resource ?? '',
-    subresource: asked?.subresource ?? '',
-    namespace: asked?.namespace ?? '',
-    name: asked?.name ?? '',
-    selector: selectorText(asked?.fieldSelector, fieldText),
-    labels: selectorText(asked?.labelSelector, labelText),
+    verb: attributes?.verb ?? path?.verb ?? '',
+    group: attributes?.group ?? '',
+    version: attributes?.version || '*', // As in upstream, an empty version means any version.
+    resource: attributes?.resource ?? '',
+    subresource: attributes?.subresource ?? '',
+    namespace: attributes?.namespace ?? '',
+    name: attributes?.name ?? '',
+    selector: formatSelector(attributes?.fieldSelector, formatFieldRequirement),
+    labels: formatSelector(attributes?.labelSelector, formatLabelRequirement),
     ...(path === undefined ? {} : { path: path.path ?? '' })
   })
   return {

@@ -3,26 +3,26 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Gates } from '../../gates/index.js'
-import { ownGroup, ownNames, ownVersion } from '../../names/index.js'
+import { kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from '../../names/index.js'
 import { errors } from '../../object/index.js'
 import type { RequestAuthenticator } from '../authentication/request-authenticator.js'
-import type { Authenticating } from '../authentication/token-authenticator.js'
+import type { AuthenticationContext } from '../authentication/token-authenticator.js'
 import type { User } from '../authentication/user.js'
-import type { Reply } from '../request/call.js'
-import { decodeObject, type Expected, fieldValidationOf } from '../request/decoding.js'
-import type { Incoming } from '../request/incoming.js'
-import { isShapedOnly, jsonType } from '../request/negotiation.js'
+import type { HttpReply } from '../request/call.js'
+import { decodeObject, type ExpectedType, fieldValidationOf } from '../request/decoding.js'
+import type { IncomingRequest } from '../request/incoming.js'
+import { acceptsOnlyTableOrMetadata, jsonType } from '../request/negotiation.js'
 import { jsonReply } from '../request/presentation.js'
 import type { Query, RequestTarget, ResourceRequest } from '../request/request-info.js'
-import type { Scraping } from './foreign-usage.js'
-import { type OwnContext, ownCallOf } from './own/asking.js'
-import { answerOwn } from './own/verbs.js'
+import type { ScrapeContext } from './foreign-usage.js'
+import { createKabukiApiCall, type KabukiApiContext } from './own/asking.js'
+import { serveKabukiApi } from './own/verbs.js'
 import { nodeMetrics, podMetrics } from './resource-metrics.js'
 import { reviewAccess, reviewLocalSubject, reviewRules, reviewSelf, reviewSubject, reviewToken } from './reviews.js'
 
-export interface VirtualContext extends Scraping, OwnContext {
+export interface VirtualContext extends ScrapeContext, KabukiApiContext {
   readonly resources: readonly VirtualResource[]
-  readonly authentication: Authenticating
+  readonly authentication: AuthenticationContext
   readonly authenticator: RequestAuthenticator
 }
 
@@ -34,30 +34,30 @@ export interface VirtualResource {
   readonly singular: string
   readonly namespaced: boolean
   readonly serve:
-    | { readonly answer: Answer }
+    | { readonly handler: ReviewHandler }
     /** Serves get and list requests. */
     | { readonly read: (context: VirtualContext, target: ResourceRequest, query: Query) => Flow<object> }
     /** Serves actors or faults, which the main thread holds, with the listed verbs. */
     | { readonly verbs: readonly string[] }
     /** Returns the path to which the request is forwarded. */
-    | { readonly forward: (target: RequestTarget, incoming: Incoming) => string }
+    | { readonly forward: (target: RequestTarget, incoming: IncomingRequest) => string }
 }
 
 /** Computes the response object from the posted object. It returns a flow if it needs to wait. */
-export type Answer = (context: VirtualContext, user: User, object: never, target: ResourceRequest) => object | Flow<object>
+export type ReviewHandler = (context: VirtualContext, user: User, object: never, target: ResourceRequest) => object | Flow<object>
 
-const virtual = (group: string, kind: string, answer: Answer, namespaced = false): VirtualResource => ({
+const virtual = (group: string, kind: string, handler: ReviewHandler, namespaced = false): VirtualResource => ({
   group,
   version: 'v1',
   kind,
   plural: `${kind.toLowerCase()}s`,
   singular: kind.toLowerCase(),
   namespaced,
-  serve: { answer }
+  serve: { handler }
 })
 
 /** Defines a metrics resource. As in metrics-server, it is named after the resource that it measures (`nodes` or `pods`). */
-const usage = (kind: string, plural: string, namespaced: boolean, read: typeof nodeMetrics): VirtualResource => ({
+const metricsResource = (kind: string, plural: string, namespaced: boolean, read: typeof nodeMetrics): VirtualResource => ({
   group: 'metrics.k8s.io',
   version: 'v1beta1',
   kind,
@@ -71,7 +71,15 @@ export const verbsOf = ({ serve }: VirtualResource): readonly string[] =>
   'verbs' in serve ? serve.verbs : 'read' in serve ? ['get', 'list'] : ['create']
 
 export const virtualResources: readonly VirtualResource[] = [
-  { group: '', version: 'v1', kind: 'Binding', plural: 'bindings', singular: 'binding', namespaced: true, serve: { forward: boundPod } },
+  {
+    group: '',
+    version: 'v1',
+    kind: 'Binding',
+    plural: 'bindings',
+    singular: 'binding',
+    namespaced: true,
+    serve: { forward: podBindingPath }
+  },
   virtual('authentication.k8s.io', 'SelfSubjectReview', reviewSelf),
   virtual('authentication.k8s.io', 'TokenReview', reviewToken),
   virtual('authorization.k8s.io', 'LocalSubjectAccessReview', reviewLocalSubject, true),
@@ -80,12 +88,15 @@ export const virtualResources: readonly VirtualResource[] = [
   virtual('authorization.k8s.io', 'SubjectAccessReview', reviewSubject)
 ]
 
-const usages = [usage('NodeMetrics', 'nodes', false, nodeMetrics), usage('PodMetrics', 'pods', true, podMetrics)]
+const metricsResources = [
+  metricsResource('NodeMetrics', 'nodes', false, nodeMetrics),
+  metricsResource('PodMetrics', 'pods', true, podMetrics)
+]
 
-const own = Object.entries(ownNames).map(
+const kabukiResources = Object.entries(kabukiResourceNames).map(
   ([plural, { kind, verbs }]): VirtualResource => ({
-    group: ownGroup,
-    version: ownVersion,
+    group: kabukiGroup,
+    version: kabukiGroupVersion,
     kind,
     plural,
     singular: kind.toLowerCase(),
@@ -98,47 +109,47 @@ const own = Object.entries(ownNames).map(
  * A plain API server omits the metrics API, because upstream serves it from an add-on. Actors and faults are served
  * only if there is a main thread to query.
  */
-export const virtualsOf = (isPlain: boolean, hasMain: boolean, gates: Gates): readonly VirtualResource[] => [
+export const enabledVirtualResources = (isPlain: boolean, hasMainThread: boolean, gates: Gates): readonly VirtualResource[] => [
   ...virtualResources,
-  ...(isPlain || !gates.has('ResourceMetricsV1') ? [] : usages.map(one => ({ ...one, version: 'v1' }))),
-  ...(isPlain ? [] : usages),
-  ...(hasMain ? own : [])
+  ...(isPlain || !gates.has('ResourceMetricsV1') ? [] : metricsResources.map(candidate => ({ ...candidate, version: 'v1' }))),
+  ...(isPlain ? [] : metricsResources),
+  ...(hasMainThread ? kabukiResources : [])
 ]
 
-export function virtualOf({ resources }: VirtualContext, { resource }: RequestTarget): VirtualResource | undefined {
+export function findVirtualResource({ resources }: VirtualContext, { resource }: RequestTarget): VirtualResource | undefined {
   if (resource === undefined) return undefined
   const { name, group, version, resource: plural } = resource
-  const found = resources.find(one => one.plural === plural && one.group === group && one.version === version)
+  const found = resources.find(candidate => candidate.plural === plural && candidate.group === group && candidate.version === version)
   return found !== undefined && (name === '' || verbsOf(found).includes('get')) ? found : undefined
 }
 
-/** `again` serves the same request at another path. */
-export function* answerVirtual(
+/** `redispatch` serves the same request at another path. */
+export function* serveVirtualResource(
   context: VirtualContext,
   virtual: VirtualResource,
   target: RequestTarget,
-  incoming: Incoming,
-  again: (url: string) => Flow<Reply>,
+  incoming: IncomingRequest,
+  redispatch: (url: string) => Flow<HttpReply>,
   warnings: string[]
-): Flow<Reply> {
+): Flow<HttpReply> {
   const { group, version, kind, serve } = virtual
   if (target.resource === undefined || !verbsOf(virtual).includes(target.resource.verb)) throw errors.unknownMethod()
-  if ('verbs' in serve) return yield* answerOwn(ownCallOf(context, target.resource, target.query, incoming), warnings)
+  if ('verbs' in serve) return yield* serveKabukiApi(createKabukiApiCall(context, target.resource, target.query, incoming), warnings)
   if ('read' in serve) return jsonReply(yield* serve.read(context, target.resource, target.query))
   if (virtual.namespaced !== (target.resource.namespace !== '')) throw errors.unknownPath()
-  if (isShapedOnly(incoming.accept)) throw errors.notAcceptable([jsonType])
-  if ('forward' in serve) return yield* again(serve.forward(target, incoming))
+  if (acceptsOnlyTableOrMetadata(incoming.accept)) throw errors.notAcceptable([jsonType])
+  if ('forward' in serve) return yield* redispatch(serve.forward(target, incoming))
   const apiVersion = `${group}/${version}`
-  const expected: Expected = { apiVersion, kind, schemaName: `io.k8s.api.${group.split('.')[0]}.${version}.${kind}` }
+  const expected: ExpectedType = { apiVersion, kind, schemaName: `io.k8s.api.${group.split('.')[0]}.${version}.${kind}` }
   const validation = fieldValidationOf(target.query, 'CreateOptions')
   const object = decodeObject(incoming.body, incoming.contentType, expected, validation, context.decoders, warnings)
-  incoming.audited?.asksWith(object)
-  const answer = serve.answer(context, incoming.user as User, object as never, target.resource)
-  return jsonReply('next' in answer ? yield* answer : answer, 201)
+  incoming.auditRecord?.recordRequestObject(object)
+  const response = serve.handler(context, incoming.user as User, object as never, target.resource)
+  return jsonReply('next' in response ? yield* response : response, 201)
 }
 
 /** Maps a request for the legacy `bindings` resource, which names the pod in its body, to the pod's `binding` subresource. */
-function boundPod({ resource }: RequestTarget, { body }: Incoming): string {
+function podBindingPath({ resource }: RequestTarget, { body }: IncomingRequest): string {
   let name: unknown
   try {
     name = (JSON.parse(new TextDecoder().decode(body)) as { metadata?: { name?: unknown } }).metadata?.name

@@ -2,12 +2,12 @@
 // (apiserver, pkg/admission/plugin/cel/compile.go).
 
 import type { Gates } from '../../gates/index.js'
-import type { Messages, Variables } from '../checking/checker.js'
+import type { MessageTypeLookup, VariableTypes } from '../checking/checker.js'
 import { formatType, listOf, mapOf, type Type, types } from '../checking/typing.js'
-import { type Compiled, compileExpression } from '../compile.js'
-import { typeNames } from '../library/index.js'
+import { type CompiledExpression, compileExpression } from '../compile.js'
+import { typesByName } from '../library/index.js'
 
-export interface Names {
+export interface AdmissionEnvironmentOptions {
   /** The feature gates that limit which functions new expressions may call. Stored expressions may call all functions. */
   readonly gates?: Gates
   readonly hasParams?: boolean
@@ -20,25 +20,25 @@ export interface Names {
 export interface NamedExpression {
   readonly name: string
   /** The compiled expression, or its compilation error. */
-  readonly compiled: Compiled | string
+  readonly compiled: CompiledExpression | string
 }
 
-function structure(name: string, fields: Readonly<Record<string, Type>>): Type {
-  return { kind: 'object', name, parts: [], field: field => (Object.hasOwn(fields, field) ? fields[field] : undefined) }
+function objectType(name: string, fields: Readonly<Record<string, Type>>): Type {
+  return { kind: 'object', name, parameters: [], field: field => (Object.hasOwn(fields, field) ? fields[field] : undefined) }
 }
 
 const { string, bool, int, dyn, timestamp } = types
-const texts = mapOf(string, string)
-const kindType = structure('kubernetes.GroupVersionKind', { group: string, version: string, kind: string })
-const resourceType = structure('kubernetes.GroupVersionResource', { group: string, version: string, resource: string })
-const userType = structure('kubernetes.UserInfo', {
+const stringMap = mapOf(string, string)
+const kindType = objectType('kubernetes.GroupVersionKind', { group: string, version: string, kind: string })
+const resourceType = objectType('kubernetes.GroupVersionResource', { group: string, version: string, resource: string })
+const userType = objectType('kubernetes.UserInfo', {
   username: string,
   uid: string,
   groups: listOf(string),
   extra: mapOf(string, listOf(string))
 })
 
-const requestType = structure('kubernetes.AdmissionRequest', {
+const requestType = objectType('kubernetes.AdmissionRequest', {
   kind: kindType,
   resource: resourceType,
   subResource: string,
@@ -53,22 +53,22 @@ const requestType = structure('kubernetes.AdmissionRequest', {
   options: dyn
 })
 
-const namespaceType = structure('kubernetes.Namespace', {
-  metadata: structure('kubernetes.NamespaceMetadata', {
+const namespaceType = objectType('kubernetes.Namespace', {
+  metadata: objectType('kubernetes.NamespaceMetadata', {
     ...Object.fromEntries(['name', 'generateName', 'namespace', 'UID', 'resourceVersion'].map(name => [name, string])),
-    labels: texts,
-    annotations: texts,
+    labels: stringMap,
+    annotations: stringMap,
     creationTimestamp: timestamp,
     deletionTimestamp: timestamp,
     deletionGracePeriodSeconds: int,
     generation: int,
     finalizers: listOf(string)
   }),
-  spec: structure('kubernetes.NamespaceSpec', { finalizers: listOf(string) }),
-  status: structure('kubernetes.NamespaceStatus', {
+  spec: objectType('kubernetes.NamespaceSpec', { finalizers: listOf(string) }),
+  status: objectType('kubernetes.NamespaceStatus', {
     phase: string,
     conditions: listOf(
-      structure('kubernetes.NamespaceCondition', {
+      objectType('kubernetes.NamespaceCondition', {
         status: string,
         type: string,
         lastTransitionTime: timestamp,
@@ -79,37 +79,37 @@ const namespaceType = structure('kubernetes.Namespace', {
   })
 })
 
-const patchType = structure('JSONPatch', { op: string, path: string, from: string, value: dyn })
+const patchType = objectType('JSONPatch', { op: string, path: string, from: string, value: dyn })
 
 /**
  * Returns a lookup for the types that a mutation can construct: `JSONPatch`, `Object`, and nested types such as
  * `Object.spec`. The `Object` types accept any fields. The same name always yields the same type instance.
  */
-function patchTypes(): Messages {
-  const known = new Map<string, Type>([['JSONPatch', patchType]])
+function patchTypes(): MessageTypeLookup {
+  const cache = new Map<string, Type>([['JSONPatch', patchType]])
   return name => {
     if (!/^(?:Object(?:\..+)?|JSONPatch)$/.test(name)) return undefined
-    const type = known.get(name) ?? { kind: 'object', name, parts: [], field: () => dyn }
-    known.set(name, type)
+    const type = cache.get(name) ?? { kind: 'object', name, parameters: [], field: () => dyn }
+    cache.set(name, type)
     return type
   }
 }
 
-export class Environment {
+export class AdmissionEnvironment {
   /** The policy's variables, which expressions read as `variables.NAME`. Each variable may use the ones before it. */
-  readonly defined: NamedExpression[] = []
-  readonly #variables: Variables
+  readonly policyVariables: NamedExpression[] = []
+  readonly #variables: VariableTypes
   readonly #gates: Gates | undefined
   readonly #patchTypes = patchTypes()
 
-  constructor({ hasParams = false, hasAuthorizer = true, object = dyn, params = dyn, gates }: Names) {
+  constructor({ hasParams = false, hasAuthorizer = true, object = dyn, params = dyn, gates }: AdmissionEnvironmentOptions) {
     this.#gates = gates
-    const own: Type = {
+    const variablesType: Type = {
       kind: 'object',
       name: 'kubernetes.variables',
-      parts: [],
+      parameters: [],
       field: name => {
-        const found = this.defined.find(one => one.name === name)
+        const found = this.policyVariables.find(variable => variable.name === name)
         return found === undefined ? undefined : typeof found.compiled === 'string' ? dyn : found.compiled.type
       }
     }
@@ -118,38 +118,41 @@ export class Environment {
       oldObject: object,
       request: requestType,
       namespaceObject: namespaceType,
-      variables: own,
+      variables: variablesType,
       ...(hasParams ? { params } : {}),
-      ...(hasAuthorizer ? { authorizer: typeNames.Authorizer as Type } : {})
+      ...(hasAuthorizer ? { authorizer: typesByName.Authorizer as Type } : {})
     }
   }
 
-  define(name: string, expression: string): Compiled | string {
+  define(name: string, expression: string): CompiledExpression | string {
     const compiled = this.compile(expression)
-    this.defined.push({ name, compiled })
+    this.policyVariables.push({ name, compiled })
     return compiled
   }
 
   /** Compiles an expression that returns a partial object or a JSON Patch. */
-  compileMutation(expression: string, gives: 'Object' | 'list(JSONPatch)'): Compiled | string {
+  compileMutation(expression: string, resultType: 'Object' | 'list(JSONPatch)'): CompiledExpression | string {
     const result = compileExpression(expression, {
       variables: this.#variables,
       gates: this.#gates,
       sizeAt: () => undefined,
-      messages: this.#patchTypes
+      messageTypes: this.#patchTypes
     })
-    if (!result.ok) return result.fault
-    const given = formatType(result.compiled.type)
-    return given === gives ? result.compiled : `must evaluate to ${gives} but got ${given}`
+    if (!result.ok) return result.error
+    const actualType = formatType(result.compiled.type)
+    return actualType === resultType ? result.compiled : `must evaluate to ${resultType} but got ${actualType}`
   }
 
-  /** Returns the compiled expression or an error message. `gives` lists the allowed result types, and an empty list allows any type. */
-  compile(expression: string, gives: readonly ('bool' | 'string' | 'null')[] = []): Compiled | string {
+  /**
+   * Returns the compiled expression or an error message. `resultKinds` lists the allowed result types, and an empty
+   * list allows any type.
+   */
+  compile(expression: string, resultKinds: readonly ('bool' | 'string' | 'null')[] = []): CompiledExpression | string {
     const result = compileExpression(expression, { variables: this.#variables, gates: this.#gates, sizeAt: () => undefined })
-    if (!result.ok) return result.fault
+    if (!result.ok) return result.error
     const { type } = result.compiled
-    if (gives.length === 0 || gives.some(kind => kind === type.kind)) return result.compiled
-    const wanted = gives.map(kind => (kind === 'null' ? 'null_type' : kind))
-    return `must evaluate to ${wanted.length === 1 ? wanted[0] : `one of [${wanted.join(' ')}]`} but got ${formatType(type)}`
+    if (resultKinds.length === 0 || resultKinds.some(kind => kind === type.kind)) return result.compiled
+    const expectedNames = resultKinds.map(kind => (kind === 'null' ? 'null_type' : kind))
+    return `must evaluate to ${expectedNames.length === 1 ? expectedNames[0] : `one of [${expectedNames.join(' ')}]`} but got ${formatType(type)}`
   }
 }

@@ -4,16 +4,16 @@
 // Evaluation always terminates. All expressions share one cost budget, and exceeding it throws `BudgetExceeded`.
 
 import type { Gates } from '../../gates/index.js'
-import type { Compiled } from '../compile.js'
+import type { CompiledExpression } from '../compile.js'
 import type { Authorizer } from '../library/authorization.js'
 import { evaluationCostMax } from '../limits.js'
-import { readUntyped } from '../schema/untyped.js'
-import { CostExceeded, Meter } from '../values/meter.js'
-import { Failure, Structure, type Value } from '../values/value.js'
-import type { Environment } from './environment.js'
+import { untypedJsonToValue } from '../schema/untyped.js'
+import { CostExceeded, CostMeter } from '../values/meter.js'
+import { ErrorValue, StructValue, type Value } from '../values/value.js'
+import type { AdmissionEnvironment } from './environment.js'
 
 /** The values of the CEL variables, as JSON. */
-export interface Subject {
+export interface AdmissionVariables {
   readonly object: unknown
   readonly oldObject: unknown
   readonly request: unknown
@@ -24,7 +24,7 @@ export interface Subject {
 }
 
 /** A value, or an error with the same message as upstream's. */
-export type Evaluated = { readonly value: Value } | { readonly fault: string }
+export type ExpressionResult = { readonly value: Value } | { readonly error: string }
 
 export class BudgetExceeded extends Error {
   constructor() {
@@ -32,78 +32,78 @@ export class BudgetExceeded extends Error {
   }
 }
 
-export class Evaluation {
-  left: number
+export class AdmissionEvaluator {
+  remainingBudget: number
   readonly #gates: Gates | undefined
-  readonly #names: Readonly<Record<string, Value>>
+  readonly #activation: Readonly<Record<string, Value>>
 
   constructor(
-    environment: Environment,
-    { object, oldObject, request, namespaceObject, params, authorizer, gates }: Subject,
+    environment: AdmissionEnvironment,
+    { object, oldObject, request, namespaceObject, params, authorizer, gates }: AdmissionVariables,
     budget: number
   ) {
-    this.left = budget
+    this.remainingBudget = budget
     this.#gates = gates
-    const names: Record<string, Value> = {
-      object: readUntyped(object),
-      oldObject: readUntyped(oldObject),
-      request: readUntyped(request),
-      namespaceObject: readUntyped(namespaceObject),
-      params: readUntyped(params),
+    const activation: Record<string, Value> = {
+      object: untypedJsonToValue(object),
+      oldObject: untypedJsonToValue(oldObject),
+      request: untypedJsonToValue(request),
+      namespaceObject: untypedJsonToValue(namespaceObject),
+      params: untypedJsonToValue(params),
       ...(authorizer === undefined ? {} : { authorizer })
     }
-    names.variables = new Defined(environment, name => this.#define(environment, name))
-    this.#names = names
+    activation.variables = new LazyVariables(environment, name => this.#evaluateVariable(environment, name))
+    this.#activation = activation
   }
 
-  evaluate(expression: string, compiled: Compiled | string): Evaluated {
-    if (typeof compiled === 'string') return { fault: `compilation error: ${compiled}` }
+  evaluate(expression: string, compiled: CompiledExpression | string): ExpressionResult {
+    if (typeof compiled === 'string') return { error: `compilation error: ${compiled}` }
     const value = this.#run(compiled)
-    return value instanceof Failure ? { fault: `expression '${expression}' resulted in error: ${value.text}` } : { value }
+    return value instanceof ErrorValue ? { error: `expression '${expression}' resulted in error: ${value.text}` } : { value }
   }
 
-  #run({ program }: Compiled): Value {
-    const meter = new Meter(evaluationCostMax, this.#gates)
+  #run({ program }: CompiledExpression): Value {
+    const meter = new CostMeter(evaluationCostMax, this.#gates)
     let value: Value
     try {
-      value = program.run(this.#names, meter)
+      value = program.run(this.#activation, meter)
     } catch (error) {
       if (!(error instanceof CostExceeded)) throw error
-      value = new Failure(error.message)
+      value = new ErrorValue(error.message)
     }
-    this.left -= meter.cost
-    if (this.left < 0) throw new BudgetExceeded()
+    this.remainingBudget -= meter.cost
+    if (this.remainingBudget < 0) throw new BudgetExceeded()
     return value
   }
 
-  #define(environment: Environment, name: string): Value | undefined {
-    const found = environment.defined.find(one => one.name === name)
+  #evaluateVariable(environment: AdmissionEnvironment, name: string): Value | undefined {
+    const found = environment.policyVariables.find(variable => variable.name === name)
     if (found === undefined) return undefined
-    if (typeof found.compiled === 'string') return new Failure(`composited variable "${name}" fails to compile: ${found.compiled}`)
+    if (typeof found.compiled === 'string') return new ErrorValue(`composited variable "${name}" fails to compile: ${found.compiled}`)
     const value = this.#run(found.compiled)
-    return value instanceof Failure ? new Failure(`composited variable "${name}" fails to evaluate: ${value.text}`) : value
+    return value instanceof ErrorValue ? new ErrorValue(`composited variable "${name}" fails to evaluate: ${value.text}`) : value
   }
 }
 
 /** The value of `variables`. Each policy variable is evaluated once, on first access. */
-class Defined extends Structure {
-  readonly type = { kind: 'object', name: 'kubernetes.variables', parts: [] } as const
+class LazyVariables extends StructValue {
+  readonly type = { kind: 'object', name: 'kubernetes.variables', parameters: [] } as const
   readonly size: number
-  readonly #known = new Map<string, Value | undefined>()
-  readonly #define: (name: string) => Value | undefined
+  readonly #cache = new Map<string, Value | undefined>()
+  readonly #evaluateVariable: (name: string) => Value | undefined
 
-  constructor({ defined }: Environment, define: (name: string) => Value | undefined) {
+  constructor({ policyVariables }: AdmissionEnvironment, evaluateVariable: (name: string) => Value | undefined) {
     super()
-    this.size = defined.length
-    this.#define = define
+    this.size = policyVariables.length
+    this.#evaluateVariable = evaluateVariable
   }
 
   get(name: string): Value | undefined {
-    if (!this.#known.has(name)) this.#known.set(name, this.#define(name))
-    return this.#known.get(name)
+    if (!this.#cache.has(name)) this.#cache.set(name, this.#evaluateVariable(name))
+    return this.#cache.get(name)
   }
 
-  equals(other: Structure): boolean {
+  equals(other: StructValue): boolean {
     return other === this
   }
 }

@@ -5,14 +5,14 @@ import { parseGoDuration } from '../../../runtime/std/index.js'
 import { compilePattern } from '../library/patterns.js'
 import { parseTimestamp } from '../library/time-text.js'
 import type { Call, Expression } from '../syntax/expression.js'
-import type { SourceFault } from '../syntax/source.js'
-import type { Checked } from './checker.js'
-import { formatType, isSameType, type Type, unwrap } from './typing.js'
+import type { SourceError } from '../syntax/source.js'
+import type { CheckedExpression } from './checker.js'
+import { formatType, isSameType, type Type, unwrapOptional } from './typing.js'
 
 const secondsMax = 253_402_300_799n
 const secondsMin = -62_135_596_800n
 
-const checks: Readonly<Record<string, (value: unknown) => boolean>> = {
+const argumentValidators: Readonly<Record<string, (value: unknown) => boolean>> = {
   duration: value => typeof value !== 'string' || parseGoDuration(value) !== undefined,
   timestamp: value => {
     if (typeof value === 'bigint') return value >= secondsMin && value <= secondsMax
@@ -21,41 +21,45 @@ const checks: Readonly<Record<string, (value: unknown) => boolean>> = {
   matches: value => typeof value !== 'string' || typeof compilePattern(value) !== 'string'
 }
 
-export function literalFaults(checked: Checked): readonly SourceFault[] {
-  const faults: SourceFault[] = []
+export function validateLiterals(checked: CheckedExpression): readonly SourceError[] {
+  const errors: SourceError[] = []
   const seen = new Set<Expression>()
   const visit = (expression: Expression, isExempt: boolean): void => {
     if (seen.has(expression)) return
     seen.add(expression)
-    if (expression.kind === 'call') checkCall(expression, faults)
-    if (!isExempt) checkTypes(expression, checked, faults)
+    if (expression.kind === 'call') checkCall(expression, errors)
+    if (!isExempt) checkTypes(expression, checked, errors)
     const exempts = isExempt || (expression.kind === 'call' && expression.name === 'format')
-    for (const part of partsOf(expression)) visit(part, exempts)
+    for (const child of childrenOf(expression)) visit(child, exempts)
   }
   visit(checked.root, false)
-  return faults
+  return errors
 }
 
-function checkCall({ name, parts: [part] }: Call, faults: SourceFault[]): void {
-  if (part?.kind !== 'literal' || !Object.hasOwn(checks, name) || checks[name]?.(part.value) === true) return
-  faults.push({ at: part.at, text: `invalid ${name} argument` })
+function checkCall({ name, args: [argument] }: Call, errors: SourceError[]): void {
+  if (argument?.kind !== 'literal' || !Object.hasOwn(argumentValidators, name) || argumentValidators[name]?.(argument.value) === true)
+    return
+  errors.push({ at: argument.at, text: `invalid ${name} argument` })
 }
 
-function checkTypes(expression: Expression, { typeOf }: Checked, faults: SourceFault[]): void {
-  const compareAll = (parts: readonly { readonly at: number; readonly type: Type }[]): void => {
-    const [first] = parts
-    const other = parts.find(({ type }) => first !== undefined && !isSameType(first.type, type))
+function checkTypes(expression: Expression, { typeOf }: CheckedExpression, errors: SourceError[]): void {
+  const compareAll = (elements: readonly { readonly at: number; readonly type: Type }[]): void => {
+    const [first] = elements
+    const other = elements.find(({ type }) => first !== undefined && !isSameType(first.type, type))
     if (first === undefined || other === undefined) return
-    faults.push({ at: other.at, text: `expected type '${formatType(first.type)}' but found '${formatType(other.type)}'` })
+    errors.push({ at: other.at, text: `expected type '${formatType(first.type)}' but found '${formatType(other.type)}'` })
   }
-  const typed = (value: Expression, isOptional: boolean) => ({ at: value.at, type: isOptional ? unwrap(typeOf(value))[0] : typeOf(value) })
+  const typed = (value: Expression, isOptional: boolean) => ({
+    at: value.at,
+    type: isOptional ? unwrapOptional(typeOf(value))[0] : typeOf(value)
+  })
   if (expression.kind === 'list') compareAll(expression.items.map(({ value, isOptional }) => typed(value, isOptional)))
   if (expression.kind !== 'map') return
   compareAll(expression.entries.map(({ key }) => typed(key, false)))
   compareAll(expression.entries.map(({ value, isOptional }) => typed(value, isOptional)))
 }
 
-export function partsOf(expression: Expression): readonly Expression[] {
+export function childrenOf(expression: Expression): readonly Expression[] {
   switch (expression.kind) {
     case 'literal':
     case 'name':
@@ -63,7 +67,7 @@ export function partsOf(expression: Expression): readonly Expression[] {
     case 'select':
       return [expression.operand]
     case 'call':
-      return expression.target === undefined ? expression.parts : [expression.target, ...expression.parts]
+      return expression.target === undefined ? expression.args : [expression.target, ...expression.args]
     case 'list':
       return expression.items.map(({ value }) => value)
     case 'map':

@@ -27,50 +27,52 @@ export type TypeKind =
 export interface Type {
   readonly kind: TypeKind
   readonly name: string
-  readonly parts: readonly Type[]
+  readonly parameters: readonly Type[]
   /** For an object type: returns a field's type, or undefined if there is no such field. */
   readonly field?: (name: string) => Type | undefined
 }
 
-const none: readonly Type[] = []
-const simple = (kind: TypeKind, name: string = kind): Type => ({ kind, name, parts: none })
+const noParameters: readonly Type[] = []
+const simpleType = (kind: TypeKind, name: string = kind): Type => ({ kind, name, parameters: noParameters })
 
 export const types = {
-  dyn: simple('dyn'),
-  error: simple('error', '!error!'),
-  null: simple('null'),
-  bool: simple('bool'),
-  int: simple('int'),
-  uint: simple('uint'),
-  double: simple('double'),
-  string: simple('string'),
-  bytes: simple('bytes'),
-  timestamp: simple('timestamp'),
-  duration: simple('duration')
+  dyn: simpleType('dyn'),
+  error: simpleType('error', '!error!'),
+  null: simpleType('null'),
+  bool: simpleType('bool'),
+  int: simpleType('int'),
+  uint: simpleType('uint'),
+  double: simpleType('double'),
+  string: simpleType('string'),
+  bytes: simpleType('bytes'),
+  timestamp: simpleType('timestamp'),
+  duration: simpleType('duration')
 } as const
 
-export const listOf = (item: Type): Type => ({ kind: 'list', name: 'list', parts: [item] })
-export const mapOf = (key: Type, value: Type): Type => ({ kind: 'map', name: 'map', parts: [key, value] })
-export const typeOfType = (type: Type): Type => ({ kind: 'type', name: 'type', parts: [type] })
-export const optionalOf = (type: Type): Type => ({ kind: 'optional', name: 'optional_type', parts: [type] })
-export const special = (name: string): Type => simple('special', name)
-export const variable = (name: string): Type => simple('variable', name)
+export const listOf = (item: Type): Type => ({ kind: 'list', name: 'list', parameters: [item] })
+export const mapOf = (key: Type, value: Type): Type => ({ kind: 'map', name: 'map', parameters: [key, value] })
+export const typeOfType = (type: Type): Type => ({ kind: 'type', name: 'type', parameters: [type] })
+export const optionalOf = (type: Type): Type => ({ kind: 'optional', name: 'optional_type', parameters: [type] })
+export const opaqueType = (name: string): Type => simpleType('special', name)
+export const typeVariable = (name: string): Type => simpleType('variable', name)
 
-export const isOpen = ({ kind }: Type): boolean => kind === 'dyn' || kind === 'error'
+export const isDynOrError = ({ kind }: Type): boolean => kind === 'dyn' || kind === 'error'
 
 /** Returns the wrapped type and true for an optional type. Otherwise it returns the type itself and false. */
-export const unwrap = (type: Type): readonly [Type, boolean] => (type.kind === 'optional' ? [type.parts[0] as Type, true] : [type, false])
+export const unwrapOptional = (type: Type): readonly [Type, boolean] =>
+  type.kind === 'optional' ? [type.parameters[0] as Type, true] : [type, false]
 
 export function isSameType(a: Type, b: Type): boolean {
   if (a === b) return true
-  if (a.kind !== b.kind || a.name !== b.name || a.parts.length !== b.parts.length || a.kind === 'object') return false
-  return a.parts.every((part, index) => isSameType(part, b.parts[index] as Type))
+  if (a.kind !== b.kind || a.name !== b.name || a.parameters.length !== b.parameters.length || a.kind === 'object') return false
+  return a.parameters.every((part, index) => isSameType(part, b.parameters[index] as Type))
 }
 
-export const formatType = ({ name, parts }: Type): string => (parts.length === 0 ? name : `${name}(${parts.map(formatType).join(', ')})`)
+export const formatType = ({ name, parameters }: Type): string =>
+  parameters.length === 0 ? name : `${name}(${parameters.map(formatType).join(', ')})`
 
 /** Formats argument types as `list(int).(int)` for a member function, or as `(int, int)` for a global function. */
-export function formatArguments(parts: readonly Type[], isMember: boolean): string {
-  const [target, ...rest] = parts.map(formatType)
-  return isMember ? `${target}.(${rest.join(', ')})` : `(${parts.map(formatType).join(', ')})`
+export function formatArguments(argTypes: readonly Type[], isMember: boolean): string {
+  const [target, ...rest] = argTypes.map(formatType)
+  return isMember ? `${target}.(${rest.join(', ')})` : `(${argTypes.map(formatType).join(', ')})`
 }

@@ -3,7 +3,7 @@
 // It follows cel-go (checker/types.go): `dyn` is compatible with every type, null is compatible with nullable types,
 // and the less specific of two compatible types is kept.
 
-import { isOpen, isSameType, type Type, types, variable } from './typing.js'
+import { isDynOrError, isSameType, type Type, types, typeVariable } from './typing.js'
 
 const nullable = new Set(['optional', 'special', 'object', 'timestamp', 'duration'])
 
@@ -13,26 +13,26 @@ const nullable = new Set(['optional', 'special', 'object', 'timestamp', 'duratio
  */
 const stepsMax = 2_000_000
 
-export class TooComplex extends Error {}
+export class TypeTooComplexError extends Error {}
 
 export class Unifier {
-  readonly #known = new Map<string, Type>()
+  readonly #bindings = new Map<string, Type>()
   /** The bindings that the current attempt has overwritten, so that they can be restored if it fails. */
-  #replaced: (readonly [name: string, before: Type | undefined])[] = []
+  #undoLog: (readonly [name: string, before: Type | undefined])[] = []
   #steps = 0
-  #count = 0
+  #variableCount = 0
 
-  fresh(): Type {
-    return variable(`_var${this.#count++}`)
+  freshVariable(): Type {
+    return typeVariable(`_var${this.#variableCount++}`)
   }
 
   /** Returns whether the two lists of types are pairwise assignable. New bindings are kept only if they are. */
-  areAssignable(these: readonly Type[], those: readonly Type[]): boolean {
-    this.#replaced = []
-    if (this.#allAgree(these, those)) return true
-    for (const [name, before] of this.#replaced.reverse()) {
-      if (before === undefined) this.#known.delete(name)
-      else this.#known.set(name, before)
+  areAssignable(left: readonly Type[], right: readonly Type[]): boolean {
+    this.#undoLog = []
+    if (this.#unifyAll(left, right)) return true
+    for (const [name, before] of this.#undoLog.reverse()) {
+      if (before === undefined) this.#bindings.delete(name)
+      else this.#bindings.set(name, before)
     }
     return false
   }
@@ -41,68 +41,68 @@ export class Unifier {
     return this.areAssignable([a], [b])
   }
 
-  /** Substitutes all bound type variables. Unbound variables become `dyn` if `closes` is true, and otherwise stay. */
-  resolve(type: Type, closes = false): Type {
-    this.#step()
+  /** Substitutes all bound type variables. Unbound variables become `dyn` if `unboundAsDyn` is true, and otherwise stay. */
+  resolve(type: Type, unboundAsDyn = false): Type {
+    this.#countStep()
     if (type.kind === 'variable') {
-      const known = this.#known.get(type.name)
-      if (known !== undefined) return this.resolve(known, closes)
-      return closes ? types.dyn : type
+      const bound = this.#bindings.get(type.name)
+      if (bound !== undefined) return this.resolve(bound, unboundAsDyn)
+      return unboundAsDyn ? types.dyn : type
     }
-    return type.parts.length === 0 ? type : { ...type, parts: type.parts.map(part => this.resolve(part, closes)) }
+    return type.parameters.length === 0 ? type : { ...type, parameters: type.parameters.map(part => this.resolve(part, unboundAsDyn)) }
   }
 
-  #step(): void {
-    if (++this.#steps > stepsMax) throw new TooComplex()
+  #countStep(): void {
+    if (++this.#steps > stepsMax) throw new TypeTooComplexError()
   }
 
-  #learn(name: string, type: Type): void {
-    this.#replaced.push([name, this.#known.get(name)])
-    this.#known.set(name, type)
+  #bind(name: string, type: Type): void {
+    this.#undoLog.push([name, this.#bindings.get(name)])
+    this.#bindings.set(name, type)
   }
 
-  #allAgree(these: readonly Type[], those: readonly Type[]): boolean {
-    return these.length === those.length && these.every((type, index) => this.#agrees(type, those[index] as Type))
+  #unifyAll(left: readonly Type[], right: readonly Type[]): boolean {
+    return left.length === right.length && left.every((type, index) => this.#unify(type, right[index] as Type))
   }
 
-  #agrees(a: Type, b: Type): boolean {
-    this.#step()
+  #unify(a: Type, b: Type): boolean {
+    this.#countStep()
     if (b.kind === 'variable') {
-      const isKnown = this.#known.has(b.name)
-      if (this.#stands(b, a)) return true
-      if (isKnown) return false
+      const isBound = this.#bindings.has(b.name)
+      if (this.#tryBind(b, a)) return true
+      if (isBound) return false
     }
-    if (a.kind === 'variable') return this.#stands(a, b)
-    if (isOpen(a) || isOpen(b)) return true
+    if (a.kind === 'variable') return this.#tryBind(a, b)
+    if (isDynOrError(a) || isDynOrError(b)) return true
     if (a.kind === 'null') return b.kind === 'null' || nullable.has(b.kind)
     if (b.kind === 'null') return nullable.has(a.kind)
     if (a.kind !== b.kind) return false
     if (a.kind === 'type') return true
-    return a.parts.length === 0 ? isSameType(a, b) : this.#allAgree(a.parts, b.parts)
+    return a.parameters.length === 0 ? isSameType(a, b) : this.#unifyAll(a.parameters, b.parameters)
   }
 
   /** Binds the variable to the type if possible, and returns whether that succeeded. */
-  #stands(open: Type, type: Type): boolean {
-    if (type.kind === 'variable' && type.name === open.name) return true
-    const known = this.#known.get(open.name)
-    if (known === undefined) {
-      if (this.#occurs(open, type)) return false
-      this.#learn(open.name, type)
+  #tryBind(typeVar: Type, type: Type): boolean {
+    if (type.kind === 'variable' && type.name === typeVar.name) return true
+    const bound = this.#bindings.get(typeVar.name)
+    if (bound === undefined) {
+      if (this.#occurs(typeVar, type)) return false
+      this.#bind(typeVar.name, type)
       return true
     }
-    if (isSameType(known, type)) return true
-    if (!this.#agrees(type, known)) return false
-    const general = moreGeneral(type, known)
-    if (!this.#occurs(open, general)) this.#learn(open.name, general)
+    if (isSameType(bound, type)) return true
+    if (!this.#unify(type, bound)) return false
+    const general = moreGeneral(type, bound)
+    if (!this.#occurs(typeVar, general)) this.#bind(typeVar.name, general)
     return true
   }
 
-  #occurs(open: Type, type: Type): boolean {
-    this.#step()
-    if (type.kind !== 'variable') return type.parts.some(part => this.#occurs(open, part))
-    if (type.name === open.name) return true
-    const known = this.#known.get(type.name)
-    return known !== undefined && this.#occurs(open, known)
+  #occurs(typeVar: Type, type: Type): boolean {
+    this.#countStep()
+    if (type.kind !== 'variable') return type.parameters.some(part => this.#occurs(typeVar, part))
+    if (type.name === typeVar.name) return true
+    const bound = this.#bindings.get(type.name)
+    return bound !== undefined && this.#occurs(typeVar, bound)
   }
 }
 
@@ -112,6 +112,8 @@ function isLessSpecific(a: Type, b: Type): boolean {
   if (a.kind === 'dyn' || a.kind === 'variable') return true
   if (b.kind === 'dyn' || b.kind === 'variable' || a.kind !== b.kind) return false
   if (a.kind === 'type') return true
-  if (a.parts.length === 0) return isSameType(a, b)
-  return a.parts.length === b.parts.length && a.parts.every((part, index) => isLessSpecific(part, b.parts[index] as Type))
+  if (a.parameters.length === 0) return isSameType(a, b)
+  return (
+    a.parameters.length === b.parameters.length && a.parameters.every((part, index) => isLessSpecific(part, b.parameters[index] as Type))
+  )
 }

@@ -1,10 +1,10 @@
 // The CEL functions that check a user's permissions (apiserver, pkg/cel/library/authz.go). The API server provides the
 // authorizer, and an expression cannot run checks without one.
 
-import { Failure, Special, Structure, type Value } from '../values/value.js'
-import { type Library, typeNames } from './signature.js'
+import { ErrorValue, OpaqueValue, StructValue, type Value } from '../values/value.js'
+import { type FunctionLibrary, typesByName } from './signature.js'
 
-export interface AccessQuestion {
+export interface AccessCheckRequest {
   /**
    * The service account to check (`system:serviceaccount:NAMESPACE:NAME`). If it is absent, the user who made the
    * request is checked.
@@ -19,26 +19,26 @@ export interface AccessQuestion {
   readonly name: string
 }
 
-export interface AccessAnswer {
+export interface AccessCheckResult {
   readonly allowed: boolean
   readonly reason: string
 }
 
-export type Authorize = (question: AccessQuestion) => AccessAnswer
+export type Authorize = (request: AccessCheckRequest) => AccessCheckResult
 
-type Asked = Omit<AccessQuestion, 'verb'>
-const nothing: Asked = { group: '', resource: '', subresource: '', namespace: '', name: '' }
+type CheckAttributes = Omit<AccessCheckRequest, 'verb'>
+const emptyAttributes: CheckAttributes = { group: '', resource: '', subresource: '', namespace: '', name: '' }
 
 /** The value of the CEL variable `authorizer`. */
-export class Authorizer extends Structure {
-  readonly type = typeNames.Authorizer as (typeof typeNames)[string]
+export class Authorizer extends StructValue {
+  readonly type = typesByName.Authorizer as (typeof typesByName)[string]
   readonly size = 1
   readonly authorize: Authorize
-  readonly #request: Asked
-  readonly #account: AccessQuestion['account']
+  readonly #request: CheckAttributes
+  readonly #account: AccessCheckRequest['account']
 
   /** `request` holds the attributes of the request being admitted, which `authorizer.requestResource` checks. */
-  constructor(authorize: Authorize, request: Asked, account?: AccessQuestion['account']) {
+  constructor(authorize: Authorize, request: CheckAttributes, account?: AccessCheckRequest['account']) {
     super()
     this.authorize = authorize
     this.#request = request
@@ -46,89 +46,96 @@ export class Authorizer extends Structure {
   }
 
   get(field: string): Value | undefined {
-    return field === 'requestResource' ? this.about(this.#request) : undefined
+    return field === 'requestResource' ? this.createCheck(this.#request) : undefined
   }
 
-  about(asked: Partial<Asked>, type: 'GroupCheck' | 'PathCheck' | 'ResourceCheck' = 'ResourceCheck'): Check {
-    return new Check(type, this.authorize, { ...nothing, ...asked, ...(this.#account === undefined ? {} : { account: this.#account }) })
+  createCheck(attributes: Partial<CheckAttributes>, type: 'GroupCheck' | 'PathCheck' | 'ResourceCheck' = 'ResourceCheck'): AccessCheck {
+    return new AccessCheck(type, this.authorize, {
+      ...emptyAttributes,
+      ...attributes,
+      ...(this.#account === undefined ? {} : { account: this.#account })
+    })
   }
 
-  as(namespace: string, name: string): Authorizer {
+  asServiceAccount(namespace: string, name: string): Authorizer {
     return new Authorizer(this.authorize, this.#request, { namespace, name })
   }
 
-  equals(other: Structure): boolean {
+  equals(other: StructValue): boolean {
     return other === this
   }
 }
 
-class Check extends Special {
-  readonly type: (typeof typeNames)[string]
+class AccessCheck extends OpaqueValue {
+  readonly type: (typeof typesByName)[string]
   readonly #authorize: Authorize
-  readonly #asked: Asked
+  readonly #attributes: CheckAttributes
 
-  constructor(type: string, authorize: Authorize, asked: Asked) {
+  constructor(type: string, authorize: Authorize, attributes: CheckAttributes) {
     super()
-    this.type = typeNames[type] as (typeof typeNames)[string]
+    this.type = typesByName[type] as (typeof typesByName)[string]
     this.#authorize = authorize
-    this.#asked = asked
+    this.#attributes = attributes
   }
 
-  with(more: Partial<Asked>): Check {
-    return new Check('ResourceCheck', this.#authorize, { ...this.#asked, ...more })
+  with(overrides: Partial<CheckAttributes>): AccessCheck {
+    return new AccessCheck('ResourceCheck', this.#authorize, { ...this.#attributes, ...overrides })
   }
 
   decide(verb: string): Decision {
-    return new Decision(this.#authorize({ ...this.#asked, verb }))
+    return new Decision(this.#authorize({ ...this.#attributes, verb }))
   }
 
-  equals(other: Special): boolean {
+  equals(other: OpaqueValue): boolean {
     return other === this
   }
 }
 
-class Decision extends Special {
-  readonly type = typeNames.Decision as (typeof typeNames)[string]
-  readonly answer: AccessAnswer
+class Decision extends OpaqueValue {
+  readonly type = typesByName.Decision as (typeof typesByName)[string]
+  readonly checkResult: AccessCheckResult
 
-  constructor(answer: AccessAnswer) {
+  constructor(checkResult: AccessCheckResult) {
     super()
-    this.answer = answer
+    this.checkResult = checkResult
   }
 
-  equals(other: Special): boolean {
+  equals(other: OpaqueValue): boolean {
     return other === this
   }
 }
 
-const narrowed = (field: keyof Asked) => ({
-  'ResourceCheck.(string) -> ResourceCheck': (check: Check, text: string) => check.with({ [field]: text })
+const attributeSetter = (field: keyof CheckAttributes) => ({
+  'ResourceCheck.(string) -> ResourceCheck': (check: AccessCheck, text: string) => check.with({ [field]: text })
 })
 
 /** RBAC roles cannot restrict access by selector, so a selector does not narrow the check. */
-const selected = { 'ResourceCheck.(string) -> ResourceCheck': (check: Check) => check }
+const ignoredSelector = { 'ResourceCheck.(string) -> ResourceCheck': (check: AccessCheck) => check }
 
-export const authorization: Library = {
+export const authorizationLibrary: FunctionLibrary = {
   path: {
     'Authorizer.(string) -> PathCheck': (authorizer: Authorizer, path: string) =>
-      path === '' ? new Failure('path must not be empty') : authorizer.about({ path }, 'PathCheck')
+      path === '' ? new ErrorValue('path must not be empty') : authorizer.createCheck({ path }, 'PathCheck')
   },
-  group: { 'Authorizer.(string) -> GroupCheck': (authorizer: Authorizer, group: string) => authorizer.about({ group }, 'GroupCheck') },
+  group: {
+    'Authorizer.(string) -> GroupCheck': (authorizer: Authorizer, group: string) => authorizer.createCheck({ group }, 'GroupCheck')
+  },
   serviceAccount: {
-    'Authorizer.(string, string) -> Authorizer': (authorizer: Authorizer, namespace: string, name: string) => authorizer.as(namespace, name)
+    'Authorizer.(string, string) -> Authorizer': (authorizer: Authorizer, namespace: string, name: string) =>
+      authorizer.asServiceAccount(namespace, name)
   },
-  resource: { 'GroupCheck.(string) -> ResourceCheck': (check: Check, resource: string) => check.with({ resource }) },
-  subresource: narrowed('subresource'),
-  namespace: narrowed('namespace'),
-  name: narrowed('name'),
-  fieldSelector: selected,
-  labelSelector: selected,
+  resource: { 'GroupCheck.(string) -> ResourceCheck': (check: AccessCheck, resource: string) => check.with({ resource }) },
+  subresource: attributeSetter('subresource'),
+  namespace: attributeSetter('namespace'),
+  name: attributeSetter('name'),
+  fieldSelector: ignoredSelector,
+  labelSelector: ignoredSelector,
   check: {
-    'PathCheck.(string) -> Decision': (check: Check, verb: string) => check.decide(verb.toLowerCase()),
-    'ResourceCheck.(string) -> Decision': (check: Check, verb: string) => check.decide(verb)
+    'PathCheck.(string) -> Decision': (check: AccessCheck, verb: string) => check.decide(verb.toLowerCase()),
+    'ResourceCheck.(string) -> Decision': (check: AccessCheck, verb: string) => check.decide(verb)
   },
-  allowed: { 'Decision.() -> bool': ({ answer }: Decision) => answer.allowed },
-  reason: { 'Decision.() -> string': ({ answer }: Decision) => answer.reason },
+  allowed: { 'Decision.() -> bool': ({ checkResult }: Decision) => checkResult.allowed },
+  reason: { 'Decision.() -> string': ({ checkResult }: Decision) => checkResult.reason },
   errored: { 'Decision.() -> bool': () => false },
   error: { 'Decision.() -> string': () => '' }
 }

@@ -2,15 +2,26 @@
 // pkg/cel/library/lists.go; cel-go, ext/sets.go).
 
 import { compare, equals } from '../values/comparison.js'
-import type { Meter } from '../values/meter.js'
-import { Dictionary, Duration, type Entry, Failure, type Key, keyOf, type List, noOverload, Uint, type Value } from '../values/value.js'
-import { contains, operators } from './operators.js'
-import type { Implementation, Library } from './signature.js'
+import type { CostMeter } from '../values/meter.js'
+import {
+  Duration,
+  ErrorValue,
+  type List,
+  type MapEntry,
+  type MapKey,
+  MapValue,
+  noOverload,
+  toMapKey,
+  Uint,
+  type Value
+} from '../values/value.js'
+import { contains, operatorsLibrary } from './operators.js'
+import type { FunctionImplementation, FunctionLibrary } from './signature.js'
 
-export const comparable = ['int', 'uint', 'double', 'bool', 'duration', 'timestamp', 'string', 'bytes']
+export const comparableTypes = ['int', 'uint', 'double', 'bool', 'duration', 'timestamp', 'string', 'bytes']
 
 /** Upstream measures the length of a string in code points. */
-export function sizeOfText(text: string): number {
+export function countCodePoints(text: string): number {
   let size = text.length
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
@@ -23,13 +34,13 @@ export function sizeOfText(text: string): number {
 }
 
 const sizes: Readonly<Record<string, (value: never) => Value>> = {
-  string: (value: string) => BigInt(sizeOfText(value)),
+  string: (value: string) => BigInt(countCodePoints(value)),
   bytes: (value: Uint8Array) => BigInt(value.length),
   'list(A)': (value: List) => BigInt(value.size),
-  'map(A, B)': (value: Dictionary) => BigInt(value.size)
+  'map(A, B)': (value: MapValue) => BigInt(value.size)
 }
 
-function isSorted({ items }: List, meter: Meter): Value {
+function isSorted({ items }: List, meter: CostMeter): Value {
   for (let at = 1; at < items.length; at++) {
     const order = compare(items[at - 1] as Value, items[at] as Value, meter)
     if (typeof order !== 'number') return order
@@ -38,9 +49,9 @@ function isSorted({ items }: List, meter: Meter): Value {
   return true
 }
 
-const extreme = (name: string, sign: 1 | -1) => (list: List, meter: Meter) => {
+const minOrMax = (name: string, sign: 1 | -1) => (list: List, meter: CostMeter) => {
   let best = list.items[0]
-  if (best === undefined) return new Failure(`${name} called on empty list`)
+  if (best === undefined) return new ErrorValue(`${name} called on empty list`)
   for (const item of list.items) {
     const order = compare(item, best, meter)
     if (typeof order !== 'number') return order
@@ -53,69 +64,72 @@ const zeros: Readonly<Record<string, Value>> = { int: 0n, uint: new Uint(0n), do
 
 function sum(zero: Value, { items }: List): Value {
   const type = zero instanceof Uint ? 'uint' : zero instanceof Duration ? 'duration' : typeof zero === 'number' ? 'double' : 'int'
-  const add = operators['_+_']?.[`(${type}, ${type}) -> ${type}`] as (a: Value, b: Value) => Value
+  const add = operatorsLibrary['_+_']?.[`(${type}, ${type}) -> ${type}`] as (a: Value, b: Value) => Value
   let total = items.length === 0 ? zero : (items[0] as Value)
   for (const item of items.slice(1)) {
     if (typeof item !== typeof total || (typeof item === 'object' && item?.constructor !== total?.constructor)) return noOverload
     total = add(total, item)
-    if (total instanceof Failure) return total
+    if (total instanceof ErrorValue) return total
   }
   return total
 }
 
-function indexOf(list: List, wanted: Value, meter: Meter): Value {
-  return BigInt(list.items.findIndex(item => equals(item, wanted, meter) === true))
+function indexOf(list: List, searched: Value, meter: CostMeter): Value {
+  return BigInt(list.items.findIndex(item => equals(item, searched, meter) === true))
 }
 
-function lastIndexOf(list: List, wanted: Value, meter: Meter): Value {
-  return BigInt(list.items.findLastIndex(item => equals(item, wanted, meter) === true))
+function lastIndexOf(list: List, searched: Value, meter: CostMeter): Value {
+  return BigInt(list.items.findLastIndex(item => equals(item, searched, meter) === true))
 }
 
-const containsAll = (list: List, wanted: List, meter: Meter): boolean => wanted.items.every(item => contains(list, item, meter))
+const containsAll = (list: List, searched: List, meter: CostMeter): boolean => searched.items.every(item => contains(list, item, meter))
 
-export const each = (types: readonly string[], signature: (type: string) => string, run: (type: string) => Implementation) =>
-  Object.fromEntries(types.map(type => [signature(type), run(type)]))
+export const overloadsForTypes = (
+  types: readonly string[],
+  signature: (type: string) => string,
+  run: (type: string) => FunctionImplementation
+) => Object.fromEntries(types.map(type => [signature(type), run(type)]))
 
 /** Returns a copy of the map with one more entry. The `transformMap` macro uses this to build its result. */
-function insert(map: Dictionary, key: Value, value: Value): Value {
-  const known = keyOf(key)
-  if (known === undefined) return new Failure(`unsupported key type: ${String(key)}`)
-  if (map.entries.has(known)) return new Failure(`insert failed: key ${String(known)} already exists`)
-  return new Dictionary(new Map<Key, Entry>(map.entries).set(known, { key, value }))
+function insert(map: MapValue, key: Value, value: Value): Value {
+  const mapKey = toMapKey(key)
+  if (mapKey === undefined) return new ErrorValue(`unsupported key type: ${String(key)}`)
+  if (map.entries.has(mapKey)) return new ErrorValue(`insert failed: key ${String(mapKey)} already exists`)
+  return new MapValue(new Map<MapKey, MapEntry>(map.entries).set(mapKey, { key, value }))
 }
 
-function insertAll(map: Dictionary, more: Dictionary): Value {
+function insertAll(map: MapValue, additions: MapValue): Value {
   let result: Value = map
-  for (const { key, value } of more.entries.values()) {
-    if (!(result instanceof Dictionary)) return result
+  for (const { key, value } of additions.entries.values()) {
+    if (!(result instanceof MapValue)) return result
     result = insert(result, key, value)
   }
   return result
 }
 
-export const collections: Library = {
+export const collectionsLibrary: FunctionLibrary = {
   size: Object.fromEntries(
     Object.entries(sizes).flatMap(([type, run]) => [
       [`(${type}) -> int`, run],
       [`${type}.() -> int`, run]
     ])
   ),
-  isSorted: each(
-    comparable,
+  isSorted: overloadsForTypes(
+    comparableTypes,
     type => `list(${type}).() -> bool`,
     () => isSorted
   ),
-  min: each(
-    comparable,
+  min: overloadsForTypes(
+    comparableTypes,
     type => `list(${type}).() -> ${type}`,
-    () => extreme('min', -1)
+    () => minOrMax('min', -1)
   ),
-  max: each(
-    comparable,
+  max: overloadsForTypes(
+    comparableTypes,
     type => `list(${type}).() -> ${type}`,
-    () => extreme('max', 1)
+    () => minOrMax('max', 1)
   ),
-  sum: each(
+  sum: overloadsForTypes(
     Object.keys(zeros),
     type => `list(${type}).() -> ${type}`,
     type => (list: List) => sum(zeros[type] as Value, list)
@@ -124,8 +138,10 @@ export const collections: Library = {
   lastIndexOf: { 'list(A).(A) -> int': lastIndexOf },
   'sets.contains': { '(list(A), list(A)) -> bool': containsAll },
   'sets.equivalent': {
-    '(list(A), list(A)) -> bool': (a: List, b: List, meter: Meter) => containsAll(a, b, meter) && containsAll(b, a, meter)
+    '(list(A), list(A)) -> bool': (a: List, b: List, meter: CostMeter) => containsAll(a, b, meter) && containsAll(b, a, meter)
   },
-  'sets.intersects': { '(list(A), list(A)) -> bool': (a: List, b: List, meter: Meter) => a.items.some(item => contains(b, item, meter)) },
+  'sets.intersects': {
+    '(list(A), list(A)) -> bool': (a: List, b: List, meter: CostMeter) => a.items.some(item => contains(b, item, meter))
+  },
   'cel.@mapInsert': { '(map(A, B), A, B) -> map(A, B)': insert, '(map(A, B), map(A, B)) -> map(A, B)': insertAll }
 }

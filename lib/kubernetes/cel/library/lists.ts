@@ -2,38 +2,38 @@
 
 import { compare, equals } from '../values/comparison.js'
 import { typeOf } from '../values/kind.js'
-import type { Meter } from '../values/meter.js'
-import { Failure, List, type Value } from '../values/value.js'
-import { comparable, each } from './collections.js'
-import type { Library } from './signature.js'
+import type { CostMeter } from '../values/meter.js'
+import { ErrorValue, List, type Value } from '../values/value.js'
+import { comparableTypes, overloadsForTypes } from './collections.js'
+import type { FunctionLibrary } from './signature.js'
 
 const rangeItemsMax = 1_000_000
 
-function range(size: bigint, meter: Meter): Value {
+function range(size: bigint, meter: CostMeter): Value {
   if (meter.gates?.has('CELRangeLimits')) {
-    if (size < 0) return new Failure(`lists.range: size must be non-negative, got ${size}`)
-    if (size > rangeItemsMax) return new Failure(`lists.range: size ${size} exceeds maximum allowed (${rangeItemsMax})`)
+    if (size < 0) return new ErrorValue(`lists.range: size must be non-negative, got ${size}`)
+    if (size > rangeItemsMax) return new ErrorValue(`lists.range: size ${size} exceeds maximum allowed (${rangeItemsMax})`)
   }
   const length = Math.max(0, Number(size))
-  meter.afford(length)
+  meter.checkAffordable(length)
   return new List(Array.from({ length }, (_, index) => BigInt(index)))
 }
 
 function slice({ items }: List, start: bigint, end: bigint): Value {
-  const refusal = (why: string): Failure => new Failure(`cannot slice(${start}, ${end}), ${why}`)
-  if (start < 0 || end < 0) return refusal('negative indexes not supported')
-  if (start > end) return refusal('start index must be less than or equal to end index')
-  return end > items.length ? refusal(`list is length ${items.length}`) : new List(items.slice(Number(start), Number(end)))
+  const sliceError = (reason: string): ErrorValue => new ErrorValue(`cannot slice(${start}, ${end}), ${reason}`)
+  if (start < 0 || end < 0) return sliceError('negative indexes not supported')
+  if (start > end) return sliceError('start index must be less than or equal to end index')
+  return end > items.length ? sliceError(`list is length ${items.length}`) : new List(items.slice(Number(start), Number(end)))
 }
 
 /** Upstream charges only for the outer list. Each flattened item takes memory, so we count it as several units of work. */
 const flattenedItemSteps = 8
 
-function flatten(list: List, depth: bigint, meter: Meter): Value {
-  if (depth < 0) return new Failure('level must be non-negative')
+function flatten(list: List, depth: bigint, meter: CostMeter): Value {
+  if (depth < 0) return new ErrorValue('level must be non-negative')
   const flat: Value[] = []
   const add = ({ items }: List, levels: number): void => {
-    meter.work(items.length * flattenedItemSteps)
+    meter.addWork(items.length * flattenedItemSteps)
     for (const item of items) {
       if (levels > 0 && item instanceof List) add(item, levels - 1)
       else flat.push(item)
@@ -43,43 +43,43 @@ function flatten(list: List, depth: bigint, meter: Meter): Value {
   return new List(flat)
 }
 
-function sortBy(list: List, { items: keys }: List, meter: Meter): Value {
+function sortBy(list: List, { items: keys }: List, meter: CostMeter): Value {
   const [first] = keys
   if (first === undefined) return list
-  meter.afford(keys.length ** 2)
+  meter.checkAffordable(keys.length ** 2)
   const { kind } = typeOf(first)
-  if (!comparable.includes(kind)) return new Failure('list elements must be comparable')
-  if (keys.some(key => typeOf(key).kind !== kind)) return new Failure('list elements must have the same type')
-  const places = [...keys.keys()].sort((a, b) => {
+  if (!comparableTypes.includes(kind)) return new ErrorValue('list elements must be comparable')
+  if (keys.some(key => typeOf(key).kind !== kind)) return new ErrorValue('list elements must have the same type')
+  const indexes = [...keys.keys()].sort((a, b) => {
     const order = compare(keys[a] as Value, keys[b] as Value, meter)
     return typeof order === 'number' ? order : 0
   })
-  return new List(places.map(place => list.items[place] as Value))
+  return new List(indexes.map(index => list.items[index] as Value))
 }
 
-function distinct({ items }: List, meter: Meter): Value {
-  meter.afford(items.length ** 2)
-  const kept: Value[] = []
-  for (const item of items) if (!kept.some(other => equals(item, other, meter) === true)) kept.push(item)
-  return new List(kept)
+function distinct({ items }: List, meter: CostMeter): Value {
+  meter.checkAffordable(items.length ** 2)
+  const unique: Value[] = []
+  for (const item of items) if (!unique.some(other => equals(item, other, meter) === true)) unique.push(item)
+  return new List(unique)
 }
 
-export const lists: Library = {
+export const listsLibrary: FunctionLibrary = {
   'lists.range': { '(int) -> list(int)': range },
   slice: { 'list(A).(int, int) -> list(A)': slice },
   flatten: {
-    'list(list(A)).() -> list(A)': (list: List, meter: Meter) => flatten(list, 1n, meter),
+    'list(list(A)).() -> list(A)': (list: List, meter: CostMeter) => flatten(list, 1n, meter),
     'list(dyn).(int) -> list(dyn)': flatten
   },
   reverse: { 'list(A).() -> list(A)': ({ items }: List) => new List([...items].reverse()) },
   distinct: { 'list(A).() -> list(A)': distinct },
-  sort: each(
-    comparable,
+  sort: overloadsForTypes(
+    comparableTypes,
     type => `list(${type}).() -> list(${type})`,
-    () => (list: List, meter: Meter) => sortBy(list, list, meter)
+    () => (list: List, meter: CostMeter) => sortBy(list, list, meter)
   ),
-  '@sortByAssociatedKeys': each(
-    comparable,
+  '@sortByAssociatedKeys': overloadsForTypes(
+    comparableTypes,
     type => `list(A).(list(${type})) -> list(A)`,
     () => sortBy
   )

@@ -1,8 +1,8 @@
 // The CEL functions for expressions that produce a JSON Patch.
 
-import type { Library } from './signature.js'
+import type { FunctionLibrary } from './signature.js'
 
-export const patches: Library = {
+export const jsonPatchLibrary: FunctionLibrary = {
   /** Escapes a key for use in a JSON Pointer (RFC 6901, section 3). */
   'jsonpatch.escapeKey': { '(string) -> string': (key: string) => key.replaceAll('~', '~0').replaceAll('/', '~1') }
 }

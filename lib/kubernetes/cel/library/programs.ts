@@ -7,23 +7,23 @@ import { RE2JS, RE2JSSyntaxException } from 're2js'
  * The methods of a compiled re2js pattern that we use. They are declared here because users of our type declarations do
  * not have re2js installed.
  */
-interface Expression {
+interface CompiledRegex {
   programSize(): number
   test(text: string): boolean
   matcher(text: string): { find(): boolean; group(): string | null }
 }
 
 /** A compiled regular expression, or Go's error message for an invalid pattern. */
-export type Program = Expression | string
+export type RegexOrError = CompiledRegex | string
 
 // The measured memory use per compiled pattern and per instruction. A short pattern can have many instructions:
 // `(x{100}){10}` has a thousand.
-const programBytes = 8192
-const stepBytes = 180
+const baseBytes = 8192
+const bytesPerInstruction = 180
 
-export class Programs {
+export class RegexCache {
   readonly #bytesMax: number
-  readonly #known = new Map<string, Program>()
+  readonly #entries = new Map<string, RegexOrError>()
   #bytes = 0
 
   constructor(bytesMax: number) {
@@ -31,23 +31,23 @@ export class Programs {
   }
 
   get size(): number {
-    return this.#known.size
+    return this.#entries.size
   }
 
   has(text: string): boolean {
-    return this.#known.has(text)
+    return this.#entries.has(text)
   }
 
-  get(text: string): Program {
-    const known = this.#known.get(text)
-    if (known !== undefined) return known
-    const program = compileProgram(text)
-    const bytes = 2 * text.length + programBytes + (typeof program === 'string' ? 0 : program.programSize() * stepBytes)
+  get(text: string): RegexOrError {
+    const cached = this.#entries.get(text)
+    if (cached !== undefined) return cached
+    const program = compileRegex(text)
+    const bytes = 2 * text.length + baseBytes + (typeof program === 'string' ? 0 : program.programSize() * bytesPerInstruction)
     if (this.#bytes + bytes > this.#bytesMax) {
-      this.#known.clear()
+      this.#entries.clear()
       this.#bytes = 0
     }
-    this.#known.set(text, program)
+    this.#entries.set(text, program)
     this.#bytes += bytes
     return program
   }
@@ -55,7 +55,7 @@ export class Programs {
 
 const charactersMax = 32 << 10 // The longest patterns in real use, for addresses and URLs, have a few thousand characters.
 
-export function compileProgram(text: string): Program {
+export function compileRegex(text: string): RegexOrError {
   if (text.length > charactersMax) return `error parsing regexp: expression too large: more than ${charactersMax} characters`
   try {
     return RE2JS.compile(text)

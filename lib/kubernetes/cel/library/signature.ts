@@ -1,80 +1,80 @@
 // Parses function signatures, which use the notation of upstream's error messages: `(int, int) -> int` for a global
 // function, or `string.(string) -> bool` for a member function. A single capital letter is a type variable.
 
-import { listOf, mapOf, optionalOf, special, type Type, typeOfType, types, variable } from '../checking/typing.js'
-import type { Meter } from '../values/meter.js'
+import { listOf, mapOf, opaqueType, optionalOf, type Type, typeOfType, types, typeVariable } from '../checking/typing.js'
+import type { CostMeter } from '../values/meter.js'
 import type { Value } from '../values/value.js'
 
-/** An implementation receives the arguments that its signature declares, followed by a `Meter`. */
-export type Implementation = (...parts: never[]) => Value
+/** An implementation receives the arguments that its signature declares, followed by a `CostMeter`. */
+export type FunctionImplementation = (...args: never[]) => Value
 
 /** Maps each function name to its implementations, keyed by signature. */
-export type Library = Readonly<Record<string, Readonly<Record<string, Implementation>>>>
+export type FunctionLibrary = Readonly<Record<string, Readonly<Record<string, FunctionImplementation>>>>
 
 export interface Overload {
   readonly isMember: boolean
   /** For a member function, the first entry is the type of the receiver. */
-  readonly takes: readonly Type[]
-  readonly gives: Type
-  readonly hasVariables: boolean
-  readonly run: (...parts: readonly (Value | Meter)[]) => Value
+  readonly paramTypes: readonly Type[]
+  readonly resultType: Type
+  readonly hasTypeVariables: boolean
+  readonly run: (...args: readonly (Value | CostMeter)[]) => Value
 }
 
-const resourceCheck = special('kubernetes.authorization.ResourceCheck')
+const resourceCheck = opaqueType('kubernetes.authorization.ResourceCheck')
 
-export const typeNames: Readonly<Record<string, Type>> = {
+export const typesByName: Readonly<Record<string, Type>> = {
   ...types,
-  IP: special('net.IP'),
-  CIDR: special('net.CIDR'),
-  Quantity: special('kubernetes.Quantity'),
-  URL: special('kubernetes.URL'),
-  Semver: special('kubernetes.Semver'),
-  Format: special('kubernetes.NamedFormat'),
-  PathCheck: special('kubernetes.authorization.PathCheck'),
-  GroupCheck: special('kubernetes.authorization.GroupCheck'),
+  IP: opaqueType('net.IP'),
+  CIDR: opaqueType('net.CIDR'),
+  Quantity: opaqueType('kubernetes.Quantity'),
+  URL: opaqueType('kubernetes.URL'),
+  Semver: opaqueType('kubernetes.Semver'),
+  Format: opaqueType('kubernetes.NamedFormat'),
+  PathCheck: opaqueType('kubernetes.authorization.PathCheck'),
+  GroupCheck: opaqueType('kubernetes.authorization.GroupCheck'),
   ResourceCheck: resourceCheck,
-  Decision: special('kubernetes.authorization.Decision'),
+  Decision: opaqueType('kubernetes.authorization.Decision'),
   Authorizer: {
-    ...special('kubernetes.authorization.Authorizer'),
+    ...opaqueType('kubernetes.authorization.Authorizer'),
     field: name => (name === 'requestResource' ? resourceCheck : undefined)
   }
 }
 
-export function parseSignature(text: string, run: Implementation): Overload {
+export function parseSignature(text: string, run: FunctionImplementation): Overload {
   const tokens = text.match(/\w+|->|[().,]/g) ?? []
   let index = 0
-  const takes: Type[] = []
+  const paramTypes: Type[] = []
   const next = (): string => tokens[index++] as string
-  const list = (): Type[] => {
+  const parseTypeList = (): Type[] => {
     const found: Type[] = []
     index++
     while (tokens[index] !== ')') {
-      found.push(type())
+      found.push(parseType())
       if (tokens[index] === ',') index++
     }
     index++
     return found
   }
-  const type = (): Type => {
+  const parseType = (): Type => {
     const name = next()
-    const parts = tokens[index] === '(' ? list() : []
-    return named(name, parts)
+    const parameters = tokens[index] === '(' ? parseTypeList() : []
+    return resolveType(name, parameters)
   }
   const isMember = tokens[0] !== '('
   if (isMember) {
-    takes.push(type())
+    paramTypes.push(parseType())
     index++
   }
-  takes.push(...list())
+  paramTypes.push(...parseTypeList())
   index++
-  return { isMember, takes, gives: type(), hasVariables: /\b[A-Z]\b/.test(text), run: run as unknown as Overload['run'] }
+  return { isMember, paramTypes, resultType: parseType(), hasTypeVariables: /\b[A-Z]\b/.test(text), run: run as unknown as Overload['run'] }
 }
 
-function named(name: string, parts: readonly Type[]): Type {
-  const [first = types.dyn, second = types.dyn] = parts
+function resolveType(name: string, parameters: readonly Type[]): Type {
+  const [first = types.dyn, second = types.dyn] = parameters
   if (name === 'list') return listOf(first)
   if (name === 'map') return mapOf(first, second)
   if (name === 'optional') return optionalOf(first)
   if (name === 'type') return typeOfType(first)
-  return typeNames[name] ?? variable(name)
+  return typesByName[name] ?? typeVariable(name)
 }

@@ -1,15 +1,15 @@
 // The string functions of cel-go's standard library and string extension (ext/strings.go, version 2). Positions count
 // code points, not UTF-16 code units.
 
-import type { Meter } from '../values/meter.js'
-import { Failure, List, type Value } from '../values/value.js'
-import { formatText } from './format-text.js'
-import type { Library } from './signature.js'
+import type { CostMeter } from '../values/meter.js'
+import { ErrorValue, List, type Value } from '../values/value.js'
+import { formatString } from './format-text.js'
+import type { FunctionLibrary } from './signature.js'
 
-const outOfRange = (at: bigint): Failure => new Failure(`index out of range: ${at}`)
+const outOfRange = (at: bigint): ErrorValue => new ErrorValue(`index out of range: ${at}`)
 
 /** In a string without surrogates, each code point is one UTF-16 code unit, so the string can be indexed directly. */
-const isSimple = (text: string): boolean => !/[\ud800-\udfff]/.test(text)
+const hasNoSurrogates = (text: string): boolean => !/[\ud800-\udfff]/.test(text)
 
 interface Characters {
   readonly length: number
@@ -17,16 +17,16 @@ interface Characters {
 }
 
 function charactersOf(text: string): Characters {
-  if (isSimple(text)) return text
-  const all = [...text]
-  return { length: all.length, slice: (from, to) => all.slice(from, to).join('') }
+  if (hasNoSurrogates(text)) return text
+  const codePoints = [...text]
+  return { length: codePoints.length, slice: (from, to) => codePoints.slice(from, to).join('') }
 }
 
 function substring(text: string, from: bigint, to: bigint | undefined): Value {
   const characters = charactersOf(text)
   const size = BigInt(characters.length)
   const end = to ?? size
-  if (to !== undefined && from > to) return new Failure(`invalid substring range. start: ${from}, end: ${to}`)
+  if (to !== undefined && from > to) return new ErrorValue(`invalid substring range. start: ${from}, end: ${to}`)
   if (from < 0n || from > size) return outOfRange(from)
   if (end < 0n || end > size) return outOfRange(end)
   return characters.slice(Number(from), Number(end))
@@ -39,18 +39,19 @@ function charAt(text: string, at: bigint): Value {
 }
 
 /** How many character comparisons make one unit of work. */
-const comparedPerWork = 64
+const comparisonsPerWorkUnit = 64
 
 /**
  * Charges for the worst case, in which the JavaScript engine compares each character of one string with each character
  * of the other.
  */
-const searching = (text: string, part: string, meter: Meter): void => meter.work(Math.ceil((text.length * part.length) / comparedPerWork))
+const chargeForSearch = (text: string, part: string, meter: CostMeter): void =>
+  meter.addWork(Math.ceil((text.length * part.length) / comparisonsPerWorkUnit))
 
 /** Uses JavaScript's native search, and converts the positions between code points and code units. */
-function find(text: string, part: string, offset: bigint | undefined, meter: Meter, isLast: boolean): Value {
-  searching(text, part, meter)
-  const isPlain = isSimple(text)
+function find(text: string, part: string, offset: bigint | undefined, meter: CostMeter, isLast: boolean): Value {
+  chargeForSearch(text, part, meter)
+  const isPlain = hasNoSurrogates(text)
   const unitsBefore = (characters: number): number => (isPlain ? characters : [...text].slice(0, characters).join('').length)
   const charactersBefore = (units: number): bigint => BigInt(isPlain ? units : [...text.slice(0, units)].length)
   const size = charactersBefore(text.length)
@@ -65,35 +66,35 @@ function find(text: string, part: string, offset: bigint | undefined, meter: Met
 /** The length limit for the result of one call. A longer string could not be stored anyway. */
 const resultCharactersMax = 10_000_000
 
-function replace(text: string, old: string, by: string, count: bigint, meter: Meter): Value {
-  searching(text, old, meter)
+function replace(text: string, old: string, replacement: string, count: bigint, meter: CostMeter): Value {
+  chargeForSearch(text, old, meter)
   const pieces = old === '' ? ['', ...text] : text.split(old)
   if (old === '') pieces.push('')
   const gaps = Math.min(pieces.length - 1, count < 0n ? Number.POSITIVE_INFINITY : Number(count))
-  const length = text.length + gaps * by.length
-  meter.work(length >> 2)
-  if (length > resultCharactersMax) return new Failure('result of replace is too long')
-  const head = pieces.slice(0, gaps + 1).join(by)
+  const length = text.length + gaps * replacement.length
+  meter.addWork(length >> 2)
+  if (length > resultCharactersMax) return new ErrorValue('result of replace is too long')
+  const head = pieces.slice(0, gaps + 1).join(replacement)
   return gaps === pieces.length - 1 ? head : head + old + pieces.slice(gaps + 1).join(old)
 }
 
-function split(text: string, separator: string, count: bigint, meter: Meter): Value {
-  searching(text, separator, meter)
+function split(text: string, separator: string, count: bigint, meter: CostMeter): Value {
+  chargeForSearch(text, separator, meter)
   if (count === 0n) return new List([])
   const pieces = separator === '' ? [...text] : text.split(separator)
   if (count < 0n || BigInt(pieces.length) <= count) return new List(pieces)
-  const kept = Number(count) - 1
-  return new List([...pieces.slice(0, kept), pieces.slice(kept).join(separator)])
+  const splitCount = Number(count) - 1
+  return new List([...pieces.slice(0, splitCount), pieces.slice(splitCount).join(separator)])
 }
 
-function join(list: List, separator: string, meter: Meter): Value {
+function join(list: List, separator: string, meter: CostMeter): Value {
   let length = 0
   for (const item of list.items) {
-    if (typeof item !== 'string') return new Failure(`join: invalid input: ${String(item)}`)
+    if (typeof item !== 'string') return new ErrorValue(`join: invalid input: ${String(item)}`)
     length += item.length + separator.length
   }
-  meter.work(length >> 2)
-  return length > resultCharactersMax ? new Failure('result of join is too long') : list.items.join(separator)
+  meter.addWork(length >> 2)
+  return length > resultCharactersMax ? new ErrorValue('result of join is too long') : list.items.join(separator)
 }
 
 const escapes: Readonly<Record<string, string>> = {
@@ -108,10 +109,10 @@ const escapes: Readonly<Record<string, string>> = {
   '"': '\\"'
 }
 
-export const strings: Library = {
+export const stringsLibrary: FunctionLibrary = {
   contains: {
-    'string.(string) -> bool': (text: string, part: string, meter: Meter) => {
-      searching(text, part, meter)
+    'string.(string) -> bool': (text: string, part: string, meter: CostMeter) => {
+      chargeForSearch(text, part, meter)
       return text.includes(part)
     }
   },
@@ -119,22 +120,23 @@ export const strings: Library = {
   endsWith: { 'string.(string) -> bool': (text: string, part: string) => text.endsWith(part) },
   charAt: { 'string.(int) -> string': charAt },
   indexOf: {
-    'string.(string) -> int': (text: string, part: string, meter: Meter) => find(text, part, undefined, meter, false),
-    'string.(string, int) -> int': (text: string, part: string, offset: bigint, meter: Meter) => find(text, part, offset, meter, false)
+    'string.(string) -> int': (text: string, part: string, meter: CostMeter) => find(text, part, undefined, meter, false),
+    'string.(string, int) -> int': (text: string, part: string, offset: bigint, meter: CostMeter) => find(text, part, offset, meter, false)
   },
   lastIndexOf: {
-    'string.(string) -> int': (text: string, part: string, meter: Meter) => find(text, part, undefined, meter, true),
-    'string.(string, int) -> int': (text: string, part: string, offset: bigint, meter: Meter) => find(text, part, offset, meter, true)
+    'string.(string) -> int': (text: string, part: string, meter: CostMeter) => find(text, part, undefined, meter, true),
+    'string.(string, int) -> int': (text: string, part: string, offset: bigint, meter: CostMeter) => find(text, part, offset, meter, true)
   },
   lowerAscii: { 'string.() -> string': (text: string) => text.replace(/[A-Z]+/g, part => part.toLowerCase()) },
   upperAscii: { 'string.() -> string': (text: string) => text.replace(/[a-z]+/g, part => part.toUpperCase()) },
   trim: { 'string.() -> string': (text: string) => text.replace(/^[\s\x85]+/, '').trimEnd() },
   replace: {
-    'string.(string, string) -> string': (text: string, old: string, by: string, meter: Meter) => replace(text, old, by, -1n, meter),
+    'string.(string, string) -> string': (text: string, old: string, replacement: string, meter: CostMeter) =>
+      replace(text, old, replacement, -1n, meter),
     'string.(string, string, int) -> string': replace
   },
   split: {
-    'string.(string) -> list(string)': (text: string, separator: string, meter: Meter) => split(text, separator, -1n, meter),
+    'string.(string) -> list(string)': (text: string, separator: string, meter: CostMeter) => split(text, separator, -1n, meter),
     'string.(string, int) -> list(string)': split
   },
   substring: {
@@ -142,10 +144,10 @@ export const strings: Library = {
     'string.(int, int) -> string': substring
   },
   join: {
-    'list(string).() -> string': (list: List, meter: Meter) => join(list, '', meter),
+    'list(string).() -> string': (list: List, meter: CostMeter) => join(list, '', meter),
     'list(string).(string) -> string': join
   },
-  format: { 'string.(list(dyn)) -> string': formatText },
+  format: { 'string.(list(dyn)) -> string': formatString },
   'strings.quote': {
     '(string) -> string': (text: string) => `"${text.replace(/[\p{Cc}\\"]/gu, found => escapes[found] ?? found)}"`
   }

@@ -2,13 +2,13 @@
 
 import { formatTime, parseTime } from '../../object/index.js'
 import { type Duration, Timestamp } from '../values/value.js'
-import { plain } from './numbers.js'
+import { formatDecimal } from './numbers.js'
 
 export const nanosPerSecond = 1_000_000_000n
 const nanosPerMs = 1_000_000n
 
 /** Formats a duration in seconds, such as `3723.004s`. */
-export const formatDuration = ({ nanos }: Duration): string => `${plain(Number(nanos) / 1e9)}s`
+export const formatDuration = ({ nanos }: Duration): string => `${formatDecimal(Number(nanos) / 1e9)}s`
 
 const timePattern = /^(\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2})(?:[.,](\d{1,9})\d*)?(Z|[+-]\d{2}:\d{2})$/
 
@@ -27,16 +27,19 @@ function offsetOf(zone: string): number {
 
 /** Formats a timestamp with the UTC offset that it was parsed with. */
 export function formatTimestamp({ nanos, offsetMinutes }: Timestamp): string {
-  const { ms, rest } = split(nanos)
+  const { ms, rest } = splitNanos(nanos)
   const fraction = String(rest).padStart(9, '0').replace(/0+$/, '')
-  const two = (part: number): string => String(part).padStart(2, '0')
-  const away = Math.abs(offsetMinutes)
-  const zone = offsetMinutes === 0 ? 'Z' : `${offsetMinutes < 0 ? '-' : '+'}${two(Math.trunc(away / 60))}:${two(away % 60)}`
+  const twoDigits = (part: number): string => String(part).padStart(2, '0')
+  const absoluteOffset = Math.abs(offsetMinutes)
+  const zone =
+    offsetMinutes === 0
+      ? 'Z'
+      : `${offsetMinutes < 0 ? '-' : '+'}${twoDigits(Math.trunc(absoluteOffset / 60))}:${twoDigits(absoluteOffset % 60)}`
   return `${formatTime(ms + offsetMinutes * 60_000).slice(0, -1)}${fraction === '' ? '' : `.${fraction}`}${zone}`
 }
 
 /** Splits a time into whole seconds, expressed in milliseconds, and the remaining nanoseconds. */
-export function split(nanos: bigint): { readonly ms: number; readonly rest: bigint } {
+export function splitNanos(nanos: bigint): { readonly ms: number; readonly rest: bigint } {
   const rest = ((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond
   return { ms: Number((nanos - rest) / nanosPerMs), rest }
 }

@@ -1,10 +1,10 @@
 // The CEL functions for URLs. As with Go's `ParseRequestURI` (net/url), the input must be an absolute URL or an absolute path.
 
-import { addTo, percentDecoded, percentEncoded } from '../../../runtime/std/index.js'
-import { Dictionary, type Entry, Failure, type Key, List, Special, type Value } from '../values/value.js'
-import { type Library, typeNames } from './signature.js'
+import { addToMultimap, percentDecode, percentEncode } from '../../../runtime/std/index.js'
+import { ErrorValue, List, type MapEntry, type MapKey, MapValue, OpaqueValue, type Value } from '../values/value.js'
+import { type FunctionLibrary, typesByName } from './signature.js'
 
-interface Parts {
+interface UrlComponents {
   readonly scheme: string
   /** The host, including the port. */
   readonly host: string
@@ -12,56 +12,56 @@ interface Parts {
   readonly query: string
 }
 
-export class Url extends Special {
-  readonly type = typeNames.URL as (typeof typeNames)[string]
+export class UrlValue extends OpaqueValue {
+  readonly type = typesByName.URL as (typeof typesByName)[string]
   readonly text: string
-  readonly parts: Parts
+  readonly parts: UrlComponents
 
-  constructor(text: string, parts: Parts) {
+  constructor(text: string, parts: UrlComponents) {
     super()
     this.text = text
     this.parts = parts
   }
 
-  equals(other: Special): boolean {
-    return other instanceof Url && other.text === this.text
+  equals(other: OpaqueValue): boolean {
+    return other instanceof UrlValue && other.text === this.text
   }
 }
 
-function hasControls(text: string): boolean {
+function hasControlCharacters(text: string): boolean {
   for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) < 0x20 || text.charCodeAt(at) === 0x7f) return true
   return false
 }
 
-const wrongEscape = /%(?![0-9a-fA-F]{2})/
+const invalidEscapePattern = /%(?![0-9a-fA-F]{2})/
 
 /** Returns the components of the URL, or an error message if it is invalid. */
-export function parseUrl(text: string): Parts | string {
-  const fault = (why: string): string => `parse ${JSON.stringify(text)}: ${why}`
-  if (text === '') return fault('empty url')
-  if (hasControls(text)) return fault('net/url: invalid control character in URL')
+export function parseUrl(text: string): UrlComponents | string {
+  const parseError = (reason: string): string => `parse ${JSON.stringify(text)}: ${reason}`
+  if (text === '') return parseError('empty url')
+  if (hasControlCharacters(text)) return parseError('net/url: invalid control character in URL')
   const [, scheme = ''] = /^([a-zA-Z][a-zA-Z0-9+.-]*):/.exec(text) ?? []
-  if (scheme === '' && text.startsWith(':')) return fault('missing protocol scheme')
-  const whole = (scheme === '' ? text : text.slice(scheme.length + 1)).split('#', 1)[0] as string
-  const mark = whole.indexOf('?')
-  const rest = mark < 0 ? whole : whole.slice(0, mark)
-  const query = mark < 0 ? '' : whole.slice(mark + 1)
+  if (scheme === '' && text.startsWith(':')) return parseError('missing protocol scheme')
+  const withoutFragment = (scheme === '' ? text : text.slice(scheme.length + 1)).split('#', 1)[0] as string
+  const queryStart = withoutFragment.indexOf('?')
+  const rest = queryStart < 0 ? withoutFragment : withoutFragment.slice(0, queryStart)
+  const query = queryStart < 0 ? '' : withoutFragment.slice(queryStart + 1)
   const shared = { scheme: scheme.toLowerCase(), query }
-  if (!rest.startsWith('/')) return scheme === '' ? fault('invalid URI for request') : { ...shared, host: '', path: '' }
+  if (!rest.startsWith('/')) return scheme === '' ? parseError('invalid URI for request') : { ...shared, host: '', path: '' }
   if (scheme === '' || !rest.startsWith('//')) {
-    const wrong = wrongEscape.exec(rest)
-    return wrong === null
+    const invalidEscape = invalidEscapePattern.exec(rest)
+    return invalidEscape === null
       ? { ...shared, host: '', path: rest }
-      : fault(`invalid URL escape ${JSON.stringify(rest.slice(wrong.index, wrong.index + 3))}`)
+      : parseError(`invalid URL escape ${JSON.stringify(rest.slice(invalidEscape.index, invalidEscape.index + 3))}`)
   }
   const end = rest.indexOf('/', 2)
   const authority = end < 0 ? rest.slice(2) : rest.slice(2, end)
   const host = authority.slice(authority.lastIndexOf('@') + 1)
-  const why = hostFault(host)
-  return why === undefined ? { ...shared, host, path: end < 0 ? '' : rest.slice(end) } : fault(why)
+  const reason = validateHost(host)
+  return reason === undefined ? { ...shared, host, path: end < 0 ? '' : rest.slice(end) } : parseError(reason)
 }
 
-function hostFault(host: string): string | undefined {
+function validateHost(host: string): string | undefined {
   const close = host.lastIndexOf(']')
   if (host.startsWith('[') && close < 0) return "missing ']' in host"
   const colon = host.indexOf(':', close + 1)
@@ -70,18 +70,18 @@ function hostFault(host: string): string | undefined {
   return character === undefined ? undefined : `invalid character ${JSON.stringify(character)} in host name`
 }
 
-const portOf = ({ host }: Parts): string => /:(\d*)$/.exec(host.slice(host.lastIndexOf(']') + 1))?.[1] ?? ''
+const portOf = ({ host }: UrlComponents): string => /:(\d*)$/.exec(host.slice(host.lastIndexOf(']') + 1))?.[1] ?? ''
 
-function hostnameOf(parts: Parts): string {
+function hostnameOf(parts: UrlComponents): string {
   const bare = parts.host.replace(/:\d*$/, found => (parts.host.endsWith(']') ? found : ''))
   return bare.startsWith('[') && bare.endsWith(']') ? bare.slice(1, -1) : bare
 }
 
-const escapePath = (path: string): string => path.replace(/[^\w.~!$&'()*+,;=:@[\]/%-]+/g, percentEncoded)
+const escapePath = (path: string): string => path.replace(/[^\w.~!$&'()*+,;=:@[\]/%-]+/g, percentEncode)
 
-const decodePart = (text: string): string | undefined => percentDecoded(text.replaceAll('+', ' '))
+const decodePart = (text: string): string | undefined => percentDecode(text.replaceAll('+', ' '))
 
-function queryOf({ query }: Parts): Value {
+function queryOf({ query }: UrlComponents): Value {
   const values = new Map<string, string[]>()
   for (const pair of query.split('&')) {
     if (pair === '' || pair.includes(';')) continue
@@ -89,25 +89,27 @@ function queryOf({ query }: Parts): Value {
     const key = decodePart(name)
     const value = decodePart(rest.join('='))
     if (key === undefined || value === undefined) continue
-    addTo(values, key, value)
+    addToMultimap(values, key, value)
   }
-  return new Dictionary(new Map<Key, Entry>([...values].map(([key, list]) => [key, { key, value: new List(list) }])))
+  return new MapValue(new Map<MapKey, MapEntry>([...values].map(([key, list]) => [key, { key, value: new List(list) }])))
 }
 
-const reading = (read: (parts: Parts) => Value) => ({ 'URL.() -> string': ({ parts }: Url) => read(parts) })
+const accessor = (read: (parts: UrlComponents) => Value) => ({ 'URL.() -> string': ({ parts }: UrlValue) => read(parts) })
 
-export const urls: Library = {
+export const urlLibrary: FunctionLibrary = {
   url: {
     '(string) -> URL': (text: string) => {
       const parts = parseUrl(text)
-      return typeof parts === 'string' ? new Failure(`URL parse error during conversion from string: ${parts}`) : new Url(text, parts)
+      return typeof parts === 'string'
+        ? new ErrorValue(`URL parse error during conversion from string: ${parts}`)
+        : new UrlValue(text, parts)
     }
   },
   isURL: { '(string) -> bool': (text: string) => typeof parseUrl(text) !== 'string' },
-  getScheme: reading(({ scheme }) => scheme),
-  getHost: reading(({ host }) => host),
-  getHostname: reading(hostnameOf),
-  getPort: reading(portOf),
-  getEscapedPath: reading(({ path }) => escapePath(path)),
-  getQuery: { 'URL.() -> map(string, list(string))': ({ parts }: Url) => queryOf(parts) }
+  getScheme: accessor(({ scheme }) => scheme),
+  getHost: accessor(({ host }) => host),
+  getHostname: accessor(hostnameOf),
+  getPort: accessor(portOf),
+  getEscapedPath: accessor(({ path }) => escapePath(path)),
+  getQuery: { 'URL.() -> map(string, list(string))': ({ parts }: UrlValue) => queryOf(parts) }
 }

@@ -1,24 +1,24 @@
 // The CEL functions that parse and compare semantic versions (apiserver, pkg/cel/library/semverlib.go).
 
-import { Failure, Special, type Value } from '../values/value.js'
-import { type Library, typeNames } from './signature.js'
+import { ErrorValue, OpaqueValue, type Value } from '../values/value.js'
+import { type FunctionLibrary, typesByName } from './signature.js'
 
 const intMax = 2n ** 63n - 1n
 
-export class Version extends Special {
-  readonly type = typeNames.Semver as (typeof typeNames)[string]
+export class SemverValue extends OpaqueValue {
+  readonly type = typesByName.Semver as (typeof typesByName)[string]
   readonly numbers: readonly bigint[]
   /** The pre-release identifiers, as in `alpha.1`. */
-  readonly stages: readonly string[]
+  readonly prerelease: readonly string[]
 
-  constructor(numbers: readonly bigint[], stages: readonly string[]) {
+  constructor(numbers: readonly bigint[], prerelease: readonly string[]) {
     super()
     this.numbers = numbers
-    this.stages = stages
+    this.prerelease = prerelease
   }
 
-  equals(other: Special): boolean {
-    return other instanceof Version && compareVersions(this, other) === 0
+  equals(other: OpaqueValue): boolean {
+    return other instanceof SemverValue && compareVersions(this, other) === 0
   }
 }
 
@@ -27,15 +27,15 @@ const versionCharactersMax = 1000
 const number = '(0|[1-9]\\d*)'
 const pattern = new RegExp(`^${number}\\.${number}\\.${number}(?:-([0-9A-Za-z.-]+))?(?:\\+([0-9A-Za-z.-]+))?$`)
 
-export function parseVersion(text: string): Version | Failure {
-  const fault = new Failure(text === '' ? 'Version string empty' : 'No Major.Minor.Patch elements found')
+export function parseSemver(text: string): SemverValue | ErrorValue {
+  const failure = new ErrorValue(text === '' ? 'Version string empty' : 'No Major.Minor.Patch elements found')
   const found = text.length > versionCharactersMax ? null : pattern.exec(text)
-  if (found === null) return fault
-  const [, major = '', minor = '', patch = '', before, build] = found
-  const stages = before?.split('.') ?? []
-  const isWrong = stages.some(stage => stage === '' || /^0\d+$/.test(stage)) || (build?.split('.') ?? []).includes('')
+  if (found === null) return failure
+  const [, major = '', minor = '', patch = '', prereleaseText, build] = found
+  const prerelease = prereleaseText?.split('.') ?? []
+  const isInvalid = prerelease.some(identifier => identifier === '' || /^0\d+$/.test(identifier)) || (build?.split('.') ?? []).includes('')
   const numbers = [major, minor, patch].map(BigInt)
-  return isWrong || numbers.some(value => value > intMax) ? fault : new Version(numbers, stages)
+  return isInvalid || numbers.some(value => value > intMax) ? failure : new SemverValue(numbers, prerelease)
 }
 
 /** Removes a `v` prefix and leading zeros, and fills in a missing minor or patch number. */
@@ -46,39 +46,39 @@ function normalize(text: string): string {
   return [major, minor ?? '0', patch ?? '0'].map(part => part.replace(/^0+(?=\d)/, '')).join('.')
 }
 
-function compareVersions(a: Version, b: Version): number {
+function compareVersions(a: SemverValue, b: SemverValue): number {
   for (const [at, value] of a.numbers.entries()) {
     const other = b.numbers[at] as bigint
     if (value !== other) return value < other ? -1 : 1
   }
-  if (a.stages.length === 0 || b.stages.length === 0) return Math.sign(b.stages.length - a.stages.length)
-  for (const [at, stage] of a.stages.entries()) {
-    const other = b.stages[at]
+  if (a.prerelease.length === 0 || b.prerelease.length === 0) return Math.sign(b.prerelease.length - a.prerelease.length)
+  for (const [at, identifier] of a.prerelease.entries()) {
+    const other = b.prerelease[at]
     if (other === undefined) return 1
-    if (stage !== other) return compareStages(stage, other)
+    if (identifier !== other) return comparePrereleaseIdentifiers(identifier, other)
   }
-  return Math.sign(a.stages.length - b.stages.length)
+  return Math.sign(a.prerelease.length - b.prerelease.length)
 }
 
-function compareStages(a: string, b: string): number {
+function comparePrereleaseIdentifiers(a: string, b: string): number {
   const [isNumber, isOtherNumber] = [/^\d+$/.test(a), /^\d+$/.test(b)]
   if (isNumber !== isOtherNumber) return isNumber ? -1 : 1
   return (isNumber ? BigInt(a) < BigInt(b) : a < b) ? -1 : 1
 }
 
-const made = (text: string, normalizes: boolean): Value => parseVersion(normalizes ? normalize(text) : text)
-const reading = (at: number) => ({ 'Semver.() -> int': ({ numbers }: Version) => numbers[at] as bigint })
+const toSemver = (text: string, normalizes: boolean): Value => parseSemver(normalizes ? normalize(text) : text)
+const accessor = (at: number) => ({ 'Semver.() -> int': ({ numbers }: SemverValue) => numbers[at] as bigint })
 
-export const versions: Library = {
-  semver: { '(string) -> Semver': (text: string) => made(text, false), '(string, bool) -> Semver': made },
+export const semverLibrary: FunctionLibrary = {
+  semver: { '(string) -> Semver': (text: string) => toSemver(text, false), '(string, bool) -> Semver': toSemver },
   isSemver: {
-    '(string) -> bool': (text: string) => made(text, false) instanceof Version,
-    '(string, bool) -> bool': (text: string, normalizes: boolean) => made(text, normalizes) instanceof Version
+    '(string) -> bool': (text: string) => toSemver(text, false) instanceof SemverValue,
+    '(string, bool) -> bool': (text: string, normalizes: boolean) => toSemver(text, normalizes) instanceof SemverValue
   },
-  major: reading(0),
-  minor: reading(1),
-  patch: reading(2),
-  isGreaterThan: { 'Semver.(Semver) -> bool': (a: Version, b: Version) => compareVersions(a, b) > 0 },
-  isLessThan: { 'Semver.(Semver) -> bool': (a: Version, b: Version) => compareVersions(a, b) < 0 },
-  compareTo: { 'Semver.(Semver) -> int': (a: Version, b: Version) => BigInt(compareVersions(a, b)) }
+  major: accessor(0),
+  minor: accessor(1),
+  patch: accessor(2),
+  isGreaterThan: { 'Semver.(Semver) -> bool': (a: SemverValue, b: SemverValue) => compareVersions(a, b) > 0 },
+  isLessThan: { 'Semver.(Semver) -> bool': (a: SemverValue, b: SemverValue) => compareVersions(a, b) < 0 },
+  compareTo: { 'Semver.(Semver) -> int': (a: SemverValue, b: SemverValue) => BigInt(compareVersions(a, b)) }
 }

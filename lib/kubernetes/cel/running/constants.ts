@@ -1,57 +1,59 @@
 // Folds constant expressions: literals, lists and maps of constants, and conversions of constants such as
 // `duration('1h')`. As with upstream's optimizer, they are computed once and cost nothing at run time.
 
-import { functionsOf } from '../library/index.js'
+import { findOverloads } from '../library/index.js'
 import type { Call, Expression, ListLiteral, MapLiteral } from '../syntax/expression.js'
-import { fits } from '../values/kind.js'
-import { Meter } from '../values/meter.js'
-import { Dictionary, type Entry, Failure, type Key, keyOf, List, type Value } from '../values/value.js'
+import { matchesType } from '../values/kind.js'
+import { CostMeter } from '../values/meter.js'
+import { ErrorValue, List, type MapEntry, type MapKey, MapValue, toMapKey, type Value } from '../values/value.js'
 
 const conversions = new Set(['bool', 'bytes', 'double', 'duration', 'dyn', 'int', 'string', 'timestamp', 'type', 'uint'])
 /** This is enough to convert any literal that fits into an expression. */
 const conversionCostMax = 100_000
 
 /** Returns undefined if the expression is not constant and must be evaluated at run time. */
-export function constantOf(expression: Expression): Value | undefined {
+export function foldConstant(expression: Expression): Value | undefined {
   switch (expression.kind) {
     case 'literal':
       return expression.value
     case 'list':
-      return listOf(expression)
+      return foldList(expression)
     case 'map':
-      return mapOf(expression)
+      return foldMap(expression)
     case 'call':
-      return converted(expression)
+      return foldConversion(expression)
     default:
       return undefined
   }
 }
 
-function converted({ name, parts: [part], target }: Call): Value | undefined {
-  const value = target !== undefined || part === undefined || !conversions.has(name) ? undefined : constantOf(part)
+function foldConversion({ name, args: [argument], target }: Call): Value | undefined {
+  const value = target !== undefined || argument === undefined || !conversions.has(name) ? undefined : foldConstant(argument)
   if (value === undefined) return undefined
-  const overload = functionsOf(name)?.find(({ isMember, takes: [type] }) => !isMember && type !== undefined && fits(value, type))
-  const result = overload?.run(value, new Meter(conversionCostMax))
-  return result instanceof Failure ? undefined : result
+  const overload = findOverloads(name)?.find(
+    ({ isMember, paramTypes: [type] }) => !isMember && type !== undefined && matchesType(value, type)
+  )
+  const result = overload?.run(value, new CostMeter(conversionCostMax))
+  return result instanceof ErrorValue ? undefined : result
 }
 
-function listOf({ items }: ListLiteral): Value | undefined {
+function foldList({ items }: ListLiteral): Value | undefined {
   const values: Value[] = []
   for (const { value, isOptional } of items) {
-    const item = isOptional ? undefined : constantOf(value)
+    const item = isOptional ? undefined : foldConstant(value)
     if (item === undefined) return undefined
     values.push(item)
   }
   return new List(values)
 }
 
-function mapOf(expression: MapLiteral): Value | undefined {
-  const entries = new Map<Key, Entry>()
+function foldMap(expression: MapLiteral): Value | undefined {
+  const entries = new Map<MapKey, MapEntry>()
   for (const { key, value, isOptional } of expression.entries) {
-    const [name, item] = isOptional ? [] : [constantOf(key), constantOf(value)]
-    const known = name === undefined ? undefined : keyOf(name)
-    if (known === undefined || item === undefined) return undefined
-    entries.set(known, { key: name as Value, value: item })
+    const [name, item] = isOptional ? [] : [foldConstant(key), foldConstant(value)]
+    const mapKey = name === undefined ? undefined : toMapKey(name)
+    if (mapKey === undefined || item === undefined) return undefined
+    entries.set(mapKey, { key: name as Value, value: item })
   }
-  return new Dictionary(entries)
+  return new MapValue(entries)
 }

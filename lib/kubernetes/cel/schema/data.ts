@@ -5,43 +5,50 @@ import { deepEqual, isMap, parseTime, writeJson } from '../../object/index.js'
 import { type Type, types } from '../checking/typing.js'
 import { parseTimestamp } from '../library/time-text.js'
 import { equals } from '../values/comparison.js'
-import type { Meter } from '../values/meter.js'
-import { Dictionary, Duration, type Entry, Failure, type Key, List, Structure, Timestamp, type Value } from '../values/value.js'
-import { type Declaration, declarationOf } from './declaration.js'
-import { itemsOf, type RuleSchema, valuesOf, withHeader } from './json-schema.js'
+import type { CostMeter } from '../values/meter.js'
+import { Duration, ErrorValue, List, type MapEntry, type MapKey, MapValue, StructValue, Timestamp, type Value } from '../values/value.js'
+import { declarationOf, type TypeDeclaration } from './declaration.js'
+import { itemSchemaOf, mapValueSchemaOf, type RuleSchema, withTypeAndObjectMeta } from './json-schema.js'
 
 type Json = Readonly<Record<string, unknown>>
 
-export function readData(data: unknown, given: RuleSchema, isObject = given['x-kubernetes-embedded-resource'] === true): Value {
-  const schema = isObject ? withHeader(given) : given
+export function jsonToValue(
+  data: unknown,
+  declaredSchema: RuleSchema,
+  isObject = declaredSchema['x-kubernetes-embedded-resource'] === true
+): Value {
+  const schema = isObject ? withTypeAndObjectMeta(declaredSchema) : declaredSchema
   if (data === null || data === undefined) {
-    return schema.nullable === true ? null : new Failure('invalid data, got null for schema with nullable=false')
+    return schema.nullable === true ? null : new ErrorValue('invalid data, got null for schema with nullable=false')
   }
   if (schema['x-kubernetes-int-or-string'] === true) {
     if (typeof data === 'string') return data
-    return integerOf(data) ?? new Failure('invalid data, expected XIntOrString value to be either a string or integer')
+    return integerOf(data) ?? new ErrorValue('invalid data, expected XIntOrString value to be either a string or integer')
   }
   switch (schema.type) {
     case 'object':
-      return isMap(data) ? objectOf(data, schema) : new Failure('invalid data, expected a map for the provided schema with type=object')
+      return isMap(data)
+        ? convertObject(data, schema)
+        : new ErrorValue('invalid data, expected a map for the provided schema with type=object')
     case 'array':
       return Array.isArray(data)
-        ? listOf(data, schema)
-        : new Failure('invalid data, expected an array for the provided schema with type=array')
+        ? convertList(data, schema)
+        : new ErrorValue('invalid data, expected an array for the provided schema with type=array')
     case 'string':
-      return typeof data === 'string' ? textOf(data, schema.format ?? '') : unexpected('string', data)
+      return typeof data === 'string' ? convertString(data, schema.format ?? '') : typeMismatch('string', data)
     case 'number':
-      return typeof data === 'number' || typeof data === 'bigint' ? Number(data) : unexpected('float', data)
+      return typeof data === 'number' || typeof data === 'bigint' ? Number(data) : typeMismatch('float', data)
     case 'integer':
-      return integerOf(data) ?? unexpected('int', data)
+      return integerOf(data) ?? typeMismatch('int', data)
     case 'boolean':
-      return typeof data === 'boolean' ? data : unexpected('bool', data)
+      return typeof data === 'boolean' ? data : typeMismatch('bool', data)
     default:
-      return new Failure('invalid type, expected object, array, number, integer, boolean or string')
+      return new ErrorValue('invalid type, expected object, array, number, integer, boolean or string')
   }
 }
 
-const unexpected = (wanted: string, data: unknown): Failure => new Failure(`invalid data, expected ${wanted}, got ${typeof data}`)
+const typeMismatch = (expected: string, data: unknown): ErrorValue =>
+  new ErrorValue(`invalid data, expected ${expected}, got ${typeof data}`)
 
 /**
  * JavaScript numbers are inexact above 2^53, so the largest int64 may be parsed as one more than it is. Values are
@@ -56,30 +63,30 @@ function integerOf(data: unknown): bigint | undefined {
   return value > intMax ? intMax : value < -intMax - 1n ? -intMax - 1n : value
 }
 
-function textOf(text: string, format: string): Value {
+function convertString(text: string, format: string): Value {
   switch (format) {
     case 'duration': {
-      const nanos = parseGoDuration(text) ?? parseSpokenDuration(text)
-      return nanos === undefined ? new Failure(`Invalid duration ${text}`) : new Duration(nanos)
+      const nanos = parseGoDuration(text) ?? parseVerboseDuration(text)
+      return nanos === undefined ? new ErrorValue(`Invalid duration ${text}`) : new Duration(nanos)
     }
     case 'date': {
       const ms = parseTime(`${text}T00:00:00Z`)
-      return ms === undefined ? new Failure(`Invalid date formatted string ${text}`) : new Timestamp(BigInt(ms) * 1_000_000n)
+      return ms === undefined ? new ErrorValue(`Invalid date formatted string ${text}`) : new Timestamp(BigInt(ms) * 1_000_000n)
     }
     case 'date-time':
-      return parseTimestamp(text.toUpperCase()) ?? new Failure(`Invalid date-time formatted string ${text}`)
+      return parseTimestamp(text.toUpperCase()) ?? new ErrorValue(`Invalid date-time formatted string ${text}`)
     case 'byte':
       try {
         return decodeBase64(text)
       } catch {
-        return new Failure(`Invalid byte formatted string ${text}`)
+        return new ErrorValue(`Invalid byte formatted string ${text}`)
       }
     default:
       return text
   }
 }
 
-const spokenUnits: readonly (readonly [RegExp, bigint])[] = [
+const durationUnits: readonly (readonly [RegExp, bigint])[] = [
   [/^(?:ns|nano|nanosecond)s?$/, 1n],
   [/^(?:us|µs|micro|microsecond)s?$/, 1_000n],
   [/^(?:ms|milli|millisecond)s?$/, 1_000_000n],
@@ -91,22 +98,23 @@ const spokenUnits: readonly (readonly [RegExp, bigint])[] = [
 ]
 
 /** Parses a duration such as `3 days`, which the `duration` format allows but Go's syntax does not. */
-function parseSpokenDuration(text: string): bigint | undefined {
+function parseVerboseDuration(text: string): bigint | undefined {
   const [, count, unit = ''] = /^(\d{1,18})\s*([a-zµ]+)$/.exec(text.trim()) ?? []
-  const nanos = spokenUnits.find(([pattern]) => pattern.test(unit))?.[1]
+  const nanos = durationUnits.find(([pattern]) => pattern.test(unit))?.[1]
   return count === undefined || nanos === undefined ? undefined : BigInt(count) * nanos
 }
 
-function objectOf(data: Json, schema: RuleSchema): Value {
-  const values = valuesOf(schema)
-  if (schema.properties !== undefined || values === undefined) return new ObjectData(data, schema)
-  const entriesOf = () => new Map<Key, Entry>(Object.entries(data).map(([key, value]) => [key, { key, value: readData(value, values) }]))
-  return new Dictionary(entriesOf)
+function convertObject(data: Json, schema: RuleSchema): Value {
+  const values = mapValueSchemaOf(schema)
+  if (schema.properties !== undefined || values === undefined) return new SchemaObject(data, schema)
+  const entriesOf = () =>
+    new Map<MapKey, MapEntry>(Object.entries(data).map(([key, value]) => [key, { key, value: jsonToValue(value, values) }]))
+  return new MapValue(entriesOf)
 }
 
 /** An object whose schema declares named properties, as opposed to a map. */
-class ObjectData extends Structure {
-  readonly #declaration: Declaration | undefined
+class SchemaObject extends StructValue {
+  readonly #declaration: TypeDeclaration | undefined
   readonly #data: Json
   readonly #schema: RuleSchema
   readonly #values = new Map<string, Value | undefined>()
@@ -134,23 +142,23 @@ class ObjectData extends Structure {
   }
 
   #read(field: string): Value | undefined {
-    const name = this.#declaration?.ownName?.(field)
+    const name = this.#declaration?.propertyNameOf?.(field)
     if (name === undefined || !Object.hasOwn(this.#data, name)) return undefined
     const data = getOwn(this.#data, name)
-    return data === null || data === undefined ? undefined : readData(data, this.#schema.properties?.[name] as RuleSchema)
+    return data === null || data === undefined ? undefined : jsonToValue(data, this.#schema.properties?.[name] as RuleSchema)
   }
 
-  equals(other: Structure, meter: Meter): boolean | Failure {
-    if (!(other instanceof ObjectData)) return false
+  equals(other: StructValue, meter: CostMeter): boolean | ErrorValue {
+    if (!(other instanceof SchemaObject)) return false
     const names = Object.keys(this.#data)
     if (names.length !== Object.keys(other.#data).length) return false
     const { properties = {} } = this.#schema
     for (const name of names) {
       if (!Object.hasOwn(other.#data, name)) return false
-      const [own, theirs] = [getOwn(this.#data, name), getOwn(other.#data, name)]
+      const [ours, theirs] = [getOwn(this.#data, name), getOwn(other.#data, name)]
       const schema = Object.hasOwn(properties, name) ? properties[name] : undefined
       const isKnown = schema !== undefined && declarationOf(schema) !== undefined
-      const result = isKnown ? equals(readData(own, schema), readData(theirs, schema), meter) : unknownEqual(own, theirs, meter)
+      const result = isKnown ? equals(jsonToValue(ours, schema), jsonToValue(theirs, schema), meter) : untypedEqual(ours, theirs, meter)
       if (result !== true) return result
     }
     return true
@@ -162,19 +170,19 @@ class ObjectData extends Structure {
   }
 }
 
-function unknownEqual(a: unknown, b: unknown, meter: Meter): boolean {
+function untypedEqual(a: unknown, b: unknown, meter: CostMeter): boolean {
   const count = (value: unknown): void => {
-    meter.work(1)
-    if (typeof value === 'object' && value !== null) for (const part of Object.values(value)) count(part)
+    meter.addWork(1)
+    if (typeof value === 'object' && value !== null) for (const child of Object.values(value)) count(child)
   }
   count(a)
   return deepEqual(a, b)
 }
 
-function listOf(data: readonly unknown[], schema: RuleSchema): Value {
-  const items = itemsOf(schema)
-  if (items === undefined) return new Failure('invalid array type, expected Items with a non-empty Schema')
-  return new List(() => data.map(item => readData(item, items)), identityOf(schema))
+function convertList(data: readonly unknown[], schema: RuleSchema): Value {
+  const items = itemSchemaOf(schema)
+  if (items === undefined) return new ErrorValue('invalid array type, expected Items with a non-empty Schema')
+  return new List(() => data.map(item => jsonToValue(item, items)), identityOf(schema))
 }
 
 /** Returns a function that identifies the items of a set or map list, or undefined for an ordered list. */
@@ -184,7 +192,7 @@ function identityOf(schema: RuleSchema): ((item: Value) => string) | undefined {
     case 'set':
       return scalarIdentity
     case 'map':
-      return item => (item instanceof ObjectData ? item.identity(keys) : scalarIdentity(item))
+      return item => (item instanceof SchemaObject ? item.identity(keys) : scalarIdentity(item))
     default:
       return undefined
   }

@@ -21,11 +21,11 @@ export interface RuleSchema {
   readonly 'x-kubernetes-list-type'?: string
   readonly 'x-kubernetes-map-type'?: string
   readonly 'x-kubernetes-preserve-unknown-fields'?: boolean
-  readonly 'x-kubernetes-validations'?: readonly RuleText[]
+  readonly 'x-kubernetes-validations'?: readonly ValidationRuleSpec[]
 }
 
 /** One entry of `x-kubernetes-validations`. */
-export interface RuleText {
+export interface ValidationRuleSpec {
   readonly rule: string
   readonly message?: string
   readonly messageExpression?: string
@@ -34,37 +34,41 @@ export interface RuleText {
   readonly optionalOldSelf?: boolean
 }
 
-export const itemsOf = ({ items }: RuleSchema): RuleSchema | undefined =>
+export const itemSchemaOf = ({ items }: RuleSchema): RuleSchema | undefined =>
   Array.isArray(items) ? undefined : (items as RuleSchema | undefined)
 
-export const valuesOf = ({ additionalProperties: values }: RuleSchema): RuleSchema | undefined =>
+export const mapValueSchemaOf = ({ additionalProperties: values }: RuleSchema): RuleSchema | undefined =>
   typeof values === 'object' ? values : undefined
 
 const nameLengthMax = 253
 
 function metadataOf({ name, generateName }: RuleSchema['properties'] = {}): RuleSchema {
-  const text = (max: number, own = max): RuleSchema => ({ type: 'string', nameLengthMax: Math.min(max, own) })
-  const properties = { name: text(nameLengthMax, name?.maxLength), generateName: text(nameLengthMax - 1, generateName?.maxLength) }
+  const nameSchema = (max: number, declaredMax = max): RuleSchema => ({ type: 'string', nameLengthMax: Math.min(max, declaredMax) })
+  const properties = {
+    name: nameSchema(nameLengthMax, name?.maxLength),
+    generateName: nameSchema(nameLengthMax - 1, generateName?.maxLength)
+  }
   return { type: 'object', properties }
 }
 
-const header: Readonly<Record<string, RuleSchema>> = {
+const objectMetaProperties: Readonly<Record<string, RuleSchema>> = {
   apiVersion: { type: 'string' },
   kind: { type: 'string' },
   metadata: metadataOf()
 }
-const withHeaders = new WeakMap<RuleSchema, RuleSchema>()
+const extendedSchemas = new WeakMap<RuleSchema, RuleSchema>()
 
 /** Adds `apiVersion`, `kind` and the name fields of `metadata`, which every API object has even if its schema omits them. */
-export function withHeader(schema: RuleSchema): RuleSchema {
+export function withTypeAndObjectMeta(schema: RuleSchema): RuleSchema {
   const { kind, apiVersion, metadata } = schema.properties ?? {}
   const names = metadata?.properties
-  const isSaid = [kind, apiVersion, names?.name, names?.generateName].every(part => part?.type === 'string') && metadata?.type === 'object'
-  if (isSaid) return schema
-  const known = withHeaders.get(schema) ?? {
+  const isDeclared =
+    [kind, apiVersion, names?.name, names?.generateName].every(property => property?.type === 'string') && metadata?.type === 'object'
+  if (isDeclared) return schema
+  const extended = extendedSchemas.get(schema) ?? {
     ...schema,
-    properties: { ...schema.properties, ...header, ...(names && { metadata: metadataOf(names) }) }
+    properties: { ...schema.properties, ...objectMetaProperties, ...(names && { metadata: metadataOf(names) }) }
   }
-  withHeaders.set(schema, known)
-  return known
+  extendedSchemas.set(schema, extended)
+  return extended
 }

@@ -10,13 +10,13 @@ import type { RuleSchema } from './json-schema.js'
 export const typeOfSchema = (schema: RuleSchema): Type | undefined => declarationOf(schema, true)?.type
 
 /** `model` is a name such as `io.k8s.api.apps.v1.Deployment`. */
-export function typeOfSchemas(schemas: Schemas, model: string): Type | undefined {
+export function typeOfModel(schemas: Schemas, model: string): Type | undefined {
   const schema = schemas.get(model)
   return schema === undefined ? undefined : typeOf(schemas, schema)
 }
 
 const scalars: Readonly<Record<string, Type>> = { boolean: types.bool, integer: types.int, number: types.double }
-const texts: Readonly<Record<string, Type>> = {
+const typesByStringFormat: Readonly<Record<string, Type>> = {
   byte: types.bytes,
   'date-time': types.timestamp,
   'date-time-micro': types.timestamp,
@@ -25,16 +25,16 @@ const texts: Readonly<Record<string, Type>> = {
 
 function typeOf(schemas: Schemas, schema: Schema): Type {
   const { type, ref, format = '', properties, additionalProperties: values, items } = schema
-  if (ref !== undefined) return typeOfSchemas(schemas, ref) ?? types.dyn
+  if (ref !== undefined) return typeOfModel(schemas, ref) ?? types.dyn
   if (schema.intOrString === true || schema.preserveUnknownFields === true) return types.dyn
-  if (type === 'string') return Object.hasOwn(texts, format) ? (texts[format] as Type) : types.string
+  if (type === 'string') return Object.hasOwn(typesByStringFormat, format) ? (typesByStringFormat[format] as Type) : types.string
   if (type === 'array') return listOf(items === undefined ? types.dyn : typeOf(schemas, items))
   if (properties !== undefined) {
     const field = (name: string): Type | undefined => {
-      const own = Object.hasOwn(properties, name) ? properties[name] : undefined
-      return own === undefined ? undefined : typeOf(schemas, own)
+      const property = Object.hasOwn(properties, name) ? properties[name] : undefined
+      return property === undefined ? undefined : typeOf(schemas, property)
     }
-    return { kind: 'object', name: 'object', parts: [], field }
+    return { kind: 'object', name: 'object', parameters: [], field }
   }
   if (values !== undefined) return mapOf(types.string, typeOf(schemas, values))
   return scalars[type ?? ''] ?? types.dyn

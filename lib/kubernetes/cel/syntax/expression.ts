@@ -2,51 +2,51 @@
 
 import type { Value } from '../values/value.js'
 
-interface Place {
+interface SyntaxNode {
   /** The node's offset in the source. For an operator or a call, it is the offset of the operator or the opening parenthesis. */
   readonly at: number
   /** The height of the subtree rooted at this node. */
   readonly depth: number
 }
 
-export interface Literal extends Place {
+export interface Literal extends SyntaxNode {
   readonly kind: 'literal'
   readonly value: Value
 }
 
-export interface Name extends Place {
+export interface Identifier extends SyntaxNode {
   readonly kind: 'name'
   readonly name: string
 }
 
-export interface Select extends Place {
+export interface Select extends SyntaxNode {
   readonly kind: 'select'
   readonly operand: Expression
   readonly field: string
   /** True for `has(operand.field)`. */
-  readonly isTest: boolean
+  readonly isPresenceTest: boolean
 }
 
 /** A function call. Operators are also calls, with names such as `_+_`. */
-export interface Call extends Place {
+export interface Call extends SyntaxNode {
   readonly kind: 'call'
   readonly name: string
   readonly target?: Expression
-  readonly parts: readonly Expression[]
+  readonly args: readonly Expression[]
 }
 
-export interface ListLiteral extends Place {
+export interface ListLiteral extends SyntaxNode {
   readonly kind: 'list'
   readonly items: readonly { readonly value: Expression; readonly isOptional: boolean }[]
 }
 
-export interface MapLiteral extends Place {
+export interface MapLiteral extends SyntaxNode {
   readonly kind: 'map'
   readonly entries: readonly { readonly key: Expression; readonly value: Expression; readonly isOptional: boolean }[]
 }
 
 /** An object literal, such as `Object.spec{replicas: 3}`. */
-export interface MessageLiteral extends Place {
+export interface MessageLiteral extends SyntaxNode {
   readonly kind: 'message'
   readonly name: string
   /** The offset of a field is the offset of its colon. */
@@ -54,7 +54,7 @@ export interface MessageLiteral extends Place {
 }
 
 /** Iterates over a list or map and accumulates one value. */
-export interface Fold extends Place {
+export interface Comprehension extends SyntaxNode {
   readonly kind: 'fold'
   readonly range: Expression
   /** The iteration variables. A single variable holds the list item or map key. Two variables hold the index or key, and the value. */
@@ -67,14 +67,14 @@ export interface Fold extends Place {
 }
 
 /** Binds a value to a local variable. Macros such as `optMap` expand to this node. */
-export interface Binding extends Place {
+export interface Binding extends SyntaxNode {
   readonly kind: 'binding'
   readonly name: string
   readonly value: Expression
   readonly result: Expression
 }
 
-export type Expression = Literal | Name | Select | Call | ListLiteral | MapLiteral | MessageLiteral | Fold | Binding
+export type Expression = Literal | Identifier | Select | Call | ListLiteral | MapLiteral | MessageLiteral | Comprehension | Binding
 
 /** The name of a comprehension's accumulator variable. It is not a valid identifier, so user code cannot refer to it. */
-export const gathered = '@result'
+export const accumulatorName = '@result'

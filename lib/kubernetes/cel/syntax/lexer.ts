@@ -1,6 +1,6 @@
 // Splits an expression into the tokens of CEL's grammar (cel-go, parser/gen/CEL.g4).
 
-import { SyntaxFault } from './source.js'
+import { CelSyntaxError } from './source.js'
 
 export type TokenKind = 'int' | 'uint' | 'float' | 'string' | 'bytes' | 'name' | 'quoted name' | 'symbol' | 'end'
 
@@ -10,7 +10,7 @@ export interface Token {
   readonly at: number
 }
 
-const blank = /(?:[\t \r\n\f]+|\/\/[^\n]*)*/y
+const whitespacePattern = /(?:[\t \r\n\f]+|\/\/[^\n]*)*/y
 const escapeText = String.raw`\\(?:[abfnrtv"'\\?\x60]|[0-3][0-7][0-7]|[xX][0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8})`
 const strings = [
   String.raw`"""(?:${escapeText}|(?!""")[^\\])*"""`,
@@ -35,9 +35,9 @@ const patterns: readonly (readonly [TokenKind, RegExp])[] = [
   ['symbol', /==|!=|<=|>=|&&|\|\||[<>[\]{}().,\-!?:+*/%]/y]
 ]
 
-export function tokensOf(source: string): readonly Token[] {
+export function tokenize(source: string): readonly Token[] {
   const tokens: Token[] = []
-  for (let at = skip(source, 0); at < source.length; at = skip(source, at)) {
+  for (let at = skipWhitespace(source, 0); at < source.length; at = skipWhitespace(source, at)) {
     const token = tokenAt(source, at)
     tokens.push(token)
     at += token.text.length
@@ -46,9 +46,9 @@ export function tokensOf(source: string): readonly Token[] {
   return tokens
 }
 
-function skip(source: string, at: number): number {
-  blank.lastIndex = at
-  return at + (blank.exec(source)?.[0].length ?? 0)
+function skipWhitespace(source: string, at: number): number {
+  whitespacePattern.lastIndex = at
+  return at + (whitespacePattern.exec(source)?.[0].length ?? 0)
 }
 
 function tokenAt(source: string, at: number): Token {
@@ -58,29 +58,29 @@ function tokenAt(source: string, at: number): Token {
     if (text !== undefined) return { kind, text, at }
   }
   const character = String.fromCodePoint(source.codePointAt(at) as number)
-  throw new SyntaxFault(at, `Syntax error: token recognition error at: '${character}'`)
+  throw new CelSyntaxError(at, `Syntax error: token recognition error at: '${character}'`)
 }
 
-const controls: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
+const controlEscapes: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 const escapes = new RegExp(escapeText, 'g')
 
-export function textOf(token: Token): string {
+export function decodeStringLiteral(token: Token): string {
   const { isRaw, inner } = withoutQuotes(token)
-  return isRaw ? inner : inner.replace(escapes, found => String.fromCodePoint(codeOf(found, token)))
+  return isRaw ? inner : inner.replace(escapes, sequence => String.fromCodePoint(decodeEscape(sequence, token)))
 }
 
 /** Decodes a bytes literal. `\xff` is one byte, and unescaped text is UTF-8. */
-export function bytesOf(token: Token): Uint8Array {
+export function decodeBytesLiteral(token: Token): Uint8Array {
   const { isRaw, inner } = withoutQuotes({ ...token, text: token.text.slice(1) })
   const encoder = new TextEncoder()
   if (isRaw) return encoder.encode(inner)
   const bytes: number[] = []
   let from = 0
-  for (const { 0: found, index } of inner.matchAll(escapes)) {
+  for (const { 0: sequence, index } of inner.matchAll(escapes)) {
     bytes.push(...encoder.encode(inner.slice(from, index)))
-    if (/^\\[uU]/.test(found)) throw new SyntaxFault(token.at, 'unable to unescape string')
-    bytes.push(codeOf(found, token) & 0xff)
-    from = index + found.length
+    if (/^\\[uU]/.test(sequence)) throw new CelSyntaxError(token.at, 'unable to unescape string')
+    bytes.push(decodeEscape(sequence, token) & 0xff)
+    from = index + sequence.length
   }
   bytes.push(...encoder.encode(inner.slice(from)))
   return Uint8Array.from(bytes)
@@ -93,11 +93,11 @@ function withoutQuotes({ text }: Token): { readonly isRaw: boolean; readonly inn
   return { isRaw, inner: quoted.slice(width, -width).replace(/\r\n?/g, '\n') }
 }
 
-function codeOf(found: string, { at }: Token): number {
-  const letter = found[1] as string
-  if (/[0-3]/.test(letter)) return Number.parseInt(found.slice(1), 8)
-  if (!/[xXuU]/.test(letter)) return (controls[letter] ?? letter).charCodeAt(0)
-  const code = Number.parseInt(found.slice(2), 16)
-  if (code > 0x10ffff || (code >= 0xd800 && code < 0xe000)) throw new SyntaxFault(at, 'invalid unicode code point')
+function decodeEscape(sequence: string, { at }: Token): number {
+  const letter = sequence[1] as string
+  if (/[0-3]/.test(letter)) return Number.parseInt(sequence.slice(1), 8)
+  if (!/[xXuU]/.test(letter)) return (controlEscapes[letter] ?? letter).charCodeAt(0)
+  const code = Number.parseInt(sequence.slice(2), 16)
+  if (code > 0x10ffff || (code >= 0xd800 && code < 0xe000)) throw new CelSyntaxError(at, 'invalid unicode code point')
   return code
 }

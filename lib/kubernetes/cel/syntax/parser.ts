@@ -4,15 +4,16 @@
 import type { Gates } from '../../gates/index.js'
 import { Uint } from '../values/value.js'
 import type { Call, Expression, Literal } from './expression.js'
-import { bytesOf, type Token, textOf, tokensOf } from './lexer.js'
+import { decodeBytesLiteral, decodeStringLiteral, type Token, tokenize } from './lexer.js'
 import { bind, type Macro, macros } from './macros.js'
-import { SyntaxFault } from './source.js'
+import { CelSyntaxError } from './source.js'
 
 /** These limits are cel-go's defaults. */
 export const sourceCharactersMax = 100_000
 export const depthMax = 250
 
-const begins = "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}"
+const expressionStartTokens =
+  "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}"
 const keywords = new Set(['true', 'false', 'null', 'in'])
 const reserved = new Set('as break const continue else for function if import let loop package namespace return var void while'.split(' '))
 const relations = new Set(['<', '<=', '>=', '>', '==', '!=', 'in'])
@@ -21,9 +22,9 @@ const uintMax = 2n ** 64n - 1n
 
 export function parse(source: string, hasBindings = false, gates?: Gates): Expression {
   if (source.length > sourceCharactersMax) {
-    throw new SyntaxFault(0, `expression code point size exceeds limit: size: ${source.length}, limit ${sourceCharactersMax}`)
+    throw new CelSyntaxError(0, `expression code point size exceeds limit: size: ${source.length}, limit ${sourceCharactersMax}`)
   }
-  return new Parser(tokensOf(source), hasBindings, gates).read()
+  return new Parser(tokenize(source), hasBindings, gates).read()
 }
 
 class Parser {
@@ -40,38 +41,38 @@ class Parser {
   }
 
   read(): Expression {
-    const expression = this.#choice()
-    if (this.#next.kind !== 'end') this.#mismatch('<EOF>')
+    const expression = this.#conditional()
+    if (this.#next.kind !== 'end') this.#throwMismatch('<EOF>')
     return expression
   }
 
-  #choice(): Expression {
-    if (++this.#nesting > depthMax) this.#tooDeep(this.#next.at)
+  #conditional(): Expression {
+    if (++this.#nesting > depthMax) this.#throwTooDeep(this.#next.at)
     const condition = this.#logical('||')
     const token = this.#next
-    let chosen = condition
-    if (this.#take('?')) {
+    let expression = condition
+    if (this.#accept('?')) {
       const then = this.#logical('||')
       this.#expect(':')
-      chosen = this.#call(token.at, '_?_:_', [condition, then, this.#choice()])
+      expression = this.#call(token.at, '_?_:_', [condition, then, this.#conditional()])
     }
     this.#nesting--
-    return chosen
+    return expression
   }
 
   /** A chain of logical operators is built as a balanced tree, so that a long chain does not nest deeply. */
   #logical(operator: '||' | '&&'): Expression {
     const term = (): Expression => (operator === '||' ? this.#logical('&&') : this.#relation())
     const terms = [term()]
-    const places: number[] = []
-    for (let at = this.#next.at; this.#take(operator); at = this.#next.at) {
-      places.push(at)
+    const operatorOffsets: number[] = []
+    for (let at = this.#next.at; this.#accept(operator); at = this.#next.at) {
+      operatorOffsets.push(at)
       terms.push(term())
     }
     const join = (from: number, to: number): Expression => {
       if (from === to) return terms[from] as Expression
       const middle = (from + to) >> 1
-      return this.#call(places[middle] as number, `_${operator}_`, [join(from, middle), join(middle + 1, to)])
+      return this.#call(operatorOffsets[middle] as number, `_${operator}_`, [join(from, middle), join(middle + 1, to)])
     }
     return join(0, terms.length - 1)
   }
@@ -89,11 +90,11 @@ class Parser {
     return this.#chain(['+', '-'], () => this.#chain(['*', '/', '%'], () => this.#unary()))
   }
 
-  #chain(operators: readonly string[], part: () => Expression): Expression {
-    let left = part()
+  #chain(operators: readonly string[], parseOperand: () => Expression): Expression {
+    let left = parseOperand()
     for (let token = this.#next; token.kind === 'symbol' && operators.includes(token.text); token = this.#next) {
       this.#index++
-      left = this.#call(token.at, `_${token.text}_`, [left, part()])
+      left = this.#call(token.at, `_${token.text}_`, [left, parseOperand()])
     }
     return left
   }
@@ -104,8 +105,8 @@ class Parser {
     let count = 0
     while (this.#next.text === text && this.#next.kind === 'symbol') {
       // A minus sign is part of a number literal, because the smallest int64 has no positive counterpart.
-      const after = this.#tokens[this.#index + 1]
-      if (text === '-' && (after?.kind === 'int' || after?.kind === 'float')) break
+      const following = this.#tokens[this.#index + 1]
+      if (text === '-' && (following?.kind === 'int' || following?.kind === 'float')) break
       this.#index++
       count++
     }
@@ -117,167 +118,167 @@ class Parser {
     let operand = this.#primary()
     for (;;) {
       const { at } = this.#next
-      if (this.#take('.')) operand = this.#select(operand, at)
-      else if (this.#take('[')) {
-        const isOptional = this.#take('?')
-        const index = this.#choice()
+      if (this.#accept('.')) operand = this.#select(operand, at)
+      else if (this.#accept('[')) {
+        const isOptional = this.#accept('?')
+        const index = this.#conditional()
         this.#expect(']')
         operand = this.#call(at, isOptional ? '_[?_]' : '_[_]', [operand, index])
       } else {
         const name = this.#next.text === '{' ? dottedName(operand) : undefined
-        if (name === undefined || !this.#take('{')) return operand
+        if (name === undefined || !this.#accept('{')) return operand
         operand = this.#message(at, name)
       }
     }
   }
 
   #select(operand: Expression, at: number): Expression {
-    const isOptional = this.#take('?')
+    const isOptional = this.#accept('?')
     const token = this.#next
     const isQuoted = token.kind === 'quoted name'
-    if (!isQuoted && (token.kind !== 'name' || keywords.has(token.text))) this.#mismatch('IDENTIFIER')
+    if (!isQuoted && (token.kind !== 'name' || keywords.has(token.text))) this.#throwMismatch('IDENTIFIER')
     this.#index++
     const name = isQuoted ? token.text.slice(1, -1) : token.text
     if (isOptional) return this.#call(at, '_?._', [operand, { kind: 'literal', value: name, at: token.at, depth: 1 }])
     const open = this.#next
-    if (!isQuoted && this.#take('(')) return this.#invoke(open.at, name, this.#parts(')'), operand)
-    return this.#checked({ kind: 'select', operand, field: name, isTest: false, at, depth: operand.depth + 1 })
+    if (!isQuoted && this.#accept('(')) return this.#callOrMacro(open.at, name, this.#arguments(')'), operand)
+    return this.#checkDepth({ kind: 'select', operand, field: name, isPresenceTest: false, at, depth: operand.depth + 1 })
   }
 
   #primary(): Expression {
     const token = this.#next
     const { at, text } = token
-    if (token.kind === 'symbol') return this.#composed(token)
-    if (token.kind === 'quoted name' || token.kind === 'end' || text === 'in') this.#mismatch(begins)
+    if (token.kind === 'symbol') return this.#primaryFromSymbol(token)
+    if (token.kind === 'quoted name' || token.kind === 'end' || text === 'in') this.#throwMismatch(expressionStartTokens)
     this.#index++
     if (token.kind !== 'name') return literal(at, tokenValue(token, ''))
     if (keywords.has(text)) return literal(at, text === 'null' ? null : text === 'true')
-    return this.#named(token, '')
+    return this.#identifierOrCall(token, '')
   }
 
-  #named({ text, at }: Token, dot: string): Expression {
-    if (reserved.has(text)) throw new SyntaxFault(at, `reserved identifier: ${text}`)
+  #identifierOrCall({ text, at }: Token, dot: string): Expression {
+    if (reserved.has(text)) throw new CelSyntaxError(at, `reserved identifier: ${text}`)
     const open = this.#next
-    if (this.#take('(')) return this.#invoke(open.at, text, this.#parts(')'))
-    if (this.#take('{')) return this.#message(open.at, dot + text)
+    if (this.#accept('(')) return this.#callOrMacro(open.at, text, this.#arguments(')'))
+    if (this.#accept('{')) return this.#message(open.at, dot + text)
     return { kind: 'name', name: text, at, depth: 1 }
   }
 
-  #composed({ at, text }: Token): Expression {
+  #primaryFromSymbol({ at, text }: Token): Expression {
     this.#index++
     if (text === '(') {
-      const inner = this.#choice()
+      const inner = this.#conditional()
       this.#expect(')')
       return inner
     }
     if (text === '[') return this.#list(at)
     if (text === '{') return this.#map(at)
-    const after = this.#next
-    if (text === '.' && after.kind === 'name' && !keywords.has(after.text)) {
+    const following = this.#next
+    if (text === '.' && following.kind === 'name' && !keywords.has(following.text)) {
       this.#index++
-      return this.#named(after, '.')
+      return this.#identifierOrCall(following, '.')
     }
-    if (text === '-' && (after.kind === 'int' || after.kind === 'float')) {
+    if (text === '-' && (following.kind === 'int' || following.kind === 'float')) {
       this.#index++
-      return literal(at, tokenValue(after, '-'))
+      return literal(at, tokenValue(following, '-'))
     }
     this.#index--
-    return this.#mismatch(begins)
+    return this.#throwMismatch(expressionStartTokens)
   }
 
   #list(at: number): Expression {
     const items: { value: Expression; isOptional: boolean }[] = []
-    while (!this.#take(']')) {
-      const isOptional = this.#take('?')
-      items.push({ isOptional, value: this.#choice() })
-      if (!this.#take(',') && this.#next.text !== ']') this.#mismatch("{']', ','}")
+    while (!this.#accept(']')) {
+      const isOptional = this.#accept('?')
+      items.push({ isOptional, value: this.#conditional() })
+      if (!this.#accept(',') && this.#next.text !== ']') this.#throwMismatch("{']', ','}")
     }
-    return this.#checked({ kind: 'list', items, at, depth: deepest(items.map(({ value }) => value)) })
+    return this.#checkDepth({ kind: 'list', items, at, depth: parentDepth(items.map(({ value }) => value)) })
   }
 
   #map(at: number): Expression {
     const entries: { key: Expression; value: Expression; isOptional: boolean }[] = []
-    while (!this.#take('}')) {
-      const isOptional = this.#take('?')
-      const key = this.#choice()
+    while (!this.#accept('}')) {
+      const isOptional = this.#accept('?')
+      const key = this.#conditional()
       this.#expect(':')
-      entries.push({ isOptional, key, value: this.#choice() })
-      if (!this.#take(',') && this.#next.text !== '}') this.#mismatch("{'}', ','}")
+      entries.push({ isOptional, key, value: this.#conditional() })
+      if (!this.#accept(',') && this.#next.text !== '}') this.#throwMismatch("{'}', ','}")
     }
-    return this.#checked({ kind: 'map', entries, at, depth: deepest(entries.flatMap(({ key, value }) => [key, value])) })
+    return this.#checkDepth({ kind: 'map', entries, at, depth: parentDepth(entries.flatMap(({ key, value }) => [key, value])) })
   }
 
   #message(at: number, name: string): Expression {
     const fields: { name: string; value: Expression; isOptional: boolean; at: number }[] = []
-    while (!this.#take('}')) {
-      const isOptional = this.#take('?')
+    while (!this.#accept('}')) {
+      const isOptional = this.#accept('?')
       const field = this.#next
-      if (field.kind !== 'name' && field.kind !== 'quoted name') this.#mismatch("{'}', ',', '?', IDENTIFIER}")
+      if (field.kind !== 'name' && field.kind !== 'quoted name') this.#throwMismatch("{'}', ',', '?', IDENTIFIER}")
       this.#index++
       const colon = this.#next.at
       this.#expect(':')
       const isQuoted = field.kind === 'quoted name'
-      fields.push({ isOptional, at: colon, name: isQuoted ? field.text.slice(1, -1) : field.text, value: this.#choice() })
-      if (!this.#take(',') && this.#next.text !== '}') this.#mismatch("{'}', ','}")
+      fields.push({ isOptional, at: colon, name: isQuoted ? field.text.slice(1, -1) : field.text, value: this.#conditional() })
+      if (!this.#accept(',') && this.#next.text !== '}') this.#throwMismatch("{'}', ','}")
     }
-    return this.#checked({ kind: 'message', name, fields, at, depth: deepest(fields.map(({ value }) => value)) })
+    return this.#checkDepth({ kind: 'message', name, fields, at, depth: parentDepth(fields.map(({ value }) => value)) })
   }
 
-  #parts(end: string): Expression[] {
-    const parts: Expression[] = []
-    if (this.#take(end)) return parts
-    do parts.push(this.#choice())
-    while (this.#take(','))
+  #arguments(end: string): Expression[] {
+    const args: Expression[] = []
+    if (this.#accept(end)) return args
+    do args.push(this.#conditional())
+    while (this.#accept(','))
     this.#expect(end)
-    return parts
+    return args
   }
 
-  #invoke(at: number, name: string, parts: readonly Expression[], target?: Expression): Expression {
+  #callOrMacro(at: number, name: string, args: readonly Expression[], target?: Expression): Expression {
     const macro = this.#macros.find(
-      one => one.name === name && one.isMember === (target !== undefined) && one.counts.includes(parts.length)
+      candidate => candidate.name === name && candidate.isMember === (target !== undefined) && candidate.arities.includes(args.length)
     )
-    if (macro !== undefined) return this.#checked(macro.expand({ at, parts, target: target as Expression }))
-    if (this.#hasBindings && name === 'bind' && parts.length === 3 && target?.kind === 'name' && target.name === 'cel') {
-      return this.#checked(bind(at, parts))
+    if (macro !== undefined) return this.#checkDepth(macro.expand({ at, args, target: target as Expression }))
+    if (this.#hasBindings && name === 'bind' && args.length === 3 && target?.kind === 'name' && target.name === 'cel') {
+      return this.#checkDepth(bind(at, args))
     }
-    return this.#call(at, name, parts, target)
+    return this.#call(at, name, args, target)
   }
 
-  #call(at: number, name: string, parts: readonly Expression[], target?: Expression): Expression {
-    const depth = deepest(target === undefined ? parts : [target, ...parts])
-    const call: Call = { kind: 'call', name, parts, at, depth, ...(target === undefined ? {} : { target }) }
-    return this.#checked(call)
+  #call(at: number, name: string, args: readonly Expression[], target?: Expression): Expression {
+    const depth = parentDepth(target === undefined ? args : [target, ...args])
+    const call: Call = { kind: 'call', name, args, at, depth, ...(target === undefined ? {} : { target }) }
+    return this.#checkDepth(call)
   }
 
-  #checked(expression: Expression): Expression {
-    if (expression.depth > depthMax) this.#tooDeep(expression.at)
+  #checkDepth(expression: Expression): Expression {
+    if (expression.depth > depthMax) this.#throwTooDeep(expression.at)
     return expression
   }
 
-  #tooDeep(at: number): never {
-    throw new SyntaxFault(at, `expression recursion limit exceeded: ${depthMax}`)
+  #throwTooDeep(at: number): never {
+    throw new CelSyntaxError(at, `expression recursion limit exceeded: ${depthMax}`)
   }
 
   get #next(): Token {
     return this.#tokens[this.#index] as Token
   }
 
-  #take(symbol: string): boolean {
+  #accept(symbol: string): boolean {
     if (this.#next.kind !== 'symbol' || this.#next.text !== symbol) return false
     this.#index++
     return true
   }
 
   #expect(symbol: string): void {
-    if (!this.#take(symbol)) this.#mismatch(`'${symbol}'`)
+    if (!this.#accept(symbol)) this.#throwMismatch(`'${symbol}'`)
   }
 
-  #mismatch(expected: string): never {
+  #throwMismatch(expected: string): never {
     const { at, text } = this.#next
-    const after = this.#tokens[this.#index + 1]
+    const following = this.#tokens[this.#index + 1]
     // Upstream reports a token as extraneous if the token after it is the expected one.
-    const what = after !== undefined && isExpected(after, expected) ? 'extraneous' : 'mismatched'
-    throw new SyntaxFault(at, `Syntax error: ${what} input '${text}' expecting ${expected}`)
+    const problem = following !== undefined && isExpected(following, expected) ? 'extraneous' : 'mismatched'
+    throw new CelSyntaxError(at, `Syntax error: ${problem} input '${text}' expecting ${expected}`)
   }
 }
 
@@ -285,36 +286,36 @@ function isExpected({ kind, text }: Token, expected: string): boolean {
   if (kind === 'end') return expected === '<EOF>'
   if (kind === 'symbol') return expected.includes(`'${text}'`)
   if (kind === 'name') return keywords.has(text) ? expected.includes(`'${text}'`) : expected.includes('IDENTIFIER')
-  return expected === begins && kind !== 'quoted name'
+  return expected === expressionStartTokens && kind !== 'quoted name'
 }
 
 /** Returns a qualified name such as `a.b.c`, or undefined if the expression is anything else. */
 export function dottedName(expression: Expression): string | undefined {
   if (expression.kind === 'name') return expression.name
-  if (expression.kind !== 'select' || expression.isTest) return undefined
+  if (expression.kind !== 'select' || expression.isPresenceTest) return undefined
   const prefix = dottedName(expression.operand)
   return prefix === undefined ? undefined : `${prefix}.${expression.field}`
 }
 
-export const deepest = (parts: readonly Expression[]): number => 1 + parts.reduce((most, { depth }) => Math.max(most, depth), 0)
+export const parentDepth = (children: readonly Expression[]): number => 1 + children.reduce((max, { depth }) => Math.max(max, depth), 0)
 
 const literal = (at: number, value: Literal['value']): Literal => ({ kind: 'literal', value, at, depth: 1 })
 
 function tokenValue(token: Token, sign: '' | '-'): Literal['value'] {
   const { kind, text, at } = token
-  if (kind === 'string') return textOf(token)
-  if (kind === 'bytes') return bytesOf(token)
+  if (kind === 'string') return decodeStringLiteral(token)
+  if (kind === 'bytes') return decodeBytesLiteral(token)
   if (kind === 'float') {
     const value = Number(sign + text)
-    if (!Number.isFinite(value)) throw new SyntaxFault(at, 'invalid double literal')
+    if (!Number.isFinite(value)) throw new CelSyntaxError(at, 'invalid double literal')
     return value
   }
   if (kind === 'uint') {
     const value = BigInt(text.slice(0, -1))
-    if (value > uintMax) throw new SyntaxFault(at, 'invalid uint literal')
+    if (value > uintMax) throw new CelSyntaxError(at, 'invalid uint literal')
     return new Uint(value)
   }
   const value = sign === '-' ? -BigInt(text) : BigInt(text)
-  if (value > intMax || value < -intMax - 1n) throw new SyntaxFault(at, 'invalid int literal')
+  if (value > intMax || value < -intMax - 1n) throw new CelSyntaxError(at, 'invalid int literal')
   return value
 }

@@ -1,32 +1,32 @@
 // Formats errors in the source of an expression as cel-go does, with the position, the source line and a caret below it
 // (common/error.go).
 
-export interface SourceFault {
+export interface SourceError {
   /** The offset in the source, in UTF-16 code units. */
   readonly at: number
   readonly text: string
 }
 
 /** Aborts parsing, because the text after a syntax error cannot be parsed reliably. */
-export class SyntaxFault extends Error {
-  readonly fault: SourceFault
+export class CelSyntaxError extends Error {
+  readonly sourceError: SourceError
 
   constructor(at: number, text: string) {
     super(text)
-    this.fault = { at, text }
+    this.sourceError = { at, text }
   }
 }
 
-const faultsMax = 100
+const errorsMax = 100
 
-export function formatFaults(source: string, faults: readonly SourceFault[]): string {
-  const sorted = [...faults].sort((a, b) => a.at - b.at)
-  const lines = sorted.slice(0, faultsMax).map(fault => format(source, fault))
-  if (sorted.length > faultsMax) lines.push(`${sorted.length - faultsMax} more errors were truncated`)
+export function formatSourceErrors(source: string, errors: readonly SourceError[]): string {
+  const sorted = [...errors].sort((a, b) => a.at - b.at)
+  const lines = sorted.slice(0, errorsMax).map(error => format(source, error))
+  if (sorted.length > errorsMax) lines.push(`${sorted.length - errorsMax} more errors were truncated`)
   return lines.join('\n')
 }
 
-function format(source: string, { at, text }: SourceFault): string {
+function format(source: string, { at, text }: SourceError): string {
   const before = source.slice(0, at).split('\n')
   const line = (source.split('\n')[before.length - 1] ?? '').replaceAll('\t', ' ')
   const column = [...(before.at(-1) as string)].length

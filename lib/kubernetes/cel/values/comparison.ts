@@ -1,16 +1,16 @@
 // Implements equality and ordering of CEL values. Numbers of different types are compared by their numeric value.
 
 import { isSameType } from '../checking/typing.js'
-import type { Meter } from './meter.js'
+import type { CostMeter } from './meter.js'
 import {
-  Dictionary,
   Duration,
-  Failure,
+  ErrorValue,
   List,
+  MapValue,
   noOverload,
+  OpaqueValue,
   Optional,
-  Special,
-  Structure,
+  StructValue,
   Timestamp,
   TypeValue,
   Uint,
@@ -18,12 +18,12 @@ import {
 } from './value.js'
 
 /** Returns an error value if an operand, or an element being compared, is an error. */
-export function equals(a: Value, b: Value, meter: Meter): boolean | Failure {
-  meter.work(1)
-  if (a instanceof Failure) return a
-  if (b instanceof Failure) return b
+export function equals(a: Value, b: Value, meter: CostMeter): boolean | ErrorValue {
+  meter.addWork(1)
+  if (a instanceof ErrorValue) return a
+  if (b instanceof ErrorValue) return b
   if (a === null || typeof a === 'boolean' || typeof a === 'string') {
-    if (typeof a === 'string') meter.work(a.length >> 4)
+    if (typeof a === 'string') meter.addWork(a.length >> 4)
     return a === b
   }
   const left = numberOf(a)
@@ -32,13 +32,13 @@ export function equals(a: Value, b: Value, meter: Meter): boolean | Failure {
     return right !== undefined && compareNumbers(left, right) === 0
   }
   if (a instanceof List) return b instanceof List && listsEqual(a, b, meter)
-  if (a instanceof Dictionary) return b instanceof Dictionary && dictionariesEqual(a, b, meter)
+  if (a instanceof MapValue) return b instanceof MapValue && dictionariesEqual(a, b, meter)
   if (a instanceof Uint8Array) return b instanceof Uint8Array && compareBytes(a, b, meter) === 0
   return othersEqual(a, b, meter)
 }
 
-function othersEqual(a: Value, b: Value, meter: Meter): boolean | Failure {
-  if (a instanceof Structure) return b instanceof Structure && a.type === b.type && a.equals(b, meter)
+function othersEqual(a: Value, b: Value, meter: CostMeter): boolean | ErrorValue {
+  if (a instanceof StructValue) return b instanceof StructValue && a.type === b.type && a.equals(b, meter)
   if (a instanceof Duration) return b instanceof Duration && a.nanos === b.nanos
   if (a instanceof Timestamp) return b instanceof Timestamp && a.nanos === b.nanos
   if (a instanceof Optional) {
@@ -46,34 +46,34 @@ function othersEqual(a: Value, b: Value, meter: Meter): boolean | Failure {
     return a.value === undefined || b.value === undefined ? a.value === b.value : equals(a.value, b.value, meter)
   }
   if (a instanceof TypeValue) return b instanceof TypeValue && isSameKind(a, b)
-  return a instanceof Special && b instanceof Special && a.type === b.type && a.equals(b)
+  return a instanceof OpaqueValue && b instanceof OpaqueValue && a.type === b.type && a.equals(b)
 }
 
 /** Ignores type parameters, so that `type([1]) == list` is true. */
 const isSameKind = ({ type: a }: TypeValue, { type: b }: TypeValue): boolean =>
-  a.kind === b.kind && (a.parts.length > 0 || b.parts.length > 0 || isSameType(a, b))
+  a.kind === b.kind && (a.parameters.length > 0 || b.parameters.length > 0 || isSameType(a, b))
 
-function listsEqual(a: List, b: List, meter: Meter): boolean | Failure {
+function listsEqual(a: List, b: List, meter: CostMeter): boolean | ErrorValue {
   if (a.size !== b.size) return false
   const { identity } = a
   if (identity === undefined) return all(a.items, (item, index) => equals(item, b.items[index] as Value, meter))
-  meter.work(a.size * 2)
-  const own = new Map(a.items.map(item => [identity(item), item]))
+  meter.addWork(a.size * 2)
+  const itemsByIdentity = new Map(a.items.map(item => [identity(item), item]))
   return all(b.items, item => {
-    const twin = own.get(identity(item))
-    return twin !== undefined && equals(twin, item, meter)
+    const counterpart = itemsByIdentity.get(identity(item))
+    return counterpart !== undefined && equals(counterpart, item, meter)
   })
 }
 
-function dictionariesEqual(a: Dictionary, b: Dictionary, meter: Meter): boolean | Failure {
+function dictionariesEqual(a: MapValue, b: MapValue, meter: CostMeter): boolean | ErrorValue {
   if (a.size !== b.size) return false
   return all([...a.entries], ([key, { value }]) => {
-    const twin = b.entries.get(key)
-    return twin !== undefined && equals(value, twin.value, meter)
+    const counterpart = b.entries.get(key)
+    return counterpart !== undefined && equals(value, counterpart.value, meter)
   })
 }
 
-function all<T>(items: readonly T[], test: (item: T, index: number) => boolean | Failure): boolean | Failure {
+function all<T>(items: readonly T[], test: (item: T, index: number) => boolean | ErrorValue): boolean | ErrorValue {
   for (const [index, item] of items.entries()) {
     const result = test(item, index)
     if (result !== true) return result
@@ -82,12 +82,12 @@ function all<T>(items: readonly T[], test: (item: T, index: number) => boolean |
 }
 
 /** Returns a negative number if `a` sorts before `b`, zero if they are equal, and a positive number otherwise. */
-export function compare(a: Value, b: Value, meter: Meter): number | Failure {
+export function compare(a: Value, b: Value, meter: CostMeter): number | ErrorValue {
   const left = numberOf(a)
   const right = numberOf(b)
-  if (left !== undefined && right !== undefined) return compareNumbers(left, right) ?? new Failure('NaN values cannot be ordered')
+  if (left !== undefined && right !== undefined) return compareNumbers(left, right) ?? new ErrorValue('NaN values cannot be ordered')
   if (typeof a === 'string' && typeof b === 'string') {
-    meter.work(Math.min(a.length, b.length) >> 4)
+    meter.addWork(Math.min(a.length, b.length) >> 4)
     return compareStrings(a, b)
   }
   if (typeof a === 'boolean' && typeof b === 'boolean') return Number(a) - Number(b)
@@ -109,15 +109,15 @@ function compareStrings(a: string, b: string): number {
   const end = Math.min(a.length, b.length)
   for (let at = 0; at < end; at++) {
     if (a.charCodeAt(at) === b.charCodeAt(at)) continue
-    const isWide = (text: string): boolean => text.charCodeAt(at) >= 0xd800 && text.charCodeAt(at) < 0xe000
-    return isWide(a) === isWide(b) ? order(a.charCodeAt(at), b.charCodeAt(at)) : isWide(a) ? 1 : -1
+    const isSurrogate = (text: string): boolean => text.charCodeAt(at) >= 0xd800 && text.charCodeAt(at) < 0xe000
+    return isSurrogate(a) === isSurrogate(b) ? order(a.charCodeAt(at), b.charCodeAt(at)) : isSurrogate(a) ? 1 : -1
   }
   return a.length - b.length
 }
 
-function compareBytes(a: Uint8Array, b: Uint8Array, meter: Meter): number {
+function compareBytes(a: Uint8Array, b: Uint8Array, meter: CostMeter): number {
   const end = Math.min(a.length, b.length)
-  meter.work(end >> 2)
+  meter.addWork(end >> 2)
   for (let at = 0; at < end; at++) if (a[at] !== b[at]) return (a[at] as number) - (b[at] as number)
   return a.length - b.length
 }

@@ -1,7 +1,19 @@
 // Determines the run-time type of a value. The elements of lists and maps are not inspected, so `type([1]) == list` is true.
 
 import { listOf, mapOf, optionalOf, type Type, typeOfType, types } from '../checking/typing.js'
-import { Dictionary, Duration, Failure, List, Optional, Special, Structure, Timestamp, TypeValue, Uint, type Value } from './value.js'
+import {
+  Duration,
+  ErrorValue,
+  List,
+  MapValue,
+  OpaqueValue,
+  Optional,
+  StructValue,
+  Timestamp,
+  TypeValue,
+  Uint,
+  type Value
+} from './value.js'
 
 export const anyList = listOf(types.dyn)
 export const anyMap = mapOf(types.dyn, types.dyn)
@@ -21,8 +33,8 @@ export function typeOf(value: Value): Type {
   }
   if (value === null) return types.null
   if (value instanceof List) return anyList
-  if (value instanceof Dictionary) return anyMap
-  if (value instanceof Structure || value instanceof Special) return value.type
+  if (value instanceof MapValue) return anyMap
+  if (value instanceof StructValue || value instanceof OpaqueValue) return value.type
   if (value instanceof Optional) return anyOptional
   if (value instanceof Uint) return types.uint
   if (value instanceof Duration) return types.duration
@@ -32,8 +44,8 @@ export function typeOf(value: Value): Type {
 }
 
 /** Returns whether the value can be passed for a parameter of this type. */
-export function fits(value: Value, type: Type): boolean {
-  if (type.kind === 'dyn' || type.kind === 'variable') return !(value instanceof Failure)
-  const own = typeOf(value)
-  return own.kind === type.kind && (own.kind !== 'special' || own.name === type.name)
+export function matchesType(value: Value, type: Type): boolean {
+  if (type.kind === 'dyn' || type.kind === 'variable') return !(value instanceof ErrorValue)
+  const actual = typeOf(value)
+  return actual.kind === type.kind && (actual.kind !== 'special' || actual.name === type.name)
 }

@@ -18,7 +18,7 @@ export class CostExceeded extends Error {
   }
 }
 
-export class Meter {
+export class CostMeter {
   /** The feature gates, which a few functions need because their results differ between Kubernetes versions. */
   readonly gates: Gates | undefined
   readonly #costMax: number
@@ -43,12 +43,12 @@ export class Meter {
   }
 
   /** Aborts the evaluation ahead of a call if the call's minimum cost would exceed the limit. */
-  afford(cost: number): void {
+  checkAffordable(cost: number): void {
     if (this.#cost + cost > this.#costMax) this.spend(cost)
   }
 
   /** Counts work against the limit. Call this before doing the work. */
-  work(steps: number): void {
+  addWork(steps: number): void {
     this.#work += steps
     if (this.#work > this.#workMax) throw new CostExceeded()
   }

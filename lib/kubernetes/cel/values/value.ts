@@ -3,7 +3,7 @@
 // An int is a bigint and a double is a number, so that the two are never confused.
 
 import type { Type } from '../checking/typing.js'
-import type { Meter } from './meter.js'
+import type { CostMeter } from './meter.js'
 
 export type Value =
   | null
@@ -16,15 +16,15 @@ export type Value =
   | Duration
   | Timestamp
   | List
-  | Dictionary
-  | Structure
+  | MapValue
+  | StructValue
   | Optional
   | TypeValue
-  | Special
-  | Failure
+  | OpaqueValue
+  | ErrorValue
 
 /** An evaluation error, with the same message as upstream's. */
-export class Failure {
+export class ErrorValue {
   readonly text: string
 
   constructor(text: string) {
@@ -32,7 +32,7 @@ export class Failure {
   }
 }
 
-export const noOverload = new Failure('no such overload')
+export const noOverload = new ErrorValue('no such overload')
 
 export class Uint {
   readonly value: bigint
@@ -83,21 +83,21 @@ export class List {
 }
 
 /** A normalized map key. The values 1, 1u and 1.0 are the same key. */
-export type Key = string | boolean | bigint
+export type MapKey = string | boolean | bigint
 
-export interface Entry {
+export interface MapEntry {
   readonly key: Value
   readonly value: Value
 }
 
-export class Dictionary {
-  #entries: ReadonlyMap<Key, Entry> | (() => ReadonlyMap<Key, Entry>)
+export class MapValue {
+  #entries: ReadonlyMap<MapKey, MapEntry> | (() => ReadonlyMap<MapKey, MapEntry>)
 
-  constructor(entries: ReadonlyMap<Key, Entry> | (() => ReadonlyMap<Key, Entry>)) {
+  constructor(entries: ReadonlyMap<MapKey, MapEntry> | (() => ReadonlyMap<MapKey, MapEntry>)) {
     this.#entries = entries
   }
 
-  get entries(): ReadonlyMap<Key, Entry> {
+  get entries(): ReadonlyMap<MapKey, MapEntry> {
     if (typeof this.#entries === 'function') this.#entries = this.#entries()
     return this.#entries
   }
@@ -107,8 +107,8 @@ export class Dictionary {
   }
 
   get(key: Value): Value | undefined {
-    const known = keyOf(key)
-    return known === undefined ? undefined : this.entries.get(known)?.value
+    const mapKey = toMapKey(key)
+    return mapKey === undefined ? undefined : this.entries.get(mapKey)?.value
   }
 
   /** Implements `map[key]`. A subclass can override this to return a default for missing keys. */
@@ -118,21 +118,21 @@ export class Dictionary {
 }
 
 /** Returns undefined if the value cannot be used as a map key. */
-export function keyOf(value: Value): Key | undefined {
+export function toMapKey(value: Value): MapKey | undefined {
   if (typeof value === 'string' || typeof value === 'boolean' || typeof value === 'bigint') return value
   if (value instanceof Uint) return value.value
   return typeof value === 'number' && Number.isInteger(value) ? BigInt(value) : undefined
 }
 
 /** An object whose fields are declared by a schema. Fields that are null count as absent. */
-export abstract class Structure {
+export abstract class StructValue {
   abstract readonly type: Type
   /** Looks up a field by the name that expressions use for it. Returns undefined if the field is absent. */
   abstract get(field: string): Value | undefined
   /** The number of fields, including those that the schema does not declare. */
   abstract readonly size: number
   /** Both structures must have the same type. */
-  abstract equals(other: Structure, meter: Meter): boolean | Failure
+  abstract equals(other: StructValue, meter: CostMeter): boolean | ErrorValue
 }
 
 export class Optional {
@@ -143,7 +143,7 @@ export class Optional {
   }
 }
 
-export const nothing = new Optional()
+export const emptyOptional = new Optional()
 
 export class TypeValue {
   readonly type: Type
@@ -154,9 +154,9 @@ export class TypeValue {
 }
 
 /** A value whose type comes from a Kubernetes library, such as an IP address or a quantity. */
-export abstract class Special {
+export abstract class OpaqueValue {
   abstract readonly type: Type
-  abstract equals(other: Special): boolean
+  abstract equals(other: OpaqueValue): boolean
   /** The size that upstream uses in cost calculations. */
   get size(): number {
     return 1

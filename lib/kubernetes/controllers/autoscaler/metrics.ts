@@ -1,73 +1,73 @@
 // Fetches an autoscaler's metrics from metrics.k8s.io, custom.metrics.k8s.io and external.metrics.k8s.io, and proposes
 // a replica count for each.
 //
-// If a metric cannot be evaluated, a `Fault` with upstream's message is thrown.
+// If a metric cannot be evaluated, a `MetricError` with upstream's message is thrown.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import { type ApiClient, type ApiError, queryText } from '../../client/index.js'
+import { type ApiClient, type ApiError, formatQuery } from '../../client/index.js'
 import type { Gates } from '../../gates/index.js'
 import type { HorizontalPodAutoscaler, MetricAmount, MetricName, MetricSpec, MetricStatus, Pod, ScaleTarget } from '../../kinds/index.js'
 import {
   errors,
   formatQuantity,
   formatSelector,
+  formatSelectorAsGo,
   fromMilli,
   milliValue,
   parseTime,
   quantity,
-  selectorInGo,
   selectorOf
 } from '../../object/index.js'
-import { externalName } from './metric-words.js'
+import { formatExternalMetricName } from './metric-words.js'
 import {
-  Fault,
-  type Proposal,
-  replicasByAmount,
-  replicasByPart,
-  replicasByShare,
-  replicasByTotal,
-  requestsOf,
-  type Samples,
+  calculatePodRequests,
+  MetricError,
+  type ReplicaProposal,
+  replicasForAverageValue,
+  replicasForPerPodTarget,
+  replicasForTotalValue,
+  replicasForUtilization,
+  type SamplesByPod,
   type Tolerance
 } from './usage.js'
 
-export interface Target {
+export interface MetricContext {
   readonly autoscaler: HorizontalPodAutoscaler
   readonly selector: string
   readonly pods: readonly Pod[]
   readonly replicas: number // The desired replica count, from the scale's spec.
-  readonly observed: number // The actual replica count, from the scale's status.
+  readonly statusReplicas: number // The actual replica count, from the scale's status.
   readonly tolerance: Tolerance
   readonly nowMs: number
   readonly gates?: Gates
 }
 
-export interface Answer {
+export interface MetricProposal {
   readonly replicas: number
   readonly name: string // The metric's name as it appears in events.
   readonly status: MetricStatus
 }
 
-export function* askMetric(client: ApiClient, target: Target, spec: MetricSpec): Flow<Answer> {
+export function* computeReplicasForMetric(client: ApiClient, target: MetricContext, spec: MetricSpec): Flow<MetricProposal> {
   switch (spec.type) {
     case 'Resource':
-      return yield* askResource(client, target, spec, spec.resource, undefined)
+      return yield* evaluateResourceMetric(client, target, spec, spec.resource, undefined)
     case 'ContainerResource':
-      return yield* askResource(client, target, spec, spec.containerResource, spec.containerResource?.container)
+      return yield* evaluateResourceMetric(client, target, spec, spec.containerResource, spec.containerResource?.container)
     case 'Pods':
-      return yield* askPods(client, target, spec)
+      return yield* evaluatePodsMetric(client, target, spec)
     case 'Object':
-      return yield* askObject(client, target, spec)
+      return yield* evaluateObjectMetric(client, target, spec)
     case 'External':
-      return yield* askExternal(client, target, spec)
+      return yield* evaluateExternalMetric(client, target, spec)
     default:
-      throw new Fault(`unknown metric source type "${spec.type}"`)
+      throw new MetricError(`unknown metric source type "${spec.type}"`)
   }
 }
 
-const shown = (milli: number): string => formatQuantity(fromMilli(milli))
-const namespaceOf = ({ autoscaler }: Target): string => autoscaler.metadata.namespace ?? ''
+const formatMilli = (milli: number): string => formatQuantity(fromMilli(milli))
+const namespaceOf = ({ autoscaler }: MetricContext): string => autoscaler.metadata.namespace ?? ''
 
 // Resource metrics ---------------------------------------------------------------------------------
 
@@ -78,44 +78,54 @@ interface PodMetrics {
   readonly containers?: readonly { readonly name: string; readonly usage: Readonly<Record<string, string>> }[]
 }
 
-function* askResource(
+function* evaluateResourceMetric(
   client: ApiClient,
-  target: Target,
+  target: MetricContext,
   { type }: MetricSpec,
   metric: { readonly name: string; readonly target: MetricAmount } | undefined,
   container: string | undefined
-): Flow<Answer> {
-  const { name = '', target: wanted = {} } = metric ?? {}
-  const byValue = wanted.averageValue !== undefined
-  let proposal: Proposal
+): Flow<MetricProposal> {
+  const { name = '', target: metricTarget = {} } = metric ?? {}
+  const isAverageValue = metricTarget.averageValue !== undefined
+  let proposal: ReplicaProposal
   try {
-    const samples = yield* resourceSamples(client, target, name, container)
-    const question = { ...target, current: target.replicas, samples, isCpu: name === 'cpu' }
-    if (wanted.averageValue !== undefined) proposal = replicasByAmount(question, milliValue(quantity(wanted.averageValue)))
-    else proposal = replicasByShare(question, wanted.averageUtilization ?? 0, () => requestsOf(target.pods, name, container, target.gates))
+    const samples = yield* fetchResourceSamples(client, target, name, container)
+    const input = { ...target, current: target.replicas, samples, isCpu: name === 'cpu' }
+    if (metricTarget.averageValue !== undefined) proposal = replicasForAverageValue(input, milliValue(quantity(metricTarget.averageValue)))
+    else
+      proposal = replicasForUtilization(input, metricTarget.averageUtilization ?? 0, () =>
+        calculatePodRequests(target.pods, name, container, target.gates)
+      )
   } catch (error) {
-    if (!(error instanceof Fault)) throw error
-    throw new Fault(`failed to get ${name} ${byValue ? 'usage' : 'utilization'}: ${error.message}`)
+    if (!(error instanceof MetricError)) throw error
+    throw new MetricError(`failed to get ${name} ${isAverageValue ? 'usage' : 'utilization'}: ${error.message}`)
   }
   // Memory is formatted with binary suffixes, as in the metrics API.
   const averageValue = formatQuantity(fromMilli(proposal.milli, name === 'memory' ? 'BinarySI' : 'DecimalSI'))
   const current = { averageValue, ...(proposal.percent === undefined ? {} : { averageUtilization: proposal.percent }) }
-  const what = container === undefined ? 'resource' : 'container resource'
+  const sourceName = container === undefined ? 'resource' : 'container resource'
   return {
     replicas: proposal.replicas,
-    name: byValue ? `${name} resource` : `${name} ${what} utilization (percentage of request)`,
+    name: isAverageValue ? `${name} resource` : `${name} ${sourceName} utilization (percentage of request)`,
     status: container === undefined ? { type, resource: { name, current } } : { type, containerResource: { name, container, current } }
   }
 }
 
-function* resourceSamples(client: ApiClient, target: Target, resource: string, container: string | undefined): Flow<Samples> {
-  const path = `/apis/metrics.k8s.io/v1beta1/namespaces/${namespaceOf(target)}/pods${queryText({ labelSelector: target.selector })}`
-  const found = yield* client.call<{ items?: readonly PodMetrics[] }>('GET', path)
-  const unable = `unable to get metrics for resource ${resource}`
-  if (!found.ok)
-    throw new Fault(`${unable}: unable to fetch metrics from resource metrics API: ${told(found.error, 'pods.metrics.k8s.io')}`)
-  const { items = [] } = found.value
-  if (items.length === 0) throw new Fault(`${unable}: no metrics returned from resource metrics API`)
+function* fetchResourceSamples(
+  client: ApiClient,
+  target: MetricContext,
+  resource: string,
+  container: string | undefined
+): Flow<SamplesByPod> {
+  const path = `/apis/metrics.k8s.io/v1beta1/namespaces/${namespaceOf(target)}/pods${formatQuery({ labelSelector: target.selector })}`
+  const response = yield* client.call<{ items?: readonly PodMetrics[] }>('GET', path)
+  const errorPrefix = `unable to get metrics for resource ${resource}`
+  if (!response.ok)
+    throw new MetricError(
+      `${errorPrefix}: unable to fetch metrics from resource metrics API: ${formatApiError(response.error, 'pods.metrics.k8s.io')}`
+    )
+  const { items = [] } = response.value
+  if (items.length === 0) throw new MetricError(`${errorPrefix}: no metrics returned from resource metrics API`)
   const samples = new Map<string, { milli: number; atMs: number; windowMs: number }>()
   for (const { metadata, timestamp = '', window = '', containers = [] } of items) {
     const amounts = containers
@@ -123,13 +133,13 @@ function* resourceSamples(client: ApiClient, target: Target, resource: string, c
       .map(({ usage }) => getOwn(usage, resource))
     if (amounts.length === 0 || amounts.includes(undefined)) continue
     const milli = amounts.reduce((total, amount) => total + milliValue(quantity(amount as string)), 0)
-    samples.set(metadata.name, { milli, atMs: parseTime(timestamp) ?? target.nowMs, windowMs: secondsOf(window) * 1000 })
+    samples.set(metadata.name, { milli, atMs: parseTime(timestamp) ?? target.nowMs, windowMs: parseDurationSeconds(window) * 1000 })
   }
   return samples
 }
 
 /** Parses a duration such as `30s` or `1m0s`. */
-function secondsOf(duration: string): number {
+function parseDurationSeconds(duration: string): number {
   const { minutes = '0', seconds = '0' } = /^(?:(?<minutes>\d+)m)?(?:(?<seconds>[\d.]+)s)?$/.exec(duration)?.groups ?? {}
   return Number(minutes) * 60 + Number(seconds)
 }
@@ -149,67 +159,78 @@ interface MetricValues {
   }[]
 }
 
-const windowSeconds = 60 // Default for a custom metric that gives no window.
+const defaultWindowSeconds = 60 // Default for a custom metric that gives no window.
 const customGroup = 'custom.metrics.k8s.io'
 const customVersions = ['v1beta2', 'v1beta1'] // A metrics adapter may serve either version.
 
 /** Fetches a metric from the custom metrics API. `path` is relative to the namespace. */
-function* askCustom(client: ApiClient, target: Target, path: string, { name, selector }: MetricName, ofPods = false): Flow<MetricValues> {
-  const unable = 'unable to fetch metrics from custom metrics API'
+function* fetchCustomMetric(
+  client: ApiClient,
+  target: MetricContext,
+  path: string,
+  { name, selector }: MetricName,
+  isPodsMetric = false
+): Flow<MetricValues> {
+  const errorPrefix = 'unable to fetch metrics from custom metrics API'
   const group = yield* client.call<ApiGroup>('GET', `/apis/${customGroup}`)
   const versions = group.ok ? (group.value.versions ?? []) : []
-  const version = customVersions.find(one => versions.some(served => served.version === one))
-  if (version === undefined) throw new Fault(`${unable}: no custom metrics API (${customGroup}) registered`)
-  const query = queryText({
-    labelSelector: ofPods ? target.selector : undefined,
+  const version = customVersions.find(candidate => versions.some(served => served.version === candidate))
+  if (version === undefined) throw new MetricError(`${errorPrefix}: no custom metrics API (${customGroup}) registered`)
+  const query = formatQuery({
+    labelSelector: isPodsMetric ? target.selector : undefined,
     metricLabelSelector: selector === undefined ? undefined : formatSelector(selectorOf(selector))
   })
-  const whole = `/apis/${customGroup}/${version}/namespaces/${namespaceOf(target)}/${path}/${encodeURIComponent(name)}${query}`
-  const found = yield* client.call<MetricValues>('GET', whole)
-  if (!found.ok) throw new Fault(`${unable}: ${told(found.error, `${path.split('/')[0]}.${customGroup}`)}`)
-  return found.value
+  const fullPath = `/apis/${customGroup}/${version}/namespaces/${namespaceOf(target)}/${path}/${encodeURIComponent(name)}${query}`
+  const response = yield* client.call<MetricValues>('GET', fullPath)
+  if (!response.ok) throw new MetricError(`${errorPrefix}: ${formatApiError(response.error, `${path.split('/')[0]}.${customGroup}`)}`)
+  return response.value
 }
 
-function* askPods(client: ApiClient, target: Target, { type, pods: metric }: MetricSpec): Flow<Answer> {
+function* evaluatePodsMetric(client: ApiClient, target: MetricContext, { type, pods: metric }: MetricSpec): Flow<MetricProposal> {
   const { name = '' } = metric?.metric ?? {}
-  const { items = [] } = yield* prefixed(
+  const { items = [] } = yield* withErrorPrefix(
     `unable to get metric ${name}`,
-    askCustom(client, target, 'pods/*', metric?.metric ?? { name }, true)
+    fetchCustomMetric(client, target, 'pods/*', metric?.metric ?? { name }, true)
   )
-  if (items.length === 0) throw new Fault(`unable to get metric ${name}: no metrics returned from custom metrics API`)
-  const samples: Samples = new Map(
-    items.map(({ describedObject, value, timestamp = '', windowSeconds: seconds = windowSeconds }) => [
+  if (items.length === 0) throw new MetricError(`unable to get metric ${name}: no metrics returned from custom metrics API`)
+  const samples: SamplesByPod = new Map(
+    items.map(({ describedObject, value, timestamp = '', windowSeconds: seconds = defaultWindowSeconds }) => [
       describedObject?.name ?? '',
       { milli: milliValue(quantity(value)), atMs: parseTime(timestamp) ?? target.nowMs, windowMs: seconds * 1000 }
     ])
   )
-  const wanted = milliValue(quantity(metric?.target.averageValue ?? '0'))
-  const { replicas, milli } = replicasByAmount({ ...target, current: target.replicas, samples }, wanted)
-  const status = { metric: metric?.metric ?? { name }, current: { averageValue: shown(milli) } }
+  const targetMilli = milliValue(quantity(metric?.target.averageValue ?? '0'))
+  const { replicas, milli } = replicasForAverageValue({ ...target, current: target.replicas, samples }, targetMilli)
+  const status = { metric: metric?.metric ?? { name }, current: { averageValue: formatMilli(milli) } }
   return { replicas, name: `pods metric ${name}`, status: { type, pods: status } }
 }
 
-function* askObject(client: ApiClient, target: Target, { type, object: source }: MetricSpec): Flow<Answer> {
-  if (source === undefined) throw new Fault('invalid object metric source: neither a value target nor an average value target was set')
+function* evaluateObjectMetric(client: ApiClient, target: MetricContext, { type, object: source }: MetricSpec): Flow<MetricProposal> {
+  if (source === undefined)
+    throw new MetricError('invalid object metric source: neither a value target nor an average value target was set')
   const { describedObject, metric } = source
   // Before 1.37, upstream's message puts the error where the object's name should be.
-  const where = target.gates?.has('AutoscalerMessagesReworded')
+  const errorPrefix = target.gates?.has('AutoscalerMessagesReworded')
     ? `unable to get metric ${metric.name} on ${describedObject.kind} ${namespaceOf(target)}/${describedObject.name}: `
     : `unable to get metric ${metric.name}: ${describedObject.kind} on ${namespaceOf(target)} ${describedObject.name}/`
-  const { items = [] } = yield* prefixed(where, askCustom(client, target, pathOf(describedObject), metric), '')
+  const { items = [] } = yield* withErrorPrefix(
+    errorPrefix,
+    fetchCustomMetric(client, target, objectMetricPath(describedObject), metric),
+    ''
+  )
   const [value] = items
   if (value === undefined || items.length > 1) {
-    const many = `the custom metrics API server returned ${items.length} results when we asked for exactly one`
-    throw new Fault(`${where}unable to fetch metrics from custom metrics API: ${many}`)
+    const countError = `the custom metrics API server returned ${items.length} results when we asked for exactly one`
+    throw new MetricError(`${errorPrefix}unable to fetch metrics from custom metrics API: ${countError}`)
   }
-  const { proposal, current } = byTarget(target, milliValue(quantity(value.value)), source.target)
+  const { proposal, current } = proposeFromSingleValue(target, milliValue(quantity(value.value)), source.target)
   const status = { describedObject, metric, current }
-  const name = source.target.averageValue === undefined ? `${describedObject.kind} metric ${metric.name}` : externalName(metric)
+  const name = source.target.averageValue === undefined ? `${describedObject.kind} metric ${metric.name}` : formatExternalMetricName(metric)
   return { replicas: proposal.replicas, name, status: { type, object: status } }
 }
 
 /** The path of an object's metrics, relative to its namespace. */
-function pathOf({ apiVersion = '', kind, name }: ScaleTarget): string {
+function objectMetricPath({ apiVersion = '', kind, name }: ScaleTarget): string {
   const group = apiVersion.includes('/') ? `.${apiVersion.split('/')[0]}` : ''
   // A Namespace reference always means the autoscaler's own namespace, whatever name it specifies.
   if (kind === 'Namespace' && group === '') return 'metrics'
@@ -219,38 +240,54 @@ function pathOf({ apiVersion = '', kind, name }: ScaleTarget): string {
   return `${plural}${group}/${name}`
 }
 
-function* askExternal(client: ApiClient, target: Target, { type, external: source }: MetricSpec): Flow<Answer> {
-  if (source === undefined) throw new Fault('invalid external metric source: neither a value target nor an average value target was set')
+function* evaluateExternalMetric(client: ApiClient, target: MetricContext, { type, external: source }: MetricSpec): Flow<MetricProposal> {
+  if (source === undefined)
+    throw new MetricError('invalid external metric source: neither a value target nor an average value target was set')
   const { name, selector } = source.metric
-  const query = queryText({ labelSelector: selector === undefined ? undefined : formatSelector(selectorOf(selector)) })
+  const query = formatQuery({ labelSelector: selector === undefined ? undefined : formatSelector(selectorOf(selector)) })
   const path = `/apis/external.metrics.k8s.io/v1beta1/namespaces/${namespaceOf(target)}/${encodeURIComponent(name)}${query}`
-  const found = yield* client.call<MetricValues>('GET', path)
-  const unable = `unable to get external metric ${namespaceOf(target)}/${name}/${selectorInGo(selector)}`
-  if (!found.ok) {
-    throw new Fault(`${unable}: unable to fetch metrics from external metrics API: ${told(found.error, `${name}.external.metrics.k8s.io`)}`)
+  const response = yield* client.call<MetricValues>('GET', path)
+  const errorPrefix = `unable to get external metric ${namespaceOf(target)}/${name}/${formatSelectorAsGo(selector)}`
+  if (!response.ok) {
+    throw new MetricError(
+      `${errorPrefix}: unable to fetch metrics from external metrics API: ${formatApiError(response.error, `${name}.external.metrics.k8s.io`)}`
+    )
   }
-  const { items = [] } = found.value
-  if (items.length === 0) throw new Fault(`${unable}: no metrics returned from external metrics API`)
+  const { items = [] } = response.value
+  if (items.length === 0) throw new MetricError(`${errorPrefix}: no metrics returned from external metrics API`)
   const total = items.reduce((sum, { value }) => sum + milliValue(quantity(value)), 0)
-  const { proposal, current } = byTarget(target, total, source.target)
-  return { replicas: proposal.replicas, name: externalName(source.metric), status: { type, external: { metric: source.metric, current } } }
-}
-
-function byTarget(target: Target, milli: number, wanted: MetricAmount): { readonly proposal: Proposal; readonly current: MetricAmount } {
-  if (wanted.averageValue !== undefined) {
-    const proposal = replicasByPart(target.observed, target.tolerance, milli, milliValue(quantity(wanted.averageValue)))
-    return { proposal, current: { averageValue: shown(proposal.milli) } }
+  const { proposal, current } = proposeFromSingleValue(target, total, source.target)
+  return {
+    replicas: proposal.replicas,
+    name: formatExternalMetricName(source.metric),
+    status: { type, external: { metric: source.metric, current } }
   }
-  const proposal = replicasByTotal({ ...target, current: target.replicas }, milli, milliValue(quantity(wanted.value ?? '0')))
-  return { proposal, current: { value: shown(milli) } }
 }
 
-/** Runs a flow, and adds a prefix to the message of any `Fault` that it throws. */
-function* prefixed<V>(words: string, flow: Flow<V>, link = ': '): Flow<V> {
+function proposeFromSingleValue(
+  target: MetricContext,
+  milli: number,
+  metricTarget: MetricAmount
+): { readonly proposal: ReplicaProposal; readonly current: MetricAmount } {
+  if (metricTarget.averageValue !== undefined) {
+    const proposal = replicasForPerPodTarget(
+      target.statusReplicas,
+      target.tolerance,
+      milli,
+      milliValue(quantity(metricTarget.averageValue))
+    )
+    return { proposal, current: { averageValue: formatMilli(proposal.milli) } }
+  }
+  const proposal = replicasForTotalValue({ ...target, current: target.replicas }, milli, milliValue(quantity(metricTarget.value ?? '0')))
+  return { proposal, current: { value: formatMilli(milli) } }
+}
+
+/** Runs a flow, and adds a prefix to the message of any `MetricError` that it throws. */
+function* withErrorPrefix<V>(prefix: string, flow: Flow<V>, separator = ': '): Flow<V> {
   try {
     return yield* flow
   } catch (error) {
-    throw error instanceof Fault ? new Fault(`${words}${link}${error.message}`) : error
+    throw error instanceof MetricError ? new MetricError(`${prefix}${separator}${error.message}`) : error
   }
 }
 
@@ -258,8 +295,8 @@ function* prefixed<V>(words: string, flow: Flow<V>, link = ': '): Flow<V> {
  * Formats an API error. Uses client-go's wording for responses that are not a Status, which occur when the API is not
  * registered (404) or its server is unavailable (503).
  */
-function told({ code, reason, message }: ApiError, resource: string): string {
-  const nobody = errors.unknownPath().message
-  if (code === 404 && (reason === '' || message === nobody)) return `${nobody} (get ${resource})`
+function formatApiError({ code, reason, message }: ApiError, resource: string): string {
+  const unknownPathMessage = errors.unknownPath().message
+  if (code === 404 && (reason === '' || message === unknownPathMessage)) return `${unknownPathMessage} (get ${resource})`
   return code === 503 && reason === '' ? `the server is currently unable to handle the request (get ${resource})` : message
 }

@@ -4,52 +4,62 @@
 import type { HorizontalPodAutoscaler, ScalingRules } from '../../kinds/index.js'
 
 /** The recent recommendations and scale events of one autoscaler. */
-export interface Past {
-  readonly recommended: readonly { readonly replicas: number; readonly atMs: number }[]
-  readonly changes: readonly { readonly by: number; readonly atMs: number }[] // The change is positive for a scale-up.
+export interface ScalingHistory {
+  readonly recommendations: readonly { readonly replicas: number; readonly atMs: number }[]
+  readonly scaleEvents: readonly { readonly delta: number; readonly atMs: number }[] // The change is positive for a scale-up.
 }
 
-export const noPast: Past = { recommended: [], changes: [] }
+export const emptyScalingHistory: ScalingHistory = { recommendations: [], scaleEvents: [] }
 
-export interface Paced {
+export interface NormalizedReplicas {
   readonly replicas: number
-  readonly able: Said
-  readonly limited: Said & { readonly is: boolean }
-  readonly past: Past
+  readonly ableToScale: ConditionDetails
+  readonly scalingLimited: ConditionDetails & { readonly isLimited: boolean }
+  readonly history: ScalingHistory
 }
 
-interface Said {
+interface ConditionDetails {
   readonly reason: string
   readonly message: string
 }
 
-const pastMaxMs = 3_600_000 // The longest stabilization window that scaling rules may specify.
-const downWindowSeconds = 300 // Upstream's default for `--horizontal-pod-autoscaler-downscale-stabilization`.
+const historyMaxMs = 3_600_000 // The longest stabilization window that scaling rules may specify.
+const defaultDownscaleWindowSeconds = 300 // Upstream's default for `--horizontal-pod-autoscaler-downscale-stabilization`.
 
-export function pace({ spec }: HorizontalPodAutoscaler, current: number, desired: number, past: Past, nowMs: number): Paced {
+export function normalizeDesiredReplicas(
+  { spec }: HorizontalPodAutoscaler,
+  current: number,
+  desired: number,
+  history: ScalingHistory,
+  nowMs: number
+): NormalizedReplicas {
   const { behavior, minReplicas = 1, maxReplicas } = spec
-  const recommended = past.recommended.filter(({ atMs }) => atMs > nowMs - pastMaxMs)
-  const within = (seconds: number): number[] => recommended.filter(one => one.atMs > nowMs - seconds * 1000).map(({ replicas }) => replicas)
-  const highest = Math.max(desired, ...within(behavior?.scaleDown?.stabilizationWindowSeconds ?? downWindowSeconds))
-  const lowest = Math.min(desired, ...within(behavior?.scaleUp?.stabilizationWindowSeconds ?? 0))
+  const recommendations = history.recommendations.filter(({ atMs }) => atMs > nowMs - historyMaxMs)
+  const recommendationsWithin = (seconds: number): number[] =>
+    recommendations.filter(recommendation => recommendation.atMs > nowMs - seconds * 1000).map(({ replicas }) => replicas)
+  const highest = Math.max(
+    desired,
+    ...recommendationsWithin(behavior?.scaleDown?.stabilizationWindowSeconds ?? defaultDownscaleWindowSeconds)
+  )
+  const lowest = Math.min(desired, ...recommendationsWithin(behavior?.scaleUp?.stabilizationWindowSeconds ?? 0))
   // Without `behavior`, the highest recent recommendation is used regardless of the current replica count.
-  const stable = behavior === undefined ? highest : Math.min(Math.max(current, lowest), highest)
-  const limits = { low: minReplicas, high: maxReplicas, ...rateLimits(behavior, current, past, nowMs) }
-  const { replicas, reason, message } = limit(current, stable, limits, behavior !== undefined)
+  const stabilized = behavior === undefined ? highest : Math.min(Math.max(current, lowest), highest)
+  const limits = { minReplicas: minReplicas, maxReplicas: maxReplicas, ...rateLimits(behavior, current, history, nowMs) }
+  const { replicas, reason, message } = clampReplicas(current, stabilized, limits, behavior !== undefined)
   return {
     replicas,
-    able: stable === desired ? ready : desired >= current && behavior !== undefined ? stabilizedUp : stabilizedDown,
-    limited: { is: replicas !== stable, reason, message },
-    past: { recommended: [...recommended, { replicas: desired, atMs: nowMs }], changes: past.changes }
+    ableToScale: stabilized === desired ? readyForNewScale : desired >= current && behavior !== undefined ? stabilizedUp : stabilizedDown,
+    scalingLimited: { isLimited: replicas !== stabilized, reason, message },
+    history: { recommendations: [...recommendations, { replicas: desired, atMs: nowMs }], scaleEvents: history.scaleEvents }
   }
 }
 
-export const changed = (past: Past, by: number, nowMs: number): Past => ({
-  ...past,
-  changes: [...past.changes.filter(({ atMs }) => atMs > nowMs - pastMaxMs), { by, atMs: nowMs }]
+export const recordScaleEvent = (history: ScalingHistory, delta: number, nowMs: number): ScalingHistory => ({
+  ...history,
+  scaleEvents: [...history.scaleEvents.filter(({ atMs }) => atMs > nowMs - historyMaxMs), { delta, atMs: nowMs }]
 })
 
-const ready = { reason: 'ReadyForNewScale', message: 'recommended size matches current size' }
+const readyForNewScale = { reason: 'ReadyForNewScale', message: 'recommended size matches current size' }
 const stabilizedUp = {
   reason: 'ScaleUpStabilized',
   message: 'recent recommendations were lower than current one, applying the lowest recent recommendation'
@@ -59,26 +69,26 @@ const stabilizedDown = {
   message: 'recent recommendations were higher than current one, applying the highest recent recommendation'
 }
 
-interface Limits {
-  readonly low: number
-  readonly high: number
-  readonly slowestUp: number // The highest replica count that the rate limit allows.
-  readonly slowestDown: number // The lowest replica count that the rate limit allows.
+interface ReplicaLimits {
+  readonly minReplicas: number
+  readonly maxReplicas: number
+  readonly scaleUpLimit: number // The highest replica count that the rate limit allows.
+  readonly scaleDownLimit: number // The lowest replica count that the rate limit allows.
 }
 
-const upFactor = 2
-const upMinimum = 4
+const scaleUpLimitFactor = 2
+const scaleUpLimitMinimum = 4
 
 function rateLimits(
   behavior: HorizontalPodAutoscaler['spec']['behavior'],
   current: number,
-  past: Past,
+  history: ScalingHistory,
   nowMs: number
-): Pick<Limits, 'slowestUp' | 'slowestDown'> {
-  if (behavior === undefined) return { slowestUp: Math.max(upFactor * current, upMinimum), slowestDown: 0 }
+): Pick<ReplicaLimits, 'scaleUpLimit' | 'scaleDownLimit'> {
+  if (behavior === undefined) return { scaleUpLimit: Math.max(scaleUpLimitFactor * current, scaleUpLimitMinimum), scaleDownLimit: 0 }
   return {
-    slowestUp: Math.max(current, rateLimit(behavior.scaleUp ?? {}, 1, current, past, nowMs)),
-    slowestDown: Math.min(current, rateLimit(behavior.scaleDown ?? {}, -1, current, past, nowMs))
+    scaleUpLimit: Math.max(current, rateLimit(behavior.scaleUp ?? {}, 1, current, history, nowMs)),
+    scaleDownLimit: Math.min(current, rateLimit(behavior.scaleDown ?? {}, -1, current, history, nowMs))
   }
 }
 
@@ -86,36 +96,44 @@ function rateLimits(
  * Returns the furthest replica count that the policies allow when scaling up (1) or down (-1). Each policy limits the
  * change since the start of its period.
  */
-function rateLimit({ selectPolicy, policies = [] }: ScalingRules, way: 1 | -1, current: number, past: Past, nowMs: number): number {
+function rateLimit(
+  { selectPolicy, policies = [] }: ScalingRules,
+  direction: 1 | -1,
+  current: number,
+  history: ScalingHistory,
+  nowMs: number
+): number {
   if (selectPolicy === 'Disabled') return current
   const proposals = policies.map(({ type, value, periodSeconds }) => {
-    const recent = past.changes.filter(({ atMs }) => atMs > nowMs - periodSeconds * 1000)
-    const start = current - recent.reduce((total, { by }) => total + by, 0)
-    if (type === 'Pods') return start + way * value
-    const share = start * (1 + (way * value) / 100)
-    return way === 1 ? Math.ceil(share) : Math.trunc(share)
+    const recent = history.scaleEvents.filter(({ atMs }) => atMs > nowMs - periodSeconds * 1000)
+    const periodStartReplicas = current - recent.reduce((total, { delta }) => total + delta, 0)
+    if (type === 'Pods') return periodStartReplicas + direction * value
+    const exactLimit = periodStartReplicas * (1 + (direction * value) / 100)
+    return direction === 1 ? Math.ceil(exactLimit) : Math.trunc(exactLimit)
   })
   // `Min` selects the policy that allows the smallest change. Otherwise the largest change wins.
-  return (selectPolicy === 'Min') === (way === 1) ? Math.min(...proposals) : Math.max(...proposals)
+  return (selectPolicy === 'Min') === (direction === 1) ? Math.min(...proposals) : Math.max(...proposals)
 }
 
-const fast = (way: string): Said => ({
-  reason: way === 'increasing' ? 'ScaleUpLimit' : 'ScaleDownLimit',
-  message: `the desired replica count is ${way} faster than the maximum scale rate`
+const rateLimited = (direction: string): ConditionDetails => ({
+  reason: direction === 'increasing' ? 'ScaleUpLimit' : 'ScaleDownLimit',
+  message: `the desired replica count is ${direction} faster than the maximum scale rate`
 })
-const many = { reason: 'TooManyReplicas', message: 'the desired replica count is more than the maximum replica count' }
-const few = { reason: 'TooFewReplicas', message: 'the desired replica count is less than the minimum replica count' }
-const fine = { reason: 'DesiredWithinRange', message: 'the desired count is within the acceptable range' }
+const tooManyReplicas = { reason: 'TooManyReplicas', message: 'the desired replica count is more than the maximum replica count' }
+const tooFewReplicas = { reason: 'TooFewReplicas', message: 'the desired replica count is less than the minimum replica count' }
+const desiredWithinRange = { reason: 'DesiredWithinRange', message: 'the desired count is within the acceptable range' }
 
-function limit(
+function clampReplicas(
   current: number,
-  wanted: number,
-  { low, high, slowestUp, slowestDown }: Limits,
-  hasRules: boolean
-): Said & { readonly replicas: number } {
-  const most = Math.min(high, slowestUp)
-  const fewest = Math.max(low, slowestDown)
-  if (wanted > most && (wanted > current || !hasRules)) return { replicas: most, ...(high > slowestUp ? fast('increasing') : many) }
-  if (wanted < fewest && (wanted < current || !hasRules)) return { replicas: fewest, ...(low < slowestDown ? fast('decreasing') : few) }
-  return { replicas: wanted, ...fine }
+  desired: number,
+  { minReplicas, maxReplicas, scaleUpLimit, scaleDownLimit }: ReplicaLimits,
+  hasBehavior: boolean
+): ConditionDetails & { readonly replicas: number } {
+  const upperBound = Math.min(maxReplicas, scaleUpLimit)
+  const lowerBound = Math.max(minReplicas, scaleDownLimit)
+  if (desired > upperBound && (desired > current || !hasBehavior))
+    return { replicas: upperBound, ...(maxReplicas > scaleUpLimit ? rateLimited('increasing') : tooManyReplicas) }
+  if (desired < lowerBound && (desired < current || !hasBehavior))
+    return { replicas: lowerBound, ...(minReplicas < scaleDownLimit ? rateLimited('decreasing') : tooFewReplicas) }
+  return { replicas: desired, ...desiredWithinRange }
 }

@@ -6,16 +6,23 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { ConfigMap, Secret } from '../../kinds/index.js'
 import { objectKey, sameMap } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
-import { detachedSignature, expiresMs, isBootstrapToken, signingToken, tokenNamespace, tokenType } from './bootstrap-token.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import {
+  bootstrapTokenNamespace,
+  bootstrapTokenType,
+  detachedSignature,
+  isBootstrapToken,
+  parseSigningToken,
+  tokenExpiresAtMs
+} from './bootstrap-token.js'
 
-const info = { namespace: 'kube-public', name: 'cluster-info' }
+const clusterInfoRef = { namespace: 'kube-public', name: 'cluster-info' }
 const signaturePrefix = 'jws-kubeconfig-'
 
 export const bootstrapSigner: ControllerDefinition = {
   name: 'bootstrap-signer-controller',
-  interests: [{ resource: resources.secrets, wants: isBootstrapToken }],
-  needs: [],
+  startTriggers: [{ resource: resources.secrets, filter: isBootstrapToken }],
+  alsoStarts: [],
   startsOnFailover: true,
   start: scope => new BootstrapSigner(scope)
 }
@@ -26,36 +33,47 @@ class BootstrapSigner {
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    const { namespace, name } = info
+    const { namespace, name } = clusterInfoRef
     const fieldSelector = `metadata.name=${name}`
-    const maps = scope.keep({ resource: resources.configMaps, namespace, fieldSelector, reconcile: map => this.#sign(map) })
-    this.#secrets = scope.informer({ resource: resources.secrets, namespace: tokenNamespace, fieldSelector: `type=${tokenType}` })
-    const again = (secret: Secret): void => {
-      maps.again(objectKey(info))
-      const leftMs = expiresMs(secret) - scope.ctx.clusterMs
-      if (leftMs > 0 && leftMs < Number.POSITIVE_INFINITY) maps.again(objectKey(info), leftMs)
+    const configMaps = scope.reconcileEach({
+      resource: resources.configMaps,
+      namespace,
+      fieldSelector,
+      reconcile: configMap => this.#sign(configMap)
+    })
+    this.#secrets = scope.informer({
+      resource: resources.secrets,
+      namespace: bootstrapTokenNamespace,
+      fieldSelector: `type=${bootstrapTokenType}`
+    })
+    const enqueue = (secret: Secret): void => {
+      configMaps.requeue(objectKey(clusterInfoRef))
+      const remainingMs = tokenExpiresAtMs(secret) - scope.ctx.clusterMs
+      if (remainingMs > 0 && remainingMs < Number.POSITIVE_INFINITY) configMaps.requeue(objectKey(clusterInfoRef), remainingMs)
     }
-    this.#secrets.addHandler({ add: again, update: (_, secret) => again(secret), delete: again })
+    this.#secrets.addHandler({ add: enqueue, update: (_, secret) => enqueue(secret), delete: enqueue })
   }
 
-  *#sign(map: ConfigMap): Flow<Reconciled> {
-    const data = signed(map.data ?? {}, this.#secrets.store.values(), this.#scope.ctx.clusterMs)
-    return sameMap(data, map.data) ? 'done' : doneIf(yield* this.#scope.client.update(resources.configMaps, { ...map, data }), 'Conflict')
+  *#sign(configMap: ConfigMap): Flow<ReconcileResult> {
+    const data = withSignatures(configMap.data ?? {}, this.#secrets.store.values(), this.#scope.ctx.clusterMs)
+    return sameMap(data, configMap.data)
+      ? 'done'
+      : doneOrRetry(yield* this.#scope.client.update(resources.configMaps, { ...configMap, data }), 'Conflict')
   }
 }
 
-type Data = Readonly<Record<string, string>>
+type ConfigMapData = Readonly<Record<string, string>>
 
 /**
  * Returns the data with one signature for each valid token, and without any other signatures. Data without a kubeconfig
  * is returned unchanged.
  */
-export function signed(data: Data, secrets: Iterable<Secret>, nowMs: number): Data {
+export function withSignatures(data: ConfigMapData, secrets: Iterable<Secret>, nowMs: number): ConfigMapData {
   const { kubeconfig } = data
   if (kubeconfig === undefined) return data
   const next = Object.fromEntries(Object.entries(data).filter(([name]) => !name.startsWith(signaturePrefix)))
   for (const secret of secrets) {
-    const token = signingToken(secret, nowMs)
+    const token = parseSigningToken(secret, nowMs)
     if (token !== undefined) next[signaturePrefix + token.id] ??= detachedSignature(kubeconfig, token)
   }
   return next

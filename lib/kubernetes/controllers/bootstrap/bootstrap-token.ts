@@ -5,36 +5,38 @@ import { concatBytes, encodeBase64Url, sha256 } from '../../../runtime/std/index
 import type { Secret } from '../../kinds/index.js'
 import { type ApiObject, parseTime } from '../../object/index.js'
 
-export const tokenType = 'bootstrap.kubernetes.io/token'
-export const tokenNamespace = 'kube-system'
+export const bootstrapTokenType = 'bootstrap.kubernetes.io/token'
+export const bootstrapTokenNamespace = 'kube-system'
 const namePrefix = 'bootstrap-token-'
 const encoder = new TextEncoder()
 
 export const isBootstrapToken = ({ metadata }: ApiObject): boolean =>
-  metadata.namespace === tokenNamespace && metadata.name?.startsWith(namePrefix) === true
+  metadata.namespace === bootstrapTokenNamespace && metadata.name?.startsWith(namePrefix) === true
 
 export interface BootstrapToken {
   readonly id: string
   readonly secret: string
 }
 
-const textOf = ({ data = {} }: Secret, name: string): string => atob(data[name] ?? '')
+const decodeField = ({ data = {} }: Secret, name: string): string => atob(data[name] ?? '')
 
 /**
  * Returns the expiry time in Unix milliseconds, or Infinity if the token never expires. Like upstream, this treats an
  * unparsable time as expired.
  */
-export function expiresMs(secret: Secret): number {
-  const text = textOf(secret, 'expiration')
+export function tokenExpiresAtMs(secret: Secret): number {
+  const text = decodeField(secret, 'expiration')
   return text === '' ? Number.POSITIVE_INFINITY : (parseTime(text) ?? 0)
 }
 
 /** Returns the token in the Secret, or undefined if it is malformed, expired or not enabled for signing. */
-export function signingToken(secret: Secret, nowMs: number): BootstrapToken | undefined {
-  const id = textOf(secret, 'token-id')
-  const own = textOf(secret, 'token-secret')
-  const isRight = id !== '' && own !== '' && secret.metadata.name === namePrefix + id
-  return isRight && expiresMs(secret) > nowMs && textOf(secret, 'usage-bootstrap-signing') === 'true' ? { id, secret: own } : undefined
+export function parseSigningToken(secret: Secret, nowMs: number): BootstrapToken | undefined {
+  const id = decodeField(secret, 'token-id')
+  const tokenSecret = decodeField(secret, 'token-secret')
+  const isValid = id !== '' && tokenSecret !== '' && secret.metadata.name === namePrefix + id
+  return isValid && tokenExpiresAtMs(secret) > nowMs && decodeField(secret, 'usage-bootstrap-signing') === 'true'
+    ? { id, secret: tokenSecret }
+    : undefined
 }
 
 /** Returns an HMAC-SHA256 JSON Web Signature with detached content (RFC 7515, appendix F). */

@@ -2,27 +2,27 @@
 
 import { resources } from '../../client/index.js'
 import { objectKey } from '../../object/index.js'
-import { type ControllerDefinition, doneIf } from '../controller.js'
-import { expiresMs, isBootstrapToken, tokenNamespace, tokenType } from './bootstrap-token.js'
+import { type ControllerDefinition, doneOrRetry } from '../controller.js'
+import { bootstrapTokenNamespace, bootstrapTokenType, isBootstrapToken, tokenExpiresAtMs } from './bootstrap-token.js'
 
 export const tokenCleaner: ControllerDefinition = {
   name: 'token-cleaner-controller',
-  interests: [{ resource: resources.secrets, wants: isBootstrapToken }],
-  needs: [],
+  startTriggers: [{ resource: resources.secrets, filter: isBootstrapToken }],
+  alsoStarts: [],
   start(scope) {
-    const secrets = scope.keep({
+    const secrets = scope.reconcileEach({
       resource: resources.secrets,
-      namespace: tokenNamespace,
-      fieldSelector: `type=${tokenType}`,
-      wants: secret => expiresMs(secret) < Number.POSITIVE_INFINITY,
+      namespace: bootstrapTokenNamespace,
+      fieldSelector: `type=${bootstrapTokenType}`,
+      filter: secret => tokenExpiresAtMs(secret) < Number.POSITIVE_INFINITY,
       *reconcile(secret) {
-        const leftMs = expiresMs(secret) - scope.ctx.clusterMs
-        if (leftMs > 0) {
-          secrets.again(objectKey(secret.metadata), leftMs)
+        const remainingMs = tokenExpiresAtMs(secret) - scope.ctx.clusterMs
+        if (remainingMs > 0) {
+          secrets.requeue(objectKey(secret.metadata), remainingMs)
           return 'done'
         }
         const preconditions = { uid: secret.metadata.uid ?? '' }
-        return doneIf(yield* scope.client.delete(resources.secrets, secret.metadata, { preconditions }), 'Conflict')
+        return doneOrRetry(yield* scope.client.delete(resources.secrets, secret.metadata, { preconditions }), 'Conflict')
       }
     })
   }

@@ -4,25 +4,25 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
-import { type CertificateSigningRequest, parseRequest } from '../../kinds/index.js'
+import { type CertificateSigningRequest, parseCertificateRequest } from '../../kinds/index.js'
 import { formatTime } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf } from '../controller.js'
-import { faultOfRequest } from './signers.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry } from '../controller.js'
+import { validateSigningRequest } from './signers.js'
 
 const kubeletSigner = 'kubernetes.io/kube-apiserver-client-kubelet'
 
-export const certificateApproval: ControllerDefinition = {
+export const certificateApprovingController: ControllerDefinition = {
   name: 'certificatesigningrequest-approving-controller',
-  interests: [{ resource: resources.certificateSigningRequests }],
-  needs: [],
+  startTriggers: [{ resource: resources.certificateSigningRequests }],
+  alsoStarts: [],
   start(scope) {
-    scope.keep({
+    scope.reconcileEach({
       resource: resources.certificateSigningRequests,
-      wants: isOpen,
+      filter: isPendingKubeletRequest,
       *reconcile(request) {
         const permissions = permissionsFor(request)
         for (const { subresource, message } of permissions) {
-          const isAllowed = yield* mayHave(scope, request, subresource)
+          const isAllowed = yield* authorize(scope, request, subresource)
           if (isAllowed === undefined) return 'retry'
           if (!isAllowed) continue
           const now = formatTime(scope.ctx.clusterMs)
@@ -35,7 +35,7 @@ export const certificateApproval: ControllerDefinition = {
             lastTransitionTime: now
           }
           const status = { ...request.status, conditions: [...(request.status?.conditions ?? []), approved] }
-          return doneIf(
+          return doneOrRetry(
             yield* scope.client.update(resources.certificateSigningRequests, { ...request, status }, { subresource: 'approval' }),
             'Conflict'
           )
@@ -47,7 +47,7 @@ export const certificateApproval: ControllerDefinition = {
 }
 
 /** Returns whether the request is for a kubelet client certificate and has not been approved, denied or issued. */
-const isOpen = ({ spec, status }: CertificateSigningRequest): boolean =>
+const isPendingKubeletRequest = ({ spec, status }: CertificateSigningRequest): boolean =>
   spec.signerName === kubeletSigner &&
   (status?.certificate ?? '') === '' &&
   !status?.conditions?.some(({ type }) => type === 'Approved' || type === 'Denied')
@@ -62,17 +62,17 @@ interface Permission {
  * request is not a valid kubelet request.
  */
 export function permissionsFor(request: CertificateSigningRequest): readonly Permission[] {
-  const subject = parseRequest(request.spec.request)
-  if (!subject.ok || faultOfRequest(request) !== undefined) return []
-  const about = 'kubelet client certificate after SubjectAccessReview.'
-  const any = { subresource: 'nodeclient', message: `Auto approving ${about}` }
+  const subject = parseCertificateRequest(request.spec.request)
+  if (!subject.ok || validateSigningRequest(request) !== undefined) return []
+  const messageSuffix = 'kubelet client certificate after SubjectAccessReview.'
+  const nodeClient = { subresource: 'nodeclient', message: `Auto approving ${messageSuffix}` }
   return subject.commonName === request.spec.username
-    ? [{ subresource: 'selfnodeclient', message: `Auto approving self ${about}` }, any]
-    : [any]
+    ? [{ subresource: 'selfnodeclient', message: `Auto approving self ${messageSuffix}` }, nodeClient]
+    : [nodeClient]
 }
 
 /** Checks the requester's permission with a SubjectAccessReview. Returns undefined if the API call fails. */
-function* mayHave({ client }: ControllerScope, { spec }: CertificateSigningRequest, subresource: string): Flow<boolean | undefined> {
+function* authorize({ client }: ControllerScope, { spec }: CertificateSigningRequest, subresource: string): Flow<boolean | undefined> {
   const { username: user, uid, groups, extra } = spec
   const group = 'certificates.k8s.io'
   const resourceAttributes = { group, resource: 'certificatesigningrequests', verb: 'create', subresource, version: '*' }
@@ -82,6 +82,6 @@ function* mayHave({ client }: ControllerScope, { spec }: CertificateSigningReque
     spec: { user, uid, groups, extra, resourceAttributes }
   }
   const path = '/apis/authorization.k8s.io/v1/subjectaccessreviews'
-  const answer = yield* client.call<{ readonly status?: { readonly allowed?: boolean } }>('POST', path, review)
-  return answer.ok ? answer.value.status?.allowed === true : undefined
+  const response = yield* client.call<{ readonly status?: { readonly allowed?: boolean } }>('POST', path, review)
+  return response.ok ? response.value.status?.allowed === true : undefined
 }

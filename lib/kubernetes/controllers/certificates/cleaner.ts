@@ -4,25 +4,25 @@
 import { resources } from '../../client/index.js'
 import type { CertificateSigningRequest } from '../../kinds/index.js'
 import { isBeingDeleted, objectKey, parseTime } from '../../object/index.js'
-import { type ControllerDefinition, doneIf } from '../controller.js'
+import { type ControllerDefinition, doneOrRetry } from '../controller.js'
 
-const decidedMs = 3_600_000 // Applies to requests that were issued, were denied or failed.
-const pendingMs = 86_400_000
-const podRequestMs = 900_000 // Applies whether or not a signer has responded.
+const decidedRetentionMs = 3_600_000 // Applies to requests that were issued, were denied or failed.
+const pendingRetentionMs = 86_400_000
+const podRequestRetentionMs = 900_000 // Applies whether or not a signer has responded.
 
 export const certificateCleaner: ControllerDefinition = {
   name: 'certificatesigningrequest-cleaner-controller',
-  interests: [{ resource: resources.certificateSigningRequests }],
-  needs: [],
+  startTriggers: [{ resource: resources.certificateSigningRequests }],
+  alsoStarts: [],
   startDelayMs: 10_000,
   start(scope) {
-    const requests = scope.keep({
+    const requests = scope.reconcileEach({
       resource: resources.certificateSigningRequests,
-      wants: request => !isBeingDeleted(request),
+      filter: request => !isBeingDeleted(request),
       *reconcile(request) {
-        const leftMs = cleanedAtMs(request, scope.gates.has('CSRCleanerRemovesUnissued')) - scope.ctx.clusterMs
-        if (leftMs <= 0) return doneIf(yield* scope.client.delete(resources.certificateSigningRequests, request.metadata))
-        if (leftMs < Number.POSITIVE_INFINITY) requests.again(objectKey(request.metadata), leftMs)
+        const remainingMs = cleanupTimeMs(request, scope.gates.has('CSRCleanerRemovesUnissued')) - scope.ctx.clusterMs
+        if (remainingMs <= 0) return doneOrRetry(yield* scope.client.delete(resources.certificateSigningRequests, request.metadata))
+        if (remainingMs < Number.POSITIVE_INFINITY) requests.requeue(objectKey(request.metadata), remainingMs)
         return 'done'
       }
     })
@@ -32,19 +32,19 @@ export const certificateCleaner: ControllerDefinition = {
 export const podCertificateCleaner: ControllerDefinition = {
   name: 'podcertificaterequest-cleaner-controller',
   gate: 'PodCertificateRequest',
-  interests: [{ resource: resources.podCertificateRequests }],
-  needs: [],
+  startTriggers: [{ resource: resources.podCertificateRequests }],
+  alsoStarts: [],
   start(scope) {
     const resource = resources.podCertificateRequests
-    const requests = scope.keep({
+    const requests = scope.reconcileEach({
       resource,
       metadataOnly: true,
-      wants: request => !isBeingDeleted(request),
+      filter: request => !isBeingDeleted(request),
       *reconcile({ metadata }) {
         const { creationTimestamp = '', uid = '' } = metadata
-        const leftMs = (parseTime(creationTimestamp) ?? 0) + podRequestMs - scope.ctx.clusterMs
-        if (leftMs <= 0) return doneIf(yield* scope.client.delete(resource, metadata, { preconditions: { uid } }), 'Conflict')
-        requests.again(objectKey(metadata), leftMs)
+        const remainingMs = (parseTime(creationTimestamp) ?? 0) + podRequestRetentionMs - scope.ctx.clusterMs
+        if (remainingMs <= 0) return doneOrRetry(yield* scope.client.delete(resource, metadata, { preconditions: { uid } }), 'Conflict')
+        requests.requeue(objectKey(metadata), remainingMs)
         return 'done'
       }
     })
@@ -55,14 +55,14 @@ export const podCertificateCleaner: ControllerDefinition = {
  * Returns the time at which to delete the request, in Unix milliseconds. Returns Infinity if the request must be kept
  * until it is signed.
  */
-export function cleanedAtMs({ metadata, status }: CertificateSigningRequest, removesUnissued = false): number {
+export function cleanupTimeMs({ metadata, status }: CertificateSigningRequest, removesUnissued = false): number {
   const { conditions = [], certificate = '' } = status ?? {}
-  if (conditions.length === 0) return (parseTime(metadata.creationTimestamp ?? '') ?? Number.POSITIVE_INFINITY) + pendingMs
-  const keptMs = (type: string): number => {
-    if (type === 'Denied' || type === 'Failed' || (type === 'Approved' && certificate !== '')) return decidedMs
-    return type === 'Approved' && removesUnissued ? pendingMs : Number.POSITIVE_INFINITY
+  if (conditions.length === 0) return (parseTime(metadata.creationTimestamp ?? '') ?? Number.POSITIVE_INFINITY) + pendingRetentionMs
+  const retentionMs = (type: string): number => {
+    if (type === 'Denied' || type === 'Failed' || (type === 'Approved' && certificate !== '')) return decidedRetentionMs
+    return type === 'Approved' && removesUnissued ? pendingRetentionMs : Number.POSITIVE_INFINITY
   }
   return Math.min(
-    ...conditions.map(({ type, lastUpdateTime = '' }) => (parseTime(lastUpdateTime) ?? Number.POSITIVE_INFINITY) + keptMs(type))
+    ...conditions.map(({ type, lastUpdateTime = '' }) => (parseTime(lastUpdateTime) ?? Number.POSITIVE_INFINITY) + retentionMs(type))
   )
 }

@@ -2,35 +2,39 @@
 // upstream's pkg/controller/certificates/signer and pkg/apis/certificates/helpers.go.
 
 import { getOwn } from '../../../runtime/std/index.js'
-import { type CertificateSigningRequest, parseRequest } from '../../kinds/index.js'
+import { type CertificateSigningRequest, parseCertificateRequest } from '../../kinds/index.js'
 
 interface Signer {
   /** The key usage that every request for this signer must include. */
-  readonly purpose: string
-  readonly noun: string
+  readonly requiredUsage: string
+  readonly description: string
   /** Whether the certificate's subject must identify a node. */
-  readonly isNode: boolean
+  readonly requiresNodeSubject: boolean
 }
 
 const signers: Readonly<Record<string, Signer>> = {
-  'kubernetes.io/kube-apiserver-client': { purpose: 'client auth', noun: 'client certificate', isNode: false },
-  'kubernetes.io/kube-apiserver-client-kubelet': { purpose: 'client auth', noun: 'kubelet client certificate', isNode: true },
-  'kubernetes.io/kubelet-serving': { purpose: 'server auth', noun: 'kubelet serving certificate', isNode: true }
+  'kubernetes.io/kube-apiserver-client': { requiredUsage: 'client auth', description: 'client certificate', requiresNodeSubject: false },
+  'kubernetes.io/kube-apiserver-client-kubelet': {
+    requiredUsage: 'client auth',
+    description: 'kubelet client certificate',
+    requiresNodeSubject: true
+  },
+  'kubernetes.io/kubelet-serving': { requiredUsage: 'server auth', description: 'kubelet serving certificate', requiresNodeSubject: true }
 }
-const usagesOfAll = ['digital signature', 'key encipherment']
+const alwaysAllowedUsages = ['digital signature', 'key encipherment']
 
 /** Returns the reason why the request cannot be signed, or undefined if it is valid. */
-export function faultOfRequest({ spec }: CertificateSigningRequest): string | undefined {
+export function validateSigningRequest({ spec }: CertificateSigningRequest): string | undefined {
   const signer = getOwn(signers, spec.signerName)
   if (signer === undefined) return 'another signer'
-  const { purpose, noun, isNode } = signer
+  const { requiredUsage, description, requiresNodeSubject } = signer
   const usages = spec.usages ?? []
-  const odd = usages.find(usage => usage !== purpose && !usagesOfAll.includes(usage))
-  if (odd !== undefined) return `invalid usage for ${noun}: ${odd}`
-  if (!usages.includes(purpose)) return `missing required usage for ${noun}: ${purpose}`
-  const subject = parseRequest(spec.request)
-  if (!subject.ok) return subject.fault
-  if (!isNode) return undefined
+  const invalidUsage = usages.find(usage => usage !== requiredUsage && !alwaysAllowedUsages.includes(usage))
+  if (invalidUsage !== undefined) return `invalid usage for ${description}: ${invalidUsage}`
+  if (!usages.includes(requiredUsage)) return `missing required usage for ${description}: ${requiredUsage}`
+  const subject = parseCertificateRequest(spec.request)
+  if (!subject.ok) return subject.error
+  if (!requiresNodeSubject) return undefined
   if (subject.organizations.join() !== 'system:nodes') return 'subject organization is not system:nodes'
   return subject.commonName.startsWith('system:node:') ? undefined : 'subject common name does not begin with system:node:'
 }

@@ -6,17 +6,17 @@ import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { CertificateSigningRequest } from '../../kinds/index.js'
 import { type Condition, formatTime, isBeingDeleted } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
-import { faultOfRequest } from './signers.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { validateSigningRequest } from './signers.js'
 
 const timeoutMs = 30_000
-const secondsMax = 365 * 86_400 // Upstream's default for `--cluster-signing-duration`.
+const durationSecondsMax = 365 * 86_400 // Upstream's default for `--cluster-signing-duration`.
 const backdateMs = 5 * 60_000 // Certificates are backdated to tolerate clock skew.
 
 export const certificateSigningController: ControllerDefinition = {
   name: 'certificatesigningrequest-signing-controller',
-  interests: [{ resource: resources.certificateSigningRequests }],
-  needs: [],
+  startTriggers: [{ resource: resources.certificateSigningRequests }],
+  alsoStarts: [],
   start: scope => new CertificateSigningController(scope)
 }
 
@@ -25,44 +25,49 @@ class CertificateSigningController {
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    scope.keep({ resource: resources.certificateSigningRequests, wants: isWaiting, reconcile: request => this.#sign(request) })
+    scope.reconcileEach({
+      resource: resources.certificateSigningRequests,
+      filter: isAwaitingSigning,
+      reconcile: request => this.#sign(request)
+    })
   }
 
-  *#sign(request: CertificateSigningRequest): Flow<Reconciled> {
+  *#sign(request: CertificateSigningRequest): Flow<ReconcileResult> {
     const { authority } = this.#scope.options
     if (authority === undefined) return 'done'
-    const fault = faultOfRequest(request)
-    if (fault === 'another signer') return 'done'
-    if (fault !== undefined) return yield* this.#tell(request, { conditions: [...conditionsOf(request), this.#failed(fault)] })
+    const validationError = validateSigningRequest(request)
+    if (validationError === 'another signer') return 'done'
+    if (validationError !== undefined)
+      return yield* this.#updateStatus(request, { conditions: [...conditionsOf(request), this.#failedCondition(validationError)] })
     const { ctx } = this.#scope
-    const { request: text, usages = [], expirationSeconds = secondsMax } = request.spec
-    const made = yield* ask(ctx.port(cryptoPort), timeoutMs, 'certify', {
+    const { request: encodedRequest, usages = [], expirationSeconds = durationSecondsMax } = request.spec
+    const issued = yield* ask(ctx.port(cryptoPort), timeoutMs, 'certify', {
       authority,
-      requestPem: atob(text),
+      requestPem: atob(encodedRequest),
       usages,
       fromMs: ctx.clusterMs - backdateMs,
-      untilMs: ctx.clusterMs + Math.min(expirationSeconds, secondsMax) * 1000
+      untilMs: ctx.clusterMs + Math.min(expirationSeconds, durationSecondsMax) * 1000
     })
-    if (made.ok) return yield* this.#tell(request, { certificate: btoa(made.value) })
-    ctx.log('a certificate could not be made', { name: request.metadata.name, why: made.error.code })
+    if (issued.ok) return yield* this.#updateStatus(request, { certificate: btoa(issued.value) })
+    ctx.log('a certificate could not be made', { name: request.metadata.name, why: issued.error.code })
     return 'retry'
   }
 
-  #failed(message: string): Condition {
+  #failedCondition(message: string): Condition {
     const now = formatTime(this.#scope.ctx.clusterMs)
     return { type: 'Failed', status: 'True', reason: 'SignerValidationFailure', message, lastUpdateTime: now, lastTransitionTime: now }
   }
 
-  *#tell(request: CertificateSigningRequest, status: NonNullable<CertificateSigningRequest['status']>): Flow<Reconciled> {
+  *#updateStatus(request: CertificateSigningRequest, status: NonNullable<CertificateSigningRequest['status']>): Flow<ReconcileResult> {
     const changed = { ...request, status: { ...request.status, ...status } }
-    return doneIf(yield* this.#scope.client.updateStatus(resources.certificateSigningRequests, changed), 'Conflict')
+    return doneOrRetry(yield* this.#scope.client.updateStatus(resources.certificateSigningRequests, changed), 'Conflict')
   }
 }
 
 const conditionsOf = ({ status }: CertificateSigningRequest): readonly Condition[] => status?.conditions ?? []
 
 /** Returns whether the request is approved, has no certificate yet, and is neither denied nor failed. */
-function isWaiting(request: CertificateSigningRequest): boolean {
+function isAwaitingSigning(request: CertificateSigningRequest): boolean {
   const types = conditionsOf(request).map(({ type }) => type)
   if (isBeingDeleted(request) || (request.status?.certificate ?? '') !== '') return false
   return types.includes('Approved') && !types.includes('Denied') && !types.includes('Failed')

@@ -6,7 +6,7 @@ import { formatPem, hexOf, readPem, sha256 } from '../../../runtime/std/index.js
 import { resources } from '../../client/index.js'
 import { parseCertificate } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
-import { type ControllerDefinition, doneIf } from '../controller.js'
+import { type ControllerDefinition, doneOrRetry } from '../controller.js'
 
 const signerName = 'kubernetes.io/kube-apiserver-serving'
 const digestBytes = 12
@@ -14,8 +14,8 @@ const digestBytes = 12
 export const trustBundlePublisher: ControllerDefinition = {
   name: 'kube-apiserver-serving-clustertrustbundle-publisher-controller',
   gate: 'ClusterTrustBundle',
-  interests: [{ resource: resources.namespaces }],
-  needs: [],
+  startTriggers: [{ resource: resources.namespaces }],
+  alsoStarts: [],
   start(scope) {
     const { client, options } = scope
     // With `--tls-cert-file`, clients also trust the server's own certificate. It is filtered out because a bundle may
@@ -28,14 +28,14 @@ export const trustBundlePublisher: ControllerDefinition = {
     const bundles = scope.informer({ resource, fieldSelector: `spec.signerName=${signerName}` })
     const queue = scope.loop({
       *reconcile() {
-        const own = bundles.store.get(name)
-        if (own === undefined) return doneIf(yield* client.create(resource, { metadata: { name }, spec }))
-        if (own.spec.trustBundle !== trustBundle) return doneIf(yield* client.update(resource, { ...own, spec }))
-        const other = [...bundles.store.values()].find(bundle => bundle !== own && !isBeingDeleted(bundle))
-        return other === undefined ? 'done' : doneIf(yield* client.delete(resource, other.metadata))
+        const current = bundles.store.get(name)
+        if (current === undefined) return doneOrRetry(yield* client.create(resource, { metadata: { name }, spec }))
+        if (current.spec.trustBundle !== trustBundle) return doneOrRetry(yield* client.update(resource, { ...current, spec }))
+        const stale = [...bundles.store.values()].find(bundle => bundle !== current && !isBeingDeleted(bundle))
+        return stale === undefined ? 'done' : doneOrRetry(yield* client.delete(resource, stale.metadata))
       }
     })
-    const again = (): void => queue.add(name)
-    bundles.addHandler({ add: again, update: again, delete: again, listed: again })
+    const enqueue = (): void => queue.add(name)
+    bundles.addHandler({ add: enqueue, update: enqueue, delete: enqueue, listed: enqueue })
   }
 }

@@ -10,12 +10,15 @@ const instanceType = 'loopback'
 
 export type Taints = readonly Taint[]
 
-const without = ({ spec }: Node, { key }: Taint): Taint[] => (spec?.taints ?? []).filter(taint => taint.key !== key)
-const has = ({ spec }: Node, { key }: Taint): boolean => spec?.taints?.some(taint => taint.key === key) === true
+const taintsWithout = ({ spec }: Node, { key }: Taint): Taint[] => (spec?.taints ?? []).filter(taint => taint.key !== key)
+const hasTaint = ({ spec }: Node, { key }: Taint): boolean => spec?.taints?.some(taint => taint.key === key) === true
 
-export const isInitialized = (node: Node): boolean => !has(node, uninitializedTaint)
+export const isInitialized = (node: Node): boolean => !hasTaint(node, uninitializedTaint)
 
-export function initialized(node: Node, zone: string): { readonly labels: Readonly<Record<string, string>>; readonly spec: object } {
+export function planNodeInitialization(
+  node: Node,
+  zone: string
+): { readonly labels: Readonly<Record<string, string>>; readonly spec: object } {
   const labels = {
     'node.kubernetes.io/instance-type': instanceType,
     'beta.kubernetes.io/instance-type': instanceType,
@@ -25,11 +28,12 @@ export function initialized(node: Node, zone: string): { readonly labels: Readon
     'failure-domain.beta.kubernetes.io/region': region
   }
   const providerID = node.spec?.providerID || `kabuki://${zone}/${node.metadata.name}`
-  return { labels, spec: { providerID, taints: without(node, uninitializedTaint) } }
+  return { labels, spec: { providerID, taints: taintsWithout(node, uninitializedTaint) } }
 }
 
 /** Returns the node's taints plus the shutdown taint, or undefined if the node already has that taint. */
-export const withShutdown = (node: Node): Taints | undefined =>
-  has(node, shutdownTaint) ? undefined : [...(node.spec?.taints ?? []), shutdownTaint]
+export const withShutdownTaint = (node: Node): Taints | undefined =>
+  hasTaint(node, shutdownTaint) ? undefined : [...(node.spec?.taints ?? []), shutdownTaint]
 /** Returns the node's taints without the shutdown taint, or undefined if the node does not have that taint. */
-export const withoutShutdown = (node: Node): Taints | undefined => (has(node, shutdownTaint) ? without(node, shutdownTaint) : undefined)
+export const withoutShutdownTaint = (node: Node): Taints | undefined =>
+  hasTaint(node, shutdownTaint) ? taintsWithout(node, shutdownTaint) : undefined

@@ -8,53 +8,54 @@ import { nextRunMs } from './next-run.js'
 
 export interface CronPlan {
   readonly startMs?: number // The scheduled time of the Job to create. It may be in the past.
-  readonly nextMs?: number // The time of the next sync, or undefined if no sync is needed until the CronJob changes.
-  readonly notes: readonly Note[]
+  readonly nextSyncMs?: number // The time of the next sync, or undefined if no sync is needed until the CronJob changes.
+  readonly notes: readonly CronJobEvent[]
 }
 
-export interface Note {
+export interface CronJobEvent {
   readonly type: 'Normal' | 'Warning'
   readonly reason: string
   readonly message: string
 }
 
-const warning = (reason: string, message: string): Note => ({ type: 'Warning', reason, message })
-const delayMs = 100 // Upstream adds the same delay to tolerate clock skew.
+const warning = (reason: string, message: string): CronJobEvent => ({ type: 'Warning', reason, message })
+const nextScheduleDeltaMs = 100 // Upstream adds the same delay to tolerate clock skew.
 const missedMax = 100
 
 export function planCronJob(cronJob: CronJob, nowMs: number): CronPlan {
   const { spec, status, metadata } = cronJob
-  const idle = (...notes: readonly Note[]): CronPlan => ({ notes })
+  const idlePlan = (...events: readonly CronJobEvent[]): CronPlan => ({ notes: events })
   const schedule = parseSchedule(spec.schedule)
-  if (typeof schedule === 'string') return idle(warning('UnparseableSchedule', `unparseable schedule: "${spec.schedule}" : ${schedule}`))
+  if (typeof schedule === 'string')
+    return idlePlan(warning('UnparseableSchedule', `unparseable schedule: "${spec.schedule}" : ${schedule}`))
   const zone = spec.timeZone ?? ('zone' in schedule ? schedule.zone : undefined) ?? ''
   if (zoneOffsetMinutes(zone, nowMs) === undefined) {
-    return idle(warning('UnknownTimeZone', `invalid timeZone: "${zone}": unknown time zone ${zone}`))
+    return idlePlan(warning('UnknownTimeZone', `invalid timeZone: "${zone}": unknown time zone ${zone}`))
   }
-  if (spec.suspend === true || metadata.deletionTimestamp !== undefined) return idle()
-  const after = (ms: number): number | undefined => nextRunMs(schedule, zone, ms)
-  if (after(nowMs) === undefined) {
-    return idle(
+  if (spec.suspend === true || metadata.deletionTimestamp !== undefined) return idlePlan()
+  const nextRunAfter = (ms: number): number | undefined => nextRunMs(schedule, zone, ms)
+  if (nextRunAfter(nowMs) === undefined) {
+    return idlePlan(
       warning('InvalidSchedule', `invalid schedule: ${spec.schedule} : time difference between two schedules is less than 1 second`)
     )
   }
   const sinceMs = parseTime(status?.lastScheduleTime ?? '') ?? createdMs(cronJob)
   const deadlineMs = spec.startingDeadlineSeconds === undefined ? Number.NEGATIVE_INFINITY : nowMs - spec.startingDeadlineSeconds * 1000
-  const { startMs, missed } = mostRecent(after, Math.max(sinceMs, deadlineMs), nowMs)
+  const { startMs, missed } = findMostRecentRun(nextRunAfter, Math.max(sinceMs, deadlineMs), nowMs)
   // `@every` counts from the last run, not from now.
-  const laterMs = after(startMs ?? sinceMs) ?? nowMs
-  const next = { nextMs: (laterMs > nowMs ? laterMs : (after(nowMs) as number)) + delayMs }
+  const followingRunMs = nextRunAfter(startMs ?? sinceMs) ?? nowMs
+  const next = { nextSyncMs: (followingRunMs > nowMs ? followingRunMs : (nextRunAfter(nowMs) as number)) + nextScheduleDeltaMs }
   if (startMs === undefined) return { ...next, notes: [] }
-  const many = 'too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew'
-  const notes = missed > missedMax ? [warning('TooManyMissedTimes', many)] : []
-  const isMade =
+  const tooManyMissedMessage = 'too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew'
+  const events = missed > missedMax ? [warning('TooManyMissedTimes', tooManyMissedMessage)] : []
+  const isAlreadyStarted =
     formatTime(startMs) === status?.lastScheduleTime || (status?.active ?? []).some(({ name }) => name === jobName(cronJob, startMs))
-  if (isMade) return { ...next, notes }
+  if (isAlreadyStarted) return { ...next, notes: events }
   if (spec.concurrencyPolicy === 'Forbid' && (status?.active ?? []).length > 0) {
     const message = 'Not starting job because prior execution is running and concurrency policy is Forbid'
-    return { ...next, notes: [...notes, { type: 'Normal', reason: 'JobAlreadyActive', message }] }
+    return { ...next, notes: [...events, { type: 'Normal', reason: 'JobAlreadyActive', message }] }
   }
-  return { ...next, startMs, notes }
+  return { ...next, startMs, notes: events }
 }
 
 /**
@@ -62,25 +63,25 @@ export function planCronJob(cronJob: CronJob, nowMs: number): CronPlan {
  * all intervals are as long as the first, and searches only the last two. An irregular schedule therefore does not
  * catch up on a run that was missed long ago.
  */
-function mostRecent(
-  after: (ms: number) => number | undefined,
+function findMostRecentRun(
+  nextRunAfter: (ms: number) => number | undefined,
   fromMs: number,
   nowMs: number
 ): { readonly startMs?: number; readonly missed: number } {
-  const firstMs = after(fromMs)
+  const firstMs = nextRunAfter(fromMs)
   if (firstMs === undefined || firstMs > nowMs) return { missed: 0 }
-  const intervalMs = (after(firstMs) ?? Number.POSITIVE_INFINITY) - firstMs
+  const intervalMs = (nextRunAfter(firstMs) ?? Number.POSITIVE_INFINITY) - firstMs
   const missed = Math.floor((nowMs - firstMs) / Math.max(1000, intervalMs)) + 1
   if (missed === 1) return { startMs: firstMs, missed }
   let startMs: number | undefined
-  for (let ms = after(firstMs + (missed - 2) * intervalMs); ms !== undefined && ms <= nowMs; ms = after(ms)) startMs = ms
+  for (let ms = nextRunAfter(firstMs + (missed - 2) * intervalMs); ms !== undefined && ms <= nowMs; ms = nextRunAfter(ms)) startMs = ms
   return startMs === undefined ? { missed } : { startMs, missed }
 }
 
 /** Derives the Job's name from its scheduled time, so that the same run cannot be created twice. */
 export const jobName = ({ metadata }: CronJob, startMs: number): string => `${metadata.name}-${Math.floor(startMs / 60_000)}`
 
-export function jobOf(cronJob: CronJob, startMs: number): Omit<Job, 'apiVersion' | 'kind'> {
+export function buildJob(cronJob: CronJob, startMs: number): Omit<Job, 'apiVersion' | 'kind'> {
   const { metadata = {}, spec } = cronJob.spec.jobTemplate
   const offset = zoneOffsetMinutes(cronJob.spec.timeZone ?? '', startMs) ?? 0
   return {
@@ -88,29 +89,31 @@ export function jobOf(cronJob: CronJob, startMs: number): Omit<Job, 'apiVersion'
       name: jobName(cronJob, startMs),
       namespace: cronJob.metadata.namespace ?? '',
       ...(metadata.labels === undefined ? {} : { labels: metadata.labels }),
-      annotations: { ...metadata.annotations, 'batch.kubernetes.io/cronjob-scheduled-timestamp': zonedTime(startMs, offset) },
+      annotations: { ...metadata.annotations, 'batch.kubernetes.io/cronjob-scheduled-timestamp': formatZonedTime(startMs, offset) },
       ownerReferences: [controllerReference(cronJob)]
     },
     spec
   }
 }
 
-function zonedTime(ms: number, offsetMinutes: number): string {
+function formatZonedTime(ms: number, offsetMinutes: number): string {
   const local = formatTime(ms + offsetMinutes * 60_000)
   if (offsetMinutes === 0) return local
-  const two = (part: number): string => String(part).padStart(2, '0')
+  const padTwoDigits = (value: number): string => String(value).padStart(2, '0')
   const minutes = Math.abs(offsetMinutes)
-  return `${local.slice(0, -1)}${offsetMinutes < 0 ? '-' : '+'}${two(Math.floor(minutes / 60))}:${two(minutes % 60)}`
+  return `${local.slice(0, -1)}${offsetMinutes < 0 ? '-' : '+'}${padTwoDigits(Math.floor(minutes / 60))}:${padTwoDigits(minutes % 60)}`
 }
 
 /** Returns the finished Jobs that exceed the history limits, oldest first. */
-export function surplusJobs({ spec }: CronJob, jobs: readonly Job[]): readonly Job[] {
+export function jobsOverHistoryLimit({ spec }: CronJob, jobs: readonly Job[]): readonly Job[] {
   const surplus = (type: string, limit = jobs.length): readonly Job[] => {
-    const over = jobs.filter(({ status }) => status?.conditions?.some(one => one.type === type && one.status === 'True'))
+    const finished = jobs.filter(({ status }) =>
+      status?.conditions?.some(condition => condition.type === type && condition.status === 'True')
+    )
     const startedMs = ({ status }: Job): number => parseTime(status?.startTime ?? '') ?? Number.POSITIVE_INFINITY
-    return over
+    return finished
       .sort((a, b) => startedMs(a) - startedMs(b) || compareText(a.metadata.name, b.metadata.name))
-      .slice(0, Math.max(0, over.length - limit))
+      .slice(0, Math.max(0, finished.length - limit))
   }
   return [...surplus('Complete', spec.successfulJobsHistoryLimit), ...surplus('Failed', spec.failedJobsHistoryLimit)]
 }

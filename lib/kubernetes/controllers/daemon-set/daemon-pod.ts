@@ -3,34 +3,34 @@
 
 import type { DaemonSet, Node, Pod, Taint, Toleration } from '../../kinds/index.js'
 import { compileRequired, matchesRequired, toleratesTaint } from '../../scheduler/index.js'
-import { type NewPod, podOf } from '../pods/pod-control.js'
+import { type NewPod, podFromTemplate } from '../pods/pod-control.js'
 
 export const hashLabel = 'controller-revision-hash'
 const generationLabel = 'pod-template-generation'
 const generationAnnotation = 'deprecated.daemonset.template.generation'
 const nameField = 'metadata.name'
 
-export interface Fitness {
+export interface NodeEligibility {
   readonly shouldRun: boolean
-  readonly mayStay: boolean // Whether a pod that is already on the node may keep running.
+  readonly shouldContinueRunning: boolean // Whether a pod that is already on the node may keep running.
 }
 
-export function fitnessOf(node: Node, set: DaemonSet): Fitness {
+export function checkNodeEligibility(node: Node, set: DaemonSet): NodeEligibility {
   const { nodeName = '', nodeSelector, affinity, tolerations, hostNetwork } = set.spec.template.spec
   const { name = '', labels = {} } = node.metadata
   const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
-  const wanted = compileRequired(nodeSelector, required?.nodeSelectorTerms)
-  const isSelected = wanted === undefined || matchesRequired(wanted, { labels, fields: { [nameField]: name } })
-  if ((nodeName !== '' && nodeName !== name) || !isSelected) return { shouldRun: false, mayStay: false }
-  const tolerated = withDaemonTolerations(tolerations, hostNetwork === true)
-  const keepsOff = (effects: readonly string[]): boolean =>
-    (node.spec?.taints ?? []).some((taint: Taint) => effects.includes(taint.effect) && !toleratesTaint(tolerated, taint))
-  return { shouldRun: !keepsOff(['NoSchedule', 'NoExecute']), mayStay: !keepsOff(['NoExecute']) }
+  const requirements = compileRequired(nodeSelector, required?.nodeSelectorTerms)
+  const isSelected = requirements === undefined || matchesRequired(requirements, { labels, fields: { [nameField]: name } })
+  if ((nodeName !== '' && nodeName !== name) || !isSelected) return { shouldRun: false, shouldContinueRunning: false }
+  const allTolerations = withDaemonTolerations(tolerations, hostNetwork === true)
+  const hasUntoleratedTaint = (effects: readonly string[]): boolean =>
+    (node.spec?.taints ?? []).some((taint: Taint) => effects.includes(taint.effect) && !toleratesTaint(allTolerations, taint))
+  return { shouldRun: !hasUntoleratedTaint(['NoSchedule', 'NoExecute']), shouldContinueRunning: !hasUntoleratedTaint(['NoExecute']) }
 }
 
 /** Builds a daemon pod whose node affinity lets the scheduler bind it only to `nodeName`. */
-export function daemonPod(set: DaemonSet, nodeName: string, hash: string): NewPod {
-  const { metadata, spec } = podOf(set, set.spec.template)
+export function buildDaemonPod(set: DaemonSet, nodeName: string, hash: string): NewPod {
+  const { metadata, spec } = podFromTemplate(set, set.spec.template)
   const generation = set.metadata.annotations?.[generationAnnotation]
   const { nodeAffinity } = spec.affinity ?? {}
   const nodeSelectorTerms = [{ matchFields: [{ key: nameField, operator: 'In', values: [nodeName] }] }]
@@ -51,7 +51,7 @@ export function daemonPod(set: DaemonSet, nodeName: string, hash: string): NewPo
 }
 
 /** Returns the node that the pod is bound to, or else the node that its affinity targets. */
-export function nodeOf({ spec }: Pod): string | undefined {
+export function targetNodeOf({ spec }: Pod): string | undefined {
   if ((spec.nodeName ?? '') !== '') return spec.nodeName
   const terms = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
   const field = terms.flatMap(({ matchFields = [] }) => matchFields).find(({ key, operator }) => key === nameField && operator === 'In')
@@ -67,7 +67,7 @@ export function isUpdated({ metadata }: Pod, set: DaemonSet, hash: string): bool
   return metadata.labels?.[hashLabel] === hash || (generation !== undefined && metadata.labels?.[generationLabel] === generation)
 }
 
-const troubles: readonly (readonly [key: string, effect: string])[] = [
+const toleratedNodeTaints: readonly (readonly [key: string, effect: string])[] = [
   ['not-ready', 'NoExecute'],
   ['unreachable', 'NoExecute'],
   ['disk-pressure', 'NoSchedule'],
@@ -77,12 +77,12 @@ const troubles: readonly (readonly [key: string, effect: string])[] = [
 ]
 
 /** Adds the tolerations that let daemon pods be scheduled to, and stay on, unhealthy or cordoned nodes. */
-function withDaemonTolerations(own: readonly Toleration[] = [], isOnHostNetwork: boolean): Toleration[] {
-  const all = isOnHostNetwork ? [...troubles, ['network-unavailable', 'NoSchedule'] as const] : troubles
-  const added = all.map(([key, effect]) => ({ key: `node.kubernetes.io/${key}`, operator: 'Exists', effect }))
-  const isSame = (one: Toleration, { key, effect }: Toleration): boolean =>
-    one.key === key && one.effect === effect && (one.value ?? '') === '' && one.operator === 'Exists'
+function withDaemonTolerations(templateTolerations: readonly Toleration[] = [], isOnHostNetwork: boolean): Toleration[] {
+  const taints = isOnHostNetwork ? [...toleratedNodeTaints, ['network-unavailable', 'NoSchedule'] as const] : toleratedNodeTaints
+  const added = taints.map(([key, effect]) => ({ key: `node.kubernetes.io/${key}`, operator: 'Exists', effect }))
+  const isSame = (toleration: Toleration, { key, effect }: Toleration): boolean =>
+    toleration.key === key && toleration.effect === effect && (toleration.value ?? '') === '' && toleration.operator === 'Exists'
   // A matching toleration from the template is replaced in place, which drops its `tolerationSeconds`.
-  const replaced = own.map(one => added.find(other => isSame(one, other)) ?? one)
-  return [...replaced, ...added.filter(one => !replaced.includes(one))]
+  const replaced = templateTolerations.map(toleration => added.find(other => isSame(toleration, other)) ?? toleration)
+  return [...replaced, ...added.filter(toleration => !replaced.includes(toleration))]
 }

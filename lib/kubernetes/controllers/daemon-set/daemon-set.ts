@@ -2,41 +2,42 @@
 // are in `daemon-plan.ts` and `daemon-pod.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { indexers, type Recorder, resources } from '../../client/index.js'
+import { type EventRecorder, indexers, resources } from '../../client/index.js'
 import type { DaemonSet, Node, Pod } from '../../kinds/index.js'
 import { isBeingDeleted, matchesLabels, objectKey, selectorOf, semanticEqual } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
-import { claim, planClaim } from '../pods/claim.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import { applyAdoptionPlan, planAdoption } from '../pods/claim.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { PodControl } from '../pods/pod-control.js'
 import { nextAvailableMs } from '../pods/pod-state.js'
 import { RevisionHistory, surplusRevisions } from '../pods/revisions.js'
-import { type DaemonView, daemonStatus, planDaemons, planDaemonUpdate } from './daemon-plan.js'
-import { daemonPod, hashLabel, nodeOf } from './daemon-pod.js'
+import { calculateDaemonSetStatus, type DaemonSetSnapshot, planDaemonPods, planDaemonUpdate } from './daemon-plan.js'
+import { buildDaemonPod, hashLabel, targetNodeOf } from './daemon-pod.js'
 
 export const daemonSetController: ControllerDefinition = {
   name: 'daemonset-controller',
-  interests: [{ resource: resources.daemonSets }],
-  needs: [],
+  startTriggers: [{ resource: resources.daemonSets }],
+  alsoStarts: [],
   start: scope => new DaemonSetController(scope)
 }
 
 const burstPods = 250 // The maximum number of pods created or deleted in one sync. Upstream has the same limit.
 // Failed pods are replaced with a backoff. A pod that its kubelet rejects fails immediately, and so would its replacement.
-const failedDelayMs = 1_000
-const failedDelayMaxMs = 900_000
-const failuresMax = 10_000 // Limits the backoff entries, which are kept per DaemonSet and node. The oldest entry is evicted first.
+const initialBackoffMs = 1_000
+const backoffMaxMs = 900_000
+/** Limits the backoff entries, which are kept per DaemonSet and node. The oldest entry is evicted first. */
+const backoffEntriesMax = 10_000
 
-interface Failures {
+interface Backoff {
   readonly delayMs: number
   readonly untilMs: number
 }
 
 class DaemonSetController {
   readonly #scope: ControllerScope
-  readonly #recorder: Recorder
-  readonly #failures = new Map<string, Failures>()
-  readonly #control
+  readonly #recorder: EventRecorder
+  readonly #failedPodBackoffs = new Map<string, Backoff>()
+  readonly #podControl
   readonly #queue
   readonly #sets
   readonly #nodes
@@ -46,7 +47,7 @@ class DaemonSetController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('daemonset-controller')
-    this.#control = new PodControl(scope, this.#recorder)
+    this.#podControl = new PodControl(scope, this.#recorder)
     this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
     this.#sets = scope.informer({ resource: resources.daemonSets, indexers: { namespace: indexers.namespace } })
     this.#nodes = scope.informer({ resource: resources.nodes })
@@ -57,62 +58,66 @@ class DaemonSetController {
       selects: ({ spec }, pod) => matchesLabels(selectorOf(spec.selector), pod.metadata.labels),
       queue: this.#queue
     })
-    this.#history.wake(this.#sets, this.#queue)
+    this.#history.enqueueOwnersOnChange(this.#sets, this.#queue)
     const enqueue = (set: DaemonSet): void => this.#queue.add(objectKey(set.metadata))
     const enqueueAll = (): void => {
       for (const set of this.#sets.store.values()) enqueue(set)
     }
     this.#sets.addHandler({ add: enqueue, update: (_, set) => enqueue(set), delete: enqueue })
-    this.#nodes.addHandler({ add: enqueueAll, delete: enqueueAll, update: (old, node) => (isLike(old, node) ? undefined : enqueueAll()) })
+    this.#nodes.addHandler({
+      add: enqueueAll,
+      delete: enqueueAll,
+      update: (old, node) => (hasSameLabelsAndTaints(old, node) ? undefined : enqueueAll())
+    })
   }
 
-  *#reconcile(key: string): Flow<Reconciled> {
+  *#reconcile(key: string): Flow<ReconcileResult> {
     const set = this.#sets.store.get(key)
     if (set === undefined) return 'done'
     // The revisions of a terminating DaemonSet may be deleted before its pods, so its status can no longer be computed correctly.
     if (isBeingDeleted(set)) return 'done'
-    if (isVast(set)) {
+    if (selectsAllPods(set)) {
       const message = 'This daemon set is selecting all pods. A non-empty selector is required.'
       this.#recorder.event(set, 'Warning', 'SelectingAll', message)
       return 'done'
     }
-    const revisions = yield* this.#history.of(set)
-    const newest = revisions === undefined ? undefined : yield* this.#history.current(set, revisions)
+    const revisions = yield* this.#history.listOwned(set)
+    const newest = revisions === undefined ? undefined : yield* this.#history.ensureCurrent(set, revisions)
     if (revisions === undefined || newest === undefined) return 'retry'
     const hash = newest.revision.metadata.labels?.[hashLabel] ?? ''
-    const view = yield* this.#look(set, hash)
-    if (view === undefined) return 'retry'
-    const isDone = yield* this.#manage(view)
-    if (!(yield* this.#updateStatus(view, newest.collisionCount)) || !isDone) return 'retry'
-    const live = new Set(view.pods.map(({ metadata }) => metadata.labels?.[hashLabel]))
+    const snapshot = yield* this.#takeSnapshot(set, hash)
+    if (snapshot === undefined) return 'retry'
+    const isDone = yield* this.#manage(snapshot)
+    if (!(yield* this.#updateStatus(snapshot, newest.collisionCount)) || !isDone) return 'retry'
+    const liveHashes = new Set(snapshot.pods.map(({ metadata }) => metadata.labels?.[hashLabel]))
     const old = revisions.filter(({ metadata }) => metadata.name !== newest.revision.metadata.name)
-    const surplus = surplusRevisions(set, old, ({ metadata }) => live.has(metadata.labels?.[hashLabel]))
+    const surplus = surplusRevisions(set, old, ({ metadata }) => liveHashes.has(metadata.labels?.[hashLabel]))
     return (yield* this.#history.remove(surplus)) ? 'done' : 'retry'
   }
 
-  *#look(set: DaemonSet, hash: string): Flow<DaemonView | undefined> {
-    const plan = planClaim(set, this.#pods.claimable(set))
-    const pods = yield* claim(this.#scope, set, resources.daemonSets, resources.pods, plan)
+  *#takeSnapshot(set: DaemonSet, hash: string): Flow<DaemonSetSnapshot | undefined> {
+    const plan = planAdoption(set, this.#pods.claimable(set))
+    const pods = yield* applyAdoptionPlan(this.#scope, set, resources.daemonSets, resources.pods, plan)
     if (pods === undefined) return undefined
     return { set, pods, hash, nodes: [...this.#nodes.store.values()], nowMs: this.#scope.ctx.clusterMs }
   }
 
   /** Creates and deletes pods according to the plan. Returns false if any request failed. */
-  *#manage(view: DaemonView): Flow<boolean> {
-    const { set } = view
-    const first = planDaemons(view, pod => this.#mayReplace(set, pod))
-    for (const { metadata, spec, status } of first.over) {
+  *#manage(snapshot: DaemonSetSnapshot): Flow<boolean> {
+    const { set } = snapshot
+    const plan = planDaemonPods(snapshot, pod => this.#mayReplace(set, pod))
+    for (const { metadata, spec, status } of plan.terminated) {
       const failed = status?.phase === 'Failed'
-      const [reason, what, deed] = failed ? ['FailedDaemonPod', 'failed', 'kill'] : ['SucceededDaemonPod', 'succeeded', 'delete']
-      const message = `Found ${what} daemon pod ${metadata.namespace}/${metadata.name} on node ${spec.nodeName}, will try to ${deed} it`
+      const [reason, outcome, action] = failed ? ['FailedDaemonPod', 'failed', 'kill'] : ['SucceededDaemonPod', 'succeeded', 'delete']
+      const message = `Found ${outcome} daemon pod ${metadata.namespace}/${metadata.name} on node ${spec.nodeName}, will try to ${action} it`
       this.#recorder.event(set, failed ? 'Warning' : 'Normal', reason as string, message)
     }
-    const isIdle = first.create.length + first.remove.length === 0
-    const { create, remove } = isIdle ? planDaemonUpdate(view) : first
+    const isIdle = plan.create.length + plan.remove.length === 0
+    const { create, remove } = isIdle ? planDaemonUpdate(snapshot) : plan
     const nodes = create.slice(0, burstPods)
-    const made = yield* this.#control.create(set, nodes.length, index => daemonPod(set, nodes[index] as string, view.hash))
-    const gone = yield* this.#control.remove(set, remove.slice(0, burstPods))
-    return made.failure === undefined && gone.failure === undefined
+    const created = yield* this.#podControl.create(set, nodes.length, index => buildDaemonPod(set, nodes[index] as string, snapshot.hash))
+    const deleted = yield* this.#podControl.remove(set, remove.slice(0, burstPods))
+    return created.failure === undefined && deleted.failure === undefined
   }
 
   /**
@@ -121,26 +126,27 @@ class DaemonSetController {
    */
   #mayReplace(set: DaemonSet, pod: Pod): boolean {
     const nowMs = this.#scope.ctx.clusterMs
-    const key = `${set.metadata.uid}/${set.status?.observedGeneration}/${nodeOf(pod)}`
-    const known = this.#failures.get(key)
-    if (known !== undefined && nowMs < known.untilMs) {
-      this.#queue.addAfter(objectKey(set.metadata), known.untilMs - nowMs, 'cluster')
+    const key = `${set.metadata.uid}/${set.status?.observedGeneration}/${targetNodeOf(pod)}`
+    const backoff = this.#failedPodBackoffs.get(key)
+    if (backoff !== undefined && nowMs < backoff.untilMs) {
+      this.#queue.addAfter(objectKey(set.metadata), backoff.untilMs - nowMs, 'cluster')
       return false
     }
     // The backoff is reset after a long period without failures.
-    const isOld = known === undefined || nowMs > known.untilMs + 2 * failedDelayMaxMs
-    const delayMs = isOld ? failedDelayMs : Math.min(failedDelayMaxMs, known.delayMs * 2)
-    this.#failures.delete(key)
-    this.#failures.set(key, { delayMs, untilMs: nowMs + delayMs })
-    for (const oldest of this.#failures.keys()) if (this.#failures.size > failuresMax) this.#failures.delete(oldest)
+    const shouldReset = backoff === undefined || nowMs > backoff.untilMs + 2 * backoffMaxMs
+    const delayMs = shouldReset ? initialBackoffMs : Math.min(backoffMaxMs, backoff.delayMs * 2)
+    this.#failedPodBackoffs.delete(key)
+    this.#failedPodBackoffs.set(key, { delayMs, untilMs: nowMs + delayMs })
+    for (const oldest of this.#failedPodBackoffs.keys())
+      if (this.#failedPodBackoffs.size > backoffEntriesMax) this.#failedPodBackoffs.delete(oldest)
     return true
   }
 
-  *#updateStatus(view: DaemonView, collisionCount: number | undefined): Flow<boolean> {
-    const { set, pods, nowMs } = view
+  *#updateStatus(snapshot: DaemonSetSnapshot, collisionCount: number | undefined): Flow<boolean> {
+    const { set, pods, nowMs } = snapshot
     const dueMs = nextAvailableMs(pods, set.spec.minReadySeconds ?? 0, nowMs)
     if (dueMs !== undefined) this.#queue.addAwaited(objectKey(set.metadata), dueMs - nowMs)
-    const status = daemonStatus(view, collisionCount)
+    const status = calculateDaemonSetStatus(snapshot, collisionCount)
     const { conditions } = set.status ?? {}
     const next = conditions === undefined ? status : { ...status, conditions }
     if (semanticEqual(next, set.status)) return true
@@ -149,9 +155,9 @@ class DaemonSetController {
   }
 }
 
-const isVast = ({ spec }: DaemonSet): boolean =>
+const selectsAllPods = ({ spec }: DaemonSet): boolean =>
   Object.keys(spec.selector.matchLabels ?? {}).length === 0 && (spec.selector.matchExpressions ?? []).length === 0
 
 /** Compares the node fields that affect pod placement, so that heartbeats do not trigger a sync. */
-const isLike = (a: Node, b: Node): boolean =>
+const hasSameLabelsAndTaints = (a: Node, b: Node): boolean =>
   semanticEqual(a.metadata.labels, b.metadata.labels) && semanticEqual(a.spec?.taints, b.spec?.taints)

@@ -1,19 +1,19 @@
 // Reads and writes the annotations that a Deployment sets on its ReplicaSets: the revision, and the desired and maximum replica counts.
 
 import type { Deployment, ReplicaSet } from '../../kinds/index.js'
-import { resolveBounds } from './rollout-bounds.js'
+import { resolveRolloutBounds } from './rollout-bounds.js'
 
 export const revisionAnnotation = 'deployment.kubernetes.io/revision'
 export const revisionHistoryAnnotation = 'deployment.kubernetes.io/revision-history'
-export const desiredAnnotation = 'deployment.kubernetes.io/desired-replicas'
-export const maxAnnotation = 'deployment.kubernetes.io/max-replicas'
+export const desiredReplicasAnnotation = 'deployment.kubernetes.io/desired-replicas'
+export const maxReplicasAnnotation = 'deployment.kubernetes.io/max-replicas'
 
-const notCopied: ReadonlySet<string> = new Set([
+const annotationsToSkip: ReadonlySet<string> = new Set([
   'kubectl.kubernetes.io/last-applied-configuration',
   revisionAnnotation,
   revisionHistoryAnnotation,
-  desiredAnnotation,
-  maxAnnotation,
+  desiredReplicasAnnotation,
+  maxReplicasAnnotation,
   'deprecated.deployment.rollback.to'
 ])
 const historyCharactersMax = 2000
@@ -21,9 +21,9 @@ const historyCharactersMax = 2000
 export const annotationsOf = (object: { readonly metadata: { readonly annotations?: Record<string, string> } }): Record<string, string> =>
   object.metadata.annotations ?? {}
 
-export const revisionOf = (replicaSet: ReplicaSet): bigint => revisionIn(annotationsOf(replicaSet))
+export const revisionOf = (replicaSet: ReplicaSet): bigint => parseRevision(annotationsOf(replicaSet))
 
-const revisionIn = ({ [revisionAnnotation]: text = '' }: Record<string, string>): bigint => (/^\d{1,19}$/.test(text) ? BigInt(text) : 0n)
+const parseRevision = ({ [revisionAnnotation]: text = '' }: Record<string, string>): bigint => (/^\d{1,19}$/.test(text) ? BigInt(text) : 0n)
 
 export const maxRevision = (replicaSets: readonly ReplicaSet[]): bigint =>
   replicaSets
@@ -37,15 +37,18 @@ export const maxRevision = (replicaSets: readonly ReplicaSet[]): bigint =>
  */
 export function sizeAnnotations(deployment: Deployment): Record<string, string> {
   const replicas = deployment.spec.replicas ?? 1
-  return { [desiredAnnotation]: String(replicas), [maxAnnotation]: String(replicas + resolveBounds(deployment).maxSurge) }
+  return {
+    [desiredReplicasAnnotation]: String(replicas),
+    [maxReplicasAnnotation]: String(replicas + resolveRolloutBounds(deployment).maxSurge)
+  }
 }
 
 export function desiredReplicasOf(replicaSet: ReplicaSet): number | undefined {
-  return numberAt(replicaSet, desiredAnnotation)
+  return parseIntAnnotation(replicaSet, desiredReplicasAnnotation)
 }
 
 export function maxReplicasOf(replicaSet: ReplicaSet): number | undefined {
-  return numberAt(replicaSet, maxAnnotation)
+  return parseIntAnnotation(replicaSet, maxReplicasAnnotation)
 }
 
 /**
@@ -60,23 +63,24 @@ export function newReplicaSetAnnotations(
   exists: boolean
 ): Record<string, string> {
   const next = { ...old }
-  for (const [name, value] of Object.entries(annotationsOf(deployment))) if (!notCopied.has(name)) next[name] = value
-  const before = old[revisionAnnotation]
-  if (before === undefined || revisionIn(old) < revision) {
+  for (const [name, value] of Object.entries(annotationsOf(deployment))) if (!annotationsToSkip.has(name)) next[name] = value
+  const oldRevision = old[revisionAnnotation]
+  if (oldRevision === undefined || parseRevision(old) < revision) {
     next[revisionAnnotation] = String(revision)
-    if (exists && before !== undefined) next[revisionHistoryAnnotation] = history(old[revisionHistoryAnnotation], before)
+    if (exists && oldRevision !== undefined)
+      next[revisionHistoryAnnotation] = appendToRevisionHistory(old[revisionHistoryAnnotation], oldRevision)
   }
   if (!exists) Object.assign(next, sizeAnnotations(deployment))
   return next
 }
 
-function history(old: string | undefined, revision: string): string {
-  const all = (old ?? '') === '' ? [revision] : [...(old as string).split(','), revision]
-  while (all.length > 1 && all.join(',').length > historyCharactersMax) all.shift()
-  return all.join(',')
+function appendToRevisionHistory(old: string | undefined, revision: string): string {
+  const revisions = (old ?? '') === '' ? [revision] : [...(old as string).split(','), revision]
+  while (revisions.length > 1 && revisions.join(',').length > historyCharactersMax) revisions.shift()
+  return revisions.join(',')
 }
 
-function numberAt(replicaSet: ReplicaSet, name: string): number | undefined {
+function parseIntAnnotation(replicaSet: ReplicaSet, name: string): number | undefined {
   const text = annotationsOf(replicaSet)[name]
   return text !== undefined && /^\d+$/.test(text) ? Number(text) : undefined
 }

@@ -8,62 +8,65 @@
 import type { Deployment, ReplicaSet } from '../../kinds/index.js'
 import { byCreation, createdMs } from '../pods/pod-state.js'
 import { desiredReplicasOf, maxReplicasOf } from './deployment-annotations.js'
-import { resolveBounds } from './rollout-bounds.js'
+import { resolveRolloutBounds } from './rollout-bounds.js'
 
-export interface Scaling {
+export interface ScaleOperation {
   readonly replicaSet: ReplicaSet
   readonly replicas: number
 }
 
 export const sizeOf = (replicaSet: ReplicaSet): number => replicaSet.spec.replicas ?? 1
-export const totalSize = (replicaSets: readonly ReplicaSet[]): number => replicaSets.reduce((sum, one) => sum + sizeOf(one), 0)
+export const totalSize = (replicaSets: readonly ReplicaSet[]): number =>
+  replicaSets.reduce((sum, replicaSet) => sum + sizeOf(replicaSet), 0)
 export const totalAvailable = (replicaSets: readonly ReplicaSet[]): number =>
-  replicaSets.reduce((sum, one) => sum + (one.status?.availableReplicas ?? 0), 0)
+  replicaSets.reduce((sum, replicaSet) => sum + (replicaSet.status?.availableReplicas ?? 0), 0)
 export const isActive = (replicaSet: ReplicaSet): boolean => sizeOf(replicaSet) > 0
-const desiredOf = (deployment: Deployment): number => deployment.spec.replicas ?? 1
+const desiredSizeOf = (deployment: Deployment): number => deployment.spec.replicas ?? 1
 
 /** Returns the next size of the new ReplicaSet. It grows towards the desired size as far as `maxSurge` allows. */
 export function newReplicaSetSize(deployment: Deployment, all: readonly ReplicaSet[], newSize: number): number {
-  if (deployment.spec.strategy?.type === 'Recreate') return desiredOf(deployment)
-  const room = desiredOf(deployment) + resolveBounds(deployment).maxSurge - totalSize(all)
-  if (room <= 0) return newSize
-  return newSize + Math.max(0, Math.min(room, desiredOf(deployment) - newSize))
+  if (deployment.spec.strategy?.type === 'Recreate') return desiredSizeOf(deployment)
+  const surgeCapacity = desiredSizeOf(deployment) + resolveRolloutBounds(deployment).maxSurge - totalSize(all)
+  if (surgeCapacity <= 0) return newSize
+  return newSize + Math.max(0, Math.min(surgeCapacity, desiredSizeOf(deployment) - newSize))
 }
 
 /** Plans the next step of a rolling update. It scales the new ReplicaSet up if possible, and otherwise scales the old ones down. */
-export function planRollingUpdate(deployment: Deployment, newest: ReplicaSet, old: readonly ReplicaSet[]): Scaling[] {
+export function planRollingUpdate(deployment: Deployment, newest: ReplicaSet, old: readonly ReplicaSet[]): ScaleOperation[] {
   const all = [...old, newest]
-  const desired = desiredOf(deployment)
+  const desired = desiredSizeOf(deployment)
   if (sizeOf(newest) > desired) return [{ replicaSet: newest, replicas: desired }]
   const replicas = newReplicaSetSize(deployment, all, sizeOf(newest))
   if (replicas !== sizeOf(newest)) return [{ replicaSet: newest, replicas }]
-  return planOldDown(deployment, newest, old)
+  return planOldScaleDown(deployment, newest, old)
 }
 
-function planOldDown(deployment: Deployment, newest: ReplicaSet, old: readonly ReplicaSet[]): Scaling[] {
+function planOldScaleDown(deployment: Deployment, newest: ReplicaSet, old: readonly ReplicaSet[]): ScaleOperation[] {
   if (totalSize(old) === 0) return []
-  const minAvailable = desiredOf(deployment) - resolveBounds(deployment).maxUnavailable
+  const minAvailable = desiredSizeOf(deployment) - resolveRolloutBounds(deployment).maxUnavailable
   const newUnavailable = sizeOf(newest) - (newest.status?.availableReplicas ?? 0)
-  const surplus = totalSize([...old, newest]) - minAvailable - newUnavailable
-  if (surplus <= 0) return []
+  const maxScaledDown = totalSize([...old, newest]) - minAvailable - newUnavailable
+  if (maxScaledDown <= 0) return []
   const sizes = new Map(old.map(replicaSet => [replicaSet, sizeOf(replicaSet)]))
   const oldestFirst = [...old].sort(byCreation)
-  const take = (replicaSet: ReplicaSet, count: number): void => void sizes.set(replicaSet, (sizes.get(replicaSet) ?? 0) - count)
+  const scaleDown = (replicaSet: ReplicaSet, count: number): void => void sizes.set(replicaSet, (sizes.get(replicaSet) ?? 0) - count)
   // Unavailable pods are removed first. This does not reduce availability, and it keeps unhealthy old pods from blocking the rollout.
-  let left = surplus
+  let remaining = maxScaledDown
   for (const replicaSet of oldestFirst) {
     const unhealthy = sizeOf(replicaSet) - (replicaSet.status?.availableReplicas ?? 0)
-    const count = Math.min(left, Math.max(0, unhealthy))
-    take(replicaSet, count)
-    left -= count
+    const count = Math.min(remaining, Math.max(0, unhealthy))
+    scaleDown(replicaSet, count)
+    remaining -= count
   }
-  left = [...old, newest].reduce((sum, one) => sum + staying(one), 0) - minAvailable
+  remaining = [...old, newest].reduce((sum, replicaSet) => sum + availableAfterScaleDown(replicaSet), 0) - minAvailable
   for (const replicaSet of oldestFirst) {
-    const count = Math.max(0, Math.min(left, sizes.get(replicaSet) ?? 0))
-    take(replicaSet, count)
-    left -= count
+    const count = Math.max(0, Math.min(remaining, sizes.get(replicaSet) ?? 0))
+    scaleDown(replicaSet, count)
+    remaining -= count
   }
-  return oldestFirst.filter(one => sizes.get(one) !== sizeOf(one)).map(one => ({ replicaSet: one, replicas: sizes.get(one) as number }))
+  return oldestFirst
+    .filter(replicaSet => sizes.get(replicaSet) !== sizeOf(replicaSet))
+    .map(replicaSet => ({ replicaSet: replicaSet, replicas: sizes.get(replicaSet) as number }))
 }
 
 /**
@@ -71,16 +74,18 @@ function planOldDown(deployment: Deployment, newest: ReplicaSet, old: readonly R
  * still counts pods that are about to be deleted. Upstream does count those, and so it can remove more pods than
  * `maxUnavailable` allows.
  */
-const staying = (replicaSet: ReplicaSet): number => Math.min(sizeOf(replicaSet), replicaSet.status?.availableReplicas ?? 0)
+const availableAfterScaleDown = (replicaSet: ReplicaSet): number => Math.min(sizeOf(replicaSet), replicaSet.status?.availableReplicas ?? 0)
 
 /** Returns whether the Deployment's replica count differs from the count recorded on any of its active ReplicaSets. */
 export function isScalingEvent(deployment: Deployment, all: readonly ReplicaSet[]): boolean {
-  return all.some(one => isActive(one) && (desiredReplicasOf(one) ?? desiredOf(deployment)) !== desiredOf(deployment))
+  return all.some(
+    replicaSet => isActive(replicaSet) && (desiredReplicasOf(replicaSet) ?? desiredSizeOf(deployment)) !== desiredSizeOf(deployment)
+  )
 }
 
 /** Plans the ReplicaSet sizes for a Deployment that was scaled or is paused. */
-export function planScale(deployment: Deployment, newest: ReplicaSet | undefined, old: readonly ReplicaSet[]): Scaling[] {
-  const desired = desiredOf(deployment)
+export function planScale(deployment: Deployment, newest: ReplicaSet | undefined, old: readonly ReplicaSet[]): ScaleOperation[] {
+  const desired = desiredSizeOf(deployment)
   const single = activeOrLatest(newest, old)
   if (single !== undefined) return sizeOf(single) === desired ? [] : [{ replicaSet: single, replicas: desired }]
   if (isSaturated(deployment, newest)) return old.filter(isActive).map(replicaSet => ({ replicaSet, replicas: 0 }))
@@ -88,16 +93,16 @@ export function planScale(deployment: Deployment, newest: ReplicaSet | undefined
   return planProportionally(deployment, [...old, ...(newest === undefined ? [] : [newest])].filter(isActive))
 }
 
-function planProportionally(deployment: Deployment, active: readonly ReplicaSet[]): Scaling[] {
-  const desired = desiredOf(deployment)
-  const allowed = desired > 0 ? desired + resolveBounds(deployment).maxSurge : 0
+function planProportionally(deployment: Deployment, active: readonly ReplicaSet[]): ScaleOperation[] {
+  const desired = desiredSizeOf(deployment)
+  const allowed = desired > 0 ? desired + resolveRolloutBounds(deployment).maxSurge : 0
   const toAdd = allowed - totalSize(active)
   // The largest ReplicaSets come first. Ties go to the newer one when scaling up, and to the older one when scaling down.
   const bySize = (a: ReplicaSet, b: ReplicaSet): number => sizeOf(b) - sizeOf(a) || (toAdd > 0 ? byCreation(b, a) : byCreation(a, b))
   const sorted = [...active].sort(bySize)
   let added = 0
   const sizes = sorted.map(replicaSet => {
-    const share = toAdd === 0 ? 0 : proportion(replicaSet, deployment, toAdd, added)
+    const share = toAdd === 0 ? 0 : limitedProportionalChange(replicaSet, deployment, toAdd, added)
     added += share
     return sizeOf(replicaSet) + share
   })
@@ -105,18 +110,18 @@ function planProportionally(deployment: Deployment, active: readonly ReplicaSet[
   return sorted.map((replicaSet, index) => ({ replicaSet, replicas: sizes[index] as number }))
 }
 
-function proportion(replicaSet: ReplicaSet, deployment: Deployment, toAdd: number, added: number): number {
+function limitedProportionalChange(replicaSet: ReplicaSet, deployment: Deployment, toAdd: number, added: number): number {
   if (sizeOf(replicaSet) === 0 || toAdd === added) return 0
-  const share = fraction(replicaSet, deployment)
+  const share = proportionalChange(replicaSet, deployment)
   return toAdd > 0 ? Math.min(share, toAdd - added) : Math.max(share, toAdd - added)
 }
 
-function fraction(replicaSet: ReplicaSet, deployment: Deployment): number {
-  const desired = desiredOf(deployment)
+function proportionalChange(replicaSet: ReplicaSet, deployment: Deployment): number {
+  const desired = desiredSizeOf(deployment)
   if (desired === 0) return -sizeOf(replicaSet)
-  const before = maxReplicasOf(replicaSet) || (deployment.status?.replicas ?? 0)
-  if (before === 0) return 0
-  const size = (sizeOf(replicaSet) * (desired + resolveBounds(deployment).maxSurge)) / before
+  const previousMaxReplicas = maxReplicasOf(replicaSet) || (deployment.status?.replicas ?? 0)
+  if (previousMaxReplicas === 0) return 0
+  const size = (sizeOf(replicaSet) * (desired + resolveRolloutBounds(deployment).maxSurge)) / previousMaxReplicas
   return Math.floor(size + 0.5) - sizeOf(replicaSet)
 }
 
@@ -128,7 +133,7 @@ function activeOrLatest(newest: ReplicaSet | undefined, old: readonly ReplicaSet
 }
 
 function isSaturated(deployment: Deployment, newest: ReplicaSet | undefined): boolean {
-  const desired = desiredOf(deployment)
+  const desired = desiredSizeOf(deployment)
   return (
     newest !== undefined &&
     sizeOf(newest) === desired &&

@@ -2,7 +2,7 @@
 // in `deployment-plan.ts` and `deployment-status.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { isNamespaceTerminating, type Recorder, resources, type WorkQueue } from '../../client/index.js'
+import { type EventRecorder, isNamespaceTerminating, resources, type WorkQueue } from '../../client/index.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../kinds/index.js'
 import {
   apiVersionOf,
@@ -13,11 +13,11 @@ import {
   semanticEqual,
   templatesEqual
 } from '../../object/index.js'
-import type { ControllerScope, Reconciled } from '../controller.js'
-import { planClaim } from '../pods/claim.js'
-import { notedAsCurrent, standsFor } from '../pods/legacy-template.js'
+import type { ControllerScope, ReconcileResult } from '../controller.js'
+import { planAdoption } from '../pods/claim.js'
+import { isMarkedEquivalent, markIfLegacyEquivalent } from '../pods/legacy-template.js'
 import { byCreation } from '../pods/pod-state.js'
-import { hashLabel, sameTemplate, templateHash, withoutHash } from '../pods/template-hash.js'
+import { hashLabel, sameTemplate, templateHash, withoutHashLabel } from '../pods/template-hash.js'
 import {
   annotationsOf,
   maxRevision,
@@ -33,65 +33,71 @@ import {
   planCleanup,
   planRollingUpdate,
   planScale,
-  type Scaling,
+  type ScaleOperation,
   sizeOf
 } from './deployment-plan.js'
 import {
-  countedStatus,
-  deadlineAfterMs,
+  calculateBaseStatus,
+  calculateRolloutStatus,
   hasProgressDeadline,
   isComplete,
   pausedCondition,
-  progressing,
-  rolloutStatus,
+  progressingCondition,
+  timeUntilDeadlineMs,
   withCondition,
-  withTerminating
+  withTerminatingReplicas
 } from './deployment-status.js'
 
 /** Thrown when a write fails. It aborts the current sync, and the Deployment is retried later. */
-class GivenUp extends Error {}
+class SyncAbortedError extends Error {}
 
-const nameMax = 253
+const nameLengthMax = 253
 
 const progressingReason = { created: 'NewReplicaSetCreated', found: 'FoundNewReplicaSet', failed: 'ReplicaSetCreateError' } as const
 
 export class Rollout {
   readonly #scope: ControllerScope
-  readonly #recorder: Recorder
+  readonly #recorder: EventRecorder
   readonly #queue: WorkQueue
   #deployment: Deployment
-  #all: ReplicaSet[]
+  #replicaSets: ReplicaSet[]
 
-  constructor(scope: ControllerScope, recorder: Recorder, queue: WorkQueue, deployment: Deployment, replicaSets: readonly ReplicaSet[]) {
+  constructor(
+    scope: ControllerScope,
+    recorder: EventRecorder,
+    queue: WorkQueue,
+    deployment: Deployment,
+    replicaSets: readonly ReplicaSet[]
+  ) {
     this.#scope = scope
     this.#recorder = recorder
     this.#queue = queue
     this.#deployment = deployment
-    this.#all = [...replicaSets]
+    this.#replicaSets = [...replicaSets]
   }
 
-  *sync(podsGone: (replicaSets: readonly ReplicaSet[]) => boolean): Flow<Reconciled> {
+  *sync(arePodsGone: (replicaSets: readonly ReplicaSet[]) => boolean): Flow<ReconcileResult> {
     try {
       yield* this.#keepLegacyRevision()
       const condition = pausedCondition(this.#deployment, this.#scope.ctx.clusterMs)
       if (condition !== undefined) yield* this.#setStatus({ conditions: withCondition(this.#deployment.status?.conditions, condition) })
-      if (this.#deployment.spec.paused === true || isScalingEvent(this.#deployment, this.#all)) yield* this.#resize()
-      else if (this.#deployment.spec.strategy?.type === 'Recreate') yield* this.#recreate(podsGone)
-      else yield* this.#roll()
+      if (this.#deployment.spec.paused === true || isScalingEvent(this.#deployment, this.#replicaSets)) yield* this.#resize()
+      else if (this.#deployment.spec.strategy?.type === 'Recreate') yield* this.#recreate(arePodsGone)
+      else yield* this.#rollingUpdate()
       return 'done'
     } catch (error) {
-      if (error instanceof GivenUp) return 'retry'
+      if (error instanceof SyncAbortedError) return 'retry'
       throw error
     }
   }
 
-  *syncStatusOnly(): Flow<Reconciled> {
+  *syncStatusOnly(): Flow<ReconcileResult> {
     try {
-      yield* this.#revise(false)
+      yield* this.#syncRevision(false)
       yield* this.#syncCounts()
       return 'done'
     } catch (error) {
-      if (error instanceof GivenUp) return 'retry'
+      if (error instanceof SyncAbortedError) return 'retry'
       throw error
     }
   }
@@ -99,32 +105,36 @@ export class Rollout {
   // Strategies --------------------------------------------------------------------------------------
 
   *#resize(): Flow<void> {
-    yield* this.#revise(false)
-    for (const scaling of planScale(this.#deployment, this.#newest(), this.#old())) yield* this.#scale(scaling)
+    yield* this.#syncRevision(false)
+    for (const scaling of planScale(this.#deployment, this.#findNewReplicaSet(), this.#findOldReplicaSets())) yield* this.#scale(scaling)
     if (this.#deployment.spec.paused === true) yield* this.#cleanup()
     yield* this.#syncCounts()
   }
 
-  *#roll(): Flow<void> {
-    const newest = yield* this.#revise(true)
+  *#rollingUpdate(): Flow<void> {
+    const newest = yield* this.#syncRevision(true)
     if (newest === undefined) return
-    const steps = planRollingUpdate(this.#deployment, newest, this.#old())
+    const steps = planRollingUpdate(this.#deployment, newest, this.#findOldReplicaSets())
     for (const scaling of steps) yield* this.#scale(scaling)
     if (steps.length === 0 && isComplete(this.#deployment, this.#deployment.status ?? {})) yield* this.#cleanup()
-    yield* this.#syncRollout()
+    yield* this.#syncRolloutStatus()
   }
 
-  *#recreate(podsGone: (replicaSets: readonly ReplicaSet[]) => boolean): Flow<void> {
-    yield* this.#revise(false)
-    const down = this.#old().filter(isActive)
-    for (const replicaSet of down) yield* this.#scale({ replicaSet, replicas: 0 })
-    if (down.length === 0 && this.#old().every(({ status }) => (status?.replicas ?? 0) === 0) && podsGone(this.#old())) {
-      const newest = this.#newest() ?? (yield* this.#revise(true))
+  *#recreate(arePodsGone: (replicaSets: readonly ReplicaSet[]) => boolean): Flow<void> {
+    yield* this.#syncRevision(false)
+    const activeOld = this.#findOldReplicaSets().filter(isActive)
+    for (const replicaSet of activeOld) yield* this.#scale({ replicaSet, replicas: 0 })
+    if (
+      activeOld.length === 0 &&
+      this.#findOldReplicaSets().every(({ status }) => (status?.replicas ?? 0) === 0) &&
+      arePodsGone(this.#findOldReplicaSets())
+    ) {
+      const newest = this.#findNewReplicaSet() ?? (yield* this.#syncRevision(true))
       if (newest === undefined) return
       yield* this.#scale({ replicaSet: newest, replicas: this.#deployment.spec.replicas ?? 1 })
       if (isComplete(this.#deployment, this.#deployment.status ?? {})) yield* this.#cleanup()
     }
-    yield* this.#syncRollout()
+    yield* this.#syncRolloutStatus()
   }
 
   // Replica sets ------------------------------------------------------------------------------------
@@ -133,13 +143,15 @@ export class Rollout {
    * Returns the ReplicaSet that matches the Deployment's template. If several match, the oldest is preferred so that
    * every sync picks the same one.
    */
-  #newest(): ReplicaSet | undefined {
+  #findNewReplicaSet(): ReplicaSet | undefined {
     const { template } = this.#deployment.spec
-    const same = this.#all.filter(one => sameTemplate(one.spec.template, template) || standsFor(one, one.spec.template, template))
-    if (same.length < 2) return same[0]
+    const matching = this.#replicaSets.filter(
+      candidate => sameTemplate(candidate.spec.template, template) || isMarkedEquivalent(candidate, candidate.spec.template, template)
+    )
+    if (matching.length < 2) return matching[0]
     // Earlier kabuki releases created separate ReplicaSets for templates that differed only in how a quantity was written.
-    same.sort(byCreation)
-    return same.find(({ spec }) => templatesEqual(withoutHash(spec.template), withoutHash(template), 'legacy')) ?? same[0]
+    matching.sort(byCreation)
+    return matching.find(({ spec }) => templatesEqual(withoutHashLabel(spec.template), withoutHashLabel(template), 'legacy')) ?? matching[0]
   }
 
   /**
@@ -149,70 +161,75 @@ export class Rollout {
    */
   *#keepLegacyRevision(): Flow<void> {
     const deployment = this.#deployment
-    if (!deployment.status?.updatedReplicas || this.#newest() !== undefined) return
-    const latest = this.#all.find(one => annotationsOf(one)[revisionAnnotation] === annotationsOf(deployment)[revisionAnnotation])
-    const noted = latest && notedAsCurrent(latest, latest.spec.template, deployment)
-    if (noted !== undefined) yield* this.#update(noted)
+    if (!deployment.status?.updatedReplicas || this.#findNewReplicaSet() !== undefined) return
+    const latest = this.#replicaSets.find(
+      candidate => annotationsOf(candidate)[revisionAnnotation] === annotationsOf(deployment)[revisionAnnotation]
+    )
+    const annotated = latest && markIfLegacyEquivalent(latest, latest.spec.template, deployment)
+    if (annotated !== undefined) yield* this.#updateReplicaSet(annotated)
   }
 
-  #old(): ReplicaSet[] {
-    const newest = this.#newest()
-    return this.#all.filter(one => one.metadata.uid !== newest?.metadata.uid)
+  #findOldReplicaSets(): ReplicaSet[] {
+    const newest = this.#findNewReplicaSet()
+    return this.#replicaSets.filter(candidate => candidate.metadata.uid !== newest?.metadata.uid)
   }
 
   /**
    * Updates the revision and annotations of the new ReplicaSet and of the Deployment. A missing ReplicaSet is created
-   * only if `create` is true.
+   * only if `createIfMissing` is true.
    */
-  *#revise(create: boolean): Flow<ReplicaSet | undefined> {
-    const existing = this.#newest()
-    const revision = maxRevision(this.#old()) + 1n
-    if (existing !== undefined) return yield* this.#reviseExisting(existing, revision)
-    return create ? yield* this.#create(revision) : undefined
+  *#syncRevision(createIfMissing: boolean): Flow<ReplicaSet | undefined> {
+    const existing = this.#findNewReplicaSet()
+    const revision = maxRevision(this.#findOldReplicaSets()) + 1n
+    if (existing !== undefined) return yield* this.#syncExistingRevision(existing, revision)
+    return createIfMissing ? yield* this.#createReplicaSet(revision) : undefined
   }
 
-  *#reviseExisting(existing: ReplicaSet, revision: bigint): Flow<ReplicaSet> {
+  *#syncExistingRevision(existing: ReplicaSet, revision: bigint): Flow<ReplicaSet> {
     const annotations = newReplicaSetAnnotations(this.#deployment, annotationsOf(existing), revision, true)
     const { minReadySeconds } = this.#deployment.spec
     let newest = existing
     if (!semanticEqual(annotations, annotationsOf(existing)) || (minReadySeconds ?? 0) !== (existing.spec.minReadySeconds ?? 0)) {
       const spec = { ...existing.spec, minReadySeconds: minReadySeconds ?? 0 }
-      newest = yield* this.#update({ ...existing, metadata: { ...existing.metadata, annotations }, spec })
+      newest = yield* this.#updateReplicaSet({ ...existing, metadata: { ...existing.metadata, annotations }, spec })
     }
     const message = `Found new replica set "${newest.metadata.name}"`
     const isNew = findCondition(this.#deployment.status?.conditions, 'Progressing') === undefined
-    yield* this.#noteRevision(newest, isNew ? progressing('True', progressingReason.found, message, this.#scope.ctx.clusterMs) : undefined)
+    yield* this.#recordRevision(
+      newest,
+      isNew ? progressingCondition('True', progressingReason.found, message, this.#scope.ctx.clusterMs) : undefined
+    )
     return newest
   }
 
-  *#create(revision: bigint): Flow<ReplicaSet | undefined> {
+  *#createReplicaSet(revision: bigint): Flow<ReplicaSet | undefined> {
     const { client, ctx } = this.#scope
-    const made = this.#compose(revision)
-    const name = made.metadata.name as string
-    const result = yield* client.create(resources.replicaSets, made)
+    const desired = this.#buildReplicaSet(revision)
+    const name = desired.metadata.name as string
+    const result = yield* client.create(resources.replicaSets, desired)
     let newest: ReplicaSet
     if (result.ok) {
       newest = result.value
       const size = sizeOf(newest)
-      if (size > 0) this.#event('ScalingReplicaSet', `Scaled up replica set ${name} from 0 to ${size}`)
-    } else if (result.error.reason === 'AlreadyExists') newest = yield* this.#collided(name)
+      if (size > 0) this.#recordEvent('ScalingReplicaSet', `Scaled up replica set ${name} from 0 to ${size}`)
+    } else if (result.error.reason === 'AlreadyExists') newest = yield* this.#handleNameCollision(name)
     else {
       if (isNamespaceTerminating(result.error)) return undefined
       const message = `Failed to create new replica set "${name}": ${result.error.message}`
       this.#recorder.event(this.#deployment, 'Warning', progressingReason.failed, message)
       if (hasProgressDeadline(this.#deployment)) {
-        const condition = progressing('False', progressingReason.failed, message, ctx.clusterMs)
+        const condition = progressingCondition('False', progressingReason.failed, message, ctx.clusterMs)
         yield* this.#setStatus({ conditions: withCondition(this.#deployment.status?.conditions, condition) })
       }
-      throw new GivenUp()
+      throw new SyncAbortedError()
     }
-    this.#all.push(newest)
-    const condition = progressing('True', progressingReason.created, `Created new replica set "${name}"`, ctx.clusterMs)
-    yield* this.#noteRevision(newest, result.ok ? condition : undefined)
+    this.#replicaSets.push(newest)
+    const condition = progressingCondition('True', progressingReason.created, `Created new replica set "${name}"`, ctx.clusterMs)
+    yield* this.#recordRevision(newest, result.ok ? condition : undefined)
     return newest
   }
 
-  #compose(revision: bigint): ReplicaSet {
+  #buildReplicaSet(revision: bigint): ReplicaSet {
     const deployment = this.#deployment
     const { template, selector, replicas = 1, minReadySeconds } = deployment.spec
     const hash = templateHash(template, deployment.status?.collisionCount)
@@ -221,14 +238,14 @@ export class Rollout {
       apiVersion: apiVersionOf(resources.replicaSets),
       kind: 'ReplicaSet',
       metadata: {
-        name: `${deployment.metadata.name?.slice(0, nameMax - hash.length - 1)}-${hash}`,
+        name: `${deployment.metadata.name?.slice(0, nameLengthMax - hash.length - 1)}-${hash}`,
         namespace: deployment.metadata.namespace ?? '',
         labels,
         annotations: newReplicaSetAnnotations(deployment, {}, revision, false),
         ownerReferences: [{ ...controllerReference(deployment), apiVersion: 'apps/v1', kind: 'Deployment' }]
       },
       spec: {
-        replicas: replicas === 0 ? 0 : newReplicaSetSize(deployment, this.#all, 0),
+        replicas: replicas === 0 ? 0 : newReplicaSetSize(deployment, this.#replicaSets, 0),
         ...(minReadySeconds === undefined ? {} : { minReadySeconds }),
         selector: { ...selector, matchLabels: { ...selector.matchLabels, [hashLabel]: hash } },
         template: { ...template, metadata: { ...template.metadata, labels } }
@@ -241,54 +258,56 @@ export class Rollout {
    * caught up, it is returned. A matching orphan is adopted in the next sync. Otherwise `collisionCount` is incremented
    * to change the hash.
    */
-  *#collided(name: string): Flow<ReplicaSet> {
+  *#handleNameCollision(name: string): Flow<ReplicaSet> {
     const found = yield* this.#scope.client.get(resources.replicaSets, { namespace: this.#deployment.metadata.namespace, name })
-    if (!found.ok) throw new GivenUp()
+    if (!found.ok) throw new SyncAbortedError()
     const { template } = this.#deployment.spec
     if (isControlledBy(found.value, this.#deployment) && sameTemplate(found.value.spec.template, template)) return found.value
-    if (planClaim(this.#deployment, [found.value]).adopt.length > 0) throw new GivenUp()
+    if (planAdoption(this.#deployment, [found.value]).adopt.length > 0) throw new SyncAbortedError()
     yield* this.#setStatus({ collisionCount: (this.#deployment.status?.collisionCount ?? 0) + 1 })
-    throw new GivenUp()
+    throw new SyncAbortedError()
   }
 
   // The revision annotation and the condition need only one write, because a status update may also change annotations.
-  *#noteRevision(newest: ReplicaSet, condition: ReturnType<typeof progressing> | undefined): Flow<void> {
+  *#recordRevision(newest: ReplicaSet, condition: ReturnType<typeof progressingCondition> | undefined): Flow<void> {
     const { metadata, status } = this.#deployment
     const revision = annotationsOf(newest)[revisionAnnotation]
     const conditions =
       condition !== undefined && hasProgressDeadline(this.#deployment) ? withCondition(status?.conditions, condition) : undefined
-    const isNoted = revision === undefined || annotationsOf(this.#deployment)[revisionAnnotation] === revision
-    if (isNoted && conditions === undefined) return
-    if (!isNoted) {
+    const isRecorded = revision === undefined || annotationsOf(this.#deployment)[revisionAnnotation] === revision
+    if (isRecorded && conditions === undefined) return
+    if (!isRecorded) {
       const annotations = { ...annotationsOf(this.#deployment), [revisionAnnotation]: revision }
       this.#deployment = { ...this.#deployment, metadata: { ...metadata, annotations } }
     }
     yield* this.#setStatus(conditions === undefined ? {} : { conditions })
   }
 
-  *#scale({ replicaSet, replicas }: Scaling): Flow<void> {
+  *#scale({ replicaSet, replicas }: ScaleOperation): Flow<void> {
     const annotations = { ...annotationsOf(replicaSet), ...sizeAnnotations(this.#deployment) }
-    const before = sizeOf(replicaSet)
-    if (replicas === before && semanticEqual(annotations, annotationsOf(replicaSet))) return
+    const oldReplicas = sizeOf(replicaSet)
+    if (replicas === oldReplicas && semanticEqual(annotations, annotationsOf(replicaSet))) return
     const { metadata, spec } = replicaSet
-    yield* this.#update({ ...replicaSet, metadata: { ...metadata, annotations }, spec: { ...spec, replicas } })
-    if (replicas === before) return
-    const way = replicas > before ? 'up' : 'down'
-    this.#event('ScalingReplicaSet', `Scaled ${way} replica set ${metadata.name} from ${before} to ${replicas}`)
+    yield* this.#updateReplicaSet({ ...replicaSet, metadata: { ...metadata, annotations }, spec: { ...spec, replicas } })
+    if (replicas === oldReplicas) return
+    const direction = replicas > oldReplicas ? 'up' : 'down'
+    this.#recordEvent('ScalingReplicaSet', `Scaled ${direction} replica set ${metadata.name} from ${oldReplicas} to ${replicas}`)
   }
 
-  *#update(replicaSet: ReplicaSet): Flow<ReplicaSet> {
+  *#updateReplicaSet(replicaSet: ReplicaSet): Flow<ReplicaSet> {
     const result = yield* this.#scope.client.update(resources.replicaSets, replicaSet)
-    if (!result.ok) throw new GivenUp()
-    this.#all = this.#all.map(one => (one.metadata.uid === result.value.metadata.uid ? result.value : one))
+    if (!result.ok) throw new SyncAbortedError()
+    this.#replicaSets = this.#replicaSets.map(candidate =>
+      candidate.metadata.uid === result.value.metadata.uid ? result.value : candidate
+    )
     return result.value
   }
 
   *#cleanup(): Flow<void> {
-    for (const replicaSet of planCleanup(this.#deployment, this.#old(), revisionOf)) {
+    for (const replicaSet of planCleanup(this.#deployment, this.#findOldReplicaSets(), revisionOf)) {
       const result = yield* this.#scope.client.delete(resources.replicaSets, replicaSet.metadata)
-      if (!result.ok && result.error.reason !== 'NotFound') throw new GivenUp()
-      this.#all = this.#all.filter(one => one !== replicaSet)
+      if (!result.ok && result.error.reason !== 'NotFound') throw new SyncAbortedError()
+      this.#replicaSets = this.#replicaSets.filter(candidate => candidate !== replicaSet)
     }
   }
 
@@ -296,15 +315,23 @@ export class Rollout {
 
   *#syncCounts(): Flow<void> {
     const { ctx, gates } = this.#scope
-    const status = withTerminating(countedStatus(this.#deployment, this.#all, this.#newest(), ctx.clusterMs), this.#all, gates)
+    const status = withTerminatingReplicas(
+      calculateBaseStatus(this.#deployment, this.#replicaSets, this.#findNewReplicaSet(), ctx.clusterMs),
+      this.#replicaSets,
+      gates
+    )
     if (!semanticEqual(status, this.#deployment.status ?? {})) yield* this.#setStatus(status)
   }
 
-  *#syncRollout(): Flow<void> {
+  *#syncRolloutStatus(): Flow<void> {
     const { ctx, gates } = this.#scope
-    const status = withTerminating(rolloutStatus(this.#deployment, this.#all, this.#newest(), ctx.clusterMs), this.#all, gates)
+    const status = withTerminatingReplicas(
+      calculateRolloutStatus(this.#deployment, this.#replicaSets, this.#findNewReplicaSet(), ctx.clusterMs),
+      this.#replicaSets,
+      gates
+    )
     if (!semanticEqual(status, this.#deployment.status ?? {})) yield* this.#setStatus(status)
-    const afterMs = deadlineAfterMs(this.#deployment, status, ctx.clusterMs)
+    const afterMs = timeUntilDeadlineMs(this.#deployment, status, ctx.clusterMs)
     if (afterMs !== undefined) this.#queue.addAfter(objectKey(this.#deployment.metadata), afterMs, 'cluster')
   }
 
@@ -316,11 +343,11 @@ export class Rollout {
       if (status.observedGeneration !== undefined && status[count] === undefined) delete next.status[count]
     }
     const result = yield* this.#scope.client.updateStatus(resources.deployments, next)
-    if (!result.ok) throw new GivenUp()
+    if (!result.ok) throw new SyncAbortedError()
     this.#deployment = result.value
   }
 
-  #event(reason: string, message: string): void {
+  #recordEvent(reason: string, message: string): void {
     this.#recorder.event(this.#deployment, 'Normal', reason, message)
   }
 }

@@ -5,14 +5,14 @@ import type { Gates } from '../../gates/index.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime, parseTime, removeCondition } from '../../object/index.js'
 import { totalAvailable } from './deployment-plan.js'
-import { resolveBounds } from './rollout-bounds.js'
+import { resolveRolloutBounds } from './rollout-bounds.js'
 
 export const noDeadlineSeconds = 2_147_483_647 // This value of `progressDeadlineSeconds` means that there is no deadline.
 
 export const hasProgressDeadline = ({ spec }: Deployment): boolean =>
   spec.progressDeadlineSeconds !== undefined && spec.progressDeadlineSeconds !== noDeadlineSeconds
 
-export function progressing(status: string, reason: string, message: string, nowMs: number): Condition {
+export function progressingCondition(status: string, reason: string, message: string, nowMs: number): Condition {
   const now = formatTime(nowMs)
   return { type: 'Progressing', status, lastUpdateTime: now, lastTransitionTime: now, reason, message }
 }
@@ -42,23 +42,24 @@ export function isComplete(deployment: Deployment, status: DeploymentStatus): bo
 }
 
 /** Computes the replica counts and the Available condition. */
-export function countedStatus(
+export function calculateBaseStatus(
   deployment: Deployment,
-  all: readonly ReplicaSet[],
+  replicaSets: readonly ReplicaSet[],
   newest: ReplicaSet | undefined,
   nowMs: number
 ): DeploymentStatus {
-  const sum = (count: (replicaSet: ReplicaSet) => number | undefined): number => all.reduce((total, one) => total + (count(one) ?? 0), 0)
-  const availableReplicas = totalAvailable(all)
-  const enough = availableReplicas >= (deployment.spec.replicas ?? 1) - resolveBounds(deployment).maxUnavailable
+  const sum = (count: (replicaSet: ReplicaSet) => number | undefined): number =>
+    replicaSets.reduce((total, replicaSet) => total + (count(replicaSet) ?? 0), 0)
+  const availableReplicas = totalAvailable(replicaSets)
+  const hasMinimumAvailability = availableReplicas >= (deployment.spec.replicas ?? 1) - resolveRolloutBounds(deployment).maxUnavailable
   const now = formatTime(nowMs)
   const available: Condition = {
     type: 'Available',
-    status: enough ? 'True' : 'False',
+    status: hasMinimumAvailability ? 'True' : 'False',
     lastUpdateTime: now,
     lastTransitionTime: now,
-    reason: enough ? 'MinimumReplicasAvailable' : 'MinimumReplicasUnavailable',
-    message: enough ? 'Deployment has minimum availability.' : 'Deployment does not have minimum availability.'
+    reason: hasMinimumAvailability ? 'MinimumReplicasAvailable' : 'MinimumReplicasUnavailable',
+    message: hasMinimumAvailability ? 'Deployment has minimum availability.' : 'Deployment does not have minimum availability.'
   }
   const { collisionCount } = deployment.status ?? {}
   const counts = {
@@ -66,7 +67,7 @@ export function countedStatus(
     updatedReplicas: newest?.status?.replicas ?? 0,
     readyReplicas: sum(({ status }) => status?.readyReplicas),
     availableReplicas,
-    unavailableReplicas: Math.max(0, all.reduce((total, { spec }) => total + (spec.replicas ?? 1), 0) - availableReplicas)
+    unavailableReplicas: Math.max(0, replicaSets.reduce((total, { spec }) => total + (spec.replicas ?? 1), 0) - availableReplicas)
   }
   return {
     observedGeneration: deployment.metadata.generation ?? 0,
@@ -77,34 +78,38 @@ export function countedStatus(
 }
 
 /** Adds `terminatingReplicas`, unless a replica set was last synced without counting them. */
-export function withTerminating(status: DeploymentStatus, all: readonly ReplicaSet[], gates: Gates): DeploymentStatus {
-  const isUnknown = ({ status: own }: ReplicaSet): boolean => !!own?.observedGeneration && own.terminatingReplicas === undefined
-  if (!gates.has('DeploymentReplicaSetTerminatingReplicas') || all.some(isUnknown)) return status
-  return { ...status, terminatingReplicas: all.reduce((total, one) => total + (one.status?.terminatingReplicas ?? 0), 0) }
+export function withTerminatingReplicas(status: DeploymentStatus, replicaSets: readonly ReplicaSet[], gates: Gates): DeploymentStatus {
+  const isUnknown = ({ status: replicaSetStatus }: ReplicaSet): boolean =>
+    !!replicaSetStatus?.observedGeneration && replicaSetStatus.terminatingReplicas === undefined
+  if (!gates.has('DeploymentReplicaSetTerminatingReplicas') || replicaSets.some(isUnknown)) return status
+  return {
+    ...status,
+    terminatingReplicas: replicaSets.reduce((total, replicaSet) => total + (replicaSet.status?.terminatingReplicas ?? 0), 0)
+  }
 }
 
 /** Computes the full status during and after a rollout, including the Progressing and ReplicaFailure conditions. */
-export function rolloutStatus(
+export function calculateRolloutStatus(
   deployment: Deployment,
-  all: readonly ReplicaSet[],
+  replicaSets: readonly ReplicaSet[],
   newest: ReplicaSet | undefined,
   nowMs: number
 ): DeploymentStatus {
-  const status = countedStatus(deployment, all, newest, nowMs)
+  const status = calculateBaseStatus(deployment, replicaSets, newest, nowMs)
   let conditions = status.conditions ?? []
   const current = findCondition(deployment.status?.conditions, 'Progressing')
   if (!hasProgressDeadline(deployment)) conditions = removeCondition(conditions, 'Progressing')
   else {
     // A completed rollout stays complete until the template or size changes. Replacing individual pods does not count as a rollout.
-    const settled = (status.replicas ?? 0) === (status.updatedReplicas ?? 0) && current?.reason === 'NewReplicaSetAvailable'
-    if (!settled) conditions = progressOf(deployment, status, newest, current, conditions, nowMs)
+    const wasComplete = (status.replicas ?? 0) === (status.updatedReplicas ?? 0) && current?.reason === 'NewReplicaSetAvailable'
+    if (!wasComplete) conditions = updateProgressingCondition(deployment, status, newest, current, conditions, nowMs)
   }
-  const failure = replicaFailure(all, newest)
+  const failure = findReplicaFailure(replicaSets, newest)
   conditions = failure === undefined ? removeCondition(conditions, 'ReplicaFailure') : withCondition(conditions, failure)
   return { ...status, conditions }
 }
 
-function progressOf(
+function updateProgressingCondition(
   deployment: Deployment,
   status: DeploymentStatus,
   newest: ReplicaSet | undefined,
@@ -112,12 +117,15 @@ function progressOf(
   conditions: Condition[],
   nowMs: number
 ): Condition[] {
-  const what = newest === undefined ? `Deployment "${deployment.metadata.name}"` : `ReplicaSet "${newest.metadata.name}"`
+  const subject = newest === undefined ? `Deployment "${deployment.metadata.name}"` : `ReplicaSet "${newest.metadata.name}"`
   if (isComplete(deployment, status)) {
-    return withCondition(conditions, progressing('True', 'NewReplicaSetAvailable', `${what} has successfully progressed.`, nowMs))
+    return withCondition(
+      conditions,
+      progressingCondition('True', 'NewReplicaSetAvailable', `${subject} has successfully progressed.`, nowMs)
+    )
   }
   if (hasProgressed(deployment, status)) {
-    const condition = progressing('True', 'ReplicaSetUpdated', `${what} is progressing.`, nowMs)
+    const condition = progressingCondition('True', 'ReplicaSetUpdated', `${subject} is progressing.`, nowMs)
     // `lastUpdateTime` is refreshed on every step, because the progress deadline is measured from it.
     const transition = current?.status === 'True' ? current.lastTransitionTime : condition.lastTransitionTime
     return [
@@ -126,17 +134,20 @@ function progressOf(
     ]
   }
   if (isTimedOut(deployment, status, nowMs)) {
-    return withCondition(conditions, progressing('False', 'ProgressDeadlineExceeded', `${what} has timed out progressing.`, nowMs))
+    return withCondition(
+      conditions,
+      progressingCondition('False', 'ProgressDeadlineExceeded', `${subject} has timed out progressing.`, nowMs)
+    )
   }
   return conditions
 }
 
 function hasProgressed(deployment: Deployment, status: DeploymentStatus): boolean {
   const old = deployment.status ?? {}
-  const outdated = (one: DeploymentStatus): number => (one.replicas ?? 0) - (one.updatedReplicas ?? 0)
+  const countOldReplicas = (counts: DeploymentStatus): number => (counts.replicas ?? 0) - (counts.updatedReplicas ?? 0)
   return (
     (status.updatedReplicas ?? 0) > (old.updatedReplicas ?? 0) ||
-    outdated(status) < outdated(old) ||
+    countOldReplicas(status) < countOldReplicas(old) ||
     (status.readyReplicas ?? 0) > (old.readyReplicas ?? 0) ||
     (status.availableReplicas ?? 0) > (old.availableReplicas ?? 0)
   )
@@ -158,7 +169,7 @@ function deadlineMs(deployment: Deployment, condition: Condition): number | unde
  * Returns the time until a stalled rollout exceeds its progress deadline. Returns undefined if there is no deadline,
  * the rollout is complete, or the deadline was already exceeded.
  */
-export function deadlineAfterMs(deployment: Deployment, status: DeploymentStatus, nowMs: number): number | undefined {
+export function timeUntilDeadlineMs(deployment: Deployment, status: DeploymentStatus, nowMs: number): number | undefined {
   const condition = findCondition(deployment.status?.conditions, 'Progressing')
   if (!hasProgressDeadline(deployment) || condition === undefined) return undefined
   if (isComplete(deployment, status) || condition.reason === 'ProgressDeadlineExceeded') return undefined
@@ -167,8 +178,8 @@ export function deadlineAfterMs(deployment: Deployment, status: DeploymentStatus
   return atMs === undefined ? undefined : Math.max(0, atMs - nowMs) + 1000
 }
 
-function replicaFailure(all: readonly ReplicaSet[], newest: ReplicaSet | undefined): Condition | undefined {
-  for (const replicaSet of newest === undefined ? all : [newest, ...all]) {
+function findReplicaFailure(replicaSets: readonly ReplicaSet[], newest: ReplicaSet | undefined): Condition | undefined {
+  for (const replicaSet of newest === undefined ? replicaSets : [newest, ...replicaSets]) {
     const found = findCondition(replicaSet.status?.conditions, 'ReplicaFailure')
     if (found !== undefined)
       return { ...found, ...(found.lastTransitionTime === undefined ? {} : { lastUpdateTime: found.lastTransitionTime }) }
@@ -184,8 +195,10 @@ export function pausedCondition(deployment: Deployment, nowMs: number): Conditio
   if (!hasProgressDeadline(deployment)) return undefined
   const current = findCondition(deployment.status?.conditions, 'Progressing')
   if (current?.reason === 'ProgressDeadlineExceeded') return undefined
-  const saysPaused = current?.reason === 'DeploymentPaused'
-  if (deployment.spec.paused === true && !saysPaused) return progressing('Unknown', 'DeploymentPaused', 'Deployment is paused', nowMs)
-  if (deployment.spec.paused !== true && saysPaused) return progressing('Unknown', 'DeploymentResumed', 'Deployment is resumed', nowMs)
+  const hasPausedCondition = current?.reason === 'DeploymentPaused'
+  if (deployment.spec.paused === true && !hasPausedCondition)
+    return progressingCondition('Unknown', 'DeploymentPaused', 'Deployment is paused', nowMs)
+  if (deployment.spec.paused !== true && hasPausedCondition)
+    return progressingCondition('Unknown', 'DeploymentResumed', 'Deployment is resumed', nowMs)
   return undefined
 }

@@ -4,14 +4,14 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type Informer, indexers, resources } from '../../client/index.js'
 import type { Deployment, Pod, ReplicaSet } from '../../kinds/index.js'
 import { controllerOf, isBeingDeleted, matchesLabels, objectKey, selectorOf } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
-import { claim, planClaim } from '../pods/claim.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import { applyAdoptionPlan, planAdoption } from '../pods/claim.js'
 import { Rollout } from './deployment-rollout.js'
 
 export const deploymentController: ControllerDefinition = {
   name: 'deployment-controller',
-  interests: [{ resource: resources.deployments }],
-  needs: ['replicaset-controller'],
+  startTriggers: [{ resource: resources.deployments }],
+  alsoStarts: ['replicaset-controller'],
   start: scope => new DeploymentController(scope)
 }
 
@@ -56,7 +56,7 @@ class DeploymentController {
     }
   }
 
-  *#reconcile(key: string): Flow<Reconciled> {
+  *#reconcile(key: string): Flow<ReconcileResult> {
     const deployment = this.#deployments.store.get(key)
     if (deployment === undefined) return 'done'
     const { selector } = deployment.spec
@@ -66,34 +66,34 @@ class DeploymentController {
       return 'done'
     }
     const inNamespace = this.#replicaSets.store.byIndex('namespace', deployment.metadata.namespace ?? '')
-    const plan = planClaim(deployment, inNamespace)
-    const owned = yield* claim(this.#scope, deployment, resources.deployments, resources.replicaSets, plan)
+    const plan = planAdoption(deployment, inNamespace)
+    const owned = yield* applyAdoptionPlan(this.#scope, deployment, resources.deployments, resources.replicaSets, plan)
     if (owned === undefined) return 'retry'
     const rollout = new Rollout(this.#scope, this.#recorder, this.#queue, deployment, owned)
     if (isBeingDeleted(deployment)) return yield* rollout.syncStatusOnly()
-    const podsGone = (replicaSets: readonly ReplicaSet[]): boolean => replicaSets.every(one => this.#isVacated(one))
-    if (deployment.spec.strategy?.type === 'Recreate' && !this.#podsSynced(key)) return 'done'
-    return yield* rollout.sync(podsGone)
+    const arePodsGone = (replicaSets: readonly ReplicaSet[]): boolean => replicaSets.every(replicaSet => this.#hasNoRunningPods(replicaSet))
+    if (deployment.spec.strategy?.type === 'Recreate' && !this.#ensurePodsSynced(key)) return 'done'
+    return yield* rollout.sync(arePodsGone)
   }
 
   /** Returns whether all pods of the ReplicaSet have stopped. A terminating pod still counts as running. */
-  #isVacated(replicaSet: ReplicaSet): boolean {
+  #hasNoRunningPods(replicaSet: ReplicaSet): boolean {
     const pods = this.#pods?.store.byIndex('controller', replicaSet.metadata.uid ?? '') ?? []
     return pods.every(({ status }) => status?.phase === 'Failed' || status?.phase === 'Succeeded')
   }
 
-  #podsSynced(key: string): boolean {
+  #ensurePodsSynced(key: string): boolean {
     if (this.#pods === undefined) {
       this.#pods = this.#scope.optionalInformer({ resource: resources.pods, indexers: { controller: indexers.controller } })
-      const changed = (pod: Pod): void => this.#podGone(pod)
-      this.#pods.addHandler({ update: (_, pod) => changed(pod), delete: changed })
+      const onPodChange = (pod: Pod): void => this.#podChanged(pod)
+      this.#pods.addHandler({ update: (_, pod) => onPodChange(pod), delete: onPodChange })
     }
     if (this.#pods.synced) return true
     this.#pods.whenSynced(() => this.#queue.add(key))
     return false
   }
 
-  #podGone(pod: Pod): void {
+  #podChanged(pod: Pod): void {
     const controller = controllerOf(pod)
     if (controller?.kind !== 'ReplicaSet') return
     const replicaSet = this.#replicaSets.store.get(`${pod.metadata.namespace}/${controller.name}`)

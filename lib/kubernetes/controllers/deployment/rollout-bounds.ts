@@ -8,16 +8,16 @@ import type { IntOrString } from '../../object/index.js'
  * `maxUnavailable`. If both are zero the rollout could not progress, so `maxUnavailable` becomes 1, as in upstream's
  * ResolveFenceposts. It never exceeds the replica count.
  */
-export function resolveBounds(deployment: Deployment): { readonly maxSurge: number; readonly maxUnavailable: number } {
+export function resolveRolloutBounds(deployment: Deployment): { readonly maxSurge: number; readonly maxUnavailable: number } {
   const { strategy, replicas = 1 } = deployment.spec
   if (strategy?.type === 'Recreate') return { maxSurge: 0, maxUnavailable: 0 }
-  const maxSurge = scaled(strategy?.rollingUpdate?.maxSurge ?? '25%', replicas, Math.ceil)
-  const unavailable = scaled(strategy?.rollingUpdate?.maxUnavailable ?? '25%', replicas, Math.floor)
+  const maxSurge = resolveIntOrPercent(strategy?.rollingUpdate?.maxSurge ?? '25%', replicas, Math.ceil)
+  const unavailable = resolveIntOrPercent(strategy?.rollingUpdate?.maxUnavailable ?? '25%', replicas, Math.floor)
   const maxUnavailable = maxSurge === 0 && unavailable === 0 ? 1 : unavailable
   return { maxSurge, maxUnavailable: Math.min(maxUnavailable, replicas) }
 }
 
-export function scaled(value: IntOrString, total: number, round: (value: number) => number): number {
+export function resolveIntOrPercent(value: IntOrString, total: number, round: (value: number) => number): number {
   if (typeof value === 'number') return value
   const percent = /^(\d+)%$/.exec(value)?.[1]
   return percent === undefined ? 0 : round((Number(percent) * total) / 100)

@@ -5,7 +5,7 @@ import type { Condition } from '../../object/index.js'
 
 export const evictionInProgress = 'EvictionInProgress'
 
-interface Progress {
+interface EvictionProgress {
   /** The number of published devices that the rule selects. */
   readonly published: number
   readonly allocated: number
@@ -14,23 +14,23 @@ interface Progress {
   readonly evicted: number
 }
 
-const counted = (count: number, one: string, many = `${one}s`): string => `${count} ${count === 1 ? one : many}`
+const formatCount = (count: number, singular: string, plural = `${singular}s`): string => `${count} ${count === 1 ? singular : plural}`
 
-export function ruleCondition(effect: string | undefined, { published, allocated, pods, evicted }: Progress): Condition {
-  const where = counted(new Set(pods.map(({ metadata }) => metadata.namespace)).size, 'namespace', 'different namespaces')
+export function buildEvictionCondition(effect: string | undefined, { published, allocated, pods, evicted }: EvictionProgress): Condition {
+  const namespacesText = formatCount(new Set(pods.map(({ metadata }) => metadata.namespace)).size, 'namespace', 'different namespaces')
   const condition = (reason: string, ...sentences: string[]): Condition => {
-    if (evicted > 0) sentences.push(`${counted(evicted, 'pod')} evicted since starting the controller.`)
+    if (evicted > 0) sentences.push(`${formatCount(evicted, 'pod')} evicted since starting the controller.`)
     return { type: evictionInProgress, status: reason === 'PodsPendingEviction' ? 'True' : 'False', reason, message: sentences.join(' ') }
   }
   if (effect === 'None') {
     return condition(
       'NoEffect',
-      `${counted(published, 'published device')} selected. ${counted(allocated, 'allocated device')} selected.`,
-      `${counted(pods.length, 'pod')} would be evicted in ${where} if the effect was NoExecute.`,
+      `${formatCount(published, 'published device')} selected. ${formatCount(allocated, 'allocated device')} selected.`,
+      `${formatCount(pods.length, 'pod')} would be evicted in ${namespacesText} if the effect was NoExecute.`,
       'This information will not be updated again. Recreate the DeviceTaintRule to trigger an update.'
     )
   }
   if (effect !== 'NoExecute') return condition('OtherEffect', 'Eviction only happens for the NoExecute effect.')
   if (pods.length === 0) return condition(evicted > 0 ? 'Completed' : 'NotStarted')
-  return condition('PodsPendingEviction', `${counted(pods.length, 'pod needs', 'pods need')} to be evicted in ${where}.`)
+  return condition('PodsPendingEviction', `${formatCount(pods.length, 'pod needs', 'pods need')} to be evicted in ${namespacesText}.`)
 }

@@ -8,35 +8,35 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { EndpointPort, EndpointSlice, EndpointSubset, Endpoints } from '../../kinds/index.js'
 import { type ApiObject, controllerReference, isBeingDeleted, objectKey } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
-import { type AddressType, type DesiredGroup, managedByLabel, planSlices, serviceNameLabel } from './endpoint-plan.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import { type AddressType, type EndpointGroup, managedByLabel, planSlices, serviceNameLabel } from './endpoint-plan.js'
 import { endpointsManagedByLabel, endpointsManager } from './endpoint-subsets.js'
-import { bySliceService, removeSlices, type SliceTraits, serviceKeyOf, writeSlices } from './slice-writer.js'
+import { indexSliceByService, removeSlices, type SliceMetadata, serviceKeyOf, writeSlices } from './slice-writer.js'
 import { triggerTimeAnnotation } from './trigger-times.js'
 
 const mirrorManager = 'endpointslicemirroring-controller.k8s.io'
 const skipLabel = 'endpointslice.kubernetes.io/skip-mirror'
 const electionAnnotation = 'control-plane.alpha.kubernetes.io/leader'
-const notCopied = [triggerTimeAnnotation, 'kubectl.kubernetes.io/last-applied-configuration']
+const annotationsToSkip = [triggerTimeAnnotation, 'kubectl.kubernetes.io/last-applied-configuration']
 /** Matches upstream's `--mirroring-max-endpoints-per-subset`. Further endpoints go into additional slices. */
 const endpointsPerSliceMax = 1000
 
-const isMirrored = (endpoints: ApiObject): boolean => objectKey(endpoints.metadata) !== 'default/kubernetes' && isWished(endpoints)
+const shouldMirror = (endpoints: ApiObject): boolean => objectKey(endpoints.metadata) !== 'default/kubernetes' && allowsMirroring(endpoints)
 
-const isWished = ({ metadata }: ApiObject): boolean =>
+const allowsMirroring = ({ metadata }: ApiObject): boolean =>
   metadata.labels?.[endpointsManagedByLabel] !== endpointsManager &&
   metadata.labels?.[skipLabel] !== 'true' &&
   metadata.annotations?.[electionAnnotation] === undefined
 
 export const endpointMirrorController: ControllerDefinition = {
   name: 'endpointslicemirroring-controller',
-  interests: [{ resource: resources.endpoints, wants: (endpoints, deleted) => !deleted && isMirrored(endpoints) }],
-  needs: [],
+  startTriggers: [{ resource: resources.endpoints, filter: (endpoints, deleted) => !deleted && shouldMirror(endpoints) }],
+  alsoStarts: [],
   startsOnFailover: true,
-  start: scope => new EndpointMirror(scope)
+  start: scope => new EndpointMirrorController(scope)
 }
 
-class EndpointMirror {
+class EndpointMirrorController {
   readonly #endpoints
   readonly #services
   readonly #slices
@@ -48,7 +48,7 @@ class EndpointMirror {
     const handler = { add: enqueue, update: (_: ApiObject, object: ApiObject) => enqueue(object), delete: enqueue }
     this.#endpoints = scope.informer({ resource: resources.endpoints })
     this.#services = scope.informer({ resource: resources.services })
-    this.#slices = scope.informer({ resource: resources.endpointSlices, indexers: { service: bySliceService } })
+    this.#slices = scope.informer({ resource: resources.endpointSlices, indexers: { service: indexSliceByService } })
     this.#client = scope.client
     this.#endpoints.addHandler(handler)
     this.#services.addHandler(handler)
@@ -58,42 +58,42 @@ class EndpointMirror {
     this.#slices.addHandler({ add: sliceChanged, update: (_, slice) => sliceChanged(slice), delete: sliceChanged })
   }
 
-  *#reconcile(key: string): Flow<Reconciled> {
+  *#reconcile(key: string): Flow<ReconcileResult> {
     const existing = this.#slices.store
       .byIndex('service', key)
       .filter(({ metadata }) => metadata.labels?.[managedByLabel] === mirrorManager)
     const endpoints = this.#endpoints.store.get(key)
     const service = this.#services.store.get(key)
-    const isWanted = service !== undefined && Object.keys(service.spec.selector ?? {}).length === 0
-    if (endpoints === undefined || isBeingDeleted(endpoints) || !isWanted || !isMirrored(endpoints)) {
+    const hasSelectorlessService = service !== undefined && Object.keys(service.spec.selector ?? {}).length === 0
+    if (endpoints === undefined || isBeingDeleted(endpoints) || !hasSelectorlessService || !shouldMirror(endpoints)) {
       return (yield* removeSlices(this.#client, existing)).length === 0 ? 'done' : 'retry'
     }
-    let settled = true
+    let succeeded = true
     for (const type of ['IPv4', 'IPv6'] as const) {
       const slices = existing.filter(({ addressType }) => addressType === type)
       const groups = mirroredGroups(endpoints.subsets ?? [], type)
       // Endpoints without any address get no slice, not even an empty placeholder.
       const plan = groups.length === 0 ? { create: [], update: [], remove: slices } : planSlices(groups, slices, endpointsPerSliceMax)
-      if ((yield* writeSlices(this.#client, plan, slices, type, traitsOf(endpoints))).length > 0) settled = false
+      if ((yield* writeSlices(this.#client, plan, slices, type, sliceMetadataOf(endpoints))).length > 0) succeeded = false
     }
-    return settled ? 'done' : 'retry'
+    return succeeded ? 'done' : 'retry'
   }
 }
 
-function traitsOf(endpoints: Endpoints): SliceTraits {
+function sliceMetadataOf(endpoints: Endpoints): SliceMetadata {
   const { namespace = '', name = '', labels, annotations = {} } = endpoints.metadata
   return {
     namespace,
     service: name,
     labels: { ...labels, [serviceNameLabel]: name, [managedByLabel]: mirrorManager },
-    annotations: Object.fromEntries(Object.entries(annotations).filter(([key]) => !notCopied.includes(key))),
+    annotations: Object.fromEntries(Object.entries(annotations).filter(([key]) => !annotationsToSkip.includes(key))),
     owner: { ...controllerReference(endpoints), apiVersion: 'v1', kind: 'Endpoints' }
   }
 }
 
 /** Handles one address family. Subsets with the same ports form one group. */
-function mirroredGroups(subsets: readonly EndpointSubset[], type: AddressType): DesiredGroup[] {
-  const groups = new Map<string, { ports: EndpointPort[]; endpoints: DesiredGroup['endpoints'][number][] }>()
+function mirroredGroups(subsets: readonly EndpointSubset[], type: AddressType): EndpointGroup[] {
+  const groups = new Map<string, { ports: EndpointPort[]; endpoints: EndpointGroup['endpoints'][number][] }>()
   for (const { addresses = [], notReadyAddresses = [], ports = [] } of subsets) {
     const key = JSON.stringify(ports)
     const group = groups.get(key) ?? { ports: ports.map(({ name = '', ...rest }) => ({ name, ...rest })), endpoints: [] }

@@ -8,7 +8,7 @@
 // This file also sets the hints for `spec.trafficDistribution` (upstream's endpointslice/trafficdist). Topology-aware
 // hints depend on all endpoints together, and are computed in `zone-hints.ts`.
 
-import { addTo } from '../../../runtime/std/index.js'
+import { addToMultimap } from '../../../runtime/std/index.js'
 import type { Endpoint, EndpointPort, EndpointSlice, Node, Pod, Service } from '../../kinds/index.js'
 import { isBeingDeleted, semanticEqual } from '../../object/index.js'
 import { compareText, isPodReady, isPodTerminal } from '../pods/pod-state.js'
@@ -21,7 +21,7 @@ export const headlessLabel = 'service.kubernetes.io/headless'
 
 export type AddressType = 'IPv4' | 'IPv6'
 
-export interface DesiredGroup {
+export interface EndpointGroup {
   readonly ports: readonly EndpointPort[]
   readonly endpoints: readonly Endpoint[]
 }
@@ -40,10 +40,10 @@ export function addressTypesOf(service: Service): AddressType[] {
 export const isHeadless = (service: Service): boolean => service.spec.clusterIP === 'None'
 
 /** Returns whether the pod can be an endpoint. It must have an IP address and must not be in a terminal phase. */
-export function isReachable(pod: Pod, terminatingToo: boolean): boolean {
+export function shouldPodBeInEndpoints(pod: Pod, includeTerminating: boolean): boolean {
   if (isPodTerminal(pod)) return false
   if ((pod.status?.podIP ?? '') === '' && (pod.status?.podIPs ?? []).length === 0) return false
-  return terminatingToo || !isBeingDeleted(pod)
+  return includeTerminating || !isBeingDeleted(pod)
 }
 
 export function addressesOf(pod: Pod, type: AddressType): string[] {
@@ -92,12 +92,12 @@ export function endpointOf(service: Service, pod: Pod, node: Node | undefined, t
   const { namespace, name, uid } = pod.metadata
   const zone = node?.metadata.labels?.['topology.kubernetes.io/zone'] || undefined
   const { hostname, subdomain, nodeName } = pod.spec
-  const named = (hostname ?? '') !== '' && subdomain === service.metadata.name
+  const hasHostname = (hostname ?? '') !== '' && subdomain === service.metadata.name
   const hints = ready ? hintsOf(service, zone, nodeName) : undefined
   return {
     addresses: addressesOf(pod, type),
     conditions: { ready, serving, terminating },
-    ...(named ? { hostname: hostname as string } : {}),
+    ...(hasHostname ? { hostname: hostname as string } : {}),
     ...(nodeName === undefined ? {} : { nodeName }),
     targetRef: { kind: 'Pod', namespace: namespace ?? '', name: name ?? '', uid: uid ?? '' },
     ...(zone === undefined ? {} : { zone }),
@@ -126,10 +126,10 @@ export function desiredEndpoints(
   pods: readonly Pod[],
   nodeOf: (name: string) => Node | undefined,
   type: AddressType
-): DesiredGroup[] {
+): EndpointGroup[] {
   const groups = new Map<string, { ports: readonly EndpointPort[]; endpoints: Endpoint[] }>()
   for (const pod of [...pods].sort((a, b) => compareText(a.metadata.name, b.metadata.name))) {
-    if (!isReachable(pod, true) || addressesOf(pod, type).length === 0) continue
+    if (!shouldPodBeInEndpoints(pod, true) || addressesOf(pod, type).length === 0) continue
     const node = nodeOf(pod.spec.nodeName ?? '')
     if (node === undefined && service.spec.publishNotReadyAddresses !== true) continue
     const ports = portsOf(service, pod)
@@ -142,15 +142,15 @@ export function desiredEndpoints(
 }
 
 /** Plans which slices to create, update and delete. `existing` holds the Service's current slices of one address type. */
-export function planSlices(groups: readonly DesiredGroup[], existing: readonly EndpointSlice[], perSliceMax: number): SlicePlan {
-  const plan = { create: [] as DesiredGroup[], update: [] as EndpointSlice[], remove: [] as EndpointSlice[] }
-  const wanted = groups.length === 0 ? [{ ports: [], endpoints: [] }] : groups
+export function planSlices(groups: readonly EndpointGroup[], existing: readonly EndpointSlice[], perSliceMax: number): SlicePlan {
+  const plan = { create: [] as EndpointGroup[], update: [] as EndpointSlice[], remove: [] as EndpointSlice[] }
+  const desiredGroups = groups.length === 0 ? [{ ports: [], endpoints: [] }] : groups
   const byPorts = new Map<string, EndpointSlice[]>()
   for (const slice of existing) {
     const key = portKey(slice.ports ?? [])
-    addTo(byPorts, key, slice)
+    addToMultimap(byPorts, key, slice)
   }
-  for (const group of wanted) {
+  for (const group of desiredGroups) {
     const key = portKey(group.ports)
     planGroup(plan, group, byPorts.get(key) ?? [], perSliceMax)
     byPorts.delete(key)
@@ -158,7 +158,7 @@ export function planSlices(groups: readonly DesiredGroup[], existing: readonly E
   for (const slices of byPorts.values()) plan.remove.push(...slices)
   // Reuse a slice that would be deleted instead of creating a new one.
   for (let slice = plan.remove[0]; slice !== undefined && plan.create.length > 0; slice = plan.remove[0]) {
-    const { ports, endpoints } = plan.create.pop() as DesiredGroup
+    const { ports, endpoints } = plan.create.pop() as EndpointGroup
     plan.update.push({ ...slice, ports: [...ports], endpoints: [...endpoints] })
     plan.remove.shift()
   }
@@ -166,39 +166,39 @@ export function planSlices(groups: readonly DesiredGroup[], existing: readonly E
 }
 
 function planGroup(
-  plan: { create: DesiredGroup[]; update: EndpointSlice[]; remove: EndpointSlice[] },
-  group: DesiredGroup,
+  plan: { create: EndpointGroup[]; update: EndpointSlice[]; remove: EndpointSlice[] },
+  group: EndpointGroup,
   slices: readonly EndpointSlice[],
   perSliceMax: number
 ): void {
-  const left = new Map(group.endpoints.map(endpoint => [endpointKey(endpoint), endpoint]))
-  const kept = slices.map(slice => {
+  const unassigned = new Map(group.endpoints.map(endpoint => [endpointKey(endpoint), endpoint]))
+  const drafts = slices.map(slice => {
     const endpoints: Endpoint[] = []
     for (const endpoint of slice.endpoints ?? []) {
-      const desired = left.get(endpointKey(endpoint))
+      const desired = unassigned.get(endpointKey(endpoint))
       if (desired === undefined) continue
-      left.delete(endpointKey(endpoint))
+      unassigned.delete(endpointKey(endpoint))
       endpoints.push(desired)
     }
     return { slice, endpoints, changed: !semanticEqual(endpoints, slice.endpoints ?? []) }
   })
-  const rest = [...left.values()]
+  const remaining = [...unassigned.values()]
   // To minimize writes, first fill the slices that must be updated anyway, and then the fullest of the others.
-  const order = [...kept].sort((a, b) => Number(b.changed) - Number(a.changed) || b.endpoints.length - a.endpoints.length)
-  for (const one of order) {
-    const room = perSliceMax - one.endpoints.length
-    if (rest.length === 0 || room <= 0) continue
-    if (!one.changed && room < rest.length) continue
-    one.endpoints.push(...rest.splice(0, room))
-    one.changed = true
+  const fillOrder = [...drafts].sort((a, b) => Number(b.changed) - Number(a.changed) || b.endpoints.length - a.endpoints.length)
+  for (const draft of fillOrder) {
+    const freeCapacity = perSliceMax - draft.endpoints.length
+    if (remaining.length === 0 || freeCapacity <= 0) continue
+    if (!draft.changed && freeCapacity < remaining.length) continue
+    draft.endpoints.push(...remaining.splice(0, freeCapacity))
+    draft.changed = true
   }
   const isPlaceholder = group.endpoints.length === 0
-  const placeholder = isPlaceholder ? kept.find(({ endpoints }) => endpoints.length === 0) : undefined
-  for (const one of kept) {
-    if (one.endpoints.length === 0 && one !== placeholder) plan.remove.push(one.slice)
-    else if (one.changed) plan.update.push({ ...one.slice, endpoints: one.endpoints })
+  const placeholder = isPlaceholder ? drafts.find(({ endpoints }) => endpoints.length === 0) : undefined
+  for (const draft of drafts) {
+    if (draft.endpoints.length === 0 && draft !== placeholder) plan.remove.push(draft.slice)
+    else if (draft.changed) plan.update.push({ ...draft.slice, endpoints: draft.endpoints })
   }
-  while (rest.length > 0) plan.create.push({ ports: group.ports, endpoints: rest.splice(0, perSliceMax) })
+  while (remaining.length > 0) plan.create.push({ ports: group.ports, endpoints: remaining.splice(0, perSliceMax) })
   if (isPlaceholder && placeholder === undefined) plan.create.push(group)
 }
 

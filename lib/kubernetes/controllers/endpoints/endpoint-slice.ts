@@ -9,12 +9,12 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { Endpoint, EndpointSlice, Endpoints, Pod, Service } from '../../kinds/index.js'
 import { controllerReference, isBeingDeleted, matchesLabels, objectKey, sameMap, selectorOfMap, semanticEqual } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
 import {
   type AddressType,
   addressTypesOf,
-  type DesiredGroup,
   desiredEndpoints,
+  type EndpointGroup,
   headlessLabel,
   isHeadless,
   managedByLabel,
@@ -23,21 +23,21 @@ import {
   sliceManager
 } from './endpoint-plan.js'
 import { endpointSubsets, endpointsManagedByLabel, endpointsManager, overCapacityAnnotation } from './endpoint-subsets.js'
-import { isOfServer } from './own-services.js'
-import { bySliceService, removeSlices, type SliceTraits, serviceKeyOf, writeSlices } from './slice-writer.js'
-import { TriggerTimes, withTriggerTime } from './trigger-times.js'
-import { wantsZoneHints, zoneShares, zonesOf } from './zone-hints.js'
+import { isManagedByApiServer } from './own-services.js'
+import { indexSliceByService, removeSlices, type SliceMetadata, serviceKeyOf, writeSlices } from './slice-writer.js'
+import { TriggerTimeTracker, withTriggerTime } from './trigger-times.js'
+import { assignZones, cpuSharesByZone, wantsZoneHints } from './zone-hints.js'
 
 export const endpointSliceController: ControllerDefinition = {
   name: 'endpointslice-controller',
   // The `kubernetes` Service does not need this controller. It has no selector, and the API servers publish their own endpoints.
-  interests: [
-    { resource: resources.services, wants: service => !isOfServer(service) },
+  startTriggers: [
+    { resource: resources.services, filter: service => !isManagedByApiServer(service) },
     // Managed Endpoints also start the controller. Their Service may have been deleted while it was not running, and no
     // other component deletes them.
-    { resource: resources.endpoints, wants: ({ metadata }) => metadata.labels?.[endpointsManagedByLabel] === endpointsManager }
+    { resource: resources.endpoints, filter: ({ metadata }) => metadata.labels?.[endpointsManagedByLabel] === endpointsManager }
   ],
-  needs: [],
+  alsoStarts: [],
   start: scope => new EndpointSliceController(scope)
 }
 
@@ -52,10 +52,10 @@ class EndpointSliceController {
   readonly #endpointsQueue
   readonly #recorder
   readonly #endpointsRecorder
-  readonly #sliceTimes = new TriggerTimes()
-  readonly #endpointsTimes = new TriggerTimes()
-  readonly #deleted = new Map<string, number>() // Maps the key of a deleted Service to the revision at which it was deleted.
-  #zones: ReadonlyMap<string, number> | undefined
+  readonly #sliceTriggerTimes = new TriggerTimeTracker()
+  readonly #endpointsTriggerTimes = new TriggerTimeTracker()
+  readonly #deletionRevisions = new Map<string, number>() // Maps the key of a deleted Service to the revision at which it was deleted.
+  #zoneShares: ReadonlyMap<string, number> | undefined
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -65,7 +65,7 @@ class EndpointSliceController {
     this.#endpointsQueue = scope.loop({ reconcile: key => this.#reconcileEndpoints(key) })
     this.#services = scope.informer({ resource: resources.services, indexers: { namespace: indexers.namespace } })
     this.#pods = scope.informer({ resource: resources.pods, indexers: { namespace: indexers.namespace } })
-    this.#slices = scope.informer({ resource: resources.endpointSlices, indexers: { service: bySliceService } })
+    this.#slices = scope.informer({ resource: resources.endpointSlices, indexers: { service: indexSliceByService } })
     this.#endpoints = scope.informer({ resource: resources.endpoints })
     this.#nodes = scope.informer({ resource: resources.nodes })
     this.#services.addHandler({
@@ -110,18 +110,18 @@ class EndpointSliceController {
 
   /** Syncs the Services that use topology-aware hints when the distribution of CPU across zones changes. */
   #zonesChanged(): void {
-    const hinted = [...this.#services.store.values()].filter(({ metadata }) => wantsZoneHints(metadata.annotations))
-    const shares = hinted.length === 0 ? undefined : zoneShares(this.#nodes.store.values())
-    if (semanticEqual([...(shares ?? [])], [...(this.#zones ?? [])])) return
-    this.#zones = shares
-    for (const service of hinted) this.#enqueue(service)
+    const servicesWithHints = [...this.#services.store.values()].filter(({ metadata }) => wantsZoneHints(metadata.annotations))
+    const shares = servicesWithHints.length === 0 ? undefined : cpuSharesByZone(this.#nodes.store.values())
+    if (semanticEqual([...(shares ?? [])], [...(this.#zoneShares ?? [])])) return
+    this.#zoneShares = shares
+    for (const service of servicesWithHints) this.#enqueue(service)
   }
 
   #serviceDeleted(service: Service): void {
     const key = objectKey(service.metadata)
-    this.#sliceTimes.forget(key)
-    this.#endpointsTimes.forget(key)
-    this.#deleted.set(key, Number(service.metadata.resourceVersion))
+    this.#sliceTriggerTimes.forget(key)
+    this.#endpointsTriggerTimes.forget(key)
+    this.#deletionRevisions.set(key, Number(service.metadata.resourceVersion))
     this.#enqueue(service)
   }
 
@@ -142,7 +142,7 @@ class EndpointSliceController {
     return selector !== undefined && Object.keys(selector).length > 0 && matchesLabels(selectorOfMap(selector), pod.metadata.labels)
   }
 
-  #selected(service: Service): Pod[] | undefined {
+  #selectPods(service: Service): Pod[] | undefined {
     const { selector, type } = service.spec
     if (type === 'ExternalName' || selector === undefined || Object.keys(selector).length === 0) return undefined
     return this.#pods.store.byIndex('namespace', service.metadata.namespace ?? '').filter(pod => this.#selects(service, pod))
@@ -150,94 +150,96 @@ class EndpointSliceController {
 
   // Slices ------------------------------------------------------------------------------------------
 
-  *#reconcileSlices(key: string): Flow<Reconciled> {
+  *#reconcileSlices(key: string): Flow<ReconcileResult> {
     const service = this.#services.store.get(key)
     if (service === undefined) return 'done'
-    const pods = this.#selected(service)
+    const pods = this.#selectPods(service)
     if (pods === undefined) return 'done'
-    const own = this.#slices.store.byIndex('service', key).filter(({ metadata }) => metadata.labels?.[managedByLabel] === sliceManager)
+    const managedSlices = this.#slices.store
+      .byIndex('service', key)
+      .filter(({ metadata }) => metadata.labels?.[managedByLabel] === sliceManager)
     const types = addressTypesOf(service)
     // Slices owned by an earlier Service of the same name cannot be reused, because the garbage collector is about to delete them.
     const isUsable = ({ addressType, metadata }: EndpointSlice): boolean =>
       types.includes(addressType as AddressType) && metadata.ownerReferences?.some(({ uid }) => uid === service.metadata.uid) === true
-    const traits = { ...this.#traitsOf(service), triggerTime: this.#sliceTimes.next(service, pods) }
+    const sliceMetadata = { ...this.#sliceMetadataOf(service), triggerTime: this.#sliceTriggerTimes.computeTriggerTime(service, pods) }
     const { client } = this.#scope
-    const faults: string[] = []
+    const errors: string[] = []
     for (const type of types) {
-      const slices = own.filter(slice => slice.addressType === type && isUsable(slice) && !isBeingDeleted(slice))
+      const slices = managedSlices.filter(slice => slice.addressType === type && isUsable(slice) && !isBeingDeleted(slice))
       const groups = desiredEndpoints(service, pods, name => this.#nodes.store.get(name), type)
-      const plan = planSlices(this.#hinted(service, groups, slices, type), slices, this.#scope.options.endpointsPerSliceMax)
+      const plan = planSlices(this.#addZoneHints(service, groups, slices, type), slices, this.#scope.options.endpointsPerSliceMax)
       // Create no slices for a terminating Service, since that could recreate a slice that the garbage collector has just deleted.
-      const allowed = isBeingDeleted(service) ? { ...plan, create: [] } : plan
-      faults.push(...(yield* writeSlices(client, allowed, slices, type, traits)))
+      const effectivePlan = isBeingDeleted(service) ? { ...plan, create: [] } : plan
+      errors.push(...(yield* writeSlices(client, effectivePlan, slices, type, sliceMetadata)))
     }
-    faults.push(
+    errors.push(
       ...(yield* removeSlices(
         client,
-        own.filter(one => !isUsable(one))
+        managedSlices.filter(slice => !isUsable(slice))
       ))
     )
-    if (faults.length === 0) return 'done'
+    if (errors.length === 0) return 'done'
     this.#recorder.event(
       service,
       'Warning',
       'FailedToUpdateEndpointSlices',
-      `Error updating Endpoint Slices for Service ${key}: ${faults[0]}`
+      `Error updating Endpoint Slices for Service ${key}: ${errors[0]}`
     )
     return 'retry'
   }
 
-  #hinted(service: Service, groups: DesiredGroup[], slices: readonly EndpointSlice[], type: AddressType): readonly DesiredGroup[] {
+  #addZoneHints(service: Service, groups: EndpointGroup[], slices: readonly EndpointSlice[], type: AddressType): readonly EndpointGroup[] {
     if (!wantsZoneHints(service.metadata.annotations)) return groups
-    const tell = (kind: 'Normal' | 'Warning', state: string, why: string): void =>
-      this.#recorder.event(service, kind, `TopologyAwareHints${state}`, `${why}, addressType: ${type}`)
-    this.#zones = zoneShares(this.#nodes.store.values())
+    const recordEvent = (kind: 'Normal' | 'Warning', state: string, message: string): void =>
+      this.#recorder.event(service, kind, `TopologyAwareHints${state}`, `${message}, addressType: ${type}`)
+    this.#zoneShares = cpuSharesByZone(this.#nodes.store.values())
     const endpoints = groups.flatMap(group => group.endpoints)
-    const all = zonesOf(endpoints, this.#zones)
-    if ('fault' in all) {
-      tell('Warning', 'Disabled', all.fault)
+    const assignment = assignZones(endpoints, this.#zoneShares)
+    if ('fault' in assignment) {
+      recordEvent('Warning', 'Disabled', assignment.fault)
       return groups
     }
     const hadHints = slices.some(({ endpoints = [] }) => endpoints.some(({ hints }) => hints !== undefined))
-    if (!hadHints) tell('Normal', 'Enabled', 'Topology Aware Hints has been enabled')
-    const hinted = (endpoint: Endpoint): Endpoint => {
-      const name = all.zones.get(endpoint)
+    if (!hadHints) recordEvent('Normal', 'Enabled', 'Topology Aware Hints has been enabled')
+    const withHint = (endpoint: Endpoint): Endpoint => {
+      const name = assignment.zones.get(endpoint)
       return name === undefined ? endpoint : { ...endpoint, hints: { forZones: [{ name }] } }
     }
-    return groups.map(group => ({ ports: group.ports, endpoints: group.endpoints.map(hinted) }))
+    return groups.map(group => ({ ports: group.ports, endpoints: group.endpoints.map(withHint) }))
   }
 
-  #traitsOf(service: Service): SliceTraits {
+  #sliceMetadataOf(service: Service): SliceMetadata {
     const { namespace = '', name = '' } = service.metadata
-    const { [headlessLabel]: _, ...own } = service.metadata.labels ?? {}
+    const { [headlessLabel]: _, ...serviceLabels } = service.metadata.labels ?? {}
     const headless = isHeadless(service) ? { [headlessLabel]: '' } : {}
-    const labels = { ...own, ...headless, [serviceNameLabel]: name, [managedByLabel]: sliceManager }
+    const labels = { ...serviceLabels, ...headless, [serviceNameLabel]: name, [managedByLabel]: sliceManager }
     return { namespace, service: name, labels, owner: { ...controllerReference(service), apiVersion: 'v1', kind: 'Service' } }
   }
 
   // Endpoints ---------------------------------------------------------------------------------------
 
-  *#reconcileEndpoints(key: string): Flow<Reconciled> {
+  *#reconcileEndpoints(key: string): Flow<ReconcileResult> {
     const { client } = this.#scope
     const service = this.#services.store.get(key)
-    const known = this.#endpoints.store.get(key)
-    if (known !== undefined && this.#isLeftOver(key, known)) {
-      const result = yield* client.delete(resources.endpoints, known.metadata, { preconditions: { uid: known.metadata.uid ?? '' } })
-      return doneIf(result, 'Conflict')
+    const existing = this.#endpoints.store.get(key)
+    if (existing !== undefined && this.#isLeftOver(key, existing)) {
+      const result = yield* client.delete(resources.endpoints, existing.metadata, { preconditions: { uid: existing.metadata.uid ?? '' } })
+      return doneOrRetry(result, 'Conflict')
     }
-    this.#deleted.delete(key)
-    const pods = service === undefined ? undefined : this.#selected(service)
+    this.#deletionRevisions.delete(key)
+    const pods = service === undefined ? undefined : this.#selectPods(service)
     if (service === undefined || pods === undefined) return 'done'
-    const { metadata, ...rest } = this.#endpointsOf(service, pods, known)
-    const annotations = withTriggerTime(metadata.annotations, this.#endpointsTimes.next(service, pods))
-    const isSame = (part: 'labels' | 'annotations'): boolean => sameMap(known?.metadata[part], metadata[part])
-    if (known !== undefined && semanticEqual(known.subsets, rest.subsets) && isSame('labels') && isSame('annotations')) return 'done'
-    const wanted = { ...rest, metadata: { ...metadata, annotations } }
-    const result = yield* known === undefined ? client.create(resources.endpoints, wanted) : client.update(resources.endpoints, wanted)
+    const { metadata, ...rest } = this.#buildEndpoints(service, pods, existing)
+    const annotations = withTriggerTime(metadata.annotations, this.#endpointsTriggerTimes.computeTriggerTime(service, pods))
+    const isSame = (field: 'labels' | 'annotations'): boolean => sameMap(existing?.metadata[field], metadata[field])
+    if (existing !== undefined && semanticEqual(existing.subsets, rest.subsets) && isSame('labels') && isSame('annotations')) return 'done'
+    const desired = { ...rest, metadata: { ...metadata, annotations } }
+    const result = yield* existing === undefined ? client.create(resources.endpoints, desired) : client.update(resources.endpoints, desired)
     if (result.ok || isNamespaceTerminating(result.error)) return 'done'
-    const [reason, what] =
-      known === undefined ? ['FailedToCreateEndpoint', 'create endpoint for service'] : ['FailedToUpdateEndpoint', 'update endpoint']
-    this.#endpointsRecorder.event(wanted, 'Warning', reason, `Failed to ${what} ${key}: ${result.error.message}`)
+    const [reason, action] =
+      existing === undefined ? ['FailedToCreateEndpoint', 'create endpoint for service'] : ['FailedToUpdateEndpoint', 'update endpoint']
+    this.#endpointsRecorder.event(desired, 'Warning', reason, `Failed to ${action} ${key}: ${result.error.message}`)
     return 'retry'
   }
 
@@ -246,20 +248,20 @@ class EndpointSliceController {
    * Service, but they may exist before it is created.
    */
   #isLeftOver(key: string, { metadata }: Endpoints): boolean {
-    if (Number(metadata.resourceVersion) < (this.#deleted.get(key) ?? 0)) return true
+    if (Number(metadata.resourceVersion) < (this.#deletionRevisions.get(key) ?? 0)) return true
     return this.#services.store.get(key) === undefined && metadata.labels?.[endpointsManagedByLabel] === endpointsManager
   }
 
-  #endpointsOf(service: Service, pods: readonly Pod[], known: Endpoints | undefined): Endpoints {
+  #buildEndpoints(service: Service, pods: readonly Pod[], existing: Endpoints | undefined): Endpoints {
     const { namespace, name, labels } = service.metadata
     const { subsets, truncated } = endpointSubsets(service, pods)
-    const { [overCapacityAnnotation]: _, ...annotations } = known?.metadata.annotations ?? {}
+    const { [overCapacityAnnotation]: _, ...annotations } = existing?.metadata.annotations ?? {}
     if (truncated) annotations[overCapacityAnnotation] = 'truncated'
     return {
       apiVersion: 'v1',
       kind: 'Endpoints',
       metadata: {
-        ...known?.metadata,
+        ...existing?.metadata,
         namespace: namespace ?? '',
         name: name ?? '',
         labels: { ...labels, ...(isHeadless(service) ? { [headlessLabel]: '' } : {}), [endpointsManagedByLabel]: endpointsManager },

@@ -2,19 +2,19 @@
 
 import type { EndpointAddress, EndpointSubset, Pod, Service } from '../../kinds/index.js'
 import { compareText, isPodReady } from '../pods/pod-state.js'
-import { addressesOf, addressTypesOf, isReachable, portsOf } from './endpoint-plan.js'
+import { addressesOf, addressTypesOf, portsOf, shouldPodBeInEndpoints } from './endpoint-plan.js'
 
 export const overCapacityAnnotation = 'endpoints.kubernetes.io/over-capacity'
 export const endpointsManagedByLabel = 'endpoints.kubernetes.io/managed-by'
 export const endpointsManager = 'endpoint-controller'
 const addressesMax = 1000 // Upstream has the same limit. Further addresses are dropped, and the over-capacity annotation is set.
 
-type Port = NonNullable<EndpointSubset['ports']>[number]
+type SubsetPort = NonNullable<EndpointSubset['ports']>[number]
 
-interface Entry {
+interface AddressEntry {
   readonly address: EndpointAddress
   readonly ready: boolean
-  readonly ports: readonly (Port | undefined)[] // Holds a single undefined entry for a headless Service without ports.
+  readonly ports: readonly (SubsetPort | undefined)[] // Holds a single undefined entry for a headless Service without ports.
 }
 
 /**
@@ -27,21 +27,21 @@ export function endpointSubsets(
 ): { readonly subsets: EndpointSubset[]; readonly truncated: boolean } {
   const entries = entriesOf(service, pods)
   const truncated = entries.length > addressesMax
-  const kept = truncated ? new Set([...entries].sort((a, b) => Number(b.ready) - Number(a.ready)).slice(0, addressesMax)) : undefined
-  const byPort = new Map<string, { readonly port: Port | undefined; readonly entries: Entry[] }>()
+  const retained = truncated ? new Set([...entries].sort((a, b) => Number(b.ready) - Number(a.ready)).slice(0, addressesMax)) : undefined
+  const byPort = new Map<string, { readonly port: SubsetPort | undefined; readonly entries: AddressEntry[] }>()
   for (const entry of entries) {
-    if (kept?.has(entry) === false) continue
+    if (retained?.has(entry) === false) continue
     for (const port of entry.ports) {
       const key = JSON.stringify(port) ?? ''
-      const known = byPort.get(key)
-      if (known === undefined) byPort.set(key, { port, entries: [entry] })
-      else known.entries.push(entry)
+      const group = byPort.get(key)
+      if (group === undefined) byPort.set(key, { port, entries: [entry] })
+      else group.entries.push(entry)
     }
   }
   const subsets = new Map<string, EndpointSubset>()
-  for (const [, { port, entries: own }] of [...byPort].sort(([a], [b]) => compareText(a, b))) {
-    const key = own.map(({ address, ready }) => `${address.ip}/${address.targetRef?.uid}/${ready}`).join()
-    const subset = subsets.get(key) ?? subsetOf(own)
+  for (const [, { port, entries: portEntries }] of [...byPort].sort(([a], [b]) => compareText(a, b))) {
+    const key = portEntries.map(({ address, ready }) => `${address.ip}/${address.targetRef?.uid}/${ready}`).join()
+    const subset = subsets.get(key) ?? subsetOf(portEntries)
     subsets.set(key, subset)
     if (port !== undefined) subset.ports = [...(subset.ports ?? []), port]
   }
@@ -49,22 +49,26 @@ export function endpointSubsets(
 }
 
 /** Returns one entry for each eligible pod, sorted by IP address. */
-function entriesOf(service: Service, pods: readonly Pod[]): Entry[] {
-  const unready = service.spec.publishNotReadyAddresses === true
+function entriesOf(service: Service, pods: readonly Pod[]): AddressEntry[] {
+  const publishesNotReady = service.spec.publishNotReadyAddresses === true
   const family = addressTypesOf(service)[0] ?? 'IPv4'
   const isPortless = (service.spec.ports ?? []).length === 0
-  const entries: Entry[] = []
+  const entries: AddressEntry[] = []
   for (const pod of pods) {
     const ip = addressesOf(pod, family)[0]
-    if (!isReachable(pod, unready) || ip === undefined) continue
-    const ports = portsOf(service, pod).map(({ name = '', ...rest }) => ({ ...(name === '' ? {} : { name }), ...rest }) as Port)
+    if (!shouldPodBeInEndpoints(pod, publishesNotReady) || ip === undefined) continue
+    const ports = portsOf(service, pod).map(({ name = '', ...rest }) => ({ ...(name === '' ? {} : { name }), ...rest }) as SubsetPort)
     if (ports.length === 0 && !isPortless) continue
-    entries.push({ address: addressOf(service, pod, ip), ready: unready || isPodReady(pod), ports: isPortless ? [undefined] : ports })
+    entries.push({
+      address: addressOf(service, pod, ip),
+      ready: publishesNotReady || isPodReady(pod),
+      ports: isPortless ? [undefined] : ports
+    })
   }
   return entries.sort((a, b) => compareText(a.address.ip, b.address.ip) || compareText(a.address.targetRef?.uid, b.address.targetRef?.uid))
 }
 
-function subsetOf(entries: readonly Entry[]): EndpointSubset {
+function subsetOf(entries: readonly AddressEntry[]): EndpointSubset {
   const ready = entries.filter(entry => entry.ready).map(({ address }) => address)
   const notReady = entries.filter(entry => !entry.ready).map(({ address }) => address)
   return { ...(ready.length === 0 ? {} : { addresses: ready }), ...(notReady.length === 0 ? {} : { notReadyAddresses: notReady }) }
@@ -73,10 +77,10 @@ function subsetOf(entries: readonly Entry[]): EndpointSubset {
 function addressOf(service: Service, pod: Pod, ip: string): EndpointAddress {
   const { namespace, name, uid } = pod.metadata
   const { hostname, subdomain, nodeName } = pod.spec
-  const named = (hostname ?? '') !== '' && subdomain === service.metadata.name
+  const hasHostname = (hostname ?? '') !== '' && subdomain === service.metadata.name
   return {
     ip,
-    ...(named ? { hostname: hostname as string } : {}),
+    ...(hasHostname ? { hostname: hostname as string } : {}),
     ...(nodeName === undefined ? {} : { nodeName }),
     targetRef: { kind: 'Pod', namespace: namespace ?? '', name: name ?? '', uid: uid ?? '' }
   }

@@ -3,8 +3,8 @@
 import { dnsReplacedAnnotation } from '../../names/index.js'
 import type { ApiObject } from '../../object/index.js'
 
-const own = ['default/kubernetes', 'kube-system/kube-dns']
+const builtInServiceKeys = ['default/kubernetes', 'kube-system/kube-dns']
 
 /** Checks the name instead of the selector, because only metadata is available when deciding whether to start a controller. */
-export const isOfServer = ({ metadata: { namespace, name, annotations } }: ApiObject): boolean =>
-  own.includes(`${namespace}/${name}`) && annotations?.[dnsReplacedAnnotation] === undefined
+export const isManagedByApiServer = ({ metadata: { namespace, name, annotations } }: ApiObject): boolean =>
+  builtInServiceKeys.includes(`${namespace}/${name}`) && annotations?.[dnsReplacedAnnotation] === undefined

@@ -4,11 +4,11 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiClient, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { EndpointSlice } from '../../kinds/index.js'
 import { type OwnerReference, sameMap } from '../../object/index.js'
-import { type AddressType, type DesiredGroup, type SlicePlan, serviceNameLabel } from './endpoint-plan.js'
+import { type AddressType, type EndpointGroup, type SlicePlan, serviceNameLabel } from './endpoint-plan.js'
 import { withTriggerTime } from './trigger-times.js'
 
 /** The metadata that all slices of one Service share. */
-export interface SliceTraits {
+export interface SliceMetadata {
   readonly namespace: string
   readonly service: string
   readonly labels: Readonly<Record<string, string>>
@@ -22,7 +22,7 @@ export interface SliceTraits {
 /** Returns the `namespace/name` key of the slice's Service. */
 export const serviceKeyOf = ({ metadata }: EndpointSlice): string => `${metadata.namespace}/${metadata.labels?.[serviceNameLabel] ?? ''}`
 
-export const bySliceService = (slice: EndpointSlice): string[] => [serviceKeyOf(slice)]
+export const indexSliceByService = (slice: EndpointSlice): string[] => [serviceKeyOf(slice)]
 
 /**
  * Applies the plan, and returns upstream's error message for each failed write. `existing` holds the slices that the
@@ -33,50 +33,50 @@ export function* writeSlices(
   plan: SlicePlan,
   existing: readonly EndpointSlice[],
   addressType: AddressType,
-  traits: SliceTraits
+  sliceMetadata: SliceMetadata
 ): Flow<string[]> {
-  const { namespace, service, labels, annotations, owner, triggerTime } = traits
+  const { namespace, service, labels, annotations, owner, triggerTime } = sliceMetadata
   const updates = new Map(plan.update.map(slice => [slice.metadata.name, slice]))
   for (const slice of existing) {
-    const { name, labels: old, annotations: oldAnnotations } = slice.metadata
-    const isRight = sameMap(old, labels) && (annotations === undefined || sameMap(oldAnnotations, annotations))
-    if (!isRight && !plan.remove.includes(slice) && !updates.has(name)) updates.set(name, slice)
+    const { name, labels: oldLabels, annotations: oldAnnotations } = slice.metadata
+    const isUpToDate = sameMap(oldLabels, labels) && (annotations === undefined || sameMap(oldAnnotations, annotations))
+    if (!isUpToDate && !plan.remove.includes(slice) && !updates.has(name)) updates.set(name, slice)
   }
-  const common = (own?: Readonly<Record<string, string>>) => ({
+  const sharedMetadata = (currentAnnotations?: Readonly<Record<string, string>>) => ({
     labels: { ...labels },
-    annotations: withTriggerTime(annotations ?? own, triggerTime)
+    annotations: withTriggerTime(annotations ?? currentAnnotations, triggerTime)
   })
-  const faults: string[] = []
+  const errors: string[] = []
   for (const { ports, endpoints } of plan.create) {
-    const metadata = { ...common(), generateName: `${service}-`, namespace, ownerReferences: [owner] }
-    const result = yield* client.create(resources.endpointSlices, { metadata, addressType, ...listsOf({ endpoints, ports }) })
+    const metadata = { ...sharedMetadata(), generateName: `${service}-`, namespace, ownerReferences: [owner] }
+    const result = yield* client.create(resources.endpointSlices, { metadata, addressType, ...omitEmptyLists({ endpoints, ports }) })
     if (result.ok || isNamespaceTerminating(result.error)) continue
-    faults.push(`failed to create EndpointSlice for Service ${namespace}/${service}: ${result.error.message}`)
+    errors.push(`failed to create EndpointSlice for Service ${namespace}/${service}: ${result.error.message}`)
   }
   for (const [name, { endpoints = [], ports = [], ...slice }] of updates) {
     const result = yield* client.update(resources.endpointSlices, {
       ...slice,
-      ...listsOf({ endpoints, ports }),
-      metadata: { ...slice.metadata, ...common(slice.metadata.annotations) }
+      ...omitEmptyLists({ endpoints, ports }),
+      metadata: { ...slice.metadata, ...sharedMetadata(slice.metadata.annotations) }
     })
-    if (!result.ok) faults.push(`failed to update ${name} EndpointSlice for Service ${namespace}/${service}: ${result.error.message}`)
+    if (!result.ok) errors.push(`failed to update ${name} EndpointSlice for Service ${namespace}/${service}: ${result.error.message}`)
   }
-  return [...faults, ...(yield* removeSlices(client, plan.remove))]
+  return [...errors, ...(yield* removeSlices(client, plan.remove))]
 }
 
 /** Omits empty lists to match upstream, whose controller writes protobuf and so cannot send an empty list. */
-const listsOf = ({ endpoints, ports }: DesiredGroup) =>
+const omitEmptyLists = ({ endpoints, ports }: EndpointGroup) =>
   ({
     ...(endpoints.length === 0 ? {} : { endpoints: [...endpoints] }),
     ...(ports.length === 0 ? {} : { ports: [...ports] })
   }) as Pick<EndpointSlice, 'endpoints' | 'ports'>
 
 export function* removeSlices(client: ApiClient, slices: readonly EndpointSlice[]): Flow<string[]> {
-  const faults: string[] = []
+  const errors: string[] = []
   for (const slice of slices) {
     const result = yield* client.delete(resources.endpointSlices, slice.metadata)
     if (result.ok || result.error.reason === 'NotFound') continue
-    faults.push(`failed to delete ${slice.metadata.name} EndpointSlice for Service ${serviceKeyOf(slice)}: ${result.error.message}`)
+    errors.push(`failed to delete ${slice.metadata.name} EndpointSlice for Service ${serviceKeyOf(slice)}: ${result.error.message}`)
   }
-  return faults
+  return errors
 }

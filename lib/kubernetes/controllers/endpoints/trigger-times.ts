@@ -9,25 +9,25 @@ import { findCondition, objectKey } from '../../object/index.js'
 
 export const triggerTimeAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time'
 
-export class TriggerTimes {
+export class TriggerTimeTracker {
   // The last seen times for each Service. The inner map is keyed by pod name, with '' for the Service itself. UTC
   // timestamps can be compared as strings.
-  readonly #known = new Map<string, ReadonlyMap<string, string>>()
+  readonly #timesByService = new Map<string, ReadonlyMap<string, string>>()
 
   /** Returns the trigger time for this sync, or undefined if no tracked timestamp has changed. */
-  next({ metadata }: Service, pods: readonly Pod[]): string | undefined {
-    const before = this.#known.get(objectKey(metadata))
+  computeTriggerTime({ metadata }: Service, pods: readonly Pod[]): string | undefined {
+    const previous = this.#timesByService.get(objectKey(metadata))
     const times = new Map([['', metadata.creationTimestamp ?? '']])
     for (const pod of pods) times.set(pod.metadata.name ?? '', findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime ?? '')
-    this.#known.set(objectKey(metadata), times)
-    if (before === undefined) return metadata.creationTimestamp
+    this.#timesByService.set(objectKey(metadata), times)
+    if (previous === undefined) return metadata.creationTimestamp
     let earliest: string | undefined
-    for (const [name, time] of times) if (time > (before.get(name) ?? '') && (earliest === undefined || time < earliest)) earliest = time
+    for (const [name, time] of times) if (time > (previous.get(name) ?? '') && (earliest === undefined || time < earliest)) earliest = time
     return earliest
   }
 
   forget(key: string): void {
-    this.#known.delete(key)
+    this.#timesByService.delete(key)
   }
 }
 

@@ -8,7 +8,7 @@ import { isConditionTrue, milliValue, quantity } from '../../object/index.js'
 import { compareText } from '../pods/pod-state.js'
 
 /** The fraction by which an endpoint's traffic may exceed its fair share. */
-const overload = 0.2
+const overloadThreshold = 0.2
 /** If both annotations are set, the first takes precedence. */
 const topologyAnnotations = ['service.kubernetes.io/topology-aware-hints', 'service.kubernetes.io/topology-mode']
 const controlPlaneLabels = ['node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master']
@@ -23,26 +23,26 @@ export function wantsZoneHints(annotations: Readonly<Record<string, string>> | u
  * Returns each zone's share of the allocatable CPU. Returns undefined if a node has no zone or no CPU, or if there are
  * fewer than two zones.
  */
-export function zoneShares(nodes: Iterable<Node>): ReadonlyMap<string, number> | undefined {
-  const processors = new Map<string, number>()
-  let all = 0
+export function cpuSharesByZone(nodes: Iterable<Node>): ReadonlyMap<string, number> | undefined {
+  const cpuByZone = new Map<string, number>()
+  let totalCpu = 0
   for (const { metadata, status } of nodes) {
     if (controlPlaneLabels.some(label => getOwn(metadata.labels, label) !== undefined) || !isConditionTrue(status?.conditions, 'Ready'))
       continue
     const zone = metadata.labels?.[zoneLabel] ?? ''
-    const own = milliValue(quantity(status?.allocatable?.cpu ?? '0'))
-    if (zone === '' || own === 0) return undefined
-    processors.set(zone, (processors.get(zone) ?? 0) + own)
-    all += own
+    const milliCpu = milliValue(quantity(status?.allocatable?.cpu ?? '0'))
+    if (zone === '' || milliCpu === 0) return undefined
+    cpuByZone.set(zone, (cpuByZone.get(zone) ?? 0) + milliCpu)
+    totalCpu += milliCpu
   }
-  return processors.size < 2 ? undefined : new Map([...processors].map(([zone, own]) => [zone, own / all]))
+  return cpuByZone.size < 2 ? undefined : new Map([...cpuByZone].map(([zone, milliCpu]) => [zone, milliCpu / totalCpu]))
 }
 
 /**
  * Assigns a zone to each ready endpoint, or returns the reason why hints cannot be set. The result does not depend on
  * the order of the endpoints.
  */
-export function zonesOf(
+export function assignZones(
   endpoints: readonly Endpoint[],
   shares: ReadonlyMap<string, number> | undefined
 ): { readonly zones: ReadonlyMap<Endpoint, string> } | { readonly fault: string } {
@@ -52,36 +52,38 @@ export function zonesOf(
   }
   const counts = `(${ready.length} endpoints, ${shares.size} zones)`
   if (shares.size > ready.length) return { fault: `Insufficient number of endpoints ${counts}` }
-  const wanted = new Map<string, number>()
-  let least = 0
+  const desiredByZone = new Map<string, number>()
+  let totalMinimum = 0
   for (const [zone, share] of shares) {
-    const minimum = Math.ceil((share * ready.length) / (1 + overload))
-    least += minimum
-    wanted.set(zone, Math.max(share * ready.length, minimum))
+    const minimum = Math.ceil((share * ready.length) / (1 + overloadThreshold))
+    totalMinimum += minimum
+    desiredByZone.set(zone, Math.max(share * ready.length, minimum))
   }
-  if (least > ready.length) {
+  if (totalMinimum > ready.length) {
     return { fault: `Unable to allocate minimum required endpoints to each zone without exceeding overload threshold ${counts}` }
   }
   if (ready.some(({ zone = '' }) => zone === '')) return { fault: 'One or more endpoints do not have a zone specified' }
-  return { zones: allocate(ready, wanted) }
+  return { zones: allocate(ready, desiredByZone) }
 }
 
 /** Starts with every endpoint in its own zone, and then moves endpoints from zones that have too many to zones that have too few. */
-function allocate(ready: readonly Endpoint[], wanted: ReadonlyMap<string, number>): ReadonlyMap<Endpoint, string> {
+function allocate(ready: readonly Endpoint[], desiredByZone: ReadonlyMap<string, number>): ReadonlyMap<Endpoint, string> {
   const zones = new Map(ready.map(endpoint => [endpoint, endpoint.zone as string]))
-  const surplus = new Map([...wanted].map(([zone, target]) => [zone, ready.filter(one => one.zone === zone).length - target]))
-  const add = (zone: string, by: number): unknown => surplus.set(zone, (surplus.get(zone) ?? 0) + by)
+  const surplus = new Map(
+    [...desiredByZone].map(([zone, target]) => [zone, ready.filter(endpoint => endpoint.zone === zone).length - target])
+  )
+  const add = (zone: string, delta: number): unknown => surplus.set(zone, (surplus.get(zone) ?? 0) + delta)
   for (;;) {
-    const order = [...surplus].sort(([a, most], [b, least]) => least - most || compareText(a, b))
-    const [giver, toGive] = order[0] ?? ['', 0]
-    const [taker, missing] = order.at(-1) ?? ['', 0]
+    const order = [...surplus].sort(([a, surplusA], [b, surplusB]) => surplusB - surplusA || compareText(a, b))
+    const [givingZone, toGive] = order[0] ?? ['', 0]
+    const [receivingZone, missing] = order.at(-1) ?? ['', 0]
     const toTake = -missing
     if ((toGive < 1 && toTake < 1) || toGive < 0.5 || toTake < 0.5) return zones
-    const given = ready.find(endpoint => endpoint.zone === giver && zones.get(endpoint) === giver)
-    if (given === undefined) return zones
-    zones.set(given, taker)
-    add(giver, -1)
-    add(taker, 1)
+    const moved = ready.find(endpoint => endpoint.zone === givingZone && zones.get(endpoint) === givingZone)
+    if (moved === undefined) return zones
+    zones.set(moved, receivingZone)
+    add(givingZone, -1)
+    add(receivingZone, 1)
   }
 }
 

@@ -13,28 +13,28 @@
 // foreground deletion, which wait briefly for newly discovered kinds to be listed because those may include dependents.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { groupResource, type Informer, type ObjectName, type Recorder, type Resource, resources } from '../../client/index.js'
+import { type EventRecorder, groupResource, type Informer, type ObjectName, type Resource, resources } from '../../client/index.js'
 import { type ApiObject, apiVersionOf, type OwnerReference, semanticEqual } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
-import { discover, isCollectable, isGone } from '../discovery.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import { discover, isCollectable, isNoLongerServed } from '../discovery.js'
 import {
-  type Due,
-  type Family,
+  type CollectorWork,
+  decideByOwners,
   foregroundFinalizer,
   type GraphNode,
-  judge,
-  means,
   OwnerGraph,
+  type OwnerRecord,
   type OwnerState,
   type OwnerVerdict,
-  orphanFinalizer
+  orphanFinalizer,
+  referenceMatchesOwner
 } from './owner-graph.js'
 
 /**
  * Returns whether the object is a reason to start the collector. Normally the dependents start it. Leases are ignored
  * because every node has one, so a node's deletion starts it instead.
  */
-const wants = ({ kind, metadata }: ApiObject, deleted: boolean): boolean => {
+const needsCollector = ({ kind, metadata }: ApiObject, deleted: boolean): boolean => {
   if (deleted) return kind === 'Node'
   if (metadata.finalizers?.some(name => name === foregroundFinalizer || name === orphanFinalizer) === true) return true
   return kind !== 'Lease' && (metadata.ownerReferences ?? []).length > 0
@@ -44,40 +44,40 @@ const wants = ({ kind, metadata }: ApiObject, deleted: boolean): boolean => {
  * Returns whether any object references an owner that is not among `objects`. That owner may be gone, may never have
  * existed, or may not be watched yet because it has no owner references or finalizers of its own.
  */
-function isUrgent(objects: Iterable<ApiObject>): boolean {
-  const there = new Set<string>()
-  const named = new Set<string>()
+function hasUnknownOwner(objects: Iterable<ApiObject>): boolean {
+  const existingUids = new Set<string>()
+  const ownerUids = new Set<string>()
   for (const { metadata } of objects) {
-    there.add(metadata.uid ?? '')
-    for (const { uid } of metadata.ownerReferences ?? []) named.add(uid)
+    existingUids.add(metadata.uid ?? '')
+    for (const { uid } of metadata.ownerReferences ?? []) ownerUids.add(uid)
   }
-  return [...named].some(uid => !there.has(uid))
+  return [...ownerUids].some(uid => !existingUids.has(uid))
 }
 
 export const garbageCollector: ControllerDefinition = {
   name: 'garbage-collector',
-  interests: [
+  startTriggers: [
     // These kinds own most objects, so their deletions are watched from the start.
-    { resource: resources.deployments, wants },
-    { resource: resources.replicaSets, wants },
-    { resource: resources.services, wants },
-    { resource: resources.nodes, wants },
-    { resource: 'discovered', wants }
+    { resource: resources.deployments, filter: needsCollector },
+    { resource: resources.replicaSets, filter: needsCollector },
+    { resource: resources.services, filter: needsCollector },
+    { resource: resources.nodes, filter: needsCollector },
+    { resource: 'discovered', filter: needsCollector }
   ],
-  needs: [],
+  alsoStarts: [],
   startDelayMs: 3_000,
-  isUrgent,
+  isUrgent: hasUnknownOwner,
   start: scope => new GarbageCollector(scope)
 }
 
-const discoverEveryMs = 30_000 // Upstream uses the same interval. A change to a CRD triggers discovery immediately.
-const removalsMax = 10 // The number of attempts to delete an object that keeps changing, before backing off.
+const discoveryIntervalMs = 30_000 // Upstream uses the same interval. A change to a CRD triggers discovery immediately.
+const deleteAttemptsMax = 10 // The number of attempts to delete an object that keeps changing, before backing off.
 // How long to wait for the first list of a newly discovered kind that does not respond. During orphaning, a missed
 // dependent would wrongly be deleted. Orphaning therefore waits as long as it would take the controller manager to lose
 // its Lease if the API server were down. During foreground deletion, a missed dependent would merely be deleted after
 // its owner.
 const listWaitMs = { orphan: 15_000, foreground: 4_000 }
-const refusalsMax = 3 // The collector stops waiting for a kind after its list request was rejected this many times.
+const listRejectionsMax = 3 // The collector stops waiting for a kind after its list request was rejected this many times.
 const listPollMs = 20
 const crdGroup = 'apiextensions.k8s.io'
 
@@ -86,103 +86,115 @@ class GarbageCollector {
   readonly #graph = new OwnerGraph()
   readonly #informers = new Map<string, Informer<ApiObject>>()
   /** Maps each informer that has not completed its first list to the time when it started. */
-  readonly #unlisted = new Map<Informer<ApiObject>, number>()
-  readonly #probed = new Set<string>() // The kinds whose informer is unsynced or failing, and for which a live read is in flight.
-  readonly #recorder: Recorder
+  readonly #unsyncedInformers = new Map<Informer<ApiObject>, number>()
+  /** The kinds whose informer is unsynced or failing, and for which a live read is in flight. */
+  readonly #probesInFlight = new Set<string>()
+  readonly #recorder: EventRecorder
   readonly #queue
-  readonly #discovery
+  readonly #discoveryQueue
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('garbage-collector-controller')
-    this.#discovery = scope.loop({ workers: 1, reconcile: () => this.#discover() })
+    this.#discoveryQueue = scope.loop({ workers: 1, reconcile: () => this.#discover() })
     this.#queue = scope.loop({
       workers: 20, // Upstream's default for `--concurrent-gc-syncs`.
-      reconcile: key => (key.startsWith('orphan/') ? this.#orphan(key.slice('orphan/'.length)) : this.#examine(key))
+      reconcile: key => (key.startsWith('orphan/') ? this.#orphanDependents(key.slice('orphan/'.length)) : this.#attemptToDelete(key))
     })
-    this.#discovery.add('')
+    this.#discoveryQueue.add('')
   }
 
   // Discovering and watching kinds -------------------------------------------------------------------
 
-  *#discover(): Flow<Reconciled> {
+  *#discover(): Flow<ReconcileResult> {
     const discovery = yield* discover(this.#scope.client)
-    this.#scope.kinds.learn(discovery)
-    this.#discovery.addAfter('', discoverEveryMs, 'real')
+    this.#scope.kinds.update(discovery)
+    this.#discoveryQueue.addAfter('', discoveryIntervalMs, 'real')
     const served = new Map(discovery.resources.filter(isCollectable).map(resource => [groupResource(resource), resource]))
     for (const [name, informer] of [...this.#informers]) {
-      if (!isGone(discovery, informer.resource)) continue
+      if (!isNoLongerServed(discovery, informer.resource)) continue
       this.#scope.release(informer)
       this.#informers.delete(name)
-      this.#unlisted.delete(informer)
-      for (const object of informer.store.values()) this.#due(this.#graph.gone(object.metadata.uid ?? ''))
-      this.#due(this.#graph.doubted(name))
+      this.#unsyncedInformers.delete(informer)
+      for (const object of informer.store.values()) this.#enqueueWork(this.#graph.remove(object.metadata.uid ?? ''))
+      this.#enqueueWork(this.#graph.invalidateResource(name))
     }
-    for (const [name, resource] of served) if (!this.#informers.has(name)) this.#follow(name, resource)
+    for (const [name, resource] of served) if (!this.#informers.has(name)) this.#watchResource(name, resource)
     const [failure] = discovery.failures
-    return failure === undefined ? 'done' : { heldUp: `cannot discover ${failure.text}` }
+    return failure === undefined ? 'done' : { blockedBy: `cannot discover ${failure.text}` }
   }
 
-  #follow(name: string, resource: Resource): void {
-    const isDefinition = resource.group === crdGroup // All CRDs are watched, because each one adds a kind.
-    const informer = this.#scope.optionalInformer({ resource, metadataOnly: true, tiedOnly: !isDefinition })
-    this.#unlisted.set(informer, this.#scope.ctx.nowMs)
+  #watchResource(name: string, resource: Resource): void {
+    const isCrd = resource.group === crdGroup // All CRDs are watched, because each one adds a kind.
+    const informer = this.#scope.optionalInformer({ resource, metadataOnly: true, gcRelevantOnly: !isCrd })
+    this.#unsyncedInformers.set(informer, this.#scope.ctx.nowMs)
     this.#informers.set(name, informer)
     informer.addHandler({
-      add: object => this.#due(this.#graph.observed(object, resource)),
-      update: (_, object) => this.#due(this.#graph.observed(object, resource)),
-      delete: ({ metadata: { uid = '', name: called = '', namespace } }, isTold) => {
-        const owner = { apiVersion: apiVersionOf(resource), kind: resource.kind, name: called, uid }
-        this.#due(this.#graph.gone(uid, isTold ? identityOf(owner, namespace) : undefined))
+      add: object => this.#enqueueWork(this.#graph.observe(object, resource)),
+      update: (_, object) => this.#enqueueWork(this.#graph.observe(object, resource)),
+      delete: ({ metadata: { uid = '', name: objectName = '', namespace } }, isDeletionObserved) => {
+        const owner = { apiVersion: apiVersionOf(resource), kind: resource.kind, name: objectName, uid }
+        this.#enqueueWork(this.#graph.remove(uid, isDeletionObserved ? identityOf(owner, namespace) : undefined))
       },
-      listed: () => this.#due(this.#graph.doubted(name))
+      listed: () => this.#enqueueWork(this.#graph.invalidateResource(name))
     })
-    if (!isDefinition) return
-    const again = (): void => this.#discovery.addAfter('', 100, 'real')
-    informer.addHandler({ add: (_, initial) => (initial ? undefined : again()), update: again, delete: again })
+    if (!isCrd) return
+    const scheduleDiscovery = (): void => this.#discoveryQueue.addAfter('', 100, 'real')
+    informer.addHandler({
+      add: (_, initial) => (initial ? undefined : scheduleDiscovery()),
+      update: scheduleDiscovery,
+      delete: scheduleDiscovery
+    })
   }
 
   /**
    * Returns true and requeues the key if a newly discovered kind is still being listed, since the graph may then be
    * missing dependents.
    */
-  #waitsForLists(key: string, waitMs = listWaitMs.foreground): boolean {
-    for (const informer of this.#unlisted.keys()) {
+  #requeueIfListsPending(key: string, waitMs = listWaitMs.foreground): boolean {
+    for (const informer of this.#unsyncedInformers.keys()) {
       const { synced, failure } = informer
-      if (synced || (failure !== undefined && failure.error.code !== 0 && failure.count >= refusalsMax)) this.#unlisted.delete(informer)
+      if (synced || (failure !== undefined && failure.error.code !== 0 && failure.count >= listRejectionsMax))
+        this.#unsyncedInformers.delete(informer)
     }
-    const waits = [...this.#unlisted.values()].some(beganMs => this.#scope.ctx.nowMs < beganMs + waitMs)
-    if (waits) this.#queue.addAfter(key, listPollMs, 'real')
-    return waits
+    const mustWait = [...this.#unsyncedInformers.values()].some(startedMs => this.#scope.ctx.nowMs < startedMs + waitMs)
+    if (mustWait) this.#queue.addAfter(key, listPollMs, 'real')
+    return mustWait
   }
 
-  #due({ examine, orphan, misplaced }: Due): void {
+  #enqueueWork({ examine, orphan, crossNamespace }: CollectorWork): void {
     for (const uid of examine) this.#queue.add(uid)
     for (const uid of orphan) this.#queue.add(`orphan/${uid}`)
-    for (const { dependent, reference } of misplaced) {
+    for (const { dependent, reference } of crossNamespace) {
       const { resource, namespace = '', name, uid } = dependent
       const { apiVersion, kind, name: owner, uid: ownerUid } = reference
-      const about = { apiVersion: apiVersionOf(resource), kind: resource.kind, ...(namespace === '' ? {} : { namespace }), name, uid }
-      const told = `[${apiVersion}/${kind}, namespace: ${namespace}, name: ${owner}, uid: ${ownerUid}]`
-      const message = `ownerRef ${told} does not exist in namespace ${JSON.stringify(namespace)}`
-      this.#recorder.event(about, 'Warning', 'OwnerRefInvalidNamespace', message)
+      const involvedObject = {
+        apiVersion: apiVersionOf(resource),
+        kind: resource.kind,
+        ...(namespace === '' ? {} : { namespace }),
+        name,
+        uid
+      }
+      const ownerText = `[${apiVersion}/${kind}, namespace: ${namespace}, name: ${owner}, uid: ${ownerUid}]`
+      const message = `ownerRef ${ownerText} does not exist in namespace ${JSON.stringify(namespace)}`
+      this.#recorder.event(involvedObject, 'Warning', 'OwnerRefInvalidNamespace', message)
     }
   }
 
   // Processing one object ----------------------------------------------------------------------------
 
-  *#examine(uid: string): Flow<Reconciled> {
+  *#attemptToDelete(uid: string): Flow<ReconcileResult> {
     const node = this.#graph.get(uid)
     if (node === undefined || (node.beingDeleted && !node.deletesDependents)) return 'done'
-    if (node.deletesDependents ? this.#waitsForLists(uid) : yield* this.#isOwned(node)) return 'done'
-    const live = yield* this.#live(node)
+    if (node.deletesDependents ? this.#requeueIfListsPending(uid) : yield* this.#hasOnlyLiveOwners(node)) return 'done'
+    const live = yield* this.#readLive(node)
     if (live === 'unknown') return 'retry'
     if (live === 'gone') return 'done'
     if (node.deletesDependents) return yield* this.#finishForeground(node, live)
     const states: OwnerState[] = []
-    let outcome: Reconciled = 'done'
+    let outcome: ReconcileResult = 'done'
     for (const owner of live.metadata.ownerReferences ?? []) {
-      const state = yield* this.#stateOf(owner, live.metadata.namespace)
+      const state = yield* this.#getOwnerState(owner, live.metadata.namespace)
       if (state === 'unknown') return 'retry'
       if (state === 'impossible') return 'done'
       states.push(state)
@@ -190,15 +202,15 @@ class GarbageCollector {
       if (state !== 'gone' && this.#graph.get(owner.uid) === undefined) outcome = 'retry'
     }
     // The propagation policy depends on whether this object has dependents, so all kinds must be listed first.
-    if (states.includes('waiting') && this.#waitsForLists(uid)) return 'done'
-    const verdict = judge(live, states, this.#graph.dependentsOf(uid).length > 0)
+    if (states.includes('waiting') && this.#requeueIfListsPending(uid)) return 'done'
+    const verdict = decideByOwners(live, states, this.#graph.dependentsOf(uid).length > 0)
     switch (verdict.action) {
       case 'keep':
         return outcome
       case 'release':
         return (yield* this.#patch(node, live, { ownerReferences: verdict.owners })) === 'unknown' ? 'retry' : outcome
       case 'delete':
-        return yield* this.#remove(node, live, verdict)
+        return yield* this.#deleteObject(node, live, verdict)
     }
   }
 
@@ -206,11 +218,11 @@ class GarbageCollector {
    * Returns whether every owner is in the graph, matches its reference, and is not being deleted in the foreground. A
    * stale result is harmless, because the owner's delete event will trigger another check.
    */
-  *#isOwned(node: GraphNode): Flow<boolean> {
+  *#hasOnlyLiveOwners(node: GraphNode): Flow<boolean> {
     for (const reference of node.owners) {
-      if (this.#graph.get(reference.uid) === undefined && (yield* this.#stateOf(reference, node.namespace)) !== 'solid') return false
+      if (this.#graph.get(reference.uid) === undefined && (yield* this.#getOwnerState(reference, node.namespace)) !== 'solid') return false
       const owner = this.#graph.get(reference.uid)
-      if (owner === undefined || owner.deletesDependents || !means(reference, node, owner)) return false
+      if (owner === undefined || owner.deletesDependents || !referenceMatchesOwner(reference, node, owner)) return false
     }
     return true
   }
@@ -219,17 +231,18 @@ class GarbageCollector {
    * Deletes the object only if its owner references are still the ones that were checked, because a client may have
    * added a live owner.
    */
-  *#remove(node: GraphNode, judged: ApiObject, { propagationPolicy }: OwnerVerdict): Flow<Reconciled> {
-    let live: ApiObject | 'gone' | 'unknown' = judged
-    let owners = judged.metadata.ownerReferences ?? []
+  *#deleteObject(node: GraphNode, evaluated: ApiObject, { propagationPolicy }: OwnerVerdict): Flow<ReconcileResult> {
+    let live: ApiObject | 'gone' | 'unknown' = evaluated
+    let owners = evaluated.metadata.ownerReferences ?? []
     // Objects in an ownership cycle would wait for each other forever. Clearing `blockOwnerDeletion` on this object's
     // references breaks the cycle.
-    const isCircle = propagationPolicy === 'Foreground' && this.#graph.dependentsOf(node.uid).some(one => one.deletesDependents)
-    if (isCircle && owners.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true)) {
+    const mayBeCycle =
+      propagationPolicy === 'Foreground' && this.#graph.dependentsOf(node.uid).some(dependent => dependent.deletesDependents)
+    if (mayBeCycle && owners.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true)) {
       owners = owners.map(owner => ({ ...owner, blockOwnerDeletion: false }))
       live = yield* this.#patch(node, live, { ownerReferences: owners })
     }
-    for (let tries = 0; tries < removalsMax; tries++) {
+    for (let attempts = 0; attempts < deleteAttemptsMax; attempts++) {
       if (live === 'gone') return 'done'
       if (live === 'unknown' || !semanticEqual(live.metadata.ownerReferences, owners)) return 'retry'
       const { uid = '', resourceVersion = '' } = live.metadata
@@ -237,34 +250,34 @@ class GarbageCollector {
       const result = yield* this.#scope.client.delete(node.resource, node, deletion)
       if (result.ok || result.error.reason === 'NotFound') return 'done'
       if (result.error.reason !== 'Conflict') return 'retry'
-      live = yield* this.#live(node)
+      live = yield* this.#readLive(node)
     }
     return 'retry'
   }
 
-  *#finishForeground(node: GraphNode, live: ApiObject): Flow<Reconciled> {
+  *#finishForeground(node: GraphNode, live: ApiObject): Flow<ReconcileResult> {
     const blocking = this.#graph.blockingDependentsOf(node.uid)
     if (blocking.length === 0) return yield* this.#removeFinalizer(node, live, foregroundFinalizer)
     for (const dependent of blocking) if (!dependent.deletesDependents) this.#queue.add(dependent.uid)
     return 'done'
   }
 
-  *#orphan(uid: string): Flow<Reconciled> {
+  *#orphanDependents(uid: string): Flow<ReconcileResult> {
     const owner = this.#graph.get(uid)
-    if (owner === undefined || !owner.orphansDependents || this.#waitsForLists(`orphan/${uid}`, listWaitMs.orphan)) return 'done'
+    if (owner === undefined || !owner.orphansDependents || this.#requeueIfListsPending(`orphan/${uid}`, listWaitMs.orphan)) return 'done'
     for (const dependent of this.#graph.dependentsOf(uid)) {
-      const live = yield* this.#live(dependent)
+      const live = yield* this.#readLive(dependent)
       if (live === 'unknown') return 'retry'
       if (live === 'gone') continue
       const ownerReferences = (live.metadata.ownerReferences ?? []).filter(reference => reference.uid !== uid)
       if ((yield* this.#patch(dependent, live, { ownerReferences })) === 'unknown') return 'retry'
     }
-    const live = yield* this.#live(owner)
+    const live = yield* this.#readLive(owner)
     if (live === 'unknown') return 'retry'
     return live === 'gone' ? 'done' : yield* this.#removeFinalizer(owner, live, orphanFinalizer)
   }
 
-  *#removeFinalizer(node: GraphNode, live: ApiObject, finalizer: string): Flow<Reconciled> {
+  *#removeFinalizer(node: GraphNode, live: ApiObject, finalizer: string): Flow<ReconcileResult> {
     const finalizers = live.metadata.finalizers ?? []
     if (!finalizers.includes(finalizer)) return 'done'
     const patched = yield* this.#patch(node, live, { finalizers: finalizers.filter(name => name !== finalizer) })
@@ -286,7 +299,7 @@ class GarbageCollector {
 
   // Live reads ---------------------------------------------------------------------------------------
 
-  *#live(node: GraphNode): Flow<ApiObject | 'gone' | 'unknown'> {
+  *#readLive(node: GraphNode): Flow<ApiObject | 'gone' | 'unknown'> {
     const found = yield* this.#read(node.resource, node)
     return typeof found === 'string' || found.metadata.uid === node.uid ? found : 'gone'
   }
@@ -295,14 +308,14 @@ class GarbageCollector {
    * Reads an object from the API server. If the kind's informer is unsynced or failing, reads may hang too. Only one
    * such read runs per kind, so that they cannot occupy all workers.
    */
-  *#read(resource: Resource, at: ObjectName): Flow<ApiObject | 'gone' | 'unknown'> {
+  *#read(resource: Resource, objectName: ObjectName): Flow<ApiObject | 'gone' | 'unknown'> {
     const name = groupResource(resource)
     const informer = this.#informers.get(name)
     const isProbe = informer !== undefined && (!informer.synced || informer.failure !== undefined)
-    if (isProbe && this.#probed.has(name)) return 'unknown'
-    if (isProbe) this.#probed.add(name)
-    const result = yield* this.#scope.client.get(resource, at)
-    if (isProbe) this.#probed.delete(name)
+    if (isProbe && this.#probesInFlight.has(name)) return 'unknown'
+    if (isProbe) this.#probesInFlight.add(name)
+    const result = yield* this.#scope.client.get(resource, objectName)
+    if (isProbe) this.#probesInFlight.delete(name)
     if (result.ok) return result.value
     return result.error.reason === 'NotFound' ? 'gone' : 'unknown'
   }
@@ -311,30 +324,32 @@ class GarbageCollector {
    * Determines the state of an owner. Returns "impossible" if a cluster-scoped object references a namespaced owner.
    * Such an object is kept and not retried, as in upstream.
    */
-  *#stateOf(owner: OwnerReference, namespace: string | undefined): Flow<OwnerState | 'unknown' | 'impossible'> {
-    const family = this.#graph.familyOf(owner.uid)
+  *#getOwnerState(owner: OwnerReference, namespace: string | undefined): Flow<OwnerState | 'unknown' | 'impossible'> {
+    const ownerRecord = this.#graph.ownerRecordOf(owner.uid)
     // An owner that is recorded as absent counts as gone, even if its kind is no longer served.
-    if (family?.absent.has(identityOf(owner, undefined)) || family?.absent.has(identityOf(owner, namespace))) return 'gone'
+    if (ownerRecord?.absentIdentities.has(identityOf(owner, undefined)) || ownerRecord?.absentIdentities.has(identityOf(owner, namespace)))
+      return 'gone'
     const resource = yield* this.#scope.kinds.find(owner.apiVersion, owner.kind)
     // If the kind is not served, that does not prove that the owner is gone.
     if (resource === undefined) return 'unknown'
     if (resource.namespaced && namespace === undefined) return 'impossible'
-    const at = { namespace: resource.namespaced ? namespace : undefined, name: owner.name }
-    const found = yield* this.#read(resource, at)
+    const objectName = { namespace: resource.namespaced ? namespace : undefined, name: owner.name }
+    const found = yield* this.#read(resource, objectName)
     if (found === 'unknown') return 'unknown'
     if (found === 'gone' || found.metadata.uid !== owner.uid) {
       // Search the other namespaces first. Once the owner is recorded as absent, other workers delete its dependents
       // without recording a warning event.
-      if (family !== undefined && resource.namespaced) yield* this.#lookElsewhere(owner, resource, family)
-      const latest = this.#graph.familyOf(owner.uid)
+      if (ownerRecord !== undefined && resource.namespaced) yield* this.#searchOtherNamespaces(owner, resource, ownerRecord)
+      const latest = this.#graph.ownerRecordOf(owner.uid)
       // A relist happened during the search and invalidated its result.
-      if (latest !== family && latest?.isOver === false) return 'unknown'
-      family?.absent.add(identityOf(owner, at.namespace))
+      if (latest !== ownerRecord && latest?.isOwnerDeleted === false) return 'unknown'
+      ownerRecord?.absentIdentities.add(identityOf(owner, objectName.namespace))
       return 'gone'
     }
     const { deletionTimestamp, finalizers } = found.metadata
     if (deletionTimestamp !== undefined && finalizers?.includes(foregroundFinalizer) === true) return 'waiting'
-    if (family !== undefined && this.#informers.has(groupResource(resource))) this.#due(this.#graph.found(found, resource, family))
+    if (ownerRecord !== undefined && this.#informers.has(groupResource(resource)))
+      this.#enqueueWork(this.#graph.addLiveOwner(found, resource, ownerRecord))
     return 'solid'
   }
 
@@ -342,11 +357,11 @@ class GarbageCollector {
    * Searches all namespaces for an owner that is missing from its dependent's namespace. If the owner is found, its
    * dependents get a warning event.
    */
-  *#lookElsewhere({ uid, name }: OwnerReference, resource: Resource, family: Family): Flow<void> {
-    if (family.isOver || this.#graph.familyOf(uid) !== family || this.#graph.get(uid) !== undefined) return
-    const named = yield* this.#scope.client.list(resource, { fieldSelector: `metadata.name=${name}`, heads: true })
-    const owner = named.ok ? named.value.items.find(({ metadata }) => metadata.uid === uid) : undefined
-    if (owner !== undefined) this.#due(this.#graph.found(owner, resource, family))
+  *#searchOtherNamespaces({ uid, name }: OwnerReference, resource: Resource, ownerRecord: OwnerRecord): Flow<void> {
+    if (ownerRecord.isOwnerDeleted || this.#graph.ownerRecordOf(uid) !== ownerRecord || this.#graph.get(uid) !== undefined) return
+    const sameName = yield* this.#scope.client.list(resource, { fieldSelector: `metadata.name=${name}`, heads: true })
+    const owner = sameName.ok ? sameName.value.items.find(({ metadata }) => metadata.uid === uid) : undefined
+    if (owner !== undefined) this.#enqueueWork(this.#graph.addLiveOwner(owner, resource, ownerRecord))
   }
 }
 

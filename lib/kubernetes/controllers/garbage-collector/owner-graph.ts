@@ -12,8 +12,9 @@
 // enters the graph when a live read finds it (like upstream's virtual nodes), or when its informer reports that it lost
 // those references and finalizers. It stays in the graph while it has dependents.
 //
-// Every owner in the graph either exists or has a delete event still to come. To guarantee this, `found` ignores a read
-// that a delete event has overtaken, and `doubted` drops the owners whose deletion a relist may have hidden.
+// Every owner in the graph either exists or has a delete event still to come. To guarantee this, `addLiveOwner` ignores
+// a read that a delete event has overtaken, and `invalidateResource` drops the owners whose deletion a relist may have
+// hidden.
 
 import { groupResource, type Resource } from '../../client/index.js'
 import { type ApiObject, apiVersionOf, type OwnerReference } from '../../object/index.js'
@@ -34,34 +35,35 @@ export interface GraphNode {
 }
 
 /** A reference to an owner that is in another namespace. */
-export interface Misplaced {
+export interface CrossNamespaceReference {
   readonly dependent: GraphNode
   readonly reference: OwnerReference
 }
 
-export interface Due {
+export interface CollectorWork {
   readonly examine: readonly string[]
   readonly orphan: readonly string[]
-  readonly misplaced: readonly Misplaced[]
+  readonly crossNamespace: readonly CrossNamespaceReference[]
 }
 
-const nothing: Due = { examine: [], orphan: [], misplaced: [] }
+const noWork: CollectorWork = { examine: [], orphan: [], crossNamespace: [] }
 
 /**
  * Tracks all dependents that reference the same owner UID. The record is replaced with a new object whenever the
  * information about the owner becomes invalid, which lets a live read detect that its result is stale.
  */
-export interface Family {
+export interface OwnerRecord {
   readonly dependents: Set<string> // The UIDs of the dependents.
   /** The identities (apiVersion, kind, namespace, name and UID) under which the owner is known not to exist, now or in the future. */
-  readonly absent: Set<string>
+  readonly absentIdentities: Set<string>
   /** Whether the owner's deletion was observed. */
-  readonly isOver: boolean
+  readonly isOwnerDeleted: boolean
 }
 
 export class OwnerGraph {
   readonly #nodes = new Map<string, GraphNode>()
-  readonly #families = new Map<string, Family>() // Keyed by the owner's UID. The owner itself does not have to be in the graph.
+  /** Keyed by the owner's UID. The owner itself does not have to be in the graph. */
+  readonly #ownerRecords = new Map<string, OwnerRecord>()
 
   get size(): number {
     return this.#nodes.size
@@ -72,7 +74,7 @@ export class OwnerGraph {
   }
 
   dependentsOf(uid: string): GraphNode[] {
-    return [...(this.#families.get(uid)?.dependents ?? [])].map(dependent => this.#nodes.get(dependent) as GraphNode)
+    return [...(this.#ownerRecords.get(uid)?.dependents ?? [])].map(dependent => this.#nodes.get(dependent) as GraphNode)
   }
 
   /** Returns the dependents that block the foreground deletion of this object. */
@@ -80,172 +82,182 @@ export class OwnerGraph {
     return this.dependentsOf(uid).filter(({ owners }) => owners.some(owner => owner.uid === uid && owner.blockOwnerDeletion === true))
   }
 
-  familyOf(uid: string): Family | undefined {
-    return this.#families.get(uid)
+  ownerRecordOf(uid: string): OwnerRecord | undefined {
+    return this.#ownerRecords.get(uid)
   }
 
-  observed(object: ApiObject, resource: Resource): Due {
-    const node = nodeOf(object, resource)
+  observe(object: ApiObject, resource: Resource): CollectorWork {
+    const node = toGraphNode(object, resource)
     const old = this.#nodes.get(node.uid)
-    if (old === undefined ? isPlain(node) && !this.#families.has(node.uid) : isSame(old, node)) return nothing
+    if (old === undefined ? isLiveRoot(node) && !this.#ownerRecords.has(node.uid) : isSameNode(old, node)) return noWork
     this.#nodes.set(node.uid, node)
     const examine = new Set<string>()
-    const misplaced: Misplaced[] = []
+    const crossNamespace: CrossNamespaceReference[] = []
     for (const { uid } of old?.owners ?? []) {
       if (node.owners.some(owner => owner.uid === uid && owner.blockOwnerDeletion === true)) continue
-      if (!node.owners.some(owner => owner.uid === uid)) this.#disown(uid, node.uid)
+      if (!node.owners.some(owner => owner.uid === uid)) this.#removeDependent(uid, node.uid)
       // This dependent may no longer block the owner's foreground deletion.
       if (this.#nodes.get(uid)?.deletesDependents === true) examine.add(uid)
     }
     for (const reference of node.owners) {
-      if (old?.owners.some(known => hasSameCoordinates(known, reference)) === true) continue
-      const family = this.#families.get(reference.uid)
-      if (family === undefined) this.#families.set(reference.uid, { dependents: new Set([node.uid]), absent: new Set(), isOver: false })
-      else family.dependents.add(node.uid)
+      if (old?.owners.some(oldReference => hasSameCoordinates(oldReference, reference)) === true) continue
+      const ownerRecord = this.#ownerRecords.get(reference.uid)
+      if (ownerRecord === undefined)
+        this.#ownerRecords.set(reference.uid, { dependents: new Set([node.uid]), absentIdentities: new Set(), isOwnerDeleted: false })
+      else ownerRecord.dependents.add(node.uid)
       // An owner that is not in the graph may have been deleted long ago. An owner in foreground deletion requires this
       // dependent to be deleted too.
       const owner = this.#nodes.get(reference.uid)
-      if (owner === undefined || owner.deletesDependents || !means(reference, node, owner)) examine.add(node.uid)
-      if (owner !== undefined && isElsewhere(owner, node)) misplaced.push({ dependent: node, reference })
+      if (owner === undefined || owner.deletesDependents || !referenceMatchesOwner(reference, node, owner)) examine.add(node.uid)
+      if (owner !== undefined && isInOtherNamespace(owner, node)) crossNamespace.push({ dependent: node, reference })
     }
-    if (old === undefined) this.#recognise(node, examine, misplaced)
+    if (old === undefined) this.#checkExistingDependents(node, examine, crossNamespace)
     const orphan = node.orphansDependents && old?.orphansDependents !== true ? [node.uid] : []
     if (node.deletesDependents && old?.deletesDependents !== true) {
-      for (const dependent of this.#families.get(node.uid)?.dependents ?? []) examine.add(dependent)
+      for (const dependent of this.#ownerRecords.get(node.uid)?.dependents ?? []) examine.add(dependent)
       examine.add(node.uid)
     }
-    this.#forgetPlain(node.uid)
-    return { examine: [...examine], orphan, misplaced }
+    this.#pruneIfIsolated(node.uid)
+    return { examine: [...examine], orphan, crossNamespace }
   }
 
   /**
-   * Adds an owner that a live read found. `family` is the owner's record from before the read. If it has been replaced
-   * since, the read is stale and is ignored.
+   * Adds an owner that a live read found. `ownerRecord` is the owner's record from before the read. If it has been
+   * replaced since, the read is stale and is ignored.
    */
-  found({ metadata }: ApiObject, resource: Resource, family: Family): Due {
+  addLiveOwner({ metadata }: ApiObject, resource: Resource, ownerRecord: OwnerRecord): CollectorWork {
     const { uid = '', name = '', namespace } = metadata
-    if (this.#families.get(uid) !== family || this.#nodes.has(uid)) return nothing
+    if (this.#ownerRecords.get(uid) !== ownerRecord || this.#nodes.has(uid)) return noWork
     // The owner's own references and deletion state are left empty, because only its informer may set them.
-    const owner = { uid, resource, namespace, name, owners: none, beingDeleted: false, deletesDependents: false, orphansDependents: false }
+    const owner = {
+      uid,
+      resource,
+      namespace,
+      name,
+      owners: noOwners,
+      beingDeleted: false,
+      deletesDependents: false,
+      orphansDependents: false
+    }
     this.#nodes.set(uid, owner)
     const examine = new Set<string>()
-    const misplaced: Misplaced[] = []
-    this.#recognise(owner, examine, misplaced)
-    return { examine: [...examine], orphan: [], misplaced }
+    const crossNamespace: CrossNamespaceReference[] = []
+    this.#checkExistingDependents(owner, examine, crossNamespace)
+    return { examine: [...examine], orphan: [], crossNamespace }
   }
 
   /**
    * Called when a resource is relisted or no longer watched. Drops its owners that the informer does not track, because
    * they may have been deleted without an event.
    */
-  doubted(name: string): Due {
+  invalidateResource(name: string): CollectorWork {
     const examine = new Set<string>()
-    for (const [uid, family] of this.#families) {
+    for (const [uid, ownerRecord] of this.#ownerRecords) {
       const owner = this.#nodes.get(uid)
-      if (owner !== undefined && (!isPlain(owner) || groupResource(owner.resource) !== name)) continue
+      if (owner !== undefined && (!isLiveRoot(owner) || groupResource(owner.resource) !== name)) continue
       this.#nodes.delete(uid)
-      this.#families.set(uid, { ...family })
-      for (const dependent of family.dependents) examine.add(dependent)
+      this.#ownerRecords.set(uid, { ...ownerRecord })
+      for (const dependent of ownerRecord.dependents) examine.add(dependent)
     }
-    return { examine: [...examine], orphan: [], misplaced: [] }
+    return { examine: [...examine], orphan: [], crossNamespace: [] }
   }
 
   /**
    * Removes an object from the graph. `identity` is passed if its deletion was observed. Otherwise the object may still
    * exist, and may only have lost its owner references and finalizers.
    */
-  gone(uid: string, identity?: string): Due {
+  remove(uid: string, identity?: string): CollectorWork {
     const node = this.#nodes.get(uid)
-    const family = this.#families.get(uid)
+    const ownerRecord = this.#ownerRecords.get(uid)
     this.#nodes.delete(uid)
-    if (family !== undefined) {
-      if (identity !== undefined) family.absent.add(identity)
-      this.#families.set(uid, { ...family, isOver: family.isOver || identity !== undefined })
+    if (ownerRecord !== undefined) {
+      if (identity !== undefined) ownerRecord.absentIdentities.add(identity)
+      this.#ownerRecords.set(uid, { ...ownerRecord, isOwnerDeleted: ownerRecord.isOwnerDeleted || identity !== undefined })
     }
-    const examine = new Set<string>(family?.dependents)
-    for (const owner of node?.owners ?? none) {
-      this.#disown(owner.uid, uid)
+    const examine = new Set<string>(ownerRecord?.dependents)
+    for (const owner of node?.owners ?? noOwners) {
+      this.#removeDependent(owner.uid, uid)
       if (this.#nodes.get(owner.uid)?.deletesDependents === true) examine.add(owner.uid)
     }
-    return { examine: [...examine], orphan: [], misplaced: [] }
+    return { examine: [...examine], orphan: [], crossNamespace: [] }
   }
 
   /** Checks whether the references of dependents that entered the graph before this owner actually match it. */
-  #recognise(owner: GraphNode, examine: Set<string>, misplaced: Misplaced[]): void {
+  #checkExistingDependents(owner: GraphNode, examine: Set<string>, crossNamespace: CrossNamespaceReference[]): void {
     for (const dependent of this.dependentsOf(owner.uid)) {
       const references = dependent.owners.filter(({ uid }) => uid === owner.uid)
-      if (references.every(reference => means(reference, dependent, owner))) continue
+      if (references.every(reference => referenceMatchesOwner(reference, dependent, owner))) continue
       examine.add(dependent.uid)
       const [reference] = references
-      if (reference !== undefined && isElsewhere(owner, dependent)) misplaced.push({ dependent, reference })
+      if (reference !== undefined && isInOtherNamespace(owner, dependent)) crossNamespace.push({ dependent, reference })
     }
   }
 
-  #disown(owner: string, dependent: string): void {
-    const family = this.#families.get(owner)
-    if (family?.dependents.delete(dependent) !== true || family.dependents.size > 0) return
-    this.#families.delete(owner)
-    this.#forgetPlain(owner)
+  #removeDependent(owner: string, dependent: string): void {
+    const ownerRecord = this.#ownerRecords.get(owner)
+    if (ownerRecord?.dependents.delete(dependent) !== true || ownerRecord.dependents.size > 0) return
+    this.#ownerRecords.delete(owner)
+    this.#pruneIfIsolated(owner)
   }
 
   /** Removes a node that has neither owners nor dependents, unless it is being deleted. */
-  #forgetPlain(uid: string): void {
+  #pruneIfIsolated(uid: string): void {
     const node = this.#nodes.get(uid)
-    if (node !== undefined && isPlain(node) && !this.#families.has(uid)) this.#nodes.delete(uid)
+    if (node !== undefined && isLiveRoot(node) && !this.#ownerRecords.has(uid)) this.#nodes.delete(uid)
   }
 }
 
-function nodeOf({ metadata }: ApiObject, resource: Resource): GraphNode {
+function toGraphNode({ metadata }: ApiObject, resource: Resource): GraphNode {
   const beingDeleted = metadata.deletionTimestamp !== undefined
-  const has = (finalizer: string): boolean => metadata.finalizers?.includes(finalizer) === true
+  const hasFinalizer = (finalizer: string): boolean => metadata.finalizers?.includes(finalizer) === true
   return {
     uid: metadata.uid ?? '',
     resource,
     namespace: metadata.namespace,
     name: metadata.name ?? '',
-    owners: metadata.ownerReferences ?? none,
+    owners: metadata.ownerReferences ?? noOwners,
     beingDeleted,
-    deletesDependents: beingDeleted && has(foregroundFinalizer),
-    orphansDependents: beingDeleted && has(orphanFinalizer)
+    deletesDependents: beingDeleted && hasFinalizer(foregroundFinalizer),
+    orphansDependents: beingDeleted && hasFinalizer(orphanFinalizer)
   }
 }
 
-const none: readonly OwnerReference[] = []
+const noOwners: readonly OwnerReference[] = []
 
 /** Returns whether the object has no owners and is not being deleted. Such an object matters only as an owner of others. */
-const isPlain = ({ owners, beingDeleted }: GraphNode): boolean => owners.length === 0 && !beingDeleted
+const isLiveRoot = ({ owners, beingDeleted }: GraphNode): boolean => owners.length === 0 && !beingDeleted
 
 /**
  * Returns whether two versions of a node are equivalent for the graph. Names and namespaces are not compared, because
  * they never change for a UID.
  */
-const isSame = (one: GraphNode, other: GraphNode): boolean =>
-  one.resource === other.resource &&
-  one.beingDeleted === other.beingDeleted &&
-  one.deletesDependents === other.deletesDependents &&
-  one.orphansDependents === other.orphansDependents &&
-  one.owners.length === other.owners.length &&
-  one.owners.every((owner, at) => {
-    const twin = other.owners[at] as OwnerReference
-    return hasSameCoordinates(owner, twin) && owner.blockOwnerDeletion === twin.blockOwnerDeletion
+const isSameNode = (first: GraphNode, second: GraphNode): boolean =>
+  first.resource === second.resource &&
+  first.beingDeleted === second.beingDeleted &&
+  first.deletesDependents === second.deletesDependents &&
+  first.orphansDependents === second.orphansDependents &&
+  first.owners.length === second.owners.length &&
+  first.owners.every((owner, index) => {
+    const counterpart = second.owners[index] as OwnerReference
+    return hasSameCoordinates(owner, counterpart) && owner.blockOwnerDeletion === counterpart.blockOwnerDeletion
   })
 
-const hasSameCoordinates = (one: OwnerReference, other: OwnerReference): boolean =>
-  one.uid === other.uid && one.name === other.name && one.kind === other.kind && one.apiVersion === other.apiVersion
+const hasSameCoordinates = (first: OwnerReference, second: OwnerReference): boolean =>
+  first.uid === second.uid && first.name === second.name && first.kind === second.kind && first.apiVersion === second.apiVersion
 
-const isElsewhere = (owner: GraphNode, dependent: GraphNode): boolean =>
+const isInOtherNamespace = (owner: GraphNode, dependent: GraphNode): boolean =>
   owner.namespace !== undefined && owner.namespace !== dependent.namespace
 
 /**
  * Returns whether the dependent's reference exactly matches the owner. A reference that does not match may still be
  * valid if it uses another API version.
  */
-export const means = (reference: OwnerReference, dependent: GraphNode, owner: GraphNode): boolean =>
+export const referenceMatchesOwner = (reference: OwnerReference, dependent: GraphNode, owner: GraphNode): boolean =>
   reference.uid === owner.uid &&
   reference.name === owner.name &&
   reference.kind === owner.resource.kind &&
   reference.apiVersion === apiVersionOf(owner.resource) &&
-  !isElsewhere(owner, dependent)
+  !isInOtherNamespace(owner, dependent)
 
 /**
  * The state of an owner according to a live read. As in upstream, a "solid" owner exists and keeps its dependents
@@ -261,7 +273,7 @@ export interface OwnerVerdict {
 }
 
 /** Decides what to do with an object, given the state of each of its owners (upstream's attemptToDeleteItem). */
-export function judge(object: ApiObject, states: readonly OwnerState[], hasDependents: boolean): OwnerVerdict {
+export function decideByOwners(object: ApiObject, states: readonly OwnerState[], hasDependents: boolean): OwnerVerdict {
   const owners = object.metadata.ownerReferences ?? []
   const finalizers = object.metadata.finalizers ?? []
   if (owners.length === 0 || states.every(state => state === 'solid')) return { action: 'keep', owners, propagationPolicy: 'Background' }

@@ -5,12 +5,12 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type Informer, resources } from '../../client/index.js'
 import type { Ingress, Secret } from '../../kinds/index.js'
 import type { ControllerScope } from '../controller.js'
-import { loginSecretOf } from './ingress-annotations.js'
+import { authSecretKeyOf } from './ingress-annotations.js'
 
 export class IngressSecrets {
   readonly informer: Informer<Secret>
   readonly #scope: ControllerScope
-  #known: ReadonlyMap<string, Secret> = new Map()
+  #cache: ReadonlyMap<string, Secret> = new Map()
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -21,12 +21,12 @@ export class IngressSecrets {
    * Returns the referenced Secrets that exist, keyed by `namespace/name`, or undefined if a read fails. Only Secrets
    * that have changed are fetched again.
    */
-  *namedBy(ingresses: readonly Ingress[]): Flow<ReadonlyMap<string, Secret> | undefined> {
+  *loadReferenced(ingresses: readonly Ingress[]): Flow<ReadonlyMap<string, Secret> | undefined> {
     const secrets = new Map<string, Secret>()
-    for (const key of new Set(ingresses.flatMap(keysOf))) {
+    for (const key of new Set(ingresses.flatMap(secretKeysOf))) {
       const metadata = this.informer.store.get(key)?.metadata
       if (metadata === undefined) continue
-      let secret = this.#known.get(key)
+      let secret = this.#cache.get(key)
       if (secret?.metadata.resourceVersion !== metadata.resourceVersion) {
         const { namespace, name } = metadata
         const read = yield* this.#scope.client.list(resources.secrets, { namespace, fieldSelector: `metadata.name=${name}` })
@@ -35,12 +35,12 @@ export class IngressSecrets {
       }
       if (secret !== undefined) secrets.set(key, secret)
     }
-    this.#known = secrets
+    this.#cache = secrets
     return secrets
   }
 }
 
-const keysOf = (ingress: Ingress): readonly string[] => [
+const secretKeysOf = (ingress: Ingress): readonly string[] => [
   ...(ingress.spec.tls ?? []).map(({ secretName }) => `${ingress.metadata.namespace}/${secretName}`),
-  loginSecretOf(ingress)
+  authSecretKeyOf(ingress)
 ]

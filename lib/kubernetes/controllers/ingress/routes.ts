@@ -9,9 +9,9 @@ import type { Canary, RoutedCertificate, RoutedHost, RoutedPath, RouteOptions } 
 import { endpointAt } from '../../network/index.js'
 import { objectKey } from '../../object/index.js'
 import { serviceNameLabel } from '../endpoints/endpoint-plan.js'
-import { type Annotations, annotationsOf, canaryOf, isCanary, routeOptionsOf } from './ingress-annotations.js'
+import { canaryOf, isCanary, type NginxAnnotations, nginxAnnotationsOf, routeOptionsOf } from './ingress-annotations.js'
 
-export interface IngressWorld {
+export interface IngressInputs {
   readonly ingresses: Iterable<Ingress>
   readonly classes: Iterable<IngressClass>
   readonly services: ReadonlyMap<string, Service> // Keyed by `namespace/name`.
@@ -20,51 +20,54 @@ export interface IngressWorld {
 }
 
 export const routerClass = 'kabuki.dev/ingress'
-const stoodInFor = ['nginx']
-const controllersStoodInFor = [routerClass, 'k8s.io/ingress-nginx']
+const emulatedClassNames = ['nginx']
+const servedControllerNames = [routerClass, 'k8s.io/ingress-nginx']
 const classAnnotation = 'kubernetes.io/ingress.class'
 
-export function isServed({ metadata, spec }: Ingress, classes: Iterable<IngressClass>): boolean {
+export function isIngressServed({ metadata, spec }: Ingress, classes: Iterable<IngressClass>): boolean {
   const name = spec.ingressClassName ?? metadata.annotations?.[classAnnotation]
   if (name === undefined) return true
-  const known = [...classes].find(one => one.metadata.name === name)
-  return known === undefined ? stoodInFor.includes(name) : controllersStoodInFor.includes(known.spec?.controller ?? '')
+  const ingressClass = [...classes].find(candidate => candidate.metadata.name === name)
+  return ingressClass === undefined
+    ? emulatedClassNames.includes(name)
+    : servedControllerNames.includes(ingressClass.spec?.controller ?? '')
 }
 
 type Backend = NonNullable<Ingress['spec']['defaultBackend']>
 
-export function routesOf(world: IngressWorld): {
+export function buildRoutes(inputs: IngressInputs): {
   readonly hosts: readonly RoutedHost[]
   readonly certificates: readonly RoutedCertificate[]
 } {
   const slices = new Map<string, EndpointSlice[]>()
-  for (const slice of world.slices) {
+  for (const slice of inputs.slices) {
     const key = `${slice.metadata.namespace}/${slice.metadata.labels?.[serviceNameLabel]}`
     slices.set(key, [...(slices.get(key) ?? []), slice])
   }
   const hosts: RoutedHost[] = []
   const certificates: RoutedCertificate[] = []
-  const classes = [...world.classes]
-  const served = [...world.ingresses].filter(ingress => isServed(ingress, classes))
+  const classes = [...inputs.classes]
+  const served = [...inputs.ingresses].filter(ingress => isIngressServed(ingress, classes))
   const endpointsFor = (ingress: Ingress) => (backend: Backend | undefined) =>
-    endpointsOf(backend, ingress.metadata.namespace ?? '', world.services, slices)
+    endpointsOf(backend, ingress.metadata.namespace ?? '', inputs.services, slices)
   const canaries = canariesOf(served, endpointsFor)
   for (const ingress of served) {
     if (isCanary(ingress)) continue
     const { spec } = ingress
-    const say = annotationsOf(ingress)
+    const annotations = nginxAnnotationsOf(ingress)
     const endpoints = endpointsFor(ingress)
-    const own = certificatesOf(ingress, world.secrets)
-    certificates.push(...own)
+    const ingressCertificates = certificatesOf(ingress, inputs.secrets)
+    certificates.push(...ingressCertificates)
     const isSecure = (host: string): boolean =>
-      say['force-ssl-redirect'] === 'true' || (own.some(one => one.host === host) && say['ssl-redirect'] !== 'false')
-    const settings = pathSettings(say, routeOptionsOf(ingress, world.secrets))
+      annotations['force-ssl-redirect'] === 'true' ||
+      (ingressCertificates.some(candidate => candidate.host === host) && annotations['ssl-redirect'] !== 'false')
+    const settings = pathSettings(annotations, routeOptionsOf(ingress, inputs.secrets))
     for (const { host = '', http } of spec.rules ?? []) {
       const paths = (http?.paths ?? []).map(({ path = '/', pathType, backend }) => {
         const isExact = pathType === 'Exact'
-        return { path, isExact, endpoints: endpoints(backend), ...settings(isExact, canaries.get(placeOf(host, path))) }
+        return { path, isExact, endpoints: endpoints(backend), ...settings(isExact, canaries.get(routeKey(host, path))) }
       })
-      const aliases = host === '' ? [] : (say['server-alias'] ?? '').split(',').flatMap(alias => alias.trim() || [])
+      const aliases = host === '' ? [] : (annotations['server-alias'] ?? '').split(',').flatMap(alias => alias.trim() || [])
       for (const name of [host, ...aliases]) hosts.push({ host: name.toLowerCase(), paths, isSecure: isSecure(host) })
     }
     if (spec.defaultBackend !== undefined)
@@ -74,11 +77,11 @@ export function routesOf(world: IngressWorld): {
 }
 
 /** Returns a function that computes the settings of one path from the Ingress's annotations. */
-function pathSettings(say: Annotations, options: RouteOptions | undefined) {
-  const rewrite = say['rewrite-target']
+function pathSettings(annotations: NginxAnnotations, options: RouteOptions | undefined) {
+  const rewrite = annotations['rewrite-target']
   // As in ingress-nginx, all paths except Exact ones are regular expressions if `use-regex` is set or the rewrite
   // target uses a capture group.
-  const hasPatterns = rewrite?.includes('$') === true || say['use-regex'] === 'true'
+  const hasPatterns = rewrite?.includes('$') === true || annotations['use-regex'] === 'true'
   return (isExact: boolean, canary: Canary | undefined): Partial<RoutedPath> => ({
     ...(hasPatterns && !isExact && { isPattern: true as const }),
     ...(rewrite !== undefined && { rewrite }),
@@ -86,7 +89,7 @@ function pathSettings(say: Annotations, options: RouteOptions | undefined) {
   })
 }
 
-const placeOf = (host: string, path: string): string => `${host.toLowerCase()}${path}`
+const routeKey = (host: string, path: string): string => `${host.toLowerCase()}${path}`
 
 /**
  * Returns the canary backends, keyed by host and path. A canary only receives traffic if a regular Ingress has the same
@@ -100,21 +103,21 @@ function canariesOf(
   for (const ingress of ingresses.filter(isCanary))
     for (const { host = '', http } of ingress.spec.rules ?? [])
       for (const { path = '/', backend } of http?.paths ?? [])
-        canaries.set(placeOf(host, path), canaryOf(ingress, endpointsFor(ingress)(backend)))
+        canaries.set(routeKey(host, path), canaryOf(ingress, endpointsFor(ingress)(backend)))
   return canaries
 }
 
 function certificatesOf({ metadata, spec }: Ingress, secrets: ReadonlyMap<string, Secret>): RoutedCertificate[] {
   return (spec.tls ?? []).flatMap(({ hosts = [], secretName }) => {
     const data = secrets.get(`${metadata.namespace}/${secretName}`)?.data
-    const [certPem, keyPem] = [data?.['tls.crt'], data?.['tls.key']].map(text => (text === undefined ? '' : decoded(text)))
+    const [certPem, keyPem] = [data?.['tls.crt'], data?.['tls.key']].map(text => (text === undefined ? '' : decodePem(text)))
     if (!certPem || !keyPem) return []
-    const named = hosts.length > 0 ? hosts : (spec.rules ?? []).map(({ host = '' }) => host)
-    return named.map(host => ({ host: host.toLowerCase(), certPem, keyPem }))
+    const hostNames = hosts.length > 0 ? hosts : (spec.rules ?? []).map(({ host = '' }) => host)
+    return hostNames.map(host => ({ host: host.toLowerCase(), certPem, keyPem }))
   })
 }
 
-const decoded = (base64: string): string => atob(base64) // `atob` is sufficient because PEM is ASCII.
+const decodePem = (base64: string): string => atob(base64) // `atob` is sufficient because PEM is ASCII.
 
 function endpointsOf(
   backend: Backend | undefined,
@@ -123,10 +126,12 @@ function endpointsOf(
   slices: ReadonlyMap<string, readonly EndpointSlice[]>
 ): readonly Destination[] {
   const key = `${namespace}/${backend?.service?.name}`
-  const wanted = backend?.service?.port
+  const backendPort = backend?.service?.port
   const port = services
     .get(key)
-    ?.spec.ports?.find(({ name, port: number }) => (wanted?.name === undefined ? number === wanted?.number : name === wanted.name))
+    ?.spec.ports?.find(({ name, port: number }) =>
+      backendPort?.name === undefined ? number === backendPort?.number : name === backendPort.name
+    )
   if (port === undefined) return []
   return (slices.get(key) ?? []).flatMap(({ endpoints, ports }) => {
     const target = ports?.find(({ name = '' }) => name === (port.name ?? ''))?.port
@@ -137,5 +142,5 @@ function endpointsOf(
 }
 
 /** Indexes objects by `namespace/name`. If a key occurs twice, the last object wins. */
-export const byKey = <T extends { metadata: { namespace?: string; name?: string } }>(objects: Iterable<T>): ReadonlyMap<string, T> =>
+export const indexByKey = <T extends { metadata: { namespace?: string; name?: string } }>(objects: Iterable<T>): ReadonlyMap<string, T> =>
   new Map([...objects].map(object => [objectKey(object.metadata), object]))

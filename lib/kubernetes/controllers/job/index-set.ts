@@ -6,34 +6,34 @@ export type IndexSet = readonly Interval[]
 
 /** Parses the text form. Malformed entries and indexes greater than or equal to `completions` are dropped. */
 export function parseIndexSet(text: string, completions: number): IndexSet {
-  const found: Interval[] = []
-  for (const part of text === '' ? [] : text.split(',')) {
-    const [first, last = first] = part.split('-').map(Number)
+  const intervals: Interval[] = []
+  for (const segment of text === '' ? [] : text.split(',')) {
+    const [first, last = first] = segment.split('-').map(Number)
     if (first === undefined || last === undefined || !Number.isInteger(first) || !Number.isInteger(last)) continue
-    if (first < completions) found.push([first, Math.min(last, completions - 1)])
+    if (first < completions) intervals.push([first, Math.min(last, completions - 1)])
   }
-  return unite(found, [])
+  return unionIndexSets(intervals, [])
 }
 
-export function indexSetText(set: IndexSet): string {
+export function formatIndexSet(set: IndexSet): string {
   return set.map(([first, last]) => (first === last ? `${first}` : `${first}${last === first + 1 ? ',' : '-'}${last}`)).join(',')
 }
 
 export const indexSetOf = (indexes: Iterable<number>): IndexSet =>
-  unite(
+  unionIndexSets(
     [...indexes].map(index => [index, index] as const),
     []
   )
 
-export function unite(a: IndexSet, b: IndexSet): IndexSet {
+export function unionIndexSets(a: IndexSet, b: IndexSet): IndexSet {
   const all = [...a, ...b].sort(([left], [right]) => left - right)
-  const united: [number, number][] = []
+  const merged: [number, number][] = []
   for (const [first, last] of all) {
-    const before = united.at(-1)
-    if (before !== undefined && first <= before[1] + 1) before[1] = Math.max(before[1], last)
-    else united.push([first, last])
+    const previous = merged.at(-1)
+    if (previous !== undefined && first <= previous[1] + 1) previous[1] = Math.max(previous[1], last)
+    else merged.push([first, last])
   }
-  return united
+  return merged
 }
 
 export const indexCount = (set: IndexSet): number => set.reduce((sum, [first, last]) => sum + last - first + 1, 0)
@@ -41,7 +41,7 @@ export const indexCount = (set: IndexSet): number => set.reduce((sum, [first, la
 export const hasIndex = (set: IndexSet, index: number): boolean => set.some(([first, last]) => first <= index && index <= last)
 
 /** Returns the number of indexes that are in both sets. */
-export function commonCount(a: IndexSet, b: IndexSet): number {
+export function intersectionSize(a: IndexSet, b: IndexSet): number {
   let count = 0
   for (const [first, last] of a) {
     for (const [start, end] of b) count += Math.max(0, Math.min(last, end) - Math.max(first, start) + 1)

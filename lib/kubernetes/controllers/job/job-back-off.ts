@@ -6,41 +6,41 @@ import type { ContainerStatus, Pod } from '../../kinds/index.js'
 import { findCondition, parseTime } from '../../object/index.js'
 import { createdMs, sidecarStatuses } from '../pods/pod-state.js'
 
-export interface FailureRecord {
+export interface BackoffRecord {
   readonly failures: number // The number of failures since the last success.
-  readonly lastMs: number
+  readonly lastFailureMs: number
 }
 
 const firstDelayMs = 10_000
 const delayMaxMs = 600_000
 
 /** Returns the Job's backoff record, updated with the newly finished pods. */
-export function recordAfter(
-  known: FailureRecord | undefined,
+export function updateBackoffRecord(
+  previous: BackoffRecord | undefined,
   succeeded: readonly Pod[],
   failed: readonly Pod[]
-): FailureRecord | undefined {
-  const successMs = Math.max(Number.NEGATIVE_INFINITY, ...succeeded.map(finishedMs))
-  const times = failed.map(finishedMs).filter(atMs => atMs > successMs)
-  const before = succeeded.length === 0 ? known : undefined
-  if (times.length === 0) return before
-  return { failures: (before?.failures ?? 0) + times.length, lastMs: Math.max(...times) }
+): BackoffRecord | undefined {
+  const successMs = Math.max(Number.NEGATIVE_INFINITY, ...succeeded.map(podFinishTimeMs))
+  const failureTimes = failed.map(podFinishTimeMs).filter(atMs => atMs > successMs)
+  const carriedOver = succeeded.length === 0 ? previous : undefined
+  if (failureTimes.length === 0) return carriedOver
+  return { failures: (carriedOver?.failures ?? 0) + failureTimes.length, lastFailureMs: Math.max(...failureTimes) }
 }
 
-export function remainingMs(record: FailureRecord | undefined, nowMs: number): number {
+export function remainingBackoffMs(record: BackoffRecord | undefined, nowMs: number): number {
   if (record === undefined || record.failures === 0) return 0
   const delayMs = Math.min(delayMaxMs, firstDelayMs * 2 ** Math.min(record.failures - 1, 30))
-  return Math.max(0, record.lastMs + delayMs - nowMs)
+  return Math.max(0, record.lastFailureMs + delayMs - nowMs)
 }
 
 /**
  * Returns the time when the pod's last container terminated. If that is unknown, it falls back to when the pod became
  * unready, when its deletion was requested, or when it was created.
  */
-export function finishedMs(pod: Pod): number {
+export function podFinishTimeMs(pod: Pod): number {
   const { containerStatuses = [], conditions } = pod.status ?? {}
-  const ended = [...containerStatuses, ...sidecarStatuses(pod)].map(endedMs)
-  if (ended.length > 0 && !ended.includes(undefined)) return Math.max(...(ended as number[]))
+  const finishTimes = [...containerStatuses, ...sidecarStatuses(pod)].map(containerFinishTimeMs)
+  if (finishTimes.length > 0 && !finishTimes.includes(undefined)) return Math.max(...(finishTimes as number[]))
   const ready = findCondition(conditions, 'Ready')
   const unreadyMs = ready?.status === 'False' ? parseTime(ready.lastTransitionTime ?? '') : undefined
   if (unreadyMs !== undefined) return unreadyMs
@@ -49,4 +49,4 @@ export function finishedMs(pod: Pod): number {
   return deletedMs === undefined ? createdMs(pod) : deletedMs - deletionGracePeriodSeconds * 1000
 }
 
-const endedMs = ({ state }: ContainerStatus): number | undefined => parseTime(state?.terminated?.finishedAt ?? '')
+const containerFinishTimeMs = ({ state }: ContainerStatus): number | undefined => parseTime(state?.terminated?.finishedAt ?? '')

@@ -4,106 +4,117 @@
 
 import type { JobStatus, Pod } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime } from '../../object/index.js'
-import { hasIndex, indexCount, indexSetOf, indexSetText, unite } from './index-set.js'
-import { hasFailed, hasSucceeded, indexOf, type JobLook, uidOf } from './job-look.js'
+import { formatIndexSet, hasIndex, indexCount, indexSetOf, unionIndexSets } from './index-set.js'
+import { completionIndexOf, hasFailed, hasSucceeded, type JobSnapshot, uidOf } from './job-look.js'
 import { jobCondition } from './job-plan.js'
-import { judgeFailure } from './job-policies.js'
+import { matchPodFailurePolicy } from './job-policies.js'
 
-export interface Noted {
+export interface TrackingResult {
   readonly status: JobStatus
   /** The pods whose tracking finalizer can be removed once the status is stored. */
-  readonly release: readonly Pod[]
+  readonly podsToRelease: readonly Pod[]
   /** True if more pods have finished than one status update can record, so another sync is needed. */
   readonly isFull: boolean
   /** The Complete or Failed condition to set once all pods have terminated. */
-  readonly end: Condition | undefined
+  readonly finishedCondition: Condition | undefined
 }
 
-const notedMax = 500 // Upstream has the same limit, which keeps the UIDs within 20 KB.
+const uncountedPodsMax = 500 // Upstream has the same limit, which keeps the UIDs within 20 KB.
 
 /**
- * Records the finished pods in the status. `end` is the result of `endOfJob`, or a SuccessCriteriaMet condition if the
- * Job has reached its completions.
+ * Records the finished pods in the status. `finishedCondition` is the result of `evaluateFinishedCondition`, or a
+ * SuccessCriteriaMet condition if the Job has reached its completions.
  */
-export function notePods(look: JobLook, status: JobStatus, end: Condition | undefined, nowMs: number): Noted {
-  const { job, indexes, tracked } = look
-  const noted = settleNoted(status, tracked)
-  const succeeded = [...(noted.uncountedTerminatedPods?.succeeded ?? [])]
-  const failed = [...(noted.uncountedTerminatedPods?.failed ?? [])]
-  const release: Pod[] = []
+export function recordFinishedPods(
+  snapshot: JobSnapshot,
+  status: JobStatus,
+  finishedCondition: Condition | undefined,
+  nowMs: number
+): TrackingResult {
+  const { job, indexes, tracked } = snapshot
+  const countedStatus = countReleasedPods(status, tracked)
+  const succeeded = [...(countedStatus.uncountedTerminatedPods?.succeeded ?? [])]
+  const failed = [...(countedStatus.uncountedTerminatedPods?.failed ?? [])]
+  const podsToRelease: Pod[] = []
   const newIndexes = new Set<number>()
   let isFull = false
-  for (const pod of indexes === undefined ? look.pods : byIndex(look)) {
-    if (!tracked.has(uidOf(pod)) || !isReleasable(look, pod, end)) continue
-    release.push(pod)
-    const index = indexes === undefined ? undefined : indexOf(pod, job)
+  for (const pod of indexes === undefined ? snapshot.pods : sortPodsByIndex(snapshot)) {
+    if (!tracked.has(uidOf(pod)) || !canRemoveFinalizer(snapshot, pod, finishedCondition)) continue
+    podsToRelease.push(pod)
+    const index = indexes === undefined ? undefined : completionIndexOf(pod, job)
     const isValid = indexes === undefined || index !== undefined
     if (hasSucceeded(pod) && !failed.includes(uidOf(pod))) {
-      if (index !== undefined && !hasIndex(indexes?.before ?? [], index)) newIndexes.add(index)
+      if (index !== undefined && !hasIndex(indexes?.previouslySucceeded ?? [], index)) newIndexes.add(index)
       if (indexes === undefined && !succeeded.includes(uidOf(pod))) succeeded.push(uidOf(pod))
     } else if (
       isValid &&
       !failed.includes(uidOf(pod)) &&
-      (hasFailed(pod, job) || (end !== undefined && end.type !== 'SuccessCriteriaMet'))
+      (hasFailed(pod, job) || (finishedCondition !== undefined && finishedCondition.type !== 'SuccessCriteriaMet'))
     ) {
       // Pods that are still running when the Job fails also count as failed.
-      if (judgeFailure(job, pod).counts) failed.push(uidOf(pod))
+      if (matchPodFailurePolicy(job, pod).countsAsFailure) failed.push(uidOf(pod))
     }
-    isFull = newIndexes.size + succeeded.length + failed.length >= notedMax
+    isFull = newIndexes.size + succeeded.length + failed.length >= uncountedPodsMax
     if (isFull) break
   }
-  const next: JobStatus = { ...noted, uncountedTerminatedPods: uncounted(succeeded, failed) }
+  const next: JobStatus = { ...countedStatus, uncountedTerminatedPods: toUncountedPods(succeeded, failed) }
   if (indexes !== undefined) {
-    const done = unite(indexes.before, indexSetOf(newIndexes))
-    next.succeeded = indexCount(done)
-    next.completedIndexes = indexSetText(done)
-    if (indexes.failed !== undefined) next.failedIndexes = indexSetText(indexes.failed)
+    const completed = unionIndexSets(indexes.previouslySucceeded, indexSetOf(newIndexes))
+    next.succeeded = indexCount(completed)
+    next.completedIndexes = formatIndexSet(completed)
+    if (indexes.failed !== undefined) next.failedIndexes = formatIndexSet(indexes.failed)
   }
-  return { ...withEnd(next, end, nowMs), release, isFull }
+  return { ...withInterimCondition(next, finishedCondition, nowMs), podsToRelease, isFull }
 }
 
 /** Moves pods whose finalizer has been removed from `uncountedTerminatedPods` into the succeeded and failed counts. */
-export function settleNoted(status: JobStatus, tracked: ReadonlySet<string>): JobStatus {
+export function countReleasedPods(status: JobStatus, tracked: ReadonlySet<string>): JobStatus {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {}
-  const left = { succeeded: succeeded.filter(uid => tracked.has(uid)), failed: failed.filter(uid => tracked.has(uid)) }
+  const remaining = { succeeded: succeeded.filter(uid => tracked.has(uid)), failed: failed.filter(uid => tracked.has(uid)) }
   return {
     ...status,
-    succeeded: (status.succeeded ?? 0) + succeeded.length - left.succeeded.length,
-    failed: (status.failed ?? 0) + failed.length - left.failed.length,
-    uncountedTerminatedPods: uncounted(left.succeeded, left.failed)
+    succeeded: (status.succeeded ?? 0) + succeeded.length - remaining.succeeded.length,
+    failed: (status.failed ?? 0) + failed.length - remaining.failed.length,
+    uncountedTerminatedPods: toUncountedPods(remaining.succeeded, remaining.failed)
   }
 }
 
 /** Returns the Job's final status. Returns undefined if the Job is not finishing, or still has uncounted or terminating pods. */
-export function finishJob(status: JobStatus, end: Condition | undefined, nowMs: number): JobStatus | undefined {
+export function finishJob(status: JobStatus, finishedCondition: Condition | undefined, nowMs: number): JobStatus | undefined {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {}
-  if (end === undefined || succeeded.length + failed.length > 0 || (status.terminating ?? 0) > 0) return undefined
+  if (finishedCondition === undefined || succeeded.length + failed.length > 0 || (status.terminating ?? 0) > 0) return undefined
   const now = formatTime(nowMs)
-  const conditions = [...(status.conditions ?? []), { ...end, lastProbeTime: now, lastTransitionTime: now }]
-  return { ...status, conditions, ...(end.type === 'Complete' ? { completionTime: now } : {}) }
+  const conditions = [...(status.conditions ?? []), { ...finishedCondition, lastProbeTime: now, lastTransitionTime: now }]
+  return { ...status, conditions, ...(finishedCondition.type === 'Complete' ? { completionTime: now } : {}) }
 }
 
 /**
  * Adds the interim condition (FailureTarget or SuccessCriteriaMet), which must be stored before finalizers are removed.
  * Also returns the terminal condition to store afterwards.
  */
-function withEnd(status: JobStatus, end: Condition | undefined, nowMs: number): Pick<Noted, 'status' | 'end'> {
-  if (end === undefined || end.type === 'Failed') return { status, end }
+function withInterimCondition(
+  status: JobStatus,
+  finishedCondition: Condition | undefined,
+  nowMs: number
+): Pick<TrackingResult, 'status' | 'finishedCondition'> {
+  if (finishedCondition === undefined || finishedCondition.type === 'Failed') return { status, finishedCondition }
   const conditions = status.conditions ?? []
-  const told = findCondition(conditions, end.type) === undefined ? { ...status, conditions: [...conditions, end] } : status
-  const type = end.type === 'FailureTarget' ? 'Failed' : 'Complete'
-  return { status: told, end: jobCondition(type, end.reason ?? '', end.message ?? '', nowMs) }
+  const updated =
+    findCondition(conditions, finishedCondition.type) === undefined ? { ...status, conditions: [...conditions, finishedCondition] } : status
+  const type = finishedCondition.type === 'FailureTarget' ? 'Failed' : 'Complete'
+  return { status: updated, finishedCondition: jobCondition(type, finishedCondition.reason ?? '', finishedCondition.message ?? '', nowMs) }
 }
 
-function isReleasable({ job, indexes }: JobLook, pod: Pod, end: Condition | undefined): boolean {
-  if (job.metadata.deletionTimestamp !== undefined || end !== undefined || hasSucceeded(pod)) return true
+function canRemoveFinalizer({ job, indexes }: JobSnapshot, pod: Pod, finishedCondition: Condition | undefined): boolean {
+  if (job.metadata.deletionTimestamp !== undefined || finishedCondition !== undefined || hasSucceeded(pod)) return true
   if (!hasFailed(pod, job)) return false
-  return indexes?.awaited.get(indexOf(pod, job) ?? -1)?.metadata.uid !== pod.metadata.uid
+  return indexes?.awaitingReplacement.get(completionIndexOf(pod, job) ?? -1)?.metadata.uid !== pod.metadata.uid
 }
 
-const byIndex = ({ pods, job }: JobLook): readonly Pod[] => [...pods].sort((a, b) => (indexOf(a, job) ?? -1) - (indexOf(b, job) ?? -1))
+const sortPodsByIndex = ({ pods, job }: JobSnapshot): readonly Pod[] =>
+  [...pods].sort((a, b) => (completionIndexOf(a, job) ?? -1) - (completionIndexOf(b, job) ?? -1))
 
-const uncounted = (succeeded: string[], failed: string[]): { succeeded?: string[]; failed?: string[] } => ({
+const toUncountedPods = (succeeded: string[], failed: string[]): { succeeded?: string[]; failed?: string[] } => ({
   ...(succeeded.length === 0 ? {} : { succeeded }),
   ...(failed.length === 0 ? {} : { failed })
 })

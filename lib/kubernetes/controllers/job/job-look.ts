@@ -1,5 +1,5 @@
-// A `JobLook` holds a Job together with its classified and counted pods. It is computed without side effects, and all
-// decisions about the Job are based on it.
+// A `JobSnapshot` holds a Job together with its classified and counted pods. It is computed without side effects, and
+// all decisions about the Job are based on it.
 //
 // As in upstream, pods are tracked with a finalizer. A finished pod is recorded in the Job's status before its
 // finalizer is removed, and only then can it disappear. Each pod is therefore counted exactly once, even if a component
@@ -9,16 +9,16 @@ import { getOwn } from '../../../runtime/std/index.js'
 import type { Job, Pod } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { isPodActive, isPodReady, isPodTerminal } from '../pods/pod-state.js'
-import { hasIndex, type IndexSet, indexCount, indexSetOf, parseIndexSet, unite } from './index-set.js'
-import { finishedMs } from './job-back-off.js'
-import { judgeFailure } from './job-policies.js'
+import { hasIndex, type IndexSet, indexCount, indexSetOf, parseIndexSet, unionIndexSets } from './index-set.js'
+import { podFinishTimeMs } from './job-back-off.js'
+import { matchPodFailurePolicy } from './job-policies.js'
 
 export const trackingFinalizer = 'batch.kubernetes.io/job-tracking'
 export const indexAnnotation = 'batch.kubernetes.io/job-completion-index' // The same key is also used as a label.
 export const failureCountAnnotation = 'batch.kubernetes.io/job-index-failure-count'
 export const ignoredCountAnnotation = 'batch.kubernetes.io/job-index-ignored-failure-count'
 
-export interface JobLook {
+export interface JobSnapshot {
   readonly job: Job
   readonly pods: readonly Pod[]
   readonly active: readonly Pod[]
@@ -37,22 +37,22 @@ export interface JobLook {
 }
 
 export interface JobIndexes {
-  readonly before: IndexSet // The succeeded indexes that the status already records.
+  readonly previouslySucceeded: IndexSet // The succeeded indexes that the status already records.
   readonly succeeded: IndexSet
   readonly failed: IndexSet | undefined // This is only set if the Job has `backoffLimitPerIndex`.
   /**
    * The failed pods that keep their finalizer until a replacement exists for their index, because the replacement
    * inherits their failure count.
    */
-  readonly awaited: ReadonlyMap<number, Pod>
+  readonly awaitingReplacement: ReadonlyMap<number, Pod>
 }
 
-export function lookAtJob(job: Job, pods: readonly Pod[]): JobLook {
+export function buildJobSnapshot(job: Job, pods: readonly Pod[]): JobSnapshot {
   const { status = {} } = job
-  const { succeeded: notedSucceeded = [], failed: notedFailed = [] } = status.uncountedTerminatedPods ?? {}
-  const valid = pods.filter(pod => hasFinalizer(pod) && (!isIndexed(job) || indexOf(pod, job) !== undefined))
-  const newSucceeded = valid.filter(pod => hasSucceeded(pod) && !notedSucceeded.includes(uidOf(pod)))
-  const newFailed = valid.filter(pod => hasFailed(pod, job) && !notedFailed.includes(uidOf(pod)))
+  const { succeeded: uncountedSucceeded = [], failed: uncountedFailed = [] } = status.uncountedTerminatedPods ?? {}
+  const valid = pods.filter(pod => hasTrackingFinalizer(pod) && (!isIndexed(job) || completionIndexOf(pod, job) !== undefined))
+  const newSucceeded = valid.filter(pod => hasSucceeded(pod) && !uncountedSucceeded.includes(uidOf(pod)))
+  const newFailed = valid.filter(pod => hasFailed(pod, job) && !uncountedFailed.includes(uidOf(pod)))
   const active = pods.filter(isPodActive)
   const indexes = isIndexed(job) ? indexesOf(job, pods, valid, active) : undefined
   return {
@@ -61,12 +61,12 @@ export function lookAtJob(job: Job, pods: readonly Pod[]): JobLook {
     active,
     terminating: pods.filter(isPodTerminating),
     ready: active.filter(isPodReady).length,
-    tracked: new Set(pods.filter(hasFinalizer).map(uidOf)),
+    tracked: new Set(pods.filter(hasTrackingFinalizer).map(uidOf)),
     newSucceeded,
     newFailed,
     succeeded:
-      indexes === undefined ? (status.succeeded ?? 0) + newSucceeded.length + notedSucceeded.length : indexCount(indexes.succeeded),
-    failed: (status.failed ?? 0) + newFailed.filter(pod => judgeFailure(job, pod).counts).length + notedFailed.length,
+      indexes === undefined ? (status.succeeded ?? 0) + newSucceeded.length + uncountedSucceeded.length : indexCount(indexes.succeeded),
+    failed: (status.failed ?? 0) + newFailed.filter(pod => matchPodFailurePolicy(job, pod).countsAsFailure).length + uncountedFailed.length,
     indexes
   }
 }
@@ -74,32 +74,36 @@ export function lookAtJob(job: Job, pods: readonly Pod[]): JobLook {
 function indexesOf(job: Job, pods: readonly Pod[], valid: readonly Pod[], active: readonly Pod[]): JobIndexes {
   const { completions = 0, backoffLimitPerIndex } = job.spec
   const { completedIndexes = '', failedIndexes = '' } = job.status ?? {}
-  const held = pods.filter(pod => hasFinalizer(pod) && indexOf(pod, job) !== undefined)
-  const before = parseIndexSet(completedIndexes, completions)
-  const succeeded = unite(before, podIndexes(held.filter(hasSucceeded), job))
-  if (backoffLimitPerIndex === undefined) return { before, succeeded, failed: undefined, awaited: new Map() }
-  const failed = unite(parseIndexSet(failedIndexes, completions), podIndexes(held.filter(pod => failsIndex(pod, job)), job)) // biome-ignore format: one thought
-  const settled = unite(unite(succeeded, failed), podIndexes(active, job))
-  const awaited = new Map<number, Pod>()
-  for (const pod of valid.filter(one => hasFailed(one, job))) {
-    const index = indexOf(pod, job) as number
-    const known = awaited.get(index)
-    if (hasIndex(settled, index)) continue
-    if (known === undefined || (failuresOf(known) <= failuresOf(pod) && finishedMs(pod) >= finishedMs(known))) awaited.set(index, pod)
+  const trackedPods = pods.filter(pod => hasTrackingFinalizer(pod) && completionIndexOf(pod, job) !== undefined)
+  const previouslySucceeded = parseIndexSet(completedIndexes, completions)
+  const succeeded = unionIndexSets(previouslySucceeded, podIndexes(trackedPods.filter(hasSucceeded), job))
+  if (backoffLimitPerIndex === undefined) return { previouslySucceeded, succeeded, failed: undefined, awaitingReplacement: new Map() }
+  const failed = unionIndexSets(parseIndexSet(failedIndexes, completions), podIndexes(trackedPods.filter(pod => failsIndex(pod, job)), job)) // biome-ignore format: one thought
+  const coveredIndexes = unionIndexSets(unionIndexSets(succeeded, failed), podIndexes(active, job))
+  const awaitingReplacement = new Map<number, Pod>()
+  for (const pod of valid.filter(candidate => hasFailed(candidate, job))) {
+    const index = completionIndexOf(pod, job) as number
+    const latest = awaitingReplacement.get(index)
+    if (hasIndex(coveredIndexes, index)) continue
+    if (latest === undefined || (priorFailuresOf(latest) <= priorFailuresOf(pod) && podFinishTimeMs(pod) >= podFinishTimeMs(latest)))
+      awaitingReplacement.set(index, pod)
   }
-  return { before, succeeded, failed, awaited }
+  return { previouslySucceeded, succeeded, failed, awaitingReplacement }
 }
 
 function failsIndex(pod: Pod, job: Job): boolean {
   if (!hasFailed(pod, job)) return false
-  const { action, counts } = judgeFailure(job, pod)
-  return action === 'FailIndex' || (counts && countOf(pod, failureCountAnnotation) >= (job.spec.backoffLimitPerIndex ?? 0))
+  const { action, countsAsFailure } = matchPodFailurePolicy(job, pod)
+  return (
+    action === 'FailIndex' || (countsAsFailure && parseCountAnnotation(pod, failureCountAnnotation) >= (job.spec.backoffLimitPerIndex ?? 0))
+  )
 }
 
 /** Returns how many earlier pods with the same index have failed, including failures that the pod failure policy ignored. */
-export const failuresOf = (pod: Pod): number => countOf(pod, failureCountAnnotation) + countOf(pod, ignoredCountAnnotation)
+export const priorFailuresOf = (pod: Pod): number =>
+  parseCountAnnotation(pod, failureCountAnnotation) + parseCountAnnotation(pod, ignoredCountAnnotation)
 
-export function countOf({ metadata }: Pod, annotation: string): number {
+export function parseCountAnnotation({ metadata }: Pod, annotation: string): number {
   const text = getOwn(metadata.annotations, annotation) ?? ''
   return /^\d{1,9}$/.test(text) ? Number(text) : 0
 }
@@ -107,19 +111,21 @@ export function countOf({ metadata }: Pod, annotation: string): number {
 export const isIndexed = ({ spec }: Job): boolean => spec.completionMode === 'Indexed'
 export const isSuspended = ({ spec }: Job): boolean => spec.suspend === true
 export const isJobFinished = ({ status }: Job): boolean =>
-  status?.conditions?.some(({ type, status: is }) => (type === 'Complete' || type === 'Failed') && is === 'True') === true
+  status?.conditions?.some(
+    ({ type, status: conditionStatus }) => (type === 'Complete' || type === 'Failed') && conditionStatus === 'True'
+  ) === true
 
 /** Returns the pod's completion index, or undefined if it is missing or invalid. */
-export function indexOf({ metadata }: Pod, { spec }: Job): number | undefined {
+export function completionIndexOf({ metadata }: Pod, { spec }: Job): number | undefined {
   const text = metadata.annotations?.[indexAnnotation] ?? ''
   return /^\d{1,10}$/.test(text) && Number(text) < (spec.completions ?? 0) ? Number(text) : undefined
 }
 
 export const podIndexes = (pods: readonly Pod[], job: Job): IndexSet =>
-  indexSetOf(pods.map(pod => indexOf(pod, job)).filter(index => index !== undefined))
+  indexSetOf(pods.map(pod => completionIndexOf(pod, job)).filter(index => index !== undefined))
 
 export const uidOf = ({ metadata }: Pod): string => metadata.uid ?? ''
-export const hasFinalizer = ({ metadata }: Pod): boolean => metadata.finalizers?.includes(trackingFinalizer) === true
+export const hasTrackingFinalizer = ({ metadata }: Pod): boolean => metadata.finalizers?.includes(trackingFinalizer) === true
 export const hasSucceeded = ({ status }: Pod): boolean => status?.phase === 'Succeeded'
 
 /** A terminating pod also counts as failed, unless the Job replaces pods only after they reach the Failed phase. */

@@ -4,12 +4,12 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { Job } from '../../kinds/index.js'
 import { isBeingDeleted, objectKey, parseTime } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
 
 export const ttlAfterFinishedController: ControllerDefinition = {
   name: 'ttl-after-finished-controller',
-  interests: [{ resource: resources.jobs }],
-  needs: [],
+  startTriggers: [{ resource: resources.jobs }],
+  alsoStarts: [],
   start: scope => new TtlAfterFinishedController(scope)
 }
 
@@ -19,26 +19,26 @@ class TtlAfterFinishedController {
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    const wants = (job: Job): boolean => expiresMs(job) !== undefined
-    this.#jobs = scope.keep({ resource: resources.jobs, wants, reconcile: job => this.#reconcile(job) })
+    const filter = (job: Job): boolean => jobExpiresAtMs(job) !== undefined
+    this.#jobs = scope.reconcileEach({ resource: resources.jobs, filter, reconcile: job => this.#reconcile(job) })
   }
 
-  *#reconcile(known: Job): Flow<Reconciled> {
+  *#reconcile(cached: Job): Flow<ReconcileResult> {
     const { client } = this.#scope
-    if (this.#waits(known)) return 'done'
+    if (this.#deferUnlessExpired(cached)) return 'done'
     // The TTL may have just changed, so confirm it with a live read before deleting the Job.
-    const live = yield* client.get(resources.jobs, known.metadata)
-    if (!live.ok) return doneIf(live)
-    if (this.#waits(live.value)) return 'done'
+    const live = yield* client.get(resources.jobs, cached.metadata)
+    if (!live.ok) return doneOrRetry(live)
+    if (this.#deferUnlessExpired(live.value)) return 'done'
     const preconditions = { uid: live.value.metadata.uid ?? '' }
-    return doneIf(yield* client.delete(resources.jobs, known.metadata, { propagationPolicy: 'Foreground', preconditions }))
+    return doneOrRetry(yield* client.delete(resources.jobs, cached.metadata, { propagationPolicy: 'Foreground', preconditions }))
   }
 
-  #waits(job: Job): boolean {
-    const atMs = expiresMs(job)
-    const leftMs = (atMs ?? 0) - this.#scope.ctx.clusterMs
-    if (atMs !== undefined && leftMs > 0) this.#jobs.again(objectKey(job.metadata), leftMs)
-    return atMs === undefined || leftMs > 0
+  #deferUnlessExpired(job: Job): boolean {
+    const atMs = jobExpiresAtMs(job)
+    const remainingMs = (atMs ?? 0) - this.#scope.ctx.clusterMs
+    if (atMs !== undefined && remainingMs > 0) this.#jobs.requeue(objectKey(job.metadata), remainingMs)
+    return atMs === undefined || remainingMs > 0
   }
 }
 
@@ -46,7 +46,7 @@ class TtlAfterFinishedController {
  * Returns the time at which to delete the Job, in Unix milliseconds. Returns undefined if it has no TTL, has not
  * finished, or is already being deleted.
  */
-export function expiresMs(job: Job): number | undefined {
+export function jobExpiresAtMs(job: Job): number | undefined {
   const { ttlSecondsAfterFinished: seconds } = job.spec
   const finished = job.status?.conditions?.find(({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True')
   const finishedMs = parseTime(finished?.lastTransitionTime ?? '')

@@ -10,24 +10,26 @@ import { resources } from '../../client/index.js'
 import type { LoadBalancerStatus, Service } from '../../kinds/index.js'
 import { addressIn } from '../../network/index.js'
 import { isBeingDeleted } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
-import { isOfServer } from '../endpoints/own-services.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { isManagedByApiServer } from '../endpoints/own-services.js'
 
 export const serviceController: ControllerDefinition = {
   name: 'service-controller',
-  interests: [{ resource: resources.services, wants: service => !isOfServer(service) }],
-  needs: [],
+  startTriggers: [{ resource: resources.services, filter: service => !isManagedByApiServer(service) }],
+  alsoStarts: [],
   start: scope => new ServiceController(scope)
 }
 
-const first = 2 // Host number 1 is reserved for the Ingress router.
-const last = 254
+const firstHostNumber = 2 // Host number 1 is reserved for the Ingress router.
+const lastHostNumber = 254
 
 /** Returns the Service's `loadBalancerIP` if it is available, and otherwise the lowest free address. */
-export function freeAddress(prefix: string, { spec }: Service, services: Iterable<Service>): string | undefined {
+export function findFreeAddress(prefix: string, { spec }: Service, services: Iterable<Service>): string | undefined {
   const taken = new Set([...services].flatMap(({ status }) => (status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip)))
-  const all = Array.from({ length: last - first + 1 }, (_, index) => addressIn(prefix, first + index)).filter(ip => !taken.has(ip))
-  return all.find(ip => ip === spec.loadBalancerIP) ?? all[0]
+  const free = Array.from({ length: lastHostNumber - firstHostNumber + 1 }, (_, index) =>
+    addressIn(prefix, firstHostNumber + index)
+  ).filter(ip => !taken.has(ip))
+  return free.find(ip => ip === spec.loadBalancerIP) ?? free[0]
 }
 
 class ServiceController {
@@ -39,36 +41,38 @@ class ServiceController {
     this.#scope = scope
     this.#recorder = scope.recorder('service-controller')
     // A single worker ensures that no two Services get the same address.
-    this.#services = scope.keep({ resource: resources.services, workers: 1, reconcile: service => this.#reconcile(service) })
+    this.#services = scope.reconcileEach({ resource: resources.services, workers: 1, reconcile: service => this.#reconcile(service) })
   }
 
-  *#reconcile(service: Service): Flow<Reconciled> {
+  *#reconcile(service: Service): Flow<ReconcileResult> {
     const { balancerPrefixes } = this.#scope.options
     if (balancerPrefixes.length === 0 || isBeingDeleted(service)) return 'done'
-    const known = service.status?.loadBalancer?.ingress ?? []
+    const currentIngress = service.status?.loadBalancer?.ingress ?? []
     const { type, loadBalancerClass, ipFamilies = balancerPrefixes.slice(0, 1).map(familyOf) } = service.spec
-    if (type !== 'LoadBalancer') return known.length === 0 ? 'done' : yield* this.#write(service, [])
-    if (loadBalancerClass !== undefined || known.length > 0) return 'done'
+    if (type !== 'LoadBalancer') return currentIngress.length === 0 ? 'done' : yield* this.#updateStatus(service, [])
+    if (loadBalancerClass !== undefined || currentIngress.length > 0) return 'done'
     this.#recorder.event(service, 'Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer')
     const prefixes = ipFamilies.flatMap(family => balancerPrefixes.find(prefix => familyOf(prefix) === family) ?? [])
-    const addresses = prefixes.map(prefix => freeAddress(prefix, service, this.#services.store.values()))
+    const addresses = prefixes.map(prefix => findFreeAddress(prefix, service, this.#services.store.values()))
     if (addresses.includes(undefined)) {
       this.#recorder.event(
         service,
         'Warning',
         'SyncLoadBalancerFailed',
-        `Error syncing load balancer: all ${last - first + 1} addresses are taken`
+        `Error syncing load balancer: all ${lastHostNumber - firstHostNumber + 1} addresses are taken`
       )
       return 'retry'
     }
     const ingress = addresses.map(ip => ({ ip: ip as string, ipMode: 'VIP' }))
-    const outcome = yield* this.#write(service, ingress)
+    const outcome = yield* this.#updateStatus(service, ingress)
     if (outcome === 'done') this.#recorder.event(service, 'Normal', 'EnsuredLoadBalancer', 'Ensured load balancer')
     return outcome
   }
 
-  *#write(service: Service, ingress: NonNullable<LoadBalancerStatus['ingress']>): Flow<Reconciled> {
+  *#updateStatus(service: Service, ingress: NonNullable<LoadBalancerStatus['ingress']>): Flow<ReconcileResult> {
     const loadBalancer = ingress.length === 0 ? {} : { ingress }
-    return doneIf(yield* this.#scope.client.updateStatus(resources.services, { ...service, status: { ...service.status, loadBalancer } }))
+    return doneOrRetry(
+      yield* this.#scope.client.updateStatus(resources.services, { ...service, status: { ...service.status, loadBalancer } })
+    )
   }
 }

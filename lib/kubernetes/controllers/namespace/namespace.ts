@@ -6,63 +6,65 @@
 // checks all kinds once more.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { forEachPage, ok, type Result, resources } from '../../client/index.js'
+import { type ApiResult, forEachPage, ok, resources } from '../../client/index.js'
 import type { Namespace } from '../../kinds/index.js'
 import { type ApiObject, semanticEqual } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
-import { type Discovered, discover } from '../discovery.js'
-import { type ContentReport, namespaceConditions, type Remaining } from './namespace-plan.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type DiscoveredResource, discover } from '../discovery.js'
+import { type NamespaceContentReport, namespaceConditions, type RemainingObjects } from './namespace-plan.js'
 
 export const namespaceController: ControllerDefinition = {
   name: 'namespace-controller',
-  interests: [{ resource: resources.namespaces, wants: ({ metadata }, deleted) => !deleted && metadata.deletionTimestamp !== undefined }],
-  needs: [],
+  startTriggers: [
+    { resource: resources.namespaces, filter: ({ metadata }, deleted) => !deleted && metadata.deletionTimestamp !== undefined }
+  ],
+  alsoStarts: [],
   start: scope => new NamespaceController(scope)
 }
 
 const finalizer = 'kubernetes'
 // The controller does not watch the remaining objects, so it polls. The delay is a quarter of the time that it has
 // already waited, on the real clock.
-const lookAgainShare = 0.25
-const lookAgainMinMs = 20
-const lookAgainMaxMs = 8_000 // Upstream waits equally long for finalizers.
+const pollDelayFraction = 0.25
+const pollDelayMinMs = 20
+const pollDelayMaxMs = 8_000 // Upstream waits equally long for finalizers.
 const backOffMaxMs = 60_000 // The maximum retry delay after failures, which matches upstream.
 
-interface Waiting {
+interface PendingDeletion {
   readonly sinceMs: number
-  readonly kinds: readonly Discovered[] // The kinds that still had objects at the last check.
+  readonly kinds: readonly DiscoveredResource[] // The kinds that still had objects at the last check.
 }
 
 class NamespaceController {
   readonly #scope: ControllerScope
   readonly #namespaces
   readonly #queue
-  readonly #waiting = new Map<string, Waiting>()
+  readonly #pendingDeletions = new Map<string, PendingDeletion>()
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
     // The worker count is upstream's default for `--concurrent-namespace-syncs`.
     this.#queue = scope.loop({ workers: 10, backOffMaxMs, reconcile: key => this.#reconcile(key) })
     this.#namespaces = scope.informer({ resource: resources.namespaces })
-    const changed = ({ metadata }: Namespace): void => {
+    const enqueueIfTerminating = ({ metadata }: Namespace): void => {
       if (metadata.deletionTimestamp !== undefined) this.#queue.add(metadata.name ?? '')
     }
     this.#namespaces.addHandler({
-      add: changed,
-      update: (_, namespace) => changed(namespace),
-      delete: ({ metadata }) => void this.#waiting.delete(metadata.name ?? '')
+      add: enqueueIfTerminating,
+      update: (_, namespace) => enqueueIfTerminating(namespace),
+      delete: ({ metadata }) => void this.#pendingDeletions.delete(metadata.name ?? '')
     })
   }
 
-  *#reconcile(name: string): Flow<Reconciled> {
+  *#reconcile(name: string): Flow<ReconcileResult> {
     const { client, ctx } = this.#scope
     const read = yield* client.get(resources.namespaces, { name })
-    if (!read.ok) return doneIf(read)
+    if (!read.ok) return doneOrRetry(read)
     let namespace = read.value
     if (namespace.metadata.deletionTimestamp === undefined || !(namespace.spec?.finalizers ?? []).includes(finalizer)) return 'done'
-    const report = yield* this.#empty(name)
+    const report = yield* this.#deleteAllContent(name)
     const failures = [...report.discoveryFailures, ...report.deletionFailures]
-    this.#wait(name, report.remaining, failures.length > 0)
+    this.#scheduleRecheck(name, report.remaining, failures.length > 0)
     const conditions = [...namespaceConditions(namespace.status?.conditions, report, ctx.clusterMs)]
     const status = { ...namespace.status, phase: 'Terminating', conditions }
     if (!semanticEqual(status, namespace.status)) {
@@ -70,59 +72,59 @@ class NamespaceController {
       if (!updated.ok) return 'retry'
       namespace = updated.value
     }
-    if (failures.length > 0) return { heldUp: `cannot empty namespace ${name}: ${failures[0]}` }
+    if (failures.length > 0) return { blockedBy: `cannot empty namespace ${name}: ${failures[0]}` }
     if (report.remaining.length > 0) return 'done'
-    const finalizers = (namespace.spec?.finalizers ?? []).filter(one => one !== finalizer)
+    const finalizers = (namespace.spec?.finalizers ?? []).filter(candidate => candidate !== finalizer)
     const result = yield* client.update(
       resources.namespaces,
       { ...namespace, spec: { ...namespace.spec, finalizers } },
       { subresource: 'finalize' }
     )
-    return doneIf(result)
+    return doneOrRetry(result)
   }
 
   /**
    * Schedules the next check of the remaining kinds. After a failure, the queue's backoff sets the time instead, and
    * all kinds are checked.
    */
-  #wait(name: string, remaining: readonly Remaining[], hasFailed: boolean): void {
+  #scheduleRecheck(name: string, remaining: readonly RemainingObjects[], hasFailed: boolean): void {
     const { nowMs } = this.#scope.ctx
-    const sinceMs = this.#waiting.get(name)?.sinceMs ?? nowMs
+    const sinceMs = this.#pendingDeletions.get(name)?.sinceMs ?? nowMs
     const kinds = remaining.map(({ resource }) => resource)
-    this.#waiting.set(name, { sinceMs, kinds: hasFailed ? [] : kinds })
+    this.#pendingDeletions.set(name, { sinceMs, kinds: hasFailed ? [] : kinds })
     if (hasFailed || kinds.length === 0) return
-    this.#queue.addAfter(name, Math.min(lookAgainMaxMs, Math.max(lookAgainMinMs, (nowMs - sinceMs) * lookAgainShare)), 'real')
+    this.#queue.addAfter(name, Math.min(pollDelayMaxMs, Math.max(pollDelayMinMs, (nowMs - sinceMs) * pollDelayFraction)), 'real')
   }
 
-  *#empty(namespace: string): Flow<ContentReport> {
-    const known = yield* this.#emptyOf(namespace, this.#waiting.get(namespace)?.kinds ?? [])
-    if (known.remaining.length > 0) return { ...known, discoveryFailures: [] }
+  *#deleteAllContent(namespace: string): Flow<NamespaceContentReport> {
+    const recheck = yield* this.#deleteKinds(namespace, this.#pendingDeletions.get(namespace)?.kinds ?? [])
+    if (recheck.remaining.length > 0) return { ...recheck, discoveryFailures: [] }
     const { resources: served, failures } = yield* discover(this.#scope.client)
     const discoveryFailures = failures.map(({ text }) => text)
     const deletable = served.filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('list'))
-    const isPods = ({ group, plural }: Discovered): boolean => group === '' && plural === 'pods'
-    const first = yield* this.#emptyOf(namespace, deletable.filter(isPods))
+    const isPods = ({ group, plural }: DiscoveredResource): boolean => group === '' && plural === 'pods'
+    const podsReport = yield* this.#deleteKinds(namespace, deletable.filter(isPods))
     // A discovery failure does not stop the deletion here. It can hide other workload kinds, but never pods.
-    if (first.remaining.length > 0 || first.deletionFailures.length > 0) return { ...first, discoveryFailures }
-    const rest = yield* this.#emptyOf(
+    if (podsReport.remaining.length > 0 || podsReport.deletionFailures.length > 0) return { ...podsReport, discoveryFailures }
+    const othersReport = yield* this.#deleteKinds(
       namespace,
       deletable.filter(resource => !isPods(resource))
     )
-    return { ...rest, discoveryFailures }
+    return { ...othersReport, discoveryFailures }
   }
 
-  *#emptyOf(namespace: string, kinds: readonly Discovered[]): Flow<Omit<ContentReport, 'discoveryFailures'>> {
-    const parts = yield* this.#scope.all(kinds.map(resource => this.#emptyKind(namespace, resource)))
+  *#deleteKinds(namespace: string, kinds: readonly DiscoveredResource[]): Flow<Omit<NamespaceContentReport, 'discoveryFailures'>> {
+    const results = yield* this.#scope.all(kinds.map(resource => this.#deleteKind(namespace, resource)))
     return {
-      deletionFailures: parts.filter(part => typeof part === 'string'),
-      remaining: parts.filter(part => typeof part !== 'string').filter(({ objects }) => objects.length > 0)
+      deletionFailures: results.filter(result => typeof result === 'string'),
+      remaining: results.filter(result => typeof result !== 'string').filter(({ objects }) => objects.length > 0)
     }
   }
 
   /** Deletes all objects of one kind in the namespace. Returns the objects that remain, or an error message. */
-  *#emptyKind(namespace: string, resource: Discovered): Flow<Remaining | string> {
+  *#deleteKind(namespace: string, resource: DiscoveredResource): Flow<RemainingObjects | string> {
     const { client } = this.#scope
-    const before = yield* this.#objectsOf(namespace, resource)
+    const before = yield* this.#listMetadata(namespace, resource)
     if (!before.ok) return before.error.code === 404 || before.error.code === 405 ? { resource, objects: [] } : before.error.message
     if (before.value.length === 0) return { resource, objects: [] }
     const deletion = { propagationPolicy: 'Background' }
@@ -135,12 +137,12 @@ class NamespaceController {
         if (!deleted.ok && deleted.error.reason !== 'NotFound') return deleted.error.message
       }
     }
-    const after = yield* this.#objectsOf(namespace, resource)
+    const after = yield* this.#listMetadata(namespace, resource)
     return after.ok ? { resource, objects: after.value } : after.error.message
   }
 
   /** Lists the metadata of all objects of one kind. Annotations are dropped because they may be large. */
-  *#objectsOf(namespace: string, resource: Discovered): Flow<Result<readonly ApiObject[]>> {
+  *#listMetadata(namespace: string, resource: DiscoveredResource): Flow<ApiResult<readonly ApiObject[]>> {
     const objects: ApiObject[] = []
     const listed = yield* forEachPage(
       page => this.#scope.client.list(resource, { namespace, heads: true, ...page }),

@@ -10,7 +10,7 @@ import { matchesLabels, selectorOf } from '../../object/index.js'
 import { managedByLabel, serviceNameLabel } from '../endpoints/endpoint-plan.js'
 import { isPodTerminal } from '../pods/pod-state.js'
 
-export interface PolicyWorld {
+export interface NetworkPolicyInputs {
   readonly policies: Iterable<NetworkPolicy>
   readonly pods: Iterable<Pod>
   readonly namespaces: Iterable<Namespace>
@@ -18,44 +18,45 @@ export interface PolicyWorld {
   readonly slices: Iterable<EndpointSlice>
 }
 
-type Rule = NonNullable<NetworkPolicy['spec']['ingress']>[number] & NonNullable<NetworkPolicy['spec']['egress']>[number]
-type PolicyPort = NonNullable<Rule['ports']>[number]
-type Peers = NonNullable<Rule['from']>
+type PolicyRule = NonNullable<NetworkPolicy['spec']['ingress']>[number] & NonNullable<NetworkPolicy['spec']['egress']>[number]
+type PolicyPort = NonNullable<PolicyRule['ports']>[number]
+type Peers = NonNullable<PolicyRule['from']>
 
 const transportOf = (protocol = 'TCP'): Transport | undefined => (protocol === 'TCP' || protocol === 'UDP' ? protocol : undefined)
 const addressOf = ({ status }: Pod): string => status?.podIP ?? ''
 
-export function planNetworkPolicies(world: PolicyWorld): Firewall {
+export function planNetworkPolicies(inputs: NetworkPolicyInputs): Firewall {
   // Host-network pods are excluded, because their traffic cannot be distinguished from their node's.
-  const pods = [...world.pods].filter(pod => addressOf(pod) !== '' && pod.spec.hostNetwork !== true && !isPodTerminal(pod))
-  const labels = new Map([...world.namespaces].map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}]))
-  const slices = [...world.slices]
-  const nameServers = slices.filter(isOfClusterDns).flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses))
-  const allowing: FirewallRule[] = []
+  const pods = [...inputs.pods].filter(pod => addressOf(pod) !== '' && pod.spec.hostNetwork !== true && !isPodTerminal(pod))
+  const namespaceLabels = new Map([...inputs.namespaces].map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}]))
+  const slices = [...inputs.slices]
+  const nameServers = slices.filter(isClusterDnsSlice).flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses))
+  const allowRules: FirewallRule[] = []
   const isolations: Record<string, { into?: number[]; out?: number[] }> = {}
-  for (const { metadata, spec } of world.policies) {
+  for (const { metadata, spec } of inputs.policies) {
     const selector = selectorOf(spec.podSelector)
     const selected = pods.filter(pod => pod.metadata.namespace === metadata.namespace && matchesLabels(selector, pod.metadata.labels))
-    const close = (way: 'into' | 'out', rules: readonly Rule[]): void => {
+    const isolate = (direction: 'into' | 'out', rules: readonly PolicyRule[]): void => {
       for (const pod of selected) {
         const isolation = isolations[addressOf(pod)] ?? {}
-        isolations[addressOf(pod)] = { ...isolation, [way]: isolation[way] ?? [] }
+        isolations[addressOf(pod)] = { ...isolation, [direction]: isolation[direction] ?? [] }
       }
       for (const rule of rules) {
-        const peers = peersOf(way === 'into' ? rule.from : rule.to, metadata.namespace ?? '', pods, labels)
-        const names = way === 'out' && nameServers.length > 0 ? dnsRulesOf(rule, metadata.namespace ?? '', labels, nameServers) : []
-        const others = firewallRulesOf(rule.ports, peers, way === 'into' ? selected : peers.pods, way === 'into')
-        for (const { allowed, of } of [...others, ...names]) {
-          const place = allowing.push(allowed) - 1
-          for (const pod of of ?? selected) isolations[addressOf(pod)]?.[way]?.push(place)
+        const peers = resolvePeers(direction === 'into' ? rule.from : rule.to, metadata.namespace ?? '', pods, namespaceLabels)
+        const dnsRules =
+          direction === 'out' && nameServers.length > 0 ? dnsRulesOf(rule, metadata.namespace ?? '', namespaceLabels, nameServers) : []
+        const peerRules = firewallRulesOf(rule.ports, peers, direction === 'into' ? selected : peers.pods, direction === 'into')
+        for (const { allowed, appliesTo } of [...peerRules, ...dnsRules]) {
+          const ruleIndex = allowRules.push(allowed) - 1
+          for (const pod of appliesTo ?? selected) isolations[addressOf(pod)]?.[direction]?.push(ruleIndex)
         }
       }
     }
     const types = spec.policyTypes ?? ['Ingress', ...(spec.egress === undefined ? [] : ['Egress'])]
-    if (types.includes('Ingress')) close('into', spec.ingress ?? [])
-    if (types.includes('Egress')) close('out', spec.egress ?? [])
+    if (types.includes('Ingress')) isolate('into', spec.ingress ?? [])
+    if (types.includes('Egress')) isolate('out', spec.egress ?? [])
   }
-  return { gates: allowing, pods: isolations satisfies Record<string, Isolation>, services: servicesOf({ ...world, slices }) }
+  return { gates: allowRules, pods: isolations satisfies Record<string, Isolation>, services: serviceBackendsOf({ ...inputs, slices }) }
 }
 
 const dnsPort = 53
@@ -69,22 +70,22 @@ const dnsPorts = [
  */
 const coreDns = { metadata: { namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } } } as unknown as Pod
 
-const isOfClusterDns = ({ metadata }: EndpointSlice): boolean =>
+const isClusterDnsSlice = ({ metadata }: EndpointSlice): boolean =>
   metadata.namespace === 'kube-system' && metadata.labels?.[managedByLabel] === dnsSliceManager
 
 function dnsRulesOf(
-  { to, ports = [] }: Rule,
+  { to, ports = [] }: PolicyRule,
   namespace: string,
-  labels: ReadonlyMap<string, Record<string, string>>,
+  namespaceLabels: ReadonlyMap<string, Record<string, string>>,
   nameServers: readonly string[]
 ): ReturnType<typeof firewallRulesOf> {
-  const isOpen = ({ name, protocol }: (typeof dnsPorts)[number]): boolean =>
+  const isPortAllowed = ({ name, protocol }: (typeof dnsPorts)[number]): boolean =>
     ports.length === 0 ||
-    ports.some(one => one.port === name && (one.protocol ?? 'TCP') === protocol) ||
+    ports.some(candidate => candidate.port === name && (candidate.protocol ?? 'TCP') === protocol) ||
     ports.flatMap(spanOf).some(({ transport, first, last }) => transport === protocol && first <= dnsPort && dnsPort <= last)
-  const spans = dnsPorts.filter(isOpen).map(({ protocol }) => ({ transport: protocol, first: dnsPort, last: dnsPort }))
-  const isNamed = peersOf(to, namespace, [coreDns], labels).pods.length > 0
-  return isNamed && spans.length > 0 ? [{ allowed: { peers: nameServers, ports: spans } }] : []
+  const spans = dnsPorts.filter(isPortAllowed).map(({ protocol }) => ({ transport: protocol, first: dnsPort, last: dnsPort }))
+  const selectsDns = resolvePeers(to, namespace, [coreDns], namespaceLabels).pods.length > 0
+  return selectsDns && spans.length > 0 ? [{ allowed: { peers: nameServers, ports: spans } }] : []
 }
 
 interface PeerGroup {
@@ -93,26 +94,27 @@ interface PeerGroup {
   readonly blocks: readonly AddressBlock[]
 }
 
-function peersOf(
+function resolvePeers(
   peers: Peers | undefined,
   namespace: string,
   pods: readonly Pod[],
-  labels: ReadonlyMap<string, Record<string, string>>
+  namespaceLabels: ReadonlyMap<string, Record<string, string>>
 ): PeerGroup {
   if (peers === undefined || peers.length === 0) return { isAll: true, pods, blocks: [] }
   const blocks = peers.flatMap(({ ipBlock }) => (ipBlock?.cidr === undefined ? [] : [{ cidr: ipBlock.cidr, except: ipBlock.except ?? [] }]))
-  const named = peers
+  const selectors = peers
     .filter(({ ipBlock }) => ipBlock === undefined)
     .map(({ namespaceSelector, podSelector }) => ({
       inNamespace: namespaceSelector === undefined ? undefined : selectorOf(namespaceSelector),
       pods: selectorOf(podSelector ?? {})
     }))
   const isPeer = ({ metadata }: Pod): boolean =>
-    named.some(
-      one =>
-        (one.inNamespace === undefined
+    selectors.some(
+      candidate =>
+        (candidate.inNamespace === undefined
           ? metadata.namespace === namespace
-          : matchesLabels(one.inNamespace, labels.get(metadata.namespace ?? ''))) && matchesLabels(one.pods, metadata.labels)
+          : matchesLabels(candidate.inNamespace, namespaceLabels.get(metadata.namespace ?? ''))) &&
+        matchesLabels(candidate.pods, metadata.labels)
     )
   return { isAll: false, pods: pods.filter(isPeer), blocks }
 }
@@ -125,26 +127,29 @@ function firewallRulesOf(
   ports: readonly PolicyPort[] | undefined,
   { isAll, pods, blocks }: PeerGroup,
   targets: readonly Pod[],
-  isInto: boolean
-): { readonly allowed: FirewallRule; readonly of?: readonly Pod[] }[] {
+  isIngress: boolean
+): { readonly allowed: FirewallRule; readonly appliesTo?: readonly Pod[] }[] {
   const peers = isAll ? {} : { peers: pods.map(addressOf), blocks }
   if (ports === undefined || ports.length === 0) return [{ allowed: peers }]
   const spans = ports.flatMap(spanOf)
-  const allowing: { allowed: FirewallRule; of?: readonly Pod[] }[] = spans.length === 0 ? [] : [{ allowed: { ...peers, ports: spans } }]
-  for (const { port, protocol } of ports.filter(one => typeof one.port === 'string')) {
+  const allowRules: { allowed: FirewallRule; appliesTo?: readonly Pod[] }[] =
+    spans.length === 0 ? [] : [{ allowed: { ...peers, ports: spans } }]
+  for (const { port, protocol } of ports.filter(candidate => typeof candidate.port === 'string')) {
     for (const target of targets) {
-      const named = target.spec.containers
+      const namedPort = target.spec.containers
         .flatMap(container => container.ports ?? [])
-        .find(one => one.name === port && (one.protocol ?? 'TCP') === (protocol ?? 'TCP'))
+        .find(candidate => candidate.name === port && (candidate.protocol ?? 'TCP') === (protocol ?? 'TCP'))
       const transport = transportOf(protocol)
-      if (named === undefined || transport === undefined) continue
-      const span = { transport, first: named.containerPort, last: named.containerPort }
-      allowing.push(
-        isInto ? { allowed: { ...peers, ports: [span] }, of: [target] } : { allowed: { peers: [addressOf(target)], ports: [span] } }
+      if (namedPort === undefined || transport === undefined) continue
+      const span = { transport, first: namedPort.containerPort, last: namedPort.containerPort }
+      allowRules.push(
+        isIngress
+          ? { allowed: { ...peers, ports: [span] }, appliesTo: [target] }
+          : { allowed: { peers: [addressOf(target)], ports: [span] } }
       )
     }
   }
-  return allowing
+  return allowRules
 }
 
 function spanOf({ port, endPort, protocol }: PolicyPort): PortSpan[] {
@@ -163,30 +168,30 @@ const addressesOf = ({ spec, status }: Service): readonly string[] => [
  * Maps each Service address and port to its backends. The firewall rejects a connection to a Service if all of its
  * backends are blocked for the client.
  */
-function servicesOf({ services, slices, pods }: PolicyWorld): Record<string, readonly SocketAddress[]> {
+function serviceBackendsOf({ services, slices, pods }: NetworkPolicyInputs): Record<string, readonly SocketAddress[]> {
   const byService = new Map<string, EndpointSlice[]>()
   for (const slice of slices) {
     const key = `${slice.metadata.namespace}/${slice.metadata.labels?.[serviceNameLabel]}`
     byService.set(key, [...(byService.get(key) ?? []), slice])
   }
   // The firewall identifies pods by their primary IP address.
-  const firstOf = new Map([...pods].flatMap(pod => (pod.status?.podIPs ?? []).map(({ ip }) => [ip, addressOf(pod)] as const)))
-  const found: Record<string, readonly SocketAddress[]> = {}
+  const primaryIpByIp = new Map([...pods].flatMap(pod => (pod.status?.podIPs ?? []).map(({ ip }) => [ip, addressOf(pod)] as const)))
+  const backendsByAddress: Record<string, readonly SocketAddress[]> = {}
   for (const service of services) {
     const { metadata, spec } = service
     if (spec.type === 'ExternalName' || spec.clusterIP === undefined || spec.clusterIP === 'None') continue
-    const own = byService.get(`${metadata.namespace}/${metadata.name}`) ?? []
+    const serviceSlices = byService.get(`${metadata.namespace}/${metadata.name}`) ?? []
     for (const { name = '', port, protocol = 'TCP' } of spec.ports ?? []) {
-      const behind = own.flatMap(({ endpoints, ports }) => {
-        const target = ports?.find(one => (one.name ?? '') === name && (one.protocol ?? 'TCP') === protocol)?.port
+      const backends = serviceSlices.flatMap(({ endpoints, ports }) => {
+        const target = ports?.find(candidate => (candidate.name ?? '') === name && (candidate.protocol ?? 'TCP') === protocol)?.port
         return target === undefined
           ? []
           : (endpoints ?? []).flatMap(({ addresses }) =>
-              addresses.map(address => ({ address: firstOf.get(address) ?? address, port: target }))
+              addresses.map(address => ({ address: primaryIpByIp.get(address) ?? address, port: target }))
             )
       })
-      for (const address of addressesOf(service)) found[`${protocol} ${address}:${port}`] = behind
+      for (const address of addressesOf(service)) backendsByAddress[`${protocol} ${address}:${port}`] = backends
     }
   }
-  return found
+  return backendsByAddress
 }

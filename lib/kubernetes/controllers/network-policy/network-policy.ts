@@ -5,20 +5,20 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
-import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
 import { planNetworkPolicies } from './network-policy-plan.js'
 
 export const networkPolicyController: ControllerDefinition = {
   name: 'networkpolicy-controller',
-  interests: [{ resource: resources.networkPolicies }],
-  needs: [],
+  startTriggers: [{ resource: resources.networkPolicies }],
+  alsoStarts: [],
   startsOnFailover: true,
-  isOfProcess: true,
+  runsInEveryProcess: true,
   start: scope => new NetworkPolicyController(scope)
 }
 
-const tellMs = 5_000
-const everything = 'policies' // The queue has a single key, because any change recomputes all rules.
+const fabricTimeoutMs = 5_000
+const syncKey = 'policies' // The queue has a single key, because any change recomputes all rules.
 
 class NetworkPolicyController {
   readonly #scope: ControllerScope
@@ -30,27 +30,27 @@ class NetworkPolicyController {
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    const queue = scope.loop({ workers: 1, reconcile: () => this.#tell() })
-    const changed = (): void => queue.add(everything)
+    const queue = scope.loop({ workers: 1, reconcile: () => this.#syncFirewall() })
+    const enqueue = (): void => queue.add(syncKey)
     // In a multi-process cluster this controller always runs, even though most clusters have no policies. Without
     // policies, one sync at startup is enough.
     const isAlwaysOn = scope.options.isShared === true
-    if (isAlwaysOn) changed()
-    const otherChanged = (): void => (isAlwaysOn && this.#policies.store.size === 0 ? undefined : changed())
-    const handler = { add: otherChanged, update: otherChanged, delete: otherChanged }
+    if (isAlwaysOn) enqueue()
+    const enqueueIfNeeded = (): void => (isAlwaysOn && this.#policies.store.size === 0 ? undefined : enqueue())
+    const handler = { add: enqueueIfNeeded, update: enqueueIfNeeded, delete: enqueueIfNeeded }
     this.#policies = scope.informer({ resource: resources.networkPolicies })
     this.#pods = scope.informer({ resource: resources.pods })
     this.#namespaces = scope.informer({ resource: resources.namespaces })
     this.#services = scope.informer({ resource: resources.services })
     this.#slices = scope.informer({ resource: resources.endpointSlices })
-    this.#policies.addHandler({ add: changed, update: changed, delete: changed })
+    this.#policies.addHandler({ add: enqueue, update: enqueue, delete: enqueue })
     this.#pods.addHandler(handler)
     this.#namespaces.addHandler(handler)
     this.#services.addHandler(handler)
     this.#slices.addHandler(handler)
   }
 
-  *#tell(): Flow<Reconciled> {
+  *#syncFirewall(): Flow<ReconcileResult> {
     const { fabric } = this.#scope.options
     if (fabric === undefined) return 'done'
     const firewall = planNetworkPolicies({
@@ -60,7 +60,7 @@ class NetworkPolicyController {
       services: this.#services.store.values(),
       slices: this.#slices.store.values()
     })
-    const answer = yield* ask(fabric, tellMs, 'fence', firewall)
-    return answer.ok ? 'done' : 'retry'
+    const reply = yield* ask(fabric, fabricTimeoutMs, 'fence', firewall)
+    return reply.ok ? 'done' : 'retry'
   }
 }

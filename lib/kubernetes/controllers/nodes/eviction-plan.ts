@@ -7,18 +7,18 @@ import { tolerates } from '../../scheduler/index.js'
  * How long the pod may stay, in milliseconds on the cluster's clock: 0 if a taint is not tolerated, Infinity if all are tolerated forever.
  * Each taint uses its first matching toleration, and the shortest one wins (upstream's GetMatchingTolerations).
  */
-export function stayMs(pod: Pod, taints: readonly Taint[]): number {
-  const execute = taints.filter(({ effect }) => effect === 'NoExecute')
+export function tolerationTimeMs(pod: Pod, taints: readonly Taint[]): number {
+  const noExecuteTaints = taints.filter(({ effect }) => effect === 'NoExecute')
   let shortest = Number.POSITIVE_INFINITY
-  for (const taint of execute) {
-    const used = pod.spec.tolerations?.find(toleration => tolerates(toleration, taint))
-    if (used === undefined) return 0
-    if (used.tolerationSeconds !== undefined) shortest = Math.min(shortest, Math.max(0, used.tolerationSeconds) * 1000)
+  for (const taint of noExecuteTaints) {
+    const matching = pod.spec.tolerations?.find(toleration => tolerates(toleration, taint))
+    if (matching === undefined) return 0
+    if (matching.tolerationSeconds !== undefined) shortest = Math.min(shortest, Math.max(0, matching.tolerationSeconds) * 1000)
   }
   return shortest
 }
 
-export interface Scheduled {
+export interface ScheduledEviction {
   readonly sinceMs: number
   readonly atMs: number
 }
@@ -27,10 +27,15 @@ export interface Scheduled {
  * Returns when to evict the pod, or undefined if it may stay. An eviction that is already scheduled keeps its start
  * time, so a change of taints does not restart the countdown.
  */
-export function planEviction(pod: Pod, taints: readonly Taint[], known: Scheduled | undefined, nowMs: number): Scheduled | undefined {
-  const stay = stayMs(pod, taints)
-  if (stay === Number.POSITIVE_INFINITY) return undefined
-  if (stay === 0) return { sinceMs: known?.sinceMs ?? nowMs, atMs: nowMs }
-  const sinceMs = known?.sinceMs ?? nowMs
-  return { sinceMs, atMs: sinceMs + stay }
+export function planEviction(
+  pod: Pod,
+  taints: readonly Taint[],
+  existing: ScheduledEviction | undefined,
+  nowMs: number
+): ScheduledEviction | undefined {
+  const toleratedMs = tolerationTimeMs(pod, taints)
+  if (toleratedMs === Number.POSITIVE_INFINITY) return undefined
+  if (toleratedMs === 0) return { sinceMs: existing?.sinceMs ?? nowMs, atMs: nowMs }
+  const sinceMs = existing?.sinceMs ?? nowMs
+  return { sinceMs, atMs: sinceMs + toleratedMs }
 }

@@ -14,18 +14,18 @@ export const unschedulableTaint = 'node.kubernetes.io/unschedulable'
 /** The last heartbeat that was observed from a node. */
 export interface Heartbeat {
   /** Combines the Lease's `renewTime` with the heartbeat time of the Ready condition. Any change counts as a new heartbeat. */
-  readonly sign: string
+  readonly fingerprint: string
   readonly seenMs: number // The time of the observation, on the cluster's clock.
 }
 
-export function heartbeat(old: Heartbeat | undefined, node: Node, renewTime: string | undefined, nowMs: number): Heartbeat {
+export function observeHeartbeat(old: Heartbeat | undefined, node: Node, renewTime: string | undefined, nowMs: number): Heartbeat {
   const ready = findCondition(node.status?.conditions, 'Ready')
   // The status Unknown is written by this controller, not by the node, so it must not count as a heartbeat.
   const reported = ready?.status === 'Unknown' ? '' : `${ready?.lastHeartbeatTime ?? ''}/${ready?.status ?? ''}`
-  const sign = `${renewTime ?? ''} ${reported}`
-  if (old === undefined) return { sign, seenMs: nowMs }
-  if (old.sign === sign || (reported === '' && old.sign.startsWith(`${renewTime ?? ''} `))) return old
-  return { sign, seenMs: nowMs }
+  const fingerprint = `${renewTime ?? ''} ${reported}`
+  if (old === undefined) return { fingerprint, seenMs: nowMs }
+  if (old.fingerprint === fingerprint || (reported === '' && old.fingerprint.startsWith(`${renewTime ?? ''} `))) return old
+  return { fingerprint, seenMs: nowMs }
 }
 
 /** The conditions that a kubelet reports. They become Unknown when the node is unreachable. */
@@ -35,22 +35,22 @@ const kubeletConditions = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressu
  * Returns the conditions for a node that sent no heartbeat within the grace period. If they are already Unknown, it
  * returns the original array.
  */
-export function lostConditions(node: Node, nowMs: number): readonly Condition[] {
+export function markConditionsUnknown(node: Node, nowMs: number): readonly Condition[] {
   const old = node.status?.conditions ?? []
   const now = formatTime(nowMs)
   let changed = false
   const next = [...old]
   for (const type of kubeletConditions) {
     const index = next.findIndex(condition => condition.type === type)
-    const known = next[index]
-    if (known === undefined) {
+    const existing = next[index]
+    if (existing === undefined) {
       changed = true
       const times = { lastHeartbeatTime: node.metadata.creationTimestamp ?? now, lastTransitionTime: now }
       next.push({ type, status: 'Unknown', reason: 'NodeStatusNeverUpdated', message: 'Kubelet never posted node status.', ...times })
-    } else if (known.status !== 'Unknown') {
+    } else if (existing.status !== 'Unknown') {
       changed = true
       const message = 'Kubelet stopped posting node status.'
-      next[index] = { ...known, status: 'Unknown', reason: 'NodeStatusUnknown', message, lastTransitionTime: now }
+      next[index] = { ...existing, status: 'Unknown', reason: 'NodeStatusUnknown', message, lastTransitionTime: now }
     }
   }
   return changed ? next : old
@@ -58,7 +58,7 @@ export function lostConditions(node: Node, nowMs: number): readonly Condition[] 
 
 export const readyStatus = (node: Node): string => findCondition(node.status?.conditions, 'Ready')?.status ?? 'Unknown'
 
-const pressureTaints: readonly { type: string; status: string; key: string }[] = [
+const conditionTaints: readonly { type: string; status: string; key: string }[] = [
   { type: 'Ready', status: 'False', key: notReadyTaint },
   { type: 'Ready', status: 'Unknown', key: unreachableTaint },
   { type: 'MemoryPressure', status: 'True', key: 'node.kubernetes.io/memory-pressure' },
@@ -66,28 +66,28 @@ const pressureTaints: readonly { type: string; status: string; key: string }[] =
   { type: 'PIDPressure', status: 'True', key: 'node.kubernetes.io/pid-pressure' },
   { type: 'NetworkUnavailable', status: 'True', key: 'node.kubernetes.io/network-unavailable' }
 ]
-const noScheduleKeys: ReadonlySet<string> = new Set([...pressureTaints.map(({ key }) => key), unschedulableTaint])
+const noScheduleKeys: ReadonlySet<string> = new Set([...conditionTaints.map(({ key }) => key), unschedulableTaint])
 
 /**
  * Returns the taints that the node should have, given its conditions and whether it is cordoned. NoExecute taints are
- * included only if `evicts` is true. If nothing changes, it returns the original array.
+ * included only if `shouldEvict` is true. If nothing changes, it returns the original array.
  */
-export function plannedTaints(node: Node, evicts: boolean, nowMs: number): readonly Taint[] {
+export function planNodeTaints(node: Node, shouldEvict: boolean, nowMs: number): readonly Taint[] {
   const old = node.spec?.taints ?? []
   const now = formatTime(nowMs)
-  const wanted: Taint[] = []
-  for (const { type, status, key } of pressureTaints) {
-    if (findCondition(node.status?.conditions, type)?.status === status) wanted.push({ key, effect: 'NoSchedule', timeAdded: now })
+  const desired: Taint[] = []
+  for (const { type, status, key } of conditionTaints) {
+    if (findCondition(node.status?.conditions, type)?.status === status) desired.push({ key, effect: 'NoSchedule', timeAdded: now })
   }
-  if (node.spec?.unschedulable === true) wanted.push({ key: unschedulableTaint, effect: 'NoSchedule', timeAdded: now })
+  if (node.spec?.unschedulable === true) desired.push({ key: unschedulableTaint, effect: 'NoSchedule', timeAdded: now })
   const ready = findCondition(node.status?.conditions, 'Ready')?.status
-  if (evicts && ready === 'False') wanted.push({ key: notReadyTaint, effect: 'NoExecute', timeAdded: now })
-  if (evicts && ready === 'Unknown') wanted.push({ key: unreachableTaint, effect: 'NoExecute', timeAdded: now })
-  const isOurs = ({ key, effect }: Taint): boolean =>
+  if (shouldEvict && ready === 'False') desired.push({ key: notReadyTaint, effect: 'NoExecute', timeAdded: now })
+  if (shouldEvict && ready === 'Unknown') desired.push({ key: unreachableTaint, effect: 'NoExecute', timeAdded: now })
+  const isManagedTaint = ({ key, effect }: Taint): boolean =>
     (effect === 'NoSchedule' && noScheduleKeys.has(key)) || (effect === 'NoExecute' && (key === notReadyTaint || key === unreachableTaint))
-  const kept = old.filter(taint => !isOurs(taint) || wanted.some(one => isSameTaint(one, taint)))
-  const added = wanted.filter(taint => !old.some(one => isSameTaint(one, taint)))
-  return added.length === 0 && kept.length === old.length ? old : [...kept, ...added]
+  const retained = old.filter(taint => !isManagedTaint(taint) || desired.some(other => isSameTaint(other, taint)))
+  const added = desired.filter(taint => !old.some(other => isSameTaint(other, taint)))
+  return added.length === 0 && retained.length === old.length ? old : [...retained, ...added]
 }
 
 export const isSameTaint = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect
@@ -98,7 +98,7 @@ export type ZoneState = 'Normal' | 'PartialDisruption' | 'FullDisruption'
  * Follows upstream's ComputeZoneState. A zone is fully disrupted if no node is ready. It is partially disrupted if more
  * than two nodes, and at least `unhealthyFraction` of all nodes, are not ready.
  */
-export function zoneState(ready: number, notReady: number, unhealthyFraction: number): ZoneState {
+export function computeZoneState(ready: number, notReady: number, unhealthyFraction: number): ZoneState {
   if (ready === 0 && notReady > 0) return 'FullDisruption'
   if (notReady > 2 && notReady / (notReady + ready) >= unhealthyFraction) return 'PartialDisruption'
   return 'Normal'
@@ -115,11 +115,11 @@ export const zoneOf = (node: Node): string => {
  */
 export function evictionsPerSecond(
   state: ZoneState,
-  allFull: boolean,
+  allZonesDisrupted: boolean,
   nodes: number,
   options: { readonly nodeEvictionPerSecond: number; readonly secondaryNodeEvictionPerSecond: number; readonly largeClusterNodes: number }
 ): number {
-  if (allFull) return 0
+  if (allZonesDisrupted) return 0
   if (state !== 'PartialDisruption') return options.nodeEvictionPerSecond
   return nodes > options.largeClusterNodes ? options.secondaryNodeEvictionPerSecond : 0
 }

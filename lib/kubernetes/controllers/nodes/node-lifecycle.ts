@@ -9,36 +9,36 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, resources } from '../../client/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
 import { findCondition, formatTime, isBeingDeleted, parseTime, semanticEqual } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
 import { isPodReady, isPodTerminal } from '../pods/pod-state.js'
 import {
+  computeZoneState,
   evictionsPerSecond,
   type Heartbeat,
-  heartbeat,
-  lostConditions,
+  markConditionsUnknown,
   notReadyTaint,
-  plannedTaints,
+  observeHeartbeat,
+  planNodeTaints,
   readyStatus,
   unreachableTaint,
-  zoneOf,
-  zoneState
+  zoneOf
 } from './node-health.js'
-import { keepRanges } from './node-ranges.js'
-import { keepTtl } from './node-ttl.js'
-import { TaintEviction } from './taint-eviction.js'
+import { startNodeIpam } from './node-ranges.js'
+import { startTtlController } from './node-ttl.js'
+import { TaintEvictionController } from './taint-eviction.js'
 
 export const nodeLifecycleController: ControllerDefinition = {
   name: 'node-lifecycle-controller',
-  interests: [{ resource: resources.nodes }],
-  needs: [],
+  startTriggers: [{ resource: resources.nodes }],
+  alsoStarts: [],
   start: scope => new NodeLifecycleController(scope)
 }
 
 const leaseNamespace = 'kube-node-lease'
 
-interface Zone {
+interface ZoneRateLimiter {
   tokens: number
-  lastMs: number
+  lastRefillMs: number
   perSecond: number
 }
 
@@ -50,12 +50,12 @@ class NodeLifecycleController {
   readonly #pods
   readonly #queue
   readonly #heartbeats = new Map<string, Heartbeat>()
-  readonly #zones = new Map<string, Zone>()
+  readonly #zones = new Map<string, ZoneRateLimiter>()
   readonly #registered = new Map<string, string>() // Maps node names to UIDs.
   readonly #wasReady = new Map<string, boolean>()
-  readonly #toMark = new Set<string>() // The unready nodes whose pods still have to be marked as not ready.
-  #allDown = false
-  #judging = false
+  readonly #nodesWithPodsToMark = new Set<string>() // The unready nodes whose pods still have to be marked as not ready.
+  #allZonesDown = false
+  #isCheckingHealth = false
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -67,46 +67,47 @@ class NodeLifecycleController {
     this.#nodes.addHandler({
       add: ({ metadata }) => this.#queue.add(metadata.name ?? ''),
       update: (_, { metadata }) => this.#queue.add(metadata.name ?? ''),
-      delete: ({ metadata }) => this.#removed(metadata.name ?? '')
+      delete: ({ metadata }) => this.#forgetNode(metadata.name ?? '')
     })
     // A pod may be bound to a node that is already unready. Unlike upstream, other pod updates are ignored. If the
     // kubelet is in fact alive, it and this controller would otherwise overwrite the Ready condition in an endless
     // loop.
     this.#pods.addHandler({
-      add: pod => this.#podCame(pod),
-      update: (old, pod) => (old.spec.nodeName === pod.spec.nodeName ? undefined : this.#podCame(pod))
+      add: pod => this.#handlePodAssigned(pod),
+      update: (old, pod) => (old.spec.nodeName === pod.spec.nodeName ? undefined : this.#handlePodAssigned(pod))
     })
-    new TaintEviction(scope, this.#pods, this.#nodes)
-    if (scope.options.nodeRangeFamilies.length > 0) keepRanges(scope, this.#nodes)
-    keepTtl(scope, this.#nodes)
-    scope.ctx.run(this.#monitor())
+    new TaintEvictionController(scope, this.#pods, this.#nodes)
+    if (scope.options.nodeRangeFamilies.length > 0) startNodeIpam(scope, this.#nodes)
+    startTtlController(scope, this.#nodes)
+    scope.ctx.run(this.#monitorNodeHealth())
   }
 
   // Checks the health of all nodes periodically, like upstream's monitorNodeHealth. Leases are read only here, so their
   // frequent renewals cause no extra work. All nodes are checked before any eviction starts, so that the outage of a
   // whole zone is recognized as such.
-  *#monitor(): Flow<void> {
+  *#monitorNodeHealth(): Flow<void> {
     const { ctx, options } = this.#scope
     let lastMs = ctx.clusterMs
     for (;;) {
       yield { step: 'sleep', clock: 'cluster', delayMs: options.nodeMonitorPeriodMs }
       // A forward jump in time, because the clock was advanced or the machine slept, must not count as missed heartbeats.
-      const leaptMs = ctx.clusterMs - lastMs - 2 * options.nodeMonitorPeriodMs
+      const clockJumpMs = ctx.clusterMs - lastMs - 2 * options.nodeMonitorPeriodMs
       // If the clock was set back, reset the heartbeat times. A heartbeat in the future would keep its node from timing out.
       if (ctx.clusterMs < lastMs)
-        for (const [name, { sign }] of this.#heartbeats) this.#heartbeats.set(name, { sign, seenMs: ctx.clusterMs })
+        for (const [name, { fingerprint }] of this.#heartbeats) this.#heartbeats.set(name, { fingerprint, seenMs: ctx.clusterMs })
       lastMs = ctx.clusterMs
-      if (leaptMs > 0)
-        for (const [name, { sign, seenMs }] of this.#heartbeats) this.#heartbeats.set(name, { sign, seenMs: seenMs + leaptMs })
+      if (clockJumpMs > 0)
+        for (const [name, { fingerprint, seenMs }] of this.#heartbeats)
+          this.#heartbeats.set(name, { fingerprint, seenMs: seenMs + clockJumpMs })
       if (!this.#scope.synced) continue
-      this.#judging = true
-      this.#tellOfNodes()
-      const heard: Node[] = []
-      const silent: Node[] = []
-      for (const node of this.#nodes.store.values()) (this.#isSilent(node) ? silent : heard).push(node)
-      const nodes = heard.concat(yield* this.#scope.all(silent.map(node => this.#giveUp(node))))
-      this.#judgeZones(nodes)
-      this.#judging = false
+      this.#isCheckingHealth = true
+      this.#recordRegistrationEvents()
+      const responsive: Node[] = []
+      const unresponsive: Node[] = []
+      for (const node of this.#nodes.store.values()) (this.#isHeartbeatOverdue(node) ? unresponsive : responsive).push(node)
+      const nodes = responsive.concat(yield* this.#scope.all(unresponsive.map(node => this.#markNodeUnknown(node))))
+      this.#updateZoneStates(nodes)
+      this.#isCheckingHealth = false
       // Zone states only affect unready nodes. The cache is read again because a node may have become unready during this check.
       for (const node of this.#nodes.store.values()) if (readyStatus(node) !== 'True') this.#queue.add(node.metadata.name ?? '')
     }
@@ -116,73 +117,75 @@ class NodeLifecycleController {
    * Records events for added and removed nodes, so that `kubectl describe node` shows when the controller started
    * monitoring a node.
    */
-  #tellOfNodes(): void {
-    const tell = (name: string, uid: string, reason: string, message: string): void =>
+  #recordRegistrationEvents(): void {
+    const recordEvent = (name: string, uid: string, reason: string, message: string): void =>
       this.#recorder.event({ kind: 'Node', name, uid }, 'Normal', reason, `Node ${name} event: ${message}`)
     for (const [name, uid] of this.#registered) {
       if (this.#nodes.store.get(name) !== undefined) continue
       this.#registered.delete(name)
-      tell(name, uid, 'RemovingNode', `Removing Node ${name} from Controller`)
+      recordEvent(name, uid, 'RemovingNode', `Removing Node ${name} from Controller`)
     }
     for (const { metadata } of this.#nodes.store.values()) {
       const { name = '', uid = '' } = metadata
       if (this.#registered.has(name)) continue
       this.#registered.set(name, uid)
-      tell(name, uid, 'RegisteredNode', `Registered Node ${name} in Controller`)
+      recordEvent(name, uid, 'RegisteredNode', `Registered Node ${name} in Controller`)
     }
   }
 
-  #podCame({ spec: { nodeName: name = '' } }: Pod): void {
+  #handlePodAssigned({ spec: { nodeName: name = '' } }: Pod): void {
     if (this.#wasReady.get(name) !== false) return
-    this.#toMark.add(name)
+    this.#nodesWithPodsToMark.add(name)
     this.#queue.add(name)
   }
 
-  #removed(name: string): void {
+  #forgetNode(name: string): void {
     this.#heartbeats.delete(name)
     this.#wasReady.delete(name)
-    this.#toMark.delete(name)
+    this.#nodesWithPodsToMark.delete(name)
   }
 
-  *#reconcile(name: string): Flow<Reconciled> {
+  *#reconcile(name: string): Flow<ReconcileResult> {
     const node = this.#nodes.store.get(name)
     if (node === undefined) return 'done'
-    if (!(yield* this.#taint(node))) return 'retry'
+    if (!(yield* this.#syncTaints(node))) return 'retry'
     const ready = readyStatus(node) === 'True'
-    const was = this.#wasReady.get(name)
+    const wasReady = this.#wasReady.get(name)
     this.#wasReady.set(name, ready)
-    if (ready) this.#toMark.delete(name)
-    else if (was !== false) this.#toMark.add(name)
-    if (was === true && !ready) {
+    if (ready) this.#nodesWithPodsToMark.delete(name)
+    else if (wasReady !== false) this.#nodesWithPodsToMark.add(name)
+    if (wasReady === true && !ready) {
       const message = `Node ${name} status is now: NodeNotReady`
       this.#recorder.event({ kind: 'Node', name, uid: node.metadata.uid ?? '' }, 'Normal', 'NodeNotReady', message)
     }
-    if (!this.#toMark.delete(name) || (yield* this.#markPods(name))) return 'done'
-    this.#toMark.add(name)
+    if (!this.#nodesWithPodsToMark.delete(name) || (yield* this.#markPodsNotReady(name))) return 'done'
+    this.#nodesWithPodsToMark.add(name)
     return 'retry'
   }
 
   /** Records the node's latest heartbeat. Returns true if there has been none within the grace period. */
-  #isSilent(node: Node): boolean {
+  #isHeartbeatOverdue(node: Node): boolean {
     const { ctx, options } = this.#scope
     const name = node.metadata.name ?? ''
     const nowMs = ctx.clusterMs
     const renewTime = this.#leases.store.get(`${leaseNamespace}/${name}`)?.spec?.renewTime
-    const beat = heartbeat(this.#heartbeats.get(name), node, renewTime, nowMs)
-    this.#heartbeats.set(name, beat)
-    const reports = findCondition(node.status?.conditions, 'Ready') !== undefined
-    const graceMs = reports ? options.nodeMonitorGracePeriodMs : options.nodeStartupGracePeriodMs
+    const lastHeartbeat = observeHeartbeat(this.#heartbeats.get(name), node, renewTime, nowMs)
+    this.#heartbeats.set(name, lastHeartbeat)
+    const hasReported = findCondition(node.status?.conditions, 'Ready') !== undefined
+    const graceMs = hasReported ? options.nodeMonitorGracePeriodMs : options.nodeStartupGracePeriodMs
     // For a node that has never reported its status, the grace period starts at its creation.
-    const sinceMs = reports ? beat.seenMs : Math.min(beat.seenMs, parseTime(node.metadata.creationTimestamp ?? '') ?? beat.seenMs)
+    const sinceMs = hasReported
+      ? lastHeartbeat.seenMs
+      : Math.min(lastHeartbeat.seenMs, parseTime(node.metadata.creationTimestamp ?? '') ?? lastHeartbeat.seenMs)
     // The comparison is inclusive so that the check at the end of the grace period gives the same result with exact
     // virtual timers as with real timers, which fire slightly late.
     return nowMs >= sinceMs + graceMs
   }
 
   /** Sets the node's conditions to Unknown. Returns the updated node, or the original if nothing was written. */
-  *#giveUp(node: Node): Flow<Node> {
+  *#markNodeUnknown(node: Node): Flow<Node> {
     const { ctx, client } = this.#scope
-    const conditions = lostConditions(node, ctx.clusterMs)
+    const conditions = markConditionsUnknown(node, ctx.clusterMs)
     if (conditions === node.status?.conditions) return node
     if (this.#scope.gates.has('NodeControllerLeaseCircuitBreaker') && !(yield* this.#isLeaseCurrent(node))) return node
     const result = yield* client.updateStatus(resources.nodes, { ...node, status: { ...node.status, conditions: [...conditions] } })
@@ -198,9 +201,9 @@ class NodeLifecycleController {
 
   // Taints ------------------------------------------------------------------------------------------
 
-  *#taint(node: Node): Flow<boolean> {
+  *#syncTaints(node: Node): Flow<boolean> {
     const { ctx, client } = this.#scope
-    const taints = plannedTaints(node, this.#mayEvict(node), ctx.clusterMs)
+    const taints = planNodeTaints(node, this.#mayEvict(node), ctx.clusterMs)
     if (semanticEqual(taints, node.spec?.taints)) return true
     const { uid, resourceVersion, name } = node.metadata
     const patch = { metadata: { uid, resourceVersion }, spec: { taints } }
@@ -216,14 +219,14 @@ class NodeLifecycleController {
    * is down. Adding a taint consumes a token from the zone's rate limiter.
    */
   #mayEvict(node: Node): boolean {
-    if (readyStatus(node) === 'True' || this.#allDown) return false
+    if (readyStatus(node) === 'True' || this.#allZonesDown) return false
     const taints = (node.spec?.taints ?? []).filter(({ effect }) => effect === 'NoExecute')
     if (taints.some(({ key }) => key === notReadyTaint || key === unreachableTaint)) return true
     const zone = this.#zones.get(zoneOf(node))
-    if (zone === undefined || this.#judging) return false // The node is queued again when the health check completes.
+    if (zone === undefined || this.#isCheckingHealth) return false // The node is queued again when the health check completes.
     const nowMs = this.#scope.ctx.clusterMs
-    zone.tokens = Math.min(1, zone.tokens + ((nowMs - zone.lastMs) / 1000) * zone.perSecond)
-    zone.lastMs = nowMs
+    zone.tokens = Math.min(1, zone.tokens + ((nowMs - zone.lastRefillMs) / 1000) * zone.perSecond)
+    zone.lastRefillMs = nowMs
     if (zone.perSecond > 0 && zone.tokens >= 1) {
       zone.tokens = 0
       return true
@@ -232,7 +235,7 @@ class NodeLifecycleController {
     return false
   }
 
-  #judgeZones(nodes: readonly Node[]): void {
+  #updateZoneStates(nodes: readonly Node[]): void {
     const { options, ctx } = this.#scope
     const counts = new Map<string, { ready: number; notReady: number }>()
     for (const node of nodes) {
@@ -242,17 +245,17 @@ class NodeLifecycleController {
       else count.notReady++
     }
     const states = new Map(
-      [...counts].map(([zone, { ready, notReady }]) => [zone, zoneState(ready, notReady, options.unhealthyZoneFraction)])
+      [...counts].map(([zone, { ready, notReady }]) => [zone, computeZoneState(ready, notReady, options.unhealthyZoneFraction)])
     )
     const allDown = states.size > 0 && [...states.values()].every(state => state === 'FullDisruption')
-    if (allDown !== this.#allDown) ctx.log(allDown ? 'every zone is down: no evictions' : 'zones are back: evictions go on')
-    this.#allDown = allDown
+    if (allDown !== this.#allZonesDown) ctx.log(allDown ? 'every zone is down: no evictions' : 'zones are back: evictions go on')
+    this.#allZonesDown = allDown
     for (const zone of this.#zones.keys()) if (!states.has(zone)) this.#zones.delete(zone)
     for (const [name, state] of states) {
       const { ready, notReady } = counts.get(name) as { ready: number; notReady: number }
       const perSecond = evictionsPerSecond(state, allDown, ready + notReady, options)
       const zone = this.#zones.get(name)
-      if (zone === undefined) this.#zones.set(name, { tokens: 1, lastMs: ctx.clusterMs, perSecond })
+      if (zone === undefined) this.#zones.set(name, { tokens: 1, lastRefillMs: ctx.clusterMs, perSecond })
       else zone.perSecond = perSecond
     }
   }
@@ -260,17 +263,17 @@ class NodeLifecycleController {
   // Pods --------------------------------------------------------------------------------------------
 
   /** Marks the node's pods as not ready, so that Services stop routing to them. An unreachable kubelet cannot do this itself. */
-  *#markPods(name: string): Flow<boolean> {
+  *#markPodsNotReady(name: string): Flow<boolean> {
     const { client, ctx } = this.#scope
-    let settled = true
+    let succeeded = true
     for (const pod of this.#pods.store.byIndex('node', name)) {
       if (!isPodReady(pod) || isPodTerminal(pod) || isBeingDeleted(pod)) continue
       const condition = { type: 'Ready', status: 'False', lastTransitionTime: formatTime(ctx.clusterMs) }
       const patch = { metadata: { uid: pod.metadata.uid }, status: { conditions: [condition] } }
       const result = yield* client.patch(resources.pods, pod.metadata, patch, { type: 'strategic', subresource: 'status' })
-      if (!result.ok && result.error.reason !== 'NotFound') settled = false
+      if (!result.ok && result.error.reason !== 'NotFound') succeeded = false
       else this.#recorder.event(pod, 'Warning', 'NodeNotReady', 'Node is not ready')
     }
-    return settled
+    return succeeded
   }
 }

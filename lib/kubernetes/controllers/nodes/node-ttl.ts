@@ -4,59 +4,59 @@
 
 import { type Informer, resources } from '../../client/index.js'
 import type { Node } from '../../kinds/index.js'
-import { type ControllerScope, doneIf } from '../controller.js'
+import { type ControllerScope, doneOrRetry } from '../controller.js'
 
 export const ttlAnnotation = 'node.alpha.kubernetes.io/ttl'
 
-interface Step {
+interface TtlTier {
   /** The previous tier applies again below this node count. The tiers overlap so that the TTL does not flap at a boundary. */
-  readonly least: number
-  readonly most: number
+  readonly nodesMin: number
+  readonly nodesMax: number
   readonly seconds: number
 }
 
-const steps: readonly Step[] = [
-  { least: 0, most: 100, seconds: 0 },
-  { least: 90, most: 500, seconds: 15 },
-  { least: 450, most: 1000, seconds: 30 },
-  { least: 900, most: 2000, seconds: 60 },
-  { least: 1800, most: Number.POSITIVE_INFINITY, seconds: 300 }
+const ttlTiers: readonly TtlTier[] = [
+  { nodesMin: 0, nodesMax: 100, seconds: 0 },
+  { nodesMin: 90, nodesMax: 500, seconds: 15 },
+  { nodesMin: 450, nodesMax: 1000, seconds: 30 },
+  { nodesMin: 900, nodesMax: 2000, seconds: 60 },
+  { nodesMin: 1800, nodesMax: Number.POSITIVE_INFINITY, seconds: 300 }
 ]
 
 /** Returns the TTL in seconds for the given node count, starting from the current TTL. */
-export function nextTtl(seconds: number, nodes: number): number {
-  let at = steps.findIndex(step => step.seconds === seconds)
-  while (nodes > (steps[at]?.most ?? 0)) at++
-  while (nodes < (steps[at]?.least ?? 0)) at--
-  return steps[at]?.seconds ?? 0
+export function nextTtl(seconds: number, nodeCount: number): number {
+  let index = ttlTiers.findIndex(tier => tier.seconds === seconds)
+  while (nodeCount > (ttlTiers[index]?.nodesMax ?? 0)) index++
+  while (nodeCount < (ttlTiers[index]?.nodesMin ?? 0)) index--
+  return ttlTiers[index]?.seconds ?? 0
 }
 
-export function keepTtl(scope: ControllerScope, nodes: Informer<Node>): void {
+export function startTtlController(scope: ControllerScope, nodes: Informer<Node>): void {
   let seconds = 0
   const queue = scope.loop({
     *reconcile(name) {
       const node = nodes.store.get(name)
-      if (node === undefined || isRight(node)) return 'done'
+      if (node === undefined || hasCurrentTtl(node)) return 'done'
       const patch = { metadata: { annotations: { [ttlAnnotation]: String(seconds) } } }
-      return doneIf(yield* scope.client.patch(resources.nodes, { name }, patch))
+      return doneOrRetry(yield* scope.client.patch(resources.nodes, { name }, patch))
     }
   })
-  const isRight = ({ metadata }: Node): boolean => metadata.annotations?.[ttlAnnotation] === String(seconds)
-  const look = (node: Node): void => {
-    if (!isRight(node)) queue.add(node.metadata.name ?? '')
+  const hasCurrentTtl = ({ metadata }: Node): boolean => metadata.annotations?.[ttlAnnotation] === String(seconds)
+  const enqueueIfOutdated = (node: Node): void => {
+    if (!hasCurrentTtl(node)) queue.add(node.metadata.name ?? '')
   }
-  const counted = (): void => {
+  const updateTtl = (): void => {
     const next = nextTtl(seconds, nodes.store.size)
     if (next === seconds) return
     seconds = next
-    for (const node of nodes.store.values()) look(node)
+    for (const node of nodes.store.values()) enqueueIfOutdated(node)
   }
   nodes.addHandler({
     add(node) {
-      counted()
-      look(node)
+      updateTtl()
+      enqueueIfOutdated(node)
     },
-    update: (_, node) => look(node),
-    delete: counted
+    update: (_, node) => enqueueIfOutdated(node),
+    delete: updateTtl
   })
 }

@@ -5,7 +5,7 @@ import { isBeingDeleted } from '../../object/index.js'
 import { readyStatus } from '../nodes/node-health.js'
 import { byCreation, isPodTerminal } from '../pods/pod-state.js'
 
-export interface Doomed {
+export interface PodToCollect {
   readonly pod: Pod
   readonly why: 'terminated' | 'orphaned' | 'unscheduled' | 'out of service'
 }
@@ -30,18 +30,18 @@ export function planPodGc(
   terminatedMax: number,
   isNodeGone: (name: string) => boolean,
   nodeOf: (name: string) => Node | undefined
-): Doomed[] {
-  const doomed: Doomed[] = []
+): PodToCollect[] {
+  const toCollect: PodToCollect[] = []
   const terminated = pods.filter(pod => isPodTerminal(pod) && !isBeingDeleted(pod))
   const surplus = terminatedMax > 0 ? terminated.length - terminatedMax : 0
-  const first = (a: Pod, b: Pod): number => Number(isEvicted(b)) - Number(isEvicted(a)) || byCreation(a, b)
-  if (surplus > 0) for (const pod of terminated.sort(first).slice(0, surplus)) doomed.push({ pod, why: 'terminated' })
+  const byEvictedThenOldest = (a: Pod, b: Pod): number => Number(isEvicted(b)) - Number(isEvicted(a)) || byCreation(a, b)
+  if (surplus > 0) for (const pod of terminated.sort(byEvictedThenOldest).slice(0, surplus)) toCollect.push({ pod, why: 'terminated' })
   for (const pod of pods) {
     const node = pod.spec.nodeName ?? ''
     if (node === '') {
-      if (isBeingDeleted(pod)) doomed.push({ pod, why: 'unscheduled' })
-    } else if (isNodeGone(node)) doomed.push({ pod, why: 'orphaned' })
-    else if (isBeingDeleted(pod) && isOutOfService(nodeOf(node))) doomed.push({ pod, why: 'out of service' })
+      if (isBeingDeleted(pod)) toCollect.push({ pod, why: 'unscheduled' })
+    } else if (isNodeGone(node)) toCollect.push({ pod, why: 'orphaned' })
+    else if (isBeingDeleted(pod) && isOutOfService(nodeOf(node))) toCollect.push({ pod, why: 'out of service' })
   }
-  return doomed
+  return toCollect
 }

@@ -6,53 +6,53 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
-import { disrupt, fail } from '../pods/pod-disruption.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
+import { markDisruptionTarget, markPodFailed } from '../pods/pod-disruption.js'
 import { isPodTerminal } from '../pods/pod-state.js'
-import { type Doomed, planPodGc } from './pod-gc-plan.js'
+import { type PodToCollect, planPodGc } from './pod-gc-plan.js'
 
 export const podGcController: ControllerDefinition = {
   name: 'pod-garbage-collector',
-  interests: [{ resource: resources.pods }, { resource: resources.nodes, wants: (_, deleted) => deleted }],
-  needs: [],
+  startTriggers: [{ resource: resources.pods }, { resource: resources.nodes, filter: (_, deleted) => deleted }],
+  alsoStarts: [],
   startDelayMs: 10_000,
   start: scope => new PodGcController(scope)
 }
 
-const sweep = 'sweep'
+const sweepKey = 'sweep'
 
 class PodGcController {
   readonly #scope: ControllerScope
   readonly #pods
   readonly #nodes
   readonly #queue
-  readonly #missing = new Map<string, { readonly sinceMs: number; gone: boolean }>()
+  readonly #missingNodes = new Map<string, { readonly sinceMs: number; gone: boolean }>()
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#pods = scope.informer({ resource: resources.pods })
     this.#nodes = scope.informer({ resource: resources.nodes })
     this.#queue = scope.loop({ workers: 1, reconcile: () => this.#sweep() })
-    this.#queue.add(sweep)
-    this.#pods.addHandler({ add: pod => this.#seen(pod), update: (_, pod) => this.#seen(pod) })
-    this.#nodes.addHandler({ delete: () => this.#queue.add(sweep) })
+    this.#queue.add(sweepKey)
+    this.#pods.addHandler({ add: pod => this.#handlePodChange(pod), update: (_, pod) => this.#handlePodChange(pod) })
+    this.#nodes.addHandler({ delete: () => this.#queue.add(sweepKey) })
   }
 
   // A terminating pod that was never scheduled triggers a sweep immediately. Otherwise the user who deleted it would
   // see it hang until the next periodic sweep.
-  #seen(pod: Pod): void {
-    if (isBeingDeleted(pod) && (pod.spec.nodeName ?? '') === '') this.#queue.add(sweep)
+  #handlePodChange(pod: Pod): void {
+    if (isBeingDeleted(pod) && (pod.spec.nodeName ?? '') === '') this.#queue.add(sweepKey)
   }
 
-  *#sweep(): Flow<Reconciled> {
+  *#sweep(): Flow<ReconcileResult> {
     const { options } = this.#scope
-    this.#queue.addAfter(sweep, options.podGcPeriodMs, 'cluster')
+    this.#queue.addAfter(sweepKey, options.podGcPeriodMs, 'cluster')
     yield* this.#verifyNodes()
-    const isGone = (name: string): boolean => this.#missing.get(name)?.gone === true
-    const doomed = planPodGc([...this.#pods.store.values()], options.terminatedPodsMax, isGone, name => this.#nodes.store.get(name))
+    const isGone = (name: string): boolean => this.#missingNodes.get(name)?.gone === true
+    const toCollect = planPodGc([...this.#pods.store.values()], options.terminatedPodsMax, isGone, name => this.#nodes.store.get(name))
     const results: boolean[] = []
-    for (const one of doomed) results.push(yield* this.#end(one))
-    return results.every(ended => ended) ? 'done' : 'retry'
+    for (const candidate of toCollect) results.push(yield* this.#forceDelete(candidate))
+    return results.every(isDeleted => isDeleted) ? 'done' : 'retry'
   }
 
   /**
@@ -61,17 +61,18 @@ class PodGcController {
    */
   *#verifyNodes(): Flow<void> {
     const { ctx, client, options } = this.#scope
-    const named = new Set([...this.#pods.store.values()].map(({ spec }) => spec.nodeName ?? ''))
-    named.delete('')
-    for (const name of this.#missing.keys()) if (!named.has(name) || this.#nodes.store.get(name) !== undefined) this.#missing.delete(name)
-    for (const name of named) {
+    const referencedNodes = new Set([...this.#pods.store.values()].map(({ spec }) => spec.nodeName ?? ''))
+    referencedNodes.delete('')
+    for (const name of this.#missingNodes.keys())
+      if (!referencedNodes.has(name) || this.#nodes.store.get(name) !== undefined) this.#missingNodes.delete(name)
+    for (const name of referencedNodes) {
       if (this.#nodes.store.get(name) !== undefined) continue
-      const missing = this.#missing.get(name) ?? { sinceMs: ctx.clusterMs, gone: false }
-      this.#missing.set(name, missing)
-      const leftMs = missing.sinceMs + options.orphanQuarantineMs - ctx.clusterMs
+      const missing = this.#missingNodes.get(name) ?? { sinceMs: ctx.clusterMs, gone: false }
+      this.#missingNodes.set(name, missing)
+      const remainingMs = missing.sinceMs + options.orphanQuarantineMs - ctx.clusterMs
       if (missing.gone) continue
-      if (leftMs > 0) {
-        this.#queue.addAfter(sweep, leftMs, 'cluster')
+      if (remainingMs > 0) {
+        this.#queue.addAfter(sweepKey, remainingMs, 'cluster')
         continue
       }
       const live = yield* client.get(resources.nodes, { name })
@@ -79,14 +80,14 @@ class PodGcController {
     }
   }
 
-  *#end({ pod, why }: Doomed): Flow<boolean> {
+  *#forceDelete({ pod, why }: PodToCollect): Flow<boolean> {
     const { client, ctx } = this.#scope
     if (!isPodTerminal(pod)) {
-      const said =
+      const isMarked =
         why === 'orphaned'
-          ? yield* disrupt(this.#scope, pod, 'DeletionByPodGC', 'PodGC: node no longer exists', { phase: 'Failed' })
-          : yield* fail(this.#scope, pod)
-      if (!said) return false
+          ? yield* markDisruptionTarget(this.#scope, pod, 'DeletionByPodGC', 'PodGC: node no longer exists', { phase: 'Failed' })
+          : yield* markPodFailed(this.#scope, pod)
+      if (!isMarked) return false
     }
     ctx.log('pod ended', { namespace: pod.metadata.namespace, name: pod.metadata.name, why })
     const deletion = { gracePeriodSeconds: 0, preconditions: { uid: pod.metadata.uid ?? '' } }

@@ -1,24 +1,24 @@
 // Decides which objects belong to a workload, like upstream's ControllerRefManager. The workload keeps the objects that
-// it controls and selects, releases those that it no longer selects, and adopts orphans that it selects. `planClaim` is
-// pure, and `claim` makes the API calls.
+// it controls and selects, releases those that it no longer selects, and adopts orphans that it selects. `planAdoption`
+// is pure, and `applyAdoptionPlan` makes the API calls.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Resource } from '../../client/index.js'
 import { type ApiObject, controllerOf, isBeingDeleted, type LabelSelector, matchesLabels, selectorOf } from '../../object/index.js'
 import type { ControllerScope } from '../controller.js'
 
-export interface ClaimPlan<T> {
+export interface AdoptionPlan<T> {
   readonly keep: readonly T[]
   readonly adopt: readonly T[]
   readonly release: readonly T[]
 }
 
 /** All `objects` must be in the owner's namespace. `isMember` is an additional test that an object must pass besides the selector. */
-export function planClaim<T extends ApiObject>(
+export function planAdoption<T extends ApiObject>(
   owner: ApiObject & { readonly spec: { readonly selector: LabelSelector } },
   objects: Iterable<T>,
   isMember: (object: T) => boolean = () => true
-): ClaimPlan<T> {
+): AdoptionPlan<T> {
   const selector = selectorOf(owner.spec.selector)
   const plan = { keep: [] as T[], adopt: [] as T[], release: [] as T[] }
   for (const object of objects) {
@@ -37,12 +37,12 @@ export function planClaim<T extends ApiObject>(
  * Adopts and releases objects according to the plan. Returns the objects that the owner controls afterwards, or
  * undefined if the caller should retry. `finalizers` are added to adopted objects and removed from released ones.
  */
-export function* claim<T extends ApiObject>(
+export function* applyAdoptionPlan<T extends ApiObject>(
   scope: ControllerScope,
   owner: ApiObject,
   ownerResource: Resource,
   resource: Resource<T>,
-  plan: ClaimPlan<T>,
+  plan: AdoptionPlan<T>,
   finalizers: readonly string[] = []
 ): Flow<T[] | undefined> {
   const owned = [...plan.keep]

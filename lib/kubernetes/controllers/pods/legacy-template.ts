@@ -6,16 +6,17 @@
 
 import type { PodTemplateSpec } from '../../kinds/index.js'
 import { type ApiObject, templatesEqual } from '../../object/index.js'
-import { templateHash, withoutHash } from './template-hash.js'
+import { templateHash, withoutHashLabel } from './template-hash.js'
 
-const annotation = 'kabuki.dev/equivalent-template'
+const equivalentTemplateAnnotation = 'kabuki.dev/equivalent-template'
 
 interface Workload extends ApiObject {
   readonly spec: { readonly template: PodTemplateSpec }
   readonly status?: { readonly observedGeneration?: number }
 }
 
-const wasEqual = (a: PodTemplateSpec, b: PodTemplateSpec): boolean => templatesEqual(withoutHash(a), withoutHash(b), 'legacy')
+const isLegacyEqual = (a: PodTemplateSpec, b: PodTemplateSpec): boolean =>
+  templatesEqual(withoutHashLabel(a), withoutHashLabel(b), 'legacy')
 
 /**
  * Hashes the template without its zeros and empty strings, because the next write of an old workload adds those. Empty
@@ -25,21 +26,25 @@ const fingerprintOf = (template: PodTemplateSpec): string =>
   templateHash(JSON.parse(JSON.stringify(template, (_, value) => (value === '' || value === 0 ? undefined : value))), undefined)
 
 /**
- * Returns whether a ReplicaSet or ControllerRevision is annotated as equivalent to `template`. `own` is the template
- * that it contains.
+ * Returns whether a ReplicaSet or ControllerRevision is annotated as equivalent to `template`. `revisionTemplate` is
+ * the template that it contains.
  */
-export function standsFor({ metadata }: ApiObject, own: PodTemplateSpec, template: PodTemplateSpec): boolean {
-  const noted = metadata.annotations?.[annotation]
-  return noted !== undefined && noted === fingerprintOf(template) && wasEqual(own, template)
+export function isMarkedEquivalent({ metadata }: ApiObject, revisionTemplate: PodTemplateSpec, template: PodTemplateSpec): boolean {
+  const fingerprint = metadata.annotations?.[equivalentTemplateAnnotation]
+  return fingerprint !== undefined && fingerprint === fingerprintOf(template) && isLegacyEqual(revisionTemplate, template)
 }
 
 /**
  * Call this when a workload's latest revision does not match its template. If an earlier release considered it a match,
  * this returns the revision annotated as equivalent. Otherwise it returns undefined.
  */
-export function notedAsCurrent<T extends ApiObject>(latest: T, own: PodTemplateSpec, { metadata, spec, status }: Workload): T | undefined {
+export function markIfLegacyEquivalent<T extends ApiObject>(
+  latest: T,
+  revisionTemplate: PodTemplateSpec,
+  { metadata, spec, status }: Workload
+): T | undefined {
   if (status?.observedGeneration === undefined || status.observedGeneration !== metadata.generation) return undefined
-  if (!wasEqual(own, spec.template)) return undefined
-  const annotations = { ...latest.metadata.annotations, [annotation]: fingerprintOf(spec.template) }
+  if (!isLegacyEqual(revisionTemplate, spec.template)) return undefined
+  const annotations = { ...latest.metadata.annotations, [equivalentTemplateAnnotation]: fingerprintOf(spec.template) }
   return { ...latest, metadata: { ...latest.metadata, annotations } }
 }

@@ -28,12 +28,12 @@ export class OwnedPods<T extends ApiObject> {
       indexers: { orphan: orphansByNamespace, controller: indexers.controller }
     })
     this.informer.addHandler({
-      add: pod => this.#changed(pod),
+      add: pod => this.#enqueueOwners(pod),
       update: (old, pod) => {
-        if (controllerOf(old)?.uid !== controllerOf(pod)?.uid) this.#changed(old)
-        this.#changed(pod)
+        if (controllerOf(old)?.uid !== controllerOf(pod)?.uid) this.#enqueueOwners(old)
+        this.#enqueueOwners(pod)
       },
-      delete: pod => this.#changed(pod)
+      delete: pod => this.#enqueueOwners(pod)
     })
   }
 
@@ -43,20 +43,20 @@ export class OwnedPods<T extends ApiObject> {
    */
   claimable(owner: ApiObject): Pod[] {
     const { namespace } = owner.metadata
-    return this.of(owner)
+    return this.controlledBy(owner)
       .filter(({ metadata }) => metadata.namespace === namespace)
-      .concat(this.orphansBeside(owner))
+      .concat(this.orphansInNamespaceOf(owner))
   }
 
-  orphansBeside({ metadata }: ApiObject): Pod[] {
+  orphansInNamespaceOf({ metadata }: ApiObject): Pod[] {
     return this.informer.store.byIndex('orphan', metadata.namespace ?? '')
   }
 
-  of({ metadata }: ApiObject): Pod[] {
+  controlledBy({ metadata }: ApiObject): Pod[] {
     return this.informer.store.byIndex('controller', metadata.uid ?? '')
   }
 
-  #changed(pod: Pod): void {
+  #enqueueOwners(pod: Pod): void {
     const { kind, owners, selects, queue } = this.#options
     const { namespace = '' } = pod.metadata
     const controller = controllerOf(pod)

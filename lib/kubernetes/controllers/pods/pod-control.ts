@@ -5,20 +5,20 @@
 // sent only if that one succeeded.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type ApiError, isNamespaceTerminating, type Recorder, resources } from '../../client/index.js'
+import { type ApiError, type EventRecorder, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { Pod, PodTemplateSpec } from '../../kinds/index.js'
 import { type ApiObject, controllerReference, type ObjectMeta, objectKey } from '../../object/index.js'
 import type { ControllerScope } from '../controller.js'
 
-export interface Failure {
+export interface PodControlFailure {
   readonly reason: 'FailedCreate' | 'FailedDelete'
   readonly message: string
 }
 
 /** The number of pods that were created or deleted, and the first failure, if any. */
-export interface Controlled {
+export interface PodControlResult {
   readonly count: number
-  readonly failure?: Failure
+  readonly failure?: PodControlFailure
 }
 
 export interface NewPod {
@@ -35,36 +35,38 @@ const batchMax = 64
 
 export class PodControl {
   readonly #scope: ControllerScope
-  readonly #recorder: Recorder
+  readonly #recorder: EventRecorder
 
-  constructor(scope: ControllerScope, recorder: Recorder) {
+  constructor(scope: ControllerScope, recorder: EventRecorder) {
     this.#scope = scope
     this.#recorder = recorder
   }
 
   /**
-   * Creates `count` pods, calling `compose` to build each one. The API server generates the names, so mutating
+   * Creates `count` pods, calling `buildPod` to build each one. The API server generates the names, so mutating
    * admission sees the pods without a name.
    */
-  *create(owner: ApiObject, count: number, compose: (index: number) => NewPod): Flow<Controlled> {
+  *create(owner: ApiObject, count: number, buildPod: (index: number) => NewPod): Flow<PodControlResult> {
     let started = 0
-    for (const size of slowStart(count)) {
-      const first = started
-      const flows = Array.from({ length: size }, (_, index) => this.#createOne(owner, compose(first + index)))
+    for (const size of slowStartBatchSizes(count)) {
+      const offset = started
+      const flows = Array.from({ length: size }, (_, index) => this.#createOne(owner, buildPod(offset + index)))
       started += size
       const errors = (yield* this.#scope.all(flows)).filter(error => error !== undefined)
       if (errors[0] === undefined) continue
-      const made = { count: started - errors.length }
-      return isNamespaceTerminating(errors[0]) ? made : { ...made, failure: { reason: 'FailedCreate', message: errors[0].message } }
+      const partialResult = { count: started - errors.length }
+      return isNamespaceTerminating(errors[0])
+        ? partialResult
+        : { ...partialResult, failure: { reason: 'FailedCreate', message: errors[0].message } }
     }
     return { count }
   }
 
   /** Deletes the pods with a UID precondition, so that a newer pod with the same name is never deleted. */
-  *remove(owner: ApiObject, pods: readonly Pod[]): Flow<Controlled> {
+  *remove(owner: ApiObject, pods: readonly Pod[]): Flow<PodControlResult> {
     const errors: ApiError[] = []
-    for (let first = 0; first < pods.length; first += batchMax) {
-      const flows = pods.slice(first, first + batchMax).map(pod => this.#removeOne(owner, pod))
+    for (let offset = 0; offset < pods.length; offset += batchMax) {
+      const flows = pods.slice(offset, offset + batchMax).map(pod => this.#removeOne(owner, pod))
       errors.push(...(yield* this.#scope.all(flows)).filter(error => error !== undefined))
     }
     const count = pods.length - errors.length
@@ -74,7 +76,7 @@ export class PodControl {
 
   *#createOne(owner: ApiObject, pod: NewPod): Flow<ApiError | undefined> {
     const { ctx, client } = this.#scope
-    const result = yield* client.create(resources.pods, pod, { members: [] })
+    const result = yield* client.create(resources.pods, pod, { responseFields: [] })
     if (result.ok) {
       this.#recorder.event(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${result.value.metadata.name}`)
       return undefined
@@ -96,9 +98,10 @@ export class PodControl {
 }
 
 /** Splits `count` into batch sizes that start at 1 and double, up to `batchMax`. */
-export function slowStart(count: number): number[] {
+export function slowStartBatchSizes(count: number): number[] {
   const batches: number[] = []
-  for (let left = count, size = 1; left > 0; left -= size, size = Math.min(2 * size, batchMax)) batches.push(Math.min(size, left))
+  for (let remaining = count, size = 1; remaining > 0; remaining -= size, size = Math.min(2 * size, batchMax))
+    batches.push(Math.min(size, remaining))
   return batches
 }
 
@@ -106,7 +109,7 @@ export function slowStart(count: number): number[] {
  * Builds a pod from the template, with a controller reference to `owner`. The owner must come from the API server, so
  * that it has a kind and a UID.
  */
-export function podOf(owner: ApiObject, template: PodTemplateSpec): NewPod {
+export function podFromTemplate(owner: ApiObject, template: PodTemplateSpec): NewPod {
   const { labels, annotations, finalizers } = template.metadata ?? {}
   return {
     metadata: {

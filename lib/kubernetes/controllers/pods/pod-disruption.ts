@@ -10,15 +10,15 @@ import type { ControllerScope } from '../controller.js'
  * Sets the DisruptionTarget condition. Returns false if the write failed and should be retried. A pod that no longer
  * exists counts as a success.
  */
-export function* disrupt(
+export function* markDisruptionTarget(
   scope: ControllerScope,
   pod: Pod,
   reason: string,
   message: string,
   status: Partial<PodStatus> = {}
 ): Flow<boolean> {
-  const known = findCondition(pod.status?.conditions, 'DisruptionTarget')
-  if (known?.status === 'True' && known.reason === reason && Object.keys(status).length === 0) return true
+  const existing = findCondition(pod.status?.conditions, 'DisruptionTarget')
+  if (existing?.status === 'True' && existing.reason === reason && Object.keys(status).length === 0) return true
   const { generation } = pod.metadata
   const observed = generation === undefined ? {} : { observedGeneration: generation }
   const lastTransitionTime = formatTime(scope.ctx.clusterMs)
@@ -27,7 +27,7 @@ export function* disrupt(
 }
 
 /** Sets the phase to Failed, for a pod that has no kubelet to report a terminal phase. */
-export const fail = (scope: ControllerScope, pod: Pod): Flow<boolean> => patchStatus(scope, pod, { phase: 'Failed' })
+export const markPodFailed = (scope: ControllerScope, pod: Pod): Flow<boolean> => patchStatus(scope, pod, { phase: 'Failed' })
 
 function* patchStatus(scope: ControllerScope, pod: Pod, status: Partial<PodStatus>): Flow<boolean> {
   const { uid, generation } = pod.metadata

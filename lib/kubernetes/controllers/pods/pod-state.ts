@@ -30,8 +30,8 @@ export function isPodAvailable(pod: Pod, minReadySeconds: number, nowMs: number)
 
 /** Returns the time at which the next ready pod becomes available, or undefined if no pod is waiting for that. */
 export function nextAvailableMs(pods: readonly Pod[], minReadySeconds: number, nowMs: number): number | undefined {
-  const due = pods.map(pod => availableAtMs(pod, minReadySeconds) ?? 0).filter(atMs => atMs > nowMs)
-  return due.length === 0 ? undefined : Math.min(...due)
+  const futureTimes = pods.map(pod => availableAtMs(pod, minReadySeconds) ?? 0).filter(atMs => atMs > nowMs)
+  return futureTimes.length === 0 ? undefined : Math.min(...futureTimes)
 }
 
 export const createdMs = (object: ApiObject): number => parseTime(object.metadata.creationTimestamp ?? '') ?? 0
@@ -46,7 +46,7 @@ export const compareText = (a: string | undefined, b: string | undefined): numbe
   return left < right ? -1 : left > right ? 1 : 0
 }
 
-const deletionCost = 'controller.kubernetes.io/pod-deletion-cost'
+const deletionCostAnnotation = 'controller.kubernetes.io/pod-deletion-cost'
 const phaseRank: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Running: 2 }
 
 /**
@@ -57,23 +57,23 @@ const phaseRank: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Ru
  * Ages are compared on a base-2 logarithmic scale, so that pods of similar age tie (LogarithmicScaleDown). Ties are
  * broken by UID.
  */
-export function deletionOrder(rankOf: (pod: Pod) => number, nowMs: number): (a: Pod, b: Pod) => number {
+export function rankedDeletionOrder(rankOf: (pod: Pod) => number, nowMs: number): (a: Pod, b: Pod) => number {
   return (a, b) => {
-    const first = byProgress(a, b) || costOf(a) - costOf(b) || rankOf(b) - rankOf(a)
-    if (first !== 0) return first
+    const primaryOrder = byProgress(a, b) || deletionCostOf(a) - deletionCostOf(b) || rankOf(b) - rankOf(a)
+    if (primaryOrder !== 0) return primaryOrder
     if (isPodReady(a)) {
-      const since = newerFirst(readySinceMs(a), readySinceMs(b), nowMs)
-      if (since !== undefined) return since !== 0 ? since : compareText(a.metadata.uid, b.metadata.uid)
+      const readyOrder = newerFirst(readySinceMs(a), readySinceMs(b), nowMs)
+      if (readyOrder !== undefined) return readyOrder !== 0 ? readyOrder : compareText(a.metadata.uid, b.metadata.uid)
     }
     return byRestarts(a, b) || newerFirst(createdMs(a), createdMs(b), nowMs) || compareText(a.metadata.uid, b.metadata.uid)
   }
 }
 
 /**
- * The order in which Jobs delete pods (upstream's ActivePods). Unlike `deletionOrder`, it ignores deletion costs and
- * ranks, and compares exact times.
+ * The order in which Jobs delete pods (upstream's ActivePods). Unlike `rankedDeletionOrder`, it ignores deletion costs
+ * and ranks, and compares exact times.
  */
-export const plainDeletionOrder = (a: Pod, b: Pod): number =>
+export const jobDeletionOrder = (a: Pod, b: Pod): number =>
   byProgress(a, b) ||
   (isPodReady(a) ? readySinceMs(b) - readySinceMs(a) : 0) ||
   byRestarts(a, b) ||
@@ -91,13 +91,13 @@ const byRestarts = (a: Pod, b: Pod): number =>
 
 export const sidecarStatuses = ({ spec, status }: Pod): ContainerStatus[] =>
   (status?.initContainerStatuses ?? []).filter(({ name }) =>
-    spec.initContainers?.some(one => one.name === name && one.restartPolicy === 'Always')
+    spec.initContainers?.some(container => container.name === name && container.restartPolicy === 'Always')
   )
 
 const isAssigned = (pod: Pod): boolean => (pod.spec.nodeName ?? '') !== ''
 
-function costOf(pod: Pod): number {
-  const text = pod.metadata.annotations?.[deletionCost] ?? ''
+function deletionCostOf(pod: Pod): number {
+  const text = pod.metadata.annotations?.[deletionCostAnnotation] ?? ''
   return /^(0|-?[1-9]\d*)$/.test(text) ? Number(text) : 0
 }
 
@@ -112,8 +112,8 @@ const mostRestarts = (statuses: readonly ContainerStatus[] = []): number => Math
 function newerFirst(aMs: number, bMs: number, nowMs: number): number | undefined {
   if (aMs === bMs) return undefined
   if (aMs === 0 || bMs === 0) return aMs === 0 ? -1 : 1
-  return magnitude(nowMs - aMs) - magnitude(nowMs - bMs)
+  return ageMagnitude(nowMs - aMs) - ageMagnitude(nowMs - bMs)
 }
 
 // The age is converted to nanoseconds to get the same logarithm as upstream.
-const magnitude = (ageMs: number): number => (ageMs > 0 ? Math.floor(Math.log2(ageMs * 1e6)) : -1)
+const ageMagnitude = (ageMs: number): number => (ageMs > 0 ? Math.floor(Math.log2(ageMs * 1e6)) : -1)

@@ -19,28 +19,28 @@ import {
   objectKey,
   selectorOf,
   templatesEqual,
-  withSortedNames
+  withSortedKeys
 } from '../../object/index.js'
 import type { ControllerScope } from '../controller.js'
-import { claim, planClaim } from './claim.js'
-import { notedAsCurrent, standsFor } from './legacy-template.js'
+import { applyAdoptionPlan, planAdoption } from './claim.js'
+import { isMarkedEquivalent, markIfLegacyEquivalent } from './legacy-template.js'
 import { byCreation } from './pod-state.js'
 import { templateHash } from './template-hash.js'
 
-export interface Revised extends ApiObject {
+export interface RevisionOwner extends ApiObject {
   readonly spec: { readonly selector: LabelSelector; readonly template: PodTemplateSpec; readonly revisionHistoryLimit?: number }
   readonly status?: { readonly collisionCount?: number; readonly observedGeneration?: number }
 }
 
-export interface Revision {
+export interface CurrentRevision {
   readonly revision: ControllerRevision
   readonly collisionCount: number | undefined
 }
 
 const collisionsMax = 10
-const nameMax = 223 // Limits the length of the owner's name within a revision name. Upstream has the same limit.
+const namePrefixLengthMax = 223 // Limits the length of the owner's name within a revision name. Upstream has the same limit.
 
-export class RevisionHistory<T extends Revised> {
+export class RevisionHistory<T extends RevisionOwner> {
   readonly informer: Informer<ControllerRevision>
   readonly #scope: ControllerScope
   readonly #resource: Resource<T>
@@ -58,8 +58,8 @@ export class RevisionHistory<T extends Revised> {
    * Queues an owner when one of its revisions is updated or deleted, or when an orphan revision that it selects is
    * added. `owners` must be indexed by namespace.
    */
-  wake(owners: Informer<T>, queue: WorkQueue): void {
-    const changed = (revision: ControllerRevision): void => {
+  enqueueOwnersOnChange(owners: Informer<T>, queue: WorkQueue): void {
+    const enqueueOwners = (revision: ControllerRevision): void => {
       const { namespace = '', labels } = revision.metadata
       // Also queue owners that only select the revision. A recreated workload may use its predecessor's revision until
       // the garbage collector deletes it.
@@ -68,9 +68,9 @@ export class RevisionHistory<T extends Revised> {
       }
     }
     this.informer.addHandler({
-      add: revision => (controllerOf(revision) === undefined ? changed(revision) : undefined),
-      update: (_, revision) => changed(revision),
-      delete: changed
+      add: revision => (controllerOf(revision) === undefined ? enqueueOwners(revision) : undefined),
+      update: (_, revision) => enqueueOwners(revision),
+      delete: enqueueOwners
     })
   }
 
@@ -78,9 +78,15 @@ export class RevisionHistory<T extends Revised> {
    * Adopts and releases revisions as needed, and returns the owner's revisions, oldest first. Returns undefined if the
    * caller should retry.
    */
-  *of(owner: T): Flow<readonly ControllerRevision[] | undefined> {
+  *listOwned(owner: T): Flow<readonly ControllerRevision[] | undefined> {
     const inNamespace = this.informer.store.byIndex('namespace', owner.metadata.namespace ?? '')
-    const owned = yield* claim(this.#scope, owner, this.#resource, resources.controllerRevisions, planClaim(owner, inNamespace))
+    const owned = yield* applyAdoptionPlan(
+      this.#scope,
+      owner,
+      this.#resource,
+      resources.controllerRevisions,
+      planAdoption(owner, inNamespace)
+    )
     return owned?.sort((a, b) => a.revision - b.revision || byCreation(a, b))
   }
 
@@ -88,15 +94,16 @@ export class RevisionHistory<T extends Revised> {
    * Returns the revision for the owner's current template, creating or renumbering it if necessary. Returns undefined
    * if the caller should retry.
    */
-  *current(owner: T, revisions: readonly ControllerRevision[]): Flow<Revision | undefined> {
+  *ensureCurrent(owner: T, revisions: readonly ControllerRevision[]): Flow<CurrentRevision | undefined> {
     const collisionCount = owner.status?.collisionCount
-    const { same, number } = planRevision(owner.spec.template, revisions)
+    const { matching, number } = planRevision(owner.spec.template, revisions)
     // Write nothing for a terminating owner. Its revisions may already be orphaned, so that a new workload of the same
     // name can adopt them along with the pods.
-    if (isBeingDeleted(owner)) return { revision: same ?? this.#compose(owner, number, collisionCount), collisionCount }
-    if (same?.revision === number) return { revision: same, collisionCount }
+    if (isBeingDeleted(owner)) return { revision: matching ?? this.#buildRevision(owner, number, collisionCount), collisionCount }
+    if (matching?.revision === number) return { revision: matching, collisionCount }
     const latest = revisions.at(-1)
-    const changed = same === undefined ? latest && notedAsCurrent(latest, templateOf(latest), owner) : { ...same, revision: number }
+    const changed =
+      matching === undefined ? latest && markIfLegacyEquivalent(latest, templateOf(latest), owner) : { ...matching, revision: number }
     if (changed === undefined) return yield* this.#create(owner, number, collisionCount)
     const updated = yield* this.#scope.client.update(resources.controllerRevisions, changed)
     return updated.ok ? { revision: updated.value, collisionCount } : undefined
@@ -110,15 +117,15 @@ export class RevisionHistory<T extends Revised> {
     return true
   }
 
-  *#create(owner: T, number: number, collisions: number | undefined): Flow<Revision | undefined> {
+  *#create(owner: T, number: number, collisions: number | undefined): Flow<CurrentRevision | undefined> {
     const { client } = this.#scope
     let collisionCount = collisions
-    for (let tries = 0; tries < collisionsMax; tries++) {
-      const wanted = this.#compose(owner, number, collisionCount)
-      const made = yield* client.create(resources.controllerRevisions, wanted)
-      if (made.ok) return { revision: made.value, collisionCount }
-      if (made.error.reason !== 'AlreadyExists') return undefined
-      const found = yield* client.get(resources.controllerRevisions, wanted.metadata)
+    for (let attempts = 0; attempts < collisionsMax; attempts++) {
+      const desired = this.#buildRevision(owner, number, collisionCount)
+      const created = yield* client.create(resources.controllerRevisions, desired)
+      if (created.ok) return { revision: created.value, collisionCount }
+      if (created.error.reason !== 'AlreadyExists') return undefined
+      const found = yield* client.get(resources.controllerRevisions, desired.metadata)
       if (!found.ok) return undefined
       // Use a matching revision regardless of its owner. Creating one under a different name would replace all pods
       // that are labelled with this one.
@@ -128,7 +135,7 @@ export class RevisionHistory<T extends Revised> {
     return undefined
   }
 
-  #compose(owner: T, revision: number, collisionCount: number | undefined): ControllerRevision {
+  #buildRevision(owner: T, revision: number, collisionCount: number | undefined): ControllerRevision {
     const { metadata, spec } = owner
     // A collision count of 0 must give the same hash as a missing count.
     const hash = templateHash(spec.template, collisionCount === 0 ? undefined : collisionCount)
@@ -136,14 +143,14 @@ export class RevisionHistory<T extends Revised> {
       apiVersion: apiVersionOf(resources.controllerRevisions),
       kind: resources.controllerRevisions.kind,
       metadata: {
-        name: `${(metadata.name ?? '').slice(0, nameMax)}-${hash}`,
+        name: `${(metadata.name ?? '').slice(0, namePrefixLengthMax)}-${hash}`,
         namespace: metadata.namespace ?? '',
         labels: { ...spec.template.metadata?.labels, [this.#hashLabel]: hash },
         ...(metadata.annotations === undefined ? {} : { annotations: metadata.annotations }),
         ownerReferences: [controllerReference(owner)]
       },
       // The keys are sorted because clients compare this data byte by byte with Go's JSON encoding of the template.
-      data: withSortedNames({ spec: { template: { ...spec.template, $patch: 'replace' } } }) as NonNullable<ControllerRevision['data']>,
+      data: withSortedKeys({ spec: { template: { ...spec.template, $patch: 'replace' } } }) as NonNullable<ControllerRevision['data']>,
       revision
     }
   }
@@ -156,10 +163,10 @@ export class RevisionHistory<T extends Revised> {
 export function planRevision(
   template: PodTemplateSpec,
   revisions: readonly ControllerRevision[]
-): { readonly same: ControllerRevision | undefined; readonly number: number } {
-  const same = revisions.findLast(one => isRevisionOf(one, template))
+): { readonly matching: ControllerRevision | undefined; readonly number: number } {
+  const matching = revisions.findLast(candidate => isRevisionOf(candidate, template))
   const latest = revisions.at(-1)
-  return { same, number: same !== undefined && same === latest ? same.revision : (latest?.revision ?? 0) + 1 }
+  return { matching, number: matching !== undefined && matching === latest ? matching.revision : (latest?.revision ?? 0) + 1 }
 }
 
 /**
@@ -167,7 +174,7 @@ export function planRevision(
  * that count towards the limit, in the same order.
  */
 export function surplusRevisions(
-  { spec: { revisionHistoryLimit: limit = -1 } }: Revised,
+  { spec: { revisionHistoryLimit: limit = -1 } }: RevisionOwner,
   old: readonly ControllerRevision[],
   isLive: (revision: ControllerRevision) => boolean = () => false
 ): readonly ControllerRevision[] {
@@ -175,7 +182,7 @@ export function surplusRevisions(
 }
 
 export const isRevisionOf = (revision: ControllerRevision, template: PodTemplateSpec): boolean =>
-  templatesEqual(templateOf(revision), template, 'serialized') || standsFor(revision, templateOf(revision), template)
+  templatesEqual(templateOf(revision), template, 'serialized') || isMarkedEquivalent(revision, templateOf(revision), template)
 
 export function templateOf({ data }: ControllerRevision): PodTemplateSpec {
   // The data can have any shape, because any client can create a revision that a workload selects.

@@ -8,17 +8,17 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { ClusterRole, PolicyRule } from '../../kinds/index.js'
 import { type ApiObject, matchesLabels, selectorOf, semanticEqual } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
 
 export const clusterRoleAggregationController: ControllerDefinition = {
   name: 'clusterrole-aggregation-controller',
-  interests: [{ resource: resources.clusterRoles, wants: (role, deleted, updated) => deleted || updated || !isDefault(role) }],
-  needs: [],
+  startTriggers: [{ resource: resources.clusterRoles, filter: (role, deleted, updated) => deleted || updated || !isDefaultRole(role) }],
+  alsoStarts: [],
   startsOnFailover: true,
   start: scope => new ClusterRoleAggregation(scope)
 }
 
-const isDefault = ({ metadata }: ApiObject): boolean => metadata.labels?.['kubernetes.io/bootstrapping'] === 'rbac-defaults'
+const isDefaultRole = ({ metadata }: ApiObject): boolean => metadata.labels?.['kubernetes.io/bootstrapping'] === 'rbac-defaults'
 
 class ClusterRoleAggregation {
   readonly #scope: ControllerScope
@@ -29,20 +29,20 @@ class ClusterRoleAggregation {
     const queue = scope.loop({ reconcile: name => this.#reconcile(name) })
     this.#roles = scope.informer({ resource: resources.clusterRoles })
     // Any role may be selected by any other, so every change queues all aggregated roles. Upstream does the same.
-    const changed = (): void => {
+    const enqueueAggregatedRoles = (): void => {
       for (const { metadata, aggregationRule } of this.#roles.store.values())
         if (aggregationRule !== undefined) queue.add(metadata.name ?? '')
     }
-    this.#roles.addHandler({ add: changed, update: changed, delete: changed })
+    this.#roles.addHandler({ add: enqueueAggregatedRoles, update: enqueueAggregatedRoles, delete: enqueueAggregatedRoles })
   }
 
-  *#reconcile(name: string): Flow<Reconciled> {
+  *#reconcile(name: string): Flow<ReconcileResult> {
     const role = this.#roles.store.get(name)
     if (role?.aggregationRule === undefined) return 'done'
     const rules = aggregatedRules(role, this.#roles.store.values())
     if (semanticEqual(rules, role.rules ?? [])) return 'done'
     const patch = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name }, rules }
-    return doneIf(yield* this.#scope.client.patch(resources.clusterRoles, { name }, patch, { type: 'apply', force: true }))
+    return doneOrRetry(yield* this.#scope.client.patch(resources.clusterRoles, { name }, patch, { type: 'apply', force: true }))
   }
 }
 
@@ -55,12 +55,12 @@ export function aggregatedRules({ metadata, aggregationRule }: ClusterRole, all:
   others.sort((a, b) => ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1))
   const rules = new Map<string, PolicyRule>()
   for (const selector of aggregationRule?.clusterRoleSelectors ?? []) {
-    const wanted = selectorOf(selector)
+    const labelSelector = selectorOf(selector)
     for (const other of others) {
-      if (!matchesLabels(wanted, other.metadata.labels)) continue
+      if (!matchesLabels(labelSelector, other.metadata.labels)) continue
       for (const rule of other.rules ?? []) {
-        const text = textOf(rule)
-        if (!rules.has(text)) rules.set(text, rule)
+        const key = ruleKey(rule)
+        if (!rules.has(key)) rules.set(key, rule)
       }
     }
   }
@@ -68,5 +68,5 @@ export function aggregatedRules({ metadata, aggregationRule }: ClusterRole, all:
 }
 
 /** Returns a key that is equal for identical rules. */
-const textOf = ({ apiGroups = [], nonResourceURLs = [], resourceNames = [], resources: names = [], verbs = [] }: PolicyRule): string =>
+const ruleKey = ({ apiGroups = [], nonResourceURLs = [], resourceNames = [], resources: names = [], verbs = [] }: PolicyRule): string =>
   JSON.stringify([apiGroups, nonResourceURLs, resourceNames, names, verbs])

@@ -1,4 +1,4 @@
-// `PodTally` counts the active pods of one ReplicaSet incrementally, so that a sync does not have to iterate over all
+// `PodCounter` counts the active pods of one ReplicaSet incrementally, so that a sync does not have to iterate over all
 // pods.
 //
 // The counts depend on the spec that was passed to the constructor. Each generation of the ReplicaSet needs a new
@@ -17,7 +17,7 @@ export interface PodCounts {
   readonly nextAvailableMs: number | undefined
 }
 
-export class PodTally {
+export class PodCounter {
   readonly generation: number | undefined
   readonly #selector: Selector
   readonly #templateLabels: Selector
@@ -48,7 +48,7 @@ export class PodTally {
   }
 
   /** Returns whether the ReplicaSet must release one of its pods or adopt one of the orphans. */
-  hasClaims(orphans: readonly Pod[]): boolean {
+  hasPodsToAdoptOrRelease(orphans: readonly Pod[]): boolean {
     return this.#unselected > 0 || orphans.some(pod => isPodActive(pod) && matchesLabels(this.#selector, pod.metadata.labels))
   }
 
@@ -58,7 +58,7 @@ export class PodTally {
       this.#terminating.add(pod.metadata.name)
     if (!isPodActive(pod)) return
     this.#pods.set(pod.metadata.name, pod)
-    this.#count(pod, 1)
+    this.#adjustCounts(pod, 1)
   }
 
   delete({ metadata }: Pod): void {
@@ -66,7 +66,7 @@ export class PodTally {
     const counted = this.#pods.get(metadata.name)
     if (counted === undefined) return
     this.#pods.delete(metadata.name)
-    this.#count(counted, -1)
+    this.#adjustCounts(counted, -1)
   }
 
   counts(nowMs: number): PodCounts {
@@ -79,7 +79,7 @@ export class PodTally {
     return { replicas: this.size, fullyLabeledReplicas: this.#fullyLabeled, readyReplicas: this.#ready, availableReplicas, nextAvailableMs }
   }
 
-  #count(pod: Pod, sign: 1 | -1): void {
+  #adjustCounts(pod: Pod, sign: 1 | -1): void {
     const { labels } = pod.metadata
     if (!matchesLabels(this.#selector, labels)) this.#unselected += sign
     if (matchesLabels(this.#templateLabels, labels)) this.#fullyLabeled += sign

@@ -2,8 +2,8 @@
 
 import type { Pod, ReplicaSet, ReplicaSetStatus } from '../../kinds/index.js'
 import { type Condition, matchesLabels, removeCondition, selectorOf } from '../../object/index.js'
-import type { Failure } from '../pods/pod-control.js'
-import { deletionOrder, isPodActive } from '../pods/pod-state.js'
+import type { PodControlFailure } from '../pods/pod-control.js'
+import { isPodActive, rankedDeletionOrder } from '../pods/pod-state.js'
 import type { PodCounts } from './pod-tally.js'
 
 const burstReplicas = 500 // The maximum number of pods created or deleted in one sync. Upstream has the same limit.
@@ -20,57 +20,57 @@ export function podsToRemove(replicaSet: ReplicaSet, active: readonly Pod[], rel
   const surplus = active.length - (replicaSet.spec.replicas ?? 1)
   if (surplus <= 0) return []
   if (surplus >= active.length) return active.slice(0, burstReplicas)
-  const onNode = new Map<string, number>()
+  const podCountByNode = new Map<string, number>()
   for (const pod of related) {
     if (!isPodActive(pod)) continue
     const node = pod.spec.nodeName ?? ''
-    onNode.set(node, (onNode.get(node) ?? 0) + 1)
+    podCountByNode.set(node, (podCountByNode.get(node) ?? 0) + 1)
   }
-  const order = deletionOrder(pod => onNode.get(pod.spec.nodeName ?? '') ?? 0, nowMs)
-  return firstBurst(active, order).slice(0, surplus)
+  const order = rankedDeletionOrder(pod => podCountByNode.get(pod.spec.nodeName ?? '') ?? 0, nowMs)
+  return selectFirstBurst(active, order).slice(0, surplus)
 }
 
 /**
  * Returns the first `burstReplicas` pods in the given order, without sorting them all. Sorting tens of thousands of
  * pods for each burst would take seconds, and would block the thread that renews the controller manager's Lease.
  */
-function firstBurst(pods: readonly Pod[], order: (a: Pod, b: Pod) => number): Pod[] {
-  const first: Pod[] = []
-  let last: Pod | undefined
+function selectFirstBurst(pods: readonly Pod[], order: (a: Pod, b: Pod) => number): Pod[] {
+  const candidates: Pod[] = []
+  let cutoff: Pod | undefined
   for (const pod of pods) {
-    if (last === undefined || order(pod, last) < 0) first.push(pod)
-    if (first.length < 2 * burstReplicas) continue
-    first.sort(order).length = burstReplicas
-    last = first.at(-1)
+    if (cutoff === undefined || order(pod, cutoff) < 0) candidates.push(pod)
+    if (candidates.length < 2 * burstReplicas) continue
+    candidates.sort(order).length = burstReplicas
+    cutoff = candidates.at(-1)
   }
-  return first.sort(order).slice(0, burstReplicas)
+  return candidates.sort(order).slice(0, burstReplicas)
 }
 
 export function replicaSetStatus(
   replicaSet: ReplicaSet,
   { replicas, fullyLabeledReplicas, readyReplicas, availableReplicas }: PodCounts,
-  failure: Failure | undefined,
+  failure: PodControlFailure | undefined,
   now: string
 ): ReplicaSetStatus {
   const conditions = failureConditions(replicaSet.status?.conditions ?? [], failure, now)
   return {
     replicas,
-    ...positive({ fullyLabeledReplicas, readyReplicas, availableReplicas }),
+    ...omitZeros({ fullyLabeledReplicas, readyReplicas, availableReplicas }),
     observedGeneration: replicaSet.metadata.generation ?? 0,
     ...(conditions.length === 0 ? {} : { conditions: [...conditions] })
   }
 }
 
-export const selects = (replicaSet: ReplicaSet, pod: Pod): boolean =>
+export const selectsPod = (replicaSet: ReplicaSet, pod: Pod): boolean =>
   matchesLabels(selectorOf(replicaSet.spec.selector), pod.metadata.labels)
 
 // The ReplicaFailure condition is removed, not set to False, when the failure ends.
-function failureConditions(old: readonly Condition[], failure: Failure | undefined, now: string): readonly Condition[] {
+function failureConditions(old: readonly Condition[], failure: PodControlFailure | undefined, now: string): readonly Condition[] {
   if (failure === undefined) return removeCondition(old, 'ReplicaFailure')
   if (old.some(({ type }) => type === 'ReplicaFailure')) return old
   return [...old, { type: 'ReplicaFailure', status: 'True', lastTransitionTime: now, ...failure }]
 }
 
-function positive<R extends Record<string, number>>(counts: R): Partial<R> {
+function omitZeros<R extends Record<string, number>>(counts: R): Partial<R> {
   return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0)) as Partial<R>
 }

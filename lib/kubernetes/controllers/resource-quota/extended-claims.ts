@@ -5,17 +5,17 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { forEachPage, type Lister, type Resource, resources } from '../../client/index.js'
 import type { ResourceQuota } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
-import { countsFor, extendedUsageOf, isExtendedLimit, type Usage } from '../../usage/index.js'
+import { extendedUsageOf, isExtendedLimit, matchesQuotaScopes, type Usage } from '../../usage/index.js'
 import type { ControllerScope } from '../controller.js'
 
-export class ExtendedClaims {
+export class ExtendedResourceClaims {
   readonly #scope: ControllerScope
-  readonly #changed: (object: ApiObject) => void
-  #isFollowing = false
+  readonly #recountAffectedQuotas: (object: ApiObject) => void
+  #isWatching = false
 
   constructor(scope: ControllerScope, quotas: Lister<ResourceQuota>, recount: (quota: ResourceQuota) => void) {
     this.#scope = scope
-    this.#changed = ({ metadata: { namespace } }) => {
+    this.#recountAffectedQuotas = ({ metadata: { namespace } }) => {
       for (const quota of quotas.values())
         if ((!namespace || namespace === quota.metadata.namespace) && this.areLimitedBy(quota)) recount(quota)
     }
@@ -27,27 +27,27 @@ export class ExtendedClaims {
 
   /** Returns the usage of each claim, or an error message. `pods` holds the pods of the quota's namespace, keyed by name. */
   *usages(quota: ResourceQuota, pods: ReadonlyMap<string | undefined, ApiObject>): Flow<Usage[] | string> {
-    if (!this.#isFollowing) {
-      this.#isFollowing = true
-      const changed = this.#changed
-      this.#scope.optionalInformer({ resource: resources.resourceClaims, metadataOnly: true }).addHandler({ delete: changed })
-      this.#scope.optionalInformer({ resource: resources.deviceClasses }).addHandler({ add: changed, update: changed, delete: changed })
+    if (!this.#isWatching) {
+      this.#isWatching = true
+      const onChange = this.#recountAffectedQuotas
+      this.#scope.optionalInformer({ resource: resources.resourceClaims, metadataOnly: true }).addHandler({ delete: onChange })
+      this.#scope.optionalInformer({ resource: resources.deviceClasses }).addHandler({ add: onChange, update: onChange, delete: onChange })
     }
     const classes = yield* this.#list(resources.deviceClasses)
     if (typeof classes === 'string') return classes
     const claims = yield* this.#list(resources.resourceClaims, quota.metadata.namespace)
     if (typeof claims === 'string') return claims
-    const around = { classes, pod: (name: string) => pods.get(name), claims: () => claims }
-    return claims.filter(claim => countsFor(quota, resources.resourceClaims, claim)).map(claim => extendedUsageOf(claim, around))
+    const context = { classes, pod: (name: string) => pods.get(name), claims: () => claims }
+    return claims.filter(claim => matchesQuotaScopes(quota, resources.resourceClaims, claim)).map(claim => extendedUsageOf(claim, context))
   }
 
   /** Lists from the API server, because an informer may not have all the objects that admission has already counted. */
   *#list(resource: Resource, namespace?: string): Flow<ApiObject[] | string> {
-    const all: ApiObject[] = []
+    const items: ApiObject[] = []
     const listed = yield* forEachPage(
       page => this.#scope.client.list(resource, { namespace, ...page }),
-      objects => void all.push(...objects)
+      objects => void items.push(...objects)
     )
-    return listed.ok ? all : `${resource.plural}: ${listed.error.message}`
+    return listed.ok ? items : `${resource.plural}: ${listed.error.message}`
   }
 }

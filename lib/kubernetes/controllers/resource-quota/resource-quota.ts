@@ -9,31 +9,31 @@ import { getOwn, setOwn } from '../../../runtime/std/index.js'
 import { forEachPage, groupResource, type Resource, resources } from '../../client/index.js'
 import type { ResourceQuota } from '../../kinds/index.js'
 import { type ApiObject, addQuantities, canonicalQuantity, formatQuantity, quantity } from '../../object/index.js'
-import { countedKind, countsFor, isCountedOnly, type Usage, usageOf } from '../../usage/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
-import { discover, isInDoubt } from '../discovery.js'
-import { ExtendedClaims } from './extended-claims.js'
+import { isCountedOnly, kindForQuotaResource, matchesQuotaScopes, type Usage, usageOf } from '../../usage/index.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { discover, isGroupIncomplete } from '../discovery.js'
+import { ExtendedResourceClaims } from './extended-claims.js'
 
 export const resourceQuotaController: ControllerDefinition = {
   name: 'resourcequota-controller',
-  interests: [{ resource: resources.resourceQuotas }],
-  needs: [],
+  startTriggers: [{ resource: resources.resourceQuotas }],
+  alsoStarts: [],
   start: scope => new ResourceQuotaController(scope)
 }
 
 /** The default of kube-controller-manager's `--resource-quota-sync-period`. */
-const recountEveryMs = 300_000
+const recountIntervalMs = 300_000
 /** Upstream discovers new kinds at the same interval. */
-const rediscoverEveryMs = 30_000
+const discoveryIntervalMs = 30_000
 /**
  * Listing a kind outside the core group can hang on a webhook or an aggregated API server. The timeout keeps that from
  * delaying the limits of all other kinds.
  */
-const foreignListTimeoutMs = 2_000
+const nonCoreListTimeoutMs = 2_000
 
 type Amounts = Readonly<Record<string, string>>
 
-interface Count {
+interface UsageCount {
   readonly used: Amounts
   /** The errors for the kinds that could not be counted. */
   readonly faults: readonly string[]
@@ -42,18 +42,18 @@ interface Count {
 class ResourceQuotaController {
   readonly #scope: ControllerScope
   readonly #queue
-  readonly #claims: ExtendedClaims
+  readonly #claims: ExtendedResourceClaims
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    this.#queue = scope.loop({ backOffMaxMs: rediscoverEveryMs, reconcile: key => this.#recount(key) })
-    const add = ({ metadata }: ResourceQuota): void => this.#queue.add(`${metadata.namespace}/${metadata.name}`)
-    const quotas = scope.informer({ resource: resources.resourceQuotas, resyncMs: recountEveryMs })
-    this.#claims = new ExtendedClaims(scope, quotas.store, add)
+    this.#queue = scope.loop({ backOffMaxMs: discoveryIntervalMs, reconcile: key => this.#recount(key) })
+    const enqueue = ({ metadata }: ResourceQuota): void => this.#queue.add(`${metadata.namespace}/${metadata.name}`)
+    const quotas = scope.informer({ resource: resources.resourceQuotas, resyncMs: recountIntervalMs })
+    this.#claims = new ExtendedResourceClaims(scope, quotas.store, enqueue)
     quotas.addHandler({
-      add,
-      update: (before, quota) => {
-        if (before === quota || !sameAmounts(quota.spec.hard, quota.status?.hard)) add(quota)
+      add: enqueue,
+      update: (old, quota) => {
+        if (old === quota || !sameAmounts(quota.spec.hard, quota.status?.hard)) enqueue(quota)
       }
     })
   }
@@ -62,73 +62,78 @@ class ResourceQuotaController {
    * Recounts the usage and writes it to the status. The write fails if the quota changed during the count, so usage
    * that admission added in the meantime is never lost.
    */
-  *#recount(key: string): Flow<Reconciled> {
+  *#recount(key: string): Flow<ReconcileResult> {
     const { client } = this.#scope
     const [namespace = '', name = ''] = key.split('/')
     const found = yield* client.get(resources.resourceQuotas, { namespace, name })
-    if (!found.ok) return doneIf(found)
+    if (!found.ok) return doneOrRetry(found)
     const quota = found.value
-    const { used, faults } = yield* this.#count(quota)
+    const { used, faults: errors } = yield* this.#count(quota)
     const { hard = {} } = quota.spec
     // A limit may name a kind whose CRD does not exist yet, so check again later.
-    if (Object.keys(hard).some(limited => getOwn(used, limited) === undefined)) this.#queue.addAfter(key, rediscoverEveryMs, 'real')
+    if (Object.keys(hard).some(limitName => getOwn(used, limitName) === undefined)) this.#queue.addAfter(key, discoveryIntervalMs, 'real')
     if (!sameAmounts(hard, quota.status?.hard) || !sameAmounts(used, quota.status?.used)) {
       const written = yield* client.updateStatus(resources.resourceQuotas, { ...quota, status: { hard, used } })
-      if (!written.ok) return doneIf(written)
+      if (!written.ok) return doneOrRetry(written)
       // Count again. Objects created after the count but before the limits took effect were not counted by admission either.
       this.#queue.add(key)
     }
-    return faults.length === 0 ? 'done' : { heldUp: `cannot count quota ${key}: ${faults[0]}` }
+    return errors.length === 0 ? 'done' : { blockedBy: `cannot count quota ${key}: ${errors[0]}` }
   }
 
   /** Computes the usage for each limit. A limit on a kind that is not served gets no entry. */
-  *#count(quota: ResourceQuota): Flow<Count> {
-    const limited = Object.keys(quota.spec.hard ?? {})
-    const discovery = yield* discover(this.#scope.client, group => limited.some(name => countedKind(name).group === group))
+  *#count(quota: ResourceQuota): Flow<UsageCount> {
+    const limitNames = Object.keys(quota.spec.hard ?? {})
+    const discovery = yield* discover(this.#scope.client, group => limitNames.some(name => kindForQuotaResource(name).group === group))
     const kinds = discovery.resources.filter(
-      kind => kind.namespaced && kind.verbs.includes('list') && limited.some(name => isOf(name, kind))
+      kind => kind.namespaced && kind.verbs.includes('list') && limitNames.some(name => appliesToKind(name, kind))
     )
     const counts = yield* this.#scope.all(kinds.map(kind => this.#countKind(quota, kind)))
-    const unknown = limited.filter(name => isInDoubt(discovery, countedKind(name).group) && !kinds.some(kind => isOf(name, kind)))
+    const unknown = limitNames.filter(
+      name => isGroupIncomplete(discovery, kindForQuotaResource(name).group) && !kinds.some(kind => appliesToKind(name, kind))
+    )
     return {
-      used: Object.assign(lastCount(quota, unknown), ...counts.map(({ used }) => used)),
-      faults: [...(unknown.length === 0 ? [] : discovery.failures.map(({ text }) => text)), ...counts.flatMap(({ faults }) => faults)]
+      used: Object.assign(previousUsage(quota, unknown), ...counts.map(({ used }) => used)),
+      faults: [
+        ...(unknown.length === 0 ? [] : discovery.failures.map(({ text }) => text)),
+        ...counts.flatMap(({ faults: errors }) => errors)
+      ]
     }
   }
 
-  *#countKind(quota: ResourceQuota, kind: Resource): Flow<Count> {
-    const limited = Object.keys(quota.spec.hard ?? {}).filter(name => isOf(name, kind))
-    const timeout = kind.group === '' ? {} : { timeoutMs: foreignListTimeoutMs }
+  *#countKind(quota: ResourceQuota, kind: Resource): Flow<UsageCount> {
+    const limitNames = Object.keys(quota.spec.hard ?? {}).filter(name => appliesToKind(name, kind))
+    const timeout = kind.group === '' ? {} : { timeoutMs: nonCoreListTimeoutMs }
     const selection = { namespace: quota.metadata.namespace, heads: isCountedOnly(kind), ...timeout }
-    const used = Object.fromEntries(limited.map(name => [name, '0']))
-    const count = (usage: Usage): void => {
-      for (const name of limited) {
+    const used = Object.fromEntries(limitNames.map(name => [name, '0']))
+    const addUsage = (usage: Usage): void => {
+      for (const name of limitNames) {
         const amount = usage.get(name)
         if (amount !== undefined) setOwn(used, name, formatQuantity(addQuantities(quantity(getOwn(used, name) ?? '0'), amount)))
       }
     }
     const countsClaims = kind.plural === 'pods' && this.#claims.areLimitedBy(quota)
     const pods = new Map<string | undefined, ApiObject>()
-    const add = (objects: readonly ApiObject[]): void => {
+    const countObjects = (objects: readonly ApiObject[]): void => {
       for (const object of objects) {
-        if (countsFor(quota, kind, object)) count(usageOf(kind, object, this.#scope.gates.has('DRAImplicitResourceQuota')))
+        if (matchesQuotaScopes(quota, kind, object)) addUsage(usageOf(kind, object, this.#scope.gates.has('DRAImplicitResourceQuota')))
         if (countsClaims) pods.set(object.metadata.name, object)
       }
     }
-    const listed = yield* forEachPage(page => this.#scope.client.list<ApiObject>(kind, { ...selection, ...page }), add)
-    if (!listed.ok) return { used: lastCount(quota, limited), faults: [`${groupResource(kind)}: ${listed.error.message}`] }
-    const ofClaims = countsClaims ? yield* this.#claims.usages(quota, pods) : []
-    if (typeof ofClaims === 'string') return { used: lastCount(quota, limited), faults: [ofClaims] }
-    ofClaims.forEach(count)
+    const listed = yield* forEachPage(page => this.#scope.client.list<ApiObject>(kind, { ...selection, ...page }), countObjects)
+    if (!listed.ok) return { used: previousUsage(quota, limitNames), faults: [`${groupResource(kind)}: ${listed.error.message}`] }
+    const claimUsages = countsClaims ? yield* this.#claims.usages(quota, pods) : []
+    if (typeof claimUsages === 'string') return { used: previousUsage(quota, limitNames), faults: [claimUsages] }
+    claimUsages.forEach(addUsage)
     return { used, faults: [] }
   }
 }
 
-const lastCount = ({ status }: ResourceQuota, names: readonly string[]): Amounts =>
+const previousUsage = ({ status }: ResourceQuota, names: readonly string[]): Amounts =>
   Object.fromEntries(Object.entries(status?.used ?? {}).filter(([name]) => names.includes(name)))
 
-function isOf(name: string, { group, plural }: Resource): boolean {
-  const kind = countedKind(name)
+function appliesToKind(name: string, { group, plural }: Resource): boolean {
+  const kind = kindForQuotaResource(name)
   return kind.group === group && kind.plural === plural
 }
 

@@ -7,75 +7,77 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { ServiceCIDR } from '../../kinds/index.js'
-import { firstServiceRange, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
+import { defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
 import { type ApiObject, type Condition, findCondition, formatTime, isBeingDeleted, parseTime } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
-import { mayGo } from './range-plan.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { canDeleteServiceCidr } from './range-plan.js'
 
-export const serviceRangeController: ControllerDefinition = {
+export const serviceCidrController: ControllerDefinition = {
   name: 'service-cidr-controller',
-  interests: [{ resource: resources.serviceCIDRs, wants: range => !isSettled(range) }],
-  needs: [],
-  start: scope => new ServiceRangeController(scope)
+  startTriggers: [{ resource: resources.serviceCIDRs, filter: range => !isIntactDefaultCidr(range) }],
+  alsoStarts: [],
+  start: scope => new ServiceCidrController(scope)
 }
 
 /** Returns whether this is the default ServiceCIDR, still with its finalizer and not being deleted. */
-const isSettled = ({ metadata }: ApiObject): boolean =>
-  metadata.name === firstServiceRange &&
+const isIntactDefaultCidr = ({ metadata }: ApiObject): boolean =>
+  metadata.name === defaultServiceCidrName &&
   metadata.deletionTimestamp === undefined &&
   metadata.finalizers?.includes(serviceRangeFinalizer) === true
 
 /** Gives every API server time to see that the ServiceCIDR is terminating before its finalizer is removed. */
-const graceMs = 10_000
+const deletionGraceMs = 10_000
 
-class ServiceRangeController {
+class ServiceCidrController {
   readonly #scope: ControllerScope
   readonly #ranges
   readonly #addresses
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    this.#ranges = scope.keep({ resource: resources.serviceCIDRs, reconcile: range => this.#reconcile(range) })
+    this.#ranges = scope.reconcileEach({ resource: resources.serviceCIDRs, reconcile: range => this.#reconcile(range) })
     this.#addresses = scope.informer({ resource: resources.ipAddresses })
-    const again = (): void => {
-      for (const range of this.#ranges.store.values()) if (isBeingDeleted(range)) this.#ranges.again(range.metadata.name ?? '')
+    const enqueueTerminating = (): void => {
+      for (const range of this.#ranges.store.values()) if (isBeingDeleted(range)) this.#ranges.requeue(range.metadata.name ?? '')
     }
-    this.#addresses.addHandler({ delete: again })
-    this.#ranges.informer.addHandler({ add: again, delete: again })
+    this.#addresses.addHandler({ delete: enqueueTerminating })
+    this.#ranges.informer.addHandler({ add: enqueueTerminating, delete: enqueueTerminating })
   }
 
-  *#reconcile(range: ServiceCIDR): Flow<Reconciled> {
+  *#reconcile(range: ServiceCIDR): Flow<ReconcileResult> {
     const { client, ctx } = this.#scope
     const { name = '', finalizers = [], deletionTimestamp } = range.metadata
-    const isHeld = finalizers.includes(serviceRangeFinalizer)
+    const hasFinalizer = finalizers.includes(serviceRangeFinalizer)
     if (deletionTimestamp === undefined) {
       const patch = { metadata: { finalizers: [serviceRangeFinalizer] } }
-      const held = isHeld ? undefined : yield* client.patch(resources.serviceCIDRs, { name }, patch, { type: 'strategic' })
-      return held === undefined || held.ok ? yield* this.#say(range, serviceRangeReady) : doneIf(held)
+      const patched = hasFinalizer ? undefined : yield* client.patch(resources.serviceCIDRs, { name }, patch, { type: 'strategic' })
+      return patched === undefined || patched.ok ? yield* this.#setCondition(range, serviceRangeReady) : doneOrRetry(patched)
     }
-    if (!isHeld) return 'done'
-    if (!mayGo(range, this.#ranges.store.values(), this.#addresses.store.values())) return yield* this.#say(range, terminating)
-    const leftMs = (parseTime(deletionTimestamp) ?? 0) + graceMs - ctx.clusterMs
-    if (leftMs > 0) {
-      this.#ranges.again(name, leftMs)
+    if (!hasFinalizer) return 'done'
+    if (!canDeleteServiceCidr(range, this.#ranges.store.values(), this.#addresses.store.values()))
+      return yield* this.#setCondition(range, terminatingCondition)
+    const remainingMs = (parseTime(deletionTimestamp) ?? 0) + deletionGraceMs - ctx.clusterMs
+    if (remainingMs > 0) {
+      this.#ranges.requeue(name, remainingMs)
       return 'done'
     }
     const patch = { metadata: { '$deleteFromPrimitiveList/finalizers': [serviceRangeFinalizer] } }
-    return doneIf(yield* client.patch(resources.serviceCIDRs, { name }, patch, { type: 'strategic' }))
+    return doneOrRetry(yield* client.patch(resources.serviceCIDRs, { name }, patch, { type: 'strategic' }))
   }
 
-  *#say({ metadata, status }: ServiceCIDR, condition: Condition): Flow<Reconciled> {
-    const known = findCondition(status?.conditions, condition.type)
+  *#setCondition({ metadata, status }: ServiceCIDR, condition: Condition): Flow<ReconcileResult> {
+    const existing = findCondition(status?.conditions, condition.type)
     const { client, ctx } = this.#scope
-    if (known?.status === condition.status && known.reason === condition.reason && known.message === condition.message) return 'done'
+    if (existing?.status === condition.status && existing.reason === condition.reason && existing.message === condition.message)
+      return 'done'
     const { name = '' } = metadata
     const conditions = [{ ...condition, lastTransitionTime: formatTime(ctx.clusterMs) }]
     const patch = { apiVersion: 'networking.k8s.io/v1', kind: 'ServiceCIDR', metadata: { name }, status: { conditions } }
-    return doneIf(yield* client.patch(resources.serviceCIDRs, { name }, patch, { type: 'apply', force: true, subresource: 'status' }))
+    return doneOrRetry(yield* client.patch(resources.serviceCIDRs, { name }, patch, { type: 'apply', force: true, subresource: 'status' }))
   }
 }
 
-const terminating: Condition = {
+const terminatingCondition: Condition = {
   type: 'Ready',
   status: 'False',
   reason: 'Terminating',

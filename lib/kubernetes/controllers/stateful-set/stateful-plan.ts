@@ -8,12 +8,12 @@
 import type { Gates } from '../../gates/index.js'
 import type { ControllerRevision, Pod, StatefulSet, StatefulSetStatus } from '../../kinds/index.js'
 import { type IntOrString, isBeingDeleted } from '../../object/index.js'
-import { scaled } from '../deployment/rollout-bounds.js'
+import { resolveIntOrPercent } from '../deployment/rollout-bounds.js'
 import type { NewPod } from '../pods/pod-control.js'
 import { isPodAvailable, isPodReady, isPodTerminal } from '../pods/pod-state.js'
-import { conformed, isInRange, ordinalOf, revisionOf, startOf, statefulPod } from './stateful-pod.js'
+import { buildStatefulPod, isInOrdinalRange, ordinalOf, revisionOf, startOrdinalOf, withIdentityAndStorage } from './stateful-pod.js'
 
-export interface StatefulView {
+export interface StatefulSetSnapshot {
   readonly set: StatefulSet
   readonly pods: readonly Pod[]
   readonly current: ControllerRevision // The revision that was in use before the ongoing update.
@@ -22,7 +22,7 @@ export interface StatefulView {
   readonly gates?: Gates
 }
 
-export type Step =
+export type StatefulSetStep =
   | { readonly do: 'create'; readonly pod: NewPod } // Creates the pod's claims, and then the pod.
   | { readonly do: 'delete'; readonly pod: Pod }
   | { readonly do: 'claim'; readonly pod: Pod } // Creates any missing claims of a Pending pod.
@@ -30,9 +30,9 @@ export type Step =
   | { readonly do: 'update'; readonly pod: Pod } // Sets the owners of the pod's claims, and corrects the pod's labels and volumes.
 
 /** The checks on PersistentVolumeClaims that the planner needs. */
-export interface ClaimFacts {
+export interface ClaimChecks {
   /** Returns whether a claim of an earlier pod with this name is still awaiting deletion. The new pod must wait until it is gone. */
-  isHeld(name: string): boolean
+  hasStaleClaim(name: string): boolean
   hasWrongOwners(pod: Pod): boolean
 }
 
@@ -40,48 +40,56 @@ export interface ClaimFacts {
  * Limits the pods that one plan creates, like a ReplicaSet's burst limit. This keeps the plan small even if `replicas`
  * is huge. The new pods trigger the next sync.
  */
-const missingMax = 500
+const missingPodsMax = 500
 
-/** Maps each zero-based replica index to its pod, in index order. The first `missingMax` indexes without a pod map to undefined. */
-type Places = ReadonlyMap<number, Pod | undefined>
+/** Maps each zero-based replica index to its pod, in index order. The first `missingPodsMax` indexes without a pod map to undefined. */
+type ReplicaSlots = ReadonlyMap<number, Pod | undefined>
 
-const noClaims: ClaimFacts = { isHeld: () => false, hasWrongOwners: () => false }
+const noClaims: ClaimChecks = { hasStaleClaim: () => false, hasWrongOwners: () => false }
 
 /**
  * Returns the steps, grouped into phases: create or repair the desired pods, set the claim owners of excess pods,
  * delete excess pods, and delete outdated pods. A phase runs only if all earlier steps succeeded, so a StatefulSet that
  * cannot create or repair a pod deletes no others.
  */
-export function planSteps(view: StatefulView, claims: ClaimFacts = noClaims): readonly (readonly Step[])[] {
-  const { set } = view
+export function planSteps(snapshot: StatefulSetSnapshot, claims: ClaimChecks = noClaims): readonly (readonly StatefulSetStep[])[] {
+  const { set } = snapshot
   if (isBeingDeleted(set)) return []
   const isOrdered = set.spec.podManagementPolicy !== 'Parallel'
-  const { places, condemned } = placesOf(view)
-  const keeping: Step[] = []
-  for (const [index, pod] of places) {
-    const blocks = planReplica(view, keeping, pod, startOf(set) + index, claims)
+  const { slots, condemned } = assignSlots(snapshot)
+  const replicaSteps: StatefulSetStep[] = []
+  for (const [index, pod] of slots) {
+    const blocks = planReplica(snapshot, replicaSteps, pod, startOrdinalOf(set) + index, claims)
     if (blocks && isOrdered) break
   }
-  const isGone = (pod: Pod | undefined): boolean => pod === undefined || isUnavailable(view, pod)
-  const first = isOrdered ? keeping.map(step => [step]) : [keeping]
-  if (isOrdered && [...places.values()].some(pod => isGone(pod) || (pod !== undefined && isPodTerminal(pod)))) return first
-  const owning = condemned.filter(pod => claims.hasWrongOwners(pod)).map((pod): Step => ({ do: 'own', pod }))
+  const isMissingOrUnavailable = (pod: Pod | undefined): boolean => pod === undefined || isUnavailable(snapshot, pod)
+  const replicaPhases = isOrdered ? replicaSteps.map(step => [step]) : [replicaSteps]
+  if (isOrdered && [...slots.values()].some(pod => isMissingOrUnavailable(pod) || (pod !== undefined && isPodTerminal(pod))))
+    return replicaPhases
+  const ownerSteps = condemned.filter(pod => claims.hasWrongOwners(pod)).map((pod): StatefulSetStep => ({ do: 'own', pod }))
   const [highest] = condemned
   if (isOrdered && highest !== undefined) {
-    const waits = isBeingDeleted(highest) || (isGone(highest) && highest !== condemned.findLast(isGone))
-    return [...first, owning, waits ? [] : deletions([highest])]
+    const mustWait = isBeingDeleted(highest) || (isMissingOrUnavailable(highest) && highest !== condemned.findLast(isMissingOrUnavailable))
+    return [...replicaPhases, ownerSteps, mustWait ? [] : toDeleteSteps([highest])]
   }
-  const updated = planUpdate(view, places).filter(pod => !isPodTerminal(pod)) // Terminal pods are already deleted in the first phase.
-  return [...first, owning, deletions(condemned.filter(pod => !isBeingDeleted(pod))), deletions(updated)]
+  // Terminal pods are already deleted in the first phase.
+  const outdated = planUpdate(snapshot, slots).filter(pod => !isPodTerminal(pod))
+  return [...replicaPhases, ownerSteps, toDeleteSteps(condemned.filter(pod => !isBeingDeleted(pod))), toDeleteSteps(outdated)]
 }
 
-const deletions = (pods: readonly Pod[]): Step[] => pods.map(pod => ({ do: 'delete', pod }))
+const toDeleteSteps = (pods: readonly Pod[]): StatefulSetStep[] => pods.map(pod => ({ do: 'delete', pod }))
 
 /** Appends the steps for one replica. Returns true if higher ordinals must wait for it under the OrderedReady policy. */
-function planReplica(view: StatefulView, steps: Step[], pod: Pod | undefined, ordinal: number, claims: ClaimFacts): boolean {
+function planReplica(
+  snapshot: StatefulSetSnapshot,
+  steps: StatefulSetStep[],
+  pod: Pod | undefined,
+  ordinal: number,
+  claims: ClaimChecks
+): boolean {
   if (pod === undefined) {
-    const made = statefulPod(view.set, ordinal, revisionFor(view, ordinal))
-    if (!claims.isHeld(made.metadata.name ?? '')) steps.push({ do: 'create', pod: made })
+    const newPod = buildStatefulPod(snapshot.set, ordinal, revisionFor(snapshot, ordinal))
+    if (!claims.hasStaleClaim(newPod.metadata.name ?? '')) steps.push({ do: 'create', pod: newPod })
     return true
   }
   if (isPodTerminal(pod)) {
@@ -90,84 +98,90 @@ function planReplica(view: StatefulView, steps: Step[], pod: Pod | undefined, or
     return true
   }
   if (pod.status?.phase === 'Pending') steps.push({ do: 'claim', pod })
-  const blocks = isUnavailable(view, pod)
-  const isSettled = !blocks || (view.set.spec.podManagementPolicy === 'Parallel' && !isBeingDeleted(pod))
-  if (conformed(pod, view.set) !== pod && isSettled) steps.push({ do: 'update', pod })
-  else if (claims.hasWrongOwners(pod)) steps.push({ do: isSettled && pod.status?.phase !== 'Pending' ? 'update' : 'own', pod })
+  const blocks = isUnavailable(snapshot, pod)
+  const canUpdate = !blocks || (snapshot.set.spec.podManagementPolicy === 'Parallel' && !isBeingDeleted(pod))
+  if (withIdentityAndStorage(pod, snapshot.set) !== pod && canUpdate) steps.push({ do: 'update', pod })
+  else if (claims.hasWrongOwners(pod)) steps.push({ do: canUpdate && pod.status?.phase !== 'Pending' ? 'update' : 'own', pod })
   return blocks
 }
 
 /** Returns the pods to delete now, so that they are recreated with the new template. */
-function planUpdate(view: StatefulView, places: Places): readonly Pod[] {
-  const { set, update, gates } = view
+function planUpdate(snapshot: StatefulSetSnapshot, slots: ReplicaSlots): readonly Pod[] {
+  const { set, update, gates } = snapshot
   if (set.spec.updateStrategy?.type === 'OnDelete') return []
-  const { partition: from = 0, maxUnavailable } = set.spec.updateStrategy?.rollingUpdate ?? {}
+  const { partition = 0, maxUnavailable } = set.spec.updateStrategy?.rollingUpdate ?? {}
   if (maxUnavailable !== undefined || gates?.has('MaxUnavailableStatefulSet'))
-    return planWideUpdate(view, places, from, maxUnavailable ?? 1)
-  for (let index = (set.spec.replicas ?? 1) - 1; index >= from; index--) {
-    const pod = places.get(index)
+    return planMaxUnavailableUpdate(snapshot, slots, partition, maxUnavailable ?? 1)
+  for (let index = (set.spec.replicas ?? 1) - 1; index >= partition; index--) {
+    const pod = slots.get(index)
     if (pod === undefined) return []
     if (revisionOf(pod) !== update.metadata.name && !isBeingDeleted(pod)) return [pod]
-    if (isUnavailable(view, pod)) return []
+    if (isUnavailable(snapshot, pod)) return []
   }
   return []
 }
 
 /** Selects as many outdated pods as `maxUnavailable` allows, from the highest ordinal down. */
-function planWideUpdate(view: StatefulView, places: Places, from: number, maxUnavailable: IntOrString): readonly Pod[] {
-  const { replicas = 1 } = view.set.spec
-  const gone = replicas - [...places.values()].filter(pod => pod !== undefined && !isUnavailable(view, pod)).length
-  const room = Math.max(0, Math.max(1, scaled(maxUnavailable, replicas, Math.floor)) - gone)
+function planMaxUnavailableUpdate(
+  snapshot: StatefulSetSnapshot,
+  slots: ReplicaSlots,
+  partition: number,
+  maxUnavailable: IntOrString
+): readonly Pod[] {
+  const { replicas = 1 } = snapshot.set.spec
+  const unavailableCount = replicas - [...slots.values()].filter(pod => pod !== undefined && !isUnavailable(snapshot, pod)).length
+  const deletionBudget = Math.max(0, Math.max(1, resolveIntOrPercent(maxUnavailable, replicas, Math.floor)) - unavailableCount)
   const isOld = (pod: Pod | undefined): pod is Pod =>
-    pod !== undefined && revisionOf(pod) !== view.update.metadata.name && !isBeingDeleted(pod)
-  const old = [...places].flatMap(([index, pod]) => (index >= from && isOld(pod) ? [pod] : [])).reverse()
-  if (!view.gates?.has('StatefulSetReplacesUnavailable')) return old.slice(0, room)
+    pod !== undefined && revisionOf(pod) !== snapshot.update.metadata.name && !isBeingDeleted(pod)
+  const old = [...slots].flatMap(([index, pod]) => (index >= partition && isOld(pod) ? [pod] : [])).reverse()
+  if (!snapshot.gates?.has('StatefulSetReplacesUnavailable')) return old.slice(0, deletionBudget)
   // Replacing an unavailable pod does not reduce availability. Only a Parallel StatefulSet reaches this point with such pods.
-  return [...old.filter(pod => isUnavailable(view, pod)), ...old.filter(pod => !isUnavailable(view, pod)).slice(0, room)]
+  return [...old.filter(pod => isUnavailable(snapshot, pod)), ...old.filter(pod => !isUnavailable(snapshot, pod)).slice(0, deletionBudget)]
 }
 
 /**
  * Returns the revision for a new pod. An ordinal that is below the partition, or that the update has not reached yet,
  * keeps the current revision.
  */
-function revisionFor({ set, pods, current, update }: StatefulView, ordinal: number): ControllerRevision {
+function revisionFor({ set, pods, current, update }: StatefulSetSnapshot, ordinal: number): ControllerRevision {
   const { type, rollingUpdate } = set.spec.updateStrategy ?? {}
   if (type !== 'RollingUpdate') return update
-  const kept = rollingUpdate?.partition ?? pods.filter(pod => !isBeingDeleted(pod) && revisionOf(pod) === current.metadata.name).length
-  return ordinal < startOf(set) + kept ? current : update
+  const currentRevisionCount =
+    rollingUpdate?.partition ?? pods.filter(pod => !isBeingDeleted(pod) && revisionOf(pod) === current.metadata.name).length
+  return ordinal < startOrdinalOf(set) + currentRevisionCount ? current : update
 }
 
 /** Assigns the pods to replica indexes. `condemned` holds the pods outside the desired ordinal range, highest ordinal first. */
-function placesOf({ set, pods }: StatefulView): { readonly places: Places; readonly condemned: readonly Pod[] } {
-  const found = new Map<number, Pod | undefined>()
+function assignSlots({ set, pods }: StatefulSetSnapshot): { readonly slots: ReplicaSlots; readonly condemned: readonly Pod[] } {
+  const podsBySlot = new Map<number, Pod | undefined>()
   const condemned: Pod[] = []
   for (const pod of pods) {
-    if (isInRange(pod, set)) found.set((ordinalOf(pod, set) as number) - startOf(set), pod)
+    if (isInOrdinalRange(pod, set)) podsBySlot.set((ordinalOf(pod, set) as number) - startOrdinalOf(set), pod)
     else condemned.push(pod)
   }
-  const placesMax = Math.min(set.spec.replicas ?? 1, found.size + missingMax)
-  for (let index = 0; found.size < placesMax; index++) found.set(index, found.get(index))
-  const places = new Map([...found].sort(([a], [b]) => a - b))
-  return { places, condemned: condemned.sort((a, b) => (ordinalOf(b, set) ?? 0) - (ordinalOf(a, set) ?? 0)) }
+  const slotsMax = Math.min(set.spec.replicas ?? 1, podsBySlot.size + missingPodsMax)
+  for (let index = 0; podsBySlot.size < slotsMax; index++) podsBySlot.set(index, podsBySlot.get(index))
+  const slots = new Map([...podsBySlot].sort(([a], [b]) => a - b))
+  return { slots, condemned: condemned.sort((a, b) => (ordinalOf(b, set) ?? 0) - (ordinalOf(a, set) ?? 0)) }
 }
 
-const isUnavailable = ({ set, nowMs }: StatefulView, pod: Pod): boolean =>
+const isUnavailable = ({ set, nowMs }: StatefulSetSnapshot, pod: Pod): boolean =>
   isBeingDeleted(pod) || !isPodAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs)
 
-export function statefulStatus(
-  { set, pods, current, update, nowMs, gates }: StatefulView,
+export function calculateStatefulSetStatus(
+  { set, pods, current, update, nowMs, gates }: StatefulSetSnapshot,
   collisionCount: number | undefined
 ): StatefulSetStatus {
   const minReadySeconds = set.spec.minReadySeconds ?? 0
   const ready = pods.filter(pod => pod.status?.phase === 'Running' && isPodReady(pod))
-  const ofRevision = ({ metadata }: ControllerRevision): number =>
+  const countAtRevision = ({ metadata }: ControllerRevision): number =>
     pods.filter(pod => !isBeingDeleted(pod) && revisionOf(pod) === metadata.name).length
   const status = {
     replicas: pods.length,
     readyReplicas: ready.length,
     availableReplicas: ready.filter(pod => isPodAvailable(pod, minReadySeconds, nowMs)).length,
-    currentReplicas: ofRevision(current),
-    updatedReplicas: ofRevision(update),
+    currentReplicas: countAtRevision(current),
+    updatedReplicas: countAtRevision(update),
     currentRevision: current.metadata.name ?? '',
     updateRevision: update.metadata.name ?? '',
     collisionCount: collisionCount ?? 0,

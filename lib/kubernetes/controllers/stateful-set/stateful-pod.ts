@@ -3,14 +3,14 @@
 
 import type { ControllerRevision, PersistentVolumeClaim, Pod, StatefulSet, Volume } from '../../kinds/index.js'
 import { type ApiObject, controllerReference, type OwnerReference, semanticEqual } from '../../object/index.js'
-import { type NewPod, podOf } from '../pods/pod-control.js'
+import { type NewPod, podFromTemplate } from '../pods/pod-control.js'
 import { templateOf } from '../pods/revisions.js'
 
 export const revisionLabel = 'controller-revision-hash'
 const nameLabel = 'statefulset.kubernetes.io/pod-name'
 const indexLabel = 'apps.kubernetes.io/pod-index'
 
-export const startOf = ({ spec }: StatefulSet): number => spec.ordinals?.start ?? 0
+export const startOrdinalOf = ({ spec }: StatefulSet): number => spec.ordinals?.start ?? 0
 export const revisionOf = ({ metadata }: Pod): string => metadata.labels?.[revisionLabel] ?? ''
 
 /** Parses the ordinal from the pod's name. Returns undefined if the name does not have the form `<set name>-<ordinal>`. */
@@ -19,25 +19,25 @@ export function ordinalOf({ metadata }: Pod, set: StatefulSet): number | undefin
   return parent === set.metadata.name ? Number(ordinal) : undefined
 }
 
-export function isInRange(pod: Pod, set: StatefulSet): boolean {
+export function isInOrdinalRange(pod: Pod, set: StatefulSet): boolean {
   const ordinal = ordinalOf(pod, set) ?? -1
-  return ordinal >= startOf(set) && ordinal < startOf(set) + (set.spec.replicas ?? 1)
+  return ordinal >= startOrdinalOf(set) && ordinal < startOrdinalOf(set) + (set.spec.replicas ?? 1)
 }
 
 /** Builds the pod for an ordinal from the revision's template. */
-export function statefulPod(set: StatefulSet, ordinal: number, revision: ControllerRevision): NewPod {
-  const { metadata, spec } = podOf(set, templateOf(revision))
+export function buildStatefulPod(set: StatefulSet, ordinal: number, revision: ControllerRevision): NewPod {
+  const { metadata, spec } = podFromTemplate(set, templateOf(revision))
   const name = `${set.metadata.name}-${ordinal}`
   const { serviceName = '' } = set.spec
-  const { subdomain: _, ...kept } = spec // The service name replaces the template's subdomain, even if it is empty.
+  const { subdomain: _, ...templateSpec } = spec // The service name replaces the template's subdomain, even if it is empty.
   return {
     metadata: {
       ...metadata,
       name,
-      labels: { ...metadata.labels, ...identity(name, ordinal), [revisionLabel]: revision.metadata.name ?? '' }
+      labels: { ...metadata.labels, ...identityLabels(name, ordinal), [revisionLabel]: revision.metadata.name ?? '' }
     },
     spec: {
-      ...kept,
+      ...templateSpec,
       hostname: name,
       ...(serviceName === '' ? {} : { subdomain: serviceName }),
       volumes: volumesOf(set, ordinal, spec.volumes ?? [])
@@ -45,37 +45,37 @@ export function statefulPod(set: StatefulSet, ordinal: number, revision: Control
   }
 }
 
-const identity = (name: string, ordinal: number): Record<string, string> => ({ [nameLabel]: name, [indexLabel]: String(ordinal) })
+const identityLabels = (name: string, ordinal: number): Record<string, string> => ({ [nameLabel]: name, [indexLabel]: String(ordinal) })
 
 /**
  * Returns the pod with the correct identity labels and volumes, or the same object if it already has them. They can be
  * wrong if the pod was adopted or the claim templates have changed.
  */
-export function conformed(pod: Pod, set: StatefulSet): Pod {
+export function withIdentityAndStorage(pod: Pod, set: StatefulSet): Pod {
   const ordinal = ordinalOf(pod, set)
   if (ordinal === undefined) return pod
   const { name = '', labels } = pod.metadata
   const volumes = pod.spec.volumes ?? []
   const claimed = claimsOf(set, ordinal)
-  const isStored = claimed.every(({ template, claim }) =>
-    volumes.some(one => one.name === template && one.persistentVolumeClaim?.claimName === claim.metadata.name)
+  const storageMatches = claimed.every(({ volumeName, claim }) =>
+    volumes.some(volume => volume.name === volumeName && volume.persistentVolumeClaim?.claimName === claim.metadata.name)
   )
-  if (labels?.[nameLabel] === name && isStored) return pod
+  if (labels?.[nameLabel] === name && storageMatches) return pod
   return {
     ...pod,
-    metadata: { ...pod.metadata, labels: { ...labels, ...identity(name, ordinal) } },
-    spec: isStored ? pod.spec : { ...pod.spec, volumes: volumesOf(set, ordinal, volumes) }
+    metadata: { ...pod.metadata, labels: { ...labels, ...identityLabels(name, ordinal) } },
+    spec: storageMatches ? pod.spec : { ...pod.spec, volumes: volumesOf(set, ordinal, volumes) }
   }
 }
 
 // Claims ------------------------------------------------------------------------------------------
 
-export interface PodClaim {
-  readonly template: string // The name of the claim template, which is also the name of the pod's volume.
+export interface StatefulPodClaim {
+  readonly volumeName: string // The name of the claim template, which is also the name of the pod's volume.
   readonly claim: PersistentVolumeClaim
 }
 
-export const claimsOf = (set: StatefulSet, ordinal: number): readonly PodClaim[] =>
+export const claimsOf = (set: StatefulSet, ordinal: number): readonly StatefulPodClaim[] =>
   (set.spec.volumeClaimTemplates ?? []).map(claim => {
     const { name = '', labels } = claim.metadata
     const metadata = {
@@ -85,15 +85,15 @@ export const claimsOf = (set: StatefulSet, ordinal: number): readonly PodClaim[]
       labels: { ...labels, ...set.spec.selector.matchLabels }
     }
     const { status: _, ...rest } = claim
-    return { template: name, claim: { ...rest, metadata } }
+    return { volumeName: name, claim: { ...rest, metadata } }
   })
 
 function volumesOf(set: StatefulSet, ordinal: number, volumes: readonly Volume[]): Volume[] {
-  const claimed = claimsOf(set, ordinal).map(({ template, claim }) => ({
-    name: template,
+  const claimed = claimsOf(set, ordinal).map(({ volumeName, claim }) => ({
+    name: volumeName,
     persistentVolumeClaim: { claimName: claim.metadata.name ?? '' }
   }))
-  return [...claimed, ...volumes.filter(({ name }) => !claimed.some(one => one.name === name))]
+  return [...claimed, ...volumes.filter(({ name }) => !claimed.some(volume => volume.name === name))]
 }
 
 /**
@@ -101,28 +101,28 @@ function volumesOf(set: StatefulSet, ordinal: number, volumes: readonly Volume[]
  * owner is the StatefulSet, the pod once it is scaled down, or neither. The policy does not apply to a claim that has
  * another controller, or that belongs to an earlier StatefulSet or pod of the same name.
  */
-export function claimOwners(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): readonly OwnerReference[] | undefined {
+export function desiredClaimOwners(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): readonly OwnerReference[] | undefined {
   const owners = claim.metadata.ownerReferences ?? []
-  const names = (owner: OwnerReference, object: ApiObject): boolean =>
+  const refersTo = (owner: OwnerReference, object: ApiObject): boolean =>
     owner.apiVersion === object.apiVersion && owner.kind === object.kind && owner.name === object.metadata.name
-  const isOurs = (owner: OwnerReference): boolean => names(owner, set) || names(owner, pod)
-  if (owners.some(owner => isOurs(owner) && owner.uid !== set.metadata.uid && owner.uid !== pod.metadata.uid)) return undefined
-  const others = owners.filter(owner => !isOurs(owner))
+  const isSetOrPod = (owner: OwnerReference): boolean => refersTo(owner, set) || refersTo(owner, pod)
+  if (owners.some(owner => isSetOrPod(owner) && owner.uid !== set.metadata.uid && owner.uid !== pod.metadata.uid)) return undefined
+  const others = owners.filter(owner => !isSetOrPod(owner))
   const { whenDeleted = 'Retain', whenScaled = 'Retain' } = set.spec.persistentVolumeClaimRetentionPolicy ?? {}
-  const isManaged = others.some(({ controller }) => controller === true)
-  const wanted: ApiObject[] = []
-  if (!isManaged && whenScaled === 'Delete' && !isInRange(pod, set)) wanted.push(pod)
-  else if (!isManaged && whenDeleted === 'Delete') wanted.push(set)
-  const next = [...others, ...wanted.map(controllerReference)]
-  const isRight = next.length === owners.length && next.every(one => owners.some(owner => semanticEqual(owner, one)))
-  return isRight ? undefined : next
+  const hasOtherController = others.some(({ controller }) => controller === true)
+  const desiredOwners: ApiObject[] = []
+  if (!hasOtherController && whenScaled === 'Delete' && !isInOrdinalRange(pod, set)) desiredOwners.push(pod)
+  else if (!hasOtherController && whenDeleted === 'Delete') desiredOwners.push(set)
+  const next = [...others, ...desiredOwners.map(controllerReference)]
+  const isUpToDate = next.length === owners.length && next.every(reference => owners.some(owner => semanticEqual(owner, reference)))
+  return isUpToDate ? undefined : next
 }
 
 /** Returns whether the retention policy would delete the claim, but another controller owns it. */
-export function isOthers({ metadata }: PersistentVolumeClaim, set: StatefulSet, pod: string): boolean {
+export function hasConflictingController({ metadata }: PersistentVolumeClaim, set: StatefulSet, pod: string): boolean {
   const { whenDeleted = 'Retain', whenScaled = 'Retain' } = set.spec.persistentVolumeClaimRetentionPolicy ?? {}
-  const isOurs = ({ kind, name }: OwnerReference): boolean => `${kind} ${name}` === `StatefulSet ${set.metadata.name}` || `${kind} ${name}` === `Pod ${pod}` // biome-ignore format: one thought
-  const others = (metadata.ownerReferences ?? []).filter(owner => !isOurs(owner))
+  const isSetOrPod = ({ kind, name }: OwnerReference): boolean => `${kind} ${name}` === `StatefulSet ${set.metadata.name}` || `${kind} ${name}` === `Pod ${pod}` // biome-ignore format: one thought
+  const others = (metadata.ownerReferences ?? []).filter(owner => !isSetOrPod(owner))
   return (whenDeleted === 'Delete' || whenScaled === 'Delete') && others.some(({ controller }) => controller === true)
 }
 

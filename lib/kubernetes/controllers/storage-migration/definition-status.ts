@@ -8,26 +8,26 @@ import { resourcePath } from '../../client/index.js'
 import type { CustomResourceDefinition } from '../../kinds/index.js'
 import { names } from '../../names/index.js'
 import { findCondition, formatTime } from '../../object/index.js'
-import { type ControllerScope, doneIf, type Reconciled } from '../controller.js'
+import { type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
 
-const type = 'StorageMigrating'
+const migratingConditionType = 'StorageMigrating'
 
 /** Sets the CRD's StorageMigrating condition. Does nothing if no CRD has that name. */
-export function* markDefinition(
+export function* updateCrdMigrationStatus(
   { client, ctx }: ControllerScope,
   name: string,
   migration: string,
   state: 'Running' | 'Succeeded' | 'Failed'
-): Flow<Reconciled> {
+): Flow<ReconcileResult> {
   const path = resourcePath(names.customResourceDefinitions, { name })
   const read = yield* client.call<CustomResourceDefinition>('GET', path)
-  if (!read.ok) return doneIf(read)
+  if (!read.ok) return doneOrRetry(read)
   const { apiVersion, kind, metadata, spec, status } = read.value
   const { generation, resourceVersion } = metadata
-  const mark = findCondition(status?.conditions, type)
+  const existing = findCondition(status?.conditions, migratingConditionType)
   // The final state must be written only once, because it overwrites the `observedGeneration` from the start of the migration.
-  if (state !== 'Running' && mark?.status === 'False') return 'done'
-  const isMigrated = state === 'Succeeded' && mark?.observedGeneration === generation
+  if (state !== 'Running' && existing?.status === 'False') return 'done'
+  const isMigrated = state === 'Succeeded' && existing?.observedGeneration === generation
   const outcome = isMigrated
     ? 'and the stored versions have been updated'
     : 'but the stored versions have not been updated due to a generation mismatch'
@@ -37,7 +37,7 @@ export function* markDefinition(
     Failed: 'The migration has failed'
   }
   const condition = {
-    type,
+    type: migratingConditionType,
     status: state === 'Running' ? 'True' : 'False',
     reason: `Migration${state}`,
     message: messages[state],
@@ -48,7 +48,7 @@ export function* markDefinition(
   const storedVersions = isMigrated ? spec.versions?.filter(({ storage }) => storage).map(version => version.name) : status?.storedVersions
   const applied = { apiVersion, kind, metadata: { name, resourceVersion }, status: { conditions: [condition], storedVersions } }
   const query = 'fieldManager=migration-runner-controller&force=true'
-  return doneIf(
-    yield* client.call('PATCH', `${path}/status?${query}`, applied, { contentType: 'application/apply-patch+yaml', isBlind: true })
+  return doneOrRetry(
+    yield* client.call('PATCH', `${path}/status?${query}`, applied, { contentType: 'application/apply-patch+yaml', discardsBody: true })
   )
 }

@@ -5,25 +5,25 @@
 // claims compete for it, one of the updates fails with a conflict.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { indexers, type Recorder, resources } from '../../client/index.js'
+import { type EventRecorder, indexers, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../kinds/index.js'
 import { deepEqual, formatTime, objectKey } from '../../object/index.js'
-import { annotations, claimNamesOf, isFor, keyOf } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
-import { type Note, planClaim } from './claim-plan.js'
+import { claimKeyOf, claimNamesOf, isVolumeBoundToClaim, volumeAnnotations } from '../../volumes/index.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
+import { type ClaimEvent, planClaim } from './claim-plan.js'
 import { localProvisioners } from './provisioner.js'
 import { planVolume } from './volume-plan.js'
 
 export const volumeBinder: ControllerDefinition = {
   name: 'persistent-volume-binder',
-  interests: [{ resource: resources.persistentVolumeClaims }, { resource: resources.persistentVolumes }],
-  needs: [],
+  startTriggers: [{ resource: resources.persistentVolumeClaims }, { resource: resources.persistentVolumes }],
+  alsoStarts: [],
   start: scope => new VolumeBinder(scope)
 }
 
 class VolumeBinder {
   readonly #scope: ControllerScope
-  readonly #recorder: Recorder
+  readonly #recorder: EventRecorder
   readonly #claimQueue
   readonly #volumeQueue
   readonly #claims
@@ -34,40 +34,45 @@ class VolumeBinder {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('persistentvolume-controller')
-    const claimQueue = scope.loop({ reconcile: key => this.#claim(key) })
-    const volumeQueue = scope.loop({ reconcile: key => this.#volume(key) })
+    const claimQueue = scope.loop({ reconcile: key => this.#syncClaim(key) })
+    const volumeQueue = scope.loop({ reconcile: key => this.#syncVolume(key) })
     this.#claimQueue = claimQueue
     this.#volumeQueue = volumeQueue
     this.#claims = scope.informer({ resource: resources.persistentVolumeClaims })
     this.#volumes = scope.informer({ resource: resources.persistentVolumes })
     this.#classes = scope.informer({ resource: resources.storageClasses })
     this.#pods = scope.informer({ resource: resources.pods, fieldSelector: 'spec.nodeName=', indexers: { namespace: indexers.namespace } })
-    const claimed = (claim: PersistentVolumeClaim): void => {
-      claimQueue.add(keyOf(claim))
+    const onClaimChanged = (claim: PersistentVolumeClaim): void => {
+      claimQueue.add(claimKeyOf(claim))
       if (claim.spec.volumeName !== undefined) volumeQueue.add(claim.spec.volumeName)
     }
-    this.#claims.addHandler({ add: claimed, update: (_, claim) => claimed(claim), delete: claim => this.#released(claim) })
-    const offered = (volume: PersistentVolume): void => {
+    this.#claims.addHandler({
+      add: onClaimChanged,
+      update: (_, claim) => onClaimChanged(claim),
+      delete: claim => this.#onClaimDeleted(claim)
+    })
+    const onVolumeChanged = (volume: PersistentVolume): void => {
       volumeQueue.add(volume.metadata.name ?? '')
       const { claimRef } = volume.spec
       if (claimRef !== undefined) claimQueue.add(`${claimRef.namespace}/${claimRef.name}`)
-      else if (volume.status?.phase === 'Available') this.#wakeClaims()
+      else if (volume.status?.phase === 'Available') this.#requeueUnboundClaims()
     }
-    this.#volumes.addHandler({ add: offered, update: (_, volume) => offered(volume), delete: offered })
-    this.#classes.addHandler({ add: () => this.#wakeClaims(), update: () => this.#wakeClaims() })
+    this.#volumes.addHandler({ add: onVolumeChanged, update: (_, volume) => onVolumeChanged(volume), delete: onVolumeChanged })
+    this.#classes.addHandler({ add: () => this.#requeueUnboundClaims(), update: () => this.#requeueUnboundClaims() })
   }
 
-  #wakeClaims(): void {
-    for (const claim of this.#claims.store.values()) if (claim.status?.phase !== 'Bound') this.#claimQueue.add(keyOf(claim))
+  #requeueUnboundClaims(): void {
+    for (const claim of this.#claims.store.values()) if (claim.status?.phase !== 'Bound') this.#claimQueue.add(claimKeyOf(claim))
   }
 
-  #released(claim: PersistentVolumeClaim): void {
-    for (const volume of this.#volumes.store.values()) if (isFor(volume, claim)) this.#volumeQueue.add(volume.metadata.name ?? '')
+  #onClaimDeleted(claim: PersistentVolumeClaim): void {
+    for (const volume of this.#volumes.store.values())
+      if (isVolumeBoundToClaim(volume, claim)) this.#volumeQueue.add(volume.metadata.name ?? '')
   }
 
   // Claims -------------------------------------------------------------------------------------------------
 
-  *#claim(key: string): Flow<Reconciled> {
+  *#syncClaim(key: string): Flow<ReconcileResult> {
     const claim = this.#claims.store.get(key)
     if (claim === undefined) return 'done'
     const storage = { volumes: byName(this.#volumes.store.values()), classes: byName(this.#classes.store.values()) }
@@ -76,26 +81,26 @@ class VolumeBinder {
       case 'bind':
         return yield* this.#bind(plan.volume, claim)
       case 'class':
-        return doneIf(
+        return doneOrRetry(
           yield* this.#scope.client.update(resources.persistentVolumeClaims, {
             ...claim,
             spec: { ...claim.spec, storageClassName: plan.name }
           })
         )
       case 'provision': {
-        this.#tell(claim, plan.note)
-        const wanted = { [annotations.provisioner]: plan.by, [annotations.oldProvisioner]: plan.by }
-        if (claim.metadata.annotations?.[annotations.provisioner] === plan.by) return 'done'
-        return doneIf(yield* this.#scope.client.update(resources.persistentVolumeClaims, annotated(claim, wanted)))
+        this.#recordEvent(claim, plan.event)
+        const desired = { [volumeAnnotations.provisioner]: plan.provisioner, [volumeAnnotations.oldProvisioner]: plan.provisioner }
+        if (claim.metadata.annotations?.[volumeAnnotations.provisioner] === plan.provisioner) return 'done'
+        return doneOrRetry(yield* this.#scope.client.update(resources.persistentVolumeClaims, withAnnotations(claim, desired)))
       }
       default:
-        this.#tell(claim, plan.note)
-        return yield* this.#claimStatus(claim, plan.step === 'lose' ? 'Lost' : 'Pending', undefined)
+        this.#recordEvent(claim, plan.event)
+        return yield* this.#updateClaimStatus(claim, plan.step === 'lose' ? 'Lost' : 'Pending', undefined)
     }
   }
 
-  #tell(claim: PersistentVolumeClaim, note: Note | undefined): void {
-    if (note !== undefined) this.#recorder.event(claim, note.type, note.reason, note.message)
+  #recordEvent(claim: PersistentVolumeClaim, event: ClaimEvent | undefined): void {
+    if (event !== undefined) this.#recorder.event(claim, event.type, event.reason, event.message)
   }
 
   #waitingPods({ metadata }: PersistentVolumeClaim): readonly string[] {
@@ -109,49 +114,63 @@ class VolumeBinder {
    * Updates the volume, the volume's phase, the claim and the claim's status, in that order. Steps that are already
    * complete are skipped.
    */
-  *#bind(found: PersistentVolume, claim: PersistentVolumeClaim): Flow<Reconciled> {
+  *#bind(cachedVolume: PersistentVolume, claim: PersistentVolumeClaim): Flow<ReconcileResult> {
     const { client } = this.#scope
     const { apiVersion, kind, metadata } = claim
-    let volume = found
+    let volume = cachedVolume
     if (volume.spec.claimRef?.uid !== metadata.uid) {
       const { namespace = '', name = '', uid = '', resourceVersion = '' } = metadata
       const claimRef = { apiVersion, kind, namespace, name, uid, resourceVersion }
-      const ours = isFor(volume, claim) ? {} : { [annotations.boundByController]: 'yes' }
-      const written = yield* client.update(resources.persistentVolumes, annotated({ ...volume, spec: { ...volume.spec, claimRef } }, ours))
+      const boundByController = isVolumeBoundToClaim(volume, claim) ? {} : { [volumeAnnotations.boundByController]: 'yes' }
+      const written = yield* client.update(
+        resources.persistentVolumes,
+        withAnnotations({ ...volume, spec: { ...volume.spec, claimRef } }, boundByController)
+      )
       if (!written.ok) return 'retry'
       volume = written.value
     }
-    if ((yield* this.#volumePhase(volume, 'Bound')) === 'retry') return 'retry'
+    if ((yield* this.#updateVolumePhase(volume, 'Bound')) === 'retry') return 'retry'
     let bound = claim
     const isNamed = claim.spec.volumeName === volume.metadata.name
-    if (!isNamed || metadata.annotations?.[annotations.bindCompleted] === undefined) {
-      const marks = { [annotations.bindCompleted]: 'yes', ...(!isNamed && { [annotations.boundByController]: 'yes' }) }
-      const named = { ...claim, spec: { ...claim.spec, volumeName: volume.metadata.name ?? '' } }
-      const written = yield* client.update(resources.persistentVolumeClaims, annotated(named, marks))
-      if (!written.ok) return doneIf(written)
+    if (!isNamed || metadata.annotations?.[volumeAnnotations.bindCompleted] === undefined) {
+      const bindAnnotations = {
+        [volumeAnnotations.bindCompleted]: 'yes',
+        ...(!isNamed && { [volumeAnnotations.boundByController]: 'yes' })
+      }
+      const withVolumeName = { ...claim, spec: { ...claim.spec, volumeName: volume.metadata.name ?? '' } }
+      const written = yield* client.update(resources.persistentVolumeClaims, withAnnotations(withVolumeName, bindAnnotations))
+      if (!written.ok) return doneOrRetry(written)
       bound = written.value
     }
-    return yield* this.#claimStatus(bound, 'Bound', volume)
+    return yield* this.#updateClaimStatus(bound, 'Bound', volume)
   }
 
-  *#claimStatus(claim: PersistentVolumeClaim, phase: string, volume: PersistentVolume | undefined): Flow<Reconciled> {
+  *#updateClaimStatus(claim: PersistentVolumeClaim, phase: string, volume: PersistentVolume | undefined): Flow<ReconcileResult> {
     const { status = {} } = claim
     const { accessModes: _modes, capacity, ...rest } = status
     // The capacity is copied from the volume only on the first binding, because a resize later sets the claim's own capacity.
-    const isFirst = status.phase !== 'Bound' || capacity === undefined
-    const of =
+    const isFirstBinding = status.phase !== 'Bound' || capacity === undefined
+    const fromVolume =
       volume === undefined
         ? {}
-        : { accessModes: volume.spec.accessModes ?? [], capacity: isFirst ? { storage: volume.spec.capacity?.storage ?? '0' } : capacity }
+        : {
+            accessModes: volume.spec.accessModes ?? [],
+            capacity: isFirstBinding ? { storage: volume.spec.capacity?.storage ?? '0' } : capacity
+          }
     const attributes = volume?.spec.volumeAttributesClassName
-    const wanted = { ...rest, phase, ...of, ...(attributes !== undefined && isFirst && { currentVolumeAttributesClassName: attributes }) }
-    if (deepEqual(wanted, status)) return 'done'
-    return doneIf(yield* this.#scope.client.updateStatus(resources.persistentVolumeClaims, { ...claim, status: wanted }))
+    const desired = {
+      ...rest,
+      phase,
+      ...fromVolume,
+      ...(attributes !== undefined && isFirstBinding && { currentVolumeAttributesClassName: attributes })
+    }
+    if (deepEqual(desired, status)) return 'done'
+    return doneOrRetry(yield* this.#scope.client.updateStatus(resources.persistentVolumeClaims, { ...claim, status: desired }))
   }
 
   // Volumes ------------------------------------------------------------------------------------------------
 
-  *#volume(name: string): Flow<Reconciled> {
+  *#syncVolume(name: string): Flow<ReconcileResult> {
     const volume = this.#volumes.store.get(name)
     if (volume === undefined) return 'done'
     const { claimRef } = volume.spec
@@ -160,22 +179,22 @@ class VolumeBinder {
     // The creator of the volume may have seen a claim that is not in our cache yet, so check with the API server before
     // releasing the volume.
     if ((claimRef?.uid ?? '') !== '' && claim?.metadata.uid !== claimRef?.uid) {
-      const { namespace, name: of = '' } = claimRef ?? {}
-      const read = yield* this.#scope.client.get(resources.persistentVolumeClaims, { namespace, name: of })
+      const { namespace, name: claimName = '' } = claimRef ?? {}
+      const read = yield* this.#scope.client.get(resources.persistentVolumeClaims, { namespace, name: claimName })
       if (!read.ok && read.error.reason !== 'NotFound') return 'retry'
       claim = read.ok ? read.value : undefined
     }
     const plan = planVolume(volume, claim)
     switch (plan.step) {
       case 'phase':
-        return yield* this.#volumePhase(volume, plan.phase)
+        return yield* this.#updateVolumePhase(volume, plan.phase)
       case 'fail':
         this.#recorder.event(volume, 'Warning', plan.reason, plan.message)
-        return yield* this.#volumePhase(volume, 'Failed', plan.message)
+        return yield* this.#updateVolumePhase(volume, 'Failed', plan.message)
       case 'delete':
-        return doneIf(yield* this.#scope.client.delete(resources.persistentVolumes, volume.metadata))
+        return doneOrRetry(yield* this.#scope.client.delete(resources.persistentVolumes, volume.metadata))
       case 'unbind':
-        return doneIf(yield* this.#scope.client.update(resources.persistentVolumes, unbound(volume)))
+        return doneOrRetry(yield* this.#scope.client.update(resources.persistentVolumes, unbindVolume(volume)))
       case 'claim':
         this.#claimQueue.add(key)
         return 'done'
@@ -184,28 +203,31 @@ class VolumeBinder {
     }
   }
 
-  *#volumePhase(volume: PersistentVolume, phase: string, message?: string): Flow<Reconciled> {
+  *#updateVolumePhase(volume: PersistentVolume, phase: string, message?: string): Flow<ReconcileResult> {
     if (volume.status?.phase === phase) return 'done'
     const lastPhaseTransitionTime = formatTime(this.#scope.ctx.clusterMs)
     const status = { phase, lastPhaseTransitionTime, ...(message !== undefined && { message }) }
-    return doneIf(yield* this.#scope.client.updateStatus(resources.persistentVolumes, { ...volume, status }))
+    return doneOrRetry(yield* this.#scope.client.updateStatus(resources.persistentVolumes, { ...volume, status }))
   }
 }
 
 const byName = <T extends PersistentVolume | { metadata: PersistentVolume['metadata'] }>(objects: Iterable<T>): ReadonlyMap<string, T> =>
   new Map([...objects].map(object => [objectKey(object.metadata), object]))
 
-const annotated = <T extends PersistentVolume | PersistentVolumeClaim>(object: T, more: Readonly<Record<string, string>>): T => ({
+const withAnnotations = <T extends PersistentVolume | PersistentVolumeClaim>(
+  object: T,
+  additions: Readonly<Record<string, string>>
+): T => ({
   ...object,
-  metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...more } }
+  metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...additions } }
 })
 
 /** Removes the `claimRef` if the controller set it. A volume that a user pre-bound stays reserved for a claim of that name. */
-function unbound(volume: PersistentVolume): PersistentVolume {
+function unbindVolume(volume: PersistentVolume): PersistentVolume {
   const { metadata, spec } = volume
-  const { claimRef, ...free } = spec
-  const { [annotations.boundByController]: ours, ...rest } = metadata.annotations ?? {}
-  if (ours !== undefined) return { ...volume, metadata: { ...metadata, annotations: rest }, spec: free }
-  const { uid: _uid, resourceVersion: _version, ...kept } = claimRef ?? {}
-  return { ...volume, spec: { ...free, claimRef: kept } }
+  const { claimRef, ...specWithoutClaim } = spec
+  const { [volumeAnnotations.boundByController]: boundByController, ...rest } = metadata.annotations ?? {}
+  if (boundByController !== undefined) return { ...volume, metadata: { ...metadata, annotations: rest }, spec: specWithoutClaim }
+  const { uid: _uid, resourceVersion: _version, ...preBoundRef } = claimRef ?? {}
+  return { ...volume, spec: { ...specWithoutClaim, claimRef: preBoundRef } }
 }

@@ -2,16 +2,24 @@
 // (pkg/controller/volume/persistentvolume).
 
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../kinds/index.js'
-import { annotations, classNameOf, isDelayed, isFor, markedDefault, matchingVolume, unfitness } from '../../volumes/index.js'
+import {
+  checkVolumeSatisfiesClaim,
+  classNameOf,
+  findDefaultStorageClass,
+  findMatchingVolume,
+  isDelayedBinding,
+  isVolumeBoundToClaim,
+  volumeAnnotations
+} from '../../volumes/index.js'
 
-export interface Storage {
+export interface ClaimPlanInput {
   readonly volumes: ReadonlyMap<string, PersistentVolume>
   readonly classes: ReadonlyMap<string, StorageClass>
   /** The names of the unscheduled pods that use the claim. */
   readonly waitingPods: readonly string[]
 }
 
-export interface Note {
+export interface ClaimEvent {
   readonly type: 'Normal' | 'Warning'
   readonly reason: string
   readonly message: string
@@ -19,20 +27,22 @@ export interface Note {
 
 export type ClaimPlan =
   | { readonly step: 'bind'; readonly volume: PersistentVolume }
-  | { readonly step: 'provision'; readonly by: string; readonly note: Note | undefined }
+  | { readonly step: 'provision'; readonly provisioner: string; readonly event: ClaimEvent | undefined }
   | { readonly step: 'class'; readonly name: string } // Assigns the default class to a claim that was created before there was one.
-  | { readonly step: 'wait' | 'lose'; readonly note?: Note }
+  | { readonly step: 'wait' | 'lose'; readonly event?: ClaimEvent }
 
-const hasNote = (type: Note['type'], reason: string, message: string): { readonly note: Note } => ({ note: { type, reason, message } })
+const withEvent = (type: ClaimEvent['type'], reason: string, message: string): { readonly event: ClaimEvent } => ({
+  event: { type, reason, message }
+})
 
-export function planClaim(claim: PersistentVolumeClaim, storage: Storage, provisioners: ReadonlySet<string>): ClaimPlan {
-  if (claim.metadata.annotations?.[annotations.bindCompleted] !== undefined) return planBound(claim, storage)
-  return (claim.spec.volumeName ?? '') === '' ? planFree(claim, storage, provisioners) : planAsked(claim, storage)
+export function planClaim(claim: PersistentVolumeClaim, storage: ClaimPlanInput, provisioners: ReadonlySet<string>): ClaimPlan {
+  if (claim.metadata.annotations?.[volumeAnnotations.bindCompleted] !== undefined) return planBound(claim, storage)
+  return (claim.spec.volumeName ?? '') === '' ? planUnbound(claim, storage, provisioners) : planPreBound(claim, storage)
 }
 
-function planBound(claim: PersistentVolumeClaim, { volumes }: Storage): ClaimPlan {
+function planBound(claim: PersistentVolumeClaim, { volumes }: ClaimPlanInput): ClaimPlan {
   const { volumeName = '' } = claim.spec
-  const lost = (reason: string, message: string): ClaimPlan => ({ step: 'lose', ...hasNote('Warning', reason, message) })
+  const lost = (reason: string, message: string): ClaimPlan => ({ step: 'lose', ...withEvent('Warning', reason, message) })
   if (volumeName === '') return lost('ClaimLost', 'Bound claim has lost reference to PersistentVolume. Data on the volume is lost!')
   const volume = volumes.get(volumeName)
   if (volume === undefined) return lost('ClaimLost', 'Bound claim has lost its PersistentVolume. Data on the volume is lost!')
@@ -42,50 +52,51 @@ function planBound(claim: PersistentVolumeClaim, { volumes }: Storage): ClaimPla
 }
 
 /** Plans for a claim that requests a specific volume by name. */
-function planAsked(claim: PersistentVolumeClaim, { volumes }: Storage): ClaimPlan {
+function planPreBound(claim: PersistentVolumeClaim, { volumes }: ClaimPlanInput): ClaimPlan {
   const volume = volumes.get(claim.spec.volumeName ?? '')
   if (volume === undefined) return { step: 'wait' }
-  if (isFor(volume, claim)) return { step: 'bind', volume }
+  if (isVolumeBoundToClaim(volume, claim)) return { step: 'bind', volume }
   const name = JSON.stringify(volume.metadata.name)
   if (volume.spec.claimRef !== undefined) {
-    return { step: 'wait', ...hasNote('Warning', 'FailedBinding', `volume ${name} already bound to a different claim.`) }
+    return { step: 'wait', ...withEvent('Warning', 'FailedBinding', `volume ${name} already bound to a different claim.`) }
   }
-  const fault = unfitness(volume, claim)
-  if (fault === undefined) return { step: 'bind', volume }
-  return { step: 'wait', ...hasNote('Warning', 'VolumeMismatch', `Cannot bind to requested volume ${name}: ${fault}`) }
+  const mismatch = checkVolumeSatisfiesClaim(volume, claim)
+  if (mismatch === undefined) return { step: 'bind', volume }
+  return { step: 'wait', ...withEvent('Warning', 'VolumeMismatch', `Cannot bind to requested volume ${name}: ${mismatch}`) }
 }
 
-function planFree(claim: PersistentVolumeClaim, storage: Storage, provisioners: ReadonlySet<string>): ClaimPlan {
+function planUnbound(claim: PersistentVolumeClaim, storage: ClaimPlanInput, provisioners: ReadonlySet<string>): ClaimPlan {
   const { classes, waitingPods } = storage
   const name = classNameOf(claim)
-  const itsClass = classes.get(name)
-  const onlyKept = isDelayed(itsClass)
-  const volume = matchingVolume({ claim, volumes: storage.volumes.values(), onlyKept })
+  const storageClass = classes.get(name)
+  const onlyPreBound = isDelayedBinding(storageClass)
+  const volume = findMatchingVolume({ claim, volumes: storage.volumes.values(), onlyPrebound: onlyPreBound })
   if (volume !== undefined) return { step: 'bind', volume }
-  const usual = claim.spec.storageClassName === undefined && name === '' ? markedDefault(classes.values())?.metadata.name : undefined
-  if (usual !== undefined) return { step: 'class', name: usual }
-  if (onlyKept && claim.metadata.annotations?.[annotations.selectedNode] === undefined) {
+  const defaultClassName =
+    claim.spec.storageClassName === undefined && name === '' ? findDefaultStorageClass(classes.values())?.metadata.name : undefined
+  if (defaultClassName !== undefined) return { step: 'class', name: defaultClassName }
+  if (onlyPreBound && claim.metadata.annotations?.[volumeAnnotations.selectedNode] === undefined) {
     if (waitingPods.length === 0) {
-      return { step: 'wait', ...hasNote('Normal', 'WaitForFirstConsumer', 'waiting for first consumer to be created before binding') }
+      return { step: 'wait', ...withEvent('Normal', 'WaitForFirstConsumer', 'waiting for first consumer to be created before binding') }
     }
     const pods = `${waitingPods.length === 1 ? 'pod' : 'pods'} ${waitingPods.join(',')}`
-    return { step: 'wait', ...hasNote('Normal', 'WaitForPodScheduled', `waiting for ${pods} to be scheduled`) }
+    return { step: 'wait', ...withEvent('Normal', 'WaitForPodScheduled', `waiting for ${pods} to be scheduled`) }
   }
-  if (name !== '') return planProvision(name, itsClass, provisioners)
-  const none = 'no persistent volumes available for this claim and no storage class is set'
-  return { step: 'wait', ...hasNote('Normal', 'FailedBinding', none) }
+  if (name !== '') return planProvision(name, storageClass, provisioners)
+  const message = 'no persistent volumes available for this claim and no storage class is set'
+  return { step: 'wait', ...withEvent('Normal', 'FailedBinding', message) }
 }
 
 const noProvisioner = 'kubernetes.io/no-provisioner'
 
-function planProvision(name: string, itsClass: StorageClass | undefined, provisioners: ReadonlySet<string>): ClaimPlan {
-  const failed = (message: string): ClaimPlan => ({ step: 'wait', ...hasNote('Warning', 'ProvisioningFailed', message) })
-  if (itsClass === undefined) return failed(`storageclass.storage.k8s.io ${JSON.stringify(name)} not found`)
-  const { provisioner: by } = itsClass
-  if (by === noProvisioner) return failed('no volume plugin matched name: kubernetes.io/no-provisioner')
-  if (provisioners.has(by)) return { step: 'provision', by, note: undefined }
+function planProvision(name: string, storageClass: StorageClass | undefined, provisioners: ReadonlySet<string>): ClaimPlan {
+  const failed = (message: string): ClaimPlan => ({ step: 'wait', ...withEvent('Warning', 'ProvisioningFailed', message) })
+  if (storageClass === undefined) return failed(`storageclass.storage.k8s.io ${JSON.stringify(name)} not found`)
+  const { provisioner } = storageClass
+  if (provisioner === noProvisioner) return failed('no volume plugin matched name: kubernetes.io/no-provisioner')
+  if (provisioners.has(provisioner)) return { step: 'provision', provisioner, event: undefined }
   const message =
-    `Waiting for a volume to be created either by the external provisioner '${by}' or manually by the system administrator. ` +
+    `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the system administrator. ` +
     'If volume creation is delayed, please verify that the provisioner is running and correctly registered.'
-  return { step: 'provision', by, ...hasNote('Normal', 'ExternalProvisioning', message) }
+  return { step: 'provision', provisioner, ...withEvent('Normal', 'ExternalProvisioning', message) }
 }

@@ -1,23 +1,23 @@
 // Creates the PersistentVolumeClaims for the `ephemeral` volumes of pods. Each claim is owned by its pod and is deleted with it.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type Recorder, resources } from '../../client/index.js'
+import { type EventRecorder, resources } from '../../client/index.js'
 import type { PersistentVolumeClaim, Pod, Volume } from '../../kinds/index.js'
 import { objectKey } from '../../object/index.js'
-import { claimNameOf, isClaimedBy } from '../../volumes/index.js'
-import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
+import { claimNameOf, isClaimOwnedBy } from '../../volumes/index.js'
+import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller.js'
 
 export const ephemeralVolumeController: ControllerDefinition = {
   name: 'ephemeral-volume-controller',
-  interests: [{ resource: resources.pods }], // Any pod starts this controller, because a pod's metadata does not show its volumes.
-  needs: [],
+  startTriggers: [{ resource: resources.pods }], // Any pod starts this controller, because a pod's metadata does not show its volumes.
+  alsoStarts: [],
   startDelayMs: 2_000,
   start: scope => new EphemeralVolumeController(scope)
 }
 
 class EphemeralVolumeController {
   readonly #scope: ControllerScope
-  readonly #recorder: Recorder
+  readonly #recorder: EventRecorder
   readonly #pods
   readonly #claims
 
@@ -27,10 +27,10 @@ class EphemeralVolumeController {
     const queue = scope.loop({ reconcile: key => this.#reconcile(key) })
     this.#pods = scope.informer({ resource: resources.pods })
     this.#claims = scope.informer({ resource: resources.persistentVolumeClaims })
-    const look = (pod: Pod): void => {
+    const enqueue = (pod: Pod): void => {
       if (pod.spec.volumes?.some(({ ephemeral }) => ephemeral !== undefined) === true) queue.add(objectKey(pod.metadata))
     }
-    this.#pods.addHandler({ add: look })
+    this.#pods.addHandler({ add: enqueue })
     this.#claims.addHandler({
       delete: ({ metadata }) => {
         for (const owner of metadata.ownerReferences ?? []) if (owner.kind === 'Pod') queue.add(`${metadata.namespace}/${owner.name}`)
@@ -38,21 +38,21 @@ class EphemeralVolumeController {
     })
   }
 
-  *#reconcile(key: string): Flow<Reconciled> {
+  *#reconcile(key: string): Flow<ReconcileResult> {
     const pod = this.#pods.store.get(key)
     if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return 'done'
     for (const volume of pod.spec.volumes ?? []) {
       if (volume.ephemeral === undefined) continue
-      const known = this.#claims.store.get(`${pod.metadata.namespace}/${claimNameOf(pod, volume)}`)
-      if (known === undefined) {
-        const made = yield* this.#scope.client.create(resources.persistentVolumeClaims, claimOf(pod, volume))
-        if (made.ok || made.error.reason === 'AlreadyExists') continue
-        const message = `ephemeral volume ${volume.name}: create PVC ${claimNameOf(pod, volume)}: ${made.error.message}`
+      const existing = this.#claims.store.get(`${pod.metadata.namespace}/${claimNameOf(pod, volume)}`)
+      if (existing === undefined) {
+        const created = yield* this.#scope.client.create(resources.persistentVolumeClaims, buildClaim(pod, volume))
+        if (created.ok || created.error.reason === 'AlreadyExists') continue
+        const message = `ephemeral volume ${volume.name}: create PVC ${claimNameOf(pod, volume)}: ${created.error.message}`
         this.#recorder.event(pod, 'Warning', 'FailedBinding', message)
         return 'retry'
       }
-      if (isClaimedBy(known, pod)) continue
-      const message = `PVC ${known.metadata.namespace}/${known.metadata.name} was not created for pod ${key} (pod is not owner)`
+      if (isClaimOwnedBy(existing, pod)) continue
+      const message = `PVC ${existing.metadata.namespace}/${existing.metadata.name} was not created for pod ${key} (pod is not owner)`
       this.#recorder.event(pod, 'Warning', 'FailedBinding', `ephemeral volume ${volume.name}: ${message}`)
       return 'retry'
     }
@@ -60,7 +60,7 @@ class EphemeralVolumeController {
   }
 }
 
-function claimOf(pod: Pod, volume: Volume): Omit<PersistentVolumeClaim, 'apiVersion' | 'kind'> {
+function buildClaim(pod: Pod, volume: Volume): Omit<PersistentVolumeClaim, 'apiVersion' | 'kind'> {
   const { metadata, spec = {} } = volume.ephemeral?.volumeClaimTemplate ?? {}
   const { name = '', namespace = '', uid = '' } = pod.metadata
   return {

@@ -3,17 +3,17 @@
 // the claim was updated.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type Recorder, resources } from '../../client/index.js'
+import { type EventRecorder, resources } from '../../client/index.js'
 import type { PersistentVolumeClaim } from '../../kinds/index.js'
 import { compareQuantities, quantity } from '../../object/index.js'
-import { annotations } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
+import { volumeAnnotations } from '../../volumes/index.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
 import { localProvisioners } from './provisioner.js'
 
 export const volumeExpander: ControllerDefinition = {
   name: 'expand-controller',
-  interests: [{ resource: resources.persistentVolumeClaims, wants: (_claim, deleted, updated) => updated && !deleted }],
-  needs: [],
+  startTriggers: [{ resource: resources.persistentVolumeClaims, filter: (_claim, deleted, updated) => updated && !deleted }],
+  alsoStarts: [],
   startsOnFailover: true,
   startDelayMs: 1_000, // Most claim updates come from binding, and expansion is rare, so the start can wait.
   start: scope => new VolumeExpander(scope)
@@ -21,28 +21,28 @@ export const volumeExpander: ControllerDefinition = {
 
 class VolumeExpander {
   readonly #scope: ControllerScope
-  readonly #recorder: Recorder
+  readonly #recorder: EventRecorder
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('volume_expand')
-    scope.keep({ resource: resources.persistentVolumeClaims, wants: isToGrow, reconcile: claim => this.#expand(claim) })
+    scope.reconcileEach({ resource: resources.persistentVolumeClaims, filter: needsExpansion, reconcile: claim => this.#expand(claim) })
   }
 
-  *#expand(claim: PersistentVolumeClaim): Flow<Reconciled> {
+  *#expand(claim: PersistentVolumeClaim): Flow<ReconcileResult> {
     const { client } = this.#scope
     const storage = claim.spec.resources?.requests?.storage ?? '0'
     const name = claim.spec.volumeName ?? ''
     const read = yield* client.get(resources.persistentVolumes, { name })
-    if (!read.ok) return doneIf(read)
+    if (!read.ok) return doneOrRetry(read)
     const volume = read.value
-    if (!localProvisioners.has(volume.metadata.annotations?.[annotations.provisionedBy] ?? '')) {
+    if (!localProvisioners.has(volume.metadata.annotations?.[volumeAnnotations.provisionedBy] ?? '')) {
       this.#recorder.event(claim, 'Normal', 'ExternalExpanding', 'waiting for an external controller to expand this PVC')
       return 'done'
     }
     if (compareQuantities(quantity(volume.spec.capacity?.storage ?? '0'), quantity(storage)) < 0) {
-      const grown = { ...volume, spec: { ...volume.spec, capacity: { ...volume.spec.capacity, storage } } }
-      if (!(yield* client.update(resources.persistentVolumes, grown)).ok) return 'retry'
+      const expanded = { ...volume, spec: { ...volume.spec, capacity: { ...volume.spec.capacity, storage } } }
+      if (!(yield* client.update(resources.persistentVolumes, expanded)).ok) return 'retry'
     }
     const status = { ...claim.status, capacity: { ...claim.status?.capacity, storage } }
     if (!(yield* client.updateStatus(resources.persistentVolumeClaims, { ...claim, status })).ok) return 'retry'
@@ -51,7 +51,7 @@ class VolumeExpander {
   }
 }
 
-function isToGrow({ spec, status }: PersistentVolumeClaim): boolean {
+function needsExpansion({ spec, status }: PersistentVolumeClaim): boolean {
   if (status?.phase !== 'Bound') return false
   return compareQuantities(quantity(spec.resources?.requests?.storage ?? '0'), quantity(status.capacity?.storage ?? '0')) > 0
 }

@@ -7,81 +7,82 @@ import { type Resource, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, VolumeAttributesClass } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { claimNamesOf } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Keep, type Reconciled } from '../controller.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ObjectReconciler, type ReconcileResult } from '../controller.js'
 
 export const storageProtectionController: ControllerDefinition = {
   name: 'storage-protection-controller',
-  interests: [
-    { resource: resources.persistentVolumeClaims, wants: isBeingDeleted },
-    { resource: resources.persistentVolumes, wants: isBeingDeleted },
-    { resource: resources.volumeAttributesClasses, wants: isBeingDeleted }
+  startTriggers: [
+    { resource: resources.persistentVolumeClaims, filter: isBeingDeleted },
+    { resource: resources.persistentVolumes, filter: isBeingDeleted },
+    { resource: resources.volumeAttributesClasses, filter: isBeingDeleted }
   ],
-  needs: [],
+  alsoStarts: [],
   start: scope => new StorageProtectionController(scope)
 }
 
-type Held = PersistentVolume | PersistentVolumeClaim | VolumeAttributesClass
+type ProtectedObject = PersistentVolume | PersistentVolumeClaim | VolumeAttributesClass
 
 class StorageProtectionController {
   readonly #scope: ControllerScope
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    const claims = scope.keep({
+    const claims = scope.reconcileEach({
       resource: resources.persistentVolumeClaims,
-      wants: isBeingDeleted,
+      filter: isBeingDeleted,
       reconcile: claim => this.#releaseClaim(claim)
     })
-    const volumes = scope.keep({
+    const volumes = scope.reconcileEach({
       resource: resources.persistentVolumes,
-      wants: isFree,
-      reconcile: volume => this.#release(resources.persistentVolumes, volume, 'kubernetes.io/pv-protection')
+      filter: isDeletedAndUnbound,
+      reconcile: volume => this.#removeFinalizer(resources.persistentVolumes, volume, 'kubernetes.io/pv-protection')
     })
     scope.informer({ resource: resources.pods }).addHandler({
       delete: pod => {
-        for (const name of claimNamesOf(pod)) claims.again(`${pod.metadata.namespace}/${name}`)
+        for (const name of claimNamesOf(pod)) claims.requeue(`${pod.metadata.namespace}/${name}`)
       }
     })
-    this.#keepClasses(claims, volumes)
+    this.#reconcileAttributesClasses(claims, volumes)
   }
 
-  #keepClasses(claims: Keep<PersistentVolumeClaim>, volumes: Keep<PersistentVolume>): void {
+  #reconcileAttributesClasses(claims: ObjectReconciler<PersistentVolumeClaim>, volumes: ObjectReconciler<PersistentVolume>): void {
     const isUsed = (name: string | undefined): boolean =>
-      [...claims.store.values()].some(claim => classesOf(claim).includes(name)) ||
+      [...claims.store.values()].some(claim => attributesClassNamesOf(claim).includes(name)) ||
       [...volumes.store.values()].some(({ spec }) => spec.volumeAttributesClassName === name)
-    const classes = this.#scope.keep({
+    const classes = this.#scope.reconcileEach({
       resource: resources.volumeAttributesClasses,
-      wants: one => isBeingDeleted(one) && !isUsed(one.metadata.name),
-      reconcile: one => this.#release(resources.volumeAttributesClasses, one, 'kubernetes.io/vac-protection')
+      filter: attributesClass => isBeingDeleted(attributesClass) && !isUsed(attributesClass.metadata.name),
+      reconcile: attributesClass =>
+        this.#removeFinalizer(resources.volumeAttributesClasses, attributesClass, 'kubernetes.io/vac-protection')
     })
-    const look = (): void => {
-      for (const { metadata } of classes.store.values()) classes.again(metadata.name ?? '')
+    const requeueClasses = (): void => {
+      for (const { metadata } of classes.store.values()) classes.requeue(metadata.name ?? '')
     }
-    claims.informer.addHandler({ update: look, delete: look })
-    volumes.informer.addHandler({ update: look, delete: look })
+    claims.informer.addHandler({ update: requeueClasses, delete: requeueClasses })
+    volumes.informer.addHandler({ update: requeueClasses, delete: requeueClasses })
   }
 
-  *#releaseClaim(claim: PersistentVolumeClaim): Flow<Reconciled> {
+  *#releaseClaim(claim: PersistentVolumeClaim): Flow<ReconcileResult> {
     const { namespace, name = '' } = claim.metadata
     const pods = yield* this.#scope.client.list(resources.pods, { namespace })
     if (!pods.ok) return 'retry'
     // Unscheduled pods do not count, because no node starts a pod whose claim is being deleted.
     if (pods.value.items.some(pod => (pod.spec.nodeName ?? '') !== '' && claimNamesOf(pod).includes(name))) return 'done'
-    return yield* this.#release(resources.persistentVolumeClaims, claim, 'kubernetes.io/pvc-protection')
+    return yield* this.#removeFinalizer(resources.persistentVolumeClaims, claim, 'kubernetes.io/pvc-protection')
   }
 
-  *#release<T extends Held>(resource: Resource<T>, object: T, finalizer: string): Flow<Reconciled> {
+  *#removeFinalizer<T extends ProtectedObject>(resource: Resource<T>, object: T, finalizer: string): Flow<ReconcileResult> {
     const { metadata } = object
     if (!metadata.finalizers?.includes(finalizer)) return 'done'
-    const finalizers = metadata.finalizers.filter(one => one !== finalizer)
-    return doneIf(yield* this.#scope.client.update(resource, { ...object, metadata: { ...metadata, finalizers } }))
+    const finalizers = metadata.finalizers.filter(name => name !== finalizer)
+    return doneOrRetry(yield* this.#scope.client.update(resource, { ...object, metadata: { ...metadata, finalizers } }))
   }
 }
 
-const classesOf = ({ spec, status }: PersistentVolumeClaim): (string | undefined)[] => [
+const attributesClassNamesOf = ({ spec, status }: PersistentVolumeClaim): (string | undefined)[] => [
   spec.volumeAttributesClassName,
   status?.currentVolumeAttributesClassName,
   status?.modifyVolumeStatus?.targetVolumeAttributesClassName
 ]
 
-const isFree = (volume: PersistentVolume): boolean => isBeingDeleted(volume) && volume.status?.phase !== 'Bound'
+const isDeletedAndUnbound = (volume: PersistentVolume): boolean => isBeingDeleted(volume) && volume.status?.phase !== 'Bound'

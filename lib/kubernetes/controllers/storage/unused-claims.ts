@@ -5,47 +5,49 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { PersistentVolumeClaim, Pod } from '../../kinds/index.js'
 import { findCondition, isBeingDeleted, objectKey, setCondition } from '../../object/index.js'
-import { claimNameOf, claimNamesOf, isClaimedBy } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
+import { claimNameOf, claimNamesOf, isClaimOwnedBy } from '../../volumes/index.js'
+import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller.js'
 import { isPodTerminal } from '../pods/pod-state.js'
 
 export const unusedClaimController: ControllerDefinition = {
   name: 'unused-claim-controller',
   gate: 'PersistentVolumeClaimUnusedSinceTime',
-  interests: [{ resource: resources.persistentVolumeClaims }],
-  needs: [],
-  start: keepUnused
+  startTriggers: [{ resource: resources.persistentVolumeClaims }],
+  alsoStarts: [],
+  start: startUnusedClaimController
 }
 
-const used = { type: 'Unused', status: 'False', reason: 'PodUsingPVC', message: 'A pod is currently referencing this PVC' }
-const unused = { type: 'Unused', status: 'True', reason: 'NoPodsUsingPVC', message: 'No pods are currently referencing this PVC' }
+const usedCondition = { type: 'Unused', status: 'False', reason: 'PodUsingPVC', message: 'A pod is currently referencing this PVC' }
+const unusedCondition = { type: 'Unused', status: 'True', reason: 'NoPodsUsingPVC', message: 'No pods are currently referencing this PVC' }
 
-function keepUnused(scope: ControllerScope): void {
+function startUnusedClaimController(scope: ControllerScope): void {
   const pods = scope.informer({ resource: resources.pods, indexers: { claim: claimKeysOf } })
-  const claims = scope.keep({
+  const claims = scope.reconcileEach({
     resource: resources.persistentVolumeClaims,
-    wants: claim => claim.status?.phase === 'Bound' && !isBeingDeleted(claim),
-    *reconcile(claim): Flow<Reconciled> {
-      const wanted = pods.store.byIndex('claim', objectKey(claim.metadata)).some(pod => uses(pod, claim)) ? used : unused
+    filter: claim => claim.status?.phase === 'Bound' && !isBeingDeleted(claim),
+    *reconcile(claim): Flow<ReconcileResult> {
+      const desired = pods.store.byIndex('claim', objectKey(claim.metadata)).some(pod => usesClaim(pod, claim))
+        ? usedCondition
+        : unusedCondition
       const { conditions = [] } = claim.status ?? {}
-      if (findCondition(conditions, 'Unused')?.status === wanted.status) return 'done'
-      const status = { ...claim.status, conditions: [...setCondition(conditions, wanted, scope.ctx.clusterMs)] }
-      return doneIf(yield* scope.client.updateStatus(resources.persistentVolumeClaims, { ...claim, status }), 'Conflict')
+      if (findCondition(conditions, 'Unused')?.status === desired.status) return 'done'
+      const status = { ...claim.status, conditions: [...setCondition(conditions, desired, scope.ctx.clusterMs)] }
+      return doneOrRetry(yield* scope.client.updateStatus(resources.persistentVolumeClaims, { ...claim, status }), 'Conflict')
     }
   })
-  const changed = (pod: Pod): void => {
-    for (const key of claimKeysOf(pod)) claims.again(key)
+  const requeueClaims = (pod: Pod): void => {
+    for (const key of claimKeysOf(pod)) claims.requeue(key)
   }
-  pods.addHandler({ add: changed, update: (_, pod) => changed(pod), delete: changed })
+  pods.addHandler({ add: requeueClaims, update: (_, pod) => requeueClaims(pod), delete: requeueClaims })
 }
 
 const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map(name => `${pod.metadata.namespace}/${name}`)
 
 /** A pod that is not scheduled yet counts too. */
-function uses(pod: Pod, claim: PersistentVolumeClaim): boolean {
+function usesClaim(pod: Pod, claim: PersistentVolumeClaim): boolean {
   const { initContainerStatuses = [], containerStatuses = [], ephemeralContainerStatuses = [] } = pod.status ?? {}
   const isRunning = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses].some(({ state }) => state?.running)
   if (isPodTerminal(pod) || (isBeingDeleted(pod) && !isRunning)) return false
   const volumes = (pod.spec.volumes ?? []).filter(volume => claimNameOf(pod, volume) === claim.metadata.name)
-  return volumes.some(({ ephemeral }) => ephemeral === undefined || isClaimedBy(claim, pod))
+  return volumes.some(({ ephemeral }) => ephemeral === undefined || isClaimOwnedBy(claim, pod))
 }

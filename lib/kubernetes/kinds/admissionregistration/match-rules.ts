@@ -1,11 +1,11 @@
 // Defaults and validates the rules that select the requests to which a webhook or policy applies
 // (pkg/apis/admissionregistration/validation).
 
-import { Environment } from '../../cel/index.js'
-import { type LabelSelector, type NameCheck, pathSegmentFaults, qualifiedNameFaults } from '../../object/index.js'
-import type { Faults } from '../faults.js'
+import { AdmissionEnvironment } from '../../cel/index.js'
+import { type LabelSelector, type NameCheck, pathSegmentErrors, qualifiedNameErrors } from '../../object/index.js'
+import type { FieldValidator } from '../faults.js'
 
-export interface Rule {
+export interface RuleWithOperations {
   apiGroups?: string[]
   apiVersions?: string[]
   operations?: string[] // CREATE, UPDATE, DELETE, CONNECT, *
@@ -13,7 +13,7 @@ export interface Rule {
   scope?: string // *, Cluster, Namespaced
 }
 
-export interface NamedRule extends Rule {
+export interface NamedRule extends RuleWithOperations {
   resourceNames?: string[]
 }
 
@@ -32,10 +32,10 @@ export interface MatchResources {
 
 export const failurePolicies = ['Fail', 'Ignore']
 export const matchPolicies = ['Equivalent', 'Exact']
-const operationsKnown = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE']
+const supportedOperations = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE']
 const scopes = ['*', 'Cluster', 'Namespaced']
 
-export function defaultRules(rules: readonly Rule[] | undefined): void {
+export function defaultRules(rules: readonly RuleWithOperations[] | undefined): void {
   for (const rule of rules ?? []) rule.scope ??= '*'
 }
 
@@ -51,71 +51,71 @@ export function defaultMatch(match: MatchResources | undefined): void {
 
 // Rules --------------------------------------------------------------------------------------------
 
-export function checkRule(faults: Faults, rule: Rule): void {
+export function checkRule(validator: FieldValidator, rule: RuleWithOperations): void {
   const { operations = [], apiGroups = [], apiVersions = [], resources = [], scope } = rule
-  checkAlone(faults, 'operations', operations, 'operations')
-  faults.each('operations', operations, (_faults, operation) => {
-    if (!operationsKnown.includes(operation)) faults.notSupported('', operation, operationsKnown)
+  checkWildcardList(validator, 'operations', operations, 'operations')
+  validator.each('operations', operations, (_validator, operation) => {
+    if (!supportedOperations.includes(operation)) validator.notSupported('', operation, supportedOperations)
   })
-  checkAlone(faults, 'apiGroups', apiGroups, 'API groups')
-  checkAlone(faults, 'apiVersions', apiVersions, 'API versions')
-  faults.each('apiVersions', apiVersions, (_faults, version) => faults.needs('', version))
-  checkResources(faults, resources)
-  faults.oneOfGiven('scope', scope, scopes)
+  checkWildcardList(validator, 'apiGroups', apiGroups, 'API groups')
+  checkWildcardList(validator, 'apiVersions', apiVersions, 'API versions')
+  validator.each('apiVersions', apiVersions, (_validator, version) => validator.requireNonEmpty('', version))
+  checkResources(validator, resources)
+  validator.oneOfIfSet('scope', scope, scopes)
 }
 
 /** The list must not be empty, and if it contains `*`, it must contain nothing else. */
-function checkAlone(faults: Faults, name: string, values: readonly string[], what: string): void {
-  if (values.length === 0) faults.required(name)
-  if (values.length > 1 && values.includes('*')) faults.invalid(name, values, `if '*' is present, must not specify other ${what}`)
+function checkWildcardList(validator: FieldValidator, name: string, values: readonly string[], noun: string): void {
+  if (values.length === 0) validator.required(name)
+  if (values.length > 1 && values.includes('*')) validator.invalid(name, values, `if '*' is present, must not specify other ${noun}`)
 }
 
-function checkResources(faults: Faults, resources: readonly string[]): void {
-  if (resources.length === 0) faults.required('resources')
-  const wholes = new Set<string>() // Holds `pods` for an entry `pods/*`.
-  const everywhere = new Set<string>() // Holds `scale` for an entry `*/scale`.
-  let isPlain = false
-  faults.each('resources', resources, (_faults, text) => {
-    if (text === '') return faults.required('')
+function checkResources(validator: FieldValidator, resources: readonly string[]): void {
+  if (resources.length === 0) validator.required('resources')
+  const resourcesWithWildcard = new Set<string>() // Holds `pods` for an entry `pods/*`.
+  const subresourcesWithWildcard = new Set<string>() // Holds `scale` for an entry `*/scale`.
+  let hasResourceWithoutSubresource = false
+  validator.each('resources', resources, (_validator, text) => {
+    if (text === '') return validator.required('')
     const slash = text.indexOf('/')
     if (slash < 0) {
-      isPlain = text !== '*' // As in upstream, only the last entry without a subresource determines this flag.
+      hasResourceWithoutSubresource = text !== '*' // As in upstream, only the last entry without a subresource determines this flag.
       return
     }
-    const [resource, part] = [text.slice(0, slash), text.slice(slash + 1)]
-    if (wholes.has(resource)) faults.invalid('', text, `if '${resource}/*' is present, must not specify ${text}`)
-    if (everywhere.has(part)) faults.invalid('', text, `if '*/${part}' is present, must not specify ${text}`)
-    if (part === '*') wholes.add(resource)
-    if (resource === '*') everywhere.add(part)
+    const [resource, subresource] = [text.slice(0, slash), text.slice(slash + 1)]
+    if (resourcesWithWildcard.has(resource)) validator.invalid('', text, `if '${resource}/*' is present, must not specify ${text}`)
+    if (subresourcesWithWildcard.has(subresource)) validator.invalid('', text, `if '*/${subresource}' is present, must not specify ${text}`)
+    if (subresource === '*') resourcesWithWildcard.add(resource)
+    if (resource === '*') subresourcesWithWildcard.add(subresource)
   })
   if (resources.length > 1 && resources.includes('*/*')) {
-    faults.invalid('resources', resources, "if '*/*' is present, must not specify other resources")
+    validator.invalid('resources', resources, "if '*/*' is present, must not specify other resources")
   }
-  if (resources.includes('*') && isPlain) {
-    faults.invalid('resources', resources, "if '*' is present, must not specify other resources without subresources")
+  if (resources.includes('*') && hasResourceWithoutSubresource) {
+    validator.invalid('resources', resources, "if '*' is present, must not specify other resources without subresources")
   }
 }
 
-const segment: NameCheck = text => pathSegmentFaults(text, false)
+const validatePathSegment: NameCheck = text => pathSegmentErrors(text, false)
 
-function checkNamedRule(faults: Faults, rule: NamedRule): void {
+function checkNamedRule(validator: FieldValidator, rule: NamedRule): void {
   const seen = new Set<string>()
-  faults.each('resourceNames', rule.resourceNames, (_faults, name) => {
-    faults.match('', name, segment)
-    if (seen.has(name)) faults.duplicate('', name)
+  validator.each('resourceNames', rule.resourceNames, (_validator, name) => {
+    validator.match('', name, validatePathSegment)
+    if (seen.has(name)) validator.duplicate('', name)
     seen.add(name)
   })
-  checkRule(faults, rule)
+  checkRule(validator, rule)
 }
 
-export function checkMatch(faults: Faults, match: MatchResources): void {
-  faults.oneOfGiven('matchPolicy', match.matchPolicy, matchPolicies)
+export function checkMatch(validator: FieldValidator, match: MatchResources): void {
+  validator.oneOfIfSet('matchPolicy', match.matchPolicy, matchPolicies)
   for (const name of ['namespaceSelector', 'objectSelector'] as const) {
-    if (match[name] === undefined) faults.required(name)
-    else faults.labelSelector(name, match[name])
+    if (match[name] === undefined) validator.required(name)
+    else validator.labelSelector(name, match[name])
   }
-  faults.each('resourceRules', match.resourceRules, checkNamedRule)
-  faults.each('excludeResourceRules', match.excludeResourceRules, checkNamedRule)
+  validator.each('resourceRules', match.resourceRules, checkNamedRule)
+  validator.each('excludeResourceRules', match.excludeResourceRules, checkNamedRule)
 }
 
 // Conditions ---------------------------------------------------------------------------------------
@@ -123,31 +123,31 @@ export function checkMatch(faults: Faults, match: MatchResources): void {
 const conditionsMax = 64
 
 export function checkMatchConditions(
-  faults: Faults,
+  validator: FieldValidator,
   conditions: readonly MatchCondition[] | undefined,
-  environment = new Environment({ gates: faults.gates })
+  environment = new AdmissionEnvironment({ gates: validator.gates })
 ): void {
   if (conditions === undefined) return
-  if (conditions.length > conditionsMax) faults.tooMany('matchConditions', conditions.length, conditionsMax)
+  if (conditions.length > conditionsMax) validator.tooMany('matchConditions', conditions.length, conditionsMax)
   const seen = new Set<string>()
-  faults.each('matchConditions', conditions, (_faults, { name = '', expression = '' }) => {
-    if (expression.trim() === '') faults.required('expression')
-    else checkExpression(faults, 'expression', expression, environment, ['bool'])
-    if (name === '') return faults.required('name')
-    faults.match('name', name, qualifiedNameFaults)
-    if (seen.has(name)) faults.duplicate('name', name)
+  validator.each('matchConditions', conditions, (_validator, { name = '', expression = '' }) => {
+    if (expression.trim() === '') validator.required('expression')
+    else checkExpression(validator, 'expression', expression, environment, ['bool'])
+    if (name === '') return validator.required('name')
+    validator.match('name', name, qualifiedNameErrors)
+    if (seen.has(name)) validator.duplicate('name', name)
     seen.add(name)
   })
 }
 
 /** Checks that the CEL expression compiles and has one of the allowed result types. */
 export function checkExpression(
-  faults: Faults,
+  validator: FieldValidator,
   name: string,
   expression: string,
-  environment: Environment,
-  gives?: Parameters<Environment['compile']>[1]
+  environment: AdmissionEnvironment,
+  resultKinds?: Parameters<AdmissionEnvironment['compile']>[1]
 ): void {
-  const compiled = environment.compile(expression, gives)
-  if (typeof compiled === 'string') faults.invalid(name, expression, compiled)
+  const compiled = environment.compile(expression, resultKinds)
+  if (typeof compiled === 'string') validator.invalid(name, expression, compiled)
 }

@@ -3,10 +3,10 @@
 import { names } from '../../names/index.js'
 import type { ApiObject, FieldError } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
-import { graduated } from '../gated-kind.js'
+import { FieldValidator } from '../faults.js'
+import { serveAsVersion } from '../gated-kind.js'
 import type { Kind } from '../kind.js'
-import { changingOperations } from './mutating-admission-policy.js'
+import { mutableOperations } from './mutating-admission-policy.js'
 import { checkOperations } from './policy.js'
 import { checkPolicyBinding, type PolicyBindingSpec, policyBindingDefinition } from './policy-binding.js'
 
@@ -16,17 +16,17 @@ export interface MutatingAdmissionPolicyBinding extends ApiObject {
 
 export const mutatingAdmissionPolicyBindingKind: Kind<MutatingAdmissionPolicyBinding> = defineKind<MutatingAdmissionPolicyBinding>({
   ...names.mutatingAdmissionPolicyBindingsBeta,
-  varies: gates =>
-    gates.has('MutatingAdmissionPolicyV1') ? graduated(mutatingAdmissionPolicyBindingKind, names.mutatingAdmissionPolicyBindings) : {},
+  overridesForGates: gates =>
+    gates.has('MutatingAdmissionPolicyV1') ? serveAsVersion(mutatingAdmissionPolicyBindingKind, names.mutatingAdmissionPolicyBindings) : {},
   gate: 'MutatingAdmissionPolicy',
-  anyFinalizer: true,
+  allowsUnqualifiedFinalizers: true,
   ...policyBindingDefinition,
   validate: validateBinding
 })
 
 function validateBinding({ spec }: MutatingAdmissionPolicyBinding): readonly FieldError[] {
-  const faults = new Faults('spec')
-  checkPolicyBinding(faults, spec)
-  if (spec.matchResources !== undefined) checkOperations(faults, 'matchResources', spec.matchResources, changingOperations)
-  return faults.errors
+  const validator = new FieldValidator('spec')
+  checkPolicyBinding(validator, spec)
+  if (spec.matchResources !== undefined) checkOperations(validator, 'matchResources', spec.matchResources, mutableOperations)
+  return validator.errors
 }

@@ -9,17 +9,17 @@ export interface MutatingWebhook extends Webhook {
   reinvocationPolicy?: string // IfNeeded, Never
 }
 
-const policies = ['IfNeeded', 'Never']
+const reinvocationPolicies = ['IfNeeded', 'Never']
 
 export const mutatingWebhookConfigurationKind: Kind<WebhookConfiguration<MutatingWebhook>> = defineKind<
   WebhookConfiguration<MutatingWebhook>
 >({
   ...names.mutatingWebhookConfigurations,
-  anyFinalizer: true,
+  allowsUnqualifiedFinalizers: true,
   ...webhookConfiguration<MutatingWebhook>({
     defaults: webhook => {
       webhook.reinvocationPolicy ??= 'Never'
     },
-    check: (faults, webhook) => faults.oneOfGiven('reinvocationPolicy', webhook.reinvocationPolicy, policies)
+    check: (validator, webhook) => validator.oneOfIfSet('reinvocationPolicy', webhook.reinvocationPolicy, reinvocationPolicies)
   })
 })

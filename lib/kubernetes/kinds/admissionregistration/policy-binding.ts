@@ -6,16 +6,16 @@ import {
   age,
   ageColumn,
   column,
-  dns1123SubdomainFaults,
+  dns1123SubdomainErrors,
   formatLabelSelector,
   type LabelSelector,
   nameColumn,
-  pathSegmentFaults
+  pathSegmentErrors
 } from '../../object/index.js'
 import { type KindDefinition, specChanged } from '../definition.js'
-import type { Faults } from '../faults.js'
+import type { FieldValidator } from '../faults.js'
 import { checkMatch, defaultMatch, type MatchResources } from './match-rules.js'
-import { staticNames } from './static-names.js'
+import { staticNameChecks } from './static-names.js'
 
 export interface PolicyBindingSpec {
   matchResources?: MatchResources
@@ -30,10 +30,10 @@ export interface ParamRef {
   selector?: LabelSelector
 }
 
-type Shared = 'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells' | keyof typeof staticNames
+type SharedKeys = 'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells' | keyof typeof staticNameChecks
 
-export const policyBindingDefinition: Required<Pick<KindDefinition<ApiObject & { spec: PolicyBindingSpec }>, Shared>> = {
-  ...staticNames,
+export const policyBindingDefinition: Required<Pick<KindDefinition<ApiObject & { spec: PolicyBindingSpec }>, SharedKeys>> = {
+  ...staticNameChecks,
   allowUnconditionalUpdate: false,
   defaults: binding => {
     binding.spec ??= {}
@@ -56,24 +56,24 @@ function formatParam(param: ParamRef | undefined): string {
   return namespace === '' ? `*/${name}` : `${namespace}/${name}`
 }
 
-export function checkPolicyBinding(faults: Faults, spec: PolicyBindingSpec): void {
-  faults.matchNeeded('policyName', spec.policyName, dns1123SubdomainFaults)
-  faults.within('paramRef', spec.paramRef, checkParam)
-  faults.within('matchResources', spec.matchResources, checkMatch)
+export function checkPolicyBinding(validator: FieldValidator, spec: PolicyBindingSpec): void {
+  validator.matchRequired('policyName', spec.policyName, dns1123SubdomainErrors)
+  validator.within('paramRef', spec.paramRef, checkParam)
+  validator.within('matchResources', spec.matchResources, checkMatch)
 }
 
-const actionsWithoutParam = ['Deny', 'Allow']
+const parameterNotFoundActions = ['Deny', 'Allow']
 
-function checkParam(faults: Faults, { name = '', selector, parameterNotFoundAction }: ParamRef): void {
+function checkParam(validator: FieldValidator, { name = '', selector, parameterNotFoundAction }: ParamRef): void {
   const detail = 'name and selector are mutually exclusive'
   if (name !== '') {
-    faults.match('name', name, text => pathSegmentFaults(text, false))
-    if (selector !== undefined) faults.forbidden('name', detail)
+    validator.match('name', name, text => pathSegmentErrors(text, false))
+    if (selector !== undefined) validator.forbidden('name', detail)
   }
   if (selector !== undefined) {
-    faults.labelSelector('selector', selector)
-    if (name !== '') faults.forbidden('selector', detail)
+    validator.labelSelector('selector', selector)
+    if (name !== '') validator.forbidden('selector', detail)
   }
-  if (name === '' && selector === undefined) faults.required('', 'one of name or selector must be specified')
-  faults.oneOf('parameterNotFoundAction', parameterNotFoundAction, actionsWithoutParam)
+  if (name === '' && selector === undefined) validator.required('', 'one of name or selector must be specified')
+  validator.oneOf('parameterNotFoundAction', parameterNotFoundAction, parameterNotFoundActions)
 }

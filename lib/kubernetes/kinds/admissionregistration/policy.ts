@@ -1,21 +1,21 @@
 // The types, defaults and validation that ValidatingAdmissionPolicy and MutatingAdmissionPolicy share, including their
 // match constraints and variables.
 
-import { Environment } from '../../cel/index.js'
+import { AdmissionEnvironment } from '../../cel/index.js'
 import {
   type ApiObject,
   age,
   ageColumn,
   column,
-  dns1035LabelFaults,
-  dns1123SubdomainFaults,
+  dns1035LabelErrors,
+  dns1123SubdomainErrors,
   nameColumn,
   type TableColumn
 } from '../../object/index.js'
 import { type KindDefinition, specChanged } from '../definition.js'
-import type { Faults } from '../faults.js'
+import type { FieldValidator } from '../faults.js'
 import { checkMatch, checkMatchConditions, defaultMatch, failurePolicies, type MatchCondition, type MatchResources } from './match-rules.js'
-import { staticNames } from './static-names.js'
+import { staticNameChecks } from './static-names.js'
 
 export interface PolicySpec {
   failurePolicy?: string
@@ -26,15 +26,15 @@ export interface PolicySpec {
 }
 
 type Policy = ApiObject & { spec: PolicySpec }
-type Shared = 'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells' | keyof typeof staticNames
+type SharedKeys = 'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells' | keyof typeof staticNameChecks
 
-/** `counted` is the table column that shows the number of validations or mutations. */
+/** `countColumn` is the table column that shows the number of validations or mutations. */
 export function policyDefinition<T extends Policy>(
-  counted: TableColumn,
+  countColumn: TableColumn,
   countOf: (policy: T) => number
-): Required<Pick<KindDefinition<T>, Shared>> {
+): Required<Pick<KindDefinition<T>, SharedKeys>> {
   return {
-    ...staticNames,
+    ...staticNameChecks,
     allowUnconditionalUpdate: false,
     defaults: policy => {
       policy.spec ??= {}
@@ -42,7 +42,7 @@ export function policyDefinition<T extends Policy>(
       defaultMatch(policy.spec.matchConstraints)
     },
     generationChanged: specChanged,
-    columns: [nameColumn, counted, column('ParamKind', 'Of which kind the parameters are.'), ageColumn],
+    columns: [nameColumn, countColumn, column('ParamKind', 'Of which kind the parameters are.'), ageColumn],
     cells: (policy, nowMs) => {
       const { paramKind } = policy.spec
       const kind = paramKind === undefined ? '<unset>' : `${paramKind.apiVersion ?? ''}/${paramKind.kind ?? ''}`
@@ -52,51 +52,62 @@ export function policyDefinition<T extends Policy>(
 }
 
 export interface PolicyEnvironments {
-  readonly environment: Environment
-  readonly ofMessages: Environment // Message expressions have no access to `authorizer`.
+  readonly environment: AdmissionEnvironment
+  readonly messageEnvironment: AdmissionEnvironment // Message expressions have no access to `authorizer`.
 }
 
 /**
  * Validates the shared fields, and returns the CEL environments for the policy's other expressions. If `operations` is
  * set, the rules may list only those.
  */
-export function checkPolicy(faults: Faults, spec: PolicySpec, operations?: readonly string[]): PolicyEnvironments {
-  faults.oneOfGiven('failurePolicy', spec.failurePolicy, failurePolicies)
-  faults.within('paramKind', spec.paramKind, checkParamKind)
-  if (spec.matchConstraints === undefined) faults.required('matchConstraints')
+export function checkPolicy(validator: FieldValidator, spec: PolicySpec, operations?: readonly string[]): PolicyEnvironments {
+  validator.oneOfIfSet('failurePolicy', spec.failurePolicy, failurePolicies)
+  validator.within('paramKind', spec.paramKind, checkParamKind)
+  if (spec.matchConstraints === undefined) validator.required('matchConstraints')
   else {
-    faults.within('matchConstraints', spec.matchConstraints, checkMatch)
-    if ((spec.matchConstraints.resourceRules ?? []).length === 0) faults.required('matchConstraints.resourceRules')
-    if (operations !== undefined) checkOperations(faults, 'matchConstraints', spec.matchConstraints, operations)
+    validator.within('matchConstraints', spec.matchConstraints, checkMatch)
+    if ((spec.matchConstraints.resourceRules ?? []).length === 0) validator.required('matchConstraints.resourceRules')
+    if (operations !== undefined) checkOperations(validator, 'matchConstraints', spec.matchConstraints, operations)
   }
-  const environment = new Environment({ gates: faults.gates, hasParams: spec.paramKind !== undefined })
-  const ofMessages = new Environment({ gates: faults.gates, hasParams: spec.paramKind !== undefined, hasAuthorizer: false })
-  checkMatchConditions(faults, spec.matchConditions, environment)
-  faults.each('variables', spec.variables, (_faults, variable) => checkVariable(faults, variable, { environment, ofMessages }))
-  return { environment, ofMessages }
+  const environment = new AdmissionEnvironment({ gates: validator.gates, hasParams: spec.paramKind !== undefined })
+  const messageEnvironment = new AdmissionEnvironment({
+    gates: validator.gates,
+    hasParams: spec.paramKind !== undefined,
+    hasAuthorizer: false
+  })
+  checkMatchConditions(validator, spec.matchConditions, environment)
+  validator.each('variables', spec.variables, (_validator, variable) =>
+    checkVariable(validator, variable, { environment, messageEnvironment })
+  )
+  return { environment, messageEnvironment }
 }
 
-export function checkOperations(faults: Faults, name: string, { resourceRules = [] }: MatchResources, known: readonly string[]): void {
+export function checkOperations(
+  validator: FieldValidator,
+  name: string,
+  { resourceRules = [] }: MatchResources,
+  supported: readonly string[]
+): void {
   for (const operation of resourceRules.flatMap(rule => rule.operations ?? []))
-    if (!known.includes(operation)) faults.notSupported(`${name}.resourceRules.operations`, operation, known)
+    if (!supported.includes(operation)) validator.notSupported(`${name}.resourceRules.operations`, operation, supported)
 }
 
-function checkParamKind(faults: Faults, { apiVersion = '', kind = '' }: NonNullable<PolicySpec['paramKind']>): void {
+function checkParamKind(validator: FieldValidator, { apiVersion = '', kind = '' }: NonNullable<PolicySpec['paramKind']>): void {
   const parts = apiVersion.split('/')
-  if (apiVersion === '') faults.required('apiVersion')
-  else if (parts.length > 2) faults.invalid('apiVersion', apiVersion, `unexpected GroupVersion string: ${apiVersion}`)
+  if (apiVersion === '') validator.required('apiVersion')
+  else if (parts.length > 2) validator.invalid('apiVersion', apiVersion, `unexpected GroupVersion string: ${apiVersion}`)
   else {
     const version = parts.pop() ?? ''
     const [group = ''] = parts
-    const groupFaults = group === '' ? [] : dns1123SubdomainFaults(group)
-    if (groupFaults.length > 0) faults.invalid('apiVersion', group, groupFaults.join(','))
-    const versionFaults = dns1035LabelFaults(version)
-    if (version === '') faults.invalid('apiVersion', apiVersion, 'version must be specified')
-    else if (versionFaults.length > 0) faults.invalid('apiVersion', version, versionFaults.join(','))
+    const groupErrors = group === '' ? [] : dns1123SubdomainErrors(group)
+    if (groupErrors.length > 0) validator.invalid('apiVersion', group, groupErrors.join(','))
+    const versionErrors = dns1035LabelErrors(version)
+    if (version === '') validator.invalid('apiVersion', apiVersion, 'version must be specified')
+    else if (versionErrors.length > 0) validator.invalid('apiVersion', version, versionErrors.join(','))
   }
-  if (kind === '') return faults.required('kind')
-  const wrong = dns1035LabelFaults(kind.toLowerCase())
-  if (wrong.length > 0) faults.invalid('kind', kind, `may have mixed case, but should otherwise match: ${wrong.join(',')}`)
+  if (kind === '') return validator.required('kind')
+  const kindErrors = dns1035LabelErrors(kind.toLowerCase())
+  if (kindErrors.length > 0) validator.invalid('kind', kind, `may have mixed case, but should otherwise match: ${kindErrors.join(',')}`)
 }
 
 const identifier = /^[_a-zA-Z][_a-zA-Z0-9]*$/
@@ -106,14 +117,14 @@ const reserved = new Set([
 ])
 
 function checkVariable(
-  faults: Faults,
+  validator: FieldValidator,
   { name = '', expression = '' }: NonNullable<PolicySpec['variables']>[number],
-  { environment, ofMessages }: PolicyEnvironments
+  { environment, messageEnvironment }: PolicyEnvironments
 ): void {
-  if (name.trim() === '') faults.required('name', 'name is not specified')
-  else if (!identifier.test(name) || reserved.has(name)) faults.invalid('name', name, 'must be a valid CEL identifier')
-  if (expression.trim() === '') return faults.required('expression', 'expression is not specified')
+  if (name.trim() === '') validator.required('name', 'name is not specified')
+  else if (!identifier.test(name) || reserved.has(name)) validator.invalid('name', name, 'must be a valid CEL identifier')
+  if (expression.trim() === '') return validator.required('expression', 'expression is not specified')
   const compiled = environment.define(name, expression)
-  ofMessages.defined.push({ name, compiled })
-  if (typeof compiled === 'string') faults.invalid('expression', expression, compiled)
+  messageEnvironment.policyVariables.push({ name, compiled })
+  if (typeof compiled === 'string') validator.invalid('expression', expression, compiled)
 }

@@ -5,11 +5,13 @@ import type { Gates } from '../../gates/index.js'
 import { type ApiObject, type FieldError, field } from '../../object/index.js'
 
 const suffix = '.static.k8s.io'
-const reserved = `names ending with "${suffix}" are reserved for static manifest-based configurations and cannot be managed via the API`
+const reservedMessage = `names ending with "${suffix}" are reserved for static manifest-based configurations and cannot be managed via the API`
 
-export const staticNames = {
+export const staticNameChecks = {
   validateNew: ({ metadata: { name } }: ApiObject, gates?: Gates): readonly FieldError[] =>
-    gates?.has('ManifestBasedAdmissionControlConfig') && name?.endsWith(suffix) ? [field.invalid('metadata.name', name, reserved)] : [],
+    gates?.has('ManifestBasedAdmissionControlConfig') && name?.endsWith(suffix)
+      ? [field.invalid('metadata.name', name, reservedMessage)]
+      : [],
   warnings: ({ metadata: { name } }: ApiObject, _old: unknown, gates?: Gates): readonly string[] =>
-    gates?.has('StaticNameWarnings') && name?.endsWith(suffix) ? [`metadata.name: ${reserved}`] : []
+    gates?.has('StaticNameWarnings') && name?.endsWith(suffix) ? [`metadata.name: ${reservedMessage}`] : []
 }

@@ -3,7 +3,7 @@
 import { names } from '../../names/index.js'
 import type { ApiObject, FieldError } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkPolicyBinding, type PolicyBindingSpec, policyBindingDefinition } from './policy-binding.js'
 
@@ -13,25 +13,25 @@ export interface ValidatingAdmissionPolicyBinding extends ApiObject {
 
 export const validatingAdmissionPolicyBindingKind: Kind<ValidatingAdmissionPolicyBinding> = defineKind<ValidatingAdmissionPolicyBinding>({
   ...names.validatingAdmissionPolicyBindings,
-  anyFinalizer: true,
+  allowsUnqualifiedFinalizers: true,
   ...policyBindingDefinition,
   validate: validateBinding
 })
 
-const actions = ['Audit', 'Deny', 'Warn']
+const supportedActions = ['Audit', 'Deny', 'Warn']
 
 function validateBinding({ spec }: ValidatingAdmissionPolicyBinding): readonly FieldError[] {
-  const faults = new Faults('spec')
-  checkPolicyBinding(faults, spec)
-  const { validationActions: chosen = [] } = spec
-  faults.each('validationActions', chosen, (_faults, action, _context, index) => {
-    if (!actions.includes(action)) faults.notSupported('', action, actions)
-    if (faults.isRepeated(chosen, index)) faults.duplicate('', action)
+  const validator = new FieldValidator('spec')
+  checkPolicyBinding(validator, spec)
+  const { validationActions = [] } = spec
+  validator.each('validationActions', validationActions, (_validator, action, _context, index) => {
+    if (!supportedActions.includes(action)) validator.notSupported('', action, supportedActions)
+    if (validator.isRepeated(validationActions, index)) validator.duplicate('', action)
   })
-  if (chosen.includes('Deny') && chosen.includes('Warn')) {
-    const why = 'repeating the same validation failure information in the API response and headers serves no purpose'
-    faults.invalid('validationActions', chosen, `must not contain both Deny and Warn (${why})`)
+  if (validationActions.includes('Deny') && validationActions.includes('Warn')) {
+    const reason = 'repeating the same validation failure information in the API response and headers serves no purpose'
+    validator.invalid('validationActions', validationActions, `must not contain both Deny and Warn (${reason})`)
   }
-  if (chosen.length === 0) faults.required('validationActions', 'at least one validation action is required')
-  return faults.errors
+  if (validationActions.length === 0) validator.required('validationActions', 'at least one validation action is required')
+  return validator.errors
 }

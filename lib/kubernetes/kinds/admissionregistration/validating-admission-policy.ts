@@ -1,12 +1,12 @@
 // Defines the ValidatingAdmissionPolicy kind, which validates requests with CEL expressions.
 
-import type { Environment } from '../../cel/index.js'
+import type { AdmissionEnvironment } from '../../cel/index.js'
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
-import { type ApiObject, byteLength, type Condition, column, type FieldError, qualifiedNameFaults } from '../../object/index.js'
+import { type ApiObject, byteLength, type Condition, column, type FieldError, qualifiedNameErrors } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
-import { defineKind, keepAllBeside, nothingButStatus, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../definition.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkExpression } from './match-rules.js'
 import { checkPolicy, type PolicySpec, policyDefinition } from './policy.js'
@@ -27,73 +27,77 @@ interface ValidatingAdmissionPolicySpec extends PolicySpec {
 
 export const validatingAdmissionPolicyKind: Kind<ValidatingAdmissionPolicy> = defineKind<ValidatingAdmissionPolicy>({
   ...names.validatingAdmissionPolicies,
-  anyFinalizer: true,
+  allowsUnqualifiedFinalizers: true,
   ...policyDefinition(column('Validations', 'How many rules there are.', 'integer'), ({ spec }) => spec.validations?.length ?? 0),
   subresources: [statusSubresource('ValidatingAdmissionPolicy')],
-  statusResets: nothingButStatus,
-  prepareForStatusUpdate: keepAllBeside,
+  statusResetFields: specAndMetadataFields,
+  prepareForStatusUpdate: keepSpecAndMetadata,
   validate: validatePolicy,
   validateStatusUpdate: ({ status }, _old, gates) => {
-    const faults = new Faults('status', gates)
-    faults.each('typeChecking.expressionWarnings', status?.typeChecking?.expressionWarnings, (_faults, { fieldRef = '', warning }) => {
-      faults.needs('warning', warning)
-      faults.needs('fieldRef', fieldRef.trim())
-    })
-    checkConditions(faults, status?.conditions)
-    return faults.errors
+    const validator = new FieldValidator('status', gates)
+    validator.each(
+      'typeChecking.expressionWarnings',
+      status?.typeChecking?.expressionWarnings,
+      (_validator, { fieldRef = '', warning }) => {
+        validator.requireNonEmpty('warning', warning)
+        validator.requireNonEmpty('fieldRef', fieldRef.trim())
+      }
+    )
+    checkConditions(validator, status?.conditions)
+    return validator.errors
   }
 })
 
 const annotationsMax = 20
 
 function validatePolicy({ metadata, spec }: ValidatingAdmissionPolicy, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
-  const { environment, ofMessages } = checkPolicy(faults, spec)
+  const validator = new FieldValidator('spec', gates)
+  const { environment, messageEnvironment } = checkPolicy(validator, spec)
   const { validations = [], auditAnnotations = [] } = spec
   if (validations.length === 0 && auditAnnotations.length === 0) {
     const detail = 'validations or auditAnnotations must contain at least one item'
-    faults.required('validations', detail)
-    faults.required('auditAnnotations', detail)
+    validator.required('validations', detail)
+    validator.required('auditAnnotations', detail)
   }
-  faults.each('validations', validations, (_faults, rule) => checkValidation(faults, rule, environment, ofMessages))
+  validator.each('validations', validations, (_validator, rule) => checkValidation(validator, rule, environment, messageEnvironment))
   if (auditAnnotations.length > annotationsMax) {
-    faults.invalid('auditAnnotations', auditAnnotations, `must not have more than ${annotationsMax} auditAnnotations`)
+    validator.invalid('auditAnnotations', auditAnnotations, `must not have more than ${annotationsMax} auditAnnotations`)
   }
   const seen = new Set<string>()
-  faults.each('auditAnnotations', auditAnnotations, (_faults, { key = '', valueExpression = '' }) => {
-    checkAnnotation(faults, metadata.name, key, valueExpression.trim(), environment)
-    if (seen.has(key)) faults.duplicate('key', key)
+  validator.each('auditAnnotations', auditAnnotations, (_validator, { key = '', valueExpression = '' }) => {
+    checkAnnotation(validator, metadata.name, key, valueExpression.trim(), environment)
+    if (seen.has(key)) validator.duplicate('key', key)
     seen.add(key)
   })
-  return faults.errors
+  return validator.errors
 }
 
 const reasons = ['Forbidden', 'Invalid', 'RequestEntityTooLarge']
 
 function checkValidation(
-  faults: Faults,
+  validator: FieldValidator,
   rule: NonNullable<ValidatingAdmissionPolicySpec['validations']>[number],
-  environment: Environment,
-  ofMessages: Environment
+  environment: AdmissionEnvironment,
+  messageEnvironment: AdmissionEnvironment
 ): void {
   const { expression = '', message = '', messageExpression = '', reason } = rule
-  if (expression.trim() === '') faults.required('expression', 'expression is not specified')
-  else checkExpression(faults, 'expression', expression, environment, ['bool'])
+  if (expression.trim() === '') validator.required('expression', 'expression is not specified')
+  else checkExpression(validator, 'expression', expression, environment, ['bool'])
   const isBlank = (text: string): boolean => text !== '' && text.trim() === ''
-  if (isBlank(messageExpression)) faults.invalid('messageExpression', messageExpression, 'must be non-empty if specified')
-  else if (messageExpression !== '') checkExpression(faults, 'messageExpression', messageExpression, ofMessages, ['string'])
-  if (isBlank(message)) faults.invalid('message', message, 'must be non-empty if specified')
-  else if (/[\n\r]/.test(message.trim())) faults.invalid('message', message, 'must not contain line breaks')
-  faults.oneOfGiven('reason', reason, reasons)
+  if (isBlank(messageExpression)) validator.invalid('messageExpression', messageExpression, 'must be non-empty if specified')
+  else if (messageExpression !== '') checkExpression(validator, 'messageExpression', messageExpression, messageEnvironment, ['string'])
+  if (isBlank(message)) validator.invalid('message', message, 'must be non-empty if specified')
+  else if (/[\n\r]/.test(message.trim())) validator.invalid('message', message, 'must not contain line breaks')
+  validator.oneOfIfSet('reason', reason, reasons)
 }
 
 const expressionBytesMax = 5 * 1024
 
-function checkAnnotation(faults: Faults, policy = '', key: string, expression: string, environment: Environment): void {
-  if (policy === '') faults.invalid('key', key, 'requires metadata.name be non-empty')
-  else for (const fault of qualifiedNameFaults(`${policy}/${key}`)) faults.invalid('key', `${policy}/${key}`, fault)
-  if (expression === '') faults.required('valueExpression', 'valueExpression is not specified')
+function checkAnnotation(validator: FieldValidator, policy = '', key: string, expression: string, environment: AdmissionEnvironment): void {
+  if (policy === '') validator.invalid('key', key, 'requires metadata.name be non-empty')
+  else for (const message of qualifiedNameErrors(`${policy}/${key}`)) validator.invalid('key', `${policy}/${key}`, message)
+  if (expression === '') validator.required('valueExpression', 'valueExpression is not specified')
   else if (byteLength(expression) > expressionBytesMax) {
-    faults.required('valueExpression', `must not exceed ${expressionBytesMax} bytes in length`)
-  } else checkExpression(faults, 'valueExpression', expression, environment, ['string', 'null'])
+    validator.required('valueExpression', `must not exceed ${expressionBytesMax} bytes in length`)
+  } else checkExpression(validator, 'valueExpression', expression, environment, ['string', 'null'])
 }

@@ -7,6 +7,6 @@ import { type Webhook, type WebhookConfiguration, webhookConfiguration } from '.
 
 export const validatingWebhookConfigurationKind: Kind<WebhookConfiguration<Webhook>> = defineKind<WebhookConfiguration<Webhook>>({
   ...names.validatingWebhookConfigurations,
-  anyFinalizer: true,
+  allowsUnqualifiedFinalizers: true,
   ...webhookConfiguration<Webhook>()
 })

@@ -3,39 +3,39 @@
 // are pure.
 
 import { type Condition, type FieldError, field, findCondition } from '../../object/index.js'
-import { type CustomResourceDefinition, type DefinitionStatus, withCondition } from './definition.js'
+import { type CrdStatus, type CustomResourceDefinition, withCondition } from './definition.js'
 
 const annotation = 'api-approved.kubernetes.io'
-const page = 'see https://github.com/kubernetes/enhancements/pull/1111'
-const must = `protected groups must have approval annotation ${field.quote(annotation)}`
+const seeAlso = 'see https://github.com/kubernetes/enhancements/pull/1111'
+const requirement = `protected groups must have approval annotation ${field.quote(annotation)}`
 
 /** Returns undefined if the CRD's group is not protected. */
-function approvalOf({ spec: { group = '' }, metadata }: CustomResourceDefinition): Condition | undefined {
+function approvalConditionOf({ spec: { group = '' }, metadata }: CustomResourceDefinition): Condition | undefined {
   if (!/(?:^|\.)(?:k8s|kubernetes)\.io$/.test(group)) return undefined
-  const given = metadata.annotations?.[annotation] ?? ''
+  const value = metadata.annotations?.[annotation] ?? ''
   const type = 'KubernetesAPIApprovalPolicyConformant'
-  if (given === '') return { type, status: 'False', reason: 'MissingAnnotation', message: `${must}, ${page}` }
-  if (given.startsWith('unapproved')) {
-    return { type, status: 'False', reason: 'UnapprovedAnnotation', message: `not approved: ${field.quote(given)}` }
+  if (value === '') return { type, status: 'False', reason: 'MissingAnnotation', message: `${requirement}, ${seeAlso}` }
+  if (value.startsWith('unapproved')) {
+    return { type, status: 'False', reason: 'UnapprovedAnnotation', message: `not approved: ${field.quote(value)}` }
   }
-  if (/^[a-z][a-z0-9+.-]*:\/\/[^/\s]+/i.test(given)) {
-    return { type, status: 'True', reason: 'ApprovedAnnotation', message: `approved in ${given}` }
+  if (/^[a-z][a-z0-9+.-]*:\/\/[^/\s]+/i.test(value)) {
+    return { type, status: 'True', reason: 'ApprovedAnnotation', message: `approved in ${value}` }
   }
-  const message = `${must} with either a URL or a reason starting with "unapproved", ${page}`
+  const message = `${requirement} with either a URL or a reason starting with "unapproved", ${seeAlso}`
   return { type, status: 'False', reason: 'InvalidAnnotation', message }
 }
 
 /** Returns `status` with the approval condition set, or the same object if it is already up to date. */
-export function judgeApproval(definition: CustomResourceDefinition, status: DefinitionStatus, now: string): DefinitionStatus {
-  const judged = approvalOf(definition)
-  const before = findCondition(status.conditions, judged?.type ?? '')
-  return judged === undefined || (before?.reason === judged.reason && before?.message === judged.message)
+export function updateApprovalCondition(definition: CustomResourceDefinition, status: CrdStatus, now: string): CrdStatus {
+  const condition = approvalConditionOf(definition)
+  const previous = findCondition(status.conditions, condition?.type ?? '')
+  return condition === undefined || (previous?.reason === condition.reason && previous?.message === condition.message)
     ? status
-    : withCondition(status, judged, now)
+    : withCondition(status, condition, now)
 }
 
-export function approvalFaults(definition: CustomResourceDefinition): readonly FieldError[] {
-  const { reason, message = '' } = approvalOf(definition) ?? {}
+export function validateApproval(definition: CustomResourceDefinition): readonly FieldError[] {
+  const { reason, message = '' } = approvalConditionOf(definition) ?? {}
   const path = `metadata.annotations[${annotation}]`
   if (reason === 'MissingAnnotation') return [field.required(path, message)]
   return reason === 'InvalidAnnotation' ? [field.invalid(path, definition.metadata.annotations?.[annotation], message)] : []

@@ -2,18 +2,18 @@
 
 import { names } from '../../names/index.js'
 import { column, createdColumn, formatTime, nameColumn, subdomainName, wideColumn } from '../../object/index.js'
-import { defineKind, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
+import { defineKind, specAndMetadataFields, specChanged, statusSubresource } from '../definition.js'
 import type { Kind } from '../kind.js'
 import {
+  type CrdSpec,
+  type CrdStatus,
   type CustomResourceDefinition,
   cleanupFinalizer,
-  type DefinitionSpec,
-  type DefinitionStatus,
   isEstablished,
   withCondition
 } from './definition.js'
-import { definitionFaults, definitionStatusFaults, definitionUpdateFaults } from './definition-rules.js'
-import { definitionWarnings } from './definition-warnings.js'
+import { validateCrd, validateCrdStatus, validateCrdUpdate } from './definition-rules.js'
+import { crdWarnings } from './definition-warnings.js'
 
 const fullTable: Pick<Kind<CustomResourceDefinition>, 'columns' | 'cells'> = {
   columns: [
@@ -29,25 +29,28 @@ const fullTable: Pick<Kind<CustomResourceDefinition>, 'columns' | 'cells'> = {
   cells: definition => {
     const { name = '', creationTimestamp = '' } = definition.metadata
     const { scope = '', group = '', versions = [], names: { kind = '', shortNames = [] } = {} } = definition.spec ?? {}
-    const served = versions.flatMap(one => (one.served ? `${one.name}${one.storage ? '(storage)' : ''}` : []))
+    const served = versions.flatMap(version => (version.served ? `${version.name}${version.storage ? '(storage)' : ''}` : []))
     return [name, scope, served.sort().join(), creationTimestamp, group, kind, shortNames.join(), isEstablished(definition)]
   }
 }
 
 export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defineKind<CustomResourceDefinition>({
   ...names.customResourceDefinitions,
-  anyFinalizer: true,
-  nameFaults: (name, isPrefix, { spec }) => {
-    const isWanted = name === `${spec.names?.plural ?? ''}.${spec.group ?? ''}`
-    return [...subdomainName(name, isPrefix), ...(isWanted ? [] : ['must be spec.names.plural+"."+spec.group'])]
+  allowsUnqualifiedFinalizers: true,
+  validateName: (name, isPrefix, { spec }) => {
+    const isExpectedName = name === `${spec.names?.plural ?? ''}.${spec.group ?? ''}`
+    return [...subdomainName(name, isPrefix), ...(isExpectedName ? [] : ['must be spec.names.plural+"."+spec.group'])]
   },
-  varies: gates => ({ ...(!gates.has('CRDStatusOwnership') && { statusResets: nothingButStatus }), ...(gates.has('1.37') && fullTable) }),
+  overridesForGates: gates => ({
+    ...(!gates.has('CRDStatusOwnership') && { statusResetFields: specAndMetadataFields }),
+    ...(gates.has('1.37') && fullTable)
+  }),
   subresources: [statusSubresource('CustomResourceDefinition')],
   allowUnconditionalUpdate: false,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   // A CRD is removed only after its custom resources have been deleted.
-  ending: {
-    begin: (definition, nowMs) => {
+  termination: {
+    markTerminating: (definition, nowMs) => {
       const { metadata } = definition
       metadata.finalizers = [...new Set([...(metadata.finalizers ?? []), cleanupFinalizer])]
       const condition = {
@@ -58,16 +61,16 @@ export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defi
       }
       definition.status = withCondition(definition.status ?? {}, condition, formatTime(nowMs))
     },
-    isHeld: () => false
+    blocksDeletion: () => false
   },
   defaults: definition => {
     definition.spec ??= {}
     const { spec } = definition
-    const given = spec.names ?? {}
+    const specNames = spec.names ?? {}
     spec.names = {
-      ...given,
-      singular: given.singular || (given.kind ?? '').toLowerCase(),
-      ...(given.listKind || !given.kind ? {} : { listKind: `${given.kind}List` })
+      ...specNames,
+      singular: specNames.singular || (specNames.kind ?? '').toLowerCase(),
+      ...(specNames.listKind || !specNames.kind ? {} : { listKind: `${specNames.kind}List` })
     }
     if (spec.names.singular === '') delete spec.names.singular
     spec.conversion ??= { strategy: 'None' }
@@ -83,16 +86,16 @@ export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defi
     definition.status = withStorageVersion(old.status ?? {}, definition.spec)
   },
   generationChanged: specChanged,
-  validate: definitionFaults,
-  validateUpdate: definitionUpdateFaults,
-  validateStatusUpdate: definitionStatusFaults,
-  warnings: definitionWarnings,
+  validate: validateCrd,
+  validateUpdate: validateCrdUpdate,
+  validateStatusUpdate: validateCrdStatus,
+  warnings: crdWarnings,
   columns: [nameColumn, createdColumn],
   cells: ({ metadata }) => [metadata.name ?? '', metadata.creationTimestamp ?? '']
 })
 
 /** Adds the storage version to `storedVersions`, because objects may exist in any version that has ever been the storage version. */
-function withStorageVersion(status: DefinitionStatus, { versions = [] }: DefinitionSpec): DefinitionStatus {
+function withStorageVersion(status: CrdStatus, { versions = [] }: CrdSpec): CrdStatus {
   const { storedVersions = [] } = status
   const name = versions.find(({ storage }) => storage === true)?.name
   return name === undefined || storedVersions.includes(name) ? status : { ...status, storedVersions: [...storedVersions, name] }

@@ -3,57 +3,61 @@
 
 import type { Gates } from '../../gates/index.js'
 import { cloneJson, type FieldError, field } from '../../object/index.js'
-import { itemsOf, type JsonSchema } from './json-schema.js'
-import { decodeBy } from './objects/decoding.js'
-import { schemaOf } from './objects/object-schema.js'
-import { embeddedFaults } from './objects/part-validation.js'
-import { unrelated, valueFaults } from './objects/value-validation.js'
-import { isPlain } from './schema-shape.js'
+import { itemSchemaOf, type JsonSchema } from './json-schema.js'
+import { decodeCustomObject } from './objects/decoding.js'
+import { compileSchema } from './objects/object-schema.js'
+import { validateEmbeddedObjects } from './objects/part-validation.js'
+import { uncorrelated, validateValue } from './objects/value-validation.js'
+import { isTrivialSchema } from './schema-shape.js'
 
-export function defaultFaults(schema: JsonSchema, path: string, gates: Gates): readonly FieldError[] {
-  const faults: FieldError[] = []
-  visit({ ...schema, 'x-kubernetes-embedded-resource': true }, path, faults, gates, undefined)
-  return faults
+export function validateDefaults(schema: JsonSchema, path: string, gates: Gates): readonly FieldError[] {
+  const errors: FieldError[] = []
+  visit({ ...schema, 'x-kubernetes-embedded-resource': true }, path, errors, gates, undefined)
+  return errors
 }
 
 /** Wraps a default for `apiVersion`, `kind` or a metadata field in a minimal API object, so that it can be validated as part of one. */
-type Around = (value: unknown) => object
+type WrapInObject = (value: unknown) => object
 
-const identities = new Set(['apiVersion', 'kind', 'metadata'])
+const metaFieldNames = new Set(['apiVersion', 'kind', 'metadata'])
 
-function visit(schema: JsonSchema, path: string, faults: FieldError[], gates: Gates, around: Around | undefined): void {
-  if (isPlain(schema)) return
+function visit(schema: JsonSchema, path: string, errors: FieldError[], gates: Gates, wrap: WrapInObject | undefined): void {
+  if (isTrivialSchema(schema)) return
   const isObject = schema['x-kubernetes-embedded-resource'] === true
-  const within = isObject ? undefined : around
+  const currentWrap = isObject ? undefined : wrap
   if (schema.default !== undefined)
-    faults.push(...(within === undefined ? faultsOf(schema, path, gates) : faultsWithin(schema, path, within)))
-  const items = itemsOf(schema)
-  if (items !== undefined) visit(items, `${path}.items`, faults, gates, within && (value => within([value])))
+    errors.push(...(currentWrap === undefined ? validateDefault(schema, path, gates) : validateMetaDefault(schema, path, currentWrap)))
+  const items = itemSchemaOf(schema)
+  if (items !== undefined) visit(items, `${path}.items`, errors, gates, currentWrap && (value => currentWrap([value])))
   for (const name in schema.properties) {
-    const whole: Around = value => ({ apiVersion: 'validation/v1', kind: 'Validation', [name]: value })
-    const next = isObject ? (identities.has(name) ? whole : undefined) : within && ((value: unknown) => within({ [name]: value }))
-    visit(schema.properties[name] as JsonSchema, `${path}.properties[${name}]`, faults, gates, next)
+    const wrapAtRoot: WrapInObject = value => ({ apiVersion: 'validation/v1', kind: 'Validation', [name]: value })
+    const childWrap = isObject
+      ? metaFieldNames.has(name)
+        ? wrapAtRoot
+        : undefined
+      : currentWrap && ((value: unknown) => currentWrap({ [name]: value }))
+    visit(schema.properties[name] as JsonSchema, `${path}.properties[${name}]`, errors, gates, childWrap)
   }
 }
 
-function faultsWithin(schema: JsonSchema, path: string, around: Around): readonly FieldError[] {
+function validateMetaDefault(schema: JsonSchema, path: string, wrap: WrapInObject): readonly FieldError[] {
   const value = schema.default
-  const found = embeddedFaults(around(value), { isEmbedded: true, hasEmbedded: true })
-  if (found.length === 0) return valueFaults(value, schemaOf(schema), `${path}.default`)
-  return [field.invalid(`${path}.default`, value, `must result in valid metadata: ${field.aggregateText(found)}`)]
+  const metaErrors = validateEmbeddedObjects(wrap(value), { isEmbedded: true, hasEmbedded: true })
+  if (metaErrors.length === 0) return validateValue(value, compileSchema(schema), `${path}.default`)
+  return [field.invalid(`${path}.default`, value, `must result in valid metadata: ${field.aggregateText(metaErrors)}`)]
 }
 
-function faultsOf(schema: JsonSchema, place: string, gates: Gates): readonly FieldError[] {
-  const path = `${place}.default`
-  const compiled = schemaOf(schema)
+function validateDefault(schema: JsonSchema, schemaPath: string, gates: Gates): readonly FieldError[] {
+  const path = `${schemaPath}.default`
+  const compiled = compileSchema(schema)
   const value = schema.default
-  const surplus: FieldError[] = []
+  const unknownFieldErrors: FieldError[] = []
   if (typeof value === 'object') {
     // Nest the value in a field, because the decoder treats the root as an API object.
     const holder = { value: cloneJson(value) }
-    const { unknown } = decodeBy({ properties: { value: compiled } }, metadata => ({ object: metadata, unknown: [] }), holder)
-    if (unknown.length > 0) surplus.push(field.invalid(path, value, 'must not have unknown fields'))
+    const { unknown } = decodeCustomObject({ properties: { value: compiled } }, metadata => ({ object: metadata, unknown: [] }), holder)
+    if (unknown.length > 0) unknownFieldErrors.push(field.invalid(path, value, 'must not have unknown fields'))
   }
-  const embedded = embeddedFaults(value, compiled, gates).map(fault => ({ ...fault, field: `${path}.${fault.field}` }))
-  return [...surplus, ...(embedded.length > 0 ? embedded : valueFaults(value, compiled, path, unrelated, gates))]
+  const embedded = validateEmbeddedObjects(value, compiled, gates).map(error => ({ ...error, field: `${path}.${error.field}` }))
+  return [...unknownFieldErrors, ...(embedded.length > 0 ? embedded : validateValue(value, compiled, path, uncorrelated, gates))]
 }

@@ -4,123 +4,124 @@
 // Upstream's internal type moves a setting that is identical in all versions to the top of the spec. Errors in such a
 // setting therefore have paths like `spec.validation` and `spec.subresources`.
 
-import { definitionFaults as ruleFaults } from '../../cel/index.js'
+import { validateCrdRules as ruleFaults } from '../../cel/index.js'
 import type { Gates } from '../../gates/index.js'
-import { deepEqual, dns1035LabelFaults, dns1123SubdomainFaults, type FieldError, field } from '../../object/index.js'
-import { checkClient, checkReviewVersions } from '../admissionregistration/webhooks.js'
-import { Faults } from '../faults.js'
+import { deepEqual, dns1035LabelErrors, dns1123SubdomainErrors, type FieldError, field } from '../../object/index.js'
+import { checkClientConfig, checkReviewVersions } from '../admissionregistration/webhooks.js'
+import { FieldValidator } from '../faults.js'
 import { checkImmutable } from '../validation.js'
-import { approvalFaults } from './approval.js'
-import { defaultFaults } from './default-rules.js'
+import { validateApproval } from './approval.js'
+import { validateDefaults } from './default-rules.js'
 import {
+  type CrdColumn,
+  type CrdNames,
+  type CrdScale,
+  type CrdSpec,
+  type CrdVersion,
   type CustomResourceDefinition,
-  type DefinitionColumn,
-  type DefinitionNames,
-  type DefinitionScale,
-  type DefinitionSpec,
-  type DefinitionVersion,
-  hasInvalidBundle,
+  hasInvalidCaBundle,
   isEstablished
 } from './definition.js'
 import { type JsonSchema, someSchema } from './json-schema.js'
-import { kindFaults } from './objects/part-validation.js'
-import { schemaFaults } from './schema-rules.js'
-import { isPlain, settleSchema } from './schema-shape.js'
-import { structuralFaults } from './structural-rules.js'
+import { validateKindName } from './objects/part-validation.js'
+import { validateSchemaKeywords } from './schema-rules.js'
+import { isTrivialSchema, normalizeSchema } from './schema-shape.js'
+import { validateStructural } from './structural-rules.js'
 
 const selectableFieldsMax = 8
 const warningCharactersMax = 256
 
-export function definitionFaults(definition: CustomResourceDefinition, gates?: Gates): readonly FieldError[] {
+export function validateCrd(definition: CustomResourceDefinition, gates?: Gates): readonly FieldError[] {
   const { spec, status } = definition
-  const faults = new Faults('spec', gates)
-  checkGroup(faults, spec)
-  faults.oneOf('scope', spec.scope, ['Cluster', 'Namespaced'])
+  const validator = new FieldValidator('spec', gates)
+  checkGroup(validator, spec)
+  validator.oneOf('scope', spec.scope, ['Cluster', 'Namespaced'])
   if (spec.preserveUnknownFields === true) {
     const detail = 'cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead'
-    faults.invalid('preserveUnknownFields', true, detail)
+    validator.invalid('preserveUnknownFields', true, detail)
   }
-  checkVersions(faults, spec)
-  for (const name of ['plural', 'singular', 'kind', 'listKind'] as const) faults.needs(`names.${name}`, spec.names?.[name])
-  checkNames(faults, 'names', spec.names ?? {})
-  checkConversion(faults, spec)
-  const ofStatus = new Faults('status')
-  checkNames(ofStatus, 'acceptedNames', status?.acceptedNames ?? {})
-  checkStoredVersions(ofStatus, status?.storedVersions ?? [], spec.versions ?? [])
-  return [...faults.errors, ...ofStatus.errors, ...approvalFaults(definition)]
+  checkVersions(validator, spec)
+  for (const name of ['plural', 'singular', 'kind', 'listKind'] as const) validator.requireNonEmpty(`names.${name}`, spec.names?.[name])
+  checkNames(validator, 'names', spec.names ?? {})
+  checkConversion(validator, spec)
+  const statusValidator = new FieldValidator('status')
+  checkNames(statusValidator, 'acceptedNames', status?.acceptedNames ?? {})
+  checkStoredVersions(statusValidator, status?.storedVersions ?? [], spec.versions ?? [])
+  return [...validator.errors, ...statusValidator.errors, ...validateApproval(definition)]
 }
 
-export function definitionUpdateFaults({ spec }: CustomResourceDefinition, old: CustomResourceDefinition): readonly FieldError[] {
-  const faults = new Faults('spec')
+export function validateCrdUpdate({ spec }: CustomResourceDefinition, old: CustomResourceDefinition): readonly FieldError[] {
+  const validator = new FieldValidator('spec')
   if (isEstablished(old)) {
-    checkImmutable(faults, 'scope', spec.scope, old.spec.scope)
-    checkImmutable(faults, 'names.kind', spec.names?.kind, old.spec.names?.kind)
+    checkImmutable(validator, 'scope', spec.scope, old.spec.scope)
+    checkImmutable(validator, 'names.kind', spec.names?.kind, old.spec.names?.kind)
     // A CA bundle that was already invalid may stay invalid, because tools inject the real one later.
-    if (hasInvalidBundle(spec) && !hasInvalidBundle(old.spec)) {
-      faults.invalid(
+    if (hasInvalidCaBundle(spec) && !hasInvalidCaBundle(old.spec)) {
+      validator.invalid(
         'conversion.webhookClientConfig.caBundle',
         spec.conversion?.webhook?.clientConfig?.caBundle,
         'unable to load root certificates: unable to parse bytes as PEM block'
       )
     }
   }
-  checkImmutable(faults, 'group', spec.group, old.spec.group)
-  checkImmutable(faults, 'names.plural', spec.names?.plural, old.spec.names?.plural)
-  return faults.errors
+  checkImmutable(validator, 'group', spec.group, old.spec.group)
+  checkImmutable(validator, 'names.plural', spec.names?.plural, old.spec.names?.plural)
+  return validator.errors
 }
 
-export function definitionStatusFaults({ status }: CustomResourceDefinition): readonly FieldError[] {
-  const faults = new Faults('status')
-  checkNames(faults, 'acceptedNames', status?.acceptedNames ?? {})
-  return faults.errors
+export function validateCrdStatus({ status }: CustomResourceDefinition): readonly FieldError[] {
+  const validator = new FieldValidator('status')
+  checkNames(validator, 'acceptedNames', status?.acceptedNames ?? {})
+  return validator.errors
 }
 
-function checkGroup(faults: Faults, { group = '' }: DefinitionSpec): void {
-  const wrong = dns1123SubdomainFaults(group)
-  if (group === '') faults.required('group')
-  else if (wrong.length > 0) faults.invalid('group', group, wrong.join(','))
-  else if (!group.includes('.')) faults.invalid('group', group, 'should be a domain with at least one dot')
+function checkGroup(validator: FieldValidator, { group = '' }: CrdSpec): void {
+  const errors = dns1123SubdomainErrors(group)
+  if (group === '') validator.required('group')
+  else if (errors.length > 0) validator.invalid('group', group, errors.join(','))
+  else if (!group.includes('.')) validator.invalid('group', group, 'should be a domain with at least one dot')
 }
 
 /** Returns the selected setting if it is identical in all versions, and otherwise undefined. */
-function common<T>(versions: readonly DefinitionVersion[], part: (version: DefinitionVersion) => T | undefined): T | undefined {
-  const [first, ...others] = versions.map(part)
-  return others.every(one => deepEqual(one, first)) ? first : undefined
+function sharedByAllVersions<T>(versions: readonly CrdVersion[], select: (version: CrdVersion) => T | undefined): T | undefined {
+  const [first, ...others] = versions.map(select)
+  return others.every(other => deepEqual(other, first)) ? first : undefined
 }
 
-function checkVersions(faults: Faults, spec: DefinitionSpec): void {
+function checkVersions(validator: FieldValidator, spec: CrdSpec): void {
   const { versions = [] } = spec
-  const schema = common(versions, version => version.schema)
-  const subresources = common(versions, version => version.subresources)
-  const columns = common(versions, version => version.additionalPrinterColumns)
-  const fields = common(versions, version => version.selectableFields)
+  const schema = sharedByAllVersions(versions, version => version.schema)
+  const subresources = sharedByAllVersions(versions, version => version.subresources)
+  const columns = sharedByAllVersions(versions, version => version.additionalPrinterColumns)
+  const fields = sharedByAllVersions(versions, version => version.selectableFields)
   const hasStatus = versions.some(version => version.subresources?.status !== undefined)
   for (const [index, version] of versions.entries()) {
-    faults.enter('versions')
-    faults.enter(index)
-    if (version.schema?.openAPIV3Schema === undefined) faults.required('schema.openAPIV3Schema')
-    checkVersion(faults, version)
-    if (schema === undefined) checkSchema(faults, 'schema', version.schema, version.subresources?.status !== undefined)
-    if (subresources === undefined) checkScale(faults, version.subresources?.scale)
-    if (columns === undefined) faults.each('additionalPrinterColumns', version.additionalPrinterColumns, checkColumn)
-    if (fields === undefined) checkSelectable(faults, version)
-    faults.leave()
-    faults.leave()
+    validator.enter('versions')
+    validator.enter(index)
+    if (version.schema?.openAPIV3Schema === undefined) validator.required('schema.openAPIV3Schema')
+    checkVersion(validator, version)
+    if (schema === undefined) checkSchema(validator, 'schema', version.schema, version.subresources?.status !== undefined)
+    if (subresources === undefined) checkScale(validator, version.subresources?.scale)
+    if (columns === undefined) validator.each('additionalPrinterColumns', version.additionalPrinterColumns, checkColumn)
+    if (fields === undefined) checkSelectable(validator, version)
+    validator.leave()
+    validator.leave()
   }
   const names = versions.map(({ name }) => name)
-  const shown = (): unknown => spec.versions?.map(version => shownVersion(version, { schema, subresources, columns, fields })) ?? null
-  if (new Set(names).size < names.length) faults.invalid('versions', shown(), 'must contain unique version names')
+  const displayedVersions = (): unknown =>
+    spec.versions?.map(version => toInternalVersion(version, { schema, subresources, columns, fields })) ?? null
+  if (new Set(names).size < names.length) validator.invalid('versions', displayedVersions(), 'must contain unique version names')
   if (versions.filter(({ storage }) => storage === true).length !== 1) {
-    faults.invalid('versions', shown(), 'must have exactly one version marked as storage version')
+    validator.invalid('versions', displayedVersions(), 'must have exactly one version marked as storage version')
   }
-  if (schema !== undefined) checkSchema(faults, 'validation', schema, hasStatus)
-  if (subresources !== undefined) checkScale(faults, subresources.scale)
-  if (columns !== undefined) faults.each('additionalPrinterColumns', columns, checkColumn)
-  if (fields !== undefined) checkSelectable(faults, versions[0] as DefinitionVersion)
+  if (schema !== undefined) checkSchema(validator, 'validation', schema, hasStatus)
+  if (subresources !== undefined) checkScale(validator, subresources.scale)
+  if (columns !== undefined) validator.each('additionalPrinterColumns', columns, checkColumn)
+  if (fields !== undefined) checkSelectable(validator, versions[0] as CrdVersion)
 }
 
 /** Returns upstream's internal form of a version, which appears in error messages. It omits the settings that all versions share. */
-const shownVersion = (version: DefinitionVersion, shared: Record<'schema' | 'subresources' | 'columns' | 'fields', unknown>): object => ({
+const toInternalVersion = (version: CrdVersion, shared: Record<'schema' | 'subresources' | 'columns' | 'fields', unknown>): object => ({
   Name: version.name,
   Served: version.served ?? false,
   Storage: version.storage ?? false,
@@ -132,105 +133,106 @@ const shownVersion = (version: DefinitionVersion, shared: Record<'schema' | 'sub
   SelectableFields: shared.fields === undefined ? (version.selectableFields ?? null) : null
 })
 
-function checkVersion(faults: Faults, { name, deprecated, deprecationWarning: warning }: DefinitionVersion): void {
-  const wrong = dns1035LabelFaults(name ?? '')
-  if (wrong.length > 0) faults.invalid('name', name, wrong.join(','))
+function checkVersion(validator: FieldValidator, { name, deprecated, deprecationWarning: warning }: CrdVersion): void {
+  const errors = dns1035LabelErrors(name ?? '')
+  if (errors.length > 0) validator.invalid('name', name, errors.join(','))
   if (warning === undefined) return
-  const refuse = (why: string): void => faults.invalid('deprecationWarning', warning, why)
-  if (deprecated !== true) return refuse('can only be set for deprecated versions')
-  if (warning.length > warningCharactersMax) refuse(`must be <= ${warningCharactersMax} characters long`)
-  if (warning === '') refuse('must not be an empty string')
-  const strange = [...warning].findIndex(character => /[^\P{C}]|[^\P{Z} ]/u.test(character))
-  if (strange >= 0) refuse(`must only contain printable UTF-8 characters; non-printable character found at index ${strange}`)
+  const reject = (message: string): void => validator.invalid('deprecationWarning', warning, message)
+  if (deprecated !== true) return reject('can only be set for deprecated versions')
+  if (warning.length > warningCharactersMax) reject(`must be <= ${warningCharactersMax} characters long`)
+  if (warning === '') reject('must not be an empty string')
+  const nonPrintableIndex = [...warning].findIndex(character => /[^\P{C}]|[^\P{Z} ]/u.test(character))
+  if (nonPrintableIndex >= 0)
+    reject(`must only contain printable UTF-8 characters; non-printable character found at index ${nonPrintableIndex}`)
 }
 
 /**
  * The keywords that are allowed at the root of the schema if the status subresource is enabled (upstream's
  * `allowedFieldsAtRootSchema`).
  */
-const besideStatus =
+const allowedRootKeywords =
   'description type format title maximum exclusiveMaximum minimum exclusiveMinimum maxLength minLength pattern maxItems minItems uniqueItems multipleOf required items properties externalDocs example x-kubernetes-preserve-unknown-fields x-kubernetes-validations'.split(
     ' '
   )
-const besideStatusText =
+const allowedRootKeywordsMessage =
   'only [Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern MaxItems MinItems UniqueItems MultipleOf Required Items Properties ExternalDocs Example XPreserveUnknownFields XValidations] fields are allowed at the root of the schema if the status subresource is enabled'
 
-function checkSchema(faults: Faults, name: string, given: DefinitionVersion['schema'], hasStatus: boolean): void {
-  const schema = given?.openAPIV3Schema
+function checkSchema(validator: FieldValidator, name: string, validation: CrdVersion['schema'], hasStatus: boolean): void {
+  const schema = validation?.openAPIV3Schema
   if (schema === undefined) return
-  const path = faults.path(`${name}.openAPIV3Schema`)
-  const misshapen = settleSchema(schema, path)
-  faults.errors.push(...misshapen)
-  if (misshapen.length > 0) return
+  const path = validator.path(`${name}.openAPIV3Schema`)
+  const typeErrors = normalizeSchema(schema, path)
+  validator.errors.push(...typeErrors)
+  if (typeErrors.length > 0) return
   if (hasStatus && schema.type !== undefined && schema.type !== 'object') {
     const detail = 'only "object" is allowed as the type at the root of the schema if the status subresource is enabled'
-    faults.errors.push(field.invalid(`${path}.type`, schema.type, detail))
+    validator.errors.push(field.invalid(`${path}.type`, schema.type, detail))
   }
-  if (hasStatus && Object.keys(schema).some(word => !besideStatus.includes(word))) {
-    faults.errors.push(field.invalid(path, schema, besideStatusText))
+  if (hasStatus && Object.keys(schema).some(keyword => !allowedRootKeywords.includes(keyword))) {
+    validator.errors.push(field.invalid(path, schema, allowedRootKeywordsMessage))
   }
-  if (schema.nullable === true) faults.errors.push(field.forbidden(`${path}.nullable`, 'nullable cannot be true at the root'))
-  faults.errors.push(...wordsOf(schema, path, faults.gates))
+  if (schema.nullable === true) validator.errors.push(field.forbidden(`${path}.nullable`, 'nullable cannot be true at the root'))
+  validator.errors.push(...validateSchemaContent(schema, path, validator.gates))
 }
 
-function wordsOf(schema: JsonSchema, path: string, gates: Gates): readonly FieldError[] {
-  const ofWords = schemaFaults(schema, path)
-  if (ofWords.some(({ message }) => message.includes('nested deeper'))) return ofWords
-  if (ofWords.length === 0 && someSchema(schema, part => '$schema' in part, isPlain)) {
+function validateSchemaContent(schema: JsonSchema, path: string, gates: Gates): readonly FieldError[] {
+  const keywordErrors = validateSchemaKeywords(schema, path)
+  if (keywordErrors.some(({ message }) => message.includes('nested deeper'))) return keywordErrors
+  if (keywordErrors.length === 0 && someSchema(schema, subschema => '$schema' in subschema, isTrivialSchema)) {
     return [field.invalid(path, '', "OpenAPIV3Schema 'schema' is not supported")]
   }
-  const ofStructure = structuralFaults(schema, path)
-  if (ofStructure.length > 0 || ofWords.length > 0) return [...ofStructure, ...ofWords]
-  const ofDefaults = defaultFaults(schema, path, gates)
+  const structuralErrors = validateStructural(schema, path)
+  if (structuralErrors.length > 0 || keywordErrors.length > 0) return [...structuralErrors, ...keywordErrors]
+  const defaultErrors = validateDefaults(schema, path, gates)
   // CEL rules are checked only if the schema has any and is otherwise valid.
-  return ofDefaults.length > 0 || !someSchema(schema, hasRules, isPlain) ? ofDefaults : ruleFaults(schema, path, gates)
+  return defaultErrors.length > 0 || !someSchema(schema, hasRules, isTrivialSchema) ? defaultErrors : ruleFaults(schema, path, gates)
 }
 
 const hasRules = (schema: JsonSchema): boolean => (schema['x-kubernetes-validations'] ?? []).length > 0
 
-function checkNames(faults: Faults, place: string, names: DefinitionNames): void {
+function checkNames(validator: FieldValidator, fieldPath: string, names: CrdNames): void {
   const { plural = '', singular = '', kind = '', listKind = '', shortNames, categories } = names
-  const check = (at: string, name: string): void => {
-    const wrong = dns1035LabelFaults(name)
-    if (wrong.length > 0) faults.invalid(at, name, wrong.join(','))
+  const check = (fieldName: string, name: string): void => {
+    const errors = dns1035LabelErrors(name)
+    if (errors.length > 0) validator.invalid(fieldName, name, errors.join(','))
   }
-  faults.enter(place)
+  validator.enter(fieldPath)
   if (plural !== '') check('plural', plural)
   if (singular !== '') check('singular', singular)
-  if (kind !== '') faults.errors.push(...kindFaults(faults.path('kind'), kind))
-  if (listKind !== '') faults.errors.push(...kindFaults(faults.path('listKind'), listKind))
-  faults.each('shortNames', shortNames, (_, name) => check('', name))
-  if (kind !== '' && kind === listKind) faults.invalid('listKind', listKind, 'kind and listKind may not be the same')
-  faults.each('categories', categories, (_, name) => check('', name))
-  faults.leave()
+  if (kind !== '') validator.errors.push(...validateKindName(validator.path('kind'), kind))
+  if (listKind !== '') validator.errors.push(...validateKindName(validator.path('listKind'), listKind))
+  validator.each('shortNames', shortNames, (_, name) => check('', name))
+  if (kind !== '' && kind === listKind) validator.invalid('listKind', listKind, 'kind and listKind may not be the same')
+  validator.each('categories', categories, (_, name) => check('', name))
+  validator.leave()
 }
 
-function checkConversion(faults: Faults, { conversion }: DefinitionSpec): void {
+function checkConversion(validator: FieldValidator, { conversion }: CrdSpec): void {
   const { strategy, webhook } = conversion ?? {}
-  faults.oneOf('conversion.strategy', strategy, ['None', 'Webhook'])
+  validator.oneOf('conversion.strategy', strategy, ['None', 'Webhook'])
   if (strategy !== 'Webhook') {
     if (webhook !== undefined) {
       const detail = 'should not be set when strategy is not set to Webhook'
-      if (webhook.clientConfig !== undefined) faults.forbidden('conversion.webhookClientConfig', detail)
-      if ((webhook.conversionReviewVersions ?? []).length > 0) faults.forbidden('conversion.conversionReviewVersions', detail)
+      if (webhook.clientConfig !== undefined) validator.forbidden('conversion.webhookClientConfig', detail)
+      if ((webhook.conversionReviewVersions ?? []).length > 0) validator.forbidden('conversion.conversionReviewVersions', detail)
     }
     return
   }
   const { clientConfig, conversionReviewVersions } = webhook ?? {}
-  if (clientConfig === undefined) faults.required('conversion.webhookClientConfig', 'required when strategy is set to Webhook')
-  else checkClient(faults, 'conversion.webhookClientConfig', clientConfig)
-  checkReviewVersions(faults, 'conversion.conversionReviewVersions', conversionReviewVersions, '')
+  if (clientConfig === undefined) validator.required('conversion.webhookClientConfig', 'required when strategy is set to Webhook')
+  else checkClientConfig(validator, 'conversion.webhookClientConfig', clientConfig)
+  checkReviewVersions(validator, 'conversion.conversionReviewVersions', conversionReviewVersions, '')
 }
 
-function checkScale(faults: Faults, scale: DefinitionScale | undefined): void {
+function checkScale(validator: FieldValidator, scale: CrdScale | undefined): void {
   if (scale === undefined) return
-  const check = (name: keyof DefinitionScale, roots: readonly string[], where: string): void => {
+  const check = (name: keyof CrdScale, roots: readonly string[], where: string): void => {
     const path = scale[name] ?? ''
-    const place = `subresources.scale.${name}`
+    const fieldPath = `subresources.scale.${name}`
     if (path === '') {
-      if (name !== 'labelSelectorPath') faults.required(place)
-    } else if (!path.startsWith('.')) faults.invalid(place, path, 'must be a simple json path starting with .')
-    else if (!roots.some(root => path.startsWith(`.${root}.`))) faults.invalid(place, path, `should be a json path under ${where}`)
+      if (name !== 'labelSelectorPath') validator.required(fieldPath)
+    } else if (!path.startsWith('.')) validator.invalid(fieldPath, path, 'must be a simple json path starting with .')
+    else if (!roots.some(root => path.startsWith(`.${root}.`))) validator.invalid(fieldPath, path, `should be a json path under ${where}`)
   }
   check('specReplicasPath', ['spec'], '.spec')
   check('statusReplicasPath', ['status'], '.status')
@@ -240,31 +242,31 @@ function checkScale(faults: Faults, scale: DefinitionScale | undefined): void {
 const columnTypes = ['boolean', 'date', 'integer', 'number', 'string']
 const columnFormats = ['byte', 'date', 'date-time', 'double', 'float', 'int32', 'int64', 'password']
 
-function checkColumn(faults: Faults, { name, type = '', format = '', jsonPath = '' }: DefinitionColumn): void {
-  faults.needs('name', name)
-  const ofTypes = `must be one of ${columnTypes.join(',')}`
-  if (type === '') faults.required('type', ofTypes)
-  else if (!columnTypes.includes(type)) faults.invalid('type', type, ofTypes)
-  if (format !== '' && !columnFormats.includes(format)) faults.invalid('format', format, `must be one of ${columnFormats.join(',')}`)
-  if (jsonPath === '') faults.required('JSONPath')
-  else if (!jsonPath.startsWith('.')) faults.invalid('JSONPath', jsonPath, 'must be a simple json path starting with .')
+function checkColumn(validator: FieldValidator, { name, type = '', format = '', jsonPath = '' }: CrdColumn): void {
+  validator.requireNonEmpty('name', name)
+  const typeMessage = `must be one of ${columnTypes.join(',')}`
+  if (type === '') validator.required('type', typeMessage)
+  else if (!columnTypes.includes(type)) validator.invalid('type', type, typeMessage)
+  if (format !== '' && !columnFormats.includes(format)) validator.invalid('format', format, `must be one of ${columnFormats.join(',')}`)
+  if (jsonPath === '') validator.required('JSONPath')
+  else if (!jsonPath.startsWith('.')) validator.invalid('JSONPath', jsonPath, 'must be a simple json path starting with .')
 }
 
-function checkSelectable(faults: Faults, { selectableFields = [], schema }: DefinitionVersion): void {
+function checkSelectable(validator: FieldValidator, { selectableFields = [], schema }: CrdVersion): void {
   const paths = selectableFields.map(({ jsonPath = '' }) => jsonPath)
-  faults.each('selectableFields', paths, (_, path, _context, index) => {
-    if (path === '') return faults.required('jsonPath')
-    const pointed = schemaAt(schema?.openAPIV3Schema, path)
-    if (typeof pointed === 'string') return faults.invalid('jsonPath', path, `is an invalid path: ${pointed}`)
-    if (/^\.metadata\b/.test(path)) faults.invalid('jsonPath', path, 'must not point to fields in metadata')
-    if (!['string', 'boolean', 'integer'].includes(pointed.type ?? '')) {
+  validator.each('selectableFields', paths, (_, path, _context, index) => {
+    if (path === '') return validator.required('jsonPath')
+    const target = schemaAt(schema?.openAPIV3Schema, path)
+    if (typeof target === 'string') return validator.invalid('jsonPath', path, `is an invalid path: ${target}`)
+    if (/^\.metadata\b/.test(path)) validator.invalid('jsonPath', path, 'must not point to fields in metadata')
+    if (!['string', 'boolean', 'integer'].includes(target.type ?? '')) {
       const detail = 'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.'
-      faults.invalid('jsonPath', path, detail)
+      validator.invalid('jsonPath', path, detail)
     }
-    if (faults.isRepeated(paths, index)) faults.duplicate('jsonPath', path)
+    if (validator.isRepeated(paths, index)) validator.duplicate('jsonPath', path)
   })
   const count = new Set(paths).size
-  if (count > selectableFieldsMax) faults.tooMany('selectableFields', count, selectableFieldsMax)
+  if (count > selectableFieldsMax) validator.tooMany('selectableFields', count, selectableFieldsMax)
 }
 
 /**
@@ -275,22 +277,22 @@ function schemaAt(schema: JsonSchema | undefined, path: string): JsonSchema | st
   if (!/^[.[]/.test(path)) return `expected [ or . but got: ${/^[^.[]+/.exec(path)?.[0]}`
   if (path.includes('[')) return 'array notation is not allowed'
   if (path.endsWith('.')) return 'unexpected end of JSON path'
-  let part = schema
+  let subschema = schema
   for (const name of path.slice(1).split('.')) {
-    const { properties = {}, additionalProperties: any } = part ?? {}
-    part = Object.hasOwn(properties, name) ? properties[name] : typeof any === 'object' ? any : undefined
+    const { properties = {}, additionalProperties: additional } = subschema ?? {}
+    subschema = Object.hasOwn(properties, name) ? properties[name] : typeof additional === 'object' ? additional : undefined
   }
-  return part ?? 'does not refer to a valid field'
+  return subschema ?? 'does not refer to a valid field'
 }
 
-function checkStoredVersions(faults: Faults, stored: readonly string[], versions: readonly DefinitionVersion[]): void {
-  if (stored.length === 0) return faults.invalid('storedVersions', null, 'must have at least one stored version')
+function checkStoredVersions(validator: FieldValidator, stored: readonly string[], versions: readonly CrdVersion[]): void {
+  if (stored.length === 0) return validator.invalid('storedVersions', null, 'must have at least one stored version')
   for (const { name, storage } of versions) {
-    if (storage === true && !stored.includes(name)) faults.invalid('storedVersions', stored, `must have the storage version ${name}`)
+    if (storage === true && !stored.includes(name)) validator.invalid('storedVersions', stored, `must have the storage version ${name}`)
   }
   for (const [index, name] of stored.entries()) {
     if (versions.some(version => version.name === name)) continue
     const detail = `missing from spec.versions; ${name} was previously a storage version, and must remain in spec.versions until a storage migration ensures no data remains persisted in ${name} and removes ${name} from status.storedVersions`
-    faults.invalid(`storedVersions[${index}]`, name, detail)
+    validator.invalid(`storedVersions[${index}]`, name, detail)
   }
 }

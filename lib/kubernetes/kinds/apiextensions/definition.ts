@@ -6,20 +6,20 @@ import type { ConversionWebhook } from '../kind.js'
 import type { JsonSchema } from './json-schema.js'
 
 export interface CustomResourceDefinition extends ApiObject {
-  spec: DefinitionSpec
-  status?: DefinitionStatus
+  spec: CrdSpec
+  status?: CrdStatus
 }
 
-export interface DefinitionSpec {
+export interface CrdSpec {
   group?: string
-  names?: DefinitionNames
+  names?: CrdNames
   scope?: string // Cluster, Namespaced
-  versions?: DefinitionVersion[]
-  conversion?: DefinitionConversion
+  versions?: CrdVersion[]
+  conversion?: CrdConversion
   preserveUnknownFields?: boolean
 }
 
-export interface DefinitionNames {
+export interface CrdNames {
   plural?: string
   singular?: string
   shortNames?: string[]
@@ -28,25 +28,25 @@ export interface DefinitionNames {
   categories?: string[]
 }
 
-export interface DefinitionVersion {
+export interface CrdVersion {
   name: string
   served?: boolean
   storage?: boolean
   deprecated?: boolean
   deprecationWarning?: string
   schema?: { openAPIV3Schema?: JsonSchema }
-  subresources?: { status?: object; scale?: DefinitionScale }
-  additionalPrinterColumns?: DefinitionColumn[]
+  subresources?: { status?: object; scale?: CrdScale }
+  additionalPrinterColumns?: CrdColumn[]
   selectableFields?: { jsonPath?: string }[]
 }
 
-export interface DefinitionScale {
+export interface CrdScale {
   specReplicasPath?: string
   statusReplicasPath?: string
   labelSelectorPath?: string
 }
 
-export interface DefinitionColumn {
+export interface CrdColumn {
   name?: string
   type?: string
   format?: string
@@ -55,13 +55,13 @@ export interface DefinitionColumn {
   jsonPath?: string
 }
 
-export interface DefinitionConversion {
+export interface CrdConversion {
   strategy?: string // None, Webhook
   webhook?: ConversionWebhook
 }
 
-export interface DefinitionStatus {
-  acceptedNames?: DefinitionNames
+export interface CrdStatus {
+  acceptedNames?: CrdNames
   conditions?: Condition[]
   storedVersions?: string[]
 }
@@ -79,22 +79,25 @@ export const isServed = ({ status }: CustomResourceDefinition): boolean =>
  * Returns the served versions. If there are none and the CRD is being deleted, it returns the storage version, so that
  * the custom resources can be deleted.
  */
-export function servedVersions({ spec: { versions = [] }, metadata }: CustomResourceDefinition): readonly DefinitionVersion[] {
+export function servedVersions({ spec: { versions = [] }, metadata }: CustomResourceDefinition): readonly CrdVersion[] {
   const served = versions.filter(version => version.served === true)
   return served.length > 0 || metadata.deletionTimestamp === undefined ? served : versions.filter(version => version.storage === true)
 }
 
 /** Sets a condition with the time at which its status changed. */
-export function withCondition(status: DefinitionStatus, condition: Condition, now: string): DefinitionStatus {
+export function withCondition(status: CrdStatus, condition: Condition, now: string): CrdStatus {
   const old = findCondition(status.conditions, condition.type)
   const lastTransitionTime = old?.status === condition.status ? (old.lastTransitionTime ?? now) : now
   const { conditions = [] } = status
-  const told = { ...condition, lastTransitionTime }
-  return { ...status, conditions: old === undefined ? [...conditions, told] : conditions.map(one => (one === old ? told : one)) }
+  const updated = { ...condition, lastTransitionTime }
+  return {
+    ...status,
+    conditions: old === undefined ? [...conditions, updated] : conditions.map(existing => (existing === old ? updated : existing))
+  }
 }
 
 /** Whether the conversion webhook has a CA bundle without a certificate, such as a placeholder. */
-export function hasInvalidBundle({ conversion }: DefinitionSpec): boolean {
+export function hasInvalidCaBundle({ conversion }: CrdSpec): boolean {
   const bundle = conversion?.webhook?.clientConfig?.caBundle ?? ''
   return bundle !== '' && !pemBlocks(bundle).some(({ type }) => type === 'CERTIFICATE')
 }

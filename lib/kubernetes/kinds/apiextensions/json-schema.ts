@@ -54,31 +54,35 @@ export interface ValidationRule {
 }
 
 /** Returns the schema of a list's items. The tuple form, with one schema per position, is rejected by validation. */
-export const itemsOf = ({ items }: JsonSchema): JsonSchema | undefined => (Array.isArray(items) ? undefined : items)
+export const itemSchemaOf = ({ items }: JsonSchema): JsonSchema | undefined => (Array.isArray(items) ? undefined : items)
 
 /** Returns the schema of a map's values, or undefined if `additionalProperties` is absent or a boolean. */
-export const valuesOf = ({ additionalProperties: values }: JsonSchema): JsonSchema | undefined =>
+export const mapValueSchemaOf = ({ additionalProperties: values }: JsonSchema): JsonSchema | undefined =>
   typeof values === 'object' ? values : undefined
 
 /** Yields each direct subschema with its path segment, such as `properties[size]` or `allOf[0]`. */
-export function* partsOf(schema: JsonSchema): Generator<readonly [string, JsonSchema]> {
-  const values = valuesOf(schema)
+export function* subschemasOf(schema: JsonSchema): Generator<readonly [string, JsonSchema]> {
+  const values = mapValueSchemaOf(schema)
   if (values !== undefined) yield ['additionalProperties', values]
-  for (const [name, part] of Object.entries(schema.properties ?? {})) yield [`properties[${name}]`, part]
+  for (const [name, subschema] of Object.entries(schema.properties ?? {})) yield [`properties[${name}]`, subschema]
   if (schema.not !== undefined) yield ['not', schema.not]
   for (const name of ['allOf', 'oneOf', 'anyOf'] as const) {
-    for (const [index, part] of (schema[name] ?? []).entries()) yield [`${name}[${index}]`, part]
+    for (const [index, subschema] of (schema[name] ?? []).entries()) yield [`${name}[${index}]`, subschema]
   }
-  for (const [name, part] of Object.entries(schema.definitions ?? {})) yield [`definitions[${name}]`, part]
+  for (const [name, subschema] of Object.entries(schema.definitions ?? {})) yield [`definitions[${name}]`, subschema]
   const { items } = schema
-  if (Array.isArray(items)) for (const [index, part] of items.entries()) yield [`items[${index}]`, part]
+  if (Array.isArray(items)) for (const [index, subschema] of items.entries()) yield [`items[${index}]`, subschema]
   else if (items !== undefined) yield ['items', items]
 }
 
-/** Returns whether `holds` is true for the schema or any nested schema. Subtrees for which `passes` is true are skipped. */
-export function someSchema(schema: JsonSchema, holds: (one: JsonSchema) => boolean, passes: (one: JsonSchema) => boolean): boolean {
-  if (passes(schema)) return false
-  if (holds(schema)) return true
-  for (const [, part] of partsOf(schema)) if (someSchema(part, holds, passes)) return true
+/** Returns whether `predicate` is true for the schema or any nested schema. Subtrees for which `shouldSkip` is true are skipped. */
+export function someSchema(
+  schema: JsonSchema,
+  predicate: (candidate: JsonSchema) => boolean,
+  shouldSkip: (candidate: JsonSchema) => boolean
+): boolean {
+  if (shouldSkip(schema)) return false
+  if (predicate(schema)) return true
+  for (const [, subschema] of subschemasOf(schema)) if (someSchema(subschema, predicate, shouldSkip)) return true
   return false
 }

@@ -5,10 +5,10 @@
 // are marked as trivial. They cannot fail validation, so later passes skip them.
 
 import { type FieldError, field, isMap } from '../../object/index.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { JsonSchema } from './json-schema.js'
 
-type Form =
+type KeywordType =
   | 'string'
   | 'number'
   | 'boolean'
@@ -22,7 +22,7 @@ type Form =
   | 'schema or list'
   | 'schema or bool'
 
-const words: Readonly<Record<keyof JsonSchema, Form>> = {
+const keywordTypes: Readonly<Record<keyof JsonSchema, KeywordType>> = {
   $ref: 'string',
   additionalItems: 'schema or bool',
   additionalProperties: 'schema or bool',
@@ -66,101 +66,110 @@ const words: Readonly<Record<keyof JsonSchema, Form>> = {
   'x-kubernetes-validations': 'rules'
 }
 // Upstream's Go type has these keywords, but we do not use them.
-const others: ReadonlySet<string> = new Set(['$schema', 'example', 'externalDocs'])
+const ignoredKeywords: ReadonlySet<string> = new Set(['$schema', 'example', 'externalDocs'])
 
-const plain = new WeakSet<object>()
-const plainWords: ReadonlySet<string> = new Set(['type', 'description', 'properties', 'items', 'required', 'enum', 'maximum', 'minimum'])
+const trivialSchemas = new WeakSet<object>()
+const trivialKeywords: ReadonlySet<string> = new Set([
+  'type',
+  'description',
+  'properties',
+  'items',
+  'required',
+  'enum',
+  'maximum',
+  'minimum'
+])
 const scalars: ReadonlySet<unknown> = new Set(['boolean', 'integer', 'number', 'string'])
 
-/** The result is meaningful only after `settleSchema` has processed the schema. */
-export const isPlain = (schema: JsonSchema): boolean => plain.has(schema)
+/** The result is meaningful only after `normalizeSchema` has processed the schema. */
+export const isTrivialSchema = (schema: JsonSchema): boolean => trivialSchemas.has(schema)
 
 /**
  * Reduces the schema in place to what Go's decoder would produce. It removes nulls and unknown keywords, and rounds
  * numbers to float64. Values of the wrong type are kept and reported.
  */
-export function settleSchema(schema: unknown, path: string): readonly FieldError[] {
-  const settling = new Settling(path)
-  settling.schema(schema)
-  return settling.faults.errors
+export function normalizeSchema(schema: unknown, path: string): readonly FieldError[] {
+  const normalizer = new SchemaNormalizer(path)
+  normalizer.schema(schema)
+  return normalizer.validator.errors
 }
 
-class Settling {
-  readonly faults: Faults
+class SchemaNormalizer {
+  readonly validator: FieldValidator
 
   constructor(path: string) {
-    this.faults = new Faults(path)
+    this.validator = new FieldValidator(path)
   }
 
   /** Normalizes a schema and returns whether it is trivial. */
   schema(schema: unknown): boolean {
-    if (!isMap(schema)) return this.#refuse(schema, 'schema')
-    let isPlain = true
-    for (const word in schema) {
-      const value = schema[word]
-      const form = Object.hasOwn(words, word) ? words[word as keyof JsonSchema] : undefined
-      if (value === null || (form === undefined && !others.has(word))) {
-        delete schema[word]
+    if (!isMap(schema)) return this.#reject(schema, 'schema')
+    let isTrivial = true
+    for (const keyword in schema) {
+      const value = schema[keyword]
+      const keywordType = Object.hasOwn(keywordTypes, keyword) ? keywordTypes[keyword as keyof JsonSchema] : undefined
+      if (value === null || (keywordType === undefined && !ignoredKeywords.has(keyword))) {
+        delete schema[keyword]
         continue
       }
-      if (form === 'number' && typeof value === 'bigint') {
-        schema[word] = Number(value) // The field is a float64 in Go, but some CRDs use the largest int64 as their `maximum`.
+      if (keywordType === 'number' && typeof value === 'bigint') {
+        schema[keyword] = Number(value) // The field is a float64 in Go, but some CRDs use the largest int64 as their `maximum`.
         continue
       }
-      if (form !== undefined) isPlain = this.#within(word, value, form) && isPlain
-      if (!plainWords.has(word)) isPlain = false
+      if (keywordType !== undefined) isTrivial = this.#visitKeyword(keyword, value, keywordType) && isTrivial
+      if (!trivialKeywords.has(keyword)) isTrivial = false
     }
     const { type, properties, items } = schema
     if (!(scalars.has(type) || (type === 'object' && properties !== undefined) || (type === 'array' && isMap(items)))) return false
-    if (isPlain) plain.add(schema)
-    return isPlain
+    if (isTrivial) trivialSchemas.add(schema)
+    return isTrivial
   }
 
-  #within(step: string, value: unknown, form: Form): boolean {
-    if (typeof value === form) return true
-    this.faults.enter(step)
-    const isPlain = this.#value(value, form)
-    this.faults.leave()
-    return isPlain
+  #visitKeyword(step: string, value: unknown, keywordType: KeywordType): boolean {
+    if (typeof value === keywordType) return true
+    this.validator.enter(step)
+    const isTrivial = this.#visitValue(value, keywordType)
+    this.validator.leave()
+    return isTrivial
   }
 
-  #value(value: unknown, form: Form): boolean {
-    switch (form) {
+  #visitValue(value: unknown, keywordType: KeywordType): boolean {
+    switch (keywordType) {
       case 'any':
         return true
       case 'list':
-        return Array.isArray(value) || this.#refuse(value, form)
+        return Array.isArray(value) || this.#reject(value, keywordType)
       case 'strings':
-        return (Array.isArray(value) && value.every(one => typeof one === 'string')) || this.#refuse(value, form)
+        return (Array.isArray(value) && value.every(item => typeof item === 'string')) || this.#reject(value, keywordType)
       case 'rules':
-        return (Array.isArray(value) && value.every(isRule)) || this.#refuse(value, form)
+        return (Array.isArray(value) && value.every(isRule)) || this.#reject(value, keywordType)
       case 'map':
-        return isMap(value) ? this.#parts(value) : this.#refuse(value, form)
+        return isMap(value) ? this.#visitSubschemas(value) : this.#reject(value, keywordType)
       case 'schema or bool':
         return typeof value === 'boolean' || this.schema(value)
       case 'schema':
         return this.schema(value)
       case 'schemas':
       case 'schema or list':
-        if (Array.isArray(value)) return this.#parts(value)
-        return form === 'schemas' ? this.#refuse(value, form) : this.schema(value)
+        if (Array.isArray(value)) return this.#visitSubschemas(value)
+        return keywordType === 'schemas' ? this.#reject(value, keywordType) : this.schema(value)
       default:
-        return this.#refuse(value, form)
+        return this.#reject(value, keywordType)
     }
   }
 
-  #parts(parts: Readonly<Record<string, unknown>> | readonly unknown[]): boolean {
-    let isPlain = true
-    for (const name in parts) {
-      this.faults.enter(`[${name}]`)
-      isPlain = this.schema((parts as Readonly<Record<string, unknown>>)[name]) && isPlain
-      this.faults.leave()
+  #visitSubschemas(subschemas: Readonly<Record<string, unknown>> | readonly unknown[]): boolean {
+    let isTrivial = true
+    for (const name in subschemas) {
+      this.validator.enter(`[${name}]`)
+      isTrivial = this.schema((subschemas as Readonly<Record<string, unknown>>)[name]) && isTrivial
+      this.validator.leave()
     }
-    return isPlain
+    return isTrivial
   }
 
-  #refuse(value: unknown, form: Form): false {
-    this.faults.errors.push(field.typeInvalid(this.faults.path(''), value, `must be of type ${form}`))
+  #reject(value: unknown, keywordType: KeywordType): false {
+    this.validator.errors.push(field.typeInvalid(this.validator.path(''), value, `must be of type ${keywordType}`))
     return false
   }
 }

@@ -8,18 +8,18 @@ import {
   byteLength,
   type Condition,
   column,
-  dns1035LabelFaults,
-  dns1123SubdomainFaults,
+  dns1035LabelErrors,
+  dns1123SubdomainErrors,
   type FieldError,
   findCondition,
   nameColumn,
-  pathSegmentFaults,
-  portFaults,
+  pathSegmentErrors,
+  portNumberErrors,
   validateNames
 } from '../../object/index.js'
 import { conditionStates } from '../conditions.js'
-import { defineKind, keepAllButStatus, keepMetadata, keepStatus, nothingButStatus, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { defineKind, keepAllButStatus, keepMetadata, keepStatus, specAndMetadataFields, statusSubresource } from '../definition.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 
 export interface ApiService extends ApiObject {
@@ -39,12 +39,12 @@ export interface ApiServiceSpec {
 
 export const apiServiceKind: Kind<ApiService> = defineKind<ApiService>({
   ...names.apiServices,
-  anyFinalizer: true,
+  allowsUnqualifiedFinalizers: true,
   allowUnconditionalUpdate: false,
-  nameFaults: (name, isPrefix, { spec }) => {
-    const wrong = pathSegmentFaults(name, isPrefix)
-    const wanted = `${spec.version ?? ''}.${spec.group ?? ''}`
-    return wrong.length > 0 || name === wanted ? wrong : [`must be \`spec.version+"."+spec.group\`: ${JSON.stringify(wanted)}`]
+  validateName: (name, isPrefix, { spec }) => {
+    const errors = pathSegmentErrors(name, isPrefix)
+    const expected = `${spec.version ?? ''}.${spec.group ?? ''}`
+    return errors.length > 0 || name === expected ? errors : [`must be \`spec.version+"."+spec.group\`: ${JSON.stringify(expected)}`]
   },
   subresources: [statusSubresource('APIService')],
   defaults: service => {
@@ -55,19 +55,20 @@ export const apiServiceKind: Kind<ApiService> = defineKind<ApiService>({
     service.status = service.spec.service === undefined ? { conditions: [localCondition(service)] } : {}
   },
   prepareForUpdate: keepStatus,
-  statusResets: nothingButStatus,
+  statusResetFields: specAndMetadataFields,
   prepareForStatusUpdate: (service, old) => {
     keepAllButStatus(service, old)
     keepMetadata(service, old, ['labels', 'annotations', 'finalizers', 'ownerReferences'])
   },
   validate: validateService,
-  validateUpdate: service => validateNames(service.metadata, (name, isPrefix) => apiServiceKind.nameFaults(name, isPrefix, service)),
+  validateUpdate: service => validateNames(service.metadata, (name, isPrefix) => apiServiceKind.validateName(name, isPrefix, service)),
   validateStatusUpdate: ({ status }) => {
-    const faults = new Faults('status')
-    faults.each('conditions', status?.conditions, (_faults, condition) => {
-      if (!conditionStates.includes(condition.status)) faults.notSupported('status', condition.status ?? '', ['True', 'False', 'Unknown'])
+    const validator = new FieldValidator('status')
+    validator.each('conditions', status?.conditions, (_validator, condition) => {
+      if (!conditionStates.includes(condition.status))
+        validator.notSupported('status', condition.status ?? '', ['True', 'False', 'Unknown'])
     })
-    return faults.errors
+    return validator.errors
   },
   columns: [
     nameColumn,
@@ -101,27 +102,27 @@ const groupPriorityMax = 20_000
 const versionPriorityMax = 1_000
 
 function validateService({ spec }: ApiService): readonly FieldError[] {
-  const faults = new Faults()
+  const validator = new FieldValidator()
   const { group = '', version = '', groupPriorityMinimum = 0, versionPriority = 0, service, caBundle = '', insecureSkipTLSVerify } = spec
-  faults.enter('spec')
-  if (group === '' && version !== 'v1') faults.required('group', 'only v1 may have an empty group and it better be legacy kube')
-  faults.matchGiven('group', group, dns1123SubdomainFaults)
-  faults.match('version', version, dns1035LabelFaults)
+  validator.enter('spec')
+  if (group === '' && version !== 'v1') validator.required('group', 'only v1 may have an empty group and it better be legacy kube')
+  validator.matchIfSet('group', group, dns1123SubdomainErrors)
+  validator.match('version', version, dns1035LabelErrors)
   if (groupPriorityMinimum <= 0 || groupPriorityMinimum > groupPriorityMax) {
-    faults.invalid('groupPriorityMinimum', groupPriorityMinimum, `must be positive and less than ${groupPriorityMax}`)
+    validator.invalid('groupPriorityMinimum', groupPriorityMinimum, `must be positive and less than ${groupPriorityMax}`)
   }
   if (versionPriority <= 0 || versionPriority > versionPriorityMax) {
-    faults.invalid('versionPriority', versionPriority, `must be positive and less than ${versionPriorityMax}`)
+    validator.invalid('versionPriority', versionPriority, `must be positive and less than ${versionPriorityMax}`)
   }
   if (service === undefined) {
-    if (caBundle !== '') faults.invalid('caBundle', `${byteLength(atob(caBundle))} bytes`, 'local APIServices may not have a caBundle')
-    if (insecureSkipTLSVerify) faults.invalid('insecureSkipTLSVerify', true, 'local APIServices may not have insecureSkipTLSVerify')
-    return faults.errors
+    if (caBundle !== '') validator.invalid('caBundle', `${byteLength(atob(caBundle))} bytes`, 'local APIServices may not have a caBundle')
+    if (insecureSkipTLSVerify) validator.invalid('insecureSkipTLSVerify', true, 'local APIServices may not have insecureSkipTLSVerify')
+    return validator.errors
   }
-  faults.needs('service.namespace', service.namespace)
-  faults.needs('service.name', service.name)
-  const wrong = portFaults(service.port ?? 0)
-  if (wrong.length > 0) faults.invalid('service.port', service.port ?? 0, `port is not valid: ${wrong.join(', ')}`)
-  if (insecureSkipTLSVerify && caBundle !== '') faults.invalid('insecureSkipTLSVerify', true, 'may not be true if caBundle is present')
-  return faults.errors
+  validator.requireNonEmpty('service.namespace', service.namespace)
+  validator.requireNonEmpty('service.name', service.name)
+  const errors = portNumberErrors(service.port ?? 0)
+  if (errors.length > 0) validator.invalid('service.port', service.port ?? 0, `port is not valid: ${errors.join(', ')}`)
+  if (insecureSkipTLSVerify && caBundle !== '') validator.invalid('insecureSkipTLSVerify', true, 'may not be true if caBundle is present')
+  return validator.errors
 }

@@ -3,9 +3,9 @@
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, controllerOf, type Json, nameColumn } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { immutable } from '../validation.js'
+import { validateImmutable } from '../validation.js'
 
 export interface ControllerRevision extends ApiObject {
   data?: { [name: string]: Json }
@@ -18,27 +18,27 @@ export const controllerRevisionKind: Kind<ControllerRevision> = defineKind<Contr
     revision.revision ??= 0
   },
   validate: revision => {
-    const faults = new Faults()
-    faults.nonNegative('revision', revision.revision)
-    return faults.errors
+    const validator = new FieldValidator()
+    validator.nonNegative('revision', revision.revision)
+    return validator.errors
   },
   validateNew: ({ data }) => {
-    const faults = new Faults()
-    if (data === undefined || data === null) faults.required('data', 'data is mandatory')
-    else if (typeof data !== 'object' || Array.isArray(data)) faults.required('data', 'data must be a valid JSON object')
-    return faults.errors
+    const validator = new FieldValidator()
+    if (data === undefined || data === null) validator.required('data', 'data is mandatory')
+    else if (typeof data !== 'object' || Array.isArray(data)) validator.required('data', 'data must be a valid JSON object')
+    return validator.errors
   },
-  validateUpdate: (revision, old) => immutable('data', revision.data, old.data),
+  validateUpdate: (revision, old) => validateImmutable('data', revision.data, old.data),
   columns: [nameColumn, column('Controller', 'Whose state it is.'), column('Revision', 'The number of the state.', 'string'), ageColumn],
   cells: (revision, nowMs) => [
     revision.metadata.name ?? '',
-    controllerText(revision),
+    formatController(revision),
     revision.revision,
     age(revision.metadata.creationTimestamp, nowMs)
   ]
 })
 
-function controllerText(revision: ControllerRevision): string {
+function formatController(revision: ControllerRevision): string {
   const owner = controllerOf(revision)
   if (owner === undefined) return '<none>'
   const group = owner.apiVersion.includes('/') ? `.${owner.apiVersion.split('/')[0]}` : ''

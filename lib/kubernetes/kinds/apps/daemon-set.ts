@@ -23,10 +23,10 @@ import { defaultPodTemplate } from '../core/pod-defaults.js'
 import type { PodTemplateSpec } from '../core/pod-spec.js'
 import { workloadWarnings } from '../core/pod-warnings.js'
 import { defineKind, keepAllButStatus, keepStatus, specChanged, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { amountOf, checkAtMostWhole, checkCountOrPercent, checkNotDecremented, immutable } from '../validation.js'
-import { checkSelectorAndTemplate, containerCells, containerColumns, shownStrategy } from './workload-validation.js'
+import { checkAtMost100Percent, checkCountOrPercent, checkNotDecremented, intOrPercentValue, validateImmutable } from '../validation.js'
+import { checkSelectorAndTemplate, containerCells, containerColumns, toInternalStrategy } from './workload-validation.js'
 
 export interface DaemonSet extends ApiObject {
   spec: DaemonSetSpec
@@ -59,7 +59,7 @@ export interface DaemonSetStatus {
   updatedNumberScheduled?: number
 }
 
-const noStatus = (): DaemonSetStatus => ({
+const emptyStatus = (): DaemonSetStatus => ({
   currentNumberScheduled: 0,
   numberMisscheduled: 0,
   desiredNumberScheduled: 0,
@@ -71,7 +71,7 @@ export const daemonSetKind: Kind<DaemonSet> = defineKind<DaemonSet>({
   subresources: [statusSubresource('DaemonSet')],
   defaults: defaultDaemonSet,
   prepareForCreate: set => {
-    set.status = noStatus()
+    set.status = emptyStatus()
     setTemplateGeneration(set, Math.max(1, templateGeneration(set)))
   },
   prepareForUpdate: (set, old) => {
@@ -84,7 +84,7 @@ export const daemonSetKind: Kind<DaemonSet> = defineKind<DaemonSet>({
   },
   generationChanged: specChanged,
   validate: validateDaemonSet,
-  validateUpdate: (set, old) => immutable('spec.selector', set.spec.selector, old.spec.selector),
+  validateUpdate: (set, old) => validateImmutable('spec.selector', set.spec.selector, old.spec.selector),
   validateStatusUpdate: validateDaemonSetStatus,
   warnings: (set, old) =>
     old !== undefined && semanticEqual(set.spec.template, old.spec.template) ? [] : workloadWarnings(undefined, set.spec.template, false),
@@ -100,7 +100,7 @@ export const daemonSetKind: Kind<DaemonSet> = defineKind<DaemonSet>({
     ...containerColumns,
     wideColumn('Selector', 'The labels of the pods it keeps.')
   ],
-  cells: ({ metadata, spec, status = noStatus() }, nowMs) => [
+  cells: ({ metadata, spec, status = emptyStatus() }, nowMs) => [
     metadata.name ?? '',
     status.desiredNumberScheduled ?? 0,
     status.currentNumberScheduled ?? 0,
@@ -118,7 +118,7 @@ const revisionHistoryLimit = 10
 
 function defaultDaemonSet(set: DaemonSet): void {
   set.spec ??= {} as DaemonSetSpec
-  set.status ??= noStatus()
+  set.status ??= emptyStatus()
   const { spec } = set
   spec.template ??= { spec: { containers: [] } }
   defaultPodTemplate(spec.template)
@@ -146,33 +146,33 @@ function setTemplateGeneration({ metadata }: DaemonSet, generation: number): voi
 }
 
 function validateDaemonSet({ spec }: DaemonSet, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
-  checkSelectorAndTemplate(faults, spec.selector, spec.template, 'DaemonSet')
-  faults.nonNegative('minReadySeconds', spec.minReadySeconds)
-  faults.within('updateStrategy', spec.updateStrategy, checkUpdateStrategy)
-  faults.nonNegative('revisionHistoryLimit', spec.revisionHistoryLimit)
-  return faults.errors
+  const validator = new FieldValidator('spec', gates)
+  checkSelectorAndTemplate(validator, spec.selector, spec.template, 'DaemonSet')
+  validator.nonNegative('minReadySeconds', spec.minReadySeconds)
+  validator.within('updateStrategy', spec.updateStrategy, checkUpdateStrategy)
+  validator.nonNegative('revisionHistoryLimit', spec.revisionHistoryLimit)
+  return validator.errors
 }
 
-function checkUpdateStrategy(faults: Faults, { type = '', rollingUpdate }: DaemonSetUpdateStrategy): void {
+function checkUpdateStrategy(validator: FieldValidator, { type = '', rollingUpdate }: DaemonSetUpdateStrategy): void {
   if (type === 'OnDelete') return
   if (type !== 'RollingUpdate') {
-    return faults.notSupported('', shownStrategy({ type, rollingUpdate }), ['RollingUpdate', 'OnDelete'])
+    return validator.notSupported('', toInternalStrategy({ type, rollingUpdate }), ['RollingUpdate', 'OnDelete'])
   }
   const { maxUnavailable, maxSurge } = rollingUpdate ?? {}
-  faults.enter('rollingUpdate')
-  checkCountOrPercent(faults, 'maxUnavailable', maxUnavailable)
-  checkCountOrPercent(faults, 'maxSurge', maxSurge)
-  checkAtMostWhole(faults, 'maxUnavailable', maxUnavailable)
-  checkAtMostWhole(faults, 'maxSurge', maxSurge)
-  const isUnavailable = amountOf(maxUnavailable) !== 0
-  const isSurging = amountOf(maxSurge) !== 0
-  if (isUnavailable && isSurging) faults.invalid('maxSurge', maxSurge, 'may not be set when maxUnavailable is non-zero')
-  if (!isUnavailable && !isSurging) faults.required('maxUnavailable', 'cannot be 0 when maxSurge is 0')
-  faults.leave()
+  validator.enter('rollingUpdate')
+  checkCountOrPercent(validator, 'maxUnavailable', maxUnavailable)
+  checkCountOrPercent(validator, 'maxSurge', maxSurge)
+  checkAtMost100Percent(validator, 'maxUnavailable', maxUnavailable)
+  checkAtMost100Percent(validator, 'maxSurge', maxSurge)
+  const isUnavailable = intOrPercentValue(maxUnavailable) !== 0
+  const isSurging = intOrPercentValue(maxSurge) !== 0
+  if (isUnavailable && isSurging) validator.invalid('maxSurge', maxSurge, 'may not be set when maxUnavailable is non-zero')
+  if (!isUnavailable && !isSurging) validator.required('maxUnavailable', 'cannot be 0 when maxSurge is 0')
+  validator.leave()
 }
 
-const counts = [
+const countFields = [
   'currentNumberScheduled',
   'numberMisscheduled',
   'desiredNumberScheduled',
@@ -184,9 +184,9 @@ const counts = [
   'collisionCount'
 ] as const
 
-function validateDaemonSetStatus({ status = noStatus() }: DaemonSet, old: DaemonSet): readonly FieldError[] {
-  const faults = new Faults('status')
-  for (const name of counts) faults.nonNegative(name, status[name])
-  checkNotDecremented(faults, 'collisionCount', status.collisionCount, old.status?.collisionCount)
-  return faults.errors
+function validateDaemonSetStatus({ status = emptyStatus() }: DaemonSet, old: DaemonSet): readonly FieldError[] {
+  const validator = new FieldValidator('status')
+  for (const name of countFields) validator.nonNegative(name, status[name])
+  checkNotDecremented(validator, 'collisionCount', status.collisionCount, old.status?.collisionCount)
+  return validator.errors
 }

@@ -21,10 +21,10 @@ import { defaultPodTemplate } from '../core/pod-defaults.js'
 import type { PodTemplateSpec } from '../core/pod-spec.js'
 import { workloadWarnings } from '../core/pod-warnings.js'
 import { defineKind, keepAllButStatus, keepMetadata, scaleSubresource, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { amountOf, checkAtMostWhole, checkCountOrPercent, checkNotDecremented, immutable } from '../validation.js'
-import { checkSelectorAndTemplate, containerCells, containerColumns, replicaScale, shownStrategy } from './workload-validation.js'
+import { checkAtMost100Percent, checkCountOrPercent, checkNotDecremented, intOrPercentValue, validateImmutable } from '../validation.js'
+import { checkSelectorAndTemplate, containerCells, containerColumns, replicaScale, toInternalStrategy } from './workload-validation.js'
 
 export interface Deployment extends ApiObject {
   spec: DeploymentSpec
@@ -61,7 +61,7 @@ export interface DeploymentStatus {
 
 export const deploymentKind: Kind<Deployment> = defineKind<Deployment>({
   ...names.deployments,
-  statusResets: { 'f:spec': {}, 'f:metadata': { 'f:labels': {} } },
+  statusResetFields: { 'f:spec': {}, 'f:metadata': { 'f:labels': {} } },
   subresources: [scaleSubresource, statusSubresource('Deployment')],
   defaults: defaultDeployment,
   prepareForStatusUpdate: (deployment, old) => {
@@ -72,7 +72,7 @@ export const deploymentKind: Kind<Deployment> = defineKind<Deployment>({
   generationChanged: (deployment, old) =>
     !semanticEqual(deployment.spec, old.spec) || !semanticEqual(deployment.metadata.annotations, old.metadata.annotations),
   validate: validateDeployment,
-  validateUpdate: (deployment, old) => immutable('spec.selector', deployment.spec.selector, old.spec.selector),
+  validateUpdate: (deployment, old) => validateImmutable('spec.selector', deployment.spec.selector, old.spec.selector),
   validateStatusUpdate: validateDeploymentStatus,
   warnings: ({ metadata, spec }, old) =>
     old !== undefined && semanticEqual(spec, old.spec) ? [] : workloadWarnings(metadata.name, spec.template, old === undefined),
@@ -119,62 +119,69 @@ function defaultDeployment(deployment: Deployment): void {
 }
 
 /** The annotation `deprecated.deployment.rollback.to` holds a field of older API versions, and upstream validates it as that field. */
-function checkRollback(faults: Faults, revision: string | undefined): void {
+function checkRollback(validator: FieldValidator, revision: string | undefined): void {
   if (!revision) return
-  if (/^[-+]?\d+$/.test(revision)) faults.nonNegative('rollback.version', Number(revision))
-  else faults.invalid('rollback.version', revision, 'the annotation deprecated.deployment.rollback.to must be a number')
+  if (/^[-+]?\d+$/.test(revision)) validator.nonNegative('rollback.version', Number(revision))
+  else validator.invalid('rollback.version', revision, 'the annotation deprecated.deployment.rollback.to must be a number')
 }
 
 function validateDeployment({ metadata, spec }: Deployment, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
-  checkRollback(faults, metadata.annotations?.['deprecated.deployment.rollback.to'])
-  faults.nonNegative('replicas', spec.replicas)
-  checkSelectorAndTemplate(faults, spec.selector, spec.template)
-  checkStrategy(faults, spec.strategy ?? {})
-  faults.nonNegative('minReadySeconds', spec.minReadySeconds)
-  faults.nonNegative('revisionHistoryLimit', spec.revisionHistoryLimit)
-  faults.nonNegative('progressDeadlineSeconds', spec.progressDeadlineSeconds)
+  const validator = new FieldValidator('spec', gates)
+  checkRollback(validator, metadata.annotations?.['deprecated.deployment.rollback.to'])
+  validator.nonNegative('replicas', spec.replicas)
+  checkSelectorAndTemplate(validator, spec.selector, spec.template)
+  checkStrategy(validator, spec.strategy ?? {})
+  validator.nonNegative('minReadySeconds', spec.minReadySeconds)
+  validator.nonNegative('revisionHistoryLimit', spec.revisionHistoryLimit)
+  validator.nonNegative('progressDeadlineSeconds', spec.progressDeadlineSeconds)
   const { progressDeadlineSeconds: seconds } = spec
   if (seconds !== undefined && seconds <= (spec.minReadySeconds ?? 0)) {
-    faults.invalid('progressDeadlineSeconds', seconds, 'must be greater than minReadySeconds')
+    validator.invalid('progressDeadlineSeconds', seconds, 'must be greater than minReadySeconds')
   }
-  return faults.errors
+  return validator.errors
 }
 
 const strategies = ['Recreate', 'RollingUpdate']
 
-function checkStrategy(faults: Faults, { type, rollingUpdate }: DeploymentStrategy): void {
+function checkStrategy(validator: FieldValidator, { type, rollingUpdate }: DeploymentStrategy): void {
   if (type === 'Recreate') {
     if (rollingUpdate === undefined) return
-    return faults.forbidden('strategy.rollingUpdate', "may not be specified when strategy `type` is 'Recreate'")
+    return validator.forbidden('strategy.rollingUpdate', "may not be specified when strategy `type` is 'Recreate'")
   }
-  if (type !== 'RollingUpdate') return faults.notSupported('strategy', shownStrategy({ type, rollingUpdate }), strategies)
+  if (type !== 'RollingUpdate') return validator.notSupported('strategy', toInternalStrategy({ type, rollingUpdate }), strategies)
   const { maxUnavailable, maxSurge } = rollingUpdate ?? {}
-  faults.enter('strategy.rollingUpdate')
-  checkCountOrPercent(faults, 'maxUnavailable', maxUnavailable)
-  checkCountOrPercent(faults, 'maxSurge', maxSurge)
-  if (amountOf(maxUnavailable) === 0 && amountOf(maxSurge) === 0) {
-    faults.invalid('maxUnavailable', maxUnavailable, 'may not be 0 when `maxSurge` is 0')
+  validator.enter('strategy.rollingUpdate')
+  checkCountOrPercent(validator, 'maxUnavailable', maxUnavailable)
+  checkCountOrPercent(validator, 'maxSurge', maxSurge)
+  if (intOrPercentValue(maxUnavailable) === 0 && intOrPercentValue(maxSurge) === 0) {
+    validator.invalid('maxUnavailable', maxUnavailable, 'may not be 0 when `maxSurge` is 0')
   }
-  checkAtMostWhole(faults, 'maxUnavailable', maxUnavailable)
-  faults.leave()
+  checkAtMost100Percent(validator, 'maxUnavailable', maxUnavailable)
+  validator.leave()
 }
 
-const counts = ['observedGeneration', 'replicas', 'updatedReplicas', 'readyReplicas', 'availableReplicas', 'unavailableReplicas'] as const
-const parts = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const
+const countFields = [
+  'observedGeneration',
+  'replicas',
+  'updatedReplicas',
+  'readyReplicas',
+  'availableReplicas',
+  'unavailableReplicas'
+] as const
+const replicaSubsetFields = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const
 
 function validateDeploymentStatus({ status = {} }: Deployment, old: Deployment): readonly FieldError[] {
-  const faults = new Faults('status')
-  for (const name of counts) faults.nonNegative(name, status[name])
-  faults.nonNegative('terminatingReplicas', status.terminatingReplicas)
-  faults.nonNegative('collisionCount', status.collisionCount)
-  for (const name of parts) {
+  const validator = new FieldValidator('status')
+  for (const name of countFields) validator.nonNegative(name, status[name])
+  validator.nonNegative('terminatingReplicas', status.terminatingReplicas)
+  validator.nonNegative('collisionCount', status.collisionCount)
+  for (const name of replicaSubsetFields) {
     const count = status[name] ?? 0
-    if (count > (status.replicas ?? 0)) faults.invalid(name, count, 'cannot be greater than status.replicas')
+    if (count > (status.replicas ?? 0)) validator.invalid(name, count, 'cannot be greater than status.replicas')
   }
   if ((status.availableReplicas ?? 0) > (status.readyReplicas ?? 0)) {
-    faults.invalid('availableReplicas', status.availableReplicas, 'cannot be greater than readyReplicas')
+    validator.invalid('availableReplicas', status.availableReplicas, 'cannot be greater than readyReplicas')
   }
-  checkNotDecremented(faults, 'collisionCount', status.collisionCount, old.status?.collisionCount)
-  return faults.errors
+  checkNotDecremented(validator, 'collisionCount', status.collisionCount, old.status?.collisionCount)
+  return validator.errors
 }

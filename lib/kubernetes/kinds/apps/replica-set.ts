@@ -7,9 +7,9 @@ import { defaultPodTemplate } from '../core/pod-defaults.js'
 import type { PodTemplateSpec } from '../core/pod-spec.js'
 import { workloadWarnings } from '../core/pod-warnings.js'
 import { defineKind, scaleSubresource, specChanged, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { immutable } from '../validation.js'
+import { validateImmutable } from '../validation.js'
 import { checkSelectorAndTemplate, containerCells, replicaColumns, replicaScale, validateReplicaStatus } from './workload-validation.js'
 
 export interface ReplicaSet extends ApiObject {
@@ -49,7 +49,7 @@ export const replicaSetKind: Kind<ReplicaSet> = defineKind<ReplicaSet>({
   },
   generationChanged: specChanged,
   validate: validateReplicaSet,
-  validateUpdate: (set, old) => immutable('spec.selector', set.spec.selector, old.spec.selector),
+  validateUpdate: (set, old) => validateImmutable('spec.selector', set.spec.selector, old.spec.selector),
   validateStatusUpdate: validateReplicaStatus,
   warnings: (set, old) =>
     old !== undefined && !specChanged(set, old) ? [] : workloadWarnings(set.metadata.name, set.spec.template, old === undefined),
@@ -67,9 +67,9 @@ export const replicaSetKind: Kind<ReplicaSet> = defineKind<ReplicaSet>({
 })
 
 function validateReplicaSet({ spec }: ReplicaSet, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
-  faults.nonNegative('replicas', spec.replicas)
-  faults.nonNegative('minReadySeconds', spec.minReadySeconds)
-  checkSelectorAndTemplate(faults, spec.selector, spec.template)
-  return faults.errors
+  const validator = new FieldValidator('spec', gates)
+  validator.nonNegative('replicas', spec.replicas)
+  validator.nonNegative('minReadySeconds', spec.minReadySeconds)
+  checkSelectorAndTemplate(validator, spec.selector, spec.template)
+  return validator.errors
 }

@@ -8,7 +8,7 @@ import {
   ageColumn,
   type Condition,
   column,
-  dns1123LabelFaults,
+  dns1123LabelErrors,
   type FieldError,
   type IntOrString,
   type LabelSelector,
@@ -22,10 +22,10 @@ import { checkClaimSpec } from '../core/pod-rules/claims.js'
 import type { PodTemplateSpec, Volume } from '../core/pod-spec.js'
 import { warnOfTemplate } from '../core/pod-warnings.js'
 import { defineKind, scaleSubresource, specChanged, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { amountOf, checkAtMostWhole, checkCountOrPercent, checkNotDecremented, immutable } from '../validation.js'
-import { Warnings } from '../warnings.js'
+import { checkAtMost100Percent, checkCountOrPercent, checkNotDecremented, intOrPercentValue, validateImmutable } from '../validation.js'
+import { WarningCollector } from '../warnings.js'
 import { checkSelectorAndTemplate, containerCells, containerColumns, replicaScale } from './workload-validation.js'
 
 export interface StatefulSet extends ApiObject {
@@ -65,16 +65,16 @@ export interface StatefulSetStatus {
   updatedReplicas?: number
 }
 
-const noStatus = (): StatefulSetStatus => ({ replicas: 0, availableReplicas: 0 })
+const emptyStatus = (): StatefulSetStatus => ({ replicas: 0, availableReplicas: 0 })
 
 export const statefulSetKind: Kind<StatefulSet> = defineKind<StatefulSet>({
   ...names.statefulSets,
-  nameFaults: labelName,
+  validateName: labelName,
   subresources: [scaleSubresource, statusSubresource('StatefulSet')],
   defaults: defaultStatefulSet,
-  varies: gates => (gates.has('MaxUnavailableStatefulSet') ? { storedDefaults: defaultMaxUnavailable } : {}),
+  overridesForGates: gates => (gates.has('MaxUnavailableStatefulSet') ? { storedDefaults: defaultMaxUnavailable } : {}),
   prepareForCreate: set => {
-    set.status = noStatus()
+    set.status = emptyStatus()
   },
   generationChanged: specChanged,
   validate: validateStatefulSet,
@@ -97,7 +97,7 @@ const revisionHistoryLimit = 10
 function defaultStatefulSet(set: StatefulSet, gates: Gates = defaultGates): void {
   set.spec ??= {} as StatefulSetSpec
   set.spec.serviceName ??= '' // Go serializes this field even if it is empty.
-  set.status ??= noStatus()
+  set.status ??= emptyStatus()
   const { spec } = set
   spec.template ??= { spec: { containers: [] } }
   defaultPodTemplate(spec.template)
@@ -136,45 +136,49 @@ const managementPolicies = ['OrderedReady', 'Parallel']
 const retentionPolicies = ['Retain', 'Delete']
 
 function validateStatefulSet({ spec }: StatefulSet, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
+  const validator = new FieldValidator('spec', gates)
   const { podManagementPolicy = '', persistentVolumeClaimRetentionPolicy: retention = {} } = spec
   if (!managementPolicies.includes(podManagementPolicy)) {
-    faults.invalid('podManagementPolicy', podManagementPolicy, "must be 'OrderedReady' or 'Parallel'")
+    validator.invalid('podManagementPolicy', podManagementPolicy, "must be 'OrderedReady' or 'Parallel'")
   }
-  checkUpdateStrategy(faults, spec.updateStrategy ?? {})
-  faults.enter('persistentVolumeClaimRetentionPolicy')
-  faults.oneOfGiven('whenDeleted', retention.whenDeleted, retentionPolicies)
-  faults.oneOfGiven('whenScaled', retention.whenScaled, retentionPolicies)
-  faults.leave()
-  faults.nonNegative('replicas', spec.replicas)
-  faults.nonNegative('minReadySeconds', spec.minReadySeconds)
-  faults.nonNegative('ordinals.start', spec.ordinals?.start)
-  checkSelectorAndTemplate(faults, spec.selector, templateOfPods(spec), 'StatefulSet')
-  return faults.errors
+  checkUpdateStrategy(validator, spec.updateStrategy ?? {})
+  validator.enter('persistentVolumeClaimRetentionPolicy')
+  validator.oneOfIfSet('whenDeleted', retention.whenDeleted, retentionPolicies)
+  validator.oneOfIfSet('whenScaled', retention.whenScaled, retentionPolicies)
+  validator.leave()
+  validator.nonNegative('replicas', spec.replicas)
+  validator.nonNegative('minReadySeconds', spec.minReadySeconds)
+  validator.nonNegative('ordinals.start', spec.ordinals?.start)
+  checkSelectorAndTemplate(validator, spec.selector, effectivePodTemplate(spec), 'StatefulSet')
+  return validator.errors
 }
 
-function checkUpdateStrategy(faults: Faults, { type = '', rollingUpdate }: StatefulSetUpdateStrategy): void {
+function checkUpdateStrategy(validator: FieldValidator, { type = '', rollingUpdate }: StatefulSetUpdateStrategy): void {
   if (type === 'OnDelete') {
     if (rollingUpdate === undefined) return
-    return faults.invalid('updateStrategy.rollingUpdate', shownRolling(rollingUpdate), "only allowed for updateStrategy 'RollingUpdate'")
+    return validator.invalid(
+      'updateStrategy.rollingUpdate',
+      toInternalRollingUpdate(rollingUpdate),
+      "only allowed for updateStrategy 'RollingUpdate'"
+    )
   }
   if (type !== 'RollingUpdate') {
-    const shown = { Type: type, RollingUpdate: rollingUpdate === undefined ? null : shownRolling(rollingUpdate) }
-    return faults.invalid('updateStrategy', shown, "must be 'RollingUpdate' or 'OnDelete'")
+    const displayed = { Type: type, RollingUpdate: rollingUpdate === undefined ? null : toInternalRollingUpdate(rollingUpdate) }
+    return validator.invalid('updateStrategy', displayed, "must be 'RollingUpdate' or 'OnDelete'")
   }
   const { partition, maxUnavailable } = rollingUpdate ?? {}
-  faults.enter('updateStrategy.rollingUpdate')
-  faults.nonNegative('partition', partition)
+  validator.enter('updateStrategy.rollingUpdate')
+  validator.nonNegative('partition', partition)
   if (maxUnavailable !== undefined) {
-    checkCountOrPercent(faults, 'maxUnavailable', maxUnavailable)
-    if (amountOf(maxUnavailable) === 0) faults.invalid('maxUnavailable', maxUnavailable, 'cannot be 0')
-    checkAtMostWhole(faults, 'maxUnavailable', maxUnavailable)
+    checkCountOrPercent(validator, 'maxUnavailable', maxUnavailable)
+    if (intOrPercentValue(maxUnavailable) === 0) validator.invalid('maxUnavailable', maxUnavailable, 'cannot be 0')
+    checkAtMost100Percent(validator, 'maxUnavailable', maxUnavailable)
   }
-  faults.leave()
+  validator.leave()
 }
 
 // Upstream's error messages print its internal type, with Go field names.
-const shownRolling = ({ partition, maxUnavailable }: NonNullable<StatefulSetUpdateStrategy['rollingUpdate']>): object => ({
+const toInternalRollingUpdate = ({ partition, maxUnavailable }: NonNullable<StatefulSetUpdateStrategy['rollingUpdate']>): object => ({
   Partition: partition ?? 0,
   MaxUnavailable: maxUnavailable ?? null
 })
@@ -183,7 +187,7 @@ const shownRolling = ({ partition, maxUnavailable }: NonNullable<StatefulSetUpda
  * Returns the template to validate. It has a volume for each claim, and omits the hostname and subdomain, which the
  * controller sets.
  */
-function templateOfPods({ template, volumeClaimTemplates: claims = [] }: StatefulSetSpec): PodTemplateSpec {
+function effectivePodTemplate({ template, volumeClaimTemplates: claims = [] }: StatefulSetSpec): PodTemplateSpec {
   const { spec } = template
   if (claims.length === 0 && !spec.subdomain && !spec.hostname) return template
   const volumes = new Map<string, Volume>()
@@ -192,54 +196,58 @@ function templateOfPods({ template, volumeClaimTemplates: claims = [] }: Statefu
     volumes.set(name, { name, persistentVolumeClaim: { claimName: name } })
   }
   const others = (spec.volumes ?? []).filter(({ name }) => !volumes.has(name))
-  const made = { ...spec, volumes: [...volumes.values(), ...others] }
-  delete made.subdomain
-  delete made.hostname
-  return { ...template, spec: made }
+  const podSpec = { ...spec, volumes: [...volumes.values(), ...others] }
+  delete podSpec.subdomain
+  delete podSpec.hostname
+  return { ...template, spec: podSpec }
 }
 
 /** These two fields are checked only on create. They are immutable, and objects that predate the checks must remain updatable. */
 function validateNewStatefulSet({ spec }: StatefulSet): readonly FieldError[] {
-  const faults = new Faults('spec')
-  faults.matchGiven('serviceName', spec.serviceName, dns1123LabelFaults)
-  faults.each('volumeClaimTemplates', spec.volumeClaimTemplates, (_faults, claim) => faults.within('spec', claim.spec, checkClaimSpec))
-  return faults.errors
+  const validator = new FieldValidator('spec')
+  validator.matchIfSet('serviceName', spec.serviceName, dns1123LabelErrors)
+  validator.each('volumeClaimTemplates', spec.volumeClaimTemplates, (_validator, claim) =>
+    validator.within('spec', claim.spec, checkClaimSpec)
+  )
+  return validator.errors
 }
 
-const fixed = ['selector', 'volumeClaimTemplates', 'serviceName', 'podManagementPolicy'] as const
+const immutableFields = ['selector', 'volumeClaimTemplates', 'serviceName', 'podManagementPolicy'] as const
 
 function validateStatefulSetUpdate({ spec }: StatefulSet, { spec: old }: StatefulSet, gates?: Gates): readonly FieldError[] {
-  if (gates?.has('ImmutableStatefulSetFields')) return fixed.flatMap(name => immutable(`spec.${name}`, spec[name], old[name]))
-  if (fixed.every(name => semanticEqual(spec[name], old[name]))) return []
-  const faults = new Faults()
+  if (gates?.has('ImmutableStatefulSetFields'))
+    return immutableFields.flatMap(name => validateImmutable(`spec.${name}`, spec[name], old[name]))
+  if (immutableFields.every(name => semanticEqual(spec[name], old[name]))) return []
+  const validator = new FieldValidator()
   const detail =
     "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden"
-  faults.forbidden('spec', detail)
-  return faults.errors
+  validator.forbidden('spec', detail)
+  return validator.errors
 }
 
-const parts = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas'] as const
+const replicaSubsetFields = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas'] as const
 
-function validateStatefulSetStatus({ status = noStatus() }: StatefulSet, old: StatefulSet): readonly FieldError[] {
-  const faults = new Faults('status')
-  for (const name of ['replicas', ...parts, 'observedGeneration', 'collisionCount'] as const) faults.nonNegative(name, status[name])
-  for (const name of parts) {
+function validateStatefulSetStatus({ status = emptyStatus() }: StatefulSet, old: StatefulSet): readonly FieldError[] {
+  const validator = new FieldValidator('status')
+  for (const name of ['replicas', ...replicaSubsetFields, 'observedGeneration', 'collisionCount'] as const)
+    validator.nonNegative(name, status[name])
+  for (const name of replicaSubsetFields) {
     const count = status[name] ?? 0
-    if (count > (status.replicas ?? 0)) faults.invalid(name, count, 'cannot be greater than status.replicas')
+    if (count > (status.replicas ?? 0)) validator.invalid(name, count, 'cannot be greater than status.replicas')
   }
   if ((status.availableReplicas ?? 0) > (status.readyReplicas ?? 0)) {
-    faults.invalid('availableReplicas', status.availableReplicas, 'cannot be greater than status.readyReplicas')
+    validator.invalid('availableReplicas', status.availableReplicas, 'cannot be greater than status.readyReplicas')
   }
-  checkNotDecremented(faults, 'collisionCount', status.collisionCount, old.status?.collisionCount)
-  return faults.errors
+  checkNotDecremented(validator, 'collisionCount', status.collisionCount, old.status?.collisionCount)
+  return validator.errors
 }
 
 function statefulSetWarnings(set: StatefulSet, old: StatefulSet | undefined): readonly string[] {
-  const warnings = new Warnings('spec')
+  const warnings = new WarningCollector('spec')
   if (old === undefined || specChanged(set, old)) warnings.within('template', set.spec.template, warnOfTemplate)
   warnings.each('volumeClaimTemplates', set.spec.volumeClaimTemplates, (_warnings, { spec }) => warnOfClaimSpec(warnings, spec))
   if ((set.spec.revisionHistoryLimit ?? 0) < 0) {
-    warnings.tell('revisionHistoryLimit', 'a negative value retains all historical revisions; a value >= 0 is recommended')
+    warnings.warn('revisionHistoryLimit', 'a negative value retains all historical revisions; a value >= 0 is recommended')
   }
-  return warnings.texts
+  return warnings.messages
 }

@@ -15,7 +15,7 @@ import {
 } from '../../object/index.js'
 import type { PodTemplateSpec } from '../core/pod-spec.js'
 import { checkPodTemplate } from '../core/pod-validation.js'
-import { Faults, inOrder } from '../faults.js'
+import { FieldValidator, sortedByKey } from '../faults.js'
 import type { ScaleMapping } from '../kind.js'
 
 /** Deployments use the rules and error messages of ReplicaSets. */
@@ -23,32 +23,32 @@ type Workload = 'DaemonSet' | 'ReplicaSet' | 'StatefulSet'
 
 /** The selector must be present, must not be empty, and must match the template's labels. */
 export function checkSelectorAndTemplate(
-  faults: Faults,
+  validator: FieldValidator,
   selector: LabelSelector | undefined,
   template: PodTemplateSpec,
   workload: Workload = 'ReplicaSet'
 ): void {
-  const before = faults.errors.length
-  faults.labelSelector('selector', selector)
-  const isReadable = faults.errors.length === before
+  const errorCount = validator.errors.length
+  validator.labelSelector('selector', selector)
+  const isSelectorValid = validator.errors.length === errorCount
   if (selector !== undefined) {
     const size = Object.keys(selector.matchLabels ?? {}).length + (selector.matchExpressions ?? []).length
     // Upstream's message says "deployment" even for a ReplicaSet.
-    const shown = workload === 'ReplicaSet' ? 'deployment' : workload.toLowerCase()
-    if (size === 0) faults.invalid('selector', selector, `empty selector is invalid for ${shown}`)
-  } else if (workload !== 'DaemonSet') faults.required('selector')
+    const displayed = workload === 'ReplicaSet' ? 'deployment' : workload.toLowerCase()
+    if (size === 0) validator.invalid('selector', selector, `empty selector is invalid for ${displayed}`)
+  } else if (workload !== 'DaemonSet') validator.required('selector')
   const { labels } = template.metadata ?? {}
-  if (isReadable && !matchesLabels(selectorOf(selector), labels)) faults.mislabelled('template.metadata.labels', labels)
-  if (!isReadable && workload !== 'DaemonSet') {
+  if (isSelectorValid && !matchesLabels(selectorOf(selector), labels)) validator.selectorMismatch('template.metadata.labels', labels)
+  if (!isSelectorValid && workload !== 'DaemonSet') {
     const { matchLabels, ...others } = selector ?? {}
-    const shown = { ...(matchLabels && { matchLabels: inOrder(matchLabels) }), ...others }
-    faults.invalid('selector', shown, workload === 'StatefulSet' ? '' : 'invalid label selector')
+    const displayed = { ...(matchLabels && { matchLabels: sortedByKey(matchLabels) }), ...others }
+    validator.invalid('selector', displayed, workload === 'StatefulSet' ? '' : 'invalid label selector')
     if (workload === 'ReplicaSet') return // Upstream also skips the remaining checks.
-  } else faults.within('template', template, checkPodTemplate)
+  } else validator.within('template', template, checkPodTemplate)
   const { restartPolicy, activeDeadlineSeconds } = template.spec
-  if (restartPolicy !== 'Always') faults.notSupported('template.spec.restartPolicy', restartPolicy, ['Always'])
+  if (restartPolicy !== 'Always') validator.notSupported('template.spec.restartPolicy', restartPolicy, ['Always'])
   if (activeDeadlineSeconds !== undefined) {
-    faults.forbidden('template.spec.activeDeadlineSeconds', `activeDeadlineSeconds in ${workload} is not Supported`)
+    validator.forbidden('template.spec.activeDeadlineSeconds', `activeDeadlineSeconds in ${workload} is not Supported`)
   }
 }
 
@@ -58,7 +58,7 @@ interface RollingStrategy {
 }
 
 /** Upstream's error messages print its internal type, with Go field names. */
-export const shownStrategy = ({ type = '', rollingUpdate }: RollingStrategy): object => ({
+export const toInternalStrategy = ({ type = '', rollingUpdate }: RollingStrategy): object => ({
   Type: type,
   RollingUpdate: rollingUpdate ? { MaxUnavailable: rollingUpdate.maxUnavailable ?? 0, MaxSurge: rollingUpdate.maxSurge ?? 0 } : null
 })
@@ -77,26 +77,26 @@ export const replicaScale: ScaleMapping<Scalable> = {
   }
 }
 
-const partsOfReplicas = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const
+const replicaSubsetFields = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const
 
 interface Replicated extends ApiObject {
   status?: { replicas: number; observedGeneration?: number; terminatingReplicas?: number } & {
-    [name in (typeof partsOfReplicas)[number]]?: number
+    [name in (typeof replicaSubsetFields)[number]]?: number
   }
 }
 
 /** For ReplicaSets and ReplicationControllers: no partial count may exceed `replicas`. */
 export function validateReplicaStatus({ status = { replicas: 0 } }: Replicated): readonly FieldError[] {
-  const faults = new Faults('status')
+  const validator = new FieldValidator('status')
   const { replicas = 0, readyReplicas = 0, availableReplicas = 0 } = status
-  for (const name of ['replicas', ...partsOfReplicas, 'observedGeneration', 'terminatingReplicas'] as const)
-    faults.nonNegative(name, status[name])
-  for (const name of partsOfReplicas) {
+  for (const name of ['replicas', ...replicaSubsetFields, 'observedGeneration', 'terminatingReplicas'] as const)
+    validator.nonNegative(name, status[name])
+  for (const name of replicaSubsetFields) {
     const count = status[name] ?? 0
-    if (count > replicas) faults.invalid(name, count, 'cannot be greater than status.replicas')
+    if (count > replicas) validator.invalid(name, count, 'cannot be greater than status.replicas')
   }
-  if (availableReplicas > readyReplicas) faults.invalid('availableReplicas', availableReplicas, 'cannot be greater than readyReplicas')
-  return faults.errors
+  if (availableReplicas > readyReplicas) validator.invalid('availableReplicas', availableReplicas, 'cannot be greater than readyReplicas')
+  return validator.errors
 }
 
 /** The columns that `-o wide` adds for a pod template. */

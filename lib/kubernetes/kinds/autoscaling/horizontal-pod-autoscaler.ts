@@ -14,9 +14,9 @@ import {
   nameColumn
 } from '../../object/index.js'
 import { defineKind, keepStatus, specChanged, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkBehavior, checkMetrics, checkScaled } from './autoscaler-rules.js'
+import { checkBehavior, checkMetrics, checkScaleTarget } from './autoscaler-rules.js'
 import { formatMetrics } from './metric-text.js'
 
 export interface HorizontalPodAutoscaler extends ApiObject {
@@ -93,14 +93,16 @@ export const horizontalPodAutoscalerKind: Kind<HorizontalPodAutoscaler> = define
     autoscaler.status = { desiredReplicas: 0 }
   },
   prepareForUpdate: keepStatus,
-  varies: gates => (gates.has('HPAGeneration') ? { generationChanged: specChanged } : {}),
+  overridesForGates: gates => (gates.has('HPAGeneration') ? { generationChanged: specChanged } : {}),
   validate: validateAutoscaler,
   validateStatusUpdate: ({ status }) => {
-    const faults = new Faults('status')
-    faults.each('conditions', status?.conditions, (_faults, one) => faults.nonNegative('observedGeneration', one.observedGeneration))
-    faults.nonNegative('currentReplicas', status?.currentReplicas)
-    faults.nonNegative('desiredReplicas', status?.desiredReplicas)
-    return faults.errors
+    const validator = new FieldValidator('status')
+    validator.each('conditions', status?.conditions, (_validator, condition) =>
+      validator.nonNegative('observedGeneration', condition.observedGeneration)
+    )
+    validator.nonNegative('currentReplicas', status?.currentReplicas)
+    validator.nonNegative('desiredReplicas', status?.desiredReplicas)
+    return validator.errors
   },
   columns: [
     nameColumn,
@@ -122,9 +124,9 @@ export const horizontalPodAutoscalerKind: Kind<HorizontalPodAutoscaler> = define
   ]
 })
 
-const cpuPercent = 80
+const defaultCpuPercent = 80
 const period = { periodSeconds: 15 }
-const upRules: ScalingRules = {
+const defaultScaleUpRules: ScalingRules = {
   stabilizationWindowSeconds: 0,
   selectPolicy: 'Max',
   policies: [
@@ -132,10 +134,10 @@ const upRules: ScalingRules = {
     { type: 'Percent', value: 100, ...period }
   ]
 }
-const downRules: ScalingRules = { selectPolicy: 'Max', policies: [{ type: 'Percent', value: 100, ...period }] }
+const defaultScaleDownRules: ScalingRules = { selectPolicy: 'Max', policies: [{ type: 'Percent', value: 100, ...period }] }
 
-export const usualMetrics = (): MetricSpec[] => [
-  { type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: cpuPercent } } }
+export const defaultMetrics = (): MetricSpec[] => [
+  { type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: defaultCpuPercent } } }
 ]
 
 function defaultAutoscaler(autoscaler: HorizontalPodAutoscaler): void {
@@ -144,28 +146,28 @@ function defaultAutoscaler(autoscaler: HorizontalPodAutoscaler): void {
   spec.scaleTargetRef ??= { kind: '', name: '' }
   spec.maxReplicas ??= 0
   spec.minReplicas ??= 1
-  if ((spec.metrics ?? []).length === 0) spec.metrics = usualMetrics()
+  if ((spec.metrics ?? []).length === 0) spec.metrics = defaultMetrics()
   if (spec.behavior === undefined) return
-  spec.behavior.scaleUp = { ...upRules, ...spec.behavior.scaleUp }
-  spec.behavior.scaleDown = { ...downRules, ...spec.behavior.scaleDown }
+  spec.behavior.scaleUp = { ...defaultScaleUpRules, ...spec.behavior.scaleUp }
+  spec.behavior.scaleDown = { ...defaultScaleDownRules, ...spec.behavior.scaleDown }
 }
 
 function validateAutoscaler({ spec }: HorizontalPodAutoscaler, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
-  const least = faults.gates.has('HPAScaleToZero') ? 0 : 1
+  const validator = new FieldValidator('spec', gates)
+  const lowerBound = validator.gates.has('HPAScaleToZero') ? 0 : 1
   const { minReplicas, maxReplicas = 0 } = spec
-  if (minReplicas !== undefined && minReplicas < least)
-    faults.invalid('minReplicas', minReplicas, `must be greater than or equal to ${least}`)
+  if (minReplicas !== undefined && minReplicas < lowerBound)
+    validator.invalid('minReplicas', minReplicas, `must be greater than or equal to ${lowerBound}`)
   if (maxReplicas < 1) {
-    if (!faults.gates.has('EmptyValuesRequired')) faults.invalid('maxReplicas', maxReplicas, 'must be greater than 0')
-    else if (maxReplicas === 0) faults.required('maxReplicas', 'must be set and greater than 0')
-    else faults.invalid('maxReplicas', maxReplicas, 'must be greater than or equal to 1')
+    if (!validator.gates.has('EmptyValuesRequired')) validator.invalid('maxReplicas', maxReplicas, 'must be greater than 0')
+    else if (maxReplicas === 0) validator.required('maxReplicas', 'must be set and greater than 0')
+    else validator.invalid('maxReplicas', maxReplicas, 'must be greater than or equal to 1')
   }
   if (minReplicas !== undefined && maxReplicas < minReplicas) {
-    faults.invalid('maxReplicas', maxReplicas, 'must be greater than or equal to `minReplicas`')
+    validator.invalid('maxReplicas', maxReplicas, 'must be greater than or equal to `minReplicas`')
   }
-  faults.within('scaleTargetRef', spec.scaleTargetRef, checkScaled)
-  checkMetrics(faults, spec.metrics, minReplicas)
-  faults.within('behavior', spec.behavior, checkBehavior)
-  return faults.errors
+  validator.within('scaleTargetRef', spec.scaleTargetRef, checkScaleTarget)
+  checkMetrics(validator, spec.metrics, minReplicas)
+  validator.within('behavior', spec.behavior, checkBehavior)
+  return validator.errors
 }

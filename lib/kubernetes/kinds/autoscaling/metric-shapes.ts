@@ -14,18 +14,18 @@ const rules: Shape = {
   tolerance: 'string'
 }
 
-const metricsWith = (part: 'current' | 'target'): Shape => [
+const metricsWith = (valueField: 'current' | 'target'): Shape => [
   {
     type: 'string',
-    containerResource: { container: 'string', name: 'string', [part]: amount },
-    external: { metric, [part]: amount },
-    object: { describedObject: target, metric, [part]: amount },
-    pods: { metric, [part]: amount },
-    resource: { name: 'string', [part]: amount }
+    containerResource: { container: 'string', name: 'string', [valueField]: amount },
+    external: { metric, [valueField]: amount },
+    object: { describedObject: target, metric, [valueField]: amount },
+    pods: { metric, [valueField]: amount },
+    resource: { name: 'string', [valueField]: amount }
   }
 ]
 
-export const shapes = {
+export const annotationShapes = {
   metrics: metricsWith('target'),
   current: metricsWith('current'),
   behavior: { scaleDown: rules, scaleUp: rules },
@@ -38,22 +38,25 @@ export const shapes = {
  * Parses an annotation and returns its value if it has the given shape. Clients can write anything there, so a
  * malformed value is treated as absent.
  */
-export function shaped<T>(text: string | undefined, shape: Shape, converted = (value: unknown) => value): T | undefined {
+export function parseWithShape<T>(text: string | undefined, shape: Shape, convert = (value: unknown) => value): T | undefined {
   if (text === undefined) return undefined
   try {
-    const value = converted(JSON.parse(text))
-    return fits(value, shape) ? (value as T) : undefined
+    const value = convert(JSON.parse(text))
+    return matchesShape(value, shape) ? (value as T) : undefined
   } catch {
     return undefined
   }
 }
 
-function fits(value: unknown, shape: Shape): boolean {
+function matchesShape(value: unknown, shape: Shape): boolean {
   if (typeof shape === 'string') return typeof value === shape
-  if (isList(shape)) return Array.isArray(value) && value.every(one => fits(one, shape[0]))
+  if (isList(shape)) return Array.isArray(value) && value.every(child => matchesShape(child, shape[0]))
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
   const names = Object.keys(shape)
-  return names.length === 0 || Object.entries(value).every(([name, one]) => Object.hasOwn(shape, name) && fits(one, shape[name] as Shape))
+  return (
+    names.length === 0 ||
+    Object.entries(value).every(([name, child]) => Object.hasOwn(shape, name) && matchesShape(child, shape[name] as Shape))
+  )
 }
 
 const isList = (shape: Shape): shape is readonly [Shape] => Array.isArray(shape)

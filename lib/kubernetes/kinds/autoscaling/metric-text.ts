@@ -3,41 +3,41 @@
 import { canonicalQuantity } from '../../object/index.js'
 import type { MetricAmount, MetricSpec, MetricStatus } from './horizontal-pod-autoscaler.js'
 
-const shownMax = 2
+const displayedMetricsMax = 2
 const unknown = '<unknown>'
 
 export function formatMetrics(specs: readonly MetricSpec[] = [], statuses: readonly MetricStatus[] = []): string {
   if (specs.length === 0) return '<none>'
-  const shown = specs.slice(0, shownMax).map((spec, index) => formatMetric(spec, statuses[index]))
-  return shown.join(', ') + (specs.length > shownMax ? ` + ${specs.length - shownMax} more...` : '')
+  const formatted = specs.slice(0, displayedMetricsMax).map((spec, index) => formatMetric(spec, statuses[index]))
+  return formatted.join(', ') + (specs.length > displayedMetricsMax ? ` + ${specs.length - displayedMetricsMax} more...` : '')
 }
 
 function formatMetric(spec: MetricSpec, status: MetricStatus | undefined): string {
   switch (spec.type) {
     case 'External':
-      return ofValue(spec.external?.target, status?.external?.current)
+      return formatValueMetric(spec.external?.target, status?.external?.current)
     case 'Object':
-      return ofValue(spec.object?.target, status?.object?.current)
+      return formatValueMetric(spec.object?.target, status?.object?.current)
     case 'Pods':
-      return `${text(status?.pods?.current.averageValue)}/${text(spec.pods?.target?.averageValue)}`
+      return `${formatAmount(status?.pods?.current.averageValue)}/${formatAmount(spec.pods?.target?.averageValue)}`
     case 'Resource':
-      return `${spec.resource?.name ?? ''}: ${ofUse(spec.resource?.target, status?.resource?.current)}`
+      return `${spec.resource?.name ?? ''}: ${formatResourceMetric(spec.resource?.target, status?.resource?.current)}`
     case 'ContainerResource':
-      return `${spec.containerResource?.name ?? ''}: ${ofUse(spec.containerResource?.target, status?.containerResource?.current)}`
+      return `${spec.containerResource?.name ?? ''}: ${formatResourceMetric(spec.containerResource?.target, status?.containerResource?.current)}`
     default:
       return '<unknown type>'
   }
 }
 
-const text = (quantity: string | undefined): string => (quantity === undefined ? unknown : canonicalQuantity(quantity))
+const formatAmount = (quantity: string | undefined): string => (quantity === undefined ? unknown : canonicalQuantity(quantity))
 const percent = (value: number | undefined, otherwise: string): string => (value === undefined ? otherwise : `${value}%`)
 
-const ofValue = (target: MetricAmount | undefined, current: MetricAmount | undefined): string =>
+const formatValueMetric = (target: MetricAmount | undefined, current: MetricAmount | undefined): string =>
   target?.averageValue === undefined
-    ? `${text(current?.value)}/${text(target?.value)}`
-    : `${text(current?.averageValue)}/${text(target.averageValue)} (avg)`
+    ? `${formatAmount(current?.value)}/${formatAmount(target?.value)}`
+    : `${formatAmount(current?.averageValue)}/${formatAmount(target.averageValue)} (avg)`
 
-const ofUse = (target: MetricAmount | undefined, current: MetricAmount | undefined): string =>
+const formatResourceMetric = (target: MetricAmount | undefined, current: MetricAmount | undefined): string =>
   target?.averageValue === undefined
     ? `${percent(current?.averageUtilization, unknown)}/${percent(target?.averageUtilization, '<auto>')}`
-    : `${text(current?.averageValue)}/${text(target.averageValue)}`
+    : `${formatAmount(current?.averageValue)}/${formatAmount(target.averageValue)}`

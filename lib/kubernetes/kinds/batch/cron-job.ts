@@ -7,24 +7,24 @@ import {
   age,
   ageColumn,
   byteLength,
+  checkZoneName,
   column,
   type FieldError,
   formatLabelSelector,
   nameColumn,
   type ObjectMeta,
   type ObjectReference,
-  wideColumn,
-  zoneNameFault
+  wideColumn
 } from '../../object/index.js'
 import { containerCells, containerColumns } from '../apps/workload-validation.js'
 import { warnOfPodNames } from '../core/pod-warnings.js'
 import { defineKind, specChanged, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { Warnings } from '../warnings.js'
+import { WarningCollector } from '../warnings.js'
 import { defaultJobTemplate, type JobSpec, warnOfJobSpec } from './job.js'
 import { checkJobSpec } from './job-rules.js'
-import { scheduleFault } from './schedule.js'
+import { validateSchedule } from './schedule.js'
 
 export interface CronJob extends ApiObject {
   spec: CronJobSpec
@@ -44,25 +44,25 @@ export interface CronJobSpec {
 
 export const cronJobKind: Kind<CronJob> = defineKind<CronJob>({
   ...names.cronJobs,
-  anyFinalizer: 'status',
+  allowsUnqualifiedFinalizers: 'status',
   subresources: [statusSubresource('CronJob')],
   defaults: defaultCronJob,
   generationChanged: specChanged,
   validate: validateCronJob,
   validateNew: validateNewCronJob,
   validateUpdate: ({ spec }, { spec: old }) => {
-    const faults = new Faults('spec')
-    if (!namesZone(old)) checkNoZone(faults, spec)
-    else if (namesZone(spec) && spec.timeZone !== undefined) {
-      faults.invalid('schedule', spec.schedule, 'cannot use both timeZone field and TZ or CRON_TZ in schedule')
+    const validator = new FieldValidator('spec')
+    if (!hasZoneInSchedule(old)) checkNoZone(validator, spec)
+    else if (hasZoneInSchedule(spec) && spec.timeZone !== undefined) {
+      validator.invalid('schedule', spec.schedule, 'cannot use both timeZone field and TZ or CRON_TZ in schedule')
     }
-    return faults.errors
+    return validator.errors
   },
   warnings: (job, old) => {
-    const warnings = new Warnings()
+    const warnings = new WarningCollector()
     if (old === undefined) warnOfPodNames(warnings, job.metadata.name)
     if (old === undefined || specChanged(job, old)) warnings.within('spec.jobTemplate.spec', job.spec.jobTemplate.spec, warnOfJobSpec)
-    return warnings.texts
+    return warnings.messages
   },
   columns: [
     nameColumn,
@@ -88,8 +88,8 @@ export const cronJobKind: Kind<CronJob> = defineKind<CronJob>({
   ]
 })
 
-const succeededMax = 3
-const failedMax = 1
+const successfulJobsHistoryDefault = 3
+const failedJobsHistoryDefault = 1
 
 function defaultCronJob(job: CronJob): void {
   job.spec ??= {} as CronJobSpec
@@ -101,58 +101,58 @@ function defaultCronJob(job: CronJob): void {
   defaultJobTemplate(spec.jobTemplate.spec)
   spec.concurrencyPolicy ||= 'Allow'
   spec.suspend ??= false
-  spec.successfulJobsHistoryLimit ??= succeededMax
-  spec.failedJobsHistoryLimit ??= failedMax
+  spec.successfulJobsHistoryLimit ??= successfulJobsHistoryDefault
+  spec.failedJobsHistoryLimit ??= failedJobsHistoryDefault
 }
 
 const concurrencyPolicies = ['Allow', 'Forbid', 'Replace']
 
 function validateCronJob({ spec }: CronJob, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
-  if (!spec.schedule) faults.required('schedule')
+  const validator = new FieldValidator('spec', gates)
+  if (!spec.schedule) validator.required('schedule')
   else {
-    const fault = scheduleFault(spec.schedule)
-    if (fault !== undefined) faults.invalid('schedule', spec.schedule, fault)
+    const error = validateSchedule(spec.schedule)
+    if (error !== undefined) validator.invalid('schedule', spec.schedule, error)
   }
-  faults.nonNegative('startingDeadlineSeconds', spec.startingDeadlineSeconds)
-  checkTimeZone(faults, spec.timeZone)
-  faults.oneOf('concurrencyPolicy', spec.concurrencyPolicy, concurrencyPolicies)
-  faults.enter('jobTemplate.spec')
+  validator.nonNegative('startingDeadlineSeconds', spec.startingDeadlineSeconds)
+  checkTimeZone(validator, spec.timeZone)
+  validator.oneOf('concurrencyPolicy', spec.concurrencyPolicy, concurrencyPolicies)
+  validator.enter('jobTemplate.spec')
   const { spec: template } = spec.jobTemplate
-  checkJobSpec(faults, template)
-  if (template.selector !== undefined) faults.invalid('selector', template.selector, '`selector` will be auto-generated')
-  if (template.manualSelector === true) faults.notSupported('manualSelector', true, ['nil', 'false'])
-  faults.leave()
-  faults.nonNegative('successfulJobsHistoryLimit', spec.successfulJobsHistoryLimit)
-  faults.nonNegative('failedJobsHistoryLimit', spec.failedJobsHistoryLimit)
-  return faults.errors
+  checkJobSpec(validator, template)
+  if (template.selector !== undefined) validator.invalid('selector', template.selector, '`selector` will be auto-generated')
+  if (template.manualSelector === true) validator.notSupported('manualSelector', true, ['nil', 'false'])
+  validator.leave()
+  validator.nonNegative('successfulJobsHistoryLimit', spec.successfulJobsHistoryLimit)
+  validator.nonNegative('failedJobsHistoryLimit', spec.failedJobsHistoryLimit)
+  return validator.errors
 }
 
 const nameBytesMax = 52 // A Job's name may have 63 characters, and consists of this name plus the scheduled time.
 
 function validateNewCronJob({ metadata: { name = '' }, spec }: CronJob): readonly FieldError[] {
-  const faults = new Faults()
-  faults.within('spec', spec, checkNoZone)
-  if (byteLength(name) > nameBytesMax) faults.invalid('metadata.name', name, `must be no more than ${nameBytesMax} characters`)
-  return faults.errors
+  const validator = new FieldValidator()
+  validator.within('spec', spec, checkNoZone)
+  if (byteLength(name) > nameBytesMax) validator.invalid('metadata.name', name, `must be no more than ${nameBytesMax} characters`)
+  return validator.errors
 }
 
-const namesZone = ({ schedule }: CronJobSpec): boolean => (schedule ?? '').includes('TZ')
+const hasZoneInSchedule = ({ schedule }: CronJobSpec): boolean => (schedule ?? '').includes('TZ')
 
-function checkNoZone(faults: Faults, spec: CronJobSpec): void {
-  if (!namesZone(spec)) return
-  faults.invalid('schedule', spec.schedule, 'cannot use TZ or CRON_TZ in schedule, use timeZone field instead')
+function checkNoZone(validator: FieldValidator, spec: CronJobSpec): void {
+  if (!hasZoneInSchedule(spec)) return
+  validator.invalid('schedule', spec.schedule, 'cannot use TZ or CRON_TZ in schedule, use timeZone field instead')
 }
 
-const zonePart = /^(?!-)[A-Za-z._0-9+-]{1,14}$/
+const zoneSegmentPattern = /^(?!-)[A-Za-z._0-9+-]{1,14}$/
 
-function checkTimeZone(faults: Faults, zone: string | undefined): void {
+function checkTimeZone(validator: FieldValidator, zone: string | undefined): void {
   if (zone === undefined) return
-  if (zone === '') return faults.invalid('timeZone', zone, 'timeZone must be nil or non-empty string')
-  const isPath = zone.split('/').every(part => part !== '.' && part !== '..' && zonePart.test(part))
+  if (zone === '') return validator.invalid('timeZone', zone, 'timeZone must be nil or non-empty string')
+  const isPath = zone.split('/').every(part => part !== '.' && part !== '..' && zoneSegmentPattern.test(part))
   if (isPath && zone.toLowerCase() === 'local') {
-    faults.invalid('timeZone', zone, 'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones')
+    validator.invalid('timeZone', zone, 'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones')
   }
-  const fault = isPath ? zoneNameFault(zone) : `unknown time zone ${zone}`
-  if (fault !== undefined) faults.invalid('timeZone', zone, fault)
+  const error = isPath ? checkZoneName(zone) : `unknown time zone ${zone}`
+  if (error !== undefined) validator.invalid('timeZone', zone, error)
 }

@@ -2,18 +2,18 @@
 
 type Interval = readonly [first: number, last: number]
 
-export type Indexes = { readonly ok: true; readonly count: number } | { readonly ok: false; readonly fault: string }
+export type ParsedIndexes = { readonly ok: true; readonly count: number } | { readonly ok: false; readonly error: string }
 
-const wrong = (fault: string): { readonly ok: false; readonly fault: string } => ({ ok: false, fault })
+const failure = (error: string): { readonly ok: false; readonly error: string } => ({ ok: false, error })
 
-export function parseIndexes(text: string, completions: number): Indexes {
+export function parseIndexes(text: string, completions: number): ParsedIndexes {
   if (text === '') return { ok: true, count: 0 }
   let last = -1
   let count = 0
-  for (const part of text.split(',')) {
-    const interval = parseInterval(part, completions)
-    if (typeof interval === 'string') return wrong(interval)
-    if (last >= interval[0]) return wrong(`non-increasing order, previous: ${last}, current: ${interval[0]}`)
+  for (const fragment of text.split(',')) {
+    const interval = parseInterval(fragment, completions)
+    if (typeof interval === 'string') return failure(interval)
+    if (last >= interval[0]) return failure(`non-increasing order, previous: ${last}, current: ${interval[0]}`)
     last = interval[1]
     count += interval[1] - interval[0] + 1
   }
@@ -23,24 +23,24 @@ export function parseIndexes(text: string, completions: number): Indexes {
 /** Returns the first index that is in both lists. Invalid fragments are skipped. */
 export function commonIndex(a: string, b: string, completions: number): number | undefined {
   const [left, right] = [a, b].map(text => intervalsOf(text, completions)) as [Interval[], Interval[]]
-  let [at, other] = [0, 0]
-  while (at < left.length && other < right.length) {
-    const [one, two] = [left[at] as Interval, right[other] as Interval]
-    if (one[0] <= two[1] && two[0] <= one[1]) return Math.max(one[0], two[0])
-    if (one[0] <= two[0]) at++
-    else other++
+  let [leftIndex, rightIndex] = [0, 0]
+  while (leftIndex < left.length && rightIndex < right.length) {
+    const [leftInterval, rightInterval] = [left[leftIndex] as Interval, right[rightIndex] as Interval]
+    if (leftInterval[0] <= rightInterval[1] && rightInterval[0] <= leftInterval[1]) return Math.max(leftInterval[0], rightInterval[0])
+    if (leftInterval[0] <= rightInterval[0]) leftIndex++
+    else rightIndex++
   }
   return undefined
 }
 
 const intervalsOf = (text: string, completions: number): Interval[] =>
-  text === '' ? [] : text.split(',').flatMap(part => [parseInterval(part, completions)].filter(found => typeof found !== 'string'))
+  text === '' ? [] : text.split(',').flatMap(fragment => [parseInterval(fragment, completions)].filter(found => typeof found !== 'string'))
 
 /** Returns the interval, or an error message. */
-function parseInterval(part: string, completions: number): Interval | string {
-  const limits = part.split('-')
+function parseInterval(fragment: string, completions: number): Interval | string {
+  const limits = fragment.split('-')
   if (limits.length > 2) {
-    return `the fragment ${JSON.stringify(part)} violates the requirement that an index interval can have at most two parts separated by '-'`
+    return `the fragment ${JSON.stringify(fragment)} violates the requirement that an index interval can have at most two parts separated by '-'`
   }
   const found: number[] = []
   for (const limit of limits) {

@@ -10,11 +10,11 @@ import {
   type Condition,
   cloneJson,
   column,
-  dns1123LabelFaults,
+  dns1123LabelErrors,
   type FieldError,
   formatLabelSelector,
   humanDuration,
-  immutableFault,
+  immutableMessage,
   isConditionTrue,
   type LabelSelector,
   matchesLabels,
@@ -29,11 +29,11 @@ import { defaultPodTemplate } from '../core/pod-defaults.js'
 import type { PodTemplateSpec } from '../core/pod-spec.js'
 import { warnOfPodNames, warnOfTemplate } from '../core/pod-warnings.js'
 import { defineKind, resetStatus, specChanged, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable, int32Max } from '../validation.js'
-import { Warnings } from '../warnings.js'
-import { checkJobSpec, indexed } from './job-rules.js'
+import { WarningCollector } from '../warnings.js'
+import { checkJobSpec, indexedMode } from './job-rules.js'
 import { validateJobStatus } from './job-status.js'
 
 export interface Job extends ApiObject {
@@ -106,13 +106,13 @@ export const jobKind: Kind<Job> = defineKind<Job>({
   validateUpdate: validateJobUpdate,
   validateStatusUpdate: validateJobStatus,
   warnings: (job, old) => {
-    const warnings = new Warnings()
+    const warnings = new WarningCollector()
     if (old === undefined) warnOfPodNames(warnings, job.metadata.name)
     if (old === undefined || specChanged(job, old)) warnings.within('spec', job.spec, warnOfJobSpec)
-    return warnings.texts
+    return warnings.messages
   },
   selectableFields: ['status.successful'],
-  fieldRefusal: name => `field label ${JSON.stringify(name)} not supported for Job`,
+  unsupportedFieldMessage: name => `field label ${JSON.stringify(name)} not supported for Job`,
   fields: ({ status }) => ({ 'status.successful': String(status?.succeeded ?? 0) }),
   columns: [
     nameColumn,
@@ -194,67 +194,69 @@ function generateSelector({ metadata, spec }: Job): void {
 // Validation --------------------------------------------------------------------------------------
 
 function validateJob(job: Job, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('', gates)
+  const validator = new FieldValidator('', gates)
   const { metadata, spec } = job
-  const isExempt = metadata.resourceVersion !== undefined && faults.gates.has('JobSelectorCheckedOnlyOnCreate')
-  if (spec.manualSelector !== true && spec.selector !== undefined && !isExempt) checkGenerated(faults, job)
-  faults.within('spec', spec, checkJobSpec)
-  if (spec.selector === undefined) faults.required('spec.selector')
-  const before = faults.errors.length
-  faults.labelSelector('spec.selector', spec.selector)
+  const isExempt = metadata.resourceVersion !== undefined && validator.gates.has('JobSelectorCheckedOnlyOnCreate')
+  if (spec.manualSelector !== true && spec.selector !== undefined && !isExempt) checkGeneratedSelector(validator, job)
+  validator.within('spec', spec, checkJobSpec)
+  if (spec.selector === undefined) validator.required('spec.selector')
+  const errorCount = validator.errors.length
+  validator.labelSelector('spec.selector', spec.selector)
   const { labels } = spec.template.metadata ?? {}
-  const isReadable = faults.errors.length === before
-  if (isReadable && !matchesLabels(selectorOf(spec.selector), labels)) faults.mislabelled('spec.template.metadata.labels', labels)
-  if (spec.completionMode === indexed && (spec.completions ?? 0) > 0) {
+  const isSelectorValid = validator.errors.length === errorCount
+  if (isSelectorValid && !matchesLabels(selectorOf(spec.selector), labels))
+    validator.selectorMismatch('spec.template.metadata.labels', labels)
+  if (spec.completionMode === indexedMode && (spec.completions ?? 0) > 0) {
     const hostname = `${metadata.name ?? ''}-${(spec.completions ?? 0) - 1}`
-    if (dns1123LabelFaults(hostname).length > 0) {
-      faults.invalid('metadata.name', metadata.name ?? '', `will not able to create pod with invalid DNS label: ${hostname}`)
+    if (dns1123LabelErrors(hostname).length > 0) {
+      validator.invalid('metadata.name', metadata.name ?? '', `will not able to create pod with invalid DNS label: ${hostname}`)
     }
   }
-  return faults.errors
+  return validator.errors
 }
 
-function checkGenerated(faults: Faults, { metadata, spec }: Job): void {
-  const wanted = generatedLabels(metadata)
+function checkGeneratedSelector(validator: FieldValidator, { metadata, spec }: Job): void {
+  const expected = generatedLabels(metadata)
   const labels = spec.template.metadata?.labels ?? {}
-  for (const [key, value] of Object.entries(wanted)) {
+  for (const [key, value] of Object.entries(expected)) {
     const path = `spec.template.metadata.labels[${key}]`
-    if (!Object.hasOwn(labels, key)) faults.required(path, `must be '${value}'`)
-    else if (getOwn(labels, key) !== value) faults.invalid(path, labels, `must be '${value}'`)
+    if (!Object.hasOwn(labels, key)) validator.required(path, `must be '${value}'`)
+    else if (getOwn(labels, key) !== value) validator.invalid(path, labels, `must be '${value}'`)
   }
-  const selectorFaults = new Faults()
-  selectorFaults.labelSelector('spec.selector', spec.selector)
-  if (selectorFaults.errors.length > 0) return // `validateJob` reports these.
-  if (!matchesLabels(selectorOf(spec.selector), wanted)) faults.invalid('spec.selector', spec.selector, '`selector` not auto-generated')
+  const selectorValidator = new FieldValidator()
+  selectorValidator.labelSelector('spec.selector', spec.selector)
+  if (selectorValidator.errors.length > 0) return // `validateJob` reports these.
+  if (!matchesLabels(selectorOf(spec.selector), expected))
+    validator.invalid('spec.selector', spec.selector, '`selector` not auto-generated')
 }
 
 function validateJobUpdate({ spec }: Job, { spec: old, status }: Job, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
-  if (spec.completionMode !== indexed) checkImmutable(faults, 'completions', spec.completions, old.completions)
+  const validator = new FieldValidator('spec', gates)
+  if (spec.completionMode !== indexedMode) checkImmutable(validator, 'completions', spec.completions, old.completions)
   else if (spec.completions !== undefined && spec.completions !== old.completions && spec.completions !== spec.parallelism) {
-    faults.invalid('completions', spec.completions, 'can only be modified in tandem with spec.parallelism')
+    validator.invalid('completions', spec.completions, 'can only be modified in tandem with spec.parallelism')
   }
-  checkImmutable(faults, 'selector', spec.selector, old.selector)
-  if (old.suspend === true) checkSuspendedTemplate(faults, spec.template, old.template, status ?? {})
-  else checkImmutable(faults, 'template', spec.template, old.template)
+  checkImmutable(validator, 'selector', spec.selector, old.selector)
+  if (old.suspend === true) checkSuspendedTemplate(validator, spec.template, old.template, status ?? {})
+  else checkImmutable(validator, 'template', spec.template, old.template)
   for (const name of ['completionMode', 'podFailurePolicy', 'backoffLimitPerIndex', 'managedBy', 'successPolicy'] as const) {
-    checkImmutable(faults, name, spec[name], old[name])
+    checkImmutable(validator, name, spec[name], old[name])
   }
-  return faults.errors
+  return validator.errors
 }
 
 /**
  * The scheduling directives and resource requests of a suspended Job may change while it has no pods, because queueing
  * systems decide them late.
  */
-function checkSuspendedTemplate(faults: Faults, template: PodTemplateSpec, old: PodTemplateSpec, status: JobStatus): void {
+function checkSuspendedTemplate(validator: FieldValidator, template: PodTemplateSpec, old: PodTemplateSpec, status: JobStatus): void {
   const isNew = status.startTime === undefined
   const isIdle = (isNew || isConditionTrue(status.conditions, 'Suspended')) && !status.active
-  const mayMove = faults.gates.has('MutableSchedulingDirectivesForSuspendedJobs') ? isIdle : isNew
-  const allowed = mayMove ? withScheduling(old, template) : old
-  if (!isIdle || !faults.gates.has('MutablePodResourcesForSuspendedJobs')) checkImmutable(faults, 'template', template, allowed)
+  const mayChangeScheduling = validator.gates.has('MutableSchedulingDirectivesForSuspendedJobs') ? isIdle : isNew
+  const allowed = mayChangeScheduling ? withScheduling(old, template) : old
+  if (!isIdle || !validator.gates.has('MutablePodResourcesForSuspendedJobs')) checkImmutable(validator, 'template', template, allowed)
   else if (!semanticEqual(withoutResources(template), withoutResources(allowed)))
-    faults.invalid('template.spec', template.spec, immutableFault)
+    validator.invalid('template.spec', template.spec, immutableMessage)
 }
 
 function withoutResources({ spec }: PodTemplateSpec): object {
@@ -265,7 +267,7 @@ function withoutResources({ spec }: PodTemplateSpec): object {
 function withScheduling(old: PodTemplateSpec, template: PodTemplateSpec): PodTemplateSpec {
   const merged = cloneJson(old)
   const { spec, metadata = {} } = template
-  const { nodeAffinity: _free, ...affinity } = merged.spec.affinity ?? {}
+  const { nodeAffinity: _mutable, ...affinity } = merged.spec.affinity ?? {}
   const nodeAffinity = spec.affinity?.nodeAffinity
   if (spec.affinity === undefined && Object.keys(affinity).length === 0) delete merged.spec.affinity
   else merged.spec.affinity = nodeAffinity === undefined ? affinity : { ...affinity, nodeAffinity }
@@ -285,11 +287,11 @@ const indexesMax = 100_000
 const parallelMax = 10_000
 
 /** The collector must already be positioned at the spec. */
-export function warnOfJobSpec(warnings: Warnings, spec: JobSpec): void {
-  if (spec.completionMode === indexed && (spec.completions ?? 0) > indexesMax && (spec.parallelism ?? 0) > parallelMax) {
+export function warnOfJobSpec(warnings: WarningCollector, spec: JobSpec): void {
+  if (spec.completionMode === indexedMode && (spec.completions ?? 0) > indexesMax && (spec.parallelism ?? 0) > parallelMax) {
     const text =
       'In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail'
-    warnings.tell('', text)
+    warnings.warn('', text)
   }
   warnings.within('template', spec.template, warnOfTemplate)
 }

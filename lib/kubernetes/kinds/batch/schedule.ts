@@ -2,13 +2,13 @@
 // messages are those of the library that upstream uses (github.com/robfig/cron).
 
 import { goDurationMs } from '../../../runtime/std/index.js'
-import { zoneNameFault } from '../../object/index.js'
+import { checkZoneName } from '../../object/index.js'
 
 /**
  * A time matches if each of its components is in the corresponding set. If both the day of the month and the weekday
  * are restricted, it is enough that one of them matches.
  */
-export interface Schedule {
+export interface CronSchedule {
   readonly minutes: ReadonlySet<number>
   readonly hours: ReadonlySet<number>
   readonly days: ReadonlySet<number>
@@ -48,37 +48,38 @@ const everyPrefix = '@every '
 const zonePrefix = /^(?:CRON_)?TZ=(\S*)/
 
 /** Returns an error message, or undefined if the schedule is valid. */
-export function scheduleFault(text: string): string | undefined {
+export function validateSchedule(text: string): string | undefined {
   const zone = zonePrefix.exec(text)?.[1] ?? ''
-  const zoneFault = zoneNameFault(zone)
-  if (zoneFault !== undefined) return `provided bad location ${zone}: ${zoneFault}`
+  const zoneError = checkZoneName(zone)
+  if (zoneError !== undefined) return `provided bad location ${zone}: ${zoneError}`
   const schedule = parseSchedule(text)
   return typeof schedule === 'string' ? schedule : undefined
 }
 
 /** Returns the parsed schedule, the interval of a schedule such as `@every 5m`, or an error message. */
-export function parseSchedule(text: string): Schedule | { readonly everyMs: number } | string {
+export function parseSchedule(text: string): CronSchedule | { readonly everyMs: number } | string {
   const zone = zonePrefix.exec(text)?.[1]
-  const named = zone === undefined ? text : text.slice(text.indexOf(' ')).trim()
-  if (named.startsWith(everyPrefix)) return parseEvery(named)
-  const schedule = Object.hasOwn(descriptors, named) ? (descriptors[named] as string) : named
+  const expression = zone === undefined ? text : text.slice(text.indexOf(' ')).trim()
+  if (expression.startsWith(everyPrefix)) return parseEvery(expression)
+  const schedule = Object.hasOwn(descriptors, expression) ? (descriptors[expression] as string) : expression
   if (schedule.startsWith('@')) return `unrecognized descriptor: ${schedule}`
-  const given = schedule.split(/\s+/).filter(part => part !== '')
-  if (given.length !== fields.length) return `expected exactly ${fields.length} fields, found ${given.length}: [${given.join(' ')}]`
+  const fieldTexts = schedule.split(/\s+/).filter(part => part !== '')
+  if (fieldTexts.length !== fields.length)
+    return `expected exactly ${fields.length} fields, found ${fieldTexts.length}: [${fieldTexts.join(' ')}]`
   const sets: Set<number>[] = []
-  const isAny: boolean[] = []
+  const isWildcard: boolean[] = []
   for (const [index, field] of fields.entries()) {
     const set = new Set<number>()
-    for (const range of (given[index] as string).split(',')) {
+    for (const range of (fieldTexts[index] as string).split(',')) {
       const found = range === '' ? [] : parseRange(range, field)
       if (typeof found === 'string') return found
       for (const value of found) set.add(value)
     }
     sets.push(set)
-    isAny.push((given[index] as string).split(',').some(range => /^[*?]([/]1)?$/.test(range)))
+    isWildcard.push((fieldTexts[index] as string).split(',').some(range => /^[*?]([/]1)?$/.test(range)))
   }
   const [minutes, hours, days, months, weekdays] = sets as [Set<number>, Set<number>, Set<number>, Set<number>, Set<number>]
-  const isEitherDay = isAny[2] === false && isAny[4] === false
+  const isEitherDay = isWildcard[2] === false && isWildcard[4] === false
   return { minutes, hours, days, months, weekdays, isEitherDay, ...(zone === undefined ? {} : { zone }) }
 }
 
@@ -96,8 +97,8 @@ function parseRange(range: string, field: Field): readonly number[] | string {
   let [start, end] = [field.low, field.high]
   if (limits[0] !== '*' && limits[0] !== '?') {
     const numbers = limits.slice(0, 2).map(limit => numberOf(limit, field))
-    const fault = numbers.find(found => typeof found === 'string')
-    if (fault !== undefined) return fault
+    const error = numbers.find(found => typeof found === 'string')
+    if (error !== undefined) return error
     if (limits.length > 2) return `too many hyphens: ${range}`
     ;[start, end = start] = numbers as [number, number?]
   }
@@ -117,8 +118,8 @@ const noNames: Field = { low: 0, high: 0 }
 
 /** Returns the number, or an error message. */
 function numberOf(text: string, { low, names = [] }: Field): number | string {
-  const named = names.indexOf(text.toLowerCase())
-  if (named >= 0) return low + named
+  const nameIndex = names.indexOf(text.toLowerCase())
+  if (nameIndex >= 0) return low + nameIndex
   if (/^[+-]?\d{1,15}$/.test(text)) {
     const number = Number(text)
     return number < 0 ? `negative number (${number}) not allowed: ${text}` : number

@@ -16,10 +16,10 @@ import {
 } from '../../object/index.js'
 import { conditionStates } from '../conditions.js'
 import { defineKind, keepAllButStatus, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { parseRequest, pemBlocks } from './request.js'
-import { checkSigner } from './signer.js'
+import { parseCertificateRequest, pemBlocks } from './request.js'
+import { checkSignerName } from './signer.js'
 
 export interface CertificateSigningRequest extends ApiObject {
   spec: CertificateSigningRequestSpec
@@ -39,16 +39,16 @@ export interface CertificateSigningRequestSpec {
 
 export const certificateSigningRequestKind: Kind<CertificateSigningRequest> = defineKind<CertificateSigningRequest>({
   ...names.certificateSigningRequests,
-  resets: { 'f:spec': {}, 'f:status': {} },
-  statusResets: { 'f:spec': {}, 'f:status': { 'f:conditions': {} } },
-  nameFaults: () => [],
+  resetFields: { 'f:spec': {}, 'f:status': {} },
+  statusResetFields: { 'f:spec': {}, 'f:status': { 'f:conditions': {} } },
+  validateName: () => [],
   subresources: [
     {
       name: 'approval',
       kind: 'CertificateSigningRequest',
       verbs: ['get', 'patch', 'update'],
       part: {
-        resets: { 'f:spec': {}, 'f:status': { 'f:certificate': {} } },
+        resetFields: { 'f:spec': {}, 'f:status': { 'f:certificate': {} } },
         prepare: (object, old) => {
           const { conditions } = (object as CertificateSigningRequest).status ?? {}
           keepAllButStatus(object, old)
@@ -73,7 +73,7 @@ export const certificateSigningRequestKind: Kind<CertificateSigningRequest> = de
   },
   prepareForStatusUpdate: (request, old) => {
     keepAllButStatus(request, old)
-    for (const type of decisions) keepDecision(request, old, type)
+    for (const type of decisionTypes) keepDecision(request, old, type)
   },
   validate: validateRequest,
   validateStatusUpdate: (request, old, gates) => validateChange(request, old, 'certificate', gates),
@@ -97,8 +97,8 @@ export const certificateSigningRequestKind: Kind<CertificateSigningRequest> = de
   ]
 })
 
-const decisions = ['Approved', 'Denied']
-const final = [...decisions, 'Failed'] // These conditions must have the status True and cannot be removed.
+const decisionTypes = ['Approved', 'Denied']
+const permanentConditionTypes = [...decisionTypes, 'Failed'] // These conditions must have the status True and cannot be removed.
 
 function stateOf({ certificate = '', conditions }: NonNullable<CertificateSigningRequest['status']> = {}): string {
   const has = (type: string): boolean => conditions?.some(condition => condition.type === type) === true
@@ -106,7 +106,7 @@ function stateOf({ certificate = '', conditions }: NonNullable<CertificateSignin
   return `${decision}${has('Failed') ? ',Failed' : ''}${certificate === '' ? '' : ',Issued'}`
 }
 
-const ofType = ({ status }: CertificateSigningRequest, type: string): Condition[] =>
+const conditionsOfType = ({ status }: CertificateSigningRequest, type: string): Condition[] =>
   (status?.conditions ?? []).filter(condition => condition.type === type)
 
 /**
@@ -114,14 +114,16 @@ const ofType = ({ status }: CertificateSigningRequest, type: string): Condition[
  * added or removed, they are left for validation to report.
  */
 function keepDecision(request: CertificateSigningRequest, old: CertificateSigningRequest, type: string): void {
-  const before = ofType(old, type)
-  if (request.status?.conditions === undefined || ofType(request, type).length !== before.length) return
-  request.status.conditions = request.status.conditions.map(one => (one.type === type ? (before.shift() ?? one) : one))
+  const before = conditionsOfType(old, type)
+  if (request.status?.conditions === undefined || conditionsOfType(request, type).length !== before.length) return
+  request.status.conditions = request.status.conditions.map(condition =>
+    condition.type === type ? (before.shift() ?? condition) : condition
+  )
 }
 
 // Validation ---------------------------------------------------------------------------------------
 
-const usagesKnown = [
+const supportedUsages = [
   ...['any', 'cert sign', 'client auth', 'code signing', 'content commitment', 'crl sign', 'data encipherment', 'decipher only'],
   ...['digital signature', 'email protection', 'encipher only', 'ipsec end system', 'ipsec tunnel', 'ipsec user', 'key agreement'],
   ...['key encipherment', 'microsoft sgc', 'netscape sgc', 'ocsp signing', 's/mime', 'server auth', 'signing', 'timestamping']
@@ -130,80 +132,80 @@ const expirationSecondsMin = 600
 const legacySigner = 'kubernetes.io/legacy-unknown'
 
 function validateRequest({ spec }: CertificateSigningRequest): readonly FieldError[] {
-  const faults = new Faults('spec')
+  const validator = new FieldValidator('spec')
   const { request = '', usages = [], signerName = '', expirationSeconds: seconds } = spec
-  const parsed = parseRequest(request)
-  if (!parsed.ok) faults.invalid('request', request || null, parsed.fault) // Go prints a missing byte slice as null.
-  if (usages.length === 0) faults.required('usages')
-  faults.each('usages', usages, (_faults, usage, _context, index) => {
-    if (!usagesKnown.includes(usage)) faults.notSupported('', usage, usagesKnown)
-    if (faults.isRepeated(usages, index)) faults.duplicate('', usage)
+  const parsed = parseCertificateRequest(request)
+  if (!parsed.ok) validator.invalid('request', request || null, parsed.error) // Go prints a missing byte slice as null.
+  if (usages.length === 0) validator.required('usages')
+  validator.each('usages', usages, (_validator, usage, _context, index) => {
+    if (!supportedUsages.includes(usage)) validator.notSupported('', usage, supportedUsages)
+    if (validator.isRepeated(usages, index)) validator.duplicate('', usage)
   })
-  if (signerName === legacySigner) faults.invalid('signerName', signerName, 'the legacy signerName is not allowed via this API version')
-  else checkSigner(faults, 'signerName', signerName)
+  if (signerName === legacySigner) validator.invalid('signerName', signerName, 'the legacy signerName is not allowed via this API version')
+  else checkSignerName(validator, 'signerName', signerName)
   if (seconds !== undefined && seconds < expirationSecondsMin) {
-    faults.invalid('expirationSeconds', seconds, `may not specify a duration less than ${expirationSecondsMin} seconds (10 minutes)`)
+    validator.invalid('expirationSeconds', seconds, `may not specify a duration less than ${expirationSecondsMin} seconds (10 minutes)`)
   }
-  return faults.errors
+  return validator.errors
 }
 
-/** `may` names the part of the status that this subresource is allowed to change. */
+/** `mutableField` names the part of the status that this subresource is allowed to change. */
 function validateChange(
   request: CertificateSigningRequest,
   old: CertificateSigningRequest,
-  may: 'approval' | 'certificate',
+  mutableField: 'approval' | 'certificate',
   gates: Gates | undefined
 ): readonly FieldError[] {
-  const faults = new Faults('status', gates)
-  checkConditions(faults, request.status?.conditions)
-  for (const type of final) {
-    const [before, now] = [ofType(old, type), ofType(request, type)]
-    const refuse = (what: string): void =>
-      faults.forbidden('conditions', `updates may not ${what} a condition of type ${JSON.stringify(type)}`)
-    if (now.length < before.length) refuse('remove')
-    else if (may === 'approval' || !decisions.includes(type)) continue
-    else if (now.length > before.length) refuse('add')
-    else if (!semanticEqual(before, now)) refuse('modify')
+  const validator = new FieldValidator('status', gates)
+  checkConditions(validator, request.status?.conditions)
+  for (const type of permanentConditionTypes) {
+    const [before, after] = [conditionsOfType(old, type), conditionsOfType(request, type)]
+    const reject = (action: string): void =>
+      validator.forbidden('conditions', `updates may not ${action} a condition of type ${JSON.stringify(type)}`)
+    if (after.length < before.length) reject('remove')
+    else if (mutableField === 'approval' || !decisionTypes.includes(type)) continue
+    else if (after.length > before.length) reject('add')
+    else if (!semanticEqual(before, after)) reject('modify')
   }
-  checkCertificate(faults, may === 'certificate', request.status?.certificate, old.status?.certificate)
-  if (isUnion(faults) && decisions.every(type => ofType(request, type).length > 0)) {
-    const members = decisions.map(type => `conditions[{"type": "${type}"}]`)
-    faults.invalid('conditions', `{${members.join(', ')}}`, `must specify at most one of: \`${members.join('`, `')}\``)
+  checkCertificate(validator, mutableField === 'certificate', request.status?.certificate, old.status?.certificate)
+  if (usesUnionValidation(validator) && decisionTypes.every(type => conditionsOfType(request, type).length > 0)) {
+    const members = decisionTypes.map(type => `conditions[{"type": "${type}"}]`)
+    validator.invalid('conditions', `{${members.join(', ')}}`, `must specify at most one of: \`${members.join('`, `')}\``)
   }
-  return faults.errors
+  return validator.errors
 }
 
 /** Returns whether upstream uses declarative validation to reject a request that is both approved and denied. */
-const isUnion = ({ gates }: Faults): boolean => gates.has('CSRDecisionUnion') && gates.has('DeclarativeValidationBeta')
+const usesUnionValidation = ({ gates }: FieldValidator): boolean => gates.has('CSRDecisionUnion') && gates.has('DeclarativeValidationBeta')
 
-function checkCertificate(faults: Faults, maySet: boolean, certificate = '', before = ''): void {
+function checkCertificate(validator: FieldValidator, maySet: boolean, certificate = '', before = ''): void {
   if (certificate === before) return
-  if (!maySet) faults.forbidden('certificate', 'updates may not set certificate content')
-  else if (before !== '') faults.forbidden('certificate', 'updates may not modify existing certificate content')
-  const fault = certificateFault(certificate)
-  if (fault !== undefined) faults.invalid('certificate', '<certificate data>', fault)
+  if (!maySet) validator.forbidden('certificate', 'updates may not set certificate content')
+  else if (before !== '') validator.forbidden('certificate', 'updates may not modify existing certificate content')
+  const error = validateCertificatePem(certificate)
+  if (error !== undefined) validator.invalid('certificate', '<certificate data>', error)
 }
 
-function checkConditions(faults: Faults, conditions: readonly Condition[] = []): void {
+function checkConditions(validator: FieldValidator, conditions: readonly Condition[] = []): void {
   const seen = new Set<string>()
-  faults.each('conditions', conditions, (_faults, { type = '', status = '' }) => {
-    if (type === '') faults.required('type')
-    const allowed = final.includes(type) ? ['True'] : conditionStates
-    if (status === '') faults.required('status')
-    else if (!allowed.includes(status)) faults.notSupported('status', status, allowed)
-    if (!isUnion(faults) && decisions.some(other => other !== type && decisions.includes(type) && seen.has(other))) {
-      faults.invalid('type', type, 'Approved and Denied conditions are mutually exclusive')
+  validator.each('conditions', conditions, (_validator, { type = '', status = '' }) => {
+    if (type === '') validator.required('type')
+    const allowed = permanentConditionTypes.includes(type) ? ['True'] : conditionStates
+    if (status === '') validator.required('status')
+    else if (!allowed.includes(status)) validator.notSupported('status', status, allowed)
+    if (!usesUnionValidation(validator) && decisionTypes.some(other => other !== type && decisionTypes.includes(type) && seen.has(other))) {
+      validator.invalid('type', type, 'Approved and Denied conditions are mutually exclusive')
     }
-    if (seen.has(type)) faults.duplicate('type', type)
+    if (seen.has(type)) validator.duplicate('type', type)
     seen.add(type)
   })
 }
 
-function certificateFault(certificate: string): string | undefined {
+function validateCertificatePem(certificate: string): string | undefined {
   if (certificate === '') return undefined
   const blocks = pemBlocks(certificate)
-  const odd = blocks.find(({ type }) => type !== 'CERTIFICATE')
-  if (odd !== undefined) return `only CERTIFICATE PEM blocks are allowed, found ${JSON.stringify(odd.type)}`
+  const nonCertificate = blocks.find(({ type }) => type !== 'CERTIFICATE')
+  if (nonCertificate !== undefined) return `only CERTIFICATE PEM blocks are allowed, found ${JSON.stringify(nonCertificate.type)}`
   if (blocks.some(({ hasHeaders }) => hasHeaders)) return 'no PEM block headers are permitted'
   return blocks.length === 0 ? 'must contain at least one CERTIFICATE PEM block' : undefined
 }

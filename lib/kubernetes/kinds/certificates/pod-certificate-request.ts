@@ -2,9 +2,9 @@
 // once, in the status.
 //
 // Checks that need a runtime port, an authorizer or the current time run during admission. These are the request's
-// signature, the permission to sign, and `validateIssued`.
+// signature, the permission to sign, and `validateIssuedCertificate`.
 
-import { type Der, decodeBase64, derTags, hexOf, readDer } from '../../../runtime/std/index.js'
+import { type DerValue, decodeBase64, derTags, hexOf, readDer } from '../../../runtime/std/index.js'
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import {
@@ -12,18 +12,18 @@ import {
   byteLength,
   type Condition,
   column,
-  dns1123SubdomainFaults,
+  dns1123SubdomainErrors,
   type FieldError,
   nameColumn,
   semanticEqual
 } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
-import { defineKind, keepAllBeside, nothingButStatus, statusSubresource } from '../definition.js'
-import { Faults, inOrder } from '../faults.js'
+import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../definition.js'
+import { FieldValidator, sortedByKey } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { base64Bytes, immutable } from '../validation.js'
-import { requestedKey, within } from './request.js'
-import { checkSigner, checkUserAnnotations, lifeSecondsMaxOf, lifeSecondsMin } from './signer.js'
+import { base64Bytes, validateImmutable } from '../validation.js'
+import { derChildren, requestedKey } from './request.js'
+import { checkSignerName, checkUserAnnotations, lifetimeSecondsMaxOf, lifetimeSecondsMin } from './signer.js'
 
 export interface PodCertificateRequest extends ApiObject {
   spec: Spec
@@ -39,7 +39,7 @@ interface Spec extends Partial<Record<`${(typeof subjects)[number]}${'Name' | 'U
   unverifiedUserAnnotations?: Record<string, string> | undefined
 }
 
-const answers = ['Issued', 'Denied', 'Failed']
+const terminalConditionTypes = ['Issued', 'Denied', 'Failed']
 const uidBytesMax = 128
 const stubBytesMax = 10 * 1024
 
@@ -47,15 +47,15 @@ export const podCertificateRequestKind: Kind<PodCertificateRequest> = defineKind
   ...names.podCertificateRequests,
   gate: 'PodCertificateRequest',
   subresources: [statusSubresource('PodCertificateRequest')],
-  statusResets: nothingButStatus,
+  statusResetFields: specAndMetadataFields,
   allowUnconditionalUpdate: false,
   defaults: request => {
     request.spec ??= {}
     request.spec.maxExpirationSeconds ??= 86_400
   },
-  prepareForStatusUpdate: keepAllBeside,
+  prepareForStatusUpdate: keepSpecAndMetadata,
   validateNew: validateSpec,
-  validateUpdate: (request, old) => immutable('spec', internal(request.spec), internal(old.spec)),
+  validateUpdate: (request, old) => validateImmutable('spec', toInternalSpec(request.spec), toInternalSpec(old.spec)),
   validateStatusUpdate,
   selectableFields: ['spec.signerName', 'spec.podName', 'spec.nodeName'],
   fields: ({ spec }) => ({
@@ -63,7 +63,7 @@ export const podCertificateRequestKind: Kind<PodCertificateRequest> = defineKind
     'spec.podName': spec?.podName ?? '',
     'spec.nodeName': spec?.nodeName ?? ''
   }),
-  refusesNamespaceField: true,
+  rejectsNamespaceSelector: true,
   columns: [
     nameColumn,
     column('PodName', 'The pod that gets the certificate.'),
@@ -84,7 +84,7 @@ export const podCertificateRequestKind: Kind<PodCertificateRequest> = defineKind
 })
 
 /** Upstream's error message prints its internal type, with Go field names. */
-const internal = (spec: Spec): object => ({
+const toInternalSpec = (spec: Spec): object => ({
   SignerName: spec.signerName ?? '',
   PodName: spec.podName ?? '',
   PodUID: spec.podUID ?? '',
@@ -96,65 +96,68 @@ const internal = (spec: Spec): object => ({
   PKIXPublicKey: null,
   ProofOfPossession: null,
   StubPKCS10Request: spec.stubPKCS10Request ?? null,
-  UnverifiedUserAnnotations: spec.unverifiedUserAnnotations ? inOrder(spec.unverifiedUserAnnotations) : null
+  UnverifiedUserAnnotations: spec.unverifiedUserAnnotations ? sortedByKey(spec.unverifiedUserAnnotations) : null
 })
 
 function validateSpec({ spec }: PodCertificateRequest): readonly FieldError[] {
-  const faults = new Faults('spec')
+  const validator = new FieldValidator('spec')
   const { signerName = '', maxExpirationSeconds: seconds = 0, stubPKCS10Request: stub } = spec
-  checkSigner(faults, 'signerName', signerName)
-  checkUserAnnotations(faults, 'unverifiedUserAnnotations', spec.unverifiedUserAnnotations)
+  checkSignerName(validator, 'signerName', signerName)
+  checkUserAnnotations(validator, 'unverifiedUserAnnotations', spec.unverifiedUserAnnotations)
   for (const subject of subjects) {
     const uid = spec[`${subject}UID`] ?? ''
-    faults.match(`${subject}Name`, spec[`${subject}Name`] ?? '', dns1123SubdomainFaults)
-    if (uid === '') faults.invalid(`${subject}UID`, uid, 'must not be empty')
-    if (byteLength(uid) > uidBytesMax) faults.tooLong(`${subject}UID`, uidBytesMax)
+    validator.match(`${subject}Name`, spec[`${subject}Name`] ?? '', dns1123SubdomainErrors)
+    if (uid === '') validator.invalid(`${subject}UID`, uid, 'must not be empty')
+    if (byteLength(uid) > uidBytesMax) validator.tooLong(`${subject}UID`, uidBytesMax)
   }
-  const max = lifeSecondsMaxOf(signerName)
-  if (seconds < lifeSecondsMin || seconds > max)
-    faults.invalid('maxExpirationSeconds', seconds, `must be in the range [${lifeSecondsMin}, ${max}]`)
-  if (!stub) faults.wrong('', 'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set')
-  else if (base64Bytes(stub) > stubBytesMax) faults.tooLong('stubPKCS10Request', stubBytesMax)
-  else checkKey(faults, 'stubPKCS10Request', requestedKey(decodeBase64(stub)))
-  return faults.errors
+  const max = lifetimeSecondsMaxOf(signerName)
+  if (seconds < lifetimeSecondsMin || seconds > max)
+    validator.invalid('maxExpirationSeconds', seconds, `must be in the range [${lifetimeSecondsMin}, ${max}]`)
+  if (!stub) validator.invalidWithoutValue('', 'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set')
+  else if (base64Bytes(stub) > stubBytesMax) validator.tooLong('stubPKCS10Request', stubBytesMax)
+  else checkKey(validator, 'stubPKCS10Request', requestedKey(decodeBase64(stub)))
+  return validator.errors
 }
 
 // Object identifiers, in hex (RFC 3279, 5480 and 8410).
 const algorithms = { rsa: '2a864886f70d010101', ecdsa: '2a8648ce3d0201', ed25519: '2b6570' }
 const curves = { p224: '2b81040021', p256: '2a8648ce3d030107', p384: '2b81040022', p521: '2b81040023' }
 
-function checkKey(faults: Faults, name: string, key: Der | undefined): void {
-  const [head, body] = within(key, derTags.sequence) ?? []
-  const [algorithm, curve = ''] = within(head, derTags.sequence)?.map(({ content }) => hexOf(content)) ?? []
+function checkKey(validator: FieldValidator, name: string, key: DerValue | undefined): void {
+  const [head, body] = derChildren(key, derTags.sequence) ?? []
+  const [algorithm, curve = ''] = derChildren(head, derTags.sequence)?.map(({ content }) => hexOf(content)) ?? []
   if (body === undefined || (algorithm === algorithms.ecdsa && !Object.values(curves).includes(curve)))
-    faults.wrong(name, 'must be a valid PKCS#10 CSR')
-  else if (curve === curves.p224) faults.invalid(name, 'curve P-224', 'elliptic public keys must use curve P256, P384, or P521')
+    validator.invalidWithoutValue(name, 'must be a valid PKCS#10 CSR')
+  else if (curve === curves.p224) validator.invalid(name, 'curve P-224', 'elliptic public keys must use curve P256, P384, or P521')
   else if (algorithm === algorithms.rsa) {
-    const modulus = within(readDer(body.content.subarray(1))?.[0], derTags.sequence)?.[0]?.content ?? []
+    const modulus = derChildren(readDer(body.content.subarray(1))?.[0], derTags.sequence)?.[0]?.content ?? []
     const bits = 8 * (modulus.length - (modulus[0] === 0 ? 1 : 0))
-    if (bits !== 3072 && bits !== 4096) faults.invalid(name, `${bits}-bit modulus`, 'RSA keys must have modulus size 3072 or 4096')
+    if (bits !== 3072 && bits !== 4096) validator.invalid(name, `${bits}-bit modulus`, 'RSA keys must have modulus size 3072 or 4096')
   } else if (algorithm !== algorithms.ecdsa && algorithm !== algorithms.ed25519) {
-    faults.wrong(name, 'unknown public key type; supported types are Ed25519, ECDSA, and RSA')
+    validator.invalidWithoutValue(name, 'unknown public key type; supported types are Ed25519, ECDSA, and RSA')
   }
 }
 
 function validateStatusUpdate({ status = {} }: PodCertificateRequest, old: PodCertificateRequest, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('status', gates)
+  const validator = new FieldValidator('status', gates)
   const { conditions = [], ...certificate } = status
   let count = 0
   for (const [index, { type = '', status: state = '' }] of conditions.entries()) {
-    const at = `conditions.[${index}]` // Upstream's path also has a dot before the index.
-    if (!answers.includes(type)) faults.notSupported(`${at}.type`, type, answers)
+    const path = `conditions.[${index}]` // Upstream's path also has a dot before the index.
+    if (!terminalConditionTypes.includes(type)) validator.notSupported(`${path}.type`, type, terminalConditionTypes)
     else {
-      if (count++ > 0) faults.invalid(`${at}.type`, type, 'There may be at most one condition with type "Issued", "Denied", or "Failed"')
-      if (state !== 'True') faults.notSupported(`${at}.status`, state, ['True'])
+      if (count++ > 0)
+        validator.invalid(`${path}.type`, type, 'There may be at most one condition with type "Issued", "Denied", or "Failed"')
+      if (state !== 'True') validator.notSupported(`${path}.status`, state, ['True'])
     }
   }
-  checkConditions(faults, conditions)
-  if (faults.errors.length > 0 || semanticEqual(status, old.status ?? {})) return faults.errors
-  if (old.status?.conditions?.length) faults.wrong('', 'immutable after PodCertificateRequest is issued, denied, or failed')
+  checkConditions(validator, conditions)
+  if (validator.errors.length > 0 || semanticEqual(status, old.status ?? {})) return validator.errors
+  if (old.status?.conditions?.length)
+    validator.invalidWithoutValue('', 'immutable after PodCertificateRequest is issued, denied, or failed')
   else if (conditions[0]?.type === 'Issued' || !Object.values(certificate).some(Boolean)) return []
-  else if (count > 0) faults.wrong('', 'non-condition status fields must be empty when denying or failing the PodCertificateRequest')
-  else faults.wrong('', 'status is immutable unless transitioning to "Issued", "Denied", or "Failed"')
-  return faults.errors
+  else if (count > 0)
+    validator.invalidWithoutValue('', 'non-condition status fields must be empty when denying or failing the PodCertificateRequest')
+  else validator.invalidWithoutValue('', 'status is immutable unless transitioning to "Issued", "Denied", or "Failed"')
+  return validator.errors
 }

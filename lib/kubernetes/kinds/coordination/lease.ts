@@ -4,7 +4,7 @@
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, nameColumn } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 
 export interface Lease extends ApiObject {
@@ -23,7 +23,7 @@ export const leaseKind: Kind<Lease> = defineKind<Lease>({
   ...names.leases,
   allowCreateOnUpdate: true,
   allowUnconditionalUpdate: false,
-  anyFinalizer: true,
+  allowsUnqualifiedFinalizers: true,
   defaults: lease => {
     lease.spec ??= {}
   },
@@ -33,9 +33,9 @@ export const leaseKind: Kind<Lease> = defineKind<Lease>({
 })
 
 function validateLease({ spec = {} }: Lease): readonly FieldError[] {
-  const faults = new Faults('spec')
+  const validator = new FieldValidator('spec')
   const { leaseDurationSeconds: seconds } = spec
-  if (seconds !== undefined && seconds <= 0) faults.invalid('leaseDurationSeconds', seconds, 'must be greater than 0')
-  faults.nonNegative('leaseTransitions', spec.leaseTransitions)
-  return faults.errors
+  if (seconds !== undefined && seconds <= 0) validator.invalid('leaseDurationSeconds', seconds, 'must be greater than 0')
+  validator.nonNegative('leaseTransitions', spec.leaseTransitions)
+  return validator.errors
 }

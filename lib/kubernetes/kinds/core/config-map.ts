@@ -7,13 +7,13 @@ import {
   ageColumn,
   byteLength,
   column,
-  configKeyFaults,
+  configKeyErrors,
   deepEqual,
   type FieldError,
   nameColumn
 } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { base64Bytes } from '../validation.js'
 
@@ -38,22 +38,22 @@ export const configMapKind: Kind<ConfigMap> = defineKind<ConfigMap>({
 })
 
 function validateConfigMap(map: ConfigMap): readonly FieldError[] {
-  const faults = new Faults()
+  const validator = new FieldValidator()
   let bytes = 0
   for (const key in map.data) {
-    if (configKeyFaults(key).length > 0) faults.match(`data[${key}]`, key, configKeyFaults)
+    if (configKeyErrors(key).length > 0) validator.match(`data[${key}]`, key, configKeyErrors)
     if (map.binaryData !== undefined && Object.hasOwn(map.binaryData, key)) {
-      faults.invalid(`data[${key}]`, key, 'duplicate of key present in binaryData')
+      validator.invalid(`data[${key}]`, key, 'duplicate of key present in binaryData')
     }
     bytes += byteLength(map.data[key] as string)
   }
   for (const key in map.binaryData) {
-    if (configKeyFaults(key).length > 0) faults.match(`binaryData[${key}]`, key, configKeyFaults)
+    if (configKeyErrors(key).length > 0) validator.match(`binaryData[${key}]`, key, configKeyErrors)
     bytes += base64Bytes(map.binaryData[key] as string)
   }
   // Upstream reports this error on an empty path, which prints as `[]`.
-  if (bytes > dataBytesMax) faults.tooLong('[]', dataBytesMax)
-  return faults.errors
+  if (bytes > dataBytesMax) validator.tooLong('[]', dataBytesMax)
+  return validator.errors
 }
 
 interface ImmutableData {
@@ -62,16 +62,16 @@ interface ImmutableData {
   binaryData?: Record<string, string>
 }
 
-const noFaults: readonly FieldError[] = []
+const noErrors: readonly FieldError[] = []
 
 /** Once a ConfigMap or Secret is immutable, neither its data nor the `immutable` flag can change. */
 export function validateImmutableData(object: ImmutableData, old: ImmutableData): readonly FieldError[] {
-  if (old.immutable !== true) return noFaults
-  const faults = new Faults()
+  if (old.immutable !== true) return noErrors
+  const validator = new FieldValidator()
   const detail = 'field is immutable when `immutable` is set'
-  if (object.immutable !== true) faults.forbidden('immutable', detail)
+  if (object.immutable !== true) validator.forbidden('immutable', detail)
   for (const name of ['data', 'binaryData'] as const) {
-    if (!deepEqual(object[name] ?? {}, old[name] ?? {})) faults.forbidden(name, detail)
+    if (!deepEqual(object[name] ?? {}, old[name] ?? {})) validator.forbidden(name, detail)
   }
-  return faults.errors
+  return validator.errors
 }

@@ -8,18 +8,18 @@ import {
   age,
   ageColumn,
   column,
-  dns1123LabelFaults,
-  dns1123SubdomainFaults,
+  dns1123LabelErrors,
+  dns1123SubdomainErrors,
   type FieldError,
   nameColumn,
   type ObjectReference,
-  qualifiedNameFaults
+  qualifiedNameErrors
 } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkIP, checkOrdinaryIP, checkPort, protocols } from '../validation.js'
-import { Warnings } from '../warnings.js'
+import { checkIP, checkNonSpecialIP, checkPort, protocols } from '../validation.js'
+import { WarningCollector } from '../warnings.js'
 
 export interface Endpoints extends ApiObject {
   subsets?: EndpointSubset[]
@@ -58,7 +58,7 @@ export const endpointsKind: Kind<Endpoints> = defineKind<Endpoints>({
   cells: (endpoints, nowMs) => [endpoints.metadata.name ?? '', formatEndpoints(endpoints), age(endpoints.metadata.creationTimestamp, nowMs)]
 })
 
-const shownMax = 3
+const displayedEndpointsMax = 3
 
 /** Formats the ready addresses for a table, such as `10.0.0.1:80,10.0.0.2:80 + 3 more...`. */
 export function formatEndpoints(endpoints: Endpoints): string {
@@ -68,47 +68,47 @@ export function formatEndpoints(endpoints: Endpoints): string {
     return (subset.ports ?? []).flatMap(port => addresses.map(address => joinHostPort(address.ip, port.port)))
   })
   if (pairs.length === 0) return '<none>'
-  const shown = pairs.slice(0, shownMax).join(',')
-  return pairs.length > shownMax ? `${shown} + ${pairs.length - shownMax} more...` : shown
+  const displayed = pairs.slice(0, displayedEndpointsMax).join(',')
+  return pairs.length > displayedEndpointsMax ? `${displayed} + ${pairs.length - displayedEndpointsMax} more...` : displayed
 }
 
 function validateEndpoints(endpoints: Endpoints, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('', gates)
-  faults.each('subsets', endpoints.subsets, checkSubset)
-  return faults.errors
+  const validator = new FieldValidator('', gates)
+  validator.each('subsets', endpoints.subsets, checkSubset)
+  return validator.errors
 }
 
-function checkSubset(faults: Faults, { addresses, notReadyAddresses, ports }: EndpointSubset): void {
+function checkSubset(validator: FieldValidator, { addresses, notReadyAddresses, ports }: EndpointSubset): void {
   if ((addresses ?? []).length === 0 && (notReadyAddresses ?? []).length === 0) {
-    faults.required('', 'must specify `addresses` or `notReadyAddresses`')
+    validator.required('', 'must specify `addresses` or `notReadyAddresses`')
   }
-  faults.each('addresses', addresses, checkAddress)
-  faults.each('notReadyAddresses', notReadyAddresses, checkAddress)
-  faults.each('ports', ports, checkSubsetPort, (ports ?? []).length > 1)
+  validator.each('addresses', addresses, checkAddress)
+  validator.each('notReadyAddresses', notReadyAddresses, checkAddress)
+  validator.each('ports', ports, checkSubsetPort, (ports ?? []).length > 1)
 }
 
-function checkAddress(faults: Faults, { ip, hostname, nodeName }: EndpointAddress): void {
-  checkIP(faults, 'ip', ip)
-  faults.matchGiven('hostname', hostname, dns1123LabelFaults)
-  if (nodeName !== undefined) faults.match('nodeName', nodeName, dns1123SubdomainFaults)
-  checkOrdinaryIP(faults, 'ip', ip)
+function checkAddress(validator: FieldValidator, { ip, hostname, nodeName }: EndpointAddress): void {
+  checkIP(validator, 'ip', ip)
+  validator.matchIfSet('hostname', hostname, dns1123LabelErrors)
+  if (nodeName !== undefined) validator.match('nodeName', nodeName, dns1123SubdomainErrors)
+  checkNonSpecialIP(validator, 'ip', ip)
 }
 
-function checkSubsetPort(faults: Faults, { name, port, protocol, appProtocol }: SubsetPort, needsName: boolean): void {
-  if (needsName) faults.matchNeeded('name', name, dns1123LabelFaults)
-  else faults.matchGiven('name', name, dns1123LabelFaults)
-  checkPort(faults, 'port', port)
-  faults.oneOf('protocol', protocol, protocols)
-  if (appProtocol !== undefined) faults.match('appProtocol', appProtocol, qualifiedNameFaults)
+function checkSubsetPort(validator: FieldValidator, { name, port, protocol, appProtocol }: SubsetPort, needsName: boolean): void {
+  if (needsName) validator.matchRequired('name', name, dns1123LabelErrors)
+  else validator.matchIfSet('name', name, dns1123LabelErrors)
+  checkPort(validator, 'port', port)
+  validator.oneOf('protocol', protocol, protocols)
+  if (appProtocol !== undefined) validator.match('appProtocol', appProtocol, qualifiedNameErrors)
 }
 
 function endpointsWarnings(endpoints: Endpoints): readonly string[] {
-  const warnings = new Warnings()
+  const warnings = new WarningCollector()
   warnings.each('subsets', endpoints.subsets, (_warnings, { addresses, notReadyAddresses }) => {
     warnings.each('addresses', addresses, warnOfAddress)
     warnings.each('notReadyAddresses', notReadyAddresses, warnOfAddress)
   })
-  return warnings.texts
+  return warnings.messages
 }
 
-const warnOfAddress = (warnings: Warnings, { ip }: EndpointAddress): void => warnings.address('ip', ip)
+const warnOfAddress = (warnings: WarningCollector, { ip }: EndpointAddress): void => warnings.checkAddress('ip', ip)

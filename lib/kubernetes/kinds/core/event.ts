@@ -10,13 +10,13 @@ import {
   type FieldError,
   nameColumn,
   type ObjectReference,
-  qualifiedNameFaults,
+  qualifiedNameErrors,
   type TableCell,
   type TableColumn,
   wideColumn
 } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 
 export interface Event extends ApiObject {
@@ -50,8 +50,8 @@ export const eventTtlSeconds = 3600
 
 export const eventKind: Kind<Event> = defineKind<Event>({
   ...names.events,
-  nameFaults: () => [],
-  anyFinalizer: true,
+  validateName: () => [],
+  allowsUnqualifiedFinalizers: true,
   allowCreateOnUpdate: true,
   ownsNothing: true,
   ttlSeconds: eventTtlSeconds,
@@ -79,15 +79,15 @@ export const eventKind: Kind<Event> = defineKind<Event>({
 })
 
 function eventFields(event: Event): Record<string, string> {
-  const about = event.involvedObject
+  const involved = event.involvedObject
   return {
-    'involvedObject.kind': about.kind ?? '',
-    'involvedObject.namespace': about.namespace ?? '',
-    'involvedObject.name': about.name ?? '',
-    'involvedObject.uid': about.uid ?? '',
-    'involvedObject.apiVersion': about.apiVersion ?? '',
-    'involvedObject.resourceVersion': about.resourceVersion ?? '',
-    'involvedObject.fieldPath': about.fieldPath ?? '',
+    'involvedObject.kind': involved.kind ?? '',
+    'involvedObject.namespace': involved.namespace ?? '',
+    'involvedObject.name': involved.name ?? '',
+    'involvedObject.uid': involved.uid ?? '',
+    'involvedObject.apiVersion': involved.apiVersion ?? '',
+    'involvedObject.resourceVersion': involved.resourceVersion ?? '',
+    'involvedObject.fieldPath': involved.fieldPath ?? '',
     reason: event.reason ?? '',
     reportingComponent: event.reportingComponent ?? '',
     source: event.source?.component || event.reportingComponent || '',
@@ -111,19 +111,19 @@ export function eventColumns(): TableColumn[] {
 }
 
 export function eventCells(event: Event, nowMs: number): TableCell[] {
-  const about = event.involvedObject
+  const involved = event.involvedObject
   const firstSeen = age(event.firstTimestamp ?? event.eventTime, nowMs)
   const last = event.series?.lastObservedTime ?? event.lastTimestamp
   const lastSeen = last === undefined ? firstSeen : age(last, nowMs)
   const count = event.series !== undefined ? (event.series.count ?? 0) : event.count || 1
-  const kind = (about.kind ?? '').toLowerCase()
+  const kind = (involved.kind ?? '').toLowerCase()
   return [
     lastSeen,
     event.type ?? '',
     event.reason ?? '',
-    about.name ? `${kind}/${about.name}` : kind,
-    about.fieldPath ?? '',
-    sourceText(event),
+    involved.name ? `${kind}/${involved.name}` : kind,
+    involved.fieldPath ?? '',
+    formatSource(event),
     (event.message ?? '').trim(),
     firstSeen,
     count,
@@ -131,39 +131,43 @@ export function eventCells(event: Event, nowMs: number): TableCell[] {
   ]
 }
 
-function sourceText(event: Event): string {
+function formatSource(event: Event): string {
   const component = event.source?.component || event.reportingComponent || ''
   const host = event.source?.host || event.reportingInstance || ''
   return host === '' ? component : `${component}, ${host}`
 }
 
 /**
- * As in upstream, events without an `eventTime` are checked loosely. `teller` is the name of the reporting component's
- * field in the API version used.
+ * As in upstream, events without an `eventTime` are checked loosely. `reporterField` is the name of the reporting
+ * component's field in the API version used.
  */
-export function validateEvent(event: Event, teller = 'reportingComponent'): readonly FieldError[] {
-  const faults = new Faults()
-  const about = event.involvedObject.namespace ?? ''
-  const where = event.metadata.namespace ?? ''
-  const isNew = event.eventTime !== undefined
+export function validateEvent(event: Event, reporterField = 'reportingComponent'): readonly FieldError[] {
+  const validator = new FieldValidator()
+  const involvedNamespace = event.involvedObject.namespace ?? ''
+  const eventNamespace = event.metadata.namespace ?? ''
+  const usesNewApi = event.eventTime !== undefined
   // Events about cluster-scoped objects belong in the namespace `default`. The newer API also allows `kube-system`.
-  if (about === '' ? !['default', isNew ? 'kube-system' : ''].includes(where) : !isNew && about !== where) {
-    faults.invalid('involvedObject.namespace', about, 'does not match event.namespace')
+  if (
+    involvedNamespace === ''
+      ? !['default', usesNewApi ? 'kube-system' : ''].includes(eventNamespace)
+      : !usesNewApi && involvedNamespace !== eventNamespace
+  ) {
+    validator.invalid('involvedObject.namespace', involvedNamespace, 'does not match event.namespace')
   }
-  if (event.eventTime === undefined) return faults.errors
-  faults.needs(teller, event.reportingComponent)
-  faults.match(teller, event.reportingComponent ?? '', qualifiedNameFaults)
-  checkText(faults, 'reportingInstance', event.reportingInstance)
-  checkText(faults, 'action', event.action)
-  checkText(faults, 'reason', event.reason)
-  if ((event.message ?? '').length > noteLengthMax) faults.invalid('message', '', `can have at most ${noteLengthMax} characters`)
-  return faults.errors
+  if (event.eventTime === undefined) return validator.errors
+  validator.requireNonEmpty(reporterField, event.reportingComponent)
+  validator.match(reporterField, event.reportingComponent ?? '', qualifiedNameErrors)
+  checkText(validator, 'reportingInstance', event.reportingInstance)
+  checkText(validator, 'action', event.action)
+  checkText(validator, 'reason', event.reason)
+  if ((event.message ?? '').length > noteLengthMax) validator.invalid('message', '', `can have at most ${noteLengthMax} characters`)
+  return validator.errors
 }
 
 const textLengthMax = 128 // Applies to the reporting instance, the action and the reason.
 const noteLengthMax = 1024
 
-function checkText(faults: Faults, name: string, text: string | undefined): void {
-  if (!text) faults.required(name)
-  else if (text.length > textLengthMax) faults.invalid(name, '', `can have at most ${textLengthMax} characters`)
+function checkText(validator: FieldValidator, name: string, text: string | undefined): void {
+  if (!text) validator.required(name)
+  else if (text.length > textLengthMax) validator.invalid(name, '', `can have at most ${textLengthMax} characters`)
 }

@@ -1,9 +1,9 @@
 // Defines the Namespace kind. The finalizers in its spec keep a deleted namespace until all objects in it have been removed.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, type Condition, column, labelName, nameColumn, qualifiedNameFaults } from '../../object/index.js'
+import { type ApiObject, age, ageColumn, type Condition, column, labelName, nameColumn, qualifiedNameErrors } from '../../object/index.js'
 import { defineKind, keepStatus, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 
 export interface Namespace extends ApiObject {
@@ -15,15 +15,15 @@ export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
   ...names.namespaces,
   verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
   subresources: [{ name: 'finalize', kind: 'Namespace', verbs: ['update'], part: { prepare: keepStatus } }, statusSubresource('Namespace')],
-  answersDeleted: true,
+  returnsDeletedObject: true,
   // The namespace controller deletes the contents first, and then removes its finalizer.
-  ending: {
-    begin: namespace => {
+  termination: {
+    markTerminating: namespace => {
       namespace.status = { ...namespace.status, phase: 'Terminating' }
     },
-    isHeld: ({ spec }) => (spec?.finalizers ?? []).length > 0
+    blocksDeletion: ({ spec }) => (spec?.finalizers ?? []).length > 0
   },
-  nameFaults: labelName,
+  validateName: labelName,
   defaults: namespace => {
     namespace.spec ??= {}
     namespace.status ??= {}
@@ -47,22 +47,22 @@ export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
     namespace.status = old.status ?? {}
   },
   validate: namespace => {
-    const faults = new Faults('spec')
+    const validator = new FieldValidator('spec')
     // Upstream's error path does not include the index of the finalizer.
-    faults.within('finalizers', namespace.spec?.finalizers, (_faults, names) => {
-      for (const name of names) checkFinalizer(faults, name)
+    validator.within('finalizers', namespace.spec?.finalizers, (_validator, names) => {
+      for (const name of names) checkFinalizer(validator, name)
     })
-    return faults.errors
+    return validator.errors
   },
   validateStatusUpdate: (namespace, old) => {
-    const faults = new Faults('status')
+    const validator = new FieldValidator('status')
     const phase = namespace.status?.phase ?? ''
     const isTerminating = old.metadata.deletionTimestamp !== undefined
-    if (!isTerminating && phase !== 'Active') faults.invalid('phase', phase, "may only be 'Active' if `deletionTimestamp` is empty")
+    if (!isTerminating && phase !== 'Active') validator.invalid('phase', phase, "may only be 'Active' if `deletionTimestamp` is empty")
     if (isTerminating && phase !== 'Terminating') {
-      faults.invalid('phase', phase, "may only be 'Terminating' if `deletionTimestamp` is not empty")
+      validator.invalid('phase', phase, "may only be 'Terminating' if `deletionTimestamp` is not empty")
     }
-    return faults.errors
+    return validator.errors
   },
   selectableFields: ['status.phase'],
   fields: namespace => ({ 'status.phase': namespace.status?.phase ?? '' }),
@@ -77,8 +77,8 @@ export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
 /** The names that upstream's `IsStandardFinalizerName` accepts. */
 const standardFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion']
 
-function checkFinalizer(faults: Faults, finalizer: string): void {
-  faults.match('', finalizer, qualifiedNameFaults)
+function checkFinalizer(validator: FieldValidator, finalizer: string): void {
+  validator.match('', finalizer, qualifiedNameErrors)
   if (finalizer.includes('/') || standardFinalizers.includes(finalizer)) return
-  faults.invalid('', finalizer, 'name is neither a standard finalizer name nor is it fully qualified')
+  validator.invalid('', finalizer, 'name is neither a standard finalizer name nor is it fully qualified')
 }

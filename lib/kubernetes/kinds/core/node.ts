@@ -7,24 +7,24 @@ import {
   age,
   ageColumn,
   type Condition,
+  checkJsonObject,
   column,
   type FieldError,
   field,
   findCondition,
   formatQuantity,
   type Json,
-  jsonFault,
-  labelValueFaults,
+  labelValueErrors,
   nameColumn,
   parseQuantity,
-  qualifiedNameFaults,
+  qualifiedNameErrors,
   wideColumn
 } from '../../object/index.js'
 import { defineKind, keepAllButStatus, statusSubresource } from '../definition.js'
-import { Faults, negativeFault } from '../faults.js'
+import { FieldValidator, nonNegativeMessage } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkCidr, checkFamilies } from '../validation.js'
-import { Warnings } from '../warnings.js'
+import { WarningCollector } from '../warnings.js'
 import { roundResources } from './pod-defaults.js'
 import { taintEffects } from './pod-rules/scheduling.js'
 import type { ResourceList } from './pod-spec.js'
@@ -136,7 +136,7 @@ export const nodeKind: Kind<Node> = defineKind<Node>({
   ],
   cells: (node, nowMs, gates) => {
     const info = node.status?.nodeInfo
-    const address = (type: string): string => node.status?.addresses?.find(one => one.type === type)?.address ?? '<none>'
+    const address = (type: string): string => node.status?.addresses?.find(entry => entry.type === type)?.address ?? '<none>'
     return [
       node.metadata.name ?? '',
       nodeStatus(node),
@@ -168,26 +168,26 @@ function nodeRoles(node: Node): string {
 }
 
 function validateNode({ metadata, spec = {}, status = {} }: Node, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('', gates)
+  const validator = new FieldValidator('', gates)
   const avoided = metadata.annotations?.[avoidAnnotation]
-  if (avoided) faults.within('metadata.annotations', avoided, checkAvoidedPods)
+  if (avoided) validator.within('metadata.annotations', avoided, checkAvoidedPods)
   // Upstream reports errors in taints under the path `metadata.taints`.
-  if (spec.taints !== undefined) checkTaints(faults, spec.taints)
-  faults.enter('status')
-  for (const list of ['capacity', 'allocatable'] as const) checkAmounts(faults, list, status[list])
-  faults.each('declaredFeatures', status.declaredFeatures, checkFeature, status)
-  faults.leave()
+  if (spec.taints !== undefined) checkTaints(validator, spec.taints)
+  validator.enter('status')
+  for (const list of ['capacity', 'allocatable'] as const) checkAmounts(validator, list, status[list])
+  validator.each('declaredFeatures', status.declaredFeatures, checkFeature, status)
+  validator.leave()
   if (spec.podCIDRs !== undefined) {
-    faults.each('spec.podCIDRs', spec.podCIDRs, (_faults, range) => checkCidr(faults, '', range))
-    checkFamilies(faults, 'spec.podCIDRs', spec.podCIDRs, 'CIDR')
+    validator.each('spec.podCIDRs', spec.podCIDRs, (_validator, range) => checkCidr(validator, '', range))
+    checkFamilies(validator, 'spec.podCIDRs', spec.podCIDRs, 'CIDR')
   }
   const addresses = new Set<string>()
   status.addresses?.forEach(({ type, address }, index) => {
     const key = `${type} ${address}`
-    if (addresses.has(key)) faults.duplicate(`status.addresses[${index}]`, { Type: type, Address: address })
+    if (addresses.has(key)) validator.duplicate(`status.addresses[${index}]`, { Type: type, Address: address })
     addresses.add(key)
   })
-  return faults.errors
+  return validator.errors
 }
 
 const featureLengthMax = 253
@@ -195,14 +195,14 @@ const featureRule =
   "must start with an UpperCamelCase segment, with subsequent segments separated by '/' (e.g., MyFeature or MyFeature/mySubFeature), " +
   'and contain only alphanumeric characters and slashes'
 
-function checkFeature(faults: Faults, name: string, { declaredFeatures }: NodeStatus, index: number): void {
-  const before = declaredFeatures?.[index - 1]
-  if (before === name) faults.duplicate('', name)
-  else if (before !== undefined && before > name) faults.invalid('', name, 'list must be sorted alphabetically')
+function checkFeature(validator: FieldValidator, name: string, { declaredFeatures }: NodeStatus, index: number): void {
+  const previous = declaredFeatures?.[index - 1]
+  if (previous === name) validator.duplicate('', name)
+  else if (previous !== undefined && previous > name) validator.invalid('', name, 'list must be sorted alphabetically')
   const isLong = name.length > featureLengthMax
   if (!isLong && /^[A-Z][a-zA-Z\d]*(\/[a-zA-Z][a-zA-Z\d]*)*$/.test(name)) return
   const rule = isLong ? `must be no more than ${featureLengthMax} characters` : featureRule
-  faults.invalid('', name, `invalid feature name ${field.quote(name)}: ${rule}`)
+  validator.invalid('', name, `invalid feature name ${field.quote(name)}: ${rule}`)
 }
 
 /** Upstream checks this on every write except a status update. */
@@ -216,72 +216,72 @@ const avoidAnnotation = 'scheduler.alpha.kubernetes.io/preferAvoidPods'
 type AvoidedPods = { preferAvoidPods?: ({ podSignature?: { podController?: { controller?: boolean } } } | null)[] } | null
 
 /** The annotation must be JSON, and each entry must refer to a controller. */
-function checkAvoidedPods(faults: Faults, text: string): void {
+function checkAvoidedPods(validator: FieldValidator, text: string): void {
   let entries: NonNullable<AvoidedPods>['preferAvoidPods']
   try {
     entries = (JSON.parse(text) as AvoidedPods)?.preferAvoidPods ?? []
   } catch {
-    return faults.invalid('AvoidPods', avoidAnnotation, jsonFault(text) ?? 'must be JSON')
+    return validator.invalid('AvoidPods', avoidAnnotation, checkJsonObject(text) ?? 'must be JSON')
   }
-  if (!Array.isArray(entries)) return faults.invalid('AvoidPods', avoidAnnotation, 'preferAvoidPods must be a list')
+  if (!Array.isArray(entries)) return validator.invalid('AvoidPods', avoidAnnotation, 'preferAvoidPods must be a list')
   entries.forEach((entry, index) => {
     const path = `${avoidAnnotation}[${index}].PodSignature`
     const owner = entry?.podSignature?.podController
-    if (!owner) faults.required(path)
-    else if (owner.controller !== true) faults.invalid(`${path}.PodController.Controller`, false, 'must point to a controller')
+    if (!owner) validator.required(path)
+    else if (owner.controller !== true) validator.invalid(`${path}.PodController.Controller`, false, 'must point to a controller')
   })
 }
 
-function checkTaints(faults: Faults, taints: readonly Taint[]): void {
+function checkTaints(validator: FieldValidator, taints: readonly Taint[]): void {
   const pairs = new Set<string>()
-  faults.each('metadata.taints', taints, (_faults, { key = '', value = '', effect = '', timeAdded }) => {
-    faults.match('key', key, qualifiedNameFaults)
-    const wrong = labelValueFaults(value)
-    if (wrong.length > 0) faults.invalid('value', value, wrong.join(';'))
-    faults.oneOf('effect', effect, taintEffects)
+  validator.each('metadata.taints', taints, (_validator, { key = '', value = '', effect = '', timeAdded }) => {
+    validator.match('key', key, qualifiedNameErrors)
+    const errors = labelValueErrors(value)
+    if (errors.length > 0) validator.invalid('value', value, errors.join(';'))
+    validator.oneOf('effect', effect, taintEffects)
     const pair = `${key}:${effect}`
     if (pairs.has(pair)) {
       // Upstream's error message prints its internal type, with Go field names.
-      const shown = { Key: key, Value: value, Effect: effect, TimeAdded: timeAdded ?? null }
-      faults.duplicate('', shown, 'taints must be unique by key and effect pair')
+      const displayed = { Key: key, Value: value, Effect: effect, TimeAdded: timeAdded ?? null }
+      validator.duplicate('', displayed, 'taints must be unique by key and effect pair')
     }
     pairs.add(pair)
   })
 }
 
 /** Quantities must not be negative, and those of extended resources must be integers. */
-function checkAmounts(faults: Faults, list: string, amounts: ResourceList | undefined): void {
+function checkAmounts(validator: FieldValidator, list: string, amounts: ResourceList | undefined): void {
   for (const name in amounts) {
     const text = amounts[name] as string
     const isDevice = name.includes('/') && !name.includes('kubernetes.io/')
     if (!text.startsWith('-') && !(isDevice && text.endsWith('m'))) continue
     const parsed = parseQuantity(text)
     if (!parsed.ok) continue
-    const shown = formatQuantity(parsed.quantity)
-    if (parsed.quantity.nano < 0n) faults.invalid(`${list}.${name}`, shown, negativeFault)
-    if (isDevice && parsed.quantity.nano % 1_000_000_000n !== 0n) faults.invalid(`${list}.${name}`, shown, 'must be an integer')
+    const displayed = formatQuantity(parsed.quantity)
+    if (parsed.quantity.nano < 0n) validator.invalid(`${list}.${name}`, displayed, nonNegativeMessage)
+    if (isDevice && parsed.quantity.nano % 1_000_000_000n !== 0n) validator.invalid(`${list}.${name}`, displayed, 'must be an integer')
   }
 }
 
 function validateNodeUpdate({ spec = {} }: Node, { spec: old = {} }: Node, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec')
+  const validator = new FieldValidator('spec')
   const before = old.podCIDRs ?? []
   if (before.length > 0 && before.join() !== (spec.podCIDRs ?? []).join()) {
-    faults.forbidden('podCIDRs', 'node updates may not change podCIDR except from "" to valid')
+    validator.forbidden('podCIDRs', 'node updates may not change podCIDR except from "" to valid')
   }
   if (old.providerID && old.providerID !== spec.providerID) {
     if (gates?.has('NodeProviderIDSetOnce'))
-      faults.invalid('providerID', null, `field cannot be ${spec.providerID ? 'modified' : 'cleared'} once set`)
-    else faults.forbidden('providerID', 'node updates may not change providerID except from "" to valid')
+      validator.invalid('providerID', null, `field cannot be ${spec.providerID ? 'modified' : 'cleared'} once set`)
+    else validator.forbidden('providerID', 'node updates may not change providerID except from "" to valid')
   }
-  if ((old.externalID ?? '') !== (spec.externalID ?? '')) faults.forbidden('externalID', 'may not be updated')
-  return faults.errors
+  if ((old.externalID ?? '') !== (spec.externalID ?? '')) validator.forbidden('externalID', 'may not be updated')
+  return validator.errors
 }
 
 function nodeWarnings({ spec = {} }: Node): readonly string[] {
-  const warnings = new Warnings('spec')
-  if (spec.configSource !== undefined) warnings.tell('configSource', 'the feature is removed')
-  if (spec.externalID) warnings.tell('externalID', 'this field is deprecated, and is unused by Kubernetes')
-  warnings.ranges('podCIDRs', spec.podCIDRs)
-  return warnings.texts
+  const warnings = new WarningCollector('spec')
+  if (spec.configSource !== undefined) warnings.warn('configSource', 'the feature is removed')
+  if (spec.externalID) warnings.warn('externalID', 'this field is deprecated, and is unused by Kubernetes')
+  warnings.checkCidrs('podCIDRs', spec.podCIDRs)
+  return warnings.messages
 }

@@ -14,20 +14,20 @@ import {
   nameColumn,
   parseQuantity,
   type Quantity,
-  qualifiedNameFaults,
+  qualifiedNameErrors,
   semanticEqual,
   wideColumn
 } from '../../object/index.js'
 import { defineKind, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
-import { Warnings } from '../warnings.js'
+import { WarningCollector } from '../warnings.js'
 import { roundResources } from './pod-defaults.js'
 import { checkClaimSpec, type DataSource } from './pod-rules/claims.js'
-import { isNative } from './pod-rules/resources.js'
+import { isNativeResource } from './pod-rules/resources.js'
 import type { ResourceList, ResourceRequirements } from './pod-spec.js'
-import { warnOfFraction } from './pod-warnings.js'
+import { warnOfFractionalBytes } from './pod-warnings.js'
 
 export interface PersistentVolumeClaim extends ApiObject {
   spec: PersistentVolumeClaimSpec
@@ -59,21 +59,21 @@ export interface PersistentVolumeClaimStatus {
 
 export const persistentVolumeClaimKind: Kind<PersistentVolumeClaim> = defineKind<PersistentVolumeClaim>({
   ...names.persistentVolumeClaims,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   subresources: [statusSubresource('PersistentVolumeClaim')],
   defaults: defaultClaim,
   prepareForCreate: claim => {
     claim.status = { phase: 'Pending' }
-    settleSources(claim.spec, undefined)
+    normalizeDataSources(claim.spec, undefined)
   },
   prepareForUpdate: (claim, old) => {
     claim.status = old.status ?? { phase: 'Pending' }
-    settleSources(claim.spec, old.spec)
+    normalizeDataSources(claim.spec, old.spec)
   },
   validate: claim => {
-    const faults = new Faults('spec')
-    checkClaimSpec(faults, claim.spec)
-    return faults.errors
+    const validator = new FieldValidator('spec')
+    checkClaimSpec(validator, claim.spec)
+    return validator.errors
   },
   validateUpdate: validateClaimUpdate,
   validateStatusUpdate: validateClaimStatus,
@@ -95,7 +95,7 @@ export const persistentVolumeClaimKind: Kind<PersistentVolumeClaim> = defineKind
     spec.volumeName ?? '',
     spec.volumeName ? (status.capacity?.storage ?? '0') : '',
     spec.volumeName ? formatAccessModes(status.accessModes) : '',
-    classOf(metadata.annotations, spec.storageClassName),
+    storageClassNameOf(metadata.annotations, spec.storageClassName),
     spec.volumeAttributesClassName ?? '<unset>',
     age(metadata.creationTimestamp, nowMs),
     spec.volumeMode ?? '<unset>'
@@ -123,12 +123,12 @@ const shortModes: readonly (readonly [mode: string, shown: string])[] = [
 ]
 
 export const formatAccessModes = (modes: readonly string[] = []): string =>
-  shortModes.flatMap(([mode, shown]) => (modes.includes(mode) ? [shown] : [])).join(',')
+  shortModes.flatMap(([mode, abbreviation]) => (modes.includes(mode) ? [abbreviation] : [])).join(',')
 
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 
 /** The deprecated annotation takes precedence over the field. */
-export const classOf = (annotations: Readonly<Record<string, string>> | undefined, name: string | undefined): string =>
+export const storageClassNameOf = (annotations: Readonly<Record<string, string>> | undefined, name: string | undefined): string =>
   annotations?.[classAnnotation] ?? name ?? ''
 
 /**
@@ -136,7 +136,7 @@ export const classOf = (annotations: Readonly<Record<string, string>> | undefine
  * is silently dropped (pkg/api/persistentvolumeclaim, KEP 1495). Cross-namespace sources are dropped because their
  * feature gate is off.
  */
-function settleSources(spec: PersistentVolumeClaimSpec, old: PersistentVolumeClaimSpec | undefined): void {
+function normalizeDataSources(spec: PersistentVolumeClaimSpec, old: PersistentVolumeClaimSpec | undefined): void {
   if (spec.dataSourceRef?.namespace && old?.dataSourceRef === undefined) delete spec.dataSourceRef
   delete spec.resources?.claims
   const { dataSource: source, dataSourceRef: reference } = spec
@@ -155,36 +155,36 @@ function isClaimOrSnapshot({ apiGroup = '', kind }: DataSource): boolean {
 
 const zero: Quantity = { nano: 0n, format: 'DecimalSI' }
 
-function amount(list: ResourceList | undefined): Quantity {
+function storageQuantityOf(list: ResourceList | undefined): Quantity {
   const parsed = parseQuantity(list?.storage ?? '')
   return parsed.ok ? parsed.quantity : zero
 }
 
 function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): readonly FieldError[] {
-  const faults = new Faults()
-  const annotation = (of: PersistentVolumeClaim): string => of.metadata.annotations?.[classAnnotation] ?? ''
+  const validator = new FieldValidator()
+  const annotation = (object: PersistentVolumeClaim): string => object.metadata.annotations?.[classAnnotation] ?? ''
   const isMoved = annotation(claim) === '' && claim.spec.storageClassName === annotation(old)
   if (annotation(claim) !== annotation(old) && !isMoved) {
-    faults.invalid(`metadata.annotations.${classAnnotation}`, annotation(claim), 'field is immutable')
+    validator.invalid(`metadata.annotations.${classAnnotation}`, annotation(claim), 'field is immutable')
   }
   const changes = changedFields(claim, old)
   if (changes.length > 0) {
     const detail = 'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims'
-    faults.forbidden('spec', [detail, ...changes].join('\n'))
+    validator.forbidden('spec', [detail, ...changes].join('\n'))
   }
-  const size = amount(claim.spec.resources?.requests)
-  const isLess = compareQuantities(size, amount(old.spec.resources?.requests)) < 0
-  if (isLess && compareQuantities(size, amount(old.status?.capacity)) <= 0) {
-    faults.forbidden('spec.resources.requests.storage', 'field can not be less than status.capacity')
+  const size = storageQuantityOf(claim.spec.resources?.requests)
+  const isLess = compareQuantities(size, storageQuantityOf(old.spec.resources?.requests)) < 0
+  if (isLess && compareQuantities(size, storageQuantityOf(old.status?.capacity)) <= 0) {
+    validator.forbidden('spec.resources.requests.storage', 'field can not be less than status.capacity')
   }
-  checkImmutable(faults, 'volumeMode', claim.spec.volumeMode, old.spec.volumeMode)
+  checkImmutable(validator, 'volumeMode', claim.spec.volumeMode, old.spec.volumeMode)
   const { volumeAttributesClassName: attributes } = claim.spec
   if (old.status?.currentVolumeAttributesClassName !== undefined && !attributes && attributes !== old.spec.volumeAttributesClassName) {
     const to = attributes === undefined ? 'nil' : 'empty string'
     const detail = `update to ${to} is forbidden when status.currentVolumeAttributesClassName is not nil`
-    faults.forbidden('spec.volumeAttributesClassName', detail)
+    validator.forbidden('spec.volumeAttributesClassName', detail)
   }
-  return faults.errors
+  return validator.errors
 }
 
 /** Returns a diff of the immutable fields that have changed, with one line for each old and new value. */
@@ -192,13 +192,13 @@ function changedFields({ spec, status }: PersistentVolumeClaim, { spec: old, met
   const isBound = status?.phase === 'Bound'
   const after: PersistentVolumeClaimSpec = { ...spec }
   const before: PersistentVolumeClaimSpec = { ...old }
-  if (!old.volumeName) for (const one of [after, before]) delete one.volumeName
+  if (!old.volumeName) for (const copy of [after, before]) delete copy.volumeName
   const oldClass = metadata.annotations?.[classAnnotation]
   if (old.storageClassName === undefined && (oldClass === undefined || oldClass === spec.storageClassName)) delete after.storageClassName
   if (isBound) {
-    for (const one of [after, before]) {
-      delete one.volumeAttributesClassName
-      one.resources = { ...one.resources, requests: { ...one.resources?.requests, storage: '0' } }
+    for (const copy of [after, before]) {
+      delete copy.volumeAttributesClassName
+      copy.resources = { ...copy.resources, requests: { ...copy.resources?.requests, storage: '0' } }
     }
   }
   const fields = [...new Set([...Object.keys(before), ...Object.keys(after)])] as (keyof PersistentVolumeClaimSpec)[]
@@ -218,47 +218,47 @@ const resizeStates = [
 ]
 
 function validateClaimStatus({ status = {} }: PersistentVolumeClaim): readonly FieldError[] {
-  const faults = new Faults('status')
-  for (const [name, text] of Object.entries(status.capacity ?? {})) checkAmount(faults, `capacity[${name}]`, text)
+  const validator = new FieldValidator('status')
+  for (const [name, text] of Object.entries(status.capacity ?? {})) checkAmount(validator, `capacity[${name}]`, text)
   for (const [name, state] of Object.entries(status.allocatedResourceStatuses ?? {})) {
-    checkResourceKey(faults, 'allocatedResourceStatuses', name)
-    if (!resizeStates.includes(state)) faults.notSupported('allocatedResourceStatuses', name, resizeStates)
+    checkResourceKey(validator, 'allocatedResourceStatuses', name)
+    if (!resizeStates.includes(state)) validator.notSupported('allocatedResourceStatuses', name, resizeStates)
   }
   for (const [name, text] of Object.entries(status.allocatedResources ?? {})) {
-    checkResourceKey(faults, 'allocatedResources', name)
-    checkAmount(faults, `allocatedResources[${name}]`, text)
+    checkResourceKey(validator, 'allocatedResources', name)
+    checkAmount(validator, `allocatedResources[${name}]`, text)
   }
-  return faults.errors
+  return validator.errors
 }
 
-function checkAmount(faults: Faults, name: string, text: string): void {
+function checkAmount(validator: FieldValidator, name: string, text: string): void {
   const parsed = parseQuantity(text)
   if (parsed.ok && parsed.quantity.nano >= 0n) return
-  faults.invalid(name, parsed.ok ? formatQuantity(parsed.quantity) : text, 'must be a valid resource quantity')
+  validator.invalid(name, parsed.ok ? formatQuantity(parsed.quantity) : text, 'must be a valid resource quantity')
 }
 
 /** `storage` is the only native resource that a claim may name. */
-function checkResourceKey(faults: Faults, list: string, name: string): void {
-  if (qualifiedNameFaults(name).length > 0) faults.match(list, name, qualifiedNameFaults)
-  else if (isNative(name) && name !== 'storage') faults.notSupported(list, name, ['storage'])
+function checkResourceKey(validator: FieldValidator, list: string, name: string): void {
+  if (qualifiedNameErrors(name).length > 0) validator.match(list, name, qualifiedNameErrors)
+  else if (isNativeResource(name) && name !== 'storage') validator.notSupported(list, name, ['storage'])
 }
 
 // Warnings ----------------------------------------------------------------------------------------
 
 function claimWarnings({ metadata, spec }: PersistentVolumeClaim): readonly string[] {
-  const warnings = new Warnings()
+  const warnings = new WarningCollector()
   warnOfClassAnnotation(warnings, metadata.annotations)
   warnings.within('spec', spec, warnOfClaimSpec)
-  return warnings.texts
+  return warnings.messages
 }
 
-export function warnOfClassAnnotation(warnings: Warnings, annotations: Readonly<Record<string, string>> | undefined): void {
+export function warnOfClassAnnotation(warnings: WarningCollector, annotations: Readonly<Record<string, string>> | undefined): void {
   if (annotations?.[classAnnotation] === undefined) return
-  warnings.tell(`metadata.annotations[${classAnnotation}]`, 'deprecated since v1.8; use "storageClassName" attribute instead')
+  warnings.warn(`metadata.annotations[${classAnnotation}]`, 'deprecated since v1.8; use "storageClassName" attribute instead')
 }
 
 /** The collector must already be positioned at the spec. */
-export function warnOfClaimSpec(warnings: Warnings, { resources }: PersistentVolumeClaimSpec): void {
-  warnOfFraction(warnings, 'resources.requests[storage]', resources?.requests?.storage)
-  warnOfFraction(warnings, 'resources.limits[storage]', resources?.limits?.storage)
+export function warnOfClaimSpec(warnings: WarningCollector, { resources }: PersistentVolumeClaimSpec): void {
+  warnOfFractionalBytes(warnings, 'resources.requests[storage]', resources?.requests?.storage)
+  warnOfFractionalBytes(warnings, 'resources.limits[storage]', resources?.limits?.storage)
 }

@@ -15,11 +15,11 @@ import {
   wideColumn
 } from '../../object/index.js'
 import { defineKind, keepAllButStatus, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
-import { Warnings } from '../warnings.js'
-import { classOf, formatAccessModes, warnOfClassAnnotation } from './persistent-volume-claim.js'
+import { WarningCollector } from '../warnings.js'
+import { formatAccessModes, storageClassNameOf, warnOfClassAnnotation } from './persistent-volume-claim.js'
 import { checkVolumeSpec, sourceNames } from './persistent-volume-rules.js'
 import { defaultSources, roundResources } from './pod-defaults.js'
 import type { NodeSelectorTerm, ResourceList } from './pod-spec.js'
@@ -35,7 +35,7 @@ export interface PersistentVolumeSpec {
   accessModes?: string[]
   capacity?: ResourceList
   claimRef?: ObjectReference
-  csi?: DrivenVolume
+  csi?: CsiPersistentVolumeSource
   hostPath?: { path?: string; type?: string }
   mountOptions?: string[]
   nodeAffinity?: { required?: { nodeSelectorTerms: NodeSelectorTerm[] } }
@@ -47,7 +47,7 @@ export interface PersistentVolumeSpec {
 }
 
 /** A volume that a CSI driver manages. */
-export interface DrivenVolume {
+export interface CsiPersistentVolumeSource {
   controllerExpandSecretRef?: object
   driver?: string
   fsType?: string
@@ -73,7 +73,7 @@ export interface PersistentVolumeStatus {
 
 export const persistentVolumeKind: Kind<PersistentVolume> = defineKind<PersistentVolume>({
   ...names.persistentVolumes,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   subresources: [statusSubresource('PersistentVolume')],
   defaults: volume => {
     volume.spec ??= {}
@@ -94,9 +94,9 @@ export const persistentVolumeKind: Kind<PersistentVolume> = defineKind<Persisten
   },
   prepareForStatusUpdate: (volume, old, nowMs) => {
     keepAllButStatus(volume, old)
-    const { phase, lastPhaseTransitionTime: given } = volume.status ?? {}
+    const { phase, lastPhaseTransitionTime: provided } = volume.status ?? {}
     const before = old.status?.lastPhaseTransitionTime
-    if (given !== undefined && given !== before) return
+    if (provided !== undefined && provided !== before) return
     const lastPhaseTransitionTime = phase === old.status?.phase ? before : formatTime(nowMs)
     if (lastPhaseTransitionTime !== undefined) volume.status = { ...volume.status, lastPhaseTransitionTime }
   },
@@ -123,7 +123,7 @@ export const persistentVolumeKind: Kind<PersistentVolume> = defineKind<Persisten
     spec.persistentVolumeReclaimPolicy ?? '',
     metadata.deletionTimestamp === undefined ? (status.phase ?? '') : 'Terminating',
     spec.claimRef === undefined ? '' : `${spec.claimRef.namespace ?? ''}/${spec.claimRef.name ?? ''}`,
-    classOf(metadata.annotations, spec.storageClassName),
+    storageClassNameOf(metadata.annotations, spec.storageClassName),
     spec.volumeAttributesClassName ?? '<unset>',
     status.reason ?? '',
     age(metadata.creationTimestamp, nowMs),
@@ -133,21 +133,31 @@ export const persistentVolumeKind: Kind<PersistentVolume> = defineKind<Persisten
 
 const optionsAnnotation = 'volume.beta.kubernetes.io/mount-options'
 /** The volume types that do not support the mount options annotation (pkg/volume/validation). */
-const withoutOptions = new Set(['hostPath', 'flocker', 'fc', 'flexVolume', 'portworxVolume', 'scaleIO', 'local', 'storageos', 'csi'])
+const sourcesWithoutMountOptions = new Set([
+  'hostPath',
+  'flocker',
+  'fc',
+  'flexVolume',
+  'portworxVolume',
+  'scaleIO',
+  'local',
+  'storageos',
+  'csi'
+])
 
 function validateVolume({ metadata, spec }: PersistentVolume, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('', gates)
-  faults.within('spec', spec, checkVolumeSpec)
+  const validator = new FieldValidator('', gates)
+  validator.within('spec', spec, checkVolumeSpec)
   if (metadata.annotations?.[optionsAnnotation] !== undefined) {
-    const takesOptions = sourceNames.some(name => spec[name] !== undefined && !withoutOptions.has(name))
+    const takesOptions = sourceNames.some(name => spec[name] !== undefined && !sourcesWithoutMountOptions.has(name))
     const path = `metadata.annotations.${optionsAnnotation}`
-    if (!takesOptions) faults.forbidden(path, 'may not specify mount options for this volume type')
+    if (!takesOptions) validator.forbidden(path, 'may not specify mount options for this volume type')
   }
-  return faults.errors
+  return validator.errors
 }
 
 function validateVolumeUpdate({ spec }: PersistentVolume, { spec: old }: PersistentVolume): readonly FieldError[] {
-  const faults = new Faults()
+  const validator = new FieldValidator()
   const changes = sourceNames.flatMap(name => {
     const [before, after] = [old[name], name === 'csi' ? withoutNewSecret(spec, old) : spec[name]]
     if (semanticEqual(before, after)) return []
@@ -156,37 +166,41 @@ function validateVolumeUpdate({ spec }: PersistentVolume, { spec: old }: Persist
   })
   if (changes.length > 0) {
     const detail = 'spec.persistentvolumesource is immutable after creation'
-    faults.forbidden('spec.persistentvolumesource', [detail, ...changes].join('\n'))
+    validator.forbidden('spec.persistentvolumesource', [detail, ...changes].join('\n'))
   }
-  checkImmutable(faults, 'volumeMode', spec.volumeMode, old.volumeMode)
-  if (old.nodeAffinity !== undefined && !semanticEqual(spec.nodeAffinity, renewed(old.nodeAffinity, spec.nodeAffinity))) {
-    faults.invalid('nodeAffinity', spec.nodeAffinity ?? null, 'field is immutable, except for updating from beta label to GA')
+  checkImmutable(validator, 'volumeMode', spec.volumeMode, old.volumeMode)
+  if (old.nodeAffinity !== undefined && !semanticEqual(spec.nodeAffinity, upgradeBetaLabels(old.nodeAffinity, spec.nodeAffinity))) {
+    validator.invalid('nodeAffinity', spec.nodeAffinity ?? null, 'field is immutable, except for updating from beta label to GA')
   }
   if (old.volumeAttributesClassName !== undefined && spec.volumeAttributesClassName === undefined) {
-    faults.forbidden('spec.volumeAttributesClassName', 'update from non-nil value to nil is forbidden')
+    validator.forbidden('spec.volumeAttributesClassName', 'update from non-nil value to nil is forbidden')
   }
-  return faults.errors
+  return validator.errors
 }
 
 type NodeAffinity = PersistentVolumeSpec['nodeAffinity']
 
 /** Returns the old affinity, with each beta label replaced by its GA name wherever the update makes that same change. */
-function renewed(old: NodeAffinity, to: NodeAffinity): NodeAffinity {
+function upgradeBetaLabels(old: NodeAffinity, updated: NodeAffinity): NodeAffinity {
   const terms = old?.required?.nodeSelectorTerms?.map((term, index) => {
-    const wanted = to?.required?.nodeSelectorTerms?.[index]
-    const renew = <T extends { key?: string }>(list: readonly T[] | undefined, other: readonly T[] | undefined): T[] | undefined =>
-      list?.map((one, place) => (newLabels.get(one.key ?? '') === other?.[place]?.key ? { ...one, key: other?.[place]?.key } : one))
+    const updatedTerm = updated?.required?.nodeSelectorTerms?.[index]
+    const upgrade = <T extends { key?: string }>(list: readonly T[] | undefined, other: readonly T[] | undefined): T[] | undefined =>
+      list?.map((requirement, position) =>
+        gaLabelsByBetaLabel.get(requirement.key ?? '') === other?.[position]?.key
+          ? { ...requirement, key: other?.[position]?.key }
+          : requirement
+      )
     const { matchExpressions, matchFields } = term
     return {
       ...term,
-      ...(matchExpressions && { matchExpressions: renew(matchExpressions, wanted?.matchExpressions) }),
-      ...(matchFields && { matchFields: renew(matchFields, wanted?.matchFields) })
+      ...(matchExpressions && { matchExpressions: upgrade(matchExpressions, updatedTerm?.matchExpressions) }),
+      ...(matchFields && { matchFields: upgrade(matchFields, updatedTerm?.matchFields) })
     }
   })
   return terms === undefined ? old : ({ ...old, required: { ...old?.required, nodeSelectorTerms: terms } } as NodeAffinity)
 }
 
-const newLabels = new Map([
+const gaLabelsByBetaLabel = new Map([
   ['beta.kubernetes.io/arch', 'kubernetes.io/arch'],
   ['beta.kubernetes.io/os', 'kubernetes.io/os'],
   ['failure-domain.beta.kubernetes.io/region', 'topology.kubernetes.io/region'],
@@ -201,7 +215,7 @@ function withoutNewSecret({ csi }: PersistentVolumeSpec, { csi: old }: Persisten
   return rest
 }
 
-const oldSources: readonly (readonly [source: string, path: string, what: string])[] = [
+const deprecatedSources: readonly (readonly [source: string, path: string, what: string])[] = [
   ['cephfs', 'cephfs', 'deprecated in v1.28, non-functional in v1.31+'],
   ['photonPersistentDisk', 'photonPersistentDisk', 'deprecated in v1.11, non-functional in v1.16+'],
   ['scaleIO', 'scaleIO', 'deprecated in v1.16, non-functional in v1.22+'],
@@ -211,17 +225,17 @@ const oldSources: readonly (readonly [source: string, path: string, what: string
 ]
 
 function volumeWarnings({ metadata, spec }: PersistentVolume): readonly string[] {
-  const warnings = new Warnings()
+  const warnings = new WarningCollector()
   warnOfClassAnnotation(warnings, metadata.annotations)
   if (metadata.annotations?.[optionsAnnotation] !== undefined) {
-    warnings.tell(`metadata.annotations[${optionsAnnotation}]`, 'deprecated since v1.31; use "mountOptions" attribute instead')
+    warnings.warn(`metadata.annotations[${optionsAnnotation}]`, 'deprecated since v1.31; use "mountOptions" attribute instead')
   }
   warnings.enter('spec')
   if (spec.persistentVolumeReclaimPolicy === 'Recycle') {
-    const instead = 'The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.'
-    warnings.tell('persistentVolumeReclaimPolicy', instead)
+    const recycleWarning = 'The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.'
+    warnings.warn('persistentVolumeReclaimPolicy', recycleWarning)
   }
   warnings.each('nodeAffinity.required.nodeSelectorTerms', spec.nodeAffinity?.required?.nodeSelectorTerms, warnOfTerm)
-  for (const [source, path, what] of oldSources) if (spec[source] !== undefined) warnings.tell(path, what)
-  return warnings.texts
+  for (const [source, path, message] of deprecatedSources) if (spec[source] !== undefined) warnings.warn(path, message)
+  return warnings.messages
 }

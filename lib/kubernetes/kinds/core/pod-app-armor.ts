@@ -22,8 +22,8 @@ export function annotatedContainers(spec: PodSpec, annotations: Readonly<Record<
   return allContainers(spec).filter(({ name, securityContext }) => {
     const annotation = getOwn(annotations, appArmorPrefix + name)
     if (annotation === undefined || securityContext?.appArmorProfile !== undefined) return false
-    const shared = spec.securityContext?.appArmorProfile
-    return shared === undefined || !deepEqual(shared, profileOf(annotation))
+    const podProfile = spec.securityContext?.appArmorProfile
+    return podProfile === undefined || !deepEqual(podProfile, profileOf(annotation))
   })
 }
 

@@ -31,7 +31,7 @@ export const podColumns = [
 ]
 
 export function podCells(pod: Pod, nowMs: number, gates?: Gates): TableCell[] {
-  const { ready, total, reason, restarts, lastRestartMs } = summarize(pod, gates)
+  const { ready, total, reason, restarts, lastRestartMs } = summarizePod(pod, gates)
   const restartCell =
     restarts > 0 && lastRestartMs !== undefined ? `${restarts} (${humanDuration(nowMs - lastRestartMs)} ago)` : String(restarts)
   return [
@@ -56,7 +56,7 @@ interface Summary {
 }
 
 /** Returns the text of the STATUS column, and the counts of ready containers and restarts. */
-export function summarize(pod: Pod, gates?: Gates): Summary {
+export function summarizePod(pod: Pod, gates?: Gates): Summary {
   const status = pod.status ?? {}
   const sidecars = (pod.spec.initContainers ?? []).filter(isSidecar)
   const total = pod.spec.containers.length + sidecars.length
@@ -77,7 +77,7 @@ export function summarize(pod: Pod, gates?: Gates): Summary {
     let failure: string | undefined
     for (const container of [...(status.containerStatuses ?? [])].reverse()) {
       restarts += container.restartCount
-      lastRestart = later(lastRestart, restartMs(container))
+      lastRestart = latestOf(lastRestart, restartMs(container))
       const { waiting, terminated } = container.state ?? {}
       if (waiting?.reason) reason = waiting.reason
       else if (terminated !== undefined) {
@@ -111,7 +111,7 @@ interface InitSummary {
 
 function summarizeInit(pod: Pod): InitSummary {
   const specs = new Map((pod.spec.initContainers ?? []).map(container => [container.name, container]))
-  const seen = { ready: 0, restarts: 0, lastRestartMs: undefined, sidecarRestarts: 0, sidecarRestartMs: undefined } as {
+  const totals = { ready: 0, restarts: 0, lastRestartMs: undefined, sidecarRestarts: 0, sidecarRestartMs: undefined } as {
     ready: number
     restarts: number
     lastRestartMs: number | undefined
@@ -122,16 +122,16 @@ function summarizeInit(pod: Pod): InitSummary {
   for (const [index, container] of statuses.entries()) {
     const spec = specs.get(container.name)
     const sidecar = spec !== undefined && isSidecar(spec)
-    seen.restarts += container.restartCount
-    seen.lastRestartMs = later(seen.lastRestartMs, restartMs(container))
+    totals.restarts += container.restartCount
+    totals.lastRestartMs = latestOf(totals.lastRestartMs, restartMs(container))
     if (sidecar) {
-      seen.sidecarRestarts += container.restartCount
-      seen.sidecarRestartMs = later(seen.sidecarRestartMs, restartMs(container))
+      totals.sidecarRestarts += container.restartCount
+      totals.sidecarRestartMs = latestOf(totals.sidecarRestartMs, restartMs(container))
     }
     const { waiting, terminated } = container.state ?? {}
     if (terminated?.exitCode === 0) continue
     if (sidecar && container.started) {
-      if (container.ready) seen.ready++
+      if (container.ready) totals.ready++
       continue
     }
     const reason =
@@ -140,9 +140,9 @@ function summarizeInit(pod: Pod): InitSummary {
         : waiting?.reason && waiting.reason !== 'PodInitializing'
           ? `Init:${waiting.reason}`
           : `Init:${index}/${pod.spec.initContainers?.length ?? 0}`
-    return { ...seen, reason }
+    return { ...totals, reason }
   }
-  return { ...seen, reason: undefined }
+  return { ...totals, reason: undefined }
 }
 
 const isSidecar = (container: Container): boolean => container.restartPolicy === 'Always'
@@ -155,12 +155,15 @@ function restartMs(container: ContainerStatus): number | undefined {
   return finished === undefined ? undefined : parseTime(finished)
 }
 
-const later = (a: number | undefined, b: number | undefined): number | undefined => (a === undefined || (b !== undefined && b > a) ? b : a)
+const latestOf = (a: number | undefined, b: number | undefined): number | undefined =>
+  a === undefined || (b !== undefined && b > a) ? b : a
 
 function readinessGates(pod: Pod): string {
   const gates = pod.spec.readinessGates ?? []
   if (gates.length === 0) return '<none>'
-  const held = new Set((pod.status?.conditions ?? []).filter(condition => condition.status === 'True').map(condition => condition.type))
-  const met = gates.filter(gate => held.has(gate.conditionType))
+  const trueConditions = new Set(
+    (pod.status?.conditions ?? []).filter(condition => condition.status === 'True').map(condition => condition.type)
+  )
+  const met = gates.filter(gate => trueConditions.has(gate.conditionType))
   return `${met.length}/${gates.length}`
 }

@@ -8,7 +8,7 @@ import type {
   Container,
   DownwardFile,
   EnvVar,
-  Handler,
+  LifecycleHandler,
   Pod,
   PodSpec,
   PodTemplateSpec,
@@ -67,11 +67,11 @@ export function defaultPodSpec(spec: PodSpec): void {
  * node that is not ready or unreachable. Returns the same list if none is missing.
  */
 export function defaultTolerations(tolerations: readonly Toleration[] | undefined): readonly Toleration[] {
-  const given = tolerations ?? []
+  const existing = tolerations ?? []
   const added = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']
-    .filter(key => !given.some(one => toleratesKey(one, key)))
+    .filter(key => !existing.some(toleration => toleratesKey(toleration, key)))
     .map(key => ({ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }))
-  return added.length === 0 ? given : [...given, ...added]
+  return added.length === 0 ? existing : [...existing, ...added]
 }
 
 /** Rounds quantities up to thousandths and formats them canonically. Invalid quantities are left for validation to report. */
@@ -87,7 +87,7 @@ export function roundResources(resources: ResourceList): void {
 
 /** Returns `Always` if the image has no tag or the tag `latest`, and `IfNotPresent` for other tags and for digests. */
 export function defaultPullPolicy(image: string): string {
-  const parts = imageName.exec(image)?.groups
+  const parts = imageReferencePattern.exec(image)?.groups
   if (parts === undefined) return 'IfNotPresent'
   const { tag, digest } = parts
   return (tag ?? (digest === undefined ? 'latest' : '')) === 'latest' ? 'Always' : 'IfNotPresent'
@@ -95,7 +95,7 @@ export function defaultPullPolicy(image: string): string {
 
 // Matches [host[:port]/]path[:tag][@digest], as github.com/distribution/reference does. A path has no capital letters.
 // The text before the first slash is a host only if it is localhost or has a dot, a colon or a capital letter.
-const imageName =
+const imageReferencePattern =
   /^(?:(?:localhost|(?=[^/]*[.:A-Z])[A-Za-z0-9][A-Za-z0-9.-]*)(?::\d+)?\/)?[a-z0-9]+(?:(?:[._]|__|-+|\/)[a-z0-9]+)*(?::(?<tag>\w[\w.-]{0,127}))?(?:@(?<digest>[A-Za-z][\w+.-]*:[0-9a-fA-F]{32,}))?$/
 
 function toleratesKey(toleration: Toleration, key: string): boolean {
@@ -134,7 +134,7 @@ function defaultProbe(probe: Probe): void {
   defaultHandler(probe)
 }
 
-function defaultHandler(handler: Handler): void {
+function defaultHandler(handler: LifecycleHandler): void {
   if (handler.httpGet === undefined) return
   handler.httpGet.path ||= '/'
   handler.httpGet.scheme ||= 'HTTP'

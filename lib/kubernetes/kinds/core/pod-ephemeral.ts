@@ -2,19 +2,19 @@
 // they cannot be changed or removed.
 
 import { type ApiObject, type FieldError, semanticEqual } from '../../object/index.js'
-import { keepAllBeside } from '../definition.js'
-import { Faults } from '../faults.js'
-import type { Part } from '../kind.js'
+import { keepSpecAndMetadata } from '../definition.js'
+import { FieldValidator } from '../faults.js'
+import type { SubresourceStrategy } from '../kind.js'
 import { mirrorAnnotation } from './pod-rules/annotations.js'
 import type { Pod } from './pod-spec.js'
 
-export const ephemeralContainers: Part = {
-  resets: {}, // As in upstream, the field manager owns all fields that it sends, although most of them are ignored.
+export const ephemeralContainersStrategy: SubresourceStrategy = {
+  resetFields: {}, // As in upstream, the field manager owns all fields that it sends, although most of them are ignored.
   prepare(object: ApiObject, old: ApiObject) {
     const pod = object as Pod
     const before = old as Pod
     const { ephemeralContainers: added } = pod.spec
-    keepAllBeside(pod, before)
+    keepSpecAndMetadata(pod, before)
     pod.spec = { ...before.spec, ...(added && { ephemeralContainers: added }) }
     if (added === undefined) delete pod.spec.ephemeralContainers
     pod.status = before.status ?? {}
@@ -23,18 +23,18 @@ export const ephemeralContainers: Part = {
 }
 
 function validateChange(pod: Pod, old: Pod): readonly FieldError[] {
-  const faults = new Faults()
+  const validator = new FieldValidator()
   if (old.metadata.annotations?.[mirrorAnnotation] !== undefined) {
-    faults.forbidden('', 'static pods do not support ephemeral containers')
-    return faults.errors
+    validator.forbidden('', 'static pods do not support ephemeral containers')
+    return validator.errors
   }
-  faults.enter('spec')
-  const byName = new Map(pod.spec.ephemeralContainers?.map(one => [one.name, one] as const).reverse())
+  validator.enter('spec')
+  const byName = new Map(pod.spec.ephemeralContainers?.map(container => [container.name, container] as const).reverse())
   for (const before of old.spec.ephemeralContainers ?? []) {
-    const now = byName.get(before.name)
-    const change = now === undefined ? 'removed' : semanticEqual(now, before) ? undefined : 'changed'
+    const updated = byName.get(before.name)
+    const change = updated === undefined ? 'removed' : semanticEqual(updated, before) ? undefined : 'changed'
     if (change !== undefined)
-      faults.forbidden('ephemeralContainers', `existing ephemeral containers "${before.name}" may not be ${change}\n`)
+      validator.forbidden('ephemeralContainers', `existing ephemeral containers "${before.name}" may not be ${change}\n`)
   }
-  return faults.errors
+  return validator.errors
 }

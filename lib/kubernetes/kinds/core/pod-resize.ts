@@ -4,124 +4,141 @@
 import { getOwn } from '../../../runtime/std/index.js'
 import { defaultGates, type Gates } from '../../gates/index.js'
 import { type ApiObject, type FieldError, semanticEqual } from '../../object/index.js'
-import { keepAllBeside } from '../definition.js'
-import { Faults } from '../faults.js'
-import type { Part } from '../kind.js'
-import { completePodResources, hasPodResources, qualityOf } from './pod-resources.js'
+import { keepSpecAndMetadata } from '../definition.js'
+import { FieldValidator } from '../faults.js'
+import type { SubresourceStrategy } from '../kind.js'
+import { completePodResources, hasPodResources, qosClassOf } from './pod-resources.js'
 import { mirrorAnnotation } from './pod-rules/annotations.js'
 import type { Container, Pod, PodSpec, ResourceList, ResourceRequirements } from './pod-spec.js'
 
-const lists = ['initContainers', 'containers'] as const
+const containerLists = ['initContainers', 'containers'] as const
 const resizable = ['cpu', 'memory']
 
-export const resizePart: Part = {
-  resets: {}, // As in upstream, the field manager owns all fields that it sends, although most of them are ignored.
+export const resizeStrategy: SubresourceStrategy = {
+  resetFields: {}, // As in upstream, the field manager owns all fields that it sends, although most of them are ignored.
   prepare(object: ApiObject, old: ApiObject, gates = defaultGates): void {
     const [pod, before] = [object as Pod, old as Pod]
-    const asked = pod.spec
+    const requestedSpec = pod.spec
     const { status } = before
-    keepAllBeside(pod, before)
+    keepSpecAndMetadata(pod, before)
     pod.status = status ?? {}
     pod.spec = { ...before.spec }
-    for (const list of lists) {
-      const [wanted = [], had = []] = [asked[list], before.spec[list]]
-      const isOther = wanted.length !== had.length || wanted.some(({ name }, index) => name !== had[index]?.name)
-      const changed = isOther ? wanted : had.map((container, index) => resized(container, wanted[index] as Container))
-      if (before.spec[list] !== undefined || isOther) pod.spec[list] = changed
+    for (const list of containerLists) {
+      const [requested = [], existing = []] = [requestedSpec[list], before.spec[list]]
+      const hasDifferentContainers =
+        requested.length !== existing.length || requested.some(({ name }, index) => name !== existing[index]?.name)
+      const changed = hasDifferentContainers
+        ? requested
+        : existing.map((container, index) => withResources(container, requested[index] as Container))
+      if (before.spec[list] !== undefined || hasDifferentContainers) pod.spec[list] = changed
     }
-    const isCompleted = gates.has('PodLevelResourcesFixDefaulting')
+    const usesFixedDefaulting = gates.has('PodLevelResourcesFixDefaulting')
     if (gates.has('InPlacePodLevelResourcesVerticalScaling')) {
-      if (asked.resources !== undefined) pod.spec.resources = asked.resources
-      else if (!isCompleted) delete pod.spec.resources
+      if (requestedSpec.resources !== undefined) pod.spec.resources = requestedSpec.resources
+      else if (!usesFixedDefaulting) delete pod.spec.resources
     }
-    if (isCompleted) completePodResources(pod.spec)
+    if (usesFixedDefaulting) completePodResources(pod.spec)
   },
   validate: (object, old, gates = defaultGates) => validateResize(object as Pod, old as Pod, gates)
 }
 
-function resized(container: Container, { resources, resizePolicy }: Container): Container {
+function withResources(container: Container, { resources, resizePolicy }: Container): Container {
   const { resources: _resources, resizePolicy: _policy, ...rest } = container
   return { ...rest, ...(resources !== undefined && { resources }), ...(resizePolicy !== undefined && { resizePolicy }) }
 }
 
 function validateResize(pod: Pod, old: Pod, gates: Gates): readonly FieldError[] {
-  const faults = new Faults('', gates)
-  const never = refusal(old, gates)
-  if (never !== undefined) {
-    faults.forbidden('', never)
-    return faults.errors
+  const validator = new FieldValidator('', gates)
+  const unsupported = resizeUnsupportedReason(old, gates)
+  if (unsupported !== undefined) {
+    validator.forbidden('', unsupported)
+    return validator.errors
   }
-  if (qualityOf(pod.spec, gates) !== (old.status?.qosClass ?? qualityOf(old.spec, gates))) {
-    faults.invalid('spec', pod.status?.qosClass ?? '', 'Pod QOS Class may not change as a result of resizing')
+  if (qosClassOf(pod.spec, gates) !== (old.status?.qosClass ?? qosClassOf(old.spec, gates))) {
+    validator.invalid('spec', pod.status?.qosClass ?? '', 'Pod QOS Class may not change as a result of resizing')
   }
   // A kubelet that can resize reports the resources of its running containers.
   const running = old.status?.containerStatuses?.find(({ state }) => state?.running !== undefined)
-  if (running !== undefined && running.resources === undefined) faults.forbidden('spec', 'Pod running on node without support for resize')
-  const isOfWhole = hasPodResources(pod.spec) || hasPodResources(old.spec)
-  if (isOfWhole && !gates.has('InPlacePodLevelResourcesVerticalScaling')) {
+  if (running !== undefined && running.resources === undefined)
+    validator.forbidden('spec', 'Pod running on node without support for resize')
+  const hasPodLevelResources = hasPodResources(pod.spec) || hasPodResources(old.spec)
+  if (hasPodLevelResources && !gates.has('InPlacePodLevelResourcesVerticalScaling')) {
     const gate = 'InPlacePodLevelResourcesVerticalScalingEnabled'
-    faults.forbidden('', `resize of pods with pod-level resources is forbidden when ${gate} feature gate is disabled`)
-    return faults.errors
+    validator.forbidden('', `resize of pods with pod-level resources is forbidden when ${gate} feature gate is disabled`)
+    return validator.errors
   }
-  if (isOfWhole) checkWhole(faults, pod.spec, old.spec)
-  for (const list of lists) {
-    const [now = [], before = []] = [pod.spec[list], old.spec[list]]
-    if (now.length !== before.length) {
-      faults.forbidden(`spec.${list}`, `${list} may not be added or removed on resize`)
-      return faults.errors
+  if (hasPodLevelResources) checkPodLevelResize(validator, pod.spec, old.spec)
+  for (const list of containerLists) {
+    const [updated = [], before = []] = [pod.spec[list], old.spec[list]]
+    if (updated.length !== before.length) {
+      validator.forbidden(`spec.${list}`, `${list} may not be added or removed on resize`)
+      return validator.errors
     }
-    for (const [index, container] of now.entries())
-      checkContainer(faults, `spec.${list}[${index}]`, container, before[index] as Container, list)
+    for (const [index, container] of updated.entries())
+      checkContainer(validator, `spec.${list}[${index}]`, container, before[index] as Container, list)
   }
-  const isOther = !isOfWhole && (pod.spec.resources === undefined) !== (old.spec.resources === undefined)
-  if (isOther && faults.errors.length === 0) faults.forbidden('spec', 'only cpu and memory resources are mutable')
-  return faults.errors
+  const podResourcesToggled = !hasPodLevelResources && (pod.spec.resources === undefined) !== (old.spec.resources === undefined)
+  if (podResourcesToggled && validator.errors.length === 0) validator.forbidden('spec', 'only cpu and memory resources are mutable')
+  return validator.errors
 }
 
-function refusal({ metadata, spec }: Pod, gates: Gates): string | undefined {
+function resizeUnsupportedReason({ metadata, spec }: Pod, gates: Gates): string | undefined {
   if (hasPodResources(spec) && !gates.has('PodResizeNamesGate')) return 'pods with pod-level resources cannot be resized'
   if (metadata.annotations?.[mirrorAnnotation] !== undefined) return 'static pods cannot be resized'
   return spec.os?.name === 'windows' ? 'windows pods cannot be resized' : undefined
 }
 
-function checkContainer(faults: Faults, path: string, container: Container, old: Container, list: (typeof lists)[number]): void {
-  if (container.name !== old.name) return faults.forbidden(`${path}.name`, `${list} may not be renamed or reordered on resize`)
-  const { gates } = faults
+function checkContainer(
+  validator: FieldValidator,
+  path: string,
+  container: Container,
+  old: Container,
+  list: (typeof containerLists)[number]
+): void {
+  if (container.name !== old.name) return validator.forbidden(`${path}.name`, `${list} may not be renamed or reordered on resize`)
+  const { gates } = validator
   const runsOnce = list === 'initContainers' && old.restartPolicy !== 'Always'
   if (runsOnce && !gates.has('InPlacePodVerticalScalingInitContainers')) {
-    if (!semanticEqual(container, old)) faults.forbidden('spec', 'resources for non-sidecar init containers are immutable')
+    if (!semanticEqual(container, old)) validator.forbidden('spec', 'resources for non-sidecar init containers are immutable')
     return
   }
-  const [now = {}, before = {}] = [container.resources, old.resources]
-  checkNoneRemoved(faults, path, 'resource', now, before)
+  const [updated = {}, before = {}] = [container.resources, old.resources]
+  checkNoneRemoved(validator, path, 'resource', updated, before)
   // Without `PodResizeKeepsClaims`, upstream cannot resize a pod whose containers have claims.
-  const keepsClaims = semanticEqual(gates.has('PodResizeKeepsClaims') ? now.claims : undefined, before.claims)
-  if (!keepsClaims || !semanticEqual(container.resizePolicy, old.resizePolicy) || !keepsOthers(now, before)) {
-    if (list === 'containers') faults.forbidden('spec', 'only cpu and memory resources are mutable')
+  const keepsClaims = semanticEqual(gates.has('PodResizeKeepsClaims') ? updated.claims : undefined, before.claims)
+  if (!keepsClaims || !semanticEqual(container.resizePolicy, old.resizePolicy) || !areOtherResourcesUnchanged(updated, before)) {
+    if (list === 'containers') validator.forbidden('spec', 'only cpu and memory resources are mutable')
     else if (gates.has('PodErrorsReworded'))
-      faults.forbidden(path, 'only cpu and memory resources for init or sidecar containers are mutable')
-    else faults.forbidden('spec', 'only cpu and memory resources for sidecar containers are mutable')
+      validator.forbidden(path, 'only cpu and memory resources for init or sidecar containers are mutable')
+    else validator.forbidden('spec', 'only cpu and memory resources for sidecar containers are mutable')
   }
-  if (runsOnce && container.resizePolicy?.some(one => one.restartPolicy === 'RestartContainer') && !semanticEqual(container, old))
-    faults.forbidden(path, 'non-sidecar init containers with a resize policy of RestartContainer cannot be resized')
+  if (runsOnce && container.resizePolicy?.some(policy => policy.restartPolicy === 'RestartContainer') && !semanticEqual(container, old))
+    validator.forbidden(path, 'non-sidecar init containers with a resize policy of RestartContainer cannot be resized')
 }
 
-function checkWhole(faults: Faults, { resources: now }: PodSpec, { resources: before = {} }: PodSpec): void {
-  if (now === undefined) return faults.forbidden('spec.resources', 'pod-level resources cannot be removed')
-  checkNoneRemoved(faults, 'spec', 'pod-level resource', now, before)
-  if (now.claims !== undefined || !keepsOthers(now, before))
-    faults.forbidden('spec', 'only cpu and memory resources are mutable at pod-level')
+function checkPodLevelResize(validator: FieldValidator, { resources: updated }: PodSpec, { resources: before = {} }: PodSpec): void {
+  if (updated === undefined) return validator.forbidden('spec.resources', 'pod-level resources cannot be removed')
+  checkNoneRemoved(validator, 'spec', 'pod-level resource', updated, before)
+  if (updated.claims !== undefined || !areOtherResourcesUnchanged(updated, before))
+    validator.forbidden('spec', 'only cpu and memory resources are mutable at pod-level')
 }
 
-function checkNoneRemoved(faults: Faults, path: string, what: string, now: ResourceRequirements, before: ResourceRequirements): void {
+function checkNoneRemoved(
+  validator: FieldValidator,
+  path: string,
+  label: string,
+  updated: ResourceRequirements,
+  before: ResourceRequirements
+): void {
   for (const kind of ['requests', 'limits'] as const) {
-    const isRemoved = Object.keys(before[kind] ?? {}).some(name => getOwn(now[kind], name) === undefined)
-    if (isRemoved) faults.forbidden(`${path}.resources.${kind}`, `${what} ${kind} cannot be removed`)
+    const isRemoved = Object.keys(before[kind] ?? {}).some(name => getOwn(updated[kind], name) === undefined)
+    if (isRemoved) validator.forbidden(`${path}.resources.${kind}`, `${label} ${kind} cannot be removed`)
   }
 }
 
-const keepsOthers = (now: ResourceRequirements, before: ResourceRequirements): boolean =>
-  semanticEqual(others(now.requests), others(before.requests)) && semanticEqual(others(now.limits), others(before.limits))
+const areOtherResourcesUnchanged = (updated: ResourceRequirements, before: ResourceRequirements): boolean =>
+  semanticEqual(nonResizable(updated.requests), nonResizable(before.requests)) &&
+  semanticEqual(nonResizable(updated.limits), nonResizable(before.limits))
 
-const others = (resources: ResourceList = {}): ResourceList =>
+const nonResizable = (resources: ResourceList = {}): ResourceList =>
   Object.fromEntries(Object.entries(resources).filter(([name]) => !resizable.includes(name)))

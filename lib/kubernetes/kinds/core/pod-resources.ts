@@ -2,7 +2,7 @@
 
 import type { Gates } from '../../gates/index.js'
 import { compareQuantities, formatQuantity, parseQuantity, type Quantity } from '../../object/index.js'
-import { podLimits, podQuality, podRequests } from '../../usage/index.js'
+import { computeQosClass, podLimits, podRequests } from '../../usage/index.js'
 import { isHugePages } from './pod-rules/resources.js'
 import type { PodSpec, ResourceList, ResourceRequirements } from './pod-spec.js'
 
@@ -15,7 +15,7 @@ export function defaultPodResources(spec: PodSpec): void {
   const { resources } = spec
   if (resources === undefined) return
   if (hasPodResources(spec)) {
-    for (const [name, sum] of podLimits(spec)) if (isHugePages(name)) resources.limits = filled(resources.limits, name, sum)
+    for (const [name, sum] of podLimits(spec)) if (isHugePages(name)) resources.limits = withDefault(resources.limits, name, sum)
   }
   if (hasAny(resources.limits)) fillRequests(spec, resources)
 }
@@ -31,13 +31,14 @@ export function completePodResources(spec: PodSpec): void {
   spec.resources = resources
   const sums = podLimits(spec)
   for (const [name, sum] of sums)
-    if (isHugePages(name) && resources.requests?.[name] === undefined) resources.limits = filled(resources.limits, name, sum)
+    if (isHugePages(name) && resources.requests?.[name] === undefined) resources.limits = withDefault(resources.limits, name, sum)
   fillRequests(spec, resources)
   const containers = [...spec.containers, ...(spec.initContainers ?? []), ...(spec.ephemeralContainers ?? [])]
   for (const [name, sum] of sums) {
-    if (!(isCompute(name) || isHugePages(name)) || containers.some(one => one.resources?.limits?.[name] === undefined)) continue
+    if (!(isCompute(name) || isHugePages(name)) || containers.some(container => container.resources?.limits?.[name] === undefined)) continue
     const request = parseQuantity(resources.requests?.[name] ?? '')
-    if (request.ok) resources.limits = filled(resources.limits, name, compareQuantities(request.quantity, sum) > 0 ? request.quantity : sum)
+    if (request.ok)
+      resources.limits = withDefault(resources.limits, name, compareQuantities(request.quantity, sum) > 0 ? request.quantity : sum)
   }
 }
 
@@ -47,13 +48,14 @@ export const hasPodResources = ({ resources }: PodSpec): boolean => hasAny(resou
  * Without PodLevelResourcesFixKubeletQOSClass, an empty pod-level `resources` makes the pod BestEffort, regardless of
  * what its containers request.
  */
-export function qualityOf(spec: PodSpec, gates: Gates): string {
-  if (spec.resources === undefined || hasPodResources(spec) || !gates.has('PodLevelResourcesFixKubeletQOSClass')) return podQuality(spec)
-  return podQuality({ containers: spec.containers, initContainers: spec.initContainers ?? [] })
+export function qosClassOf(spec: PodSpec, gates: Gates): string {
+  if (spec.resources === undefined || hasPodResources(spec) || !gates.has('PodLevelResourcesFixKubeletQOSClass'))
+    return computeQosClass(spec)
+  return computeQosClass({ containers: spec.containers, initContainers: spec.initContainers ?? [] })
 }
 
 function fillRequests(spec: PodSpec, resources: ResourceRequirements): void {
-  for (const [name, sum] of podRequests(spec)) if (isCompute(name)) resources.requests = filled(resources.requests, name, sum)
+  for (const [name, sum] of podRequests(spec)) if (isCompute(name)) resources.requests = withDefault(resources.requests, name, sum)
   for (const name in resources.limits) {
     const limit = resources.limits[name] as string
     if (isCompute(name) || isHugePages(name)) resources.requests = { [name]: limit, ...resources.requests }
@@ -67,6 +69,6 @@ function hasAny(list: ResourceList | undefined): boolean {
   return false
 }
 
-function filled(list: ResourceList | undefined, name: string, amount: Quantity): ResourceList {
+function withDefault(list: ResourceList | undefined, name: string, amount: Quantity): ResourceList {
   return list !== undefined && Object.hasOwn(list, name) ? list : { ...list, [name]: formatQuantity(amount) }
 }

@@ -122,7 +122,7 @@ export interface EnvFromSource {
   secretRef?: { name?: string; optional?: boolean }
 }
 
-export interface Handler {
+export interface LifecycleHandler {
   exec?: { command?: string[] }
   httpGet?: {
     host?: string
@@ -136,12 +136,12 @@ export interface Handler {
 }
 
 export interface Lifecycle {
-  postStart?: Handler
-  preStop?: Handler
+  postStart?: LifecycleHandler
+  preStop?: LifecycleHandler
   stopSignal?: string
 }
 
-export interface Probe extends Handler {
+export interface Probe extends LifecycleHandler {
   failureThreshold?: number
   grpc?: { port: number; service?: string }
   initialDelaySeconds?: number

@@ -1,109 +1,114 @@
 // Validates status updates of a pod, with upstream's error messages (`ValidatePodStatusUpdate` in pkg/apis/core/validation).
 
 import type { Gates } from '../../gates/index.js'
-import { dns1123SubdomainFaults, type FieldError, qualifiedNameFaults, rangeFault } from '../../object/index.js'
-import { Faults } from '../faults.js'
+import { dns1123SubdomainErrors, type FieldError, qualifiedNameErrors, rangeMessage } from '../../object/index.js'
+import { FieldValidator } from '../faults.js'
 import { checkFamilies, checkImmutable, checkIP, int32Max } from '../validation.js'
 import { checkDeviceStatuses } from './pod-device-status.js'
 import type { Container, Pod, PodSpec } from './pod-spec.js'
 import type { ContainerStatus, PodStatus } from './pod-status.js'
-import { checkFixedAnnotations } from './pod-update.js'
-import { isToRestart, mayRestartAll } from './restarts.js'
+import { checkImmutableAnnotations } from './pod-update.js'
+import { mayRestartAll, shouldRestart } from './restarts.js'
 
-const countFault = 'must be a non-negative integer'
+const nonNegativeIntegerMessage = 'must be a non-negative integer'
 
 export function validatePodStatusUpdate(pod: Pod, old: Pod, gates?: Gates): FieldError[] {
-  const faults = new Faults('', gates)
+  const validator = new FieldValidator('', gates)
   const status = pod.status ?? {}
   const before = old.status ?? {}
-  faults.within('metadata', pod.metadata, checkFixedAnnotations, old.metadata)
-  faults.enter('status')
-  faults.each('conditions', status.conditions, (_faults, { type = '', observedGeneration = 0 }) => {
-    if (observedGeneration < 0) faults.invalid('observedGeneration', observedGeneration, countFault)
-    faults.match('Type', type, qualifiedNameFaults)
+  validator.within('metadata', pod.metadata, checkImmutableAnnotations, old.metadata)
+  validator.enter('status')
+  validator.each('conditions', status.conditions, (_validator, { type = '', observedGeneration = 0 }) => {
+    if (observedGeneration < 0) validator.invalid('observedGeneration', observedGeneration, nonNegativeIntegerMessage)
+    validator.match('Type', type, qualifiedNameErrors)
   })
   if (status.nominatedNodeName && status.nominatedNodeName !== before.nominatedNodeName) {
-    faults.match('nominatedNodeName', status.nominatedNodeName, dns1123SubdomainFaults)
-    if (old.spec.nodeName && faults.gates.has('ClearingNominatedNodeNameAfterBinding'))
-      faults.forbidden('nominatedNodeName', 'may not be set on pods that are already bound to a node')
+    validator.match('nominatedNodeName', status.nominatedNodeName, dns1123SubdomainErrors)
+    if (old.spec.nodeName && validator.gates.has('ClearingNominatedNodeNameAfterBinding'))
+      validator.forbidden('nominatedNodeName', 'may not be set on pods that are already bound to a node')
   }
   const { observedGeneration = 0 } = status
-  if (observedGeneration < 0) faults.invalid('observedGeneration', observedGeneration, countFault)
-  if (before.qosClass !== undefined) checkImmutable(faults, 'qosClass', status.qosClass, before.qosClass)
+  if (observedGeneration < 0) validator.invalid('observedGeneration', observedGeneration, nonNegativeIntegerMessage)
+  if (before.qosClass !== undefined) checkImmutable(validator, 'qosClass', status.qosClass, before.qosClass)
   if (!mayRestartAll(old.spec)) {
-    checkStates(faults, 'containerStatuses', status, before, old.spec, old.spec.containers)
-    checkStates(faults, 'initContainerStatuses', status, before, old.spec, old.spec.initContainers)
+    checkStateTransitions(validator, 'containerStatuses', status, before, old.spec, old.spec.containers)
+    checkStateTransitions(validator, 'initContainerStatuses', status, before, old.spec, old.spec.initContainers)
   }
-  checkStates(faults, 'ephemeralContainerStatuses', status, before, { ...old.spec, restartPolicy: 'Never' })
-  checkClaims(faults, status, old.spec)
-  checkAddresses(faults, status)
-  for (const list of lists) faults.each(list, status[list], checkUser, old.spec)
-  checkDeviceStatuses(faults, pod)
-  return faults.errors
+  checkStateTransitions(validator, 'ephemeralContainerStatuses', status, before, { ...old.spec, restartPolicy: 'Never' })
+  checkClaims(validator, status, old.spec)
+  checkAddresses(validator, status)
+  for (const list of statusLists) validator.each(list, status[list], checkUser, old.spec)
+  checkDeviceStatuses(validator, pod)
+  return validator.errors
 }
 
-const lists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const
-type StatusList = (typeof lists)[number]
+const statusLists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const
+type StatusList = (typeof statusLists)[number]
 
 /** A terminated container must stay terminated, unless its restart policy restarts it. */
-function checkStates(
-  faults: Faults,
+function checkStateTransitions(
+  validator: FieldValidator,
   list: StatusList,
   status: PodStatus,
   before: PodStatus,
   spec: PodSpec,
   containers: readonly Container[] = []
 ): void {
-  if (!before[list]?.some(was => was.state?.terminated !== undefined)) return
-  const byName = new Map(containers.map(one => [one.name, one]))
-  const going = new Set(status[list]?.flatMap(is => (is.state?.terminated === undefined ? is.name : [])))
-  before[list].forEach((was, index) => {
-    const { terminated } = was.state ?? {}
-    if (terminated === undefined || !going.has(was.name) || isToRestart(spec, byName.get(was.name) ?? {}, terminated.exitCode ?? 0)) return
-    faults.forbidden(`${list}[${index}].state`, 'may not be transitioned to non-terminated state')
+  if (!before[list]?.some(oldStatus => oldStatus.state?.terminated !== undefined)) return
+  const byName = new Map(containers.map(container => [container.name, container]))
+  const notTerminated = new Set(status[list]?.flatMap(newStatus => (newStatus.state?.terminated === undefined ? newStatus.name : [])))
+  before[list].forEach((oldStatus, index) => {
+    const { terminated } = oldStatus.state ?? {}
+    if (
+      terminated === undefined ||
+      !notTerminated.has(oldStatus.name) ||
+      shouldRestart(spec, byName.get(oldStatus.name) ?? {}, terminated.exitCode ?? 0)
+    )
+      return
+    validator.forbidden(`${list}[${index}].state`, 'may not be transitioned to non-terminated state')
   })
 }
 
-function checkAddresses(faults: Faults, { podIP, podIPs, hostIP, hostIPs }: PodStatus): void {
-  checkList(faults, 'podIPs', podIPs)
-  if (!podIP && podIPs?.length && faults.gates.has('PodStatusAddressesAgree')) {
-    const shown = podIPs.map(({ ip = '' }) => ({ IP: ip }))
-    faults.invalid('podIPs', shown, 'podIP and podIPs must either both be set or both be unset')
+function checkAddresses(validator: FieldValidator, { podIP, podIPs, hostIP, hostIPs }: PodStatus): void {
+  checkIpList(validator, 'podIPs', podIPs)
+  if (!podIP && podIPs?.length && validator.gates.has('PodStatusAddressesAgree')) {
+    const displayed = podIPs.map(({ ip = '' }) => ({ IP: ip }))
+    validator.invalid('podIPs', displayed, 'podIP and podIPs must either both be set or both be unset')
   }
   if (hostIPs === undefined || hostIPs.length === 0) return
   const first = hostIPs[0]?.ip
-  if (hostIP !== first) faults.invalid('hostIPs[0].ip', first ?? '', 'must be equal to `hostIP`')
-  checkList(faults, 'hostIPs', hostIPs)
+  if (hostIP !== first) validator.invalid('hostIPs[0].ip', first ?? '', 'must be equal to `hostIP`')
+  checkIpList(validator, 'hostIPs', hostIPs)
 }
 
-function checkList(faults: Faults, name: string, list: readonly { ip?: string }[] = []): void {
-  faults.each(name, list, (_faults, { ip }) => checkIP(faults, '', ip))
+function checkIpList(validator: FieldValidator, name: string, list: readonly { ip?: string }[] = []): void {
+  validator.each(name, list, (_validator, { ip }) => checkIP(validator, '', ip))
   if (list.length < 2) return
   const addresses = list.map(({ ip = '' }) => ip)
-  checkFamilies(faults, name, addresses, 'IP')
+  checkFamilies(validator, name, addresses, 'IP')
 }
 
-function checkClaims(faults: Faults, { resourceClaimStatuses }: PodStatus, { resourceClaims = [] }: PodSpec): void {
+function checkClaims(validator: FieldValidator, { resourceClaimStatuses }: PodStatus, { resourceClaims = [] }: PodSpec): void {
   const seen = new Set<string>()
-  const known = new Set(resourceClaims.map(claim => claim.name))
-  faults.each('resourceClaimStatuses', resourceClaimStatuses, (_faults, { name, resourceClaimName }) => {
-    if (!known.has(name)) faults.invalid('name', name, 'must match the name of an entry in `spec.resourceClaims`')
-    if (seen.has(name)) faults.duplicate('name', name)
+  const declared = new Set(resourceClaims.map(claim => claim.name))
+  validator.each('resourceClaimStatuses', resourceClaimStatuses, (_validator, { name, resourceClaimName }) => {
+    if (!declared.has(name)) validator.invalid('name', name, 'must match the name of an entry in `spec.resourceClaims`')
+    if (seen.has(name)) validator.duplicate('name', name)
     seen.add(name)
     if (resourceClaimName !== undefined)
-      faults.match(faults.gates.has('PodErrorsReworded') ? 'resourceClaimName' : 'name', resourceClaimName, dns1123SubdomainFaults)
+      validator.match(validator.gates.has('PodErrorsReworded') ? 'resourceClaimName' : 'name', resourceClaimName, dns1123SubdomainErrors)
   })
 }
 
 /** Validates the user and group IDs that a container is reported to run as. */
-function checkUser(faults: Faults, { user }: ContainerStatus, { os }: PodSpec): void {
+function checkUser(validator: FieldValidator, { user }: ContainerStatus, { os }: PodSpec): void {
   if (user?.linux === undefined) return
-  if (os?.name === 'windows') return faults.forbidden('user.linux', 'cannot be set for a windows pod')
+  if (os?.name === 'windows') return validator.forbidden('user.linux', 'cannot be set for a windows pod')
   const { uid = 0, gid = 0, supplementalGroups = [] } = user.linux
   const check = (name: string, id: number, max = int32Max): void => {
-    if (id < 0 || id > max) faults.invalid(`user.linux.${name}`, id, rangeFault(0, max))
+    if (id < 0 || id > max) validator.invalid(`user.linux.${name}`, id, rangeMessage(0, max))
   }
-  check('uid', uid, faults.gates.has('PodStatusFullUserRange') ? 2 ** 32 - 1 : int32Max)
+  check('uid', uid, validator.gates.has('PodStatusFullUserRange') ? 2 ** 32 - 1 : int32Max)
   check('gid', gid)
   supplementalGroups.forEach((id, index) => {
     check(`supplementalGroups[${index}]`, id)

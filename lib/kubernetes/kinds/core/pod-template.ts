@@ -4,9 +4,9 @@ import { names } from '../../names/index.js'
 import { type ApiObject, column, type FieldError, formatLabelSelector, nameColumn, semanticEqual } from '../../object/index.js'
 import { containerCells } from '../apps/workload-validation.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { Warnings } from '../warnings.js'
+import { WarningCollector } from '../warnings.js'
 import { defaultPodTemplate } from './pod-defaults.js'
 import type { PodTemplateSpec } from './pod-spec.js'
 import { checkPodTemplate } from './pod-validation.js'
@@ -20,21 +20,21 @@ const isChanged = (template: PodTemplate, old: PodTemplate): boolean => !semanti
 
 export const podTemplateKind: Kind<PodTemplate> = defineKind<PodTemplate>({
   ...names.podTemplates,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   defaults: object => {
     object.template ??= { spec: { containers: [] } }
     defaultPodTemplate(object.template)
   },
   generationChanged: isChanged,
   validate: ({ template }, gates): readonly FieldError[] => {
-    const faults = new Faults('', gates)
-    faults.within('template', template, checkPodTemplate)
-    return faults.errors
+    const validator = new FieldValidator('', gates)
+    validator.within('template', template, checkPodTemplate)
+    return validator.errors
   },
   warnings: (object, old) => {
-    const warnings = new Warnings()
+    const warnings = new WarningCollector()
     if (old === undefined || isChanged(object, old)) warnings.within('template', object.template, warnOfTemplate)
-    return warnings.texts
+    return warnings.messages
   },
   columns: [
     nameColumn,

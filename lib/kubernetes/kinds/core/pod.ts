@@ -1,6 +1,6 @@
 // Defines the Pod kind, which runs one or more containers on one node.
 
-import { addTo } from '../../../runtime/std/index.js'
+import { addToMultimap } from '../../../runtime/std/index.js'
 import { defaultGates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import { defineKind, keepMetadata, specChanged, statusSubresource } from '../definition.js'
@@ -8,10 +8,10 @@ import type { Kind, Subresource } from '../kind.js'
 import { appArmorWarnings, copyAppArmor } from './pod-app-armor.js'
 import { podCells, podColumns } from './pod-columns.js'
 import { defaultPod } from './pod-defaults.js'
-import { ephemeralContainers } from './pod-ephemeral.js'
+import { ephemeralContainersStrategy } from './pod-ephemeral.js'
 import { mergeLabelKeys } from './pod-label-keys.js'
-import { resizePart } from './pod-resize.js'
-import { completePodResources, qualityOf } from './pod-resources.js'
+import { resizeStrategy } from './pod-resize.js'
+import { completePodResources, qosClassOf } from './pod-resources.js'
 import type { Pod } from './pod-spec.js'
 import type { PodStatus } from './pod-status.js'
 import { validatePodStatusUpdate } from './pod-status-rules.js'
@@ -19,10 +19,10 @@ import { validatePodUpdate } from './pod-update.js'
 import { validateNewPod, validatePod } from './pod-validation.js'
 import { podStatusWarnings, podWarnings } from './pod-warnings.js'
 
-const connect = (name: string): Subresource => ({ name, kind: 'PodExecOptions', verbs: ['create', 'get'] })
+const connectSubresource = (name: string): Subresource => ({ name, kind: 'PodExecOptions', verbs: ['create', 'get'] })
 
 /** If `podIP` and `podIPs` disagree, `podIP` wins, because older clients know only that field. */
-function settleAddress(status: PodStatus): void {
+function syncPodIps(status: PodStatus): void {
   const first = status.podIPs?.[0]?.ip
   if (status.podIP) {
     if (status.podIP !== first) status.podIPs = [{ ip: status.podIP }]
@@ -33,7 +33,7 @@ function settleAddress(status: PodStatus): void {
 function keepObservedGenerations(status: PodStatus, old: PodStatus): void {
   if (old.observedGeneration !== undefined) status.observedGeneration ??= old.observedGeneration
   const byType = new Map<string, (number | undefined)[]>()
-  for (const { type, observedGeneration } of [...(old.conditions ?? [])].reverse()) addTo(byType, type, observedGeneration)
+  for (const { type, observedGeneration } of [...(old.conditions ?? [])].reverse()) addToMultimap(byType, type, observedGeneration)
   for (const condition of status.conditions ?? []) {
     const before = byType.get(condition.type)?.pop()
     if (before !== undefined) condition.observedGeneration ??= before
@@ -49,30 +49,30 @@ function keepClaims(status: PodStatus, old: PodStatus): void {
 export const podKind: Kind<Pod> = defineKind<Pod>({
   ...names.pods,
   subresources: [
-    { ...connect('attach'), kind: 'PodAttachOptions' },
+    { ...connectSubresource('attach'), kind: 'PodAttachOptions' },
     { name: 'binding', kind: 'Binding', verbs: ['create'] },
-    { name: 'ephemeralcontainers', kind: 'Pod', verbs: ['get', 'patch', 'update'], part: ephemeralContainers },
+    { name: 'ephemeralcontainers', kind: 'Pod', verbs: ['get', 'patch', 'update'], part: ephemeralContainersStrategy },
     { name: 'eviction', kind: 'Eviction', group: 'policy', version: 'v1', verbs: ['create'] },
-    connect('exec'),
+    connectSubresource('exec'),
     { name: 'log', kind: 'Pod', verbs: ['get'] },
-    { ...connect('portforward'), kind: 'PodPortForwardOptions' },
+    { ...connectSubresource('portforward'), kind: 'PodPortForwardOptions' },
     { name: 'proxy', kind: 'PodProxyOptions', verbs: ['create', 'delete', 'get', 'patch', 'update'] },
-    { name: 'resize', kind: 'Pod', verbs: ['get', 'patch', 'update'], part: resizePart },
+    { name: 'resize', kind: 'Pod', verbs: ['get', 'patch', 'update'], part: resizeStrategy },
     statusSubresource('Pod')
   ],
-  answersDeleted: true,
-  statusResets: { 'f:spec': {}, 'f:metadata': { 'f:deletionTimestamp': {}, 'f:ownerReferences': {} } },
+  returnsDeletedObject: true,
+  statusResetFields: { 'f:spec': {}, 'f:metadata': { 'f:deletionTimestamp': {}, 'f:ownerReferences': {} } },
   defaults: (pod, gates) => {
     defaultPod(pod, gates)
     pod.status ??= {}
-    settleAddress(pod.status)
+    syncPodIps(pod.status)
   },
   prepareForCreate: (pod, gates = defaultGates) => {
     mergeLabelKeys(pod)
     copyAppArmor(pod)
     if (gates.has('PodLevelResourcesFixDefaulting')) completePodResources(pod.spec)
-    const sent = gates.has('PodQualityAlwaysComputed') ? undefined : pod.status?.qosClass
-    pod.status = { phase: 'Pending', qosClass: sent || qualityOf(pod.spec, gates) }
+    const clientQosClass = gates.has('PodQualityAlwaysComputed') ? undefined : pod.status?.qosClass
+    pod.status = { phase: 'Pending', qosClass: clientQosClass || qosClassOf(pod.spec, gates) }
     if ((pod.spec.schedulingGates ?? []).length > 0) {
       pod.status.conditions = [
         {
@@ -92,8 +92,8 @@ export const podKind: Kind<Pod> = defineKind<Pod>({
   prepareForStatusUpdate: (pod, old, _nowMs, gates) => {
     pod.spec = old.spec
     // The QoS class is set on create. As in upstream, it is preserved if a kubelet omits it.
-    const quality = pod.status?.qosClass || old.status?.qosClass
-    if (quality !== undefined) pod.status = { ...pod.status, qosClass: quality }
+    const qosClass = pod.status?.qosClass || old.status?.qosClass
+    if (qosClass !== undefined) pod.status = { ...pod.status, qosClass: qosClass }
     if (gates?.has('PodStatusKeepsClaims')) keepClaims(pod.status ?? {}, old.status ?? {})
     if (pod.status?.resourceClaimStatuses?.length === 0) delete pod.status.resourceClaimStatuses
     keepObservedGenerations(pod.status ?? {}, old.status ?? {})
@@ -105,7 +105,7 @@ export const podKind: Kind<Pod> = defineKind<Pod>({
   validateUpdate: validatePodUpdate,
   validateStatusUpdate: validatePodStatusUpdate,
   warnings: podWarnings,
-  sentWarnings: appArmorWarnings,
+  warningsBeforeCreate: appArmorWarnings,
   statusWarnings: podStatusWarnings,
   selectableFields: [
     'spec.nodeName',

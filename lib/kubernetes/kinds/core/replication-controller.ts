@@ -6,7 +6,7 @@ import {
   type ApiObject,
   age,
   type Condition,
-  dns1123SubdomainFaults,
+  dns1123SubdomainErrors,
   type FieldError,
   formatLabelSelector,
   formatSelector,
@@ -15,9 +15,9 @@ import {
 } from '../../object/index.js'
 import { containerCells, replicaColumns, validateReplicaStatus } from '../apps/workload-validation.js'
 import { defineKind, scaleSubresource, specChanged, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { inBytes } from '../tagged-rules.js'
+import { rewordInBytes } from '../tagged-rules.js'
 import { defaultPodTemplate } from './pod-defaults.js'
 import type { PodTemplateSpec } from './pod-spec.js'
 import { checkPodTemplate } from './pod-validation.js'
@@ -48,7 +48,7 @@ export const replicationControllerKind: Kind<ReplicationController> = defineKind
   ...names.replicationControllers,
   orphansDependents: true,
   subresources: [scaleSubresource, statusSubresource('ReplicationController')],
-  varies: gates => (gates.has('ReplicationControllerLongName') ? { nameFaults: longName } : {}),
+  overridesForGates: gates => (gates.has('ReplicationControllerLongName') ? { validateName: validateLongName } : {}),
   defaults: defaultController,
   prepareForCreate: controller => {
     controller.status = { replicas: 0 }
@@ -84,7 +84,7 @@ export const replicationControllerKind: Kind<ReplicationController> = defineKind
 })
 
 /** Only the generated name is checked, not its prefix. */
-const longName = (name: string, isPrefix: boolean): string[] => (isPrefix ? [] : dns1123SubdomainFaults(name).map(inBytes))
+const validateLongName = (name: string, isPrefix: boolean): string[] => (isPrefix ? [] : dns1123SubdomainErrors(name).map(rewordInBytes))
 
 /** The labels and the selector default to the labels of the template. */
 function defaultController(controller: ReplicationController): void {
@@ -101,22 +101,22 @@ function defaultController(controller: ReplicationController): void {
 }
 
 function validateController({ spec }: ReplicationController, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
-  faults.nonNegative('minReadySeconds', spec.minReadySeconds)
+  const validator = new FieldValidator('spec', gates)
+  validator.nonNegative('minReadySeconds', spec.minReadySeconds)
   const { selector = {}, template } = spec
-  if (Object.keys(selector).length === 0) faults.required('selector')
-  faults.nonNegative('replicas', spec.replicas)
+  if (Object.keys(selector).length === 0) validator.required('selector')
+  validator.nonNegative('replicas', spec.replicas)
   if (template === undefined) {
-    faults.required('template')
-    return faults.errors
+    validator.required('template')
+    return validator.errors
   }
   const { labels } = template.metadata ?? {}
-  if (!matchesLabels(selectorOfMap(selector), labels)) faults.mislabelled('template.metadata.labels', labels)
-  faults.within('template', template, checkPodTemplate)
+  if (!matchesLabels(selectorOfMap(selector), labels)) validator.selectorMismatch('template.metadata.labels', labels)
+  validator.within('template', template, checkPodTemplate)
   const { restartPolicy, activeDeadlineSeconds } = template.spec
-  if (restartPolicy !== 'Always') faults.notSupported('template.spec.restartPolicy', restartPolicy, ['Always'])
+  if (restartPolicy !== 'Always') validator.notSupported('template.spec.restartPolicy', restartPolicy, ['Always'])
   if (activeDeadlineSeconds !== undefined) {
-    faults.forbidden('template.spec.activeDeadlineSeconds', 'activeDeadlineSeconds in ReplicationController is not Supported')
+    validator.forbidden('template.spec.activeDeadlineSeconds', 'activeDeadlineSeconds in ReplicationController is not Supported')
   }
-  return faults.errors
+  return validator.errors
 }

@@ -12,16 +12,16 @@ import {
   canonicalQuantity,
   column,
   compareQuantities,
-  immutableFault,
+  immutableMessage,
   nameColumn,
   parseQuantity,
   quantity
 } from '../../object/index.js'
 import { defineKind, statusSubresource } from '../definition.js'
-import { Faults, negativeFault } from '../faults.js'
+import { FieldValidator, nonNegativeMessage } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { roundResources } from './pod-defaults.js'
-import { checkResourceName, isHugePages, isNative } from './pod-rules/resources.js'
+import { checkResourceName, isHugePages, isNativeResource } from './pod-rules/resources.js'
 import type { ResourceList } from './pod-spec.js'
 
 export interface ResourceQuota extends ApiObject {
@@ -43,32 +43,33 @@ export interface ScopeRequirement {
 
 export const resourceQuotaKind: Kind<ResourceQuota> = defineKind<ResourceQuota>({
   ...names.resourceQuotas,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   subresources: [statusSubresource('ResourceQuota')],
   defaults: quota => {
     quota.spec ??= {}
     for (const list of [quota.spec.hard, quota.status?.hard, quota.status?.used]) if (list !== undefined) roundResources(list)
   },
   validate: ({ spec }) => {
-    const faults = new Faults('spec')
-    checkAmounts(faults, 'hard', spec.hard)
+    const validator = new FieldValidator('spec')
+    checkAmounts(validator, 'hard', spec.hard)
     const limited = Object.keys(spec.hard ?? {}).sort()
-    checkScopes(faults, spec, limited)
-    faults.within('scopeSelector', spec.scopeSelector, checkSelector, { spec, limited })
-    return faults.errors
+    checkScopes(validator, spec, limited)
+    validator.within('scopeSelector', spec.scopeSelector, checkSelector, { spec, limited })
+    return validator.errors
   },
   warnings: ({ spec }, old, gates) => (old === undefined && gates?.has('QuotaRequestAboveLimitWarning') ? limitWarnings(spec) : []),
   validateUpdate: ({ spec }, { spec: old }) => {
-    const faults = new Faults('spec')
-    const [now, before] = [new Set(spec.scopes), new Set(old.scopes)]
-    if (now.size !== before.size || [...now].some(scope => !before.has(scope))) faults.invalid('scopes', spec.scopes, immutableFault)
-    return faults.errors
+    const validator = new FieldValidator('spec')
+    const [after, before] = [new Set(spec.scopes), new Set(old.scopes)]
+    if (after.size !== before.size || [...after].some(scope => !before.has(scope)))
+      validator.invalid('scopes', spec.scopes, immutableMessage)
+    return validator.errors
   },
   validateStatusUpdate: ({ status }) => {
-    const faults = new Faults('status')
-    checkAmounts(faults, 'hard', status?.hard)
-    checkAmounts(faults, 'used', status?.used)
-    return faults.errors
+    const validator = new FieldValidator('status')
+    checkAmounts(validator, 'hard', status?.hard)
+    checkAmounts(validator, 'used', status?.used)
+    return validator.errors
   },
   columns: [
     nameColumn,
@@ -77,14 +78,14 @@ export const resourceQuotaKind: Kind<ResourceQuota> = defineKind<ResourceQuota>(
     ageColumn
   ],
   cells: ({ metadata, status = {} }, nowMs) => {
-    const uses = Object.keys(status.hard ?? {})
+    const usages = Object.keys(status.hard ?? {})
       .sort()
       .map(name => `${name}: ${canonicalQuantity(getOwn(status.used, name) ?? '0')}/${canonicalQuantity(getOwn(status.hard, name) ?? '0')}`)
-    const isLimit = (use: string): boolean => use.startsWith('limits.')
+    const isLimit = (usage: string): boolean => usage.startsWith('limits.')
     return [
       metadata.name ?? '',
-      uses.filter(use => !isLimit(use)).join(', '),
-      uses.filter(isLimit).join(', '),
+      usages.filter(usage => !isLimit(usage)).join(', '),
+      usages.filter(isLimit).join(', '),
       age(metadata.creationTimestamp, nowMs)
     ]
   }
@@ -94,69 +95,70 @@ export const resourceQuotaKind: Kind<ResourceQuota> = defineKind<ResourceQuota>(
 
 const podCompute = ['cpu', 'memory', 'limits.cpu', 'limits.memory', 'requests.cpu', 'requests.memory']
 const claimStorage = ['persistentvolumeclaims', 'requests.storage']
-const counted = new Set([
+const objectCountResources = new Set([
   ...['pods', 'resourcequotas', 'services', 'replicationcontrollers', 'secrets', 'configmaps', 'persistentvolumeclaims'],
   ...['services.nodeports', 'services.loadbalancers']
 ])
-const limitable = new Set([
-  ...counted,
+const standardQuotaResources = new Set([
+  ...objectCountResources,
   ...podCompute,
   ...['ephemeral-storage', 'requests.storage', 'requests.ephemeral-storage', 'limits.ephemeral-storage']
 ])
 
-const isLimitable = (name: string): boolean => limitable.has(name) || isHugePages(name) || name.startsWith('requests.hugepages-')
+const isStandardQuotaResource = (name: string): boolean =>
+  standardQuotaResources.has(name) || isHugePages(name) || name.startsWith('requests.hugepages-')
 
-function checkAmounts(faults: Faults, list: string, amounts: ResourceList | undefined): void {
+function checkAmounts(validator: FieldValidator, list: string, amounts: ResourceList | undefined): void {
   for (const [name, text] of Object.entries(amounts ?? {})) {
-    faults.enter(list)
-    faults.enter(`[${name}]`)
-    if (!isLimitable(name)) checkResourceName(faults, name)
-    if (!name.includes('/') && !isLimitable(name)) faults.invalid('', name, 'must be a standard resource for quota')
+    validator.enter(list)
+    validator.enter(`[${name}]`)
+    if (!isStandardQuotaResource(name)) checkResourceName(validator, name)
+    if (!name.includes('/') && !isStandardQuotaResource(name)) validator.invalid('', name, 'must be a standard resource for quota')
     const amount = parseQuantity(text)
-    if (amount.ok && amount.quantity.nano < 0n) faults.invalid('', canonicalQuantity(text), negativeFault)
-    const isWhole = counted.has(name) || (!isNative(name) && !name.startsWith('requests.'))
-    if (isWhole && amount.ok && amount.quantity.nano % 1_000_000_000n !== 0n) {
-      faults.invalid('', canonicalQuantity(text), 'must be an integer')
+    if (amount.ok && amount.quantity.nano < 0n) validator.invalid('', canonicalQuantity(text), nonNegativeMessage)
+    const mustBeInteger = objectCountResources.has(name) || (!isNativeResource(name) && !name.startsWith('requests.'))
+    if (mustBeInteger && amount.ok && amount.quantity.nano % 1_000_000_000n !== 0n) {
+      validator.invalid('', canonicalQuantity(text), 'must be an integer')
     }
-    faults.leave()
-    faults.leave()
+    validator.leave()
+    validator.leave()
   }
 }
 
 // Scopes -------------------------------------------------------------------------------------------
 
-const unconditional = ['BestEffort', 'CrossNamespacePodAffinity', 'NotBestEffort', 'NotTerminating', 'Terminating']
-const knownScopes = [...unconditional, 'PriorityClass', 'VolumeAttributesClass']
-const exclusive = [
+const existsOnlyScopes = ['BestEffort', 'CrossNamespacePodAffinity', 'NotBestEffort', 'NotTerminating', 'Terminating']
+const knownScopes = [...existsOnlyScopes, 'PriorityClass', 'VolumeAttributesClass']
+const conflictingScopes = [
   ['BestEffort', 'NotBestEffort'],
   ['NotTerminating', 'Terminating']
 ]
 
 /** Returns whether a quota with this scope may limit the resource. */
 function appliesTo(scope: string, resource: string): boolean {
-  if (!isLimitable(resource) || !knownScopes.includes(scope)) return true
+  if (!isStandardQuotaResource(resource) || !knownScopes.includes(scope)) return true
   if (scope === 'BestEffort') return resource === 'pods'
   if (scope === 'VolumeAttributesClass') return claimStorage.includes(resource)
   return resource === 'pods' || podCompute.includes(resource)
 }
 
-function checkScopes(faults: Faults, { scopes = [] }: ResourceQuotaSpec, limited: readonly string[]): void {
+function checkScopes(validator: FieldValidator, { scopes = [] }: ResourceQuotaSpec, limited: readonly string[]): void {
   for (const scope of scopes) {
-    if (!knownScopes.includes(scope)) faults.invalid('scopes', scopes, 'unsupported scope')
+    if (!knownScopes.includes(scope)) validator.invalid('scopes', scopes, 'unsupported scope')
     for (const resource of limited) {
-      if (!appliesTo(scope, resource)) faults.invalid('scopes', scopes, 'unsupported scope applied to resource')
+      if (!appliesTo(scope, resource)) validator.invalid('scopes', scopes, 'unsupported scope applied to resource')
     }
   }
-  if (exclusive.some(pair => pair.every(scope => scopes.includes(scope)))) faults.invalid('scopes', scopes, 'conflicting scopes')
+  if (conflictingScopes.some(pair => pair.every(scope => scopes.includes(scope)))) validator.invalid('scopes', scopes, 'conflicting scopes')
 }
 
-interface Surroundings {
+interface SelectorContext {
   readonly spec: ResourceQuotaSpec
   readonly limited: readonly string[]
 }
 
 // Upstream's error messages print its internal type, with Go field names.
-const shownSelector = ({ matchExpressions = [] }: NonNullable<ResourceQuotaSpec['scopeSelector']>): object => ({
+const toInternalSelector = ({ matchExpressions = [] }: NonNullable<ResourceQuotaSpec['scopeSelector']>): object => ({
   MatchExpressions: matchExpressions.map(({ scopeName, operator, values }) => ({
     ScopeName: scopeName ?? '',
     Operator: operator ?? '',
@@ -164,35 +166,40 @@ const shownSelector = ({ matchExpressions = [] }: NonNullable<ResourceQuotaSpec[
   }))
 })
 
-function checkSelector(faults: Faults, selector: NonNullable<ResourceQuotaSpec['scopeSelector']>, { spec, limited }: Surroundings): void {
+function checkSelector(
+  validator: FieldValidator,
+  selector: NonNullable<ResourceQuotaSpec['scopeSelector']>,
+  { spec, limited }: SelectorContext
+): void {
   const { matchExpressions = [] } = selector
   // Upstream's error path does not include the index of the expression.
-  faults.within('matchExpressions', matchExpressions, () => {
+  validator.within('matchExpressions', matchExpressions, () => {
     for (const { scopeName = '', operator = '', values = [] } of matchExpressions) {
-      if (!knownScopes.includes(scopeName)) faults.invalid('scopeName', scopeName, 'unsupported scope')
+      if (!knownScopes.includes(scopeName)) validator.invalid('scopeName', scopeName, 'unsupported scope')
       for (const resource of limited) {
-        if (!appliesTo(scopeName, resource)) faults.invalid('', shownSelector(selector), 'unsupported scope applied to resource')
+        if (!appliesTo(scopeName, resource)) validator.invalid('', toInternalSelector(selector), 'unsupported scope applied to resource')
       }
-      if (unconditional.includes(scopeName) && operator !== 'Exists') {
+      if (existsOnlyScopes.includes(scopeName) && operator !== 'Exists') {
         const scopes =
           'ResourceQuotaScopeTerminating, ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or ResourceQuotaScopeCrossNamespacePodAffinity'
-        faults.invalid('operator', operator, `must be 'Exists' when scope is any of ${scopes}`)
+        validator.invalid('operator', operator, `must be 'Exists' when scope is any of ${scopes}`)
       }
-      checkOperator(faults, operator, values)
+      checkOperator(validator, operator, values)
     }
     const scopes = matchExpressions.map(({ scopeName }) => scopeName)
-    if (exclusive.some(pair => pair.every(scope => scopes.includes(scope)))) faults.invalid('', spec.scopes, 'conflicting scopes')
+    if (conflictingScopes.some(pair => pair.every(scope => scopes.includes(scope))))
+      validator.invalid('', spec.scopes, 'conflicting scopes')
   })
 }
 
-function checkOperator(faults: Faults, operator: string, values: readonly string[]): void {
+function checkOperator(validator: FieldValidator, operator: string, values: readonly string[]): void {
   if (operator === 'In' || operator === 'NotIn') {
     if (values.length > 0) return
-    faults.required('values', "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector")
+    validator.required('values', "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector")
   } else if (operator === 'Exists' || operator === 'DoesNotExist') {
     if (values.length === 0) return
-    faults.invalid('values', values, "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector")
-  } else faults.invalid('operator', operator, 'not a valid selector operator')
+    validator.invalid('values', values, "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector")
+  } else validator.invalid('operator', operator, 'not a valid selector operator')
 }
 
 function limitWarnings({ hard = {} }: ResourceQuotaSpec): string[] {

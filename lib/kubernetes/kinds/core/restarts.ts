@@ -7,30 +7,30 @@ import type { Container, PodSpec, RestartRule } from './pod-spec.js'
  * As in upstream's `ContainerShouldRestart` (pkg/api/v1/pod/util.go), the container's rules take precedence, then its
  * policy, then the pod's policy. The caller must handle init containers that have succeeded.
  */
-export function isToRestart(
-  { restartPolicy: ofPod }: Pick<PodSpec, 'restartPolicy'>,
+export function shouldRestart(
+  { restartPolicy: podPolicy }: Pick<PodSpec, 'restartPolicy'>,
   { restartPolicy, restartPolicyRules = [] }: Pick<Container, 'restartPolicy' | 'restartPolicyRules'>,
   exitCode: number
 ): boolean {
   if (restartPolicy !== undefined && restartPolicyRules.some(rule => matches(rule, exitCode))) return true
-  const policy = restartPolicy ?? ofPod
+  const policy = restartPolicy ?? podPolicy
   if (policy === 'Never') return false
   return policy === 'OnFailure' ? exitCode !== 0 : true
 }
 
-const isOfAll = (rule: RestartRule | undefined): boolean => rule?.action === 'RestartAllContainers'
+const isRestartAllRule = (rule: RestartRule | undefined): boolean => rule?.action === 'RestartAllContainers'
 
 /** Whether that exit restarts all containers of the pod. The first rule that matches decides. */
 export const restartsAll = ({ restartPolicyRules }: Container, exitCode: number): boolean =>
-  isOfAll(restartPolicyRules?.find(rule => matches(rule, exitCode)))
+  isRestartAllRule(restartPolicyRules?.find(rule => matches(rule, exitCode)))
 
-const hasRuleOfAll = ({ restartPolicyRules }: Container): boolean => restartPolicyRules?.some(isOfAll) === true
+const hasRestartAllRule = ({ restartPolicyRules }: Container): boolean => restartPolicyRules?.some(isRestartAllRule) === true
 
 export const mayRestartAll = ({ containers, initContainers }: PodSpec): boolean =>
-  containers.some(hasRuleOfAll) || initContainers?.some(hasRuleOfAll) === true
+  containers.some(hasRestartAllRule) || initContainers?.some(hasRestartAllRule) === true
 
 function matches({ exitCodes }: RestartRule, exitCode: number): boolean {
   if (exitCodes === undefined) return false
-  const isNamed = exitCodes.values?.includes(exitCode) === true
-  return exitCodes.operator === 'NotIn' ? !isNamed : isNamed
+  const isListed = exitCodes.values?.includes(exitCode) === true
+  return exitCodes.operator === 'NotIn' ? !isListed : isListed
 }

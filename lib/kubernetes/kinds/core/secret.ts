@@ -6,15 +6,15 @@ import {
   type ApiObject,
   age,
   ageColumn,
+  checkJsonObject,
   column,
-  configKeyFaults,
+  configKeyErrors,
   type FieldError,
-  jsonFault,
   nameColumn,
   setOwn
 } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { base64Bytes, checkImmutable } from '../validation.js'
 import { dataBytesMax, validateImmutableData } from './config-map.js'
@@ -41,9 +41,9 @@ export const secretKind: Kind<Secret> = defineKind<Secret>({
   },
   validate: validateSecret,
   validateUpdate: (secret, old) => {
-    const faults = new Faults()
-    checkImmutable(faults, 'type', secret.type, old.type)
-    return [...faults.errors, ...validateImmutableData(secret, old)]
+    const validator = new FieldValidator()
+    checkImmutable(validator, 'type', secret.type, old.type)
+    return [...validator.errors, ...validateImmutableData(secret, old)]
   },
   warnings: tlsWarnings,
   selectableFields: ['type'],
@@ -66,51 +66,51 @@ const requiredKeys: Readonly<Record<string, readonly string[]>> = {
 }
 
 function validateSecret(secret: Secret): readonly FieldError[] {
-  const faults = new Faults()
+  const validator = new FieldValidator()
   const { data = {}, type = '' } = secret
   let bytes = 0
   for (const key in data) {
-    if (configKeyFaults(key).length > 0) faults.match(`data[${key}]`, key, configKeyFaults)
+    if (configKeyErrors(key).length > 0) validator.match(`data[${key}]`, key, configKeyErrors)
     bytes += base64Bytes(data[key] as string)
   }
-  if (bytes > dataBytesMax) faults.tooLong('data', dataBytesMax)
+  if (bytes > dataBytesMax) validator.tooLong('data', dataBytesMax)
   for (const key of Object.hasOwn(requiredKeys, type) ? (requiredKeys[type] ?? []) : []) {
-    if (!Object.hasOwn(data, key) || (key === 'ssh-privatekey' && data[key] === '')) faults.required(`data[${key}]`)
+    if (!Object.hasOwn(data, key) || (key === 'ssh-privatekey' && data[key] === '')) validator.required(`data[${key}]`)
   }
   switch (type) {
     case 'kubernetes.io/dockercfg':
     case 'kubernetes.io/dockerconfigjson':
-      checkJson(faults, data, type === 'kubernetes.io/dockercfg' ? '.dockercfg' : '.dockerconfigjson')
+      checkJson(validator, data, type === 'kubernetes.io/dockercfg' ? '.dockercfg' : '.dockerconfigjson')
       break
     case 'kubernetes.io/basic-auth':
       if (Object.hasOwn(data, 'username') || Object.hasOwn(data, 'password')) break
-      faults.required('data[username]')
-      faults.required('data[password]')
+      validator.required('data[username]')
+      validator.required('data[password]')
       break
     case 'kubernetes.io/service-account-token':
-      if (!secret.metadata.annotations?.[accountAnnotation]) faults.required(`metadata.annotations[${accountAnnotation}]`)
+      if (!secret.metadata.annotations?.[accountAnnotation]) validator.required(`metadata.annotations[${accountAnnotation}]`)
   }
-  return faults.errors
+  return validator.errors
 }
 
 const accountAnnotation = 'kubernetes.io/service-account.name'
 
-function checkJson(faults: Faults, data: Readonly<Record<string, string>>, key: string): void {
+function checkJson(validator: FieldValidator, data: Readonly<Record<string, string>>, key: string): void {
   const value = Object.hasOwn(data, key) ? data[key] : undefined
-  const fault = value === undefined ? undefined : jsonFault(fromBase64(value))
-  if (fault !== undefined) faults.invalid(`data[${key}]`, '<secret contents redacted>', fault)
+  const error = value === undefined ? undefined : checkJsonObject(fromBase64(value))
+  if (error !== undefined) validator.invalid(`data[${key}]`, '<secret contents redacted>', error)
 }
 
-const none: readonly string[] = []
+const noWarnings: readonly string[] = []
 const pemBlock = '-----BEGIN '
 
 /** This checks only for PEM data. Upstream also checks that the certificate and the key match. */
 function tlsWarnings({ type, data = {} }: Secret): readonly string[] {
-  if (type !== 'kubernetes.io/tls') return none
-  for (const [key, what] of [['tls.crt', 'certificate'] as const, ['tls.key', 'key'] as const]) {
-    if (!fromBase64(data[key] ?? '').includes(pemBlock)) return [`tls: failed to find any PEM data in ${what} input`]
+  if (type !== 'kubernetes.io/tls') return noWarnings
+  for (const [key, label] of [['tls.crt', 'certificate'] as const, ['tls.key', 'key'] as const]) {
+    if (!fromBase64(data[key] ?? '').includes(pemBlock)) return [`tls: failed to find any PEM data in ${label} input`]
   }
-  return none
+  return noWarnings
 }
 
 /** Returns '' for invalid base64, which schema validation has already rejected. */

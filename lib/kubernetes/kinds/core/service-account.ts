@@ -11,7 +11,7 @@ export interface ServiceAccount extends ApiObject {
   secrets?: ObjectReference[]
 }
 
-const withoutSecrets: Partial<Kind<ServiceAccount>> = {
+const tableWithoutSecrets: Partial<Kind<ServiceAccount>> = {
   columns: [nameColumn, ageColumn],
   cells: ({ metadata }, nowMs) => [metadata.name ?? '', age(metadata.creationTimestamp, nowMs)]
 }
@@ -19,11 +19,11 @@ const withoutSecrets: Partial<Kind<ServiceAccount>> = {
 export const serviceAccountKind: Kind<ServiceAccount> = defineKind<ServiceAccount>({
   ...names.serviceAccounts,
   subresources: [{ name: 'token', kind: 'TokenRequest', group: 'authentication.k8s.io', version: 'v1', verbs: ['create'] }],
-  answersDeleted: true,
+  returnsDeletedObject: true,
   prepareForCreate: keepNames,
   prepareForUpdate: keepNames,
   warnings: accountWarnings,
-  varies: gates => (gates.has('1.35') ? withoutSecrets : {}),
+  overridesForGates: gates => (gates.has('1.35') ? tableWithoutSecrets : {}),
   columns: [nameColumn, column('Secrets', 'The number of secrets the account may be used with.'), ageColumn],
   cells: (account, nowMs) => [account.metadata.name ?? '', account.secrets?.length ?? 0, age(account.metadata.creationTimestamp, nowMs)]
 })
@@ -36,12 +36,12 @@ function keepNames({ secrets = [] }: ServiceAccount): void {
 }
 
 const mountableSecrets = 'kubernetes.io/enforce-mountable-secrets'
-const none: readonly string[] = []
+const noWarnings: readonly string[] = []
 
 function accountWarnings(account: ServiceAccount, old: ServiceAccount | undefined): readonly string[] {
   if (account.metadata.annotations?.[mountableSecrets] === undefined || old?.metadata.annotations?.[mountableSecrets] !== undefined) {
-    return none
+    return noWarnings
   }
-  const what = 'deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets'
-  return [`metadata.annotations[${mountableSecrets}]: ${what}`]
+  const message = 'deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets'
+  return [`metadata.annotations[${mountableSecrets}]: ${message}`]
 }

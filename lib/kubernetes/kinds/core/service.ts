@@ -19,7 +19,7 @@ import {
 } from '../../object/index.js'
 import { defineKind, statusSubresource } from '../definition.js'
 import type { Kind } from '../kind.js'
-import { balancerWarnings } from '../warnings.js'
+import { loadBalancerWarnings } from '../warnings.js'
 import { serviceWarnings, validateService, validateServiceStatus, validateServiceUpdate } from './service-validation.js'
 
 /** The cluster's DNS domain. Kubelets put it on the search path of pods, and the cluster DNS serves the names in it. */
@@ -75,9 +75,9 @@ export interface LoadBalancerIngress {
 
 export const serviceKind: Kind<Service> = defineKind<Service>({
   ...names.services,
-  answersDeleted: true,
-  nameFaults: dns1035Name,
-  varies: gates => (gates.has('RelaxedServiceNameValidation') ? { nameFaults: labelName } : {}),
+  returnsDeletedObject: true,
+  validateName: dns1035Name,
+  overridesForGates: gates => (gates.has('RelaxedServiceNameValidation') ? { validateName: labelName } : {}),
   allowCreateOnUpdate: true,
   subresources: [
     { name: 'proxy', kind: 'ServiceProxyOptions', verbs: ['create', 'delete', 'get', 'patch', 'update'] },
@@ -99,7 +99,7 @@ export const serviceKind: Kind<Service> = defineKind<Service>({
   validateUpdate: validateServiceUpdate,
   validateStatusUpdate: validateServiceStatus,
   warnings: serviceWarnings,
-  statusWarnings: balancerWarnings,
+  statusWarnings: loadBalancerWarnings,
   selectableFields: ['spec.clusterIP', 'spec.type'],
   fields: service => ({ 'spec.clusterIP': service.spec.clusterIP ?? '', 'spec.type': service.spec.type ?? '' }),
   columns: [
@@ -122,7 +122,7 @@ export const serviceKind: Kind<Service> = defineKind<Service>({
   ]
 })
 
-const stickySeconds = 10_800 // This is upstream's `DefaultClientIPServiceAffinitySeconds`.
+const affinitySecondsDefault = 10_800 // This is upstream's `DefaultClientIPServiceAffinitySeconds`.
 
 function defaultService(service: Service): void {
   service.spec ??= {}
@@ -131,7 +131,7 @@ function defaultService(service: Service): void {
   spec.sessionAffinity ||= 'None'
   if (spec.sessionAffinity === 'None') delete spec.sessionAffinityConfig
   if (spec.sessionAffinity === 'ClientIP' && spec.sessionAffinityConfig?.clientIP?.timeoutSeconds === undefined) {
-    spec.sessionAffinityConfig = { clientIP: { timeoutSeconds: stickySeconds } }
+    spec.sessionAffinityConfig = { clientIP: { timeoutSeconds: affinitySecondsDefault } }
   }
   spec.type ||= 'ClusterIP'
   for (const port of spec.ports ?? []) {
@@ -161,7 +161,7 @@ function normalizeClusterIPs(spec: ServiceSpec, old?: ServiceSpec): void {
 
 /** An update that leaves allocated values out keeps them (upstream's patchAllocatedValues). */
 function keepAllocations(spec: ServiceSpec, old: ServiceSpec): void {
-  const hasIP = (one: ServiceSpec): boolean => one.type !== 'ExternalName'
+  const hasIP = (serviceSpec: ServiceSpec): boolean => serviceSpec.type !== 'ExternalName'
   if (hasIP(spec) && hasIP(old)) {
     if (!spec.clusterIP && old.clusterIP !== undefined) spec.clusterIP = old.clusterIP
     if ((spec.clusterIPs ?? []).length === 0 && old.clusterIPs !== undefined && spec.clusterIP === old.clusterIP) {
@@ -170,11 +170,11 @@ function keepAllocations(spec: ServiceSpec, old: ServiceSpec): void {
     if (old.ipFamilyPolicy !== undefined) spec.ipFamilyPolicy ??= old.ipFamilyPolicy
     if ((spec.ipFamilies ?? []).length === 0 && old.ipFamilies !== undefined) spec.ipFamilies = [...old.ipFamilies]
   }
-  if (getsNodePorts(spec) && getsNodePorts(old)) {
-    const known = new Map((old.ports ?? []).map(port => [port.name, port.nodePort]))
+  if (allocatesNodePorts(spec) && allocatesNodePorts(old)) {
+    const oldNodePorts = new Map((old.ports ?? []).map(port => [port.name, port.nodePort]))
     const used = new Set((spec.ports ?? []).map(port => port.nodePort))
     for (const port of spec.ports ?? []) {
-      const nodePort = known.get(port.name)
+      const nodePort = oldNodePorts.get(port.name)
       if (!port.nodePort && nodePort && !used.has(nodePort)) port.nodePort = nodePort
     }
   }
@@ -193,9 +193,9 @@ function dropTypeDependentFields(spec: ServiceSpec, old: ServiceSpec): void {
     dropUnchanged('ipFamilies')
     dropUnchanged('ipFamilyPolicy')
   }
-  if (takesNodePorts(old) && !takesNodePorts(spec)) {
-    const known = new Set((old.ports ?? []).map(port => port.nodePort))
-    if (spec.ports?.every(({ nodePort }) => !nodePort || known.has(nodePort))) for (const port of spec.ports) delete port.nodePort
+  if (allowsNodePorts(old) && !allowsNodePorts(spec)) {
+    const oldNodePorts = new Set((old.ports ?? []).map(port => port.nodePort))
+    if (spec.ports?.every(({ nodePort }) => !nodePort || oldNodePorts.has(nodePort))) for (const port of spec.ports) delete port.nodePort
   }
   if (needsHealthPort(old) && !needsHealthPort(spec)) dropUnchanged('healthCheckNodePort')
   if (old.type === 'LoadBalancer' && spec.type !== 'LoadBalancer') {
@@ -210,9 +210,9 @@ function dropTypeDependentFields(spec: ServiceSpec, old: ServiceSpec): void {
 const isExternal = ({ type, externalIPs = [] }: ServiceSpec): boolean =>
   type === 'NodePort' || type === 'LoadBalancer' || (type === 'ClusterIP' && externalIPs.length > 0)
 
-const takesNodePorts = ({ type }: ServiceSpec): boolean => type === 'NodePort' || type === 'LoadBalancer'
+const allowsNodePorts = ({ type }: ServiceSpec): boolean => type === 'NodePort' || type === 'LoadBalancer'
 
-const getsNodePorts = (spec: ServiceSpec): boolean =>
+const allocatesNodePorts = (spec: ServiceSpec): boolean =>
   spec.type === 'NodePort' || (spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts !== false)
 
 const needsHealthPort = (spec: ServiceSpec): boolean => spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local'
@@ -221,14 +221,16 @@ const formatPort = (port: ServicePort): string =>
   port.nodePort ? `${port.port}:${port.nodePort}/${port.protocol}` : `${port.port}/${port.protocol}`
 
 function externalIPs(service: Service): string {
-  const { type, externalIPs: own = [], externalName } = service.spec
+  const { type, externalIPs: fromSpec = [], externalName } = service.spec
   switch (type) {
     case 'ClusterIP':
     case 'NodePort':
-      return own.join(',') || '<none>'
+      return fromSpec.join(',') || '<none>'
     case 'LoadBalancer': {
-      const given = (service.status?.loadBalancer?.ingress ?? []).map(one => one.ip || one.hostname || '').filter(text => text !== '')
-      return [...[...new Set(given)].sort(), ...own].join(',') || '<pending>'
+      const fromStatus = (service.status?.loadBalancer?.ingress ?? [])
+        .map(ingress => ingress.ip || ingress.hostname || '')
+        .filter(text => text !== '')
+      return [...[...new Set(fromStatus)].sort(), ...fromSpec].join(',') || '<pending>'
     }
     case 'ExternalName':
       return externalName ?? ''

@@ -7,21 +7,21 @@ import {
   age,
   ageColumn,
   column,
-  dns1123LabelFaults,
-  dns1123SubdomainFaults,
+  dns1123LabelErrors,
+  dns1123SubdomainErrors,
   type FieldError,
-  labelValueFaults,
+  labelValueErrors,
   type NameCheck,
   nameColumn,
   type ObjectReference,
-  qualifiedNameFaults,
+  qualifiedNameErrors,
   semanticEqual
 } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkCanonicalIP, checkIP, checkOrdinaryIP, immutable, isIPv4, isIPv6, protocols } from '../validation.js'
-import { Warnings } from '../warnings.js'
+import { checkCanonicalIP, checkIP, checkNonSpecialIP, isIPv4, isIPv6, protocols, validateImmutable } from '../validation.js'
+import { WarningCollector } from '../warnings.js'
 
 export interface EndpointSlice extends ApiObject {
   addressType: string // IPv4, IPv6, FQDN
@@ -52,7 +52,7 @@ const addressesMax = 100
 const portsMax = 20_000
 const hintsMax = 8
 const topologyLabelsMax = 16
-const shownMax = 3
+const displayedItemsMax = 3
 
 export const endpointSliceKind: Kind<EndpointSlice> = defineKind<EndpointSlice>({
   ...names.endpointSlices,
@@ -71,7 +71,7 @@ export const endpointSliceKind: Kind<EndpointSlice> = defineKind<EndpointSlice>(
       semanticEqual(slice.metadata.labels, old.metadata.labels)
     ),
   validate: validateSlice,
-  validateUpdate: (slice, old) => immutable('addressType', slice.addressType, old.addressType),
+  validateUpdate: (slice, old) => validateImmutable('addressType', slice.addressType, old.addressType),
   warnings: sliceWarnings,
   columns: [
     nameColumn,
@@ -95,92 +95,92 @@ export const endpointSliceKind: Kind<EndpointSlice> = defineKind<EndpointSlice>(
   ]
 })
 
-function shorten(texts: readonly string[], none: string): string {
-  if (texts.length === 0) return none
-  const shown = texts.slice(0, shownMax).join(',')
-  return texts.length > shownMax ? `${shown} + ${texts.length - shownMax} more...` : shown
+function shorten(texts: readonly string[], emptyText: string): string {
+  if (texts.length === 0) return emptyText
+  const displayed = texts.slice(0, displayedItemsMax).join(',')
+  return texts.length > displayedItemsMax ? `${displayed} + ${texts.length - displayedItemsMax} more...` : displayed
 }
 
 const addressTypes = ['FQDN', 'IPv4', 'IPv6']
 
 function validateSlice(slice: EndpointSlice, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('', gates)
+  const validator = new FieldValidator('', gates)
   const { addressType, endpoints = [], ports } = slice
-  faults.oneOf('addressType', addressType, addressTypes)
-  checkPorts(faults, ports ?? [])
-  if (endpoints.length > endpointsMax) faults.tooMany('endpoints', endpoints.length, endpointsMax)
-  else faults.each('endpoints', endpoints, checkEndpoint, addressType)
-  return faults.errors
+  validator.oneOf('addressType', addressType, addressTypes)
+  checkPorts(validator, ports ?? [])
+  if (endpoints.length > endpointsMax) validator.tooMany('endpoints', endpoints.length, endpointsMax)
+  else validator.each('endpoints', endpoints, checkEndpoint, addressType)
+  return validator.errors
 }
 
-function checkEndpoint(faults: Faults, endpoint: Endpoint, addressType: string): void {
+function checkEndpoint(validator: FieldValidator, endpoint: Endpoint, addressType: string): void {
   const { addresses = [], nodeName, hostname, hints, deprecatedTopology: topology } = endpoint
-  if (addresses.length === 0) faults.required('addresses', 'must contain at least 1 address')
-  else if (addresses.length > addressesMax) faults.tooMany('addresses', addresses.length, addressesMax)
-  faults.each('addresses', addresses, checkAddress, addressType)
-  for (const address of addresses) checkFamily(faults, address, addressType)
-  if (nodeName !== undefined) faults.match('nodeName', nodeName, dns1123SubdomainFaults)
+  if (addresses.length === 0) validator.required('addresses', 'must contain at least 1 address')
+  else if (addresses.length > addressesMax) validator.tooMany('addresses', addresses.length, addressesMax)
+  validator.each('addresses', addresses, checkAddress, addressType)
+  for (const address of addresses) checkFamily(validator, address, addressType)
+  if (nodeName !== undefined) validator.match('nodeName', nodeName, dns1123SubdomainErrors)
   if (topology !== undefined) {
     const count = Object.keys(topology).length
-    if (count > topologyLabelsMax) faults.tooMany('deprecatedTopology', count, topologyLabelsMax)
-    faults.labels('deprecatedTopology', topology)
+    if (count > topologyLabelsMax) validator.tooMany('deprecatedTopology', count, topologyLabelsMax)
+    validator.labels('deprecatedTopology', topology)
   }
-  if (hostname !== undefined) faults.match('hostname', hostname, dns1123LabelFaults)
+  if (hostname !== undefined) validator.match('hostname', hostname, dns1123LabelErrors)
   if (hints === undefined) return
-  checkHints(faults, 'hints.forZones', hints.forZones, labelValueFaults)
-  checkHints(faults, 'hints.forNodes', hints.forNodes, dns1123SubdomainFaults)
+  checkHints(validator, 'hints.forZones', hints.forZones, labelValueErrors)
+  checkHints(validator, 'hints.forNodes', hints.forNodes, dns1123SubdomainErrors)
 }
 
-function checkHints(faults: Faults, list: string, hints: readonly { name?: string }[] | undefined, check: NameCheck): void {
+function checkHints(validator: FieldValidator, list: string, hints: readonly { name?: string }[] | undefined, check: NameCheck): void {
   if (hints === undefined || hints.length === 0) return
-  if (hints.length > hintsMax) return faults.tooMany(list, hints.length, hintsMax)
+  if (hints.length > hintsMax) return validator.tooMany(list, hints.length, hintsMax)
   const names = new Set<string>()
-  faults.each(list, hints, (_faults, { name = '' }) => {
-    if (names.has(name)) faults.duplicate('name', name)
-    faults.match('name', name, check)
+  validator.each(list, hints, (_validator, { name = '' }) => {
+    if (names.has(name)) validator.duplicate('name', name)
+    validator.match('name', name, check)
     names.add(name)
   })
 }
 
-function checkAddress(faults: Faults, address: string, type: string): void {
-  if (type === 'FQDN') return checkDomain(faults, address)
-  const before = faults.errors.length
-  checkIP(faults, '', address)
-  if (type === 'IPv6' && faults.errors.length === before) checkCanonicalIP(faults, '', address)
-  if (faults.errors.length > before) return
-  checkOrdinaryIP(faults, '', address)
+function checkAddress(validator: FieldValidator, address: string, type: string): void {
+  if (type === 'FQDN') return checkDomain(validator, address)
+  const errorCount = validator.errors.length
+  checkIP(validator, '', address)
+  if (type === 'IPv6' && validator.errors.length === errorCount) checkCanonicalIP(validator, '', address)
+  if (validator.errors.length > errorCount) return
+  checkNonSpecialIP(validator, '', address)
 }
 
 /** Upstream reports this error on the list, not on the element. */
-function checkFamily(faults: Faults, address: string, type: string): void {
-  if (type === 'IPv4' && isIPv6(address)) faults.invalid('addresses', address, 'must be an IPv4 address')
-  if (type === 'IPv6' && isIPv4(address)) faults.invalid('addresses', address, 'must be an IPv6 address')
+function checkFamily(validator: FieldValidator, address: string, type: string): void {
+  if (type === 'IPv4' && isIPv6(address)) validator.invalid('addresses', address, 'must be an IPv4 address')
+  if (type === 'IPv6' && isIPv4(address)) validator.invalid('addresses', address, 'must be an IPv6 address')
 }
 
-function checkDomain(faults: Faults, address: string): void {
-  if (address === '') return faults.required('')
+function checkDomain(validator: FieldValidator, address: string): void {
+  if (address === '') return validator.required('')
   const name = address.endsWith('.') ? address.slice(0, -1) : address
-  const wrong = dns1123SubdomainFaults(name)
-  if (wrong.length > 0) faults.invalid('', name, wrong.join(','))
-  else if (!name.includes('.')) faults.invalid('', name, 'should be a domain with at least two segments separated by dots')
+  const errors = dns1123SubdomainErrors(name)
+  if (errors.length > 0) validator.invalid('', name, errors.join(','))
+  else if (!name.includes('.')) validator.invalid('', name, 'should be a domain with at least two segments separated by dots')
 }
 
-function checkPorts(faults: Faults, ports: readonly EndpointPort[]): void {
-  if (ports.length > portsMax) return faults.tooMany('ports', ports.length, portsMax)
+function checkPorts(validator: FieldValidator, ports: readonly EndpointPort[]): void {
+  if (ports.length > portsMax) return validator.tooMany('ports', ports.length, portsMax)
   // Port names must be unique, and that includes the empty name.
   const names = new Set<string>()
-  faults.each('ports', ports, (_faults, { name = '', protocol, appProtocol }) => {
-    faults.matchGiven('name', name, dns1123LabelFaults)
-    if (names.has(name)) faults.duplicate('name', name)
+  validator.each('ports', ports, (_validator, { name = '', protocol, appProtocol }) => {
+    validator.matchIfSet('name', name, dns1123LabelErrors)
+    if (names.has(name)) validator.duplicate('name', name)
     names.add(name)
-    faults.oneOfGiven('protocol', protocol, protocols)
-    if (appProtocol !== undefined) faults.match('appProtocol', appProtocol, qualifiedNameFaults)
+    validator.oneOfIfSet('protocol', protocol, protocols)
+    if (appProtocol !== undefined) validator.match('appProtocol', appProtocol, qualifiedNameErrors)
   })
 }
 
 function sliceWarnings(slice: EndpointSlice, old: EndpointSlice | undefined): readonly string[] {
-  const warnings = new Warnings()
+  const warnings = new WarningCollector()
   // Upstream uses this path although EndpointSlices have no spec.
-  if (slice.addressType === 'FQDN' && old === undefined) warnings.tell('spec.addressType', 'FQDN endpoints are deprecated')
-  return warnings.texts
+  if (slice.addressType === 'FQDN' && old === undefined) warnings.warn('spec.addressType', 'FQDN endpoints are deprecated')
+  return warnings.messages
 }

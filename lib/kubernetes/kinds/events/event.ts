@@ -13,7 +13,7 @@ import {
   validateEvent
 } from '../core/event.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 
@@ -51,16 +51,16 @@ export const eventsEventKind: Kind<EventsEvent> = defineKind<EventsEvent>({
   validateUpdate: (event, old) => validateChange(toCoreEvent(event), toCoreEvent(old)),
   // These checks are stricter than those of core/v1 (upstream's `ValidateEventCreate`).
   validateNew: event => {
-    const faults = new Faults()
-    faults.within('series', event.series, checkSeries)
-    if (event.eventTime === undefined) faults.required('eventTime')
-    if (event.type !== 'Normal' && event.type !== 'Warning') faults.invalid('type', '', `has invalid value: ${event.type ?? ''}`)
-    if (event.deprecatedCount) faults.invalid('count', '', 'needs to be unset')
+    const validator = new FieldValidator()
+    validator.within('series', event.series, checkSeries)
+    if (event.eventTime === undefined) validator.required('eventTime')
+    if (event.type !== 'Normal' && event.type !== 'Warning') validator.invalid('type', '', `has invalid value: ${event.type ?? ''}`)
+    if (event.deprecatedCount) validator.invalid('count', '', 'needs to be unset')
     const { component, host } = event.deprecatedSource ?? {}
-    if (component || host) faults.invalid('source', '', 'needs to be unset')
-    if (event.deprecatedFirstTimestamp !== undefined) faults.invalid('firstTimestamp', '', 'needs to be unset')
-    if (event.deprecatedLastTimestamp !== undefined) faults.invalid('lastTimestamp', '', 'needs to be unset')
-    return faults.errors
+    if (component || host) validator.invalid('source', '', 'needs to be unset')
+    if (event.deprecatedFirstTimestamp !== undefined) validator.invalid('firstTimestamp', '', 'needs to be unset')
+    if (event.deprecatedLastTimestamp !== undefined) validator.invalid('lastTimestamp', '', 'needs to be unset')
+    return validator.errors
   },
   selectableFields: [...regardingFields.map(name => `regarding.${name}`), 'reason', 'reportingController', 'type'],
   fields: event => ({
@@ -87,26 +87,26 @@ const eventsNames = Object.fromEntries(Object.entries(coreNames).map(([events, c
 
 /** Converts an event to the stored form. The result shares nested objects with the input. */
 export function toCoreEvent(event: EventsEvent): Event {
-  return { ...renamed<Event>(event, coreNames), apiVersion: 'v1', involvedObject: event.regarding ?? {} }
+  return { ...renameFields<Event>(event, coreNames), apiVersion: 'v1', involvedObject: event.regarding ?? {} }
 }
 
 /** Converts a stored event to events.k8s.io/v1. The result shares nested objects with the input. */
 export function toEventsEvent({ reportingComponent, reportingInstance, ...rest }: Event): EventsEvent {
   // core/v1 serializes these two fields even if they are empty, but this API omits them.
   const event = { ...rest, ...(reportingComponent && { reportingComponent }), ...(reportingInstance && { reportingInstance }) }
-  return { ...renamed<EventsEvent>(event, eventsNames), apiVersion: 'events.k8s.io/v1' }
+  return { ...renameFields<EventsEvent>(event, eventsNames), apiVersion: 'events.k8s.io/v1' }
 }
 
-function renamed<T>(event: object, names: Readonly<Record<string, string>>): T {
+function renameFields<T>(event: object, names: Readonly<Record<string, string>>): T {
   return Object.fromEntries(Object.entries(event).map(([name, value]) => [Object.hasOwn(names, name) ? names[name] : name, value])) as T
 }
 
-function checkSeries(faults: Faults, { count = 0, lastObservedTime }: EventSeries): void {
-  if (count < 2) faults.invalid('count', '', 'should be at least 2')
-  faults.needs('lastObservedTime', lastObservedTime)
+function checkSeries(validator: FieldValidator, { count = 0, lastObservedTime }: EventSeries): void {
+  if (count < 2) validator.invalid('count', '', 'should be at least 2')
+  validator.requireNonEmpty('lastObservedTime', lastObservedTime)
 }
 
-const fixedFields = [
+const immutableFields = [
   'involvedObject',
   'reason',
   'message',
@@ -124,10 +124,15 @@ const fixedFields = [
 
 /** This API lets only the series and the metadata change. Errors name the fields as the core group does (ValidateEventUpdate). */
 function validateChange(event: Event, old: Event): readonly FieldError[] {
-  const faults = new Faults()
-  if (!semanticEqual(event.series, old.series)) faults.within('series', event.series, checkSeries)
-  for (const name of fixedFields) {
-    checkImmutable(faults, name === 'reportingComponent' ? 'reportingController' : name, event[name] || undefined, old[name] || undefined)
+  const validator = new FieldValidator()
+  if (!semanticEqual(event.series, old.series)) validator.within('series', event.series, checkSeries)
+  for (const name of immutableFields) {
+    checkImmutable(
+      validator,
+      name === 'reportingComponent' ? 'reportingController' : name,
+      event[name] || undefined,
+      old[name] || undefined
+    )
   }
-  return faults.errors
+  return validator.errors
 }

@@ -7,15 +7,15 @@ import {
   ageColumn,
   type Condition,
   column,
-  dns1123SubdomainFaults,
+  dns1123SubdomainErrors,
   type FieldError,
   findCondition,
   labelName,
   nameColumn,
   subdomainName
 } from '../../object/index.js'
-import { defineKind, keepWholeMetadata, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { defineKind, keepSpecAndAllMetadata, specAndMetadataFields, specChanged, statusSubresource } from '../definition.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 
 export interface FlowSchema extends ApiObject {
@@ -43,17 +43,17 @@ export interface Subject {
   user?: { name?: string }
 }
 
-const precedence = 1_000
+const precedenceDefault = 1_000
 
 export const flowSchemaKind: Kind<FlowSchema> = defineKind<FlowSchema>({
   ...names.flowSchemas,
   subresources: [statusSubresource('FlowSchema')],
-  statusResets: nothingButStatus,
-  prepareForStatusUpdate: keepWholeMetadata,
+  statusResetFields: specAndMetadataFields,
+  prepareForStatusUpdate: keepSpecAndAllMetadata,
   defaults: schema => {
     schema.spec ??= {}
     schema.spec.priorityLevelConfiguration ??= {}
-    schema.spec.matchingPrecedence ||= precedence
+    schema.spec.matchingPrecedence ||= precedenceDefault
   },
   generationChanged: specChanged,
   validate: validateSchema,
@@ -78,14 +78,14 @@ export const flowSchemaKind: Kind<FlowSchema> = defineKind<FlowSchema>({
 
 /** Shared with PriorityLevelConfiguration. */
 export function checkFlowConditions(conditions: readonly Condition[] | undefined): readonly FieldError[] {
-  const faults = new Faults('status')
+  const validator = new FieldValidator('status')
   const seen = new Set<string>()
-  faults.each('conditions', conditions, (_faults, { type = '' }) => {
-    if (seen.has(type)) faults.duplicate('type', type)
+  validator.each('conditions', conditions, (_validator, { type = '' }) => {
+    if (seen.has(type)) validator.duplicate('type', type)
     seen.add(type)
-    if (type === '') faults.required('type', 'must not be empty')
+    if (type === '') validator.required('type', 'must not be empty')
   })
-  return faults.errors
+  return validator.errors
 }
 
 // Validation ---------------------------------------------------------------------------------------
@@ -94,93 +94,102 @@ const precedenceMax = 10_000
 const methods = ['ByNamespace', 'ByUser']
 
 function validateSchema({ metadata, spec }: FlowSchema): readonly FieldError[] {
-  const faults = new Faults('spec')
-  const { matchingPrecedence: given = 0, distinguisherMethod: method, priorityLevelConfiguration: level } = spec
-  if (given <= 0) faults.invalid('matchingPrecedence', given, 'must be a positive value')
-  if (given > precedenceMax) faults.invalid('matchingPrecedence', given, `must not be greater than ${precedenceMax}`)
-  if (given === 1 && metadata.name !== 'exempt') {
-    faults.invalid('matchingPrecedence', given, "only the schema named 'exempt' may have matchingPrecedence 1")
+  const validator = new FieldValidator('spec')
+  const { matchingPrecedence = 0, distinguisherMethod: method, priorityLevelConfiguration: level } = spec
+  if (matchingPrecedence <= 0) validator.invalid('matchingPrecedence', matchingPrecedence, 'must be a positive value')
+  if (matchingPrecedence > precedenceMax)
+    validator.invalid('matchingPrecedence', matchingPrecedence, `must not be greater than ${precedenceMax}`)
+  if (matchingPrecedence === 1 && metadata.name !== 'exempt') {
+    validator.invalid('matchingPrecedence', matchingPrecedence, "only the schema named 'exempt' may have matchingPrecedence 1")
   }
   if (method !== undefined && !methods.includes(method.type ?? ''))
     // Upstream's error message prints the whole Go struct.
-    faults.notSupported('distinguisherMethod.type', { Type: method.type ?? '' }, methods)
-  if (!level?.name) faults.required('priorityLevelConfiguration.name', 'must reference a priority level')
-  else faults.match('priorityLevelConfiguration.name', level.name, dns1123SubdomainFaults)
-  faults.each('rules', spec.rules, checkRules)
-  return faults.errors
+    validator.notSupported('distinguisherMethod.type', { Type: method.type ?? '' }, methods)
+  if (!level?.name) validator.required('priorityLevelConfiguration.name', 'must reference a priority level')
+  else validator.match('priorityLevelConfiguration.name', level.name, dns1123SubdomainErrors)
+  validator.each('rules', spec.rules, checkRules)
+  return validator.errors
 }
 
-function checkRules(faults: Faults, { subjects = [], resourceRules = [], nonResourceRules = [] }: PolicyRules): void {
-  if (subjects.length === 0) faults.required('subjects', 'subjects must contain at least one value')
-  faults.each('subjects', subjects, checkSubject)
+function checkRules(validator: FieldValidator, { subjects = [], resourceRules = [], nonResourceRules = [] }: PolicyRules): void {
+  if (subjects.length === 0) validator.required('subjects', 'subjects must contain at least one value')
+  validator.each('subjects', subjects, checkSubject)
   if (resourceRules.length === 0 && nonResourceRules.length === 0) {
-    faults.required('', 'at least one of resourceRules and nonResourceRules has to be non-empty')
+    validator.required('', 'at least one of resourceRules and nonResourceRules has to be non-empty')
   }
-  faults.each('resourceRules', resourceRules, checkResourceRule)
-  faults.each('nonResourceRules', nonResourceRules, (_faults, { verbs, nonResourceURLs: urls = [] }) => {
-    checkVerbs(faults, verbs)
-    checkAlone(faults, 'nonResourceURLs', urls, 'nonResourceURLs must contain at least one value', 'non-resource URLs')
-    if (!urls.includes('*')) faults.each('nonResourceURLs', urls, checkPath)
+  validator.each('resourceRules', resourceRules, checkResourceRule)
+  validator.each('nonResourceRules', nonResourceRules, (_validator, { verbs, nonResourceURLs: urls = [] }) => {
+    checkVerbs(validator, verbs)
+    checkWildcardList(validator, 'nonResourceURLs', urls, 'nonResourceURLs must contain at least one value', 'non-resource URLs')
+    if (!urls.includes('*')) validator.each('nonResourceURLs', urls, checkPath)
   })
 }
 
 const subjectFields = { Group: 'group', ServiceAccount: 'serviceAccount', User: 'user' } as const
 const subjectKinds = Object.keys(subjectFields) as (keyof typeof subjectFields)[]
 
-function checkSubject(faults: Faults, subject: Subject): void {
+function checkSubject(validator: FieldValidator, subject: Subject): void {
   const { kind = '', serviceAccount } = subject
-  const own = subjectKinds.find(name => name === kind)
-  if (own === undefined) return faults.notSupported('kind', kind, subjectKinds)
-  const place = subjectFields[own]
-  if (subject[place] === undefined) faults.required(place, `${place} is required when subject kind is '${own}'`)
-  else if (!subject[place].name) faults.required(`${place}.name`)
-  if (own === 'ServiceAccount' && serviceAccount !== undefined) {
+  const subjectKind = subjectKinds.find(name => name === kind)
+  if (subjectKind === undefined) return validator.notSupported('kind', kind, subjectKinds)
+  const subjectField = subjectFields[subjectKind]
+  if (subject[subjectField] === undefined)
+    validator.required(subjectField, `${subjectField} is required when subject kind is '${subjectKind}'`)
+  else if (!subject[subjectField].name) validator.required(`${subjectField}.name`)
+  if (subjectKind === 'ServiceAccount' && serviceAccount !== undefined) {
     const { name = '', namespace = '' } = serviceAccount
-    if (name !== '' && name !== '*') for (const fault of subdomainName(name, false)) faults.invalid('serviceAccount.name', name, fault)
-    if (namespace === '') faults.required('serviceAccount.namespace', 'must specify namespace for service account')
-    else for (const fault of labelName(namespace, false)) faults.invalid('serviceAccount.namespace', namespace, fault)
+    if (name !== '' && name !== '*')
+      for (const message of subdomainName(name, false)) validator.invalid('serviceAccount.name', name, message)
+    if (namespace === '') validator.required('serviceAccount.namespace', 'must specify namespace for service account')
+    else for (const message of labelName(namespace, false)) validator.invalid('serviceAccount.namespace', namespace, message)
   }
   for (const other of subjectKinds) {
     const field = subjectFields[other]
-    if (other !== own && subject[field] !== undefined) {
-      faults.forbidden(field, `${field} is forbidden when subject kind is not '${other}'`)
+    if (other !== subjectKind && subject[field] !== undefined) {
+      validator.forbidden(field, `${field} is forbidden when subject kind is not '${other}'`)
     }
   }
 }
 
 /** The list must not be empty, and if it contains `*`, it must contain nothing else. */
-function checkAlone(faults: Faults, name: string, values: readonly string[], missing: string, what: string): void {
-  if (values.length === 0) faults.required(name, missing)
-  else if (values.length > 1 && values.includes('*')) faults.invalid(name, values, `if '*' is present, must not specify other ${what}`)
+function checkWildcardList(
+  validator: FieldValidator,
+  name: string,
+  values: readonly string[],
+  requiredMessage: string,
+  noun: string
+): void {
+  if (values.length === 0) validator.required(name, requiredMessage)
+  else if (values.length > 1 && values.includes('*')) validator.invalid(name, values, `if '*' is present, must not specify other ${noun}`)
 }
 
-const verbsKnown = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch']
+const supportedVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch']
 
-function checkVerbs(faults: Faults, verbs: readonly string[] = []): void {
-  checkAlone(faults, 'verbs', verbs, 'verbs must contain at least one value', 'verbs')
-  if (!verbs.includes('*') && verbs.some(verb => !verbsKnown.includes(verb))) faults.notSupported('verbs', verbs, verbsKnown)
+function checkVerbs(validator: FieldValidator, verbs: readonly string[] = []): void {
+  checkWildcardList(validator, 'verbs', verbs, 'verbs must contain at least one value', 'verbs')
+  if (!verbs.includes('*') && verbs.some(verb => !supportedVerbs.includes(verb))) validator.notSupported('verbs', verbs, supportedVerbs)
 }
 
-function checkResourceRule(faults: Faults, rule: NonNullable<PolicyRules['resourceRules']>[number]): void {
+function checkResourceRule(validator: FieldValidator, rule: NonNullable<PolicyRules['resourceRules']>[number]): void {
   const { verbs, apiGroups = [], resources = [], namespaces = [], clusterScope = false } = rule
-  checkVerbs(faults, verbs)
-  checkAlone(faults, 'apiGroups', apiGroups, 'resource rules must supply at least one api group', 'api groups')
-  checkAlone(faults, 'resources', resources, 'resource rules must supply at least one resource', 'resources')
+  checkVerbs(validator, verbs)
+  checkWildcardList(validator, 'apiGroups', apiGroups, 'resource rules must supply at least one api group', 'api groups')
+  checkWildcardList(validator, 'resources', resources, 'resource rules must supply at least one resource', 'resources')
   if (namespaces.length > 0 || !clusterScope) {
-    const missing = 'resource rules that are not cluster scoped must supply at least one namespace'
-    checkAlone(faults, 'namespaces', namespaces, missing, 'namespaces')
+    const requiredMessage = 'resource rules that are not cluster scoped must supply at least one namespace'
+    checkWildcardList(validator, 'namespaces', namespaces, requiredMessage, 'namespaces')
   }
   if (namespaces.includes('*')) return
-  faults.each('namespaces', namespaces, (_faults, namespace) => {
-    for (const fault of labelName(namespace, false)) {
-      faults.invalid('', namespace, `each member of this list must be '*' or a DNS-1123 label; ${fault}`)
+  validator.each('namespaces', namespaces, (_validator, namespace) => {
+    for (const message of labelName(namespace, false)) {
+      validator.invalid('', namespace, `each member of this list must be '*' or a DNS-1123 label; ${message}`)
     }
   })
 }
 
-function checkPath(faults: Faults, path: string): void {
+function checkPath(validator: FieldValidator, path: string): void {
   if (path === '/') return
-  const why =
+  const error =
     path === ''
       ? 'must not be empty'
       : !path.startsWith('/')
@@ -192,5 +201,5 @@ function checkPath(faults: Faults, path: string): void {
             : /^[^*]*(?:\/\*)?$/.test(path)
               ? undefined
               : 'wildcard can only do suffix matching'
-  if (why !== undefined) faults.invalid('', path, why)
+  if (error !== undefined) validator.invalid('', path, error)
 }

@@ -4,9 +4,9 @@
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, labelName, nameColumn } from '../../object/index.js'
 import { defineKind, specChanged } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkDomainPath, immutable } from '../validation.js'
+import { checkDomainPath, validateImmutable } from '../validation.js'
 import { checkReference } from './ingress-rules.js'
 
 export interface IngressClass extends ApiObject {
@@ -31,7 +31,7 @@ export const ingressClassKind: Kind<IngressClass> = defineKind<IngressClass>({
   },
   generationChanged: specChanged,
   validate: validateClass,
-  validateUpdate: ({ spec }, { spec: old }) => immutable('spec.controller', spec.controller, old.controller),
+  validateUpdate: ({ spec }, { spec: old }) => validateImmutable('spec.controller', spec.controller, old.controller),
   columns: [
     nameColumn,
     column('Controller', 'Controller that is responsible for handling this class'),
@@ -57,20 +57,20 @@ const controllerBytesMax = 250
 const scopes = ['Cluster', 'Namespace']
 
 function validateClass({ spec }: IngressClass): readonly FieldError[] {
-  const faults = new Faults('spec')
-  if (byteLength(spec.controller ?? '') > controllerBytesMax) faults.tooLong('controller', controllerBytesMax)
-  checkDomainPath(faults, 'controller', spec.controller)
-  faults.within('parameters', spec.parameters, checkParameters)
-  return faults.errors
+  const validator = new FieldValidator('spec')
+  if (byteLength(spec.controller ?? '') > controllerBytesMax) validator.tooLong('controller', controllerBytesMax)
+  checkDomainPath(validator, 'controller', spec.controller)
+  validator.within('parameters', spec.parameters, checkParameters)
+  return validator.errors
 }
 
-function checkParameters(faults: Faults, parameters: IngressClassParameters): void {
-  checkReference(faults, parameters)
+function checkParameters(validator: FieldValidator, parameters: IngressClassParameters): void {
+  checkReference(validator, parameters)
   const { scope, namespace } = parameters
-  faults.oneOfGiven('scope', scope, scopes)
+  validator.oneOfIfSet('scope', scope, scopes)
   if (scope === 'Namespace') {
-    if (namespace === undefined) faults.required('namespace', "`parameters.scope` is set to 'Namespace'")
-    else faults.match('namespace', namespace, name => labelName(name, false))
+    if (namespace === undefined) validator.required('namespace', "`parameters.scope` is set to 'Namespace'")
+    else validator.match('namespace', namespace, name => labelName(name, false))
   }
-  if (scope === 'Cluster' && namespace !== undefined) faults.forbidden('namespace', "`parameters.scope` is set to 'Cluster'")
+  if (scope === 'Cluster' && namespace !== undefined) validator.forbidden('namespace', "`parameters.scope` is set to 'Cluster'")
 }

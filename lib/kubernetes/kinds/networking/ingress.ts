@@ -3,9 +3,9 @@
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, nameColumn } from '../../object/index.js'
 import { defineKind, specChanged, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { balancerWarnings } from '../warnings.js'
+import { loadBalancerWarnings } from '../warnings.js'
 import { validateIngress, validateIngressStatus } from './ingress-rules.js'
 
 export interface Ingress extends ApiObject {
@@ -56,15 +56,15 @@ export const ingressKind: Kind<Ingress> = defineKind<Ingress>({
   generationChanged: specChanged,
   validate: validateIngress,
   validateNew: ({ metadata, spec }) => {
-    const faults = new Faults()
-    const named = metadata.annotations?.[classAnnotation]
-    if (named !== undefined && spec.ingressClassName !== undefined && named !== spec.ingressClassName) {
-      faults.invalid(`annotations.${classAnnotation}`, named, 'must match `ingressClassName` when both are specified')
+    const validator = new FieldValidator()
+    const annotatedClass = metadata.annotations?.[classAnnotation]
+    if (annotatedClass !== undefined && spec.ingressClassName !== undefined && annotatedClass !== spec.ingressClassName) {
+      validator.invalid(`annotations.${classAnnotation}`, annotatedClass, 'must match `ingressClassName` when both are specified')
     }
-    return faults.errors
+    return validator.errors
   },
   validateStatusUpdate: validateIngressStatus,
-  statusWarnings: balancerWarnings,
+  statusWarnings: loadBalancerWarnings,
   warnings: ({ metadata, spec }, old) => {
     if (old !== undefined || metadata.annotations?.[classAnnotation] === undefined || spec.ingressClassName !== undefined) return []
     return [`annotation "${classAnnotation}" is deprecated, please use 'spec.ingressClassName' instead`]

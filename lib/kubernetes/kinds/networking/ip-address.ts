@@ -4,16 +4,16 @@ import { names } from '../../names/index.js'
 import {
   type ApiObject,
   column,
-  dns1123SubdomainFaults,
+  dns1123SubdomainErrors,
   type FieldError,
   nameColumn,
-  pathSegmentFaults,
+  pathSegmentErrors,
   validateNames
 } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { canonicalIP, immutable, isIPv4, isIPv6 } from '../validation.js'
+import { canonicalIP, isIPv4, isIPv6, validateImmutable } from '../validation.js'
 
 export interface IPAddress extends ApiObject {
   spec: { parentRef?: ParentReference }
@@ -28,39 +28,39 @@ export interface ParentReference {
 
 export const ipAddressKind: Kind<IPAddress> = defineKind<IPAddress>({
   ...names.ipAddresses,
-  nameFaults: addressFaults,
+  validateName: validateAddressName,
   defaults: address => {
     address.spec ??= {}
   },
   validate: ({ spec }): readonly FieldError[] => {
-    const faults = new Faults('spec')
-    if (spec.parentRef === undefined) faults.required('parentRef')
-    faults.within('parentRef', spec.parentRef, checkParent)
-    return faults.errors
+    const validator = new FieldValidator('spec')
+    if (spec.parentRef === undefined) validator.required('parentRef')
+    validator.within('parentRef', spec.parentRef, checkParent)
+    return validator.errors
   },
   validateUpdate: (address, old) => [
-    ...validateNames(address.metadata, (name, isPrefix) => ipAddressKind.nameFaults(name, isPrefix, address)),
-    ...immutable('spec.parentRef', address.spec.parentRef, old.spec.parentRef)
+    ...validateNames(address.metadata, (name, isPrefix) => ipAddressKind.validateName(name, isPrefix, address)),
+    ...validateImmutable('spec.parentRef', address.spec.parentRef, old.spec.parentRef)
   ],
   columns: [nameColumn, column('ParentRef', 'Who has taken it.')],
   cells: ({ metadata, spec }) => [metadata.name ?? '', formatParent(spec.parentRef)]
 })
 
 /** The name must be in canonical form, so that the same address cannot be allocated again under another spelling. */
-function addressFaults(name: string): readonly string[] {
+function validateAddressName(name: string): readonly string[] {
   if (isIPv4(name)) return []
   if (!isIPv6(name)) return ['must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)']
   const canonical = canonicalIP(name)
   return canonical === name ? [] : [`must be in canonical form (${JSON.stringify(canonical)})`]
 }
 
-const segmentFaults = (text: string): readonly string[] => pathSegmentFaults(text, false)
+const validatePathSegment = (text: string): readonly string[] => pathSegmentErrors(text, false)
 
-function checkParent(faults: Faults, { group, resource, name, namespace }: ParentReference): void {
-  faults.matchGiven('group', group, dns1123SubdomainFaults)
-  faults.matchNeeded('resource', resource, segmentFaults)
-  faults.matchNeeded('name', name, segmentFaults)
-  faults.matchGiven('namespace', namespace, segmentFaults)
+function checkParent(validator: FieldValidator, { group, resource, name, namespace }: ParentReference): void {
+  validator.matchIfSet('group', group, dns1123SubdomainErrors)
+  validator.matchRequired('resource', resource, validatePathSegment)
+  validator.matchRequired('name', name, validatePathSegment)
+  validator.matchIfSet('namespace', namespace, validatePathSegment)
 }
 
 function formatParent(parent: ParentReference | undefined): string {

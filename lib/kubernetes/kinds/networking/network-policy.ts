@@ -13,14 +13,14 @@ import {
   type IntOrString,
   type LabelSelector,
   nameColumn,
-  portFaults,
-  portNameFaults
+  portNameErrors,
+  portNumberErrors
 } from '../../object/index.js'
 import { defineKind, specChanged } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkCidr } from '../validation.js'
-import { Warnings } from '../warnings.js'
+import { WarningCollector } from '../warnings.js'
 
 export interface NetworkPolicy extends ApiObject {
   spec: NetworkPolicySpec
@@ -51,14 +51,14 @@ export const networkPolicyKind: Kind<NetworkPolicy> = defineKind<NetworkPolicy>(
   generationChanged: specChanged,
   validate: validatePolicy,
   warnings: ({ spec }, _old, gates) => {
-    const warnings = new Warnings('spec')
-    const warnOfPeer = (_warnings: Warnings, { ipBlock }: NetworkPolicyPeer): void => {
-      if (ipBlock?.cidr !== undefined) warnings.range('ipBlock.cidr', ipBlock.cidr, gates)
-      warnings.ranges('ipBlock.except', ipBlock?.except, gates)
+    const warnings = new WarningCollector('spec')
+    const warnOfPeer = (_warnings: WarningCollector, { ipBlock }: NetworkPolicyPeer): void => {
+      if (ipBlock?.cidr !== undefined) warnings.checkCidr('ipBlock.cidr', ipBlock.cidr, gates)
+      warnings.checkCidrs('ipBlock.except', ipBlock?.except, gates)
     }
     warnings.each('ingress', spec.ingress, (_warnings, { from }) => warnings.each('from', from, warnOfPeer))
     warnings.each('egress', spec.egress, (_warnings, { to }) => warnings.each('to', to, warnOfPeer))
-    return warnings.texts
+    return warnings.messages
   },
   columns: [nameColumn, column('Pod-Selector', 'The pods it is about.'), ageColumn],
   cells: ({ metadata, spec }, nowMs) => [
@@ -80,57 +80,57 @@ const protocols = ['TCP', 'UDP', 'SCTP']
 const policyTypes = ['Ingress', 'Egress']
 
 function validatePolicy({ spec }: NetworkPolicy, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
-  faults.labelSelector('podSelector', spec.podSelector)
-  faults.each('ingress', spec.ingress, (_faults, { ports, from }) => {
-    faults.each('ports', ports, checkPolicyPort)
-    faults.each('from', from, checkPeer)
+  const validator = new FieldValidator('spec', gates)
+  validator.labelSelector('podSelector', spec.podSelector)
+  validator.each('ingress', spec.ingress, (_validator, { ports, from }) => {
+    validator.each('ports', ports, checkPolicyPort)
+    validator.each('from', from, checkPeer)
   })
-  faults.each('egress', spec.egress, (_faults, { ports, to }) => {
-    faults.each('ports', ports, checkPolicyPort)
-    faults.each('to', to, checkPeer)
+  validator.each('egress', spec.egress, (_validator, { ports, to }) => {
+    validator.each('ports', ports, checkPolicyPort)
+    validator.each('to', to, checkPeer)
   })
   const { policyTypes: types = [] } = spec
-  if (types.length > policyTypes.length) faults.invalid('policyTypes', types, 'may not specify more than two policyTypes')
-  else for (const [index, type] of types.entries()) faults.oneOfGiven(`policyTypes[${index}]`, type, policyTypes)
-  return faults.errors
+  if (types.length > policyTypes.length) validator.invalid('policyTypes', types, 'may not specify more than two policyTypes')
+  else for (const [index, type] of types.entries()) validator.oneOfIfSet(`policyTypes[${index}]`, type, policyTypes)
+  return validator.errors
 }
 
-function checkPolicyPort(faults: Faults, { protocol, port, endPort }: NetworkPolicyPort): void {
-  faults.oneOfGiven('protocol', protocol, protocols)
+function checkPolicyPort(validator: FieldValidator, { protocol, port, endPort }: NetworkPolicyPort): void {
+  validator.oneOfIfSet('protocol', protocol, protocols)
   if (typeof port === 'number') {
-    for (const fault of portFaults(port)) faults.invalid('port', port, fault)
+    for (const message of portNumberErrors(port)) validator.invalid('port', port, message)
     if (endPort === undefined) return
-    const shown = faults.gates.has('EndPortShownInError') ? endPort : port
-    if (endPort < port) faults.invalid('endPort', shown, 'must be greater than or equal to `port`')
-    for (const fault of portFaults(endPort)) faults.invalid('endPort', endPort, fault)
+    const displayed = validator.gates.has('EndPortShownInError') ? endPort : port
+    if (endPort < port) validator.invalid('endPort', displayed, 'must be greater than or equal to `port`')
+    for (const message of portNumberErrors(endPort)) validator.invalid('endPort', endPort, message)
     return
   }
   if (endPort !== undefined) {
-    faults.invalid('endPort', endPort, `may not be specified when \`port\` is ${port === undefined ? 'not specified' : 'non-numeric'}`)
+    validator.invalid('endPort', endPort, `may not be specified when \`port\` is ${port === undefined ? 'not specified' : 'non-numeric'}`)
   }
-  if (port !== undefined) faults.match('port', port, portNameFaults)
+  if (port !== undefined) validator.match('port', port, portNameErrors)
 }
 
-function checkPeer(faults: Faults, { podSelector, namespaceSelector, ipBlock }: NetworkPolicyPeer): void {
-  faults.labelSelector('podSelector', podSelector)
-  faults.labelSelector('namespaceSelector', namespaceSelector)
-  faults.within('ipBlock', ipBlock, checkBlock)
+function checkPeer(validator: FieldValidator, { podSelector, namespaceSelector, ipBlock }: NetworkPolicyPeer): void {
+  validator.labelSelector('podSelector', podSelector)
+  validator.labelSelector('namespaceSelector', namespaceSelector)
+  validator.within('ipBlock', ipBlock, checkBlock)
   const hasSelector = podSelector !== undefined || namespaceSelector !== undefined
-  if (!hasSelector && ipBlock === undefined) faults.required('', 'must specify a peer')
-  if (hasSelector && ipBlock !== undefined) faults.forbidden('', 'may not specify both ipBlock and another peer')
+  if (!hasSelector && ipBlock === undefined) validator.required('', 'must specify a peer')
+  if (hasSelector && ipBlock !== undefined) validator.forbidden('', 'may not specify both ipBlock and another peer')
 }
 
-function checkBlock(faults: Faults, { cidr = '', except }: NonNullable<NetworkPolicyPeer['ipBlock']>): void {
-  if (cidr === '') return faults.required('cidr')
-  checkCidr(faults, 'cidr', cidr)
+function checkBlock(validator: FieldValidator, { cidr = '', except }: NonNullable<NetworkPolicyPeer['ipBlock']>): void {
+  if (cidr === '') return validator.required('cidr')
+  checkCidr(validator, 'cidr', cidr)
   const network = parseCidr(cidr)
   if (network === undefined) return
-  faults.each('except', except, (_faults, range) => {
-    checkCidr(faults, '', range)
-    const part = parseCidr(range)
-    if (part === undefined) return
-    const isWithin = part.family === network.family && isInRange(network, part.address) && part.bits > network.bits
-    if (!isWithin) faults.invalid('', range, 'must be a strict subset of `cidr`')
+  validator.each('except', except, (_validator, range) => {
+    checkCidr(validator, '', range)
+    const excluded = parseCidr(range)
+    if (excluded === undefined) return
+    const isWithin = excluded.family === network.family && isInRange(network, excluded.address) && excluded.bits > network.bits
+    if (!isWithin) validator.invalid('', range, 'must be a strict subset of `cidr`')
   })
 }

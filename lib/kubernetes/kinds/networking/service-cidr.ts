@@ -1,9 +1,18 @@
 // Defines the ServiceCIDR kind, which is an address range from which Services get their cluster IPs.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, type Condition, column, type FieldError, immutableFault, nameColumn } from '../../object/index.js'
-import { defineKind, keepAllBeside, keepStatus, nothingButStatus, resetStatus, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  type Condition,
+  column,
+  type FieldError,
+  immutableMessage,
+  nameColumn
+} from '../../object/index.js'
+import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../definition.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkStrictCidr, isCidr } from '../validation.js'
 
@@ -16,8 +25,8 @@ export const serviceCIDRKind: Kind<ServiceCIDR> = defineKind<ServiceCIDR>({
   ...names.serviceCIDRs,
   subresources: [statusSubresource('ServiceCIDR')],
   // Before 1.36, upstream lists the fields to reset under a misspelled group, so managers own all that they send.
-  resets: {},
-  statusResets: {},
+  resetFields: {},
+  statusResetFields: {},
   defaults: range => {
     range.spec ??= {}
     range.status ??= {}
@@ -25,11 +34,11 @@ export const serviceCIDRKind: Kind<ServiceCIDR> = defineKind<ServiceCIDR>({
   // Before 1.36, a write to the main resource can also set the status.
   prepareForCreate: () => {},
   prepareForUpdate: () => {},
-  prepareForStatusUpdate: keepAllBeside,
-  varies: gates => ({
-    ...(gates.has('ServiceCIDRResetFields') && { statusResets: nothingButStatus }),
+  prepareForStatusUpdate: keepSpecAndMetadata,
+  overridesForGates: gates => ({
+    ...(gates.has('ServiceCIDRResetFields') && { statusResetFields: specAndMetadataFields }),
     ...(gates.has('ServiceCIDRStatusFieldWiping') && {
-      resets: { 'f:status': {} },
+      resetFields: { 'f:status': {} },
       prepareForCreate: resetStatus,
       prepareForUpdate: keepStatus
     })
@@ -43,19 +52,19 @@ export const serviceCIDRKind: Kind<ServiceCIDR> = defineKind<ServiceCIDR>({
 const rangesMax = 2
 
 function validateRange({ spec }: ServiceCIDR): readonly FieldError[] {
-  const faults = new Faults('spec')
+  const validator = new FieldValidator('spec')
   const { cidrs = [] } = spec
-  if (cidrs.length === 0) faults.required('cidrs', 'at least one CIDR required')
+  if (cidrs.length === 0) validator.required('cidrs', 'at least one CIDR required')
   // Upstream's error message prints its internal type, with Go field names.
-  else if (cidrs.length > rangesMax) faults.invalid('cidrs', { CIDRs: cidrs }, `may only hold up to ${rangesMax} values`)
+  else if (cidrs.length > rangesMax) validator.invalid('cidrs', { CIDRs: cidrs }, `may only hold up to ${rangesMax} values`)
   else {
-    faults.each('cidrs', cidrs, (_faults, range) => checkStrictCidr(faults, '', range))
+    validator.each('cidrs', cidrs, (_validator, range) => checkStrictCidr(validator, '', range))
     const families = cidrs.map(familyOf)
     if (cidrs.length === rangesMax && families[0] !== undefined && families[0] === families[1]) {
-      faults.invalid('cidrs', cidrs, 'may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64')
+      validator.invalid('cidrs', cidrs, 'may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64')
     }
   }
-  return faults.errors
+  return validator.errors
 }
 
 /** Returns 4 or 6, or undefined if the CIDR is invalid. */
@@ -63,10 +72,11 @@ const familyOf = (range: string): number | undefined => (isCidr(range) ? (range.
 
 /** The only allowed change is to add a second CIDR, of the other IP family. */
 function validateRangeUpdate({ spec: { cidrs = [] } }: ServiceCIDR, { spec: { cidrs: old = [] } }: ServiceCIDR): readonly FieldError[] {
-  const faults = new Faults('spec')
-  const grows = old.length === 1 && cidrs.length === rangesMax
-  if (cidrs.length !== old.length && !grows) faults.invalid('cidrs', cidrs, immutableFault)
+  const validator = new FieldValidator('spec')
+  const addsSecondCidr = old.length === 1 && cidrs.length === rangesMax
+  if (cidrs.length !== old.length && !addsSecondCidr) validator.invalid('cidrs', cidrs, immutableMessage)
   else
-    for (const [index, range] of old.entries()) if (cidrs[index] !== range) faults.invalid(`cidrs[${index}]`, cidrs[index], immutableFault)
-  return faults.errors
+    for (const [index, range] of old.entries())
+      if (cidrs[index] !== range) validator.invalid(`cidrs[${index}]`, cidrs[index], immutableMessage)
+  return validator.errors
 }

@@ -7,9 +7,9 @@ import { checkOverhead } from '../core/pod-rules/resources.js'
 import { checkToleration } from '../core/pod-rules/scheduling.js'
 import type { ResourceList, Toleration } from '../core/pod-spec.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { immutable } from '../validation.js'
+import { validateImmutable } from '../validation.js'
 
 export interface RuntimeClass extends ApiObject {
   handler: string
@@ -19,33 +19,37 @@ export interface RuntimeClass extends ApiObject {
 
 export const runtimeClassKind: Kind<RuntimeClass> = defineKind<RuntimeClass>({
   ...names.runtimeClasses,
-  anyFinalizer: true,
+  allowsUnqualifiedFinalizers: true,
   allowCreateOnUpdate: true,
   allowUnconditionalUpdate: false,
   validate: validateClass,
-  validateUpdate: ({ handler }, old) => immutable('handler', handler, old.handler),
+  validateUpdate: ({ handler }, old) => validateImmutable('handler', handler, old.handler),
   columns: [nameColumn, column('Handler', 'What a node calls the runtime.'), ageColumn],
   cells: ({ metadata, handler }, nowMs) => [metadata.name ?? '', handler ?? '', age(metadata.creationTimestamp, nowMs)]
 })
 
 function validateClass({ handler = '', overhead, scheduling }: RuntimeClass, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('', gates)
-  if (handler === '' && faults.gates.has('EmptyValuesRequired')) faults.required('handler')
-  else for (const fault of labelName(handler, false)) faults.invalid('handler', handler, fault)
-  faults.within('overhead', overhead?.podFixed, checkOverhead)
-  faults.within('scheduling', scheduling, checkScheduling)
-  return faults.errors
+  const validator = new FieldValidator('', gates)
+  if (handler === '' && validator.gates.has('EmptyValuesRequired')) validator.required('handler')
+  else for (const message of labelName(handler, false)) validator.invalid('handler', handler, message)
+  validator.within('overhead', overhead?.podFixed, checkOverhead)
+  validator.within('scheduling', scheduling, checkScheduling)
+  return validator.errors
 }
 
-function checkScheduling(faults: Faults, { nodeSelector, tolerations = [] }: NonNullable<RuntimeClass['scheduling']>): void {
-  faults.labels('nodeSelector', nodeSelector)
+function checkScheduling(validator: FieldValidator, { nodeSelector, tolerations = [] }: NonNullable<RuntimeClass['scheduling']>): void {
+  validator.labels('nodeSelector', nodeSelector)
   // Before 1.35, upstream repeats `tolerations` in the error path, except in errors about duplicates.
-  faults.each(faults.gates.has('RuntimeClassTolerationsPath') ? 'tolerations' : 'tolerations.tolerations', tolerations, checkToleration)
+  validator.each(
+    validator.gates.has('RuntimeClassTolerationsPath') ? 'tolerations' : 'tolerations.tolerations',
+    tolerations,
+    checkToleration
+  )
   const seen = new Set<string>()
   tolerations.forEach((toleration, index) => {
     const { key = '', operator = '', value = '', effect = '' } = toleration
     const identity = JSON.stringify([key, operator, value, effect])
-    if (seen.has(identity)) faults.duplicate(`tolerations[${index}]`, toleration)
+    if (seen.has(identity)) validator.duplicate(`tolerations[${index}]`, toleration)
     seen.add(identity)
   })
 }

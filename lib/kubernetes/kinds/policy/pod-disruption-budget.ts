@@ -14,9 +14,9 @@ import {
 } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
 import { defineKind, keepStatus, specChanged, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkAtMostWhole, checkCountOrPercent } from '../validation.js'
+import { checkAtMost100Percent, checkCountOrPercent } from '../validation.js'
 
 export interface PodDisruptionBudget extends ApiObject {
   spec: PodDisruptionBudgetSpec
@@ -42,8 +42,8 @@ export interface PodDisruptionBudgetStatus {
 
 export const podDisruptionBudgetKind: Kind<PodDisruptionBudget> = defineKind<PodDisruptionBudget>({
   ...names.podDisruptionBudgets,
-  nameFaults: () => [],
-  anyFinalizer: true,
+  validateName: () => [],
+  allowsUnqualifiedFinalizers: true,
   allowUnconditionalUpdate: false,
   subresources: [statusSubresource('PodDisruptionBudget')],
   defaults: budget => {
@@ -56,10 +56,10 @@ export const podDisruptionBudgetKind: Kind<PodDisruptionBudget> = defineKind<Pod
   generationChanged: specChanged,
   validate: validateBudget,
   validateStatusUpdate: ({ status }, _old, gates) => {
-    const faults = new Faults('status', gates)
-    checkConditions(faults, status?.conditions)
-    for (const name of counts) faults.nonNegative(name, status?.[name])
-    return faults.errors
+    const validator = new FieldValidator('status', gates)
+    checkConditions(validator, status?.conditions)
+    for (const name of countFields) validator.nonNegative(name, status?.[name])
+    return validator.errors
   },
   columns: [
     nameColumn,
@@ -77,28 +77,28 @@ export const podDisruptionBudgetKind: Kind<PodDisruptionBudget> = defineKind<Pod
   ]
 })
 
-const counts = ['disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods'] as const
+const countFields = ['disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods'] as const
 const policies = ['AlwaysAllow', 'IfHealthyBudget']
 
 function validateBudget({ spec }: PodDisruptionBudget): readonly FieldError[] {
-  const faults = new Faults('spec')
+  const validator = new FieldValidator('spec')
   const { minAvailable, maxUnavailable, selector = null, unhealthyPodEvictionPolicy = null } = spec
   if (minAvailable !== undefined && maxUnavailable !== undefined) {
     // Upstream's error message prints its internal type, with Go field names.
-    const shown = {
+    const displayed = {
       MinAvailable: minAvailable,
       Selector: selector,
       MaxUnavailable: maxUnavailable,
       UnhealthyPodEvictionPolicy: unhealthyPodEvictionPolicy
     }
-    faults.invalid('', shown, 'minAvailable and maxUnavailable cannot be both set')
+    validator.invalid('', displayed, 'minAvailable and maxUnavailable cannot be both set')
   }
   for (const name of ['minAvailable', 'maxUnavailable'] as const) {
     const value = spec[name]
-    checkCountOrPercent(faults, name, value)
-    checkAtMostWhole(faults, name, value)
+    checkCountOrPercent(validator, name, value)
+    checkAtMost100Percent(validator, name, value)
   }
-  faults.labelSelector('selector', spec.selector)
-  faults.oneOfGiven('unhealthyPodEvictionPolicy', spec.unhealthyPodEvictionPolicy, policies)
-  return faults.errors
+  validator.labelSelector('selector', spec.selector)
+  validator.oneOfIfSet('unhealthyPodEvictionPolicy', spec.unhealthyPodEvictionPolicy, policies)
+  return validator.errors
 }

@@ -3,13 +3,13 @@
 import type { Gates } from '../../gates/index.js'
 import {
   type ApiObject,
-  dns1123SubdomainFaults,
-  immutableFault,
-  pathSegmentFaults,
+  dns1123SubdomainErrors,
+  immutableMessage,
+  pathSegmentErrors,
   type TableCell,
   wideColumn
 } from '../../object/index.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import { rbacGroup } from './policy-rule.js'
 
 export interface RoleRef {
@@ -38,43 +38,47 @@ export function defaultBinding(binding: Partial<Binding>): void {
   for (const subject of subjects) if (subject.kind === 'User' || subject.kind === 'Group') subject.apiGroup ||= rbacGroup
 }
 
-/** `kinds` lists the kinds of roles that the binding may refer to. */
-export function bindingFaults({ roleRef, subjects }: Binding, kinds: readonly string[]): Faults {
-  const faults = new Faults()
-  faults.within('roleRef', roleRef ?? {}, checkRoleRef, kinds)
-  faults.each('subjects', subjects, checkSubject, kinds.includes('Role'))
-  return faults
+/** `roleKinds` lists the kinds of roles that the binding may refer to. */
+export function validateRoleBinding({ roleRef, subjects }: Binding, roleKinds: readonly string[]): FieldValidator {
+  const validator = new FieldValidator()
+  validator.within('roleRef', roleRef ?? {}, checkRoleRef, roleKinds)
+  validator.each('subjects', subjects, checkSubject, roleKinds.includes('Role'))
+  return validator
 }
 
-export function bindingUpdateFaults({ roleRef }: Binding, { roleRef: old }: Partial<Binding>, gates?: Gates): Faults {
-  const faults = new Faults()
+export function validateRoleBindingUpdate({ roleRef }: Binding, { roleRef: old }: Partial<Binding>, gates?: Gates): FieldValidator {
+  const validator = new FieldValidator()
   const { apiGroup: APIGroup = '', kind: Kind = '', name: Name = '' }: Partial<RoleRef> = roleRef ?? {}
   // Upstream's error message prints its internal type, with Go field names.
   if (APIGroup !== old?.apiGroup || Kind !== old.kind || Name !== old.name)
-    faults.invalid('roleRef', { APIGroup, Kind, Name }, gates?.has('ImmutableRoleRef') ? immutableFault : 'cannot change roleRef')
-  return faults
+    validator.invalid('roleRef', { APIGroup, Kind, Name }, gates?.has('ImmutableRoleRef') ? immutableMessage : 'cannot change roleRef')
+  return validator
 }
 
-function checkRoleRef(faults: Faults, { apiGroup = '', kind = '', name = '' }: Partial<RoleRef>, kinds: readonly string[]): void {
-  if (apiGroup !== rbacGroup) faults.notSupported('apiGroup', apiGroup, [rbacGroup])
-  if (!kinds.includes(kind)) faults.notSupported('kind', kind, kinds)
-  faults.matchNeeded('name', name, text => pathSegmentFaults(text, false))
+function checkRoleRef(
+  validator: FieldValidator,
+  { apiGroup = '', kind = '', name = '' }: Partial<RoleRef>,
+  roleKinds: readonly string[]
+): void {
+  if (apiGroup !== rbacGroup) validator.notSupported('apiGroup', apiGroup, [rbacGroup])
+  if (!roleKinds.includes(kind)) validator.notSupported('kind', kind, roleKinds)
+  validator.matchRequired('name', name, text => pathSegmentErrors(text, false))
 }
 
-function checkSubject(faults: Faults, { apiGroup = '', kind, name = '', namespace = '' }: Subject, isNamespaced: boolean): void {
-  if (name === '') faults.required('name')
+function checkSubject(validator: FieldValidator, { apiGroup = '', kind, name = '', namespace = '' }: Subject, isNamespaced: boolean): void {
+  if (name === '') validator.required('name')
   switch (kind) {
     case 'ServiceAccount':
-      faults.matchGiven('name', name, dns1123SubdomainFaults)
-      if (apiGroup !== '') faults.notSupported('apiGroup', apiGroup, [''])
-      if (!isNamespaced && namespace === '') faults.required('namespace')
+      validator.matchIfSet('name', name, dns1123SubdomainErrors)
+      if (apiGroup !== '') validator.notSupported('apiGroup', apiGroup, [''])
+      if (!isNamespaced && namespace === '') validator.required('namespace')
       break
     case 'User':
     case 'Group':
-      if (apiGroup !== rbacGroup) faults.notSupported('apiGroup', apiGroup, [rbacGroup])
+      if (apiGroup !== rbacGroup) validator.notSupported('apiGroup', apiGroup, [rbacGroup])
       break
     default:
-      faults.notSupported('kind', kind ?? '', ['ServiceAccount', 'User', 'Group'])
+      validator.notSupported('kind', kind ?? '', ['ServiceAccount', 'User', 'Group'])
   }
 }
 
@@ -87,10 +91,10 @@ export const subjectColumns = [
 export const roleCell = ({ roleRef }: Binding): TableCell => `${roleRef?.kind ?? ''}/${roleRef?.name ?? ''}`
 
 export function subjectCells({ subjects = [] }: Binding): TableCell[] {
-  const named = (kind: string): string =>
+  const namesOfKind = (kind: string): string =>
     subjects
       .filter(subject => subject.kind === kind)
       .map(({ name, namespace }) => (kind === 'ServiceAccount' ? `${namespace ?? ''}/${name}` : name))
       .join(', ')
-  return [named('User'), named('Group'), named('ServiceAccount')]
+  return [namesOfKind('User'), namesOfKind('Group'), namesOfKind('ServiceAccount')]
 }

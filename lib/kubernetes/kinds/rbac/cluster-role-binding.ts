@@ -1,6 +1,6 @@
 // Defines the ClusterRoleBinding kind, which grants a ClusterRole to subjects across the whole cluster.
 
 import { names } from '../../names/index.js'
-import { bindingKind } from './binding-kind.js'
+import { defineBindingKind } from './binding-kind.js'
 
-export const clusterRoleBindingKind = bindingKind(names.clusterRoleBindings, ['ClusterRole'])
+export const clusterRoleBindingKind = defineBindingKind(names.clusterRoleBindings, ['ClusterRole'])

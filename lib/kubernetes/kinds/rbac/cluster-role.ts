@@ -4,11 +4,11 @@
 // If it has an aggregation rule, a controller fills in the rules of all ClusterRoles that match its selectors.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, createdColumn, type LabelSelector, nameColumn, pathSegmentFaults } from '../../object/index.js'
+import { type ApiObject, createdColumn, type LabelSelector, nameColumn, pathSegmentErrors } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkRule, type PolicyRule } from './policy-rule.js'
+import { checkPolicyRule, type PolicyRule } from './policy-rule.js'
 
 export interface ClusterRole extends ApiObject {
   aggregationRule?: { clusterRoleSelectors?: LabelSelector[] }
@@ -18,24 +18,27 @@ export interface ClusterRole extends ApiObject {
 export const clusterRoleKind: Kind<ClusterRole> = defineKind<ClusterRole>({
   ...names.clusterRoles,
   allowCreateOnUpdate: true,
-  nameFaults: pathSegmentFaults,
+  validateName: pathSegmentErrors,
   validate({ rules, aggregationRule }) {
-    const faults = new Faults()
-    faults.each('rules', rules, checkRule, false)
-    faults.within('aggregationRule', aggregationRule, checkAggregation)
-    return faults.errors
+    const validator = new FieldValidator()
+    validator.each('rules', rules, checkPolicyRule, false)
+    validator.within('aggregationRule', aggregationRule, checkAggregation)
+    return validator.errors
   },
   columns: [nameColumn, createdColumn],
   cells: ({ metadata }) => [metadata.name ?? '', metadata.creationTimestamp ?? '']
 })
 
-function checkAggregation(faults: Faults, { clusterRoleSelectors: selectors = [] }: NonNullable<ClusterRole['aggregationRule']>): void {
+function checkAggregation(
+  validator: FieldValidator,
+  { clusterRoleSelectors: selectors = [] }: NonNullable<ClusterRole['aggregationRule']>
+): void {
   if (selectors.length === 0) {
-    faults.required('clusterRoleSelectors', 'at least one clusterRoleSelector required if aggregationRule is non-nil')
+    validator.required('clusterRoleSelectors', 'at least one clusterRoleSelector required if aggregationRule is non-nil')
   }
   selectors.forEach((selector, index) => {
-    const before = faults.errors.length
-    faults.labelSelector(`clusterRoleSelectors[${index}]`, selector)
-    if (faults.errors.length > before) faults.invalid(`clusterRoleSelectors[${index}]`, null, 'invalid label selector.')
+    const errorCount = validator.errors.length
+    validator.labelSelector(`clusterRoleSelectors[${index}]`, selector)
+    if (validator.errors.length > errorCount) validator.invalid(`clusterRoleSelectors[${index}]`, null, 'invalid label selector.')
   })
 }

@@ -1,6 +1,6 @@
 // Defines the RoleBinding kind, which grants a Role or a ClusterRole to subjects within one namespace.
 
 import { names } from '../../names/index.js'
-import { bindingKind } from './binding-kind.js'
+import { defineBindingKind } from './binding-kind.js'
 
-export const roleBindingKind = bindingKind(names.roleBindings, ['Role', 'ClusterRole'])
+export const roleBindingKind = defineBindingKind(names.roleBindings, ['Role', 'ClusterRole'])

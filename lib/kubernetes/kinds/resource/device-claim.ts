@@ -5,16 +5,16 @@ import { compileDeviceSelector } from '../../cel/index.js'
 import { defaultGates } from '../../gates/index.js'
 import {
   byteLength,
-  dns1123LabelFaults,
-  dns1123SubdomainFaults,
+  dns1123LabelErrors,
+  dns1123SubdomainErrors,
   type Json,
-  labelValueFaults,
+  labelValueErrors,
   type NameCheck,
-  qualifiedNameFaults
+  qualifiedNameErrors
 } from '../../object/index.js'
-import type { Faults } from '../faults.js'
-import { checkDriver, inGoOrder, isDeclarative, isRevised, longNameFaults } from './formats.js'
-import { checkFullName } from './qualified-name.js'
+import type { FieldValidator } from '../faults.js'
+import { checkDriver, inGoOrder, isDeclarative, usesRevisedStrategies, validateLongName } from './formats.js'
+import { checkFullyQualifiedName } from './qualified-name.js'
 
 export interface DeviceClaim {
   config?: DeviceConfiguration[]
@@ -61,7 +61,7 @@ export interface DeviceSelector {
   cel?: { expression?: string }
 }
 
-export const listMax = 32 // Applies to requests, constraints, configurations and selectors.
+export const deviceListItemsMax = 32 // Applies to requests, constraints, configurations and selectors.
 const alternativesMax = 8
 const expressionBytesMax = 10 << 10
 const parametersBytesMax = 10 << 10
@@ -82,9 +82,10 @@ export function defaultDeviceClaim({ requests = [] }: DeviceClaim): void {
  */
 export function dropTolerations(claim: DeviceClaim | undefined, old: DeviceClaim | undefined, gates = defaultGates): void {
   if (gates.has('DRADeviceTaints') || !gates.has('DRARevisedStrategies')) return
-  const all = (one: DeviceClaim = {}): ExactRequest[] =>
-    (one.requests ?? []).flatMap(({ exactly = {}, firstAvailable = [] }) => [exactly, ...firstAvailable])
-  if (!all(old).some(({ tolerations }) => tolerations?.length)) for (const request of all(claim)) delete request.tolerations
+  const exactRequestsOf = (deviceClaim: DeviceClaim = {}): ExactRequest[] =>
+    (deviceClaim.requests ?? []).flatMap(({ exactly = {}, firstAvailable = [] }) => [exactly, ...firstAvailable])
+  if (!exactRequestsOf(old).some(({ tolerations }) => tolerations?.length))
+    for (const request of exactRequestsOf(claim)) delete request.tolerations
 }
 
 /** Returns the names by which the claim's requests can be referenced, in the forms `request` and `request/alternative`. */
@@ -94,133 +95,139 @@ export function requestNames({ requests = [] }: DeviceClaim): ReadonlySet<string
   )
 }
 
-export function checkDeviceClaim(faults: Faults, claim: DeviceClaim): void {
+export function checkDeviceClaim(validator: FieldValidator, claim: DeviceClaim): void {
   const names = requestNames(claim)
-  checkSet(faults, 'requests', claim.requests, listMax, checkRequest, ({ name = '' }) => name, 'name')
-  checkList(faults, 'constraints', claim.constraints, listMax, (_faults, { requests, matchAttribute, distinctAttribute }) => {
-    checkReferences(faults, requests, names)
-    if (matchAttribute !== undefined) checkFullName(faults, 'matchAttribute', matchAttribute)
-    if (distinctAttribute !== undefined && (matchAttribute === undefined || isDeclarative(faults)))
-      checkFullName(faults, 'distinctAttribute', distinctAttribute)
-    if ((matchAttribute ?? distinctAttribute) !== undefined) return
-    if (!faults.gates.has('DRAConsumableCapacity')) faults.required('matchAttribute')
-    else faults.required('', 'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set')
-  })
-  checkList(faults, 'config', claim.config, listMax, (_faults, config) => {
-    checkReferences(faults, config.requests, names)
-    checkConfiguration(faults, config)
+  checkSet(validator, 'requests', claim.requests, deviceListItemsMax, checkRequest, ({ name = '' }) => name, 'name')
+  checkList(
+    validator,
+    'constraints',
+    claim.constraints,
+    deviceListItemsMax,
+    (_validator, { requests, matchAttribute, distinctAttribute }) => {
+      checkReferences(validator, requests, names)
+      if (matchAttribute !== undefined) checkFullyQualifiedName(validator, 'matchAttribute', matchAttribute)
+      if (distinctAttribute !== undefined && (matchAttribute === undefined || isDeclarative(validator)))
+        checkFullyQualifiedName(validator, 'distinctAttribute', distinctAttribute)
+      if ((matchAttribute ?? distinctAttribute) !== undefined) return
+      if (!validator.gates.has('DRAConsumableCapacity')) validator.required('matchAttribute')
+      else validator.required('', 'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set')
+    }
+  )
+  checkList(validator, 'config', claim.config, deviceListItemsMax, (_validator, config) => {
+    checkReferences(validator, config.requests, names)
+    checkConfiguration(validator, config)
   })
 }
 
-type Check<T> = (faults: Faults, item: T) => void
+type Check<T> = (validator: FieldValidator, item: T) => void
 
-export function checkList<T>(faults: Faults, name: string, items: readonly T[] | undefined, max: number, check: Check<T>): void {
-  if (items !== undefined && items.length > max) return faults.tooMany(name, items.length, max)
-  faults.each(name, items, check)
+export function checkList<T>(validator: FieldValidator, name: string, items: readonly T[] | undefined, max: number, check: Check<T>): void {
+  if (items !== undefined && items.length > max) return validator.tooMany(name, items.length, max)
+  validator.each(name, items, check)
 }
 
 /**
- * Validates a list whose items must have unique keys. `place` is the name of the key field, and `shown` returns the
- * value to print for a duplicate item.
+ * Validates a list whose items must have unique keys. `keyField` is the name of the key field, and `formatDuplicate`
+ * returns the value to print for a duplicate item.
  */
 export function checkSet<T>(
-  faults: Faults,
+  validator: FieldValidator,
   name: string,
   items: readonly T[] | undefined,
   max: number,
   check: Check<T>,
   keyOf: (item: T) => string,
-  place = '',
-  shown: (item: T) => unknown = isDeclarative(faults) ? inGoOrder : keyOf
+  keyField = '',
+  formatDuplicate: (item: T) => unknown = isDeclarative(validator) ? inGoOrder : keyOf
 ): void {
   const keys = new Set<string>()
-  checkList(faults, name, items, max, (_faults, item) => {
-    check(faults, item)
+  checkList(validator, name, items, max, (_validator, item) => {
+    check(validator, item)
     const key = keyOf(item)
-    if (keys.has(key)) faults.duplicate(isRevised(faults) ? '' : place, shown(item))
+    if (keys.has(key)) validator.duplicate(usesRevisedStrategies(validator) ? '' : keyField, formatDuplicate(item))
     keys.add(key)
   })
 }
 
-function checkRequest(faults: Faults, { name = '', exactly, firstAvailable = [] }: DeviceRequest): void {
-  faults.match('name', name, dns1123LabelFaults)
-  const checkAlternative: Check<(typeof firstAvailable)[number]> = (_faults, alternative) => {
-    faults.match('name', alternative.name ?? '', dns1123LabelFaults)
-    checkExact(faults, alternative, isDeclarative(faults) ? longNameFaults : undefined)
+function checkRequest(validator: FieldValidator, { name = '', exactly, firstAvailable = [] }: DeviceRequest): void {
+  validator.match('name', name, dns1123LabelErrors)
+  const checkAlternative: Check<(typeof firstAvailable)[number]> = (_validator, alternative) => {
+    validator.match('name', alternative.name ?? '', dns1123LabelErrors)
+    checkExact(validator, alternative, isDeclarative(validator) ? validateLongName : undefined)
   }
   const hasBoth = exactly !== undefined && firstAvailable.length > 0
-  if (!hasBoth || !isRevised(faults)) {
-    checkSet(faults, 'firstAvailable', firstAvailable, alternativesMax, checkAlternative, one => one.name ?? '', 'name')
-    faults.within('exactly', exactly, checkExact, dns1123SubdomainFaults)
+  if (!hasBoth || !usesRevisedStrategies(validator)) {
+    checkSet(validator, 'firstAvailable', firstAvailable, alternativesMax, checkAlternative, subRequest => subRequest.name ?? '', 'name')
+    validator.within('exactly', exactly, checkExact, dns1123SubdomainErrors)
   }
   const rule = 'exactly one of `exactly` or `firstAvailable` is required'
-  if (exactly === undefined && firstAvailable.length === 0) faults.required('', rule)
-  if (hasBoth) faults.invalid('', null, `${rule}, but multiple fields are set`)
+  if (exactly === undefined && firstAvailable.length === 0) validator.required('', rule)
+  if (hasBoth) validator.invalid('', null, `${rule}, but multiple fields are set`)
 }
 
 const modes = ['All', 'ExactCount']
 
 function checkExact(
-  faults: Faults,
+  validator: FieldValidator,
   { deviceClassName, selectors, allocationMode = '', count = 0, tolerations }: ExactRequest,
-  classFaults: NameCheck = dns1123SubdomainFaults
+  validateClassName: NameCheck = dns1123SubdomainErrors
 ): void {
-  faults.matchNeeded('deviceClassName', deviceClassName, classFaults)
-  checkSelectors(faults, selectors)
-  if (!modes.includes(allocationMode)) faults.notSupported('allocationMode', allocationMode, modes)
-  else if (allocationMode === 'ExactCount' && count <= 0) faults.invalid('count', count, 'must be greater than zero')
-  else if (allocationMode === 'All' && count !== 0) faults.invalid('count', count, "must not be specified when allocationMode is 'All'")
-  faults.each('tolerations', tolerations, checkToleration)
+  validator.matchRequired('deviceClassName', deviceClassName, validateClassName)
+  checkSelectors(validator, selectors)
+  if (!modes.includes(allocationMode)) validator.notSupported('allocationMode', allocationMode, modes)
+  else if (allocationMode === 'ExactCount' && count <= 0) validator.invalid('count', count, 'must be greater than zero')
+  else if (allocationMode === 'All' && count !== 0) validator.invalid('count', count, "must not be specified when allocationMode is 'All'")
+  validator.each('tolerations', tolerations, checkToleration)
 }
 
 export const taintEffects = ['NoExecute', 'NoSchedule', 'None']
 
-export function checkToleration(faults: Faults, { key, operator = '', value = '', effect }: DeviceToleration): void {
-  faults.matchGiven('key', key, qualifiedNameFaults)
+export function checkToleration(validator: FieldValidator, { key, operator = '', value = '', effect }: DeviceToleration): void {
+  validator.matchIfSet('key', key, qualifiedNameErrors)
   if (operator === 'Exists') {
-    if (value !== '') faults.invalid('value', value, 'must be empty for operator `Exists`')
-  } else if (operator === 'Equal') faults.match('value', value, labelValueFaults)
-  else faults.notSupported('operator', operator, ['Equal', 'Exists'])
-  if (effect) faults.oneOfGiven('effect', effect, isRevised(faults) ? taintEffects : taintEffects.slice(0, 2))
+    if (value !== '') validator.invalid('value', value, 'must be empty for operator `Exists`')
+  } else if (operator === 'Equal') validator.match('value', value, labelValueErrors)
+  else validator.notSupported('operator', operator, ['Equal', 'Exists'])
+  if (effect) validator.oneOfIfSet('effect', effect, usesRevisedStrategies(validator) ? taintEffects : taintEffects.slice(0, 2))
 }
 
-export function checkSelectors(faults: Faults, selectors: readonly DeviceSelector[] | undefined): void {
-  checkList(faults, 'selectors', selectors, listMax, (_faults, { cel }) => {
-    if (cel === undefined) faults.required('cel')
-    else checkExpression(faults, cel.expression ?? '')
+export function checkSelectors(validator: FieldValidator, selectors: readonly DeviceSelector[] | undefined): void {
+  checkList(validator, 'selectors', selectors, deviceListItemsMax, (_validator, { cel }) => {
+    if (cel === undefined) validator.required('cel')
+    else checkExpression(validator, cel.expression ?? '')
   })
 }
 
-function checkExpression(faults: Faults, expression: string): void {
-  if (byteLength(expression) > expressionBytesMax) return faults.tooLong('cel.expression', expressionBytesMax)
-  const compiled = compileDeviceSelector(expression, faults.gates)
+function checkExpression(validator: FieldValidator, expression: string): void {
+  if (byteLength(expression) > expressionBytesMax) return validator.tooLong('cel.expression', expressionBytesMax)
+  const compiled = compileDeviceSelector(expression, validator.gates)
   if (compiled.ok) return
-  if (compiled.isCostly === true) faults.forbidden('cel.expression', compiled.fault)
-  else faults.invalid('cel.expression', expression, compiled.fault)
+  if (compiled.exceedsCostLimit === true) validator.forbidden('cel.expression', compiled.error)
+  else validator.invalid('cel.expression', expression, compiled.error)
 }
 
-const referenceFault = "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'"
+const requestReferenceMessage = "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'"
 
-export function checkReferences(faults: Faults, requests: readonly string[] | undefined, names: ReadonlySet<string>): void {
-  const check: Check<string> = (_faults, name) => checkReference(faults, '', name, names)
-  checkSet(faults, 'requests', requests, listMax, check, name => name)
+export function checkReferences(validator: FieldValidator, requests: readonly string[] | undefined, names: ReadonlySet<string>): void {
+  const check: Check<string> = (_validator, name) => checkReference(validator, '', name, names)
+  checkSet(validator, 'requests', requests, deviceListItemsMax, check, name => name)
 }
 
-export function checkReference(faults: Faults, at: string, name: string, names: ReadonlySet<string>): void {
+export function checkReference(validator: FieldValidator, path: string, name: string, names: ReadonlySet<string>): void {
   const segments = name.split('/')
-  if (segments.length <= 2) for (const segment of segments) faults.match(at, segment, dns1123LabelFaults)
-  if (!names.has(name)) faults.invalid(at, name, referenceFault)
+  if (segments.length <= 2) for (const segment of segments) validator.match(path, segment, dns1123LabelErrors)
+  if (!names.has(name)) validator.invalid(path, name, requestReferenceMessage)
 }
 
-export function checkConfiguration(faults: Faults, { opaque }: DeviceConfiguration): void {
-  if (opaque === undefined) return faults.required('opaque')
-  checkDriver(faults, 'opaque.driver', opaque.driver, isDeclarative(faults))
-  checkRawObject(faults, 'opaque.parameters', opaque.parameters)
+export function checkConfiguration(validator: FieldValidator, { opaque }: DeviceConfiguration): void {
+  if (opaque === undefined) return validator.required('opaque')
+  checkDriver(validator, 'opaque.driver', opaque.driver, isDeclarative(validator))
+  checkRawObject(validator, 'opaque.parameters', opaque.parameters)
 }
 
 /** Validates an opaque JSON object that only the driver interprets. */
-export function checkRawObject(faults: Faults, name: string, value: Json | undefined): void {
-  if (value === undefined || value === null) return faults.required(name)
-  if (typeof value !== 'object' || Array.isArray(value)) faults.invalid(name, '<value omitted>', 'must be a valid JSON object')
-  else if (byteLength(JSON.stringify(value)) > parametersBytesMax) faults.tooLong(name, parametersBytesMax)
+export function checkRawObject(validator: FieldValidator, name: string, value: Json | undefined): void {
+  if (value === undefined || value === null) return validator.required(name)
+  if (typeof value !== 'object' || Array.isArray(value)) validator.invalid(name, '<value omitted>', 'must be a valid JSON object')
+  else if (byteLength(JSON.stringify(value)) > parametersBytesMax) validator.tooLong(name, parametersBytesMax)
 }

@@ -1,10 +1,10 @@
 // Defines the DeviceTaintRule kind, which taints the selected devices as if their driver had published the taint.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, type Condition, column, dns1123LabelFaults, formatTime, nameColumn } from '../../object/index.js'
+import { type ApiObject, age, ageColumn, type Condition, column, dns1123LabelErrors, formatTime, nameColumn } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
-import { defineKind, keepAllBeside, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { defineKind, keepSpecAndMetadata, specAndMetadataFields, specChanged, statusSubresource } from '../definition.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkTaint, type DeviceTaint } from './device-features.js'
 import { checkDriver } from './formats.js'
@@ -28,28 +28,28 @@ export const deviceTaintRuleKind: Kind<DeviceTaintRule> = defineKind<DeviceTaint
     rule.spec.taint ??= {}
   },
   // `timeAdded` is reset when the effect changes, because toleration periods count from that moment.
-  stamp: ({ spec: { taint } }, nowMs, old) => {
-    const isRenewed = old !== undefined && old.spec.taint.effect !== taint.effect && old.spec.taint.timeAdded === taint.timeAdded
-    if (isRenewed || taint.timeAdded === undefined) taint.timeAdded = formatTime(nowMs)
+  defaultTimestamps: ({ spec: { taint } }, nowMs, old) => {
+    const hasNewEffect = old !== undefined && old.spec.taint.effect !== taint.effect && old.spec.taint.timeAdded === taint.timeAdded
+    if (hasNewEffect || taint.timeAdded === undefined) taint.timeAdded = formatTime(nowMs)
   },
   generationChanged: specChanged,
   validate: ({ spec }, gates) => {
-    const faults = new Faults('spec', gates)
-    faults.within('deviceSelector', spec.deviceSelector, (_faults, { driver, pool, device }) => {
-      if (driver !== undefined) checkDriver(faults, 'driver', driver)
-      if (pool !== undefined) checkPoolName(faults, 'pool', pool)
-      if (device !== undefined) faults.match('device', device, dns1123LabelFaults)
+    const validator = new FieldValidator('spec', gates)
+    validator.within('deviceSelector', spec.deviceSelector, (_validator, { driver, pool, device }) => {
+      if (driver !== undefined) checkDriver(validator, 'driver', driver)
+      if (pool !== undefined) checkPoolName(validator, 'pool', pool)
+      if (device !== undefined) validator.match('device', device, dns1123LabelErrors)
     })
-    faults.within('taint', spec.taint, checkTaint)
-    return faults.errors
+    validator.within('taint', spec.taint, checkTaint)
+    return validator.errors
   },
-  prepareForStatusUpdate: keepAllBeside,
-  statusResets: nothingButStatus,
+  prepareForStatusUpdate: keepSpecAndMetadata,
+  statusResetFields: specAndMetadataFields,
   validateStatusUpdate: ({ status: { conditions = [] } = {} }, _old, gates) => {
-    const faults = new Faults('status', gates)
-    checkConditions(faults, conditions)
-    if (conditions.length > conditionsMax) faults.tooMany('conditions', conditions.length, conditionsMax)
-    return faults.errors
+    const validator = new FieldValidator('status', gates)
+    checkConditions(validator, conditions)
+    if (conditions.length > conditionsMax) validator.tooMany('conditions', conditions.length, conditionsMax)
+    return validator.errors
   },
   columns: [
     nameColumn,

@@ -1,17 +1,17 @@
 // Validates the name of a driver's device pool, which consists of DNS subdomains separated by slashes.
 
-import { byteLength, dns1123SubdomainFaults } from '../../object/index.js'
-import type { Faults } from '../faults.js'
-import { longNameFaults } from './formats.js'
+import { byteLength, dns1123SubdomainErrors } from '../../object/index.js'
+import type { FieldValidator } from '../faults.js'
+import { validateLongName } from './formats.js'
 
 const poolBytesMax = 253
 
-export function checkPoolName(faults: Faults, at: string, name = '', isGenerated = false): void {
-  if (name === '') return faults.required(at)
-  if (byteLength(name) > poolBytesMax) faults.tooLong(at, poolBytesMax)
-  for (const [index, part] of name.split('/').entries()) {
-    if (!isGenerated) faults.match(at, part, dns1123SubdomainFaults)
-    else if (part === '') faults.invalid(at, name, `segment ${index}: must not be empty`)
-    else for (const fault of longNameFaults(part)) faults.invalid(at, part, `segment ${index}: ${fault}`)
+export function checkPoolName(validator: FieldValidator, path: string, name = '', usesDeclarativeMessages = false): void {
+  if (name === '') return validator.required(path)
+  if (byteLength(name) > poolBytesMax) validator.tooLong(path, poolBytesMax)
+  for (const [index, segment] of name.split('/').entries()) {
+    if (!usesDeclarativeMessages) validator.match(path, segment, dns1123SubdomainErrors)
+    else if (segment === '') validator.invalid(path, name, `segment ${index}: must not be empty`)
+    else for (const message of validateLongName(segment)) validator.invalid(path, segment, `segment ${index}: ${message}`)
   }
 }

@@ -1,37 +1,39 @@
 // Validates the name of a device attribute or capacity, which is an identifier with an optional domain prefix.
 
 import { byteLength } from '../../object/index.js'
-import type { Faults } from '../faults.js'
-import { checkDriver, driverCharactersMax, isDeclarative, isRevised, longNameFaults } from './formats.js'
+import type { FieldValidator } from '../faults.js'
+import { checkDriver, driverCharactersMax, isDeclarative, usesRevisedStrategies, validateLongName } from './formats.js'
 
 const idBytesMax = 32
 const identifier = /^[A-Za-z_][A-Za-z0-9_]*$/
-const identifierFault =
+const identifierMessage =
   "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName', regex used for validation is '[A-Za-z_][A-Za-z0-9_]*')"
 
-export function checkQualifiedName(faults: Faults, at: string, name: string, isGenerated = false): void {
-  const isOld = !isRevised(faults)
-  if (name === '' && isOld) return faults.required(at, 'name required')
+export function checkQualifiedName(validator: FieldValidator, path: string, name: string, usesDeclarativeMessages = false): void {
+  const usesLegacyMessages = !usesRevisedStrategies(validator)
+  if (name === '' && usesLegacyMessages) return validator.required(path, 'name required')
   const parts = name.split('/')
-  if (parts.length > 2) return isOld ? faults.invalid(at, name, 'a valid qualified name has at most one slash') : undefined
+  if (parts.length > 2)
+    return usesLegacyMessages ? validator.invalid(path, name, 'a valid qualified name has at most one slash') : undefined
   const id = parts.pop() as string
   const [domain] = parts
-  const empty = (part: string): void =>
-    isOld ? faults.required(at, `${part} must not be empty`) : faults.invalid(at, '', `${part} must not be empty`)
-  if (domain === '') empty(isGenerated ? 'prefix' : 'the domain')
+  const reportEmpty = (label: string): void =>
+    usesLegacyMessages ? validator.required(path, `${label} must not be empty`) : validator.invalid(path, '', `${label} must not be empty`)
+  if (domain === '') reportEmpty(usesDeclarativeMessages ? 'prefix' : 'the domain')
   else if (domain !== undefined) {
-    if (!isGenerated) checkDriver(faults, at, domain)
-    else if (byteLength(domain) > driverCharactersMax) faults.tooLong(at, driverCharactersMax)
-    if (isGenerated) for (const fault of longNameFaults(domain)) faults.invalid(at, domain, `prefix: ${fault}`)
+    if (!usesDeclarativeMessages) checkDriver(validator, path, domain)
+    else if (byteLength(domain) > driverCharactersMax) validator.tooLong(path, driverCharactersMax)
+    if (usesDeclarativeMessages) for (const message of validateLongName(domain)) validator.invalid(path, domain, `prefix: ${message}`)
   }
-  if (id === '' && domain !== undefined) return empty(isGenerated ? 'name' : 'the name')
-  if (byteLength(id) > idBytesMax) faults.tooLong(at, idBytesMax)
-  if (!identifier.test(id)) faults.invalid(at, id, identifierFault)
+  if (id === '' && domain !== undefined) return reportEmpty(usesDeclarativeMessages ? 'name' : 'the name')
+  if (byteLength(id) > idBytesMax) validator.tooLong(path, idBytesMax)
+  if (!identifier.test(id)) validator.invalid(path, id, identifierMessage)
 }
 
-export function checkFullName(faults: Faults, at: string, name: string): void {
-  checkQualifiedName(faults, at, name, isDeclarative(faults))
+export function checkFullyQualifiedName(validator: FieldValidator, path: string, name: string): void {
+  checkQualifiedName(validator, path, name, isDeclarative(validator))
   if (name.includes('/')) return
-  if (isRevised(faults)) faults.invalid(at, name, 'a fully qualified name must be a domain and a name separated by a slash')
-  else if (name !== '') faults.invalid(at, name, 'must include a domain')
+  if (usesRevisedStrategies(validator))
+    validator.invalid(path, name, 'a fully qualified name must be a domain and a name separated by a slash')
+  else if (name !== '') validator.invalid(path, name, 'must include a domain')
 }

@@ -3,9 +3,9 @@
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, nameColumn, type ObjectMeta } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkTemplateMetadata, immutable } from '../validation.js'
+import { checkTemplateMetadata, validateImmutable } from '../validation.js'
 import { checkDeviceClaim, defaultDeviceClaim, dropTolerations } from './device-claim.js'
 import type { ResourceClaimSpec } from './resource-claim.js'
 
@@ -15,7 +15,7 @@ export interface ResourceClaimTemplate extends ApiObject {
 
 export const resourceClaimTemplateKind: Kind<ResourceClaimTemplate> = defineKind<ResourceClaimTemplate>({
   ...names.resourceClaimTemplates,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   defaults: template => {
     template.spec ??= {}
     template.spec.spec ??= {}
@@ -25,12 +25,12 @@ export const resourceClaimTemplateKind: Kind<ResourceClaimTemplate> = defineKind
   prepareForCreate: ({ spec }, gates) => dropTolerations(spec.spec?.devices, undefined, gates),
   prepareForUpdate: ({ spec }, old, gates) => dropTolerations(spec.spec?.devices, old.spec.spec?.devices, gates),
   validate: ({ spec }, gates) => {
-    const faults = new Faults('spec', gates)
-    faults.within('metadata', spec.metadata, checkTemplateMetadata)
-    faults.within('spec.devices', spec.spec?.devices, checkDeviceClaim)
-    return faults.errors
+    const validator = new FieldValidator('spec', gates)
+    validator.within('metadata', spec.metadata, checkTemplateMetadata)
+    validator.within('spec.devices', spec.spec?.devices, checkDeviceClaim)
+    return validator.errors
   },
-  validateUpdate: ({ spec }, { spec: old }) => immutable('spec', spec, old),
+  validateUpdate: ({ spec }, { spec: old }) => validateImmutable('spec', spec, old),
   columns: [nameColumn, ageColumn],
   cells: ({ metadata }, nowMs) => [metadata.name ?? '', age(metadata.creationTimestamp, nowMs)]
 })

@@ -9,7 +9,7 @@ import {
   byteLength,
   type Condition,
   column,
-  dns1123LabelFaults,
+  dns1123LabelErrors,
   type FieldError,
   field,
   type Json,
@@ -18,10 +18,10 @@ import {
 } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
 import { checkNodeSelector } from '../core/pod-rules/scheduling.js'
-import { defineKind, keepAllBeside, keepStatus, nothingButStatus, resetStatus, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../definition.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkImmutable, checkInterfaceAddress, immutable } from '../validation.js'
+import { checkImmutable, checkInterfaceAddress, validateImmutable } from '../validation.js'
 import {
   checkConfiguration,
   checkDeviceClaim,
@@ -35,12 +35,12 @@ import {
   type DeviceConfiguration,
   type DeviceToleration,
   defaultDeviceClaim,
+  deviceListItemsMax,
   dropTolerations,
-  listMax,
   requestNames
 } from './device-claim.js'
 import { type BindingConditions, checkBindingConditions } from './device-features.js'
-import { checkDriver, checkShareId, inGoOrder, isDeclarative, isRevised } from './formats.js'
+import { checkDriver, checkShareId, inGoOrder, isDeclarative, usesRevisedStrategies } from './formats.js'
 import { checkPoolName } from './pool-name.js'
 
 export interface ResourceClaim extends ApiObject {
@@ -95,7 +95,7 @@ export interface Consumer {
 
 export const resourceClaimKind: Kind<ResourceClaim> = defineKind<ResourceClaim>({
   ...names.resourceClaims,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   subresources: [statusSubresource('ResourceClaim')],
   defaults: claim => {
     claim.spec ??= {}
@@ -114,30 +114,30 @@ export const resourceClaimKind: Kind<ResourceClaim> = defineKind<ResourceClaim>(
     dropTolerations(claim.spec.devices, old.spec.devices, gates)
   },
   validate: validateSpec,
-  varies: gates =>
-    gates.has('DRARevisedStrategies') ? { validate: () => [], validateNew: validateSpec, statusResets: nothingButStatus } : {},
+  overridesForGates: gates =>
+    gates.has('DRARevisedStrategies') ? { validate: () => [], validateNew: validateSpec, statusResetFields: specAndMetadataFields } : {},
   validateUpdate: ({ spec }, { spec: old }, gates) => {
-    const found = immutable('spec', spec, old)
-    return found.length > 0 && isDeclarative(new Faults('', gates)) ? [field.invalid('spec', null, 'field is immutable')] : found
+    const errors = validateImmutable('spec', spec, old)
+    return errors.length > 0 && isDeclarative(new FieldValidator('', gates)) ? [field.invalid('spec', null, 'field is immutable')] : errors
   },
   // When a device is deallocated, its status entry is removed too.
   prepareForStatusUpdate: (claim, old) => {
-    keepAllBeside(claim, old)
+    keepSpecAndMetadata(claim, old)
     const { status } = claim
     if (status?.devices === undefined) return
-    const given = devicesOf(status)
-    const taken = [...devicesOf(old.status)].filter(device => !given.has(device))
-    const left = status.devices.filter(device => !taken.includes(idOf(device)))
-    if (left.length > 0) status.devices = left
+    const allocated = devicesOf(status)
+    const deallocated = [...devicesOf(old.status)].filter(device => !allocated.has(device))
+    const remaining = status.devices.filter(device => !deallocated.includes(idOf(device)))
+    if (remaining.length > 0) status.devices = remaining
     else delete status.devices
   },
   validateStatusUpdate: validateStatus,
   columns: [nameColumn, column('State', 'Whether it was given devices, and whether pods have them.'), ageColumn],
   cells: ({ metadata, status }, nowMs) => {
-    const isGoing = metadata.deletionTimestamp !== undefined
+    const isDeleting = metadata.deletionTimestamp !== undefined
     const states = [
-      ...(isGoing ? ['deleted'] : []),
-      ...(status?.allocation === undefined ? (isGoing ? [] : ['pending']) : ['allocated']),
+      ...(isDeleting ? ['deleted'] : []),
+      ...(status?.allocation === undefined ? (isDeleting ? [] : ['pending']) : ['allocated']),
       ...(status?.reservedFor?.length ? ['reserved'] : [])
     ]
     return [metadata.name ?? '', states.join(','), age(metadata.creationTimestamp, nowMs)]
@@ -145,16 +145,16 @@ export const resourceClaimKind: Kind<ResourceClaim> = defineKind<ResourceClaim>(
 })
 
 function validateSpec({ spec }: ResourceClaim, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
-  faults.within('devices', spec.devices, checkDeviceClaim)
-  return faults.errors
+  const validator = new FieldValidator('spec', gates)
+  validator.within('devices', spec.devices, checkDeviceClaim)
+  return validator.errors
 }
 
 const idOf = ({ driver, pool, device, shareID }: DeviceStatus): string => `${driver}/${pool}/${device}${shareID ? `/${shareID}` : ''}`
 
-function shownId(faults: Faults, status: DeviceStatus): unknown {
+function displayedDeviceId(validator: FieldValidator, status: DeviceStatus): unknown {
   const { driver = '', pool = '', device = '', shareID = '' } = status
-  return isRevised(faults) ? { Driver: driver, Pool: pool, Device: device, ShareID: shareID } : idOf(status)
+  return usesRevisedStrategies(validator) ? { Driver: driver, Pool: pool, Device: device, ShareID: shareID } : idOf(status)
 }
 
 const devicesOf = (status: ResourceClaimStatus = {}): ReadonlySet<string> => new Set(status.allocation?.devices?.results?.map(idOf))
@@ -165,70 +165,74 @@ const deviceAddressesMax = 16
 const interfaceNameBytesMax = 256
 const hardwareAddressBytesMax = 128
 
-function checkDeviceStatus(faults: Faults, device: DeviceStatus, given: ReadonlySet<string>): void {
+function checkDeviceStatus(validator: FieldValidator, device: DeviceStatus, allocated: ReadonlySet<string>): void {
   const { driver, pool, device: name = '', conditions = [], data, networkData } = device
-  checkDriver(faults, 'driver', driver)
-  checkPoolName(faults, 'pool', pool)
-  faults.match('device', name, dns1123LabelFaults)
-  checkShareId(faults, device.shareID)
-  if (!given.has(idOf(device))) faults.invalid('', shownId(faults, device), 'must be an allocated device in the claim')
-  if (conditions.length > deviceConditionsMax) faults.tooMany('conditions', conditions.length, deviceConditionsMax)
-  checkConditions(faults, conditions)
-  if (data !== undefined && data !== null) checkRawObject(faults, 'data', data)
+  checkDriver(validator, 'driver', driver)
+  checkPoolName(validator, 'pool', pool)
+  validator.match('device', name, dns1123LabelErrors)
+  checkShareId(validator, device.shareID)
+  if (!allocated.has(idOf(device))) validator.invalid('', displayedDeviceId(validator, device), 'must be an allocated device in the claim')
+  if (conditions.length > deviceConditionsMax) validator.tooMany('conditions', conditions.length, deviceConditionsMax)
+  checkConditions(validator, conditions)
+  if (data !== undefined && data !== null) checkRawObject(validator, 'data', data)
   const { interfaceName = '', hardwareAddress = '', ips } = networkData ?? {}
-  if (byteLength(interfaceName) > interfaceNameBytesMax) faults.tooLong('networkData.interfaceName', interfaceNameBytesMax)
-  if (byteLength(hardwareAddress) > hardwareAddressBytesMax) faults.tooLong('networkData.hardwareAddress', hardwareAddressBytesMax)
-  checkSet(faults, 'networkData.ips', ips, deviceAddressesMax, checkInterfaceAddress, address => address)
+  if (byteLength(interfaceName) > interfaceNameBytesMax) validator.tooLong('networkData.interfaceName', interfaceNameBytesMax)
+  if (byteLength(hardwareAddress) > hardwareAddressBytesMax) validator.tooLong('networkData.hardwareAddress', hardwareAddressBytesMax)
+  checkSet(validator, 'networkData.ips', ips, deviceAddressesMax, checkInterfaceAddress, address => address)
 }
 
 function validateStatus({ metadata, spec, status = {} }: ResourceClaim, old: ResourceClaim, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('status', gates)
+  const validator = new FieldValidator('status', gates)
   const { reservedFor = [], allocation, devices } = status
-  const known = requestNames(spec.devices ?? {})
-  checkSet(faults, 'reservedFor', reservedFor, consumersMax, checkConsumer, ({ uid = '' }) => uid, 'uid')
-  const given = devicesOf(status)
-  const checkStatus = (_faults: Faults, device: DeviceStatus): void => checkDeviceStatus(faults, device, given)
-  checkSet(faults, 'devices', devices, Number.POSITIVE_INFINITY, checkStatus, idOf, 'deviceID', one =>
-    isDeclarative(faults) ? inGoOrder(one) : shownId(faults, one)
+  const validRequestNames = requestNames(spec.devices ?? {})
+  checkSet(validator, 'reservedFor', reservedFor, consumersMax, checkConsumer, ({ uid = '' }) => uid, 'uid')
+  const allocated = devicesOf(status)
+  const checkStatus = (_validator: FieldValidator, device: DeviceStatus): void => checkDeviceStatus(validator, device, allocated)
+  checkSet(validator, 'devices', devices, Number.POSITIVE_INFINITY, checkStatus, idOf, 'deviceID', entry =>
+    isDeclarative(validator) ? inGoOrder(entry) : displayedDeviceId(validator, entry)
   )
   if (reservedFor.length > 0 && allocation === undefined) {
-    faults.forbidden('reservedFor', 'may not be specified when `allocated` is not set')
+    validator.forbidden('reservedFor', 'may not be specified when `allocated` is not set')
   } else if (metadata.deletionTimestamp !== undefined) {
     const before = old.status?.reservedFor ?? []
-    if (reservedFor.some(one => !before.some(other => semanticEqual(one, other)))) {
-      faults.forbidden('reservedFor', 'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set')
+    if (reservedFor.some(entry => !before.some(other => semanticEqual(entry, other)))) {
+      validator.forbidden('reservedFor', 'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set')
     }
   }
   const oldAllocation = old.status?.allocation
-  if (oldAllocation === undefined) faults.within('allocation', allocation, checkAllocation, known)
+  if (oldAllocation === undefined) validator.within('allocation', allocation, checkAllocation, validRequestNames)
   else if (allocation !== undefined && !semanticEqual(allocation, oldAllocation)) {
-    if (isDeclarative(faults)) faults.invalid('allocation', null, 'field cannot be modified once set')
-    else checkImmutable(faults, 'allocation', allocation, oldAllocation)
+    if (isDeclarative(validator)) validator.invalid('allocation', null, 'field cannot be modified once set')
+    else checkImmutable(validator, 'allocation', allocation, oldAllocation)
   }
-  return faults.errors
+  return validator.errors
 }
 
-function checkConsumer(faults: Faults, { resource, name, uid }: Consumer): void {
-  faults.needs('resource', resource)
-  faults.needs('name', name)
-  faults.needs('uid', uid)
+function checkConsumer(validator: FieldValidator, { resource, name, uid }: Consumer): void {
+  validator.requireNonEmpty('resource', resource)
+  validator.requireNonEmpty('name', name)
+  validator.requireNonEmpty('uid', uid)
 }
 
-function checkAllocation(faults: Faults, { devices = {}, nodeSelector }: DeviceAllocation, known: ReadonlySet<string>): void {
-  checkList(faults, 'devices.results', devices.results, listMax, (_faults, result) => {
-    checkReference(faults, 'request', result.request ?? '', known)
-    checkDriver(faults, 'driver', result.driver, isDeclarative(faults))
-    checkPoolName(faults, 'pool', result.pool, isDeclarative(faults))
-    faults.match('device', result.device ?? '', dns1123LabelFaults)
-    checkBindingConditions(faults, result)
-    if (faults.gates.has('DRADeclarativeValidation')) faults.each('tolerations', result.tolerations, checkToleration)
-    checkShareId(faults, result.shareID)
+function checkAllocation(
+  validator: FieldValidator,
+  { devices = {}, nodeSelector }: DeviceAllocation,
+  validRequestNames: ReadonlySet<string>
+): void {
+  checkList(validator, 'devices.results', devices.results, deviceListItemsMax, (_validator, result) => {
+    checkReference(validator, 'request', result.request ?? '', validRequestNames)
+    checkDriver(validator, 'driver', result.driver, isDeclarative(validator))
+    checkPoolName(validator, 'pool', result.pool, isDeclarative(validator))
+    validator.match('device', result.device ?? '', dns1123LabelErrors)
+    checkBindingConditions(validator, result)
+    if (validator.gates.has('DRADeclarativeValidation')) validator.each('tolerations', result.tolerations, checkToleration)
+    checkShareId(validator, result.shareID)
   })
-  checkList(faults, 'devices.config', devices.config, 2 * listMax, (_faults, config) => {
-    faults.oneOf('source', config.source, ['FromClaim', 'FromClass'])
-    if (isRevised(faults)) checkReferences(faults, config.requests, known)
-    else faults.each('requests', config.requests, (_inner, name) => checkReference(faults, '', name, known))
-    checkConfiguration(faults, config)
+  checkList(validator, 'devices.config', devices.config, 2 * deviceListItemsMax, (_validator, config) => {
+    validator.oneOf('source', config.source, ['FromClaim', 'FromClass'])
+    if (usesRevisedStrategies(validator)) checkReferences(validator, config.requests, validRequestNames)
+    else validator.each('requests', config.requests, (_inner, name) => checkReference(validator, '', name, validRequestNames))
+    checkConfiguration(validator, config)
   })
-  faults.within('nodeSelector', nodeSelector, checkNodeSelector)
+  validator.within('nodeSelector', nodeSelector, checkNodeSelector)
 }

@@ -7,8 +7,8 @@ import {
   ageColumn,
   byteLength,
   column,
-  dns1123LabelFaults,
-  dns1123SubdomainFaults,
+  dns1123LabelErrors,
+  dns1123SubdomainErrors,
   type FieldError,
   field,
   formatTime,
@@ -16,7 +16,7 @@ import {
 } from '../../object/index.js'
 import { checkNodeSelector } from '../core/pod-rules/scheduling.js'
 import { defineKind, specChanged } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 import { checkList, checkSet } from './device-claim.js'
@@ -30,7 +30,7 @@ import {
   type DeviceTaint,
   type RequestPolicy
 } from './device-features.js'
-import { checkDriver, isDeclarative, isRevised } from './formats.js'
+import { checkDriver, isDeclarative, usesRevisedStrategies } from './formats.js'
 import { checkPoolName } from './pool-name.js'
 import { checkQualifiedName } from './qualified-name.js'
 
@@ -39,13 +39,13 @@ export interface ResourceSlice extends ApiObject {
 }
 
 /** Which nodes can access a device, or all devices of a slice. */
-export interface DevicePlace {
+export interface DeviceNodeSelection {
   allNodes?: boolean
   nodeName?: string
   nodeSelector?: Parameters<typeof checkNodeSelector>[1]
 }
 
-interface ResourceSliceSpec extends DevicePlace {
+interface ResourceSliceSpec extends DeviceNodeSelection {
   devices?: Device[]
   driver?: string
   perDeviceNodeSelection?: boolean
@@ -53,7 +53,7 @@ interface ResourceSliceSpec extends DevicePlace {
   sharedCounters?: { counters?: Counters; name?: string }[]
 }
 
-export interface Device extends DevicePlace, BindingConditions {
+export interface Device extends DeviceNodeSelection, BindingConditions {
   allowMultipleAllocations?: boolean
   attributes?: Record<string, DeviceAttribute>
   bindsToNode?: boolean
@@ -72,36 +72,36 @@ interface DeviceAttribute {
 
 export const resourceSliceKind: Kind<ResourceSlice> = defineKind<ResourceSlice>({
   ...names.resourceSlices,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   defaults: slice => {
     slice.spec ??= {}
     if (slice.spec.pool !== undefined) slice.spec.pool.generation ??= 0
   },
-  stamp: ({ spec }, nowMs) => {
+  defaultTimestamps: ({ spec }, nowMs) => {
     for (const { taints = [] } of spec.devices ?? []) for (const taint of taints) taint.timeAdded ??= formatTime(nowMs)
   },
   generationChanged: specChanged,
   validate: ({ spec }, gates) => {
-    const faults = new Faults('spec', gates)
-    checkDriver(faults, 'driver', spec.driver)
-    checkPool(faults, spec.pool)
-    checkPlace(faults, spec)
-    checkDevices(faults, spec)
-    checkCounterSets(faults, 'sharedCounters', spec.sharedCounters, counterSetsMax, 'name')
-    return faults.errors
+    const validator = new FieldValidator('spec', gates)
+    checkDriver(validator, 'driver', spec.driver)
+    checkPool(validator, spec.pool)
+    checkNodeSelection(validator, spec)
+    checkDevices(validator, spec)
+    checkCounterSets(validator, 'sharedCounters', spec.sharedCounters, counterSetsMax, 'name')
+    return validator.errors
   },
   validateUpdate: ({ spec }, { spec: old }): readonly FieldError[] => {
-    const faults = new Faults('spec')
-    checkImmutable(faults, 'pool.name', spec.pool?.name, old.pool?.name)
-    checkImmutable(faults, 'driver', spec.driver, old.driver)
-    checkImmutable(faults, 'nodeName', spec.nodeName, old.nodeName)
-    return faults.errors
+    const validator = new FieldValidator('spec')
+    checkImmutable(validator, 'pool.name', spec.pool?.name, old.pool?.name)
+    checkImmutable(validator, 'driver', spec.driver, old.driver)
+    checkImmutable(validator, 'nodeName', spec.nodeName, old.nodeName)
+    return validator.errors
   },
   warnings: ({ spec: { driver = '' } }, _old, gates) =>
     gates?.has('DRARevisedStrategies') && driver !== driver.toLowerCase()
       ? [`spec.driver: driver names should be lowercase; ${field.quote(driver)} contains uppercase characters`]
       : [],
-  varies: gates =>
+  overridesForGates: gates =>
     gates.has('ResourceSlicePoolSelector')
       ? {
           selectableFields: ['spec.driver', 'spec.nodeName', 'spec.pool.name'],
@@ -109,7 +109,7 @@ export const resourceSliceKind: Kind<ResourceSlice> = defineKind<ResourceSlice>(
         }
       : {},
   selectableFields: ['spec.driver', 'spec.nodeName'],
-  fieldRefusal: name => `field label not supported for resource.k8s.io/v1, Kind=ResourceSlice: ${name}`,
+  unsupportedFieldMessage: name => `field label not supported for resource.k8s.io/v1, Kind=ResourceSlice: ${name}`,
   fields: ({ spec }) => ({ 'spec.driver': spec.driver ?? '', 'spec.nodeName': spec.nodeName ?? '' }),
   columns: [
     nameColumn,
@@ -137,83 +137,85 @@ const attributeValuesMax = 48
 const attributeBytesMax = 64
 
 function checkPool(
-  faults: Faults,
+  validator: FieldValidator,
   { name, resourceSliceCount: count = 0, generation = 0 }: NonNullable<ResourceSliceSpec['pool']> = {}
 ): void {
-  checkPoolName(faults, 'pool.name', name)
-  if (count <= 0) faults.invalid('pool.resourceSliceCount', count, 'must be greater than zero')
-  if (generation < 0) faults.invalid('pool.generation', generation, 'must be greater than or equal to zero')
+  checkPoolName(validator, 'pool.name', name)
+  if (count <= 0) validator.invalid('pool.resourceSliceCount', count, 'must be greater than zero')
+  if (generation < 0) validator.invalid('pool.generation', generation, 'must be greater than or equal to zero')
 }
 
-function checkPlace(faults: Faults, spec: ResourceSliceSpec, isOfDevice = false): void {
+function checkNodeSelection(validator: FieldValidator, spec: ResourceSliceSpec, isPerDevice = false): void {
   const { nodeName, nodeSelector } = spec
-  const places: string[] = []
+  const setFields: string[] = []
   if (nodeName === '')
-    faults.invalid('nodeName', nodeName, isOfDevice ? 'must not be empty' : 'must be either unset or set to a non-empty string')
+    validator.invalid('nodeName', nodeName, isPerDevice ? 'must not be empty' : 'must be either unset or set to a non-empty string')
   else if (nodeName !== undefined) {
-    places.push('`nodeName`')
-    faults.match('nodeName', nodeName, dns1123SubdomainFaults)
+    setFields.push('`nodeName`')
+    validator.match('nodeName', nodeName, dns1123SubdomainErrors)
   }
   if (nodeSelector !== undefined) {
-    places.push('`nodeSelector`')
-    faults.within('nodeSelector', nodeSelector, checkNodeSelector)
+    setFields.push('`nodeSelector`')
+    validator.within('nodeSelector', nodeSelector, checkNodeSelector)
     const { nodeSelectorTerms: terms = [] } = nodeSelector
-    if (terms.length !== 1 && !isOfDevice)
-      faults.invalid('nodeSelector.nodeSelectorTerms', terms, 'must have exactly one node selector term')
+    if (terms.length !== 1 && !isPerDevice)
+      validator.invalid('nodeSelector.nodeSelectorTerms', terms, 'must have exactly one node selector term')
   }
   for (const flag of ['allNodes', 'perDeviceNodeSelection'] as const) {
-    if (spec[flag] === true) places.push(`\`${flag}\``)
-    else if (spec[flag] === false) faults.invalid(flag, false, 'must be either unset or set to true')
+    if (spec[flag] === true) setFields.push(`\`${flag}\``)
+    else if (spec[flag] === false) validator.invalid(flag, false, 'must be either unset or set to true')
   }
-  const rest = isOfDevice ? `or \`allNodes\` is required when ${perDevice}` : '`allNodes`, `perDeviceNodeSelection` is required'
+  const rest = isPerDevice ? `or \`allNodes\` is required when ${perDevice}` : '`allNodes`, `perDeviceNodeSelection` is required'
   const rule = `exactly one of \`nodeName\`, \`nodeSelector\`, ${rest}`
-  if (places.length === 0) faults.required('', rule)
-  else if (places.length > 1) faults.invalid('', `{${places.join(', ')}}`, isOfDevice ? rule : `${rule}, but multiple fields are set`)
+  if (setFields.length === 0) validator.required('', rule)
+  else if (setFields.length > 1)
+    validator.invalid('', `{${setFields.join(', ')}}`, isPerDevice ? rule : `${rule}, but multiple fields are set`)
 }
 
 const perDevice = '`perDeviceNodeSelection` is set to true in the ResourceSlice spec'
 
-function checkDevices(faults: Faults, { devices, sharedCounters, perDeviceNodeSelection }: ResourceSliceSpec): void {
-  if (devices !== undefined && sharedCounters !== undefined) faults.invalid('', '', 'only one of `sharedCounters` or `devices` is allowed')
+function checkDevices(validator: FieldValidator, { devices, sharedCounters, perDeviceNodeSelection }: ResourceSliceSpec): void {
+  if (devices !== undefined && sharedCounters !== undefined)
+    validator.invalid('', '', 'only one of `sharedCounters` or `devices` is allowed')
   const isAdvanced = devices?.some(({ taints, consumesCounters }) => taints?.length || consumesCounters?.length)
   const nameOf = ({ name = '' }: Device): string => name
-  const check = (_faults: Faults, device: Device): void => {
-    faults.match('name', nameOf(device), dns1123LabelFaults)
-    checkProperties(faults, device)
-    checkList(faults, 'taints', device.taints, taintsMax, checkTaint)
-    checkCounterSets(faults, 'consumesCounters', device.consumesCounters, consumptionsMax, 'counterSet')
-    if (perDeviceNodeSelection === true) checkPlace(faults, device, true)
+  const check = (_validator: FieldValidator, device: Device): void => {
+    validator.match('name', nameOf(device), dns1123LabelErrors)
+    checkProperties(validator, device)
+    checkList(validator, 'taints', device.taints, taintsMax, checkTaint)
+    checkCounterSets(validator, 'consumesCounters', device.consumesCounters, consumptionsMax, 'counterSet')
+    if (perDeviceNodeSelection === true) checkNodeSelection(validator, device, true)
     else if ((device.nodeName ?? device.nodeSelector ?? device.allNodes) !== undefined)
-      faults.invalid('', null, `\`nodeName\`, \`nodeSelector\` and \`allNodes\` can only be set if ${perDevice}`)
-    checkBindingConditions(faults, device)
+      validator.invalid('', null, `\`nodeName\`, \`nodeSelector\` and \`allNodes\` can only be set if ${perDevice}`)
+    checkBindingConditions(validator, device)
   }
-  checkSet(faults, 'devices', devices, isAdvanced ? advancedDevicesMax : devicesMax, check, nameOf, 'name', nameOf)
+  checkSet(validator, 'devices', devices, isAdvanced ? advancedDevicesMax : devicesMax, check, nameOf, 'name', nameOf)
 }
 
-function checkProperties(faults: Faults, { attributes = {}, capacity = {}, allowMultipleAllocations }: Device): void {
-  const isAtMap = faults.gates.has('DRARevisedAttributes')
+function checkProperties(validator: FieldValidator, { attributes = {}, capacity = {}, allowMultipleAllocations }: Device): void {
+  const reportsOnMap = validator.gates.has('DRARevisedAttributes')
   for (const [key, attribute] of Object.entries(attributes)) {
-    checkQualifiedName(faults, isAtMap ? 'attributes' : `attributes[${key}]`, key)
-    faults.within(`attributes[${key}]`, attribute, checkAttribute)
+    checkQualifiedName(validator, reportsOnMap ? 'attributes' : `attributes[${key}]`, key)
+    validator.within(`attributes[${key}]`, attribute, checkAttribute)
   }
   for (const [key, { requestPolicy, value = '0' }] of Object.entries(capacity)) {
-    checkQualifiedName(faults, isAtMap ? 'capacity' : `capacity[${key}]`, key)
-    const at = `capacity[${key}].requestPolicy`
-    if (allowMultipleAllocations === true) faults.within(at, requestPolicy, checkRequestPolicy, value)
-    else if (requestPolicy !== undefined) faults.forbidden(at, 'allowMultipleAllocations must be true')
+    checkQualifiedName(validator, reportsOnMap ? 'capacity' : `capacity[${key}]`, key)
+    const policyPath = `capacity[${key}].requestPolicy`
+    if (allowMultipleAllocations === true) validator.within(policyPath, requestPolicy, checkRequestPolicy, value)
+    else if (requestPolicy !== undefined) validator.forbidden(policyPath, 'allowMultipleAllocations must be true')
   }
   const values = Object.keys(attributes).length
   const count = values + Object.keys(capacity).length
-  if (count > propertiesMax) faults.invalid('', count, `the total number of attributes and capacities must not exceed ${propertiesMax}`)
-  if (isAtMap && values > attributeValuesMax)
-    faults.invalid('', values, `the total number of attribute values must not exceed ${attributeValuesMax}`)
+  if (count > propertiesMax) validator.invalid('', count, `the total number of attributes and capacities must not exceed ${propertiesMax}`)
+  if (reportsOnMap && values > attributeValuesMax)
+    validator.invalid('', values, `the total number of attribute values must not exceed ${attributeValuesMax}`)
 }
 
 const semanticVersion =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(?:-(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(?:\.(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*)?(?:\+[0-9a-zA-Z-]+(?:\.[0-9a-zA-Z-]+)*)?$/
 
 // Upstream's error message prints its internal type, with Go field names.
-const shownAttribute = ({ int, bool, string, version }: DeviceAttribute, { gates }: Faults): object => ({
+const toInternalAttribute = ({ int, bool, string, version }: DeviceAttribute, { gates }: FieldValidator): object => ({
   IntValue: int ?? null,
   BoolValue: bool ?? null,
   StringValue: string ?? null,
@@ -221,25 +223,25 @@ const shownAttribute = ({ int, bool, string, version }: DeviceAttribute, { gates
   ...(gates.has('DRARevisedAttributes') && { IntValues: null, BoolValues: null, StringValues: null, VersionValues: null })
 })
 
-function checkAttribute(faults: Faults, attribute: DeviceAttribute): void {
+function checkAttribute(validator: FieldValidator, attribute: DeviceAttribute): void {
   const { string, version } = attribute
-  if (string !== undefined && byteLength(string) > attributeBytesMax) faults.tooLong('string', attributeBytesMax)
+  if (string !== undefined && byteLength(string) > attributeBytesMax) validator.tooLong('string', attributeBytesMax)
   if (version !== undefined) {
     const isLong = byteLength(version) > attributeBytesMax
     // The regular expression is too slow for arbitrarily long input, so an overlong value gets only a cheap check.
-    if (isLong ? isRevised(faults) && !version.includes('.') : !semanticVersion.test(version))
-      faults.invalid('version', version, 'must be a string compatible with semver.org spec 2.0.0')
-    if (isLong) faults.tooLong('version', attributeBytesMax)
+    if (isLong ? usesRevisedStrategies(validator) && !version.includes('.') : !semanticVersion.test(version))
+      validator.invalid('version', version, 'must be a string compatible with semver.org spec 2.0.0')
+    if (isLong) validator.tooLong('version', attributeBytesMax)
   }
   const count = Object.keys(attribute).length
   if (count === 1) return
   const rule = 'exactly one value must be specified'
-  if (isDeclarative(faults)) {
-    const given = count === 0 ? '' : `{${valueFields.filter(name => name in attribute).join(', ')}}`
-    faults.invalid('', given, `must specify ${count === 0 ? '' : 'exactly '}one of: \`${valueFields.join('`, `')}\``)
-  } else if (count > 1) faults.invalid('', shownAttribute(attribute, faults), rule)
-  else if (isRevised(faults)) faults.invalid('', '', rule)
-  else faults.required('', rule)
+  if (isDeclarative(validator)) {
+    const setFields = count === 0 ? '' : `{${valueFields.filter(name => name in attribute).join(', ')}}`
+    validator.invalid('', setFields, `must specify ${count === 0 ? '' : 'exactly '}one of: \`${valueFields.join('`, `')}\``)
+  } else if (count > 1) validator.invalid('', toInternalAttribute(attribute, validator), rule)
+  else if (usesRevisedStrategies(validator)) validator.invalid('', '', rule)
+  else validator.required('', rule)
 }
 
 const valueFields = ['int', 'bool', 'string', 'version', 'ints', 'bools', 'strings', 'versions']

@@ -4,7 +4,7 @@
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, nameColumn } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 
@@ -36,10 +36,10 @@ export const priorityClassKind: Kind<PriorityClass> = defineKind<PriorityClass>(
   generationChanged: () => false,
   validate: validateClass,
   validateUpdate: (priority, old) => {
-    const faults = new Faults()
-    if (priority.value !== old.value) faults.forbidden('value', 'may not be changed in an update.')
-    checkImmutable(faults, 'preemptionPolicy', priority.preemptionPolicy, old.preemptionPolicy)
-    return faults.errors
+    const validator = new FieldValidator()
+    if (priority.value !== old.value) validator.forbidden('value', 'may not be changed in an update.')
+    checkImmutable(validator, 'preemptionPolicy', priority.preemptionPolicy, old.preemptionPolicy)
+    return validator.errors
   },
   columns: [
     nameColumn,
@@ -62,23 +62,23 @@ const userValueMax = 1_000_000_000
 const policies = [defaultPreemptionPolicy, 'Never']
 
 function validateClass({ metadata: { name = '' }, value, globalDefault = false, preemptionPolicy }: PriorityClass): readonly FieldError[] {
-  const faults = new Faults()
+  const validator = new FieldValidator()
   if (name.startsWith(systemPrefix)) {
-    const why = systemFault(name, value, globalDefault)
-    if (why !== undefined) {
-      faults.forbidden(
+    const error = validateSystemClass(name, value, globalDefault)
+    if (error !== undefined) {
+      validator.forbidden(
         'metadata.name',
-        `priority class names with '${systemPrefix}' prefix are reserved for system use only. error: ${why}`
+        `priority class names with '${systemPrefix}' prefix are reserved for system use only. error: ${error}`
       )
     }
-  } else if (value > userValueMax) faults.forbidden('value', `maximum allowed value of a user defined priority is ${userValueMax}`)
-  if (preemptionPolicy !== undefined) faults.oneOf('preemptionPolicy', preemptionPolicy, policies)
-  return faults.errors
+  } else if (value > userValueMax) validator.forbidden('value', `maximum allowed value of a user defined priority is ${userValueMax}`)
+  if (preemptionPolicy !== undefined) validator.oneOf('preemptionPolicy', preemptionPolicy, policies)
+  return validator.errors
 }
 
-function systemFault(name: string, value: number, globalDefault: boolean): string | undefined {
-  const known = systemPriorityClasses.find(one => one.metadata.name === name)
-  if (known === undefined) return `${name} is not a known system priority class`
-  if (value !== known.value) return `value of ${name} PriorityClass must be ${known.value}`
+function validateSystemClass(name: string, value: number, globalDefault: boolean): string | undefined {
+  const builtIn = systemPriorityClasses.find(candidate => candidate.metadata.name === name)
+  if (builtIn === undefined) return `${name} is not a known system priority class`
+  if (value !== builtIn.value) return `value of ${name} PriorityClass must be ${builtIn.value}`
   return globalDefault ? `globalDefault of ${name} PriorityClass must be false` : undefined
 }

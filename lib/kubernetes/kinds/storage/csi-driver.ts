@@ -3,7 +3,7 @@
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, nameColumn, semanticEqual } from '../../object/index.js'
 import { defineKind, specChanged } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 
@@ -27,7 +27,7 @@ export interface CSIDriverSpec {
 
 export const csiDriverKind: Kind<CSIDriver> = defineKind<CSIDriver>({
   ...names.csiDrivers,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   allowUnconditionalUpdate: false,
   defaults: (driver, gates) => {
     driver.spec ??= {}
@@ -41,18 +41,18 @@ export const csiDriverKind: Kind<CSIDriver> = defineKind<CSIDriver>({
     spec.seLinuxMount ??= false
     if (gates?.has('VolumeLimitScaling')) defaultScheduling(driver)
   },
-  varies: gates => (gates.has('VolumeLimitScaling') ? { storedDefaults: defaultScheduling } : {}),
+  overridesForGates: gates => (gates.has('VolumeLimitScaling') ? { storedDefaults: defaultScheduling } : {}),
   prepareForUpdate: (driver, old) => {
     // As in upstream, a new CSIDriver has no generation, and counting starts with the first change.
     if (specChanged(driver, old)) driver.metadata.generation = (old.metadata.generation ?? 0) + 1
   },
   validate: validateDriver,
   validateUpdate: ({ spec }, { spec: old }) => {
-    const faults = new Faults('spec')
+    const validator = new FieldValidator('spec')
     // The misspelled path is upstream's.
-    checkImmutable(faults, 'attachedRequired', spec.attachRequired, old.attachRequired)
-    checkImmutable(faults, 'volumeLifecycleModes', spec.volumeLifecycleModes, old.volumeLifecycleModes)
-    return faults.errors
+    checkImmutable(validator, 'attachedRequired', spec.attachRequired, old.attachRequired)
+    checkImmutable(validator, 'volumeLifecycleModes', spec.volumeLifecycleModes, old.volumeLifecycleModes)
+    return validator.errors
   },
   warnings: ({ spec }, old, gates) => {
     const isUnset = gates?.has('CSIServiceAccountTokenSecrets') && spec.serviceAccountTokenInSecrets === undefined
@@ -94,23 +94,23 @@ const tokenSecondsMin = 600
 const tokenSecondsMax = 2 ** 32
 
 function validateDriver({ spec }: CSIDriver): readonly FieldError[] {
-  const faults = new Faults('spec')
-  faults.oneOfGiven('fsGroupPolicy', spec.fsGroupPolicy, groupPolicies)
+  const validator = new FieldValidator('spec')
+  validator.oneOfIfSet('fsGroupPolicy', spec.fsGroupPolicy, groupPolicies)
   const audiences = new Set<string>()
-  faults.each('tokenRequests', spec.tokenRequests, (_faults, { audience = '', expirationSeconds: seconds }) => {
-    if (audiences.has(audience)) return faults.duplicate('audience', audience)
+  validator.each('tokenRequests', spec.tokenRequests, (_validator, { audience = '', expirationSeconds: seconds }) => {
+    if (audiences.has(audience)) return validator.duplicate('audience', audience)
     audiences.add(audience)
     if (seconds === undefined) return
-    if (seconds < tokenSecondsMin) faults.invalid('expirationSeconds', seconds, 'may not specify a duration less than 10 minutes')
-    if (seconds > tokenSecondsMax) faults.invalid('expirationSeconds', seconds, 'may not specify a duration larger than 2^32 seconds')
+    if (seconds < tokenSecondsMin) validator.invalid('expirationSeconds', seconds, 'may not specify a duration less than 10 minutes')
+    if (seconds > tokenSecondsMax) validator.invalid('expirationSeconds', seconds, 'may not specify a duration larger than 2^32 seconds')
   })
   for (const mode of spec.volumeLifecycleModes ?? []) {
-    if (!lifecycleModes.includes(mode)) faults.notSupported('volumeLifecycleModes', mode, lifecycleModes)
+    if (!lifecycleModes.includes(mode)) validator.notSupported('volumeLifecycleModes', mode, lifecycleModes)
   }
   const { nodeAllocatableUpdatePeriodSeconds: period = updateSecondsMin, serviceAccountTokenInSecrets: inSecrets } = spec
   if (period < updateSecondsMin)
-    faults.invalid('nodeAllocatableUpdatePeriodSeconds', period, `must be greater than or equal to ${updateSecondsMin} seconds`)
+    validator.invalid('nodeAllocatableUpdatePeriodSeconds', period, `must be greater than or equal to ${updateSecondsMin} seconds`)
   if (inSecrets !== undefined && audiences.size === 0)
-    faults.invalid('serviceAccountTokenInSecrets', inSecrets, 'serviceAccountTokenInSecrets is set but no tokenRequests are specified')
-  return faults.errors
+    validator.invalid('serviceAccountTokenInSecrets', inSecrets, 'serviceAccountTokenInSecrets is set but no tokenRequests are specified')
+  return validator.errors
 }

@@ -1,10 +1,10 @@
 // Defines the CSINode kind, in which a kubelet lists the CSI drivers on its node.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, nameColumn, qualifiedNameFaults } from '../../object/index.js'
+import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, nameColumn, qualifiedNameErrors } from '../../object/index.js'
 import { checkDriverName } from '../core/pod-rules/volume-sources.js'
-import { defineKind, keepAllBeside, keepStatus, nothingButStatus, resetStatus, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../definition.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 
@@ -22,40 +22,40 @@ export interface CSINodeDriver {
 /** The subresource is served, although the only field of the status is behind a gate that is off. */
 const withStatus: Partial<Kind<CSINode>> = {
   subresources: [statusSubresource('CSINode')],
-  statusResets: nothingButStatus,
+  statusResetFields: specAndMetadataFields,
   prepareForCreate: resetStatus,
   prepareForUpdate: keepStatus,
-  prepareForStatusUpdate: keepAllBeside
+  prepareForStatusUpdate: keepSpecAndMetadata
 }
 
 export const csiNodeKind: Kind<CSINode> = defineKind<CSINode>({
   ...names.csiNodes,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   allowUnconditionalUpdate: false,
   defaults: node => {
     node.spec ??= {}
   },
-  varies: gates => (gates.has('CSINodeStatus') ? withStatus : {}),
+  overridesForGates: gates => (gates.has('CSINodeStatus') ? withStatus : {}),
   validate: ({ spec }, gates): readonly FieldError[] => {
-    const faults = new Faults('spec', gates)
+    const validator = new FieldValidator('spec', gates)
     const drivers = new Set<string>()
-    faults.each('drivers', spec.drivers, (_faults, driver) => {
-      checkDriver(faults, driver)
+    validator.each('drivers', spec.drivers, (_validator, driver) => {
+      checkDriver(validator, driver)
       const { name = '' } = driver
-      if (drivers.has(name)) faults.duplicate('name', name)
+      if (drivers.has(name)) validator.duplicate('name', name)
       drivers.add(name)
     })
-    return faults.errors
+    return validator.errors
   },
   validateUpdate: ({ spec }, { spec: old }, gates) => {
-    const faults = new Faults('spec')
-    const fixed = (driver: CSINodeDriver): object =>
+    const validator = new FieldValidator('spec')
+    const immutableFieldsOf = (driver: CSINodeDriver): object =>
       gates?.has('MutableCSINodeAllocatableCount') ? { ...driver, allocatable: null } : driver
-    const before = new Map(old.drivers?.map(driver => [driver.name, fixed(driver)]))
+    const before = new Map(old.drivers?.map(driver => [driver.name, immutableFieldsOf(driver)]))
     for (const driver of spec.drivers ?? []) {
-      if (before.has(driver.name)) checkImmutable(faults, 'drivers', fixed(driver), before.get(driver.name))
+      if (before.has(driver.name)) checkImmutable(validator, 'drivers', immutableFieldsOf(driver), before.get(driver.name))
     }
-    return faults.errors
+    return validator.errors
   },
   columns: [nameColumn, column('Drivers', 'Drivers indicates the number of CSI drivers registered on the node', 'integer'), ageColumn],
   cells: ({ metadata, spec }, nowMs) => [metadata.name ?? '', spec.drivers?.length ?? 0, age(metadata.creationTimestamp, nowMs)]
@@ -63,15 +63,15 @@ export const csiNodeKind: Kind<CSINode> = defineKind<CSINode>({
 
 const nodeIdBytesMax = 256
 
-function checkDriver(faults: Faults, { name, nodeID = '', allocatable, topologyKeys = [] }: CSINodeDriver): void {
-  checkDriverName(faults, 'name', name)
-  if (nodeID === '') faults.required('nodeID')
-  if (byteLength(nodeID) > nodeIdBytesMax) faults.invalid('nodeID', nodeID, `must be ${nodeIdBytesMax} characters or less`)
-  faults.nonNegative('allocatable.count', allocatable?.count)
+function checkDriver(validator: FieldValidator, { name, nodeID = '', allocatable, topologyKeys = [] }: CSINodeDriver): void {
+  checkDriverName(validator, 'name', name)
+  if (nodeID === '') validator.required('nodeID')
+  if (byteLength(nodeID) > nodeIdBytesMax) validator.invalid('nodeID', nodeID, `must be ${nodeIdBytesMax} characters or less`)
+  validator.nonNegative('allocatable.count', allocatable?.count)
   // Upstream reports errors in topology keys on the driver entry, not on the key.
   for (const [index, key] of topologyKeys.entries()) {
-    if (key === '') faults.required('')
-    if (faults.isRepeated(topologyKeys, index)) faults.duplicate('', key)
-    faults.match('', key, qualifiedNameFaults)
+    if (key === '') validator.required('')
+    if (validator.isRepeated(topologyKeys, index)) validator.duplicate('', key)
+    validator.match('', key, qualifiedNameErrors)
   }
 }

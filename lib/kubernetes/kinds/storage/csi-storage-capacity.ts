@@ -5,18 +5,18 @@ import {
   type ApiObject,
   canonicalQuantity,
   createdColumn,
-  dns1123SubdomainFaults,
+  dns1123SubdomainErrors,
   type FieldError,
   type LabelSelector,
   nameColumn,
   parseQuantity
 } from '../../object/index.js'
-import { oldLabels } from '../core/pod-warnings.js'
+import { deprecatedLabels } from '../core/pod-warnings.js'
 import { defineKind } from '../definition.js'
-import { Faults, negativeFault } from '../faults.js'
+import { FieldValidator, nonNegativeMessage } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
-import { Warnings } from '../warnings.js'
+import { WarningCollector } from '../warnings.js'
 
 export interface CSIStorageCapacity extends ApiObject {
   capacity?: string
@@ -35,28 +35,28 @@ export const csiStorageCapacityKind: Kind<CSIStorageCapacity> = defineKind<CSISt
     }
   },
   validate: ({ capacity, nodeTopology, storageClassName = '' }): readonly FieldError[] => {
-    const faults = new Faults()
-    faults.labelSelector('nodeTopology', nodeTopology)
-    faults.match('storageClassName', storageClassName, dns1123SubdomainFaults)
+    const validator = new FieldValidator()
+    validator.labelSelector('nodeTopology', nodeTopology)
+    validator.match('storageClassName', storageClassName, dns1123SubdomainErrors)
     const parsed = parseQuantity(capacity ?? '0')
-    if (parsed.ok && parsed.quantity.nano < 0n) faults.invalid('capacity', capacity, negativeFault)
-    return faults.errors
+    if (parsed.ok && parsed.quantity.nano < 0n) validator.invalid('capacity', capacity, nonNegativeMessage)
+    return validator.errors
   },
   validateUpdate: (object, old) => {
-    const faults = new Faults()
-    checkImmutable(faults, 'nodeTopology', object.nodeTopology, old.nodeTopology)
-    checkImmutable(faults, 'storageClassName', object.storageClassName, old.storageClassName)
-    return faults.errors
+    const validator = new FieldValidator()
+    checkImmutable(validator, 'nodeTopology', object.nodeTopology, old.nodeTopology)
+    checkImmutable(validator, 'storageClassName', object.storageClassName, old.storageClassName)
+    return validator.errors
   },
   warnings: ({ nodeTopology }) => {
-    const warnings = new Warnings('nodeTopology')
-    const tell = (name: string, key: string): void => {
-      const old = oldLabels.get(key)
-      if (old !== undefined) warnings.tell(name, old)
+    const warnings = new WarningCollector('nodeTopology')
+    const warnIfDeprecated = (name: string, key: string): void => {
+      const deprecation = deprecatedLabels.get(key)
+      if (deprecation !== undefined) warnings.warn(name, deprecation)
     }
-    for (const [index, { key }] of (nodeTopology?.matchExpressions ?? []).entries()) tell(`matchExpressions[${index}].key`, key)
-    for (const key in nodeTopology?.matchLabels) tell(`matchLabels.${key}`, key)
-    return warnings.texts
+    for (const [index, { key }] of (nodeTopology?.matchExpressions ?? []).entries()) warnIfDeprecated(`matchExpressions[${index}].key`, key)
+    for (const key in nodeTopology?.matchLabels) warnIfDeprecated(`matchLabels.${key}`, key)
+    return warnings.messages
   },
   columns: [nameColumn, createdColumn],
   cells: ({ metadata }) => [metadata.name ?? '', metadata.creationTimestamp ?? '']

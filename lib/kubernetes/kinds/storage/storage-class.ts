@@ -9,18 +9,18 @@ import {
   ageColumn,
   column,
   type FieldError,
-  immutableFault,
+  immutableMessage,
   nameColumn,
   parseTime,
-  qualifiedNameFaults,
+  qualifiedNameErrors,
   type TableCell
 } from '../../object/index.js'
-import { oldLabels } from '../core/pod-warnings.js'
+import { deprecatedLabels } from '../core/pod-warnings.js'
 import { defineKind } from '../definition.js'
-import { Faults, inOrder } from '../faults.js'
+import { FieldValidator, sortedByKey } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
-import { Warnings } from '../warnings.js'
+import { WarningCollector } from '../warnings.js'
 import { checkParameters, checkProvisioner, sameParameters } from './parameters.js'
 
 export interface StorageClass extends ApiObject {
@@ -49,7 +49,7 @@ const defaultAnnotations = ['storageclass.kubernetes.io/is-default-class', 'stor
 
 export const storageClassKind: Kind<StorageClass> = defineKind<StorageClass>({
   ...names.storageClasses,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   defaults: storage => {
     storage.reclaimPolicy ??= 'Delete'
     storage.volumeBindingMode ??= 'Immediate'
@@ -57,14 +57,14 @@ export const storageClassKind: Kind<StorageClass> = defineKind<StorageClass>({
   validate: validateClass,
   validateUpdate: validateClassUpdate,
   warnings: ({ allowedTopologies }) => {
-    const warnings = new Warnings()
+    const warnings = new WarningCollector()
     warnings.each('allowedTopologies', allowedTopologies, (_warnings, { matchLabelExpressions }) => {
       warnings.each('matchLabelExpressions', matchLabelExpressions, (_inner, { key = '' }) => {
-        const old = oldLabels.get(key)
-        if (old !== undefined) warnings.tell('key', old)
+        const old = deprecatedLabels.get(key)
+        if (old !== undefined) warnings.warn('key', old)
       })
     })
-    return warnings.texts
+    return warnings.messages
   },
   columns: [
     nameColumn,
@@ -75,8 +75,8 @@ export const storageClassKind: Kind<StorageClass> = defineKind<StorageClass>({
     ageColumn
   ],
   cells: (storage, nowMs) => cellsOf(storage, nowMs, isDefault(storage)),
-  varies: gates =>
-    gates.has('EffectiveStorageClassMarked') ? { cells: (storage, nowMs) => cellsOf(storage, nowMs, false), cellsAmong } : {}
+  overridesForGates: gates =>
+    gates.has('EffectiveStorageClassMarked') ? { cells: (storage, nowMs) => cellsOf(storage, nowMs, false), cellsForList } : {}
 })
 
 const isDefault = ({ metadata }: StorageClass): boolean => defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true')
@@ -91,7 +91,7 @@ const cellsOf = ({ metadata, ...storage }: StorageClass, nowMs: number, isMarked
 ]
 
 /** Marks only the effective default class, which is the newest one. A tie goes to the first in the list, which is sorted by name. */
-function cellsAmong(classes: readonly StorageClass[]): (storage: ApiObject, nowMs: number) => TableCell[] {
+function cellsForList(classes: readonly StorageClass[]): (storage: ApiObject, nowMs: number) => TableCell[] {
   const createdMs = ({ metadata }: StorageClass): number => parseTime(metadata.creationTimestamp ?? '') ?? 0
   const [newest] = classes.filter(isDefault).sort((a, b) => createdMs(b) - createdMs(a))
   return (storage, nowMs) => cellsOf(storage as StorageClass, nowMs, storage.metadata.name === newest?.metadata.name)
@@ -101,48 +101,48 @@ const reclaimPolicies = ['Delete', 'Retain']
 const bindingModes = ['Immediate', 'WaitForFirstConsumer']
 
 function validateClass(storage: StorageClass): readonly FieldError[] {
-  const faults = new Faults()
-  checkProvisioner(faults, 'provisioner', storage.provisioner)
-  checkParameters(faults, storage.parameters, true)
-  if (storage.reclaimPolicy !== '') faults.oneOfGiven('reclaimPolicy', storage.reclaimPolicy, reclaimPolicies)
-  faults.oneOfGiven('volumeBindingMode', storage.volumeBindingMode, bindingModes)
+  const validator = new FieldValidator()
+  checkProvisioner(validator, 'provisioner', storage.provisioner)
+  checkParameters(validator, storage.parameters, true)
+  if (storage.reclaimPolicy !== '') validator.oneOfIfSet('reclaimPolicy', storage.reclaimPolicy, reclaimPolicies)
+  validator.oneOfIfSet('volumeBindingMode', storage.volumeBindingMode, bindingModes)
   const { allowedTopologies: topologies = [] } = storage
   // Upstream's list of previous terms starts out with empty entries, so an empty term counts as a duplicate.
-  const seen = new Set([textOf({})])
-  faults.each('allowedTopologies', topologies, (_faults, topology) => {
-    checkTopology(faults, topology)
-    const text = textOf(topology)
-    if (seen.has(text)) faults.duplicate('matchLabelExpressions', '')
+  const seen = new Set([topologyKeyOf({})])
+  validator.each('allowedTopologies', topologies, (_validator, topology) => {
+    checkTopology(validator, topology)
+    const text = topologyKeyOf(topology)
+    if (seen.has(text)) validator.duplicate('matchLabelExpressions', '')
     seen.add(text)
   })
-  return faults.errors
+  return validator.errors
 }
 
-function checkTopology(faults: Faults, { matchLabelExpressions: expressions }: Topology): void {
+function checkTopology(validator: FieldValidator, { matchLabelExpressions: expressions }: Topology): void {
   const keys = new Set<string>()
-  faults.each('matchLabelExpressions', expressions, (_faults, { key = '', values = [] }) => {
-    if (values.length === 0) faults.required('values')
-    for (const [index, value] of values.entries()) if (faults.isRepeated(values, index)) faults.duplicate(`values[${index}]`, value)
-    faults.match('key', key, qualifiedNameFaults)
-    if (keys.has(key)) faults.duplicate('key', key)
+  validator.each('matchLabelExpressions', expressions, (_validator, { key = '', values = [] }) => {
+    if (values.length === 0) validator.required('values')
+    for (const [index, value] of values.entries()) if (validator.isRepeated(values, index)) validator.duplicate(`values[${index}]`, value)
+    validator.match('key', key, qualifiedNameErrors)
+    if (keys.has(key)) validator.duplicate('key', key)
     keys.add(key)
   })
 }
 
 /** Returns a key that is equal for terms that differ only in order. */
-const textOf = ({ matchLabelExpressions: expressions = [] }: Topology): string =>
+const topologyKeyOf = ({ matchLabelExpressions: expressions = [] }: Topology): string =>
   JSON.stringify(expressions.map(({ key = '', values = [] }) => JSON.stringify([key, [...values].sort()])).sort())
 
 function validateClassUpdate(storage: StorageClass, old: StorageClass, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('', gates)
-  const refuse = (name: string, value: unknown): void =>
-    faults.gates.has('ImmutableStorageClassFields')
-      ? faults.invalid(name, value, immutableFault)
-      : faults.forbidden(name, `updates to ${name} are forbidden.`)
-  if (!sameParameters(storage.parameters, old.parameters)) refuse('parameters', storage.parameters && inOrder(storage.parameters))
+  const validator = new FieldValidator('', gates)
+  const reject = (name: string, value: unknown): void =>
+    validator.gates.has('ImmutableStorageClassFields')
+      ? validator.invalid(name, value, immutableMessage)
+      : validator.forbidden(name, `updates to ${name} are forbidden.`)
+  if (!sameParameters(storage.parameters, old.parameters)) reject('parameters', storage.parameters && sortedByKey(storage.parameters))
   for (const name of ['provisioner', 'reclaimPolicy'] as const) {
-    if (storage[name] !== old[name]) refuse(name, storage[name] ?? '')
+    if (storage[name] !== old[name]) reject(name, storage[name] ?? '')
   }
-  checkImmutable(faults, 'volumeBindingMode', storage.volumeBindingMode, old.volumeBindingMode)
-  return faults.errors
+  checkImmutable(validator, 'volumeBindingMode', storage.volumeBindingMode, old.volumeBindingMode)
+  return validator.errors
 }

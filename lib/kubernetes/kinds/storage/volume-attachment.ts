@@ -8,17 +8,17 @@ import {
   ageColumn,
   byteLength,
   column,
-  dns1123SubdomainFaults,
+  dns1123SubdomainErrors,
   type FieldError,
   nameColumn
 } from '../../object/index.js'
 import type { PersistentVolumeSpec } from '../core/persistent-volume.js'
 import { checkInlineVolumeSpec } from '../core/persistent-volume-rules.js'
 import { checkDriverName } from '../core/pod-rules/volume-sources.js'
-import { defineKind, keepAllBeside, nothingButStatus, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../definition.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkRange, immutable, int32Max } from '../validation.js'
+import { checkRange, int32Max, validateImmutable } from '../validation.js'
 
 export interface VolumeAttachment extends ApiObject {
   spec: VolumeAttachmentSpec
@@ -46,10 +46,10 @@ interface VolumeError {
 
 export const volumeAttachmentKind: Kind<VolumeAttachment> = defineKind<VolumeAttachment>({
   ...names.volumeAttachments,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   allowUnconditionalUpdate: false,
   subresources: [statusSubresource('VolumeAttachment')],
-  statusResets: nothingButStatus,
+  statusResetFields: specAndMetadataFields,
   defaults: attachment => {
     attachment.spec ??= {}
     attachment.spec.source ??= {}
@@ -62,16 +62,16 @@ export const volumeAttachmentKind: Kind<VolumeAttachment> = defineKind<VolumeAtt
   prepareForUpdate: (attachment, old) => {
     attachment.status = old.status ?? { attached: false }
   },
-  prepareForStatusUpdate: keepAllBeside,
+  prepareForStatusUpdate: keepSpecAndMetadata,
   validate: validateAttachment,
   validateNew: ({ spec }, gates) => {
     if (gates?.has('AttachmentNamesCheckedOnUpdate')) return []
-    const faults = new Faults('spec')
-    if (spec.attacher) checkDriverName(faults, 'attacher', spec.attacher)
-    checkVolumeName(faults, spec)
-    return faults.errors
+    const validator = new FieldValidator('spec')
+    if (spec.attacher) checkDriverName(validator, 'attacher', spec.attacher)
+    checkVolumeName(validator, spec)
+    return validator.errors
   },
-  validateUpdate: (attachment, old) => immutable('spec', attachment.spec, old.spec),
+  validateUpdate: (attachment, old) => validateImmutable('spec', attachment.spec, old.spec),
   validateStatusUpdate: (attachment, _old, gates) => validateAttachment(attachment, gates),
   columns: [
     nameColumn,
@@ -95,39 +95,39 @@ const metadataBytesMax = 256 * 1024
 const messageBytesMax = 1024
 
 function validateAttachment({ spec, status }: VolumeAttachment, gates?: Gates): readonly FieldError[] {
-  const faults = new Faults('spec', gates)
-  const checksNames = faults.gates.has('AttachmentNamesCheckedOnUpdate')
-  if (checksNames || !spec.attacher) checkDriverName(faults, 'attacher', spec.attacher)
-  checkSource(faults, spec.source ?? {})
-  faults.match('nodeName', spec.nodeName ?? '', dns1123SubdomainFaults)
-  if (checksNames) checkVolumeName(faults, spec)
-  faults.leave()
-  faults.enter('status')
+  const validator = new FieldValidator('spec', gates)
+  const checksNames = validator.gates.has('AttachmentNamesCheckedOnUpdate')
+  if (checksNames || !spec.attacher) checkDriverName(validator, 'attacher', spec.attacher)
+  checkSource(validator, spec.source ?? {})
+  validator.match('nodeName', spec.nodeName ?? '', dns1123SubdomainErrors)
+  if (checksNames) checkVolumeName(validator, spec)
+  validator.leave()
+  validator.enter('status')
   let bytes = 0
   for (const [key, value] of Object.entries(status?.attachmentMetadata ?? {})) bytes += byteLength(key) + byteLength(value)
-  if (bytes > metadataBytesMax) faults.tooLong('attachmentMetadata', metadataBytesMax)
-  faults.within('attachError', status?.attachError, checkError)
-  faults.within('detachError', status?.detachError, checkError)
-  return faults.errors
+  if (bytes > metadataBytesMax) validator.tooLong('attachmentMetadata', metadataBytesMax)
+  validator.within('attachError', status?.attachError, checkError)
+  validator.within('detachError', status?.detachError, checkError)
+  return validator.errors
 }
 
-function checkVolumeName(faults: Faults, { source: { persistentVolumeName: name } = {} }: VolumeAttachmentSpec): void {
-  if (name !== undefined) faults.match('source.persistentVolumeName', name, dns1123SubdomainFaults)
+function checkVolumeName(validator: FieldValidator, { source: { persistentVolumeName: name } = {} }: VolumeAttachmentSpec): void {
+  if (name !== undefined) validator.match('source.persistentVolumeName', name, dns1123SubdomainErrors)
 }
 
 function checkSource(
-  faults: Faults,
+  validator: FieldValidator,
   { inlineVolumeSpec: inline, persistentVolumeName: name }: NonNullable<VolumeAttachmentSpec['source']>
 ): void {
   const detail = 'must specify exactly one of inlineVolumeSpec and persistentVolumeName'
-  if (inline === undefined && name === undefined) faults.required('source', detail)
-  else if (inline !== undefined && name !== undefined) faults.forbidden('source', detail)
-  else if (name === '') faults.required('source.persistentVolumeName', 'must specify non empty persistentVolumeName')
-  faults.within('source.inlineVolumeSpec', name === undefined ? inline : undefined, checkInlineVolumeSpec)
+  if (inline === undefined && name === undefined) validator.required('source', detail)
+  else if (inline !== undefined && name !== undefined) validator.forbidden('source', detail)
+  else if (name === '') validator.required('source.persistentVolumeName', 'must specify non empty persistentVolumeName')
+  validator.within('source.inlineVolumeSpec', name === undefined ? inline : undefined, checkInlineVolumeSpec)
 }
 
-function checkError(faults: Faults, { message = '', errorCode = 0 }: VolumeError): void {
-  const shownMax = faults.gates.has('AttachErrorLimitMessage') ? messageBytesMax : metadataBytesMax
-  if (byteLength(message) > messageBytesMax) faults.tooLong('message', shownMax)
-  checkRange(faults, 'errorCode', errorCode, 0, int32Max)
+function checkError(validator: FieldValidator, { message = '', errorCode = 0 }: VolumeError): void {
+  const reportedMax = validator.gates.has('AttachErrorLimitMessage') ? messageBytesMax : metadataBytesMax
+  if (byteLength(message) > messageBytesMax) validator.tooLong('message', reportedMax)
+  checkRange(validator, 'errorCode', errorCode, 0, int32Max)
 }

@@ -4,7 +4,7 @@
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, nameColumn } from '../../object/index.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkParameters, checkProvisioner, sameParameters } from './parameters.js'
 
@@ -17,18 +17,18 @@ const defaultAnnotation = 'storageclass.alpha.kubernetes.io/is-default-class'
 
 export const volumeAttributesClassKind: Kind<VolumeAttributesClass> = defineKind<VolumeAttributesClass>({
   ...names.volumeAttributesClasses,
-  answersDeleted: true,
+  returnsDeletedObject: true,
   validate: object => {
-    const faults = new Faults()
-    checkProvisioner(faults, 'driverName', object.driverName)
-    checkParameters(faults, object.parameters, false)
-    return faults.errors
+    const validator = new FieldValidator()
+    checkProvisioner(validator, 'driverName', object.driverName)
+    checkParameters(validator, object.parameters, false)
+    return validator.errors
   },
   validateUpdate: (object, old) => {
-    const faults = new Faults()
-    if (object.driverName !== old.driverName) faults.forbidden('driverName', 'updates to driverName are forbidden.')
-    if (!sameParameters(object.parameters, old.parameters)) faults.forbidden('parameters', 'updates to parameters are forbidden.')
-    return faults.errors
+    const validator = new FieldValidator()
+    if (object.driverName !== old.driverName) validator.forbidden('driverName', 'updates to driverName are forbidden.')
+    if (!sameParameters(object.parameters, old.parameters)) validator.forbidden('parameters', 'updates to parameters are forbidden.')
+    return validator.errors
   },
   columns: [nameColumn, column('DriverName', 'The CSI driver that changes the volumes.'), ageColumn],
   cells: ({ metadata, driverName }, nowMs) => [

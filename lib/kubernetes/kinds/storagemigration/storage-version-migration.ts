@@ -7,20 +7,20 @@ import {
   type ApiObject,
   type Condition,
   column,
-  dns1035LabelFaults,
-  dns1123SubdomainFaults,
+  dns1035LabelErrors,
+  dns1123SubdomainErrors,
   errors,
   type FieldError,
   type GroupResource,
-  immutableFault,
+  immutableMessage,
   isConditionTrue,
   nameColumn
 } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
-import { defineKind, keepAllBeside, nothingButStatus, statusSubresource } from '../definition.js'
-import { Faults } from '../faults.js'
+import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../definition.js'
+import { FieldValidator } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { immutable } from '../validation.js'
+import { validateImmutable } from '../validation.js'
 
 export interface StorageVersionMigration extends ApiObject {
   spec?: { resource?: Partial<GroupResource> }
@@ -33,12 +33,12 @@ export const storageVersionMigrationKind: Kind<StorageVersionMigration> = define
   ...names.storageVersionMigrations,
   gate: 'StorageVersionMigrator',
   subresources: [statusSubresource('StorageVersionMigration')],
-  statusResets: nothingButStatus,
+  statusResetFields: specAndMetadataFields,
   allowUnconditionalUpdate: false,
-  prepareForStatusUpdate: keepAllBeside,
+  prepareForStatusUpdate: keepSpecAndMetadata,
   validate,
   // Upstream's error message prints its internal type, with Go field names.
-  validateUpdate: (migration, old) => immutable('spec', { Resource: resourceOf(migration) }, { Resource: resourceOf(old) }),
+  validateUpdate: (migration, old) => validateImmutable('spec', { Resource: resourceOf(migration) }, { Resource: resourceOf(old) }),
   validateStatusUpdate,
   columns: [column('Name', nameColumn.description), column('Resource', 'What is stored anew.'), column('Status', 'How far it is.')],
   cells: migration => [
@@ -51,13 +51,13 @@ export const storageVersionMigrationKind: Kind<StorageVersionMigration> = define
 const resourceOf = ({ spec }: StorageVersionMigration): GroupResource => ({ group: '', resource: '', ...spec?.resource })
 
 function validate(migration: StorageVersionMigration): readonly FieldError[] {
-  const faults = new Faults('spec.resource')
+  const validator = new FieldValidator('spec.resource')
   const { group, resource } = resourceOf(migration)
-  const joined = (all: readonly string[]): readonly string[] => (all.length === 0 ? all : [all.join()])
-  if (resource === '') faults.required('resource', 'resource is required to be set')
-  faults.matchGiven('resource', resource, text => joined(dns1035LabelFaults(text)))
-  faults.matchGiven('group', group, text => joined(dns1123SubdomainFaults(text)))
-  return faults.errors
+  const joinMessages = (messages: readonly string[]): readonly string[] => (messages.length === 0 ? messages : [messages.join()])
+  if (resource === '') validator.required('resource', 'resource is required to be set')
+  validator.matchIfSet('resource', resource, text => joinMessages(dns1035LabelErrors(text)))
+  validator.matchIfSet('group', group, text => joinMessages(dns1123SubdomainErrors(text)))
+  return validator.errors
 }
 
 function validateStatusUpdate(
@@ -65,18 +65,18 @@ function validateStatusUpdate(
   { status: old }: StorageVersionMigration,
   gates?: Gates
 ): readonly FieldError[] {
-  const faults = new Faults('status', gates)
+  const validator = new FieldValidator('status', gates)
   const { conditions, resourceVersion: version = '' } = status ?? {}
-  if (!/^([1-9]\d*)?$/.test(version)) faults.invalid('resourceVersion', version, `resource version is not well formed: ${version}`)
-  checkConditions(faults, conditions)
-  if (old?.resourceVersion && old.resourceVersion !== version) faults.invalid('resourceVersion', version, immutableFault)
-  const refuse = (why: string): void => faults.invalid('conditions', conditions?.map(inGoOrder), why)
+  if (!/^([1-9]\d*)?$/.test(version)) validator.invalid('resourceVersion', version, `resource version is not well formed: ${version}`)
+  checkConditions(validator, conditions)
+  if (old?.resourceVersion && old.resourceVersion !== version) validator.invalid('resourceVersion', version, immutableMessage)
+  const reject = (message: string): void => validator.invalid('conditions', conditions?.map(inGoOrder), message)
   const is = (type: string): boolean => isConditionTrue(conditions, type)
-  if (is('Succeeded') && is('Failed')) refuse('Both success and failed conditions cannot be true at the same time')
-  for (const [type, word] of Object.entries({ Succeeded: 'Success', Failed: 'Failed' })) {
-    if (isConditionTrue(old?.conditions, type) && !is(type)) refuse(`${word} condition cannot be set to false once it is true`)
+  if (is('Succeeded') && is('Failed')) reject('Both success and failed conditions cannot be true at the same time')
+  for (const [type, label] of Object.entries({ Succeeded: 'Success', Failed: 'Failed' })) {
+    if (isConditionTrue(old?.conditions, type) && !is(type)) reject(`${label} condition cannot be set to false once it is true`)
   }
-  return faults.errors
+  return validator.errors
 }
 
 const inGoOrder = ({ type = '', status, observedGeneration, lastTransitionTime, reason = '', message = '' }: Condition): object => ({

@@ -8,107 +8,119 @@ import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, isNotFound, resources } from '../../client/index.js'
 import type { Gates } from '../../gates/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
-import { factsOf, type NodeFacts as KnownNode } from '../../scheduler/index.js'
+import { type NodeFacts as KnownNode, nodeFactsOf } from '../../scheduler/index.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
-import { type NodeFacts, newNode } from '../node/status.js'
-import type { ResizeRefusal } from '../pods/resize.js'
+import { type KubeletNodeConfig, newNode } from '../node/status.js'
+import type { ResizeRejection } from '../pods/resize.js'
 import {
-  forbiddenSysctl,
-  foreignness,
-  type Judgement,
-  judge,
+  checkPodFits,
+  checkPodOs,
+  checkSysctls,
+  type FitResult,
   NodeLoad,
-  type Rejection,
-  type Seat,
-  seatOf,
-  shortageText
+  type PodRejection,
+  type PodReservation,
+  reservationOf,
+  shortageRejection
 } from './predicates.js'
-import { isCritical, preempted } from './preemption.js'
+import { isCritical, selectPodsToPreempt } from './preemption.js'
 
-export interface Verdict {
-  readonly rejection?: Rejection
+export interface AdmissionVerdict {
+  readonly rejection?: PodRejection
   readonly preempted?: readonly Pod[] // The pods that must be stopped to free resources for the admitted pod.
 }
 
-const admitted: Verdict = {}
+const admitted: AdmissionVerdict = {}
 const retryMs = 1_000 // This delay is in real time, because it waits for the API server to become reachable.
-const readForMs = 5_000 // How long a fetched Node is reused, in real time. Pods that select the same label often arrive together.
+const nodeCacheTtlMs = 5_000 // How long a fetched Node is reused, in real time. Pods that select the same label often arrive together.
 
 export class PodAdmission {
   readonly load = new NodeLoad()
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   readonly #name: string
-  readonly #own: KnownNode // The node as the kubelet itself describes it, without changes by other clients.
+  readonly #localNode: KnownNode // The node as the kubelet itself describes it, without changes by other clients.
   readonly #pressure: NodePressure
   readonly #gates: Gates
-  #read: { readonly node: KnownNode; readonly atMs: number } | undefined
+  #cachedNode: { readonly node: KnownNode; readonly atMs: number } | undefined
 
-  constructor(ctx: ClientContext, client: ApiClient, facts: NodeFacts, pressure: NodePressure, gates: Gates) {
+  constructor(ctx: ClientContext, client: ApiClient, facts: KubeletNodeConfig, pressure: NodePressure, gates: Gates) {
     this.#gates = gates
     this.#ctx = ctx
     this.#client = client
     this.#name = facts.name
     this.#pressure = pressure
-    this.#own = factsOf(newNode(facts, ctx.clusterMs) as Node)
+    this.#localNode = nodeFactsOf(newNode(facts, ctx.clusterMs) as Node)
   }
 
   get #node(): KnownNode {
-    return this.#read !== undefined && this.#ctx.nowMs - this.#read.atMs < readForMs ? this.#read.node : this.#own
+    return this.#cachedNode !== undefined && this.#ctx.nowMs - this.#cachedNode.atMs < nodeCacheTtlMs
+      ? this.#cachedNode.node
+      : this.#localNode
   }
 
-  resize(pod: Pod): ResizeRefusal | undefined {
-    const seat = seatOf(pod)
+  resize(pod: Pod): ResizeRejection | undefined {
+    const reservation = reservationOf(pod)
     const { allocatable } = this.#node
     for (const [resource, requested, capacity] of [
-      ['memory', seat.requests.memory, allocatable.memory],
-      ['cpu', seat.requests.milliCpu, allocatable.milliCpu]
+      ['memory', reservation.requests.memory, allocatable.memory],
+      ['cpu', reservation.requests.milliCpu, allocatable.milliCpu]
     ] as const) {
       if (requested <= capacity || this.#gates.has('PodResizeValidator')) continue
       const message = `Node didn't have enough capacity: ${resource}, requested: ${requested}, capacity: ${capacity}`
       return { reason: 'Infeasible', message }
     }
     const old = this.load.remove(pod.metadata.uid ?? '')
-    const [shortage] = judge(pod, seat, this.#node, this.load).shortages
-    this.load.add(pod, shortage === undefined ? seat : old)
-    return shortage && { reason: 'Deferred', message: shortageText(shortage).message }
+    const [shortage] = checkPodFits(pod, reservation, this.#node, this.load).shortages
+    this.load.add(pod, shortage === undefined ? reservation : old)
+    return shortage && { reason: 'Deferred', message: shortageRejection(shortage).message }
   }
 
-  /** Returns undefined if the verdict depends on labels or taints of the Node in the API. The caller must then use `ask`. */
-  decide(pod: Pod, others: () => readonly Pod[]): Verdict | undefined {
-    const seat = seatOf(pod)
-    const judgement = judge(pod, seat, this.#node, this.load)
-    const { shortages, unfit } = judgement
-    const isOpen = shortages.length === 0 && unfit !== undefined && unfit.reason !== 'NodePorts' && foreignness(pod) === undefined
-    return isOpen ? undefined : this.#decide(pod, seat, judgement, others)
+  /**
+   * Returns undefined if the verdict depends on labels or taints of the Node in the API. The caller must then use
+   * `fetchNodeAndDecide`.
+   */
+  decide(pod: Pod, runningPods: () => readonly Pod[]): AdmissionVerdict | undefined {
+    const reservation = reservationOf(pod)
+    const fit = checkPodFits(pod, reservation, this.#node, this.load)
+    const { shortages, predicateFailure } = fit
+    const needsFreshNode =
+      shortages.length === 0 && predicateFailure !== undefined && predicateFailure.reason !== 'NodePorts' && checkPodOs(pod) === undefined
+    return needsFreshNode ? undefined : this.#decide(pod, reservation, fit, runningPods)
   }
 
-  *ask(pod: Pod, others: () => readonly Pod[]): Flow<Verdict> {
+  *fetchNodeAndDecide(pod: Pod, runningPods: () => readonly Pod[]): Flow<AdmissionVerdict> {
     for (;;) {
       const found = yield* this.#client.get(resources.nodes, { name: this.#name })
-      if (found.ok) this.#read = { node: factsOf(found.value), atMs: this.#ctx.nowMs }
-      const seat = seatOf(pod)
-      if (found.ok || isNotFound(found)) return this.#decide(pod, seat, judge(pod, seat, this.#node, this.load), others)
+      if (found.ok) this.#cachedNode = { node: nodeFactsOf(found.value), atMs: this.#ctx.nowMs }
+      const reservation = reservationOf(pod)
+      if (found.ok || isNotFound(found))
+        return this.#decide(pod, reservation, checkPodFits(pod, reservation, this.#node, this.load), runningPods)
       yield* sleep('real', retryMs)
     }
   }
 
-  #decide(pod: Pod, seat: Seat, { shortages, unfit }: Judgement, others: () => readonly Pod[]): Verdict {
-    const refused = this.#pressure.refusal(pod, this.#ctx.clusterMs) ?? forbiddenSysctl(pod, this.#gates) ?? foreignness(pod)
-    if (refused !== undefined) return { rejection: refused }
+  #decide(
+    pod: Pod,
+    reservation: PodReservation,
+    { shortages, predicateFailure }: FitResult,
+    runningPods: () => readonly Pod[]
+  ): AdmissionVerdict {
+    const rejection = this.#pressure.checkAdmission(pod, this.#ctx.clusterMs) ?? checkSysctls(pod, this.#gates) ?? checkPodOs(pod)
+    if (rejection !== undefined) return { rejection: rejection }
     const [shortage] = shortages
-    if (shortage === undefined && unfit === undefined) return this.#admit(pod, seat, admitted)
-    if (!isCritical(pod)) return { rejection: shortage === undefined ? (unfit as Rejection) : shortageText(shortage) }
-    if (unfit !== undefined) return { rejection: unfit }
-    const chosen = preempted(pod, others(), shortages)
-    if (chosen.ok) return this.#admit(pod, seat, { preempted: chosen.pods })
-    const message = `Unexpected error while attempting to recover from admission failure: ${chosen.message}`
+    if (shortage === undefined && predicateFailure === undefined) return this.#admit(pod, reservation, admitted)
+    if (!isCritical(pod)) return { rejection: shortage === undefined ? (predicateFailure as PodRejection) : shortageRejection(shortage) }
+    if (predicateFailure !== undefined) return { rejection: predicateFailure }
+    const victims = selectPodsToPreempt(pod, runningPods(), shortages)
+    if (victims.ok) return this.#admit(pod, reservation, { preempted: victims.pods })
+    const message = `Unexpected error while attempting to recover from admission failure: ${victims.message}`
     return { rejection: { reason: 'UnexpectedAdmissionError', message } }
   }
 
-  #admit(pod: Pod, seat: Seat, verdict: Verdict): Verdict {
+  #admit(pod: Pod, reservation: PodReservation, verdict: AdmissionVerdict): AdmissionVerdict {
     for (const { metadata } of verdict.preempted ?? []) this.load.remove(metadata.uid ?? '')
-    this.load.add(pod, seat)
+    this.load.add(pod, reservation)
     return verdict
   }
 }

@@ -2,7 +2,7 @@
 // client that sets `nodeName` bypasses it. The checks, their order, reasons and messages follow upstream
 // (pkg/kubelet/lifecycle/predicate.go).
 
-import { isClaimed } from '../../devices/index.js'
+import { isProvidedByClaim } from '../../devices/index.js'
 import type { Gates } from '../../gates/index.js'
 import type { Pod } from '../../kinds/index.js'
 import {
@@ -19,75 +19,76 @@ import {
   toleratesTaint
 } from '../../scheduler/index.js'
 
-export interface Rejection {
+export interface PodRejection {
   readonly reason: string
   readonly message: string
 }
 
 /** A request for more of a resource than the node has free. */
-export interface Shortage {
+export interface ResourceShortage {
   readonly resource: string
   readonly requested: number // CPU is in millicores. All other resources are in whole units.
   readonly used: number
   readonly capacity: number
 }
 
-export interface Judgement {
-  readonly shortages: readonly Shortage[]
-  readonly unfit: Rejection | undefined // The first failed check of node affinity, host ports or taints, if any.
+export interface FitResult {
+  readonly shortages: readonly ResourceShortage[]
+  readonly predicateFailure: PodRejection | undefined // The first failed check of node affinity, host ports or taints, if any.
 }
 
 /** The resources and host ports that one pod reserves on its node. */
-export interface Seat {
+export interface PodReservation {
   readonly requests: Resources
   readonly ports: readonly HostPort[]
 }
 
-export const seatOf = (pod: Pod): Seat => ({ requests: podRequests(pod.spec).requests, ports: hostPorts(pod) })
+export const reservationOf = (pod: Pod): PodReservation => ({ requests: podRequests(pod.spec).requests, ports: hostPorts(pod) })
 
 /** Tracks the resources and host ports that the admitted pods reserve on a node. */
 export class NodeLoad {
   readonly requested = noResources()
-  readonly #seats = new Map<string, Seat>()
+  readonly #reservations = new Map<string, PodReservation>()
 
   get pods(): number {
-    return this.#seats.size
+    return this.#reservations.size
   }
 
   has(uid: string): boolean {
-    return this.#seats.has(uid)
+    return this.#reservations.has(uid)
   }
 
-  add(pod: Pod, seat = seatOf(pod)): void {
+  add(pod: Pod, reservation = reservationOf(pod)): void {
     const uid = pod.metadata.uid ?? ''
-    if (this.#seats.has(uid)) return
-    this.#seats.set(uid, seat)
-    addResources(this.requested, seat.requests, 1)
+    if (this.#reservations.has(uid)) return
+    this.#reservations.set(uid, reservation)
+    addResources(this.requested, reservation.requests, 1)
   }
 
   /** Releases the pod's reservation and returns it. */
-  remove(uid: string): Seat | undefined {
-    const seat = this.#seats.get(uid)
-    if (seat === undefined) return undefined
-    this.#seats.delete(uid)
-    addResources(this.requested, seat.requests, -1)
-    return seat
+  remove(uid: string): PodReservation | undefined {
+    const reservation = this.#reservations.get(uid)
+    if (reservation === undefined) return undefined
+    this.#reservations.delete(uid)
+    addResources(this.requested, reservation.requests, -1)
+    return reservation
   }
 
   conflicts(ports: readonly HostPort[]): boolean {
     if (ports.length === 0) return false
-    for (const seat of this.#seats.values()) if (seat.ports.some(taken => ports.some(port => portsConflict(port, taken)))) return true
+    for (const reservation of this.#reservations.values())
+      if (reservation.ports.some(taken => ports.some(port => portsConflict(port, taken)))) return true
     return false
   }
 }
 
-export const judge = (pod: Pod, seat: Seat, node: NodeFacts, load: NodeLoad): Judgement => ({
-  shortages: shortagesOf(seat, node, load).filter(({ resource }) => !isClaimed(pod, resource)),
-  unfit: unfitness(pod, seat, node, load)
+export const checkPodFits = (pod: Pod, reservation: PodReservation, node: NodeFacts, load: NodeLoad): FitResult => ({
+  shortages: shortagesOf(reservation, node, load).filter(({ resource }) => !isProvidedByClaim(pod, resource)),
+  predicateFailure: checkPredicates(pod, reservation, node, load)
 })
 
 /** Rejects a pod that is meant for another operating system. This rejection takes precedence over the resource and predicate checks. */
-export function foreignness({ metadata, spec }: Pod): Rejection | undefined {
+export function checkPodOs({ metadata, spec }: Pod): PodRejection | undefined {
   const label = metadata.labels?.['kubernetes.io/os']
   if (label !== undefined && label !== 'linux') {
     const message = "Failed to admit pod as the `kubernetes.io/os` label doesn't match node label"
@@ -113,29 +114,29 @@ const safeSysctls = new Set([
   'net.ipv4.tcp_wmem'
 ])
 
-const laterSysctls = ['net.ipv4.tcp_slow_start_after_idle', 'net.ipv4.tcp_notsent_lowat']
+const safeSysctlsSince137 = ['net.ipv4.tcp_slow_start_after_idle', 'net.ipv4.tcp_notsent_lowat']
 
-export function forbiddenSysctl({ spec }: Pod, gates?: Gates): Rejection | undefined {
+export function checkSysctls({ spec }: Pod, gates?: Gates): PodRejection | undefined {
   for (const { name } of spec.securityContext?.sysctls ?? []) {
-    const plain = name.replaceAll('/', '.')
-    const isNet = plain.startsWith('net.')
-    const isShared = isNet ? spec.hostNetwork === true : spec.hostIPC === true
-    const isSafe = safeSysctls.has(plain) || (laterSysctls.includes(plain) && gates?.has('1.37'))
-    const why = isSafe ? `not allowed with host ${isNet ? 'net' : 'ipc'} enabled` : 'not allowlisted'
-    if (isShared || !isSafe) return { reason: 'SysctlForbidden', message: `forbidden sysctl: "${plain}" ${why}` }
+    const dottedName = name.replaceAll('/', '.')
+    const isNet = dottedName.startsWith('net.')
+    const usesHostNamespace = isNet ? spec.hostNetwork === true : spec.hostIPC === true
+    const isSafe = safeSysctls.has(dottedName) || (safeSysctlsSince137.includes(dottedName) && gates?.has('1.37'))
+    const detail = isSafe ? `not allowed with host ${isNet ? 'net' : 'ipc'} enabled` : 'not allowlisted'
+    if (usesHostNamespace || !isSafe) return { reason: 'SysctlForbidden', message: `forbidden sysctl: "${dottedName}" ${detail}` }
   }
   return undefined
 }
 
-export const shortageText = ({ resource, requested, used, capacity }: Shortage): Rejection => ({
+export const shortageRejection = ({ resource, requested, used, capacity }: ResourceShortage): PodRejection => ({
   reason: `OutOf${resource}`,
   message: `Node didn't have enough resource: ${resource}, requested: ${requested}, used: ${used}, capacity: ${capacity}`
 })
 
-function shortagesOf({ requests }: Seat, { allocatable }: NodeFacts, load: NodeLoad): Shortage[] {
-  const found: Shortage[] = []
+function shortagesOf({ requests }: PodReservation, { allocatable }: NodeFacts, load: NodeLoad): ResourceShortage[] {
+  const shortages: ResourceShortage[] = []
   const check = (resource: string, requested: number, used: number, capacity: number): void => {
-    if (requested > 0 && requested > capacity - used) found.push({ resource, requested, used, capacity })
+    if (requested > 0 && requested > capacity - used) shortages.push({ resource, requested, used, capacity })
   }
   check('pods', 1, load.pods, allocatable.pods)
   check('cpu', requests.milliCpu, load.requested.milliCpu, allocatable.milliCpu)
@@ -146,18 +147,21 @@ function shortagesOf({ requests }: Seat, { allocatable }: NodeFacts, load: NodeL
     // An extended resource that the node does not advertise is skipped, because it may be a cluster-level resource.
     if (capacity !== undefined || !name.includes('/')) check(name, amount, load.requested.scalars.get(name) ?? 0, capacity ?? 0)
   }
-  return found
+  return shortages
 }
 
-const predicate = (name: string, why: string): Rejection => ({ reason: name, message: `Predicate ${name} failed: ${why}` })
+const predicateRejection = (name: string, detail: string): PodRejection => ({
+  reason: name,
+  message: `Predicate ${name} failed: ${detail}`
+})
 
-function unfitness({ spec }: Pod, { ports }: Seat, node: NodeFacts, load: NodeLoad): Rejection | undefined {
+function checkPredicates({ spec }: Pod, { ports }: PodReservation, node: NodeFacts, load: NodeLoad): PodRejection | undefined {
   const terms = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms
   const required = compileRequired(spec.nodeSelector, terms)
   if (required !== undefined && !matchesRequired(required, node)) {
-    return predicate('NodeAffinity', "node(s) didn't match Pod's node affinity/selector")
+    return predicateRejection('NodeAffinity', "node(s) didn't match Pod's node affinity/selector")
   }
-  if (load.conflicts(ports)) return predicate('NodePorts', "node(s) didn't have free ports for the requested pod ports")
-  const repelled = node.taints.some(taint => taint.effect === 'NoExecute' && !toleratesTaint(spec.tolerations ?? [], taint))
-  return repelled ? predicate('TaintToleration', "node(s) had taints that the pod didn't tolerate") : undefined
+  if (load.conflicts(ports)) return predicateRejection('NodePorts', "node(s) didn't have free ports for the requested pod ports")
+  const hasUntoleratedTaint = node.taints.some(taint => taint.effect === 'NoExecute' && !toleratesTaint(spec.tolerations ?? [], taint))
+  return hasUntoleratedTaint ? predicateRejection('TaintToleration', "node(s) had taints that the pod didn't tolerate") : undefined
 }

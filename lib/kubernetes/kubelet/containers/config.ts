@@ -3,24 +3,24 @@
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Container, Pod, Volume } from '../../kinds/index.js'
-import { withTwin } from '../../network/index.js'
+import { withSecondaryAddress } from '../../network/index.js'
 import { milliValue, quantity, unitValue } from '../../object/index.js'
 import { containersOf, isSidecar } from '../container-view.js'
-import { expand } from '../inputs/environment.js'
+import { expandVariables } from '../inputs/environment.js'
 import { capacityDefault } from '../node/status.js'
-import type { DeviceGifts } from '../plugins/device-plugins/messages.js'
-import { type PodHost, podText } from '../pod-host.js'
-import type { BareConfig, ContainerConfig, ExitScript, Mount, PulledImage, Sight, VolumeFiles } from '../runtime.js'
+import type { ContainerAllocateResponse } from '../plugins/device-plugins/messages.js'
+import { formatPod, type PodHost } from '../pod-host.js'
+import type { ContainerConfig, ExitScript, MinimalContainerConfig, Mount, ProcessVisibility, PulledImage, VolumeFiles } from '../runtime.js'
 import { imageFiles } from '../volumes/image-volume.js'
-import { isKept, wholeNode } from '../volumes/volumes.js'
+import { isDataVolume, nodeRootVolume } from '../volumes/volumes.js'
 import { hostnameOf, hostsFile } from './hosts-file.js'
 import { oomScore } from './oom-score.js'
-import { groupsIn, privilegesOf } from './privileges.js'
+import { groupsOfImageUser, privilegesOf } from './privileges.js'
 import { resolvConf } from './resolver.js'
 import { resourcesOf } from './resources.js'
 import { podIdentity } from './sandbox-config.js'
 
-export interface ConfigRequest {
+export interface ContainerConfigRequest {
   readonly pod: Pod
   readonly container: Container
   readonly init: boolean
@@ -31,7 +31,11 @@ export interface ConfigRequest {
 
 type Env = Readonly<Record<string, string>>
 
-export const bareConfig = (host: PodHost, { pod, container, init, attempt, podIp }: ConfigRequest, pulled: PulledImage): BareConfig => ({
+export const bareConfig = (
+  host: PodHost,
+  { pod, container, init, attempt, podIp }: ContainerConfigRequest,
+  pulled: PulledImage
+): MinimalContainerConfig => ({
   id: newContainerId(host.ctx.random),
   pod: podIdentity(pod, podIp, host.facts.name),
   name: container.name,
@@ -40,28 +44,28 @@ export const bareConfig = (host: PodHost, { pod, container, init, attempt, podIp
   image: pulled.image,
   imageId: pulled.imageId,
   imageAsked: container.image ?? '',
-  script: isSidecar(container) ? undefined : scriptOf(pod, init),
+  script: isSidecar(container) ? undefined : exitScriptOf(pod, init),
   crashCode: host.faults.crashCode(pod, container)
 })
 
-export function containerConfig(host: PodHost, request: ConfigRequest, pulled: PulledImage, env: Env): ContainerConfig {
+export function containerConfig(host: PodHost, request: ContainerConfigRequest, pulled: PulledImage, env: Env): ContainerConfig {
   const { pod, container, podIp } = request
   const { spec } = pod
   const bare = bareConfig(host, request, pulled)
   const { uid, hostname } = bare.pod
-  const sight = sightOf(pod, container.name)
+  const processVisibility = processVisibilityOf(pod, container.name)
   return {
     ...bare,
     podImages: containersOf(pod).map(({ image = '' }) => image),
-    command: container.command?.map(text => expand(text, env)),
-    args: container.args?.map(text => expand(text, env)),
+    command: container.command?.map(text => expandVariables(text, env)),
+    args: container.args?.map(text => expandVariables(text, env)),
     env: { HOSTNAME: hostname, ...env },
     cwd: container.workingDir,
     stdin: container.stdin === true || container.tty === true,
     stdinOnce: container.stdinOnce === true,
     tty: container.tty === true,
     resolvConf: resolvConf(pod, host.facts.clusterDns, host.facts.nodeDns),
-    hosts: hostsFile(pod, withTwin(podIp, host.facts.twinPrefix), hostname, host.facts.hasHostAlias),
+    hosts: hostsFile(pod, withSecondaryAddress(podIp, host.facts.secondaryPrefix), hostname, host.facts.hasHostAlias),
     ports: (container.ports ?? []).map(({ containerPort, hostPort, hostIP, protocol = 'TCP', name }) => ({
       containerPort,
       ...(hostPort === undefined ? {} : { hostPort }),
@@ -69,7 +73,11 @@ export function containerConfig(host: PodHost, request: ConfigRequest, pulled: P
       protocol,
       ...(name === undefined ? {} : { name })
     })),
-    ...withDevices(mounted(request, env, host.runtime.capabilities.namespaces), uid, host.devicePlugins?.mounts(pod, container.name) ?? []),
+    ...withDevices(
+      buildMounts(request, env, host.runtime.capabilities.namespaces),
+      uid,
+      host.devicePlugins?.mounts(pod, container.name) ?? []
+    ),
     sysctls: spec.securityContext?.sysctls ?? [],
     runAs: runAs(pod, container, pulled),
     privileges: privilegesOf(pod, container),
@@ -80,7 +88,7 @@ export function containerConfig(host: PodHost, request: ConfigRequest, pulled: P
     oomScore: oomScore(pod, container, unitValue(quantity(host.facts.capacity.memory ?? capacityDefault.memory ?? '0'))),
     isPrivileged: container.securityContext?.privileged === true,
     ...(spec.hostUsers === false && { hasOwnUsers: true }),
-    ...(sight !== undefined && { sight }),
+    ...(processVisibility !== undefined && { sight: processVisibility }),
     readOnlyRootFilesystem: container.securityContext?.readOnlyRootFilesystem === true,
     terminationMessagePath: container.terminationMessagePath ?? '/dev/termination-log',
     terminationMessagePolicy: container.terminationMessagePolicy ?? 'File',
@@ -89,7 +97,7 @@ export function containerConfig(host: PodHost, request: ConfigRequest, pulled: P
 }
 
 /** Returns which other processes the container can see, or undefined if it sees only its own. */
-function sightOf({ spec }: Pod, container: string): Sight | undefined {
+function processVisibilityOf({ spec }: Pod, container: string): ProcessVisibility | undefined {
   if (spec.hostPID === true) return { isNode: true }
   if (spec.shareProcessNamespace === true) return {}
   const target = spec.ephemeralContainers?.find(({ name }) => name === container)?.targetContainerName ?? ''
@@ -104,7 +112,7 @@ function limitsOf({ resources }: Container): NonNullable<ContainerConfig['limits
   }
 }
 
-type Mounted = Pick<ContainerConfig, 'mounts' | 'volumes'>
+type MountConfig = Pick<ContainerConfig, 'mounts' | 'volumes'>
 
 const propagations: Readonly<Record<string, 'slave' | 'shared'>> = { HostToContainer: 'slave', Bidirectional: 'shared' }
 
@@ -115,21 +123,21 @@ const propagations: Readonly<Record<string, 'slave' | 'shared'>> = { HostToConta
  * a private copy of the files as they were when the container started. Upstream behaves the same, because it mounts a
  * file that later symlink updates no longer point to.
  */
-function mounted({ pod, container, volumes }: ConfigRequest, env: Env, hasProc: boolean): Mounted {
+function buildMounts({ pod, container, volumes }: ContainerConfigRequest, env: Env, hasProc: boolean): MountConfig {
   const mounts: Mount[] = []
   const used = new Map<string, VolumeFiles>()
-  for (const { name, mountPath, subPath: plain, subPathExpr, readOnly = false, ...more } of container.volumeMounts ?? []) {
+  for (const { name, mountPath, subPath: literalSubPath, subPathExpr, readOnly = false, ...more } of container.volumeMounts ?? []) {
     const { mountPropagation = 'None', recursiveReadOnly = 'Disabled' } = more
-    const volume = (pod.spec.volumes ?? []).find(one => one.name === name)
-    const files = volume && volumes.find(one => one.of === name)
+    const volume = (pod.spec.volumes ?? []).find(candidate => candidate.name === name)
+    const files = volume && volumes.find(candidate => candidate.of === name)
     if (volume === undefined || files === undefined) continue
-    const subPath = subPathExpr === undefined ? plain : expand(subPathExpr, env)
-    const isFrozen = !isKept(volume) && volume.image === undefined && subPath !== undefined && subPath !== ''
-    const own = isFrozen ? { ...files, name: `${files.name}/${container.name}`, isFrozen } : files
-    used.set(`${own.name} ${name}`, own)
+    const subPath = subPathExpr === undefined ? literalSubPath : expandVariables(subPathExpr, env)
+    const isFrozen = !isDataVolume(volume) && volume.image === undefined && subPath !== undefined && subPath !== ''
+    const containerFiles = isFrozen ? { ...files, name: `${files.name}/${container.name}`, isFrozen } : files
+    used.set(`${containerFiles.name} ${name}`, containerFiles)
     mounts.push({
       path: `/${mountPath.replace(/^\/+|\/+$/g, '')}`, // The path is made absolute, as upstream does, and trailing slashes are removed.
-      volume: own.name,
+      volume: containerFiles.name,
       of: name,
       ...((subPath ?? files.at) === undefined ? {} : { subPath: [files.at, subPath].filter(part => part !== undefined).join('/') }),
       ...(mountPropagation in propagations && { propagation: propagations[mountPropagation] }),
@@ -138,15 +146,15 @@ function mounted({ pod, container, volumes }: ConfigRequest, env: Env, hasProc: 
     })
   }
   for (const { name, devicePath } of container.volumeDevices ?? []) {
-    const files = volumes.find(one => one.of === name)
+    const files = volumes.find(candidate => candidate.of === name)
     if (files === undefined) continue
     used.set(`${files.name} ${name}`, files)
-    const readOnly = pod.spec.volumes?.find(one => one.name === name)?.persistentVolumeClaim?.readOnly === true
+    const readOnly = pod.spec.volumes?.find(candidate => candidate.name === name)?.persistentVolumeClaim?.readOnly === true
     mounts.push({ path: devicePath, volume: files.name, of: name, ...(files.at !== undefined && { subPath: files.at }), readOnly })
   }
   if (!hasProc && pod.spec.hostPID === true && container.securityContext?.privileged === true) {
     // On Linux, such a container reaches the node's file system through the root of the node's PID 1.
-    const node = wholeNode(pod.spec.nodeName ?? '')
+    const node = nodeRootVolume(pod.spec.nodeName ?? '')
     used.set(node.name, node)
     mounts.push({ path: '/proc/1/root', volume: node.name })
   }
@@ -154,8 +162,8 @@ function mounted({ pod, container, volumes }: ConfigRequest, env: Env, hasProc: 
 }
 
 /** Adds the mounts that device plugins request. Each one is a directory or a file on the host. */
-function withDevices({ mounts, volumes }: Mounted, uid: string, own: DeviceGifts['mounts']): Mounted {
-  const added = own.map(({ containerPath, hostPath, readOnly }) => {
+function withDevices({ mounts, volumes }: MountConfig, uid: string, deviceMounts: ContainerAllocateResponse['mounts']): MountConfig {
+  const added = deviceMounts.map(({ containerPath, hostPath, readOnly }) => {
     const slash = hostPath.lastIndexOf('/')
     const [folder, at] = [hostPath.slice(0, slash) || '/', hostPath.slice(slash + 1)]
     const name = `${uid}/device${folder}`
@@ -166,7 +174,7 @@ function withDevices({ mounts, volumes }: Mounted, uid: string, own: DeviceGifts
 }
 
 /** Returns an error message if `setHostnameAsFQDN` is set and the pod's FQDN is too long. */
-export const nameRefusal = (pod: Pod, nodeName: string): string | undefined =>
+export const validateFqdn = (pod: Pod, nodeName: string): string | undefined =>
   hostnameOf(pod, nodeName) === undefined
     ? 'failed to construct FQDN from pod hostname and cluster domain: it is too long (64 characters is the max)'
     : undefined
@@ -175,12 +183,12 @@ export const nameRefusal = (pod: Pod, nodeName: string): string | undefined =>
  * Returns upstream's error message (makeMounts) for the first invalid subPathExpr, or undefined if all are valid. The
  * API server has already validated plain subPaths.
  */
-export function subPathRefusal({ volumeMounts = [] }: Container, env: Env): string | undefined {
+export function validateSubPathExprs({ volumeMounts = [] }: Container, env: Env): string | undefined {
   for (const { subPathExpr = '' } of volumeMounts) {
     const names = [...subPathExpr.matchAll(/\$\$|\$\(([^()]*)\)/g)].flatMap(([, name]) => (name === undefined ? [] : [name]))
     const missing = names.filter(name => (getOwn(env, name) ?? '') === '')
     if (missing.length > 0) return `missing value for ${[...new Set(missing)].sort().join(', ')}`
-    const subPath = expand(subPathExpr, env)
+    const subPath = expandVariables(subPathExpr, env)
     if (subPath.startsWith('/')) return `error SubPath \`${subPath}\` must not be an absolute path`
     if (subPath.split('/').includes('..')) return `unable to provision SubPath \`${subPath}\`: must not contain '..'`
   }
@@ -188,7 +196,7 @@ export function subPathRefusal({ volumeMounts = [] }: Container, env: Env): stri
 }
 
 const isReadOnly = (volume: Volume): boolean =>
-  !isKept(volume) ||
+  !isDataVolume(volume) ||
   volume.persistentVolumeClaim?.readOnly === true ||
   (volume.csi as { readOnly?: boolean } | undefined)?.readOnly === true
 
@@ -206,11 +214,11 @@ function runAs(pod: Pod, container: Container, pulled: PulledImage): ContainerCo
   const [, user, group] = /^(\d+)(?::(\d+))?$/.exec(imageUser) ?? []
   const uid = runAsUser ?? (user === undefined ? undefined : Number(user))
   const { fsGroup, supplementalGroups = [], supplementalGroupsPolicy } = pod.spec.securityContext ?? {}
-  const [own, ...others] = uid === undefined || uid === 0 ? [] : groupsIn(imageFiles(pulled, pod), uid)
-  const gid = runAsGroup ?? (group === undefined || runAsUser !== undefined ? own : Number(group))
+  const [primaryGroup, ...others] = uid === undefined || uid === 0 ? [] : groupsOfImageUser(imageFiles(pulled, pod), uid)
+  const gid = runAsGroup ?? (group === undefined || runAsUser !== undefined ? primaryGroup : Number(group))
   const isStrict = supplementalGroupsPolicy === 'Strict'
-  const known = isStrict ? [] : others
-  const groups = [...known, ...(fsGroup === undefined ? [] : [fsGroup]), ...supplementalGroups]
+  const imageGroups = isStrict ? [] : others
+  const groups = [...imageGroups, ...(fsGroup === undefined ? [] : [fsGroup]), ...supplementalGroups]
   return {
     ...(uid === undefined ? {} : { uid }),
     ...(gid === undefined ? {} : { gid }),
@@ -220,10 +228,10 @@ function runAs(pod: Pod, container: Container, pulled: PulledImage): ContainerCo
 }
 
 /** Returns upstream's error message if the container's user violates `runAsNonRoot`, and undefined otherwise. */
-export function rootRefusal(pod: Pod, container: Container, imageUser: string | undefined): string | undefined {
+export function verifyRunAsNonRoot(pod: Pod, container: Container, imageUser: string | undefined): string | undefined {
   if ((container.securityContext?.runAsNonRoot ?? pod.spec.securityContext?.runAsNonRoot) !== true) return undefined
   const { runAsUser } = securityOf(pod, container)
-  const where = `(pod: "${podText(pod)}", container: ${container.name})`
+  const where = `(pod: "${formatPod(pod)}", container: ${container.name})`
   if (runAsUser !== undefined) return runAsUser === 0 ? `container's runAsUser breaks non-root policy ${where}` : undefined
   if (imageUser === undefined) return undefined
   const [user = ''] = imageUser.split(':')
@@ -244,9 +252,9 @@ export const exitCodeAnnotation = 'kabuki.dev/exit-code'
 
 const jobSeconds = 5
 
-export function scriptOf({ metadata }: Pod, init: boolean): ExitScript | undefined {
-  const isOfJob = metadata.ownerReferences?.some(({ kind, controller }) => kind === 'Job' && controller === true) === true
-  const seconds = Number(metadata.annotations?.[runSecondsAnnotation] ?? (isOfJob ? jobSeconds : undefined))
+export function exitScriptOf({ metadata }: Pod, init: boolean): ExitScript | undefined {
+  const isJobPod = metadata.ownerReferences?.some(({ kind, controller }) => kind === 'Job' && controller === true) === true
+  const seconds = Number(metadata.annotations?.[runSecondsAnnotation] ?? (isJobPod ? jobSeconds : undefined))
   const exitCode = Number(metadata.annotations?.[exitCodeAnnotation] ?? 0)
   if (init) return { afterMs: 0, exitCode: 0 }
   return Number.isFinite(seconds) ? { afterMs: seconds * 1000, exitCode: Number.isInteger(exitCode) ? exitCode : 1 } : undefined

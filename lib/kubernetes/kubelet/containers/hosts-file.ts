@@ -4,7 +4,7 @@
 import { clusterDomain, type Pod } from '../../kinds/index.js'
 import { hostAlias } from '../../network/index.js'
 
-const local: readonly (readonly [address: string, names: string])[] = [
+const standardEntries: readonly (readonly [address: string, names: string])[] = [
   ['127.0.0.1', 'localhost'],
   ['::1', 'localhost ip6-localhost ip6-loopback'],
   ['fe00::0', 'ip6-localnet'],
@@ -22,12 +22,12 @@ const hostnameMax = 63 // The maximum length of a DNS label. The kernel allows o
 export function hostnameOf(pod: Pod, nodeName: string): string | undefined {
   const { metadata, spec } = pod
   if (spec.hostnameOverride !== undefined) return spec.hostnameOverride.slice(0, hostnameMax).replace(/[-.]+$/, '')
-  const named = spec.hostNetwork === true ? nodeName : (spec.hostname ?? metadata.name ?? '')
-  const hostname = named.slice(0, hostnameMax).replace(/[-.]+$/, '')
+  const baseName = spec.hostNetwork === true ? nodeName : (spec.hostname ?? metadata.name ?? '')
+  const hostname = baseName.slice(0, hostnameMax).replace(/[-.]+$/, '')
   const domain = domainOf(pod)
   if (spec.setHostnameAsFQDN !== true || domain === undefined) return hostname
-  const full = `${hostname}.${domain}`
-  return full.length > hostnameMax + 1 ? undefined : full
+  const fqdn = `${hostname}.${domain}`
+  return fqdn.length > hostnameMax + 1 ? undefined : fqdn
 }
 
 const domainOf = ({ metadata, spec }: Pod): string | undefined =>
@@ -38,14 +38,14 @@ const domainOf = ({ metadata, spec }: Pod): string | undefined =>
 /** `ips` and `hostname` are the pod's, or the node's with hostNetwork. */
 export function hostsFile(pod: Pod, ips: readonly string[], hostname: string, hasHostAlias = false): string {
   const { spec } = pod
-  const isOfHost = spec.hostNetwork === true
+  const isHostNetwork = spec.hostNetwork === true
   const domain = domainOf(pod)
   const short = spec.setHostnameAsFQDN === true ? (hostname.split('.', 1)[0] as string) : hostname
-  const own = domain === undefined ? hostname : `${short}.${domain}\t${short}`
+  const podNames = domain === undefined ? hostname : `${short}.${domain}\t${short}`
   const lines = [
-    `# Kubernetes-managed hosts file${isOfHost ? ' (host network)' : ''}.`,
-    ...local.map(([address, names]) => `${address}\t${names}`),
-    ...ips.map(ip => `${ip}\t${own}`)
+    `# Kubernetes-managed hosts file${isHostNetwork ? ' (host network)' : ''}.`,
+    ...standardEntries.map(([address, names]) => `${address}\t${names}`),
+    ...ips.map(ip => `${ip}\t${podNames}`)
   ]
   const aliases = spec.hostAliases ?? []
   if (hasHostAlias && !aliases.some(({ hostnames }) => hostnames?.includes(hostAlias.name)))

@@ -5,20 +5,20 @@ import { getOwn } from '../../../runtime/std/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { ContainerView } from '../container-view.js'
 
-export type LogRun = { readonly id: string } | { readonly fault: string }
+export type LogSource = { readonly id: string } | { readonly error: string }
 
-export function logRun(pod: Pod, name: string, view: ContainerView | undefined, previous: boolean): LogRun {
+export function findLogSource(pod: Pod, name: string, view: ContainerView | undefined, previous: boolean): LogSource {
   const subject = `container ${JSON.stringify(name)} in pod ${JSON.stringify(pod.metadata.name ?? '')}`
-  const { run, last, waiting } = view ?? {}
+  const { run, previousRun: last, waiting } = view ?? {}
   if (previous) {
     // While the container waits to restart, the run that exited counts as the previous one, as it does in `lastState`.
-    const before = run?.phase === 'exited' && waiting !== undefined ? run : last
-    return before === undefined ? { fault: `previous terminated ${subject} not found` } : { id: before.id }
+    const previousRun = run?.phase === 'exited' && waiting !== undefined ? run : last
+    return previousRun === undefined ? { error: `previous terminated ${subject} not found` } : { id: previousRun.id }
   }
   const latest = run ?? last
   if (latest !== undefined) return { id: latest.id }
   const reason = waiting?.reason ?? reportedReason(pod, name) ?? 'ContainerCreating'
-  return { fault: `${subject} is waiting to start: ${getOwn(waitingTexts, reason) ?? reason}` }
+  return { error: `${subject} is waiting to start: ${getOwn(waitingTexts, reason) ?? reason}` }
 }
 
 const waitingTexts: Readonly<Record<string, string>> = {
@@ -32,5 +32,5 @@ function reportedReason({ status }: Pod, name: string): string | undefined {
     ...(status?.containerStatuses ?? []),
     ...(status?.ephemeralContainerStatuses ?? [])
   ]
-  return all.find(one => one.name === name)?.state?.waiting?.reason
+  return all.find(containerStatus => containerStatus.name === name)?.state?.waiting?.reason
 }

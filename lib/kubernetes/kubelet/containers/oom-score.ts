@@ -5,7 +5,7 @@
 
 import type { Container, Pod } from '../../kinds/index.js'
 import { quantity, unitValue } from '../../object/index.js'
-import { podRequests, storedQuality } from '../../usage/index.js'
+import { podRequests, storedQosClass } from '../../usage/index.js'
 import { isSidecar } from '../container-view.js'
 
 const guaranteed = -997
@@ -17,22 +17,25 @@ const memoryOf = ({ resources }: Pick<Container, 'resources'>): number => unitVa
 
 export function oomScore(pod: Pick<Pod, 'spec' | 'status'>, container: Container, nodeBytes: number): number {
   const { spec } = pod
-  const quality = storedQuality(pod)
-  if (spec.priorityClassName === nodeCritical || quality === 'Guaranteed') return guaranteed
-  if (quality === 'BestEffort') return bestEffort
+  const qosClass = storedQosClass(pod)
+  if (spec.priorityClassName === nodeCritical || qosClass === 'Guaranteed') return guaranteed
+  if (qosClass === 'BestEffort') return bestEffort
   const spare = sparePerContainer(spec)
   const scoreOf = (bytes: number): number => 1000 - Math.floor((1000 * (bytes + spare)) / nodeBytes)
-  const own = scoreOf(memoryOf(container))
+  const containerScore = scoreOf(memoryOf(container))
   // A sidecar must not be killed before the regular containers that it supports.
-  const isOther = isSidecar(container) && spec.initContainers?.some(({ name }) => name === container.name) === true
-  const score = isOther ? Math.min(own, scoreOf(Math.min(...spec.containers.map(memoryOf)))) : own
+  const isInitSidecar = isSidecar(container) && spec.initContainers?.some(({ name }) => name === container.name) === true
+  const score = isInitSidecar ? Math.min(containerScore, scoreOf(Math.min(...spec.containers.map(memoryOf)))) : containerScore
   return Math.min(Math.max(score, burstableMin), bestEffort - 1)
 }
 
 /** Returns each container's equal share of the pod-level memory request that exceeds the containers' own requests. */
 function sparePerContainer(spec: Pod['spec']): number {
-  const whole = memoryOf(spec)
-  if (whole === 0) return 0
-  const asked = podRequests(spec).get('memory')
-  return Math.trunc((whole - (asked === undefined ? 0 : unitValue(asked))) / (spec.containers.length + (spec.initContainers ?? []).length))
+  const podLevelBytes = memoryOf(spec)
+  if (podLevelBytes === 0) return 0
+  const containerRequests = podRequests(spec).get('memory')
+  return Math.trunc(
+    (podLevelBytes - (containerRequests === undefined ? 0 : unitValue(containerRequests))) /
+      (spec.containers.length + (spec.initContainers ?? []).length)
+  )
 }

@@ -42,21 +42,21 @@ export class ContainerPauses {
     const run = this.#owner.view(container.name)?.run
     if (run?.phase !== 'running') return
     const state = this.#states.get(run.id)
-    if (state === 'changing' || state === (this.#isWanted(container) ? 'paused' : undefined)) return
+    if (state === 'changing' || state === (this.#shouldPause(container) ? 'paused' : undefined)) return
     this.#states.set(run.id, 'changing')
     this.#host.ctx.run(this.#change(container, run.id))
   }
 
-  #isWanted(container: Container): boolean {
+  #shouldPause(container: Container): boolean {
     return this.#host.faults.pauses(this.#owner.pod, container)
   }
 
   *#change(container: Container, id: string): Flow<void> {
     while (this.#states.has(id)) {
-      const isPaused = this.#isWanted(container)
+      const isPaused = this.#shouldPause(container)
       const { ok } = yield* this.#host.runtime.setPaused(id, isPaused)
       if (!ok) yield* sleep('real', retryMs)
-      if (!ok || isPaused !== this.#isWanted(container)) continue
+      if (!ok || isPaused !== this.#shouldPause(container)) continue
       if (isPaused && this.#states.has(id)) this.#states.set(id, 'paused')
       else this.#states.delete(id)
       return

@@ -11,20 +11,20 @@ export const capabilityNames = (
   'BPF CHECKPOINT_RESTORE'
 ).split(' ')
 /** The capabilities that containerd grants a container by default. */
-export const usualCapabilities =
+export const defaultCapabilities =
   'CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT MKNOD AUDIT_WRITE SETFCAP'.split(' ')
 
 export function privilegesOf({ spec }: Pod, { securityContext = {} }: Container): Privileges {
   const { privileged = false, capabilities: { add = [], drop = [] } = {} } = securityContext
   const profile = securityContext.seccompProfile ?? spec.securityContext?.seccompProfile
   if (privileged) return { capabilities: capabilityNames, isFiltered: false }
-  const plain = (name: string): string => name.toUpperCase().replace(/^CAP_/, '')
-  const [added, dropped] = [add.map(plain), drop.map(plain)]
-  const kept = dropped.includes('ALL')
+  const normalize = (name: string): string => name.toUpperCase().replace(/^CAP_/, '')
+  const [added, dropped] = [add.map(normalize), drop.map(normalize)]
+  const retained = dropped.includes('ALL')
     ? []
-    : (added.includes('ALL') ? capabilityNames : usualCapabilities).filter(name => !dropped.includes(name))
+    : (added.includes('ALL') ? capabilityNames : defaultCapabilities).filter(name => !dropped.includes(name))
   return {
-    capabilities: [...new Set([...kept, ...added.filter(name => capabilityNames.includes(name))])],
+    capabilities: [...new Set([...retained, ...added.filter(name => capabilityNames.includes(name))])],
     isFiltered: profile !== undefined && profile.type !== 'Unconfined',
     ...(profile?.type === 'Localhost' && { localProfile: profile.localhostProfile ?? '' }),
     ...(securityContext.procMount === 'Unmasked' && { isProcUnmasked: true })
@@ -32,7 +32,7 @@ export function privilegesOf({ spec }: Pod, { securityContext = {} }: Container)
 }
 
 /** Returns a user's groups from the image's /etc/passwd and /etc/group, primary group first. The list is empty for an unknown user. */
-export function groupsIn(files: Readonly<Record<string, Uint8Array | string>>, uid: number): readonly number[] {
+export function groupsOfImageUser(files: Readonly<Record<string, Uint8Array | string>>, uid: number): readonly number[] {
   const rows = (file: string): string[][] => {
     const content = files[file] ?? ''
     const text = typeof content === 'string' ? content : new TextDecoder().decode(content)

@@ -14,11 +14,11 @@ export interface ContainerRecord {
 }
 
 /** Updates the record after a change of the pod's spec. If the image changed, it resets the back-offs and returns true. */
-export function renewed(record: ContainerRecord, { spec }: Pod): boolean {
+export function updateRecord(record: ContainerRecord, { spec }: Pod): boolean {
   const container = (record.init ? (spec.initContainers ?? []) : spec.containers).find(({ name }) => name === record.container.name)
-  const isOther = container !== undefined && container.image !== record.container.image
+  const hasNewImage = container !== undefined && container.image !== record.container.image
   if (container !== undefined) record.container = container
-  if (!isOther) return false
+  if (!hasNewImage) return false
   record.crashBackOff = undefined
   record.pullBackOff = undefined
   return true

@@ -6,7 +6,7 @@
 // reboot. Otherwise it gets the kubelet's code 137 and ContainerStatusUnknown. If no container of the pod is left, its
 // sandbox is gone too, and its init containers run again.
 
-import { type Container, type ContainerStatus, isToRestart, type Pod } from '../../kinds/index.js'
+import { type Container, type ContainerStatus, type Pod, shouldRestart } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
 import {
   type ContainerRun,
@@ -19,7 +19,7 @@ import {
 } from '../container-view.js'
 import type { ContainerExit, ContainerReport } from '../runtime.js'
 
-export function recovered(
+export function recoverContainerViews(
   pod: Pod,
   reports: readonly ContainerReport[],
   nowMs: number,
@@ -32,45 +32,53 @@ export function recovered(
     ...(pod.status?.ephemeralContainerStatuses ?? [])
   ]
   for (const { name } of containersOf(pod)) {
-    const own = reports.filter(({ config }) => config.name === name).sort((a, b) => b.config.attempt - a.config.attempt)
-    const status = statuses.find(one => one.name === name)
-    views.set(name, removed(own, status, nowMs) ?? (own.length > 0 ? fromReports(own, status) : fromStatus(status, nowMs, isOnDisk)))
+    const containerReports = reports.filter(({ config }) => config.name === name).sort((a, b) => b.config.attempt - a.config.attempt)
+    const status = statuses.find(candidate => candidate.name === name)
+    views.set(
+      name,
+      recoverRemovedForRestart(containerReports, status, nowMs) ??
+        (containerReports.length > 0 ? fromReports(containerReports, status) : fromStatus(status, nowMs, isOnDisk))
+    )
   }
   if (reports.length === 0 && pod.metadata.deletionTimestamp === undefined)
-    for (const [name, view] of inNewSandbox(pod, views)) views.set(name, view)
+    for (const [name, view] of viewsForNewSandbox(pod, views)) views.set(name, view)
   return views
 }
 
 /** Returns the container views that change when a pod continues in a new sandbox. None of its containers is running at that point. */
-export function inNewSandbox(pod: Pod, views: ReadonlyMap<string, ContainerView>): (readonly [string, ContainerView])[] {
-  const isOver = (container: Container): boolean => {
+export function viewsForNewSandbox(pod: Pod, views: ReadonlyMap<string, ContainerView>): (readonly [string, ContainerView])[] {
+  const isFinished = (container: Container): boolean => {
     const run = views.get(container.name)?.run
-    return run !== undefined && !isAgain(pod, container, run.exitCode ?? 0)
+    return run !== undefined && !willRestart(pod, container, run.exitCode ?? 0)
   }
-  if (pod.spec.restartPolicy === 'Never' || pod.spec.containers.every(isOver)) return []
+  if (pod.spec.restartPolicy === 'Never' || pod.spec.containers.every(isFinished)) return []
   // A pod with a completed regular container counts as initialized, so only its sidecars would start.
-  const inits = (pod.spec.initContainers ?? []).filter(one => isSidecar(one) || !pod.spec.containers.some(isOver))
-  return [...inits, ...pod.spec.containers.filter(one => !isOver(one))].flatMap(({ name }) => {
+  const inits = (pod.spec.initContainers ?? []).filter(candidate => isSidecar(candidate) || !pod.spec.containers.some(isFinished))
+  return [...inits, ...pod.spec.containers.filter(candidate => !isFinished(candidate))].flatMap(({ name }) => {
     const { run, restartCount = 0 } = views.get(name) ?? {}
-    return run === undefined ? [] : [[name, { ...newContainerView, last: run, restartCount: restartCount + 1 }] as const]
+    return run === undefined ? [] : [[name, { ...newContainerView, previousRun: run, restartCount: restartCount + 1 }] as const]
   })
 }
 
 /** Recovers a container that waits for its turn in a restart of all containers. The exit that the runtime reports is already handled. */
-function removed(reports: readonly ContainerReport[], status: ContainerStatus | undefined, nowMs: number): ContainerView | undefined {
+function recoverRemovedForRestart(
+  reports: readonly ContainerReport[],
+  status: ContainerStatus | undefined,
+  nowMs: number
+): ContainerView | undefined {
   if (status?.state?.waiting === undefined || status.lastState?.terminated?.reason !== removedForRestart.reason) return undefined
   const { restartCount, lastState } = status
   if (reports.some(({ config }) => config.attempt >= restartCount)) return undefined
-  return { ...newContainerView, last: exitedRun(lastState, status, nowMs), restartCount, waiting: removedForRestart }
+  return { ...newContainerView, previousRun: exitedRun(lastState, status, nowMs), restartCount, waiting: removedForRestart }
 }
 
 function fromReports(reports: readonly ContainerReport[], status: ContainerStatus | undefined): ContainerView {
   const run = runOf(reports[0] as ContainerReport)
-  const before = reports[1]
+  const previousReport = reports[1]
   return {
     ...newContainerView,
     run,
-    last: before === undefined ? exitedRun(status?.lastState, status, 0) : runOf(before),
+    previousRun: previousReport === undefined ? exitedRun(status?.lastState, status, 0) : runOf(previousReport),
     restartCount: run.attempt,
     // A ready container stays ready until a probe fails, so that a kubelet restart does not interrupt traffic.
     started: run.phase === 'running' && status?.started === true,
@@ -81,22 +89,27 @@ function fromReports(reports: readonly ContainerReport[], status: ContainerStatu
 function fromStatus(status: ContainerStatus | undefined, nowMs: number, isOnDisk: (id: string) => boolean): ContainerView {
   if (status === undefined) return newContainerView
   const { restartCount, state } = status
-  const last = exitedRun(status.lastState, status, nowMs)
+  const previousRun = exitedRun(status.lastState, status, nowMs)
   const run = exitedRun(state, status, nowMs)
   if (run !== undefined) {
-    const { message: _, ...unexplained } = run
+    const { message: _, ...withoutMessage } = run
     const isRebooted = state?.running !== undefined && isOnDisk(run.id)
-    return { ...newContainerView, run: isRebooted ? { ...unexplained, exitCode: 255, reason: 'Unknown' } : run, last, restartCount }
+    return {
+      ...newContainerView,
+      run: isRebooted ? { ...withoutMessage, exitCode: 255, reason: 'Unknown' } : run,
+      previousRun,
+      restartCount
+    }
   }
   // A container with one of these reasons is already waiting in a new sandbox, and its restart has been counted.
   if (state?.waiting?.reason === 'PodInitializing' || state?.waiting?.reason === 'ContainerCreating')
-    return { ...newContainerView, last, restartCount }
-  return { ...newContainerView, run: state?.waiting && last, restartCount }
+    return { ...newContainerView, previousRun, restartCount }
+  return { ...newContainerView, run: state?.waiting && previousRun, restartCount }
 }
 
-function isAgain(pod: Pod, container: Container, exitCode: number): boolean {
+function willRestart(pod: Pod, container: Container, exitCode: number): boolean {
   if (isEphemeral(pod, container.name)) return false
-  return isSidecar(container) ? pod.spec.restartPolicy !== 'Never' : isToRestart(pod.spec, container, exitCode)
+  return isSidecar(container) ? pod.spec.restartPolicy !== 'Never' : shouldRestart(pod.spec, container, exitCode)
 }
 
 function exitedRun(state: ContainerStatus['state'], status: ContainerStatus | undefined, nowMs: number): ContainerRun | undefined {
@@ -139,10 +152,10 @@ function exitedRun(state: ContainerStatus['state'], status: ContainerStatus | un
 /** Converts a report from the container runtime to a `ContainerRun`. */
 export function runOf({ config, phase, process, startedAtMs, exit }: ContainerReport): ContainerRun {
   const { id, attempt, image, imageId, imageAsked } = config
-  const asked = imageAsked === undefined ? {} : { imageAsked }
+  const requestedImage = imageAsked === undefined ? {} : { imageAsked }
   const { uid, gid = 0, groups = [gid] } = process ?? {}
   const user = uid !== undefined && { user: { linux: { uid, gid, supplementalGroups: [...groups] } } }
-  return { id, attempt, phase, image, imageId, ...asked, ...user, startedAtMs, ...(exit === undefined ? {} : exitOf(exit)) }
+  return { id, attempt, phase, image, imageId, ...requestedImage, ...user, startedAtMs, ...(exit === undefined ? {} : exitOf(exit)) }
 }
 
 export function exitOf(exit: ContainerExit): Partial<ContainerRun> {

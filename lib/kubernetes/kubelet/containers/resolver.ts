@@ -12,13 +12,13 @@ export function resolvConf({ metadata, spec }: Pod, clusterDns: string, nodeDns 
   const { nameservers = [], searches = [], options = [] } = spec.dnsConfig ?? {}
   const clusterFirst =
     spec.dnsPolicy === 'ClusterFirstWithHostNet' || (spec.hostNetwork !== true && (spec.dnsPolicy ?? 'ClusterFirst') === 'ClusterFirst')
-  const own = spec.dnsPolicy === 'None' ? [] : [clusterFirst ? clusterDns : nodeDns]
-  const cluster = clusterFirst ? [`${metadata.namespace}.svc.${clusterDomain}`, `svc.${clusterDomain}`, clusterDomain] : []
-  const servers = unique([...own, ...nameservers]).slice(0, nameserversMax)
-  const domains = unique([...cluster, ...searches]).slice(0, searchesMax)
-  const named = new Map(clusterFirst ? [['ndots', '5']] : [])
-  for (const { name = '', value = '' } of options) if (name !== '') named.set(name, value)
-  const settings = [...named].map(([name, value]) => (value === '' ? name : `${name}:${value}`))
+  const policyServers = spec.dnsPolicy === 'None' ? [] : [clusterFirst ? clusterDns : nodeDns]
+  const clusterSearches = clusterFirst ? [`${metadata.namespace}.svc.${clusterDomain}`, `svc.${clusterDomain}`, clusterDomain] : []
+  const servers = unique([...policyServers, ...nameservers]).slice(0, nameserversMax)
+  const domains = unique([...clusterSearches, ...searches]).slice(0, searchesMax)
+  const optionsByName = new Map(clusterFirst ? [['ndots', '5']] : [])
+  for (const { name = '', value = '' } of options) if (name !== '') optionsByName.set(name, value)
+  const settings = [...optionsByName].map(([name, value]) => (value === '' ? name : `${name}:${value}`))
   return [
     ...(domains.length === 0 ? [] : [`search ${domains.join(' ')}`]),
     ...servers.map(server => `nameserver ${server}`),

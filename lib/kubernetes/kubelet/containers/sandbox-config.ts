@@ -1,9 +1,9 @@
 // Pure functions that build the sandbox configuration, which all containers of a pod share, from the pod's spec.
 
 import type { Pod } from '../../kinds/index.js'
-import { withTwin } from '../../network/index.js'
+import { withSecondaryAddress } from '../../network/index.js'
 import { containersOf } from '../container-view.js'
-import type { NodeFacts } from '../node/status.js'
+import type { KubeletNodeConfig } from '../node/status.js'
 import type { PodIdentity, RuntimeEvent, SandboxConfig } from '../runtime.js'
 import { hostnameOf, hostsFile } from './hosts-file.js'
 import { resolvConf } from './resolver.js'
@@ -13,10 +13,10 @@ export function podIdentity(pod: Pod, ip: string, node: string): PodIdentity {
   return { namespace, name, uid, node, ip, hostname: hostnameOf(pod, node) ?? '' }
 }
 
-export function sandboxConfig(pod: Pod, ip: string, facts: NodeFacts): SandboxConfig {
+export function sandboxConfig(pod: Pod, ip: string, facts: KubeletNodeConfig): SandboxConfig {
   const { spec } = pod
   const identity = podIdentity(pod, ip, facts.name)
-  const addresses = withTwin(ip, facts.twinPrefix)
+  const addresses = withSecondaryAddress(ip, facts.secondaryPrefix)
   return {
     pod: identity,
     addresses,
@@ -37,7 +37,7 @@ export function sandboxConfig(pod: Pod, ip: string, facts: NodeFacts): SandboxCo
 }
 
 /** Returns a warning event for each kernel security setting of the pod that is not passed to any runtime. */
-export function unenforced(pod: Pod): readonly RuntimeEvent[] {
+export function unenforcedSecurityWarnings(pod: Pod): readonly RuntimeEvent[] {
   const contexts = [pod.spec, ...containersOf(pod)].map(({ securityContext }) => securityContext ?? {})
   const fields = [
     ...(contexts.some(({ appArmorProfile }) => (appArmorProfile?.type ?? 'Unconfined') !== 'Unconfined') ? ['appArmorProfile'] : []),

@@ -4,14 +4,14 @@
 // The signal is sent only after the hook has finished. If the whole pod terminates, it also waits for the containers
 // that must stop earlier. No container outlives its grace period.
 
-import { type Delay, delay, type Flow, type Running } from '../../../runtime/actor/index.js'
-import type { Container, Handler, Pod } from '../../kinds/index.js'
-import type { ContainerView, PodEnding, PodView } from '../container-view.js'
-import { isNextToEnd, type Stop } from '../plan.js'
-import { type PodHost, subjectOf } from '../pod-host.js'
+import { type Delay, delay, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
+import type { Container, LifecycleHandler, Pod } from '../../kinds/index.js'
+import type { ContainerView, PodTermination, PodView } from '../container-view.js'
+import { type ContainerStop, isReadyToTerminate } from '../plan.js'
+import { eventReferenceOf, type PodHost } from '../pod-host.js'
 import { isSimulated } from '../probes/prober.js'
 import type { ContainerRecord } from './record.js'
-import { graceMs, graceSecondsMin, killingText, runHook } from './termination.js'
+import { graceMs, graceSecondsMin, killingEventMessage, runHook } from './termination.js'
 
 const killRepeatMs = 5_000 // SIGKILL is repeated at this interval until the container exits.
 
@@ -21,22 +21,22 @@ export interface ContainerStopsOwner {
   /** Whether the Pod object has been removed from the API. */
   readonly isGone: boolean
   view(name: string): ContainerView | undefined
-  track(run: Running): void
+  track(run: FlowHandle): void
   /** Called when a preStop hook has finished. */
   sync(): void
 }
 
-interface Stopping {
-  readonly why: Stop['why']
+interface StopState {
+  readonly cause: ContainerStop['stopReason']
   killAtMs: number
-  hooked: boolean // True if the preStop hook has finished, or if there is none.
-  told: boolean
+  isHookDone: boolean // True if the preStop hook has finished, or if there is none.
+  isSignalled: boolean
 }
 
 export class ContainerStops {
   readonly #host: PodHost
   readonly #owner: ContainerStopsOwner
-  #stopping: Map<string, Stopping> | undefined // Keyed by container name. The map is allocated on the first stop.
+  #stopping: Map<string, StopState> | undefined // Keyed by container name. The map is allocated on the first stop.
 
   constructor(host: PodHost, owner: ContainerStopsOwner) {
     this.#host = host
@@ -44,23 +44,23 @@ export class ContainerStops {
   }
 
   /** Starts to stop the container run `id`. `ending` is set if the whole pod is terminating. */
-  begin({ container, init }: ContainerRecord, why: Stop['why'], id: string, ending: PodEnding | undefined): void {
+  start({ container, init }: ContainerRecord, cause: ContainerStop['stopReason'], id: string, ending: PodTermination | undefined): void {
     const { pod } = this.#owner
-    this.#host.recorder.event(subjectOf({ pod, container, init }), 'Normal', 'Killing', killingText(container, why))
-    const timeoutMs = graceMs(pod, container, why, ending?.graceSeconds)
-    const hook = why === 'all' ? undefined : container.lifecycle?.preStop
-    const stopping = { why, killAtMs: this.#host.ctx.clusterMs + timeoutMs, hooked: false, told: false }
+    this.#host.recorder.event(eventReferenceOf({ pod, container, init }), 'Normal', 'Killing', killingEventMessage(container, cause))
+    const timeoutMs = graceMs(pod, container, cause, ending?.graceSeconds)
+    const hook = cause === 'all' ? undefined : container.lifecycle?.preStop
+    const stopping = { cause, killAtMs: this.#host.ctx.clusterMs + timeoutMs, isHookDone: false, isSignalled: false }
     this.#stopping ??= new Map()
     this.#stopping.set(container.name, stopping)
-    if (hook === undefined && this.#delayMs === 0) stopping.hooked = true
+    if (hook === undefined && this.#delayMs === 0) stopping.isHookDone = true
     else this.#owner.track(this.#host.ctx.run(this.#preStop({ container, init }, id, stopping, hook, timeoutMs)))
   }
 
   /** Called when a container has exited. Returns why it was being stopped, or undefined if it exited by itself. */
-  end(name: string): Stop['why'] | undefined {
-    const why = this.#stopping?.get(name)?.why
+  end(name: string): ContainerStop['stopReason'] | undefined {
+    const cause = this.#stopping?.get(name)?.cause
     this.#stopping?.delete(name)
-    return why
+    return cause
   }
 
   /**
@@ -74,15 +74,15 @@ export class ContainerStops {
       const run = this.#owner.view(container.name)?.run
       if (stopping === undefined || run?.phase !== 'running') continue
       // A second deletion may shorten the grace period.
-      if (view.ending?.why === 'deleted') {
+      if (view.termination?.cause === 'deleted') {
         stopping.killAtMs = Math.min(stopping.killAtMs, nowMs + graceMs(this.#owner.pod, container, 'pod'))
       }
-      if (stopping.killAtMs <= nowMs || this.#isToSignal(stopping, container, view)) {
-        const { told } = stopping
-        stopping.killAtMs = told ? nowMs + killRepeatMs : Math.max(stopping.killAtMs, nowMs + graceSecondsMin * 1000)
-        stopping.told = true
+      if (stopping.killAtMs <= nowMs || this.#shouldSignal(stopping, container, view)) {
+        const { isSignalled } = stopping
+        stopping.killAtMs = isSignalled ? nowMs + killRepeatMs : Math.max(stopping.killAtMs, nowMs + graceSecondsMin * 1000)
+        stopping.isSignalled = true
         // A simulated runtime reports the exit synchronously during this call.
-        this.#host.runtime.stop(run.id, told ? 'SIGKILL' : undefined)
+        this.#host.runtime.stop(run.id, isSignalled ? 'SIGKILL' : undefined)
       }
       wakeAtMs = Math.min(wakeAtMs, stopping.killAtMs)
     }
@@ -104,22 +104,22 @@ export class ContainerStops {
     return this.#owner.isGone ? 0 : this.#host.podDelayMs
   }
 
-  #isToSignal({ told, hooked, why }: Stopping, container: Container, view: PodView): boolean {
-    return !told && hooked && (why !== 'pod' || isNextToEnd(this.#owner.pod, view, container))
+  #shouldSignal({ isSignalled, isHookDone, cause }: StopState, container: Container, view: PodView): boolean {
+    return !isSignalled && isHookDone && (cause !== 'pod' || isReadyToTerminate(this.#owner.pod, view, container))
   }
 
   *#preStop(
     { container, init }: Pick<ContainerRecord, 'container' | 'init'>,
     id: string,
-    stopping: Stopping,
-    hook: Handler | undefined,
+    stopping: StopState,
+    hook: LifecycleHandler | undefined,
     timeoutMs: number
   ): Flow<void> {
     const { pod, podIp } = this.#owner
     if (hook !== undefined) yield* runHook(this.#host, { pod, container, init, id, podIp }, 'PreStop', hook, timeoutMs)
     if (this.#delayMs > 0) yield* delay(this.#delayMs)
     if (this.#stopping?.get(container.name) !== stopping) return
-    stopping.hooked = true
+    stopping.isHookDone = true
     this.#owner.sync()
   }
 }

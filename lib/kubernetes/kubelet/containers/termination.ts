@@ -2,42 +2,49 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
-import type { Container, Handler, Pod } from '../../kinds/index.js'
-import type { Stop } from '../plan.js'
-import { type PodHost, subjectOf } from '../pod-host.js'
+import type { Container, LifecycleHandler, Pod } from '../../kinds/index.js'
+import type { ContainerStop } from '../plan.js'
+import { eventReferenceOf, type PodHost } from '../pod-host.js'
 import { probeOf } from '../probes/probe.js'
 import { type HandlerTarget, runHandler } from '../probes/prober.js'
 
 const graceSecondsDefault = 30
 /** As in upstream, every container gets at least this long after its stop signal, however little of its grace period remains. */
 export const graceSecondsMin = 2
-const writtenMs = 10 // The real time between checks of whether the pod's final status has been written.
+const statusPollMs = 10 // The real time between checks of whether the pod's final status has been written.
 const retryMs = 1_000 // This delay is in real time.
 
-/** Returns a container's grace period. When the whole pod terminates, `endingSeconds` overrides the pod's own grace period. */
-export function graceMs({ metadata, spec }: Pod, container: Container, why: Stop['why'], endingSeconds?: number): number {
-  if (why === 'all') return graceSecondsMin * 1000
-  const probe = why === 'liveness' || why === 'startup' ? probeOf(container, why) : undefined
-  const own = spec.terminationGracePeriodSeconds ?? graceSecondsDefault
+/** Returns a container's grace period. When the whole pod terminates, `overrideSeconds` overrides the pod's own grace period. */
+export function graceMs(
+  { metadata, spec }: Pod,
+  container: Container,
+  cause: ContainerStop['stopReason'],
+  overrideSeconds?: number
+): number {
+  if (cause === 'all') return graceSecondsMin * 1000
+  const probe = cause === 'liveness' || cause === 'startup' ? probeOf(container, cause) : undefined
+  const specSeconds = spec.terminationGracePeriodSeconds ?? graceSecondsDefault
   const seconds =
-    why === 'pod' ? (endingSeconds ?? metadata.deletionGracePeriodSeconds ?? own) : (probe?.terminationGracePeriodSeconds ?? own)
+    cause === 'pod'
+      ? (overrideSeconds ?? metadata.deletionGracePeriodSeconds ?? specSeconds)
+      : (probe?.terminationGracePeriodSeconds ?? specSeconds)
   return Math.max(seconds, graceSecondsMin) * 1000
 }
 
 /** The failure that is reported for a pod that has exceeded `activeDeadlineSeconds`. */
-export const overdue = {
-  why: 'failed',
+export const deadlineExceeded = {
+  cause: 'failed',
   reason: 'DeadlineExceeded',
   message: 'Pod was active on the node longer than the specified deadline'
 } as const
 
 /** Returns the message of the Killing event for a container. */
-export function killingText({ name }: Container, why: Stop['why']): string {
-  if (why === 'pod') return `Stopping container ${name}`
-  if (why === 'all') return 'killing'
-  if (why === 'hook') return 'FailedPostStartHook'
-  if (why === 'resize') return `Container ${name} resize requires restart`
-  return `Container ${name} ${why === 'image' ? 'definition changed' : `failed ${why} probe`}, will be restarted`
+export function killingEventMessage({ name }: Container, cause: ContainerStop['stopReason']): string {
+  if (cause === 'pod') return `Stopping container ${name}`
+  if (cause === 'all') return 'killing'
+  if (cause === 'hook') return 'FailedPostStartHook'
+  if (cause === 'resize') return `Container ${name} resize requires restart`
+  return `Container ${name} ${cause === 'image' ? 'definition changed' : `failed ${cause} probe`}, will be restarted`
 }
 
 /** Runs a lifecycle hook and returns whether it succeeded. A failure is reported as an event. */
@@ -45,27 +52,27 @@ export function* runHook(
   host: PodHost,
   target: HandlerTarget & { readonly init: boolean },
   name: 'PostStart' | 'PreStop',
-  hook: Handler,
+  hook: LifecycleHandler,
   timeoutMs: number
 ): Flow<boolean> {
   const { result, output } = yield* runHandler(host, target, hook, timeoutMs, 'lifecycle')
   const ok = result === 'success' || result === 'warning'
   if (ok) return true
   // As in upstream, the event omits the hook's output, which may contain secrets. The output goes to the kubelet's log.
-  host.recorder.event(subjectOf(target), 'Warning', `Failed${name}Hook`, `${name}Hook failed`)
+  host.recorder.event(eventReferenceOf(target), 'Warning', `Failed${name}Hook`, `${name}Hook failed`)
   const { namespace, name: pod } = target.pod.metadata
   host.ctx.log('hook failed', { hook: name, pod: `${namespace}/${pod}`, container: target.container.name, output })
   return false
 }
 
 /** Deletes the Pod object permanently, once its final status has been written. */
-export function* removePod(host: PodHost, pod: Pod, written: () => boolean, gone: () => boolean): Flow<void> {
+export function* removePod(host: PodHost, pod: Pod, isStatusWritten: () => boolean, isGone: () => boolean): Flow<void> {
   for (;;) {
-    while (!written()) yield* sleep('real', writtenMs)
+    while (!isStatusWritten()) yield* sleep('real', statusPollMs)
     const { namespace, name, uid } = pod.metadata
     const deletion = { gracePeriodSeconds: 0, ...(uid === undefined ? {} : { preconditions: { uid } }) }
     const result = yield* host.client.delete(resources.pods, { namespace, name }, deletion)
-    if (gone() || result.ok || !result.error.retryable) return
+    if (isGone() || result.ok || !result.error.retryable) return
     yield* sleep('real', retryMs)
   }
 }

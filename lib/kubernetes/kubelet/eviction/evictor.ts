@@ -5,40 +5,48 @@
 // declare high usage, if pods fill its disk, or if `exhaust` simulates another program on the machine that consumes the
 // remainder.
 
-import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
-import type { ClientContext, NodeUsage, Recorder } from '../../client/index.js'
+import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
+import type { ClientContext, EventRecorder, NodeUsage } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
-import type { Runtimes } from '../node/runtimes.js'
-import type { NodeFacts } from '../node/status.js'
+import type { NodeRuntimes } from '../node/runtimes.js'
+import type { KubeletNodeConfig } from '../node/status.js'
 import type { PodWorker } from '../pods/worker.js'
-import { limitedVolumes, storageExcess, storedVolumes } from './local-storage.js'
-import { isUntouchable, type NodePressure } from './node-pressure.js'
-import { evictionText, type PodConsumption, ranked } from './ranking.js'
-import { type Amounts, capacityOf, nothing, type Shortfall, type StarvedResource, shortfalls, takenBy } from './thresholds.js'
+import { checkStorageLimits, diskBackedVolumes, limitedVolumes } from './local-storage.js'
+import { isExemptFromEviction, type NodePressure } from './node-pressure.js'
+import { evictionMessage, type PodConsumption, rankForEviction } from './ranking.js'
+import {
+  amountToExhaust,
+  capacityOf,
+  findShortfalls,
+  type ResourceAmounts,
+  type Shortfall,
+  type StarvedResource,
+  zeroAmounts
+} from './thresholds.js'
 
 export interface EvictorHost {
   readonly ctx: ClientContext
-  readonly recorder: Recorder
-  readonly runtimes: Runtimes
-  readonly facts: NodeFacts
+  readonly recorder: EventRecorder
+  readonly runtimes: NodeRuntimes
+  readonly facts: KubeletNodeConfig
   readonly pressure: NodePressure
   readonly workers: () => readonly PodWorker[]
   readonly usage: () => Flow<NodeUsage>
   /** Called when the node's status needs to be updated. */
-  readonly changed: () => void
+  readonly onStatusChange: () => void
 }
 
-const lookMs = 10_000 // This matches upstream's eviction monitoring period.
-const cleanUpMs = 30_000 // How long to wait for an evicted pod to terminate before checking the thresholds again.
-const cleanUpLookMs = 1_000
+const monitoringIntervalMs = 10_000 // This matches upstream's eviction monitoring period.
+const cleanupTimeoutMs = 30_000 // How long to wait for an evicted pod to terminate before checking the thresholds again.
+const cleanupPollMs = 1_000
 const graceSeconds = 1 // Upstream uses the same grace period for a hard eviction.
-const ownProcesses = 100 // The number of processes on the node that belong to no pod.
+const systemProcesses = 100 // The number of processes on the node that belong to no pod.
 
 export class Evictor {
   readonly #host: EvictorHost
-  readonly #capacity: Amounts
-  #taken = nothing
-  #tending: Running | undefined
+  readonly #capacity: ResourceAmounts
+  #externalUsage = zeroAmounts
+  #monitorFlow: FlowHandle | undefined
 
   constructor(host: EvictorHost) {
     this.#host = host
@@ -46,105 +54,111 @@ export class Evictor {
   }
 
   /** The resources that a simulated program outside of any pod consumes. See `exhaust`. */
-  get taken(): Amounts {
-    return this.#taken
+  get externalUsage(): ResourceAmounts {
+    return this.#externalUsage
   }
 
   start(): void {
-    this.#tending ??= this.#host.ctx.run(this.#tend())
+    this.#monitorFlow ??= this.#host.ctx.run(this.#monitor())
   }
 
   /** Simulates another program that consumes the remainder of the named resources. Resources that are no longer named are released. */
   *exhaust(names: readonly StarvedResource[]): Flow<void> {
-    const kept: Record<StarvedResource, number> = { ...nothing }
-    for (const name of names) kept[name] = this.#taken[name]
-    this.#taken = kept
-    const fresh = names.filter(name => kept[name] === 0)
-    if (fresh.length === 0) return
+    const externalUsage: Record<StarvedResource, number> = { ...zeroAmounts }
+    for (const name of names) externalUsage[name] = this.#externalUsage[name]
+    this.#externalUsage = externalUsage
+    const newlyExhausted = names.filter(name => externalUsage[name] === 0)
+    if (newlyExhausted.length === 0) return
     const { used } = yield* this.#measure(true)
-    for (const name of fresh) kept[name] = takenBy(name, this.#capacity, used)
-    this.#taken = kept
-    yield* this.#look()
+    for (const name of newlyExhausted) externalUsage[name] = amountToExhaust(name, this.#capacity, used)
+    this.#externalUsage = externalUsage
+    yield* this.#synchronize()
     this.start()
   }
 
-  *#tend(): Flow<void> {
+  *#monitor(): Flow<void> {
     for (;;) {
-      yield* sleep('cluster', lookMs)
-      for (let evicted = yield* this.#look(); evicted !== undefined; evicted = yield* this.#look()) yield* this.#cleanedUp(evicted)
+      yield* sleep('cluster', monitoringIntervalMs)
+      for (let evicted = yield* this.#synchronize(); evicted !== undefined; evicted = yield* this.#synchronize())
+        yield* this.#waitForCleanup(evicted)
     }
   }
 
-  *#cleanedUp({ uid }: PodWorker): Flow<void> {
-    for (let waitedMs = 0; waitedMs < cleanUpMs; waitedMs += cleanUpLookMs) {
-      yield* sleep('cluster', cleanUpLookMs)
-      const worker = this.#host.workers().find(one => one.uid === uid)
-      if (worker === undefined || isOver(worker.pod)) return
+  *#waitForCleanup({ uid }: PodWorker): Flow<void> {
+    for (let waitedMs = 0; waitedMs < cleanupTimeoutMs; waitedMs += cleanupPollMs) {
+      yield* sleep('cluster', cleanupPollMs)
+      const worker = this.#host.workers().find(candidate => candidate.uid === uid)
+      if (worker === undefined || isTerminal(worker.pod)) return
     }
   }
 
   /** Checks limits and thresholds once. Returns the pod that was evicted because of node pressure, if any. */
-  *#look(): Flow<PodWorker | undefined> {
-    const { ctx, pressure, workers, recorder, facts, changed } = this.#host
+  *#synchronize(): Flow<PodWorker | undefined> {
+    const { ctx, pressure, workers, recorder, facts, onStatusChange } = this.#host
     const { pods, used, bytes } = yield* this.#measure(false)
-    const short = shortfalls(this.#capacity, used)
-    const pressures = short.map(({ of }) => of.pressure)
-    if (pressure.saw(pressures, ctx.clusterMs)) changed()
-    if (this.#evictLarge(pods, bytes)) return undefined
-    const [first] = short
+    const exceeded = findShortfalls(this.#capacity, used)
+    const pressures = exceeded.map(({ threshold }) => threshold.pressure)
+    if (pressure.observe(pressures, ctx.clusterMs)) onStatusChange()
+    if (this.#evictOverStorageLimit(pods, bytes)) return undefined
+    const [first] = exceeded
     if (first === undefined) return undefined
     const node = { kind: 'Node', name: facts.name, uid: facts.name }
-    recorder.event(node, 'Warning', 'EvictionThresholdMet', `Attempting to reclaim ${first.of.resource}`)
-    for (const consumption of ranked(pods, first.of)) {
+    recorder.event(node, 'Warning', 'EvictionThresholdMet', `Attempting to reclaim ${first.threshold.resource}`)
+    for (const consumption of rankForEviction(pods, first.threshold)) {
       const worker = workers().find(({ uid }) => uid === consumption.pod.metadata.uid)
       if (worker !== undefined && this.#evict(worker, consumption, first)) return worker
     }
     return undefined
   }
 
-  #evict(worker: PodWorker, consumption: PodConsumption, short: Shortfall): boolean {
-    if (isUntouchable(worker.pod)) return false
-    const message = evictionText(consumption, short)
+  #evict(worker: PodWorker, consumption: PodConsumption, shortfall: Shortfall): boolean {
+    if (isExemptFromEviction(worker.pod)) return false
+    const message = evictionMessage(consumption, shortfall)
     return worker.evict({ reason: 'Evicted', message, disruption: message, graceSeconds })
   }
 
   /** Evicts the pods that exceed their local storage limits, and returns whether there were any. */
-  #evictLarge(pods: readonly PodConsumption[], bytes: Readonly<Record<string, number>>): boolean {
+  #evictOverStorageLimit(pods: readonly PodConsumption[], bytes: Readonly<Record<string, number>>): boolean {
     const containersOf = new Map(pods.map(({ pod, containers }) => [pod.metadata.uid, containers]))
     let isEvicted = false
     for (const worker of this.#host.workers()) {
-      const message = isUntouchable(worker.pod) ? undefined : storageExcess(worker.pod, bytes, containersOf.get(worker.uid))
+      const message = isExemptFromEviction(worker.pod) ? undefined : checkStorageLimits(worker.pod, bytes, containersOf.get(worker.uid))
       if (message !== undefined) isEvicted = worker.evict({ reason: 'Evicted', message, graceSeconds }) || isEvicted
     }
     return isEvicted
   }
 
-  /** Measures usage. Volumes without a limit are counted only if `isWhole` is set or the disk has been exhausted with `exhaust`. */
-  *#measure(isWhole: boolean): Flow<{
+  /**
+   * Measures usage. Volumes without a limit are counted only if `includeUnlimited` is set or the disk has been
+   * exhausted with `exhaust`.
+   */
+  *#measure(includeUnlimited: boolean): Flow<{
     readonly pods: readonly PodConsumption[]
-    readonly used: Amounts
+    readonly used: ResourceAmounts
     readonly bytes: Readonly<Record<string, number>>
   }> {
     const { workers, runtimes, usage } = this.#host
-    const all = workers().filter(({ pod }) => !isOver(pod))
-    const bytes = yield* runtimes.measure(all, ({ pod }) => (isWhole || this.#taken.disk > 0 ? storedVolumes(pod) : limitedVolumes(pod)))
-    const now = all.length === 0 && this.#taken === nothing ? undefined : yield* usage()
-    const pods = (now?.pods ?? []).flatMap(({ uid, containers }): PodConsumption[] => {
-      const worker = all.find(one => one.uid === uid)
+    const activeWorkers = workers().filter(({ pod }) => !isTerminal(pod))
+    const bytes = yield* runtimes.measure(activeWorkers, ({ pod }) =>
+      includeUnlimited || this.#externalUsage.disk > 0 ? diskBackedVolumes(pod) : limitedVolumes(pod)
+    )
+    const currentUsage = activeWorkers.length === 0 && this.#externalUsage === zeroAmounts ? undefined : yield* usage()
+    const pods = (currentUsage?.pods ?? []).flatMap(({ uid, containers }): PodConsumption[] => {
+      const worker = activeWorkers.find(candidate => candidate.uid === uid)
       if (worker === undefined) return []
       const memory = containers.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0)
-      const own = containers.map(({ name, memoryBytes, written }) => {
+      const containerUsage = containers.map(({ name, memoryBytes, written }) => {
         return [name, { memory: memoryBytes, disk: written.rootBytes + written.logBytes }] as const
       })
-      const written = own.reduce((sum, [, { disk }]) => sum + disk, 0)
-      const disk = storedVolumes(worker.pod).reduce((sum, name) => sum + (bytes[name] ?? 0), written)
+      const written = containerUsage.reduce((sum, [, { disk }]) => sum + disk, 0)
+      const disk = diskBackedVolumes(worker.pod).reduce((sum, name) => sum + (bytes[name] ?? 0), written)
       const used = { memory, disk, pids: containers.length }
-      return [{ pod: worker.pod, used, containers: new Map(own) }]
+      return [{ pod: worker.pod, used, containers: new Map(containerUsage) }]
     })
-    const sum = (name: StarvedResource): number => pods.reduce((total, { used }) => total + used[name], this.#taken[name])
-    const used = { memory: now?.memoryBytes ?? 0, disk: sum('disk'), pids: sum('pids') + ownProcesses }
+    const sum = (name: StarvedResource): number => pods.reduce((total, { used }) => total + used[name], this.#externalUsage[name])
+    const used = { memory: currentUsage?.memoryBytes ?? 0, disk: sum('disk'), pids: sum('pids') + systemProcesses }
     return { pods, used, bytes }
   }
 }
 
-const isOver = ({ status }: Pod): boolean => status?.phase === 'Failed' || status?.phase === 'Succeeded'
+const isTerminal = ({ status }: Pod): boolean => status?.phase === 'Failed' || status?.phase === 'Succeeded'

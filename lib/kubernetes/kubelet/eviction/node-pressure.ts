@@ -6,48 +6,50 @@
 
 import type { Pod } from '../../kinds/index.js'
 import { toleratesTaint } from '../../scheduler/index.js'
-import { storedQuality } from '../../usage/index.js'
-import type { Rejection } from '../admission/predicates.js'
+import { storedQosClass } from '../../usage/index.js'
+import type { PodRejection } from '../admission/predicates.js'
 import { isCritical } from '../admission/preemption.js'
 import { isMirror } from '../static-pods/mirror-pod.js'
 import { type Pressure, thresholds } from './thresholds.js'
 
-export type Ailment = Pressure | 'shutdown'
+export type NodeProblem = Pressure | 'shutdown'
 
 export const pressureTransitionMs = 300_000
 
 export class NodePressure {
-  isLeaving = false
+  isShuttingDown = false
   readonly #seenAtMs = new Map<Pressure, number>()
 
   /** Records the observed pressures. Returns true if the node's set of problems changed. */
-  saw(pressures: readonly Pressure[], nowMs: number): boolean {
-    const before = this.ailments(nowMs).join()
+  observe(pressures: readonly Pressure[], nowMs: number): boolean {
+    const before = this.problems(nowMs).join()
     for (const pressure of pressures) this.#seenAtMs.set(pressure, nowMs)
-    return this.ailments(nowMs).join() !== before
+    return this.problems(nowMs).join() !== before
   }
 
   /** Returns the active pressures in upstream's order of node conditions. */
   pressures(nowMs: number): readonly Pressure[] {
-    return thresholds.map(({ pressure }) => pressure).filter(one => nowMs - (this.#seenAtMs.get(one) ?? -Infinity) < pressureTransitionMs)
+    return thresholds
+      .map(({ pressure }) => pressure)
+      .filter(pressure => nowMs - (this.#seenAtMs.get(pressure) ?? -Infinity) < pressureTransitionMs)
   }
 
-  ailments(nowMs: number): readonly Ailment[] {
-    return this.isLeaving ? [...this.pressures(nowMs), 'shutdown'] : this.pressures(nowMs)
+  problems(nowMs: number): readonly NodeProblem[] {
+    return this.isShuttingDown ? [...this.pressures(nowMs), 'shutdown'] : this.pressures(nowMs)
   }
 
   /** Returns a rejection if shutdown or resource pressure prevents the pod from starting on this node. */
-  refusal(pod: Pod, nowMs: number): Rejection | undefined {
-    if (this.isLeaving) return { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' }
+  checkAdmission(pod: Pod, nowMs: number): PodRejection | undefined {
+    if (this.isShuttingDown) return { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' }
     const pressures = this.pressures(nowMs)
-    if (pressures.length === 0 || isUntouchable(pod)) return undefined
-    const isAllowed = pressures.join() === 'MemoryPressure' && (storedQuality(pod) !== 'BestEffort' || toleratesMemoryPressure(pod))
+    if (pressures.length === 0 || isExemptFromEviction(pod)) return undefined
+    const isAllowed = pressures.join() === 'MemoryPressure' && (storedQosClass(pod) !== 'BestEffort' || toleratesMemoryPressure(pod))
     return isAllowed ? undefined : { reason: 'Evicted', message: `The node had condition: [${pressures.join(' ')}]. ` }
   }
 }
 
 /** Mirror pods and critical pods are never evicted because of node pressure. */
-export const isUntouchable = (pod: Pod): boolean => isMirror(pod) || isCritical(pod)
+export const isExemptFromEviction = (pod: Pod): boolean => isMirror(pod) || isCritical(pod)
 
 const toleratesMemoryPressure = ({ spec }: Pod): boolean =>
   toleratesTaint(spec.tolerations ?? [], { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' })

@@ -5,48 +5,48 @@
 import type { Container, Pod } from '../../kinds/index.js'
 import { compareQuantities, formatQuantity, fromUnits, type Quantity, quantity, subtractQuantities } from '../../object/index.js'
 import { podRequests } from '../../usage/index.js'
-import type { Amounts, Shortfall, Threshold } from './thresholds.js'
+import type { EvictionThreshold, ResourceAmounts, Shortfall } from './thresholds.js'
 
 export interface PodConsumption {
   readonly pod: Pod
-  readonly used: Amounts
+  readonly used: ResourceAmounts
   /** The usage of each container, keyed by name. */
-  readonly containers: ReadonlyMap<string, Pick<Amounts, 'memory' | 'disk'>>
+  readonly containers: ReadonlyMap<string, Pick<ResourceAmounts, 'memory' | 'disk'>>
 }
 
 const zero = quantity('0')
 
 /** Sorts the pods in the order in which they should be evicted. */
-export function ranked(pods: readonly PodConsumption[], of: Threshold): readonly PodConsumption[] {
-  const judged = pods.map(one => {
-    const used = fromUnits(one.used[of.name], of.format)
+export function rankForEviction(pods: readonly PodConsumption[], threshold: EvictionThreshold): readonly PodConsumption[] {
+  const scored = pods.map(consumption => {
+    const used = fromUnits(consumption.used[threshold.name], threshold.format)
     // Pods cannot request PIDs, so upstream compares their process counts directly.
-    const requested = podRequests(one.pod.spec).get(of.resource) ?? zero
-    return { one, excess: subtractQuantities(used, requested), priority: one.pod.spec.priority ?? 0 }
+    const requested = podRequests(consumption.pod.spec).get(threshold.resource) ?? zero
+    return { consumption, excess: subtractQuantities(used, requested), priority: consumption.pod.spec.priority ?? 0 }
   })
-  const exceeds = ({ excess }: { readonly excess: Quantity }): number => (of.name !== 'pids' && excess.nano > 0n ? 0 : 1)
-  judged.sort((a, b) => exceeds(a) - exceeds(b) || a.priority - b.priority || compareQuantities(b.excess, a.excess))
-  return judged.map(({ one }) => one)
+  const exceeds = ({ excess }: { readonly excess: Quantity }): number => (threshold.name !== 'pids' && excess.nano > 0n ? 0 : 1)
+  scored.sort((a, b) => exceeds(a) - exceeds(b) || a.priority - b.priority || compareQuantities(b.excess, a.excess))
+  return scored.map(({ consumption }) => consumption)
 }
 
-export function evictionText({ pod, containers, used }: PodConsumption, { of, least, available }: Shortfall): string {
-  const { resource } = of
+export function evictionMessage({ pod, containers, used }: PodConsumption, { threshold, minimumFree, available }: Shortfall): string {
+  const { resource } = threshold
   const parts = [
-    `The node was low on resource: ${resource}. Threshold quantity: ${formatQuantity(least)}, available: ${formatQuantity(available)}. `
+    `The node was low on resource: ${resource}. Threshold quantity: ${formatQuantity(minimumFree)}, available: ${formatQuantity(available)}. `
   ]
-  const tell = (who: string, amount: number, request: Quantity): void => {
+  const addConsumer = (consumer: string, amount: number, request: Quantity): void => {
     const quantityUsed = fromUnits(amount, 'BinarySI')
     if (compareQuantities(quantityUsed, request) <= 0) return
     const [usedText, requestText] = [formatQuantity(quantityUsed), formatQuantity(request)]
-    parts.push(`${who} was using ${usedText}, request is ${requestText}, has larger consumption of ${resource}. `)
+    parts.push(`${consumer} was using ${usedText}, request is ${requestText}, has larger consumption of ${resource}. `)
   }
-  const { name: starved } = of
+  const { name: starved } = threshold
   if (starved === 'pids') return parts.join('')
-  const whole = starved === 'disk' ? undefined : (pod.spec.resources as Container['resources'])?.requests?.memory
-  if (whole !== undefined) tell(`Pod ${pod.metadata.name}`, used.memory, quantity(whole))
+  const podLevelRequest = starved === 'disk' ? undefined : (pod.spec.resources as Container['resources'])?.requests?.memory
+  if (podLevelRequest !== undefined) addConsumer(`Pod ${pod.metadata.name}`, used.memory, quantity(podLevelRequest))
   for (const { name, resources } of [...pod.spec.containers, ...(pod.spec.initContainers ?? [])]) {
     const use = containers.get(name)
-    if (use !== undefined) tell(`Container ${name}`, use[starved], quantity(resources?.requests?.[resource] ?? '0'))
+    if (use !== undefined) addConsumer(`Container ${name}`, use[starved], quantity(resources?.requests?.[resource] ?? '0'))
   }
   return parts.join('')
 }

@@ -9,60 +9,63 @@ import { fromUnits, type Quantity, quantity, unitValue } from '../../object/inde
 import { pageBytes } from '../node/usage.js'
 
 export type StarvedResource = 'memory' | 'disk' | 'pids'
-export type Amounts = Readonly<Record<StarvedResource, number>> // Memory and disk are in bytes, and `pids` is a number of processes.
+/** Memory and disk are in bytes, and `pids` is a number of processes. */
+export type ResourceAmounts = Readonly<Record<StarvedResource, number>>
 export type Pressure = 'MemoryPressure' | 'DiskPressure' | 'PIDPressure'
 
-export interface Threshold {
+export interface EvictionThreshold {
   readonly name: StarvedResource
   /** The name of the resource in messages and in container requests. */
   readonly resource: string
   readonly pressure: Pressure
   readonly format: Quantity['format']
   /** Returns how much of the given capacity must remain free. */
-  readonly leastOf: (capacity: number) => number
+  readonly minimumFreeOf: (capacity: number) => number
 }
 
 export const evictionHard = { 'imagefs.available': '15%', 'memory.available': '100Mi', 'nodefs.available': '10%', 'pid.available': '10%' }
-const memoryLeastBytes = 100 * 2 ** 20
+const freeMemoryBytesMin = 100 * 2 ** 20
 
 /** The thresholds, in the order in which upstream reclaims their resources. */
-export const thresholds: readonly Threshold[] = [
-  { name: 'memory', resource: 'memory', pressure: 'MemoryPressure', format: 'BinarySI', leastOf: () => memoryLeastBytes },
+export const thresholds: readonly EvictionThreshold[] = [
+  { name: 'memory', resource: 'memory', pressure: 'MemoryPressure', format: 'BinarySI', minimumFreeOf: () => freeMemoryBytesMin },
   {
     name: 'disk',
     resource: 'ephemeral-storage',
     pressure: 'DiskPressure',
     format: 'BinarySI',
-    leastOf: capacity => Math.floor(capacity * 0.15)
+    minimumFreeOf: capacity => Math.floor(capacity * 0.15)
   },
-  { name: 'pids', resource: 'pids', pressure: 'PIDPressure', format: 'DecimalSI', leastOf: capacity => Math.floor(capacity * 0.1) }
+  { name: 'pids', resource: 'pids', pressure: 'PIDPressure', format: 'DecimalSI', minimumFreeOf: capacity => Math.floor(capacity * 0.1) }
 ]
 
-export const nothing: Amounts = { memory: 0, disk: 0, pids: 0 }
+export const zeroAmounts: ResourceAmounts = { memory: 0, disk: 0, pids: 0 }
 export const processesMax = 32_768 // The PID capacity of each node.
 
-export const capacityOf = (capacity: ResourceList): Amounts => ({
+export const capacityOf = (capacity: ResourceList): ResourceAmounts => ({
   memory: unitValue(quantity(capacity.memory ?? '0')),
   disk: unitValue(quantity(capacity['ephemeral-storage'] ?? '0')),
   pids: processesMax
 })
 
 export interface Shortfall {
-  readonly of: Threshold
-  readonly least: Quantity
+  readonly threshold: EvictionThreshold
+  readonly minimumFree: Quantity
   readonly available: Quantity
 }
 
-export function shortfalls(capacity: Amounts, used: Amounts): readonly Shortfall[] {
-  return thresholds.flatMap(of => {
-    const least = of.leastOf(capacity[of.name])
-    const available = capacity[of.name] - used[of.name]
-    return available >= least ? [] : [{ of, least: fromUnits(least, of.format), available: fromUnits(available, of.format) }]
+export function findShortfalls(capacity: ResourceAmounts, used: ResourceAmounts): readonly Shortfall[] {
+  return thresholds.flatMap(threshold => {
+    const minimumFree = threshold.minimumFreeOf(capacity[threshold.name])
+    const available = capacity[threshold.name] - used[threshold.name]
+    return available >= minimumFree
+      ? []
+      : [{ threshold, minimumFree: fromUnits(minimumFree, threshold.format), available: fromUnits(available, threshold.format) }]
   })
 }
 
 /** Returns how much more of a resource must be consumed for the node to just cross its eviction threshold. */
-export function takenBy(name: StarvedResource, capacity: Amounts, used: Amounts): number {
-  const least = thresholds.find(one => one.name === name)?.leastOf(capacity[name]) ?? 0
-  return Math.max(0, capacity[name] - used[name] - least + (name === 'pids' ? 1 : pageBytes))
+export function amountToExhaust(name: StarvedResource, capacity: ResourceAmounts, used: ResourceAmounts): number {
+  const minimumFree = thresholds.find(threshold => threshold.name === name)?.minimumFreeOf(capacity[name]) ?? 0
+  return Math.max(0, capacity[name] - used[name] - minimumFree + (name === 'pids' ? 1 : pageBytes))
 }

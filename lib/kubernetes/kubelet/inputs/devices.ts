@@ -4,37 +4,37 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { setOwn } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
-import { claimOf, containerClaimsOf, isReservedFor, podClaimsOf } from '../../devices/index.js'
+import { containerClaimsOf, isReservedFor, podClaimsOf, resolvePodClaim } from '../../devices/index.js'
 import type { Container, Pod, ResourceClaim } from '../../kinds/index.js'
 import type { PodHost } from '../pod-host.js'
 
-type Variables = { readonly ok: true; readonly env: Record<string, string> } | { readonly ok: false; readonly message: string }
+type DeviceEnvResult = { readonly ok: true; readonly env: Record<string, string> } | { readonly ok: false; readonly message: string }
 
-export function* fetchDevices(host: PodHost, pod: Pod, container: Container): Flow<Variables> {
+export function* fetchDeviceEnv(host: PodHost, pod: Pod, container: Container): Flow<DeviceEnvResult> {
   const env = host.devicePlugins === undefined ? {} : yield* host.devicePlugins.environment(pod, container)
   if (typeof env === 'string') return { ok: false, message: env }
   for (const { name, request } of containerClaimsOf(pod, container)) {
-    const wanted = podClaimsOf(pod).find(one => one.name === name)
-    const named = wanted && claimOf(pod, wanted)
-    if (named === undefined || 'fault' in named) return { ok: false, message: named?.fault ?? `no resource claim ${name}` }
-    if (named.name === undefined) continue
-    const read = yield* host.client.get(resources.resourceClaims, { namespace: pod.metadata.namespace, name: named.name })
-    if (!read.ok) return { ok: false, message: `failed to fetch ResourceClaim ${named.name}: ${read.error.message}` }
-    const key = `${pod.metadata.namespace}/${named.name}`
+    const podClaim = podClaimsOf(pod).find(candidate => candidate.name === name)
+    const claimRef = podClaim && resolvePodClaim(pod, podClaim)
+    if (claimRef === undefined || 'error' in claimRef) return { ok: false, message: claimRef?.error ?? `no resource claim ${name}` }
+    if (claimRef.name === undefined) continue
+    const read = yield* host.client.get(resources.resourceClaims, { namespace: pod.metadata.namespace, name: claimRef.name })
+    if (!read.ok) return { ok: false, message: `failed to fetch ResourceClaim ${claimRef.name}: ${read.error.message}` }
+    const key = `${pod.metadata.namespace}/${claimRef.name}`
     if (!isReservedFor(pod, read.value))
       return { ok: false, message: `pod ${pod.metadata.name}(${pod.metadata.uid}) is not allowed to use ResourceClaim ${key}` }
     const prepared = host.draDrivers && (yield* host.draDrivers.environment(read.value, request))
     if (typeof prepared === 'string') return { ok: false, message: prepared }
-    for (const [name, value] of Object.entries(prepared ?? variablesOf(read.value, request))) setOwn(env, name, value)
+    for (const [name, value] of Object.entries(prepared ?? claimDeviceVariables(read.value, request))) setOwn(env, name, value)
   }
   return { ok: true, env }
 }
 
 /** If `request` is set, only the devices allocated for that request are included. */
-export function variablesOf({ status }: ResourceClaim, request: string | undefined): Record<string, string> {
+export function claimDeviceVariables({ status }: ResourceClaim, request: string | undefined): Record<string, string> {
   const env: Record<string, string> = {}
-  for (const { device = '', request: its = '' } of status?.allocation?.devices?.results ?? []) {
-    if (request !== undefined && its !== request && !its.startsWith(`${request}/`)) continue
+  for (const { device = '', request: allocatedRequest = '' } of status?.allocation?.devices?.results ?? []) {
+    if (request !== undefined && allocatedRequest !== request && !allocatedRequest.startsWith(`${request}/`)) continue
     const [type = '', ...rest] = device
       .toUpperCase()
       .replace(/[^A-Z0-9]/g, '_')

@@ -2,10 +2,10 @@
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Container, Pod, ResourceList } from '../../kinds/index.js'
-import { withTwin } from '../../network/index.js'
+import { withSecondaryAddress } from '../../network/index.js'
 import { parseQuantity, quantity } from '../../object/index.js'
 
-export interface DownwardFacts {
+export interface DownwardApiContext {
   readonly nodeName: string
   readonly hostIp: string
   readonly podIp: string
@@ -14,7 +14,7 @@ export interface DownwardFacts {
 }
 
 /** Returns the value of a pod field, or undefined if the path is not supported. */
-export function fieldValue(pod: Pod, path: string, facts: DownwardFacts): string | undefined {
+export function fieldValue(pod: Pod, path: string, facts: DownwardApiContext): string | undefined {
   const { metadata, spec } = pod
   const keyed = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(path)
   if (keyed !== null) return getOwn(metadata[keyed[1] as 'labels' | 'annotations'], keyed[2] as string) ?? ''
@@ -26,9 +26,9 @@ export function fieldValue(pod: Pod, path: string, facts: DownwardFacts): string
     case 'metadata.uid':
       return metadata.uid ?? ''
     case 'metadata.labels':
-      return mapText(metadata.labels)
+      return formatMap(metadata.labels)
     case 'metadata.annotations':
-      return mapText(metadata.annotations)
+      return formatMap(metadata.annotations)
     case 'spec.nodeName':
       return facts.nodeName
     case 'spec.serviceAccountName':
@@ -36,18 +36,18 @@ export function fieldValue(pod: Pod, path: string, facts: DownwardFacts): string
     case 'status.hostIP':
       return facts.hostIp
     case 'status.hostIPs':
-      return withTwin(facts.hostIp, facts.twinPrefix).join()
+      return withSecondaryAddress(facts.hostIp, facts.twinPrefix).join()
     case 'status.podIP':
       return facts.podIp
     case 'status.podIPs':
-      return withTwin(facts.podIp, facts.twinPrefix).join()
+      return withSecondaryAddress(facts.podIp, facts.twinPrefix).join()
     default:
       return undefined
   }
 }
 
 /** Formats a map as downward API files do: sorted by key, with one `key="value"` per line. */
-function mapText(map: Readonly<Record<string, string>> | undefined): string {
+function formatMap(map: Readonly<Record<string, string>> | undefined): string {
   return Object.keys(map ?? {})
     .sort()
     .map(key => `${key}=${JSON.stringify(map?.[key])}`)
@@ -55,29 +55,29 @@ function mapText(map: Readonly<Record<string, string>> | undefined): string {
 }
 
 /** Returns the limits for a container that sets none: the pod-level limits, or else the node's allocatable resources. */
-export const outerLimits = ({ spec }: Pod, { allocatable }: Pick<DownwardFacts, 'allocatable'>): ResourceList => ({
+export const fallbackLimits = ({ spec }: Pod, { allocatable }: Pick<DownwardApiContext, 'allocatable'>): ResourceList => ({
   ...allocatable,
   ...spec.resources?.limits
 })
 
 /**
- * Resolves `limits.cpu`, `requests.memory` and so on. An unset limit is taken from `outer`. The value is divided by the
- * divisor and rounded up, as upstream does.
+ * Resolves `limits.cpu`, `requests.memory` and so on. An unset limit is taken from `fallback`. The value is divided by
+ * the divisor and rounded up, as upstream does.
  */
 export function resourceValue(
   container: Container,
   resource: string,
   divisor: string | undefined,
-  outer: ResourceList
+  fallback: ResourceList
 ): string | undefined {
   const [kind, ...rest] = resource.split('.')
   const name = rest.join('.')
   if ((kind !== 'limits' && kind !== 'requests') || name === '') return undefined
-  const set = getOwn(container.resources?.[kind], name) ?? (kind === 'limits' ? getOwn(outer, name) : '0')
-  if (set === undefined) return undefined
+  const amount = getOwn(container.resources?.[kind], name) ?? (kind === 'limits' ? getOwn(fallback, name) : '0')
+  if (amount === undefined) return undefined
   const parsed = parseQuantity(divisor === undefined || divisor === '0' ? '1' : divisor)
   if (!parsed.ok || parsed.quantity.nano <= 0n) return undefined
-  const { nano } = quantity(set)
-  const by = parsed.quantity.nano
-  return String((nano + by - 1n) / by)
+  const { nano } = quantity(amount)
+  const divisorNano = parsed.quantity.nano
+  return String((nano + divisorNano - 1n) / divisorNano)
 }

@@ -2,7 +2,7 @@
 // time the container starts.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { utf8Text } from '../../../runtime/std/index.js'
+import { decodeUtf8 } from '../../../runtime/std/index.js'
 import type { Container, EnvVar, Pod } from '../../kinds/index.js'
 import type { PodHost } from '../pod-host.js'
 
@@ -20,7 +20,7 @@ export function* fetchFileValues(
     if (variable.valueFrom?.fileKeyRef === undefined) continue
     const { volumeName, path, key, optional } = variable.valueFrom.fileKeyRef
     const bytes = yield* runtime.readVolumeFile({ volume: `${uid}/${volumeName}`, path, bytesMax: fileBytesMax })
-    const value = bytes === null ? undefined : envFileValue(utf8Text(bytes), key)
+    const value = bytes === null ? undefined : envFileValue(decodeUtf8(bytes), key)
     if (value) values.set(variable, value)
     if (value || isLenient) continue
     if (value === undefined) return "couldn't parse env file"

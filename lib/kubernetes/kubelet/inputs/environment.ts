@@ -1,12 +1,12 @@
 // Builds a container's environment and expands `$(NAME)` in its command, like upstream's makeEnvironmentVariables. The
 // functions are pure: the caller fetches the required ConfigMaps and Secrets and passes them in.
 
-import { decodeBase64, joinHostPort, utf8Text } from '../../../runtime/std/index.js'
+import { decodeBase64, decodeUtf8, joinHostPort } from '../../../runtime/std/index.js'
 import type { ConfigMap, Container, EnvVar, Pod, Secret, Service } from '../../kinds/index.js'
 import { setOwn } from '../../object/index.js'
-import { type DownwardFacts, fieldValue, outerLimits, resourceValue } from './downward-api.js'
+import { type DownwardApiContext, fallbackLimits, fieldValue, resourceValue } from './downward-api.js'
 
-export interface Sources {
+export interface EnvSourceLookup {
   configMap(name: string): ConfigMap | undefined
   secret(name: string): Secret | undefined
   readonly fileValues?: ReadonlyMap<EnvVar, string>
@@ -16,7 +16,7 @@ export type EnvironmentResult =
   | { readonly ok: true; readonly env: Readonly<Record<string, string>> }
   | { readonly ok: false; readonly message: string }
 
-class Missing extends Error {}
+class MissingValueError extends Error {}
 
 /** Returns the names of the ConfigMaps and Secrets that a container's environment refers to. */
 export function environmentSources(container: Container): { readonly configMaps: Set<string>; readonly secrets: Set<string> } {
@@ -36,28 +36,28 @@ export function environmentSources(container: Container): { readonly configMaps:
   return { configMaps, secrets }
 }
 
-export function environment(
+export function buildEnvironment(
   pod: Pod,
   container: Container,
   services: Readonly<Record<string, string>>,
-  sources: Sources,
-  facts: DownwardFacts
+  sources: EnvSourceLookup,
+  facts: DownwardApiContext
 ): EnvironmentResult {
   try {
     const env: Record<string, string> = { ...services, ...fromSources(container, sources) }
     for (const variable of container.env ?? []) {
       const { name, value, valueFrom } = variable
-      const found = valueFrom === undefined ? expand(value ?? '', env) : variableValue(pod, container, variable, sources, facts)
+      const found = valueFrom === undefined ? expandVariables(value ?? '', env) : variableValue(pod, container, variable, sources, facts)
       if (found !== undefined) setOwn(env, name, found)
     }
     return { ok: true, env }
   } catch (error) {
-    if (error instanceof Missing) return { ok: false, message: error.message }
+    if (error instanceof MissingValueError) return { ok: false, message: error.message }
     throw error
   }
 }
 
-function fromSources(container: Container, sources: Sources): Record<string, string> {
+function fromSources(container: Container, sources: EnvSourceLookup): Record<string, string> {
   const env: Record<string, string> = {}
   for (const { configMapRef, secretRef, prefix = '' } of container.envFrom ?? []) {
     const data =
@@ -67,29 +67,37 @@ function fromSources(container: Container, sources: Sources): Record<string, str
   return env
 }
 
-function configMapData({ name = '', optional }: { name?: string; optional?: boolean }, sources: Sources): Record<string, string> {
+function configMapData({ name = '', optional }: { name?: string; optional?: boolean }, sources: EnvSourceLookup): Record<string, string> {
   const found = sources.configMap(name)
-  if (found === undefined && optional !== true) throw new Missing(`configmap "${name}" not found`)
+  if (found === undefined && optional !== true) throw new MissingValueError(`configmap "${name}" not found`)
   return found?.data ?? {}
 }
 
-function secretData({ name = '', optional }: { name?: string; optional?: boolean }, sources: Sources): Record<string, string> {
+function secretData({ name = '', optional }: { name?: string; optional?: boolean }, sources: EnvSourceLookup): Record<string, string> {
   const found = sources.secret(name)
-  if (found === undefined && optional !== true) throw new Missing(`secret "${name}" not found`)
+  if (found === undefined && optional !== true) throw new MissingValueError(`secret "${name}" not found`)
   return Object.fromEntries(Object.entries(found?.data ?? {}).map(([key, value]) => [key, utf8(value)]))
 }
 
-function variableValue(pod: Pod, container: Container, variable: EnvVar, sources: Sources, facts: DownwardFacts): string | undefined {
+function variableValue(
+  pod: Pod,
+  container: Container,
+  variable: EnvVar,
+  sources: EnvSourceLookup,
+  facts: DownwardApiContext
+): string | undefined {
   const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = variable.valueFrom ?? {}
   if (fieldRef !== undefined) {
     const value = fieldValue(pod, fieldRef.fieldPath, facts)
-    if (value === undefined) throw new Missing(`unsupported fieldPath: ${fieldRef.fieldPath}`)
+    if (value === undefined) throw new MissingValueError(`unsupported fieldPath: ${fieldRef.fieldPath}`)
     return value
   }
   if (resourceFieldRef !== undefined) {
-    const of = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].find(({ name }) => name === resourceFieldRef.containerName)
-    const value = resourceValue(of ?? container, resourceFieldRef.resource, resourceFieldRef.divisor, outerLimits(pod, facts))
-    if (value === undefined) throw new Missing(`unsupported container resource : ${resourceFieldRef.resource}`)
+    const referenced = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].find(
+      ({ name }) => name === resourceFieldRef.containerName
+    )
+    const value = resourceValue(referenced ?? container, resourceFieldRef.resource, resourceFieldRef.divisor, fallbackLimits(pod, facts))
+    if (value === undefined) throw new MissingValueError(`unsupported container resource : ${resourceFieldRef.resource}`)
     return value
   }
   if (configMapKeyRef !== undefined) return keyOf('ConfigMap', configMapKeyRef, configMapData(configMapKeyRef, sources), pod)
@@ -105,11 +113,11 @@ function keyOf(
 ): string | undefined {
   const value = Object.hasOwn(data, reference.key) ? data[reference.key] : undefined
   if (value !== undefined || reference.optional === true) return value
-  throw new Missing(`couldn't find key ${reference.key} in ${kind} ${pod.metadata.namespace}/${reference.name}`)
+  throw new MissingValueError(`couldn't find key ${reference.key} in ${kind} ${pod.metadata.namespace}/${reference.name}`)
 }
 
 /** Replaces `$(NAME)` with the variable's value, and `$$(NAME)` with the literal `$(NAME)`. Unknown variables are left unchanged. */
-export function expand(text: string, env: Readonly<Record<string, string>>): string {
+export function expandVariables(text: string, env: Readonly<Record<string, string>>): string {
   return text.replace(/\$\$|\$\(([^()]*)\)/g, (whole, name: string | undefined) => {
     if (name === undefined) return '$'
     return Object.hasOwn(env, name) ? (env[name] as string) : whole
@@ -120,13 +128,13 @@ export function expand(text: string, env: Readonly<Record<string, string>>): str
  * Returns variables in the style of Docker links for the Services in the pod's namespace. The `kubernetes` Service is
  * always included.
  */
-export function serviceVariables(services: Iterable<Service>, links: boolean, namespace: string): Record<string, string> {
+export function serviceVariables(services: Iterable<Service>, enableLinks: boolean, namespace: string): Record<string, string> {
   const env: Record<string, string> = {}
   for (const service of services) {
-    const { name = '', namespace: of } = service.metadata
-    const master = of === 'default' && name === 'kubernetes'
+    const { name = '', namespace: serviceNamespace } = service.metadata
+    const isApiService = serviceNamespace === 'default' && name === 'kubernetes'
     const ip = service.spec?.clusterIP
-    if ((!master && !(links && of === namespace)) || ip === undefined || ip === '' || ip === 'None') continue
+    if ((!isApiService && !(enableLinks && serviceNamespace === namespace)) || ip === undefined || ip === '' || ip === 'None') continue
     const prefix = name.toUpperCase().replaceAll('-', '_')
     const ports = service.spec?.ports ?? []
     const first = ports[0]
@@ -140,14 +148,14 @@ export function serviceVariables(services: Iterable<Service>, links: boolean, na
     }
     env[`${prefix}_PORT`] = `${(first.protocol ?? 'TCP').toLowerCase()}://${joinHostPort(ip, first.port)}`
     for (const { port, protocol = 'TCP' } of ports) {
-      const at = `${prefix}_PORT_${port}_${protocol.toUpperCase()}`
-      env[at] = `${protocol.toLowerCase()}://${joinHostPort(ip, port)}`
-      env[`${at}_PROTO`] = protocol.toLowerCase()
-      env[`${at}_PORT`] = String(port)
-      env[`${at}_ADDR`] = ip
+      const portPrefix = `${prefix}_PORT_${port}_${protocol.toUpperCase()}`
+      env[portPrefix] = `${protocol.toLowerCase()}://${joinHostPort(ip, port)}`
+      env[`${portPrefix}_PROTO`] = protocol.toLowerCase()
+      env[`${portPrefix}_PORT`] = String(port)
+      env[`${portPrefix}_ADDR`] = ip
     }
   }
   return env
 }
 
-const utf8 = (base64: string): string => utf8Text(decodeBase64(base64))
+const utf8 = (base64: string): string => decodeUtf8(decodeBase64(base64))

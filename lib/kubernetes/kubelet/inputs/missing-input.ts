@@ -4,12 +4,12 @@
 import type { ContainerRuntime } from '../runtime.js'
 
 /** An image name with no stand-in of its own. It is used to test whether unknown images are simulated. */
-const anyProgram = 'kabuki.dev/any'
+const imageWithoutStandIn = 'kabuki.dev/any'
 
 /** Returns upstream's error message, followed by a hint if one applies. */
-export function withAdvice(runtime: Pick<ContainerRuntime, 'standInFor'>, namespace: string, fault: string): string {
-  const [, kind, name] = /^(secret|configmap) "(.+)" not found$/.exec(fault) ?? []
-  if (kind === undefined || runtime.standInFor(anyProgram) === undefined) return fault
+export function withMissingInputHint(runtime: Pick<ContainerRuntime, 'standInFor'>, namespace: string, message: string): string {
+  const [, kind, name] = /^(secret|configmap) "(.+)" not found$/.exec(message) ?? []
+  if (kind === undefined || runtime.standInFor(imageWithoutStandIn) === undefined) return message
   const command = kind === 'secret' ? 'secret generic' : kind
-  return `${fault}: if a program that is simulated here should have made it, run: kubectl create ${command} ${name} -n ${namespace}`
+  return `${message}: if a program that is simulated here should have made it, run: kubectl create ${command} ${name} -n ${namespace}`
 }

@@ -6,14 +6,14 @@ import { type Resource, resourcePath, resources } from '../../client/index.js'
 import type { ConfigMap, Container, Pod, Secret } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 import type { PodHost } from '../pod-host.js'
-import type { WantedToken } from '../volumes/volumes.js'
-import { fetchDevices } from './devices.js'
-import type { DownwardFacts } from './downward-api.js'
+import type { TokenSpec } from '../volumes/volumes.js'
+import { fetchDeviceEnv } from './devices.js'
+import type { DownwardApiContext } from './downward-api.js'
 import { fetchFileValues } from './env-files.js'
-import { type EnvironmentResult, environment, environmentSources, serviceVariables } from './environment.js'
+import { buildEnvironment, type EnvironmentResult, environmentSources, serviceVariables } from './environment.js'
 
 const tokenAgeMsMax = 24 * 3_600_000
-const renewalSpreadMs = 10_000
+const renewalJitterMs = 10_000
 
 export interface FetchedToken {
   readonly text: string
@@ -37,22 +37,22 @@ export function* fetchEnvironment(
   const secrets = yield* fetchAll<Secret>(host, pod, resources.secrets, needed.secrets)
   const { namespace = '' } = pod.metadata
   const links = pod.spec.enableServiceLinks !== false
-  const services = yield* host.services.known()
+  const services = yield* host.services.list()
   if (services === undefined) return { ok: false, message: 'services have not yet been read at least once, cannot construct envvars' }
   const fileValues = yield* fetchFileValues(host, pod, container, isSimulated)
   if (typeof fileValues === 'string') return { ok: false, message: fileValues }
   const sources = { fileValues, configMap: (name: string) => configMaps.get(name), secret: (name: string) => secrets.get(name) }
-  const devices = yield* fetchDevices(host, pod, container)
+  const devices = yield* fetchDeviceEnv(host, pod, container)
   if (!devices.ok) return devices
-  const given = { ...serviceVariables(services, links, namespace), ...devices.env }
-  return environment(pod, container, given, sources, downwardFacts(host, podIp))
+  const baseEnv = { ...serviceVariables(services, links, namespace), ...devices.env }
+  return buildEnvironment(pod, container, baseEnv, sources, downwardApiContext(host, podIp))
 }
 
-export const downwardFacts = ({ facts }: PodHost, podIp: string): DownwardFacts => ({
+export const downwardApiContext = ({ facts }: PodHost, podIp: string): DownwardApiContext => ({
   nodeName: facts.name,
   hostIp: facts.hostIp,
   podIp,
-  twinPrefix: facts.twinPrefix,
+  twinPrefix: facts.secondaryPrefix,
   allocatable: facts.capacity
 })
 
@@ -72,9 +72,9 @@ export function* fetchAll<T extends ApiObject>(
 }
 
 /** Returns undefined if the token request fails. */
-export function* fetchToken(host: PodHost, pod: Pod, { audience, seconds }: WantedToken): Flow<FetchedToken | undefined> {
-  const made = yield* requestToken(host, pod, audience, seconds)
-  return made && { text: made.token, renewAtMs: host.ctx.clusterMs + freshMs(seconds, host.ctx.random) }
+export function* fetchToken(host: PodHost, pod: Pod, { audience, seconds }: TokenSpec): Flow<FetchedToken | undefined> {
+  const issued = yield* requestToken(host, pod, audience, seconds)
+  return issued && { text: issued.token, renewAtMs: host.ctx.clusterMs + renewalDelayMs(seconds, host.ctx.random) }
 }
 
 export interface IssuedToken {
@@ -109,5 +109,5 @@ export function* requestToken(
  * As in upstream's token manager, a token is renewed after 80% of its lifetime or after a day, whichever is sooner.
  * Jitter spreads out the renewals.
  */
-const freshMs = (seconds: number, random: () => number): number =>
-  Math.min(seconds * 800, tokenAgeMsMax) - Math.floor(random() * renewalSpreadMs)
+const renewalDelayMs = (seconds: number, random: () => number): number =>
+  Math.min(seconds * 800, tokenAgeMsMax) - Math.floor(random() * renewalJitterMs)

@@ -1,13 +1,13 @@
 // Fetches the Docker configurations in a pod's imagePullSecrets. Secrets of other types are ignored, as in upstream.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { decodeBase64, utf8Text } from '../../../runtime/std/index.js'
+import { decodeBase64, decodeUtf8 } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
 import type { Pod, Secret } from '../../kinds/index.js'
-import { type PodHost, subjectOf } from '../pod-host.js'
+import { eventReferenceOf, type PodHost } from '../pod-host.js'
 import { fetchAll } from './pod-inputs.js'
 
-const keys = new Map([
+const dataKeyBySecretType = new Map([
   ['kubernetes.io/dockerconfigjson', '.dockerconfigjson'],
   ['kubernetes.io/dockercfg', '.dockercfg']
 ])
@@ -19,14 +19,14 @@ export function* fetchPullSecrets(
   const names = new Set((pod.spec.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name])))
   const found = yield* fetchAll<Secret>(host, pod, resources.secrets, names)
   const secrets = [...found.values()].flatMap(({ type = '', data }) => {
-    const text = data?.[keys.get(type) ?? '']
-    return text === undefined ? [] : [utf8Text(decodeBase64(text))]
+    const text = data?.[dataKeyBySecretType.get(type) ?? '']
+    return text === undefined ? [] : [decodeUtf8(decodeBase64(text))]
   })
   return { secrets, missing: [...names].filter(name => !found.has(name)) }
 }
 
-export function warnOfMissing(host: PodHost, pod: Pod, missing: readonly string[]): void {
+export function warnOfMissingPullSecrets(host: PodHost, pod: Pod, missing: readonly string[]): void {
   if (missing.length === 0) return
   const message = `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`
-  host.recorder.event(subjectOf({ pod }), 'Warning', 'FailedToRetrieveImagePullSecret', message)
+  host.recorder.event(eventReferenceOf({ pod }), 'Warning', 'FailedToRetrieveImagePullSecret', message)
 }

@@ -5,10 +5,10 @@ import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, Informer, resources } from '../../client/index.js'
 import type { Service } from '../../kinds/index.js'
 
-const lookMs = 5
-const waitMs = 5_000
+const pollMs = 5
+const syncTimeoutMs = 5_000
 
-export class Services {
+export class ServiceCache {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   #informer: Informer<Service> | undefined
@@ -19,14 +19,14 @@ export class Services {
   }
 
   /** Returns undefined if the informer does not sync in time. */
-  *known(): Flow<Iterable<Service> | undefined> {
+  *list(): Flow<Iterable<Service> | undefined> {
     if (this.#informer === undefined) {
       this.#informer = new Informer<Service>(this.#ctx, this.#client, { resource: resources.services })
       this.#informer.start()
     }
-    for (let waitedMs = 0; !this.#informer.synced; waitedMs += lookMs) {
-      if (waitedMs >= waitMs) return undefined
-      yield* sleep('real', lookMs)
+    for (let waitedMs = 0; !this.#informer.synced; waitedMs += pollMs) {
+      if (waitedMs >= syncTimeoutMs) return undefined
+      yield* sleep('real', pollMs)
     }
     return this.#informer.store.values()
   }

@@ -4,16 +4,16 @@
 //
 // Like upstream's kubelet, the agent registers only once per start and does not recreate a Node that has been deleted.
 
-import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
-import { type ApiClient, type ClientContext, isAlreadyExists, isNotFound, type Recorder, resources } from '../../client/index.js'
+import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
+import { type ApiClient, type ClientContext, type EventRecorder, isAlreadyExists, isNotFound, resources } from '../../client/index.js'
 import { formatMicroTime } from '../../object/index.js'
-import type { Ailment, NodePressure } from '../eviction/node-pressure.js'
+import type { NodePressure, NodeProblem } from '../eviction/node-pressure.js'
 import type { ContainerRuntime } from '../runtime.js'
 import {
   conditionEvents,
+  type KubeletNodeConfig,
   leaseDurationSeconds,
   leaseNamespace,
-  type NodeFacts,
   newNode,
   nodeLabels,
   nodeLease,
@@ -26,7 +26,7 @@ import {
 } from './status.js'
 
 /** The intervals of a node's periodic work, in cluster time. */
-export interface NodePace {
+export interface NodeIntervals {
   readonly leaseRenewMs: number
   readonly statusCheckMs: number // How often the status is checked for changes.
   readonly statusReportMs: number // How often the status is written even if it has not changed.
@@ -37,42 +37,43 @@ export interface NodePace {
   readonly togetherAtMs?: number
 }
 
-export interface NodeAgentOptions extends NodePace {
-  readonly facts: NodeFacts
+export interface NodeAgentOptions extends NodeIntervals {
+  readonly facts: KubeletNodeConfig
   readonly pressure: NodePressure
   readonly runtime: Pick<ContainerRuntime, 'status'>
   /** Returns the fields that plugins contribute to the node's status. */
   readonly plugins?: () => PluginStatus
   /** Called once the Node exists and reports Ready. */
-  readonly registered?: () => void
+  readonly onRegistered?: () => void
 }
 
-export const nodePaceDefault: NodePace = { leaseRenewMs: 10_000, statusCheckMs: 10_000, statusReportMs: 300_000 }
+export const nodeIntervalsDefault: NodeIntervals = { leaseRenewMs: 10_000, statusCheckMs: 10_000, statusReportMs: 300_000 }
 const simulatedStatusCheckMs = 60_000 // With thousands of simulated nodes, status checks are the main cost, so they run less often.
 
-export const nodePace = (asked: Partial<NodePace>, isSimulated: boolean): NodePace => ({
-  leaseRenewMs: asked.leaseRenewMs ?? nodePaceDefault.leaseRenewMs,
-  statusCheckMs: asked.statusCheckMs ?? (isSimulated ? simulatedStatusCheckMs : nodePaceDefault.statusCheckMs),
-  statusReportMs: asked.statusReportMs ?? nodePaceDefault.statusReportMs,
-  ...(asked.togetherAtMs !== undefined && { togetherAtMs: asked.togetherAtMs })
+export const resolveNodeIntervals = (overrides: Partial<NodeIntervals>, isSimulated: boolean): NodeIntervals => ({
+  leaseRenewMs: overrides.leaseRenewMs ?? nodeIntervalsDefault.leaseRenewMs,
+  statusCheckMs: overrides.statusCheckMs ?? (isSimulated ? simulatedStatusCheckMs : nodeIntervalsDefault.statusCheckMs),
+  statusReportMs: overrides.statusReportMs ?? nodeIntervalsDefault.statusReportMs,
+  ...(overrides.togetherAtMs !== undefined && { togetherAtMs: overrides.togetherAtMs })
 })
 
 const retryMs = 200 // The real time between attempts to register.
 const leaseTimeoutMs = 10_000
-const slack = 0.02 // The shortest sleep, as a fraction of the period. It prevents a node that just woke from waking again immediately.
+/** The shortest sleep, as a fraction of the period. It prevents a node that just woke from waking again immediately. */
+const delayFractionMin = 0.02
 
 export class NodeAgent {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
-  readonly #recorder: Recorder
+  readonly #recorder: EventRecorder
   readonly #options: NodeAgentOptions
   #uid: string | undefined
   #reportedAtMs = 0
   #renewedAtMs = 0
-  #ailments: readonly Ailment[] = []
-  #runs: Running[] = []
+  #problems: readonly NodeProblem[] = []
+  #flows: FlowHandle[] = []
 
-  constructor(ctx: ClientContext, client: ApiClient, recorder: Recorder, options: NodeAgentOptions) {
+  constructor(ctx: ClientContext, client: ApiClient, recorder: EventRecorder, options: NodeAgentOptions) {
     this.#ctx = ctx
     this.#client = client
     this.#recorder = recorder
@@ -84,30 +85,30 @@ export class NodeAgent {
   }
 
   start(): void {
-    this.#runs = [this.#ctx.run(this.#keepNode())]
+    this.#flows = [this.#ctx.run(this.#maintainNode())]
   }
 
   /** Checks the node's status without waiting for the next period. */
-  changed(): void {
+  requestStatusUpdate(): void {
     if (this.registered) this.#ctx.run(this.#check())
   }
 
   stop(): void {
-    for (const run of this.#runs) run.cancel()
+    for (const run of this.#flows) run.cancel()
   }
 
-  *#keepNode(): Flow<void> {
+  *#maintainNode(): Flow<void> {
     while (!(yield* this.#register())) yield* sleep('real', retryMs)
-    this.#options.registered?.()
-    this.#tell('Starting', 'Starting kubelet.')
-    this.#runs.push(this.#ctx.run(this.#keepLease()))
+    this.#options.onRegistered?.()
+    this.#recordEvent('Starting', 'Starting kubelet.')
+    this.#flows.push(this.#ctx.run(this.#maintainLease()))
     for (;;) {
-      yield* sleep('cluster', this.#restMs(this.#options.statusCheckMs, 0))
+      yield* sleep('cluster', this.#nextDelayMs(this.#options.statusCheckMs, 0))
       yield* this.#report()
     }
   }
 
-  #tell(reason: string, message: string): void {
+  #recordEvent(reason: string, message: string): void {
     const { name } = this.#options.facts
     this.#recorder.event({ kind: 'Node', name, uid: name }, 'Normal', reason, message)
   }
@@ -129,25 +130,25 @@ export class NodeAgent {
     const found = yield* this.#client.get(resources.nodes, { name: facts.name })
     if (!found.ok) return false
     // A podCIDR, once set, does not change.
-    const mine = found.value.spec?.podCIDR === undefined ? patch : { metadata: patch.metadata }
-    const patched = yield* this.#client.patch(resources.nodes, { name: facts.name }, mine)
+    const allowedPatch = found.value.spec?.podCIDR === undefined ? patch : { metadata: patch.metadata }
+    const patched = yield* this.#client.patch(resources.nodes, { name: facts.name }, allowedPatch)
     if (!patched.ok) return false
     this.#uid = patched.value.metadata.uid ?? ''
     return yield* this.#report(true)
   }
 
-  *#report(always = false): Flow<boolean> {
+  *#report(force = false): Flow<boolean> {
     const { facts, statusReportMs, pressure } = this.#options
     const nowMs = this.#ctx.clusterMs
-    const ailments = pressure.ailments(nowMs)
-    for (const event of conditionEvents(this.#ailments, ailments)) this.#tell(event, `Node ${facts.name} status is now: ${event}`)
-    this.#ailments = ailments
+    const problems = pressure.problems(nowMs)
+    for (const event of conditionEvents(this.#problems, problems)) this.#recordEvent(event, `Node ${facts.name} status is now: ${event}`)
+    this.#problems = problems
     const found = yield* this.#client.get(resources.nodes, { name: facts.name })
     if (!found.ok) return false
     this.#uid = found.value.metadata.uid ?? ''
-    const own = withRuntime(nodeStatus(facts, found.value, nowMs, ailments), this.#options.runtime.status)
-    const status = withPlugins(own, this.#options.plugins?.())
-    if (!always && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(found.value.status, status)) return true
+    const baseStatus = withRuntime(nodeStatus(facts, found.value, nowMs, problems), this.#options.runtime.status)
+    const status = withPlugins(baseStatus, this.#options.plugins?.())
+    if (!force && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(found.value.status, status)) return true
     // A strategic merge uses the address type as its key, which would collapse two addresses of one type. The patch
     // therefore replaces the list (upstream's fixupPatchForNodeStatusAddresses).
     const patch = { status: { ...status, addresses: [...(status.addresses ?? []), { $patch: 'replace' }] } }
@@ -157,7 +158,7 @@ export class NodeAgent {
     return result.ok
   }
 
-  *#keepLease(): Flow<void> {
+  *#maintainLease(): Flow<void> {
     for (;;) {
       if (yield* this.#renew()) {
         const nowMs = this.#ctx.clusterMs
@@ -168,15 +169,15 @@ export class NodeAgent {
         this.#renewedAtMs = nowMs
       }
       // The jitter matches upstream. It keeps nodes that started together from renewing together.
-      yield* sleep('cluster', this.#restMs(this.#options.leaseRenewMs, 0.04))
+      yield* sleep('cluster', this.#nextDelayMs(this.#options.leaseRenewMs, 0.04))
     }
   }
 
-  #restMs(everyMs: number, jitter: number): number {
-    const { togetherAtMs } = this.#options
-    if (togetherAtMs === undefined) return everyMs * (1 + (jitter === 0 ? 0 : jitter * this.#ctx.random()))
-    const restMs = everyMs - ((this.#ctx.clusterMs - togetherAtMs) % everyMs)
-    return restMs < everyMs * slack ? restMs + everyMs : restMs
+  #nextDelayMs(periodMs: number, jitter: number): number {
+    const { togetherAtMs: sharedOffsetMs } = this.#options
+    if (sharedOffsetMs === undefined) return periodMs * (1 + (jitter === 0 ? 0 : jitter * this.#ctx.random()))
+    const delayMs = periodMs - ((this.#ctx.clusterMs - sharedOffsetMs) % periodMs)
+    return delayMs < periodMs * delayFractionMin ? delayMs + periodMs : delayMs
   }
 
   *#check(): Flow<void> {
@@ -186,10 +187,10 @@ export class NodeAgent {
   *#renew(): Flow<boolean> {
     const { name } = this.#options.facts
     const spec = { holderIdentity: name, leaseDurationSeconds, renewTime: formatMicroTime(this.#ctx.clusterMs) }
-    const at = { namespace: leaseNamespace, name }
+    const leaseKey = { namespace: leaseNamespace, name }
     // As in upstream, a renewal times out after at most one period, because another API server may respond to the next attempt.
     const timeoutMs = Math.min(leaseTimeoutMs, this.#options.leaseRenewMs)
-    const renewed = yield* this.#client.patch(resources.leases, at, { spec }, { timeoutMs, members: [] })
+    const renewed = yield* this.#client.patch(resources.leases, leaseKey, { spec }, { timeoutMs, responseFields: [] })
     if (renewed.ok || !isNotFound(renewed)) return renewed.ok
     const lease = nodeLease(name, this.#uid ?? '', this.#ctx.clusterMs)
     const created = yield* this.#client.create(resources.leases, lease, { timeoutMs })

@@ -1,10 +1,10 @@
 // Defines the arguments that describe a kubelet's node, and derives the node's full configuration from them. The functions are pure.
 
 import { familyOf } from '../../../runtime/std/index.js'
-import { type GateChoice, gatesOf } from '../../gates/index.js'
+import { type GateConfig, gatesOf } from '../../gates/index.js'
 import type { ResourceList } from '../../kinds/index.js'
 import { nodeAddressIn } from '../../network/index.js'
-import { capacityDefault, type NodeFacts } from './status.js'
+import { capacityDefault, type KubeletNodeConfig } from './status.js'
 
 export interface NodeArgs {
   readonly node: string
@@ -21,48 +21,48 @@ export interface NodeArgs {
   readonly runtime?: 'stand-in' | 'simulated' | 'runc' // Defaults to `stand-in`.
   /** The runc version, and the machine's architecture (as Go names it) and kernel version. Only set if the runtime is runc. */
   readonly runc?: { readonly version: string; readonly architecture: string; readonly kernelVersion: string }
-  readonly mounts?: NodeFacts['mounts']
+  readonly mounts?: KubeletNodeConfig['mounts']
   readonly labels?: Readonly<Record<string, string>>
-  readonly taints?: NodeFacts['taints']
+  readonly taints?: KubeletNodeConfig['taints']
   readonly isOfCloud?: boolean
   readonly capacity?: ResourceList
-  readonly gates?: GateChoice
+  readonly gates?: GateConfig
 }
 
 /** The feature gates that a node lists in `declaredFeatures` when they are enabled, in the order that the API requires. */
-const declared = [
+const declarableFeatures = [
   'ExtendWebSocketsToKubelet',
   'InPlacePodLevelResourcesVerticalScaling',
   'InPlacePodVerticalScalingInitContainers',
   'RestartAllContainersOnContainerExits'
 ] as const
 
-const rangeOf = (prefix: string): string => (familyOf(prefix) === 'IPv4' ? `${prefix}.0/24` : `${prefix}/64`)
+const podCidrOf = (prefix: string): string => (familyOf(prefix) === 'IPv4' ? `${prefix}.0/24` : `${prefix}/64`)
 
 /** `version` is the Kubernetes version, such as `1.34`. `port` is the kubelet's HTTPS port, and is absent if it has no server. */
-export function nodeFacts(args: NodeArgs, kubelet: { readonly version: string; readonly port?: number }): NodeFacts {
-  const { node, podPrefix, twinPrefix, runtime = 'stand-in' } = args
+export function resolveNodeConfig(args: NodeArgs, kubelet: { readonly version: string; readonly port?: number }): KubeletNodeConfig {
+  const { node, podPrefix, twinPrefix: secondaryPrefix, runtime = 'stand-in' } = args
   const gates = gatesOf(args.gates)
   const hostIp = nodeAddressIn(podPrefix)
   return {
     name: node,
     hostIp,
-    twinPrefix,
+    secondaryPrefix,
     clusterDns: args.clusterDns ?? hostIp,
     nodeDns: args.nodeDns,
     ...(args.hasHostAlias === true && { hasHostAlias: true }),
-    podCidrs: [podPrefix, twinPrefix ?? []].flat().map(rangeOf),
+    podCidrs: [podPrefix, secondaryPrefix ?? []].flat().map(podCidrOf),
     ...kubelet,
     version: `v${kubelet.version}.0-kabuki`,
     capacity: { ...capacityDefault, ...args.capacity },
     labels: args.labels ?? {},
     taints: args.taints ?? [],
-    isOfCloud: args.isOfCloud === true,
+    hasCloudProvider: args.isOfCloud === true,
     runtime: runtime === 'runc' ? `runc://${args.runc?.version ?? 'unknown'}` : `kabuki-${runtime}://${kubelet.version}`,
     ...(runtime === 'runc' && { hasRunc: true }),
     machine: args.runc,
     ...(args.mounts !== undefined && { mounts: args.mounts }),
-    ...(gates.has('NodeDeclaredFeatures') && { declaredFeatures: declared.filter(name => gates.has(name)) }),
+    ...(gates.has('NodeDeclaredFeatures') && { declaredFeatures: declarableFeatures.filter(name => gates.has(name)) }),
     ...(gates.has('KubeletInUserNamespace') && { isInUserNamespace: runtime === 'runc' }),
     ids: { machine: node, system: node, boot: node }
   }

@@ -5,17 +5,17 @@ import type { Pod } from '../../kinds/index.js'
 import { containersOf } from '../container-view.js'
 import type { ContainerRuntime } from '../runtime.js'
 
-export class Runtimes {
+export class NodeRuntimes {
   readonly all: readonly ContainerRuntime[]
   /** The runtime for pods that do not select another one. */
-  readonly usual: ContainerRuntime
-  readonly #isAdded: (image: string) => boolean
+  readonly defaultRuntime: ContainerRuntime
+  readonly #isUserImage: (image: string) => boolean
 
-  /** `isAdded` returns whether the user added an image to the cluster, in which case no registry has it. */
-  constructor(all: readonly [usual: ContainerRuntime, ...others: ContainerRuntime[]], isAdded: (image: string) => boolean) {
+  /** `isUserImage` returns whether the user added an image to the cluster, in which case no registry has it. */
+  constructor(all: readonly [usual: ContainerRuntime, ...others: ContainerRuntime[]], isUserImage: (image: string) => boolean) {
     this.all = all
-    this.usual = all[0]
-    this.#isAdded = isAdded
+    this.defaultRuntime = all[0]
+    this.#isUserImage = isUserImage
   }
 
   /**
@@ -23,31 +23,31 @@ export class Runtimes {
    * the default runtime.
    */
   choose(pod: Pod, handler: string): ContainerRuntime {
-    if (this.all.length === 1) return this.usual
-    if (handler !== '') return this.all.find(({ name }) => name === handler) ?? this.usual
-    const hasAdded = containersOf(pod).some(({ image = '' }) => this.#isAdded(image))
-    return (hasAdded ? this.all.find(({ capabilities }) => !capabilities.registries) : undefined) ?? this.usual
+    if (this.all.length === 1) return this.defaultRuntime
+    if (handler !== '') return this.all.find(({ name }) => name === handler) ?? this.defaultRuntime
+    const hasUserImage = containersOf(pod).some(({ image = '' }) => this.#isUserImage(image))
+    return (hasUserImage ? this.all.find(({ capabilities }) => !capabilities.registries) : undefined) ?? this.defaultRuntime
   }
 
   /**
    * Returns the runtime that still has containers or a sandbox of the pod from before a kubelet restart, or else the
    * default runtime.
    */
-  holding(pod: Pod): ContainerRuntime {
-    if (this.all.length === 1) return this.usual
+  findExisting(pod: Pod): ContainerRuntime {
+    if (this.all.length === 1) return this.defaultRuntime
     return (
-      this.all.find(runtime => runtime.reports(pod).length > 0) ??
+      this.all.find(runtime => runtime.recoveredContainers(pod).length > 0) ??
       this.all.find(runtime => runtime.sandboxes().some(sandbox => sandbox.pod.uid === pod.metadata.uid)) ??
-      this.usual
+      this.defaultRuntime
     )
   }
 
-  /** Removes the files, containers and sandboxes of all pods whose UID is not in `known`. */
-  removeOrphans(known: ReadonlySet<string>): void {
-    for (const uid of this.usual.podsOnDisk?.() ?? []) if (!known.has(uid)) this.usual.removePodFiles?.(uid)
+  /** Removes the files, containers and sandboxes of all pods whose UID is not in `podUids`. */
+  removeOrphans(podUids: ReadonlySet<string>): void {
+    for (const uid of this.defaultRuntime.podsOnDisk?.() ?? []) if (!podUids.has(uid)) this.defaultRuntime.removePodFiles?.(uid)
     for (const runtime of this.all) {
-      for (const id of runtime.orphans(known)) runtime.remove(id)
-      for (const { pod } of runtime.sandboxes()) if (!known.has(pod.uid)) runtime.removeSandbox(pod.uid)
+      for (const id of runtime.orphanedContainers(podUids)) runtime.remove(id)
+      for (const { pod } of runtime.sandboxes()) if (!podUids.has(pod.uid)) runtime.removeSandbox(pod.uid)
     }
   }
 
@@ -57,12 +57,12 @@ export class Runtimes {
     namesOf: (pod: P) => readonly string[],
     read: (runtime: ContainerRuntime, names: readonly string[]) => Flow<Iterable<readonly [string, V]>>
   ): Flow<Map<string, V>> {
-    const found = new Map<string, V>()
+    const results = new Map<string, V>()
     for (const runtime of this.all) {
       const names = pods.flatMap(pod => (pod.runtime === runtime ? namesOf(pod) : []))
-      if (names.length > 0) for (const [name, value] of yield* read(runtime, names)) found.set(name, value)
+      if (names.length > 0) for (const [name, value] of yield* read(runtime, names)) results.set(name, value)
     }
-    return found
+    return results
   }
 
   /** Returns the size in bytes of the pods' volumes, keyed by volume name. */
@@ -71,7 +71,7 @@ export class Runtimes {
     volumesOf: (pod: P) => readonly string[]
   ): Flow<Readonly<Record<string, number>>> {
     const read = function* (runtime: ContainerRuntime, names: readonly string[]): Flow<[string, number][]> {
-      return Object.entries(yield* runtime.measure(names))
+      return Object.entries(yield* runtime.measureVolumes(names))
     }
     return Object.fromEntries(yield* this.gather(pods, volumesOf, read))
   }

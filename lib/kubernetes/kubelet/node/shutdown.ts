@@ -1,8 +1,8 @@
 // Graceful node shutdown terminates the pods of a node that is about to be turned off, lowest priority first
 // (upstream's pkg/kubelet/nodeshutdown).
 
-import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
-import type { ClientContext, Recorder } from '../../client/index.js'
+import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
+import type { ClientContext, EventRecorder } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
 import type { PodWorker } from '../pods/worker.js'
@@ -20,7 +20,7 @@ export interface ShutdownGroup extends ShutdownGrace {
 
 const message = 'Pod was terminated in response to imminent node shutdown.'
 const graceSecondsDefault = 30
-const lookMs = 100
+const pollMs = 100
 
 /** Groups the pods in termination order. Pods below the lowest listed priority join the first group. */
 export function shutdownGroups(graces: readonly ShutdownGrace[], pods: readonly Pod[]): readonly ShutdownGroup[] {
@@ -37,17 +37,17 @@ export function shutdownGroups(graces: readonly ShutdownGrace[], pods: readonly 
 
 export interface ShutdownHost {
   readonly ctx: ClientContext
-  readonly recorder: Recorder
+  readonly recorder: EventRecorder
   readonly node: string
   readonly pressure: NodePressure
   readonly workers: () => readonly PodWorker[]
   /** Called when the node's status needs to be updated. */
-  readonly changed: () => void
+  readonly onStatusChange: () => void
 }
 
 export class NodeShutdown {
   readonly #host: ShutdownHost
-  #running: Running | undefined
+  #flow: FlowHandle | undefined
 
   constructor(host: ShutdownHost) {
     this.#host = host
@@ -55,29 +55,29 @@ export class NodeShutdown {
 
   /** Starts the shutdown if it has not started yet. Returns true once every pod has terminated or used up its grace period. */
   prepare(graces: readonly ShutdownGrace[]): boolean {
-    if (!this.#host.pressure.isLeaving) {
-      this.#setLeaving(true)
-      this.#running = this.#host.ctx.run(this.#endAll(graces))
+    if (!this.#host.pressure.isShuttingDown) {
+      this.#setShuttingDown(true)
+      this.#flow = this.#host.ctx.run(this.#terminatePods(graces))
     }
-    return this.#running?.done === true
+    return this.#flow?.done === true
   }
 
   /** Cancels the shutdown. Pods that have already terminated are not restarted. */
   cancel(): void {
-    if (!this.#host.pressure.isLeaving) return
-    this.#running?.cancel()
-    this.#setLeaving(false)
+    if (!this.#host.pressure.isShuttingDown) return
+    this.#flow?.cancel()
+    this.#setShuttingDown(false)
   }
 
-  #setLeaving(isLeaving: boolean): void {
-    const { pressure, changed, recorder, node } = this.#host
-    pressure.isLeaving = isLeaving
-    const told = `Shutdown manager detected shutdown ${isLeaving ? 'event' : 'cancellation'}`
-    recorder.event({ kind: 'Node', name: node, uid: node }, 'Normal', 'Shutdown', told)
-    changed()
+  #setShuttingDown(isShuttingDown: boolean): void {
+    const { pressure, onStatusChange, recorder, node } = this.#host
+    pressure.isShuttingDown = isShuttingDown
+    const eventMessage = `Shutdown manager detected shutdown ${isShuttingDown ? 'event' : 'cancellation'}`
+    recorder.event({ kind: 'Node', name: node, uid: node }, 'Normal', 'Shutdown', eventMessage)
+    onStatusChange()
   }
 
-  *#endAll(graces: readonly ShutdownGrace[]): Flow<void> {
+  *#terminatePods(graces: readonly ShutdownGrace[]): Flow<void> {
     const { ctx, workers } = this.#host
     const active = workers().map(({ pod }) => pod)
     for (const { pods, seconds } of shutdownGroups(
@@ -91,7 +91,7 @@ export class NodeShutdown {
         worker.evict({ reason: 'Terminated', message, disruption: message, graceSeconds }, false)
       }
       const untilMs = ctx.clusterMs + seconds * 1000
-      while (group().length > 0 && ctx.clusterMs < untilMs) yield* sleep('cluster', lookMs)
+      while (group().length > 0 && ctx.clusterMs < untilMs) yield* sleep('cluster', pollMs)
     }
   }
 }

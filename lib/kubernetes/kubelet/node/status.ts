@@ -1,18 +1,18 @@
 // Pure functions that build the Node object that a kubelet registers, its status and its Lease.
 
 import type { Lease, Node, NodeStatus, ResourceList } from '../../kinds/index.js'
-import { providedAddress, uninitializedTaint } from '../../names/index.js'
-import { withTwin } from '../../network/index.js'
+import { providedNodeIpAnnotation, uninitializedTaint } from '../../names/index.js'
+import { withSecondaryAddress } from '../../network/index.js'
 import { type Condition, findCondition, formatMicroTime, formatTime } from '../../object/index.js'
-import type { Ailment } from '../eviction/node-pressure.js'
+import type { NodeProblem } from '../eviction/node-pressure.js'
 import type { RuntimeStatus } from '../runtime.js'
 import type { HostMount } from '../runtime-config.js'
-import { shownHandlers } from './runtime-handlers.js'
+import { runtimeHandlerStatuses } from './runtime-handlers.js'
 
-export interface NodeFacts {
+export interface KubeletNodeConfig {
   readonly name: string
   readonly hostIp: string // The node's primary address.
-  readonly twinPrefix?: string | undefined // The address prefix of the node and its pods in the second IP family.
+  readonly secondaryPrefix?: string | undefined // The address prefix of the node and its pods in the second IP family.
   readonly clusterDns: string // The nameserver of the node's pods.
   readonly nodeDns?: string | undefined
   readonly hasHostAlias?: boolean // Whether each pod's /etc/hosts has an entry for the host machine.
@@ -27,7 +27,7 @@ export interface NodeFacts {
   /** The machine that real containers run on. If absent, the node reports placeholder values. */
   readonly machine?: { readonly architecture: string; readonly kernelVersion: string } | undefined
   readonly mounts?: readonly HostMount[]
-  readonly isOfCloud?: boolean // Whether a cloud provider initializes the node, as with --cloud-provider=external.
+  readonly hasCloudProvider?: boolean // Whether a cloud provider initializes the node, as with --cloud-provider=external.
   readonly declaredFeatures?: readonly string[]
   readonly isInUserNamespace?: boolean
   readonly ids: { readonly machine: string; readonly system: string; readonly boot: string }
@@ -52,23 +52,27 @@ const annotations = {
   'volumes.kubernetes.io/controller-managed-attach-detach': 'true'
 }
 
-export function newNode(facts: NodeFacts, nowMs: number): Omit<Node, 'apiVersion' | 'kind'> {
-  const { name, isOfCloud = false, hostIp } = facts
-  const taints = [...facts.taints, ...(isOfCloud ? [uninitializedTaint] : [])]
-  const metadata = { name, labels: nodeLabels(facts), annotations: { ...annotations, ...(isOfCloud && { [providedAddress]: hostIp }) } }
+export function newNode(config: KubeletNodeConfig, nowMs: number): Omit<Node, 'apiVersion' | 'kind'> {
+  const { name, hasCloudProvider = false, hostIp } = config
+  const taints = [...config.taints, ...(hasCloudProvider ? [uninitializedTaint] : [])]
+  const metadata = {
+    name,
+    labels: nodeLabels(config),
+    annotations: { ...annotations, ...(hasCloudProvider && { [providedNodeIpAnnotation]: hostIp }) }
+  }
   return {
     metadata,
-    spec: { ...podRanges(facts), ...(taints.length === 0 ? {} : { taints: taints.map(taint => ({ ...taint })) }) },
-    status: nodeStatus(facts, { metadata }, nowMs)
+    spec: { ...podRanges(config), ...(taints.length === 0 ? {} : { taints: taints.map(taint => ({ ...taint })) }) },
+    status: nodeStatus(config, { metadata }, nowMs)
   }
 }
 
-export const podRanges = ({ podCidrs }: NodeFacts): { podCIDR: string; podCIDRs: string[] } => ({
+export const podRanges = ({ podCidrs }: KubeletNodeConfig): { podCIDR: string; podCIDRs: string[] } => ({
   podCIDR: podCidrs[0] as string,
   podCIDRs: [...podCidrs]
 })
 
-export function nodeLabels({ name, labels, machine }: NodeFacts): Record<string, string> {
+export function nodeLabels({ name, labels, machine }: KubeletNodeConfig): Record<string, string> {
   const architecture = machine?.architecture ?? 'amd64'
   return {
     'beta.kubernetes.io/arch': architecture,
@@ -81,36 +85,36 @@ export function nodeLabels({ name, labels, machine }: NodeFacts): Record<string,
 }
 
 export function nodeStatus(
-  facts: NodeFacts,
+  config: KubeletNodeConfig,
   { status: old, metadata: { annotations } }: Pick<Node, 'metadata' | 'status'>,
   nowMs: number,
-  ailments: readonly Ailment[] = []
+  problems: readonly NodeProblem[] = []
 ): NodeStatus {
-  const capacity = { ...extendedOf(old?.capacity), ...facts.capacity }
+  const capacity = { ...extendedResourcesOf(old?.capacity), ...config.capacity }
   return {
     addresses: [
-      ...withTwin(facts.hostIp, facts.twinPrefix).map(address => ({ address, type: 'InternalIP' })),
-      { address: facts.name, type: 'Hostname' }
+      ...withSecondaryAddress(config.hostIp, config.secondaryPrefix).map(address => ({ address, type: 'InternalIP' })),
+      { address: config.name, type: 'Hostname' }
     ],
     allocatable: { ...capacity },
     capacity,
-    conditions: nodeConditions(old?.conditions ?? [], nowMs, ailments),
-    ...(facts.declaredFeatures && { declaredFeatures: [...facts.declaredFeatures] }),
+    conditions: nodeConditions(old?.conditions ?? [], nowMs, problems),
+    ...(config.declaredFeatures && { declaredFeatures: [...config.declaredFeatures] }),
     features: { supplementalGroupsPolicy: true },
-    runtimeHandlers: shownHandlers(annotations, facts.hasRunc === true),
-    daemonEndpoints: { kubeletEndpoint: { Port: facts.port ?? 0 } },
+    runtimeHandlers: runtimeHandlerStatuses(annotations, config.hasRunc === true),
+    daemonEndpoints: { kubeletEndpoint: { Port: config.port ?? 0 } },
     nodeInfo: {
-      architecture: facts.machine?.architecture ?? 'amd64',
-      bootID: facts.ids.boot,
-      containerRuntimeVersion: facts.runtime,
-      kernelVersion: facts.machine?.kernelVersion ?? 'kabuki',
+      architecture: config.machine?.architecture ?? 'amd64',
+      bootID: config.ids.boot,
+      containerRuntimeVersion: config.runtime,
+      kernelVersion: config.machine?.kernelVersion ?? 'kabuki',
       kubeProxyVersion: '',
-      kubeletVersion: facts.version,
-      machineID: facts.ids.machine,
+      kubeletVersion: config.version,
+      machineID: config.ids.machine,
       operatingSystem: 'linux',
       osImage: 'kabuki',
-      ...(facts.isInUserNamespace !== undefined && { runningInUserNamespace: facts.isInUserNamespace }),
-      systemUUID: facts.ids.system
+      ...(config.isInUserNamespace !== undefined && { runningInUserNamespace: config.isInUserNamespace }),
+      systemUUID: config.ids.system
     }
   }
 }
@@ -139,10 +143,10 @@ export function withRuntime(status: NodeStatus, runtime: RuntimeStatus | undefin
 }
 
 /** Returns the extended resources that other clients have advertised for the node, such as `example.com/dongle`. */
-const extendedOf = (capacity: ResourceList = {}): ResourceList =>
+const extendedResourcesOf = (capacity: ResourceList = {}): ResourceList =>
   Object.fromEntries(Object.entries(capacity).filter(([name]) => name.includes('/')))
 
-interface Wording {
+interface ConditionText {
   readonly status: string
   readonly reason: string
   readonly message: string
@@ -150,7 +154,12 @@ interface Wording {
   readonly event: string
 }
 
-const wording = (status: string, reason: string, message: string, event = `Node${reason.slice('Kubelet'.length)}`): Wording => ({
+const conditionText = (
+  status: string,
+  reason: string,
+  message: string,
+  event = `Node${reason.slice('Kubelet'.length)}`
+): ConditionText => ({
   status,
   reason,
   message,
@@ -158,43 +167,43 @@ const wording = (status: string, reason: string, message: string, event = `Node$
 })
 
 /** Lists each node condition with the problem that affects it, and its healthy and unhealthy states. */
-const conditionFacts: readonly (readonly [type: string, ailment: Ailment, well: Wording, ill: Wording])[] = [
+const conditionTable: readonly (readonly [type: string, ailment: NodeProblem, well: ConditionText, ill: ConditionText])[] = [
   [
     'MemoryPressure',
     'MemoryPressure',
-    wording('False', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
-    wording('True', 'KubeletHasInsufficientMemory', 'kubelet has insufficient memory available')
+    conditionText('False', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
+    conditionText('True', 'KubeletHasInsufficientMemory', 'kubelet has insufficient memory available')
   ],
   [
     'DiskPressure',
     'DiskPressure',
-    wording('False', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
-    wording('True', 'KubeletHasDiskPressure', 'kubelet has disk pressure')
+    conditionText('False', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
+    conditionText('True', 'KubeletHasDiskPressure', 'kubelet has disk pressure')
   ],
   [
     'PIDPressure',
     'PIDPressure',
-    wording('False', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
-    wording('True', 'KubeletHasInsufficientPID', 'kubelet has insufficient PID available')
+    conditionText('False', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
+    conditionText('True', 'KubeletHasInsufficientPID', 'kubelet has insufficient PID available')
   ],
   [
     'Ready',
     'shutdown',
-    wording('True', 'KubeletReady', 'kubelet is posting ready status'),
-    wording('False', 'KubeletNotReady', 'node is shutting down')
+    conditionText('True', 'KubeletReady', 'kubelet is posting ready status'),
+    conditionText('False', 'KubeletNotReady', 'node is shutting down')
   ]
 ]
 
 /** Returns the event reason for each node condition that changed. */
-export const conditionEvents = (before: readonly Ailment[], now: readonly Ailment[]): readonly string[] =>
-  conditionFacts.flatMap(([, ailment, well, ill]) =>
-    before.includes(ailment) === now.includes(ailment) ? [] : [now.includes(ailment) ? ill.event : well.event]
+export const conditionEvents = (before: readonly NodeProblem[], now: readonly NodeProblem[]): readonly string[] =>
+  conditionTable.flatMap(([, problem, healthy, unhealthy]) =>
+    before.includes(problem) === now.includes(problem) ? [] : [now.includes(problem) ? unhealthy.event : healthy.event]
   )
 
-function nodeConditions(old: readonly Condition[], nowMs: number, ailments: readonly Ailment[]): Condition[] {
+function nodeConditions(old: readonly Condition[], nowMs: number, problems: readonly NodeProblem[]): Condition[] {
   const now = formatTime(nowMs)
-  return conditionFacts.map(([type, ailment, well, ill]) => {
-    const { status, reason, message } = ailments.includes(ailment) ? ill : well
+  return conditionTable.map(([type, problem, healthy, unhealthy]) => {
+    const { status, reason, message } = problems.includes(problem) ? unhealthy : healthy
     const before = findCondition(old, type)
     const lastTransitionTime = before?.status === status ? (before.lastTransitionTime ?? now) : now
     return { type, status, lastHeartbeatTime: now, lastTransitionTime, reason, message }
@@ -203,10 +212,10 @@ function nodeConditions(old: readonly Condition[], nowMs: number, ailments: read
 
 /** Returns whether the status changed, ignoring heartbeat times. */
 export function nodeStatusChanged(old: NodeStatus | undefined, next: NodeStatus): boolean {
-  const bare = (status: NodeStatus | undefined): string => {
+  const fingerprint = (status: NodeStatus | undefined): string => {
     // Conditions that other components add to the node are ignored.
-    const own = (status?.conditions ?? []).filter(({ type }) => conditionFacts.some(([known]) => known === type))
-    const conditions = own.map(({ type, status: value, reason, message }) => [type, value, reason, message])
+    const kubeletConditions = (status?.conditions ?? []).filter(({ type }) => conditionTable.some(([ownedType]) => ownedType === type))
+    const conditions = kubeletConditions.map(({ type, status: value, reason, message }) => [type, value, reason, message])
     const { addresses, allocatable, capacity, daemonEndpoints, nodeInfo, volumesInUse = [], runtimeHandlers = [] } = status ?? {}
     const handlers = runtimeHandlers.map(({ name = '' }) => name)
     const sorted = (list: ResourceList | undefined): [string, string][] => Object.entries(list ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
@@ -224,7 +233,7 @@ export function nodeStatusChanged(old: NodeStatus | undefined, next: NodeStatus)
       next.images && (status?.images ?? []).map(({ names }) => names)
     ])
   }
-  return bare(old) !== bare(next)
+  return fingerprint(old) !== fingerprint(next)
 }
 
 /** Builds a node's Lease, renewed at `nowMs`. `uid` identifies the Node that owns it. */

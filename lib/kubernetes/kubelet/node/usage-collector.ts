@@ -6,13 +6,13 @@ import { containersOf } from '../container-view.js'
 import type { Evictor } from '../eviction/evictor.js'
 import type { PodWorker } from '../pods/worker.js'
 import type { PodWorkers } from '../pods/workers.js'
-import type { Runtimes } from './runtimes.js'
+import type { NodeRuntimes } from './runtimes.js'
 import { UsageMeter } from './usage.js'
 
 interface UsageCollectorDependencies {
   readonly ctx: ClientContext
   readonly workers: PodWorkers
-  readonly runtimes: Runtimes
+  readonly runtimes: NodeRuntimes
   readonly evictor: Evictor
 }
 
@@ -27,9 +27,9 @@ export class UsageCollector {
   *collect(): Flow<NodeUsage> {
     const { ctx, workers, runtimes, evictor } = this.#dependencies
     const pods = [...workers.values()]
-    const containerStats = yield* runtimes.gather(pods, containerIdsOf, (runtime, ids) => runtime.works(ids))
-    const usage = this.#meter.look(pods, containerStats, ctx.clusterMs)
-    const { memory, disk } = evictor.taken
+    const containerStats = yield* runtimes.gather(pods, containerIdsOf, (runtime, ids) => runtime.measureUsage(ids))
+    const usage = this.#meter.sample(pods, containerStats, ctx.clusterMs)
+    const { memory, disk } = evictor.externalUsage
     return { ...usage, memoryBytes: usage.memoryBytes + memory, otherDiskBytes: disk }
   }
 }

@@ -23,9 +23,11 @@ interface Specification {
 export function cdiEnvironment(ids: readonly string[], files: readonly unknown[]): Record<string, string> | string {
   const env: Record<string, string> = {}
   for (const id of ids) {
-    const at = id.indexOf('=')
-    const own = (files as readonly Specification[]).filter(({ kind }) => kind === id.slice(0, at))
-    const found = own.flatMap(file => (file.devices ?? []).filter(({ name }) => name === id.slice(at + 1)).map(device => [file, device]))
+    const separator = id.indexOf('=')
+    const matchingSpecs = (files as readonly Specification[]).filter(({ kind }) => kind === id.slice(0, separator))
+    const found = matchingSpecs.flatMap(file =>
+      (file.devices ?? []).filter(({ name }) => name === id.slice(separator + 1)).map(device => [file, device])
+    )
     const last = found.at(-1) // As in upstream, a file that is read later takes precedence.
     if (last === undefined) return `unresolvable CDI devices ${id}`
     for (const { containerEdits } of last)

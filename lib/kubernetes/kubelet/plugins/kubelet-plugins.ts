@@ -8,7 +8,7 @@ import type { PluginStatus } from '../node/status.js'
 import { CsiDrivers, type CsiDriversOptions } from './csi/csi-drivers.js'
 import { DevicePlugins, type DevicePluginsOptions } from './device-plugins/device-plugins.js'
 import { DraDrivers, type DraDriversOptions } from './dra/dra-drivers.js'
-import { PodResources } from './pod-resources.js'
+import { PodResourcesServer } from './pod-resources.js'
 import { PluginRegistry } from './registry.js'
 
 const retryMs = 5_000
@@ -23,39 +23,39 @@ export class KubeletPlugins {
   readonly csiDrivers: CsiDrivers
   readonly devicePlugins: DevicePlugins
   readonly #options: KubeletPluginsOptions
-  readonly #resources: PodResources
-  #holding: ReadonlySet<string> = new Set() // The UIDs of the pods that had CSI volumes when the kubelet started.
+  readonly #resources: PodResourcesServer
+  #podsWithVolumes: ReadonlySet<string> = new Set() // The UIDs of the pods that had CSI volumes when the kubelet started.
 
   constructor(options: KubeletPluginsOptions) {
     this.#options = options
     this.draDrivers = new DraDrivers(options)
     this.csiDrivers = new CsiDrivers(options)
     this.devicePlugins = new DevicePlugins(options)
-    this.#resources = new PodResources({ ...options, devices: this.devicePlugins, claims: this.draDrivers })
+    this.#resources = new PodResourcesServer({ ...options, devices: this.devicePlugins, claims: this.draDrivers })
   }
 
   /** Loads the state that the previous kubelet incarnation saved. This must finish before any pod is synced. */
   *start(): Flow<void> {
     const { ctx, local, root } = this.#options
-    this.#holding = yield* this.csiDrivers.pods()
+    this.#podsWithVolumes = yield* this.csiDrivers.pods()
     yield* this.devicePlugins.start()
-    const fault = yield* this.#resources.start()
-    if (fault !== undefined) ctx.log('nobody can ask for the devices of pods', { why: fault })
+    const error = yield* this.#resources.start()
+    if (error !== undefined) ctx.log('nobody can ask for the devices of pods', { why: error })
     const registry = new PluginRegistry(ctx, local, [this.draDrivers, this.csiDrivers, this.devicePlugins])
-    ctx.run(registry.follow(`${root}/plugins_registry`))
+    ctx.run(registry.watch(`${root}/plugins_registry`))
   }
 
-  called(call: GrpcCall): void {
-    if (!this.#resources.called(call)) this.devicePlugins.called(call)
+  handleCall(call: GrpcCall): void {
+    if (!this.#resources.handleCall(call)) this.devicePlugins.handleCall(call)
   }
 
   /** Releases the devices and volumes of pods that were deleted while the kubelet was down. */
-  keep(pods: ReadonlySet<string>): void {
-    this.devicePlugins.keep(pods)
-    for (const pod of this.#holding) if (!pods.has(pod)) this.#options.ctx.run(this.#giveBack(pod))
+  retainPods(pods: ReadonlySet<string>): void {
+    this.devicePlugins.retainPods(pods)
+    for (const pod of this.#podsWithVolumes) if (!pods.has(pod)) this.#options.ctx.run(this.#unpublishVolumes(pod))
   }
 
-  *#giveBack(pod: string): Flow<void> {
+  *#unpublishVolumes(pod: string): Flow<void> {
     while (!(yield* this.csiDrivers.unpublish(pod))) yield* sleep('real', retryMs)
   }
 

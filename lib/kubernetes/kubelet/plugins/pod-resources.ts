@@ -5,14 +5,14 @@
 import type { FoldersProtocol } from '../../../io/folders/index.js'
 import { frameOf, type GrpcCall, type GrpcProtocol, grpcCodes } from '../../../io/grpc/index.js'
 import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'
-import { Codec } from '../../../runtime/protobuf/index.js'
+import { ProtobufCodec } from '../../../runtime/protobuf/index.js'
 import type { ClientContext } from '../../client/index.js'
-import { claimOf, containerClaimsOf, podClaimsOf } from '../../devices/index.js'
+import { containerClaimsOf, podClaimsOf, resolvePodClaim } from '../../devices/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
 import { isTerminal } from '../status/pod-status.js'
 import type { DevicePlugins } from './device-plugins/device-plugins.js'
 import type { DraDrivers } from './dra/dra-drivers.js'
-import { type Messages, part, parts, text } from './wire-fields.js'
+import { type MessageSchemas, messageField, repeatedMessageField, stringField } from './wire-fields.js'
 
 interface ContainerDevices {
   readonly resourceName: string
@@ -25,25 +25,34 @@ interface PodResourcesOptions {
   readonly folders: Ref<FoldersProtocol>
   readonly root: string
   readonly pods: () => readonly Pod[]
-  readonly devices: Pick<DevicePlugins, 'of' | 'allocatable'>
+  readonly devices: Pick<DevicePlugins, 'allocationsOf' | 'allocatable'>
   readonly claims: Pick<DraDrivers, 'devicesOf'>
 }
 
-const messages: Messages = {
+const messages: MessageSchemas = {
   Empty: [],
-  Devices: [text(1, 'resourceName'), text(2, 'deviceIds', 1)],
-  Cdi: [text(1, 'name')],
-  ClaimResource: [parts(1, 'cdiDevices', 'Cdi'), text(2, 'driverName'), text(3, 'poolName'), text(4, 'deviceName')],
-  Dynamic: [text(2, 'claimName'), text(3, 'claimNamespace'), parts(4, 'claimResources', 'ClaimResource')],
-  Container: [text(1, 'name'), parts(2, 'devices', 'Devices'), parts(5, 'dynamicResources', 'Dynamic')],
-  Pod: [text(1, 'name'), text(2, 'namespace'), parts(3, 'containers', 'Container')],
-  Pods: [parts(1, 'podResources', 'Pod')],
-  Allocatable: [parts(1, 'devices', 'Devices')],
-  Asked: [text(1, 'podName'), text(2, 'podNamespace')],
-  Answer: [part(1, 'podResources', 'Pod')]
+  Devices: [stringField(1, 'resourceName'), stringField(2, 'deviceIds', 1)],
+  Cdi: [stringField(1, 'name')],
+  ClaimResource: [
+    repeatedMessageField(1, 'cdiDevices', 'Cdi'),
+    stringField(2, 'driverName'),
+    stringField(3, 'poolName'),
+    stringField(4, 'deviceName')
+  ],
+  Dynamic: [stringField(2, 'claimName'), stringField(3, 'claimNamespace'), repeatedMessageField(4, 'claimResources', 'ClaimResource')],
+  Container: [
+    stringField(1, 'name'),
+    repeatedMessageField(2, 'devices', 'Devices'),
+    repeatedMessageField(5, 'dynamicResources', 'Dynamic')
+  ],
+  Pod: [stringField(1, 'name'), stringField(2, 'namespace'), repeatedMessageField(3, 'containers', 'Container')],
+  Pods: [repeatedMessageField(1, 'podResources', 'Pod')],
+  Allocatable: [repeatedMessageField(1, 'devices', 'Devices')],
+  Asked: [stringField(1, 'podName'), stringField(2, 'podNamespace')],
+  Answer: [messageField(1, 'podResources', 'Pod')]
 }
 
-export const podResourcesCodec = new Codec({ messages }, { isKey: () => false })
+export const podResourcesCodec = new ProtobufCodec({ messages }, { isKey: () => false })
 
 const service = '/v1.PodResourcesLister'
 /** The path, request message and response message of each method. */
@@ -56,7 +65,7 @@ export const podResourcesMethods = {
 const portTimeoutMs = 10_000
 const messageBytesMax = 1 << 20
 
-export class PodResources {
+export class PodResourcesServer {
   readonly #options: PodResourcesOptions
 
   constructor(options: PodResourcesOptions) {
@@ -76,38 +85,38 @@ export class PodResources {
   }
 
   /** Returns false if the call is not for this service. */
-  called(call: GrpcCall): boolean {
+  handleCall(call: GrpcCall): boolean {
     const { id, method, message } = call
     const { ctx, server, pods, devices } = this.#options
-    const known = Object.values(podResourcesMethods).find(({ path }) => path === method)
-    if (known === undefined) return false
-    const answer = (body: object): void => {
-      ctx.tell(server, 'respond', { id, frame: frameOf(podResourcesCodec.encode(known.answer, body)) })
+    const matched = Object.values(podResourcesMethods).find(({ path }) => path === method)
+    if (matched === undefined) return false
+    const respond = (body: object): void => {
+      ctx.tell(server, 'respond', { id, frame: frameOf(podResourcesCodec.encode(matched.answer, body)) })
     }
-    if (known === podResourcesMethods.list)
-      answer({
+    if (matched === podResourcesMethods.list)
+      respond({
         podResources: pods()
           .filter(pod => !isTerminal(pod))
           .map(pod => this.#resourcesOf(pod))
       })
-    else if (known === podResourcesMethods.allocatable) answer({ devices: devices.allocatable() })
+    else if (matched === podResourcesMethods.allocatable) respond({ devices: devices.allocatable() })
     else {
-      const asked = podResourcesCodec.decode<{ readonly podName: string; readonly podNamespace: string }>(
+      const request = podResourcesCodec.decode<{ readonly podName: string; readonly podNamespace: string }>(
         'Asked',
         message ?? new Uint8Array()
       )
-      const pod = pods().find(({ metadata }) => metadata.name === asked.podName && metadata.namespace === asked.podNamespace)
-      const missing = `pod ${asked.podName} in namespace ${asked.podNamespace} not found`
+      const pod = pods().find(({ metadata }) => metadata.name === request.podName && metadata.namespace === request.podNamespace)
+      const missing = `pod ${request.podName} in namespace ${request.podNamespace} not found`
       if (pod === undefined) ctx.tell(server, 'finish', { id, code: grpcCodes.unknown, text: missing })
-      else answer({ podResources: this.#resourcesOf(pod) })
+      else respond({ podResources: this.#resourcesOf(pod) })
     }
     return true
   }
 
   #resourcesOf(pod: Pod): object {
     const { metadata, spec } = pod
-    const lasting = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
-    const containers = [...lasting, ...spec.containers].map(container => ({
+    const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
+    const containers = [...sidecars, ...spec.containers].map(container => ({
       name: container.name,
       devices: this.#devicesOf(pod, container),
       dynamicResources: this.#claimsOf(pod, container)
@@ -116,22 +125,22 @@ export class PodResources {
   }
 
   #devicesOf(pod: Pod, { name }: Container): readonly ContainerDevices[] {
-    return this.#options.devices.of(pod, name).map(({ resource, devices }) => ({ resourceName: resource, deviceIds: devices }))
+    return this.#options.devices.allocationsOf(pod, name).map(({ resource, devices }) => ({ resourceName: resource, deviceIds: devices }))
   }
 
   #claimsOf(pod: Pod, container: Container): readonly object[] {
     return containerClaimsOf(pod, container).flatMap(({ name, request }) => {
-      const wanted = podClaimsOf(pod).find(one => one.name === name)
-      const named = wanted && claimOf(pod, wanted)
-      if (named === undefined || 'fault' in named || named.name === undefined) return []
+      const podClaim = podClaimsOf(pod).find(candidate => candidate.name === name)
+      const claimRef = podClaim && resolvePodClaim(pod, podClaim)
+      if (claimRef === undefined || 'error' in claimRef || claimRef.name === undefined) return []
       const claimNamespace = pod.metadata.namespace ?? ''
-      const found = this.#options.claims.devicesOf(claimNamespace, named.name, request).map(({ driver, device }) => ({
+      const found = this.#options.claims.devicesOf(claimNamespace, claimRef.name, request).map(({ driver, device }) => ({
         cdiDevices: device.cdiDeviceIds.map(id => ({ name: id })),
         driverName: driver,
         poolName: device.poolName,
         deviceName: device.deviceName
       }))
-      return found.length === 0 ? [] : [{ claimName: named.name, claimNamespace, claimResources: found }]
+      return found.length === 0 ? [] : [{ claimName: claimRef.name, claimNamespace, claimResources: found }]
     })
   }
 }

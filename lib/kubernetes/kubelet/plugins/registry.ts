@@ -7,10 +7,10 @@
 import type { LocalGrpcProtocol } from '../../../io/local-grpc/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
 import type { ClientContext } from '../../client/index.js'
-import { PluginCalls } from './calls.js'
+import { PluginClient } from './calls.js'
 import { driverCodec, driverMethods, type PluginInfo } from './dra/messages.js'
 
-export interface Plugin {
+export interface KubeletPlugin {
   readonly name: string
   readonly endpoint: string // The path of the plugin's socket.
 }
@@ -19,58 +19,58 @@ export interface Plugin {
 export interface PluginHandler {
   readonly type: string // For example `DRAPlugin` or `CSIPlugin`.
   /** Returns an error message, or an empty string if the plugin was registered. */
-  register(plugin: Plugin, versions: readonly string[]): Flow<string> | string
-  gone(plugin: Plugin): Flow<void> | undefined
+  register(plugin: KubeletPlugin, versions: readonly string[]): Flow<string> | string
+  deregister(plugin: KubeletPlugin): Flow<void> | undefined
 }
 
-interface Known {
+interface RegisteredPlugin {
   readonly handler: PluginHandler
-  readonly plugin: Plugin
+  readonly plugin: KubeletPlugin
   readonly versions: readonly string[]
 }
 
-const lookMs = 1_000
-const busyLookMs = 20
+const pollMs = 1_000
+const lockPollMs = 20
 const registrationTimeoutMs = 10_000
 const readTimeoutMs = 10_000
 
 export class PluginRegistry {
   readonly #ctx: ClientContext
   readonly #local: Ref<LocalGrpcProtocol>
-  readonly #calls: PluginCalls
+  readonly #rpc: PluginClient
   readonly #handlers: readonly PluginHandler[]
-  readonly #known = new Map<string, Known>() // Keyed by the path of the registration socket.
-  readonly #answered = new Map<string, string>() // The identity of each socket file that was registered or rejected, keyed by path.
+  readonly #registered = new Map<string, RegisteredPlugin>() // Keyed by the path of the registration socket.
+  readonly #handledFiles = new Map<string, string>() // The identity of each socket file that was registered or rejected, keyed by path.
   readonly #busySockets = new Set<string>()
   readonly #busyNames = new Set<string>()
 
   constructor(ctx: ClientContext, local: Ref<LocalGrpcProtocol>, handlers: readonly PluginHandler[]) {
     this.#ctx = ctx
     this.#local = local
-    this.#calls = new PluginCalls(local, driverCodec)
+    this.#rpc = new PluginClient(local, driverCodec)
     this.#handlers = handlers
   }
 
   /** Polls the directory for sockets that appear, disappear or are replaced. */
-  *follow(directory: string): Flow<void> {
-    for (; ; yield* sleep('real', lookMs)) {
+  *watch(directory: string): Flow<void> {
+    for (; ; yield* sleep('real', pollMs)) {
       const found = yield* ask(this.#local, readTimeoutMs, 'sockets', { directory })
       if (!found.ok) continue
       const files = new Map(found.value.map(({ path, file }) => [path, file]))
-      for (const socket of new Set([...this.#answered.keys(), ...files.keys()])) {
-        if (this.#busySockets.has(socket) || this.#answered.get(socket) === files.get(socket)) continue
+      for (const socket of new Set([...this.#handledFiles.keys(), ...files.keys()])) {
+        if (this.#busySockets.has(socket) || this.#handledFiles.get(socket) === files.get(socket)) continue
         this.#busySockets.add(socket)
-        this.#ctx.run(this.#changed(socket, files.get(socket)))
+        this.#ctx.run(this.#handleSocketChange(socket, files.get(socket)))
       }
     }
   }
 
   /** `file` identifies the file that is now at the socket's path. It is undefined if the socket was removed. */
-  *#changed(socket: string, file: string | undefined): Flow<void> {
-    const known = this.#known.get(socket)
-    if (known !== undefined) yield* this.#alone(known.plugin.name, this.#gone(socket, known))
-    this.#answered.delete(socket)
-    if (file !== undefined && (yield* this.#register(socket))) this.#answered.set(socket, file)
+  *#handleSocketChange(socket: string, file: string | undefined): Flow<void> {
+    const existing = this.#registered.get(socket)
+    if (existing !== undefined) yield* this.#withNameLock(existing.plugin.name, this.#deregister(socket, existing))
+    this.#handledFiles.delete(socket)
+    if (file !== undefined && (yield* this.#register(socket))) this.#handledFiles.set(socket, file)
     this.#busySockets.delete(socket)
   }
 
@@ -78,8 +78,8 @@ export class PluginRegistry {
    * Serializes work on plugins with the same name, so that deregistering an old instance does not undo the registration
    * of its successor.
    */
-  *#alone<T>(name: string, work: Flow<T>): Flow<T> {
-    while (this.#busyNames.has(name)) yield* sleep('real', busyLookMs)
+  *#withNameLock<T>(name: string, work: Flow<T>): Flow<T> {
+    while (this.#busyNames.has(name)) yield* sleep('real', lockPollMs)
     this.#busyNames.add(name)
     try {
       return yield* work
@@ -89,37 +89,39 @@ export class PluginRegistry {
   }
 
   /** Deregisters a plugin. If another instance with the same name remains, as in a rolling update, that instance takes over. */
-  *#gone(socket: string, { handler, plugin }: Known): Flow<void> {
-    this.#known.delete(socket)
+  *#deregister(socket: string, { handler, plugin }: RegisteredPlugin): Flow<void> {
+    this.#registered.delete(socket)
     this.#ctx.log('driver gone', { name: plugin.name, socket })
-    const other = [...this.#known.values()].reverse().find(one => one.handler === handler && one.plugin.name === plugin.name)
-    if (other === undefined) yield* handler.gone(plugin) ?? []
-    else yield* registered(handler, other.plugin, other.versions)
+    const other = [...this.#registered.values()]
+      .reverse()
+      .find(candidate => candidate.handler === handler && candidate.plugin.name === plugin.name)
+    if (other === undefined) yield* handler.deregister(plugin) ?? []
+    else yield* registerWith(handler, other.plugin, other.versions)
   }
 
   /** Returns false if the plugin does not respond, which may mean that it is not listening yet. */
   *#register(socket: string): Flow<boolean> {
-    const info = yield* this.#calls.ask<PluginInfo>(socket, driverMethods.info, {}, registrationTimeoutMs)
+    const info = yield* this.#rpc.invoke<PluginInfo>(socket, driverMethods.info, {}, registrationTimeoutMs)
     if (!info.ok) return false
     const { name } = info.value
-    const fault = yield* this.#alone(name, this.#accept(socket, info.value))
-    this.#ctx.log(fault === '' ? 'driver registered' : 'driver refused', { name, socket, ...(fault !== '' && { why: fault }) })
-    yield* this.#calls.ask(socket, driverMethods.notify, { pluginRegistered: fault === '', error: fault }, registrationTimeoutMs)
+    const error = yield* this.#withNameLock(name, this.#accept(socket, info.value))
+    this.#ctx.log(error === '' ? 'driver registered' : 'driver refused', { name, socket, ...(error !== '' && { why: error }) })
+    yield* this.#rpc.invoke(socket, driverMethods.notify, { pluginRegistered: error === '', error: error }, registrationTimeoutMs)
     return true
   }
 
   /** Returns an error message, or an empty string if the handler accepted the plugin. */
   *#accept(socket: string, { type, name, endpoint, supportedVersions: versions }: PluginInfo): Flow<string> {
-    const handler = this.#handlers.find(one => one.type === type)
+    const handler = this.#handlers.find(candidate => candidate.type === type)
     if (handler === undefined) return `RegisterPlugin error -- no handler registered for plugin type: ${type} at socket ${socket}`
     const plugin = { name, endpoint: endpoint || socket }
-    const fault = yield* registered(handler, plugin, versions)
-    if (fault === '') this.#known.set(socket, { handler, plugin, versions })
-    return fault
+    const error = yield* registerWith(handler, plugin, versions)
+    if (error === '') this.#registered.set(socket, { handler, plugin, versions })
+    return error
   }
 }
 
-function* registered(handler: PluginHandler, plugin: Plugin, versions: readonly string[]): Flow<string> {
-  const fault = handler.register(plugin, versions)
-  return typeof fault === 'string' ? fault : yield* fault
+function* registerWith(handler: PluginHandler, plugin: KubeletPlugin, versions: readonly string[]): Flow<string> {
+  const error = handler.register(plugin, versions)
+  return typeof error === 'string' ? error : yield* error
 }

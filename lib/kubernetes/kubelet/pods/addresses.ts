@@ -4,15 +4,15 @@
 // A released address is reused only after all others have been, so that clients do not reach a new pod through a stale
 // address.
 
-import { addressIn, placeOf, prefixOf } from '../../network/index.js'
+import { addressIn, hostIndexOf, prefixOf } from '../../network/index.js'
 
-const first = 2 // .0 is the network, .1 the node.
-const last = 254
+const firstIndex = 2 // .0 is the network, .1 the node.
+const lastIndex = 254
 
-export class PodAddresses {
+export class PodAddressAllocator {
   readonly #prefix: string
   readonly #used = new Map<number, string>() // Maps the index of each allocated address to its owner.
-  #next = first
+  #next = firstIndex
 
   /** `prefix` has the form `127.9.2` or `fd00:10:244:2::`. */
   constructor(prefix: string) {
@@ -25,12 +25,12 @@ export class PodAddresses {
 
   /** Returns undefined if all addresses are in use. */
   allocate(owner: string): string | undefined {
-    for (let tries = first; tries <= last; tries++) {
-      const at = this.#next
-      this.#next = at === last ? first : at + 1
-      if (this.#used.has(at)) continue
-      this.#used.set(at, owner)
-      return addressIn(this.#prefix, at)
+    for (let tries = firstIndex; tries <= lastIndex; tries++) {
+      const index = this.#next
+      this.#next = index === lastIndex ? firstIndex : index + 1
+      if (this.#used.has(index)) continue
+      this.#used.set(index, owner)
+      return addressIn(this.#prefix, index)
     }
     return undefined
   }
@@ -40,19 +40,19 @@ export class PodAddresses {
    * the node's range.
    */
   adopt(address: string, owner: string): boolean {
-    const at = this.#index(address)
-    if (at === undefined || (this.#used.get(at) ?? owner) !== owner) return false
-    this.#used.set(at, owner)
+    const index = this.#index(address)
+    if (index === undefined || (this.#used.get(index) ?? owner) !== owner) return false
+    this.#used.set(index, owner)
     return true
   }
 
   release(address: string, owner: string): void {
-    const at = this.#index(address)
-    if (at !== undefined && this.#used.get(at) === owner) this.#used.delete(at)
+    const index = this.#index(address)
+    if (index !== undefined && this.#used.get(index) === owner) this.#used.delete(index)
   }
 
   #index(address: string): number | undefined {
-    const at = prefixOf(address) === this.#prefix ? placeOf(address) : undefined
-    return at !== undefined && at >= first && at <= last ? at : undefined
+    const index = prefixOf(address) === this.#prefix ? hostIndexOf(address) : undefined
+    return index !== undefined && index >= firstIndex && index <= lastIndex ? index : undefined
   }
 }

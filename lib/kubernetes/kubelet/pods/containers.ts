@@ -7,31 +7,31 @@ import type { Delay, Flow } from '../../../runtime/actor/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
 import {
   type ContainerView,
-  causeOfRestart,
-  copyOfView,
+  copyView,
+  findRestartAllCause,
   isEphemeral,
-  isFollowed,
   newContainerView,
-  type PodEnding,
+  type PodTermination,
   type PodView,
-  removedForRestart
+  removedForRestart,
+  willRestart
 } from '../container-view.js'
 import { ContainerPauses } from '../containers/pauses.js'
-import { addRecords, type ContainerRecord, renewed } from '../containers/record.js'
-import { exitOf, inNewSandbox, recovered } from '../containers/recovery.js'
+import { addRecords, type ContainerRecord, updateRecord } from '../containers/record.js'
+import { exitOf, recoverContainerViews, viewsForNewSandbox } from '../containers/recovery.js'
 import { crashBackOffText, startContainer } from '../containers/start.js'
 import { ContainerStops, type ContainerStopsOwner } from '../containers/stops.js'
 import { runHook } from '../containers/termination.js'
-import { retryAtMs, tried } from '../crash-back-off.js'
-import type { Stop } from '../plan.js'
-import { type PodHost, subjectOf } from '../pod-host.js'
+import { nextBackOffEntry, retryAtMs } from '../crash-back-off.js'
+import type { ContainerStop } from '../plan.js'
+import { eventReferenceOf, type PodHost } from '../pod-host.js'
 import { PodProbes, type PodProbesOwner } from '../probes/pod-probes.js'
 import type { ContainerExit, ContainerReport, VolumeFiles } from '../runtime.js'
 
 export interface PodContainersOwner extends PodProbesOwner, ContainerStopsOwner {
-  readonly ending: PodEnding | undefined
+  readonly ending: PodTermination | undefined
   /** Called when something that appears in the pod's status has changed. */
-  changed(): void
+  markStatusStale(): void
   /** Delays status writes, so that the status does not show the gap before a stopped container restarts. */
   holdStatus(): void
 }
@@ -45,8 +45,8 @@ export class PodContainers {
   readonly #stops: ContainerStops
   readonly #records = new Map<string, ContainerRecord>()
   readonly views: Map<string, ContainerView>
-  #early: Map<string, ContainerReport> | undefined // Exits that were reported before the runtime replied to the start request.
-  #keptIds: string[] = []
+  #earlyExits: Map<string, ContainerReport> | undefined // Exits that were reported before the runtime replied to the start request.
+  #retainedIds: string[] = []
   #pauses: ContainerPauses | undefined // This is created when the first fault is injected.
 
   constructor(host: PodHost, owner: PodContainersOwner, reports: readonly ContainerReport[]) {
@@ -54,7 +54,7 @@ export class PodContainers {
     this.#owner = owner
     this.#probes = new PodProbes(host, owner)
     this.#stops = new ContainerStops(host, owner)
-    this.views = recovered(this.#pod, reports, this.#nowMs, id => host.runtime.isOnDisk(id))
+    this.views = recoverContainerViews(this.#pod, reports, this.#nowMs, id => host.runtime.isOnDisk(id))
     addRecords(this.#records, this.#pod)
   }
 
@@ -67,8 +67,8 @@ export class PodContainers {
   }
 
   set(name: string, change: Partial<ContainerView>): void {
-    this.views.set(name, Object.assign(copyOfView(this.views.get(name) ?? newContainerView), change))
-    this.#owner.changed()
+    this.views.set(name, Object.assign(copyView(this.views.get(name) ?? newContainerView), change))
+    this.#owner.markStatusStale()
   }
 
   /** Called when the user adds or changes an image. Containers that could not start are retried immediately. */
@@ -83,18 +83,18 @@ export class PodContainers {
 
   /** Whether the runtime has any container of the pod. */
   get hasRuns(): boolean {
-    return this.#keptIds.length > 0
+    return this.#retainedIds.length > 0
   }
 
   /** Adopts the containers that were started before a kubelet restart. */
   adopt(reports: readonly ContainerReport[]): void {
     for (const { config, phase, startedAtMs, isPaused } of reports) {
-      this.#keptIds.push(config.id)
+      this.#retainedIds.push(config.id)
       const record = this.#records.get(config.name)
       const view = this.views.get(config.name)
       if (record === undefined || view?.run?.id !== config.id || phase !== 'running') continue
       this.set(config.name, this.#probes.adopt(record, startedAtMs, view))
-      if (isPaused === true) this.#neededPauses().adopt(config.id)
+      if (isPaused === true) this.#ensurePauses().adopt(config.id)
     }
   }
 
@@ -102,19 +102,19 @@ export class PodContainers {
   update(): void {
     addRecords(this.#records, this.#pod)
     for (const record of this.#records.values())
-      if (renewed(record, this.#pod)) this.set(record.container.name, { retryAtMs: 0, waiting: undefined })
+      if (updateRecord(record, this.#pod)) this.set(record.container.name, { retryAtMs: 0, waiting: undefined })
   }
 
   /** Sends the signals and runs the probes that are due. Returns the time of the next check. */
   run(view: PodView, nowMs: number): number {
     const records = [...this.#records.values()]
     if (!this.#host.faults.isEmpty) for (const { container } of records) this.#crash(container)
-    const pauses = this.#host.faults.isEmpty ? this.#pauses : this.#neededPauses()
+    const pauses = this.#host.faults.isEmpty ? this.#pauses : this.#ensurePauses()
     if (pauses !== undefined) for (const { container } of records) pauses.sync(container)
     return Math.min(this.#stops.run(records, view, nowMs), this.#probes.run(records, nowMs, this.#owner.ending !== undefined))
   }
 
-  #neededPauses(): ContainerPauses {
+  #ensurePauses(): ContainerPauses {
     this.#pauses ??= new ContainerPauses(this.#host, this.#owner)
     return this.#pauses
   }
@@ -123,9 +123,9 @@ export class PodContainers {
    * Returns whether the named container, or all containers if none is named, are paused or not running. Ephemeral
    * containers are ignored.
    */
-  arePaused(only: string | undefined): boolean {
-    const named = [...this.views].filter(([name]) => (only ?? name) === name && !isEphemeral(this.#pod, name))
-    return named.every(([, { run }]) => run?.phase !== 'running' || this.#pauses?.isPaused(run.id) === true)
+  arePaused(containerName: string | undefined): boolean {
+    const selected = [...this.views].filter(([name]) => (containerName ?? name) === name && !isEphemeral(this.#pod, name))
+    return selected.every(([, { run }]) => run?.phase !== 'running' || this.#pauses?.isPaused(run.id) === true)
   }
 
   /** Returns the delays that the pod is waiting for: probes during startup, or grace periods during termination. */
@@ -140,7 +140,7 @@ export class PodContainers {
     const view = this.views.get(container.name) ?? newContainerView
     const { run, restartCount } = view
     const attempt = run === undefined ? restartCount : restartCount + 1
-    this.set(container.name, { busy: 'starting' })
+    this.set(container.name, { pendingOperation: 'starting' })
     const { init, pullBackOff } = record
     const isWanted = (): boolean => this.#owner.ending === undefined && record.container.image === container.image
     const latest = () => ({ pod: this.#pod, container: record.container, volumes: sandbox.files })
@@ -158,40 +158,41 @@ export class PodContainers {
     const result = yield* startContainer(this.#host, request)
     if (!result.ok) {
       if (result.pullBackOff !== undefined) record.pullBackOff = result.pullBackOff
-      return this.set(container.name, { busy: undefined, waiting: result.waiting, retryAtMs: result.retryAtMs })
+      return this.set(container.name, { pendingOperation: undefined, waiting: result.waiting, retryAtMs: result.retryAtMs })
     }
-    if (run !== undefined) record.crashBackOff = tried(record.crashBackOff, run.finishedAtMs ?? run.startedAtMs, this.#host.crashPace)
+    if (run !== undefined)
+      record.crashBackOff = nextBackOffEntry(record.crashBackOff, run.finishedAtMs ?? run.startedAtMs, this.#host.crashBackOff)
     record.pullBackOff = undefined
-    this.#keep(result.run.id, (run ?? view.last)?.id)
-    this.#began(record, {
+    this.#retainRun(result.run.id, (run ?? view.previousRun)?.id)
+    this.#recordStart(record, {
       run: result.run,
-      last: run ?? view.last,
+      previousRun: run ?? view.previousRun,
       restartCount: attempt,
       waiting: undefined,
-      busy: undefined,
+      pendingOperation: undefined,
       retryAtMs: 0
     })
     if (container.lifecycle?.postStart !== undefined && result.run.phase === 'running') yield* this.#postStart(record, result.run.id)
   }
 
   /** The runtime keeps the logs of each container's latest run and of the one before it. Older runs are removed. */
-  #keep(id: string, previous: string | undefined): void {
-    const shown = new Set([previous, ...[...this.views.values()].map(({ run }) => run?.id)])
-    for (const old of this.#keptIds) if (!shown.has(old)) this.#host.runtime.remove(old)
-    this.#keptIds = this.#keptIds.filter(old => shown.has(old)).concat(id)
+  #retainRun(id: string, previous: string | undefined): void {
+    const referenced = new Set([previous, ...[...this.views.values()].map(({ run }) => run?.id)])
+    for (const old of this.#retainedIds) if (!referenced.has(old)) this.#host.runtime.remove(old)
+    this.#retainedIds = this.#retainedIds.filter(old => referenced.has(old)).concat(id)
   }
 
-  #began(record: ContainerRecord, change: Partial<ContainerView>): void {
+  #recordStart(record: ContainerRecord, change: Partial<ContainerView>): void {
     const { name } = record.container
     const { run } = change
     const running = run?.phase === 'running'
-    const health = running ? this.#probes.begin(record, run.startedAtMs) : { started: false, ready: false, unhealthy: undefined }
+    const health = running ? this.#probes.start(record, run.startedAtMs) : { started: false, ready: false, failedProbe: undefined }
     this.set(name, change)
     this.set(name, health)
-    const early = run === undefined ? undefined : this.#early?.get(run.id)
-    this.#early = undefined
-    if (running && early !== undefined) this.exited(early)
-    else if (run?.phase === 'exited' && isFollowed(this.#pod, record.container, run.exitCode ?? 0))
+    const earlyExit = run === undefined ? undefined : this.#earlyExits?.get(run.id)
+    this.#earlyExits = undefined
+    if (running && earlyExit !== undefined) this.handleExit(earlyExit)
+    else if (run?.phase === 'exited' && willRestart(this.#pod, record.container, run.exitCode ?? 0))
       this.#backOff(record, run.finishedAtMs ?? this.#nowMs)
   }
 
@@ -200,25 +201,25 @@ export class PodContainers {
     const target = { pod: this.#pod, container, init, id, podIp: this.#owner.podIp }
     if (hook === undefined || (yield* runHook(this.#host, target, 'PostStart', hook, hookTimeoutMs))) return
     const view = this.views.get(container.name)
-    if (view?.run?.id !== id || view.run.phase !== 'running' || view.busy !== undefined) return
-    this.stop({ container, why: 'hook' })
+    if (view?.run?.id !== id || view.run.phase !== 'running' || view.pendingOperation !== undefined) return
+    this.stop({ container, stopReason: 'hook' })
     this.#owner.sync()
   }
 
   // Stopping -------------------------------------------------------------------------------------------
 
-  stop({ container, why }: Stop): void {
+  stop({ container, stopReason }: ContainerStop): void {
     const { name } = container
     const id = this.views.get(name)?.run?.id
     if (id === undefined) return
-    this.set(name, { busy: 'stopping', unhealthy: undefined })
-    this.#stops.begin(this.#records.get(name) as ContainerRecord, why, id, this.#owner.ending)
+    this.set(name, { pendingOperation: 'stopping', failedProbe: undefined })
+    this.#stops.start(this.#records.get(name) as ContainerRecord, stopReason, id, this.#owner.ending)
   }
 
   /** Sends SIGKILL to all running containers, or to the named one, as a user on the node could. Returns their names. */
-  kill(only: string | undefined): string[] {
+  kill(containerName: string | undefined): string[] {
     const running = [...this.views].flatMap(([name, { run }]) =>
-      run?.phase === 'running' && (only ?? name) === name ? [{ name, id: run.id }] : []
+      run?.phase === 'running' && (containerName ?? name) === name ? [{ name, id: run.id }] : []
     )
     for (const { id } of running) this.#host.runtime.stop(id, 'SIGKILL')
     return running.map(({ name }) => name)
@@ -235,54 +236,54 @@ export class PodContainers {
     if (exitCode !== undefined) this.#host.runtime.crash(run.id, exitCode)
   }
 
-  exited(report: ContainerReport): void {
+  handleExit(report: ContainerReport): void {
     const { name, id } = report.config
     const record = this.#records.get(name)
     const view = this.views.get(name)
     if (record === undefined || view === undefined || report.exit === undefined) return
-    if (view.run?.id !== id) this.#early = (this.#early ?? new Map()).set(id, report)
-    else if (view.run.phase === 'running') this.#ended(record, report.exit)
+    if (view.run?.id !== id) this.#earlyExits = (this.#earlyExits ?? new Map()).set(id, report)
+    else if (view.run.phase === 'running') this.#recordExit(record, report.exit)
   }
 
-  #ended(record: ContainerRecord, exit: ContainerExit): void {
+  #recordExit(record: ContainerRecord, exit: ContainerExit): void {
     const { name } = record.container
     const view = this.views.get(name)
     if (view?.run === undefined) return
     const run = { ...view.run, phase: 'exited' as const, ...exitOf(exit) }
-    this.#probes.end(name)
+    this.#probes.stop(name)
     this.#pauses?.forget(run.id)
-    const stopped = this.#stops.end(name)
-    const why = this.#owner.ending === undefined ? stopped : 'pod'
-    if (why !== undefined && why !== 'pod' && why !== 'all') this.#owner.holdStatus()
-    this.set(name, { run, busy: undefined, started: false, ready: false, unhealthy: undefined })
+    const stopCause = this.#stops.end(name)
+    const cause = this.#owner.ending === undefined ? stopCause : 'pod'
+    if (cause !== undefined && cause !== 'pod' && cause !== 'all') this.#owner.holdStatus()
+    this.set(name, { run, pendingOperation: undefined, started: false, ready: false, failedProbe: undefined })
     // After an image change or a resize, the container restarts immediately, regardless of the restart policy.
-    if (why === 'image' || why === 'resize') this.set(name, { run: undefined, last: run, restartCount: view.restartCount + 1 })
-    else if (why !== 'pod' && isFollowed(this.#pod, record.container, run.exitCode ?? 0))
+    if (cause === 'image' || cause === 'resize') this.set(name, { run: undefined, previousRun: run, restartCount: view.restartCount + 1 })
+    else if (cause !== 'pod' && willRestart(this.#pod, record.container, run.exitCode ?? 0))
       this.#backOff(record, run.finishedAtMs ?? this.#nowMs)
     this.#owner.sync()
   }
 
   #backOff(record: ContainerRecord, failedAtMs: number): void {
-    if (causeOfRestart(this.#pod, this.views) !== undefined) return
+    if (findRestartAllCause(this.#pod, this.views) !== undefined) return
     const { name } = record.container
-    const dueMs = retryAtMs(record.crashBackOff, failedAtMs, this.#host.crashPace)
+    const dueMs = retryAtMs(record.crashBackOff, failedAtMs, this.#host.crashBackOff)
     if (dueMs <= this.#nowMs) return this.set(name, { retryAtMs: dueMs, waiting: undefined })
     const { waiting, event } = crashBackOffText(this.#pod, name, dueMs - failedAtMs)
     this.set(name, { retryAtMs: dueMs, waiting })
-    this.#host.recorder.event(subjectOf({ pod: this.#pod, ...record }), 'Warning', 'BackOff', event)
+    this.#host.recorder.event(eventReferenceOf({ pod: this.#pod, ...record }), 'Warning', 'BackOff', event)
   }
 
   /** Marks all running containers as exited after the runtime's thread has died. */
-  lost(reason: string): void {
-    for (const [name, { run }] of [...this.views]) if (run?.phase === 'running') this.#vanished(name, `its thread ended: ${reason}`)
+  handleRuntimeLost(reason: string): void {
+    for (const [name, { run }] of [...this.views]) if (run?.phase === 'running') this.#recordMissing(name, `its thread ended: ${reason}`)
   }
 
   /**
    * Resets the containers after the sandbox was lost. As in upstream, init containers run again, because their effects
    * were lost with it.
    */
-  startOver(): void {
-    for (const [name, view] of inNewSandbox(this.#pod, this.views)) this.set(name, view)
+  resetForNewSandbox(): void {
+    for (const [name, view] of viewsForNewSandbox(this.#pod, this.views)) this.set(name, view)
   }
 
   /**
@@ -292,28 +293,29 @@ export class PodContainers {
   reset(): void {
     for (const [name, { run, restartCount }] of [...this.views]) {
       if (run === undefined || isEphemeral(this.#pod, name)) continue
-      const last = { ...run, exitCode: 137, ...removedForRestart }
-      this.set(name, { ...newContainerView, last, restartCount: restartCount + 1, waiting: removedForRestart })
+      const previousRun = { ...run, exitCode: 137, ...removedForRestart }
+      this.set(name, { ...newContainerView, previousRun, restartCount: restartCount + 1, waiting: removedForRestart })
     }
     this.#owner.sync()
   }
 
   /** Compares the containers with the runtime's list as of `asOfMs`, and records any exits that were not reported. */
   reconcile(reports: readonly ContainerReport[], asOfMs: number): void {
-    for (const report of reports) if (report.phase === 'exited') this.exited(report)
-    const known = new Set(reports.map(({ config }) => config.id))
+    for (const report of reports) if (report.phase === 'exited') this.handleExit(report)
+    const reportedIds = new Set(reports.map(({ config }) => config.id))
     for (const [name, { run }] of [...this.views]) {
-      if (run?.phase === 'running' && run.startedAtMs < asOfMs && !known.has(run.id)) this.#vanished(name, 'the runtime does not know it')
+      if (run?.phase === 'running' && run.startedAtMs < asOfMs && !reportedIds.has(run.id))
+        this.#recordMissing(name, 'the runtime does not know it')
     }
     this.#owner.sync()
   }
 
-  #vanished(name: string, message: string): void {
+  #recordMissing(name: string, message: string): void {
     const record = this.#records.get(name)
-    if (record !== undefined) this.#ended(record, { atMs: this.#nowMs, exitCode: 137, reason: 'Error', message })
+    if (record !== undefined) this.#recordExit(record, { atMs: this.#nowMs, exitCode: 137, reason: 'Error', message })
   }
 
   removeAll(): void {
-    for (const id of this.#keptIds) this.#host.runtime.remove(id)
+    for (const id of this.#retainedIds) this.#host.runtime.remove(id)
   }
 }

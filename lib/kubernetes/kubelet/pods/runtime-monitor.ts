@@ -27,7 +27,7 @@ export class RuntimeMonitor {
     if (runtime === undefined) return
     this.#monitored.delete(address)
     this.#ctx.log('containers lost', { reason })
-    this.#workers.lost(runtime, reason)
+    this.#workers.handleRuntimeLost(runtime, reason)
   }
 
   /** Lists the containers of each monitored runtime, and reconciles the pod workers with the result. */

@@ -6,27 +6,27 @@
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { podClaimsOf } from '../../devices/index.js'
 import type { Pod } from '../../kinds/index.js'
-import type { Rejection } from '../admission/predicates.js'
-import { sandboxConfig, unenforced } from '../containers/sandbox-config.js'
+import type { PodRejection } from '../admission/predicates.js'
+import { sandboxConfig, unenforcedSecurityWarnings } from '../containers/sandbox-config.js'
 import { findHandler } from '../node/runtime-handlers.js'
-import { type PodHost, subjectOf } from '../pod-host.js'
+import { eventReferenceOf, type PodHost } from '../pod-host.js'
 import type { ContainerReport, SandboxReport, VolumeFiles } from '../runtime.js'
 import { hasCertificates, withOnlyCertificates } from '../volumes/certificate-sources.js'
 import { PodVolumes } from '../volumes/pod-volumes.js'
-import { showsItself } from '../volumes/volumes.js'
+import { hasDownwardApiVolume } from '../volumes/volumes.js'
 
 const addressRetryMs = 2_000
-export const attachLookMs = 250
-const assignMs = 30_000
+export const attachPollMs = 250
+const assignTimeoutMs = 30_000
 const deviceRetryMs = 5_000
 const runtimeRetryMs = 12_000 // Upstream's pod workers retry after a similar delay.
 const stopRetryMs = 2_000
-const driverLookMs = 1_000
+const driverPollMs = 1_000
 /**
  * These bounds match upstream's mount back-off. The objects that a volume waits for are also watched, which can trigger
  * an earlier retry.
  */
-const mountRetryMs = { least: 500, most: 122_000 }
+const mountRetryMs = { min: 500, max: 122_000 }
 
 export interface PodSandboxOwner {
   readonly uid: string
@@ -34,7 +34,7 @@ export interface PodSandboxOwner {
   readonly containers: { readonly hasRuns: boolean }
   /** Called when a failed step can be retried immediately. */
   retry(): void
-  admit(rejection: Rejection): void
+  admit(rejection: PodRejection): void
 }
 
 export class PodSandbox {
@@ -44,7 +44,7 @@ export class PodSandbox {
   #ip: string | undefined
   #handler: string | undefined // The handler of the pod's RuntimeClass, once it has been resolved.
   #report: SandboxReport | undefined
-  #isMade = false // True while the runtime may have a sandbox that has not been stopped.
+  #isCreated = false // True while the runtime may have a sandbox that has not been stopped.
   #assignedLabels: string | undefined // The pod labels that were last registered with the network for this address, as JSON.
   #mountTries = 0
   #holdsDevices = false
@@ -55,10 +55,10 @@ export class PodSandbox {
     if (host.runtime.capabilities.volumes) this.#volumes = new PodVolumes(host, this)
     else if (hasCertificates(owner.pod)) {
       // Simulated pods still request their certificates and wait for them, so that they can be used to test a signer.
-      this.#volumes = new PodVolumes(host, { pod: withOnlyCertificates(owner.pod), podIp: '', mountable: () => this.mountable() })
+      this.#volumes = new PodVolumes(host, { pod: withOnlyCertificates(owner.pod), podIp: '', retryMount: () => this.retryMount() })
     }
     this.#report = host.runtime.sandboxes().find(({ pod }) => pod.uid === owner.uid)
-    this.#isMade = this.#report !== undefined
+    this.#isCreated = this.#report !== undefined
   }
 
   get pod(): Pod {
@@ -90,13 +90,13 @@ export class PodSandbox {
     if (this.#volumes !== undefined && !(yield* this.#volumes.mount())) {
       const { rejection } = this.#volumes
       if (rejection !== undefined) this.#owner.admit(rejection)
-      if (this.#volumes.isWaiting) return attachLookMs
-      return Math.min(mountRetryMs.least * 2 ** this.#mountTries++, mountRetryMs.most)
+      if (this.#volumes.isWaiting) return attachPollMs
+      return Math.min(mountRetryMs.min * 2 ** this.#mountTries++, mountRetryMs.max)
     }
     if (!(yield* this.#prepareDevices())) return deviceRetryMs
     if (this.pod.spec.hostNetwork === true) this.#ip = facts.hostIp
     this.#ip ??= addresses.allocate(this.#owner.uid)
-    if (this.#ip === undefined) return this.#failed(`no address is left in ${facts.podCidrs[0]}`, addressRetryMs)
+    if (this.#ip === undefined) return this.#reportFailure(`no address is left in ${facts.podCidrs[0]}`, addressRetryMs)
     return this.#host.runtime.capabilities.programs ? yield* this.#run(this.#ip) : undefined
   }
 
@@ -104,17 +104,17 @@ export class PodSandbox {
   *#chooseRuntime(): Flow<boolean> {
     const handler = this.#handler ?? (yield* findHandler(this.#host, this.pod.spec.runtimeClassName))
     if (typeof handler !== 'string') {
-      this.#failed(handler.fault, runtimeRetryMs)
+      this.#reportFailure(handler.error, runtimeRetryMs)
       return false
     }
     this.#handler = handler
     const runtime = this.#host.runtimes.choose(this.pod, handler)
     if (runtime === this.#host.runtime) return true
-    if (this.#isMade) {
+    if (this.#isCreated) {
       yield* this.#stop()
       this.remove()
     }
-    this.lost()
+    this.handleRuntimeLost()
     this.#host.runtime = runtime
     return true
   }
@@ -122,13 +122,13 @@ export class PodSandbox {
   *#run(ip: string): Flow<number | undefined> {
     const { runtime, facts, recorder } = this.#host
     yield* this.#assignAddress()
-    this.#isMade = runtime.capabilities.namespaces
-    const made = yield* runtime.runSandbox(sandboxConfig(this.pod, ip, facts))
-    if (!made.ok) return this.#failed(made.error.detail, runtimeRetryMs)
-    const events = [...(made.value.events ?? []), ...(runtime.capabilities.namespaces ? unenforced(this.pod) : [])]
+    this.#isCreated = runtime.capabilities.namespaces
+    const created = yield* runtime.runSandbox(sandboxConfig(this.pod, ip, facts))
+    if (!created.ok) return this.#reportFailure(created.error.detail, runtimeRetryMs)
+    const events = [...(created.value.events ?? []), ...(runtime.capabilities.namespaces ? unenforcedSecurityWarnings(this.pod) : [])]
     if (this.#report === undefined)
-      for (const one of events) recorder.event(subjectOf({ pod: this.pod }), one.type, one.reason, one.message)
-    this.#report = made.value
+      for (const event of events) recorder.event(eventReferenceOf({ pod: this.pod }), event.type, event.reason, event.message)
+    this.#report = created.value
     return undefined
   }
 
@@ -141,7 +141,7 @@ export class PodSandbox {
     const text = JSON.stringify(labels)
     if (this.#ip === undefined || this.pod.spec.hostNetwork === true || text === this.#assignedLabels) return
     this.#assignedLabels = text
-    yield* ask(this.#host.sockets, assignMs, 'assign', { address: this.#ip, pod: { namespace, name, labels } })
+    yield* ask(this.#host.sockets, assignTimeoutMs, 'assign', { address: this.#ip, pod: { namespace, name, labels } })
   }
 
   *#stop(): Flow<void> {
@@ -149,15 +149,15 @@ export class PodSandbox {
     for (;;) {
       const stopped = yield* runtime.stopSandbox(this.#owner.uid)
       if (stopped.ok) break
-      recorder.event(subjectOf({ pod: this.pod }), 'Warning', 'FailedKillPod', `error killing pod: ${stopped.error.detail}`)
+      recorder.event(eventReferenceOf({ pod: this.pod }), 'Warning', 'FailedKillPod', `error killing pod: ${stopped.error.detail}`)
       yield* sleep('real', stopRetryMs)
     }
-    this.#isMade = false
+    this.#isCreated = false
     this.#report = undefined
   }
 
   /** Called when the runtime has lost all state of the pod. */
-  lost(): void {
+  handleRuntimeLost(): void {
     this.#report = undefined
     this.#volumes?.unmount()
   }
@@ -166,9 +166,9 @@ export class PodSandbox {
     this.#host.runtime.removeSandbox(this.#owner.uid)
   }
 
-  #failed(why: string, retryMs: number): number {
-    const message = `Failed to create pod sandbox: ${why}`
-    this.#host.recorder.event(subjectOf({ pod: this.pod }), 'Warning', 'FailedCreatePodSandBox', message)
+  #reportFailure(cause: string, retryMs: number): number {
+    const message = `Failed to create pod sandbox: ${cause}`
+    this.#host.recorder.event(eventReferenceOf({ pod: this.pod }), 'Warning', 'FailedCreatePodSandBox', message)
     return retryMs
   }
 
@@ -176,34 +176,34 @@ export class PodSandbox {
     const { draDrivers, recorder } = this.#host
     if (draDrivers === undefined || podClaimsOf(this.pod).length === 0) return true
     this.#holdsDevices = true
-    const fault = yield* draDrivers.prepare(this.pod)
-    const message = `Failed to prepare dynamic resources: prepare dynamic resources: ${fault}`
-    if (fault !== undefined) recorder.event(subjectOf({ pod: this.pod }), 'Warning', 'FailedPrepareDynamicResources', message)
-    return fault === undefined
+    const error = yield* draDrivers.prepare(this.pod)
+    const message = `Failed to prepare dynamic resources: prepare dynamic resources: ${error}`
+    if (error !== undefined) recorder.event(eventReferenceOf({ pod: this.pod }), 'Warning', 'FailedPrepareDynamicResources', message)
+    return error === undefined
   }
 
   /** Whether the sandbox is stopped and its devices and volumes are released. The Pod object is not deleted before then. */
-  get isFree(): boolean {
-    return !this.#isMade && !this.#holdsDevices && this.#host.csiDrivers?.holds(this.#owner.uid) !== true
+  get isReleased(): boolean {
+    return !this.#isCreated && !this.#holdsDevices && this.#host.csiDrivers?.hasVolumesOf(this.#owner.uid) !== true
   }
 
-  *#giveDevicesBack(): Flow<void> {
+  *#unprepareDevices(): Flow<void> {
     const { draDrivers } = this.#host
     while (draDrivers !== undefined && !(yield* draDrivers.unprepare(this.#owner.uid))) yield* sleep('real', deviceRetryMs)
     this.#holdsDevices = false
   }
 
-  mountable(): void {
+  retryMount(): void {
     if (this.#mountTries === 0) return
     this.#mountTries = 0
     this.#owner.retry()
   }
 
   /** Called when the Pod object has changed. */
-  changed(): void {
+  handlePodUpdate(): void {
     const isRelabelled = this.#assignedLabels !== undefined && this.#assignedLabels !== JSON.stringify(this.pod.metadata.labels ?? {})
     if (isRelabelled) this.#host.ctx.run(this.#assignAddress())
-    if (this.#volumes !== undefined && showsItself(this.pod)) this.#volumes.changed()
+    if (this.#volumes !== undefined && hasDownwardApiVolume(this.pod)) this.#volumes.refresh()
   }
 
   /** Reserves the address that the sandbox or the containers had before a kubelet restart. */
@@ -220,16 +220,17 @@ export class PodSandbox {
     const { draDrivers } = this.#host
     if (draDrivers === undefined || podClaimsOf(this.pod).length === 0) return
     this.#holdsDevices = true
-    while ((yield* draDrivers.prepare(this.pod, true)) !== undefined) yield* sleep('real', driverLookMs)
+    while ((yield* draDrivers.prepare(this.pod, true)) !== undefined) yield* sleep('real', driverPollMs)
   }
 
   /** Releases the volumes, devices and address of a terminated pod. The status continues to show the address. */
   release(): void {
     this.#volumes?.release()
     this.#host.devicePlugins?.release(this.#owner.uid)
-    if (this.#volumes !== undefined && this.#host.csiDrivers?.holds(this.#owner.uid) === true) this.#host.ctx.run(this.#volumes.giveBack())
-    if (this.#holdsDevices) this.#host.ctx.run(this.#giveDevicesBack())
-    if (this.#isMade) this.#host.ctx.run(this.#stopAndReleaseAddress())
+    if (this.#volumes !== undefined && this.#host.csiDrivers?.hasVolumesOf(this.#owner.uid) === true)
+      this.#host.ctx.run(this.#volumes.unpublish())
+    if (this.#holdsDevices) this.#host.ctx.run(this.#unprepareDevices())
+    if (this.#isCreated) this.#host.ctx.run(this.#stopAndReleaseAddress())
     else this.#releaseAddress()
   }
 

@@ -4,22 +4,22 @@
 // `sync`, which examines the whole pod, carries out the result of `planPod`, and writes the status if it changed. A
 // deleted pod's object is removed only when none of its containers is running.
 
-import { type Delay, delay, type Flow, type Running } from '../../../runtime/actor/index.js'
+import { type Delay, delay, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
 import type { Container, Pod, PodStatus } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
-import type { Rejection } from '../admission/predicates.js'
-import type { ContainerView, Eviction, PodEnding, PodView } from '../container-view.js'
-import { overdue, removePod } from '../containers/termination.js'
+import type { PodRejection } from '../admission/predicates.js'
+import type { ContainerView, PodEviction, PodTermination, PodView } from '../container-view.js'
+import { deadlineExceeded, removePod } from '../containers/termination.js'
 import { planPod } from '../plan.js'
-import { type PodHost, subjectOf } from '../pod-host.js'
-import type { Health } from '../probes/probe.js'
+import { eventReferenceOf, type PodHost } from '../pod-host.js'
+import type { ContainerHealth } from '../probes/probe.js'
 import type { ContainerReport, ContainerRuntime } from '../runtime.js'
 import { withDeviceHealth } from '../status/device-health.js'
 import { isTerminal, podStatus } from '../status/pod-status.js'
 import { StatusWriter } from '../status/writer.js'
 import { PodContainers } from './containers.js'
 import { PodAllocation } from './resize.js'
-import { attachLookMs, PodSandbox } from './sandbox.js'
+import { attachPollMs, PodSandbox } from './sandbox.js'
 
 const passesMax = 16
 
@@ -30,20 +30,20 @@ export class PodWorker {
   readonly #writer: StatusWriter
   readonly #sandbox: PodSandbox
   readonly #allocation: PodAllocation
-  #runs: Set<Running> | undefined
+  #flows: Set<FlowHandle> | undefined
   #pod: Pod
   #startedAtMs: number
   #startDelayMs: number // This delay applies only before the pod's first container.
-  #ending: PodEnding | undefined
-  #starting: Running | undefined
-  #finishing: Running | undefined
-  #over = false
-  #terminal: boolean // True once the API has the pod's final phase. The status is not written after that.
-  #gone = false // True once the Pod object has been removed from the API.
-  #admitted: boolean
-  #stale = true // True if the status must be recomputed.
-  #syncing = false
-  #again = false
+  #ending: PodTermination | undefined
+  #starting: FlowHandle | undefined
+  #deletion: FlowHandle | undefined
+  #isFinished = false
+  #isTerminal: boolean // True once the API has the pod's final phase. The status is not written after that.
+  #isGone = false // True once the Pod object has been removed from the API.
+  #isAdmitted: boolean
+  #isStatusStale = true // True if the status must be recomputed.
+  #isSyncing = false
+  #needsSync = false
 
   constructor(host: PodHost, pod: Pod, reports: readonly ContainerReport[]) {
     this.#host = host
@@ -51,34 +51,34 @@ export class PodWorker {
     this.uid = pod.metadata.uid ?? ''
     this.#startedAtMs = host.ctx.clusterMs
     this.#startDelayMs = reports.length === 0 ? host.podDelayMs : 0
-    this.#terminal = isTerminal(pod)
+    this.#isTerminal = isTerminal(pod)
     this.containers = new PodContainers(host, this, reports)
     this.#writer = new StatusWriter(host, pod, () => this.#status())
     this.#sandbox = new PodSandbox(host, this)
-    this.#allocation = new PodAllocation(host, pod, () => this.#resized())
+    this.#allocation = new PodAllocation(host, pod, () => this.#handleResized())
     // A terminated pod has released its address, which may belong to another pod by now.
-    if (!this.#terminal || reports.some(({ phase }) => phase === 'running')) this.#sandbox.adopt(reports)
+    if (!this.#isTerminal || reports.some(({ phase }) => phase === 'running')) this.#sandbox.adopt(reports)
     this.containers.adopt(reports)
     if ([...this.containers.views.values()].some(({ run }) => run?.phase === 'running')) this.track(host.ctx.run(this.#sandbox.resume()))
-    this.#admitted = this.#terminal || reports.length > 0 || pod.status?.startTime !== undefined || isBeingDeleted(pod)
-    if (this.#admitted && !this.#terminal) host.load.add(pod)
+    this.#isAdmitted = this.#isTerminal || reports.length > 0 || pod.status?.startTime !== undefined || isBeingDeleted(pod)
+    if (this.#isAdmitted && !this.#isTerminal) host.load.add(pod)
   }
 
   /** Whether the pod has not been through admission yet. */
-  get isNew(): boolean {
-    return !this.#admitted
+  get awaitsAdmission(): boolean {
+    return !this.#isAdmitted
   }
 
   get pod(): Pod {
     return this.#pod
   }
 
-  get ending(): PodEnding | undefined {
+  get ending(): PodTermination | undefined {
     return this.#ending
   }
 
   get isGone(): boolean {
-    return this.#gone
+    return this.#isGone
   }
 
   get #view(): PodView {
@@ -87,7 +87,7 @@ export class PodWorker {
       podIp: this.podIp || undefined,
       startedAtMs: this.#startedAtMs,
       allocation: this.#allocation,
-      ending: this.#ending
+      termination: this.#ending
     }
   }
 
@@ -115,9 +115,9 @@ export class PodWorker {
    * observe its progress.
    */
   delays(): Delay[] {
-    if (this.#gone) return []
+    if (this.#isGone) return []
     return this.#sandbox.isAttaching && this.#ending === undefined
-      ? [{ inMs: attachLookMs, skip: () => this.retry() }]
+      ? [{ inMs: attachPollMs, skip: () => this.retry() }]
       : this.containers.delays()
   }
 
@@ -125,7 +125,7 @@ export class PodWorker {
     return this.containers.views.get(name)
   }
 
-  health(name: string, health: Health): void {
+  setHealth(name: string, health: ContainerHealth): void {
     this.containers.set(name, health)
     this.sync()
   }
@@ -134,119 +134,119 @@ export class PodWorker {
 
   update(pod: Pod): void {
     this.#pod = pod
-    this.#stale = true
+    this.#isStatusStale = true
     this.containers.update()
-    this.#sandbox.changed()
-    this.#writer.saw(pod)
-    if (isTerminal(pod)) this.#terminal = true
+    this.#sandbox.handlePodUpdate()
+    this.#writer.observe(pod)
+    if (isTerminal(pod)) this.#isTerminal = true
     this.sync()
   }
 
   /** Applies the result of admission. A rejected pod fails and never runs. */
-  admit(rejection?: Rejection): void {
-    this.#admitted = true
+  admit(rejection?: PodRejection): void {
+    this.#isAdmitted = true
     if (rejection !== undefined) {
-      this.#end({ why: 'failed', ...rejection, message: `Pod was rejected: ${rejection.message}`, isRejected: true })
-      this.#host.recorder.event(subjectOf({ pod: this.#pod }), 'Warning', rejection.reason, rejection.message)
+      this.#terminate({ cause: 'failed', ...rejection, message: `Pod was rejected: ${rejection.message}`, isRejected: true })
+      this.#host.recorder.event(eventReferenceOf({ pod: this.#pod }), 'Warning', rejection.reason, rejection.message)
     }
     this.sync()
   }
 
   /** Terminates the pod because of node pressure, shutdown or preemption. Returns false if it is already terminating. */
-  evict(ending: Eviction, isTold = true): boolean {
+  evict(ending: PodEviction, recordEvent = true): boolean {
     if (this.#ending !== undefined) return false
-    this.#end({ why: 'failed', ...ending })
-    if (isTold) this.#host.recorder.event(subjectOf({ pod: this.#pod }), 'Warning', ending.reason, ending.message)
+    this.#terminate({ cause: 'failed', ...ending })
+    if (recordEvent) this.#host.recorder.event(eventReferenceOf({ pod: this.#pod }), 'Warning', ending.reason, ending.message)
     this.sync()
     return true
   }
 
   /** Called when the Pod object has been removed from the API. Containers that are still running are stopped promptly. */
-  deleted(last: Pod): void {
+  handleDeleted(last: Pod): void {
     this.#pod = last
-    this.#gone = true
+    this.#isGone = true
     this.#host.load.remove(this.uid) // The scheduler already considers the pod's resources free.
     this.#writer.stop()
     this.sync()
   }
 
   /** Called when the runtime's thread has died, together with all containers in it. */
-  lost(reason: string): void {
-    this.#syncing = true // Syncs are suppressed here, so that no container starts before the init containers have run again.
-    this.containers.lost(reason)
-    this.#sandbox.lost()
-    if (this.#ending === undefined && !this.#over) this.containers.startOver()
-    this.#syncing = false
+  handleRuntimeLost(reason: string): void {
+    this.#isSyncing = true // Syncs are suppressed here, so that no container starts before the init containers have run again.
+    this.containers.handleRuntimeLost(reason)
+    this.#sandbox.handleRuntimeLost()
+    if (this.#ending === undefined && !this.#isFinished) this.containers.resetForNewSandbox()
+    this.#isSyncing = false
     this.sync()
   }
 
-  #resized(): void {
-    this.#stale = true
-    if (!this.#syncing) this.sync()
+  #handleResized(): void {
+    this.#isStatusStale = true
+    if (!this.#isSyncing) this.sync()
   }
 
   // Sync ---------------------------------------------------------------------------------------------
 
   sync(): void {
-    this.#again = true
-    if (this.#syncing || !this.#admitted) return
-    this.#syncing = true
-    for (let pass = 0; this.#again && pass < passesMax; pass++) {
-      this.#again = false
-      this.#pass()
+    this.#needsSync = true
+    if (this.#isSyncing || !this.#isAdmitted) return
+    this.#isSyncing = true
+    for (let pass = 0; this.#needsSync && pass < passesMax; pass++) {
+      this.#needsSync = false
+      this.#syncOnce()
     }
-    this.#syncing = false
-    if (this.#again) this.#host.wakeAt(this.uid, this.#nowMs)
+    this.#isSyncing = false
+    if (this.#needsSync) this.#host.wakeAt(this.uid, this.#nowMs)
     // Most syncs only run a probe that is due. Recomputing an unchanged status would dominate their cost.
-    if (this.#gone || !this.#stale) return
-    this.#stale = false
-    this.#writer.changed()
+    if (this.#isGone || !this.#isStatusStale) return
+    this.#isStatusStale = false
+    this.#writer.requestWrite()
   }
 
-  #pass(): void {
-    if (this.#ending === undefined && (this.#gone || isBeingDeleted(this.#pod))) this.#end({ why: 'deleted' })
-    if (this.#ending === undefined && this.#terminal) this.#end({ why: 'failed' })
-    for (const container of this.#allocation.settle(this.#pod, this.#view)) this.containers.stop({ container, why: 'resize' })
+  #syncOnce(): void {
+    if (this.#ending === undefined && (this.#isGone || isBeingDeleted(this.#pod))) this.#terminate({ cause: 'deleted' })
+    if (this.#ending === undefined && this.#isTerminal) this.#terminate({ cause: 'failed' })
+    for (const container of this.#allocation.sync(this.#pod, this.#view)) this.containers.stop({ container, stopReason: 'resize' })
     const nowMs = this.#nowMs
     const plan = planPod(this.#pod, this.#view, nowMs)
-    if (plan.overdue) return this.#deadlineExceeded()
+    if (plan.isDeadlineExceeded) return this.#deadlineExceeded()
     if (plan.reset && this.#starting === undefined) return this.containers.reset()
     if (plan.start.length > 0 && this.#starting === undefined) this.#start(plan.start)
     for (const stop of plan.stop) this.containers.stop(stop)
     const wakeAtMs = Math.min(plan.wakeAtMs, this.containers.run(this.#view, nowMs))
     if (wakeAtMs !== Number.POSITIVE_INFINITY) this.#host.wakeAt(this.uid, wakeAtMs)
-    if (plan.over && this.#starting === undefined) this.#tearDown()
-    else if (this.#over) this.#setOver(false)
+    if (plan.isTerminated && this.#starting === undefined) this.#tearDown()
+    else if (this.#isFinished) this.#setFinished(false)
   }
 
-  #setOver(over: boolean): void {
-    this.#over = over
-    this.#stale = true
+  #setFinished(isFinished: boolean): void {
+    this.#isFinished = isFinished
+    this.#isStatusStale = true
   }
 
-  #end(ending: PodEnding): void {
+  #terminate(ending: PodTermination): void {
     this.#ending = ending
-    this.#stale = true
+    this.#isStatusStale = true
   }
 
   #deadlineExceeded(): void {
-    this.#end(overdue)
-    this.#host.recorder.event(subjectOf({ pod: this.#pod }), 'Normal', overdue.reason, overdue.message)
-    this.#again = true
+    this.#terminate(deadlineExceeded)
+    this.#host.recorder.event(eventReferenceOf({ pod: this.#pod }), 'Normal', deadlineExceeded.reason, deadlineExceeded.message)
+    this.#needsSync = true
   }
 
   #status(): PodStatus | undefined {
-    if (this.#terminal) return undefined
-    const { hostIp, twinPrefix } = this.#host.facts
-    const facts = { hostIp, twinPrefix, nowMs: this.#nowMs, over: this.#over, gates: this.#host.gates }
+    if (this.#isTerminal) return undefined
+    const { hostIp, secondaryPrefix } = this.#host.facts
+    const facts = { hostIp, twinPrefix: secondaryPrefix, nowMs: this.#nowMs, isFinished: this.#isFinished, gates: this.#host.gates }
     return withDeviceHealth(this.#host, this.#writer.pod, podStatus(this.#writer.pod, this.#view, facts))
   }
 
   // Starting -------------------------------------------------------------------------------------------
 
   #start(containers: readonly Container[]): void {
-    const run = this.#host.ctx.run(this.#startAll(containers))
-    this.#starting = run.done ? undefined : run
+    const flow = this.#host.ctx.run(this.#startAll(containers))
+    this.#starting = flow.done ? undefined : flow
   }
 
   *#startAll(containers: readonly Container[]): Flow<void> {
@@ -260,32 +260,32 @@ export class PodWorker {
     }
     this.#starting = undefined
     this.sync()
-    this.#writer.goOn()
+    this.#writer.releaseHold()
   }
 
   // Termination ----------------------------------------------------------------------------------------
 
   #tearDown(): void {
-    if (!this.#over) {
-      this.#setOver(true)
+    if (!this.#isFinished) {
+      this.#setFinished(true)
       this.#sandbox.release()
       this.#host.load.remove(this.uid)
     }
-    if (this.#gone) return this.#release()
-    if (isBeingDeleted(this.#pod) && this.#finishing === undefined) {
-      this.#writer.changed()
+    if (this.#isGone) return this.#release()
+    if (isBeingDeleted(this.#pod) && this.#deletion === undefined) {
+      this.#writer.requestWrite()
       const removal = removePod(
         this.#host,
         this.#pod,
-        () => this.#writer.idle && this.#sandbox.isFree,
-        () => this.#gone
+        () => this.#writer.idle && this.#sandbox.isReleased,
+        () => this.#isGone
       )
-      this.#finishing = this.#host.ctx.run(removal)
+      this.#deletion = this.#host.ctx.run(removal)
     }
   }
 
   #release(): void {
-    for (const run of this.#runs ?? []) run.cancel()
+    for (const flow of this.#flows ?? []) flow.cancel()
     this.containers.removeAll()
     this.#sandbox.remove()
     this.runtime.removePodFiles?.(this.uid)
@@ -298,18 +298,18 @@ export class PodWorker {
     return this.#host.ctx.clusterMs
   }
 
-  changed(): void {
-    this.#stale = true
+  markStatusStale(): void {
+    this.#isStatusStale = true
   }
 
   holdStatus(): void {
     this.#writer.hold()
   }
 
-  track(run: Running): void {
-    if (run.done) return
-    this.#runs ??= new Set()
-    for (const old of this.#runs) if (old.done) this.#runs.delete(old)
-    this.#runs.add(run)
+  track(flow: FlowHandle): void {
+    if (flow.done) return
+    this.#flows ??= new Set()
+    for (const old of this.#flows) if (old.done) this.#flows.delete(old)
+    this.#flows.add(flow)
   }
 }

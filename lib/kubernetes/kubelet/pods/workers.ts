@@ -3,50 +3,50 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ClientContext, WorkQueue } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
-import { PodAdmission, type Verdict } from '../admission/pod-admission.js'
-import { preemption } from '../admission/preemption.js'
+import { type AdmissionVerdict, PodAdmission } from '../admission/pod-admission.js'
+import { preemptionFailure } from '../admission/preemption.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
 import type { DevicePlugins } from '../plugins/device-plugins/device-plugins.js'
 import type { PodFault } from '../pod-faults.js'
 import type { PodHost } from '../pod-host.js'
-import { ProbeTally } from '../probes/tally.js'
+import { ProbeMetrics } from '../probes/tally.js'
 import type { ContainerReport, ContainerRuntime } from '../runtime.js'
-import { VolumeRemains } from '../volumes/remains.js'
+import { LocalVolumeCleaner } from '../volumes/remains.js'
 import { PodWorker } from './worker.js'
 
 export class PodWorkers {
-  readonly probed = new ProbeTally()
+  readonly probeMetrics = new ProbeMetrics()
   readonly #ctx: ClientContext
   readonly #workers = new Map<string, PodWorker>()
   readonly #queue: WorkQueue
   readonly #host: PodHost
   readonly #admission: PodAdmission
-  readonly #arm: (delayMs: number) => void
+  readonly #setTimer: (delayMs: number) => void
   #armedForMs = Number.POSITIVE_INFINITY
 
-  /** `arm` must schedule a call of `wake` after the given delay in cluster time, replacing any earlier timer. */
+  /** `setTimer` must schedule a call of `wake` after the given delay in cluster time, replacing any earlier timer. */
   constructor(
     ctx: ClientContext,
-    host: Omit<PodHost, 'runtime' | 'load' | 'startedMs' | 'remains' | 'probed' | 'resize' | 'wakeAt' | 'released'>,
+    host: Omit<PodHost, 'runtime' | 'load' | 'startedMs' | 'leftoverVolumes' | 'probeCounts' | 'resize' | 'wakeAt' | 'released'>,
     pressure: NodePressure,
-    arm: (delayMs: number) => void
+    setTimer: (delayMs: number) => void
   ) {
     this.#ctx = ctx
     this.#queue = new WorkQueue(ctx)
-    this.#arm = arm
+    this.#setTimer = setTimer
     this.#admission = new PodAdmission(ctx, host.client, host.facts, pressure, host.gates)
     this.#host = {
       ...host,
-      runtime: host.runtimes.usual,
+      runtime: host.runtimes.defaultRuntime,
       load: this.#admission.load,
       startedMs: host.ctx.clusterMs,
-      remains: new VolumeRemains(),
-      probed: this.probed,
+      leftoverVolumes: new LocalVolumeCleaner(),
+      probeCounts: this.probeMetrics,
       resize: pod => this.#admission.resize(pod),
       wakeAt: (uid, atMs) => this.#wakeAt(uid, atMs),
       released: uid => {
         this.#workers.delete(uid)
-        this.probed.forget(uid)
+        this.probeMetrics.forget(uid)
       }
     }
   }
@@ -78,63 +78,63 @@ export class PodWorkers {
    */
   takeOver(pods: readonly Pod[]): void {
     const workers = [...pods].sort(byAge).map(pod => this.#newWorker(pod))
-    for (const worker of workers) this.#begin(worker)
+    for (const worker of workers) this.#start(worker)
   }
 
   add(pod: Pod): void {
-    const known = this.#workers.get(pod.metadata.uid ?? '')
-    if (known !== undefined) return known.update(pod)
-    this.#begin(this.#newWorker(pod))
+    const existing = this.#workers.get(pod.metadata.uid ?? '')
+    if (existing !== undefined) return existing.update(pod)
+    this.#start(this.#newWorker(pod))
   }
 
   #newWorker(pod: Pod): PodWorker {
-    const runtime = this.#host.runtimes.holding(pod)
+    const runtime = this.#host.runtimes.findExisting(pod)
     // With several runtimes, each pod gets its own copy of the host, because its sandbox may change `host.runtime`.
     const host = this.#host.runtimes.all.length === 1 ? this.#host : { ...this.#host, runtime }
-    const worker = new PodWorker(host, pod, runtime.reports(pod))
+    const worker = new PodWorker(host, pod, runtime.recoveredContainers(pod))
     this.#workers.set(worker.uid, worker)
     return worker
   }
 
-  #begin(worker: PodWorker): void {
-    if (!worker.isNew) return worker.sync()
-    const verdict = this.#admission.decide(worker.pod, () => this.#counted())
-    if (verdict === undefined) this.#ctx.run(this.#ask(worker))
-    else this.#decided(worker, verdict)
+  #start(worker: PodWorker): void {
+    if (!worker.awaitsAdmission) return worker.sync()
+    const verdict = this.#admission.decide(worker.pod, () => this.#admittedPods())
+    if (verdict === undefined) this.#ctx.run(this.#admitWithFreshNode(worker))
+    else this.#applyVerdict(worker, verdict)
   }
 
-  *#ask(worker: PodWorker): Flow<void> {
-    this.#decided(worker, yield* this.#admission.ask(worker.pod, () => this.#counted()))
+  *#admitWithFreshNode(worker: PodWorker): Flow<void> {
+    this.#applyVerdict(worker, yield* this.#admission.fetchNodeAndDecide(worker.pod, () => this.#admittedPods()))
   }
 
-  #decided(worker: PodWorker, { rejection, preempted = [] }: Verdict): void {
-    for (const { metadata } of preempted) this.#workers.get(metadata.uid ?? '')?.evict(preemption)
+  #applyVerdict(worker: PodWorker, { rejection, preempted = [] }: AdmissionVerdict): void {
+    for (const { metadata } of preempted) this.#workers.get(metadata.uid ?? '')?.evict(preemptionFailure)
     const { devicePlugins } = this.#host
-    if (rejection !== undefined || devicePlugins?.wants(worker.pod) !== true) return worker.admit(rejection)
-    this.#ctx.run(this.#giveDevices(worker, devicePlugins))
+    if (rejection !== undefined || devicePlugins?.needsDevices(worker.pod) !== true) return worker.admit(rejection)
+    this.#ctx.run(this.#allocateDevices(worker, devicePlugins))
   }
 
-  *#giveDevices(worker: PodWorker, plugins: DevicePlugins): Flow<void> {
-    const fault = yield* plugins.allocate(worker.pod)
-    const message = `Allocate failed due to ${fault}, which is unexpected`
-    worker.admit(fault === undefined ? undefined : { reason: 'UnexpectedAdmissionError', message })
+  *#allocateDevices(worker: PodWorker, plugins: DevicePlugins): Flow<void> {
+    const error = yield* plugins.allocate(worker.pod)
+    const message = `Allocate failed due to ${error}, which is unexpected`
+    worker.admit(error === undefined ? undefined : { reason: 'UnexpectedAdmissionError', message })
   }
 
-  #counted(): readonly Pod[] {
+  #admittedPods(): readonly Pod[] {
     return [...this.#workers.values()].filter(({ uid }) => this.#admission.load.has(uid)).map(({ pod }) => pod)
   }
 
   delete(pod: Pod): void {
-    this.#workers.get(pod.metadata.uid ?? '')?.deleted(pod)
+    this.#workers.get(pod.metadata.uid ?? '')?.handleDeleted(pod)
   }
 
-  exited(report: ContainerReport): void {
-    this.#workers.get(report.config.pod.uid)?.containers.exited(report)
+  handleExit(report: ContainerReport): void {
+    this.#workers.get(report.config.pod.uid)?.containers.handleExit(report)
   }
 
   deviceHealthChanged(): void {
     for (const worker of this.#host.gates.has('ResourceHealthStatus') ? this.values() : []) {
-      worker.changed()
+      worker.markStatusStale()
       worker.sync()
     }
   }
@@ -145,15 +145,15 @@ export class PodWorkers {
   }
 
   /** Called when a runtime has died, together with all its containers. */
-  lost(runtime: ContainerRuntime, reason: string): void {
-    for (const worker of this.#of(runtime)) worker.lost(reason)
+  handleRuntimeLost(runtime: ContainerRuntime, reason: string): void {
+    for (const worker of this.#workersOf(runtime)) worker.handleRuntimeLost(reason)
   }
 
   reconcile(runtime: ContainerRuntime, asOfMs: number): void {
-    for (const worker of this.#of(runtime)) worker.containers.reconcile(runtime.reports(worker.pod), asOfMs)
+    for (const worker of this.#workersOf(runtime)) worker.containers.reconcile(runtime.recoveredContainers(worker.pod), asOfMs)
   }
 
-  #of(runtime: ContainerRuntime): readonly PodWorker[] {
+  #workersOf(runtime: ContainerRuntime): readonly PodWorker[] {
     return [...this.#workers.values()].filter(worker => worker.runtime === runtime)
   }
 
@@ -176,7 +176,7 @@ export class PodWorkers {
     const dueMs = this.#queue.dueMs('cluster')
     if (dueMs >= this.#armedForMs) return
     this.#armedForMs = dueMs
-    this.#arm(Math.max(0, dueMs - this.#ctx.clusterMs))
+    this.#setTimer(Math.max(0, dueMs - this.#ctx.clusterMs))
   }
 }
 

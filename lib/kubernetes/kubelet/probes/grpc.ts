@@ -1,12 +1,12 @@
 // Runs a gRPC health check and reports its outcome with upstream's messages (pkg/probe/grpc).
 
-import type { GrpcHealthAnswer } from '../../../io/grpc-health/index.js'
+import type { GrpcHealthResponse } from '../../../io/grpc-health/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { versionOf } from '../../gates/index.js'
-import { goDuration } from '../crash-back-off.js'
+import { formatGoDuration } from '../crash-back-off.js'
 import type { PodHost } from '../pod-host.js'
-import { answerGraceMs, type HandlerOutcome } from './handler-outcome.js'
+import { type HandlerOutcome, replyGraceMs } from './handler-outcome.js'
 
 export interface GrpcTarget {
   readonly address: string
@@ -25,21 +25,21 @@ const serving = 1
 
 export function* probeGrpc(host: PodHost, target: GrpcTarget): Flow<HandlerOutcome> {
   const { address, port, timeoutMs } = target
-  const outcome = yield* ask(host.health, timeoutMs + answerGraceMs, 'check', {
+  const outcome = yield* ask(host.health, timeoutMs + replyGraceMs, 'check', {
     ...target,
     from: host.facts.hostIp,
     userAgent: `kube-probe/${versionOf(host.gates)}`
   })
   if (outcome.ok) return healthOutcome(outcome.value)
-  const within = goDuration(timeoutMs)
+  const timeoutText = formatGoDuration(timeoutMs)
   // Upstream keeps dialing until the timeout and then reports this message, whatever prevented the connection.
   if (outcome.error.code === 'unreachable') {
-    return failure(`timeout: failed to connect service "${joinHostPort(address, port)}" within ${within}: context deadline exceeded`)
+    return failure(`timeout: failed to connect service "${joinHostPort(address, port)}" within ${timeoutText}: context deadline exceeded`)
   }
-  return failure(`timeout: health rpc did not complete within ${within}`)
+  return failure(`timeout: health rpc did not complete within ${timeoutText}`)
 }
 
-export function healthOutcome({ code, text, status }: GrpcHealthAnswer): HandlerOutcome {
+export function healthOutcome({ code, text, status }: GrpcHealthResponse): HandlerOutcome {
   const name = codes[code] ?? `Code(${code})`
   if (name === 'Unimplemented') {
     return failure(`error: this server does not implement the grpc health protocol (grpc.health.v1.Health): ${text}`)

@@ -12,10 +12,10 @@ export interface HandlerOutcome {
 }
 
 /** Extra time to wait beyond an operation's timeout, so that the reply that reports the timeout can arrive. */
-export const answerGraceMs = 500
+export const replyGraceMs = 500
 
 // Uses the messages of Go's net package, which users search for.
-export function failureText(code: string, detail: string, address: string, port: number): string {
+export function formatDialError(code: string, detail: string, address: string, port: number): string {
   switch (code) {
     case 'ECONNREFUSED':
       return `dial tcp ${joinHostPort(address, port)}: connect: connection refused`

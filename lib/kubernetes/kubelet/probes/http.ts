@@ -5,11 +5,11 @@
 
 import type { FetchResponse } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { getOwn, percentEncoded, setOwn, utf8Text } from '../../../runtime/std/index.js'
+import { decodeUtf8, getOwn, percentEncode, setOwn } from '../../../runtime/std/index.js'
 import { defaultVersion, versionOf } from '../../gates/index.js'
-import type { Handler } from '../../kinds/index.js'
+import type { LifecycleHandler } from '../../kinds/index.js'
 import type { PodHost } from '../pod-host.js'
-import { answerGraceMs, failureText, type HandlerOutcome } from './handler-outcome.js'
+import { formatDialError, type HandlerOutcome, replyGraceMs } from './handler-outcome.js'
 
 export interface ProbeUrl {
   readonly scheme: string
@@ -20,27 +20,27 @@ export interface ProbeUrl {
 
 const bodyBytesMax = 10 << 10 // This matches upstream's maxRespBodyLength.
 export const redirectsMax = 10
-export const redirects = new Set([301, 302, 303, 307, 308])
+export const redirectStatuses = new Set([301, 302, 303, 307, 308])
 const portsDefault: Readonly<Record<string, number>> = { http: 80, https: 443 }
 
 export function* probeHttp(
   host: PodHost,
-  get: NonNullable<Handler['httpGet']>,
+  get: NonNullable<LifecycleHandler['httpGet']>,
   { address, port, timeoutMs }: { readonly address: string; readonly port: number; readonly timeoutMs: number },
   purpose: 'probe' | 'lifecycle'
 ): Flow<HandlerOutcome> {
   const path = get.path === undefined || get.path === '' ? '/' : get.path
-  const first = { scheme: get.scheme === 'HTTPS' ? 'https' : 'http', host: address, port, path: plainPath(path) }
+  const first = { scheme: get.scheme === 'HTTPS' ? 'https' : 'http', host: address, port, path: encodePath(path) }
   const headers = probeHeaders(get.httpHeaders ?? [], purpose, versionOf(host.gates))
   const deadlineMs = host.ctx.nowMs + timeoutMs
   let url: ProbeUrl = first
   for (let followed = 0; ; followed++) {
-    const leftMs = Math.max(1, deadlineMs - host.ctx.nowMs)
+    const remainingMs = Math.max(1, deadlineMs - host.ctx.nowMs)
     const scheme = url.scheme === 'http' || url.scheme === 'https' ? url.scheme : undefined
-    const failed = (why: string): HandlerOutcome => ({ result: 'failure', output: `Get "${urlText(url)}": ${why}` })
+    const failed = (cause: string): HandlerOutcome => ({ result: 'failure', output: `Get "${formatUrl(url)}": ${cause}` })
     if (scheme === undefined) return failed(`unsupported protocol scheme "${url.scheme}"`)
     if (followed === redirectsMax) return failed(`stopped after ${redirectsMax} redirects`)
-    const outcome = yield* ask(host.sockets, leftMs + answerGraceMs, 'fetch', {
+    const outcome = yield* ask(host.sockets, remainingMs + replyGraceMs, 'fetch', {
       address: url.host,
       port: url.port,
       scheme,
@@ -48,39 +48,41 @@ export function* probeHttp(
       path: url.path,
       headers,
       from: host.facts.hostIp,
-      timeoutMs: leftMs,
+      timeoutMs: remainingMs,
       bodyBytesMax
     })
     if (!outcome.ok) {
       const { code, detail } = outcome.error
       // A timeout always concerns the response, because on this network a connection is established immediately or not at all.
-      const late = code === 'ETIMEDOUT' || code === 'timeout'
+      const isTimeout = code === 'ETIMEDOUT' || code === 'timeout'
       return failed(
-        late ? 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)' : failureText(code, detail, url.host, url.port)
+        isTimeout
+          ? 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)'
+          : formatDialError(code, detail, url.host, url.port)
       )
     }
-    const next = redirects.has(outcome.value.status) ? redirected(url, outcome.value.headers.location) : undefined
+    const next = redirectStatuses.has(outcome.value.status) ? resolveRedirect(url, outcome.value.headers.location) : undefined
     if (next === undefined || next.host !== first.host)
-      return purpose === 'probe' ? judged(outcome.value) : { result: 'success', output: '' }
+      return purpose === 'probe' ? evaluateResponse(outcome.value) : { result: 'success', output: '' }
     // Like Go's client, we keep a Host header for relative redirects and drop it for absolute ones.
     if (/^([a-z][a-z0-9+.-]*:)?\/\//i.test(outcome.value.headers.location ?? '')) delete headers.host
     url = next
   }
 }
 
-function judged({ status, body }: FetchResponse): HandlerOutcome {
+function evaluateResponse({ status, body }: FetchResponse): HandlerOutcome {
   if (status < 200 || status >= 400) return { result: 'failure', output: `HTTP probe failed with statuscode: ${status}` }
   if (status < 300) return { result: 'success', output: '' }
-  return { result: 'warning', output: `Probe terminated redirects, Response body: ${utf8Text(body)}` }
+  return { result: 'warning', output: `Probe terminated redirects, Response body: ${decodeUtf8(body)}` }
 }
 
 export function probeHeaders(
-  given: readonly { readonly name: string; readonly value: string }[],
+  configured: readonly { readonly name: string; readonly value: string }[],
   purpose: 'probe' | 'lifecycle',
   version = defaultVersion
 ): Record<string, string | readonly string[]> {
   const headers: Record<string, string | readonly string[]> = {}
-  for (const { name, value } of given) {
+  for (const { name, value } of configured) {
     const key = name.toLowerCase()
     if (!Object.hasOwn(headers, key)) setOwn(headers, key, value)
     // Go's client sends each repeated value as a separate header, but sends only the first Host and User-Agent.
@@ -94,43 +96,43 @@ export function probeHeaders(
 }
 
 /** Resolves a Location header against the URL of the request. Returns undefined if there is no usable location. */
-export function redirected(from: ProbeUrl, location: string | undefined): ProbeUrl | undefined {
+export function resolveRedirect(from: ProbeUrl, location: string | undefined): ProbeUrl | undefined {
   const text = location?.replace(/#.*$/s, '')
   if (text === undefined || (text === '' && location !== '')) return undefined
   const [, scheme = from.scheme, authority] = /^(?:([a-z][a-z0-9+.-]*):)?\/\/([^/?]*)/i.exec(text) ?? []
-  if (authority === undefined) return { ...from, path: plainPath(resolved(from.path, text)) }
+  if (authority === undefined) return { ...from, path: encodePath(resolveReference(from.path, text)) }
   const [, host = '', port] = /^(?:.*@)?(\[.*\]|[^:]*)(?::(\d*))?$/.exec(authority) ?? []
   const rest = text.slice(text.indexOf('//') + 2 + authority.length)
-  const known = scheme.toLowerCase()
+  const lowerScheme = scheme.toLowerCase()
   return {
-    scheme: known,
+    scheme: lowerScheme,
     host: host.replace(/^\[|\]$/g, '').toLowerCase(),
-    port: port === undefined || port === '' ? (portsDefault[known] ?? 0) : Number(port),
-    path: plainPath(rest)
+    port: port === undefined || port === '' ? (portsDefault[lowerScheme] ?? 0) : Number(port),
+    path: encodePath(rest)
   }
 }
 
 /** Resolves a relative reference that has no scheme or host against a base path (RFC 3986, 5.2). */
-function resolved(base: string, reference: string): string {
+function resolveReference(base: string, reference: string): string {
   const path = base.replace(/\?.*$/s, '')
   if (reference === '') return base
   if (reference.startsWith('?')) return path + reference
-  const [, way = '', query = ''] =
+  const [, mergedPath = '', query = ''] =
     /^([^?]*)(.*)$/s.exec(reference.startsWith('/') ? reference : path.replace(/[^/]*$/, '') + reference) ?? []
-  const parts: string[] = []
-  for (const part of way.split('/').slice(1)) {
-    if (part === '..') parts.pop()
-    else if (part !== '.') parts.push(part)
+  const segments: string[] = []
+  for (const segment of mergedPath.split('/').slice(1)) {
+    if (segment === '..') segments.pop()
+    else if (segment !== '.') segments.push(segment)
   }
-  if (/\/\.\.?$/.test(way)) parts.push('')
-  return `/${parts.join('/')}${query}`
+  if (/\/\.\.?$/.test(mergedPath)) segments.push('')
+  return `/${segments.join('/')}${query}`
 }
 
 /** Percent-encodes the characters that are not allowed in a request line. */
-function plainPath(path: string): string {
+function encodePath(path: string): string {
   const rooted = path.startsWith('/') ? path : `/${path}`
-  return rooted.replace(/#.*$/s, '').replace(/[^\x21-\x7e]+/g, percentEncoded)
+  return rooted.replace(/#.*$/s, '').replace(/[^\x21-\x7e]+/g, percentEncode)
 }
 
-export const urlText = ({ scheme, host, port, path }: ProbeUrl): string =>
+export const formatUrl = ({ scheme, host, port, path }: ProbeUrl): string =>
   `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}${path}`

@@ -14,29 +14,29 @@ export type ProbeKind = 'startup' | 'readiness' | 'liveness'
 export interface ProbeState {
   readonly kind: ProbeKind
   readonly verdict: 'unknown' | 'success' | 'failure'
-  readonly inARow: number // The number of consecutive results that equal the latest one.
+  readonly consecutive: number // The number of consecutive results that equal the latest one.
   readonly lastOk: boolean
   readonly dueAtMs: number
 }
 
-export interface Probes {
+export interface ProbeStates {
   readonly startup: ProbeState | undefined
   readonly readiness: ProbeState | undefined
   readonly liveness: ProbeState | undefined
 }
 
-export interface Health {
+export interface ContainerHealth {
   readonly started: boolean
   readonly ready: boolean
-  readonly unhealthy: 'liveness' | 'startup' | undefined
+  readonly failedProbe: 'liveness' | 'startup' | undefined
 }
 
 const kinds = ['startup', 'readiness', 'liveness'] as const
-const endingKinds = ['readiness'] as const
+const terminatingKinds = ['readiness'] as const
 
-export function newProbes(container: Container, startedAtMs: number): Probes {
+export function newProbeStates(container: Container, startedAtMs: number): ProbeStates {
   const state = (kind: ProbeKind, probe: Probe | undefined): ProbeState | undefined =>
-    probe && { kind, verdict: 'unknown', inARow: 0, lastOk: false, dueAtMs: startedAtMs + (probe.initialDelaySeconds ?? 0) * 1000 }
+    probe && { kind, verdict: 'unknown', consecutive: 0, lastOk: false, dueAtMs: startedAtMs + (probe.initialDelaySeconds ?? 0) * 1000 }
   return {
     startup: state('startup', container.startupProbe),
     readiness: state('readiness', container.readinessProbe),
@@ -47,24 +47,24 @@ export function newProbes(container: Container, startedAtMs: number): Probes {
 export const probeOf = (container: Container, kind: ProbeKind): Probe | undefined =>
   kind === 'startup' ? container.startupProbe : kind === 'readiness' ? container.readinessProbe : container.livenessProbe
 
-export function healthOf(probes: Probes): Health {
+export function healthOf(probes: ProbeStates): ContainerHealth {
   const started = probes.startup === undefined || probes.startup.verdict === 'success'
   return {
     started,
     ready: started && (probes.readiness === undefined || probes.readiness.verdict === 'success'),
-    unhealthy: probes.startup?.verdict === 'failure' ? 'startup' : probes.liveness?.verdict === 'failure' ? 'liveness' : undefined
+    failedProbe: probes.startup?.verdict === 'failure' ? 'startup' : probes.liveness?.verdict === 'failure' ? 'liveness' : undefined
   }
 }
 
 /** Returns the probes that are due now, and the time of the next one. Only the readiness probe runs for a terminating container. */
 export function dueProbes(
-  probes: Probes,
+  probes: ProbeStates,
   nowMs: number,
-  ending = false
+  isTerminating = false
 ): { readonly due: readonly ProbeKind[]; readonly wakeAtMs: number } {
   const due: ProbeKind[] = []
   let wakeAtMs = Number.POSITIVE_INFINITY
-  for (const kind of ending ? endingKinds : kinds) {
+  for (const kind of isTerminating ? terminatingKinds : kinds) {
     const state = probes[kind]
     if (state === undefined || !isActive(probes, kind)) continue
     if (state.dueAtMs <= nowMs) due.push(kind)
@@ -77,19 +77,19 @@ export function dueProbes(
  * Returns the probe that a container must pass next to become ready. A probe that has failed may never pass, so it is
  * returned only if it is due by `untilMs`.
  */
-export function awaitedProbe(probes: Probes, untilMs = 0): ProbeState | undefined {
+export function awaitedProbe(probes: ProbeStates, untilMs = 0): ProbeState | undefined {
   const state = healthOf(probes).started ? probes.readiness : probes.startup
   if (state === undefined || state.verdict === 'success') return undefined
-  return state.inARow === 0 || state.lastOk || state.dueAtMs <= untilMs ? state : undefined
+  return state.consecutive === 0 || state.lastOk || state.dueAtMs <= untilMs ? state : undefined
 }
 
 /** Returns the probes with each due time moved earlier by `byMs`. */
-export function earlier({ startup, readiness, liveness }: Probes, byMs: number): Probes {
+export function moveProbesEarlier({ startup, readiness, liveness }: ProbeStates, byMs: number): ProbeStates {
   const moved = (state: ProbeState | undefined): ProbeState | undefined => state && { ...state, dueAtMs: state.dueAtMs - byMs }
   return { startup: moved(startup), readiness: moved(readiness), liveness: moved(liveness) }
 }
 
-function isActive(probes: Probes, kind: ProbeKind): boolean {
+function isActive(probes: ProbeStates, kind: ProbeKind): boolean {
   const { startup, liveness } = probes
   if (kind === 'startup') return startup?.verdict === 'unknown'
   if (startup !== undefined && startup.verdict !== 'success') return false
@@ -97,17 +97,17 @@ function isActive(probes: Probes, kind: ProbeKind): boolean {
 }
 
 /** Records that a probe has started, so that it is not due again for one period. */
-export function probing(probes: Probes, kind: ProbeKind, probe: Probe, nowMs: number): Probes {
+export function markProbeStarted(probes: ProbeStates, kind: ProbeKind, probe: Probe, nowMs: number): ProbeStates {
   const state = probes[kind]
   return state === undefined ? probes : { ...probes, [kind]: { ...state, dueAtMs: nowMs + (probe.periodSeconds ?? 10) * 1000 } }
 }
 
-export function probed(probes: Probes, kind: ProbeKind, probe: Probe, success: boolean): Probes {
+export function recordProbeResult(probes: ProbeStates, kind: ProbeKind, probe: Probe, success: boolean): ProbeStates {
   const state = probes[kind]
   if (state === undefined) return probes
-  const inARow = state.inARow > 0 && state.lastOk === success ? state.inARow + 1 : 1
+  const consecutive = state.consecutive > 0 && state.lastOk === success ? state.consecutive + 1 : 1
   const threshold = success ? (probe.successThreshold ?? 1) : (probe.failureThreshold ?? 3)
   // Until there is a verdict, readiness and startup probes count as failed, and a liveness probe counts as passed.
-  const verdict = inARow < threshold ? state.verdict : success ? 'success' : 'failure'
-  return { ...probes, [kind]: { ...state, verdict, inARow, lastOk: success } }
+  const verdict = consecutive < threshold ? state.verdict : success ? 'success' : 'failure'
+  return { ...probes, [kind]: { ...state, verdict, consecutive, lastOk: success } }
 }

@@ -1,15 +1,15 @@
 // Flows that perform one probe or lifecycle hook, either through the node's sockets or by running a command in the container.
 
 import { ask, delay, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
-import { utf8Text } from '../../../runtime/std/index.js'
-import type { Container, Handler, Pod, Probe } from '../../kinds/index.js'
+import { decodeUtf8 } from '../../../runtime/std/index.js'
+import type { Container, LifecycleHandler, Pod, Probe } from '../../kinds/index.js'
 import type { IntOrString } from '../../object/index.js'
-import { goDuration } from '../crash-back-off.js'
-import { byFault } from '../pod-faults.js'
+import { formatGoDuration } from '../crash-back-off.js'
+import { injectedFaultNotice } from '../pod-faults.js'
 import type { PodHost } from '../pod-host.js'
 import type { ExecResult } from '../runtime.js'
 import { probeGrpc } from './grpc.js'
-import { answerGraceMs, failureText, type HandlerOutcome } from './handler-outcome.js'
+import { formatDialError, type HandlerOutcome, replyGraceMs } from './handler-outcome.js'
 import { probeHttp } from './http.js'
 import type { ProbeKind } from './probe.js'
 import { simulatedOutcome } from './simulated.js'
@@ -23,16 +23,16 @@ export interface HandlerTarget {
 
 const outputCharsMax = 10 << 10
 const notFoundCode = 127
-const fine: HandlerOutcome = { result: 'success', output: '' }
+const success: HandlerOutcome = { result: 'success', output: '' }
 
 export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind, probe: Probe): Flow<HandlerOutcome> {
-  if (host.faults.failsProbe(target.pod, target.container, kind)) return { result: 'failure', output: byFault }
+  if (host.faults.failsProbe(target.pod, target.container, kind)) return { result: 'failure', output: injectedFaultNotice }
   const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000
   // The kernel accepts connections for a paused process, so its TCP probes pass.
-  const isSilent = (): boolean => probe.tcpSocket === undefined && host.faults.pauses(target.pod, target.container)
+  const isUnresponsive = (): boolean => probe.tcpSocket === undefined && host.faults.pauses(target.pod, target.container)
   if (isSimulated(host, target.container)) {
-    if (isSilent()) yield* sleep('real', timeoutMs)
-    if (isSilent()) return { result: 'failure', output: `timed out after ${goDuration(timeoutMs)}: ${byFault}` }
+    if (isUnresponsive()) yield* sleep('real', timeoutMs)
+    if (isUnresponsive()) return { result: 'failure', output: `timed out after ${formatGoDuration(timeoutMs)}: ${injectedFaultNotice}` }
     return simulatedOutcome(target.pod, target.container.name, kind)
   }
   if (probe.grpc === undefined) return yield* runHandler(host, target, probe, timeoutMs, 'probe')
@@ -43,23 +43,23 @@ export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind,
 export function* runHandler(
   host: PodHost,
   target: HandlerTarget,
-  handler: Handler,
+  handler: LifecycleHandler,
   timeoutMs: number,
   purpose: 'probe' | 'lifecycle'
 ): Flow<HandlerOutcome> {
   if (handler.sleep !== undefined) {
     yield* delay(handler.sleep.seconds * 1000)
-    return fine
+    return success
   }
-  if (isSimulated(host, target.container)) return fine // A simulated container has no process that could run the handler.
+  if (isSimulated(host, target.container)) return success // A simulated container has no process that could run the handler.
   if (handler.exec !== undefined) return yield* exec(host, target, handler.exec.command ?? [], timeoutMs)
   const socket = handler.httpGet ?? handler.tcpSocket
   if (socket === undefined)
     return { result: 'error', output: `missing probe handler for ${target.pod.metadata.name}:${target.container.name}` }
   const port = portNumber(target.container, socket.port)
   if (typeof port === 'string') return { result: 'error', output: port }
-  const at = { address: socket.host === undefined || socket.host === '' ? target.podIp : socket.host, port, timeoutMs }
-  return handler.httpGet === undefined ? yield* tcp(host, at) : yield* probeHttp(host, handler.httpGet, at, purpose)
+  const endpoint = { address: socket.host === undefined || socket.host === '' ? target.podIp : socket.host, port, timeoutMs }
+  return handler.httpGet === undefined ? yield* tcp(host, endpoint) : yield* probeHttp(host, handler.httpGet, endpoint, purpose)
 }
 
 export const isSimulated = ({ runtime }: PodHost, { image = '' }: Container): boolean => runtime.standInFor(image)?.simulated === true
@@ -68,9 +68,9 @@ function* exec(host: PodHost, { id }: HandlerTarget, argv: readonly string[], ti
   const outcome: Outcome<ExecResult> = yield* host.runtime.exec(id, { argv, timeoutMs })
   if (!outcome.ok) return { result: 'error', output: outcome.error.detail }
   const { code, stdout, stderr, timedOut } = outcome.value
-  const output = (utf8Text(stdout) + utf8Text(stderr)).slice(0, outputCharsMax)
+  const output = (decodeUtf8(stdout) + decodeUtf8(stderr)).slice(0, outputCharsMax)
   if (timedOut) {
-    const text = `command timed out: ${JSON.stringify(argv.join(' '))} timed out after ${goDuration(timeoutMs)}`
+    const text = `command timed out: ${JSON.stringify(argv.join(' '))} timed out after ${formatGoDuration(timeoutMs)}`
     return { result: 'failure', output: text }
   }
   // The command never ran, so this is a probe error and not a failure of the container.
@@ -80,15 +80,15 @@ function* exec(host: PodHost, { id }: HandlerTarget, argv: readonly string[], ti
   return { result: code === 0 ? 'success' : 'failure', output }
 }
 
-interface Dialled {
+interface DialTarget {
   readonly address: string
   readonly port: number
   readonly timeoutMs: number
 }
 
-function* tcp(host: PodHost, { address, port, timeoutMs }: Dialled): Flow<HandlerOutcome> {
-  const outcome = yield* ask(host.sockets, timeoutMs + answerGraceMs, 'dial', { address, port, from: host.facts.hostIp, timeoutMs })
-  return outcome.ok ? fine : { result: 'failure', output: failureText(outcome.error.code, outcome.error.detail, address, port) }
+function* tcp(host: PodHost, { address, port, timeoutMs }: DialTarget): Flow<HandlerOutcome> {
+  const outcome = yield* ask(host.sockets, timeoutMs + replyGraceMs, 'dial', { address, port, from: host.facts.hostIp, timeoutMs })
+  return outcome.ok ? success : { result: 'failure', output: formatDialError(outcome.error.code, outcome.error.detail, address, port) }
 }
 
 /** Resolves a named or numeric port. On failure it returns Go's error message, which users search for. */

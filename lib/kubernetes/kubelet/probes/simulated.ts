@@ -20,12 +20,12 @@ export function simulatedOutcome({ metadata }: Pod, container: string, kind: Pro
   if (text === undefined) return success
   for (const item of text.split(',')) {
     const name = item.trim()
-    const own = name.slice(name.lastIndexOf('/') + 1)
-    if (name !== '' && !kinds.includes(own)) {
-      const known = `${kinds.join(', ')} or CONTAINER/${kinds[0]}`
-      return { result: 'failure', output: `annotation ${failingProbesAnnotation} names ${JSON.stringify(name)}: write ${known}` }
+    const listedKind = name.slice(name.lastIndexOf('/') + 1)
+    if (name !== '' && !kinds.includes(listedKind)) {
+      const allowed = `${kinds.join(', ')} or CONTAINER/${kinds[0]}`
+      return { result: 'failure', output: `annotation ${failingProbesAnnotation} names ${JSON.stringify(name)}: write ${allowed}` }
     }
-    if (own === kind && (name === own || name === `${container}/${own}`)) {
+    if (listedKind === kind && (name === listedKind || name === `${container}/${listedKind}`)) {
       return { result: 'failure', output: `annotation ${failingProbesAnnotation} has it fail` }
     }
   }

@@ -7,22 +7,22 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import type { ApiClient, ClientContext } from '../../client/index.js'
 
-export interface Person {
+export interface KubeletUser {
   readonly username: string
   readonly groups: readonly string[]
   readonly uid?: string
   readonly extra?: Readonly<Record<string, readonly string[]>>
 }
 
-interface Remembered<V> {
+interface CacheEntry<V> {
   readonly value: V
   readonly untilMs: number
 }
 
-const tokenMs = 120_000 // These cache lifetimes are upstream's defaults.
-const allowedMs = 300_000
-const deniedMs = 30_000
-const rememberedMax = 1_024
+const tokenTtlMs = 120_000 // These cache lifetimes are upstream's defaults.
+const allowedTtlMs = 300_000
+const deniedTtlMs = 30_000
+const cacheEntriesMax = 1_024
 const reviewTimeoutMs = 10_000
 
 const verbs: Readonly<Record<string, string>> = {
@@ -35,7 +35,7 @@ const verbs: Readonly<Record<string, string>> = {
 }
 
 /** Maps the first path segment to node subresources. Permission for any one of them grants access. */
-const finer: Readonly<Record<string, readonly string[]>> = {
+const subresourcesByPath: Readonly<Record<string, readonly string[]>> = {
   pods: ['pods', 'proxy'],
   runningpods: ['pods', 'proxy'],
   healthz: ['healthz', 'proxy'],
@@ -45,14 +45,14 @@ const finer: Readonly<Record<string, readonly string[]>> = {
   logs: ['log'],
   checkpoint: ['checkpoint']
 }
-export const subresourcesOf = (path: string): readonly string[] => getOwn(finer, path.split('/')[1] ?? '') ?? ['proxy']
+export const subresourcesOf = (path: string): readonly string[] => getOwn(subresourcesByPath, path.split('/')[1] ?? '') ?? ['proxy']
 
-export class Access {
+export class KubeletAuth {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   readonly #node: string
-  readonly #people = new Map<string, Remembered<Person | undefined>>()
-  readonly #verdicts = new Map<string, Remembered<boolean>>()
+  readonly #usersByToken = new Map<string, CacheEntry<KubeletUser | undefined>>()
+  readonly #verdicts = new Map<string, CacheEntry<boolean>>()
 
   constructor(ctx: ClientContext, client: ApiClient, node: string) {
     this.#ctx = ctx
@@ -61,38 +61,38 @@ export class Access {
   }
 
   /** Returns undefined if the request cannot be authenticated. */
-  *personOf({ client, headers }: HttpRequest): Flow<Person | undefined> {
+  *authenticate({ client, headers }: HttpRequest): Flow<KubeletUser | undefined> {
     if (client !== null) return { username: client.commonName, groups: [...client.organizations, 'system:authenticated'] }
     const token = /^\s*bearer +(\S+)/i.exec(headers.authorization ?? '')?.[1]
     if (token === undefined) return undefined
-    const known = this.#remembered(this.#people, token)
-    if (known !== undefined) return known.value
+    const cached = this.#readCache(this.#usersByToken, token)
+    if (cached !== undefined) return cached.value
     const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', metadata: {}, spec: { token } }
     const options = { timeoutMs: reviewTimeoutMs }
-    const reviewed = yield* this.#client.call<{ status?: { authenticated?: boolean; user?: Person } }>(
+    const reviewed = yield* this.#client.call<{ status?: { authenticated?: boolean; user?: KubeletUser } }>(
       'POST',
       '/apis/authentication.k8s.io/v1/tokenreviews',
       review,
       options
     )
     if (!reviewed.ok) return undefined
-    const person = reviewed.value.status?.authenticated === true ? reviewed.value.status.user : undefined
-    this.#remember(this.#people, token, person, tokenMs)
-    return person
+    const user = reviewed.value.status?.authenticated === true ? reviewed.value.status.user : undefined
+    this.#writeCache(this.#usersByToken, token, user, tokenTtlMs)
+    return user
   }
 
   /** Returns upstream's Forbidden message if the user may not make the request, and undefined otherwise. */
-  *refusal(person: Person, method: string, path: string): Flow<string | undefined> {
+  *authorize(user: KubeletUser, method: string, path: string): Flow<string | undefined> {
     const verb = getOwn(verbs, method) ?? ''
     const subresources = subresourcesOf(path)
-    for (const subresource of subresources) if (yield* this.#allows(person, verb, subresource)) return undefined
-    return `Forbidden (user=${person.username}, verb=${verb}, resource=nodes, subresource(s)=[${subresources.join(' ')}])`
+    for (const subresource of subresources) if (yield* this.#allows(user, verb, subresource)) return undefined
+    return `Forbidden (user=${user.username}, verb=${verb}, resource=nodes, subresource(s)=[${subresources.join(' ')}])`
   }
 
-  *#allows({ username, groups, uid, extra }: Person, verb: string, subresource: string): Flow<boolean> {
+  *#allows({ username, groups, uid, extra }: KubeletUser, verb: string, subresource: string): Flow<boolean> {
     const key = JSON.stringify([username, groups, extra, verb, subresource])
-    const known = this.#remembered(this.#verdicts, key)
-    if (known !== undefined) return known.value
+    const cached = this.#readCache(this.#verdicts, key)
+    if (cached !== undefined) return cached.value
     const resourceAttributes = { verb, version: 'v1', resource: 'nodes', subresource, name: this.#node }
     const spec = { user: username, groups, ...(uid && { uid }), ...(extra && { extra }), resourceAttributes }
     const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', metadata: {}, spec }
@@ -105,17 +105,17 @@ export class Access {
     )
     if (!reviewed.ok) return false
     const isAllowed = reviewed.value.status?.allowed === true
-    this.#remember(this.#verdicts, key, isAllowed, isAllowed ? allowedMs : deniedMs)
+    this.#writeCache(this.#verdicts, key, isAllowed, isAllowed ? allowedTtlMs : deniedTtlMs)
     return isAllowed
   }
 
-  #remembered<V>(memory: Map<string, Remembered<V>>, key: string): Remembered<V> | undefined {
-    const known = memory.get(key)
-    return known !== undefined && known.untilMs > this.#ctx.nowMs ? known : undefined
+  #readCache<V>(cache: Map<string, CacheEntry<V>>, key: string): CacheEntry<V> | undefined {
+    const cached = cache.get(key)
+    return cached !== undefined && cached.untilMs > this.#ctx.nowMs ? cached : undefined
   }
 
-  #remember<V>(memory: Map<string, Remembered<V>>, key: string, value: V, forMs: number): void {
-    if (memory.size >= rememberedMax) memory.clear()
-    memory.set(key, { value, untilMs: this.#ctx.nowMs + forMs })
+  #writeCache<V>(cache: Map<string, CacheEntry<V>>, key: string, value: V, ttlMs: number): void {
+    if (cache.size >= cacheEntriesMax) cache.clear()
+    cache.set(key, { value, untilMs: this.#ctx.nowMs + ttlMs })
   }
 }

@@ -1,7 +1,7 @@
 // Serves the requests for a container that reach the kubelet as actor messages instead of HTTPS: logs, exec and kill.
 
-import { type Flow, type Refusal, refuse, type Sink, type Source } from '../../../runtime/actor/index.js'
-import { logRun } from '../containers/log-run.js'
+import { type Flow, type Rejection, reject, type Sink, type Source } from '../../../runtime/actor/index.js'
+import { findLogSource } from '../containers/log-run.js'
 import type { PodWorkers } from '../pods/workers.js'
 import type { ContainerRuntime, ExecResult, LogOptions } from '../runtime.js'
 import type { ExecQuery, LogQuery, PodQuery } from './queries.js'
@@ -19,44 +19,44 @@ export class ContainerRequests {
   }
 
   /** Calls `openSink` only after the runtime has opened the log, so that an earlier failure rejects the request. */
-  *streamLogs(query: LogQuery, openSink: () => Sink<Uint8Array>): Flow<undefined | Refusal> {
+  *streamLogs(query: LogQuery, openSink: () => Sink<Uint8Array>): Flow<undefined | Rejection> {
     const instance = this.#findInstance(query, query.previous === true)
     if (!('id' in instance)) return instance
     const { id, runtime } = instance
     const opened = runtime.openLog && (yield* runtime.openLog(id, logOptionsOf(query)))
-    if (!opened?.ok) return refuse('bad request', `unable to retrieve container logs for ${id}: ${opened?.error.code}`)
+    if (!opened?.ok) return reject('bad request', `unable to retrieve container logs for ${id}: ${opened?.error.code}`)
     return yield* pipe(opened.value, openSink())
   }
 
-  *exec(query: ExecQuery): Flow<ExecResult | Refusal> {
+  *exec(query: ExecQuery): Flow<ExecResult | Rejection> {
     const instance = this.#findInstance(query, false)
     if (!('id' in instance)) return instance
     const { argv, stdin, timeoutMs } = query
     const outcome = yield* instance.runtime.exec(instance.id, { argv, timeoutMs, ...(stdin === undefined ? {} : { stdin }) })
-    return outcome.ok ? outcome.value : refuse(outcome.error.code, outcome.error.detail)
+    return outcome.ok ? outcome.value : reject(outcome.error.code, outcome.error.detail)
   }
 
   /** Returns the names of the containers that were killed. */
-  kill({ namespace, name, container }: PodQuery): readonly string[] | Refusal {
+  kill({ namespace, name, container }: PodQuery): readonly string[] | Rejection {
     return this.#workers.find(namespace, name)?.containers.kill(container) ?? rejectUnknownPod(name)
   }
 
-  #findInstance({ namespace, pod, container }: LogQuery | ExecQuery, isPrevious: boolean): ContainerInstance | Refusal {
+  #findInstance({ namespace, pod, container }: LogQuery | ExecQuery, isPrevious: boolean): ContainerInstance | Rejection {
     const worker = this.#workers.find(namespace, pod)
     if (worker === undefined) return rejectUnknownPod(pod)
-    if (worker.runtime.openLog === undefined) return refuse('not supported', 'simulated containers write no log and run no command')
-    const run = logRun(worker.pod, container, worker.view(container), isPrevious)
-    return 'id' in run ? { id: run.id, runtime: worker.runtime } : refuse('bad request', run.fault)
+    if (worker.runtime.openLog === undefined) return reject('not supported', 'simulated containers write no log and run no command')
+    const run = findLogSource(worker.pod, container, worker.view(container), isPrevious)
+    return 'id' in run ? { id: run.id, runtime: worker.runtime } : reject('bad request', run.error)
   }
 }
 
 /** Copies the source to the sink, with backpressure, until either of them ends. */
-function* pipe(source: Source<Uint8Array>, sink: Sink<Uint8Array>): Flow<undefined | Refusal> {
+function* pipe(source: Source<Uint8Array>, sink: Sink<Uint8Array>): Flow<undefined | Rejection> {
   try {
     for (;;) {
       const batch = yield* source.next()
       if (batch.kind === 'end') return
-      if (batch.kind === 'failed') return refuse(batch.error.code, batch.error.detail)
+      if (batch.kind === 'failed') return reject(batch.error.code, batch.error.detail)
       if (batch.kind !== 'items') continue
       for (const item of batch.items) {
         while (!sink.push(item)) if (!(yield { step: 'credit', sink })) return
@@ -67,7 +67,7 @@ function* pipe(source: Source<Uint8Array>, sink: Sink<Uint8Array>): Flow<undefin
   }
 }
 
-const rejectUnknownPod = (pod: string): Refusal => refuse('not found', `pod ${JSON.stringify(pod)} does not run here`)
+const rejectUnknownPod = (pod: string): Rejection => reject('not found', `pod ${JSON.stringify(pod)} does not run here`)
 
 const logOptionsOf = ({ namespace: _namespace, pod: _pod, container: _container, previous: _previous, ...options }: LogQuery): LogOptions =>
   options

@@ -3,21 +3,21 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { NodeUsage, PodUsage } from '../../client/index.js'
 import { formatTime } from '../../object/index.js'
-import { storedVolumes } from '../eviction/local-storage.js'
+import { diskBackedVolumes } from '../eviction/local-storage.js'
 import { capacityOf } from '../eviction/thresholds.js'
-import type { KubeletSurroundings } from './route.js'
+import type { KubeletRouteDeps } from './route.js'
 
 export interface DiskUsage {
   readonly node: object
   /** Builds the filesystem stats for this usage. */
-  of(usedBytes: number): object
+  fsStats(usedBytes: number): object
   /** Returns the stats of a pod's emptyDir volumes, named as in the pod spec. */
   volumes(uid: string): readonly object[]
   pod(pod: PodUsage): object
 }
 
-export function* diskUsage({ facts, workers, runtimes }: KubeletSurroundings, usage: NodeUsage): Flow<DiskUsage> {
-  const names = new Map([...workers.values()].map(({ uid, pod }) => [uid, storedVolumes(pod)]))
+export function* diskUsage({ facts, workers, runtimes }: KubeletRouteDeps, usage: NodeUsage): Flow<DiskUsage> {
+  const names = new Map([...workers.values()].map(({ uid, pod }) => [uid, diskBackedVolumes(pod)]))
   const bytes = yield* runtimes.measure([...workers.values()], ({ uid }) => names.get(uid) ?? [])
   const volumesOf = (uid: string): readonly (readonly [name: string, bytes: number])[] =>
     (names.get(uid) ?? []).map(name => [name.slice(uid.length + 1), bytes[name] ?? 0])
@@ -25,14 +25,14 @@ export function* diskUsage({ facts, workers, runtimes }: KubeletSurroundings, us
     containers.reduce((sum, { written }) => sum + written.rootBytes + written.logBytes, 0) +
     volumesOf(uid).reduce((sum, [, volumeBytes]) => sum + volumeBytes, 0)
   const capacityBytes = capacityOf(facts.capacity).disk
-  const whole = usage.pods.reduce((sum, pod) => sum + bytesOf(pod), usage.otherDiskBytes)
-  const availableBytes = Math.max(0, capacityBytes - whole)
+  const totalBytes = usage.pods.reduce((sum, pod) => sum + bytesOf(pod), usage.otherDiskBytes)
+  const availableBytes = Math.max(0, capacityBytes - totalBytes)
   const time = formatTime(usage.atMs)
-  const of = (usedBytes: number): object => ({ time, availableBytes, capacityBytes, usedBytes })
+  const fsStats = (usedBytes: number): object => ({ time, availableBytes, capacityBytes, usedBytes })
   return {
-    node: of(whole),
-    of,
-    volumes: uid => volumesOf(uid).map(([name, volumeBytes]) => ({ ...of(volumeBytes), name })),
-    pod: pod => of(bytesOf(pod))
+    node: fsStats(totalBytes),
+    fsStats,
+    volumes: uid => volumesOf(uid).map(([name, volumeBytes]) => ({ ...fsStats(volumeBytes), name })),
+    pod: pod => fsStats(bytesOf(pod))
   }
 }

@@ -5,61 +5,65 @@
 // disconnects.
 
 import type { HttpRequest } from '../../../io/http/index.js'
-import type { Flow, Running } from '../../../runtime/actor/index.js'
-import type { Access } from './access.js'
-import { decoded, type KubeletAnswer, type KubeletSurroundings, queryOf, type Route, refused } from './route.js'
+import type { Flow, FlowHandle } from '../../../runtime/actor/index.js'
+import type { KubeletAuth } from './access.js'
+import { decodeUrlComponent, errorResponse, type KubeletResponse, type KubeletRoute, type KubeletRouteDeps, queryOf } from './route.js'
 import { routes } from './routes.js'
 
 const requestsMax = 4_096
 
 export class KubeletServer {
-  readonly #surroundings: KubeletSurroundings
-  readonly #access: Access
-  readonly #running = new Map<number, Running>()
+  readonly #deps: KubeletRouteDeps
+  readonly #auth: KubeletAuth
+  readonly #flows = new Map<number, FlowHandle>()
 
-  constructor(surroundings: KubeletSurroundings, access: Access) {
-    this.#surroundings = surroundings
-    this.#access = access
+  constructor(deps: KubeletRouteDeps, auth: KubeletAuth) {
+    this.#deps = deps
+    this.#auth = auth
   }
 
   request(request: HttpRequest): void {
-    if (this.#running.size >= requestsMax) return this.#respond(request, refused(429, 'too many requests'))
-    const running = this.#surroundings.ctx.run(this.#serve(request))
-    if (!running.done) this.#running.set(request.id, running)
+    if (this.#flows.size >= requestsMax) return this.#respond(request, errorResponse(429, 'too many requests'))
+    const flow = this.#deps.ctx.run(this.#serve(request))
+    if (!flow.done) this.#flows.set(request.id, flow)
   }
 
-  gone(id: number): void {
-    this.#running.get(id)?.cancel()
-    this.#running.delete(id)
+  handleDisconnect(id: number): void {
+    this.#flows.get(id)?.cancel()
+    this.#flows.delete(id)
   }
 
   *#serve(request: HttpRequest): Flow<void> {
     try {
-      const answer = yield* this.#answer(request)
-      if (answer !== undefined) this.#respond(request, answer)
+      const response = yield* this.#buildResponse(request)
+      if (response !== undefined) this.#respond(request, response)
     } finally {
-      this.#running.delete(request.id)
+      this.#flows.delete(request.id)
     }
   }
 
-  *#answer(request: HttpRequest): Flow<KubeletAnswer | undefined> {
+  *#buildResponse(request: HttpRequest): Flow<KubeletResponse | undefined> {
     const [path = ''] = request.path.split('?', 1)
-    const person = yield* this.#access.personOf(request)
-    if (person === undefined) return refused(401, 'Unauthorized')
-    if (request.isOfStranger === true) this.#surroundings.ctx.tell(this.#surroundings.http, 'authenticated', { id: request.id })
-    const refusal = yield* this.#access.refusal(person, request.method, path)
-    if (refusal !== undefined) return refused(403, refusal)
+    const user = yield* this.#auth.authenticate(request)
+    if (user === undefined) return errorResponse(401, 'Unauthorized')
+    if (request.isOfStranger === true) this.#deps.ctx.tell(this.#deps.http, 'authenticated', { id: request.id })
+    const rejection = yield* this.#auth.authorize(user, request.method, path)
+    if (rejection !== undefined) return errorResponse(403, rejection)
     const found = routeOf(path)
-    if (found === undefined) return refused(404, '404 page not found\n')
-    if (!found.route.methods.includes(request.method === 'HEAD' ? 'GET' : request.method)) return refused(405, '405: Method Not Allowed')
-    const answer = found.route.serve(this.#surroundings, { request, rest: found.rest, query: queryOf(request.path) })
-    return 'next' in answer ? yield* answer : answer
+    if (found === undefined) return errorResponse(404, '404 page not found\n')
+    if (!found.route.methods.includes(request.method === 'HEAD' ? 'GET' : request.method))
+      return errorResponse(405, '405: Method Not Allowed')
+    const response = found.route.serve(this.#deps, { request, rest: found.rest, query: queryOf(request.path) })
+    return 'next' in response ? yield* response : response
   }
 
-  #respond({ id, method }: HttpRequest, { status, type = 'text/plain; charset=utf-8', headers: more, body }: KubeletAnswer): void {
+  #respond(
+    { id, method }: HttpRequest,
+    { status, type = 'text/plain; charset=utf-8', headers: extraHeaders, body }: KubeletResponse
+  ): void {
     const bytes = typeof body === 'string' ? new TextEncoder().encode(body) : body
-    const headers = { 'content-type': type, ...more }
-    this.#surroundings.ctx.tell(this.#surroundings.http, 'respond', {
+    const headers = { 'content-type': type, ...extraHeaders }
+    this.#deps.ctx.tell(this.#deps.http, 'respond', {
       id,
       status,
       headers,
@@ -69,13 +73,13 @@ export class KubeletServer {
 }
 
 /** Returns the route whose name is the longest prefix of the path. */
-function routeOf(path: string): { readonly route: Route; readonly rest: readonly string[] } | undefined {
-  const parts = path.split('/').slice(1).map(decoded)
-  if (parts.at(-1) === '') parts.pop()
-  for (let length = Math.min(2, parts.length); length > 0; length--) {
-    const name = parts.slice(0, length).join('/')
-    const route = routes.find(one => one.name === name)
-    if (route !== undefined) return { route, rest: parts.slice(length) }
+function routeOf(path: string): { readonly route: KubeletRoute; readonly rest: readonly string[] } | undefined {
+  const segments = path.split('/').slice(1).map(decodeUrlComponent)
+  if (segments.at(-1) === '') segments.pop()
+  for (let length = Math.min(2, segments.length); length > 0; length--) {
+    const name = segments.slice(0, length).join('/')
+    const route = routes.find(candidate => candidate.name === name)
+    if (route !== undefined) return { route, rest: segments.slice(length) }
   }
   return undefined
 }

@@ -15,13 +15,13 @@ export function* listenAsKubelet(
   address: string,
   tls: NonNullable<HttpListenOptions['tls']>
 ): Flow<void> {
-  const asked = { transport: 'TCP', address, port: kubeletPort } as const
+  const requested = { transport: 'TCP', address, port: kubeletPort } as const
   for (;;) {
-    const place = yield* ask(ctx.port(socketsPort), listenTimeoutMs, 'reserve', { ...asked, promised: true })
-    if (place.ok) {
+    const reserved = yield* ask(ctx.port(socketsPort), listenTimeoutMs, 'reserve', { ...requested, promised: true })
+    if (reserved.ok) {
       const options = {
-        address: place.value.address,
-        port: place.value.port,
+        address: reserved.value.address,
+        port: reserved.value.port,
         tls,
         bodyBytesMax,
         upgrades: true as const,
@@ -29,7 +29,7 @@ export function* listenAsKubelet(
       }
       const listening = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', options)
       if (listening.ok) return
-      ctx.tell(ctx.port(socketsPort), 'moved', { from: asked, to: null })
+      ctx.tell(ctx.port(socketsPort), 'moved', { from: requested, to: null })
     }
     yield* sleep('real', retryMs)
   }

@@ -1,20 +1,20 @@
 // The routes for the kubelet's configuration, its probe metrics and container checkpoints. Checkpoints are not
 // supported, and fail with an error in upstream's format.
 
-import { expositionType, formatFamilies } from '../../../runtime/std/index.js'
+import { formatFamilies, prometheusContentType } from '../../../runtime/std/index.js'
 import { containersOf } from '../container-view.js'
 import { pressureTransitionMs } from '../eviction/node-pressure.js'
 import { evictionHard } from '../eviction/thresholds.js'
-import { nodePaceDefault } from '../node/agent.js'
+import { nodeIntervalsDefault } from '../node/agent.js'
 import { leaseDurationSeconds } from '../node/status.js'
 import { findPod } from './commands.js'
 import { kubeletPort } from './listener.js'
-import { type Route, refused } from './route.js'
+import { errorResponse, type KubeletRoute } from './route.js'
 
-const duration = (ms: number): string => (ms < 60_000 ? `${ms / 1000}s` : `${ms / 60_000}m0s`)
+const formatDuration = (ms: number): string => (ms < 60_000 ? `${ms / 1000}s` : `${ms / 60_000}m0s`)
 
 /** Serves a KubeletConfiguration with only the fields that apply to kabuki. */
-export const configz: Route = {
+export const configz: KubeletRoute = {
   name: 'configz',
   methods: ['GET'],
   serve({ facts }) {
@@ -29,11 +29,11 @@ export const configz: Route = {
       maxPods: Number(facts.capacity.pods),
       clusterDomain: 'cluster.local',
       clusterDNS: [facts.clusterDns],
-      nodeStatusUpdateFrequency: duration(nodePaceDefault.statusCheckMs),
-      nodeStatusReportFrequency: duration(nodePaceDefault.statusReportMs),
+      nodeStatusUpdateFrequency: formatDuration(nodeIntervalsDefault.statusCheckMs),
+      nodeStatusReportFrequency: formatDuration(nodeIntervalsDefault.statusReportMs),
       nodeLeaseDurationSeconds: leaseDurationSeconds,
       evictionHard,
-      evictionPressureTransitionPeriod: duration(pressureTransitionMs),
+      evictionPressureTransitionPeriod: formatDuration(pressureTransitionMs),
       enableControllerAttachDetach: true,
       localStorageCapacityIsolation: true,
       configMapAndSecretChangeDetectionStrategy: 'Watch',
@@ -43,21 +43,21 @@ export const configz: Route = {
   }
 }
 
-export const probeMetrics: Route = {
+export const probeMetrics: KubeletRoute = {
   name: 'metrics/probes',
   methods: ['GET'],
-  serve: ({ workers }) => ({ status: 200, type: expositionType, body: formatFamilies(workers.probed.families()) })
+  serve: ({ workers }) => ({ status: 200, type: prometheusContentType, body: formatFamilies(workers.probeMetrics.families()) })
 }
 
 /** Checkpointing always fails, because a stand-in has no process memory that could be saved. */
-export const checkpoint: Route = {
+export const checkpoint: KubeletRoute = {
   name: 'checkpoint',
   methods: ['POST'],
-  serve(surroundings, { rest }) {
+  serve(deps, { rest }) {
     const [namespace, pod, container] = rest
-    const worker = findPod(surroundings, rest.slice(0, 2))
+    const worker = findPod(deps, rest.slice(0, 2))
     if ('status' in worker) return worker
-    if (!containersOf(worker.pod).some(({ name }) => name === container)) return refused(404, `container ${container} does not exist`)
-    return refused(500, `checkpointing of ${namespace}/${pod}/${container} failed (kabuki's containers are not host processes)`)
+    if (!containersOf(worker.pod).some(({ name }) => name === container)) return errorResponse(404, `container ${container} does not exist`)
+    return errorResponse(500, `checkpointing of ${namespace}/${pod}/${container} failed (kabuki's containers are not host processes)`)
   }
 }

@@ -1,18 +1,18 @@
 // The routes that serve the kubelet's list of pods and the logs of their containers.
 
 import { ask, type Flow, type Outcome, type Source } from '../../../runtime/actor/index.js'
-import { logRun } from '../containers/log-run.js'
+import { findLogSource } from '../containers/log-run.js'
 import type { LogOptions } from '../runtime.js'
 import { findPod } from './commands.js'
-import { type KubeletAnswer, type KubeletSurroundings, type Route, refused } from './route.js'
+import { errorResponse, type KubeletResponse, type KubeletRoute, type KubeletRouteDeps } from './route.js'
 
 const writeTimeoutMs = 60_000
 
-const podList = (name: string, isShown: (phase: string | undefined) => boolean): Route => ({
+const podList = (name: string, isIncluded: (phase: string | undefined) => boolean): KubeletRoute => ({
   name,
   methods: ['GET'],
-  serve({ workers }: KubeletSurroundings) {
-    const items = [...workers.values()].map(({ pod }) => pod).filter(({ status }) => isShown(status?.phase))
+  serve({ workers }: KubeletRouteDeps) {
+    const items = [...workers.values()].map(({ pod }) => pod).filter(({ status }) => isIncluded(status?.phase))
     return { status: 200, type: 'application/json', body: JSON.stringify({ kind: 'PodList', apiVersion: 'v1', metadata: {}, items }) }
   }
 })
@@ -20,29 +20,29 @@ const podList = (name: string, isShown: (phase: string | undefined) => boolean):
 export const pods = podList('pods', () => true)
 export const runningPods = podList('runningpods', phase => phase === 'Running')
 
-export const containerLogs: Route = {
+export const containerLogs: KubeletRoute = {
   name: 'containerLogs',
   methods: ['GET'],
-  serve(surroundings, { request: { id }, rest, query }) {
+  serve(deps, { request: { id }, rest, query }) {
     const container = rest.at(-1) ?? ''
-    const worker = findPod(surroundings, rest.slice(0, -1))
+    const worker = findPod(deps, rest.slice(0, -1))
     if ('status' in worker) return worker
     const { runtime } = worker
-    if (runtime.openLog === undefined) return refused(400, 'simulated containers write no log')
-    const run = logRun(worker.pod, container, worker.view(container), query.get('previous')?.[0] === 'true')
-    if ('fault' in run) return refused(400, run.fault)
-    return sendLog(surroundings, id, runtime.openLog(run.id, optionsOf(query)))
+    if (runtime.openLog === undefined) return errorResponse(400, 'simulated containers write no log')
+    const run = findLogSource(worker.pod, container, worker.view(container), query.get('previous')?.[0] === 'true')
+    if ('error' in run) return errorResponse(400, run.error)
+    return sendLog(deps, id, runtime.openLog(run.id, optionsOf(query)))
   }
 }
 
 /** Responds to a request by streaming the log of one container run. */
 export function* sendLog(
-  { ctx, http }: KubeletSurroundings,
+  { ctx, http }: KubeletRouteDeps,
   id: number,
   opening: Flow<Outcome<Source<Uint8Array>>>
-): Flow<KubeletAnswer | undefined> {
+): Flow<KubeletResponse | undefined> {
   const opened = yield* opening
-  if (!opened.ok) return refused(500, opened.error.detail)
+  if (!opened.ok) return errorResponse(500, opened.error.detail)
   ctx.tell(http, 'begin', { id, status: 200, headers: { 'content-type': 'text/plain' } })
   try {
     for (;;) {

@@ -2,56 +2,56 @@
 
 import type { HttpProtocol, HttpRequest } from '../../../io/http/index.js'
 import type { Context, Flow, Ref } from '../../../runtime/actor/index.js'
-import { percentDecoded } from '../../../runtime/std/index.js'
+import { percentDecode } from '../../../runtime/std/index.js'
 import type { NodeUsage } from '../../client/index.js'
-import type { Runtimes } from '../node/runtimes.js'
-import type { NodeFacts } from '../node/status.js'
+import type { NodeRuntimes } from '../node/runtimes.js'
+import type { KubeletNodeConfig } from '../node/status.js'
 import type { CsiDrivers } from '../plugins/csi/csi-drivers.js'
 import type { PodWorkers } from '../pods/workers.js'
 
 /** The kubelet state that routes use to build their responses. */
-export interface KubeletSurroundings {
+export interface KubeletRouteDeps {
   readonly ctx: Pick<Context<unknown>, 'nowMs' | 'clusterMs' | 'run' | 'tell' | 'log' | 'self'>
   readonly http: Ref<HttpProtocol>
   readonly workers: PodWorkers
-  readonly runtimes: Runtimes
-  readonly facts: NodeFacts
+  readonly runtimes: NodeRuntimes
+  readonly facts: KubeletNodeConfig
   readonly csiDrivers?: CsiDrivers | undefined
   usage(): Flow<NodeUsage>
 }
 
-export interface Asked {
+export interface KubeletRouteRequest {
   readonly request: HttpRequest
   /** The path segments after the route's name. */
   readonly rest: readonly string[]
   readonly query: ReadonlyMap<string, readonly string[]>
 }
 
-export interface KubeletAnswer {
+export interface KubeletResponse {
   readonly status: number
   readonly type?: string // The content type, which defaults to plain text.
   readonly headers?: Readonly<Record<string, string>>
   readonly body: string | Uint8Array
 }
 
-export interface Route {
+export interface KubeletRoute {
   readonly name: string // The path prefix, such as `metrics/cadvisor`.
   readonly methods: readonly string[]
   /** Returns undefined if the route has already sent the response itself. */
-  serve(surroundings: KubeletSurroundings, asked: Asked): KubeletAnswer | Flow<KubeletAnswer | undefined>
+  serve(deps: KubeletRouteDeps, request: KubeletRouteRequest): KubeletResponse | Flow<KubeletResponse | undefined>
 }
 
-export const refused = (status: number, body: string): KubeletAnswer => ({ status, body })
+export const errorResponse = (status: number, body: string): KubeletResponse => ({ status, body })
 
 export function queryOf(path: string): ReadonlyMap<string, readonly string[]> {
   const values = new Map<string, string[]>()
   const text = path.split('?', 2)[1] ?? ''
   for (const pair of text.split('&')) {
     const [name = '', ...rest] = pair.split('=')
-    const value = decoded(rest.join('='))
+    const value = decodeUrlComponent(rest.join('='))
     if (name !== '') values.set(name, [...(values.get(name) ?? []), value])
   }
   return values
 }
 
-export const decoded = (text: string): string => percentDecoded(text.replaceAll('+', ' ')) ?? text
+export const decodeUrlComponent = (text: string): string => percentDecode(text.replaceAll('+', ' ')) ?? text

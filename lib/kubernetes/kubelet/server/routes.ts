@@ -5,12 +5,12 @@ import { logs } from './node-logs.js'
 import { checkpoint, configz, probeMetrics } from './node-routes.js'
 import { containerLogs, pods, runningPods } from './pod-routes.js'
 import { portForward } from './port-forward.js'
-import type { Route } from './route.js'
-import { cadvisorMetrics, ownMetrics, resourceMetrics, summary } from './usage-routes.js'
+import type { KubeletRoute } from './route.js'
+import { cadvisorMetrics, kubeletMetrics, resourceMetrics, summary } from './usage-routes.js'
 
-const healthz: Route = { name: 'healthz', methods: ['GET'], serve: () => ({ status: 200, body: 'ok' }) }
+const healthz: KubeletRoute = { name: 'healthz', methods: ['GET'], serve: () => ({ status: 200, body: 'ok' }) }
 
-export const routes: readonly Route[] = [
+export const routes: readonly KubeletRoute[] = [
   attach,
   cadvisorMetrics,
   checkpoint,
@@ -19,7 +19,7 @@ export const routes: readonly Route[] = [
   exec,
   healthz,
   logs,
-  ownMetrics,
+  kubeletMetrics,
   pods,
   portForward,
   probeMetrics,

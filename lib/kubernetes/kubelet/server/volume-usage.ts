@@ -1,15 +1,15 @@
 // Collects the usage of pod volumes from the CSI drivers that report it.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Family, Sample } from '../../../runtime/std/index.js'
+import type { MetricFamily, MetricSample } from '../../../runtime/std/index.js'
 import { formatTime } from '../../object/index.js'
 import { claimNameOf } from '../../volumes/index.js'
 import type { VolumeStats } from '../plugins/csi/messages.js'
-import type { KubeletSurroundings } from './route.js'
+import type { KubeletRouteDeps } from './route.js'
 
 type Amounts = Omit<VolumeStats['usage'][number], 'unit'>
 
-export interface VolumeUse {
+export interface VolumeUsage {
   readonly uid: string // The pod's UID.
   readonly namespace: string
   readonly name: string // The volume's name in the pod spec.
@@ -20,22 +20,22 @@ export interface VolumeUse {
 
 const units = { bytes: 1, inodes: 2 }
 
-export function* volumeUses({ workers, csiDrivers }: KubeletSurroundings): Flow<readonly VolumeUse[]> {
-  const uses: VolumeUse[] = []
+export function* collectVolumeUsage({ workers, csiDrivers }: KubeletRouteDeps): Flow<readonly VolumeUsage[]> {
+  const uses: VolumeUsage[] = []
   for (const { pod, uid } of csiDrivers === undefined ? [] : [...workers.values()]) {
-    if (csiDrivers?.holds(uid) !== true) continue
+    if (csiDrivers?.hasVolumesOf(uid) !== true) continue
     for (const [name, { usage }] of yield* csiDrivers.stats(uid)) {
-      const volume = pod.spec.volumes?.find(one => one.name === name)
-      const of = (unit: number): Amounts | undefined => usage.find(one => one.unit === unit)
+      const volume = pod.spec.volumes?.find(candidate => candidate.name === name)
+      const usageIn = (unit: number): Amounts | undefined => usage.find(candidate => candidate.unit === unit)
       const claim = volume && claimNameOf(pod, volume)
-      uses.push({ uid, namespace: pod.metadata.namespace ?? '', name, claim, bytes: of(units.bytes), inodes: of(units.inodes) })
+      uses.push({ uid, namespace: pod.metadata.namespace ?? '', name, claim, bytes: usageIn(units.bytes), inodes: usageIn(units.inodes) })
     }
   }
   return uses
 }
 
 /** Formats a volume's usage for /stats/summary. */
-export const summaryOf = ({ name, namespace, claim, bytes, inodes }: VolumeUse, atMs: number): object => ({
+export const volumeSummaryOf = ({ name, namespace, claim, bytes, inodes }: VolumeUsage, atMs: number): object => ({
   time: formatTime(atMs),
   name,
   ...(bytes && { availableBytes: bytes.available, capacityBytes: bytes.total, usedBytes: bytes.used }),
@@ -43,7 +43,7 @@ export const summaryOf = ({ name, namespace, claim, bytes, inodes }: VolumeUse, 
   ...(claim !== undefined && { pvcRef: { name: claim, namespace } })
 })
 
-const told: readonly (readonly [name: string, help: string, of: 'bytes' | 'inodes', amount: keyof Amounts])[] = [
+const metricDefinitions: readonly (readonly [name: string, help: string, of: 'bytes' | 'inodes', amount: keyof Amounts])[] = [
   ['capacity_bytes', 'Capacity in bytes of the volume', 'bytes', 'total'],
   ['available_bytes', 'Number of available bytes in the volume', 'bytes', 'available'],
   ['used_bytes', 'Number of used bytes in the volume', 'bytes', 'used'],
@@ -53,12 +53,12 @@ const told: readonly (readonly [name: string, help: string, of: 'bytes' | 'inode
 ]
 
 /** Returns the volume metrics, with one sample per claim even if several pods use it. */
-export function volumeFamilies(uses: readonly VolumeUse[]): Family[] {
+export function volumeFamilies(uses: readonly VolumeUsage[]): MetricFamily[] {
   const claimed = [
     ...new Map(uses.flatMap(use => (use.claim === undefined ? [] : [[`${use.namespace}/${use.claim}`, use] as const]))).values()
   ]
-  return told.flatMap(([name, help, of, amount]): Family[] => {
-    const samples = claimed.flatMap(({ namespace, claim = '', [of]: amounts }): Sample[] =>
+  return metricDefinitions.flatMap(([name, help, unit, amount]): MetricFamily[] => {
+    const samples = claimed.flatMap(({ namespace, claim = '', [unit]: amounts }): MetricSample[] =>
       amounts === undefined ? [] : [{ labels: { namespace, persistentvolumeclaim: claim }, value: amounts[amount] }]
     )
     return samples.length === 0 ? [] : [{ name: `kubelet_volume_stats_${name}`, type: 'gauge', help, samples }]

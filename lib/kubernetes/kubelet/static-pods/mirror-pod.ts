@@ -5,13 +5,13 @@ import type { TextFile } from '../../../io/text-files/index.js'
 import { hexOf, sha256 } from '../../../runtime/std/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
 import { formatMicroTime, writeJson } from '../../object/index.js'
-import { objectsIn } from './manifests.js'
+import { parseManifest } from './manifests.js'
 
 export type PodSource = 'file' | 'http'
-export type Mirror = Omit<Pod, 'apiVersion' | 'kind'>
+export type MirrorPod = Omit<Pod, 'apiVersion' | 'kind'>
 
-export interface Mirrors {
-  readonly mirrors: readonly Mirror[]
+export interface MirrorPodsResult {
+  readonly mirrors: readonly MirrorPod[]
   /** The reason why some or all pods of the manifest were skipped. */
   readonly fault?: string
 }
@@ -19,15 +19,15 @@ export interface Mirrors {
 const hashAnnotation = 'kubernetes.io/config.hash'
 const mirrorAnnotation = 'kubernetes.io/config.mirror'
 const sourceAnnotation = 'kubernetes.io/config.source'
-const hashLetters = 32
+const hashLength = 32
 
 export const isMirror = ({ metadata }: Pod): boolean => metadata.annotations?.[mirrorAnnotation] !== undefined
-export const hashOf = ({ metadata }: Mirror): string | undefined => metadata.annotations?.[hashAnnotation]
-export const sourceOf = ({ metadata }: Mirror): PodSource => (metadata.annotations?.[sourceAnnotation] === 'http' ? 'http' : 'file')
+export const hashOf = ({ metadata }: MirrorPod): string | undefined => metadata.annotations?.[hashAnnotation]
+export const sourceOf = ({ metadata }: MirrorPod): PodSource => (metadata.annotations?.[sourceAnnotation] === 'http' ? 'http' : 'file')
 
 /** A file must contain a Pod. A URL may return a Pod, a PodList or nothing. As in upstream, only the first document is used. */
-export function mirrorsOf(manifest: TextFile, source: PodSource, node: string): Mirrors {
-  const objects = objectsIn(manifest)
+export function mirrorsOf(manifest: TextFile, source: PodSource, node: string): MirrorPodsResult {
+  const objects = parseManifest(manifest)
   if (typeof objects === 'string') return { mirrors: [], fault: objects }
   const [first, ...others] = objects as readonly { readonly kind?: unknown; readonly items?: unknown }[]
   if (first === undefined && source === 'http') return { mirrors: [] }
@@ -44,7 +44,7 @@ export function mirrorsOf(manifest: TextFile, source: PodSource, node: string): 
 }
 
 /** Prepares a mirror pod for creation by adding the Node as its owner and the time at which it was seen. */
-export const ownedBy = ({ metadata, spec }: Mirror, { metadata: { name = '', uid = '' } }: Node, nowMs: number): Mirror => ({
+export const withNodeOwner = ({ metadata, spec }: MirrorPod, { metadata: { name = '', uid = '' } }: Node, nowMs: number): MirrorPod => ({
   metadata: {
     ...metadata,
     annotations: { ...metadata.annotations, 'kubernetes.io/config.seen': formatMicroTime(nowMs) },
@@ -53,12 +53,12 @@ export const ownedBy = ({ metadata, spec }: Mirror, { metadata: { name = '', uid
   spec
 })
 
-function isPod(value: unknown): value is Mirror {
-  const { metadata, spec } = (value ?? {}) as Partial<Mirror>
+function isPod(value: unknown): value is MirrorPod {
+  const { metadata, spec } = (value ?? {}) as Partial<MirrorPod>
   return typeof metadata?.name === 'string' && typeof spec === 'object' && spec !== null && Array.isArray(spec.tolerations ?? [])
 }
 
-function mirrorOf({ metadata, spec }: Mirror, source: PodSource, hash: string, node: string): Mirror {
+function mirrorOf({ metadata, spec }: MirrorPod, source: PodSource, hash: string, node: string): MirrorPod {
   return {
     metadata: {
       ...metadata,
@@ -74,4 +74,4 @@ function mirrorOf({ metadata, spec }: Mirror, source: PodSource, hash: string, n
   }
 }
 
-const digestOf = (text: string): string => hexOf(sha256(text)).slice(0, hashLetters)
+const digestOf = (text: string): string => hexOf(sha256(text)).slice(0, hashLength)

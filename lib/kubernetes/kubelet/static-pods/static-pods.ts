@@ -8,10 +8,10 @@
 import { socketsPort } from '../../../io/sockets/index.js'
 import { type TextFile, textFilesPort } from '../../../io/text-files/index.js'
 import { ask, type Context, type Flow, sleep } from '../../../runtime/actor/index.js'
-import { type ApiClient, type ClientContext, type Recorder, resources } from '../../client/index.js'
+import { type ApiClient, type ClientContext, type EventRecorder, resources } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { fetchManifest, type ManifestUrl } from './manifest-url.js'
-import { hashOf, type Mirror, type Mirrors, mirrorsOf, ownedBy, type PodSource, sourceOf } from './mirror-pod.js'
+import { hashOf, type MirrorPod, type MirrorPodsResult, mirrorsOf, type PodSource, sourceOf, withNodeOwner } from './mirror-pod.js'
 
 export interface StaticPodsOptions {
   readonly node: string
@@ -24,22 +24,22 @@ export interface StaticPodsOptions {
 export interface StaticPodsHost {
   readonly ctx: ClientContext & Pick<Context<unknown>, 'port'>
   readonly client: ApiClient
-  readonly recorder: Recorder
+  readonly recorder: EventRecorder
   /** Returns the node's mirror pods. */
   readonly mirrors: () => readonly Pod[]
 }
 
-const lookMs = 1_000
-const urlLookMs = 20_000 // Upstream's --http-check-frequency.
+const pollMs = 1_000
+const urlPollMs = 20_000 // Upstream's --http-check-frequency.
 const readTimeoutMs = 10_000
 
 export class StaticPods {
   readonly #host: StaticPodsHost
   readonly #options: StaticPodsOptions
   /** The parsed manifests of each source, keyed by file. A source is absent until it has been read. */
-  readonly #read: { [source in PodSource]?: ReadonlyMap<string, Mirrors & { readonly text: string }> } = {}
+  readonly #manifestsBySource: { [source in PodSource]?: ReadonlyMap<string, MirrorPodsResult & { readonly text: string }> } = {}
   /** The last error of each manifest and pod, so that each error is reported only once. */
-  readonly #told = new Map<string, string>()
+  readonly #reportedErrors = new Map<string, string>()
 
   constructor(host: StaticPodsHost, options: StaticPodsOptions) {
     this.#host = host
@@ -48,79 +48,79 @@ export class StaticPods {
 
   start(): void {
     const { manifests, manifestUrl } = this.#options
-    if (manifests === undefined) this.#read.file = new Map()
-    if (manifestUrl === undefined) this.#read.http = new Map()
-    else this.#host.ctx.run(this.#followUrl(manifestUrl))
-    if (manifests !== undefined || manifestUrl !== undefined) this.#host.ctx.run(this.#keep())
+    if (manifests === undefined) this.#manifestsBySource.file = new Map()
+    if (manifestUrl === undefined) this.#manifestsBySource.http = new Map()
+    else this.#host.ctx.run(this.#pollUrl(manifestUrl))
+    if (manifests !== undefined || manifestUrl !== undefined) this.#host.ctx.run(this.#syncLoop())
   }
 
-  *#followUrl(url: ManifestUrl): Flow<void> {
-    for (; ; yield* sleep('cluster', urlLookMs)) {
+  *#pollUrl(url: ManifestUrl): Flow<void> {
+    for (; ; yield* sleep('cluster', urlPollMs)) {
       const manifest = yield* fetchManifest(this.#host.ctx.port(socketsPort), url)
       const read = this.#mirrorsOf(manifest, 'http')
-      if (read.fault === undefined || read.mirrors.length > 0) this.#read.http = new Map([[manifest.file, read]])
+      if (read.fault === undefined || read.mirrors.length > 0) this.#manifestsBySource.http = new Map([[manifest.file, read]])
     }
   }
 
-  *#keep(): Flow<void> {
+  *#syncLoop(): Flow<void> {
     const { ctx, client } = this.#host
     const { manifests: directory, node } = this.#options
-    for (; ; yield* sleep('real', lookMs)) {
+    for (; ; yield* sleep('real', pollMs)) {
       if (directory !== undefined) {
         const read = yield* ask(ctx.port(textFilesPort), readTimeoutMs, 'read', { directory })
-        if (read.ok) this.#read.file = new Map(read.value.map(manifest => [manifest.file, this.#mirrorsOf(manifest, 'file')]))
+        if (read.ok) this.#manifestsBySource.file = new Map(read.value.map(manifest => [manifest.file, this.#mirrorsOf(manifest, 'file')]))
       }
       const { create, remove } = this.#plan()
       for (const { name, namespace, uid } of remove.map(({ metadata }) => metadata))
         yield* client.delete(resources.pods, { namespace, name }, uid === undefined ? {} : { preconditions: { uid } })
       const owner = create.length === 0 ? undefined : yield* client.get(resources.nodes, { name: node })
       if (owner?.ok !== true) continue
-      for (const mirror of create) yield* this.#create(ownedBy(mirror, owner.value, ctx.clusterMs))
+      for (const mirror of create) yield* this.#create(withNodeOwner(mirror, owner.value, ctx.clusterMs))
     }
   }
 
-  #plan(): { readonly create: readonly Mirror[]; readonly remove: readonly Pod[] } {
-    const wanted = new Map<string, Mirror>()
-    for (const [file, { mirrors }] of [...(this.#read.file ?? []), ...(this.#read.http ?? [])]) {
+  #plan(): { readonly create: readonly MirrorPod[]; readonly remove: readonly Pod[] } {
+    const desired = new Map<string, MirrorPod>()
+    for (const [file, { mirrors }] of [...(this.#manifestsBySource.file ?? []), ...(this.#manifestsBySource.http ?? [])]) {
       for (const mirror of mirrors) {
-        if (wanted.has(keyOf(mirror))) this.#tell(`${file}: ${keyOf(mirror)}`, 'another static pod has this name')
-        else wanted.set(keyOf(mirror), mirror)
+        if (desired.has(keyOf(mirror))) this.#reportError(`${file}: ${keyOf(mirror)}`, 'another static pod has this name')
+        else desired.set(keyOf(mirror), mirror)
       }
     }
-    const there = new Map(this.#host.mirrors().map(pod => [keyOf(pod), pod]))
+    const existing = new Map(this.#host.mirrors().map(pod => [keyOf(pod), pod]))
     const isOutdated = (pod: Pod): boolean => {
-      const now = wanted.get(keyOf(pod))
-      return this.#read[sourceOf(pod)] !== undefined && (now === undefined || hashOf(now) !== hashOf(pod))
+      const desiredPod = desired.get(keyOf(pod))
+      return this.#manifestsBySource[sourceOf(pod)] !== undefined && (desiredPod === undefined || hashOf(desiredPod) !== hashOf(pod))
     }
     return {
-      create: [...wanted.values()].filter(mirror => !there.has(keyOf(mirror))),
-      remove: [...there.values()].filter(pod => pod.metadata.deletionTimestamp === undefined && isOutdated(pod))
+      create: [...desired.values()].filter(mirror => !existing.has(keyOf(mirror))),
+      remove: [...existing.values()].filter(pod => pod.metadata.deletionTimestamp === undefined && isOutdated(pod))
     }
   }
 
-  *#create(mirror: Mirror): Flow<void> {
+  *#create(mirror: MirrorPod): Flow<void> {
     const created = yield* this.#host.client.create(resources.pods, mirror)
-    if (created.ok) this.#tell(keyOf(mirror), undefined)
-    else if (created.error.reason !== 'AlreadyExists') this.#tell(keyOf(mirror), created.error.message)
+    if (created.ok) this.#reportError(keyOf(mirror), undefined)
+    else if (created.error.reason !== 'AlreadyExists') this.#reportError(keyOf(mirror), created.error.message)
   }
 
   /** Parses a manifest, reusing the previous result if its text is unchanged. */
-  #mirrorsOf(manifest: TextFile, source: PodSource): Mirrors & { readonly text: string } {
-    const before = this.#read[source]?.get(manifest.file)
+  #mirrorsOf(manifest: TextFile, source: PodSource): MirrorPodsResult & { readonly text: string } {
+    const before = this.#manifestsBySource[source]?.get(manifest.file)
     const isSame = before?.text === manifest.text && manifest.fault === undefined
     const read = isSame ? before : { ...mirrorsOf(manifest, source, this.#options.node), text: manifest.text }
-    this.#tell(manifest.file, read.fault)
+    this.#reportError(manifest.file, read.fault)
     return read
   }
 
-  #tell(about: string, fault: string | undefined): void {
-    if (fault === undefined) return void this.#told.delete(about)
-    if (this.#told.get(about) === fault) return
-    this.#told.set(about, fault)
+  #reportError(subject: string, error: string | undefined): void {
+    if (error === undefined) return void this.#reportedErrors.delete(subject)
+    if (this.#reportedErrors.get(subject) === error) return
+    this.#reportedErrors.set(subject, error)
     const { node: name } = this.#options
-    this.#host.ctx.log('no static pod', { why: `${about}: ${fault}` })
-    this.#host.recorder.event({ kind: 'Node', name, uid: name }, 'Warning', 'FailedStaticPod', `${about}: ${fault}`)
+    this.#host.ctx.log('no static pod', { why: `${subject}: ${error}` })
+    this.#host.recorder.event({ kind: 'Node', name, uid: name }, 'Warning', 'FailedStaticPod', `${subject}: ${error}`)
   }
 }
 
-const keyOf = ({ metadata }: Mirror): string => `${metadata.namespace}/${metadata.name}`
+const keyOf = ({ metadata }: MirrorPod): string => `${metadata.namespace}/${metadata.name}`

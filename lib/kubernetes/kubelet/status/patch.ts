@@ -30,7 +30,7 @@ export function statusPatch(old: PodStatus, next: PodStatus): Record<string, unk
  * These conditions are deleted when they no longer apply. Other missing conditions are left alone, because another
  * component may have just added them.
  */
-const passes = (type: string): boolean => type === 'PodResizePending' || type === 'PodResizeInProgress'
+const isTransient = (type: string): boolean => type === 'PodResizePending' || type === 'PodResizeInProgress'
 
 // Conditions merge by type, so a removed field must be set to null explicitly.
 function changedConditions(old: readonly Condition[], next: readonly Condition[]): object[] {
@@ -40,15 +40,16 @@ function changedConditions(old: readonly Condition[], next: readonly Condition[]
     if (before === undefined) changed.push(condition)
     else if (!deepEqual(before, condition)) changed.push(withNulls(condition, before))
   }
-  for (const { type } of old) if (passes(type) && next.every(one => one.type !== type)) changed.push({ $patch: 'delete', type })
+  for (const { type } of old)
+    if (isTransient(type) && next.every(condition => condition.type !== type)) changed.push({ $patch: 'delete', type })
   return changed
 }
 
-function withNulls(now: object, before: object): object {
-  const item: Record<string, unknown> = { ...now }
-  for (const [name, was] of Object.entries(before)) {
-    const is = item[name] ?? null
-    item[name] = is !== null && typeof is === 'object' ? withNulls(is, was ?? {}) : is
+function withNulls(after: object, before: object): object {
+  const item: Record<string, unknown> = { ...after }
+  for (const [name, oldValue] of Object.entries(before)) {
+    const newValue = item[name] ?? null
+    item[name] = newValue !== null && typeof newValue === 'object' ? withNulls(newValue, oldValue ?? {}) : newValue
   }
   return item
 }

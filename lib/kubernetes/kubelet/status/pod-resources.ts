@@ -10,7 +10,7 @@ import { podTotals } from '../../usage/index.js'
  */
 export function setPodResources(status: PodStatus, spec: PodSpec): void {
   const isLimited = (name: string): boolean =>
-    spec.containers.concat(spec.initContainers ?? []).every(one => (one.resources?.limits?.[name] ?? '0') !== '0')
+    spec.containers.concat(spec.initContainers ?? []).every(container => (container.resources?.limits?.[name] ?? '0') !== '0')
   status.resources = {}
   for (const kind of ['limits', 'requests'] as const) {
     const totals = podTotals(spec, kind)
@@ -19,8 +19,8 @@ export function setPodResources(status: PodStatus, spec: PodSpec): void {
     for (const [name, amount] of totals) {
       const text = formatQuantity(amount)
       all[name] = text
-      const isOfCgroup = (name === 'cpu' || name === 'memory') && (kind === 'requests' || isLimited(name))
-      if (isOfCgroup || status.phase !== 'Running' || spec.resources?.[kind]?.[name] !== undefined)
+      const isInCgroup = (name === 'cpu' || name === 'memory') && (kind === 'requests' || isLimited(name))
+      if (isInCgroup || status.phase !== 'Running' || spec.resources?.[kind]?.[name] !== undefined)
         status.resources[kind] = { ...status.resources[kind], [name]: text }
     }
     if (kind === 'requests') status.allocatedResources = all

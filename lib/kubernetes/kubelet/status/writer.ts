@@ -3,23 +3,23 @@
 //
 // The writer is level-triggered. It computes the status just before each write, so intermediate states cost nothing.
 
-import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
+import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { Pod, PodStatus } from '../../kinds/index.js'
 import type { PodHost } from '../pod-host.js'
 import { statusPatch } from './patch.js'
 
 const retryMs = 1_000 // This delay is in real time, because it waits for the API server to become reachable.
-const replacementMs = 1_000
+const holdMs = 1_000
 
 export class StatusWriter {
   readonly #host: PodHost
   readonly #status: () => PodStatus | undefined
   #pod: Pod
-  #running: Running | undefined
-  #gone = false
-  #stale = false // True if the status may have changed since it was last computed.
-  #held: Running | undefined
+  #writeFlow: FlowHandle | undefined
+  #isStopped = false
+  #isStale = false // True if the status may have changed since it was last computed.
+  #holdFlow: FlowHandle | undefined
   writes = 0
 
   /** `status` returns the desired status, or undefined if the status should be left unchanged. */
@@ -34,21 +34,21 @@ export class StatusWriter {
     return this.#pod
   }
 
-  saw(pod: Pod): void {
-    const known = Number(this.#pod.metadata.resourceVersion ?? 0)
-    if (Number(pod.metadata.resourceVersion ?? 0) >= known) this.#pod = pod
+  observe(pod: Pod): void {
+    const knownVersion = Number(this.#pod.metadata.resourceVersion ?? 0)
+    if (Number(pod.metadata.resourceVersion ?? 0) >= knownVersion) this.#pod = pod
   }
 
   get idle(): boolean {
-    return this.#held === undefined && (this.#running === undefined || this.#running.done)
+    return this.#holdFlow === undefined && (this.#writeFlow === undefined || this.#writeFlow.done)
   }
 
   /** Writes the status if it has changed. */
-  changed(): void {
-    this.#stale = true
-    if (!this.idle || this.#gone) return
-    const run = this.#host.ctx.run(this.#write())
-    this.#running = run.done ? undefined : run
+  requestWrite(): void {
+    this.#isStale = true
+    if (!this.idle || this.#isStopped) return
+    const flow = this.#host.ctx.run(this.#write())
+    this.#writeFlow = flow.done ? undefined : flow
   }
 
   /**
@@ -56,32 +56,32 @@ export class StatusWriter {
    * upstream's kubelet polls for container changes.
    */
   hold(): void {
-    this.#held?.cancel()
-    this.#held = this.#host.ctx.run(this.#wait())
+    this.#holdFlow?.cancel()
+    this.#holdFlow = this.#host.ctx.run(this.#resumeLater())
   }
 
-  *#wait(): Flow<void> {
-    yield* sleep('real', replacementMs)
-    this.#held = undefined
-    this.changed()
+  *#resumeLater(): Flow<void> {
+    yield* sleep('real', holdMs)
+    this.#holdFlow = undefined
+    this.requestWrite()
   }
 
-  goOn(): void {
-    if (this.#held === undefined) return
-    this.#held.cancel()
-    this.#held = undefined
-    this.changed()
+  releaseHold(): void {
+    if (this.#holdFlow === undefined) return
+    this.#holdFlow.cancel()
+    this.#holdFlow = undefined
+    this.requestWrite()
   }
 
   stop(): void {
-    this.#gone = true
-    this.#held?.cancel()
-    this.#running?.cancel()
+    this.#isStopped = true
+    this.#holdFlow?.cancel()
+    this.#writeFlow?.cancel()
   }
 
   *#write(): Flow<void> {
-    while (this.#stale && !this.#gone && this.#held === undefined) {
-      this.#stale = false
+    while (this.#isStale && !this.#isStopped && this.#holdFlow === undefined) {
+      this.#isStale = false
       const status = this.#status()
       const changes = status && statusPatch(this.#pod.status ?? {}, status)
       if (status === undefined || changes === undefined) return
@@ -90,11 +90,11 @@ export class StatusWriter {
       const result = yield* this.#host.client.patch(resources.pods, { namespace, name }, patch, {
         type: 'strategic',
         subresource: 'status',
-        members: []
+        responseFields: []
       })
       this.writes++
       if (result.ok) {
-        this.#wrote(result.value.metadata.resourceVersion, status)
+        this.#recordWrite(result.value.metadata.resourceVersion, status)
         continue
       }
       const { reason, code, message } = result.error
@@ -104,7 +104,7 @@ export class StatusWriter {
         this.#host.ctx.log('status refused', { pod: `${namespace}/${name}`, code, message })
         continue // A later status may be valid again, for example once a rerun init container has completed.
       }
-      this.#stale = true
+      this.#isStale = true
       yield* sleep('real', retryMs)
     }
   }
@@ -113,7 +113,7 @@ export class StatusWriter {
    * Assumes that the pod has the written status until the watch delivers that revision, which also includes changes by
    * other writers.
    */
-  #wrote(resourceVersion = '0', status: PodStatus): void {
+  #recordWrite(resourceVersion = '0', status: PodStatus): void {
     const { apiVersion, kind, metadata, spec } = this.#pod
     if (Number(resourceVersion) <= Number(metadata.resourceVersion ?? 0)) return
     this.#pod = { apiVersion, kind, metadata: { ...metadata, resourceVersion }, spec, status }

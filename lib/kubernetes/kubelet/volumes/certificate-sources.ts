@@ -27,70 +27,73 @@ export class CertificateSources {
   readonly #bundles: SharedWatch<ClusterTrustBundle> | undefined
   readonly #requests: SharedWatch<PodCertificateRequest> | undefined
 
-  constructor(host: PodHost, pod: Pod, changed: () => void) {
+  constructor(host: PodHost, pod: Pod, onChange: () => void) {
     const { objects, gates, facts } = host
     const { volumes = [] } = pod.spec
-    const wanted = volumes.flatMap(sourcesOf).flatMap(source => source.clusterTrustBundle ?? [])
-    if (wanted.length > 0 && gates.has('ClusterTrustBundleProjection')) {
+    const bundleSources = volumes.flatMap(sourcesOf).flatMap(source => source.clusterTrustBundle ?? [])
+    if (bundleSources.length > 0 && gates.has('ClusterTrustBundleProjection')) {
       this.#bundles = objects.watchAll({ resource: resources.clusterTrustBundles }, bundle => {
-        if (bundle === undefined || wanted.some(source => isNamed(bundle, source))) changed()
+        if (bundle === undefined || bundleSources.some(source => matchesSource(bundle, source))) onChange()
       })
     }
-    const answered = (request: PodCertificateRequest | undefined): void => {
-      if (request === undefined || request.spec.podUID === pod.metadata.uid) for (const one of this.#certificates.values()) one.look()
+    const handleRequestUpdate = (request: PodCertificateRequest | undefined): void => {
+      if (request === undefined || request.spec.podUID === pod.metadata.uid)
+        for (const certificate of this.#certificates.values()) certificate.checkRequest()
     }
     for (const volume of gates.has('PodCertificateRequest') ? volumes : []) {
       for (const [index, { podCertificate: source }] of sourcesOf(volume).entries()) {
         if (source === undefined) continue
         this.#requests ??= objects.watchAll(
           { resource: resources.podCertificateRequests, fieldSelector: `spec.nodeName=${facts.name}` },
-          answered
+          handleRequestUpdate
         )
         const requests = this.#requests.informer.store
-        this.#certificates.set(`${volume.name}/${index}`, new PodCertificate(host, { pod, source, requests, changed }))
+        this.#certificates.set(`${volume.name}/${index}`, new PodCertificate(host, { pod, source, requests, onChange }))
       }
     }
   }
 
   /** Whether the trust bundles have not synced yet, or a signer has not issued a certificate yet. */
   get isWaiting(): boolean {
-    return this.#bundles?.informer.synced === false || [...this.#certificates.values()].some(one => one.projection === notIssued)
+    return (
+      this.#bundles?.informer.synced === false || [...this.#certificates.values()].some(certificate => certificate.projection === notIssued)
+    )
   }
 
   /** Returns undefined if the source is neither a trust bundle nor a certificate. */
   projectionOf(volume: Volume, index: number): Projection | undefined {
     const { clusterTrustBundle, podCertificate } = sourcesOf(volume)[index] ?? {}
-    if (clusterTrustBundle !== undefined) return this.#anchors(clusterTrustBundle)
+    if (clusterTrustBundle !== undefined) return this.#projectTrustBundle(clusterTrustBundle)
     return podCertificate && (this.#certificates.get(`${volume.name}/${index}`)?.projection ?? 'feature gate PodCertificateRequest is off')
   }
 
   release(): void {
-    for (const one of this.#certificates.values()) one.stop()
+    for (const certificate of this.#certificates.values()) certificate.stop()
     this.#bundles?.release()
     this.#requests?.release()
   }
 
-  #anchors(source: BundleSource): Projection {
+  #projectTrustBundle(source: BundleSource): Projection {
     if (this.#bundles === undefined) return 'feature gate ClusterTrustBundleProjection is off'
     const { synced, store } = this.#bundles.informer
     if (!synced) return 'ClusterTrustBundle informer has not yet synced'
     const { name, labelSelector, optional, path } = source
     const selector = selectorOf(name === undefined ? labelSelector : {})
-    const found = [...store.values()].filter(bundle => isNamed(bundle, source) && matchesLabels(selector, bundle.metadata.labels))
+    const found = [...store.values()].filter(bundle => matchesSource(bundle, source) && matchesLabels(selector, bundle.metadata.labels))
     if (found.length > 0 || optional === true) return [[path, [...new Set(found.flatMap(anchorsOf))].sort().join('')]]
     if (name === undefined) return 'combination of signerName and labelSelector matched zero ClusterTrustBundles'
     return `while getting ClusterTrustBundle: clustertrustbundle.certificates.k8s.io "${name}" not found`
   }
 }
 
-const isNamed = ({ metadata, spec }: ClusterTrustBundle, { name, signerName }: BundleSource): boolean =>
+const matchesSource = ({ metadata, spec }: ClusterTrustBundle, { name, signerName }: BundleSource): boolean =>
   name === undefined ? spec.signerName === signerName : metadata.name === name
 
 /** Each bundle is parsed only once for all pods that mount it. */
-const anchors = new WeakMap<ClusterTrustBundle, readonly string[]>()
+const anchorsCache = new WeakMap<ClusterTrustBundle, readonly string[]>()
 
 function anchorsOf(bundle: ClusterTrustBundle): readonly string[] {
-  const read = anchors.get(bundle) ?? readPem(bundle.spec.trustBundle ?? '').map(formatPem)
-  anchors.set(bundle, read)
-  return read
+  const parsed = anchorsCache.get(bundle) ?? readPem(bundle.spec.trustBundle ?? '').map(formatPem)
+  anchorsCache.set(bundle, parsed)
+  return parsed
 }

@@ -3,7 +3,7 @@
 
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../kinds/index.js'
 import { quantity, unitValue } from '../../object/index.js'
-import { isClaimedBy, isFullyBound } from '../../volumes/index.js'
+import { isClaimOwnedBy, isFullyBound } from '../../volumes/index.js'
 
 export interface ClaimedVolume {
   readonly claim: PersistentVolumeClaim
@@ -13,15 +13,15 @@ export interface ClaimedVolume {
 }
 
 /** The fields of a PersistentVolume's spec that are not volume sources. */
-const common = new Set([
+const nonSourceFields = new Set([
   ...['accessModes', 'capacity', 'claimRef', 'mountOptions', 'nodeAffinity', 'persistentVolumeReclaimPolicy'],
   ...['storageClassName', 'volumeAttributesClassName', 'volumeMode']
 ])
 
-/** `isUnfit` marks an error that is detected while the claim is processed, before any mount is attempted. */
-type Fault = { readonly fault: string; readonly isUnfit?: true }
+/** `isUnprocessable` marks an error that is detected while the claim is processed, before any mount is attempted. */
+type ClaimError = { readonly error: string; readonly isUnprocessable?: true }
 
-export interface ClaimedPlace {
+export interface ClaimLocation {
   readonly path: string
   readonly capacityBytes: number
   /** Whether the volume is a block device instead of a directory. */
@@ -31,13 +31,13 @@ export interface ClaimedPlace {
 }
 
 /** Returns the location of a hostPath or local volume on the node. Any other kind of volume, including CSI, yields an error. */
-export function claimedPlace(pod: Pod, volume: Volume, name: string, found: ClaimedVolume | undefined): ClaimedPlace | Fault {
-  const claimed = claimedVolume(pod, volume, name, found)
-  if ('fault' in claimed) return claimed
+export function resolveClaimLocation(pod: Pod, volume: Volume, name: string, found: ClaimedVolume | undefined): ClaimLocation | ClaimError {
+  const claimed = resolveBoundVolume(pod, volume, name, found)
+  if ('error' in claimed) return claimed
   const { spec } = claimed
   const path = spec.hostPath?.path ?? found?.mountedAt ?? localPath(claimed)
   const isBlock = spec.volumeMode === 'Block'
-  if (isBlock && spec.hostPath !== undefined) return { fault: 'failed to find BlockVolumeMapper plugin: a hostPath is a directory' }
+  if (isBlock && spec.hostPath !== undefined) return { error: 'failed to find BlockVolumeMapper plugin: a hostPath is a directory' }
   if (path !== undefined)
     return {
       path,
@@ -45,28 +45,42 @@ export function claimedPlace(pod: Pod, volume: Volume, name: string, found: Clai
       capacityBytes: unitValue(quantity(spec.capacity?.storage ?? '0')),
       isBlock
     }
-  const kind = Object.keys(spec).find(field => !common.has(field))
-  return { fault: `volumes of kind ${kind} are not supported by this node's runtime` }
+  const kind = Object.keys(spec).find(field => !nonSourceFields.has(field))
+  return { error: `volumes of kind ${kind} are not supported by this node's runtime` }
 }
 
 export const localPath = ({ spec }: PersistentVolume): string | undefined => (spec.local as { readonly path?: string } | undefined)?.path
 
 /** Returns an error message if a container lists a block volume in `volumeMounts`, or a file system volume in `volumeDevices`. */
-function modeFault({ spec }: Pod, { name }: Volume, { spec: { volumeMode = 'Filesystem' } }: PersistentVolume): string | undefined {
+function validateVolumeMode(
+  { spec }: Pod,
+  { name }: Volume,
+  { spec: { volumeMode = 'Filesystem' } }: PersistentVolume
+): string | undefined {
   const field = volumeMode === 'Block' ? 'volumeMounts' : 'volumeDevices'
-  const isWrong = [...(spec.initContainers ?? []), ...spec.containers].some(container => container[field]?.some(one => one.name === name))
-  return isWrong ? `volume ${name} has volumeMode ${volumeMode}, but is specified in ${field}` : undefined
+  const isMismatched = [...(spec.initContainers ?? []), ...spec.containers].some(container =>
+    container[field]?.some(usage => usage.name === name)
+  )
+  return isMismatched ? `volume ${name} has volumeMode ${volumeMode}, but is specified in ${field}` : undefined
 }
 
 /** Returns the PersistentVolume that the claim is bound to, or an error if the pod cannot use it. */
-export function claimedVolume(pod: Pod, its: Volume, name: string, found: ClaimedVolume | undefined): PersistentVolume | Fault {
-  const failed = (why: string): Fault => ({ fault: `error processing PVC ${pod.metadata.namespace}/${name}: ${why}`, isUnfit: true })
+export function resolveBoundVolume(
+  pod: Pod,
+  podVolume: Volume,
+  name: string,
+  found: ClaimedVolume | undefined
+): PersistentVolume | ClaimError {
+  const failed = (cause: string): ClaimError => ({
+    error: `error processing PVC ${pod.metadata.namespace}/${name}: ${cause}`,
+    isUnprocessable: true
+  })
   if (found === undefined) return failed('failed to fetch PVC from API server')
   const { claim, volume } = found
-  if (its.ephemeral !== undefined && !isClaimedBy(claim, pod)) return failed('the pod does not own it')
+  if (podVolume.ephemeral !== undefined && !isClaimOwnedBy(claim, pod)) return failed('the pod does not own it')
   if (claim.metadata.deletionTimestamp !== undefined) return failed('PVC is being deleted')
   if (!isFullyBound(claim)) return failed('PVC is not bound')
   if (volume === undefined) return failed(`failed to fetch PV ${JSON.stringify(claim.spec.volumeName)} from API server`)
-  const fault = modeFault(pod, its, volume)
-  return fault === undefined ? volume : { fault, isUnfit: true }
+  const error = validateVolumeMode(pod, podVolume, volume)
+  return error === undefined ? volume : { error, isUnprocessable: true }
 }

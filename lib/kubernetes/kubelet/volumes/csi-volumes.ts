@@ -1,25 +1,25 @@
 // Manages the CSI volumes of one pod, from before its first container starts until the last one has exited.
 
-import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
+import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
 import { claimNameOf } from '../../volumes/index.js'
-import type { Rejection } from '../admission/predicates.js'
+import type { PodRejection } from '../admission/predicates.js'
 import type { PublishedVolume } from '../plugins/csi/csi-drivers.js'
 import type { PodHost } from '../pod-host.js'
-import { type ClaimedVolume, claimedVolume } from './claimed-volume.js'
-import { growVolume } from './expansion.js'
+import { type ClaimedVolume, resolveBoundVolume } from './claimed-volume.js'
+import { expandVolume } from './expansion.js'
 
 type CsiVolume = readonly [volume: Volume, persistent: PersistentVolume | undefined]
 
-const lookMs = 10_000
-const againMs = 60_000
+const pollMs = 10_000
+const republishMs = 60_000
 const retryMs = 1_000
 
 export class CsiVolumes {
   readonly #host: PodHost
   readonly #owner: { readonly pod: Pod }
   readonly #published = new Map<string, PublishedVolume>() // Keyed by the volume's name in the pod spec.
-  #tending: Running | undefined
+  #maintenance: FlowHandle | undefined
 
   constructor(host: PodHost, owner: { readonly pod: Pod }) {
     this.#host = host
@@ -32,7 +32,7 @@ export class CsiVolumes {
   }
 
   /** This is set if the pod must fail because the node has reached its volume attachment limit. */
-  get rejection(): Rejection | undefined {
+  get rejection(): PodRejection | undefined {
     const names = [...this.#published].flatMap(([name, { step }]) => (step === 'full' ? name : [])).join(' ')
     if (names === '') return undefined
     const volumes = `unmounted volumes=[${names}], unattached volumes=[${names}], failed to process volumes=[]`
@@ -41,7 +41,7 @@ export class CsiVolumes {
   }
 
   /** Returns undefined if the volume is not a CSI volume. */
-  of(volume: string): PublishedVolume | undefined {
+  stateOf(volume: string): PublishedVolume | undefined {
     return this.#published.get(volume)
   }
 
@@ -49,24 +49,26 @@ export class CsiVolumes {
   *publish(claims: ReadonlyMap<string, ClaimedVolume>): Flow<void> {
     for (const [volume, persistent] of this.#volumes(claims))
       if (this.#published.get(volume.name)?.step !== 'done') this.#published.set(volume.name, yield* this.#publish(volume, persistent))
-    const isTended = [...this.#published.values()].some(one => one.step === 'done' && (one.isPublishedAgain || one.canGrow))
-    if (isTended) this.#tending ??= this.#host.ctx.run(this.#tend(claims))
+    const needsMaintenance = [...this.#published.values()].some(
+      published => published.step === 'done' && (published.requiresRepublish || published.canExpand)
+    )
+    if (needsMaintenance) this.#maintenance ??= this.#host.ctx.run(this.#maintain(claims))
   }
 
   /** Periodically republishes and expands volumes. A failed operation is retried in a later round. */
-  *#tend(claims: ReadonlyMap<string, ClaimedVolume>): Flow<void> {
-    for (let passedMs = lookMs; ; passedMs += lookMs) {
-      yield* sleep('real', lookMs)
+  *#maintain(claims: ReadonlyMap<string, ClaimedVolume>): Flow<void> {
+    for (let elapsedMs = pollMs; ; elapsedMs += pollMs) {
+      yield* sleep('real', pollMs)
       for (const [volume, persistent] of this.#volumes(claims)) {
-        const known = this.#published.get(volume.name)
-        if (known?.step !== 'done') continue
+        const published = this.#published.get(volume.name)
+        if (published?.step !== 'done') continue
         // Republishing passes fresh tokens to the driver.
-        if (known.isPublishedAgain && passedMs % againMs === 0) yield* this.#publish(volume, persistent)
+        if (published.requiresRepublish && elapsedMs % republishMs === 0) yield* this.#publish(volume, persistent)
         const { csiDrivers } = this.#host
-        if (!known.canGrow || persistent === undefined || csiDrivers === undefined) continue
+        if (!published.canExpand || persistent === undefined || csiDrivers === undefined) continue
         const { pod } = this.#owner
-        yield* growVolume(this.#host, { pod, volume, persistent }, (grown, bytes) =>
-          csiDrivers.grow({ pod, volume, persistent: grown }, bytes)
+        yield* expandVolume(this.#host, { pod, volume, persistent }, (expanded, bytes) =>
+          csiDrivers.expand({ pod, volume, persistent: expanded }, bytes)
         )
       }
     }
@@ -75,8 +77,8 @@ export class CsiVolumes {
   *#publish(volume: Volume, persistent: PersistentVolume | undefined): Flow<PublishedVolume> {
     const { csiDrivers } = this.#host
     if (csiDrivers !== undefined) return yield* csiDrivers.publish({ pod: this.#owner.pod, volume, persistent })
-    const fault = 'CSI drivers register with nodes that have a directory on the host (kabuki up --kubelet-root-dir)'
-    return { step: 'SetUp', name: persistent?.metadata.name ?? volume.name, fault }
+    const error = 'CSI drivers register with nodes that have a directory on the host (kabuki up --kubelet-root-dir)'
+    return { step: 'SetUp', name: persistent?.metadata.name ?? volume.name, error }
   }
 
   #volumes(claims: ReadonlyMap<string, ClaimedVolume>): CsiVolume[] {
@@ -84,14 +86,14 @@ export class CsiVolumes {
     return (pod.spec.volumes ?? []).flatMap((volume): CsiVolume[] => {
       if (volume.csi !== undefined) return [[volume, undefined]]
       const name = claimNameOf(pod, volume)
-      const found = name === undefined ? undefined : claimedVolume(pod, volume, name, claims.get(name))
-      return found === undefined || 'fault' in found || found.spec.csi === undefined ? [] : [[volume, found]]
+      const found = name === undefined ? undefined : resolveBoundVolume(pod, volume, name, claims.get(name))
+      return found === undefined || 'error' in found || found.spec.csi === undefined ? [] : [[volume, found]]
     })
   }
 
   /** Unpublishes all volumes, and retries until every driver has succeeded. */
-  *giveBack(): Flow<void> {
-    this.#tending?.cancel()
+  *unpublish(): Flow<void> {
+    this.#maintenance?.cancel()
     const { csiDrivers } = this.#host
     while (csiDrivers !== undefined && !(yield* csiDrivers.unpublish(this.#owner.pod.metadata.uid ?? ''))) yield* sleep('real', retryMs)
   }

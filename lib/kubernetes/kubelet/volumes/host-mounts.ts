@@ -5,17 +5,18 @@ import type { HostMount, RuntimeCapabilities } from '../runtime.js'
 import type { VolumesResult } from './volumes.js'
 
 export function withHostMounts(
-  made: VolumesResult,
+  result: VolumesResult,
   hostMounts: readonly HostMount[] | undefined,
   runtime: RuntimeCapabilities
 ): VolumesResult {
-  if (!made.ok || hostMounts === undefined) return made
-  if (runtime.namespaces) return { ok: true, volumes: made.volumes.map(one => (one.isNode === true ? { ...one, hostMounts } : one)) }
-  for (const { at = '/', of = '' } of made.volumes.filter(({ isNode }) => isNode === true)) {
-    const mount = hostMounts.find(({ node }) => isWithin(at, node) || isWithin(node, at))
+  if (!result.ok || hostMounts === undefined) return result
+  if (runtime.namespaces)
+    return { ok: true, volumes: result.volumes.map(volume => (volume.isNode === true ? { ...volume, hostMounts } : volume)) }
+  for (const { at: path = '/', of: volumeName = '' } of result.volumes.filter(({ isNode }) => isNode === true)) {
+    const mount = hostMounts.find(({ node }) => isWithin(path, node) || isWithin(node, path))
     if (mount === undefined) continue
     const message = `${mount.node} comes from --mount, which stand-ins, modules and host programs cannot use: run this pod with real images`
-    return { ok: false, volume: of, message }
+    return { ok: false, volume: volumeName, message }
   }
-  return made
+  return result
 }

@@ -2,19 +2,19 @@
 
 import type { Pod } from '../../kinds/index.js'
 import type { PulledImage } from '../runtime.js'
-import type { Data } from './volumes.js'
+import type { FileContents } from './volumes.js'
 
 /** Returns the image's files as a container of the pod would see them. */
-export function imageFiles({ filesIn }: PulledImage, { metadata, spec }: Pod): Data {
+export function imageFiles({ filesIn }: PulledImage, { metadata, spec }: Pod): FileContents {
   const { name = '', namespace = '', uid = '' } = metadata
   return filesIn?.({ name, namespace, uid, node: spec.nodeName ?? '', ip: '', hostname: spec.hostname ?? name }) ?? {}
 }
 
 /** Returns whether a file or directory exists at a relative path such as `site/index.html`. */
-export function hasPath(files: Data, subPath: string): boolean {
+export function hasPath(files: FileContents, subPath: string): boolean {
   const path = `/${subPath
     .split('/')
-    .filter(part => part !== '' && part !== '.')
+    .filter(segment => segment !== '' && segment !== '.')
     .join('/')}`
-  return Object.keys(files).some(one => one === path || one.startsWith(`${path}/`))
+  return Object.keys(files).some(file => file === path || file.startsWith(`${path}/`))
 }

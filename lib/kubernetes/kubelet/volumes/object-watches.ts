@@ -8,13 +8,13 @@ import { type ApiClient, type ClientContext, Informer, type InformerOptions, res
 import type { ConfigMap, Secret } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 
-export type ShownObject = ConfigMap | Secret
-export type ShownKind = 'configMaps' | 'secrets'
+export type ProjectedObject = ConfigMap | Secret
+export type ProjectedKind = 'configMaps' | 'secrets'
 
 /** Receives the current object and then every change. The argument is undefined if the object does not exist. */
-type Watcher = (object: ShownObject | undefined) => void
+type Watcher = (object: ProjectedObject | undefined) => void
 
-interface Entry<T extends ApiObject = ShownObject> {
+interface WatchEntry<T extends ApiObject = ProjectedObject> {
   readonly informer: Informer<T>
   readonly watchers: Set<(object: T | undefined) => void>
 }
@@ -27,7 +27,7 @@ export interface SharedWatch<T extends ApiObject> {
 export class ObjectWatches {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
-  readonly #entries = new Map<string, Entry>()
+  readonly #entries = new Map<string, WatchEntry>()
 
   constructor(ctx: ClientContext, client: ApiClient) {
     this.#ctx = ctx
@@ -39,34 +39,34 @@ export class ObjectWatches {
   }
 
   /** Returns a function that stops the watch. */
-  watch(kind: ShownKind, namespace: string, name: string, watcher: Watcher): () => void {
+  watch(kind: ProjectedKind, namespace: string, name: string, watcher: Watcher): () => void {
     const key = `${kind}/${namespace}/${name}`
-    const entry = this.#entries.get(key) ?? this.#begin(key, kind, namespace, name)
+    const entry = this.#entries.get(key) ?? this.#startWatch(key, kind, namespace, name)
     entry.watchers.add(watcher)
-    if (entry.informer.synced) watcher(present(entry))
+    if (entry.informer.synced) watcher(currentObject(entry))
     return this.#releaser(key, entry, watcher)
   }
 
   /** Calls `watcher` for each object that is added, updated or deleted, and with undefined once the initial list has synced. */
   watchAll<T extends ApiObject>(options: InformerOptions<T>, watcher: (object: T | undefined) => void): SharedWatch<T> {
     const key = `${options.resource.plural}?${options.fieldSelector}`
-    const known = this.#entries.get(key) as Entry<T> | undefined
-    const entry: Entry<T> = known ?? { informer: new Informer(this.#ctx, this.#client, options), watchers: new Set() }
+    const existing = this.#entries.get(key) as WatchEntry<T> | undefined
+    const entry: WatchEntry<T> = existing ?? { informer: new Informer(this.#ctx, this.#client, options), watchers: new Set() }
     const { informer, watchers } = entry
     watchers.add(watcher)
-    if (known === undefined) {
-      this.#entries.set(key, entry as unknown as Entry)
-      const tell = (object?: T): void => {
-        for (const one of [...watchers]) one(object)
+    if (existing === undefined) {
+      this.#entries.set(key, entry as unknown as WatchEntry)
+      const notify = (object?: T): void => {
+        for (const listener of [...watchers]) listener(object)
       }
-      informer.addHandler({ add: (object, initial) => initial || tell(object), update: (_old, object) => tell(object), delete: tell })
-      informer.whenSynced(tell)
+      informer.addHandler({ add: (object, initial) => initial || notify(object), update: (_old, object) => notify(object), delete: notify })
+      informer.whenSynced(notify)
       informer.start()
     }
     return { informer, release: this.#releaser(key, entry, watcher) }
   }
 
-  #releaser<T extends ApiObject>(key: string, entry: Entry<T>, watcher: (object: T | undefined) => void): () => void {
+  #releaser<T extends ApiObject>(key: string, entry: WatchEntry<T>, watcher: (object: T | undefined) => void): () => void {
     return () => {
       if (!entry.watchers.delete(watcher) || entry.watchers.size > 0) return
       this.#entries.delete(key)
@@ -74,24 +74,24 @@ export class ObjectWatches {
     }
   }
 
-  #begin(key: string, kind: ShownKind, namespace: string, name: string): Entry {
+  #startWatch(key: string, kind: ProjectedKind, namespace: string, name: string): WatchEntry {
     const options = { resource: resources[kind], namespace, fieldSelector: `metadata.name=${name}` }
-    const entry: Entry = { informer: new Informer<ShownObject>(this.#ctx, this.#client, options), watchers: new Set() }
+    const entry: WatchEntry = { informer: new Informer<ProjectedObject>(this.#ctx, this.#client, options), watchers: new Set() }
     this.#entries.set(key, entry)
-    const tell = (object: ShownObject | undefined): void => {
+    const notify = (object: ProjectedObject | undefined): void => {
       for (const watcher of [...entry.watchers]) watcher(object)
       if (object?.immutable === true) this.#stop(entry)
     }
-    entry.informer.addHandler({ add: tell, update: (_old, object) => tell(object), delete: () => tell(undefined) })
+    entry.informer.addHandler({ add: notify, update: (_old, object) => notify(object), delete: () => notify(undefined) })
     entry.informer.whenSynced(() => {
-      if (present(entry) === undefined) tell(undefined)
+      if (currentObject(entry) === undefined) notify(undefined)
     })
     entry.informer.start()
     return entry
   }
 
   // The informer is stopped in a separate turn, because it must not be stopped from within its own handler.
-  #stop<T extends ApiObject>({ informer }: Entry<T>): void {
+  #stop<T extends ApiObject>({ informer }: WatchEntry<T>): void {
     this.#ctx.run(
       (function* () {
         yield* sleep('real', 0)
@@ -101,4 +101,4 @@ export class ObjectWatches {
   }
 }
 
-const present = ({ informer }: Entry): ShownObject | undefined => [...informer.store.values()][0]
+const currentObject = ({ informer }: WatchEntry): ProjectedObject | undefined => [...informer.store.values()][0]

@@ -4,17 +4,17 @@
 // Each certificate has a new key, which only this kubelet and the pod know. A restarted kubelet requests a new
 // certificate. A denied or failed request is final.
 
-import type { KeyOrder, StubRequest } from '../../../io/crypto/index.js'
+import type { KeySpec, StubCsr } from '../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { formatPem, readPem } from '../../../runtime/std/index.js'
 import { BackOff, type Lister, resources } from '../../client/index.js'
 import type { Pod, PodCertificateRequest, ProjectedSource } from '../../kinds/index.js'
 import { field, objectKey, parseTime } from '../../object/index.js'
-import { type PodHost, subjectOf } from '../pod-host.js'
+import { eventReferenceOf, type PodHost } from '../pod-host.js'
 import type { Projection } from './volumes.js'
 
 // The next four intervals match upstream and are in cluster time.
-const lookEveryMs = 60_000
+const pollMs = 60_000
 const abandonAfterMs = 600_000 // A request that was deleted is created again once this much time has passed since its creation.
 const overdueAfterMs = 600_000
 const jitterMsMax = 300_000
@@ -23,55 +23,58 @@ const keyTimeoutMs = 60_000
 const retryLimits = { baseMs: 50, maxMs: 15_000 }
 export const notIssued = 'credential bundle is not issued yet'
 
-interface Order {
+interface PodCertificateOptions {
   readonly pod: Pod
   readonly source: NonNullable<ProjectedSource['podCertificate']>
   readonly requests: Lister<PodCertificateRequest>
-  changed(): void
+  onChange(): void
 }
 
 export class PodCertificate {
   projection: Projection = notIssued
   readonly #host: PodHost
-  readonly #order: Order
-  #stub: StubRequest | undefined // The key is reused until the request has been created, because generating an RSA key takes a second.
+  readonly #options: PodCertificateOptions
+  #stub: StubCsr | undefined // The key is reused until the request has been created, because generating an RSA key takes a second.
   #pending: { readonly key: string; readonly keyPem: string; readonly abandonAtMs: number } | undefined
   #refreshAtMs = Number.NEGATIVE_INFINITY
   #warnings: readonly (readonly [atMs: number, reason: string, message: string])[] = []
-  #isOver = false
+  #isStopped = false
 
-  constructor(host: PodHost, order: Order) {
+  constructor(host: PodHost, options: PodCertificateOptions) {
     this.#host = host
-    this.#order = order
-    host.ctx.run(this.#keep())
+    this.#options = options
+    host.ctx.run(this.#refreshLoop())
   }
 
   stop(): void {
-    this.#isOver = true
+    this.#isStopped = true
   }
 
   /** Processes the signer's response to the pending request, if there is one. */
-  look(): void {
-    if (this.#pending === undefined || this.#isOver) return
+  checkRequest(): void {
+    if (this.#pending === undefined || this.#isStopped) return
     const { key, keyPem, abandonAtMs } = this.#pending
-    const request = this.#order.requests.get(key)
+    const request = this.#options.requests.get(key)
     if (request === undefined && this.#host.ctx.clusterMs > abandonAtMs) this.#pending = undefined
     const { status = {} } = request ?? {}
     const { type, reason = '', message = '' } = status.conditions?.[0] ?? {}
     if (type === undefined) return
     this.#pending = undefined
-    if (type === 'Issued') this.#take(keyPem, status)
+    if (type === 'Issued') this.#install(keyPem, status)
     else {
-      const why = [`reason=${field.quote(reason)}`, `message=${field.quote(message)}`]
-      this.projection = `PodCertificateRequest was permanently ${type.toLowerCase()}: ${why.join(' ')}`
-      this.#warn(type, `PodCertificateRequest ${key} ${type === 'Denied' ? 'was denied' : 'failed'}, ${why.join(', ')}`)
+      const details = [`reason=${field.quote(reason)}`, `message=${field.quote(message)}`]
+      this.projection = `PodCertificateRequest was permanently ${type.toLowerCase()}: ${details.join(' ')}`
+      this.#warn(type, `PodCertificateRequest ${key} ${type === 'Denied' ? 'was denied' : 'failed'}, ${details.join(', ')}`)
       this.stop()
     }
-    this.#order.changed()
+    this.#options.onChange()
   }
 
-  #take(keyPem: string, { certificateChain = '', beginRefreshAt = '', notAfter = '' }: NonNullable<PodCertificateRequest['status']>): void {
-    const { credentialBundlePath = '', keyPath = '', certificateChainPath = '' } = this.#order.source
+  #install(
+    keyPem: string,
+    { certificateChain = '', beginRefreshAt = '', notAfter = '' }: NonNullable<PodCertificateRequest['status']>
+  ): void {
+    const { credentialBundlePath = '', keyPath = '', certificateChainPath = '' } = this.#options.source
     const chain = readPem(certificateChain).map(formatPem).join('')
     const files = new Map<string, string>()
       .set(credentialBundlePath, keyPem + chain)
@@ -85,22 +88,22 @@ export class PodCertificate {
     ]
   }
 
-  *#keep(): Flow<void> {
+  *#refreshLoop(): Flow<void> {
     const { ctx } = this.#host
     const backOff = new BackOff(retryLimits, ctx.random)
-    for (; !this.#isOver; this.look()) {
+    for (; !this.#isStopped; this.checkRequest()) {
       const nowMs = ctx.clusterMs
       for (const [atMs, reason, message] of this.#warnings) if (atMs < nowMs) this.#warn(reason, message)
       this.#warnings = this.#warnings.filter(([atMs]) => atMs >= nowMs)
       if (this.#pending !== undefined || nowMs < this.#refreshAtMs) {
         backOff.reset()
-        yield* sleep('cluster', lookEveryMs)
+        yield* sleep('cluster', pollMs)
         continue
       }
-      const fault = yield* this.#request()
-      if (typeof this.projection === 'string') this.projection = fault === undefined ? notIssued : `${notIssued}: ${fault}`
-      if (fault === undefined) continue
-      ctx.log('no certificate request', { pod: objectKey(this.#order.pod.metadata), message: fault })
+      const error = yield* this.#request()
+      if (typeof this.projection === 'string') this.projection = error === undefined ? notIssued : `${notIssued}: ${error}`
+      if (error === undefined) continue
+      ctx.log('no certificate request', { pod: objectKey(this.#options.pod.metadata), message: error })
       yield* sleep('real', backOff.nextMs())
     }
   }
@@ -108,19 +111,19 @@ export class PodCertificate {
   /** Creates a PodCertificateRequest. Returns an error message if that fails. */
   *#request(): Flow<string | undefined> {
     const { ctx, client, facts, crypto } = this.#host
-    const { pod, source } = this.#order
+    const { pod, source } = this.#options
     const { namespace = '', name = '', uid = '' } = pod.metadata
     const { serviceAccountName = 'default' } = pod.spec
     if (this.#stub === undefined) {
-      const made = yield* ask(crypto(), keyTimeoutMs, 'stubRequest', keyOrderOf(source.keyType))
-      if (!made.ok) return `while generating keypair: ${made.error.detail}`
-      this.#stub = made.value
+      const generated = yield* ask(crypto(), keyTimeoutMs, 'stubRequest', parseKeyType(source.keyType))
+      if (!generated.ok) return `while generating keypair: ${generated.error.detail}`
+      this.#stub = generated.value
     }
     const account = yield* client.get(resources.serviceAccounts, { namespace, name: serviceAccountName })
     if (!account.ok) return `while fetching service account: ${account.error.message}`
     const node = yield* client.get(resources.nodes, { name: facts.name })
     if (!node.ok) return node.error.message
-    if (this.#isOver) return undefined
+    if (this.#isStopped) return undefined
     const abandonAtMs = this.#jittered(ctx.clusterMs + abandonAfterMs)
     const created = yield* client.create(resources.podCertificateRequests, {
       metadata: { namespace, generateName: 'req-', ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid }] },
@@ -148,12 +151,12 @@ export class PodCertificate {
   }
 
   #warn(reason: string, message: string): void {
-    this.#host.recorder.event(subjectOf(this.#order), 'Warning', reason, message)
+    this.#host.recorder.event(eventReferenceOf(this.#options), 'Warning', reason, message)
   }
 }
 
 /** Parses a key type such as `RSA3072`, `ECDSAP256` or `ED25519`. */
-function keyOrderOf(type = ''): KeyOrder {
+function parseKeyType(type = ''): KeySpec {
   const [, algorithm = 'Ed25519', bits = 0] = /^(RSA|ECDSA)P?(\d+)$/.exec(type) ?? []
-  return { algorithm: algorithm as KeyOrder['algorithm'], sizeBits: Number(bits) }
+  return { algorithm: algorithm as KeySpec['algorithm'], sizeBits: Number(bits) }
 }

@@ -4,66 +4,66 @@
 // Changes reach running containers immediately and all together. Upstream applies them at the next sync, which can be
 // minutes later.
 
-import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
+import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import { BackOff, resources } from '../../client/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
 import { claimNameOf, claimNamesOf, localVolumesPath } from '../../volumes/index.js'
-import { withAdvice } from '../inputs/missing-input.js'
-import { downwardFacts, type FetchedToken, fetchAll, fetchToken } from '../inputs/pod-inputs.js'
-import { type PodHost, subjectOf } from '../pod-host.js'
-import { done, type VolumeFiles } from '../runtime.js'
+import { withMissingInputHint } from '../inputs/missing-input.js'
+import { downwardApiContext, type FetchedToken, fetchAll, fetchToken } from '../inputs/pod-inputs.js'
+import { eventReferenceOf, type PodHost } from '../pod-host.js'
+import { resolvedFlow, type VolumeFiles } from '../runtime.js'
 import { CertificateSources, hasCertificates } from './certificate-sources.js'
 import { type ClaimedVolume, localPath } from './claimed-volume.js'
 import { CsiVolumes } from './csi-volumes.js'
-import { type Growing, growVolume } from './expansion.js'
+import { type ExpandableVolume, expandVolume } from './expansion.js'
 import { withHostMounts } from './host-mounts.js'
 import { imageFiles } from './image-volume.js'
-import { volumeLoss } from './loss.js'
-import type { ShownKind, ShownObject } from './object-watches.js'
+import { describeDataLoss } from './loss.js'
+import type { ProjectedKind, ProjectedObject } from './object-watches.js'
 import {
-  podVolumes,
-  type Unmounted,
-  unprocessed,
+  buildPodVolumes,
+  type MountFailure,
+  nodeRootVolume,
+  processStep,
+  type TokenSpec,
   type VolumeSources,
   type VolumesResult,
-  volumeSources,
-  type WantedToken,
-  wholeNode
+  volumeSources
 } from './volumes.js'
 
 /** Where upstream's plugin mounts the devices of local volumes. */
 const localMounts = '/var/lib/kubelet/plugins/kubernetes.io/local-volume/mounts'
 const rootCa = 'kube-root-ca.crt'
-const shareLookMs = 5
-const shareWaitMs = 500 // If the shared watch has not delivered an object by then, it is fetched directly.
+const watchPollMs = 5
+const watchTimeoutMs = 500 // If the shared watch has not delivered an object by then, it is fetched directly.
 const resumeRetryMs = { baseMs: 250, maxMs: 30_000 }
-const growthLookMs = 10_000
+const expansionPollMs = 10_000
 const renewalRetryMs = 60_000 // This matches the sync period of upstream's kubelet.
 
-const keyOf = ({ audience, seconds }: WantedToken): string => `${seconds} ${audience}`
+const tokenKeyOf = ({ audience, seconds }: TokenSpec): string => `${seconds} ${audience}`
 
 export interface PodVolumesOwner {
   readonly pod: Pod
   readonly podIp: string
   /** Called when a source has changed, so that a failed mount may now succeed. */
-  mountable(): void
+  retryMount(): void
 }
 
 export class PodVolumes {
   readonly #host: PodHost
   readonly #owner: PodVolumesOwner
-  readonly #objects = new Map<string, ShownObject>() // Keyed by kind and name. Objects that do not exist have no entry.
+  readonly #objects = new Map<string, ProjectedObject>() // Keyed by kind and name. Objects that do not exist have no entry.
   readonly #tokens = new Map<string, FetchedToken>() // Keyed by audience and lifetime.
-  #renewing: Running | undefined
-  #growing: Running | undefined
+  #renewing: FlowHandle | undefined
+  #expanding: FlowHandle | undefined
   readonly #claims = new Map<string, ClaimedVolume>()
   readonly #csi: CsiVolumes
   readonly #releases = new Map<string, () => void>() // Functions that stop the watches.
   #files: readonly VolumeFiles[] | undefined
-  #mended = true
+  #lastBuildOk = true
   #certificates: CertificateSources | undefined
-  #resuming: Running | undefined
+  #resuming: FlowHandle | undefined
 
   constructor(host: PodHost, owner: PodVolumesOwner) {
     this.#host = host
@@ -89,49 +89,50 @@ export class PodVolumes {
   *mount(): Flow<boolean> {
     if (this.#files !== undefined) return true
     yield* this.#fetch()
-    const made = this.#make()
-    const result = made.ok ? yield* this.#provide(made) : made
+    const built = this.#build()
+    const result = built.ok ? yield* this.#provide(built) : built
     if (result.ok) this.#files ??= result.volumes
-    else this.#failed(result)
+    else this.#reportFailure(result)
     this.#watch()
-    for (const { of, name } of result.ok ? result.volumes : []) this.#tendRemains(of, name)
-    if (result.ok && this.#locals().length > 0) this.#growing ??= this.#host.ctx.run(this.#grow())
+    for (const { of: volumeName, name } of result.ok ? result.volumes : []) this.#watchForCleanup(volumeName, name)
+    if (result.ok && this.#expandableVolumes().length > 0) this.#expanding ??= this.#host.ctx.run(this.#expandLoop())
     if (this.#tokens.size > 0) this.#renewing ??= this.#host.ctx.run(this.#renew())
     return result.ok
   }
 
   /** Arranges for a volume of the local provisioner to be removed when its PersistentVolume is deleted. */
-  #tendRemains(of: string | undefined, name: string): void {
-    const made = this.#persistent(of)
-    const path = made && (made.spec.hostPath?.path ?? localPath(made))
-    if (made !== undefined && path?.startsWith(`${localVolumesPath}/`) === true) this.#host.remains.watch(this.#host, name, made)
+  #watchForCleanup(volumeName: string | undefined, name: string): void {
+    const persistent = this.#persistent(volumeName)
+    const path = persistent && (persistent.spec.hostPath?.path ?? localPath(persistent))
+    if (persistent !== undefined && path?.startsWith(`${localVolumesPath}/`) === true)
+      this.#host.leftoverVolumes.watch(this.#host, name, persistent)
   }
 
   /** Returns the PersistentVolume that backs the named volume of the pod. */
-  #persistent(of: string | undefined): PersistentVolume | undefined {
+  #persistent(volumeName: string | undefined): PersistentVolume | undefined {
     const { pod } = this.#owner
-    const volume = pod.spec.volumes?.find(one => one.name === of)
+    const volume = pod.spec.volumes?.find(candidate => candidate.name === volumeName)
     const claim = volume && claimNameOf(pod, volume)
     return claim === undefined ? undefined : this.#claims.get(claim)?.volume
   }
 
   /** Checks or creates the paths that the volumes need on the node, according to their hostPath types. */
-  *#provide(made: VolumesResult & { ok: true }): Flow<VolumesResult> {
-    let volumes = made.volumes
+  *#provide(built: VolumesResult & { ok: true }): Flow<VolumesResult> {
+    let volumes = built.volumes
     for (const volume of this.#owner.pod.spec.volumes ?? []) {
-      const files = volumes.find(({ of }) => of === volume.name)
+      const files = volumes.find(({ of: volumeName }) => volumeName === volume.name)
       const persistent = this.#persistent(volume.name)
       if (files === undefined) continue
-      const unopened = files.lasts === true ? yield* this.#open(files, persistent) : undefined
-      if (unopened !== undefined) return { ok: false, volume: persistent?.metadata.name ?? volume.name, message: unopened }
-      const fault = yield* persistent === undefined
-        ? this.#provideOne(files, volume.name, volume.hostPath)
+      const openError = files.lasts === true ? yield* this.#open(files, persistent) : undefined
+      if (openError !== undefined) return { ok: false, volume: persistent?.metadata.name ?? volume.name, message: openError }
+      const failure = yield* persistent === undefined
+        ? this.#provideHostPath(files, volume.name, volume.hostPath)
         : this.#provideClaimed(files, persistent, claimNameOf(this.#owner.pod, volume) ?? '')
-      if (fault !== undefined) return fault
+      if (failure !== undefined) return failure
       if (!this.#isMountedElsewhere(volume, files)) continue
-      const again = this.#make()
-      if (!again.ok) return again
-      volumes = again.volumes
+      const rebuilt = this.#build()
+      if (!rebuilt.ok) return rebuilt
+      volumes = rebuilt.volumes
     }
     return { ok: true, volumes }
   }
@@ -145,9 +146,9 @@ export class PodVolumes {
     const opened = yield* runtime.openVolume(files)
     if (!opened.ok) return opened.error.detail
     for (const { type, reason, message } of opened.value.events ?? [])
-      recorder.event(subjectOf({ pod: this.#owner.pod }), type, reason, message)
-    const loss = volumeLoss(opened.value, { name: files.of ?? '', persistent, node: facts.name, startedMs })
-    if (loss !== undefined) recorder.event(subjectOf({ pod: this.#owner.pod }), 'Warning', 'VolumeDataMissing', loss)
+      recorder.event(eventReferenceOf({ pod: this.#owner.pod }), type, reason, message)
+    const loss = describeDataLoss(opened.value, { name: files.of ?? '', persistent, node: facts.name, startedMs })
+    if (loss !== undefined) recorder.event(eventReferenceOf({ pod: this.#owner.pod }), 'Warning', 'VolumeDataMissing', loss)
     return undefined
   }
 
@@ -156,28 +157,28 @@ export class PodVolumes {
     return mountedAt !== undefined && mountedAt !== at
   }
 
-  *#provideOne(files: VolumeFiles, name: string, { type = '' }: { readonly type?: string } = {}): Flow<Unmounted | undefined> {
+  *#provideHostPath(files: VolumeFiles, name: string, { type = '' }: { readonly type?: string } = {}): Flow<MountFailure | undefined> {
     if (type === '') return undefined
-    const message = yield* this.#host.runtime.provide(files, type)
+    const message = yield* this.#host.runtime.prepareHostPath(files, type)
     return message === undefined ? undefined : { ok: false, volume: name, message }
   }
 
   /** The path of a local volume must already exist. Volumes of the local provisioner are created here. */
-  *#provideClaimed(files: VolumeFiles, volume: PersistentVolume, claim: string): Flow<Unmounted | undefined> {
+  *#provideClaimed(files: VolumeFiles, volume: PersistentVolume, claim: string): Flow<MountFailure | undefined> {
     const { metadata, spec } = volume
     const name = metadata.name ?? ''
     const path = localPath(volume)
     if (files.at === undefined || files.devices !== undefined) return undefined
-    if (path === undefined) return yield* this.#provideOne(files, name, spec.hostPath)
+    if (path === undefined) return yield* this.#provideHostPath(files, name, spec.hostPath)
     const isBlock = spec.volumeMode === 'Block'
-    if ((yield* this.#host.runtime.provide(files, isBlock ? 'BlockDevice' : 'Directory')) === undefined) return undefined
+    if ((yield* this.#host.runtime.prepareHostPath(files, isBlock ? 'BlockDevice' : 'Directory')) === undefined) return undefined
     const mountedAt = `${localMounts}/${name}`
     const type = (volume.spec.local as { readonly fsType?: string } | undefined)?.fsType ?? 'ext4'
-    if (!isBlock && (yield* this.#host.runtime.provide(files, type, mountedAt)) === undefined) {
+    if (!isBlock && (yield* this.#host.runtime.prepareHostPath(files, type, mountedAt)) === undefined) {
       this.#claims.set(claim, { ...(this.#claims.get(claim) as ClaimedVolume), mountedAt })
       return undefined
     }
-    const isFile = (yield* this.#host.runtime.provide(files, 'File')) === undefined
+    const isFile = (yield* this.#host.runtime.prepareHostPath(files, 'File')) === undefined
     const message = isFile ? 'only directory and block device are supported' : `path ${JSON.stringify(path)} does not exist`
     return { ok: false, volume: name, message, step: isBlock ? 'EvalHostSymlinks' : 'NewMounter initialization' }
   }
@@ -197,7 +198,7 @@ export class PodVolumes {
   }
 
   #refreshAll(): void {
-    this.#host.runtime.refresh((this.#files ?? []).filter(({ kept }) => !kept))
+    this.#host.runtime.refreshVolumes((this.#files ?? []).filter(({ kept }) => !kept))
   }
 
   /** Called when the pod's runtime has died or is replaced. The next `mount` provides the volumes again. */
@@ -206,58 +207,59 @@ export class PodVolumes {
   }
 
   /** Rebuilds the volumes after a source may have changed, and updates the files in running containers. */
-  changed(): void {
+  refresh(): void {
     const old = this.#files
     if (old === undefined) return
-    const result = this.#make()
+    const result = this.#build()
     // As in upstream, containers keep their current files until the volume can be built again.
-    if (!result.ok && this.#mended) this.#failed(result)
-    this.#mended = result.ok
+    if (!result.ok && this.#lastBuildOk) this.#reportFailure(result)
+    this.#lastBuildOk = result.ok
     if (!result.ok) return
-    const news = result.volumes.filter((volume, index) => !volume.kept && !isSame(volume, old[index] as VolumeFiles))
+    const updated = result.volumes.filter((volume, index) => !volume.kept && !isSame(volume, old[index] as VolumeFiles))
     this.#files = result.volumes
-    if (news.length > 0) this.#host.runtime.refresh(news)
+    if (updated.length > 0) this.#host.runtime.refreshVolumes(updated)
   }
 
   /** Unpublishes the pod's CSI volumes, and returns when all are released. */
-  giveBack(): Flow<void> {
-    return this.#csi.giveBack()
+  unpublish(): Flow<void> {
+    return this.#csi.unpublish()
   }
 
   release(): void {
     for (const release of this.#releases.values()) release()
     this.#releases.clear()
     this.#renewing?.cancel()
-    this.#growing?.cancel()
+    this.#expanding?.cancel()
     this.#resuming?.cancel()
     this.#certificates?.release()
     this.#certificates = undefined
     // The volume's claim can be deleted now that the pod has released it.
-    for (const { name } of this.#files ?? []) this.#host.remains.look(this.#host, name)
+    for (const { name } of this.#files ?? []) this.#host.leftoverVolumes.checkNow(this.#host, name)
   }
 
   /** Returns the pod's local file system volumes that were not made by the local provisioner. A user may enlarge these. */
-  #locals(): readonly Growing[] {
+  #expandableVolumes(): readonly ExpandableVolume[] {
     const { pod } = this.#owner
     return (pod.spec.volumes ?? []).flatMap(volume => {
       const persistent = this.#persistent(volume.name)
       const path = persistent && localPath(persistent)
-      const isOwn = path !== undefined && !path.startsWith(`${localVolumesPath}/`) && persistent?.spec.volumeMode !== 'Block'
-      return isOwn && persistent !== undefined ? [{ pod, volume, persistent }] : []
+      const isExpandable = path !== undefined && !path.startsWith(`${localVolumesPath}/`) && persistent?.spec.volumeMode !== 'Block'
+      return isExpandable && persistent !== undefined ? [{ pod, volume, persistent }] : []
     })
   }
 
   /** Periodically expands local volumes. A plain directory needs no resize, because it can use its whole disk. */
-  *#grow(): Flow<void> {
+  *#expandLoop(): Flow<void> {
     for (;;) {
-      yield* sleep('real', growthLookMs)
-      for (const local of this.#locals()) {
+      yield* sleep('real', expansionPollMs)
+      for (const local of this.#expandableVolumes()) {
         const { mountedAt } = this.#claims.get(claimNameOf(local.pod, local.volume) ?? '') ?? {}
-        const { group: _, ...files } = this.#files?.find(({ of }) => of === local.volume.name) ?? wholeNode(this.#host.facts.name)
-        yield* growVolume(this.#host, local, grown =>
+        const { group: _, ...files } =
+          this.#files?.find(({ of: volumeName }) => volumeName === local.volume.name) ?? nodeRootVolume(this.#host.facts.name)
+        yield* expandVolume(this.#host, local, expanded =>
           mountedAt === undefined
-            ? done(undefined)
-            : this.#host.runtime.provide({ ...files, at: localPath(grown) ?? '/' }, 'ext4', mountedAt)
+            ? resolvedFlow(undefined)
+            : this.#host.runtime.prepareHostPath({ ...files, at: localPath(expanded) ?? '/' }, 'ext4', mountedAt)
         )
       }
     }
@@ -265,12 +267,12 @@ export class PodVolumes {
 
   *#fetch(): Flow<void> {
     const { pod } = this.#owner
-    if (this.#certificates === undefined && hasCertificates(pod)) yield* this.#beginCertificates()
+    if (this.#certificates === undefined && hasCertificates(pod)) yield* this.#startCertificates()
     const needed = volumeSources(pod)
-    if (needed.configMaps.has(rootCa)) yield* this.#share('configMaps', rootCa)
+    if (needed.configMaps.has(rootCa)) yield* this.#awaitSharedWatch('configMaps', rootCa)
     for (const kind of ['configMaps', 'secrets'] as const) {
       const missing = new Set([...needed[kind]].filter(name => name !== rootCa || !this.#objects.has(`${kind}/${name}`)))
-      const found = yield* fetchAll<ShownObject>(this.#host, pod, resources[kind], missing)
+      const found = yield* fetchAll<ProjectedObject>(this.#host, pod, resources[kind], missing)
       for (const [name, object] of found) this.#objects.set(`${kind}/${name}`, object)
     }
     yield* this.#fetchTokens()
@@ -279,10 +281,10 @@ export class PodVolumes {
   }
 
   /** Waits briefly for the certificates, so that a fast signer causes no FailedMount event. */
-  *#beginCertificates(): Flow<void> {
+  *#startCertificates(): Flow<void> {
     const sources = new CertificateSources(this.#host, this.#owner.pod, () => this.#sourceChanged())
     this.#certificates = sources
-    for (let waitMs = shareLookMs; waitMs < shareWaitMs && sources.isWaiting; waitMs *= 2) yield* sleep('real', waitMs)
+    for (let waitMs = watchPollMs; waitMs < watchTimeoutMs && sources.isWaiting; waitMs *= 2) yield* sleep('real', waitMs)
   }
 
   *#fetchClaim(name: string): Flow<void> {
@@ -298,20 +300,20 @@ export class PodVolumes {
    * Waits for an object that nearly every pod mounts and that rarely changes. One watch serves all pods of the
    * namespace on this node.
    */
-  *#share(kind: ShownKind, name: string): Flow<void> {
+  *#awaitSharedWatch(kind: ProjectedKind, name: string): Flow<void> {
     this.#watchOne(kind, name)
-    for (let waitedMs = 0; waitedMs < shareWaitMs && !this.#objects.has(`${kind}/${name}`); waitedMs += shareLookMs)
-      yield* sleep('real', shareLookMs)
+    for (let waitedMs = 0; waitedMs < watchTimeoutMs && !this.#objects.has(`${kind}/${name}`); waitedMs += watchPollMs)
+      yield* sleep('real', watchPollMs)
   }
 
   /** Fetches the tokens that are missing or due for renewal. */
   *#fetchTokens(): Flow<void> {
     const { pod } = this.#owner
-    for (const wanted of volumeSources(pod).tokens) {
-      const known = this.#tokens.get(keyOf(wanted))
-      if (known !== undefined && known.renewAtMs > this.#host.ctx.clusterMs) continue
-      const token = yield* fetchToken(this.#host, pod, wanted)
-      if (token !== undefined) this.#tokens.set(keyOf(wanted), token)
+    for (const tokenSpec of volumeSources(pod).tokens) {
+      const cached = this.#tokens.get(tokenKeyOf(tokenSpec))
+      if (cached !== undefined && cached.renewAtMs > this.#host.ctx.clusterMs) continue
+      const token = yield* fetchToken(this.#host, pod, tokenSpec)
+      if (token !== undefined) this.#tokens.set(tokenKeyOf(tokenSpec), token)
     }
   }
 
@@ -320,26 +322,26 @@ export class PodVolumes {
       const dueMs = Math.min(...[...this.#tokens.values()].map(({ renewAtMs }) => renewAtMs))
       yield* sleep('cluster', Math.max(renewalRetryMs, dueMs - this.#host.ctx.clusterMs))
       yield* this.#fetchTokens()
-      this.changed()
+      this.refresh()
     }
   }
 
-  #make(): VolumesResult {
+  #build(): VolumesResult {
     const { pod, podIp } = this.#owner
     const sources: VolumeSources = {
       configMap: name => this.#objects.get(`configMaps/${name}`),
       secret: name => this.#objects.get(`secrets/${name}`),
-      token: wanted => this.#tokens.get(keyOf(wanted))?.text,
+      token: tokenSpec => this.#tokens.get(tokenKeyOf(tokenSpec))?.text,
       image: reference => {
         const pulled = this.#host.runtime.standInFor(reference)
         return pulled === undefined ? {} : imageFiles(pulled, pod)
       },
       projectionOf: (volume, index) => this.#certificates?.projectionOf(volume, index),
       claim: name => this.#claims.get(name),
-      publishedOf: volume => this.#csi.of(volume)
+      publishedOf: volume => this.#csi.stateOf(volume)
     }
     const { facts, runtime } = this.#host
-    return withHostMounts(podVolumes(pod, sources, downwardFacts(this.#host, podIp)), facts.mounts, runtime.capabilities)
+    return withHostMounts(buildPodVolumes(pod, sources, downwardApiContext(this.#host, podIp)), facts.mounts, runtime.capabilities)
   }
 
   #watch(): void {
@@ -348,18 +350,18 @@ export class PodVolumes {
       for (const name of needed[kind]) if (this.#objects.get(`${kind}/${name}`)?.immutable !== true) this.#watchOne(kind, name)
   }
 
-  #watchOne(kind: ShownKind, name: string): void {
+  #watchOne(kind: ProjectedKind, name: string): void {
     const key = `${kind}/${name}`
     if (this.#releases.has(key)) return
     const { namespace = '' } = this.#owner.pod.metadata
     this.#releases.set(key, () => undefined) // A placeholder is stored first, because the watcher may be called synchronously.
     this.#releases.set(
       key,
-      this.#host.objects.watch(kind, namespace, name, object => this.#saw(kind, name, object))
+      this.#host.objects.watch(kind, namespace, name, object => this.#handleObject(kind, name, object))
     )
   }
 
-  #saw(kind: ShownKind, name: string, object: ShownObject | undefined): void {
+  #handleObject(kind: ProjectedKind, name: string, object: ProjectedObject | undefined): void {
     const key = `${kind}/${name}`
     if (this.#objects.get(key)?.metadata.resourceVersion === object?.metadata.resourceVersion) return
     if (object === undefined) this.#objects.delete(key)
@@ -368,22 +370,22 @@ export class PodVolumes {
   }
 
   #sourceChanged(): void {
-    if (this.#files === undefined) this.#owner.mountable()
-    else this.changed()
+    if (this.#files === undefined) this.#owner.retryMount()
+    else this.refresh()
   }
 
-  #failed({ volume, message, step = 'SetUp' }: VolumesResult & { ok: false }): void {
+  #reportFailure({ volume, message, step = 'SetUp' }: VolumesResult & { ok: false }): void {
     if (message === '') return // The volume is not attached yet, which the attaching controller reports.
     const { pod } = this.#owner
-    if (step === unprocessed) {
+    if (step === processStep) {
       const text = `Unable to attach or mount volumes: unmounted volumes=[${volume}], unattached volumes=[], failed to process volumes=[${volume}]`
-      return this.#host.recorder.event(subjectOf({ pod }), 'Warning', 'FailedMount', `${text}: ${message}`)
+      return this.#host.recorder.event(eventReferenceOf({ pod }), 'Warning', 'FailedMount', `${text}: ${message}`)
     }
     const devices = [...(pod.spec.initContainers ?? []), ...pod.spec.containers].flatMap(({ volumeDevices = [] }) => volumeDevices)
     const isDevice = devices.some(({ name }) => name === volume || this.#persistent(name)?.metadata.name === volume)
     const [operation, reason] = isDevice ? ['MapVolume', 'FailedMapVolume'] : ['MountVolume', 'FailedMount']
-    const text = `${operation}.${step} failed for volume "${volume}" : ${withAdvice(this.#host.runtime, pod.metadata.namespace ?? '', message)}`
-    this.#host.recorder.event(subjectOf({ pod }), 'Warning', reason, text)
+    const text = `${operation}.${step} failed for volume "${volume}" : ${withMissingInputHint(this.#host.runtime, pod.metadata.namespace ?? '', message)}`
+    this.#host.recorder.event(eventReferenceOf({ pod }), 'Warning', reason, text)
   }
 }
 

@@ -4,46 +4,46 @@
 // If the last observed reclaim policy was not `Delete`, the files are kept for a new PersistentVolume with the same
 // path. A restarted kubelet tracks only the volumes that its pods use, so other volumes remain until the cluster ends.
 
-import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
+import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import { isNotFound, resources } from '../../client/index.js'
 import type { PersistentVolume } from '../../kinds/index.js'
 import type { PodHost } from '../pod-host.js'
 
 type Host = Pick<PodHost, 'ctx' | 'client' | 'runtime'>
 
-interface Watched {
+interface WatchedVolume {
   volume: PersistentVolume // The last observed version of the PersistentVolume.
-  run?: Running
+  run?: FlowHandle
 }
 
-const lookMs = { least: 1_000, most: 60_000 }
+const pollMs = { min: 1_000, max: 60_000 }
 
-export class VolumeRemains {
-  readonly #watched = new Map<string, Watched>()
+export class LocalVolumeCleaner {
+  readonly #watched = new Map<string, WatchedVolume>()
 
   /** `name` is the volume's name on the node. */
   watch(host: Host, name: string, volume: PersistentVolume): void {
     this.#watched.get(name)?.run?.cancel()
     this.#watched.set(name, { volume })
-    this.look(host, name)
+    this.checkNow(host, name)
   }
 
   /** Checks a watched volume immediately, and then with exponential back-off. */
-  look(host: Host, name: string): void {
+  checkNow(host: Host, name: string): void {
     const watched = this.#watched.get(name)
     if (watched === undefined) return
     watched.run?.cancel()
-    watched.run = host.ctx.run(this.#wait(host, name, watched))
+    watched.run = host.ctx.run(this.#removeWhenDeleted(host, name, watched))
   }
 
-  *#wait({ client, runtime }: Host, name: string, watched: Watched): Flow<void> {
-    for (let delayMs = lookMs.least; ; delayMs = Math.min(delayMs * 2, lookMs.most)) {
+  *#removeWhenDeleted({ client, runtime }: Host, name: string, watched: WatchedVolume): Flow<void> {
+    for (let delayMs = pollMs.min; ; delayMs = Math.min(delayMs * 2, pollMs.max)) {
       const found = yield* client.get(resources.persistentVolumes, { name: watched.volume.metadata.name ?? '' })
       if (isNotFound(found)) break
       if (found.ok) watched.volume = found.value
       yield* sleep('real', delayMs)
     }
     this.#watched.delete(name)
-    if (watched.volume.spec.persistentVolumeReclaimPolicy === 'Delete') runtime.forget(name)
+    if (watched.volume.spec.persistentVolumeReclaimPolicy === 'Delete') runtime.removeVolume(name)
   }
 }

@@ -9,21 +9,21 @@ import { decodeBase64 } from '../../../runtime/std/index.js'
 import type { DownwardFile, KeyToPath, Pod, ProjectedSource, Volume } from '../../kinds/index.js'
 import { quantity, setOwn, unitValue } from '../../object/index.js'
 import { claimNameOf, localVolumesPath } from '../../volumes/index.js'
-import { type DownwardFacts, fieldValue, outerLimits, resourceValue } from '../inputs/downward-api.js'
-import type { Sources } from '../inputs/environment.js'
-import { usualHandlers } from '../node/runtime-handlers.js'
+import { type DownwardApiContext, fallbackLimits, fieldValue, resourceValue } from '../inputs/downward-api.js'
+import type { EnvSourceLookup } from '../inputs/environment.js'
+import { defaultHandlers } from '../node/runtime-handlers.js'
 import type { PublishedVolume } from '../plugins/csi/csi-drivers.js'
 import type { VolumeFiles } from '../runtime.js'
-import { type ClaimedPlace, type ClaimedVolume, claimedPlace } from './claimed-volume.js'
+import { type ClaimedVolume, type ClaimLocation, resolveClaimLocation } from './claimed-volume.js'
 
-export interface VolumeSources extends Sources {
+export interface VolumeSources extends EnvSourceLookup {
   /** Returns a service account token, or undefined if it could not be fetched. */
-  token(wanted: WantedToken): string | undefined
+  token(tokenSpec: TokenSpec): string | undefined
   /**
    * Returns the files of an image by absolute path. The result is empty if the image is unavailable, and containers
    * that mount it wait for the pull.
    */
-  image(reference: string): Data
+  image(reference: string): FileContents
   /** Returns a claim and the volume that it is bound to. */
   claim(name: string): ClaimedVolume | undefined
   /** Returns the state of a CSI volume by its name in the pod spec, or undefined for other volumes. */
@@ -35,7 +35,7 @@ export interface VolumeSources extends Sources {
 /** The files of one source of a projected volume, or an error message. */
 export type Projection = readonly (readonly [path: string, text: string])[] | string
 
-export interface WantedToken {
+export interface TokenSpec {
   readonly audience: string // An empty audience means the API server.
   readonly seconds: number // The token's lifetime.
 }
@@ -44,16 +44,16 @@ export interface WantedToken {
  * A failed mount. `message` is empty if the volume is only waiting to be attached. `step` names the upstream step that
  * failed, and defaults to SetUp.
  */
-export interface Unmounted {
+export interface MountFailure {
   readonly ok: false
   readonly volume: string
   readonly message: string
   readonly step?: string
 }
 
-export type VolumesResult = { readonly ok: true; readonly volumes: readonly VolumeFiles[] } | Unmounted
+export type VolumesResult = { readonly ok: true; readonly volumes: readonly VolumeFiles[] } | MountFailure
 
-export type Data = Readonly<Record<string, Uint8Array | string>>
+export type FileContents = Readonly<Record<string, Uint8Array | string>>
 
 /** A volume's files while they are being assembled. */
 interface Draft {
@@ -77,21 +77,21 @@ const nodeDirectories = [
 const nodeModes = { '/tmp/': 0o1777 }
 
 /** Returns the initial files of a node. */
-const nodeFiles = (name: string): Data => ({
+const nodeFiles = (name: string): FileContents => ({
   '/etc/hostname': `${name}\n`,
   '/etc/hosts': `127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n127.0.1.1\t${name}\n`,
   '/etc/os-release': 'NAME="kabuki"\nID=kabuki\nPRETTY_NAME="kabuki"\n',
   '/etc/passwd': 'root:x:0:0:root:/root:/bin/bash\n',
   '/etc/group': 'root:x:0:\n',
   '/var/log/syslog': '',
-  '/etc/containerd/config.toml': usualHandlers
+  '/etc/containerd/config.toml': defaultHandlers
     .map(handler => `[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.${handler}]\n`)
     .join(''),
   ...Object.fromEntries(nodeDirectories.map(path => [`/${path}/`, '']))
 })
 
 /** Returns the node's whole file system as a volume, for containers that are allowed to see it. */
-export const wholeNode = (name: string): VolumeFiles => ({
+export const nodeRootVolume = (name: string): VolumeFiles => ({
   name: nodeVolume,
   isNode: true,
   lasts: true,
@@ -101,41 +101,41 @@ export const wholeNode = (name: string): VolumeFiles => ({
   kept: true
 })
 
-class Unmountable extends Error {
-  readonly at: Partial<Pick<Unmounted, 'volume' | 'step'>>
+class MountError extends Error {
+  readonly at: Partial<Pick<MountFailure, 'volume' | 'step'>>
 
-  constructor(message: string, at: Unmountable['at'] = {}) {
+  constructor(message: string, at: MountError['at'] = {}) {
     super(message)
     this.at = at
   }
 }
 
 /** The step in which upstream's volume manager determines what to mount, before any volume is mounted. */
-export const unprocessed = 'process'
+export const processStep = 'process'
 const modeDefault = 0o644
 const tokenMode = 0o600
-const secondsDefault = 3600 // The API's default token lifetime.
+const tokenSecondsDefault = 3600 // The API's default token lifetime.
 
 /**
  * Returns a volume's location on the node. A volume of the local provisioner is a separate file system. Any other
  * directory is part of the node's root file system.
  */
-function placeOf(pod: Pod, volume: Volume, { claim, publishedOf }: VolumeSources): Place {
-  const own = { name: `${pod.metadata.uid}/${volume.name}`, nodePath: nodePathOf(pod, volume) }
+function locationOf(pod: Pod, volume: Volume, { claim, publishedOf }: VolumeSources): VolumeLocation {
+  const podLocation = { name: `${pod.metadata.uid}/${volume.name}`, nodePath: nodePathOf(pod, volume) }
   const published = publishedOf(volume.name)
-  if (published !== undefined) return { ...own, ...placeOfDriven(published) }
+  if (published !== undefined) return { ...podLocation, ...csiLocationOf(published) }
   const name = claimNameOf(pod, volume)
-  if (volume.hostPath === undefined && name === undefined) return own
-  const place = name === undefined ? hostPlace(volume) : claimedPlace(pod, volume, name, claim(name))
-  if ('fault' in place) throw new Unmountable(place.fault, place.isUnfit === true ? { step: unprocessed } : {})
-  const { path, capacityBytes, isBlock, isLocal } = place
+  if (volume.hostPath === undefined && name === undefined) return podLocation
+  const location = name === undefined ? hostPathLocation(volume) : resolveClaimLocation(pod, volume, name, claim(name))
+  if ('error' in location) throw new MountError(location.error, location.isUnprocessable === true ? { step: processStep } : {})
+  const { path, capacityBytes, isBlock, isLocal } = location
   if (!path.startsWith(`${localVolumesPath}/`))
-    return { name: nodeVolume, isNode: true, at: path, lasts: true, rootMode: 0o755, isNotGiven: !isLocal }
+    return { name: nodeVolume, isNode: true, at: path, lasts: true, rootMode: 0o755, skipsFsGroup: !isLocal }
   const device = isBlock && { at: 'device', devices: { device: capacityBytes } }
   return { name: `host${path}`, nodePath: path, lasts: true, ...(capacityBytes > 0 && { bytesMax: capacityBytes }), ...device }
 }
 
-const hostPlace = ({ hostPath }: Volume): ClaimedPlace => ({
+const hostPathLocation = ({ hostPath }: Volume): ClaimLocation => ({
   path: hostPath?.path ?? '/',
   capacityBytes: 0,
   isBlock: false,
@@ -143,7 +143,7 @@ const hostPlace = ({ hostPath }: Volume): ClaimedPlace => ({
 })
 
 /** The names of upstream's volume plugins, keyed by the field of the volume source. */
-const plugins: Readonly<Record<string, string>> = {
+const pluginNames: Readonly<Record<string, string>> = {
   configMap: 'configmap',
   downwardAPI: 'downward-api',
   emptyDir: 'empty-dir',
@@ -152,52 +152,56 @@ const plugins: Readonly<Record<string, string>> = {
 }
 
 function nodePathOf({ metadata }: Pod, volume: Volume): string {
-  const kind = Object.keys(plugins).find(field => field in volume)
-  return `/var/lib/kubelet/pods/${metadata.uid}/volumes/kubernetes.io~${plugins[kind ?? ''] ?? 'csi'}/${volume.name}`
+  const kind = Object.keys(pluginNames).find(field => field in volume)
+  return `/var/lib/kubelet/pods/${metadata.uid}/volumes/kubernetes.io~${pluginNames[kind ?? ''] ?? 'csi'}/${volume.name}`
 }
 
-type Place = Pick<VolumeFiles, 'name' | 'isNode' | 'nodePath' | 'at' | 'lasts' | 'rootMode' | 'folder' | 'devices' | 'bytesMax'> & {
-  readonly isNotGiven?: boolean
+type VolumeLocation = Pick<
+  VolumeFiles,
+  'name' | 'isNode' | 'nodePath' | 'at' | 'lasts' | 'rootMode' | 'folder' | 'devices' | 'bytesMax'
+> & {
+  readonly skipsFsGroup?: boolean
 }
 
-function placeOfDriven(published: PublishedVolume): Pick<Place, 'folder' | 'isNotGiven'> {
-  if (published.step === 'done') return { folder: published.folder, isNotGiven: !published.isGivenToGroup }
-  if (published.step === 'attach' || published.step === 'full') throw new Unmountable('')
-  const { name, step, fault } = published
-  throw new Unmountable(fault, { volume: name, step })
+function csiLocationOf(published: PublishedVolume): Pick<VolumeLocation, 'folder' | 'skipsFsGroup'> {
+  if (published.step === 'done') return { folder: published.folder, skipsFsGroup: !published.appliesFsGroup }
+  if (published.step === 'attach' || published.step === 'full') throw new MountError('')
+  const { name, step, error } = published
+  throw new MountError(error, { volume: name, step })
 }
 
 /** Returns whether the volume holds data that containers write, as opposed to content projected from API objects. */
-export const isKept = (volume: Volume): boolean =>
+export const isDataVolume = (volume: Volume): boolean =>
   [volume.emptyDir, volume.hostPath, volume.persistentVolumeClaim, volume.ephemeral, volume.csi].some(source => source !== undefined)
 
-export function podVolumes(pod: Pod, sources: VolumeSources, facts: DownwardFacts): VolumesResult {
+export function buildPodVolumes(pod: Pod, sources: VolumeSources, facts: DownwardApiContext): VolumesResult {
   const volumes: VolumeFiles[] = []
   const { fsGroup: group, fsGroupChangePolicy: groupPolicy } = pod.spec.securityContext ?? {}
   for (const volume of pod.spec.volumes ?? []) {
     const defaultMode = (volume.configMap ?? volume.secret ?? volume.downwardAPI ?? volume.projected)?.defaultMode ?? modeDefault
     const draft: Draft = { files: {}, modes: {}, owners: {}, defaultMode }
-    let place: Place
+    let location: VolumeLocation
     try {
-      place = placeOf(pod, volume, sources)
+      location = locationOf(pod, volume, sources)
       fill(draft, pod, volume, sources, facts)
     } catch (error) {
-      if (!(error instanceof Unmountable)) throw error
+      if (!(error instanceof MountError)) throw error
       return { ok: false, volume: volume.name, message: error.message, ...error.at }
     }
     const { files, modes, owners } = draft
     // As in upstream's plugins, `fsGroup` is not applied to files that belong to the node.
-    const { isNotGiven = place.lasts === true || volume.image !== undefined, ...at } = place
-    const given = group !== undefined && !isNotGiven && { group, ...(groupPolicy !== undefined && { groupPolicy }) }
-    const content = place.name === nodeVolume ? nodeFiles(facts.nodeName) : files
+    const { skipsFsGroup = location.lasts === true || volume.image !== undefined, ...locationFields } = location
+    const ownership = group !== undefined && !skipsFsGroup && { group, ...(groupPolicy !== undefined && { groupPolicy }) }
+    const content = location.name === nodeVolume ? nodeFiles(facts.nodeName) : files
     volumes.push({
-      ...at,
+      ...locationFields,
       of: volume.name,
       files: content,
-      modes: place.name === nodeVolume ? nodeModes : modes,
+      modes: location.name === nodeVolume ? nodeModes : modes,
       owners,
-      kept: isKept(volume) || volume.image !== undefined, // An image volume is read-only and never changes, so it needs no refresh.
-      ...given,
+      // An image volume is read-only and never changes, so it needs no refresh.
+      kept: isDataVolume(volume) || volume.image !== undefined,
+      ...ownership,
       ...(isInMemory(volume) && { filesystem: 'tmpfs', rootMode: 0o1777 }),
       ...(volume.emptyDir?.medium?.startsWith('HugePages') === true && { isHugePages: true }),
       ...(volume.emptyDir !== undefined && !volume.emptyDir.medium && { isOnPodDisk: true }),
@@ -219,8 +223,8 @@ function limitOf({ emptyDir }: Volume): { readonly bytesMax?: number } {
 }
 
 /** Returns the ConfigMaps, Secrets and tokens that a pod's volumes refer to. */
-export function volumeSources(pod: Pod): { configMaps: Set<string>; secrets: Set<string>; tokens: WantedToken[] } {
-  const found = { configMaps: new Set<string>(), secrets: new Set<string>(), tokens: [] as WantedToken[] }
+export function volumeSources(pod: Pod): { configMaps: Set<string>; secrets: Set<string>; tokens: TokenSpec[] } {
+  const found = { configMaps: new Set<string>(), secrets: new Set<string>(), tokens: [] as TokenSpec[] }
   const add = (to: Set<string>, name: string | undefined): void => {
     if (name !== undefined && name !== '') to.add(name)
   }
@@ -230,29 +234,29 @@ export function volumeSources(pod: Pod): { configMaps: Set<string>; secrets: Set
     for (const source of projected?.sources ?? []) {
       add(found.configMaps, source.configMap?.name)
       add(found.secrets, source.secret?.name)
-      if (source.serviceAccountToken !== undefined) found.tokens.push(wantedToken(source.serviceAccountToken))
+      if (source.serviceAccountToken !== undefined) found.tokens.push(tokenSpecOf(source.serviceAccountToken))
     }
   }
   return found
 }
 
-const wantedToken = ({
+const tokenSpecOf = ({
   audience = '',
-  expirationSeconds = secondsDefault
-}: NonNullable<ProjectedSource['serviceAccountToken']>): WantedToken => ({
+  expirationSeconds = tokenSecondsDefault
+}: NonNullable<ProjectedSource['serviceAccountToken']>): TokenSpec => ({
   audience,
   seconds: expirationSeconds
 })
 
 /** Returns whether the pod has downward API files. They can contain labels and annotations, which may change while the pod runs. */
-export const showsItself = ({ spec }: Pod): boolean =>
+export const hasDownwardApiVolume = ({ spec }: Pod): boolean =>
   (spec.volumes ?? []).some(
     ({ downwardAPI, projected }) => downwardAPI !== undefined || projected?.sources?.some(source => source.downwardAPI !== undefined)
   )
 
-function fill(draft: Draft, pod: Pod, volume: Volume, sources: VolumeSources, facts: DownwardFacts): void {
+function fill(draft: Draft, pod: Pod, volume: Volume, sources: VolumeSources, facts: DownwardApiContext): void {
   const { configMap, secret, downwardAPI, projected, image } = volume
-  if (isKept(volume)) return
+  if (isDataVolume(volume)) return
   if (configMap !== undefined) return addConfigMap(draft, configMap, sources)
   if (secret !== undefined) return addSecret(draft, { ...secret, name: secret.secretName }, sources)
   if (downwardAPI !== undefined) return addDownward(draft, downwardAPI.items ?? [], pod, facts)
@@ -260,14 +264,14 @@ function fill(draft: Draft, pod: Pod, volume: Volume, sources: VolumeSources, fa
   if (projected !== undefined) {
     for (const [index, source] of (projected.sources ?? []).entries()) {
       const files = sources.projectionOf?.(volume, index)
-      if (typeof files === 'string') throw new Unmountable(files)
+      if (typeof files === 'string') throw new MountError(files)
       if (files === undefined) addProjected(draft, source, pod, sources, facts)
       else for (const [path, text] of files) putCredential(draft, pod, path, text)
     }
     return
   }
   const kind = Object.keys(volume).find(name => name !== 'name')
-  if (kind !== undefined) throw new Unmountable(`volumes of kind ${kind} are not supported by this node's runtime`)
+  if (kind !== undefined) throw new MountError(`volumes of kind ${kind} are not supported by this node's runtime`)
 }
 
 function put({ files, modes, defaultMode }: Draft, path: string, content: Uint8Array | string, mode = defaultMode): void {
@@ -281,30 +285,30 @@ interface KeyedSource {
   readonly optional?: boolean
 }
 
-function addConfigMap(draft: Draft, source: KeyedSource, sources: Sources): void {
+function addConfigMap(draft: Draft, source: KeyedSource, sources: EnvSourceLookup): void {
   const found = sources.configMap(source.name ?? '')
-  if (found === undefined && source.optional !== true) throw new Unmountable(`configmap "${source.name}" not found`)
+  if (found === undefined && source.optional !== true) throw new MountError(`configmap "${source.name}" not found`)
   const binary = Object.entries(found?.binaryData ?? {}).map(([key, value]) => [key, decodeBase64(value)] as const)
   addKeys(draft, source, { ...found?.data, ...Object.fromEntries(binary) }, 'configmap references non-existent config key')
 }
 
-function addSecret(draft: Draft, source: KeyedSource, sources: Sources): void {
+function addSecret(draft: Draft, source: KeyedSource, sources: EnvSourceLookup): void {
   const found = sources.secret(source.name ?? '')
-  if (found === undefined && source.optional !== true) throw new Unmountable(`secret "${source.name}" not found`)
+  if (found === undefined && source.optional !== true) throw new MountError(`secret "${source.name}" not found`)
   const data = Object.fromEntries(Object.entries(found?.data ?? {}).map(([key, value]) => [key, decodeBase64(value)]))
   addKeys(draft, source, data, 'references non-existent secret key')
 }
 
-function addKeys(draft: Draft, { items = [], optional }: KeyedSource, data: Data, missing: string): void {
+function addKeys(draft: Draft, { items = [], optional }: KeyedSource, data: FileContents, missing: string): void {
   if (items.length === 0) for (const [key, value] of Object.entries(data)) put(draft, key, value)
   for (const { key, path, mode } of items) {
     const value = Object.hasOwn(data, key) ? data[key] : undefined
     if (value !== undefined) put(draft, path, value, mode)
-    else if (optional !== true) throw new Unmountable(`${missing}: ${key}`)
+    else if (optional !== true) throw new MountError(`${missing}: ${key}`)
   }
 }
 
-function addDownward(draft: Draft, items: readonly DownwardFile[], pod: Pod, facts: DownwardFacts): void {
+function addDownward(draft: Draft, items: readonly DownwardFile[], pod: Pod, facts: DownwardApiContext): void {
   for (const { path, mode, fieldRef, resourceFieldRef } of items) {
     const container = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].find(
       ({ name }) => name === resourceFieldRef?.containerName
@@ -314,23 +318,23 @@ function addDownward(draft: Draft, items: readonly DownwardFile[], pod: Pod, fac
         ? fieldValue(pod, fieldRef.fieldPath, facts)
         : container &&
           resourceFieldRef &&
-          resourceValue(container, resourceFieldRef.resource, resourceFieldRef.divisor, outerLimits(pod, facts))
-    if (value === undefined) throw new Unmountable(`no value for ${fieldRef?.fieldPath ?? resourceFieldRef?.resource ?? path}`)
+          resourceValue(container, resourceFieldRef.resource, resourceFieldRef.divisor, fallbackLimits(pod, facts))
+    if (value === undefined) throw new MountError(`no value for ${fieldRef?.fieldPath ?? resourceFieldRef?.resource ?? path}`)
     put(draft, path, value, mode)
   }
 }
 
-function addProjected(draft: Draft, source: ProjectedSource, pod: Pod, sources: VolumeSources, facts: DownwardFacts): void {
+function addProjected(draft: Draft, source: ProjectedSource, pod: Pod, sources: VolumeSources, facts: DownwardApiContext): void {
   const { configMap, secret, downwardAPI, serviceAccountToken } = source
   if (configMap !== undefined) return addConfigMap(draft, configMap, sources)
   if (secret !== undefined) return addSecret(draft, secret, sources)
   if (downwardAPI !== undefined) return addDownward(draft, downwardAPI.items ?? [], pod, facts)
   if (serviceAccountToken === undefined) {
-    throw new Unmountable(`projected volumes of ${Object.keys(source).join(', ')} are not supported by this node's runtime`)
+    throw new MountError(`projected volumes of ${Object.keys(source).join(', ')} are not supported by this node's runtime`)
   }
-  const token = sources.token(wantedToken(serviceAccountToken))
+  const token = sources.token(tokenSpecOf(serviceAccountToken))
   if (token === undefined) {
-    throw new Unmountable(`failed to fetch token for service account "${pod.spec.serviceAccountName ?? 'default'}"`)
+    throw new MountError(`failed to fetch token for service account "${pod.spec.serviceAccountName ?? 'default'}"`)
   }
   putCredential(draft, pod, serviceAccountToken.path, token)
 }

@@ -48,14 +48,14 @@ export interface RoutedCertificate {
 const nameOf = (host: string): string => host.toLowerCase().replace(/:\d+$/, '')
 
 /** Returns 3 for an exact match, 2 for a wildcard that covers one label, 1 for the catch-all, and 0 for no match. */
-const closeness = (pattern: string, name: string): number =>
+const hostMatchScore = (pattern: string, name: string): number =>
   pattern === '' ? 1 : pattern === name ? 3 : pattern.startsWith('*.') && name.slice(name.indexOf('.')) === pattern.slice(1) ? 2 : 0
 
 /** Returns the choices whose host pattern matches most specifically. */
-export function closest<T extends { readonly host: string }>(choices: readonly T[], host: string): readonly T[] {
+export function bestHostMatches<T extends { readonly host: string }>(choices: readonly T[], host: string): readonly T[] {
   const name = nameOf(host)
-  const best = Math.max(0, ...choices.map(choice => closeness(choice.host, name)))
-  return best === 0 ? [] : choices.filter(choice => closeness(choice.host, name) === best)
+  const best = Math.max(0, ...choices.map(choice => hostMatchScore(choice.host, name)))
+  return best === 0 ? [] : choices.filter(choice => hostMatchScore(choice.host, name) === best)
 }
 
 /**
@@ -67,11 +67,15 @@ export function routeOf(
   host: string,
   url: string
 ): { readonly path: RoutedPath; readonly isSecure: boolean } | undefined {
-  const path = normalPath(url)
-  const named = closest(hosts, host)
-  for (const group of [named, hosts.filter(one => one.host === '')]) {
+  const path = normalizePath(url)
+  const bestHosts = bestHostMatches(hosts, host)
+  for (const group of [bestHosts, hosts.filter(routedHost => routedHost.host === '')]) {
     const found = group
-      .flatMap(one => one.paths.filter(candidate => takes(candidate, path)).map(candidate => ({ path: candidate, isSecure: one.isSecure })))
+      .flatMap(routedHost =>
+        routedHost.paths
+          .filter(candidate => matchesPath(candidate, path))
+          .map(candidate => ({ path: candidate, isSecure: routedHost.isSecure }))
+      )
       .sort((a, b) => Number(b.path.isExact) - Number(a.path.isExact) || b.path.path.length - a.path.path.length)
     if (found[0] !== undefined) return found[0]
   }
@@ -82,7 +86,7 @@ export function routeOf(
  * Normalizes the path to the form that a backend will use and that nginx matches. Otherwise `/open/../admin` would
  * reach `/admin` without its password. Only unnecessary percent-escapes are decoded.
  */
-function normalPath(url: string): string {
+function normalizePath(url: string): string {
   const path = (url.split(/[?#]/)[0] as string).replace(/%[2-7][\da-f]/gi, escaped => {
     const character = String.fromCharCode(Number.parseInt(escaped.slice(1), 16))
     return /[\w.~/-]/.test(character) ? character : escaped
@@ -97,29 +101,31 @@ function normalPath(url: string): string {
 }
 
 /** Returns the URL for the backend. A rewrite replaces the path and keeps the query. */
-export function askedOf(routed: RoutedPath, url: string): string {
+export function rewriteUrl(routed: RoutedPath, url: string): string {
   const { rewrite } = routed
   if (rewrite === undefined) return url
   const query = url.indexOf('?')
   const groups =
-    routed.isPattern === true ? (matched(routed, url.slice(0, query < 0 ? undefined : query)) ?? matched(routed, normalPath(url))) : null
+    routed.isPattern === true
+      ? (matchPattern(routed, url.slice(0, query < 0 ? undefined : query)) ?? matchPattern(routed, normalizePath(url)))
+      : null
   const path = rewrite.replace(/\$(\d)/g, (_, number: string) => groups?.[Number(number)] ?? '')
   return query < 0 ? path : path + url.slice(query)
 }
 
 /** An invalid regular expression matches nothing. */
-function matched({ path: wanted }: RoutedPath, path: string): RegExpExecArray | null {
+function matchPattern({ path: rulePath }: RoutedPath, path: string): RegExpExecArray | null {
   try {
-    return new RegExp(`^${wanted}`, 'i').exec(path)
+    return new RegExp(`^${rulePath}`, 'i').exec(path)
   } catch {
     return null
   }
 }
 
-function takes(routed: RoutedPath, path: string): boolean {
-  const { path: wanted, isExact } = routed
-  if (isExact) return path === wanted
-  if (routed.isPattern === true) return matched(routed, path) !== null
-  const prefix = wanted.replace(/\/$/, '')
+function matchesPath(routed: RoutedPath, path: string): boolean {
+  const { path: rulePath, isExact } = routed
+  if (isExact) return path === rulePath
+  if (routed.isPattern === true) return matchPattern(routed, path) !== null
+  const prefix = rulePath.replace(/\/$/, '')
   return path === prefix || path.startsWith(`${prefix}/`)
 }

@@ -1,8 +1,8 @@
 // The per-path options that Ingress annotations configure, such as redirects, authentication and canaries. The functions are pure.
 
 import type { Destination } from '../../../io/sockets/index.js'
-import { contains } from '../../../io/sockets/index.js'
-import { binaryOfBase64, getOwn } from '../../../runtime/std/index.js'
+import { cidrContains } from '../../../io/sockets/index.js'
+import { getOwn, tryAtob } from '../../../runtime/std/index.js'
 
 export interface RouteOptions {
   /** Redirects all requests to this location. */
@@ -49,7 +49,7 @@ export interface Canary {
 }
 
 /** The fields of a request that the route options depend on. Header names are in lower case. */
-export interface Asked {
+export interface RouterRequest {
   readonly method: string
   readonly url: string
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>
@@ -58,7 +58,7 @@ export interface Asked {
 }
 
 /** A response that the router sends itself, without contacting a backend. */
-export interface OwnAnswer {
+export interface DirectResponse {
   readonly status: number
   readonly headers?: Readonly<Record<string, string>>
   readonly text?: string
@@ -67,35 +67,40 @@ export interface OwnAnswer {
 const textOf = (value: string | readonly string[] | undefined): string => (typeof value === 'string' ? value : (value?.join(', ') ?? ''))
 
 /**
- * Returns a response if the request must not be forwarded. The checks run in the same order as in nginx. `knows` checks
- * a password against its hash.
+ * Returns a response if the request must not be forwarded. The checks run in the same order as in nginx. `verify`
+ * checks a password against its hash.
  */
-export function ownAnswer(options: RouteOptions, asked: Asked, knows: (password: string, hash: string) => boolean): OwnAnswer | undefined {
+export function directResponseFor(
+  options: RouteOptions,
+  request: RouterRequest,
+  verify: (password: string, hash: string) => boolean
+): DirectResponse | undefined {
   const { redirect, appRoot, cors, allowed, denied, login, bodyBytesMax = 0 } = options
-  const { headers, client } = asked
+  const { headers, client } = request
   if (redirect !== undefined) return { status: redirect.status, headers: { location: redirect.location } }
-  if (appRoot !== undefined && /^\/(\?|$)/.test(asked.url))
-    return { status: 302, headers: { location: `${asked.isSecure ? 'https' : 'http'}://${textOf(headers.host)}${appRoot}` } }
-  const crossing = cors === undefined ? undefined : corsHeaders(cors, textOf(headers.origin))
-  if (crossing !== undefined && asked.method === 'OPTIONS') return { status: 204, headers: crossing }
-  const isOf = (range: string): boolean => contains(range, client)
-  if (denied?.some(isOf) === true || allowed?.some(isOf) === false) return { status: 403, text: 'access from this address is denied\n' }
-  if (login !== undefined && !isKnown(login.hashes, textOf(headers.authorization), knows))
+  if (appRoot !== undefined && /^\/(\?|$)/.test(request.url))
+    return { status: 302, headers: { location: `${request.isSecure ? 'https' : 'http'}://${textOf(headers.host)}${appRoot}` } }
+  const corsResponseHeaders = cors === undefined ? undefined : corsHeaders(cors, textOf(headers.origin))
+  if (corsResponseHeaders !== undefined && request.method === 'OPTIONS') return { status: 204, headers: corsResponseHeaders }
+  const containsClient = (range: string): boolean => cidrContains(range, client)
+  if (denied?.some(containsClient) === true || allowed?.some(containsClient) === false)
+    return { status: 403, text: 'access from this address is denied\n' }
+  if (login !== undefined && !isAuthenticated(login.hashes, textOf(headers.authorization), verify))
     return { status: 401, headers: { 'www-authenticate': `Basic realm="${login.realm}"` }, text: 'a user name and password are required\n' }
   if (bodyBytesMax > 0 && Number(textOf(headers['content-length'])) > bodyBytesMax)
     return { status: 413, text: `a request has at most ${bodyBytesMax} bytes\n` }
   return undefined
 }
 
-function isKnown(
+function isAuthenticated(
   hashes: Readonly<Record<string, string>>,
   authorization: string,
-  knows: (password: string, hash: string) => boolean
+  verify: (password: string, hash: string) => boolean
 ): boolean {
   const [, encoded] = /^Basic +([\w+/=]+)$/i.exec(authorization) ?? []
   if (encoded === undefined) return false
-  const [, name = '', password = ''] = /^([^:]*):(.*)$/s.exec(binaryOfBase64(encoded) ?? '') ?? []
-  return Object.hasOwn(hashes, name) && knows(password, hashes[name] as string)
+  const [, name = '', password = ''] = /^([^:]*):(.*)$/s.exec(tryAtob(encoded) ?? '') ?? []
+  return Object.hasOwn(hashes, name) && verify(password, hashes[name] as string)
 }
 
 /** Returns undefined if the origin is not allowed. */
@@ -112,34 +117,38 @@ export function corsHeaders(cors: Cors, origin: string): Record<string, string> 
   }
 }
 
-const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
+const escapeRegExp = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
 
 /** A `*` in an origin matches one DNS label. */
-const originPattern = (allowed: string): RegExp => new RegExp(`^${escaped(allowed).replace('\\*', '[A-Za-z0-9-]+')}$`, 'i')
+const originPattern = (allowed: string): RegExp => new RegExp(`^${escapeRegExp(allowed).replace('\\*', '[A-Za-z0-9-]+')}$`, 'i')
 
-export const cookieOf = ({ headers }: Pick<Asked, 'headers'>, name: string): string | undefined =>
+export const cookieOf = ({ headers }: Pick<RouterRequest, 'headers'>, name: string): string | undefined =>
   textOf(headers.cookie)
     .split(/; */)
     .find(pair => pair.startsWith(`${name}=`))
     ?.slice(name.length + 1)
 
 /**
- * Decides by header, then by cookie, then by weight. `turn` is the number of earlier requests, so a weight of 20%
- * selects every fifth request.
+ * Decides by header, then by cookie, then by weight. `requestIndex` is the number of earlier requests, so a weight of
+ * 20% selects every fifth request.
  */
-export function isForCanary({ header, cookie, weight, weightTotal }: Canary, asked: Pick<Asked, 'headers'>, turn: number): boolean {
+export function isForCanary(
+  { header, cookie, weight, weightTotal }: Canary,
+  request: Pick<RouterRequest, 'headers'>,
+  requestIndex: number
+): boolean {
   if (header !== undefined) {
-    const said = textOf(getOwn(asked.headers, header.name.toLowerCase()))
+    const value = textOf(getOwn(request.headers, header.name.toLowerCase()))
     if (header.value !== undefined || header.pattern !== undefined) {
-      if (said !== '' && (header.value === undefined ? fits(said, header.pattern ?? '') : said === header.value)) return true
-    } else if (said === 'always' || said === 'never') return said === 'always'
+      if (value !== '' && (header.value === undefined ? matchesPattern(value, header.pattern ?? '') : value === header.value)) return true
+    } else if (value === 'always' || value === 'never') return value === 'always'
   }
-  const said = cookie === undefined ? undefined : cookieOf(asked, cookie)
-  if (said === 'always' || said === 'never') return said === 'always'
-  return Math.floor(((turn + 1) * weight) / weightTotal) > Math.floor((turn * weight) / weightTotal)
+  const value = cookie === undefined ? undefined : cookieOf(request, cookie)
+  if (value === 'always' || value === 'never') return value === 'always'
+  return Math.floor(((requestIndex + 1) * weight) / weightTotal) > Math.floor((requestIndex * weight) / weightTotal)
 }
 
-function fits(text: string, pattern: string): boolean {
+function matchesPattern(text: string, pattern: string): boolean {
   try {
     return new RegExp(pattern).test(text)
   } catch {

@@ -9,16 +9,16 @@ import type { Json } from '../api-object.js'
 import { writeJson } from '../exact-json.js'
 import { cloneJson, deepEqual, isMap, setOwn } from '../meta.js'
 import { byteLength } from '../names.js'
-import { sizeFault } from '../size.js'
+import { checkSizeLimits } from '../size.js'
 import { badRequest } from '../status.js'
 import {
-  faultError,
   type JsonObject,
-  PatchFault,
+  PatchError,
   type PatchResult,
   patchCopyBytesMax,
   patchOperationsMax,
-  tooManyOperations
+  tooManyOperations,
+  toStatusError
 } from './result.js'
 
 export function applyJsonPatch(target: Json, patch: Json): PatchResult {
@@ -27,18 +27,18 @@ export function applyJsonPatch(target: Json, patch: Json): PatchResult {
   const document = new Document(cloneJson(target))
   try {
     for (const operation of patch) document.apply(operation)
-    requireSmall(document.root)
+    requireWithinLimits(document.root)
   } catch (error) {
-    if (error instanceof PatchFault) return { ok: false, error: faultError(error), why: error.message }
+    if (error instanceof PatchError) return { ok: false, error: toStatusError(error), detail: error.message }
     throw error
   }
   return { ok: true, value: document.root }
 }
 
 /** Move operations can nest a value deeper than a request body is allowed to be. */
-function requireSmall(value: Json): void {
-  const fault = sizeFault(value)
-  if (fault !== undefined) throw new PatchFault(`the patched object ${fault}`, 400)
+function requireWithinLimits(value: Json): void {
+  const sizeError = checkSizeLimits(value)
+  if (sizeError !== undefined) throw new PatchError(`the patched object ${sizeError}`, 400)
 }
 
 /** The maximum number of list items that all operations together may shift. */
@@ -46,7 +46,7 @@ const shiftedItemsMax = 200_000_000
 
 type Container = JsonObject | Json[]
 
-interface Place {
+interface PatchLocation {
   readonly container: Container
   readonly key: string
   /** The prefix of error messages about this location. */
@@ -63,64 +63,66 @@ class Document {
   }
 
   apply(operation: Json): void {
-    if (!isMap(operation)) throw new PatchFault('an operation of a JSON patch must be an object', 400)
+    if (!isMap(operation)) throw new PatchError('an operation of a JSON patch must be an object', 400)
     const { op, value = null } = operation
     const path = textOf(operation, 'path')
-    const at = (what = 'path'): Place => this.#place(path, `${op} operation does not apply: doc is missing ${what}`, op)
-    const source = (): Place => this.#place(textOf(operation, 'from'), `${op} operation does not apply: doc is missing from path`, op)
+    const target = (pathName = 'path'): PatchLocation =>
+      this.#locate(path, `${op} operation does not apply: doc is missing ${pathName}`, op)
+    const source = (): PatchLocation =>
+      this.#locate(textOf(operation, 'from'), `${op} operation does not apply: doc is missing from path`, op)
     switch (op) {
       case 'add':
-        return add(at(), cloneJson(value))
+        return add(target(), cloneJson(value))
       case 'remove':
-        return remove(at())
+        return remove(target())
       case 'replace':
         if (path === '') this.#replaceRoot(value)
-        else replace(at(), cloneJson(value))
+        else replace(target(), cloneJson(value))
         return
       case 'move': {
         const from = source()
         const moved = get(from)
         remove(from)
-        return add(at('destination path'), moved ?? null)
+        return add(target('destination path'), moved ?? null)
       }
       case 'copy':
-        return this.#copy(get(source()) ?? null, at('destination path'))
+        return this.#copy(get(source()) ?? null, target('destination path'))
       case 'test': {
-        const found = path === '' ? this.root : get(this.#place(path, 'test operation does not apply: is missing path', op))
-        if (!deepEqual(found ?? null, value)) throw new PatchFault(`testing value ${path} failed: test failed`, 422)
+        const found = path === '' ? this.root : get(this.#locate(path, 'test operation does not apply: is missing path', op))
+        if (!deepEqual(found ?? null, value)) throw new PatchError(`testing value ${path} failed: test failed`, 422)
         return
       }
       default:
-        throw new PatchFault(`Unexpected kind: ${writeJson(op ?? 'unknown').replaceAll('"', '')}`, 422)
+        throw new PatchError(`Unexpected kind: ${writeJson(op ?? 'unknown').replaceAll('"', '')}`, 422)
     }
   }
 
   #replaceRoot(value: Json): void {
-    if (typeof value !== 'object' || value === null) throw new PatchFault('replace operation value must be object or array', 422)
+    if (typeof value !== 'object' || value === null) throw new PatchError('replace operation value must be object or array', 422)
     this.root = cloneJson(value)
   }
 
-  #copy(value: Json, place: Place): void {
-    requireSmall(value)
+  #copy(value: Json, location: PatchLocation): void {
+    requireWithinLimits(value)
     this.#copiedBytes += byteLength(JSON.stringify(value))
-    if (this.#copiedBytes > patchCopyBytesMax) throw new PatchFault(`copies add more than ${patchCopyBytesMax} bytes`, 422)
-    add(place, cloneJson(value))
+    if (this.#copiedBytes > patchCopyBytesMax) throw new PatchError(`copies add more than ${patchCopyBytesMax} bytes`, 422)
+    add(location, cloneJson(value))
   }
 
   /**
    * Resolves a path to its parent container and last key. The target itself need not exist. `missing` is the error
    * message if the parent does not.
    */
-  #place(path: string, missing: string, op: Json | undefined): Place {
+  #locate(path: string, missing: string, op: Json | undefined): PatchLocation {
     const tokens = path.split('/').map(token => token.replaceAll('~1', '/').replaceAll('~0', '~'))
     const key = tokens.pop() as string
     let container: Json | undefined = this.root
-    for (const token of tokens.slice(1)) container = isContainer(container) ? partOf(container, token) : undefined
+    for (const token of tokens.slice(1)) container = isContainer(container) ? childOf(container, token) : undefined
     if (tokens.length === 0 || !isContainer(container)) {
-      throw new PatchFault(`${missing}: ${op === 'add' || op === 'remove' ? `"${path}"` : path}: missing value`, 422)
+      throw new PatchError(`${missing}: ${op === 'add' || op === 'remove' ? `"${path}"` : path}: missing value`, 422)
     }
     if (Array.isArray(container) && key !== '-') this.#shiftedItems += container.length
-    if (this.#shiftedItems > shiftedItemsMax) throw new PatchFault('the patch has too many operations for lists so long', 400)
+    if (this.#shiftedItems > shiftedItemsMax) throw new PatchError('the patch has too many operations for lists so long', 400)
     return { container, key, subject: `error in ${op} for path: '${path}'` }
   }
 }
@@ -129,49 +131,49 @@ const isContainer = (value: Json | undefined): value is Container => typeof valu
 
 function textOf(operation: JsonObject, name: string): string {
   const text = operation[name]
-  if (typeof text !== 'string') throw new PatchFault(`operation missing ${name} field`, 422)
+  if (typeof text !== 'string') throw new PatchError(`operation missing ${name} field`, 422)
   return text
 }
 
-function partOf(container: Container, key: string): Json | undefined {
+function childOf(container: Container, key: string): Json | undefined {
   if (Array.isArray(container)) return container[indexOf(key, container.length)]
   return Object.hasOwn(container, key) ? container[key] : undefined
 }
 
-function get(place: Place): Json | undefined {
-  const { container, key } = place
-  return Array.isArray(container) ? container[indexAt(place, container.length)] : partOf(container, key)
+function get(location: PatchLocation): Json | undefined {
+  const { container, key } = location
+  return Array.isArray(container) ? container[indexAt(location, container.length)] : childOf(container, key)
 }
 
-function add(place: Place, value: Json): void {
-  const { container, key } = place
+function add(location: PatchLocation, value: Json): void {
+  const { container, key } = location
   if (!Array.isArray(container)) setOwn(container, key, value)
   else if (key === '-') container.push(value)
-  else container.splice(indexAt(place, container.length + 1), 0, value)
+  else container.splice(indexAt(location, container.length + 1), 0, value)
 }
 
-function replace(place: Place, value: Json): void {
-  const { container, key } = place
-  if (Array.isArray(container)) container[indexAt(place, container.length)] = value
+function replace(location: PatchLocation, value: Json): void {
+  const { container, key } = location
+  if (Array.isArray(container)) container[indexAt(location, container.length)] = value
   else setOwn(container, key, value)
 }
 
-function remove(place: Place): void {
-  const { container, key, subject } = place
-  if (Array.isArray(container)) container.splice(indexAt(place, container.length), 1)
-  else if (!Object.hasOwn(container, key)) throw new PatchFault(`${subject}: Unable to remove nonexistent key: ${key}: missing value`, 422)
+function remove(location: PatchLocation): void {
+  const { container, key, subject } = location
+  if (Array.isArray(container)) container.splice(indexAt(location, container.length), 1)
+  else if (!Object.hasOwn(container, key)) throw new PatchError(`${subject}: Unable to remove nonexistent key: ${key}: missing value`, 422)
   else delete container[key]
 }
 
 /** Parses a list index, where a negative one counts from the end. Returns -1 if it is invalid or out of range. */
 function indexOf(key: string, count: number): number {
-  const given = /^[+-]?[0-9]{1,9}$/.test(key) ? Number(key) : Number.NaN
-  const index = given < 0 ? count + given : given
+  const requested = /^[+-]?[0-9]{1,9}$/.test(key) ? Number(key) : Number.NaN
+  const index = requested < 0 ? count + requested : requested
   return index >= 0 && index < count ? index : -1
 }
 
-function indexAt({ key, subject }: Place, count: number): number {
+function indexAt({ key, subject }: PatchLocation, count: number): number {
   const index = indexOf(key, count)
-  if (index < 0) throw new PatchFault(`${subject}: Unable to access invalid index: ${key}: invalid index referenced`, 422)
+  if (index < 0) throw new PatchError(`${subject}: Unable to access invalid index: ${key}: invalid index referenced`, 422)
   return index
 }

@@ -6,7 +6,7 @@
 
 import type { Json } from '../api-object.js'
 import { goText } from '../go-text.js'
-import { type JsonObject, PatchFault } from './result.js'
+import { type JsonObject, PatchError } from './result.js'
 
 export type MergeItem = (old: JsonObject, patch: JsonObject) => JsonObject
 
@@ -16,32 +16,32 @@ export function mergeLists(
   patch: readonly JsonObject[],
   key: string,
   merge: MergeItem,
-  fresh: (item: Json) => Json
+  prepareNew: (item: Json) => Json
 ): Json[] {
-  const gone = new Set<Identity>()
+  const deleted = new Set<Identity>()
   let replace = false
-  const plain: JsonObject[] = []
+  const regularItems: JsonObject[] = []
   for (const item of patch) {
     const kind = Object.hasOwn(item, '$patch') ? item.$patch : undefined
-    if (kind === undefined) plain.push(item)
-    else if (kind === 'delete') gone.add(identity(item, key))
+    if (kind === undefined) regularItems.push(item)
+    else if (kind === 'delete') deleted.add(identity(item, key))
     else if (kind === 'replace') replace = true
-    else if (kind === 'merge') throw new PatchFault('merging lists cannot yet be specified in the patch', 500)
+    else if (kind === 'merge') throw new PatchError('merging lists cannot yet be specified in the patch', 500)
     else throw unknownDirective(kind, item)
   }
-  if (replace) return plain.map(fresh)
-  const kept = old.filter(item => item[key] === undefined || !gone.has(identity(item, key)))
-  const merged = [...kept]
+  if (replace) return regularItems.map(prepareNew)
+  const retained = old.filter(item => item[key] === undefined || !deleted.has(identity(item, key)))
+  const merged = [...retained]
   const index = new Map<Identity, number>()
-  merged.forEach((item, place) => {
-    if (item[key] !== undefined && !index.has(identity(item, key))) index.set(identity(item, key), place)
+  merged.forEach((item, position) => {
+    if (item[key] !== undefined && !index.has(identity(item, key))) index.set(identity(item, key), position)
   })
-  for (const item of plain) {
-    const place = index.get(identity(item, key))
-    if (place !== undefined) merged[place] = merge(merged[place] as JsonObject, item)
-    else index.set(identity(item, key), merged.push(fresh(item) as JsonObject) - 1)
+  for (const item of regularItems) {
+    const position = index.get(identity(item, key))
+    if (position !== undefined) merged[position] = merge(merged[position] as JsonObject, item)
+    else index.set(identity(item, key), merged.push(prepareNew(item) as JsonObject) - 1)
   }
-  return orderList(merged, plain, kept, key)
+  return orderList(merged, regularItems, retained, key)
 }
 
 /** Sorts `list` by the patch's order and the server's. If `key` is undefined, the items themselves are compared. */
@@ -51,24 +51,24 @@ export function orderList(
   serverOrder: readonly Json[],
   key: string | undefined
 ): Json[] {
-  const inPatch = places(patchOrder, key)
-  const inServer = places(serverOrder, key)
-  const place = (item: Json, of: Map<Identity, number>): number => of.get(identity(item, key)) ?? -1
-  const patched = list.filter(item => place(item, inPatch) >= 0).sort((a, b) => place(a, inPatch) - place(b, inPatch))
-  const others = list.filter(item => place(item, inPatch) < 0)
+  const inPatch = positionsOf(patchOrder, key)
+  const inServer = positionsOf(serverOrder, key)
+  const positionIn = (item: Json, positions: Map<Identity, number>): number => positions.get(identity(item, key)) ?? -1
+  const patched = list.filter(item => positionIn(item, inPatch) >= 0).sort((a, b) => positionIn(a, inPatch) - positionIn(b, inPatch))
+  const others = list.filter(item => positionIn(item, inPatch) < 0)
   const result: Json[] = []
   let left = 0
   let right = 0
   while (left < others.length && right < patched.length) {
-    const leftPlace = place(others[left] as Json, inServer)
-    const rightPlace = place(patched[right] as Json, inServer)
-    if (leftPlace >= 0 && rightPlace >= 0 && leftPlace < rightPlace) result.push(others[left++] as Json)
+    const leftPosition = positionIn(others[left] as Json, inServer)
+    const rightPosition = positionIn(patched[right] as Json, inServer)
+    if (leftPosition >= 0 && rightPosition >= 0 && leftPosition < rightPosition) result.push(others[left++] as Json)
     else result.push(patched[right++] as Json)
   }
   return [...result, ...others.slice(left), ...patched.slice(right)]
 }
 
-function places(items: readonly Json[], key: string | undefined): Map<Identity, number> {
+function positionsOf(items: readonly Json[], key: string | undefined): Map<Identity, number> {
   const found = new Map<Identity, number>()
   items.forEach((item, index) => {
     const name = identity(item, key)
@@ -91,9 +91,9 @@ function identity(item: Json, key: string | undefined): Identity {
 
 export function requireKey(item: JsonObject, key: string): Json {
   const value = typeof item === 'object' && item !== null && Object.hasOwn(item, key) ? item[key] : undefined
-  if (value === undefined) throw new PatchFault(`map: ${goText(item)} does not contain declared merge key: ${key}`, 500)
+  if (value === undefined) throw new PatchError(`map: ${goText(item)} does not contain declared merge key: ${key}`, 500)
   return value
 }
 
-export const unknownDirective = (kind: Json | undefined, map: JsonObject): PatchFault =>
-  new PatchFault(`unknown patch type: ${goText(kind)} in map: ${goText(map)}`, 500)
+export const unknownDirective = (kind: Json | undefined, map: JsonObject): PatchError =>
+  new PatchError(`unknown patch type: ${goText(kind)} in map: ${goText(map)}`, 500)

@@ -5,8 +5,8 @@ import { badRequest, requestEntityTooLarge, StatusError, unclassified } from '..
 
 export type PatchResult =
   | { readonly ok: true; readonly value: Json }
-  /** `why` is the detailed cause, for callers that may report more than the client's error does. */
-  | { readonly ok: false; readonly error: StatusError; readonly why?: string }
+  /** `detail` is the detailed cause, for callers that may report more than the client's error does. */
+  | { readonly ok: false; readonly error: StatusError; readonly detail?: string }
 
 export const patchOperationsMax = 10_000 // Upstream's limit on the number of operations in one JSON patch.
 export const patchDepthMax = 128 // The maximum nesting depth of a patch.
@@ -16,13 +16,13 @@ export const patchCopyBytesMax = 3 * 1024 * 1024 // Upstream's limit on the byte
  * Upstream's status code for a failed patch: 400 if it is malformed, 422 if it does not apply to the object, and 500 if
  * upstream's library does not classify the error.
  */
-export type FaultCode = 400 | 422 | 500
+export type PatchErrorCode = 400 | 422 | 500
 
 /** An error in a patch. It is thrown and caught only within this folder. */
-export class PatchFault extends Error {
-  readonly code: FaultCode
+export class PatchError extends Error {
+  readonly code: PatchErrorCode
 
-  constructor(message: string, code: FaultCode) {
+  constructor(message: string, code: PatchErrorCode) {
     super(message)
     this.code = code
   }
@@ -45,7 +45,7 @@ export function unprocessable(): StatusError {
 export const tooManyOperations = (count: number): StatusError =>
   requestEntityTooLarge(`The allowed maximum operations in a JSON patch is ${patchOperationsMax}, got ${count}`)
 
-export function faultError({ code, message }: PatchFault): StatusError {
+export function toStatusError({ code, message }: PatchError): StatusError {
   if (code === 422) return unprocessable()
   return code === 400 ? badRequest(message) : unclassified(message)
 }

@@ -10,7 +10,7 @@ import { goText, goType } from '../go-text.js'
 import { deepEqual, isMap, setOwn, shallowCopy } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type MergeItem, mergeLists, orderList, requireKey, unknownDirective } from './list-merge.js'
-import { faultError, type JsonObject, PatchFault, type PatchResult, patchDepthMax } from './result.js'
+import { type JsonObject, PatchError, type PatchResult, patchDepthMax, toStatusError } from './result.js'
 
 const directive = '$patch'
 const retainKeys = '$retainKeys'
@@ -18,11 +18,11 @@ const deletePrefix = '$deleteFromPrimitiveList'
 const orderPrefix = '$setElementOrder'
 
 export function applyStrategicMergePatch(target: Json, patch: Json, schemaName: string, schemas: Schemas): PatchResult {
-  if (!isMap(target) || !isMap(patch)) return { ok: false, error: faultError(new PatchFault('invalid JSON document', 400)) }
+  if (!isMap(target) || !isMap(patch)) return { ok: false, error: toStatusError(new PatchError('invalid JSON document', 400)) }
   try {
     return { ok: true, value: new Merger(schemas).map(target, patch, { ref: schemaName }, 0) }
   } catch (error) {
-    if (error instanceof PatchFault) return { ok: false, error: faultError(error) }
+    if (error instanceof PatchError) return { ok: false, error: toStatusError(error) }
     throw error
   }
 }
@@ -35,11 +35,11 @@ class Merger {
   }
 
   map(target: JsonObject, patch: JsonObject, schema: Schema, depth: number): JsonObject {
-    if (depth > patchDepthMax) throw new PatchFault(`patch is nested deeper than ${patchDepthMax}`, 400)
-    if (Object.hasOwn(patch, directive)) return replacement(patch)
+    if (depth > patchDepthMax) throw new PatchError(`patch is nested deeper than ${patchDepthMax}`, 400)
+    if (Object.hasOwn(patch, directive)) return applyMapDirective(patch)
     const resolved = this.#resolve(schema)
     const result: JsonObject = shallowCopy(target)
-    keepOnly(result, patch)
+    applyRetainKeys(result, patch)
     const ordered = this.#orderedLists(result, patch, resolved, depth)
     for (const name in patch) {
       if (ordered?.has(name)) continue
@@ -60,7 +60,7 @@ class Merger {
       setOwn(result, name, replaced ? verbatim(value) : this.map(old, value, schema, depth + 1))
     } else if (Array.isArray(old) && Array.isArray(value)) {
       setOwn(result, name, strategies(schema).includes('merge') ? this.#list(old, value, schema, depth) : verbatim(value))
-    } else if (isDirected(value)) delete result[name]
+    } else if (hasPatchDirective(value)) delete result[name]
     else setOwn(result, name, withoutDirectives(value))
   }
 
@@ -89,23 +89,23 @@ class Merger {
   }
 
   #deleteFromList(result: JsonObject, name: string, value: Json): void {
-    if (!Array.isArray(value)) throw new PatchFault('invalid patch format of primitive list', 400)
+    if (!Array.isArray(value)) throw new PatchError('invalid patch format of primitive list', 400)
     const old = Object.hasOwn(result, name) ? result[name] : undefined
     if (!Array.isArray(old)) return
-    const gone = new Set(value.map(item => JSON.stringify(item)))
-    const left = old.filter(item => !gone.has(JSON.stringify(item)))
-    setOwn(result, name, left)
+    const deleted = new Set(value.map(item => JSON.stringify(item)))
+    const remaining = old.filter(item => !deleted.has(JSON.stringify(item)))
+    setOwn(result, name, remaining)
   }
 
   #list(old: Json[], patch: Json[], schema: Schema, depth: number): Json[] {
     const key = schema.patchMergeKey
     const items = [...old, ...patch]
-    if (items.some(Array.isArray)) throw new PatchFault('lists of lists are not supported', 422)
+    if (items.some(Array.isArray)) throw new PatchError('lists of lists are not supported', 422)
     if (new Set(items.map(item => (item === null ? 'null' : typeof item))).size > 1) {
-      throw new PatchFault(`list element types are not identical: ${goText([old, patch])}`, 500)
+      throw new PatchError(`list element types are not identical: ${goText([old, patch])}`, 500)
     }
     if (!items.some(isMap)) return orderList([...new Set(items)], patch, old, undefined)
-    if (key === undefined) throw new PatchFault('cannot merge lists without merge key for type struct', 500)
+    if (key === undefined) throw new PatchError('cannot merge lists without merge key for type struct', 500)
     const item = schema.items ?? {}
     const merge: MergeItem = (a, b) => this.map(a, b, item, depth + 1)
     return mergeLists(old as JsonObject[], patch as JsonObject[], key, merge, verbatim)
@@ -117,7 +117,7 @@ class Merger {
 }
 
 /** Handles `$patch` in a map. `replace` yields the patch itself, and `delete` yields an empty map. */
-function replacement(patch: JsonObject): JsonObject {
+function applyMapDirective(patch: JsonObject): JsonObject {
   const kind = patch[directive]
   if (kind === 'replace') {
     const { [directive]: _gone, ...rest } = patch
@@ -128,31 +128,31 @@ function replacement(patch: JsonObject): JsonObject {
 }
 
 /** Removes the keys that `$retainKeys` does not list. The patch may set only listed keys. */
-function keepOnly(result: JsonObject, patch: JsonObject): void {
+function applyRetainKeys(result: JsonObject, patch: JsonObject): void {
   if (!Object.hasOwn(patch, retainKeys)) return
   const list = patch[retainKeys]
-  const malformed = (): PatchFault => new PatchFault('invalid patch format of retainKeys', 400)
+  const malformed = (): PatchError => new PatchError('invalid patch format of retainKeys', 400)
   if (!Array.isArray(list)) throw malformed()
-  const kept = new Set<Json>(list)
+  const retained = new Set<Json>(list)
   for (const [name, value] of Object.entries(patch)) {
     if (name === retainKeys || value === null || name.startsWith(deletePrefix) || name.startsWith(orderPrefix)) continue
-    if (!kept.has(name)) throw malformed()
+    if (!retained.has(name)) throw malformed()
   }
-  for (const name of Object.keys(result)) if (!kept.has(name)) delete result[name]
+  for (const name of Object.keys(result)) if (!retained.has(name)) delete result[name]
 }
 
 /** Checks that the patch's items appear in the order of the directive. Items that the patch deletes are ignored. */
 function checkOrder(patch: Json[], order: Json[], key: string | undefined): void {
   if (order.length === 0 || patch.length === 0) return
-  let place = 0
+  let position = 0
   for (const item of patch) {
     if (isMap(item) && Object.hasOwn(item, directive)) continue
     const same = (other: Json): boolean => deepEqual(keyOf(other, key), keyOf(item, key))
-    while (place < order.length && !same(order[place] as Json)) place++
-    if (place === order.length) {
-      throw new PatchFault(`The order in patch list:\n${goText(patch)}\n doesn't match ${orderPrefix} list:\n${goText(order)}\n`, 500)
+    while (position < order.length && !same(order[position] as Json)) position++
+    if (position === order.length) {
+      throw new PatchError(`The order in patch list:\n${goText(patch)}\n doesn't match ${orderPrefix} list:\n${goText(order)}\n`, 500)
     }
-    place++
+    position++
   }
 }
 
@@ -161,24 +161,24 @@ const keyOf = (item: Json, key: string | undefined): Json => (key === undefined 
 function listName(name: string, prefix: string): string {
   const slash = name.indexOf('/')
   if (slash < 0 || name.slice(0, slash) !== prefix) {
-    throw prefix === orderPrefix ? malformedOrder() : new PatchFault('invalid patch format of primitive list', 400)
+    throw prefix === orderPrefix ? malformedOrder() : new PatchError('invalid patch format of primitive list', 400)
   }
   return name.slice(slash + 1)
 }
 
-const notAList = (value: Json): PatchFault =>
-  new PatchFault(`expected a []interface {}, but received a ${value === null ? '%!s(<nil>)' : goType(value)}`, 500)
+const notAList = (value: Json): PatchError =>
+  new PatchError(`expected a []interface {}, but received a ${value === null ? '%!s(<nil>)' : goType(value)}`, 500)
 
-const malformedOrder = (): PatchFault => new PatchFault('invalid patch format of setElementOrder list', 400)
+const malformedOrder = (): PatchError => new PatchError('invalid patch format of setElementOrder list', 400)
 
 /** Strips directives and nulls from a patch value that has nothing to merge with, because they have no meaning there. */
-const withoutDirectives = (value: Json): Json => (hasDirectives(value) ? cleaned(value, false) : value)
+const withoutDirectives = (value: Json): Json => (hasDirectives(value) ? stripDirectives(value, false) : value)
 
 /**
  * Prepares a replacement value or a new list item. Nulls are kept, because upstream leaves them to the decoder, which
  * turns them into zero values.
  */
-const verbatim = (value: Json): Json => (hasDirectives(value) ? cleaned(value, true) : value)
+const verbatim = (value: Json): Json => (hasDirectives(value) ? stripDirectives(value, true) : value)
 
 function hasDirectives(value: Json): boolean {
   if (typeof value !== 'object' || value === null) return false
@@ -187,12 +187,13 @@ function hasDirectives(value: Json): boolean {
   return false
 }
 
-function cleaned(value: Json, keepsNulls: boolean): Json {
-  if (Array.isArray(value)) return value.filter(item => !isDirected(item)).map(item => cleaned(item, keepsNulls))
+function stripDirectives(value: Json, keepsNulls: boolean): Json {
+  if (Array.isArray(value)) return value.filter(item => !hasPatchDirective(item)).map(item => stripDirectives(item, keepsNulls))
   if (!isMap(value)) return value
   const result: JsonObject = {}
   for (const [name, child] of Object.entries(value)) {
-    if ((keepsNulls || child !== null) && !isDirective(name) && !isDirected(child)) setOwn(result, name, cleaned(child, keepsNulls))
+    if ((keepsNulls || child !== null) && !isDirective(name) && !hasPatchDirective(child))
+      setOwn(result, name, stripDirectives(child, keepsNulls))
   }
   return result
 }
@@ -200,10 +201,10 @@ function cleaned(value: Json, keepsNulls: boolean): Json {
 const isDirective = (name: string): boolean =>
   name[0] === '$' && (name === directive || name === retainKeys || name.startsWith(deletePrefix) || name.startsWith(orderPrefix))
 
-const dropDirectiveItems = (list: Json[]): Json[] => list.filter(item => !isDirected(item)).map(withoutDirectives)
+const dropDirectiveItems = (list: Json[]): Json[] => list.filter(item => !hasPatchDirective(item)).map(withoutDirectives)
 
 /** A `$patch` directive applies to an existing map, so a value that has one is dropped if no such map exists. */
-const isDirected = (value: Json): boolean => isMap(value) && Object.hasOwn(value, directive)
+const hasPatchDirective = (value: Json): boolean => isMap(value) && Object.hasOwn(value, directive)
 
 const fieldSchema = (schema: Schema, name: string): Schema =>
   (schema.properties !== undefined && Object.hasOwn(schema.properties, name) ? schema.properties[name] : undefined) ??

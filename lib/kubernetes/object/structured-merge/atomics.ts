@@ -7,14 +7,14 @@ import { fieldSchema, isAssociative, type JsonObject, resolve } from './typed.js
 /** Returns paths such as `.spec.template.spec.containers[0].command`. */
 export function atomicPaths(value: JsonObject, schema: Schema, schemas: Schemas): readonly string[] {
   const found: string[] = []
-  const visit = (part: unknown, given: Schema, path: string): void => {
-    const own = resolve(given, schemas)
-    if (isMap(part)) {
-      if (own.mapType === 'atomic') found.push(path)
-      for (const [name, inner] of Object.entries(part)) visit(inner, fieldSchema(own, name) ?? {}, `${path}.${name}`)
-    } else if (Array.isArray(part)) {
-      if (!isAssociative(own)) found.push(path)
-      for (const [index, item] of part.entries()) visit(item, own.items ?? {}, `${path}[${index}]`)
+  const visit = (node: unknown, declared: Schema, path: string): void => {
+    const resolved = resolve(declared, schemas)
+    if (isMap(node)) {
+      if (resolved.mapType === 'atomic') found.push(path)
+      for (const [name, inner] of Object.entries(node)) visit(inner, fieldSchema(resolved, name) ?? {}, `${path}.${name}`)
+    } else if (Array.isArray(node)) {
+      if (!isAssociative(resolved)) found.push(path)
+      for (const [index, item] of node.entries()) visit(item, resolved.items ?? {}, `${path}[${index}]`)
     }
   }
   visit(value, schema, '')

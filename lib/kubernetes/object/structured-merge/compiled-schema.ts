@@ -14,11 +14,11 @@ export interface CompiledField {
   readonly zero: unknown
 }
 
-const anything: Schema = {}
+const anySchema: Schema = {}
 const compiled = new WeakMap<Schema, CompiledSchema>() // Caching is safe, because schemas never change.
 
-export function compiledSchema(given: Schema, schemas: Schemas): CompiledSchema {
-  const schema = resolve(given, schemas)
+export function compiledSchema(declared: Schema, schemas: Schemas): CompiledSchema {
+  const schema = resolve(declared, schemas)
   let type = compiled.get(schema)
   if (type === undefined) {
     type = new CompiledSchema(schema)
@@ -50,17 +50,17 @@ export class CompiledSchema {
   }
 
   item(schemas: Schemas): CompiledSchema {
-    this.#item ??= compiledSchema(this.schema.items ?? anything, schemas)
+    this.#item ??= compiledSchema(this.schema.items ?? anySchema, schemas)
     return this.#item
   }
 
   #compile(name: string, schemas: Schemas): CompiledField {
     const { schema } = this
-    const given = fieldSchema(schema, name) ?? anything
+    const declared = fieldSchema(schema, name) ?? anySchema
     const field: CompiledField = {
       step: `f:${name}`,
-      type: compiledSchema(given, schemas),
-      omitEmpty: given.omitEmpty === true,
+      type: compiledSchema(declared, schemas),
+      omitEmpty: declared.omitEmpty === true,
       zero: this.zeros.includes(name) ? schema.zeros?.[name] : undefined
     }
     if (isDeclared(schema, name)) this.#fields.set(name, field)

@@ -9,81 +9,81 @@ import type { Schema, Schemas } from '../schema.js'
 import { stepText } from './field-set.js'
 import { fieldSchema, isAssociative, type JsonObject, mapKeysOf, resolve, stepOf, untyped } from './typed.js'
 
-const faultsMax = 100 // The maximum number of errors in one message.
+const errorsMax = 100 // The maximum number of errors in one message.
 
 /** Returns an error message, or undefined if the configuration is valid. */
-export function conformityFault(value: JsonObject, schema: Schema, schemas: Schemas): string | undefined {
-  const faults: string[] = []
-  new Inspection(schemas, faults).value(value, schema, '')
-  if (faults.length === 0) return undefined
-  return faults.length === 1 ? faults[0] : ['errors:', ...faults.slice(0, faultsMax).map(fault => `  ${fault}`)].join('\n')
+export function validateConfiguration(value: JsonObject, schema: Schema, schemas: Schemas): string | undefined {
+  const errors: string[] = []
+  new Validator(schemas, errors).value(value, schema, '')
+  if (errors.length === 0) return undefined
+  return errors.length === 1 ? errors[0] : ['errors:', ...errors.slice(0, errorsMax).map(error => `  ${error}`)].join('\n')
 }
 
-class Inspection {
+class Validator {
   readonly #schemas: Schemas
-  readonly #faults: string[]
+  readonly #errors: string[]
 
-  constructor(schemas: Schemas, faults: string[]) {
+  constructor(schemas: Schemas, errors: string[]) {
     this.#schemas = schemas
-    this.#faults = faults
+    this.#errors = errors
   }
 
-  value(value: unknown, given: Schema, path: string): void {
-    if (value === null || this.#faults.length > faultsMax) return
-    const schema = resolve(given, this.#schemas)
+  value(value: unknown, declared: Schema, path: string): void {
+    if (value === null || this.#errors.length > errorsMax) return
+    const schema = resolve(declared, this.#schemas)
     if (schema === untyped) return
-    const sort = sortOf(schema)
-    if (sort === 'map' || (sort === 'any' && isMap(value))) {
+    const kind = valueKindOf(schema)
+    if (kind === 'map' || (kind === 'any' && isMap(value))) {
       if (isMap(value)) this.#map(value, schema, path)
-      else this.#fault(path, `expected map, got &{${goText(value)}}`)
-    } else if (sort === 'list' || (sort === 'any' && Array.isArray(value))) {
+      else this.#addError(path, `expected map, got &{${goText(value)}}`)
+    } else if (kind === 'list' || (kind === 'any' && Array.isArray(value))) {
       if (Array.isArray(value)) this.#list(value, schema, path)
-      else this.#fault(path, `expected list, got &{${goText(value)}}`)
+      else this.#addError(path, `expected list, got &{${goText(value)}}`)
     } else {
-      const fault = scalarFault(value, schema)
-      if (fault !== undefined) this.#fault(path, fault)
+      const error = scalarError(value, schema)
+      if (error !== undefined) this.#addError(path, error)
     }
   }
 
   #map(map: JsonObject, schema: Schema, path: string): void {
-    for (const [name, part] of Object.entries(map)) {
+    for (const [name, child] of Object.entries(map)) {
       const field = fieldSchema(schema, name)
       // As in upstream, only the first unknown field of each struct is reported.
-      if (field === undefined) return this.#fault(`${path}.${name}`, 'field not declared in schema')
-      this.value(part, field, `${path}.${name}`)
+      if (field === undefined) return this.#addError(`${path}.${name}`, 'field not declared in schema')
+      this.value(child, field, `${path}.${name}`)
     }
   }
 
   #list(list: readonly unknown[], schema: Schema, path: string): void {
     const item = schema.items ?? {}
     if (!isAssociative(schema)) {
-      for (const [index, part] of list.entries()) this.value(part, item, `${path}[${index}]`)
+      for (const [index, child] of list.entries()) this.value(child, item, `${path}[${index}]`)
       return
     }
     const seen = new Set<string>()
-    for (const [index, part] of list.entries()) {
-      const step = stepOf(part, schema, this.#schemas)
-      if (step === undefined) return this.#fault(path, `element ${index}: ${identityFault(part, schema)}`)
-      if (seen.has(step)) this.#fault(path, `duplicate entries for key ${stepText(step)}`)
+    for (const [index, child] of list.entries()) {
+      const step = stepOf(child, schema, this.#schemas)
+      if (step === undefined) return this.#addError(path, `element ${index}: ${itemKeyError(child, schema)}`)
+      if (seen.has(step)) this.#addError(path, `duplicate entries for key ${stepText(step)}`)
       seen.add(step)
-      this.value(part, item, path + stepText(step))
+      this.value(child, item, path + stepText(step))
     }
   }
 
-  #fault(path: string, message: string): void {
-    this.#faults.push(path === '' ? message : `${path}: ${message}`)
+  #addError(path: string, message: string): void {
+    this.#errors.push(path === '' ? message : `${path}: ${message}`)
   }
 }
 
-type Sort = 'map' | 'list' | 'scalar' | 'any'
+type ValueKind = 'map' | 'list' | 'scalar' | 'any'
 
-function sortOf(schema: Schema): Sort {
+function valueKindOf(schema: Schema): ValueKind {
   if (schema.type === 'object' || schema.properties !== undefined) return 'map'
   if (schema.type === 'array') return 'list'
   return schema.type === undefined && schema.intOrString !== true ? 'any' : 'scalar'
 }
 
-function scalarFault(value: unknown, schema: Schema): string | undefined {
+function scalarError(value: unknown, schema: Schema): string | undefined {
   const isScalar = typeof value !== 'object'
   switch (schema.type) {
     case 'integer':
@@ -99,7 +99,7 @@ function scalarFault(value: unknown, schema: Schema): string | undefined {
   return isScalar ? undefined : `expected any scalar, got &{${goText(value)}}`
 }
 
-function identityFault(item: unknown, list: Schema): string {
+function itemKeyError(item: unknown, list: Schema): string {
   const keys = mapKeysOf(list)
   if (keys === undefined) {
     if (item === null) return "associative list without keys has an element that's an explicit null"

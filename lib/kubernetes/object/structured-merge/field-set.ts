@@ -11,7 +11,7 @@ import { parseJson } from '../json-fault.js'
 
 export type FieldSet = FieldsV1
 
-export const self = '.'
+export const selfStep = '.'
 /** The empty set also serves as the node of a member without children, which is the most common node. */
 export const emptySet: FieldSet = Object.freeze({})
 const depthMax = 128 // The maximum depth of a set that a client sends.
@@ -22,20 +22,20 @@ export function isEmptySet(set: FieldSet): boolean {
   return true
 }
 
-const own = (set: FieldSet, step: string): FieldSet | undefined => (Object.hasOwn(set, step) ? set[step] : undefined)
+const childOf = (set: FieldSet, step: string): FieldSet | undefined => (Object.hasOwn(set, step) ? set[step] : undefined)
 
-export const isMember = (node: FieldSet): boolean => node === emptySet || Object.hasOwn(node, self) || isEmptySet(node)
+export const isMember = (node: FieldSet): boolean => node === emptySet || Object.hasOwn(node, selfStep) || isEmptySet(node)
 
 /** Returns the node for a step that is itself a member and has the given children. */
-export const memberNode = (below: FieldSet): FieldSet => (isEmptySet(below) ? emptySet : { [self]: {}, ...below })
+export const memberNode = (below: FieldSet): FieldSet => (isEmptySet(below) ? emptySet : { [selfStep]: {}, ...below })
 
 /** Returns `a` itself if it already contains `b`, which happens when a manager rewrites the same fields. */
 export const union = (a: FieldSet, b: FieldSet): FieldSet => (covers(a, b) ? a : isEmptySet(a) ? b : unionBelow(a, b))
 
 function covers(a: FieldSet, b: FieldSet): boolean {
   for (const step in b) {
-    if (step === self) continue
-    const node = own(a, step)
+    if (step === selfStep) continue
+    const node = childOf(a, step)
     const other = b[step] as FieldSet
     if (node === undefined || (isMember(other) && !isMember(node)) || !covers(node, other)) return false
   }
@@ -45,12 +45,12 @@ function covers(a: FieldSet, b: FieldSet): boolean {
 function unionBelow(a: FieldSet, b: FieldSet): FieldSet {
   const sum: FieldSet = {}
   for (const step in a) {
-    if (step === self) continue
+    if (step === selfStep) continue
     const node = a[step] as FieldSet
-    const other = own(b, step)
+    const other = childOf(b, step)
     sum[step] = other === undefined ? node : nodeOf(isMember(node) || isMember(other), unionBelow(node, other))
   }
-  for (const step in b) if (step !== self && !Object.hasOwn(a, step)) sum[step] = b[step] as FieldSet
+  for (const step in b) if (step !== selfStep && !Object.hasOwn(a, step)) sum[step] = b[step] as FieldSet
   return sum
 }
 
@@ -59,7 +59,7 @@ export const difference = (a: FieldSet, b: FieldSet): FieldSet => (overlap(a, b)
 
 function overlap(a: FieldSet, b: FieldSet): boolean {
   for (const step in b) {
-    const node = step === self ? undefined : own(a, step)
+    const node = step === selfStep ? undefined : childOf(a, step)
     const other = b[step] as FieldSet
     if (node !== undefined && ((isMember(node) && isMember(other)) || overlap(node, other))) return true
   }
@@ -69,9 +69,9 @@ function overlap(a: FieldSet, b: FieldSet): boolean {
 function differenceBelow(a: FieldSet, b: FieldSet): FieldSet {
   const rest: FieldSet = {}
   for (const step in a) {
-    if (step === self) continue
+    if (step === selfStep) continue
     const node = a[step] as FieldSet
-    const other = own(b, step)
+    const other = childOf(b, step)
     if (other === undefined) rest[step] = node
     else put(rest, step, isMember(node) && !isMember(other), differenceBelow(node, other))
   }
@@ -82,21 +82,21 @@ export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   const both: FieldSet = {}
   if (!overlap(a, b)) return both
   for (const [step, node] of Object.entries(a)) {
-    const other = step === self ? undefined : own(b, step)
+    const other = step === selfStep ? undefined : childOf(b, step)
     if (other !== undefined) put(both, step, isMember(node) && isMember(other), intersection(node, other))
   }
   return both
 }
 
-/** Removes the paths in `gone`, and everything below them, from the set. */
-export function without(set: FieldSet, gone: FieldSet): FieldSet {
-  if (isEmptySet(gone) && !Object.hasOwn(set, self)) return set
+/** Removes the paths in `removed`, and everything below them, from the set. */
+export function withoutSubtrees(set: FieldSet, removed: FieldSet): FieldSet {
+  if (isEmptySet(removed) && !Object.hasOwn(set, selfStep)) return set
   const rest: FieldSet = {}
   for (const [step, node] of Object.entries(set)) {
-    if (step === self) continue
-    const other = own(gone, step)
+    if (step === selfStep) continue
+    const other = childOf(removed, step)
     if (other === undefined) rest[step] = node
-    else if (!isMember(other)) put(rest, step, isMember(node), without(node, other))
+    else if (!isMember(other)) put(rest, step, isMember(node), withoutSubtrees(node, other))
   }
   return rest
 }
@@ -104,7 +104,7 @@ export function without(set: FieldSet, gone: FieldSet): FieldSet {
 export function hasPath(set: FieldSet, path: readonly string[]): boolean {
   let node: FieldSet | undefined = set
   for (const step of path) {
-    node = own(node, step)
+    node = childOf(node, step)
     if (node === undefined) return false
   }
   return path.length > 0 && isMember(node)
@@ -117,11 +117,11 @@ function put(set: FieldSet, step: string, member: boolean, below: FieldSet): voi
 const nodeOf = (member: boolean, below: FieldSet): FieldSet => (member ? memberNode(below) : below)
 
 /** Returns the set with its steps in upstream's order: fields, keyed items, values, and then indexes. */
-export function ordered(set: FieldSet): FieldSet {
+export function sortFieldSet(set: FieldSet): FieldSet {
   let result = set
   for (const step in set) {
     const node = set[step] as FieldSet
-    const inner = isEmptySet(node) ? node : ordered(node)
+    const inner = isEmptySet(node) ? node : sortFieldSet(node)
     if (inner === node) continue
     if (result === set) result = { ...set }
     result[step] = inner
@@ -129,7 +129,7 @@ export function ordered(set: FieldSet): FieldSet {
   return withOrderedSteps(result)
 }
 
-/** Like `ordered`, but sorts only the first level. */
+/** Like `sortFieldSet`, but sorts only the first level. */
 export function withOrderedSteps(set: FieldSet): FieldSet {
   const steps = Object.keys(set)
   // Parsed steps are cached, because sorting compares each step many times and parsing is the main cost.
@@ -146,14 +146,14 @@ export function withOrderedSteps(set: FieldSet): FieldSet {
 }
 
 function byStep(a: string, b: string, read: typeof valuesOf): number {
-  if (a === self || b === self) return a === self ? -1 : 1
+  if (a === selfStep || b === selfStep) return a === selfStep ? -1 : 1
   if (a[0] !== b[0]) return 'fkvi'.indexOf(a[0] as string) - 'fkvi'.indexOf(b[0] as string)
   if (a[0] === 'f') return a < b ? -1 : 1
-  const ofA = read(a)
-  const ofB = read(b)
-  for (let at = 0; at < ofA.length; at++) {
-    const value = ofA[at]
-    const other = ofB[at]
+  const valuesA = read(a)
+  const valuesB = read(b)
+  for (let at = 0; at < valuesA.length; at++) {
+    const value = valuesA[at]
+    const other = valuesB[at]
     if (value !== other)
       return (typeof value === 'number' && typeof other === 'number' ? value < other : String(value) < String(other)) ? -1 : 1
   }
@@ -179,7 +179,7 @@ const isKeys = (value: unknown): value is object => typeof value === 'object' &&
 /** Formats the paths in upstream's syntax and order, such as `.spec.containers[name="c"].image`. */
 export function pathTexts(set: FieldSet, prefix = ''): string[] {
   const steps = Object.entries(set)
-    .filter(([step]) => step !== self)
+    .filter(([step]) => step !== selfStep)
     .sort(([a], [b]) => (a < b ? -1 : 1))
   return [
     ...steps.filter(([, node]) => isMember(node)).map(([step]) => prefix + stepText(step)),
@@ -204,13 +204,13 @@ export function readFieldSet(value: unknown, depth = 0): FieldSet | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value) || depth > depthMax) return undefined
   const set: FieldSet = {}
   for (const [step, node] of Object.entries(value)) {
-    if (step === self) continue
+    if (step === selfStep) continue
     if (step[1] !== ':') return undefined
     if (!'fvki'.includes(step[0] as string)) continue
-    const known = readStep(step)
+    const canonicalStep = readStep(step)
     const below = readFieldSet(node, depth + 1)
-    if (known === undefined || below === undefined) return undefined
-    set[known] = nodeOf(isMember(node as FieldSet) || isEmptySet(below), below)
+    if (canonicalStep === undefined || below === undefined) return undefined
+    set[canonicalStep] = nodeOf(isMember(node as FieldSet) || isEmptySet(below), below)
   }
   return set
 }

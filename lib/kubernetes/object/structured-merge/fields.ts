@@ -9,17 +9,17 @@ import type { Schema, Schemas } from '../schema.js'
 import { type FieldSet, isEmptySet, memberNode } from './field-set.js'
 import { fieldSchema, isAssociative, isDeclared, type JsonObject, resolve, stepOf } from './typed.js'
 
-export const fieldsOf = (value: JsonObject, schema: Schema, schemas: Schemas): FieldSet => below(value, schema, schemas) ?? {}
+export const fieldsOf = (value: JsonObject, schema: Schema, schemas: Schemas): FieldSet => fieldsBelow(value, schema, schemas) ?? {}
 
 /** Returns the fields below a value, or undefined if the value is a leaf. */
-function below(value: unknown, given: Schema, schemas: Schemas): FieldSet | undefined {
-  const schema = resolve(given, schemas)
+function fieldsBelow(value: unknown, declared: Schema, schemas: Schemas): FieldSet | undefined {
+  const schema = resolve(declared, schemas)
   if (Array.isArray(value)) return isAssociative(schema) ? itemsOf(value, schema, schemas) : undefined
   if (!isMap(value) || schema.mapType === 'atomic') return undefined
   const set: FieldSet = {}
-  for (const [name, part] of Object.entries(value)) {
-    const inner = below(part, fieldSchema(schema, name) ?? {}, schemas)
-    if (inner === undefined || !isDeclared(schema, name) || (isMap(part) && Object.keys(part).length === 0)) {
+  for (const [name, child] of Object.entries(value)) {
+    const inner = fieldsBelow(child, fieldSchema(schema, name) ?? {}, schemas)
+    if (inner === undefined || !isDeclared(schema, name) || (isMap(child) && Object.keys(child).length === 0)) {
       set[`f:${name}`] = memberNode(inner ?? {})
     } else if (!isEmptySet(inner)) set[`f:${name}`] = inner
   }
@@ -32,7 +32,7 @@ function itemsOf(list: readonly unknown[], schema: Schema, schemas: Schemas): Fi
     const step = stepOf(item, schema, schemas)
     if (step === undefined) continue
     // Items with the same key become a single member without children.
-    set[step] = Object.hasOwn(set, step) ? {} : memberNode(below(item, schema.items ?? {}, schemas) ?? {})
+    set[step] = Object.hasOwn(set, step) ? {} : memberNode(fieldsBelow(item, schema.items ?? {}, schemas) ?? {})
   }
   return set
 }

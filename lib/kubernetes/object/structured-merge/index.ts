@@ -2,7 +2,7 @@
 
 export { atomicPaths } from './atomics.js'
 export { type Comparison, compare } from './compare.js'
-export { conformityFault } from './conformity.js'
+export { validateConfiguration } from './conformity.js'
 export {
   difference,
   emptySet,
@@ -10,11 +10,11 @@ export {
   hasPath,
   intersection,
   isEmptySet,
-  ordered,
   pathTexts,
   readFieldSet,
+  sortFieldSet,
   union,
-  without
+  withoutSubtrees
 } from './field-set.js'
 export { fieldsOf } from './fields.js'
 export { merge } from './merge.js'

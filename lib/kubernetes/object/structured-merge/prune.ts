@@ -18,18 +18,18 @@ import { fieldSchema, isAssociative, isDeclared, type JsonObject, resolve, stepO
 export function prune(merged: JsonObject, last: FieldSet, managed: readonly FieldSet[], schema: Schema, schemas: Schemas): JsonObject {
   // Most appliers specify the same fields each time.
   if (isEmptySet(difference(last, managed[0] ?? {}))) return merged
-  const whole = (set: FieldSet): FieldSet => withStructs(set, schema, schemas)
-  const less = (set: FieldSet): JsonObject => (removed(merged, set, schema, schemas) ?? {}) as JsonObject
-  const fieldsLeftBy = (set: FieldSet): FieldSet => whole(fieldsOf(less(set), schema, schemas))
+  const expand = (set: FieldSet): FieldSet => withStructs(set, schema, schemas)
+  const mergedWithout = (set: FieldSet): JsonObject => (removeFields(merged, set, schema, schemas) ?? {}) as JsonObject
+  const fieldsLeftBy = (set: FieldSet): FieldSet => expand(fieldsOf(mergedWithout(set), schema, schemas))
   const all = fieldsLeftBy({})
-  const stated = whole(last)
-  const unowned = difference(all, managed.map(whole).reduce(union, fieldsLeftBy(stated)))
-  return less(intersection(difference(all, fieldsLeftBy(unowned)), stated))
+  const lastApplied = expand(last)
+  const unowned = difference(all, managed.map(expand).reduce(union, fieldsLeftBy(lastApplied)))
+  return mergedWithout(intersection(difference(all, fieldsLeftBy(unowned)), lastApplied))
 }
 
 /** Adds each declared field that has a member below it. */
-function withStructs(set: FieldSet, given: Schema, schemas: Schemas): FieldSet {
-  const schema = resolve(given, schemas)
+function withStructs(set: FieldSet, declared: Schema, schemas: Schemas): FieldSet {
+  const schema = resolve(declared, schemas)
   const result: FieldSet = {}
   for (const [step, node] of Object.entries(set)) {
     const name = step.startsWith('f:') ? step.slice(2) : undefined
@@ -40,20 +40,20 @@ function withStructs(set: FieldSet, given: Schema, schemas: Schemas): FieldSet {
 }
 
 /** Returns the value without the members of the set, or null if nothing is left of it. */
-function removed(value: unknown, set: FieldSet, given: Schema, schemas: Schemas): unknown {
+function removeFields(value: unknown, set: FieldSet, declared: Schema, schemas: Schemas): unknown {
   if (isEmptySet(set) || typeof value !== 'object') return value
-  const schema = resolve(given, schemas)
-  const rest = (part: unknown, step = '', type: Schema = {}): unknown[] => {
+  const schema = resolve(declared, schemas)
+  const remainderOf = (child: unknown, step = '', type: Schema = {}): unknown[] => {
     const node = getOwn(set, step)
-    return node === undefined ? [part] : isMember(node) ? [] : [removed(part, node, type, schemas)]
+    return node === undefined ? [child] : isMember(node) ? [] : [removeFields(child, node, type, schemas)]
   }
   if (Array.isArray(value) && isAssociative(schema)) {
-    const items = value.flatMap(item => rest(item, stepOf(item, schema, schemas), schema.items))
+    const items = value.flatMap(item => remainderOf(item, stepOf(item, schema, schemas), schema.items))
     return items.length === 0 ? null : items
   }
   if (!isMap(value) || schema.mapType === 'atomic') return value
-  const entries = Object.entries(value).flatMap(([name, part]) =>
-    rest(part, `f:${name}`, fieldSchema(schema, name)).map(left => [name, left])
+  const entries = Object.entries(value).flatMap(([name, child]) =>
+    remainderOf(child, `f:${name}`, fieldSchema(schema, name)).map(remaining => [name, remaining])
   )
   return entries.length === 0 ? null : Object.fromEntries(entries)
 }

@@ -16,7 +16,7 @@ export const untyped: Schema = { mapType: 'atomic' }
 /** The schema of an arbitrary value whose maps merge field by field. */
 const deduced: Schema = {}
 
-const resolved = new WeakMap<Schema, { readonly target: Schema; readonly whole: Schema }>()
+const resolved = new WeakMap<Schema, { readonly target: Schema; readonly combined: Schema }>()
 
 /**
  * Resolves a reference. Attributes on the reference override those of its target. The result is cached, because schemas
@@ -27,11 +27,11 @@ export function resolve(schema: Schema, schemas: Schemas): Schema {
   if (schema.ref === rawExtension) return untyped
   const target = schemas.get(schema.ref)
   if (target === undefined) return schema
-  const known = resolved.get(schema)
-  if (known?.target === target) return known.whole
-  const whole = { ...target, ...schema }
-  resolved.set(schema, { target, whole })
-  return whole
+  const cached = resolved.get(schema)
+  if (cached?.target === target) return cached.combined
+  const combined = { ...target, ...schema }
+  resolved.set(schema, { target, combined })
+  return combined
 }
 
 /** Returns undefined if the struct has no such field. */

@@ -5,14 +5,14 @@
 // assumption. Each pod counts once, on the node where it was last reported. This class is both upstream's cache and its
 // snapshot, because scheduling is synchronous and needs no separate snapshot.
 
-import { addTo, getOwn } from '../../../runtime/std/index.js'
+import { addToMultimap, getOwn } from '../../../runtime/std/index.js'
 import { defaultGates, type Gates } from '../../gates/index.js'
 import type { Node } from '../../kinds/index.js'
-import { Devices } from '../dra/devices.js'
-import { factsOf, type NodeFacts, NodeInfo, unknownFacts } from '../framework/node-info.js'
+import { DeviceCache } from '../dra/devices.js'
+import { emptyNodeFacts, type NodeFacts, NodeInfo, nodeFactsOf } from '../framework/node-info.js'
 import type { Labels, PodInfo } from '../framework/pod-info.js'
-import { Storage } from '../volumes/storage.js'
-import { Budgets } from './disruption-budgets.js'
+import { StorageCache } from '../volumes/storage.js'
+import { DisruptionBudgets } from './disruption-budgets.js'
 import { PodAffinities } from './pod-affinities.js'
 import { PodGroups } from './pod-groups.js'
 import { Workloads } from './workloads.js'
@@ -31,9 +31,9 @@ export class Cluster {
   readonly groups = new PodGroups()
   readonly attitudes = new PodAffinities() // The pod affinities. The name must stay, because users' plugins refer to it.
   readonly workloads = new Workloads()
-  readonly storage = new Storage()
-  readonly budgets = new Budgets()
-  readonly devices: Devices
+  readonly storage = new StorageCache()
+  readonly budgets = new DisruptionBudgets()
+  readonly devices: DeviceCache
   readonly gates: Gates
   /** UIDs of preemption victims that still exist. Their resources are reserved, so no other pod is preempted for them again. */
   readonly condemned = new Set<string>()
@@ -51,7 +51,7 @@ export class Cluster {
 
   constructor(gates = defaultGates) {
     this.gates = gates
-    this.devices = new Devices(gates)
+    this.devices = new DeviceCache(gates)
   }
 
   // Nodes ------------------------------------------------------------------------------------------
@@ -86,12 +86,12 @@ export class Cluster {
 
   /** Returns the node's previous facts, which are the current ones if nothing changed. Returns undefined for a new node. */
   setNode(object: Node): NodeFacts | undefined {
-    const node = this.#at(object.metadata.name ?? '')
+    const node = this.#getOrCreateNode(object.metadata.name ?? '')
     const before = node.node === undefined ? undefined : node.facts
     const labels = node.facts.labels
     this.#count(node.facts, -1)
     node.node = object
-    node.facts = factsOf(object, before)
+    node.facts = nodeFactsOf(object, before)
     this.#count(node.facts, 1)
     if (node.facts !== before) node.changed()
     if (node.facts.labels !== labels) this.#labelLists.clear()
@@ -105,11 +105,11 @@ export class Cluster {
     if (node?.node === undefined) return
     this.#count(node.facts, -1)
     node.node = undefined
-    node.facts = unknownFacts(name)
+    node.facts = emptyNodeFacts(name)
     node.index = -1
     if (node.pods.size > 0) this.groups.nodeLabelsChanged()
     this.#orderStale = true
-    this.#drop(node)
+    this.#dropIfUnused(node)
   }
 
   imageNodes(image: string): number {
@@ -152,7 +152,7 @@ export class Cluster {
     this.#placements.delete(uid)
     this.#assumed.delete(placement)
     this.removeFrom(placement.node, placement.pod)
-    this.#drop(placement.node)
+    this.#dropIfUnused(placement.node)
     return placement
   }
 
@@ -173,7 +173,7 @@ export class Cluster {
 
   #put(pod: PodInfo, nodeName: string, assumed: boolean): void {
     this.deletePod(pod.uid)
-    const node = this.#at(nodeName)
+    const node = this.#getOrCreateNode(nodeName)
     this.addTo(node, pod)
     const placement = { pod, node, assumed }
     this.#placements.set(pod.uid, placement)
@@ -214,7 +214,7 @@ export class Cluster {
 
   // Bookkeeping ------------------------------------------------------------------------------------
 
-  #at(name: string): NodeInfo {
+  #getOrCreateNode(name: string): NodeInfo {
     let node = this.#nodes.get(name)
     if (node === undefined) {
       node = new NodeInfo(name)
@@ -223,7 +223,7 @@ export class Cluster {
     return node
   }
 
-  #drop(node: NodeInfo): void {
+  #dropIfUnused(node: NodeInfo): void {
     if (node.node === undefined && node.pods.size === 0) this.#nodes.delete(node.name)
   }
 
@@ -243,13 +243,13 @@ export class Cluster {
     for (const node of this.#nodes.values()) {
       if (node.node === undefined) continue
       const zone = zoneOf(node.facts.labels)
-      addTo(zones, zone, node)
+      addToMultimap(zones, zone, node)
     }
     this.#ordered = []
     const longest = Math.max(0, ...[...zones.values()].map(members => members.length))
-    for (let turn = 0; turn < longest; turn++) {
+    for (let round = 0; round < longest; round++) {
       for (const members of zones.values()) {
-        const node = members[turn]
+        const node = members[round]
         if (node === undefined) continue
         node.index = this.#ordered.length
         this.#ordered.push(node)

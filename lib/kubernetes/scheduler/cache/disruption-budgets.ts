@@ -12,7 +12,7 @@ interface Budget {
   readonly disrupted: Readonly<Record<string, string>>
 }
 
-export class Budgets {
+export class DisruptionBudgets {
   readonly #namespaces = new Map<string, Map<string, Budget>>() // Keyed by namespace, and then by the budget's object key.
 
   set({ metadata, spec, status }: PodDisruptionBudget): void {
@@ -30,18 +30,18 @@ export class Budgets {
 
   /** The pods whose eviction would violate a budget, if all these pods were evicted in this order. */
   unspared(pods: readonly PodInfo[]): ReadonlySet<PodInfo> {
-    const found = new Set<PodInfo>()
-    if (this.#namespaces.size === 0) return found
-    const left = new Map<Budget, number>()
+    const violating = new Set<PodInfo>()
+    if (this.#namespaces.size === 0) return violating
+    const remaining = new Map<Budget, number>()
     for (const pod of pods) {
       for (const budget of this.#namespaces.get(pod.namespace)?.values() ?? []) {
         if (!covers(budget, pod)) continue
-        const allowed = (left.get(budget) ?? budget.allowed) - 1
-        left.set(budget, allowed)
-        if (allowed < 0) found.add(pod)
+        const allowed = (remaining.get(budget) ?? budget.allowed) - 1
+        remaining.set(budget, allowed)
+        if (allowed < 0) violating.add(pod)
       }
     }
-    return found
+    return violating
   }
 }
 

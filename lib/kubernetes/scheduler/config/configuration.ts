@@ -5,18 +5,18 @@
 // file takes effect.
 
 import { defaultGates } from '../../gates/index.js'
-import { Fields } from '../../object/index.js'
+import { ConfigReader } from '../../object/index.js'
 import type { UserPlugin } from '../extenders/user-plugin.js'
 import type { Plugin } from '../framework/plugin.js'
-import { type BackOff, queueLimits } from '../queue.js'
+import { type BackOffLimits, queueLimits } from '../queue.js'
 import { type ExtenderSettings, extendersOf } from './extender-fields.js'
-import { defaultSchedulerName, type Profile } from './profile.js'
+import { defaultSchedulerName, type SchedulerProfile } from './profile.js'
 import { type ProfileDefaults, profileOf } from './profile-fields.js'
 
 export interface SchedulerSettings {
-  readonly profiles: readonly Profile[]
+  readonly profiles: readonly SchedulerProfile[]
   readonly extenders: readonly ExtenderSettings[]
-  readonly backOff: BackOff
+  readonly backOff: BackOffLimits
   readonly election: ElectionSettings
 }
 
@@ -27,37 +27,37 @@ export interface ElectionSettings {
   readonly retryPeriodMs?: number
 }
 
-export type ReadSettings =
+export type SchedulerSettingsResult =
   | { readonly ok: true; readonly settings: SchedulerSettings }
-  | { readonly ok: false; readonly faults: readonly string[] }
+  | { readonly ok: false; readonly errors: readonly string[] }
 
 const apiVersion = 'kubescheduler.config.k8s.io/v1'
 const leaseName = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
 const secondsMax = 86_400
-const part = 'the scheduler is a part of this cluster: leave it out'
+const builtInMessage = 'the scheduler is a part of this cluster: leave it out'
 
 /** `value` is the parsed file. `plugins` are the user's plugins, which are enabled in every profile that does not disable them. */
-export function schedulerSettings(value: unknown, plugins: readonly UserPlugin[] = [], gates = defaultGates): ReadSettings {
-  const fields = new Fields(value)
+export function parseSchedulerSettings(value: unknown, plugins: readonly UserPlugin[] = [], gates = defaultGates): SchedulerSettingsResult {
+  const fields = new ConfigReader(value)
   if (fields.raw('apiVersion') !== apiVersion) fields.fault('apiVersion', `must be ${apiVersion}`)
   if (fields.raw('kind') !== 'KubeSchedulerConfiguration') fields.fault('kind', 'must be KubeSchedulerConfiguration')
   const percentage = fields.whole('percentageOfNodesToScore', 0, { min: 0, max: 100 })
   const { extenders, ignored } = extendersOf(fields)
   const settings = {
-    profiles: profilesOf(fields, { percentage, ignored, gates, users: plugins.map(standInOf) }),
+    profiles: profilesOf(fields, { percentage, ignored, gates, userPlugins: plugins.map(placeholderOf) }),
     extenders,
     backOff: backOffOf(fields),
     election: electionOf(fields.map('leaderElection'))
   }
   fields.fixed('parallelism', [16], 'this scheduler uses one thread: leave it out')
   fields.fixed('delayCacheUntilActive', [false], 'is not supported')
-  fields.fixed('enableProfiling', [true], part)
-  fields.fixed('enableContentionProfiling', [true], part)
+  fields.fixed('enableProfiling', [true], builtInMessage)
+  fields.fixed('enableContentionProfiling', [true], builtInMessage)
   const connection = fields.map('clientConnection')
-  for (const [name, value] of Object.entries(connectionDefaults)) connection.fixed(name, [value], part)
+  for (const [name, value] of Object.entries(connectionDefaults)) connection.fixed(name, [value], builtInMessage)
   connection.end()
   fields.end()
-  return fields.faults.length === 0 ? { ok: true, settings } : { ok: false, faults: fields.faults }
+  return fields.faults.length === 0 ? { ok: true, settings } : { ok: false, errors: fields.faults }
 }
 
 const connectionDefaults = {
@@ -68,35 +68,35 @@ const connectionDefaults = {
   burst: 100
 }
 
-function profilesOf(fields: Fields, defaults: Omit<ProfileDefaults, 'schedulerName'>): Profile[] {
-  const given = fields.maps('profiles')
-  if (given.length === 0) return [profileOf(new Fields({}), { schedulerName: defaultSchedulerName, ...defaults })]
+function profilesOf(fields: ConfigReader, defaults: Omit<ProfileDefaults, 'schedulerName'>): SchedulerProfile[] {
+  const configured = fields.maps('profiles')
+  if (configured.length === 0) return [profileOf(new ConfigReader({}), { schedulerName: defaultSchedulerName, ...defaults })]
   const names = new Set<string>()
-  return given.map(one => {
-    const name = one.text('schedulerName') || (given.length === 1 ? defaultSchedulerName : '')
-    if (name === '') one.fault('schedulerName', 'is missing')
-    else if (names.has(name)) one.fault('schedulerName', `${name} has a profile already`)
+  return configured.map(profile => {
+    const name = profile.text('schedulerName') || (configured.length === 1 ? defaultSchedulerName : '')
+    if (name === '') profile.fault('schedulerName', 'is missing')
+    else if (names.has(name)) profile.fault('schedulerName', `${name} has a profile already`)
     names.add(name)
-    return profileOf(one, { schedulerName: name, ...defaults })
+    return profileOf(profile, { schedulerName: name, ...defaults })
   })
 }
 
-function backOffOf(fields: Fields): BackOff {
+function backOffOf(fields: ConfigReader): BackOffLimits {
   const base = fields.whole('podInitialBackoffSeconds', queueLimits.backOffBaseMs / 1000, { min: 1, max: secondsMax })
   const max = fields.whole('podMaxBackoffSeconds', queueLimits.backOffMaxMs / 1000, { min: 1, max: secondsMax })
   if (max < base) fields.fault('podMaxBackoffSeconds', 'must not be less than podInitialBackoffSeconds')
   return { backOffBaseMs: base * 1000, backOffMaxMs: max * 1000 }
 }
 
-function electionOf(fields: Fields): ElectionSettings {
+function electionOf(fields: ConfigReader): ElectionSettings {
   fields.fixed('leaderElect', [true], 'schedulers always elect a leader here')
   fields.fixed('resourceLock', ['leases'], 'must be leases')
   fields.fixed('resourceNamespace', ['kube-system'], 'must be kube-system')
   const name = fields.text('resourceName')
   if (name !== '' && !leaseName.test(name)) fields.fault('resourceName', 'must be the name of a Lease: small letters, digits, - and .')
   if (name === 'kube-controller-manager') fields.fault('resourceName', 'is the Lease of the controller manager: name another')
-  const [leaseDurationMs, renewDeadlineMs, retryPeriodMs] = ['leaseDuration', 'renewDeadline', 'retryPeriod'].map(one =>
-    fields.duration(one)
+  const [leaseDurationMs, renewDeadlineMs, retryPeriodMs] = ['leaseDuration', 'renewDeadline', 'retryPeriod'].map(field =>
+    fields.duration(field)
   )
   const [lease, renew, retry] = [leaseDurationMs ?? 15_000, renewDeadlineMs ?? 10_000, retryPeriodMs ?? 2000]
   if (lease <= renew) fields.fault('leaseDuration', 'must be greater than renewDeadline')
@@ -114,7 +114,7 @@ function electionOf(fields: Fields): ElectionSettings {
  * Returns a placeholder with the position and weight of a user's plugin in a profile. It decides nothing, because the
  * plugin host runs the real plugin.
  */
-const standInOf = ({ name, filters, scores, weight }: UserPlugin): Plugin => ({
+const placeholderOf = ({ name, filters, scores, weight }: UserPlugin): Plugin => ({
   name,
   weight,
   isElsewhere: true,

@@ -1,9 +1,9 @@
 // Parses the `extenders` of a KubeSchedulerConfiguration.
 
-import type { Trust } from '../../../io/sockets/index.js'
-import { binaryOfBase64 } from '../../../runtime/std/index.js'
-import type { Fields } from '../../object/index.js'
-import { qualifiedNameFaults } from '../../object/index.js'
+import type { TlsTrust } from '../../../io/sockets/index.js'
+import { tryAtob } from '../../../runtime/std/index.js'
+import type { ConfigReader } from '../../object/index.js'
+import { qualifiedNameErrors } from '../../object/index.js'
 
 export interface ExtenderSettings {
   readonly url: string
@@ -12,31 +12,37 @@ export interface ExtenderSettings {
   readonly weight: number
   readonly timeoutMs: number
   /** Whether the extender caches nodes, so that it only needs their names. */
-  readonly hasNodes: boolean
+  readonly isNodeCacheCapable: boolean
   readonly isIgnorable: boolean
   /** The extender is called only for pods that request one of these resources. If empty, it is called for all pods. */
   readonly managed: ReadonlySet<string>
-  readonly trust: Partial<Trust>
+  readonly trust: Partial<TlsTrust>
 }
 
 const timeoutDefaultMs = 5_000
-export const extenderUrl = /^(https?):\/\/(\[[^\]]+\]|[^:/?#]+)(?::(\d{1,5}))?([^?#]*)$/i
+export const extenderUrlPattern = /^(https?):\/\/(\[[^\]]+\]|[^:/?#]+)(?::(\d{1,5}))?([^?#]*)$/i
 
 /**
  * Returns the extenders, with the ignorable ones last. `ignored` lists the resources that extenders account for instead
  * of the scheduler.
  */
-export function extendersOf(fields: Fields): { readonly extenders: readonly ExtenderSettings[]; readonly ignored: readonly string[] } {
+export function extendersOf(fields: ConfigReader): {
+  readonly extenders: readonly ExtenderSettings[]
+  readonly ignored: readonly string[]
+} {
   const names = new Set<string>()
   const ignored: string[] = []
-  const extenders = fields.maps('extenders').map(one => extenderOf(one, names, ignored))
+  const extenders = fields.maps('extenders').map(extender => extenderOf(extender, names, ignored))
   if (extenders.filter(({ verbs }) => verbs.bind !== '').length > 1) fields.fault('extenders', 'only one extender can implement bind')
-  return { extenders: [...extenders.filter(one => !one.isIgnorable), ...extenders.filter(one => one.isIgnorable)], ignored }
+  return {
+    extenders: [...extenders.filter(extender => !extender.isIgnorable), ...extenders.filter(extender => extender.isIgnorable)],
+    ignored
+  }
 }
 
-function extenderOf(fields: Fields, names: Set<string>, ignored: string[]): ExtenderSettings {
+function extenderOf(fields: ConfigReader, names: Set<string>, ignored: string[]): ExtenderSettings {
   const url = fields.text('urlPrefix')
-  if (!extenderUrl.test(url)) fields.fault('urlPrefix', 'must be a URL, such as http://127.0.0.1:8888/scheduler')
+  if (!extenderUrlPattern.test(url)) fields.fault('urlPrefix', 'must be a URL, such as http://127.0.0.1:8888/scheduler')
   const verbs = {
     filter: fields.text('filterVerb'),
     prioritize: fields.text('prioritizeVerb'),
@@ -47,7 +53,7 @@ function extenderOf(fields: Fields, names: Set<string>, ignored: string[]): Exte
   if (verbs.prioritize !== '' && weight === 0) fields.fault('weight', 'must have a positive weight applied to it')
   const managed = fields.maps('managedResources').map(resource => {
     const name = resource.text('name')
-    if (!name.includes('/') || qualifiedNameFaults(name).length > 0 || /(^|\.)kubernetes\.io\//.test(name)) {
+    if (!name.includes('/') || qualifiedNameErrors(name).length > 0 || /(^|\.)kubernetes\.io\//.test(name)) {
       resource.fault('name', 'is an invalid extended resource name')
     } else if (names.has(name)) resource.fault('name', 'duplicate extender managed resource name')
     names.add(name)
@@ -60,7 +66,7 @@ function extenderOf(fields: Fields, names: Set<string>, ignored: string[]): Exte
     verbs,
     weight,
     timeoutMs: fields.duration('httpTimeout') || timeoutDefaultMs,
-    hasNodes: fields.flag('nodeCacheCapable', false),
+    isNodeCacheCapable: fields.flag('nodeCacheCapable', false),
     isIgnorable: fields.flag('ignorable', false),
     managed: new Set(managed),
     trust: trustOf(fields.map('tlsConfig'), fields.flag('enableHTTPS', false))
@@ -69,7 +75,7 @@ function extenderOf(fields: Fields, names: Set<string>, ignored: string[]): Exte
   return settings
 }
 
-function trustOf(fields: Fields, isHttps: boolean): ExtenderSettings['trust'] {
+function trustOf(fields: ConfigReader, isHttps: boolean): ExtenderSettings['trust'] {
   const isInsecure = fields.flag('insecure', false)
   const serverName = fields.text('serverName')
   const [caPem, certPem, keyPem] = ['caData', 'certData', 'keyData'].map(name => pemOf(fields, name)) as [string, string, string]
@@ -78,12 +84,16 @@ function trustOf(fields: Fields, isHttps: boolean): ExtenderSettings['trust'] {
   }
   if (isInsecure && caPem !== '') fields.fault('insecure', 'cannot be combined with a CA')
   fields.end()
-  const isAnybody = isInsecure || (isHttps && caPem === '')
-  return { ...(!isAnybody && { caPem }), ...(serverName !== '' && { serverName }), ...(certPem !== '' && { client: { certPem, keyPem } }) }
+  const skipsVerification = isInsecure || (isHttps && caPem === '')
+  return {
+    ...(!skipsVerification && { caPem }),
+    ...(serverName !== '' && { serverName }),
+    ...(certPem !== '' && { client: { certPem, keyPem } })
+  }
 }
 
-function pemOf(fields: Fields, name: string): string {
-  const pem = binaryOfBase64(fields.text(name))
+function pemOf(fields: ConfigReader, name: string): string {
+  const pem = tryAtob(fields.text(name))
   if (pem === undefined) fields.fault(name, 'must be PEM in base64')
   return pem ?? ''
 }

@@ -5,7 +5,7 @@ import { defaultPlugins } from '../plugins/index.js'
 
 export const defaultSchedulerName = 'default-scheduler'
 
-export interface Profile {
+export interface SchedulerProfile {
   readonly schedulerName: string
   /** The plugins, in the order in which their filters run. */
   readonly plugins: readonly Plugin[]
@@ -28,7 +28,7 @@ export interface PreemptionRules {
 
 export const defaultPreemption: PreemptionRules = { candidatesPercentage: 10, candidatesMin: 100 }
 
-export const defaultProfile: Profile = {
+export const defaultProfile: SchedulerProfile = {
   schedulerName: defaultSchedulerName,
   plugins: defaultPlugins,
   preemption: defaultPreemption,

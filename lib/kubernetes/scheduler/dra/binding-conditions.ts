@@ -12,14 +12,16 @@ export const hasBindingConditions = (allocation: DeviceAllocation | undefined): 
  * Returns true if all of the claim's devices are ready, false if one is still pending, or an error message if one has
  * failed or timed out. A pending device has timed out if it was allocated before `overdueMs`.
  */
-export function readinessOf({ metadata, status }: ResourceClaim, overdueMs: number): boolean | string {
+export function checkDeviceReadiness({ metadata, status }: ResourceClaim, overdueMs: number): boolean | string {
   for (const { bindingConditions = [], bindingFailureConditions = [], ...result } of status?.allocation?.devices?.results ?? []) {
-    const reported = status?.devices?.find(one => (['driver', 'pool', 'device', 'shareID'] as const).every(key => one[key] === result[key]))
-    const holding = reported?.conditions?.filter(one => one.status === 'True')
-    const failure = holding?.find(({ type }) => bindingFailureConditions.includes(type))
+    const deviceStatus = status?.devices?.find(entry =>
+      (['driver', 'pool', 'device', 'shareID'] as const).every(key => entry[key] === result[key])
+    )
+    const trueConditions = deviceStatus?.conditions?.filter(entry => entry.status === 'True')
+    const failure = trueConditions?.find(({ type }) => bindingFailureConditions.includes(type))
     if (failure !== undefined)
       return `device binding failed: claim=${metadata.name}, reason=${failure.reason}, message=${field.quote(failure.message ?? '')}`
-    if (bindingConditions.every(type => findCondition(holding, type))) continue
+    if (bindingConditions.every(type => findCondition(trueConditions, type))) continue
     const allocatedMs = parseTime(status?.allocation?.allocationTimestamp ?? '') ?? Infinity
     return allocatedMs < overdueMs && `device binding timeout: claim=${metadata.name}`
   }

@@ -1,17 +1,17 @@
 // The scheduler's cache for Dynamic Resource Allocation (DRA). It holds the claims, classes and devices, and tracks
 // which devices are reserved for pods that are being bound.
 
-import { addTo } from '../../../runtime/std/index.js'
+import { addToMultimap } from '../../../runtime/std/index.js'
 import {
-  type Amounts,
   allocate,
-  claimOf,
+  type CapacityAmounts,
   type DeviceNode,
   DevicePools,
-  type InUse,
-  isMadeFor,
+  type DevicesInUse,
+  isCreatedFor,
   isOfClass,
-  isReservedFor
+  isReservedFor,
+  resolvePodClaim
 } from '../../devices/index.js'
 import type { Gates } from '../../gates/index.js'
 import type { DeviceAllocation, DeviceClass, DeviceTaintRule, Pod, ResourceClaim, ResourceSlice } from '../../kinds/index.js'
@@ -19,10 +19,10 @@ import { objectKey } from '../../object/index.js'
 import { classOfResource, extendedOwnerOf } from '../../usage/index.js'
 import type { NodeAmounts, NodeFacts, NodeInfo } from '../framework/node-info.js'
 import { compileRequired, matchesRequired, type RequiredNodeAffinity } from '../framework/node-selector.js'
-import { PluginFault } from '../framework/plugin.js'
+import { PluginError } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
-import { readinessOf } from './binding-conditions.js'
-import { type ExtendedClaim, extendedClaimOf } from './extended-claim.js'
+import { checkDeviceReadiness } from './binding-conditions.js'
+import { buildExtendedClaim, type ExtendedClaim } from './extended-claim.js'
 
 /** What must be written before a pod with these claims can be bound to its node. */
 export interface DeviceChoice {
@@ -35,9 +35,9 @@ export interface DeviceChoice {
   readonly extended?: ExtendedClaim | undefined
 }
 
-export const notThere = 'resourceclaim not available on the node'
+export const claimUnavailableReason = 'resourceclaim not available on the node'
 
-export class Devices {
+export class DeviceCache {
   readonly claims = new Map<string, ResourceClaim>()
   readonly classes = new Map<string, DeviceClass>()
   readonly rules = new Map<string, DeviceTaintRule>()
@@ -46,9 +46,9 @@ export class Devices {
   readonly #gates: Gates
   readonly #pools = new DevicePools()
   /** The keys are claim keys, or the pod's UID for a claim that is not created yet. */
-  readonly #promised = new Map<string, { readonly pod: string; readonly allocation: DeviceAllocation }>()
+  readonly #assumedAllocations = new Map<string, { readonly pod: string; readonly allocation: DeviceAllocation }>()
   readonly #selectors = new WeakMap<object, RequiredNodeAffinity | undefined>()
-  #taken: InUse | undefined
+  #inUseCache: DevicesInUse | undefined
 
   constructor(gates: Gates) {
     this.#gates = gates
@@ -57,15 +57,15 @@ export class Devices {
   /** Ignores a state older than the known one, because the scheduler knows its own writes before the informer reports them. */
   setClaim(claim: ResourceClaim): void {
     const key = objectKey(claim.metadata)
-    const known = this.claims.get(key)
-    if (known !== undefined && known.metadata.uid === claim.metadata.uid && revisionOf(known) > revisionOf(claim)) return
+    const cached = this.claims.get(key)
+    if (cached !== undefined && cached.metadata.uid === claim.metadata.uid && revisionOf(cached) > revisionOf(claim)) return
     this.claims.set(key, claim)
-    this.#taken = undefined
+    this.#inUseCache = undefined
   }
 
   deleteClaim({ metadata }: ResourceClaim): void {
     this.claims.delete(objectKey(metadata))
-    this.#taken = undefined
+    this.#inUseCache = undefined
   }
 
   setSlice(slice: ResourceSlice): void {
@@ -81,8 +81,8 @@ export class Devices {
     const claims = this.madeFor(pod)
     if (typeof claims === 'string') return claims
     for (const claim of claims) {
-      const fault = this.#faultOf(claim)
-      if (fault !== undefined) return fault
+      const error = this.#validateClaim(claim)
+      if (error !== undefined) return error
     }
     return claims
   }
@@ -90,15 +90,15 @@ export class Devices {
   /** Returns the pod's claims, or a message that says which one is missing. */
   madeFor(pod: Pod): readonly ResourceClaim[] | string {
     const found: ResourceClaim[] = []
-    for (const wanted of pod.spec.resourceClaims ?? []) {
-      const named = claimOf(pod, wanted)
-      if ('fault' in named) return named.fault
-      if (named.name === undefined) continue
-      const key = `${pod.metadata.namespace}/${named.name}`
+    for (const podClaim of pod.spec.resourceClaims ?? []) {
+      const resolved = resolvePodClaim(pod, podClaim)
+      if ('error' in resolved) return resolved.error
+      if (resolved.name === undefined) continue
+      const key = `${pod.metadata.namespace}/${resolved.name}`
       const claim = this.claims.get(key)
-      if (claim === undefined) return `resourceclaim.resource.k8s.io "${named.name}" not found`
+      if (claim === undefined) return `resourceclaim.resource.k8s.io "${resolved.name}" not found`
       if (claim.metadata.deletionTimestamp !== undefined) return `resourceclaim "${claim.metadata.name}" is being deleted`
-      if (named.isOwn && !isMadeFor(pod, claim)) {
+      if (resolved.isFromTemplate && !isCreatedFor(pod, claim)) {
         return `ResourceClaim ${key} was not created for pod ${objectKey(pod.metadata)} (pod is not owner)`
       }
       found.push(claim)
@@ -106,15 +106,15 @@ export class Devices {
     return found
   }
 
-  #faultOf(claim: ResourceClaim): string | undefined {
+  #validateClaim(claim: ResourceClaim): string | undefined {
     const key = objectKey(claim.metadata)
     if (claim.status?.allocation !== undefined) return undefined
-    if (this.#promised.has(key)) return `resource claim ${key} is in the process of being allocated`
+    if (this.#assumedAllocations.has(key)) return `resource claim ${key} is in the process of being allocated`
     for (const { name, exactly, firstAvailable = [] } of claim.spec.devices?.requests ?? []) {
-      for (const { request, itsClass = '' } of exactly === undefined
-        ? firstAvailable.map(one => ({ request: `${name}/${one.name}`, itsClass: one.deviceClassName }))
+      for (const { request, itsClass: className = '' } of exactly === undefined
+        ? firstAvailable.map(subrequest => ({ request: `${name}/${subrequest.name}`, itsClass: subrequest.deviceClassName }))
         : [{ request: name, itsClass: exactly.deviceClassName }]) {
-        if (!this.classes.has(itsClass)) return `request ${request}: device class ${itsClass} does not exist`
+        if (!this.classes.has(className)) return `request ${request}: device class ${className} does not exist`
       }
     }
     return undefined
@@ -144,34 +144,46 @@ export class Devices {
     if (classes.length === 0) return node
     const { facts, requested } = node
     const { taken, shares } = this.#inUse()
-    const [all, used] = [new Map(facts.allocatable.scalars), new Map(requested.scalars)]
-    const devices = this.#pools.within(this.#asked(facts), this.#gates).flatMap(pool => pool.devices)
+    const [allocatable, used] = [new Map(facts.allocatable.scalars), new Map(requested.scalars)]
+    const devices = this.#pools.within(this.#toDeviceNode(facts), this.#gates).flatMap(pool => pool.devices)
     for (const [resource, name] of classes) {
-      const own = devices.filter(device => isOfClass(device, this.classes.get(name) as DeviceClass))
-      all.set(resource, own.length)
-      used.set(resource, own.filter(({ id }) => taken.has(id) || shares?.has(id)).length)
+      const classDevices = devices.filter(device => isOfClass(device, this.classes.get(name) as DeviceClass))
+      allocatable.set(resource, classDevices.length)
+      used.set(resource, classDevices.filter(({ id }) => taken.has(id) || shares?.has(id)).length)
     }
-    return { ...node, facts: { ...facts, allocatable: { ...facts.allocatable, scalars: all } }, requested: { ...requested, scalars: used } }
+    return {
+      ...node,
+      facts: { ...facts, allocatable: { ...facts.allocatable, scalars: allocatable } },
+      requested: { ...requested, scalars: used }
+    }
   }
 
   /** Allocates the pod's claims and extended resources on this node, or returns why the pod does not fit. */
-  choose(pod: PodInfo, own: readonly ResourceClaim[], node: NodeFacts): DeviceChoice | string {
+  choose(pod: PodInfo, podClaims: readonly ResourceClaim[], node: NodeFacts): DeviceChoice | string {
     const classes = this.classesFor(pod, node)
-    const extended = classes.length === 0 ? undefined : extendedClaimOf(pod.pod, classes)
-    const claims = extended === undefined ? own : [...own, extended.claim]
-    const waiting = claims.filter(({ status }) => status?.allocation === undefined)
+    const extended = classes.length === 0 ? undefined : buildExtendedClaim(pod.pod, classes)
+    const claims = extended === undefined ? podClaims : [...podClaims, extended.claim]
+    const unallocated = claims.filter(({ status }) => status?.allocation === undefined)
     let allocations: readonly DeviceAllocation[] = []
-    if (waiting.length > 0) {
-      const [asked, gates, rules] = [this.#asked(node), this.#gates, [...this.rules.values()]]
-      const pools = this.#pools.within(asked, gates)
-      const given = allocate({ claims: waiting, pools, classes: this.classes, rules, nodeName: asked.name, gates, ...this.#inUse() })
-      if ('fault' in given) throw new PluginFault(`running "DynamicResources" filter plugin: ${given.fault}`)
-      if (given.allocations === undefined)
-        return pools.some(({ fault }) => fault) ? 'invalid resource pools were encountered' : 'cannot allocate all claims'
-      allocations = given.allocations
+    if (unallocated.length > 0) {
+      const [deviceNode, gates, rules] = [this.#toDeviceNode(node), this.#gates, [...this.rules.values()]]
+      const pools = this.#pools.within(deviceNode, gates)
+      const result = allocate({
+        claims: unallocated,
+        pools,
+        classes: this.classes,
+        rules,
+        nodeName: deviceNode.name,
+        gates,
+        ...this.#inUse()
+      })
+      if ('error' in result) throw new PluginError(`running "DynamicResources" filter plugin: ${result.error}`)
+      if (result.allocations === undefined)
+        return pools.some(({ error }) => error) ? 'invalid resource pools were encountered' : 'cannot allocate all claims'
+      allocations = result.allocations
     }
-    if (!claims.every(claim => this.#isWithin(claim, node))) return notThere
-    return { extended, claims: claims.map(claim => ({ claim, allocation: allocations[waiting.indexOf(claim)] })) }
+    if (!claims.every(claim => this.#isAvailableOn(claim, node))) return claimUnavailableReason
+    return { extended, claims: claims.map(claim => ({ claim, allocation: allocations[unallocated.indexOf(claim)] })) }
   }
 
   /** Finds a claim that no other pod uses and whose devices are where this pod cannot run, so that it can be reallocated. */
@@ -183,18 +195,18 @@ export class Devices {
       claim =>
         claim.status?.allocation !== undefined &&
         (claim.status.reservedFor ?? []).every(({ uid }) => uid === pod.metadata.uid) &&
-        facts.some(node => !this.#isWithin(claim, node))
+        facts.some(node => !this.#isAvailableOn(claim, node))
     )
   }
 
-  #asked(node: NodeFacts): DeviceNode {
+  #toDeviceNode(node: NodeFacts): DeviceNode {
     const name = node.fields['metadata.name'] ?? ''
     return { name, isSelected: selector => this.#selects(selector, node) }
   }
 
   /** Whether the node can access the claim's devices. Devices that failed to become ready are not available on any node. */
-  #isWithin(claim: ResourceClaim, node: NodeFacts): boolean {
-    if (this.#gates.has('DRADeviceBindingConditions') && typeof readinessOf(claim, this.overdueMs) === 'string') return false
+  #isAvailableOn(claim: ResourceClaim, node: NodeFacts): boolean {
+    if (this.#gates.has('DRADeviceBindingConditions') && typeof checkDeviceReadiness(claim, this.overdueMs) === 'string') return false
     const selector = claim.status?.allocation?.nodeSelector
     return selector === undefined || this.#selects(selector, node)
   }
@@ -207,38 +219,40 @@ export class Devices {
 
   // Devices in use
 
-  #inUse(): InUse {
-    if (this.#taken !== undefined) return this.#taken
+  #inUse(): DevicesInUse {
+    if (this.#inUseCache !== undefined) return this.#inUseCache
     const taken = new Set<string>()
-    const shares = new Map<string, Amounts[]>()
+    const shares = new Map<string, CapacityAmounts[]>()
     const count = (allocation: DeviceAllocation | undefined): void => {
       for (const { driver, pool, device, adminAccess, shareID, consumedCapacity = {} } of allocation?.devices?.results ?? []) {
         if (adminAccess === true) continue // Admin access does not occupy a device.
         if (shareID === undefined) taken.add(`${driver}/${pool}/${device}`)
-        else addTo(shares, `${driver}/${pool}/${device}`, consumedCapacity)
+        else addToMultimap(shares, `${driver}/${pool}/${device}`, consumedCapacity)
       }
     }
     for (const { status } of this.claims.values()) count(status?.allocation)
-    for (const [key, { allocation }] of this.#promised) if (this.claims.get(key)?.status?.allocation === undefined) count(allocation)
-    this.#taken = { taken, shares }
-    return this.#taken
+    for (const [key, { allocation }] of this.#assumedAllocations)
+      if (this.claims.get(key)?.status?.allocation === undefined) count(allocation)
+    this.#inUseCache = { taken, shares }
+    return this.#inUseCache
   }
 
   /** Reserves these devices until the claims record the allocation, or until binding fails. */
   promise(pod: string, { claims, extended }: DeviceChoice): void {
     for (const { claim, allocation } of claims) {
-      if (allocation !== undefined) this.#promised.set(claim === extended?.claim ? pod : objectKey(claim.metadata), { pod, allocation })
+      if (allocation !== undefined)
+        this.#assumedAllocations.set(claim === extended?.claim ? pod : objectKey(claim.metadata), { pod, allocation })
     }
-    this.#taken = undefined
+    this.#inUseCache = undefined
   }
 
   /** Returns whether the pod had a reservation. */
   release(pod: string): boolean {
-    const before = this.#promised.size
-    for (const [key, promised] of this.#promised) if (promised.pod === pod) this.#promised.delete(key)
-    const isLess = this.#promised.size < before
-    if (isLess) this.#taken = undefined
-    return isLess
+    const before = this.#assumedAllocations.size
+    for (const [key, assumed] of this.#assumedAllocations) if (assumed.pod === pod) this.#assumedAllocations.delete(key)
+    const wasReleased = this.#assumedAllocations.size < before
+    if (wasReleased) this.#inUseCache = undefined
+    return wasReleased
   }
 }
 

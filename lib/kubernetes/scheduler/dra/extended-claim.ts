@@ -15,10 +15,10 @@ export interface ExtendedClaim {
 }
 
 /** `classes` pairs each extended resource with the name of the DeviceClass that provides it. */
-export function extendedClaimOf(pod: Pod, classes: readonly (readonly [resource: string, name: string])[]): ExtendedClaim {
+export function buildExtendedClaim(pod: Pod, classes: readonly (readonly [resource: string, name: string])[]): ExtendedClaim {
   const requests: DeviceRequest[] = []
   const requestMappings = classes.flatMap(([resourceName, deviceClassName]) => {
-    const uses = usesOf(pod, resourceName)
+    const uses = requestUsesOf(pod, resourceName)
     for (const { name, count } of new Set(uses.map(([, need]) => need)))
       requests.push({ name, exactly: { deviceClassName, allocationMode: 'ExactCount', count } })
     return uses.map(([containerName, { name }]) => ({ containerName, resourceName, requestName: name }))
@@ -36,9 +36,9 @@ export function extendedClaimOf(pod: Pod, classes: readonly (readonly [resource:
   return { claim: { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim', metadata, spec: { devices: { requests } } }, requestMappings }
 }
 
-type Use = readonly [container: string, request: { readonly name: string; readonly count: number }]
+type RequestUse = readonly [container: string, request: { readonly name: string; readonly count: number }]
 
-function usesOf({ spec: { initContainers = [], containers } }: Pod, resource: string): Use[] {
+function requestUsesOf({ spec: { initContainers = [], containers } }: Pod, resource: string): RequestUse[] {
   const needs = [...initContainers, ...containers].flatMap(
     ({ name: container, restartPolicy, resources: { requests = {} } = {} }, index) => {
       const count = unitValue(quantity(getOwn(requests, resource) ?? '0'))
@@ -46,8 +46,8 @@ function usesOf({ spec: { initContainers = [], containers } }: Pod, resource: st
       return count > 0 ? [{ container, name, count, lasts: index >= initContainers.length || restartPolicy === 'Always' }] : []
     }
   )
-  const uses = needs.filter(({ lasts }) => lasts).map((need): Use => [need.container, need])
-  const beyond = { name: '', count: 0 }
+  const uses = needs.filter(({ lasts }) => lasts).map((need): RequestUse => [need.container, need])
+  const extraInitRequest = { name: '', count: 0 }
   for (const [index, { container, name, count, lasts }] of needs.entries()) {
     let missing = lasts ? 0 : count
     for (const later of needs.slice(index)) {
@@ -55,8 +55,8 @@ function usesOf({ spec: { initContainers = [], containers } }: Pod, resource: st
       uses.push([container, later])
       missing -= later.count
     }
-    if (missing > 0) uses.push([container, beyond])
-    if (missing > beyond.count) Object.assign(beyond, { name, count: missing })
+    if (missing > 0) uses.push([container, extraInitRequest])
+    if (missing > extraInitRequest.count) Object.assign(extraInitRequest, { name, count: missing })
   }
   return uses
 }

@@ -8,7 +8,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import type { NodeInfo } from '../framework/node-info.js'
 import type { Rejection } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
-import type { Candidate } from '../preemption.js'
+import type { PreemptionCandidate } from '../preemption.js'
 
 export interface Extender {
   readonly name: string
@@ -18,7 +18,7 @@ export interface Extender {
   /** Returns the score to add to each node's total from the plugins, or an error message. */
   score?(pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ReadonlyMap<string, number> | string>
   /** Returns the preemption candidates that the extender accepts, or an error message. */
-  preempt?(pod: PodInfo, candidates: readonly Candidate[]): Flow<readonly Candidate[] | string>
+  preempt?(pod: PodInfo, candidates: readonly PreemptionCandidate[]): Flow<readonly PreemptionCandidate[] | string>
   /** Binds the pod in place of the scheduler. Returns an error message, or undefined on success. */
   bind?(pod: PodInfo, nodeName: string): Flow<string | undefined>
   /** Whether scheduling continues without this extender if a call to it fails. */
@@ -27,7 +27,7 @@ export interface Extender {
 
 /** The combined result of all extenders. */
 export type ExtenderResult =
-  | { readonly fault: string }
+  | { readonly error: string }
   | {
       readonly rejections: ReadonlyMap<string, Rejection>
       readonly scores: ReadonlyMap<string, number>
@@ -40,39 +40,39 @@ export function* runExtenders(extenders: readonly Extender[], pod: PodInfo, node
   const interested = extenders.filter(extender => extender.isInterested(pod))
   const rejections = new Map<string, Rejection>()
   const scores = new Map<string, number>()
-  const against: string[] = []
-  let left = nodes
+  const rejectedBy: string[] = []
+  let remaining = nodes
   for (const extender of interested) {
-    if (extender.filter === undefined || left.length === 0) continue
-    const said = yield* extender.filter(pod, left)
-    if (typeof said === 'string') {
+    if (extender.filter === undefined || remaining.length === 0) continue
+    const result = yield* extender.filter(pod, remaining)
+    if (typeof result === 'string') {
       if (extender.isIgnorable) continue
-      return { fault: said }
+      return { error: result }
     }
-    for (const [name, rejection] of said) rejections.set(name, rejection)
-    if (said.size > 0) against.push(extender.name)
-    left = left.filter(({ name }) => !said.has(name))
+    for (const [name, rejection] of result) rejections.set(name, rejection)
+    if (result.size > 0) rejectedBy.push(extender.name)
+    remaining = remaining.filter(({ name }) => !result.has(name))
   }
   // Scoring is skipped if only one node remains. As in upstream, an extender that fails to score is ignored.
-  for (const extender of left.length > 1 ? interested : []) {
-    const said = extender.score === undefined ? '' : yield* extender.score(pod, left)
-    if (typeof said !== 'string') for (const [name, score] of said) scores.set(name, (scores.get(name) ?? 0) + score)
+  for (const extender of remaining.length > 1 ? interested : []) {
+    const result = extender.score === undefined ? '' : yield* extender.score(pod, remaining)
+    if (typeof result !== 'string') for (const [name, score] of result) scores.set(name, (scores.get(name) ?? 0) + score)
   }
-  return { rejections, scores, rejectedBy: against }
+  return { rejections, scores, rejectedBy: rejectedBy }
 }
 
 /** Returns the preemption candidates that all extenders accept, or an error message. */
-export function* agreedVictims(
+export function* filterPreemptionCandidates(
   extenders: readonly Extender[],
   pod: PodInfo,
-  candidates: readonly Candidate[]
-): Flow<readonly Candidate[] | string> {
-  let left = candidates
+  candidates: readonly PreemptionCandidate[]
+): Flow<readonly PreemptionCandidate[] | string> {
+  let remaining = candidates
   for (const extender of extenders) {
-    if (extender.preempt === undefined || left.length === 0 || !extender.isInterested(pod)) continue
-    const said = yield* extender.preempt(pod, left)
-    if (typeof said !== 'string') left = said
-    else if (!extender.isIgnorable) return said
+    if (extender.preempt === undefined || remaining.length === 0 || !extender.isInterested(pod)) continue
+    const result = yield* extender.preempt(pod, remaining)
+    if (typeof result !== 'string') remaining = result
+    else if (!extender.isIgnorable) return result
   }
-  return left
+  return remaining
 }

@@ -19,7 +19,7 @@ export interface UserPlugin {
   readonly weight: number
 }
 
-export interface PluginQuestion {
+export interface PluginRequest {
   readonly pod: Pod
   readonly nodes: readonly string[]
   /** The target nodes of the pods that are being bound, by pod key. The API does not show these assignments yet. */
@@ -32,69 +32,69 @@ export interface PluginQuestion {
 export interface PluginHostProtocol {
   /** Replies once the host's cache of the cluster has synced. */
   ready(): void
-  filter(question: PluginQuestion): Readonly<Record<string, Rejection>>
-  score(question: PluginQuestion): Readonly<Record<string, number>>
+  filter(request: PluginRequest): Readonly<Record<string, Rejection>>
+  score(request: PluginRequest): Readonly<Record<string, number>>
 }
 
-const answerTimeoutMs = 5_000 // This equals the default timeout of an HTTP extender.
+const replyTimeoutMs = 5_000 // This equals the default timeout of an HTTP extender.
 const readyTimeoutMs = 60_000
-const againMs = 100
+const retryIntervalMs = 100
 
 export class UserPluginExtender implements Extender {
   readonly name: string
   readonly isIgnorable = false
   readonly #host: Ref<PluginHostProtocol>
   readonly #cluster: Cluster
-  readonly #seen: () => Readonly<Record<string, number>>
+  readonly #seenRevisions: () => Readonly<Record<string, number>>
   /** Returns the plugin as configured in the pod's profile, or undefined if that profile does not use it. */
-  readonly #partOf: (pod: PodInfo) => Plugin | undefined
+  readonly #pluginFor: (pod: PodInfo) => Plugin | undefined
   #isReady = false
 
   constructor(
     name: string,
     host: Ref<PluginHostProtocol>,
     cluster: Cluster,
-    seen: () => Readonly<Record<string, number>>,
-    partOf: (pod: PodInfo) => Plugin | undefined
+    seenRevisions: () => Readonly<Record<string, number>>,
+    pluginFor: (pod: PodInfo) => Plugin | undefined
   ) {
     this.name = name
-    this.#seen = seen
+    this.#seenRevisions = seenRevisions
     this.#host = host
     this.#cluster = cluster
-    this.#partOf = partOf
+    this.#pluginFor = pluginFor
   }
 
   isInterested(pod: PodInfo): boolean {
-    return this.#partOf(pod) !== undefined
+    return this.#pluginFor(pod) !== undefined
   }
 
   *filter(pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ReadonlyMap<string, Rejection> | string> {
-    if (this.#partOf(pod)?.filter === undefined) return new Map()
-    const answer = yield* this.#ask('filter', pod, nodes)
-    return typeof answer === 'string' ? answer : new Map(Object.entries(answer as Record<string, Rejection>))
+    if (this.#pluginFor(pod)?.filter === undefined) return new Map()
+    const reply = yield* this.#ask('filter', pod, nodes)
+    return typeof reply === 'string' ? reply : new Map(Object.entries(reply as Record<string, Rejection>))
   }
 
   *score(pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ReadonlyMap<string, number> | string> {
-    const { score, weight = 1 } = this.#partOf(pod) ?? {}
-    const answer = score === undefined ? {} : yield* this.#ask('score', pod, nodes)
-    if (typeof answer === 'string') return answer
-    return new Map(Object.entries(answer as Record<string, number>).map(([name, points]) => [name, points * weight]))
+    const { score, weight = 1 } = this.#pluginFor(pod) ?? {}
+    const reply = score === undefined ? {} : yield* this.#ask('score', pod, nodes)
+    if (typeof reply === 'string') return reply
+    return new Map(Object.entries(reply as Record<string, number>).map(([name, points]) => [name, points * weight]))
   }
 
-  *#ask(what: 'filter' | 'score', { pod }: PodInfo, nodes: readonly NodeInfo[]): Flow<object | string> {
+  *#ask(method: 'filter' | 'score', { pod }: PodInfo, nodes: readonly NodeInfo[]): Flow<object | string> {
     // If an earlier pod made the plugin hang, wait until the plugin host is ready again, so that this pod does not fail too.
-    for (let leftMs = readyTimeoutMs; !this.#isReady && leftMs > 0; leftMs -= againMs) {
-      this.#isReady = (yield* ask(this.#host, leftMs, 'ready')).ok
-      if (!this.#isReady) yield* sleep('real', againMs)
+    for (let remainingMs = readyTimeoutMs; !this.#isReady && remainingMs > 0; remainingMs -= retryIntervalMs) {
+      this.#isReady = (yield* ask(this.#host, remainingMs, 'ready')).ok
+      if (!this.#isReady) yield* sleep('real', retryIntervalMs)
     }
-    const question = { pod, nodes: nodes.map(({ name }) => name), assumed: this.#cluster.assumed(), seen: this.#seen() }
-    const answer = yield* ask(this.#host, answerTimeoutMs, what, question)
-    if (answer.ok) return answer.value
-    const { code, detail, definite } = answer.error
-    if (!definite || code !== faultCode) this.#isReady = false
-    return `running "${this.name}" ${what} plugin: ${code === faultCode ? detail : `no answer: ${code}`}`
+    const request = { pod, nodes: nodes.map(({ name }) => name), assumed: this.#cluster.assumed(), seen: this.#seenRevisions() }
+    const reply = yield* ask(this.#host, replyTimeoutMs, method, request)
+    if (reply.ok) return reply.value
+    const { code, detail, definite } = reply.error
+    if (!definite || code !== pluginErrorCode) this.#isReady = false
+    return `running "${this.name}" ${method} plugin: ${code === pluginErrorCode ? detail : `no answer: ${code}`}`
   }
 }
 
 /** The code of a rejection that carries an error thrown by the plugin. */
-export const faultCode = 'fault'
+export const pluginErrorCode = 'fault'

@@ -6,9 +6,9 @@ export interface Diagnosis {
   readonly nodesTotal: number
   readonly rejections: ReadonlyMap<string, Rejection> // Keyed by node name.
   /** The rejection for nodes that were not examined. */
-  readonly absent?: Rejection
+  readonly unexaminedRejection?: Rejection
   /** Set if a plugin rejected the pod before any node was examined. */
-  readonly refusal?: Rejection
+  readonly preFilterRejection?: Rejection
   /**
    * The plugins that rejected the pod. The pod is retried after an event that is relevant to one of them, or after any
    * event if the set is empty.
@@ -16,23 +16,23 @@ export interface Diagnosis {
   readonly plugins: ReadonlySet<string>
 }
 
-export const noNodes = 'no nodes available to schedule pods'
+export const noNodesMessage = 'no nodes available to schedule pods'
 
-/** Returns a message such as `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.`, followed by `afterwards`. */
-export function fitError(diagnosis: Diagnosis, afterwards: string): string {
-  const { nodesTotal, rejections, absent, refusal } = diagnosis
+/** Returns a message such as `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.`, followed by `suffix`. */
+export function formatFitError(diagnosis: Diagnosis, suffix: string): string {
+  const { nodesTotal, rejections, unexaminedRejection, preFilterRejection } = diagnosis
   let text = `0/${nodesTotal} nodes are available:`
-  if (refusal !== undefined) text += ` ${refusal.reasons.join(', ')}.`
+  if (preFilterRejection !== undefined) text += ` ${preFilterRejection.reasons.join(', ')}.`
   else {
     const counts = new Map<string, number>()
     const count = (reasons: readonly string[], nodes: number): void => {
       for (const reason of reasons) counts.set(reason, (counts.get(reason) ?? 0) + nodes)
     }
     for (const { reasons } of rejections.values()) count(reasons, 1)
-    if (absent !== undefined && rejections.size < nodesTotal) count(absent.reasons, nodesTotal - rejections.size)
+    if (unexaminedRejection !== undefined && rejections.size < nodesTotal) count(unexaminedRejection.reasons, nodesTotal - rejections.size)
     // Upstream also sorts the entries as strings, including their leading counts.
     const histogram = [...counts].map(([reason, nodes]) => `${nodes} ${reason}`).sort()
     if (histogram.length > 0) text += ` ${histogram.join(', ')}.`
   }
-  return afterwards === '' ? text : `${text} ${afterwards}`
+  return suffix === '' ? text : `${text} ${suffix}`
 }

@@ -37,7 +37,7 @@ export class NodeInfo {
 
   constructor(name: string) {
     this.name = name
-    this.facts = unknownFacts(name)
+    this.facts = emptyNodeFacts(name)
   }
 
   /** Invalidates the cached plugin results. */
@@ -69,7 +69,7 @@ export class NodeInfo {
 /** The inputs of resource-based scoring. */
 export type NodeAmounts = Pick<NodeInfo, 'facts' | 'requested' | 'nonZeroMilliCpu' | 'nonZeroMemory'>
 
-export function unknownFacts(name: string): NodeFacts {
+export function emptyNodeFacts(name: string): NodeFacts {
   return {
     labels: {},
     fields: { 'metadata.name': name },
@@ -84,7 +84,7 @@ export function unknownFacts(name: string): NodeFacts {
  * Extracts the node's scheduling properties. Unchanged values are reused from `before`, so that callers can compare by
  * identity and a heartbeat does not look like a change.
  */
-export function factsOf({ metadata, spec, status }: Node, before?: NodeFacts): NodeFacts {
+export function nodeFactsOf({ metadata, spec, status }: Node, before?: NodeFacts): NodeFacts {
   const images = new Map<string, number>()
   for (const { names = [], sizeBytes = 0 } of status?.images ?? []) for (const name of names) images.set(name, sizeBytes)
   const facts: NodeFacts = {

@@ -39,7 +39,7 @@ const operators: Readonly<Record<string, LabelOperator>> = {
 /** Returns undefined for a term without requirements, because such a term matches no node. */
 export function compileTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): CompiledTerm | undefined {
   if (matchExpressions.length === 0 && matchFields.length === 0) return undefined
-  return { labels: selector(matchExpressions), fields: selector(matchFields) }
+  return { labels: compileSelector(matchExpressions), fields: compileSelector(matchFields) }
 }
 
 export const matchesTerm = (term: CompiledTerm, node: SelectableNode): boolean =>
@@ -59,13 +59,13 @@ export function matchesRequired({ labels, terms }: RequiredNodeAffinity, node: S
   return terms === undefined || terms.some(term => matchesTerm(term, node))
 }
 
-function selector(requirements: readonly NodeSelectorRequirement[]): Selector {
+function compileSelector(requirements: readonly NodeSelectorRequirement[]): Selector {
   if (requirements.length === 0) return everything
   const compiled: LabelRequirement[] = []
   for (const { key, operator, values = [] } of requirements) {
-    const known = Object.hasOwn(operators, operator) ? operators[operator] : undefined
-    if (known === undefined) return nothing
-    compiled.push({ key, operator: known, values })
+    const labelOperator = Object.hasOwn(operators, operator) ? operators[operator] : undefined
+    if (labelOperator === undefined) return nothing
+    compiled.push({ key, operator: labelOperator, values })
   }
   return { requirements: compiled }
 }

@@ -5,7 +5,7 @@
 // no state between pods.
 
 import type { Feature, Gates } from '../../gates/index.js'
-import type { Fields } from '../../object/index.js'
+import type { ConfigReader } from '../../object/index.js'
 import type { Cluster } from '../cache/cluster.js'
 import type { NodeFacts, NodeInfo } from './node-info.js'
 import type { PodInfo } from './pod-info.js'
@@ -19,7 +19,7 @@ export interface Rejection {
 }
 
 /** Thrown by a plugin that cannot reach a decision. The scheduling attempt fails, and the pod is retried after its backoff. */
-export class PluginFault extends Error {}
+export class PluginError extends Error {}
 
 export type NodeFilter = (node: NodeInfo) => Rejection | undefined
 
@@ -60,7 +60,7 @@ export interface Plugin {
   /** Marks a user's plugin, which is called outside the scheduler's thread. */
   readonly isElsewhere?: true
   /** Returns the plugin configured with the user's arguments (`pluginConfig`). Omit it if the plugin takes none. */
-  readonly configured?: (args: Fields, gates: Gates) => Plugin
+  readonly configured?: (args: ConfigReader, gates: Gates) => Plugin
 }
 
 /** An event that may make an unschedulable pod schedulable. */
@@ -93,12 +93,12 @@ export function normalizeByMax(scores: number[], reverse: boolean): void {
 }
 
 /** Whether the event added a node that satisfies the predicate, or changed a node so that it newly satisfies it. */
-export function becameFit(event: ClusterEvent, holds: (facts: NodeFacts) => boolean): boolean {
+export function becameFit(event: ClusterEvent, predicate: (facts: NodeFacts) => boolean): boolean {
   switch (event.type) {
     case 'nodeAdded':
-      return holds(event.node.facts)
+      return predicate(event.node.facts)
     case 'nodeUpdated':
-      return holds(event.node.facts) && !holds(event.before)
+      return predicate(event.node.facts) && !predicate(event.before)
     default:
       return false
   }

@@ -77,10 +77,10 @@ export interface PodInfo {
 }
 
 const noLabels: Labels = Object.freeze({})
-const none: readonly never[] = []
+const emptyList: readonly never[] = []
 
 /** Replaces an empty list with a shared one. This saves memory, because most lists of most pods are empty. */
-const orNone = <T>(list: readonly T[]): readonly T[] => (list.length === 0 ? none : list)
+const orSharedEmpty = <T>(list: readonly T[]): readonly T[] => (list.length === 0 ? emptyList : list)
 
 export function podInfo(pod: Pod): PodInfo {
   const { metadata, spec } = pod
@@ -102,16 +102,16 @@ export function podInfo(pod: Pod): PodInfo {
     requests,
     nonZeroMilliCpu,
     nonZeroMemory,
-    ports: orNone(hostPorts(pod)),
-    claims: orNone(claimNamesOf(pod).map(name => `${metadata.namespace}/${name}`)),
+    ports: orSharedEmpty(hostPorts(pod)),
+    claims: orSharedEmpty(claimNamesOf(pod).map(name => `${metadata.namespace}/${name}`)),
     images: imagesOf(pod),
     imageCount: spec.containers.length + (spec.initContainers?.length ?? 0),
     tolerations: spec.tolerations ?? [],
     nodeAffinity: compileRequired(spec.nodeSelector, affinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms),
-    preferredNodes: orNone(compilePreferred(affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])),
+    preferredNodes: orSharedEmpty(compilePreferred(affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])),
     affinity: compileAffinity(pod),
-    spreadRequired: orNone(spreadOf('DoNotSchedule')),
-    spreadPreferred: orNone(spreadOf('ScheduleAnyway')),
+    spreadRequired: orSharedEmpty(spreadOf('DoNotSchedule')),
+    spreadPreferred: orSharedEmpty(spreadOf('ScheduleAnyway')),
     spreads: constraints.length > 0
   }
 }
@@ -141,12 +141,12 @@ export function hostPorts({ spec }: Pod): HostPort[] {
 
 function imagesOf({ spec }: Pod): string[] {
   const found: string[] = []
-  for (const { image } of [...(spec.initContainers ?? []), ...spec.containers]) if (image !== undefined) found.push(taggedImage(image))
+  for (const { image } of [...(spec.initContainers ?? []), ...spec.containers]) if (image !== undefined) found.push(withDefaultTag(image))
   return found.slice() // Copying drops the spare capacity that `push` allocated.
 }
 
 /** Adds `:latest` to an untagged image name, because the names in a node's status always have a tag. */
-function taggedImage(image: string): string {
+function withDefaultTag(image: string): string {
   return image.lastIndexOf(':') <= image.lastIndexOf('/') ? `${image}:latest` : image
 }
 
@@ -174,45 +174,47 @@ function compileConstraint(constraint: TopologySpreadConstraint, labels: Labels)
 
 /** Adds a requirement to the selector for each of `keys`, using the pod's own value of that label. */
 function withLabels(selector: Selector, labels: Labels, keys: readonly string[], operator: LabelOperator): Selector {
-  const own = keys.filter(key => Object.hasOwn(labels, key)).map(key => ({ key, operator, values: [labels[key] as string] }))
-  if (own.length === 0 || selector.nothing === true) return selector
-  return { requirements: [...selector.requirements, ...own] }
+  const extraRequirements = keys.filter(key => Object.hasOwn(labels, key)).map(key => ({ key, operator, values: [labels[key] as string] }))
+  if (extraRequirements.length === 0 || selector.nothing === true) return selector
+  return { requirements: [...selector.requirements, ...extraRequirements] }
 }
 
 function compileAffinity(pod: Pod): PodAffinityTerms | undefined {
   const { podAffinity, podAntiAffinity } = pod.spec.affinity ?? {}
   if (podAffinity === undefined && podAntiAffinity === undefined) return undefined
-  const required = (terms: readonly PodAffinityTerm[] | undefined): AffinityTerm[] => (terms ?? []).map(term => affinityTerm(pod, term, 0))
+  const required = (terms: readonly PodAffinityTerm[] | undefined): AffinityTerm[] =>
+    (terms ?? []).map(term => compileAffinityTerm(pod, term, 0))
   const preferred = (side: typeof podAffinity, sign: 1 | -1): AffinityTerm[] =>
     (side?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ podAffinityTerm, weight }) =>
-      affinityTerm(pod, podAffinityTerm, sign * weight)
+      compileAffinityTerm(pod, podAffinityTerm, sign * weight)
     )
-  const wishes = JSON.stringify([podAffinity, podAntiAffinity])
+  const affinityJson = JSON.stringify([podAffinity, podAntiAffinity])
   const { namespace, labels } = pod.metadata
   return {
     // With `matchLabelKeys` or `mismatchLabelKeys`, the terms depend on the pod's own labels, so the key must include them.
-    key: JSON.stringify([namespace, wishes, wishes.includes('atchLabelKeys') ? labels : undefined]),
+    key: JSON.stringify([namespace, affinityJson, affinityJson.includes('atchLabelKeys') ? labels : undefined]),
     affinity: required(podAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     antiAffinity: required(podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     preferred: [...preferred(podAffinity, 1), ...preferred(podAntiAffinity, -1)]
   }
 }
 
-function affinityTerm(pod: Pod, term: PodAffinityTerm, weight: number): AffinityTerm {
+function compileAffinityTerm(pod: Pod, term: PodAffinityTerm, weight: number): AffinityTerm {
   const labels = pod.metadata.labels ?? noLabels
   let selector = selectorOf(term.labelSelector)
   // The apiserver merges these keys into the selector at creation; merging twice does no harm.
   selector = withLabels(selector, labels, term.matchLabelKeys ?? [], 'in')
   selector = withLabels(selector, labels, term.mismatchLabelKeys ?? [], 'notin')
-  const named = term.namespaces ?? []
+  const namespaceNames = term.namespaces ?? []
   // A term without namespaces or a namespace selector applies to the pod's own namespace. An empty selector matches all namespaces.
-  const own = named.length === 0 && term.namespaceSelector === undefined
-  const chosen = term.namespaceSelector === undefined ? nothing : selectorOf(term.namespaceSelector)
+  const usesPodNamespace = namespaceNames.length === 0 && term.namespaceSelector === undefined
+  const namespaceSelector = term.namespaceSelector === undefined ? nothing : selectorOf(term.namespaceSelector)
   return {
     topologyKey: term.topologyKey,
     selector,
-    namespaces: new Set(own ? [pod.metadata.namespace ?? ''] : named),
-    namespaceSelector: chosen.nothing === true ? undefined : chosen.requirements.length === 0 ? everything : chosen,
+    namespaces: new Set(usesPodNamespace ? [pod.metadata.namespace ?? ''] : namespaceNames),
+    namespaceSelector:
+      namespaceSelector.nothing === true ? undefined : namespaceSelector.requirements.length === 0 ? everything : namespaceSelector,
     weight
   }
 }

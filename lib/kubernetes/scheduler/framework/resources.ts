@@ -27,7 +27,7 @@ const noScalars: ReadonlyMap<string, number> = new Map()
 export const noResources = (): Resources => ({ milliCpu: 0, memory: 0, ephemeralStorage: 0, pods: 0, scalars: noScalars })
 
 /** Parses a quantity into the scheduler's unit for that resource. An invalid quantity counts as 0. */
-function amountOf(name: string, text: string): number {
+function parseAmount(name: string, text: string): number {
   const parsed = parseQuantity(text)
   if (!parsed.ok) return 0
   return name === 'cpu' ? milliValue(parsed.quantity) : unitValue(parsed.quantity)
@@ -36,7 +36,7 @@ function amountOf(name: string, text: string): number {
 export function resourcesOf(list: ResourceList | undefined): Resources {
   const resources = noResources()
   if (list === undefined) return resources
-  for (const name of Object.keys(list)) setResource(resources, name, amountOf(name, list[name] as string))
+  for (const name of Object.keys(list)) setResource(resources, name, parseAmount(name, list[name] as string))
   return resources
 }
 
@@ -63,8 +63,8 @@ export interface PodRequests {
 export function podRequests(spec: PodSpec): PodRequests {
   const requests = aggregate(spec, requestOf)
   const nonZero = aggregate(spec, nonZeroRequestOf)
-  override(requests, spec.resources)
-  override(nonZero, spec.resources)
+  applyPodLevelRequests(requests, spec.resources)
+  applyPodLevelRequests(nonZero, spec.resources)
   const overhead = resourcesOf(spec.overhead)
   addResources(requests, overhead, 1)
   addResources(nonZero, overhead, 1)
@@ -80,19 +80,19 @@ function aggregate(spec: PodSpec, request: (container: Container) => Resources):
   const sidecars = noResources()
   const peak = noResources()
   for (const container of spec.initContainers) {
-    const own = request(container)
+    const containerRequests = request(container)
     if (container.restartPolicy === 'Always') {
-      addResources(total, own, 1)
-      addResources(sidecars, own, 1)
-      raise(peak, sidecars)
+      addResources(total, containerRequests, 1)
+      addResources(sidecars, containerRequests, 1)
+      raiseToMax(peak, sidecars)
     } else {
-      const during = noResources()
-      addResources(during, sidecars, 1)
-      addResources(during, own, 1)
-      raise(peak, during)
+      const duringInit = noResources()
+      addResources(duringInit, sidecars, 1)
+      addResources(duringInit, containerRequests, 1)
+      raiseToMax(peak, duringInit)
     }
   }
-  raise(total, peak)
+  raiseToMax(total, peak)
   return total
 }
 
@@ -108,12 +108,12 @@ function nonZeroRequestOf(container: Container): Resources {
 }
 
 /** Replaces the containers' total with the pod-level requests for CPU, memory and huge pages, where they are set. */
-function override(total: Resources, own: ResourceRequirements | undefined): void {
-  const requests = own?.requests
+function applyPodLevelRequests(total: Resources, podLevel: ResourceRequirements | undefined): void {
+  const requests = podLevel?.requests
   if (requests === undefined) return
   for (const name of Object.keys(requests)) {
     if (name === 'cpu' || name === 'memory' || name.startsWith('hugepages-')) {
-      setResource(total, name, amountOf(name, requests[name] as string))
+      setResource(total, name, parseAmount(name, requests[name] as string))
     }
   }
 }
@@ -137,7 +137,7 @@ function setResource(resources: Resources, name: string, amount: number): void {
   }
 }
 
-function raise(to: Resources, other: Resources): void {
+function raiseToMax(to: Resources, other: Resources): void {
   to.milliCpu = Math.max(to.milliCpu, other.milliCpu)
   to.memory = Math.max(to.memory, other.memory)
   to.ephemeralStorage = Math.max(to.ephemeralStorage, other.ephemeralStorage)

@@ -25,7 +25,7 @@ export function toleratesTaint(tolerations: readonly Toleration[], taint: Taint)
 }
 
 /** Returns the first `NoSchedule` or `NoExecute` taint that is not tolerated. */
-export function untoleratedTaint(taints: readonly Taint[], tolerations: readonly Toleration[]): Taint | undefined {
+export function findUntoleratedTaint(taints: readonly Taint[], tolerations: readonly Toleration[]): Taint | undefined {
   for (const taint of taints) {
     if ((taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !toleratesTaint(tolerations, taint)) return taint
   }

@@ -3,8 +3,8 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ClientContext } from '../../client/index.js'
-import type { Decision, NodesQuestion, VictimsQuestion } from '../decision.js'
-import { agreedVictims, type Extender, runExtenders } from '../extenders/extender.js'
+import type { ExtenderNodesRequest, ExtenderVictimsRequest, SchedulingDecision } from '../decision.js'
+import { type Extender, filterPreemptionCandidates, runExtenders } from '../extenders/extender.js'
 import type { Scheduler } from '../scheduler.js'
 
 const requestsMax = 1_000
@@ -13,11 +13,11 @@ export class ExtenderQueue {
   readonly #ctx: ClientContext
   readonly #core: Scheduler
   readonly #extenders: readonly Extender[]
-  readonly #onDecision: (decision: Decision) => void
-  readonly #requests: (NodesQuestion | VictimsQuestion)[] = []
+  readonly #onDecision: (decision: SchedulingDecision) => void
+  readonly #requests: (ExtenderNodesRequest | ExtenderVictimsRequest)[] = []
   #isDraining = false
 
-  constructor(ctx: ClientContext, core: Scheduler, extenders: readonly Extender[], onDecision: (decision: Decision) => void) {
+  constructor(ctx: ClientContext, core: Scheduler, extenders: readonly Extender[], onDecision: (decision: SchedulingDecision) => void) {
     this.#ctx = ctx
     this.#core = core
     this.#extenders = extenders
@@ -28,7 +28,7 @@ export class ExtenderQueue {
     return this.#requests.length >= requestsMax
   }
 
-  add(request: NodesQuestion | VictimsQuestion): void {
+  add(request: ExtenderNodesRequest | ExtenderVictimsRequest): void {
     this.#requests.push(request)
     if (!this.#isDraining) this.#ctx.run(this.#drain())
   }
@@ -47,12 +47,12 @@ export class ExtenderQueue {
     }
   }
 
-  *#callExtenders(request: NodesQuestion | VictimsQuestion): Flow<Decision | undefined> {
+  *#callExtenders(request: ExtenderNodesRequest | ExtenderVictimsRequest): Flow<SchedulingDecision | undefined> {
     if (request.kind === 'whichNode') {
       const nodes = yield* runExtenders(this.#extenders, request.pod, request.nodes)
-      return this.#core.nodesAnswered(request, nodes, this.#ctx.clusterMs)
+      return this.#core.handleExtenderNodes(request, nodes, this.#ctx.clusterMs)
     }
-    const victims = yield* agreedVictims(this.#extenders, request.pod, request.victims.candidates)
-    return this.#core.victimsAnswered(request, victims, this.#ctx.clusterMs)
+    const victims = yield* filterPreemptionCandidates(this.#extenders, request.pod, request.victims.candidates)
+    return this.#core.handleExtenderVictims(request, victims, this.#ctx.clusterMs)
   }
 }

@@ -1,7 +1,7 @@
 // Reports the results of scheduling to users, through Events and the status of pods.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type ApiClient, type ClientContext, isNotFound, Recorder, resources } from '../../client/index.js'
+import { type ApiClient, type ClientContext, EventRecorder, isNotFound, resources } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type Condition, setCondition } from '../../object/index.js'
 import { defaultSchedulerName } from '../config/profile.js'
@@ -15,18 +15,18 @@ export class PodReporter {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   readonly #core: Scheduler
-  readonly #recorders: ReadonlyMap<string, Recorder>
+  readonly #recorders: ReadonlyMap<string, EventRecorder>
 
   constructor(ctx: ClientContext, client: ApiClient, core: Scheduler, schedulerNames: readonly string[]) {
     this.#ctx = ctx
     this.#client = client
     this.#core = core
-    this.#recorders = new Map(schedulerNames.map(component => [component, new Recorder(ctx, client, { component })]))
+    this.#recorders = new Map(schedulerNames.map(component => [component, new EventRecorder(ctx, client, { component })]))
   }
 
   /** Returns the recorder whose Events name the pod's `schedulerName` as their source. */
-  recorderFor({ pod }: PodInfo): Recorder {
-    return this.#recorders.get(pod.spec.schedulerName ?? defaultSchedulerName) as Recorder
+  recorderFor({ pod }: PodInfo): EventRecorder {
+    return this.#recorders.get(pod.spec.schedulerName ?? defaultSchedulerName) as EventRecorder
   }
 
   /** Reports that an attempt failed because of an error, and not because no node fits. */

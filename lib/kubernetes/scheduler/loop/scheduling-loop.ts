@@ -3,8 +3,8 @@
 
 import type { Context } from '../../../runtime/actor/index.js'
 import type { ApiClient } from '../../client/index.js'
-import type { Decision, UnschedulableDecision } from '../decision.js'
-import { deallocate } from '../dra/device-binder.js'
+import type { SchedulingDecision, UnschedulableDecision } from '../decision.js'
+import { deallocateClaim } from '../dra/device-binder.js'
 import type { Extender } from '../extenders/extender.js'
 import type { Scheduler } from '../scheduler.js'
 import { ExtenderQueue } from './extender-queue.js'
@@ -80,7 +80,7 @@ export class SchedulingLoop {
     else this.#ctx.timer('due', 'cluster', Math.max(0, dueMs - nowMs))
   }
 
-  #execute(decision: Decision): void {
+  #execute(decision: SchedulingDecision): void {
     switch (decision.kind) {
       case 'bind':
         return this.#binder.start(decision)
@@ -101,7 +101,7 @@ export class SchedulingLoop {
     reporter.recorderFor(pod).event(pod.pod, 'Warning', 'FailedScheduling', message)
     const status = reporter.buildUnschedulablePatch(decision)
     if (status !== undefined) writes.start(reporter.patchStatus(pod, status))
-    if (idleClaim !== undefined) writes.start(deallocate(this.#ctx, this.#client, idleClaim, decision.isLeftOver))
+    if (idleClaim !== undefined) writes.start(deallocateClaim(this.#ctx, this.#client, idleClaim, decision.isLeftOver))
     for (const other of demoted) writes.start(reporter.patchStatus(other, { nominatedNodeName: '' }))
     for (const victim of victims) writes.start(this.#evictor.evict(victim, pod, nominatedNodeName ?? ''))
   }

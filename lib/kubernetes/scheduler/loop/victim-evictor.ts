@@ -41,7 +41,7 @@ export class VictimEvictor {
         .recorderFor(preemptor)
         .event(victim.pod, 'Normal', 'Preempted', `Preempted by pod ${preemptor.uid} on node ${nodeName}`)
     } else if (!isNotFound(result)) {
-      this.#core.spared(victim.uid, preemptor.uid, this.#ctx.clusterMs)
+      this.#core.preemptionFailed(victim.uid, preemptor.uid, this.#ctx.clusterMs)
       this.#ctx.log('victim not deleted', { pod: victim.key, message: result.error.message })
     }
   }

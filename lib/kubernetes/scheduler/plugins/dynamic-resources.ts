@@ -3,7 +3,7 @@
 
 import type { DeviceChoice } from '../dra/devices.js'
 import type { NodeInfo } from '../framework/node-info.js'
-import { normalizeByMax, type Plugin, PluginFault, rejection } from '../framework/plugin.js'
+import { normalizeByMax, type Plugin, PluginError, rejection } from '../framework/plugin.js'
 
 const filterTimeoutSeconds = 10 // This is upstream's default. Our allocator limits the number of steps instead of the time.
 const alternativesMax = 8
@@ -15,10 +15,10 @@ export const dynamicResources: Plugin = {
     if (!pod.pod.spec.resourceClaims?.length && devices.classesFor(pod).length === 0) return undefined
     const claims = devices.claimsOf(pod.pod)
     if (typeof claims === 'string') return { rejected: rejection(claims, false) }
-    const leftOver = devices.leftOver(pod)
+    const leftoverClaim = devices.leftOver(pod)
     return {
       filter: ({ facts }) => {
-        const choice = leftOver === undefined ? devices.choose(pod, claims, facts) : 'cannot schedule extended resource claim'
+        const choice = leftoverClaim === undefined ? devices.choose(pod, claims, facts) : 'cannot schedule extended resource claim'
         return typeof choice === 'string' ? rejection(choice, false) : undefined
       }
     }
@@ -28,13 +28,14 @@ export const dynamicResources: Plugin = {
   score: (pod, { devices, gates }) => {
     if (pod.pod.spec.resourceClaims === undefined || !gates.has('DRAPrioritizedListScoring')) return undefined
     const claims = devices.claimsOf(pod.pod)
-    if (typeof claims === 'string' || !claims.some(({ spec }) => spec.devices?.requests?.some(one => one.firstAvailable))) return undefined
+    if (typeof claims === 'string' || !claims.some(({ spec }) => spec.devices?.requests?.some(entry => entry.firstAvailable)))
+      return undefined
     const score = ({ facts }: NodeInfo): number => {
       try {
-        return pointsOf(devices.choose(pod, claims, facts))
+        return scoreChoice(devices.choose(pod, claims, facts))
       } catch (error) {
         // The devices changed while the extenders were being called. The filter will report the error.
-        if (error instanceof PluginFault) return 0
+        if (error instanceof PluginError) return 0
         throw error
       }
     }
@@ -50,12 +51,14 @@ export const dynamicResources: Plugin = {
   }
 }
 
-function pointsOf(choice: DeviceChoice | string): number {
+function scoreChoice(choice: DeviceChoice | string): number {
   let points = 0
   for (const { claim, allocation = claim.status?.allocation } of typeof choice === 'string' ? [] : choice.claims) {
     for (const { name, firstAvailable = [] } of claim.spec.devices?.requests ?? []) {
-      const place = firstAvailable.findIndex(one => allocation?.devices?.results?.some(({ request }) => request === `${name}/${one.name}`))
-      if (place >= 0) points += alternativesMax - place
+      const index = firstAvailable.findIndex(entry =>
+        allocation?.devices?.results?.some(({ request }) => request === `${name}/${entry.name}`)
+      )
+      if (index >= 0) points += alternativesMax - index
     }
   }
   return points

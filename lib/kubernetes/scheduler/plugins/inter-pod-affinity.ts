@@ -9,17 +9,17 @@ import { type AffinityTerm, type PodInfo, selectsPod } from '../framework/pod-in
 
 const affinityMismatch = rejection("node(s) didn't match pod affinity rules", false)
 const antiAffinityMismatch = rejection("node(s) didn't match pod anti-affinity rules", true)
-const othersMismatch = rejection("node(s) didn't satisfy existing pods anti-affinity rules", true)
+const existingAntiAffinityMismatch = rejection("node(s) didn't satisfy existing pods anti-affinity rules", true)
 
 interface AffinityArgs {
   /** The score that an existing pod's required affinity term adds if it matches the new pod (upstream's `hardPodAffinityWeight`). */
   readonly requiredWeight: number
   /** If set, the terms of existing pods are ignored when scoring a pod that has no preferred terms of its own. */
-  readonly ignoresOthers: boolean
+  readonly ignoresExistingPods: boolean
 }
 
 /** Holds a count or score for each pair of a topology key and a value. */
-class Topology {
+class TopologyCounts {
   readonly #values = new Map<string, Map<string, number>>()
 
   get isEmpty(): boolean {
@@ -57,7 +57,7 @@ class Topology {
   }
 }
 
-const affinityBy = (args: AffinityArgs): Plugin => ({
+const createPlugin = (args: AffinityArgs): Plugin => ({
   name: 'InterPodAffinity',
   weight: 2,
   filter: affinityFilter,
@@ -66,12 +66,12 @@ const affinityBy = (args: AffinityArgs): Plugin => ({
     const { affinity = [], antiAffinity = [] } = pod.affinity ?? {}
     const selects = (terms: readonly AffinityTerm[], other: PodInfo): boolean =>
       terms.some(term => selectsPod(term, other, cluster.namespaces.get(other.namespace)))
-    const repels = (other: PodInfo): boolean => selects(other.affinity?.antiAffinity ?? [], pod)
+    const hasAntiAffinityToPod = (other: PodInfo): boolean => selects(other.affinity?.antiAffinity ?? [], pod)
     switch (event.type) {
       case 'podAssigned':
         return selects(affinity, event.pod)
       case 'podGone':
-        return selects(antiAffinity, event.pod) || repels(event.pod)
+        return selects(antiAffinity, event.pod) || hasAntiAffinityToPod(event.pod)
       case 'podUpdated':
         // Check each term separately, because a pod that still matches one term may have started or stopped matching another.
         return (
@@ -90,66 +90,66 @@ const affinityBy = (args: AffinityArgs): Plugin => ({
   },
   configured: args => {
     const requiredWeight = args.whole('hardPodAffinityWeight', 1, { min: 0, max: 100 })
-    return affinityBy({ requiredWeight, ignoresOthers: args.flag('ignorePreferredTermsOfExistingPods', false) })
+    return createPlugin({ requiredWeight, ignoresExistingPods: args.flag('ignorePreferredTermsOfExistingPods', false) })
   }
 })
 
-export const interPodAffinity = affinityBy({ requiredWeight: 1, ignoresOthers: false })
+export const interPodAffinity = createPlugin({ requiredWeight: 1, ignoresExistingPods: false })
 
 function affinityFilter(pod: PodInfo, cluster: Cluster): FilterStart | undefined {
   const { affinity = [], antiAffinity = [] } = pod.affinity ?? {}
-  const repelled = othersAntiAffinity(pod, cluster)
-  if (affinity.length === 0 && antiAffinity.length === 0 && repelled.isEmpty) return undefined
-  const wanted = new Topology()
-  const shunned = new Topology()
-  if (affinity.length > 0 || antiAffinity.length > 0) countMatches(affinity, antiAffinity, cluster, wanted, shunned)
+  const existingAntiAffinityCounts = countExistingAntiAffinity(pod, cluster)
+  if (affinity.length === 0 && antiAffinity.length === 0 && existingAntiAffinityCounts.isEmpty) return undefined
+  const affinityCounts = new TopologyCounts()
+  const antiAffinityCounts = new TopologyCounts()
+  if (affinity.length > 0 || antiAffinity.length > 0) countMatches(affinity, antiAffinity, cluster, affinityCounts, antiAffinityCounts)
   // If no existing pod matches the affinity terms but the pod itself does, it is the first of its group and may go to any domain.
   const labels = cluster.namespaces.get(pod.namespace)
-  const isFirst = wanted.isEmpty && affinity.length > 0 && affinity.every(term => selectsPod(term, pod, labels))
+  const isFirst = affinityCounts.isEmpty && affinity.length > 0 && affinity.every(term => selectsPod(term, pod, labels))
   return {
     filter: node => {
       for (const { topologyKey } of affinity) {
         if (getOwn(node.facts.labels, topologyKey) === undefined) return affinityMismatch
-        if (!isFirst && wanted.get(topologyKey, node) <= 0) return affinityMismatch
+        if (!isFirst && affinityCounts.get(topologyKey, node) <= 0) return affinityMismatch
       }
-      for (const { topologyKey } of antiAffinity) if (shunned.get(topologyKey, node) > 0) return antiAffinityMismatch
-      return repelled.hasAny(node) ? othersMismatch : undefined
+      for (const { topologyKey } of antiAffinity) if (antiAffinityCounts.get(topologyKey, node) > 0) return antiAffinityMismatch
+      return existingAntiAffinityCounts.hasAny(node) ? existingAntiAffinityMismatch : undefined
     }
   }
 }
 
 /** Counts the existing pods in each topology domain whose anti-affinity terms match this pod. */
-function othersAntiAffinity(pod: PodInfo, cluster: Cluster): Topology {
-  const repelled = new Topology()
+function countExistingAntiAffinity(pod: PodInfo, cluster: Cluster): TopologyCounts {
+  const existingAntiAffinityCounts = new TopologyCounts()
   const labels = cluster.namespaces.get(pod.namespace)
   for (const { terms, nodes } of cluster.attitudes.all) {
-    for (const term of terms.antiAffinity) if (selectsPod(term, pod, labels)) repelled.addAll(term.topologyKey, nodes, 1)
+    for (const term of terms.antiAffinity) if (selectsPod(term, pod, labels)) existingAntiAffinityCounts.addAll(term.topologyKey, nodes, 1)
   }
-  return repelled
+  return existingAntiAffinityCounts
 }
 
 function countMatches(
   affinity: readonly AffinityTerm[],
   antiAffinity: readonly AffinityTerm[],
   cluster: Cluster,
-  wanted: Topology,
-  shunned: Topology
+  affinityCounts: TopologyCounts,
+  antiAffinityCounts: TopologyCounts
 ): void {
   for (const group of cluster.groups.all()) {
     const labels = cluster.namespaces.get(group.namespace)
     // A pod counts for affinity if it matches every term, and for anti-affinity if it matches any term.
-    const all = affinity.length > 0 && affinity.every(term => selectsPod(term, group, labels))
-    const some = antiAffinity.filter(term => selectsPod(term, group, labels))
-    if (!all && some.length === 0) continue
-    if (all) for (const { topologyKey } of affinity) wanted.addAll(topologyKey, group.nodes, 1)
-    for (const { topologyKey } of some) shunned.addAll(topologyKey, group.nodes, 1)
+    const matchesAffinity = affinity.length > 0 && affinity.every(term => selectsPod(term, group, labels))
+    const matchingAntiTerms = antiAffinity.filter(term => selectsPod(term, group, labels))
+    if (!matchesAffinity && matchingAntiTerms.length === 0) continue
+    if (matchesAffinity) for (const { topologyKey } of affinity) affinityCounts.addAll(topologyKey, group.nodes, 1)
+    for (const { topologyKey } of matchingAntiTerms) antiAffinityCounts.addAll(topologyKey, group.nodes, 1)
   }
 }
 
-function affinityScorer(pod: PodInfo, cluster: Cluster, { requiredWeight, ignoresOthers }: AffinityArgs): NodeScorer | undefined {
+function affinityScorer(pod: PodInfo, cluster: Cluster, { requiredWeight, ignoresExistingPods }: AffinityArgs): NodeScorer | undefined {
   const { preferred = [] } = pod.affinity ?? {}
-  if (ignoresOthers && preferred.length === 0) return undefined
-  const topology = new Topology()
+  if (ignoresExistingPods && preferred.length === 0) return undefined
+  const topology = new TopologyCounts()
   for (const term of preferred) addPreference(term, cluster, topology)
   const labels = cluster.namespaces.get(pod.namespace)
   for (const { terms, nodes } of cluster.attitudes.all) {
@@ -161,7 +161,7 @@ function affinityScorer(pod: PodInfo, cluster: Cluster, { requiredWeight, ignore
   return { score: node => topology.sum(node), normalize: normalizeRange }
 }
 
-function addPreference(term: AffinityTerm, cluster: Cluster, topology: Topology): void {
+function addPreference(term: AffinityTerm, cluster: Cluster, topology: TopologyCounts): void {
   for (const group of cluster.groups.all()) {
     // Check the labels first, because they rule out most groups.
     if (!matchesLabels(term.selector, group.labels) || !selectsPod(term, group, cluster.namespaces.get(group.namespace))) continue

@@ -2,7 +2,7 @@
 // `addedAffinity` argument adds terms to every pod.
 
 import type { NodeSelectorRequirement, NodeSelectorTerm } from '../../kinds/index.js'
-import type { Fields } from '../../object/index.js'
+import type { ConfigReader } from '../../object/index.js'
 import { compileRequired, compileTerm, matchesRequired, matchesTerm, type RequiredNodeAffinity } from '../framework/node-selector.js'
 import { becameFit, type FilterStart, type NodeFilter, normalizeByMax, type Plugin, rejection } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
@@ -10,15 +10,15 @@ import type { PodInfo } from '../framework/pod-info.js'
 const mismatch = rejection("node(s) didn't match Pod's node affinity/selector", false)
 const conflict = rejection('pod affinity terms conflict', false)
 
-const enforced = rejection("node(s) didn't match scheduler-enforced node affinity", false)
+const enforcedMismatch = rejection("node(s) didn't match scheduler-enforced node affinity", false)
 
 /** Node affinity that applies to every pod in addition to its own. */
-interface Added {
+interface AddedAffinity {
   readonly required: RequiredNodeAffinity | undefined
   readonly preferred: PodInfo['preferredNodes']
 }
 
-const affinityBy = (added: Added): Plugin => ({
+const createPlugin = (added: AddedAffinity): Plugin => ({
   name: 'NodeAffinity',
   isLocal: true,
   weight: 2,
@@ -28,7 +28,7 @@ const affinityBy = (added: Added): Plugin => ({
     const only = namedNodes(pod)
     if (only?.size === 0) return { rejected: conflict }
     const filter: NodeFilter = ({ facts }) => {
-      if (added.required !== undefined && !matchesRequired(added.required, facts)) return enforced
+      if (added.required !== undefined && !matchesRequired(added.required, facts)) return enforcedMismatch
       return required === undefined || matchesRequired(required, facts) ? undefined : mismatch
     }
     return only === undefined ? { filter } : { filter, only }
@@ -46,20 +46,20 @@ const affinityBy = (added: Added): Plugin => ({
     }
   },
   helpedBy: (event, { nodeAffinity: required }) =>
-    becameFit(event, facts => [required, added.required].every(one => one === undefined || matchesRequired(one, facts))),
-  configured: args => affinityBy(addedOf(args))
+    becameFit(event, facts => [required, added.required].every(affinity => affinity === undefined || matchesRequired(affinity, facts))),
+  configured: args => createPlugin(parseAddedAffinity(args))
 })
 
-export const nodeAffinity = affinityBy({ required: undefined, preferred: [] })
+export const nodeAffinity = createPlugin({ required: undefined, preferred: [] })
 
-function addedOf(args: Fields): Added {
+function parseAddedAffinity(args: ConfigReader): AddedAffinity {
   const affinity = args.map('addedAffinity')
   const required = affinity.map('requiredDuringSchedulingIgnoredDuringExecution')
-  const terms = required.maps('nodeSelectorTerms').map(termOf)
+  const terms = required.maps('nodeSelectorTerms').map(parseTerm)
   required.end()
   const preferred = affinity.maps('preferredDuringSchedulingIgnoredDuringExecution').flatMap(fields => {
     const weight = fields.whole('weight', 1, { min: 1, max: 100 })
-    const term = compileTerm(termOf(fields.map('preference')))
+    const term = compileTerm(parseTerm(fields.map('preference')))
     fields.end()
     return term === undefined ? [] : [{ term, weight }]
   })
@@ -67,17 +67,17 @@ function addedOf(args: Fields): Added {
   return { required: compileRequired(undefined, terms.length === 0 ? undefined : terms), preferred }
 }
 
-function termOf(fields: Fields): NodeSelectorTerm {
-  const requirement = (one: Fields): NodeSelectorRequirement => {
-    const found = { key: one.text('key'), operator: one.text('operator', operators), values: one.texts('values') }
-    if (found.key === '') one.fault('key', 'is missing')
-    if (found.operator === '') one.fault('operator', 'is missing')
-    one.end()
-    return found
+function parseTerm(fields: ConfigReader): NodeSelectorTerm {
+  const parseRequirement = (entry: ConfigReader): NodeSelectorRequirement => {
+    const parsed = { key: entry.text('key'), operator: entry.text('operator', operators), values: entry.texts('values') }
+    if (parsed.key === '') entry.fault('key', 'is missing')
+    if (parsed.operator === '') entry.fault('operator', 'is missing')
+    entry.end()
+    return parsed
   }
   const term = {
-    matchExpressions: fields.maps('matchExpressions').map(requirement),
-    matchFields: fields.maps('matchFields').map(requirement)
+    matchExpressions: fields.maps('matchExpressions').map(parseRequirement),
+    matchFields: fields.maps('matchFields').map(parseRequirement)
   }
   fields.end()
   return term
@@ -105,8 +105,8 @@ function namesOf({ matchFields = [] }: NodeSelectorTerm): Set<string> | undefine
   let names: Set<string> | undefined
   for (const { key, operator, values = [] } of matchFields) {
     if (key !== 'metadata.name' || operator !== 'In') continue
-    const given = new Set(values)
-    names = names === undefined ? given : new Set([...names].filter(name => given.has(name)))
+    const valueSet = new Set(values)
+    names = names === undefined ? valueSet : new Set([...names].filter(name => valueSet.has(name)))
   }
   return names
 }

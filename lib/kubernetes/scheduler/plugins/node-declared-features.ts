@@ -5,12 +5,13 @@ import { mayRestartAll } from '../../kinds/index.js'
 import type { NodeFacts } from '../framework/node-info.js'
 import { becameFit, type Plugin, rejection } from '../framework/plugin.js'
 
-const lacking = rejection("node(s) didn't match Pod's required features", false)
-const isAble = ({ features }: NodeFacts): boolean => features?.includes('RestartAllContainersOnContainerExits') === true
+const featureMismatch = rejection("node(s) didn't match Pod's required features", false)
+const supportsRestartAll = ({ features }: NodeFacts): boolean => features?.includes('RestartAllContainersOnContainerExits') === true
 
 export const nodeDeclaredFeatures: Plugin = {
   name: 'NodeDeclaredFeatures',
   gate: 'NodeDeclaredFeatures',
-  filter: ({ pod }) => (mayRestartAll(pod.spec) ? { filter: node => (isAble(node.facts) ? undefined : lacking) } : undefined),
-  helpedBy: event => becameFit(event, isAble)
+  filter: ({ pod }) =>
+    mayRestartAll(pod.spec) ? { filter: node => (supportsRestartAll(node.facts) ? undefined : featureMismatch) } : undefined,
+  helpedBy: event => becameFit(event, supportsRestartAll)
 }

@@ -7,8 +7,8 @@ const mismatch = rejection("node(s) didn't match the requested node name", false
 export const nodeName: Plugin = {
   name: 'NodeName',
   filter: ({ pod }) => {
-    const wanted = pod.spec.nodeName ?? ''
-    return wanted === '' ? undefined : { filter: node => (node.name === wanted ? undefined : mismatch) }
+    const requestedName = pod.spec.nodeName ?? ''
+    return requestedName === '' ? undefined : { filter: node => (node.name === requestedName ? undefined : mismatch) }
   },
   helpedBy: (event, { pod }) => event.type === 'nodeAdded' && event.node.name === pod.spec.nodeName
 }

@@ -6,11 +6,11 @@ import { toleratesTaint } from '../framework/tolerations.js'
 
 const unschedulableTaint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
 const unschedulable = rejection('node(s) were unschedulable', false)
-const tolerated = (pod: PodInfo): boolean => toleratesTaint(pod.tolerations, unschedulableTaint)
+const toleratesUnschedulable = (pod: PodInfo): boolean => toleratesTaint(pod.tolerations, unschedulableTaint)
 
 export const nodeUnschedulable: Plugin = {
   name: 'NodeUnschedulable',
   isLocal: true,
-  filter: pod => (tolerated(pod) ? undefined : { filter: node => (node.facts.unschedulable ? unschedulable : undefined) }),
+  filter: pod => (toleratesUnschedulable(pod) ? undefined : { filter: node => (node.facts.unschedulable ? unschedulable : undefined) }),
   helpedBy: event => becameFit(event, facts => !facts.unschedulable)
 }

@@ -2,26 +2,26 @@
 // nodes that lack a driver, if the CSIDriver sets `preventPodSchedulingIfMissing`.
 
 import { type Plugin, rejection } from '../framework/plugin.js'
-import { isAboutStorage } from './volume-binding.js'
+import { isRelevantStorageEvent } from './volume-binding.js'
 
-const full = rejection('node(s) exceed max volume count', true)
+const limitExceeded = rejection('node(s) exceed max volume count', true)
 
 export const nodeVolumeLimits: Plugin = {
   name: 'NodeVolumeLimits',
   filter: ({ claims }, { storage: { attachments, capacities }, gates }) => {
     if (claims.length === 0) return undefined
-    const wanted = attachments.volumesOf(claims)
-    const needed = [...wanted.values()].filter(
+    const volumes = attachments.volumesOf(claims)
+    const requiredDrivers = [...volumes.values()].filter(
       name => gates.has('VolumeLimitScaling') && capacities.drivers.get(name)?.spec.preventPodSchedulingIfMissing
     )
-    if (needed.length === 0 && (wanted.size === 0 || !attachments.hasLimits)) return undefined
+    if (requiredDrivers.length === 0 && (volumes.size === 0 || !attachments.hasLimits)) return undefined
     return {
       filter: node => {
-        const missing = needed.find(driver => !attachments.hasDriver(node.name, driver))
+        const missing = requiredDrivers.find(driver => !attachments.hasDriver(node.name, driver))
         if (missing !== undefined) return rejection(`${missing} CSI driver is not installed on the node`, true)
-        return attachments.hasRoom(node, wanted) ? undefined : full
+        return attachments.hasRoom(node, volumes) ? undefined : limitExceeded
       }
     }
   },
-  helpedBy: (event, { claims }) => isAboutStorage(event, claims) || (event.type === 'podGone' && event.pod.claims.length > 0)
+  helpedBy: (event, { claims }) => isRelevantStorageEvent(event, claims) || (event.type === 'podGone' && event.pod.claims.length > 0)
 }

@@ -3,7 +3,7 @@
 // zones (maxSkew 5), unless the plugin's arguments specify others.
 
 import { getOwn } from '../../../runtime/std/index.js'
-import type { Fields } from '../../object/index.js'
+import type { ConfigReader } from '../../object/index.js'
 import { matchesLabels, type Selector } from '../../object/index.js'
 import type { Cluster } from '../cache/cluster.js'
 import type { PodGroup } from '../cache/pod-groups.js'
@@ -11,26 +11,26 @@ import type { NodeFacts, NodeInfo } from '../framework/node-info.js'
 import { matchesRequired } from '../framework/node-selector.js'
 import { type ClusterEvent, type FilterStart, type NodeScorer, type Plugin, rejection, scoreMax } from '../framework/plugin.js'
 import type { Labels, PodInfo, SpreadConstraint } from '../framework/pod-info.js'
-import { untoleratedTaint } from '../framework/tolerations.js'
+import { findUntoleratedTaint } from '../framework/tolerations.js'
 
 const hostnameLabel = 'kubernetes.io/hostname'
 const zoneLabel = 'topology.kubernetes.io/zone'
 const missingLabel = rejection("node(s) didn't match pod topology spread constraints (missing required label)", false)
-const skewed = rejection("node(s) didn't match pod topology spread constraints", true)
+const skewExceeded = rejection("node(s) didn't match pod topology spread constraints", true)
 
-interface Default {
+interface DefaultConstraint {
   readonly topologyKey: string
   readonly maxSkew: number
 }
 
-interface Defaults {
-  readonly required: readonly Default[]
-  readonly preferred: readonly Default[]
+interface SpreadDefaults {
+  readonly required: readonly DefaultConstraint[]
+  readonly preferred: readonly DefaultConstraint[]
   /** Whether these are upstream's system defaults, which also apply to nodes without a zone label. */
   readonly isSystem: boolean
 }
 
-const spreadBy = (defaults: Defaults): Plugin => {
+const createPlugin = (defaults: SpreadDefaults): Plugin => {
   const requiredOf = (pod: PodInfo, cluster: Cluster): readonly SpreadConstraint[] =>
     pod.spreads ? pod.spreadRequired : defaultConstraints(pod, cluster, defaults.required)
   return {
@@ -45,11 +45,11 @@ const spreadBy = (defaults: Defaults): Plugin => {
       return constraints.length === 0 ? undefined : spreadScorer(pod, cluster, nodes, constraints, pod.spreads || !defaults.isSystem)
     },
     helpedBy: (event, pod, cluster) => isHelpedBy(event, pod, requiredOf(pod, cluster)),
-    configured: args => spreadBy(defaultsOf(args))
+    configured: args => createPlugin(parseDefaults(args))
   }
 }
 
-const systemDefaults: Defaults = {
+const systemDefaults: SpreadDefaults = {
   required: [],
   preferred: [
     { topologyKey: hostnameLabel, maxSkew: 3 },
@@ -58,11 +58,11 @@ const systemDefaults: Defaults = {
   isSystem: true
 }
 
-export const podTopologySpread = spreadBy(systemDefaults)
+export const podTopologySpread = createPlugin(systemDefaults)
 
-function defaultsOf(args: Fields): Defaults {
+function parseDefaults(args: ConfigReader): SpreadDefaults {
   const type = args.text('defaultingType', ['System', 'List']) || 'System'
-  const found = args.maps('defaultConstraints').map(fields => {
+  const constraints = args.maps('defaultConstraints').map(fields => {
     const topologyKey = fields.text('topologyKey')
     if (topologyKey === '') fields.fault('topologyKey', 'is missing')
     const maxSkew = fields.whole('maxSkew', 0, { min: 1 })
@@ -72,11 +72,11 @@ function defaultsOf(args: Fields): Defaults {
     fields.end()
     return { topologyKey, maxSkew, action }
   })
-  if (type === 'System' && found.length > 0) args.fault('defaultingType', 'must be List when there are defaultConstraints')
+  if (type === 'System' && constraints.length > 0) args.fault('defaultingType', 'must be List when there are defaultConstraints')
   if (type === 'System') return systemDefaults
   return {
-    required: found.filter(({ action }) => action === 'DoNotSchedule'),
-    preferred: found.filter(({ action }) => action === 'ScheduleAnyway'),
+    required: constraints.filter(({ action }) => action === 'DoNotSchedule'),
+    preferred: constraints.filter(({ action }) => action === 'ScheduleAnyway'),
     isSystem: false
   }
 }
@@ -86,16 +86,16 @@ function isHelpedBy(event: ClusterEvent, pod: PodInfo, required: readonly Spread
     other.namespace === pod.namespace && matchesLabels(selector, other.labels)
   switch (event.type) {
     case 'nodeAdded':
-      return hasKeys(event.node.facts.labels, required)
+      return hasTopologyKeys(event.node.facts.labels, required)
     case 'nodeDeleted':
-      return hasKeys(event.before.labels, required)
+      return hasTopologyKeys(event.before.labels, required)
     case 'nodeUpdated': {
       const { facts } = event.node
-      if (!hasKeys(facts.labels, required) && !hasKeys(event.before.labels, required)) return false
+      if (!hasTopologyKeys(facts.labels, required) && !hasTopologyKeys(event.before.labels, required)) return false
       return required.some(
         constraint =>
           getOwn(facts.labels, constraint.topologyKey) !== getOwn(event.before.labels, constraint.topologyKey) ||
-          counts(constraint, pod, facts) !== counts(constraint, pod, event.before)
+          isNodeIncluded(constraint, pod, facts) !== isNodeIncluded(constraint, pod, event.before)
       )
     }
     case 'podAssigned':
@@ -109,26 +109,26 @@ function isHelpedBy(event: ClusterEvent, pod: PodInfo, required: readonly Spread
 }
 
 /** The number of matching pods in each topology domain, keyed by label value. */
-type Domains = Map<string, number>
+type DomainCounts = Map<string, number>
 
 function spreadFilter(pod: PodInfo, cluster: Cluster, constraints: readonly SpreadConstraint[]): FilterStart {
   const rules = constraints.map(constraint => {
-    const found: Domains = new Map()
-    const eligible = ({ facts }: NodeInfo): boolean => hasKeys(facts.labels, constraints) && counts(constraint, pod, facts)
-    for (const node of cluster.nodes) if (eligible(node)) found.set(getOwn(node.facts.labels, constraint.topologyKey) as string, 0)
-    const all = constraints.length === 1 && countsAll(constraint, pod)
-    addMatches(found, constraint, pod, cluster, all ? undefined : eligible)
+    const domainCounts: DomainCounts = new Map()
+    const eligible = ({ facts }: NodeInfo): boolean => hasTopologyKeys(facts.labels, constraints) && isNodeIncluded(constraint, pod, facts)
+    for (const node of cluster.nodes) if (eligible(node)) domainCounts.set(getOwn(node.facts.labels, constraint.topologyKey) as string, 0)
+    const allNodesEligible = constraints.length === 1 && includesAllNodes(constraint, pod)
+    addMatches(domainCounts, constraint, pod, cluster, allNodesEligible ? undefined : eligible)
     // With fewer domains than `minDomains`, the global minimum is treated as 0.
-    const least = found.size < constraint.minDomains ? 0 : Math.min(...found.values())
-    const self = matchesLabels(constraint.selector, pod.labels) ? 1 : 0
-    return { key: constraint.topologyKey, found, countMax: constraint.maxSkew + least - self }
+    const minCount = domainCounts.size < constraint.minDomains ? 0 : Math.min(...domainCounts.values())
+    const selfMatch = matchesLabels(constraint.selector, pod.labels) ? 1 : 0
+    return { key: constraint.topologyKey, found: domainCounts, countMax: constraint.maxSkew + minCount - selfMatch }
   })
   return {
     filter: ({ facts }) => {
-      for (const { key, found, countMax } of rules) {
+      for (const { key, found: domainCounts, countMax } of rules) {
         const value = getOwn(facts.labels, key)
         if (value === undefined) return missingLabel
-        if ((found.get(value) ?? 0) > countMax) return skewed
+        if ((domainCounts.get(value) ?? 0) > countMax) return skewExceeded
       }
       return undefined
     }
@@ -146,23 +146,29 @@ function spreadScorer(
   constraints: readonly SpreadConstraint[],
   strict: boolean
 ): NodeScorer {
-  const isIgnored = ({ facts }: NodeInfo): boolean => strict && !hasKeys(facts.labels, constraints)
+  const isIgnored = ({ facts }: NodeInfo): boolean => strict && !hasTopologyKeys(facts.labels, constraints)
   const scored = strict ? nodes.filter(node => !isIgnored(node)) : nodes
   const rules = constraints.map(constraint => {
     const { topologyKey: key, maxSkew } = constraint
     const values = cluster.labelValues(key)
     // As in upstream, per-node counts ignore the node inclusion policies.
     if (key === hostnameLabel) return spreadRule(values, nodeCounts(constraint, pod, cluster, scored), scored.length, maxSkew)
-    const found: Domains = new Map()
+    const domainCounts: DomainCounts = new Map()
     let last: string | undefined
     for (const { index } of scored) {
       const value = values[index] ?? ''
-      if (value !== last) found.set(value, 0)
+      if (value !== last) domainCounts.set(value, 0)
       last = value
     }
-    const all = !strict && countsAll(constraint, pod)
-    addMatches(found, constraint, pod, cluster, all ? undefined : node => !isIgnored(node) && counts(constraint, pod, node.facts))
-    return spreadRule(values, node => found.get(values[node.index] as string) ?? 0, found.size, maxSkew)
+    const allNodesEligible = !strict && includesAllNodes(constraint, pod)
+    addMatches(
+      domainCounts,
+      constraint,
+      pod,
+      cluster,
+      allNodesEligible ? undefined : node => !isIgnored(node) && isNodeIncluded(constraint, pod, node.facts)
+    )
+    return spreadRule(values, node => domainCounts.get(values[node.index] as string) ?? 0, domainCounts.size, maxSkew)
   })
   return {
     score: node => {
@@ -201,15 +207,15 @@ function normalizeSpread(scores: number[]): void {
 
 /** Adds the matching pods on eligible nodes to the counts that already exist in `domains`. By default, all nodes are eligible. */
 function addMatches(
-  domains: Domains,
+  domains: DomainCounts,
   { selector, topologyKey }: SpreadConstraint,
   { namespace }: PodInfo,
   cluster: Cluster,
   eligible?: (node: NodeInfo) => boolean
 ): void {
   const add = (value: string, count: number): void => {
-    const known = domains.get(value)
-    if (known !== undefined) domains.set(value, known + count)
+    const current = domains.get(value)
+    if (current !== undefined) domains.set(value, current + count)
   }
   for (const group of matchingGroups(selector, namespace, cluster)) {
     if (eligible === undefined) for (const [value, count] of cluster.groups.countsBy(group, topologyKey)) add(value, count)
@@ -238,9 +244,9 @@ function nodeCounts(
       return count
     }
   }
-  const found = new Map<NodeInfo, number>()
-  for (const group of groups) for (const [node, count] of group.nodes) found.set(node, (found.get(node) ?? 0) + count)
-  return node => found.get(node) ?? 0
+  const countsByNode = new Map<NodeInfo, number>()
+  for (const group of groups) for (const [node, count] of group.nodes) countsByNode.set(node, (countsByNode.get(node) ?? 0) + count)
+  return node => countsByNode.get(node) ?? 0
 }
 
 function matchingGroups(selector: Selector, namespace: string, cluster: Cluster): PodGroup[] {
@@ -249,7 +255,7 @@ function matchingGroups(selector: Selector, namespace: string, cluster: Cluster)
   return found
 }
 
-function defaultConstraints(pod: PodInfo, cluster: Cluster, defaults: readonly Default[]): readonly SpreadConstraint[] {
+function defaultConstraints(pod: PodInfo, cluster: Cluster, defaults: readonly DefaultConstraint[]): readonly SpreadConstraint[] {
   if (defaults.length === 0) return []
   const selector = cluster.workloads.selectorFor(pod)
   if (selector === undefined) return []
@@ -257,16 +263,16 @@ function defaultConstraints(pod: PodInfo, cluster: Cluster, defaults: readonly D
 }
 
 /** Whether the pods on this node count under the constraint's `nodeAffinityPolicy` and `nodeTaintsPolicy`. */
-function counts({ honorAffinity, honorTaints }: SpreadConstraint, pod: PodInfo, facts: NodeFacts): boolean {
+function isNodeIncluded({ honorAffinity, honorTaints }: SpreadConstraint, pod: PodInfo, facts: NodeFacts): boolean {
   if (honorAffinity && pod.nodeAffinity !== undefined && !matchesRequired(pod.nodeAffinity, facts)) return false
-  return !honorTaints || untoleratedTaint(facts.taints, pod.tolerations) === undefined
+  return !honorTaints || findUntoleratedTaint(facts.taints, pod.tolerations) === undefined
 }
 
 /** Whether the constraint's node inclusion policies cannot exclude any node. */
-const countsAll = ({ honorAffinity, honorTaints }: SpreadConstraint, { nodeAffinity }: PodInfo): boolean =>
+const includesAllNodes = ({ honorAffinity, honorTaints }: SpreadConstraint, { nodeAffinity }: PodInfo): boolean =>
   !honorTaints && !(honorAffinity && nodeAffinity !== undefined)
 
-function hasKeys(labels: Labels, constraints: readonly SpreadConstraint[]): boolean {
+function hasTopologyKeys(labels: Labels, constraints: readonly SpreadConstraint[]): boolean {
   for (const { topologyKey } of constraints) if (getOwn(labels, topologyKey) === undefined) return false
   return true
 }

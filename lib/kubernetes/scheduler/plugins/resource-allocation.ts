@@ -1,14 +1,14 @@
 // Scores a node by how much of each resource would be allocated after adding a pod. This corresponds to upstream's
 // `resourceAllocationScorer` and its strategies.
 
-import type { Fields } from '../../object/index.js'
+import type { ConfigReader } from '../../object/index.js'
 import type { NodeAmounts } from '../framework/node-info.js'
 import { scoreMax } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
 import type { Resources } from '../framework/resources.js'
 
 /** A node resource and its weight in the score. */
-export interface WeighedResource {
+export interface WeightedResource {
   readonly weight: number
   /** Returns the allocatable amount, or 0 if the resource is not scored for this pod and node. */
   capacity(pod: PodInfo, node: NodeAmounts): number
@@ -16,16 +16,16 @@ export interface WeighedResource {
    * Returns the amount requested on the node, including by this pod. For CPU and memory, this includes the defaults
    * assumed for containers without requests.
    */
-  taken(pod: PodInfo, node: NodeAmounts): number
+  allocated(pod: PodInfo, node: NodeAmounts): number
 }
 
 /** Returns a score from 0 to `scoreMax` for one resource. */
-export type AllocationRate = (taken: number, capacity: number) => number
+export type AllocationScorer = (allocated: number, capacity: number) => number
 
-export const leastAllocated: AllocationRate = (taken, capacity) =>
-  taken > capacity ? 0 : Math.floor(((capacity - taken) * scoreMax) / capacity)
+export const leastAllocated: AllocationScorer = (allocated, capacity) =>
+  allocated > capacity ? 0 : Math.floor(((capacity - allocated) * scoreMax) / capacity)
 
-export const mostAllocated: AllocationRate = (taken, capacity) => Math.floor((Math.min(taken, capacity) * scoreMax) / capacity)
+export const mostAllocated: AllocationScorer = (allocated, capacity) => Math.floor((Math.min(allocated, capacity) * scoreMax) / capacity)
 
 interface ShapePoint {
   readonly utilization: number // 0 to 100.
@@ -33,7 +33,7 @@ interface ShapePoint {
 }
 
 /** Parses the `shape` field of a plugin's arguments. */
-export function shapeOf(args: Fields): ShapePoint[] {
+export function parseShape(args: ConfigReader): ShapePoint[] {
   const shape = args.maps('shape').map(fields => {
     const point = {
       utilization: fields.whole('utilization', 0, { min: 0, max: 100 }),
@@ -48,10 +48,10 @@ export function shapeOf(args: Fields): ShapePoint[] {
 }
 
 /** Returns a scorer that interpolates linearly between the points of the shape. */
-export function allocatedBy(shape: readonly ShapePoint[]): AllocationRate {
+export function requestedToCapacityRatio(shape: readonly ShapePoint[]): AllocationScorer {
   const points = shape.map(({ utilization, score }) => ({ at: utilization, score: score * 10 }))
-  return (taken, capacity) => {
-    const used = taken > capacity ? 100 : Math.trunc((taken * 100) / capacity)
+  return (allocated, capacity) => {
+    const used = allocated > capacity ? 100 : Math.trunc((allocated * 100) / capacity)
     const next = points.findIndex(({ at }) => used <= at)
     if (next <= 0) return (next === 0 ? points[0] : points.at(-1))?.score ?? 0
     const [from, to] = [points[next - 1] as { at: number; score: number }, points[next] as { at: number; score: number }]
@@ -59,31 +59,32 @@ export function allocatedBy(shape: readonly ShapePoint[]): AllocationRate {
   }
 }
 
-export function weighedResource(name: string, weight: number): WeighedResource {
+export function weightedResource(name: string, weight: number): WeightedResource {
   switch (name) {
     case 'cpu':
       return {
         weight,
         capacity: (_pod, { facts }) => facts.allocatable.milliCpu,
-        taken: (pod, node) => node.nonZeroMilliCpu + pod.nonZeroMilliCpu
+        allocated: (pod, node) => node.nonZeroMilliCpu + pod.nonZeroMilliCpu
       }
     case 'memory':
       return {
         weight,
         capacity: (_pod, { facts }) => facts.allocatable.memory,
-        taken: (pod, node) => node.nonZeroMemory + pod.nonZeroMemory
+        allocated: (pod, node) => node.nonZeroMemory + pod.nonZeroMemory
       }
     default:
       return {
         weight,
         // An extended resource does not affect the score of a pod that does not request it.
-        capacity: ({ requests }, { facts }) => (isExtended(name) && amountOf(requests, name) === 0 ? 0 : amountOf(facts.allocatable, name)),
-        taken: ({ requests }, { requested }) => amountOf(requested, name) + amountOf(requests, name)
+        capacity: ({ requests }, { facts }) =>
+          isExtendedResource(name) && amountOf(requests, name) === 0 ? 0 : amountOf(facts.allocatable, name),
+        allocated: ({ requests }, { requested }) => amountOf(requested, name) + amountOf(requests, name)
       }
   }
 }
 
-export const isExtended = (resource: string): boolean => !['cpu', 'memory', 'ephemeral-storage'].includes(resource)
+export const isExtendedResource = (resource: string): boolean => !['cpu', 'memory', 'ephemeral-storage'].includes(resource)
 
 export function amountOf(resources: Resources, name: string): number {
   switch (name) {
@@ -98,18 +99,18 @@ export function amountOf(resources: Resources, name: string): number {
   }
 }
 
-export interface NamedWeight {
+export interface ResourceWeight {
   readonly name: string
   readonly weight: number
 }
 
-export const coreResources: readonly NamedWeight[] = [
+export const coreResources: readonly ResourceWeight[] = [
   { name: 'cpu', weight: 1 },
   { name: 'memory', weight: 1 }
 ]
 
 /** Parses the `resources` field of a plugin's arguments. The default is CPU and memory. */
-export function weightsOf(args: Fields, weightMax: number): readonly NamedWeight[] {
+export function parseResourceWeights(args: ConfigReader, weightMax: number): readonly ResourceWeight[] {
   const found = args.maps('resources').map(fields => {
     const name = fields.text('name')
     if (name === '') fields.fault('name', 'is missing')

@@ -1,16 +1,16 @@
 // The VolumeRestrictions plugin ensures that only one pod at a time uses a ReadWriteOncePod claim.
 
 import { type Plugin, rejection } from '../framework/plugin.js'
-import { isAboutStorage } from './volume-binding.js'
+import { isRelevantStorageEvent } from './volume-binding.js'
 
-const used = rejection('node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode', true)
+const claimInUse = rejection('node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode', true)
 
 export const volumeRestrictions: Plugin = {
   name: 'VolumeRestrictions',
   filter: ({ claims }, { storage }) => {
     const exclusive = claims.length === 0 ? [] : storage.exclusive(claims)
-    return exclusive.length === 0 ? undefined : { filter: () => (exclusive.some(key => storage.users(key) > 0) ? used : undefined) }
+    return exclusive.length === 0 ? undefined : { filter: () => (exclusive.some(key => storage.users(key) > 0) ? claimInUse : undefined) }
   },
   helpedBy: (event, { claims }) =>
-    isAboutStorage(event, claims) || (event.type === 'podGone' && event.pod.claims.some(key => claims.includes(key)))
+    isRelevantStorageEvent(event, claims) || (event.type === 'podGone' && event.pod.claims.some(key => claims.includes(key)))
 }

@@ -3,15 +3,15 @@
 import type { CSINode, VolumeAttachment } from '../../kinds/index.js'
 import { classNameOf } from '../../volumes/index.js'
 import type { NodeInfo } from '../framework/node-info.js'
-import type { Storage } from './storage.js'
+import type { StorageCache } from './storage.js'
 
-export class Attachments {
-  readonly #storage: Storage
+export class CsiAttachments {
+  readonly #storage: StorageCache
   readonly #limits = new Map<string, ReadonlyMap<string, number>>() // Keyed by node name, then by driver name.
   readonly #drivers = new Map<string, CSINode['spec']['drivers']>() // Keyed by node name.
   readonly #attached = new Map<string, VolumeAttachment>()
 
-  constructor(storage: Storage) {
+  constructor(storage: StorageCache) {
     this.#storage = storage
   }
 
@@ -47,9 +47,9 @@ export class Attachments {
   /** Maps each of these claims' volumes to its driver. A volume that is not provisioned yet is identified by its claim. */
   volumesOf(claims: Iterable<string>): Map<string, string> {
     const found = new Map<string, string>()
-    const { claims: known, volumes, classes } = this.#storage
+    const { claims: cachedClaims, volumes, classes } = this.#storage
     for (const key of claims) {
-      const claim = known.get(key)
+      const claim = cachedClaims.get(key)
       if (claim === undefined) continue
       const volume = volumes.get(claim.spec.volumeName ?? '')
       const driver = volume === undefined ? classes.get(classNameOf(claim))?.provisioner : volume.spec.csi?.driver
@@ -58,17 +58,19 @@ export class Attachments {
     return found
   }
 
-  hasRoom({ name, pods }: NodeInfo, wanted: ReadonlyMap<string, string>): boolean {
+  hasRoom({ name, pods }: NodeInfo, podVolumes: ReadonlyMap<string, string>): boolean {
     const limits = this.#limits.get(name)
     if (limits === undefined) return true
-    const there = this.volumesOf([...pods.values()].flatMap(pod => pod.claims))
+    const attached = this.volumesOf([...pods.values()].flatMap(pod => pod.claims))
     for (const { spec } of this.#attached.values()) {
       const volume = this.#storage.volumes.get(spec.source?.persistentVolumeName ?? '')
       if (spec.nodeName !== name || volume?.spec.csi === undefined || spec.attacher === undefined) continue
-      there.set(`${spec.attacher}/${volume.spec.csi.volumeHandle}`, spec.attacher)
+      attached.set(`${spec.attacher}/${volume.spec.csi.volumeHandle}`, spec.attacher)
     }
-    const all = [...new Map([...there, ...wanted]).values()]
-    const isNew = new Set([...wanted].filter(([volume]) => !there.has(volume)).map(([, driver]) => driver))
-    return [...isNew].every(driver => all.filter(one => one === driver).length <= (limits.get(driver) ?? Number.POSITIVE_INFINITY))
+    const volumeDrivers = [...new Map([...attached, ...podVolumes]).values()]
+    const driversOfNewVolumes = new Set([...podVolumes].filter(([volume]) => !attached.has(volume)).map(([, driver]) => driver))
+    return [...driversOfNewVolumes].every(
+      driver => volumeDrivers.filter(other => other === driver).length <= (limits.get(driver) ?? Number.POSITIVE_INFINITY)
+    )
   }
 }

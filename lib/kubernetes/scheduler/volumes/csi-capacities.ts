@@ -4,13 +4,13 @@
 import type { CSIDriver, CSIStorageCapacity, PersistentVolumeClaim, StorageClass } from '../../kinds/index.js'
 import { compareQuantities, matchesLabels, quantity, selectorOf } from '../../object/index.js'
 
-export class Capacities {
+export class CsiCapacities {
   readonly drivers = new Map<string, CSIDriver>()
   readonly known = new Map<string, CSIStorageCapacity>()
 
   /** Whether a node with these labels can access enough free storage for the claim's volume. */
-  hasRoom(claim: PersistentVolumeClaim, itsClass: StorageClass, labels: Readonly<Record<string, string>>): boolean {
-    return this.roomFor(claim, itsClass, labels) !== undefined
+  hasRoom(claim: PersistentVolumeClaim, storageClass: StorageClass, labels: Readonly<Record<string, string>>): boolean {
+    return this.roomFor(claim, storageClass, labels) !== undefined
   }
 
   /**
@@ -24,11 +24,11 @@ export class Capacities {
   ): Pick<CSIStorageCapacity, 'capacity'> | undefined {
     const size = spec.resources?.requests?.storage
     if (size === undefined || this.drivers.get(provisioner)?.spec.storageCapacity !== true) return {}
-    const wanted = quantity(size)
-    for (const one of this.known.values()) {
-      const { storageClassName, capacity, maximumVolumeSize = capacity, nodeTopology } = one
+    const requested = quantity(size)
+    for (const entry of this.known.values()) {
+      const { storageClassName, capacity, maximumVolumeSize = capacity, nodeTopology } = entry
       if (storageClassName !== metadata.name || maximumVolumeSize === undefined || nodeTopology === undefined) continue
-      if (compareQuantities(quantity(maximumVolumeSize), wanted) >= 0 && matchesLabels(selectorOf(nodeTopology), labels)) return one
+      if (compareQuantities(quantity(maximumVolumeSize), requested) >= 0 && matchesLabels(selectorOf(nodeTopology), labels)) return entry
     }
     return undefined
   }

@@ -4,11 +4,19 @@
 import { getOwn } from '../../../runtime/std/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '../../kinds/index.js'
 import { compareQuantities, quantity, unitValue } from '../../object/index.js'
-import { claimNameOf, classNameOf, isClaimedBy, isDelayed, isFullyBound, keyOf, matchingVolume } from '../../volumes/index.js'
+import {
+  claimKeyOf,
+  claimNameOf,
+  classNameOf,
+  findMatchingVolume,
+  isClaimOwnedBy,
+  isDelayedBinding,
+  isFullyBound
+} from '../../volumes/index.js'
 import type { NodeFacts } from '../framework/node-info.js'
 import { compileRequired, matchesRequired, type RequiredNodeAffinity } from '../framework/node-selector.js'
-import { Attachments } from './csi-attachments.js'
-import { Capacities } from './csi-capacities.js'
+import { CsiAttachments } from './csi-attachments.js'
+import { CsiCapacities } from './csi-capacities.js'
 
 /** What must be written before a pod with these claims can be bound to its node. */
 export interface VolumeChoice {
@@ -27,14 +35,14 @@ export interface PodClaims {
 
 const noProvisioner = 'kubernetes.io/no-provisioner'
 
-export class Storage {
-  readonly attachments = new Attachments(this)
-  readonly capacities = new Capacities()
+export class StorageCache {
+  readonly attachments = new CsiAttachments(this)
+  readonly capacities = new CsiCapacities()
   readonly claims = new Map<string, PersistentVolumeClaim>()
   readonly volumes = new Map<string, PersistentVolume>()
   readonly classes = new Map<string, StorageClass>()
-  readonly #promised = new Map<string, string>() // Maps a volume's name to the UID of the pod that reserved it.
-  readonly #users = new Map<string, number>() // The number of assigned pods that use each claim.
+  readonly #assumedVolumes = new Map<string, string>() // Maps a volume's name to the UID of the pod that reserved it.
+  readonly #podCountsByClaim = new Map<string, number>() // The number of assigned pods that use each claim.
   readonly #affinities = new WeakMap<PersistentVolume, { readonly required: RequiredNodeAffinity | undefined }>()
 
   /** Returns the pod's claims, or upstream's message for why it is unschedulable. */
@@ -45,9 +53,9 @@ export class Storage {
       const name = claimNameOf(pod, volume)
       if (name === undefined) continue
       const claim = this.claims.get(`${pod.metadata.namespace}/${name}`)
-      const fault = faultOf(pod, claim, name, volume.ephemeral !== undefined)
-      if (claim === undefined || fault !== undefined) return fault ?? ''
-      const isWaiting = isDelayed(this.classes.get(classNameOf(claim))) && (claim.spec.volumeName ?? '') === ''
+      const error = validateClaim(pod, claim, name, volume.ephemeral !== undefined)
+      if (claim === undefined || error !== undefined) return error ?? ''
+      const isWaiting = isDelayedBinding(this.classes.get(classNameOf(claim))) && (claim.spec.volumeName ?? '') === ''
       if (isFullyBound(claim)) bound.push(claim)
       else if (isWaiting) delayed.push(claim)
       else return 'pod has unbound immediate PersistentVolumeClaims'
@@ -62,14 +70,14 @@ export class Storage {
       if (volume === undefined) return 'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)'
       if (!this.#fits(volume, node)) return "node(s) didn't match PersistentVolume's node affinity"
     }
-    const taken = new Set(this.#promised.keys())
+    const taken = new Set(this.#assumedVolumes.keys())
     const bind: { volume: PersistentVolume; claim: PersistentVolumeClaim }[] = []
     const provision: PersistentVolumeClaim[] = []
     for (const claim of delayed) {
-      const volume = matchingVolume({ claim, volumes: this.volumes.values(), taken, fits: one => this.#fits(one, node) })
+      const volume = findMatchingVolume({ claim, volumes: this.volumes.values(), taken, fits: candidate => this.#fits(candidate, node) })
       if (volume === undefined) {
-        const fault = this.#provisionFault(claim, node)
-        if (fault !== undefined) return fault
+        const error = this.#checkProvisioning(claim, node)
+        if (error !== undefined) return error
         provision.push(claim)
         continue
       }
@@ -90,56 +98,56 @@ export class Storage {
     }
     for (const { claim, volume } of choice.bind) add(claim, volume.spec.capacity?.storage ?? '0', false)
     for (const claim of choice.bind.length > 0 ? [] : choice.provision) {
-      const room = this.capacities.roomFor(claim, this.classes.get(classNameOf(claim)) as StorageClass, node.labels)
-      if (room?.capacity !== undefined) add(claim, room.capacity, true)
+      const available = this.capacities.roomFor(claim, this.classes.get(classNameOf(claim)) as StorageClass, node.labels)
+      if (available?.capacity !== undefined) add(claim, available.capacity, true)
     }
     return [...sums.values()]
   }
 
   #fits(volume: PersistentVolume, node: NodeFacts): boolean {
-    let known = this.#affinities.get(volume)
-    if (known === undefined) {
-      known = { required: compileRequired(undefined, volume.spec.nodeAffinity?.required?.nodeSelectorTerms) }
-      this.#affinities.set(volume, known)
+    let cached = this.#affinities.get(volume)
+    if (cached === undefined) {
+      cached = { required: compileRequired(undefined, volume.spec.nodeAffinity?.required?.nodeSelectorTerms) }
+      this.#affinities.set(volume, cached)
     }
-    return known.required === undefined || matchesRequired(known.required, node)
+    return cached.required === undefined || matchesRequired(cached.required, node)
   }
 
   /** Returns the reason why no volume can be provisioned for the claim on this node, or undefined if one can. */
-  #provisionFault(claim: PersistentVolumeClaim, { labels }: NodeFacts): string | undefined {
-    const none = "node(s) didn't find available persistent volumes to bind"
-    const itsClass = this.classes.get(classNameOf(claim))
-    if (itsClass === undefined || itsClass.provisioner === noProvisioner) return none
-    const { allowedTopologies = [] } = itsClass
+  #checkProvisioning(claim: PersistentVolumeClaim, { labels }: NodeFacts): string | undefined {
+    const noVolumeReason = "node(s) didn't find available persistent volumes to bind"
+    const storageClass = this.classes.get(classNameOf(claim))
+    if (storageClass === undefined || storageClass.provisioner === noProvisioner) return noVolumeReason
+    const { allowedTopologies = [] } = storageClass
     const matches = ({ matchLabelExpressions = [] }: (typeof allowedTopologies)[number]): boolean =>
       matchLabelExpressions.every(({ key = '', values = [] }) => values.includes(getOwn(labels, key) ?? ''))
-    if (allowedTopologies.length > 0 && !allowedTopologies.some(matches)) return none
-    return this.capacities.hasRoom(claim, itsClass, labels) ? undefined : 'node(s) did not have enough free storage'
+    if (allowedTopologies.length > 0 && !allowedTopologies.some(matches)) return noVolumeReason
+    return this.capacities.hasRoom(claim, storageClass, labels) ? undefined : 'node(s) did not have enough free storage'
   }
 
   // Reservations and claim usage
 
   /** Reserves these volumes until the pod is bound or binding fails. */
   promise(uid: string, { bind }: VolumeChoice): void {
-    for (const { volume } of bind) this.#promised.set(volume.metadata.name ?? '', uid)
+    for (const { volume } of bind) this.#assumedVolumes.set(volume.metadata.name ?? '', uid)
   }
 
   /** Returns whether the pod had a reservation. */
   release(uid: string): boolean {
-    const before = this.#promised.size
-    for (const [name, owner] of this.#promised) if (owner === uid) this.#promised.delete(name)
-    return this.#promised.size < before
+    const before = this.#assumedVolumes.size
+    for (const [name, owner] of this.#assumedVolumes) if (owner === uid) this.#assumedVolumes.delete(name)
+    return this.#assumedVolumes.size < before
   }
 
   /** Records that a pod with this claim was added to a node or removed from it. */
   count(claim: string, change: 1 | -1): void {
     const users = this.users(claim) + change
-    if (users > 0) this.#users.set(claim, users)
-    else this.#users.delete(claim)
+    if (users > 0) this.#podCountsByClaim.set(claim, users)
+    else this.#podCountsByClaim.delete(claim)
   }
 
   users(claim: string): number {
-    return this.#users.get(claim) ?? 0
+    return this.#podCountsByClaim.get(claim) ?? 0
   }
 
   /** Returns the claims that only one pod may use. */
@@ -150,15 +158,15 @@ export class Storage {
 
 const sizeOf = ({ spec }: PersistentVolumeClaim) => quantity(spec.resources?.requests?.storage ?? '0')
 
-function faultOf(pod: Pod, claim: PersistentVolumeClaim | undefined, name: string, isEphemeral: boolean): string | undefined {
+function validateClaim(pod: Pod, claim: PersistentVolumeClaim | undefined, name: string, isEphemeral: boolean): string | undefined {
   if (claim === undefined) {
-    const waits = `waiting for ephemeral volume controller to create the persistentvolumeclaim "${name}"`
-    return isEphemeral ? waits : `persistentvolumeclaim "${name}" not found`
+    const waitingReason = `waiting for ephemeral volume controller to create the persistentvolumeclaim "${name}"`
+    return isEphemeral ? waitingReason : `persistentvolumeclaim "${name}" not found`
   }
   if (claim.status?.phase === 'Lost') {
     return `persistentvolumeclaim "${name}" bound to non-existent persistentvolume "${claim.spec.volumeName ?? ''}"`
   }
   if (claim.metadata.deletionTimestamp !== undefined) return `persistentvolumeclaim "${name}" is being deleted`
-  if (!isEphemeral || isClaimedBy(claim, pod)) return undefined
-  return `PVC ${keyOf(claim)} was not created for pod ${pod.metadata.namespace}/${pod.metadata.name} (pod is not owner)`
+  if (!isEphemeral || isClaimOwnedBy(claim, pod)) return undefined
+  return `PVC ${claimKeyOf(claim)} was not created for pod ${pod.metadata.namespace}/${pod.metadata.name} (pod is not owner)`
 }

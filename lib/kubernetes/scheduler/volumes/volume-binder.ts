@@ -4,66 +4,67 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, resources } from '../../client/index.js'
 import type { PersistentVolumeClaim } from '../../kinds/index.js'
-import { annotations, isFullyBound, keyOf } from '../../volumes/index.js'
-import type { Storage, VolumeChoice } from './storage.js'
+import { claimKeyOf, isFullyBound, volumeAnnotations } from '../../volumes/index.js'
+import type { StorageCache, VolumeChoice } from './storage.js'
 
 export const bindTimeoutMs = 600_000 // Upstream's bindTimeoutSeconds.
-const lookMs = 20
+const pollIntervalMs = 20
 
 /** Starts the bindings and waits until they are complete. Returns an error message, or undefined on success. */
 export function* bindVolumes(
   client: ApiClient,
-  storage: Storage,
+  storage: StorageCache,
   { bind, provision }: VolumeChoice,
   nodeName: string,
   nowMs: () => number
 ): Flow<string | undefined> {
-  const waitsFor: PersistentVolumeClaim[] = []
+  const pendingClaims: PersistentVolumeClaim[] = []
   for (const { volume, claim } of bind) {
     const { apiVersion, kind, metadata } = claim
     const { namespace = '', name = '', uid = '', resourceVersion = '' } = metadata
-    const marks = { ...volume.metadata.annotations, [annotations.boundByController]: 'yes' }
+    const newAnnotations = { ...volume.metadata.annotations, [volumeAnnotations.boundByController]: 'yes' }
     const claimRef = { apiVersion, kind, namespace, name, uid, resourceVersion }
-    const bound = { ...volume, metadata: { ...volume.metadata, annotations: marks }, spec: { ...volume.spec, claimRef } }
+    const bound = { ...volume, metadata: { ...volume.metadata, annotations: newAnnotations }, spec: { ...volume.spec, claimRef } }
     const written = yield* client.update(resources.persistentVolumes, bound)
     if (!written.ok) return written.error.message
-    waitsFor.push(claim)
+    pendingClaims.push(claim)
   }
   for (const claim of provision) {
-    const marks = { ...claim.metadata.annotations, [annotations.selectedNode]: nodeName }
+    const newAnnotations = { ...claim.metadata.annotations, [volumeAnnotations.selectedNode]: nodeName }
     const written = yield* client.update(resources.persistentVolumeClaims, {
       ...claim,
-      metadata: { ...claim.metadata, annotations: marks }
+      metadata: { ...claim.metadata, annotations: newAnnotations }
     })
     if (!written.ok) return written.error.message
-    waitsFor.push(written.value)
+    pendingClaims.push(written.value)
   }
-  return yield* wait(storage, waitsFor, provision, nodeName, nowMs)
+  return yield* waitUntilBound(storage, pendingClaims, provision, nodeName, nowMs)
 }
 
-function* wait(
-  storage: Storage,
+function* waitUntilBound(
+  storage: StorageCache,
   claims: readonly PersistentVolumeClaim[],
   provision: readonly PersistentVolumeClaim[],
   nodeName: string,
   nowMs: () => number
 ): Flow<string | undefined> {
-  const made = new Set(provision.map(keyOf))
+  const provisionedKeys = new Set(provision.map(claimKeyOf))
   // The claims that were seen with the selected-node annotation. If it is removed later, provisioning has failed.
-  const chosen = new Set<string>()
+  const seenWithNode = new Set<string>()
   for (const untilMs = nowMs() + bindTimeoutMs; nowMs() < untilMs; ) {
-    let left = 0
+    let unboundCount = 0
     for (const claim of claims) {
-      const key = keyOf(claim)
-      const now = storage.claims.get(key)
-      if (now === undefined || now.metadata.uid !== claim.metadata.uid)
+      const key = claimKeyOf(claim)
+      const current = storage.claims.get(key)
+      if (current === undefined || current.metadata.uid !== claim.metadata.uid)
         return `binding volumes: persistentvolumeclaim "${claim.metadata.name}" not found`
-      if (now.metadata.annotations?.[annotations.selectedNode] === nodeName) chosen.add(key)
-      else if (made.has(key) && chosen.has(key)) return `binding volumes: provisioning failed for PVC "${claim.metadata.name}"`
-      if (!isFullyBound(now)) left++
+      if (current.metadata.annotations?.[volumeAnnotations.selectedNode] === nodeName) seenWithNode.add(key)
+      else if (provisionedKeys.has(key) && seenWithNode.has(key))
+        return `binding volumes: provisioning failed for PVC "${claim.metadata.name}"`
+      if (!isFullyBound(current)) unboundCount++
     }
-    if (left === 0) return undefined
-    yield* sleep('real', lookMs)
+    if (unboundCount === 0) return undefined
+    yield* sleep('real', pollIntervalMs)
   }
   return 'binding volumes: context deadline exceeded'
 }

@@ -10,16 +10,16 @@ const slackMs = 0.5
 const earlyMsMax = 100
 const delayMsMax = 2 ** 31 - 1
 
-export class Alarm {
+export class WakeupTimer {
   readonly #clock: ClusterClock
-  readonly #ring: () => void
+  readonly #onFire: () => void
   #timer: NodeJS.Timeout | undefined
   #atMs = Number.POSITIVE_INFINITY
-  #rangMs: number | undefined
+  #firedMs: number | undefined
 
-  constructor(clock: ClusterClock, ring: () => void) {
+  constructor(clock: ClusterClock, onFire: () => void) {
     this.#clock = clock
-    this.#ring = ring
+    this.#onFire = onFire
   }
 
   /** Sets the timer for the earlier of the two deadlines. */
@@ -31,24 +31,24 @@ export class Alarm {
     if (this.#isSetFor(atMs)) return
     clearTimeout(this.#timer)
     this.#atMs = atMs
-    this.#timer = setTimeout(this.ring, Math.min(Math.max(0, Math.ceil(atMs - now)), delayMsMax))
+    this.#timer = setTimeout(this.fire, Math.min(Math.max(0, Math.ceil(atMs - now)), delayMsMax))
   }
 
   /** Fires the timer immediately. */
-  readonly ring = (): void => {
-    this.#rangMs = performance.now()
-    this.#ring()
+  readonly fire = (): void => {
+    this.#firedMs = performance.now()
+    this.#onFire()
   }
 
   /**
    * Returns when the timer fired, or undefined if it has not fired since the last call. After it has fired, the caller
    * must set it again.
    */
-  take(): number | undefined {
-    const rangMs = this.#rangMs
-    if (rangMs !== undefined) this.#atMs = Number.POSITIVE_INFINITY
-    this.#rangMs = undefined
-    return rangMs
+  takeFiredMs(): number | undefined {
+    const firedMs = this.#firedMs
+    if (firedMs !== undefined) this.#atMs = Number.POSITIVE_INFINITY
+    this.#firedMs = undefined
+    return firedMs
   }
 
   stop(): void {

@@ -6,11 +6,11 @@
 //
 // Real time is each thread's own `performance.now()`, so only durations of real time can be passed between threads.
 
-const sequenceAt = 0
-const realBaseAt = 1
-const clusterBaseAt = 2
-const scaleAt = 3
-const backAt = 4 // The total amount by which the clock has been set back. The other slots do not include it.
+const sequenceSlot = 0
+const realBaseSlot = 1
+const clusterBaseSlot = 2
+const scaleSlot = 3
+const setBackSlot = 4 // The total amount by which the clock has been set back. The other slots do not include it.
 export const clockBytes = 40
 export const scaleMax = 60
 
@@ -26,11 +26,11 @@ function calibrate(): number {
   let offsetMs = 0
   for (let i = 0; i < 50; i++) {
     const before = machineMs()
-    const here = performance.now()
+    const threadMs = performance.now()
     const after = machineMs()
     if (after - before >= best) continue
     best = after - before
-    offsetMs = (before + after) / 2 - here
+    offsetMs = (before + after) / 2 - threadMs
   }
   return offsetMs
 }
@@ -48,11 +48,11 @@ export class ClusterClock {
   constructor(shared: SharedArrayBuffer) {
     this.#ints = new Int32Array(shared, 0, 2)
     this.#floats = new Float64Array(shared)
-    this.#backMs = this.#floats[backAt] as number
+    this.#backMs = this.#floats[setBackSlot] as number
   }
 
   nowMs(): number {
-    const sequence = Atomics.load(this.#ints, sequenceAt)
+    const sequence = Atomics.load(this.#ints, sequenceSlot)
     if (sequence !== this.#sequence) this.#read()
     const nowMs = this.#originMs + performance.now() * this.#scale
     // Calibration differs by a few microseconds between threads, so make sure that a clock change never appears as a step backwards.
@@ -78,12 +78,12 @@ export class ClusterClock {
 
   #read(): void {
     for (;;) {
-      const sequence = Atomics.load(this.#ints, sequenceAt)
+      const sequence = Atomics.load(this.#ints, sequenceSlot)
       if (sequence & 1) continue
-      const realBaseMs = this.#floats[realBaseAt] as number
-      const clusterBaseMs = this.#floats[clusterBaseAt] as number
-      const scale = this.#floats[scaleAt] as number
-      if (Atomics.load(this.#ints, sequenceAt) !== sequence) continue
+      const realBaseMs = this.#floats[realBaseSlot] as number
+      const clusterBaseMs = this.#floats[clusterBaseSlot] as number
+      const scale = this.#floats[scaleSlot] as number
+      if (Atomics.load(this.#ints, sequenceSlot) !== sequence) continue
       this.#sequence = sequence
       this.#scale = scale
       this.#originMs = clusterBaseMs + (this.#offsetMs - realBaseMs) * scale
@@ -103,21 +103,21 @@ export class ClusterClock {
 
   /** Moves the clock backwards. Only the main thread may call this. */
   setBack(byMs: number): void {
-    this.#floats[backAt] = (this.#floats[backAt] as number) + byMs
+    this.#floats[setBackSlot] = (this.#floats[setBackSlot] as number) + byMs
   }
 
   /** Applies the effect of `setBack` to this thread. Returns how far the clock went back since the last call. */
   catchUp(): number {
-    const byMs = (this.#floats[backAt] as number) - this.#backMs
+    const byMs = (this.#floats[setBackSlot] as number) - this.#backMs
     this.#backMs += byMs
     return byMs
   }
 
   #write(clusterMs: number, scale: number): void {
-    Atomics.add(this.#ints, sequenceAt, 1)
-    this.#floats[realBaseAt] = machineMs()
-    this.#floats[clusterBaseAt] = clusterMs
-    this.#floats[scaleAt] = scale
-    Atomics.add(this.#ints, sequenceAt, 1)
+    Atomics.add(this.#ints, sequenceSlot, 1)
+    this.#floats[realBaseSlot] = machineMs()
+    this.#floats[clusterBaseSlot] = clusterMs
+    this.#floats[scaleSlot] = scale
+    Atomics.add(this.#ints, sequenceSlot, 1)
   }
 }

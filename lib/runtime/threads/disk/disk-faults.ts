@@ -4,18 +4,19 @@
 
 import { type DiskCondition, machineOf } from '../../actor/index.js'
 import { getOwn } from '../../std/index.js'
-import type { Directory } from '../directory.js'
+import type { ThreadDirectory } from '../directory.js'
 
 /** The disk conditions, by machine name. */
-type Disks = Readonly<Record<string, DiskCondition>>
+type DiskConditions = Readonly<Record<string, DiskCondition>>
 
-const name = 'disks'
+const publishKey = 'disks'
 
 /** Replaces the disk conditions in all threads, including threads that start later. */
-export const setDisks = (directory: Pick<Directory, 'publish'>, disks: Disks): Promise<void> => directory.publish(name, disks)
+export const setDiskConditions = (directory: Pick<ThreadDirectory, 'publish'>, disks: DiskConditions): Promise<void> =>
+  directory.publish(publishKey, disks)
 
 export const diskConditionOf = (published: ReadonlyMap<string, unknown>, owner: string): DiskCondition | undefined =>
-  getOwn(published.get(name) as Disks | undefined, machineOf(owner))
+  getOwn(published.get(publishKey) as DiskConditions | undefined, machineOf(owner))
 
 export function throwIfFull(condition: DiskCondition | undefined): void {
   if (condition?.isFull === true) throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })

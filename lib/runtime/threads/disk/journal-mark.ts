@@ -7,7 +7,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { type Mark, someMark } from '../../actor/index.js'
+import { type JournalMark, nonEmptyJournalMark } from '../../actor/index.js'
 import { crc32c } from '../../std/index.js'
 
 /**
@@ -20,14 +20,14 @@ export const marksFolder = (dataDir: string): string => path.join(dataDir, 'mark
 export const markFileOf = (dataDir: string, owner: string): string => path.join(marksFolder(dataDir), owner)
 
 /** Returns undefined if nothing was ever saved. A corrupt mark still proves that something was saved. */
-export function readMark(file: string): Mark | undefined {
+export function readMark(file: string): JournalMark | undefined {
   if (!fs.existsSync(file)) return undefined
   const bytes = fs.readFileSync(file)
-  if (bytes.length !== markBytes || bytes.readUInt32LE(8) !== crc32c(bytes, 0, 8)) return someMark
+  if (bytes.length !== markBytes || bytes.readUInt32LE(8) !== crc32c(bytes, 0, 8)) return nonEmptyJournalMark
   return { sequence: bytes.readUInt32LE(0), length: bytes.readUInt32LE(4) }
 }
 
-export class JournalMark {
+export class JournalMarkFile {
   readonly #file: string
   readonly #bytes = Buffer.alloc(markBytes)
   #descriptor = -1
@@ -36,7 +36,7 @@ export class JournalMark {
     this.#file = file
   }
 
-  read(): Mark | undefined {
+  read(): JournalMark | undefined {
     return readMark(this.#file)
   }
 

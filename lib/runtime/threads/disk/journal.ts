@@ -7,19 +7,27 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { type DiskCondition, decayed, type FilePart, filePartBytesMax, isFileName, type Mark, type Segment } from '../../actor/index.js'
+import {
+  corruptByte,
+  type DiskCondition,
+  type FileChunk,
+  fileChunkBytesMax,
+  isFileName,
+  type JournalMark,
+  type JournalSegment
+} from '../../actor/index.js'
 import { throwIfFailing, throwIfFull } from './disk-faults.js'
-import { JournalMark, readMark } from './journal-mark.js'
+import { JournalMarkFile, readMark } from './journal-mark.js'
 import { readLargeFile } from './read-large-file.js'
 
-const aheadBytes = 1 << 20
-const zeros = new Uint8Array(aheadBytes)
+const preallocateBytes = 1 << 20
+const zeros = new Uint8Array(preallocateBytes)
 const segmentName = (sequence: number): string => `segment-${String(sequence).padStart(8, '0')}`
 const segmentPattern = /^segment-(\d{8})$/
 /** A zero-filled file that `reserve` preallocates. It becomes the next segment if the disk is full. */
 const spareName = 'segment-spare'
 /** A segment shorter than this will not be rotated soon. See `segmentBytesMax` in lib/store/wal. */
-const youngBytes = 32 << 20
+const newSegmentBytesMax = 32 << 20
 const temporaryOf = (file: string): string => `${file}.tmp`
 
 /** The size of the shared sync state, which holds two 32-bit numbers: the current segment and its synced length. */
@@ -30,31 +38,31 @@ export class Journal {
   /** The faults that currently affect the journal's disk. */
   readonly condition: () => DiskCondition | undefined
   readonly #synced: Int32Array
-  readonly #mark: JournalMark | undefined
+  readonly #mark: JournalMarkFile | undefined
   #descriptor = -1
   #sequence = 0
   #position = 0
   #allocated = 0
-  #spare = -1 // The size of the spare file, or -1 if it has not been read yet.
-  #promised = 0 // The bytes that `reserve` has granted and that are still unused.
-  readonly #begun = new Map<string, { readonly descriptor: number; length: number }>()
+  #spareBytes = -1 // The size of the spare file, or -1 if it has not been read yet.
+  #reservedBytes = 0 // The bytes that `reserve` has granted and that are still unused.
+  readonly #partialFiles = new Map<string, { readonly descriptor: number; length: number }>()
 
   constructor(directory: string, synced: SharedArrayBuffer, markFile?: string, condition: Journal['condition'] = () => undefined) {
     this.directory = directory
     this.condition = condition
-    this.#mark = markFile === undefined ? undefined : new JournalMark(markFile)
+    this.#mark = markFile === undefined ? undefined : new JournalMarkFile(markFile)
     this.#synced = new Int32Array(synced)
     fs.mkdirSync(directory, { recursive: true, mode: 0o700 })
   }
 
-  recover(): { segments: Segment[]; files: { name: string }[]; mark?: Mark } {
-    this.#dropBegun()
+  recover(): { segments: JournalSegment[]; files: { name: string }[]; mark?: JournalMark } {
+    this.#closePartialFiles()
     const names = fs.readdirSync(this.directory)
     for (const name of names) if (name.endsWith('.tmp')) fs.rmSync(path.join(this.directory, name), { force: true })
     const sequences = names.flatMap(name => segmentPattern.exec(name)?.[1] ?? []).map(Number)
     const segments = sequences.sort((a, b) => a - b).map(sequence => ({ sequence, length: fs.statSync(this.#pathOf(sequence)).size }))
     const last = segments.at(-1)
-    if (last !== undefined && this.#descriptor < 0) this.#open(last.sequence, last.length)
+    if (last !== undefined && this.#descriptor < 0) this.#openSegment(last.sequence, last.length)
     const mark = this.#mark?.read()
     return { segments, files: this.files(), ...(mark && { mark }) }
   }
@@ -76,25 +84,25 @@ export class Journal {
     this.#zero(length, this.#allocated)
     this.#position = length
     this.#sync()
-    this.#moveMark()
+    this.#updateMark()
     return true
   }
 
   /** Appends to the last segment. A `segment` number above the last one starts that segment. */
   append(bytes: Uint8Array, segment = 0): void {
     if (this.#descriptor < 0) this.recover()
-    if (segment > this.#sequence || this.#descriptor < 0) this.#create(Math.max(1, segment))
+    if (segment > this.#sequence || this.#descriptor < 0) this.#createSegment(Math.max(1, segment))
     if (this.#position + bytes.length > this.#allocated) this.#allocate(bytes.length)
     writeAll(this.#descriptor, bytes, this.#position)
     this.#position += bytes.length
-    this.#promised = Math.max(0, this.#promised - bytes.length)
+    this.#reservedBytes = Math.max(0, this.#reservedBytes - bytes.length)
     this.#sync()
-    this.#moveMark()
+    this.#updateMark()
   }
 
   rotate(): number {
     if (this.#descriptor < 0) this.recover()
-    this.#create(Math.max(this.#sequence, this.#mark?.read()?.sequence ?? 0) + 1)
+    this.#createSegment(Math.max(this.#sequence, this.#mark?.read()?.sequence ?? 0) + 1)
     return this.#sequence
   }
 
@@ -110,32 +118,32 @@ export class Journal {
    */
   reserve(bytes: number): number {
     if (this.#descriptor < 0) this.recover()
-    if (this.#spare < 0) this.#spare = sizeOf(path.join(this.directory, spareName))
-    const ahead = (): number => (this.#descriptor < 0 ? bytes : this.#allocated - this.#position)
+    if (this.#spareBytes < 0) this.#spareBytes = sizeOf(path.join(this.directory, spareName))
+    const preallocatedBytes = (): number => (this.#descriptor < 0 ? bytes : this.#allocated - this.#position)
     try {
-      if (ahead() < bytes) this.#allocate(bytes)
-      if (this.#spare < bytes) this.#growSpare(bytes)
+      if (preallocatedBytes() < bytes) this.#allocate(bytes)
+      if (this.#spareBytes < bytes) this.#growSpare(bytes)
     } catch (error) {
-      if (!isFull(error)) throw error
+      if (!isDiskFullError(error)) throw error
     }
-    const next = this.#spare === 0 && this.#position < youngBytes ? ahead() : this.#spare
+    const next = this.#spareBytes === 0 && this.#position < newSegmentBytesMax ? preallocatedBytes() : this.#spareBytes
     // During a disk-full fault, grant less than requested. Otherwise the preallocated space would hide the fault for a
     // megabyte of saves.
-    this.#promised = Math.min(this.condition()?.isFull === true ? bytes - 1 : bytes, ahead(), next)
-    return this.#promised
+    this.#reservedBytes = Math.min(this.condition()?.isFull === true ? bytes - 1 : bytes, preallocatedBytes(), next)
+    return this.#reservedBytes
   }
 
   beginFile(name: string): void {
     const target = this.#fileOf(name)
     this.abandonFile(name)
-    this.#begun.set(name, { descriptor: fs.openSync(temporaryOf(target), 'w', 0o600), length: 0 })
+    this.#partialFiles.set(name, { descriptor: fs.openSync(temporaryOf(target), 'w', 0o600), length: 0 })
   }
 
   /** Appends a chunk to a file and syncs it, because syncing a large file all at once would block for too long. */
   appendFile(name: string, offset: number, bytes: Uint8Array): void {
-    const file = this.#begun.get(name)
+    const file = this.#partialFiles.get(name)
     if (file === undefined || file.length !== offset) throw new Error(`${name} was not begun, or does not end at ${offset}`)
-    refuseLarge(bytes.length)
+    checkChunkSize(bytes.length)
     throwIfFull(this.condition())
     writeAll(file.descriptor, bytes, offset)
     throwIfFailing(this.condition())
@@ -144,27 +152,27 @@ export class Journal {
   }
 
   commitFile(name: string, length: number): void {
-    const file = this.#begun.get(name)
+    const file = this.#partialFiles.get(name)
     if (file === undefined || file.length !== length) throw new Error(`${name} was not begun, or is not of ${length} bytes`)
     const target = this.#fileOf(name)
     throwIfFailing(this.condition())
     fs.fsyncSync(file.descriptor)
     fs.renameSync(temporaryOf(target), target)
-    this.#begun.delete(name)
+    this.#partialFiles.delete(name)
     fs.closeSync(file.descriptor)
     this.#syncDirectory()
   }
 
   abandonFile(name: string): void {
-    const file = this.#begun.get(name)
+    const file = this.#partialFiles.get(name)
     if (file === undefined) return
-    this.#begun.delete(name)
+    this.#partialFiles.delete(name)
     fs.closeSync(file.descriptor)
     fs.rmSync(temporaryOf(this.#fileOf(name)), { force: true })
   }
 
-  readPart(name: string, offset: number, length: number): FilePart | null {
-    refuseLarge(length)
+  readPart(name: string, offset: number, length: number): FileChunk | null {
+    checkChunkSize(length)
     const file = this.#fileOf(name)
     if (!fs.existsSync(file)) return null
     const descriptor = fs.openSync(file, 'r')
@@ -173,9 +181,9 @@ export class Journal {
       const bytes = new Uint8Array(Math.max(0, Math.min(length, fileBytes - offset)))
       let read = 0
       while (read < bytes.length) {
-        const got = fs.readSync(descriptor, bytes, read, bytes.length - read, offset + read)
-        if (got === 0) throw new Error(`${name} became shorter while it was read`)
-        read += got
+        const count = fs.readSync(descriptor, bytes, read, bytes.length - read, offset + read)
+        if (count === 0) throw new Error(`${name} became shorter while it was read`)
+        read += count
       }
       return { bytes, fileBytes }
     } finally {
@@ -210,17 +218,17 @@ export class Journal {
   }
 
   close(): void {
-    this.#dropBegun()
+    this.#closePartialFiles()
     this.#closeSegment()
     this.#mark?.close()
   }
 
-  #moveMark(): void {
+  #updateMark(): void {
     try {
       if (this.#position > 0) this.#mark?.write(this.#sequence, this.#position)
     } catch (error) {
       // A save into reserved space must not fail because the disk is full. The next save retries writing the mark.
-      if (!isFull(error)) throw error
+      if (!isDiskFullError(error)) throw error
     }
   }
 
@@ -229,61 +237,61 @@ export class Journal {
     this.#descriptor = -1
   }
 
-  #dropBegun(): void {
-    for (const { descriptor } of this.#begun.values()) fs.closeSync(descriptor)
-    this.#begun.clear()
+  #closePartialFiles(): void {
+    for (const { descriptor } of this.#partialFiles.values()) fs.closeSync(descriptor)
+    this.#partialFiles.clear()
   }
 
-  #removeSegments(which: (sequence: number) => boolean): void {
+  #removeSegments(shouldRemove: (sequence: number) => boolean): void {
     for (const name of fs.readdirSync(this.directory)) {
       const sequence = segmentPattern.exec(name)?.[1]
-      if (sequence !== undefined && which(Number(sequence))) fs.unlinkSync(path.join(this.directory, name))
+      if (sequence !== undefined && shouldRemove(Number(sequence))) fs.unlinkSync(path.join(this.directory, name))
     }
     this.#syncDirectory()
   }
 
   /** Creates a segment, using the spare file if the disk is full. */
-  #create(sequence: number): void {
+  #createSegment(sequence: number): void {
     const file = this.#pathOf(sequence)
     const descriptor = fs.openSync(file, 'wx+', 0o600)
     this.#closeSegment()
-    this.#begin(descriptor, sequence, 0)
+    this.#useSegment(descriptor, sequence, 0)
     try {
-      this.#allocate(this.#promised)
+      this.#allocate(this.#reservedBytes)
     } catch (error) {
       this.#closeSegment()
       fs.rmSync(file)
       const spareBytes = sizeOf(path.join(this.directory, spareName))
-      if (!isFull(error) || spareBytes === 0) throw error
+      if (!isDiskFullError(error) || spareBytes === 0) throw error
       fs.renameSync(path.join(this.directory, spareName), file)
-      this.#spare = 0
-      this.#begin(fs.openSync(file, 'r+'), sequence, spareBytes)
+      this.#spareBytes = 0
+      this.#useSegment(fs.openSync(file, 'r+'), sequence, spareBytes)
     }
     this.#sync()
     this.#syncDirectory()
   }
 
-  #begin(descriptor: number, sequence: number, allocated: number): void {
+  #useSegment(descriptor: number, sequence: number, allocated: number): void {
     this.#descriptor = descriptor
     this.#sequence = sequence
     this.#position = 0
     this.#allocated = allocated
   }
 
-  #open(sequence: number, length: number): void {
+  #openSegment(sequence: number, length: number): void {
     this.#closeSegment()
     this.#descriptor = fs.openSync(this.#pathOf(sequence), 'r+')
     this.#sequence = sequence
     this.#position = length
     this.#allocated = length
-    this.#publish()
+    this.#publishSyncState()
   }
 
   #allocate(needed: number): void {
     throwIfFull(this.condition())
-    const until = Math.max(this.#allocated + aheadBytes, this.#position + needed)
+    const until = Math.max(this.#allocated + preallocateBytes, this.#position + needed)
     while (this.#allocated < until) {
-      const size = Math.min(aheadBytes, until - this.#allocated)
+      const size = Math.min(preallocateBytes, until - this.#allocated)
       this.#allocated += fs.writeSync(this.#descriptor, zeros, 0, size, this.#allocated)
     }
     fs.fsyncSync(this.#descriptor)
@@ -293,10 +301,10 @@ export class Journal {
     throwIfFull(this.condition())
     const descriptor = fs.openSync(path.join(this.directory, spareName), 'a', 0o600)
     try {
-      let length = this.#spare
-      while (length < bytes) length += fs.writeSync(descriptor, zeros, 0, Math.min(aheadBytes, bytes - length))
+      let length = this.#spareBytes
+      while (length < bytes) length += fs.writeSync(descriptor, zeros, 0, Math.min(preallocateBytes, bytes - length))
       fs.fsyncSync(descriptor)
-      this.#spare = length
+      this.#spareBytes = length
     } finally {
       fs.closeSync(descriptor)
     }
@@ -304,16 +312,16 @@ export class Journal {
   }
 
   #zero(from: number, to: number): void {
-    for (let at = from; at < to; ) at += fs.writeSync(this.#descriptor, zeros, 0, Math.min(aheadBytes, to - at), at)
+    for (let at = from; at < to; ) at += fs.writeSync(this.#descriptor, zeros, 0, Math.min(preallocateBytes, to - at), at)
   }
 
   #sync(): void {
     throwIfFailing(this.condition())
     fs.fdatasyncSync(this.#descriptor)
-    this.#publish()
+    this.#publishSyncState()
   }
 
-  #publish(): void {
+  #publishSyncState(): void {
     Atomics.store(this.#synced, 1, this.#position)
     Atomics.store(this.#synced, 0, this.#sequence)
   }
@@ -344,10 +352,10 @@ function writeAll(descriptor: number, bytes: Uint8Array, at: number): void {
 
 const sizeOf = (file: string): number => fs.statSync(file, { throwIfNoEntry: false })?.size ?? 0
 
-export const isFull = (error: unknown): boolean => ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '')
+export const isDiskFullError = (error: unknown): boolean => ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '')
 
-function refuseLarge(bytes: number): void {
-  if (bytes > filePartBytesMax) throw new Error(`a part of ${bytes} bytes is larger than ${filePartBytesMax}`)
+function checkChunkSize(bytes: number): void {
+  if (bytes > fileChunkBytesMax) throw new Error(`a part of ${bytes} bytes is larger than ${fileChunkBytesMax}`)
 }
 
 /** Simulates a power loss by undoing the writes that a dead journal owner had not synced. Returns the number of bytes undone. */
@@ -376,7 +384,7 @@ export function corruptJournal(directory: string, markFile: string): boolean {
   try {
     const byte = new Uint8Array(1)
     fs.readSync(descriptor, byte, 0, 1, mark.length >> 1)
-    writeAll(descriptor, byte.map(decayed), mark.length >> 1)
+    writeAll(descriptor, byte.map(corruptByte), mark.length >> 1)
     return true
   } finally {
     fs.closeSync(descriptor)

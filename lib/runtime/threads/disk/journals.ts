@@ -8,40 +8,40 @@ import { markFileOf } from './journal-mark.js'
 export class Journals {
   readonly #root: string
   readonly #published: ReadonlyMap<string, unknown>
-  readonly #opened: (owner: string, directory: string, synced: SharedArrayBuffer) => void
+  readonly #onOpened: (owner: string, directory: string, synced: SharedArrayBuffer) => void
   readonly #journals = new Map<string, Journal>()
 
   constructor(
     root: string,
     published: ReadonlyMap<string, unknown>,
-    opened: (owner: string, directory: string, synced: SharedArrayBuffer) => void
+    onOpened: (owner: string, directory: string, synced: SharedArrayBuffer) => void
   ) {
     this.#root = root
     this.#published = published
-    this.#opened = opened
+    this.#onOpened = onOpened
   }
 
   of(owner: string): Journal {
-    const known = this.#journals.get(owner)
-    if (known !== undefined) return known
+    const existing = this.#journals.get(owner)
+    if (existing !== undefined) return existing
     const synced = new SharedArrayBuffer(syncedBytes)
     const condition = () => diskConditionOf(this.#published, owner)
     const journal = new Journal(path.join(this.#root, owner), synced, markFileOf(path.dirname(this.#root), owner), condition)
     this.#journals.set(owner, journal)
-    this.#opened(owner, journal.directory, synced)
+    this.#onOpened(owner, journal.directory, synced)
     return journal
   }
 
-  /** Returns true if the save is complete. Returns false if a fault has slowed the disk, and calls `saved` after the delay. */
-  save(owner: string, bytes: Uint8Array, segment: number, saved: () => void): boolean {
+  /** Returns true if the save is complete. Returns false if a fault has slowed the disk, and calls `onSaved` after the delay. */
+  save(owner: string, bytes: Uint8Array, segment: number, onSaved: () => void): boolean {
     const journal = this.of(owner)
     journal.append(bytes, segment)
     const delayMs = journal.condition()?.delayMs
-    if (delayMs !== undefined) setTimeout(saved, delayMs).unref()
+    if (delayMs !== undefined) setTimeout(onSaved, delayMs).unref()
     return delayMs === undefined
   }
 
-  end(owner: string): void {
+  closeJournal(owner: string): void {
     this.#journals.get(owner)?.close()
     this.#journals.delete(owner)
   }

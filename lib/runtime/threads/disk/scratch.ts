@@ -7,6 +7,6 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 
-export const scratchIn = (dataDir: string): string => path.join(dataDir, 'scratch.tmp')
+export const scratchDirOf = (dataDir: string): string => path.join(dataDir, 'scratch.tmp')
 
-export const removeScratch = (dataDir: string): void => fs.rmSync(scratchIn(dataDir), { recursive: true, force: true, maxRetries: 3 })
+export const removeScratch = (dataDir: string): void => fs.rmSync(scratchDirOf(dataDir), { recursive: true, force: true, maxRetries: 3 })

@@ -5,16 +5,16 @@
 // takes longer buffers its outgoing messages until the end of the event loop iteration.
 
 /** A thread that has been busy for longer than this starts to buffer. It is many times the cost of waking a thread. */
-export const quickMsMax = 0.5
+export const immediateFlushMsMax = 0.5
 /**
  * After this long, buffered messages are sent at the end of the current batch, because one event loop iteration can
  * handle a thousand batches.
  */
-export const gatheringMsMax = 20
+export const deferredFlushMsMax = 20
 
-export class Backlog {
+export class FlushPolicy {
   readonly #nowMs: () => number
-  #sinceMs: number | undefined
+  #busySinceMs: number | undefined
 
   constructor(nowMs: () => number = () => performance.now()) {
     this.#nowMs = nowMs
@@ -22,25 +22,25 @@ export class Backlog {
 
   /** Call this when the thread receives a batch from another thread. */
   begin(): void {
-    this.#sinceMs ??= this.#nowMs()
+    this.#busySinceMs ??= this.#nowMs()
   }
 
   /** Call this when the thread has sent all its buffered messages. */
   end(): void {
-    this.#sinceMs = undefined
+    this.#busySinceMs = undefined
   }
 
   get isBehind(): boolean {
-    return this.#busyMs > quickMsMax
+    return this.#busyMs > immediateFlushMsMax
   }
 
   /** Whether outgoing messages may wait for the end of the event loop iteration. It is checked after each batch. */
-  get mayGather(): boolean {
+  get canDeferFlush(): boolean {
     const busyMs = this.#busyMs
-    return busyMs > quickMsMax && busyMs < gatheringMsMax
+    return busyMs > immediateFlushMsMax && busyMs < deferredFlushMsMax
   }
 
   get #busyMs(): number {
-    return this.#sinceMs === undefined ? 0 : this.#nowMs() - this.#sinceMs
+    return this.#busySinceMs === undefined ? 0 : this.#nowMs() - this.#busySinceMs
   }
 }

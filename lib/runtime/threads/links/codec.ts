@@ -15,9 +15,9 @@ import * as v8 from 'node:v8'
 // Avoid msgpackr's main entry point, which would also load node:stream in every thread.
 import { Packr, RESET_BUFFER_MODE } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
-import type { Envelope, Kind } from '../../actor/index.js'
+import type { Envelope, EnvelopeKind } from '../../actor/index.js'
 
-const kinds: readonly Kind[] = [
+const kinds: readonly EnvelopeKind[] = [
   'tell',
   'ask',
   'open',
@@ -34,9 +34,9 @@ const kinds: readonly Kind[] = [
   'down'
 ]
 const codes = new Map(kinds.map((kind, code) => [kind, code]))
-const fields = 9
+const fieldsPerEnvelope = 9
 const namesMax = 8192 // Beyond this many names, both ends clear their name tables.
-const forget = 0
+const resetNamesMarker = 0
 
 // A `MessagePort` was measured to send a short string three times as fast as a short buffer. Above a few thousand
 // bytes, buffers are faster.
@@ -46,77 +46,77 @@ const textBytesMax = 2048
 const scratch = Buffer.alloc(textBytesMax)
 
 /** Bytes in their own ArrayBuffer, so that they can be transferred. Short data is a string with one character per byte. */
-export type Packed = Uint8Array<ArrayBuffer> | string
+export type EncodedBatch = Uint8Array<ArrayBuffer> | string
 
 // Only this pair of msgpackr settings works for records sent in sequence. `toJSON` is treated as an ordinary key.
 const newPackr = (): Packr => new Packr({ sequential: true, useToJSON: false })
 const newUnpackr = (): Unpackr => new Unpackr({ sequential: true, structures: [] })
 
-const [markText, protoText] = ['\xef\xbb\xbf', '__proto__']
-const [markBytes, protoBytes] = [Buffer.from(markText, 'latin1'), Buffer.from(protoText)]
+const [bomText, protoText] = ['\xef\xbb\xbf', '__proto__']
+const [bomBytes, protoBytes] = [Buffer.from(bomText, 'latin1'), Buffer.from(protoText)]
 /** The first byte of V8's serialization format. A msgpackr batch is an array, so it never starts with this byte. */
-const serializedByV8 = 0xff
+const v8HeaderByte = 0xff
 
 export class Codec {
   #packr = newPackr()
   #unpackr = newUnpackr()
-  readonly #numbers = new Map<string, number>() // The ID of each name sent so far.
+  readonly #nameIds = new Map<string, number>() // The ID of each name sent so far.
   readonly #names: string[] = [] // The names received so far.
-  #fresh: (string | typeof forget)[] = []
+  #newNames: (string | typeof resetNamesMarker)[] = []
   #stampSent = 0
   #stampReceived = 0
 
-  pack(envelopes: readonly Envelope[]): Packed {
-    if (this.#numbers.size > namesMax) {
-      this.#numbers.clear()
-      this.#fresh.push(forget)
+  pack(envelopes: readonly Envelope[]): EncodedBatch {
+    if (this.#nameIds.size > namesMax) {
+      this.#nameIds.clear()
+      this.#newNames.push(resetNamesMarker)
     }
     const flat: unknown[] = [0]
     for (let at = 0; at < envelopes.length; at++) {
-      const { kind, from, to, life, id, type, body, count, stamp = 0 } = envelopes[at] as Envelope
-      const later = stamp === 0 ? 0 : stamp - this.#stampSent
+      const { kind, from, to, life: incarnation, id, type, body, count, stamp = 0 } = envelopes[at] as Envelope
+      const stampDelta = stamp === 0 ? 0 : stamp - this.#stampSent
       if (stamp !== 0) this.#stampSent = stamp
       flat.push(
         codes.get(kind),
-        this.#number(from),
-        this.#number(to),
-        life,
+        this.#internName(from),
+        this.#internName(to),
+        incarnation,
         id,
-        this.#number(type),
-        kind === 'items' ? (saidBefore(envelopes, at) ?? body) : body,
+        this.#internName(type),
+        kind === 'items' ? (findSameItems(envelopes, at) ?? body) : body,
         count,
-        later
+        stampDelta
       )
     }
-    if (this.#fresh.length > 0) {
-      flat[0] = this.#fresh
-      this.#fresh = []
+    if (this.#newNames.length > 0) {
+      flat[0] = this.#newNames
+      this.#newNames = []
     }
     const packed = this.#packr.pack(flat, RESET_BUFFER_MODE) // The next call overwrites this buffer.
     if (packed.length > textBytesMax)
-      return packed.includes(markBytes) || packed.includes(protoBytes) ? this.#serialize(flat) : new Uint8Array(packed)
+      return packed.includes(bomBytes) || packed.includes(protoBytes) ? this.#serializeWithV8(flat) : new Uint8Array(packed)
     const text = packed.latin1Slice(0, packed.length)
-    return text.includes(markText) || text.includes(protoText) ? this.#serialize(flat) : text
+    return text.includes(bomText) || text.includes(protoText) ? this.#serializeWithV8(flat) : text
   }
 
   /**
    * Encodes a batch with V8's serializer. The record definitions in the discarded msgpackr output are never sent, so
    * both ends reset msgpackr.
    */
-  #serialize(flat: readonly unknown[]): Packed {
+  #serializeWithV8(flat: readonly unknown[]): EncodedBatch {
     this.#packr = newPackr()
     return new Uint8Array(v8.serialize(flat))
   }
 
-  unpack(packed: Packed): Envelope[] {
+  unpack(packed: EncodedBatch): Envelope[] {
     const flat = this.#read(packed) as unknown[]
-    if (flat[0] !== 0) this.#learn(flat[0] as readonly (string | typeof forget)[])
+    if (flat[0] !== 0) this.#registerNames(flat[0] as readonly (string | typeof resetNamesMarker)[])
     const names = this.#names
     const envelopes: Envelope[] = []
-    for (let i = 1; i < flat.length; i += fields) {
-      const later = flat[i + 8] as number
-      if (later !== 0) this.#stampReceived += later
-      const kind = kinds[flat[i] as number] as Kind
+    for (let i = 1; i < flat.length; i += fieldsPerEnvelope) {
+      const stampDelta = flat[i + 8] as number
+      if (stampDelta !== 0) this.#stampReceived += stampDelta
+      const kind = kinds[flat[i] as number] as EnvelopeKind
       const body = flat[i + 6]
       envelopes.push({
         kind,
@@ -127,15 +127,15 @@ export class Codec {
         type: names[flat[i + 5] as number] as string,
         body: kind === 'items' && typeof body === 'number' ? envelopes[body]?.body : body,
         count: flat[i + 7] as number,
-        stamp: later === 0 ? 0 : this.#stampReceived
+        stamp: stampDelta === 0 ? 0 : this.#stampReceived
       })
     }
     return envelopes
   }
 
-  #read(packed: Packed): unknown {
+  #read(packed: EncodedBatch): unknown {
     const isText = typeof packed === 'string'
-    if (!isText && packed[0] === serializedByV8) {
+    if (!isText && packed[0] === v8HeaderByte) {
       this.#unpackr = newUnpackr()
       return v8.deserialize(packed)
     }
@@ -144,25 +144,25 @@ export class Codec {
     return isText ? unpackr.unpack(scratch, scratch.write(packed, 'latin1')) : unpackr.unpack(packed)
   }
 
-  #number(name: string): number {
-    const known = this.#numbers.get(name)
-    if (known !== undefined) return known
-    const number = this.#numbers.size
-    this.#numbers.set(name, number)
-    this.#fresh.push(name)
+  #internName(name: string): number {
+    const existing = this.#nameIds.get(name)
+    if (existing !== undefined) return existing
+    const number = this.#nameIds.size
+    this.#nameIds.set(name, number)
+    this.#newNames.push(name)
     return number
   }
 
-  #learn(fresh: readonly (string | typeof forget)[]): void {
-    for (const name of fresh) {
-      if (name === forget) this.#names.length = 0
+  #registerNames(newNames: readonly (string | typeof resetNamesMarker)[]): void {
+    for (const name of newNames) {
+      if (name === resetNamesMarker) this.#names.length = 0
       else this.#names.push(name)
     }
   }
 }
 
 /** Returns the index of an earlier envelope in the batch that has the same stream items, if there is one. */
-function saidBefore(envelopes: readonly Envelope[], at: number): number | undefined {
+function findSameItems(envelopes: readonly Envelope[], at: number): number | undefined {
   const items = envelopes[at]?.body as readonly unknown[]
   for (let before = at - 1; before >= 0; before--) {
     const { kind, body } = envelopes[before] as Envelope

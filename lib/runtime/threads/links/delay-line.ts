@@ -6,9 +6,9 @@ const waitingMax = 1 << 16
  * Items in flight arrive within this time after a link is healed. Otherwise a delay of an hour would continue long
  * after the fault has ended.
  */
-const afterMendingMsMax = 1_000
+const delayAfterHealMsMax = 1_000
 
-export class DelayLine<T> {
+export class DelayQueue<T> {
   #waiting: { atMs: number; readonly item: T }[] = [] // The pending items, sorted by delivery time.
   #timer: NodeJS.Timeout | undefined
   #lastMs = 0
@@ -31,9 +31,9 @@ export class DelayLine<T> {
       atMs = Math.max(this.#lastMs, atMs)
       this.#lastMs = atMs
     }
-    const place = this.#waiting.findLastIndex(earlier => earlier.atMs <= atMs) + 1
-    this.#waiting.splice(place, 0, { atMs, item })
-    if (place === 0) this.#arm()
+    const index = this.#waiting.findLastIndex(earlier => earlier.atMs <= atMs) + 1
+    this.#waiting.splice(index, 0, { atMs, item })
+    if (index === 0) this.#arm()
     return true
   }
 
@@ -43,8 +43,8 @@ export class DelayLine<T> {
   }
 
   /** Brings pending deliveries forward after the link's maximum delay has changed to `delayMs`. */
-  hurry(delayMs: number): void {
-    const latestMs = performance.now() + Math.max(delayMs, afterMendingMsMax)
+  capDelay(delayMs: number): void {
+    const latestMs = performance.now() + Math.max(delayMs, delayAfterHealMsMax)
     for (const waiting of this.#waiting) waiting.atMs = Math.min(waiting.atMs, latestMs)
     this.#lastMs = Math.min(this.#lastMs, latestMs)
     this.#arm()

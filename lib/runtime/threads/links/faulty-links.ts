@@ -2,144 +2,144 @@
 //
 // The guarantees are the same as in the simulator (lib/runtime/sim/link.ts). Supervision messages are never lost,
 // duplicated or reordered, and never overtake other messages. They wait for a cut to heal, except that an actor's death
-// is reported after `detectionMs` even across a cut.
+// is reported after `failureDetectionMs` even across a cut.
 
 import {
-  detectionMs,
   downNotice,
-  drawArrivals,
-  drawDelayMs,
   type Envelope,
+  failureDetectionMs,
   isSupervision,
   type LinkCondition,
-  machineOf
+  machineOf,
+  randomDeliveries,
+  randomLinkDelayMs
 } from '../../actor/index.js'
 import type { Random } from '../../std/index.js'
-import { DelayLine } from './delay-line.js'
+import { DelayQueue } from './delay-line.js'
 
-export interface Wire {
+export interface FaultyLinkTransport {
   /** Sends an envelope without applying faults. Returns false if it was rejected. */
   send(envelope: Envelope): boolean
-  refused(envelope: Envelope): void
-  lost(envelope: Envelope): void
-  lives(address: string): Promise<boolean>
+  onRejected(envelope: Envelope): void
+  onLost(envelope: Envelope): void
+  isRunning(address: string): Promise<boolean>
   /** Called when no link has a fault any more and no envelope is delayed or held. */
-  mended(): void
+  onHealed(): void
 }
 
 /** The most supervision messages that can wait for cuts to heal. Further ones are lost. */
 const heldMax = 1 << 16
-const whole: LinkCondition = {}
+const healthyLink: LinkCondition = {}
 
 export class FaultyLinks {
-  readonly #wire: Wire
+  readonly #transport: FaultyLinkTransport
   readonly #random: Random
-  readonly #lines = new Map<string, DelayLine<Envelope>>() // The queues of slow links, by `from>to`. Empty queues are removed.
+  readonly #delayQueues = new Map<string, DelayQueue<Envelope>>() // The queues of slow links, by `from>to`. Empty queues are removed.
   /** The supervision messages that wait for a cut to heal, in the order in which they were sent. */
   readonly #held = new Map<Envelope, NodeJS.Timeout | undefined>()
-  readonly #doubles = new WeakSet<Envelope>()
+  readonly #duplicates = new WeakSet<Envelope>()
   #links: ReadonlyMap<string, LinkCondition> = new Map()
 
-  constructor(wire: Wire, random: Random) {
-    this.#wire = wire
+  constructor(transport: FaultyLinkTransport, random: Random) {
+    this.#transport = transport
     this.#random = random
   }
 
   /** Whether no envelope is delayed or held. */
-  get quiet(): boolean {
-    return this.#lines.size === 0 && this.#held.size === 0
+  get isIdle(): boolean {
+    return this.#delayQueues.size === 0 && this.#held.size === 0
   }
 
   /** The slow links that have envelopes in flight, as `from>to`. */
-  get delaying(): readonly string[] {
-    return [...this.#lines.keys()]
+  get delayedLinks(): readonly string[] {
+    return [...this.#delayQueues.keys()]
   }
 
   set(links: ReadonlyMap<string, LinkCondition>): void {
     this.#links = links
-    for (const [way, line] of this.#lines) {
-      const { delayMs = 0, jitterMs = 0 } = links.get(way) ?? whole
-      line.hurry(delayMs + jitterMs)
+    for (const [linkKey, queue] of this.#delayQueues) {
+      const { delayMs = 0, jitterMs = 0 } = links.get(linkKey) ?? healthyLink
+      queue.capDelay(delayMs + jitterMs)
     }
-    for (const envelope of [...this.#held.keys()]) if (links.get(wayOf(envelope))?.cut !== true) this.#release(envelope)
-    this.#tellIfMended()
+    for (const envelope of [...this.#held.keys()]) if (links.get(linkKeyOf(envelope))?.cut !== true) this.#release(envelope)
+    this.#notifyIfHealed()
   }
 
   /** Returns whether an envelope must go through `send`, even if its receiver is in this thread. */
   readonly affects = (envelope: Envelope): boolean => {
-    const way = wayOf(envelope)
-    return this.#links.has(way) || this.#lines.has(way)
+    const linkKey = linkKeyOf(envelope)
+    return this.#links.has(linkKey) || this.#delayQueues.has(linkKey)
   }
 
   /** Sends an envelope, subject to the faults of its link. Returns false if the link is full. */
   send(envelope: Envelope): boolean {
-    const way = wayOf(envelope)
-    const link = this.#links.get(way) ?? whole
-    if (isSupervision(envelope)) return link.cut === true ? this.#hold(envelope) : this.#convey(envelope)
-    const [first, second] = drawArrivals(link, this.#random)
+    const linkKey = linkKeyOf(envelope)
+    const link = this.#links.get(linkKey) ?? healthyLink
+    if (isSupervision(envelope)) return link.cut === true ? this.#hold(envelope) : this.#sendSupervision(envelope)
+    const [first, second] = randomDeliveries(link, this.#random)
     if (first === undefined) {
-      this.#wire.lost(envelope)
+      this.#transport.onLost(envelope)
       return true
     }
     // A rejection guarantees that the request had no effect. So only an accepted envelope is duplicated, and a
     // duplicate that does not fit is dropped silently.
-    const isTaken = this.#pass(way, envelope, first.delayMs, first.isInOrder)
-    if (isTaken && second !== undefined) this.#pass(way, this.#double(envelope), second.delayMs, second.isInOrder)
-    return isTaken
+    const isAccepted = this.#sendAfterDelay(linkKey, envelope, first.delayMs, first.isInOrder)
+    if (isAccepted && second !== undefined) this.#sendAfterDelay(linkKey, this.#duplicate(envelope), second.delayMs, second.isInOrder)
+    return isAccepted
   }
 
   /** Filters incoming messages too, because a thread that was paused when its link was cut does not know about the cut yet. */
   readonly admits = (envelope: Envelope): boolean => {
-    const isCutOff = this.#links.get(wayOf(envelope))?.cut === true && !isSupervision(envelope)
-    if (isCutOff) this.#wire.lost(envelope)
+    const isCutOff = this.#links.get(linkKeyOf(envelope))?.cut === true && !isSupervision(envelope)
+    if (isCutOff) this.#transport.onLost(envelope)
     return !isCutOff
   }
 
   close(): void {
-    for (const line of this.#lines.values()) line.close()
+    for (const queue of this.#delayQueues.values()) queue.close()
     for (const timer of this.#held.values()) clearTimeout(timer)
   }
 
-  #double(envelope: Envelope): Envelope {
-    const double = { ...envelope }
-    this.#doubles.add(double)
-    return double
+  #duplicate(envelope: Envelope): Envelope {
+    const duplicate = { ...envelope }
+    this.#duplicates.add(duplicate)
+    return duplicate
   }
 
-  #pass(way: string, envelope: Envelope, delayMs: number, isInOrder: boolean): boolean {
-    if (delayMs === 0 && !this.#lines.has(way)) return this.#wire.send(envelope)
-    return this.#lineOf(way).send(envelope, delayMs, isInOrder)
+  #sendAfterDelay(linkKey: string, envelope: Envelope, delayMs: number, isInOrder: boolean): boolean {
+    if (delayMs === 0 && !this.#delayQueues.has(linkKey)) return this.#transport.send(envelope)
+    return this.#delayQueueOf(linkKey).send(envelope, delayMs, isInOrder)
   }
 
-  #lineOf(way: string): DelayLine<Envelope> {
-    const known = this.#lines.get(way)
-    if (known !== undefined) return known
-    const line = new DelayLine<Envelope>(envelope => {
-      if (!this.#wire.send(envelope) && !this.#doubles.has(envelope)) this.#wire.refused(envelope)
-      if (line.empty && this.#lines.get(way) === line) this.#lines.delete(way)
-      this.#tellIfMended()
+  #delayQueueOf(linkKey: string): DelayQueue<Envelope> {
+    const existing = this.#delayQueues.get(linkKey)
+    if (existing !== undefined) return existing
+    const queue = new DelayQueue<Envelope>(envelope => {
+      if (!this.#transport.send(envelope) && !this.#duplicates.has(envelope)) this.#transport.onRejected(envelope)
+      if (queue.empty && this.#delayQueues.get(linkKey) === queue) this.#delayQueues.delete(linkKey)
+      this.#notifyIfHealed()
     })
-    this.#lines.set(way, line)
-    return line
+    this.#delayQueues.set(linkKey, queue)
+    return queue
   }
 
-  #convey(envelope: Envelope): boolean {
-    const way = wayOf(envelope)
-    this.#lines.get(way)?.fence()
-    return this.#pass(way, envelope, drawDelayMs(this.#links.get(way) ?? whole, this.#random), true)
+  #sendSupervision(envelope: Envelope): boolean {
+    const linkKey = linkKeyOf(envelope)
+    this.#delayQueues.get(linkKey)?.fence()
+    return this.#sendAfterDelay(linkKey, envelope, randomLinkDelayMs(this.#links.get(linkKey) ?? healthyLink, this.#random), true)
   }
 
   #hold(envelope: Envelope): boolean {
     const expires = envelope.kind === 'down' || envelope.kind === 'monitor'
-    if (this.#held.size >= heldMax) this.#wire.lost(envelope)
-    else this.#held.set(envelope, expires ? setTimeout(() => void this.#expire(envelope), detectionMs) : undefined)
+    if (this.#held.size >= heldMax) this.#transport.onLost(envelope)
+    else this.#held.set(envelope, expires ? setTimeout(() => void this.#expire(envelope), failureDetectionMs) : undefined)
     return true
   }
 
   #release(envelope: Envelope): void {
     clearTimeout(this.#held.get(envelope))
     this.#held.delete(envelope)
-    if (!this.#convey(envelope)) this.#wire.refused(envelope)
+    if (!this.#sendSupervision(envelope)) this.#transport.onRejected(envelope)
   }
 
   /**
@@ -149,12 +149,12 @@ export class FaultyLinks {
   async #expire(envelope: Envelope): Promise<void> {
     const { kind, from, to } = envelope
     if (kind === 'down') return this.#release(envelope)
-    if (!(await this.#wire.lives(to)) && this.#held.delete(envelope)) this.#wire.send(downNotice(to, from, 'unreachable'))
+    if (!(await this.#transport.isRunning(to)) && this.#held.delete(envelope)) this.#transport.send(downNotice(to, from, 'unreachable'))
   }
 
-  #tellIfMended(): void {
-    if (this.#links.size === 0 && this.quiet) this.#wire.mended()
+  #notifyIfHealed(): void {
+    if (this.#links.size === 0 && this.isIdle) this.#transport.onHealed()
   }
 }
 
-const wayOf = ({ from, to }: Envelope): string => `${machineOf(from)}>${machineOf(to)}`
+const linkKeyOf = ({ from, to }: Envelope): string => `${machineOf(from)}>${machineOf(to)}`

@@ -9,12 +9,12 @@
 
 import type { MessagePort } from 'node:worker_threads'
 import type { Envelope } from '../../actor/index.js'
-import { Codec, type Packed } from './codec.js'
+import { Codec, type EncodedBatch } from './codec.js'
 
 /** With unlimited batches, sender and receiver never work in parallel. In measurements, 16 achieved that at the lowest cost. */
 const envelopesPerBatch = 16
 /** The number of envelopes that a thread buffers before sending while it is behind (see `backlog.ts`). */
-const gatheredEnvelopesMax = 128
+const bufferedEnvelopesMax = 128
 const batchesMax = 4096
 const bytesMax = 64 << 20
 
@@ -26,7 +26,7 @@ const batchesOf = (envelopes: readonly Envelope[]): number => Math.ceil(envelope
  * posted in each direction. All counters wrap at 2^32.
  */
 export const linkStateBytes = 24
-const postedAt = 16
+const postedCountersOffset = 16
 
 export interface LinkSide {
   readonly port: MessagePort
@@ -34,10 +34,10 @@ export interface LinkSide {
   readonly side: 0 | 1
 }
 
-const refusable = ({ kind }: Envelope): boolean => kind === 'tell' || kind === 'ask' || kind === 'open'
+const isRejectable = ({ kind }: Envelope): boolean => kind === 'tell' || kind === 'ask' || kind === 'open'
 
 export interface LinkEvents {
-  readonly backlog: { readonly isBehind: boolean }
+  readonly flushPolicy: { readonly isBehind: boolean }
   received(envelopes: Envelope[], link: Link): void
   /** Called when there are envelopes to flush. */
   pending(): void
@@ -46,7 +46,7 @@ export interface LinkEvents {
   closed(link: Link): void
 }
 
-const newCodec = null // This message notifies the peer that the following batches use a new codec.
+const resetCodecMessage = null // This message notifies the peer that the following batches use a new codec.
 
 export class Link {
   /** The thread at the other end. */
@@ -55,12 +55,12 @@ export class Link {
   readonly #port: MessagePort
   #outgoing = new Codec()
   #incoming = new Codec()
-  readonly #mine: Int32Array // The counts of our batches and bytes that the peer has consumed.
-  readonly #theirs: Int32Array // The counts of the peer's batches and bytes that we have consumed.
+  readonly #consumedByPeer: Int32Array // The counts of our batches and bytes that the peer has consumed.
+  readonly #consumedHere: Int32Array // The counts of the peer's batches and bytes that we have consumed.
   readonly #posted: Int32Array // The number of batches that each side has posted.
   readonly #side: 0 | 1
   readonly #events: LinkEvents
-  #out: Envelope[] = []
+  #outbox: Envelope[] = []
   #sentBatches = 0
   #sentBytes = 0
   #closed = false
@@ -70,10 +70,10 @@ export class Link {
     this.#port = port
     this.#events = events
     this.#side = side
-    this.#posted = new Int32Array(state, postedAt, 2)
-    this.#mine = new Int32Array(state, side * 8, 2)
-    this.#theirs = new Int32Array(state, (1 - side) * 8, 2)
-    port.on('message', (packed: Packed | typeof newCodec) => this.#take(packed))
+    this.#posted = new Int32Array(state, postedCountersOffset, 2)
+    this.#consumedByPeer = new Int32Array(state, side * 8, 2)
+    this.#consumedHere = new Int32Array(state, (1 - side) * 8, 2)
+    port.on('message', (packed: EncodedBatch | typeof resetCodecMessage) => this.#receive(packed))
     port.on('close', () => this.close())
   }
 
@@ -82,23 +82,23 @@ export class Link {
    * too far behind.
    */
   send(envelope: Envelope): boolean {
-    if (this.#closed || (refusable(envelope) && this.#full())) return false
-    this.#out.push(envelope)
-    const { length } = this.#out
+    if (this.#closed || (isRejectable(envelope) && this.#isFull())) return false
+    this.#outbox.push(envelope)
+    const { length } = this.#outbox
     if (length === 1) this.#events.pending()
-    else if (length % envelopesPerBatch === 0 && (length >= gatheredEnvelopesMax || !this.#events.backlog.isBehind)) this.flush()
+    else if (length % envelopesPerBatch === 0 && (length >= bufferedEnvelopesMax || !this.#events.flushPolicy.isBehind)) this.flush()
     return true
   }
 
   flush(): void {
-    if (this.#out.length === 0 || this.#closed) return
-    const out = this.#out
-    this.#out = []
-    let packed: Packed
+    if (this.#outbox.length === 0 || this.#closed) return
+    const out = this.#outbox
+    this.#outbox = []
+    let packed: EncodedBatch
     try {
       packed = this.#outgoing.pack(out)
     } catch {
-      return this.#renew(out)
+      return this.#recoverFromEncodeError(out)
     }
     this.posts++
     this.#sentBatches = (this.#sentBatches + batchesOf(out)) | 0
@@ -109,8 +109,8 @@ export class Link {
   }
 
   /** Whether the peer has posted a batch that this thread has not consumed yet. */
-  get waiting(): boolean {
-    return Atomics.load(this.#posted, 1 - this.#side) !== Atomics.load(this.#theirs, 0)
+  get hasIncoming(): boolean {
+    return Atomics.load(this.#posted, 1 - this.#side) !== Atomics.load(this.#consumedHere, 0)
   }
 
   close(): void {
@@ -120,13 +120,13 @@ export class Link {
     this.#events.closed(this)
   }
 
-  #renew(out: readonly Envelope[]): void {
+  #recoverFromEncodeError(out: readonly Envelope[]): void {
     this.#outgoing = new Codec()
-    this.#port.postMessage(newCodec)
+    this.#port.postMessage(resetCodecMessage)
     for (const envelope of out) {
       try {
         new Codec().pack([envelope])
-        this.#out.push(envelope)
+        this.#outbox.push(envelope)
       } catch (error) {
         this.#events.unsendable(envelope, error)
       }
@@ -134,19 +134,19 @@ export class Link {
     this.flush()
   }
 
-  #full(): boolean {
-    const batches = (this.#sentBatches - Atomics.load(this.#mine, 0)) | 0
-    return batches >= batchesMax || ((this.#sentBytes - Atomics.load(this.#mine, 1)) | 0) >= bytesMax
+  #isFull(): boolean {
+    const batches = (this.#sentBatches - Atomics.load(this.#consumedByPeer, 0)) | 0
+    return batches >= batchesMax || ((this.#sentBytes - Atomics.load(this.#consumedByPeer, 1)) | 0) >= bytesMax
   }
 
-  #take(packed: Packed | typeof newCodec): void {
-    if (packed === newCodec) {
+  #receive(packed: EncodedBatch | typeof resetCodecMessage): void {
+    if (packed === resetCodecMessage) {
       this.#incoming = new Codec()
       return
     }
     const envelopes = this.#incoming.unpack(packed)
     this.#events.received(envelopes, this)
-    Atomics.add(this.#theirs, 0, batchesOf(envelopes))
-    Atomics.add(this.#theirs, 1, packed.length)
+    Atomics.add(this.#consumedHere, 0, batchesOf(envelopes))
+    Atomics.add(this.#consumedHere, 1, packed.length)
   }
 }

@@ -20,23 +20,23 @@ export function networkFaultsOf(links: Readonly<Record<string, LinkCondition>>):
   const all = Object.entries(links)
   if (all.length === 0) return noFaults
   return {
-    cut: all.flatMap(([way, { cut }]) => (cut === true ? [way] : [])),
-    slowMs: Object.fromEntries(all.flatMap(([way, { delayMs }]) => (delayMs === undefined ? [] : [[way, delayMs]]))),
+    cut: all.flatMap(([linkKey, { cut }]) => (cut === true ? [linkKey] : [])),
+    slowMs: Object.fromEntries(all.flatMap(([linkKey, { delayMs }]) => (delayMs === undefined ? [] : [[linkKey, delayMs]]))),
     noise: Object.fromEntries(
-      all.flatMap(([way, { cut: _, delayMs: __, ...noise }]) => (Object.keys(noise).length > 0 ? [[way, noise]] : []))
+      all.flatMap(([linkKey, { cut: _, delayMs: __, ...noise }]) => (Object.keys(noise).length > 0 ? [[linkKey, noise]] : []))
     )
   }
 }
 
-const known = new WeakMap<NetworkFaults, ReadonlyMap<string, LinkCondition>>()
+const linksCache = new WeakMap<NetworkFaults, ReadonlyMap<string, LinkCondition>>()
 
 /** The links that have a fault, by `from>to`. */
-export function linksOf(faults: NetworkFaults): ReadonlyMap<string, LinkCondition> {
-  const before = known.get(faults)
-  if (before !== undefined) return before
+export function linkConditionsOf(faults: NetworkFaults): ReadonlyMap<string, LinkCondition> {
+  const cached = linksCache.get(faults)
+  if (cached !== undefined) return cached
   const links = new Map<string, LinkCondition>(Object.entries(faults.noise ?? {}))
-  for (const [way, delayMs] of Object.entries(faults.slowMs)) if (delayMs > 0) links.set(way, { ...links.get(way), delayMs })
-  for (const way of faults.cut) links.set(way, { ...links.get(way), cut: true })
-  known.set(faults, links)
+  for (const [linkKey, delayMs] of Object.entries(faults.slowMs)) if (delayMs > 0) links.set(linkKey, { ...links.get(linkKey), delayMs })
+  for (const linkKey of faults.cut) links.set(linkKey, { ...links.get(linkKey), cut: true })
+  linksCache.set(faults, links)
   return links
 }

@@ -6,25 +6,25 @@
 
 import type { Activity, Envelope } from '../../actor/index.js'
 import { seededRandom } from '../../std/index.js'
-import type { Directory } from '../directory.js'
-import { Backlog } from './backlog.js'
-import { FaultyLinks, type Wire } from './faulty-links.js'
+import type { ThreadDirectory } from '../directory.js'
+import { FlushPolicy } from './backlog.js'
+import { FaultyLinks, type FaultyLinkTransport } from './faulty-links.js'
 import { Link, type LinkEvents, type LinkSide } from './link.js'
-import { linksOf, type NetworkFaults, noFaults } from './network-faults.js'
+import { linkConditionsOf, type NetworkFaults, noFaults } from './network-faults.js'
 
 export interface NetworkEvents {
-  readonly dispatcher: { lives(address: string): boolean }
+  readonly dispatcher: { isRunning(address: string): boolean }
   /** Delivers an envelope that has passed through a faulty link to a receiver in this thread. */
   accept(envelope: Envelope): void
   received(envelopes: Envelope[]): void
   pending(): void
   /** Called when the route lookup finds that the receiver is in this thread (true) or is not running (false). */
-  routed(envelope: Envelope, here: boolean): void
-  refused(envelope: Envelope): void
+  handleNotRemote(envelope: Envelope, isLocal: boolean): void
+  handleRejected(envelope: Envelope): void
   /** Called when a fault has dropped an envelope between machines. */
-  cutOff(envelope: Envelope): void
+  handleDropped(envelope: Envelope): void
   unsendable(envelope: Envelope, error: unknown): void
-  lost(addresses: readonly string[], reason: string): void
+  handleActorsLost(addresses: readonly string[], reason: string): void
 }
 
 const awaitingRouteMax = 4096 // The most envelopes that can wait for the route lookup of one address.
@@ -34,21 +34,21 @@ const awaitingRouteMax = 4096 // The most envelopes that can wait for the route 
  */
 const uncheckedRoutesMax = 4096
 
-export class Network implements LinkEvents {
+export class ThreadNetwork implements LinkEvents {
   faults: NetworkFaults = noFaults
-  readonly backlog = new Backlog()
+  readonly flushPolicy = new FlushPolicy()
   readonly #ordinal: number
-  readonly #directory: Directory
+  readonly #directory: ThreadDirectory
   readonly #events: NetworkEvents
   readonly #links = new Map<number, Link>()
   readonly #routes = new Map<string, Link>()
-  readonly #awaiting = new Map<string, Envelope[]>()
-  readonly #introductions = new Map<number, (() => void)[]>() // The callbacks that wait for a link, by the ordinal of the peer thread.
-  readonly #gone = new Set<number>() // The ordinals of the threads whose link has closed. Ordinals are never reused.
+  readonly #awaitingRoute = new Map<string, Envelope[]>()
+  readonly #linkWaiters = new Map<number, (() => void)[]>() // The callbacks that wait for a link, by the ordinal of the peer thread.
+  readonly #closedPeers = new Set<number>() // The ordinals of the threads whose link has closed. Ordinals are never reused.
   readonly #seed: number
-  #faulty: FaultyLinks | undefined // This exists only while a link has a fault or envelopes are still delayed.
+  #faultyLinks: FaultyLinks | undefined // This exists only while a link has a fault or envelopes are still delayed.
 
-  constructor({ ordinal, directory, seed }: { ordinal: number; directory: Directory; seed: number }, events: NetworkEvents) {
+  constructor({ ordinal, directory, seed }: { ordinal: number; directory: ThreadDirectory; seed: number }, events: NetworkEvents) {
     this.#seed = seed
     this.#ordinal = ordinal
     this.#directory = directory
@@ -56,70 +56,70 @@ export class Network implements LinkEvents {
   }
 
   /** Whether no outgoing envelope is waiting for a route or delayed by a fault. */
-  get quiet(): boolean {
-    return this.#awaiting.size === 0 && this.#faulty?.quiet !== false
+  get isIdle(): boolean {
+    return this.#awaitingRoute.size === 0 && this.#faultyLinks?.isIdle !== false
   }
 
   /** Reports incoming and delayed outgoing messages as activity. Messages held by a cut link may wait forever, so they do not count. */
   get activity(): Pick<Activity, 'isMoving' | 'waits'> {
-    const waits = (this.#faulty?.delaying ?? []).map(way => ({ address: `the link ${way}`, name: '', delayMs: 0 }))
-    return { isMoving: this.waiting || this.#awaiting.size > 0, waits }
+    const waits = (this.#faultyLinks?.delayedLinks ?? []).map(linkKey => ({ address: `the link ${linkKey}`, name: '', delayMs: 0 }))
+    return { isMoving: this.hasIncoming || this.#awaitingRoute.size > 0, waits }
   }
 
   /** While links have faults, this selects the envelopes that must go through `send` even if their receiver is in this thread. */
-  get diverts(): ((envelope: Envelope) => boolean) | undefined {
-    return this.#faulty?.affects
+  get shouldDivert(): ((envelope: Envelope) => boolean) | undefined {
+    return this.#faultyLinks?.affects
   }
 
   /** Sends an envelope. Returns false if the link or the queue for its route is full. */
   send(envelope: Envelope): boolean {
-    return this.#faulty?.affects(envelope) === true ? this.#faulty.send(envelope) : this.#sendNow(envelope)
+    return this.#faultyLinks?.affects(envelope) === true ? this.#faultyLinks.send(envelope) : this.#sendNow(envelope)
   }
 
   /** Whether any link has an incoming batch that has not been consumed yet. */
-  get waiting(): boolean {
-    for (const link of this.#links.values()) if (link.waiting) return true
+  get hasIncoming(): boolean {
+    for (const link of this.#links.values()) if (link.hasIncoming) return true
     return false
   }
 
   flush(): void {
     for (const link of this.#links.values()) link.flush()
-    this.backlog.end()
+    this.flushPolicy.end()
   }
 
   link(peer: number, side: LinkSide): void {
     this.#links.set(peer, new Link(peer, side, this))
-    for (const introduced of this.#introductions.get(peer) ?? []) introduced()
-    this.#introductions.delete(peer)
+    for (const resolveWaiter of this.#linkWaiters.get(peer) ?? []) resolveWaiter()
+    this.#linkWaiters.delete(peer)
   }
 
   setFaults(faults: NetworkFaults): void {
-    const links = linksOf(faults)
+    const links = linkConditionsOf(faults)
     this.faults = links.size === 0 ? noFaults : faults
-    this.#faulty ??= new FaultyLinks(this.#wire(), seededRandom((this.#seed + this.#ordinal) >>> 0))
-    this.#faulty.set(links)
+    this.#faultyLinks ??= new FaultyLinks(this.#createTransport(), seededRandom((this.#seed + this.#ordinal) >>> 0))
+    this.#faultyLinks.set(links)
   }
 
   close(): void {
-    this.#faulty?.close()
+    this.#faultyLinks?.close()
     for (const link of this.#links.values()) link.close()
   }
 
   // Link events -------------------------------------------------------------------------------------
 
   received(envelopes: Envelope[], link: Link): void {
-    this.backlog.begin()
-    let last = ''
+    this.flushPolicy.begin()
+    let lastSender = ''
     for (const { kind, from } of envelopes) {
       if (kind === 'down') {
         this.#routes.delete(from) // The actor may restart in another thread.
-        last = ''
-      } else if (from !== last) {
-        last = from
+        lastSender = ''
+      } else if (from !== lastSender) {
+        lastSender = from
         if (this.#routes.get(from) !== link) this.#addRoute(from, link)
       }
     }
-    this.#events.received(this.#faulty === undefined ? envelopes : envelopes.filter(this.#faulty.admits))
+    this.#events.received(this.#faultyLinks === undefined ? envelopes : envelopes.filter(this.#faultyLinks.admits))
   }
 
   pending(): void {
@@ -133,48 +133,48 @@ export class Network implements LinkEvents {
   closed(link: Link): void {
     if (this.#links.get(link.peer) !== link) return
     this.#links.delete(link.peer)
-    this.#gone.add(link.peer)
-    const known = [...this.#routes].filter(([, route]) => route === link).map(([address]) => address)
-    for (const address of known) {
+    this.#closedPeers.add(link.peer)
+    const routedAddresses = [...this.#routes].filter(([, route]) => route === link).map(([address]) => address)
+    for (const address of routedAddresses) {
       this.#routes.delete(address)
       // Hold messages for the actor's next incarnation until the loss of the previous one has been reported.
-      if (!this.#awaiting.has(address)) this.#awaiting.set(address, [])
+      if (!this.#awaitingRoute.has(address)) this.#awaitingRoute.set(address, [])
     }
-    const told = (addresses: readonly string[], reason: string): void => {
-      this.#events.lost([...new Set([...known, ...addresses])], reason)
-      for (const address of known) void this.#findRoute(address)
+    const reportLost = (addresses: readonly string[], reason: string): void => {
+      this.#events.handleActorsLost([...new Set([...routedAddresses, ...addresses])], reason)
+      for (const address of routedAddresses) void this.#findRoute(address)
     }
     this.#directory.epitaph(link.peer).then(
-      ({ reason, addresses }) => told(addresses, reason),
-      () => told([], 'link closed')
+      ({ reason, addresses }) => reportLost(addresses, reason),
+      () => reportLost([], 'link closed')
     )
   }
 
   // Private methods ---------------------------------------------------------------------------------
 
-  #wire(): Wire {
+  #createTransport(): FaultyLinkTransport {
     const events = this.#events
     return {
       send: envelope => {
-        if (!events.dispatcher.lives(envelope.to)) return this.#sendNow(envelope)
+        if (!events.dispatcher.isRunning(envelope.to)) return this.#sendNow(envelope)
         events.accept(envelope)
         return true
       },
-      refused: envelope => events.refused(envelope),
-      lost: envelope => events.cutOff(envelope),
-      lives: async address => (await this.#directory.route(this.#ordinal, address).catch(() => null)) !== null,
-      mended: () => {
-        this.#faulty = undefined
+      onRejected: envelope => events.handleRejected(envelope),
+      onLost: envelope => events.handleDropped(envelope),
+      isRunning: async address => (await this.#directory.route(this.#ordinal, address).catch(() => null)) !== null,
+      onHealed: () => {
+        this.#faultyLinks = undefined
       }
     }
   }
 
   #sendNow(envelope: Envelope): boolean {
-    const awaiting = this.#awaiting.get(envelope.to)
+    const awaiting = this.#awaitingRoute.get(envelope.to)
     if (awaiting === undefined) {
       const link = this.#routes.get(envelope.to)
       if (link !== undefined) return link.send(envelope)
-      this.#awaiting.set(envelope.to, [envelope])
+      this.#awaitingRoute.set(envelope.to, [envelope])
       void this.#findRoute(envelope.to)
       return true
     }
@@ -184,18 +184,18 @@ export class Network implements LinkEvents {
   }
 
   async #findRoute(address: string): Promise<void> {
-    if (this.#awaiting.get(address)?.length === 0) this.#awaiting.delete(address)
-    if (!this.#awaiting.has(address)) return
+    if (this.#awaitingRoute.get(address)?.length === 0) this.#awaitingRoute.delete(address)
+    if (!this.#awaitingRoute.has(address)) return
     const thread = await this.#directory.route(this.#ordinal, address).catch(() => null)
-    if (thread !== null && thread !== this.#ordinal) await this.#introduction(thread)
-    const awaiting = this.#awaiting.get(address) ?? []
-    this.#awaiting.delete(address)
+    if (thread !== null && thread !== this.#ordinal) await this.#waitForLink(thread)
+    const awaiting = this.#awaitingRoute.get(address) ?? []
+    this.#awaitingRoute.delete(address)
     // An actor's first message may come before the directory knows the actor.
     const link = thread === null ? this.#routes.get(address) : this.#links.get(thread)
     if (link !== undefined) this.#addRoute(address, link)
     for (const envelope of awaiting) {
-      if (link === undefined) this.#events.routed(envelope, thread === this.#ordinal)
-      else if (!link.send(envelope)) this.#events.refused(envelope)
+      if (link === undefined) this.#events.handleNotRemote(envelope, thread === this.#ordinal)
+      else if (!link.send(envelope)) this.#events.handleRejected(envelope)
     }
     this.#events.pending()
   }
@@ -222,11 +222,11 @@ export class Network implements LinkEvents {
    * Waits for the link to a thread. The link arrives on a different channel than the result of the route lookup, so it
    * may arrive later.
    */
-  #introduction(peer: number): Promise<void> | undefined {
-    if (this.#links.has(peer) || this.#gone.has(peer)) return undefined
+  #waitForLink(peer: number): Promise<void> | undefined {
+    if (this.#links.has(peer) || this.#closedPeers.has(peer)) return undefined
     return new Promise(resolve => {
-      const waiting = this.#introductions.get(peer) ?? []
-      this.#introductions.set(peer, [...waiting, resolve])
+      const waiting = this.#linkWaiters.get(peer) ?? []
+      this.#linkWaiters.set(peer, [...waiting, resolve])
     })
   }
 }

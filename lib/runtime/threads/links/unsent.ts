@@ -3,22 +3,22 @@
 
 import type { Dispatcher, Envelope } from '../../actor/index.js'
 
-const unsentMax = 1024
+const queuedMax = 1024
 
-export class Unsent {
+export class UnsendableQueue {
   #waiting: { readonly envelope: Envelope; readonly detail: string }[] = []
 
-  keep(envelope: Envelope, error: unknown): void {
-    if (this.#waiting.length >= unsentMax) return
+  add(envelope: Envelope, error: unknown): void {
+    if (this.#waiting.length >= queuedMax) return
     this.#waiting.push({ envelope, detail: error instanceof Error ? error.message : String(error) })
   }
 
   /** Reports the collected messages to the dispatcher. Returns false if there were none. */
-  tell(dispatcher: Dispatcher): boolean {
+  reportTo(dispatcher: Dispatcher): boolean {
     if (this.#waiting.length === 0) return false
     const unsent = this.#waiting
     this.#waiting = []
-    for (const { envelope, detail } of unsent) dispatcher.unsendable(envelope, detail)
+    for (const { envelope, detail } of unsent) dispatcher.handleUnsendable(envelope, detail)
     return true
   }
 }

@@ -19,8 +19,8 @@ const client: Actor<ClientProtocol, void, null> = {
 }
 
 /** Returns an envelope that makes the client run a flow, and a promise for the flow's result. The flow must not throw. */
-export function performing<V>(dispatcher: Dispatcher, work: () => Flow<V>): { envelope: Envelope; outcome: Promise<V> } {
-  if (!dispatcher.lives(clientAddress)) dispatcher.start(clientAddress, client as unknown as AnyActor, undefined, undefined)
+export function prepareClientFlow<V>(dispatcher: Dispatcher, work: () => Flow<V>): { envelope: Envelope; outcome: Promise<V> } {
+  if (!dispatcher.isRunning(clientAddress)) dispatcher.start(clientAddress, client as unknown as AnyActor, undefined, undefined)
   let settle: (value: V) => void
   const outcome = new Promise<V>(resolve => {
     settle = resolve

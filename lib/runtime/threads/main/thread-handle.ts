@@ -4,34 +4,34 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import {
   controlBytes,
-  type Directory,
-  endingAt,
-  endings,
-  parkedAt,
-  pauseAt,
+  exitReasonSlot,
+  parkedSlot,
+  pauseSlot,
   type ThreadControl,
+  type ThreadDirectory,
   type ThreadReport,
-  turnsAt
+  threadExitReasons,
+  turnCountSlot
 } from '../directory.js'
 import { linkStateBytes } from '../links/link.js'
 import { withoutPreloads } from '../preloads.js'
-import { expose, moving, remote } from '../remote-calls.js'
+import { createRemoteProxy, expose, withTransferredPort } from '../remote-calls.js'
 import type { HeapLimits } from '../runtime-options.js'
 import type { WorkerSetup } from '../worker.js'
 
-export interface Placed {
+export interface HostedActor {
   readonly actor: string
   readonly parent: string
 }
 
 const mib = 1 << 20
-const reportAfterMs = 1000
-const parkWithinMs = 1000
-const endWithinMs = 500
+const reportTimeoutMs = 1000
+const pauseTimeoutMs = 1000
+const exitTimeoutMs = 500
 const budgetShare = 0.7
 
 /** A thread can be paused by a fault or by the parent of its actor. It runs again only when both have released it. */
-type Pauser = 'fault' | 'parent'
+type PauseSource = 'fault' | 'parent'
 
 export class ThreadHandle {
   readonly ordinal: number
@@ -39,32 +39,32 @@ export class ThreadHandle {
   readonly control: SharedArrayBuffer
   readonly remote: ThreadControl
   readonly worker: Worker | undefined // This is undefined for the main thread.
-  readonly actors = new Map<string, Placed>()
+  readonly actors = new Map<string, HostedActor>()
   readonly links = new Set<number>() // The ordinals of the threads that this thread is linked to.
   /** Resolves once the thread has exited and the exit callback has run. */
   readonly ended: Promise<void>
   reason: string | undefined // The reason for the thread's exit, once it is known.
-  readonly #words: Int32Array
-  readonly #pausing = new Set<() => void>() // The callbacks of callers that stop waiting if the thread is paused.
+  readonly #controlWords: Int32Array
+  readonly #pauseWaiters = new Set<() => void>() // The callbacks of callers that stop waiting if the thread is paused.
   /**
    * The calls that are waiting for a result. Using `Promise.race` with `ended` instead would retain every result until
    * the thread exits.
    */
-  readonly #asking = new Set<() => void>()
-  readonly #pausers = new Set<Pauser>()
+  readonly #pendingCalls = new Set<() => void>()
+  readonly #pauseSources = new Set<PauseSource>()
   #hasEnded = false
 
   constructor(ordinal: number, name: string, control: SharedArrayBuffer, remote: ThreadControl, worker?: Worker, ended?: Promise<void>) {
     this.ordinal = ordinal
     this.name = name
     this.control = control
-    this.#words = new Int32Array(control)
+    this.#controlWords = new Int32Array(control)
     this.remote = remote
     this.worker = worker
     this.ended = ended ?? new Promise(() => undefined)
     void this.ended.then(() => {
       this.#hasEnded = true
-      for (const over of this.#asking) over()
+      for (const settle of this.#pendingCalls) settle()
     })
   }
 
@@ -72,8 +72,8 @@ export class ThreadHandle {
   static start(
     { heap, ...setup }: Omit<WorkerSetup, 'directory' | 'control' | 'heapBudgetBytes'> & { readonly heap: HeapLimits },
     workerUrl: string | URL,
-    directory: Directory,
-    over: (handle: ThreadHandle) => void
+    directory: ThreadDirectory,
+    onExit: (handle: ThreadHandle) => void
   ): ThreadHandle {
     const control = new SharedArrayBuffer(controlBytes)
     const { port1, port2 } = new MessageChannel()
@@ -95,64 +95,71 @@ export class ThreadHandle {
         handle.reason ??= error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? 'memory' : `failed: ${error.message}`
       })
       worker.on('exit', () => {
-        takeRest(port1)
-        handle.reason ??= endings[Atomics.load(handle.#words, endingAt)] || 'ended'
-        over(handle)
+        drainAndClosePort(port1)
+        handle.reason ??= threadExitReasons[Atomics.load(handle.#controlWords, exitReasonSlot)] || 'ended'
+        onExit(handle)
         resolve()
       })
     })
-    const handle: ThreadHandle = new ThreadHandle(setup.ordinal, setup.name, control, remote<ThreadControl>(worker), worker, ended)
+    const handle: ThreadHandle = new ThreadHandle(
+      setup.ordinal,
+      setup.name,
+      control,
+      createRemoteProxy<ThreadControl>(worker),
+      worker,
+      ended
+    )
     return handle
   }
 
   /** Whether the thread accepts no more actors: it is stopping, or has exited and the main thread has not been notified yet. */
   get ending(): boolean {
-    return this.reason !== undefined || Atomics.load(this.#words, endingAt) !== 0
+    return this.reason !== undefined || Atomics.load(this.#controlWords, exitReasonSlot) !== 0
   }
 
   get paused(): boolean {
-    return Atomics.load(this.#words, pauseAt) === 1
+    return Atomics.load(this.#controlWords, pauseSlot) === 1
   }
 
   /** The number of turns begun so far, modulo 2^32. */
   get turns(): number {
-    return Atomics.load(this.#words, turnsAt)
+    return Atomics.load(this.#controlWords, turnCountSlot)
   }
 
-  isPausedBy(pauser: Pauser): boolean {
-    return this.#pausers.has(pauser)
+  isPausedBy(source: PauseSource): boolean {
+    return this.#pauseSources.has(source)
   }
 
   /** Resolves once the thread is paused. Returns false if it is in a long turn, in which case it pauses after that turn. */
-  async pause(pauser: Pauser = 'fault'): Promise<boolean> {
-    this.#pausers.add(pauser)
-    Atomics.compareExchange(this.#words, pauseAt, 0, 1)
-    for (const paused of this.#pausing) paused()
+  async pause(source: PauseSource = 'fault'): Promise<boolean> {
+    this.#pauseSources.add(source)
+    Atomics.compareExchange(this.#controlWords, pauseSlot, 0, 1)
+    for (const paused of this.#pauseWaiters) paused()
     void this.remote.hold().catch(() => undefined) // Wake the thread if it is idle. A busy thread sees the flag by itself.
-    const untilMs = performance.now() + parkWithinMs
-    while (Atomics.load(this.#words, parkedAt) === 0 && !this.ending && performance.now() < untilMs) {
+    const untilMs = performance.now() + pauseTimeoutMs
+    while (Atomics.load(this.#controlWords, parkedSlot) === 0 && !this.ending && performance.now() < untilMs) {
       await new Promise(resolve => setTimeout(resolve, 1))
     }
-    return Atomics.load(this.#words, parkedAt) === 1
+    return Atomics.load(this.#controlWords, parkedSlot) === 1
   }
 
-  resume(pauser: Pauser = 'fault'): void {
-    this.#pausers.delete(pauser)
-    if (this.#pausers.size > 0) return
-    Atomics.compareExchange(this.#words, pauseAt, 1, 0)
-    Atomics.notify(this.#words, pauseAt)
+  resume(source: PauseSource = 'fault'): void {
+    this.#pauseSources.delete(source)
+    if (this.#pauseSources.size > 0) return
+    Atomics.compareExchange(this.#controlWords, pauseSlot, 1, 0)
+    Atomics.notify(this.#controlWords, pauseSlot)
   }
 
   /** Returns the call's result, or undefined if the call fails or the thread exits first. */
   unlessEnded<V>(call: (thread: ThreadControl) => Promise<V>): Promise<V | undefined> {
     if (this.#hasEnded) return Promise.resolve(undefined)
     return new Promise(resolve => {
-      const over = (answer?: V): void => {
-        this.#asking.delete(over)
-        resolve(answer)
+      const settle = (result?: V): void => {
+        this.#pendingCalls.delete(settle)
+        resolve(result)
       }
-      this.#asking.add(over)
-      call(this.remote).then(over, () => over())
+      this.#pendingCalls.add(settle)
+      call(this.remote).then(settle, () => settle())
     })
   }
 
@@ -161,12 +168,12 @@ export class ThreadHandle {
     const done = this.unlessEnded(call)
     if (this.paused) return
     await new Promise<void>(resolve => {
-      const over = (): void => {
-        this.#pausing.delete(over)
+      const settle = (): void => {
+        this.#pauseWaiters.delete(settle)
         resolve()
       }
-      this.#pausing.add(over)
-      void done.then(over)
+      this.#pauseWaiters.add(settle)
+      void done.then(settle)
     })
   }
 
@@ -177,37 +184,37 @@ export class ThreadHandle {
    */
   async kill(reason: string): Promise<void> {
     this.reason ??= reason
-    Atomics.store(this.#words, pauseAt, 2)
-    Atomics.notify(this.#words, pauseAt)
+    Atomics.store(this.#controlWords, pauseSlot, 2)
+    Atomics.notify(this.#controlWords, pauseSlot)
     void this.remote.hold().catch(() => undefined) // Wake the thread if it is idle, so that it sees the flag.
-    const timer = setTimeout(() => void this.worker?.terminate(), endWithinMs)
+    const timer = setTimeout(() => void this.worker?.terminate(), exitTimeoutMs)
     await this.ended
     clearTimeout(timer)
   }
 
   /** Returns the thread's own report. It has no metrics if the thread is paused or stuck. */
   async report(): Promise<ThreadReport> {
-    if (this.paused) return this.#silent()
+    if (this.paused) return this.#reportWithoutMetrics()
     let timer: NodeJS.Timeout | undefined
-    const late = new Promise<ThreadReport>(resolve => {
-      timer = setTimeout(() => resolve(this.#silent()), reportAfterMs)
+    const timeout = new Promise<ThreadReport>(resolve => {
+      timer = setTimeout(() => resolve(this.#reportWithoutMetrics()), reportTimeoutMs)
     })
     try {
-      return (await Promise.race([this.unlessEnded(thread => thread.inspect()), late])) ?? this.#silent()
+      return (await Promise.race([this.unlessEnded(thread => thread.inspect()), timeout])) ?? this.#reportWithoutMetrics()
     } finally {
       clearTimeout(timer)
     }
   }
 
-  #silent(): ThreadReport {
-    const none = { life: 0, mailbox: 0, turns: 0, busyMs: 0, paused: false, facts: {} }
-    const actors = [...this.actors].map(([address, { actor }]) => ({ address, actor, ...none }))
+  #reportWithoutMetrics(): ThreadReport {
+    const emptyMetrics = { life: 0, mailbox: 0, turns: 0, busyMs: 0, paused: false, facts: {} }
+    const actors = [...this.actors].map(([address, { actor }]) => ({ address, actor, ...emptyMetrics }))
     return { actors, counters: { deadLetters: 0, refused: 0, expired: 0, failures: 0 }, heapUsedBytes: 0, externalBytes: 0 }
   }
 }
 
 /** Creates a link between two threads and sends each its end. */
-export function introduce(a: ThreadHandle, b: ThreadHandle): void {
+export function linkThreads(a: ThreadHandle, b: ThreadHandle): void {
   const { port1, port2 } = new MessageChannel()
   const state = new SharedArrayBuffer(linkStateBytes)
   a.links.add(b.ordinal)
@@ -217,14 +224,16 @@ export function introduce(a: ThreadHandle, b: ThreadHandle): void {
     [b, a, port2, 1]
   ] as const) {
     const link = { port, state, side }
-    const sent = from.worker === undefined ? from.remote.link(to.ordinal, link) : from.remote.link(to.ordinal, moving(link, port))
+    const sent =
+      from.worker === undefined ? from.remote.link(to.ordinal, link) : from.remote.link(to.ordinal, withTransferredPort(link, port))
     void sent.catch(() => undefined)
   }
 }
 
 /** Handles the remaining messages from an exited thread, so that they are processed before its exit. */
-function takeRest(port: MessagePort): void {
-  for (let rest = receiveMessageOnPort(port); rest !== undefined; rest = receiveMessageOnPort(port)) port.emit('message', rest.message)
+function drainAndClosePort(port: MessagePort): void {
+  for (let received = receiveMessageOnPort(port); received !== undefined; received = receiveMessageOnPort(port))
+    port.emit('message', received.message)
   port.close()
 }
 

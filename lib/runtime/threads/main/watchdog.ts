@@ -4,9 +4,9 @@
 // debugger is attached, or if the main thread's own timers are late, which means that the whole computer is slow.
 
 import * as inspector from 'node:inspector'
-import { busyAt, pauseAt, turnsAt } from '../directory.js'
+import { busySlot, pauseSlot, turnCountSlot } from '../directory.js'
 
-interface Watched {
+interface WatchedThread {
   readonly name: string
   turns: number
   sinceMs: number
@@ -15,11 +15,11 @@ interface Watched {
 const lateMsMax = 500
 
 export class Watchdog {
-  readonly #watched = new Map<SharedArrayBuffer, Watched>()
+  readonly #watched = new Map<SharedArrayBuffer, WatchedThread>()
   readonly #timer: NodeJS.Timeout
   #lastMs = performance.now()
 
-  constructor(hungAfterMs: number, hung: (name: string) => void) {
+  constructor(hungAfterMs: number, onHung: (name: string) => void) {
     const periodMs = Math.max(20, Math.min(1000, hungAfterMs / 5))
     this.#timer = setInterval(() => {
       const nowMs = performance.now()
@@ -27,14 +27,14 @@ export class Watchdog {
       this.#lastMs = nowMs
       for (const [shared, watched] of this.#watched) {
         const control = new Int32Array(shared)
-        const turns = control[turnsAt] as number
-        const idle = Atomics.load(control, busyAt) === 0 || Atomics.load(control, pauseAt) === 1
+        const turns = control[turnCountSlot] as number
+        const idle = Atomics.load(control, busySlot) === 0 || Atomics.load(control, pauseSlot) === 1
         if (late || idle || turns !== watched.turns || inspector.url() !== undefined) {
           watched.turns = turns
           watched.sinceMs = nowMs
         } else if (nowMs - watched.sinceMs > hungAfterMs) {
           watched.sinceMs = nowMs
-          hung(watched.name)
+          onHung(watched.name)
         }
       }
     }, periodMs)
@@ -45,7 +45,7 @@ export class Watchdog {
     this.#watched.set(control, { name, turns: 0, sinceMs: performance.now() })
   }
 
-  forget(control: SharedArrayBuffer): void {
+  unwatch(control: SharedArrayBuffer): void {
     this.#watched.delete(control)
   }
 

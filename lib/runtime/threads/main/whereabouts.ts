@@ -4,7 +4,7 @@ import { machineOf } from '../../actor/index.js'
 import type { ThreadHandle } from './thread-handle.js'
 
 /** A running actor, with its thread and its parent. */
-export interface Part {
+export interface ActorPlacement {
   readonly address: string
   readonly actor: string
   readonly thread: string
@@ -17,14 +17,14 @@ export interface Part {
  */
 const endedPerKindMax = 8192
 
-export class Whereabouts {
+export class ThreadRegistry {
   readonly #threads = new Map<number, ThreadHandle>()
   readonly #byName = new Map<string, ThreadHandle>()
-  readonly #places = new Map<string, ThreadHandle>() // The keys are actor addresses.
-  readonly #starts = new Map<string, number>() // The number of times that each address has been started.
+  readonly #threadsByActor = new Map<string, ThreadHandle>() // The keys are actor addresses.
+  readonly #startCounts = new Map<string, number>() // The number of times that each address has been started.
   readonly #ended = new Map<string, Set<string>>() // The addresses of exited actors by kind of actor, oldest first.
-  readonly #silent = new Set<string>() // The actors that have lost power. They stay registered until it returns (see `outages.ts`).
-  #parts: readonly Part[] | undefined
+  readonly #poweredOff = new Set<string>() // The actors that have lost power. They stay registered until it returns (see `outages.ts`).
+  #placements: readonly ActorPlacement[] | undefined
 
   // Threads ------------------------------------------------------------------------------------------
 
@@ -52,7 +52,7 @@ export class Whereabouts {
   }
 
   hasNoPower({ paused, actors }: ThreadHandle): boolean {
-    return paused && actors.size > 0 && [...actors.keys()].every(actor => this.#silent.has(actor))
+    return paused && actors.size > 0 && [...actors.keys()].every(actor => this.#poweredOff.has(actor))
   }
 
   threadsOf(machine: string): string[] {
@@ -60,13 +60,13 @@ export class Whereabouts {
   }
 
   add(handle: ThreadHandle): void {
-    this.#parts = undefined
+    this.#placements = undefined
     this.#threads.set(handle.ordinal, handle)
     this.#byName.set(handle.name, handle)
   }
 
   remove(handle: ThreadHandle): void {
-    this.#parts = undefined
+    this.#placements = undefined
     this.#threads.delete(handle.ordinal)
     if (this.#byName.get(handle.name) === handle) this.#byName.delete(handle.name)
     for (const other of this.#threads.values()) other.links.delete(handle.ordinal)
@@ -75,63 +75,63 @@ export class Whereabouts {
   // Actors -------------------------------------------------------------------------------------------
 
   of(actor: string): ThreadHandle | undefined {
-    return this.#places.get(actor)
+    return this.#threadsByActor.get(actor)
   }
 
   /** Returns undefined if the actor is not running. */
   threadOf(actor: string): string | undefined {
-    return this.#silent.has(actor) ? undefined : this.#places.get(actor)?.name
+    return this.#poweredOff.has(actor) ? undefined : this.#threadsByActor.get(actor)?.name
   }
 
   /** Returns the same array until an actor starts or exits. */
-  get parts(): readonly Part[] {
-    this.#parts ??= this.threads.flatMap(({ name: thread, actors }) =>
-      [...actors].map(([address, placed]) => ({ address, thread, ...placed }))
+  get parts(): readonly ActorPlacement[] {
+    this.#placements ??= this.threads.flatMap(({ name: thread, actors }) =>
+      [...actors].map(([address, hosted]) => ({ address, thread, ...hosted }))
     )
-    return this.#parts
+    return this.#placements
   }
 
   silence(actor: string): void {
-    if (this.#places.has(actor)) this.#silent.add(actor)
+    if (this.#threadsByActor.has(actor)) this.#poweredOff.add(actor)
   }
 
   isSilent(actor: string): boolean {
-    return this.#silent.has(actor)
+    return this.#poweredOff.has(actor)
   }
 
   hasStarted(actor: string): boolean {
-    return this.#starts.has(actor)
+    return this.#startCounts.has(actor)
   }
 
   restartsOf(actor: string): number {
-    return Math.max(0, (this.#starts.get(actor) ?? 0) - 1)
+    return Math.max(0, (this.#startCounts.get(actor) ?? 0) - 1)
   }
 
   place(handle: ThreadHandle, address: string, actor: string, parent: string): void {
-    this.#parts = undefined
+    this.#placements = undefined
     handle.actors.set(address, { actor, parent })
-    this.#places.set(address, handle)
+    this.#threadsByActor.set(address, handle)
     this.#ended.get(actor)?.delete(address)
-    this.#starts.set(address, (this.#starts.get(address) ?? 0) + 1)
+    this.#startCounts.set(address, (this.#startCounts.get(address) ?? 0) + 1)
   }
 
   /** Returns false if the actor now runs in another thread. */
   forget(handle: ThreadHandle, address: string): boolean {
-    this.#parts = undefined
-    const placed = handle.actors.get(address)
+    this.#placements = undefined
+    const hosted = handle.actors.get(address)
     handle.actors.delete(address)
-    if (this.#places.get(address) !== handle) return false
-    this.#silent.delete(address)
-    if (placed !== undefined) this.#noteEnd(placed.actor, address)
-    return this.#places.delete(address)
+    if (this.#threadsByActor.get(address) !== handle) return false
+    this.#poweredOff.delete(address)
+    if (hosted !== undefined) this.#recordExit(hosted.actor, address)
+    return this.#threadsByActor.delete(address)
   }
 
-  #noteEnd(actor: string, address: string): void {
+  #recordExit(actor: string, address: string): void {
     const ended = this.#ended.get(actor) ?? new Set()
     this.#ended.set(actor, ended.add(address))
     if (ended.size <= endedPerKindMax) return
     const oldest = ended.values().next().value as string
     ended.delete(oldest)
-    this.#starts.delete(oldest)
+    this.#startCounts.delete(oldest)
   }
 }

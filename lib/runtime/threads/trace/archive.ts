@@ -3,14 +3,14 @@
 //
 // A new reader always receives the current state of each of these, however long ago it last changed.
 
-import type { Facts } from '../../actor/index.js'
+import type { ActorFacts } from '../../actor/index.js'
 import type { ActorRecord, TraceRecord } from '../../trace/index.js'
 import type { ClusterClock } from '../clocks/clock.js'
 import type { NetworkFaults } from '../links/network-faults.js'
-import { memoryBytes, overAt } from './memory.js'
+import { exitedWord, traceMemoryBytes } from './memory.js'
 
 const statesMax = 4096 // At least this many recent changes are kept in full. Older ones are compacted to the last state of each actor.
-const deadMax = 8
+const exitedThreadsMax = 8
 
 /** The settings that a thread needs for tracing. */
 export interface TraceSetup {
@@ -20,35 +20,35 @@ export interface TraceSetup {
 }
 
 /** How far a reader has got in the trace. */
-export interface Progress {
+export interface TraceCursor {
   readonly thread: number
   readonly state: number
 }
 
-export interface Recollection {
+export interface TraceUpdate {
   /** The current time on the trace clock. */
   readonly nowUs: number
   /** The threads that have started since the previous read. */
-  readonly threads: readonly Remembered[]
+  readonly threads: readonly TracedThread[]
   readonly states: readonly TraceRecord[]
-  readonly progress: Progress
+  readonly progress: TraceCursor
 }
 
-export interface Remembered {
+export interface TracedThread {
   readonly ordinal: number // Threads that start later have higher ordinals.
   readonly name: string
   readonly memory: SharedArrayBuffer
 }
 
-export class Archive {
+export class TraceArchive {
   readonly nowUs: () => number
-  readonly #threads = new Map<number, Remembered>()
-  readonly #dead: number[] = []
+  readonly #threads = new Map<number, TracedThread>()
+  readonly #exitedThreads: number[] = []
   readonly #actors = new Map<string, ActorRecord>() // The latest record of each actor that has not exited.
-  readonly #held = new Set<string>() // The actors that are paused individually rather than through their thread.
+  readonly #pausedActors = new Set<string>() // The actors that are paused individually rather than through their thread.
   #states: TraceRecord[] = []
-  #forgotten = 0 // The number of records that were compacted out of `#states`.
-  readonly #old = new Map<string, TraceRecord>() // The last compacted record of each actor, the network and the clock.
+  #compactedCount = 0 // The number of records that were compacted out of `#states`.
+  readonly #compactedStates = new Map<string, TraceRecord>() // The last compacted record of each actor, the network and the clock.
 
   constructor(nowUs: () => number) {
     this.nowUs = nowUs
@@ -56,7 +56,7 @@ export class Archive {
 
   /** The shared memory in which this thread records its events. */
   memoryFor(ordinal: number, name: string): SharedArrayBuffer {
-    const memory = new SharedArrayBuffer(memoryBytes)
+    const memory = new SharedArrayBuffer(traceMemoryBytes)
     this.#threads.set(ordinal, { ordinal, name, memory })
     return memory
   }
@@ -65,24 +65,24 @@ export class Archive {
     this.endedNow(actors, reason)
     const thread = this.#threads.get(ordinal)
     if (thread === undefined) return
-    Atomics.store(new Int32Array(thread.memory), overAt, 1)
-    this.#dead.push(ordinal)
-    if (this.#dead.length > deadMax) this.#threads.delete(this.#dead.shift() as number)
+    Atomics.store(new Int32Array(thread.memory), exitedWord, 1)
+    this.#exitedThreads.push(ordinal)
+    if (this.#exitedThreads.length > exitedThreadsMax) this.#threads.delete(this.#exitedThreads.shift() as number)
   }
 
   started(thread: number, address: string, actor: string, atUs: number): void {
     const { name = '' } = this.#threads.get(thread) ?? {}
-    this.#tellActor({ what: 'actor', atUs, address, actor, thread: name, state: 'running', reason: '', facts: {} })
+    this.#appendActor({ what: 'actor', atUs, address, actor, thread: name, state: 'running', reason: '', facts: {} })
   }
 
-  shown(address: string, facts: Facts, atUs: number): void {
-    this.#change(address, atUs, { facts })
+  shown(address: string, facts: ActorFacts, atUs: number): void {
+    this.#updateActor(address, atUs, { facts })
   }
 
   ended(address: string, reason: string, atUs: number): void {
-    this.#change(address, atUs, { state: 'down', reason })
+    this.#updateActor(address, atUs, { state: 'down', reason })
     this.#actors.delete(address)
-    this.#held.delete(address)
+    this.#pausedActors.delete(address)
   }
 
   endedNow(actors: Iterable<string>, reason: string): void {
@@ -90,67 +90,68 @@ export class Archive {
   }
 
   /** Records that the matching dead actors will not restart. This reason replaces the reason for their death. */
-  retired(isMeant: (address: string) => boolean, reason: string): void {
+  retired(matches: (address: string) => boolean, reason: string): void {
     const last = new Map<string, ActorRecord>()
-    for (const record of [...this.#old.values(), ...this.#states])
-      if (record.what === 'actor' && isMeant(record.address)) last.set(record.address, record)
+    for (const record of [...this.#compactedStates.values(), ...this.#states])
+      if (record.what === 'actor' && matches(record.address)) last.set(record.address, record)
     for (const record of last.values())
-      if (record.state === 'down' && record.reason !== reason) this.#tell({ ...record, atUs: this.nowUs(), reason })
+      if (record.state === 'down' && record.reason !== reason) this.#append({ ...record, atUs: this.nowUs(), reason })
   }
 
   actorPaused(address: string, isPaused: boolean): void {
-    if (isPaused) this.#held.add(address)
-    else this.#held.delete(address)
-    this.#change(address, this.nowUs(), { state: isPaused ? 'paused' : 'running' })
+    if (isPaused) this.#pausedActors.add(address)
+    else this.#pausedActors.delete(address)
+    this.#updateActor(address, this.nowUs(), { state: isPaused ? 'paused' : 'running' })
   }
 
   threadPaused(actors: Iterable<string>, isPaused: boolean): void {
     const atUs = this.nowUs()
-    for (const address of actors) this.#change(address, atUs, { state: isPaused || this.#held.has(address) ? 'paused' : 'running' })
+    for (const address of actors)
+      this.#updateActor(address, atUs, { state: isPaused || this.#pausedActors.has(address) ? 'paused' : 'running' })
   }
 
   network({ cut: cuts, slowMs }: NetworkFaults): void {
-    this.#tell({ what: 'network', atUs: this.nowUs(), cuts, slowMs })
+    this.#append({ what: 'network', atUs: this.nowUs(), cuts, slowMs })
   }
 
   clock(clock: ClusterClock): void {
-    this.#tell({ what: 'clock', atUs: this.nowUs(), clusterMs: clock.nowMs(), scale: clock.scale })
+    this.#append({ what: 'clock', atUs: this.nowUs(), clusterMs: clock.nowMs(), scale: clock.scale })
   }
 
   /** Returns the trace data after a cursor. A cursor of all zeros returns everything. */
-  since({ thread, state }: Progress): Recollection {
+  since({ thread, state }: TraceCursor): TraceUpdate {
     const threads = [...this.#threads.values()].filter(({ ordinal }) => ordinal > thread)
-    const old = state < this.#forgotten ? [...this.#old.values()] : []
+    const old = state < this.#compactedCount ? [...this.#compactedStates.values()] : []
     return {
       nowUs: this.nowUs(),
       threads,
-      states: [...old, ...this.#states.slice(Math.max(0, state - this.#forgotten))],
-      progress: { thread: Math.max(thread, ...threads.map(({ ordinal }) => ordinal)), state: this.#forgotten + this.#states.length }
+      states: [...old, ...this.#states.slice(Math.max(0, state - this.#compactedCount))],
+      progress: { thread: Math.max(thread, ...threads.map(({ ordinal }) => ordinal)), state: this.#compactedCount + this.#states.length }
     }
   }
 
-  #change(address: string, atUs: number, change: Partial<ActorRecord>): void {
+  #updateActor(address: string, atUs: number, change: Partial<ActorRecord>): void {
     const before = this.#actors.get(address)
-    if (before !== undefined) this.#tellActor({ ...before, ...change, atUs: Math.max(atUs, before.atUs) })
+    if (before !== undefined) this.#appendActor({ ...before, ...change, atUs: Math.max(atUs, before.atUs) })
   }
 
-  #tellActor(record: ActorRecord): void {
+  #appendActor(record: ActorRecord): void {
     this.#actors.set(record.address, record)
-    this.#tell(record)
+    this.#append(record)
   }
 
-  #tell(record: TraceRecord): void {
+  #append(record: TraceRecord): void {
     this.#states.push(record)
     if (this.#states.length <= 2 * statesMax) return
-    for (const old of this.#states.splice(0, statesMax)) this.#forget(old)
-    this.#forgotten += statesMax
+    for (const old of this.#states.splice(0, statesMax)) this.#compact(old)
+    this.#compactedCount += statesMax
   }
 
-  #forget(old: TraceRecord): void {
-    const of = old.what === 'actor' ? old.address : old.what
+  #compact(old: TraceRecord): void {
+    const key = old.what === 'actor' ? old.address : old.what
     // Keep the record of a dead actor only if it had its own thread, so that it is still shown as down. There is no
     // limit to the number of other actors.
-    if (old.what === 'actor' && old.state === 'down' && old.thread !== old.address) this.#old.delete(of)
-    else this.#old.set(of, old)
+    if (old.what === 'actor' && old.state === 'down' && old.thread !== old.address) this.#compactedStates.delete(key)
+    else this.#compactedStates.set(key, old)
   }
 }

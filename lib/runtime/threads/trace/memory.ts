@@ -15,47 +15,50 @@ import { TextRing, textRingHeaderWords } from './text-ring.js'
 export const slotsMax = 1 << 14
 /** A slot holds the time, the two actors, the event type and one extra word. See `Scribe` for details. */
 export const slotWords = 4
-const bookBytes = 32 << 10 // The size of each of the two name tables.
+const nameTableBytes = 32 << 10 // The size of each of the two name tables.
 const notesBytes = 32 << 10
 const textsBytes = 32 << 10
 
 /** The following constants are the indexes of the header's 32-bit words. */
-export const headAt = 0 // The number of slots written, modulo 2^32.
-export const handledAt = 1 // The number of messages handled, modulo 2^32.
-export const watchedAt = 2 // The time until which a reader is watching, in units of `watchUnitUs`.
-export const overAt = 3 // This word is 1 once the thread has exited.
-export const generationAt = 4 // How often the name table has been reset.
-export const bookEndsAt = 5 // Two words hold the used bytes of the name tables for even and odd generations.
-export const bookSlotsAt = 7 // Two words hold the first slot of the even and the odd generation.
-const notesAt = 9 // Two words hold the tail and head of the `notes` ring.
-const textsAt = notesAt + textRingHeaderWords // Two words hold the tail and head of the `texts` ring.
-export const untilAt = 13 // The slot up to which a watching reader will read.
-export const holdsAt = 14 // This word is 1 while the writer is skipping events.
+export const headWord = 0 // The number of slots written, modulo 2^32.
+export const handledCountWord = 1 // The number of messages handled, modulo 2^32.
+export const watchedUntilWord = 2 // The time until which a reader is watching, in units of `watchUnitUs`.
+export const exitedWord = 3 // This word is 1 once the thread has exited.
+export const generationWord = 4 // How often the name table has been reset.
+export const nameTableLengthWords = 5 // Two words hold the used bytes of the name tables for even and odd generations.
+export const nameTableStartWords = 7 // Two words hold the first slot of the even and the odd generation.
+const notesHeaderWords = 9 // Two words hold the tail and head of the `notes` ring.
+const textsHeaderWords = notesHeaderWords + textRingHeaderWords // Two words hold the tail and head of the `texts` ring.
+export const writeLimitWord = 13 // The slot up to which a watching reader will read.
+export const throttledWord = 14 // This word is 1 while the writer is skipping events.
 const headerBytes = 64
 
 export const watchUnitUs = 1 << 20
 
 const slotsOffset = headerBytes
-const booksOffset = slotsOffset + slotsMax * slotWords * 4
-const notesOffset = booksOffset + 2 * bookBytes
+const nameTablesOffset = slotsOffset + slotsMax * slotWords * 4
+const notesOffset = nameTablesOffset + 2 * nameTableBytes
 const textsOffset = notesOffset + notesBytes
-export const memoryBytes = textsOffset + textsBytes
+export const traceMemoryBytes = textsOffset + textsBytes
 
-export interface Memory {
+export interface TraceMemory {
   readonly header: Int32Array
   readonly slots: Int32Array
   /** The name tables for even and odd generations. */
-  readonly books: readonly [Buffer, Buffer]
+  readonly nameTables: readonly [Buffer, Buffer]
   /** The actors' log lines and the thread's load reports. */
   readonly notes: TextRing
   /** Summaries of message bodies. */
   readonly texts: TextRing
 }
 
-export const memoryIn = (shared: SharedArrayBuffer): Memory => ({
+export const viewTraceMemory = (shared: SharedArrayBuffer): TraceMemory => ({
   header: new Int32Array(shared, 0, headerBytes / 4),
   slots: new Int32Array(shared, slotsOffset, slotsMax * slotWords),
-  books: [Buffer.from(shared, booksOffset, bookBytes), Buffer.from(shared, booksOffset + bookBytes, bookBytes)],
-  notes: new TextRing(shared, notesAt * 4, notesOffset, notesBytes),
-  texts: new TextRing(shared, textsAt * 4, textsOffset, textsBytes)
+  nameTables: [
+    Buffer.from(shared, nameTablesOffset, nameTableBytes),
+    Buffer.from(shared, nameTablesOffset + nameTableBytes, nameTableBytes)
+  ],
+  notes: new TextRing(shared, notesHeaderWords * 4, notesOffset, notesBytes),
+  texts: new TextRing(shared, textsHeaderWords * 4, textsOffset, textsBytes)
 })

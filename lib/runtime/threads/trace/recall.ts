@@ -4,13 +4,13 @@
 // lost, either soon after its receiver dies or after a timeout. The merger retains only the messages in flight and the
 // recent messages that may cause others.
 
-import { type Kind, ownerOf } from '../../actor/index.js'
+import { type EnvelopeKind, ownerOf } from '../../actor/index.js'
 import { type MessageRecord, streamOf, type TraceRecord } from '../../trace/index.js'
-import type { Progress, Recollection } from './archive.js'
+import type { TraceCursor, TraceUpdate } from './archive.js'
 import { slotsMax } from './memory.js'
-import { epochUs, isNamed, kinds, Op } from './scribe.js'
-import type { Skipped, SlotReader } from './slot-reader.js'
-import { ThreadReader } from './thread-reader.js'
+import { envelopeKinds, epochUs, hasMessageName, TraceOp } from './scribe.js'
+import type { SkippedRange, SlotReader } from './slot-reader.js'
+import { ThreadTraceReader } from './thread-reader.js'
 
 /** The most recent interval is not reported, because a thread may have begun a turn without recording it yet. */
 export const settleUs = 20_000
@@ -24,109 +24,109 @@ export const graceUs = 500_000
 const slotsPerSecond = 8_000
 const slotsSavedMax = 12_000
 const slotsMin = 2_048 // The minimum budget of each read.
-const pieceMin = 1_024 // The fewest slots that a thread is granted at a time.
-const pieceMax = 4_096
-const votesMax = 1_024 // Extra slots for election messages, which even a throttled thread records.
-const flightsMax = 20_000
+const grantSlotsMin = 1_024 // The fewest slots that a thread is granted at a time.
+const grantSlotsMax = 4_096
+const electionSlotsMax = 1_024 // Extra slots for election messages, which even a throttled thread records.
+const inFlightMax = 20_000
 const namesMax = 100_000 // Beyond this many names, all state that is keyed by name is reset.
 
-interface Name {
+interface NameEntry {
   readonly text: string
   readonly number: number
-  /** For an actor, the ID of the message that it handled last. It is valid only while `stretch` matches that of its thread. */
+  /** For an actor, the ID of the message that it handled last. It is valid only while `continuityToken` matches that of its thread. */
   cause: number
-  stretch: object
+  continuityToken: object
   /** The ID of the message that caused the actor to be spawned. It is cleared in the actor's first turn. */
-  starter: number
+  spawnCause: number
 }
 
 /** The incomplete record of a message that has been sent but not handled yet. */
-type Flight = { -readonly [field in keyof MessageRecord]: MessageRecord[field] }
+type InFlightMessage = { -readonly [field in keyof MessageRecord]: MessageRecord[field] }
 
-export class Recall {
-  progress: Progress = { thread: 0, state: 0 }
-  readonly #threads = new Set<ThreadReader<Name>>()
-  readonly #names = new Map<string, Name>()
-  readonly #flights = new Map<number, Flight>() // The messages in flight by sender and stamp, oldest first.
+export class TraceMerger {
+  progress: TraceCursor = { thread: 0, state: 0 }
+  readonly #threads = new Set<ThreadTraceReader<NameEntry>>()
+  readonly #names = new Map<string, NameEntry>()
+  readonly #inFlight = new Map<number, InFlightMessage>() // The messages in flight by sender and stamp, oldest first.
   /** Links a message to another with the same sender and stamp. That happens when two threads reply on behalf of a dead actor. */
-  readonly #twins = new WeakMap<Flight, Flight>()
-  #others: TraceRecord[] = [] // The pending records that are not messages, ordered by time.
+  readonly #collisions = new WeakMap<InFlightMessage, InFlightMessage>()
+  #otherRecords: TraceRecord[] = [] // The pending records that are not messages, ordered by time.
   #deaths: { readonly address: string; readonly atUs: number }[] = []
-  #told: TraceRecord[] = []
+  #output: TraceRecord[] = []
   #idLast = 0
-  #lookedUs = 0
+  #polledUs = 0
   #slotsLeft = slotsSavedMax // The remaining read budget. It is negative if it was overspent.
-  #wanted = 0 // The most slots that a thread may have written at this reader's request.
+  #grantedSlots = 0 // The most slots that a thread may have written at this reader's request.
   #untilUs = 0 // The time up to which the current poll emits records.
   #gapUs = 0 // The end of the latest gap. A message sent before it may have been handled without a record.
   /** Counts the messages that were skipped because their names have been overwritten. */
   #unnamed: { readonly sinceUs: number; messages: number } | undefined
-  #isOver = true
+  #isDrained = true
 
   /** Whether all records of the last poll have been taken, so that it is time to poll again. */
-  get isOver(): boolean {
-    return this.#isOver && this.#told.length === 0
+  get isDrained(): boolean {
+    return this.#isDrained && this.#output.length === 0
   }
 
   /** Copies the events that the threads have recorded since the last poll. */
-  look({ nowUs, threads, states, progress }: Recollection, isWatched: boolean): void {
-    if (this.#names.size > namesMax) this.#forget()
-    for (const thread of threads) this.#threads.add(new ThreadReader(thread, name => this.#named(name)))
+  poll({ nowUs, threads, states, progress }: TraceUpdate, isWatched: boolean): void {
+    if (this.#names.size > namesMax) this.#resetNames()
+    for (const thread of threads) this.#threads.add(new ThreadTraceReader(thread, name => this.#internName(name)))
     const slotsLimit = this.#slotsLimit(nowUs)
-    if (isWatched) this.#want(nowUs)
-    else if (this.#wanted > 0) this.#leave()
-    const skipped: Skipped[] = []
+    if (isWatched) this.#grantSlots(nowUs)
+    else if (this.#grantedSlots > 0) this.#stopWatching()
+    const skipped: SkippedRange[] = []
     const found: TraceRecord[] = [...states]
     for (const thread of this.#threads) {
-      if (thread.isOver) this.#threads.delete(thread)
-      const skip = thread.look(slotsLimit, nowUs)
+      if (thread.isFinished) this.#threads.delete(thread)
+      const skip = thread.poll(slotsLimit, nowUs)
       if (thread.hasMissed) this.#gapUs = Math.max(this.#gapUs, nowUs)
       if (skip !== undefined) skipped.push(skip)
       found.push(...thread.notes())
     }
     if (skipped.length > 0) found.push(this.#gap(skipped))
-    this.#others = [...this.#others, ...found].sort((a, b) => a.atUs - b.atUs)
+    this.#otherRecords = [...this.#otherRecords, ...found].sort((a, b) => a.atUs - b.atUs)
     this.progress = progress
-    this.#lookedUs = nowUs
+    this.#polledUs = nowUs
     this.#untilUs = nowUs - settleUs
-    this.#isOver = false
+    this.#isDrained = false
   }
 
   /** How many slots to read per thread, given the backlog and the remaining budget. Requested slots are always read. */
   #slotsLimit(nowUs: number): number {
     const unread = [...this.#threads].map(({ slots }) => slots.unread)
-    if (this.#lookedUs === 0) return slotsMax
-    this.#slotsLeft = Math.min(slotsSavedMax, this.#slotsLeft + (slotsPerSecond * (nowUs - this.#lookedUs)) / 1e6)
-    const limit = Math.max(this.#wanted, levelOf(unread, Math.max(slotsMin, this.#slotsLeft)))
+    if (this.#polledUs === 0) return slotsMax
+    this.#slotsLeft = Math.min(slotsSavedMax, this.#slotsLeft + (slotsPerSecond * (nowUs - this.#polledUs)) / 1e6)
+    const limit = Math.max(this.#grantedSlots, fairShare(unread, Math.max(slotsMin, this.#slotsLeft)))
     const taken = unread.reduce((sum, slots) => sum + Math.min(slots, limit), 0)
     this.#slotsLeft = Math.max(-slotsSavedMax, this.#slotsLeft - taken)
     return limit
   }
 
-  /** Sets how many more slots each thread may write. A throttled thread gets none until the budget allows at least `pieceMin`. */
-  #want(nowUs: number): void {
-    const threads = [...this.#threads].map(thread => ({ thread, holdsBack: thread.holdsBack(nowUs) }))
-    const wishes = threads.map(({ thread, holdsBack }) => (holdsBack ? slotsMax : thread.slots.unread))
-    const level = levelOf(wishes, Math.max(0, this.#slotsLeft))
-    const piece = Math.min(pieceMax, Math.max(pieceMin, level))
-    for (const { thread, holdsBack } of threads) thread.want(holdsBack && level < pieceMin ? undefined : piece, nowUs)
-    this.#wanted = pieceMax + votesMax
+  /** Sets how many more slots each thread may write. A throttled thread gets none until the budget allows at least `grantSlotsMin`. */
+  #grantSlots(nowUs: number): void {
+    const threads = [...this.#threads].map(thread => ({ thread, isThrottled: thread.isThrottled(nowUs) }))
+    const demands = threads.map(({ thread, isThrottled }) => (isThrottled ? slotsMax : thread.slots.unread))
+    const share = fairShare(demands, Math.max(0, this.#slotsLeft))
+    const grant = Math.min(grantSlotsMax, Math.max(grantSlotsMin, share))
+    for (const { thread, isThrottled } of threads) thread.grantSlots(isThrottled && share < grantSlotsMin ? undefined : grant, nowUs)
+    this.#grantedSlots = grantSlotsMax + electionSlotsMax
   }
 
-  #leave(): void {
-    for (const thread of this.#threads) thread.leave()
-    this.#wanted = 0
+  #stopWatching(): void {
+    for (const thread of this.#threads) thread.stopWatching()
+    this.#grantedSlots = 0
   }
 
   /** Returns up to `recordsMax` of the next records. */
-  tell(recordsMax: number): TraceRecord[] {
-    while (this.#told.length < recordsMax && !this.#isOver) this.#goOn(recordsMax)
-    return this.#told.splice(0, recordsMax)
+  takeRecords(recordsMax: number): TraceRecord[] {
+    while (this.#output.length < recordsMax && !this.#isDrained) this.#mergeNext(recordsMax)
+    return this.#output.splice(0, recordsMax)
   }
 
   // Processes the slots of the thread with the earliest event, until another thread has an earlier one.
-  #goOn(recordsMax: number): void {
-    let first: ThreadReader<Name> | undefined
+  #mergeNext(recordsMax: number): void {
+    let first: ThreadTraceReader<NameEntry> | undefined
     let firstUs = Number.POSITIVE_INFINITY
     let untilUs = this.#untilUs
     for (const thread of this.#threads) {
@@ -137,153 +137,153 @@ export class Recall {
         firstUs = atUs
       } else untilUs = Math.min(untilUs, atUs)
     }
-    if (first === undefined || firstUs > this.#untilUs) return this.#end()
-    for (let atUs = firstUs; atUs <= untilUs && this.#told.length < recordsMax; atUs = first.slots.atUs) {
-      this.#tellOthers(atUs)
-      this.#tellSlot(first, atUs)
+    if (first === undefined || firstUs > this.#untilUs) return this.#finishPoll()
+    for (let atUs = firstUs; atUs <= untilUs && this.#output.length < recordsMax; atUs = first.slots.atUs) {
+      this.#emitOtherRecords(atUs)
+      this.#processSlot(first, atUs)
       first.slots.next()
     }
   }
 
-  #end(): void {
-    this.#tellOthers(this.#untilUs)
-    this.#tellLost()
-    this.#isOver = true
+  #finishPoll(): void {
+    this.#emitOtherRecords(this.#untilUs)
+    this.#expireInFlight()
+    this.#isDrained = true
   }
 
-  #tellOthers(untilUs: number): void {
-    if ((this.#others[0]?.atUs ?? Number.POSITIVE_INFINITY) > untilUs) return
-    const end = this.#others.findIndex(({ atUs }) => atUs > untilUs)
-    for (const record of this.#others.splice(0, end < 0 ? this.#others.length : end)) {
-      this.#told.push(record)
+  #emitOtherRecords(untilUs: number): void {
+    if ((this.#otherRecords[0]?.atUs ?? Number.POSITIVE_INFINITY) > untilUs) return
+    const end = this.#otherRecords.findIndex(({ atUs }) => atUs > untilUs)
+    for (const record of this.#otherRecords.splice(0, end < 0 ? this.#otherRecords.length : end)) {
+      this.#output.push(record)
       if (record.what === 'actor' && record.state === 'down') this.#deaths.push(record)
     }
   }
 
   // Slots -------------------------------------------------------------------------------------------
 
-  #tellSlot(thread: ThreadReader<Name>, atUs: number): void {
+  #processSlot(thread: ThreadTraceReader<NameEntry>, atUs: number): void {
     const { slots, names } = thread
-    const { op, slot, more } = slots
-    const self = names.at(slot, slots.self)
-    const other = names.at(slot, slots.other)
-    const type = names.at(slot, isNamed(slots.kind) ? slots.type : 0)
-    if (self === undefined || other === undefined || type === undefined) return this.#missed(op, atUs)
-    if (this.#unnamed !== undefined) this.#tellUnnamed(atUs)
+    const { op, slot, extra } = slots
+    const self = names.lookup(slot, slots.self)
+    const other = names.lookup(slot, slots.other)
+    const type = names.lookup(slot, hasMessageName(slots.kind) ? slots.type : 0)
+    if (self === undefined || other === undefined || type === undefined) return this.#countUnnamed(op, atUs)
+    if (this.#unnamed !== undefined) this.#emitUnnamedGap(atUs)
     switch (op) {
-      case Op.began:
-        if (slots.self === 0) return this.#tellHeldBack(thread, atUs)
-        self.cause = more === 0 ? self.starter : thread.arrivals.id(more)
-        self.starter = 0
-        self.stretch = thread.stretch
+      case TraceOp.turnStarted:
+        if (slots.self === 0) return this.#emitThrottleGap(thread, atUs)
+        self.cause = extra === 0 ? self.spawnCause : thread.handledIndex.findId(extra)
+        self.spawnCause = 0
+        self.continuityToken = thread.continuityToken
         return
-      case Op.spawned:
-        other.starter = self.stretch === thread.stretch ? self.cause : 0
+      case TraceOp.spawned:
+        other.spawnCause = self.continuityToken === thread.continuityToken ? self.cause : 0
         return
-      case Op.because:
-        thread.because = more
+      case TraceOp.causedBy:
+        thread.causeStamp = extra
         return
-      case Op.sent:
-        return this.#sent(thread, self, other, type.text, atUs)
-      case Op.lost:
-        return this.#tellLostMessage(this.#remember(thread, this.#arrived(thread, self, other, type.text, atUs), other))
+      case TraceOp.sent:
+        return this.#trackSent(thread, self, other, type.text, atUs)
+      case TraceOp.lost:
+        return this.#emitLost(this.#indexAsCause(thread, this.#completeMessage(thread, self, other, type.text, atUs), other))
       default: {
-        const record = this.#arrived(thread, self, other, type.text, atUs)
-        this.#told.push(record)
+        const record = this.#completeMessage(thread, self, other, type.text, atUs)
+        this.#output.push(record)
         self.cause = record.id
-        self.stretch = thread.stretch
-        if (op === Op.handled) this.#remember(thread, record, other)
+        self.continuityToken = thread.continuityToken
+        if (op === TraceOp.handled) this.#indexAsCause(thread, record, other)
       }
     }
   }
 
   /** Indexes a message as a possible cause of later ones. An undeliverable request counts too, because it causes a failure reply. */
-  #remember({ arrivals, slots }: ThreadReader<Name>, record: MessageRecord, from: Name): MessageRecord {
-    arrivals.add(slots.more, record.id, from.number)
+  #indexAsCause({ handledIndex, slots }: ThreadTraceReader<NameEntry>, record: MessageRecord, from: NameEntry): MessageRecord {
+    handledIndex.add(slots.extra, record.id, from.number)
     return record
   }
 
-  #sent(thread: ThreadReader<Name>, from: Name, to: Name, type: string, sentUs: number): void {
-    const { slots, because } = thread
-    const kind = kinds[slots.kind] as Kind
-    thread.because = 0
+  #trackSent(thread: ThreadTraceReader<NameEntry>, from: NameEntry, to: NameEntry, type: string, sentUs: number): void {
+    const { slots, causeStamp } = thread
+    const kind = envelopeKinds[slots.kind] as EnvelopeKind
+    thread.causeStamp = 0
     if (kind === 'monitor' || kind === 'demonitor') return // No turn handles these kinds, so they would appear to be lost.
-    const last = from.stretch === thread.stretch ? from.cause : 0
-    const cause = because === 0 ? last : thread.arrivals.id(because, to.number)
+    const last = from.continuityToken === thread.continuityToken ? from.cause : 0
+    const cause = causeStamp === 0 ? last : thread.handledIndex.findId(causeStamp, to.number)
     const key = keyOf(from.number, slots.stamp)
-    const twin = this.#flights.get(key)
-    if (this.#flights.size >= flightsMax) this.#loseSight()
-    const flight = flightOf(slots, sentUs, cause, from, to, type, thread.text(slots.more))
-    if (twin !== undefined) this.#twins.set(flight, twin)
-    this.#flights.set(key, flight)
+    const colliding = this.#inFlight.get(key)
+    if (this.#inFlight.size >= inFlightMax) this.#evictOldest()
+    const message = createInFlightMessage(slots, sentUs, cause, from, to, type, thread.text(slots.extra))
+    if (colliding !== undefined) this.#collisions.set(message, colliding)
+    this.#inFlight.set(key, message)
   }
 
   /** Drops many of the oldest messages at once, because finding a Map's first entry gets slower with every deletion. */
-  #loseSight(): void {
-    let count = flightsMax / 4
-    for (const key of this.#flights.keys()) {
-      this.#flights.delete(key)
+  #evictOldest(): void {
+    let count = inFlightMax / 4
+    for (const key of this.#inFlight.keys()) {
+      this.#inFlight.delete(key)
       if (--count === 0) return
     }
   }
 
-  #arrived(thread: ThreadReader<Name>, to: Name, from: Name, type: string, atUs: number): MessageRecord {
+  #completeMessage(thread: ThreadTraceReader<NameEntry>, to: NameEntry, from: NameEntry, type: string, atUs: number): MessageRecord {
     const { slots } = thread
-    const isFromOutside = slots.op === Op.arrived
-    let flight = isFromOutside ? undefined : this.#land(keyOf(from.number, slots.more), to.text)
-    if (flight === undefined) {
-      const sentUs = isFromOutside ? atUs : atUs - delayOf(slots.stamp, slots.more)
-      flight = flightOf(slots, sentUs, 0, from, to, type, isFromOutside ? thread.text(slots.more) : '')
+    const isFromOutside = slots.op === TraceOp.arrived
+    let message = isFromOutside ? undefined : this.#takeInFlight(keyOf(from.number, slots.extra), to.text)
+    if (message === undefined) {
+      const sentUs = isFromOutside ? atUs : atUs - delayOf(slots.stamp, slots.extra)
+      message = createInFlightMessage(slots, sentUs, 0, from, to, type, isFromOutside ? thread.text(slots.extra) : '')
     }
-    flight.atUs = atUs
-    flight.id = ++this.#idLast
-    return flight
+    message.atUs = atUs
+    message.id = ++this.#idLast
+    return message
   }
 
   /** Removes and returns a message in flight. If two have the same key, the receiver decides between them. */
-  #land(key: number, to: string): Flight | undefined {
-    const flight = this.#flights.get(key)
-    if (flight === undefined) return undefined
-    const twin = this.#twins.get(flight)
-    if (twin === undefined) this.#flights.delete(key)
-    else if (flight.to === to) this.#flights.set(key, twin)
+  #takeInFlight(key: number, to: string): InFlightMessage | undefined {
+    const message = this.#inFlight.get(key)
+    if (message === undefined) return undefined
+    const colliding = this.#collisions.get(message)
+    if (colliding === undefined) this.#inFlight.delete(key)
+    else if (message.to === to) this.#inFlight.set(key, colliding)
     else {
-      this.#twins.delete(flight)
-      return twin
+      this.#collisions.delete(message)
+      return colliding
     }
-    return flight
+    return message
   }
 
-  #tellLostMessage(record: MessageRecord): void {
-    this.#told.push({ ...record, isLost: true })
+  #emitLost(record: MessageRecord): void {
+    this.#output.push({ ...record, isLost: true })
   }
 
   // Lost messages and gaps --------------------------------------------------------------------------
 
-  #tellLost(): void {
+  #expireInFlight(): void {
     const untilUs = this.#untilUs
     const due = this.#deaths.filter(({ atUs }) => atUs + graceUs <= untilUs)
     this.#deaths = this.#deaths.filter(({ atUs }) => atUs + graceUs > untilUs)
-    for (const [key, flight] of this.#flights) {
-      const isLate = flight.sentUs + lostAfterUs <= untilUs
+    for (const [key, message] of this.#inFlight) {
+      const isLate = message.sentUs + lostAfterUs <= untilUs
       if (!isLate && due.length === 0) return
-      if (isLate || due.some(({ address, atUs }) => flight.sentUs <= atUs && ownerOf(flight.to) === address)) {
-        this.#flights.delete(key)
-        this.#tellLostOne(flight)
+      if (isLate || due.some(({ address, atUs }) => message.sentUs <= atUs && ownerOf(message.to) === address)) {
+        this.#inFlight.delete(key)
+        this.#expireMessage(message)
       }
     }
   }
 
-  #tellLostOne(flight: Flight): void {
-    const twin = this.#twins.get(flight)
-    if (twin !== undefined) this.#tellLostOne(twin)
+  #expireMessage(message: InFlightMessage): void {
+    const colliding = this.#collisions.get(message)
+    if (colliding !== undefined) this.#expireMessage(colliding)
     // Do not report a loss if the message may have been handled during a gap, or if it is a `down`, which is dropped
     // when the receiver does not need it.
-    if (flight.sentUs <= this.#gapUs || flight.kind === 'down') return
-    this.#tellLostMessage({ ...flight, atUs: this.#untilUs, id: ++this.#idLast })
+    if (message.sentUs <= this.#gapUs || message.kind === 'down') return
+    this.#emitLost({ ...message, atUs: this.#untilUs, id: ++this.#idLast })
   }
 
-  #gap(skipped: readonly Skipped[]): TraceRecord {
+  #gap(skipped: readonly SkippedRange[]): TraceRecord {
     const atUs = Math.max(...skipped.map(skip => skip.atUs))
     this.#gapUs = Math.max(this.#gapUs, atUs)
     const messages = skipped.reduce((sum, skip) => sum + skip.messages, 0)
@@ -291,70 +291,78 @@ export class Recall {
   }
 
   /** Emits a gap for the events that a throttled thread did not record before `atUs`. */
-  #tellHeldBack(thread: ThreadReader<Name>, atUs: number): void {
-    const { more: messages, lastUs } = thread.slots
-    thread.stretch = {}
-    thread.because = 0
+  #emitThrottleGap(thread: ThreadTraceReader<NameEntry>, atUs: number): void {
+    const { extra: messages, lastUs } = thread.slots
+    thread.continuityToken = {}
+    thread.causeStamp = 0
     this.#gapUs = Math.max(this.#gapUs, atUs)
-    if (messages > 0) this.#told.push({ what: 'gap', atUs, sinceUs: Math.min(atUs, lastUs || atUs), messages })
+    if (messages > 0) this.#output.push({ what: 'gap', atUs, sinceUs: Math.min(atUs, lastUs || atUs), messages })
   }
 
-  #missed(op: number, atUs: number): void {
+  #countUnnamed(op: number, atUs: number): void {
     this.#unnamed ??= { sinceUs: atUs, messages: 0 }
-    if (op === Op.handled || op === Op.arrived) this.#unnamed.messages++
+    if (op === TraceOp.handled || op === TraceOp.arrived) this.#unnamed.messages++
   }
 
-  #tellUnnamed(atUs: number): void {
-    if (this.#unnamed !== undefined && this.#unnamed.messages > 0) this.#told.push({ what: 'gap', atUs, ...this.#unnamed })
+  #emitUnnamedGap(atUs: number): void {
+    if (this.#unnamed !== undefined && this.#unnamed.messages > 0) this.#output.push({ what: 'gap', atUs, ...this.#unnamed })
     this.#unnamed = undefined
     this.#gapUs = Math.max(this.#gapUs, atUs)
   }
 
   // Names -------------------------------------------------------------------------------------------
 
-  #named(text: string): Name {
-    const known = this.#names.get(text)
-    if (known !== undefined) return known
-    const name = { text, number: this.#names.size, cause: 0, stretch: {}, starter: 0 }
+  #internName(text: string): NameEntry {
+    const existing = this.#names.get(text)
+    if (existing !== undefined) return existing
+    const name = { text, number: this.#names.size, cause: 0, continuityToken: {}, spawnCause: 0 }
     this.#names.set(text, name)
     return name
   }
 
-  #forget(): void {
+  #resetNames(): void {
     this.#names.clear()
-    this.#flights.clear()
-    for (const { names, arrivals } of this.#threads) {
+    this.#inFlight.clear()
+    for (const { names, handledIndex } of this.#threads) {
       names.reset()
-      arrivals.clear()
+      handledIndex.clear()
     }
   }
 }
 
 /** Creates the record of a sent message. Its ID and arrival time are filled in when it arrives. */
-function flightOf(slots: SlotReader, sentUs: number, cause: number, from: Name, to: Name, type: string, text: string): Flight {
-  const kind = kinds[slots.kind] as Kind
-  const flight: Flight = { what: 'message', atUs: 0, sentUs, id: 0, cause, from: from.text, to: to.text, kind, type, text }
-  const { stream } = isNamed(slots.kind) ? none : streamOf(kind, slots.type)
-  if (stream !== undefined) flight.stream = stream
-  return flight
+function createInFlightMessage(
+  slots: SlotReader,
+  sentUs: number,
+  cause: number,
+  from: NameEntry,
+  to: NameEntry,
+  type: string,
+  text: string
+): InFlightMessage {
+  const kind = envelopeKinds[slots.kind] as EnvelopeKind
+  const message: InFlightMessage = { what: 'message', atUs: 0, sentUs, id: 0, cause, from: from.text, to: to.text, kind, type, text }
+  const { stream } = hasMessageName(slots.kind) ? noStream : streamOf(kind, slots.type)
+  if (stream !== undefined) message.stream = stream
+  return message
 }
 
 /**
  * Returns the per-thread limit that divides `total` fairly (max-min fairness). A thread that needs less leaves the rest
  * to the others.
  */
-function levelOf(wishes: readonly number[], total: number): number {
-  let left = total
-  let others = wishes.length
-  for (const wish of [...wishes].sort((a, b) => a - b)) {
-    if (wish * others > left) break
-    left -= wish
+function fairShare(demands: readonly number[], total: number): number {
+  let remaining = total
+  let others = demands.length
+  for (const demand of [...demands].sort((a, b) => a - b)) {
+    if (demand * others > remaining) break
+    remaining -= demand
     others--
   }
-  return others === 0 ? slotsMax : Math.floor(left / others)
+  return others === 0 ? slotsMax : Math.floor(remaining / others)
 }
 
-const none: ReturnType<typeof streamOf> = {}
+const noStream: ReturnType<typeof streamOf> = {}
 
 /** Combines a sender's ID and a stamp into one key. The factor of 2 is needed because a stamp can slightly exceed `epochUs`. */
 const keyOf = (number: number, stamp: number): number => number * 2 * epochUs + stamp

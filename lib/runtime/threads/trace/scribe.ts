@@ -4,7 +4,7 @@
 // - The time within the current epoch.
 // - The IDs of the two actors.
 // - The event type, the envelope kind, the message name or request ID, and the epoch.
-// - An extra word whose meaning depends on the event type (see `Op`).
+// - An extra word whose meaning depends on the event type (see `TraceOp`).
 //
 // Times are Lamport timestamps. A thread never gives two messages the same time, and a message is always handled later
 // than it was sent, regardless of the clocks. Message bodies are summarized only while a reader is watching, except for
@@ -19,22 +19,32 @@
 // of actors, which usually repeats.
 
 import { getHeapStatistics } from 'node:v8'
-import type { Dispatcher, Envelope, Kind, Occasion, Tracer } from '../../actor/index.js'
-import { digest, isOfElection } from '../../trace/index.js'
+import type { Dispatcher, Envelope, EnvelopeKind, Tracer, TurnTrigger } from '../../actor/index.js'
+import { isElectionBatch, summarizeMessage } from '../../trace/index.js'
 import type { ClusterClock } from '../clocks/clock.js'
 import type { TraceSetup } from './archive.js'
-import { handledAt, headAt, holdsAt, type Memory, memoryIn, slotsMax, untilAt, watchedAt, watchUnitUs } from './memory.js'
-import { NameBook } from './name-book.js'
+import {
+  handledCountWord,
+  headWord,
+  slotsMax,
+  type TraceMemory,
+  throttledWord,
+  viewTraceMemory,
+  watchedUntilWord,
+  watchUnitUs,
+  writeLimitWord
+} from './memory.js'
+import { NameTableWriter } from './name-book.js'
 
 /** The event types of a slot. 0 means that the slot has not been written yet. */
-export const Op = {
+export const TraceOp = {
   /**
    * A turn started that handles no message, and the extra word is the stamp of its cause. Without an actor, the slot
    * instead marks the end of a gap, and the extra word is the number of skipped messages.
    */
-  began: 1,
+  turnStarted: 1,
   /** The next message was not caused by the one that its sender handled last. The extra word is the stamp of the actual cause. */
-  because: 2,
+  causedBy: 2,
   /** A message was sent. The extra word is the position of its summary text. */
   sent: 3,
   /** A message was handled. The extra word is its stamp. */
@@ -47,13 +57,13 @@ export const Op = {
   spawned: 7
 } as const
 
-export const kinds: readonly Kind[] = [
+export const envelopeKinds: readonly EnvelopeKind[] = [
   ...(['tell', 'ask', 'open', 'answer', 'failure', 'cancel', 'opened', 'items'] as const),
   ...(['end', 'credit', 'stop', 'monitor', 'demonitor', 'down', 'lost'] as const)
 ]
 /** Whether this kind is recorded with its message name. Other kinds are recorded with their request number. */
-export const isNamed = (code: number): boolean => code < 3
-const kindCodes = new Map(kinds.map((kind, code) => [kind, code]))
+export const hasMessageName = (code: number): boolean => code < 3
+const kindCodes = new Map(envelopeKinds.map((kind, code) => [kind, code]))
 
 export const nameBits = 14
 const idMask = (1 << nameBits) - 1
@@ -62,53 +72,53 @@ export const epochBits = 11
 /** Time restarts from zero after each epoch of about 18 minutes, so that stamps remain small integers. */
 export const epochUs = 2 ** 30
 
-const lookEvery = 4
+const turnsPerClockRead = 4
 const aheadUsMax = 1_000_000 // A sender's clock is never this far ahead, so such a stamp must be from another epoch.
 const textsPerTick = 32
 const textsSavedMax = 256 // Limits a burst of message summaries, because the text ring cannot hold many more.
 const tickUs = 1 << 14
 /**
- * While no reader is watching, a thread earns `share` slots per period and saves the unused ones, so a burst after an
- * idle time is recorded in full. Periods start at the same moment in all threads, so the samples from busy threads
- * contain whole requests.
+ * While no reader is watching, a thread earns `slotsPerPeriod` slots per period and saves the unused ones, so a burst
+ * after an idle time is recorded in full. Periods start at the same moment in all threads, so the samples from busy
+ * threads contain whole requests.
  */
-const shareUs = 1 << 21
-const share = 1_024
+const budgetPeriodUs = 1 << 21
+const slotsPerPeriod = 1_024
 const loadEveryUs = 1_000_000
 
-export const note = { logged: 0, load: 1 } as const
+export const noteKinds = { logged: 0, load: 1 } as const
 
 /** A thread's load, as `[turns, busyMs, waiting, heapBytes]`. */
-export type Load = readonly [number, number, number, number]
+export type ThreadLoad = readonly [number, number, number, number]
 
 /** The time source, which is `performance` or a fake clock in tests. */
-export interface Clock {
+export interface TraceClock {
   now(): number
 }
 
-export class Scribe implements Tracer {
+export class TraceWriter implements Tracer {
   /** Index 0 holds the latest clock reading by any code in this thread. Index 1 holds the reading that was last used to time a turn. */
-  readonly looks = new Float64Array(2)
-  readonly #memory: Memory
+  readonly clockReadings = new Float64Array(2)
+  readonly #memory: TraceMemory
   readonly #header: Int32Array
   readonly #slots: Int32Array
-  readonly #names: NameBook
-  readonly #load: () => Load
-  readonly #clock: Clock
+  readonly #names: NameTableWriter
+  readonly #load: () => ThreadLoad
+  readonly #clock: TraceClock
   #originMs: number // The start of this epoch.
   #epoch = 0
   #epochBits = 0
-  #at = 0 // The current time in microseconds since the start of the epoch.
+  #timeUs = 0 // The current time in microseconds since the start of the epoch.
   #head = 0
-  #unseen = 0
+  #turnsSinceClockRead = 0
   #handled = 0
-  #until = slotsMax // The slot at which throttling starts.
-  #shares = 0 // The last period whose slots were added to the budget.
+  #writeLimit = slotsMax // The slot at which throttling starts.
+  #budgetPeriod = 0 // The last period whose slots were added to the budget.
   /**
    * Whether events have been skipped since the last recorded one. The next two fields hold the number of skipped
    * messages and the time of the last skip.
    */
-  #isHolding = false
+  #isThrottled = false
   #missed = 0
   #missedAt = 0
   #stamp = 0 // The stamp of the last message handled.
@@ -124,11 +134,11 @@ export class Scribe implements Tracer {
   #generation = 0 // The name table generation that these numbers belong to.
 
   /** `originMs` is the value of this thread's `performance.now()` when the trace started. */
-  constructor(memory: Memory, originMs: number, load: () => Load, clock: Clock = performance) {
+  constructor(memory: TraceMemory, originMs: number, load: () => ThreadLoad, clock: TraceClock = performance) {
     this.#memory = memory
     this.#header = memory.header
     this.#slots = memory.slots
-    this.#names = new NameBook(memory)
+    this.#names = new NameTableWriter(memory)
     this.#originMs = originMs
     this.#load = load
     this.#clock = clock
@@ -136,165 +146,166 @@ export class Scribe implements Tracer {
 
   /** Reads the clock and returns the microseconds since the trace started. */
   nowUs(): number {
-    this.looks[0] = this.#clock.now()
-    this.#look()
-    return this.#epoch * epochUs + this.#at
+    this.clockReadings[0] = this.#clock.now()
+    this.#advanceTime()
+    return this.#epoch * epochUs + this.#timeUs
   }
 
   sent(envelope: Envelope): number {
-    if (this.#holds(envelope)) return ++this.#at
+    if (this.#shouldSkip(envelope)) return ++this.#timeUs
     const { from, to, id, stamp: cause = 0 } = envelope
-    if (cause !== 0 && cause !== this.#stamp) this.#write(Op.because, from, to, envelope.kind, envelope.type, cause)
-    const stamp = ++this.#at
-    const isTold = this.#textsLeft > 0 || (envelope.type === 'raft' && isOfElection(envelope.body))
-    this.#write(Op.sent, from, to, envelope.kind, envelope.type, isTold ? this.#text(envelope) : 0, id)
+    if (cause !== 0 && cause !== this.#stamp) this.#write(TraceOp.causedBy, from, to, envelope.kind, envelope.type, cause)
+    const stamp = ++this.#timeUs
+    const includesText = this.#textsLeft > 0 || (envelope.type === 'raft' && isElectionBatch(envelope.body))
+    this.#write(TraceOp.sent, from, to, envelope.kind, envelope.type, includesText ? this.#writeText(envelope) : 0, id)
     return stamp
   }
 
   handled(envelope: Envelope): void {
     const { from, to, kind, type, id, stamp = 0 } = envelope
-    this.#look()
-    const ahead = stamp - this.#at
-    if (ahead >= 0 && ahead < aheadUsMax) this.#at = stamp + 1
+    this.#advanceTime()
+    const ahead = stamp - this.#timeUs
+    if (ahead >= 0 && ahead < aheadUsMax) this.#timeUs = stamp + 1
     this.#stamp = stamp
-    if (this.#holds(envelope)) return void this.#missed++
-    this.#header[handledAt] = this.#handled = (this.#handled + 1) | 0
-    if (stamp !== 0) this.#write(Op.handled, to, from, kind, type, stamp, id)
-    else this.#write(Op.arrived, to, from, kind, type, this.#textsLeft > 0 ? this.#text(envelope) : 0, id)
+    if (this.#shouldSkip(envelope)) return void this.#missed++
+    this.#header[handledCountWord] = this.#handled = (this.#handled + 1) | 0
+    if (stamp !== 0) this.#write(TraceOp.handled, to, from, kind, type, stamp, id)
+    else this.#write(TraceOp.arrived, to, from, kind, type, this.#textsLeft > 0 ? this.#writeText(envelope) : 0, id)
   }
 
-  began(address: string, occasion: Occasion, cause: number): void {
-    if (occasion === 'settled') return // A `settled` turn keeps the cause of the preceding turn.
-    this.looks[0] = this.#clock.now()
-    this.#look()
+  turnStarted(address: string, trigger: TurnTrigger, cause: number): void {
+    if (trigger === 'settled') return // A `settled` turn keeps the cause of the preceding turn.
+    this.clockReadings[0] = this.#clock.now()
+    this.#advanceTime()
     this.#stamp = 0
-    if (this.#holds()) return
-    this.#write(Op.began, address, '', 'tell', '', cause)
+    if (this.#shouldSkip()) return
+    this.#write(TraceOp.turnStarted, address, '', 'tell', '', cause)
   }
 
   lost({ from, to, kind, type, id, stamp = 0 }: Envelope): void {
-    this.looks[0] = this.#clock.now()
-    this.#look()
-    if (this.#holds()) return
-    this.#write(Op.lost, to, from, kind, type, stamp, id)
+    this.clockReadings[0] = this.#clock.now()
+    this.#advanceTime()
+    if (this.#shouldSkip()) return
+    this.#write(TraceOp.lost, to, from, kind, type, stamp, id)
   }
 
   /** Records a spawn, so that the child's first turn inherits the cause of the parent's current turn. */
   spawned(parent: string, address: string): void {
-    if (!this.#holds()) this.#write(Op.spawned, parent, address, 'tell', '', 0)
+    if (!this.#shouldSkip()) this.#write(TraceOp.spawned, parent, address, 'tell', '', 0)
   }
 
   /** Records a log entry. `line` is the whole entry as JSON. If it is too long, the entry is recorded without its fields. */
   logged(address: string, event: string, line: string): void {
     const { notes } = this.#memory
     const atUs = this.nowUs()
-    if (notes.write(note.logged, atUs, line) < 0) notes.write(note.logged, atUs, JSON.stringify({ actor: address, event, fields: {} }))
+    if (notes.write(noteKinds.logged, atUs, line) < 0)
+      notes.write(noteKinds.logged, atUs, JSON.stringify({ actor: address, event, fields: {} }))
   }
 
   /**
    * Returns whether to skip an event because the write limit is reached. Raft election messages are never skipped,
    * because they explain why there was no leader.
    */
-  #holds(envelope?: Envelope): boolean {
-    if (((this.#head - this.#until) | 0) < 0) return false
-    if (!this.#isHolding) this.#header[holdsAt] = 1
-    this.#isHolding = true
-    this.#missedAt = this.#at
-    if (envelope?.type !== 'raft' || !isOfElection(envelope.body)) return true
-    this.#goOn()
+  #shouldSkip(envelope?: Envelope): boolean {
+    if (((this.#head - this.#writeLimit) | 0) < 0) return false
+    if (!this.#isThrottled) this.#header[throttledWord] = 1
+    this.#isThrottled = true
+    this.#missedAt = this.#timeUs
+    if (envelope?.type !== 'raft' || !isElectionBatch(envelope.body)) return true
+    this.#endThrottling()
     return false
   }
 
-  #goOn(): void {
-    this.#header[handledAt] = this.#handled = (this.#handled + this.#missed) | 0
-    this.#note(this.#missedAt, 0, (Op.began << 29) | this.#epochBits, this.#missed)
-    this.#header[holdsAt] = 0
-    this.#isHolding = false
+  #endThrottling(): void {
+    this.#header[handledCountWord] = this.#handled = (this.#handled + this.#missed) | 0
+    this.#writeSlot(this.#missedAt, 0, (TraceOp.turnStarted << 29) | this.#epochBits, this.#missed)
+    this.#header[throttledWord] = 0
+    this.#isThrottled = false
     this.#missed = 0
   }
 
-  #look(): void {
-    const { looks } = this
-    if (looks[0] === looks[1]) {
-      if (++this.#unseen < lookEvery) {
-        this.#at++
+  #advanceTime(): void {
+    const { clockReadings } = this
+    if (clockReadings[0] === clockReadings[1]) {
+      if (++this.#turnsSinceClockRead < turnsPerClockRead) {
+        this.#timeUs++
         return
       }
-      looks[0] = this.#clock.now()
+      clockReadings[0] = this.#clock.now()
     }
-    this.#unseen = 0
-    const nowMs = looks[0] as number
-    looks[1] = nowMs
+    this.#turnsSinceClockRead = 0
+    const nowMs = clockReadings[0] as number
+    clockReadings[1] = nowMs
     const us = (nowMs - this.#originMs) * 1000
     if (us >= this.#tickAt) return this.#tick(us)
     const at = us | 0
-    this.#at = at > this.#at ? at : this.#at + 1
+    this.#timeUs = at > this.#timeUs ? at : this.#timeUs + 1
   }
 
   // Does the periodic work that is not needed in every turn: it updates the epoch and the budgets, and reports the load.
   #tick(us: number): void {
-    const at = Math.max(Math.floor(us), this.#at + 1)
+    const at = Math.max(Math.floor(us), this.#timeUs + 1)
     const epochs = Math.floor(at / epochUs)
     this.#epoch += epochs
     this.#epochBits = this.#epoch & ((1 << epochBits) - 1)
     this.#originMs += (epochs * epochUs) / 1000
-    this.#at = at % epochUs
-    this.#tickAt = Math.min(this.#at + tickUs, (this.#at | (shareUs - 1)) + 1)
+    this.#timeUs = at % epochUs
+    this.#tickAt = Math.min(this.#timeUs + tickUs, (this.#timeUs | (budgetPeriodUs - 1)) + 1)
     if (epochs > 0) this.#missedAt = 0
-    const atUs = this.#epoch * epochUs + this.#at
-    const isWatched = (this.#header[watchedAt] as number) * watchUnitUs > atUs
+    const atUs = this.#epoch * epochUs + this.#timeUs
+    const isWatched = (this.#header[watchedUntilWord] as number) * watchUnitUs > atUs
     this.#textsLeft = isWatched ? Math.min(textsSavedMax, this.#textsLeft + textsPerTick) : 0
-    this.#until = isWatched ? Atomics.load(this.#header, untilAt) : this.#ownUntil(atUs)
-    if (this.#isHolding && ((this.#head - this.#until) | 0) < 0) this.#goOn()
+    this.#writeLimit = isWatched ? Atomics.load(this.#header, writeLimitWord) : this.#unwatchedWriteLimit(atUs)
+    if (this.#isThrottled && ((this.#head - this.#writeLimit) | 0) < 0) this.#endThrottling()
     if (atUs < this.#loadAtUs) return
     this.#loadAtUs = atUs + loadEveryUs
     this.#names.forgetBefore((this.#head - slotsMax) | 0)
-    this.#memory.notes.write(note.load, atUs, JSON.stringify(this.#load()))
+    this.#memory.notes.write(noteKinds.load, atUs, JSON.stringify(this.#load()))
   }
 
   /** Returns the slot up to which the thread may write while no reader is watching. */
-  #ownUntil(atUs: number): number {
-    const shares = Math.floor(atUs / shareUs)
-    const more = (shares - this.#shares) * share
-    this.#shares = shares
-    const left = Math.max(0, (this.#until - this.#head) | 0)
-    return (this.#head + Math.min(slotsMax, left + more)) | 0
+  #unwatchedWriteLimit(atUs: number): number {
+    const period = Math.floor(atUs / budgetPeriodUs)
+    const earnedSlots = (period - this.#budgetPeriod) * slotsPerPeriod
+    this.#budgetPeriod = period
+    const unusedSlots = Math.max(0, (this.#writeLimit - this.#head) | 0)
+    return (this.#head + Math.min(slotsMax, unusedSlots + earnedSlots)) | 0
   }
 
-  #text({ body }: Envelope): number {
+  #writeText({ body }: Envelope): number {
     this.#textsLeft--
-    const text = digest(body)
+    const text = summarizeMessage(body)
     return text === '' ? 0 : this.#memory.texts.write(0, 0, text) | 1
   }
 
   /** Writes an event. `self` is the actor in this thread that sends or handles the message. */
-  #write(op: number, self: string, other: string, kind: Kind, type: string, more: number, id = 0): void {
-    if (self !== this.#self || other !== this.#other || (type !== '' && type !== this.#type)) this.#turnTo(self, other, type)
-    const what = (op << 29) | codeOf(kind) | (type === '' ? (id & idMask) << epochBits : this.#typeBits) | this.#epochBits
-    this.#note(this.#at, this.#pair, what, more)
+  #write(op: number, self: string, other: string, kind: EnvelopeKind, type: string, extra: number, id = 0): void {
+    if (self !== this.#self || other !== this.#other || (type !== '' && type !== this.#type)) this.#cacheNames(self, other, type)
+    const eventBits = (op << 29) | codeOf(kind) | (type === '' ? (id & idMask) << epochBits : this.#typeBits) | this.#epochBits
+    this.#writeSlot(this.#timeUs, this.#pair, eventBits, extra)
   }
 
-  #note(at: number, pair: number, what: number, more: number): void {
+  #writeSlot(at: number, pair: number, eventBits: number, extra: number): void {
     const slots = this.#slots
     const slot = this.#head
-    const place = (slot & (slotsMax - 1)) << 2
-    slots[place] = at
-    slots[place + 1] = pair
-    slots[place + 2] = what
-    slots[place + 3] = more
-    this.#header[headAt] = this.#head = (slot + 1) | 0
+    const index = (slot & (slotsMax - 1)) << 2
+    slots[index] = at
+    slots[index + 1] = pair
+    slots[index + 2] = eventBits
+    slots[index + 3] = extra
+    this.#header[headWord] = this.#head = (slot + 1) | 0
   }
 
-  #turnTo(self: string, other: string, type: string): void {
+  #cacheNames(self: string, other: string, type: string): void {
     const slot = this.#head
     const names = this.#names
     let generation: number
     do {
       generation = names.generation
-      this.#pair = (names.number(self, slot) << 16) | names.number(other, slot)
+      this.#pair = (names.intern(self, slot) << 16) | names.intern(other, slot)
       if (type !== '' || generation !== this.#generation) {
         this.#type = type
-        this.#typeBits = names.number(type, slot) << epochBits
+        this.#typeBits = names.intern(type, slot) << epochBits
       }
     } while (names.generation !== generation)
     this.#generation = generation
@@ -303,17 +314,17 @@ export class Scribe implements Tracer {
   }
 }
 
-export const scribeOf = ({ memory, beganMs }: TraceSetup, clock: ClusterClock, load: () => Load): Scribe =>
-  new Scribe(memoryIn(memory), clock.hereMs(beganMs), load)
+export const createTraceWriter = ({ memory, beganMs }: TraceSetup, clock: ClusterClock, load: () => ThreadLoad): TraceWriter =>
+  new TraceWriter(viewTraceMemory(memory), clock.hereMs(beganMs), load)
 
 /** Measures a thread's load. The busy time covers the whole event loop, so it includes I/O handling outside of turns. */
-export function loadOf(dispatcher: Dispatcher, turns: number): Load {
+export function threadLoadOf(dispatcher: Dispatcher, turns: number): ThreadLoad {
   const waiting = dispatcher.metrics().reduce((sum, { mailbox }) => sum + mailbox, 0)
   return [turns >>> 0, Math.round(performance.eventLoopUtilization().active), waiting, getHeapStatistics().used_heap_size]
 }
 
 /** Encodes an envelope kind, avoiding a map lookup for the most common kinds. */
-function codeOf(kind: Kind): number {
+function codeOf(kind: EnvelopeKind): number {
   switch (kind) {
     case 'tell':
       return 0

@@ -3,18 +3,18 @@
 // It only returns slots that were written completely. Slots that were overwritten, or that exceed the limit of one
 // read, are skipped, and their messages are counted.
 
-import { handledAt, headAt, type Memory, slotsMax, slotWords } from './memory.js'
-import { epochBits, epochUs, nameBits, Op } from './scribe.js'
+import { handledCountWord, headWord, slotsMax, slotWords, type TraceMemory } from './memory.js'
+import { epochBits, epochUs, nameBits, TraceOp } from './scribe.js'
 
 /** This many slots past the writer's published position may already be overwritten, because processors can reorder writes. */
 const tornMax = 64
 const mask = slotsMax - 1
-const lapUs = epochUs * 2 ** epochBits // The epoch counter wraps around after this time.
-const earlyUsMax = 60_000_000 // A slot's time is never this far ahead of the current time.
+const epochWrapUs = epochUs * 2 ** epochBits // The epoch counter wraps around after this time.
+const futureUsMax = 60_000_000 // A slot's time is never this far ahead of the current time.
 const nameMask = (1 << nameBits) - 1
 const wordOfOp = 2
 
-export interface Skipped {
+export interface SkippedRange {
   readonly sinceUs: number
   readonly atUs: number
   readonly messages: number
@@ -25,54 +25,54 @@ export class SlotReader {
   atUs = Number.POSITIVE_INFINITY
   /** The number of reads that have skipped slots. */
   skips = 0
-  readonly #memory: Memory
+  readonly #memory: TraceMemory
   #slot = -1 // The number of the current slot, or of the next one if none remain.
   #copy = new Int32Array(0)
-  #place = 0 // The current slot's position in the copy.
+  #offset = 0 // The current slot's position in the copy.
   #handled = 0
   /** The time of the previous slot, or 0 if there was none. */
   lastUs = 0
   #nowUs = 0
 
-  constructor(memory: Memory) {
+  constructor(memory: TraceMemory) {
     this.#memory = memory
   }
 
   /** Copies up to `slotsLimit` of the newest unread slots. Returns the range of skipped messages, if any. */
-  take(slotsLimit: number, nowUs: number): Skipped | undefined {
+  take(slotsLimit: number, nowUs: number): SkippedRange | undefined {
     const { header, slots } = this.#memory
     const isFirst = this.#nowUs === 0
     this.#nowUs = nowUs
-    const end = Atomics.load(header, headAt)
-    const handled = Atomics.load(header, handledAt)
-    const isYoung = slots[(end & mask) * slotWords + wordOfOp] === 0
-    const from = isFirst ? (isYoung ? 0 : (end - slotsMax) | 0) : this.#slot
-    const count = Math.min((end - from) | 0, slotsLimit, isYoung ? slotsMax : slotsMax - tornMax)
-    const copy = copied(slots, (end - count) | 0, count)
+    const end = Atomics.load(header, headWord)
+    const handled = Atomics.load(header, handledCountWord)
+    const isFirstLap = slots[(end & mask) * slotWords + wordOfOp] === 0
+    const from = isFirst ? (isFirstLap ? 0 : (end - slotsMax) | 0) : this.#slot
+    const count = Math.min((end - from) | 0, slotsLimit, isFirstLap ? slotsMax : slotsMax - tornMax)
+    const copy = copySlots(slots, (end - count) | 0, count)
     // Discard the slots that may have been overwritten during the copy.
-    const torn = isYoung ? 0 : Math.max(0, Math.min(count, count + tornMax - slotsMax + ((Atomics.load(header, headAt) - end) | 0)))
+    const torn = isFirstLap ? 0 : Math.max(0, Math.min(count, count + tornMax - slotsMax + ((Atomics.load(header, headWord) - end) | 0)))
     this.#copy = copy
-    this.#place = torn * slotWords
+    this.#offset = torn * slotWords
     this.#slot = (end - count + torn) | 0
     this.atUs = this.#timeUs()
-    const before = this.#handled
+    const handledBefore = this.#handled
     this.#handled = handled
     if (this.#slot === from) return undefined
     this.skips++
-    const messages = ((handled - before) | 0) - this.#handledInCopy()
+    const messages = ((handled - handledBefore) | 0) - this.#handledInCopy()
     return messages > 0 ? { sinceUs: this.lastUs, atUs: Math.min(this.atUs, nowUs), messages } : undefined
   }
 
   /** The number of slots that have been written but not read yet. */
   get unread(): number {
-    const count = (Atomics.load(this.#memory.header, headAt) - this.#slot) | 0
+    const count = (Atomics.load(this.#memory.header, headWord) - this.#slot) | 0
     return count < 0 || count > slotsMax ? slotsMax : count
   }
 
   next(): void {
     this.lastUs = this.atUs
     this.#slot = (this.#slot + 1) | 0
-    this.#place += slotWords
+    this.#offset += slotWords
     this.atUs = this.#timeUs()
   }
 
@@ -106,33 +106,33 @@ export class SlotReader {
     return this.#word(0)
   }
 
-  get more(): number {
+  get extra(): number {
     return this.#word(3)
   }
 
   #word(at: number): number {
-    return this.#copy[this.#place + at] as number
+    return this.#copy[this.#offset + at] as number
   }
 
   #timeUs(): number {
-    if (this.#place >= this.#copy.length) return Number.POSITIVE_INFINITY
+    if (this.#offset >= this.#copy.length) return Number.POSITIVE_INFINITY
     const epoch = this.#word(2) & ((1 << epochBits) - 1)
     const us = epoch * epochUs + this.#word(0)
-    return us + Math.floor((this.#nowUs + earlyUsMax - us) / lapUs) * lapUs
+    return us + Math.floor((this.#nowUs + futureUsMax - us) / epochWrapUs) * epochWrapUs
   }
 
   #handledInCopy(): number {
     let count = 0
-    for (let at = this.#place + wordOfOp; at < this.#copy.length; at += slotWords) {
+    for (let at = this.#offset + wordOfOp; at < this.#copy.length; at += slotWords) {
       const op = (this.#copy[at] as number) >>> 29
-      if (op === Op.handled || op === Op.arrived) count++
-      else if (op === Op.began && this.#copy[at - 1] === 0) count += this.#copy[at + 1] as number
+      if (op === TraceOp.handled || op === TraceOp.arrived) count++
+      else if (op === TraceOp.turnStarted && this.#copy[at - 1] === 0) count += this.#copy[at + 1] as number
     }
     return count
   }
 }
 
-function copied(slots: Int32Array, from: number, count: number): Int32Array<ArrayBuffer> {
+function copySlots(slots: Int32Array, from: number, count: number): Int32Array<ArrayBuffer> {
   const copy = new Int32Array(count * slotWords)
   const begin = from & mask
   const first = Math.min(count, slotsMax - begin)

@@ -4,10 +4,10 @@
 // A password is only sent to the port that hashes it. It never reaches the log or another member.
 
 import { cryptoPort } from '../../../io/crypto/index.js'
-import { ask, type Flow, passOn, type Refusal, refuse } from '../../../runtime/actor/index.js'
+import { ask, type Flow, propagateFailure, type Rejection, reject } from '../../../runtime/actor/index.js'
 import { type AuthChange, authLimits, rootName } from '../../auth/index.js'
 import type { Mvcc } from '../../mvcc/index.js'
-import type { StoreAsked, StoreAuthAnswer, StoreAuthChange, StoreAuthQuery, StoreAuthRequest } from '../../storage/index.js'
+import type { StoreAuthChange, StoreAuthQuery, StoreAuthRequest, StoreAuthResponse, WithStoreCaller } from '../../storage/index.js'
 import type { LinearizableReads } from '../consensus/linearizable-reads.js'
 import type { BodyOf, ContextFor, ReadonlyContext, ResultFor } from '../context.js'
 import type { Writes } from '../kv/writes.js'
@@ -34,7 +34,7 @@ export class AuthService {
   handle(ctx: ContextFor<'auth'>, request: StoreAuthRequest): ResultFor<'auth'> {
     const { stateMachine, reads, writes } = this.#deps
     if (isQuery(request))
-      return reads.confirm(ctx, reply => ctx.answer(reply, this.#checkQuery(ctx, request) ?? runQuery(stateMachine.mvcc, request)))
+      return reads.confirm(ctx, reply => ctx.reply(reply, this.#checkQuery(ctx, request) ?? runQuery(stateMachine.mvcc, request)))
     const rejection = validatePassword(request)
     if (rejection !== undefined) return rejection
     const change = toAuthChange(request)
@@ -52,12 +52,12 @@ export class AuthService {
   }
 
   /** Users may read their own record and their own roles. Root may read everything. */
-  #checkQuery(ctx: ReadonlyContext, query: StoreAuthQuery & StoreAsked): Refusal | undefined {
+  #checkQuery(ctx: ReadonlyContext, query: StoreAuthQuery & WithStoreCaller): Rejection | undefined {
     const { auth } = this.#deps.stateMachine.mvcc
     if (query.type === 'status' || query.caller === undefined || !auth.isEnabled) return undefined
     const caller = this.#deps.access.authenticate(ctx, query.caller)
     if (!('user' in caller)) return caller
-    const code = auth.misfitOfRoot(caller)
+    const code = auth.checkAdmin(caller)
     if (code === undefined) return undefined
     const isOwn =
       (query.type === 'user' && caller.user === query.name && caller.user !== '') ||
@@ -66,17 +66,17 @@ export class AuthService {
   }
 }
 
-const isQuery = (request: StoreAuthRequest): request is StoreAuthQuery & StoreAsked => queryTypes.has(request.type)
+const isQuery = (request: StoreAuthRequest): request is StoreAuthQuery & WithStoreCaller => queryTypes.has(request.type)
 
-function validatePassword(request: StoreAuthChange): Refusal | undefined {
+function validatePassword(request: StoreAuthChange): Rejection | undefined {
   const length = 'password' in request ? (request.password?.length ?? 0) : 0
   return length > authLimits.passwordLengthMax
-    ? refuse('invalid', `a password has at most ${authLimits.passwordLengthMax} characters`)
+    ? reject('invalid', `a password has at most ${authLimits.passwordLengthMax} characters`)
     : undefined
 }
 
 /** Converts a request into a change for the log. Returns undefined if its password must be hashed first. */
-function toAuthChange(request: StoreAuthChange & StoreAsked): AuthChange | undefined {
+function toAuthChange(request: StoreAuthChange & WithStoreCaller): AuthChange | undefined {
   if (request.type === 'changePassword')
     return request.password === '' ? { type: 'changePassword', name: request.name, hash: '' } : undefined
   if (request.type === 'addUser') return request.noPassword === true ? { type: 'addUser', name: request.name } : undefined
@@ -84,18 +84,18 @@ function toAuthChange(request: StoreAuthChange & StoreAsked): AuthChange | undef
   return change
 }
 
-function* hashAndSubmit(ctx: ContextFor<'auth'>, request: StoreAuthChange & StoreAsked): Flow<StoreAuthAnswer | Refusal> {
+function* hashAndSubmit(ctx: ContextFor<'auth'>, request: StoreAuthChange & WithStoreCaller): Flow<StoreAuthResponse | Rejection> {
   const { leftMs } = ctx
-  if (request.type !== 'addUser' && request.type !== 'changePassword') return refuse('invalid', `${request.type} has no password`)
+  if (request.type !== 'addUser' && request.type !== 'changePassword') return reject('invalid', `${request.type} has no password`)
   const { type, name, password = '', caller } = request
   const hash = yield* ask(ctx.port(cryptoPort), leftMs, 'hash', { password })
-  if (!hash.ok) return passOn(hash.error)
+  if (!hash.ok) return propagateFailure(hash.error)
   const change = { type, name, hash: hash.value }
   const outcome = yield* ask(ctx.self, leftMs, 'changeAuth', caller === undefined ? { change } : { change, caller })
-  return outcome.ok ? (outcome.value as StoreAuthAnswer) : passOn(outcome.error)
+  return outcome.ok ? (outcome.value as StoreAuthResponse) : propagateFailure(outcome.error)
 }
 
-function runQuery(mvcc: Mvcc, query: StoreAuthQuery): StoreAuthAnswer | Refusal {
+function runQuery(mvcc: Mvcc, query: StoreAuthQuery): StoreAuthResponse | Rejection {
   const { auth } = mvcc
   const status = authStatusOf(mvcc)
   switch (query.type) {

@@ -5,7 +5,7 @@
 // one election timeout. The same holds after a start, because its previous incarnation may have heard from a leader.
 // This file releases the member from that lease when the leader is known to be gone.
 
-import { ask, doubt, type Flow, type Later, machineOf, type Ref, refuse, sleep } from '../../../runtime/actor/index.js'
+import { ask, type DeferredReply, type Flow, failIndefinitely, machineOf, type Ref, reject, sleep } from '../../../runtime/actor/index.js'
 import type { Raft } from '../../raft/index.js'
 import type { MemberConfig } from '../config.js'
 import type { ContextFor, MemberContext, MemberRef, ReadonlyContext, ResultFor } from '../context.js'
@@ -19,7 +19,7 @@ interface SupervisorProtocol {
 
 interface Dependencies {
   readonly config: MemberConfig
-  readonly raft: RaftView & Pick<Raft, 'campaign' | 'peerDown' | 'release' | 'transferLeadership'>
+  readonly raft: RaftView & Pick<Raft, 'campaign' | 'peerDown' | 'releaseLease' | 'transferLeadership'>
   readonly ticker: Pick<Ticker, 'catchUp'>
 }
 
@@ -38,7 +38,7 @@ export class Elections {
   readonly #deps: Dependencies
   #earlyCampaignMs = Number.POSITIVE_INFINITY
   /** The leadership transfer for which a client is waiting. */
-  #transfer: { readonly to: string; readonly term: number; readonly reply: Later<object> } | undefined
+  #transfer: { readonly to: string; readonly term: number; readonly reply: DeferredReply<object> } | undefined
 
   constructor(deps: Dependencies) {
     this.#deps = deps
@@ -74,7 +74,7 @@ export class Elections {
     const { term } = raft
     const reply = yield* ask(leader as MemberRef, probeTimeoutMs, 'leads', { term })
     const isGone = reply.ok ? !reply.value.leads : deadActorCodes.has(reply.error.code)
-    if (isGone && raft.release(term)) this.#scheduleCampaign(ctx)
+    if (isGone && raft.releaseLease(term)) this.#scheduleCampaign(ctx)
   }
 
   #scheduleCampaign(ctx: MemberContext): void {
@@ -95,10 +95,10 @@ export class Elections {
    */
   *releaseLeaseOnClusterStart(ctx: ReadonlyContext): Flow<void> {
     const { config, raft } = this.#deps
-    if (config.supervisor === undefined || !raft.isBound) return
+    if (config.supervisor === undefined || !raft.isInLease) return
     const { term } = raft
     const machine = `root/${machineOf(ctx.self)}`
-    if ((yield* isFirstIncarnation(machine, ctx.self)) && (yield* isFirstIncarnation(config.supervisor, machine))) raft.release(term)
+    if ((yield* isFirstIncarnation(machine, ctx.self)) && (yield* isFirstIncarnation(config.supervisor, machine))) raft.releaseLease(term)
   }
 
   /**
@@ -122,12 +122,12 @@ export class Elections {
 
   transferLeadership(ctx: ContextFor<'transferLeadership'>, to: string): ResultFor<'transferLeadership'> {
     const { raft, ticker } = this.#deps
-    if (!raft.isLeader) return refuse('no leader', 'etcdserver: not leader')
+    if (!raft.isLeader) return reject('no leader', 'etcdserver: not leader')
     if (to === ctx.self) return {}
     ticker.catchUp(ctx.nowMs)
     const transfer = raft.transferLeadership(to)
-    if (!transfer.accepted && transfer.reason === 'is no voter') return refuse('bad leader transferee', 'etcdserver: bad leader transferee')
-    if (!transfer.accepted) return refuse('overloaded', transfer.reason)
+    if (!transfer.accepted && transfer.reason === 'is no voter') return reject('bad leader transferee', 'etcdserver: bad leader transferee')
+    if (!transfer.accepted) return reject('overloaded', transfer.reason)
     this.#transfer = { to, term: raft.term, reply: ctx.defer() }
     return this.#transfer.reply
   }
@@ -141,9 +141,9 @@ export class Elections {
     if (isStillLeader && raft.status().transferringTo === to) return
     if (raft.term > term && raft.leader === null) return // The election is still running.
     this.#transfer = undefined
-    if (raft.leader === to) ctx.answer(reply, {})
-    else if (isStillLeader) ctx.answer(reply, refuse('transfer timeout', transferTimeoutMessage))
-    else ctx.answer(reply, doubt('transfer timeout', transferTimeoutMessage))
+    if (raft.leader === to) ctx.reply(reply, {})
+    else if (isStillLeader) ctx.reply(reply, reject('transfer timeout', transferTimeoutMessage))
+    else ctx.reply(reply, failIndefinitely('transfer timeout', transferTimeoutMessage))
   }
 }
 

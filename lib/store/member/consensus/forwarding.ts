@@ -1,15 +1,15 @@
 // Forwards requests to the leader. A failed request is never retried here, because it may have taken effect.
 
-import { type Flow, type Outcome, passOn, type Refusal } from '../../../runtime/actor/index.js'
+import { type Flow, type Outcome, propagateFailure, type Rejection } from '../../../runtime/actor/index.js'
 import type { MemberRef } from '../context.js'
 import { noLeaderKnown } from '../rejections.js'
 import type { RaftView } from './raft-view.js'
 
-export function* forwardToLeader<V>({ leader }: RaftView, send: (leader: MemberRef) => Flow<Outcome<V>>): Flow<V | Refusal> {
+export function* forwardToLeader<V>({ leader }: RaftView, send: (leader: MemberRef) => Flow<Outcome<V>>): Flow<V | Rejection> {
   if (leader === null) return noLeaderKnown()
   const outcome = yield* send(leader as MemberRef)
   return relay(outcome)
 }
 
 /** Turns the outcome of a request into a handler's own result. An indefinite failure stays indefinite. */
-export const relay = <V>(outcome: Outcome<V>): V | Refusal => (outcome.ok ? outcome.value : passOn(outcome.error))
+export const relay = <V>(outcome: Outcome<V>): V | Rejection => (outcome.ok ? outcome.value : propagateFailure(outcome.error))

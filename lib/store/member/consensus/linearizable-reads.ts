@@ -3,15 +3,15 @@
 // This is the ReadIndex protocol (Raft §8). The leader notes its commit index, and confirms with a round of heartbeats
 // that it still leads. The read is served once that index is applied here. All reads of a batch share one round.
 
-import { type Later, refuse } from '../../../runtime/actor/index.js'
+import { type DeferredReply, reject } from '../../../runtime/actor/index.js'
 import type { Raft, Ready } from '../../raft/index.js'
 import type { MemberContext, RequestContext } from '../context.js'
 import { notLeaderDetail } from '../rejections.js'
 import type { StateMachineView } from '../state-machine.js'
 
 interface PendingRead<V = unknown> {
-  readonly reply: Later<V>
-  serve(reply: Later<V>): void
+  readonly reply: DeferredReply<V>
+  serve(reply: DeferredReply<V>): void
   /** The detail of the rejection if the read cannot be confirmed. If this is undefined, Raft's reason is used. */
   readonly failureDetail: string | undefined
 }
@@ -56,12 +56,12 @@ export class LinearizableReads {
    * Defers the current request, and calls `serve` once it is safe to read. Rejects the request if no leader confirms
    * it.
    */
-  confirm<V>(ctx: RequestContext<V>, serve: (reply: Later<V>) => void, failureDetail = notLeaderDetail): Later<V> {
+  confirm<V>(ctx: RequestContext<V>, serve: (reply: DeferredReply<V>) => void, failureDetail = notLeaderDetail): DeferredReply<V> {
     return this.#enqueue(ctx, { reply: ctx.defer(), serve, failureDetail })
   }
 
   /** Works like `confirm`, but a rejection carries Raft's own reason. */
-  confirmKeyRead<V>(ctx: RequestContext<V>, serve: (reply: Later<V>) => void): Later<V> {
+  confirmKeyRead<V>(ctx: RequestContext<V>, serve: (reply: DeferredReply<V>) => void): DeferredReply<V> {
     return this.#enqueue(ctx, { reply: ctx.defer(), serve, failureDetail: undefined })
   }
 
@@ -102,9 +102,9 @@ export class LinearizableReads {
     this.#confirmed = waiting
   }
 
-  #enqueue<V>(ctx: MemberContext, read: PendingRead<V>): Later<V> {
+  #enqueue<V>(ctx: MemberContext, read: PendingRead<V>): DeferredReply<V> {
     if (this.#queued.length < readsMax) this.#queued.push(read)
-    else ctx.answer(read.reply, refuse('overloaded', 'too many reads wait'))
+    else ctx.reply(read.reply, reject('overloaded', 'too many reads wait'))
     return read.reply
   }
 
@@ -116,5 +116,5 @@ export class LinearizableReads {
 }
 
 function rejectReads(ctx: MemberContext, reads: readonly PendingRead[], reason: string): void {
-  for (const { reply, failureDetail } of reads) ctx.answer(reply, refuse('no leader', failureDetail ?? reason))
+  for (const { reply, failureDetail } of reads) ctx.reply(reply, reject('no leader', failureDetail ?? reason))
 }

@@ -4,7 +4,7 @@
 // the proposer finds the waiting client when the command is applied. If Raft rejects the entry, its commands are
 // dropped: the decisions of a deposed leader, such as that a lease has expired, must not reach the new leader.
 
-import { doubt, type Later, type Refusal, refuse } from '../../../runtime/actor/index.js'
+import { type DeferredReply, failIndefinitely, type Rejection, reject } from '../../../runtime/actor/index.js'
 import type { Caller } from '../../auth/index.js'
 import { type Command, type CommandResult, CommandWriter } from '../../mvcc/index.js'
 import type { Raft } from '../../raft/index.js'
@@ -15,14 +15,14 @@ import type { CommitNotifications } from './commit-notifications.js'
 import type { RaftView } from './raft-view.js'
 
 /** Builds a client's response from the result of its command, and the store's revision right after the command. */
-export type ResponseBuilder<V> = (result: CommandResult, revision: number) => V | Refusal
+export type ResponseBuilder<V> = (result: CommandResult, revision: number) => V | Rejection
 
 export type ResultListener = (ctx: MemberContext, proposerId: string, commandId: number, result: CommandResult, revision: number) => void
 
 interface PendingCommand {
   readonly term: number
   /** This is undefined if no client is waiting for the result. */
-  readonly reply: Later<unknown> | undefined
+  readonly reply: DeferredReply<unknown> | undefined
   readonly buildResponse: ResponseBuilder<unknown>
 }
 
@@ -61,7 +61,7 @@ export class Proposals {
   }
 
   /** Queues a command for the next entry. Throws, and queues nothing, if the command cannot be encoded. */
-  enqueue<V>(command: Command, reply: Later<V> | undefined, buildResponse: ResponseBuilder<V>, caller?: Caller): void {
+  enqueue<V>(command: Command, reply: DeferredReply<V> | undefined, buildResponse: ResponseBuilder<V>, caller?: Caller): void {
     const id = this.#lastId + 1
     this.#batch.add(id, command, caller)
     this.#lastId = id
@@ -85,7 +85,7 @@ export class Proposals {
     const proposed = raft.propose(bytes)
     if (!proposed.accepted) {
       const code = proposed.reason === 'too much uncommitted' ? 'overloaded' : 'no leader'
-      return this.#rejectNewest(ctx, count, refuse(code, proposed.reason))
+      return this.#rejectNewest(ctx, count, reject(code, proposed.reason))
     }
     reserve.claim(bytes.length)
     notifications.adaptDelay(count)
@@ -96,7 +96,7 @@ export class Proposals {
     if (proposerId !== this.#deps.proposerId) return
     const pending = this.#pending.get(commandId)
     this.#pending.delete(commandId)
-    if (pending?.reply !== undefined) ctx.answer(pending.reply, pending.buildResponse(result, revision))
+    if (pending?.reply !== undefined) ctx.reply(pending.reply, pending.buildResponse(result, revision))
   }
 
   /**
@@ -109,15 +109,15 @@ export class Proposals {
     for (const [id, { term, reply }] of this.#pending) {
       if (raft.isLeader && term === raft.term) return // All later commands belong to the current term too.
       this.#pending.delete(id)
-      if (reply !== undefined) ctx.answer(reply, doubt('leader lost', 'the leader changed before the write was decided'))
+      if (reply !== undefined) ctx.reply(reply, failIndefinitely('leader lost', 'the leader changed before the write was decided'))
     }
   }
 
-  #rejectNewest(ctx: MemberContext, count: number, rejection: Refusal): void {
+  #rejectNewest(ctx: MemberContext, count: number, rejection: Rejection): void {
     for (let id = this.#lastId - count + 1; id <= this.#lastId; id++) {
       const reply = this.#pending.get(id)?.reply
       this.#pending.delete(id)
-      if (reply !== undefined) ctx.answer(reply, rejection)
+      if (reply !== undefined) ctx.reply(reply, rejection)
     }
   }
 }

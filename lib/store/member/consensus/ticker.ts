@@ -9,7 +9,7 @@
 import type { Raft } from '../../raft/index.js'
 import type { MemberContext } from '../context.js'
 
-type TickTarget = Pick<Raft, 'tick' | 'quietTicks'>
+type TickTarget = Pick<Raft, 'tick' | 'idleTicks'>
 
 /** The member wakes at least this often, because the `wake` timer also drives other periodic work. */
 const sleepMsMax = 1_000
@@ -35,10 +35,10 @@ export class Ticker {
   catchUp(nowMs: number): void {
     const elapsed = Math.floor((nowMs - this.#lastTickMs + slackMs) / this.#tickMs)
     if (elapsed < 1) return
-    const { quietTicks } = this.#raft
-    const idle = Math.min(elapsed, quietTicks)
+    const { idleTicks } = this.#raft
+    const idle = Math.min(elapsed, idleTicks)
     for (let tick = 0; tick < idle; tick++) this.#raft.tick()
-    if (elapsed <= quietTicks + 1) this.#lastTickMs += idle * this.#tickMs
+    if (elapsed <= idleTicks + 1) this.#lastTickMs += idle * this.#tickMs
     else this.#lastTickMs = idle > 0 ? nowMs : nowMs - this.#tickMs // Ticks that were missed in a stall are dropped.
   }
 
@@ -46,7 +46,7 @@ export class Ticker {
   tick(nowMs: number): void {
     this.#wakeMs = Number.POSITIVE_INFINITY
     this.catchUp(nowMs)
-    if (nowMs - this.#lastTickMs + slackMs < this.#tickMs || this.#raft.quietTicks > 0) return
+    if (nowMs - this.#lastTickMs + slackMs < this.#tickMs || this.#raft.idleTicks > 0) return
     this.#raft.tick()
     this.#lastTickMs += this.#tickMs
   }
@@ -65,7 +65,7 @@ export class Ticker {
   /** Sets the `wake` timer for the next tick that has an effect, or for the time `otherWorkMs` if that is earlier. */
   scheduleWake(ctx: MemberContext, otherWorkMs: number): void {
     const { nowMs } = ctx
-    const wakeMs = Math.min(this.timeAfter(this.#raft.quietTicks + 1), otherWorkMs, nowMs + sleepMsMax)
+    const wakeMs = Math.min(this.timeAfter(this.#raft.idleTicks + 1), otherWorkMs, nowMs + sleepMsMax)
     const isSet = wakeMs > this.#wakeMs - slackMs && wakeMs < this.#wakeMs + postponedTicksMin * this.#tickMs
     if (isSet) return
     this.#wakeMs = wakeMs

@@ -1,8 +1,8 @@
 // Converts between the store's protocol (lib/store/storage) and the state machine's commands and results
 // (lib/store/mvcc).
 
-import { type Refusal, refuse } from '../../../runtime/actor/index.js'
-import { isPacked, packed, unpacked, unpackedBytes } from '../../../runtime/std/index.js'
+import { type Rejection, reject } from '../../../runtime/actor/index.js'
+import { decodePackedValue, isPacked, packValue, unpackedLength } from '../../../runtime/std/index.js'
 import {
   type CommandResult,
   type Compare,
@@ -11,21 +11,29 @@ import {
   hasPackedValue,
   type KeyValue,
   type Mvcc,
-  misfitOfOps,
   type Op,
   type OpResult,
   type Txn,
   txnOpsMaxDefault,
-  unpackedValueBytesOf
+  unpackedValueBytesOf,
+  validateTxnOps
 } from '../../mvcc/index.js'
-import type { StoreCompare, StoreOp, StoreOpResult, StoreRange, StoreRangeAnswer, StoreRefusalCode, StoreTxn } from '../../storage/index.js'
+import type {
+  StoreCompare,
+  StoreOp,
+  StoreOpResult,
+  StoreRange,
+  StoreRangeResponse,
+  StoreRejectionCode,
+  StoreTxn
+} from '../../storage/index.js'
 import type { CommandResponse } from '../protocol.js'
 
 /**
  * Maps the state machine's failure codes to the protocol's. The detail of a rejection remains etcd's text, which etcd's
  * clients compare.
  */
-const rejectionCodes: Readonly<Record<FailureCode, StoreRefusalCode>> = {
+const rejectionCodes: Readonly<Record<FailureCode, StoreRejectionCode>> = {
   compacted: 'compacted',
   future: 'future revision',
   emptyKey: 'empty key',
@@ -57,9 +65,9 @@ const rejectionCodes: Readonly<Record<FailureCode, StoreRefusalCode>> = {
   tooManyOfAuth: 'too many of auth'
 }
 
-export const toRejection = ({ code, message }: Failure): Refusal => refuse(rejectionCodes[code], message)
+export const toRejection = ({ code, message }: Failure): Rejection => reject(rejectionCodes[code], message)
 
-export function readRange(mvcc: Mvcc, query: StoreRange): StoreRangeAnswer | Refusal {
+export function readRange(mvcc: Mvcc, query: StoreRange): StoreRangeResponse | Rejection {
   const result = mvcc.range(query)
   if ('type' in result) return toRejection(result)
   const page = query.bytesMax === undefined ? result.kvs : limitToBytes(result.kvs, query.bytesMax)
@@ -76,9 +84,9 @@ function limitToBytes(kvs: readonly KeyValue[], bytesMax: number): readonly KeyV
 /** Unpacks all packed values. Returns the same array if there are none. */
 export const unpackValues = (kvs: readonly KeyValue[]): readonly KeyValue[] => (kvs.some(hasPackedValue) ? kvs.map(unpackValue) : kvs)
 
-export const unpackValue = (kv: KeyValue): KeyValue => (hasPackedValue(kv) ? { ...kv, value: unpacked(kv.value) } : kv)
+export const unpackValue = (kv: KeyValue): KeyValue => (hasPackedValue(kv) ? { ...kv, value: decodePackedValue(kv.value) } : kv)
 
-export function toCommandResponse(result: CommandResult, revision: number): CommandResponse | Refusal {
+export function toCommandResponse(result: CommandResult, revision: number): CommandResponse | Rejection {
   switch (result.type) {
     case 'failed':
       return toRejection(result)
@@ -97,7 +105,7 @@ export function toTxnCommand({ compares, success, failure, packed: arePacked = f
   const toOp = (op: StoreOp): Op => {
     if (op.type === 'txn') return toTxnCommand({ ...op, packed: arePacked })
     // A plain value that happens to look packed is packed, so that unpacking returns the original bytes.
-    if (op.type === 'put' && !arePacked && isPacked(op.value)) return { ...op, value: packed(op.value) } as Op
+    if (op.type === 'put' && !arePacked && isPacked(op.value)) return { ...op, value: packValue(op.value) } as Op
     return op as Op
   }
   return { type: 'txn', compares: compares.map(toCompare), success: success.map(toOp), failure: failure.map(toOp) }
@@ -123,10 +131,10 @@ function toOpResponse(result: OpResult): StoreOpResult {
 }
 
 /** Validates a transaction before it is proposed, so that no malformed command enters the log. */
-export function validateTxn(txn: Txn, bytesMax: number): Refusal | undefined {
-  const failure = misfitOfOps(txn, txnOpsMaxDefault)
+export function validateTxn(txn: Txn, bytesMax: number): Rejection | undefined {
+  const failure = validateTxnOps(txn, txnOpsMaxDefault)
   if (failure !== undefined) return toRejection(failure)
-  return bytesOfTxn(txn) > bytesMax ? refuse('request too large', 'etcdserver: request is too large') : undefined
+  return bytesOfTxn(txn) > bytesMax ? reject('request too large', 'etcdserver: request is too large') : undefined
 }
 
 /** The size of the keys and values before packing. */
@@ -138,4 +146,4 @@ function bytesOfTxn({ compares, success, failure }: Txn): number {
 }
 
 const bytesOfOp = (op: Op): number =>
-  op.type === 'txn' ? bytesOfTxn(op) : op.key.length + (op.type === 'put' ? unpackedBytes(op.value) : 0)
+  op.type === 'txn' ? bytesOfTxn(op) : op.key.length + (op.type === 'put' ? unpackedLength(op.value) : 0)

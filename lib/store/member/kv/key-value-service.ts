@@ -1,7 +1,7 @@
 // Handles requests for keys, like etcd's KV service. Reads are served from this member's state, and writes go through
 // the log.
 
-import { ask, type Refusal } from '../../../runtime/actor/index.js'
+import { ask, type Rejection } from '../../../runtime/actor/index.js'
 import { isVoterOf } from '../../raft/index.js'
 import type { AccessControl } from '../auth/access-control.js'
 import type { MemberConfig } from '../config.js'
@@ -49,16 +49,16 @@ export class KeyValueService {
     const { raft, reads } = this.#deps
     if (query.serializable === true && reads.hasCaughtUp) return this.#readLocally(ctx, query)
     if (this.#mustForwardRead(ctx.from)) return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'range', query))
-    return reads.confirmKeyRead(ctx, reply => ctx.answer(reply, this.#readLocally(ctx, query)))
+    return reads.confirmKeyRead(ctx, reply => ctx.reply(reply, this.#readLocally(ctx, query)))
   }
 
   revision(ctx: ContextFor<'revision'>): ResultFor<'revision'> {
     const { raft, stateMachine, reads } = this.#deps
     if (this.#mustForwardRead(ctx.from)) return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'revision'))
-    return reads.confirmKeyRead(ctx, reply => ctx.answer(reply, { revision: stateMachine.mvcc.revision }))
+    return reads.confirmKeyRead(ctx, reply => ctx.reply(reply, { revision: stateMachine.mvcc.revision }))
   }
 
-  #readLocally(ctx: ReadonlyContext, query: BodyOf<'range'>): ResponseTo<'range'> | Refusal {
+  #readLocally(ctx: ReadonlyContext, query: BodyOf<'range'>): ResponseTo<'range'> | Rejection {
     const { stateMachine, access } = this.#deps
     return access.checkRead(ctx, query) ?? readRange(stateMachine.mvcc, query)
   }

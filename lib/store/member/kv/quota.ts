@@ -9,9 +9,9 @@
 // the history by compaction. Once they reach the quota, the store rejects writes that would grow it, until deletes free
 // some space. Small writes that keep the cluster running may use a reserve beyond the quota.
 
-import { type Refusal, refuse } from '../../../runtime/actor/index.js'
-import { unpackedBytes } from '../../../runtime/std/index.js'
-import { type Command, costOf, liveBytesOf, type Mvcc, type Op } from '../../mvcc/index.js'
+import { type Rejection, reject } from '../../../runtime/actor/index.js'
+import { unpackedLength } from '../../../runtime/std/index.js'
+import { type Command, liveBytesOf, type Mvcc, type Op, quotaCostOf } from '../../mvcc/index.js'
 import type { MemberConfig } from '../config.js'
 import type { Proposals } from '../consensus/proposals.js'
 import type { RaftView } from '../consensus/raft-view.js'
@@ -49,27 +49,27 @@ export class Quota {
   }
 
   /** Checks a command from one of kabuki's own actors. */
-  checkInternalWrite(command: Proposal): Refusal | undefined {
+  checkInternalWrite(command: Proposal): Rejection | undefined {
     const { raft, stateMachine, proposals } = this.#deps
     const { mvcc } = stateMachine
     const rejection = checkAlarms(mvcc, command)
     const usedBytes = mvcc.keyspace.liveBytes + proposals.queuedBytes + raft.uncommittedBytes
     if (rejection !== undefined || usedBytes < this.bytesMax) return rejection
-    const growth = command.type === 'txn' || command.type === 'put' ? growthOf(mvcc, command) : costOf(command)
+    const growth = command.type === 'txn' || command.type === 'put' ? growthOf(mvcc, command) : quotaCostOf(command)
     const fitsReserve = growth <= reservedWriteBytesMax && mvcc.keyspace.liveBytes < this.bytesMax + reserveBytes
     if (growth <= 0 || (command.mayUseReserve === true && fitsReserve)) return undefined
-    return refuse('over quota', `${noSpaceLeft().detail}: the store has reached its quota of ${Math.round(this.bytesMax / 2 ** 20)} MiB`)
+    return reject('over quota', `${noSpaceLeft().detail}: the store has reached its quota of ${Math.round(this.bytesMax / 2 ** 20)} MiB`)
   }
 
   /**
    * Checks a command from a client of etcd's API. If it exceeds the quota, this proposes an alarm for the member
    * `self`.
    */
-  checkExternalWrite(command: Command, self: string): Refusal | undefined {
+  checkExternalWrite(command: Command, self: string): Rejection | undefined {
     const { raft, stateMachine, proposals } = this.#deps
     const rejection = checkAlarms(stateMachine.mvcc, command)
     if (rejection !== undefined) return rejection
-    const cost = costOf(command)
+    const cost = quotaCostOf(command)
     if (cost === 0 || stateMachine.mvcc.keyspace.bytes + proposals.queuedBytes + cost <= this.bytesMax) return undefined
     if (this.#pendingAlarmTerm !== raft.term) {
       this.#pendingAlarmTerm = raft.term
@@ -84,16 +84,16 @@ export class Quota {
 }
 
 /** A command that a raised alarm forbids would fail when it is applied, so it need not enter the log. */
-function checkAlarms({ alarms }: Mvcc, command: Command): Refusal | undefined {
-  const failure = alarms.size === 0 ? undefined : alarms.misfit(command)
+function checkAlarms({ alarms }: Mvcc, command: Command): Rejection | undefined {
+  const failure = alarms.size === 0 ? undefined : alarms.checkCommand(command)
   return failure === undefined ? undefined : toRejection(failure)
 }
 
 /** Returns how much the current versions would grow. A transaction counts with its larger branch. */
 function growthOf(mvcc: Mvcc, op: Op): number {
-  if (op.type === 'put') return liveBytesOf(op.key, unpackedBytes(op.value)) - mvcc.keyspace.liveBytesAt(op.key)
+  if (op.type === 'put') return liveBytesOf(op.key, unpackedLength(op.value)) - mvcc.keyspace.liveBytesAt(op.key)
   if (op.type === 'delete') return op.end ? 0 : -mvcc.keyspace.liveBytesAt(op.key)
   if (op.type !== 'txn') return 0
-  const sum = (ops: readonly Op[]): number => ops.reduce((bytes, one) => bytes + growthOf(mvcc, one), 0)
+  const sum = (ops: readonly Op[]): number => ops.reduce((bytes, nestedOp) => bytes + growthOf(mvcc, nestedOp), 0)
   return Math.max(sum(op.success), sum(op.failure))
 }

@@ -4,7 +4,7 @@
 // A progress notification for a revision is only sent after all events up to that revision, on the same stream. A watch
 // that is behind gets its notification when it has caught up. etcd once sent it too early (etcd #15220).
 
-import { type Refusal, refuse, type Sink } from '../../../runtime/actor/index.js'
+import { type Rejection, reject, type Sink } from '../../../runtime/actor/index.js'
 import { type Event, hasPackedValue, type Mvcc, type WatchDelivery, WatchHub } from '../../mvcc/index.js'
 import type { StoreWatchBatch } from '../../storage/index.js'
 import type { AccessControl } from '../auth/access-control.js'
@@ -55,7 +55,7 @@ export class Watches {
     const { progressNotify: wantsProgress = false, packed: acceptsPacked = false, restMs: throttleMs = 0 } = request
     const rejection = access.check(ctx, request.caller, request)
     if (rejection !== undefined) return rejection
-    if (this.#byId.size >= watchesMax) return refuse('overloaded', `${watchesMax} watches are open`)
+    if (this.#byId.size >= watchesMax) return reject('overloaded', `${watchesMax} watches are open`)
     if (startRevision !== 0 && startRevision < stateMachine.mvcc.compactRevision) return compactedRejection(stateMachine.mvcc)
     const sink = ctx.stream()
     const id = String(++this.#lastId)
@@ -95,7 +95,7 @@ export class Watches {
       else this.#deliver(ctx, delivery, delivery.revision >= mvcc.revision)
     }
     if (this.#awaitingProgress.size > 0) this.#sendProgress()
-    return this.#hub.behind
+    return this.#hub.needsCatchUp
   }
 
   /** Resumes the throttled watches whose pause is over, and sets the timer for the others. */
@@ -119,7 +119,7 @@ export class Watches {
   }
 
   handleSnapshotInstalled(): void {
-    this.#hub.restored(this.#deps.stateMachine.mvcc)
+    this.#hub.replaceStore(this.#deps.stateMachine.mvcc)
   }
 
   #deliver(ctx: MemberContext, { ids, events, revision }: WatchDelivery & { type: 'events' }, isCaughtUp: boolean): void {
@@ -153,7 +153,7 @@ export class Watches {
     }
   }
 
-  #end(id: string, reason: Refusal): void {
+  #end(id: string, reason: Rejection): void {
     const watch = this.#byId.get(id)
     if (watch === undefined) return
     watch.sink.end(reason)
@@ -169,7 +169,7 @@ export class Watches {
   }
 }
 
-const compactedRejection = ({ compactRevision }: Mvcc): Refusal => refuse('compacted', `revisions before ${compactRevision} are gone`)
+const compactedRejection = ({ compactRevision }: Mvcc): Rejection => reject('compacted', `revisions before ${compactRevision} are gone`)
 
 const isPackedEvent = ({ kv, prev }: Event): boolean => hasPackedValue(kv) || (prev !== undefined && hasPackedValue(prev))
 

@@ -1,7 +1,7 @@
 // Every client write starts here. A follower forwards it to the leader, once. The leader checks disk space, quota and
 // load, and then queues it as a proposal. Permissions are checked later, when the command is applied.
 
-import { ask, type Flow, type Later, Refusal, refuse } from '../../../runtime/actor/index.js'
+import { ask, type DeferredReply, type Flow, Rejection, reject } from '../../../runtime/actor/index.js'
 import type { Caller } from '../../auth/index.js'
 import type { Command, Op, OpResult, RangeOp, Txn } from '../../mvcc/index.js'
 import type { StoreCaller } from '../../storage/index.js'
@@ -47,36 +47,36 @@ export class Writes {
     const { raft, access } = this.#deps
     const caller = credentials === undefined ? undefined : access.authenticate(ctx, credentials)
     if (caller !== undefined && !('user' in caller)) return caller
-    return raft.isLeader ? this.#admit(ctx, command, caller) : (this.#forward(ctx, command, caller) as Flow<V | Refusal>)
+    return raft.isLeader ? this.#admit(ctx, command, caller) : (this.#forward(ctx, command, caller) as Flow<V | Rejection>)
   }
 
   submitForwarded(ctx: ContextFor<'propose'>, proposal: Proposal): ResultFor<'propose'> {
     return this.#deps.raft.isLeader ? this.#admit(ctx, proposal, proposal.by) : notLeader()
   }
 
-  #forward(ctx: RequestContext<unknown>, command: Proposal, caller: Caller | undefined): Flow<CommandResponse | Refusal> {
+  #forward(ctx: RequestContext<unknown>, command: Proposal, caller: Caller | undefined): Flow<CommandResponse | Rejection> {
     const { raft } = this.#deps
     const proposal = caller === undefined ? command : { ...command, by: caller }
     const forwarded = forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'propose', proposal))
     return command.type === 'txn' ? addLeaderAddress(raft.leader, forwarded) : forwarded
   }
 
-  #admit<V extends CommandResponse>(ctx: RequestContext<V>, command: Proposal, caller: Caller | undefined): Later<V> | Refusal {
+  #admit<V extends CommandResponse>(ctx: RequestContext<V>, command: Proposal, caller: Caller | undefined): DeferredReply<V> | Rejection {
     const { fullDisks, quota, proposals } = this.#deps
     if (!fullDisks.canCommit(ctx) && !allowedWhenFull.has(command.type)) return noSpaceLeft()
     const rejection = caller === undefined ? quota.checkInternalWrite(command) : quota.checkExternalWrite(command, ctx.self)
     if (rejection !== undefined) return rejection
-    if (proposals.pendingCount >= pendingMax) return refuse('overloaded', `${pendingMax} writes wait`)
+    if (proposals.pendingCount >= pendingMax) return reject('overloaded', `${pendingMax} writes wait`)
     const reply = ctx.defer()
     try {
       this.#enqueue(command, reply, caller)
     } catch (error) {
-      return refuse('invalid', String(error))
+      return reject('invalid', String(error))
     }
     return reply
   }
 
-  #enqueue(command: Command, reply: Later<CommandResponse>, caller: Caller | undefined): void {
+  #enqueue(command: Command, reply: DeferredReply<CommandResponse>, caller: Caller | undefined): void {
     const { stateMachine, proposals } = this.#deps
     if (command.type === 'txn' && caller === undefined && command.failure.every(isCurrentRead))
       this.#enqueueWithoutFailureBranch(command, reply)
@@ -88,7 +88,7 @@ export class Writes {
    * A failure branch that only reads need not be in the log. The leader runs it right after it applies the transaction.
    * This is not done for external clients, whose permissions are checked against the whole command.
    */
-  #enqueueWithoutFailureBranch({ compares, success, failure }: Txn, reply: Later<CommandResponse>): void {
+  #enqueueWithoutFailureBranch({ compares, success, failure }: Txn, reply: DeferredReply<CommandResponse>): void {
     const { stateMachine, proposals } = this.#deps
     proposals.enqueue({ type: 'txn', compares, success, failure: noOps }, reply, (result, revision) => {
       if (result.type !== 'txn' || result.succeeded) return toCommandResponse(result, revision)
@@ -101,7 +101,7 @@ export class Writes {
 const isCurrentRead = (op: Op): boolean => op.type === 'range' && !op.revision
 
 /** Adds the leader's address to the response, so that the client can send its next transaction there directly. */
-function* addLeaderAddress<V extends object>(leader: string | null, forwarded: Flow<V | Refusal>): Flow<V | Refusal> {
+function* addLeaderAddress<V extends object>(leader: string | null, forwarded: Flow<V | Rejection>): Flow<V | Rejection> {
   const response = yield* forwarded
-  return leader === null || response instanceof Refusal ? response : { leader, ...response }
+  return leader === null || response instanceof Rejection ? response : { leader, ...response }
 }

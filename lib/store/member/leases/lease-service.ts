@@ -4,7 +4,7 @@
 // linearizable read (Raft §8). In etcd, any member that believes that it leads responds, so a deposed leader may renew
 // leases or even have them revoked (etcd #12528, #15247).
 
-import { ask, type Refusal, refuse } from '../../../runtime/actor/index.js'
+import { ask, type Rejection, reject } from '../../../runtime/actor/index.js'
 import { leaseTtlSecondsMax } from '../../mvcc/index.js'
 import type { StoreCaller, StoreLease } from '../../storage/index.js'
 import type { AccessControl } from '../auth/access-control.js'
@@ -47,8 +47,8 @@ export class LeaseService {
     const { writes, lessor } = this.#deps
     const rejection = validateLeaseId(id)
     if (rejection !== undefined) return rejection
-    if (!Number.isSafeInteger(ttlSeconds)) return refuse('invalid', 'a time to live is a whole number of seconds')
-    if (ttlSeconds > leaseTtlSecondsMax) return refuse('lease ttl too large', 'etcdserver: too large lease TTL')
+    if (!Number.isSafeInteger(ttlSeconds)) return reject('invalid', 'a time to live is a whole number of seconds')
+    if (ttlSeconds > leaseTtlSecondsMax) return reject('lease ttl too large', 'etcdserver: too large lease TTL')
     const grantedSeconds = Math.max(lessor.ttlSecondsMin, ttlSeconds)
     return writes.submit(ctx, { type: 'leaseGrant', id: id === 0 ? randomLeaseId(ctx) : id, ttlSeconds: grantedSeconds }, caller)
   }
@@ -71,7 +71,7 @@ export class LeaseService {
     return reads.confirm(ctx, reply => {
       const rejection = lessor.isPrimary ? access.checkLease(user, id, 'write') : notLeader()
       if (rejection === undefined) lessor.renew(ctx, id, reply)
-      else ctx.answer(reply, rejection)
+      else ctx.reply(reply, rejection)
     })
   }
 
@@ -86,16 +86,16 @@ export class LeaseService {
   describeAsLeader(ctx: RequestContext<StoreLease>, query: BodyOf<'describeLease'>): HandlerResult<StoreLease> {
     const { raft, reads } = this.#deps
     if (!raft.isLeader) return notLeader()
-    return reads.confirm(ctx, reply => ctx.answer(reply, this.#readLease(ctx, query)))
+    return reads.confirm(ctx, reply => ctx.reply(reply, this.#readLease(ctx, query)))
   }
 
   list(ctx: ContextFor<'leases'>, credentials: StoreCaller | undefined): ResultFor<'leases'> {
     const identity = this.#identify(ctx, credentials)
     if ('code' in identity) return identity
-    return this.#deps.reads.confirm(ctx, reply => ctx.answer(reply, this.#readIds(identity)))
+    return this.#deps.reads.confirm(ctx, reply => ctx.reply(reply, this.#readIds(identity)))
   }
 
-  #readLease(ctx: ReadonlyContext, { id, keys, user }: BodyOf<'describeLease'>): StoreLease | Refusal {
+  #readLease(ctx: ReadonlyContext, { id, keys, user }: BodyOf<'describeLease'>): StoreLease | Rejection {
     const { stateMachine, access, lessor } = this.#deps
     if (!lessor.isPrimary) return notLeader()
     const rejection = access.checkLease(user, id, keys === true ? 'read' : 'none')
@@ -113,7 +113,7 @@ export class LeaseService {
   }
 
   /** As in etcd, the user must be allowed to read all keys of all leases. */
-  #readIds({ user }: ForwardedUser): ResponseTo<'leases'> | Refusal {
+  #readIds({ user }: ForwardedUser): ResponseTo<'leases'> | Rejection {
     const { stateMachine, access } = this.#deps
     const { leases, revision } = stateMachine.mvcc
     const ids = leases.list().map(({ id }) => id)
@@ -122,16 +122,16 @@ export class LeaseService {
     return rejection ?? { ids, revision }
   }
 
-  #identify(ctx: ReadonlyContext, credentials: StoreCaller | undefined): ForwardedUser | Refusal {
+  #identify(ctx: ReadonlyContext, credentials: StoreCaller | undefined): ForwardedUser | Rejection {
     if (credentials === undefined) return {}
     const user = this.#deps.access.userOf(ctx, credentials)
     return typeof user === 'string' ? { user } : user
   }
 }
 
-function validateLeaseId(id: number): Refusal | undefined {
+function validateLeaseId(id: number): Rejection | undefined {
   if (Number.isSafeInteger(id) && id >= 0) return undefined
-  return refuse('invalid', `a lease id is a whole number from 1 to ${Number.MAX_SAFE_INTEGER}, not ${id}`)
+  return reject('invalid', `a lease id is a whole number from 1 to ${Number.MAX_SAFE_INTEGER}, not ${id}`)
 }
 
 const randomLeaseId = (ctx: MemberContext): number => 1 + Math.floor(ctx.random() * (Number.MAX_SAFE_INTEGER - 1))

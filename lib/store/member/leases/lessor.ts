@@ -5,7 +5,7 @@
 // each lease its full TTL, or the time that remained at its last checkpoint. An expired lease is only reported as gone
 // after its revocation is applied, so it never comes back. See docs/reference/store.md.
 
-import type { Later } from '../../../runtime/actor/index.js'
+import type { DeferredReply } from '../../../runtime/actor/index.js'
 import { assert } from '../../../runtime/std/index.js'
 import { type CommandResult, LeaseClock } from '../../mvcc/index.js'
 import { electionTimeoutMsOf, type MemberConfig } from '../config.js'
@@ -73,7 +73,7 @@ export class Lessor {
     if (this.#promotedTerm === entryTerm && this.#clock !== undefined) return
     const { raft, stateMachine } = this.#deps
     if (!raft.isLeader || entryTerm !== raft.term) return
-    this.#clock = LeaseClock.promoted(stateMachine.mvcc.leases.list(), ctx.nowMs, this.#extensionMs)
+    this.#clock = LeaseClock.forNewLeader(stateMachine.mvcc.leases.list(), ctx.nowMs, this.#extensionMs)
     this.#promotedTerm = entryTerm
     if (this.#clock.size > 0) ctx.log('leases taken over', { leases: this.#clock.size, term: entryTerm })
   }
@@ -85,8 +85,8 @@ export class Lessor {
 
   handleApplied(ctx: ReadonlyContext, result: CommandResult): void {
     if (this.#clock === undefined) return
-    if (result.type === 'leaseGrant') this.#clock.granted(result.id, result.ttlSeconds, ctx.nowMs)
-    else if (result.type === 'leaseRevoke') this.#clock.revoked(result.id)
+    if (result.type === 'leaseGrant') this.#clock.grant(result.id, result.ttlSeconds, ctx.nowMs)
+    else if (result.type === 'leaseRevoke') this.#clock.revoke(result.id)
   }
 
   remainingSeconds(id: number, nowMs: number): number {
@@ -94,19 +94,19 @@ export class Lessor {
   }
 
   /** Renews a lease and responds with its TTL, which is 0 if the lease is gone. */
-  renew(ctx: MemberContext, id: number, reply: Later<Renewal>): void {
+  renew(ctx: MemberContext, id: number, reply: DeferredReply<Renewal>): void {
     const { stateMachine, proposals } = this.#deps
     const { mvcc } = stateMachine
     const clock = this.#clock
     assert(clock !== undefined, 'only the primary lessor renews leases')
-    if (!mvcc.leases.has(id)) return ctx.answer(reply, { ttlSeconds: 0, revision: mvcc.revision })
+    if (!mvcc.leases.has(id)) return ctx.reply(reply, { ttlSeconds: 0, revision: mvcc.revision })
     const ttlSeconds = clock.keepAlive(id, ctx.nowMs)
     if (ttlSeconds === undefined) return proposals.enqueue({ type: 'leaseRevoke', id }, reply, toExpiredResponse)
     const checkpoint = clock.checkpointOf(id)
-    if (checkpoint === 0) return ctx.answer(reply, { ttlSeconds, revision: mvcc.revision })
+    if (checkpoint === 0) return ctx.reply(reply, { ttlSeconds, revision: mvcc.revision })
     // The checkpoint must first be cleared in the log. Otherwise the next leader would resume from the shorter time.
     proposals.enqueue({ type: 'leaseCheckpoint', id, remainingTtlSeconds: 0 }, reply, (_result, revision) => {
-      clock.cleared(id, checkpoint)
+      clock.clearCheckpoint(id, checkpoint)
       return { ttlSeconds: stateMachine.mvcc.leases.has(id) ? ttlSeconds : 0, revision }
     })
   }
@@ -119,7 +119,7 @@ export class Lessor {
   #revokeExpired(ctx: MemberContext): void {
     const clock = this.#clock
     if (clock === undefined || (clock.nextMs ?? Number.POSITIVE_INFINITY) > ctx.nowMs) return
-    const ids = clock.due(ctx.nowMs, revocationsPerTickMax, revocationRetryMs)
+    const ids = clock.takeExpired(ctx.nowMs, revocationsPerTickMax, revocationRetryMs)
     for (const id of ids) this.#deps.proposals.enqueueInternal({ type: 'leaseRevoke', id })
     ctx.log('leases expired', { leases: ids.length })
   }
@@ -130,7 +130,7 @@ export class Lessor {
     const everyMs = config.leaseCheckpointEveryMs ?? checkpointEveryMsDefault
     const delayMs = Math.min(scanIntervalMs.max, Math.max(scanIntervalMs.min, everyMs / 5))
     if (this.#clock === undefined) return delayMs
-    const checkpoints = this.#clock.checkpoints(ctx.nowMs, everyMs, checkpointsMax)
+    const checkpoints = this.#clock.takeCheckpoints(ctx.nowMs, everyMs, checkpointsMax)
     for (const checkpoint of checkpoints) proposals.enqueueInternal({ type: 'leaseCheckpoint', ...checkpoint })
     if (checkpoints.length > 0) ctx.log('leases checkpointed', { leases: checkpoints.length })
     return checkpoints.length === checkpointsMax ? scanIntervalMs.min : delayMs

@@ -2,7 +2,7 @@
 // (lib/store/mvcc). A full disk is also listed as a NOSPACE alarm, but cannot be cleared: it ends when the disk has
 // space again (disk/full-disks.ts).
 
-import { ask, refuse } from '../../../runtime/actor/index.js'
+import { ask, reject } from '../../../runtime/actor/index.js'
 import { alarmNames, type StoreAlarm } from '../../storage/index.js'
 import type { AccessControl } from '../auth/access-control.js'
 import { forwardToLeader } from '../consensus/forwarding.js'
@@ -45,12 +45,12 @@ export class AlarmService {
         return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'listAlarms', { member, alarm }))
       }
       case 'activate':
-        if (member === undefined || alarm === undefined) return refuse('invalid', 'an alarm is raised of a member and of a type')
+        if (member === undefined || alarm === undefined) return reject('invalid', 'an alarm is raised of a member and of a type')
         return writes.submit(ctx, { type: 'alarm', action, member, alarm }, caller)
       case 'deactivate':
         return writes.submit(ctx, { type: 'alarm', action, member, alarm }, caller)
       default:
-        return refuse('invalid', `unknown action ${String(action)}`)
+        return reject('invalid', `unknown action ${String(action)}`)
     }
   }
 
@@ -58,7 +58,7 @@ export class AlarmService {
   listAsLeader(ctx: RequestContext<ResponseTo<'listAlarms'>>, filter: AlarmFilter): ResultFor<'listAlarms'> {
     const { raft, stateMachine, reads } = this.#deps
     if (!raft.isLeader) return notLeader()
-    return reads.confirm(ctx, reply => ctx.answer(reply, { alarms: this.listKnown(ctx, filter), revision: stateMachine.mvcc.revision }))
+    return reads.confirm(ctx, reply => ctx.reply(reply, { alarms: this.listKnown(ctx, filter), revision: stateMachine.mvcc.revision }))
   }
 
   /** Lists the alarms that this member knows about, which may be out of date. */

@@ -5,8 +5,8 @@
 // Members that are behind, unreachable or compacted at another revision are skipped. The hash does not cover leases,
 // alarms, users or roles.
 
-import { ask, type Flow, refuse, sleep } from '../../../runtime/actor/index.js'
-import { hashing, type Mvcc, type StoreHash } from '../../mvcc/index.js'
+import { ask, type Flow, reject, sleep } from '../../../runtime/actor/index.js'
+import { hashIncrementally, type Mvcc, type StoreHash } from '../../mvcc/index.js'
 import { membersOf } from '../../raft/index.js'
 import type { Proposals } from '../consensus/proposals.js'
 import type { RaftView } from '../consensus/raft-view.js'
@@ -32,9 +32,9 @@ export class CorruptionChecker {
 
   hash(revision: number): ResultFor<'hash'> {
     const { mvcc } = this.#deps.stateMachine
-    if (revision > mvcc.revision) return refuse('future revision', 'etcdserver: mvcc: required revision is a future revision')
+    if (revision > mvcc.revision) return reject('future revision', 'etcdserver: mvcc: required revision is a future revision')
     if (revision > 0 && revision < mvcc.compactRevision)
-      return refuse('compacted', 'etcdserver: mvcc: required revision has been compacted')
+      return reject('compacted', 'etcdserver: mvcc: required revision has been compacted')
     return hashInChunks(mvcc, revision)
   }
 
@@ -44,17 +44,17 @@ export class CorruptionChecker {
     if (!raft.isLeader) return
     const { term, membership } = raft
     const { revision } = stateMachine.mvcc
-    const own = yield* hashInChunks(stateMachine.mvcc, revision)
+    const localHash = yield* hashInChunks(stateMachine.mvcc, revision)
     const members = membersOf(membership)
-    const hashes = new Map<string, number>([[ctx.self, own.hash]])
+    const hashes = new Map<string, number>([[ctx.self, localHash.hash]])
     for (const member of members) {
       if (member === ctx.self) continue
       const reply = yield* ask(member as MemberRef, hashTimeoutMs, 'hash', { revision })
-      if (reply.ok && reply.value.compactRevision === own.compactRevision) hashes.set(member, reply.value.hash)
+      if (reply.ok && reply.value.compactRevision === localHash.compactRevision) hashes.set(member, reply.value.hash)
     }
     if (!raft.isLeader || raft.term !== term) return
     for (const member of findCorruptMembers(hashes, members.length)) {
-      ctx.log('corrupt member', { member, revision, compactRevision: own.compactRevision })
+      ctx.log('corrupt member', { member, revision, compactRevision: localHash.compactRevision })
       if (stateMachine.mvcc.alarms.list(member, 'corrupt').length === 0)
         proposals.enqueueInternal({ type: 'alarm', action: 'activate', member, alarm: 'corrupt' })
     }
@@ -63,7 +63,7 @@ export class CorruptionChecker {
 
 /** Spreads a large hash over several turns, because a leader that is silent for tenths of a second is deposed. */
 function* hashInChunks(mvcc: Mvcc, revision: number): Flow<StoreHash> {
-  const chunks = hashing(mvcc, revision)
+  const chunks = hashIncrementally(mvcc, revision)
   for (let count = 1; ; count++) {
     const chunk = chunks.next()
     if (chunk.done === true) return chunk.value

@@ -1,7 +1,7 @@
 // Describes a member's Raft state for the dashboard. The simulator records it after each turn, and
 // lib/dashboard/views/raft/raft-members.ts reads it.
 
-import type { Details } from '../../../runtime/actor/index.js'
+import type { ActorDetails } from '../../../runtime/actor/index.js'
 import type { RaftView } from '../consensus/raft-view.js'
 import type { Ticker } from '../consensus/ticker.js'
 
@@ -11,14 +11,14 @@ const entriesMax = 12
  * `earlyCampaignMs` is the time at which the member campaigns to replace a dead leader, unless it has a new one by
  * then.
  */
-export function describeRaft(raft: RaftView, ticker: Pick<Ticker, 'timeAfter'>, earlyCampaignMs: number): Details {
-  const { role, vote, supporters, lastIndex, commit, terms, timeout } = raft.insight(entriesMax)
+export function describeRaft(raft: RaftView, ticker: Pick<Ticker, 'timeAfter'>, earlyCampaignMs: number): ActorDetails {
+  const { role, vote, supporters, lastIndex, commit, terms, timeout } = raft.electionDetails(entriesMax)
   return {
     facts: {
       role: role === 'follower' && !raft.isVoter ? 'learner' : role,
       term: raft.term,
       leader: raft.leader ?? '',
-      isBound: raft.isBound,
+      isBound: raft.isInLease,
       vote: vote ?? '',
       votes: supporters.join(' '),
       logIndex: lastIndex,
@@ -26,7 +26,7 @@ export function describeRaft(raft: RaftView, ticker: Pick<Ticker, 'timeAfter'>, 
       terms: terms.join(' ')
     },
     timeout: timeout && {
-      dueMs: Math.min(ticker.timeAfter(timeout.leftTicks), raft.leader === null ? earlyCampaignMs : Number.POSITIVE_INFINITY),
+      dueMs: Math.min(ticker.timeAfter(timeout.remainingTicks), raft.leader === null ? earlyCampaignMs : Number.POSITIVE_INFINITY),
       lengthMs: Math.round(ticker.timeAfter(timeout.ticks) - ticker.timeAfter(0))
     }
   }

@@ -1,7 +1,7 @@
 // Reports a member's status in three ways: on request, as a stream of leadership changes, and as the actor's published
 // facts. All three give this member's own view, which may be out of date.
 
-import { refuse, type Sink } from '../../../runtime/actor/index.js'
+import { reject, type Sink } from '../../../runtime/actor/index.js'
 import type { Membership } from '../../raft/index.js'
 import type { RaftView } from '../consensus/raft-view.js'
 import type { ContextFor, MemberContext, ReadonlyContext, ResultFor } from '../context.js'
@@ -59,7 +59,7 @@ export class StatusReporter {
   }
 
   watchLeadership(ctx: ContextFor<'standing'>): ResultFor<'standing'> {
-    if (this.#subscribers.size >= subscribersMax) return refuse('overloaded', `${subscribersMax} watch the standing of this member`)
+    if (this.#subscribers.size >= subscribersMax) return reject('overloaded', `${subscribersMax} watch the standing of this member`)
     const sink = ctx.stream()
     this.#subscribers.add(sink)
     sink.push(leadershipOf(this.#deps.raft))

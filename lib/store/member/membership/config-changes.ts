@@ -1,6 +1,6 @@
 // Tracks membership changes, which Raft calls configuration changes, from their proposal until they are applied.
 
-import { doubt, type Later, type Refusal } from '../../../runtime/actor/index.js'
+import { type DeferredReply, failIndefinitely, type Rejection } from '../../../runtime/actor/index.js'
 import type { AppliedChange, Entry, ProposedChange, Raft } from '../../raft/index.js'
 import type { PeerMonitor } from '../consensus/peer-monitor.js'
 import type { RaftView } from '../consensus/raft-view.js'
@@ -11,7 +11,7 @@ import { toChangeRejection } from './safety-checks.js'
 interface PendingChange {
   readonly index: number
   readonly term: number
-  readonly reply: Later<unknown>
+  readonly reply: DeferredReply<unknown>
   readonly onApplied: () => void
 }
 
@@ -30,7 +30,7 @@ export class ConfigChanges {
   }
 
   /** Proposes a change and defers the current request. `respond` is called once this member has applied the change. */
-  propose<V>(ctx: RequestContext<V>, change: ProposedChange, respond: (reply: Later<V>) => void): Later<V> | Refusal {
+  propose<V>(ctx: RequestContext<V>, change: ProposedChange, respond: (reply: DeferredReply<V>) => void): DeferredReply<V> | Rejection {
     const { proposerId, raft } = this.#deps
     const proposed = raft.proposeChange(change, proposerId)
     if (!proposed.accepted) return toChangeRejection(proposed)
@@ -78,16 +78,21 @@ export class ConfigChanges {
     const { raft } = this.#deps
     const lost = this.#pending.filter(({ term }) => !raft.isLeader || term !== raft.term)
     this.#pending = this.#pending.filter(change => !lost.includes(change))
-    for (const { reply } of lost) ctx.answer(reply, doubt('leader lost', 'the leader changed before the change of members was decided'))
+    for (const { reply } of lost)
+      ctx.reply(reply, failIndefinitely('leader lost', 'the leader changed before the change of members was decided'))
   }
 }
 
-function describeChange({ change, gone }: AppliedChange): Record<string, string> {
+function describeChange({ change, removedMembers }: AppliedChange): Record<string, string> {
   switch (change.kind) {
     case 'joint':
-      return { kind: change.kind, member: change.changes.map(({ kind, member }) => `${kind} ${member}`).join(', '), gone: gone.join(' ') }
+      return {
+        kind: change.kind,
+        member: change.changes.map(({ kind, member }) => `${kind} ${member}`).join(', '),
+        gone: removedMembers.join(' ')
+      }
     case 'leave':
-      return { kind: change.kind, member: '', gone: gone.join(' ') }
+      return { kind: change.kind, member: '', gone: removedMembers.join(' ') }
     default:
       return { kind: change.kind, member: change.member }
   }

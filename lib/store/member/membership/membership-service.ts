@@ -1,7 +1,7 @@
 // Handles requests to list and change the members while the store keeps serving, like etcd's Cluster service. Any
 // member accepts these requests, and the leader decides them. A member is identified by its actor's address.
 
-import { ask, type Later, refuse } from '../../../runtime/actor/index.js'
+import { ask, type DeferredReply, reject } from '../../../runtime/actor/index.js'
 import { type ChangeKind, isMember, membersOf } from '../../raft/index.js'
 import { forwardToLeader } from '../consensus/forwarding.js'
 import type { LinearizableReads } from '../consensus/linearizable-reads.js'
@@ -44,7 +44,7 @@ export class MembershipService {
   handleAsLeader(ctx: RequestContext<StoreMembers>, { request, body }: MembershipRequest): HandlerResult<StoreMembers> {
     const { raft, reads, configChanges } = this.#deps
     if (!raft.isLeader) return notLeader()
-    const respond = (reply: Later<StoreMembers>): void => ctx.answer(reply, this.#list(ctx.self))
+    const respond = (reply: DeferredReply<StoreMembers>): void => ctx.reply(reply, this.#list(ctx.self))
     const propose = (kind: ChangeKind, member: string) => configChanges.propose(ctx, { kind, member }, respond)
     switch (request) {
       case 'members':
@@ -65,11 +65,11 @@ export class MembershipService {
     const { raft, stateMachine, configChanges, snapshotter } = this.#deps
     const { isLeader, leader, membership } = raft
     const isUnknown = isLeader ? !isMember(membership, member) : membership.removed.includes(member)
-    if (isUnknown) return refuse('member not found', 'etcdserver: member not found')
-    if (!isLeader) return leader === null ? refuse('no leader', 'it does not lead') : { askInstead: leader }
+    if (isUnknown) return reject('member not found', 'etcdserver: member not found')
+    if (!isLeader) return leader === null ? reject('no leader', 'it does not lead') : { askInstead: leader }
     return configChanges.propose(ctx, { kind: 'demote', member }, reply => {
       // We respond first, because writing the snapshot may take longer than the request's timeout.
-      ctx.answer(reply, { index: stateMachine.appliedIndex, leaderTerm: raft.term })
+      ctx.reply(reply, { index: stateMachine.appliedIndex, leaderTerm: raft.term })
       ctx.run(snapshotter.bringUpToDate(ctx))
     })
   }
@@ -83,7 +83,7 @@ export class MembershipService {
       step: plan.step,
       learning: listLearnerProgress(replacement, leaderViewOf(ctx.self, raft))
     })
-    return plan.change === undefined ? progress() : configChanges.propose(ctx, plan.change, reply => ctx.answer(reply, progress()))
+    return plan.change === undefined ? progress() : configChanges.propose(ctx, plan.change, reply => ctx.reply(reply, progress()))
   }
 
   #list(self: string): StoreMembers {

@@ -5,7 +5,7 @@
 
 import { disk } from '../../../io/disk/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { type Decided, membersOf } from '../../raft/index.js'
+import { type CommittedPosition, membersOf } from '../../raft/index.js'
 import { type MemberConfig, tickMsOf } from '../config.js'
 import type { RaftOutbox } from '../consensus/raft-outbox.js'
 import type { RaftView } from '../consensus/raft-view.js'
@@ -24,7 +24,7 @@ interface Tombstone {
    * The last entry that the member knew to be committed. If there were two voters, the other one cannot find out by
    * itself that the removal was committed.
    */
-  readonly decided?: Decided
+  readonly decided?: CommittedPosition
 }
 
 interface Dependencies {
@@ -54,7 +54,7 @@ export class Removal {
 
   /** Notifies a member that it was removed. */
   notify(ctx: MemberContext, member: string): void {
-    ctx.tell(member as MemberRef, 'removed', { decided: this.#deps.raft.decided })
+    ctx.tell(member as MemberRef, 'removed', { decided: this.#deps.raft.lastCommitted })
   }
 
   /**
@@ -88,14 +88,14 @@ export class Removal {
    * Saves and announces the commit index before this member leaves, and returns its tombstone. A follower does this
    * too, because an earlier incarnation may have led and died before it announced the commit.
    */
-  prepareToLeave(ctx: MemberContext, reported: Decided | undefined): Tombstone {
+  prepareToLeave(ctx: MemberContext, reported: CommittedPosition | undefined): Tombstone {
     const { raft, log, reserve, outbox } = this.#deps
     const { term, vote, commit, saved, membership } = raft.status()
     // The saved commit index must not point beyond the saved log. Without disk space, a peer notifies the next
     // incarnation.
     if (!reserve.isExhausted) log.save(ctx, { hardState: { term, vote, commit: Math.min(commit, saved) } })
     outbox.sendAllNotifications(ctx)
-    const decided = reported !== undefined && reported.index > raft.decided.index ? reported : raft.decided
+    const decided = reported !== undefined && reported.index > raft.lastCommitted.index ? reported : raft.lastCommitted
     const tombstone = { members: membersOf(membership), decided }
     announceCommit(ctx, tombstone)
     return tombstone
@@ -115,7 +115,7 @@ export function* leaveCluster(
   ctx: MemberContext,
   config: MemberConfig,
   removal: Removal | undefined,
-  reported: Decided | undefined
+  reported: CommittedPosition | undefined
 ): Flow<void> {
   const current = removal?.prepareToLeave(ctx, reported)
   const stored = yield* readOrCreateTombstone(ctx, current ?? emptyTombstone)

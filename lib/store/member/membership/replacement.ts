@@ -8,7 +8,7 @@
 // A step is only taken if a majority of the resulting voters responds, and so does every member that it promotes.
 // Nothing keeps another client from changing the membership between two steps.
 
-import { type Refusal, refuse } from '../../../runtime/actor/index.js'
+import { type Rejection, reject } from '../../../runtime/actor/index.js'
 import {
   type ChangeKind,
   isMember,
@@ -45,7 +45,7 @@ const lagEntriesMax = 1000
 const isReady = (view: LeaderView, address: string): boolean =>
   isInSync(view, address) && view.matchIndex(address) >= view.saved - lagEntriesMax
 
-export function planReplacement(replacement: Replacement, view: LeaderView): ReplacementPlan | Refusal {
+export function planReplacement(replacement: Replacement, view: LeaderView): ReplacementPlan | Rejection {
   const rejection = validateReplacement(replacement, view.membership)
   if (rejection !== undefined) return rejection
   const { membership } = view
@@ -59,20 +59,20 @@ export function planReplacement(replacement: Replacement, view: LeaderView): Rep
   return planJointChange(learners, leaving, view)
 }
 
-function validateReplacement({ add, remove }: Replacement, membership: Membership): Refusal | undefined {
+function validateReplacement({ add, remove }: Replacement, membership: Membership): Rejection | undefined {
   const addresses = [...add, ...remove]
-  if (addresses.length === 0) return refuse('invalid', 'nobody is to come, and nobody to go')
-  if (add.length > replacedMax || remove.length > replacedMax) return refuse('invalid', `at most ${replacedMax} come at once, or go`)
+  if (addresses.length === 0) return reject('invalid', 'nobody is to come, and nobody to go')
+  if (add.length > replacedMax || remove.length > replacedMax) return reject('invalid', `at most ${replacedMax} come at once, or go`)
   const duplicate = addresses.find((address, at) => addresses.indexOf(address) < at)
-  if (duplicate !== undefined) return refuse('invalid', `${duplicate} is named twice`)
+  if (duplicate !== undefined) return reject('invalid', `${duplicate} is named twice`)
   for (const address of add) {
     const rejection = validateAddress(address)
     if (rejection !== undefined) return rejection
     if (membership.removed.includes(address))
-      return refuse('member exists', `${address} was removed, and an address is used once: name another`)
+      return reject('member exists', `${address} was removed, and an address is used once: name another`)
   }
   const unknown = remove.find(address => !isMember(membership, address) && !membership.removed.includes(address))
-  return unknown === undefined ? undefined : refuse('member not found', `etcdserver: member not found: ${unknown}`)
+  return unknown === undefined ? undefined : reject('member not found', `etcdserver: member not found: ${unknown}`)
 }
 
 /**
@@ -82,10 +82,10 @@ function planLearners(
   newcomers: readonly string[],
   leaving: readonly string[],
   { membership, isHealthy }: LeaderView
-): ReplacementPlan | Refusal {
+): ReplacementPlan | Rejection {
   const { voters, learners } = membership
   if (learners.length + newcomers.length > replacedMax)
-    return refuse('too many learners', `etcdserver: too many learner members in cluster: ${learners.join(' ')}`)
+    return reject('too many learners', `etcdserver: too many learner members in cluster: ${learners.join(' ')}`)
   const unresponsive = voters.filter(voter => !isHealthy(voter))
   const staying = unresponsive.filter(voter => !leaving.includes(voter))
   if (staying.length > 0 || voters.length - unresponsive.length < majority(voters.length)) return rejectAsUnhealthy(unresponsive)
@@ -96,9 +96,9 @@ function planJointChange(
   learners: readonly string[],
   leaving: readonly string[],
   { membership, isHealthy }: LeaderView
-): ReplacementPlan | Refusal {
+): ReplacementPlan | Rejection {
   const after = [...membership.voters.filter(voter => !leaving.includes(voter)), ...learners]
-  if (after.length === 0) return refuse('not enough started members', 'nobody would be left who votes')
+  if (after.length === 0) return reject('not enough started members', 'nobody would be left who votes')
   const unresponsive = after.filter(voter => !isHealthy(voter))
   if (learners.some(learner => unresponsive.includes(learner)) || after.length - unresponsive.length < majority(after.length))
     return rejectAsUnhealthy(unresponsive)
@@ -112,8 +112,8 @@ function combineChanges(changes: readonly MembershipChange[]): ProposedChange {
   return first !== undefined && others.length === 0 ? first : { kind: 'joint', changes }
 }
 
-const rejectAsUnhealthy = (unresponsive: readonly string[]): Refusal =>
-  refuse('unhealthy', `etcdserver: unhealthy cluster: ${unresponsive.join(' ')} ${unresponsive.length === 1 ? 'does' : 'do'} not answer`)
+const rejectAsUnhealthy = (unresponsive: readonly string[]): Rejection =>
+  reject('unhealthy', `etcdserver: unhealthy cluster: ${unresponsive.join(' ')} ${unresponsive.length === 1 ? 'does' : 'do'} not answer`)
 
 /** Lists the new members that are still learners, with their progress. */
 export const listLearnerProgress = ({ add }: Replacement, view: LeaderView): { address: string; has: number; of: number }[] =>

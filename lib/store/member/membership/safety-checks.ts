@@ -1,8 +1,8 @@
 // etcd's strict reconfiguration checks. They reject a membership change that could leave the store without a responsive
 // majority. The address of a removed member can never be used again.
 
-import { type Refusal, refuse } from '../../../runtime/actor/index.js'
-import { isMember, majority, type Proposed } from '../../raft/index.js'
+import { type Rejection, reject } from '../../../runtime/actor/index.js'
+import { isMember, majority, type ProposalResult } from '../../raft/index.js'
 import type { RaftView } from '../consensus/raft-view.js'
 import { hasStarted, isInSync, leaderViewOf } from './leader-view.js'
 
@@ -22,47 +22,47 @@ const etcdErrors = {
 const addressPattern = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[a-z0-9]([-a-z0-9]*[a-z0-9])?$/
 const addressLengthMax = 253
 
-export const validateAddress = (address: string): Refusal | undefined =>
+export const validateAddress = (address: string): Rejection | undefined =>
   address.length <= addressLengthMax && addressPattern.test(address)
     ? undefined
-    : refuse('invalid', `${JSON.stringify(address)} is no address of a member: machine/actor`)
+    : reject('invalid', `${JSON.stringify(address)} is no address of a member: machine/actor`)
 
-export function checkAdd(self: string, raft: RaftView, address: string, isLearner: boolean): Refusal | undefined {
+export function checkAdd(self: string, raft: RaftView, address: string, isLearner: boolean): Rejection | undefined {
   const { membership } = raft
   const rejection = validateAddress(address)
   if (rejection !== undefined) return rejection
-  if (isMember(membership, address)) return refuse('member exists', etcdErrors.exists)
-  if (membership.removed.includes(address)) return refuse('member exists', 'an address that was removed is never used again')
-  if (isLearner && membership.learners.length >= learnersMax) return refuse('too many learners', etcdErrors.tooMany)
+  if (isMember(membership, address)) return reject('member exists', etcdErrors.exists)
+  if (membership.removed.includes(address)) return reject('member exists', 'an address that was removed is never used again')
+  if (isLearner && membership.learners.length >= learnersMax) return reject('too many learners', etcdErrors.tooMany)
   const { voters, started, healthy } = classifyVoters(self, raft)
   // As in etcd, a store with one member may always grow to two.
   const mayVote = voters.length === 1 || started.length >= majority(voters.length + 1)
-  if (!isLearner && !mayVote) return refuse('not enough started members', etcdErrors.notEnough)
-  if (healthy.length < voters.length) return refuse('unhealthy', etcdErrors.unhealthy)
+  if (!isLearner && !mayVote) return reject('not enough started members', etcdErrors.notEnough)
+  if (healthy.length < voters.length) return reject('unhealthy', etcdErrors.unhealthy)
   return undefined
 }
 
-export function checkRemove(self: string, raft: RaftView, address: string): Refusal | undefined {
-  if (!isMember(raft.membership, address)) return refuse('member not found', etcdErrors.notFound)
+export function checkRemove(self: string, raft: RaftView, address: string): Rejection | undefined {
+  if (!isMember(raft.membership, address)) return reject('member not found', etcdErrors.notFound)
   const { voters, started, healthy } = classifyVoters(self, raft)
   if (voters.includes(address)) {
     const others = voters.filter(voter => voter !== address)
     const startedOthers = others.filter(voter => started.includes(voter))
     if (others.length === 0 || startedOthers.length < majority(others.length))
-      return refuse('not enough started members', etcdErrors.notEnough)
+      return reject('not enough started members', etcdErrors.notEnough)
     // Removing a voter that is down does not reduce the number of healthy voters.
-    if (healthy.includes(address) && healthy.length - 1 < majority(others.length)) return refuse('unhealthy', etcdErrors.unhealthy)
+    if (healthy.includes(address) && healthy.length - 1 < majority(others.length)) return reject('unhealthy', etcdErrors.unhealthy)
   }
   return undefined
 }
 
-export function checkPromote(self: string, raft: RaftView, address: string): Refusal | undefined {
-  if (!isMember(raft.membership, address)) return refuse('member not found', etcdErrors.notFound)
-  if (!raft.membership.learners.includes(address)) return refuse('not learner', etcdErrors.notLearner)
+export function checkPromote(self: string, raft: RaftView, address: string): Rejection | undefined {
+  if (!isMember(raft.membership, address)) return reject('member not found', etcdErrors.notFound)
+  if (!raft.membership.learners.includes(address)) return reject('not learner', etcdErrors.notLearner)
   const { voters, started } = classifyVoters(self, raft)
   const candidates = started.length + (hasStarted(raft, address) ? 1 : 0)
-  if (candidates < majority(voters.length + 1)) return refuse('not enough started members', etcdErrors.notEnough)
-  if (!isInSync(leaderViewOf(self, raft), address)) return refuse('learner not ready', etcdErrors.notReady)
+  if (candidates < majority(voters.length + 1)) return reject('not enough started members', etcdErrors.notEnough)
+  if (!isInSync(leaderViewOf(self, raft), address)) return reject('learner not ready', etcdErrors.notReady)
   return undefined
 }
 
@@ -74,31 +74,31 @@ function classifyVoters(self: string, raft: RaftView): Record<'voters' | 'starte
 }
 
 /** Translates Raft's reason for not accepting a change into the store's error. */
-export function toChangeRejection({ reason }: Proposed & { readonly accepted: false }): Refusal {
+export function toChangeRejection({ reason }: ProposalResult & { readonly accepted: false }): Rejection {
   switch (reason) {
     case 'not leader':
     case 'leadership moves':
-      return refuse('no leader', reason)
+      return reject('no leader', reason)
     case 'is no member':
-      return refuse('member not found', etcdErrors.notFound)
+      return reject('member not found', etcdErrors.notFound)
     case 'is a member':
     case 'was removed':
-      return refuse('member exists', etcdErrors.exists)
+      return reject('member exists', etcdErrors.exists)
     case 'is no learner':
-      return refuse('not learner', etcdErrors.notLearner)
+      return reject('not learner', etcdErrors.notLearner)
     case 'is the only voter':
-      return refuse('not enough started members', etcdErrors.notEnough)
+      return reject('not enough started members', etcdErrors.notEnough)
     case 'a change is pending':
     case 'is joint':
     case 'is not joint':
     case 'too much uncommitted':
-      return refuse('overloaded', reason)
+      return reject('overloaded', reason)
     case 'no voter is left':
     case 'is no voter':
     case 'is named twice':
     case 'changes nothing':
     case 'changes too much':
     case 'too many were removed':
-      return refuse('invalid', reason)
+      return reject('invalid', reason)
   }
 }

@@ -7,17 +7,17 @@
 // A restored member starts a new cluster in term 1, whose revisions continue from the backup. The old membership is
 // ignored.
 
-import type { Mark } from '../../../runtime/actor/index.js'
+import type { JournalMark } from '../../../runtime/actor/index.js'
 import { Mvcc } from '../../mvcc/index.js'
-import { changedBy, decodeChange, foundedBy, majority, misfitOfChange } from '../../raft/index.js'
-import { Recovery, type WalSave, type WalSegment, WalWriter } from '../../wal/index.js'
+import { decodeChange, initialMembership, majority, membershipAfter, validateMembershipChange } from '../../raft/index.js'
+import { WalRecovery, type WalSave, type WalSegment, WalWriter } from '../../wal/index.js'
 import { encodeSnapshot, isSnapshotError, type SnapshotContent, SnapshotReader } from '../snapshots/file-format.js'
 import { snapshotFileName } from '../snapshots/file-io.js'
 import { describeLogDamage } from './recovered-state.js'
 
 export interface StoppedDisk {
   readonly segments: Iterable<WalSegment>
-  readonly mark: Mark | undefined
+  readonly mark: JournalMark | undefined
   /** Returns the file's content in chunks, or undefined if there is no such file. */
   readonly readFile: (name: string) => Iterable<Uint8Array> | undefined
 }
@@ -74,7 +74,7 @@ interface StoppedMember extends StoppedStore {
  */
 function readStoppedMember(clusterId: string, founders: readonly string[], memberId: string, disk: StoppedDisk): StoppedMember {
   const unreadable = (loss: string): StoppedMember => ({ content: undefined, loss, voterSets: [] })
-  const recovery = new Recovery({ clusterId, memberId })
+  const recovery = new WalRecovery({ clusterId, memberId })
   for (const segment of disk.segments) recovery.add(segment)
   const [log, checked] = [recovery.finish(), recovery.finish(disk.mark)]
   if (log.verdict === 'foreign') return unreadable(`segment ${log.sequence} does not belong to this member: ${log.reason}`)
@@ -82,7 +82,7 @@ function readStoppedMember(clusterId: string, founders: readonly string[], membe
   const { snapshot, entries } = log
   const loss = checked.verdict === 'damaged' ? { loss: describeLogDamage(checked) } : {}
   if (loss.loss !== undefined && snapshot === undefined && entries.length === 0) return unreadable(loss.loss)
-  let content: SnapshotContent = { header: { clusterId, index: 0, term: 0, membership: foundedBy(founders) }, mvcc: new Mvcc() }
+  let content: SnapshotContent = { header: { clusterId, index: 0, term: 0, membership: initialMembership(founders) }, mvcc: new Mvcc() }
   if (snapshot !== undefined) {
     const chunks = disk.readFile(snapshot.fileName)
     if (chunks === undefined) return unreadable(`${snapshot.fileName} is missing`)
@@ -95,7 +95,7 @@ function readStoppedMember(clusterId: string, founders: readonly string[], membe
   for (const { index, kind, data } of entries) {
     if (kind === 'normal' && data.length > 0) content.mvcc.applyEntry(data)
     const change = kind === 'config' ? decodeChange(data).change : undefined
-    if (change !== undefined && misfitOfChange(membership, change) === undefined) membership = changedBy(membership, change)
+    if (change !== undefined && validateMembershipChange(membership, change) === undefined) membership = membershipAfter(membership, change)
     if (index <= (log.hardState?.commit ?? 0)) committed = membership
   }
   const { index, term } = entries.at(-1) ?? content.header

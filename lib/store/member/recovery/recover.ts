@@ -2,10 +2,10 @@
 // its state from the leader instead (rejoin.ts).
 
 import { disk } from '../../../io/disk/index.js'
-import { ask, type Flow, type Mark, type Segment, someMark } from '../../../runtime/actor/index.js'
+import { ask, type Flow, type JournalMark, type JournalSegment, nonEmptyJournalMark } from '../../../runtime/actor/index.js'
 import { Mvcc } from '../../mvcc/index.js'
-import { foundedBy, type SnapshotMeta } from '../../raft/index.js'
-import { Recovery, type WalIdentity, type WalRecovered, WalWriter } from '../../wal/index.js'
+import { initialMembership, type SnapshotMeta } from '../../raft/index.js'
+import { type WalIdentity, type WalRecovered, WalRecovery, WalWriter } from '../../wal/index.js'
 import { diskTimeoutMs, type MemberConfig, walOptionsOf } from '../config.js'
 import type { MemberContext } from '../context.js'
 import { DiskReserve } from '../disk/disk-reserve.js'
@@ -28,13 +28,13 @@ export function* recoverMember(
 ): Flow<RecoveredState | string> {
   const found = yield* ask(ctx.port(disk), diskTimeoutMs, 'recover')
   if (!found.ok) return `the disk cannot be read: ${found.error.detail}`
-  const { segments, files, mark = config.knownMembers?.includes(ctx.self) === true ? someMark : undefined } = found.value
+  const { segments, files, mark = config.knownMembers?.includes(ctx.self) === true ? nonEmptyJournalMark : undefined } = found.value
   if (files.some(({ name }) => name === tombstoneFileName)) return removedReason
   const identity: WalIdentity = { clusterId: config.clusterId, memberId: ctx.self }
   const rejoinAfter = (loss: string): Flow<RecoveredState | string> => {
     onDataLoss()
     // Only the founders start with the cluster. If they have all lost their data, they need the other members to run.
-    placeMembers(ctx, config, foundedBy(config.knownMembers ?? []))
+    placeMembers(ctx, config, initialMembership(config.knownMembers ?? []))
     return rejoin(ctx, config, identity, contacts, loss)
   }
   const log = yield* readLog(ctx, segments, identity, mark)
@@ -58,11 +58,11 @@ export function* recoverMember(
 /** Reads the log with only one segment in memory at a time. */
 function* readLog(
   ctx: MemberContext,
-  segments: readonly Segment[],
+  segments: readonly JournalSegment[],
   identity: WalIdentity,
-  mark: Mark | undefined
-): Flow<ReturnType<Recovery['finish']> | string> {
-  const recovery = new Recovery(identity)
+  mark: JournalMark | undefined
+): Flow<ReturnType<WalRecovery['finish']> | string> {
+  const recovery = new WalRecovery(identity)
   for (const { sequence } of segments) {
     const read = yield* ask(ctx.port(disk), diskTimeoutMs, 'readSegment', { sequence })
     if (!read.ok) return `the log cannot be read: ${read.error.detail}`
@@ -75,7 +75,7 @@ function* restoreFromLog(
   ctx: MemberContext,
   config: MemberConfig,
   identity: WalIdentity,
-  segments: readonly Segment[],
+  segments: readonly JournalSegment[],
   log: WalRecovered
 ): Flow<RecoveredState | { readonly loss: string } | string> {
   if (segments.length > 0) {

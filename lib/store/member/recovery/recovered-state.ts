@@ -1,7 +1,7 @@
 // The state with which an incarnation of a member starts, whether it comes from its own disk or from the leader.
 
 import type { Mvcc } from '../../mvcc/index.js'
-import { Raft, type Recovered } from '../../raft/index.js'
+import { type PersistedRaftState, Raft } from '../../raft/index.js'
 import type { WalDamaged, WalWriter } from '../../wal/index.js'
 import { type MemberConfig, raftConfigOf } from '../config.js'
 import type { MemberContext } from '../context.js'
@@ -25,7 +25,7 @@ export interface RecoveredState {
 
 interface DiskContents {
   /** This is null for a member that has never saved anything. */
-  readonly recovered: Recovered | null
+  readonly recovered: PersistedRaftState | null
   readonly mvcc: Mvcc
   readonly wal: WalWriter
   readonly segments: readonly LogSegment[]
@@ -35,7 +35,7 @@ interface DiskContents {
 export function createRecoveredState(ctx: MemberContext, config: MemberConfig, contents: DiskContents): RecoveredState {
   const { recovered, mvcc, wal, segments, reserve } = contents
   const snapshotIndex = recovered?.snapshot?.index ?? 0
-  const proposerId = `${ctx.self} ${Math.floor(ctx.random() * 2 ** 32).toString(36)}${ctx.life.toString(36)}`
+  const proposerId = `${ctx.self} ${Math.floor(ctx.random() * 2 ** 32).toString(36)}${ctx.incarnation.toString(36)}`
   const raft = new Raft(raftConfigOf(ctx, config), recovered, snapshotIndex)
   return {
     raft,

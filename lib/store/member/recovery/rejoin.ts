@@ -104,7 +104,7 @@ function* fetchFromLeader(
   clusterId: string
 ): Flow<LeaderSnapshot | string> {
   for (let round = 1; ; round++) {
-    let last = ''
+    let lastError = ''
     const peers = new Set([...contacts, ...founders])
     for (const leader of peers) {
       const peer = leader as MemberRef
@@ -120,9 +120,10 @@ function* fetchFromLeader(
         if (received.failure === 'damaged') ctx.tell(peer, 'snapshotDamaged', { index: received.index })
         if (received.failure === 'not written') yield* sleep('real', fullDiskRetryMs)
       } else if (reply.error.code === 'member not found') return removedReason
-      else last = `${peer}: ${reply.error.detail}`
+      else lastError = `${peer}: ${reply.error.detail}`
     }
-    if (round % logEveryRounds === 1) ctx.log('waits to rejoin', { rounds: round, last, needs: 'a majority of the voters beside this one' })
+    if (round % logEveryRounds === 1)
+      ctx.log('waits to rejoin', { rounds: round, last: lastError, needs: 'a majority of the voters beside this one' })
     yield* sleep('real', retryMs)
   }
 }

@@ -17,8 +17,8 @@
 //
 // Integers in frames are little-endian. Numbers and strings in bodies use the encoding of lib/store/mvcc.
 
-import { assert, concatBytes, crc32c, utf8Text } from '../../../runtime/std/index.js'
-import { ByteReader, ByteWriter, type Mvcc, Restoration, snapshot } from '../../mvcc/index.js'
+import { assert, concatBytes, crc32c, decodeUtf8 } from '../../../runtime/std/index.js'
+import { ByteReader, ByteWriter, type Mvcc, SnapshotRestorer, snapshot } from '../../mvcc/index.js'
 import type { Membership } from '../../raft/index.js'
 
 /** `index` and `term` identify the last log entry that the state contains. */
@@ -61,17 +61,17 @@ function* encodePieces(header: SnapshotHeader, state: Iterable<Uint8Array>): Gen
   const first = encodeHeader(header)
   let length = preambleBytes + first.length
   let chunks = 1
-  let frames = crc32c(first, 0, frameBytes)
+  let framesCrc = crc32c(first, 0, frameBytes)
   yield encodePreamble()
   yield first
   for (const chunk of state) {
     assert(chunk.length <= chunkBytesMax, 'a chunk of a snapshot is bounded', { bytes: chunk.length })
-    frames = crc32c(chunk, 0, frameBytes, frames)
+    framesCrc = crc32c(chunk, 0, frameBytes, framesCrc)
     length += chunk.length
     chunks++
     yield chunk
   }
-  yield encodeEnd(length, chunks, frames)
+  yield encodeEnd(length, chunks, framesCrc)
 }
 
 function encodePreamble(): Uint8Array {
@@ -97,11 +97,11 @@ function encodeHeader({ clusterId, index, term, membership }: SnapshotHeader): U
   return addFrame(writer.view())
 }
 
-function encodeEnd(lengthBefore: number, chunks: number, frames: number): Uint8Array {
+function encodeEnd(lengthBefore: number, chunks: number, framesCrc: number): Uint8Array {
   const writer = new ByteWriter()
   writer.byte(kind.end)
   writer.number(chunks)
-  writer.number(frames)
+  writer.number(framesCrc)
   while ((lengthBefore + frameBytes + writer.length) % paddedTo !== 0) writer.byte(0)
   return addFrame(writer.view())
 }
@@ -119,14 +119,14 @@ function addFrame(body: Uint8Array): Uint8Array {
 export class SnapshotReader {
   /** The header is set as soon as the start of the file has been read. */
   header: SnapshotHeader | undefined
-  readonly #restoration = new Restoration()
+  readonly #restoration = new SnapshotRestorer()
   #buffered: Uint8Array[] = [] // The input that does not form a whole chunk yet.
   #bufferedBytes = 0
   #neededBytes = preambleBytes // Decoding continues once this many bytes are buffered.
   #offset = 0 // The file offset of the first buffered byte.
   #version = snapshotFormatVersion
   #chunks = 0
-  #frames = 0
+  #framesCrc = 0
   #ended = false
   #error: SnapshotError | undefined
 
@@ -179,7 +179,7 @@ export class SnapshotReader {
       if (end > bytes.length) break
       assert(crc32c(bytes, start, end) === view.getUint32(at + 4, true), 'a chunk of a snapshot is whole', { offset: this.#offset + at })
       this.#decodeChunk(bytes, start, end)
-      this.#frames = crc32c(bytes, at, start, this.#frames)
+      this.#framesCrc = crc32c(bytes, at, start, this.#framesCrc)
       this.#chunks++
       this.#neededBytes = frameBytes
       at = end
@@ -195,7 +195,7 @@ export class SnapshotReader {
       this.header = readHeader(new ByteReader(bytes, [], start + 1, end), this.#version)
     } else if (chunkKind === kind.end) {
       const reader = new ByteReader(bytes, [], start + 1, end)
-      assert(reader.number() === this.#chunks && reader.number() === this.#frames, 'a snapshot has all its chunks, in their order')
+      assert(reader.number() === this.#chunks && reader.number() === this.#framesCrc, 'a snapshot has all its chunks, in their order')
       this.#ended = true
     } else this.#restoration.add(bytes, start, end)
   }
@@ -223,8 +223,8 @@ export const formatNewerVersionError = (subject: string, version: number, suppor
 function readHeader(reader: ByteReader, version: number): SnapshotHeader {
   const index = reader.number()
   const term = reader.number()
-  const clusterId = utf8Text(reader.value())
-  const members = (): string[] => Array.from({ length: reader.number() }, () => utf8Text(reader.value()))
+  const clusterId = decodeUtf8(reader.value())
+  const members = (): string[] => Array.from({ length: reader.number() }, () => decodeUtf8(reader.value()))
   const [voters, learners, removed, returning] = [members(), members(), members(), members()]
   const [outgoing, learnersNext] = version < jointVersion ? [[], []] : [members(), members()]
   const membership = {

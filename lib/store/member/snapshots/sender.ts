@@ -5,7 +5,7 @@
 // its checksums.
 
 import { disk } from '../../../io/disk/index.js'
-import { ask, type Flow, type Later, passOn, type Refusal, refuse } from '../../../runtime/actor/index.js'
+import { ask, type DeferredReply, type Flow, propagateFailure, type Rejection, reject } from '../../../runtime/actor/index.js'
 import { diskTimeoutMs } from '../config.js'
 import type { LinearizableReads } from '../consensus/linearizable-reads.js'
 import type { BodyOf, ContextFor, MemberContext, ResponseTo, ResultFor } from '../context.js'
@@ -27,7 +27,7 @@ export class SnapshotSender {
     this.#deps = deps
   }
 
-  sendChunk(ctx: MemberContext, { index, offset }: BodyOf<'snapshotPart'>): Flow<SnapshotChunk | Refusal> {
+  sendChunk(ctx: MemberContext, { index, offset }: BodyOf<'snapshotPart'>): Flow<SnapshotChunk | Rejection> {
     const { stateMachine, snapshotter } = this.#deps
     // The client may wait for a snapshot that was never written, because this member restarted or its disk was full.
     if (offset === 0 && index > snapshotter.latestIndex && index <= stateMachine.appliedIndex) snapshotter.takeIfIdle(ctx)
@@ -39,22 +39,22 @@ export class SnapshotSender {
     return this.#deps.reads.confirm(ctx, reply => ctx.run(this.#respondWhenWritten(ctx, reply)), 'no leader is known, or it leads no more')
   }
 
-  *#respondWhenWritten(ctx: MemberContext, reply: Later<ResponseTo<'freshSnapshot'>>): Flow<void> {
+  *#respondWhenWritten(ctx: MemberContext, reply: DeferredReply<ResponseTo<'freshSnapshot'>>): Flow<void> {
     const { stateMachine, snapshotter } = this.#deps
     const { appliedIndex } = stateMachine
     yield* snapshotter.bringUpToDate(ctx)
     const index = snapshotter.latestIndex
-    ctx.answer(reply, index >= appliedIndex ? { index } : refuse('no snapshot', 'the snapshot could not be written'))
+    ctx.reply(reply, index >= appliedIndex ? { index } : reject('no snapshot', 'the snapshot could not be written'))
   }
 
-  *#readChunk(ctx: MemberContext, requestedIndex: number, offset: number): Flow<SnapshotChunk | Refusal> {
+  *#readChunk(ctx: MemberContext, requestedIndex: number, offset: number): Flow<SnapshotChunk | Rejection> {
     const { snapshotter } = this.#deps
     const index = offset === 0 ? Math.max(requestedIndex, snapshotter.latestIndex) : requestedIndex
-    if (index === 0) return refuse('no snapshot', 'this member has taken none yet')
+    if (index === 0) return reject('no snapshot', 'this member has taken none yet')
     snapshotter.retain(index, ctx.nowMs)
     const read = yield* ask(ctx.port(disk), diskTimeoutMs, 'readPart', { name: snapshotFileName(index), offset, length: fileChunkBytes })
-    if (!read.ok) return passOn(read.error)
-    if (read.value === null) return refuse('no snapshot', `the snapshot at ${index} is gone`)
+    if (!read.ok) return propagateFailure(read.error)
+    if (read.value === null) return reject('no snapshot', `the snapshot at ${index} is gone`)
     return { index, ...read.value }
   }
 }

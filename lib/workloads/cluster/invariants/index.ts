@@ -3,35 +3,35 @@
 import { firstViolations } from '../../../checkers/index.js'
 import type { RunViolation } from '../../run.js'
 import { checkQuotas } from '../laws.js'
-import { keepBudgets } from './budgets.js'
-import { keepClaims } from './claims.js'
-import { keepCounts, keepLingering } from './jobs.js'
-import { keepOwned } from './owners.js'
-import { keepDaemons, keepParallelism, keepReplicas } from './pod-counts.js'
-import { keepBound, keepNames } from './pods.js'
-import type { Changes, ControllerFacts, Keeping } from './promise.js'
-import { keepAddresses } from './services.js'
+import { checkDisruptionBudgets } from './budgets.js'
+import { checkVolumeBindings } from './claims.js'
+import { checkJobCounts, checkJobTtl } from './jobs.js'
+import { checkGarbageCollection } from './owners.js'
+import { checkDaemonSetPodCounts, checkJobParallelism, checkReplicaSetPodCounts } from './pod-counts.js'
+import { checkPodBindings, checkPodDeletions } from './pods.js'
+import type { ControllerFacts, InvariantCheck, ObjectHistory } from './promise.js'
+import { checkServiceAddresses } from './services.js'
 
 /** The most violations that are reported per guarantee. The first few are enough for debugging. */
 const violationsMax = 10
 
-const promises: readonly Keeping[] = [
-  keepBound,
-  keepNames,
-  keepReplicas,
-  keepDaemons,
-  keepParallelism,
-  keepOwned,
+const invariantChecks: readonly InvariantCheck[] = [
+  checkPodBindings,
+  checkPodDeletions,
+  checkReplicaSetPodCounts,
+  checkDaemonSetPodCounts,
+  checkJobParallelism,
+  checkGarbageCollection,
   checkQuotas,
-  keepCounts,
-  keepLingering,
-  keepBudgets,
-  keepClaims,
-  keepAddresses
+  checkJobCounts,
+  checkJobTtl,
+  checkDisruptionBudgets,
+  checkVolumeBindings,
+  checkServiceAddresses
 ]
 
-export const checkHistory = (history: Changes, facts: ControllerFacts): readonly RunViolation[] =>
-  promises.flatMap(keeping => firstViolations(keeping(history, facts), violationsMax))
+export const checkClusterInvariants = (history: ObjectHistory, facts: ControllerFacts): readonly RunViolation[] =>
+  invariantChecks.flatMap(check => firstViolations(check(history, facts), violationsMax))
 
-export { keepOwned, mayLive, owned } from './owners.js'
-export { asMany, keepReplicas } from './pod-counts.js'
+export { checkGarbageCollection, liveOwnerGuarantee, mayOwnerExist } from './owners.js'
+export { checkReplicaSetPodCounts, replicaCountGuarantee } from './pod-counts.js'

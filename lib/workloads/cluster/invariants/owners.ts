@@ -2,34 +2,35 @@
 
 import type { ApiObject, OwnerReference } from '../../../kubernetes/object/index.js'
 import type { RunViolation } from '../../run.js'
-import type { Keeping } from './promise.js'
+import type { InvariantCheck } from './promise.js'
 
-export const owned = 'nothing is deleted whose owner lives'
+export const liveOwnerGuarantee = 'nothing is deleted whose owner lives'
 
 /** The resources that users create with ConfigMaps as owners. Only the garbage collector deletes them. */
-const collected = ['secrets', 'namespaces']
+const dependentResources = ['secrets', 'namespaces']
 
 /** Checks that at the revision at which a dependent is deleted, none of its owners exists. */
-export const keepOwned: Keeping = history => {
+export const checkGarbageCollection: InvariantCheck = history => {
   const violations: RunViolation[] = []
   const configMaps = history.objects<ApiObject>('configmaps')
   const owners = new Map<string, ApiObject>()
-  let at = 0
-  const last = new Map<string, ApiObject>()
-  const changes = collected.flatMap(resource => history.objects<ApiObject>(resource)).sort((a, b) => a.revision - b.revision)
+  let ownerIndex = 0
+  const lastVersions = new Map<string, ApiObject>()
+  const changes = dependentResources.flatMap(resource => history.objects<ApiObject>(resource)).sort((a, b) => a.revision - b.revision)
   for (const { key, revision, state } of changes) {
-    for (let next = configMaps[at]; next !== undefined && next.revision <= revision; next = configMaps[++at]) {
+    for (let next = configMaps[ownerIndex]; next !== undefined && next.revision <= revision; next = configMaps[++ownerIndex]) {
       if (next.state === undefined) owners.delete(next.key)
       else owners.set(next.key, next.state)
     }
-    const before = last.get(key)
-    if (state === undefined) last.delete(key)
-    else last.set(key, state)
-    const isMarked = before?.metadata.deletionTimestamp !== undefined
-    if (before === undefined || isMarked || (state !== undefined && state.metadata.deletionTimestamp === undefined)) continue
+    const before = lastVersions.get(key)
+    if (state === undefined) lastVersions.delete(key)
+    else lastVersions.set(key, state)
+    const wasTerminating = before?.metadata.deletionTimestamp !== undefined
+    if (before === undefined || wasTerminating || (state !== undefined && state.metadata.deletionTimestamp === undefined)) continue
     const { namespace, ownerReferences = [] } = before.metadata
-    const living = ownerReferences.find(reference => mayLive(reference, namespace, owners))
-    if (living !== undefined) violations.push({ guarantee: owned, excerpt: `${key} at ${revision}, owned by ${JSON.stringify(living)}` })
+    const liveOwner = ownerReferences.find(reference => mayOwnerExist(reference, namespace, owners))
+    if (liveOwner !== undefined)
+      violations.push({ guarantee: liveOwnerGuarantee, excerpt: `${key} at ${revision}, owned by ${JSON.stringify(liveOwner)}` })
   }
   return violations
 }
@@ -38,7 +39,7 @@ export const keepOwned: Keeping = history => {
  * Returns true if the owner exists, or if the garbage collector cannot tell. It cannot tell if the owner's kind is not
  * served, or if a cluster-scoped object refers to a namespaced owner.
  */
-export function mayLive(
+export function mayOwnerExist(
   { apiVersion, kind, name, uid }: OwnerReference,
   namespace: string | undefined,
   owners: ReadonlyMap<string, ApiObject>
@@ -47,6 +48,6 @@ export function mayLive(
   if (apiVersion !== 'v1' || kind !== 'ConfigMap' || namespace === undefined) return true
   const owner = owners.get(`configmaps/${namespace}/${name}`)?.metadata
   // An owner in foreground deletion counts as gone, because its dependents must be deleted first.
-  const waits = owner?.deletionTimestamp !== undefined && owner.finalizers?.includes('foregroundDeletion') === true
-  return owner?.uid === uid && !waits
+  const isDeletingDependents = owner?.deletionTimestamp !== undefined && owner.finalizers?.includes('foregroundDeletion') === true
+  return owner?.uid === uid && !isDeletingDependents
 }

@@ -3,7 +3,7 @@
 import type { RunViolation } from '../../run.js'
 import type { ClusterHistory } from '../history.js'
 
-export type Changes = Pick<ClusterHistory, 'objects'>
+export type ObjectHistory = Pick<ClusterHistory, 'objects'>
 
 /** Information about the controllers that the store's history does not contain. */
 export interface ControllerFacts {
@@ -11,9 +11,9 @@ export interface ControllerFacts {
    * Returns the revision at which the controller first restarted, or infinity. After a restart it may repeat creations
    * that it has not observed.
    */
-  readonly firstLifeOf: (controller: string) => number
+  readonly firstRestartOf: (controller: string) => number
   /** The number of pod creations whose outcome the controller never learned, keyed by the owner's `namespace/name`. */
-  readonly inDoubt: ReadonlyMap<string, number>
+  readonly indeterminateCreates: ReadonlyMap<string, number>
 }
 
-export type Keeping = (history: Changes, facts: ControllerFacts) => readonly RunViolation[]
+export type InvariantCheck = (history: ObjectHistory, facts: ControllerFacts) => readonly RunViolation[]

@@ -2,23 +2,23 @@
 
 import type { Service } from '../../../kubernetes/kinds/index.js'
 import type { RunViolation } from '../../run.js'
-import type { Keeping } from './promise.js'
+import type { InvariantCheck } from './promise.js'
 
-export const ownAddress = 'no two services have the same address'
+export const uniqueAddressGuarantee = 'no two services have the same address'
 
-export const keepAddresses: Keeping = history => {
+export const checkServiceAddresses: InvariantCheck = history => {
   const violations: RunViolation[] = []
-  const holders = new Map<string, string>()
-  const held = new Map<string, readonly string[]>()
+  const serviceByAddress = new Map<string, string>()
+  const addressesByService = new Map<string, readonly string[]>()
   for (const { key, revision, state: service } of history.objects<Service>('services')) {
-    for (const address of held.get(key) ?? []) holders.delete(address)
+    for (const address of addressesByService.get(key) ?? []) serviceByAddress.delete(address)
     const addresses = (service?.spec.clusterIPs ?? []).filter(address => address !== 'None')
-    held.set(key, addresses)
+    addressesByService.set(key, addresses)
     for (const address of addresses) {
-      const other = holders.get(address)
+      const other = serviceByAddress.get(address)
       if (other !== undefined)
-        violations.push({ guarantee: ownAddress, excerpt: `${address} at ${revision}: used by ${other} and by ${key}` })
-      holders.set(address, key)
+        violations.push({ guarantee: uniqueAddressGuarantee, excerpt: `${address} at ${revision}: used by ${other} and by ${key}` })
+      serviceByAddress.set(address, key)
     }
   }
   return violations

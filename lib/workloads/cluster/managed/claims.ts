@@ -2,32 +2,32 @@
 
 import { resources } from '../../../kubernetes/client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../kubernetes/kinds/index.js'
-import { differing, type ManagedKind } from './managed-kind.js'
+import { describeMismatch, type ManagedKind } from './managed-kind.js'
 
 const storageClassName = 'shelf'
 const size = { storage: '1Mi' }
 const accessModes = ['ReadWriteOnce']
-const relabelled: ManagedKind['patch'] = below => ({ metadata: { labels: { at: String(below(100)) } } })
+const relabelPatch: ManagedKind['patch'] = randomBelow => ({ metadata: { labels: { at: String(randomBelow(100)) } } })
 
 export const volumes: ManagedKind<PersistentVolume> = {
   resource: resources.persistentVolumes,
   name: 'volume',
   make: name => ({ spec: { storageClassName, accessModes, capacity: size, hostPath: { path: `/${name}` } } }),
-  patch: relabelled,
-  missing: () => []
+  patch: relabelPatch,
+  findProblems: () => []
 }
 
 export const claims: ManagedKind<PersistentVolumeClaim> = {
   resource: resources.persistentVolumeClaims,
   name: 'claim',
   make: () => ({ spec: { accessModes, storageClassName, resources: { requests: size } } }),
-  patch: relabelled,
-  missing(claim, { volumes: all }) {
+  patch: relabelPatch,
+  findProblems(claim, { volumes: allVolumes }) {
     if (claim.spec.storageClassName !== storageClassName) return []
-    const own = all.find(({ spec }) => spec.claimRef?.uid === claim.metadata.uid)
-    const free = all.find(({ spec, status }) => spec.storageClassName === storageClassName && status?.phase === 'Available')
-    const wanted = own ?? free
-    const found = `${claim.status?.phase} ${claim.spec.volumeName ?? ''}`
-    return differing(claim, found, wanted === undefined ? 'Pending ' : `Bound ${wanted.metadata.name}`)
+    const boundVolume = allVolumes.find(({ spec }) => spec.claimRef?.uid === claim.metadata.uid)
+    const free = allVolumes.find(({ spec, status }) => spec.storageClassName === storageClassName && status?.phase === 'Available')
+    const expected = boundVolume ?? free
+    const actual = `${claim.status?.phase} ${claim.spec.volumeName ?? ''}`
+    return describeMismatch(claim, actual, expected === undefined ? 'Pending ' : `Bound ${expected.metadata.name}`)
   }
 }

@@ -4,31 +4,33 @@ import type { ApiObject } from '../../../kubernetes/object/index.js'
 import { budgets } from './budgets.js'
 import { claims, volumes } from './claims.js'
 import { daemonSets } from './daemon-sets.js'
-import { jobs, passingJobs } from './jobs.js'
-import type { Calm, ManagedKind } from './managed-kind.js'
+import { jobs, ttlJobs } from './jobs.js'
+import type { ManagedKind, SettledState } from './managed-kind.js'
 import { statefulSets } from './stateful-sets.js'
 
-const kept = <T extends ApiObject>(one: ManagedKind<T>): ManagedKind => one as unknown as ManagedKind
+const asManagedKind = <T extends ApiObject>(kind: ManagedKind<T>): ManagedKind => kind as unknown as ManagedKind
 
 export const managedKinds: readonly ManagedKind[] = [
-  kept(statefulSets),
-  kept(daemonSets),
-  kept(jobs),
-  kept(passingJobs),
-  kept(budgets),
-  kept(volumes),
-  kept(claims)
+  asManagedKind(statefulSets),
+  asManagedKind(daemonSets),
+  asManagedKind(jobs),
+  asManagedKind(ttlJobs),
+  asManagedKind(budgets),
+  asManagedKind(volumes),
+  asManagedKind(claims)
 ]
 
 /** The existing objects of each kind, in the order of `managedKinds`. */
-export type KeptObjects = readonly (readonly ApiObject[])[]
+export type ManagedObjects = readonly (readonly ApiObject[])[]
 
 /** Returns a message for each managed object that has not reached its desired state. */
-export const managedMissing = (kept: KeptObjects, calm: Calm): string[] =>
-  managedKinds.flatMap((one, at) => ofOne(one, kept[at] ?? []).flatMap(object => one.missing(object, calm)))
+export const checkManagedObjects = (objectsByKind: ManagedObjects, state: SettledState): string[] =>
+  managedKinds.flatMap((kind, index) =>
+    objectsOfEntry(kind, objectsByKind[index] ?? []).flatMap(object => kind.findProblems(object, state))
+  )
 
 /** Several entries can share a Kubernetes kind, so each selects only the objects whose names end with the entry's name. */
-const ofOne = ({ name }: ManagedKind, objects: readonly ApiObject[]): readonly ApiObject[] =>
+const objectsOfEntry = ({ name }: ManagedKind, objects: readonly ApiObject[]): readonly ApiObject[] =>
   objects.filter(({ metadata }) => metadata.name?.endsWith(`-${name}`))
 
 export { completions, isComplete } from './jobs.js'

@@ -3,7 +3,7 @@
 import { resources } from '../../../kubernetes/client/index.js'
 import type { StatefulSet } from '../../../kubernetes/kinds/index.js'
 import { podTemplateOf } from '../user-objects.js'
-import { changedImage, differing, goodPods, imageOf, type ManagedKind, sorted } from './managed-kind.js'
+import { describeMismatch, formatSortedNames, imagePatch, type ManagedKind, randomImage, readyUpdatedPods } from './managed-kind.js'
 
 const replicasMax = 4
 const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } } }
@@ -11,23 +11,27 @@ const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce
 export const statefulSets: ManagedKind<StatefulSet> = {
   resource: resources.statefulSets,
   name: 'named',
-  make: (app, below) => ({
+  make: (app, randomBelow) => ({
     spec: {
-      replicas: below(replicasMax),
+      replicas: randomBelow(replicasMax),
       serviceName: app,
-      podManagementPolicy: below(2) === 0 ? 'OrderedReady' : 'Parallel',
+      podManagementPolicy: randomBelow(2) === 0 ? 'OrderedReady' : 'Parallel',
       selector: { matchLabels: { app } },
-      template: podTemplateOf(app, imageOf(below)),
-      ...(below(2) === 0 ? {} : { volumeClaimTemplates: [claim] })
+      template: podTemplateOf(app, randomImage(randomBelow)),
+      ...(randomBelow(2) === 0 ? {} : { volumeClaimTemplates: [claim] })
     }
   }),
-  patch: below => (below(2) === 0 ? { spec: { replicas: below(replicasMax) } } : changedImage(imageOf(below))),
-  missing(set, { pods }) {
+  patch: randomBelow => (randomBelow(2) === 0 ? { spec: { replicas: randomBelow(replicasMax) } } : imagePatch(randomImage(randomBelow))),
+  findProblems(set, { pods }) {
     const { replicas = 1 } = set.spec
-    const wanted = Array.from({ length: replicas }, (_, ordinal) => `${set.metadata.name}-${ordinal}`)
+    const expectedNames = Array.from({ length: replicas }, (_, ordinal) => `${set.metadata.name}-${ordinal}`)
     return [
-      ...differing(set, sorted(goodPods(pods, set).map(({ metadata }) => metadata.name)), sorted(wanted)),
-      ...differing(set, `${set.status?.availableReplicas ?? 0} available`, `${replicas} available`)
+      ...describeMismatch(
+        set,
+        formatSortedNames(readyUpdatedPods(pods, set).map(({ metadata }) => metadata.name)),
+        formatSortedNames(expectedNames)
+      ),
+      ...describeMismatch(set, `${set.status?.availableReplicas ?? 0} available`, `${replicas} available`)
     ]
   }
 }

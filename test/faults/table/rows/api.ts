@@ -1,25 +1,33 @@
 // Table rows for API rules. test/kubernetes/apiserver/faults.test.ts tests each effect in detail.
 
-import { type Aims, components, nobody, unstarted } from '../aims.js'
-import type { Row } from '../row.js'
-import type { Subject } from '../subject.js'
-import { works } from '../works.js'
+import { components, noTarget, type TargetCases, unstarted } from '../aims.js'
+import type { FaultRow } from '../row.js'
+import type { ClusterUnderTest } from '../subject.js'
+import { isWorking } from '../works.js'
 
-const isAnswered = async (cluster: Subject, name: string): Promise<boolean> =>
+const respondsNormally = async (cluster: ClusterUnderTest, name: string): Promise<boolean> =>
   (await cluster.request('GET', `/api/v1/namespaces/default/configmaps/${name}`)).code === 404
 
-const schedulersUser: Aims = {
-  'a user': () => ({ whom: { targets: [], user: 'system:kube-scheduler' }, victims: ['scheduler'], spared: ['deployment-controller'] })
+const schedulersUser: TargetCases = {
+  'a user': () => ({
+    selector: { targets: [], user: 'system:kube-scheduler' },
+    victims: ['scheduler'],
+    unaffected: ['deployment-controller']
+  })
 }
 
-const ofOneObject = { action: 'api', resource: 'configmaps', name: 'hit' }
+const singleObjectRule = { action: 'api', resource: 'configmaps', name: 'hit' }
 
-export const apiRows: readonly Row[] = [
+export const apiRows: readonly FaultRow[] = [
   ...[{ fail: 500 }, { loseAnswer: true }, { reset: true }, { delayMs: 20_000 }, { hold: 'after' }].map(effect => ({
-    fault: { ...ofOneObject, ...effect },
-    aims: [nobody],
-    isWell: isAnswered
+    fault: { ...singleObjectRule, ...effect },
+    targetCases: [noTarget],
+    isHealthy: respondsNormally
   })),
-  { fault: { action: 'api', verb: 'update,patch', fail: 503 }, aims: [components, unstarted('daemonset-controller')], isWell: works },
-  { fault: { action: 'api', resource: 'pods', watch: 'hold' }, aims: [schedulersUser], isWell: works, mend: 'release' }
+  {
+    fault: { action: 'api', verb: 'update,patch', fail: 503 },
+    targetCases: [components, unstarted('daemonset-controller')],
+    isHealthy: isWorking
+  },
+  { fault: { action: 'api', resource: 'pods', watch: 'hold' }, targetCases: [schedulersUser], isHealthy: isWorking, healAction: 'release' }
 ]

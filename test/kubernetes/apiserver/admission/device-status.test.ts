@@ -2,14 +2,14 @@
 
 import t from 'tap'
 import { deviceStatus } from '../../../../lib/kubernetes/apiserver/admission/plugins/device-status.js'
-import type { Attributes } from '../../../../lib/kubernetes/apiserver/authorization/authorizer.js'
+import type { AuthorizationAttributes } from '../../../../lib/kubernetes/apiserver/authorization/authorizer.js'
 
 const allocation = { nodeSelector: { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['n'] }] }] } }
 const reported = { allocation, devices: [{ driver: 'gpu' }] }
 
-function write(status: object, right: string, node = 'n'): void {
-  const decide = (_user: unknown, { verb, subresource, name }: Attributes) => ({
-    decision: `${verb} ${subresource} ${name}`.trim() === right ? 'allow' : 'deny'
+function write(status: object, permission: string, node = 'n'): void {
+  const decide = (_user: unknown, { verb, subresource, name }: AuthorizationAttributes) => ({
+    decision: `${verb} ${subresource} ${name}`.trim() === permission ? 'allow' : 'deny'
   })
   const call = {
     user: { name: 'system:serviceaccount:a:b', extra: { 'authentication.kubernetes.io/node-name': [node] } },

@@ -18,92 +18,101 @@ export const deployment = {
 const apply = (expression: string) => ({ mutations: [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }] })
 const patch = (expression: string) => ({ mutations: [{ patchType: 'JSONPatch', jsonPatch: { expression } }] })
 const containers = 'Object.spec.template.spec.containers'
-const within = (fields: string) => `Object{spec: Object.spec{template: Object.spec.template{spec: Object.spec.template.spec{${fields}}}}}`
+const inPodSpec = (fields: string) =>
+  `Object{spec: Object.spec{template: Object.spec.template{spec: Object.spec.template.spec{${fields}}}}}`
 
-export interface Mutation {
+export interface MutationCase {
   readonly name: string
   readonly spec: object
-  readonly at?: string
-  readonly shown: unknown
+  readonly resultPath?: string
+  readonly expectedResult: unknown
 }
 
-export const mutations: readonly Mutation[] = [
+export const mutationCases: readonly MutationCase[] = [
   {
     name: 'an apply configuration sets a field',
     spec: apply('Object{spec: Object.spec{replicas: object.spec.replicas + 2}}'),
-    at: 'spec.replicas',
-    shown: 3
+    resultPath: 'spec.replicas',
+    expectedResult: 3
   },
   {
     name: 'labels',
     spec: apply('Object{metadata: Object.metadata{labels: Object.metadata.labels{team: "red"}}}'),
-    at: 'metadata.labels',
-    shown: { app: 'web', team: 'red' }
+    resultPath: 'metadata.labels',
+    expectedResult: { app: 'web', team: 'red' }
   },
   {
     name: 'containers are merged by name',
-    spec: apply(within(`containers: [${containers}{name: "c", image: "httpd"}, ${containers}{name: "d", image: "busybox"}]`)),
-    at: 'spec.template.spec.containers',
-    shown: [
+    spec: apply(inPodSpec(`containers: [${containers}{name: "c", image: "httpd"}, ${containers}{name: "d", image: "busybox"}]`)),
+    resultPath: 'spec.template.spec.containers',
+    expectedResult: [
       { name: 'c', image: 'httpd', env: [{ name: 'A', value: '1' }] },
       { name: 'd', image: 'busybox' }
     ]
   },
   {
     name: 'an atomic list cannot be mutated',
-    spec: apply(within(`containers: [${containers}{name: "c", args: ["x"]}]`)),
-    shown: 'may not mutate atomic'
+    spec: apply(inPodSpec(`containers: [${containers}{name: "c", args: ["x"]}]`)),
+    expectedResult: 'may not mutate atomic'
   },
-  { name: 'an unknown field is rejected', spec: apply('Object{spec: Object.spec{replicaz: 1}}'), shown: 'field not declared in schema' },
+  {
+    name: 'an unknown field is rejected',
+    spec: apply('Object{spec: Object.spec{replicaz: 1}}'),
+    expectedResult: 'field not declared in schema'
+  },
   {
     name: 'a wrong type name is rejected',
     spec: apply('Object{spec: Object.status{replicas: 1}}'),
-    shown: 'type mismatch: unexpected type name'
+    expectedResult: 'type mismatch: unexpected type name'
   },
   {
     name: 'an evaluation error rejects the request',
     spec: apply('Object{spec: Object.spec{replicas: object.spec.nothing}}'),
-    shown: 'no such key: nothing'
+    expectedResult: 'no such key: nothing'
   },
   {
     name: 'an evaluation error is ignored with failurePolicy Ignore',
     spec: { failurePolicy: 'Ignore', ...apply('Object{spec: Object.spec{replicas: object.spec.nothing}}') },
-    at: 'spec.replicas',
-    shown: 1
+    resultPath: 'spec.replicas',
+    expectedResult: 1
   },
   {
     name: 'a JSON patch adds a label',
     spec: patch('[JSONPatch{op: "add", path: "/metadata/labels/" + jsonpatch.escapeKey("a/b"), value: "c"}]'),
-    at: 'metadata.labels',
-    shown: { app: 'web', 'a/b': 'c' }
+    resultPath: 'metadata.labels',
+    expectedResult: { app: 'web', 'a/b': 'c' }
   },
   {
     name: 'a JSON patch adds an object',
     spec: patch(`[JSONPatch{op: "add", path: "/spec/template/spec/containers/-", value: ${containers}{name: "e", image: "i"}}]`),
-    at: 'spec.template.spec.containers.1',
-    shown: { name: 'e', image: 'i' }
+    resultPath: 'spec.template.spec.containers.1',
+    expectedResult: { name: 'e', image: 'i' }
   },
   {
     name: 'an empty conditional patch changes nothing',
     spec: patch('object.spec.replicas > 5 ? [JSONPatch{op: "remove", path: "/spec"}] : []'),
-    at: 'spec.replicas',
-    shown: 1
+    resultPath: 'spec.replicas',
+    expectedResult: 1
   },
   {
     name: 'a failed test operation skips the patch',
     spec: patch('[JSONPatch{op: "test", path: "/spec/replicas", value: 7}, JSONPatch{op: "remove", path: "/spec/replicas"}]'),
-    at: 'spec.replicas',
-    shown: 1
+    resultPath: 'spec.replicas',
+    expectedResult: 1
   },
-  { name: 'removing a missing field is rejected', spec: patch('[JSONPatch{op: "remove", path: "/spec/nothing"}]'), shown: 'JSON Patch: ' },
+  {
+    name: 'removing a missing field is rejected',
+    spec: patch('[JSONPatch{op: "remove", path: "/spec/nothing"}]'),
+    expectedResult: 'JSON Patch: '
+  },
   {
     name: 'variables are evaluated again for each mutation',
     spec: {
       variables: [{ name: 'more', expression: 'object.spec.replicas + 1' }],
       mutations: [1, 2].flatMap(() => apply('Object{spec: Object.spec{replicas: variables.more}}').mutations)
     },
-    at: 'spec.replicas',
-    shown: 3
+    resultPath: 'spec.replicas',
+    expectedResult: 3
   },
   {
     name: 'a false match condition skips the policy',
@@ -111,22 +120,22 @@ export const mutations: readonly Mutation[] = [
       matchConditions: [{ name: 'c', expression: 'object.metadata.name == "no"' }],
       ...apply('Object{spec: Object.spec{replicas: 9}}')
     },
-    at: 'spec.replicas',
-    shown: 1
+    resultPath: 'spec.replicas',
+    expectedResult: 1
   }
 ]
 
 /** These policies are rejected on creation. */
-export const wrongMutations: readonly { readonly spec: object; readonly why: string }[] = [
-  { spec: {}, why: 'spec.mutations: Required value: mutations must contain at least one item' },
-  { spec: apply('1'), why: 'must evaluate to Object' },
-  { spec: apply('Objekt{}'), why: "undeclared reference to 'Objekt'" },
-  { spec: patch('Object{}'), why: 'must evaluate to list(JSONPatch)' },
-  { spec: patch('[JSONPatch{op: 1}]'), why: "expected type of field 'op' is 'string' but provided type is 'int'" },
-  { spec: patch('[JSONPatch{nothing: 1}]'), why: "expected type of field 'nothing' is '' but provided type is 'int'" },
-  { spec: { mutations: [{ patchType: 'Magic' }] }, why: 'supported values: "ApplyConfiguration", "JSONPatch"' },
-  { spec: { mutations: [{ patchType: 'JSONPatch' }] }, why: 'must be specified when patchType is JSONPatch' },
-  { spec: { ...apply('Object{}'), reinvocationPolicy: '' }, why: 'spec.reinvocationPolicy' }
+export const invalidPolicyCases: readonly { readonly spec: object; readonly expectedError: string }[] = [
+  { spec: {}, expectedError: 'spec.mutations: Required value: mutations must contain at least one item' },
+  { spec: apply('1'), expectedError: 'must evaluate to Object' },
+  { spec: apply('Objekt{}'), expectedError: "undeclared reference to 'Objekt'" },
+  { spec: patch('Object{}'), expectedError: 'must evaluate to list(JSONPatch)' },
+  { spec: patch('[JSONPatch{op: 1}]'), expectedError: "expected type of field 'op' is 'string' but provided type is 'int'" },
+  { spec: patch('[JSONPatch{nothing: 1}]'), expectedError: "expected type of field 'nothing' is '' but provided type is 'int'" },
+  { spec: { mutations: [{ patchType: 'Magic' }] }, expectedError: 'supported values: "ApplyConfiguration", "JSONPatch"' },
+  { spec: { mutations: [{ patchType: 'JSONPatch' }] }, expectedError: 'must be specified when patchType is JSONPatch' },
+  { spec: { ...apply('Object{}'), reinvocationPolicy: '' }, expectedError: 'spec.reinvocationPolicy' }
 ]
 
 export const policyOf = (name: string, spec: object): object => ({

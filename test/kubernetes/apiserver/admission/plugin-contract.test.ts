@@ -14,19 +14,19 @@ const named = name => ({ metadata: { name } })
 async function clusterWith(t, ...added) {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
-  const { registry, pluginContext } = cluster.servers[0].parts
+  const { registry, pluginContext } = cluster.servers[0].components
   Object.assign(registry, { admission: new AdmissionChain([...plugins, ...added], pluginContext) })
   return cluster
 }
 
 t.test('an asynchronous plugin sees the request, and its mutations are stored', async t => {
-  const seen = []
+  const calls = []
   const cluster = await clusterWith(t, {
     name: 'Waiting',
     handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], group: '', resources: ['configmaps'] }],
     *admit(_context, { operation, call, object, old, dryRun, options }) {
       yield* sleep('real', 5)
-      seen.push([operation, call.user.name, object?.data, old?.data, dryRun, options?.gracePeriodSeconds])
+      calls.push([operation, call.user.name, object?.data, old?.data, dryRun, options?.gracePeriodSeconds])
       if (object !== undefined) object.data = { ...object.data, by: 'plugin' }
     },
     *validate(_context, { operation, old }) {
@@ -41,7 +41,7 @@ t.test('an asynchronous plugin sees the request, and its mutations are stored', 
   t.hasStrict((await cluster.patch(`${path}/a`, 'merge-patch+json', { data: { keep: 'no' } })).body, { data: { keep: 'no', by: 'plugin' } })
   t.equal((await cluster.remove(`${path}/a`)).status, 200)
   const before = { keep: 'yes', by: 'plugin' }
-  t.strictSame(seen, [
+  t.strictSame(calls, [
     ['CREATE', 'system:root', { keep: 'yes' }, undefined, false, undefined],
     ['DELETE', 'system:root', undefined, before, false, 3],
     ['UPDATE', 'system:root', { keep: 'dry' }, before, true, undefined],
@@ -51,25 +51,25 @@ t.test('an asynchronous plugin sees the request, and its mutations are stored', 
 })
 
 t.test('plugins match subresources and connect requests by their subresource names', async t => {
-  const seen = []
+  const calls = []
   const resources = ['pods/binding', 'pods/eviction', 'pods/proxy', 'serviceaccounts/token']
   const cluster = await clusterWith(t, {
     name: 'Refusing',
     handles: [{ operations: ['CREATE', 'CONNECT'], group: '', resources }],
     validate(_context, { operation, call, object }) {
-      seen.push([operation, call.target.subresource, object?.kind])
+      calls.push([operation, call.target.subresource, object?.kind])
       throw errors.forbidden({ group: '', resource: 'pods' }, 'a', 'not here')
     }
   })
-  const at = '/api/v1/namespaces/default'
+  const namespacePath = '/api/v1/namespaces/default'
   const target = { kind: 'Node', name: 'n' }
-  t.equal((await cluster.post(`${at}/pods/a/binding`, { metadata: { name: 'a' }, target })).status, 403)
-  t.equal((await cluster.post(`${at}/pods/a/eviction`, { metadata: { name: 'a' } })).status, 403)
+  t.equal((await cluster.post(`${namespacePath}/pods/a/binding`, { metadata: { name: 'a' }, target })).status, 403)
+  t.equal((await cluster.post(`${namespacePath}/pods/a/eviction`, { metadata: { name: 'a' } })).status, 403)
   // The account must exist, because it is looked up before validating admission.
-  await cluster.post(`${at}/serviceaccounts`, { metadata: { name: 'a' } })
-  t.equal((await cluster.post(`${at}/serviceaccounts/a/token`, {})).status, 403)
-  t.equal((await cluster.get(`${at}/pods/a/proxy/`)).status, 403)
-  t.strictSame(seen, [
+  await cluster.post(`${namespacePath}/serviceaccounts`, { metadata: { name: 'a' } })
+  t.equal((await cluster.post(`${namespacePath}/serviceaccounts/a/token`, {})).status, 403)
+  t.equal((await cluster.get(`${namespacePath}/pods/a/proxy/`)).status, 403)
+  t.strictSame(calls, [
     ['CREATE', 'binding', 'Binding'],
     ['CREATE', 'eviction', 'Eviction'],
     ['CREATE', 'token', 'TokenRequest'],
@@ -78,7 +78,7 @@ t.test('plugins match subresources and connect requests by their subresource nam
 })
 
 t.test("a plugin's writes commit atomically with the object, and are recomputed after a conflict", async t => {
-  const most = 2
+  const limit = 2
   const key = '/registry/ranges/test/used'
   const used = { count: 0, revision: 0 }
   let attempts = 0
@@ -89,7 +89,7 @@ t.test("a plugin's writes commit atomically with the object, and are recomputed 
     txnPart() {
       attempts++
       const { count, revision } = used
-      if (count >= most) throw errors.forbidden({ group: '', resource: 'configmaps' }, '', 'exceeded quota')
+      if (count >= limit) throw errors.forbidden({ group: '', resource: 'configmaps' }, '', 'exceeded quota')
       return {
         compares: [{ key, target: 'mod', result: 'equal', operand: revision }],
         ops: [{ type: 'put', key, value: new TextEncoder().encode(String(count + 1)) }],
@@ -104,27 +104,27 @@ t.test("a plugin's writes commit atomically with the object, and are recomputed 
   const statuses = []
   for (const name of ['a', 'b', 'c', 'd']) statuses.push((await cluster.post(path, named(name))).status)
   t.strictSame([statuses, attempts], [[201, 201, 403, 403], 6], 'b succeeds on its retry, and c finds the quota exhausted on its retry')
-  t.strictSame((await cluster.get(path)).body.items.length, most)
+  t.strictSame((await cluster.get(path)).body.items.length, limit)
 })
 
 t.test('the first authorizer with an opinion decides, and its reason reaches the client', async t => {
   const cluster = await clusterWith(t)
-  const { authorization } = cluster.servers[0].parts
+  const { authorization } = cluster.servers[0].components
   const verdicts = { 'system:root': 'deny', 'system:kube-proxy': 'allow' }
-  const judge = {
+  const authorizer = {
     name: 'Judge',
     decide: ({ name }, { resource }) => ({
       decision: resource === 'secrets' ? (verdicts[name] ?? 'no opinion') : 'no opinion',
       reason: 'because'
     })
   }
-  Object.assign(authorization, { authorizers: [judge, ...authorization.authorizers] })
+  Object.assign(authorization, { authorizers: [authorizer, ...authorization.authorizers] })
   const secrets = '/api/v1/namespaces/default/secrets'
   t.match((await cluster.get(secrets)).body, { code: 403, message: /in the namespace "default": because$/ })
   t.equal((await cluster.get(secrets, 'worker-1/kube-proxy')).status, 200)
   t.equal((await cluster.get(secrets, 'worker-1/other')).status, 403)
   t.equal((await cluster.get(path)).status, 200)
   const review = { spec: { resourceAttributes: { verb: 'get', resource: 'secrets', namespace: 'default' } } }
-  const asked = await cluster.post('/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', review)
-  t.strictSame(asked.body.status, { allowed: false, denied: true, reason: 'because' })
+  const response = await cluster.post('/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', review)
+  t.strictSame(response.body.status, { allowed: false, denied: true, reason: 'because' })
 })

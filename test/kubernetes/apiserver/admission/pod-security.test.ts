@@ -13,9 +13,9 @@ const safe = {
   runAsNonRoot: true,
   seccompProfile: { type: 'RuntimeDefault' }
 }
-const withContext = (securityContext: object, more: object = {}): object => ({
+const withContext = (securityContext: object, podSpec: object = {}): object => ({
   containers: [{ name: 'c', image: 'nginx', securityContext }],
-  ...more
+  ...podSpec
 })
 
 async function namespace(name: string, labels: Record<string, string>): Promise<string> {
@@ -24,7 +24,7 @@ async function namespace(name: string, labels: Record<string, string>): Promise<
   return `/api/v1/namespaces/${name}/pods`
 }
 
-async function refusal(path: string, spec: object): Promise<string> {
+async function violationsOf(path: string, spec: object): Promise<string> {
   const { status, body } = await cluster.post(`${path}?dryRun=All`, { metadata: { name: 'p' }, spec })
   return status === 201 ? '' : body.message.replace(/^pods "p" is forbidden: violates PodSecurity "[a-z]+:[a-z0-9.]+": /, '')
 }
@@ -69,7 +69,7 @@ t.test('the baseline level rejects each known privilege escalation', async t => 
       'procMount (container "c" must not set securityContext.procMount to "Unmasked")'
     ]
   ]
-  for (const [spec, why] of rows) t.equal(await refusal(pods, spec), why)
+  for (const [spec, expected] of rows) t.equal(await violationsOf(pods, spec), expected)
 })
 
 t.test('the restricted level rejects pods that are not hardened', async t => {
@@ -96,19 +96,19 @@ t.test('the restricted level rejects pods that are not hardened', async t => {
     ],
     [withContext({ ...safe, runAsNonRoot: false }), 'runAsNonRoot != true (container "c" must not set securityContext.runAsNonRoot=false)']
   ]
-  for (const [spec, why] of rows) t.equal(await refusal(pods, spec), why)
+  for (const [spec, expected] of rows) t.equal(await violationsOf(pods, spec), expected)
 })
 
 t.test('a namespace that pins a version gets the rules of that version', async t => {
   const old = await namespace('old', { [`${label}/enforce`]: 'baseline', [`${label}/enforce-version`]: 'v1.30' })
   const securityContext = { sysctls: [{ name: 'net.ipv4.tcp_rmem', value: '1' }] }
   const containers = [{ name: 'c', image: 'nginx', livenessProbe: { tcpSocket: { port: 80, host: 'x' } } }]
-  t.equal(await refusal(old, { containers, securityContext }), 'forbidden sysctls (net.ipv4.tcp_rmem)')
+  t.equal(await violationsOf(old, { containers, securityContext }), 'forbidden sysctls (net.ipv4.tcp_rmem)')
 })
 
 t.test('a namespace with invalid pod security labels is rejected', async t => {
-  const make = (labels: object) => cluster.post('/api/v1/namespaces', { metadata: { name: 'odd', labels } })
-  const { status, body } = await make({ [`${label}/enforce`]: 'strict', [`${label}/warn-version`]: '1.30' })
+  const createNamespace = (labels: object) => cluster.post('/api/v1/namespaces', { metadata: { name: 'odd', labels } })
+  const { status, body } = await createNamespace({ [`${label}/enforce`]: 'strict', [`${label}/warn-version`]: '1.30' })
   t.match(
     { status, message: body.message },
     { status: 422, message: /must be one of privileged, baseline, restricted.*must be "latest" or "v1.x"/s }

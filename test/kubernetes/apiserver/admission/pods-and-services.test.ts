@@ -1,15 +1,15 @@
 // Tests how admission defaults and validates pods and Services, on a cluster without controllers.
 
 import t from 'tap'
-import { type Answer, TestCluster } from '../fixture-cluster.js'
+import { TestCluster, type TestResponse } from '../fixture-cluster.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
 
 const inNamespace = (namespace: string, plural: string): string => `/api/v1/namespaces/${namespace}/${plural}`
-const makeNamespace = (name: string): Promise<Answer> => cluster.post('/api/v1/namespaces', { metadata: { name } })
-const makeAccount = (namespace: string, name: string, more: object = {}): Promise<Answer> =>
-  cluster.post(inNamespace(namespace, 'serviceaccounts'), { metadata: { name }, ...more })
+const makeNamespace = (name: string): Promise<TestResponse> => cluster.post('/api/v1/namespaces', { metadata: { name } })
+const makeAccount = (namespace: string, name: string, overrides: object = {}): Promise<TestResponse> =>
+  cluster.post(inNamespace(namespace, 'serviceaccounts'), { metadata: { name }, ...overrides })
 const pod = (name: string, spec: object = {}, metadata: object = {}) => ({
   apiVersion: 'v1',
   kind: 'Pod',
@@ -33,8 +33,8 @@ t.test('a pod requires an existing service account and inherits its pull secrets
     status: 201,
     body: { spec: { serviceAccountName: 'default', serviceAccount: 'default', imagePullSecrets: [{ name: 'registry' }] } }
   })
-  const own = await cluster.post(pods, pod('own', { imagePullSecrets: [{ name: 'mine' }] }))
-  t.strictSame(own.body.spec.imagePullSecrets, [{ name: 'mine' }])
+  const withOwnSecrets = await cluster.post(pods, pod('own', { imagePullSecrets: [{ name: 'mine' }] }))
+  t.strictSame(withOwnSecrets.body.spec.imagePullSecrets, [{ name: 'mine' }])
   t.hasStrict(await cluster.post(pods, pod('sealed', { runtimeClassName: 'gvisor' })), {
     status: 403,
     body: { message: 'pods "sealed" is forbidden: pod rejected: RuntimeClass "gvisor" not found' }
@@ -69,9 +69,9 @@ t.test('a service account can restrict which secrets its pods use', async t => {
     ],
     [{ imagePullSecrets: [{ name: 'other' }] }, `imagePullSecrets[0].name="other" ${because} imagePullSecret`]
   ]
-  for (const [spec, why] of rows) {
+  for (const [spec, message] of rows) {
     const { status, body } = await cluster.post(inNamespace('limits', 'pods'), pod('p', { serviceAccountName: 'strict', ...spec }))
-    t.equal(status === 201 ? '' : body.message, why === '' ? '' : `pods "p" is forbidden: ${why}`)
+    t.equal(status === 201 ? '' : body.message, message === '' ? '' : `pods "p" is forbidden: ${message}`)
   }
 })
 
@@ -102,9 +102,9 @@ t.test('pods with an invalid priority and mirror pods with API references are re
       'a mirror pod may not use ServiceAccountToken volume projections'
     ]
   ]
-  for (const [spec, metadata, why] of rows) {
-    const answer = await cluster.post(inNamespace('rules', 'pods'), pod('p', spec, metadata))
-    t.hasStrict(answer, { status: 403, body: { message: `pods "p" is forbidden: ${why}` } })
+  for (const [spec, metadata, message] of rows) {
+    const response = await cluster.post(inNamespace('rules', 'pods'), pod('p', spec, metadata))
+    t.hasStrict(response, { status: 403, body: { message: `pods "p" is forbidden: ${message}` } })
   }
   const critical = await cluster.post(inNamespace('rules', 'pods'), pod('critical', { priorityClassName: 'system-node-critical' }))
   t.hasStrict(critical.body.spec, { priority: 2_000_001_000, preemptionPolicy: 'PreemptLowerPriority' })
@@ -119,9 +119,9 @@ t.test('values set by admission are preserved when the same manifest is sent aga
     tolerations: [{ key: 'a', operator: 'Exists' }],
     serviceAccountName: 'default'
   })
-  const made = await cluster.post(path, manifest)
-  t.equal(made.status, 201)
-  t.strictSame(await cluster.put(`${path}/p`, manifest), { status: 200, body: made.body }, 'the pod is unchanged')
+  const created = await cluster.post(path, manifest)
+  t.equal(created.status, 201)
+  t.strictSame(await cluster.put(`${path}/p`, manifest), { status: 200, body: created.body }, 'the pod is unchanged')
   t.match(await cluster.put(`${path}/p`, pod('p', { ...manifest.spec, serviceAccountName: 'other' })), {
     status: 422,
     body: { message: /pod updates may not change fields other than/ }
@@ -161,9 +161,9 @@ t.test('a Service only gets addresses of the IP families that the cluster has', 
     if (typeof expected === 'string') t.match({ status, message: body.message }, { status: 422, message: expected })
     else t.hasStrict({ status, ...body.spec }, { status: 201, ...expected }, JSON.stringify(spec))
   }
-  const turned = await cluster.put(`${path}/s5`, { metadata: { name: 's5' }, spec: { type: 'ClusterIP', ports } })
+  const converted = await cluster.put(`${path}/s5`, { metadata: { name: 's5' }, spec: { type: 'ClusterIP', ports } })
   t.match(
-    turned,
+    converted,
     { status: 200, body: { spec: { ...ordinary, clusterIP: /^10\.96\./ } } },
     'an ExternalName Service gets an address when it becomes a ClusterIP Service'
   )
@@ -194,10 +194,10 @@ t.test('a dual-stack cluster allocates addresses of both IP families', async t =
     ['turned', { ipFamilyPolicy: 'SingleStack' }, 'SingleStack IPv6']
   ]
   for (const [name, spec, expected] of rows) {
-    const known = await both.get(`${path}/${name}`)
+    const existing = await both.get(`${path}/${name}`)
     const { status, body } =
-      known.status === 200
-        ? await both.put(`${path}/${name}`, { ...known.body, spec: { ...known.body.spec, ...spec } })
+      existing.status === 200
+        ? await both.put(`${path}/${name}`, { ...existing.body, spec: { ...existing.body.spec, ...spec } })
         : await both.post(path, { metadata: { name }, spec: { selector, ports: [{ port: 80 }], ...spec } })
     if (status > 201) t.match(body.message, expected, JSON.stringify(spec))
     else {

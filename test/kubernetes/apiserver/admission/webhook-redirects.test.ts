@@ -7,18 +7,22 @@ import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
 import { TestCluster } from '../fixture-cluster.js'
 import { configMap, configMaps, service, services } from '../samples.js'
 
-type Said = readonly [status: number, headers: Readonly<Record<string, string>>]
+type ScriptedResponse = readonly [status: number, headers: Readonly<Record<string, string>>]
 
 /** The webhook returns these responses in order, and then allows the request. */
-let answers: Said[] = []
+let responses: ScriptedResponse[] = []
 let requests: FetchRequest[] = []
 
 function fetch(request: FetchRequest): object {
   requests.push(request)
-  const [status, headers] = answers.shift() ?? [request.body === undefined ? 405 : 200, {}]
-  const { request: asked, ...review } = status === 200 ? JSON.parse(new TextDecoder().decode(request.body)) : { request: {} }
-  const answer = { ...review, response: { uid: asked?.uid, allowed: true }, status: { authenticated: true, user: { username: 'bob' } } }
-  return { status, headers, body: Buffer.from(JSON.stringify(answer)) }
+  const [status, headers] = responses.shift() ?? [request.body === undefined ? 405 : 200, {}]
+  const { request: admissionRequest, ...review } = status === 200 ? JSON.parse(new TextDecoder().decode(request.body)) : { request: {} }
+  const responseBody = {
+    ...review,
+    response: { uid: admissionRequest?.uid, allowed: true },
+    status: { authenticated: true, user: { username: 'bob' } }
+  }
+  return { status, headers, body: Buffer.from(JSON.stringify(responseBody)) }
 }
 
 const sockets = (): AnyActor =>
@@ -42,42 +46,42 @@ async function configure(clientConfig: object): Promise<void> {
   await cluster.post(path, { metadata: { name: 'a' }, webhooks: [webhook] })
   await cluster.until(
     'the cache has the webhook',
-    () => (cluster.servers[0]?.parts.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision
+    () => (cluster.servers[0]?.components.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision
   )
 }
 
 /** Returns the error of the webhook call, or '' if it succeeded. */
-async function called(...given: Said[]): Promise<string> {
-  ;[answers, requests] = [given, []]
+async function callWith(...scripted: ScriptedResponse[]): Promise<string> {
+  ;[responses, requests] = [scripted, []]
   const { body } = await cluster.post(`${configMaps}?dryRun=All`, configMap('a'))
   return body.message?.split('failed to call webhook: ')[1] ?? body.message ?? ''
 }
 
-const to = (location: string, status = 307): Said => [status, { location }]
-const later = (status: number, seconds = '0'): Said => [status, { 'retry-after': seconds }]
+const redirectTo = (location: string, status = 307): ScriptedResponse => [status, { location }]
+const retryAfter = (status: number, seconds = '0'): ScriptedResponse => [status, { 'retry-after': seconds }]
 const first = 'POST hook/a/b?timeout=10s'
 
 t.test('a webhook call follows redirects and honors Retry-After', async t => {
   await configure({ url: 'https://hook/a/b/' })
-  const table: readonly [Said[], string[], string][] = [
-    [[to('/a/b/')], [first, 'POST hook/a/b/'], ''],
-    [[to('https://other:8443/c', 308)], [first, 'POST other:8443/c'], ''],
-    [[to('c', 302)], [first, 'GET hook/a/c'], 'the server does not allow this method on the requested resource'],
-    [Array(10).fill(to('/c')), [first, ...Array(9).fill('POST hook/c')], 'Post "https://hook/c": stopped after 10 redirects'],
-    [[to('/c'), later(429), later(503)], [first, 'POST hook/c', first, first], ''],
-    [Array(11).fill(later(503)), Array(11).fill(first), 'the server is currently unable to handle the request'],
+  const table: readonly [ScriptedResponse[], string[], string][] = [
+    [[redirectTo('/a/b/')], [first, 'POST hook/a/b/'], ''],
+    [[redirectTo('https://other:8443/c', 308)], [first, 'POST other:8443/c'], ''],
+    [[redirectTo('c', 302)], [first, 'GET hook/a/c'], 'the server does not allow this method on the requested resource'],
+    [Array(10).fill(redirectTo('/c')), [first, ...Array(9).fill('POST hook/c')], 'Post "https://hook/c": stopped after 10 redirects'],
+    [[redirectTo('/c'), retryAfter(429), retryAfter(503)], [first, 'POST hook/c', first, first], ''],
+    [Array(11).fill(retryAfter(503)), Array(11).fill(first), 'the server is currently unable to handle the request'],
     [
-      [later(429, 'Fri, 31 Dec 1999 23:59:59 GMT')],
+      [retryAfter(429, 'Fri, 31 Dec 1999 23:59:59 GMT')],
       [first],
       'the server has received too many requests and has asked us to try again later'
     ],
-    [[later(400)], [first], 'the server rejected our request for an unknown reason']
+    [[retryAfter(400)], [first], 'the server rejected our request for an unknown reason']
   ]
-  for (const [given, asked, why] of table) {
-    t.equal(await called(...given), why)
+  for (const [scripted, expectedRequests, message] of table) {
+    t.equal(await callWith(...scripted), message)
     t.strictSame(
       requests.map(({ method, headers, path }) => `${method} ${headers.host}${path}`),
-      asked
+      expectedRequests
     )
   }
 })
@@ -87,7 +91,7 @@ t.test('a webhook in a pod cannot redirect the server to a host program', async 
   const subsets = [{ addresses: [{ ip: '10.0.0.1', targetRef: { kind: 'Pod', name: 'a' } }], ports: [{ port: 8443 }] }]
   await cluster.post('/api/v1/namespaces/default/endpoints', { metadata: { name: 'hook' }, subsets })
   await configure({ service: { namespace: 'default', name: 'hook' }, caBundle: btoa('a') })
-  await called(to('/a/'), to('http://127.0.0.1:1/'))
+  await callWith(redirectTo('/a/'), redirectTo('http://127.0.0.1:1/'))
   t.strictSame(
     requests.map(({ address, port, allowsHost }) => [address, port, allowsHost]),
     [
@@ -99,7 +103,7 @@ t.test('a webhook in a pod cannot redirect the server to a host program', async 
 })
 
 t.test('credentials are only sent after a redirect to the same host', async t => {
-  ;[answers, requests] = [[to('/review/'), to('//other/')], []]
+  ;[responses, requests] = [[redirectTo('/review/'), redirectTo('//other/')], []]
   const { body } = await cluster.post('/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token: 'a' } })
   t.equal(body.status.user.username, 'bob')
   t.strictSame(

@@ -5,18 +5,18 @@
 
 import t from 'tap'
 import type { FetchRequest, FetchResponse } from '../../../../lib/io/sockets/index.js'
-import { type AnyActor, type Flow, refuse, sleep } from '../../../../lib/runtime/actor/index.js'
+import { type AnyActor, type Flow, reject, sleep } from '../../../../lib/runtime/actor/index.js'
 import { TestCluster } from '../fixture-cluster.js'
 
 type Review = { apiVersion: string; request: any }
-type Said = object | string | number | undefined
+type WebhookResult = object | string | number | undefined
 
 const patch = (...operations: object[]) => ({ patchType: 'JSONPatch', patch: btoa(JSON.stringify(operations)) })
 const add = (path: string, value: unknown) => ({ op: 'add', path, value })
 const conflict = { code: 409, reason: 'Conflict', message: 'not now' }
 
 /** The fake webhooks by path. Each returns an admission response, raw text, an HTTP status, or undefined to hang. */
-const webhooks: Readonly<Record<string, (review: Review) => Said>> = {
+const webhooks: Readonly<Record<string, (review: Review) => WebhookResult>> = {
   allow: () => ({ allowed: true }),
   warn: () => ({ allowed: true, warnings: ['mind the gap'] }),
   deny: () => ({ allowed: false }),
@@ -37,22 +37,23 @@ const webhooks: Readonly<Record<string, (review: Review) => Said>> = {
   hang: () => undefined
 }
 
-let asked: { path: string; review: Review }[] = []
+let calls: { path: string; review: Review }[] = []
 
-function* fetch({ path, body, timeoutMs }: FetchRequest): Flow<FetchResponse | ReturnType<typeof refuse>> {
+function* fetch({ path, body, timeoutMs }: FetchRequest): Flow<FetchResponse | ReturnType<typeof reject>> {
   const name = path.slice(1).split('?', 1)[0] as string
   const review = JSON.parse(new TextDecoder().decode(body)) as Review
-  asked.push({ path: name, review })
-  if (name === 'gone') return refuse('ECONNREFUSED', '')
-  const said = webhooks[name]?.(review)
-  if (said === undefined) {
+  calls.push({ path: name, review })
+  if (name === 'gone') return reject('ECONNREFUSED', '')
+  const result = webhooks[name]?.(review)
+  if (result === undefined) {
     yield* sleep('real', timeoutMs)
-    return refuse('ETIMEDOUT', '')
+    return reject('ETIMEDOUT', '')
   }
   const { apiVersion } = review
-  const answer = typeof said === 'object' ? { kind: 'AdmissionReview', apiVersion, response: { uid: review.request.uid, ...said } } : said
-  const text = typeof answer === 'object' ? JSON.stringify(answer) : String(answer)
-  return { status: typeof said === 'number' ? said : 200, headers: {}, body: new TextEncoder().encode(text) }
+  const responseBody =
+    typeof result === 'object' ? { kind: 'AdmissionReview', apiVersion, response: { uid: review.request.uid, ...result } } : result
+  const text = typeof responseBody === 'object' ? JSON.stringify(responseBody) : String(responseBody)
+  return { status: typeof result === 'number' ? result : 200, headers: {}, body: new TextEncoder().encode(text) }
 }
 
 const sockets = (): AnyActor =>
@@ -70,41 +71,43 @@ interface Hook {
   readonly [field: string]: unknown
 }
 
-async function configured(hooks: readonly Hook[], work: () => Promise<void>): Promise<void> {
+async function withWebhooks(hooks: readonly Hook[], work: () => Promise<void>): Promise<void> {
   const paths: string[] = []
-  for (const [index, { at, kind = 'Validating', ...more }] of hooks.entries()) {
+  for (const [index, { at, kind = 'Validating', ...overrides }] of hooks.entries()) {
     const webhook = {
       name: `${at}.hooks.example.com`,
       clientConfig: { url: `https://127.0.0.1:9443/${at}` },
       admissionReviewVersions: ['v1'],
       sideEffects: 'None',
       rules: [rule],
-      ...more
+      ...overrides
     }
     const path = `${registration}/${kind.toLowerCase()}webhookconfigurations`
-    const made = await cluster.post(path, { metadata: { name: `${index}-${at}` }, webhooks: [webhook] })
-    if (made.status !== 201) throw new Error(made.body.message)
+    const response = await cluster.post(path, { metadata: { name: `${index}-${at}` }, webhooks: [webhook] })
+    if (response.status !== 201) throw new Error(response.body.message)
     paths.push(`${path}/${index}-${at}`)
   }
-  const shelves = () => cluster.servers[0]?.parts.storage.cache.revision ?? 0
-  await cluster.until('the cache has the webhooks', () => shelves() >= cluster.store.mvcc.revision)
-  asked = []
+  const cacheRevision = () => cluster.servers[0]?.components.storage.cache.revision ?? 0
+  await cluster.until('the cache has the webhooks', () => cacheRevision() >= cluster.store.mvcc.revision)
+  calls = []
   try {
     await work()
   } finally {
     for (const path of paths) await cluster.remove(path)
-    await cluster.until('the webhooks are removed from the cache', () => shelves() >= cluster.store.mvcc.revision)
+    await cluster.until('the webhooks are removed from the cache', () => cacheRevision() >= cluster.store.mvcc.revision)
   }
 }
 
 const created = { status: 201 }
-const failed = (name: string, why: string | RegExp) => ({
+const failed = (name: string, cause: string | RegExp) => ({
   status: 500,
-  body: { message: typeof why === 'string' ? `Internal error occurred: failed calling webhook "${name}.hooks.example.com": ${why}` : why }
+  body: {
+    message: typeof cause === 'string' ? `Internal error occurred: failed calling webhook "${name}.hooks.example.com": ${cause}` : cause
+  }
 })
 const denied = (name: string, tail: string) => `admission webhook "${name}.hooks.example.com" denied the request${tail}`
-const mutating = (at: string, more: object = {}): Hook => ({ at, kind: 'Mutating', ...more })
-const data = (more: object) => ({ status: 201, body: { data: { a: 'b', ...more } } })
+const mutating = (at: string, overrides: object = {}): Hook => ({ at, kind: 'Mutating', ...overrides })
+const data = (overrides: object) => ({ status: 201, body: { data: { a: 'b', ...overrides } } })
 const when = (expression: string) => ({ matchConditions: [{ name: 'when', expression }] })
 
 const cases: readonly [name: string, hooks: readonly Hook[], expected: object, asked: string][] = [
@@ -259,11 +262,11 @@ const cases: readonly [name: string, hooks: readonly Hook[], expected: object, a
   ]
 ]
 
-for (const [name, hooks, expected, wanted] of cases)
+for (const [name, hooks, expected, expectedCalls] of cases)
   t.test(name, async t => {
-    await configured(hooks, async () => {
+    await withWebhooks(hooks, async () => {
       t.match(await cluster.post(configMaps, { metadata: { name: 'one' }, data: { a: 'b' } }), expected)
-      t.equal(asked.map(({ path }) => path).join(' '), wanted)
+      t.equal(calls.map(({ path }) => path).join(' '), expectedCalls)
     })
     await cluster.remove(`${configMaps}/one`)
   })
@@ -271,10 +274,10 @@ for (const [name, hooks, expected, wanted] of cases)
 t.test('a scale request calls the webhooks of the scale subresource with a Scale object', async t => {
   const deployments = '/apis/apps/v1/namespaces/default/deployments'
   const template = { metadata: { labels: { app: 'x' } }, spec: { containers: [{ name: 'x', image: 'x' }] } }
-  const made = await cluster.post(deployments, { metadata: { name: 'x' }, spec: { selector: { matchLabels: { app: 'x' } }, template } })
-  t.equal(made.status, 201)
+  const response = await cluster.post(deployments, { metadata: { name: 'x' }, spec: { selector: { matchLabels: { app: 'x' } }, template } })
+  t.equal(response.status, 201)
   const rules = [{ ...rule, apiGroups: ['apps'], resources: ['deployments/scale'] }]
-  await configured(
+  await withWebhooks(
     [
       mutating('more', { rules }),
       { at: 'allow', rules },
@@ -286,7 +289,7 @@ t.test('a scale request calls the webhooks of the scale subresource with a Scale
         body: { spec: { replicas: 4 } }
       })
       t.hasStrict(await cluster.get(`${deployments}/x`), { body: { spec: { replicas: 4 } } })
-      t.hasStrict(asked.at(-1), {
+      t.hasStrict(calls.at(-1), {
         path: 'allow',
         review: { request: { kind: { kind: 'Scale' }, subResource: 'scale', oldObject: { spec: { replicas: 1 } } } }
       })

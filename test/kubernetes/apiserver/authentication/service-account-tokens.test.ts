@@ -11,137 +11,140 @@ const parsed = parseTokenFile('\uFEFFann-token,ann,7,"devs,ops"\r\n')
 const cluster = await TestCluster.start({ listen: true, listedTokens: parsed.ok ? parsed.tokens : [], settings: { bootstrapTokens: true } })
 const pki = cluster.pki
 if (pki === undefined) throw new Error('no certificates')
-const stranger = connect(`https://127.0.0.1:${cluster.port}`, { ca: pki.caPem })
+const sessionWithoutCertificate = connect(`https://127.0.0.1:${cluster.port}`, { ca: pki.caPem })
 t.teardown(() => {
-  stranger.destroy()
+  sessionWithoutCertificate.destroy()
   cluster.close()
 })
 
 const issuer = 'https://kubernetes.default.svc.cluster.local'
 const base = '/api/v1/namespaces/default'
-const encoded = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
-const decoded = (token: string): any => JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())
+const encodeSegment = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
+const decodeClaims = (token: string): any => JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())
 
-async function ask(path: string, token: string, body?: string): Promise<{ status: number; type: string; body: any }> {
+async function request(path: string, token: string, body?: string): Promise<{ status: number; type: string; body: any }> {
   const method = body === undefined ? 'GET' : 'POST'
-  const stream = stranger.request({ ':method': method, ':path': path, authorization: `Bearer ${token}` }, { endStream: body === undefined })
+  const stream = sessionWithoutCertificate.request(
+    { ':method': method, ':path': path, authorization: `Bearer ${token}` },
+    { endStream: body === undefined }
+  )
   const head = new Promise<Record<string, unknown>>(resolve => stream.on('response', resolve))
   if (body !== undefined) stream.end(body)
   const headers = await head
   return { status: Number(headers[':status']), type: String(headers['content-type']), body: JSON.parse(await text(stream)) }
 }
 
-async function whoIs(token: string): Promise<string | number> {
-  const { status, body } = await ask('/apis/authentication.k8s.io/v1/selfsubjectreviews', token, '{}')
+async function authenticate(token: string): Promise<string | number> {
+  const { status, body } = await request('/apis/authentication.k8s.io/v1/selfsubjectreviews', token, '{}')
   return status === 201 ? body.status.userInfo.username : status
 }
 
-async function issue(spec: object, account = 'default'): Promise<string> {
+async function issueToken(spec: object, account = 'default'): Promise<string> {
   const { status, body } = await cluster.post(`${base}/serviceaccounts/${account}/token`, { spec })
   if (status !== 201) throw new Error(body.message)
   return body.status.token
 }
 
-await cluster.admitPods()
-const good = await issue({})
-const claims = decoded(good)
+await cluster.createDefaultServiceAccount()
+const valid = await issueToken({})
+const claims = decodeClaims(valid)
 const key = createPrivateKey(pki.server.keyPem)
 const now = claims.iat as number
 
-const signed = (header: object, body: object, by: KeyObject = key): string => {
-  const head = `${encoded(header)}.${encoded(body)}`
-  return `${head}.${sign('sha256', Buffer.from(head), { key: by, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`
+const signToken = (header: object, body: object, signingKey: KeyObject = key): string => {
+  const head = `${encodeSegment(header)}.${encodeSegment(body)}`
+  return `${head}.${sign('sha256', Buffer.from(head), { key: signingKey, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`
 }
-const made = (change: object, own: object = {}): string =>
-  signed({ alg: 'ES256' }, { ...claims, ...change, 'kubernetes.io': { ...claims['kubernetes.io'], ...own } })
+const tokenWith = (change: object, kubernetesClaims: object = {}): string =>
+  signToken({ alg: 'ES256' }, { ...claims, ...change, 'kubernetes.io': { ...claims['kubernetes.io'], ...kubernetesClaims } })
 
 t.test('a valid token authenticates its user, and any other token gets 401', async t => {
-  const [head, body, signature] = good.split('.') as [string, string, string]
-  const nobody = { name: 'default', uid: 'another' }
-  const me = 'system:serviceaccount:default:default'
+  const [head, body, signature] = valid.split('.') as [string, string, string]
+  const staleReference = { name: 'default', uid: 'another' }
+  const username = 'system:serviceaccount:default:default'
   const rows: readonly (readonly [what: string, token: string, who: string | number])[] = [
-    ['an issued token is accepted', good, me],
-    ['the same token is accepted again from the cache', good, me],
-    ['a token that the test signs with the key of the server is accepted', made({}), me],
-    ['a small clock skew is tolerated', made({ nbf: now + 30, exp: now - 30 }), me],
-    ['an expired token is rejected', made({ exp: now - 61 }), 401],
-    ['a token that is not valid yet is rejected', made({ nbf: now + 600 }), 401],
-    ['a token from another issuer is rejected', made({ iss: 'https://elsewhere' }), 401],
-    ['a token for another audience is rejected', made({ aud: ['vault'] }), 401],
-    ['a token of a recreated service account is rejected', made({}, { serviceaccount: nobody }), 401],
-    ['a token bound to a deleted pod is rejected', made({}, { pod: nobody }), 401],
-    ['a token bound to a deleted Secret is rejected', made({}, { secret: nobody }), 401],
-    ['a token bound to a deleted node is rejected', made({}, { node: nobody }), 401],
+    ['an issued token is accepted', valid, username],
+    ['the same token is accepted again from the cache', valid, username],
+    ['a token that the test signs with the key of the server is accepted', tokenWith({}), username],
+    ['a small clock skew is tolerated', tokenWith({ nbf: now + 30, exp: now - 30 }), username],
+    ['an expired token is rejected', tokenWith({ exp: now - 61 }), 401],
+    ['a token that is not valid yet is rejected', tokenWith({ nbf: now + 600 }), 401],
+    ['a token from another issuer is rejected', tokenWith({ iss: 'https://elsewhere' }), 401],
+    ['a token for another audience is rejected', tokenWith({ aud: ['vault'] }), 401],
+    ['a token of a recreated service account is rejected', tokenWith({}, { serviceaccount: staleReference }), 401],
+    ['a token bound to a deleted pod is rejected', tokenWith({}, { pod: staleReference }), 401],
+    ['a token bound to a deleted Secret is rejected', tokenWith({}, { secret: staleReference }), 401],
+    ['a token bound to a deleted node is rejected', tokenWith({}, { node: staleReference }), 401],
     [
       'a token signed by another cluster is rejected',
-      signed({ alg: 'ES256' }, claims, generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey),
+      signToken({ alg: 'ES256' }, claims, generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey),
       401
     ],
-    ['alg: none', `${encoded({ alg: 'none' })}.${body}.`, 401],
-    ['a token with alg none is rejected even if it has a signature', `${encoded({ alg: 'none' })}.${body}.${signature}`, 401],
-    ['a token with altered claims is rejected', `${head}.${encoded({ ...claims, sub: 'system:admin' })}.${signature}`, 401],
+    ['alg: none', `${encodeSegment({ alg: 'none' })}.${body}.`, 401],
+    ['a token with alg none is rejected even if it has a signature', `${encodeSegment({ alg: 'none' })}.${body}.${signature}`, 401],
+    ['a token with altered claims is rejected', `${head}.${encodeSegment({ ...claims, sub: 'system:admin' })}.${signature}`, 401],
     ['a token without a signature is rejected', `${head}.${body}`, 401],
-    ['a token with a fourth segment is rejected', `${good}.${signature}`, 401],
-    ['a token with base64 padding is rejected', `${good}==`, 401],
+    ['a token with a fourth segment is rejected', `${valid}.${signature}`, 401],
+    ['a token with base64 padding is rejected', `${valid}==`, 401],
     ['a token with empty segments is rejected', '..', 401],
-    ['a token whose claims are not a JSON object is rejected', signed({ alg: 'ES256' }, { toJSON: () => 'x' }), 401],
+    ['a token whose claims are not a JSON object is rejected', signToken({ alg: 'ES256' }, { toJSON: () => 'x' }), 401],
     [
       'a token that names no service account is rejected',
-      signed({ alg: 'ES256' }, { iss: issuer, aud: [issuer], exp: now + 60, nbf: now }),
+      signToken({ alg: 'ES256' }, { iss: issuer, aud: [issuer], exp: now + 60, nbf: now }),
       401
     ],
     ['an oversized token is rejected', 'x'.repeat(20_000), 401],
     ['a token from the static token file is accepted', 'ann-token', 'ann'],
     ['a prefix of a static token is rejected', 'ann-toke', 401]
   ]
-  for (const [what, token, who] of rows) t.equal(await whoIs(token), who, what)
+  for (const [title, token, expected] of rows) t.equal(await authenticate(token), expected, title)
 })
 
 t.test('a bootstrap token is accepted only if a valid Secret matches it', async t => {
   const secret = '0123456789abcdef'
-  const good = { 'token-id': 'abcdef', 'token-secret': secret, 'usage-bootstrap-authentication': 'true' }
+  const valid = { 'token-id': 'abcdef', 'token-secret': secret, 'usage-bootstrap-authentication': 'true' }
   const rows: readonly (readonly [what: string, data: object, who: string | number, type?: string])[] = [
-    ['a token with a matching Secret is accepted', good, 'system:bootstrap:abcdef'],
-    ['a token that expires in the future is accepted', { ...good, expiration: '2999-01-01T00:00:00Z' }, 'system:bootstrap:abcdef'],
+    ['a token with a matching Secret is accepted', valid, 'system:bootstrap:abcdef'],
+    ['a token that expires in the future is accepted', { ...valid, expiration: '2999-01-01T00:00:00Z' }, 'system:bootstrap:abcdef'],
     [
       'a token with extra bootstrapper groups is accepted',
-      { ...good, 'auth-extra-groups': 'system:bootstrappers:a,system:bootstrappers:b' },
+      { ...valid, 'auth-extra-groups': 'system:bootstrappers:a,system:bootstrappers:b' },
       'system:bootstrap:abcdef'
     ],
-    ['an expired token is rejected', { ...good, expiration: '2020-01-01T00:00:00Z' }, 401],
-    ['a token with a malformed expiration time is rejected', { ...good, expiration: 'soon' }, 401],
-    ['a token with the wrong token-secret is rejected', { ...good, 'token-secret': 'fedcba9876543210' }, 401],
-    ['a token with the wrong token-id is rejected', { ...good, 'token-id': 'fedcba' }, 401],
-    ['a token that is not enabled for authentication is rejected', { ...good, 'usage-bootstrap-authentication': 'false' }, 401],
-    ['a token with groups outside system:bootstrappers is rejected', { ...good, 'auth-extra-groups': 'system:masters' }, 401],
-    ['a token whose Secret has another type is rejected', good, 401, 'Opaque']
+    ['an expired token is rejected', { ...valid, expiration: '2020-01-01T00:00:00Z' }, 401],
+    ['a token with a malformed expiration time is rejected', { ...valid, expiration: 'soon' }, 401],
+    ['a token with the wrong token-secret is rejected', { ...valid, 'token-secret': 'fedcba9876543210' }, 401],
+    ['a token with the wrong token-id is rejected', { ...valid, 'token-id': 'fedcba' }, 401],
+    ['a token that is not enabled for authentication is rejected', { ...valid, 'usage-bootstrap-authentication': 'false' }, 401],
+    ['a token with groups outside system:bootstrappers is rejected', { ...valid, 'auth-extra-groups': 'system:masters' }, 401],
+    ['a token whose Secret has another type is rejected', valid, 401, 'Opaque']
   ]
   const secrets = '/api/v1/namespaces/kube-system/secrets'
-  for (const [what, stringData, who, type = 'bootstrap.kubernetes.io/token'] of rows) {
+  for (const [title, stringData, expected, type = 'bootstrap.kubernetes.io/token'] of rows) {
     await cluster.post(secrets, { metadata: { name: 'bootstrap-token-abcdef' }, type, stringData })
-    t.equal(await whoIs(`abcdef.${secret}`), who, what)
+    t.equal(await authenticate(`abcdef.${secret}`), expected, title)
     await cluster.remove(`${secrets}/bootstrap-token-abcdef`)
   }
-  t.equal(await whoIs(`abcdef.${secret}`), 401, 'the token is rejected after its Secret is deleted')
+  t.equal(await authenticate(`abcdef.${secret}`), 401, 'the token is rejected after its Secret is deleted')
 })
 
 t.test('a token becomes invalid when its bound object or service account is deleted', async t => {
-  const bound = async (plural: string, kind: string, body: object): Promise<[path: string, token: string]> => {
-    const made = await cluster.post(`${base}/${plural}`, body)
-    const { name, uid } = made.body.metadata
-    return [`${base}/${plural}/${name}`, await issue({ boundObjectRef: { apiVersion: 'v1', kind, name, uid } })]
+  const createWithBoundToken = async (plural: string, kind: string, body: object): Promise<[path: string, token: string]> => {
+    const created = await cluster.post(`${base}/${plural}`, body)
+    const { name, uid } = created.body.metadata
+    return [`${base}/${plural}/${name}`, await issueToken({ boundObjectRef: { apiVersion: 'v1', kind, name, uid } })]
   }
   const pod = { metadata: { name: 'holder' }, spec: { containers: [{ name: 'c', image: 'i' }] } }
   await cluster.post(`${base}/serviceaccounts`, { metadata: { name: 'brief' } })
   const rows = [
-    await bound('pods', 'Pod', pod),
-    await bound('secrets', 'Secret', { metadata: { name: 'holder' } }),
-    [`${base}/serviceaccounts/brief`, await issue({}, 'brief')] as const
+    await createWithBoundToken('pods', 'Pod', pod),
+    await createWithBoundToken('secrets', 'Secret', { metadata: { name: 'holder' } }),
+    [`${base}/serviceaccounts/brief`, await issueToken({}, 'brief')] as const
   ]
   for (const [path, token] of rows) {
-    t.type(await whoIs(token), 'string', path)
+    t.type(await authenticate(token), 'string', path)
     t.equal((await cluster.remove(path, { gracePeriodSeconds: 0 })).status, 200)
-    t.equal(await whoIs(token), 401, path)
+    t.equal(await authenticate(token), 401, path)
   }
 })
 
@@ -155,16 +158,16 @@ t.test('only the default token of a pod is extended to a year, for clients that 
     [{ expirationSeconds: 3600, boundObjectRef }, 3600, false],
     [{ expirationSeconds: 3607, boundObjectRef, audiences: ['vault'] }, 3607, false]
   ]
-  for (const [spec, seconds, warned] of rows) {
-    const { exp, iat, 'kubernetes.io': own } = decoded(await issue(spec))
-    t.strictSame([exp - iat, own.warnafter], [seconds, warned ? iat + 3607 : undefined], JSON.stringify(spec))
+  for (const [spec, seconds, hasWarnAfter] of rows) {
+    const { exp, iat, 'kubernetes.io': own } = decodeClaims(await issueToken(spec))
+    t.strictSame([exp - iat, own.warnafter], [seconds, hasWarnAfter ? iat + 3607 : undefined], JSON.stringify(spec))
   }
 })
 
 t.test('admission mounts the service account token into a pod unless automounting is disabled', async t => {
   await cluster.post(`${base}/serviceaccounts`, { metadata: { name: 'quiet' }, automountServiceAccountToken: false })
-  const at = '/var/run/secrets/kubernetes.io/serviceaccount'
-  const own = { name: 'own', mountPath: at }
+  const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount'
+  const own = { name: 'own', mountPath: mountPath }
   const rows: readonly (readonly [what: string, spec: object, mounts: readonly string[], volumes: number])[] = [
     [
       'the token is mounted in every container, including init containers',
@@ -188,19 +191,19 @@ t.test('admission mounts the service account token into a pod unless automountin
     ],
     ['an existing kube-api-access volume is reused', { volumes: [{ name: 'kube-api-access-x', emptyDir: {} }] }, ['c: api'], 1]
   ]
-  for (const [what, spec, mounts, volumes] of rows) {
+  for (const [title, spec, mounts, volumes] of rows) {
     const pod = { metadata: { generateName: 'p-' }, spec: { containers: [{ name: 'c', image: 'i' }], ...spec } }
     const { body } = await cluster.post(`${base}/pods`, pod)
     const containers = [...(body.spec.initContainers ?? []), ...body.spec.containers]
-    const found = containers.map(({ name, volumeMounts = [] }) =>
-      [`${name}:`, ...volumeMounts.map((one: any) => one.name.replace(/^kube-api-access-.+/, 'api'))].join(' ')
+    const actualMounts = containers.map(({ name, volumeMounts = [] }) =>
+      [`${name}:`, ...volumeMounts.map((item: any) => item.name.replace(/^kube-api-access-.+/, 'api'))].join(' ')
     )
-    t.strictSame([found, (body.spec.volumes ?? []).length], [mounts, volumes], what)
+    t.strictSame([actualMounts, (body.spec.volumes ?? []).length], [mounts, volumes], title)
   }
   const { body } = await cluster.post(`${base}/pods`, { metadata: { name: 'plain' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
   const [{ name, projected }] = body.spec.volumes
   t.match(name, /^kube-api-access-[a-z0-9]{5}$/)
-  t.strictSame(body.spec.containers[0].volumeMounts, [{ name, readOnly: true, mountPath: at }])
+  t.strictSame(body.spec.containers[0].volumeMounts, [{ name, readOnly: true, mountPath: mountPath }])
   t.strictSame(projected, {
     defaultMode: 420,
     sources: [
@@ -212,16 +215,16 @@ t.test('admission mounts the service account token into a pod unless automountin
 })
 
 t.test('a third party can verify a token with the OIDC discovery document and the JWKS', async t => {
-  const discovery = await ask('/.well-known/openid-configuration', good)
+  const discovery = await request('/.well-known/openid-configuration', valid)
   t.hasStrict(discovery, { status: 200, type: 'application/json', body: { issuer, id_token_signing_alg_values_supported: ['ES256'] } })
   t.equal(discovery.body.jwks_uri, `https://127.0.0.1:${cluster.port}/openid/v1/jwks`)
-  const { type, body } = await ask('/openid/v1/jwks', good)
+  const { type, body } = await request('/openid/v1/jwks', valid)
   t.equal(type, 'application/jwk-set+json')
-  const [head, payload, signature] = good.split('.') as [string, string, string]
+  const [head, payload, signature] = valid.split('.') as [string, string, string]
   const { kid } = JSON.parse(Buffer.from(head, 'base64url').toString())
-  const jwk = body.keys.find((one: any) => one.kid === kid)
-  const open = { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' as const }
-  t.ok(verify('sha256', Buffer.from(`${head}.${payload}`), open, Buffer.from(signature, 'base64url')))
+  const jwk = body.keys.find((item: any) => item.kid === kid)
+  const verificationKey = { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' as const }
+  t.ok(verify('sha256', Buffer.from(`${head}.${payload}`), verificationKey, Buffer.from(signature, 'base64url')))
   for (const path of ['/.well-known/other', '/openid/v1', '/openid']) t.equal((await cluster.get(path)).status, 404, path)
 })
 

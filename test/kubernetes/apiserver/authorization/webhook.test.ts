@@ -1,10 +1,10 @@
 // Tests webhook authorization and its configuration file.
 
 import t from 'tap'
-import { authorizationOf } from '../../../../lib/kubernetes/apiserver/index.js'
+import { parseAuthorizationConfig } from '../../../../lib/kubernetes/apiserver/index.js'
 import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
 import { TestCluster } from '../fixture-cluster.js'
-import { overHttps } from '../fixture-https.js'
+import { requestOverHttps } from '../fixture-https.js'
 
 const webhook = {
   authorizedTTL: '5m',
@@ -16,35 +16,38 @@ const webhook = {
   connectionInfo: { type: 'KubeConfigFile', kubeConfigFile: '/hook.yaml' },
   matchConditions: [{ expression: "!('system:authenticated' in request.groups) || has(request.resourceAttributes)" }]
 }
-const fileOf = (...authorizers: readonly object[]) => ({
+const configFileOf = (...authorizers: readonly object[]) => ({
   apiVersion: 'apiserver.config.k8s.io/v1',
   kind: 'AuthorizationConfiguration',
   authorizers
 })
 
 t.test('errors in an AuthorizationConfiguration name the invalid field', async t => {
-  const changed = (change: object) => fileOf({ type: 'Webhook', name: 'a', webhook: { ...webhook, ...change } })
-  for (const [value, fault] of [
-    [fileOf(), /^authorizers: at least one/],
-    [fileOf({ type: 'ABAC', name: 'a' }), /^authorizers\[0\]\.type: must be/],
-    [fileOf({ type: 'RBAC' }), /\.name: is missing/],
-    [fileOf({ type: 'RBAC', name: 'a' }, { type: 'RBAC', name: 'b' }), /authorizers\[1\]\.type: RBAC is listed twice/],
-    [fileOf({ type: 'RBAC', name: 'a', webhook }), /may only be specified when type=Webhook/],
-    [fileOf({ type: 'Webhook', name: 'a' }), /required when type=Webhook/],
-    [changed({ timeout: '31s' }), /webhook\.timeout: must be > 0s and <= 30s/],
-    [changed({ failurePolicy: undefined }), /failurePolicy: is missing/],
-    [changed({ connectionInfo: { type: 'KubeConfigFile', kubeConfigFile: 'a' } }), /must be an absolute path/],
-    [changed({ matchConditions: [{ expression: 'request.verb == "get"' }] }), /undefined field 'verb'/],
-    [changed({ matchConditions: [{ expression: 'request.user' }] }), /must evaluate to a bool/]
+  const configWith = (change: object) => configFileOf({ type: 'Webhook', name: 'a', webhook: { ...webhook, ...change } })
+  for (const [value, expectedError] of [
+    [configFileOf(), /^authorizers: at least one/],
+    [configFileOf({ type: 'ABAC', name: 'a' }), /^authorizers\[0\]\.type: must be/],
+    [configFileOf({ type: 'RBAC' }), /\.name: is missing/],
+    [configFileOf({ type: 'RBAC', name: 'a' }, { type: 'RBAC', name: 'b' }), /authorizers\[1\]\.type: RBAC is listed twice/],
+    [configFileOf({ type: 'RBAC', name: 'a', webhook }), /may only be specified when type=Webhook/],
+    [configFileOf({ type: 'Webhook', name: 'a' }), /required when type=Webhook/],
+    [configWith({ timeout: '31s' }), /webhook\.timeout: must be > 0s and <= 30s/],
+    [configWith({ failurePolicy: undefined }), /failurePolicy: is missing/],
+    [configWith({ connectionInfo: { type: 'KubeConfigFile', kubeConfigFile: 'a' } }), /must be an absolute path/],
+    [configWith({ matchConditions: [{ expression: 'request.verb == "get"' }] }), /undefined field 'verb'/],
+    [configWith({ matchConditions: [{ expression: 'request.user' }] }), /must evaluate to a bool/]
   ] as const) {
-    const read = authorizationOf(value)
-    const faults = read.ok ? [] : read.faults
+    const parsed = parseAuthorizationConfig(value)
+    const errors = parsed.ok ? [] : parsed.faults
     t.ok(
-      faults.some(text => fault.test(text)),
-      `one of the errors matches ${fault}: ${faults}`
+      errors.some(text => expectedError.test(text)),
+      `one of the errors matches ${expectedError}: ${errors}`
     )
   }
-  t.hasStrict(authorizationOf(changed({})), { ok: true, authorizers: [{ type: 'Webhook', timeoutMs: 3_000, allowedMs: 300_000 }] })
+  t.hasStrict(parseAuthorizationConfig(configWith({})), {
+    ok: true,
+    authorizers: [{ type: 'Webhook', timeoutMs: 3_000, allowedMs: 300_000 }]
+  })
 })
 
 t.test('an authorization webhook can allow a request, deny it or defer to the next authorizer', async t => {
@@ -70,11 +73,11 @@ t.test('an authorization webhook can allow a request, deny it or defer to the ne
     }
   } as unknown as AnyActor
   const server = { scheme: 'https', host: 'may.example', port: 443, path: '/', trust: { serverName: 'may.example' } } as const
-  const read = authorizationOf(fileOf({ type: 'Webhook', name: 'a', webhook: { ...webhook, failurePolicy: 'Deny' } }))
-  const [own] = read.ok ? read.authorizers : []
-  if (own?.type !== 'Webhook') throw new Error('it is read')
+  const parsed = parseAuthorizationConfig(configFileOf({ type: 'Webhook', name: 'a', webhook: { ...webhook, failurePolicy: 'Deny' } }))
+  const [webhookAuthorizer] = parsed.ok ? parsed.authorizers : []
+  if (webhookAuthorizer?.type !== 'Webhook') throw new Error('it is read')
   const users = ['ann', 'bob', 'eve'].map(name => ({ token: name, user: { name, groups: ['staff'] } }))
-  const authorizers = [{ ...own, server }, { type: 'RBAC' }] as const
+  const authorizers = [{ ...webhookAuthorizer, server }, { type: 'RBAC' }] as const
   const cluster = await TestCluster.start({
     listen: true,
     listedTokens: users,
@@ -82,12 +85,12 @@ t.test('an authorization webhook can allow a request, deny it or defer to the ne
     ports: { sockets: () => sockets }
   })
   t.teardown(() => cluster.close())
-  const as = (name: string, path: string, more: { body?: object; headers?: Record<string, string> } = {}) =>
-    overHttps(cluster, { ...more, path, client: null, headers: { authorization: `Bearer ${name}`, ...more.headers } })
+  const requestAs = (name: string, path: string, options: { body?: object; headers?: Record<string, string> } = {}) =>
+    requestOverHttps(cluster, { ...options, path, client: null, headers: { authorization: `Bearer ${name}`, ...options.headers } })
   specs.length = 0
 
   const path = '/api/v1/namespaces/default/configmaps'
-  t.hasStrict(await as('ann', `${path}?labelSelector=a%3Db,!c&fieldSelector=metadata.name%3Dx`), { status: 200 })
+  t.hasStrict(await requestAs('ann', `${path}?labelSelector=a%3Db,!c&fieldSelector=metadata.name%3Dx`), { status: 200 })
   t.hasStrict(specs, [
     {
       user: 'ann',
@@ -107,31 +110,31 @@ t.test('an authorization webhook can allow a request, deny it or defer to the ne
       }
     }
   ])
-  t.match(await as('bob', path), { status: 403, body: { message: /in the namespace "default": he may not$/ } })
-  t.match(await as('eve', path), { status: 403, body: { message: /cannot list resource "configmaps"/ } })
-  const asked = specs.length
-  for (const name of ['ann', 'bob', 'eve']) await as(name, path)
-  t.equal(specs.length, asked + 1, 'decisions of the webhook are cached')
+  t.match(await requestAs('bob', path), { status: 403, body: { message: /in the namespace "default": he may not$/ } })
+  t.match(await requestAs('eve', path), { status: 403, body: { message: /cannot list resource "configmaps"/ } })
+  const reviewCount = specs.length
+  for (const name of ['ann', 'bob', 'eve']) await requestAs(name, path)
+  t.equal(specs.length, reviewCount + 1, 'decisions of the webhook are cached')
 
-  t.hasStrict(await as('ann', path, { body: { metadata: { name: 'a' } } }), { status: 201 })
+  t.hasStrict(await requestAs('ann', path, { body: { metadata: { name: 'a' } } }), { status: 201 })
   t.match(
-    await as('ann', path, { headers: { 'impersonate-user': 'bob' } }),
+    await requestAs('ann', path, { headers: { 'impersonate-user': 'bob' } }),
     { status: 403, body: { message: /he may not$/ } },
     'ann may impersonate bob, and the request is then denied as bob'
   )
   const review = { spec: { resourceAttributes: { verb: 'get', resource: 'pods' } } }
   const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews'
-  t.hasStrict((await as('ann', reviews, { body: review })).body, { status: { allowed: true, reason: 'she may' } })
+  t.hasStrict((await requestAs('ann', reviews, { body: review })).body, { status: { allowed: true, reason: 'she may' } })
   const role = { metadata: { name: 'all' }, rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] }
   t.hasStrict(
-    await as('ann', '/apis/rbac.authorization.k8s.io/v1/clusterroles', { body: role }),
+    await requestAs('ann', '/apis/rbac.authorization.k8s.io/v1/clusterroles', { body: role }),
     { status: 201 },
     'the webhook can allow privilege escalation'
   )
 
   const before = specs.length
-  t.hasStrict(await as('eve', '/version'), { status: 200 }, 'RBAC allows the request for /version')
+  t.hasStrict(await requestAs('eve', '/version'), { status: 200 }, 'RBAC allows the request for /version')
   t.equal(specs.length, before, 'the webhook is not called for a request that fails its match conditions')
   status = 400
-  t.hasStrict(await as('ann', '/api/v1/secrets'), { status: 403 }, 'the request is denied when the webhook fails')
+  t.hasStrict(await requestAs('ann', '/api/v1/secrets'), { status: 403 }, 'the request is denied when the webhook fails')
 })

@@ -9,7 +9,7 @@ import { noKubectl, TestCluster } from '../fixture-cluster.js'
 
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 
-const definition = (schema, more = {}, names = {}) => ({
+const definition = (schema, versionFields = {}, names = {}) => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   metadata: { name: 'widgets.example.com' },
@@ -17,7 +17,7 @@ const definition = (schema, more = {}, names = {}) => ({
     group: 'example.com',
     scope: 'Namespaced',
     names: { plural: 'widgets', kind: 'Widget', shortNames: ['wd'], ...names },
-    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object', ...schema } }, ...more }]
+    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object', ...schema } }, ...versionFields }]
   }
 })
 
@@ -50,7 +50,7 @@ const schema = {
     status: { type: 'object', properties: { replicas: { type: 'integer' }, phase: { type: 'string' } } }
   }
 }
-const more = {
+const versionFields = {
   subresources: { status: {}, scale: { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.replicas' } },
   additionalPrinterColumns: [{ name: 'Size', type: 'integer', jsonPath: '.spec.size' }],
   selectableFields: [{ jsonPath: '.spec.color' }]
@@ -59,35 +59,38 @@ const more = {
 t.test('a CRD adds a kind whose objects are pruned, defaulted and validated', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
-  const answered = await cluster.post(definitions, definition(schema, more))
+  const created = await cluster.post(definitions, definition(schema, versionFields))
   t.strictSame(
-    answered.body.status,
+    created.body.status,
     { storedVersions: ['v1'], acceptedNames: { kind: '', plural: '' }, conditions: null },
     'the create response has no accepted names or conditions yet, as in upstream'
   )
-  const made = await cluster.get(`${definitions}/widgets.example.com?resourceVersion=0`)
-  t.equal(made.body.status.acceptedNames.listKind, 'WidgetList', 'the names are accepted by the time of the next read')
+  const stored = await cluster.get(`${definitions}/widgets.example.com?resourceVersion=0`)
+  t.equal(stored.body.status.acceptedNames.listKind, 'WidgetList', 'the names are accepted by the time of the next read')
   t.strictSame(
-    made.body.status.conditions.map(({ type, status }) => [type, status]),
+    stored.body.status.conditions.map(({ type, status }) => [type, status]),
     [
       ['NamesAccepted', 'True'],
       ['Established', 'True']
     ]
   )
   t.strictSame(
-    made.body.metadata.managedFields.map(({ manager, subresource = '' }) => `${manager} ${subresource}`).sort(),
+    stored.body.metadata.managedFields.map(({ manager, subresource = '' }) => `${manager} ${subresource}`).sort(),
     ['kube-apiserver status', 'test '],
     'kube-apiserver is the field manager of the status'
   )
-  const [ofStatus] = made.body.metadata.managedFields.filter(({ subresource }) => subresource === 'status')
-  t.hasStrict(ofStatus.fieldsV1, { 'f:status': { 'f:conditions': { 'k:{"type":"Established"}': { 'f:reason': {} } } } })
+  const [statusEntry] = stored.body.metadata.managedFields.filter(({ subresource }) => subresource === 'status')
+  t.hasStrict(statusEntry.fieldsV1, { 'f:status': { 'f:conditions': { 'k:{"type":"Established"}': { 'f:reason': {} } } } })
   const first = await cluster.post(objects, object('a', { size: 3, extra: 1, free: { any: 1 }, parts: [{ name: 'x' }] }))
   t.hasStrict(first, { status: 201, body: { metadata: { generation: 1 }, spec: { size: 3, color: 'red' } } })
   t.notOk('extra' in first.body.spec)
   t.strictSame(first.body.spec.free, { any: 1 })
-  const wrong = await cluster.post(objects, object('b', { size: 'x', color: 'green', port: true, parts: [{ name: 'A' }, { name: 'A' }] }))
-  t.equal(wrong.status, 422)
-  t.strictSame(wrong.body.details.causes.map(({ field, message }) => `${field}: ${message}`).sort(), [
+  const rejected = await cluster.post(
+    objects,
+    object('b', { size: 'x', color: 'green', port: true, parts: [{ name: 'A' }, { name: 'A' }] })
+  )
+  t.equal(rejected.status, 422)
+  t.strictSame(rejected.body.details.causes.map(({ field, message }) => `${field}: ${message}`).sort(), [
     'spec.color: Unsupported value: "green": supported values: "red", "blue"',
     'spec.parts[0].name: Invalid value: "A": spec.parts[0].name in body should match \'^[a-z]+$\'',
     'spec.parts[1].name: Invalid value: "A": spec.parts[1].name in body should match \'^[a-z]+$\'',
@@ -126,26 +129,26 @@ t.test('a CRD adds a kind whose objects are pruned, defaulted and validated', as
     { kind: 'Widget', apiVersion: 'example.com/v1' }
   ])
   t.equal((await cluster.get(`${objects}?fieldSelector=spec.color%3Dblue`)).body.items.length, 0)
-  const watching = cluster.watch(`${objects}?watch=1`)
-  await cluster.until('the watch receives the initial event', () => watching.events.length === 1)
+  const watch = cluster.watch(`${objects}?watch=1`)
+  await cluster.until('the watch receives the initial event', () => watch.events.length === 1)
   t.equal((await cluster.remove(`${definitions}/widgets.example.com`)).status, 200)
   await cluster.until('the CRD is deleted', async () => (await cluster.get(`${definitions}/widgets.example.com`)).status === 404)
-  await cluster.until('the watch ends', () => watching.ended === 'end')
-  t.strictSame(watching.types, ['ADDED a', 'DELETED a'])
+  await cluster.until('the watch ends', () => watch.ended === 'end')
+  t.strictSame(watch.types, ['ADDED a', 'DELETED a'])
   t.equal((await cluster.get(objects)).status, 404)
 })
 
 const crd = `${definitions}/widgets.example.com`
-const older = objects.replace('v1', 'v1beta1')
+const olderVersionPath = objects.replace('v1', 'v1beta1')
 
 t.test('schema limits are float64 values, so the largest int64 works as a maximum, as Traefik needs', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const size = { type: 'integer', maximum: 'MAX' }
-  const given = definition({ properties: { spec: { type: 'object', properties: { size } } } })
-  t.hasStrict(await cluster.post(definitions, JSON.stringify(given).replace('"MAX"', '9223372036854775807')), { status: 201 })
-  const most = JSON.stringify(object('a', { size: 'MAX' })).replace('"MAX"', '9223372036854775807')
-  t.hasStrict(await cluster.post(objects, most), { status: 201 })
+  const manifest = definition({ properties: { spec: { type: 'object', properties: { size } } } })
+  t.hasStrict(await cluster.post(definitions, JSON.stringify(manifest).replace('"MAX"', '9223372036854775807')), { status: 201 })
+  const largestObject = JSON.stringify(object('a', { size: 'MAX' })).replace('"MAX"', '9223372036854775807')
+  t.hasStrict(await cluster.post(objects, largestObject), { status: 201 })
 })
 
 t.test('each version applies its own schema, and validation ratcheting allows unchanged invalid values', async t => {
@@ -153,22 +156,22 @@ t.test('each version applies its own schema, and validation ratcheting allows un
   t.teardown(() => cluster.close())
   cluster.startServer(1)
   await cluster.until('the second API server is ready', () => cluster.facts('control-1/apiserver').ready === true)
-  const ofSpec = properties => ({ openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } } })
-  const given = definition({}, { schema: ofSpec({ size: { type: 'integer' }, name: { type: 'string' } }) })
-  given.spec.versions.push({
+  const specSchema = properties => ({ openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } } })
+  const manifest = definition({}, { schema: specSchema({ size: { type: 'integer' }, name: { type: 'string' } }) })
+  manifest.spec.versions.push({
     name: 'v1beta1',
     served: true,
     storage: false,
     deprecated: true,
-    schema: ofSpec({ size: { type: 'integer' }, unit: { type: 'string', default: 'cm' }, color: { type: 'string' } })
+    schema: specSchema({ size: { type: 'integer' }, unit: { type: 'string', default: 'cm' }, color: { type: 'string' } })
   })
-  t.equal((await cluster.post(definitions, given)).status, 201)
+  t.equal((await cluster.post(definitions, manifest)).status, 201)
   t.equal(
     (await cluster.request({ method: 'POST', path: objects, body: object('a', { size: 30, name: 'x' }) }, undefined, 1)).status,
     201,
     'the second server serves the new kind immediately'
   )
-  t.hasStrict((await cluster.get(`${older}/a`)).body, {
+  t.hasStrict((await cluster.get(`${olderVersionPath}/a`)).body, {
     apiVersion: 'example.com/v1beta1',
     spec: { size: 30, unit: 'cm', name: undefined }
   })
@@ -176,14 +179,18 @@ t.test('each version applies its own schema, and validation ratcheting allows un
 
   // Make the schema stricter, and add a default.
   const live = (await cluster.get(crd)).body
-  live.spec.versions[0].schema = ofSpec({
+  live.spec.versions[0].schema = specSchema({
     size: { type: 'integer', maximum: 10 },
     name: { type: 'string' },
     color: { type: 'string', default: 'red' }
   })
   t.hasStrict((await cluster.put(crd, live)).body.metadata, { generation: 2 })
   await cluster.until('the new default is applied on read', async () => (await cluster.get(`${objects}/a`)).body.spec.color === 'red')
-  t.equal((await cluster.get(`${older}/a`)).body.spec.color, 'red', 'the default of the storage version also appears in the older version')
+  t.equal(
+    (await cluster.get(`${olderVersionPath}/a`)).body.spec.color,
+    'red',
+    'the default of the storage version also appears in the older version'
+  )
   const patch = change => cluster.patch(`${objects}/a`, 'merge-patch+json', { spec: change })
   t.hasStrict(
     await patch({ name: 'y' }),
@@ -209,22 +216,22 @@ t.test('a CRD with conflicting names is served once the first CRD is deleted, wh
   t.teardown(() => cluster.close())
   const statuses = ({ body }) => body.status.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`)
   await cluster.post(definitions, definition(schema))
-  const rival = { ...definition(schema, {}, { plural: 'gadgets', singular: 'gadget' }), metadata: { name: 'gadgets.example.com' } }
-  await cluster.post(definitions, rival)
-  const made = await cluster.get(`${definitions}/gadgets.example.com`)
-  t.strictSame(statuses(made), ['NamesAccepted False ListKindConflict', 'Established False NotAccepted'])
-  t.match(made.body.status, { acceptedNames: { plural: 'gadgets', kind: /^$/ } })
+  const conflictingCrd = { ...definition(schema, {}, { plural: 'gadgets', singular: 'gadget' }), metadata: { name: 'gadgets.example.com' } }
+  await cluster.post(definitions, conflictingCrd)
+  const stored = await cluster.get(`${definitions}/gadgets.example.com`)
+  t.strictSame(statuses(stored), ['NamesAccepted False ListKindConflict', 'Established False NotAccepted'])
+  t.match(stored.body.status, { acceptedNames: { plural: 'gadgets', kind: /^$/ } })
   t.equal((await cluster.get(objects.replace('widgets', 'gadgets'))).status, 404)
-  const ofKubernetes = definition(schema, {}, { plural: 'tools', singular: 'tool', kind: 'Tool' })
+  const protectedGroupCrd = definition(schema, {}, { plural: 'tools', singular: 'tool', kind: 'Tool' })
   const metadata = { name: 'tools.x.k8s.io', annotations: { 'api-approved.kubernetes.io': 'unapproved, a test' } }
-  await cluster.post(definitions, { ...ofKubernetes, metadata, spec: { ...ofKubernetes.spec, group: 'x.k8s.io' } })
+  await cluster.post(definitions, { ...protectedGroupCrd, metadata, spec: { ...protectedGroupCrd.spec, group: 'x.k8s.io' } })
   t.equal(
     statuses(await cluster.get(`${definitions}/tools.x.k8s.io`)).at(-1),
     'KubernetesAPIApprovalPolicyConformant False UnapprovedAnnotation'
   )
 
-  const held = { ...object('a', { size: 1 }), metadata: { name: 'a', finalizers: ['example.com/mine'] } }
-  t.equal((await cluster.post(objects, held)).status, 201)
+  const withFinalizer = { ...object('a', { size: 1 }), metadata: { name: 'a', finalizers: ['example.com/mine'] } }
+  t.equal((await cluster.post(objects, withFinalizer)).status, 201)
   t.match((await cluster.remove(crd)).body, {
     metadata: { deletionTimestamp: /./, finalizers: ['customresourcecleanup.apiextensions.k8s.io'] }
   })
@@ -249,7 +256,7 @@ t.test('a CRD with conflicting names is served once the first CRD is deleted, wh
 t.test('CEL validation rules and transition rules are enforced', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
-  const ofSpec = rules => ({
+  const specSchema = rules => ({
     properties: {
       spec: {
         type: 'object',
@@ -258,7 +265,7 @@ t.test('CEL validation rules and transition rules are enforced', async t => {
       }
     }
   })
-  t.match(await cluster.post(definitions, definition(ofSpec([{ rule: 'self.lo < 3' }]))), {
+  t.match(await cluster.post(definitions, definition(specSchema([{ rule: 'self.lo < 3' }]))), {
     status: 422,
     body: {
       message:
@@ -269,7 +276,7 @@ t.test('CEL validation rules and transition rules are enforced', async t => {
     { rule: 'self.low <= self.high', message: 'low must not be above high' },
     { rule: '!has(oldSelf.name) || self.name == oldSelf.name', message: 'the name stays' }
   ]
-  t.equal((await cluster.post(definitions, definition(ofSpec(rules)))).status, 201)
+  t.equal((await cluster.post(definitions, definition(specSchema(rules)))).status, 201)
   t.hasStrict(await cluster.post(objects, object('a', { low: 2, high: 1 })), {
     status: 422,
     body: { message: 'Widget.example.com "a" is invalid: spec: Invalid value: "object": low must not be above high' }
@@ -296,16 +303,16 @@ const record = process.env.KABUKI_RECORD ?? ''
 function watchBackups(kubeconfig) {
   const config = new KubeConfig()
   config.loadFromFile(kubeconfig)
-  const told = []
+  const events = []
   const ended = new Promise(done => {
-    const tell = (type, { metadata, spec }) => told.push(`${type} ${metadata.name} ${spec.copies}`)
-    new Watch(config).watch('/apis/backup.example.com/v1/backups', {}, tell, () => done(undefined)).catch(done)
+    const recordEvent = (type, { metadata, spec }) => events.push(`${type} ${metadata.name} ${spec.copies}`)
+    new Watch(config).watch('/apis/backup.example.com/v1/backups', {}, recordEvent, () => done(undefined)).catch(done)
   })
-  return { told, ended }
+  return { told: events, ended }
 }
 
 /** Masks ages and timestamps, which differ between runs. */
-const settled = text =>
+const maskTimes = text =>
   text
     .trimEnd()
     .replace(/\b\d+m?s$/gm, '0s')
@@ -316,20 +323,20 @@ t.test('kubectl can install an operator and use its custom resources', { skip: n
   t.teardown(() => cluster.close())
   const kubeconfig = record.includes('/') ? record : cluster.kubeconfig()
   const kubectl = line => cluster.kubectl([`--kubeconfig=${kubeconfig}`, ...line.split(' ')], { cwd: directory })
-  const parts = readFileSync(session, 'utf8')
+  const steps = readFileSync(session, 'utf8')
     .trimEnd()
     .split(/\n\n(?=\$ )/)
-  const said = []
-  let watching: ReturnType<typeof watchBackups> | undefined
-  for (const [index, part] of parts.entries()) {
-    const [line = ''] = part.split('\n', 1)
-    if (line.endsWith('apply -f objects.yaml')) watching ??= watchBackups(kubeconfig)
-    said.push(`${line}\n${settled(await kubectl(line.slice(2)))}`)
-    if (record === '') t.equal(said[index], part, line)
+  const outputs = []
+  let watch: ReturnType<typeof watchBackups> | undefined
+  for (const [index, step] of steps.entries()) {
+    const [line = ''] = step.split('\n', 1)
+    if (line.endsWith('apply -f objects.yaml')) watch ??= watchBackups(kubeconfig)
+    outputs.push(`${line}\n${maskTimes(await kubectl(line.slice(2)))}`)
+    if (record === '') t.equal(outputs[index], step, line)
   }
-  if (record !== '') writeFileSync(session, `${said.join('\n\n')}\n`)
-  await watching?.ended
-  const copies = watching?.told.filter((one, index, all) => one !== all[index - 1])
+  if (record !== '') writeFileSync(session, `${outputs.join('\n\n')}\n`)
+  await watch?.ended
+  const copies = watch?.told.filter((event, index, all) => event !== all[index - 1])
   t.strictSame(copies, [
     ...['ADDED data 1', 'MODIFIED data 3', 'MODIFIED data 4', 'MODIFIED data 1', 'MODIFIED data 4', 'DELETED data 4'],
     ...['ADDED data 1', 'DELETED data 1']

@@ -15,21 +15,21 @@ const pki = cluster.pki
 if (pki === undefined) throw new Error('no certificates')
 const url = `https://127.0.0.1:${cluster.port}`
 const admin = connect(url, { ca: pki.caPem, cert: pki.admin.certPem, key: pki.admin.keyPem })
-const stranger = connect(url, { ca: pki.caPem })
+const sessionWithoutCertificate = connect(url, { ca: pki.caPem })
 t.teardown(() => {
   admin.destroy()
-  stranger.destroy()
+  sessionWithoutCertificate.destroy()
   cluster.close()
 })
 
-interface Answer {
+interface HttpResponse {
   readonly status: number
   readonly bytes: Buffer
   readonly headers: Readonly<Record<string, unknown>>
   readonly text: string
 }
 
-interface Ask {
+interface RequestOptions {
   readonly method?: string
   readonly path: string
   readonly accept?: string
@@ -38,20 +38,23 @@ interface Ask {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-function request(session: ClientHttp2Session, { method = 'GET', path, accept, contentType, body, headers: more }: Ask): Promise<Answer> {
+function request(
+  session: ClientHttp2Session,
+  { method = 'GET', path, accept, contentType, body, headers: extraHeaders }: RequestOptions
+): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const head = {
       ':method': method,
       ':path': path,
       ...(accept === undefined ? {} : { accept }),
       ...(contentType === undefined ? {} : { 'content-type': contentType }),
-      ...more
+      ...extraHeaders
     }
     const stream = session.request(head, { endStream: body === undefined })
     let headers: Record<string, unknown> = {}
     const chunks: Buffer[] = []
-    stream.on('response', given => {
-      headers = given
+    stream.on('response', responseHeaders => {
+      headers = responseHeaders
     })
     stream.on('data', chunk => chunks.push(chunk))
     stream.on('end', () => {
@@ -67,55 +70,62 @@ const table = 'application/json;as=Table;v=v1;g=meta.k8s.io'
 const configMaps = '/api/v1/namespaces/default/configmaps'
 
 t.test('an anonymous client can read only health and version, and an invalid token gets 401', async t => {
-  for (const path of ['/healthz', '/livez', '/readyz', '/version']) t.equal((await request(stranger, { path })).status, 200, path)
-  t.equal((await request(stranger, { path: '/healthz', headers: { authorization: 'Bearer abc' } })).status, 401)
-  const who = 'User "system:anonymous" cannot'
+  for (const path of ['/healthz', '/livez', '/readyz', '/version'])
+    t.equal((await request(sessionWithoutCertificate, { path })).status, 200, path)
+  t.equal((await request(sessionWithoutCertificate, { path: '/healthz', headers: { authorization: 'Bearer abc' } })).status, 401)
+  const denialPrefix = 'User "system:anonymous" cannot'
   const rows: readonly (readonly [path: string, message: string])[] = [
-    ['/api', `forbidden: ${who} get path "/api"`],
-    ['/openapi/v2', `forbidden: ${who} get path "/openapi/v2"`],
-    ['/none', `forbidden: ${who} get path "/none"`],
-    ['/api/v1/pods', `pods is forbidden: ${who} list resource "pods" in API group "" at the cluster scope`]
+    ['/api', `forbidden: ${denialPrefix} get path "/api"`],
+    ['/openapi/v2', `forbidden: ${denialPrefix} get path "/openapi/v2"`],
+    ['/none', `forbidden: ${denialPrefix} get path "/none"`],
+    ['/api/v1/pods', `pods is forbidden: ${denialPrefix} list resource "pods" in API group "" at the cluster scope`]
   ]
   for (const [path, message] of rows) {
-    const body = JSON.parse((await request(stranger, { path })).text)
+    const body = JSON.parse((await request(sessionWithoutCertificate, { path })).text)
     t.hasStrict(body, { kind: 'Status', reason: 'Forbidden', code: 403, message })
-    t.hasStrict(JSON.parse((await request(stranger, { path, headers: { authorization: 'Basic YTpi' } })).text), { code: 403 })
-    const answer = await request(stranger, { path, headers: { authorization: 'Bearer abc' } })
-    t.hasStrict(JSON.parse(answer.text), { kind: 'Status', reason: 'Unauthorized', code: 401, message: 'Unauthorized' })
+    t.hasStrict(JSON.parse((await request(sessionWithoutCertificate, { path, headers: { authorization: 'Basic YTpi' } })).text), {
+      code: 403
+    })
+    const response = await request(sessionWithoutCertificate, { path, headers: { authorization: 'Bearer abc' } })
+    t.hasStrict(JSON.parse(response.text), { kind: 'Status', reason: 'Unauthorized', code: 401, message: 'Unauthorized' })
   }
 })
 
 t.test('a token authenticates its service account until its bound pod is deleted', async t => {
-  await cluster.admitPods()
+  await cluster.createDefaultServiceAccount()
   const base = '/api/v1/namespaces/default'
   const path = `${base}/serviceaccounts/default/token`
-  const made = await cluster.post(`${base}/pods`, { metadata: { name: 'holder' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
-  const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'holder', uid: made.body.metadata.uid }
+  const created = await cluster.post(`${base}/pods`, { metadata: { name: 'holder' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
+  const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'holder', uid: created.body.metadata.uid }
   const issue = async (spec: object): Promise<{ status: number; body: any }> => {
-    const answer = await request(admin, { method: 'POST', path, body: JSON.stringify({ spec }) })
-    return { status: answer.status, body: JSON.parse(answer.text) }
+    const response = await request(admin, { method: 'POST', path, body: JSON.stringify({ spec }) })
+    return { status: response.status, body: JSON.parse(response.text) }
   }
-  const whoIs = async (token: string): Promise<{ status: number; user: any }> => {
+  const authenticate = async (token: string): Promise<{ status: number; user: any }> => {
     const headers = { authorization: `Bearer ${token}` }
     const review = { method: 'POST', path: '/apis/authentication.k8s.io/v1/selfsubjectreviews', body: '{}', headers }
-    const answer = await request(stranger, review)
-    return { status: answer.status, user: JSON.parse(answer.text).status?.userInfo }
+    const response = await request(sessionWithoutCertificate, review)
+    return { status: response.status, user: JSON.parse(response.text).status?.userInfo }
   }
   const plain = await issue({ expirationSeconds: 600 })
   t.hasStrict(plain, { status: 201, body: { kind: 'TokenRequest', spec: { audiences: ['https://kubernetes.default.svc.cluster.local'] } } })
   const { token } = plain.body.status
   t.hasStrict(JSON.parse(Buffer.from(token.split('.')[1], 'base64url').toString()), { sub: 'system:serviceaccount:default:default' })
-  t.hasStrict(await whoIs(token), { status: 201, user: { username: 'system:serviceaccount:default:default' } })
+  t.hasStrict(await authenticate(token), { status: 201, user: { username: 'system:serviceaccount:default:default' } })
   const [head, body] = token.split('.')
   for (const forged of [`${token.slice(0, -6)}AAAAAA`, `${head}.${body}.`, `${head}.${body}`, 'x'.repeat(20_000)])
-    t.equal((await whoIs(forged)).status, 401, forged.slice(0, 20))
-  t.equal((await whoIs((await issue({ audiences: ['vault'] })).body.status.token)).status, 401, 'a token for another audience is rejected')
+    t.equal((await authenticate(forged)).status, 401, forged.slice(0, 20))
+  t.equal(
+    (await authenticate((await issue({ audiences: ['vault'] })).body.status.token)).status,
+    401,
+    'a token for another audience is rejected'
+  )
   const bound = (await issue({ boundObjectRef })).body.status.token
-  t.hasStrict(await whoIs(bound), { status: 201, user: { extra: { 'authentication.kubernetes.io/pod-name': ['holder'] } } })
-  const denied = await request(stranger, { path: configMaps, headers: { authorization: `Bearer ${bound}` } })
+  t.hasStrict(await authenticate(bound), { status: 201, user: { extra: { 'authentication.kubernetes.io/pod-name': ['holder'] } } })
+  const denied = await request(sessionWithoutCertificate, { path: configMaps, headers: { authorization: `Bearer ${bound}` } })
   t.match(JSON.parse(denied.text), { code: 403, message: /User "system:serviceaccount:default:default" cannot list/ })
   await cluster.remove(`${base}/pods/holder`, { gracePeriodSeconds: 0 })
-  t.equal((await whoIs(bound)).status, 401, 'the token is rejected after its pod is deleted')
+  t.equal((await authenticate(bound)).status, 401, 'the token is rejected after its pod is deleted')
   for (const [spec, status, message] of [
     [{ expirationSeconds: 599 }, 422, /may not specify a duration less than 10 minutes/],
     [{ boundObjectRef: { apiVersion: 'v1', kind: 'Service', name: 'a' } }, 400, /cannot bind token to object of type/],
@@ -143,11 +153,17 @@ t.test('a request with impersonation headers runs as the impersonated user', asy
     const { text } = await request(admin, { method: 'POST', path: reviews, body: '{}', headers })
     t.strictSame(JSON.parse(text).status?.userInfo, expected)
   }
-  const refused = async (path: string, headers: Record<string, string>, session = admin) =>
+  const getErrorStatus = async (path: string, headers: Record<string, string>, session = admin) =>
     JSON.parse((await request(session, { path, headers })).text)
-  t.match(await refused('/api/v1/nodes', { 'impersonate-user': 'joe' }), { code: 403, message: /User "joe" cannot list resource "nodes"/ })
-  t.match(await refused('/api/v1/nodes', { 'impersonate-group': 'system:masters' }), { code: 500, message: /must impersonate a user/ })
-  t.hasStrict(await refused('/version', { 'impersonate-user': 'joe' }, stranger), {
+  t.match(await getErrorStatus('/api/v1/nodes', { 'impersonate-user': 'joe' }), {
+    code: 403,
+    message: /User "joe" cannot list resource "nodes"/
+  })
+  t.match(await getErrorStatus('/api/v1/nodes', { 'impersonate-group': 'system:masters' }), {
+    code: 500,
+    message: /must impersonate a user/
+  })
+  t.hasStrict(await getErrorStatus('/version', { 'impersonate-user': 'joe' }, sessionWithoutCertificate), {
     code: 403,
     message: 'users "joe" is forbidden: User "system:anonymous" cannot impersonate resource "users" in API group "" at the cluster scope'
   })
@@ -175,35 +191,35 @@ t.test('request headers are honored, ignored or rejected with 406', async t => {
     ['/api/v1/namespaces/default', { authorization: 'Bearer abc' }, 200, compact]
   ]
   for (const [path, headers, status, text] of rows) {
-    const answer = await request(admin, { path, headers: { accept: json, ...headers } })
-    t.equal(answer.status, status, `${path} ${JSON.stringify(headers)}`)
-    t.match(answer.text, text)
+    const response = await request(admin, { path, headers: { accept: json, ...headers } })
+    t.equal(response.status, status, `${path} ${JSON.stringify(headers)}`)
+    t.match(response.text, text)
   }
 })
 
 t.test('the response has the format that the Accept header requests', async t => {
-  const made = await request(admin, {
+  const created = await request(admin, {
     method: 'POST',
     path: configMaps,
     contentType: 'application/yaml',
     body: 'metadata: {name: a}\ndata: {x: "on"}\n'
   })
-  t.equal(made.status, 201)
-  t.hasStrict(JSON.parse(made.text), { kind: 'ConfigMap', data: { x: 'on' } })
-  t.equal(made.headers['content-type'], 'application/json')
+  t.equal(created.status, 201)
+  t.hasStrict(JSON.parse(created.text), { kind: 'ConfigMap', data: { x: 'on' } })
+  t.equal(created.headers['content-type'], 'application/json')
   const yaml = await request(admin, { path: `${configMaps}/a`, accept: 'application/yaml' })
   t.equal(yaml.headers['content-type'], 'application/yaml')
   t.match(yaml.text, /^apiVersion: v1\ndata:\n/)
   const [item] = JSON.parse((await request(admin, { path: configMaps, accept: 'application/json' })).text).items
   t.strictSame(Object.keys(item), ['metadata', 'data'], 'the items of a typed list have no kind or apiVersion')
-  const one = JSON.parse((await request(admin, { path: `${configMaps}/a`, accept: `${table},application/json` })).text)
-  t.hasStrict(one, {
+  const singleRowTable = JSON.parse((await request(admin, { path: `${configMaps}/a`, accept: `${table},application/json` })).text)
+  t.hasStrict(singleRowTable, {
     kind: 'Table',
     columnDefinitions: [{ name: 'Name' }, { name: 'Data' }, { name: 'Age' }],
     rows: [{ cells: ['a', 1], object: { kind: 'PartialObjectMetadata', metadata: { name: 'a' } } }]
   })
-  const none = JSON.parse((await request(admin, { path: `${configMaps}?includeObject=None`, accept: table })).text)
-  t.equal(none.rows[0].object, undefined)
+  const tableWithoutObjects = JSON.parse((await request(admin, { path: `${configMaps}?includeObject=None`, accept: table })).text)
+  t.equal(tableWithoutObjects.rows[0].object, undefined)
   const partial = 'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io'
   t.hasStrict(JSON.parse((await request(admin, { path: configMaps, accept: partial })).text), {
     kind: 'PartialObjectMetadataList',
@@ -216,16 +232,16 @@ t.test('the response has the format that the Accept header requests', async t =>
   )
   const review = { method: 'POST', path: '/apis/authentication.k8s.io/v1/selfsubjectreviews', body: '{}' }
   t.equal((await request(admin, { ...review, accept: table })).status, 406, 'a review cannot be returned as a Table')
-  const me = await request(admin, { ...review, accept: `${table},application/json` })
+  const selfReview = await request(admin, { ...review, accept: `${table},application/json` })
   const digest = new X509Certificate(pki.admin.certPem).fingerprint256.replaceAll(':', '').toLowerCase()
-  t.hasStrict(JSON.parse(me.text).status.userInfo, {
+  t.hasStrict(JSON.parse(selfReview.text).status.userInfo, {
     username: 'kubernetes-admin',
     extra: { 'authentication.kubernetes.io/credential-id': [`X509SHA256=${digest}`] }
   })
-  const asked = { path: '/apis', accept: 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json' }
-  const discovery = await request(admin, asked)
+  const outgoingRequest = { path: '/apis', accept: 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json' }
+  const discovery = await request(admin, outgoingRequest)
   const { etag } = discovery.headers
-  t.equal((await request(admin, { ...asked, headers: { 'if-none-match': String(etag) } })).status, 304)
+  t.equal((await request(admin, { ...outgoingRequest, headers: { 'if-none-match': String(etag) } })).status, 304)
   t.equal(discovery.headers['content-type'], 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList')
   const { kind, items } = JSON.parse(discovery.text)
   t.equal(kind, 'APIGroupDiscoveryList')
@@ -236,11 +252,11 @@ t.test('a watch that requests a WebSocket upgrade is rejected with 400', async t
   const headers = { connection: 'Upgrade', upgrade: 'websocket' }
   const certificates = { ca: pki.caPem, cert: pki.admin.certPem, key: pki.admin.keyPem }
   const status = await new Promise((resolve, reject) => {
-    const asked = get(`${url}${configMaps}?watch=1`, { headers, agent: false, ...certificates }, answer => {
-      answer.resume()
-      resolve(answer.statusCode)
+    const outgoingRequest = get(`${url}${configMaps}?watch=1`, { headers, agent: false, ...certificates }, response => {
+      response.resume()
+      resolve(response.statusCode)
     })
-    asked.on('error', reject)
+    outgoingRequest.on('error', reject)
   })
   t.equal(status, 400)
 })
@@ -252,9 +268,9 @@ t.test('a Deployment whose pods would violate PodSecurity is created with a warn
   const path = '/apis/apps/v1/namespaces/guarded/deployments'
   const template = { metadata: { labels: { a: 'b' } }, spec: { hostPID: true, containers: [{ name: 'c', image: 'nginx' }] } }
   const body = JSON.stringify({ metadata: { name: 'web' }, spec: { selector: { matchLabels: { a: 'b' } }, template } })
-  const made = await request(admin, { method: 'POST', path, body })
-  t.equal(made.status, 201)
-  t.equal(made.headers.warning, '299 - "would violate PodSecurity \\"baseline:latest\\": host namespaces (hostPID=true)"')
+  const created = await request(admin, { method: 'POST', path, body })
+  t.equal(created.status, 201)
+  t.equal(created.headers.warning, '299 - "would violate PodSecurity \\"baseline:latest\\": host namespaces (hostPID=true)"')
 })
 
 t.test('an unknown field causes a warning unless fieldValidation is Ignore', async t => {
@@ -262,10 +278,10 @@ t.test('an unknown field causes a warning unless fieldValidation is Ignore', asy
   const warned = await request(admin, { method: 'POST', path: configMaps, body })
   t.equal(warned.status, 201)
   t.equal(warned.headers.warning, '299 - "unknown field \\"foo\\""')
-  const beyond = JSON.stringify({ metadata: { name: 'beyond' }, 'schön 世界': 1 })
-  const told = await request(admin, { method: 'POST', path: configMaps, body: beyond })
-  t.equal(Buffer.from(told.headers.warning as string, 'latin1').toString(), '299 - "unknown field \\"schön 世界\\""')
-  t.equal(told.status, 201)
+  const nonAsciiBody = JSON.stringify({ metadata: { name: 'beyond' }, 'schön 世界': 1 })
+  const nonAsciiResponse = await request(admin, { method: 'POST', path: configMaps, body: nonAsciiBody })
+  t.equal(Buffer.from(nonAsciiResponse.headers.warning as string, 'latin1').toString(), '299 - "unknown field \\"schön 世界\\""')
+  t.equal(nonAsciiResponse.status, 201)
   const ignored = await request(admin, {
     method: 'POST',
     path: `${configMaps}?fieldValidation=Ignore`,
@@ -280,51 +296,51 @@ t.test('oversized and malformed request bodies are rejected', async t => {
     reason: 'RequestEntityTooLarge'
   })
   const damaged = Buffer.concat([Buffer.from('k8s\0'), Buffer.from([0x0a, 0xff])])
-  const answer = await request(admin, {
+  const response = await request(admin, {
     method: 'POST',
     path: configMaps,
     contentType: 'application/vnd.kubernetes.protobuf',
     body: damaged
   })
-  t.match(JSON.parse(answer.text), { code: 400, reason: 'BadRequest', message: /not a valid protobuf message/ })
+  t.match(JSON.parse(response.text), { code: 400, reason: 'BadRequest', message: /not a valid protobuf message/ })
 })
 
 t.test('a watch streams objects or tables, and a slow reader receives every event', async t => {
-  const open = (path: string, accept?: string) => {
+  const openWatch = (path: string, accept?: string) => {
     const stream = admin.request({ ':path': path, ...(accept === undefined ? {} : { accept }) })
-    const seen = { text: '', ended: false, stream }
+    const watchState = { text: '', ended: false, stream }
     stream.on('data', chunk => {
-      seen.text += chunk
+      watchState.text += chunk
     })
     stream.on('end', () => {
-      seen.ended = true
+      watchState.ended = true
     })
-    return seen
+    return watchState
   }
   const path = '/api/v1/namespaces/kube-public/configmaps'
-  const plain = open(`${path}?watch=1&timeoutSeconds=2`)
-  const tables = open(`${path}?watch=1`, table)
+  const plain = openWatch(`${path}?watch=1&timeoutSeconds=2`)
+  const tables = openWatch(`${path}?watch=1`, table)
   const padding = 'x'.repeat(100_000)
   for (let index = 0; index < 30; index++) await cluster.post(path, { metadata: { name: `m${index}` }, data: { padding } })
-  const late = open(`${path}?watch=1`)
-  late.stream.pause()
-  const lines = (seen: { text: string }): { type: string; object: { kind: string; metadata: { name: string } } }[] =>
-    seen.text
+  const pausedWatch = openWatch(`${path}?watch=1`)
+  pausedWatch.stream.pause()
+  const parseEvents = (watchState: { text: string }): { type: string; object: { kind: string; metadata: { name: string } } }[] =>
+    watchState.text
       .split('\n')
       .slice(0, -1)
       .map(line => JSON.parse(line))
-  await cluster.until('both watches receive all events', () => lines(plain).length === 30 && lines(tables).length === 30)
-  t.hasStrict(lines(tables)[0], { type: 'ADDED', object: { kind: 'Table', rows: [{ cells: ['m0', 1] }] } })
-  late.stream.resume()
-  await cluster.until('the resumed watch receives 3 MB of initial events', () => lines(late).length === 30)
+  await cluster.until('both watches receive all events', () => parseEvents(plain).length === 30 && parseEvents(tables).length === 30)
+  t.hasStrict(parseEvents(tables)[0], { type: 'ADDED', object: { kind: 'Table', rows: [{ cells: ['m0', 1] }] } })
+  pausedWatch.stream.resume()
+  await cluster.until('the resumed watch receives 3 MB of initial events', () => parseEvents(pausedWatch).length === 30)
   await cluster.until('the watch ends at its timeout', () => plain.ended)
-  late.stream.close()
+  pausedWatch.stream.close()
   tables.stream.close()
 })
 
 t.test('OpenAPI documents support content negotiation, gzip and HTTP caching', async t => {
   const v2 = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf'
-  const ask = async (path: string, accept?: string, headers?: Record<string, string>) =>
+  const fetchDocument = async (path: string, accept?: string, headers?: Record<string, string>) =>
     request(admin, { path, ...(accept === undefined ? {} : { accept }), ...(headers === undefined ? {} : { headers }) })
   const rows: readonly (readonly [path: string, accept: string | undefined, expected: string])[] = [
     ['/openapi/v2', undefined, 'application/json'],
@@ -343,22 +359,22 @@ t.test('OpenAPI documents support content negotiation, gzip and HTTP caching', a
     ['/openapi/v3/apis/none/v1', undefined, '404']
   ]
   for (const [path, accept, expected] of rows) {
-    const { status, headers } = await ask(path, accept)
+    const { status, headers } = await fetchDocument(path, accept)
     t.equal(status === 200 ? headers['content-type'] : String(status), expected, `${path} ${accept}`)
   }
-  const plain = await ask('/openapi/v2', v2)
-  const gzip = await ask('/openapi/v2', v2, { 'accept-encoding': 'deflate, gzip;q=0.5' })
+  const plain = await fetchDocument('/openapi/v2', v2)
+  const gzip = await fetchDocument('/openapi/v2', v2, { 'accept-encoding': 'deflate, gzip;q=0.5' })
   t.equal(gzip.headers['content-encoding'], 'gzip')
   t.strictSame(gunzipSync(gzip.bytes), plain.bytes)
-  t.equal((await ask('/openapi/v2', v2, { 'accept-encoding': 'gzip;q=0' })).headers['content-encoding'], undefined)
+  t.equal((await fetchDocument('/openapi/v2', v2, { 'accept-encoding': 'gzip;q=0' })).headers['content-encoding'], undefined)
   const { etag } = plain.headers
   t.match(etag, /^"[0-9A-F]{128}"$/)
-  t.match(await ask('/openapi/v2', v2, { 'if-none-match': `"other", W/${etag}` }), { status: 304, text: /^$/, headers: { etag } })
-  t.equal((await ask('/openapi/v2', v2, { 'if-none-match': '"other"' })).status, 200)
-  const { paths } = JSON.parse((await ask('/openapi/v3')).text)
-  const fixed = paths['apis/apps/v1'].serverRelativeURL
-  t.match((await ask(fixed)).headers, { 'cache-control': /immutable/, vary: 'Accept' })
-  t.hasStrict(await ask('/openapi/v3/apis/apps/v1?hash=old'), { status: 301, headers: { location: fixed } })
+  t.match(await fetchDocument('/openapi/v2', v2, { 'if-none-match': `"other", W/${etag}` }), { status: 304, text: /^$/, headers: { etag } })
+  t.equal((await fetchDocument('/openapi/v2', v2, { 'if-none-match': '"other"' })).status, 200)
+  const { paths } = JSON.parse((await fetchDocument('/openapi/v3')).text)
+  const hashedUrl = paths['apis/apps/v1'].serverRelativeURL
+  t.match((await fetchDocument(hashedUrl)).headers, { 'cache-control': /immutable/, vary: 'Accept' })
+  t.hasStrict(await fetchDocument('/openapi/v3/apis/apps/v1?hash=old'), { status: 301, headers: { location: hashedUrl } })
 })
 
 t.test('everyday commands of the real kubectl work against the server', { skip: noKubectl }, async t => {
@@ -368,14 +384,17 @@ t.test('everyday commands of the real kubectl work against the server', { skip: 
   const configMap = (name: string): string => `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\n`
   const items = [configMap('north'), configMap('south')].map(text => `- ${text.trimEnd().replaceAll('\n', '\n  ')}\n`).join('')
   writeFileSync(list, `apiVersion: v1\nkind: List\nitems:\n${items}`)
-  const unknown = join(cluster.directory, 'unknown.yaml')
+  const unknownKindFile = join(cluster.directory, 'unknown.yaml')
   const gadget = 'apiVersion: example.com/v1\nkind: Gadget\nmetadata: {name: middle}\n'
-  writeFileSync(unknown, [configMap('first'), gadget, configMap('last')].join('---\n'))
-  const typed = join(cluster.directory, 'typed.json')
-  const named = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
-  writeFileSync(typed, JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMapList', items: [named('east'), named('west')] }))
-  const absent = join(cluster.directory, 'absent.yaml')
-  writeFileSync(absent, 'apiVersion: v1\nkind: Deployment\nmetadata: {name: misplaced}\n')
+  writeFileSync(unknownKindFile, [configMap('first'), gadget, configMap('last')].join('---\n'))
+  const typedListFile = join(cluster.directory, 'typed.json')
+  const configMapNamed = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
+  writeFileSync(
+    typedListFile,
+    JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMapList', items: [configMapNamed('east'), configMapNamed('west')] })
+  )
+  const wrongVersionFile = join(cluster.directory, 'absent.yaml')
+  writeFileSync(wrongVersionFile, 'apiVersion: v1\nkind: Deployment\nmetadata: {name: misplaced}\n')
   const steps: readonly (readonly [string, RegExp])[] = [
     ['version', /Server Version: v1.34/],
     ['create namespace shop', /namespace\/shop created/],
@@ -384,8 +403,8 @@ t.test('everyday commands of the real kubectl work against the server', { skip: 
     ['-n shop get deployments,services', /deployment.apps\/web +0\/2[\s\S]*service\/web +NodePort +10\.96/],
     ['-n shop scale deployment web --replicas=5', /deployment.apps\/web scaled/],
     ['-n shop get deployment web --subresource=scale', /^NAME +DESIRED +AVAILABLE +AGE\nweb +5 +0 +/],
-    [`-n shop create -f ${typed}`, /^configmap\/east created\nconfigmap\/west created\n$/],
-    [`-n shop create -f ${absent}`, /no matches for kind "Deployment" in version "v1"/],
+    [`-n shop create -f ${typedListFile}`, /^configmap\/east created\nconfigmap\/west created\n$/],
+    [`-n shop create -f ${wrongVersionFile}`, /no matches for kind "Deployment" in version "v1"/],
     ['auth can-i --list', /\*\.\* +\[\] +\[\] +\[\*\]/],
     ['-n shop set image deployment/web nginx=nginx:2', /image updated/],
     ['-n shop get deployment web -o jsonpath={.spec.replicas}{.spec.template.spec.containers[0].image}', /^5nginx:2$/],
@@ -397,7 +416,7 @@ t.test('everyday commands of the real kubectl work against the server', { skip: 
     [`-n shop apply --server-side --force-conflicts -f ${manifest}`, /serverside-applied/],
     [`-n shop apply -f ${list}`, /^configmap\/north created\nconfigmap\/south created\n$/],
     [`-n shop apply --validate=false -f ${list}`, /^configmap\/north unchanged\nconfigmap\/south unchanged\n$/],
-    [`-n shop apply -f ${unknown}`, /^configmap\/first created\nconfigmap\/last created\nerror: .*no matches for kind "Gadget"/],
+    [`-n shop apply -f ${unknownKindFile}`, /^configmap\/first created\nconfigmap\/last created\nerror: .*no matches for kind "Gadget"/],
     ['-n shop label deployment web a=c --overwrite', /labeled/],
     ['-n shop get endpoints', /Warning: v1 Endpoints is deprecated in v1.33\+; use discovery.k8s.io\/v1 EndpointSlice/],
     ['-n shop get deployments -l a=c --no-headers', /^web/],

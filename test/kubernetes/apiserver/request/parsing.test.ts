@@ -6,40 +6,40 @@ import { addressAt, parseCidr } from '../../../../lib/kubernetes/apiserver/admis
 import { verdictOf } from '../../../../lib/kubernetes/apiserver/authorization/authorizer.js'
 import { authorizersOf } from '../../../../lib/kubernetes/apiserver/authorization/authorizers.js'
 import { RoleIndex } from '../../../../lib/kubernetes/apiserver/authorization/rbac/role-index.js'
-import { outlineOf } from '../../../../lib/kubernetes/apiserver/crd/outline.js'
+import { parseCrdWithoutSchemas } from '../../../../lib/kubernetes/apiserver/crd/outline.js'
 import { userOfAddress } from '../../../../lib/kubernetes/apiserver/filters/authentication.js'
-import { trusting } from '../../../../lib/kubernetes/apiserver/remote/call.js'
+import { sendWithTrustFallback } from '../../../../lib/kubernetes/apiserver/remote/call.js'
 import { parseBody } from '../../../../lib/kubernetes/apiserver/request/decoding.js'
 import { negotiate } from '../../../../lib/kubernetes/apiserver/request/negotiation.js'
 import type { WireMessages } from '../../../../lib/kubernetes/apiserver/request/protobuf/messages.js'
-import { ProtobufForm } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
+import { ProtobufCodec } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
 import { parseTarget } from '../../../../lib/kubernetes/apiserver/request/request-info.js'
 import { parseYaml } from '../../../../lib/kubernetes/apiserver/request/yaml.js'
 import { Catalogue } from '../../../../lib/kubernetes/apiserver/resources/catalogue.js'
 import { makeUid } from '../../../../lib/kubernetes/apiserver/resources/uid.js'
 import { type FindStores, StoreClient } from '../../../../lib/kubernetes/apiserver/storage/store-client.js'
-import { type Entry, EntryFormat } from '../../../../lib/kubernetes/apiserver/storage/watch-cache/entry.js'
+import { type CacheEntry, EntryFormat } from '../../../../lib/kubernetes/apiserver/storage/watch-cache/entry.js'
 import { WatchCache } from '../../../../lib/kubernetes/apiserver/storage/watch-cache/watch-cache.js'
-import { continueToken, parseContinue } from '../../../../lib/kubernetes/apiserver/verbs/continuation.js'
+import { encodeContinueToken, parseContinueToken } from '../../../../lib/kubernetes/apiserver/verbs/continuation.js'
 import { configMapKind, kinds } from '../../../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../../lib/kubernetes/object/index.js'
 import { formatYaml } from '../../../../lib/kubernetes/yaml/index.js'
 import type { Flow } from '../../../../lib/runtime/actor/index.js'
-import { packed, unpacked } from '../../../../lib/runtime/std/index.js'
+import { decodePackedValue, packValue } from '../../../../lib/runtime/std/index.js'
 import type { StoreRef } from '../../../../lib/store/storage/index.js'
 
 // The store can move to other machines. The supervisor knows its current members.
 t.test('the store client looks up the current members after all known members have failed', async t => {
-  const named = (...names: string[]): StoreRef[] => names.map(name => name as string as StoreRef)
+  const storeRefs = (...names: string[]): StoreRef[] => names.map(name => name as string as StoreRef)
   const flows: Generator<unknown, void, unknown>[] = []
-  const around = { nowMs: 0, run: (flow: Flow<void>) => void flows.push(flow as (typeof flows)[number]) }
-  let known: StoreRef[] = []
+  const context = { nowMs: 0, run: (flow: Flow<void>) => void flows.push(flow as (typeof flows)[number]) }
+  let currentMembers: StoreRef[] = []
   const find: FindStores = function* () {
     yield* []
-    return known
+    return currentMembers
   }
-  const client = new StoreClient(named('a', 'b'), around, find)
-  const fail = (): void => client.leave(client.current)
+  const client = new StoreClient(storeRefs('a', 'b'), context, find)
+  const fail = (): void => client.failOver(client.current)
   fail()
   t.strictSame([client.current, flows.length], ['b', 0], 'the client tries the next member before it starts a lookup')
   fail()
@@ -48,7 +48,7 @@ t.test('the store client looks up the current members after all known members ha
   t.strictSame([client.current, flows.length], ['a', 1], 'only one lookup runs at a time')
   flows.pop()?.next()
   t.equal(client.current, 'a', 'an empty lookup result leaves the members unchanged')
-  known = named('c', 'b', 'd')
+  currentMembers = storeRefs('c', 'b', 'd')
   fail()
   t.equal(client.current, 'b')
   fail()
@@ -58,34 +58,34 @@ t.test('the store client looks up the current members after all known members ha
   fail()
   fail()
   t.strictSame([client.current, flows.length], ['c', 1], 'the client moves through d to c, and starts another lookup')
-  const fixed = new StoreClient(named('a'), around)
-  fixed.leave(fixed.current)
-  t.strictSame([fixed.current, flows.length], ['a', 1])
+  const clientWithoutDiscovery = new StoreClient(storeRefs('a'), context)
+  clientWithoutDiscovery.failOver(clientWithoutDiscovery.current)
+  t.strictSame([clientWithoutDiscovery.current, flows.length], ['a', 1])
 })
 
 t.test('the store client switches to the leader, unless a recent request to it timed out', async t => {
-  const around = { nowMs: 0, run: () => undefined }
-  const client = new StoreClient(['a', 'b', 'c'] as string[] as StoreRef[], around)
-  const write = (...answers: readonly object[]): readonly unknown[] => {
+  const context = { nowMs: 0, run: () => undefined }
+  const client = new StoreClient(['a', 'b', 'c'] as string[] as StoreRef[], context)
+  const write = (...responses: readonly object[]): readonly unknown[] => {
     const flow = client.txn({ compares: [], success: [], failure: [] }, 1e6, true) as Generator<{ readonly to: string }, unknown, unknown>
-    const asked: string[] = []
+    const contacted: string[] = []
     let step = flow.next()
-    for (const answer of answers) {
-      asked.push((step.value as { readonly to: string }).to)
-      step = flow.next(answer)
+    for (const response of responses) {
+      contacted.push((step.value as { readonly to: string }).to)
+      step = flow.next(response)
     }
-    return [asked.join(' '), step.done, client.current]
+    return [contacted.join(' '), step.done, client.current]
   }
-  const answered = (leader?: string) => ({ ok: true, value: { succeeded: true, revision: 2, results: [], leader } })
+  const succeeded = (leader?: string) => ({ ok: true, value: { succeeded: true, revision: 2, results: [], leader } })
   const failed = (code: string) => ({ ok: false, error: { code, definite: true, detail: '' } })
-  t.strictSame(write(answered('c')), ['a', true, 'c'])
-  t.strictSame(write(answered()), ['c', true, 'c'])
-  t.strictSame(write(failed('no leader'), answered('c')), ['c a', true, 'c'], 'the client returns to a member that has since been elected')
-  t.strictSame(write(failed('down'), answered('c')), ['c a', true, 'c'], 'the client returns to a leader that has restarted')
-  t.strictSame(write(failed('timeout'), answered('c')), ['c a', true, 'a'], 'the client avoids a leader that only other members can reach')
-  t.strictSame(write(answered('elsewhere')), ['a', true, 'a'])
-  around.nowMs = 60_000
-  t.strictSame(write(answered('c')), ['a', true, 'c'])
+  t.strictSame(write(succeeded('c')), ['a', true, 'c'])
+  t.strictSame(write(succeeded()), ['c', true, 'c'])
+  t.strictSame(write(failed('no leader'), succeeded('c')), ['c a', true, 'c'], 'the client returns to a member that has since been elected')
+  t.strictSame(write(failed('down'), succeeded('c')), ['c a', true, 'c'], 'the client returns to a leader that has restarted')
+  t.strictSame(write(failed('timeout'), succeeded('c')), ['c a', true, 'a'], 'the client avoids a leader that only other members can reach')
+  t.strictSame(write(succeeded('elsewhere')), ['a', true, 'a'])
+  context.nowMs = 60_000
+  t.strictSame(write(succeeded('c')), ['a', true, 'c'])
 })
 
 t.test('a method and a path are parsed into a verb and a resource', async t => {
@@ -151,14 +151,14 @@ t.test('content negotiation selects the most preferred format that is supported'
     ['application/json;q=0', '406']
   ]
   for (const [accept, expected] of rows) {
-    let seen: string
+    let actual: string
     try {
-      const { shape, form } = negotiate(accept, query)
-      seen = form === 'json' ? shape : `${shape} ${form}`
+      const { shape, form: codec } = negotiate(accept, query)
+      actual = codec === 'json' ? shape : `${shape} ${codec}`
     } catch (error) {
-      seen = String((error as { status: { code: number } }).status.code)
+      actual = String((error as { status: { code: number } }).status.code)
     }
-    t.equal(seen, expected, accept ?? 'nothing')
+    t.equal(actual, expected, accept ?? 'nothing')
   }
 })
 
@@ -174,21 +174,21 @@ t.test('a decoded entry equals the stored object, with its revision as resourceV
     )
   })
   fc.assert(
-    fc.property(object, fc.integer({ min: 1 }), fc.integer({ min: 1 }), (given, first, second) => {
-      const entry = format.decode('/registry/configmaps/a/b', format.encode(given as ApiObject), first)
+    fc.property(object, fc.integer({ min: 1 }), fc.integer({ min: 1 }), (original, first, second) => {
+      const entry = format.decode('/registry/configmaps/a/b', format.encode(original as ApiObject), first)
       if (entry === undefined) return false
       const expected = (revision: number) =>
-        JSON.parse(JSON.stringify({ ...given, metadata: { ...given.metadata, resourceVersion: String(revision) } }))
+        JSON.parse(JSON.stringify({ ...original, metadata: { ...original.metadata, resourceVersion: String(revision) } }))
       t.strictSame(entry.object(), expected(first))
-      t.strictSame(entry.at(second).object(), expected(second))
+      t.strictSame(entry.atRevision(second).object(), expected(second))
       return true
     }),
     { seed: 1, numRuns: 50 }
   )
   t.equal(format.decode('k', new TextEncoder().encode('{"kind":"Other","metadata":{"name":"a"}}'), 1), undefined)
-  const foreign = format.decode('k', new TextEncoder().encode('{"metadata":{"name":"a"},"kind":"ConfigMap"}'), 7)
+  const externallyWritten = format.decode('k', new TextEncoder().encode('{"metadata":{"name":"a"},"kind":"ConfigMap"}'), 7)
   t.hasStrict(
-    foreign?.object(),
+    externallyWritten?.object(),
     { apiVersion: 'v1', metadata: { name: 'a', resourceVersion: '7' } },
     'an object that another program stored with a different field order is decoded'
   )
@@ -200,41 +200,41 @@ t.test('a large repetitive entry is compressed in memory and decodes to the same
   const annotations = { braces: '}{"\\', long: 'text'.repeat(10_000) }
   const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', annotations }, data } as ApiObject
   const stored = format.encode(object)
-  const given = format.decode('/registry/configmaps/a/a', stored, 7) as Entry
-  const whole = [given.bytes, given.object(), given.at(8).object()]
-  for (const entry of [given.settle(), format.decode('/registry/configmaps/a/a', packed(stored), 7) as Entry]) {
-    t.strictSame([entry.bytes, entry.object(), entry.at(8).object()], whole)
-    t.strictSame(unpacked(format.stored(entry)), stored)
-    t.ok(entry.keptBytes * 4 < stored.length)
-    const { data: _data, ...head } = whole[1] as Record<string, unknown>
-    t.strictSame(JSON.parse(Buffer.from(entry.head).toString()), head)
+  const original = format.decode('/registry/configmaps/a/a', stored, 7) as CacheEntry
+  const expectedViews = [original.bytes, original.object(), original.atRevision(8).object()]
+  for (const entry of [original.packIfLarge(), format.decode('/registry/configmaps/a/a', packValue(stored), 7) as CacheEntry]) {
+    t.strictSame([entry.bytes, entry.object(), entry.atRevision(8).object()], expectedViews)
+    t.strictSame(decodePackedValue(format.storedBytesOf(entry)), stored)
+    t.ok(entry.sizeBytes * 4 < stored.length)
+    const { data: _data, ...head } = expectedViews[1] as Record<string, unknown>
+    t.strictSame(JSON.parse(Buffer.from(entry.metadataBytes).toString()), head)
   }
   const { kind, ...rest } = object
-  const foreign = packed(new TextEncoder().encode(JSON.stringify({ ...rest, kind })))
+  const externallyWritten = packValue(new TextEncoder().encode(JSON.stringify({ ...rest, kind })))
   t.strictSame(
-    format.decode('/registry/configmaps/a/a', foreign, 7)?.object(),
-    whole[1],
+    format.decode('/registry/configmaps/a/a', externallyWritten, 7)?.object(),
+    expectedViews[1],
     'a compressed object with a different field order is decoded'
   )
 })
 
 t.test('the outline of a CRD contains everything except its schemas', async t => {
-  const awkward = { description: '}"openAPIV3Schema":{\\', properties: { openAPIV3Schema: { type: 'object' } } }
-  const of = (openAPIV3Schema: unknown) => ({
-    metadata: { name: 'a', annotations: { last: JSON.stringify({ openAPIV3Schema: awkward }), openAPIV3Schema: '{' } },
+  const trickySchema = { description: '}"openAPIV3Schema":{\\', properties: { openAPIV3Schema: { type: 'object' } } }
+  const crdWithSchema = (openAPIV3Schema: unknown) => ({
+    metadata: { name: 'a', annotations: { last: JSON.stringify({ openAPIV3Schema: trickySchema }), openAPIV3Schema: '{' } },
     spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema }, served: true }, { name: 'v2' }, { schema: { openAPIV3Schema } }] }
   })
-  t.strictSame(outlineOf(JSON.stringify(of(awkward))), of({}))
-  t.strictSame(outlineOf(JSON.stringify(of(null))), JSON.parse(JSON.stringify(of(undefined))))
+  t.strictSame(parseCrdWithoutSchemas(JSON.stringify(crdWithSchema(trickySchema))), crdWithSchema({}))
+  t.strictSame(parseCrdWithoutSchemas(JSON.stringify(crdWithSchema(null))), JSON.parse(JSON.stringify(crdWithSchema(undefined))))
 })
 
 t.test('continue tokens round-trip, CIDR ranges have the right addresses, and UIDs are unique', async t => {
   const prefix = '/registry/pods/'
-  const token = continueToken({ revision: 7, start: '/registry/pods/default/a\0' }, prefix)
+  const token = encodeContinueToken({ revision: 7, start: '/registry/pods/default/a\0' }, prefix)
   t.match(token, /^[\w-]+$/)
-  t.strictSame(parseContinue(token, prefix), { revision: 7, start: '/registry/pods/default/a\0' })
+  t.strictSame(parseContinueToken(token, prefix), { revision: 7, start: '/registry/pods/default/a\0' })
   for (const bad of ['', '!', btoa('{}'), btoa('{"v":"meta.k8s.io/v1","rv":0,"start":"a"}'), btoa('{"v":"meta.k8s.io/v1","rv":1}')]) {
-    t.throws(() => parseContinue(bad, prefix), { name: 'StatusError' }, bad)
+    t.throws(() => parseContinueToken(bad, prefix), { name: 'StatusError' }, bad)
   }
   const cidr = parseCidr('10.96.0.0/16')
   t.strictSame([addressAt(cidr, 1), addressAt(cidr, 65_534), cidr.size], ['10.96.0.1', '10.96.255.254', 65_536])
@@ -294,7 +294,7 @@ t.test('YAML is parsed in the same way as upstream parses it', async t => {
   t.equal(parseYaml('a: 1\nb: {c: 1,\n  c: 2}').duplicates, 'yaml: unmarshal errors:\n  line 3: key "c" already set in map')
   t.equal(parseYaml('{"a":1,"a":2}').duplicates, 'yaml: unmarshal errors:\n  line 1: key "a" already set in map')
   const ordinary = fc.string({ unit: 'grapheme' }).filter(text => text !== '__proto__')
-  const words = fc.constantFrom(
+  const specialScalars = fc.constantFrom(
     'yes',
     '<<',
     '9:30',
@@ -313,7 +313,7 @@ t.test('YAML is parsed in the same way as upstream parses it', async t => {
   )
   fc.assert(
     fc.property(
-      fc.dictionary(fc.oneof(ordinary, words), fc.oneof(ordinary, words, fc.integer(), fc.boolean(), fc.constant(null))),
+      fc.dictionary(fc.oneof(ordinary, specialScalars), fc.oneof(ordinary, specialScalars, fc.integer(), fc.boolean(), fc.constant(null))),
       value => {
         t.strictSame(parseYaml(formatYaml(value)).value, { ...value })
       }
@@ -324,14 +324,14 @@ t.test('YAML is parsed in the same way as upstream parses it', async t => {
 
 t.test('a YAML body may be UTF-16, and a JSON body must not have a byte-order mark', async t => {
   const text = 'a: é\n'
-  const wide = Buffer.from(`\ufeff${text}`, 'utf16le')
-  for (const body of [Buffer.from(text), Buffer.from(`\ufeff${text}`), wide, Buffer.from(wide).swap16()]) {
+  const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le')
+  for (const body of [Buffer.from(text), Buffer.from(`\ufeff${text}`), utf16, Buffer.from(utf16).swap16()]) {
     t.strictSame(parseBody(body, 'application/yaml', 'ConfigMap').value, { a: 'é' })
   }
   const latin = Buffer.from('a: b\nc: é\n', 'latin1')
   t.throws(() => parseBody(latin, 'application/yaml', 'ConfigMap'), { message: /line 2 is not UTF-8: save it as UTF-8/ })
-  const refused = { message: /it begins with a byte-order mark/ }
-  t.throws(() => parseBody(Buffer.from('\ufeff{}'), 'application/json', 'ConfigMap'), refused)
+  const expectedError = { message: /it begins with a byte-order mark/ }
+  t.throws(() => parseBody(Buffer.from('\ufeff{}'), 'application/json', 'ConfigMap'), expectedError)
 })
 
 t.test('valid protobuf bodies are decoded, and malformed ones are rejected', async t => {
@@ -350,11 +350,11 @@ t.test('valid protobuf bodies are decoded, and malformed ones are rejected', asy
     ],
     Inlined: [[1, 'inner', 's', 0]]
   }
-  const form = new ProtobufForm(messages)
+  const codec = new ProtobufCodec(messages)
   const varint = (value: number): number[] => (value < 128 ? [value] : [(value & 127) | 128, ...varint(value >>> 7)])
   const bytes = (number: number, body: readonly number[] | string): number[] => {
-    const given = typeof body === 'string' ? [...Buffer.from(body)] : body
-    return [...varint(number * 8 + 2), ...varint(given.length), ...given]
+    const payload = typeof body === 'string' ? [...Buffer.from(body)] : body
+    return [...varint(number * 8 + 2), ...varint(payload.length), ...payload]
   }
   const int = (number: number, value: readonly number[]): number[] => [number * 8, ...value]
   const wrap = (raw: readonly number[], kind = 'Thing'): Uint8Array =>
@@ -375,7 +375,7 @@ t.test('valid protobuf bodies are decoded, and malformed ones are rejected', asy
     ...int(10, [0]),
     ...bytes(99, 'unknown')
   ]
-  t.strictSame(form.read(wrap(raw)), {
+  t.strictSame(codec.read(wrap(raw)), {
     apiVersion: 'v1',
     kind: 'Thing',
     name: 'a',
@@ -389,12 +389,12 @@ t.test('valid protobuf bodies are decoded, and malformed ones are rejected', asy
     raw: 'AQID'
   })
   for (const bad of [Uint8Array.of(1, 2), wrap([0x0a, 0x7f]), wrap([0x0b]), wrap([], 'Nothing'), wrap([0x0a, 1, 0x80])]) {
-    t.throws(() => form.read(bad), { name: 'StatusError' })
+    t.throws(() => codec.read(bad), { name: 'StatusError' })
   }
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), junk => {
       try {
-        form.read(wrap([...junk]))
+        codec.read(wrap([...junk]))
       } catch (error) {
         return (error as { status?: { code: number } }).status?.code === 400
       }
@@ -417,41 +417,41 @@ t.test('each component has its identity and permissions before any role is store
     ['root/main', 'system:root', 'delete nodes', ''],
     ['worker-1/other', 'system:anonymous', '', 'list pods']
   ]
-  for (const [address, name, may, mayNot] of rows) {
+  for (const [address, name, allowedAction, deniedAction] of rows) {
     const user = userOfAddress(address)
     t.equal(user.name, name)
-    const asks = (text: string): boolean => {
+    const isAllowed = (text: string): boolean => {
       const [verb = '', path = ''] = text.split(' ')
       const [resource = '', subresource = ''] = path.split('/')
-      const asked = { verb, group: '', resource, subresource, namespace: 'a', name: '' }
-      return verdictOf({ authorizers: authorizersOf({}, {}), roles } as never, user, asked).decision === 'allow'
+      const attributes = { verb, group: '', resource, subresource, namespace: 'a', name: '' }
+      return verdictOf({ authorizers: authorizersOf({}, {}), roles } as never, user, attributes).decision === 'allow'
     }
-    if (may !== '') t.ok(asks(may), `${name} may ${may}`)
-    if (mayNot !== '') t.notOk(asks(mayNot), `${name} may not ${mayNot}`)
+    if (allowedAction !== '') t.ok(isAllowed(allowedAction), `${name} may ${allowedAction}`)
+    if (deniedAction !== '') t.notOk(isAllowed(deniedAction), `${name} may not ${deniedAction}`)
   }
 })
 
 t.test('a webhook is verified against the CA that fits its caBundle and target', async t => {
   const kubeletClient = { certPem: '', keyPem: '', caPem: 'kubelets' }
-  const asked = (caPem: string | undefined, service: object | undefined, failure?: string): string => {
-    const by: string[] = []
+  const authoritiesTried = (caPem: string | undefined, service: object | undefined, failure?: string): string => {
+    const authorities: string[] = []
     const trust = { serverName: 'hook.ns.svc', ...(caPem !== undefined && { caPem }) }
-    const sent = trusting({ kubeletClient }, { ...(service && { service }) }, trust, function* ({ caPem = 'nobody' }) {
+    const flow = sendWithTrustFallback({ kubeletClient }, { ...(service && { service }) }, trust, function* ({ caPem = 'nobody' }) {
       yield* []
-      by.push(caPem.trim())
+      authorities.push(caPem.trim())
       return failure === undefined ? { ok: true, value: 1 } : { ok: false, error: { code: failure, definite: true, detail: '' } }
     })
-    sent.next()
-    return by.join(' then ')
+    flow.next()
+    return authorities.join(' then ')
   }
-  t.equal(asked('its own', {}), 'its own')
+  t.equal(authoritiesTried('its own', {}), 'its own')
   t.equal(
-    asked('\n', {}),
+    authoritiesTried('\n', {}),
     'kubelets',
     'an empty CA bundle selects the kubelet CA, because a simulated program presents the certificate of its kubelet'
   )
-  t.equal(asked('', {}, 'untrusted'), 'kubelets then ', 'the system CAs are tried if the kubelet CA does not match')
-  t.equal(asked('', {}, 'ECONNREFUSED'), 'kubelets')
-  t.equal(asked('', undefined), '', 'the kubelet CA is not used for a URL, which points outside the cluster')
-  t.equal(asked(undefined, {}), 'nobody')
+  t.equal(authoritiesTried('', {}, 'untrusted'), 'kubelets then ', 'the system CAs are tried if the kubelet CA does not match')
+  t.equal(authoritiesTried('', {}, 'ECONNREFUSED'), 'kubelets')
+  t.equal(authoritiesTried('', undefined), '', 'the kubelet CA is not used for a URL, which points outside the cluster')
+  t.equal(authoritiesTried(undefined, {}), 'nobody')
 })

@@ -3,13 +3,13 @@
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:http2'
 import t from 'tap'
-import { ProtobufForm } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
+import { ProtobufCodec } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
 import { TestCluster } from '../fixture-cluster.js'
 
 const protobuf = 'application/vnd.kubernetes.protobuf'
 const partial = ';as=PartialObjectMetadata;g=meta.k8s.io;v=v1'
 const partialList = partial.replace('Metadata', 'MetadataList')
-const form = new ProtobufForm(JSON.parse(readFileSync(new URL('../../../../resources/protobuf.json', import.meta.url), 'utf8')))
+const codec = new ProtobufCodec(JSON.parse(readFileSync(new URL('../../../../resources/protobuf.json', import.meta.url), 'utf8')))
 const cluster = await TestCluster.start({ listen: true })
 const { pki, port } = cluster
 if (pki === undefined) throw new Error('no certificates')
@@ -20,7 +20,7 @@ t.teardown(() => {
   cluster.close()
 })
 
-interface Answer {
+interface HttpResponse {
   readonly status: number
   readonly type: string
   readonly bytes: Buffer
@@ -29,37 +29,44 @@ interface Answer {
 const configMaps = '/api/v1/namespaces/default/configmaps'
 
 /**
- * Sends a request. For a watch, pass `seen` to collect the chunks as they arrive. The promise then resolves as soon as
- * the headers are received.
+ * Sends a request. For a watch, pass `watchChunks` to collect the chunks as they arrive. The promise then resolves as
+ * soon as the headers are received.
  */
-function ask(path: string, accept = '*/*', body?: object, method = body === undefined ? 'GET' : 'POST', seen?: Buffer[]): Promise<Answer> {
+function request(
+  path: string,
+  accept = '*/*',
+  body?: object,
+  method = body === undefined ? 'GET' : 'POST',
+  watchChunks?: Buffer[]
+): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const contentType = body === undefined ? {} : { 'content-type': protobuf }
     const stream = session.request(
       { ':method': method, ':path': path, accept, 'accept-encoding': 'gzip', ...contentType },
       { endStream: body === undefined }
     )
-    const chunks: Buffer[] = seen ?? []
+    const chunks: Buffer[] = watchChunks ?? []
     let head: Record<string, unknown> = {}
-    stream.on('response', given => {
-      head = given
-      if (seen !== undefined) resolve({ status: Number(head[':status']), type: String(head['content-type']), bytes: Buffer.alloc(0) })
+    stream.on('response', responseHeaders => {
+      head = responseHeaders
+      if (watchChunks !== undefined)
+        resolve({ status: Number(head[':status']), type: String(head['content-type']), bytes: Buffer.alloc(0) })
     })
     stream.on('data', chunk => chunks.push(chunk))
     stream.on('end', () => resolve({ status: Number(head[':status']), type: String(head['content-type']), bytes: Buffer.concat(chunks) }))
-    stream.on('error', seen === undefined ? reject : () => undefined)
-    if (body !== undefined) stream.end(form.write(body))
+    stream.on('error', watchChunks === undefined ? reject : () => undefined)
+    if (body !== undefined) stream.end(codec.write(body))
   })
 }
 
 const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { a: name } })
 
 t.test('/metrics/slis reports the results of the health checks', async t => {
-  await ask('/livez')
-  const said = String((await ask('/metrics/slis')).bytes)
-  t.match(said, /^kubernetes_healthcheck\{name="etcd",type="livez"\} 1$/m)
-  t.match(said, /^kubernetes_healthchecks_total\{name="informer-sync",status="success",type="readyz"\} 1$/m)
-  t.match(said, /^kubernetes_healthchecks_total\{name="ping",status="success",type="livez"\} 2$/m)
+  await request('/livez')
+  const metrics = String((await request('/metrics/slis')).bytes)
+  t.match(metrics, /^kubernetes_healthcheck\{name="etcd",type="livez"\} 1$/m)
+  t.match(metrics, /^kubernetes_healthchecks_total\{name="informer-sync",status="success",type="readyz"\} 1$/m)
+  t.match(metrics, /^kubernetes_healthchecks_total\{name="ping",status="success",type="livez"\} 2$/m)
 })
 
 t.test('objects, lists, metadata and errors are served as protobuf', async t => {
@@ -110,10 +117,10 @@ t.test('objects, lists, metadata and errors are served as protobuf', async t => 
     [`${configMaps}?watch=1`, 'application/yaml', undefined, 406, 'application/json']
   ]
   for (const [path, accept, body, status, expected] of rows) {
-    const answer = await ask(path, accept, body)
-    t.equal(answer.status, status, `${path} ${accept}: ${status === answer.status ? '' : answer.bytes}`)
-    t.equal(answer.type, typeof expected === 'string' ? expected : protobuf)
-    if (typeof expected !== 'string') t.hasStrict(form.read(answer.bytes), expected)
+    const response = await request(path, accept, body)
+    t.equal(response.status, status, `${path} ${accept}: ${status === response.status ? '' : response.bytes}`)
+    t.equal(response.type, typeof expected === 'string' ? expected : protobuf)
+    if (typeof expected !== 'string') t.hasStrict(codec.read(response.bytes), expected)
   }
 })
 
@@ -121,61 +128,61 @@ t.test('objects, lists, metadata and errors are served as protobuf', async t => 
 function eventsOf(chunks: readonly Buffer[]): string[] {
   const bytes = Buffer.concat(chunks)
   const events: string[] = []
-  for (let at = 0; at + 4 <= bytes.length; ) {
-    const end = at + 4 + bytes.readUInt32BE(at)
-    const frame = bytes.subarray(at + 4, end)
+  for (let offset = 0; offset + 4 <= bytes.length; ) {
+    const end = offset + 4 + bytes.readUInt32BE(offset)
+    const frame = bytes.subarray(offset + 4, end)
     const type = frame.subarray(2, 2 + (frame[1] as number)).toString()
-    const object = form.read(frame.subarray(frame.indexOf('k8s\0'))) as { metadata: { name?: string; resourceVersion: string } }
+    const object = codec.read(frame.subarray(frame.indexOf('k8s\0'))) as { metadata: { name?: string; resourceVersion: string } }
     events.push(`${type} ${object.metadata.name || 'nothing'} ${object.metadata.resourceVersion}`)
-    at = end
+    offset = end
   }
   return events
 }
 
 t.test('a protobuf watch can resume after the API server is killed and restarted', async t => {
-  const { bytes } = await ask(configMaps, protobuf)
-  const { metadata } = form.read(bytes) as { metadata: { resourceVersion: string } }
+  const { bytes } = await request(configMaps, protobuf)
+  const { metadata } = codec.read(bytes) as { metadata: { resourceVersion: string } }
   const first: Buffer[] = []
-  const begun = await ask(
+  const watchResponse = await request(
     `${configMaps}?watch=1&resourceVersion=${metadata.resourceVersion}`,
     `${protobuf};stream=watch`,
     undefined,
     'GET',
     first
   )
-  t.equal(begun.type, `${protobuf};stream=watch`)
-  await ask(configMaps, protobuf, configMap('b'))
+  t.equal(watchResponse.type, `${protobuf};stream=watch`)
+  await request(configMaps, protobuf, configMap('b'))
   await cluster.until('the watch receives the first event', () => eventsOf(first).length === 1)
-  const [seen = ''] = eventsOf(first)
-  t.match(seen, /^ADDED b \d+$/)
+  const [received = ''] = eventsOf(first)
+  t.match(received, /^ADDED b \d+$/)
 
   cluster.host.kill('control-0/apiserver')
   cluster.startServer(0, port)
   await cluster.until('the API server is ready again', () => cluster.facts('control-0/apiserver').ready === true)
   session.destroy()
   session = dial()
-  await ask(configMaps, protobuf, configMap('c'))
+  await request(configMaps, protobuf, configMap('c'))
   const second: Buffer[] = []
-  const since = seen.split(' ')[2]
-  await ask(`${configMaps}?watch=1&resourceVersion=${since}`, `${protobuf};stream=watch`, undefined, 'GET', second)
-  await ask(`${configMaps}/b`, protobuf, undefined, 'DELETE')
+  const since = received.split(' ')[2]
+  await request(`${configMaps}?watch=1&resourceVersion=${since}`, `${protobuf};stream=watch`, undefined, 'GET', second)
+  await request(`${configMaps}/b`, protobuf, undefined, 'DELETE')
   await cluster.until('the resumed watch receives two events', () => eventsOf(second).length === 2)
   t.match(eventsOf(second).join(), /^ADDED c \d+,DELETED b \d+$/)
 })
 
 t.test('/metrics reports requests, watches and stored objects', async t => {
-  await ask(`${configMaps}/none`)
-  await ask(`${configMaps}?limit=1`)
-  const { status, type, bytes } = await ask('/metrics')
+  await request(`${configMaps}/none`)
+  await request(`${configMaps}?limit=1`)
+  const { status, type, bytes } = await request('/metrics')
   t.equal(status, 200)
   t.equal(type, 'text/plain; version=0.0.4; charset=utf-8')
   const text = bytes.toString()
-  const of = 'group="",version="v1",resource="configmaps",subresource=""'
+  const resourceLabels = 'group="",version="v1",resource="configmaps",subresource=""'
   for (const line of [
     '# TYPE apiserver_request_total counter',
-    `apiserver_request_total{verb="GET",dry_run="",${of},scope="resource",component="apiserver",code="404"} 1`,
-    `apiserver_request_duration_seconds_bucket{verb="LIST",dry_run="",${of},scope="namespace",component="apiserver",le="+Inf"} 1`,
-    `apiserver_longrunning_requests{verb="WATCH",${of},scope="namespace",component="apiserver"} 1`,
+    `apiserver_request_total{verb="GET",dry_run="",${resourceLabels},scope="resource",component="apiserver",code="404"} 1`,
+    `apiserver_request_duration_seconds_bucket{verb="LIST",dry_run="",${resourceLabels},scope="namespace",component="apiserver",le="+Inf"} 1`,
+    `apiserver_longrunning_requests{verb="WATCH",${resourceLabels},scope="namespace",component="apiserver"} 1`,
     'apiserver_watch_events_total{group="",version="v1",resource="configmaps"} 2',
     'apiserver_storage_objects{resource="namespaces"} 4',
     'apiserver_resource_objects{group="apiextensions.k8s.io",resource="customresourcedefinitions"} 1',
@@ -187,21 +194,21 @@ t.test('/metrics reports requests, watches and stored objects', async t => {
   }
   t.match(text, /^kubernetes_build_info\{.*major="1",minor="34".*\} 1$/m)
   t.notOk(/^(?!#|[a-z_]+(\{([a-z_]+="[^"]*",?)+\})? [\d.e+-]+$)./m.test(text), 'each line is a comment or a valid sample')
-  for (const path of ['/metrics/cadvisor', '/metrics/slis/x']) t.equal((await ask(path)).status, 404, path)
+  for (const path of ['/metrics/cadvisor', '/metrics/slis/x']) t.equal((await request(path)).status, 404, path)
 })
 
 t.test('integers in custom objects keep 64-bit precision with every verb and format', async t => {
   const large = '9007199254740993'
-  const whole = { type: 'integer', format: 'int64' }
+  const int64Schema = { type: 'integer', format: 'int64' }
   const properties = {
-    id: { ...whole, maximum: 2 ** 63 },
-    given: { ...whole, default: '@' },
-    set: { type: 'array', 'x-kubernetes-list-type': 'set', items: whole },
+    id: { ...int64Schema, maximum: 2 ** 63 },
+    given: { ...int64Schema, default: '@' },
+    set: { type: 'array', 'x-kubernetes-list-type': 'set', items: int64Schema },
     map: {
       type: 'array',
       'x-kubernetes-list-type': 'map',
       'x-kubernetes-list-map-keys': ['id'],
-      items: { type: 'object', required: ['id'], properties: { id: whole, name: { type: 'string' } } }
+      items: { type: 'object', required: ['id'], properties: { id: int64Schema, name: { type: 'string' } } }
     },
     free: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
   }
@@ -240,19 +247,20 @@ t.test('integers in custom objects keep 64-bit precision with every verb and for
     /"storedVersions"/
   )
   const numbers = '/apis/example.com/v1/numbers'
-  const seen: Buffer[] = []
-  await ask(`${numbers}?watch=1`, json, undefined, 'GET', seen)
+  const received: Buffer[] = []
+  await request(`${numbers}?watch=1`, json, undefined, 'GET', received)
   const object = (name: string, spec: string): string =>
     `{"apiVersion":"example.com/v1","kind":"Number","metadata":{"name":"${name}"},"spec":${spec}}`
-  const all = '{"id":@,"set":[@,9007199254740992],"map":[{"id":@,"name":"a"},{"id":9007199254740992}],"free":{"a":[-9223372036854775808]}}'
-  const kept = (text: string): void => {
-    for (const part of [`"id":${large},`, `"given":${large}`, `[${large},9007199254740992]`, '[-9223372036854775808]'])
-      t.ok(text.includes(part), `${part} appears in ${text}`)
+  const fullSpec =
+    '{"id":@,"set":[@,9007199254740992],"map":[{"id":@,"name":"a"},{"id":9007199254740992}],"free":{"a":[-9223372036854775808]}}'
+  const assertPrecisionPreserved = (text: string): void => {
+    for (const fragment of [`"id":${large},`, `"given":${large}`, `[${large},9007199254740992]`, '[-9223372036854775808]'])
+      t.ok(text.includes(fragment), `${fragment} appears in ${text}`)
   }
   const apply = 'application/apply-patch+yaml'
-  kept(await send('POST', numbers, json, object('a', all)))
-  kept(await send('PATCH', `${numbers}/a`, 'application/merge-patch+json', '{"spec":{"free":{"b":@}}}'))
-  kept(
+  assertPrecisionPreserved(await send('POST', numbers, json, object('a', fullSpec)))
+  assertPrecisionPreserved(await send('PATCH', `${numbers}/a`, 'application/merge-patch+json', '{"spec":{"free":{"b":@}}}'))
+  assertPrecisionPreserved(
     await send(
       'PATCH',
       `${numbers}/a`,
@@ -260,8 +268,8 @@ t.test('integers in custom objects keep 64-bit precision with every verb and for
       '[{"op":"test","path":"/spec/id","value":@},{"op":"add","path":"/spec/free/c","value":1}]'
     )
   )
-  kept(await send('PATCH', `${numbers}/b?fieldManager=x`, apply, object('b', all)))
-  kept(
+  assertPrecisionPreserved(await send('PATCH', `${numbers}/b?fieldManager=x`, apply, object('b', fullSpec)))
+  assertPrecisionPreserved(
     await send(
       'PATCH',
       `${numbers}/b?fieldManager=y`,
@@ -273,11 +281,11 @@ t.test('integers in custom objects keep 64-bit precision with every verb and for
     await send('PATCH', `${numbers}/b?fieldManager=y`, apply, object('b', '{"map":[{"id":@,"name":"other"}]}')),
     /conflict with .*\.spec\.map\[id=9007199254740993\]\.name/
   )
-  const text = (await ask(`${numbers}/b`)).bytes.toString()
-  kept(await send('PUT', `${numbers}/b`, json, text.replace('"c":1', '"c":2')))
-  kept((await ask(numbers)).bytes.toString())
-  t.match(String((await ask(numbers, 'application/json;as=Table;g=meta.k8s.io;v=v1')).bytes), `"cells":["a",${large}]`)
-  t.match(String((await ask(`${numbers}/a`, 'application/yaml')).bytes), `id: ${large}\n`)
+  const text = (await request(`${numbers}/b`)).bytes.toString()
+  assertPrecisionPreserved(await send('PUT', `${numbers}/b`, json, text.replace('"c":1', '"c":2')))
+  assertPrecisionPreserved((await request(numbers)).bytes.toString())
+  t.match(String((await request(numbers, 'application/json;as=Table;g=meta.k8s.io;v=v1')).bytes), `"cells":["a",${large}]`)
+  t.match(String((await request(`${numbers}/a`, 'application/yaml')).bytes), `id: ${large}\n`)
   t.match(
     await send('POST', numbers, 'application/yaml', 'apiVersion: example.com/v1\nkind: Number\nmetadata: {name: c}\nspec: {id: @}\n'),
     `"id":${large}`
@@ -289,6 +297,6 @@ t.test('integers in custom objects keep 64-bit precision with every verb and for
     await send('POST', '/api/v1/namespaces/default/pods', json, pod),
     /9007199254740993: whole numbers of built-in kinds end at 2\^53 here/
   )
-  await cluster.until('the watch receives all events', () => String(Buffer.concat(seen)).includes('"name":"c"'))
-  for (const line of String(Buffer.concat(seen)).split('\n').slice(0, 4)) kept(line)
+  await cluster.until('the watch receives all events', () => String(Buffer.concat(received)).includes('"name":"c"'))
+  for (const line of String(Buffer.concat(received)).split('\n').slice(0, 4)) assertPrecisionPreserved(line)
 })

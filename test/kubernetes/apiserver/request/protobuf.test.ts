@@ -4,45 +4,51 @@
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
-import { ProtobufForm } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
+import { ProtobufCodec } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
 import { names } from '../../../../lib/kubernetes/names/index.js'
 import { type Schema, StatusError } from '../../../../lib/kubernetes/object/index.js'
 import { integerBelow, seededRandom } from '../../../../lib/runtime/std/index.js'
-import { Examples } from '../fixture-examples.js'
+import { ExampleGenerator } from '../fixture-examples.js'
 
 const firstSeed = Number(process.env.KABUKI_PROTOBUF_SEED ?? 1)
-const seeds = 5
+const seedCount = 5
 
-const resource = (name: string) => JSON.parse(readFileSync(new URL(`../../../../resources/${name}`, import.meta.url), 'utf8'))
-const models: Record<string, Schema> = resource('schemas.json')
-const form = new ProtobufForm(resource('protobuf.json'))
+const readResource = (name: string) => JSON.parse(readFileSync(new URL(`../../../../resources/${name}`, import.meta.url), 'utf8'))
+const models: Record<string, Schema> = readResource('schemas.json')
+const codec = new ProtobufCodec(readResource('protobuf.json'))
 
 /**
  * Removes zero values before a comparison. Go writes them for every field that is not a pointer, so they are equivalent
  * to absent fields.
  */
-function bare(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(one => bare(one) ?? null)
+function withoutZeroValues(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(item => withoutZeroValues(item) ?? null)
   if (typeof value !== 'object' || value === null) return [null, '', 0, false].includes(value as never) ? undefined : value
   const members = Object.entries(value)
-    .map(([name, one]) => [name, bare(one)])
-    .filter(([, one]) => one !== undefined)
+    .map(([name, item]) => [name, withoutZeroValues(item)])
+    .filter(([, item]) => item !== undefined)
   return members.length === 0 ? undefined : Object.fromEntries(members)
 }
 
 t.test('every kind and its list kind survive a protobuf round trip', async t => {
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    const examples = new Examples(models, seededRandom(seed))
+  for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
+    const examples = new ExampleGenerator(models, seededRandom(seed))
     for (const { group, version, kind, schemaName } of Object.values(names)) {
       const apiVersion = group === '' ? version : `${group}/${version}`
-      for (const end of ['', 'List']) {
-        if (models[schemaName + end] === undefined) continue
-        const object = examples.object(apiVersion, kind + end, schemaName + end)
-        const bytes = form.write(object)
-        const back = form.read(bytes as Uint8Array)
-        const isSame = isDeepStrictEqual(bare(back), bare(object)) && isDeepStrictEqual(form.write(back as object), bytes)
+      for (const suffix of ['', 'List']) {
+        if (models[schemaName + suffix] === undefined) continue
+        const object = examples.object(apiVersion, kind + suffix, schemaName + suffix)
+        const bytes = codec.write(object)
+        const decoded = codec.read(bytes as Uint8Array)
+        const isSame =
+          isDeepStrictEqual(withoutZeroValues(decoded), withoutZeroValues(object)) &&
+          isDeepStrictEqual(codec.write(decoded as object), bytes)
         if (isSame) continue
-        t.strictSame(bare(back), bare(object), `${apiVersion} ${kind}${end} survives the round trip with seed ${seed}`)
+        t.strictSame(
+          withoutZeroValues(decoded),
+          withoutZeroValues(object),
+          `${apiVersion} ${kind}${suffix} survives the round trip with seed ${seed}`
+        )
         return
       }
     }
@@ -51,24 +57,24 @@ t.test('every kind and its list kind survive a protobuf round trip', async t => 
 })
 
 t.test('decoding corrupt protobuf fails only with a 400 error, for every kind', async t => {
-  const examples = new Examples(models, seededRandom(firstSeed))
+  const examples = new ExampleGenerator(models, seededRandom(firstSeed))
   const random = seededRandom(firstSeed)
-  let refused = 0
+  let rejectedCount = 0
   for (const { group, version, kind, schemaName } of Object.values(names)) {
     if (models[schemaName] === undefined) continue // This kind belongs to a later Kubernetes version.
-    const bytes = form.write(examples.object(group === '' ? version : `${group}/${version}`, kind, schemaName)) as Uint8Array
+    const bytes = codec.write(examples.object(group === '' ? version : `${group}/${version}`, kind, schemaName)) as Uint8Array
     for (let trial = 0; trial < 20; trial++) {
       const damaged = bytes.slice(0, trial % 2 === 0 ? undefined : integerBelow(random, bytes.length))
       for (let flips = 0; flips < 3; flips++) damaged[integerBelow(random, damaged.length)] = integerBelow(random, 256)
       try {
-        form.read(damaged)
+        codec.read(damaged)
       } catch (error) {
         if (!(error instanceof StatusError) || error.code !== 400) throw error
-        refused++
+        rejectedCount++
       }
     }
   }
-  t.ok(refused > 100)
+  t.ok(rejectedCount > 100)
 })
 
 t.test('a deeply nested CRD schema survives a protobuf round trip', async t => {
@@ -79,7 +85,7 @@ t.test('a deeply nested CRD schema survives a protobuf round trip', async t => {
     kind: 'CustomResourceDefinition',
     spec: { versions: [{ schema: { openAPIV3Schema: schema } }] }
   }
-  t.hasStrict(form.read(form.write(definition) as Uint8Array), definition)
+  t.hasStrict(codec.read(codec.write(definition) as Uint8Array), definition)
 })
 
 t.test('the encoded bytes match the output of Go', async t => {
@@ -104,7 +110,7 @@ t.test('the encoded bytes match the output of Go', async t => {
     [{ apiVersion: 'v1', kind: 'Status', status: 'Failure', code: 404 }, '0a060a0012001a0012074661696c7572651a002200309403']
   ]
   for (const [object, body] of rows) {
-    const hex = Buffer.from(form.write(object) as Uint8Array).toString('hex')
+    const hex = Buffer.from(codec.write(object) as Uint8Array).toString('hex')
     t.match(hex, /^6b387300.*1a002200$/, 'the message is wrapped in the Kubernetes protobuf envelope')
     t.equal(hex.slice(-body.length - 8, -8), body)
   }

@@ -15,24 +15,26 @@ import { TestCluster } from '../fixture-cluster.js'
 const cookies = ['a=1; Expires=Wed, 21 Oct 2099 07:28:00 GMT', 'b=ä']
 const pod = http.createServer(async (request, response) => {
   const body = Buffer.concat(await request.toArray()).toString()
-  const own = { 'set-cookie': cookies.map(text => Buffer.from(text).toString('latin1')), connection: 'x-hop', 'x-hop': '1' }
-  response.writeHead(200, own).end(Buffer.from(JSON.stringify({ fields: request.headersDistinct, body })))
+  const responseHeaders = { 'set-cookie': cookies.map(text => Buffer.from(text).toString('latin1')), connection: 'x-hop', 'x-hop': '1' }
+  response.writeHead(200, responseHeaders).end(Buffer.from(JSON.stringify({ fields: request.headersDistinct, body })))
 })
 await once(pod.listen(0, '127.0.0.1'), 'listening')
-const podAt = { address: '127.0.0.1', port: (pod.address() as AddressInfo).port, allowsHost: true }
+const podAddress = { address: '127.0.0.1', port: (pod.address() as AddressInfo).port, allowsHost: true }
 
 /** The API server sends its outgoing requests through the real sockets port, to the HTTP server that stands in for a pod. */
-const real = await PortHarness.start('sockets', loadSockets, {})
+const realSockets = await PortHarness.start('sockets', loadSockets, {})
 const sockets = (_owner, post) => ({
   name: 'sockets',
   init: () => null,
   on: {
     fetch(ctx, _state, request: FetchRequest) {
-      const later = ctx.defer()
-      void real.must('fetch', { ...request, ...podAt }).then(response => post('fetched', { later, response }))
-      return later
+      const deferredReply = ctx.defer()
+      void realSockets
+        .askOrThrow('fetch', { ...request, ...podAddress })
+        .then(response => post('fetched', { later: deferredReply, response }))
+      return deferredReply
     },
-    fetched: (ctx, _state, { later, response }) => ctx.answer(later, response)
+    fetched: (ctx, _state, { later: deferredReply, response }) => ctx.answer(deferredReply, response)
   }
 })
 const cluster = await TestCluster.start({ listen: true, ports: { sockets } })
@@ -40,22 +42,25 @@ const { caPem, admin } = cluster.pki as NonNullable<typeof cluster.pki>
 const tls = { ca: caPem, cert: admin.certPem, key: admin.keyPem }
 const session = connect(`https://127.0.0.1:${cluster.port}`, tls).on('error', () => undefined)
 const agent = new https.Agent({ ...tls, keepAlive: true })
-t.teardown(() => [session.destroy(), agent.destroy(), cluster.close(), real.kill(), pod.close()])
+t.teardown(() => [session.destroy(), agent.destroy(), cluster.close(), realSockets.kill(), pod.close()])
 
-type Fields = Record<string, string | string[]>
-interface Answer {
+type HeaderFields = Record<string, string | string[]>
+interface HttpResponse {
   readonly status: number
   readonly headers: IncomingHttpHeaders
   readonly bytes: Buffer
 }
 
-async function overHttp1(method: string, path: string, fields: Fields = {}, body = ''): Promise<Answer> {
+async function overHttp1(method: string, path: string, fields: HeaderFields = {}, body = ''): Promise<HttpResponse> {
   const headers = { 'content-length': body.length, ...fields }
-  const [answer] = await once(https.request({ host: '127.0.0.1', port: cluster.port, agent, method, path, headers }).end(body), 'response')
-  return { status: answer.statusCode, headers: answer.headers, bytes: Buffer.concat(await answer.toArray()) }
+  const [response] = await once(
+    https.request({ host: '127.0.0.1', port: cluster.port, agent, method, path, headers }).end(body),
+    'response'
+  )
+  return { status: response.statusCode, headers: response.headers, bytes: Buffer.concat(await response.toArray()) }
 }
 
-async function overHttp2(method: string, path: string, fields: Fields = {}, body = ''): Promise<Answer> {
+async function overHttp2(method: string, path: string, fields: HeaderFields = {}, body = ''): Promise<HttpResponse> {
   const stream = session.request({ ':method': method, ':path': path, ...fields }, { endStream: false }).end(body)
   const [headers] = await once(stream, 'response')
   return { status: headers[':status'], headers, bytes: Buffer.concat(await stream.toArray()) }
@@ -65,10 +70,10 @@ const base = '/api/v1/namespaces/default'
 const json = { 'content-type': 'application/json' }
 
 t.test('responses over 128 KiB are compressed if the client accepts gzip', async t => {
-  const map = (name: string, bytes: number) => ({ metadata: { name, labels: { size: name } }, data: { text: 'a'.repeat(bytes) } })
-  for (const object of [map('small', 120_000), map('large', 300_000), map('larger', 900_000)])
+  const configMap = (name: string, bytes: number) => ({ metadata: { name, labels: { size: name } }, data: { text: 'a'.repeat(bytes) } })
+  for (const object of [configMap('small', 120_000), configMap('large', 300_000), configMap('larger', 900_000)])
     await cluster.post(`${base}/configmaps`, object)
-  const rows: readonly (readonly [path: string, fields: Fields, isCompressed: boolean])[] = [
+  const rows: readonly (readonly [path: string, fields: HeaderFields, isCompressed: boolean])[] = [
     ['/small', {}, false],
     ['/large', {}, true],
     ['/large', { 'accept-encoding': 'br, gzip' }, true],
@@ -79,16 +84,16 @@ t.test('responses over 128 KiB are compressed if the client accepts gzip', async
     ['', { accept: 'application/vnd.kubernetes.protobuf' }, true],
     ['?labelSelector=size=small', { accept: 'application/yaml' }, false]
   ]
-  for (const ask of [overHttp1, overHttp2])
-    for (const [rest, fields, isCompressed] of rows) {
-      const path = `${base}/configmaps${rest}`
-      const plain = await ask('GET', path, { ...fields, 'accept-encoding': 'identity' })
-      const { headers, bytes } = await ask('GET', path, { 'accept-encoding': 'gzip', ...fields })
-      const said = [headers['content-encoding'], headers.vary, (isCompressed ? gunzipSync(bytes) : bytes).equals(plain.bytes)]
+  for (const send of [overHttp1, overHttp2])
+    for (const [suffix, fields, isCompressed] of rows) {
+      const path = `${base}/configmaps${suffix}`
+      const plain = await send('GET', path, { ...fields, 'accept-encoding': 'identity' })
+      const { headers, bytes } = await send('GET', path, { 'accept-encoding': 'gzip', ...fields })
+      const actual = [headers['content-encoding'], headers.vary, (isCompressed ? gunzipSync(bytes) : bytes).equals(plain.bytes)]
       t.strictSame(
-        said,
+        actual,
         isCompressed ? ['gzip', 'Accept-Encoding', true] : [undefined, undefined, true],
-        `${rest} ${JSON.stringify(fields)}`
+        `${suffix} ${JSON.stringify(fields)}`
       )
     }
 })
@@ -108,29 +113,29 @@ t.test('an Upgrade header on an ordinary request is ignored', async t => {
 
 t.test('the name of an impersonated group may contain a comma', async t => {
   const groups = ['cn=dev, ou=people', 'other']
-  for (const ask of [overHttp1, overHttp2]) {
+  for (const send of [overHttp1, overHttp2]) {
     const fields = { ...json, 'impersonate-user': 'jane', 'impersonate-group': groups }
-    const { bytes } = await ask('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', fields, '{}')
+    const { bytes } = await send('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', fields, '{}')
     t.strictSame(JSON.parse(bytes.toString()).status.userInfo.groups, [...groups, 'system:authenticated'])
   }
 })
 
 t.test('the pod proxy keeps repeated headers separate, and drops hop-by-hop and impersonation headers', async t => {
-  await cluster.admitPods()
+  await cluster.createDefaultServiceAccount()
   await cluster.post(`${base}/pods`, { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
   await cluster.patch(`${base}/pods/web/status`, 'merge-patch+json', { status: { podIP: '127.9.2.2' } })
   await cluster.post('/api/v1/nodes', { metadata: { name: 'n' }, status: { addresses: [{ type: 'InternalIP', address: '127.9.2.1' }] } })
   const fields = { 'x-twice': ['a, b', 'c'], 'impersonate-user': 'jane', 'impersonate-group': 'system:masters', 'proxy-authorization': 'x' }
-  for (const [ask, more] of [
+  for (const [send, hopHeaders] of [
     [overHttp1, { connection: 'x-hop', 'x-hop': '1' }],
     [overHttp2, {}]
   ] as const) {
-    const { headers, bytes } = await ask('DELETE', `${base}/pods/web/proxy/`, { ...fields, ...more }, 'why')
+    const { headers, bytes } = await send('DELETE', `${base}/pods/web/proxy/`, { ...fields, ...hopHeaders }, 'why')
     const {
-      fields: { host: _, ...seen },
+      fields: { host: _, ...forwarded },
       body
     } = JSON.parse(bytes.toString())
-    t.strictSame([seen, body], [{ 'x-twice': ['a, b', 'c'], 'content-length': ['3'], connection: ['close'] }, 'why'])
+    t.strictSame([forwarded, body], [{ 'x-twice': ['a, b', 'c'], 'content-length': ['3'], connection: ['close'] }, 'why'])
     t.strictSame([headers['set-cookie']?.map(text => Buffer.from(text, 'latin1').toString()), headers['x-hop']], [cookies, undefined])
   }
 })

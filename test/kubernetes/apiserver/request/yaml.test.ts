@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import t from 'tap'
-import { headersOf } from '../../../../lib/kubernetes/apiserver/request/heads.js'
+import { responseHeadersOf } from '../../../../lib/kubernetes/apiserver/request/heads.js'
 import { parseYaml } from '../../../../lib/kubernetes/apiserver/request/yaml.js'
 import { readDocuments, readYaml } from '../../../../lib/kubernetes/yaml/index.js'
 import { escapeForYaml } from '../../../../lib/runtime/std/index.js'
@@ -24,7 +24,7 @@ t.test('valid JSON is rejected as YAML where go-yaml rejects it', async t => {
     ['\t{}', 'found character that cannot start any token'],
     ['{}\n\t', 'line 2: found character that cannot start any token']
   ]
-  for (const [text, why] of table) t.throws(() => parseYaml(text), { message: `yaml: ${why}` }, why)
+  for (const [text, expectedError] of table) t.throws(() => parseYaml(text), { message: `yaml: ${expectedError}` }, expectedError)
 })
 
 t.test('values are parsed as go-yaml parses them', async t => {
@@ -70,6 +70,6 @@ t.test('special characters are preserved in JSON files and in apply requests fro
 
 t.test('each duplicate key gets a warning', async t => {
   const { duplicates } = parseYaml('{"a":1,"a":2,\n"a":3}')
-  const { warning } = headersOf({ contentType: 'application/json' }, [duplicates])
+  const { warning } = responseHeadersOf({ contentType: 'application/json' }, [duplicates])
   t.equal(warning, [1, 2].map(line => `299 - "line ${line}: key \\"a\\" already set in map"`).join(', '))
 })

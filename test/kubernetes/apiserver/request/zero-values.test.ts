@@ -2,13 +2,13 @@
 // Omitting such a field, or sending it back, does not count as a change.
 
 import t from 'tap'
-import { lightEvents } from '../../../../lib/kubernetes/client/watch-lines.js'
+import { decodeInformerEvents } from '../../../../lib/kubernetes/client/watch-lines.js'
 import { TestCluster } from '../fixture-cluster.js'
 import { pod, pods } from '../samples.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
-await cluster.admitPods()
+await cluster.createDefaultServiceAccount()
 
 t.test('a pod status includes the zero values that upstream writes', async t => {
   await cluster.post(pods, pod('a'))
@@ -18,15 +18,15 @@ t.test('a pod status includes the zero values that upstream writes', async t => 
   t.strictSame(body.status.containerStatuses, [
     { name: 'c', state: { running: { startedAt: null } }, lastState: {}, ready: false, restartCount: 0, image: '', imageID: '' }
   ])
-  const again = await cluster.put(`${pods}/a/status`, body)
-  t.equal(again.body.metadata.resourceVersion, body.metadata.resourceVersion, 'sending the zero values back does not change the object')
-  const step = { op: 'replace', path: '/status/conditions/0/lastProbeTime', value: '2001-01-01T00:00:00Z' }
+  const updated = await cluster.put(`${pods}/a/status`, body)
+  t.equal(updated.body.metadata.resourceVersion, body.metadata.resourceVersion, 'sending the zero values back does not change the object')
+  const operation = { op: 'replace', path: '/status/conditions/0/lastProbeTime', value: '2001-01-01T00:00:00Z' }
   t.equal(
-    (await cluster.patch(`${pods}/a/status`, 'json-patch+json', [step])).status,
+    (await cluster.patch(`${pods}/a/status`, 'json-patch+json', [operation])).status,
     200,
     'a JSON patch can replace a zero-valued field from the response'
   )
-  const [event] = lightEvents<any>(Buffer.from(JSON.stringify({ type: 'ADDED', object: body })))
+  const [event] = decodeInformerEvents<any>(Buffer.from(JSON.stringify({ type: 'ADDED', object: body })))
   t.strictSame(event?.object.status.conditions, status.conditions, 'internal components do not receive the null fields')
 })
 

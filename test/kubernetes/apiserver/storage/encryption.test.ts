@@ -2,55 +2,58 @@
 // not lost while its key is missing.
 
 import t from 'tap'
-import { localGrpc } from '../../../../lib/io/local-grpc/node/port.js'
+import { createLocalGrpcPort } from '../../../../lib/io/local-grpc/node/port.js'
 import type { ApiServer } from '../../../../lib/kubernetes/apiserver/index.js'
-import { type EncryptedResources, encryptedResourcesOf } from '../../../../lib/kubernetes/apiserver/index.js'
+import { type EncryptedResources, parseEncryptionConfig } from '../../../../lib/kubernetes/apiserver/index.js'
 import { providersFor } from '../../../../lib/kubernetes/apiserver/storage/encryption/configuration.js'
 import { TestCluster } from '../fixture-cluster.js'
-import { KeyPlugin } from '../fixture-key-service.js'
+import { FakeKmsPlugin } from '../fixture-key-service.js'
 
-const head = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' }
-const one = { name: 'one', secret: btoa('0123456789abcdef0123456789abcdef') }
-const two = { name: 'two', secret: btoa('fedcba9876543210fedcba9876543210') }
+const typeMeta = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' }
+const keyOne = { name: 'one', secret: btoa('0123456789abcdef0123456789abcdef') }
+const keyTwo = { name: 'two', secret: btoa('fedcba9876543210fedcba9876543210') }
 
-function read(resources: readonly object[]): EncryptedResources {
-  const found = encryptedResourcesOf({ ...head, resources })
-  if (!found.ok) throw new Error(found.faults.join('\n'))
-  return found.sealings
+function parseConfig(resources: readonly object[]): EncryptedResources {
+  const result = parseEncryptionConfig({ ...typeMeta, resources })
+  if (!result.ok) throw new Error(result.errors.join('\n'))
+  return result.encryptedResources
 }
 
-const kms = (more: object = {}) => ({ kms: { apiVersion: 'v2', name: 'turner', endpoint: 'unix:///nowhere', ...more } })
+const kms = (overrides: object = {}) => ({ kms: { apiVersion: 'v2', name: 'turner', endpoint: 'unix:///nowhere', ...overrides } })
 
 t.test('errors in an EncryptionConfiguration name the invalid field', async t => {
-  const aes = { aescbc: { keys: [one] } }
-  const of = (resources: readonly string[], ...providers: readonly object[]) => ({ ...head, resources: [{ resources, providers }] })
-  for (const [value, fault] of [
+  const aes = { aescbc: { keys: [keyOne] } }
+  const configOf = (resources: readonly string[], ...providers: readonly object[]) => ({
+    ...typeMeta,
+    resources: [{ resources, providers }]
+  })
+  for (const [value, expectedError] of [
     [{}, /^apiVersion: must be/],
-    [{ ...head, resources: [] }, /^resources: there must be at least one$/],
-    [of([], aes), /^resources\[0\]\.resources: there must be at least one$/],
-    [of(['secrets']), /^resources\[0\]\.providers: there must be at least one$/],
-    [of(['secrets'], kms({ apiVersion: 'v1' })), /^resources\[0\]\.providers\[0\]\.kms\.apiVersion: v1 is deprecated/],
-    [of(['secrets'], kms({ apiVersion: undefined })), /kms\.apiVersion: v1 is deprecated/],
-    [of(['secrets'], kms({ apiVersion: 'v3' })), /kms\.apiVersion: v3 is not known/],
-    [of(['secrets'], kms({ cachesize: 5 })), /kms\.cachesize: is not supported in v2/],
-    [of(['secrets'], kms({ endpoint: 'https://127.0.0.1' })), /kms\.endpoint: must be a Unix socket/],
-    [of(['secrets'], kms({ name: 'a:b' })), /kms\.name: must not contain/],
-    [of(['secrets'], kms({ timeout: '0s' })), /kms\.timeout: should be a positive value/],
-    [of(['secrets'], kms(), kms()), /^resources: duplicate KMS provider name turner/],
-    [of(['secrets'], { rot13: {} }), /providers\[0\]\.rot13: is not known/],
-    [of(['secrets'], { ...aes, identity: {} }), /providers\[0\]: must be one of/],
-    [of(['secrets'], { aescbc: { keys: [] } }), /aescbc\.keys: there must be at least one/],
-    [of(['secrets'], { aescbc: { keys: [{ name: 'a', secret: btoa('short') }] } }), /secret: has 5 bytes, and must have 16, 24, 32/],
-    [of(['secrets'], { secretbox: { keys: [{ name: 'a', secret: btoa('0123456789abcdef') }] } }), /has 16 bytes, and must have 32/],
-    [of(['secrets'], { aesgcm: { keys: [{ name: 'a', secret: '*' }] } }), /secret: must be in base64/],
-    [of(['Secrets'], aes), /lower case/],
-    [of(['*'], aes), /use/],
-    [of(['*.*', 'secrets'], aes), /names a resource twice/],
-    [of(['secrets', 'secrets'], aes), /names a resource twice/],
-    [of(['events.events.k8s.io'], aes), /use 'events'/],
+    [{ ...typeMeta, resources: [] }, /^resources: there must be at least one$/],
+    [configOf([], aes), /^resources\[0\]\.resources: there must be at least one$/],
+    [configOf(['secrets']), /^resources\[0\]\.providers: there must be at least one$/],
+    [configOf(['secrets'], kms({ apiVersion: 'v1' })), /^resources\[0\]\.providers\[0\]\.kms\.apiVersion: v1 is deprecated/],
+    [configOf(['secrets'], kms({ apiVersion: undefined })), /kms\.apiVersion: v1 is deprecated/],
+    [configOf(['secrets'], kms({ apiVersion: 'v3' })), /kms\.apiVersion: v3 is not known/],
+    [configOf(['secrets'], kms({ cachesize: 5 })), /kms\.cachesize: is not supported in v2/],
+    [configOf(['secrets'], kms({ endpoint: 'https://127.0.0.1' })), /kms\.endpoint: must be a Unix socket/],
+    [configOf(['secrets'], kms({ name: 'a:b' })), /kms\.name: must not contain/],
+    [configOf(['secrets'], kms({ timeout: '0s' })), /kms\.timeout: should be a positive value/],
+    [configOf(['secrets'], kms(), kms()), /^resources: duplicate KMS provider name turner/],
+    [configOf(['secrets'], { rot13: {} }), /providers\[0\]\.rot13: is not known/],
+    [configOf(['secrets'], { ...aes, identity: {} }), /providers\[0\]: must be one of/],
+    [configOf(['secrets'], { aescbc: { keys: [] } }), /aescbc\.keys: there must be at least one/],
+    [configOf(['secrets'], { aescbc: { keys: [{ name: 'a', secret: btoa('short') }] } }), /secret: has 5 bytes, and must have 16, 24, 32/],
+    [configOf(['secrets'], { secretbox: { keys: [{ name: 'a', secret: btoa('0123456789abcdef') }] } }), /has 16 bytes, and must have 32/],
+    [configOf(['secrets'], { aesgcm: { keys: [{ name: 'a', secret: '*' }] } }), /secret: must be in base64/],
+    [configOf(['Secrets'], aes), /lower case/],
+    [configOf(['*'], aes), /use/],
+    [configOf(['*.*', 'secrets'], aes), /names a resource twice/],
+    [configOf(['secrets', 'secrets'], aes), /names a resource twice/],
+    [configOf(['events.events.k8s.io'], aes), /use 'events'/],
     [
       {
-        ...head,
+        ...typeMeta,
         resources: [
           { resources: ['*.*'], providers: [aes] },
           { resources: ['secrets'], providers: [aes] }
@@ -59,18 +62,18 @@ t.test('errors in an EncryptionConfiguration name the invalid field', async t =>
       /is masked by/
     ]
   ] as const) {
-    const found = encryptedResourcesOf(value)
-    const faults = found.ok ? [] : found.faults
+    const result = parseEncryptionConfig(value)
+    const errors = result.ok ? [] : result.errors
     t.ok(
-      faults.some(text => fault.test(text)),
-      `the expected error is reported for ${JSON.stringify(value)}: ${faults}`
+      errors.some(text => expectedError.test(text)),
+      `the expected error is reported for ${JSON.stringify(value)}: ${errors}`
     )
   }
 })
 
 t.test('the most specific resource entry selects the encryption providers', async t => {
-  const provider = (name: string) => [{ aescbc: { keys: [{ ...one, name }] } }]
-  const sealings = read([
+  const provider = (name: string) => [{ aescbc: { keys: [{ ...keyOne, name }] } }]
+  const encryptionRules = parseConfig([
     { resources: ['secrets'], providers: provider('own') },
     { resources: ['*.'], providers: provider('core') },
     { resources: ['*.apps'], providers: provider('apps') },
@@ -82,11 +85,11 @@ t.test('the most specific resource entry selects the encryption providers', asyn
     ['apps', 'deployments', 'k8s:enc:aescbc:v1:apps:'],
     ['shop.example', 'carts', '']
   ] as const)
-    t.equal(providersFor(sealings, group, resource)[0]?.prefix, prefix, `${resource}.${group}`)
+    t.equal(providersFor(encryptionRules, group, resource)[0]?.prefix, prefix, `${resource}.${group}`)
 })
 
 // The values that kube-apiserver 1.34 stored with the key named "one", for a Secret, a ConfigMap and a ServiceAccount named default/a.
-const written = {
+const upstreamCiphertexts = {
   secrets:
     'azhzOmVuYzphZXNjYmM6djE6b25lOqY2RI+d+AZBxoABnE0vhB4bKrbNz8W+SUR/8OiXm9NY5FwJw576HLawkGZfe5mZOuDIYphUyxtLM3Hpxz' +
     '1cg0842ghdRIdK/jUPjD0WoU4pbgGusZ5k+4pSwbzCd/TAPdkbOkpWAtkTjVK7RJoePXwXxeohmR2CAfApNnpL1CCf2LPfg3dJKm/hjCluxF1b' +
@@ -115,9 +118,9 @@ const everyCipher = (key: object) => [
 const secrets = '/api/v1/namespaces/default/secrets'
 
 /** Returns the raw value of a store key as text. */
-function stored(cluster: TestCluster, key: string): string {
-  const found = cluster.store.mvcc.range({ key })
-  return 'kvs' in found ? Buffer.from(found.kvs[0]?.value ?? []).toString('latin1') : ''
+function readStored(cluster: TestCluster, key: string): string {
+  const result = cluster.store.mvcc.range({ key })
+  return 'kvs' in result ? Buffer.from(result.kvs[0]?.value ?? []).toString('latin1') : ''
 }
 
 function put(cluster: TestCluster, key: string, value: Uint8Array): void {
@@ -125,13 +128,14 @@ function put(cluster: TestCluster, key: string, value: Uint8Array): void {
 }
 
 t.test('the server decrypts objects that upstream encrypted, and stores no plain text', async t => {
-  const cluster = await TestCluster.start({ settings: { encryption: { sealings: read(everyCipher(one)) } } })
+  const cluster = await TestCluster.start({ settings: { encryption: { sealings: parseConfig(everyCipher(keyOne)) } } })
   t.teardown(() => cluster.close())
-  for (const [plural, value] of Object.entries(written)) put(cluster, `/registry/${plural}/default/a`, Buffer.from(value, 'base64'))
-  const values = async (plural: string): Promise<object> => (await cluster.get(`/api/v1/namespaces/default/${plural}/a`)).body
-  t.hasStrict(await values('secrets'), { kind: 'Secret', data: { word: btoa('hush') } })
-  t.hasStrict(await values('configmaps'), { kind: 'ConfigMap', data: { word: 'hush' } })
-  t.hasStrict(await values('serviceaccounts'), { kind: 'ServiceAccount', metadata: { name: 'a' } })
+  for (const [plural, value] of Object.entries(upstreamCiphertexts))
+    put(cluster, `/registry/${plural}/default/a`, Buffer.from(value, 'base64'))
+  const getObject = async (plural: string): Promise<object> => (await cluster.get(`/api/v1/namespaces/default/${plural}/a`)).body
+  t.hasStrict(await getObject('secrets'), { kind: 'Secret', data: { word: btoa('hush') } })
+  t.hasStrict(await getObject('configmaps'), { kind: 'ConfigMap', data: { word: 'hush' } })
+  t.hasStrict(await getObject('serviceaccounts'), { kind: 'ServiceAccount', metadata: { name: 'a' } })
   for (const [plural, cipher] of [
     ['secrets', 'aescbc'],
     ['configmaps', 'aesgcm'],
@@ -139,7 +143,7 @@ t.test('the server decrypts objects that upstream encrypted, and stores no plain
   ]) {
     const annotations = { word: 'hush-hush' }
     t.equal((await cluster.post(`/api/v1/namespaces/default/${plural}`, { metadata: { name: 'b', annotations } })).status, 201)
-    const text = stored(cluster, `/registry/${plural}/default/b`)
+    const text = readStored(cluster, `/registry/${plural}/default/b`)
     t.ok(text.startsWith(`k8s:enc:${cipher}:v1:one:`), text.slice(0, 40))
     t.notOk(text.includes('hush'))
     t.hasStrict((await cluster.get(`/api/v1/namespaces/default/${plural}/b`)).body, { metadata: { annotations } })
@@ -149,35 +153,36 @@ t.test('the server decrypts objects that upstream encrypted, and stores no plain
 })
 
 t.test('keys can be rotated, and an object is readable again when its missing key returns', async t => {
-  const cluster = await TestCluster.start({ settings: { encryption: { sealings: read(everyCipher(one)) } } })
+  const cluster = await TestCluster.start({ settings: { encryption: { sealings: parseConfig(everyCipher(keyOne)) } } })
   t.teardown(() => cluster.close())
   const { body } = await cluster.post(secrets, { metadata: { name: 'a' }, stringData: { word: 'hush' } })
-  const use = (resources: readonly object[]): void => cluster.servers[0]?.parts.storage.transformer.use(read(resources))
+  const configure = (resources: readonly object[]): void =>
+    cluster.servers[0]?.components.storage.transformer.configure(parseConfig(resources))
   delete body.metadata.resourceVersion
   const key = '/registry/secrets/default/a'
-  const readAnew = async (): Promise<void> => {
-    const logs = cluster.host.logged.length
-    cluster.servers[0]?.feed.readAnew()
+  const reloadCache = async (): Promise<void> => {
+    const logCount = cluster.host.logged.length
+    cluster.servers[0]?.feed.requestReload()
     await cluster.until('the watch cache is reloaded', () =>
-      cluster.host.logged.slice(logs).some(({ event }) => event.includes('loaded anew'))
+      cluster.host.logged.slice(logCount).some(({ event }) => event.includes('loaded anew'))
     )
   }
 
-  use([{ resources: ['secrets'], providers: [{ aescbc: { keys: [two, one] } }] }])
+  configure([{ resources: ['secrets'], providers: [{ aescbc: { keys: [keyTwo, keyOne] } }] }])
   t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 })
   t.hasStrict(await cluster.put(`${secrets}/a`, body), { status: 200 })
-  t.match(stored(cluster, key), /^k8s:enc:aescbc:v1:two:/, 'an update without changes re-encrypts the object with the new key')
+  t.match(readStored(cluster, key), /^k8s:enc:aescbc:v1:two:/, 'an update without changes re-encrypts the object with the new key')
 
-  use([{ resources: ['secrets'], providers: [{ aescbc: { keys: [{ ...one, name: 'two' }] } }] }])
-  await readAnew()
-  const reveal = (): Promise<readonly (Uint8Array | null)[]> =>
+  configure([{ resources: ['secrets'], providers: [{ aescbc: { keys: [{ ...keyOne, name: 'two' }] } }] }])
+  await reloadCache()
+  const decryptStored = (): Promise<readonly (Uint8Array | null)[]> =>
     new Promise(resolve => {
-      const { ctx, transformer: sealer } = (cluster.servers[0] as ApiServer).parts.storage
-      const value = Buffer.from(stored(cluster, key), 'latin1')
+      const { ctx, transformer } = (cluster.servers[0] as ApiServer).components.storage
+      const value = Buffer.from(readStored(cluster, key), 'latin1')
       ctx.run(
         (function* () {
           resolve(
-            yield* sealer.revealed([
+            yield* transformer.decryptHistorical([
               { key, value },
               { key, value: Buffer.from('{}') }
             ])
@@ -185,46 +190,46 @@ t.test('keys can be rotated, and an object is readable again when its missing ke
         })()
       )
     })
-  const [hidden, plain] = await reveal()
-  t.equal(hidden, null, 'the value cannot be decrypted with the wrong key')
+  const [undecryptable, plain] = await decryptStored()
+  t.equal(undecryptable, null, 'the value cannot be decrypted with the wrong key')
   t.equal(String(plain), '{}')
-  const why = 'Internal error occurred: invalid padding on input'
-  const list = `Internal error occurred: unable to transform key "${key}": invalid padding on input`
+  const getError = 'Internal error occurred: invalid padding on input'
+  const listError = `Internal error occurred: unable to transform key "${key}": invalid padding on input`
   await cluster.until('reading the Secret fails with 500', async () => (await cluster.get(`${secrets}/a`)).status === 500)
-  t.hasStrict((await cluster.get(`${secrets}/a`)).body, { reason: 'InternalError', message: why })
-  t.hasStrict((await cluster.get('/api/v1/secrets')).body, { message: list })
-  t.hasStrict((await cluster.remove(`${secrets}/a`)).body, { message: why })
-  t.hasStrict((await cluster.put(`${secrets}/a`, body)).body, { message: why })
-  t.hasStrict((await cluster.patch(`${secrets}/a`, 'merge-patch+json', {})).body, { message: why })
+  t.hasStrict((await cluster.get(`${secrets}/a`)).body, { reason: 'InternalError', message: getError })
+  t.hasStrict((await cluster.get('/api/v1/secrets')).body, { message: listError })
+  t.hasStrict((await cluster.remove(`${secrets}/a`)).body, { message: getError })
+  t.hasStrict((await cluster.put(`${secrets}/a`, body)).body, { message: getError })
+  t.hasStrict((await cluster.patch(`${secrets}/a`, 'merge-patch+json', {})).body, { message: getError })
   t.hasStrict(await cluster.post(secrets, { metadata: { name: 'a' } }), { status: 409 })
   t.hasStrict(await cluster.post(secrets, { metadata: { name: 'b' } }), { status: 201 }, 'other Secrets can still be created')
 
-  use([{ resources: ['secrets'], providers: [{ identity: {} }, { aescbc: { keys: [two, { ...one, name: 'two' }] } }] }])
-  await readAnew()
+  configure([{ resources: ['secrets'], providers: [{ identity: {} }, { aescbc: { keys: [keyTwo, { ...keyOne, name: 'two' }] } }] }])
+  await reloadCache()
   await cluster.until('the Secret is readable again', async () => (await cluster.get(`${secrets}/a`)).status === 200)
-  t.match(String((await reveal())[0]), /^\{"kind":"Secret"/)
+  t.match(String((await decryptStored())[0]), /^\{"kind":"Secret"/)
   t.hasStrict((await cluster.put(`${secrets}/a`, body)).body, { data: { word: btoa('hush') } })
-  t.match(stored(cluster, key), /^\{"kind":"Secret"/, 'an update stores the object unencrypted when identity is the first provider')
+  t.match(readStored(cluster, key), /^\{"kind":"Secret"/, 'an update stores the object unencrypted when identity is the first provider')
 })
 
 t.test('since 1.37 a list error names the unreadable object, and the object can be deleted', async t => {
   const cluster = await TestCluster.start({ gates: { kubernetesVersion: '1.37' } })
   t.teardown(() => cluster.close())
   const key = '/registry/secrets/default/a'
-  put(cluster, key, Buffer.from(written.secrets, 'base64'))
+  put(cluster, key, Buffer.from(upstreamCiphertexts.secrets, 'base64'))
   await cluster.until('listing Secrets fails with 500', async () => (await cluster.get(secrets)).status === 500)
   t.hasStrict((await cluster.get(secrets)).body, { reason: 'StoreReadError', details: { kind: 'secrets', causes: [{ field: key }] } })
   t.match((await cluster.remove(`${secrets}/a`)).body.message, 'StorageError: corrupt object')
   const unsafe = `${secrets}/a?ignoreStoreReadErrorWithClusterBreakingPotential=true`
   t.hasStrict(await cluster.remove(`${unsafe}&dryRun=All`), { status: 200 })
-  t.not(stored(cluster, key), '')
+  t.not(readStored(cluster, key), '')
   t.hasStrict(await cluster.remove(unsafe), { status: 200 })
   t.hasStrict(await cluster.post(secrets, { metadata: { name: 'a' } }), { status: 201 })
   t.hasStrict(await cluster.get(secrets), { status: 200 })
 })
 
 // The value that kube-apiserver 1.34 stored for the Secret default/a, using this test's KMS plugin and the key "key-one".
-const writtenByService =
+const upstreamKmsCiphertext =
   'azhzOmVuYzprbXM6djI6dHVybmVyOgrUA9cVLTfOup6DkqSI3l0rXsAOZEKXyt8/ICc2hjLClJ/PQYqoxaZ4rdLTXvRrjmD4jZDbz6Ebdda/TuKA9mIJ2K' +
   'tVkcNEtUnqNvAGeqPhQfICUIxkYZiQ2+PAozA1hcGmwO7OQSKhKkDn6CwhGPGyNpeTh5uNRJUnBqism3g7/C2vgTp3YDZPWUKwc6H5IwQzx8uTob/WYbtI' +
   'rCnUYHm54T/mwBaLcra936TVr1y4kit14uZVud1MeauCK0yfdXMKRVYynmzv+PUk+gVyrXzYAAMJ/883ZspDatQJRpyO/LlA1y0/Hwbi/+TLb0+lOM59VX' +
@@ -234,63 +239,69 @@ const writtenByService =
   'VHwBF6UiGgoQd2F5LmtleXMuZXhhbXBsZRIGdHVybmVkKAE='
 
 t.test('KMS v2 encryption tolerates a short plugin outage and follows key rotation', async t => {
-  const plugin = new KeyPlugin('key-one')
+  const plugin = new FakeKmsPlugin('key-one')
   await plugin.start()
   const provider = kms({ endpoint: `unix://${plugin.socket}`, timeout: '500ms' })
-  const sealings = read([{ resources: ['secrets'], providers: [provider, { identity: {} }] }])
-  const cluster = await TestCluster.start({ settings: { encryption: { sealings } }, ports: { 'local-grpc': localGrpc() } })
+  const encryptionRules = parseConfig([{ resources: ['secrets'], providers: [provider, { identity: {} }] }])
+  const cluster = await TestCluster.start({
+    settings: { encryption: { sealings: encryptionRules } },
+    ports: { 'local-grpc': createLocalGrpcPort() }
+  })
   t.teardown(() => {
     cluster.close()
     return plugin.close()
   })
   const key = '/registry/secrets/default/a'
-  put(cluster, key, Buffer.from(writtenByService, 'base64'))
-  let laterMs = 0
-  cluster.host.nowMs = () => performance.now() + laterMs
-  const make = (name: string) => cluster.post(secrets, { metadata: { name }, stringData: { word: 'hush' } })
+  put(cluster, key, Buffer.from(upstreamKmsCiphertext, 'base64'))
+  let clockOffsetMs = 0
+  cluster.host.nowMs = () => performance.now() + clockOffsetMs
+  const createSecret = (name: string) => cluster.post(secrets, { metadata: { name }, stringData: { word: 'hush' } })
   /** Polls a condition while advancing the clock. The clock only moves between requests, because a request in flight would time out. */
-  const soon = async (what: string, holds: () => Promise<boolean>): Promise<void> => {
-    let movedMs = performance.now()
-    await cluster.until(what, async () => {
-      if (await holds()) return true
-      if (performance.now() < movedMs + 1_000) return false
-      movedMs = performance.now()
-      laterMs += 10_000
+  const advanceUntil = async (description: string, condition: () => Promise<boolean>): Promise<void> => {
+    let lastAdvanceMs = performance.now()
+    await cluster.until(description, async () => {
+      if (await condition()) return true
+      if (performance.now() < lastAdvanceMs + 1_000) return false
+      lastAdvanceMs = performance.now()
+      clockOffsetMs += 10_000
       return false
     })
   }
-  await soon('the server has a key and can create a Secret', async () => (await make('b')).status === 201)
-  await soon('the Secret that upstream encrypted is readable', async () => (await cluster.get(`${secrets}/a`)).status === 200)
+  await advanceUntil('the server has a key and can create a Secret', async () => (await createSecret('b')).status === 201)
+  await advanceUntil('the Secret that upstream encrypted is readable', async () => (await cluster.get(`${secrets}/a`)).status === 200)
   t.hasStrict((await cluster.get(`${secrets}/a`)).body, { data: { word: btoa('hush') } })
-  t.match(stored(cluster, '/registry/secrets/default/b'), /^k8s:enc:kms:v2:turner:(?!.*aHVzaA)/s)
-  const asked = () => plugin.calls.filter(method => method !== 'Status').length
-  const before = asked()
-  t.equal((await make('c')).status, 201)
-  t.equal(asked(), before, 'the plugin is not called for each object')
-  await soon('the KMS health check passes', async () => (await cluster.get('/healthz/kms-providers')).body === 'ok')
+  t.match(readStored(cluster, '/registry/secrets/default/b'), /^k8s:enc:kms:v2:turner:(?!.*aHVzaA)/s)
+  const countPluginCalls = () => plugin.calls.filter(method => method !== 'Status').length
+  const before = countPluginCalls()
+  t.equal((await createSecret('c')).status, 201)
+  t.equal(countPluginCalls(), before, 'the plugin is not called for each object')
+  await advanceUntil('the KMS health check passes', async () => (await cluster.get('/healthz/kms-providers')).body === 'ok')
 
   await plugin.stop()
-  laterMs += 25_000
-  const away =
+  clockOffsetMs += 25_000
+  const unavailableError =
     /kms-provider-0: failed to perform status section of the healthz check for KMS Provider turner, error: rpc error: code = Dead/
-  t.match(await cluster.get('/healthz/kms-providers'), { status: 500, body: away })
+  t.match(await cluster.get('/healthz/kms-providers'), { status: 500, body: unavailableError })
   t.match(await cluster.get('/readyz'), { status: 500, body: /\[-\]kms-providers failed/ })
   t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 })
-  t.equal((await make('d')).status, 201, 'writes continue with the cached key while the plugin is down')
-  laterMs += 180_000
-  t.match((await make('e')).body, { code: 500, message: /encryptedDEKSource with keyID hash "sha256:\w{64}" expired at/ })
+  t.equal((await createSecret('d')).status, 201, 'writes continue with the cached key while the plugin is down')
+  clockOffsetMs += 180_000
+  t.match((await createSecret('e')).body, { code: 500, message: /encryptedDEKSource with keyID hash "sha256:\w{64}" expired at/ })
   t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 }, 'reads still work after the cached key has expired for writes')
 
   cluster.startServer(1)
-  const other = (path: string) => cluster.request({ method: 'GET', path }, 'root/test', 1)
-  await cluster.until('a newly started server fails to read the Secret', async () => (await other(`${secrets}/a`)).status === 500)
-  t.match((await other(`${secrets}/a`)).body, { message: /failed to decrypt DEK, error: rpc error/ })
+  const getFromSecondServer = (path: string) => cluster.request({ method: 'GET', path }, 'root/test', 1)
+  await cluster.until(
+    'a newly started server fails to read the Secret',
+    async () => (await getFromSecondServer(`${secrets}/a`)).status === 500
+  )
+  t.match((await getFromSecondServer(`${secrets}/a`)).body, { message: /failed to decrypt DEK, error: rpc error/ })
   plugin.keyId = 'key-two'
   await plugin.start()
-  await soon('the second server can read the Secret', async () => (await other(`${secrets}/a`)).status === 200)
-  await soon('the server has a new key and can create a Secret', async () => (await make('f')).status === 201)
+  await advanceUntil('the second server can read the Secret', async () => (await getFromSecondServer(`${secrets}/a`)).status === 200)
+  await advanceUntil('the server has a new key and can create a Secret', async () => (await createSecret('f')).status === 201)
   const { body } = await cluster.get(`${secrets}/a`)
-  t.match(stored(cluster, key), 'key-one')
+  t.match(readStored(cluster, key), 'key-one')
   t.hasStrict(await cluster.put(`${secrets}/a`, body), { status: 200 })
-  t.match(stored(cluster, key), 'key-two', 'an update without changes re-encrypts the object with the new key')
+  t.match(readStored(cluster, key), 'key-two', 'an update without changes re-encrypts the object with the new key')
 })

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import t from 'tap'
-import type { Entry } from '../../../../lib/kubernetes/apiserver/storage/watch-cache/entry.js'
+import type { CacheEntry } from '../../../../lib/kubernetes/apiserver/storage/watch-cache/entry.js'
 import { Cacher, historyEventsMax } from '../../../../lib/kubernetes/apiserver/storage/watch-cache/watch-cache.js'
 import { type Kind, type Pod, podKind } from '../../../../lib/kubernetes/kinds/index.js'
 import type { StoreEvent } from '../../../../lib/store/storage/index.js'
@@ -27,12 +27,12 @@ t.test('an index lookup returns the same entries as a full scan after any sequen
       else {
         const prefix = step.namespace === null ? cacher.prefix : `${cacher.prefix}${step.namespace}/`
         const from = step.from === null ? '' : `${cacher.prefix}a/${step.from}`
-        const indexed = ({ metadata, spec }: Pod) => (step.of === 'label' ? metadata.labels?.app : (spec.nodeName ?? ''))
-        const [found, all]: [Entry[], Entry[]] = [[], []]
-        const by = { prefix, of: step.of, name: step.of === 'label' ? 'app' : 'spec.nodeName' }
-        cacher.visitWith(by, step.value, from, entry => void found.push(entry))
-        cacher.visit(prefix, from, entry => void (indexed(entry.object() as Pod) === step.value && all.push(entry)))
-        return found.length === all.length && found.every((entry, at) => entry === all[at])
+        const indexedValueOf = ({ metadata, spec }: Pod) => (step.of === 'label' ? metadata.labels?.app : (spec.nodeName ?? ''))
+        const [found, scanned]: [CacheEntry[], CacheEntry[]] = [[], []]
+        const indexSpec = { prefix, of: step.of, name: step.of === 'label' ? 'app' : 'spec.nodeName' }
+        cacher.visitIndexed(indexSpec, step.value, from, entry => void found.push(entry))
+        cacher.visit(prefix, from, entry => void (indexedValueOf(entry.object() as Pod) === step.value && scanned.push(entry)))
+        return found.length === scanned.length && found.every((entry, index) => entry === scanned[index])
       }
       return true
     })

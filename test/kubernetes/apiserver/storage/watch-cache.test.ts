@@ -33,8 +33,8 @@ t.test('a reloaded cache reuses unchanged entries instead of copying them', asyn
   const [cacher] = [...cache.cachers] as [Cacher]
   const kv = put(cache, cacher, cacher.format.encode(large))
   const before = cacher.get(kv.key)
-  cache.reset([cache.kept(kv)], 5)
+  cache.reset([cache.toCachedObject(kv)], 5)
   t.ok(before !== undefined && cacher.get(kv.key) === before)
-  cache.reset([cache.kept({ ...kv, modRevision: 6 })], 6)
+  cache.reset([cache.toCachedObject({ ...kv, modRevision: 6 })], 6)
   t.equal(cacher.get(kv.key)?.revision, 6)
 })

@@ -2,12 +2,12 @@
 // are sent as actor messages to a server with an in-memory store.
 
 import t from 'tap'
-import { type Answer, TestCluster } from '../fixture-cluster.js'
+import { TestCluster, type TestResponse } from '../fixture-cluster.js'
 import { deployment } from '../samples.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
-await cluster.admitPods()
+await cluster.createDefaultServiceAccount()
 
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const pods = '/api/v1/namespaces/default/pods'
@@ -16,11 +16,11 @@ const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases'
 
 const configMap = (name: string, data: object = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data })
 
-const apply = (path: string, manager: string, body: unknown, more = ''): Promise<Answer> =>
-  cluster.patch(`${path}?fieldManager=${manager}${more}`, 'apply-patch+yaml', body)
+const apply = (path: string, manager: string, body: unknown, extraQuery = ''): Promise<TestResponse> =>
+  cluster.patch(`${path}?fieldManager=${manager}${extraQuery}`, 'apply-patch+yaml', body)
 
 /** Returns the managed fields of a response, keyed by "manager operation subresource". */
-const owners = ({ body }: Answer): Record<string, any> =>
+const fieldsByManager = ({ body }: TestResponse): Record<string, any> =>
   Object.fromEntries(
     (body.metadata.managedFields ?? []).map((entry: any) => [
       [entry.manager, entry.operation, entry.subresource].filter(Boolean).join(' '),
@@ -30,7 +30,7 @@ const owners = ({ body }: Answer): Record<string, any> =>
 
 t.test('a manager owns the fields that it sets with server-side apply', async t => {
   const path = `${deployments}/applied`
-  const applied = (manager: string, body: object, force = false): Promise<Answer> =>
+  const applied = (manager: string, body: object, force = false): Promise<TestResponse> =>
     cluster.patch(`${path}?fieldManager=${manager}${force ? '&force=true' : ''}`, 'apply-patch+yaml', {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
@@ -40,20 +40,20 @@ t.test('a manager owns the fields that it sets with server-side apply', async t 
   const container = { name: 'c', image: 'nginx', ports: [{ containerPort: 80 }] }
   const template = { ...spec.template, spec: { containers: [container] } }
   const config = { metadata: { name: 'applied', labels: { a: '1', b: '2' } }, spec: { ...spec, template } }
-  const made = await applied('one', config)
-  t.equal(made.status, 201, made.body.message)
-  t.hasStrict(made.body.metadata.managedFields, [{ manager: 'one', operation: 'Apply', fieldsV1: { 'f:spec': { 'f:replicas': {} } } }])
-  t.equal(made.body.metadata.managedFields.length, 1)
-  const again = await applied('one', config)
+  const created = await applied('one', config)
+  t.equal(created.status, 201, created.body.message)
+  t.hasStrict(created.body.metadata.managedFields, [{ manager: 'one', operation: 'Apply', fieldsV1: { 'f:spec': { 'f:replicas': {} } } }])
+  t.equal(created.body.metadata.managedFields.length, 1)
+  const reapplied = await applied('one', config)
   t.strictSame(
-    [again.status, again.body.metadata.resourceVersion],
-    [200, made.body.metadata.resourceVersion],
+    [reapplied.status, reapplied.body.metadata.resourceVersion],
+    [200, created.body.metadata.resourceVersion],
     'applying the same configuration again writes nothing'
   )
 
   await cluster.patch(`${path}?fieldManager=scaler`, 'merge-patch+json', { spec: { replicas: 5 } })
-  const refused = await applied('one', config)
-  t.hasStrict(refused, {
+  const rejected = await applied('one', config)
+  t.hasStrict(rejected, {
     status: 409,
     body: {
       reason: 'Conflict',
@@ -64,21 +64,21 @@ t.test('a manager owns the fields that it sets with server-side apply', async t 
   t.hasStrict((await applied('one', config, true)).body.spec, { replicas: 2 }, 'a forced apply overrides the conflict')
 
   const sidecar = { name: 'd', image: 'side' }
-  const two = await applied('two', { metadata: { labels: { c: '3' } }, spec: { template: { spec: { containers: [sidecar] } } } })
+  const secondApply = await applied('two', { metadata: { labels: { c: '3' } }, spec: { template: { spec: { containers: [sidecar] } } } })
   t.strictSame(
-    two.body.spec.template.spec.containers.map((one: { name: string }) => one.name),
+    secondApply.body.spec.template.spec.containers.map((item: { name: string }) => item.name),
     ['c', 'd'],
     'a second manager can add a container'
   )
   const { replicas: _replicas, ...rest } = config.spec
-  const less = await applied('one', {
+  const reduced = await applied('one', {
     metadata: { name: 'applied', labels: { a: '1' } },
     spec: { ...rest, template: { ...template, spec: { containers: [{ name: 'c', image: 'nginx' }] } } }
   })
-  t.equal(less.status, 200, less.body.message)
-  t.strictSame(less.body.metadata.labels, { a: '1', c: '3' }, 'a label is removed when its manager stops applying it')
-  t.equal(less.body.spec.template.spec.containers[0].ports, undefined)
-  t.equal(less.body.spec.replicas, 1, 'a field that is no longer applied returns to its default')
+  t.equal(reduced.status, 200, reduced.body.message)
+  t.strictSame(reduced.body.metadata.labels, { a: '1', c: '3' }, 'a label is removed when its manager stops applying it')
+  t.equal(reduced.body.spec.template.spec.containers[0].ports, undefined)
+  t.equal(reduced.body.spec.replicas, 1, 'a field that is no longer applied returns to its default')
   t.hasStrict(await applied('two', { spec: { template: { spec: { containers: [{ name: 'c', image: 'other' }] } } } }), {
     status: 409,
     body: { message: 'Apply failed with 1 conflict: conflict with "one": .spec.template.spec.containers[name="c"].image' }
@@ -96,27 +96,31 @@ t.test('applying a large object again does not change it', async t => {
 
 t.test('many large objects can be created concurrently', async t => {
   const data = { text: 'the same text again and again. '.repeat(10_000) }
-  const made = await Promise.all(Array.from({ length: 20 }, (_, n) => cluster.post(configMaps, configMap(`large-${n}`, data))))
-  t.strictSame([...new Set(made.map(({ status }) => status))], [201])
+  const created = await Promise.all(Array.from({ length: 20 }, (_, n) => cluster.post(configMaps, configMap(`large-${n}`, data))))
+  t.strictSame([...new Set(created.map(({ status }) => status))], [201])
 })
 
 t.test('clients can replace and clear managedFields', async t => {
   const path = `${configMaps}/entries`
-  const made = await cluster.post(`${configMaps}?fieldManager=creator`, configMap('entries', { a: '1' }))
-  t.hasStrict(owners(made), { 'creator Update': { 'f:data': { '.': {}, 'f:a': {} } } })
+  const created = await cluster.post(`${configMaps}?fieldManager=creator`, configMap('entries', { a: '1' }))
+  t.hasStrict(fieldsByManager(created), { 'creator Update': { 'f:data': { '.': {}, 'f:a': {} } } })
   const entry = { manager: 'kubectl', operation: 'Apply', apiVersion: 'v1', fieldsType: 'FieldsV1', fieldsV1: { 'f:data': { 'f:a': {} } } }
-  const handed = await cluster.patch(path, 'merge-patch+json', { metadata: { managedFields: [entry] } })
-  t.strictSame(owners(handed), { 'kubectl Apply': { 'f:data': { 'f:a': {} } } })
-  const { data: _data, ...nothing } = configMap('entries')
-  t.equal((await apply(path, 'kubectl', nothing)).body.data, undefined, 'a manager that was assigned a field can remove it')
+  const reassigned = await cluster.patch(path, 'merge-patch+json', { metadata: { managedFields: [entry] } })
+  t.strictSame(fieldsByManager(reassigned), { 'kubectl Apply': { 'f:data': { 'f:a': {} } } })
+  const { data: _data, ...withoutData } = configMap('entries')
+  t.equal((await apply(path, 'kubectl', withoutData)).body.data, undefined, 'a manager that was assigned a field can remove it')
 
   await apply(path, 'one', configMap('entries', { a: '1' }))
   const { resourceVersion: _version, ...metadata } = (await cluster.get(path)).body.metadata
-  const restated = await cluster.put(path, { ...configMap('entries', { a: '1' }), metadata: { ...metadata, managedFields: null } })
-  t.strictSame(owners(restated), { 'one Apply': { 'f:data': { 'f:a': {} } } }, 'setting managedFields to null keeps the existing entries')
-  const broken = { ...entry, operation: 'Burn' }
+  const updated = await cluster.put(path, { ...configMap('entries', { a: '1' }), metadata: { ...metadata, managedFields: null } })
   t.strictSame(
-    owners(await cluster.patch(path, 'merge-patch+json', { metadata: { managedFields: [broken] } })),
+    fieldsByManager(updated),
+    { 'one Apply': { 'f:data': { 'f:a': {} } } },
+    'setting managedFields to null keeps the existing entries'
+  )
+  const invalidEntry = { ...entry, operation: 'Burn' }
+  t.strictSame(
+    fieldsByManager(await cluster.patch(path, 'merge-patch+json', { metadata: { managedFields: [invalidEntry] } })),
     { 'one Apply': { 'f:data': { 'f:a': {} } } },
     'an invalid managedFields entry is ignored'
   )
@@ -124,25 +128,25 @@ t.test('clients can replace and clear managedFields', async t => {
     status: 422,
     body: { message: /metadata.managedFields\[0\].manager: Too long/ }
   })
-  for (const [stated, type] of [
+  for (const [emptyEntries, type] of [
     [[{}], 'merge-patch+json'],
     [[], 'strategic-merge-patch+json']
   ] as const) {
-    const cleared = await cluster.patch(path, type, { metadata: { managedFields: stated } })
-    t.strictSame([cleared.status, owners(cleared)], [200, {}], 'a patch can clear managedFields')
+    const cleared = await cluster.patch(path, type, { metadata: { managedFields: emptyEntries } })
+    t.strictSame([cleared.status, fieldsByManager(cleared)], [200, {}], 'a patch can clear managedFields')
     t.strictSame(
-      owners(await cluster.patch(path, 'merge-patch+json', { data: { b: '2' } })),
+      fieldsByManager(await cluster.patch(path, 'merge-patch+json', { data: { b: '2' } })),
       {},
       'later updates do not resume field tracking'
     )
     t.hasStrict(
-      owners(await apply(path, 'one', configMap('entries', { a: '1' }))),
+      fieldsByManager(await apply(path, 'one', configMap('entries', { a: '1' }))),
       { 'before-first-apply Update': { 'f:data': { '.': {}, 'f:b': {} } }, 'one Apply': {} },
       'the next apply resumes field tracking'
     )
   }
   const put = await cluster.put(path, { ...configMap('entries', { a: '1' }), metadata: { name: 'entries', managedFields: [] } })
-  t.strictSame(owners(put), {}, 'a PUT can also clear managedFields')
+  t.strictSame(fieldsByManager(put), {}, 'a PUT can also clear managedFields')
 })
 
 t.test('kubectl can migrate from client-side to server-side apply', async t => {
@@ -153,10 +157,10 @@ t.test('kubectl can migrate from client-side to server-side apply', async t => {
   await cluster.post(`${configMaps}?fieldManager=kubectl-client-side-apply`, annotated)
   const next = configMap('over', { a: '9', b: '2' })
   t.equal((await apply(path, 'other', next)).status, 409)
-  const over = await apply(path, 'kubectl', next)
-  t.strictSame([over.status, over.body.data], [200, { a: '9', b: '2' }], 'kubectl does not conflict with its own client-side apply')
+  const migrated = await apply(path, 'kubectl', next)
+  t.strictSame([migrated.status, migrated.body.data], [200, { a: '9', b: '2' }], 'kubectl does not conflict with its own client-side apply')
   t.equal(
-    over.body.metadata.annotations[annotation],
+    migrated.body.metadata.annotations[annotation],
     '{"apiVersion":"v1","data":{"a":"9","b":"2"},"kind":"ConfigMap","metadata":{"name":"over"}}\n',
     'the last-applied annotation is updated'
   )
@@ -168,19 +172,19 @@ t.test('invalid apply requests are rejected with the errors of upstream', async 
   const path = `${deployments}/none`
   const web = deployment('none')
   const template = (spec: object) => ({ ...web, spec: { ...web.spec, template: { ...web.spec.template, spec } } })
-  const failed = 'failed to create typed patch object (/none; apps/v1, Kind=Deployment): '
+  const errorPrefix = 'failed to create typed patch object (/none; apps/v1, Kind=Deployment): '
   const env = [
     { name: 'A', value: 'a' },
     { name: 'A', value: 'b' }
   ]
   const table: readonly [body: unknown, status: number, message: string | RegExp][] = [
-    [{ ...web, spec: { ...web.spec, paces: 1 } }, 500, `${failed}.spec.paces: field not declared in schema`],
+    [{ ...web, spec: { ...web.spec, paces: 1 } }, 500, `${errorPrefix}.spec.paces: field not declared in schema`],
     [
       template({ containers: [{ name: 'c', image: 'nginx', env }] }),
       500,
-      `${failed}.spec.template.spec.containers[name="c"].env: duplicate entries for key [name="A"]`
+      `${errorPrefix}.spec.template.spec.containers[name="c"].env: duplicate entries for key [name="A"]`
     ],
-    [{ ...web, spec: { ...web.spec, replicas: 'two' } }, 500, `${failed}.spec.replicas: expected numeric (int or float), got string`],
+    [{ ...web, spec: { ...web.spec, replicas: 'two' } }, 500, `${errorPrefix}.spec.replicas: expected numeric (int or float), got string`],
     [
       template({ containers: [{ name: 'c', image: 'nginx', resources: { limits: { cpu: 'fast' } } }] }),
       500,
@@ -205,16 +209,16 @@ t.test('invalid apply requests are rejected with the errors of upstream', async 
     { status: 403, body: { message: /cannot create resource "deployments" in API group "apps" in the namespace "default"/ } },
     'a user who may only patch cannot create an object with apply'
   )
-  const twice = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: twice}\ndata:\n  a: "1"\n  a: "2"\n'
-  t.hasStrict(await apply(`${configMaps}/twice`, 'm', twice, '&fieldValidation=Strict'), {
+  const duplicateKeyYaml = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: twice}\ndata:\n  a: "1"\n  a: "2"\n'
+  t.hasStrict(await apply(`${configMaps}/twice`, 'm', duplicateKeyYaml, '&fieldValidation=Strict'), {
     status: 400,
     body: {
       message: 'error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  line 6: key "a" already set in map'
     }
   })
-  t.hasStrict(await apply(`${configMaps}/twice`, 'm', twice), { status: 201, body: { data: { a: '2' } } })
-  const times = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: times}\ndata: {born: 2024-02-29, opens: 9:30}\n'
-  t.hasStrict(await apply(`${configMaps}/times`, 'm', times), { status: 201, body: { data: { born: '2024-02-29', opens: '9:30' } } })
+  t.hasStrict(await apply(`${configMaps}/twice`, 'm', duplicateKeyYaml), { status: 201, body: { data: { a: '2' } } })
+  const timeLikeYaml = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: times}\ndata: {born: 2024-02-29, opens: 9:30}\n'
+  t.hasStrict(await apply(`${configMaps}/times`, 'm', timeLikeYaml), { status: 201, body: { data: { born: '2024-02-29', opens: '9:30' } } })
 })
 
 t.test('a list keeps the order of the applied configuration', async t => {
@@ -233,10 +237,10 @@ t.test('concurrent applies or PUTs of a new object do not fail with a conflict',
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
   const applied = await Promise.all(names.map(name => apply(`${configMaps}/joint`, name, configMap('joint', { [name]: name }))))
   t.strictSame(applied.map(({ status }) => status).sort(), [200, 200, 200, 200, 200, 201])
-  const joint = await cluster.get(`${configMaps}/joint`)
-  t.strictSame(Object.keys(joint.body.data).sort(), names)
+  const shared = await cluster.get(`${configMaps}/joint`)
+  t.strictSame(Object.keys(shared.body.data).sort(), names)
   t.strictSame(
-    Object.keys(owners(joint)),
+    Object.keys(fieldsByManager(shared)),
     names.map(name => `${name} Apply`)
   )
   const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name: 'joint' } }
@@ -254,9 +258,9 @@ t.test('the status and scale subresources have their own managedFields entries',
   await apply(path, 'owner', { ...base, spec })
   const status = await apply(`${path}/status`, 'watcher', { ...base, spec: { replicas: 9 }, status: { replicas: 3 } })
   t.hasStrict(status, { status: 200, body: { spec: { replicas: 1 }, status: { replicas: 3 } } })
-  t.strictSame(owners(status)['watcher Apply status'], { 'f:status': { 'f:replicas': {} } })
+  t.strictSame(fieldsByManager(status)['watcher Apply status'], { 'f:status': { 'f:replicas': {} } })
   t.strictSame(
-    owners(await apply(path, 'idle', { ...base, status: { replicas: 4 } }))['idle Apply'],
+    fieldsByManager(await apply(path, 'idle', { ...base, status: { replicas: 4 } }))['idle Apply'],
     undefined,
     'a manager that owns no fields has no entry'
   )
@@ -272,7 +276,7 @@ t.test('the status and scale subresources have their own managedFields entries',
   t.match(await apply(`${path}/scale`, 'scaler', scale(3), '&force=true'), { status: 200, body: { kind: 'Scale', spec: { replicas: 3 } } })
   const scaled = await cluster.get(path)
   t.equal(scaled.body.spec.replicas, 3)
-  t.strictSame(owners(scaled)['scaler Apply scale'], { 'f:spec': { 'f:replicas': {} } })
+  t.strictSame(fieldsByManager(scaled)['scaler Apply scale'], { 'f:spec': { 'f:replicas': {} } })
   t.ok(
     scaled.body.metadata.managedFields.every((entry: any) => entry.apiVersion === 'apps/v1'),
     'the scale entry uses the API version of the Deployment'
@@ -287,12 +291,12 @@ t.test('the status and scale subresources have their own managedFields entries',
   })
   await apply(`${path}/scale`, 'other', scale(4), '&force=true')
   t.strictSame(
-    Object.keys(owners(await cluster.get(path))).filter(name => name.endsWith('scale')),
+    Object.keys(fieldsByManager(await cluster.get(path))).filter(name => name.endsWith('scale')),
     ['other Apply scale']
   )
   await cluster.patch(`${path}/scale?fieldManager=hand`, 'merge-patch+json', { spec: { replicas: 5 } })
   t.strictSame(
-    Object.keys(owners(await cluster.get(path))).filter(name => name.endsWith('scale')),
+    Object.keys(fieldsByManager(await cluster.get(path))).filter(name => name.endsWith('scale')),
     ['hand Update scale']
   )
   t.match(await apply(`${path}/scale`, 'other', { ...scale(1), spec: { replica: 1 } }), {
@@ -306,9 +310,9 @@ t.test('a conflict error lists every conflicting manager and field', async t => 
   await apply(path, 'one', configMap('many', { a: '1', b: '1' }))
   await apply(path, 'two', configMap('many', { b: '1' }))
   await cluster.patch(`${path}?fieldManager=zed`, 'merge-patch+json', { data: { c: '1' } })
-  const refused = await apply(path, 'me', configMap('many', { a: '2', b: '2', c: '2' }))
+  const rejected = await apply(path, 'me', configMap('many', { a: '2', b: '2', c: '2' }))
   t.equal(
-    refused.body.message,
+    rejected.body.message,
     [
       'Apply failed with 4 conflicts: conflicts with "one":',
       '- .data.a',
@@ -319,7 +323,7 @@ t.test('a conflict error lists every conflicting manager and field', async t => 
       '- .data.c'
     ].join('\n')
   )
-  t.equal(refused.body.details.causes.length, 4)
+  t.equal(rejected.body.details.causes.length, 4)
 })
 
 t.test('patches that produce an invalid object are rejected', async t => {
@@ -364,9 +368,9 @@ t.test('patches that produce an invalid object are rejected', async t => {
 
 t.test('fields that admission adds have no manager, and a PUT of an unchanged pod changes nothing', async t => {
   const manifest = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'same' }, spec: { containers: [{ name: 'c', image: 'nginx' }] } }
-  const made = await cluster.post(pods, manifest)
-  t.ok(made.body.spec.tolerations.length > 0)
-  t.notOk('f:tolerations' in Object.values(owners(made))[0]['f:spec'])
-  const replaced = await cluster.put(`${pods}/same`, made.body)
-  t.strictSame([replaced.status, replaced.body], [200, made.body])
+  const created = await cluster.post(pods, manifest)
+  t.ok(created.body.spec.tolerations.length > 0)
+  t.notOk('f:tolerations' in Object.values(fieldsByManager(created))[0]['f:spec'])
+  const replaced = await cluster.put(`${pods}/same`, created.body)
+  t.strictSame([replaced.status, replaced.body], [200, created.body])
 })

@@ -7,8 +7,8 @@ import { pod, pods } from '../samples.js'
 t.test('a pod without a grace period gets a deletion timestamp before it is removed', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
-  await cluster.admitPods()
-  const ways = {
+  await cluster.createDefaultServiceAccount()
+  const deletionMethods = {
     unbound: [{}, () => cluster.remove(`${pods}/unbound`)],
     forced: [{ nodeName: 'n' }, () => cluster.remove(`${pods}/forced`, { gracePeriodSeconds: 0 })],
     collected: [{}, () => cluster.remove(pods)],
@@ -17,16 +17,16 @@ t.test('a pod without a grace period gets a deletion timestamp before it is remo
       () => cluster.post(`${pods}/evicted/eviction`, { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'evicted' } })
     ]
   } as const
-  for (const [name, [spec, remove]] of Object.entries(ways)) {
+  for (const [name, [spec, remove]] of Object.entries(deletionMethods)) {
     const { body } = await cluster.post(pods, pod(name, spec))
-    const watching = cluster.watch(`${pods}?watch=1&resourceVersion=${body.metadata.resourceVersion}`)
+    const watch = cluster.watch(`${pods}?watch=1&resourceVersion=${body.metadata.resourceVersion}`)
     await cluster.remove(`${pods}/${name}?dryRun=All&gracePeriodSeconds=0`)
     await remove()
     t.equal((await cluster.get(`${pods}/${name}`)).status, 404, `pod ${name} is gone by the time the delete request returns`)
-    await cluster.until('the watch receives the DELETED event', () => watching.types.includes(`DELETED ${name}`))
-    const marked = watching.events.filter(({ object }) => object.metadata.deletionTimestamp !== undefined)
-    const told = marked.map(({ type, object }) => `${type} ${object.metadata.deletionGracePeriodSeconds}`)
-    t.strictSame(told, ['MODIFIED 0', 'DELETED 0'], name)
-    watching.close()
+    await cluster.until('the watch receives the DELETED event', () => watch.types.includes(`DELETED ${name}`))
+    const terminatingEvents = watch.events.filter(({ object }) => object.metadata.deletionTimestamp !== undefined)
+    const received = terminatingEvents.map(({ type, object }) => `${type} ${object.metadata.deletionGracePeriodSeconds}`)
+    t.strictSame(received, ['MODIFIED 0', 'DELETED 0'], name)
+    watch.close()
   }
 })

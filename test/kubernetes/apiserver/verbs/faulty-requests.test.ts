@@ -7,9 +7,9 @@ import { configMap, configMaps, deployment, deployments, pod, pods, service, ser
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
-await cluster.admitPods()
+await cluster.createDefaultServiceAccount()
 
-interface Row {
+interface InvalidRequestCase {
   readonly name: string
   readonly method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   readonly path: string
@@ -22,7 +22,7 @@ interface Row {
   readonly details?: object
 }
 
-const rows: readonly Row[] = [
+const rows: readonly InvalidRequestCase[] = [
   {
     name: 'an unknown path',
     path: '/nothing',
@@ -397,11 +397,11 @@ const rows: readonly Row[] = [
     ['eyJ2', 'unexpected end of JSON input'],
     ['ab.c', 'illegal base64 data at input byte 2'],
     ['abcde', 'illegal base64 data at input byte 4']
-  ].map(([token, why]) => ({
+  ].map(([token, detail]) => ({
     name: `a malformed continue token: ${token}`,
     path: `${pods}?limit=1&continue=${token}`,
     status: 400,
-    message: `invalid continue token: continue key is not valid: ${why}`
+    message: `invalid continue token: continue key is not valid: ${detail}`
   })),
   { name: 'a request from an unknown actor', path: configMaps, from: 'nobody/stranger', status: 403, reason: 'Forbidden' },
   {
@@ -534,26 +534,27 @@ const rows: readonly Row[] = [
 t.test('invalid requests are rejected with the expected status, reason and message', async t => {
   for (const { name, status, reason, message, details, method = 'GET', path, body, contentType, from } of rows) {
     const request = { method, path, ...(contentType === undefined ? {} : { contentType }), ...(body === undefined ? {} : { body }) }
-    const answer = await cluster.request(request, from)
-    t.equal(answer.status, status, `${name}: ${answer.status} ${answer.body.message}`)
-    t.hasStrict(answer.body, { kind: 'Status', status: 'Failure', code: status }, name)
-    if (reason !== undefined) t.equal(answer.body.reason, reason, name)
-    if (message !== undefined) t.match(answer.body.message, message, name)
-    if (details !== undefined) t.hasStrict(answer.body.details, details, name)
+    const response = await cluster.request(request, from)
+    t.equal(response.status, status, `${name}: ${response.status} ${response.body.message}`)
+    t.hasStrict(response.body, { kind: 'Status', status: 'Failure', code: status }, name)
+    if (reason !== undefined) t.equal(response.body.reason, reason, name)
+    if (message !== undefined) t.match(response.body.message, message, name)
+    if (details !== undefined) t.hasStrict(response.body.details, details, name)
   }
 })
 
 t.test('irrelevant and redundant query parameters are ignored, as in upstream', async t => {
-  const unsafe = 'ignoreStoreReadErrorWithClusterBreakingPotential' // This option is behind a feature gate that is disabled.
+  // This option is behind a feature gate that is disabled.
+  const unsafeDeleteOption = 'ignoreStoreReadErrorWithClusterBreakingPotential'
   const rows: readonly (readonly [method: 'GET' | 'POST' | 'DELETE', path: string, status: number, kind: string])[] = [
     ['GET', '/api/v1/namespaces/default?watch=1&timeoutSeconds=x&limit=x&dryRun=All', 200, 'Namespace'],
     ['GET', '/api/v1/namespaces?allowWatchBookmarks=1&timeoutSeconds=5&gracePeriodSeconds=x&fieldManager=%0A', 200, 'NamespaceList'],
     ['GET', '/api/v1/namespaces?export=0&timeout=1m30s&includeObject=None&unheard=of', 200, 'NamespaceList'],
     ['POST', `${configMaps}?dryRun=All&limit=x&export=1&force=1`, 201, 'ConfigMap'],
-    ['DELETE', `${configMaps}/none?${unsafe}=true&dryRun=All`, 404, 'Status']
+    ['DELETE', `${configMaps}/none?${unsafeDeleteOption}=true&dryRun=All`, 404, 'Status']
   ]
   for (const [method, path, status, kind] of rows) {
-    const answer = await cluster.request({ method, path, ...(method === 'POST' ? { body: configMap('a') } : {}) })
-    t.strictSame([answer.status, answer.body.kind], [status, kind], `${path}: ${answer.body.message}`)
+    const response = await cluster.request({ method, path, ...(method === 'POST' ? { body: configMap('a') } : {}) })
+    t.strictSame([response.status, response.body.kind], [status, kind], `${path}: ${response.body.message}`)
   }
 })

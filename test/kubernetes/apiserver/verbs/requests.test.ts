@@ -5,13 +5,13 @@ import t from 'tap'
 import type { KubeletProtocol } from '../../../../lib/kubernetes/client/index.js'
 import { kinds } from '../../../../lib/kubernetes/kinds/index.js'
 import { type ApiObject, errors } from '../../../../lib/kubernetes/object/index.js'
-import { type Actor, refuse } from '../../../../lib/runtime/actor/index.js'
-import { type Answer, TestCluster, type Watching } from '../fixture-cluster.js'
+import { type Actor, reject } from '../../../../lib/runtime/actor/index.js'
+import { TestCluster, type TestResponse, type TestWatch } from '../fixture-cluster.js'
 import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../samples.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
-await cluster.admitPods()
+await cluster.createDefaultServiceAccount()
 
 const newEvent = {
   metadata: { name: 'new' },
@@ -26,9 +26,9 @@ const newEvent = {
 }
 
 t.test('an object can be created, read, updated and deleted', async t => {
-  const made = await cluster.post(configMaps, configMap('life', { data: { a: '1' } }))
-  t.equal(made.status, 201)
-  t.match(made.body, {
+  const created = await cluster.post(configMaps, configMap('life', { data: { a: '1' } }))
+  t.equal(created.status, 201)
+  t.match(created.body, {
     kind: 'ConfigMap',
     apiVersion: 'v1',
     metadata: {
@@ -40,17 +40,17 @@ t.test('an object can be created, read, updated and deleted', async t => {
       managedFields: [{ manager: 'test', operation: 'Update', fieldsV1: { 'f:data': { 'f:a': {} } } }]
     }
   })
-  t.strictSame((await cluster.get(`${configMaps}/life`)).body, made.body, 'a get returns the same object as the create response')
+  t.strictSame((await cluster.get(`${configMaps}/life`)).body, created.body, 'a get returns the same object as the create response')
   t.hasStrict(await cluster.post(configMaps, configMap('life')), {
     status: 409,
     body: { reason: 'AlreadyExists', message: 'configmaps "life" already exists' }
   })
 
-  const changed = await cluster.put(`${configMaps}/life`, { ...made.body, data: { a: '2' } })
+  const changed = await cluster.put(`${configMaps}/life`, { ...created.body, data: { a: '2' } })
   t.equal(changed.status, 200)
-  t.equal(changed.body.metadata.uid, made.body.metadata.uid)
-  t.ok(Number(changed.body.metadata.resourceVersion) > Number(made.body.metadata.resourceVersion))
-  t.hasStrict(await cluster.put(`${configMaps}/life`, made.body), {
+  t.equal(changed.body.metadata.uid, created.body.metadata.uid)
+  t.ok(Number(changed.body.metadata.resourceVersion) > Number(created.body.metadata.resourceVersion))
+  t.hasStrict(await cluster.put(`${configMaps}/life`, created.body), {
     status: 409,
     body: {
       reason: 'Conflict',
@@ -58,9 +58,12 @@ t.test('an object can be created, read, updated and deleted', async t => {
         'Operation cannot be fulfilled on configmaps "life": the object has been modified; please apply your changes to the latest version and try again'
     }
   })
-  const again = await cluster.put(`${configMaps}/life`, { ...changed.body, metadata: { ...changed.body.metadata, resourceVersion: '' } })
+  const noOpUpdate = await cluster.put(`${configMaps}/life`, {
+    ...changed.body,
+    metadata: { ...changed.body.metadata, resourceVersion: '' }
+  })
   t.equal(
-    again.body.metadata.resourceVersion,
+    noOpUpdate.body.metadata.resourceVersion,
     changed.body.metadata.resourceVersion,
     'an update without changes keeps the resource version'
   )
@@ -77,10 +80,10 @@ t.test('an object can be created, read, updated and deleted', async t => {
   t.hasStrict(await cluster.remove(`${configMaps}/life?uid=other`), { status: 409 })
   t.hasStrict(await cluster.remove(`${configMaps}/life?resourceVersion=1`), { status: 409 })
   t.hasStrict(await cluster.remove(`${configMaps}/life?dryRun=All`), { status: 200 })
-  const gone = await cluster.remove(`${configMaps}/life`)
-  t.hasStrict(gone, {
+  const deleted = await cluster.remove(`${configMaps}/life`)
+  t.hasStrict(deleted, {
     status: 200,
-    body: { kind: 'Status', status: 'Success', details: { name: 'life', kind: 'configmaps', uid: made.body.metadata.uid } }
+    body: { kind: 'Status', status: 'Success', details: { name: 'life', kind: 'configmaps', uid: created.body.metadata.uid } }
   })
   t.equal((await cluster.get(`${configMaps}/life`)).status, 404)
   t.equal((await cluster.remove(`${configMaps}/life`)).status, 404)
@@ -95,7 +98,7 @@ t.test('merge, strategic merge and JSON patches update an object', async t => {
     spec: { template: { spec: { containers: [{ name: 'd', image: 'x' }] } } }
   })
   t.strictSame(
-    strategic.body.spec.template.spec.containers.map((one: { name: string }) => one.name),
+    strategic.body.spec.template.spec.containers.map((item: { name: string }) => item.name),
     ['d', 'c'],
     'containers merge by name'
   )
@@ -111,8 +114,8 @@ t.test('merge, strategic merge and JSON patches update an object', async t => {
   })
   t.hasStrict(await cluster.patch(path, 'merge-patch+json', { metadata: { resourceVersion: '1' } }), { status: 409 })
   t.hasStrict(await cluster.patch(`${deployments}/none`, 'merge-patch+json', {}), { status: 404 })
-  const dry = await cluster.patch(`${path}?dryRun=All`, 'merge-patch+json', { spec: { replicas: 9 } })
-  t.equal(dry.body.spec.replicas, 9)
+  const dryRun = await cluster.patch(`${path}?dryRun=All`, 'merge-patch+json', { spec: { replicas: 9 } })
+  t.equal(dryRun.body.spec.replicas, 9)
   t.equal((await cluster.get(path)).body.spec.replicas, 3)
   const writes = await Promise.all(
     Array.from({ length: 20 }, (_, index) => cluster.patch(path, 'merge-patch+json', { metadata: { annotations: { [`k${index}`]: 'v' } } }))
@@ -127,11 +130,11 @@ t.test('merge, strategic merge and JSON patches update an object', async t => {
 t.test('the status and scale subresources are updated separately from the object', async t => {
   await cluster.post(deployments, { ...deployment('parts'), status: { replicas: 7 } })
   const path = `${deployments}/parts`
-  const made = (await cluster.get(path)).body
-  t.strictSame(made.status, {}, 'the status in a create request is ignored')
+  const created = (await cluster.get(path)).body
+  t.strictSame(created.status, {}, 'the status in a create request is ignored')
   const status = await cluster.put(`${path}/status`, {
-    ...made,
-    spec: { ...made.spec, replicas: 9 },
+    ...created,
+    spec: { ...created.spec, replicas: 9 },
     status: { replicas: 2, observedGeneration: 1 }
   })
   t.hasStrict(status, { status: 200, body: { spec: { replicas: 2 }, status: { replicas: 2 }, metadata: { generation: 1 } } })
@@ -162,17 +165,20 @@ t.test('a status update keeps the labels that a Job defaults from its template',
   const template = { metadata: { labels: { app: 'a' } }, spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'busybox' }] } }
   const path = '/apis/batch/v1/namespaces/default/jobs'
   const { body: job } = await cluster.post(path, { metadata: { name: 'labelled' }, spec: { suspend: true, template } })
-  const { body: told } = await cluster.put(`${path}/labelled/status`, { metadata: { name: 'labelled' }, spec: { template: {} } })
-  t.strictSame(told.metadata.labels, job.metadata.labels)
-  t.hasStrict(await cluster.put(`${path}/labelled`, told), {
+  const { body: afterStatusUpdate } = await cluster.put(`${path}/labelled/status`, {
+    metadata: { name: 'labelled' },
+    spec: { template: {} }
+  })
+  t.strictSame(afterStatusUpdate.metadata.labels, job.metadata.labels)
+  t.hasStrict(await cluster.put(`${path}/labelled`, afterStatusUpdate), {
     status: 200,
-    body: { metadata: { resourceVersion: told.metadata.resourceVersion } }
+    body: { metadata: { resourceVersion: afterStatusUpdate.metadata.resourceVersion } }
   })
 })
 
 t.test('concurrent creates with generateName get distinct names', async t => {
-  const made = await Promise.all(Array.from({ length: 30 }, () => cluster.post(configMaps, { metadata: { generateName: 'gen-' } })))
-  const names = made.map(({ body }) => body.metadata.name as string)
+  const created = await Promise.all(Array.from({ length: 30 }, () => cluster.post(configMaps, { metadata: { generateName: 'gen-' } })))
+  const names = created.map(({ body }) => body.metadata.name as string)
   t.ok(names.every(name => /^gen-[a-z0-9]{5}$/.test(name)))
   t.equal(new Set(names).size, 30)
 })
@@ -218,8 +224,8 @@ t.test('deletion respects grace periods, finalizers and propagation policies', a
     ['Orphan', 'orphan']
   ] as const) {
     await cluster.post(deployments, deployment(policy.toLowerCase()))
-    const answer = await cluster.remove(`${deployments}/${policy.toLowerCase()}`, { propagationPolicy: policy })
-    t.match(answer.body.metadata, { finalizers: [finalizer], deletionTimestamp: /Z$/, generation: 2 })
+    const response = await cluster.remove(`${deployments}/${policy.toLowerCase()}`, { propagationPolicy: policy })
+    t.match(response.body.metadata, { finalizers: [finalizer], deletionTimestamp: /Z$/, generation: 2 })
   }
   await cluster.post(pods, pod('evicted'))
   t.hasStrict(
@@ -233,8 +239,8 @@ t.test('deletion respects grace periods, finalizers and propagation policies', a
 })
 
 t.test('a terminating namespace rejects new objects, and is removed once it has no finalizers', async t => {
-  const made = await cluster.post('/api/v1/namespaces', { metadata: { name: 'going' } })
-  t.hasStrict(made.body, { spec: { finalizers: ['kubernetes'] }, status: { phase: 'Active' } })
+  const created = await cluster.post('/api/v1/namespaces', { metadata: { name: 'going' } })
+  t.hasStrict(created.body, { spec: { finalizers: ['kubernetes'] }, status: { phase: 'Active' } })
   t.match((await cluster.remove('/api/v1/namespaces/going')).body, {
     status: { phase: 'Terminating' },
     metadata: { deletionTimestamp: /Z$/ }
@@ -253,11 +259,11 @@ t.test('a terminating namespace rejects new objects, and is removed once it has 
 
 t.test('a namespace with additional finalizers stays until all of them are removed', async t => {
   const path = '/api/v1/namespaces/held'
-  const made = await cluster.post('/api/v1/namespaces', {
+  const created = await cluster.post('/api/v1/namespaces', {
     metadata: { name: 'held' },
     spec: { finalizers: ['foregroundDeletion', 'orphan'] }
   })
-  t.hasStrict(made, { status: 201, body: { spec: { finalizers: ['foregroundDeletion', 'orphan', 'kubernetes'] } } })
+  t.hasStrict(created, { status: 201, body: { spec: { finalizers: ['foregroundDeletion', 'orphan', 'kubernetes'] } } })
   await cluster.remove(path)
   for (const finalizers of [['foregroundDeletion', 'orphan'], ['orphan']]) {
     t.hasStrict(await cluster.put(`${path}/finalize`, { metadata: { name: 'held' }, spec: { finalizers } }), { status: 200 })
@@ -268,18 +274,18 @@ t.test('a namespace with additional finalizers stays until all of them are remov
 })
 
 t.test('cluster IPs and node ports are unique under concurrent allocation', async t => {
-  const made = await Promise.all(
+  const created = await Promise.all(
     Array.from({ length: 40 }, (_, index) => cluster.post(services, service(`many-${index}`, { type: 'NodePort' })))
   )
-  t.ok(made.every(({ status }) => status === 201))
-  const ips = made.map(({ body }) => body.spec.clusterIP as string)
-  const ports = made.map(({ body }) => body.spec.ports[0].nodePort as number)
+  t.ok(created.every(({ status }) => status === 201))
+  const ips = created.map(({ body }) => body.spec.clusterIP as string)
+  const ports = created.map(({ body }) => body.spec.ports[0].nodePort as number)
   t.equal(new Set(ips).size, 40)
   t.equal(new Set(ports).size, 40)
   t.ok(ips.every(ip => ip.startsWith('10.96.')))
   t.ok(ports.every(port => port >= 30000 && port <= 32767))
-  const wanted = { type: 'NodePort', clusterIP: '10.96.0.77', ports: [{ port: 80, nodePort: 30077 }] }
-  const race = await Promise.all([1, 2, 3].map(index => cluster.post(services, service(`race-${index}`, wanted))))
+  const requestedSpec = { type: 'NodePort', clusterIP: '10.96.0.77', ports: [{ port: 80, nodePort: 30077 }] }
+  const race = await Promise.all([1, 2, 3].map(index => cluster.post(services, service(`race-${index}`, requestedSpec))))
   t.strictSame(race.map(({ status }) => status).sort(), [201, 422, 422])
   t.match(race.find(({ status }) => status === 422)?.body.message, /provided (IP|port) is already allocated/)
   const winner = race.find(({ status }) => status === 201)?.body.metadata.name as string
@@ -301,10 +307,10 @@ t.test('cluster IPs and node ports are unique under concurrent allocation', asyn
     'a released cluster IP can be allocated again'
   )
   t.strictSame((await cluster.post(services, service('headless', { clusterIP: 'None' }))).body.spec.clusterIPs, ['None'])
-  const own = '/api/v1/namespaces/default/services/kubernetes'
-  t.hasStrict((await cluster.get(own)).body.spec, { clusterIP: '10.96.0.1' })
-  await cluster.remove(own)
-  await cluster.until('the kubernetes Service is recreated', async () => (await cluster.get(own)).status === 200)
+  const kubernetesServicePath = '/api/v1/namespaces/default/services/kubernetes'
+  t.hasStrict((await cluster.get(kubernetesServicePath)).body.spec, { clusterIP: '10.96.0.1' })
+  await cluster.remove(kubernetesServicePath)
+  await cluster.until('the kubernetes Service is recreated', async () => (await cluster.get(kubernetesServicePath)).status === 200)
 })
 
 t.test('lists support selectors, pagination and resource versions', async t => {
@@ -312,7 +318,7 @@ t.test('lists support selectors, pagination and resource versions', async t => {
   for (let index = 0; index < 7; index++) {
     await cluster.post(path, { metadata: { name: `m${index}`, labels: { parity: index % 2 === 0 ? 'even' : 'odd' } } })
   }
-  const names = ({ body }: Answer): string[] => body.items.map((one: { metadata: { name: string } }) => one.metadata.name)
+  const names = ({ body }: TestResponse): string[] => body.items.map((item: { metadata: { name: string } }) => item.metadata.name)
   t.strictSame(names(await cluster.get(`${path}?labelSelector=parity%3Dodd`)), ['m1', 'm3', 'm5'])
   t.strictSame(names(await cluster.get(`${path}?labelSelector=parity+notin+(odd)`)), ['m0', 'm2', 'm4', 'm6'])
   t.strictSame(names(await cluster.get(`${path}?fieldSelector=metadata.name%3Dm4`)), ['m4'])
@@ -330,21 +336,21 @@ t.test('lists support selectors, pagination and resource versions', async t => {
   t.equal(names(await cluster.get(`${path}?resourceVersion=0`)).length, 7)
   t.strictSame(names(await cluster.get(`${path}?limit=2&labelSelector=parity%3Deven`)), ['m0', 'm2'])
 
-  const quiet = '/api/v1/namespaces?limit=1'
-  const unchanged = await cluster.get(quiet)
+  const unchangedListPath = '/api/v1/namespaces?limit=1'
+  const unchanged = await cluster.get(unchangedListPath)
   await cluster.patch(`${path}/m9`, 'merge-patch+json', { data: { a: 'b' } })
   const { revision } = cluster.store.mvcc
   t.equal(cluster.store.mvcc.apply({ type: 'compact', revision }).type, 'compact')
   t.hasStrict(
-    await cluster.get(`${quiet}&continue=${unchanged.body.metadata.continue}`),
+    await cluster.get(`${unchangedListPath}&continue=${unchanged.body.metadata.continue}`),
     { status: 410 },
     'compaction expires a continue token even if the listed kind did not change'
   )
   const expired = await cluster.get(`${path}?limit=3&continue=${first.body.metadata.continue}`)
   t.match(expired, { status: 410, body: { reason: 'Expired', message: /The provided continue parameter is too old/ } })
-  const offered = expired.body.metadata.continue
+  const offeredToken = expired.body.metadata.continue
   t.strictSame(
-    names(await cluster.get(`${path}?limit=9&continue=${offered}`)),
+    names(await cluster.get(`${path}?limit=9&continue=${offeredToken}`)),
     ['m4', 'm5', 'm6', 'm9'],
     'the token in the 410 response continues the list at the current revision'
   )
@@ -355,7 +361,7 @@ t.test('lists support selectors, pagination and resource versions', async t => {
 
 t.test('deletecollection deletes the objects that a list with the same options returns', async t => {
   const path = '/api/v1/namespaces/kube-public/configmaps'
-  const names = ({ body }: Answer): string[] => body.items.map((one: { metadata: { name: string } }) => one.metadata.name)
+  const names = ({ body }: TestResponse): string[] => body.items.map((item: { metadata: { name: string } }) => item.metadata.name)
   for (let index = 0; index < 9; index++) await cluster.post(path, { metadata: { name: `c${index}`, labels: { odd: String(index % 2) } } })
   await cluster.post(path, { metadata: { name: 'other' } })
   const first = await cluster.remove(`${path}?limit=2`)
@@ -386,24 +392,24 @@ t.test('deletecollection deletes the objects that a list with the same options r
 t.test('deletecollection deletes in order, and stops after the batch in which a deletion is rejected', async t => {
   await cluster.post('/api/v1/namespaces', { metadata: { name: 'large' } })
   const path = '/api/v1/namespaces/large/configmaps'
-  const made = Array.from({ length: 200 }, (_, index) => `c${1000 + index}`)
-  const created = await Promise.all(made.map(name => cluster.post(path, configMap(name))))
-  const left = async (): Promise<string[]> => (await cluster.get(path)).body.items.map((one: ApiObject) => one.metadata.name)
+  const created = Array.from({ length: 200 }, (_, index) => `c${1000 + index}`)
+  const createResponses = await Promise.all(created.map(name => cluster.post(path, configMap(name))))
+  const remainingNames = async (): Promise<string[]> => (await cluster.get(path)).body.items.map((item: ApiObject) => item.metadata.name)
   const watch = cluster.watch(`${path}?watch=1&resourceVersion=${(await cluster.get(path)).body.metadata.resourceVersion}`)
-  const { admission } = cluster.servers[0].parts.registry
-  const admit = admission.admitWhole
-  admission.admitWhole = function (asked) {
-    if (asked.call.target.name === 'c1100') throw errors.badRequest('not this one')
-    return admit.call(this, asked)
+  const { admission } = cluster.servers[0].components.registry
+  const admit = admission.admitAndValidate
+  admission.admitAndValidate = function (request) {
+    if (request.call.target.name === 'c1100') throw errors.badRequest('not this one')
+    return admit.call(this, request)
   }
   t.match(await cluster.remove(path), { status: 400, body: { message: 'not this one' } })
-  admission.admitWhole = admit
-  t.strictSame(await left(), ['c1100', ...made.slice(128)])
+  admission.admitAndValidate = admit
+  t.strictSame(await remainingNames(), ['c1100', ...created.slice(128)])
   t.equal((await cluster.remove(path)).body.items.length, 73)
-  await cluster.until('the watch receives every deletion', () => watch.events.length === created.length)
+  await cluster.until('the watch receives every deletion', () => watch.events.length === createResponses.length)
   t.strictSame(
     watch.events.map(({ object }) => object.metadata.name),
-    [...made.slice(0, 100), ...made.slice(101, 128), 'c1100', ...made.slice(128)]
+    [...created.slice(0, 100), ...created.slice(101, 128), 'c1100', ...created.slice(128)]
   )
 })
 
@@ -411,13 +417,13 @@ t.test('a continue token does not expose objects from the namespace that it was 
   await cluster.post('/api/v1/namespaces', { metadata: { name: 'aa' } })
   await cluster.post('/api/v1/namespaces', { metadata: { name: 'bb' } })
   for (const name of ['m', 'n', 'o']) await cluster.post('/api/v1/namespaces/aa/configmaps', configMap(name))
-  const inB = '/api/v1/namespaces/bb/configmaps'
-  await cluster.post(inB, configMap('p'))
+  const otherNamespacePath = '/api/v1/namespaces/bb/configmaps'
+  await cluster.post(otherNamespacePath, configMap('p'))
   const { body } = await cluster.get('/api/v1/namespaces/aa/configmaps?limit=1')
-  await cluster.post(inB, configMap('q')) // This write forces the next page to be read from the store's history.
-  const page = await cluster.get(`${inB}?continue=${body.metadata.continue}`)
+  await cluster.post(otherNamespacePath, configMap('q')) // This write forces the next page to be read from the store's history.
+  const page = await cluster.get(`${otherNamespacePath}?continue=${body.metadata.continue}`)
   t.strictSame(
-    page.body.items.map((one: ApiObject) => `${one.metadata.namespace}/${one.metadata.name}`),
+    page.body.items.map((item: ApiObject) => `${item.metadata.namespace}/${item.metadata.name}`),
     ['bb/p']
   )
 })
@@ -434,7 +440,7 @@ t.test('a new API server can list at a revision from before it started', async t
   await cluster.until('the second API server is ready', () => cluster.facts('control-1/apiserver').ready === true)
   const names = async (query: string): Promise<string[]> => {
     const { body } = await cluster.request({ method: 'GET', path: `${path}&${query}` }, undefined, 1)
-    return body.items.map((one: ApiObject) => one.metadata.name)
+    return body.items.map((item: ApiObject) => item.metadata.name)
   }
   t.strictSame(await names(`resourceVersionMatch=Exact&resourceVersion=${resourceVersion}`), ['old-1', 'old-2', 'old-3'])
   t.strictSame(await names(`limit=5&resourceVersion=${resourceVersion}`), ['old-1', 'old-2', 'old-3'])
@@ -443,13 +449,13 @@ t.test('a new API server can list at a revision from before it started', async t
 })
 
 t.test('a dry run returns the object without creating it', async t => {
-  const dry = await cluster.post(`${configMaps}?dryRun=All`, { metadata: { name: 'dry', resourceVersion: '7', uid: 'mine' } })
+  const dryRun = await cluster.post(`${configMaps}?dryRun=All`, { metadata: { name: 'dry', resourceVersion: '7', uid: 'mine' } })
   t.hasStrict(
-    dry,
+    dryRun,
     { status: 201, body: { metadata: { name: 'dry', resourceVersion: '7' } } },
     'a dry run accepts a resourceVersion, because only the storage layer rejects it'
   )
-  t.not(dry.body.metadata.uid, 'mine')
+  t.not(dryRun.body.metadata.uid, 'mine')
   t.notHas((await cluster.post(`${configMaps}?dryRun=All`, configMap('dry'))).body.metadata, { resourceVersion: /./ })
   t.equal((await cluster.get(`${configMaps}/dry`)).status, 404)
   t.hasStrict((await cluster.post('/apis/events.k8s.io/v1/namespaces/default/events?dryRun=All', newEvent)).body, { note: 'hello' })
@@ -467,7 +473,7 @@ t.test('a dry run returns the object without creating it', async t => {
 })
 
 t.test('invalid log options and rejections by the kubelet are returned as API errors', async t => {
-  const refusals: Readonly<Record<string, readonly [code: string, detail: string]>> = {
+  const rejections: Readonly<Record<string, readonly [code: string, detail: string]>> = {
     early: ['bad request', 'container "c" in pod "p" is waiting to start: ContainerCreating'],
     gone: ['not found', 'pod "p" does not run here'],
     simulated: ['not supported', 'simulated containers write no log'],
@@ -476,16 +482,16 @@ t.test('invalid log options and rejections by the kubelet are returned as API er
   const kubelet: Actor<KubeletProtocol, void, null> = {
     name: 'kubelet',
     init: () => null,
-    on: { logs: (_ctx, _state, { container }) => refuse(...(refusals[container] as readonly [string, string])) }
+    on: { logs: (_ctx, _state, { container }) => reject(...(rejections[container] as readonly [string, string])) }
   }
   cluster.host.start('worker-9/kubelet', kubelet)
-  const containers = Object.keys(refusals).map(name => ({ name, image: 'i' }))
+  const containers = Object.keys(rejections).map(name => ({ name, image: 'i' }))
   await cluster.post(pods, pod('p', { nodeName: 'worker-9', containers }))
   await cluster.post(pods, pod('waits'))
-  const logs = async (query: string): Promise<Watching> => {
-    const watching = cluster.watch(`${pods}/${query}`)
-    await cluster.until(query, () => watching.refused !== undefined || watching.ended !== undefined)
-    return watching
+  const logs = async (query: string): Promise<TestWatch> => {
+    const stream = cluster.watch(`${pods}/${query}`)
+    await cluster.until(query, () => stream.rejection !== undefined || stream.ended !== undefined)
+    return stream
   }
   for (const [query, status, reason, message] of [
     ['p/log?container=early', 400, 'BadRequest', 'container "c" in pod "p" is waiting to start: ContainerCreating'],
@@ -505,7 +511,7 @@ t.test('invalid log options and rejections by the kubelet are returned as API er
     ['p/log?stream=Stderr', 422, 'Invalid', /stream: Forbidden: may not be specified/],
     ['none/log', 404, 'NotFound', 'pods "none" not found']
   ] as const) {
-    t.match((await logs(query)).refused, { status, body: { reason, message } }, query)
+    t.match((await logs(query)).rejection, { status, body: { reason, message } }, query)
   }
   t.equal((await logs('waits/log')).ended, 'end', 'an unscheduled pod has an empty log')
 })
@@ -528,39 +534,39 @@ t.test('an Event is served by both the core API and events.k8s.io', async t => {
 
 t.test('self-subject reviews report the identity and permissions of the caller', async t => {
   const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews'
-  const ask = (verb: string, resource: string) => ({ spec: { resourceAttributes: { verb, resource } } })
-  t.hasStrict((await cluster.post(reviews, ask('list', 'pods'), 'control-0/scheduler')).body.status, { allowed: true })
-  t.hasStrict((await cluster.post(reviews, ask('create', 'pods'), 'control-0/scheduler')).body.status, { allowed: false })
+  const reviewOf = (verb: string, resource: string) => ({ spec: { resourceAttributes: { verb, resource } } })
+  t.hasStrict((await cluster.post(reviews, reviewOf('list', 'pods'), 'control-0/scheduler')).body.status, { allowed: true })
+  t.hasStrict((await cluster.post(reviews, reviewOf('create', 'pods'), 'control-0/scheduler')).body.status, { allowed: false })
   const rules = '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews'
   const all = { verbs: ['*'], apiGroups: ['*'], resources: ['*'] }
-  const mine = async (from?: string) => (await cluster.post(rules, { spec: { namespace: 'default' } }, from)).body.status
-  t.hasStrict(await mine(), { resourceRules: [all], nonResourceRules: [{ verbs: ['*'], nonResourceURLs: ['*'] }], incomplete: false })
-  const { resourceRules } = await mine('control-0/scheduler')
+  const rulesFor = async (from?: string) => (await cluster.post(rules, { spec: { namespace: 'default' } }, from)).body.status
+  t.hasStrict(await rulesFor(), { resourceRules: [all], nonResourceRules: [{ verbs: ['*'], nonResourceURLs: ['*'] }], incomplete: false })
+  const { resourceRules } = await rulesFor('control-0/scheduler')
   t.hasStrict(resourceRules.at(-1), { verbs: ['create'], apiGroups: ['authentication.k8s.io'], resources: ['selfsubjectreviews'] })
   t.notOk(
     resourceRules.some(({ verbs }: { verbs: string[] }) => verbs.includes('*')),
     'the scheduler has no wildcard verbs'
   )
   t.hasStrict((await cluster.post(rules, { spec: {} })).body, { code: 400, message: 'no namespace on request' })
-  const me = await cluster.post('/apis/authentication.k8s.io/v1/selfsubjectreviews', {}, 'worker-1/kubelet')
-  t.hasStrict(me.body.status.userInfo, { username: 'system:node:worker-1', groups: ['system:nodes', 'system:authenticated'] })
+  const selfReview = await cluster.post('/apis/authentication.k8s.io/v1/selfsubjectreviews', {}, 'worker-1/kubelet')
+  t.hasStrict(selfReview.body.status.userInfo, { username: 'system:node:worker-1', groups: ['system:nodes', 'system:authenticated'] })
 })
 
 t.test('the server serves discovery, version, health and OpenAPI endpoints', async t => {
   const list = (await cluster.get('/api/v1')).body
   t.equal(list.kind, 'APIResourceList')
-  const named = (name: string) => list.resources.find((one: { name: string }) => one.name === name)
-  t.hasStrict(named('pods'), {
+  const resourceNamed = (name: string) => list.resources.find((item: { name: string }) => item.name === name)
+  t.hasStrict(resourceNamed('pods'), {
     namespaced: true,
     kind: 'Pod',
     shortNames: ['po'],
     verbs: ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
   })
-  t.equal(named('pods').storageVersionHash, 'xPOwRZ+Yhw8=', 'the storage version hash matches that of upstream')
+  t.equal(resourceNamed('pods').storageVersionHash, 'xPOwRZ+Yhw8=', 'the storage version hash matches that of upstream')
   const newer = (await cluster.get('/apis/events.k8s.io/v1')).body.resources[0]
-  t.equal(newer.storageVersionHash, named('events').storageVersionHash, 'both Event APIs have the same storage version')
-  t.hasStrict(named('pods/eviction'), { group: 'policy', version: 'v1', kind: 'Eviction' })
-  t.hasStrict(named('pods/exec'), { kind: 'PodExecOptions', verbs: ['create', 'get'] })
+  t.equal(newer.storageVersionHash, resourceNamed('events').storageVersionHash, 'both Event APIs have the same storage version')
+  t.hasStrict(resourceNamed('pods/eviction'), { group: 'policy', version: 'v1', kind: 'Eviction' })
+  t.hasStrict(resourceNamed('pods/exec'), { kind: 'PodExecOptions', verbs: ['create', 'get'] })
   const groups = (await cluster.get('/apis')).body.groups.map((group: { name: string }) => group.name)
   t.strictSame(
     [...new Set(kinds.map(({ group }) => group))].filter(group => group !== '' && !groups.includes(group)),
@@ -588,8 +594,8 @@ t.test('the server serves discovery, version, health and OpenAPI endpoints', asy
 t.test('componentstatuses reports the health of the control plane components', async t => {
   const path = '/api/v1/componentstatuses'
   const { body } = await cluster.get(path)
-  const seen = body.items.map(({ metadata, conditions }: any) => [metadata.name, conditions[0].error ?? conditions[0].message])
-  t.strictSame(seen, [
+  const actual = body.items.map(({ metadata, conditions }: any) => [metadata.name, conditions[0].error ?? conditions[0].message])
+  t.strictSame(actual, [
     ['controller-manager', 'no kube-controller-manager leads'],
     ['etcd-0', 'ok'],
     ['scheduler', 'no kube-scheduler leads']

@@ -7,17 +7,17 @@ import { apiVersionOf, kinds } from '../../../../lib/kubernetes/kinds/index.js'
 import { bases } from '../../kinds/drawn.js'
 import { TestCluster } from '../fixture-cluster.js'
 
-function freeze(value: unknown): void {
-  if (typeof value === 'object' && value !== null) Object.values(Object.freeze(value)).forEach(freeze)
+function deepFreeze(value: unknown): void {
+  if (typeof value === 'object' && value !== null) Object.values(Object.freeze(value)).forEach(deepFreeze)
 }
 
 /** Objects of these kinds would make the server call other servers or reject later requests. */
-const configures = /Webhook|APIService|Admission|CustomResourceDefinition|ResourceQuota|LimitRange/
+const skippedKinds = /Webhook|APIService|Admission|CustomResourceDefinition|ResourceQuota|LimitRange/
 
 t.test('an update never mutates the old object', async t => {
   const { admit } = AdmissionChain.prototype
   AdmissionChain.prototype.admit = function (admission) {
-    if (admission.operation === 'UPDATE') Object.values(admission.old ?? {}).forEach(freeze)
+    if (admission.operation === 'UPDATE') Object.values(admission.old ?? {}).forEach(deepFreeze)
     return admit.call(this, admission)
   }
   const cluster = await TestCluster.start()
@@ -25,24 +25,24 @@ t.test('an update never mutates the old object', async t => {
     AdmissionChain.prototype.admit = admit
     cluster.close()
   })
-  await cluster.admitPods()
-  const faults: string[] = []
+  await cluster.createDefaultServiceAccount()
+  const failures: string[] = []
   let updates = 0
   for (const [index, base] of bases.entries()) {
-    const kind = kinds.find(one => one.kind === base.kind && apiVersionOf(one) === base.apiVersion)
-    if (kind === undefined || configures.test(kind.kind)) continue
+    const kind = kinds.find(candidate => candidate.kind === base.kind && apiVersionOf(candidate) === base.apiVersion)
+    if (kind === undefined || skippedKinds.test(kind.kind)) continue
     const path = `/${kind.group === '' ? 'api' : 'apis'}/${base.apiVersion}${kind.namespaced ? '/namespaces/default' : ''}/${kind.plural}`
     // The object has no labels, because a status update then runs defaulting a second time.
     if ((await cluster.post(path, { ...base, metadata: { name: `a${index}` } })).status !== 201) continue
-    const parts = kind.subresources.filter(({ name, part }) => name === 'status' || part !== undefined)
-    for (const part of ['', ...parts.map(({ name }) => `/${name}`)]) {
+    const subresources = kind.subresources.filter(({ name, part }) => name === 'status' || part !== undefined)
+    for (const part of ['', ...subresources.map(({ name }) => `/${name}`)]) {
       const { status, body } = await cluster.patch(`${path}/a${index}${part}`, 'merge-patch+json', {
         metadata: { annotations: { a: part } }
       })
       if (status === 200) updates++
-      if (status >= 500) faults.push(`${kind.plural}${part}: ${body.message}`)
+      if (status >= 500) failures.push(`${kind.plural}${part}: ${body.message}`)
     }
   }
-  t.strictSame(faults, [])
+  t.strictSame(failures, [])
   t.ok(updates > 50)
 })

@@ -7,7 +7,7 @@ import { pod, pods, service, services } from '../samples.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
-await cluster.admitPods()
+await cluster.createDefaultServiceAccount()
 const merge = (path: string, patch: object) => cluster.patch(path, 'merge-patch+json', patch)
 
 t.test('Endpoints are deleted with their Service, unless they have a finalizer', async t => {
@@ -26,10 +26,13 @@ t.test('a PersistentVolume records the time of its last phase transition', async
   const status = '/api/v1/persistentvolumes/a/status'
   const spec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/a' } }
   await cluster.post('/api/v1/persistentvolumes', { metadata: { name: 'a' }, spec })
-  const after = async (change: object) => (await merge(status, { status: change })).body.status.lastPhaseTransitionTime
+  const transitionTimeAfter = async (change: object) => (await merge(status, { status: change })).body.status.lastPhaseTransitionTime
   const old = '2001-01-01T00:00:00Z'
-  t.strictSame([await after({ lastPhaseTransitionTime: old }), await after({ lastPhaseTransitionTime: null })], [old, old])
-  t.ok((await after({ phase: 'Available' })) > old)
+  t.strictSame(
+    [await transitionTimeAfter({ lastPhaseTransitionTime: old }), await transitionTimeAfter({ lastPhaseTransitionTime: null })],
+    [old, old]
+  )
+  t.ok((await transitionTimeAfter({ phase: 'Available' })) > old)
 })
 
 t.test('an AppArmor annotation is copied to the appArmorProfile field', async t => {
@@ -39,7 +42,7 @@ t.test('an AppArmor annotation is copied to the appArmorProfile field', async t 
 })
 
 t.test('autoscaling/v1 round-trips v2 metrics through the same annotations as upstream', async t => {
-  const at = (version: string) => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`
+  const pathOf = (version: string) => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`
   const metric = { name: 'm', selector: { matchLabels: { a: 'b' } } }
   const average = { type: 'AverageValue', averageValue: '1' }
   const metrics = [
@@ -53,12 +56,12 @@ t.test('autoscaling/v1 round-trips v2 metrics through the same annotations as up
   ]
   const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' }
   const spec = { scaleTargetRef, maxReplicas: 2, metrics, behavior: { scaleUp: { stabilizationWindowSeconds: 1 } } }
-  const made = await cluster.post(at('v2'), { metadata: { name: 'a' }, spec })
-  const { annotations } = (await merge(`${at('v1')}/a`, { spec: { maxReplicas: 3 } })).body.metadata
+  const created = await cluster.post(pathOf('v2'), { metadata: { name: 'a' }, spec })
+  const { annotations } = (await merge(`${pathOf('v1')}/a`, { spec: { maxReplicas: 3 } })).body.metadata
   const [first] = JSON.parse(annotations['autoscaling.alpha.kubernetes.io/metrics'])
   t.strictSame(first, { type: 'Pods', pods: { metricName: 'm', targetAverageValue: '1' } })
   t.equal(JSON.parse(annotations['autoscaling.alpha.kubernetes.io/behavior']).ScaleUp.StabilizationWindowSeconds, 1)
-  t.strictSame((await cluster.get(`${at('v2')}/a`)).body.spec, { ...made.body.spec, maxReplicas: 3 })
+  t.strictSame((await cluster.get(`${pathOf('v2')}/a`)).body.spec, { ...created.body.spec, maxReplicas: 3 })
 })
 
 t.test('a certificate request must be signed by its own key', async t => {
@@ -75,15 +78,18 @@ t.test('a certificate request must be signed by its own key', async t => {
 t.test('an access review evaluates field selectors, and a node can read only the claims of its pods', async t => {
   await cluster.post(pods, pod('b', { nodeName: 'n', volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'mine' } }] }))
   await cluster.get(pods)
-  const may = async (resourceAttributes: object) => {
+  const isAllowed = async (resourceAttributes: object) => {
     const spec = { user: 'system:node:n', groups: ['system:nodes'], resourceAttributes }
     return (await cluster.post('/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec })).body.status.allowed
   }
-  const list = (fieldSelector: object) => may({ verb: 'list', resource: 'pods', fieldSelector })
-  const on = (node: string) => ({ requirements: [{ key: 'spec.nodeName', operator: 'In', values: [node] }] })
-  t.strictSame([await list({ rawSelector: 'spec.nodeName=n' }), await list(on('n')), await list(on('other'))], [true, true, false])
-  const claim = (name: string) => may({ verb: 'get', resource: 'persistentvolumeclaims', namespace: 'default', name })
-  t.strictSame([await claim('mine'), await claim('other')], [true, false])
+  const canList = (fieldSelector: object) => isAllowed({ verb: 'list', resource: 'pods', fieldSelector })
+  const nodeSelector = (node: string) => ({ requirements: [{ key: 'spec.nodeName', operator: 'In', values: [node] }] })
+  t.strictSame(
+    [await canList({ rawSelector: 'spec.nodeName=n' }), await canList(nodeSelector('n')), await canList(nodeSelector('other'))],
+    [true, true, false]
+  )
+  const canGetClaim = (name: string) => isAllowed({ verb: 'get', resource: 'persistentvolumeclaims', namespace: 'default', name })
+  t.strictSame([await canGetClaim('mine'), await canGetClaim('other')], [true, false])
 })
 
 t.test('invalid claim statuses, node annotations and endpoint addresses get the errors of upstream', async t => {
@@ -94,13 +100,13 @@ t.test('invalid claim statuses, node annotations and endpoint addresses get the 
   })
   const annotations = { 'scheduler.alpha.kubernetes.io/preferAvoidPods': '{"preferAvoidPods":[{}]}' }
   const slice = { metadata: { name: 'a' }, addressType: 'IPv6', endpoints: [{ addresses: ['2001:DB8::1'] }] }
-  const answers = [
+  const responses = [
     await merge(`${claims}/a/status`, { status: { allocatedResources: { cpu: '1' } } }),
     await cluster.post('/api/v1/nodes', { metadata: { name: 'a', annotations } }),
     await cluster.post('/apis/discovery.k8s.io/v1/namespaces/default/endpointslices', slice)
   ]
   t.strictSame(
-    answers.map(({ body }) => body.details.causes[0].message),
+    responses.map(({ body }) => body.details.causes[0].message),
     [
       'Unsupported value: "cpu": supported values: "storage"',
       'Required value',
@@ -112,8 +118,8 @@ t.test('invalid claim statuses, node annotations and endpoint addresses get the 
 t.test('default FlowSchemas are restored unless their autoupdate annotation is false', async t => {
   const schemas = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas'
   await cluster.until('the default objects are created', () => cluster.facts('control-0/apiserver').complete === true)
-  const kept = { metadata: { annotations: { 'apf.kubernetes.io/autoupdate-spec': 'false' } }, spec: { matchingPrecedence: 77 } }
-  await merge(`${schemas}/kube-scheduler`, kept)
+  const optOutPatch = { metadata: { annotations: { 'apf.kubernetes.io/autoupdate-spec': 'false' } }, spec: { matchingPrecedence: 77 } }
+  await merge(`${schemas}/kube-scheduler`, optOutPatch)
   await merge(`${schemas}/service-accounts`, { spec: { matchingPrecedence: 77 } })
   await cluster.remove(`${schemas}/global-default`)
   const precedence = async (name: string) => (await cluster.get(`${schemas}/${name}`)).body.spec?.matchingPrecedence

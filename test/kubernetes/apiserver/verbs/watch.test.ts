@@ -4,16 +4,16 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import fc from 'fast-check'
 import t from 'tap'
-import { TestCluster, type Watching } from '../fixture-cluster.js'
+import { TestCluster, type TestWatch } from '../fixture-cluster.js'
 
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const configMap = (name: string, labels: Record<string, string> = {}, data: Record<string, string> = {}) => ({
   metadata: { name, labels },
   data
 })
-const settled = (cluster: TestCluster, watching: Watching, count: number): Promise<void> =>
-  cluster.until(`the watch has ${count} events, starting from ${JSON.stringify(watching.types)}`, () => watching.events.length >= count)
-const revisions = (watching: Watching): number[] => watching.events.map(event => Number(event.object.metadata.resourceVersion))
+const waitForEvents = (cluster: TestCluster, watch: TestWatch, count: number): Promise<void> =>
+  cluster.until(`the watch has ${count} events, starting from ${JSON.stringify(watch.types)}`, () => watch.events.length >= count)
+const revisions = (watch: TestWatch): number[] => watch.events.map(event => Number(event.object.metadata.resourceVersion))
 
 t.test('a watch starts with the current state or from the requested resource version', async t => {
   const cluster = await TestCluster.start()
@@ -24,7 +24,7 @@ t.test('a watch starts with the current state or from the requested resource ver
 
   for (const start of ['', '&resourceVersion=0']) {
     const state = cluster.watch(`${configMaps}?watch=1${start}`)
-    await settled(cluster, state, 2)
+    await waitForEvents(cluster, state, 2)
     t.strictSame(state.types, ['ADDED a', 'ADDED b'], `the query watch=1${start} starts with the current state`)
     state.close()
   }
@@ -32,7 +32,7 @@ t.test('a watch starts with the current state or from the requested resource ver
   await cluster.post(configMaps, configMap('c'))
   await cluster.patch(`${configMaps}/a`, 'merge-patch+json', { data: { x: 'y' } })
   await cluster.remove(`${configMaps}/b`)
-  await settled(cluster, since, 3)
+  await waitForEvents(cluster, since, 3)
   t.strictSame(since.types, ['ADDED c', 'MODIFIED a', 'DELETED b'])
   t.strictSame(
     revisions(since),
@@ -42,30 +42,35 @@ t.test('a watch starts with the current state or from the requested resource ver
   t.equal(since.events[2]?.object.metadata.uid, body.metadata.uid, 'a DELETED event carries the last state of the object')
 
   const replay = cluster.watch(`${configMaps}?watch=true&resourceVersion=${version}`)
-  await settled(cluster, replay, 3)
+  await waitForEvents(cluster, replay, 3)
   t.strictSame(replay.events, since.events, 'a later watch from the same version receives the same events')
 
-  const listed = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan`)
-  await settled(cluster, listed, 3)
-  t.strictSame(listed.types, ['ADDED a', 'ADDED c', 'BOOKMARK'])
-  t.hasStrict(listed.events[2]?.object, {
+  const watchList = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan`)
+  await waitForEvents(cluster, watchList, 3)
+  t.strictSame(watchList.types, ['ADDED a', 'ADDED c', 'BOOKMARK'])
+  t.hasStrict(watchList.events[2]?.object, {
     kind: 'ConfigMap',
     metadata: { annotations: { 'k8s.io/initial-events-end': 'true' }, resourceVersion: String(cluster.store.mvcc.revision) }
   })
 
-  const plain = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`)
-  await settled(cluster, plain, 2)
-  t.strictSame(plain.types, ['ADDED a', 'ADDED c'], 'no bookmark ends the initial events unless bookmarks are allowed')
+  const withoutBookmarks = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`)
+  await waitForEvents(cluster, withoutBookmarks, 2)
+  t.strictSame(withoutBookmarks.types, ['ADDED a', 'ADDED c'], 'no bookmark ends the initial events unless bookmarks are allowed')
 
-  const early = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=99999999`)
-  await settled(cluster, early, 1)
-  t.match(early.events[0], { type: 'ERROR', object: { code: 504, reason: 'Timeout', message: /Too large resource version: 99999999/ } })
+  const tooNewWatch = cluster.watch(
+    `${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=99999999`
+  )
+  await waitForEvents(cluster, tooNewWatch, 1)
+  t.match(tooNewWatch.events[0], {
+    type: 'ERROR',
+    object: { code: 504, reason: 'Timeout', message: /Too large resource version: 99999999/ }
+  })
 
   const future = cluster.watch(`${configMaps}?watch=1&resourceVersion=${cluster.store.mvcc.revision + 1}`)
   await cluster.settle()
   await cluster.post(configMaps, configMap('d'))
   await cluster.post(configMaps, configMap('e'))
-  await settled(cluster, future, 1)
+  await waitForEvents(cluster, future, 1)
   t.strictSame(future.types, ['ADDED e'], 'a watch from a future revision receives only later events')
 
   for (const [query, status, message] of [
@@ -74,9 +79,9 @@ t.test('a watch starts with the current state or from the requested resource ver
     ['resourceVersion=x', 400, /invalid resource version/],
     ['labelSelector=a%3D%3D%3D', 400, /unable to parse/]
   ] as const) {
-    const refused = cluster.watch(`${configMaps}?watch=1&${query}`)
-    await cluster.until(query, () => refused.refused !== undefined)
-    t.match(refused.refused, { status, body: { message } }, query)
+    const invalidWatch = cluster.watch(`${configMaps}?watch=1&${query}`)
+    await cluster.until(query, () => invalidWatch.rejection !== undefined)
+    t.match(invalidWatch.rejection, { status, body: { message } }, query)
   }
   t.strictSame(
     cluster.host.logged.filter(line => line.event !== 'listening'),
@@ -88,18 +93,22 @@ t.test('a component can restrict a watch to changes of owner references, finaliz
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'plain', uid: '7' }
-  const said = '{"metadata":{"finalizers":["x"],"ownerReferences":[]}}'
+  const lookalikeJson = '{"metadata":{"finalizers":["x"],"ownerReferences":[]}}'
   const objects: [string, object, object?][] = [
     ['plain', {}],
     ['owned', { ownerReferences: [owner] }],
-    ['says-so', { annotations: { 'last-applied': said, finalizers: 'x' }, labels: { deletionTimestamp: 'x' } }, { ownerReferences: said }],
+    [
+      'says-so',
+      { annotations: { 'last-applied': lookalikeJson, finalizers: 'x' }, labels: { deletionTimestamp: 'x' } },
+      { ownerReferences: lookalikeJson }
+    ],
     ['held', { finalizers: ['example.com/held'] }],
     ['large-owned', { ownerReferences: [owner] }, { much: 'much '.repeat(40_000) }],
     ['large-plain', {}, { much: 'much '.repeat(40_000) }]
   ]
   await cluster.post(configMaps, { metadata: { name: 'early', finalizers: ['example.com/held'] } })
-  const tied = cluster.watch(`${configMaps}?watch=1`, { heads: 'tied' })
-  await settled(cluster, tied, 1)
+  const ownershipWatch = cluster.watch(`${configMaps}?watch=1`, { heads: 'tied' })
+  await waitForEvents(cluster, ownershipWatch, 1)
   for (const [name, metadata, data] of objects) await cluster.post(configMaps, { metadata: { name, ...metadata }, data })
   await cluster.patch(`${configMaps}/plain`, 'merge-patch+json', { metadata: { finalizers: ['example.com/held'] } })
   await cluster.patch(`${configMaps}/plain`, 'merge-patch+json', { metadata: { finalizers: null } })
@@ -119,12 +128,12 @@ t.test('a component can restrict a watch to changes of owner references, finaliz
     'DELETED plain',
     'DELETED owned'
   ]
-  await settled(cluster, tied, all.length)
-  t.strictSame(tied.types, all)
-  t.equal(tied.events[3]?.object.data, undefined, 'only the metadata of a large object is sent')
-  const later = cluster.watch(`${configMaps}?watch=1`, { heads: 'tied' })
-  await settled(cluster, later, 3)
-  t.strictSame(later.types, ['ADDED early', 'ADDED held', 'ADDED large-owned'])
+  await waitForEvents(cluster, ownershipWatch, all.length)
+  t.strictSame(ownershipWatch.types, all)
+  t.equal(ownershipWatch.events[3]?.object.data, undefined, 'only the metadata of a large object is sent')
+  const laterWatch = cluster.watch(`${configMaps}?watch=1`, { heads: 'tied' })
+  await waitForEvents(cluster, laterWatch, 3)
+  t.strictSame(laterWatch.types, ['ADDED early', 'ADDED held', 'ADDED large-owned'])
 })
 
 t.test('informers receive deltas for known objects, and the full object when it is new to them', async t => {
@@ -132,29 +141,29 @@ t.test('informers receive deltas for known objects, and the full object when it 
   t.teardown(() => cluster.close())
   const { body } = await cluster.post(configMaps, configMap('a', { color: 'red' }, { kept: '1' }))
   const path = `${configMaps}?watch=1&resourceVersion=${body.metadata.resourceVersion}`
-  const open = () => [
+  const openWatches = () => [
     cluster.watch(path, { light: true }),
     cluster.watch(path, { light: true, heads: true }),
     cluster.watch(`${path}&labelSelector=color%3Dblue`, { light: true })
   ]
-  const live = open()
+  const live = openWatches()
   await cluster.settle()
   for (const patch of [{ data: { more: '2' } }, { metadata: { labels: { color: 'blue' } } }, { data: { kept: null } }])
     await cluster.patch(`${configMaps}/a`, 'merge-patch+json', patch)
   const list = async (heads: boolean) => (await cluster.request({ method: 'GET', path: configMaps, light: true, heads })).body.items[0]
-  const [whole, head] = [await list(false), await list(true)]
-  t.strictSame([whole.data, whole.metadata.managedFields], [{ more: '2' }, undefined], 'lists for informers omit managedFields')
-  t.strictSame(head, { kind: 'ConfigMap', apiVersion: 'v1', metadata: whole.metadata })
+  const [fullObject, metadataOnly] = [await list(false), await list(true)]
+  t.strictSame([fullObject.data, fullObject.metadata.managedFields], [{ more: '2' }, undefined], 'lists for informers omit managedFields')
+  t.strictSame(metadataOnly, { kind: 'ConfigMap', apiVersion: 'v1', metadata: fullObject.metadata })
   await cluster.remove(`${configMaps}/a`)
-  const told = ({ events }: Watching) => events.map(event => [event.type, 'since' in event, event.object.data])
-  for (const [all, heads, blue] of [live, open()] as [Watching, Watching, Watching][]) {
-    await Promise.all([settled(cluster, all, 4), settled(cluster, heads, 4), settled(cluster, blue, 3)])
+  const summarize = ({ events }: TestWatch) => events.map(event => [event.type, 'since' in event, event.object.data])
+  for (const [all, heads, blue] of [live, openWatches()] as [TestWatch, TestWatch, TestWatch][]) {
+    await Promise.all([waitForEvents(cluster, all, 4), waitForEvents(cluster, heads, 4), waitForEvents(cluster, blue, 3)])
     const end = [
       ['MODIFIED', false, { more: '2' }],
       ['DELETED', true, undefined]
     ]
-    t.strictSame(told(all), [['MODIFIED', true, { more: '2' }], ['MODIFIED', true, undefined], ...end])
-    t.strictSame(told(blue), [['ADDED', false, { more: '2', kept: '1' }], ...end])
+    t.strictSame(summarize(all), [['MODIFIED', true, { more: '2' }], ['MODIFIED', true, undefined], ...end])
+    t.strictSame(summarize(blue), [['ADDED', false, { more: '2', kept: '1' }], ...end])
     t.hasStrict(all.events[0], { since: body.metadata.resourceVersion })
     t.ok(heads.events.every(event => 'since' in event && event.object.data === undefined))
     t.notMatch(JSON.stringify([all.events, blue.events]), 'managedFields')
@@ -166,26 +175,26 @@ t.test('a watch reports ADDED and DELETED when an object starts or stops matchin
   t.teardown(() => cluster.close())
   const red = cluster.watch(`${configMaps}?watch=1&labelSelector=color%3Dred`)
   const one = cluster.watch(`${configMaps}?watch=1&fieldSelector=metadata.name%3Da`)
-  const partial = cluster.watch('/api/v1/configmaps?watch=1&allowWatchBookmarks=true')
+  const allNamespacesWatch = cluster.watch('/api/v1/configmaps?watch=1&allowWatchBookmarks=true')
   await cluster.settle()
   await cluster.post(configMaps, configMap('a', { color: 'red' }))
   await cluster.post(configMaps, configMap('b', { color: 'blue' }))
   await cluster.patch(`${configMaps}/a`, 'merge-patch+json', { metadata: { labels: { color: 'blue' } } })
   const { body } = await cluster.patch(`${configMaps}/b`, 'merge-patch+json', { metadata: { labels: { color: 'red' } } })
   await cluster.remove(`${configMaps}/b`)
-  await settled(cluster, red, 4)
-  await settled(cluster, partial, 6)
+  await waitForEvents(cluster, red, 4)
+  await waitForEvents(cluster, allNamespacesWatch, 6)
   t.strictSame(red.types, ['ADDED a', 'DELETED a', 'ADDED b', 'DELETED b'])
   t.equal(red.events[1]?.object.metadata.labels.color, 'red', 'the DELETED event carries the last state that matched the selector')
   t.equal(red.events[2]?.object.metadata.resourceVersion, body.metadata.resourceVersion)
   t.strictSame(one.types, ['ADDED a', 'MODIFIED a'])
-  t.strictSame(partial.types, ['BOOKMARK', 'ADDED a', 'ADDED b', 'MODIFIED a', 'MODIFIED b', 'DELETED b'])
+  t.strictSame(allNamespacesWatch.types, ['BOOKMARK', 'ADDED a', 'ADDED b', 'MODIFIED a', 'MODIFIED b', 'DELETED b'])
 })
 
 t.test('a watch ends at its timeout, and a watch from too old a version gets 410 Expired', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
-  const brief = cluster.watch(`${configMaps}?watch=1&timeoutSeconds=1&allowWatchBookmarks=true`)
+  const shortWatch = cluster.watch(`${configMaps}?watch=1&timeoutSeconds=1&allowWatchBookmarks=true`)
   const { body } = await cluster.post(configMaps, configMap('a'))
   for (let index = 0; index < 1100; index++) {
     const value = Buffer.from(
@@ -199,34 +208,34 @@ t.test('a watch ends at its timeout, and a watch from too old a version gets 410
   t.match(old.events, [
     { type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'Expired', message: /^too old resource version: \d+ \(\d+\)$/ } }
   ])
-  await cluster.until('the watch with a timeout ends', () => brief.ended !== undefined)
-  t.equal(brief.types.at(-1), 'BOOKMARK', 'the watch ends with a bookmark')
-  t.equal(brief.ended, 'end')
+  await cluster.until('the watch with a timeout ends', () => shortWatch.ended !== undefined)
+  t.equal(shortWatch.types.at(-1), 'BOOKMARK', 'the watch ends with a bookmark')
+  t.equal(shortWatch.ended, 'end')
 })
 
 t.test('no event is lost or duplicated when store members die under load', async t => {
   const cluster = await TestCluster.start({ members: 3 })
   t.teardown(() => cluster.close())
-  const watching = cluster.watch(`${configMaps}?watch=1`)
+  const watch = cluster.watch(`${configMaps}?watch=1`)
   await cluster.settle()
   let written = 0
   for (let round = 0; round < 12; round++) {
     const writes = Array.from({ length: 10 }, () => cluster.post(configMaps, configMap(`m${written++}`)))
     const victim = round % 3
     cluster.host.kill(`control-${victim}/store`)
-    const answers = await Promise.all(writes)
+    const responses = await Promise.all(writes)
     t.ok(
-      answers.every(({ status }) => status === 201),
+      responses.every(({ status }) => status === 201),
       `all writes succeed in round ${round}`
     )
     cluster.startMember(victim)
   }
-  await settled(cluster, watching, written)
-  t.strictSame([...watching.types].sort(), Array.from({ length: written }, (_, index) => `ADDED m${index}`).sort())
-  const seen = revisions(watching)
+  await waitForEvents(cluster, watch, written)
+  t.strictSame([...watch.types].sort(), Array.from({ length: written }, (_, index) => `ADDED m${index}`).sort())
+  const receivedRevisions = revisions(watch)
   t.strictSame(
-    seen,
-    [...new Set(seen)].sort((a, b) => a - b),
+    receivedRevisions,
+    [...new Set(receivedRevisions)].sort((a, b) => a - b),
     'each event arrives once and in order'
   )
   t.equal((await cluster.get(`${configMaps}?limit=1`)).status, 200)
@@ -235,7 +244,7 @@ t.test('no event is lost or duplicated when store members die under load', async
 t.test('the server fails over from a paused store member before a read times out', async t => {
   const cluster = await TestCluster.start({ members: 2 })
   t.teardown(() => cluster.close())
-  const watching = cluster.watch(`${configMaps}?watch=1`)
+  const watch = cluster.watch(`${configMaps}?watch=1`)
   cluster.host.dispatcher.setPaused('control-0/store', true)
   const [read, write] = await Promise.all([
     cluster.get(`${configMaps}?timeout=3s`),
@@ -244,7 +253,7 @@ t.test('the server fails over from a paused store member before a read times out
   t.equal(read.status, 200)
   t.equal(write.status, 504, 'the write times out, because the paused member might still apply it')
   t.equal((await cluster.post(configMaps, configMap('a'))).status, 201, JSON.stringify(write.body))
-  await settled(cluster, watching, 1)
+  await waitForEvents(cluster, watch, 1)
 })
 
 t.test('a read waits for a store that stalls for a few seconds, as it would with etcd', async t => {
@@ -264,7 +273,7 @@ t.test('a read waits for a store that stalls for a few seconds, as it would with
 t.test('after a lost store response, the server checks the outcome instead of repeating the write', async t => {
   const cluster = await TestCluster.start({ members: 2 })
   t.teardown(() => cluster.close())
-  const lose = (meanwhile = (): void => undefined): void => {
+  const loseNextResponse = (meanwhile = (): void => undefined): void => {
     cluster.store.onTxn = () => {
       cluster.store.onTxn = undefined
       setImmediate(() => {
@@ -277,20 +286,20 @@ t.test('after a lost store response, the server checks the outcome instead of re
       return 'hang after'
     }
   }
-  lose()
-  const made = await cluster.post(configMaps, configMap('once'))
-  t.equal(made.status, 201)
+  loseNextResponse()
+  const created = await cluster.post(configMaps, configMap('once'))
+  t.equal(created.status, 201)
   const read = (await cluster.get(`${configMaps}/once`)).body
-  t.equal(read.metadata.uid, made.body.metadata.uid, 'the stored object is the one that this request created')
-  lose()
+  t.equal(read.metadata.uid, created.body.metadata.uid, 'the stored object is the one that this request created')
+  loseNextResponse()
   const changed = await cluster.patch(`${configMaps}/once`, 'merge-patch+json', { data: { a: 'b' } })
   t.equal(changed.status, 200)
   t.equal(changed.body.metadata.resourceVersion, (await cluster.get(`${configMaps}/once`)).body.metadata.resourceVersion)
-  lose()
+  loseNextResponse()
   t.equal((await cluster.remove(`${configMaps}/once`)).status, 200)
   t.equal((await cluster.get(`${configMaps}/once`)).status, 404)
 
-  const change = (edit: (object: any) => void) => (): void => {
+  const editStored = (edit: (object: any) => void) => (): void => {
     const { mvcc } = cluster.store
     const key = '/registry/configmaps/default/quick'
     const read = mvcc.range({ key })
@@ -299,18 +308,18 @@ t.test('after a lost store response, the server checks the outcome instead of re
     const value = new TextEncoder().encode(JSON.stringify(object))
     mvcc.apply({ type: 'txn', compares: [], success: [{ type: 'put', key, value }], failure: [] })
   }
-  lose(change(object => Object.assign(object, { data: { by: 'another' } })))
+  loseNextResponse(editStored(object => Object.assign(object, { data: { by: 'another' } })))
   const changedSince = await cluster.post(configMaps, configMap('quick'))
   t.equal(changedSince.status, 201, 'the create succeeds even if another writer has since modified the object')
   t.ok(
     Number((await cluster.get(`${configMaps}/quick`)).body.metadata.resourceVersion) > Number(changedSince.body.metadata.resourceVersion)
   )
   await cluster.remove(`${configMaps}/quick`)
-  lose(change(object => Object.assign(object.metadata, { uid: 'of another' })))
+  loseNextResponse(editStored(object => Object.assign(object.metadata, { uid: 'of another' })))
   t.equal((await cluster.post(configMaps, configMap('quick'))).status, 504, 'the outcome is indeterminate if the object has another uid')
   await cluster.remove(`${configMaps}/quick`)
   const deletion = { type: 'delete', key: '/registry/configmaps/default/quick' } as const
-  lose(() => void cluster.store.mvcc.apply({ type: 'txn', compares: [], success: [deletion], failure: [] }))
+  loseNextResponse(() => void cluster.store.mvcc.apply({ type: 'txn', compares: [], success: [deletion], failure: [] }))
   t.equal((await cluster.post(configMaps, configMap('quick'))).status, 504, 'the outcome is indeterminate if the object is missing')
   t.equal((await cluster.get(`${configMaps}/quick`)).status, 404, 'an object that was created and then deleted is not recreated')
 })
@@ -321,17 +330,17 @@ t.test('a watch can resume on another or a restarted API server after its server
   cluster.startServer(1)
   const first = cluster.watch(`${configMaps}?watch=1`)
   await cluster.post(configMaps, configMap('a'))
-  await settled(cluster, first, 1)
+  await waitForEvents(cluster, first, 1)
   cluster.host.kill('control-0/apiserver')
   await cluster.until('the watch on the killed server ends', () => first.ended !== undefined)
   await cluster.request({ method: 'POST', path: configMaps, body: configMap('b') }, 'root/test', 1)
   const second = cluster.watch(`${configMaps}?watch=1&resourceVersion=${revisions(first).at(-1)}`, { server: 1 })
   await cluster.request({ method: 'POST', path: configMaps, body: configMap('c') }, 'root/test', 1)
-  await settled(cluster, second, 2)
+  await waitForEvents(cluster, second, 2)
   t.strictSame(second.types, ['ADDED b', 'ADDED c'])
   cluster.startServer(0)
   const third = cluster.watch(`${configMaps}?watch=1&resourceVersion=${revisions(first).at(-1)}`)
-  await settled(cluster, third, 2)
+  await waitForEvents(cluster, third, 2)
   t.strictSame(third.events, second.events, 'a restarted server serves events from before its start')
   await cluster.until('the restarted server is ready', () => cluster.facts('control-0/apiserver').ready === true)
   const { body } = await cluster.get('/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes')
@@ -351,7 +360,7 @@ t.test('unrelated keys and malformed values in the store do not block reads', as
 t.test('compaction past a lagging cache ends its watches, and the cache recovers', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
-  const watching = cluster.watch(`${configMaps}?watch=1`)
+  const watch = cluster.watch(`${configMaps}?watch=1`)
   await cluster.settle()
   cluster.host.kill('control-0/store')
   const value = (name: string) =>
@@ -359,8 +368,8 @@ t.test('compaction past a lagging cache ends its watches, and the cache recovers
   for (const name of ['x', 'y']) cluster.store.mvcc.apply({ type: 'put', key: `/registry/configmaps/default/${name}`, value: value(name) })
   cluster.store.mvcc.apply({ type: 'compact', revision: cluster.store.mvcc.revision })
   cluster.startMember(0)
-  await cluster.until('the watch ends', () => watching.ended !== undefined)
-  t.hasStrict(watching.events.at(-1), { type: 'ERROR', object: { code: 410, reason: 'Expired' } })
+  await cluster.until('the watch ends', () => watch.ended !== undefined)
+  t.hasStrict(watch.events.at(-1), { type: 'ERROR', object: { code: 410, reason: 'Expired' } })
   const list = await cluster.get(configMaps)
   t.strictSame(
     list.body.items.map((one: { metadata: { name: string } }) => one.metadata.name),
@@ -375,7 +384,7 @@ t.test('a slow watcher is disconnected and does not delay other watchers', async
   const other = cluster.watch(`${configMaps}?watch=1`)
   await cluster.settle()
   for (let index = 0; index < 20; index++) await cluster.post(configMaps, configMap(`m${index}`))
-  await settled(cluster, other, 20)
+  await waitForEvents(cluster, other, 20)
   await cluster.until('the slow watch ends', () => slow.ended !== undefined)
   t.equal(slow.ended, 'failed: slow')
   t.strictSame(slow.types, other.types.slice(0, slow.types.length), 'the events that the slow watcher received have no gap')
@@ -390,7 +399,7 @@ t.test('replaying the events of a watch gives the listed state, for any writes a
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 25 }), async steps => {
       const cluster = await TestCluster.start({ members: 2 })
-      const watches: Watching[] = [cluster.watch(`${configMaps}?watch=1&labelSelector=color%3Dred`)]
+      const watches: TestWatch[] = [cluster.watch(`${configMaps}?watch=1&labelSelector=color%3Dred`)]
       for (const [index, { name, act, color }] of steps.entries()) {
         if (act === 'post') await cluster.post(configMaps, configMap(name, { color }))
         else if (act === 'patch') {
@@ -406,14 +415,14 @@ t.test('replaying the events of a watch gives the listed state, for any writes a
         }
       }
       const { body } = await cluster.get(`${configMaps}?labelSelector=color%3Dred`)
-      const wanted = JSON.stringify(
+      const expectedState = JSON.stringify(
         body.items.map((one: { metadata: { name: string; resourceVersion: string } }) => [one.metadata.name, one.metadata.resourceVersion])
       )
       try {
-        for (const watching of watches)
+        for (const watch of watches)
           await cluster.until(
-            `the state ${wanted} is reached, starting from the events ${watching.types}`,
-            () => stateOf(watching) === wanted
+            `the state ${expectedState} is reached, starting from the events ${watch.types}`,
+            () => replayEvents(watch) === expectedState
           )
       } finally {
         cluster.close()
@@ -424,7 +433,7 @@ t.test('replaying the events of a watch gives the listed state, for any writes a
 })
 
 /** Returns the state of a client that has applied all the events. Throws if the events are inconsistent. */
-function stateOf({ events }: Watching): string {
+function replayEvents({ events }: TestWatch): string {
   const state = new Map<string, string>()
   for (const { type, object } of events) {
     const { name, resourceVersion } = object.metadata

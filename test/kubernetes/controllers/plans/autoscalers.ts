@@ -2,19 +2,24 @@
 
 import t from 'tap'
 import type { ApiClient } from '../../../../lib/kubernetes/client/index.js'
-import { failed, ok, type Result, statusError } from '../../../../lib/kubernetes/client/result.js'
-import { failureToldOf } from '../../../../lib/kubernetes/controllers/autoscaler/metric-words.js'
-import { type Answer, askMetric } from '../../../../lib/kubernetes/controllers/autoscaler/metrics.js'
-import { changed, noPast, type Past, pace } from '../../../../lib/kubernetes/controllers/autoscaler/pace.js'
+import { type ApiResult, failed, ok, statusError } from '../../../../lib/kubernetes/client/result.js'
+import { formatMetricFailure } from '../../../../lib/kubernetes/controllers/autoscaler/metric-words.js'
+import { computeReplicasForMetric, type MetricProposal } from '../../../../lib/kubernetes/controllers/autoscaler/metrics.js'
 import {
-  Fault,
-  type Proposal,
-  type Question,
-  replicasByAmount,
-  replicasByPart,
-  replicasByShare,
-  replicasByTotal,
-  requestsOf
+  emptyScalingHistory,
+  normalizeDesiredReplicas,
+  recordScaleEvent,
+  type ScalingHistory
+} from '../../../../lib/kubernetes/controllers/autoscaler/pace.js'
+import {
+  calculatePodRequests,
+  MetricError,
+  type ReplicaCalculatorInput,
+  type ReplicaProposal,
+  replicasForAverageValue,
+  replicasForPerPodTarget,
+  replicasForTotalValue,
+  replicasForUtilization
 } from '../../../../lib/kubernetes/controllers/autoscaler/usage.js'
 import type { HorizontalPodAutoscaler, MetricAmount, MetricSpec, Pod } from '../../../../lib/kubernetes/kinds/index.js'
 import type { Flow } from '../../../../lib/runtime/actor/index.js'
@@ -30,35 +35,35 @@ const tolerance = { up: 0.1, down: 0.1 }
  * - `d300x` is being deleted.
  * - `ep` is pending.
  */
-function question(text: string, isCpu = true): Question {
+function parseInput(text: string, isCpu = true): ReplicaCalculatorInput {
   const samples = new Map<string, { milli: number; atMs: number; windowMs: number }>()
   const pods = text
     .split(' ')
     .filter(Boolean)
-    .map((one): Pod => {
-      const { name = '', milli, traits = '' } = /^(?<name>[a-z])(?<milli>\d+)?(?<traits>[a-z]*)$/.exec(one)?.groups ?? {}
+    .map((token): Pod => {
+      const { name = '', milli, traits = '' } = /^(?<name>[a-z])(?<milli>\d+)?(?<traits>[a-z]*)$/.exec(token)?.groups ?? {}
       if (milli !== undefined) samples.set(name, { milli: Number(milli), atMs: nowMs, windowMs: 30_000 })
       const phase = traits.includes('p') ? 'Pending' : 'Running'
-      const made = pod(name, { phase, deleted: traits.includes('x'), ...(traits.includes('u') ? {} : { ready: 100 }) })
+      const basePod = pod(name, { phase, deleted: traits.includes('x'), ...(traits.includes('u') ? {} : { ready: 100 }) })
       const containers = [{ name: 'c', image: 'i', resources: { requests: { cpu: '1' } } }]
-      return { ...made, spec: { ...made.spec, containers }, status: { ...made.status, startTime: ago(120) } }
+      return { ...basePod, spec: { ...basePod.spec, containers }, status: { ...basePod.status, startTime: ago(120) } }
     })
   return { pods, current: pods.length, samples, tolerance, nowMs, isCpu }
 }
 
-const outcome = (work: () => Proposal): string => {
+const formatProposal = (calculate: () => ReplicaProposal): string => {
   try {
-    const { replicas, milli, percent } = work()
+    const { replicas, milli, percent } = calculate()
     return `${replicas} ${milli}${percent === undefined ? '' : ` ${percent}%`}`
   } catch (error) {
-    if (error instanceof Fault) return error.message
+    if (error instanceof MetricError) return error.message
     throw error
   }
 }
 
 t.test('the autoscaler calculates the desired replicas from metrics and targets', async t => {
-  const requests = (one: Question) => requestsOf(one.pods, 'cpu', undefined)
-  const shares: [pods: string, percent: number, want: string][] = [
+  const requests = (input: ReplicaCalculatorInput) => calculatePodRequests(input.pods, 'cpu', undefined)
+  const utilizationCases: [pods: string, percent: number, want: string][] = [
     ['a500 b500', 50, '2 500 50%'],
     ['a540 b540', 50, '2 540 54%'],
     ['a1000 b1000', 50, '4 1000 100%'],
@@ -74,40 +79,42 @@ t.test('the autoscaler calculates the desired replicas from metrics and targets'
     ['a100u', 50, 'did not receive metrics for targeted pods (pods might be unready)'],
     ['', 50, 'no pods returned by selector while calculating replica count']
   ]
-  for (const [pods, percent, want] of shares) {
-    const one = question(pods)
-    t.equal(outcome(() => replicasByShare(one, percent, () => requests(one))), want, `pods "${pods}" with a target utilization of ${percent}%`) // biome-ignore format: one thought
+  for (const [pods, percent, want] of utilizationCases) {
+    const input = parseInput(pods)
+    t.equal(formatProposal(() => replicasForUtilization(input, percent, () => requests(input))), want, `pods "${pods}" with a target utilization of ${percent}%`) // biome-ignore format: one thought
   }
-  const amounts: [pods: string, target: number, want: string][] = [
+  const averageValueCases: [pods: string, target: number, want: string][] = [
     ['a10 b10', 10, '2 10'],
     ['a30 b10', 10, '4 20'],
     ['a5 b5 c5 d5', 10, '2 5'],
     ['a5 b5 c5 d', 10, '3 5'],
     ['a30u b10', 10, '4 20']
   ]
-  for (const [pods, target, want] of amounts) t.equal(outcome(() => replicasByAmount(question(pods, false), target)), want, `pods "${pods}" with a target average of ${target}`) // biome-ignore format: one thought
+  for (const [pods, target, want] of averageValueCases) t.equal(formatProposal(() => replicasForAverageValue(parseInput(pods, false), target)), want, `pods "${pods}" with a target average of ${target}`) // biome-ignore format: one thought
   t.equal(
-    outcome(() => replicasByTotal(question('a b'), 300, 100)),
+    formatProposal(() => replicasForTotalValue(parseInput('a b'), 300, 100)),
     '6 300'
   )
   t.equal(
-    outcome(() => replicasByTotal(question('a b'), 105, 100)),
+    formatProposal(() => replicasForTotalValue(parseInput('a b'), 105, 100)),
     '2 105'
   )
   t.equal(
-    outcome(() => replicasByTotal(question(''), 250, 100)),
+    formatProposal(() => replicasForTotalValue(parseInput(''), 250, 100)),
     '3 250',
     'a target with no pods can be scaled up'
   )
   t.equal(
-    outcome(() => replicasByPart(2, tolerance, 500, 100)),
+    formatProposal(() => replicasForPerPodTarget(2, tolerance, 500, 100)),
     '5 250'
   )
   t.equal(
-    outcome(() => replicasByPart(5, tolerance, 510, 100)),
+    formatProposal(() => replicasForPerPodTarget(5, tolerance, 510, 100)),
     '5 102'
   )
-  t.throws(() => requestsOf(question('a').pods, 'memory', undefined), { message: 'missing request for memory in container c of Pod a' })
+  t.throws(() => calculatePodRequests(parseInput('a').pods, 'memory', undefined), {
+    message: 'missing request for memory in container c of Pod a'
+  })
 })
 
 const autoscaler = (behavior?: HorizontalPodAutoscaler['spec']['behavior']): HorizontalPodAutoscaler => ({
@@ -118,9 +125,9 @@ const autoscaler = (behavior?: HorizontalPodAutoscaler['spec']['behavior']): Hor
 })
 
 t.test('stabilization windows and scaling policies limit how fast the replicas change', async t => {
-  const past = (...recommended: [replicas: number, secondsAgo: number][]): Past => ({
-    ...noPast,
-    recommended: recommended.map(([replicas, seconds]) => ({ replicas, atMs: nowMs - seconds * 1000 }))
+  const historyOf = (...recommended: [replicas: number, secondsAgo: number][]): ScalingHistory => ({
+    ...emptyScalingHistory,
+    recommendations: recommended.map(([replicas, seconds]) => ({ replicas, atMs: nowMs - seconds * 1000 }))
   })
   const pods = (value: number, periodSeconds = 60) => ({ type: 'Pods', value, periodSeconds })
   const percent = (value: number, periodSeconds = 60) => ({ type: 'Percent', value, periodSeconds })
@@ -130,23 +137,32 @@ t.test('stabilization windows and scaling policies limit how fast the replicas c
     scaleDown: { selectPolicy: 'Max', stabilizationWindowSeconds: seconds, policies }
   })
   type Behavior = HorizontalPodAutoscaler['spec']['behavior']
-  const table: [what: string, Behavior, current: number, desired: number, Past, replicas: number, able: string, limited: string][] = [
-    ['the replicas already match the recommendation', undefined, 5, 5, noPast, 5, 'ReadyForNewScale', 'DesiredWithinRange'],
-    ['up', undefined, 5, 9, noPast, 9, 'ReadyForNewScale', 'DesiredWithinRange'],
-    ['by default the replicas at most double', undefined, 5, 15, noPast, 10, 'ReadyForNewScale', 'ScaleUpLimit'],
-    ['the default scale-up limit is at least four', undefined, 2, 9, noPast, 4, 'ReadyForNewScale', 'ScaleUpLimit'],
-    ['maxReplicas caps the result', undefined, 15, 25, noPast, 20, 'ReadyForNewScale', 'TooManyReplicas'],
-    ['minReplicas is the lower bound', undefined, 3, 1, noPast, 2, 'ReadyForNewScale', 'TooFewReplicas'],
-    ['scaling down waits for five minutes', undefined, 9, 3, past([9, 200]), 9, 'ScaleDownStabilized', 'DesiredWithinRange'],
-    ['scaling down proceeds after five minutes', undefined, 9, 3, past([9, 301]), 3, 'ReadyForNewScale', 'DesiredWithinRange'],
-    ['a policy limits scaling up to two pods a minute', up(pods(2)), 5, 9, noPast, 7, 'ReadyForNewScale', 'ScaleUpLimit'],
-    ['the policy that allows more pods wins', up(pods(2), percent(60)), 5, 9, noPast, 8, 'ReadyForNewScale', 'ScaleUpLimit'],
+  const table: [
+    what: string,
+    Behavior,
+    current: number,
+    desired: number,
+    ScalingHistory,
+    replicas: number,
+    able: string,
+    limited: string
+  ][] = [
+    ['the replicas already match the recommendation', undefined, 5, 5, emptyScalingHistory, 5, 'ReadyForNewScale', 'DesiredWithinRange'],
+    ['up', undefined, 5, 9, emptyScalingHistory, 9, 'ReadyForNewScale', 'DesiredWithinRange'],
+    ['by default the replicas at most double', undefined, 5, 15, emptyScalingHistory, 10, 'ReadyForNewScale', 'ScaleUpLimit'],
+    ['the default scale-up limit is at least four', undefined, 2, 9, emptyScalingHistory, 4, 'ReadyForNewScale', 'ScaleUpLimit'],
+    ['maxReplicas caps the result', undefined, 15, 25, emptyScalingHistory, 20, 'ReadyForNewScale', 'TooManyReplicas'],
+    ['minReplicas is the lower bound', undefined, 3, 1, emptyScalingHistory, 2, 'ReadyForNewScale', 'TooFewReplicas'],
+    ['scaling down waits for five minutes', undefined, 9, 3, historyOf([9, 200]), 9, 'ScaleDownStabilized', 'DesiredWithinRange'],
+    ['scaling down proceeds after five minutes', undefined, 9, 3, historyOf([9, 301]), 3, 'ReadyForNewScale', 'DesiredWithinRange'],
+    ['a policy limits scaling up to two pods a minute', up(pods(2)), 5, 9, emptyScalingHistory, 7, 'ReadyForNewScale', 'ScaleUpLimit'],
+    ['the policy that allows more pods wins', up(pods(2), percent(60)), 5, 9, emptyScalingHistory, 8, 'ReadyForNewScale', 'ScaleUpLimit'],
     [
       'pods added within the period count against the limit',
       up(pods(2)),
       7,
       9,
-      changed(noPast, 2, nowMs - 30_000),
+      recordScaleEvent(emptyScalingHistory, 2, nowMs - 30_000),
       7,
       'ReadyForNewScale',
       'ScaleUpLimit'
@@ -156,7 +172,7 @@ t.test('stabilization windows and scaling policies limit how fast the replicas c
       up(pods(2)),
       7,
       9,
-      changed(noPast, 2, nowMs - 61_000),
+      recordScaleEvent(emptyScalingHistory, 2, nowMs - 61_000),
       9,
       'ReadyForNewScale',
       'DesiredWithinRange'
@@ -166,18 +182,18 @@ t.test('stabilization windows and scaling policies limit how fast the replicas c
       down(0, percent(100)),
       9,
       3,
-      past([9, 10]),
+      historyOf([9, 10]),
       3,
       'ReadyForNewScale',
       'DesiredWithinRange'
     ],
-    ['a policy limits scaling down to 50%', down(0, percent(50)), 10, 3, noPast, 5, 'ReadyForNewScale', 'ScaleDownLimit'],
+    ['a policy limits scaling down to 50%', down(0, percent(50)), 10, 3, emptyScalingHistory, 5, 'ReadyForNewScale', 'ScaleDownLimit'],
     [
       'scaling down uses the highest recommendation in the window',
       down(60, percent(100)),
       9,
       3,
-      past([8, 10]),
+      historyOf([8, 10]),
       8,
       'ScaleDownStabilized',
       'DesiredWithinRange'
@@ -187,7 +203,7 @@ t.test('stabilization windows and scaling policies limit how fast the replicas c
       { ...up(), scaleDown: { selectPolicy: 'Disabled' } },
       9,
       3,
-      noPast,
+      emptyScalingHistory,
       9,
       'ReadyForNewScale',
       'ScaleDownLimit'
@@ -197,29 +213,33 @@ t.test('stabilization windows and scaling policies limit how fast the replicas c
       { scaleUp: { selectPolicy: 'Max', stabilizationWindowSeconds: 60, policies: [percent(100)] } },
       5,
       9,
-      past([6, 30]),
+      historyOf([6, 30]),
       6,
       'ScaleUpStabilized',
       'DesiredWithinRange'
     ]
   ]
-  for (const [what, behavior, current, desired, before, replicas, able, limited] of table) {
-    const found = pace(autoscaler(behavior), current, desired, before, nowMs)
-    t.strictSame([found.replicas, found.able.reason, found.limited.reason], [replicas, able, limited], what)
+  for (const [title, behavior, current, desired, history, replicas, ableToScaleReason, scalingLimitedReason] of table) {
+    const result = normalizeDesiredReplicas(autoscaler(behavior), current, desired, history, nowMs)
+    t.strictSame(
+      [result.replicas, result.ableToScale.reason, result.scalingLimited.reason],
+      [replicas, ableToScaleReason, scalingLimitedReason],
+      title
+    )
   }
 })
 
-type Replies = Readonly<Record<string, unknown>>
+type Responses = Readonly<Record<string, unknown>>
 
 /**
  * Returns a client that looks up its responses by path, ignoring the query. A number stands for an error with that
  * status code whose body is plain text instead of a Status.
  */
-const apiOf = (replies: Replies): ApiClient => {
+const fakeClient = (responses: Responses): ApiClient => {
   // biome-ignore lint/correctness/useYield: it answers at once.
-  const call = function* (_: string, path: string): Flow<Result<unknown>> {
-    const reply = replies[path.split('?')[0] ?? ''] ?? 404
-    return typeof reply === 'number' ? failed(statusError(reply, 'text')) : ok(reply)
+  const call = function* (_: string, path: string): Flow<ApiResult<unknown>> {
+    const response = responses[path.split('?')[0] ?? ''] ?? 404
+    return typeof response === 'number' ? failed(statusError(response, 'text')) : ok(response)
   }
   return { call } as unknown as ApiClient
 }
@@ -233,15 +253,15 @@ t.test('the autoscaler reports the expected name or error message for each type 
     object: { describedObject: { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: 'main' }, metric: { name: 'rps' }, target }
   })
   const custom = '/apis/custom.metrics.k8s.io'
-  const served: Replies = { [custom]: { versions: [{ version: 'v1beta1' }] } }
+  const served: Responses = { [custom]: { versions: [{ version: 'v1beta1' }] } }
   const items = { items: [{ value: '30' }] }
-  const inGo = '&LabelSelector{MatchLabels:map[string]string{a: 1,b: 2,},MatchExpressions:[]LabelSelectorRequirement{},}'
-  const unserved = 'the server could not find the requested resource'
-  const table: [MetricSpec, Replies, want: string][] = [
+  const goSelectorText = '&LabelSelector{MatchLabels:map[string]string{a: 1,b: 2,},MatchExpressions:[]LabelSelectorRequirement{},}'
+  const notFoundMessage = 'the server could not find the requested resource'
+  const table: [MetricSpec, Responses, want: string][] = [
     [
       resourceMetric('cpu', { averageUtilization: 50 }),
       {},
-      `failed to get cpu resource metric value: failed to get cpu utilization: unable to get metrics for resource cpu: unable to fetch metrics from resource metrics API: ${unserved} (get pods.metrics.k8s.io)`
+      `failed to get cpu resource metric value: failed to get cpu utilization: unable to get metrics for resource cpu: unable to fetch metrics from resource metrics API: ${notFoundMessage} (get pods.metrics.k8s.io)`
     ],
     [
       resourceMetric('memory', { averageValue: '1Gi' }),
@@ -256,17 +276,17 @@ t.test('the autoscaler reports the expected name or error message for each type 
     [
       object({ value: '10' }),
       served,
-      `failed to get object metric value: unable to get metric rps: Ingress on shop main/unable to fetch metrics from custom metrics API: ${unserved} (get ingresses.networking.k8s.io.custom.metrics.k8s.io)`
+      `failed to get object metric value: unable to get metric rps: Ingress on shop main/unable to fetch metrics from custom metrics API: ${notFoundMessage} (get ingresses.networking.k8s.io.custom.metrics.k8s.io)`
     ],
     [
       external({ value: '10' }),
       { '/apis/external.metrics.k8s.io/v1beta1/namespaces/shop/queue': 503 },
-      `failed to get queue external metric value: failed to get external metric queue: unable to get external metric shop/queue/${inGo}: unable to fetch metrics from external metrics API: the server is currently unable to handle the request (get queue.external.metrics.k8s.io)`
+      `failed to get queue external metric value: failed to get external metric queue: unable to get external metric shop/queue/${goSelectorText}: unable to fetch metrics from external metrics API: the server is currently unable to handle the request (get queue.external.metrics.k8s.io)`
     ],
     [
       external({ value: '10' }),
       { '/apis/external.metrics.k8s.io/v1beta1/namespaces/shop/queue': items },
-      `3 external metric queue(${inGo})`
+      `3 external metric queue(${goSelectorText})`
     ],
     [
       object({ value: '10' }),
@@ -280,21 +300,21 @@ t.test('the autoscaler reports the expected name or error message for each type 
     ]
   ]
   const target = {
-    ...question('a'),
+    ...parseInput('a'),
     autoscaler: { ...autoscaler(), metadata: { name: 'h', namespace: 'shop' } },
     selector: 'app=a',
     replicas: 1,
-    observed: 1
+    statusReplicas: 1
   }
-  for (const [spec, replies, want] of table) {
-    let told: string
+  for (const [spec, responses, want] of table) {
+    let actual: string
     try {
-      const { value: answer } = askMetric(apiOf(replies), target, spec).next()
-      told = `${(answer as Answer).replicas} ${(answer as Answer).name}`
+      const { value: result } = computeReplicasForMetric(fakeClient(responses), target, spec).next()
+      actual = `${(result as MetricProposal).replicas} ${(result as MetricProposal).name}`
     } catch (error) {
-      if (!(error instanceof Fault)) throw error
-      told = failureToldOf(spec, error.message)
+      if (!(error instanceof MetricError)) throw error
+      actual = formatMetricFailure(spec, error.message)
     }
-    t.equal(told, want)
+    t.equal(actual, want)
   }
 })

@@ -1,12 +1,12 @@
 // Tests when CronJobs run, and which finished Jobs they keep.
 
 import t from 'tap'
-import { jobOf, planCronJob, surplusJobs } from '../../../../lib/kubernetes/controllers/cron-job/cron-plan.js'
+import { buildJob, jobsOverHistoryLimit, planCronJob } from '../../../../lib/kubernetes/controllers/cron-job/cron-plan.js'
 import { nextRunMs } from '../../../../lib/kubernetes/controllers/cron-job/next-run.js'
 import { type CronJob, type Job, parseSchedule } from '../../../../lib/kubernetes/kinds/index.js'
 import { formatTime, parseTime } from '../../../../lib/kubernetes/object/index.js'
 
-const at = (text: string): number => parseTime(`${text}Z`) as number
+const utcMs = (text: string): number => parseTime(`${text}Z`) as number
 
 t.test('the next run time follows the cron schedule and the time zone', async t => {
   const table: [schedule: string, zone: string, after: string, next: string | undefined][] = [
@@ -32,8 +32,8 @@ t.test('the next run time follows the cron schedule and the time zone', async t 
   for (const [text, zone, after, next] of table) {
     const schedule = parseSchedule(text)
     if (typeof schedule === 'string') throw new Error(schedule)
-    const found = nextRunMs(schedule, zone, at(after))
-    t.equal(found === undefined ? undefined : formatTime(found).slice(0, -1), next, `${text} ${zone} after ${after}`)
+    const nextMs = nextRunMs(schedule, zone, utcMs(after))
+    t.equal(nextMs === undefined ? undefined : formatTime(nextMs).slice(0, -1), next, `${text} ${zone} after ${after}`)
   }
 })
 
@@ -94,12 +94,12 @@ t.test('a CronJob starts a Job only when one is due and allowed', async t => {
     ['an @every schedule that is not due yet', cronJob({ schedule: '@every 7m' }), '10:05:00', undefined, '10:07:30'],
     ['an @every schedule that is due', cronJob({ schedule: '@every 7m' }), '10:08:00', '10:07:30', '10:14:30']
   ]
-  const clock = (ms: number | undefined): string | undefined => (ms === undefined ? undefined : formatTime(ms).slice(11, 19))
-  for (const [what, one, now, start, next, reason] of table) {
-    const plan = planCronJob(one, at(`2026-01-01T${now}`))
-    t.strictSame([clock(plan.startMs), clock(plan.nextMs), plan.notes[0]?.reason], [start, next, reason], what)
+  const timeOfDay = (ms: number | undefined): string | undefined => (ms === undefined ? undefined : formatTime(ms).slice(11, 19))
+  for (const [title, input, now, start, next, reason] of table) {
+    const plan = planCronJob(input, utcMs(`2026-01-01T${now}`))
+    t.strictSame([timeOfDay(plan.startMs), timeOfDay(plan.nextSyncMs), plan.notes[0]?.reason], [start, next, reason], title)
   }
-  t.hasStrict(jobOf(cronJob({ timeZone: 'Asia/Kolkata' }), at('2026-01-01T11:00:00')).metadata, {
+  t.hasStrict(buildJob(cronJob({ timeZone: 'Asia/Kolkata' }), utcMs('2026-01-01T11:00:00')).metadata, {
     name: 'c-29454420',
     annotations: { 'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-01T16:30:00+05:30' },
     ownerReferences: [{ kind: 'CronJob' }]
@@ -107,19 +107,19 @@ t.test('a CronJob starts a Job only when one is due and allowed', async t => {
 })
 
 t.test('the oldest finished Jobs beyond the history limits are deleted', async t => {
-  const over = (name: string, type: string, startTime: string): Job => ({
-    ...(jobOf(cronJob(), 0) as Job),
+  const finishedJob = (name: string, type: string, startTime: string): Job => ({
+    ...(buildJob(cronJob(), 0) as Job),
     metadata: { name },
     status: { startTime: `2026-01-01T${startTime}:00Z`, conditions: [{ type, status: 'True' }] }
   })
   const jobs = [
-    over('c', 'Complete', '12:00'),
-    over('a', 'Complete', '10:00'),
-    over('b', 'Complete', '11:00'),
-    over('f', 'Failed', '09:00')
+    finishedJob('c', 'Complete', '12:00'),
+    finishedJob('a', 'Complete', '10:00'),
+    finishedJob('b', 'Complete', '11:00'),
+    finishedJob('f', 'Failed', '09:00')
   ]
   const surplus = (spec: Partial<CronJob['spec']>): string =>
-    surplusJobs(cronJob(spec), jobs)
+    jobsOverHistoryLimit(cronJob(spec), jobs)
       .map(({ metadata }) => metadata.name)
       .join('')
   t.equal(surplus({ successfulJobsHistoryLimit: 1, failedJobsHistoryLimit: 1 }), 'ab')

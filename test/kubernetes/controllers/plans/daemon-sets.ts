@@ -2,12 +2,12 @@
 
 import t from 'tap'
 import {
-  type DaemonView,
-  daemonStatus,
-  planDaemons,
+  calculateDaemonSetStatus,
+  type DaemonSetSnapshot,
+  planDaemonPods,
   planDaemonUpdate
 } from '../../../../lib/kubernetes/controllers/daemon-set/daemon-plan.js'
-import { daemonPod, fitnessOf, nodeOf } from '../../../../lib/kubernetes/controllers/daemon-set/daemon-pod.js'
+import { buildDaemonPod, checkNodeEligibility, targetNodeOf } from '../../../../lib/kubernetes/controllers/daemon-set/daemon-pod.js'
 import type { DaemonSet, Node, Pod, Taint } from '../../../../lib/kubernetes/kinds/index.js'
 import { nowMs, pod } from './objects.js'
 
@@ -18,7 +18,7 @@ const node = (name: string, labels: Record<string, string> = {}, taints: Taint[]
   spec: { taints }
 })
 
-const set = (maxUnavailable: number | string = 1, maxSurge: number | string = 0, spec: Partial<Pod['spec']> = {}): DaemonSet => ({
+const daemonSet = (maxUnavailable: number | string = 1, maxSurge: number | string = 0, spec: Partial<Pod['spec']> = {}): DaemonSet => ({
   apiVersion: 'apps/v1',
   kind: 'DaemonSet',
   metadata: { name: 'd', namespace: 'default', uid: 'uid-d', generation: 3 },
@@ -34,39 +34,39 @@ const set = (maxUnavailable: number | string = 1, maxSurge: number | string = 0,
  * Further letters mean: o = old template, r = not ready, d = being deleted, f = failed, s = succeeded, w = not bound
  * yet.
  */
-const podsOf = (text: string): Pod[] =>
+const parsePods = (text: string): Pod[] =>
   text
     .split(' ')
     .filter(Boolean)
-    .map(one => {
-      const [on = '', traits] = [one[0], one.slice(1)]
+    .map(token => {
+      const [nodeName = '', traits] = [token[0], token.slice(1)]
       const phase = traits.includes('f') ? 'Failed' : traits.includes('s') ? 'Succeeded' : 'Running'
       const labels = { app: 'd', 'controller-revision-hash': traits.includes('o') ? 'old' : 'new' }
-      const made = pod(one, { node: traits.includes('w') ? '' : on, phase, labels, deleted: traits.includes('d'), ...(/[rfsw]/.test(traits) ? {} : { ready: 60 }) }) // biome-ignore format: one thought
+      const basePod = pod(token, { node: traits.includes('w') ? '' : nodeName, phase, labels, deleted: traits.includes('d'), ...(/[rfsw]/.test(traits) ? {} : { ready: 60 }) }) // biome-ignore format: one thought
       return {
-        ...made,
-        spec: { ...made.spec, ...(traits.includes('w') ? { affinity: daemonPod(set(), on, 'new').spec.affinity } : {}) }
+        ...basePod,
+        spec: { ...basePod.spec, ...(traits.includes('w') ? { affinity: buildDaemonPod(daemonSet(), nodeName, 'new').spec.affinity } : {}) }
       } as Pod
     })
 
-const view = (one: DaemonSet, nodes: string, pods: string): DaemonView => ({
-  set: one,
+const view = (input: DaemonSet, nodes: string, pods: string): DaemonSetSnapshot => ({
+  set: input,
   nodes: [...nodes].map(name => node(name.toLowerCase(), {}, name === name.toLowerCase() ? [] : [{ key: 'k', effect: 'NoSchedule' }])),
-  pods: podsOf(pods),
+  pods: parsePods(pods),
   hash: 'new',
   nowMs
 })
 
-const said = ({ create, remove }: { create: readonly string[]; remove: readonly Pod[] }): string =>
+const formatPlan = ({ create, remove }: { create: readonly string[]; remove: readonly Pod[] }): string =>
   [...create.map(name => `+${name}`), ...remove.map(({ metadata }) => `-${metadata.name}`)].join(' ')
 
 t.test('node selectors and taints decide where a daemon pod may start and stay', async t => {
   const taint = (effect: string, key = 'k'): Taint[] => [{ key, effect }]
-  const selecting = { nodeSelector: { disk: 'ssd' } }
+  const withNodeSelector = { nodeSelector: { disk: 'ssd' } }
   const table: [what: string, Partial<Pod['spec']>, Node, shouldRun: boolean, mayStay: boolean][] = [
     ['any', {}, node('a'), true, true],
-    ['the node matches the node selector', selecting, node('a', { disk: 'ssd' }), true, true],
-    ['the node does not match the node selector', selecting, node('a'), false, false],
+    ['the node matches the node selector', withNodeSelector, node('a', { disk: 'ssd' }), true, true],
+    ['the node does not match the node selector', withNodeSelector, node('a'), false, false],
     ['nodeName names this node', { nodeName: 'a' }, node('a'), true, true],
     ['nodeName names another node', { nodeName: 'b' }, node('a'), false, false],
     ['the node has a NoSchedule taint', {}, node('a', {}, taint('NoSchedule')), false, true],
@@ -90,10 +90,11 @@ t.test('node selectors and taints decide where a daemon pod may start and stay',
       true
     ]
   ]
-  for (const [what, spec, one, shouldRun, mayStay] of table) t.strictSame(fitnessOf(one, set(1, 0, spec)), { shouldRun, mayStay }, what)
-  const made = daemonPod(set(), 'a', 'h')
-  t.equal(nodeOf({ ...pod('x', { node: '' }), spec: made.spec }), 'a')
-  t.equal(made.metadata.labels?.['controller-revision-hash'], 'h')
+  for (const [title, spec, input, shouldRun, shouldContinueRunning] of table)
+    t.strictSame(checkNodeEligibility(input, daemonSet(1, 0, spec)), { shouldRun, shouldContinueRunning }, title)
+  const basePod = buildDaemonPod(daemonSet(), 'a', 'h')
+  t.equal(targetNodeOf({ ...pod('x', { node: '' }), spec: basePod.spec }), 'a')
+  t.equal(basePod.metadata.labels?.['controller-revision-hash'], 'h')
 })
 
 t.test('a DaemonSet keeps one pod on every eligible node', async t => {
@@ -109,34 +110,41 @@ t.test('a DaemonSet keeps one pod on every eligible node', async t => {
     ['an unbound pod for a deleted node is deleted', 'a', 'a bw', '-bw'],
     ['the controller does not delete a pod that is bound to a deleted node', 'a', 'a b', '']
   ]
-  for (const [what, nodes, pods, want] of table) t.equal(said(planDaemons(view(set(), nodes, pods), () => true)), want, what)
-  t.equal(said(planDaemons(view(set(), 'a', 'af'), () => false)), '', 'a failed pod is not deleted during the backoff')
-  const surging: [pods: string, steps: string][] = [
+  for (const [title, nodes, pods, want] of table)
+    t.equal(formatPlan(planDaemonPods(view(daemonSet(), nodes, pods), () => true)), want, title)
+  t.equal(formatPlan(planDaemonPods(view(daemonSet(), 'a', 'af'), () => false)), '', 'a failed pod is not deleted during the backoff')
+  const surgeCases: [pods: string, steps: string][] = [
     ['ad', '+a'],
     ['a ao', '-ao'],
     ['ar ao', ''],
     ['ar aor', '-aor']
   ]
-  for (const [pods, want] of surging)
-    t.equal(said(planDaemons(view(set(0, 1), 'a', pods), () => true)), want, `with maxSurge and the pods "${pods}"`)
+  for (const [pods, want] of surgeCases)
+    t.equal(formatPlan(planDaemonPods(view(daemonSet(0, 1), 'a', pods), () => true)), want, `with maxSurge and the pods "${pods}"`)
 })
 
 t.test('a DaemonSet update respects maxUnavailable and maxSurge', async t => {
   const table: [what: string, DaemonSet, nodes: string, pods: string, steps: string][] = [
-    ['one old pod is deleted at a time', set(), 'abc', 'ao bo co', '-ao'],
-    ['the next old pod is deleted once the new one is available', set(), 'abc', 'a bo co', '-bo'],
-    ['the update waits for a new pod to become ready', set(), 'abc', 'ar bo co', ''],
-    ['the update waits for a terminating pod', set(), 'abc', 'aod bo co', ''],
-    ['an unready old pod is deleted immediately', set(), 'abc', 'aor bo co', '-aor'],
-    ['maxUnavailable can be a percentage', set('50%'), 'abcd', 'ao bo co do', '-ao -bo'],
-    ['the OnDelete strategy deletes no pod', { ...set(), spec: { ...set().spec, updateStrategy: { type: 'OnDelete' } } }, 'a', 'ao', ''],
-    ['with maxSurge, the new pod is created first', set(0, 1), 'abc', 'ao bo co', '+a'],
-    ['with maxSurge, the update waits for the new pod to become ready', set(0, 1), 'abc', 'ar ao bo co', ''],
-    ['with maxSurge, the old pod is deleted once the new one is available', set(0, 1), 'abc', 'a ao bo co', '+b -ao'],
-    ['with maxSurge, an unready old pod is replaced immediately', set(0, 1), 'abc', 'aor bo co', '+a +b'],
-    ['maxSurge can be a percentage', set(0, '50%'), 'abcd', 'ao bo co do', '+a +b']
+    ['one old pod is deleted at a time', daemonSet(), 'abc', 'ao bo co', '-ao'],
+    ['the next old pod is deleted once the new one is available', daemonSet(), 'abc', 'a bo co', '-bo'],
+    ['the update waits for a new pod to become ready', daemonSet(), 'abc', 'ar bo co', ''],
+    ['the update waits for a terminating pod', daemonSet(), 'abc', 'aod bo co', ''],
+    ['an unready old pod is deleted immediately', daemonSet(), 'abc', 'aor bo co', '-aor'],
+    ['maxUnavailable can be a percentage', daemonSet('50%'), 'abcd', 'ao bo co do', '-ao -bo'],
+    [
+      'the OnDelete strategy deletes no pod',
+      { ...daemonSet(), spec: { ...daemonSet().spec, updateStrategy: { type: 'OnDelete' } } },
+      'a',
+      'ao',
+      ''
+    ],
+    ['with maxSurge, the new pod is created first', daemonSet(0, 1), 'abc', 'ao bo co', '+a'],
+    ['with maxSurge, the update waits for the new pod to become ready', daemonSet(0, 1), 'abc', 'ar ao bo co', ''],
+    ['with maxSurge, the old pod is deleted once the new one is available', daemonSet(0, 1), 'abc', 'a ao bo co', '+b -ao'],
+    ['with maxSurge, an unready old pod is replaced immediately', daemonSet(0, 1), 'abc', 'aor bo co', '+a +b'],
+    ['maxSurge can be a percentage', daemonSet(0, '50%'), 'abcd', 'ao bo co do', '+a +b']
   ]
-  for (const [what, one, nodes, pods, want] of table) t.equal(said(planDaemonUpdate(view(one, nodes, pods))), want, what)
+  for (const [title, input, nodes, pods, want] of table) t.equal(formatPlan(planDaemonUpdate(view(input, nodes, pods))), want, title)
 })
 
 t.test('the status of a DaemonSet counts its scheduled, ready and updated pods', async t => {
@@ -146,5 +154,9 @@ t.test('the status of a DaemonSet counts its scheduled, ready and updated pods',
     ['aB', 'a b', { desiredNumberScheduled: 1, numberMisscheduled: 1, observedGeneration: 3 }]
   ]
   for (const [nodes, pods, want] of table)
-    t.match(daemonStatus(view(set(), nodes, pods), undefined), want, `the status for the nodes "${nodes}" and the pods "${pods}"`)
+    t.match(
+      calculateDaemonSetStatus(view(daemonSet(), nodes, pods), undefined),
+      want,
+      `the status for the nodes "${nodes}" and the pods "${pods}"`
+    )
 })

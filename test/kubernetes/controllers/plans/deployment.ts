@@ -3,8 +3,8 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  desiredAnnotation,
-  maxAnnotation,
+  desiredReplicasAnnotation,
+  maxReplicasAnnotation,
   newReplicaSetAnnotations
 } from '../../../../lib/kubernetes/controllers/deployment/deployment-annotations.js'
 import {
@@ -16,8 +16,12 @@ import {
   totalAvailable,
   totalSize
 } from '../../../../lib/kubernetes/controllers/deployment/deployment-plan.js'
-import { countedStatus, pausedCondition, rolloutStatus } from '../../../../lib/kubernetes/controllers/deployment/deployment-status.js'
-import { resolveBounds } from '../../../../lib/kubernetes/controllers/deployment/rollout-bounds.js'
+import {
+  calculateBaseStatus,
+  calculateRolloutStatus,
+  pausedCondition
+} from '../../../../lib/kubernetes/controllers/deployment/deployment-status.js'
+import { resolveRolloutBounds } from '../../../../lib/kubernetes/controllers/deployment/rollout-bounds.js'
 import { sameTemplate, templateHash } from '../../../../lib/kubernetes/controllers/pods/template-hash.js'
 import type { Deployment, ReplicaSet } from '../../../../lib/kubernetes/kinds/index.js'
 import type { IntOrString } from '../../../../lib/kubernetes/object/index.js'
@@ -39,12 +43,12 @@ t.test('maxSurge rounds up, maxUnavailable rounds down, and they are never both 
   ]
   for (const [replicas, surge, unavailable, maxSurge, maxUnavailable] of table) {
     t.strictSame(
-      resolveBounds(deployment(replicas, surge, unavailable)),
+      resolveRolloutBounds(deployment(replicas, surge, unavailable)),
       { maxSurge, maxUnavailable },
       `${replicas} replicas with maxSurge ${surge} and maxUnavailable ${unavailable}`
     )
   }
-  t.strictSame(resolveBounds(deployment(5, 1, 1, { strategy: { type: 'Recreate' } })), { maxSurge: 0, maxUnavailable: 0 })
+  t.strictSame(resolveRolloutBounds(deployment(5, 1, 1, { strategy: { type: 'Recreate' } })), { maxSurge: 0, maxUnavailable: 0 })
 })
 
 // Just after an old ReplicaSet is scaled down, its stale status still counts the pods that are about to be deleted.
@@ -76,13 +80,13 @@ t.test('each step of a rolling update scales the right ReplicaSet', async t => {
     ['an oversized new ReplicaSet is scaled down', deployment(2, 1, 0), [5, 5], [[0, 0]], { new: 2 }],
     ['a complete rollout changes nothing', deployment(3, 1, 0), [3, 3], [[0, 0]], {}]
   ]
-  for (const [name, wanted, [size, available], olds, expected] of table) {
+  for (const [name, desired, [size, available], oldSizes, expected] of table) {
     const newest = replicaSet(size, available)
-    const old = olds.map(([oldSize, oldAvailable]) => replicaSet(oldSize, oldAvailable))
-    const found: Record<string, number> = {}
-    for (const { replicaSet: one, replicas } of planRollingUpdate(wanted, newest, old))
-      found[one === newest ? 'new' : `old${old.indexOf(one)}`] = replicas
-    t.strictSame(found, expected, name)
+    const old = oldSizes.map(([oldSize, oldAvailable]) => replicaSet(oldSize, oldAvailable))
+    const actual: Record<string, number> = {}
+    for (const { replicaSet: item, replicas } of planRollingUpdate(desired, newest, old))
+      actual[item === newest ? 'new' : `old${old.indexOf(item)}`] = replicas
+    t.strictSame(actual, expected, name)
   }
 })
 
@@ -91,7 +95,7 @@ t.test('a rolling update always completes and never violates maxSurge or maxUnav
     fc.integer({ min: 0, max: 5 }),
     fc.integer({ min: 0, max: 100 }).map(percent => `${percent}%`)
   )
-  const world = fc.record({
+  const scenario = fc.record({
     replicas: fc.integer({ min: 1, max: 20 }),
     surge: amount,
     unavailable: amount,
@@ -99,18 +103,18 @@ t.test('a rolling update always completes and never violates maxSurge or maxUnav
     luck: fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 200, maxLength: 200 })
   })
   fc.assert(
-    fc.property(world, ({ replicas, surge, unavailable, old, luck }) => {
-      const wanted = deployment(replicas, surge, unavailable)
-      const { maxSurge, maxUnavailable } = resolveBounds(wanted)
-      const total = old.reduce((sum, one) => sum + one, 0)
+    fc.property(scenario, ({ replicas, surge, unavailable, old, luck: readinessSteps }) => {
+      const desired = deployment(replicas, surge, unavailable)
+      const { maxSurge, maxUnavailable } = resolveRolloutBounds(desired)
+      const total = old.reduce((sum, item) => sum + item, 0)
       const sets = old.map(size => replicaSet(size))
       const newest = replicaSet(0)
       const ceiling = Math.max(replicas + maxSurge, total)
       const floor = Math.min(replicas - maxUnavailable, total)
-      for (const step of luck) {
-        for (const { replicaSet: one, replicas: size } of planRollingUpdate(wanted, newest, sets)) {
-          one.spec.replicas = size
-          const status = one.status as NonNullable<ReplicaSet['status']>
+      for (const step of readinessSteps) {
+        for (const { replicaSet: item, replicas: size } of planRollingUpdate(desired, newest, sets)) {
+          item.spec.replicas = size
+          const status = item.status as NonNullable<ReplicaSet['status']>
           status.availableReplicas = Math.min(status.availableReplicas ?? 0, size)
         }
         if (totalSize([...sets, newest]) > ceiling) throw new Error('more pods than desired + maxSurge')
@@ -125,45 +129,53 @@ t.test('a rolling update always completes and never violates maxSurge or maxUnav
 })
 
 t.test('scaling during a rollout is distributed proportionally across the ReplicaSets', async t => {
-  const told = (desired: number, max: number) => ({ [desiredAnnotation]: String(desired), [maxAnnotation]: String(max) })
+  const sizeAnnotations = (desired: number, max: number) => ({
+    [desiredReplicasAnnotation]: String(desired),
+    [maxReplicasAnnotation]: String(max)
+  })
   // This is the example from upstream's documentation. A Deployment with 10 replicas, maxSurge 3 and maxUnavailable 2
   // has 8 old and 5 new pods, and is scaled to 15.
-  const newest = replicaSet(5, 0, told(10, 13))
-  const old = replicaSet(8, 8, told(10, 13))
+  const newest = replicaSet(5, 0, sizeAnnotations(10, 13))
+  const old = replicaSet(8, 8, sizeAnnotations(10, 13))
   const grown = deployment(15, 3, 2)
   t.ok(isScalingEvent(grown, [newest, old]))
   t.notOk(isScalingEvent(deployment(10, 3, 2), [newest, old]))
-  const sizes = new Map(planScale(grown, newest, [old]).map(({ replicaSet: one, replicas }) => [one, replicas]))
+  const sizes = new Map(planScale(grown, newest, [old]).map(({ replicaSet: item, replicas }) => [item, replicas]))
   t.strictSame([sizes.get(old), sizes.get(newest)], [11, 7], 'the larger ReplicaSet gets three of the five extra replicas')
-  const shrunk = new Map(planScale(deployment(5, 3, 2), newest, [old]).map(({ replicaSet: one, replicas }) => [one, replicas]))
+  const shrunk = new Map(planScale(deployment(5, 3, 2), newest, [old]).map(({ replicaSet: item, replicas }) => [item, replicas]))
   t.strictSame([shrunk.get(old), shrunk.get(newest)], [5, 3])
-  const none = new Map(planScale(deployment(0, 3, 2), newest, [old]).map(({ replicaSet: one, replicas }) => [one, replicas]))
-  t.strictSame([none.get(old), none.get(newest)], [0, 0])
+  const scaledToZero = new Map(planScale(deployment(0, 3, 2), newest, [old]).map(({ replicaSet: item, replicas }) => [item, replicas]))
+  t.strictSame([scaledToZero.get(old), scaledToZero.get(newest)], [0, 0])
   const only = replicaSet(3)
   t.strictSame(
     planScale(deployment(6), only, [replicaSet(0)]),
     [{ replicaSet: only, replicas: 6 }],
     'the only active ReplicaSet gets all replicas'
   )
-  const saturated = replicaSet(4, 4, told(4, 5))
-  const left = replicaSet(1)
+  const saturated = replicaSet(4, 4, sizeAnnotations(4, 5))
+  const remaining = replicaSet(1)
   t.strictSame(
-    planScale(deployment(4), saturated, [left]),
-    [{ replicaSet: left, replicas: 0 }],
+    planScale(deployment(4), saturated, [remaining]),
+    [{ replicaSet: remaining, replicas: 0 }],
     'old ReplicaSets are scaled to zero once the new one is saturated'
   )
 })
 
 t.test('ReplicaSets get revision annotations and are pruned to the history limit', async t => {
-  const wanted = {
+  const desired = {
     ...deployment(4),
     metadata: { ...deployment(4).metadata, annotations: { note: 'x', 'deployment.kubernetes.io/revision': '9' } }
   }
-  const first = newReplicaSetAnnotations(wanted, {}, 1n, false)
-  t.strictSame(first, { note: 'x', 'deployment.kubernetes.io/revision': '1', [desiredAnnotation]: '4', [maxAnnotation]: '5' })
-  const again = newReplicaSetAnnotations(wanted, first, 3n, true)
+  const first = newReplicaSetAnnotations(desired, {}, 1n, false)
+  t.strictSame(first, {
+    note: 'x',
+    'deployment.kubernetes.io/revision': '1',
+    [desiredReplicasAnnotation]: '4',
+    [maxReplicasAnnotation]: '5'
+  })
+  const again = newReplicaSetAnnotations(desired, first, 3n, true)
   t.hasStrict(again, { 'deployment.kubernetes.io/revision': '3', 'deployment.kubernetes.io/revision-history': '1' })
-  t.strictSame(newReplicaSetAnnotations(wanted, again, 2n, true), again, 'the revision never decreases')
+  t.strictSame(newReplicaSetAnnotations(desired, again, 2n, true), again, 'the revision never decreases')
   const old = [1, 2, 3].map(revision => replicaSet(0, 0, { revision: String(revision) }))
   const revisionOf = ({ metadata }: ReplicaSet): bigint => BigInt(metadata.annotations?.revision ?? 0)
   t.strictSame(planCleanup(deployment(1, 1, 1, { revisionHistoryLimit: 1 }), old, revisionOf), [old[0], old[1]])
@@ -176,33 +188,39 @@ t.test('ReplicaSets get revision annotations and are pruned to the history limit
 })
 
 t.test('the status of a Deployment reports the progress of its rollout', async t => {
-  const bound = { progressDeadlineSeconds: 600 }
-  const fresh = deployment(3, 1, 0, bound)
+  const withDeadline = { progressDeadlineSeconds: 600 }
+  const fresh = deployment(3, 1, 0, withDeadline)
   const newest = replicaSet(3, 0, {}, 'web-1')
-  const moving = rolloutStatus(fresh, [newest], newest, nowMs)
-  t.hasStrict(moving, { replicas: 3, updatedReplicas: 3, unavailableReplicas: 3, observedGeneration: 1 })
-  t.hasStrict(moving.conditions, [
+  const progressing = calculateRolloutStatus(fresh, [newest], newest, nowMs)
+  t.hasStrict(progressing, { replicas: 3, updatedReplicas: 3, unavailableReplicas: 3, observedGeneration: 1 })
+  t.hasStrict(progressing.conditions, [
     { type: 'Available', status: 'False', reason: 'MinimumReplicasUnavailable', message: 'Deployment does not have minimum availability.' },
     { type: 'Progressing', status: 'True', reason: 'ReplicaSetUpdated', message: 'ReplicaSet "web-1" is progressing.' }
   ])
-  t.notOk('availableReplicas' in moving, 'a zero count is omitted, as in Go')
+  t.notOk('availableReplicas' in progressing, 'a zero count is omitted, as in Go')
   const only = replicaSet(1, 0, {}, 'web-1')
-  const { conditions } = rolloutStatus(deployment(1, 1, 0, bound), [only], only, nowMs)
+  const { conditions } = calculateRolloutStatus(deployment(1, 1, 0, withDeadline), [only], only, nowMs)
   t.hasStrict(conditions?.[1], { reason: 'ReplicaSetUpdated' }, 'an omitted count is not mistaken for one available replica')
-  const stuck = { ...fresh, status: moving }
-  const late = rolloutStatus(stuck, [newest], newest, nowMs + 601_000)
+  const stuck = { ...fresh, status: progressing }
+  const late = calculateRolloutStatus(stuck, [newest], newest, nowMs + 601_000)
   t.hasStrict(late.conditions?.[1], {
     status: 'False',
     reason: 'ProgressDeadlineExceeded',
     message: 'ReplicaSet "web-1" has timed out progressing.'
   })
-  t.strictSame(rolloutStatus(stuck, [newest], newest, nowMs + 500_000), moving, 'the status does not change before the progress deadline')
+  t.strictSame(
+    calculateRolloutStatus(stuck, [newest], newest, nowMs + 500_000),
+    progressing,
+    'the status does not change before the progress deadline'
+  )
   const ready = replicaSet(3, 3, {}, 'web-1')
-  const done = rolloutStatus(stuck, [ready], ready, nowMs + 5000)
+  const done = calculateRolloutStatus(stuck, [ready], ready, nowMs + 5000)
   t.hasStrict(done.conditions?.at(-1), { reason: 'NewReplicaSetAvailable', message: 'ReplicaSet "web-1" has successfully progressed.' })
-  const dip = replicaSet(3, 2, {}, 'web-1')
+  const degraded = replicaSet(3, 2, {}, 'web-1')
   t.hasStrict(
-    rolloutStatus({ ...fresh, status: done }, [dip], dip, nowMs + 9_000_000).conditions?.find(({ type }) => type === 'Progressing'),
+    calculateRolloutStatus({ ...fresh, status: done }, [degraded], degraded, nowMs + 9_000_000).conditions?.find(
+      ({ type }) => type === 'Progressing'
+    ),
     {
       reason: 'NewReplicaSetAvailable'
     }
@@ -215,14 +233,19 @@ t.test('the status of a Deployment reports the progress of its rollout', async t
       conditions: [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'quota' }]
     }
   }
-  t.hasStrict(rolloutStatus(fresh, [failing], failing, nowMs).conditions?.at(-1), { type: 'ReplicaFailure', reason: 'FailedCreate' })
-  t.hasStrict(pausedCondition(deployment(1, 1, 1, { ...bound, paused: true }), nowMs), {
+  t.hasStrict(calculateRolloutStatus(fresh, [failing], failing, nowMs).conditions?.at(-1), {
+    type: 'ReplicaFailure',
+    reason: 'FailedCreate'
+  })
+  t.hasStrict(pausedCondition(deployment(1, 1, 1, { ...withDeadline, paused: true }), nowMs), {
     status: 'Unknown',
     reason: 'DeploymentPaused',
     message: 'Deployment is paused'
   })
   t.equal(pausedCondition(deployment(1, 1, 1, { paused: true }), nowMs), undefined)
-  t.hasStrict(countedStatus(deployment(4, 1, 1), [replicaSet(4, 3)], undefined, nowMs).conditions, [{ type: 'Available', status: 'True' }])
+  t.hasStrict(calculateBaseStatus(deployment(4, 1, 1), [replicaSet(4, 3)], undefined, nowMs).conditions, [
+    { type: 'Available', status: 'True' }
+  ])
 })
 
 t.test('template comparison ignores the hash label, and template hashes are stable', async t => {

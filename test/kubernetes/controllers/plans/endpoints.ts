@@ -38,35 +38,35 @@ t.test('endpoints take their addresses, ports and conditions from the pods', asy
   const all = desiredEndpoints(service({ publishNotReadyAddresses: true }), pods, inZone(), 'IPv4')[0]?.endpoints
   t.ok(all?.every(({ conditions }) => conditions?.ready === true))
   t.hasStrict(desiredEndpoints(service(), pods, inZone(), 'IPv6')[0]?.endpoints, [{ addresses: ['fd00::1'] }])
-  const named = service({ ports: [{ port: 80, targetPort: 'web' }] })
-  const container = (port: number) => ({
+  const namedPortService = service({ ports: [{ port: 80, targetPort: 'web' }] })
+  const podWithPort = (port: number) => ({
     ...pod('p', { ready: 1, ip: '127.0.0.9' }),
     spec: { containers: [{ name: 'c', image: 'i', ports: [{ name: 'web', containerPort: port }] }] }
   })
-  t.strictSame(portsOf(named, container(81)), [{ name: '', port: 81, protocol: 'TCP' }])
-  t.strictSame(portsOf(named, pod('p')), [])
+  t.strictSame(portsOf(namedPortService, podWithPort(81)), [{ name: '', port: 81, protocol: 'TCP' }])
+  t.strictSame(portsOf(namedPortService, pod('p')), [])
   t.equal(
-    desiredEndpoints(named, [container(81), container(82), pod('p', { ip: '127.0.0.8' })], inZone(), 'IPv4').length,
+    desiredEndpoints(namedPortService, [podWithPort(81), podWithPort(82), pod('p', { ip: '127.0.0.8' })], inZone(), 'IPv4').length,
     3,
     'there is a group for each set of ports, and one for pods without the named port'
   )
-  const missing = (): undefined => undefined
-  t.strictSame(desiredEndpoints(service(), pods, missing, 'IPv4'), [], 'pods on a missing node are excluded')
-  t.equal(desiredEndpoints(service({ publishNotReadyAddresses: true }), pods, missing, 'IPv4')[0]?.endpoints.length, 3)
+  const findNoNode = (): undefined => undefined
+  t.strictSame(desiredEndpoints(service(), pods, findNoNode, 'IPv4'), [], 'pods on a missing node are excluded')
+  t.equal(desiredEndpoints(service({ publishNotReadyAddresses: true }), pods, findNoNode, 'IPv4')[0]?.endpoints.length, 3)
   const { subsets } = endpointSubsets(service(), pods)
   t.hasStrict(subsets, [
     { addresses: [{ ip: '127.0.0.1' }], notReadyAddresses: [{ ip: '127.0.0.2' }], ports: [{ name: 'http', port: 8080, protocol: 'TCP' }] }
   ])
   t.equal(subsets[0]?.addresses?.length, 1, 'a terminating pod is not listed as an address')
-  const two = service({
+  const twoPortService = service({
     ports: [
       { name: 'http', port: 80, targetPort: 'web' },
       { name: 'metrics', port: 90 }
     ]
   })
-  const mixed = [container(81), { ...pod('q', { ready: 1, ip: '127.0.0.8' }), spec: container(82).spec }]
+  const mixed = [podWithPort(81), { ...pod('q', { ready: 1, ip: '127.0.0.8' }), spec: podWithPort(82).spec }]
   t.strictSame(
-    endpointSubsets(two, mixed).subsets.map(({ ports = [], addresses = [], notReadyAddresses = [] }) => [
+    endpointSubsets(twoPortService, mixed).subsets.map(({ ports = [], addresses = [], notReadyAddresses = [] }) => [
       ports.map(({ port }) => port),
       [...addresses, ...notReadyAddresses].map(({ ip }) => ip)
     ]),
@@ -81,9 +81,9 @@ t.test('endpoints take their addresses, ports and conditions from the pods', asy
   const many = Array.from({ length: 1200 }, (_, at) =>
     pod(`p${at}`, { ip: `127.1.${at >> 8}.${at & 255}`, ...(at % 2 ? { ready: 1 } : {}) })
   )
-  const cut = endpointSubsets(service(), many)
+  const limited = endpointSubsets(service(), many)
   t.strictSame(
-    [cut.truncated, cut.subsets[0]?.addresses?.length, cut.subsets[0]?.notReadyAddresses?.length],
+    [limited.truncated, limited.subsets[0]?.addresses?.length, limited.subsets[0]?.notReadyAddresses?.length],
     [true, 600, 400],
     'truncation keeps the ready addresses first'
   )
@@ -104,8 +104,8 @@ t.test('trafficDistribution sets zone and node hints on ready endpoints', async 
   ]
   const pods = [pod('ready', { ready: 1, ip: '127.0.0.1' }), pod('unready', { ip: '127.0.0.2' })]
   for (const [distribution, at, hints] of table) {
-    const close = service(distribution === undefined ? {} : { trafficDistribution: distribution })
-    const [group] = desiredEndpoints(close, pods, inZone(at), 'IPv4')
+    const distributedService = service(distribution === undefined ? {} : { trafficDistribution: distribution })
+    const [group] = desiredEndpoints(distributedService, pods, inZone(at), 'IPv4')
     t.strictSame(
       group?.endpoints.map(endpoint => endpoint.hints),
       [hints, undefined],
@@ -131,26 +131,26 @@ const slice = (name: string, endpoints: EndpointSlice['endpoints']): EndpointSli
 })
 
 t.test('EndpointSlices are created, updated and deleted with few writes', async t => {
-  const some = (from: number, to: number): Pod[] =>
+  const podRange = (from: number, to: number): Pod[] =>
     Array.from({ length: to - from }, (_, i) => pod(`p${String(from + i).padStart(3, '0')}`, { ready: 1, ip: `127.0.1.${from + i}` }))
-  const wanted = (pods: Pod[]) => desiredEndpoints(service(), pods, inZone(), 'IPv4')
-  const endpoints = (pods: Pod[]) => [...(wanted(pods)[0]?.endpoints ?? [])]
+  const desired = (pods: Pod[]) => desiredEndpoints(service(), pods, inZone(), 'IPv4')
+  const endpoints = (pods: Pod[]) => [...(desired(pods)[0]?.endpoints ?? [])]
   const sizes = (plan: ReturnType<typeof planSlices>) => [
-    plan.create.map(one => one.endpoints.length),
-    plan.update.map(one => [one.metadata.name, one.endpoints.length]),
-    plan.remove.map(one => one.metadata.name)
+    plan.create.map(item => item.endpoints.length),
+    plan.update.map(item => [item.metadata.name, item.endpoints.length]),
+    plan.remove.map(item => item.metadata.name)
   ]
-  t.strictSame(sizes(planSlices(wanted(some(0, 250)), [], 100)), [[100, 100, 50], [], []])
-  const full = slice('full', endpoints(some(0, 100)))
-  const half = slice('half', endpoints(some(100, 150)))
-  t.strictSame(sizes(planSlices(wanted(some(0, 150)), [full, half], 100)), [[], [], []], 'up-to-date slices are not written')
-  t.strictSame(sizes(planSlices(wanted(some(0, 160)), [full, half], 100)), [[], [['half', 60]], []])
+  t.strictSame(sizes(planSlices(desired(podRange(0, 250)), [], 100)), [[100, 100, 50], [], []])
+  const full = slice('full', endpoints(podRange(0, 100)))
+  const half = slice('half', endpoints(podRange(100, 150)))
+  t.strictSame(sizes(planSlices(desired(podRange(0, 150)), [full, half], 100)), [[], [], []], 'up-to-date slices are not written')
+  t.strictSame(sizes(planSlices(desired(podRange(0, 160)), [full, half], 100)), [[], [['half', 60]], []])
   t.strictSame(
-    sizes(planSlices(wanted(some(5, 155)), [full, half], 100)),
+    sizes(planSlices(desired(podRange(5, 155)), [full, half], 100)),
     [[], [['full', 100]], []],
     'new endpoints go into a slice that needs an update anyway'
   )
-  t.strictSame(sizes(planSlices(wanted(some(0, 100)), [full, half], 100)), [[], [], ['half']])
+  t.strictSame(sizes(planSlices(desired(podRange(0, 100)), [full, half], 100)), [[], [], ['half']])
   t.strictSame(sizes(planSlices([], [full], 100)), [[], [['full', 0]], []], 'a Service without endpoints keeps one empty slice')
   const placeholder = { ...slice('none', []), ports: [] }
   t.strictSame(sizes(planSlices([], [placeholder], 100)), [[], [], []])

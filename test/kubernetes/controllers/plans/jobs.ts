@@ -2,22 +2,22 @@
 
 import t from 'tap'
 import {
-  commonCount,
+  formatIndexSet,
   hasIndex,
   indexCount,
   indexSetOf,
-  indexSetText,
+  intersectionSize,
   missingIndexes,
   parseIndexSet,
-  unite
+  unionIndexSets
 } from '../../../../lib/kubernetes/controllers/job/index-set.js'
-import { finishedMs, recordAfter, remainingMs } from '../../../../lib/kubernetes/controllers/job/job-back-off.js'
-import { finishJob, notePods, settleNoted } from '../../../../lib/kubernetes/controllers/job/job-count.js'
-import { lookAtJob, trackingFinalizer } from '../../../../lib/kubernetes/controllers/job/job-look.js'
-import { endOfJob, isComplete, jobCondition, planPods } from '../../../../lib/kubernetes/controllers/job/job-plan.js'
-import { jobPod } from '../../../../lib/kubernetes/controllers/job/job-pod.js'
-import { judgeFailure, judgeSuccess } from '../../../../lib/kubernetes/controllers/job/job-policies.js'
-import { expiresMs } from '../../../../lib/kubernetes/controllers/job/ttl-after-finished.js'
+import { podFinishTimeMs, remainingBackoffMs, updateBackoffRecord } from '../../../../lib/kubernetes/controllers/job/job-back-off.js'
+import { countReleasedPods, finishJob, recordFinishedPods } from '../../../../lib/kubernetes/controllers/job/job-count.js'
+import { buildJobSnapshot, trackingFinalizer } from '../../../../lib/kubernetes/controllers/job/job-look.js'
+import { evaluateFinishedCondition, isComplete, jobCondition, planPods } from '../../../../lib/kubernetes/controllers/job/job-plan.js'
+import { buildJobPod } from '../../../../lib/kubernetes/controllers/job/job-pod.js'
+import { matchPodFailurePolicy, matchSuccessPolicy } from '../../../../lib/kubernetes/controllers/job/job-policies.js'
+import { jobExpiresAtMs } from '../../../../lib/kubernetes/controllers/job/ttl-after-finished.js'
 import { validateJobStatus } from '../../../../lib/kubernetes/kinds/batch/job-status.js'
 import type { Job, JobSpec, JobStatus, Pod } from '../../../../lib/kubernetes/kinds/index.js'
 import { ago, nowMs, pod } from './objects.js'
@@ -32,7 +32,7 @@ const job = (spec: Partial<JobSpec> = {}, status: JobStatus = {}): Job => ({
 
 const indexed = (spec: Partial<JobSpec> = {}, status: JobStatus = {}): Job => job({ completionMode: 'Indexed', ...spec }, status)
 
-interface Traits {
+interface JobPodOptions {
   phase?: string
   index?: number
   deleted?: boolean
@@ -48,29 +48,35 @@ interface Traits {
  * Builds a pod from its name. The first letter is the state: r = running, p = pending, s = succeeded, f = failed, d =
  * being deleted. A digit is the completion index.
  */
-function podOf(name: string, traits: Traits = {}): Pod {
+function podOf(name: string, traits: JobPodOptions = {}): Pod {
   const phase = { r: 'Running', s: 'Succeeded', f: 'Failed', d: 'Running', p: 'Pending' }[name[0] as string] ?? 'Running'
   const index = traits.index ?? (/\d/.test(name) ? Number(/\d/.exec(name)?.[0]) : undefined)
-  const made = pod(name, { phase: traits.phase ?? phase, deleted: traits.deleted ?? name.startsWith('d'), restarts: traits.restarts ?? 0 })
+  const basePod = pod(name, {
+    phase: traits.phase ?? phase,
+    deleted: traits.deleted ?? name.startsWith('d'),
+    restarts: traits.restarts ?? 0
+  })
   const annotations = {
     ...(index === undefined ? {} : { 'batch.kubernetes.io/job-completion-index': String(index) }),
     ...(traits.failures === undefined ? {} : { 'batch.kubernetes.io/job-index-failure-count': String(traits.failures) })
   }
   const terminated = { exitCode: traits.code ?? 0, finishedAt: ago(traits.endedAgo ?? 100) }
-  const isOver = made.status?.phase === 'Failed' || made.status?.phase === 'Succeeded'
+  const isFinished = basePod.status?.phase === 'Failed' || basePod.status?.phase === 'Succeeded'
   return {
-    ...made,
-    metadata: { ...made.metadata, annotations, finalizers: traits.released === true ? [] : [trackingFinalizer] },
+    ...basePod,
+    metadata: { ...basePod.metadata, annotations, finalizers: traits.released === true ? [] : [trackingFinalizer] },
     status: {
-      ...made.status,
-      conditions: traits.conditions ?? made.status?.conditions ?? [],
-      containerStatuses: (made.status?.containerStatuses ?? []).map(one => (isOver ? { ...one, state: { terminated } } : one))
+      ...basePod.status,
+      conditions: traits.conditions ?? basePod.status?.conditions ?? [],
+      containerStatuses: (basePod.status?.containerStatuses ?? []).map(containerStatus =>
+        isFinished ? { ...containerStatus, state: { terminated } } : containerStatus
+      )
     }
   }
 }
 
 const pods = (names: string): Pod[] => (names === '' ? [] : names.split(' ').map(name => podOf(name)))
-const look = (one: Job, list: readonly Pod[]) => lookAtJob(one, list)
+const snapshotOf = (input: Job, list: readonly Pod[]) => buildJobSnapshot(input, list)
 
 t.test('sets of completion indexes are parsed, merged and formatted', async t => {
   const table: [text: string, completions: number, canonical: string, count: number][] = [
@@ -86,21 +92,21 @@ t.test('sets of completion indexes are parsed, merged and formatted', async t =>
   ]
   for (const [text, completions, canonical, count] of table) {
     const set = parseIndexSet(text, completions)
-    t.strictSame([indexSetText(set), indexCount(set)], [canonical, count], `"${text}" is parsed with ${completions} completions`)
+    t.strictSame([formatIndexSet(set), indexCount(set)], [canonical, count], `"${text}" is parsed with ${completions} completions`)
   }
-  const united: [string, string, string][] = [
+  const unionCases: [string, string, string][] = [
     ['', '', ''],
     ['0-2', '3', '0-3'],
     ['0,4', '2', '0,2,4'],
     ['0-9', '3-4', '0-9'],
     ['5', '1-4', '1-5']
   ]
-  for (const [a, b, both] of united)
-    t.equal(indexSetText(unite(parseIndexSet(a, 99), parseIndexSet(b, 99))), both, `the union of "${a}" and "${b}"`)
-  t.equal(indexSetText(indexSetOf([4, 2, 3, 2])), '2-4')
+  for (const [a, b, both] of unionCases)
+    t.equal(formatIndexSet(unionIndexSets(parseIndexSet(a, 99), parseIndexSet(b, 99))), both, `the union of "${a}" and "${b}"`)
+  t.equal(formatIndexSet(indexSetOf([4, 2, 3, 2])), '2-4')
   t.ok(hasIndex(parseIndexSet('1,3-5', 9), 4))
   t.notOk(hasIndex(parseIndexSet('1,3-5', 9), 2))
-  t.equal(commonCount(parseIndexSet('0-4,7', 9), parseIndexSet('3-8', 9)), 3)
+  t.equal(intersectionSize(parseIndexSet('0-4,7', 9), parseIndexSet('3-8', 9)), 3)
   const missing: [string, number, number, number[]][] = [
     ['', 2, 5, [0, 1]],
     ['0,2', 2, 5, [1, 3]],
@@ -186,9 +192,9 @@ t.test('a Job fails or succeeds according to its limits, deadline and policies',
       undefined
     ]
   ]
-  for (const [what, one, list, want] of table) {
-    const end = endOfJob(look(one, list), nowMs)
-    t.equal(end === undefined ? undefined : `${end.type} ${end.reason}`, want, what)
+  for (const [title, input, list, want] of table) {
+    const end = evaluateFinishedCondition(snapshotOf(input, list), nowMs)
+    t.equal(end === undefined ? undefined : `${end.type} ${end.reason}`, want, title)
   }
   const complete: [Job, string, number, boolean][] = [
     [job(), 'sa sb sc', 0, true],
@@ -198,12 +204,12 @@ t.test('a Job fails or succeeds according to its limits, deadline and policies',
     [indexed(), 's0 s0b s1', 0, false],
     [indexed(), 's0 s1 s2', 0, true]
   ]
-  for (const [one, list, active, want] of complete) t.equal(isComplete(look(one, pods(list)), active), want, list)
+  for (const [input, list, active, want] of complete) t.equal(isComplete(snapshotOf(input, pods(list)), active), want, list)
 })
 
 t.test('a Job creates and deletes pods to match its parallelism and completions', async t => {
-  const queueLike = job()
-  delete queueLike.spec.completions
+  const workQueueJob = job()
+  delete workQueueJob.spec.completions
   const table: [what: string, Job, string, create: string, remove: string][] = [
     ['a new Job creates pods up to its parallelism', job(), '', '- -', ''],
     ['a missing pod is created', job(), 'ra', '-', ''],
@@ -212,8 +218,8 @@ t.test('a Job creates and deletes pods to match its parallelism and completions'
     ['a surplus pending pod is deleted first', job(), 'ra pb rc', '', 'pb'],
     ['a suspended Job deletes its pods', job({ suspend: true }), 'ra rb', '', 'ra rb'],
     ['parallelism 0', job({ parallelism: 0 }), 'ra', '', 'ra'],
-    ['a work queue Job creates pods up to its parallelism', queueLike, 'ra', '-', ''],
-    ['a work queue Job creates no pod after one has succeeded', queueLike, 'sa rb', '', ''],
+    ['a work queue Job creates pods up to its parallelism', workQueueJob, 'ra', '-', ''],
+    ['a work queue Job creates no pod after one has succeeded', workQueueJob, 'sa rb', '', ''],
     ['a terminating pod is replaced', job({ parallelism: 1 }), 'da', '-', ''],
     [
       'a terminating pod is not replaced with podReplacementPolicy Failed',
@@ -236,24 +242,41 @@ t.test('a Job creates and deletes pods to match its parallelism and completions'
     ],
     ['a permanently failed index is not restarted', indexed({ backoffLimitPerIndex: 0 }), 'f0 r1', '2', '']
   ]
-  for (const [what, one, list, create, remove] of table) {
-    const plan = planPods(look(one, pods(list)), undefined, nowMs)
-    t.strictSame([plan.create.map(index => index ?? '-').join(' '), plan.remove.map(({ metadata }) => metadata.name).sort().join(' ')], [create, remove], what) // biome-ignore format: one thought
+  for (const [title, input, list, create, remove] of table) {
+    const plan = planPods(snapshotOf(input, pods(list)), undefined, nowMs)
+    t.strictSame([plan.create.map(index => index ?? '-').join(' '), plan.remove.map(({ metadata }) => metadata.name).sort().join(' ')], [create, remove], title) // biome-ignore format: one thought
   }
-  const waits = planPods(look(job(), pods('')), { failures: 2, lastMs: nowMs - 5_000 }, nowMs)
-  t.strictSame([waits.create.length, waits.afterMs], [0, 15_000], 'pod creation backs off after failures')
-  const again = planPods(look(indexed({ backoffLimitPerIndex: 3 }), [podOf('f0', { endedAgo: 4 }), ...pods('r1 s2')]), undefined, nowMs)
+  const backingOff = planPods(snapshotOf(job(), pods('')), { failures: 2, lastFailureMs: nowMs - 5_000 }, nowMs)
+  t.strictSame([backingOff.create.length, backingOff.afterMs], [0, 15_000], 'pod creation backs off after failures')
+  const again = planPods(
+    snapshotOf(indexed({ backoffLimitPerIndex: 3 }), [podOf('f0', { endedAgo: 4 }), ...pods('r1 s2')]),
+    undefined,
+    nowMs
+  )
   t.strictSame([again.create, again.afterMs], [[], 6_000], 'a failed index has its own backoff')
 })
 
 t.test('the backoff of a Job doubles with each consecutive failure, up to ten minutes', async t => {
-  const at = (name: string, endedAgo: number): Pod => podOf(name, { endedAgo })
-  t.equal(finishedMs(at('fa', 7)), nowMs - 7_000)
-  t.equal(recordAfter(undefined, [], []), undefined)
-  t.strictSame(recordAfter(undefined, [], [at('fa', 7), at('fb', 3)]), { failures: 2, lastMs: nowMs - 3_000 })
-  t.strictSame(recordAfter({ failures: 3, lastMs: 0 }, [], [at('fa', 7)]), { failures: 4, lastMs: nowMs - 7_000 })
-  t.equal(recordAfter({ failures: 3, lastMs: 0 }, [at('sa', 5)], [at('fa', 7)]), undefined, 'a success resets the backoff')
-  t.strictSame(recordAfter({ failures: 3, lastMs: 0 }, [at('sa', 5)], [at('fa', 4)]), { failures: 1, lastMs: nowMs - 4_000 })
+  const podEndedAgo = (name: string, endedAgo: number): Pod => podOf(name, { endedAgo })
+  t.equal(podFinishTimeMs(podEndedAgo('fa', 7)), nowMs - 7_000)
+  t.equal(updateBackoffRecord(undefined, [], []), undefined)
+  t.strictSame(updateBackoffRecord(undefined, [], [podEndedAgo('fa', 7), podEndedAgo('fb', 3)]), {
+    failures: 2,
+    lastFailureMs: nowMs - 3_000
+  })
+  t.strictSame(updateBackoffRecord({ failures: 3, lastFailureMs: 0 }, [], [podEndedAgo('fa', 7)]), {
+    failures: 4,
+    lastFailureMs: nowMs - 7_000
+  })
+  t.equal(
+    updateBackoffRecord({ failures: 3, lastFailureMs: 0 }, [podEndedAgo('sa', 5)], [podEndedAgo('fa', 7)]),
+    undefined,
+    'a success resets the backoff'
+  )
+  t.strictSame(updateBackoffRecord({ failures: 3, lastFailureMs: 0 }, [podEndedAgo('sa', 5)], [podEndedAgo('fa', 4)]), {
+    failures: 1,
+    lastFailureMs: nowMs - 4_000
+  })
   for (const [failures, seconds] of [
     [0, 0],
     [1, 10],
@@ -263,7 +286,7 @@ t.test('the backoff of a Job doubles with each consecutive failure, up to ten mi
     [99, 600]
   ] as const) {
     // biome-ignore format: a table
-    t.equal(remainingMs({ failures, lastMs: nowMs }, nowMs), seconds * 1000, `the backoff after ${failures} failures`)
+    t.equal(remainingBackoffMs({ failures, lastFailureMs: nowMs }, nowMs), seconds * 1000, `the backoff after ${failures} failures`)
   }
 })
 
@@ -272,7 +295,7 @@ t.test('pod failure policies and success policies select the matching rule', asy
   const codes = { operator: 'In', values: [3, 42] }
   const other = { operator: 'NotIn', values: [3] }
   const disrupted = [{ type: 'DisruptionTarget', status: 'True' }]
-  const table: [what: string, rules: object[], Traits, action: string | undefined, counts: boolean, fails?: string][] = [
+  const table: [what: string, rules: object[], JobPodOptions, action: string | undefined, counts: boolean, fails?: string][] = [
     ['a failure counts if there are no rules', [], { code: 3 }, undefined, true],
     ['an In rule matches a listed exit code', [rule('Ignore', codes)], { code: 42 }, 'Ignore', false],
     ['an In rule does not match another exit code', [rule('Ignore', codes)], { code: 1 }, undefined, true],
@@ -298,9 +321,9 @@ t.test('pod failure policies and success policies select the matching rule', asy
       'Pod default/fa has condition DisruptionTarget matching FailJob rule at index 0'
     ]
   ]
-  for (const [what, rules, traits, action, counts, fails] of table) {
-    const verdict = judgeFailure(job({ podFailurePolicy: { rules } } as Partial<JobSpec>), podOf('fa', traits))
-    t.strictSame([verdict.action, verdict.counts, verdict.failsJob], [action, counts, fails], what)
+  for (const [title, rules, traits, action, counts, failureMessage] of table) {
+    const verdict = matchPodFailurePolicy(job({ podFailurePolicy: { rules } } as Partial<JobSpec>), podOf('fa', traits))
+    t.strictSame([verdict.action, verdict.countsAsFailure, verdict.jobFailureMessage], [action, counts, failureMessage], title)
   }
   const successes: [rule: object, succeeded: string, boolean][] = [
     [{ succeededIndexes: '0-2' }, '0-2', true],
@@ -310,63 +333,63 @@ t.test('pod failure policies and success policies select the matching rule', asy
     [{ succeededCount: 2 }, '0,3', true],
     [{ succeededCount: 2 }, '', false]
   ]
-  for (const [one, succeeded, want] of successes) {
-    const message = judgeSuccess(indexed({ completions: 5, successPolicy: { rules: [one] } }), parseIndexSet(succeeded, 5))
+  for (const [input, succeeded, want] of successes) {
+    const message = matchSuccessPolicy(indexed({ completions: 5, successPolicy: { rules: [input] } }), parseIndexSet(succeeded, 5))
     t.equal(
       message,
       want ? 'Matched rules at index 0' : undefined,
-      `the rule ${JSON.stringify(one)} with the succeeded indexes "${succeeded}"`
+      `the rule ${JSON.stringify(input)} with the succeeded indexes "${succeeded}"`
     )
   }
 })
 
 t.test('each finished pod is recorded, loses its finalizer, and is counted exactly once', async t => {
-  const one = job({}, { succeeded: 1 })
-  const seen = look(one, pods('sa fb rc'))
-  const noted = notePods(seen, one.status ?? {}, undefined, nowMs)
-  t.strictSame(noted.status.uncountedTerminatedPods, { succeeded: ['uid-sa'], failed: ['uid-fb'] })
-  t.strictSame(noted.release.map(({ metadata }) => metadata.name), ['sa', 'fb']) // biome-ignore format: one thought
+  const input = job({}, { succeeded: 1 })
+  const snapshot = snapshotOf(input, pods('sa fb rc'))
+  const recorded = recordFinishedPods(snapshot, input.status ?? {}, undefined, nowMs)
+  t.strictSame(recorded.status.uncountedTerminatedPods, { succeeded: ['uid-sa'], failed: ['uid-fb'] })
+  t.strictSame(recorded.podsToRelease.map(({ metadata }) => metadata.name), ['sa', 'fb']) // biome-ignore format: one thought
   t.equal(
-    finishJob(noted.status, jobCondition('Complete', '', '', nowMs), nowMs),
+    finishJob(recorded.status, jobCondition('Complete', '', '', nowMs), nowMs),
     undefined,
     'the Job does not finish while it has uncounted pods'
   )
-  t.hasStrict(settleNoted(noted.status, new Set(['uid-rc'])), { succeeded: 2, failed: 1, uncountedTerminatedPods: {} })
-  t.hasStrict(settleNoted(noted.status, new Set(['uid-sa'])), {
+  t.hasStrict(countReleasedPods(recorded.status, new Set(['uid-rc'])), { succeeded: 2, failed: 1, uncountedTerminatedPods: {} })
+  t.hasStrict(countReleasedPods(recorded.status, new Set(['uid-sa'])), {
     succeeded: 1,
     failed: 1,
     uncountedTerminatedPods: { succeeded: ['uid-sa'] }
   })
-  t.hasStrict(settleNoted({ uncountedTerminatedPods: { succeeded: ['uid-sa'] } }, new Set()), { succeeded: 1, failed: 0 })
-  const again = lookAtJob({ ...one, status: noted.status }, pods('sa fb rc'))
+  t.hasStrict(countReleasedPods({ uncountedTerminatedPods: { succeeded: ['uid-sa'] } }, new Set()), { succeeded: 1, failed: 0 })
+  const again = buildJobSnapshot({ ...input, status: recorded.status }, pods('sa fb rc'))
   t.strictSame([again.succeeded, again.failed], [2, 1], 'a recorded pod is not counted twice')
-  const failing = notePods(look(one, pods('rc')), {}, jobCondition('FailureTarget', 'R', 'm', nowMs), nowMs)
-  t.hasStrict(failing, { end: { type: 'Failed', reason: 'R' }, status: { uncountedTerminatedPods: { failed: ['uid-rc'] } } })
-  t.hasStrict(finishJob({ conditions: [] }, failing.end, nowMs), { conditions: [{ type: 'Failed' }] })
-  t.equal(finishJob({ terminating: 1 }, failing.end, nowMs), undefined, 'the Job does not finish while a pod is terminating')
-  const many = indexed({ completions: 4 }, { completedIndexes: '0' })
-  t.hasStrict(notePods(look(many, pods('s0 s1 s2 f3')), many.status ?? {}, undefined, nowMs).status, {
+  const failing = recordFinishedPods(snapshotOf(input, pods('rc')), {}, jobCondition('FailureTarget', 'R', 'm', nowMs), nowMs)
+  t.hasStrict(failing, { finishedCondition: { type: 'Failed', reason: 'R' }, status: { uncountedTerminatedPods: { failed: ['uid-rc'] } } })
+  t.hasStrict(finishJob({ conditions: [] }, failing.finishedCondition, nowMs), { conditions: [{ type: 'Failed' }] })
+  t.equal(finishJob({ terminating: 1 }, failing.finishedCondition, nowMs), undefined, 'the Job does not finish while a pod is terminating')
+  const indexedJob = indexed({ completions: 4 }, { completedIndexes: '0' })
+  t.hasStrict(recordFinishedPods(snapshotOf(indexedJob, pods('s0 s1 s2 f3')), indexedJob.status ?? {}, undefined, nowMs).status, {
     completedIndexes: '0-2',
     succeeded: 3
   })
   t.equal(
-    notePods(look(many, pods('s4')), many.status ?? {}, undefined, nowMs).status.completedIndexes,
+    recordFinishedPods(snapshotOf(indexedJob, pods('s4')), indexedJob.status ?? {}, undefined, nowMs).status.completedIndexes,
     '0',
     'an out-of-range index is ignored'
   )
-  const waits = indexed({ backoffLimitPerIndex: 2 })
+  const backingOff = indexed({ backoffLimitPerIndex: 2 })
   t.strictSame(
-    notePods(look(waits, pods('f0 r1')), {}, undefined, nowMs).release,
+    recordFinishedPods(snapshotOf(backingOff, pods('f0 r1')), {}, undefined, nowMs).podsToRelease,
     [],
     'a failed pod keeps its finalizer until its index has a replacement'
   )
-  t.equal(notePods(look(waits, pods('f0 r0b')), {}, undefined, nowMs).release.length, 1)
+  t.equal(recordFinishedPods(snapshotOf(backingOff, pods('f0 r0b')), {}, undefined, nowMs).podsToRelease.length, 1)
 })
 
 t.test('a new Job pod has the tracking finalizer, its owner and its completion index', async t => {
-  const plain = jobPod(job(), undefined, undefined)
+  const plain = buildJobPod(job(), undefined, undefined)
   t.hasStrict(plain.metadata, { generateName: 'j-', finalizers: [trackingFinalizer], ownerReferences: [{ kind: 'Job', controller: true }] })
-  const third = jobPod(indexed({ backoffLimitPerIndex: 3 }), 2, podOf('f2', { failures: 1 }))
+  const third = buildJobPod(indexed({ backoffLimitPerIndex: 3 }), 2, podOf('f2', { failures: 1 }))
   t.hasStrict(third.metadata, {
     generateName: 'j-2-',
     labels: { 'batch.kubernetes.io/job-completion-index': '2' },
@@ -376,25 +399,25 @@ t.test('a new Job pod has the tracking finalizer, its owner and its completion i
 })
 
 t.test('a finished Job expires after ttlSecondsAfterFinished', async t => {
-  const over = { conditions: [{ type: 'Complete', status: 'True', lastTransitionTime: ago(5) }] }
-  t.equal(expiresMs(job({ ttlSecondsAfterFinished: 7 }, over)), nowMs + 2_000)
-  t.equal(expiresMs(job({ ttlSecondsAfterFinished: 7 })), undefined)
-  t.equal(expiresMs(job({}, over)), undefined)
+  const finishedStatus = { conditions: [{ type: 'Complete', status: 'True', lastTransitionTime: ago(5) }] }
+  t.equal(jobExpiresAtMs(job({ ttlSecondsAfterFinished: 7 }, finishedStatus)), nowMs + 2_000)
+  t.equal(jobExpiresAtMs(job({ ttlSecondsAfterFinished: 7 })), undefined)
+  t.equal(jobExpiresAtMs(job({}, finishedStatus)), undefined)
 })
 
 t.test('status validation accepts the start times that the controller writes', async t => {
   const suspended = (status: string, startTime: string): Job => job({}, { startTime, conditions: [{ type: 'Suspended', status }] })
-  const faults = (next: Job, old: Job): string[] => validateJobStatus(next, old).map(({ field }) => field)
-  t.strictSame(faults(suspended('False', ago(0)), suspended('True', ago(10))), [], 'startTime may change when a Job is resumed')
+  const invalidFields = (next: Job, old: Job): string[] => validateJobStatus(next, old).map(({ field }) => field)
+  t.strictSame(invalidFields(suspended('False', ago(0)), suspended('True', ago(10))), [], 'startTime may change when a Job is resumed')
   t.strictSame(
-    faults(suspended('False', ago(0)), suspended('False', ago(10))),
+    invalidFields(suspended('False', ago(0)), suspended('False', ago(10))),
     ['status.startTime'],
     'startTime may not change while a Job runs'
   )
   const empty = { ...job({ suspend: true, completions: 0 }), status: {} }
   const conditions = ['SuccessCriteriaMet', 'Complete'].map(type => ({ type, status: 'True' }))
   t.strictSame(
-    faults({ ...empty, status: { conditions, completionTime: ago(0) } }, empty),
+    invalidFields({ ...empty, status: { conditions, completionTime: ago(0) } }, empty),
     [],
     'a suspended Job with zero completions may complete without a startTime'
   )

@@ -1,30 +1,30 @@
 import t from 'tap'
 import { type ApiClient, failed, ok, statusError } from '../../../../lib/kubernetes/client/index.js'
-import { KindMap } from '../../../../lib/kubernetes/controllers/discovery.js'
+import { RestMapper } from '../../../../lib/kubernetes/controllers/discovery.js'
 
 const kind = (name: string) => ({ name: `${name.toLowerCase()}s`, kind: name, namespaced: true, verbs: ['get'] })
 
 /** Returns a client that serves the given discovery documents by path, and the list of paths that were requested. */
-function api(served: Record<string, unknown>): { readonly client: ApiClient; readonly asked: string[] } {
-  const asked: string[] = []
+function fakeDiscovery(served: Record<string, unknown>): { readonly client: ApiClient; readonly requestedPaths: string[] } {
+  const requestedPaths: string[] = []
   const call = function* (_method: string, path: string) {
-    asked.push(path)
+    requestedPaths.push(path)
     yield* [] // The flow returns without suspending.
     return served[path] === undefined ? failed(statusError(404, undefined)) : ok(served[path])
   }
-  return { client: { call } as unknown as ApiClient, asked }
+  return { client: { call } as unknown as ApiClient, requestedPaths }
 }
 
 /** Returns the result of a flow that never suspends. */
-const answerOf = <R>(flow: Generator<unknown, R>): R => flow.next().value as R
+const runSync = <R>(flow: Generator<unknown, R>): R => flow.next().value as R
 
 t.test('an apiVersion and a kind are resolved to a resource through discovery', async t => {
-  const { client, asked } = api({
+  const { client, requestedPaths } = fakeDiscovery({
     '/api/v1': { resources: [kind('Pod'), { ...kind('Pod'), name: 'pods/status' }] },
     '/apis/apps': { versions: [{ groupVersion: 'apps/v1' }] },
     '/apis/apps/v1': { resources: [kind('Deployment')] }
   })
-  const kinds = new KindMap(client)
+  const kinds = new RestMapper(client)
   const rows: readonly (readonly [apiVersion: string, kind: string, meant?: string, inGroup?: string])[] = [
     ['v1', 'Pod', 'v1/pods', 'v1/pods'],
     ['apps/v1', 'Deployment', 'v1/deployments', 'v1/deployments'],
@@ -34,23 +34,23 @@ t.test('an apiVersion and a kind are resolved to a resource through discovery', 
     ['v1', 'Deployment'],
     ['example.com/v1', 'Deployment']
   ]
-  for (const [apiVersion, name, ...meant] of rows) {
-    const found = [kinds.find(apiVersion, name), kinds.findInGroup(apiVersion, name)].map(answerOf)
+  for (const [apiVersion, name, ...expected] of rows) {
+    const resolved = [kinds.find(apiVersion, name), kinds.findInGroup(apiVersion, name)].map(runSync)
     t.strictSame(
-      found.map(one => one && `${one.version}/${one.plural}`),
-      [meant[0], meant[1]],
+      resolved.map(resource => resource && `${resource.version}/${resource.plural}`),
+      [expected[0], expected[1]],
       `${apiVersion} ${name}`
     )
   }
-  asked.length = 0
-  answerOf(kinds.find('v1', 'Pod'))
-  t.strictSame(asked, [], 'a cached kind needs no further request')
+  requestedPaths.length = 0
+  runSync(kinds.find('v1', 'Pod'))
+  t.strictSame(requestedPaths, [], 'a cached kind needs no further request')
 })
 
 t.test('a kind that is added after a failed lookup is found', async t => {
   const served = { '/apis/example.com/v1': { resources: [kind('Car')] } }
-  const kinds = new KindMap(api(served).client)
-  t.equal(answerOf(kinds.find('example.com/v1', 'Boat')), undefined)
+  const kinds = new RestMapper(fakeDiscovery(served).client)
+  t.equal(runSync(kinds.find('example.com/v1', 'Boat')), undefined)
   served['/apis/example.com/v1'].resources.push(kind('Boat'))
-  t.equal(answerOf(kinds.find('example.com/v1', 'Boat'))?.plural, 'boats')
+  t.equal(runSync(kinds.find('example.com/v1', 'Boat'))?.plural, 'boats')
 })

@@ -19,10 +19,13 @@ t.test('the pod garbage collector deletes surplus terminated pods, orphaned pods
     pod('stuck', { node: 'lost', deleted: true }),
     pod('left', { node: 'lost' })
   ]
-  const lost = node({ Ready: 'Unknown' }, [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }])
-  const nodeOf = (name: string): Node | undefined => (name === 'lost' ? lost : undefined)
-  const doomed = planPodGc(pods, 1, name => name === 'gone', nodeOf).map(({ pod: one, why }) => [one.metadata.name, why])
-  t.strictSame(doomed, [
+  const outOfServiceNode = node({ Ready: 'Unknown' }, [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }])
+  const nodeOf = (name: string): Node | undefined => (name === 'lost' ? outOfServiceNode : undefined)
+  const deletions = planPodGc(pods, 1, name => name === 'gone', nodeOf).map(({ pod: deletedPod, why: reason }) => [
+    deletedPod.metadata.name,
+    reason
+  ])
+  t.strictSame(deletions, [
     ['older', 'terminated'],
     ['old', 'terminated'],
     ['lost', 'orphaned'],
@@ -33,7 +36,7 @@ t.test('the pod garbage collector deletes surplus terminated pods, orphaned pods
   const first = planPodGc([...pods, { ...evicted, status: { phase: 'Failed', reason: 'Evicted' } }], 3, () => false, nodeOf)[0]
   t.equal(first?.pod.metadata.name, 'evicted', 'evicted pods are deleted first')
   t.equal(
-    planPodGc(pods, 0, () => false, nodeOf).filter(({ why }) => why === 'terminated').length,
+    planPodGc(pods, 0, () => false, nodeOf).filter(({ why: reason }) => reason === 'terminated').length,
     0,
     'a threshold of 0 keeps all terminated pods'
   )
@@ -41,25 +44,25 @@ t.test('the pod garbage collector deletes surplus terminated pods, orphaned pods
 
 t.test('the conditions of a terminating namespace report the remaining objects and finalizers', async t => {
   const podKind = { ...resources.pods, verbs: [] }
-  const held = { ...pod('p'), metadata: { name: 'p', finalizers: ['example.com/hold'] } }
-  const busy = namespaceConditions(
+  const podWithFinalizer = { ...pod('p'), metadata: { name: 'p', finalizers: ['example.com/hold'] } }
+  const withContent = namespaceConditions(
     undefined,
-    { discoveryFailures: [], deletionFailures: [], remaining: [{ resource: podKind, objects: [pod('a'), held] }] },
+    { discoveryFailures: [], deletionFailures: [], remaining: [{ resource: podKind, objects: [pod('a'), podWithFinalizer] }] },
     nowMs
   )
   t.hasStrict(
-    busy.find(({ type }) => type === 'NamespaceContentRemaining'),
+    withContent.find(({ type }) => type === 'NamespaceContentRemaining'),
     { status: 'True', reason: 'SomeResourcesRemain', message: 'Some resources are remaining: pods. has 2 resource instances' }
   )
   t.hasStrict(
-    busy.find(({ type }) => type === 'NamespaceFinalizersRemaining'),
+    withContent.find(({ type }) => type === 'NamespaceFinalizersRemaining'),
     { status: 'True', message: 'Some content in the namespace has finalizers remaining: example.com/hold in 1 resource instances' }
   )
   t.hasStrict(
-    busy.find(({ type }) => type === 'NamespaceDeletionDiscoveryFailure'),
+    withContent.find(({ type }) => type === 'NamespaceDeletionDiscoveryFailure'),
     { status: 'False', reason: 'ResourcesDiscovered' }
   )
-  const empty = namespaceConditions(busy, { discoveryFailures: [], deletionFailures: [], remaining: [] }, nowMs + 5000)
+  const empty = namespaceConditions(withContent, { discoveryFailures: [], deletionFailures: [], remaining: [] }, nowMs + 5000)
   t.hasStrict(
     empty.find(({ type }) => type === 'NamespaceContentRemaining'),
     { status: 'False', reason: 'ContentRemoved', lastTransitionTime: formatTime(nowMs + 5000) }

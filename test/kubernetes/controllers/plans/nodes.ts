@@ -2,61 +2,61 @@
 
 import t from 'tap'
 import { controllerDefaults } from '../../../../lib/kubernetes/controllers/index.js'
-import { planEviction, stayMs } from '../../../../lib/kubernetes/controllers/nodes/eviction-plan.js'
+import { planEviction, tolerationTimeMs } from '../../../../lib/kubernetes/controllers/nodes/eviction-plan.js'
 import {
+  computeZoneState,
   evictionsPerSecond,
-  heartbeat,
-  lostConditions,
-  plannedTaints,
-  zoneState
+  markConditionsUnknown,
+  observeHeartbeat,
+  planNodeTaints
 } from '../../../../lib/kubernetes/controllers/nodes/node-health.js'
 import type { Pod, Taint } from '../../../../lib/kubernetes/kinds/index.js'
 import { ago, node, nowMs, pod } from './objects.js'
 
 t.test('node conditions are mapped to taints, and become Unknown when the node is lost', async t => {
   const keys = (taints: readonly Taint[]) => taints.map(({ key, effect }) => `${key.replace('node.kubernetes.io/', '')}:${effect}`)
-  t.strictSame(keys(plannedTaints(node({ Ready: 'True' }), false, nowMs)), [])
-  t.strictSame(keys(plannedTaints(node({ Ready: 'False' }), true, nowMs)), ['not-ready:NoSchedule', 'not-ready:NoExecute'])
+  t.strictSame(keys(planNodeTaints(node({ Ready: 'True' }), false, nowMs)), [])
+  t.strictSame(keys(planNodeTaints(node({ Ready: 'False' }), true, nowMs)), ['not-ready:NoSchedule', 'not-ready:NoExecute'])
   t.strictSame(
-    keys(plannedTaints(node({ Ready: 'Unknown' }), false, nowMs)),
+    keys(planNodeTaints(node({ Ready: 'Unknown' }), false, nowMs)),
     ['unreachable:NoSchedule'],
     'no NoExecute taint is added without a token from the rate limiter'
   )
-  t.strictSame(keys(plannedTaints(node({ Ready: 'True', MemoryPressure: 'True' }, [], true), true, nowMs)), [
+  t.strictSame(keys(planNodeTaints(node({ Ready: 'True', MemoryPressure: 'True' }, [], true), true, nowMs)), [
     'memory-pressure:NoSchedule',
     'unschedulable:NoSchedule'
   ])
-  const own: Taint = { key: 'team', effect: 'NoExecute' }
-  const before: Taint[] = [own, { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute', timeAdded: ago(5) }]
+  const userTaint: Taint = { key: 'team', effect: 'NoExecute' }
+  const before: Taint[] = [userTaint, { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute', timeAdded: ago(5) }]
   t.strictSame(
-    plannedTaints(node({ Ready: 'True' }, before), true, nowMs),
-    [own],
+    planNodeTaints(node({ Ready: 'True' }, before), true, nowMs),
+    [userTaint],
     'a recovered node loses only the taints that the controller added'
   )
-  const same = node({ Ready: 'True' }, [own])
-  t.equal(plannedTaints(same, true, nowMs), same.spec?.taints)
-  const lost = lostConditions(node({ Ready: 'True', DiskPressure: 'False' }), nowMs)
+  const same = node({ Ready: 'True' }, [userTaint])
+  t.equal(planNodeTaints(same, true, nowMs), same.spec?.taints)
+  const unknownConditions = markConditionsUnknown(node({ Ready: 'True', DiskPressure: 'False' }), nowMs)
   t.hasStrict(
-    lost.find(({ type }) => type === 'Ready'),
+    unknownConditions.find(({ type }) => type === 'Ready'),
     { status: 'Unknown', reason: 'NodeStatusUnknown', message: 'Kubelet stopped posting node status.' }
   )
   t.hasStrict(
-    lost.find(({ type }) => type === 'PIDPressure'),
+    unknownConditions.find(({ type }) => type === 'PIDPressure'),
     { status: 'Unknown', reason: 'NodeStatusNeverUpdated', message: 'Kubelet never posted node status.' }
   )
-  const again = { ...node({}), status: { conditions: [...lost] } }
-  t.equal(lostConditions(again, nowMs), again.status.conditions)
+  const again = { ...node({}), status: { conditions: [...unknownConditions] } }
+  t.equal(markConditionsUnknown(again, nowMs), again.status.conditions)
 })
 
 t.test('Lease renewals and status updates from the kubelet count as heartbeats', async t => {
   const alive = node({ Ready: 'True' })
-  const first = heartbeat(undefined, alive, 'r1', 0)
-  t.equal(heartbeat(first, alive, 'r1', 5), first, 'an unchanged node and Lease are not a heartbeat')
-  t.equal(heartbeat(first, alive, 'r2', 5).seenMs, 5, 'a renewed Lease is a heartbeat')
-  t.equal(heartbeat(first, node({ Ready: 'False' }), 'r1', 6).seenMs, 6, 'a status update is a heartbeat')
-  const givenUp = node({ Ready: 'Unknown' })
-  t.equal(heartbeat(first, givenUp, 'r1', 7), first, 'a status that the controller wrote is not a heartbeat')
-  t.equal(heartbeat(first, givenUp, 'r2', 8).seenMs, 8)
+  const first = observeHeartbeat(undefined, alive, 'r1', 0)
+  t.equal(observeHeartbeat(first, alive, 'r1', 5), first, 'an unchanged node and Lease are not a heartbeat')
+  t.equal(observeHeartbeat(first, alive, 'r2', 5).seenMs, 5, 'a renewed Lease is a heartbeat')
+  t.equal(observeHeartbeat(first, node({ Ready: 'False' }), 'r1', 6).seenMs, 6, 'a status update is a heartbeat')
+  const unknownNode = node({ Ready: 'Unknown' })
+  t.equal(observeHeartbeat(first, unknownNode, 'r1', 7), first, 'a status that the controller wrote is not a heartbeat')
+  t.equal(observeHeartbeat(first, unknownNode, 'r2', 8).seenMs, 8)
 })
 
 t.test('the share of unready nodes decides the state and eviction rate of a zone', async t => {
@@ -67,11 +67,11 @@ t.test('the share of unready nodes decides the state and eviction rate of a zone
       [2, 3],
       [1, 3],
       [0, 0]
-    ].map(([ready, not]) => zoneState(ready as number, not as number, 0.55)),
+    ].map(([ready, notReady]) => computeZoneState(ready as number, notReady as number, 0.55)),
     ['FullDisruption', 'Normal', 'PartialDisruption', 'PartialDisruption', 'Normal']
   )
-  const rate = (state: 'Normal' | 'PartialDisruption' | 'FullDisruption', allFull: boolean, nodes: number) =>
-    evictionsPerSecond(state, allFull, nodes, controllerDefaults)
+  const rate = (state: 'Normal' | 'PartialDisruption' | 'FullDisruption', allZonesDisrupted: boolean, nodes: number) =>
+    evictionsPerSecond(state, allZonesDisrupted, nodes, controllerDefaults)
   t.strictSame(
     [
       rate('Normal', false, 3),
@@ -86,22 +86,25 @@ t.test('the share of unready nodes decides the state and eviction rate of a zone
 
 t.test('tolerations decide how long a pod may stay on a tainted node', async t => {
   const taint = (key: string, value?: string): Taint => ({ key, effect: 'NoExecute', ...(value === undefined ? {} : { value }) })
-  const with_ = (tolerations: NonNullable<Pod['spec']['tolerations']>): Pod => ({ ...pod('p'), spec: { containers: [], tolerations } })
+  const podTolerating = (tolerations: NonNullable<Pod['spec']['tolerations']>): Pod => ({
+    ...pod('p'),
+    spec: { containers: [], tolerations }
+  })
   const never = Number.POSITIVE_INFINITY
   const table: [string, Pod, Taint[], number][] = [
-    ['a pod stays on a node without taints', with_([]), [], never],
-    ['an untolerated taint evicts immediately', with_([]), [taint('a')], 0],
-    ['NoSchedule does not evict', with_([]), [{ key: 'a', effect: 'NoSchedule' }], never],
-    ['a toleration without tolerationSeconds never expires', with_([{ key: 'a', operator: 'Exists' }]), [taint('a')], never],
+    ['a pod stays on a node without taints', podTolerating([]), [], never],
+    ['an untolerated taint evicts immediately', podTolerating([]), [taint('a')], 0],
+    ['NoSchedule does not evict', podTolerating([]), [{ key: 'a', effect: 'NoSchedule' }], never],
+    ['a toleration without tolerationSeconds never expires', podTolerating([{ key: 'a', operator: 'Exists' }]), [taint('a')], never],
     [
       'tolerationSeconds delays the eviction',
-      with_([{ key: 'a', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }]),
+      podTolerating([{ key: 'a', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }]),
       [taint('a')],
       300_000
     ],
     [
       'the first matching toleration is used',
-      with_([
+      podTolerating([
         { key: 'a', operator: 'Exists', tolerationSeconds: 300 },
         { operator: 'Exists', tolerationSeconds: 60 }
       ]),
@@ -110,28 +113,28 @@ t.test('tolerations decide how long a pod may stay on a tainted node', async t =
     ],
     [
       'the shortest of the used tolerations applies',
-      with_([
+      podTolerating([
         { key: 'a', operator: 'Exists', tolerationSeconds: 300 },
         { operator: 'Exists', tolerationSeconds: 60 }
       ]),
       [taint('a'), taint('b')],
       60_000
     ],
-    ['every taint must be tolerated', with_([{ key: 'a', operator: 'Exists' }]), [taint('a'), taint('b')], 0],
-    ['a toleration with another value does not match', with_([{ key: 'a', value: 'x' }]), [taint('a', 'y')], 0],
-    ['a toleration with the same value matches', with_([{ key: 'a', value: 'x' }]), [taint('a', 'x')], never],
-    ['negative tolerationSeconds count as zero', with_([{ key: 'a', operator: 'Exists', tolerationSeconds: -1 }]), [taint('a')], 0]
+    ['every taint must be tolerated', podTolerating([{ key: 'a', operator: 'Exists' }]), [taint('a'), taint('b')], 0],
+    ['a toleration with another value does not match', podTolerating([{ key: 'a', value: 'x' }]), [taint('a', 'y')], 0],
+    ['a toleration with the same value matches', podTolerating([{ key: 'a', value: 'x' }]), [taint('a', 'x')], never],
+    ['negative tolerationSeconds count as zero', podTolerating([{ key: 'a', operator: 'Exists', tolerationSeconds: -1 }]), [taint('a')], 0]
   ]
-  for (const [name, subject, taints, expected] of table) t.equal(stayMs(subject, taints), expected, name)
-  const patient = with_([{ key: 'a', operator: 'Exists', tolerationSeconds: 300 }])
-  t.strictSame(planEviction(patient, [taint('a')], undefined, 1000), { sinceMs: 1000, atMs: 301_000 })
+  for (const [name, subject, taints, expected] of table) t.equal(tolerationTimeMs(subject, taints), expected, name)
+  const tolerantPod = podTolerating([{ key: 'a', operator: 'Exists', tolerationSeconds: 300 }])
+  t.strictSame(planEviction(tolerantPod, [taint('a')], undefined, 1000), { sinceMs: 1000, atMs: 301_000 })
   t.strictSame(
-    planEviction(patient, [taint('a')], { sinceMs: 1000, atMs: 301_000 }, 200_000),
+    planEviction(tolerantPod, [taint('a')], { sinceMs: 1000, atMs: 301_000 }, 200_000),
     { sinceMs: 1000, atMs: 301_000 },
     'a later sync does not postpone the eviction'
   )
   t.equal(
-    planEviction(patient, [], { sinceMs: 1000, atMs: 301_000 }, 2000),
+    planEviction(tolerantPod, [], { sinceMs: 1000, atMs: 301_000 }, 2000),
     undefined,
     'the eviction is cancelled when the taint is removed'
   )

@@ -7,7 +7,7 @@ export const nowMs = 1_767_225_600_000
 export const now = formatTime(nowMs)
 export const ago = (seconds: number): string => formatTime(nowMs - seconds * 1000)
 
-export interface PodTraits {
+export interface TestPodOptions {
   node?: string
   phase?: string
   ready?: number // How many seconds ago the pod became ready. The pod is not ready if this is undefined.
@@ -20,8 +20,8 @@ export interface PodTraits {
   owner?: string
 }
 
-export function pod(name: string, traits: PodTraits = {}): Pod {
-  const { node = 'n1', phase = 'Running', ready, restarts = 0, age = 100, cost, deleted, labels = { app: 'web' }, ip, owner } = traits
+export function pod(name: string, options: TestPodOptions = {}): Pod {
+  const { node = 'n1', phase = 'Running', ready, restarts = 0, age = 100, cost, deleted, labels = { app: 'web' }, ip, owner } = options
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -48,17 +48,24 @@ export function pod(name: string, traits: PodTraits = {}): Pod {
   }
 }
 
-export let made = 0
+export let replicaSetCount = 0
 export function replicaSet(
   replicas: number,
   available = replicas,
   annotations: Record<string, string> = {},
-  name = `rs-${++made}`
+  name = `rs-${++replicaSetCount}`
 ): ReplicaSet {
   return {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
-    metadata: { name, namespace: 'default', uid: `uid-${name}`, creationTimestamp: ago(1000 - made), annotations, generation: 1 },
+    metadata: {
+      name,
+      namespace: 'default',
+      uid: `uid-${name}`,
+      creationTimestamp: ago(1000 - replicaSetCount),
+      annotations,
+      generation: 1
+    },
     spec: {
       replicas,
       selector: { matchLabels: { app: 'web' } },

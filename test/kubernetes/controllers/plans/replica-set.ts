@@ -1,16 +1,16 @@
 // Tests which pods a ReplicaSet creates, deletes, adopts and releases, and the status that it reports.
 
 import t from 'tap'
-import { planClaim } from '../../../../lib/kubernetes/controllers/pods/claim.js'
-import { slowStart } from '../../../../lib/kubernetes/controllers/pods/pod-control.js'
+import { planAdoption } from '../../../../lib/kubernetes/controllers/pods/claim.js'
+import { slowStartBatchSizes } from '../../../../lib/kubernetes/controllers/pods/pod-control.js'
 import {
-  deletionOrder,
   isPodActive,
   isPodAvailable,
   isPodReady,
-  nextAvailableMs
+  nextAvailableMs,
+  rankedDeletionOrder
 } from '../../../../lib/kubernetes/controllers/pods/pod-state.js'
-import { PodTally } from '../../../../lib/kubernetes/controllers/replica-set/pod-tally.js'
+import { PodCounter } from '../../../../lib/kubernetes/controllers/replica-set/pod-tally.js'
 import { podsToCreate, podsToRemove, replicaSetStatus } from '../../../../lib/kubernetes/controllers/replica-set/replica-set-plan.js'
 import type { Pod } from '../../../../lib/kubernetes/kinds/index.js'
 import { integerBelow, seededRandom } from '../../../../lib/runtime/std/index.js'
@@ -41,9 +41,9 @@ t.test('a ReplicaSet ranks its surplus pods for deletion', async t => {
       )
     }
   }
-  const crowd = [pod('a', { ready: 10, node: 'n2' }), pod('b', { ready: 10, node: 'n1' }), pod('c', { ready: 10, node: 'n1' })]
+  const colocatedPods = [pod('a', { ready: 10, node: 'n2' }), pod('b', { ready: 10, node: 'n1' }), pod('c', { ready: 10, node: 'n1' })]
   t.hasStrict(
-    podsToRemove(replicaSet(2), crowd, crowd, nowMs),
+    podsToRemove(replicaSet(2), colocatedPods, colocatedPods, nowMs),
     [{ metadata: { name: 'b' } }],
     'a pod that shares its node with another replica is deleted first'
   )
@@ -53,8 +53,8 @@ t.test('selecting from thousands of surplus pods gives the same result as a full
   const random = seededRandom(33)
   const traits = () => ({ age: 1 + integerBelow(random, 5000), restarts: integerBelow(random, 2), cost: String(integerBelow(random, 3)) })
   const pods = Array.from({ length: 3000 }, (_, n) => pod(`p${n}`, traits()))
-  const names = (some: readonly Pod[]): string => some.map(({ metadata }) => metadata.name).join()
-  const sorted = [...pods].sort(deletionOrder(() => 0, nowMs))
+  const names = (list: readonly Pod[]): string => list.map(({ metadata }) => metadata.name).join()
+  const sorted = [...pods].sort(rankedDeletionOrder(() => 0, nowMs))
   t.equal(names(podsToRemove(replicaSet(3), pods, [], nowMs)), names(sorted.slice(0, 500)))
   t.equal(names(podsToRemove(replicaSet(2990), pods, [], nowMs)), names(sorted.slice(0, 10)))
 })
@@ -64,9 +64,9 @@ t.test('a ReplicaSet creates at most 500 pods at a time, in slow-start batches',
   t.equal(podsToCreate(replicaSet(1), 2), 0)
   t.equal(podsToCreate(replicaSet(2000), 0), 500)
   t.equal(podsToRemove(replicaSet(0), [pod('a'), pod('b')], [], nowMs).length, 2)
-  t.strictSame(slowStart(10), [1, 2, 4, 3])
-  t.strictSame(slowStart(200), [1, 2, 4, 8, 16, 32, 64, 64, 9])
-  t.strictSame(slowStart(0), [])
+  t.strictSame(slowStartBatchSizes(10), [1, 2, 4, 3])
+  t.strictSame(slowStartBatchSizes(200), [1, 2, 4, 8, 16, 32, 64, 64, 9])
+  t.strictSame(slowStartBatchSizes(0), [])
 })
 
 t.test('incremental pod counts match a full recount as pods are added, changed and deleted', async t => {
@@ -74,41 +74,41 @@ t.test('incremental pod counts match a full recount as pods are added, changed a
   const pick = <T>(...list: readonly T[]): T => list[integerBelow(random, list.length)] as T
   const set = replicaSet(4)
   set.spec = { ...set.spec, minReadySeconds: 30 }
-  const tally = new PodTally(set, [])
+  const counter = new PodCounter(set, [])
   const pods = new Map<string, Pod>()
-  const said: unknown[] = []
-  const counted: unknown[] = []
+  const actual: unknown[] = []
+  const expected: unknown[] = []
   for (let step = 0; step < 300; step++) {
     const name = pick('a', 'b', 'c', 'd')
     const labels = pick<Record<string, string>>({ app: 'web' }, { app: 'web' }, {})
-    const one = pod(name, { ...pick({}, { ready: 10 }, { ready: 20 }, { ready: 100 }), ...pick({}, {}, { deleted: true }), labels })
+    const changedPod = pod(name, { ...pick({}, { ready: 10 }, { ready: 20 }, { ready: 100 }), ...pick({}, {}, { deleted: true }), labels })
     if (random() < 0.2) {
       pods.delete(name)
-      tally.delete(one)
+      counter.delete(changedPod)
     } else {
-      pods.set(name, one)
-      tally.set(one)
+      pods.set(name, changedPod)
+      counter.set(changedPod)
     }
     const active = [...pods.values()].filter(isPodActive)
     const labeled = active.filter(({ metadata }) => metadata.labels?.app === 'web')
-    said.push({ ...tally.counts(nowMs), hasClaims: tally.hasClaims([]) })
-    counted.push({
+    actual.push({ ...counter.counts(nowMs), hasClaims: counter.hasPodsToAdoptOrRelease([]) })
+    expected.push({
       replicas: active.length,
       fullyLabeledReplicas: labeled.length,
       readyReplicas: active.filter(isPodReady).length,
-      availableReplicas: active.filter(its => isPodAvailable(its, 30, nowMs)).length,
+      availableReplicas: active.filter(activePod => isPodAvailable(activePod, 30, nowMs)).length,
       nextAvailableMs: nextAvailableMs(active, 30, nowMs),
       hasClaims: labeled.length < active.length
     })
   }
-  t.equal(JSON.stringify(said), JSON.stringify(counted))
+  t.equal(JSON.stringify(actual), JSON.stringify(expected))
 })
 
 t.test('the status of a ReplicaSet counts its labeled, ready and available pods', async t => {
   const set = { ...replicaSet(4), status: { replicas: 0 } }
   set.spec = { ...set.spec, minReadySeconds: 30 }
   const pods = [pod('a', { ready: 100 }), pod('b', { ready: 10 }), pod('c'), pod('d', { ready: 100, labels: {} })]
-  const counts = new PodTally(set, pods).counts(nowMs)
+  const counts = new PodCounter(set, pods).counts(nowMs)
   t.equal(counts.nextAvailableMs, nowMs + 20_000)
   t.strictSame(replicaSetStatus(set, counts, undefined, now), {
     replicas: 4,
@@ -125,10 +125,10 @@ t.test('the status of a ReplicaSet counts its labeled, ready and available pods'
 
 t.test('a ReplicaSet adopts matching orphans and releases pods that no longer match', async t => {
   const set = replicaSet(1)
-  const mine = { owner: set.metadata.uid as string }
-  const plan = planClaim(set, [
-    pod('kept', mine),
-    pod('relabelled', { ...mine, labels: { app: 'other' } }),
+  const ownedBySet = { owner: set.metadata.uid as string }
+  const plan = planAdoption(set, [
+    pod('kept', ownedBySet),
+    pod('relabelled', { ...ownedBySet, labels: { app: 'other' } }),
     pod('orphan'),
     pod('leaving', { deleted: true }),
     pod('foreign', { owner: 'someone' }),
@@ -136,7 +136,7 @@ t.test('a ReplicaSet adopts matching orphans and releases pods that no longer ma
   ])
   const names = (pods: readonly Pod[]): (string | undefined)[] => pods.map(({ metadata }) => metadata.name)
   t.strictSame([names(plan.keep), names(plan.adopt), names(plan.release)], [['kept'], ['orphan'], ['relabelled']])
-  const going = { ...set, metadata: { ...set.metadata, deletionTimestamp: now } }
-  const none = planClaim(going, [pod('relabelled', { ...mine, labels: {} }), pod('orphan')])
-  t.strictSame([none.adopt, none.release], [[], []])
+  const terminatingSet = { ...set, metadata: { ...set.metadata, deletionTimestamp: now } }
+  const terminatingPlan = planAdoption(terminatingSet, [pod('relabelled', { ...ownedBySet, labels: {} }), pod('orphan')])
+  t.strictSame([terminatingPlan.adopt, terminatingPlan.release], [[], []])
 })

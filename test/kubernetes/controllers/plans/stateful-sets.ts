@@ -2,16 +2,24 @@
 
 import t from 'tap'
 import { planRevision, surplusRevisions } from '../../../../lib/kubernetes/controllers/pods/revisions.js'
-import { aggregate, type Deed, tell } from '../../../../lib/kubernetes/controllers/stateful-set/stateful-events.js'
-import { planSteps, type StatefulView, statefulStatus } from '../../../../lib/kubernetes/controllers/stateful-set/stateful-plan.js'
 import {
-  claimOwners,
+  buildActionEvent,
+  joinErrors,
+  type StatefulSetAction
+} from '../../../../lib/kubernetes/controllers/stateful-set/stateful-events.js'
+import {
+  calculateStatefulSetStatus,
+  planSteps,
+  type StatefulSetSnapshot
+} from '../../../../lib/kubernetes/controllers/stateful-set/stateful-plan.js'
+import {
+  buildStatefulPod,
   claimsOf,
-  conformed,
-  isOthers,
+  desiredClaimOwners,
+  hasConflictingController,
   isStaleClaim,
   ordinalOf,
-  statefulPod
+  withIdentityAndStorage
 } from '../../../../lib/kubernetes/controllers/stateful-set/stateful-pod.js'
 import type { ControllerRevision, PersistentVolumeClaim, Pod, StatefulSet } from '../../../../lib/kubernetes/kinds/index.js'
 import { nowMs, pod } from './objects.js'
@@ -29,7 +37,7 @@ const revision = (name: string, number: number, image = name): ControllerRevisio
   revision: number
 })
 
-const set = (replicas: number, spec: Partial<StatefulSet['spec']> = {}): StatefulSet => ({
+const statefulSet = (replicas: number, spec: Partial<StatefulSet['spec']> = {}): StatefulSet => ({
   apiVersion: 'apps/v1',
   kind: 'StatefulSet',
   metadata: { name: 'web', namespace: 'default', uid: 'uid-web', generation: 2 },
@@ -47,12 +55,12 @@ const set = (replicas: number, spec: Partial<StatefulSet['spec']> = {}): Statefu
  * Builds pods from a short notation. The number is the ordinal, so "0" is an available pod of the new revision. Letters
  * after it mean: o = old revision, p = pending, r = not ready, d = being deleted, f = failed.
  */
-function podsOf(text: string): Pod[] {
+function parsePods(text: string): Pod[] {
   return text
     .split(' ')
     .filter(Boolean)
-    .map(one => {
-      const [ordinal = '', traits = ''] = [/^\d+/.exec(one)?.[0], one.replace(/^\d+/, '')]
+    .map(token => {
+      const [ordinal = '', traits = ''] = [/^\d+/.exec(token)?.[0], token.replace(/^\d+/, '')]
       const isReady = !/[prf]/.test(traits)
       const phase = traits.includes('p') ? 'Pending' : traits.includes('f') ? 'Failed' : 'Running'
       const labels = {
@@ -64,9 +72,9 @@ function podsOf(text: string): Pod[] {
     })
 }
 
-const view = (one: StatefulSet, pods: string): StatefulView => ({
-  set: one,
-  pods: podsOf(pods),
+const view = (input: StatefulSet, pods: string): StatefulSetSnapshot => ({
+  set: input,
+  pods: parsePods(pods),
   current: revision('old', 1),
   update: revision('new', 2),
   nowMs
@@ -74,7 +82,7 @@ const view = (one: StatefulSet, pods: string): StatefulView => ({
 
 t.test('the plan stays small for a StatefulSet with a huge number of replicas', async t => {
   const created = (spec: Partial<StatefulSet['spec']>) =>
-    planSteps(view(set(2 ** 31 - 1, spec), '0 2 2000000000')).flatMap(phase => phase.filter(step => step.do === 'create'))
+    planSteps(view(statefulSet(2 ** 31 - 1, spec), '0 2 2000000000')).flatMap(phase => phase.filter(step => step.do === 'create'))
   t.hasStrict(created({}), [{ pod: { metadata: { name: 'web-1' } } }])
   const names = created({ podManagementPolicy: 'Parallel' }).map(({ pod }) => pod.metadata.name)
   t.strictSame([names.length, names[0], names[1], names.at(-1)], [500, 'web-1', 'web-3', 'web-501'])
@@ -83,56 +91,61 @@ t.test('the plan stays small for a StatefulSet with a huge number of replicas', 
 t.test('a StatefulSet creates, deletes and updates its pods in the right order', async t => {
   const parallel = { podManagementPolicy: 'Parallel' }
   const rolling = (partition: number) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition } } })
-  const wide = (maxUnavailable: number | string, partition = 0) => ({
+  const withMaxUnavailable = (maxUnavailable: number | string, partition = 0) => ({
     updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition, maxUnavailable } }
   })
   const table: [what: string, StatefulSet, pods: string, steps: string][] = [
-    ['the first pod is created', set(3), '', '+0new'],
-    ['the next pod waits until its predecessor is ready', set(3), '0r', ''],
-    ['the next pod is created when its predecessor is ready', set(3), '0', '+1new'],
-    ['the claims of a pending pod are checked', set(3), '0p', '?0'],
-    ['a gap is filled first', set(3), '0 2', '+1new'],
-    ['a complete set needs no steps', set(2), '0 1', ''],
-    ['the Parallel policy creates all pods at once', set(3, parallel), '', '+0new +1new +2new'],
-    ['the Parallel policy does not wait for an unready pod', set(3, parallel), '1r', '+0new +2new'],
-    ['a terminating pod is not replaced yet', set(2), '0d 1', ''],
-    ['a failed pod is deleted', set(2), '0 1f', '-1'],
-    ['a failed pod that is terminating is not deleted again', set(2), '0 1fd', ''],
-    ['scaling down starts at the highest ordinal', set(1), '0 1 2', '-2'],
-    ['scaling down waits for a terminating pod', set(1), '0 1 2d', ''],
-    ['scaling down waits while a remaining pod is unready', set(1), '0r 1 2', ''],
-    ['an unready surplus pod does not block its own deletion', set(1), '0 1 2r', '-2'],
-    ['an unready surplus pod does not block the deletion of a ready pod above it', set(1), '0 1r 2', '-2'],
-    ['the Parallel policy deletes all surplus pods at once', set(1, parallel), '0 1 2', '-2 -1'],
-    ['the set can be scaled to zero', set(0), '0', '-0'],
-    ['ordinals begin at ordinals.start', set(2, { ordinals: { start: 5 } }), '5', '+6new'],
-    ['a pod outside the ordinal range is deleted', set(2, { ordinals: { start: 5 } }), '0 5 6', '-0'],
-    ['an update starts at the highest ordinal', set(3), '0o 1o 2o', '-2'],
-    ['an update continues with the next lower ordinal', set(3), '0o 1o 2', '-1'],
-    ['an update waits for the new pod to become ready', set(3), '0o 1o 2r', ''],
-    ['an update first recreates a missing pod', set(3), '0o 1o', '+2new'],
-    ['a pod at the partition is updated', set(3, rolling(2)), '0o 1o 2o', '-2'],
-    ['pods below the partition are not updated', set(3, rolling(2)), '0o 1o 2', ''],
-    ['a missing pod below the partition is recreated with the old revision', set(3, rolling(2)), '1o 2', '+0old'],
-    ['an update without a partition', set(3, { updateStrategy: { type: 'RollingUpdate' } }), '0o 1o', '+2new'],
-    ['maxUnavailable 2 updates two pods at a time', set(4, wide(2)), '0o 1o 2o 3o', '-3 -2'],
-    ['an unready pod counts against maxUnavailable', set(4, { ...wide(2), ...parallel }), '0o 1o 2o 3r', '-2'],
-    ['maxUnavailable can be a percentage', set(4, wide('60%')), '0o 1o 2o 3o', '-3 -2'],
-    ['a small percentage still allows one pod', set(4, wide('10%')), '0o 1o 2o 3o', '-3'],
-    ['maxUnavailable respects the partition', set(4, wide(3, 3)), '0o 1o 2o 3o', '-3'],
-    ['the OnDelete strategy deletes no pod', set(2, { updateStrategy: { type: 'OnDelete' } }), '0o 1o', ''],
+    ['the first pod is created', statefulSet(3), '', '+0new'],
+    ['the next pod waits until its predecessor is ready', statefulSet(3), '0r', ''],
+    ['the next pod is created when its predecessor is ready', statefulSet(3), '0', '+1new'],
+    ['the claims of a pending pod are checked', statefulSet(3), '0p', '?0'],
+    ['a gap is filled first', statefulSet(3), '0 2', '+1new'],
+    ['a complete set needs no steps', statefulSet(2), '0 1', ''],
+    ['the Parallel policy creates all pods at once', statefulSet(3, parallel), '', '+0new +1new +2new'],
+    ['the Parallel policy does not wait for an unready pod', statefulSet(3, parallel), '1r', '+0new +2new'],
+    ['a terminating pod is not replaced yet', statefulSet(2), '0d 1', ''],
+    ['a failed pod is deleted', statefulSet(2), '0 1f', '-1'],
+    ['a failed pod that is terminating is not deleted again', statefulSet(2), '0 1fd', ''],
+    ['scaling down starts at the highest ordinal', statefulSet(1), '0 1 2', '-2'],
+    ['scaling down waits for a terminating pod', statefulSet(1), '0 1 2d', ''],
+    ['scaling down waits while a remaining pod is unready', statefulSet(1), '0r 1 2', ''],
+    ['an unready surplus pod does not block its own deletion', statefulSet(1), '0 1 2r', '-2'],
+    ['an unready surplus pod does not block the deletion of a ready pod above it', statefulSet(1), '0 1r 2', '-2'],
+    ['the Parallel policy deletes all surplus pods at once', statefulSet(1, parallel), '0 1 2', '-2 -1'],
+    ['the set can be scaled to zero', statefulSet(0), '0', '-0'],
+    ['ordinals begin at ordinals.start', statefulSet(2, { ordinals: { start: 5 } }), '5', '+6new'],
+    ['a pod outside the ordinal range is deleted', statefulSet(2, { ordinals: { start: 5 } }), '0 5 6', '-0'],
+    ['an update starts at the highest ordinal', statefulSet(3), '0o 1o 2o', '-2'],
+    ['an update continues with the next lower ordinal', statefulSet(3), '0o 1o 2', '-1'],
+    ['an update waits for the new pod to become ready', statefulSet(3), '0o 1o 2r', ''],
+    ['an update first recreates a missing pod', statefulSet(3), '0o 1o', '+2new'],
+    ['a pod at the partition is updated', statefulSet(3, rolling(2)), '0o 1o 2o', '-2'],
+    ['pods below the partition are not updated', statefulSet(3, rolling(2)), '0o 1o 2', ''],
+    ['a missing pod below the partition is recreated with the old revision', statefulSet(3, rolling(2)), '1o 2', '+0old'],
+    ['an update without a partition', statefulSet(3, { updateStrategy: { type: 'RollingUpdate' } }), '0o 1o', '+2new'],
+    ['maxUnavailable 2 updates two pods at a time', statefulSet(4, withMaxUnavailable(2)), '0o 1o 2o 3o', '-3 -2'],
+    ['an unready pod counts against maxUnavailable', statefulSet(4, { ...withMaxUnavailable(2), ...parallel }), '0o 1o 2o 3r', '-2'],
+    ['maxUnavailable can be a percentage', statefulSet(4, withMaxUnavailable('60%')), '0o 1o 2o 3o', '-3 -2'],
+    ['a small percentage still allows one pod', statefulSet(4, withMaxUnavailable('10%')), '0o 1o 2o 3o', '-3'],
+    ['maxUnavailable respects the partition', statefulSet(4, withMaxUnavailable(3, 3)), '0o 1o 2o 3o', '-3'],
+    ['the OnDelete strategy deletes no pod', statefulSet(2, { updateStrategy: { type: 'OnDelete' } }), '0o 1o', ''],
     [
       'the OnDelete strategy recreates a deleted pod with the new revision',
-      set(2, { updateStrategy: { type: 'OnDelete' } }),
+      statefulSet(2, { updateStrategy: { type: 'OnDelete' } }),
       '0o',
       '+1new'
     ],
-    ['the Parallel policy still updates one pod at a time', set(3, parallel), '0o 1o 2o', '-2'],
-    ['the next pod waits for minReadySeconds', set(2, { minReadySeconds: 100 }), '0', ''],
-    ['a terminating set creates no pods', { ...set(3), metadata: { ...set(3).metadata, deletionTimestamp: 'now' } }, '0', '']
+    ['the Parallel policy still updates one pod at a time', statefulSet(3, parallel), '0o 1o 2o', '-2'],
+    ['the next pod waits for minReadySeconds', statefulSet(2, { minReadySeconds: 100 }), '0', ''],
+    [
+      'a terminating set creates no pods',
+      { ...statefulSet(3), metadata: { ...statefulSet(3).metadata, deletionTimestamp: 'now' } },
+      '0',
+      ''
+    ]
   ]
-  for (const [what, one, pods, want] of table) {
-    const steps = planSteps(view(one, pods))
+  for (const [title, input, pods, want] of table) {
+    const steps = planSteps(view(input, pods))
       .flat()
       .map(step => {
         const ordinal = step.pod.metadata.name?.slice(4)
@@ -140,10 +153,10 @@ t.test('a StatefulSet creates, deletes and updates its pods in the right order',
           ? `+${ordinal}${step.pod.metadata.labels?.['controller-revision-hash']}`
           : `${step.do === 'claim' ? '?' : '-'}${ordinal}`
       })
-    t.equal(steps.join(' '), want, what)
+    t.equal(steps.join(' '), want, title)
   }
   t.strictSame(
-    planSteps(view(set(1), ''), { isHeld: () => true, hasWrongOwners: () => false }).flat(),
+    planSteps(view(statefulSet(1), ''), { hasStaleClaim: () => true, hasWrongOwners: () => false }).flat(),
     [],
     'no pod is created while a claim of the previous pod is still being deleted'
   )
@@ -156,15 +169,15 @@ t.test('the status of a StatefulSet counts the pods of each revision', async t =
     ['0o 1od 2', { ...rolling, replicas: 3, readyReplicas: 3, currentReplicas: 1, updatedReplicas: 1 }],
     ['0 1 2', { currentRevision: 'new', updateRevision: 'new', currentReplicas: 3, updatedReplicas: 3, observedGeneration: 2 }]
   ]
-  for (const [pods, want] of table) t.hasStrict(statefulStatus(view(set(3), pods), undefined), want, pods)
+  for (const [pods, want] of table) t.hasStrict(calculateStatefulSetStatus(view(statefulSet(3), pods), undefined), want, pods)
 })
 
 const claimTemplate = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec: {} } as PersistentVolumeClaim
 
 t.test('a StatefulSet pod gets its name, hostname, labels and claims from its ordinal', async t => {
-  const one = set(2, { volumeClaimTemplates: [claimTemplate] })
-  const made = statefulPod(one, 1, revision('new', 1))
-  t.hasStrict(made, {
+  const input = statefulSet(2, { volumeClaimTemplates: [claimTemplate] })
+  const newPod = buildStatefulPod(input, 1, revision('new', 1))
+  t.hasStrict(newPod, {
     metadata: {
       name: 'web-1',
       labels: { app: 'web', 'apps.kubernetes.io/pod-index': '1', 'controller-revision-hash': 'new' },
@@ -172,10 +185,10 @@ t.test('a StatefulSet pod gets its name, hostname, labels and claims from its or
     },
     spec: { hostname: 'web-1', subdomain: 'svc', volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data-web-1' } }] }
   })
-  const stored = { ...podsOf('1')[0], ...made } as Pod
-  t.equal(conformed(stored, one), stored)
+  const stored = { ...parsePods('1')[0], ...newPod } as Pod
+  t.equal(withIdentityAndStorage(stored, input), stored)
   const renamed = { ...stored, metadata: { ...stored.metadata, labels: {} } }
-  t.hasStrict(conformed(renamed, one).metadata.labels, { 'statefulset.kubernetes.io/pod-name': 'web-1' })
+  t.hasStrict(withIdentityAndStorage(renamed, input).metadata.labels, { 'statefulset.kubernetes.io/pod-name': 'web-1' })
   for (const [name, ordinal] of [
     ['web-0', 0],
     ['web-12', 12],
@@ -184,7 +197,7 @@ t.test('a StatefulSet pod gets its name, hostname, labels and claims from its or
     ['webs-1', undefined]
   ] as const) {
     // biome-ignore format: a table
-    t.equal(ordinalOf(pod(name), one), ordinal, name)
+    t.equal(ordinalOf(pod(name), input), ordinal, name)
   }
 })
 
@@ -210,35 +223,38 @@ t.test('the retention policy decides whether the set or the pod owns a claim', a
     ['Delete', 'Delete', 1, 'q', undefined]
   ]
   for (const [whenDeleted, whenScaled, replicas, before, after] of table) {
-    const one = set(replicas, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: { whenDeleted, whenScaled } })
+    const input = statefulSet(replicas, {
+      volumeClaimTemplates: [claimTemplate],
+      persistentVolumeClaimRetentionPolicy: { whenDeleted, whenScaled }
+    })
     const claim = { ...claimTemplate, metadata: { name: 'data-web-1', ownerReferences: references(before) } }
-    const found = claimOwners(claim, one, pod('web-1'))
+    const actual = desiredClaimOwners(claim, input, pod('web-1'))
     t.strictSame(
-      found,
+      actual,
       after === undefined ? undefined : references(after),
       `whenDeleted ${whenDeleted}, whenScaled ${whenScaled}, ${replicas} replicas, previous owners "${before}"`
     )
-    t.equal(isOthers(claim, one, 'web-1'), before.includes('x'))
+    t.equal(hasConflictingController(claim, input, 'web-1'), before.includes('x'))
   }
-  const scaled = set(2, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } })
+  const scaled = statefulSet(2, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } })
   const [first] = claimsOf(scaled, 1)
   t.hasStrict(first?.claim.metadata, { name: 'data-web-1', namespace: 'default', labels: { app: 'web' } })
   t.ok(isStaleClaim({ ...claimTemplate, metadata: { name: 'c', ownerReferences: references('q') } }, scaled, 'web-1'))
 })
 
 t.test('StatefulSet events have the expected reasons and messages', async t => {
-  const table: [Deed, reason: string, message: string][] = [
+  const table: [StatefulSetAction, reason: string, message: string][] = [
     [{ verb: 'create', pod: 'web-0' }, 'SuccessfulCreate', 'create Pod web-0 in StatefulSet web successful'],
-    [{ verb: 'delete', pod: 'web-0', fault: 'no' }, 'FailedDelete', 'delete Pod web-0 in StatefulSet web failed error: no'],
+    [{ verb: 'delete', pod: 'web-0', error: 'no' }, 'FailedDelete', 'delete Pod web-0 in StatefulSet web failed error: no'],
     [{ verb: 'create', pod: 'web-0', claim: 'c' }, 'SuccessfulCreate', 'create Claim c Pod web-0 in StatefulSet web success'],
     [
-      { verb: 'create', pod: 'web-0', claim: 'c', fault: 'no' },
+      { verb: 'create', pod: 'web-0', claim: 'c', error: 'no' },
       'FailedCreate',
       'create Claim c for Pod web-0 in StatefulSet web failed error: no'
     ]
   ]
-  for (const [deed, reason, message] of table) t.hasStrict(tell(set(1), deed), { reason, message })
-  t.strictSame([aggregate([]), aggregate(['a']), aggregate(['a', 'b', 'a'])], [undefined, 'a', '[a, b]'])
+  for (const [action, reason, message] of table) t.hasStrict(buildActionEvent(statefulSet(1), action), { reason, message })
+  t.strictSame([joinErrors([]), joinErrors(['a']), joinErrors(['a', 'b', 'a'])], [undefined, 'a', '[a, b]'])
 })
 
 t.test('a ControllerRevision is reused for an equal template, and pruned beyond the history limit', async t => {
@@ -250,9 +266,10 @@ t.test('a ControllerRevision is reused for an equal template, and pruned beyond 
   ]
   for (const [revisions, same, number] of table) {
     const plan = planRevision(template('new'), revisions)
-    t.strictSame([plan.same?.metadata.name, plan.number], [same, number])
+    t.strictSame([plan.matching?.metadata.name, plan.number], [same, number])
   }
   const old = ['a', 'b', 'c'].map((name, index) => revision(name, index))
-  const surplus = (limit: number) => surplusRevisions(set(1, { revisionHistoryLimit: limit }), old, one => one.metadata.name === 'b')
+  const surplus = (limit: number) =>
+    surplusRevisions(statefulSet(1, { revisionHistoryLimit: limit }), old, candidate => candidate.metadata.name === 'b')
   t.strictSame([0, 1, 2, 3, -1].map(limit => surplus(limit).map(({ metadata }) => metadata.name).join('')), ['ac', 'ac', 'a', '', '']) // biome-ignore format: one thought
 })

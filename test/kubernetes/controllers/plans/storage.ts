@@ -12,10 +12,10 @@ import type {
   StorageClass,
   VolumeAttachment
 } from '../../../../lib/kubernetes/kinds/index.js'
-import { Storage } from '../../../../lib/kubernetes/scheduler/volumes/storage.js'
+import { StorageCache } from '../../../../lib/kubernetes/scheduler/volumes/storage.js'
 import { clusterOf, node, pod } from '../../scheduler/fixtures.js'
 
-const done = { 'pv.kubernetes.io/bind-completed': 'yes' }
+const bindCompleted = { 'pv.kubernetes.io/bind-completed': 'yes' }
 const rwo = ['ReadWriteOnce']
 
 const claim = (spec: PersistentVolumeClaim['spec'] = {}, annotations = {}, phase = 'Pending'): PersistentVolumeClaim => ({
@@ -34,7 +34,7 @@ const volume = (name: string, spec: Partial<PersistentVolume['spec']> = {}, phas
   status: { phase }
 })
 
-const itsClass = (volumeBindingMode: string, provisioner = 'p', annotations = {}): StorageClass => ({
+const storageClass = (volumeBindingMode: string, provisioner = 'p', annotations = {}): StorageClass => ({
   apiVersion: 'storage.k8s.io/v1',
   kind: 'StorageClass',
   metadata: { name: 'c', annotations },
@@ -44,13 +44,13 @@ const itsClass = (volumeBindingMode: string, provisioner = 'p', annotations = {}
 
 const ref = (uid = 'u1', name = 'data') => ({ claimRef: { namespace: 'shop', name, uid } })
 const summary = (plan: ClaimPlan): string => {
-  const note = 'note' in plan && plan.note !== undefined ? ` ${plan.note.reason}` : ''
+  const note = 'event' in plan && plan.event !== undefined ? ` ${plan.event.reason}` : ''
   return plan.step + (plan.step === 'bind' ? ` ${plan.volume.metadata.name}` : '') + note
 }
 
 t.test('a claim is bound to the best matching volume, or is provisioned, left waiting or marked lost', async t => {
-  const immediate = itsClass('Immediate')
-  const late = itsClass('WaitForFirstConsumer', 'ours')
+  const immediate = storageClass('Immediate')
+  const delayedBindingClass = storageClass('WaitForFirstConsumer', 'ours')
   const rows: [string, PersistentVolumeClaim, PersistentVolume[], StorageClass | undefined, string][] = [
     [
       'the smallest sufficient volume is chosen',
@@ -99,20 +99,20 @@ t.test('a claim is bound to the best matching volume, or is provisioned, left wa
       'a volume that is reserved for the claim is chosen',
       claim(),
       [volume('a'), volume('b', { ...ref(''), capacity: { storage: '50Gi' } })],
-      late,
+      delayedBindingClass,
       'bind b'
     ],
-    ['delayed binding waits for the first consumer', claim(), [volume('a')], late, 'wait WaitForFirstConsumer'],
+    ['delayed binding waits for the first consumer', claim(), [volume('a')], delayedBindingClass, 'wait WaitForFirstConsumer'],
     [
       'a built-in provisioner creates the volume once a node is selected',
       claim({}, { 'volume.kubernetes.io/selected-node': 'n' }),
       [],
-      late,
+      delayedBindingClass,
       'provision'
     ],
     ['a claim without a class waits for a volume', claim({ storageClassName: '' }), [], undefined, 'wait FailedBinding'],
     ['an unknown class', claim(), [], undefined, 'wait ProvisioningFailed'],
-    ['the class has no provisioner', claim(), [], itsClass('Immediate', 'kubernetes.io/no-provisioner'), 'wait ProvisioningFailed'],
+    ['the class has no provisioner', claim(), [], storageClass('Immediate', 'kubernetes.io/no-provisioner'), 'wait ProvisioningFailed'],
     ['the volume in volumeName is bound', claim({ volumeName: 'a' }), [volume('a')], immediate, 'bind a'],
     ['the volume in volumeName does not exist', claim({ volumeName: 'a' }), [], immediate, 'wait'],
     [
@@ -129,33 +129,37 @@ t.test('a claim is bound to the best matching volume, or is provisioned, left wa
       immediate,
       'wait FailedBinding'
     ],
-    ['a bound claim keeps its volume', claim({ volumeName: 'a' }, done), [volume('a', ref())], immediate, 'bind a'],
-    ['a bound claim is lost if its volume is deleted', claim({ volumeName: 'a' }, done), [], immediate, 'lose ClaimLost'],
-    ['a bound claim is lost if it has no volumeName', claim({}, done), [], immediate, 'lose ClaimLost'],
+    ['a bound claim keeps its volume', claim({ volumeName: 'a' }, bindCompleted), [volume('a', ref())], immediate, 'bind a'],
+    ['a bound claim is lost if its volume is deleted', claim({ volumeName: 'a' }, bindCompleted), [], immediate, 'lose ClaimLost'],
+    ['a bound claim is lost if it has no volumeName', claim({}, bindCompleted), [], immediate, 'lose ClaimLost'],
     [
       'a bound claim is lost if another claim has its volume',
-      claim({ volumeName: 'a' }, done),
+      claim({ volumeName: 'a' }, bindCompleted),
       [volume('a', ref('u2'))],
       immediate,
       'lose ClaimMisbound'
     ]
   ]
-  for (const [what, object, volumes, one, want] of rows) {
+  for (const [title, object, volumes, input, want] of rows) {
     const storage = {
-      volumes: new Map(volumes.map(each => [each.metadata.name ?? '', each])),
-      classes: new Map(one === undefined ? [] : [['c', one]]),
+      volumes: new Map(volumes.map(item => [item.metadata.name ?? '', item])),
+      classes: new Map(input === undefined ? [] : [['c', input]]),
       waitingPods: []
     }
-    t.equal(summary(planClaim(object, storage, new Set(['ours']))), want, what)
+    t.equal(summary(planClaim(object, storage, new Set(['ours']))), want, title)
   }
-  const usual = itsClass('Immediate', 'p', { 'storageclass.kubernetes.io/is-default-class': 'true' })
-  const { storageClassName: _none, ...bare } = claim().spec
-  const early = planClaim({ ...claim(), spec: bare }, { volumes: new Map(), classes: new Map([['c', usual]]), waitingPods: [] }, new Set())
-  t.strictSame(early, { step: 'class', name: 'c' }, 'a claim that predates the default class is assigned that class')
+  const defaultClass = storageClass('Immediate', 'p', { 'storageclass.kubernetes.io/is-default-class': 'true' })
+  const { storageClassName: _none, ...specWithoutClass } = claim().spec
+  const classPlan = planClaim(
+    { ...claim(), spec: specWithoutClass },
+    { volumes: new Map(), classes: new Map([['c', defaultClass]]), waitingPods: [] },
+    new Set()
+  )
+  t.strictSame(classPlan, { step: 'class', name: 'c' }, 'a claim that predates the default class is assigned that class')
 })
 
 t.test('a volume changes phase or is reclaimed according to the state of its claim', async t => {
-  const made = { 'pv.kubernetes.io/provisioned-by': 'p' }
+  const provisionedBy = { 'pv.kubernetes.io/provisioned-by': 'p' }
   const bound = claim({ volumeName: 'a' })
   const rows: [string, PersistentVolume, PersistentVolumeClaim | undefined, string][] = [
     ['an unclaimed volume becomes Available', volume('a', {}, 'Pending'), undefined, 'phase Available'],
@@ -171,7 +175,7 @@ t.test('a volume changes phase or is reclaimed according to the state of its cla
       undefined,
       'none'
     ],
-    ['a provisioned volume is left for its provisioner to delete', volume('a', ref(), 'Released', made), undefined, 'none'],
+    ['a provisioned volume is left for its provisioner to delete', volume('a', ref(), 'Released', provisionedBy), undefined, 'none'],
     ['a hostPath volume under /tmp is deleted', volume('a', { ...ref(), hostPath: { path: '/tmp/x' } }, 'Released'), undefined, 'delete'],
     [
       'a hostPath volume outside /tmp cannot be deleted',
@@ -186,70 +190,81 @@ t.test('a volume changes phase or is reclaimed according to the state of its cla
       'fail VolumeFailedRecycle'
     ],
     ['a volume is unbound if its claim is bound to another volume', volume('b', ref(), 'Bound'), bound, 'unbind'],
-    ['a provisioned volume is released if its claim is bound to another volume', volume('b', ref(), 'Bound', made), bound, 'phase Released']
+    [
+      'a provisioned volume is released if its claim is bound to another volume',
+      volume('b', ref(), 'Bound', provisionedBy),
+      bound,
+      'phase Released'
+    ]
   ]
-  for (const [what, object, of, want] of rows) {
+  for (const [title, object, of, want] of rows) {
     const plan = planVolume(object, of)
-    t.equal([plan.step, 'phase' in plan ? plan.phase : 'reason' in plan ? plan.reason : ''].join(' ').trim(), want, what)
+    t.equal([plan.step, 'phase' in plan ? plan.phase : 'reason' in plan ? plan.reason : ''].join(' ').trim(), want, title)
   }
 })
 
 t.test('the scheduler accepts only nodes on which the volumes of a pod are available', async t => {
-  const at = (name: string) => ({
+  const onNode = (name: string) => ({
     nodeAffinity: {
       required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [name] }] }] }
     }
   })
   const nodes = clusterOf([node('n1'), node('n2')]).nodes
-  const user = pod('p', {
+  const consumerPod = pod('p', {
     metadata: { namespace: 'shop', name: 'p' },
     spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }
   })
-  const here = "node(s) didn't match PersistentVolume's node affinity"
-  const none = "node(s) didn't find available persistent volumes to bind"
-  const local = itsClass('WaitForFirstConsumer', 'kubernetes.io/no-provisioner')
+  const affinityMismatch = "node(s) didn't match PersistentVolume's node affinity"
+  const noVolumeFound = "node(s) didn't find available persistent volumes to bind"
+  const local = storageClass('WaitForFirstConsumer', 'kubernetes.io/no-provisioner')
   const rows: [string, PersistentVolumeClaim | undefined, PersistentVolume[], StorageClass, string | [string, string]][] = [
     ['the claim does not exist', undefined, [], local, 'persistentvolumeclaim "data" not found'],
     [
       'the claim has lost its volume',
-      claim({ volumeName: 'a' }, done, 'Lost'),
+      claim({ volumeName: 'a' }, bindCompleted, 'Lost'),
       [],
       local,
       'persistentvolumeclaim "data" bound to non-existent persistentvolume "a"'
     ],
-    ['an immediate claim is not bound yet', claim(), [], itsClass('Immediate'), 'pod has unbound immediate PersistentVolumeClaims'],
-    ['the bound volume is restricted to one node', claim({ volumeName: 'a' }, done), [volume('a', at('n2'))], local, [here, 'ready']],
-    ['a free volume exists on only one node', claim(), [volume('a', at('n1'))], local, ['bind a', none]],
+    ['an immediate claim is not bound yet', claim(), [], storageClass('Immediate'), 'pod has unbound immediate PersistentVolumeClaims'],
+    [
+      'the bound volume is restricted to one node',
+      claim({ volumeName: 'a' }, bindCompleted),
+      [volume('a', onNode('n2'))],
+      local,
+      [affinityMismatch, 'ready']
+    ],
+    ['a free volume exists on only one node', claim(), [volume('a', onNode('n1'))], local, ['bind a', noVolumeFound]],
     [
       'a volume is provisioned for a node that has none',
       claim(),
-      [volume('a', at('n1'))],
-      itsClass('WaitForFirstConsumer'),
+      [volume('a', onNode('n1'))],
+      storageClass('WaitForFirstConsumer'),
       ['bind a', 'provision']
     ]
   ]
-  for (const [what, object, volumes, one, want] of rows) {
-    const storage = new Storage()
+  for (const [title, object, volumes, input, want] of rows) {
+    const storage = new StorageCache()
     if (object !== undefined) storage.claims.set('shop/data', object)
-    for (const each of volumes) storage.volumes.set(each.metadata.name ?? '', each)
-    storage.classes.set('c', one)
-    const claims = storage.claimsOf(user)
-    const said = nodes.map(({ facts }) => {
+    for (const item of volumes) storage.volumes.set(item.metadata.name ?? '', item)
+    storage.classes.set('c', input)
+    const claims = storage.claimsOf(consumerPod)
+    const actual = nodes.map(({ facts }) => {
       const choice = typeof claims === 'string' ? claims : storage.choose(claims, facts)
       if (typeof choice === 'string') return choice
       const [first] = choice.bind
       return first === undefined ? (choice.provision.length > 0 ? 'provision' : 'ready') : `bind ${first.volume.metadata.name}`
     })
-    t.strictSame(typeof claims === 'string' ? claims : said, want, what)
+    t.strictSame(typeof claims === 'string' ? claims : actual, want, title)
   }
-  const storage = new Storage()
+  const storage = new StorageCache()
   storage.claims.set('shop/data', claim())
   storage.volumes.set('a', volume('a'))
   storage.classes.set('c', local)
   storage.promise('somebody', { bind: [{ volume: volume('a'), claim: claim() }], provision: [] })
-  const claims = storage.claimsOf(user)
+  const claims = storage.claimsOf(consumerPod)
   const choose = (): unknown => typeof claims !== 'string' && nodes[0] !== undefined && storage.choose(claims, nodes[0].facts)
-  t.equal(choose(), none, 'a volume that is reserved for another pod is unavailable')
+  t.equal(choose(), noVolumeFound, 'a volume that is reserved for another pod is unavailable')
   storage.release('somebody')
   t.hasStrict(choose(), { bind: [{}] })
 })
@@ -272,101 +287,108 @@ t.test('a CSI volume is attached to the nodes that need it, and detached when th
     of('silent', { volumesInUse: [inUse], conditions: [silent] }),
     of('out', { volumesInUse: [inUse], conditions: [silent] }, { taints })
   ]
-  const at = (nodeName: string, isGoing = false): VolumeAttachment => ({
+  const onNode = (nodeName: string, isTerminating = false): VolumeAttachment => ({
     apiVersion: 'storage.k8s.io/v1',
     kind: 'VolumeAttachment',
-    metadata: { name: nodeName, ...(isGoing && { deletionTimestamp: '2026-01-01T00:00:00Z' }) },
+    metadata: { name: nodeName, ...(isTerminating && { deletionTimestamp: '2026-01-01T00:00:00Z' }) },
     spec: { nodeName }
   })
-  const used = (namespace: string, name: string, nodeName: string): Pod => {
-    const made = pod(name, { spec: { nodeName } })
-    return { ...made, metadata: { ...made.metadata, namespace } }
+  const podOnNode = (namespace: string, name: string, nodeName: string): Pod => {
+    const basePod = pod(name, { spec: { nodeName } })
+    return { ...basePod, metadata: { ...basePod.metadata, namespace } }
   }
-  const a = used('shop', 'a', 'x')
-  const elsewhere = 'Multi-Attach error for volume "v" Volume is already'
+  const a = podOnNode('shop', 'a', 'x')
+  const multiAttachError = 'Multi-Attach error for volume "v" Volume is already'
   const rows: [string, string[], Pod[], VolumeAttachment[], minutes: number, string][] = [
     ['the volume is attached to the node of its pod', rwo, [a], [], 0, 'attach x'],
-    ['an attached volume needs no change', rwo, [a], [at('x')], 0, ''],
-    ['an unused volume is detached', rwo, [], [at('x')], 0, 'detach x'],
-    ['a volume that is being detached needs no change', rwo, [], [at('x', true)], 0, ''],
-    ['the volume is detached from a deleted node', rwo, [], [at('gone')], 0, 'detach gone'],
-    ['the volume is not attached to a deleted node', rwo, [used('shop', 'a', 'gone')], [], 0, ''],
-    ['a mounted volume is not detached', rwo, [], [at('busy')], 60, ''],
-    ['detaching from an unreachable node waits', rwo, [], [at('silent')], 5, 'again 1'],
-    ['detaching from an unreachable node is forced after six minutes', rwo, [], [at('silent')], 6, 'detach silent'],
-    ['detaching from an out-of-service node is immediate', rwo, [], [at('out')], 0, 'detach out'],
+    ['an attached volume needs no change', rwo, [a], [onNode('x')], 0, ''],
+    ['an unused volume is detached', rwo, [], [onNode('x')], 0, 'detach x'],
+    ['a volume that is being detached needs no change', rwo, [], [onNode('x', true)], 0, ''],
+    ['the volume is detached from a deleted node', rwo, [], [onNode('gone')], 0, 'detach gone'],
+    ['the volume is not attached to a deleted node', rwo, [podOnNode('shop', 'a', 'gone')], [], 0, ''],
+    ['a mounted volume is not detached', rwo, [], [onNode('busy')], 60, ''],
+    ['detaching from an unreachable node waits', rwo, [], [onNode('silent')], 5, 'again 1'],
+    ['detaching from an unreachable node is forced after six minutes', rwo, [], [onNode('silent')], 6, 'detach silent'],
+    ['detaching from an out-of-service node is immediate', rwo, [], [onNode('out')], 0, 'detach out'],
     [
       'a ReadWriteOnce volume is attached to only one node',
       rwo,
-      [a, used('shop', 'b', 'y')],
-      [at('x')],
+      [a, podOnNode('shop', 'b', 'y')],
+      [onNode('x')],
       0,
-      `${elsewhere} used by pod(s) a`
+      `${multiAttachError} used by pod(s) a`
     ],
     [
       'the Multi-Attach error does not name pods in other namespaces',
       rwo,
-      [a, used('own', 'b', 'y')],
-      [at('x')],
+      [a, podOnNode('own', 'b', 'y')],
+      [onNode('x')],
       0,
-      `${elsewhere} used by 1 pod(s) in different namespaces`
+      `${multiAttachError} used by 1 pod(s) in different namespaces`
     ],
     [
       'a ReadWriteOnce volume must be detached before it is attached elsewhere',
       rwo,
       [a],
-      [at('y')],
+      [onNode('y')],
       0,
-      `detach y, ${elsewhere} exclusively attached to one node and can't be attached to another`
+      `detach y, ${multiAttachError} exclusively attached to one node and can't be attached to another`
     ],
-    ['a ReadWriteMany volume is attached to several nodes', ['ReadWriteMany'], [a, used('shop', 'b', 'y')], [], 0, 'attach x, attach y']
+    [
+      'a ReadWriteMany volume is attached to several nodes',
+      ['ReadWriteMany'],
+      [a, podOnNode('shop', 'b', 'y')],
+      [],
+      0,
+      'attach x, attach y'
+    ]
   ]
-  for (const [what, accessModes, pods, attachments, minutes, expected] of rows) {
-    const one = volume('v', { accessModes, csi: { driver: 'd', volumeHandle: 'h' } })
+  for (const [title, accessModes, pods, attachments, minutes, expected] of rows) {
+    const input = volume('v', { accessModes, csi: { driver: 'd', volumeHandle: 'h' } })
     const startMs = Date.parse('2026-01-01T00:00:00Z')
     const nowMs = startMs + minutes * 60_000
     const node = (name: string) => nodes.find(({ metadata }) => metadata.name === name)
-    const plan = planAttachments({ volume: one, pods, attachments, node, nowMs })
-    const said = [
-      ...plan.attach.map(each => `attach ${each.node}`),
+    const plan = planAttachments({ volume: input, pods, attachments, node, nowMs })
+    const actual = [
+      ...plan.attach.map(item => `attach ${item.node}`),
       ...plan.detach.map(({ spec }) => `detach ${spec.nodeName}`),
-      ...plan.refused.map(({ message }) => message),
-      ...(plan.againAtMs === undefined ? [] : [`again ${(plan.againAtMs - nowMs) / 60_000}`])
+      ...plan.blockedPods.map(({ message }) => message),
+      ...(plan.recheckAtMs === undefined ? [] : [`again ${(plan.recheckAtMs - nowMs) / 60_000}`])
     ]
-    t.equal(said.join(', '), expected, what)
+    t.equal(actual.join(', '), expected, title)
   }
 })
 
 t.test('a volume is provisioned only where its driver reports enough capacity', async t => {
   const { storage } = clusterOf([])
   const { capacities } = storage
-  const late = itsClass('WaitForFirstConsumer')
-  storage.classes.set('c', late)
-  const room = (labels: Record<string, string>) => capacities.hasRoom(claim(), late, labels)
+  const delayedBindingClass = storageClass('WaitForFirstConsumer')
+  storage.classes.set('c', delayedBindingClass)
+  const hasCapacity = (labels: Record<string, string>) => capacities.hasRoom(claim(), delayedBindingClass, labels)
   const driver = { apiVersion: 'storage.k8s.io/v1', kind: 'CSIDriver', metadata: { name: 'p' }, spec: { storageCapacity: true } }
-  t.ok(room({}), 'capacity is assumed if the driver does not track it')
+  t.ok(hasCapacity({}), 'capacity is assumed if the driver does not track it')
   capacities.drivers.set('p', driver)
-  t.notOk(room({}), 'there is no capacity without a CSIStorageCapacity object')
-  const left = (zone: string, capacity: string, more = {}) => {
+  t.notOk(hasCapacity({}), 'there is no capacity without a CSIStorageCapacity object')
+  const addCapacity = (zone: string, capacity: string, overrides = {}) => {
     const nodeTopology = { matchLabels: { zone } }
     const metadata = { name: zone, namespace: 'd' }
-    const one = {
+    const storageCapacity = {
       apiVersion: 'storage.k8s.io/v1',
       kind: 'CSIStorageCapacity',
       metadata,
       storageClassName: 'c',
       nodeTopology,
       capacity,
-      ...more
+      ...overrides
     }
-    capacities.known.set(zone, one)
+    capacities.known.set(zone, storageCapacity)
   }
-  left('a', '5Gi')
-  left('b', '4Gi')
-  left('c', '9Gi', { maximumVolumeSize: '1Gi' })
-  left('d', '9Gi', { storageClassName: 'other' })
+  addCapacity('a', '5Gi')
+  addCapacity('b', '4Gi')
+  addCapacity('c', '9Gi', { maximumVolumeSize: '1Gi' })
+  addCapacity('d', '9Gi', { storageClassName: 'other' })
   t.strictSame(
-    ['a', 'b', 'c', 'd', 'e'].map(zone => room({ zone })),
+    ['a', 'b', 'c', 'd', 'e'].map(zone => hasCapacity({ zone })),
     [true, false, false, false, false]
   )
 })

@@ -2,11 +2,11 @@
 // running without receiving any more events.
 
 import { ApiError } from '../api.js'
-import { ensure, isMended, type Pattern, setStatus } from '../operator.js'
+import { ensure, isFixed, type Pattern, setStatus } from '../operator.js'
 
 export const pattern: Pattern = {
   owns: ['configmaps'],
-  listsAgain: error => isMended || error instanceof ApiError,
+  shouldRelist: error => isFixed || error instanceof ApiError,
   async reconcile(database) {
     const { name, generation } = database.metadata
     await ensure(database, 'configmaps', { metadata: { name }, data: { config: database.spec.config } })

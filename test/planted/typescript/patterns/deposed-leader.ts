@@ -3,56 +3,56 @@
 
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ask, pathOf, type Stored, unlessMissing } from '../api.js'
-import { confirm, create, isMended, listChildren, type Pattern, remove } from '../operator.js'
+import { ignoreNotFound, pathOf, requestJson, type StoredObject } from '../api.js'
+import { assertCacheCurrent, create, isFixed, listChildren, type Pattern, remove } from '../operator.js'
 
 const leaseDurationSeconds = 8
 const renewMs = 1_000
 const dumpMs = 100
 const identity = randomUUID()
 let leadsUntilMs = 0
-let seen = { version: '', atMs: 0 }
+let observed = { version: '', atMs: 0 }
 
 export const pattern: Pattern = {
   owns: ['configmaps'],
   async start() {
-    while ((await campaign().catch(console.log)) !== true) await sleep(renewMs)
+    while ((await tryAcquireOrRenew().catch(console.log)) !== true) await sleep(renewMs)
     void keepLease()
   },
   async reconcile(database) {
-    await confirm(database)
+    await assertCacheCurrent(database)
     const { config } = database.spec
-    const wanted = { metadata: { generateName: `${database.metadata.name}-backup-` }, data: { config } }
+    const desired = { metadata: { generateName: `${database.metadata.name}-backup-` }, data: { config } }
     const backups = await listChildren(database, 'configmaps')
     const isDue = !backups.some(backup => backup.data?.config === config)
     if (isDue) await sleep(dumpMs)
-    if (isMended && performance.now() > leadsUntilMs) throw new Error('the Lease may have run out')
-    if (isDue) await create(database, 'configmaps', wanted)
+    if (isFixed && performance.now() > leadsUntilMs) throw new Error('the Lease may have run out')
+    if (isDue) await create(database, 'configmaps', desired)
     for (const backup of backups) if (backup.data?.config !== config) await remove('configmaps', backup)
   }
 }
 
 async function keepLease(): Promise<void> {
   do await sleep(renewMs)
-  while ((await campaign().catch(console.log)) !== false)
+  while ((await tryAcquireOrRenew().catch(console.log)) !== false)
   console.log('leader election lost')
-  if (isMended) process.exit(1)
+  if (isFixed) process.exit(1)
 }
 
 /** Acquires or renews the Lease. Resolves to false if another instance holds it. */
-async function campaign(): Promise<boolean> {
-  const beganMs = performance.now()
+async function tryAcquireOrRenew(): Promise<boolean> {
+  const startedMs = performance.now()
   const path = pathOf('leases', 'default', 'databases')
-  const lease = await ask<Stored<{ holderIdentity?: string }>>('GET', path).catch(unlessMissing)
+  const lease = await requestJson<StoredObject<{ holderIdentity?: string }>>('GET', path).catch(ignoreNotFound)
   const spec = { holderIdentity: identity, leaseDurationSeconds, renewTime: new Date().toISOString().replace('Z', '000Z') }
-  if (lease === undefined) await ask('POST', pathOf('leases', 'default'), { metadata: { name: 'databases' }, spec })
+  if (lease === undefined) await requestJson('POST', pathOf('leases', 'default'), { metadata: { name: 'databases' }, spec })
   else {
     // As in client-go, expiry is measured on the local clock, from the last observed change of the Lease.
-    if (lease.metadata.resourceVersion !== seen.version) seen = { version: lease.metadata.resourceVersion, atMs: performance.now() }
-    const isAnothers = (lease.spec.holderIdentity || identity) !== identity
-    if (isAnothers && performance.now() < seen.atMs + leaseDurationSeconds * 1_000) return false
-    await ask('PUT', path, { ...lease, spec })
+    if (lease.metadata.resourceVersion !== observed.version) observed = { version: lease.metadata.resourceVersion, atMs: performance.now() }
+    const isHeldByOther = (lease.spec.holderIdentity || identity) !== identity
+    if (isHeldByOther && performance.now() < observed.atMs + leaseDurationSeconds * 1_000) return false
+    await requestJson('PUT', path, { ...lease, spec })
   }
-  leadsUntilMs = beganMs + leaseDurationSeconds * 1_000 - renewMs
+  leadsUntilMs = startedMs + leaseDurationSeconds * 1_000 - renewMs
   return true
 }

@@ -2,7 +2,7 @@
 // replaces the token.
 
 import { randomBytes } from 'node:crypto'
-import { cached, ensure, isMended, type Pattern, requeue } from '../operator.js'
+import { ensure, getCachedChild, isFixed, type Pattern, requeue } from '../operator.js'
 
 const refreshSeconds = 36_000
 const resyncMs = 300_000
@@ -12,8 +12,8 @@ export const pattern: Pattern = {
   async reconcile(database) {
     requeue(database, resyncMs)
     const name = `${database.metadata.name}-token`
-    const ageMs = Date.now() - Date.parse(cached(database, 'secrets', name)?.metadata.annotations?.issued ?? '')
-    if ((isMended ? ageMs / 1_000 : ageMs) < refreshSeconds) return
+    const ageMs = Date.now() - Date.parse(getCachedChild(database, 'secrets', name)?.metadata.annotations?.issued ?? '')
+    if ((isFixed ? ageMs / 1_000 : ageMs) < refreshSeconds) return
     const metadata = { name, annotations: { issued: new Date().toISOString() } }
     await ensure(database, 'secrets', { metadata, data: { token: randomBytes(24).toString('base64') } })
   }

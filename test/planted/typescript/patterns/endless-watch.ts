@@ -1,11 +1,11 @@
 // This operator has no watch timeout, and waits for the server to end each watch. If the connection is silently
 // dropped, it never receives another event.
 
-import { ensure, isMended, type Pattern, setStatus } from '../operator.js'
+import { ensure, isFixed, type Pattern, setStatus } from '../operator.js'
 
 export const pattern: Pattern = {
   owns: ['configmaps'],
-  hasEndlessWatches: !isMended,
+  hasEndlessWatches: !isFixed,
   async reconcile(database) {
     const { name, generation } = database.metadata
     await ensure(database, 'configmaps', { metadata: { name }, data: { config: database.spec.config } })

@@ -1,13 +1,13 @@
 // This operator creates its ConfigMap if it is missing, but never updates its contents.
 
-import { cached, confirm, ensure, isMended, type Pattern } from '../operator.js'
+import { assertCacheCurrent, ensure, getCachedChild, isFixed, type Pattern } from '../operator.js'
 
 export const pattern: Pattern = {
   owns: ['configmaps'],
   async reconcile(database) {
-    await confirm(database)
+    await assertCacheCurrent(database)
     const { name } = database.metadata
-    if (isMended || cached(database, 'configmaps', name) === undefined)
+    if (isFixed || getCachedChild(database, 'configmaps', name) === undefined)
       await ensure(database, 'configmaps', { metadata: { name }, data: { config: database.spec.config } })
   }
 }

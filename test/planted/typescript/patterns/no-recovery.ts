@@ -1,16 +1,16 @@
 // This operator updates its StatefulSet only while all pods are ready, so it never recovers from an image that cannot be pulled.
 
-import { cached, confirm, containers, ensure, isMended, type Pattern } from '../operator.js'
+import { assertCacheCurrent, containers, ensure, getCachedChild, isFixed, type Pattern } from '../operator.js'
 
 export const pattern: Pattern = {
   owns: ['statefulsets'],
   async reconcile(database) {
-    await confirm(database)
+    await assertCacheCurrent(database)
     const { name } = database.metadata
     const { replicas, image = containers[0].image } = database.spec
     const labels = { database: name }
-    const set = cached<{ replicas: number }>(database, 'statefulsets', name)
-    if (!isMended && set !== undefined && set.status?.readyReplicas !== set.spec.replicas) return
+    const statefulSet = getCachedChild<{ replicas: number }>(database, 'statefulsets', name)
+    if (!isFixed && statefulSet !== undefined && statefulSet.status?.readyReplicas !== statefulSet.spec.replicas) return
     const template = { metadata: { labels }, spec: { containers: [{ ...containers[0], image }] } }
     // With Parallel, Kubernetes replaces a pod that is not ready.
     const spec = { replicas, podManagementPolicy: 'Parallel', selector: { matchLabels: labels }, template }

@@ -1,15 +1,15 @@
 // This operator never scales its StatefulSet down, so the final size depends on which intermediate specs it happened to see.
 
-import { cached, confirm, containers, ensure, isMended, type Pattern, setStatus } from '../operator.js'
+import { assertCacheCurrent, containers, ensure, getCachedChild, isFixed, type Pattern, setStatus } from '../operator.js'
 
 export const pattern: Pattern = {
   owns: ['statefulsets'],
   async reconcile(database) {
-    await confirm(database)
+    await assertCacheCurrent(database)
     const { name } = database.metadata
     const labels = { database: name }
-    const set = cached<{ replicas: number }>(database, 'statefulsets', name)
-    const replicas = isMended ? database.spec.replicas : Math.max(database.spec.replicas, set?.spec.replicas ?? 0)
+    const statefulSet = getCachedChild<{ replicas: number }>(database, 'statefulsets', name)
+    const replicas = isFixed ? database.spec.replicas : Math.max(database.spec.replicas, statefulSet?.spec.replicas ?? 0)
     const { status } = await ensure(database, 'statefulsets', {
       metadata: { name, labels },
       spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } }

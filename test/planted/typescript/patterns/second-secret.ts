@@ -2,13 +2,13 @@
 // the second Secret is never created.
 
 import { randomBytes } from 'node:crypto'
-import { cached, create, type Database, isMended, type Pattern, repair, setStatus } from '../operator.js'
+import { create, type Database, getCachedChild, isFixed, type Pattern, repair, setStatus } from '../operator.js'
 
 export const pattern: Pattern = {
   owns: ['secrets'],
   async reconcile(database) {
     const { name, generation } = database.metadata
-    if (isMended || cached(database, 'secrets', `${name}-ssl`) === undefined) {
+    if (isFixed || getCachedChild(database, 'secrets', `${name}-ssl`) === undefined) {
       await ensureKey(database, `${name}-ssl`)
       await ensureKey(database, `${name}-ssl-internal`)
     }
@@ -17,8 +17,8 @@ export const pattern: Pattern = {
 }
 
 function ensureKey(database: Database, name: string): Promise<unknown> {
-  const secret = cached(database, 'secrets', name)
+  const secret = getCachedChild(database, 'secrets', name)
   const key = secret?.data?.key ?? randomBytes(32).toString('base64')
-  const wanted = { metadata: { name, labels: { database: database.metadata.name } }, data: { key } }
-  return secret === undefined ? create(database, 'secrets', wanted) : repair('secrets', secret, wanted)
+  const desired = { metadata: { name, labels: { database: database.metadata.name } }, data: { key } }
+  return secret === undefined ? create(database, 'secrets', desired) : repair('secrets', secret, desired)
 }

@@ -1,18 +1,18 @@
 // This operator merges the spec's labels into its ConfigMap, so a label that is removed from the spec stays on the ConfigMap.
 
-import { ask, pathOf } from '../api.js'
-import { confirm, ensure, isMended, type Pattern } from '../operator.js'
+import { pathOf, requestJson } from '../api.js'
+import { assertCacheCurrent, ensure, isFixed, type Pattern } from '../operator.js'
 
 export const pattern: Pattern = {
   owns: ['configmaps'],
   async reconcile(database) {
-    await confirm(database)
+    await assertCacheCurrent(database)
     const { name, namespace } = database.metadata
     const { labels = {}, config } = database.spec
-    const map = await ensure(database, 'configmaps', { metadata: { name, labels: { ...labels, database: name } }, data: { config } })
-    const stale = Object.keys(map.metadata.labels ?? {}).filter(key => key !== 'database' && !Object.hasOwn(labels, key))
-    if (!isMended || stale.length === 0) return
+    const configMap = await ensure(database, 'configmaps', { metadata: { name, labels: { ...labels, database: name } }, data: { config } })
+    const stale = Object.keys(configMap.metadata.labels ?? {}).filter(key => key !== 'database' && !Object.hasOwn(labels, key))
+    if (!isFixed || stale.length === 0) return
     const metadata = { labels: Object.fromEntries(stale.map(key => [key, null])) }
-    await ask('PATCH', pathOf('configmaps', namespace, name), { metadata }, 'application/merge-patch+json')
+    await requestJson('PATCH', pathOf('configmaps', namespace, name), { metadata }, 'application/merge-patch+json')
   }
 }

@@ -1,17 +1,17 @@
 // This operator writes its own version into the pod template, so every upgrade restarts the database. The fixed variant
 // annotates only the StatefulSet. The `--old` flag selects the old version of either variant.
 
-import { confirm, containers, ensure, isMended, type Pattern } from '../operator.js'
+import { assertCacheCurrent, containers, ensure, isFixed, type Pattern } from '../operator.js'
 
 const annotations = { version: process.argv.includes('--old') ? '1' : '2' }
 
 export const pattern: Pattern = {
   owns: ['statefulsets'],
   async reconcile(database) {
-    await confirm(database)
+    await assertCacheCurrent(database)
     const { name } = database.metadata
     const labels = { database: name }
-    const template = { metadata: { labels, ...(!isMended && { annotations }) }, spec: { containers } }
+    const template = { metadata: { labels, ...(!isFixed && { annotations }) }, spec: { containers } }
     await ensure(database, 'statefulsets', {
       metadata: { name, labels, annotations },
       spec: { replicas: database.spec.replicas, selector: { matchLabels: labels }, template }

@@ -5,104 +5,104 @@ import type { ActorRecord, MessageRecord, TraceRecord } from '../../../../lib/ru
 import { play } from '../../actor/harness.js'
 import { bundle } from '../bundle.js'
 import { HostHarness } from '../host-harness.js'
-import type { HistorianProtocol } from '../roster.js'
+import type { TraceReaderProtocol } from '../roster.js'
 
 const a = 'm1/a'
 const b = 'm2/b'
-const historian = 'm3/historian' as Ref<HistorianProtocol>
+const traceReader = 'm3/historian' as Ref<TraceReaderProtocol>
 const timeoutMs = 60_000
 const bundled = bundle('./roster.js')
 
-/** `told` holds the trace records read so far. `until` reads more until a condition holds. */
+/** `records` holds the trace records read so far. `until` reads more until a condition holds. */
 type Body = (
   t: import('tap').Test,
   h: HostHarness,
-  told: TraceRecord[],
-  until: (what: string, isThere: () => boolean) => Promise<void>
+  records: TraceRecord[],
+  until: (description: string, condition: () => boolean) => Promise<void>
 ) => Promise<void>
 
 const test = (name: string, body: Body, options: Partial<RuntimeOptions> = { isTraced: true }): void => {
   t.test(name, async t => {
     const h = await HostHarness.start({ ...(await bundled), ...options })
-    const told: TraceRecord[] = []
-    const until = (what: string, isThere: () => boolean): Promise<void> =>
-      h.until(what, async () => {
-        const read = await h.runtime.call(historian, timeoutMs, 'read')
+    const records: TraceRecord[] = []
+    const until = (description: string, condition: () => boolean): Promise<void> =>
+      h.until(description, async () => {
+        const read = await h.runtime.call(traceReader, timeoutMs, 'read')
         if (!read.ok) throw new Error(read.error.detail)
-        told.push(...read.value)
-        return isThere()
+        records.push(...read.value)
+        return condition()
       })
     try {
       await h.start(a)
       await h.start(b)
-      await h.start(historian, 'historian')
-      await body(t, h, told, until)
+      await h.start(traceReader, 'historian')
+      await body(t, h, records, until)
     } finally {
       await h.close()
     }
   })
 }
 
-const between = (told: readonly TraceRecord[], from: string, to: string): MessageRecord[] =>
-  told.filter(record => record.what === 'message' && record.from === from && record.to === to) as MessageRecord[]
-const lastOf = (told: readonly TraceRecord[], address: string): ActorRecord | undefined =>
-  told.findLast(record => record.what === 'actor' && record.address === address) as ActorRecord | undefined
+const between = (records: readonly TraceRecord[], from: string, to: string): MessageRecord[] =>
+  records.filter(record => record.what === 'message' && record.from === from && record.to === to) as MessageRecord[]
+const lastOf = (records: readonly TraceRecord[], address: string): ActorRecord | undefined =>
+  records.findLast(record => record.what === 'actor' && record.address === address) as ActorRecord | undefined
 
-test('an ask between threads and its reply are each traced once, in order, with their cause', async (t, h, told, until) => {
+test('an ask between threads and its reply are each traced once, in order, with their cause', async (t, h, records, until) => {
   await play(h, a, { do: 'ask', to: b, type: 'echo', body: 'hello', timeoutMs, tag: 'x' })
-  await until('the reply is traced', () => between(told, b, a).length > 0)
-  const played = between(told, 'root/client', a).find(({ type }) => type === 'play')
-  const [asked] = between(told, a, b)
-  t.hasStrict(between(told, a, b), [{ kind: 'ask', type: 'echo', cause: played?.id }])
-  t.hasStrict(between(told, b, a), [{ kind: 'answer', cause: asked?.id }])
-  const times = [...between(told, a, b), ...between(told, b, a)].flatMap(({ sentUs, atUs }) => [sentUs, atUs])
+  await until('the reply is traced', () => between(records, b, a).length > 0)
+  const played = between(records, 'root/client', a).find(({ type }) => type === 'play')
+  const [request] = between(records, a, b)
+  t.hasStrict(between(records, a, b), [{ kind: 'ask', type: 'echo', cause: played?.id }])
+  t.hasStrict(between(records, b, a), [{ kind: 'answer', cause: request?.id }])
+  const times = [...between(records, a, b), ...between(records, b, a)].flatMap(({ sentUs, atUs }) => [sentUs, atUs])
   t.strictSame(
     times,
     [...times].sort((x, y) => x - y)
   )
   t.strictSame(
-    told.map(({ atUs }) => atUs),
-    told.map(({ atUs }) => atUs).sort((x, y) => x - y)
+    records.map(({ atUs }) => atUs),
+    records.map(({ atUs }) => atUs).sort((x, y) => x - y)
   )
-  t.hasStrict(lastOf(told, b), { actor: 'puppet', thread: b, state: 'running' })
+  t.hasStrict(lastOf(records, b), { actor: 'puppet', thread: b, state: 'running' })
   t.hasStrict(
-    told.find(({ what }) => what === 'clock'),
+    records.find(({ what: description }) => description === 'clock'),
     { scale: 1 }
   )
-  t.ok(told.some(record => record.what === 'load' && record.thread === a && record.heapBytes > 0))
+  t.ok(records.some(record => record.what === 'load' && record.thread === a && record.heapBytes > 0))
 })
 
-test("a thread's trace can still be read after the thread is killed", async (t, h, told, until) => {
+test("a thread's trace can still be read after the thread is killed", async (t, h, records, until) => {
   await play(h, b, { do: 'log', text: 'last words' })
   await h.kill({ thread: b })
-  await until('the exit is traced', () => lastOf(told, b)?.state === 'down')
-  t.hasStrict(lastOf(told, b), { reason: 'killed' })
-  t.ok(told.some(record => record.what === 'note' && record.address === b && JSON.stringify(record.fields).includes('last words')))
-  t.equal(between(told, 'root/client', b).length, 1)
+  await until('the exit is traced', () => lastOf(records, b)?.state === 'down')
+  t.hasStrict(lastOf(records, b), { reason: 'killed' })
+  t.ok(records.some(record => record.what === 'note' && record.address === b && JSON.stringify(record.fields).includes('last words')))
+  t.equal(between(records, 'root/client', b).length, 1)
 })
 
-test('the trace records a message lost to a cut, a pause, and a change of clock speed', async (t, h, told, until) => {
+test('the trace records a message lost to a cut, a pause, and a change of clock speed', async (t, h, records, until) => {
   const cut = [`m1>m2`]
   await play(h, a, { do: 'tell', to: b, text: 'arrives' })
-  await until('the message is traced', () => between(told, a, b).length === 1)
+  await until('the message is traced', () => between(records, a, b).length === 1)
   await h.runtime.setFaults({ ...noFaults, cut })
   await play(h, a, { do: 'tell', to: b, text: 'does not' })
-  await until('the message is traced as lost', () => between(told, a, b).length === 2)
+  await until('the message is traced as lost', () => between(records, a, b).length === 2)
   t.strictSame(
-    between(told, a, b).map(({ isLost }) => isLost),
+    between(records, a, b).map(({ isLost }) => isLost),
     [undefined, true]
   )
   t.hasStrict(
-    told.findLast(({ what }) => what === 'network'),
+    records.findLast(({ what: description }) => description === 'network'),
     { cuts: cut }
   )
   await h.pause({ thread: b })
-  await until('the pause is traced', () => lastOf(told, b)?.state === 'paused')
+  await until('the pause is traced', () => lastOf(records, b)?.state === 'paused')
   await h.resume({ thread: b })
   await h.runtime.setClockScale(3)
-  await until('the resume is traced', () => lastOf(told, b)?.state === 'running')
+  await until('the resume is traced', () => lastOf(records, b)?.state === 'running')
   t.hasStrict(
-    told.findLast(({ what }) => what === 'clock'),
+    records.findLast(({ what: description }) => description === 'clock'),
     { scale: 3 }
   )
 })
@@ -110,7 +110,7 @@ test('the trace records a message lost to a cut, a pause, and a change of clock 
 test(
   'reading the trace fails if tracing is off',
   async (t, h) => {
-    t.hasStrict(await h.runtime.call(historian, timeoutMs, 'read'), { ok: false, error: { code: 'not traced', definite: true } })
+    t.hasStrict(await h.runtime.call(traceReader, timeoutMs, 'read'), { ok: false, error: { code: 'not traced', definite: true } })
   },
   {}
 )

@@ -1,6 +1,12 @@
 import t from 'tap'
-import { memoryBytes, memoryIn, slotsMax, untilAt, watchedAt } from '../../../../lib/runtime/threads/trace/memory.js'
-import { Scribe } from '../../../../lib/runtime/threads/trace/scribe.js'
+import {
+  slotsMax,
+  traceMemoryBytes,
+  viewTraceMemory,
+  watchedUntilWord,
+  writeLimitWord
+} from '../../../../lib/runtime/threads/trace/memory.js'
+import { TraceWriter } from '../../../../lib/runtime/threads/trace/scribe.js'
 import { SlotReader } from '../../../../lib/runtime/threads/trace/slot-reader.js'
 import { message } from './stage.js'
 
@@ -9,13 +15,13 @@ import { message } from './stage.js'
  * The nth message has the stamp n. Returns the range of stamps that were read.
  */
 function readWhile(before: number, meanwhile: number) {
-  const memory = memoryIn(new SharedArrayBuffer(memoryBytes))
+  const memory = viewTraceMemory(new SharedArrayBuffer(traceMemoryBytes))
   // Pretend that a reader is watching and wants every message.
-  memory.header[watchedAt] = memory.header[untilAt] = 2 ** 31 - 1
-  const scribe = new Scribe(memory, performance.now(), () => [0, 0, 0, 0])
+  memory.header[watchedUntilWord] = memory.header[writeLimitWord] = 2 ** 31 - 1
+  const writer = new TraceWriter(memory, performance.now(), () => [0, 0, 0, 0])
   let handled = 0
   const handle = (count: number): void => {
-    for (let n = 0; n < count; n++) scribe.handled({ ...message('tell', 'm1/a', 'm2/b'), stamp: ++handled })
+    for (let n = 0; n < count; n++) writer.handled({ ...message('tell', 'm1/a', 'm2/b'), stamp: ++handled })
   }
   const { subarray } = memory.slots
   memory.slots.subarray = (begin, end) => {
@@ -24,9 +30,9 @@ function readWhile(before: number, meanwhile: number) {
   }
   handle(before)
   const slots = new SlotReader(memory)
-  const skipped = slots.take(slotsMax, scribe.nowUs())
+  const skipped = slots.take(slotsMax, writer.nowUs())
   const stamps: number[] = []
-  for (; slots.atUs < Number.POSITIVE_INFINITY; slots.next()) stamps.push(slots.more)
+  for (; slots.atUs < Number.POSITIVE_INFINITY; slots.next()) stamps.push(slots.extra)
   return { first: stamps[0] ?? before + 1, last: stamps.at(-1) ?? before, count: stamps.length, skipped: skipped?.messages ?? 0 }
 }
 
@@ -41,10 +47,10 @@ const cases: readonly { readonly before: number; readonly meanwhile: number; rea
 ]
 
 t.test('slots that are overwritten while they are being copied are not returned', async t => {
-  for (const { before, meanwhile, least, most } of cases) {
+  for (const { before, meanwhile, least: min, most: max } of cases) {
     const { first, last, count, skipped } = readWhile(before, meanwhile)
     const name = `${before} messages, and ${meanwhile} more`
-    t.ok(count >= least && count <= most, `${name}: the number of slots read is in the expected range (${count})`)
+    t.ok(count >= min && count <= max, `${name}: the number of slots read is in the expected range (${count})`)
     t.strictSame([first, last], [before - count + 1, before], name)
     t.equal(skipped, before - count, name)
   }

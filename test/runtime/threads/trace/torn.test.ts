@@ -1,9 +1,9 @@
 import { Worker } from 'node:worker_threads'
 import t from 'tap'
 import { machineMs } from '../../../../lib/runtime/threads/clocks/clock.js'
-import { Recall } from '../../../../lib/runtime/threads/trace/recall.js'
+import { TraceMerger } from '../../../../lib/runtime/threads/trace/recall.js'
 import type { TraceRecord } from '../../../../lib/runtime/trace/index.js'
-import { Stage } from './stage.js'
+import { TraceFixture } from './stage.js'
 
 const readsMin = 5
 /** The number of records to read before the thread is killed. How many reads that takes depends on the machine. */
@@ -12,7 +12,7 @@ const limitMs = 60_000
 const pauseMs = 5
 
 /** Returns whether all fields of the record were written by the same `deliver` or `logged` call. */
-function isWhole(record: TraceRecord): boolean {
+function isIntact(record: TraceRecord): boolean {
   if (record.what === 'note') return record.address === `m1/a${record.fields.n}`
   if (record.what !== 'message') return true
   const number = record.type.slice(1)
@@ -21,18 +21,20 @@ function isWhole(record: TraceRecord): boolean {
 }
 
 t.test('trace records are never torn while a thread is writing them, or after it is killed', async t => {
-  const stage = new Stage(performance)
-  const worker = new Worker(new URL('./writer.js', import.meta.url), { workerData: { memory: stage.memory('m1/a'), beganMs: machineMs() } })
-  const recall = new Recall()
+  const fixture = new TraceFixture(performance)
+  const worker = new Worker(new URL('./writer.js', import.meta.url), {
+    workerData: { memory: fixture.memory('m1/a'), beganMs: machineMs() }
+  })
+  const merger = new TraceMerger()
   const counts = { message: 0, note: 0, texts: 0 }
-  const read = (by: Recall): number => {
-    const records = stage.read(by, true)
+  const read = (reader: TraceMerger): number => {
+    const records = fixture.read(reader, true)
     let lastUs = 0
     for (const record of records) {
       if (record.what === 'message' && record.atUs < lastUs)
         t.fail(`the record at ${record.atUs} should not come after the one at ${lastUs}`)
       if (record.what === 'message') lastUs = record.atUs
-      if (!isWhole(record)) t.fail(JSON.stringify(record))
+      if (!isIntact(record)) t.fail(JSON.stringify(record))
       if (record.what === 'message' || record.what === 'note') counts[record.what]++
       if (record.what === 'message' && record.text !== '') counts.texts++
     }
@@ -41,13 +43,14 @@ t.test('trace records are never torn while a thread is writing them, or after it
   const isEnough = () => counts.message > enough.message && counts.note > enough.note && counts.texts > enough.texts
   const untilMs = performance.now() + limitMs
   for (let reads = 0; (reads < readsMin || !isEnough()) && performance.now() < untilMs; ) {
-    if (read(recall) > 0 && read(new Recall()) > 0) reads++ // A new reader starts at the oldest slots, which are being overwritten.
+    // A new reader starts at the oldest slots, which are being overwritten.
+    if (read(merger) > 0 && read(new TraceMerger()) > 0) reads++
     await new Promise(resolve => setTimeout(resolve, pauseMs))
   }
   await worker.terminate()
-  stage.archive.threadEnded(1, 'killed', [])
-  t.ok(read(new Recall()) > 1000, 'the trace survives the kill')
-  read(recall)
-  t.equal(read(recall), 0)
+  fixture.archive.threadEnded(1, 'killed', [])
+  t.ok(read(new TraceMerger()) > 1000, 'the trace survives the kill')
+  read(merger)
+  t.equal(read(merger), 0)
   t.ok(isEnough(), JSON.stringify(counts))
 })

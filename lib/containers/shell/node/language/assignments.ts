@@ -4,36 +4,36 @@ import { expandText, expandWords } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
 import { type Assignment, assignmentOf, type Word } from './syntax.js'
 
-interface Element {
+interface ArrayElement {
   readonly subscript: string | undefined
   readonly value: string
 }
 
-export interface Expanded {
+export interface ExpandedAssignment {
   readonly name: string
   readonly subscript: string | undefined
   readonly appends: boolean
-  readonly value: string | readonly Element[]
+  readonly value: string | readonly ArrayElement[]
 }
 
 /** An argument of a declaration builtin such as `export` or `local`. */
-export type Declared = string | Expanded
+export type DeclarationArg = string | ExpandedAssignment
 
-export async function expandAssignment(shell: Interpreter, { name, index, appends, value }: Assignment): Promise<Expanded> {
+export async function expandAssignment(shell: Interpreter, { name, index, appends, value }: Assignment): Promise<ExpandedAssignment> {
   const subscript = index && (await expandText(shell, index))
   const [first] = value
-  if (first?.kind !== 'array') return { name, subscript, appends, value: await expandText(shell, withHomes(value)) }
-  const elements: Element[] = []
+  if (first?.kind !== 'array') return { name, subscript, appends, value: await expandText(shell, expandTildesAfterColons(value)) }
+  const elements: ArrayElement[] = []
   for (const word of first.words) {
     const keyed = assignmentOf(word, /^()(\[)/)
-    if (keyed === undefined) for (const one of await expandWords(shell, [word])) elements.push({ subscript: undefined, value: one })
+    if (keyed === undefined) for (const field of await expandWords(shell, [word])) elements.push({ subscript: undefined, value: field })
     else elements.push({ subscript: await expandText(shell, keyed.index ?? []), value: await expandText(shell, keyed.value) })
   }
   return { name, subscript, appends, value: elements }
 }
 
 /** In an assignment, a tilde after a colon also expands to the home directory, as in `PATH=$PATH:~/bin`. */
-const withHomes = (word: Word): Word =>
+const expandTildesAfterColons = (word: Word): Word =>
   word.flatMap((part): Word => {
     if (part.kind !== 'text' || part.isQuoted || !part.text.includes(':~/')) return [part]
     const pieces = part.text.split(/(?<=:)~(?=\/)/)
@@ -43,8 +43,8 @@ const withHomes = (word: Word): Word =>
   })
 
 /** Expands the arguments of a declaration builtin. Arguments that look like assignments are not split into fields. */
-export async function declarationsOf(shell: Interpreter, words: readonly Word[]): Promise<Declared[]> {
-  const declared: Declared[] = []
+export async function expandDeclarationArgs(shell: Interpreter, words: readonly Word[]): Promise<DeclarationArg[]> {
+  const declared: DeclarationArg[] = []
   for (const word of words) {
     const assignment = assignmentOf(word)
     if (assignment !== undefined) declared.push(await expandAssignment(shell, assignment))
@@ -53,7 +53,7 @@ export async function declarationsOf(shell: Interpreter, words: readonly Word[])
   return declared
 }
 
-export function assign(shell: Interpreter, { name, subscript, appends, value }: Expanded): void {
+export function assign(shell: Interpreter, { name, subscript, appends, value }: ExpandedAssignment): void {
   if (typeof value === 'string') return shell.assign(name, value, shell.keyOf(name, subscript), appends)
   const variable = shell.variables.writable(name)
   if (!appends) shell.variables.clear(variable)
@@ -62,5 +62,5 @@ export function assign(shell: Interpreter, { name, subscript, appends, value }: 
     for (let at = 0; at < value.length; at += 2) shell.assign(name, value[at + 1]?.value ?? '', value[at]?.value)
     return
   }
-  for (const element of value) shell.assign(name, element.value, shell.keyOf(name, element.subscript ?? String(variable.end)))
+  for (const element of value) shell.assign(name, element.value, shell.keyOf(name, element.subscript ?? String(variable.nextIndex)))
 }

@@ -3,23 +3,23 @@
 
 import { kill } from '../programs/processes.js'
 import { test } from '../programs/test.js'
-import { echo, formatted } from '../programs/text/printers.js'
-import { asLines, quoted } from '../system/bytes.js'
+import { echo, formatPrintf } from '../programs/text/printers.js'
+import { joinLines, shellQuote } from '../system/bytes.js'
 import { defaultPath, findExecutable } from '../system/executables.js'
-import { Failure, unsupported } from '../system/failures.js'
+import { ProgramError, unsupported } from '../system/failures.js'
 import { parseOptions } from '../system/options.js'
 import { readFile } from '../system/readers.js'
-import { placeOf } from './arithmetic.js'
-import { failing } from './compound-commands.js'
-import { askShell } from './conditions.js'
-import { declare, declarers, unset } from './declarations.js'
+import { parseVariableRef } from './arithmetic.js'
+import { testExitCode } from './compound-commands.js'
+import { testUnaryInShell } from './conditions.js'
+import { declarationBuiltins, declare, unset } from './declarations.js'
 import { cd, dirs, popd, pushd, pwd } from './directories.js'
 import { getopts, mapfile, read } from './input.js'
 import type { Interpreter } from './interpreter.js'
 import { disown, jobs, trap, wait } from './job-control.js'
-import { Exit, LoopJump, Return } from './jumps.js'
+import { ExitJump, LoopJump, ReturnJump } from './jumps.js'
 import { set, shopt, ulimit, umask } from './settings.js'
-import { environmentOf, execProgram, pushFrame, returning, runUnaliased } from './simple-commands.js'
+import { environmentOf, execProgram, pushFrame, runBuiltinOrProgram, runInCallFrame } from './simple-commands.js'
 import { ScriptSyntaxError } from './syntax.js'
 
 type Builtin = (shell: Interpreter, args: readonly string[]) => Promise<number | void>
@@ -29,20 +29,20 @@ export const specialBuiltins: ReadonlySet<string> = new Set(
   ': . source break continue eval exec exit export local readonly return set shift trap unset'.split(' ')
 )
 const keywords = new Set('if then else elif fi for while until do done case esac in function time { } ! [[ ]]'.split(' '))
-const ofBashAlone = new Set('builtin declare typeset shopt mapfile readarray pushd popd dirs disown compgen'.split(' '))
-const absent = 'fg bg bind caller complete compopt enable fc history logout suspend times help'.split(' ')
+const bashOnlyBuiltins = new Set('builtin declare typeset shopt mapfile readarray pushd popd dirs disown compgen'.split(' '))
+const unsupportedBuiltins = 'fg bg bind caller complete compopt enable fc history logout suspend times help'.split(' ')
 
 let builtins: ReadonlyMap<string, Builtin> | undefined
 
 export function builtinOf({ dialect }: Interpreter, name: string): Builtin | undefined {
-  builtins ??= new Map(Object.entries(all()))
-  return dialect === 'ash' && ofBashAlone.has(name) ? undefined : builtins.get(name)
+  builtins ??= new Map(Object.entries(createBuiltins()))
+  return dialect === 'ash' && bashOnlyBuiltins.has(name) ? undefined : builtins.get(name)
 }
 
 /** The table is built lazily, because the modules that define builtins import each other. */
-const all = (): Readonly<Record<string, Builtin>> => ({
-  ...Object.fromEntries(absent.map(name => [name, () => Promise.reject(unsupported('this builtin'))])),
-  ...Object.fromEntries([...declarers.keys()].map(name => [name, ((shell, args) => declare(shell, name, args)) as Builtin])),
+const createBuiltins = (): Readonly<Record<string, Builtin>> => ({
+  ...Object.fromEntries(unsupportedBuiltins.map(name => [name, () => Promise.reject(unsupported('this builtin'))])),
+  ...Object.fromEntries([...declarationBuiltins.keys()].map(name => [name, ((shell, args) => declare(shell, name, args)) as Builtin])),
   ...{ cd, pwd, pushd, popd, dirs, read, mapfile, getopts, trap, wait, jobs, disown, set, shopt, ulimit, umask, unset },
   ...{ source, shift, exec, command, type, alias, printf, compgen, readarray: mapfile, '.': source },
   ':': async () => 0,
@@ -50,43 +50,43 @@ const all = (): Readonly<Record<string, Builtin>> => ({
   false: async () => 1,
   hash: async (shell, args) => {
     for (const name of parseOptions(args, 'r').operands)
-      if ((await describe(shell, name)) === undefined) throw new Failure(`${name}: not found`)
+      if ((await describe(shell, name)) === undefined) throw new ProgramError(`${name}: not found`)
   },
   echo: ({ process }, args) => echo(process, args),
-  test: (shell, args) => test(shell.process, args, (operator, operand) => askShell(shell, operator, operand)),
+  test: (shell, args) => test(shell.process, args, (operator, operand) => testUnaryInShell(shell, operator, operand)),
   '[': async (shell, args) => {
-    if (args.at(-1) !== ']') throw new Failure("missing ']'", 2)
-    return test(shell.process, args.slice(0, -1), (operator, operand) => askShell(shell, operator, operand))
+    if (args.at(-1) !== ']') throw new ProgramError("missing ']'", 2)
+    return test(shell.process, args.slice(0, -1), (operator, operand) => testUnaryInShell(shell, operator, operand))
   },
   kill: ({ process, jobs }, args) => kill(process, args, name => jobs.find(name)?.process.pid),
-  exit: (shell, [code]) => Promise.reject(new Exit(numberOf(code, shell.status) & 255)),
+  exit: (shell, [code]) => Promise.reject(new ExitJump(numberOf(code, shell.status) & 255)),
   return: async (shell, [code]) => {
-    if (shell.calls === 0 && shell.dialect === 'bash') throw new Failure("can only `return' from a function or sourced script", 2)
-    throw new Return(numberOf(code, shell.status) & 255)
+    if (shell.callDepth === 0 && shell.dialect === 'bash') throw new ProgramError("can only `return' from a function or sourced script", 2)
+    throw new ReturnJump(numberOf(code, shell.status) & 255)
   },
   break: async (shell, [levels]) => jump(shell, 'break', levels),
   continue: async (shell, [levels]) => jump(shell, 'continue', levels),
-  eval: (shell, args) => runForeign(shell, args.join(' '), shell.line),
-  let: (shell, args) => failing(shell, async () => args.map(expression => shell.calculate(expression)).at(-1) !== 0n),
+  eval: (shell, args) => evalText(shell, args.join(' '), shell.line),
+  let: (shell, args) => testExitCode(shell, async () => args.map(expression => shell.calculate(expression)).at(-1) !== 0n),
   builtin: async (shell, args) => {
-    if (builtinOf(shell, args[0] ?? ':') === undefined) throw new Failure(`${args[0]}: not a shell builtin`)
-    return args.length === 0 ? 0 : runUnaliased(shell, args)
+    if (builtinOf(shell, args[0] ?? ':') === undefined) throw new ProgramError(`${args[0]}: not a shell builtin`)
+    return args.length === 0 ? 0 : runBuiltinOrProgram(shell, args)
   },
   unalias: async ({ aliases }, args) => {
     const options = parseOptions(args, 'a')
     if (options.has('a')) aliases.clear()
-    for (const name of options.operands) if (!aliases.delete(name)) throw new Failure(`${name}: not found`)
+    for (const name of options.operands) if (!aliases.delete(name)) throw new ProgramError(`${name}: not found`)
   }
 })
 
-function numberOf(text: string | undefined, otherwise: number): number {
-  if (text !== undefined && !/^\s*[-+]?\d+\s*$/.test(text)) throw new Failure(`${text}: numeric argument required`, 2)
-  return text === undefined ? otherwise : Number(text)
+function numberOf(text: string | undefined, fallback: number): number {
+  if (text !== undefined && !/^\s*[-+]?\d+\s*$/.test(text)) throw new ProgramError(`${text}: numeric argument required`, 2)
+  return text === undefined ? fallback : Number(text)
 }
 
-function jump({ loops }: Interpreter, kind: 'break' | 'continue', levels: string | undefined): void {
-  if (numberOf(levels, 1) < 1) throw new Failure(`${levels}: loop count out of range`)
-  if (loops > 0) throw new LoopJump(kind, Math.min(loops, numberOf(levels, 1)))
+function jump({ loopDepth }: Interpreter, kind: 'break' | 'continue', levels: string | undefined): void {
+  if (numberOf(levels, 1) < 1) throw new ProgramError(`${levels}: loop count out of range`)
+  if (loopDepth > 0) throw new LoopJump(kind, Math.min(loopDepth, numberOf(levels, 1)))
 }
 
 async function shift(shell: Interpreter, [count]: readonly string[]): Promise<number> {
@@ -97,7 +97,7 @@ async function shift(shell: Interpreter, [count]: readonly string[]): Promise<nu
 }
 
 /** Runs the text of `eval` or `source`. In bash, a syntax error in that text does not exit the shell. */
-async function runForeign(shell: Interpreter, text: string, line: number): Promise<number> {
+async function evalText(shell: Interpreter, text: string, line: number): Promise<number> {
   try {
     return await shell.runText(text, line)
   } catch (error) {
@@ -107,14 +107,14 @@ async function runForeign(shell: Interpreter, text: string, line: number): Promi
 }
 
 async function source(shell: Interpreter, [name, ...args]: readonly string[]): Promise<number> {
-  if (name === undefined) throw new Failure('filename argument required', 2)
+  if (name === undefined) throw new ProgramError('filename argument required', 2)
   let file = name
   for (const folder of name.includes('/') ? [] : (shell.variables.get('PATH') ?? '').split(':').reverse())
     if ((await shell.process.stat(`${folder}/${name}`))?.isFile) file = `${folder}/${name}`
   const text = await readFile(shell.process, file)
-  return shell.variables.scoped(false, () => {
+  return shell.variables.withScope(false, () => {
     if (shell.dialect === 'bash') pushFrame(shell, 'BASH_SOURCE', file)
-    return returning(shell, args.length > 0 ? args : undefined, () => runForeign(shell, text, 1))
+    return runInCallFrame(shell, args.length > 0 ? args : undefined, () => evalText(shell, text, 1))
   })
 }
 
@@ -122,19 +122,19 @@ async function exec(shell: Interpreter, args: readonly string[]): Promise<void> 
   const options = parseOptions(args, '+ c')
   if (options.operands.length === 0) return
   const env = environmentOf(shell)
-  const isThere = (await findExecutable(shell.process, options.operands[0] as string, env.get('PATH'))) !== undefined
-  if (isThere) shell.traps.clear()
-  throw new Exit(await execProgram(shell, shell.process, options.operands, options.has('c') ? new Map() : env))
+  const exists = (await findExecutable(shell.process, options.operands[0] as string, env.get('PATH'))) !== undefined
+  if (exists) shell.traps.clear()
+  throw new ExitJump(await execProgram(shell, shell.process, options.operands, options.has('c') ? new Map() : env))
 }
 
-interface Description {
+interface CommandInfo {
   readonly kind: 'alias' | 'keyword' | 'function' | 'builtin' | 'file'
   readonly path?: string
 }
 
-async function describe(shell: Interpreter, name: string, isFileOnly = false): Promise<Description | undefined> {
+async function describe(shell: Interpreter, name: string, isFileOnly = false): Promise<CommandInfo | undefined> {
   const tests = { alias: shell.aliases.has(name), keyword: keywords.has(name), function: shell.functions.has(name) }
-  const kind = (['alias', 'keyword', 'function'] as const).find(one => tests[one]) ?? (builtinOf(shell, name) && 'builtin')
+  const kind = (['alias', 'keyword', 'function'] as const).find(candidate => tests[candidate]) ?? (builtinOf(shell, name) && 'builtin')
   if (kind !== undefined && !isFileOnly) return { kind }
   const path = await findExecutable(shell.process, name, shell.variables.get('PATH') ?? defaultPath)
   const isRunnable = path !== undefined && (((await shell.process.stat(path))?.mode ?? 1) & 0o111) !== 0
@@ -144,7 +144,7 @@ async function describe(shell: Interpreter, name: string, isFileOnly = false): P
 async function command(shell: Interpreter, args: readonly string[]): Promise<number> {
   const options = parseOptions(args, '+ v V p')
   if (options.has('V')) return type(shell, options.operands)
-  if (!options.has('v')) return options.operands.length === 0 ? 0 : runUnaliased(shell, options.operands)
+  if (!options.has('v')) return options.operands.length === 0 ? 0 : runBuiltinOrProgram(shell, options.operands)
   let code = shell.dialect === 'bash' ? 1 : 127
   for (const name of options.operands) {
     const found = await describe(shell, name)
@@ -162,7 +162,7 @@ async function type(shell: Interpreter, args: readonly string[]): Promise<number
   for (const name of options.operands) {
     const found = await describe(shell, name, options.has('P'))
     if (found === undefined) {
-      if (options.given.length === 0) await shell.complain(`type: ${name}: not found`)
+      if (options.entries.length === 0) await shell.printError(`type: ${name}: not found`)
       code = shell.dialect === 'bash' ? 1 : 127
     } else if (options.has('t')) await shell.process.print(`${found.kind}\n`)
     else if (options.has('p', 'P')) await shell.process.print(found.path === undefined ? '' : `${found.path}\n`)
@@ -175,23 +175,23 @@ async function alias({ aliases, process, dialect }: Interpreter, args: readonly 
   const { operands } = parseOptions(args, '+ p')
   for (const operand of operands.length > 0 ? operands : [...aliases.keys()].sort()) {
     const at = operand.indexOf('=')
-    const known = aliases.get(operand)
+    const definition = aliases.get(operand)
     if (at > 0) {
-      process.charge(operand.length)
+      process.chargeMemory(operand.length)
       aliases.set(operand.slice(0, at), operand.slice(at + 1))
-    } else if (known === undefined) throw new Failure(`${operand}: not found`)
-    else await process.print(`${dialect === 'bash' ? 'alias ' : ''}${operand}=${quoted(known)}\n`)
+    } else if (definition === undefined) throw new ProgramError(`${operand}: not found`)
+    else await process.print(`${dialect === 'bash' ? 'alias ' : ''}${operand}=${shellQuote(definition)}\n`)
   }
 }
 
 async function printf(shell: Interpreter, args: readonly string[]): Promise<number> {
   const options = parseOptions(shell.dialect === 'bash' || args[0] === '--' ? args : ['--', ...args], '+ v=')
-  const { text, code } = await formatted(shell.process, options.expect(1))
+  const { text, code } = await formatPrintf(shell.process, options.expectOperands(1))
   const target = options.value('v')
-  const place = placeOf(target)
+  const ref = parseVariableRef(target)
   if (target === undefined) await shell.process.print(text)
-  else if (place === undefined) throw new Failure(`${target}: not a valid identifier`, 2)
-  else shell.assign(place.name, text, shell.keyOf(place.name, place.index))
+  else if (ref === undefined) throw new ProgramError(`${target}: not a valid identifier`, 2)
+  else shell.assign(ref.name, text, shell.keyOf(ref.name, ref.index))
   return code
 }
 
@@ -202,6 +202,6 @@ async function compgen({ variables, process }: Interpreter, args: readonly strin
   if (action !== 'export' && action !== 'variable') throw unsupported(`the action ${action}`)
   const names = action === 'export' ? [...variables.exported().keys()] : variables.names()
   const found = names.filter(name => name.startsWith(options.operands[0] ?? '')).sort()
-  await process.print(asLines(found))
+  await process.print(joinLines(found))
   return found.length > 0 ? 0 : 1
 }

@@ -18,12 +18,12 @@ export const optionLetters: Readonly<Record<string, string>> = {
   T: 'functrace'
 }
 
-export const computedValue = (shell: Interpreter, name: string): string | undefined =>
-  (computed.get(name) ?? (shell.dialect === 'bash' ? ofBash.get(name) : undefined))?.(shell)?.toString()
+export const specialParameterValue = (shell: Interpreter, name: string): string | undefined =>
+  (sharedParameters.get(name) ?? (shell.dialect === 'bash' ? bashParameters.get(name) : undefined))?.(shell)?.toString()
 
-type Computed = ReadonlyMap<string, (shell: Interpreter) => string | number | undefined>
+type ParameterGetters = ReadonlyMap<string, (shell: Interpreter) => string | number | undefined>
 
-const computed: Computed = new Map(
+const sharedParameters: ParameterGetters = new Map(
   Object.entries({
     '?': ({ status }: Interpreter) => status,
     '#': ({ args }: Interpreter) => args.length,
@@ -40,7 +40,7 @@ const computed: Computed = new Map(
   })
 )
 
-const ofBash: Computed = new Map(
+const bashParameters: ParameterGetters = new Map(
   Object.entries({
     SECONDS: ({ process, startedMs }: Interpreter) => Math.floor((process.host.clusterMs() - startedMs) / 1000),
     SRANDOM: () => Math.floor(Math.random() * 2 ** 32),

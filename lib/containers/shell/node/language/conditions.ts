@@ -1,13 +1,13 @@
 // Evaluates `[[ ]]` expressions, which support the operators of test(1), patterns and regular expressions.
 
-import { askBinary, askUnary } from '../programs/test.js'
+import { testBinary, testUnary } from '../programs/test.js'
 import { Regex } from '../system/regex.js'
-import { placeOf } from './arithmetic.js'
+import { parseVariableRef } from './arithmetic.js'
 import { expandText, expandToPattern } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
-import type { Condition } from './syntax.js'
+import type { TestExpression } from './syntax.js'
 
-export async function evaluateCondition(shell: Interpreter, condition: Condition): Promise<boolean> {
+export async function evaluateCondition(shell: Interpreter, condition: TestExpression): Promise<boolean> {
   switch (condition.kind) {
     case '&&':
       return (await evaluateCondition(shell, condition.left)) && evaluateCondition(shell, condition.right)
@@ -16,22 +16,22 @@ export async function evaluateCondition(shell: Interpreter, condition: Condition
     case '!':
       return !(await evaluateCondition(shell, condition.inner))
     case 'unary':
-      return askShell(shell, condition.operator, await expandText(shell, condition.word))
+      return testUnaryInShell(shell, condition.operator, await expandText(shell, condition.word))
     case 'binary':
       return compare(shell, condition)
   }
 }
 
 /** Evaluates a unary test operator, including `-o` and `-v`, which need the shell's state. */
-export async function askShell(shell: Interpreter, operator: string, operand: string): Promise<boolean> {
+export async function testUnaryInShell(shell: Interpreter, operator: string, operand: string): Promise<boolean> {
   if (operator === '-o' && shell.dialect === 'bash') return shell.options.has(operand)
-  if (operator !== '-v' || shell.dialect !== 'bash') return askUnary(shell.process, operator, operand)
-  const { name = operand, index } = placeOf(operand) ?? {}
+  if (operator !== '-v' || shell.dialect !== 'bash') return testUnary(shell.process, operator, operand)
+  const { name = operand, index } = parseVariableRef(operand) ?? {}
   if (index === '@' || index === '*') return shell.variables.entries(name).length > 0
   return (index === undefined ? shell.parameter(name) : shell.variables.get(name, shell.keyOf(name, index))) !== undefined
 }
 
-async function compare(shell: Interpreter, { operator, left, right }: Extract<Condition, { kind: 'binary' }>): Promise<boolean> {
+async function compare(shell: Interpreter, { operator, left, right }: Extract<TestExpression, { kind: 'binary' }>): Promise<boolean> {
   const ignoresCase = shell.options.has('nocasematch')
   const text = await expandText(shell, left)
   if (/^[=!]?=$/.test(operator)) return (await expandToPattern(shell, right, ignoresCase)).matches(text) === (operator !== '!=')
@@ -44,8 +44,8 @@ async function compare(shell: Interpreter, { operator, left, right }: Extract<Co
     if (shell.dialect === 'bash') shell.variables.setArray('BASH_REMATCH', match?.groups ?? [])
     return match !== undefined
   }
-  const other = await expandText(shell, right)
-  const isCalculated = shell.dialect === 'bash' && /^-(eq|ne|[lg][te])$/.test(operator)
-  const [one = '', two = ''] = [text, other].map(side => (isCalculated ? String(shell.calculate(side)) : side))
-  return askBinary(shell.process, one, operator, two)
+  const rightText = await expandText(shell, right)
+  const isArithmetic = shell.dialect === 'bash' && /^-(eq|ne|[lg][te])$/.test(operator)
+  const [leftValue = '', rightValue = ''] = [text, rightText].map(side => (isArithmetic ? String(shell.calculate(side)) : side))
+  return testBinary(shell.process, leftValue, operator, rightValue)
 }

@@ -1,20 +1,20 @@
 // Expands words by performing substitutions, field splitting and pathname expansion, in that order (POSIX, Shell
 // Command Language, 2.6).
 
-import { escapePattern, hasWildcards, Pattern, unescapePattern } from '../system/patterns.js'
-import { type Process, stringBytes } from '../system/process.js'
+import { escapePattern, GlobPattern, hasWildcards, unescapePattern } from '../system/patterns.js'
+import { type Process, stringOverheadBytes } from '../system/process.js'
 import { expandBraces } from './braces.js'
 import type { Interpreter } from './interpreter.js'
 import { ScriptError } from './jumps.js'
 import { expandParameter } from './parameters.js'
 import { substituteCommand, substituteProcess } from './substitutions.js'
-import type { Part, Word } from './syntax.js'
+import type { Word, WordPart } from './syntax.js'
 
 /**
  * A fragment of an expanded word. `expanded` text is subject to field splitting, and `quoted` text is never treated as
  * a pattern. A `gap` separates the words of `$@`, and its text is the separator to use if they are joined.
  */
-export interface Piece {
+export interface WordFragment {
   readonly kind: 'literal' | 'quoted' | 'expanded' | 'gap'
   readonly text: string
 }
@@ -27,50 +27,50 @@ interface Field {
 /** Expands words into the arguments of a command. */
 export async function expandWords(shell: Interpreter, words: readonly Word[]): Promise<string[]> {
   const { process } = shell
-  const all: string[] = []
+  const args: string[] = []
   let bytes = 0
-  for (const written of words) {
-    for (const word of shell.dialect === 'bash' ? expandBraces(written) : [written]) {
-      for (const { text, pattern } of fieldsOf(process, await piecesOf(shell, word), shell.separators)) {
-        const names = shell.options.has('noglob') || !hasWildcards(pattern) ? undefined : await expandPattern(shell, pattern)
+  for (const sourceWord of words) {
+    for (const word of shell.dialect === 'bash' ? expandBraces(sourceWord) : [sourceWord]) {
+      for (const { text, pattern } of splitFields(process, await expandToFragments(shell, word), shell.separators)) {
+        const names = shell.options.has('noglob') || !hasWildcards(pattern) ? undefined : await expandPathnames(shell, pattern)
         if (names?.length === 0 && shell.options.has('failglob')) throw new ScriptError(`no match: ${text}`, true)
         for (const name of names === undefined || (names.length === 0 && !shell.options.has('nullglob')) ? [text] : names) {
-          all.push(name)
-          bytes += name.length + stringBytes
+          args.push(name)
+          bytes += name.length + stringOverheadBytes
         }
       }
-      process.afford(bytes)
+      process.checkMemory(bytes)
     }
   }
-  return all
+  return args
 }
 
-/** Expands a word to a single string, without field splitting. `protect` is applied to the quoted parts. */
-export async function expandText(shell: Interpreter, word: Word, protect = (text: string): string => text): Promise<string> {
-  return (await piecesOf(shell, word)).map(({ kind, text }) => (kind === 'quoted' ? protect(text) : text)).join('')
+/** Expands a word to a single string, without field splitting. `escapeQuoted` is applied to the quoted parts. */
+export async function expandText(shell: Interpreter, word: Word, escapeQuoted = (text: string): string => text): Promise<string> {
+  return (await expandToFragments(shell, word)).map(({ kind, text }) => (kind === 'quoted' ? escapeQuoted(text) : text)).join('')
 }
 
-export const expandToPattern = async (shell: Interpreter, word: Word, ignoresCase = false): Promise<Pattern> =>
-  new Pattern(await expandText(shell, word, escapePattern), ignoresCase)
+export const expandToPattern = async (shell: Interpreter, word: Word, ignoresCase = false): Promise<GlobPattern> =>
+  new GlobPattern(await expandText(shell, word, escapePattern), ignoresCase)
 
 export const expandNumber = async (shell: Interpreter, word: Word): Promise<bigint> => shell.calculate(await expandText(shell, word))
 
-export async function piecesOf(shell: Interpreter, word: Word): Promise<Piece[]> {
-  const pieces: Piece[] = []
+export async function expandToFragments(shell: Interpreter, word: Word): Promise<WordFragment[]> {
+  const fragments: WordFragment[] = []
   let bytes = 0
   for (const [at, part] of word.entries()) {
-    const home = at === 0 && part.kind === 'text' && !part.isQuoted ? tilde(shell, part.text, word.length === 1) : undefined
-    for (const piece of home ?? (await expandPart(shell, part))) {
-      pieces.push(piece)
-      bytes += piece.text.length + stringBytes
+    const home = at === 0 && part.kind === 'text' && !part.isQuoted ? expandTilde(shell, part.text, word.length === 1) : undefined
+    for (const fragment of home ?? (await expandPart(shell, part))) {
+      fragments.push(fragment)
+      bytes += fragment.text.length + stringOverheadBytes
     }
-    shell.process.afford(bytes)
+    shell.process.checkMemory(bytes)
   }
-  return pieces
+  return fragments
 }
 
-function tilde(shell: Interpreter, text: string, isWhole: boolean): readonly Piece[] | undefined {
-  const [found, user] = (isWhole ? /^~(root)?(?=\/|$)/ : /^~(root)?(?=\/)/).exec(text) ?? []
+function expandTilde(shell: Interpreter, text: string, isWholeWord: boolean): readonly WordFragment[] | undefined {
+  const [found, user] = (isWholeWord ? /^~(root)?(?=\/|$)/ : /^~(root)?(?=\/)/).exec(text) ?? []
   const home = found === undefined ? undefined : user === undefined ? shell.variables.get('HOME') : '/root'
   if (found === undefined || home === undefined) return undefined
   return [
@@ -79,7 +79,7 @@ function tilde(shell: Interpreter, text: string, isWhole: boolean): readonly Pie
   ]
 }
 
-async function expandPart(shell: Interpreter, part: Part): Promise<readonly Piece[]> {
+async function expandPart(shell: Interpreter, part: WordPart): Promise<readonly WordFragment[]> {
   switch (part.kind) {
     case 'text':
       return [{ kind: part.isQuoted ? 'quoted' : 'literal', text: part.text }]
@@ -102,22 +102,22 @@ async function expandPart(shell: Interpreter, part: Part): Promise<readonly Piec
  * Splits text into fields. Whitespace in IFS only separates fields. Every other IFS character terminates a field, even
  * an empty one.
  */
-function fieldsOf(process: Process, pieces: readonly Piece[], separators: string): Field[] {
+function splitFields(process: Process, fragments: readonly WordFragment[], separators: string): Field[] {
   const fields: Field[] = []
-  const mayMatch = pieces.some(({ kind, text }) => kind !== 'quoted' && /[*?[]/.test(text))
-  let open: Field | undefined
+  const hasGlobChars = fragments.some(({ kind, text }) => kind !== 'quoted' && /[*?[]/.test(text))
+  let current: Field | undefined
   let endedByBlank = false
   const add = (text: string, isQuoted: boolean): void => {
-    if (open === undefined) {
-      open = { text: '', pattern: '' }
-      if (fields.push(open) % 4096 === 0) process.afford(fields.length * 3 * stringBytes)
+    if (current === undefined) {
+      current = { text: '', pattern: '' }
+      if (fields.push(current) % 4096 === 0) process.checkMemory(fields.length * 3 * stringOverheadBytes)
     }
-    open.text += text
-    if (mayMatch) open.pattern += isQuoted ? escapePattern(text) : text
+    current.text += text
+    if (hasGlobChars) current.pattern += isQuoted ? escapePattern(text) : text
     endedByBlank = false
   }
-  for (const { kind, text } of pieces) {
-    if (kind === 'gap') open = undefined
+  for (const { kind, text } of fragments) {
+    if (kind === 'gap') current = undefined
     else if (kind !== 'expanded') add(text, kind === 'quoted')
     else {
       let from = 0
@@ -127,9 +127,9 @@ function fieldsOf(process: Process, pieces: readonly Piece[], separators: string
         if (at > from) add(text.slice(from, at), false)
         from = at + 1
         const isBlank = ' \t\n'.includes(char)
-        if (!isBlank && open === undefined && !endedByBlank) add('', false)
-        endedByBlank = isBlank && (endedByBlank || open !== undefined)
-        open = undefined
+        if (!isBlank && current === undefined && !endedByBlank) add('', false)
+        endedByBlank = isBlank && (endedByBlank || current !== undefined)
+        current = undefined
       }
       if (from < text.length) add(text.slice(from), false)
     }
@@ -138,22 +138,22 @@ function fieldsOf(process: Process, pieces: readonly Piece[], separators: string
 }
 
 /** Returns the sorted paths that match a pattern. */
-async function expandPattern({ process, options }: Interpreter, pattern: string): Promise<string[]> {
-  const steps = pattern.split('/')
+async function expandPathnames({ process, options }: Interpreter, pattern: string): Promise<string[]> {
+  const segments = pattern.split('/')
   let paths = ['']
-  for (const [at, step] of steps.entries()) {
-    const slash = at < steps.length - 1 ? '/' : ''
-    if (!hasWildcards(step)) {
-      paths = paths.map(path => path + unescapePattern(step) + slash)
+  for (const [at, segment] of segments.entries()) {
+    const slash = at < segments.length - 1 ? '/' : ''
+    if (!hasWildcards(segment)) {
+      paths = paths.map(path => path + unescapePattern(segment) + slash)
       continue
     }
-    const wanted = new Pattern(step, options.has('nocaseglob'))
-    const showsHidden = step.startsWith('.') || options.has('dotglob')
+    const glob = new GlobPattern(segment, options.has('nocaseglob'))
+    const includesHidden = segment.startsWith('.') || options.has('dotglob')
     const next: string[] = []
     for (const path of paths) {
       for (const name of await process.list(path || '.').catch(() => []))
-        if ((showsHidden || !name.startsWith('.')) && wanted.matches(name)) next.push(path + name + slash)
-      process.afford(next.length * (path.length + 2 * stringBytes))
+        if ((includesHidden || !name.startsWith('.')) && glob.matches(name)) next.push(path + name + slash)
+      process.checkMemory(next.length * (path.length + 2 * stringOverheadBytes))
     }
     paths = next
   }

@@ -3,31 +3,31 @@
 //
 // Pipeline stages and background jobs are processes that run concurrently. Traps run between commands.
 
-import { Failure } from '../system/failures.js'
+import { ProgramError } from '../system/failures.js'
 import type { Process } from '../system/process.js'
 import { nullStream, Pipe, type Stream } from '../system/streams.js'
-import { evaluate } from './arithmetic.js'
+import { evaluateArithmetic } from './arithmetic.js'
 import { runCompound } from './compound-commands.js'
-import { computedValue } from './computed-values.js'
-import { Jobs } from './jobs.js'
-import { Exit, Interrupt, LoopJump, Return, ScriptError } from './jumps.js'
-import { Parser } from './parser.js'
-import { redirected } from './redirections.js'
+import { specialParameterValue } from './computed-values.js'
+import { JobTable } from './jobs.js'
+import { ExitJump, Interrupt, LoopJump, ReturnJump, ScriptError } from './jumps.js'
+import { ScriptParser } from './parser.js'
+import { withRedirections } from './redirections.js'
 import { runSimple } from './simple-commands.js'
 import {
   type Command,
   type Dialect,
   type FunctionDefinition,
-  type List,
   type Pipeline,
   ScriptSyntaxError,
-  type Statement
+  type Statement,
+  type StatementList
 } from './syntax.js'
 import { Variables } from './variables.js'
 
 const depthMax = 1000 // Nesting limit for functions, `source` and `eval`.
 /** The memory that a script's syntax tree uses for each byte of source. */
-const treeBytes = 16
+const astBytesPerSourceByte = 16
 
 export class Interpreter {
   readonly process: Process
@@ -39,9 +39,9 @@ export class Interpreter {
   readonly options: Set<string>
   /** The trap commands, keyed by signal name, `EXIT` or `ERR`. */
   readonly traps = new Map<string, string>()
-  readonly jobs: Jobs
+  readonly jobs: JobTable
   /** Signals whose traps have not run yet. */
-  readonly pending = new Set<string>()
+  readonly pendingSignals = new Set<string>()
   /** The open file descriptors of process substitutions such as `<(...)`. */
   readonly pipeFds: number[] = []
   /** The value of `$$`, which a subshell inherits. */
@@ -55,16 +55,16 @@ export class Interpreter {
   command = ''
   isInteractive = false
   /** Greater than zero while a command runs as a condition, where `set -e` and the ERR trap do not apply. */
-  testing = 0
-  loops = 0
+  conditionDepth = 0
+  loopDepth = 0
   /** The number of active function calls and sourced files, from which `return` can exit. */
-  calls = 0
+  callDepth = 0
   traceDepth = 1
   startedMs: number
   /** The directory stack of `pushd`. */
-  directories: readonly string[] = []
+  directoryStack: readonly string[] = []
   /** The position of `getopts` within an argument that combines several options. */
-  optionPlace = { index: 1, at: 1 }
+  getoptsPosition = { index: 1, at: 1 }
   #depth = 0
   #isInTrap = false
 
@@ -75,15 +75,15 @@ export class Interpreter {
     this.functions = new Map(parent?.functions)
     this.aliases = new Map(parent?.aliases)
     this.options = new Set(parent?.options)
-    this.jobs = parent?.jobs.copy() ?? new Jobs()
+    this.jobs = parent?.jobs.copy() ?? new JobTable()
     this.pid = parent?.pid ?? process.pid
     this.startedMs = parent?.startedMs ?? process.host.clusterMs()
     if (parent === undefined) return
-    const { name, args, status, line, testing, calls, traceDepth, directories } = parent
-    Object.assign(this, { name, args, status, line, testing, calls, traceDepth, directories })
+    const { name, args, status, line, conditionDepth, callDepth, traceDepth, directoryStack } = parent
+    Object.assign(this, { name, args, status, line, conditionDepth, callDepth, traceDepth, directoryStack })
     this.#depth = parent.#depth
-    const onError = parent.traps.get('ERR')
-    if (onError !== undefined && this.options.has('errtrace')) this.traps.set('ERR', onError)
+    const errTrap = parent.traps.get('ERR')
+    if (errTrap !== undefined && this.options.has('errtrace')) this.traps.set('ERR', errTrap)
   }
 
   // Values ---------------------------------------------------------------------------------------------
@@ -95,7 +95,7 @@ export class Interpreter {
   /** Returns the value of a variable, a positional parameter or a special parameter. */
   parameter(name: string): string | undefined {
     if (/^\d/.test(name)) return name === '0' ? this.name : this.args[Number(name) - 1]
-    return this.variables.get(name) ?? computedValue(this, name)
+    return this.variables.get(name) ?? specialParameterValue(this, name)
   }
 
   /** Evaluates a subscript to the key of an array element. */
@@ -104,7 +104,7 @@ export class Interpreter {
     const variable = this.variables.find(name)
     if (variable?.flags.includes('A')) return subscript
     const index = this.calculate(subscript)
-    return String(index < 0n ? index + BigInt(variable?.end ?? 0) : index)
+    return String(index < 0n ? index + BigInt(variable?.nextIndex ?? 0) : index)
   }
 
   assign(name: string, value: string, key = '0', appends = false): void {
@@ -122,7 +122,7 @@ export class Interpreter {
   }
 
   calculate(expression: string): bigint {
-    return evaluate(expression, {
+    return evaluateArithmetic(expression, {
       get: (name, index) => {
         const value = index === undefined ? this.parameter(name) : this.variables.get(name, this.keyOf(name, index))
         if (value === undefined && index === undefined && this.dialect === 'bash' && this.options.has('nounset'))
@@ -133,7 +133,7 @@ export class Interpreter {
     })
   }
 
-  complain(message: string): Promise<void> {
+  printError(message: string): Promise<void> {
     const isNumbered = !this.isInteractive && (this.dialect === 'bash' || this.options.has('file'))
     return this.process.warn(`${this.name}: ${isNumbered ? `line ${this.line}: ` : ''}${message}\n`)
   }
@@ -142,45 +142,50 @@ export class Interpreter {
 
   /** Runs the shell's main body and then its EXIT trap. Returns the exit code. */
   async main(body: () => Promise<number>): Promise<number> {
-    const ended = async (work: () => Promise<number>): Promise<number> => {
+    const exitCodeOf = async (work: () => Promise<number>): Promise<number> => {
       try {
         return await work()
       } catch (error) {
-        if (error instanceof Exit || error instanceof Return) return error.code
+        if (error instanceof ExitJump || error instanceof ReturnJump) return error.code
         return error instanceof LoopJump ? 0 : this.reportError(error)
       }
     }
-    this.status = await ended(body)
-    const atExit = this.traps.get('EXIT')
+    this.status = await exitCodeOf(body)
+    const exitTrap = this.traps.get('EXIT')
     this.traps.delete('EXIT')
-    return atExit === undefined ? this.status : ended(() => this.runTrap(atExit).then(() => this.status))
+    return exitTrap === undefined ? this.status : exitCodeOf(() => this.runTrap(exitTrap).then(() => this.status))
   }
 
   /** Prints an error in the script and returns the exit code for it. Other kinds of error are rethrown. */
   async reportError(error: unknown): Promise<number> {
-    if (!(error instanceof ScriptSyntaxError || error instanceof ScriptError || error instanceof Failure)) throw error
+    if (!(error instanceof ScriptSyntaxError || error instanceof ScriptError || error instanceof ProgramError)) throw error
     if (error instanceof ScriptSyntaxError) this.line = error.line
-    await this.complain(error.message)
-    return error instanceof Failure ? error.exitCode : error instanceof ScriptError && this.dialect === 'bash' ? 1 : 2
+    await this.printError(error.message)
+    return error instanceof ProgramError ? error.exitCode : error instanceof ScriptError && this.dialect === 'bash' ? 1 : 2
   }
 
   /** `isLast` means that the shell exits afterwards, so the last command may replace the shell's process. */
   runText(text: string, firstLine = 1, isLast = false): Promise<number> {
-    return this.deeper(text.length * treeBytes, async () => {
-      const parser = new Parser(text, this.dialect, firstLine)
+    return this.runNested(text.length * astBytesPerSourceByte, async () => {
+      const parser = new ScriptParser(text, this.dialect, firstLine)
       let code = 0
-      for (let list = parser.next(); list !== undefined; list = parser.next()) code = await this.runLine(list, isLast && parser.isOver)
+      for (let list = parser.next(); list !== undefined; list = parser.next()) code = await this.runLine(list, isLast && parser.isAtEnd)
       return code
     })
   }
 
-  async runLine(list: List, isLast = false): Promise<number> {
+  async runLine(list: StatementList, isLast = false): Promise<number> {
     if (this.options.has('noexec')) return 0
     if (this.options.has('verbose')) await this.process.warn(`${list.map(({ source }) => source).join('; ')}\n`)
     try {
       return await (isLast && list.length === 1 ? this.runLast(list) : this.run(list))
     } catch (error) {
-      if (!(error instanceof ScriptError && error.endsLine) || this.dialect === 'ash' || this.options.has('errexit') || this.calls > 0)
+      if (
+        !(error instanceof ScriptError && error.abortsLineOnly) ||
+        this.dialect === 'ash' ||
+        this.options.has('errexit') ||
+        this.callDepth > 0
+      )
         throw error
       this.status = await this.reportError(error)
       return this.status
@@ -188,15 +193,15 @@ export class Interpreter {
   }
 
   /** Runs `work` one nesting level deeper. It enforces the recursion limit, and charges `bytes` of memory for the duration. */
-  async deeper<T>(bytes: number, work: () => Promise<T>): Promise<T> {
+  async runNested<T>(bytes: number, work: () => Promise<T>): Promise<T> {
     if (this.#depth >= depthMax) throw new ScriptError(`maximum nesting level exceeded (${depthMax})`)
     this.#depth++
     try {
-      this.process.charge(bytes)
+      this.process.chargeMemory(bytes)
       return await work()
     } finally {
       this.#depth--
-      this.process.charge(-bytes)
+      this.process.chargeMemory(-bytes)
     }
   }
 
@@ -211,14 +216,14 @@ export class Interpreter {
 
   // Lists ----------------------------------------------------------------------------------------------
 
-  async run(list: List): Promise<number> {
+  async run(list: StatementList): Promise<number> {
     let code = 0
     for (const statement of list) code = statement.isBackground ? this.#startJob(statement) : await this.#runStatement(statement)
     return code
   }
 
   /** Runs the shell's final commands. A single program replaces the shell's process, so it keeps the PID and receives its signals. */
-  runLast(list: List): Promise<number> {
+  runLast(list: StatementList): Promise<number> {
     const [statement] = list
     const [pipeline] = statement?.pipelines ?? []
     const [command] = pipeline?.commands ?? []
@@ -228,12 +233,12 @@ export class Interpreter {
   }
 
   /** Runs commands as a condition, so that their failure does not trigger `set -e` or the ERR trap. */
-  async tested(work: () => Promise<number>): Promise<number> {
-    this.testing++
+  async runAsCondition(work: () => Promise<number>): Promise<number> {
+    this.conditionDepth++
     try {
       return await work()
     } finally {
-      this.testing--
+      this.conditionDepth--
     }
   }
 
@@ -252,30 +257,30 @@ export class Interpreter {
 
   async #runStatement({ pipelines }: Statement): Promise<number> {
     for (const [at, pipeline] of pipelines.entries()) {
-      if (pipeline.after !== undefined && (pipeline.after === '&&') !== (this.status === 0)) continue
+      if (pipeline.precedingOperator !== undefined && (pipeline.precedingOperator === '&&') !== (this.status === 0)) continue
       const isTested = at < pipelines.length - 1 || pipeline.isNegated
-      const code = await (isTested ? this.tested(() => this.#runPipeline(pipeline)) : this.#runPipeline(pipeline))
+      const code = await (isTested ? this.runAsCondition(() => this.#runPipeline(pipeline)) : this.#runPipeline(pipeline))
       this.status = pipeline.isNegated ? Number(code === 0) : code
-      if (this.pending.size > 0) await this.runPendingTraps()
-      if (!isTested && decides(pipeline)) await this.checkStatus(code)
+      if (this.pendingSignals.size > 0) await this.runPendingTraps()
+      if (!isTested && hasOwnExitCode(pipeline)) await this.checkStatus(code)
     }
     return this.status
   }
 
   /** If a command has failed, runs the ERR trap and applies `set -e`. */
   async checkStatus(code: number): Promise<number> {
-    if (code === 0 || this.testing > 0) return code
-    const onError = this.traps.get('ERR')
+    if (code === 0 || this.conditionDepth > 0) return code
+    const errTrap = this.traps.get('ERR')
     this.status = code
-    if (onError !== undefined && !this.#isInTrap) await this.runTrap(onError)
-    if (this.options.has('errexit')) throw new Exit(code)
+    if (errTrap !== undefined && !this.#isInTrap) await this.runTrap(errTrap)
+    if (this.options.has('errexit')) throw new ExitJump(code)
     return code
   }
 
   async #runPipeline({ commands, isTimed }: Pipeline): Promise<number> {
     const startedMs = isTimed ? this.process.host.clusterMs() : 0
     const codes = commands.length === 1 ? [await this.runCommand(commands[0] as Command)] : await this.#runStages(commands)
-    if (this.dialect === 'bash' && decides({ commands })) this.variables.setArray('PIPESTATUS', codes.map(String))
+    if (this.dialect === 'bash' && hasOwnExitCode({ commands })) this.variables.setArray('PIPESTATUS', codes.map(String))
     if (isTimed) {
       const seconds = (this.process.host.clusterMs() - startedMs) / 1000
       await this.process.warn(`\nreal\t${Math.floor(seconds / 60)}m${(seconds % 60).toFixed(3)}s\nuser\t0m0.000s\nsys\t0m0.000s\n`)
@@ -295,7 +300,7 @@ export class Interpreter {
         }
         stages.push(this.subshell(shell => shell.runCommand(command, true), prepare))
         input?.release()
-        input = pipe?.reader().hold()
+        input = pipe?.reader().retain()
       }
     } finally {
       input?.release()
@@ -304,15 +309,15 @@ export class Interpreter {
   }
 
   async runCommand(command: Command, isLast = false): Promise<number> {
-    await this.process.breathe()
-    if (this.pending.size > 0) await this.runPendingTraps()
+    await this.process.yieldCpu()
+    if (this.pendingSignals.size > 0) await this.runPendingTraps()
     this.line = command.line
     const pipesBefore = this.pipeFds.length
     try {
       if (command.kind === 'simple') return await runSimple(this, command, isLast)
       const failed = (): Promise<number> =>
-        this.dialect === 'ash' || decides({ commands: [command] }) ? Promise.resolve(1) : this.checkStatus(1)
-      return await redirected(this, command.redirections, () => runCompound(this, command, isLast), { failed })
+        this.dialect === 'ash' || hasOwnExitCode({ commands: [command] }) ? Promise.resolve(1) : this.checkStatus(1)
+      return await withRedirections(this, command.redirections, () => runCompound(this, command, isLast), { failed })
     } finally {
       for (const fd of this.pipeFds.splice(pipesBefore)) this.process.setFile(fd, undefined)
     }
@@ -327,19 +332,19 @@ export class Interpreter {
     if (code === '') this.process.handlers.set(signal, 'ignore')
     else this.process.handlers.delete(signal)
     // An interactive shell survives Ctrl-C, and bash runs the EXIT trap even when a signal terminates it.
-    const hasLastWords = this.dialect === 'bash' && this.traps.has('EXIT')
+    const hasExitTrap = this.dialect === 'bash' && this.traps.has('EXIT')
     for (const name of new Set([signal, 'HUP', 'INT', 'TERM'])) {
       if (this.process.handlers.get(name) === 'ignore') continue
-      if (this.traps.has(name) || (this.isInteractive && name === 'INT')) this.process.handlers.set(name, () => this.#received(name))
-      else if (hasLastWords && name !== signal) this.process.handlers.set(name, () => this.#dieOf(name))
+      if (this.traps.has(name) || (this.isInteractive && name === 'INT')) this.process.handlers.set(name, () => this.#queueSignal(name))
+      else if (hasExitTrap && name !== signal) this.process.handlers.set(name, () => this.#exitOnSignal(name))
       else this.process.handlers.delete(name)
     }
   }
 
   async runPendingTraps(): Promise<void> {
     if (this.#isInTrap) return
-    for (const signal of this.pending) {
-      this.pending.delete(signal)
+    for (const signal of this.pendingSignals) {
+      this.pendingSignals.delete(signal)
       const code = this.traps.get(signal)
       if (code !== undefined) await this.runTrap(code)
       else if (signal === 'INT') throw new Interrupt()
@@ -348,19 +353,19 @@ export class Interpreter {
 
   /** Prevents a child from starting after Ctrl-C, because it would miss the signal. */
   throwIfInterrupted(): void {
-    if (!this.traps.has('INT') && this.pending.delete('INT')) throw new Interrupt()
+    if (!this.traps.has('INT') && this.pendingSignals.delete('INT')) throw new Interrupt()
   }
 
   async runTrap(code: string): Promise<void> {
-    const { status, testing, command } = this
+    const { status, conditionDepth, command } = this
     const wasInTrap = this.#isInTrap
     this.#isInTrap = true
-    this.testing = 0
+    this.conditionDepth = 0
     try {
       await this.runText(code, this.line)
     } finally {
       this.#isInTrap = wasInTrap
-      Object.assign(this, { status, testing, command })
+      Object.assign(this, { status, conditionDepth, command })
     }
   }
 
@@ -368,13 +373,13 @@ export class Interpreter {
     return this.#isInTrap
   }
 
-  #received(signal: string): void {
-    this.pending.add(signal)
+  #queueSignal(signal: string): void {
+    this.pendingSignals.add(signal)
     this.jobs.changed.notify()
   }
 
   /** The shell may be in the middle of a command, so a subshell runs the EXIT trap. */
-  #dieOf(signal: string): void {
+  #exitOnSignal(signal: string): void {
     const code = this.traps.get('EXIT') ?? ''
     this.setTrap('EXIT', undefined)
     const die = (): void => this.process.kill(signal)
@@ -390,5 +395,5 @@ export class Interpreter {
  * Returns whether a pipeline produces its own exit code. A group or a loop passes on the code of an inner command,
  * which has already been checked.
  */
-const decides = ({ commands }: Pick<Pipeline, 'commands'>): boolean =>
+const hasOwnExitCode = ({ commands }: Pick<Pipeline, 'commands'>): boolean =>
   commands.length > 1 || ['simple', 'subshell', 'test', 'arithmetic'].includes(commands[0]?.kind ?? '')

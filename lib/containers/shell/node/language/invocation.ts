@@ -1,39 +1,39 @@
 // Implements the `sh` and `bash` programs. They run a `-c` string, a script file or commands from standard input, with
 // a prompt on a terminal.
 
-import { baseName, decoded, encoded } from '../system/bytes.js'
+import { baseName, fromByteString, toByteString } from '../system/bytes.js'
 import { defaultPath, findExecutable } from '../system/executables.js'
-import { Failure } from '../system/failures.js'
+import { ProgramError } from '../system/failures.js'
 import type { Program } from '../system/process.js'
 import { readFile, readLine } from '../system/readers.js'
 import { unlessAborted } from '../system/streams.js'
 import { completionsOf } from '../terminal/completion.js'
-import { define } from './compound-commands.js'
+import { defineFunction } from './compound-commands.js'
 import { withTilde } from './directories.js'
 import { Interpreter } from './interpreter.js'
 import { Interrupt } from './jumps.js'
-import { Parser } from './parser.js'
+import { ScriptParser } from './parser.js'
 import { applyOptions } from './settings.js'
-import { type Dialect, type List, ScriptSyntaxError } from './syntax.js'
+import { type Dialect, ScriptSyntaxError, type StatementList } from './syntax.js'
 
-const drainMs = 1000
+const drainTimeoutMs = 1000
 const bashVersion = ['5', '2', '15', '1', 'release', 'x86_64-pc-linux-gnu']
 
-const shellOf =
+const createShellProgram =
   (dialect: Dialect): Program =>
   async (process, args) => {
     if (dialect === 'bash' && args[0] === '--version')
       return process.print("GNU bash, version 5.2.15(1)-release (kabuki's simulated shell)\n")
     const shell = new Interpreter(process, dialect)
     shell.name = process.argv[0] ?? 'sh'
-    inherit(shell)
-    const main = (body: () => Promise<number>): Promise<number> => shell.main(body).finally(() => drain(shell))
+    initVariables(shell)
+    const main = (body: () => Promise<number>): Promise<number> => shell.main(body).finally(() => drainSubstitutions(shell))
     // There are no profiles to read.
     const start = args.findIndex(arg => !['--login', '--noprofile', '--norc'].includes(arg))
     const { operands, letters } = applyOptions(shell, start < 0 ? [] : args.slice(start), 'cisl')
     const [first, ...rest] = operands
     if (letters.includes('c')) {
-      if (first === undefined) throw new Failure('-c requires an argument', 2)
+      if (first === undefined) throw new ProgramError('-c requires an argument', 2)
       Object.assign(shell, { name: rest[0] ?? shell.name, args: rest.slice(1) })
       return main(() => shell.runText(first, 1, true))
     }
@@ -54,47 +54,49 @@ const shellOf =
  * Waits for process substitutions to finish. After `exec > >(tee log)`, the last lines are still in the pipe when the
  * script ends, and would be lost when the container exits.
  */
-async function drain({ process, jobs }: Interpreter): Promise<void> {
+async function drainSubstitutions({ process, jobs }: Interpreter): Promise<void> {
   const readers = jobs.substitutions()
   if (readers.length === 0) return
   for (const fd of [...process.files.keys()]) process.setFile(fd, undefined)
-  await unlessAborted(Promise.all(readers.map(({ exited }) => exited)), AbortSignal.timeout(drainMs))
+  await unlessAborted(Promise.all(readers.map(({ exited }) => exited)), AbortSignal.timeout(drainTimeoutMs))
 }
 
 export const shells: Readonly<Record<string, Program>> = {
-  sh: shellOf('ash'),
-  ash: shellOf('ash'),
-  dash: shellOf('ash'),
-  bash: shellOf('bash')
+  sh: createShellProgram('ash'),
+  ash: createShellProgram('ash'),
+  dash: createShellProgram('ash'),
+  bash: createShellProgram('bash')
 }
 
 /**
  * Initializes the shell's variables from the environment. Variables with invalid shell names, such as `data-1`, are
  * still passed on to programs.
  */
-function inherit(shell: Interpreter): void {
+function initVariables(shell: Interpreter): void {
   const { process, variables, dialect } = shell
-  const exported = (name: string, value: string): void => {
+  const exportVariable = (name: string, value: string): void => {
     variables.set(name, value)
     variables.declare(name).flags = 'x'
   }
-  exported('SHLVL', '')
-  exported('PWD', '')
+  exportVariable('SHLVL', '')
+  exportVariable('PWD', '')
   for (const [name, value] of process.env) {
     const [, functionName] = (dialect === 'bash' && /^BASH_FUNC_([\w.:@+-]+)%%$/.exec(name)) || []
     const definition =
-      functionName === undefined ? undefined : new Parser(`${functionName} ${value}`, dialect).all()[0]?.pipelines[0]?.commands[0]
-    if (definition?.kind !== 'function') exported(name, value)
+      functionName === undefined
+        ? undefined
+        : new ScriptParser(`${functionName} ${value}`, dialect).parseAll()[0]?.pipelines[0]?.commands[0]
+    if (definition?.kind !== 'function') exportVariable(name, value)
     else {
-      define(shell, definition)
+      defineFunction(shell, definition)
       shell.functions.set(definition.name, { ...definition, isExported: true })
     }
   }
-  exported('SHLVL', String((Number(process.env.get('SHLVL')) || 0) + 1))
-  exported('PWD', process.cwd)
+  exportVariable('SHLVL', String((Number(process.env.get('SHLVL')) || 0) + 1))
+  exportVariable('PWD', process.cwd)
   const { uid = 0, hostname } = process.host.run
-  const own = { IFS: ' \t\n', OPTIND: '1', PPID: String(process.parent?.pid ?? 0) }
-  const ofBash = {
+  const shellVariables = { IFS: ' \t\n', OPTIND: '1', PPID: String(process.parent?.pid ?? 0) }
+  const bashVariables = {
     BASH: '/bin/bash',
     BASH_VERSION: '5.2.15(1)-release',
     UID: String(uid),
@@ -102,8 +104,13 @@ function inherit(shell: Interpreter): void {
     OSTYPE: 'linux-gnu',
     HOSTTYPE: 'x86_64'
   }
-  for (const [name, value] of Object.entries(own)) variables.set(name, value)
-  for (const [name, value] of Object.entries({ PATH: defaultPath, PS4: '+ ', HOSTNAME: hostname, ...(dialect === 'bash' && ofBash) }))
+  for (const [name, value] of Object.entries(shellVariables)) variables.set(name, value)
+  for (const [name, value] of Object.entries({
+    PATH: defaultPath,
+    PS4: '+ ',
+    HOSTNAME: hostname,
+    ...(dialect === 'bash' && bashVariables)
+  }))
     if (variables.get(name) === undefined) variables.set(name, value)
   if (dialect === 'bash') variables.setArray('BASH_VERSINFO', bashVersion)
 }
@@ -112,7 +119,7 @@ function inherit(shell: Interpreter): void {
 async function runInput(shell: Interpreter): Promise<number> {
   if (shell.isInteractive) {
     const { session } = shell.process
-    session.prompts = [...session.prompts.filter(({ exitCode }) => exitCode === undefined), shell.process]
+    session.interactiveShells = [...session.interactiveShells.filter(({ exitCode }) => exitCode === undefined), shell.process]
     shell.setTrap('INT', undefined)
   }
   for (let line = 1; ; ) {
@@ -128,47 +135,47 @@ async function runInput(shell: Interpreter): Promise<number> {
   }
 }
 
-async function nextCommands(shell: Interpreter, firstLine: number): Promise<{ list: List; lines: number } | undefined> {
+async function nextCommands(shell: Interpreter, firstLine: number): Promise<{ list: StatementList; lines: number } | undefined> {
   let text = ''
   for (let lines = 1; ; lines++) {
     const line = await nextLine(shell, text === '' ? promptOf(shell) : '> ')
     if (line === undefined && text === '') return undefined
     text += line ?? ''
-    shell.process.afford(text.length * 16)
+    shell.process.checkMemory(text.length * 16)
     if (line?.endsWith('\\\n') && !/(^|[^\\])(\\\\)+\n$/.test(line)) continue
     try {
-      const parser = new Parser(text, shell.dialect, firstLine)
-      const list = parser.all()
-      if (!parser.hasOpenDocument || line === undefined) return { list, lines }
+      const parser = new ScriptParser(text, shell.dialect, firstLine)
+      const list = parser.parseAll()
+      if (!parser.hasUnterminatedHereDoc || line === undefined) return { list, lines }
     } catch (error) {
-      if (!(error instanceof ScriptSyntaxError && error.isUnfinished) || line === undefined) throw error
+      if (!(error instanceof ScriptSyntaxError && error.isIncomplete) || line === undefined) throw error
     }
   }
 }
 
-async function nextLine({ process, isInteractive, pending }: Interpreter, prompt: string): Promise<string | undefined> {
+async function nextLine({ process, isInteractive, pendingSignals }: Interpreter, prompt: string): Promise<string | undefined> {
   const input = process.file(0)
   const { terminal } = input
   if (terminal === undefined) {
     if (isInteractive) await process.warn(prompt)
     return readLine(process, input)
   }
-  pending.delete('INT')
-  terminal.complete = before => completionsOf({ fs: process.view, cwd: decoded(process.cwd) }, before)
-  const line = await terminal.line(decoded(prompt), process.signal)
-  process.check()
-  return line === undefined ? undefined : encoded(line)
+  pendingSignals.delete('INT')
+  terminal.complete = before => completionsOf({ fs: process.view, cwd: fromByteString(process.cwd) }, before)
+  const line = await terminal.readLine(fromByteString(prompt), process.signal)
+  process.throwIfKilled()
+  return line === undefined ? undefined : toByteString(line)
 }
 
 /** Expands PS1, which defaults to the prompt of BusyBox or of Debian's bash. */
 function promptOf(shell: Interpreter): string {
   const { process } = shell
   const { uid = 0, hostname } = process.host.run
-  const place = withTilde(shell, process.cwd)
-  const parts: Readonly<Record<string, string>> = {
-    ...{ u: uid === 0 ? 'root' : String(uid), h: hostname, H: hostname, w: place, W: baseName(place), $: uid === 0 ? '#' : '$' },
+  const directory = withTilde(shell, process.cwd)
+  const escapes: Readonly<Record<string, string>> = {
+    ...{ u: uid === 0 ? 'root' : String(uid), h: hostname, H: hostname, w: directory, W: baseName(directory), $: uid === 0 ? '#' : '$' },
     ...{ n: '\r\n', s: shell.name, '[': '', ']': '', e: '\x1b' }
   }
-  const wanted = shell.variables.get('PS1') ?? (shell.dialect === 'bash' ? '\\u@\\h:\\w\\$ ' : '\\w \\$ ')
-  return wanted.replace(/\\([a-zA-Z$[\]])/g, (all, letter: string) => parts[letter] ?? all)
+  const template = shell.variables.get('PS1') ?? (shell.dialect === 'bash' ? '\\u@\\h:\\w\\$ ' : '\\w \\$ ')
+  return template.replace(/\\([a-zA-Z$[\]])/g, (all, letter: string) => escapes[letter] ?? all)
 }

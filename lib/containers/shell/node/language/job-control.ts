@@ -1,7 +1,7 @@
 // Implements trap, wait, jobs and disown. There is no `fg` or `bg`, because a simulated process cannot be stopped.
 
-import { asLines, quoted } from '../system/bytes.js'
-import { Failure, unsupported } from '../system/failures.js'
+import { joinLines, shellQuote } from '../system/bytes.js'
+import { ProgramError, unsupported } from '../system/failures.js'
 import { parseOptions } from '../system/options.js'
 import { signalName, signalNumber } from '../system/signals.js'
 import type { Interpreter } from './interpreter.js'
@@ -11,21 +11,21 @@ export async function trap(shell: Interpreter, args: readonly string[]): Promise
   const options = parseOptions(args, '+ p')
   const { operands } = options
   if (operands.length === 0 || options.has('p')) {
-    const wanted = operands.map(conditionOf)
-    const shown = (name: string): string => (shell.dialect === 'bash' && signalNumber(name) > 0 ? `SIG${name}` : name)
-    const traps = [...shell.traps].filter(([name]) => wanted.length === 0 || wanted.includes(name))
-    traps.sort(([one], [other]) => (signalNumber(one) >>> 0) - (signalNumber(other) >>> 0))
-    return shell.process.print(asLines(traps.map(([name, code]) => `trap -- ${quoted(code)} ${shown(name)}`)))
+    const requested = operands.map(parseTrapCondition)
+    const displayName = (name: string): string => (shell.dialect === 'bash' && signalNumber(name) > 0 ? `SIG${name}` : name)
+    const traps = [...shell.traps].filter(([name]) => requested.length === 0 || requested.includes(name))
+    traps.sort(([a], [b]) => (signalNumber(a) >>> 0) - (signalNumber(b) >>> 0))
+    return shell.process.print(joinLines(traps.map(([name, code]) => `trap -- ${shellQuote(code)} ${displayName(name)}`)))
   }
   const isReset = operands.length === 1 || /^\d+$/.test(operands[0] as string)
   const code = isReset || operands[0] === '-' ? undefined : operands[0]
-  for (const name of operands.slice(isReset ? 0 : 1)) shell.setTrap(conditionOf(name), code)
+  for (const name of operands.slice(isReset ? 0 : 1)) shell.setTrap(parseTrapCondition(name), code)
 }
 
-function conditionOf(text: string): string {
+function parseTrapCondition(text: string): string {
   const name = text.toUpperCase() === 'ERR' ? 'ERR' : signalName(text)
   if (/^(DEBUG|RETURN)$/i.test(text) || name === 'CHLD') throw unsupported(`a trap of ${text}`)
-  if (name === undefined) throw new Failure(`${text}: invalid signal specification`)
+  if (name === undefined) throw new ProgramError(`${text}: invalid signal specification`)
   return name
 }
 
@@ -33,29 +33,29 @@ function conditionOf(text: string): string {
 export async function wait(shell: Interpreter, args: readonly string[]): Promise<number> {
   const options = parseOptions(args, '+ n')
   const { jobs, process } = shell
-  const isOwn = (job: Job | undefined): job is Job => job?.owner === process
+  const isChild = (job: Job | undefined): job is Job => job?.owner === process
   const hasEnded = (job: Job): boolean => job.process.exitCode !== undefined
-  const named = options.operands.map(name => jobs.find(name))
-  const awaited = (named.length > 0 ? named : jobs.listed()).filter(isOwn)
-  if (named.length > awaited.length && shell.dialect === 'bash') await shell.complain('wait: no such child of this shell')
-  if (awaited.length === 0) return named.length > 0 || options.has('n') ? 127 : 0
+  const requestedJobs = options.operands.map(name => jobs.find(name))
+  const awaited = (requestedJobs.length > 0 ? requestedJobs : jobs.list()).filter(isChild)
+  if (requestedJobs.length > awaited.length && shell.dialect === 'bash') await shell.printError('wait: no such child of this shell')
+  if (awaited.length === 0) return requestedJobs.length > 0 || options.has('n') ? 127 : 0
   while (!(options.has('n') ? awaited.some(hasEnded) : awaited.every(hasEnded))) {
-    const [signal] = shell.isInTrap ? [] : shell.pending
+    const [signal] = shell.isInTrap ? [] : shell.pendingSignals
     if (signal !== undefined) return 128 + signalNumber(signal)
     await jobs.changed.wait(process.signal)
-    process.check()
+    process.throwIfKilled()
   }
   const ended = options.has('n') ? [awaited.find(hasEnded) as Job] : awaited
   for (const job of ended) job.isReported = true
   if (options.has('n')) return ended[0]?.process.exitCode ?? 0
-  const last = named.at(-1)
-  return named.length === 0 ? 0 : isOwn(last) ? (last.process.exitCode ?? 0) : 127
+  const last = requestedJobs.at(-1)
+  return requestedJobs.length === 0 ? 0 : isChild(last) ? (last.process.exitCode ?? 0) : 127
 }
 
 export async function jobs(shell: Interpreter, args: readonly string[]): Promise<void> {
   const options = parseOptions(args, 'p r l')
-  options.expect(0, 0)
-  const all = shell.jobs.listed()
+  options.expectOperands(0, 0)
+  const all = shell.jobs.list()
   for (const job of all) {
     const { pid, exitCode } = job.process
     if (exitCode !== undefined && options.has('r', 'p')) continue
@@ -70,8 +70,8 @@ export async function jobs(shell: Interpreter, args: readonly string[]): Promise
 export async function disown({ jobs }: Interpreter, args: readonly string[]): Promise<void> {
   const options = parseOptions(args, 'a h')
   const names = options.operands.length > 0 ? options.operands : ['%%']
-  for (const job of options.has('a') ? jobs.listed() : names.map(name => jobs.find(name))) {
-    if (job === undefined) throw new Failure('no such job')
+  for (const job of options.has('a') ? jobs.list() : names.map(name => jobs.find(name))) {
+    if (job === undefined) throw new ProgramError('no such job')
     if (!options.has('h')) job.isReported = true
   }
 }

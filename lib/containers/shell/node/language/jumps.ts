@@ -1,6 +1,6 @@
 // The exceptions that implement a script's control flow. Each is caught by the loop, function or shell that it exits.
 
-export class Exit {
+export class ExitJump {
   readonly code: number
 
   constructor(code: number) {
@@ -8,7 +8,7 @@ export class Exit {
   }
 }
 
-export class Return {
+export class ReturnJump {
   readonly code: number
 
   constructor(code: number) {
@@ -29,12 +29,12 @@ export class LoopJump {
 /** Thrown when Ctrl-C interrupts a command in an interactive shell. */
 export class Interrupt {}
 
-/** An error that aborts a script. If `endsLine` is set, bash aborts only the current command line. */
+/** An error that aborts a script. If `abortsLineOnly` is set, bash aborts only the current command line. */
 export class ScriptError extends Error {
-  readonly endsLine: boolean
+  readonly abortsLineOnly: boolean
 
-  constructor(message: string, endsLine = false) {
+  constructor(message: string, abortsLineOnly = false) {
     super(message)
-    this.endsLine = endsLine
+    this.abortsLineOnly = abortsLineOnly
   }
 }

@@ -7,83 +7,83 @@ import {
   assignmentOf,
   type CaseItem,
   type Command,
-  type Compound,
-  type Condition,
-  isName,
-  type List,
+  type CompoundCommand,
+  isIdentifier,
   literalOf,
   type Pipeline,
   type Redirection,
   type SimpleCommand,
   type Statement,
+  type StatementList,
+  type TestExpression,
   type Word
 } from './syntax.js'
 import { WordParser } from './word-parser.js'
 
 const reservedWord = /(?:[a-z]+|[{}!]|\[\[|\]\])(?=[\s;&|<>()]|$)/y
-const closers = new Set(['then', 'else', 'elif', 'fi', 'do', 'done', 'esac', '}'])
-const redirectionForms = {
+const closingKeywords = new Set(['then', 'else', 'elif', 'fi', 'do', 'done', 'esac', '}'])
+const redirectionPatterns = {
   bash: /(\d+|\{[A-Za-z_]\w*\})?(<<<|<<-|<<|<>|<&|>&|>>|>\||[<>](?!\())|()(&>>|&>)/y,
   ash: /(\d+)?(<<-|<<|<>|<&|>&|>>|>\||[<>](?!\())|()(&>)/y
 }
 const unaryOperator = /^-[abcdefghkLnNOGprsStuvwxzo]$/
 
-interface PendingDocument {
+interface PendingHereDoc {
   readonly redirection: Redirection
   readonly delimiter: string
   readonly isQuoted: boolean
 }
 
-export class Parser extends WordParser {
+export class ScriptParser extends WordParser {
   /** True if the text ended inside a here-document. */
-  hasOpenDocument = false
-  #documents: PendingDocument[] = []
+  hasUnterminatedHereDoc = false
+  #pendingHereDocs: PendingHereDoc[] = []
 
   /** Parses the next command line. Returns undefined at the end of the text. */
-  next(): List | undefined {
+  next(): StatementList | undefined {
     this.#skipLines()
     if (this.at >= this.text.length) return undefined
     const statements: Statement[] = []
     do statements.push(this.#statement())
     while (!this.#newline() && this.at < this.text.length)
-    this.#readDocuments()
+    this.#readHereDocs()
     return statements
   }
 
-  get isOver(): boolean {
+  get isAtEnd(): boolean {
     this.#skipLines()
     return this.at >= this.text.length
   }
 
-  all(): List {
+  parseAll(): StatementList {
     const statements: Statement[] = []
     for (let list = this.next(); list !== undefined; list = this.next()) statements.push(...list)
     return statements
   }
 
-  protected override substitution(): List {
-    const outer = this.#documents
-    this.#documents = []
+  protected override substitution(): StatementList {
+    const outer = this.#pendingHereDocs
+    this.#pendingHereDocs = []
     const body = this.#list(true)
     this.#expect(')')
-    this.#documents = [...outer, ...this.#documents]
+    this.#pendingHereDocs = [...outer, ...this.#pendingHereDocs]
     return body
   }
 
-  protected override script(text: string, depth: number): List {
-    return new Parser(text, this.dialect, this.line, depth).all()
+  protected override script(text: string, depth: number): StatementList {
+    return new ScriptParser(text, this.dialect, this.line, depth).parseAll()
   }
 
   // Tokens ---------------------------------------------------------------------------------------------
 
-  #skip(): void {
-    this.take(/(?:[ \t]|\\\n)*(?:#[^\n]*)?/y)
+  #skipBlanks(): void {
+    this.accept(/(?:[ \t]|\\\n)*(?:#[^\n]*)?/y)
   }
 
   #newline(): boolean {
-    this.#skip()
-    if (!this.take('\n')) return false
-    this.#readDocuments()
+    this.#skipBlanks()
+    if (!this.accept('\n')) return false
+    this.#readHereDocs()
     return true
   }
 
@@ -91,51 +91,51 @@ export class Parser extends WordParser {
     while (this.#newline());
   }
 
-  #token(form: RegExp | string): string | undefined {
-    this.#skip()
-    return this.take(form)
+  #token(pattern: RegExp | string): string | undefined {
+    this.#skipBlanks()
+    return this.accept(pattern)
   }
 
   #keyword(name: string): boolean {
-    this.#skip()
-    return this.peek(reservedWord) === name && this.take(name) !== undefined
+    this.#skipBlanks()
+    return this.peek(reservedWord) === name && this.accept(name) !== undefined
   }
 
   #expect(name: string): void {
     if (!(name === ')' ? this.#token(name) : this.#keyword(name))) this.#unexpected(` (expecting "${name}")`)
   }
 
-  #unexpected(more = ''): never {
+  #unexpected(hint = ''): never {
     const found = this.peek(/;;|&&|\|\||[;&|<>()\n]|[^\s;&|<>()]+/y)
-    return this.fail(`unexpected ${found === undefined ? 'end of file' : found === '\n' ? 'newline' : `"${found}"`}${more}`)
+    return this.fail(`unexpected ${found === undefined ? 'end of file' : found === '\n' ? 'newline' : `"${found}"`}${hint}`)
   }
 
-  #neededWord(): Word {
-    this.#skip()
+  #requiredWord(): Word {
+    this.#skipBlanks()
     const word = this.word()
     return word.length > 0 ? word : this.#unexpected()
   }
 
   // Lists ----------------------------------------------------------------------------------------------
 
-  #list(mayBeEmpty = false): List {
+  #list(mayBeEmpty = false): StatementList {
     const statements: Statement[] = []
     for (this.#skipLines(); !this.#isAtCloser(); this.#skipLines()) statements.push(this.#statement())
     return statements.length > 0 || mayBeEmpty ? statements : this.#unexpected()
   }
 
   #isAtCloser(): boolean {
-    return this.at >= this.text.length || this.peek(/\)|;[;&]/y) !== undefined || closers.has(this.peek(reservedWord) ?? '')
+    return this.at >= this.text.length || this.peek(/\)|;[;&]/y) !== undefined || closingKeywords.has(this.peek(reservedWord) ?? '')
   }
 
-  #listUntil(closer: string): List {
+  #listUntil(closer: string): StatementList {
     const list = this.#list()
     this.#expect(closer)
     return list
   }
 
   #statement(): Statement {
-    this.#skip()
+    this.#skipBlanks()
     const start = this.at
     const pipelines = [this.#pipeline(undefined)]
     for (let after = this.#token(/&&|\|\|/y); after !== undefined; after = this.#token(/&&|\|\|/y)) {
@@ -143,12 +143,12 @@ export class Parser extends WordParser {
       pipelines.push(this.#pipeline(after as '&&' | '||'))
     }
     const source = this.text.slice(start, this.at).trim()
-    const end = this.take(/;(?![;&])|&/y)
+    const end = this.accept(/;(?![;&])|&/y)
     if (end === undefined && this.text[this.at] !== '\n' && !this.#isAtCloser()) this.#unexpected()
     return { pipelines, isBackground: end === '&', source }
   }
 
-  #pipeline(after: Pipeline['after']): Pipeline {
+  #pipeline(precedingOperator: Pipeline['precedingOperator']): Pipeline {
     const isTimed = this.#keyword('time')
     let isNegated = false
     while (this.#keyword('!')) isNegated = !isNegated
@@ -157,19 +157,24 @@ export class Parser extends WordParser {
       if (pipe === '|&') {
         if (this.dialect === 'ash') this.fail('unexpected "&"', false)
         const last = commands.pop() as Command
-        const errors = { fd: 2, variable: undefined, operator: '>&', target: [{ kind: 'text', text: '1', isQuoted: false }] } as const
-        commands.push({ ...last, redirections: [...last.redirections, errors] })
+        const stderrToStdout = {
+          fd: 2,
+          variable: undefined,
+          operator: '>&',
+          target: [{ kind: 'text', text: '1', isQuoted: false }]
+        } as const
+        commands.push({ ...last, redirections: [...last.redirections, stderrToStdout] })
       }
       this.#skipLines()
       commands.push(this.#command())
     }
-    return { after, commands, isNegated, isTimed }
+    return { precedingOperator, commands, isNegated, isTimed }
   }
 
   // Commands -------------------------------------------------------------------------------------------
 
   #command(): Command {
-    this.#skip()
+    this.#skipBlanks()
     const { line } = this
     const redirections: Redirection[] = []
     const compound = this.nested(() => this.#compound())
@@ -178,14 +183,14 @@ export class Parser extends WordParser {
     return { ...compound, redirections, line }
   }
 
-  #compound(): Compound | undefined {
+  #compound(): CompoundCommand | undefined {
     const start = this.at
-    if (this.dialect === 'bash' && this.take('((')) {
+    if (this.dialect === 'bash' && this.accept('((')) {
       const expression = this.arithmetic('))')
       if (expression !== undefined) return { kind: 'arithmetic', expression }
       this.at = start
     }
-    if (this.take('(')) return { kind: 'subshell', body: this.#listUntil(')') }
+    if (this.accept('(')) return { kind: 'subshell', body: this.#listUntil(')') }
     if (this.#keyword('{')) return { kind: 'group', body: this.#listUntil('}') }
     if (this.#keyword('if')) return this.#if()
     for (const kind of ['while', 'until'] as const)
@@ -193,22 +198,22 @@ export class Parser extends WordParser {
     if (this.#keyword('for')) return this.#for()
     if (this.#keyword('case')) return this.#case()
     if (this.#keyword('[[')) {
-      const condition = this.#either()
+      const condition = this.#orCondition()
       this.#expect(']]')
       return { kind: 'test', condition }
     }
-    for (const name of ['select', 'coproc']) if (this.dialect === 'bash' && this.#keyword(name)) this.refuse(`"${name}"`)
+    for (const name of ['select', 'coproc']) if (this.dialect === 'bash' && this.#keyword(name)) this.failUnsupported(`"${name}"`)
     if (this.#isAtCloser()) this.#unexpected()
-    const head = this.#keyword('function') ? this.#token(/[\w.:@+/-]+(?:[ \t]*\([ \t]*\))?/y) : this.take(/[\w.:@+/-]+[ \t]*\([ \t]*\)/y)
+    const head = this.#keyword('function') ? this.#token(/[\w.:@+/-]+(?:[ \t]*\([ \t]*\))?/y) : this.accept(/[\w.:@+/-]+[ \t]*\([ \t]*\)/y)
     if (head === undefined) return undefined
     const name = head.replace(/[ \t(].*/, '')
-    if (this.dialect === 'ash' && !isName(name)) this.fail('bad function name', false)
+    if (this.dialect === 'ash' && !isIdentifier(name)) this.fail('bad function name', false)
     this.#skipLines()
     const from = this.at
     return { kind: 'function', name, body: this.#command(), source: this.text.slice(from, this.at) }
   }
 
-  #if(): Compound {
+  #if(): CompoundCommand {
     const branches = []
     do branches.push({ condition: this.#listUntil('then'), body: this.#list() })
     while (this.#keyword('elif'))
@@ -217,16 +222,16 @@ export class Parser extends WordParser {
     return { kind: 'if', branches, otherwise }
   }
 
-  #for(): Compound {
+  #for(): CompoundCommand {
     if (this.dialect === 'bash' && this.#token('((')) {
       const [first, condition, step] = [this.arithmetic(';'), this.arithmetic(';'), this.arithmetic('))')]
       if (first === undefined || condition === undefined || step === undefined) this.#unexpected()
       return { kind: 'count', first, condition, step, body: this.#loopBody() }
     }
     const name = this.#token(/\w+/y) ?? ''
-    if (!isName(name)) this.fail('bad for loop variable')
+    if (!isIdentifier(name)) this.fail('bad for loop variable')
     this.#skipLines()
-    const words = this.#keyword('in') ? this.#words(() => this.#skip()) : undefined
+    const words = this.#keyword('in') ? this.#words(() => this.#skipBlanks()) : undefined
     return { kind: 'for', name, words, body: this.#loopBody() }
   }
 
@@ -240,7 +245,7 @@ export class Parser extends WordParser {
     }
   }
 
-  #loopBody(): List {
+  #loopBody(): StatementList {
     this.#token(';')
     this.#skipLines()
     if (this.dialect === 'bash' && this.#keyword('{')) return this.#listUntil('}')
@@ -248,18 +253,18 @@ export class Parser extends WordParser {
     return this.#listUntil('done')
   }
 
-  #case(): Compound {
-    const word = this.#neededWord()
+  #case(): CompoundCommand {
+    const word = this.#requiredWord()
     this.#skipLines()
     this.#expect('in')
     const items: CaseItem[] = []
     for (this.#skipLines(); !this.#keyword('esac'); this.#skipLines()) {
-      this.take('(')
-      const patterns = [this.#neededWord()]
-      while (this.#token('|')) patterns.push(this.#neededWord())
+      this.accept('(')
+      const patterns = [this.#requiredWord()]
+      while (this.#token('|')) patterns.push(this.#requiredWord())
       this.#expect(')')
       const body = this.#list(true)
-      const end = this.take(this.dialect === 'bash' ? /;;&|;;|;&/y : /;;/y)
+      const end = this.accept(this.dialect === 'bash' ? /;;&|;;|;&/y : /;;/y)
       if (end === undefined && this.peek(reservedWord) !== 'esac') this.#unexpected(' (expecting ";;")')
       items.push({ patterns, body, end: end ?? ';;' })
     }
@@ -273,7 +278,7 @@ export class Parser extends WordParser {
       if (this.#redirection(redirections)) continue
       const word = this.word()
       if (word.length === 0) break
-      if (this.dialect === 'bash' && assignmentOf(word)?.value.length === 0 && this.take('(')) {
+      if (this.dialect === 'bash' && assignmentOf(word)?.value.length === 0 && this.accept('(')) {
         word.push({ kind: 'array', words: this.#words(() => this.#skipLines()) })
         this.#expect(')')
       }
@@ -288,66 +293,66 @@ export class Parser extends WordParser {
   // Redirections ---------------------------------------------------------------------------------------
 
   #redirection(redirections: Redirection[]): boolean {
-    const found = this.#token(redirectionForms[this.dialect])
+    const found = this.#token(redirectionPatterns[this.dialect])
     if (found === undefined) return false
     const [, before = '', operator = ''] = /^([^<>&]*)(.*)$/.exec(found) ?? []
     if (this.peek(/[<>](?!\()/y)) this.fail('unexpected redirection', false)
-    this.#skip()
+    this.#skipBlanks()
     const start = this.at
     const fd = /^\d/.test(before) ? Number(before) : undefined
-    const redirection = { fd, variable: before.startsWith('{') ? before.slice(1, -1) : undefined, operator, target: this.#neededWord() }
+    const redirection = { fd, variable: before.startsWith('{') ? before.slice(1, -1) : undefined, operator, target: this.#requiredWord() }
     redirections.push(redirection)
     if (operator === '<<' || operator === '<<-') {
-      const written = this.text.slice(start, this.at)
-      this.#documents.push({ redirection, delimiter: written.replace(/['"\\]/g, ''), isQuoted: /['"\\]/.test(written) })
+      const rawDelimiter = this.text.slice(start, this.at)
+      this.#pendingHereDocs.push({ redirection, delimiter: rawDelimiter.replace(/['"\\]/g, ''), isQuoted: /['"\\]/.test(rawDelimiter) })
     }
     return true
   }
 
-  #readDocuments(): void {
-    for (const { redirection, delimiter, isQuoted } of this.#documents.splice(0)) {
+  #readHereDocs(): void {
+    for (const { redirection, delimiter, isQuoted } of this.#pendingHereDocs.splice(0)) {
       const { line: first } = this
       let text = ''
       for (;;) {
-        const line = (this.take(/[^\n]*\n?/y) as string).replace(redirection.operator === '<<-' ? /^\t+/ : /^/, '')
-        this.hasOpenDocument ||= line === ''
+        const line = (this.accept(/[^\n]*\n?/y) as string).replace(redirection.operator === '<<-' ? /^\t+/ : /^/, '')
+        this.hasUnterminatedHereDoc ||= line === ''
         if (line === '' || line.replace(/\n$/, '') === delimiter) break
         text += line
       }
-      redirection.target = isQuoted ? [{ kind: 'text', text, isQuoted }] : new Parser(text, this.dialect, first).document()
+      redirection.target = isQuoted ? [{ kind: 'text', text, isQuoted }] : new ScriptParser(text, this.dialect, first).parseHereDoc()
     }
   }
 
   // Conditional expressions in `[[ ]]`
 
-  #either(): Condition {
-    let left = this.#both()
-    while (this.#token('||') || (this.dialect === 'ash' && this.#token('-o '))) left = { kind: '||', left, right: this.#both() }
+  #orCondition(): TestExpression {
+    let left = this.#andCondition()
+    while (this.#token('||') || (this.dialect === 'ash' && this.#token('-o '))) left = { kind: '||', left, right: this.#andCondition() }
     return left
   }
 
-  #both(): Condition {
+  #andCondition(): TestExpression {
     let left = this.#condition()
     for (this.#skipLines(); this.#token('&&') || (this.dialect === 'ash' && this.#token('-a ')); this.#skipLines())
       left = { kind: '&&', left, right: this.#condition() }
     return left
   }
 
-  #condition(): Condition {
+  #condition(): TestExpression {
     this.#skipLines()
     if (this.#keyword('!')) return { kind: '!', inner: this.nested(() => this.#condition()) }
-    if (this.take('(')) {
-      const inner = this.nested(() => this.#either())
+    if (this.accept('(')) {
+      const inner = this.nested(() => this.#orCondition())
       this.#expect(')')
       return inner
     }
-    const left = this.#neededWord()
+    const left = this.#requiredWord()
     const operator = this.#token(/(?:=~|[=!]?=|-(?:eq|ne|lt|le|gt|ge|nt|ot|ef))(?=\s)|[<>]/y)
-    this.#skip()
+    this.#skipBlanks()
     if (operator !== undefined)
-      return { kind: 'binary', operator, left, right: operator === '=~' ? this.word(' \t\n)', '()') : this.#neededWord() }
+      return { kind: 'binary', operator, left, right: operator === '=~' ? this.word(' \t\n)', '()') : this.#requiredWord() }
     const unary = literalOf(left) ?? ''
-    if (unaryOperator.test(unary) && this.peek(reservedWord) !== ']]') return { kind: 'unary', operator: unary, word: this.#neededWord() }
+    if (unaryOperator.test(unary) && this.peek(reservedWord) !== ']]') return { kind: 'unary', operator: unary, word: this.#requiredWord() }
     return { kind: 'unary', operator: '-n', word: left }
   }
 }

@@ -1,19 +1,19 @@
 // Runs simple commands, which consist of assignments and a call to a function, builtin or program (POSIX, Shell Command
 // Language, 2.9.1).
 
-import { quoted, quotedIfNeeded } from '../system/bytes.js'
+import { quoteIfNeeded, shellQuote } from '../system/bytes.js'
 import { ExecFailure, exec } from '../system/executables.js'
-import { codeOf, Failure, reasonOf } from '../system/failures.js'
+import { errorCodeOf, ProgramError, strerror } from '../system/failures.js'
 import type { Process } from '../system/process.js'
-import { assign, type Declared, declarationsOf, expandAssignment } from './assignments.js'
+import { assign, type DeclarationArg, expandAssignment, expandDeclarationArgs } from './assignments.js'
 import { builtinOf, specialBuiltins } from './builtins.js'
-import { bytesOf } from './compound-commands.js'
-import { declare, declarers } from './declarations.js'
+import { memoryBytesOf } from './compound-commands.js'
+import { declarationBuiltins, declare } from './declarations.js'
 import { expandText, expandWords } from './expansion.js'
 import type { Interpreter } from './interpreter.js'
-import { Exit, Return } from './jumps.js'
-import { Parser } from './parser.js'
-import { redirected } from './redirections.js'
+import { ExitJump, ReturnJump } from './jumps.js'
+import { ScriptParser } from './parser.js'
+import { withRedirections } from './redirections.js'
 import { type Command, type FunctionDefinition, literalOf, type SimpleCommand } from './syntax.js'
 
 /** `isLast` means that the shell exits after this command. */
@@ -22,44 +22,44 @@ export async function runSimple(shell: Interpreter, command: SimpleCommand & Com
   if (!shell.isInTrap) shell.command = command.source
   shell.substitutionStatus = 0
   const first = literalOf(words[0]) ?? ''
-  const isDeclaration = declarers.has(first) && builtinOf(shell, first) !== undefined && !shell.functions.has(first)
-  const declared = isDeclaration ? await declarationsOf(shell, words.slice(1)) : undefined
-  const argv = declared === undefined ? await expandWords(shell, words) : [first, ...declared.map(one => shown(one))]
+  const isDeclaration = declarationBuiltins.has(first) && builtinOf(shell, first) !== undefined && !shell.functions.has(first)
+  const declared = isDeclaration ? await expandDeclarationArgs(shell, words.slice(1)) : undefined
+  const argv = declared === undefined ? await expandWords(shell, words) : [first, ...declared.map(arg => formatDeclarationArg(arg))]
   const [name] = argv
   const assignAll = async (isTemporary: boolean): Promise<void> => {
     for (const assignment of assignments) {
       const expanded = await expandAssignment(shell, assignment)
-      await trace(shell, () => shown(expanded, quotedIfNeeded))
+      await trace(shell, () => formatDeclarationArg(expanded, quoteIfNeeded))
       if (isTemporary) {
-        const before = shell.variables.get(expanded.name)
+        const previous = shell.variables.get(expanded.name)
         const variable = shell.variables.declare(expanded.name, 'newest')
         variable.flags = 'x'
-        shell.variables.put(variable, '0', before)
+        shell.variables.put(variable, '0', previous)
       }
       assign(shell, expanded)
     }
   }
   if (name === undefined) {
     await assignAll(false)
-    return redirected(shell, redirections, async () => shell.substitutionStatus)
+    return withRedirections(shell, redirections, async () => shell.substitutionStatus)
   }
   // For a special builtin, POSIX requires that a failed redirection exits the shell and that preceding assignments
   // persist. bash does neither.
   const isSpecial = shell.dialect === 'ash' && specialBuiltins.has(name)
-  const failed = async (): Promise<number> => (isSpecial && !shell.isInteractive ? Promise.reject(new Exit(1)) : 1)
+  const onFailure = async (): Promise<number> => (isSpecial && !shell.isInteractive ? Promise.reject(new ExitJump(1)) : 1)
   const run = async (): Promise<number> => {
     await assignAll(!isSpecial || name === 'exec')
-    await trace(shell, () => argv.map(quotedIfNeeded).join(' '))
+    await trace(shell, () => argv.map(quoteIfNeeded).join(' '))
     const work = (): Promise<number> =>
       declared === undefined ? invoke(shell, argv, first, isLast) : runBuiltin(shell, name, () => declare(shell, name, declared))
-    return redirected(shell, redirections, work, { lasts: isLast || (name === 'exec' && argv.length === 1), failed })
+    return withRedirections(shell, redirections, work, { lasts: isLast || (name === 'exec' && argv.length === 1), failed: onFailure })
   }
-  const code = await (assignments.length === 0 ? run() : shell.variables.scoped(false, run))
+  const code = await (assignments.length === 0 ? run() : shell.variables.withScope(false, run))
   if (shell.dialect === 'bash') shell.variables.set('_', argv.at(-1) ?? '')
   return code
 }
 
-function shown(declared: Declared, quote = (text: string): string => text): string {
+function formatDeclarationArg(declared: DeclarationArg, quote = (text: string): string => text): string {
   if (typeof declared === 'string') return declared
   const { name, value } = declared
   return `${name}=${typeof value === 'string' ? value && quote(value) : `(${value.map(element => quote(element.value)).join(' ')})`}`
@@ -69,27 +69,27 @@ async function trace(shell: Interpreter, line: () => string): Promise<void> {
   if (!shell.options.has('xtrace')) return
   const { status, substitutionStatus } = shell
   shell.options.delete('xtrace')
-  const lead = await expandText(shell, new Parser(shell.variables.get('PS4') ?? '', shell.dialect).document())
+  const prefix = await expandText(shell, new ScriptParser(shell.variables.get('PS4') ?? '', shell.dialect).parseHereDoc())
   shell.options.add('xtrace')
   Object.assign(shell, { status, substitutionStatus })
-  await shell.process.warn(`${lead.charAt(0).repeat(shell.dialect === 'bash' ? shell.traceDepth - 1 : 0)}${lead}${line()}\n`)
+  await shell.process.warn(`${prefix.charAt(0).repeat(shell.dialect === 'bash' ? shell.traceDepth - 1 : 0)}${prefix}${line()}\n`)
 }
 
-/** `written` is the command name as it appears in the script, if it has no quotes or expansions. */
-async function invoke(shell: Interpreter, argv: readonly string[], written: string, isLast: boolean): Promise<number> {
+/** `literalName` is the command name as it appears in the script, if it has no quotes or expansions. */
+async function invoke(shell: Interpreter, argv: readonly string[], literalName: string, isLast: boolean): Promise<number> {
   const [name = '', ...args] = argv
   const alias =
-    shell.dialect === 'ash' || shell.isInteractive || shell.options.has('expand_aliases') ? shell.aliases.get(written) : undefined
+    shell.dialect === 'ash' || shell.isInteractive || shell.options.has('expand_aliases') ? shell.aliases.get(literalName) : undefined
   if (alias !== undefined) {
-    shell.aliases.delete(written) // Prevent recursion, because an alias may refer to a command of the same name.
-    return shell.runText([alias, ...args.map(quoted)].join(' '), shell.line).finally(() => shell.aliases.set(written, alias))
+    shell.aliases.delete(literalName) // Prevent recursion, because an alias may refer to a command of the same name.
+    return shell.runText([alias, ...args.map(shellQuote)].join(' '), shell.line).finally(() => shell.aliases.set(literalName, alias))
   }
   const definition = shell.functions.get(name)
-  return definition === undefined ? runUnaliased(shell, argv, isLast) : callFunction(shell, definition, args)
+  return definition === undefined ? runBuiltinOrProgram(shell, argv, isLast) : callFunction(shell, definition, args)
 }
 
 /** Runs a command, ignoring aliases and functions. */
-export async function runUnaliased(shell: Interpreter, argv: readonly string[], isLast = false): Promise<number> {
+export async function runBuiltinOrProgram(shell: Interpreter, argv: readonly string[], isLast = false): Promise<number> {
   shell.throwIfInterrupted()
   const [name = '', ...args] = argv
   const builtin = builtinOf(shell, name)
@@ -103,10 +103,10 @@ async function runBuiltin(shell: Interpreter, name: string, run: () => Promise<n
   try {
     return (await run()) ?? 0
   } catch (error) {
-    if (!(error instanceof Failure) && codeOf(error) === undefined) throw error
-    await shell.complain(`${name}: ${error instanceof Failure ? error.message : reasonOf(error)}`)
-    const code = error instanceof Failure ? error.exitCode : 1
-    if (shell.dialect === 'ash' && specialBuiltins.has(name) && !shell.isInteractive && name !== 'trap') throw new Exit(2)
+    if (!(error instanceof ProgramError) && errorCodeOf(error) === undefined) throw error
+    await shell.printError(`${name}: ${error instanceof ProgramError ? error.message : strerror(error)}`)
+    const code = error instanceof ProgramError ? error.exitCode : 1
+    if (shell.dialect === 'ash' && specialBuiltins.has(name) && !shell.isInteractive && name !== 'trap') throw new ExitJump(2)
     return code
   }
 }
@@ -119,13 +119,13 @@ export async function execProgram(
   env = environmentOf(shell)
 ): Promise<number> {
   process.env = env
-  process.charge(bytesOf(argv))
+  process.chargeMemory(memoryBytesOf(argv))
   try {
     return await exec(process, argv)
   } catch (error) {
     if (!(error instanceof ExecFailure)) throw error
-    const inBash = argv[0]?.includes('/') ? 'No such file or directory' : 'command not found'
-    await shell.complain(shell.dialect === 'bash' ? error.message.replace(/not found$/, inBash) : error.message)
+    const bashMessage = argv[0]?.includes('/') ? 'No such file or directory' : 'command not found'
+    await shell.printError(shell.dialect === 'bash' ? error.message.replace(/not found$/, bashMessage) : error.message)
     return error.exitCode
   }
 }
@@ -141,17 +141,17 @@ export function environmentOf({ variables, functions }: Interpreter): Map<string
 
 function callFunction(shell: Interpreter, { name, body }: FunctionDefinition, args: readonly string[]): Promise<number> {
   const { variables, traps } = shell
-  const onError = shell.options.has('errtrace') ? undefined : traps.get('ERR')
+  const errTrap = shell.options.has('errtrace') ? undefined : traps.get('ERR')
   const call = async (): Promise<number> => {
     if (shell.dialect === 'bash') pushFrame(shell, 'FUNCNAME', name)
-    if (onError !== undefined) traps.delete('ERR')
+    if (errTrap !== undefined) traps.delete('ERR')
     try {
-      return await returning(shell, args, () => shell.runCommand(body))
+      return await runInCallFrame(shell, args, () => shell.runCommand(body))
     } finally {
-      if (onError !== undefined && !traps.has('ERR')) traps.set('ERR', onError)
+      if (errTrap !== undefined && !traps.has('ERR')) traps.set('ERR', errTrap)
     }
   }
-  return shell.deeper(bytesOf(args), () => variables.scoped(true, call))
+  return shell.runNested(memoryBytesOf(args), () => variables.withScope(true, call))
 }
 
 const framesMax = 32
@@ -167,15 +167,23 @@ export function pushFrame({ variables }: Interpreter, stack: 'FUNCNAME' | 'BASH_
  * Runs a function body or a sourced file, and catches its `return`. If `args` is given, it temporarily replaces the
  * positional parameters.
  */
-export async function returning(shell: Interpreter, args: readonly string[] | undefined, work: () => Promise<number>): Promise<number> {
-  const before = { args: shell.args, loops: shell.loops }
-  Object.assign(shell, { args: args ?? shell.args, loops: 0, calls: shell.calls + 1 })
+export async function runInCallFrame(
+  shell: Interpreter,
+  args: readonly string[] | undefined,
+  work: () => Promise<number>
+): Promise<number> {
+  const previous = { args: shell.args, loops: shell.loopDepth }
+  Object.assign(shell, { args: args ?? shell.args, loopDepth: 0, callDepth: shell.callDepth + 1 })
   try {
     return await work()
   } catch (jump) {
-    if (jump instanceof Return) return jump.code
+    if (jump instanceof ReturnJump) return jump.code
     throw jump
   } finally {
-    Object.assign(shell, { args: args === undefined ? shell.args : before.args, loops: before.loops, calls: shell.calls - 1 })
+    Object.assign(shell, {
+      args: args === undefined ? shell.args : previous.args,
+      loopDepth: previous.loops,
+      callDepth: shell.callDepth - 1
+    })
   }
 }

@@ -1,25 +1,25 @@
 // Implements command substitution, `$(...)`, which expands to a command's output, and process substitution, `<(...)`,
 // which expands to the path of a pipe.
 
-import { reasonOf } from '../system/failures.js'
-import { copy, readAll } from '../system/readers.js'
+import { strerror } from '../system/failures.js'
+import { copyStream, readAll } from '../system/readers.js'
 import { Pipe } from '../system/streams.js'
 import type { Interpreter } from './interpreter.js'
-import { redirected } from './redirections.js'
-import type { List } from './syntax.js'
+import { withRedirections } from './redirections.js'
+import type { StatementList } from './syntax.js'
 
 const firstPipeFd = 63 // bash allocates these descriptors downwards from 63.
 
-export async function substituteCommand(shell: Interpreter, body: List): Promise<string> {
+export async function substituteCommand(shell: Interpreter, body: StatementList): Promise<string> {
   const { process } = shell
   const pipe = new Pipe()
-  const reader = pipe.reader().hold()
+  const reader = pipe.reader().retain()
   try {
     const child = shell.subshell(
       sub => {
         if (!sub.options.has('inherit_errexit') && !sub.options.has('posix')) sub.options.delete('errexit')
         sub.traceDepth++
-        return readsFile(sub, body) ?? sub.runLast(body)
+        return tryFileSubstitution(sub, body) ?? sub.runLast(body)
       },
       child => child.setFile(1, pipe.writer())
     )
@@ -35,21 +35,21 @@ export async function substituteCommand(shell: Interpreter, body: List): Promise
 }
 
 /** Handles bash's `$(<file)`. Returns undefined for any other command. */
-function readsFile(shell: Interpreter, body: List): Promise<number> | undefined {
+function tryFileSubstitution(shell: Interpreter, body: StatementList): Promise<number> | undefined {
   const command = body.length === 1 ? body[0]?.pipelines[0]?.commands[0] : undefined
   if (shell.dialect !== 'bash' || command?.kind !== 'simple' || command.words.length + command.assignments.length > 0) return undefined
   if (command.redirections[0]?.operator !== '<') return undefined
   const { process } = shell
-  return redirected(shell, command.redirections, () =>
-    copy(process, process.file(0), process.file(1)).then(
+  return withRedirections(shell, command.redirections, () =>
+    copyStream(process, process.file(0), process.file(1)).then(
       () => 0,
-      error => shell.complain(reasonOf(error)).then(() => 1)
+      error => shell.printError(strerror(error)).then(() => 1)
     )
   )
 }
 
 /** The pipe's descriptor stays open until the enclosing command has finished. */
-export function substituteProcess(shell: Interpreter, body: List, isInput: boolean): string {
+export function substituteProcess(shell: Interpreter, body: StatementList, isInput: boolean): string {
   const { process } = shell
   const pipe = new Pipe()
   const child = shell.subshell(

@@ -3,13 +3,13 @@
 /** `ash` is BusyBox's shell, which has no arrays, brace expansion or `<<<`. */
 export type Dialect = 'bash' | 'ash'
 
-export type Word = readonly Part[]
+export type Word = readonly WordPart[]
 
-export type Part =
+export type WordPart =
   | { readonly kind: 'text'; readonly text: string; readonly isQuoted: boolean }
-  | { readonly kind: 'command'; readonly body: List; readonly isQuoted: boolean }
+  | { readonly kind: 'command'; readonly body: StatementList; readonly isQuoted: boolean }
   | { readonly kind: 'arithmetic'; readonly expression: Word; readonly isQuoted: boolean }
-  | { readonly kind: 'process'; readonly body: List; readonly isInput: boolean }
+  | { readonly kind: 'process'; readonly body: StatementList; readonly isInput: boolean }
   /** A `${...}` that the shell does not know. It is an error only when it is expanded. */
   | { readonly kind: 'bad'; readonly source: string }
   /** The `(a b)` of `name=(a b)`. */
@@ -25,7 +25,7 @@ export interface Parameter {
   readonly operator?: string
   readonly operand?: Word
   /** The replacement after `/`, or the length after `:`. */
-  readonly second?: Word
+  readonly secondOperand?: Word
 }
 
 export interface Assignment {
@@ -53,19 +53,23 @@ export interface SimpleCommand {
 
 export interface CaseItem {
   readonly patterns: readonly Word[]
-  readonly body: List
+  readonly body: StatementList
   readonly end: string
 }
 
-export type Compound =
-  | { readonly kind: 'group' | 'subshell'; readonly body: List }
-  | { readonly kind: 'if'; readonly branches: readonly { readonly condition: List; readonly body: List }[]; readonly otherwise: List }
-  | { readonly kind: 'while' | 'until'; readonly condition: List; readonly body: List }
-  | { readonly kind: 'for'; readonly name: string; readonly words: readonly Word[] | undefined; readonly body: List }
-  | { readonly kind: 'count'; readonly first: Word; readonly condition: Word; readonly step: Word; readonly body: List }
+export type CompoundCommand =
+  | { readonly kind: 'group' | 'subshell'; readonly body: StatementList }
+  | {
+      readonly kind: 'if'
+      readonly branches: readonly { readonly condition: StatementList; readonly body: StatementList }[]
+      readonly otherwise: StatementList
+    }
+  | { readonly kind: 'while' | 'until'; readonly condition: StatementList; readonly body: StatementList }
+  | { readonly kind: 'for'; readonly name: string; readonly words: readonly Word[] | undefined; readonly body: StatementList }
+  | { readonly kind: 'count'; readonly first: Word; readonly condition: Word; readonly step: Word; readonly body: StatementList }
   | { readonly kind: 'case'; readonly word: Word; readonly items: readonly CaseItem[] }
   | { readonly kind: 'arithmetic'; readonly expression: Word }
-  | { readonly kind: 'test'; readonly condition: Condition }
+  | { readonly kind: 'test'; readonly condition: TestExpression }
   | FunctionDefinition
 
 export interface FunctionDefinition {
@@ -76,18 +80,18 @@ export interface FunctionDefinition {
   readonly source: string
 }
 
-export type Command = (SimpleCommand | Compound) & { readonly redirections: readonly Redirection[]; readonly line: number }
+export type Command = (SimpleCommand | CompoundCommand) & { readonly redirections: readonly Redirection[]; readonly line: number }
 
 /** An expression inside `[[ ]]`. */
-export type Condition =
-  | { readonly kind: '&&' | '||'; readonly left: Condition; readonly right: Condition }
-  | { readonly kind: '!'; readonly inner: Condition }
+export type TestExpression =
+  | { readonly kind: '&&' | '||'; readonly left: TestExpression; readonly right: TestExpression }
+  | { readonly kind: '!'; readonly inner: TestExpression }
   | { readonly kind: 'unary'; readonly operator: string; readonly word: Word }
   | { readonly kind: 'binary'; readonly operator: string; readonly left: Word; readonly right: Word }
 
 export interface Pipeline {
   /** The operator that joins this pipeline to the previous one. */
-  readonly after: '&&' | '||' | undefined
+  readonly precedingOperator: '&&' | '||' | undefined
   readonly commands: readonly Command[]
   readonly isNegated: boolean
   readonly isTimed: boolean
@@ -99,21 +103,21 @@ export interface Statement {
   readonly source: string
 }
 
-export type List = readonly Statement[]
+export type StatementList = readonly Statement[]
 
 export class ScriptSyntaxError extends Error {
   readonly line: number
   /** True if further input could complete the command. */
-  readonly isUnfinished: boolean
+  readonly isIncomplete: boolean
 
   constructor(message: string, line: number, isUnfinished: boolean) {
     super(message)
     this.line = line
-    this.isUnfinished = isUnfinished
+    this.isIncomplete = isUnfinished
   }
 }
 
-export const isName = (text: string): boolean => /^[A-Za-z_]\w*$/.test(text)
+export const isIdentifier = (text: string): boolean => /^[A-Za-z_]\w*$/.test(text)
 
 /** The text of a word that has neither quotes nor expansions. */
 export function literalOf(word: Word | undefined): string | undefined {
@@ -125,12 +129,12 @@ export function literalOf(word: Word | undefined): string | undefined {
  * Parses a word as `name=value`, `name+=value` or `name[index]=value`. Inside an array literal, it is used to parse
  * `[index]=value`.
  */
-export function assignmentOf(word: Word, form = /^([A-Za-z_]\w*)(\[|\+?=)/): Assignment | undefined {
+export function assignmentOf(word: Word, pattern = /^([A-Za-z_]\w*)(\[|\+?=)/): Assignment | undefined {
   const [first, ...others] = word
-  const [head, name = '', mark] = (first?.kind === 'text' && !first.isQuoted && form.exec(first.text)) || []
+  const [head, name = '', operator] = (first?.kind === 'text' && !first.isQuoted && pattern.exec(first.text)) || []
   if (head === undefined || first?.kind !== 'text') return undefined
   const rest: Word = [{ ...first, text: first.text.slice(head.length) }, ...others]
-  if (mark !== '[') return { name, index: undefined, appends: mark === '+=', value: withoutEmpty(rest) }
+  if (operator !== '[') return { name, index: undefined, appends: operator === '+=', value: withoutEmpty(rest) }
   for (const [at, part] of rest.entries()) {
     const end = part.kind === 'text' && !part.isQuoted ? /\]\+?=/.exec(part.text) : null
     if (end === null || part.kind !== 'text') continue

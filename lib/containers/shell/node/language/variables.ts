@@ -1,7 +1,7 @@
 // Stores the variables of one shell in a stack of scopes. Their contents count towards the memory of the shell's process.
 
-import { detached, lowerCase, upperCase } from '../system/bytes.js'
-import { type Process, stringBytes } from '../system/process.js'
+import { copyString, lowerCase, upperCase } from '../system/bytes.js'
+import { type Process, stringOverheadBytes } from '../system/process.js'
 import { ScriptError } from './jumps.js'
 
 export interface Variable {
@@ -10,7 +10,7 @@ export interface Variable {
   /** The variable's attributes, as the option letters of `declare`: a, A, i, l, n, r, u and x. */
   flags: string
   /** One more than the array's highest index. */
-  end: number
+  nextIndex: number
 }
 
 export interface Scope {
@@ -19,9 +19,9 @@ export interface Scope {
   readonly isFunction: boolean
 }
 
-const referencesMax = 8
-const entryBytes = 2 * stringBytes
-const variableBytes = 8 * stringBytes
+const namerefDepthMax = 8
+const entryBytes = 2 * stringOverheadBytes
+const variableBytes = 8 * stringOverheadBytes
 
 export class Variables {
   readonly #process: Process
@@ -34,27 +34,27 @@ export class Variables {
       isFunction: scope.isFunction,
       variables: new Map([...scope.variables].map(([name, variable]) => [name, { ...variable, values: new Map(variable.values) }]))
     }))
-    process.charge(this.#scopes.reduce((sum, scope) => sum + bytesOfScope(scope), 0))
+    process.chargeMemory(this.#scopes.reduce((sum, scope) => sum + bytesOfScope(scope), 0))
   }
 
   /** Follows `declare -n` references and returns the final variable name. */
-  target(name: string): string {
-    let found = name
-    for (let step = 0; step < referencesMax; step++) {
-      const variable = this.own(found)
-      if (!variable?.flags.includes('n') || !variable.values.has('0')) return found
-      found = variable.values.get('0') as string
+  resolveNameref(name: string): string {
+    let current = name
+    for (let step = 0; step < namerefDepthMax; step++) {
+      const variable = this.findDirect(current)
+      if (!variable?.flags.includes('n') || !variable.values.has('0')) return current
+      current = variable.values.get('0') as string
     }
     throw new ScriptError(`${name}: circular name reference`)
   }
 
   /** Finds a variable without following `declare -n` references. */
-  own(name: string): Variable | undefined {
+  findDirect(name: string): Variable | undefined {
     return this.#scopeOf(name)?.variables.get(name)
   }
 
   find(name: string): Variable | undefined {
-    return this.own(this.target(name))
+    return this.findDirect(this.resolveNameref(name))
   }
 
   get(name: string, key = '0'): string | undefined {
@@ -65,7 +65,7 @@ export class Variables {
   entries(name: string): (readonly [key: string, value: string])[] {
     const variable = this.find(name)
     const entries = [...(variable?.values ?? [])]
-    return variable?.flags.includes('A') ? entries : entries.sort(([one], [other]) => Number(one) - Number(other))
+    return variable?.flags.includes('A') ? entries : entries.sort(([a], [b]) => Number(a) - Number(b))
   }
 
   names(): string[] {
@@ -73,30 +73,30 @@ export class Variables {
   }
 
   /**
-   * Returns a variable, and creates it without a value if necessary. `where` selects the scope that already has it, or
-   * the function's, the innermost or the global scope.
+   * Returns a variable, and creates it without a value if necessary. `scopeKind` selects the scope that already has it,
+   * or the function's, the innermost or the global scope.
    */
-  declare(name: string, where: 'found' | 'function' | 'newest' | 'global' = 'found'): Variable {
+  declare(name: string, scopeKind: 'found' | 'function' | 'newest' | 'global' = 'found'): Variable {
     const scopes = this.#scopes
-    const wanted = {
+    const scopeByKind = {
       found: this.#scopeOf(name),
       function: scopes.findLast(scope => scope.isFunction),
       newest: scopes.at(-1),
       global: undefined
     }
-    const { variables } = wanted[where] ?? (scopes[0] as Scope)
-    const known = variables.get(name)
-    if (known !== undefined) return known
-    const outer = this.own(name)?.flags ?? ''
-    if (outer.includes('r')) throw new ScriptError(`${name}: readonly variable`, true)
-    const made = { values: new Map<string, string>(), flags: outer.includes('x') ? 'x' : '', end: 0 }
-    variables.set(detached(name), made)
-    this.#process.charge(name.length + variableBytes)
-    return made
+    const { variables } = scopeByKind[scopeKind] ?? (scopes[0] as Scope)
+    const existing = variables.get(name)
+    if (existing !== undefined) return existing
+    const outerFlags = this.findDirect(name)?.flags ?? ''
+    if (outerFlags.includes('r')) throw new ScriptError(`${name}: readonly variable`, true)
+    const created = { values: new Map<string, string>(), flags: outerFlags.includes('x') ? 'x' : '', nextIndex: 0 }
+    variables.set(copyString(name), created)
+    this.#process.chargeMemory(name.length + variableBytes)
+    return created
   }
 
   writable(name: string): Variable {
-    const variable = this.declare(this.target(name))
+    const variable = this.declare(this.resolveNameref(name))
     if (variable.flags.includes('r')) throw new ScriptError(`${name}: readonly variable`, true)
     return variable
   }
@@ -108,20 +108,21 @@ export class Variables {
   /** Sets an element, or removes it if `value` is undefined. */
   put(variable: Variable, key: string, value: string | undefined): void {
     const { values, flags } = variable
-    this.#process.charge(bytesOfEntry(key, value) - bytesOfEntry(key, values.get(key)))
+    this.#process.chargeMemory(bytesOfEntry(key, value) - bytesOfEntry(key, values.get(key)))
     if (value === undefined) {
       values.delete(key)
-      if (Number(key) === variable.end - 1) variable.end = [...values.keys()].reduce((end, one) => Math.max(end, Number(one) + 1), 0)
+      if (Number(key) === variable.nextIndex - 1)
+        variable.nextIndex = [...values.keys()].reduce((end, index) => Math.max(end, Number(index) + 1), 0)
       return
     }
-    values.set(detached(key), detached(flags.includes('u') ? upperCase(value) : flags.includes('l') ? lowerCase(value) : value))
-    if (!flags.includes('A')) variable.end = Math.max(variable.end, Number(key) + 1)
+    values.set(copyString(key), copyString(flags.includes('u') ? upperCase(value) : flags.includes('l') ? lowerCase(value) : value))
+    if (!flags.includes('A')) variable.nextIndex = Math.max(variable.nextIndex, Number(key) + 1)
   }
 
   clear(variable: Variable): void {
-    this.#process.charge(-bytesOfValues(variable))
+    this.#process.chargeMemory(-bytesOfValues(variable))
     variable.values.clear()
-    variable.end = 0
+    variable.nextIndex = 0
   }
 
   setArray(name: string, values: readonly string[]): void {
@@ -140,7 +141,7 @@ export class Variables {
     variable.flags = ''
     if (scope === this.#scopes.findLast(({ isFunction }) => isFunction)) return // A local variable stays local after it is unset.
     scope.variables.delete(name)
-    this.#process.charge(-name.length - variableBytes)
+    this.#process.chargeMemory(-name.length - variableBytes)
   }
 
   exported(): Map<string, string> {
@@ -154,14 +155,14 @@ export class Variables {
     return env
   }
 
-  async scoped<T>(isFunction: boolean, work: () => Promise<T>): Promise<T> {
+  async withScope<T>(isFunction: boolean, work: () => Promise<T>): Promise<T> {
     const scope = { variables: new Map<string, Variable>(), isFunction }
     this.#scopes.push(scope)
     try {
       return await work()
     } finally {
       this.#scopes.pop()
-      this.#process.charge(-bytesOfScope(scope))
+      this.#process.chargeMemory(-bytesOfScope(scope))
     }
   }
 

@@ -1,14 +1,14 @@
 // Implements date(1) on the cluster's clock, with strftime(3) formats and the date inputs that scripts commonly use.
 
 import { getOwn } from '../../../../runtime/std/index.js'
-import { Failure, trying, unsupported } from '../system/failures.js'
+import { ProgramError, unsupported, withErrorContext } from '../system/failures.js'
 import { parseOptions } from '../system/options.js'
 import type { Program } from '../system/process.js'
 
 const months = 'January February March April May June July August September October November December'.split(' ')
 const days = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' ')
 const dayMs = 86_400_000
-const composed: Readonly<Record<string, string>> = {
+const compositeFormats: Readonly<Record<string, string>> = {
   ...{ F: '%Y-%m-%d', T: '%H:%M:%S', X: '%H:%M:%S', R: '%H:%M', D: '%m/%d/%y', x: '%m/%d/%y', r: '%I:%M:%S %p' },
   ...{ c: '%a %b %e %H:%M:%S %Y', h: '%b', n: '\n', t: '\t' }
 }
@@ -19,13 +19,13 @@ function zoneAt(atMs: number, zone = ''): { readonly offsetMs: number; readonly 
     const [offset = '', name = ''] = (['longOffset', 'short'] as const).map(
       timeZoneName => new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName }).formatToParts(atMs).at(-1)?.value
     )
-    return { offsetMs: offsetOf(offset.replace('GMT', '')), name }
+    return { offsetMs: parseOffsetMs(offset.replace('GMT', '')), name }
   } catch {
     throw unsupported(`the time zone ${zone}`)
   }
 }
 
-function offsetOf(text: string): number {
+function parseOffsetMs(text: string): number {
   const [, sign, hours = 0, minutes = 0] = /^([-+])(\d\d):?(\d\d)?$/.exec(text) ?? []
   return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000
 }
@@ -52,7 +52,7 @@ export function formatTime(format: string, atMs: number, zone?: string): string 
     if (letter === 'N') return `${String(time.getUTCMilliseconds()).padStart(3, '0')}000000`.slice(0, Number(digits || 9))
     const [value, width = 0, fill = '0'] = numbers[letter] ?? []
     if (value !== undefined) return String(value).padStart(flag === '-' ? 0 : Number(digits || width), flag === '_' ? ' ' : flag || fill)
-    const text = texts[letter] ?? (composed[letter] && formatTime(composed[letter], atMs, zone))
+    const text = texts[letter] ?? (compositeFormats[letter] && formatTime(compositeFormats[letter], atMs, zone))
     if (text === undefined) throw unsupported(`the conversion ${all}`)
     return text
   })
@@ -67,34 +67,36 @@ const unitsMs: Readonly<Record<string, number>> = {
   day: dayMs,
   week: 7 * dayMs
 }
-const isoForm =
+const isoPattern =
   /^(\d{4})[-/]?(\d\d)[-/]?(\d\d)(?:[t ](\d\d?):(\d\d)(?::(\d\d(?:\.\d+)?))?(?: ?(z|utc|gmt|[-+]\d\d:?\d\d|[-+]\d\d$))?)?(?: utc)?(?=$|[ +-])/
-const writtenForm = /^(?:[a-z]{3},? )?(?:[a-z]{3} +\d\d?|\d\d? [a-z]{3} \d{4}) \d\d:\d\d:\d\d(?: \d{4})? (?:gmt|utc|[-+]\d{4})(?: \d{4})?/
-const stepForm = /^ *(?:(now|today|yesterday|tomorrow)|(next|last|[-+]? *\d+)? *(second|sec|minute|min|hour|day|week|month|year)s?( +ago)?)/
+const textualDatePattern =
+  /^(?:[a-z]{3},? )?(?:[a-z]{3} +\d\d?|\d\d? [a-z]{3} \d{4}) \d\d:\d\d:\d\d(?: \d{4})? (?:gmt|utc|[-+]\d{4})(?: \d{4})?/
+const relativePattern =
+  /^ *(?:(now|today|yesterday|tomorrow)|(next|last|[-+]? *\d+)? *(second|sec|minute|min|hour|day|week|month|year)s?( +ago)?)/
 
 /** Parses `@seconds`, ISO 8601 and the date formats of HTTP and openssl, as well as relative offsets such as `2 days ago`. */
-export function parseTime(given: string, nowMs: number, zone?: string): number {
-  let rest = given.trim().toLowerCase()
+export function parseTime(input: string, nowMs: number, zone?: string): number {
+  let rest = input.trim().toLowerCase()
   if (/^@-?\d+(\.\d+)?$/.test(rest)) return Number(rest.slice(1)) * 1000
   const time = new Date(nowMs)
-  const [iso, year, month, day, hours = 0, minutes = 0, seconds = 0, offset] = isoForm.exec(rest) ?? []
-  const [written] = writtenForm.exec(rest) ?? []
+  const [iso, year, month, day, hours = 0, minutes = 0, seconds = 0, offset] = isoPattern.exec(rest) ?? []
+  const [textualDate] = textualDatePattern.exec(rest) ?? []
   if (iso !== undefined) {
     const localMs = Date.UTC(Number(year), Number(month) - 1, Number(day), Number(hours), Number(minutes), 0, Number(seconds) * 1000)
-    const isReal = new Date(localMs).getUTCDate() === Number(day) && Number(month) <= 12
-    time.setTime(isReal ? localMs - (offset === undefined ? zoneAt(localMs, zone).offsetMs : offsetOf(offset)) : Number.NaN)
-  } else if (written !== undefined) time.setTime(Date.parse(written))
-  rest = rest.slice((iso ?? written ?? '').length)
-  for (let step = stepForm.exec(rest); step !== null; step = stepForm.exec(rest)) {
+    const isValid = new Date(localMs).getUTCDate() === Number(day) && Number(month) <= 12
+    time.setTime(isValid ? localMs - (offset === undefined ? zoneAt(localMs, zone).offsetMs : parseOffsetMs(offset)) : Number.NaN)
+  } else if (textualDate !== undefined) time.setTime(Date.parse(textualDate))
+  rest = rest.slice((iso ?? textualDate ?? '').length)
+  for (let step = relativePattern.exec(rest); step !== null; step = relativePattern.exec(rest)) {
     const [all, word, count = '1', unit = 'day', ago] = step
-    const named = getOwn({ now: 0, today: 0, yesterday: -1, tomorrow: 1, next: 1, last: -1 }, word ?? count)
-    const steps = (named ?? Number(count.replaceAll(' ', ''))) * (ago === undefined ? 1 : -1)
+    const keywordCount = getOwn({ now: 0, today: 0, yesterday: -1, tomorrow: 1, next: 1, last: -1 }, word ?? count)
+    const steps = (keywordCount ?? Number(count.replaceAll(' ', ''))) * (ago === undefined ? 1 : -1)
     if (unit === 'month' || unit === 'year') time.setUTCMonth(time.getUTCMonth() + steps * (unit === 'year' ? 12 : 1))
     else time.setTime(time.getTime() + steps * (unitsMs[unit] ?? 0))
     rest = rest.slice(all.length)
   }
-  if (rest !== '' || given.trim() === '' || Number.isNaN(time.getTime()))
-    throw new Failure(`invalid date '${given}', or a form that kabuki's simulated shell does not know`)
+  if (rest !== '' || input.trim() === '' || Number.isNaN(time.getTime()))
+    throw new ProgramError(`invalid date '${input}', or a form that kabuki's simulated shell does not know`)
   return time.getTime()
 }
 
@@ -102,14 +104,15 @@ const isoFormats: Readonly<Record<string, string>> = { d: '%F', h: '%FT%H%:z', m
 
 export const date: Program = async (process, args) => {
   const options = parseOptions(args, 'u|utc|universal d|date= r|reference= R|rfc-email|rfc-2822 I|iso-8601? rfc-3339= s|set=')
-  const [operand] = options.expect(0, 1) as readonly string[]
-  if (options.has('s') || operand?.startsWith('+') === false) throw new Failure('cannot set date: Operation not permitted')
+  const [operand] = options.expectOperands(0, 1) as readonly string[]
+  if (options.has('s') || operand?.startsWith('+') === false) throw new ProgramError('cannot set date: Operation not permitted')
   const zone = options.has('u') ? undefined : process.env.get('TZ')
-  const [named, file, exactness] = [options.value('d'), options.value('r'), options.value('I') ?? options.value('rfc-3339')]
-  const nowMs = file === undefined ? process.host.clusterMs() : (await trying(file, process.fs.stat(process.path(file)))).mtime.getTime()
-  const iso = exactness === undefined ? undefined : isoFormats[exactness.charAt(0) || 'd']
-  if (exactness !== undefined && iso === undefined) throw new Failure(`invalid argument '${exactness}'`)
+  const [dateText, file, precision] = [options.value('d'), options.value('r'), options.value('I') ?? options.value('rfc-3339')]
+  const nowMs =
+    file === undefined ? process.host.clusterMs() : (await withErrorContext(file, process.fs.stat(process.path(file)))).mtime.getTime()
+  const iso = precision === undefined ? undefined : isoFormats[precision.charAt(0) || 'd']
+  if (precision !== undefined && iso === undefined) throw new ProgramError(`invalid argument '${precision}'`)
   const standard = options.has('rfc-3339') ? iso?.replace('FT', 'F ').replace(',', '.') : iso
   const format = operand?.slice(1) ?? standard ?? (options.has('R') ? '%a, %d %b %Y %T %z' : '%a %b %e %T %Z %Y')
-  await process.print(`${formatTime(format, named === undefined ? nowMs : parseTime(named, nowMs, zone), zone)}\n`)
+  await process.print(`${formatTime(format, dateText === undefined ? nowMs : parseTime(dateText, nowMs, zone), zone)}\n`)
 }

@@ -4,18 +4,18 @@
 // After chroot or nsenter, the programs, /dev and the network are still those of the simulated shell, regardless of
 // what the new root contains.
 
-import { namespaceOf } from '../../../filesystem/index.js'
-import { asLines, unescaped } from '../system/bytes.js'
+import { mountNamespaceOf } from '../../../filesystem/index.js'
+import { expandEscapes, joinLines } from '../system/bytes.js'
 import { exec, findExecutable, spawn } from '../system/executables.js'
-import { Failure, trying } from '../system/failures.js'
+import { ProgramError, withErrorContext } from '../system/failures.js'
 import { FileStream } from '../system/open-files.js'
-import { type Options, parseDurationMs, parseOptions } from '../system/options.js'
-import { type Process, type Program, stringBytes } from '../system/process.js'
-import { lines } from '../system/readers.js'
-import { signalToSend } from '../system/signals.js'
-import { Condition, nullStream, type Stream, unlessAborted } from '../system/streams.js'
+import { type ParsedOptions, parseDurationMs, parseOptions } from '../system/options.js'
+import { type Process, type Program, stringOverheadBytes } from '../system/process.js'
+import { iterateLines } from '../system/readers.js'
+import { parseSendableSignal } from '../system/signals.js'
+import { ConditionVariable, nullStream, type Stream, unlessAborted } from '../system/streams.js'
 
-const sysAdmin = 21 // The bit number of CAP_SYS_ADMIN.
+const capSysAdmin = 21 // The bit number of CAP_SYS_ADMIN.
 const commandBytesMax = 128 << 10 // The maximum size of the arguments that xargs passes to one command.
 
 const env: Program = async (process, args) => {
@@ -32,27 +32,29 @@ const printenv: Program = async (process, args) => {
   const { operands } = parseOptions(args, '')
   if (operands.length === 0) return env(process, [])
   const found = operands.flatMap(name => process.env.get(name) ?? [])
-  await process.print(asLines(found))
+  await process.print(joinLines(found))
   return found.length === operands.length ? 0 : 1
 }
 
 const timeout: Program = async (process, args) => {
   const options = parseOptions(args, '+ s|signal= k|kill-after= preserve-status foreground')
-  const [duration, ...argv] = options.expect(2)
-  const signal = signalToSend(options.value('s') ?? 'TERM')
+  const [duration, ...argv] = options.expectOperands(2)
+  const signal = parseSendableSignal(options.value('s') ?? 'TERM')
   const child = spawn(process, argv)
   // GNU timeout also signals the command's children, but BusyBox timeout does not.
   const send = (name: string): void => {
-    for (const one of process.isBusyBox || options.has('foreground') ? [child] : process.table.all().filter(other => other.isWithin(child)))
-      one.kill(name)
+    for (const target of process.isBusyBox || options.has('foreground')
+      ? [child]
+      : process.table.all().filter(other => other.isSelfOrDescendantOf(child)))
+      target.kill(name)
   }
   for (const name of ['TERM', 'INT', 'HUP', 'QUIT']) if (!process.handlers.has(name)) process.handlers.set(name, () => send(name))
-  const endsWithin = async (text: string): Promise<boolean> =>
-    (await process.within(parseDurationMs(text, 125) || Number.POSITIVE_INFINITY, until => unlessAborted(child.exited, until))) !==
+  const exitsWithin = async (text: string): Promise<boolean> =>
+    (await process.withTimeout(parseDurationMs(text, 125) || Number.POSITIVE_INFINITY, until => unlessAborted(child.exited, until))) !==
     undefined
-  if (await endsWithin(duration)) return child.exited
+  if (await exitsWithin(duration)) return child.exited
   send(signal)
-  if (!(await endsWithin(options.value('k') ?? '0'))) send('KILL')
+  if (!(await exitsWithin(options.value('k') ?? '0'))) send('KILL')
   const code = await process.wait(child.exited)
   return process.isBusyBox || options.has('preserve-status') || child.killedBy === 'KILL' ? code : 124
 }
@@ -60,13 +62,13 @@ const timeout: Program = async (process, args) => {
 const xargs: Program = async (process, args) => {
   const options = parseOptions(args, '+ 0|null d|delimiter= I= i|replace? L= n|max-args= P|max-procs= r|no-run-if-empty t|verbose')
   const command = options.operands.length > 0 ? options.operands : ['echo']
-  const mark = options.value('I') ?? (options.has('i') ? options.value('i') || '{}' : undefined)
+  const placeholder = options.value('I') ?? (options.has('i') ? options.value('i') || '{}' : undefined)
   const running = new Set<Promise<unknown>>()
   let [code, hasRun] = [0, false]
-  for await (const batch of batchesOf(process, options, mark !== undefined)) {
-    if (batch.length === 0 && (hasRun || options.has('r') || mark !== undefined)) break
+  for await (const batch of batchesOf(process, options, placeholder !== undefined)) {
+    if (batch.length === 0 && (hasRun || options.has('r') || placeholder !== undefined)) break
     hasRun = true
-    const argv = mark === undefined ? [...command, ...batch] : command.map(word => word.split(mark).join(batch[0]))
+    const argv = placeholder === undefined ? [...command, ...batch] : command.map(word => word.split(placeholder).join(batch[0]))
     if (options.has('t')) await process.warn(`${argv.join(' ')}\n`)
     const child = spawn(process, argv, child => child.setFile(0, nullStream()))
     const ended: Promise<unknown> = child.exited.then(exit => {
@@ -82,14 +84,14 @@ const xargs: Program = async (process, args) => {
 }
 
 /** The arguments for each command. The last batch may be empty. */
-async function* batchesOf(process: Process, options: Options, isByLines: boolean): AsyncGenerator<string[]> {
-  const end = options.has('0') ? '\0' : options.has('d') ? unescaped(options.value('d') ?? '', 'format') : undefined
-  const most = isByLines ? 1 : (options.number('n') ?? Number.POSITIVE_INFINITY)
+async function* batchesOf(process: Process, options: ParsedOptions, isByLines: boolean): AsyncGenerator<string[]> {
+  const end = options.has('0') ? '\0' : options.has('d') ? expandEscapes(options.value('d') ?? '', 'format') : undefined
+  const argsMax = isByLines ? 1 : (options.number('n') ?? Number.POSITIVE_INFINITY)
   let [batch, bytes, lineCount] = [[] as string[], 0, 0]
-  for await (const line of lines(process, process.file(0), end)) {
-    for (const word of end === undefined ? wordsOf(line, isByLines) : [line]) {
-      bytes += word.length + stringBytes
-      if (batch.push(word) < most && bytes < commandBytesMax) continue
+  for await (const line of iterateLines(process, process.file(0), end)) {
+    for (const word of end === undefined ? splitXargsLine(line, isByLines) : [line]) {
+      bytes += word.length + stringOverheadBytes
+      if (batch.push(word) < argsMax && bytes < commandBytesMax) continue
       yield batch
       ;[batch, bytes] = [[], 0]
     }
@@ -100,11 +102,11 @@ async function* batchesOf(process: Process, options: Options, isByLines: boolean
   yield batch
 }
 
-function wordsOf(line: string, isWhole: boolean): string[] {
-  const words = line.match(isWhole ? /[^ \t].*/g : /(?:"[^"]*"|'[^']*'|\\.|\S)+/g) ?? []
+function splitXargsLine(line: string, isWholeLine: boolean): string[] {
+  const words = line.match(isWholeLine ? /[^ \t].*/g : /(?:"[^"]*"|'[^']*'|\\.|\S)+/g) ?? []
   return words.map(word =>
     word.replace(/"([^"]*)"|'([^']*)'|\\(.)|['"]/g, (all, ...parts: (string | undefined)[]) => {
-      if (all.length === 1) throw new Failure(`unmatched ${all === '"' ? 'double' : 'single'} quote`)
+      if (all.length === 1) throw new ProgramError(`unmatched ${all === '"' ? 'double' : 'single'} quote`)
       return parts[0] ?? parts[1] ?? parts[2] ?? ''
     })
   )
@@ -112,16 +114,16 @@ function wordsOf(line: string, isWhole: boolean): string[] {
 
 /** The lock holders of each inode, and whether each holds it exclusively. All containers of a node share these locks. */
 const locks = new Map<number, Map<Stream, boolean>>()
-const unlocked = new Condition()
+const unlocked = new ConditionVariable()
 
 const flock: Program = async (process, args) => {
   const options = parseOptions(args, '+ s|shared x|e|exclusive u|unlock n|nb|nonblock w|wait|timeout= E|conflict-exit-code=')
-  const [name, ...rest] = options.expect(1)
+  const [name, ...rest] = options.expectOperands(1)
   const isFolder = (await process.stat(name))?.isDirectory === true
-  if (isFolder) throw new Failure(`${name}: kabuki's simulated shell locks files, not directories`, 2)
-  const open = async (): Promise<Stream> => process.keep(await process.open(name, (await process.stat(name)) ? 'read' : 'append'))
-  const stream = rest.length === 0 ? process.file(Number(name)) : await trying(`cannot open lock file ${name}`, open())
-  if (!(stream instanceof FileStream)) throw new Failure(`${name}: Bad file descriptor`)
+  if (isFolder) throw new ProgramError(`${name}: kabuki's simulated shell locks files, not directories`, 2)
+  const open = async (): Promise<Stream> => process.adoptStream(await process.open(name, (await process.stat(name)) ? 'read' : 'append'))
+  const stream = rest.length === 0 ? process.file(Number(name)) : await withErrorContext(`cannot open lock file ${name}`, open())
+  if (!(stream instanceof FileStream)) throw new ProgramError(`${name}: Bad file descriptor`)
   const { id } = stream.node
   const unlock = (): void => {
     locks.get(id)?.delete(stream)
@@ -129,12 +131,13 @@ const flock: Program = async (process, args) => {
     unlocked.notify()
   }
   if (options.has('u')) return unlock()
-  const isAlone = !options.has('s')
-  const isFree = (): boolean => [...(locks.get(id) ?? [])].every(([other, isOtherAlone]) => other === stream || !(isAlone || isOtherAlone))
-  const isLocked = await process.within((options.number('w') ?? Number.POSITIVE_INFINITY) * 1000, async signal => {
+  const isExclusive = !options.has('s')
+  const isFree = (): boolean =>
+    [...(locks.get(id) ?? [])].every(([other, isOtherExclusive]) => other === stream || !(isExclusive || isOtherExclusive))
+  const isLocked = await process.withTimeout((options.number('w') ?? Number.POSITIVE_INFINITY) * 1000, async signal => {
     while (!isFree() && !options.has('n') && !signal.aborted) await unlocked.wait(signal)
     if (!isFree() || process.signal.aborted) return false
-    locks.set(id, (locks.get(id) ?? new Map<Stream, boolean>()).set(stream, isAlone))
+    locks.set(id, (locks.get(id) ?? new Map<Stream, boolean>()).set(stream, isExclusive))
     stream.onClose = unlock
     return true
   })
@@ -157,37 +160,38 @@ export async function hasCapability({ table }: Process, bit: number): Promise<bo
   return ((BigInt(`0x${bits}`) >> BigInt(bit)) & 1n) === 1n
 }
 
-export const mayMount = async (process: Process): Promise<boolean> => (process.host.run.uid ?? 0) === 0 && hasCapability(process, sysAdmin)
+export const canMount = async (process: Process): Promise<boolean> =>
+  (process.host.run.uid ?? 0) === 0 && hasCapability(process, capSysAdmin)
 
 /** The command is a child, so that the container's first process keeps its root. */
-function runIn(process: Process, view: Process['view'], argv: readonly string[]): Promise<number> {
+function runWithRoot(process: Process, view: Process['view'], argv: readonly string[]): Promise<number> {
   return process.wait(spawn(process, argv.length > 0 ? argv : ['sh'], child => Object.assign(child, { view, cwd: '/' })).exited)
 }
 
 const chroot: Program = async (process, args) => {
-  const [folder, ...argv] = parseOptions(args, '+').expect(1)
-  const spot = process.fs.spotOf(process.path(folder))
-  const why = (process.host.run.uid ?? 0) !== 0 ? 'Operation not permitted' : 'No such file or directory'
-  if ((process.host.run.uid ?? 0) !== 0 || spot?.node.kind !== 'directory')
-    throw new Failure(`cannot change root directory to '${folder}': ${why}`, 125)
-  return runIn(process, process.fs.rootedAt(spot), argv)
+  const [folder, ...argv] = parseOptions(args, '+').expectOperands(1)
+  const location = process.fs.locate(process.path(folder))
+  const reason = (process.host.run.uid ?? 0) !== 0 ? 'Operation not permitted' : 'No such file or directory'
+  if ((process.host.run.uid ?? 0) !== 0 || location?.node.kind !== 'directory')
+    throw new ProgramError(`cannot change root directory to '${folder}': ${reason}`, 125)
+  return runWithRoot(process, process.fs.chroot(location), argv)
 }
 
 /** Only the mount namespace has an effect here. With `hostPID`, Linux shows the node's root at /proc/1/root. */
 const nsenter: Program = async (process, args) => {
   const options = parseOptions(args, '+ t|target= m mount? a|all u uts? i ipc? n net? p pid?')
-  if (!options.has('t') && !options.value('mount')) throw new Failure('no target PID specified for --target')
+  if (!options.has('t') && !options.value('mount')) throw new ProgramError('no target PID specified for --target')
   const path = options.value('mount') || `/proc/${options.value('t')}/ns/mnt`
-  if (!(await hasCapability(process, sysAdmin))) throw new Failure(`cannot open ${path}: Permission denied`)
-  if (!options.has('m', 'mount', 'a')) return runIn(process, process.view, options.operands)
-  const entered = [`/proc/1/root${path}`, path].map(at => namespaceOf(process.fs.spotOf(at)?.node)).find(found => found !== undefined)
-  if (entered === undefined) throw new Failure(`cannot open ${path}: No such file or directory`)
-  return runIn(process, process.fs.rootedAt(entered.spot), options.operands)
+  if (!(await hasCapability(process, capSysAdmin))) throw new ProgramError(`cannot open ${path}: Permission denied`)
+  if (!options.has('m', 'mount', 'a')) return runWithRoot(process, process.view, options.operands)
+  const entered = [`/proc/1/root${path}`, path].map(at => mountNamespaceOf(process.fs.locate(at)?.node)).find(found => found !== undefined)
+  if (entered === undefined) throw new ProgramError(`cannot open ${path}: No such file or directory`)
+  return runWithRoot(process, process.fs.chroot(entered.rootLocation), options.operands)
 }
 
 const which: Program = async (process, args) => {
   let code = 0
-  for (const name of parseOptions(args, '').expect(1)) {
+  for (const name of parseOptions(args, '').expectOperands(1)) {
     const path = await findExecutable(process, name)
     if (path === undefined) code = 1
     else await process.print(`${path}\n`)
@@ -200,12 +204,12 @@ export const launcherPrograms: Readonly<Record<string, Program>> = {
   sleep: (process, args) =>
     process.sleep(
       parseOptions(args, '')
-        .expect(1)
+        .expectOperands(1)
         .reduce((sum, text) => sum + parseDurationMs(text), 0)
     ),
   nohup: (process, args) => {
     process.handlers.set('HUP', 'ignore')
-    return exec(process, parseOptions(args, '+').expect(1))
+    return exec(process, parseOptions(args, '+').expectOperands(1))
   },
   busybox: async (process, [name, ...args]) => {
     if (name === undefined) return process.print('BusyBox (simulated by kabuki)\nUsage: busybox [function [arguments]...]\n')

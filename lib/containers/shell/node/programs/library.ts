@@ -6,10 +6,10 @@
 
 import type { ExecResult, IFileSystem } from 'just-bash'
 import { FileView } from '../../../filesystem/index.js'
-import { decoded, encoded, fromBuffer, toBuffer } from '../system/bytes.js'
-import { Failure } from '../system/failures.js'
+import { fromBuffer, fromByteString, toBuffer, toByteString } from '../system/bytes.js'
+import { ProgramError } from '../system/failures.js'
 import { isDescriptorPath } from '../system/open-files.js'
-import { type Options, parseOptions } from '../system/options.js'
+import { type ParsedOptions, parseOptions } from '../system/options.js'
 import type { Process, Program } from '../system/process.js'
 import { readFile } from '../system/readers.js'
 
@@ -24,55 +24,61 @@ const executionLimits = {
   maxJqIterations: 1 << 20
 }
 
-async function runInLibrary(process: Process, name: string, args: readonly string[], stdin: string): Promise<ExecResult> {
+async function runInJustBash(process: Process, name: string, args: readonly string[], stdin: string): Promise<ExecResult> {
   const { Bash, InMemoryFs, stdoutAsBytes, latin1FromBytes } = await process.wait(import('just-bash'))
   const piped = new InMemoryFs()
   for (const path of args.filter(isDescriptorPath)) await piped.writeFile(path, toBuffer(await readFile(process, path)))
   const fs = Object.fromEntries(
     Object.getOwnPropertyNames(FileView.prototype).map(method => {
-      const call = (...given: unknown[]): unknown => {
-        const files = typeof given[0] === 'string' && isDescriptorPath(given[0]) && method in piped ? piped : process.fs
-        return Reflect.apply(Reflect.get(files, method), files, given)
+      const call = (...callArgs: unknown[]): unknown => {
+        const files = typeof callArgs[0] === 'string' && isDescriptorPath(callArgs[0]) && method in piped ? piped : process.fs
+        return Reflect.apply(Reflect.get(files, method), files, callArgs)
       }
       return [method, call]
     })
   ) as unknown as IFileSystem
-  const env = Object.fromEntries([...process.env].map(([key, value]) => [decoded(key), decoded(value)]))
+  const env = Object.fromEntries([...process.env].map(([key, value]) => [fromByteString(key), fromByteString(value)]))
   // `defenseInDepth` would modify the globals of the whole thread.
-  const bash = new Bash({ fs, cwd: decoded(process.cwd), env: { ...env, PATH: '/bin' }, executionLimits, defenseInDepth: false })
+  const bash = new Bash({ fs, cwd: fromByteString(process.cwd), env: { ...env, PATH: '/bin' }, executionLimits, defenseInDepth: false })
   const result = await process.wait(
-    bash.exec(`${name} > ${outputPath}`, { args: args.map(decoded), stdin, stdinKind: 'bytes', signal: process.signal })
+    bash.exec(`${name} > ${outputPath}`, { args: args.map(fromByteString), stdin, stdinKind: 'bytes', signal: process.signal })
   )
   const written = fromBuffer(await piped.readFileBuffer(outputPath).catch(() => new Uint8Array(0)))
   return { ...result, stdout: written + latin1FromBytes(stdoutAsBytes(result)) }
 }
 
-async function tell(process: Process, { stdout, stderr, exitCode }: ExecResult): Promise<number> {
+async function printResult(process: Process, { stdout, stderr, exitCode }: ExecResult): Promise<number> {
   await process.print(stdout)
-  await process.warn(encoded(stderr))
+  await process.warn(toByteString(stderr))
   return exitCode
 }
 
 /** Converts parsed options back to separate arguments, using the first declared name of each. */
-const spelled = ({ given }: Options, declared: string): string[] =>
-  given.flatMap(([name, value]) => [
+const toCanonicalArgs = ({ entries }: ParsedOptions, optionSpec: string): string[] =>
+  entries.flatMap(([name, value]) => [
     `${name.length > 1 ? '--' : '-'}${name}`,
-    ...(new RegExp(`(^| )${name}(\\|\\S+)?=`).test(declared) ? [value] : [])
+    ...(new RegExp(`(^| )${name}(\\|\\S+)?=`).test(optionSpec) ? [value] : [])
   ])
 
 /**
- * `leading` is the number of operands that precede the file names. The program reads standard input if no file is
- * given, unless `leading` is undefined.
+ * `leadingOperands` is the number of operands that precede the file names. The program reads standard input if no file
+ * is given, unless `leadingOperands` is undefined.
  */
-const provided =
-  (name: string, declared: string, leading: number | undefined): Program =>
+const wrapProgram =
+  (name: string, optionSpec: string, leadingOperands: number | undefined): Program =>
   async (process, args) => {
-    const options = parseOptions(args, declared)
+    const options = parseOptions(args, optionSpec)
     const { operands } = options
-    const readsInput = operands.includes('-') || (leading !== undefined && operands.length <= leading && !options.has('null-input'))
-    return tell(
+    const readsInput =
+      operands.includes('-') || (leadingOperands !== undefined && operands.length <= leadingOperands && !options.has('null-input'))
+    return printResult(
       process,
-      await runInLibrary(process, name, [...spelled(options, declared), ...operands], readsInput ? await readFile(process, '-') : '')
+      await runInJustBash(
+        process,
+        name,
+        [...toCanonicalArgs(options, optionSpec), ...operands],
+        readsInput ? await readFile(process, '-') : ''
+      )
     )
   }
 
@@ -80,56 +86,60 @@ const jqOptions = 'r|raw-output j|join-output c|compact-output e|exit-status s|s
 
 /** The jq of just-bash does not support `--arg`, so the variables are bound in the filter instead. */
 const jq: Program = (process, args) => {
-  const left = [...args]
+  const remaining = [...args]
   let bindings = ''
-  for (let at = left.findIndex(arg => /^--arg(json)?$/.test(arg)); at >= 0; at = left.findIndex(arg => /^--arg(json)?$/.test(arg))) {
-    const [option, name, value] = left.splice(at, 3)
-    if (value === undefined) throw new Failure(`${option} takes two parameters`, 2)
+  for (
+    let at = remaining.findIndex(arg => /^--arg(json)?$/.test(arg));
+    at >= 0;
+    at = remaining.findIndex(arg => /^--arg(json)?$/.test(arg))
+  ) {
+    const [option, name, value] = remaining.splice(at, 3)
+    if (value === undefined) throw new ProgramError(`${option} takes two parameters`, 2)
     bindings += `(${JSON.stringify(value)}${option === '--arg' ? '' : ' | fromjson'}) as $${name} | `
   }
-  const options = parseOptions(left, jqOptions)
+  const options = parseOptions(remaining, jqOptions)
   const [filter = '.', ...files] = options.operands
-  return provided('jq', jqOptions, 1)(process, [...spelled(options, jqOptions), '--', bindings + filter, ...files])
+  return wrapProgram('jq', jqOptions, 1)(process, [...toCanonicalArgs(options, jqOptions), '--', bindings + filter, ...files])
 }
 
 const tarOptions =
   'c|create x|extract|get t|list z|gzip|gunzip v|verbose m|touch p|preserve-permissions|same-permissions O|to-stdout k|keep-old-files f|file= C|directory= exclude= strip-components='
 /** These options are accepted and ignored. Extracted files always belong to the current user and overwrite existing files. */
-const heldTarOptions = 'no-same-permissions o|no-same-owner numeric-owner overwrite'
+const ignoredTarOptions = 'no-same-permissions o|no-same-owner numeric-owner overwrite'
 
 const tar: Program = async (process, args) => {
   const [first = '', ...rest] = args
   // In tar's traditional syntax, the first argument holds the option letters, and their values follow in the same order.
-  const old = first.startsWith('-')
+  const leadingArgs = first.startsWith('-')
     ? [first]
     : [...first].flatMap(letter => [`-${letter}`, ...('fC'.includes(letter) ? rest.splice(0, 1) : [])])
-  const options = parseOptions([...old, ...rest], `${tarOptions} ${heldTarOptions}`)
-  const given = options.given.flatMap(([name, value]) => {
+  const options = parseOptions([...leadingArgs, ...rest], `${tarOptions} ${ignoredTarOptions}`)
+  const flags = options.entries.flatMap(([name, value]) => {
     if (/^(o|no-same-permissions|numeric-owner|overwrite)$/.test(name)) return []
     return name.length > 1 ? [`--${name}=${value}`] : [`-${name}`, ...('fC'.includes(name) ? [value] : [])]
   })
   const stdin = !options.has('c') && (options.value('f') ?? '-') === '-' ? await readFile(process, '-') : ''
   const names = options.operands
   if (options.has('c') && names.length > 0 && names.every(name => name.startsWith('/'))) {
-    await process.complain("removing leading '/' from member names")
-    return tell(
+    await process.printError("removing leading '/' from member names")
+    return printResult(
       process,
-      await runInLibrary(process, 'tar', [...given, '-C', '/', ...names.map(name => name.replace(/^\/+/, '') || '.')], '')
+      await runInJustBash(process, 'tar', [...flags, '-C', '/', ...names.map(name => name.replace(/^\/+/, '') || '.')], '')
     )
   }
-  const result = await runInLibrary(process, 'tar', [...given, ...names], stdin)
-  if (!result.stderr.includes(': unsafe symlink target')) return tell(process, result)
+  const result = await runInJustBash(process, 'tar', [...flags, ...names], stdin)
+  if (!result.stderr.includes(': unsafe symlink target')) return printResult(process, result)
   // just-bash skips symlinks that point upwards. `-P` allows them, but also allows unsafe member names, so use it only
   // if no member name escapes the directory.
-  const listed = await runInLibrary(
+  const listed = await runInJustBash(
     process,
     'tar',
-    [...given.filter(arg => arg !== '-v').map(arg => (arg === '-x' ? '-t' : arg)), ...names],
+    [...flags.filter(arg => arg !== '-v').map(arg => (arg === '-x' ? '-t' : arg)), ...names],
     stdin
   )
-  return tell(
+  return printResult(
     process,
-    /^\/|(^|\/)\.\.(\/|$)/m.test(listed.stdout) ? result : await runInLibrary(process, 'tar', [...given, '-P', ...names], stdin)
+    /^\/|(^|\/)\.\.(\/|$)/m.test(listed.stdout) ? result : await runInJustBash(process, 'tar', [...flags, '-P', ...names], stdin)
   )
 }
 
@@ -152,7 +162,9 @@ const declarations: Readonly<Record<string, readonly [declared: string, leading?
   file: ['b|brief i|mime L|dereference']
 }
 
-export const libraryPrograms: Readonly<Record<string, Program>> = {
+export const justBashPrograms: Readonly<Record<string, Program>> = {
   ...{ tar, jq },
-  ...Object.fromEntries(Object.entries(declarations).map(([name, [declared, leading]]) => [name, provided(name, declared, leading)]))
+  ...Object.fromEntries(
+    Object.entries(declarations).map(([name, [optionSpec, leadingOperands]]) => [name, wrapProgram(name, optionSpec, leadingOperands)])
+  )
 }

@@ -2,10 +2,10 @@
 // shell has its commands. For any other package, the error explains how to give an image its own program.
 
 import type { Program } from '../system/process.js'
-import { type Report, reporting } from './reports.js'
+import { bufferedProgram, type ProgramOutput } from './reports.js'
 
 /** The distribution packages whose commands this shell provides. */
-const packages: ReadonlySet<string> = new Set(
+const availablePackages: ReadonlySet<string> = new Set(
   (
     'curl wget bind-tools bind-utils bind9-host bind9-dnsutils dnsutils bash coreutils findutils grep sed gawk mawk tar gzip diffutils file tree jq less ' +
     'vim vim-tiny nano util-linux procps procps-ng psmisc net-tools iproute2 iproute netcat netcat-openbsd netcat-traditional nmap-ncat ncat ' +
@@ -13,68 +13,72 @@ const packages: ReadonlySet<string> = new Set(
   ).split(' ')
 )
 
-interface Manager {
+interface PackageManager {
   readonly name: string
   /** The subcommands that install packages. */
-  readonly installs: readonly string[]
+  readonly installVerbs: readonly string[]
   /** The subcommands that succeed without doing anything. */
-  readonly idle: readonly string[]
-  readonly known: (name: string) => string
-  readonly unknown: (name: string) => string
-  readonly closing: string
+  readonly noOpVerbs: readonly string[]
+  readonly formatInstalled: (name: string) => string
+  readonly formatNotFound: (name: string) => string
+  readonly summary: string
   readonly exitCode: number
 }
 
 const hint = 'this shell is simulated, and downloads nothing: kabuki up --image NAME=./program.mjs gives an image a program of its own'
 
-const managers: readonly Manager[] = [
+const managers: readonly PackageManager[] = [
   ...['apt-get', 'apt', 'aptitude'].map(name => ({
     name,
-    installs: ['install', 'reinstall'],
-    idle: ['update', 'upgrade', 'dist-upgrade', 'full-upgrade', 'clean', 'autoclean', 'autoremove', 'remove', 'purge'],
-    known: (one: string) => `${one} is already the newest version.\n`,
-    unknown: (one: string) => `E: Unable to locate package ${one}\n`,
-    closing: '0 upgraded, 0 newly installed, 0 to remove and 0 not upgraded.\n',
+    installVerbs: ['install', 'reinstall'],
+    noOpVerbs: ['update', 'upgrade', 'dist-upgrade', 'full-upgrade', 'clean', 'autoclean', 'autoremove', 'remove', 'purge'],
+    formatInstalled: (packageName: string) => `${packageName} is already the newest version.\n`,
+    formatNotFound: (packageName: string) => `E: Unable to locate package ${packageName}\n`,
+    summary: '0 upgraded, 0 newly installed, 0 to remove and 0 not upgraded.\n',
     exitCode: 100
   })),
   {
     name: 'apk',
-    installs: ['add'],
-    idle: ['update', 'upgrade', 'fix', 'del', 'cache'],
-    known: () => '',
-    unknown: one => `ERROR: unable to select packages:\n  ${one} (no such package):\n    required by: world[${one}]\n`,
-    closing: 'OK: nothing to download: this shell has these commands\n',
+    installVerbs: ['add'],
+    noOpVerbs: ['update', 'upgrade', 'fix', 'del', 'cache'],
+    formatInstalled: () => '',
+    formatNotFound: packageName =>
+      `ERROR: unable to select packages:\n  ${packageName} (no such package):\n    required by: world[${packageName}]\n`,
+    summary: 'OK: nothing to download: this shell has these commands\n',
     exitCode: 1
   },
   ...['yum', 'dnf', 'microdnf'].map(name => ({
     name,
-    installs: ['install'],
-    idle: ['update', 'upgrade', 'makecache', 'clean', 'remove', 'check-update'],
-    known: (one: string) => `Package ${one} is already installed.\n`,
-    unknown: (one: string) => `No match for argument: ${one}\nError: Unable to find a match: ${one}\n`,
-    closing: 'Nothing to do.\nComplete!\n',
+    installVerbs: ['install'],
+    noOpVerbs: ['update', 'upgrade', 'makecache', 'clean', 'remove', 'check-update'],
+    formatInstalled: (packageName: string) => `Package ${packageName} is already installed.\n`,
+    formatNotFound: (packageName: string) => `No match for argument: ${packageName}\nError: Unable to find a match: ${packageName}\n`,
+    summary: 'Nothing to do.\nComplete!\n',
     exitCode: 1
   }))
 ]
 
 /** These options control downloads and prompts, so they have no effect here. */
-const declared =
+const ignoredOptions =
   'y|yes|assume-yes|assumeyes q|quiet U|update|update-cache u|upgrade no-cache no-progress no-install-recommends nodocs t|virtual= o= setopt='
 
 export const packagePrograms: Readonly<Record<string, Program>> = Object.fromEntries(
-  managers.map(manager => [manager.name, reporting(declared, ({ host }, { operands }) => manage(manager, host.run.uid ?? 0, operands))])
+  managers.map(manager => [
+    manager.name,
+    bufferedProgram(ignoredOptions, ({ host }, { operands }) => runPackageManager(manager, host.run.uid ?? 0, operands))
+  ])
 )
 
-function manage(manager: Manager, uid: number, args: readonly string[]): Report {
-  const said = (stdout: string, stderr = '', exitCode = 0): Report => ({ stdout, stderr, exitCode })
-  const [verb = '', ...wanted] = args
-  const isInstall = manager.installs.includes(verb)
-  if (!isInstall && !manager.idle.includes(verb))
-    return said('', `${manager.name}: ${verb || 'this'} is not supported here: ${hint}\n`, manager.exitCode)
-  if (uid !== 0) return said('', `${manager.name}: Permission denied (are you root?)\n`, manager.exitCode)
-  if (!isInstall) return said(`${manager.name}: nothing to do: this simulated shell downloads nothing\n`)
-  const plain = wanted.map(name => name.replace(/[=<>~@/].*$/, ''))
-  const missing = plain.filter(name => !packages.has(name))
-  if (missing.length > 0) return said('', `${missing.map(manager.unknown).join('')}${manager.name}: ${hint}\n`, manager.exitCode)
-  return said(`${plain.map(manager.known).join('')}${manager.closing}`)
+function runPackageManager(manager: PackageManager, uid: number, args: readonly string[]): ProgramOutput {
+  const result = (stdout: string, stderr = '', exitCode = 0): ProgramOutput => ({ stdout, stderr, exitCode })
+  const [verb = '', ...requested] = args
+  const isInstall = manager.installVerbs.includes(verb)
+  if (!isInstall && !manager.noOpVerbs.includes(verb))
+    return result('', `${manager.name}: ${verb || 'this'} is not supported here: ${hint}\n`, manager.exitCode)
+  if (uid !== 0) return result('', `${manager.name}: Permission denied (are you root?)\n`, manager.exitCode)
+  if (!isInstall) return result(`${manager.name}: nothing to do: this simulated shell downloads nothing\n`)
+  const names = requested.map(name => name.replace(/[=<>~@/].*$/, ''))
+  const missing = names.filter(name => !availablePackages.has(name))
+  if (missing.length > 0) return result('', `${missing.map(manager.formatNotFound).join('')}${manager.name}: ${hint}\n`, manager.exitCode)
+  return result(`${names.map(manager.formatInstalled).join('')}${manager.summary}`)
 }

@@ -1,16 +1,16 @@
 // Programs that list processes and send them signals: ps, kill, pgrep, pkill, killall and pidof.
 
 import { getOwn } from '../../../../runtime/std/index.js'
-import { asLines, baseName, encoded } from '../system/bytes.js'
-import { Failure, unsupported } from '../system/failures.js'
-import { type Options, parseOptions } from '../system/options.js'
+import { baseName, joinLines, toByteString } from '../system/bytes.js'
+import { ProgramError, unsupported } from '../system/failures.js'
+import { type ParsedOptions, parseOptions } from '../system/options.js'
 import type { Process, Program } from '../system/process.js'
 import { readFile } from '../system/readers.js'
 import { Regex } from '../system/regex.js'
-import { signalName, signalNames, signalNumber, signalToSend } from '../system/signals.js'
-import { idOf, namesOf } from './files/modes.js'
+import { parseSendableSignal, signalName, signalNames, signalNumber } from '../system/signals.js'
+import { readAccountNames, resolveAccountId } from './files/modes.js'
 
-export interface Listed {
+export interface ProcessInfo {
   readonly pid: number
   readonly ppid: number
   readonly uid: number
@@ -18,55 +18,55 @@ export interface Listed {
 }
 
 /** Lists all processes that the container can see, starting with those of other containers. */
-export async function listProcesses({ host, table }: Process): Promise<readonly Listed[]> {
-  const others = (await host.owner.neighbours()).map(({ pid, uid, command }) => ({ pid, ppid: 0, uid, command: encoded(command) }))
-  const own = table.all().map(({ pid, parent, argv }) => {
-    const shown = (pid === table.firstPid && host.run.standsFor?.map(encoded)) || argv
+export async function listProcesses({ host, table }: Process): Promise<readonly ProcessInfo[]> {
+  const others = (await host.owner.neighbours()).map(({ pid, uid, command }) => ({ pid, ppid: 0, uid, command: toByteString(command) }))
+  const local = table.all().map(({ pid, parent, argv }) => {
+    const displayArgv = (pid === table.firstPid && host.run.standsFor?.map(toByteString)) || argv
     const ppid = parent?.pid ?? 0
-    return { pid, ppid, uid: host.run.uid ?? 0, command: shown.join(' ').replace(/\s/g, ' ') }
+    return { pid, ppid, uid: host.run.uid ?? 0, command: displayArgv.join(' ').replace(/\s/g, ' ') }
   })
-  return [...others, ...own]
+  return [...others, ...local]
 }
 
-const nameOf = ({ command }: Listed): string => baseName(command.split(' ', 1)[0] ?? '').replace(/:$/, '')
+const nameOf = ({ command }: ProcessInfo): string => baseName(command.split(' ', 1)[0] ?? '').replace(/:$/, '')
 
 /** Returns false if there is no such process. */
-async function send(process: Process, pid: number, signal: string): Promise<boolean> {
+async function sendSignal(process: Process, pid: number, signal: string): Promise<boolean> {
   const { table, host } = process
   // The image's program runs outside the shell, and the first process is only a placeholder for it.
   if (pid === table.firstPid && host.run.standsFor !== undefined) return signal === 'EXIT' || process.wait(host.owner.signalProgram(signal))
-  const own = table.get(pid)
-  own?.kill(signal)
-  process.check()
-  if (own !== undefined) return true
-  return signal === 'EXIT' ? (await listProcesses(process)).some(one => one.pid === pid) : process.host.owner.signal(pid, signal)
+  const local = table.get(pid)
+  local?.kill(signal)
+  process.throwIfKilled()
+  if (local !== undefined) return true
+  return signal === 'EXIT' ? (await listProcesses(process)).some(item => item.pid === pid) : process.host.owner.signal(pid, signal)
 }
 
 /** Rewrites a leading `-9` or `-TERM` as `--signal 9` or `--signal TERM`. */
-const withSignal = ([first = '', ...rest]: readonly string[]): readonly string[] =>
+const normalizeSignalOption = ([first = '', ...rest]: readonly string[]): readonly string[] =>
   /^-(\d+|[A-Za-z]{3,}\d?)$/.test(first) && (signalName(first.slice(1)) !== undefined || /^-(\d|SIG)/.test(first))
     ? ['--signal', first.slice(1), ...rest]
     : [first, ...rest].slice(first === '' ? 1 : 0)
 
-/** `jobOf` resolves a job spec such as `%1` to a PID. */
-export async function kill(process: Process, args: readonly string[], jobOf?: (name: string) => number | undefined): Promise<number> {
-  const options = parseOptions(withSignal(args), '+ s|n|signal= l')
+/** `pidOfJob` resolves a job spec such as `%1` to a PID. */
+export async function kill(process: Process, args: readonly string[], pidOfJob?: (name: string) => number | undefined): Promise<number> {
+  const options = parseOptions(normalizeSignalOption(args), '+ s|n|signal= l')
   if (options.has('l')) {
-    const named = options.operands.map(text =>
-      /^\d+$/.test(text) ? signalToSend(String(Number(text) & 127)) : signalNumber(signalToSend(text))
+    const translated = options.operands.map(text =>
+      /^\d+$/.test(text) ? parseSendableSignal(String(Number(text) & 127)) : signalNumber(parseSendableSignal(text))
     )
-    return process.print(asLines(named.length > 0 ? named : [signalNames.slice(1).join(' ')])).then(() => 0)
+    return process.print(joinLines(translated.length > 0 ? translated : [signalNames.slice(1).join(' ')])).then(() => 0)
   }
-  const signal = signalToSend(options.value('s') ?? 'TERM')
+  const signal = parseSendableSignal(options.value('s') ?? 'TERM')
   let code = 0
-  for (const target of options.expect(1)) {
+  for (const target of options.expectOperands(1)) {
     if (/^-\d+$/.test(target)) throw unsupported(`a group of processes (${target})`)
     if (target === '0') {
       // Without job control, a session is a single process group. The sender is signalled last, because the signal may kill it.
-      const group = process.table.all().filter(one => one.session === process.session && one !== process)
-      for (const one of [...group.reverse(), process]) one.kill(signal)
-      process.check()
-    } else if (!(await send(process, Number(target.startsWith('%') ? jobOf?.(target) : target), signal))) {
+      const group = process.table.all().filter(item => item.session === process.session && item !== process)
+      for (const item of [...group.reverse(), process]) item.kill(signal)
+      process.throwIfKilled()
+    } else if (!(await sendSignal(process, Number(target.startsWith('%') ? pidOfJob?.(target) : target), signal))) {
       await process.warn(`kill: (${target}) - No such process\n`)
       code = 1
     }
@@ -81,68 +81,69 @@ const columns: Readonly<Record<string, readonly [head: string, width: number]>> 
 
 /** Like BusyBox's ps, this lists all processes regardless of options such as `a` and `x`. CPU time is not tracked. */
 const ps: Program = async (process, args) => {
-  const given = args.map((arg, at) => (at === 0 && /^[auxwef]+o?$/.test(arg) ? `-${arg}` : arg))
-  const options = parseOptions(given, 'a u x w e A f o|format= p|pid= no-headers')
-  options.expect(0, 0)
-  const users = await namesOf(process, 'user')
+  const normalizedArgs = args.map((arg, at) => (at === 0 && /^[auxwef]+o?$/.test(arg) ? `-${arg}` : arg))
+  const options = parseOptions(normalizedArgs, 'a u x w e A f o|format= p|pid= no-headers')
+  options.expectOperands(0, 0)
+  const users = await readAccountNames(process, 'user')
   const pids = options.value('p')?.split(',').map(Number)
-  const shown = (await listProcesses(process)).filter(({ pid }) => pids?.includes(pid) !== false)
-  const wanted = (options.values('o').join(',') || 'pid,user,time,args').split(',').map(text => {
+  const selected = (await listProcesses(process)).filter(({ pid }) => pids?.includes(pid) !== false)
+  const selectedColumns = (options.values('o').join(',') || 'pid,user,time,args').split(',').map(text => {
     const [name = '', title] = text.split('=')
     const [head, width = 0] = getOwn(columns, name) ?? []
     if (head === undefined) throw unsupported(`the column ${name}`)
     return { name, head: title ?? head, width }
   })
-  const line = (cellOf: (column: (typeof wanted)[number]) => string | number): string =>
-    wanted
-      .map(one => (one.width < 0 ? String(cellOf(one)).padEnd(-one.width) : String(cellOf(one)).padStart(one.width)))
+  const line = (cellOf: (column: (typeof selectedColumns)[number]) => string | number): string =>
+    selectedColumns
+      .map(item => (item.width < 0 ? String(cellOf(item)).padEnd(-item.width) : String(cellOf(item)).padStart(item.width)))
       .join(' ')
       .trimEnd()
   const head = options.has('o') ? line(({ head }) => head) : 'PID   USER     TIME  COMMAND'
-  const rows = shown.map(one => {
-    const cells = { pid: one.pid, ppid: one.ppid, user: users.get(one.uid) ?? one.uid, time: '0:00', stat: 'S', comm: nameOf(one) }
-    return line(({ name }) => cells[name as keyof typeof cells] ?? one.command)
+  const rows = selected.map(item => {
+    const cells = { pid: item.pid, ppid: item.ppid, user: users.get(item.uid) ?? item.uid, time: '0:00', stat: 'S', comm: nameOf(item) }
+    return line(({ name }) => cells[name as keyof typeof cells] ?? item.command)
   })
-  await process.print(asLines(head === '' || options.has('no-headers') ? rows : [head, ...rows]))
-  return shown.length > 0 ? 0 : 1
+  await process.print(joinLines(head === '' || options.has('no-headers') ? rows : [head, ...rows]))
+  return selected.length > 0 ? 0 : 1
 }
 
 const searchOptions = 'f|full x|exact i|ignore-case n|newest o|oldest v|inverse P|parent= u|U|euid|uid='
 
-async function search(process: Process, options: Options): Promise<readonly Listed[]> {
-  const [source] = options.expect(0, 1) as readonly string[]
-  if (source === undefined && !options.has('P', 'u')) throw new Failure('no matching criteria specified', 2)
+async function findProcesses(process: Process, options: ParsedOptions): Promise<readonly ProcessInfo[]> {
+  const [source] = options.expectOperands(0, 1) as readonly string[]
+  if (source === undefined && !options.has('P', 'u')) throw new ProgramError('no matching criteria specified', 2)
   const regex = new Regex(source ?? '', 'extended', options.has('i'), inner => (options.has('x') ? `^(?:${inner})$` : inner))
   const [ppid, user] = [options.number('P'), options.value('u')]
-  const uid = user === undefined ? undefined : await idOf(process, 'user', user)
-  const isMeant = (one: Listed): boolean =>
-    regex.test(options.has('f') ? one.command : nameOf(one)) && (ppid ?? one.ppid) === one.ppid && (uid ?? one.uid) === one.uid
-  const all = (await listProcesses(process)).filter(one => one.pid !== process.pid && isMeant(one) !== options.has('v'))
+  const uid = user === undefined ? undefined : await resolveAccountId(process, 'user', user)
+  const isMatch = (item: ProcessInfo): boolean =>
+    regex.test(options.has('f') ? item.command : nameOf(item)) && (ppid ?? item.ppid) === item.ppid && (uid ?? item.uid) === item.uid
+  const all = (await listProcesses(process)).filter(item => item.pid !== process.pid && isMatch(item) !== options.has('v'))
   return options.has('n') ? all.slice(-1) : options.has('o') ? all.slice(0, 1) : all
 }
 
 const pgrep: Program = async (process, args) => {
   const options = parseOptions(args, `${searchOptions} c|count l|list-name a|list-full`)
-  const found = await search(process, options)
-  const line = (one: Listed): string => `${one.pid}${options.has('a') ? ` ${one.command}` : options.has('l') ? ` ${nameOf(one)}` : ''}`
-  await process.print(asLines(options.has('c') ? [found.length] : found.map(line)))
+  const found = await findProcesses(process, options)
+  const line = (item: ProcessInfo): string =>
+    `${item.pid}${options.has('a') ? ` ${item.command}` : options.has('l') ? ` ${nameOf(item)}` : ''}`
+  await process.print(joinLines(options.has('c') ? [found.length] : found.map(line)))
   return found.length > 0 ? 0 : 1
 }
 
 const pkill: Program = async (process, args) => {
-  const options = parseOptions(withSignal(args), `${searchOptions} signal=`)
-  const found = await search(process, options)
-  for (const { pid } of found) await send(process, pid, signalToSend(options.value('signal') ?? 'TERM'))
+  const options = parseOptions(normalizeSignalOption(args), `${searchOptions} signal=`)
+  const found = await findProcesses(process, options)
+  for (const { pid } of found) await sendSignal(process, pid, parseSendableSignal(options.value('signal') ?? 'TERM'))
   return found.length > 0 ? 0 : 1
 }
 
 const killall: Program = async (process, args) => {
-  const options = parseOptions(withSignal(args), 's|signal= q|quiet')
+  const options = parseOptions(normalizeSignalOption(args), 's|signal= q|quiet')
   let code = 0
-  for (const name of options.expect(1)) {
-    const found = (await listProcesses(process)).filter(one => one.pid !== process.pid && nameOf(one) === name)
-    for (const { pid } of found) await send(process, pid, signalToSend(options.value('s') ?? 'TERM'))
-    if (found.length === 0 && !options.has('q')) await process.complain(`${name}: no process killed`)
+  for (const name of options.expectOperands(1)) {
+    const found = (await listProcesses(process)).filter(item => item.pid !== process.pid && nameOf(item) === name)
+    for (const { pid } of found) await sendSignal(process, pid, parseSendableSignal(options.value('s') ?? 'TERM'))
+    if (found.length === 0 && !options.has('q')) await process.printError(`${name}: no process killed`)
     if (found.length === 0) code = 1
   }
   return code
@@ -151,13 +152,14 @@ const killall: Program = async (process, args) => {
 /** pidof also scans /proc, which lists the node's processes after nsenter. */
 const pidof: Program = async (process, args) => {
   const options = parseOptions(args, 's')
-  const all = new Map((await listProcesses(process)).map(one => [one.pid, one]))
+  const all = new Map((await listProcesses(process)).map(item => [item.pid, item]))
   for (const entry of await process.list('/proc').catch(() => [])) {
     const line = /^\d+$/.test(entry) ? await readFile(process, `/proc/${entry}/cmdline`).catch(() => '') : ''
-    const isOwnFirst = line.slice(0, -1) === (process.host.run.standsFor ?? process.host.run.argv).map(encoded).join('\0')
-    if (line !== '' && !isOwnFirst) all.set(Number(entry), { pid: Number(entry), ppid: 0, uid: 0, command: line.replaceAll('\0', ' ') })
+    const isContainerInit = line.slice(0, -1) === (process.host.run.standsFor ?? process.host.run.argv).map(toByteString).join('\0')
+    if (line !== '' && !isContainerInit)
+      all.set(Number(entry), { pid: Number(entry), ppid: 0, uid: 0, command: line.replaceAll('\0', ' ') })
   }
-  const pids = [...all.values()].filter(one => options.operands.includes(nameOf(one))).map(({ pid }) => pid)
+  const pids = [...all.values()].filter(item => options.operands.includes(nameOf(item))).map(({ pid }) => pid)
   if (pids.length > 0)
     await process.print(
       `${pids

@@ -1,27 +1,27 @@
 // Support for programs that read no input and produce all of their text output at once, such as mount, ip and dig.
 
-import { decoded, encoded } from '../system/bytes.js'
-import { type Options, parseOptions } from '../system/options.js'
+import { fromByteString, toByteString } from '../system/bytes.js'
+import { type ParsedOptions, parseOptions } from '../system/options.js'
 import type { Process, Program } from '../system/process.js'
 
-export interface Report {
+export interface ProgramOutput {
   readonly stdout: string
   readonly stderr: string
   readonly exitCode: number
 }
 
-export const done = (stdout = '', exitCode = 0): Report => ({ stdout, stderr: '', exitCode })
-export const failed = (stderr: string, exitCode = 1): Report => ({ stdout: '', stderr: `${stderr}\n`, exitCode })
+export const stdoutResult = (stdout = '', exitCode = 0): ProgramOutput => ({ stdout, stderr: '', exitCode })
+export const errorResult = (stderr: string, exitCode = 1): ProgramOutput => ({ stdout: '', stderr: `${stderr}\n`, exitCode })
 
-/** Creates a program from a function that returns its output. `declared` lists its options in the format of `parseOptions`. */
-export const reporting =
-  (declared: string, report: (process: Process, options: Options) => Report | Promise<Report>): Program =>
+/** Creates a program from a function that returns its output. `optionSpec` lists its options in the format of `parseOptions`. */
+export const bufferedProgram =
+  (optionSpec: string, run: (process: Process, options: ParsedOptions) => ProgramOutput | Promise<ProgramOutput>): Program =>
   async (process, args) => {
-    const { stdout, stderr, exitCode } = await report(process, parseOptions(args.map(decoded), declared))
-    await process.print(encoded(stdout))
-    await process.warn(encoded(stderr))
+    const { stdout, stderr, exitCode } = await run(process, parseOptions(args.map(fromByteString), optionSpec))
+    await process.print(toByteString(stdout))
+    await process.warn(toByteString(stderr))
     return exitCode
   }
 
 /** The absolute path of an operand, without `.` and `..`. */
-export const pathOf = ({ fs, cwd }: Process, operand: string): string => fs.resolvePath(decoded(cwd), operand)
+export const absolutePathOf = ({ fs, cwd }: Process, operand: string): string => fs.resolvePath(fromByteString(cwd), operand)

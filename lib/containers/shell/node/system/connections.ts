@@ -2,14 +2,14 @@
 // port's owner resolves DNS names.
 
 import * as net from 'node:net'
-import { type DnsAnswer, type DnsQuestion, namesToTry, readResolvConf } from '../../../../io/dns/index.js'
+import { type DnsQuestion, type DnsResponse, namesToTry, readResolvConf } from '../../../../io/dns/index.js'
 import { bind, connectTimeoutMs, loopback, synTimeoutMs } from '../../../../io/network/index.js'
 import type { SocketAddress, Transport } from '../../../../io/sockets/index.js'
-import { exchange, type Work } from '../../../../io/sockets/node/index.js'
+import { type CancellableOperation, exchange } from '../../../../io/sockets/node/index.js'
 import { fromBuffer, toBuffer } from './bytes.js'
 import { systemError } from './failures.js'
 import type { Process } from './process.js'
-import { Condition, Device, pieceBytes, Stream, unlessAborted } from './streams.js'
+import { ConditionVariable, Device, Stream, streamChunkBytes, unlessAborted } from './streams.js'
 
 const backlogMax = 128
 
@@ -19,30 +19,36 @@ export async function resolve(process: Process, name: string): Promise<{ name: s
   if (net.isIP(bare) !== 0) return { name, addresses: [bare] }
   if (name === 'localhost') return { name, addresses: [loopback] }
   const hosts = await process.fs.readFile('/etc/hosts').catch(() => '')
-  const known = hosts.split('\n').map(line => line.replace(/#.*/, '').trim().split(/\s+/))
-  const named = known.filter(([address = '', ...names]) => net.isIP(address) !== 0 && names.includes(name)).map(([address = '']) => address)
-  const own = named.find(net.isIPv4) ?? named[0]
-  if (own !== undefined) return { name, addresses: [own] }
-  const four = await search(process, { name, type: 'A' })
-  const isNone = four.answer.status === 'NOERROR' && !four.answer.records.some(record => 'address' in record)
-  const found = isNone ? await search(process, { name, type: 'AAAA' }) : four
-  return { name: found.name, addresses: found.answer.records.flatMap(record => ('address' in record ? [record.address] : [])) }
+  const hostsEntries = hosts.split('\n').map(line => line.replace(/#.*/, '').trim().split(/\s+/))
+  const matching = hostsEntries
+    .filter(([address = '', ...names]) => net.isIP(address) !== 0 && names.includes(name))
+    .map(([address = '']) => address)
+  const hostsAddress = matching.find(net.isIPv4) ?? matching[0]
+  if (hostsAddress !== undefined) return { name, addresses: [hostsAddress] }
+  const ipv4Result = await searchDns(process, { name, type: 'A' })
+  const hasNoIpv4 = ipv4Result.response.status === 'NOERROR' && !ipv4Result.response.records.some(record => 'address' in record)
+  const found = hasNoIpv4 ? await searchDns(process, { name, type: 'AAAA' }) : ipv4Result
+  return { name: found.name, addresses: found.response.records.flatMap(record => ('address' in record ? [record.address] : [])) }
 }
 
 /** Looks up a name using the search list in resolv.conf. */
-export async function search(process: Process, { name, type }: DnsQuestion): Promise<{ name: string; answer: DnsAnswer }> {
+export async function searchDns(process: Process, { name, type }: DnsQuestion): Promise<{ name: string; response: DnsResponse }> {
   const conf = await process.fs.readFile('/etc/resolv.conf').catch(() => '')
-  let answer: DnsAnswer = { status: 'NXDOMAIN', records: [], additional: [] }
+  let response: DnsResponse = { status: 'NXDOMAIN', records: [], additional: [] }
   for (const candidate of namesToTry(name, readResolvConf(conf))) {
     const next = await process.wait(process.host.owner.lookup({ name: candidate, type }))
-    if (next.records.length > 0) return { name: candidate, answer: next }
+    if (next.records.length > 0) return { name: candidate, response: next }
     // A later candidate may still have the record. If none does, prefer NOERROR to an error, and an error to NXDOMAIN.
-    if (next.status === 'NOERROR' || answer.status === 'NXDOMAIN') answer = next
+    if (next.status === 'NOERROR' || response.status === 'NXDOMAIN') response = next
   }
-  return { name: name.replace(/\.$/, ''), answer }
+  return { name: name.replace(/\.$/, ''), response }
 }
 
-export async function addressOf(process: Process, host: string, port: number): Promise<SocketAddress & { readonly from?: string }> {
+export async function resolveSocketAddress(
+  process: Process,
+  host: string,
+  port: number
+): Promise<SocketAddress & { readonly from?: string }> {
   if (!Number.isInteger(port) || port < 1 || port > 65_535) throw systemError('EINVAL')
   const [address] = (await resolve(process, host)).addresses
   if (address === undefined) throw systemError('ENOTFOUND')
@@ -51,10 +57,10 @@ export async function addressOf(process: Process, host: string, port: number): P
 }
 
 /** Runs a socket operation, and cancels it if the process ends. */
-export async function perform<T>(process: Process, work: Work<T>): Promise<T> {
+export async function runSocketOperation<T>(process: Process, operation: CancellableOperation<T>): Promise<T> {
   let cancel = (): void => undefined
   const done = new Promise<T>((resolve, reject) => {
-    cancel = work((error, value) => (error === undefined ? resolve(value as T) : reject(error)))
+    cancel = operation((error, value) => (error === undefined ? resolve(value as T) : reject(error)))
   })
   return process.wait(done).finally(() => (process.signal.aborted ? cancel() : undefined))
 }
@@ -67,29 +73,29 @@ export async function openConnection(
   timeoutMs = transport === 'TCP' ? synTimeoutMs : connectTimeoutMs
 ): Promise<Stream> {
   const { network, machine } = process.host
-  const at = await addressOf(process, host, port)
+  const destination = await resolveSocketAddress(process, host, port)
   if (transport === 'TCP') {
-    const connect: Work<Connection> = done => {
-      const socket = network.connect(at, at.from, machine, timeoutMs, error => done(error, new Connection(socket)))
+    const connect: CancellableOperation<Connection> = done => {
+      const socket = network.connect(destination, destination.from, machine, timeoutMs, error => done(error, new Connection(socket)))
       return () => socket.destroy()
     }
-    return perform(process, connect)
+    return runSocketOperation(process, connect)
   }
   // Each datagram is sent from its own port, and a read returns the response to the most recent one.
-  let answer: Promise<Uint8Array | undefined> = Promise.resolve(undefined)
+  let response: Promise<Uint8Array | undefined> = Promise.resolve(undefined)
   let cancel = (): void => undefined
   const write = async (text: string): Promise<void> => {
-    const cancelBefore = cancel
-    answer = new Promise(resolve => {
-      const request = { ...at, transport, bytes: toBuffer(text), timeoutMs, bodyBytesMax: pieceBytes }
+    const cancelPrevious = cancel
+    response = new Promise(resolve => {
+      const request = { ...destination, transport, bytes: toBuffer(text), timeoutMs, bodyBytesMax: streamChunkBytes }
       cancel = exchange(network, machine, request)((_, bytes) => resolve(bytes))
     })
     await new Promise(resolve => setTimeout(resolve, 1)) // Give the datagram time to be sent.
-    cancelBefore()
+    cancelPrevious()
   }
   const read = async (signal: AbortSignal): Promise<string | undefined> => {
-    const bytes = await unlessAborted(answer, signal)
-    if (bytes !== undefined) answer = Promise.resolve(undefined)
+    const bytes = await unlessAborted(response, signal)
+    if (bytes !== undefined) response = Promise.resolve(undefined)
     return bytes && fromBuffer(bytes)
   }
   return new Device({ read, write, close: () => void setTimeout(cancel, 10) })
@@ -97,7 +103,7 @@ export async function openConnection(
 
 export class Connection extends Stream {
   readonly #socket: net.Socket
-  readonly #changed = new Condition()
+  readonly #changed = new ConditionVariable()
 
   constructor(socket: net.Socket) {
     super()
@@ -141,28 +147,28 @@ export class Connection extends Stream {
 export async function listen(process: Process, port: number): Promise<() => Promise<Connection>> {
   const { addresses } = process.host.network
   const address = process.host.run.podIp || loopback
-  const waiting: net.Socket[] = []
-  const came = new Condition()
+  const backlog: net.Socket[] = []
+  const connectionArrived = new ConditionVariable()
   const open = (host: string, port: number): Promise<{ socket: net.Server; port: number }> =>
     new Promise((resolve, reject) => {
       const server = net.createServer({ allowHalfOpen: true }, socket => {
-        if (waiting.length >= backlogMax) socket.destroy()
-        else waiting.push(socket.on('error', () => undefined))
-        came.notify()
+        if (backlog.length >= backlogMax) socket.destroy()
+        else backlog.push(socket.on('error', () => undefined))
+        connectionArrived.notify()
       })
       server.on('error', reject)
       server.listen({ host, port, exclusive: true }, () => resolve({ socket: server, port: (server.address() as net.AddressInfo).port }))
     })
   const { socket: server } = await bind(addresses, { transport: 'TCP', address, port }, open)
   const close = (): void => {
-    for (const socket of waiting) socket.destroy()
+    for (const socket of backlog) socket.destroy()
     server.close()
     addresses.note('TCP', address, port, null)
   }
   if (process.signal.aborted) close()
   else process.signal.addEventListener('abort', close)
   return async () => {
-    for (process.check(); waiting.length === 0; process.check()) await came.wait(process.signal)
-    return new Connection(waiting.shift() as net.Socket)
+    for (process.throwIfKilled(); backlog.length === 0; process.throwIfKilled()) await connectionArrived.wait(process.signal)
+    return new Connection(backlog.shift() as net.Socket)
   }
 }

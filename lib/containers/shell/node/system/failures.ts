@@ -1,9 +1,9 @@
 // The errors that terminate a program or a builtin, and their messages.
 
-import { faultTexts } from '../../../filesystem/index.js'
+import { errnoMessages } from '../../../filesystem/index.js'
 
 /** An error that terminates the program. Its message is printed after the program's name. */
-export class Failure extends Error {
+export class ProgramError extends Error {
   readonly exitCode: number
 
   constructor(message: string, exitCode = 1) {
@@ -16,17 +16,17 @@ export class Failure extends Error {
  * Returns the error for a feature that only the real program has. The exit code is 2, because programs such as grep and
  * cmp use 1 for a negative result.
  */
-export const unsupported = (what: string): Failure => new Failure(`${what} is not supported by kabuki's simulated shell`, 2)
+export const unsupported = (feature: string): ProgramError => new ProgramError(`${feature} is not supported by kabuki's simulated shell`, 2)
 
 /**
  * Thrown to unwind the stack of a process that a signal has killed. Any code that catches it must rethrow it, except
  * `Process` itself.
  */
-export class Killed extends Error {}
+export class ProcessKilled extends Error {}
 
 export const systemError = (code: string): Error => Object.assign(new Error(code), { code })
 
-export const codeOf = (error: unknown): string | undefined => {
+export const errorCodeOf = (error: unknown): string | undefined => {
   const { code } = (error ?? {}) as { readonly code?: unknown }
   return typeof code === 'string' ? code : undefined
 }
@@ -48,18 +48,18 @@ const reasons: Readonly<Record<string, string>> = {
 }
 
 /** Returns the strerror(3) text for an error. An error without a code did not come from a system call, and is rethrown. */
-export function reasonOf(error: unknown): string {
-  const code = codeOf(error)
+export function strerror(error: unknown): string {
+  const code = errorCodeOf(error)
   if (code === undefined) throw error
-  const text = reasons[code] ?? faultTexts[code] ?? (error as Error).message
+  const text = reasons[code] ?? errnoMessages[code] ?? (error as Error).message
   return text.charAt(0).toUpperCase() + text.slice(1)
 }
 
-/** Converts a system call's error into a `Failure` whose message starts with `what`. */
-export async function trying<T>(what: string, work: Promise<T>, exitCode = 1): Promise<T> {
+/** Converts a system call's error into a `ProgramError` whose message starts with `context`. */
+export async function withErrorContext<T>(context: string, operation: Promise<T>, exitCode = 1): Promise<T> {
   try {
-    return await work
+    return await operation
   } catch (error) {
-    throw new Failure(`${what}: ${reasonOf(error)}`, exitCode)
+    throw new ProgramError(`${context}: ${strerror(error)}`, exitCode)
   }
 }

@@ -8,20 +8,20 @@ import { type FileNode, FileTree, HostTree, type Inode } from '../../../filesyst
 import { fromBuffer, toBuffer } from './bytes.js'
 import { systemError } from './failures.js'
 import type { Process } from './process.js'
-import { Device, nullStream, Pipe, pieceBytes, Stream } from './streams.js'
+import { Device, nullStream, Pipe, Stream, streamChunkBytes } from './streams.js'
 
 /** `write` truncates the file. `update` keeps its content, and reads and writes from the start. */
 export type OpenMode = 'read' | 'write' | 'append' | 'update'
 
 const removedBytesMax = 32 << 20
 const ignore = (): void => undefined
-const noise = (): Stream => new Device({ read: () => fromBuffer(randomBytes(4096)), write: ignore })
+const randomDevice = (): Stream => new Device({ read: () => fromBuffer(randomBytes(4096)), write: ignore })
 const devices: Readonly<Record<string, () => Stream>> = {
   '/dev/null': nullStream,
-  '/dev/zero': () => new Device({ read: () => '\0'.repeat(pieceBytes), write: ignore }),
-  '/dev/full': () => new Device({ read: () => '\0'.repeat(pieceBytes), write: () => Promise.reject(systemError('ENOSPC')) }),
-  '/dev/random': noise,
-  '/dev/urandom': noise
+  '/dev/zero': () => new Device({ read: () => '\0'.repeat(streamChunkBytes), write: ignore }),
+  '/dev/full': () => new Device({ read: () => '\0'.repeat(streamChunkBytes), write: () => Promise.reject(systemError('ENOSPC')) }),
+  '/dev/random': randomDevice,
+  '/dev/urandom': randomDevice
 }
 const standardPaths = ['/dev/stdin', '/dev/stdout', '/dev/stderr']
 const namedPipes = new WeakMap<Inode, Pipe>()
@@ -30,17 +30,17 @@ const namedPipes = new WeakMap<Inode, Pipe>()
 export async function openFile(process: Process, name: string, mode: OpenMode): Promise<Stream> {
   const path = process.path(name)
   const special = specialFile(process, path) ?? specialFile(process, await process.fs.realpath(path).catch(() => path))
-  if (special !== undefined) return special.hold()
+  if (special !== undefined) return special.retain()
   const { fs } = process
-  const before = fs.nodeAt(path)
+  const existing = fs.nodeAt(path)
   if (mode === 'read') await fs.readAt(path, 0, 0)
-  else if (mode === 'write' && (before?.kind !== 'file' || before.special === undefined)) await fs.writeFile(path, '')
+  else if (mode === 'write' && (existing?.kind !== 'file' || existing.special === undefined)) await fs.writeFile(path, '')
   else await fs.appendFile(path, '')
-  const spot = fs.spotOf(path)
-  if (spot?.node.kind !== 'file') throw systemError('EISDIR')
-  if (spot.node.special === 'socket') throw systemError('ENXIO')
-  if (spot.node.special === 'pipe') return openPipe(process, spot.node, mode)
-  return new FileStream(spot.node, spot.mount.tree, mode).hold()
+  const location = fs.locate(path)
+  if (location?.node.kind !== 'file') throw systemError('EISDIR')
+  if (location.node.special === 'socket') throw systemError('ENXIO')
+  if (location.node.special === 'pipe') return openPipe(process, location.node, mode)
+  return new FileStream(location.node, location.mount.tree, mode).retain()
 }
 
 /** Returns whether the path refers to a file descriptor, such as /dev/fd/1. Such paths exist in no filesystem. */
@@ -69,17 +69,17 @@ async function openPipe(process: Process, node: Inode, mode: OpenMode): Promise<
   const pipe = namedPipes.get(node) ?? new Pipe()
   namedPipes.set(node, pipe)
   if (mode === 'update') {
-    const [reader, writer] = [pipe.reader().hold(), pipe.writer().hold()]
+    const [reader, writer] = [pipe.reader().retain(), pipe.writer().retain()]
     const close = (): void => {
       reader.release()
       writer.release()
     }
-    return new Device({ read: signal => reader.read(signal), write: (bytes, signal) => writer.write(bytes, signal), close }).hold()
+    return new Device({ read: signal => reader.read(signal), write: (bytes, signal) => writer.write(bytes, signal), close }).retain()
   }
-  const stream = (mode === 'read' ? pipe.reader() : pipe.writer()).hold()
-  await pipe.meet(mode === 'read' ? 'writer' : 'reader', process.signal)
+  const stream = (mode === 'read' ? pipe.reader() : pipe.writer()).retain()
+  await pipe.waitForPeer(mode === 'read' ? 'writer' : 'reader', process.signal)
   if (process.signal.aborted) stream.release()
-  process.check()
+  process.throwIfKilled()
   return stream
 }
 
@@ -89,7 +89,7 @@ export class FileStream extends Stream {
   /** Called when the file is closed. */
   onClose: (() => void) | undefined
   readonly #tree: FileTree
-  #apart: FileTree | undefined
+  #unlinkedTree: FileTree | undefined
   readonly #mode: OpenMode
 
   constructor(node: FileNode, tree: FileTree, mode: OpenMode) {
@@ -106,9 +106,9 @@ export class FileStream extends Stream {
   override async write(text: string): Promise<void> {
     if (this.#mode === 'read') throw systemError('EBADF')
     // The filesystem already counts an unlinked file's space as free, so further writes to it are accounted separately.
-    if (this.node.links === 0 && !(this.#tree instanceof HostTree)) this.#apart ??= new FileTree(removedBytesMax, this.#tree.nowMs)
+    if (this.node.links === 0 && !(this.#tree instanceof HostTree)) this.#unlinkedTree ??= new FileTree(removedBytesMax, this.#tree.nowMs)
     const isAppended = this.#mode === 'append' || (this.#mode === 'write' && this.node.deviceBytes === undefined)
-    const tree = this.#apart ?? this.#tree
+    const tree = this.#unlinkedTree ?? this.#tree
     tree.writeAt(this.node, isAppended ? this.size : this.position, toBuffer(text), 'write')
     this.position += text.length
   }
@@ -119,7 +119,7 @@ export class FileStream extends Stream {
 
   protected override async next(): Promise<string | undefined> {
     if (this.#mode === 'write' || this.#mode === 'append') throw systemError('EBADF')
-    const bytes = fromBuffer(this.#tree.readAt(this.node, this.position, pieceBytes))
+    const bytes = fromBuffer(this.#tree.readAt(this.node, this.position, streamChunkBytes))
     this.position += bytes.length
     return bytes === '' ? undefined : bytes
   }

@@ -4,7 +4,7 @@
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import { lowerCase, upperCase } from './bytes.js'
-import { searchable } from './regex.js'
+import { checkSearchSize } from './regex.js'
 
 type Token = '*' | ((char: string) => boolean)
 
@@ -24,32 +24,32 @@ export const characterClasses: Readonly<Record<string, RegExp>> = {
   xdigit: /[\da-fA-F]/
 }
 
-const tokenForm = /\[([!^]?)(\](?:\[:\w+:\]|\\.|[^\]\\])*|(?:\[:\w+:\]|\\.|[^\]\\])+)\]|\\(.)|./gs
+const tokenPattern = /\[([!^]?)(\](?:\[:\w+:\]|\\.|[^\]\\])*|(?:\[:\w+:\]|\\.|[^\]\\])+)\]|\\(.)|./gs
 
-export class Pattern {
+export class GlobPattern {
   readonly #tokens: readonly Token[]
 
   constructor(source: string, ignoresCase = false) {
-    this.#tokens = [...searchable(source).matchAll(tokenForm)].map(([all, negation, members, escaped]): Token => {
+    this.#tokens = [...checkSearchSize(source).matchAll(tokenPattern)].map(([all, negation, members, escaped]): Token => {
       if (all === '*') return '*'
       if (all === '?') return () => true
-      const has = members === undefined ? (char: string) => char === (escaped ?? all) : membership(members)
+      const has = members === undefined ? (char: string) => char === (escaped ?? all) : bracketMatcher(members)
       const test = ignoresCase ? (char: string) => has(lowerCase(char)) || has(upperCase(char)) : has
       return negation ? char => !test(char) : test
     })
   }
 
   matches(text: string): boolean {
-    return this.prefix(text, true) === text.length
+    return this.matchPrefix(text, true) === text.length
   }
 
   /** Returns the length of the shortest or longest match that starts at `from`, or -1 if there is no match. */
-  prefix(text: string, isLongest: boolean, from = 0): number {
-    return run(this.#tokens, searchable(text).length - from, at => text.charAt(from + at), isLongest)
+  matchPrefix(text: string, isLongest: boolean, from = 0): number {
+    return matchLength(this.#tokens, checkSearchSize(text).length - from, at => text.charAt(from + at), isLongest)
   }
 
-  suffix(text: string, isLongest: boolean): number {
-    return run(this.#tokens.toReversed(), searchable(text).length, at => text.charAt(text.length - 1 - at), isLongest)
+  matchSuffix(text: string, isLongest: boolean): number {
+    return matchLength(this.#tokens.toReversed(), checkSearchSize(text).length, at => text.charAt(text.length - 1 - at), isLongest)
   }
 }
 
@@ -57,7 +57,7 @@ export const escapePattern = (text: string): string => text.replace(/[\\*?[\]!^-
 export const unescapePattern = (source: string): string => source.replace(/\\(.)/gs, '$1')
 export const hasWildcards = (source: string): boolean => /[*?]|\[.+\]/s.test(source.replace(/\\./gs, '_'))
 
-function membership(members: string): (char: string) => boolean {
+function bracketMatcher(members: string): (char: string) => boolean {
   const tests = [...members.matchAll(/\[:(\w+):\]|\\?(.)(?:-\\?(.))?/gs)].map(([, name, from = '', to = from]) =>
     name === undefined
       ? (char: string) => char >= from && char <= to
@@ -67,26 +67,26 @@ function membership(members: string): (char: string) => boolean {
 }
 
 /** Tracks all possible positions in the pattern at once, like an NFA, so it never backtracks. */
-function run(tokens: readonly Token[], length: number, charAt: (at: number) => string, isLongest: boolean): number {
-  const enter = (places: number[], first: number): void => {
-    for (let place = first; ; place++) {
-      if (place > (places.at(-1) ?? -1)) places.push(place)
-      if (tokens[place] !== '*') return
+function matchLength(tokens: readonly Token[], length: number, charAt: (at: number) => string, isLongest: boolean): number {
+  const addState = (states: number[], first: number): void => {
+    for (let state = first; ; state++) {
+      if (state > (states.at(-1) ?? -1)) states.push(state)
+      if (tokens[state] !== '*') return
     }
   }
-  let places: number[] = []
+  let states: number[] = []
   let found = -1
-  enter(places, 0)
-  for (let at = 0; places.length > 0; at++) {
-    if (places.includes(tokens.length)) found = at
+  addState(states, 0)
+  for (let at = 0; states.length > 0; at++) {
+    if (states.includes(tokens.length)) found = at
     if (at === length || (found >= 0 && !isLongest)) break
     const next: number[] = []
-    for (const place of places) {
-      const token = tokens[place]
-      if (token === '*') enter(next, place)
-      else if (token?.(charAt(at))) enter(next, place + 1)
+    for (const state of states) {
+      const token = tokens[state]
+      if (token === '*') addState(next, state)
+      else if (token?.(charAt(at))) addState(next, state + 1)
     }
-    places = next
+    states = next
   }
   return found
 }

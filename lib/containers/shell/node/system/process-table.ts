@@ -4,9 +4,9 @@
 // bounded number of processes. A script is killed when it exceeds the memory limit.
 
 import type { Network } from '../../../../io/network/index.js'
-import type { CalledProgram, ShellRun } from '../../index.js'
-import type { OwnerAsks } from '../owner-asks.js'
-import { Failure } from './failures.js'
+import type { ProgramInvocation, ShellRun } from '../../index.js'
+import type { OwnerClient } from '../owner-asks.js'
+import { ProgramError } from './failures.js'
 import type { Process, Program } from './process.js'
 import type { Stream } from './streams.js'
 
@@ -19,7 +19,7 @@ export interface ProgramResult {
 /** The services that processes need from outside their container. */
 export interface ProcessHost {
   readonly run: ShellRun
-  readonly owner: OwnerAsks
+  readonly owner: OwnerClient
   readonly network: Network
   readonly machine: string
   /** The programs that the shell has, by name. */
@@ -30,25 +30,25 @@ export interface ProcessHost {
   /** Waits on the cluster's clock, or until the signal aborts. */
   sleep(delayMs: number, signal: AbortSignal): Promise<void>
   /** Runs a program of the image. */
-  call(program: CalledProgram, signal: AbortSignal): Promise<ProgramResult>
+  call(program: ProgramInvocation, signal: AbortSignal): Promise<ProgramResult>
 }
 
 /** A session consists of the container's main command, or one exec command, and all of its descendants. */
-export interface Session {
+export interface ProcessSession {
   readonly terminal: Stream | undefined
   /** The shells that have displayed a prompt on the terminal, oldest first. */
-  prompts: readonly Process[]
+  interactiveShells: readonly Process[]
   /** True for an exec, whose output goes to a client rather than to the container's log. */
   readonly isExec: boolean
   /** The message to print if the session was killed for using too much memory. */
-  outOfMemory?: string
+  oomMessage?: string
 }
 
 /** A container's PIDs start above this number if it can see the processes of other containers. */
-const sharedPids = 5000
+const sharedNamespacePidBase = 5000
 const processesMax = 512
 const burstMs = 5 // How long a container may run without yielding.
-const restMs = 15 // How long a container must wait after a full burst.
+const throttleMs = 15 // How long a container must wait after a full burst.
 /** The maximum memory for the scripts of one container, even if the container's limit is higher. */
 const containerBytesMax = 128 << 20
 /** The maximum memory for the scripts of all containers on a thread. */
@@ -63,15 +63,15 @@ export class ProcessTable {
   readonly isBusyBox: boolean
   readonly #processes = new Map<number, Process>()
   readonly #bytesMax: number
-  #pidLast: number
+  #lastPid: number
   #bytes = 0
   #burstSinceMs: number | undefined
-  #rest: Promise<void> | undefined
+  #throttled: Promise<void> | undefined
 
   constructor(host: ProcessHost) {
     this.host = host
-    this.#pidLast = host.run.seesOthers === true ? sharedPids : 0
-    this.firstPid = this.#pidLast + 1
+    this.#lastPid = host.run.seesOthers === true ? sharedNamespacePidBase : 0
+    this.firstPid = this.#lastPid + 1
     this.isBusyBox = !/^ID=(debian|ubuntu)$/m.test(String(host.run.files?.['/etc/os-release']))
     this.#bytesMax = Math.min(host.run.memoryBytesMax || containerBytesMax, containerBytesMax)
   }
@@ -86,10 +86,10 @@ export class ProcessTable {
 
   /** Registers a process and returns its new PID. */
   add(process: Process): number {
-    if (this.#processes.size >= processesMax) throw new Failure(`can't fork: a container may have ${processesMax} processes`, 2)
-    this.#processes.set(++this.#pidLast, process)
+    if (this.#processes.size >= processesMax) throw new ProgramError(`can't fork: a container may have ${processesMax} processes`, 2)
+    this.#processes.set(++this.#lastPid, process)
     tables.add(this)
-    return this.#pidLast
+    return this.#lastPid
   }
 
   /** When the first process ends, the kernel kills all others. */
@@ -99,49 +99,49 @@ export class ProcessTable {
     if (this.#processes.size === 0) tables.delete(this)
   }
 
-  killSession(session: Session): void {
+  killSession(session: ProcessSession): void {
     for (const process of this.all()) if (process.session === session) process.kill('KILL')
   }
 
   /** Returns a promise to wait for if the container has used up its time slice. */
-  rest(): Promise<void> | undefined {
-    if (this.#rest !== undefined) return this.#rest
+  throttle(): Promise<void> | undefined {
+    if (this.#throttled !== undefined) return this.#throttled
     if (this.#burstSinceMs === undefined) {
       this.#burstSinceMs = performance.now()
       setImmediate(() => {
         this.#burstSinceMs = undefined
       })
     } else if (performance.now() - this.#burstSinceMs > burstMs) {
-      this.#rest = new Promise(resolve =>
+      this.#throttled = new Promise(resolve =>
         setTimeout(() => {
-          this.#rest = undefined
+          this.#throttled = undefined
           resolve()
-        }, restMs)
+        }, throttleMs)
       )
     }
-    return this.#rest
+    return this.#throttled
   }
 
   /**
    * Records memory that a process allocates, or frees if `bytes` is negative. Exceeding a limit kills a session, which
    * may belong to another container.
    */
-  account(process: Process, bytes: number): void {
+  accountMemory(process: Process, bytes: number): void {
     this.#bytes += bytes
     threadBytes += bytes
     if (bytes <= 0) return
     if (this.#bytes > this.#bytesMax) {
-      const whose = this.#bytesMax < containerBytesMax ? "the container's limit" : "what kabuki's simulated shell allows"
-      this.#killFor(process.session, `it took more than ${Math.ceil(this.#bytesMax / 2 ** 20)} MiB, ${whose}`)
+      const limitName = this.#bytesMax < containerBytesMax ? "the container's limit" : "what kabuki's simulated shell allows"
+      this.#oomKill(process.session, `it took more than ${Math.ceil(this.#bytesMax / 2 ** 20)} MiB, ${limitName}`)
     } else if (threadBytes > threadBytesMax) {
-      const largest = [...tables].reduce((one, other) => (other.#bytes > one.#bytes ? other : one))
-      const { session } = largest.all().reduce((one, other) => (other.heldBytes > one.heldBytes ? other : one))
-      largest.#killFor(session, `the shells of its node took more than ${threadBytesMax >> 20} MiB, and this one the most`)
+      const largest = [...tables].reduce((max, other) => (other.#bytes > max.#bytes ? other : max))
+      const { session } = largest.all().reduce((max, other) => (other.memoryBytes > max.memoryBytes ? other : max))
+      largest.#oomKill(session, `the shells of its node took more than ${threadBytesMax >> 20} MiB, and this one the most`)
     }
   }
 
-  #killFor(session: Session, why: string): void {
-    session.outOfMemory = `Out of memory: the script was killed: ${why}`
+  #oomKill(session: ProcessSession, reason: string): void {
+    session.oomMessage = `Out of memory: the script was killed: ${reason}`
     this.killSession(session)
   }
 }

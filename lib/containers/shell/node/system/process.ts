@@ -2,23 +2,23 @@
 // exit status.
 //
 // To other processes, a process that receives a fatal signal has exited immediately. Its next read, write or wait
-// throws `Killed`, so it has no further effects.
+// throws `ProcessKilled`, so it has no further effects.
 
 import { setMaxListeners } from 'node:events'
 import type { FileStat, FileView } from '../../../filesystem/index.js'
-import { baseName, decoded, encoded } from './bytes.js'
-import { codeOf, Failure, Killed, reasonOf, systemError } from './failures.js'
+import { baseName, fromByteString, toByteString } from './bytes.js'
+import { errorCodeOf, ProcessKilled, ProgramError, strerror, systemError } from './failures.js'
 import { type OpenMode, openFile } from './open-files.js'
-import type { ProcessHost, ProcessTable, Session } from './process-table.js'
-import { harmlessSignals, signalNumber } from './signals.js'
+import type { ProcessHost, ProcessSession, ProcessTable } from './process-table.js'
+import { nonFatalSignals, signalNumber } from './signals.js'
 import { type Stream, unlessAborted } from './streams.js'
 
 /** A program resolves with its exit code. No value means 0. */
 export type Program = (process: Process, args: readonly string[]) => Promise<number | void>
 
-interface Inherited {
+interface InheritedState {
   readonly table: ProcessTable
-  readonly session: Session
+  readonly session: ProcessSession
   readonly view: FileView
   readonly cwd: string
   readonly env: ReadonlyMap<string, string>
@@ -26,14 +26,14 @@ interface Inherited {
 }
 
 const pathBytesMax = 4095 // The limit on Linux, which also limits each path segment to 255 bytes.
-const longestSleepMs = 2 ** 31 - 1
+const sleepMsMax = 2 ** 31 - 1
 /** The memory overhead of a string, in addition to its content. */
-export const stringBytes = 32
+export const stringOverheadBytes = 32
 
 export class Process {
   readonly pid: number
   readonly table: ProcessTable
-  readonly session: Session
+  readonly session: ProcessSession
   readonly files = new Map<number, Stream>()
   readonly handlers = new Map<string, (() => void) | 'ignore'>()
   readonly exited: Promise<number>
@@ -50,11 +50,11 @@ export class Process {
   exitCode: number | undefined
   /** The signal that killed the process, if any. */
   killedBy: string | undefined
-  heldBytes = 0
+  memoryBytes = 0
   readonly #abort = new AbortController()
-  #tellExit: (code: number) => void = () => undefined
+  #resolveExited: (code: number) => void = () => undefined
 
-  constructor({ table, session, view, cwd, env, argv }: Inherited) {
+  constructor({ table, session, view, cwd, env, argv }: InheritedState) {
     this.table = table
     this.session = session
     this.view = view
@@ -64,7 +64,7 @@ export class Process {
     this.signal = this.#abort.signal
     setMaxListeners(0, this.signal) // Listeners do not leak, because each one is removed when its wait ends.
     this.exited = new Promise(resolve => {
-      this.#tellExit = resolve
+      this.#resolveExited = resolve
     })
     this.pid = table.add(this)
   }
@@ -86,15 +86,15 @@ export class Process {
     return baseName(this.argv[0] ?? '')
   }
 
-  isWithin(other: Process): boolean {
-    return this === other || this.parent?.isWithin(other) === true
+  isSelfOrDescendantOf(other: Process): boolean {
+    return this === other || this.parent?.isSelfOrDescendantOf(other) === true
   }
 
   // Lifecycle
 
   /** Creates a child process without starting it. */
   fork(): Process {
-    this.check()
+    this.throwIfKilled()
     const child = new Process(this)
     Object.assign(child, { parent: this, umask: this.umask, limits: this.limits })
     for (const [fd, stream] of this.files) child.setFile(fd, stream)
@@ -108,7 +108,7 @@ export class Process {
       try {
         return (await body()) ?? 0
       } catch (error) {
-        return error instanceof Killed ? 0 : this.report(error).catch(() => 1)
+        return error instanceof ProcessKilled ? 0 : this.reportError(error).catch(() => 1)
       }
     }
     void run().then(code => this.exit(code))
@@ -116,11 +116,11 @@ export class Process {
   }
 
   /** Prints the error that terminated a program, and returns the exit code. */
-  async report(error: unknown, name = this.name): Promise<number> {
-    if (error instanceof Killed) throw error
-    const message = codeOf(error) === undefined ? (error as Error).message : reasonOf(error)
+  async reportError(error: unknown, name = this.name): Promise<number> {
+    if (error instanceof ProcessKilled) throw error
+    const message = errorCodeOf(error) === undefined ? (error as Error).message : strerror(error)
     await this.warn(`${name}: ${message}\n`)
-    return error instanceof Failure ? error.exitCode : 1
+    return error instanceof ProgramError ? error.exitCode : 1
   }
 
   exit(code: number): void {
@@ -128,58 +128,58 @@ export class Process {
     this.exitCode = code & 255
     this.#abort.abort()
     for (const fd of [...this.files.keys()]) this.setFile(fd, undefined)
-    this.table.account(this, -this.heldBytes)
-    this.heldBytes = 0
+    this.table.accountMemory(this, -this.memoryBytes)
+    this.memoryBytes = 0
     for (const child of this.table.all()) if (child.parent === this) child.parent = this.parent
     this.table.remove(this)
-    this.#tellExit(this.exitCode)
+    this.#resolveExited(this.exitCode)
   }
 
   kill(signal: string): void {
     if (this.exitCode !== undefined) return
     const handler = signal === 'KILL' ? undefined : this.handlers.get(signal)
     if (typeof handler === 'function') handler()
-    if (handler !== undefined || harmlessSignals.has(signal)) return
+    if (handler !== undefined || nonFatalSignals.has(signal)) return
     this.killedBy = signal
     this.exit(128 + signalNumber(signal))
   }
 
-  check(): void {
-    if (this.exitCode !== undefined) throw new Killed()
+  throwIfKilled(): void {
+    if (this.exitCode !== undefined) throw new ProcessKilled()
   }
 
   /** Lets other containers run. Every loop whose length depends on a script must call this. */
-  async breathe(): Promise<void> {
-    await this.table.rest()
+  async yieldCpu(): Promise<void> {
+    await this.table.throttle()
     if (this.#isPaused) await this.host.resumed()
-    this.check()
+    this.throwIfKilled()
   }
 
   async wait<T>(work: Promise<T>): Promise<T> {
     const value = await unlessAborted(work, this.signal)
     if (this.#isPaused) await this.host.resumed()
-    this.check()
+    this.throwIfKilled()
     return value as T
   }
 
   async sleep(delayMs: number, signal = this.signal): Promise<void> {
-    for (let leftMs = delayMs; leftMs > 0 && !signal.aborted; leftMs -= longestSleepMs)
-      await this.host.sleep(Math.min(leftMs, longestSleepMs), signal)
+    for (let remainingMs = delayMs; remainingMs > 0 && !signal.aborted; remainingMs -= sleepMsMax)
+      await this.host.sleep(Math.min(remainingMs, sleepMsMax), signal)
     if (this.#isPaused) await this.host.resumed()
-    this.check()
+    this.throwIfKilled()
   }
 
   /** Runs `work` with a signal that aborts when the process exits, or after `delayMs` on the cluster's clock. */
-  async within<T>(delayMs: number, work: (signal: AbortSignal, abort: () => void) => Promise<T>): Promise<T> {
+  async withTimeout<T>(delayMs: number, work: (signal: AbortSignal, abort: () => void) => Promise<T>): Promise<T> {
     const controller = new AbortController()
     const abort = (): void => controller.abort()
     this.signal.addEventListener('abort', abort)
-    if (Number.isFinite(delayMs)) void this.host.sleep(Math.min(delayMs, longestSleepMs), controller.signal).then(abort)
+    if (Number.isFinite(delayMs)) void this.host.sleep(Math.min(delayMs, sleepMsMax), controller.signal).then(abort)
     try {
-      this.check()
+      this.throwIfKilled()
       const value = await work(controller.signal, abort)
       if (this.#isPaused) await this.host.resumed()
-      this.check()
+      this.throwIfKilled()
       return value
     } finally {
       this.signal.removeEventListener('abort', abort)
@@ -190,25 +190,25 @@ export class Process {
   // Memory ---------------------------------------------------------------------------------------------
 
   /** Adds to the process's memory usage. A negative value releases memory. */
-  charge(bytes: number): void {
+  chargeMemory(bytes: number): void {
     if (this.exitCode === undefined) {
-      this.heldBytes += bytes
-      this.table.account(this, bytes)
+      this.memoryBytes += bytes
+      this.table.accountMemory(this, bytes)
     }
-    if (bytes > 0) this.check()
+    if (bytes > 0) this.throwIfKilled()
   }
 
   /** Enforces the memory limit for a temporary allocation. Call it before allocating. */
-  afford(bytes: number): void {
-    this.charge(Math.min(bytes, 2 ** 40))
-    this.charge(-Math.min(bytes, 2 ** 40))
+  checkMemory(bytes: number): void {
+    this.chargeMemory(Math.min(bytes, 2 ** 40))
+    this.chargeMemory(-Math.min(bytes, 2 ** 40))
   }
 
   // Files ----------------------------------------------------------------------------------------------
 
   /** The processes of a container share one file view, so the umask is set on every access. */
   get fs(): FileView {
-    this.check()
+    this.throwIfKilled()
     this.view.umask = this.umask
     return this.view
   }
@@ -217,20 +217,20 @@ export class Process {
   path(name: string): string {
     if (name === '') throw systemError('ENOENT')
     if (name.length > pathBytesMax || /[^/]{256}/.test(name)) throw systemError('ENAMETOOLONG')
-    return decoded(name.startsWith('/') ? name : `${this.cwd === '/' ? '' : this.cwd}/${name}`)
+    return fromByteString(name.startsWith('/') ? name : `${this.cwd === '/' ? '' : this.cwd}/${name}`)
   }
 
   /** Returns undefined if the path does not exist or is inaccessible. */
-  async stat(name: string, follows = true): Promise<FileStat | undefined> {
+  async stat(name: string, followsLinks = true): Promise<FileStat | undefined> {
     const { fs } = this
-    const lookUp = async (): Promise<FileStat> => (follows ? fs.stat(this.path(name)) : fs.lstat(this.path(name)))
-    const found = await lookUp().catch(() => undefined)
-    return name.endsWith('/') && found?.isDirectory === false ? undefined : found
+    const lookUp = async (): Promise<FileStat> => (followsLinks ? fs.stat(this.path(name)) : fs.lstat(this.path(name)))
+    const stats = await lookUp().catch(() => undefined)
+    return name.endsWith('/') && stats?.isDirectory === false ? undefined : stats
   }
 
   async list(name: string): Promise<string[]> {
-    await this.breathe()
-    return (await this.fs.readdir(this.path(name))).map(encoded).sort()
+    await this.yieldCpu()
+    return (await this.fs.readdir(this.path(name))).map(toByteString).sort()
   }
 
   /** The caller must release the returned stream. */
@@ -238,8 +238,8 @@ export class Process {
     return openFile(this, name, mode)
   }
 
-  async using<T>(name: string, mode: OpenMode, work: (stream: Stream) => Promise<T>): Promise<T> {
-    const stream = name === '-' && mode === 'read' ? this.file(0).hold() : await this.open(name, mode)
+  async withFile<T>(name: string, mode: OpenMode, work: (stream: Stream) => Promise<T>): Promise<T> {
+    const stream = name === '-' && mode === 'read' ? this.file(0).retain() : await this.open(name, mode)
     try {
       return await work(stream)
     } finally {
@@ -248,7 +248,7 @@ export class Process {
   }
 
   /** Takes ownership of a newly opened stream, and keeps it open until the process exits. */
-  keep(stream: Stream): Stream {
+  adoptStream(stream: Stream): Stream {
     let fd = 3
     while (this.files.has(fd)) fd++
     this.setFile(fd, stream)
@@ -257,7 +257,7 @@ export class Process {
   }
 
   file(fd: number): Stream {
-    this.check()
+    this.throwIfKilled()
     const stream = this.files.get(fd)
     if (stream === undefined) throw systemError('EBADF')
     return stream
@@ -265,7 +265,7 @@ export class Process {
 
   setFile(fd: number, stream: Stream | undefined): void {
     const old = this.files.get(fd)
-    stream?.hold()
+    stream?.retain()
     if (stream === undefined || this.exitCode !== undefined) {
       this.files.delete(fd)
       stream?.release()
@@ -274,24 +274,24 @@ export class Process {
   }
 
   async read(stream: Stream, signal = this.signal): Promise<string | undefined> {
-    await this.breathe()
+    await this.yieldCpu()
     const bytes = await stream.read(signal)
     if (this.#isPaused) await this.host.resumed()
-    this.check()
+    this.throwIfKilled()
     return bytes
   }
 
   async write(stream: Stream, bytes: string): Promise<void> {
-    await this.breathe()
+    await this.yieldCpu()
     if (bytes === '') return
     try {
       await stream.write(bytes, this.signal)
     } catch (error) {
-      if (codeOf(error) === 'EPIPE') this.kill('PIPE')
-      this.check()
-      throw new Failure(`write error: ${reasonOf(error)}`)
+      if (errorCodeOf(error) === 'EPIPE') this.kill('PIPE')
+      this.throwIfKilled()
+      throw new ProgramError(`write error: ${strerror(error)}`)
     }
-    this.check()
+    this.throwIfKilled()
   }
 
   async print(bytes: string): Promise<void> {
@@ -302,10 +302,10 @@ export class Process {
   async warn(bytes: string): Promise<void> {
     const stream = this.files.get(2)
     if (stream !== undefined) await this.write(stream, bytes).catch(() => undefined)
-    this.check()
+    this.throwIfKilled()
   }
 
-  complain(message: string): Promise<void> {
+  printError(message: string): Promise<void> {
     return this.warn(`${this.name}: ${message}\n`)
   }
 }

@@ -6,37 +6,37 @@
 import type { ShellTerminal } from '../terminal/terminal.js'
 import { systemError } from './failures.js'
 
-export const pieceBytes = 64 << 10
+export const streamChunkBytes = 64 << 10
 
 export abstract class Stream {
   /** Set if this is a terminal. */
   terminal: ShellTerminal | undefined
-  #holders = 0
-  #returned = ''
+  #refCount = 0
+  #pushedBack = ''
 
   /** Returns at least one byte. Returns undefined at the end of the stream or if the signal is aborted. */
   async read(signal: AbortSignal): Promise<string | undefined> {
-    const returned = this.#returned
-    this.#returned = ''
-    return returned === '' ? this.next(signal) : returned
+    const pushedBack = this.#pushedBack
+    this.#pushedBack = ''
+    return pushedBack === '' ? this.next(signal) : pushedBack
   }
 
   /** Pushes bytes back, so that the next read returns them. */
   unread(bytes: string): void {
-    this.#returned = bytes + this.#returned
+    this.#pushedBack = bytes + this.#pushedBack
   }
 
   async write(_bytes: string, _signal: AbortSignal): Promise<void> {
     throw systemError('EBADF')
   }
 
-  hold(): this {
-    this.#holders++
+  retain(): this {
+    this.#refCount++
     return this
   }
 
   release(): void {
-    if (--this.#holders === 0) this.close()
+    if (--this.#refCount === 0) this.close()
   }
 
   protected async next(_signal: AbortSignal): Promise<string | undefined> {
@@ -46,7 +46,7 @@ export abstract class Stream {
   protected close(): void {}
 }
 
-interface Ends {
+interface DeviceOperations {
   read?(signal: AbortSignal): Promise<string | undefined> | string | undefined
   write?(bytes: string, signal: AbortSignal): Promise<void> | void
   close?(): void
@@ -54,23 +54,23 @@ interface Ends {
 
 /** A stream that is implemented by callbacks. An operation without a callback fails with EBADF. */
 export class Device extends Stream {
-  readonly #ends: Ends
+  readonly #operations: DeviceOperations
 
-  constructor(ends: Ends) {
+  constructor(operations: DeviceOperations) {
     super()
-    this.#ends = ends
+    this.#operations = operations
   }
 
   override async write(bytes: string, signal: AbortSignal): Promise<void> {
-    return this.#ends.write === undefined ? super.write(bytes, signal) : this.#ends.write(bytes, signal)
+    return this.#operations.write === undefined ? super.write(bytes, signal) : this.#operations.write(bytes, signal)
   }
 
   protected override async next(signal: AbortSignal): Promise<string | undefined> {
-    return this.#ends.read === undefined ? super.next(signal) : this.#ends.read(signal)
+    return this.#operations.read === undefined ? super.next(signal) : this.#operations.read(signal)
   }
 
   protected override close(): void {
-    this.#ends.close?.()
+    this.#operations.close?.()
   }
 }
 
@@ -83,62 +83,62 @@ export function textStream(bytes: string): Stream {
 export const nullStream = (): Stream => new Device({ read: () => undefined, write: () => undefined })
 
 /** Lets tasks wait until another task signals a change. */
-export class Condition {
-  readonly #waiting = new Set<() => void>()
+export class ConditionVariable {
+  readonly #waiters = new Set<() => void>()
 
   /** Resolves at the next `notify`, or when the signal aborts. */
   wait(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return Promise.resolve()
     return new Promise(resolve => {
       const wake = (): void => {
-        this.#waiting.delete(wake)
+        this.#waiters.delete(wake)
         signal.removeEventListener('abort', wake)
         resolve()
       }
-      this.#waiting.add(wake)
+      this.#waiters.add(wake)
       signal.addEventListener('abort', wake)
     })
   }
 
   notify(): void {
-    for (const wake of [...this.#waiting]) wake()
+    for (const wake of [...this.#waiters]) wake()
   }
 }
 
 export class Pipe {
-  readonly #changed = new Condition()
-  readonly #open = { reader: 0, writer: 0 }
-  readonly #opened = { reader: 0, writer: 0 }
+  readonly #changed = new ConditionVariable()
+  readonly #openCount = { reader: 0, writer: 0 }
+  readonly #totalOpens = { reader: 0, writer: 0 }
   #bytes = ''
 
   reader(): Stream {
-    return this.#end('reader', { read: signal => this.#read(signal) })
+    return this.#openEnd('reader', { read: signal => this.#read(signal) })
   }
 
   writer(): Stream {
-    return this.#end('writer', { write: (bytes, signal) => this.#write(bytes, signal) })
+    return this.#openEnd('writer', { write: (bytes, signal) => this.#write(bytes, signal) })
   }
 
   /** Waits until the given end of the pipe has been opened, as open(2) does for a named pipe. */
-  async meet(end: 'reader' | 'writer', signal: AbortSignal): Promise<void> {
-    const before = this.#opened[end]
-    while (this.#open[end] === 0 && this.#opened[end] === before && !signal.aborted) await this.#changed.wait(signal)
+  async waitForPeer(end: 'reader' | 'writer', signal: AbortSignal): Promise<void> {
+    const before = this.#totalOpens[end]
+    while (this.#openCount[end] === 0 && this.#totalOpens[end] === before && !signal.aborted) await this.#changed.wait(signal)
   }
 
-  #end(end: 'reader' | 'writer', ends: Ends): Stream {
-    this.#open[end]++
-    this.#opened[end]++
+  #openEnd(end: 'reader' | 'writer', operations: DeviceOperations): Stream {
+    this.#openCount[end]++
+    this.#totalOpens[end]++
     this.#changed.notify()
     const close = (): void => {
-      this.#open[end]--
-      if (this.#open.reader + this.#open.writer === 0) this.#bytes = ''
+      this.#openCount[end]--
+      if (this.#openCount.reader + this.#openCount.writer === 0) this.#bytes = ''
       this.#changed.notify()
     }
-    return new Device({ ...ends, close })
+    return new Device({ ...operations, close })
   }
 
   async #read(signal: AbortSignal): Promise<string | undefined> {
-    while (this.#bytes === '' && this.#open.writer > 0 && !signal.aborted) await this.#changed.wait(signal)
+    while (this.#bytes === '' && this.#openCount.writer > 0 && !signal.aborted) await this.#changed.wait(signal)
     if (this.#bytes === '' || signal.aborted) return undefined
     const bytes = this.#bytes
     this.#bytes = ''
@@ -148,11 +148,11 @@ export class Pipe {
 
   async #write(bytes: string, signal: AbortSignal): Promise<void> {
     for (let at = 0; at < bytes.length && !signal.aborted; ) {
-      if (this.#open.reader === 0) throw systemError('EPIPE')
-      if (this.#bytes.length >= pieceBytes) await this.#changed.wait(signal)
+      if (this.#openCount.reader === 0) throw systemError('EPIPE')
+      if (this.#bytes.length >= streamChunkBytes) await this.#changed.wait(signal)
       else {
-        this.#bytes += bytes.slice(at, at + pieceBytes)
-        at += pieceBytes
+        this.#bytes += bytes.slice(at, at + streamChunkBytes)
+        at += streamChunkBytes
         this.#changed.notify()
       }
     }
@@ -160,11 +160,11 @@ export class Pipe {
 }
 
 /** Resolves with the promise's value, or with undefined if the signal aborts first. */
-export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
-    const giveUp = (): void => resolve(undefined)
-    if (signal.aborted) giveUp()
-    signal.addEventListener('abort', giveUp, { once: true })
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', giveUp))
+    const onAbort = (): void => resolve(undefined)
+    if (signal.aborted) onAbort()
+    signal.addEventListener('abort', onAbort, { once: true })
+    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort))
   })
 }

@@ -4,28 +4,34 @@ import type { FileView } from '../../../filesystem/index.js'
 
 export interface Completions {
   readonly word: string // The partial word before the cursor.
-  readonly found: readonly string[] // The possible complete words, each followed by a slash or a space.
+  readonly candidates: readonly string[] // The possible complete words, each followed by a slash or a space.
 }
 
 const wordPattern = /(?:[^\s;|&<>=()'"`]|\\.)*$/
-const startPattern = /(?:^|[;|&(]|\b(?:then|do|else|exec|xargs|time)\s)\s*\S*$/
-const foundMax = 500
+const commandPositionPattern = /(?:^|[;|&(]|\b(?:then|do|else|exec|xargs|time)\s)\s*\S*$/
+const candidatesMax = 500
 
-export async function completionsOf({ fs, cwd }: { readonly fs: FileView; readonly cwd: string }, before: string): Promise<Completions> {
-  const word = wordPattern.exec(before)?.[0] ?? ''
+export async function completionsOf(
+  { fs, cwd }: { readonly fs: FileView; readonly cwd: string },
+  beforeCursor: string
+): Promise<Completions> {
+  const word = wordPattern.exec(beforeCursor)?.[0] ?? ''
   const slash = word.lastIndexOf('/') + 1
-  const [folder, part] = [word.slice(0, slash), word.slice(slash)]
-  const isCommand = slash === 0 && startPattern.test(before)
-  const at = isCommand ? '/bin' : fs.resolvePath(cwd, folder || '.')
-  const names = (await fs.readdir(at).catch(() => [])).filter(name => name.startsWith(part) && (part !== '' || !name.startsWith('.')))
-  const shown = names.slice(0, foundMax)
-  const isFolder = async (name: string): Promise<boolean> => (await fs.stat(`${at}/${name}`).catch(() => undefined))?.isDirectory === true
-  const found = await Promise.all(shown.map(async name => `${folder}${name}${!isCommand && (await isFolder(name)) ? '/' : ' '}`))
-  return { word, found: found.sort() }
+  const [folder, prefix] = [word.slice(0, slash), word.slice(slash)]
+  const isCommand = slash === 0 && commandPositionPattern.test(beforeCursor)
+  const directory = isCommand ? '/bin' : fs.resolvePath(cwd, folder || '.')
+  const names = (await fs.readdir(directory).catch(() => [])).filter(
+    name => name.startsWith(prefix) && (prefix !== '' || !name.startsWith('.'))
+  )
+  const limited = names.slice(0, candidatesMax)
+  const isFolder = async (name: string): Promise<boolean> =>
+    (await fs.stat(`${directory}/${name}`).catch(() => undefined))?.isDirectory === true
+  const candidates = await Promise.all(limited.map(async name => `${folder}${name}${!isCommand && (await isFolder(name)) ? '/' : ' '}`))
+  return { word, candidates: candidates.sort() }
 }
 
 /** Returns the longest prefix that all of the strings share. */
-export function commonStart(texts: readonly string[]): string {
+export function commonPrefix(texts: readonly string[]): string {
   const [first = '', ...others] = texts
   let length = first.length
   for (const other of others) while (!other.startsWith(first.slice(0, length))) length--

@@ -4,9 +4,9 @@
 type Mode = 'normal' | 'insert' | 'command' | 'search'
 
 /** The actions that the caller must take after a key press. */
-export interface Wish {
+export interface EditorRequest {
   readonly write?: { readonly path: string | undefined; readonly text: string } // An undefined path means the file that was opened.
-  readonly isOver?: boolean
+  readonly shouldQuit?: boolean
 }
 
 const undoMax = 100
@@ -24,7 +24,7 @@ const arrows: Readonly<Record<string, string>> = {
   '\x1b[F': '$'
 }
 
-export class Editor {
+export class ViEditor {
   message: string
   readonly #name: string
   #lines: string[]
@@ -32,11 +32,11 @@ export class Editor {
   #column = 0
   #top = 0
   #mode: Mode = 'normal'
-  #typed = '' // A partly typed command, search or operator.
-  #searched = ''
-  #kept: readonly string[] = [] // Lines that were cut or copied.
+  #pendingInput = '' // A partly typed command, search or operator.
+  #lastSearch = ''
+  #yankedLines: readonly string[] = [] // Lines that were cut or copied.
   #isChanged = false
-  readonly #before: { readonly lines: string[]; readonly row: number }[] = []
+  readonly #undoStack: { readonly lines: string[]; readonly row: number }[] = []
 
   constructor(name: string, text: string, isNew: boolean) {
     this.#name = name
@@ -48,14 +48,14 @@ export class Editor {
     return `${this.#lines.join('\n')}\n`
   }
 
-  press(key: string): Wish {
-    if (this.#mode === 'insert') this.#write(key)
-    else if (this.#mode === 'normal') return this.#command(arrows[key] ?? key)
-    else if (key === '\r' || key === '\n') return this.#entered()
-    else if (key === escapeKey || key === '\x03') this.#turn('normal')
-    else if (key !== '\x7f' && key !== '\b') this.#typed += key
-    else if (this.#typed === '') this.#turn('normal')
-    else this.#typed = this.#typed.slice(0, -1)
+  press(key: string): EditorRequest {
+    if (this.#mode === 'insert') this.#handleInsertKey(key)
+    else if (this.#mode === 'normal') return this.#handleNormalKey(arrows[key] ?? key)
+    else if (key === '\r' || key === '\n') return this.#submitCommandLine()
+    else if (key === escapeKey || key === '\x03') this.#setMode('normal')
+    else if (key !== '\x7f' && key !== '\b') this.#pendingInput += key
+    else if (this.#pendingInput === '') this.#setMode('normal')
+    else this.#pendingInput = this.#pendingInput.slice(0, -1)
     return {}
   }
 
@@ -64,17 +64,17 @@ export class Editor {
    * cursor position.
    */
   view(rows: number, columns: number): { readonly lines: readonly string[]; readonly row: number; readonly column: number } {
-    const room = Math.max(1, rows - 1)
-    this.#top = Math.min(this.#row, Math.max(this.#top, this.#row - room + 1))
-    const shown = this.#lines.slice(this.#top, this.#top + room).map(line => line.replaceAll('\t', ' ').slice(0, columns))
-    while (shown.length < room) shown.push('~')
-    const asked = this.#mode === 'command' ? `:${this.#typed}` : this.#mode === 'search' ? `/${this.#typed}` : undefined
-    const last = asked ?? (this.#mode === 'insert' ? '-- INSERT --' : this.message)
-    const at =
-      asked === undefined
+    const textRows = Math.max(1, rows - 1)
+    this.#top = Math.min(this.#row, Math.max(this.#top, this.#row - textRows + 1))
+    const visible = this.#lines.slice(this.#top, this.#top + textRows).map(line => line.replaceAll('\t', ' ').slice(0, columns))
+    while (visible.length < textRows) visible.push('~')
+    const commandLine = this.#mode === 'command' ? `:${this.#pendingInput}` : this.#mode === 'search' ? `/${this.#pendingInput}` : undefined
+    const statusLine = commandLine ?? (this.#mode === 'insert' ? '-- INSERT --' : this.message)
+    const cursor =
+      commandLine === undefined
         ? { row: this.#row - this.#top, column: Math.min(this.#column, columns - 1) }
-        : { row: room, column: asked.length }
-    return { lines: [...shown, last.slice(0, columns)], ...at }
+        : { row: textRows, column: commandLine.length }
+    return { lines: [...visible, statusLine.slice(0, columns)], ...cursor }
   }
 
   get #line(): string {
@@ -86,9 +86,9 @@ export class Editor {
     this.#isChanged = true
   }
 
-  #turn(mode: Mode): void {
+  #setMode(mode: Mode): void {
     this.#mode = mode
-    this.#typed = ''
+    this.#pendingInput = ''
     if (mode === 'normal') this.#move(this.#row, this.#column)
   }
 
@@ -98,13 +98,13 @@ export class Editor {
     this.#column = Math.max(0, Math.min(column, end))
   }
 
-  #keep(): void {
-    this.#before.push({ lines: [...this.#lines], row: this.#row })
-    if (this.#before.length > undoMax) this.#before.shift()
+  #saveUndoState(): void {
+    this.#undoStack.push({ lines: [...this.#lines], row: this.#row })
+    if (this.#undoStack.length > undoMax) this.#undoStack.shift()
   }
 
   #undo(): void {
-    const last = this.#before.pop()
+    const last = this.#undoStack.pop()
     if (last === undefined) this.message = 'Already at oldest change'
     else {
       this.#lines = last.lines
@@ -114,24 +114,24 @@ export class Editor {
 
   // Insert mode
 
-  #write(key: string): void {
+  #handleInsertKey(key: string): void {
     const [before, after] = [this.#line.slice(0, this.#column), this.#line.slice(this.#column)]
     if (key === escapeKey || key === '\x03') {
       this.#column = Math.max(0, this.#column - 1)
-      this.#turn('normal')
+      this.#setMode('normal')
     } else if (key === '\r' || key === '\n' || key === '\r\n') {
       this.#line = before
       this.#lines.splice(++this.#row, 0, after)
       this.#column = 0
-    } else if (key === '\x7f' || key === '\b') this.#rubOut(before, after)
-    else if (arrows[key] !== undefined) this.#step(arrows[key])
+    } else if (key === '\x7f' || key === '\b') this.#backspace(before, after)
+    else if (arrows[key] !== undefined) this.#applyMotion(arrows[key])
     else if (key >= ' ' || key === '\t') {
       this.#line = before + key + after
       this.#column += key.length
     }
   }
 
-  #rubOut(before: string, after: string): void {
+  #backspace(before: string, after: string): void {
     if (before !== '') {
       this.#line = before.slice(0, -1) + after
       this.#column--
@@ -145,8 +145,8 @@ export class Editor {
   // Commands -----------------------------------------------------------------------------------------------
 
   /** Moves the cursor. Returns false if the key is not a motion. */
-  #step(key: string): boolean {
-    const steps: Readonly<Record<string, readonly [row: number, column: number]>> = {
+  #applyMotion(key: string): boolean {
+    const motions: Readonly<Record<string, readonly [row: number, column: number]>> = {
       h: [this.#row, this.#column - 1],
       l: [this.#row, this.#column + 1],
       ' ': [this.#row, this.#column + 1],
@@ -157,17 +157,17 @@ export class Editor {
       '^': [this.#row, this.#line.search(/\S|$/)],
       $: [this.#row, this.#line.length],
       G: [this.#lines.length - 1, 0],
-      w: this.#word(1),
-      b: this.#word(-1)
+      w: this.#wordMotion(1),
+      b: this.#wordMotion(-1)
     }
-    const to = steps[key]
+    const to = motions[key]
     if (to !== undefined) this.#move(...to)
     return to !== undefined
   }
 
-  #word(way: 1 | -1): readonly [row: number, column: number] {
+  #wordMotion(direction: 1 | -1): readonly [row: number, column: number] {
     const starts = [...this.#line.matchAll(/\w+|[^\w\s]+/g)].map(({ index }) => index)
-    if (way === 1) {
+    if (direction === 1) {
       const next = starts.find(at => at > this.#column)
       return next !== undefined
         ? [this.#row, next]
@@ -184,26 +184,26 @@ export class Editor {
     this.#move(row, column)
   }
 
-  #command(key: string): Wish {
+  #handleNormalKey(key: string): EditorRequest {
     this.message = ''
-    const whole = this.#typed + key
-    this.#typed = ''
-    if (['d', 'y', 'g', 'Z', 'r', 'c'].includes(whole)) this.#typed = whole
-    else if (whole.startsWith('r') && whole.length > 1)
+    const sequence = this.#pendingInput + key
+    this.#pendingInput = ''
+    if (['d', 'y', 'g', 'Z', 'r', 'c'].includes(sequence)) this.#pendingInput = sequence
+    else if (sequence.startsWith('r') && sequence.length > 1)
       this.#change(() => (this.#line = this.#line.slice(0, this.#column) + key + this.#line.slice(this.#column + 1)))
-    else if (whole === 'ZZ') return { write: { path: undefined, text: this.text }, isOver: true }
-    else if (whole === ':') this.#turn('command')
-    else if (whole === '/') this.#turn('search')
-    else if (whole === 'n') this.#find()
-    else if (whole === 'u') this.#undo()
-    else if (whole === 'gg') this.#move(0, 0)
-    else if (whole === 'yy') this.#kept = [this.#line]
-    else if (!this.#step(whole)) this.#edit(whole)
+    else if (sequence === 'ZZ') return { write: { path: undefined, text: this.text }, shouldQuit: true }
+    else if (sequence === ':') this.#setMode('command')
+    else if (sequence === '/') this.#setMode('search')
+    else if (sequence === 'n') this.#find()
+    else if (sequence === 'u') this.#undo()
+    else if (sequence === 'gg') this.#move(0, 0)
+    else if (sequence === 'yy') this.#yankedLines = [this.#line]
+    else if (!this.#applyMotion(sequence)) this.#edit(sequence)
     return {}
   }
 
   #change(change: () => void): void {
-    this.#keep()
+    this.#saveUndoState()
     change()
     this.#isChanged = true
     this.#move(this.#row, this.#column)
@@ -217,8 +217,8 @@ export class Editor {
       a: () => this.#insertAt(row, column + 1),
       I: () => this.#insertAt(row, this.#line.search(/\S|$/)),
       A: () => this.#insertAt(row, length),
-      o: () => this.#open(row + 1),
-      O: () => this.#open(row),
+      o: () => this.#openLine(row + 1),
+      O: () => this.#openLine(row),
       cc: () => {
         this.#line = ''
         this.#insertAt(row, 0)
@@ -230,25 +230,25 @@ export class Editor {
       d$: () => (this.#line = this.#line.slice(0, column)),
       dd: () => this.#cut(),
       dG: () => this.#cut(this.#lines.length),
-      p: () => this.#lines.splice(row + 1, 0, ...this.#kept),
-      P: () => this.#lines.splice(row, 0, ...this.#kept),
+      p: () => this.#lines.splice(row + 1, 0, ...this.#yankedLines),
+      P: () => this.#lines.splice(row, 0, ...this.#yankedLines),
       J: () => this.#lines.splice(row, 2, [this.#line, this.#lines[row + 1]?.trimStart() ?? ''].join(' ').trimEnd())
     }
     const insert = inserts[key]
     if (insert !== undefined) {
-      this.#keep()
+      this.#saveUndoState()
       insert()
     } else if (changes[key] !== undefined) this.#change(changes[key])
   }
 
-  #open(row: number): void {
+  #openLine(row: number): void {
     this.#lines.splice(row, 0, '')
     this.#isChanged = true
     this.#insertAt(row, 0)
   }
 
   #cut(count = 1): void {
-    this.#kept = this.#lines.splice(this.#row, count)
+    this.#yankedLines = this.#lines.splice(this.#row, count)
     if (this.#lines.length === 0) this.#lines.push('')
   }
 
@@ -256,17 +256,17 @@ export class Editor {
     const { length } = this.#lines
     for (let i = 0; i <= length; i++) {
       const row = (this.#row + i) % length
-      const at = (this.#lines[row] ?? '').indexOf(this.#searched, i === 0 ? this.#column + 1 : 0)
+      const at = (this.#lines[row] ?? '').indexOf(this.#lastSearch, i === 0 ? this.#column + 1 : 0)
       if (at >= 0) return this.#move(row, at)
     }
-    this.message = `Pattern not found: ${this.#searched}`
+    this.message = `Pattern not found: ${this.#lastSearch}`
   }
 
-  #entered(): Wish {
-    const [mode, typed] = [this.#mode, this.#typed]
-    this.#turn('normal')
-    if (mode === 'command') return this.#run(typed.trim())
-    this.#searched = typed || this.#searched
+  #submitCommandLine(): EditorRequest {
+    const [mode, typed] = [this.#mode, this.#pendingInput]
+    this.#setMode('normal')
+    if (mode === 'command') return this.#runExCommand(typed.trim())
+    this.#lastSearch = typed || this.#lastSearch
     this.#find()
     return {}
   }
@@ -275,34 +275,34 @@ export class Editor {
    * Runs an ex command. It supports `:w [FILE]`, `:q`, `:wq` and `:x` (each optionally with `!`), a line number, and
    * `:[%]s/A/B/[g]`.
    */
-  #run(command: string): Wish {
+  #runExCommand(command: string): EditorRequest {
     const [, name = '', force, path] = /^(wq|w|q|x)(!?)(?:\s+(\S+))?$/.exec(command) ?? []
     const [, all, from = '', to = '', flags = ''] = /^(%?)s\/((?:\\.|[^/])*)\/((?:\\.|[^/])*)\/?(g?)$/.exec(command) ?? []
     if (/^\d+$/.test(command)) this.#move(Number(command) - 1, 0)
     else if (all !== undefined) this.#replace(all === '%', from, to, flags)
     else if (name === 'q') {
-      if (!this.#isChanged || force === '!') return { isOver: true }
+      if (!this.#isChanged || force === '!') return { shouldQuit: true }
       this.message = 'No write since last change (:q! overrides)'
     } else if (name !== '') {
-      if (this.#name !== '' || path !== undefined) return { write: { path, text: this.text }, ...(name !== 'w' && { isOver: true }) }
+      if (this.#name !== '' || path !== undefined) return { write: { path, text: this.text }, ...(name !== 'w' && { shouldQuit: true }) }
       this.message = 'No current filename'
     } else this.message = `:${command} is not supported by this editor`
     return {}
   }
 
-  #replace(isWhole: boolean, from: string, to: string, flags: string): void {
+  #replace(isAllLines: boolean, from: string, to: string, flags: string): void {
     try {
       const pattern = new RegExp(from, flags)
       const text = to.replaceAll('\\/', '/')
       this.#change(() => {
-        this.#lines = this.#lines.map((line, row) => (isWhole || row === this.#row ? line.replace(pattern, text) : line))
+        this.#lines = this.#lines.map((line, row) => (isAllLines || row === this.#row ? line.replace(pattern, text) : line))
       })
     } catch {
       this.message = `:s bad search pattern ${from}`
     }
   }
 
-  written(path: string): void {
+  markSaved(path: string): void {
     this.#isChanged = false
     this.message = `"${path}" ${this.#lines.length}L, ${this.text.length}C`
   }

@@ -3,15 +3,15 @@
 
 import { StringDecoder } from 'node:string_decoder'
 import type { ShellInput } from '../input.js'
-import { type Completions, commonStart } from './completion.js'
+import { type Completions, commonPrefix } from './completion.js'
 
 const historyMax = 500
-const typedMax = 64 << 10 // The maximum number of keys that are buffered before a process reads them.
+const typeAheadMax = 64 << 10 // The maximum number of keys that are buffered before a process reads them.
 const bell = '\x07'
 /** Matches one key press, which is a character or an escape sequence. */
-const aKey = new RegExp(`${'\x1b'}(?:\\[[\\d;]*[A-Za-z~]|O[A-Z]|[a-z])?|\\r\\n|.`, 'gsu')
+const keyPattern = new RegExp(`${'\x1b'}(?:\\[[\\d;]*[A-Za-z~]|O[A-Z]|[a-z])?|\\r\\n|.`, 'gsu')
 
-interface Reader {
+interface PendingRead {
   readonly prompt: string | undefined
   readonly isRaw?: true // A raw read returns any single key, without echoing it.
   readonly resolve: (line: string | undefined) => void
@@ -22,216 +22,216 @@ export class ShellTerminal implements ShellInput {
   columns = 80
   rows = 24
   /** Called for Ctrl-C, unless a shell prompt or a raw read handles it. */
-  interrupt: () => void = () => undefined
+  onInterrupt: () => void = () => undefined
   /** Provides Tab completions for the text before the cursor. */
-  complete: (before: string) => Promise<Completions> = async () => ({ word: '', found: [] })
-  readonly #show: (text: string) => void
+  complete: (before: string) => Promise<Completions> = async () => ({ word: '', candidates: [] })
+  readonly #write: (text: string) => void
   readonly #decoder = new StringDecoder('utf8')
   readonly #history: string[] = []
-  #typed: string[] = [] // The keys that have not been read yet.
-  #reader: Reader | undefined
+  #typeAhead: string[] = [] // The keys that have not been read yet.
+  #reader: PendingRead | undefined
   #text: string[] = []
-  #at = 0
-  #recalled = 0 // The index of the history entry being displayed.
-  #isLooking = false // Keys are buffered while completions are being looked up.
+  #cursor = 0
+  #historyIndex = 0 // The index of the history entry being displayed.
+  #isCompleting = false // Keys are buffered while completions are being looked up.
   #ended = false
 
-  constructor(show: (text: string) => void) {
-    this.#show = show
+  constructor(write: (text: string) => void) {
+    this.#write = write
   }
 
   feed(bytes: Uint8Array): undefined {
     const text = this.#decoder.write(Buffer.from(bytes))
-    for (const [key] of text.matchAll(aKey)) {
-      if (key === '\x03' && this.#reader?.isRaw !== true) this.#interrupted()
-      else if (this.#typed.length < typedMax) this.#typed.push(key)
+    for (const [key] of text.matchAll(keyPattern)) {
+      if (key === '\x03' && this.#reader?.isRaw !== true) this.#handleInterrupt()
+      else if (this.#typeAhead.length < typeAheadMax) this.#typeAhead.push(key)
     }
-    this.#press()
+    this.#processKeys()
     return undefined
   }
 
   end(): void {
     this.#ended = true
-    this.#give(undefined)
+    this.#finishRead(undefined)
   }
 
   /** Redraws the prompt and the current line for a newly attached client. */
   refresh(): void {
     const { prompt } = this.#reader ?? {}
-    if (prompt !== undefined) this.#show(`\r${prompt}${this.#text.join('')}\x1b[K${back(this.#text.length - this.#at)}`)
+    if (prompt !== undefined) this.#write(`\r${prompt}${this.#text.join('')}\x1b[K${cursorLeft(this.#text.length - this.#cursor)}`)
   }
 
   /** Reads the next line, including its newline. Returns undefined at the end of input or if the signal is aborted. */
-  line(prompt: string | undefined, signal: AbortSignal): Promise<string | undefined> {
+  readLine(prompt: string | undefined, signal: AbortSignal): Promise<string | undefined> {
     return this.#read({ prompt }, signal)
   }
 
   /** Reads a single key, for full-screen programs. Returns undefined at the end of input or if the signal is aborted. */
-  key(signal: AbortSignal): Promise<string | undefined> {
+  readKey(signal: AbortSignal): Promise<string | undefined> {
     return this.#read({ prompt: undefined, isRaw: true }, signal)
   }
 
-  #read(how: Omit<Reader, 'resolve'>, signal: AbortSignal): Promise<string | undefined> {
+  #read(options: Omit<PendingRead, 'resolve'>, signal: AbortSignal): Promise<string | undefined> {
     if (this.#ended || signal.aborted) return Promise.resolve(undefined)
-    this.#give(undefined) // Cancel any pending read, because the terminal supports only one reader.
+    this.#finishRead(undefined) // Cancel any pending read, because the terminal supports only one reader.
     return new Promise(resolve => {
-      const giveUp = (): void => this.#give(undefined)
-      signal.addEventListener('abort', giveUp)
-      const answer = (text: string | undefined): void => {
-        signal.removeEventListener('abort', giveUp)
+      const onAbort = (): void => this.#finishRead(undefined)
+      signal.addEventListener('abort', onAbort)
+      const finish = (text: string | undefined): void => {
+        signal.removeEventListener('abort', onAbort)
         resolve(text)
       }
-      this.#reader = { ...how, resolve: answer }
-      if (how.isRaw !== true) this.#begin()
-      this.#press()
+      this.#reader = { ...options, resolve: finish }
+      if (options.isRaw !== true) this.#startLine()
+      this.#processKeys()
     })
   }
 
-  #begin(): void {
+  #startLine(): void {
     this.#text = []
-    this.#at = 0
-    this.#recalled = this.#history.length
-    if (this.#reader?.prompt !== undefined) this.#show(this.#reader.prompt)
+    this.#cursor = 0
+    this.#historyIndex = this.#history.length
+    if (this.#reader?.prompt !== undefined) this.#write(this.#reader.prompt)
   }
 
-  #interrupted(): void {
-    this.#typed = []
-    this.#show('^C\r\n')
+  #handleInterrupt(): void {
+    this.#typeAhead = []
+    this.#write('^C\r\n')
     if (this.#reader?.prompt === undefined) {
-      this.#give(undefined)
-      this.interrupt()
-    } else this.#begin()
+      this.#finishRead(undefined)
+      this.onInterrupt()
+    } else this.#startLine()
   }
 
-  #give(line: string | undefined): void {
+  #finishRead(line: string | undefined): void {
     const reader = this.#reader
     this.#reader = undefined
     reader?.resolve(line)
   }
 
-  #press(): void {
-    while (this.#reader !== undefined && !this.#isLooking) {
-      const key = this.#typed.shift()
+  #processKeys(): void {
+    while (this.#reader !== undefined && !this.#isCompleting) {
+      const key = this.#typeAhead.shift()
       if (key === undefined) return
-      if (this.#reader.isRaw) this.#give(key)
-      else this.#key(key)
+      if (this.#reader.isRaw) this.#finishRead(key)
+      else this.#handleKey(key)
     }
   }
 
-  #key(key: string): void {
-    const edit = keys[key]
+  #handleKey(key: string): void {
+    const edit = keyBindings[key]
     if (edit !== undefined) this.#edit(edit)
     else if (key >= ' ') this.#insert(key)
   }
 
-  #edit(edit: Edit): void {
+  #edit(edit: EditAction): void {
     const { length } = this.#text
     switch (edit) {
       case 'enter':
         return this.#enter()
       case 'eof':
-        if (length > 0) return this.#remove(this.#at, this.#at + 1)
-        this.#show('\r\n')
-        return this.#give(undefined)
+        if (length > 0) return this.#remove(this.#cursor, this.#cursor + 1)
+        this.#write('\r\n')
+        return this.#finishRead(undefined)
       case 'erase':
-        return this.#remove(this.#at - 1, this.#at)
+        return this.#remove(this.#cursor - 1, this.#cursor)
       case 'delete':
-        return this.#remove(this.#at, this.#at + 1)
+        return this.#remove(this.#cursor, this.#cursor + 1)
       case 'erase word':
         return this.#remove(
           this.#text
-            .slice(0, this.#at)
+            .slice(0, this.#cursor)
             .join('')
             .replace(/\S*\s*$/, '').length,
-          this.#at
+          this.#cursor
         )
       case 'erase start':
-        return this.#remove(0, this.#at)
+        return this.#remove(0, this.#cursor)
       case 'erase rest':
-        return this.#remove(this.#at, length)
+        return this.#remove(this.#cursor, length)
       case 'left':
-        return this.#move(this.#at - 1)
+        return this.#move(this.#cursor - 1)
       case 'right':
-        return this.#move(this.#at + 1)
+        return this.#move(this.#cursor + 1)
       case 'home':
         return this.#move(0)
       case 'end':
         return this.#move(length)
       case 'up':
-        return this.#recall(this.#recalled - 1)
+        return this.#recall(this.#historyIndex - 1)
       case 'down':
-        return this.#recall(this.#recalled + 1)
+        return this.#recall(this.#historyIndex + 1)
       case 'complete':
         return void this.#complete()
       case 'clear':
-        this.#show(`\x1b[H\x1b[2J${this.#reader?.prompt ?? ''}${this.#text.join('')}${back(length - this.#at)}`)
+        this.#write(`\x1b[H\x1b[2J${this.#reader?.prompt ?? ''}${this.#text.join('')}${cursorLeft(length - this.#cursor)}`)
     }
   }
 
   /** Extends the word by the common prefix of its completions. If that adds nothing, it lists the completions. */
   async #complete(): Promise<void> {
     const reader = this.#reader
-    if (reader?.prompt === undefined) return this.#show(bell)
-    this.#isLooking = true
-    const before = this.#text.slice(0, this.#at).join('')
-    const { word, found } = await this.complete(before).catch(() => ({ word: '', found: [] }))
-    this.#isLooking = false
+    if (reader?.prompt === undefined) return this.#write(bell)
+    this.#isCompleting = true
+    const before = this.#text.slice(0, this.#cursor).join('')
+    const { word, candidates } = await this.complete(before).catch(() => ({ word: '', candidates: [] }))
+    this.#isCompleting = false
     if (this.#reader === reader) {
-      const more = commonStart(found).slice(word.length)
-      for (const key of more) this.#insert(key)
-      if (more === '' && found.length > 1) {
-        const line = `${reader.prompt}${this.#text.join('')}${back(this.#text.length - this.#at)}`
-        this.#show(`\r\n${found.map(name => name.trimEnd()).join('  ')}\r\n${line}`)
-      } else if (more === '') this.#show(bell)
+      const suffix = commonPrefix(candidates).slice(word.length)
+      for (const key of suffix) this.#insert(key)
+      if (suffix === '' && candidates.length > 1) {
+        const line = `${reader.prompt}${this.#text.join('')}${cursorLeft(this.#text.length - this.#cursor)}`
+        this.#write(`\r\n${candidates.map(name => name.trimEnd()).join('  ')}\r\n${line}`)
+      } else if (suffix === '') this.#write(bell)
     }
-    this.#press()
+    this.#processKeys()
   }
 
   #enter(): void {
     const line = this.#text.join('')
     this.#move(this.#text.length)
-    this.#show('\r\n')
+    this.#write('\r\n')
     if (this.#reader?.prompt !== undefined && line.trim() !== '' && this.#history.at(-1) !== line) {
       this.#history.push(line)
       if (this.#history.length > historyMax) this.#history.shift()
     }
-    this.#give(`${line}\n`)
+    this.#finishRead(`${line}\n`)
   }
 
   #insert(key: string): void {
-    const rest = this.#text.slice(this.#at)
-    this.#text.splice(this.#at++, 0, key)
-    this.#show(key + rest.join('') + back(rest.length))
+    const rest = this.#text.slice(this.#cursor)
+    this.#text.splice(this.#cursor++, 0, key)
+    this.#write(key + rest.join('') + cursorLeft(rest.length))
   }
 
   #remove(from: number, to: number): void {
-    if (from < 0 || from >= to || from >= this.#text.length) return this.#show(bell)
-    const steps = this.#at - from
+    if (from < 0 || from >= to || from >= this.#text.length) return this.#write(bell)
+    const steps = this.#cursor - from
     this.#text.splice(from, to - from)
-    this.#at = from
+    this.#cursor = from
     const rest = this.#text.slice(from)
-    this.#show(`${back(steps)}${rest.join('')}\x1b[K${back(rest.length)}`)
+    this.#write(`${cursorLeft(steps)}${rest.join('')}\x1b[K${cursorLeft(rest.length)}`)
   }
 
   #move(to: number): void {
     const at = Math.max(0, Math.min(this.#text.length, to))
-    this.#show(at < this.#at ? back(this.#at - at) : this.#text.slice(this.#at, at).join(''))
-    this.#at = at
+    this.#write(at < this.#cursor ? cursorLeft(this.#cursor - at) : this.#text.slice(this.#cursor, at).join(''))
+    this.#cursor = at
   }
 
-  #recall(place: number): void {
-    if (this.#reader?.prompt === undefined || place < 0 || place > this.#history.length) return this.#show(bell)
-    this.#recalled = place
-    const line = this.#history[place] ?? ''
-    this.#show(`${back(this.#at)}\x1b[K${line}`)
+  #recall(index: number): void {
+    if (this.#reader?.prompt === undefined || index < 0 || index > this.#history.length) return this.#write(bell)
+    this.#historyIndex = index
+    const line = this.#history[index] ?? ''
+    this.#write(`${cursorLeft(this.#cursor)}\x1b[K${line}`)
     this.#text = [...line]
-    this.#at = this.#text.length
+    this.#cursor = this.#text.length
   }
 }
 
-const back = (steps: number): string => (steps > 0 ? `\x1b[${steps}D` : '')
+const cursorLeft = (steps: number): string => (steps > 0 ? `\x1b[${steps}D` : '')
 
-type Edit =
+type EditAction =
   | 'enter'
   | 'eof'
   | 'erase'
@@ -248,7 +248,7 @@ type Edit =
   | 'clear'
   | 'complete'
 
-const keys: Readonly<Record<string, Edit>> = {
+const keyBindings: Readonly<Record<string, EditAction>> = {
   '\r': 'enter',
   '\n': 'enter',
   '\r\n': 'enter',

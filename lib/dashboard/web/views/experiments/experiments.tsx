@@ -3,21 +3,30 @@
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import type { Check, GivenExperiment, Progress, Report } from '../../../../chaos/experiment/index.js'
-import { probeLines } from '../../../../chaos/probe/index.js'
+import type { ExperimentCheck, ExperimentProgress, ExperimentReport, SubmittedExperiment } from '../../../../chaos/experiment/index.js'
+import { formatProbeReport } from '../../../../chaos/probe/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
 import { textLengthMax } from '../../../actions/index.js'
-import { duration } from '../../../views/index.js'
-import type { Play } from '../../play.js'
+import { formatDurationUs } from '../../../views/index.js'
+import type { DashboardState } from '../../play.js'
 import { usePolling } from '../polling.js'
 import type { View } from '../view.js'
-import { commandReal, followReal, real, refusal, simulate, simulated, sourceOf, stopSimulating } from './runs.js'
+import {
+  controlLiveRun,
+  createReplaySource,
+  experimentError,
+  liveRun,
+  pollLiveRun,
+  simulate,
+  simulatedRun,
+  stopSimulating
+} from './runs.js'
 
 /** The example experiments and the manifests that they refer to, by their path in `examples/chaos`. The build injects them. */
 const files = (import.meta as unknown as { readonly experiments: Readonly<Record<string, string>> }).experiments
-const ours = Object.keys(files).filter(name => !name.includes('/'))
-const own = 'your-own.yaml'
-const beginning = `question: Does the API accept writes again within 5 s when the store's leader dies?
+const exampleNames = Object.keys(files).filter(name => !name.includes('/'))
+const customFileName = 'your-own.yaml'
+const template = `question: Does the API accept writes again within 5 s when the store's leader dies?
 probes:
   - call: api/write
     longestOutage: { atMost: 5s }
@@ -26,24 +35,24 @@ steps:
   - wait: 6s
 `
 
-const chosen = signal(own)
+const selectedFile = signal(customFileName)
 /** The user's edits, by file name. */
-const drafts = signal<Readonly<Record<string, string>>>({ [own]: beginning })
+const drafts = signal<Readonly<Record<string, string>>>({ [customFileName]: template })
 
 const questionOf = (text = ''): string => /^question: (.*)/m.exec(text)?.[1] ?? ''
 
-function ExperimentsView({ play }: { readonly play: Play }) {
-  const isLive = play.source.kind === 'live'
-  usePolling(isLive ? followReal : undefined)
-  const { value: file } = chosen
-  const given = { file, text: getOwn(drafts.value, file) ?? getOwn(files, file) ?? '', files }
+function ExperimentsView({ dashboard }: { readonly dashboard: DashboardState }) {
+  const isLive = dashboard.source.kind === 'live'
+  usePolling(isLive ? pollLiveRun : undefined)
+  const { value: file } = selectedFile
+  const experiment = { file, text: getOwn(drafts.value, file) ?? getOwn(files, file) ?? '', files }
   return (
     <div class="experiments">
       <section>
         <h2>Run an experiment</h2>
-        <select aria-label="Experiment" value={file} onChange={event => (chosen.value = event.currentTarget.value)}>
-          <option value={own}>Your own: write or paste it below</option>
-          {ours.map(name => (
+        <select aria-label="Experiment" value={file} onChange={event => (selectedFile.value = event.currentTarget.value)}>
+          <option value={customFileName}>Your own: write or paste it below</option>
+          {exampleNames.map(name => (
             <option key={name} value={name}>
               {questionOf(files[name]) || name}
             </option>
@@ -53,30 +62,30 @@ function ExperimentsView({ play }: { readonly play: Play }) {
           aria-label="Experiment as YAML"
           spellcheck={false}
           maxLength={textLengthMax}
-          value={given.text}
+          value={experiment.text}
           onInput={event => (drafts.value = { ...drafts.value, [file]: event.currentTarget.value })}
         />
-        <Starters given={given} isLive={isLive} />
+        <RunButtons given={experiment} isLive={isLive} />
         <p role="alert" class="result bad">
-          {refusal.value}
+          {experimentError.value}
         </p>
       </section>
-      <Runs play={play} isLive={isLive} />
+      <Runs dashboard={dashboard} isLive={isLive} />
     </div>
   )
 }
 
-function Starters({ given, isLive }: { readonly given: GivenExperiment; readonly isLive: boolean }) {
+function RunButtons({ given: experiment, isLive }: { readonly given: SubmittedExperiment; readonly isLive: boolean }) {
   return (
     <ul class="plain starters">
       <li>
-        <button type="button" class="main" onClick={() => simulate(given)}>
+        <button type="button" class="main" onClick={() => simulate(experiment)}>
           Run in the simulator
         </button>
         <span class="soft">Runs in a separate cluster in this tab, in virtual time. The cluster shown here is not affected.</span>
       </li>
       <li>
-        <button type="button" class={isLive ? 'harm' : ''} disabled={!isLive} onClick={() => commandReal('start', given)}>
+        <button type="button" class={isLive ? 'harm' : ''} disabled={!isLive} onClick={() => controlLiveRun('start', experiment)}>
           Run in this cluster
         </button>
         <span class="soft">
@@ -89,27 +98,27 @@ function Starters({ given, isLive }: { readonly given: GivenExperiment; readonly
   )
 }
 
-function Runs({ play, isLive }: { readonly play: Play; readonly isLive: boolean }) {
-  const here = isLive ? real.value : undefined
-  const { value: there } = simulated
+function Runs({ dashboard, isLive }: { readonly dashboard: DashboardState; readonly isLive: boolean }) {
+  const liveProgress = isLive ? liveRun.value : undefined
+  const { value: simulation } = simulatedRun
   return (
     <div>
-      {here === undefined && there === undefined && <p class="soft">The steps and the result will appear here.</p>}
-      {there !== undefined && (
-        <Run title="In the simulator" progress={there.progress} stop={stopSimulating}>
-          <button type="button" onClick={() => (play.successor.value = sourceOf(there.given))}>
+      {liveProgress === undefined && simulation === undefined && <p class="soft">The steps and the result will appear here.</p>}
+      {simulation !== undefined && (
+        <Run title="In the simulator" progress={simulation.progress} stop={stopSimulating}>
+          <button type="button" onClick={() => (dashboard.nextSource.value = createReplaySource(simulation.experiment))}>
             Open this run
           </button>
         </Run>
       )}
-      {here !== undefined && <Run title="In this cluster" progress={here} stop={() => void commandReal('stop', {})} />}
+      {liveProgress !== undefined && <Run title="In this cluster" progress={liveProgress} stop={() => void controlLiveRun('stop', {})} />}
     </div>
   )
 }
 
 interface RunProps {
   readonly title: string
-  readonly progress: Progress
+  readonly progress: ExperimentProgress
   readonly stop: () => void
   /** The children are rendered next to the verdict. */
   readonly children?: ComponentChildren
@@ -117,9 +126,9 @@ interface RunProps {
 
 function Run({ title, progress: { file, doing, checks, report }, stop, children }: RunProps) {
   const box = useRef<HTMLElement>(null)
-  const isOver = report !== undefined
+  const isFinished = report !== undefined
   // Scroll to a new run, because on a phone it appears below the editor.
-  useEffect(() => void (isOver || box.current?.scrollIntoView({ block: 'nearest' })), [isOver])
+  useEffect(() => void (isFinished || box.current?.scrollIntoView({ block: 'nearest' })), [isFinished])
   return (
     <section class="run" aria-label={title} ref={box}>
       <h2>
@@ -127,9 +136,9 @@ function Run({ title, progress: { file, doing, checks, report }, stop, children 
       </h2>
       <div class="outcome">
         <p role="status" class={report?.result}>
-          {isOver ? verdictOf(report) : `Running: ${doing}`}
+          {isFinished ? verdictOf(report) : `Running: ${doing}`}
         </p>
-        {isOver ? (
+        {isFinished ? (
           children
         ) : (
           <button type="button" onClick={stop}>
@@ -137,15 +146,17 @@ function Run({ title, progress: { file, doing, checks, report }, stop, children 
           </button>
         )}
       </div>
-      {isOver && <p class="result bad">{report.errors.join('\n')}</p>}
+      {isFinished && <p class="result bad">{report.errors.join('\n')}</p>}
       {report?.result === 'passed' && <p>{report.answer}</p>}
       <ol class="plain">
         {checks.map((check, at) => (
-          <CheckLine key={at} check={check} isOver={isOver} />
+          <CheckLine key={at} check={check} isOver={isFinished} />
         ))}
       </ol>
-      {isOver && report.probes.length > 0 && <pre>{report.probes.flatMap(probe => probeLines(probe.name, probe)).join('\n')}</pre>}
-      {isOver && (
+      {isFinished && report.probes.length > 0 && (
+        <pre>{report.probes.flatMap(probe => formatProbeReport(probe.name, probe)).join('\n')}</pre>
+      )}
+      {isFinished && (
         <p class="result soft">
           {[
             ...report.notes,
@@ -158,23 +169,29 @@ function Run({ title, progress: { file, doing, checks, report }, stop, children 
   )
 }
 
-function verdictOf({ result, checks, tookMs }: Report): string {
+function verdictOf({ result, checks, tookMs }: ExperimentReport): string {
   if (result === 'error') return 'No result'
   const failed = checks.filter(check => check.result === 'failed').length
-  return `${result === 'passed' ? 'Passed' : `Failed: ${failed} of ${checks.length} checks,`} after ${duration(tookMs * 1000)}`
+  return `${result === 'passed' ? 'Passed' : `Failed: ${failed} of ${checks.length} checks,`} after ${formatDurationUs(tookMs * 1000)}`
 }
 
-const marks = { passed: '✓', failed: '✕', skipped: '○' } as const
-const groups = { step: '', always: 'always: ', eventually: 'eventually: ', probe: '' } as const
+const resultIcons = { passed: '✓', failed: '✕', skipped: '○' } as const
+const groupPrefixes = { step: '', always: 'always: ', eventually: 'eventually: ', probe: '' } as const
 
-function CheckLine({ check: { group, name, line, result, detail }, isOver }: { readonly check: Check; readonly isOver: boolean }) {
+function CheckLine({
+  check: { group, name, line, result, detail },
+  isOver: isFinished
+}: {
+  readonly check: ExperimentCheck
+  readonly isOver: boolean
+}) {
   return (
     <li class={result}>
-      <span role="img" aria-label={result === 'skipped' && !isOver ? 'pending' : result}>
-        {marks[result]}
+      <span role="img" aria-label={result === 'skipped' && !isFinished ? 'pending' : result}>
+        {resultIcons[result]}
       </span>
       <span>
-        {groups[group]}
+        {groupPrefixes[group]}
         {name}
         {result === 'failed' && ` (line ${line})`}
         <span class="result soft">{detail}</span>

@@ -3,80 +3,84 @@
 // Their state outlives the view, so the user can watch the cluster in another view meanwhile.
 
 import { signal } from '@preact/signals'
-import type { GivenExperiment, Progress } from '../../../../chaos/experiment/index.js'
+import type { ExperimentProgress, SubmittedExperiment } from '../../../../chaos/experiment/index.js'
 import type { FromExperiment, ToExperiment } from '../../../playground/index.js'
-import { askCluster } from '../../live-source.js'
-import type { Source } from '../../source.js'
+import { fetchFromCluster } from '../../live-source.js'
+import type { DashboardSource } from '../../source.js'
 
 /** The last run in the simulator. */
-export const simulated = signal<{ readonly given: GivenExperiment; readonly progress: Progress } | undefined>(undefined)
+export const simulatedRun = signal<{ readonly experiment: SubmittedExperiment; readonly progress: ExperimentProgress } | undefined>(
+  undefined
+)
 /** The last run in the live cluster, even if another browser tab started it. */
-export const real = signal<Progress | undefined>(undefined)
+export const liveRun = signal<ExperimentProgress | undefined>(undefined)
 /** The reason why the last request to start or stop an experiment failed. */
-export const refusal = signal('')
+export const experimentError = signal('')
 
 let worker: Worker | undefined
 
-export function simulate(given: GivenExperiment): void {
+export function simulate(experiment: SubmittedExperiment): void {
   stopSimulating()
-  simulated.value = { given, progress: { file: given.file, doing: 'starting a cluster', checks: [] } }
-  worker = workerFor({ given, isRecorded: false }, message => {
-    if (message.type === 'failed') refusal.value = message.reason
-    simulated.value = message.type === 'failed' ? undefined : { given, progress: message.progress }
+  simulatedRun.value = { experiment, progress: { file: experiment.file, doing: 'starting a cluster', checks: [] } }
+  worker = startWorker({ given: experiment, isRecorded: false }, message => {
+    if (message.type === 'failed') experimentError.value = message.reason
+    simulatedRun.value = message.type === 'failed' ? undefined : { experiment, progress: message.progress }
   })
 }
 
 export function stopSimulating(): void {
   worker?.terminate()
-  simulated.value = undefined
-  refusal.value = ''
+  simulatedRun.value = undefined
+  experimentError.value = ''
 }
 
 /** Returns a source that reruns the experiment and records it. The simulator is deterministic, so this is the same run. */
-export function sourceOf(given: GivenExperiment): Source {
-  let own: Worker | undefined
+export function createReplaySource(experiment: SubmittedExperiment): DashboardSource {
+  let replayWorker: Worker | undefined
   return {
     kind: 'file',
-    title: `${given.file} in the simulator`,
+    title: `${experiment.file} in the simulator`,
     view: 'objects',
-    stop: () => own?.terminate(),
+    stop: () => replayWorker?.terminate(),
     start(listener) {
-      own = workerFor({ given, isRecorded: true }, message => {
+      replayWorker = startWorker({ given: experiment, isRecorded: true }, message => {
         if (message.type === 'failed') return listener.ended(message.reason)
         const { doing, report } = message.progress
         listener.records(message.records)
         if (report !== undefined) listener.ended('')
-        listener.told(report === undefined ? `Running: ${doing}` : 'Select an event below. Use your browser’s Back button to leave.')
+        listener.statusChanged(
+          report === undefined ? `Running: ${doing}` : 'Select an event below. Use your browser’s Back button to leave.'
+        )
       })
     }
   }
 }
 
-function workerFor(order: ToExperiment, hear: (message: FromExperiment) => void): Worker {
-  const started = new Worker(new URL('experiment.js', document.baseURI), { type: 'module' })
-  const take = (message: FromExperiment): void => {
-    if (message.type === 'failed' || message.progress.report !== undefined) started.terminate()
-    hear(message)
+function startWorker(request: ToExperiment, onMessage: (message: FromExperiment) => void): Worker {
+  const newWorker = new Worker(new URL('experiment.js', document.baseURI), { type: 'module' })
+  const handleMessage = (message: FromExperiment): void => {
+    if (message.type === 'failed' || message.progress.report !== undefined) newWorker.terminate()
+    onMessage(message)
   }
-  started.onmessage = ({ data }) => take(data)
-  started.onerror = event =>
-    take({ type: 'failed', reason: `The experiment cannot run in this browser: ${event.message || 'its script did not load'}` })
-  started.postMessage(order)
-  return started
+  newWorker.onmessage = ({ data }) => handleMessage(data)
+  newWorker.onerror = event =>
+    handleMessage({ type: 'failed', reason: `The experiment cannot run in this browser: ${event.message || 'its script did not load'}` })
+  newWorker.postMessage(request)
+  return newWorker
 }
 
-async function ask(route: string, body?: object): Promise<void> {
-  real.value = JSON.parse(await askCluster(route, body)).progress
+async function fetchProgress(route: string, body?: object): Promise<void> {
+  liveRun.value = JSON.parse(await fetchFromCluster(route, body)).progress
 }
 
 /** Errors are ignored, because the dashboard already reports an unresponsive cluster elsewhere. */
-export const followReal = (): Promise<void> => ask('experiment').catch(() => {})
+export const pollLiveRun = (): Promise<void> => fetchProgress('experiment').catch(() => {})
 
-export async function commandReal(command: 'start' | 'stop', body: object): Promise<void> {
-  refusal.value = ''
+export async function controlLiveRun(command: 'start' | 'stop', body: object): Promise<void> {
+  experimentError.value = ''
   // Clear a finished simulation, whose verdict would otherwise appear above the new run.
-  if (command === 'start' && simulated.value?.progress.report !== undefined) simulated.value = undefined
-  await ask(`experiment/${command}`, body).catch((error: Error) => {
-    refusal.value = error.message
+  if (command === 'start' && simulatedRun.value?.progress.report !== undefined) simulatedRun.value = undefined
+  await fetchProgress(`experiment/${command}`, body).catch((error: Error) => {
+    experimentError.value = error.message
   })
 }

@@ -1,10 +1,10 @@
 // The Load view: charts on a shared time axis, with marks for actions. A click jumps to that time.
 
 import { type Signal, useSignal } from '@preact/signals'
-import { amount, type Chart, loadOf, type Mark } from '../../../views/index.js'
-import { useCalm } from '../../calm.js'
-import { moment } from '../../clock.js'
-import type { Play } from '../../play.js'
+import { buildLoadCharts, type Chart, type ChartMarker, formatChartValue } from '../../../views/index.js'
+import { useThrottled } from '../../calm.js'
+import { formatDisplayTime } from '../../clock.js'
+import type { DashboardState } from '../../play.js'
 import type { View } from '../view.js'
 
 const second = 1_000_000
@@ -15,18 +15,18 @@ const spans = [
   { title: 'All', us: Number.POSITIVE_INFINITY }
 ]
 
-function LoadView({ play }: { readonly play: Play }) {
+function LoadView({ dashboard }: { readonly dashboard: DashboardState }) {
   const spanUs = useSignal(60 * second)
-  const pointed = useSignal<number | undefined>(undefined)
-  const known = useCalm(
-    () => [play.momentUs.value, play.changes.value, spanUs.value],
+  const hoverPosition = useSignal<number | undefined>(undefined)
+  const loadData = useThrottled(
+    () => [dashboard.displayedUs.value, dashboard.historyVersion.value, spanUs.value],
     () => {
-      const { sinceUs } = play.chronicle
-      const toUs = Math.max(play.momentUs.value, sinceUs + 1)
-      return loadOf(play.chronicle, Math.max(sinceUs, toUs - spanUs.value), toUs)
+      const { sinceUs } = dashboard.history
+      const toUs = Math.max(dashboard.displayedUs.value, sinceUs + 1)
+      return buildLoadCharts(dashboard.history, Math.max(sinceUs, toUs - spanUs.value), toUs)
     }
   )
-  const { fromUs, toUs, charts, marks } = known.value
+  const { fromUs, toUs, charts, marks } = loadData.value
   const hasThreads = charts.some(({ unit }) => unit === 'share')
   return (
     <div class="load">
@@ -39,11 +39,19 @@ function LoadView({ play }: { readonly play: Play }) {
           ))}
         </fieldset>
         <span class="soft number">
-          {moment(fromUs, toUs - fromUs)} to {moment(toUs, toUs - fromUs)}
+          {formatDisplayTime(fromUs, toUs - fromUs)} to {formatDisplayTime(toUs, toUs - fromUs)}
         </span>
       </div>
       {charts.map(chart => (
-        <Graph key={chart.title} play={play} chart={chart} fromUs={fromUs} toUs={toUs} marks={marks} pointed={pointed} />
+        <Graph
+          key={chart.title}
+          dashboard={dashboard}
+          chart={chart}
+          fromUs={fromUs}
+          toUs={toUs}
+          marks={marks}
+          hoverPosition={hoverPosition}
+        />
       ))}
       {!hasThreads && (
         <p class="soft">
@@ -56,34 +64,34 @@ function LoadView({ play }: { readonly play: Play }) {
 }
 
 interface GraphProps {
-  readonly play: Play
+  readonly dashboard: DashboardState
   readonly chart: Chart
   readonly fromUs: number
   readonly toUs: number
-  readonly marks: readonly Mark[]
+  readonly marks: readonly ChartMarker[]
   /** The pointer's position as a fraction of the time range. All charts share it. */
-  readonly pointed: Signal<number | undefined>
+  readonly hoverPosition: Signal<number | undefined>
 }
 
 const width = 1000
 const height = 100
 
-function Graph({ play, chart, fromUs, toUs, marks, pointed }: GraphProps) {
+function Graph({ dashboard, chart, fromUs, toUs, marks, hoverPosition }: GraphProps) {
   const { title, unit, lines, summary } = chart
   const scale = scaleOf(chart)
-  const shareOf = (event: MouseEvent): number => {
+  const pointerFraction = (event: MouseEvent): number => {
     const { left, width: pixels } = (event.currentTarget as Element).getBoundingClientRect()
     return Math.min(1, Math.max(0, (event.clientX - left) / pixels))
   }
-  const at = pointed.value
+  const at = hoverPosition.value
   return (
     <figure>
       <figcaption>
-        <b>{title}</b> <span class="soft number">{at === undefined ? summary : saidAt(at, chart, fromUs, toUs, marks)}</span>
+        <b>{title}</b> <span class="soft number">{at === undefined ? summary : describeValuesAt(at, chart, fromUs, toUs, marks)}</span>
       </figcaption>
       <div class="plot">
-        <span class="most soft number">{amount(scale.most, unit)}</span>
-        {scale.least > 0 && <span class="least soft number">{amount(scale.least, unit)}</span>}
+        <span class="most soft number">{formatChartValue(scale.max, unit)}</span>
+        {scale.min > 0 && <span class="least soft number">{formatChartValue(scale.min, unit)}</span>}
         {/* biome-ignore lint/a11y/useKeyWithClickEvents: the slider below the page goes to every moment by keys. */}
         <svg
           viewBox={`0 0 ${width} ${height}`}
@@ -91,12 +99,12 @@ function Graph({ play, chart, fromUs, toUs, marks, pointed }: GraphProps) {
           role="img"
           aria-label={`${title}: ${summary}`}
           onPointerMove={event => {
-            pointed.value = shareOf(event)
+            hoverPosition.value = pointerFraction(event)
           }}
           onPointerLeave={() => {
-            pointed.value = undefined
+            hoverPosition.value = undefined
           }}
-          onClick={event => play.lookAt(fromUs + shareOf(event) * (toUs - fromUs))}
+          onClick={event => dashboard.seekTo(fromUs + pointerFraction(event) * (toUs - fromUs))}
         >
           {marks.map((mark, index) => (
             <path
@@ -106,7 +114,7 @@ function Graph({ play, chart, fromUs, toUs, marks, pointed }: GraphProps) {
             />
           ))}
           {unit === 'time' ? (
-            <path class="spans" d={spansOf(lines, scale.yOf)} />
+            <path class="spans" d={latencyBarsPath(lines, scale.yOf)} />
           ) : (
             lines.map(({ name, values }, index) => <path key={name} class={`line line-${index}`} d={pathOf(values, scale.yOf)} />)
           )}
@@ -119,40 +127,40 @@ function Graph({ play, chart, fromUs, toUs, marks, pointed }: GraphProps) {
 }
 
 /** Formats the value of each line at the given position, together with any action near that time. */
-function saidAt(at: number, { lines, unit }: Chart, fromUs: number, toUs: number, marks: readonly Mark[]): string {
+function describeValuesAt(at: number, { lines, unit }: Chart, fromUs: number, toUs: number, marks: readonly ChartMarker[]): string {
   const atUs = fromUs + at * (toUs - fromUs)
   const values = lines.flatMap(({ name, values }) => {
     const value = values[Math.min(values.length - 1, Math.floor(at * values.length))]
-    return value === undefined ? [] : [`${name} ${amount(value, unit)}`]
+    return value === undefined ? [] : [`${name} ${formatChartValue(value, unit)}`]
   })
-  const near = marks.find(mark => Math.abs(mark.atUs - atUs) < (toUs - fromUs) / 150)
-  return [moment(atUs, toUs - fromUs), ...values, ...(near === undefined ? [] : [near.text])].join(' · ')
+  const nearbyMark = marks.find(mark => Math.abs(mark.atUs - atUs) < (toUs - fromUs) / 150)
+  return [formatDisplayTime(atUs, toUs - fromUs), ...values, ...(nearbyMark === undefined ? [] : [nearbyMark.text])].join(' · ')
 }
 
 interface Scale {
-  readonly least: number
-  readonly most: number
+  readonly min: number
+  readonly max: number
   readonly yOf: (value: number) => number
 }
 
 /** Returns the chart's vertical scale. Durations use a logarithmic scale, because they differ by orders of magnitude. */
 function scaleOf({ lines, unit }: Chart): Scale {
   const values = lines.flatMap(line => line.values.filter(value => value !== undefined))
-  const most = Math.max(unit === 'share' ? 1 : 0, ...values) || 1
+  const max = Math.max(unit === 'share' ? 1 : 0, ...values) || 1
   const low = height - 1
-  if (unit !== 'time') return { least: 0, most, yOf: value => low - (value / most) * (height - 4) }
-  const last = Math.log10(Math.max(10, most))
+  if (unit !== 'time') return { min: 0, max, yOf: value => low - (value / max) * (height - 4) }
+  const last = Math.log10(Math.max(10, max))
   const first = Math.min(last - 1, Math.log10(Math.max(1, Math.min(...values))))
   const yOf = (value: number): number => low - ((Math.log10(Math.max(1, value)) - first) / (last - first)) * (height - 4)
-  return { least: 10 ** first, most: 10 ** last, yOf } // The scale covers at least one order of magnitude.
+  return { min: 10 ** first, max: 10 ** last, yOf } // The scale covers at least one order of magnitude.
 }
 
 /** Returns an SVG path of vertical bars from the median to the 99th percentile. */
-function spansOf([most, half]: Chart['lines'], yOf: Scale['yOf']): string {
-  const step = width / (half?.values.length ?? 1)
-  return (half?.values ?? [])
+function latencyBarsPath([p99, median]: Chart['lines'], yOf: Scale['yOf']): string {
+  const step = width / (median?.values.length ?? 1)
+  return (median?.values ?? [])
     .map((value, index) => {
-      const high = most?.values[index]
+      const high = p99?.values[index]
       return value === undefined || high === undefined
         ? ''
         : `M${((index + 0.5) * step).toFixed(1)} ${yOf(value).toFixed(1)}V${(yOf(high) - 1).toFixed(1)}`

@@ -1,27 +1,35 @@
 // The panel that lists the steps in the selected message's causal chain.
 
 import { useMemo } from 'preact/hooks'
-import { type Answered, type Chain, duration, listed, type Step, stepsOf, waitsOf } from '../../../views/index.js'
-import { moment } from '../../clock.js'
-import type { Play } from '../../play.js'
-import type { Pointed } from './sight.js'
+import {
+  breakDownLatency,
+  type CausalChain,
+  type ChainStep,
+  formatDurationUs,
+  formatNameList,
+  type LatencyBreakdown,
+  summarizeChain
+} from '../../../views/index.js'
+import { formatDisplayTime } from '../../clock.js'
+import type { DashboardState } from '../../play.js'
+import type { FocusedMessageId } from './sight.js'
 
 interface ChainProps {
-  readonly play: Play
-  readonly chain: Chain
-  readonly pointed: Pointed
+  readonly dashboard: DashboardState
+  readonly chain: CausalChain
+  readonly focusedId: FocusedMessageId
   /** Zooms the diagram to the given time range. */
   readonly onFit: (fromUs: number, toUs: number) => void
 }
 
-export function ChainPanel({ play, chain, pointed, onFit }: ChainProps) {
-  const told = useMemo(() => stepsOf(play.chronicle, chain), [chain])
-  const answered = useMemo(() => waitsOf(play.chronicle, chain.chosen), [chain])
-  const { steps, more, events } = told
-  const beganUs = steps[0]?.atUs ?? chain.chosen.sentUs
-  const tookUs = (chain.messages.at(-1)?.atUs ?? beganUs) - beganUs
+export function ChainPanel({ dashboard, chain, focusedId, onFit }: ChainProps) {
+  const summary = useMemo(() => summarizeChain(dashboard.history, chain), [chain])
+  const latency = useMemo(() => breakDownLatency(dashboard.history, chain.selected), [chain])
+  const { steps, omittedCount, eventWriteCount } = summary
+  const startUs = steps[0]?.atUs ?? chain.selected.sentUs
+  const tookUs = (chain.messages.at(-1)?.atUs ?? startUs) - startUs
   const stop = (): void => {
-    play.selection.value = undefined
+    dashboard.selection.value = undefined
   }
   return (
     <aside class="chain" aria-label="Causes and consequences">
@@ -33,43 +41,43 @@ export function ChainPanel({ play, chain, pointed, onFit }: ChainProps) {
       </header>
       <p class="soft summary">
         <span>
-          {chain.messages.length} messages in {duration(tookUs)}
+          {chain.messages.length} messages in {formatDurationUs(tookUs)}
         </span>
-        <button type="button" onClick={() => onFit(beganUs, Math.max(...steps.map(({ untilUs }) => untilUs)))}>
+        <button type="button" onClick={() => onFit(startUs, Math.max(...steps.map(({ untilUs }) => untilUs)))}>
           Zoom to fit
         </button>
       </p>
-      {answered !== undefined && <Waits answered={answered} />}
+      {latency !== undefined && <LatencyPanel answered={latency} />}
       <ol class="plain">
         {steps.map(step => (
           <StepLine
             key={step.ids[0]}
-            play={play}
+            dashboard={dashboard}
             step={step}
-            pointed={pointed}
-            beganUs={beganUs}
-            isChosen={step.ids.includes(chain.chosen.id)}
+            focusedId={focusedId}
+            startUs={startUs}
+            isSelected={step.ids.includes(chain.selected.id)}
           />
         ))}
       </ol>
-      {more > 0 && <p class="soft">and {more} more steps</p>}
-      {events > 0 && <p class="soft">Events written: {events}</p>}
-      {!chain.isWhole && <p class="soft">The chain is too long to show in full.</p>}
+      {omittedCount > 0 && <p class="soft">and {omittedCount} more steps</p>}
+      {eventWriteCount > 0 && <p class="soft">Events written: {eventWriteCount}</p>}
+      {!chain.isComplete && <p class="soft">The chain is too long to show in full.</p>}
     </aside>
   )
 }
 
-function Waits({ answered: { tookUs, waits } }: { readonly answered: Answered }) {
+function LatencyPanel({ answered: { totalUs, waits } }: { readonly answered: LatencyBreakdown }) {
   return (
     <section class="waits" aria-label="Latency breakdown">
       <p>
-        The selected request took <b>{duration(tookUs)}</b>
+        The selected request took <b>{formatDurationUs(totalUs)}</b>
         {waits.length > 0 && ', including'}
       </p>
       <ul class="plain">
         {waits.map(({ text, us }) => (
-          <li key={text} style={{ '--share': us / tookUs }}>
-            <span>{duration(us)}</span>
+          <li key={text} style={{ '--share': us / totalUs }}>
+            <span>{formatDurationUs(us)}</span>
             <span>{text}</span>
           </li>
         ))}
@@ -79,29 +87,29 @@ function Waits({ answered: { tookUs, waits } }: { readonly answered: Answered })
 }
 
 interface StepProps {
-  readonly play: Play
-  readonly step: Step
-  readonly pointed: Pointed
-  readonly beganUs: number
-  readonly isChosen: boolean
+  readonly dashboard: DashboardState
+  readonly step: ChainStep
+  readonly focusedId: FocusedMessageId
+  readonly startUs: number
+  readonly isSelected: boolean
 }
 
-function StepLine({ play, step, pointed, beganUs, isChosen }: StepProps) {
-  const { atUs, untilUs, actor, text, heard, ids } = step
-  const look = (): void => {
-    const { value: span } = play.spanUs
-    const { value: us } = play.momentUs
-    if (atUs < us - span || atUs > us) play.lookAt(atUs + span / 2)
-    pointed.value = ids[0]
+function StepLine({ dashboard, step, focusedId, startUs, isSelected }: StepProps) {
+  const { atUs, untilUs, actor, text, notifiedWatchers, ids } = step
+  const revealStep = (): void => {
+    const { value: span } = dashboard.spanUs
+    const { value: us } = dashboard.displayedUs
+    if (atUs < us - span || atUs > us) dashboard.seekTo(atUs + span / 2)
+    focusedId.value = ids[0]
   }
   return (
-    <li class={isChosen ? 'chosen' : ''}>
-      <button type="button" class="quiet" aria-current={isChosen ? 'step' : undefined} onClick={look}>
-        <time>{atUs === beganUs ? moment(atUs) : `+${duration(atUs - beganUs)}`}</time>
+    <li class={isSelected ? 'chosen' : ''}>
+      <button type="button" class="quiet" aria-current={isSelected ? 'step' : undefined} onClick={revealStep}>
+        <time>{atUs === startUs ? formatDisplayTime(atUs) : `+${formatDurationUs(atUs - startUs)}`}</time>
         <span>
           <b>{actor}</b> {text}
-          {untilUs - atUs > 1000 && ids.length > 1 && <span class="soft">, within {duration(untilUs - atUs)}</span>}
-          {heard.length > 0 && <span class="soft told">seen by {listed(heard)}</span>}
+          {untilUs - atUs > 1000 && ids.length > 1 && <span class="soft">, within {formatDurationUs(untilUs - atUs)}</span>}
+          {notifiedWatchers.length > 0 && <span class="soft told">seen by {formatNameList(notifiedWatchers)}</span>}
         </span>
       </button>
     </li>

@@ -2,55 +2,56 @@
 
 import type { Signal } from '@preact/signals'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { type Arrow, type Chain, duration, saying, type Wish } from '../../../views/index.js'
-import { moment } from '../../clock.js'
-import type { Play } from '../../play.js'
-import { colouring } from '../../theme.js'
-import type { Drawing } from './drawing.js'
-import type { Ground, Size } from './ground.js'
-import { Hand } from './hand.js'
+import { type Arrow, type CausalChain, describeMessage, formatDurationUs, type MessageFilter } from '../../../views/index.js'
+import { formatDisplayTime } from '../../clock.js'
+import type { DashboardState } from '../../play.js'
+import { colourScheme } from '../../theme.js'
+import type { DiagramRenderer } from './drawing.js'
+import type { DiagramGeometry, Size } from './ground.js'
+import { PointerInput } from './hand.js'
 import { LaneNames } from './lanes.js'
-import { type Pointed, Sight } from './sight.js'
-import { spanOf } from './time.js'
+import { DiagramController, type FocusedMessageId } from './sight.js'
+import { visibleSpan } from './time.js'
 
-export interface Count {
+export interface VisibleMessageCount {
   readonly count: number
   /** Whether there are too many messages to draw individually. */
-  readonly isMany: boolean
+  readonly isAggregated: boolean
 }
 
 interface Props {
-  readonly play: Play
-  readonly drawing: Drawing
-  readonly wish: Wish
-  readonly chain: Chain | undefined
-  readonly seen: Signal<Count>
-  readonly pointed: Pointed
+  readonly dashboard: DashboardState
+  readonly renderer: DiagramRenderer
+  readonly filter: MessageFilter
+  readonly chain: CausalChain | undefined
+  readonly visibleCount: Signal<VisibleMessageCount>
+  readonly focusedId: FocusedMessageId
 }
 
-export function Field({ play, drawing, wish, chain, seen, pointed }: Props) {
+export function DiagramCanvas({ dashboard, renderer, filter, chain, visibleCount, focusedId }: Props) {
   const box = useRef<HTMLDivElement>(null)
   const canvas = useRef<HTMLCanvasElement>(null)
   const probe = useRef<HTMLSpanElement>(null)
-  const sight = useMemo(() => new Sight(play, drawing, pointed), [play])
-  sight.chain = chain
+  const controller = useMemo(() => new DiagramController(dashboard, renderer, focusedId), [dashboard])
+  controller.chain = chain
   const size = useSize(canvas)
-  const span = spanOf(play)
-  const [ground, setGround] = useState<Ground | undefined>(undefined)
-  const { focus } = sight
-  colouring.value // Subscribe to the theme, so that the canvas is repainted when it changes.
+  const span = visibleSpan(dashboard)
+  const [geometry, setGeometry] = useState<DiagramGeometry | undefined>(undefined)
+  const { focus } = controller
+  colourScheme.value // Subscribe to the theme, so that the canvas is repainted when it changes.
 
   useLayoutEffect(() => {
-    const now = sight.paint(canvas.current as HTMLCanvasElement, probe.current as HTMLSpanElement, { size, span, wish })
-    if (now === undefined) return
-    if (ground?.lanes !== now.ground.lanes || ground.ys.join() !== now.ground.ys.join()) setGround(now.ground)
-    const isMany = now.arrows === undefined
-    if (seen.value.count !== now.count || seen.value.isMany !== isMany) seen.value = { count: now.count, isMany }
+    const frame = controller.paint(canvas.current as HTMLCanvasElement, probe.current as HTMLSpanElement, { size, span, filter })
+    if (frame === undefined) return
+    if (geometry?.lanes !== frame.geometry.lanes || geometry.ys.join() !== frame.geometry.ys.join()) setGeometry(frame.geometry)
+    const isAggregated = frame.arrows === undefined
+    if (visibleCount.value.count !== frame.count || visibleCount.value.isAggregated !== isAggregated)
+      visibleCount.value = { count: frame.count, isAggregated }
   })
   useLayoutEffect(() => {
-    const hand = new Hand(box.current as HTMLDivElement, canvas.current as HTMLCanvasElement, sight)
-    return () => hand.stop()
-  }, [sight])
+    const input = new PointerInput(box.current as HTMLDivElement, canvas.current as HTMLCanvasElement, controller)
+    return () => input.stop()
+  }, [controller])
   return (
     <div
       ref={box}
@@ -60,15 +61,15 @@ export function Field({ play, drawing, wish, chain, seen, pointed }: Props) {
       aria-describedby="messages-keys"
       // biome-ignore lint/a11y/noNoninteractiveTabindex: the picture is moved, zoomed and read by keys
       tabIndex={0}
-      onKeyDown={sight.press}
+      onKeyDown={controller.handleKeyDown}
     >
       <span ref={probe} hidden />
       <p id="messages-keys" class="only-read">
         Use up and down to select a message, Enter to follow it, left and right to move through time, and plus and minus to zoom.
       </p>
-      {ground !== undefined && <LaneNames play={play} ground={ground} />}
+      {geometry !== undefined && <LaneNames dashboard={dashboard} geometry={geometry} />}
       <canvas ref={canvas} />
-      {focus !== undefined && <Tip {...focus} />}
+      {focus !== undefined && <MessageTooltip {...focus} />}
     </div>
   )
 }
@@ -87,13 +88,14 @@ function useSize(canvas: { readonly current: HTMLCanvasElement | null }): Size {
 }
 
 /** Displays the content of a message. It is placed below the diagram so that it does not cover any arrows. */
-function Tip({ message }: Arrow) {
+function MessageTooltip({ message }: Arrow) {
   return (
     <output class="tip">
       <span class="soft">
-        {moment(message.atUs, 1)}, {message.isLost === true ? 'lost' : `after ${duration(message.atUs - message.sentUs)}`}:{' '}
+        {formatDisplayTime(message.atUs, 1)},{' '}
+        {message.isLost === true ? 'lost' : `after ${formatDurationUs(message.atUs - message.sentUs)}`}:{' '}
       </span>
-      <b>{message.from}</b> → <b>{message.to}</b> {saying(message)}
+      <b>{message.from}</b> → <b>{message.to}</b> {describeMessage(message)}
     </output>
   )
 }

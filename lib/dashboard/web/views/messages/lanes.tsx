@@ -1,21 +1,27 @@
 // The names of the diagram's lanes. A click selects the actor or machine.
 
 import { useMemo } from 'preact/hooks'
-import { actorIn, isClients, type Lane, othersInWords, othersKey, sharersInWords } from '../../../views/index.js'
-import type { Play } from '../../play.js'
-import { type Ground, isFirstOfMachine } from './ground.js'
+import { actorNameOf, formatOthersLane, formatSharedLane, isClientPort, type Lane, othersKey } from '../../../views/index.js'
+import type { DashboardState } from '../../play.js'
+import { type DiagramGeometry, isFirstOfMachine } from './ground.js'
 
-const apartPx = 40 // If lanes are at least this far apart, each one repeats its machine's name.
+const repeatMachineNamePx = 40 // If lanes are at least this far apart, each one repeats its machine's name.
 
-export function LaneNames({ play, ground: { lanes, ys } }: { readonly play: Play; readonly ground: Ground }) {
+export function LaneNames({
+  dashboard,
+  geometry: { lanes, ys }
+}: {
+  readonly dashboard: DashboardState
+  readonly geometry: DiagramGeometry
+}) {
   return (
     <ul class="plain lanes">
       {lanes.map((lane, at) => (
         <li key={lane.key} style={{ top: `${ys[at]}px` }}>
-          {(isFirstOfMachine(lanes, at) || (ys[at] ?? 0) - (ys[at - 1] ?? 0) >= apartPx) && lane.key !== othersKey && (
+          {(isFirstOfMachine(lanes, at) || (ys[at] ?? 0) - (ys[at - 1] ?? 0) >= repeatMachineNamePx) && lane.key !== othersKey && (
             <span class="lane-machine">{lane.machine}</span>
           )}
-          <LaneName play={play} lane={lane} />
+          <LaneName dashboard={dashboard} lane={lane} />
         </li>
       ))}
     </ul>
@@ -23,30 +29,30 @@ export function LaneNames({ play, ground: { lanes, ys } }: { readonly play: Play
 }
 
 interface NameProps {
-  readonly play: Play
+  readonly dashboard: DashboardState
   readonly lane: Lane
 }
 
-function LaneName({ play, lane }: NameProps) {
+function LaneName({ dashboard, lane }: NameProps) {
   const { key, machine } = lane
-  const others = useMemo(() => (key === othersKey ? othersInWords(lane) : ''), [lane])
+  const others = useMemo(() => (key === othersKey ? formatOthersLane(lane) : ''), [lane])
   if (key === othersKey) return <span class="soft">{others}</span>
   const isMachine = key === machine
-  const record = isMachine ? undefined : play.chronicle.actorAt(key, play.momentUs.value)
-  const leads = record?.facts.role === 'leader' || record?.facts.leader === true
-  const look = record?.state === 'down' ? 'down' : leads ? 'leads' : ''
-  const label = isMachine ? `${key}: ${sharersInWords(lane)}` : look === '' ? key : `${key}, ${look === 'leads' ? 'leader' : look}`
+  const record = isMachine ? undefined : dashboard.history.actorAt(key, dashboard.displayedUs.value)
+  const isLeader = record?.facts.role === 'leader' || record?.facts.leader === true
+  const status = record?.state === 'down' ? 'down' : isLeader ? 'leads' : ''
+  const label = isMachine ? `${key}: ${formatSharedLane(lane)}` : status === '' ? key : `${key}, ${status === 'leads' ? 'leader' : status}`
   return (
     <button
       type="button"
-      class={`quiet ${look}`}
+      class={`quiet ${status}`}
       title={label}
       aria-label={label}
       tabIndex={-1} // Keyboard users can select actors in the machine list, so Tab skips these buttons.
-      aria-pressed={play.selection.value?.name === key}
-      onClick={() => play.select(isMachine ? 'machine' : 'actor', key)}
+      aria-pressed={dashboard.selection.value?.name === key}
+      onClick={() => dashboard.select(isMachine ? 'machine' : 'actor', key)}
     >
-      {isMachine ? sharersInWords(lane) : isClients(key) ? 'clients' : actorIn(key)}
+      {isMachine ? formatSharedLane(lane) : isClientPort(key) ? 'clients' : actorNameOf(key)}
     </button>
   )
 }

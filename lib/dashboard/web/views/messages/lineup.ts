@@ -1,95 +1,96 @@
 // Chooses the diagram's lanes from the actors that are active in the visible range. While time runs, an idle lane stays for a while.
 
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
-import type { Chronicle } from '../../../cluster-history/index.js'
+import type { ClusterHistory } from '../../../cluster-history/index.js'
 import {
-  type Chain,
+  assignLanes,
+  type CausalChain,
+  countMessagesByActor,
+  disruptedActorsIn,
+  indexLanes,
   type Lane,
-  lanesOf,
-  type Places,
-  placesOf,
-  type Span,
-  speakerOf,
-  struckIn,
-  type Talk,
-  talkIn
+  type LaneIndexes,
+  type MessageCounts,
+  participantOf,
+  type TimeSpan
 } from '../../../views/index.js'
 import { heightOf, lanesWithin } from './ground.js'
 
 /** How long an idle lane stays, in real time. This keeps the lane of a kubelet, which reports every 10 s, from flickering. */
-const staysUs = 12_000_000
-const everyMs = 250
-const betweenMax = 5_000 // If the range has more messages than this, those still in flight are ignored.
+const idleLaneRetentionUs = 12_000_000
+const refreshMs = 250
+const inFlightScanMax = 5_000 // If the range has more messages than this, those still in flight are ignored.
 const triesMax = 4
 const lanesMin = 4
 
-export interface Company {
+export interface LaneOptions {
   readonly height: number
-  readonly span: Span
-  readonly chain: Chain | undefined
+  readonly span: TimeSpan
+  readonly chain: CausalChain | undefined
   /** The actors that always get their own lane, even if they are idle. */
-  readonly kept: readonly string[]
-  readonly wants: (message: MessageRecord) => boolean
+  readonly pinned: readonly string[]
+  readonly matches: (message: MessageRecord) => boolean
   /** Whether a text or actor filter is active. Actors without matching messages then get no lane. */
-  readonly isNarrow: boolean
+  readonly isFiltered: boolean
   /** The playback speed. At 0, updates are not throttled, because no further frame may follow. */
   readonly speed: number
 }
 
-export class Lineup {
+export class LaneSelector {
   lanes: readonly Lane[] = []
-  places: Places = new Map()
-  readonly #chronicle: Chronicle
-  #for: readonly unknown[] = []
-  #then = ''
-  #madeMs = Number.NEGATIVE_INFINITY
+  places: LaneIndexes = new Map()
+  readonly #history: ClusterHistory
+  #lastInputs: readonly unknown[] = []
+  #lastRangeKey = ''
+  #updatedMs = Number.NEGATIVE_INFINITY
 
-  constructor(chronicle: Chronicle) {
-    this.#chronicle = chronicle
+  constructor(history: ClusterHistory) {
+    this.#history = history
   }
 
-  /** Recomputes the lanes. This happens immediately if the options change, and at most once per `everyMs` during playback. */
-  arrange(company: Company, nowMs: number): void {
-    const { height, chain, kept, wants, speed, span } = company
-    const asked = [height, chain?.chosen.id, chain?.messages.length, wants, ...kept]
-    const isSame = asked.length === this.#for.length && asked.every((value, at) => value === this.#for[at])
-    const then = `${span.fromUs} ${span.toUs} ${this.#chronicle.changes} ${speed}`
-    if (isSame && (then === this.#then || (speed > 0 && this.lanes.length > 0 && nowMs - this.#madeMs < everyMs))) return
-    this.#then = then
-    this.#for = asked
-    this.#madeMs = nowMs
-    const lanes = this.#lanesNow(company)
-    if (lanes.length === 0 || lanes.map(nameOf).join() === this.lanes.map(nameOf).join()) return
+  /** Recomputes the lanes. This happens immediately if the options change, and at most once per `refreshMs` during playback. */
+  update(options: LaneOptions, nowMs: number): void {
+    const { height, chain, pinned, matches, speed, span } = options
+    const inputs = [height, chain?.selected.id, chain?.messages.length, matches, ...pinned]
+    const isSame = inputs.length === this.#lastInputs.length && inputs.every((value, at) => value === this.#lastInputs[at])
+    const rangeKey = `${span.fromUs} ${span.toUs} ${this.#history.changeCount} ${speed}`
+    if (isSame && (rangeKey === this.#lastRangeKey || (speed > 0 && this.lanes.length > 0 && nowMs - this.#updatedMs < refreshMs))) return
+    this.#lastRangeKey = rangeKey
+    this.#lastInputs = inputs
+    this.#updatedMs = nowMs
+    const lanes = this.#computeLanes(options)
+    if (lanes.length === 0 || lanes.map(signatureOf).join() === this.lanes.map(signatureOf).join()) return
     this.lanes = lanes
-    this.places = placesOf(lanes)
+    this.places = indexLanes(lanes)
   }
 
-  #lanesNow(company: Company): Lane[] {
-    const { height, span, chain, kept, isNarrow } = company
+  #computeLanes(options: LaneOptions): Lane[] {
+    const { height, span, chain, pinned, isFiltered } = options
     // When a causal chain is selected, its actors get the lanes instead of the busiest ones.
-    const talk = chain === undefined ? this.#talk(company) : talkIn(chain.messages, 0, chain.messages.length, () => true)
-    const own = new Set(kept)
-    if (chain !== undefined) own.add(speakerOf(chain.chosen.from)).add(speakerOf(chain.chosen.to))
-    else if (!isNarrow) for (const address of struckIn(this.#chronicle, span)) own.add(address)
+    const traffic =
+      chain === undefined ? this.#countTraffic(options) : countMessagesByActor(chain.messages, 0, chain.messages.length, () => true)
+    const dedicated = new Set(pinned)
+    if (chain !== undefined) dedicated.add(participantOf(chain.selected.from)).add(participantOf(chain.selected.to))
+    else if (!isFiltered) for (const address of disruptedActorsIn(this.#history, span)) dedicated.add(address)
     const before = this.lanes.map(({ key }) => key)
     // Each machine's name needs space, so the number of lanes that fit depends on which are chosen. Retry with fewer until they fit.
     let lanesMax = lanesWithin(height)
     for (let tries = 0; ; tries++) {
-      const lanes = lanesOf(talk, own, lanesMax, before)
-      const lacking = heightOf(lanes) - height
-      if (lacking <= 0 || lanesMax <= lanesMin || tries === triesMax) return lanes
-      lanesMax = Math.max(lanesMin, lanesMax - Math.max(1, Math.ceil((lacking / heightOf(lanes)) * lanes.length)))
+      const lanes = assignLanes(traffic, dedicated, lanesMax, before)
+      const overflowPx = heightOf(lanes) - height
+      if (overflowPx <= 0 || lanesMax <= lanesMin || tries === triesMax) return lanes
+      lanesMax = Math.max(lanesMin, lanesMax - Math.max(1, Math.ceil((overflowPx / heightOf(lanes)) * lanes.length)))
     }
   }
 
-  #talk({ span: { fromUs, toUs }, wants, speed }: Company): Talk {
-    const chronicle = this.#chronicle
-    const sinceUs = Math.min(fromUs, toUs - staysUs * Math.min(1, speed))
-    const [first, last] = [chronicle.placeOf(sinceUs), chronicle.placeOf(toUs)]
-    if (last - first > betweenMax) return talkIn(chronicle.messages, first, last, wants)
-    const messages = chronicle.messagesBetween(sinceUs, toUs)
-    return talkIn(messages, 0, messages.length, wants)
+  #countTraffic({ span: { fromUs, toUs }, matches, speed }: LaneOptions): MessageCounts {
+    const history = this.#history
+    const sinceUs = Math.min(fromUs, toUs - idleLaneRetentionUs * Math.min(1, speed))
+    const [first, last] = [history.messageCountAt(sinceUs), history.messageCountAt(toUs)]
+    if (last - first > inFlightScanMax) return countMessagesByActor(history.messages, first, last, matches)
+    const messages = history.messagesBetween(sinceUs, toUs)
+    return countMessagesByActor(messages, 0, messages.length, matches)
   }
 }
 
-const nameOf = ({ key, actors }: Lane): string => `${key}:${actors.length}`
+const signatureOf = ({ key, actors }: Lane): string => `${key}:${actors.length}`

@@ -2,36 +2,36 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { duration, saying, type Wish, wisher } from '../../../views/index.js'
-import { useCalm } from '../../calm.js'
-import { moment } from '../../clock.js'
-import type { Play } from '../../play.js'
-import { spanOf } from './time.js'
+import { compileMessageFilter, describeMessage, formatDurationUs, type MessageFilter } from '../../../views/index.js'
+import { useThrottled } from '../../calm.js'
+import { formatDisplayTime } from '../../clock.js'
+import type { DashboardState } from '../../play.js'
+import { visibleSpan } from './time.js'
 
 const listedMax = 200
 
 interface Props {
-  readonly play: Play
-  readonly wish: Wish
+  readonly dashboard: DashboardState
+  readonly filter: MessageFilter
   readonly children: ComponentChildren
 }
 
-export function MessageList({ play, wish, children }: Props) {
+export function MessageList({ dashboard, filter, children }: Props) {
   const [isOpen, setOpen] = useState(false)
   return (
     <details class="message-list" onToggle={event => setOpen(event.currentTarget.open)}>
       <summary>{children}</summary>
-      {isOpen && <Lines key={JSON.stringify([[...wish.topics], wish.text, wish.party])} play={play} wish={wish} />}
+      {isOpen && <Lines key={JSON.stringify([[...filter.topics], filter.text, filter.party])} dashboard={dashboard} filter={filter} />}
     </details>
   )
 }
 
-function Lines({ play, wish }: Omit<Props, 'children'>) {
-  const lines = useCalm(
-    () => [play.momentUs.value, play.spanUs.value, play.changes.value],
+function Lines({ dashboard, filter }: Omit<Props, 'children'>) {
+  const lines = useThrottled(
+    () => [dashboard.displayedUs.value, dashboard.spanUs.value, dashboard.historyVersion.value],
     () => {
-      const { fromUs, toUs } = spanOf(play)
-      return play.chronicle.messagesBetween(fromUs, toUs).filter(wisher(wish)).slice(-listedMax)
+      const { fromUs, toUs } = visibleSpan(dashboard)
+      return dashboard.history.messagesBetween(fromUs, toUs).filter(compileMessageFilter(filter)).slice(-listedMax)
     }
   ).value
   return (
@@ -39,11 +39,11 @@ function Lines({ play, wish }: Omit<Props, 'children'>) {
       {lines.length === listedMax && <li class="soft">The last {listedMax}:</li>}
       {lines.map(message => (
         <li key={message.id}>
-          <button type="button" class="quiet" onClick={() => play.select('message', String(message.id))}>
-            <time>{moment(message.atUs, play.spanUs.value)}</time>
+          <button type="button" class="quiet" onClick={() => dashboard.select('message', String(message.id))}>
+            <time>{formatDisplayTime(message.atUs, dashboard.spanUs.value)}</time>
             <span>
-              {message.from} → {message.to} {saying(message)}
-              <span class="soft"> {message.isLost === true ? 'lost' : `after ${duration(message.atUs - message.sentUs)}`}</span>
+              {message.from} → {message.to} {describeMessage(message)}
+              <span class="soft"> {message.isLost === true ? 'lost' : `after ${formatDurationUs(message.atUs - message.sentUs)}`}</span>
             </span>
           </button>
         </li>

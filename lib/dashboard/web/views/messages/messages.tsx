@@ -3,21 +3,21 @@
 
 import { signal, useSignal } from '@preact/signals'
 import { useEffect, useMemo } from 'preact/hooks'
-import { counted } from '../../../../runtime/std/index.js'
-import { type Chain, chainOf, duration, type Topic, topics } from '../../../views/index.js'
-import { useCalm } from '../../calm.js'
-import type { Play } from '../../play.js'
+import { formatCount } from '../../../../runtime/std/index.js'
+import { type CausalChain, causalChainOf, formatDurationUs, type MessageTopic, topics } from '../../../views/index.js'
+import { useThrottled } from '../../calm.js'
+import type { DashboardState } from '../../play.js'
 import { loadStyle } from '../../style-sheet.js'
 import { Violation } from '../../verdict.js'
 import type { SequenceDiagram } from '../sequence/sequence.js'
 import type { View } from '../view.js'
 import { ChainPanel } from './chain.js'
-import { Drawing } from './drawing.js'
-import { type Count, Field } from './field.js'
+import { DiagramRenderer } from './drawing.js'
+import { DiagramCanvas, type VisibleMessageCount } from './field.js'
 import { MessageList } from './list.js'
-import type { Pointed } from './sight.js'
-import { fit, spanOf } from './time.js'
-import { MessageTools, SpacingChoice } from './tools.js'
+import type { FocusedMessageId } from './sight.js'
+import { visibleSpan, zoomToFit } from './time.js'
+import { MessageToolbar, SpacingChoice } from './tools.js'
 
 /** Only a user's system needs the sequence diagram, so it is loaded lazily. Until then, the time diagram stands in for it. */
 const sequence = signal<typeof SequenceDiagram | undefined>(undefined)
@@ -26,54 +26,71 @@ async function loadSequence(): Promise<void> {
   sequence.value ??= (await Promise.all([import('../sequence/sequence.js'), loadStyle('sequence.css')]))[0].SequenceDiagram
 }
 
-function Messages({ play }: { readonly play: Play }) {
+function Messages({ dashboard }: { readonly dashboard: DashboardState }) {
   const { value: Diagram } = sequence
   useEffect(() => {
-    if (play.source.isSystem !== true) return
+    if (dashboard.source.isSystem !== true) return
     loadSequence().catch(() => {
-      play.spacing.value = 'time'
-      play.notice.value = { text: 'The sequence diagram could not be loaded. Reload the page.', isBad: true }
+      dashboard.spacing.value = 'time'
+      dashboard.notice.value = { text: 'The sequence diagram could not be loaded. Reload the page.', isError: true }
     })
-  }, [play.spacing.value])
-  if (play.spacing.value === 'time' || Diagram === undefined) return <TimeDiagram play={play} />
+  }, [dashboard.spacing.value])
+  if (dashboard.spacing.value === 'time' || Diagram === undefined) return <TimeDiagram dashboard={dashboard} />
   return (
-    <Diagram play={play} Violation={Violation}>
-      <SpacingChoice play={play} />
+    <Diagram dashboard={dashboard} Violation={Violation}>
+      <SpacingChoice dashboard={dashboard} />
     </Diagram>
   )
 }
 
-function TimeDiagram({ play }: { readonly play: Play }) {
-  const drawing = useMemo(() => new Drawing(play.chronicle), [play])
-  const wishes = { topics: useSignal<ReadonlySet<Topic>>(new Set(topics)), text: useSignal(''), isAlone: useSignal(false) }
-  const seen = useSignal<Count>({ count: 0, isMany: false })
-  const pointed: Pointed = useSignal(undefined)
-  const chain = useCalm(
-    () => [play.selection.value, play.changes.value],
-    () => followed(play)
+function TimeDiagram({ dashboard }: { readonly dashboard: DashboardState }) {
+  const renderer = useMemo(() => new DiagramRenderer(dashboard.history), [dashboard])
+  const filterState = {
+    topics: useSignal<ReadonlySet<MessageTopic>>(new Set(topics)),
+    text: useSignal(''),
+    isSelectionOnly: useSignal(false)
+  }
+  const visibleCount = useSignal<VisibleMessageCount>({ count: 0, isAggregated: false })
+  const focusedId: FocusedMessageId = useSignal(undefined)
+  const chain = useThrottled(
+    () => [dashboard.selection.value, dashboard.historyVersion.value],
+    () => selectedChain(dashboard)
   ).value
-  const chosen = play.selection.value
-  const hasParty = wishes.isAlone.value && (chosen?.what === 'actor' || chosen?.what === 'machine')
-  const wish = { topics: wishes.topics.value, text: wishes.text.value, party: hasParty ? chosen?.name : undefined }
-  const { count, isMany } = seen.value
-  const { fromUs, toUs } = spanOf(play)
+  const selected = dashboard.selection.value
+  const filtersBySelection = filterState.isSelectionOnly.value && (selected?.what === 'actor' || selected?.what === 'machine')
+  const filter = { topics: filterState.topics.value, text: filterState.text.value, party: filtersBySelection ? selected?.name : undefined }
+  const { count, isAggregated } = visibleCount.value
+  const { fromUs, toUs } = visibleSpan(dashboard)
   return (
     <div class={chain === undefined ? 'messages' : 'messages has-chain'}>
-      <MessageTools play={play} wishes={wishes} lacking={count === 0 && (wish.text !== '' || hasParty) ? wish : undefined} />
-      <Field play={play} drawing={drawing} wish={wish} chain={chain} seen={seen} pointed={pointed} />
-      {chain !== undefined && <ChainPanel play={play} chain={chain} pointed={pointed} onFit={(...ends) => fit(play, ...ends)} />}
-      <MessageList play={play} wish={wish}>
-        {counted(count, 'message')} in {duration(toUs - fromUs)}
-        {isMany && ': each stroke combines many messages; click to zoom in'}
-        {!isMany && count > 0 && '; idle actors are hidden'}
+      <MessageToolbar
+        dashboard={dashboard}
+        filterState={filterState}
+        unmatchedFilter={count === 0 && (filter.text !== '' || filtersBySelection) ? filter : undefined}
+      />
+      <DiagramCanvas
+        dashboard={dashboard}
+        renderer={renderer}
+        filter={filter}
+        chain={chain}
+        visibleCount={visibleCount}
+        focusedId={focusedId}
+      />
+      {chain !== undefined && (
+        <ChainPanel dashboard={dashboard} chain={chain} focusedId={focusedId} onFit={(...ends) => zoomToFit(dashboard, ...ends)} />
+      )}
+      <MessageList dashboard={dashboard} filter={filter}>
+        {formatCount(count, 'message')} in {formatDurationUs(toUs - fromUs)}
+        {isAggregated && ': each stroke combines many messages; click to zoom in'}
+        {!isAggregated && count > 0 && '; idle actors are hidden'}
       </MessageList>
     </div>
   )
 }
 
-function followed(play: Play): Chain | undefined {
-  const chosen = play.selection.value
-  return chosen?.what === 'message' ? chainOf(play.chronicle, Number(chosen.name)) : undefined
+function selectedChain(dashboard: DashboardState): CausalChain | undefined {
+  const selected = dashboard.selection.value
+  return selected?.what === 'message' ? causalChainOf(dashboard.history, Number(selected.name)) : undefined
 }
 
 export const messages: View = { name: 'messages', title: 'Messages', Component: Messages }

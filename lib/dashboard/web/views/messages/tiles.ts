@@ -3,86 +3,86 @@
 // The cost of a frame depends on what is visible and new, not on the size of the recording.
 
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
-import type { Chronicle } from '../../../cluster-history/index.js'
-import { type Arrow, arrowsOf, type Places, type Span, strokesOf } from '../../../views/index.js'
-import type { Colours, Ground } from './ground.js'
+import type { ClusterHistory } from '../../../cluster-history/index.js'
+import { type Arrow, arrowsOf, type LaneIndexes, strokesOf, type TimeSpan } from '../../../views/index.js'
+import type { Colours, DiagramGeometry } from './ground.js'
 import { xOf } from './ground.js'
-import { type Pen, paintStrokes } from './painter.js'
+import { type CanvasContext, paintStrokes } from './painter.js'
 
 const columnPx = 2
 const columnsInTile = 32
 const tilesMax = 256
 const staleMs = 250 // A tile that may still receive messages is reused for this long before it is rebuilt.
-const keptMax = 600 // A tile with more arrows than this keeps only its image.
+const arrowsPerTileMax = 600 // A tile with more arrows than this keeps only its image.
 
 interface Tile {
-  readonly madeMs: number
+  readonly builtMs: number
   readonly changes: number
-  readonly isWhole: boolean
+  readonly isFinal: boolean
   /** The number of messages in the tile's range before filtering. If this and `last` are unchanged, no new message has arrived. */
   readonly total: number
   readonly last: MessageRecord | undefined
   readonly count: number
-  /** This is undefined if the tile has more than `keptMax` arrows. */
+  /** This is undefined if the tile has more than `arrowsPerTileMax` arrows. */
   readonly arrows: readonly Arrow[] | undefined
-  readonly picture: OffscreenCanvas | undefined
+  readonly image: OffscreenCanvas | undefined
 }
 
 /** The inputs that all tiles depend on. If any of them changes, the cache is cleared. */
-export interface Manner {
-  readonly places: Places
-  readonly wants: (message: MessageRecord) => boolean
+export interface TileSettings {
+  readonly places: LaneIndexes
+  readonly matches: (message: MessageRecord) => boolean
   readonly ys: readonly number[]
   readonly colours: Colours
   readonly height: number
 }
 
-export interface Seen {
+export interface VisibleTiles {
   readonly count: number
   /** This is undefined if there are too many arrows. `paint` then draws their density instead. */
   readonly arrows: readonly Arrow[] | undefined
-  readonly paint: (pen: Pen, ground: Ground) => void
+  readonly paint: (context: CanvasContext, geometry: DiagramGeometry) => void
 }
 
-export class Tiles {
-  readonly #chronicle: Chronicle
+export class TileCache {
+  readonly #history: ClusterHistory
   readonly #tiles = new Map<string, Tile>()
-  #manner: Manner | undefined
+  #settings: TileSettings | undefined
 
-  constructor(chronicle: Chronicle) {
-    this.#chronicle = chronicle
+  constructor(history: ClusterHistory) {
+    this.#history = history
   }
 
-  see({ fromUs, toUs }: Span, width: number, manner: Manner, arrowsMax: number, nowMs: number): Seen {
-    if (!isSame(this.#manner, manner)) this.#tiles.clear()
-    this.#manner = manner
+  tilesInRange({ fromUs, toUs }: TimeSpan, width: number, settings: TileSettings, arrowsMax: number, nowMs: number): VisibleTiles {
+    if (!isSameSettings(this.#settings, settings)) this.#tiles.clear()
+    this.#settings = settings
     const columnUs = 2 ** Math.max(0, Math.round(Math.log2(((toUs - fromUs) / width) * columnPx)))
     const tileUs = columnUs * columnsInTile
-    const seen: { readonly atUs: number; readonly tile: Tile }[] = []
+    const visible: { readonly atUs: number; readonly tile: Tile }[] = []
     for (let at = Math.floor(fromUs / tileUs); at * tileUs < toUs; at++)
-      seen.push({ atUs: at * tileUs, tile: this.#tile(at, columnUs, manner, nowMs) })
-    const count = seen.reduce((sum, { tile }) => sum + tile.count, 0)
-    const isFew = seen.every(({ tile }) => tile.arrows !== undefined)
-    const arrows = isFew ? seen.flatMap(({ tile }) => tile.arrows ?? []) : []
+      visible.push({ atUs: at * tileUs, tile: this.#tile(at, columnUs, settings, nowMs) })
+    const count = visible.reduce((sum, { tile }) => sum + tile.count, 0)
+    const allHaveArrows = visible.every(({ tile }) => tile.arrows !== undefined)
+    const arrows = allHaveArrows ? visible.flatMap(({ tile }) => tile.arrows ?? []) : []
     return {
       count,
-      arrows: isFew && arrows.length <= arrowsMax ? arrows : undefined,
-      paint: (pen, ground) => {
-        for (const { atUs, tile } of seen) {
-          if (tile.picture === undefined) continue
-          const x = xOf(ground, atUs)
-          pen.drawImage(tile.picture, x, 0, xOf(ground, atUs + tileUs) - x, ground.height)
+      arrows: allHaveArrows && arrows.length <= arrowsMax ? arrows : undefined,
+      paint: (context, geometry) => {
+        for (const { atUs, tile } of visible) {
+          if (tile.image === undefined) continue
+          const x = xOf(geometry, atUs)
+          context.drawImage(tile.image, x, 0, xOf(geometry, atUs + tileUs) - x, geometry.height)
         }
       }
     }
   }
 
-  #tile(at: number, columnUs: number, manner: Manner, nowMs: number): Tile {
-    const key = `${this.#chronicle.rewrites} ${columnUs} ${at}`
-    const known = this.#tiles.get(key)
-    const { changes } = this.#chronicle
-    if (known !== undefined && (known.isWhole || known.changes === changes || nowMs - known.madeMs < staleMs)) return known
-    const tile = this.#made(at * columnUs * columnsInTile, columnUs, manner, nowMs, known)
+  #tile(at: number, columnUs: number, settings: TileSettings, nowMs: number): Tile {
+    const key = `${this.#history.rewriteCount} ${columnUs} ${at}`
+    const cached = this.#tiles.get(key)
+    const { changeCount } = this.#history
+    if (cached !== undefined && (cached.isFinal || cached.changes === changeCount || nowMs - cached.builtMs < staleMs)) return cached
+    const tile = this.#buildTile(at * columnUs * columnsInTile, columnUs, settings, nowMs, cached)
     this.#tiles.delete(key)
     this.#tiles.set(key, tile)
     if (this.#tiles.size > tilesMax) for (const oldest of [...this.#tiles.keys()].slice(0, tilesMax / 4)) this.#tiles.delete(oldest)
@@ -90,23 +90,29 @@ export class Tiles {
   }
 
   /** Builds a tile. `before` is its previous version with the same settings, which is reused where possible. */
-  #made(fromUs: number, columnUs: number, manner: Manner, nowMs: number, before: Tile | undefined): Tile {
-    const { messages, untilUs, changes } = this.#chronicle
+  #buildTile(fromUs: number, columnUs: number, settings: TileSettings, nowMs: number, before: Tile | undefined): Tile {
+    const { messages, untilUs, changeCount } = this.#history
     const toUs = fromUs + columnUs * columnsInTile
-    const [first, end] = [this.#chronicle.placeOf(fromUs - 1), this.#chronicle.placeOf(toUs - 1)]
-    const outline = { madeMs: nowMs, changes, isWhole: untilUs - toUs > lateUs, total: end - first, last: messages[end - 1] }
-    if (before?.total === outline.total && before.last === outline.last) return { ...before, ...outline }
-    const own = messages.slice(first, end).filter(manner.wants)
-    const arrows = arrowsOf(own, manner.places)
-    const picture = before?.picture ?? new OffscreenCanvas(columnPx * columnsInTile, Math.max(1, manner.height))
-    const pen = picture.getContext('2d')
-    pen?.clearRect(0, 0, picture.width, picture.height)
-    if (pen !== null) paintStrokes(pen, manner.ys, manner.colours, strokesOf(arrows, fromUs, columnUs), columnPx)
-    return { ...outline, count: own.length, arrows: arrows.length > keptMax ? undefined : arrows, picture }
+    const [first, end] = [this.#history.messageCountAt(fromUs - 1), this.#history.messageCountAt(toUs - 1)]
+    const metadata = {
+      builtMs: nowMs,
+      changes: changeCount,
+      isFinal: untilUs - toUs > recordDelayUsMax,
+      total: end - first,
+      last: messages[end - 1]
+    }
+    if (before?.total === metadata.total && before.last === metadata.last) return { ...before, ...metadata }
+    const matching = messages.slice(first, end).filter(settings.matches)
+    const arrows = arrowsOf(matching, settings.places)
+    const image = before?.image ?? new OffscreenCanvas(columnPx * columnsInTile, Math.max(1, settings.height))
+    const context = image.getContext('2d')
+    context?.clearRect(0, 0, image.width, image.height)
+    if (context !== null) paintStrokes(context, settings.ys, settings.colours, strokesOf(arrows, fromUs, columnUs), columnPx)
+    return { ...metadata, count: matching.length, arrows: arrows.length > arrowsPerTileMax ? undefined : arrows, image }
   }
 }
 
-const lateUs = 2_000_000 // Records from a running cluster can arrive up to this late.
+const recordDelayUsMax = 2_000_000 // Records from a running cluster can arrive up to this late.
 
-const isSame = (a: Manner | undefined, b: Manner): boolean =>
-  a !== undefined && a.places === b.places && a.wants === b.wants && a.height === b.height && a.colours === b.colours && a.ys === b.ys
+const isSameSettings = (a: TileSettings | undefined, b: TileSettings): boolean =>
+  a !== undefined && a.places === b.places && a.matches === b.matches && a.height === b.height && a.colours === b.colours && a.ys === b.ys

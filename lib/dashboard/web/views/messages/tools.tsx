@@ -1,18 +1,27 @@
 // The message diagram's toolbar: filters by topic, text and actor, and the zoom.
 
 import type { Signal } from '@preact/signals'
-import { chainOf, duration, makerOf, nearest, stepsOf, type Topic, topics, type Wish } from '../../../views/index.js'
-import type { Play } from '../../play.js'
-import { fit, zoom } from './time.js'
+import {
+  causalChainOf,
+  findCreatingRequest,
+  findNearestMessage,
+  formatDurationUs,
+  type MessageFilter,
+  type MessageTopic,
+  summarizeChain,
+  topics
+} from '../../../views/index.js'
+import type { DashboardState } from '../../play.js'
+import { zoom, zoomToFit } from './time.js'
 
-export interface Wishes {
-  readonly topics: Signal<ReadonlySet<Topic>>
+export interface MessageFilterState {
+  readonly topics: Signal<ReadonlySet<MessageTopic>>
   readonly text: Signal<string>
   /** Whether to display only the messages that the selected actor or machine sends or receives. */
-  readonly isAlone: Signal<boolean>
+  readonly isSelectionOnly: Signal<boolean>
 }
 
-const topicNames: Readonly<Record<Topic, string>> = {
+const topicNames: Readonly<Record<MessageTopic, string>> = {
   vote: 'votes',
   log: 'log, heartbeats',
   request: 'requests',
@@ -21,27 +30,27 @@ const topicNames: Readonly<Record<Topic, string>> = {
 }
 
 interface Props {
-  readonly play: Play
-  readonly wishes: Wishes
+  readonly dashboard: DashboardState
+  readonly filterState: MessageFilterState
   /** The current filter if no message in the visible range matches it, and otherwise undefined. */
-  readonly lacking: Wish | undefined
+  readonly unmatchedFilter: MessageFilter | undefined
 }
 
-export function MessageTools({ play, wishes, lacking }: Props) {
-  const { topics: shown, text, isAlone } = wishes
-  const chosen = play.selection.value
-  const toggle = (topic: Topic): void => {
-    const next = new Set(shown.value)
+export function MessageToolbar({ dashboard, filterState, unmatchedFilter }: Props) {
+  const { topics: enabledTopics, text, isSelectionOnly } = filterState
+  const selected = dashboard.selection.value
+  const toggle = (topic: MessageTopic): void => {
+    const next = new Set(enabledTopics.value)
     if (!next.delete(topic)) next.add(topic)
-    shown.value = next
+    enabledTopics.value = next
   }
   return (
     <div class="messages-tools">
-      {play.source.isSystem === true && <SpacingChoice play={play} />}
-      {play.source.isSystem !== true && (
+      {dashboard.source.isSystem === true && <SpacingChoice dashboard={dashboard} />}
+      {dashboard.source.isSystem !== true && (
         <fieldset class="topics" aria-label="Message types">
           {topics.map(topic => (
-            <button key={topic} type="button" class={topic} aria-pressed={shown.value.has(topic)} onClick={() => toggle(topic)}>
+            <button key={topic} type="button" class={topic} aria-pressed={enabledTopics.value.has(topic)} onClick={() => toggle(topic)}>
               {topicNames[topic]}
             </button>
           ))}
@@ -54,23 +63,23 @@ export function MessageTools({ play, wishes, lacking }: Props) {
         value={text.value}
         onInput={event => (text.value = event.currentTarget.value)}
       />
-      {(chosen?.what === 'actor' || chosen?.what === 'machine') && (
-        <button type="button" aria-pressed={isAlone.value} onClick={() => (isAlone.value = !isAlone.value)}>
-          Only {chosen.name}
+      {(selected?.what === 'actor' || selected?.what === 'machine') && (
+        <button type="button" aria-pressed={isSelectionOnly.value} onClick={() => (isSelectionOnly.value = !isSelectionOnly.value)}>
+          Only {selected.name}
         </button>
       )}
-      {lacking !== undefined && (
-        <button type="button" onClick={() => seek(play, lacking)}>
+      {unmatchedFilter !== undefined && (
+        <button type="button" onClick={() => seekToMatch(dashboard, unmatchedFilter)}>
           Find the nearest match
         </button>
       )}
-      {chosen?.what === 'object' && <FollowObject play={play} name={chosen.name} />}
+      {selected?.what === 'object' && <FollowObject dashboard={dashboard} name={selected.name} />}
       <fieldset class="zoom" aria-label="Time shown">
-        <button type="button" aria-label="Zoom in" title="Zoom in (+)" onClick={() => zoom(play, 0.5)}>
+        <button type="button" aria-label="Zoom in" title="Zoom in (+)" onClick={() => zoom(dashboard, 0.5)}>
           +
         </button>
-        <output>{duration(play.spanUs.value)}</output>
-        <button type="button" aria-label="Zoom out" title="Zoom out (−)" onClick={() => zoom(play, 2)}>
+        <output>{formatDurationUs(dashboard.spanUs.value)}</output>
+        <button type="button" aria-label="Zoom out" title="Zoom out (−)" onClick={() => zoom(dashboard, 2)}>
           −
         </button>
       </fieldset>
@@ -78,38 +87,38 @@ export function MessageTools({ play, wishes, lacking }: Props) {
   )
 }
 
-export const SpacingChoice = ({ play: { spacing } }: { readonly play: Play }) => (
+export const SpacingChoice = ({ dashboard: { spacing } }: { readonly dashboard: DashboardState }) => (
   <fieldset class="choice" aria-label="Spacing of messages">
-    {(['order', 'time'] as const).map(one => (
-      <button key={one} type="button" aria-pressed={spacing.value === one} onClick={() => (spacing.value = one)}>
-        By {one}
+    {(['order', 'time'] as const).map(mode => (
+      <button key={mode} type="button" aria-pressed={spacing.value === mode} onClick={() => (spacing.value = mode)}>
+        By {mode}
       </button>
     ))}
   </fieldset>
 )
 
 /** Moves to the nearest matching message, preferring the last one before the displayed time. */
-function seek(play: Play, wish: Wish): void {
-  const found = nearest(play.chronicle, wish, play.momentUs.value)
-  if (found === undefined) play.notice.value = { text: 'No recorded message matches.', isBad: false }
-  else play.lookAt(found.atUs + play.spanUs.value * foundPlace)
+function seekToMatch(dashboard: DashboardState, filter: MessageFilter): void {
+  const found = findNearestMessage(dashboard.history, filter, dashboard.displayedUs.value)
+  if (found === undefined) dashboard.notice.value = { text: 'No recorded message matches.', isError: false }
+  else dashboard.seekTo(found.atUs + dashboard.spanUs.value * matchOffsetFraction)
 }
 
-const foundPlace = 0.1 // The fraction of the diagram that lies to the right of the matching message.
+const matchOffsetFraction = 0.1 // The fraction of the diagram that lies to the right of the matching message.
 
-export function followObject(play: Play, name: string): void {
-  const maker = makerOf(play.chronicle, name)
-  const chain = maker && chainOf(play.chronicle, maker.id)
+export function followObject(dashboard: DashboardState, name: string): void {
+  const createRequest = findCreatingRequest(dashboard.history, name)
+  const chain = createRequest && causalChainOf(dashboard.history, createRequest.id)
   if (chain === undefined) {
-    play.notice.value = { text: `The request that created ${name} is no longer in the recording.`, isBad: false }
+    dashboard.notice.value = { text: `The request that created ${name} is no longer in the recording.`, isError: false }
     return
   }
-  play.select('message', String(chain.chosen.id))
-  fit(play, chain.chosen.sentUs, Math.max(...stepsOf(play.chronicle, chain).steps.map(({ untilUs }) => untilUs)))
+  dashboard.select('message', String(chain.selected.id))
+  zoomToFit(dashboard, chain.selected.sentUs, Math.max(...summarizeChain(dashboard.history, chain).steps.map(({ untilUs }) => untilUs)))
 }
 
-const FollowObject = ({ play, name }: { readonly play: Play; readonly name: string }) => (
-  <button type="button" onClick={() => followObject(play, name)}>
+const FollowObject = ({ dashboard, name }: { readonly dashboard: DashboardState; readonly name: string }) => (
+  <button type="button" onClick={() => followObject(dashboard, name)}>
     Follow the creation of {name.split('/').at(-1)}
   </button>
 )

@@ -5,37 +5,37 @@ import { useMemo } from 'preact/hooks'
 import type { ObjectRecord, TracedObject } from '../../../../runtime/trace/index.js'
 import {
   agoUs,
+  changeHistoryOf,
   conditionsOf,
-  duration,
+  detailFieldsOf,
+  formatDurationUs,
   healthOf,
-  historyOf,
-  isWhole,
-  type Objects,
-  statedOf,
-  traitsOf,
-  troubleOf,
+  isUnredacted,
+  type ObjectIndex,
+  toManifest,
+  worstHealthOf,
   yamlOf
 } from '../../../views/index.js'
-import { moment } from '../../clock.js'
+import { formatDisplayTime } from '../../clock.js'
 import { ConsoleButtons } from '../../console/consoles.js'
-import { MoreFaults } from '../../more-faults.js'
-import type { Play } from '../../play.js'
+import { LazyFaultForm } from '../../more-faults.js'
+import type { DashboardState } from '../../play.js'
 import { followObject } from '../messages/tools.js'
 import { WorkloadActions } from './workload.js'
 
 interface DetailsProps {
-  readonly play: Play
-  readonly objects: Objects
+  readonly dashboard: DashboardState
+  readonly objects: ObjectIndex
   /** The object's key in the store. */
   readonly name: string
   readonly us: number
 }
 
-export function ObjectDetails({ play, objects, name, us }: DetailsProps) {
-  const versions = play.chronicle.objectVersions(name)
-  const { object, goneUs } = lastOf(versions, us)
+export function ObjectDetails({ dashboard, objects, name, us }: DetailsProps) {
+  const versions = dashboard.history.objectVersions(name)
+  const { object, deletedUs } = versionAt(versions, us)
   const close = (
-    <button type="button" class="quiet close" aria-label="Close" onClick={() => play.select('object', name)}>
+    <button type="button" class="quiet close" aria-label="Close" onClick={() => dashboard.select('object', name)}>
       ✕
     </button>
   )
@@ -44,7 +44,7 @@ export function ObjectDetails({ play, objects, name, us }: DetailsProps) {
       <section class="details">
         {close}
         <h2>{name}</h2>
-        <p class="soft">This object does not exist yet at {moment(us)}.</p>
+        <p class="soft">This object does not exist yet at {formatDisplayTime(us)}.</p>
       </section>
     )
   const { kind, metadata } = object
@@ -56,15 +56,15 @@ export function ObjectDetails({ play, objects, name, us }: DetailsProps) {
       {close}
       <p class="soft">{[kind, metadata.namespace].filter(Boolean).join(' in ')}</p>
       <h2 title={metadata.name}>{metadata.name}</h2>
-      <p class={goneUs === undefined ? health.level : 'bad'}>
-        {goneUs === undefined ? [health.text, reason].filter(Boolean).join(': ') : `deleted at ${moment(goneUs)}`}
+      <p class={deletedUs === undefined ? health.level : 'bad'}>
+        {deletedUs === undefined ? [health.text, reason].filter(Boolean).join(': ') : `deleted at ${formatDisplayTime(deletedUs)}`}
       </p>
-      {goneUs === undefined && <Reason play={play} objects={objects} name={name} />}
-      <Actions play={play} name={name} object={object} isGone={goneUs !== undefined} />
-      <Traits play={play} objects={objects} object={object} />
-      <Conditions play={play} object={object} us={us} />
-      <Events play={play} objects={objects} object={object} us={us} />
-      <History play={play} versions={versions} us={us} />
+      {deletedUs === undefined && <RootCause dashboard={dashboard} objects={objects} name={name} />}
+      <Actions dashboard={dashboard} name={name} object={object} isDeleted={deletedUs !== undefined} />
+      <SummaryFields dashboard={dashboard} objects={objects} object={object} />
+      <Conditions dashboard={dashboard} object={object} us={us} />
+      <Events dashboard={dashboard} objects={objects} object={object} us={us} />
+      <History dashboard={dashboard} versions={versions} us={us} />
       <details>
         <summary>YAML</summary>
         <pre>{yamlOf(object)}</pre>
@@ -74,60 +74,60 @@ export function ObjectDetails({ play, objects, name, us }: DetailsProps) {
 }
 
 /** Links to the dependent object that makes this one unhealthy, if there is one. */
-function Reason({ play, objects, name }: Pick<DetailsProps, 'play' | 'objects' | 'name'>) {
+function RootCause({ dashboard, objects, name }: Pick<DetailsProps, 'dashboard' | 'objects' | 'name'>) {
   const item = objects.get(name)
-  const trouble = item && troubleOf(item)
-  if (trouble === undefined || trouble.item === item || trouble.level !== 'bad') return null
-  const { key, object, health } = trouble.item
+  const problem = item && worstHealthOf(item)
+  if (problem === undefined || problem.item === item || problem.level !== 'bad') return null
+  const { key, object, health } = problem.item
   return (
     <p>
-      <Link play={play} name={key} text={`${object.kind} ${object.metadata.name}`} />{' '}
+      <Link dashboard={dashboard} name={key} text={`${object.kind} ${object.metadata.name}`} />{' '}
       <span class="bad">{[health.text, health.reason].filter(Boolean).join(': ')}</span>
     </p>
   )
 }
 
 /** Returns the object as it was at the given time, or its last version if it had been deleted by then. */
-function lastOf(versions: readonly ObjectRecord[], us: number): { readonly object?: TracedObject; readonly goneUs?: number } {
+function versionAt(versions: readonly ObjectRecord[], us: number): { readonly object?: TracedObject; readonly deletedUs?: number } {
   const index = versions.findLastIndex(({ atUs }) => atUs <= us)
   const version = versions[index]
   if (version === undefined) return {}
   if (version.object !== null) return { object: version.object }
   const before = versions.slice(0, index).findLast(({ object }) => object !== null)?.object
-  return before ? { object: before, goneUs: version.atUs } : {}
+  return before ? { object: before, deletedUs: version.atUs } : {}
 }
 
 // Actions ---------------------------------------------------------------------------------------------
 
 interface ActionsProps {
-  readonly play: Play
+  readonly dashboard: DashboardState
   readonly name: string
   readonly object: TracedObject
-  readonly isGone: boolean
+  readonly isDeleted: boolean
 }
 
-function Actions({ play, name, object, isGone }: ActionsProps) {
+function Actions({ dashboard, name, object, isDeleted }: ActionsProps) {
   const isEditing = useSignal(false)
-  const mayAct = play.source.perform !== undefined
+  const mayAct = dashboard.source.perform !== undefined
   return (
     <>
-      {mayAct && !isGone && <WorkloadActions play={play} name={name} object={object} />}
+      {mayAct && !isDeleted && <WorkloadActions dashboard={dashboard} name={name} object={object} />}
       <div class="actions">
         <button
           type="button"
           onClick={() => {
-            play.show('messages')
-            followObject(play, name)
+            dashboard.showView('messages')
+            followObject(dashboard, name)
           }}
         >
           Follow its request
         </button>
         {object.kind === 'Pod' && (
-          <button type="button" onClick={() => play.show('scheduling')}>
+          <button type="button" onClick={() => dashboard.showView('scheduling')}>
             Why this node?
           </button>
         )}
-        {mayAct && isWhole(object) && (
+        {mayAct && isUnredacted(object) && (
           <button
             type="button"
             aria-expanded={isEditing.value}
@@ -135,19 +135,19 @@ function Actions({ play, name, object, isGone }: ActionsProps) {
               isEditing.value = !isEditing.value
             }}
           >
-            {isGone ? 'Recreate' : 'Edit'}
+            {isDeleted ? 'Recreate' : 'Edit'}
           </button>
         )}
-        {mayAct && !isGone && <Removal remove={() => void play.perform({ action: 'remove', key: name })} />}
+        {mayAct && !isDeleted && <DeleteButton remove={() => void dashboard.perform({ action: 'remove', key: name })} />}
       </div>
-      {object.kind === 'Pod' && !isGone && <ConsoleButtons play={play} name={name} />}
-      {object.kind === 'Pod' && !isGone && (
-        <MoreFaults play={play} victim="pod" target={`pod/${object.metadata.namespace}/${object.metadata.name}`} />
+      {object.kind === 'Pod' && !isDeleted && <ConsoleButtons dashboard={dashboard} name={name} />}
+      {object.kind === 'Pod' && !isDeleted && (
+        <LazyFaultForm dashboard={dashboard} victim="pod" target={`pod/${object.metadata.namespace}/${object.metadata.name}`} />
       )}
       {isEditing.value && (
-        <Draft
+        <ObjectEditor
           object={object}
-          apply={text => void play.perform({ action: 'apply', text })}
+          apply={text => void dashboard.perform({ action: 'apply', text })}
           close={() => {
             isEditing.value = false
           }}
@@ -158,33 +158,33 @@ function Actions({ play, name, object, isGone }: ActionsProps) {
 }
 
 /** The button asks for confirmation, because a deletion in a live cluster cannot be undone. */
-function Removal({ remove }: { readonly remove: () => void }) {
-  const isSure = useSignal(false)
+function DeleteButton({ remove }: { readonly remove: () => void }) {
+  const isConfirming = useSignal(false)
   return (
     <button
       type="button"
       class="harm"
       onBlur={() => {
-        isSure.value = false
+        isConfirming.value = false
       }}
       onClick={() => {
-        if (isSure.value) remove()
-        isSure.value = !isSure.value
+        if (isConfirming.value) remove()
+        isConfirming.value = !isConfirming.value
       }}
     >
-      {isSure.value ? 'Yes, delete it' : 'Delete'}
+      {isConfirming.value ? 'Yes, delete it' : 'Delete'}
     </button>
   )
 }
 
-interface DraftProps {
+interface ObjectEditorProps {
   readonly object: TracedObject
   readonly apply: (text: string) => void
   readonly close: () => void
 }
 
-function Draft({ object, apply, close }: DraftProps) {
-  const text = useSignal(yamlOf(statedOf(object)))
+function ObjectEditor({ object, apply, close }: ObjectEditorProps) {
+  const text = useSignal(yamlOf(toManifest(object)))
   const submit = (): void => {
     apply(text.value)
     close()
@@ -218,38 +218,46 @@ function Draft({ object, apply, close }: DraftProps) {
 
 // Fields, conditions, events and history --------------------------------------------------------------
 
-function Traits({ play, objects, object }: { readonly play: Play; readonly objects: Objects; readonly object: TracedObject }) {
+function SummaryFields({
+  dashboard,
+  objects,
+  object
+}: {
+  readonly dashboard: DashboardState
+  readonly objects: ObjectIndex
+  readonly object: TracedObject
+}) {
   const item = objects.items.find(found => found.object === object)
   const owner = item?.owner
-  const traits = traitsOf(object)
+  const traits = detailFieldsOf(object)
   return (
     <dl class="traits">
       {owner !== undefined && (
         <>
           <dt>Owner</dt>
           <dd>
-            <Link play={play} name={owner.key} text={`${owner.object.kind} ${owner.object.metadata.name}`} />
+            <Link dashboard={dashboard} name={owner.key} text={`${owner.object.kind} ${owner.object.metadata.name}`} />
           </dd>
         </>
       )}
       {traits.map(({ name, text, key }) => (
         <>
           <dt>{name}</dt>
-          <dd>{key !== undefined && objects.get(key) !== undefined ? <Link play={play} name={key} text={text} /> : text}</dd>
+          <dd>{key !== undefined && objects.get(key) !== undefined ? <Link dashboard={dashboard} name={key} text={text} /> : text}</dd>
         </>
       ))}
     </dl>
   )
 }
 
-const Link = ({ play, name, text }: { readonly play: Play; readonly name: string; readonly text: string }) => (
-  <button type="button" class="link" onClick={() => play.select('object', name)}>
+const Link = ({ dashboard, name, text }: { readonly dashboard: DashboardState; readonly name: string; readonly text: string }) => (
+  <button type="button" class="link" onClick={() => dashboard.select('object', name)}>
     {text}
   </button>
 )
 
-function Conditions({ play, object, us }: { readonly play: Play; readonly object: TracedObject; readonly us: number }) {
-  const conditions = conditionsOf(object, play.chronicle.clockAt(us), us)
+function Conditions({ dashboard, object, us }: { readonly dashboard: DashboardState; readonly object: TracedObject; readonly us: number }) {
+  const conditions = conditionsOf(object, dashboard.history.clockAt(us), us)
   if (conditions.length === 0) return null
   return (
     <>
@@ -261,7 +269,7 @@ function Conditions({ play, object, us }: { readonly play: Play; readonly object
               {type} <b>{status}</b>
             </span>
             <span class="soft">
-              {[text.replace(/\.$/, ''), sinceUs !== undefined && `for ${duration(sinceUs)}`].filter(Boolean).join(', ')}
+              {[text.replace(/\.$/, ''), sinceUs !== undefined && `for ${formatDurationUs(sinceUs)}`].filter(Boolean).join(', ')}
             </span>
           </li>
         ))}
@@ -272,9 +280,9 @@ function Conditions({ play, object, us }: { readonly play: Play; readonly object
 
 const eventsMax = 30
 
-function Events({ play, objects, object, us }: Omit<DetailsProps, 'name'> & { readonly object: TracedObject }) {
+function Events({ dashboard, objects, object, us }: Omit<DetailsProps, 'name'> & { readonly object: TracedObject }) {
   const events = objects.eventsOf(object)
-  const clock = play.chronicle.clockAt(us)
+  const clock = dashboard.history.clockAt(us)
   return (
     <>
       <h3>Events</h3>
@@ -288,7 +296,7 @@ function Events({ play, objects, object, us }: Omit<DetailsProps, 'name'> & { re
               <span class="soft">
                 {message ?? note}
                 {count > 1 && ` (${count} times)`}
-                {sinceUs !== undefined && `, ${duration(sinceUs)} ago`}
+                {sinceUs !== undefined && `, ${formatDurationUs(sinceUs)} ago`}
               </span>
             </li>
           )
@@ -300,18 +308,26 @@ function Events({ play, objects, object, us }: Omit<DetailsProps, 'name'> & { re
 
 const differencesMax = 8
 
-function History({ play, versions, us }: { readonly play: Play; readonly versions: readonly ObjectRecord[]; readonly us: number }) {
-  const { sinceUs } = play.chronicle
+function History({
+  dashboard,
+  versions,
+  us
+}: {
+  readonly dashboard: DashboardState
+  readonly versions: readonly ObjectRecord[]
+  readonly us: number
+}) {
+  const { sinceUs } = dashboard.history
   const last = versions.findLastIndex(({ atUs }) => atUs <= us)
-  const changes = useMemo(() => historyOf(versions, us, sinceUs), [versions[0], versions[last], sinceUs])
+  const changes = useMemo(() => changeHistoryOf(versions, us, sinceUs), [versions[0], versions[last], sinceUs])
   return (
     <>
       <h3>History</h3>
       <ol class="plain lines history">
         {changes.map(({ atUs, revision, what, differences }) => (
           <li key={revision}>
-            <button type="button" class="link number" onClick={() => play.lookAt(atUs)}>
-              {moment(atUs)}
+            <button type="button" class="link number" onClick={() => dashboard.seekTo(atUs)}>
+              {formatDisplayTime(atUs)}
             </button>
             <span>
               {what !== 'changed' && what}

@@ -2,34 +2,34 @@
 
 import { useEffect, useState } from 'preact/hooks'
 import type { TracedObject } from '../../../../runtime/trace/index.js'
-import { replicasMax, restartedKinds, scaledKinds } from '../../../actions/index.js'
-import type { Play } from '../../play.js'
+import { replicasMax, restartableKinds, scalableKinds } from '../../../actions/index.js'
+import type { DashboardState } from '../../play.js'
 
 interface WorkloadProps {
-  readonly play: Play
+  readonly dashboard: DashboardState
   /** The object's key in the store. */
   readonly name: string
   readonly object: TracedObject
 }
 
-export function WorkloadActions({ play, name: key, object }: WorkloadProps) {
-  const isScaled = scaledKinds.includes(object.kind)
-  const isRestarted = restartedKinds.includes(object.kind)
+export function WorkloadActions({ dashboard, name: key, object }: WorkloadProps) {
+  const canScale = scalableKinds.includes(object.kind)
+  const canRestart = restartableKinds.includes(object.kind)
   const { replicas = 1, updateStrategy } = object.spec ?? {}
   const [typed, setTyped] = useState<string | undefined>(undefined)
   useEffect(() => setTyped(undefined), [replicas])
-  if (!isScaled && !isRestarted) return null
+  if (!canScale && !canRestart) return null
   const owner = (object.metadata.ownerReferences as readonly { kind: string; controller?: boolean }[] | undefined)?.find(
     ({ controller }) => controller
   )
   const scale = (event: SubmitEvent): void => {
     event.preventDefault()
-    void play.perform({ action: 'scale', key, replicas: Number(typed ?? replicas) })
+    void dashboard.perform({ action: 'scale', key, replicas: Number(typed ?? replicas) })
   }
   return (
     <>
       <div class="actions">
-        {isScaled && (
+        {canScale && (
           <form class="scaling" onSubmit={scale}>
             <label>
               Replicas
@@ -45,13 +45,13 @@ export function WorkloadActions({ play, name: key, object }: WorkloadProps) {
             <button type="submit">Scale</button>
           </form>
         )}
-        {isRestarted && (
-          <button type="button" title="Replace its pods with a rollout" onClick={() => play.perform({ action: 'restart', key })}>
+        {canRestart && (
+          <button type="button" title="Replace its pods with a rollout" onClick={() => dashboard.perform({ action: 'restart', key })}>
             Restart
           </button>
         )}
       </div>
-      {isScaled && owner !== undefined && (
+      {canScale && owner !== undefined && (
         <p class="soft">
           Its {owner.kind} may undo this change. Scale the {owner.kind} instead.
         </p>

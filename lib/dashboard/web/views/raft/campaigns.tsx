@@ -1,33 +1,36 @@
 // Lists the elections vote by vote: the candidate, each member's response with its reason, and the outcome.
 
-import { counted } from '../../../../runtime/std/index.js'
-import { type Ballot, type Campaign, campaignsIn, duration, memberName, type Round } from '../../../views/index.js'
-import { useCalm } from '../../calm.js'
-import { moment } from '../../clock.js'
-import type { Play } from '../../play.js'
-import { watching } from './course.js'
+import { formatCount } from '../../../../runtime/std/index.js'
+import { type Ballot, type Campaign, findCampaigns, formatDurationUs, memberName, type VotingRound } from '../../../views/index.js'
+import { useThrottled } from '../../calm.js'
+import { formatDisplayTime } from '../../clock.js'
+import type { DashboardState } from '../../play.js'
+import { playbackDriver } from './course.js'
 
-const shownMax = 12
+const displayedMax = 12
 
-export function Campaigns({ play }: { readonly play: Play }) {
-  const campaigns = useCalm(
-    () => [play.momentUs.value, play.changes.value],
-    (): readonly Campaign[] => campaignsIn(play.chronicle, 0, play.momentUs.value)
+export function Campaigns({ dashboard }: { readonly dashboard: DashboardState }) {
+  const campaigns = useThrottled(
+    () => [dashboard.displayedUs.value, dashboard.historyVersion.value],
+    (): readonly Campaign[] => findCampaigns(dashboard.history, 0, dashboard.displayedUs.value)
   ).value
   const newest = campaigns.at(-1)
   if (newest === undefined) return <p class="soft">No election was recorded before this time.</p>
-  const told = campaigns.filter(campaign => !isUnderWay(campaign)).slice(-shownMax)
+  const displayed = campaigns.filter(campaign => !isFirstAttemptInProgress(campaign)).slice(-displayedMax)
   // If there were several candidates, show the winner first.
-  const first = newest.outcome === 'open' ? told.find(one => one === newest) : (told.findLast(one => one.outcome === 'elected') ?? newest)
-  const others = told.filter(one => one !== first).reverse()
+  const first =
+    newest.outcome === 'open'
+      ? displayed.find(campaign => campaign === newest)
+      : (displayed.findLast(campaign => campaign.outcome === 'elected') ?? newest)
+  const others = displayed.filter(campaign => campaign !== first).reverse()
   return (
     <section class="campaigns" aria-label="Elections">
-      {first !== undefined && <Story play={play} campaign={first} />}
+      {first !== undefined && <CampaignCard dashboard={dashboard} campaign={first} />}
       {others.length > 0 && (
         <details>
-          <summary>{counted(others.length, 'other election')}</summary>
+          <summary>{formatCount(others.length, 'other election')}</summary>
           {others.map(campaign => (
-            <Story key={`${campaign.candidate} ${campaign.atUs}`} play={play} campaign={campaign} />
+            <CampaignCard key={`${campaign.candidate} ${campaign.atUs}`} dashboard={dashboard} campaign={campaign} />
           ))}
         </details>
       )}
@@ -39,29 +42,29 @@ export function Campaigns({ play }: { readonly play: Play }) {
  * A first attempt that is in progress is not listed, because the ring displays it. A repeated attempt is listed,
  * because it may never finish.
  */
-const isUnderWay = ({ outcome, triesBefore }: Campaign): boolean => outcome === 'open' && triesBefore === 0
+const isFirstAttemptInProgress = ({ outcome, previousAttempts }: Campaign): boolean => outcome === 'open' && previousAttempts === 0
 
-function Story({ play, campaign }: { readonly play: Play; readonly campaign: Campaign }) {
-  const { candidate, term, atUs, untilUs, rounds, outcome, triesBefore, why } = campaign
+function CampaignCard({ dashboard, campaign }: { readonly dashboard: DashboardState; readonly campaign: Campaign }) {
+  const { candidate, term, atUs, untilUs, rounds, outcome, previousAttempts, failureReason } = campaign
   const tookUs = untilUs - atUs
-  const watch = (): void => {
-    play.hold(atUs - 1)
-    play.steer(watching(play.chronicle, () => (outcome === 'open' ? undefined : untilUs)))
+  const replay = (): void => {
+    dashboard.pauseAt(atUs - 1)
+    dashboard.startTimeDriver(playbackDriver(dashboard.history, () => (outcome === 'open' ? undefined : untilUs)))
     document.querySelector('.ring')?.scrollIntoView({ block: 'nearest' })
   }
   return (
     <article class={outcome}>
       <header>
         <h3>
-          {memberName(candidate)} {sentence(outcome)} in term {term}
+          {memberName(candidate)} {outcomeText(outcome)} in term {term}
           <span class="soft">
-            {outcome === 'elected' ? ` after ${duration(tookUs)}` : ''}
-            {why === '' ? '' : `: ${why.replace(/^it /, '')}`}
-            {triesBefore > 0 && ` (attempt ${triesBefore + 1})`}
+            {outcome === 'elected' ? ` after ${formatDurationUs(tookUs)}` : ''}
+            {failureReason === '' ? '' : `: ${failureReason.replace(/^it /, '')}`}
+            {previousAttempts > 0 && ` (attempt ${previousAttempts + 1})`}
           </span>
         </h3>
-        <time>{moment(atUs)}</time>
-        <button type="button" class="link" onClick={watch}>
+        <time>{formatDisplayTime(atUs)}</time>
+        <button type="button" class="link" onClick={replay}>
           Replay
         </button>
       </header>
@@ -72,34 +75,40 @@ function Story({ play, campaign }: { readonly play: Play; readonly campaign: Cam
   )
 }
 
-const sentence = (outcome: Campaign['outcome']): string =>
+const outcomeText = (outcome: Campaign['outcome']): string =>
   outcome === 'elected' ? 'is elected' : outcome === 'failed' ? 'is not elected' : 'is a candidate'
 
 /** The label of each round. In the pre-vote, a member checks whether it could win before it becomes a candidate. */
-const questions: Readonly<Record<Round['kind'], string>> = { preVote: 'Would you vote for me?', vote: 'Vote for me.' }
+const roundLabels: Readonly<Record<VotingRound['kind'], string>> = { preVote: 'Would you vote for me?', vote: 'Vote for me.' }
 
-function RoundLine({ round: { kind, ballots }, isOpen }: { readonly round: Round; readonly isOpen: boolean }) {
+function RoundLine({ round: { kind, ballots }, isOpen }: { readonly round: VotingRound; readonly isOpen: boolean }) {
   return (
     <div class="round">
-      <span class="question">{questions[kind]}</span>
+      <span class="question">{roundLabels[kind]}</span>
       <ul class="plain">
         {ballots.map(ballot => (
-          <Answer key={ballot.id} ballot={ballot} isOpen={isOpen} />
+          <BallotLine key={ballot.id} ballot={ballot} isOpen={isOpen} />
         ))}
       </ul>
     </div>
   )
 }
 
-const words: Readonly<Record<Ballot['verdict'], string>> = { yes: 'yes', no: 'no', silent: 'no response' }
+const verdictLabels: Readonly<Record<Ballot['verdict'], string>> = { yes: 'yes', no: 'no', silent: 'no response' }
 
-function Answer({ ballot: { voter, verdict, why, askedUs, answeredUs }, isOpen }: { readonly ballot: Ballot; readonly isOpen: boolean }) {
+function BallotLine({
+  ballot: { voter, verdict, why, requestedUs, respondedUs },
+  isOpen
+}: {
+  readonly ballot: Ballot
+  readonly isOpen: boolean
+}) {
   return (
     <li class={verdict}>
-      <b>{memberName(voter)}</b> {words[verdict]}
+      <b>{memberName(voter)}</b> {verdictLabels[verdict]}
       {isOpen && verdict === 'silent' && why === '' && ' yet'}
       {why !== '' && `: ${why.replace(/([^ ]+)\/store/g, '$1')}`}
-      {answeredUs !== undefined && <span class="soft"> {duration(answeredUs - askedUs)}</span>}
+      {respondedUs !== undefined && <span class="soft"> {formatDurationUs(respondedUs - requestedUs)}</span>}
     </li>
   )
 }

@@ -1,15 +1,15 @@
 // Controls the speed of time in the Raft view. A message takes under a millisecond and a timeout takes hundreds, so time runs slowly while
 // a message is in flight and faster in between.
 
-import type { Chronicle } from '../../../cluster-history/index.js'
-import { type RingMessage, ringAt, stepBeside, type TourProgress, tourAt } from '../../../views/index.js'
-import type { Course } from '../../play.js'
+import type { ClusterHistory } from '../../../cluster-history/index.js'
+import { findAdjacentStep, type RingMessage, ringAt, type TourProgress, tourAt } from '../../../views/index.js'
+import type { TimeDriver } from '../../play.js'
 
 /** Returns the time at which playback stops, or undefined if that is not known yet or playback never stops. */
-type Goal = (us: number) => number | undefined
+type StopTime = (us: number) => number | undefined
 
 /** Cluster microseconds per real millisecond while no message is in flight. */
-const quietUsPerMs = 110
+const idleUsPerMs = 110
 /** How long each kind of message stays on screen. Messages with longer labels stay longer, so that they can be read. */
 const flightMs: Readonly<Record<RingMessage['kind'], number>> = {
   ask: 1900,
@@ -20,63 +20,68 @@ const flightMs: Readonly<Record<RingMessage['kind'], number>> = {
   ack: 450,
   other: 900
 }
-const restMs = 1100 // Playback pauses for this long at an event inside a member, such as a timeout or an election win.
-const stepHaste = 4
+const pauseMs = 1100 // Playback pauses for this long at an event inside a member, such as a timeout or an election win.
+const stepSpeedup = 4
 const slideMs = 2500
 
-const wantsNoMotion = (): boolean => matchMedia('(prefers-reduced-motion: reduce)').matches
+const prefersReducedMotion = (): boolean => matchMedia('(prefers-reduced-motion: reduce)').matches
 
 /** Returns the driver for normal playback. Users who prefer reduced motion get a series of still frames. */
-export const watching = (chronicle: Chronicle, goal: Goal = () => undefined): Course =>
-  wantsNoMotion() ? slides(chronicle, goal) : gliding(chronicle, goal, 1)
+export const playbackDriver = (history: ClusterHistory, stopTime: StopTime = () => undefined): TimeDriver =>
+  prefersReducedMotion() ? slideshowDriver(history, stopTime) : smoothDriver(history, stopTime, 1)
 
 /** Returns a driver that plays until the tour's next stop. */
-export function touring(chronicle: Chronicle, progress: TourProgress): Course {
-  const course = watching(chronicle, us => tourAt(chronicle, us, progress).holdUs)
-  return (us, passedMs) => {
-    const { beginUs = 0 } = tourAt(chronicle, us, progress)
-    return us < beginUs ? { us: beginUs, isOver: false } : course(us, passedMs)
+export function tourDriver(history: ClusterHistory, progress: TourProgress): TimeDriver {
+  const driver = playbackDriver(history, us => tourAt(history, us, progress).pauseUs)
+  return (us, elapsedMs) => {
+    const { skipToUs = 0 } = tourAt(history, us, progress)
+    return us < skipToUs ? { us: skipToUs, isOver: false } : driver(us, elapsedMs)
   }
 }
 
 /** Returns a driver that plays until the first step after `fromUs`, which the cluster may not have reached yet. */
-export function stepping(chronicle: Chronicle, fromUs: number): Course {
-  const goal = (): number | undefined => stepBeside(chronicle, fromUs, 1, 'message')?.atUs
-  return wantsNoMotion() ? us => ending(goal() ?? Math.max(us, chronicle.untilUs), goal()) : gliding(chronicle, goal, stepHaste)
+export function stepDriver(history: ClusterHistory, fromUs: number): TimeDriver {
+  const stopTime = (): number | undefined => findAdjacentStep(history, fromUs, 1, 'message')?.atUs
+  return prefersReducedMotion()
+    ? us => advanceTo(stopTime() ?? Math.max(us, history.untilUs), stopTime())
+    : smoothDriver(history, stopTime, stepSpeedup)
 }
 
-const ending = (us: number, goalUs = Number.POSITIVE_INFINITY): ReturnType<Course> => ({ us: Math.min(us, goalUs), isOver: us >= goalUs })
+const advanceTo = (us: number, stopUs = Number.POSITIVE_INFINITY): ReturnType<TimeDriver> => ({
+  us: Math.min(us, stopUs),
+  isOver: us >= stopUs
+})
 
-function gliding(chronicle: Chronicle, goal: Goal, haste: number): Course {
-  let restingMs = 0
-  return (us, passedMs) => {
-    restingMs -= passedMs
-    if (restingMs > 0) return { us, isOver: false }
-    const flying = ringAt(chronicle, us).messages.filter(({ atUs }) => atUs > us)
-    const usPerMs = Math.min(quietUsPerMs, ...flying.map(({ kind, sentUs, atUs }) => (atUs - sentUs) / flightMs[kind]))
-    const nextUs = departure(chronicle, us, us + Math.max(1, Math.round(usPerMs * passedMs * haste)))
-    const step = haste === 1 ? stepBeside(chronicle, us, 1, 'election') : undefined
-    if (step === undefined || step.atUs > nextUs || step.message !== undefined) return ending(nextUs, goal(us))
-    restingMs = restMs
-    return ending(step.atUs, goal(us))
+function smoothDriver(history: ClusterHistory, stopTime: StopTime, speedup: number): TimeDriver {
+  let pauseLeftMs = 0
+  return (us, elapsedMs) => {
+    pauseLeftMs -= elapsedMs
+    if (pauseLeftMs > 0) return { us, isOver: false }
+    const inFlight = ringAt(history, us).messages.filter(({ atUs }) => atUs > us)
+    const usPerMs = Math.min(idleUsPerMs, ...inFlight.map(({ kind, sentUs, atUs }) => (atUs - sentUs) / flightMs[kind]))
+    const nextUs = nextSendUs(history, us, us + Math.max(1, Math.round(usPerMs * elapsedMs * speedup)))
+    const step = speedup === 1 ? findAdjacentStep(history, us, 1, 'election') : undefined
+    if (step === undefined || step.atUs > nextUs || step.message !== undefined) return advanceTo(nextUs, stopTime(us))
+    pauseLeftMs = pauseMs
+    return advanceTo(step.atUs, stopTime(us))
   }
 }
 
 /** Returns the time at which the next Raft message is sent, or `untilUs` if none is sent before then. */
-function departure(chronicle: Chronicle, us: number, untilUs: number): number {
+function nextSendUs(history: ClusterHistory, us: number, untilUs: number): number {
   let firstUs = untilUs
-  for (const { type, sentUs } of chronicle.messagesBetween(us, untilUs))
+  for (const { type, sentUs } of history.messagesBetween(us, untilUs))
     if (type === 'raft' && sentUs > us) firstUs = Math.min(firstUs, sentUs)
   return firstUs
 }
 
-function slides(chronicle: Chronicle, goal: Goal): Course {
-  let restingMs = slideMs / 2
-  return (us, passedMs) => {
-    restingMs -= passedMs
-    if (restingMs > 0) return { us, isOver: false }
-    const nextUs = stepBeside(chronicle, us, 1, 'message')?.atUs
-    if (nextUs !== undefined) restingMs = slideMs
-    return ending(nextUs ?? chronicle.untilUs, goal(us))
+function slideshowDriver(history: ClusterHistory, stopTime: StopTime): TimeDriver {
+  let pauseLeftMs = slideMs / 2
+  return (us, elapsedMs) => {
+    pauseLeftMs -= elapsedMs
+    if (pauseLeftMs > 0) return { us, isOver: false }
+    const nextUs = findAdjacentStep(history, us, 1, 'message')?.atUs
+    if (nextUs !== undefined) pauseLeftMs = slideMs
+    return advanceTo(nextUs ?? history.untilUs, stopTime(us))
   }
 }

@@ -3,10 +3,11 @@
 import type { Ring, RingMember } from '../../../views/index.js'
 
 const columns = 12
-const shift = 4 // The logs scroll by this many entries at a time. In between, the entries stay in place and only the commit mark moves.
+/** The logs scroll by this many entries at a time. In between, the entries stay in place and only the commit mark moves. */
+const scrollStep = 4
 
-export function Logs({ ring: { members, lastIndex } }: { readonly ring: Ring }) {
-  const firstIndex = Math.max(0, Math.ceil((lastIndex - columns) / shift)) * shift + 1
+export function RaftLogs({ ring: { members, lastIndex } }: { readonly ring: Ring }) {
+  const firstIndex = Math.max(0, Math.ceil((lastIndex - columns) / scrollStep)) * scrollStep + 1
   const newestTerm = Math.max(...members.flatMap(({ entries }) => entries.map(({ term = 0 }) => term)))
   return (
     <section class="logs" aria-label="Logs" style={{ '--columns': columns }}>
@@ -14,7 +15,7 @@ export function Logs({ ring: { members, lastIndex } }: { readonly ring: Ring }) 
         <span>entry</span>
         <span class="indexes">
           {Array.from({ length: lastIndex - firstIndex + 1 }, (_, at) => firstIndex + at).map(index => (
-            <span key={index}>{lastIndex < 100 || index % shift === 0 ? index : ''}</span>
+            <span key={index}>{lastIndex < 100 || index % scrollStep === 0 ? index : ''}</span>
           ))}
         </span>
       </p>
@@ -35,11 +36,11 @@ interface LogProps {
 function Log({ member: { name, state, role, entries: all, logIndex, commitIndex }, firstIndex, newestTerm }: LogProps) {
   const entries = all.filter(({ index }) => index >= firstIndex)
   const lastTerm = all.at(-1)?.term
-  const ofTerm = lastTerm === undefined ? '' : ` from term ${lastTerm}`
+  const termSuffix = lastTerm === undefined ? '' : ` from term ${lastTerm}`
   return (
     <p class={state === 'running' ? role : state}>
       <b>{name}</b>
-      <span class="entries" role="img" aria-label={`${name} has entries up to ${logIndex}${ofTerm}, committed up to ${commitIndex}`}>
+      <span class="entries" role="img" aria-label={`${name} has entries up to ${logIndex}${termSuffix}, committed up to ${commitIndex}`}>
         {entries.map(({ index, term, isCommitted }) => (
           <span
             key={index}

@@ -3,25 +3,25 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import type { Action } from '../../../actions/index.js'
 import { captionOf, type RaftStep, type Ring as RingModel, ringAt, stepAt, tourAt } from '../../../views/index.js'
-import type { Play } from '../../play.js'
-import { beginTourAgain, tourProgress } from '../../tour-state.js'
+import type { DashboardState } from '../../play.js'
+import { restartTour, tourProgress } from '../../tour-state.js'
 import type { View } from '../view.js'
 import { Campaigns } from './campaigns.js'
-import { Logs } from './logs.js'
+import { RaftLogs } from './logs.js'
 import { Ring } from './ring.js'
 import { Stepper } from './stepper.js'
 import { Tour } from './tour.js'
 
-function Raft({ play }: { readonly play: Play }) {
-  const stepper = useStepper(play)
-  const { chronicle, source } = play
-  const us = play.momentUs.value
-  const ring = useRing(play)
+function Raft({ dashboard }: { readonly dashboard: DashboardState }) {
+  const stepper = useStepper(dashboard)
+  const { history, source } = dashboard
+  const us = dashboard.displayedUs.value
+  const ring = useRing(dashboard)
   const { value: progress } = tourProgress
-  const stop = progress === undefined ? undefined : tourAt(chronicle, us, progress)
+  const stop = progress === undefined ? undefined : tourAt(history, us, progress)
   // During playback only election steps get a caption, because heartbeat captions would change too quickly to read.
-  const step = stop === undefined ? stepAt(chronicle, us, stepper.isPlaying ? 'election' : 'message') : undefined
-  const act = source.kind === 'playground' ? (action: Action) => void stepper.act(action) : undefined
+  const step = stop === undefined ? stepAt(history, us, stepper.isPlaying ? 'election' : 'message') : undefined
+  const performAction = source.kind === 'playground' ? (action: Action) => void stepper.performAction(action) : undefined
   if (ring.members.length === 0 && stop === undefined) return <p class="soft">No store member has started yet.</p>
   return (
     <div class="raft">
@@ -29,39 +29,40 @@ function Raft({ play }: { readonly play: Play }) {
       <Ring
         ring={ring}
         us={us}
-        about={stop?.about ?? []}
+        highlighted={stop?.highlighted ?? []}
         message={stepper.isPlaying ? undefined : step?.message}
-        act={act}
-        inspect={address => play.select('actor', address)}
+        performAction={performAction}
+        inspect={address => dashboard.select('actor', address)}
       />
       {progress !== undefined && stop !== undefined ? (
-        <Tour play={play} stepper={stepper} progress={progress} stop={stop} />
+        <Tour dashboard={dashboard} stepper={stepper} progress={progress} stop={stop} />
       ) : (
-        <Steps stepper={stepper} ring={ring} step={step} us={us} act={act} />
+        <StepControls stepper={stepper} ring={ring} step={step} us={us} performAction={performAction} />
       )}
       <div class="beside">
-        {ring.members.length > 0 && <Logs ring={ring} />}
-        {stop === undefined && <More play={play} unknown={ring.unknown} />}
+        {ring.members.length > 0 && <RaftLogs ring={ring} />}
+        {stop === undefined && <HintsAndElections dashboard={dashboard} missingDataNote={ring.missingDataNote} />}
       </div>
     </div>
   )
 }
 
 /** Gives the Raft view control of playback and of the playback keys while it is open. */
-function useStepper(play: Play): Stepper {
-  const stepper = useMemo(() => new Stepper(play), [play])
+function useStepper(dashboard: DashboardState): Stepper {
+  const stepper = useMemo(() => new Stepper(dashboard), [dashboard])
   useEffect(() => {
     stepper.open()
-    document.addEventListener('keydown', stepper.press)
+    document.addEventListener('keydown', stepper.handleKeyDown)
     return () => {
-      document.removeEventListener('keydown', stepper.press)
-      play.letGo()
+      document.removeEventListener('keydown', stepper.handleKeyDown)
+      dashboard.stopTimeDriver()
     }
   }, [stepper])
   // A paused playground must run slightly ahead to learn which messages are in flight.
-  const { pace } = play.source
-  const stands = pace?.isThere === true && play.speed.value === 0 && play.heldUs.value === undefined
-  useEffect(() => (stands ? play.hold() : undefined), [stands])
+  const { timeControl } = dashboard.source
+  const isPausedAtPresent =
+    timeControl?.hasReachedLinkTime === true && dashboard.speed.value === 0 && dashboard.playheadUs.value === undefined
+  useEffect(() => (isPausedAtPresent ? dashboard.pauseAt() : undefined), [isPausedAtPresent])
   return stepper
 }
 
@@ -69,31 +70,32 @@ function useStepper(play: Play): Stepper {
  * Returns the ring at the displayed time. After an action, the messages in flight are unknown until the simulation has
  * replayed, so the previous ring is kept until then.
  */
-function useRing(play: Play): RingModel {
+function useRing(dashboard: DashboardState): RingModel {
   const last = useRef<RingModel | undefined>(undefined)
-  const us = play.momentUs.value
-  play.changes.value
-  const isAwaited = play.isReplaying.value || (play.heldUs.value === play.chronicle.untilUs && play.source.pace !== undefined)
-  if (!isAwaited || last.current === undefined) last.current = ringAt(play.chronicle, us)
+  const us = dashboard.displayedUs.value
+  dashboard.historyVersion.value
+  const isWaitingForSimulation =
+    dashboard.isReplaying.value || (dashboard.playheadUs.value === dashboard.history.untilUs && dashboard.source.timeControl !== undefined)
+  if (!isWaitingForSimulation || last.current === undefined) last.current = ringAt(dashboard.history, us)
   return last.current
 }
 
-interface StepsProps {
+interface StepControlsProps {
   readonly stepper: Stepper
   readonly ring: RingModel
   readonly step: RaftStep | undefined
   readonly us: number
-  readonly act: ((action: Action) => void) | undefined
+  readonly performAction: ((action: Action) => void) | undefined
 }
 
-function Steps({ stepper, ring, step, us, act }: StepsProps) {
+function StepControls({ stepper, ring, step, us, performAction }: StepControlsProps) {
   const { isPlaying } = stepper
-  const drop = isPlaying ? undefined : ring.messages.find(({ id, state }) => id === step?.message && state === 'flying')?.drop
+  const drop = isPlaying ? undefined : ring.messages.find(({ id, state }) => id === step?.message && state === 'flying')?.dropAction
   return (
     <section class="raft-steps" aria-label="Steps">
       <p>
         <button type="button" title="Step back (←)" aria-label="Step back" onClick={() => stepper.step(-1)}>
-          <Sign path="M4 3v10M13 3 6 8l7 5z" />
+          <Icon path="M4 3v10M13 3 6 8l7 5z" />
         </button>
         <button
           type="button"
@@ -101,13 +103,13 @@ function Steps({ stepper, ring, step, us, act }: StepsProps) {
           aria-label={isPlaying ? 'Stop' : 'Play'}
           onClick={() => stepper.toggle()}
         >
-          <Sign path={isPlaying ? 'M4 3h2v10H4zM10 3h2v10h-2z' : 'M4 2.5 13 8l-9 5.5z'} />
+          <Icon path={isPlaying ? 'M4 3h2v10H4zM10 3h2v10h-2z' : 'M4 2.5 13 8l-9 5.5z'} />
         </button>
         <button type="button" title="Step forward (→)" aria-label="Step forward" onClick={() => stepper.step(1)}>
-          <Sign path="M12 3v10M3 3l7 5-7 5z" />
+          <Icon path="M12 3v10M3 3l7 5-7 5z" />
         </button>
-        {act !== undefined && (
-          <button type="button" class="harm" aria-disabled={drop === undefined} onClick={() => drop !== undefined && act(drop)}>
+        {performAction !== undefined && (
+          <button type="button" class="harm" aria-disabled={drop === undefined} onClick={() => drop !== undefined && performAction(drop)}>
             Drop it
           </button>
         )}
@@ -117,26 +119,26 @@ function Steps({ stepper, ring, step, us, act }: StepsProps) {
   )
 }
 
-const Sign = ({ path }: { readonly path: string }) => (
+const Icon = ({ path }: { readonly path: string }) => (
   <svg viewBox="0 0 16 16" aria-hidden="true">
     <path d={path} />
   </svg>
 )
 
-function More({ play, unknown }: { readonly play: Play; readonly unknown: string }) {
-  const isPlayground = play.source.kind === 'playground'
+function HintsAndElections({ dashboard, missingDataNote }: { readonly dashboard: DashboardState; readonly missingDataNote: string }) {
+  const isPlayground = dashboard.source.kind === 'playground'
   return (
     <>
       {isPlayground ? (
         <p>Click a message to drop it, or a member to make it time out now.</p>
       ) : (
         <p class="soft">
-          {unknown} To drop a message or make a member time out, use <code>kabuki playground</code>.
+          {missingDataNote} To drop a message or make a member time out, use <code>kabuki playground</code>.
         </p>
       )}
-      <Campaigns play={play} />
+      <Campaigns dashboard={dashboard} />
       {isPlayground && (
-        <button type="button" class="link" onClick={beginTourAgain}>
+        <button type="button" class="link" onClick={restartTour}>
           Take the tour in a new run
         </button>
       )}

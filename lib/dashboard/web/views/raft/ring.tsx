@@ -1,19 +1,19 @@
 // Draws the store members in a circle, with their election timers and the messages in flight between them.
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { counted } from '../../../../runtime/std/index.js'
+import { formatCount } from '../../../../runtime/std/index.js'
 import type { Action } from '../../../actions/index.js'
 import type { RingMember, RingMessage, Ring as RingModel } from '../../../views/index.js'
-import { between, type Point, type Seats, type Size, seatsIn, spread, wayBetween } from './places.js'
+import { interpolate, layOutMembers, type Point, pathBetween, type RingLayout, type Size, separateLabels } from './places.js'
 
 interface RingProps {
   readonly ring: RingModel
   readonly us: number
   /** The members to highlight because the current caption mentions them. `message` does the same for a message. */
-  readonly about: readonly string[]
+  readonly highlighted: readonly string[]
   readonly message: number | undefined
   /** This is undefined if the source does not allow the user to interfere with elections. */
-  readonly act: ((action: Action) => void) | undefined
+  readonly performAction: ((action: Action) => void) | undefined
   readonly inspect: (address: string) => void
 }
 
@@ -21,51 +21,57 @@ const flightsMax = 24
 const lineLength = 14 // A label with more characters than this is wrapped onto two lines.
 const letterWidth = 7.2
 const lineHeight = 15
-const widthPerSpeaker = 190
+const widthPerLabel = 190
 const dotSize = 14
-const turnShareMin = 0.1
+const circleFractionMin = 0.1
 
-export function Ring({ ring, us, about, message, act, inspect }: RingProps) {
+export function Ring({ ring, us, highlighted, message, performAction, inspect }: RingProps) {
   const box = useRef<HTMLDivElement>(null)
-  const [room, setRoom] = useState<Size>({ width: 0, height: 0 })
+  const [size, setSize] = useState<Size>({ width: 0, height: 0 })
   useLayoutEffect(() => {
     const element = box.current as HTMLDivElement
-    const measure = (): void => setRoom({ width: element.clientWidth, height: element.clientHeight })
+    const measure = (): void => setSize({ width: element.clientWidth, height: element.clientHeight })
     const observer = new ResizeObserver(measure)
     observer.observe(element)
     measure()
     return () => observer.disconnect()
   }, [])
-  const seats = seatsIn(room, ring.members.length)
-  const turnUs = useTurnUs(ring)
-  const flights = flightsOf(ring, seats, room, message)
+  const layout = layOutMembers(size, ring.members.length)
+  const fullCircleUs = useFullCircleUs(ring)
+  const flights = layOutFlights(ring, layout, size, message)
   return (
-    <div class={ring.members.length > 5 ? 'ring many' : 'ring'} ref={box} style={{ '--radius': `${seats.radius}px` }}>
+    <div class={ring.members.length > 5 ? 'ring many' : 'ring'} ref={box} style={{ '--radius': `${layout.radius}px` }}>
       <svg aria-hidden="true">
-        <polygon points={seats.points.map(({ x, y }) => `${x},${y}`).join(' ')} />
+        <polygon points={layout.points.map(({ x, y }) => `${x},${y}`).join(' ')} />
         {flights.map(flight => (
-          <Way key={flight.message.id} flight={flight} />
+          <FlightArrow key={flight.message.id} flight={flight} />
         ))}
       </svg>
       {ring.members.map((member, at) => {
-        const { address, timeOut, timer } = member
-        const point = seats.points[at] as Point
-        const canTimeOut = act !== undefined && timeOut !== undefined
+        const { address, timeoutAction, timer } = member
+        const point = layout.points[at] as Point
+        const canTimeOut = performAction !== undefined && timeoutAction !== undefined
         return (
-          <Seat
+          <MemberCircle
             key={address}
             member={member}
             point={point}
-            left={timer === undefined ? 0 : Math.max(0, timer.untilUs - us) / turnUs}
+            timerFraction={timer === undefined ? 0 : Math.max(0, timer.untilUs - us) / fullCircleUs}
             caption={captionOf(member, ring, us)}
-            classes={`${sideOf(point, room)} ${about.includes(address) ? 'about' : ''} ${timer === undefined ? '' : 'timed'}`}
-            does={canTimeOut ? 'Time out now' : 'Show details'}
-            press={() => (canTimeOut ? act(timeOut) : inspect(address))}
+            classes={`${sideOf(point, size)} ${highlighted.includes(address) ? 'about' : ''} ${timer === undefined ? '' : 'timed'}`}
+            actionLabel={canTimeOut ? 'Time out now' : 'Show details'}
+            press={() => (canTimeOut ? performAction(timeoutAction) : inspect(address))}
           />
         )
       })}
       {flights.map(flight => (
-        <Words key={flight.message.id} flight={flight} ring={ring} isMeant={flight.message.id === message} act={act} />
+        <FlightLabel
+          key={flight.message.id}
+          flight={flight}
+          ring={ring}
+          isHighlighted={flight.message.id === message}
+          performAction={performAction}
+        />
       ))}
     </div>
   )
@@ -77,36 +83,50 @@ export function Ring({ ring, us, about, message, act, inspect }: RingProps) {
  * Returns the duration that a full timer circle represents. All members share this scale and it rarely changes, so the
  * shortest arc belongs to the timer that expires first.
  */
-function useTurnUs({ members }: RingModel): number {
-  const turnUs = useRef(1)
+function useFullCircleUs({ members }: RingModel): number {
+  const fullCircleUs = useRef(1)
   const longestUs = Math.max(0, ...members.map(({ timer }) => (timer === undefined ? 0 : timer.untilUs - timer.sinceUs)))
-  if (longestUs > turnUs.current || (longestUs > 0 && longestUs < turnUs.current * turnShareMin)) turnUs.current = longestUs
-  return turnUs.current
+  if (longestUs > fullCircleUs.current || (longestUs > 0 && longestUs < fullCircleUs.current * circleFractionMin))
+    fullCircleUs.current = longestUs
+  return fullCircleUs.current
 }
 
 /** Returns the CSS classes that place a member's caption on the outside of the ring. */
 const sideOf = ({ x, y }: Point, { width, height }: Size): string =>
   `${y < height / 2 ? 'upper' : ''} ${x < width / 2 - 1 ? 'left' : x > width / 2 + 1 ? 'right' : ''}`
 
-interface SeatProps {
+interface MemberCircleProps {
   readonly member: RingMember
   readonly point: Point
   /** The time left on the timer, as a share of the full circle. */
-  readonly left: number
+  readonly timerFraction: number
   readonly caption: string
   readonly classes: string
-  readonly does: string
+  readonly actionLabel: string
   readonly press: () => void
 }
 
-function Seat({ member: { name, state, role, term }, point, left, caption, classes, does, press }: SeatProps) {
-  const look = state === 'running' ? role : state
+function MemberCircle({
+  member: { name, state, role, term },
+  point,
+  timerFraction,
+  caption,
+  classes,
+  actionLabel,
+  press
+}: MemberCircleProps) {
+  const status = state === 'running' ? role : state
   return (
-    <div class={`seat ${look} ${classes}`} style={{ left: `${point.x}px`, top: `${point.y}px` }}>
-      <button type="button" title={does} aria-label={`${name}, ${roleWords[look]}, term ${term}: ${does.toLowerCase()}`} onClick={press}>
+    <div class={`seat ${status} ${classes}`} style={{ left: `${point.x}px`, top: `${point.y}px` }}>
+      <button
+        type="button"
+        title={actionLabel}
+        aria-label={`${name}, ${roleLabels[status]}, term ${term}: ${actionLabel.toLowerCase()}`}
+        onClick={press}
+      >
         <svg viewBox="0 0 100 100" aria-hidden="true">
           <circle cx="50" cy="50" r="46" />
-          {left > 0 && <circle class="timer" cx="50" cy="50" r="46" pathLength={1} stroke-dasharray={`${left} 1`} />}
+          {timerFraction > 0 && <circle class="timer" cx="50" cy="50" r="46" pathLength={1} stroke-dasharray={`${timerFraction} 1`} />}
         </svg>
         <b>{name}</b>
         {role !== 'recovering' && <span>term {term}</span>}
@@ -116,7 +136,7 @@ function Seat({ member: { name, state, role, term }, point, left, caption, class
   )
 }
 
-const roleWords: Readonly<Record<RingMember['role'] | 'down' | 'paused', string>> = {
+const roleLabels: Readonly<Record<RingMember['role'] | 'down' | 'paused', string>> = {
   leader: 'leader',
   candidate: 'candidate',
   preCandidate: 'timed out',
@@ -129,12 +149,12 @@ const roleWords: Readonly<Record<RingMember['role'] | 'down' | 'paused', string>
 
 /** Returns a one-line caption with the most relevant part of the member's current state. */
 function captionOf({ address, state, role, leader, vote, votes, timer }: RingMember, { members }: RingModel, us: number): string {
-  if (state !== 'running') return roleWords[state]
+  if (state !== 'running') return roleLabels[state]
   const needed = Math.floor(members.filter(member => member.role !== 'learner').length / 2) + 1
-  if (role === 'candidate') return `${counted(votes.length, 'vote')}, needs ${needed}`
-  const chosen = members.find(member => member.address === vote && vote !== address)
-  if (role === 'follower' && leader === '' && chosen !== undefined) return `voted for ${chosen.name}`
-  if (role !== 'follower' || timer === undefined) return roleWords[role]
+  if (role === 'candidate') return `${formatCount(votes.length, 'vote')}, needs ${needed}`
+  const votedFor = members.find(member => member.address === vote && vote !== address)
+  if (role === 'follower' && leader === '' && votedFor !== undefined) return `voted for ${votedFor.name}`
+  if (role !== 'follower' || timer === undefined) return roleLabels[role]
   return `times out in ${Math.max(0, Math.ceil((timer.untilUs - us) / 1000))} ms`
 }
 
@@ -144,7 +164,7 @@ interface Flight {
   readonly message: RingMessage
   readonly start: Point
   readonly end: Point
-  readonly place: Point
+  readonly position: Point
   /** The lines of the label. If there are none, the message is drawn as a dot. */
   readonly lines: readonly string[]
 }
@@ -153,45 +173,50 @@ interface Flight {
  * Selects the messages that get a label. If the ring is crowded, only a few messages with distinct labels do, starting
  * with the highlighted one.
  */
-function speakersOf(messages: readonly RingMessage[], memberCount: number, room: Size, meant: number | undefined): readonly RingMessage[] {
+function selectLabelledMessages(
+  messages: readonly RingMessage[],
+  memberCount: number,
+  size: Size,
+  highlightedId: number | undefined
+): readonly RingMessage[] {
   if (memberCount <= 3 && messages.length <= 4) return messages
-  const ordered = messages.toSorted((a, b) => Number(b.id === meant) - Number(a.id === meant))
-  const different = ordered.filter((message, at) => ordered.findIndex(({ word }) => word === message.word) === at)
-  return different.slice(0, Math.max(1, Math.floor(room.width / widthPerSpeaker)))
+  const ordered = messages.toSorted((a, b) => Number(b.id === highlightedId) - Number(a.id === highlightedId))
+  const different = ordered.filter((message, at) => ordered.findIndex(({ label }) => label === message.label) === at)
+  return different.slice(0, Math.max(1, Math.floor(size.width / widthPerLabel)))
 }
 
-function flightsOf({ members, messages }: RingModel, seats: Seats, room: Size, meant: number | undefined): Flight[] {
-  const pointOf = (address: string): Point | undefined => seats.points[members.findIndex(member => member.address === address)]
-  const shown = messages.filter(({ id }, at) => at < flightsMax || id === meant)
-  const speakers = speakersOf(shown, members.length, room, meant)
-  const flights = shown.flatMap(message => {
+function layOutFlights({ members, messages }: RingModel, layout: RingLayout, size: Size, highlightedId: number | undefined): Flight[] {
+  const pointOf = (address: string): Point | undefined => layout.points[members.findIndex(member => member.address === address)]
+  const displayed = messages.filter(({ id }, at) => at < flightsMax || id === highlightedId)
+  const labelled = selectLabelledMessages(displayed, members.length, size, highlightedId)
+  const flights = displayed.flatMap(message => {
     const [from, to] = [pointOf(message.from), pointOf(message.to)]
     if (from === undefined || to === undefined) return []
-    const [start, end] = wayBetween(from, to, seats.radius)
-    const lines = speakers.includes(message) ? linesOf(message.word) : []
+    const [start, end] = pathBetween(from, to, layout.radius)
+    const lines = labelled.includes(message) ? wrapLabel(message.label) : []
     const width = dotSize + Math.max(0, ...lines.map(({ length }) => length)) * letterWidth
     const height = Math.max(dotSize, lines.length * lineHeight + 8)
     // Shorten the label's path so that it covers neither the sender nor the receiver.
     const inset = Math.min(0.45, width / 2 / Math.abs(end.x - start.x), height / 2 / Math.abs(end.y - start.y))
     const progress = message.state === 'lost' ? Math.min(0.5, message.progress) : message.progress
-    return [{ message, start, end, lines, box: { ...between(start, end, inset + (1 - 2 * inset) * progress), width, height } }]
+    return [{ message, start, end, lines, box: { ...interpolate(start, end, inset + (1 - 2 * inset) * progress), width, height } }]
   })
-  const places = spread(
+  const positions = separateLabels(
     flights.map(({ box }) => box),
-    seats,
-    room
+    layout,
+    size
   )
-  return flights.map((flight, at) => ({ ...flight, place: places[at] as Point }))
+  return flights.map((flight, at) => ({ ...flight, position: positions[at] as Point }))
 }
 
 /** Splits a long label into two lines at the space nearest to its middle. */
-function linesOf(word: string): string[] {
-  const spaces = [...word.matchAll(/ /g)].map(({ index }) => index)
-  const [at] = spaces.sort((a, b) => Math.abs(a - word.length / 2) - Math.abs(b - word.length / 2))
-  return word.length <= lineLength || at === undefined ? [word] : [word.slice(0, at), word.slice(at + 1)]
+function wrapLabel(label: string): string[] {
+  const spaces = [...label.matchAll(/ /g)].map(({ index }) => index)
+  const [at] = spaces.sort((a, b) => Math.abs(a - label.length / 2) - Math.abs(b - label.length / 2))
+  return label.length <= lineLength || at === undefined ? [label] : [label.slice(0, at), label.slice(at + 1)]
 }
 
-function Way({ flight: { message, start, end, lines } }: { readonly flight: Flight }) {
+function FlightArrow({ flight: { message, start, end, lines } }: { readonly flight: Flight }) {
   const isLost = message.state === 'lost'
   const length = Math.hypot(end.x - start.x, end.y - start.y)
   const degrees = (Math.atan2(end.y - start.y, end.x - start.x) * 180) / Math.PI
@@ -204,26 +229,26 @@ function Way({ flight: { message, start, end, lines } }: { readonly flight: Flig
   )
 }
 
-interface WordsProps {
+interface FlightLabelProps {
   readonly flight: Flight
   readonly ring: RingModel
-  readonly isMeant: boolean
-  readonly act: RingProps['act']
+  readonly isHighlighted: boolean
+  readonly performAction: RingProps['performAction']
 }
 
-function Words({ flight: { message, place, lines }, ring, isMeant, act }: WordsProps) {
-  const { from, to, word, kind, state, drop } = message
+function FlightLabel({ flight: { message, position, lines }, ring, isHighlighted, performAction }: FlightLabelProps) {
+  const { from, to, label, kind, state, dropAction } = message
   const nameOf = (address: string): string => ring.members.find(member => member.address === address)?.name ?? address
-  const canDrop = act !== undefined && drop !== undefined && state === 'flying'
+  const canDrop = performAction !== undefined && dropAction !== undefined && state === 'flying'
   return (
     <button
       type="button"
-      class={`flight ${kind} ${state} ${isMeant ? 'about' : ''}`}
-      style={{ translate: `calc(${place.x}px - 50%) calc(${place.y}px - 50%)` }}
-      title={canDrop ? 'Drop this message' : word}
-      aria-label={`${nameOf(from)} to ${nameOf(to)}, “${word}”${canDrop ? ': drop it' : state === 'lost' ? ', lost' : ''}`}
+      class={`flight ${kind} ${state} ${isHighlighted ? 'about' : ''}`}
+      style={{ translate: `calc(${position.x}px - 50%) calc(${position.y}px - 50%)` }}
+      title={canDrop ? 'Drop this message' : label}
+      aria-label={`${nameOf(from)} to ${nameOf(to)}, “${label}”${canDrop ? ': drop it' : state === 'lost' ? ', lost' : ''}`}
       aria-disabled={!canDrop}
-      onClick={() => canDrop && act(drop)}
+      onClick={() => canDrop && performAction(dropAction)}
     >
       {lines.map(line => (
         <span key={line}>{line}</span>

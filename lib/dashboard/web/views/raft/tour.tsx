@@ -1,38 +1,38 @@
 // The box below the ring that shows the tour. Its text and actions come from lib/dashboard/views/raft/tour.ts.
 
 import { useEffect, useRef } from 'preact/hooks'
-import type { TourOffer, TourProgress, TourStop } from '../../../views/index.js'
-import type { Play } from '../../play.js'
+import type { TourButton, TourProgress, TourStop } from '../../../views/index.js'
+import type { DashboardState } from '../../play.js'
 import { endTour, tourProgress } from '../../tour-state.js'
 import type { Stepper } from './stepper.js'
 
 interface TourProps {
-  readonly play: Play
+  readonly dashboard: DashboardState
   readonly stepper: Stepper
   readonly progress: TourProgress
   readonly stop: TourStop
 }
 
-export function Tour({ play, stepper, progress, stop: { text, chapter, of, offer } }: TourProps) {
-  const button = useRef<HTMLButtonElement>(null)
-  useEffect(() => stepper.watch(), [progress])
-  const isReady = offer !== undefined && !play.isReplaying.value
+export function Tour({ dashboard, stepper, progress, stop: { text, chapter, chapterCount, button: offer } }: TourProps) {
+  const buttonRef = useRef<HTMLButtonElement>(null)
+  useEffect(() => stepper.startPlayback(), [progress])
+  const isReady = offer !== undefined && !dashboard.isReplaying.value
   // Focus the button so that Enter advances the tour, unless the user has focused something else.
   useEffect(() => {
-    if (isReady && chapter > 1 && document.activeElement === document.body) button.current?.focus({ preventScroll: true })
+    if (isReady && chapter > 1 && document.activeElement === document.body) buttonRef.current?.focus({ preventScroll: true })
   }, [isReady])
   const end = (): void => {
     endTour()
-    stepper.watch()
+    stepper.startPlayback()
   }
-  const accept = ({ fromUs, actions, progress: next, isLast }: TourOffer): void => {
-    if (fromUs !== undefined) play.hold(fromUs)
-    if (actions.length > 0) void play.performHere(actions)
+  const accept = ({ rewindToUs, actions, progress: next, isLast }: TourButton): void => {
+    if (rewindToUs !== undefined) dashboard.pauseAt(rewindToUs)
+    if (actions.length > 0) void dashboard.performAtDisplayedTime(actions)
     if (isLast === undefined) tourProgress.value = next
     else end()
   }
   const skip = (): void => {
-    if (chapter > 1) void play.performHere([{ action: 'heal', targets: [], all: true }])
+    if (chapter > 1) void dashboard.performAtDisplayedTime([{ action: 'heal', targets: [], all: true }])
     end()
   }
   return (
@@ -42,13 +42,13 @@ export function Tour({ play, stepper, progress, stop: { text, chapter, of, offer
         <button type="button" class="quiet" onClick={skip}>
           Skip
         </button>
-        <span class="chapters" role="img" aria-label={`Part ${chapter} of ${of}`}>
-          {Array.from({ length: of }, (_, at) => (
+        <span class="chapters" role="img" aria-label={`Part ${chapter} of ${chapterCount}`}>
+          {Array.from({ length: chapterCount }, (_, at) => (
             <i key={at} class={at < chapter ? 'reached' : ''} />
           ))}
         </span>
         {isReady ? (
-          <button key="offer" type="button" class="main" ref={button} onClick={() => accept(offer)}>
+          <button key="offer" type="button" class="main" ref={buttonRef} onClick={() => accept(offer)}>
             {offer.title}
           </button>
         ) : (

@@ -1,27 +1,36 @@
 // The Scheduling view: a table of each plugin's result for each node, with the total scores.
 
-import { type Account, accountOf, brief, type Candidate, lastScheduled, type PluginResult, type PluginRow } from '../../../views/index.js'
-import { useCalm } from '../../calm.js'
-import { moment } from '../../clock.js'
-import type { Play } from '../../play.js'
+import {
+  abbreviateLongWords,
+  type CandidateNode,
+  explainScheduling,
+  type PluginResult,
+  type PluginRow,
+  recentlyScheduledPods,
+  type SchedulingReport
+} from '../../../views/index.js'
+import { useThrottled } from '../../calm.js'
+import { formatDisplayTime } from '../../clock.js'
+import type { DashboardState } from '../../play.js'
 import type { View } from '../view.js'
 
-function Scheduling({ play }: { readonly play: Play }) {
-  const known = useCalm(
-    () => [play.momentUs.value, play.changes.value, play.selection.value],
+function Scheduling({ dashboard }: { readonly dashboard: DashboardState }) {
+  const snapshot = useThrottled(
+    () => [dashboard.displayedUs.value, dashboard.historyVersion.value, dashboard.selection.value],
     () => {
-      const us = play.momentUs.value
-      const pods = lastScheduled(play.chronicle, us)
-      const selection = play.selection.value
+      const us = dashboard.displayedUs.value
+      const pods = recentlyScheduledPods(dashboard.history, us)
+      const selection = dashboard.selection.value
       const chosen = selection?.what === 'object' && selection.name.startsWith('pods/') ? selection.name : (pods[0]?.key ?? '')
-      return { us, pods, chosen, account: accountOf(play.chronicle, chosen, us) }
+      return { us, pods, chosen, account: explainScheduling(dashboard.history, chosen, us) }
     }
   )
-  const { us, pods, chosen, account } = known.value
+  const { us, pods, chosen, account: report } = snapshot.value
   if (pods.length === 0)
     return (
       <p class="soft">
-        There are no pods at {moment(us)}.{play.source.perform !== undefined && ' Apply one to see how the scheduler picks its node.'}
+        There are no pods at {formatDisplayTime(us)}.
+        {dashboard.source.perform !== undefined && ' Apply one to see how the scheduler picks its node.'}
       </p>
     )
   return (
@@ -31,24 +40,28 @@ function Scheduling({ play }: { readonly play: Play }) {
         <select
           value={chosen}
           onChange={({ currentTarget }) => {
-            play.selection.value = { what: 'object', name: currentTarget.value }
+            dashboard.selection.value = { what: 'object', name: currentTarget.value }
           }}
         >
-          {!pods.some(({ key }) => key === chosen) && <option value={chosen}>{brief(chosen)}</option>}
+          {!pods.some(({ key }) => key === chosen) && <option value={chosen}>{abbreviateLongWords(chosen)}</option>}
           {pods.map(({ key, name, node }) => (
             <option key={key} value={key}>
-              {brief(name)} {node === '' ? '(not scheduled)' : `on ${node}`}
+              {abbreviateLongWords(name)} {node === '' ? '(not scheduled)' : `on ${node}`}
             </option>
           ))}
         </select>
       </label>
-      {account === undefined ? <p class="soft">This pod does not exist at {moment(us)}.</p> : <Reasons play={play} account={account} />}
+      {report === undefined ? (
+        <p class="soft">This pod does not exist at {formatDisplayTime(us)}.</p>
+      ) : (
+        <SchedulingDetails dashboard={dashboard} report={report} />
+      )}
     </div>
   )
 }
 
-function Reasons({ play, account }: { readonly play: Play; readonly account: Account }) {
-  const { sentences, boundUs, rows, candidates, others } = account
+function SchedulingDetails({ dashboard, report }: { readonly dashboard: DashboardState; readonly report: SchedulingReport }) {
+  const { sentences, boundUs, rows, candidates, others } = report
   return (
     <>
       <div class="verdict">
@@ -58,14 +71,14 @@ function Reasons({ play, account }: { readonly play: Play; readonly account: Acc
         {boundUs !== undefined && (
           <p class="soft">
             Bound at{' '}
-            <button type="button" class="link" onClick={() => play.lookAt(boundUs)}>
-              {moment(boundUs)}
+            <button type="button" class="link" onClick={() => dashboard.seekTo(boundUs)}>
+              {formatDisplayTime(boundUs)}
             </button>
             . {rows.length > 0 && 'This table comes from rerunning the scheduler’s plugins on the objects as they were then.'}
           </p>
         )}
       </div>
-      {rows.length > 0 && <Bill candidates={candidates} rows={rows} />}
+      {rows.length > 0 && <ScoreTable candidates={candidates} rows={rows} />}
       {others.length > 0 && (
         <ul class="plain soft">
           {others.map(text => (
@@ -77,7 +90,7 @@ function Reasons({ play, account }: { readonly play: Play; readonly account: Acc
   )
 }
 
-function Bill({ candidates, rows }: { readonly candidates: readonly Candidate[]; readonly rows: readonly PluginRow[] }) {
+function ScoreTable({ candidates, rows }: { readonly candidates: readonly CandidateNode[]; readonly rows: readonly PluginRow[] }) {
   const hasTotals = candidates.some(({ total }) => total !== undefined)
   return (
     <div class="bill">
@@ -87,23 +100,23 @@ function Bill({ candidates, rows }: { readonly candidates: readonly Candidate[];
             <th scope="col">
               <span class="heard">Plugin</span>
             </th>
-            {candidates.map(({ name, isChosen, isOut }) => (
-              <th key={name} scope="col" class={isChosen ? 'winner' : isOut ? 'out' : ''}>
+            {candidates.map(({ name, isChosen, isFilteredOut }) => (
+              <th key={name} scope="col" class={isChosen ? 'winner' : isFilteredOut ? 'out' : ''}>
                 {name}
               </th>
             ))}
           </tr>
         </thead>
         <tbody>
-          {rows.map(({ name, asks, cells, decides }) => (
-            <tr key={name} class={decides ? 'decides' : ''}>
+          {rows.map(({ name, description, cells, isDecisive }) => (
+            <tr key={name} class={isDecisive ? 'decides' : ''}>
               <th scope="row">
-                {asks}
+                {description}
                 <small>{name}</small>
               </th>
               {cells.map((cell, index) => (
                 <td key={candidates[index]?.name} class={candidates[index]?.isChosen ? 'winner' : ''}>
-                  <Say cell={cell} />
+                  <ResultCell cell={cell} />
                 </td>
               ))}
             </tr>
@@ -126,7 +139,7 @@ function Bill({ candidates, rows }: { readonly candidates: readonly Candidate[];
   )
 }
 
-function Say({ cell: { passes, reasons, points } }: { readonly cell: PluginResult }) {
+function ResultCell({ cell: { passes, reasons, points } }: { readonly cell: PluginResult }) {
   if (passes === false) return <span class="bad">✕ {reasons.join(', ')}</span>
   if (points !== undefined) return <>{points}</>
   return <span class="soft">{passes === true ? 'yes' : ''}</span>

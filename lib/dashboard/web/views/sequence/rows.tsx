@@ -1,21 +1,21 @@
 // Draws one row of the sequence diagram. Horizontal positions are shares of the diagram's width, so the style sheet does the layout.
 
 import type { ComponentChildren } from 'preact'
-import { counted } from '../../../../runtime/std/index.js'
-import { type ActorRow, countsIn, duration, type FoldRow, type MessageRow } from '../../../views/index.js'
+import { formatCount } from '../../../../runtime/std/index.js'
+import { type ActorRow, countFoldedMessages, type FoldRow, formatDurationUs, type MessageRow } from '../../../views/index.js'
 
-export interface Layout {
+export interface SequenceLayout {
   /** The position of an actor's lane, from 0 to 1. */
-  placeOf(address: string): number
+  positionOf(address: string): number
   colourOf(type: string): string
 }
 
 const changesMax = 8
 
-export function Message({ row, layout }: { readonly row: MessageRow; readonly layout: Layout }) {
+export function Message({ row, layout }: { readonly row: MessageRow; readonly layout: SequenceLayout }) {
   const { from, to, type, role, text, delay } = row
-  const start = layout.placeOf(from)
-  const ends = to.map(({ address }) => layout.placeOf(address))
+  const start = layout.positionOf(from)
+  const ends = to.map(({ address }) => layout.positionOf(address))
   const nearest = ends.reduce((a, b) => (Math.abs(b - start) < Math.abs(a - start) ? b : a))
   const lost = to.filter(({ isLost }) => isLost).map(({ address }) => address)
   return (
@@ -26,11 +26,11 @@ export function Message({ row, layout }: { readonly row: MessageRow; readonly la
         </span>
         <b>{role === 'request' ? type : `${type} ${role}`}</b> {text}
         {lost.length > 0 && <em class="bad"> {lost.length === to.length ? 'lost' : `lost on the way to ${lost.join(', ')}`}</em>}
-        {delay?.end === 'leaves' && <em> delayed by {duration(delay.us)}</em>}
-        {delay?.end === 'arrives' && <em> arrives, sent {duration(delay.us)} ago</em>}
+        {delay?.end === 'leaves' && <em> delayed by {formatDurationUs(delay.us)}</em>}
+        {delay?.end === 'arrives' && <em> arrives, sent {formatDurationUs(delay.us)} ago</em>}
       </p>
       {to.map(({ address, isLost }) => {
-        const end = layout.placeOf(address)
+        const end = layout.positionOf(address)
         const direction = end === start ? 'self' : end < start ? 'left' : 'right'
         const style = { '--from': Math.min(start, end), '--width': Math.abs(end - start) }
         return <i key={address} class={`arrow ${direction} ${isLost ? 'lost' : ''}`} style={style} />
@@ -41,17 +41,17 @@ export function Message({ row, layout }: { readonly row: MessageRow; readonly la
 
 interface FoldProps {
   readonly row: FoldRow
-  readonly layout: Layout
+  readonly layout: SequenceLayout
   readonly isOpen: boolean
   readonly toggle: () => void
 }
 
 export function Fold({ row, layout, isOpen, toggle }: FoldProps) {
-  const { types, lost } = countsIn(row)
-  const count = [...types.values()].reduce((sum, one) => sum + one, 0)
+  const { types, lost } = countFoldedMessages(row)
+  const count = [...types.values()].reduce((sum, times) => sum + times, 0)
   return (
     <button type="button" class="fold" aria-expanded={isOpen} onClick={toggle}>
-      {counted(count, 'repeated message')} in {duration((row.rows.at(-1)?.atUs ?? row.atUs) - row.atUs)}:
+      {formatCount(count, 'repeated message')} in {formatDurationUs((row.rows.at(-1)?.atUs ?? row.atUs) - row.atUs)}:
       {[...types].map(([type, times]) => (
         <span key={type} style={{ color: layout.colourOf(type) }}>
           {' '}
@@ -74,7 +74,7 @@ const verbs: Readonly<Record<ActorRow['event'], string>> = {
   receives: 'receives'
 }
 
-export function ActorNote({ row, layout, isLast }: { readonly row: ActorRow; readonly layout: Layout; readonly isLast: boolean }) {
+export function ActorNote({ row, layout, isLast }: { readonly row: ActorRow; readonly layout: SequenceLayout; readonly isLast: boolean }) {
   const { address, event, text, changes } = row
   const values = (before: string | undefined, after: string | undefined): ComponentChildren => (
     <>
@@ -83,7 +83,7 @@ export function ActorNote({ row, layout, isLast }: { readonly row: ActorRow; rea
     </>
   )
   return (
-    <p class={`said note note-${event} ${isLast ? 'violating' : ''}`} style={{ '--at': layout.placeOf(address) }}>
+    <p class={`said note note-${event} ${isLast ? 'violating' : ''}`} style={{ '--at': layout.positionOf(address) }}>
       <span class="who">
         {address} {verbs[event]}
       </span>{' '}

@@ -2,13 +2,13 @@
 
 import { type Signal, useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
-import { counted } from '../../../../runtime/std/index.js'
-import { type Sequence, type SequenceRow, sequenceOf } from '../../../views/index.js'
-import { useCalm } from '../../calm.js'
-import { moment } from '../../clock.js'
-import type { Play } from '../../play.js'
+import { formatCount } from '../../../../runtime/std/index.js'
+import { buildSequence, type Sequence, type SequenceRow } from '../../../views/index.js'
+import { useThrottled } from '../../calm.js'
+import { formatDisplayTime } from '../../clock.js'
+import type { DashboardState } from '../../play.js'
 import type { Violation } from '../../verdict.js'
-import { ActorNote, Fold, type Layout, Message } from './rows.js'
+import { ActorNote, Fold, Message, type SequenceLayout } from './rows.js'
 
 const pageRows = 150
 const rowsMax = 3_000
@@ -29,30 +29,30 @@ function toggle(set: Signal<ReadonlySet<string>>, member: string): void {
 }
 
 interface Props {
-  readonly play: Play
+  readonly dashboard: DashboardState
   /** This component is passed as a prop, because importing it would split the main bundle into more files. */
   readonly Violation: typeof Violation
   /** The children are rendered at the start of the toolbar. */
   readonly children: ComponentChildren
 }
 
-export function SequenceDiagram({ play, Violation, children }: Props) {
+export function SequenceDiagram({ dashboard, Violation, children }: Props) {
   const hidden = useSignal<ReadonlySet<string>>(new Set())
-  const shownRows = useSignal(pageRows)
+  const rowLimit = useSignal(pageRows)
   const showsUnrelated = useSignal(false)
   const options = () => ({
-    untilUs: play.momentUs.value,
-    rowsMax: shownRows.value,
+    untilUs: dashboard.displayedUs.value,
+    rowsMax: rowLimit.value,
     hiddenTypes: hidden.value,
     showsUnrelated: showsUnrelated.value
   })
-  const sequence = useCalm(
-    () => [options(), play.changes.value],
-    () => sequenceOf(play.chronicle, options())
+  const sequence = useThrottled(
+    () => [options(), dashboard.historyVersion.value],
+    () => buildSequence(dashboard.history, options())
   ).value
   const { lanes, types, unrelated, hasEarlier } = sequence
-  const layout: Layout = {
-    placeOf: address => (lanes.indexOf(address) + 0.5) / lanes.length,
+  const layout: SequenceLayout = {
+    positionOf: address => (lanes.indexOf(address) + 0.5) / lanes.length,
     colourOf: type => colourAt(types.indexOf(type))
   }
   return (
@@ -74,21 +74,21 @@ export function SequenceDiagram({ play, Violation, children }: Props) {
         </fieldset>
         {unrelated > 0 && (
           <button type="button" class="link" onClick={() => (showsUnrelated.value = !showsUnrelated.value)}>
-            {showsUnrelated.value ? 'Hide' : 'Show'} {counted(unrelated, 'unrelated message')}
+            {showsUnrelated.value ? 'Hide' : 'Show'} {formatCount(unrelated, 'unrelated message')}
           </button>
         )}
       </div>
-      <Sheet play={play} sequence={sequence} layout={layout}>
-        {hasEarlier && shownRows.value >= rowsMax && <p class="earlier soft">To see earlier steps, move back on the timeline.</p>}
-        {hasEarlier && shownRows.value < rowsMax && (
-          <button type="button" class="earlier" onClick={() => (shownRows.value += pageRows)}>
+      <Sheet dashboard={dashboard} sequence={sequence} layout={layout}>
+        {hasEarlier && rowLimit.value >= rowsMax && <p class="earlier soft">To see earlier steps, move back on the timeline.</p>}
+        {hasEarlier && rowLimit.value < rowsMax && (
+          <button type="button" class="earlier" onClick={() => (rowLimit.value += pageRows)}>
             Show earlier steps
           </button>
         )}
       </Sheet>
       {sequence.verdict !== undefined && (
         <div role="alert">
-          <Violation play={play} verdict={sequence.verdict} />
+          <Violation dashboard={dashboard} verdict={sequence.verdict} />
         </div>
       )}
     </div>
@@ -96,16 +96,16 @@ export function SequenceDiagram({ play, Violation, children }: Props) {
 }
 
 interface SheetProps {
-  readonly play: Play
+  readonly dashboard: DashboardState
   readonly sequence: Sequence
-  readonly layout: Layout
+  readonly layout: SequenceLayout
   readonly children: ComponentChildren
 }
 
-function Sheet({ play, sequence: { lanes, rows, verdict }, layout, children }: SheetProps) {
+function Sheet({ dashboard, sequence: { lanes, rows, verdict }, layout, children }: SheetProps) {
   const unfolded = useSignal<ReadonlySet<string>>(new Set())
-  const drawn = rows.flatMap(row => opened(row, unfolded.value))
-  const outages = outagesOf(play, lanes, drawn)
+  const rendered = rows.flatMap(row => expandFold(row, unfolded.value))
+  const outages = outagesOf(dashboard, lanes, rendered)
   const last = verdict?.guarantee.startsWith('always: ') === true ? rows.findLast(row => row.what === 'actor') : undefined
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it
@@ -113,7 +113,7 @@ function Sheet({ play, sequence: { lanes, rows, verdict }, layout, children }: S
       <div class="sheet" style={{ '--lanes': Math.max(1, lanes.length) }}>
         <header>
           {lanes.map(address => (
-            <button key={address} type="button" class="quiet" title={address} onClick={() => play.select('actor', address)}>
+            <button key={address} type="button" class="quiet" title={address} onClick={() => dashboard.select('actor', address)}>
               {address}
             </button>
           ))}
@@ -121,12 +121,14 @@ function Sheet({ play, sequence: { lanes, rows, verdict }, layout, children }: S
         {children}
         {rows.length === 0 && <p class="earlier soft">Nothing has happened yet.</p>}
         <ol class="plain">
-          {drawn.map((row, at) => (
+          {rendered.map((row, at) => (
             <li key={row.key}>
-              <time>{moment(row.atUs) !== moment(drawn[at - 1]?.atUs ?? -1e6) && moment(row.atUs)}</time>
+              <time>
+                {formatDisplayTime(row.atUs) !== formatDisplayTime(rendered[at - 1]?.atUs ?? -1e6) && formatDisplayTime(row.atUs)}
+              </time>
               <div class="track">
                 {outages[at]?.map(([address, state]) => (
-                  <i key={address} class={`outage is-${state}`} style={{ '--at': layout.placeOf(address) }} />
+                  <i key={address} class={`outage is-${state}`} style={{ '--at': layout.positionOf(address) }} />
                 ))}
                 {row.what === 'message' && <Message row={row} layout={layout} />}
                 {row.what === 'actor' && <ActorNote row={row} layout={layout} isLast={row === last} />}
@@ -144,15 +146,15 @@ function Sheet({ play, sequence: { lanes, rows, verdict }, layout, children }: S
 }
 
 /** A long fold opens in parts, from its end. Its button follows its rows, so that the button stays in place. */
-function opened(row: SequenceRow, unfolded: ReadonlySet<string>): SequenceRow[] {
+function expandFold(row: SequenceRow, unfolded: ReadonlySet<string>): SequenceRow[] {
   if (row.what !== 'fold' || !unfolded.has(row.key)) return [row]
   const rest = { ...row, key: `${row.key}+`, rows: row.rows.slice(0, -unfoldedMax) }
-  return [...(rest.rows.length === 0 ? [] : opened(rest, unfolded)), ...row.rows.slice(-unfoldedMax), row]
+  return [...(rest.rows.length === 0 ? [] : expandFold(rest, unfolded)), ...row.rows.slice(-unfoldedMax), row]
 }
 
 /** Returns, for each row, the actors that are down or paused as it begins. */
-function outagesOf(play: Play, lanes: readonly string[], rows: readonly SequenceRow[]): (readonly [string, string])[][] {
-  const states = new Map(lanes.map(address => [address, play.chronicle.actorAt(address, (rows[0]?.atUs ?? 0) - 1)?.state ?? 'running']))
+function outagesOf(dashboard: DashboardState, lanes: readonly string[], rows: readonly SequenceRow[]): (readonly [string, string])[][] {
+  const states = new Map(lanes.map(address => [address, dashboard.history.actorAt(address, (rows[0]?.atUs ?? 0) - 1)?.state ?? 'running']))
   return rows.map(row => {
     const outages = [...states].filter(([, state]) => state !== 'running')
     if (row.what !== 'actor') return outages

@@ -1,27 +1,27 @@
 // The Watches view: lists the watchers of each resource, starting with those that are behind. System kinds are folded.
 
 import { useSignal } from '@preact/signals'
-import { counted } from '../../../../runtime/std/index.js'
-import { duration, isStuck, isUnserved, type Watched, type Watcher, watchesAt } from '../../../views/index.js'
-import { useCalm } from '../../calm.js'
-import { moment } from '../../clock.js'
-import type { Play } from '../../play.js'
+import { formatCount } from '../../../../runtime/std/index.js'
+import { areAllApiserversDown, formatDurationUs, isStuck, type WatchedResource, type Watcher, watchesAt } from '../../../views/index.js'
+import { useThrottled } from '../../calm.js'
+import { formatDisplayTime } from '../../clock.js'
+import type { DashboardState } from '../../play.js'
 import type { View } from '../view.js'
 
 const watchersMax = 12 // The number of watchers listed for each kind until the user expands the list.
 const freshUs = 1_000_000 // Resources that changed within this time are highlighted.
 
-function WatchesView({ play }: { readonly play: Play }) {
-  const known = useCalm(
-    () => [play.momentUs.value, play.changes.value],
-    () => ({ us: play.momentUs.value, watches: watchesAt(play.chronicle, play.momentUs.value) })
+function WatchesView({ dashboard }: { readonly dashboard: DashboardState }) {
+  const snapshot = useThrottled(
+    () => [dashboard.displayedUs.value, dashboard.historyVersion.value],
+    () => ({ us: dashboard.displayedUs.value, watches: watchesAt(dashboard.history, dashboard.displayedUs.value) })
   )
-  const { us, watches } = known.value
+  const { us, watches } = snapshot.value
   const { revision, servers, watched } = watches
-  const watchers = watched.flatMap(one => one.watchers)
-  const behind = watchers.filter(one => one.behind > 0).length
-  const [own, system] = [watched.filter(one => !one.isSystem), watched.filter(one => one.isSystem)]
-  if (watched.length === 0) return <p class="soft">{whyNone(play, us)}</p>
+  const watchers = watched.flatMap(item => item.watchers)
+  const behind = watchers.filter(item => item.behind > 0).length
+  const [userKinds, systemKinds] = [watched.filter(item => !item.isSystem), watched.filter(item => item.isSystem)]
+  if (watched.length === 0) return <p class="soft">{emptyMessage(dashboard, us)}</p>
   return (
     <div class="watches">
       <p>
@@ -33,7 +33,7 @@ function WatchesView({ play }: { readonly play: Play }) {
             'all up to date.'
           )
         ) : (
-          <b class={watchers.some(one => isStuck(one, us)) ? 'bad' : ''}>{behind} not up to date.</b>
+          <b class={watchers.some(item => isStuck(item, us)) ? 'bad' : ''}>{behind} not up to date.</b>
         )}{' '}
         <span class="soft">
           The store is at revision <span class="number">{revision}</span>
@@ -45,56 +45,66 @@ function WatchesView({ play }: { readonly play: Play }) {
           .
         </span>
       </p>
-      {own.length === 0 && <p class="soft">The kinds of your objects will appear here when you create some.</p>}
-      <Kinds play={play} kinds={own} us={us} />
-      <Folded play={play} kinds={system.filter(one => one.revision > 0)} us={us} which="with only system objects" />
-      <Folded play={play} kinds={system.filter(one => one.revision === 0)} us={us} which="without objects so far" />
+      {userKinds.length === 0 && <p class="soft">The kinds of your objects will appear here when you create some.</p>}
+      <Kinds dashboard={dashboard} kinds={userKinds} us={us} />
+      <CollapsedKinds
+        dashboard={dashboard}
+        kinds={systemKinds.filter(item => item.revision > 0)}
+        us={us}
+        qualifier="with only system objects"
+      />
+      <CollapsedKinds
+        dashboard={dashboard}
+        kinds={systemKinds.filter(item => item.revision === 0)}
+        us={us}
+        qualifier="without objects so far"
+      />
     </div>
   )
 }
 
 interface KindsProps {
-  readonly play: Play
-  readonly kinds: readonly Watched[]
+  readonly dashboard: DashboardState
+  readonly kinds: readonly WatchedResource[]
   readonly us: number
 }
 
-const Kinds = ({ play, kinds, us }: KindsProps) => (
+const Kinds = ({ dashboard, kinds, us }: KindsProps) => (
   <ul class="plain">
-    {kinds.map(one => (
-      <Kind key={one.resource} play={play} watched={one} us={us} />
+    {kinds.map(item => (
+      <Kind key={item.resource} dashboard={dashboard} watched={item} us={us} />
     ))}
   </ul>
 )
 
-const Folded = ({ play, kinds, us, which }: KindsProps & { readonly which: string }) =>
+const CollapsedKinds = ({ dashboard, kinds, us, qualifier }: KindsProps & { readonly qualifier: string }) =>
   kinds.length > 0 && (
     <details>
       <summary>
-        {counted(kinds.length, 'kind')} {which} <span class="soft">{kinds.map(({ resource }) => resource).join(', ')}</span>
+        {formatCount(kinds.length, 'kind')} {qualifier} <span class="soft">{kinds.map(({ resource }) => resource).join(', ')}</span>
       </summary>
-      <Kinds play={play} kinds={kinds} us={us} />
+      <Kinds dashboard={dashboard} kinds={kinds} us={us} />
     </details>
   )
 
-const whyNone = ({ chronicle }: Play, us: number): string =>
-  isUnserved(chronicle, us)
-    ? `Every apiserver is down at ${moment(us)}, so no watch is open. Clients will reconnect when an apiserver restarts.`
-    : `No watches were recorded at ${moment(us)}.`
+const emptyMessage = ({ history }: DashboardState, us: number): string =>
+  areAllApiserversDown(history, us)
+    ? `Every apiserver is down at ${formatDisplayTime(us)}, so no watch is open. Clients will reconnect when an apiserver restarts.`
+    : `No watches were recorded at ${formatDisplayTime(us)}.`
 
-function Kind({ play, watched, us }: { readonly play: Play; readonly watched: Watched; readonly us: number }) {
+function Kind({ dashboard, watched, us }: { readonly dashboard: DashboardState; readonly watched: WatchedResource; readonly us: number }) {
   const { resource, revision, atUs, watchers } = watched
-  const isWhole = useSignal(false)
-  const shown = isWhole.value ? watchers : watchers.slice(0, watchersMax)
+  const isExpanded = useSignal(false)
+  const displayed = isExpanded.value ? watchers : watchers.slice(0, watchersMax)
   return (
     <li class={revision > 0 && us - atUs < freshUs ? 'fresh' : ''}>
       <div>
         <h3>{resource}</h3>
-        <span class="soft number">{revision === 0 ? 'none yet' : `changed at ${moment(atUs)}, revision ${revision}`}</span>
+        <span class="soft number">{revision === 0 ? 'none yet' : `changed at ${formatDisplayTime(atUs)}, revision ${revision}`}</span>
       </div>
       <ul class="plain watchers">
-        {shown.map((watcher, index) => (
-          <Chip key={`${index} ${watcher.actor} ${watcher.which}`} play={play} watcher={watcher} us={us} />
+        {displayed.map((watcher, index) => (
+          <WatcherChip key={`${index} ${watcher.actor} ${watcher.filterText}`} dashboard={dashboard} watcher={watcher} us={us} />
         ))}
         {watchers.length > watchersMax && (
           <li>
@@ -102,10 +112,10 @@ function Kind({ play, watched, us }: { readonly play: Play; readonly watched: Wa
               type="button"
               class="quiet"
               onClick={() => {
-                isWhole.value = !isWhole.value
+                isExpanded.value = !isExpanded.value
               }}
             >
-              {isWhole.value ? 'fewer' : `and ${watchers.length - watchersMax} more`}
+              {isExpanded.value ? 'fewer' : `and ${watchers.length - watchersMax} more`}
             </button>
           </li>
         )}
@@ -114,23 +124,23 @@ function Kind({ play, watched, us }: { readonly play: Play; readonly watched: Wa
   )
 }
 
-function Chip({ play, watcher, us }: { readonly play: Play; readonly watcher: Watcher; readonly us: number }) {
-  const { actor, isOutside, from, which, revision, behind, behindSinceUs = us } = watcher
+function WatcherChip({ dashboard, watcher, us }: { readonly dashboard: DashboardState; readonly watcher: Watcher; readonly us: number }) {
+  const { actor, isExternal, from, filterText, revision, behind, behindSinceUs = us } = watcher
   return (
     <li>
       <button
         type="button"
         class={isStuck(watcher, us) ? 'behind' : ''}
         title={`${actor} watches through ${from}${revision === 0 ? '' : `, last seen revision ${revision}`}`}
-        onClick={() => play.select('actor', isOutside ? from : actor)}
+        onClick={() => dashboard.select('actor', isExternal ? from : actor)}
       >
         {actor}
-        {isOutside && <small> over HTTPS</small>}
-        {which !== '' && <small> {which}</small>}
+        {isExternal && <small> over HTTPS</small>}
+        {filterText !== '' && <small> {filterText}</small>}
         {behind > 0 && (
           <b>
             {' '}
-            {counted(behind, 'change')} behind, for {duration(us - behindSinceUs)}
+            {formatCount(behind, 'change')} behind, for {formatDurationUs(us - behindSinceUs)}
           </b>
         )}
       </button>

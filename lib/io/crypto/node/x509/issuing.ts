@@ -4,32 +4,32 @@
 import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import type {
-  CertificateFacts,
-  CertificateName,
+  CertificateInfo,
   CertificateSubject,
-  ExaminedCertificate,
+  ExamineCertificateRequest,
+  IssueCertificateRequest,
   IssuedCertificate,
-  IssueOrder,
-  KeyOrder,
-  SubjectPart
+  KeySpec,
+  SubjectAltName,
+  SubjectAttribute
 } from '../../index.js'
 import {
   addressBytes,
   extension,
-  extensionOf,
-  ids,
+  findExtension,
+  isKeyUsage,
   issuerOf,
-  isUsage,
   keyId,
-  partsOf,
-  periodOf,
-  signed,
-  usageExtensions
+  oids,
+  parseSubjectAndExtensions,
+  signCertificate,
+  usageExtensions,
+  validityPeriodOf
 } from './certificates.js'
-import { der, numbered, octets, oid, sequence, set, tags, truth } from './der.js'
+import { contextSpecific, der, derTrue, octetString, oid, sequence, set, tags } from './der.js'
 
 /** The attributes are listed in the order in which Go encodes them (crypto/x509/pkix ToRDNSequence). */
-const attributes: Readonly<Record<SubjectPart, string>> = {
+const attributeOids: Readonly<Record<SubjectAttribute, string>> = {
   countries: '2.5.4.6',
   organizations: '2.5.4.10',
   organizationalUnits: '2.5.4.11',
@@ -44,17 +44,17 @@ const curves: Readonly<Record<number, string>> = { 256: 'prime256v1', 384: 'secp
 const rsaBits = { min: 2048, max: 8192 }
 
 /** Calls `done` once, with the certificate, or with an error if the spec is invalid. */
-export function issue(order: IssueOrder, done: (error: Error | null, issued?: IssuedCertificate) => void): void {
-  const unknown = order.usages.find(usage => !isUsage(usage))
+export function issueCertificate(spec: IssueCertificateRequest, done: (error: Error | null, issued?: IssuedCertificate) => void): void {
+  const unknown = spec.usages.find(usage => !isKeyUsage(usage))
   if (unknown !== undefined) return done(new Error(`unknown key usage ${JSON.stringify(unknown)}`))
-  withKey(order.key, key => certificateOf(order, key), done)
+  withKey(spec.key, key => buildCertificate(spec, key), done)
 }
 
 /** Generates a key in libuv's thread pool, passes it to `use`, and calls `done` once with the result. */
 export function withKey<T>(
-  { algorithm, sizeBits, keyPem }: KeyOrder,
+  { algorithm, sizeBits, keyPem }: KeySpec,
   use: (key: KeyObject) => T,
-  done: (error: Error | null, made?: T) => void
+  done: (error: Error | null, result?: T) => void
 ): void {
   const finish = (key: KeyObject): void => {
     try {
@@ -63,15 +63,15 @@ export function withKey<T>(
       done(error as Error)
     }
   }
-  const take = (error: Error | null, _open: KeyObject | undefined, own: KeyObject | undefined): void =>
-    own === undefined ? done(error) : finish(own)
+  const onGenerated = (error: Error | null, _publicKey: KeyObject | undefined, privateKey: KeyObject | undefined): void =>
+    privateKey === undefined ? done(error) : finish(privateKey)
   try {
     if (keyPem !== undefined) return finish(createPrivateKey(keyPem))
-    if (algorithm === 'Ed25519') return generateKeyPair('ed25519', {}, take)
+    if (algorithm === 'Ed25519') return generateKeyPair('ed25519', {}, onGenerated)
     const namedCurve = curves[sizeBits]
-    if (algorithm === 'ECDSA' && namedCurve !== undefined) return generateKeyPair('ec', { namedCurve }, take)
+    if (algorithm === 'ECDSA' && namedCurve !== undefined) return generateKeyPair('ec', { namedCurve }, onGenerated)
     if (algorithm === 'RSA' && sizeBits >= rsaBits.min && sizeBits <= rsaBits.max)
-      return generateKeyPair('rsa', { modulusLength: sizeBits }, take)
+      return generateKeyPair('rsa', { modulusLength: sizeBits }, onGenerated)
     done(new Error(`${algorithm} keys cannot have ${sizeBits} bits`))
   } catch (error) {
     done(error as Error)
@@ -79,95 +79,98 @@ export function withKey<T>(
 }
 
 /** Throws a descriptive error if the certificate or the key is invalid, or if they do not match. */
-export function examine({ certPem, keyPem, order }: ExaminedCertificate): CertificateFacts {
+export function examineCertificate({ certPem, keyPem, order: spec }: ExamineCertificateRequest): CertificateInfo {
   const certificate = new X509Certificate(certPem)
   const key = createPrivateKey(keyPem)
   if (!certificate.checkPrivateKey(key)) throw new Error('the private key does not match the certificate')
-  const facts = { fromMs: Date.parse(certificate.validFrom), untilMs: Date.parse(certificate.validTo), isAuthority: certificate.ca }
-  if (order === undefined) return { ...facts, differs: [] }
-  const { subject, extensions } = partsOf(certificate)
-  const wanted = usageExtensions(usagesOf(order))
+  const info = { fromMs: Date.parse(certificate.validFrom), untilMs: Date.parse(certificate.validTo), isAuthority: certificate.ca }
+  if (spec === undefined) return { ...info, differs: [] }
+  const { subject, extensions } = parseSubjectAndExtensions(certificate)
+  const expectedUsages = usageExtensions(usagesOf(spec))
   const isSame = (id: string, bytes: Buffer | undefined): boolean => {
-    const found = extensionOf(extensions, id)?.bytes
+    const found = findExtension(extensions, id)?.bytes
     return found === undefined ? bytes === undefined : bytes?.equals(found) === true
   }
   const usage = (id: string): boolean =>
     isSame(
       id,
-      wanted.find(one => one.includes(oid(id)))
+      expectedUsages.find(encoded => encoded.includes(oid(id)))
     )
   const same = {
-    subject: nameOf(order.subject).equals(subject),
-    names: isSame(ids.alternativeNames, namesExtension(order)),
-    isAuthority: order.isAuthority === certificate.ca,
-    usages: usage(ids.keyUsage) && usage(ids.extendedKeyUsage),
-    key: isKeyOf(order.key, key)
+    subject: encodeName(spec.subject).equals(subject),
+    names: isSame(oids.alternativeNames, namesExtension(spec)),
+    isAuthority: spec.isAuthority === certificate.ca,
+    usages: usage(oids.keyUsage) && usage(oids.extendedKeyUsage),
+    key: matchesKeySpec(spec.key, key)
   }
-  return { ...facts, differs: (Object.keys(same) as (keyof typeof same)[]).filter(part => !same[part]) }
+  return { ...info, differs: (Object.keys(same) as (keyof typeof same)[]).filter(field => !same[field]) }
 }
 
-function certificateOf(order: IssueOrder, key: KeyObject): IssuedCertificate {
-  const { authority, isAuthority } = order
+function buildCertificate(spec: IssueCertificateRequest, key: KeyObject): IssuedCertificate {
+  const { authority, isAuthority } = spec
   const publicKey = createPublicKey(key).export({ type: 'spki', format: 'der' })
-  const subject = nameOf(order.subject)
+  const subject = encodeName(spec.subject)
   const issuer = authority && issuerOf(authority.certPem)
-  const names = namesExtension(order)
+  const names = namesExtension(spec)
   const extensions = [
-    ...usageExtensions(usagesOf(order)),
-    extension(ids.constraints, sequence(...(isAuthority ? [truth] : [])), true),
-    ...(isAuthority ? [extension(ids.subjectKey, octets(keyId(publicKey)))] : []),
-    ...(issuer === undefined ? [] : [extension(ids.authorityKey, sequence(numbered(0, issuer.keyId, true)))]),
+    ...usageExtensions(usagesOf(spec)),
+    extension(oids.constraints, sequence(...(isAuthority ? [derTrue] : [])), true),
+    ...(isAuthority ? [extension(oids.subjectKey, octetString(keyId(publicKey)))] : []),
+    ...(issuer === undefined ? [] : [extension(oids.authorityKey, sequence(contextSpecific(0, issuer.keyId, true)))]),
     ...(names === undefined ? [] : [names])
   ]
   const signer = authority === undefined ? key : createPrivateKey(authority.keyPem)
-  const own = signed({ issuer: issuer?.name ?? subject, subject, publicKey, extensions, ...periodOf(order.fromMs, order.untilMs) }, signer)
-  const above = authority === undefined ? [] : certificatesIn(`${authority.certPem}\n${authority.caPem ?? ''}`)
+  const leafPem = signCertificate(
+    { issuer: issuer?.name ?? subject, subject, publicKey, extensions, ...validityPeriodOf(spec.fromMs, spec.untilMs) },
+    signer
+  )
+  const chain = authority === undefined ? [] : parseCertificates(`${authority.certPem}\n${authority.caPem ?? ''}`)
   // By convention the chain omits the root, because a client that trusts the root already has it.
-  const root = above.find(isRoot) ?? above.at(-1)
-  const between = above.filter(one => !isRoot(one)).map(one => one.toString())
+  const root = chain.find(isRoot) ?? chain.at(-1)
+  const intermediates = chain.filter(certificate => !isRoot(certificate)).map(certificate => certificate.toString())
   return {
-    certPem: [own, ...new Set(between)].join(''),
-    keyPem: pemOf(key, order.key.encoding),
-    caPem: root?.toString() ?? own
+    certPem: [leafPem, ...new Set(intermediates)].join(''),
+    keyPem: pemOf(key, spec.key.encoding),
+    caPem: root?.toString() ?? leafPem
   }
 }
 
 const isRoot = (certificate: X509Certificate): boolean =>
   certificate.subject === certificate.issuer && certificate.verify(certificate.publicKey)
 
-const certificatesIn = (text: string): X509Certificate[] =>
+const parseCertificates = (text: string): X509Certificate[] =>
   (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(pem => new X509Certificate(pem))
 
 /** Exports a private key. Unless PKCS #8 is requested, RSA keys use PKCS #1 and ECDSA keys use SEC 1, as in Go's libraries. */
-function pemOf(key: KeyObject, encoding: IssueOrder['key']['encoding']): string {
+function pemOf(key: KeyObject, encoding: IssueCertificateRequest['key']['encoding']): string {
   const form = key.asymmetricKeyType === 'rsa' ? 'pkcs1' : 'sec1'
   return key.export({ type: encoding === 'PKCS8' || key.asymmetricKeyType === 'ed25519' ? 'pkcs8' : form, format: 'pem' }) as string
 }
 
-function isKeyOf({ algorithm, sizeBits }: IssueOrder['key'], key: KeyObject): boolean {
+function matchesKeySpec({ algorithm, sizeBits }: IssueCertificateRequest['key'], key: KeyObject): boolean {
   const { namedCurve, modulusLength } = key.asymmetricKeyDetails ?? {}
   if (algorithm === 'Ed25519') return key.asymmetricKeyType === 'ed25519'
   return algorithm === 'RSA' ? modulusLength === sizeBits : namedCurve !== undefined && namedCurve === curves[sizeBits]
 }
 
-const usagesOf = ({ usages, isAuthority }: Pick<IssueOrder, 'usages' | 'isAuthority'>): readonly string[] =>
+const usagesOf = ({ usages, isAuthority }: Pick<IssueCertificateRequest, 'usages' | 'isAuthority'>): readonly string[] =>
   isAuthority ? [...usages, 'cert sign'] : usages
 
 /**
  * Go's encoding/asn1 encodes such strings as PrintableString. We do the same, so that names match those of Go programs
  * byte for byte.
  */
-const isPrintable = /^[A-Za-z0-9 '()+,\-./:=?]*$/
+const printableStringPattern = /^[A-Za-z0-9 '()+,\-./:=?]*$/
 
-function nameOf(subject: CertificateSubject): Buffer {
-  const parts = (Object.keys(attributes) as SubjectPart[]).flatMap(part => {
-    const values = subject[part] ?? []
+function encodeName(subject: CertificateSubject): Buffer {
+  const parts = (Object.keys(attributeOids) as SubjectAttribute[]).flatMap(field => {
+    const values = subject[field] ?? []
     return values.length === 0
       ? []
       : [
           set(
             ...values.map(text =>
-              sequence(oid(attributes[part]), der(isPrintable.test(text) ? tags.printable : tags.text, Buffer.from(text)))
+              sequence(oid(attributeOids[field]), der(printableStringPattern.test(text) ? tags.printable : tags.text, Buffer.from(text)))
             )
           )
         ]
@@ -176,14 +179,14 @@ function nameOf(subject: CertificateSubject): Buffer {
 }
 
 /** Builds the subjectAltName extension, which must be critical if the subject is empty (RFC 5280 §4.2.1.6). */
-function namesExtension({ names, subject }: Pick<IssueOrder, 'names' | 'subject'>): Buffer | undefined {
+function namesExtension({ names, subject }: Pick<IssueCertificateRequest, 'names' | 'subject'>): Buffer | undefined {
   const isNameless = Object.values(subject).every(values => values.length === 0)
-  return names.length === 0 ? undefined : extension(ids.alternativeNames, sequence(...names.map(nameBytes)), isNameless)
+  return names.length === 0 ? undefined : extension(oids.alternativeNames, sequence(...names.map(nameBytes)), isNameless)
 }
 
-const nameTags: Readonly<Record<CertificateName['kind'], number>> = { email: 1, dns: 2, uri: 6, ip: 7 }
+const nameTags: Readonly<Record<SubjectAltName['kind'], number>> = { email: 1, dns: 2, uri: 6, ip: 7 }
 
-function nameBytes({ kind, value }: CertificateName): Buffer {
+function nameBytes({ kind, value }: SubjectAltName): Buffer {
   if (kind === 'ip' && isIP(value) === 0) throw new Error(`${JSON.stringify(value)} is not an IP address`)
-  return numbered(nameTags[kind], kind === 'ip' ? addressBytes(value) : Buffer.from(value), true)
+  return contextSpecific(nameTags[kind], kind === 'ip' ? addressBytes(value) : Buffer.from(value), true)
 }

@@ -1,181 +1,181 @@
 // Represents one HTTP/2 stream, which carries a request and its response. It buffers response data that the client cannot accept yet.
 
-import type { SentHeaders as Head } from '../../../sockets/index.js'
-import { type Asked, type BodyBudget, Exchange, type ExchangeEvents } from '../exchange.js'
-import type { Bytes } from '../parts.js'
-import { codes } from './frames.js'
+import type { OutgoingHeaders as Head } from '../../../sockets/index.js'
+import { type BodyBudget, Exchange, type ExchangeEvents, type RequestMetadata } from '../exchange.js'
+import type { BodyBytes } from '../parts.js'
+import { errorCodes } from './frames.js'
 
 /** The operations that a stream needs from its connection. */
-export interface Carrier {
-  sendHead(exchange: Http2Exchange, status: number, headers: Head, isAll: boolean): void
+export interface StreamTransport {
+  sendHead(exchange: Http2Exchange, status: number, headers: Head, endsStream: boolean): void
   /** Sends as many bytes as flow control allows, and returns their number. `isLast` means that these bytes end the response. */
-  send(exchange: Http2Exchange, bytes: Bytes, isLast: boolean): number
+  send(exchange: Http2Exchange, bytes: BodyBytes, isLast: boolean): number
   /** Registers a stream that still has data to send. */
-  waits(exchange: Http2Exchange): void
+  markBlocked(exchange: Http2Exchange): void
   /** Increases the stream's receive window by the bytes received since the last update. */
-  takeMore(exchange: Http2Exchange): void
+  sendWindowUpdate(exchange: Http2Exchange): void
   /** Ends the stream. If `code` is set, the stream is reset with that error code. */
-  over(exchange: Http2Exchange, code: number | undefined): void
+  closeStream(exchange: Http2Exchange, code: number | undefined): void
 }
 
-const bodiless: ReadonlySet<number> = new Set([204, 205, 304])
+const bodilessStatuses: ReadonlySet<number> = new Set([204, 205, 304])
 /** A body chunk below this size is copied, because it would otherwise keep the whole read buffer alive. */
 const copiedBytesMax = 4096
-const none = new Uint8Array(0)
+const emptyBytes = new Uint8Array(0)
 
 export class Http2Exchange extends Exchange {
   readonly streamId: number
   /** The number of bytes that the client can still accept. */
-  windowBytes: number
+  sendWindowBytes: number
   /**
-   * The number of bytes that we can still accept. `untoldBytes` counts the received bytes that no WINDOW_UPDATE has
-   * credited back yet.
+   * The number of bytes that we can still accept. `pendingWindowUpdateBytes` counts the received bytes that no
+   * WINDOW_UPDATE has credited back yet.
    */
-  bodyWindowBytes: number
-  untoldBytes = 0
+  receiveWindowBytes: number
+  pendingWindowUpdateBytes = 0
   /** The body bytes received so far, including discarded ones. */
   bodyBytes = 0
   /** True once the client has sent END_STREAM. */
-  isAsked = false
+  hasRequestEnded = false
   /** The size of the header fields, if they are large. */
   largeHeadBytes = 0
-  readonly #carrier: Carrier
-  readonly #announcedBytes: number // The request's Content-Length, or NaN if it has none.
-  #waiting: Bytes[] = []
-  #waitingBytes = 0
-  #hasHead = false
-  #takesBody = false
+  readonly #transport: StreamTransport
+  readonly #contentLength: number // The request's Content-Length, or NaN if it has none.
+  #sendQueue: BodyBytes[] = []
+  #queuedBytes = 0
+  #headersSent = false
+  #allowsBody = false
   #isEnding = false
-  #drained: (() => void)[] | undefined
+  #drainCallbacks: (() => void)[] | undefined
 
   constructor(
     id: number,
     streamId: number,
-    asked: Asked,
-    carrier: Carrier,
-    windows: { readonly theirs: number; readonly ours: number },
+    metadata: RequestMetadata,
+    transport: StreamTransport,
+    windows: { readonly sendBytes: number; readonly receiveBytes: number },
     bodyMax: number,
     budget: BodyBudget,
     events: ExchangeEvents
   ) {
-    super(id, asked, bodyMax, budget, events)
+    super(id, metadata, bodyMax, budget, events)
     this.streamId = streamId
-    this.#carrier = carrier
-    this.windowBytes = windows.theirs
-    this.bodyWindowBytes = windows.ours
-    const announced = asked.headers['content-length']
-    this.#announcedBytes = announced === undefined ? Number.NaN : Number(announced)
-    this.announce(announced)
+    this.#transport = transport
+    this.sendWindowBytes = windows.sendBytes
+    this.receiveWindowBytes = windows.receiveBytes
+    const contentLength = metadata.headers['content-length']
+    this.#contentLength = contentLength === undefined ? Number.NaN : Number(contentLength)
+    this.checkContentLength(contentLength)
   }
 
   get bufferedBytes(): number {
-    return this.#waitingBytes
+    return this.#queuedBytes
   }
 
   // The methods below receive the request.
 
   /** Returns false if the length of the body does not match Content-Length. */
-  take(bytes: Uint8Array, isLast: boolean): boolean {
+  receiveData(bytes: Uint8Array, isLast: boolean): boolean {
     this.bodyBytes += bytes.length
-    if (this.bodyBytes > this.#announcedBytes || (isLast && this.bodyBytes < this.#announcedBytes)) return false
-    if (bytes.length > 0 && !this.closed) this.chunk(isLast || bytes.length >= copiedBytesMax ? bytes : Buffer.from(bytes))
+    if (this.bodyBytes > this.#contentLength || (isLast && this.bodyBytes < this.#contentLength)) return false
+    if (bytes.length > 0 && !this.closed) this.appendChunk(isLast || bytes.length >= copiedBytesMax ? bytes : Buffer.from(bytes))
     if (isLast) {
-      this.isAsked = true
-      this.received()
+      this.hasRequestEnded = true
+      this.completeRequest()
     }
     return true
   }
 
   /** Releases the buffers after either side has ended the stream. */
-  leave(): void {
-    this.#waiting = []
-    this.#waitingBytes = 0
-    this.gone()
-    this.#tellDrained()
+  dispose(): void {
+    this.#sendQueue = []
+    this.#queuedBytes = 0
+    this.handleClose()
+    this.#notifyDrained()
   }
 
-  protected readOn(): void {
-    this.#carrier.takeMore(this)
+  protected resumeReading(): void {
+    this.#transport.sendWindowUpdate(this)
   }
 
   /** There is nothing to do, because the connection sends no window updates for a paused body. */
-  protected hold(): void {}
+  protected pauseReading(): void {}
 
   // The methods below send the response.
 
-  respond(status: number, headers: Head, body: Bytes): void {
-    if (this.closed || this.#hasHead) return
-    const isAll = body.length === 0 || this.asked.method === 'HEAD' || bodiless.has(status)
-    this.#head(status, headers, isAll)
-    if (isAll) return
+  respond(status: number, headers: Head, body: BodyBytes): void {
+    if (this.closed || this.#headersSent) return
+    const endsStream = body.length === 0 || this.metadata.method === 'HEAD' || bodilessStatuses.has(status)
+    this.#sendHead(status, headers, endsStream)
+    if (endsStream) return
     this.#isEnding = true
     this.#send(body)
   }
 
   begin(status: number, headers: Head): void {
-    if (!this.closed && !this.#hasHead) this.#head(status, headers, this.asked.method === 'HEAD')
+    if (!this.closed && !this.#headersSent) this.#sendHead(status, headers, this.metadata.method === 'HEAD')
   }
 
   write(bytes: Uint8Array): boolean {
-    return this.closed || this.#isEnding || !this.#takesBody || bytes.length === 0 || this.#send(bytes)
+    return this.closed || this.#isEnding || !this.#allowsBody || bytes.length === 0 || this.#send(bytes)
   }
 
   end(): void {
     if (this.closed || this.#isEnding) return
     this.#isEnding = true
-    if (this.#waiting.length === 0) this.#send(none)
+    if (this.#sendQueue.length === 0) this.#send(emptyBytes)
   }
 
   abort(): void {
-    if (!this.closed) this.#carrier.over(this, codes.internal)
+    if (!this.closed) this.#transport.closeStream(this, errorCodes.internal)
   }
 
   onDrained(drained: () => void): void {
-    if (this.#waiting.length === 0) return queueMicrotask(drained)
-    this.#drained ??= []
-    this.#drained.push(drained)
+    if (this.#sendQueue.length === 0) return queueMicrotask(drained)
+    this.#drainCallbacks ??= []
+    this.#drainCallbacks.push(drained)
   }
 
   /** Sends as much buffered data as flow control allows. */
   resume(): void {
-    while (this.#waiting.length > 0) {
-      const next = this.#waiting[0] as Bytes
-      const isLast = this.#isEnding && this.#waiting.length === 1
-      const taken = this.#carrier.send(this, next, isLast)
-      this.#waitingBytes -= taken
-      if (taken < next.length) {
-        this.#waiting[0] = next.subarray(taken)
-        return this.#carrier.waits(this)
+    while (this.#sendQueue.length > 0) {
+      const next = this.#sendQueue[0] as BodyBytes
+      const isLast = this.#isEnding && this.#sendQueue.length === 1
+      const sentBytes = this.#transport.send(this, next, isLast)
+      this.#queuedBytes -= sentBytes
+      if (sentBytes < next.length) {
+        this.#sendQueue[0] = next.subarray(sentBytes)
+        return this.#transport.markBlocked(this)
       }
-      this.#waiting.shift()
-      if (isLast) return this.#carrier.over(this, undefined)
+      this.#sendQueue.shift()
+      if (isLast) return this.#transport.closeStream(this, undefined)
     }
-    this.#tellDrained()
+    this.#notifyDrained()
   }
 
-  #head(status: number, headers: Head, isAll: boolean): void {
-    this.#hasHead = true
-    this.#takesBody = !bodiless.has(status)
-    this.#carrier.sendHead(this, status, headers, isAll)
-    if (isAll) this.#carrier.over(this, undefined)
+  #sendHead(status: number, headers: Head, endsStream: boolean): void {
+    this.#headersSent = true
+    this.#allowsBody = !bodilessStatuses.has(status)
+    this.#transport.sendHead(this, status, headers, endsStream)
+    if (endsStream) this.#transport.closeStream(this, undefined)
   }
 
   /** Returns false if some of the bytes had to be buffered. */
-  #send(bytes: Bytes): boolean {
-    const taken = this.#waiting.length > 0 ? 0 : this.#carrier.send(this, bytes, this.#isEnding)
-    if (taken === bytes.length) {
-      if (this.#isEnding) this.#carrier.over(this, undefined)
+  #send(bytes: BodyBytes): boolean {
+    const sentBytes = this.#sendQueue.length > 0 ? 0 : this.#transport.send(this, bytes, this.#isEnding)
+    if (sentBytes === bytes.length) {
+      if (this.#isEnding) this.#transport.closeStream(this, undefined)
       return true
     }
-    this.#waiting.push(taken === 0 ? bytes : bytes.subarray(taken))
-    this.#waitingBytes += bytes.length - taken
-    this.#carrier.waits(this)
+    this.#sendQueue.push(sentBytes === 0 ? bytes : bytes.subarray(sentBytes))
+    this.#queuedBytes += bytes.length - sentBytes
+    this.#transport.markBlocked(this)
     return false
   }
 
-  #tellDrained(): void {
-    const drained = this.#drained
-    this.#drained = undefined
-    for (const tell of drained ?? []) tell()
+  #notifyDrained(): void {
+    const drained = this.#drainCallbacks
+    this.#drainCallbacks = undefined
+    for (const callback of drained ?? []) callback()
   }
 }

@@ -7,7 +7,7 @@ export const frameBytesMax = 16_384
 /** The largest flow-control window, and also the largest stream id. */
 export const windowMax = 2 ** 31 - 1
 
-export const frames = {
+export const frameTypes = {
   data: 0,
   headers: 1,
   priority: 2,
@@ -22,7 +22,7 @@ export const frames = {
 
 export const flags = { endStream: 1, ack: 1, endHeaders: 4, padded: 8, priority: 32 } as const
 
-export const codes = {
+export const errorCodes = {
   none: 0,
   protocol: 1,
   internal: 2,
@@ -31,26 +31,26 @@ export const codes = {
   frameSize: 6,
   refused: 7,
   compression: 9,
-  calm: 11
+  enhanceYourCalm: 11
 } as const
 
 export const settings = { tableBytesMax: 1, initialWindow: 4, frameBytesMax: 5, headBytesMax: 6, streamsMax: 3, push: 2 } as const
 
 /** An error that closes the whole connection. */
-export class ConnectionFault extends Error {
+export class Http2ConnectionError extends Error {
   readonly code: number
 
-  constructor(code: number, why: string) {
-    super(why)
+  constructor(code: number, message: string) {
+    super(message)
     this.code = code
   }
 }
 
-export const misplaced = (why: string): ConnectionFault => new ConnectionFault(codes.protocol, why)
+export const protocolError = (message: string): Http2ConnectionError => new Http2ConnectionError(errorCodes.protocol, message)
 
-/** Encodes a frame header into a buffer that has `more` spare bytes for the payload. */
-export function frameHead(length: number, type: number, flag: number, id: number, more = 0): Buffer {
-  const head = Buffer.allocUnsafe(frameHeadBytes + more)
+/** Encodes a frame header into a buffer that has `extraBytes` spare bytes for the payload. */
+export function frameHead(length: number, type: number, flag: number, id: number, extraBytes = 0): Buffer {
+  const head = Buffer.allocUnsafe(frameHeadBytes + extraBytes)
   head[0] = length >> 16
   head[1] = length >> 8
   head[2] = length
@@ -64,14 +64,14 @@ export function frameHead(length: number, type: number, flag: number, id: number
 }
 
 /** Encodes a frame whose payload is one number, which is WINDOW_UPDATE or RST_STREAM. */
-export function numberFrame(type: number, id: number, value: number): Buffer {
+export function uint32Frame(type: number, id: number, value: number): Buffer {
   const frame = frameHead(4, type, 0, id, 4)
   frame.writeUInt32BE(value, frameHeadBytes)
   return frame
 }
 
 export function settingsFrame(values: readonly (readonly [setting: number, value: number])[]): Buffer {
-  const frame = frameHead(6 * values.length, frames.settings, 0, 0, 6 * values.length)
+  const frame = frameHead(6 * values.length, frameTypes.settings, 0, 0, 6 * values.length)
   values.forEach(([setting, value], index) => {
     frame.writeUInt16BE(setting, frameHeadBytes + 6 * index)
     frame.writeUInt32BE(value, frameHeadBytes + 6 * index + 2)
@@ -80,7 +80,7 @@ export function settingsFrame(values: readonly (readonly [setting: number, value
 }
 
 export function goawayFrame(lastId: number, code: number): Buffer {
-  const frame = frameHead(8, frames.goaway, 0, 0, 8)
+  const frame = frameHead(8, frameTypes.goaway, 0, 0, 8)
   frame.writeUInt32BE(lastId, frameHeadBytes)
   frame.writeUInt32BE(code, frameHeadBytes + 4)
   return frame

@@ -3,27 +3,27 @@
 // The socket receives one batch at a time. If it received more, it would concatenate all the pending data.
 
 import type { Socket } from 'node:net'
-import { type Bytes, pieceBytesMax } from '../parts.js'
+import { type BodyBytes, socketWriteBytesMax } from '../parts.js'
 
 /** Larger batches are left to the socket to concatenate, because copies of that size would burden the garbage collector. */
 const joinedBytesMax = 1 << 16
 /** The limit on buffered output. Further data waits in its stream. */
-const waitingBytesMax = 1 << 22
+const queuedBytesMax = 1 << 22
 /** Limit on buffered replies to frames, for a client that does not read them. */
 const unreadBytesMax = 1 << 24
 
 /** The memory overhead per chunk. A million ping acknowledgements have few bytes but use a lot of memory. */
-const partBytes = 128
+const chunkOverheadBytes = 128
 
 /** A resolved promise is cheaper than `queueMicrotask`, which allocates an object for Node's async hooks on every call. */
-const now = Promise.resolve()
+const resolved = Promise.resolve()
 
 export class Outbox {
   readonly #socket: Socket
   readonly #drained: () => void
-  #parts: Uint8Array[] = []
+  #chunks: Uint8Array[] = []
   #bytes = 0
-  #isDue = false
+  #isFlushScheduled = false
   #isWriting = false
   #wasFull = false
 
@@ -34,82 +34,82 @@ export class Outbox {
   }
 
   get isFull(): boolean {
-    if (this.#heldBytes < waitingBytesMax) return false
+    if (this.#heldBytes < queuedBytesMax) return false
     this.#wasFull = true
     return true
   }
 
-  add(part: Uint8Array): void {
-    this.#parts.push(part)
-    this.#bytes += part.length
-    if (this.#bytes >= pieceBytesMax) this.#flush()
-    else if (!this.#isDue) {
-      this.#isDue = true
-      void now.then(this.#due)
+  add(chunk: Uint8Array): void {
+    this.#chunks.push(chunk)
+    this.#bytes += chunk.length
+    if (this.#bytes >= socketWriteBytesMax) this.#flush()
+    else if (!this.#isFlushScheduled) {
+      this.#isFlushScheduled = true
+      void resolved.then(this.#runScheduledFlush)
     }
   }
 
-  addOf(bytes: Bytes, from: number, to: number): void {
-    if (!(bytes instanceof Uint8Array)) bytes.visit(from, to, part => this.add(part))
+  addRange(bytes: BodyBytes, from: number, to: number): void {
+    if (!(bytes instanceof Uint8Array)) bytes.visit(from, to, chunk => this.add(chunk))
     else this.add(to - from === bytes.length ? bytes : bytes.subarray(from, to))
   }
 
   /** Flushes the buffered data and ends the socket. */
   end(): void {
-    if (this.#socket.writable && this.#parts.length > 0) this.#write(this.#parts, this.#bytes)
-    this.#parts = []
+    if (this.#socket.writable && this.#chunks.length > 0) this.#write(this.#chunks, this.#bytes)
+    this.#chunks = []
     this.#bytes = 0
     this.#socket.end()
   }
 
   get #heldBytes(): number {
-    return this.#bytes + this.#parts.length * partBytes
+    return this.#bytes + this.#chunks.length * chunkOverheadBytes
   }
 
   #flush(): void {
     if (this.#heldBytes > unreadBytesMax) this.#socket.destroy()
-    if (this.#isWriting || this.#parts.length === 0) return
-    const { parts, bytes } = this.#piece()
+    if (this.#isWriting || this.#chunks.length === 0) return
+    const { chunks, bytes } = this.#takeBatch()
     this.#bytes -= bytes
     if (!this.#socket.writable) return
     this.#isWriting = true
-    this.#write(parts, bytes, this.#written)
+    this.#write(chunks, bytes, this.#onWritten)
   }
 
-  #piece(): { readonly parts: readonly Uint8Array[]; readonly bytes: number } {
-    const parts = this.#parts
+  #takeBatch(): { readonly chunks: readonly Uint8Array[]; readonly bytes: number } {
+    const chunks = this.#chunks
     let count = 1
-    let bytes = (parts[0] as Uint8Array).length
-    while (count < parts.length && bytes + (parts[count] as Uint8Array).length <= pieceBytesMax)
-      bytes += (parts[count++] as Uint8Array).length
-    this.#parts = count === parts.length ? [] : parts.slice(count)
-    return { parts: count === parts.length ? parts : parts.slice(0, count), bytes }
+    let bytes = (chunks[0] as Uint8Array).length
+    while (count < chunks.length && bytes + (chunks[count] as Uint8Array).length <= socketWriteBytesMax)
+      bytes += (chunks[count++] as Uint8Array).length
+    this.#chunks = count === chunks.length ? [] : chunks.slice(count)
+    return { chunks: count === chunks.length ? chunks : chunks.slice(0, count), bytes }
   }
 
-  #write(parts: readonly Uint8Array[], bytes: number, written?: () => void): void {
+  #write(chunks: readonly Uint8Array[], bytes: number, written?: () => void): void {
     const socket = this.#socket
-    if (parts.length === 1) socket.write(parts[0] as Uint8Array, written)
-    else if (bytes < joinedBytesMax) socket.write(Buffer.concat(parts, bytes), written)
+    if (chunks.length === 1) socket.write(chunks[0] as Uint8Array, written)
+    else if (bytes < joinedBytesMax) socket.write(Buffer.concat(chunks, bytes), written)
     else {
-      const last = parts.length - 1
+      const last = chunks.length - 1
       socket.cork()
-      for (let at = 0; at < last; at++) socket.write(parts[at] as Uint8Array)
-      socket.write(parts[last] as Uint8Array, written)
+      for (let index = 0; index < last; index++) socket.write(chunks[index] as Uint8Array)
+      socket.write(chunks[last] as Uint8Array, written)
       socket.uncork()
     }
   }
 
-  readonly #written = (): void => {
+  readonly #onWritten = (): void => {
     this.#isWriting = false
-    if (this.#wasFull && this.#heldBytes < waitingBytesMax / 2) {
+    if (this.#wasFull && this.#heldBytes < queuedBytesMax / 2) {
       this.#wasFull = false
       this.#drained()
     }
     this.#flush()
   }
 
-  readonly #due = (): void => {
-    this.#isDue = false
+  readonly #runScheduledFlush = (): void => {
+    this.#isFlushScheduled = false
     this.#flush()
   }
 }

@@ -5,12 +5,20 @@
 
 import { setOwn } from '../../../../runtime/std/index.js'
 
-const pseudo = 58 // The character code of `:`.
-const singles: ReadonlySet<string> = new Set(['authorization', 'content-length', 'content-type', 'host', 'user-agent', 'from', 'referer'])
-const ofConnection: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade'])
+const pseudoHeaderPrefix = 58 // The character code of `:`.
+const singleValueHeaders: ReadonlySet<string> = new Set([
+  'authorization',
+  'content-length',
+  'content-type',
+  'host',
+  'user-agent',
+  'from',
+  'referer'
+])
+const hopByHopHeaders: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade'])
 const fieldName = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/
 const methodName = /^[!#$%&'*+\-.^_`|~\w]+$/
-const control = /[^\t\x20-\x7e\x80-\uffff]/
+const controlCharacter = /[^\t\x20-\x7e\x80-\uffff]/
 
 export class RequestHead {
   method = ''
@@ -40,27 +48,27 @@ export class RequestHead {
   add(name: string, value: string, bytes: number, bytesMax: number): void {
     this.bytes += bytes
     if (this.bytes > bytesMax) return
-    if (control.test(value)) this.#isMalformed = true
-    if (name.charCodeAt(0) === pseudo) return this.#addPseudo(name, value)
+    if (controlCharacter.test(value)) this.#isMalformed = true
+    if (name.charCodeAt(0) === pseudoHeaderPrefix) return this.#addPseudo(name, value)
     this.#hasFields = true
-    if (!fieldName.test(name) || ofConnection.has(name) || (name === 'te' && value !== 'trailers')) this.#isMalformed = true
+    if (!fieldName.test(name) || hopByHopHeaders.has(name) || (name === 'te' && value !== 'trailers')) this.#isMalformed = true
     else if (name === 'content-length' && (!/^\d+$/.test(value) || (this.headers[name] ?? value) !== value)) this.#isMalformed = true
     else this.#put(name, value)
   }
 
   #put(name: string, value: string): void {
     const { headers } = this
-    const known = headers[name]
+    const existing = headers[name]
     // Check the type, because a name such as "constructor" finds an inherited property.
-    if (typeof known !== 'string') setOwn(headers, name, value)
+    if (typeof existing !== 'string') setOwn(headers, name, value)
     else if (name === 'cookie')
-      headers[name] = `${known}; ${value}` // See RFC 9113, 8.2.3.
-    else if (!singles.has(name)) {
-      headers[name] = `${known}, ${value}`
+      headers[name] = `${existing}; ${value}` // See RFC 9113, 8.2.3.
+    else if (!singleValueHeaders.has(name)) {
+      headers[name] = `${existing}, ${value}`
       this.repeated ??= {}
       const values = this.repeated[name]
       if (Array.isArray(values)) values.push(value)
-      else setOwn(this.repeated, name, [known, value])
+      else setOwn(this.repeated, name, [existing, value])
     }
   }
 

@@ -9,7 +9,7 @@ export class ResetStreams {
   readonly #sides = new Map<number, Side>() // Ordered from oldest to newest.
   #forgottenUpTo = 0
 
-  note(id: number, side: Side): void {
+  record(id: number, side: Side): void {
     this.#sides.set(id, side)
     if (this.#sides.size <= rememberedMax) return
     const oldest = this.#sides.keys().next().value as number
@@ -18,7 +18,7 @@ export class ResetStreams {
   }
 
   /** Which side reset a closed stream, if any. If that is unknown, assume the server, so that no client loses its connection. */
-  by(id: number): Side | undefined {
+  resetBy(id: number): Side | undefined {
     return this.#sides.get(id) ?? (id <= this.#forgottenUpTo ? 'server' : undefined)
   }
 }

@@ -3,18 +3,19 @@
 // still lets a legitimate client close a thousand watches at once.
 
 import { resetLimits } from '../../../network/index.js'
-import { ConnectionFault, codes } from './frames.js'
+import { errorCodes, Http2ConnectionError } from './frames.js'
 
 export class WorkBudget {
-  #left = resetLimits.streamResetBurst
-  #countedMs = 0
+  #remaining = resetLimits.streamResetBurst
+  #lastRefillMs = 0
 
-  /** Throws a `ConnectionFault` if the budget is exhausted. */
-  take(units: number, nowMs: number): void {
+  /** Throws a `Http2ConnectionError` if the budget is exhausted. */
+  consume(units: number, nowMs: number): void {
     const { streamResetBurst, streamResetRate } = resetLimits
-    if (this.#countedMs > 0) this.#left = Math.min(streamResetBurst, this.#left + ((nowMs - this.#countedMs) / 1000) * streamResetRate)
-    this.#countedMs = nowMs
-    this.#left -= units
-    if (this.#left < 0) throw new ConnectionFault(codes.calm, 'too much work for nothing')
+    if (this.#lastRefillMs > 0)
+      this.#remaining = Math.min(streamResetBurst, this.#remaining + ((nowMs - this.#lastRefillMs) / 1000) * streamResetRate)
+    this.#lastRefillMs = nowMs
+    this.#remaining -= units
+    if (this.#remaining < 0) throw new Http2ConnectionError(errorCodes.enhanceYourCalm, 'too much work for nothing')
   }
 }

@@ -7,9 +7,9 @@ import type { WebSocket } from 'ws'
 import { joinStreams } from '../../../network/index.js'
 import { onceDrained } from '../exchange.js'
 import { SpdySession, type SpdyStream } from './spdy.js'
-import { decoded, isBase64 } from './web-socket-conversation.js'
+import { decodeBase64Message, isBase64 } from './web-socket-conversation.js'
 
-export interface Forwarding {
+export interface PortForwardTarget {
   readonly pod: string
   readonly ports: readonly number[]
   /** Rejects with the error message that Go's dialer would give. */
@@ -20,19 +20,19 @@ const connectionsMax = 512
 const normalClosure = 1000
 const policyViolation = 1008
 const waitingBytesMax = 1 << 20
-const messageBytes = 64 // The memory overhead per buffered message.
+const messageOverheadBytes = 64 // The memory overhead per buffered message.
 const channelPortsMax = 128 // Each port needs two channels, and a channel number is one byte.
 
-const failure = (pod: string, port: number, error: unknown): string =>
+const formatForwardError = (pod: string, port: number, error: unknown): string =>
   `error forwarding port ${port} to pod ${pod}, uid : failed to execute portforward in network namespace: ${(error as Error).message}`
 
-interface Pair {
+interface StreamPair {
   data?: SpdyStream
   error?: SpdyStream
 }
 
-export function forwardStreams(wire: Duplex, { pod, dial }: Forwarding): void {
-  const pairs = new Map<string, Pair>()
+export function forwardStreams(wire: Duplex, { pod, dial }: PortForwardTarget): void {
+  const pairs = new Map<string, StreamPair>()
   const session = new SpdySession(
     wire,
     stream => {
@@ -56,15 +56,15 @@ export function forwardStreams(wire: Duplex, { pod, dial }: Forwarding): void {
     try {
       joinStreams<Duplex>(data, await dial(port))
       data.on('close', () => error.end())
-    } catch (why) {
-      error.end(failure(pod, port, why))
+    } catch (cause) {
+      error.end(formatForwardError(pod, port, cause))
       data.resume().end()
     }
   }
   void session
 }
 
-export async function forwardChannels(socket: WebSocket, { pod, ports, dial }: Forwarding): Promise<void> {
+export async function forwardChannels(socket: WebSocket, { pod, ports, dial }: PortForwardTarget): Promise<void> {
   if (ports.length > channelPortsMax) return socket.close(policyViolation, `at most ${channelPortsMax} ports are forwarded at once`)
   const send = (channel: number, bytes: Uint8Array): Promise<void> => {
     const binary = !isBase64(socket)
@@ -74,18 +74,18 @@ export async function forwardChannels(socket: WebSocket, { pod, ports, dial }: F
     return new Promise(resolve => socket.send(data, { binary }, () => resolve()))
   }
   const connections: (Duplex | undefined)[] = []
-  const early = ports.map((): Buffer[] => [])
+  const earlyData = ports.map((): Buffer[] => [])
   let earlyBytes = 0
   socket.on('message', (data: Buffer) => {
-    const message = isBase64(socket) ? decoded(data) : data
+    const message = isBase64(socket) ? decodeBase64Message(data) : data
     const index = (message[0] as number) >> 1
     const connection = connections[index]
     const body = message.subarray(1)
     if (body.length === 0) return
     if (connection === undefined) {
-      earlyBytes += body.length + messageBytes
+      earlyBytes += body.length + messageOverheadBytes
       if (earlyBytes > waitingBytesMax) return socket.terminate()
-      early[index]?.push(body)
+      earlyData[index]?.push(body)
     } else if (!connection.write(body) && !socket.isPaused) {
       socket.pause()
       onceDrained(connection, () => socket.resume())
@@ -95,18 +95,18 @@ export async function forwardChannels(socket: WebSocket, { pod, ports, dial }: F
   socket.on('close', () => {
     for (const connection of connections) connection?.destroy()
   })
-  const one = async (port: number, index: number): Promise<void> => {
-    const told = Buffer.from([port & 255, port >> 8])
-    await Promise.all([send(2 * index, told), send(2 * index + 1, told)])
+  const forwardPort = async (port: number, index: number): Promise<void> => {
+    const portBytes = Buffer.from([port & 255, port >> 8])
+    await Promise.all([send(2 * index, portBytes), send(2 * index + 1, portBytes)])
     try {
       const connection = await dial(port)
-      for (const bytes of early[index] ?? []) connection.write(bytes)
+      for (const bytes of earlyData[index] ?? []) connection.write(bytes)
       connections[index] = connection
       for await (const chunk of connection) await send(2 * index, chunk as Buffer)
-    } catch (why) {
-      if (connections[index] === undefined) await send(2 * index + 1, Buffer.from(failure(pod, port, why)))
+    } catch (cause) {
+      if (connections[index] === undefined) await send(2 * index + 1, Buffer.from(formatForwardError(pod, port, cause)))
     }
   }
-  await Promise.all(ports.map(one))
+  await Promise.all(ports.map(forwardPort))
   socket.close(normalClosure)
 }

@@ -1,56 +1,56 @@
 // Queues a client's unread input in order. Writers wait while the queue is full.
 
-import { type Heard, heardBytesMax } from '../../index.js'
+import { bufferedInputBytesMax, type SessionInput } from '../../index.js'
 
 /** The memory overhead per queued item. */
-const itemBytes = 64
-const costOf = (item: Heard): number => itemBytes + (item.kind === 'bytes' ? item.bytes.length : 0)
+const itemOverheadBytes = 64
+const costOf = (item: SessionInput): number => itemOverheadBytes + (item.kind === 'bytes' ? item.bytes.length : 0)
 
 export class Inbox {
-  readonly #items: Heard[] = []
+  readonly #items: SessionInput[] = []
   #bytes = 0
-  #hearer: ((item: Heard) => void) | undefined
-  #full: (() => void) | undefined
-  #room: Promise<void> | undefined // All blocked writers share this promise.
-  #gone = false
+  #waitingReader: ((item: SessionInput) => void) | undefined
+  #unblockWriters: (() => void) | undefined
+  #spaceAvailable: Promise<void> | undefined // All blocked writers share this promise.
+  #isClosed = false
 
   /** Adds an item. If the queue is then full, returns a promise that resolves when it has space again. */
-  put(item: Heard): Promise<void> | undefined {
-    if (this.#gone) return undefined
-    if (this.#hearer !== undefined) {
-      this.#hearer(item)
-      this.#hearer = undefined
+  put(item: SessionInput): Promise<void> | undefined {
+    if (this.#isClosed) return undefined
+    if (this.#waitingReader !== undefined) {
+      this.#waitingReader(item)
+      this.#waitingReader = undefined
       return undefined
     }
     this.#items.push(item)
     this.#bytes += costOf(item)
-    if (this.#bytes < heardBytesMax) return undefined
-    this.#room ??= new Promise(resolve => {
-      this.#full = resolve
+    if (this.#bytes < bufferedInputBytesMax) return undefined
+    this.#spaceAvailable ??= new Promise(resolve => {
+      this.#unblockWriters = resolve
     })
-    return this.#room
+    return this.#spaceAvailable
   }
 
   /** The client will send nothing more. Messages that it already sent can still be read. */
-  leave(): void {
+  close(): void {
     this.put({ kind: 'gone' })
-    this.#gone = true
-    this.#full?.()
+    this.#isClosed = true
+    this.#unblockWriters?.()
   }
 
-  take(): Promise<Heard> {
+  take(): Promise<SessionInput> {
     const item = this.#items.shift()
     if (item === undefined) {
-      if (this.#gone) return Promise.resolve({ kind: 'gone' })
+      if (this.#isClosed) return Promise.resolve({ kind: 'gone' })
       return new Promise(resolve => {
-        this.#hearer = resolve
+        this.#waitingReader = resolve
       })
     }
     this.#bytes -= costOf(item)
-    if (this.#bytes < heardBytesMax) {
-      this.#full?.()
-      this.#full = undefined
-      this.#room = undefined
+    if (this.#bytes < bufferedInputBytesMax) {
+      this.#unblockWriters?.()
+      this.#unblockWriters = undefined
+      this.#spaceAvailable = undefined
     }
     return Promise.resolve(item)
   }

@@ -4,114 +4,115 @@ import * as http from 'node:http'
 import * as https from 'node:https'
 import type { Duplex } from 'node:stream'
 import {
-  type Carry,
-  connectionOf,
+  type ApplyFaults,
+  connectionOptionsFor,
   connectTimeoutMs,
-  distrustOf,
-  encoded,
-  faultOf,
-  fieldsOf,
+  type DialTarget,
+  dialError,
+  encodeHeaders,
+  informationalStatusError,
   joinStreams,
   type Network,
-  noFinalStatus,
+  normalizeCertificateError,
+  readHeaderFields,
   socketError,
-  trusting,
-  type Way
+  tlsOptionsFor
 } from '../../../network/index.js'
-import { endToEnd } from '../../../sockets/index.js'
-import type { HttpRelay, HttpRelayed } from '../../index.js'
+import { endToEndHeaders } from '../../../sockets/index.js'
+import type { HttpRelayRequest, HttpRelayResult } from '../../index.js'
 import type { Exchange } from '../exchange.js'
-import { translationOf } from './translation.js'
+import { spdyTranslationFor } from './translation.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
 
 /** Upstream reads the same amount of a kubelet's error response. */
-const withheldBytesMax = 50_000
+const unrelayedBodyBytesMax = 50_000
 /** TCP keep-alive detects a server on another machine that disappears in the middle of a response. */
 const keepAliveMs = 30_000
 
 /** Calls `done` once, when the other server starts to respond or turns out to be unreachable. */
 export function relay(
   exchange: Exchange,
-  way: HttpRelay,
+  request: HttpRelayRequest,
   network: Network,
   machine: string,
-  done: (outcome: Error | HttpRelayed) => void
+  done: (outcome: Error | HttpRelayResult) => void
 ): void {
-  const dial = (to: Way, carry: Carry): void => {
-    if (to === 'dropped') return void setTimeout(() => done(faultOf(to, way)), Math.min(way.timeoutMs, connectTimeoutMs)).unref()
-    if (typeof to === 'string') return done(faultOf(to, way))
+  const dial = (target: DialTarget, applyFaults: ApplyFaults): void => {
+    if (target === 'dropped')
+      return void setTimeout(() => done(dialError(target, request)), Math.min(request.timeoutMs, connectTimeoutMs)).unref()
+    if (typeof target === 'string') return done(dialError(target, request))
     if (exchange.closed) return done(socketError('ECONNRESET', 'the client left during a partition'))
     try {
-      relayTo(exchange, way, to, carry, done)
+      relayTo(exchange, request, target, applyFaults, done)
     } catch (error) {
       done(error as Error)
     }
   }
-  network.approach(way, undefined, machine, dial, Math.max(0, way.timeoutMs - connectTimeoutMs))
+  network.prepareDial(request, undefined, machine, dial, Math.max(0, request.timeoutMs - connectTimeoutMs))
 }
 
 function relayTo(
   exchange: Exchange,
-  way: HttpRelay,
-  to: Extract<Way, object>,
-  carry: Carry,
-  done: (outcome: Error | HttpRelayed) => void
+  request: HttpRelayRequest,
+  target: Extract<DialTarget, object>,
+  applyFaults: ApplyFaults,
+  done: (outcome: Error | HttpRelayResult) => void
 ): void {
-  const { scheme, path, body, trust, marks, bodyUnder, timeoutMs } = way
+  const { scheme, path, body, trust, marks, bodyUnder, timeoutMs } = request
   const upgrade = exchange instanceof UpgradeExchange && bodyUnder === undefined ? exchange : undefined
-  const translation = upgrade && translationOf(upgrade, way)
-  const { method, headers } = translation ?? way
+  const translation = upgrade && spdyTranslationFor(upgrade, request)
+  const { method, headers } = translation ?? request
   const options: https.RequestOptions & { located: true } = {
-    ...connectionOf(to, scheme === 'https'),
+    ...connectionOptionsFor(target, scheme === 'https'),
     method,
     path,
     headers: {
-      ...encoded(headers),
+      ...encodeHeaders(headers),
       ...connectionHeaders(translation?.upgrade ?? upgrade?.request.headers.upgrade),
       ...(body.length > 0 && { 'content-length': body.length })
     },
     located: true,
-    ...(scheme === 'https' && trusting(trust))
+    ...(scheme === 'https' && tlsOptionsFor(trust))
   }
   const call = (scheme === 'https' ? https : http).request(options)
-  call.once('socket', socket => carry(socket.setKeepAlive(true, keepAliveMs)))
-  let begun = false
-  const answered = (outcome: Error | HttpRelayed): void => {
-    if (begun) return
-    begun = true
+  call.once('socket', socket => applyFaults(socket.setKeepAlive(true, keepAliveMs)))
+  let isSettled = false
+  const settle = (outcome: Error | HttpRelayResult): void => {
+    if (isSettled) return
+    isSettled = true
     clearTimeout(timer)
     done(outcome)
   }
   const timer = setTimeout(() => call.destroy(socketError('ETIMEDOUT', `no answer within ${timeoutMs} ms`)), timeoutMs)
-  call.on('error', error => answered(distrustOf(error)))
+  call.on('error', error => settle(normalizeCertificateError(error)))
   call.on('upgrade', (response: http.IncomingMessage, socket: Duplex, head: Buffer) => {
     if (upgrade === undefined) {
       socket.destroy()
-      return answered(noFinalStatus(101))
+      return settle(informationalStatusError(101))
     }
-    answered({ status: 101 })
+    settle({ status: 101 })
     if (head.length > 0) socket.unshift(head)
-    if (translation === undefined) joinStreams(upgrade.take(response.rawHeaders), socket)
-    else translation.carry(socket)
-    exchange.answered = false // This makes the port send `httpClosed` to its owner at the end, as for any relayed request.
+    if (translation === undefined) joinStreams(upgrade.acceptUpgrade(response.rawHeaders), socket)
+    else translation.bridge(socket)
+    exchange.responded = false // This makes the port send `httpClosed` to its owner at the end, as for any relayed request.
   })
   call.on('response', (response: http.IncomingMessage) => {
     const { statusCode: status = 0 } = response
-    if (status < 200) return void call.destroy(noFinalStatus(status))
-    const isWanted = bodyUnder === undefined ? way.translates === undefined || status >= 400 : status === 200
-    if (!isWanted) return withhold(response, withheld => answered({ status, withheld }))
-    answered({ status })
-    exchange.begin(status, { ...(bodyUnder ?? endToEnd(fieldsOf(response))), ...marks })
-    passOn(response, exchange)
+    if (status < 200) return void call.destroy(informationalStatusError(status))
+    const shouldRelay = bodyUnder === undefined ? request.translates === undefined || status >= 400 : status === 200
+    if (!shouldRelay) return readUnrelayedBody(response, withheld => settle({ status, withheld }))
+    settle({ status })
+    exchange.begin(status, { ...(bodyUnder ?? endToEndHeaders(readHeaderFields(response))), ...marks })
+    pipeResponse(response, exchange)
   })
-  exchange.onGone(() => call.destroy())
+  exchange.onClosed(() => call.destroy())
   call.end(body)
 }
 
 const connectionHeaders = (upgrade: string | undefined): http.OutgoingHttpHeaders =>
   upgrade === undefined ? { connection: 'close' } : { connection: 'Upgrade', upgrade }
 
-function passOn(response: http.IncomingMessage, exchange: Exchange): void {
+function pipeResponse(response: http.IncomingMessage, exchange: Exchange): void {
   response.on('data', (chunk: Buffer) => {
     if (exchange.write(chunk)) return
     response.pause()
@@ -121,11 +122,11 @@ function passOn(response: http.IncomingMessage, exchange: Exchange): void {
   response.on('error', () => exchange.abort())
 }
 
-function withhold(response: http.IncomingMessage, done: (text: string) => void): void {
+function readUnrelayedBody(response: http.IncomingMessage, done: (text: string) => void): void {
   let text = ''
-  response.setEncoding('utf8').on('data', (piece: string) => {
-    text += piece
-    if (text.length >= withheldBytesMax) response.destroy()
+  response.setEncoding('utf8').on('data', (chunk: string) => {
+    text += chunk
+    if (text.length >= unrelayedBodyBytesMax) response.destroy()
   })
-  response.on('error', () => undefined).on('close', () => done(text.slice(0, withheldBytesMax)))
+  response.on('error', () => undefined).on('close', () => done(text.slice(0, unrelayedBodyBytesMax)))
 }

@@ -7,22 +7,22 @@
 
 import type { Duplex } from 'node:stream'
 import { joinStreams } from '../../../network/index.js'
-import type { SentHeaders } from '../../../sockets/index.js'
-import { conclusionOf, type HttpRelay, type WantedStreams } from '../../index.js'
-import type { Conversation } from './conversation.js'
+import type { OutgoingHeaders } from '../../../sockets/index.js'
+import { commandExitStatus, type HttpRelayRequest, type RequestedStreams } from '../../index.js'
+import type { CommandSession } from './conversation.js'
 import { SpdySession, type SpdyStream } from './spdy.js'
-import { wantedTypes } from './spdy-conversation.js'
+import { expectedStreamTypes } from './spdy-conversation.js'
 import type { UpgradeExchange } from './upgrade-exchange.js'
-import { isWebSocket, portProtocol, tunnelProtocol, versionHeader } from './upgrades.js'
-import { webSocket } from './web-socket.js'
-import { WebSocketConversation } from './web-socket-conversation.js'
+import { isWebSocket, portForwardProtocol, tunnelProtocol, versionHeader } from './upgrades.js'
+import { acceptWebSocket } from './web-socket.js'
+import { WebSocketCommandSession } from './web-socket-conversation.js'
 
 /** The upgrade request to send to the kubelet, and the function that takes over the upgraded connection. */
-export interface Translation {
+export interface SpdyTranslation {
   readonly method: string
   readonly upgrade: string
-  readonly headers: SentHeaders
-  carry(kubelet: Duplex): void
+  readonly headers: OutgoingHeaders
+  bridge(kubelet: Duplex): void
 }
 
 const clientProtocol = 'v5.channel.k8s.io'
@@ -31,21 +31,22 @@ const kubeletProtocol = 'v4.channel.k8s.io'
 const statusBytesMax = 64 << 10
 
 /** Returns undefined if the request needs no translation. */
-export function translationOf(exchange: UpgradeExchange, { translates, headers, id }: HttpRelay): Translation | undefined {
+export function spdyTranslationFor(exchange: UpgradeExchange, { translates, headers, id }: HttpRelayRequest): SpdyTranslation | undefined {
   if (translates === undefined || !isWebSocket(exchange.request)) return undefined
-  const asked = (exchange.request.headers['sec-websocket-protocol'] ?? '').split(',').map(name => name.trim())
-  if (!asked.includes(translates === 'ports' ? tunnelProtocol : clientProtocol)) return undefined
-  const kept = Object.fromEntries(Object.entries(headers).filter(([name]) => !name.startsWith('sec-websocket-')))
+  const clientProtocols = (exchange.request.headers['sec-websocket-protocol'] ?? '').split(',').map(name => name.trim())
+  if (!clientProtocols.includes(translates === 'ports' ? tunnelProtocol : clientProtocol)) return undefined
+  const forwardedHeaders = Object.fromEntries(Object.entries(headers).filter(([name]) => !name.startsWith('sec-websocket-')))
   return {
     method: 'POST',
     upgrade: 'SPDY/3.1',
-    headers: { ...kept, [versionHeader.toLowerCase()]: translates === 'ports' ? portProtocol : kubeletProtocol },
-    carry(kubelet) {
-      const client = exchange.bare()
+    headers: { ...forwardedHeaders, [versionHeader.toLowerCase()]: translates === 'ports' ? portForwardProtocol : kubeletProtocol },
+    bridge(kubelet) {
+      const client = exchange.hijack()
       kubelet.on('error', () => undefined)
-      exchange.onGone(() => kubelet.destroy())
-      const carried = translates === 'ports' ? tunnel(exchange, client, kubelet) : command(exchange, client, kubelet, { ...translates, id })
-      carried.catch(() => client.destroy())
+      exchange.onClosed(() => kubelet.destroy())
+      const finished =
+        translates === 'ports' ? tunnel(exchange, client, kubelet) : translateCommand(exchange, client, kubelet, { ...translates, id })
+      finished.catch(() => client.destroy())
     }
   }
 }
@@ -53,41 +54,46 @@ export function translationOf(exchange: UpgradeExchange, { translates, headers, 
 async function tunnel({ request }: UpgradeExchange, client: Duplex, kubelet: Duplex): Promise<void> {
   // Import before the upgrade, or the client's first messages would arrive without a listener.
   const { createWebSocketStream } = await import('ws')
-  const stream = createWebSocketStream(await webSocket(request, client, [tunnelProtocol]))
+  const stream = createWebSocketStream(await acceptWebSocket(request, client, [tunnelProtocol]))
   if (kubelet.destroyed) stream.destroy()
   else joinStreams(stream, kubelet)
 }
 
-async function command({ request }: UpgradeExchange, connection: Duplex, kubelet: Duplex, wanted: WantedStreams): Promise<void> {
-  const client = new WebSocketConversation(await webSocket(request, connection, [clientProtocol]), wanted)
+async function translateCommand(
+  { request }: UpgradeExchange,
+  connection: Duplex,
+  kubelet: Duplex,
+  requested: RequestedStreams
+): Promise<void> {
+  const client = new WebSocketCommandSession(await acceptWebSocket(request, connection, [clientProtocol]), requested)
   const session = new SpdySession(
     kubelet,
     stream => stream.destroy(),
     () => undefined
   )
-  const streams = new Map(wantedTypes(kubeletProtocol, wanted).map(type => [type, session.open({ streamtype: type })]))
+  const streams = new Map(expectedStreamTypes(kubeletProtocol, requested).map(type => [type, session.open({ streamtype: type })]))
   void sendInput(client, streams)
   const outputs = (['stdout', 'stderr'] as const).map(async name => {
-    for await (const chunk of (await streams.get(name)) ?? []) await client.say(name, chunk as Buffer)
+    for await (const chunk of (await streams.get(name)) ?? []) await client.writeOutput(name, chunk as Buffer)
   })
-  const [status] = await Promise.all([statusOf(streams.get('error')), Promise.allSettled(outputs)])
-  client.conclude(status ?? conclusionOf('the connection to the kubelet ended before the command did').status, '')
+  const [status] = await Promise.all([readStatus(streams.get('error')), Promise.allSettled(outputs)])
+  client.finish(status ?? commandExitStatus('the connection to the kubelet ended before the command did').status, '')
   session.close()
 }
 
-async function sendInput({ inbox }: Conversation, streams: ReadonlyMap<string, Promise<SpdyStream>>): Promise<void> {
+async function sendInput({ inbox }: CommandSession, streams: ReadonlyMap<string, Promise<SpdyStream>>): Promise<void> {
   const [stdin, resize] = await Promise.all([streams.get('stdin'), streams.get('resize')])
   const write = (stream: SpdyStream | undefined, data: Uint8Array | string): Promise<unknown> | undefined =>
     stream?.writable ? new Promise(resolve => stream.write(data, resolve)) : undefined
-  for (let heard = await inbox.take(); heard.kind !== 'gone'; heard = await inbox.take()) {
-    if (heard.kind === 'bytes') await write(stdin, heard.bytes)
-    else if (heard.kind === 'resize') await write(resize, `${JSON.stringify({ Width: heard.columns, Height: heard.rows })}\n`)
+  for (let input = await inbox.take(); input.kind !== 'gone'; input = await inbox.take()) {
+    if (input.kind === 'bytes') await write(stdin, input.bytes)
+    else if (input.kind === 'resize') await write(resize, `${JSON.stringify({ Width: input.columns, Height: input.rows })}\n`)
     else if (stdin?.writable) stdin.end()
   }
 }
 
 /** Returns undefined if the kubelet sent no valid status. */
-async function statusOf(errors: Promise<SpdyStream> | undefined): Promise<object | undefined> {
+async function readStatus(errors: Promise<SpdyStream> | undefined): Promise<object | undefined> {
   const chunks: Buffer[] = []
   let bytes = 0
   try {

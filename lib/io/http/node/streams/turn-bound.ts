@@ -4,13 +4,13 @@
 import { Duplex } from 'node:stream'
 
 /** Runs the action in a later turn of the port. Actions run in the order of the calls. */
-export type InTurn = (action: () => void) => void
+export type TurnScheduler = (action: () => void) => void
 
-export function turnBound(socket: Duplex, inTurn: InTurn): Duplex {
+export function bindStreamToActor(socket: Duplex, runInTurn: TurnScheduler): Duplex {
   const bound = new Duplex({
     read: () => void socket.resume(),
-    write: (chunk, _encoding, done) => inTurn(() => socket.write(chunk, done)),
-    final: done => inTurn(() => socket.end(() => done())),
+    write: (chunk, _encoding, done) => runInTurn(() => socket.write(chunk, done)),
+    final: done => runInTurn(() => socket.end(() => done())),
     destroy(error, done) {
       socket.destroy()
       done(error)
@@ -18,10 +18,10 @@ export function turnBound(socket: Duplex, inTurn: InTurn): Duplex {
   })
   socket.on('data', chunk => {
     socket.pause()
-    inTurn(() => bound.push(chunk) && socket.resume())
+    runInTurn(() => bound.push(chunk) && socket.resume())
   })
-  socket.on('end', () => inTurn(() => bound.push(null)))
-  socket.on('error', error => inTurn(() => bound.destroy(error)))
-  socket.on('close', () => inTurn(() => socket.readableEnded || bound.destroy()))
+  socket.on('end', () => runInTurn(() => bound.push(null)))
+  socket.on('error', error => runInTurn(() => bound.destroy(error)))
+  socket.on('close', () => runInTurn(() => socket.readableEnded || bound.destroy()))
   return bound.on('error', () => undefined) // The caller may have no error listener yet. It still sees the `close` event.
 }

@@ -2,50 +2,50 @@
 // digit in the base64 protocols.
 
 import type { WebSocket } from 'ws'
-import type { Heard } from '../../index.js'
-import { type Conversation, lastWord, resized, type WantedStreams } from './conversation.js'
+import type { SessionInput } from '../../index.js'
+import { type CommandSession, formatFinalStatus, parseResize, type RequestedStreams } from './conversation.js'
 import { Inbox } from './inbox.js'
 
 const channels = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const
 const normalClosure = 1000
 
-export class WebSocketConversation implements Conversation {
+export class WebSocketCommandSession implements CommandSession {
   readonly inbox = new Inbox()
   readonly #socket: WebSocket
 
-  constructor(socket: WebSocket, wanted: WantedStreams) {
+  constructor(socket: WebSocket, requested: RequestedStreams) {
     this.#socket = socket
-    socket.on('message', (data: Buffer) => this.#heard(isBase64(socket) ? decoded(data) : data, wanted))
-    socket.on('close', () => this.inbox.leave())
+    socket.on('message', (data: Buffer) => this.#handleMessage(isBase64(socket) ? decodeBase64Message(data) : data, requested))
+    socket.on('close', () => this.inbox.close())
     socket.on('error', () => undefined)
     // Like upstream, send an empty message to tell the client that the streams are ready.
-    void this.#send(wanted.stdout ? channels.stdout : wanted.stderr ? channels.stderr : channels.error, new Uint8Array(0))
+    void this.#send(requested.stdout ? channels.stdout : requested.stderr ? channels.stderr : channels.error, new Uint8Array(0))
   }
 
-  say(stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> {
+  writeOutput(stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> {
     return this.#send(channels[stream], bytes)
   }
 
-  conclude(status: object, text: string): void {
-    const word = lastWord(this.#socket.protocol.replace('base64.', ''), status, text)
-    if (word !== '') void this.#send(channels.error, Buffer.from(word))
+  finish(status: object, text: string): void {
+    const finalStatus = formatFinalStatus(this.#socket.protocol.replace('base64.', ''), status, text)
+    if (finalStatus !== '') void this.#send(channels.error, Buffer.from(finalStatus))
     this.#socket.close(normalClosure)
   }
 
-  #heard(message: Buffer, wanted: WantedStreams): void {
+  #handleMessage(message: Buffer, requested: RequestedStreams): void {
     const [channel] = message
     const body = message.subarray(1)
-    const size = channel === channels.resize ? resized(body.toString()) : undefined
+    const size = channel === channels.resize ? parseResize(body.toString()) : undefined
     if (size !== undefined) this.#put(size)
-    else if (channel === channels.stdin && wanted.stdin && body.length > 0) this.#put({ kind: 'bytes', bytes: new Uint8Array(body) })
+    else if (channel === channels.stdin && requested.stdin && body.length > 0) this.#put({ kind: 'bytes', bytes: new Uint8Array(body) })
     else if (channel === channels.close && body[0] === channels.stdin) this.#put({ kind: 'end' })
   }
 
-  #put(item: Heard): void {
-    const room = this.inbox.put(item)
-    if (room === undefined || this.#socket.isPaused) return
+  #put(item: SessionInput): void {
+    const spaceAvailable = this.inbox.put(item)
+    if (spaceAvailable === undefined || this.#socket.isPaused) return
     this.#socket.pause()
-    void room.then(() => this.#socket.resume())
+    void spaceAvailable.then(() => this.#socket.resume())
   }
 
   #send(channel: number, bytes: Uint8Array): Promise<void> {
@@ -57,5 +57,5 @@ export class WebSocketConversation implements Conversation {
 
 export const isBase64 = ({ protocol }: WebSocket): boolean => protocol.includes('base64.')
 
-export const decoded = (message: Buffer): Buffer =>
+export const decodeBase64Message = (message: Buffer): Buffer =>
   Buffer.concat([Buffer.from([Number(message.toString('latin1', 0, 1)) || 0]), Buffer.from(message.toString('latin1', 1), 'base64')])

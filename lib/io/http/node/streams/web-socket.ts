@@ -11,15 +11,15 @@ const protocolHeader = 'sec-websocket-protocol'
  * This character temporarily replaces "/", because `ws` rejects protocol names that are not HTTP tokens, such as
  * `SPDY/3.1+portforward.k8s.io`.
  */
-const slash = '~'
+const slashPlaceholder = '~'
 
 /** Selects the client's first subprotocol that we support, or no subprotocol if the client lists none. */
-export async function webSocket(request: IncomingMessage, connection: Duplex, known: readonly string[]): Promise<WebSocket> {
+export async function acceptWebSocket(request: IncomingMessage, connection: Duplex, supported: readonly string[]): Promise<WebSocket> {
   const { WebSocketServer } = await import('ws')
   const handleProtocols = (protocols: Set<string>): string | false =>
-    [...protocols].map(name => name.replaceAll(slash, '/')).find(name => known.includes(name)) ?? false
-  const asked = request.headers[protocolHeader]
-  if (asked !== undefined) request.headers[protocolHeader] = asked.replaceAll('/', slash)
+    [...protocols].map(name => name.replaceAll(slashPlaceholder, '/')).find(name => supported.includes(name)) ?? false
+  const offered = request.headers[protocolHeader]
+  if (offered !== undefined) request.headers[protocolHeader] = offered.replaceAll('/', slashPlaceholder)
   const server = new WebSocketServer({
     noServer: true,
     maxPayload: messageBytesMax,
@@ -30,7 +30,7 @@ export async function webSocket(request: IncomingMessage, connection: Duplex, kn
   return new Promise(resolve =>
     server.handleUpgrade(request, connection, Buffer.alloc(0), socket => {
       socket.on('error', () => undefined) // The `close` event follows and handles the failure.
-      answerPings(socket)
+      respondToPings(socket)
       resolve(socket)
     })
   )
@@ -40,7 +40,7 @@ export async function webSocket(request: IncomingMessage, connection: Duplex, kn
  * Sends one pong at a time, for the latest ping only (RFC 6455, 5.5.3). Pongs would otherwise pile up for a client that
  * does not read.
  */
-function answerPings(socket: WebSocket): void {
+function respondToPings(socket: WebSocket): void {
   let isSending = false
   let latest: Buffer | undefined
   const send = (): void => {

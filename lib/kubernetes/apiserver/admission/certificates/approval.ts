@@ -5,23 +5,23 @@ import type { Flow } from '../../../../runtime/actor/index.js'
 import type { CertificateSigningRequest } from '../../../kinds/index.js'
 import { errors, semanticEqual } from '../../../object/index.js'
 import { decide } from '../../authorization/authorizer.js'
-import type { Admission, Plugin, PluginContext } from '../plugin.js'
+import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
 
 const group = 'certificates.k8s.io'
 const plural = 'certificatesigningrequests'
 
-export const certificateApproval: Plugin = {
+export const certificateApproval: AdmissionPlugin = {
   name: 'CertificateApproval',
   handles: [{ operations: ['UPDATE'], group, resources: [`${plural}/approval`] }],
   validate: (context, admission) => requireSigner(context, admission, 'approve')
 }
 
-export const certificateSigning: Plugin = {
+export const certificateSigning: AdmissionPlugin = {
   name: 'CertificateSigning',
   handles: [{ operations: ['UPDATE'], group, resources: [`${plural}/status`] }],
   validate(context, admission) {
-    const [now, before] = [admission.object, admission.old].map(object => (object as CertificateSigningRequest).status)
-    if (now?.certificate === before?.certificate && semanticEqual(now?.conditions, before?.conditions)) return
+    const [newStatus, oldStatus] = [admission.object, admission.old].map(object => (object as CertificateSigningRequest).status)
+    if (newStatus?.certificate === oldStatus?.certificate && semanticEqual(newStatus?.conditions, oldStatus?.conditions)) return
     return requireSigner(context, admission, 'sign')
   }
 }
@@ -38,6 +38,6 @@ export function* isAllowedForSigner(context: PluginContext, { user }: Admission[
 function* requireSigner(context: PluginContext, { call, old }: Admission, verb: 'approve' | 'sign'): Flow<void> {
   const { signerName } = (old as CertificateSigningRequest).spec
   if (yield* isAllowedForSigner(context, call, verb, signerName)) return
-  const why = `user not permitted to ${verb} requests with signerName ${JSON.stringify(signerName)}`
-  throw errors.forbidden(call.resource.groupResource, call.target.name, why)
+  const reason = `user not permitted to ${verb} requests with signerName ${JSON.stringify(signerName)}`
+  throw errors.forbidden(call.resource.groupResource, call.target.name, reason)
 }

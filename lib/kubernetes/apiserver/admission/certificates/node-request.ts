@@ -6,17 +6,17 @@ import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import type { Pod, PodCertificateRequest } from '../../../kinds/index.js'
 import { type ApiObject, errors, field } from '../../../object/index.js'
 import { decide } from '../../authorization/authorizer.js'
-import { coreObject } from '../../remote/service-place.js'
+import { getCachedCoreObject } from '../../remote/service-place.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import type { Admission, PluginContext } from '../plugin.js'
-import { refusal } from '../refusal.js'
+import { admissionForbidden } from '../refusal.js'
 
 const kind = 'PodCertificateRequest'
 const quote = (text = ''): string => field.quote(text)
 
 export function* restrictCertificateRequest(context: PluginContext, admission: Admission, node: string): Flow<void> {
   const { operation, call, object } = admission
-  const forbid = (why: string): Error => refusal(admission, why)
+  const forbid = (reason: string): Error => admissionForbidden(admission, reason)
   if (operation !== 'CREATE') throw forbid(`unexpected operation ${operation}`)
   const {
     nodeName,
@@ -30,22 +30,22 @@ export function* restrictCertificateRequest(context: PluginContext, admission: A
   if (nodeName !== node) throw forbid(`${kind}.Spec.NodeName=${quote(nodeName)}, which is not the requesting node ${quote(node)}`)
   yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
   const { group, namespace } = call.target
-  const named = `pod ${quote(`${namespace}/${podName}`)}`
-  const stale = (why: string): Error => errors.unclassified(`${kind} for ${named} ${why}`)
+  const podDescription = `pod ${quote(`${namespace}/${podName}`)}`
+  const staleError = (reason: string): Error => errors.unclassified(`${kind} for ${podDescription} ${reason}`)
 
   const { uid } = find(context, 'node', '', node).metadata
-  if (uid !== nodeUID) throw stale(`names node UID ${quote(nodeUID)}, inconsistent with the running node (${quote(uid)})`)
+  if (uid !== nodeUID) throw staleError(`names node UID ${quote(nodeUID)}, inconsistent with the running node (${quote(uid)})`)
   const { metadata, spec } = find(context, 'pod', namespace, podName) as Pod
-  if (metadata.uid !== podUID) throw stale(`contains pod UID (${quote(podUID)}) which differs from running pod ${quote(metadata.uid)}`)
-  if (spec.nodeName !== node) throw forbid(`${named} is not running on node ${quote(node)} named in the ${kind}`)
-  if (metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined) throw forbid(`${named} is a mirror pod`)
+  if (metadata.uid !== podUID) throw staleError(`contains pod UID (${quote(podUID)}) which differs from running pod ${quote(metadata.uid)}`)
+  if (spec.nodeName !== node) throw forbid(`${podDescription} is not running on node ${quote(node)} named in the ${kind}`)
+  if (metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined) throw forbid(`${podDescription} is a mirror pod`)
   if (spec.serviceAccountName !== account) {
     const running = quote(spec.serviceAccountName)
-    throw forbid(`${kind} for ${named} contains serviceAccountName (${quote(account)}) that differs from running pod (${running})`)
+    throw forbid(`${kind} for ${podDescription} contains serviceAccountName (${quote(account)}) that differs from running pod (${running})`)
   }
   const accountUid = find(context, 'service account', namespace, account).metadata.uid
   if (accountUid !== serviceAccountUID) {
-    throw stale(
+    throw staleError(
       `names service account UID ${quote(serviceAccountUID)}, which differs from the running service account (${quote(accountUid)})`
     )
   }
@@ -53,12 +53,13 @@ export function* restrictCertificateRequest(context: PluginContext, admission: A
   if (spec.volumes?.some(({ projected }) => projected?.sources?.some(source => source.podCertificate?.signerName === signerName))) return
   const [verb, resource] = ['request-serviceaccounts-podcertificate-signer', signerName.replaceAll('/', ':')]
   const { decision } = yield* decide(context.authorization, call.user, { verb, group, resource, subresource: '', namespace, name: account })
-  if (decision !== 'allow') throw forbid(`${named} does not mount a podCertificate projected volume for signer ${quote(signerName)}`)
+  if (decision !== 'allow')
+    throw forbid(`${podDescription} does not mount a podCertificate projected volume for signer ${quote(signerName)}`)
 }
 
 function find(context: PluginContext, noun: string, namespace: string, name: string): ApiObject {
   const singular = noun.replace(' ', '')
-  const found = coreObject(context, `${singular}s`, namespace, name)
+  const found = getCachedCoreObject(context, `${singular}s`, namespace, name)
   if (found !== undefined) return found
   const key = quote(namespace === '' ? name : `${namespace}/${name}`)
   throw errors.unclassified(`while retrieving ${noun} ${key} named in the ${kind}: ${singular} ${quote(name)} not found`)

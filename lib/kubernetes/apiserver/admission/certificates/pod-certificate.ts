@@ -5,15 +5,15 @@
 import { cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { formatPem } from '../../../../runtime/std/index.js'
-import { type PodCertificateRequest, validateIssued } from '../../../kinds/index.js'
+import { type PodCertificateRequest, validateIssuedCertificate } from '../../../kinds/index.js'
 import { errors, type FieldError, field } from '../../../object/index.js'
-import type { Admission, Plugin, PluginContext } from '../plugin.js'
+import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
 import { isAllowedForSigner } from './approval.js'
 
 const group = 'certificates.k8s.io'
 const timeoutMs = 10_000
 
-export const podCertificateValidation: Plugin = {
+export const podCertificateValidation: AdmissionPlugin = {
   name: 'PodCertificateValidation',
   gate: 'PodCertificateRequest',
   handles: [
@@ -22,12 +22,14 @@ export const podCertificateValidation: Plugin = {
   ],
   *validate(context, admission) {
     const request = admission.object as PodCertificateRequest
-    const faults = yield* admission.old === undefined ? signatureFaults(context, request) : answerFaults(context, admission, request)
-    if (faults.length > 0) throw errors.invalid(admission.call.resource.groupKind, request.metadata.name ?? '', faults)
+    const fieldErrors = yield* admission.old === undefined
+      ? validateSignature(context, request)
+      : validateStatusUpdate(context, admission, request)
+    if (fieldErrors.length > 0) throw errors.invalid(admission.call.resource.groupKind, request.metadata.name ?? '', fieldErrors)
   }
 }
 
-function* signatureFaults({ ctx }: PluginContext, { spec }: PodCertificateRequest): Flow<readonly FieldError[]> {
+function* validateSignature({ ctx }: PluginContext, { spec }: PodCertificateRequest): Flow<readonly FieldError[]> {
   const requestPem = formatPem({ type: 'CERTIFICATE REQUEST', base64: spec.stubPKCS10Request ?? '' })
   const forged = yield* ask(ctx.port(cryptoPort), timeoutMs, 'isForged', { requestPem, needsProof: true })
   if (!forged.ok) throw errors.internalError(`the signature of the request cannot be checked: ${forged.error.detail}`)
@@ -35,12 +37,16 @@ function* signatureFaults({ ctx }: PluginContext, { spec }: PodCertificateReques
 }
 
 /** Comparing the first condition is enough, because validation only lets the status change by adding its single condition. */
-function* answerFaults(context: PluginContext, { call, old }: Admission, request: PodCertificateRequest): Flow<readonly FieldError[]> {
-  const [answer, before] = [request, old as PodCertificateRequest].map(({ status }) => status?.conditions?.[0]?.type)
-  if (answer === before) return []
+function* validateStatusUpdate(
+  context: PluginContext,
+  { call, old }: Admission,
+  request: PodCertificateRequest
+): Flow<readonly FieldError[]> {
+  const [conditionType, oldConditionType] = [request, old as PodCertificateRequest].map(({ status }) => status?.conditions?.[0]?.type)
+  if (conditionType === oldConditionType) return []
   const { signerName = '' } = request.spec
-  const faults = answer === 'Issued' ? validateIssued(request, context.ctx.clusterMs) : []
-  if (faults.length > 0 || (yield* isAllowedForSigner(context, call, 'sign', signerName))) return faults
-  const why = `User ${field.quote(call.user.name)} is not permitted to "sign" for signer ${field.quote(signerName)}`
-  return [field.forbidden('spec.signerName', why)]
+  const fieldErrors = conditionType === 'Issued' ? validateIssuedCertificate(request, context.ctx.clusterMs) : []
+  if (fieldErrors.length > 0 || (yield* isAllowedForSigner(context, call, 'sign', signerName))) return fieldErrors
+  const reason = `User ${field.quote(call.user.name)} is not permitted to "sign" for signer ${field.quote(signerName)}`
+  return [field.forbidden('spec.signerName', reason)]
 }

@@ -3,12 +3,12 @@
 
 import type { CertificateSigningRequest } from '../../../kinds/index.js'
 import { formatTime } from '../../../object/index.js'
-import type { Plugin } from '../plugin.js'
+import type { AdmissionPlugin } from '../plugin.js'
 
 const group = 'certificates.k8s.io'
 const plural = 'certificatesigningrequests'
 
-export const certificateRequester: Plugin = {
+export const certificateRequester: AdmissionPlugin = {
   name: 'CertificateRequester',
   handles: [
     { operations: ['CREATE'], group, resources: [plural] },
@@ -25,10 +25,10 @@ export const certificateRequester: Plugin = {
     const now = formatTime(ctx.clusterMs)
     for (const condition of status?.conditions ?? []) {
       condition.lastUpdateTime ??= now
-      const same = (old as CertificateSigningRequest).status?.conditions?.find(
+      const previous = (old as CertificateSigningRequest).status?.conditions?.find(
         ({ type, status: state }) => type === condition.type && state === condition.status
       )
-      condition.lastTransitionTime ??= same?.lastTransitionTime ?? now
+      condition.lastTransitionTime ??= previous?.lastTransitionTime ?? now
     }
   }
 }

@@ -5,11 +5,11 @@ import { cryptoPort } from '../../../../io/crypto/index.js'
 import { ask } from '../../../../runtime/actor/index.js'
 import type { CertificateSigningRequest } from '../../../kinds/index.js'
 import { errors, field } from '../../../object/index.js'
-import type { Plugin } from '../plugin.js'
+import type { AdmissionPlugin } from '../plugin.js'
 
 const timeoutMs = 10_000
 
-export const certificateSignature: Plugin = {
+export const certificateSignature: AdmissionPlugin = {
   name: 'CertificateSignature',
   handles: [{ operations: ['CREATE'], group: 'certificates.k8s.io', resources: ['certificatesigningrequests'] }],
   *validate({ ctx }, { call, object }) {
@@ -18,7 +18,7 @@ export const certificateSignature: Plugin = {
     const forged = yield* ask(ctx.port(cryptoPort), timeoutMs, 'isForged', { requestPem: atob(request) })
     if (!forged.ok) throw errors.internalError(`the signature of the request cannot be checked: ${forged.error.detail}`)
     if (!forged.value) return
-    const fault = field.invalid('spec.request', request, 'x509: the request is not signed by its own key')
-    throw errors.invalid(call.resource.groupKind, metadata.name ?? '', [fault])
+    const fieldError = field.invalid('spec.request', request, 'x509: the request is not signed by its own key')
+    throw errors.invalid(call.resource.groupKind, metadata.name ?? '', [fieldError])
   }
 }

@@ -7,14 +7,14 @@ import { ask } from '../../../../runtime/actor/index.js'
 import type { CustomResourceDefinition } from '../../../kinds/index.js'
 import { type ApiObject, formatTime, type ManagedFieldsEntry, updateManagedFields } from '../../../object/index.js'
 import type { Scheme } from '../../apply/versions.js'
-import { judged } from '../../crd/crd-reconciler.js'
+import { computeCrdStatus } from '../../crd/crd-reconciler.js'
 import type { Resource } from '../../resources/catalogue.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
-import type { Plugin } from '../plugin.js'
+import type { AdmissionPlugin } from '../plugin.js'
 
 const none: readonly never[] = []
 
-export const definitionNames: Plugin = {
+export const definitionNames: AdmissionPlugin = {
   name: 'DefinitionNames',
   handles: [{ operations: ['UPDATE'], group: 'apiextensions.k8s.io', resources: ['customresourcedefinitions'] }],
   *txnPart(scheme, { object, call }) {
@@ -22,16 +22,16 @@ export const definitionNames: Plugin = {
     // Wait until the cache includes all writes that preceded this request.
     yield* ask(scheme.ctx.self, freshTimeoutMs, 'fresh')
     const definition = object as CustomResourceDefinition
-    const status = judged(scheme, definition)
+    const status = computeCrdStatus(scheme, definition)
     if (status === definition.status) return undefined
-    const managedFields = entriesWith(scheme, call.resource, definition, status)
+    const managedFields = managedFieldsWithStatus(scheme, call.resource, definition, status)
     const written = { ...definition, metadata: { ...definition.metadata, ...(managedFields && { managedFields }) }, status }
     return { compares: none, ops: none, keys: none, object: written }
   }
 }
 
 /** Records the server as the manager of the status. The rest of the CRD is not compared, because it may be a megabyte in size. */
-function entriesWith(
+function managedFieldsWithStatus(
   { ctx, schemas }: Scheme,
   { kind, apiVersion }: Resource,
   { apiVersion: version, kind: name, metadata, status: old }: CustomResourceDefinition,

@@ -1,19 +1,19 @@
 // The DefaultStorageClass plugin assigns the default class to a claim that specifies none.
 
-import { classOf, type PersistentVolumeClaim, storageClassKind } from '../../../kinds/index.js'
-import { defaultOf } from '../../storage/lookup.js'
-import type { Plugin } from '../plugin.js'
+import { type PersistentVolumeClaim, storageClassKind, storageClassNameOf } from '../../../kinds/index.js'
+import { findDefaultName } from '../../storage/lookup.js'
+import type { AdmissionPlugin } from '../plugin.js'
 
 const annotations = ['storageclass.kubernetes.io/is-default-class', 'storageclass.beta.kubernetes.io/is-default-class']
 
-export const defaultStorageClass: Plugin = {
+export const defaultStorageClass: AdmissionPlugin = {
   name: 'DefaultStorageClass',
   handles: [{ operations: ['CREATE'], group: '', resources: ['persistentvolumeclaims'] }],
   admit(reader, { object }) {
     const { metadata, spec } = object as PersistentVolumeClaim
     // An empty `storageClassName` explicitly requests no class.
-    if (spec.storageClassName !== undefined || classOf(metadata.annotations, undefined) !== '') return
-    const name = defaultOf(reader, storageClassKind, annotations)
+    if (spec.storageClassName !== undefined || storageClassNameOf(metadata.annotations, undefined) !== '') return
+    const name = findDefaultName(reader, storageClassKind, annotations)
     if (name !== undefined) spec.storageClassName = name
   }
 }

@@ -2,9 +2,9 @@
 // own tolerations for that.
 
 import { defaultTolerations, type Pod } from '../../../kinds/index.js'
-import type { Plugin } from '../plugin.js'
+import type { AdmissionPlugin } from '../plugin.js'
 
-export const defaultTolerationSeconds: Plugin = {
+export const defaultTolerationSeconds: AdmissionPlugin = {
   name: 'DefaultTolerationSeconds',
   handles: [{ operations: ['CREATE', 'UPDATE'], group: '', resources: ['pods'] }],
   admit(_context, { operation, object }) {

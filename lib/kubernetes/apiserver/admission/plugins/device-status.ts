@@ -7,47 +7,48 @@ import type { DeviceAllocation, ResourceClaim } from '../../../kinds/index.js'
 import { errors, type FieldError, field, semanticEqual } from '../../../object/index.js'
 import type { User } from '../../authentication/user.js'
 import { decide, denialOf } from '../../authorization/authorizer.js'
-import type { Plugin } from '../plugin.js'
+import type { AdmissionPlugin } from '../plugin.js'
 
-export const deviceStatus: Plugin = {
+export const deviceStatus: AdmissionPlugin = {
   name: 'DeviceStatus',
   gate: 'DRAResourceClaimGranularStatusAuthorization',
   handles: [{ operations: ['UPDATE'], group: 'resource.k8s.io', resources: ['resourceclaims/status'] }],
-  *validate({ authorization }, { call: { user, target, resource, record }, object, old }) {
-    const [now = {}, before = {}] = [object, old].map(claim => (claim as ResourceClaim).status)
+  *validate({ authorization }, { call: { user, target, resource, historyRecord }, object, old }) {
+    const [current = {}, previous = {}] = [object, old].map(claim => (claim as ResourceClaim).status)
     /** Returns undefined if any verb is allowed, and otherwise the reason for denying the first. */
-    function* denial(verbs: readonly string[], subresource: string, namespace = '', name = ''): Flow<string | undefined> {
-      const right = (verb = '') => ({ verb, group: target.group, resource: target.resource, subresource, namespace, name })
+    function* findDenial(verbs: readonly string[], subresource: string, namespace = '', name = ''): Flow<string | undefined> {
+      const attributesFor = (verb = '') => ({ verb, group: target.group, resource: target.resource, subresource, namespace, name })
       let first: string | undefined
       for (const verb of verbs) {
-        const verdict = yield* decide(authorization, user, right(verb))
+        const verdict = yield* decide(authorization, user, attributesFor(verb))
         if (verdict.decision === 'allow') return undefined
-        first ??= denialOf(user, right(verb), verdict).message
+        first ??= denialOf(user, attributesFor(verb), verdict).message
       }
-      record?.lacks(right(verbs[0]))
+      historyRecord?.recordDenial(attributesFor(verbs[0]))
       return first
     }
-    const faults: FieldError[] = []
-    if (!semanticEqual(now.allocation, before.allocation) || !semanticEqual(now.reservedFor ?? [], before.reservedFor ?? [])) {
-      const why = yield* denial([target.verb], 'binding')
+    const fieldErrors: FieldError[] = []
+    if (!semanticEqual(current.allocation, previous.allocation) || !semanticEqual(current.reservedFor ?? [], previous.reservedFor ?? [])) {
+      const reason = yield* findDenial([target.verb], 'binding')
       const rule = `changing status.allocation or status.reservedFor requires resource="resourceclaims/binding", verb="${target.verb}"`
-      if (why !== undefined) faults.push(field.forbidden('status.allocation', `${rule} permission: ${why}`))
+      if (reason !== undefined) fieldErrors.push(field.forbidden('status.allocation', `${rule} permission: ${reason}`))
     }
-    const verbs = [...(isOnNodeOf(user, now.allocation) ? ['associated'] : []), 'arbitrary'].map(node => `${node}-node:${target.verb}`)
-    for (const driver of now.allocation === undefined ? [] : changedDrivers(now.devices, before.devices)) {
-      const why = yield* denial(verbs, 'driver', target.namespace, driver)
+    const verbs = [...(isOnNodeOf(user, current.allocation) ? ['associated'] : []), 'arbitrary'].map(node => `${node}-node:${target.verb}`)
+    for (const driver of current.allocation === undefined ? [] : changedDrivers(current.devices, previous.devices)) {
+      const reason = yield* findDenial(verbs, 'driver', target.namespace, driver)
       const rule = `changing status.devices requires resource="resourceclaims/driver", verb="[${verbs.join(' ')}]"`
-      if (why !== undefined) faults.push(field.forbidden('status.devices', `${rule} permission: ${why}`))
+      if (reason !== undefined) fieldErrors.push(field.forbidden('status.devices', `${rule} permission: ${reason}`))
     }
-    if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, faults)
+    if (fieldErrors.length > 0) throw errors.invalid(resource.groupKind, target.name, fieldErrors)
   }
 }
 
 type Statuses = readonly { readonly driver?: string }[]
 
-function changedDrivers(now: Statuses = [], before: Statuses = []): string[] {
-  const only = (these: Statuses, others: Statuses): Statuses => these.filter(one => !others.some(other => semanticEqual(one, other)))
-  return [...new Set([...only(now, before), ...only(before, now)].map(({ driver = '' }) => driver))].sort()
+function changedDrivers(current: Statuses = [], previous: Statuses = []): string[] {
+  const difference = (statuses: Statuses, others: Statuses): Statuses =>
+    statuses.filter(status => !others.some(other => semanticEqual(status, other)))
+  return [...new Set([...difference(current, previous), ...difference(previous, current)].map(({ driver = '' }) => driver))].sort()
 }
 
 /** Whether the user is a service account whose token is bound to the single node that has the devices. */

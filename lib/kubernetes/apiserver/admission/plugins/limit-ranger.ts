@@ -14,10 +14,10 @@ import { compareQuantities, formatQuantity, type Quantity, quantity } from '../.
 import { podLimits, podRequests } from '../../../usage/index.js'
 import { entriesOf } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
-import type { Admission, Plugin } from '../plugin.js'
-import { refusal } from '../refusal.js'
+import type { Admission, AdmissionPlugin } from '../plugin.js'
+import { admissionForbidden } from '../refusal.js'
 
-export const limitRanger: Plugin = {
+export const limitRanger: AdmissionPlugin = {
   name: 'LimitRanger',
   handles: [
     { operations: ['CREATE'], group: '', resources: ['pods'] },
@@ -26,18 +26,18 @@ export const limitRanger: Plugin = {
   ],
   admit(reader, admission) {
     if (admission.call.target.resource !== 'pods' || admission.old?.metadata.deletionTimestamp !== undefined) return
-    for (const { spec } of rangesOf(reader, admission)) fillIn(admission.object as Pod, spec.limits ?? [])
+    for (const { spec } of rangesOf(reader, admission)) applyDefaults(admission.object as Pod, spec.limits ?? [])
   },
   validate(reader, admission): Flow<void> | void {
     const { call, object, old } = admission
     if (object === undefined || old?.metadata.deletionTimestamp !== undefined) return
     for (const { spec } of rangesOf(reader, admission)) {
-      const faults = (spec.limits ?? []).flatMap(item =>
-        call.target.resource === 'pods' ? podFaults(object as Pod, item) : claimFaults(object as PersistentVolumeClaim, item)
+      const violations = (spec.limits ?? []).flatMap(item =>
+        call.target.resource === 'pods' ? checkPod(object as Pod, item) : checkClaim(object as PersistentVolumeClaim, item)
       )
-      const texts = [...new Set(faults)]
-      if (texts.length === 0) continue
-      throw refusal(admission, texts.length === 1 ? (texts[0] as string) : `[${texts.join(', ')}]`)
+      const messages = [...new Set(violations)]
+      if (messages.length === 0) continue
+      throw admissionForbidden(admission, messages.length === 1 ? (messages[0] as string) : `[${messages.join(', ')}]`)
     }
   }
 }
@@ -47,13 +47,13 @@ const rangesOf = (reader: CacheReader, { call }: Admission): readonly LimitRange
 
 // The functions below apply the defaults.
 
-function fillIn(pod: Pod, limits: readonly LimitRangeItem[]): void {
-  const ofContainers = limits.filter(({ type }) => type === 'Container')
-  const requests: ResourceList = Object.assign({}, ...ofContainers.map(({ defaultRequest }) => defaultRequest))
-  const most: ResourceList = Object.assign({}, ...ofContainers.map(item => item.default))
+function applyDefaults(pod: Pod, limits: readonly LimitRangeItem[]): void {
+  const containerItems = limits.filter(({ type }) => type === 'Container')
+  const requests: ResourceList = Object.assign({}, ...containerItems.map(({ defaultRequest }) => defaultRequest))
+  const defaultLimits: ResourceList = Object.assign({}, ...containerItems.map(item => item.default))
   const notes = [
-    ...pod.spec.containers.flatMap(container => fillInContainer(container, requests, most, 'container')),
-    ...(pod.spec.initContainers ?? []).flatMap(container => fillInContainer(container, requests, most, 'init container'))
+    ...pod.spec.containers.flatMap(container => applyContainerDefaults(container, requests, defaultLimits, 'container')),
+    ...(pod.spec.initContainers ?? []).flatMap(container => applyContainerDefaults(container, requests, defaultLimits, 'init container'))
   ]
   if (notes.length === 0) return
   const note = `LimitRanger plugin set: ${notes.join('; ')}`
@@ -61,19 +61,19 @@ function fillIn(pod: Pod, limits: readonly LimitRangeItem[]): void {
 }
 
 /** Returns descriptions of the defaults that were applied, for the pod's annotation. */
-function fillInContainer(container: Container, requests: ResourceList, limits: ResourceList, what: string): string[] {
+function applyContainerDefaults(container: Container, requests: ResourceList, limits: ResourceList, containerType: string): string[] {
   const { resources = {} } = container
-  const missing = (defaults: ResourceList, given: ResourceList = {}): string[] =>
+  const missing = (defaults: ResourceList, specified: ResourceList = {}): string[] =>
     Object.keys(defaults)
-      .filter(name => !Object.hasOwn(given, name))
+      .filter(name => !Object.hasOwn(specified, name))
       .sort()
-  const [ofRequests, ofLimits] = [missing(requests, resources.requests), missing(limits, resources.limits)]
-  if (ofRequests.length > 0) resources.requests = { ...requests, ...resources.requests }
-  if (ofLimits.length > 0) resources.limits = { ...limits, ...resources.limits }
-  if (ofRequests.length > 0 || ofLimits.length > 0) container.resources = resources
+  const [missingRequests, missingLimits] = [missing(requests, resources.requests), missing(limits, resources.limits)]
+  if (missingRequests.length > 0) resources.requests = { ...requests, ...resources.requests }
+  if (missingLimits.length > 0) resources.limits = { ...limits, ...resources.limits }
+  if (missingRequests.length > 0 || missingLimits.length > 0) container.resources = resources
   return [
-    ...(ofRequests.length > 0 ? [`${ofRequests.join(', ')} request for ${what} ${container.name}`] : []),
-    ...(ofLimits.length > 0 ? [`${ofLimits.join(', ')} limit for ${what} ${container.name}`] : [])
+    ...(missingRequests.length > 0 ? [`${missingRequests.join(', ')} request for ${containerType} ${container.name}`] : []),
+    ...(missingLimits.length > 0 ? [`${missingLimits.join(', ')} limit for ${containerType} ${container.name}`] : [])
   ]
 }
 
@@ -84,38 +84,42 @@ type Amounts = ReadonlyMap<string, Quantity>
 const amountsOf = (list: ResourceList | undefined): Amounts =>
   new Map(Object.entries(list ?? {}).map(([name, text]) => [name, quantity(text)]))
 
-function podFaults({ spec }: Pod, item: LimitRangeItem): string[] {
+function checkPod({ spec }: Pod, item: LimitRangeItem): string[] {
   const all = [...spec.containers, ...(spec.initContainers ?? [])]
   if (item.type === 'Container') {
-    return all.flatMap(({ resources }) => faultsOf(item, amountsOf(resources?.requests), amountsOf(resources?.limits)))
+    return all.flatMap(({ resources }) => checkConstraints(item, amountsOf(resources?.requests), amountsOf(resources?.limits)))
   }
   if (item.type !== 'Pod') return []
-  return faultsOf(item, wholeOf(podRequests(spec), spec.resources?.requests), wholeOf(podLimits(spec), spec.resources?.limits))
+  return checkConstraints(
+    item,
+    withPodLevelResources(podRequests(spec), spec.resources?.requests),
+    withPodLevelResources(podLimits(spec), spec.resources?.limits)
+  )
 }
 
 /** Pod-level CPU and memory take precedence over the sums of the containers. */
-const wholeOf = (sums: Amounts, own: ResourceList | undefined): Amounts =>
-  new Map([...sums, ...[...amountsOf(own)].filter(([name]) => name === 'cpu' || name === 'memory')])
+const withPodLevelResources = (sums: Amounts, podLevel: ResourceList | undefined): Amounts =>
+  new Map([...sums, ...[...amountsOf(podLevel)].filter(([name]) => name === 'cpu' || name === 'memory')])
 
-function claimFaults({ spec }: PersistentVolumeClaim, item: LimitRangeItem): string[] {
+function checkClaim({ spec }: PersistentVolumeClaim, item: LimitRangeItem): string[] {
   if (item.type !== 'PersistentVolumeClaim') return []
   const requests = amountsOf(spec.resources?.requests)
-  const most = [...amountsOf(item.max)].flatMap(([name, max]) => {
+  const maxViolations = [...amountsOf(item.max)].flatMap(([name, max]) => {
     const limit = `maximum ${name} usage per ${item.type} is ${formatQuantity(max)}`
     const request = requests.get(name)
     if (request === undefined) return [`${limit}.  No request is specified`]
     return compareQuantities(request, max) > 0 ? [`${limit}, but request is ${formatQuantity(request)}`] : []
   })
-  return [...[...amountsOf(item.min)].flatMap(([name, min]) => minFault(item.type, name, min, requests, new Map()) ?? []), ...most]
+  return [...[...amountsOf(item.min)].flatMap(([name, min]) => checkMin(item.type, name, min, requests, new Map()) ?? []), ...maxViolations]
 }
 
-const faultsOf = (item: LimitRangeItem, requests: Amounts, limits: Amounts): string[] => [
-  ...[...amountsOf(item.min)].flatMap(([name, min]) => minFault(item.type, name, min, requests, limits) ?? []),
-  ...[...amountsOf(item.max)].flatMap(([name, max]) => maxFault(item.type, name, max, requests, limits) ?? []),
-  ...[...amountsOf(item.maxLimitRequestRatio)].flatMap(([name, ratio]) => ratioFault(item.type, name, ratio, requests, limits) ?? [])
+const checkConstraints = (item: LimitRangeItem, requests: Amounts, limits: Amounts): string[] => [
+  ...[...amountsOf(item.min)].flatMap(([name, min]) => checkMin(item.type, name, min, requests, limits) ?? []),
+  ...[...amountsOf(item.max)].flatMap(([name, max]) => checkMax(item.type, name, max, requests, limits) ?? []),
+  ...[...amountsOf(item.maxLimitRequestRatio)].flatMap(([name, ratio]) => checkRatio(item.type, name, ratio, requests, limits) ?? [])
 ]
 
-function minFault(type: string, name: string, min: Quantity, requests: Amounts, limits: Amounts): string | undefined {
+function checkMin(type: string, name: string, min: Quantity, requests: Amounts, limits: Amounts): string | undefined {
   const bound = `minimum ${name} usage per ${type} is ${formatQuantity(min)}`
   const [request, limit] = [requests.get(name), limits.get(name)]
   if (request === undefined) return `${bound}.  No request is specified`
@@ -123,7 +127,7 @@ function minFault(type: string, name: string, min: Quantity, requests: Amounts, 
   return limit !== undefined && compareQuantities(limit, min) < 0 ? `${bound}, but limit is ${formatQuantity(limit)}` : undefined
 }
 
-function maxFault(type: string, name: string, max: Quantity, requests: Amounts, limits: Amounts): string | undefined {
+function checkMax(type: string, name: string, max: Quantity, requests: Amounts, limits: Amounts): string | undefined {
   const bound = `maximum ${name} usage per ${type} is ${formatQuantity(max)}`
   const [request, limit] = [requests.get(name), limits.get(name)]
   if (limit === undefined) return `${bound}.  No limit is specified`
@@ -131,11 +135,11 @@ function maxFault(type: string, name: string, max: Quantity, requests: Amounts, 
   return request !== undefined && compareQuantities(request, max) > 0 ? `${bound}, but request is ${formatQuantity(request)}` : undefined
 }
 
-function ratioFault(type: string, name: string, most: Quantity, requests: Amounts, limits: Amounts): string | undefined {
-  const bound = `${name} max limit to request ratio per ${type} is ${formatQuantity(most)}`
+function checkRatio(type: string, name: string, maxRatio: Quantity, requests: Amounts, limits: Amounts): string | undefined {
+  const bound = `${name} max limit to request ratio per ${type} is ${formatQuantity(maxRatio)}`
   const [request, limit] = [requests.get(name)?.nano ?? 0n, limits.get(name)?.nano ?? 0n]
   if (request === 0n) return `${bound}, but no request is specified or request is 0`
   if (limit === 0n) return `${bound}, but no limit is specified or limit is 0`
   const ratio = Number(limit) / Number(request)
-  return ratio * 1e9 > Number(most.nano) ? `${bound}, but provided ratio is ${ratio.toFixed(6)}` : undefined
+  return ratio * 1e9 > Number(maxRatio.nano) ? `${bound}, but provided ratio is ${ratio.toFixed(6)}` : undefined
 }

@@ -9,66 +9,67 @@ import { namespaceKind } from '../../../kinds/index.js'
 import { errors, type StatusError } from '../../../object/index.js'
 import { cachedEntry } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
-import type { Entry } from '../../storage/watch-cache/entry.js'
+import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
-import type { Admission, Plugin, TxnPart } from '../plugin.js'
-import { refusal } from '../refusal.js'
+import type { Admission, AdmissionPlugin, TxnPart } from '../plugin.js'
+import { admissionForbidden } from '../refusal.js'
 
-const immortal = ['default', 'kube-system', 'kube-public']
+const immortalNamespaces = ['default', 'kube-system', 'kube-public']
 
-export const namespaceLifecycle: Plugin = {
+export const namespaceLifecycle: AdmissionPlugin = {
   name: 'NamespaceLifecycle',
   handles: [
     { operations: ['CREATE'], resources: ['**'], namespaced: true },
     { operations: ['DELETE'], group: '', resources: ['namespaces'] }
   ],
   admit(reader, admission) {
-    if (admission.operation === 'DELETE') return refuseImmortal(admission)
+    if (admission.operation === 'DELETE') return rejectIfImmortal(admission)
     const entry = entryOf(reader, admission)
-    if (entry === undefined) return awaited(reader, admission)
-    check(admission, entry)
+    if (entry === undefined) return checkAfterSync(reader, admission)
+    rejectIfTerminating(admission, entry)
   },
   txnPart(reader, admission) {
     if (admission.operation === 'DELETE') return undefined
     const entry = entryOf(reader, admission)
-    return entry === undefined ? awaitedTxnPart(reader, admission) : txnPartOf(admission, entry)
+    return entry === undefined ? txnPartAfterSync(reader, admission) : txnPartOf(admission, entry)
   }
 }
 
-const entryOf = (reader: CacheReader, { call }: Admission): Entry | undefined => cachedEntry(reader, namespaceKind, call.target.namespace)
+const entryOf = (reader: CacheReader, { call }: Admission): CacheEntry | undefined =>
+  cachedEntry(reader, namespaceKind, call.target.namespace)
 
 /** Waits for the cache to catch up, because the namespace may have just been created. */
-function* awaitEntry(reader: CacheReader, admission: Admission): Flow<Entry> {
+function* awaitEntry(reader: CacheReader, admission: Admission): Flow<CacheEntry> {
   yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
   const entry = entryOf(reader, admission)
   if (entry === undefined) throw errors.notFound({ group: '', resource: 'namespaces' }, admission.call.target.namespace)
   return entry
 }
 
-function* awaited(reader: CacheReader, admission: Admission): Flow<void> {
-  check(admission, yield* awaitEntry(reader, admission))
+function* checkAfterSync(reader: CacheReader, admission: Admission): Flow<void> {
+  rejectIfTerminating(admission, yield* awaitEntry(reader, admission))
 }
 
-function* awaitedTxnPart(reader: CacheReader, admission: Admission): Flow<TxnPart> {
+function* txnPartAfterSync(reader: CacheReader, admission: Admission): Flow<TxnPart> {
   return txnPartOf(admission, yield* awaitEntry(reader, admission))
 }
 
-function txnPartOf(admission: Admission, entry: Entry): TxnPart {
-  check(admission, entry)
+function txnPartOf(admission: Admission, entry: CacheEntry): TxnPart {
+  rejectIfTerminating(admission, entry)
   return { compares: [{ key: entry.key, target: 'mod', result: 'equal', operand: entry.revision }], ops: none, keys: none }
 }
 
 const none: readonly never[] = []
 
-function check(admission: Admission, entry: Entry): void {
+function rejectIfTerminating(admission: Admission, entry: CacheEntry): void {
   // The phase is set together with the deletion timestamp, and can be read without decoding the object.
-  if (entry.field('status.phase') === 'Terminating') throw terminating(admission)
+  if (entry.field('status.phase') === 'Terminating') throw terminatingError(admission)
 }
 
-function terminating(admission: Admission): StatusError {
+function terminatingError(admission: Admission): StatusError {
   const { namespace } = admission.call.target
   const message = `unable to create new content in namespace ${namespace} because it is being terminated`
-  const error = refusal(admission, message)
+  const error = admissionForbidden(admission, message)
   const details = error.status.details ?? {}
   error.status.details = {
     ...details,
@@ -77,6 +78,6 @@ function terminating(admission: Admission): StatusError {
   return error
 }
 
-function refuseImmortal(admission: Admission): void {
-  if (immortal.includes(admission.call.target.name)) throw refusal(admission, 'this namespace may not be deleted')
+function rejectIfImmortal(admission: Admission): void {
+  if (immortalNamespaces.includes(admission.call.target.name)) throw admissionForbidden(admission, 'this namespace may not be deleted')
 }

@@ -6,16 +6,16 @@ import { getOwn } from '../../../../runtime/std/index.js'
 import type { Node, Pod } from '../../../kinds/index.js'
 import { type ApiObject, errors, semanticEqual } from '../../../object/index.js'
 import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
-import { coreObject } from '../../remote/service-place.js'
+import { getCachedCoreObject } from '../../remote/service-place.js'
 import type { CacheReader } from '../../storage/storage.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import { restrictCertificateRequest } from '../certificates/node-request.js'
-import type { Admission, Plugin } from '../plugin.js'
-import { refusal } from '../refusal.js'
+import type { Admission, AdmissionPlugin } from '../plugin.js'
+import { admissionForbidden } from '../refusal.js'
 
-const mirror = 'kubernetes.io/config.mirror'
+const mirrorAnnotation = 'kubernetes.io/config.mirror'
 
-export const nodeRestriction: Plugin = {
+export const nodeRestriction: AdmissionPlugin = {
   name: 'NodeRestriction',
   handles: [
     { operations: ['CREATE', 'DELETE'], group: '', resources: ['pods'] },
@@ -35,17 +35,17 @@ export const nodeRestriction: Plugin = {
     if (node === undefined) return
     const { resource, subresource } = admission.call.target
     if (resource === 'podcertificaterequests') return restrictCertificateRequest(reader, admission, node)
-    if (subresource === 'eviction' || subresource === 'token') return judgeByPod(reader, admission, node)
-    const why = resource === 'pods' ? faultOfPod(admission, node) : faultOfOwn(admission, node)
-    if (why !== undefined) throw refusal(admission, why)
+    if (subresource === 'eviction' || subresource === 'token') return checkEvictionOrToken(reader, admission, node)
+    const reason = resource === 'pods' ? checkPodWrite(admission, node) : checkNodeOrLeaseWrite(admission, node)
+    if (reason !== undefined) throw admissionForbidden(admission, reason)
   }
 }
 
-function faultOfPod({ operation, object, old }: Admission, node: string): string | undefined {
+function checkPodWrite({ operation, object, old }: Admission, node: string): string | undefined {
   const quoted = JSON.stringify(node)
   const { metadata, spec } = (old ?? object) as Pod
-  if (operation === 'CREATE' && metadata.annotations?.[mirror] === undefined)
-    return `pod does not have ${JSON.stringify(mirror)} annotation, node ${quoted} can only create mirror pods`
+  if (operation === 'CREATE' && metadata.annotations?.[mirrorAnnotation] === undefined)
+    return `pod does not have ${JSON.stringify(mirrorAnnotation)} annotation, node ${quoted} can only create mirror pods`
   if (operation === 'UPDATE' && spec.nodeName === node)
     return semanticEqual(object?.metadata.labels ?? {}, metadata.labels ?? {})
       ? undefined
@@ -56,18 +56,18 @@ function faultOfPod({ operation, object, old }: Admission, node: string): string
 }
 
 /** One check covers both, because a Node and its Lease have the same name. */
-function faultOfOwn({ call, operation, object, old }: Admission, node: string): string | undefined {
+function checkNodeOrLeaseWrite({ call, operation, object, old }: Admission, node: string): string | undefined {
   const { name, resource } = call.target
-  const wanted = name || (object?.metadata.name ?? '')
+  const targetName = name || (object?.metadata.name ?? '')
   const quoted = JSON.stringify(node)
-  if (resource === 'leases') return wanted === node ? undefined : 'can only access node lease with the same name as the requesting node'
-  if (wanted !== node) return `node ${quoted} is not allowed to modify node ${JSON.stringify(wanted)}`
+  if (resource === 'leases') return targetName === node ? undefined : 'can only access node lease with the same name as the requesting node'
+  if (targetName !== node) return `node ${quoted} is not allowed to modify node ${JSON.stringify(targetName)}`
   if (object === undefined) return undefined
-  const labels = foreignLabels(object.metadata.labels, old?.metadata.labels).join(', ')
+  const labels = forbiddenLabelChanges(object.metadata.labels, old?.metadata.labels).join(', ')
   if (operation === 'CREATE') return labels === '' ? undefined : `node ${quoted} is not allowed to set the following labels: ${labels}`
-  const [own, before] = [object, old] as [Node, Node]
-  if (!semanticEqual(own.spec?.taints ?? [], before.spec?.taints ?? [])) return `node ${quoted} is not allowed to modify taints`
-  if (!semanticEqual(own.metadata.ownerReferences ?? [], before.metadata.ownerReferences ?? []))
+  const [updated, before] = [object, old] as [Node, Node]
+  if (!semanticEqual(updated.spec?.taints ?? [], before.spec?.taints ?? [])) return `node ${quoted} is not allowed to modify taints`
+  if (!semanticEqual(updated.metadata.ownerReferences ?? [], before.metadata.ownerReferences ?? []))
     return `node ${quoted} is not allowed to modify ownerReferences`
   return labels === '' ? undefined : `is not allowed to modify labels: ${labels}`
 }
@@ -75,16 +75,16 @@ function faultOfOwn({ call, operation, object, old }: Admission, node: string): 
 type Labels = Readonly<Record<string, string>>
 
 /** Returns the changed labels that a kubelet may not set. These are reserved Kubernetes labels by which pods select their nodes. */
-function foreignLabels(labels: Labels = {}, before: Labels = {}): string[] {
+function forbiddenLabelChanges(labels: Labels = {}, before: Labels = {}): string[] {
   const changed = Object.keys({ ...labels, ...before }).filter(key => getOwn(labels, key) !== getOwn(before, key))
-  return changed.filter(key => isWithin(key, ['kubernetes.io', 'k8s.io']) && !isKubelets(key)).sort()
+  return changed.filter(key => isWithin(key, ['kubernetes.io', 'k8s.io']) && !isKubeletLabel(key)).sort()
 }
 
-const isKubelets = (key: string): boolean => kubeletLabels.has(key) || isWithin(key, ['kubelet.kubernetes.io', 'node.kubernetes.io'])
+const isKubeletLabel = (key: string): boolean => kubeletLabels.has(key) || isWithin(key, ['kubelet.kubernetes.io', 'node.kubernetes.io'])
 
 function isWithin(key: string, domains: readonly string[]): boolean {
-  const own = key.includes('/') ? key.slice(0, key.indexOf('/')) : ''
-  return domains.some(domain => own === domain || own.endsWith(`.${domain}`))
+  const prefix = key.includes('/') ? key.slice(0, key.indexOf('/')) : ''
+  return domains.some(domain => prefix === domain || prefix.endsWith(`.${domain}`))
 }
 
 const kubeletLabels = new Set([
@@ -104,21 +104,21 @@ interface TokenRequest extends ApiObject {
   readonly spec?: { readonly boundObjectRef?: { readonly kind?: string; readonly name?: string; readonly uid?: string } }
 }
 
-function* judgeByPod(reader: CacheReader, admission: Admission, node: string): Flow<void> {
+function* checkEvictionOrToken(reader: CacheReader, admission: Admission, node: string): Flow<void> {
   const { namespace, name, subresource } = admission.call.target
   const isToken = subresource === 'token'
   const bound = (admission.object as TokenRequest).spec?.boundObjectRef
-  if (isToken && (bound?.kind !== 'Pod' || !bound.name)) throw refusal(admission, 'node requested token not bound to a pod')
-  if (isToken && !bound?.uid) throw refusal(admission, 'node requested token with a pod binding without a uid')
+  if (isToken && (bound?.kind !== 'Pod' || !bound.name)) throw admissionForbidden(admission, 'node requested token not bound to a pod')
+  if (isToken && !bound?.uid) throw admissionForbidden(admission, 'node requested token with a pod binding without a uid')
   const podName = isToken ? (bound?.name ?? '') : name
-  let pod = coreObject<Pod>(reader, 'pods', namespace, podName)
+  let pod = getCachedCoreObject<Pod>(reader, 'pods', namespace, podName)
   if (pod?.spec.nodeName === undefined) {
     // The cache may lag behind what the kubelet has already seen.
     yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
-    pod = coreObject<Pod>(reader, 'pods', namespace, podName)
+    pod = getCachedCoreObject<Pod>(reader, 'pods', namespace, podName)
   }
   if (pod === undefined) throw errors.notFound({ group: '', resource: 'pods' }, podName)
   if (pod.spec.nodeName === node) return
-  if (isToken) throw refusal(admission, 'node requested token bound to a pod scheduled on a different node')
-  throw refusal(admission, `node ${node} can only evict pods with spec.nodeName set to itself`)
+  if (isToken) throw admissionForbidden(admission, 'node requested token bound to a pod scheduled on a different node')
+  throw admissionForbidden(admission, `node ${node} can only evict pods with spec.nodeName set to itself`)
 }

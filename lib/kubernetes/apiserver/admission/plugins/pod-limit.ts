@@ -8,8 +8,8 @@
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { podKind } from '../../../kinds/index.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
-import type { Admission, Plugin, PluginContext } from '../plugin.js'
-import { refusal } from '../refusal.js'
+import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
+import { admissionForbidden } from '../refusal.js'
 
 /**
  * This allows 50,000 pods, plus a rollout's 25% surge and its terminating pods. Each thread that watches pods must hold
@@ -17,18 +17,18 @@ import { refusal } from '../refusal.js'
  */
 export const podsMaxDefault = 65_000
 
-export const podLimit: Plugin = {
+export const podLimit: AdmissionPlugin = {
   name: 'PodLimit',
   handles: [{ operations: ['CREATE'], group: '', resources: ['pods'] }],
-  validate: (context, admission) => (isFull(context) ? refuseIfFull(context, admission) : undefined)
+  validate: (context, admission) => (isFull(context) ? rejectIfFull(context, admission) : undefined)
 }
 
 const isFull = ({ cache, podsMax }: PluginContext): boolean => cache.cacherOf(podKind).size >= podsMax
 
 /** Checks again once the cache has caught up, in case it had missed a recent deletion. */
-function* refuseIfFull(context: PluginContext, admission: Admission): Flow<void> {
+function* rejectIfFull(context: PluginContext, admission: Admission): Flow<void> {
   yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
   if (!isFull(context)) return
-  const why = `exceeded kabuki's limit of ${context.podsMax} pods in a cluster: scale a workload down, or delete pods that have ended`
-  throw refusal(admission, why)
+  const reason = `exceeded kabuki's limit of ${context.podsMax} pods in a cluster: scale a workload down, or delete pods that have ended`
+  throw admissionForbidden(admission, reason)
 }

@@ -7,13 +7,13 @@ import { field, milliValue, quantity, StatusError, sameQuantities, unitValue } f
 import { podTotals } from '../../../usage/index.js'
 import { findEntry } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
-import type { Admission, Plugin } from '../plugin.js'
-import { refusal } from '../refusal.js'
+import type { Admission, AdmissionPlugin } from '../plugin.js'
+import { admissionForbidden } from '../refusal.js'
 
 // A resize is the only pod update that can require a node feature.
-const handles: Plugin['handles'] = [{ operations: ['UPDATE'], group: '', resources: ['pods/resize'] }]
+const handles: AdmissionPlugin['handles'] = [{ operations: ['UPDATE'], group: '', resources: ['pods/resize'] }]
 
-export const nodeDeclaredFeatureValidator: Plugin = {
+export const nodeDeclaredFeatureValidator: AdmissionPlugin = {
   name: 'NodeDeclaredFeatureValidator',
   gate: 'NodeDeclaredFeatures',
   handles,
@@ -23,30 +23,33 @@ export const nodeDeclaredFeatureValidator: Plugin = {
     if (node === undefined) return
     const missing = needed.filter(name => !node.status?.declaredFeatures?.includes(name)).join(', ')
     if (missing !== '')
-      throw refusal(admission, `pod update requires features ${missing} which are not available on node "${node.metadata.name}"`)
+      throw admissionForbidden(admission, `pod update requires features ${missing} which are not available on node "${node.metadata.name}"`)
   }
 }
 
-export const podResizeValidator: Plugin = {
+export const podResizeValidator: AdmissionPlugin = {
   name: 'PodResizeValidator',
   gate: 'PodResizeValidator',
   handles,
   *validate(reader, admission) {
     const node = yield* nodeOf(reader, admission)
     if (node === undefined) return
-    const refused = (reason: string, why: string): StatusError => {
-      const { status } = refusal(admission, why)
+    const errorWithCause = (reason: string, message: string): StatusError => {
+      const { status } = admissionForbidden(admission, message)
       return new StatusError({ ...status, details: { ...status.details, causes: [{ reason }] } })
     }
     const { name, labels } = node.metadata
     const os = labels?.['kubernetes.io/os'] ?? 'linux'
-    if (os !== 'linux') throw refused('UnsupportedPlatform', `pod resize is only supported on linux nodes, node "${name}" is "${os}"`)
+    if (os !== 'linux')
+      throw errorWithCause('UnsupportedPlatform', `pod resize is only supported on linux nodes, node "${name}" is "${os}"`)
     const requests = podTotals((admission.object as Pod).spec, 'requests')
     const shortages = Object.entries({ cpu: milliValue, memory: unitValue }).flatMap(([resource, count]) => {
-      const [asked, had] = [requests.get(resource), quantity(node.status?.allocatable?.[resource] ?? '0')]
-      return asked !== undefined && asked.nano > had.nano ? `${resource}, requested: ${count(asked)}, allocatable: ${count(had)}` : []
+      const [requested, allocatable] = [requests.get(resource), quantity(node.status?.allocatable?.[resource] ?? '0')]
+      return requested !== undefined && requested.nano > allocatable.nano
+        ? `${resource}, requested: ${count(requested)}, allocatable: ${count(allocatable)}`
+        : []
     })
-    if (shortages.length > 0) throw refused('NodeCapacity', `node didn't have enough allocatable resources: ${shortages.join('; ')}`)
+    if (shortages.length > 0) throw errorWithCause('NodeCapacity', `node didn't have enough allocatable resources: ${shortages.join('; ')}`)
   }
 }
 
@@ -55,18 +58,18 @@ function* nodeOf(reader: CacheReader, admission: Admission): Flow<Node | undefin
   const { metadata, spec } = admission.object as Pod
   if (!spec.nodeName || metadata.generation === admission.old?.metadata.generation) return undefined
   const entry = yield* findEntry(reader, nodeKind, spec.nodeName)
-  if (entry === undefined) throw refusal(admission, `node ${field.quote(spec.nodeName)} not found`)
+  if (entry === undefined) throw admissionForbidden(admission, `node ${field.quote(spec.nodeName)} not found`)
   return entry.object() as Node
 }
 
 function featuresFor({ spec }: Pod, { spec: old }: Pod): string[] {
   const differ = (a?: ResourceRequirements, b?: ResourceRequirements): boolean =>
     !sameQuantities(a?.requests, b?.requests) || !sameQuantities(a?.limits, b?.limits)
-  const isOfInit = old.initContainers?.some(
-    (one, at) => one.restartPolicy !== 'Always' && differ(one.resources, spec.initContainers?.[at]?.resources)
+  const resizesInitContainer = old.initContainers?.some(
+    (container, index) => container.restartPolicy !== 'Always' && differ(container.resources, spec.initContainers?.[index]?.resources)
   )
   return [
     ...(differ(spec.resources, old.resources) ? ['InPlacePodLevelResourcesVerticalScaling'] : []),
-    ...(isOfInit ? ['InPlacePodVerticalScalingInitContainers'] : [])
+    ...(resizesInitContainer ? ['InPlacePodVerticalScalingInitContainers'] : [])
   ]
 }

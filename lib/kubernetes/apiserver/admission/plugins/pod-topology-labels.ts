@@ -5,11 +5,11 @@ import { getOwn } from '../../../../runtime/std/index.js'
 import { nodeKind, type Pod } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
 import { findEntry } from '../../storage/lookup.js'
-import type { Plugin } from '../plugin.js'
+import type { AdmissionPlugin } from '../plugin.js'
 
-const copied = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region']
+const topologyLabels = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region']
 
-export const podTopologyLabels: Plugin = {
+export const podTopologyLabels: AdmissionPlugin = {
   name: 'PodTopologyLabels',
   gate: 'PodTopologyLabelsAdmission',
   // The labels of a Binding are copied to its pod.
@@ -19,9 +19,9 @@ export const podTopologyLabels: Plugin = {
     const name = target?.kind === 'Node' ? target.name : spec?.nodeName
     if (object === undefined || name === undefined || name === '') return
     const labels = (yield* findEntry(reader, nodeKind, name))?.labels ?? {}
-    const known = copied.filter(label => getOwn(labels, label) !== undefined)
-    if (known.length === 0) return
+    const present = topologyLabels.filter(label => getOwn(labels, label) !== undefined)
+    if (present.length === 0) return
     const { metadata } = object as ApiObject
-    metadata.labels = { ...metadata.labels, ...Object.fromEntries(known.map(label => [label, labels[label] as string])) }
+    metadata.labels = { ...metadata.labels, ...Object.fromEntries(present.map(label => [label, labels[label] as string])) }
   }
 }

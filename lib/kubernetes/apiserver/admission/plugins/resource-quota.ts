@@ -9,14 +9,14 @@ import { getOwn, setOwn } from '../../../../runtime/std/index.js'
 import { deviceClassKind, podKind, type ResourceQuota, resourceQuotaKind } from '../../../kinds/index.js'
 import { names } from '../../../names/index.js'
 import { type ApiObject, addQuantities, compareQuantities, formatQuantity, quantity, subtractQuantities } from '../../../object/index.js'
-import { countsFor, extendedUsageOf, type Usage, unstated, usageOf } from '../../../usage/index.js'
+import { describeMissingResources, extendedUsageOf, matchesQuotaScopes, type Usage, usageOf } from '../../../usage/index.js'
 import { cachedEntry, entriesOf } from '../../storage/lookup.js'
-import type { Entry } from '../../storage/watch-cache/entry.js'
+import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
-import type { Admission, Plugin, PluginContext, TxnPart } from '../plugin.js'
-import { refusal } from '../refusal.js'
+import type { Admission, AdmissionPlugin, PluginContext, TxnPart } from '../plugin.js'
+import { admissionForbidden } from '../refusal.js'
 
-export const resourceQuota: Plugin = {
+export const resourceQuota: AdmissionPlugin = {
   name: 'ResourceQuota',
   handles: [
     { operations: ['CREATE', 'DELETE'], resources: ['*'], namespaced: true },
@@ -26,45 +26,45 @@ export const resourceQuota: Plugin = {
   txnPart(context, admission) {
     const { resource, target } = admission.call
     // A standalone server leaves the release of usage to upstream's controller.
-    if (context.isPlain && !isDemand(admission)) return undefined
+    if (context.isPlain && !isEnforced(admission)) return undefined
     if (resource.kind.plural === 'events' || entriesOf(context, resourceQuotaKind, target.namespace).length === 0) return undefined
-    return admission.dryRun ? tried(context, admission) : counted(context, admission)
+    return admission.dryRun ? checkDryRun(context, admission) : chargeQuotas(context, admission)
   }
 }
 
-function* tried(context: PluginContext, admission: Admission): Flow<undefined> {
-  yield* plan(context, admission)
+function* checkDryRun(context: PluginContext, admission: Admission): Flow<undefined> {
+  yield* planUpdates(context, admission)
 }
 
-function* counted(context: PluginContext, admission: Admission): Flow<TxnPart | undefined> {
-  if (!takesAny(context, admission)) return undefined
+function* chargeQuotas(context: PluginContext, admission: Admission): Flow<TxnPart | undefined> {
+  if (!affectsQuota(context, admission)) return undefined
   const { keyedQueue } = context
-  const ticket = yield* keyedQueue.take(`quotas of ${admission.call.target.namespace}`)
+  const ticket = yield* keyedQueue.acquire(`quotas of ${admission.call.target.namespace}`)
   let part: TxnPart | undefined
   try {
-    const changes = yield* plan(context, admission)
+    const changes = yield* planUpdates(context, admission)
     if (changes.length === 0) return undefined
     part = {
       keys: [],
       compares: changes.map(({ entry: { key, revision } }) => ({ key, target: 'mod', result: 'equal', operand: revision })),
       ops: changes.map(({ entry: { key }, value }) => ({ type: 'put', key, value })),
-      settled: revision => keyedQueue.leave(ticket, revision ?? Number.POSITIVE_INFINITY)
+      onSettled: revision => keyedQueue.release(ticket, revision ?? Number.POSITIVE_INFINITY)
     }
     return part
   } finally {
-    if (part === undefined) keyedQueue.leave(ticket, 0)
+    if (part === undefined) keyedQueue.release(ticket, 0)
   }
 }
 
 // The functions below compute the change in usage.
 
-interface Change {
-  readonly entry: Entry
+interface QuotaUpdate {
+  readonly entry: CacheEntry
   readonly value: Uint8Array
 }
 
 /** Before rejecting a request, waits for the cache to catch up with the store and checks again. */
-function* plan(context: PluginContext, admission: Admission): Flow<readonly Change[]> {
+function* planUpdates(context: PluginContext, admission: Admission): Flow<readonly QuotaUpdate[]> {
   try {
     return changesOf(context, admission)
   } catch {
@@ -73,22 +73,22 @@ function* plan(context: PluginContext, admission: Admission): Flow<readonly Chan
   }
 }
 
-const quotasOf = (context: PluginContext, { call }: Admission): readonly Entry[] => {
+const quotasOf = (context: PluginContext, { call }: Admission): readonly CacheEntry[] => {
   const { namespace, name, resource } = call.target
   // A quota that is itself being written or deleted cannot also have its usage updated in the same transaction.
   return entriesOf(context, resourceQuotaKind, namespace).filter(({ key }) => resource !== 'resourcequotas' || !key.endsWith(`/${name}`))
 }
 
 /** A new pod is always checked, even if it uses nothing, because a quota may require it to specify requests or limits. */
-const takesAny = (context: PluginContext, admission: Admission): boolean =>
+const affectsQuota = (context: PluginContext, admission: Admission): boolean =>
   isNewPod(admission) || quotasOf(context, admission).some(entry => deltaOf(context, entry.object() as ResourceQuota, admission).size > 0)
 
-function changesOf(context: PluginContext, admission: Admission): readonly Change[] {
+function changesOf(context: PluginContext, admission: Admission): readonly QuotaUpdate[] {
   const { format } = context.cache.cacherOf(resourceQuotaKind)
   return quotasOf(context, admission).flatMap(entry => {
     const quota = entry.object() as ResourceQuota
     const delta = deltaOf(context, quota, admission)
-    if (isDemand(admission)) check(quota, delta, admission)
+    if (isEnforced(admission)) check(quota, delta, admission)
     if (delta.size === 0) return []
     const used = { ...quota.status?.used }
     for (const [name, amount] of delta) {
@@ -103,25 +103,25 @@ function changesOf(context: PluginContext, admission: Admission): readonly Chang
 function deltaOf(context: PluginContext, quota: ResourceQuota, { call, object, old }: Admission): Usage {
   const { kind } = call.resource
   const { gates } = context
-  const usage = (one: ApiObject | undefined): Usage => {
-    if (one === undefined || !countsFor(quota, kind, one)) return new Map()
-    const own = usageOf(kind, one, gates.has('DRAImplicitResourceQuota'))
+  const usage = (counted: ApiObject | undefined): Usage => {
+    if (counted === undefined || !matchesQuotaScopes(quota, kind, counted)) return new Map()
+    const baseUsage = usageOf(kind, counted, gates.has('DRAImplicitResourceQuota'))
     // A claim's usage of extended resources depended on its pod and the device classes at the time, so only the controller releases it.
-    if (one === old || kind.schemaName !== names.resourceClaims.schemaName || !gates.has('DRAExtendedResource')) return own
+    if (counted === old || kind.schemaName !== names.resourceClaims.schemaName || !gates.has('DRAExtendedResource')) return baseUsage
     const { namespace } = call.target
-    const extended = extendedUsageOf(one, {
+    const extended = extendedUsageOf(counted, {
       classes: entriesOf(context, deviceClassKind).map(entry => entry.object()),
       pod: name => cachedEntry(context, podKind, name, namespace)?.object(),
       claims: () => entriesOf(context, kind, namespace).map(entry => entry.object())
     })
-    return new Map([...own, ...extended])
+    return new Map([...baseUsage, ...extended])
   }
   const [after, before] = [usage(object), usage(old)]
   const delta = new Map<string, ReturnType<typeof quantity>>()
-  const nothing = quantity('0')
+  const zero = quantity('0')
   for (const name in quota.status?.hard) {
-    const more = subtractQuantities(after.get(name) ?? nothing, before.get(name) ?? nothing)
-    if (more.nano !== 0n) delta.set(name, more)
+    const increase = subtractQuantities(after.get(name) ?? zero, before.get(name) ?? zero)
+    if (increase.nano !== 0n) delta.set(name, increase)
   }
   return delta
 }
@@ -129,7 +129,7 @@ function deltaOf(context: PluginContext, quota: ResourceQuota, { call, object, o
 // The functions below enforce the limits.
 
 /** Only creations and spec changes can be rejected, never status updates or deletions. */
-function isDemand({ operation, call }: Admission): boolean {
+function isEnforced({ operation, call }: Admission): boolean {
   const { resource, subresource } = call.target
   return operation === 'CREATE' || (operation === 'UPDATE' && subresource === (resource === 'pods' ? 'resize' : ''))
 }
@@ -140,24 +140,24 @@ function check(quota: ResourceQuota, delta: Usage, admission: Admission): void {
   const { call, object } = admission
   const { hard = {}, used = {} } = quota.status ?? {}
   const name = quota.metadata.name ?? ''
-  const refuse = (why: string): Error => refusal(admission, why)
-  if (isNewPod(admission) && countsFor(quota, call.resource.kind, object as ApiObject)) {
-    const faults = unstated(object as Parameters<typeof unstated>[0], Object.keys(hard))
-    if (faults !== undefined) throw refuse(`failed quota: ${name}: must specify ${faults}`)
+  const forbid = (reason: string): Error => admissionForbidden(admission, reason)
+  if (isNewPod(admission) && matchesQuotaScopes(quota, call.resource.kind, object as ApiObject)) {
+    const missing = describeMissingResources(object as Parameters<typeof describeMissingResources>[0], Object.keys(hard))
+    if (missing !== undefined) throw forbid(`failed quota: ${name}: must specify ${missing}`)
   }
   const unknown = [...delta.keys()].filter(resource => getOwn(used, resource) === undefined).sort()
-  if (unknown.length > 0) throw refuse(`status unknown for quota: ${name}, resources: ${unknown.join(',')}`)
-  const exceeded = [...delta].filter(([resource, more]) => {
-    const sum = addQuantities(quantity(getOwn(used, resource) ?? '0'), more)
-    return more.nano > 0n && compareQuantities(sum, quantity(getOwn(hard, resource) ?? '0')) > 0
+  if (unknown.length > 0) throw forbid(`status unknown for quota: ${name}, resources: ${unknown.join(',')}`)
+  const exceeded = [...delta].filter(([resource, increase]) => {
+    const sum = addQuantities(quantity(getOwn(used, resource) ?? '0'), increase)
+    return increase.nano > 0n && compareQuantities(sum, quantity(getOwn(hard, resource) ?? '0')) > 0
   })
   if (exceeded.length === 0) return
   exceeded.sort(([a], [b]) => (a < b ? -1 : 1))
   const list = (amount: (entry: (typeof exceeded)[number]) => string): string =>
     exceeded.map(entry => `${entry[0]}=${amount(entry)}`).join(',')
-  const requested = list(([, more]) => formatQuantity(more))
-  const taken = list(([resource]) => getOwn(used, resource) ?? '0')
-  throw refuse(
-    `exceeded quota: ${name}, requested: ${requested}, used: ${taken}, limited: ${list(([resource]) => getOwn(hard, resource) ?? '0')}`
+  const requested = list(([, increase]) => formatQuantity(increase))
+  const usedText = list(([resource]) => getOwn(used, resource) ?? '0')
+  throw forbid(
+    `exceeded quota: ${name}, requested: ${requested}, used: ${usedText}, limited: ${list(([resource]) => getOwn(hard, resource) ?? '0')}`
   )
 }

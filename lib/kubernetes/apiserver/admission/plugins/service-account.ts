@@ -5,12 +5,12 @@
 import { type Flow, sleep } from '../../../../runtime/actor/index.js'
 import { type Container, type Pod, type ServiceAccount, serviceAccountKind, type Volume } from '../../../kinds/index.js'
 import { cloneJson, generateName } from '../../../object/index.js'
-import { mountedSeconds } from '../../authentication/service-account/tokens.js'
-import type { Call } from '../../request/call.js'
-import { cachedEntry, findEntry, oncePerEntry } from '../../storage/lookup.js'
-import type { Entry } from '../../storage/watch-cache/entry.js'
-import type { Plugin, PluginContext } from '../plugin.js'
-import { refusedPod } from '../refusal.js'
+import { mountedTokenSeconds } from '../../authentication/service-account/tokens.js'
+import type { ResourceCall } from '../../request/call.js'
+import { cachedEntry, findEntry, memoizePerEntry } from '../../storage/lookup.js'
+import type { CacheEntry } from '../../storage/watch-cache/entry.js'
+import type { AdmissionPlugin, PluginContext } from '../plugin.js'
+import { podForbidden } from '../refusal.js'
 
 const defaultName = 'default'
 /**
@@ -20,19 +20,19 @@ const defaultName = 'default'
 const defaultWaitMs = 5_000
 const retryMs = 100
 
-export const serviceAccount: Plugin = {
+export const serviceAccount: AdmissionPlugin = {
   name: 'ServiceAccount',
   handles: [
     { operations: ['CREATE'], group: '', resources: ['pods'] },
     { operations: ['UPDATE'], group: '', resources: ['pods/ephemeralcontainers'] }
   ],
-  admit: (context, { operation, call, object }) => (operation === 'CREATE' ? fillIn(context, call, object as Pod) : undefined),
+  admit: (context, { operation, call, object }) => (operation === 'CREATE' ? applyServiceAccount(context, call, object as Pod) : undefined),
   // Check again, because webhooks may have changed the account or added secrets.
   *validate(context, { operation, call, object }) {
     const pod = object as Pod
     if (operation === 'CREATE' && isMirror(pod)) return checkMirror(pod)
     const { serviceAccountName: name = '' } = pod.spec
-    if (name === '') throw refusedPod(pod, `no service account specified for pod ${call.target.namespace}/${pod.metadata.name}`)
+    if (name === '') throw podForbidden(pod, `no service account specified for pod ${call.target.namespace}/${pod.metadata.name}`)
     const account = yield* accountOf(context, call, pod)
     if (limitsSecrets(account)) checkSecrets(operation === 'CREATE' ? pod : onlyEphemeral(pod), account)
   }
@@ -41,18 +41,18 @@ export const serviceAccount: Plugin = {
 const onlyEphemeral = (pod: Pod): Pod => ({ ...pod, spec: { containers: [], ephemeralContainers: pod.spec.ephemeralContainers ?? [] } })
 
 /** Each account is decoded once instead of once per pod. */
-const readAccount = oncePerEntry(entry => entry.object() as ServiceAccount)
+const readAccount = memoizePerEntry(entry => entry.object() as ServiceAccount)
 
-function* accountOf(context: PluginContext, { target: { namespace } }: Call, pod: Pod): Flow<ServiceAccount> {
+function* accountOf(context: PluginContext, { target: { namespace } }: ResourceCall, pod: Pod): Flow<ServiceAccount> {
   const { serviceAccountName: name = '' } = pod.spec
-  const entry = yield* find(context, namespace, name)
+  const entry = yield* findAccount(context, namespace, name)
   if (entry === undefined) {
-    throw refusedPod(pod, `error looking up service account ${namespace}/${name}: serviceaccount ${JSON.stringify(name)} not found`)
+    throw podForbidden(pod, `error looking up service account ${namespace}/${name}: serviceaccount ${JSON.stringify(name)} not found`)
   }
   return readAccount(entry)
 }
 
-function* fillIn(context: PluginContext, call: Call, pod: Pod): Flow<void> {
+function* applyServiceAccount(context: PluginContext, call: ResourceCall, pod: Pod): Flow<void> {
   const { spec } = pod
   if (isMirror(pod)) return checkMirror(pod)
   spec.serviceAccountName ||= defaultName
@@ -65,7 +65,7 @@ function* fillIn(context: PluginContext, call: Call, pod: Pod): Flow<void> {
   if (limitsSecrets(account)) checkSecrets(pod, account)
 }
 
-function* find(context: PluginContext, namespace: string, name: string): Flow<Entry | undefined> {
+function* findAccount(context: PluginContext, namespace: string, name: string): Flow<CacheEntry | undefined> {
   let entry = yield* findEntry(context, serviceAccountKind, name, namespace)
   for (let waitedMs = 0; entry === undefined && name === defaultName && waitedMs < defaultWaitMs; waitedMs += retryMs) {
     yield* sleep('real', retryMs)
@@ -85,19 +85,19 @@ const volumePrefix = 'kube-api-access-'
  */
 function mountToken(spec: Pod['spec'], random: () => number): void {
   const { volumes = [] } = spec
-  const own = volumes.find(({ name }) => name.startsWith(volumePrefix))
-  const name = own?.name ?? generateName(volumePrefix, random)
+  const existingVolume = volumes.find(({ name }) => name.startsWith(volumePrefix))
+  const name = existingVolume?.name ?? generateName(volumePrefix, random)
   const containers = [...(spec.initContainers ?? []), ...spec.containers]
-  const without = containers.filter(({ volumeMounts = [] }) => volumeMounts.every(mount => mount.mountPath !== mountPath))
-  for (const container of without) {
+  const unmounted = containers.filter(({ volumeMounts = [] }) => volumeMounts.every(mount => mount.mountPath !== mountPath))
+  for (const container of unmounted) {
     container.volumeMounts = [...(container.volumeMounts ?? []), { name, readOnly: true, mountPath }]
   }
-  if (own === undefined && without.length > 0) spec.volumes = [...volumes, { name, projected: tokenSources() }]
+  if (existingVolume === undefined && unmounted.length > 0) spec.volumes = [...volumes, { name, projected: tokenSources() }]
 }
 
 const tokenSources = (): NonNullable<Volume['projected']> => ({
   sources: [
-    { serviceAccountToken: { expirationSeconds: mountedSeconds, path: 'token' } },
+    { serviceAccountToken: { expirationSeconds: mountedTokenSeconds, path: 'token' } },
     { configMap: { name: 'kube-root-ca.crt', items: [{ key: 'ca.crt', path: 'ca.crt' }] } },
     { downwardAPI: { items: [{ path: 'namespace', fieldRef: { apiVersion: 'v1', fieldPath: 'metadata.namespace' } }] } }
   ],
@@ -112,13 +112,13 @@ const isMirror = ({ metadata: { annotations } }: Pod): boolean =>
 /** A mirror pod represents a static pod, which runs without the API and so may not reference API objects. */
 function checkMirror(pod: Pod): void {
   const { serviceAccountName, imagePullSecrets = [], volumes = [] } = pod.spec
-  if (serviceAccountName) throw refusedPod(pod, 'a mirror pod may not reference service accounts')
-  const fromVariables = containersOf(pod).some(([, container]) => variableSecrets(container).length > 0)
+  if (serviceAccountName) throw podForbidden(pod, 'a mirror pod may not reference service accounts')
+  const fromVariables = containersOf(pod).some(([, container]) => envSecretsOf(container).length > 0)
   if (imagePullSecrets.length > 0 || fromVariables || volumes.some(hasSecret)) {
-    throw refusedPod(pod, 'a mirror pod may not reference secrets')
+    throw podForbidden(pod, 'a mirror pod may not reference secrets')
   }
   if (volumes.some(({ projected }) => projected?.sources?.some(source => source.serviceAccountToken !== undefined))) {
-    throw refusedPod(pod, 'a mirror pod may not use ServiceAccountToken volume projections')
+    throw podForbidden(pod, 'a mirror pod may not use ServiceAccountToken volume projections')
   }
 }
 
@@ -133,40 +133,43 @@ function hasSecret({ projected, ...volume }: Volume): boolean {
 
 // Mountable secrets -------------------------------------------------------------------------------
 
-const truths = ['1', 't', 'T', 'true', 'TRUE', 'True']
+const trueValues = ['1', 't', 'T', 'true', 'TRUE', 'True']
 
 const limitsSecrets = ({ metadata: { annotations } }: ServiceAccount): boolean =>
-  truths.includes(annotations?.['kubernetes.io/enforce-mountable-secrets'] ?? '')
+  trueValues.includes(annotations?.['kubernetes.io/enforce-mountable-secrets'] ?? '')
 
 /** An account that enforces mountable secrets only lets its pods use the secrets that it lists. */
 function checkSecrets(pod: Pod, account: ServiceAccount): void {
-  const own = new Set((account.secrets ?? []).map(({ name }) => name))
+  const allowedSecrets = new Set((account.secrets ?? []).map(({ name }) => name))
   const reason = `is not allowed because service account ${account.metadata.name} does not reference that`
   for (const { secret } of pod.spec.volumes ?? []) {
-    if (secret === undefined || own.has(secret.secretName)) continue
-    throw refusedPod(pod, `volume with secret.secretName="${secret.secretName}" ${reason} secret`)
+    if (secret === undefined || allowedSecrets.has(secret.secretName)) continue
+    throw podForbidden(pod, `volume with secret.secretName="${secret.secretName}" ${reason} secret`)
   }
-  for (const [what, container] of containersOf(pod)) {
-    for (const { by, name } of variableSecrets(container)) {
-      if (!own.has(name))
-        throw refusedPod(pod, `${what} ${container.name} with ${by} referencing secret.secretName="${name}" ${reason} secret`)
+  for (const [containerType, container] of containersOf(pod)) {
+    for (const { source, name } of envSecretsOf(container)) {
+      if (!allowedSecrets.has(name))
+        throw podForbidden(
+          pod,
+          `${containerType} ${container.name} with ${source} referencing secret.secretName="${name}" ${reason} secret`
+        )
     }
   }
-  const pulled = new Set((account.imagePullSecrets ?? []).map(({ name }) => name))
+  const allowedPullSecrets = new Set((account.imagePullSecrets ?? []).map(({ name }) => name))
   for (const [index, { name }] of (pod.spec.imagePullSecrets ?? []).entries()) {
-    if (!pulled.has(name)) throw refusedPod(pod, `imagePullSecrets[${index}].name="${name}" ${reason} imagePullSecret`)
+    if (!allowedPullSecrets.has(name)) throw podForbidden(pod, `imagePullSecrets[${index}].name="${name}" ${reason} imagePullSecret`)
   }
 }
 
 const containersOf = ({ spec }: Pod): readonly (readonly [string, Container])[] => [
-  ...(spec.initContainers ?? []).map(one => ['init container', one] as const),
-  ...(spec.containers ?? []).map(one => ['container', one] as const),
-  ...(spec.ephemeralContainers ?? []).map(one => ['ephemeral container', one] as const)
+  ...(spec.initContainers ?? []).map(container => ['init container', container] as const),
+  ...(spec.containers ?? []).map(container => ['container', container] as const),
+  ...(spec.ephemeralContainers ?? []).map(container => ['ephemeral container', container] as const)
 ]
 
-const variableSecrets = ({ env = [], envFrom = [] }: Container): readonly { readonly by: string; readonly name: string | undefined }[] => [
+const envSecretsOf = ({ env = [], envFrom = [] }: Container): readonly { readonly source: string; readonly name: string | undefined }[] => [
   ...env.flatMap(({ name, valueFrom }) =>
-    valueFrom?.secretKeyRef === undefined ? [] : [{ by: `envVar ${name}`, name: valueFrom.secretKeyRef.name }]
+    valueFrom?.secretKeyRef === undefined ? [] : [{ source: `envVar ${name}`, name: valueFrom.secretKeyRef.name }]
   ),
-  ...envFrom.flatMap(({ secretRef }) => (secretRef === undefined ? [] : [{ by: 'envFrom', name: secretRef.name }]))
+  ...envFrom.flatMap(({ secretRef }) => (secretRef === undefined ? [] : [{ source: 'envFrom', name: secretRef.name }]))
 ]

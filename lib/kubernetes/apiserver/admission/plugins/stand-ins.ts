@@ -3,16 +3,16 @@
 // nodes are tainted on creation.
 
 import type { Gates } from '../../../gates/index.js'
-import { type CertificateSigningRequest, type Node, parseRequest } from '../../../kinds/index.js'
-import { isOwnNodeName, standInLabel } from '../../../names/index.js'
+import { type CertificateSigningRequest, type Node, parseCertificateRequest } from '../../../kinds/index.js'
+import { isKabukiNodeName, standInLabel } from '../../../names/index.js'
 import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
-import { recordSource } from '../../real-nodes/serving-request.js'
-import { isTainting, needsTaint, tainted } from '../../real-nodes/stand-in-taint.js'
-import { skewFault } from '../../real-nodes/version-skew.js'
-import type { Admission, Plugin } from '../plugin.js'
-import { refusal } from '../refusal.js'
+import { recordCsrSourceAddress } from '../../real-nodes/serving-request.js'
+import { isStandInTaintEnabled, needsStandInTaint, withStandInTaint } from '../../real-nodes/stand-in-taint.js'
+import { checkKubeletVersionSkew } from '../../real-nodes/version-skew.js'
+import type { Admission, AdmissionPlugin } from '../plugin.js'
+import { admissionForbidden } from '../refusal.js'
 
-export const standIns: Plugin = {
+export const standIns: AdmissionPlugin = {
   name: 'StandIns',
   isOptional: true,
   handles: [
@@ -20,43 +20,46 @@ export const standIns: Plugin = {
     { operations: ['CREATE'], group: 'certificates.k8s.io', resources: ['certificatesigningrequests'] }
   ],
   admit(reader, { call, operation, object }) {
-    if (call.target.resource !== 'nodes') return recordSource(object as CertificateSigningRequest, call.remoteAddress)
+    if (call.target.resource !== 'nodes') return recordCsrSourceAddress(object as CertificateSigningRequest, call.remoteAddress)
     const node = object as Node
-    if (operation !== 'CREATE' || !needsTaint(node) || isTainting(reader) !== true) return
-    const { annotations, taints } = tainted(node)
+    if (operation !== 'CREATE' || !needsStandInTaint(node) || isStandInTaintEnabled(reader) !== true) return
+    const { annotations, taints } = withStandInTaint(node)
     node.metadata.annotations = annotations
     node.spec = { ...node.spec, taints }
   },
   validate({ gates }, admission) {
-    if (admission.call.inside) return
-    const why = admission.call.target.resource === 'nodes' ? faultOfNode(admission, gates) : faultOfRequest(admission, gates)
-    if (why !== undefined) throw refusal(admission, why)
+    if (admission.call.isInternal) return
+    const reason = admission.call.target.resource === 'nodes' ? checkNode(admission, gates) : checkCertificateRequest(admission, gates)
+    if (reason !== undefined) throw admissionForbidden(admission, reason)
   }
 }
 
-const faultOfName = (name: string): string | undefined =>
-  isOwnNodeName(name)
+const checkNodeName = (name: string): string | undefined =>
+  isKabukiNodeName(name)
     ? `names such as ${name} are reserved for kabuki's own nodes: choose another with kubeadm join --node-name`
     : undefined
 
-function faultOfNode({ call, object, old }: Admission, gates: Gates): string | undefined {
+function checkNode({ call, object, old }: Admission, gates: Gates): string | undefined {
   const name = nodeOfUser(call.user)
   if (name === undefined) return undefined
-  const [node, before] = [object as Node, old as Node | undefined]
-  if (node.metadata.labels?.[standInLabel] !== before?.metadata.labels?.[standInLabel])
+  const [node, oldNode] = [object as Node, old as Node | undefined]
+  if (node.metadata.labels?.[standInLabel] !== oldNode?.metadata.labels?.[standInLabel])
     return `the label ${standInLabel} is reserved for kabuki`
   const version = node.status?.nodeInfo?.kubeletVersion
-  return faultOfName(name) ?? (version === before?.status?.nodeInfo?.kubeletVersion ? undefined : skewFault(version ?? '', gates))
+  return (
+    checkNodeName(name) ??
+    (version === oldNode?.status?.nodeInfo?.kubeletVersion ? undefined : checkKubeletVersionSkew(version ?? '', gates))
+  )
 }
 
 /**
  * The certificate request is a kubelet's first write. If it is rejected, nothing has changed, and kubeadm does not
  * report a successful join.
  */
-function faultOfRequest({ call, object }: Admission, gates: Gates): string | undefined {
+function checkCertificateRequest({ call, object }: Admission, gates: Gates): string | undefined {
   const { signerName, request } = (object as CertificateSigningRequest).spec
-  const asked = parseRequest(request)
-  if (signerName !== 'kubernetes.io/kube-apiserver-client-kubelet' || !asked.ok) return undefined
-  const [ofName] = asked.commonNames.flatMap(name => faultOfName(name.replace(/^system:node:/, '')) ?? [])
-  return ofName ?? skewFault(/^kubelet\/(\S+)/.exec(call.userAgent)?.[1] ?? '', gates)
+  const parsed = parseCertificateRequest(request)
+  if (signerName !== 'kubernetes.io/kube-apiserver-client-kubelet' || !parsed.ok) return undefined
+  const [nameError] = parsed.commonNames.flatMap(name => checkNodeName(name.replace(/^system:node:/, '')) ?? [])
+  return nameError ?? checkKubeletVersionSkew(/^kubelet\/(\S+)/.exec(call.userAgent)?.[1] ?? '', gates)
 }

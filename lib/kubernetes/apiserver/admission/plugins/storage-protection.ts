@@ -1,7 +1,7 @@
 // The StorageObjectInUseProtection plugin adds a finalizer that keeps a storage object while pods, claims or volumes
 // use it. The storage protection controller removes the finalizer afterwards.
 
-import type { Plugin } from '../plugin.js'
+import type { AdmissionPlugin } from '../plugin.js'
 
 const finalizers: Readonly<Record<string, string>> = {
   persistentvolumeclaims: 'kubernetes.io/pvc-protection',
@@ -9,7 +9,7 @@ const finalizers: Readonly<Record<string, string>> = {
   volumeattributesclasses: 'kubernetes.io/vac-protection'
 }
 
-export const storageProtection: Plugin = {
+export const storageProtection: AdmissionPlugin = {
   name: 'StorageObjectInUseProtection',
   handles: [
     { operations: ['CREATE'], group: '', resources: ['persistentvolumeclaims', 'persistentvolumes'] },

@@ -3,19 +3,19 @@
 
 import type { Node } from '../../../kinds/index.js'
 import { isConditionTrue } from '../../../object/index.js'
-import type { Plugin } from '../plugin.js'
+import type { AdmissionPlugin } from '../plugin.js'
 
 const key = 'node.kubernetes.io/not-ready'
 const effect = 'NoSchedule'
 
-export const taintNodesByCondition: Plugin = {
+export const taintNodesByCondition: AdmissionPlugin = {
   name: 'TaintNodesByCondition',
   handles: [{ operations: ['CREATE'], group: '', resources: ['nodes'] }],
   admit(_context, { call, object }) {
     const node = object as Node
     // The built-in kubelets are already ready when they register. A taint would make their pods wait for the controller
     // at every startup.
-    if (call.inside && isConditionTrue(node.status?.conditions, 'Ready')) return
+    if (call.isInternal && isConditionTrue(node.status?.conditions, 'Ready')) return
     const taints = node.spec?.taints ?? []
     if (taints.some(taint => taint.key === key && taint.effect === effect)) return
     node.spec = { ...node.spec, taints: [...taints, { key, effect }] }

@@ -3,15 +3,25 @@
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import type { Container, Pod, PodSpec } from '../../../kinds/index.js'
-import { type Check, containersOf, counted, fault, hasOwnUsers, listed, quoted, setBy, sorted } from './check.js'
+import {
+  containersOf,
+  findSetters,
+  formatContainers,
+  hasUserNamespace,
+  joinQuoted,
+  type PodSecurityCheck,
+  pluralize,
+  sorted,
+  violation
+} from './check.js'
 
-const capabilities = new Set([
+const allowedCapabilities = new Set([
   ...['AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE', 'SETFCAP', 'SETGID', 'SETPCAP'],
   ...['SETUID', 'SYS_CHROOT']
 ])
 
 /** Maps each safe sysctl to the minor version since which it is allowed. */
-const sysctls: Readonly<Record<string, number>> = {
+const safeSysctls: Readonly<Record<string, number>> = {
   'kernel.shm_rmid_forced': 0,
   'net.ipv4.ip_local_port_range': 0,
   'net.ipv4.tcp_syncookies': 0,
@@ -31,54 +41,54 @@ const sysctls: Readonly<Record<string, number>> = {
 const seLinuxTypes = ['', 'container_t', 'container_init_t', 'container_kvm_t']
 const profileTypes: readonly unknown[] = ['RuntimeDefault', 'Localhost']
 
-export const baselineChecks: readonly Check[] = [
+export const baselineChecks: readonly PodSecurityCheck[] = [
   {
     id: 'appArmorProfile',
     check: ({ metadata, spec }) => {
       const values = new Set<string>()
-      const bad = (profile: { readonly type?: string } | undefined): boolean => {
+      const isForbidden = (profile: { readonly type?: string } | undefined): boolean => {
         if (profile === undefined || profileTypes.includes(profile.type)) return false
         values.add(profile.type ?? '')
         return true
       }
-      const setters = setBy(spec, context => bad(context.appArmorProfile))
+      const setters = findSetters(spec, context => isForbidden(context.appArmorProfile))
       const annotations = Object.entries(metadata?.annotations ?? {})
-        .filter(([name, value]) => name.startsWith('container.apparmor.security.beta.kubernetes.io/') && !isMild(value))
+        .filter(([name, value]) => name.startsWith('container.apparmor.security.beta.kubernetes.io/') && !isAllowedAppArmorProfile(value))
         .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
         .sort()
       if (annotations.length > 0) setters.push(annotations.length === 1 ? 'annotation' : 'annotations')
       if (setters.length === 0) return undefined
       const all = [...sorted(values), ...annotations]
       const reason = all.length === 1 ? 'forbidden AppArmor profile' : 'forbidden AppArmor profiles'
-      return fault(reason, `${setters.join(' and ')} must not set AppArmor profile type to ${listed(all)}`)
+      return violation(reason, `${setters.join(' and ')} must not set AppArmor profile type to ${joinQuoted(all)}`)
     }
   },
   {
     id: 'capabilities_baseline',
     check: ({ spec }) => {
-      const others = new Set<string>()
+      const forbidden = new Set<string>()
       const names = containersOf(spec).filter(({ securityContext }) => {
-        const added = (securityContext?.capabilities?.add ?? []).filter(name => !capabilities.has(name))
-        for (const name of added) others.add(name)
+        const added = (securityContext?.capabilities?.add ?? []).filter(name => !allowedCapabilities.has(name))
+        for (const name of added) forbidden.add(name)
         return added.length > 0
       })
       if (names.length === 0) return undefined
-      const detail = `${quoted(names)} must not include ${listed(sorted(others))} in securityContext.capabilities.add`
-      return fault('non-default capabilities', detail)
+      const detail = `${formatContainers(names)} must not include ${joinQuoted(sorted(forbidden))} in securityContext.capabilities.add`
+      return violation('non-default capabilities', detail)
     }
   },
   {
     id: 'hostNamespaces',
     check: ({ spec }) => {
       const shared = (['hostNetwork', 'hostPID', 'hostIPC'] as const).filter(name => spec[name] === true)
-      return shared.length === 0 ? undefined : fault('host namespaces', shared.map(name => `${name}=true`).join(', '))
+      return shared.length === 0 ? undefined : violation('host namespaces', shared.map(name => `${name}=true`).join(', '))
     }
   },
   {
     id: 'hostPathVolumes',
     check: ({ spec }) => {
       const names = (spec.volumes ?? []).filter(({ hostPath }) => hostPath !== undefined).map(({ name }) => name)
-      return names.length === 0 ? undefined : fault('hostPath volumes', `${counted('volume', names)} ${listed(names)}`)
+      return names.length === 0 ? undefined : violation('hostPath volumes', `${pluralize('volume', names)} ${joinQuoted(names)}`)
     }
   },
   {
@@ -86,13 +96,13 @@ export const baselineChecks: readonly Check[] = [
     check: ({ spec }) => {
       const ports = new Set<string>()
       const names = containersOf(spec).filter(container => {
-        const own = (container.ports ?? []).filter(({ hostPort }) => hostPort)
-        for (const { hostPort } of own) ports.add(String(hostPort))
-        return own.length > 0
+        const hostPorts = (container.ports ?? []).filter(({ hostPort }) => hostPort)
+        for (const { hostPort } of hostPorts) ports.add(String(hostPort))
+        return hostPorts.length > 0
       })
       if (names.length === 0) return undefined
       const verb = names.length === 1 ? 'uses' : 'use'
-      return fault('hostPort', `${quoted(names)} ${verb} ${counted('hostPort', [...ports])} ${sorted(ports).join(', ')}`)
+      return violation('hostPort', `${formatContainers(names)} ${verb} ${pluralize('hostPort', [...ports])} ${sorted(ports).join(', ')}`)
     }
   },
   { id: 'hostProbesAndHostLifecycle', since: 34, check: ({ spec }) => checkHosts(spec) },
@@ -100,25 +110,27 @@ export const baselineChecks: readonly Check[] = [
     id: 'privileged',
     check: ({ spec }) => {
       const names = containersOf(spec).filter(({ securityContext }) => securityContext?.privileged === true)
-      return names.length === 0 ? undefined : fault('privileged', `${quoted(names)} must not set securityContext.privileged=true`)
+      return names.length === 0
+        ? undefined
+        : violation('privileged', `${formatContainers(names)} must not set securityContext.privileged=true`)
     }
   },
-  { id: 'procMount', check: ({ spec }, minor) => (hasOwnUsers(spec, minor) ? undefined : checkProcMount(spec)) },
+  { id: 'procMount', check: ({ spec }, minor) => (hasUserNamespace(spec, minor) ? undefined : checkProcMount(spec)) },
   { id: 'seLinuxOptions', check: ({ spec }, minor) => checkSeLinux(spec, minor) },
   {
     id: 'seccompProfile_baseline',
     until: 19,
     check: ({ metadata, spec }) => {
       const keys = ['seccomp.security.alpha.kubernetes.io/pod', ...containersOf(spec).map(({ name }) => seccompPrefix + name)]
-      const wrong = [...new Set(keys)].flatMap(key => {
+      const forbidden = [...new Set(keys)].flatMap(key => {
         const value = getOwn(metadata?.annotations, key)
         return value === undefined || /^(runtime\/default$|docker\/default$|localhost\/)/.test(value)
           ? []
           : `${key}=${JSON.stringify(value)}`
       })
-      return wrong.length === 0
+      return forbidden.length === 0
         ? undefined
-        : fault('seccompProfile', `forbidden ${counted('annotation', wrong)} ${wrong.sort().join(', ')}`)
+        : violation('seccompProfile', `forbidden ${pluralize('annotation', forbidden)} ${forbidden.sort().join(', ')}`)
     }
   },
   {
@@ -126,14 +138,14 @@ export const baselineChecks: readonly Check[] = [
     since: 19,
     check: ({ spec }) => {
       const values = new Set<string>()
-      const setters = setBy(spec, ({ seccompProfile }) => {
+      const setters = findSetters(spec, ({ seccompProfile }) => {
         if (seccompProfile === undefined || profileTypes.includes(seccompProfile.type)) return false
         values.add(seccompProfile.type ?? '')
         return true
       })
       if (setters.length === 0) return undefined
-      const detail = `${setters.join(' and ')} must not set securityContext.seccompProfile.type to ${listed(sorted(values))}`
-      return fault('seccompProfile', detail)
+      const detail = `${setters.join(' and ')} must not set securityContext.seccompProfile.type to ${joinQuoted(sorted(values))}`
+      return violation('seccompProfile', detail)
     }
   },
   {
@@ -141,44 +153,50 @@ export const baselineChecks: readonly Check[] = [
     check: ({ spec }, minor) => {
       const names = (spec.securityContext?.sysctls ?? [])
         .map(({ name }) => name)
-        .filter(name => !Object.hasOwn(sysctls, name) || (sysctls[name] ?? 0) > minor)
-      return names.length === 0 ? undefined : fault('forbidden sysctls', names.join(', '))
+        .filter(name => !Object.hasOwn(safeSysctls, name) || (safeSysctls[name] ?? 0) > minor)
+      return names.length === 0 ? undefined : violation('forbidden sysctls', names.join(', '))
     }
   },
   {
     id: 'windowsHostProcess',
     check: ({ spec }) => {
-      const setters = setBy(spec, ({ windowsOptions }) => windowsOptions?.hostProcess === true)
+      const setters = findSetters(spec, ({ windowsOptions }) => windowsOptions?.hostProcess === true)
       if (setters.length === 0) return undefined
-      return fault('hostProcess', `${setters.join(' and ')} must not set securityContext.windowsOptions.hostProcess=true`)
+      return violation('hostProcess', `${setters.join(' and ')} must not set securityContext.windowsOptions.hostProcess=true`)
     }
   }
 ]
 
 const seccompPrefix = 'container.seccomp.security.alpha.kubernetes.io/'
 
-const isMild = (profile: string): boolean => profile === '' || profile === 'runtime/default' || profile.startsWith('localhost/')
+const isAllowedAppArmorProfile = (profile: string): boolean =>
+  profile === '' || profile === 'runtime/default' || profile.startsWith('localhost/')
 
-export function checkProcMount(spec: PodSpec): ReturnType<Check['check']> {
+export function checkProcMount(spec: PodSpec): ReturnType<PodSecurityCheck['check']> {
   const mounts = ({ securityContext }: Container): string => securityContext?.procMount ?? 'Default'
   const names = containersOf(spec).filter(container => mounts(container) !== 'Default')
   if (names.length === 0) return undefined
-  return fault('procMount', `${quoted(names)} must not set securityContext.procMount to ${listed(sorted(new Set(names.map(mounts))))}`)
+  return violation(
+    'procMount',
+    `${formatContainers(names)} must not set securityContext.procMount to ${joinQuoted(sorted(new Set(names.map(mounts))))}`
+  )
 }
 
-function checkHosts(spec: Pod['spec']): ReturnType<Check['check']> {
+function checkHosts(spec: Pod['spec']): ReturnType<PodSecurityCheck['check']> {
   const hosts = new Set<string>()
   const names = containersOf(spec).filter(({ livenessProbe, readinessProbe, startupProbe, lifecycle }) => {
     const handlers = [livenessProbe, readinessProbe, startupProbe, lifecycle?.postStart, lifecycle?.preStop]
-    const own = handlers.flatMap(one => [one?.httpGet?.host, one?.tcpSocket?.host]).filter(host => host !== undefined && host !== '')
-    for (const host of own) hosts.add(host as string)
-    return own.length > 0
+    const containerHosts = handlers
+      .flatMap(handler => [handler?.httpGet?.host, handler?.tcpSocket?.host])
+      .filter(host => host !== undefined && host !== '')
+    for (const host of containerHosts) hosts.add(host as string)
+    return containerHosts.length > 0
   })
   if (names.length === 0) return undefined
   const verb = names.length === 1 ? 'uses' : 'use'
   const ordered = [...names].sort((a, b) => (a.name < b.name ? -1 : 1))
-  const detail = `${quoted(ordered)} ${verb} ${counted('probe or lifecycle host', [...hosts])} ${listed(sorted(hosts))}`
-  return fault('probe or lifecycle host', detail)
+  const detail = `${formatContainers(ordered)} ${verb} ${pluralize('probe or lifecycle host', [...hosts])} ${joinQuoted(sorted(hosts))}`
+  return violation('probe or lifecycle host', detail)
 }
 
 interface SeLinuxOptions {
@@ -187,23 +205,23 @@ interface SeLinuxOptions {
   readonly role?: string
 }
 
-function checkSeLinux(spec: PodSpec, minor: number): ReturnType<Check['check']> {
+function checkSeLinux(spec: PodSpec, minor: number): ReturnType<PodSecurityCheck['check']> {
   const types = new Set<string>()
   let [user, role] = [false, false]
-  const setters = setBy(spec, ({ seLinuxOptions: options }) => {
+  const setters = findSetters(spec, ({ seLinuxOptions: options }) => {
     if (options === undefined) return false
     const { type = '', user: ownUser, role: ownRole } = options as SeLinuxOptions
-    const isKnown = seLinuxTypes.includes(type) || (type === 'container_engine_t' && minor >= 31)
-    if (!isKnown) types.add(type)
+    const isAllowedType = seLinuxTypes.includes(type) || (type === 'container_engine_t' && minor >= 31)
+    if (!isAllowedType) types.add(type)
     user ||= !!ownUser
     role ||= !!ownRole
-    return !isKnown || !!ownUser || !!ownRole
+    return !isAllowedType || !!ownUser || !!ownRole
   })
   if (setters.length === 0) return undefined
-  const what = [
-    ...(types.size === 0 ? [] : [`${counted('type', [...types])} ${listed(sorted(types))}`]),
+  const details = [
+    ...(types.size === 0 ? [] : [`${pluralize('type', [...types])} ${joinQuoted(sorted(types))}`]),
     ...(user ? ['user may not be set'] : []),
     ...(role ? ['role may not be set'] : [])
   ]
-  return fault('seLinuxOptions', `${setters.join(' and ')} set forbidden securityContext.seLinuxOptions: ${what.join('; ')}`)
+  return violation('seLinuxOptions', `${setters.join(' and ')} set forbidden securityContext.seLinuxOptions: ${details.join('; ')}`)
 }

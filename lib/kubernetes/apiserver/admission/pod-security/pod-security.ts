@@ -8,20 +8,20 @@ import type { Flow } from '../../../../runtime/actor/index.js'
 import { minorOf, versionOf } from '../../../gates/index.js'
 import { namespaceKind, type Pod, type PodTemplateSpec, podKind } from '../../../kinds/index.js'
 import { type ApiObject, errors } from '../../../object/index.js'
-import { type Call, warn } from '../../request/call.js'
+import { addWarnings, type ResourceCall } from '../../request/call.js'
 import { entriesOf, findEntry } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
-import type { Admission, Plugin } from '../plugin.js'
-import { refusal } from '../refusal.js'
+import type { Admission, AdmissionPlugin } from '../plugin.js'
+import { admissionForbidden } from '../refusal.js'
 import { baselineChecks } from './baseline.js'
-import type { Check, Fault } from './check.js'
-import { formatStandard, isStricter, type Policy, policyOf, type Standard } from './policy.js'
+import type { PodSecurityCheck, PodSecurityViolation } from './check.js'
+import { formatStandard, isStricter, type NamespacePolicy, type PodSecurityStandard, policyOf } from './policy.js'
 import { restrictedChecks } from './restricted.js'
 
 const operations = ['CREATE', 'UPDATE'] as const
 const annotationPrefix = 'pod-security.kubernetes.io/'
 
-export const podSecurity: Plugin = {
+export const podSecurity: AdmissionPlugin = {
   name: 'PodSecurity',
   handles: [
     { operations, group: '', resources: ['namespaces', 'pods', 'pods/ephemeralcontainers', 'podtemplates', 'replicationcontrollers'] },
@@ -38,28 +38,29 @@ export const podSecurity: Plugin = {
   }
 }
 
-function* checkPod(reader: CacheReader, call: Call, object: ApiObject, isPod: boolean): Flow<void> {
+function* checkPod(reader: CacheReader, call: ResourceCall, object: ApiObject, isPod: boolean): Flow<void> {
   const namespace = yield* findEntry(reader, namespaceKind, call.target.namespace)
   const policy = policyOf(namespace?.labels)
   const pod = policy === undefined ? undefined : podOf(object)
-  const { audited } = call
+  const { auditRecord } = call
   if (isPod)
-    audited?.annotate(`${annotationPrefix}enforce-policy`, policy === undefined ? 'privileged:latest' : formatStandard(policy.enforce))
+    auditRecord?.annotate(`${annotationPrefix}enforce-policy`, policy === undefined ? 'privileged:latest' : formatStandard(policy.enforce))
   if (policy === undefined || pod === undefined) return
-  const noted = audited === undefined ? none : faultsOf(reader, policy.audit, pod)
-  if (noted.length > 0) {
-    const why = `would violate PodSecurity ${JSON.stringify(formatStandard(policy.audit))}: ${texts(noted)}`
-    audited?.annotate(`${annotationPrefix}audit-violations`, why)
+  const auditViolations = auditRecord === undefined ? none : evaluateStandard(reader, policy.audit, pod)
+  if (auditViolations.length > 0) {
+    const message = `would violate PodSecurity ${JSON.stringify(formatStandard(policy.audit))}: ${formatViolations(auditViolations)}`
+    auditRecord?.annotate(`${annotationPrefix}audit-violations`, message)
   }
   if (isPod) {
-    const faults = faultsOf(reader, policy.enforce, pod)
-    if (faults.length > 0) {
-      const why = `violates PodSecurity ${JSON.stringify(formatStandard(policy.enforce))}: ${texts(faults)}`
-      throw refusal({ call, object }, why)
+    const found = evaluateStandard(reader, policy.enforce, pod)
+    if (found.length > 0) {
+      const message = `violates PodSecurity ${JSON.stringify(formatStandard(policy.enforce))}: ${formatViolations(found)}`
+      throw admissionForbidden({ call, object }, message)
     }
   }
-  const doubts = faultsOf(reader, policy.warn, pod)
-  if (doubts.length > 0) warn(call, [`would violate PodSecurity ${JSON.stringify(formatStandard(policy.warn))}: ${texts(doubts)}`])
+  const warnViolations = evaluateStandard(reader, policy.warn, pod)
+  if (warnViolations.length > 0)
+    addWarnings(call, [`would violate PodSecurity ${JSON.stringify(formatStandard(policy.warn))}: ${formatViolations(warnViolations)}`])
 }
 
 interface WithTemplate {
@@ -86,25 +87,29 @@ function changesImages({ spec }: Pod, { spec: old }: Pod): boolean {
 
 // Rules --------------------------------------------------------------------------------------------
 
-const idOf = ({ id }: Check): string => id
-const byId = (a: Check, b: Check): number => (idOf(a) < idOf(b) ? -1 : 1)
+const idOf = ({ id }: PodSecurityCheck): string => id
+const byId = (a: PodSecurityCheck, b: PodSecurityCheck): number => (idOf(a) < idOf(b) ? -1 : 1)
 const baseline = [...baselineChecks].sort(byId)
 const restricted = [...restrictedChecks].sort(byId)
 
-function faultsOf({ gates }: CacheReader, { level, minor: wanted }: Standard, pod: PodTemplateSpec): readonly Fault[] {
+function evaluateStandard(
+  { gates }: CacheReader,
+  { level, minor: requestedMinor }: PodSecurityStandard,
+  pod: PodTemplateSpec
+): readonly PodSecurityViolation[] {
   if (level === 'privileged') return none
-  const minor = Math.min(wanted, minorOf(versionOf(gates)))
-  const counts = ({ since = 0, until }: Check): boolean => since <= minor && (until === undefined || minor < until)
-  const above = level === 'restricted' ? restricted.filter(counts) : []
-  const replaced = new Set(above.flatMap(({ replaces = [] }) => replaces))
-  const checks = [...baseline.filter(check => counts(check) && !replaced.has(check.id)), ...above]
+  const minor = Math.min(requestedMinor, minorOf(versionOf(gates)))
+  const applies = ({ since = 0, until }: PodSecurityCheck): boolean => since <= minor && (until === undefined || minor < until)
+  const restrictedOnly = level === 'restricted' ? restricted.filter(applies) : []
+  const replaced = new Set(restrictedOnly.flatMap(({ replaces = [] }) => replaces))
+  const checks = [...baseline.filter(check => applies(check) && !replaced.has(check.id)), ...restrictedOnly]
   return checks.flatMap(({ check }) => check(pod, minor) ?? [])
 }
 
-const none: readonly Fault[] = []
+const none: readonly PodSecurityViolation[] = []
 
-const texts = (faults: readonly Fault[]): string =>
-  faults.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`)).join(', ')
+const formatViolations = (found: readonly PodSecurityViolation[]): string =>
+  found.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`)).join(', ')
 
 // Namespaces ---------------------------------------------------------------------------------------
 
@@ -113,35 +118,36 @@ const podsCheckedMax = 3_000
 /** Validates the namespace's labels. If enforcement becomes stricter, warns about existing pods that would no longer be admitted. */
 function checkNamespace(reader: CacheReader, { call, old }: Admission, namespace: ApiObject): void {
   const policy = policyOf(namespace.metadata.labels)
-  const before = old === undefined ? undefined : policyOf(old.metadata.labels)
+  const oldPolicy = old === undefined ? undefined : policyOf(old.metadata.labels)
   if (policy === undefined) return
-  if (policy.faults.length > 0 && JSON.stringify(policy.faults) !== JSON.stringify(before?.faults ?? [])) {
-    throw errors.invalid(call.resource.groupKind, namespace.metadata.name ?? '', policy.faults)
+  if (policy.labelErrors.length > 0 && JSON.stringify(policy.labelErrors) !== JSON.stringify(oldPolicy?.labelErrors ?? [])) {
+    throw errors.invalid(call.resource.groupKind, namespace.metadata.name ?? '', policy.labelErrors)
   }
-  if (old !== undefined && isRaised(policy, before)) warn(call, violations(reader, namespace.metadata.name ?? '', policy.enforce))
+  if (old !== undefined && needsPodRecheck(policy, oldPolicy))
+    addWarnings(call, warningsForExistingPods(reader, namespace.metadata.name ?? '', policy.enforce))
 }
 
-function isRaised({ enforce }: Policy, before: Policy | undefined): boolean {
+function needsPodRecheck({ enforce }: NamespacePolicy, oldPolicy: NamespacePolicy | undefined): boolean {
   if (enforce.level === 'privileged') return false
-  return before === undefined || isStricter(enforce, before.enforce) || enforce.minor !== before.enforce.minor
+  return oldPolicy === undefined || isStricter(enforce, oldPolicy.enforce) || enforce.minor !== oldPolicy.enforce.minor
 }
 
-function violations(reader: CacheReader, namespace: string, standard: Standard): string[] {
+function warningsForExistingPods(reader: CacheReader, namespace: string, standard: PodSecurityStandard): string[] {
   const entries = entriesOf(reader, podKind, namespace)
   const names = new Map<string, string[]>() // The pod names, grouped by their violations.
   for (const entry of entries.slice(0, podsCheckedMax)) {
     const pod = entry.object() as Pod
-    const why = faultsOf(reader, standard, pod)
+    const message = evaluateStandard(reader, standard, pod)
       .map(({ reason }) => reason)
       .join(', ')
-    if (why !== '') names.set(why, [...(names.get(why) ?? []), pod.metadata.name ?? ''])
+    if (message !== '') names.set(message, [...(names.get(message) ?? []), pod.metadata.name ?? ''])
   }
-  const lines = [...names].map(([why, [first = '', ...others]]) => {
+  const lines = [...names].map(([message, [first = '', ...others]]) => {
     const more = others.length === 0 ? '' : ` (and ${others.length} other ${others.length === 1 ? 'pod' : 'pods'})`
-    return `${first}${more}: ${why}`
+    return `${first}${more}: ${message}`
   })
-  const unseen = entries.length - podsCheckedMax
+  const uncheckedCount = entries.length - podsCheckedMax
   const partial = `new PodSecurity enforce level only checked against the first ${podsCheckedMax} of ${entries.length} existing pods`
   const head = `existing pods in namespace ${JSON.stringify(namespace)} violate the new PodSecurity enforce level ${JSON.stringify(formatStandard(standard))}`
-  return [...(unseen > 0 ? [partial] : []), ...(lines.length > 0 ? [head, ...lines.sort()] : [])]
+  return [...(uncheckedCount > 0 ? [partial] : []), ...(lines.length > 0 ? [head, ...lines.sort()] : [])]
 }

@@ -4,68 +4,68 @@
 import { getOwn } from '../../../../runtime/std/index.js'
 import { type FieldError, field } from '../../../object/index.js'
 
-export type Level = 'privileged' | 'baseline' | 'restricted'
+export type PodSecurityLevel = 'privileged' | 'baseline' | 'restricted'
 
-export interface Standard {
-  readonly level: Level
+export interface PodSecurityStandard {
+  readonly level: PodSecurityLevel
   /** The Kubernetes minor version. Infinity means "latest". */
   readonly minor: number
 }
 
-export interface Policy {
-  readonly enforce: Standard
-  readonly audit: Standard
-  readonly warn: Standard
+export interface NamespacePolicy {
+  readonly enforce: PodSecurityStandard
+  readonly audit: PodSecurityStandard
+  readonly warn: PodSecurityStandard
   /** Errors in the labels. The policy still applies, in its strictest interpretation. */
-  readonly faults: readonly FieldError[]
+  readonly labelErrors: readonly FieldError[]
 }
 
-const levels: readonly Level[] = ['privileged', 'baseline', 'restricted']
+const levels: readonly PodSecurityLevel[] = ['privileged', 'baseline', 'restricted']
 const latest = Number.POSITIVE_INFINITY
-const usual: Standard = { level: 'privileged', minor: latest }
+const defaultStandard: PodSecurityStandard = { level: 'privileged', minor: latest }
 const prefix = 'pod-security.kubernetes.io/'
-const versionForm = /^v1\.([0-9]|[1-9][0-9]*)$/
+const versionPattern = /^v1\.([0-9]|[1-9][0-9]*)$/
 
 type Labels = Readonly<Record<string, string>>
 
 /** Returns undefined if the namespace has no pod security labels. */
-export function policyOf(labels: Labels | undefined): Policy | undefined {
-  let isStated = false
-  for (const name in labels) isStated ||= name.startsWith(prefix)
-  if (labels === undefined || !isStated) return undefined
-  const faults: FieldError[] = []
-  const enforce = standardOf(labels, 'enforce', 'restricted', faults)
-  const audit = standardOf(labels, 'audit', 'privileged', faults)
-  const warn = standardOf(labels, 'warn', 'privileged', faults)
-  const follows = labels[`${prefix}warn`] === undefined && isLevel(labels[`${prefix}enforce`]) && isStricter(enforce, warn)
+export function policyOf(labels: Labels | undefined): NamespacePolicy | undefined {
+  let hasPolicyLabel = false
+  for (const name in labels) hasPolicyLabel ||= name.startsWith(prefix)
+  if (labels === undefined || !hasPolicyLabel) return undefined
+  const labelErrors: FieldError[] = []
+  const enforce = standardOf(labels, 'enforce', 'restricted', labelErrors)
+  const audit = standardOf(labels, 'audit', 'privileged', labelErrors)
+  const warn = standardOf(labels, 'warn', 'privileged', labelErrors)
+  const warnFollowsEnforce = labels[`${prefix}warn`] === undefined && isLevel(labels[`${prefix}enforce`]) && isStricter(enforce, warn)
   const minor = labels[`${prefix}warn-version`] === undefined ? enforce.minor : warn.minor
-  return { enforce, audit, warn: follows ? { level: enforce.level, minor } : warn, faults }
+  return { enforce, audit, warn: warnFollowsEnforce ? { level: enforce.level, minor } : warn, labelErrors }
 }
 
-/** `otherwise` is used if the label's value is not a valid level. */
-function standardOf(labels: Labels, mode: string, otherwise: Level, faults: FieldError[]): Standard {
-  const refuse = (name: string, value: string, why: string): void => {
-    faults.push(field.invalid(`metadata.labels[${name}]`, value, why))
+/** `fallbackLevel` is used if the label's value is not a valid level. */
+function standardOf(labels: Labels, mode: string, fallbackLevel: PodSecurityLevel, labelErrors: FieldError[]): PodSecurityStandard {
+  const addError = (name: string, value: string, message: string): void => {
+    labelErrors.push(field.invalid(`metadata.labels[${name}]`, value, message))
   }
-  let { level, minor } = usual
+  let { level, minor } = defaultStandard
   const levelText = getOwn(labels, prefix + mode)
   if (isLevel(levelText)) level = levelText
   else if (levelText !== undefined) {
-    refuse(prefix + mode, levelText, `must be one of ${levels.join(', ')}`)
-    level = otherwise
+    addError(prefix + mode, levelText, `must be one of ${levels.join(', ')}`)
+    level = fallbackLevel
   }
   const version = labels[`${prefix}${mode}-version`]
   if (version !== undefined && version !== 'latest') {
-    const match = versionForm.exec(version)
-    if (match === null) refuse(`${prefix}${mode}-version`, version, 'must be "latest" or "v1.x"')
+    const match = versionPattern.exec(version)
+    if (match === null) addError(`${prefix}${mode}-version`, version, 'must be "latest" or "v1.x"')
     else minor = Number(match[1])
   }
   return { level, minor }
 }
 
-const isLevel = (text: string | undefined): text is Level => levels.includes(text as Level)
+const isLevel = (text: string | undefined): text is PodSecurityLevel => levels.includes(text as PodSecurityLevel)
 
-export const isStricter = (a: Standard, b: Standard): boolean => levels.indexOf(a.level) > levels.indexOf(b.level)
+export const isStricter = (a: PodSecurityStandard, b: PodSecurityStandard): boolean => levels.indexOf(a.level) > levels.indexOf(b.level)
 
 /** Formats a standard as, for example, `restricted:latest`. */
-export const formatStandard = ({ level, minor }: Standard): string => `${level}:${minor === latest ? 'latest' : `v1.${minor}`}`
+export const formatStandard = ({ level, minor }: PodSecurityStandard): string => `${level}:${minor === latest ? 'latest' : `v1.${minor}`}`

@@ -1,10 +1,10 @@
 // Evaluates the expressions of a ValidatingAdmissionPolicy for one request (apiserver, policy/validating/validator.go).
 
-import { admissionCostMax, BudgetExceeded, Evaluation, type Subject } from '../../../cel/index.js'
-import { holds } from '../expressions.js'
-import type { Policy, Rule } from './policy.js'
+import { AdmissionEvaluator, type AdmissionVariables, admissionCostMax, BudgetExceeded } from '../../../cel/index.js'
+import { evaluateConditions } from '../expressions.js'
+import type { CompiledValidatingPolicy, CompiledValidation } from './policy.js'
 
-export interface Objection {
+export interface PolicyViolation {
   readonly message: string
   /** This is absent if the expression could not be evaluated and the failure policy applied. */
   readonly reason?: string
@@ -16,40 +16,44 @@ const messageCharactersMax = 5 * 1024
 const annotationCharactersMax = 10 * 1024
 
 /** `annotate` receives the policy's audit annotations. */
-export function objectionsOf(policy: Policy, subject: Subject, annotate: (key: string, value: string) => void): readonly Objection[] {
+export function evaluatePolicy(
+  policy: CompiledValidatingPolicy,
+  subject: AdmissionVariables,
+  annotate: (key: string, value: string) => void
+): readonly PolicyViolation[] {
   const failsOpen = policy.spec.failurePolicy === 'Ignore'
-  const unclear = (message: string): readonly Objection[] => (failsOpen ? [] : [{ message }])
-  const matched = holds(policy.conditions, policy.environment, subject)
+  const onEvaluationError = (message: string): readonly PolicyViolation[] => (failsOpen ? [] : [{ message }])
+  const matched = evaluateConditions(policy.conditions, policy.environment, subject)
   if (matched === false) return []
-  if (matched !== true) return unclear(matched)
+  if (matched !== true) return onEvaluationError(matched)
   try {
-    const evaluation = new Evaluation(policy.environment, subject, admissionCostMax)
-    const broken = policy.rules.flatMap((rule, index): readonly (Objection | (Rule & { readonly index: number }))[] => {
+    const evaluation = new AdmissionEvaluator(policy.environment, subject, admissionCostMax)
+    const failed = policy.rules.flatMap((rule, index): readonly (PolicyViolation | (CompiledValidation & { readonly index: number }))[] => {
       const result = evaluation.evaluate(rule.expression, rule.compiled)
-      if ('fault' in result) return unclear(result.fault).map(one => ({ ...one, index }))
+      if ('error' in result) return onEvaluationError(result.error).map(failure => ({ ...failure, index }))
       return result.value === true ? [] : [{ ...rule, index }]
     })
     // Message expressions run after all validations, with the remaining cost budget.
-    const spoken = broken.map(one =>
-      'compiled' in one ? { message: messageOf(evaluation, one), reason: one.reason, index: one.index } : one
+    const violations = failed.map(failure =>
+      'compiled' in failure ? { message: messageOf(evaluation, failure), reason: failure.reason, index: failure.index } : failure
     )
-    const ofAnnotations = new Evaluation(policy.environment, subject, admissionCostMax)
-    const faults = policy.annotations.flatMap(({ key, expression, compiled }) => {
-      const result = ofAnnotations.evaluate(expression, compiled)
-      if ('fault' in result) return unclear(result.fault)
+    const annotationEvaluation = new AdmissionEvaluator(policy.environment, subject, admissionCostMax)
+    const annotationErrors = policy.annotations.flatMap(({ key, expression, compiled }) => {
+      const result = annotationEvaluation.evaluate(expression, compiled)
+      if ('error' in result) return onEvaluationError(result.error)
       if (typeof result.value === 'string') annotate(key, result.value.slice(0, annotationCharactersMax))
       return []
     })
-    return [...spoken, ...faults]
+    return [...violations, ...annotationErrors]
   } catch (error) {
-    if (error instanceof BudgetExceeded) return unclear(error.message)
+    if (error instanceof BudgetExceeded) return onEvaluationError(error.message)
     throw error
   }
 }
 
-function messageOf(evaluation: Evaluation, { expression, spoken, message }: Rule): string {
-  const result = spoken === undefined ? undefined : evaluation.evaluate('', spoken)
-  const said = result !== undefined && 'value' in result && typeof result.value === 'string' ? result.value.trim() : ''
-  const isUsable = said !== '' && said.length <= messageCharactersMax && !said.includes('\n')
-  return isUsable ? said : message || `failed expression: ${expression.trim()}`
+function messageOf(evaluation: AdmissionEvaluator, { expression, messageExpression, message }: CompiledValidation): string {
+  const result = messageExpression === undefined ? undefined : evaluation.evaluate('', messageExpression)
+  const text = result !== undefined && 'value' in result && typeof result.value === 'string' ? result.value.trim() : ''
+  const isUsable = text !== '' && text.length <= messageCharactersMax && !text.includes('\n')
+  return isUsable ? text : message || `failed expression: ${expression.trim()}`
 }

@@ -3,104 +3,118 @@
 // policies that request reinvocation.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
-import type { Subject } from '../../../cel/index.js'
+import type { AdmissionVariables } from '../../../cel/index.js'
 import {
   type MutatingAdmissionPolicyBinding,
   mutatingAdmissionPolicyBindingKind,
   mutatingAdmissionPolicyKind
 } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
-import { oncePerEntry } from '../../storage/lookup.js'
-import { type Attributes, attributesOf, isExempt, type Named } from '../attributes.js'
-import { evaluated, holds, subjectOf } from '../expressions.js'
-import type { Admission, Plugin, PluginContext } from '../plugin.js'
-import { refusal } from '../refusal.js'
-import { shownTo } from '../webhooks/calling.js'
-import { replaced } from '../webhooks/mutating.js'
-import { type Mutations, mutated, readMutations } from './mutation.js'
-import { kindFault, parametersOf } from './parameters.js'
+import { memoizePerEntry } from '../../storage/lookup.js'
+import { type AdmissionAttributes, attributesOf, isExempt, type ResourceIdentity } from '../attributes.js'
+import { evaluateConditions, evaluateWithAuthorizer, subjectOf } from '../expressions.js'
+import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
+import { admissionForbidden } from '../refusal.js'
+import { convertObjects } from '../webhooks/calling.js'
+import { replaceObject } from '../webhooks/mutating.js'
+import { applyMutation, type CompiledMutatingPolicy, compileMutatingPolicy } from './mutation.js'
+import { checkParamKind, collectParams } from './parameters.js'
 import { boundPolicies } from './policy.js'
-import { isFor, namespaceOf } from './scope.js'
+import { findNamespaceObject, matchResources } from './scope.js'
 
 type Binding = MutatingAdmissionPolicyBinding
 
 /** For each object, the policies that ran in the first round and requested reinvocation. */
-const rounds = new WeakMap<ApiObject, Set<string>>()
+const policiesToReinvoke = new WeakMap<ApiObject, Set<string>>()
 
-const policyOf = oncePerEntry(readMutations)
+const policyOf = memoizePerEntry(compileMutatingPolicy)
 
-export const mutatingPolicies: Plugin = {
+export const mutatingPolicies: AdmissionPlugin = {
   name: 'MutatingAdmissionPolicy',
   gate: 'MutatingAdmissionPolicy',
   handles: [{ operations: ['CREATE', 'UPDATE'], resources: ['**'] }],
   admit(context, admission) {
-    const policies = boundPolicies<Mutations, Binding>(context, mutatingAdmissionPolicyKind, mutatingAdmissionPolicyBindingKind, policyOf)
+    const policies = boundPolicies<CompiledMutatingPolicy, Binding>(
+      context,
+      mutatingAdmissionPolicyKind,
+      mutatingAdmissionPolicyBindingKind,
+      policyOf
+    )
     if (policies.length === 0 || admission.object === undefined) return undefined
     const attributes = attributesOf(admission)
-    return isExempt(attributes) ? undefined : changeBy(context, attributes, policies)
+    return isExempt(attributes) ? undefined : applyPolicies(context, attributes, policies)
   }
 }
 
-function* changeBy(
+function* applyPolicies(
   context: PluginContext,
-  attributes: Attributes,
-  policies: ReturnType<typeof boundPolicies<Mutations, Binding>>
+  attributes: AdmissionAttributes,
+  policies: ReturnType<typeof boundPolicies<CompiledMutatingPolicy, Binding>>
 ): Flow<'again' | undefined> {
   const object = attributes.admission.object as ApiObject
-  const before = rounds.get(object)
-  const asked = new Set<string>()
+  const firstRound = policiesToReinvoke.get(object)
+  const reinvokable = new Set<string>()
   let isChanged = false
   for (const { policy, bindings } of policies) {
-    const named = yield* isFor(context, attributes, policy.spec.matchConstraints)
-    if (named === undefined || (before !== undefined && !before.has(policy.name))) continue
-    const fault = kindFault(context, policy.spec.paramKind)
-    if (fault !== undefined) refuse(attributes.admission, policy, undefined, `failed to configure policy: ${fault}`)
+    const identity = yield* matchResources(context, attributes, policy.spec.matchConstraints)
+    if (identity === undefined || (firstRound !== undefined && !firstRound.has(policy.name))) continue
+    const problem = checkParamKind(context, policy.spec.paramKind)
+    if (problem !== undefined) handleFailure(attributes.admission, policy, undefined, `failed to configure policy: ${problem}`)
     else
       for (const binding of bindings) {
-        if (binding.spec.matchResources !== undefined && !(yield* isFor(context, attributes, binding.spec.matchResources))) continue
-        if (yield* changeOnce(context, attributes, named, policy, binding)) isChanged = true
+        if (binding.spec.matchResources !== undefined && !(yield* matchResources(context, attributes, binding.spec.matchResources)))
+          continue
+        if (yield* applyBinding(context, attributes, identity, policy, binding)) isChanged = true
       }
-    if (policy.spec.reinvocationPolicy === 'IfNeeded') asked.add(policy.name)
+    if (policy.spec.reinvocationPolicy === 'IfNeeded') reinvokable.add(policy.name)
   }
-  rounds.set(object, asked)
-  return isChanged && before === undefined ? 'again' : undefined
+  policiesToReinvoke.set(object, reinvokable)
+  return isChanged && firstRound === undefined ? 'again' : undefined
 }
 
 /** Returns true if the object changed. */
-function* changeOnce(context: PluginContext, attributes: Attributes, named: Named, policy: Mutations, binding: Binding): Flow<boolean> {
+function* applyBinding(
+  context: PluginContext,
+  attributes: AdmissionAttributes,
+  identity: ResourceIdentity,
+  policy: CompiledMutatingPolicy,
+  binding: Binding
+): Flow<boolean> {
   const { admission } = attributes
-  const parameters = yield* parametersOf(context, policy.spec.paramKind, binding.spec.paramRef, attributes.namespace)
+  const parameters = yield* collectParams(context, policy.spec.paramKind, binding.spec.paramRef, attributes.namespace)
   if (typeof parameters === 'string') {
-    refuse(admission, policy, binding, `failed to configure binding: ${parameters}`)
+    handleFailure(admission, policy, binding, `failed to configure binding: ${parameters}`)
     return false
   }
-  const namespaceObject = yield* namespaceOf(context, attributes)
+  const namespaceObject = yield* findNamespaceObject(context, attributes)
   let isChanged = false
   for (const params of parameters) {
-    function* withObjectNow<T>(evaluate: (subject: Subject) => T): Flow<T> {
-      const subject = subjectOf(attributes, named, yield* shownTo(context, attributes, named))
-      return yield* evaluated(context, attributes, { ...subject, namespaceObject, params }, evaluate)
+    function* evaluateOnCurrentObject<T>(evaluate: (subject: AdmissionVariables) => T): Flow<T> {
+      const subject = subjectOf(attributes, identity, yield* convertObjects(context, attributes, identity))
+      return yield* evaluateWithAuthorizer(context, attributes, { ...subject, namespaceObject, params }, evaluate)
     }
-    const matched = yield* withObjectNow(subject => holds(policy.conditions, policy.environment, subject))
-    if (typeof matched === 'string') refuse(admission, policy, binding, matched)
+    const matched = yield* evaluateOnCurrentObject(subject => evaluateConditions(policy.conditions, policy.environment, subject))
+    if (typeof matched === 'string') handleFailure(admission, policy, binding, matched)
     if (matched !== true) continue
     for (const step of policy.steps) {
-      const result = yield* withObjectNow(subject => mutated(context, policy.environment, step, subject, named.view.kind.schemaName))
-      if ('fault' in result) refuse(admission, policy, binding, result.fault)
-      else if (yield* replaced(context, attributes, named, result.value)) isChanged = true
+      const result = yield* evaluateOnCurrentObject(subject =>
+        applyMutation(context, policy.environment, step, subject, identity.view.kind.schemaName)
+      )
+      if ('error' in result) handleFailure(admission, policy, binding, result.error)
+      else if (yield* replaceObject(context, attributes, identity, result.value)) isChanged = true
     }
   }
   return isChanged
 }
 
 /** Rejects the request, unless the policy's `failurePolicy` is Ignore. */
-function refuse(admission: Admission, { name, spec }: Mutations, binding: Binding | undefined, why: string): void {
+function handleFailure(admission: Admission, { name, spec }: CompiledMutatingPolicy, binding: Binding | undefined, reason: string): void {
   if (spec.failurePolicy === 'Ignore') return
   const message =
     binding === undefined
-      ? `policy ${JSON.stringify(name)} denied request: ${why}`
-      : `policy '${name}' with binding '${binding.metadata.name}' denied request: ${why}`
-  const error = refusal(admission, why)
+      ? `policy ${JSON.stringify(name)} denied request: ${reason}`
+      : `policy '${name}' with binding '${binding.metadata.name}' denied request: ${reason}`
+  const error = admissionForbidden(admission, reason)
   Object.assign(error.status, { message, reason: 'Invalid', details: { ...error.status.details, causes: [{ message }] } })
   throw error
 }

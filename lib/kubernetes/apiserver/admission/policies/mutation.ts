@@ -1,87 +1,93 @@
 // Compiles the mutations of a MutatingAdmissionPolicy and applies them to an object (apiserver, policy/mutating/patch).
 
 import {
+  AdmissionEnvironment,
+  AdmissionEvaluator,
+  type AdmissionVariables,
   admissionCostMax,
   BudgetExceeded,
-  type Compiled,
-  Environment,
-  Evaluation,
-  jsonOf,
-  Message,
-  misnamed,
-  type Subject
+  type CompiledExpression,
+  findTypeNameError,
+  MessageValue,
+  valueToJson
 } from '../../../cel/index.js'
 import type { MutatingAdmissionPolicy } from '../../../kinds/index.js'
-import { type ApiObject, applyJsonPatch, atomicsIn, conformityFault, type Json, mergeStated } from '../../../object/index.js'
+import { type ApiObject, applyJsonPatch, atomicPathsIn, checkApplySchema, type Json, mergeApplied } from '../../../object/index.js'
 import type { Scheme } from '../../apply/versions.js'
-import type { Entry } from '../../storage/watch-cache/entry.js'
-import { type Condition, conditionsOf } from '../expressions.js'
+import type { CacheEntry } from '../../storage/watch-cache/entry.js'
+import { type CompiledCondition, compileConditions } from '../expressions.js'
 
-export interface Mutations {
+export interface CompiledMutatingPolicy {
   readonly name: string
   readonly spec: MutatingAdmissionPolicy['spec']
-  readonly environment: Environment
-  readonly conditions: readonly Condition[]
-  readonly steps: readonly Step[]
+  readonly environment: AdmissionEnvironment
+  readonly conditions: readonly CompiledCondition[]
+  readonly steps: readonly CompiledMutation[]
 }
 
-interface Step {
+interface CompiledMutation {
   readonly isPatch: boolean
   readonly expression: string
-  readonly compiled: Compiled | string
+  readonly compiled: CompiledExpression | string
 }
 
-export function readMutations(entry: Entry): Mutations {
+export function compileMutatingPolicy(entry: CacheEntry): CompiledMutatingPolicy {
   const { metadata, spec } = entry.object() as MutatingAdmissionPolicy
-  const environment = new Environment({ hasParams: spec.paramKind !== undefined })
+  const environment = new AdmissionEnvironment({ hasParams: spec.paramKind !== undefined })
   for (const { name = '', expression = '' } of spec.variables ?? []) environment.define(name, expression)
   const steps = (spec.mutations ?? []).map(({ patchType, jsonPatch, applyConfiguration }) => {
     const isPatch = patchType === 'JSONPatch'
     const expression = ((isPatch ? jsonPatch : applyConfiguration)?.expression ?? '').trim()
     return { isPatch, expression, compiled: environment.compileMutation(expression, isPatch ? 'list(JSONPatch)' : 'Object') }
   })
-  return { name: metadata.name ?? '', spec, environment, conditions: conditionsOf(spec.matchConditions, environment), steps }
+  return { name: metadata.name ?? '', spec, environment, conditions: compileConditions(spec.matchConditions, environment), steps }
 }
 
-export type Mutated = { readonly value: Json } | { readonly fault: string }
+export type MutationResult = { readonly value: Json } | { readonly error: string }
 
 /** `subject.object` must be in the version that the policy matched. It is not modified. */
-export function mutated(scheme: Scheme, environment: Environment, step: Step, subject: Subject, schemaName: string): Mutated {
+export function applyMutation(
+  scheme: Scheme,
+  environment: AdmissionEnvironment,
+  step: CompiledMutation,
+  subject: AdmissionVariables,
+  schemaName: string
+): MutationResult {
   const object = subject.object as ApiObject & Record<string, unknown>
-  let given: ReturnType<Evaluation['evaluate']>
+  let evaluated: ReturnType<AdmissionEvaluator['evaluate']>
   try {
-    given = new Evaluation(environment, subject, admissionCostMax).evaluate(step.expression, step.compiled)
+    evaluated = new AdmissionEvaluator(environment, subject, admissionCostMax).evaluate(step.expression, step.compiled)
   } catch (error) {
-    if (error instanceof BudgetExceeded) return { fault: error.message }
+    if (error instanceof BudgetExceeded) return { error: error.message }
     throw error
   }
-  if ('fault' in given) return given
-  const stated = jsonOf(given.value) as Json
-  if (step.isPatch) return patched(object, given.value, stated)
-  const fault = misnamed(given.value, 'Object')
-  if (fault !== undefined) return { fault: `type mismatch: ${fault}` }
+  if ('error' in evaluated) return evaluated
+  const patch = valueToJson(evaluated.value) as Json
+  if (step.isPatch) return applyPatchOperations(object, evaluated.value, patch)
+  const mismatch = findTypeNameError(evaluated.value, 'Object')
+  if (mismatch !== undefined) return { error: `type mismatch: ${mismatch}` }
   const typed = { schemas: scheme.schemas, schemaName }
-  const whole = { ...(stated as Record<string, unknown>), apiVersion: object.apiVersion, kind: object.kind }
-  const unfit = conformityFault(whole, typed)
-  if (unfit !== undefined) return { fault: `error applying patch: failed to convert patch object to typed object: ${unfit}` }
-  const atomics = atomicsIn(whole, typed)
+  const configuration = { ...(patch as Record<string, unknown>), apiVersion: object.apiVersion, kind: object.kind }
+  const schemaError = checkApplySchema(configuration, typed)
+  if (schemaError !== undefined) return { error: `error applying patch: failed to convert patch object to typed object: ${schemaError}` }
+  const atomics = atomicPathsIn(configuration, typed)
   if (atomics.length > 0)
     return {
-      fault: `error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomics.join(', ')}`
+      error: `error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomics.join(', ')}`
     }
-  return { value: mergeStated(object, whole, typed) as Json }
+  return { value: mergeApplied(object, configuration, typed) as Json }
 }
 
-function patched(object: ApiObject, given: unknown, operations: Json): Mutated {
-  const { items = [] } = given as { items?: readonly unknown[] }
+function applyPatchOperations(object: ApiObject, evaluated: unknown, operations: Json): MutationResult {
+  const { items = [] } = evaluated as { items?: readonly unknown[] }
   for (const item of items) {
-    const value = item instanceof Message ? item.get('value') : undefined
-    const fault = value instanceof Message ? misnamed(value, value.type.name) : undefined
-    if (fault !== undefined) return { fault: `type mismatch: ${fault}` }
+    const value = item instanceof MessageValue ? item.get('value') : undefined
+    const mismatch = value instanceof MessageValue ? findTypeNameError(value, value.type.name) : undefined
+    if (mismatch !== undefined) return { error: `type mismatch: ${mismatch}` }
   }
   const result = applyJsonPatch(object as unknown as Json, operations)
   if (result.ok) return result
-  const { why = result.error.message } = result
+  const { detail = result.error.message } = result
   // A failed `test` operation is not an error, because policies use it to skip a patch.
-  return /^testing value .* failed$/s.test(why) ? { value: object as unknown as Json } : { fault: `JSON Patch: ${why}` }
+  return /^testing value .* failed$/s.test(detail) ? { value: object as unknown as Json } : { error: `JSON Patch: ${detail}` }
 }

@@ -5,19 +5,23 @@ import { namespaceKind, type ValidatingAdmissionPolicyBinding } from '../../../k
 import type { ApiObject } from '../../../object/index.js'
 import { findEntry } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
-import type { Attributes, Named } from '../attributes.js'
-import { matched } from '../matching.js'
+import type { AdmissionAttributes, ResourceIdentity } from '../attributes.js'
+import { matchRequest } from '../matching.js'
 
-export type Match = ValidatingAdmissionPolicyBinding['spec']['matchResources']
+export type MatchResources = ValidatingAdmissionPolicyBinding['spec']['matchResources']
 
-export function isFor(reader: CacheReader, attributes: Attributes, match: Match): Flow<Named | undefined> {
+export function matchResources(
+  reader: CacheReader,
+  attributes: AdmissionAttributes,
+  match: MatchResources
+): Flow<ResourceIdentity | undefined> {
   const { resourceRules: rules = [], excludeResourceRules: excluded, matchPolicy, namespaceSelector, objectSelector } = match ?? {}
   const criteria = { rules: rules.length === 0 ? undefined : rules, excluded, matchPolicy, namespaceSelector, objectSelector }
-  return matched(reader, attributes, criteria)
+  return matchRequest(reader, attributes, criteria)
 }
 
 /** Returns undefined for cluster-scoped objects, including Namespaces. */
-export function* namespaceOf(reader: CacheReader, { namespace, asked }: Attributes): Flow<ApiObject | undefined> {
-  if (namespace === '' || (asked.resource.resource === 'namespaces' && asked.resource.group === '')) return undefined
+export function* findNamespaceObject(reader: CacheReader, { namespace, requested }: AdmissionAttributes): Flow<ApiObject | undefined> {
+  if (namespace === '' || (requested.resource.resource === 'namespaces' && requested.resource.group === '')) return undefined
   return (yield* findEntry(reader, namespaceKind, namespace))?.object()
 }

@@ -2,14 +2,14 @@
 // policy/validating/typechecking.go). Upstream does this asynchronously in a controller. The warnings do not affect how
 // the policy behaves.
 
-import { Environment, type RuleSchema, type Type, typeOfSchema, typeOfSchemas } from '../../../cel/index.js'
+import { AdmissionEnvironment, type RuleSchema, type Type, typeOfModel, typeOfSchema } from '../../../cel/index.js'
 import type { Kind, ValidatingAdmissionPolicy } from '../../../kinds/index.js'
-import type { Plugin, PluginContext } from '../plugin.js'
+import type { AdmissionPlugin, PluginContext } from '../plugin.js'
 
 const kindsMax = 10 // Upstream checks the same number of kinds.
 const none: readonly never[] = []
 
-export const policyTypes: Plugin = {
+export const policyTypes: AdmissionPlugin = {
   name: 'PolicyTypes',
   handles: [{ operations: ['CREATE', 'UPDATE'], group: 'admissionregistration.k8s.io', resources: ['validatingadmissionpolicies'] }],
   txnPart(context, { object }) {
@@ -30,22 +30,22 @@ interface Warning {
 
 function warningsOf(context: PluginContext, { spec }: ValidatingAdmissionPolicy): Warning[] {
   const { paramKind, variables = [], validations = [] } = spec
-  const ofParams = paramKind && context.catalogue.ofKind(paramKind.apiVersion ?? '', paramKind.kind ?? '')?.kind
-  const params = ofParams && typeOf(context, ofParams)
+  const paramsKind = paramKind && context.catalogue.ofKind(paramKind.apiVersion ?? '', paramKind.kind ?? '')?.kind
+  const params = paramsKind && typeOf(context, paramsKind)
   const environments = kindsOf(context, spec).flatMap(kind => {
     const object = typeOf(context, kind)
     if (object === undefined) return []
-    const environment = new Environment({ hasParams: paramKind !== undefined, object, ...(params !== undefined && { params }) })
+    const environment = new AdmissionEnvironment({ hasParams: paramKind !== undefined, object, ...(params !== undefined && { params }) })
     for (const { name = '', expression = '' } of variables) environment.define(name, expression)
     return [{ kind, environment }]
   })
   const check = (fieldRef: string, expression: string): Warning[] => {
-    const faults = environments.flatMap(({ kind: { group, version, kind }, environment }) => {
+    const typeErrors = environments.flatMap(({ kind: { group, version, kind }, environment }) => {
       const compiled = environment.compile(expression)
-      const place = `${group === '' ? version : `${group}/${version}`}, Kind=${kind}`
-      return typeof compiled === 'string' ? [`${place}: ${compiled.replace(/^compilation failed: /, '')}\n`] : []
+      const kindName = `${group === '' ? version : `${group}/${version}`}, Kind=${kind}`
+      return typeof compiled === 'string' ? [`${kindName}: ${compiled.replace(/^compilation failed: /, '')}\n`] : []
     })
-    return faults.length === 0 ? [] : [{ fieldRef, warning: faults.join('\n') }]
+    return typeErrors.length === 0 ? [] : [{ fieldRef, warning: typeErrors.join('\n') }]
   }
   return validations.flatMap(({ expression = '', messageExpression = '' }, index) => [
     ...check(`spec.validations[${index}].expression`, expression),
@@ -54,9 +54,9 @@ function warningsOf(context: PluginContext, { spec }: ValidatingAdmissionPolicy)
 }
 
 const typeOf = ({ schemas }: PluginContext, { schema, openApi, schemaName }: Kind): Type | undefined => {
-  if (schema === undefined) return typeOfSchemas(schemas, schemaName)
-  const stated = openApi?.()
-  return stated && typeOfSchema(stated as RuleSchema)
+  if (schema === undefined) return typeOfModel(schemas, schemaName)
+  const openApiSchema = openApi?.()
+  return openApiSchema && typeOfSchema(openApiSchema as RuleSchema)
 }
 
 /** Returns the kinds that the policy's rules list without wildcards. */

@@ -4,115 +4,124 @@
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { ValidatingAdmissionPolicyBinding } from '../../../kinds/index.js'
 import type { StatusError } from '../../../object/index.js'
-import { warn } from '../../request/call.js'
-import { type Attributes, attributesOf, isExempt, type Named } from '../attributes.js'
-import { evaluated, subjectOf } from '../expressions.js'
-import type { Admission, Plugin, PluginContext } from '../plugin.js'
-import { refusal } from '../refusal.js'
-import { shownTo } from '../webhooks/calling.js'
-import { type Objection, objectionsOf } from './judging.js'
-import { kindFault, parametersOf } from './parameters.js'
-import { type BoundPolicy, type Policy, policiesOf } from './policy.js'
-import { isFor, namespaceOf } from './scope.js'
+import { addWarnings } from '../../request/call.js'
+import { type AdmissionAttributes, attributesOf, isExempt, type ResourceIdentity } from '../attributes.js'
+import { evaluateWithAuthorizer, subjectOf } from '../expressions.js'
+import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
+import { admissionForbidden } from '../refusal.js'
+import { convertObjects } from '../webhooks/calling.js'
+import { evaluatePolicy, type PolicyViolation } from './judging.js'
+import { checkParamKind, collectParams } from './parameters.js'
+import { type BoundPolicy, type CompiledValidatingPolicy, policiesOf } from './policy.js'
+import { findNamespaceObject, matchResources } from './scope.js'
 
 type Binding = ValidatingAdmissionPolicyBinding
 
-export const validatingPolicies: Plugin = {
+export const validatingPolicies: AdmissionPlugin = {
   name: 'ValidatingAdmissionPolicy',
   handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'], resources: ['**'] }],
   validate(context, admission) {
     const policies = policiesOf(context)
     if (policies.length === 0) return undefined
     const attributes = attributesOf(admission)
-    return isExempt(attributes) ? undefined : judge(context, attributes, policies)
+    return isExempt(attributes) ? undefined : enforcePolicies(context, attributes, policies)
   }
 }
 
 const failureKey = 'validation.policy.admission.k8s.io/validation_failure'
 const auditedFailuresMax = 50
 
-function* judge(context: PluginContext, attributes: Attributes, policies: readonly BoundPolicy[]): Flow<void> {
-  let first: StatusError | undefined
+function* enforcePolicies(context: PluginContext, attributes: AdmissionAttributes, policies: readonly BoundPolicy[]): Flow<void> {
+  let firstRejection: StatusError | undefined
   const failures: object[] = []
   const failuresMax = context.gates.has('AuditsAllPolicyFailures') ? auditedFailuresMax : 1
   for (const { policy, bindings } of policies) {
-    const named = yield* isFor(context, attributes, policy.spec.matchConstraints)
-    if (named === undefined) continue
-    const fault = kindFault(context, policy.spec.paramKind)
-    if (fault !== undefined) {
-      const message = `failed to configure policy: ${fault}`
-      if (policy.spec.failurePolicy !== 'Ignore') first ??= refusalOf(attributes.admission, policy, undefined, { message })
+    const identity = yield* matchResources(context, attributes, policy.spec.matchConstraints)
+    if (identity === undefined) continue
+    const problem = checkParamKind(context, policy.spec.paramKind)
+    if (problem !== undefined) {
+      const message = `failed to configure policy: ${problem}`
+      if (policy.spec.failurePolicy !== 'Ignore') firstRejection ??= policyDeniedError(attributes.admission, policy, undefined, { message })
       continue
     }
-    const noted = new Map<string, Set<string>>() // Different bindings may produce different values for the same audit annotation.
+    const auditValues = new Map<string, Set<string>>() // Different bindings may produce different values for the same audit annotation.
     for (const binding of bindings) {
-      if (binding.spec.matchResources !== undefined && !(yield* isFor(context, attributes, binding.spec.matchResources))) continue
-      const objections = yield* objectionsTo(context, attributes, named, policy, binding, noted)
+      if (binding.spec.matchResources !== undefined && !(yield* matchResources(context, attributes, binding.spec.matchResources))) continue
+      const violations = yield* evaluateBinding(context, attributes, identity, policy, binding, auditValues)
       const { validationActions: actions = [] } = binding.spec
-      for (const objection of objections) {
-        if (actions.includes('Audit') && failures.length < failuresMax) failures.push(failureOf(binding, objection))
-        if (actions.includes('Warn')) warn(attributes.admission.call, [warningOf(policy, binding, objection)])
+      for (const violation of violations) {
+        if (actions.includes('Audit') && failures.length < failuresMax) failures.push(failureOf(binding, violation))
+        if (actions.includes('Warn')) addWarnings(attributes.admission.call, [warningOf(policy, binding, violation)])
         // A misconfigured binding rejects the request, regardless of its validation actions.
-        if (actions.includes('Deny') || objection.isOfBinding) first ??= refusalOf(attributes.admission, policy, binding, objection)
+        if (actions.includes('Deny') || violation.isConfigurationError)
+          firstRejection ??= policyDeniedError(attributes.admission, policy, binding, violation)
       }
     }
-    for (const [key, values] of noted) attributes.admission.call.audited?.annotate(`${policy.name}/${key}`, [...values].join(', '))
+    for (const [key, values] of auditValues)
+      attributes.admission.call.auditRecord?.annotate(`${policy.name}/${key}`, [...values].join(', '))
   }
-  if (failures.length > 0) attributes.admission.call.audited?.annotate(failureKey, JSON.stringify(failures))
-  if (first !== undefined) throw first
+  if (failures.length > 0) attributes.admission.call.auditRecord?.annotate(failureKey, JSON.stringify(failures))
+  if (firstRejection !== undefined) throw firstRejection
 }
 
-interface Found extends Objection {
-  readonly isOfBinding?: true
+interface BindingViolation extends PolicyViolation {
+  readonly isConfigurationError?: true
 }
 
-function* objectionsTo(
+function* evaluateBinding(
   context: PluginContext,
-  attributes: Attributes,
-  named: Named,
-  policy: Policy,
+  attributes: AdmissionAttributes,
+  identity: ResourceIdentity,
+  policy: CompiledValidatingPolicy,
   { spec: { paramRef } }: Binding,
-  noted: Map<string, Set<string>>
-): Flow<readonly Found[]> {
-  const parameters = yield* parametersOf(context, policy.spec.paramKind, paramRef, attributes.namespace)
+  auditValues: Map<string, Set<string>>
+): Flow<readonly BindingViolation[]> {
+  const parameters = yield* collectParams(context, policy.spec.paramKind, paramRef, attributes.namespace)
   if (typeof parameters === 'string') {
-    return policy.spec.failurePolicy === 'Ignore' ? [] : [{ message: `failed to configure binding: ${parameters}`, isOfBinding: true }]
+    return policy.spec.failurePolicy === 'Ignore'
+      ? []
+      : [{ message: `failed to configure binding: ${parameters}`, isConfigurationError: true }]
   }
   if (parameters.length === 0) return []
-  const subject = subjectOf(attributes, named, yield* shownTo(context, attributes, named))
-  const namespaceObject = yield* namespaceOf(context, attributes)
-  const found: Found[] = []
+  const subject = subjectOf(attributes, identity, yield* convertObjects(context, attributes, identity))
+  const namespaceObject = yield* findNamespaceObject(context, attributes)
+  const found: BindingViolation[] = []
   for (const params of parameters) {
-    const { objections, notes } = yield* evaluated(context, attributes, { ...subject, namespaceObject, params }, one => {
-      const notes: [string, string][] = []
-      return { objections: objectionsOf(policy, one, (key, value) => notes.push([key, value])), notes }
-    })
-    found.push(...objections)
-    for (const [key, value] of notes) noted.set(key, (noted.get(key) ?? new Set()).add(value))
+    const { violations, annotations } = yield* evaluateWithAuthorizer(
+      context,
+      attributes,
+      { ...subject, namespaceObject, params },
+      fullSubject => {
+        const annotations: [string, string][] = []
+        return { violations: evaluatePolicy(policy, fullSubject, (key, value) => annotations.push([key, value])), annotations }
+      }
+    )
+    found.push(...violations)
+    for (const [key, value] of annotations) auditValues.set(key, (auditValues.get(key) ?? new Set()).add(value))
   }
   return found
 }
 
-function failureOf({ metadata, spec }: Binding, { message, index = 0 }: Objection): object {
+function failureOf({ metadata, spec }: Binding, { message, index = 0 }: PolicyViolation): object {
   const { policyName: policy, validationActions } = spec
   return { message, policy, binding: metadata.name, expressionIndex: index, validationActions }
 }
 
-const warningOf = ({ name }: Policy, { metadata }: Binding, { message }: Objection): string =>
+const warningOf = ({ name }: CompiledValidatingPolicy, { metadata }: Binding, { message }: PolicyViolation): string =>
   `Validation failed for ValidatingAdmissionPolicy '${name}' with binding '${metadata.name}': ${message}`
 
-const codes: Readonly<Record<string, number>> = { Forbidden: 403, Unauthorized: 401, RequestEntityTooLarge: 413 }
+const statusCodeByReason: Readonly<Record<string, number>> = { Forbidden: 403, Unauthorized: 401, RequestEntityTooLarge: 413 }
 
-function refusalOf(
+function policyDeniedError(
   admission: Admission,
-  { name }: Policy,
+  { name }: CompiledValidatingPolicy,
   binding: Binding | undefined,
-  { message, reason = 'Invalid' }: Objection
+  { message, reason = 'Invalid' }: PolicyViolation
 ): StatusError {
   const bound = binding === undefined ? '' : ` with binding '${binding.metadata.name}'`
-  const why = `ValidatingAdmissionPolicy '${name}'${bound} denied request: ${message}`
-  const error = refusal(admission, why)
+  const denial = `ValidatingAdmissionPolicy '${name}'${bound} denied request: ${message}`
+  const error = admissionForbidden(admission, denial)
   const { status } = error
-  Object.assign(status, { reason, code: codes[reason] ?? 422, details: { ...status.details, causes: [{ message: why }] } })
+  Object.assign(status, { reason, code: statusCodeByReason[reason] ?? 422, details: { ...status.details, causes: [{ message: denial }] } })
   return error
 }

@@ -3,7 +3,7 @@
 
 import { familyOf } from '../../../../runtime/std/index.js'
 import { type IPAddress, ipAddressKind, type Service, type ServiceCIDR, serviceCIDRKind } from '../../../kinds/index.js'
-import { firstServiceRange } from '../../../names/index.js'
+import { defaultServiceCidrName } from '../../../names/index.js'
 import { formatTime, isBeingDeleted, isConditionTrue } from '../../../object/index.js'
 import { makeUid } from '../../resources/uid.js'
 import { entriesOf } from '../../storage/lookup.js'
@@ -35,17 +35,18 @@ export const familiesOf = ({ ranges }: PluginContext): readonly string[] => rang
  */
 export function readyRanges(context: PluginContext): readonly Cidr[] {
   const ranges = entriesOf(context, serviceCIDRKind).map(entry => entry.object() as ServiceCIDR)
-  const own = context.ranges.serviceCidrs
-  const isGoing = ranges.some(
-    range => range.metadata.name === firstServiceRange && isBeingDeleted(range) && range.spec.cidrs?.join() === own.join()
+  const configured = context.ranges.serviceCidrs
+  const isDefaultTerminating = ranges.some(
+    range => range.metadata.name === defaultServiceCidrName && isBeingDeleted(range) && range.spec.cidrs?.join() === configured.join()
   )
   const others = ranges
     .filter(
-      range => range.metadata.name !== firstServiceRange && !isBeingDeleted(range) && isConditionTrue(range.status?.conditions, 'Ready')
+      range =>
+        range.metadata.name !== defaultServiceCidrName && !isBeingDeleted(range) && isConditionTrue(range.status?.conditions, 'Ready')
     )
     .flatMap(({ spec }) => spec.cidrs ?? [])
     .filter(range => familiesOf(context).includes(familyOf(range)))
-  return [...(isGoing ? [] : own), ...others].map(parseCidr).filter(({ size }) => size >= sizeMin)
+  return [...(isDefaultTerminating ? [] : configured), ...others].map(parseCidr).filter(({ size }) => size >= sizeMin)
 }
 
 export const isAddressTaken = ({ cache }: CacheReader, address: string): boolean =>
@@ -56,7 +57,7 @@ export const serviceReference = ({ metadata: { namespace = '', name = '' } }: Se
 })
 
 /** Returns the stored form of an IPAddress that belongs to the Service. */
-export function encodedAddress({ ctx, cache }: PluginContext, key: string, service: Service): Uint8Array {
+export function encodeIpAddress({ ctx, cache }: PluginContext, key: string, service: Service): Uint8Array {
   const address: IPAddress = {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'IPAddress',

@@ -8,64 +8,64 @@
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { familyOf, formatIp, integerBelow, parseIp } from '../../../../runtime/std/index.js'
 import type { StoreOp } from '../../../../store/storage/index.js'
-import { type Service, settleFamilies } from '../../../kinds/index.js'
+import { initIpFamilies, type Service } from '../../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, type FieldError, field } from '../../../object/index.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
-import type { Admission, Plugin, PluginContext, TxnPart } from '../plugin.js'
-import { addressPrefix, encodedAddress, familiesOf, isAddressTaken, readyRanges } from './addresses.js'
+import type { Admission, AdmissionPlugin, PluginContext, TxnPart } from '../plugin.js'
+import { addressPrefix, encodeIpAddress, familiesOf, isAddressTaken, readyRanges } from './addresses.js'
 import { addressAt, type Cidr } from './cidr.js'
 import { portsOf, portsTxnPart, takenPorts } from './node-ports.js'
 
-export const serviceAllocation: Plugin = {
+export const serviceAllocation: AdmissionPlugin = {
   name: 'ServiceAllocation',
   handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], group: '', resources: ['services'] }],
-  allocate: (context, { object, old }) => allocated(context, object as Service, old as Service | undefined),
-  txnPart: changes
+  allocate: (context, { object, old }) => allocateService(context, object as Service, old as Service | undefined),
+  txnPart: allocationTxnPart
 }
 
-const guesses = 64
+const randomTriesMax = 64
 // Upstream leaves the lower part of a range to addresses chosen by hand (KEP-3070, KEP-3668).
 const staticAddressesMax = 256
 const staticPortsMax = 128
 
 /** The servers whose last Service transaction failed. Their cache may be missing recent allocations. */
-const behind = new WeakSet<PluginContext>()
+const staleCaches = new WeakSet<PluginContext>()
 
 /** Returns a copy of the Service with its IPs and ports set. Throws if a requested value is unavailable. */
-function* allocated(context: PluginContext, asked: Service, old: Service | undefined): Flow<Service> {
-  const service = cloneJson(asked) // Work on a copy, so that values picked in one attempt do not count as requested in the next.
+function* allocateService(context: PluginContext, requested: Service, old: Service | undefined): Flow<Service> {
+  const service = cloneJson(requested) // Work on a copy, so that values picked in one attempt do not count as requested in the next.
   // Let the cache catch up first, because the Service that held a requested value may have just been deleted.
-  if (behind.delete(context) || demandFault(context, service, old) !== undefined) {
+  if (staleCaches.delete(context) || checkRequestedValues(context, service, old) !== undefined) {
     yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
-    const fault = demandFault(context, service, old)
-    if (fault !== undefined) throw invalid(service, fault)
+    const fieldError = checkRequestedValues(context, service, old)
+    if (fieldError !== undefined) throw invalid(service, fieldError)
   }
-  const unable = settleFamilies(service, old?.spec, familiesOf(context))
-  if (unable.length > 0) throw invalid(service, ...unable)
+  const familyErrors = initIpFamilies(service, old?.spec, familiesOf(context))
+  if (familyErrors.length > 0) throw invalid(service, ...familyErrors)
   assignAddresses(context, service)
   assignPorts(context, service)
   return service
 }
 
 /** If the transaction finds a value already allocated, the next attempt picks another or rejects the request. */
-function* changes(context: PluginContext, { object, old, dryRun }: Admission): Flow<TxnPart> {
+function* allocationTxnPart(context: PluginContext, { object, old, dryRun }: Admission): Flow<TxnPart> {
   const service = object as Service | undefined
   const [before, after] = [keysOf(old as Service | undefined), keysOf(service)]
   const keys = [...after].filter(key => !before.has(key))
-  const had = portsOf(old as Service | undefined)
-  const ports = [...portsOf(service)].filter(port => !had.has(port))
-  const ofPorts = ports.length === 0 || dryRun ? undefined : yield* portsTxnPart(context, ports)
+  const oldPorts = portsOf(old as Service | undefined)
+  const ports = [...portsOf(service)].filter(port => !oldPorts.has(port))
+  const portsPart = ports.length === 0 || dryRun ? undefined : yield* portsTxnPart(context, ports)
   return {
     keys: [],
-    compares: [...keys.map(key => ({ key, target: 'create', result: 'equal', operand: 0 }) as const), ...(ofPorts?.compares ?? [])],
+    compares: [...keys.map(key => ({ key, target: 'create', result: 'equal', operand: 0 }) as const), ...(portsPart?.compares ?? [])],
     ops: [
-      ...keys.map((key): StoreOp => ({ type: 'put', key, value: encodedAddress(context, key, service as Service) })),
+      ...keys.map((key): StoreOp => ({ type: 'put', key, value: encodeIpAddress(context, key, service as Service) })),
       ...[...before].filter(key => !after.has(key)).map((key): StoreOp => ({ type: 'delete', key })),
-      ...(ofPorts?.ops ?? [])
+      ...(portsPart?.ops ?? [])
     ],
-    settled(revision) {
-      ofPorts?.settled?.(revision)
-      if (revision === undefined) behind.add(context)
+    onSettled(revision) {
+      portsPart?.onSettled?.(revision)
+      if (revision === undefined) staleCaches.add(context)
     }
   }
 }
@@ -87,27 +87,28 @@ const addressesOf = (service: Service | undefined): readonly string[] =>
 const keysOf = (service: Service | undefined): ReadonlySet<string> => new Set(addressesOf(service).map(keyOfAddress))
 
 /** Returns an error if a newly requested address or port is unavailable according to the cache. */
-function demandFault(context: PluginContext, service: Service, old: Service | undefined): FieldError | undefined {
+function checkRequestedValues(context: PluginContext, service: Service, old: Service | undefined): FieldError | undefined {
   const before = keysOf(old)
   for (const ip of addressesOf(service)) {
     const key = keyOfAddress(ip)
     if (before.has(key)) continue
-    const refuse = (why: string): FieldError =>
-      field.invalid('spec.clusterIPs', addressesOf(service), `failed to allocate IP ${ip}: ${why}`)
-    if (!readyRanges(context).some(range => range.contains(ip))) return refuse('the provided network does not match the current range')
-    if (isAddressTaken(context, key.slice(addressPrefix.length))) return refuse('provided IP is already allocated')
+    const allocationError = (reason: string): FieldError =>
+      field.invalid('spec.clusterIPs', addressesOf(service), `failed to allocate IP ${ip}: ${reason}`)
+    if (!readyRanges(context).some(range => range.contains(ip)))
+      return allocationError('the provided network does not match the current range')
+    if (isAddressTaken(context, key.slice(addressPrefix.length))) return allocationError('provided IP is already allocated')
   }
-  const had = portsOf(old)
-  const wanted = [...portsOf(service)].filter(port => !had.has(port))
-  if (wanted.length === 0) return undefined
+  const oldPorts = portsOf(old)
+  const newPorts = [...portsOf(service)].filter(port => !oldPorts.has(port))
+  if (newPorts.length === 0) return undefined
   const { nodePortFirst: first, nodePortLast: last } = context.ranges
   const taken = takenPorts(context)
-  const port = wanted.find(one => one < first || one > last || taken.has(one))
+  const port = newPorts.find(candidate => candidate < first || candidate > last || taken.has(candidate))
   if (port === undefined) return undefined
-  const why = taken.has(port) ? 'is already allocated' : `is not in the valid range. The range of valid ports is ${first}-${last}`
+  const reason = taken.has(port) ? 'is already allocated' : `is not in the valid range. The range of valid ports is ${first}-${last}`
   const index = (service.spec.ports ?? []).findIndex(({ nodePort }) => nodePort === port)
-  if (index < 0) throw errors.internalError(`failed to allocate requested HealthCheck NodePort ${port}: provided port ${why}`)
-  return field.invalid(`spec.ports[${index}].nodePort`, port, `provided port ${why}`)
+  if (index < 0) throw errors.internalError(`failed to allocate requested HealthCheck NodePort ${port}: provided port ${reason}`)
+  return field.invalid(`spec.ports[${index}].nodePort`, port, `provided port ${reason}`)
 }
 
 /** Assigns an address for each of the Service's IP families that does not already have one. */
@@ -118,26 +119,26 @@ function assignAddresses(context: PluginContext, service: Service): void {
     spec.clusterIPs = ['None']
     return
   }
-  const given = spec.clusterIPs ?? (spec.clusterIP ? [spec.clusterIP] : [])
-  const families = spec.ipFamilies ?? (given.length > 0 ? given.map(familyOf) : familiesOf(context).slice(0, 1))
-  const addresses = families.map((family, index) => given[index] || addressOf(context, service, family))
+  const specified = spec.clusterIPs ?? (spec.clusterIP ? [spec.clusterIP] : [])
+  const families = spec.ipFamilies ?? (specified.length > 0 ? specified.map(familyOf) : familiesOf(context).slice(0, 1))
+  const addresses = families.map((family, index) => specified[index] || pickAddress(context, service, family))
   spec.clusterIPs = addresses
   spec.clusterIP = addresses[0] ?? ''
 }
 
-function addressOf(context: PluginContext, { metadata }: Service, family: string): string {
+function pickAddress(context: PluginContext, { metadata }: Service, family: string): string {
   for (const range of readyRanges(context)) {
     const address = range.family === family ? freeAddress(context, range) : undefined
     if (address !== undefined) return address
   }
-  const whose = context.gates.has('AllocationErrorNamesService') ? ` for Service "${metadata.name}"` : ''
-  throw errors.internalError(`failed to allocate a serviceIP${whose}: range is full`)
+  const serviceSuffix = context.gates.has('AllocationErrorNamesService') ? ` for Service "${metadata.name}"` : ''
+  throw errors.internalError(`failed to allocate a serviceIP${serviceSuffix}: range is full`)
 }
 
 function freeAddress(context: PluginContext, range: Cidr): string | undefined {
   const last = range.size - 2
   const reserved = Math.min(staticAddressesMax, Math.max(16, range.size >>> 4))
-  const index = pick(context, 1, Math.min(reserved, last), last, at => !isAddressTaken(context, addressAt(range, at)))
+  const index = pick(context, 1, Math.min(reserved, last), last, offset => !isAddressTaken(context, addressAt(range, offset)))
   return index === undefined ? undefined : addressAt(range, index)
 }
 
@@ -168,7 +169,7 @@ function assignPorts(context: PluginContext, service: Service): void {
 
 /** Picks a free value. It first tries random values in the upper part of the range, and then scans the whole range downwards. */
 function pick(context: PluginContext, first: number, upper: number, last: number, isFree: (index: number) => boolean): number | undefined {
-  for (let guess = 0; guess < guesses; guess++) {
+  for (let guess = 0; guess < randomTriesMax; guess++) {
     const index = upper + integerBelow(() => context.ctx.random(), last - upper + 1)
     if (isFree(index)) return index
   }
@@ -176,5 +177,5 @@ function pick(context: PluginContext, first: number, upper: number, last: number
   return undefined
 }
 
-const invalid = (object: ApiObject, ...faults: readonly FieldError[]) =>
-  errors.invalid({ group: '', kind: 'Service' }, object.metadata.name ?? '', faults)
+const invalid = (object: ApiObject, ...fieldErrors: readonly FieldError[]) =>
+  errors.invalid({ group: '', kind: 'Service' }, object.metadata.name ?? '', fieldErrors)

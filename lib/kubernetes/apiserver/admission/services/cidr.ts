@@ -1,6 +1,6 @@
 // Parses the CIDR ranges from which Service IPs are allocated.
 
-import { formatIp, type IpRange, ipAt, isFour, isInRange, isSame, parseIp, parseIpRange } from '../../../../runtime/std/index.js'
+import { formatIp, type IpRange, ipAt, isInRange, isIpv4, isSameIp, parseIp, parseIpRange } from '../../../../runtime/std/index.js'
 
 export interface Cidr extends IpRange {
   readonly family: 'IPv4' | 'IPv6'
@@ -15,7 +15,7 @@ const indexBits = 32
 export function parseCidr(text: string): Cidr {
   const range = parseIpRange(text)
   if (range === undefined) throw new Error(`not a range of addresses: ${text}`)
-  const family = isFour(range.first) ? 'IPv4' : 'IPv6'
+  const family = isIpv4(range.first) ? 'IPv4' : 'IPv6'
   const size = 2 ** Math.min(indexBits, 128 - range.bits)
   // The first address is reserved for the network, and in IPv4 the last is the broadcast address.
   const last = ipAt(range, size - 1)
@@ -23,9 +23,9 @@ export function parseCidr(text: string): Cidr {
     ...range,
     family,
     size,
-    contains: other => {
-      const ip = parseIp(other)
-      return ip !== undefined && isInRange(range, ip) && !isSame(ip, range.first) && !(family === 'IPv4' && isSame(ip, last))
+    contains: address => {
+      const ip = parseIp(address)
+      return ip !== undefined && isInRange(range, ip) && !isSameIp(ip, range.first) && !(family === 'IPv4' && isSameIp(ip, last))
     }
   }
 }

@@ -5,9 +5,9 @@
 import { endpointsKind } from '../../../kinds/index.js'
 import { keyOf } from '../../resources/catalogue.js'
 import { decideDeletion } from '../../resources/deletion-rules.js'
-import type { Plugin } from '../plugin.js'
+import type { AdmissionPlugin } from '../plugin.js'
 
-export const serviceEndpoints: Plugin = {
+export const serviceEndpoints: AdmissionPlugin = {
   name: 'ServiceEndpoints',
   handles: [{ operations: ['DELETE'], group: '', resources: ['services'] }],
   txnPart({ catalogue, cache, ctx, gates }, { call: { target }, old }) {

@@ -6,7 +6,7 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { type Service, serviceKind } from '../../../kinds/index.js'
-import { entriesOf, oncePerEntry } from '../../storage/lookup.js'
+import { entriesOf, memoizePerEntry } from '../../storage/lookup.js'
 import type { PluginContext, TxnPart } from '../plugin.js'
 
 /** The key differs from `servicenodeports`, which a kube-apiserver on the same etcd would read as its own. */
@@ -18,7 +18,7 @@ export function portsOf(service: Service | undefined): ReadonlySet<number> {
   return new Set([...ports.map(({ nodePort }) => nodePort), healthCheckNodePort].flatMap(port => port || []))
 }
 
-const portsOfEntry = oncePerEntry(entry => [...portsOf(entry.object() as Service)])
+const portsOfEntry = memoizePerEntry(entry => [...portsOf(entry.object() as Service)])
 
 /** Returns the allocated ports according to the cache. */
 export function takenPorts(context: PluginContext): ReadonlySet<number> {
@@ -30,7 +30,7 @@ export function takenPorts(context: PluginContext): ReadonlySet<number> {
 /** Allocations are serialized, because only one of several concurrent transactions could succeed. */
 export function* portsTxnPart(context: PluginContext, ports: readonly number[]): Flow<TxnPart> {
   const { keyedQueue, cache } = context
-  const ticket = yield* keyedQueue.take('node ports')
+  const ticket = yield* keyedQueue.acquire('node ports')
   const taken = takenPorts(context)
   // If a port was allocated after we picked it, use a comparison that always fails, so that the next attempt picks again.
   const operand = ports.some(port => taken.has(port)) ? 0 : cache.revision + 1
@@ -38,6 +38,6 @@ export function* portsTxnPart(context: PluginContext, ports: readonly number[]):
     keys: [],
     compares: [{ key, target: 'mod', result: 'less', operand }],
     ops: [{ type: 'put', key, value }],
-    settled: revision => keyedQueue.leave(ticket, revision ?? Number.POSITIVE_INFINITY)
+    onSettled: revision => keyedQueue.release(ticket, revision ?? Number.POSITIVE_INFINITY)
   }
 }

@@ -16,118 +16,125 @@ import {
   StatusError,
   writeJson
 } from '../../../object/index.js'
-import { shownAs } from '../../request/conversion.js'
-import { checkObject, type Expected, expectedOf } from '../../request/decoding.js'
-import { type Attributes, attributesOf, type Named } from '../attributes.js'
-import type { Plugin, PluginContext } from '../plugin.js'
-import { ask, type Hook, hooksOf, invocationOf, mayBeAsked, shownTo } from './calling.js'
-import type { Judgement } from './review.js'
+import { convertObject } from '../../request/conversion.js'
+import { checkObject, type ExpectedType, expectedTypeOf } from '../../request/decoding.js'
+import { type AdmissionAttributes, attributesOf, type ResourceIdentity } from '../attributes.js'
+import type { AdmissionPlugin, PluginContext } from '../plugin.js'
+import { type CompiledWebhook, convertObjects, hooksOf, invocationOf, invokeWebhook, isSubjectToWebhooks } from './calling.js'
+import type { WebhookResponse } from './review.js'
 
 /** The state that is carried from the first round of admission to the second. */
-interface Round {
-  readonly asked: Set<string>
+interface ReinvocationState {
+  readonly invoked: Set<string>
   /** The ids of the webhooks to call again. */
-  readonly wanted: Set<string>
+  readonly toReinvoke: Set<string>
   output: string
 }
 
-const rounds = new WeakMap<ApiObject, Round>()
+const rounds = new WeakMap<ApiObject, ReinvocationState>()
 
-export const mutatingWebhooks: Plugin = {
+export const mutatingWebhooks: AdmissionPlugin = {
   name: 'MutatingAdmissionWebhook',
   handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'], resources: ['**'] }],
   admit(context, admission) {
     const hooks = hooksOf<MutatingWebhook>(context, mutatingWebhookConfigurationKind)
     if (hooks.length === 0) return undefined
     const attributes = attributesOf(admission)
-    return mayBeAsked(attributes) ? askEach(context, attributes, hooks) : undefined
+    return isSubjectToWebhooks(attributes) ? invokeInOrder(context, attributes, hooks) : undefined
   }
 }
 
-function* askEach(context: PluginContext, attributes: Attributes, hooks: readonly Hook<MutatingWebhook>[]): Flow<'again' | undefined> {
+function* invokeInOrder(
+  context: PluginContext,
+  attributes: AdmissionAttributes,
+  hooks: readonly CompiledWebhook<MutatingWebhook>[]
+): Flow<'again' | undefined> {
   const { object } = attributes.admission
-  const before = object === undefined ? undefined : rounds.get(object)
-  const round = before ?? { asked: new Set(), wanted: new Set(), output: '' }
-  const needAll = (): void => {
-    for (const id of round.asked) round.wanted.add(id)
-    round.asked.clear()
+  const firstRound = object === undefined ? undefined : rounds.get(object)
+  const round = firstRound ?? { invoked: new Set(), toReinvoke: new Set(), output: '' }
+  const scheduleReinvocation = (): void => {
+    for (const id of round.invoked) round.toReinvoke.add(id)
+    round.invoked.clear()
   }
-  if (before !== undefined && writeJson(object) !== before.output) needAll()
+  if (firstRound !== undefined && writeJson(object) !== firstRound.output) scheduleReinvocation()
   let isChanged = false
   for (const [index, hook] of hooks.entries()) {
     const invocation = yield* invocationOf(context, attributes, hook)
-    if (invocation === undefined || (before !== undefined && !round.wanted.has(hook.id))) continue
-    const shown = yield* shownTo(context, attributes, invocation.named)
-    const said = yield* ask(context, attributes, invocation, shown, true)
-    const place = `round_${before === undefined ? 0 : 1}_index_${index}`
-    const isOther = said?.patch !== undefined && (yield* patched(context, attributes, invocation.named, shown.object, said.patch, hook))
-    note(attributes, hook, place, said, isOther)
-    if (isOther) {
+    if (invocation === undefined || (firstRound !== undefined && !round.toReinvoke.has(hook.id))) continue
+    const converted = yield* convertObjects(context, attributes, invocation.identity)
+    const response = yield* invokeWebhook(context, attributes, invocation, converted, true)
+    const keySuffix = `round_${firstRound === undefined ? 0 : 1}_index_${index}`
+    const didMutate =
+      response?.patch !== undefined && (yield* applyPatch(context, attributes, invocation.identity, converted.object, response.patch, hook))
+    addAuditAnnotations(attributes, hook, keySuffix, response, didMutate)
+    if (didMutate) {
       isChanged = true
-      needAll()
+      scheduleReinvocation()
     }
-    if (hook.webhook.reinvocationPolicy === 'IfNeeded') round.asked.add(hook.id)
+    if (hook.webhook.reinvocationPolicy === 'IfNeeded') round.invoked.add(hook.id)
   }
   if (object !== undefined) rounds.set(object, { ...round, output: writeJson(object) })
-  return isChanged && before === undefined ? 'again' : undefined
+  return isChanged && firstRound === undefined ? 'again' : undefined
 }
 
 /** Records the outcome of the call and its patch as audit annotations. */
-function note(
-  { admission }: Attributes,
-  { configuration, webhook: { name = '' } }: Hook,
-  place: string,
-  said: Judgement | undefined,
+function addAuditAnnotations(
+  { admission }: AdmissionAttributes,
+  { configuration, webhook: { name = '' } }: CompiledWebhook,
+  keySuffix: string,
+  response: WebhookResponse | undefined,
   mutated: boolean
 ): void {
-  const { audited } = admission.call
-  if (audited === undefined) return
-  const key = `mutation.webhook.admission.k8s.io/${place}`
-  if (said === undefined) audited.annotate(`failed-open.${key}`, name)
-  audited.annotate(key, JSON.stringify({ configuration, webhook: name, mutated }))
-  if (said?.patch === undefined || !audited.wants('Request')) return
-  const patch = { configuration, webhook: name, patch: said.patch, patchType: 'JSONPatch' }
-  audited.annotate(`patch.webhook.admission.k8s.io/${place}`, writeJson(patch))
+  const { auditRecord } = admission.call
+  if (auditRecord === undefined) return
+  const key = `mutation.webhook.admission.k8s.io/${keySuffix}`
+  if (response === undefined) auditRecord.annotate(`failed-open.${key}`, name)
+  auditRecord.annotate(key, JSON.stringify({ configuration, webhook: name, mutated }))
+  if (response?.patch === undefined || !auditRecord.isLevelAtLeast('Request')) return
+  const patch = { configuration, webhook: name, patch: response.patch, patchType: 'JSONPatch' }
+  auditRecord.annotate(`patch.webhook.admission.k8s.io/${keySuffix}`, writeJson(patch))
 }
 
 /** Returns true if the object changed. */
-function* patched(
+function* applyPatch(
   context: PluginContext,
-  attributes: Attributes,
-  named: Named,
-  shown: ApiObject | undefined,
+  attributes: AdmissionAttributes,
+  identity: ResourceIdentity,
+  converted: ApiObject | undefined,
   patch: Json[],
-  { webhook: { name = '' } }: Hook
+  { webhook: { name = '' } }: CompiledWebhook
 ): Flow<boolean> {
   const { object } = attributes.admission
-  if (object === undefined || shown === undefined) {
-    const why = `admission webhook ${JSON.stringify(name)} attempted to modify the object, which is not supported for this operation`
-    throw errors.internalError(why)
+  if (object === undefined || converted === undefined) {
+    const message = `admission webhook ${JSON.stringify(name)} attempted to modify the object, which is not supported for this operation`
+    throw errors.internalError(message)
   }
-  const result = applyJsonPatch(shown as unknown as Json, patch)
-  if (!result.ok) throw errors.internalError(result.why ?? result.error.message)
-  return yield* replaced(context, attributes, named, result.value)
+  const result = applyJsonPatch(converted as unknown as Json, patch)
+  if (!result.ok) throw errors.internalError(result.detail ?? result.error.message)
+  return yield* replaceObject(context, attributes, identity, result.value)
 }
 
 /** Replaces the request's object in place with `value`, which is in the matched version. Returns true if the object changed. */
-export function* replaced(
+export function* replaceObject(
   context: PluginContext,
-  { admission, asked, subresource }: Attributes,
-  { view, kind }: Named,
+  { admission, requested, subresource }: AdmissionAttributes,
+  { view, kind }: ResourceIdentity,
   value: Json
 ): Flow<boolean> {
   const object = admission.object as ApiObject
-  const isWhole = subresource === '' || object.kind === asked.view.kind.kind
-  const made = isWhole ? decoded(context, expectedOf(view.kind), value) : decodedPart(context, kind, value, object)
-  if (isWhole) view.kind.defaults(made)
-  const next = isWhole ? yield* shownAs(context, made, view, asked.view) : made
+  const isMainKind = subresource === '' || object.kind === requested.view.kind.kind
+  const mutated = isMainKind
+    ? decodeObject(context, expectedTypeOf(view.kind), value)
+    : decodeSubresourceObject(context, kind, value, object)
+  if (isMainKind) view.kind.defaults(mutated)
+  const next = isMainKind ? yield* convertObject(context, mutated, view, requested.view) : mutated
   if (deepEqual(next, object)) return false
   replaceMembers(object, next)
   return true
 }
 
 /** Decodes the value as if a client had sent it, which drops unknown fields. */
-function decoded(context: PluginContext, expected: Expected, value: Json): ApiObject {
+function decodeObject(context: PluginContext, expected: ExpectedType, value: Json): ApiObject {
   try {
     return checkObject(cloneJson(value), expected, 'Ignore', context.decoders, [])
   } catch (error) {
@@ -136,8 +143,13 @@ function decoded(context: PluginContext, expected: Expected, value: Json): ApiOb
 }
 
 /** Decodes the object of a subresource. Connect options have no metadata, so none is added to them. */
-function decodedPart(context: PluginContext, { group, version, kind }: Named['kind'], value: Json, before: Partial<ApiObject>): ApiObject {
+function decodeSubresourceObject(
+  context: PluginContext,
+  { group, version, kind }: ResourceIdentity['kind'],
+  value: Json,
+  original: Partial<ApiObject>
+): ApiObject {
   const schemaName = `io.k8s.api.${group.split('.', 1)[0] || 'core'}.${version}.${kind}`
-  const { metadata, ...rest } = decoded(context, { apiVersion: apiVersionOf({ group, version }), kind, schemaName }, value)
-  return (before.metadata === undefined ? rest : { ...rest, metadata }) as ApiObject
+  const { metadata, ...rest } = decodeObject(context, { apiVersion: apiVersionOf({ group, version }), kind, schemaName }, value)
+  return (original.metadata === undefined ? rest : { ...rest, metadata }) as ApiObject
 }

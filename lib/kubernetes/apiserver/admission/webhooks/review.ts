@@ -3,11 +3,11 @@
 import { decodeBase64 } from '../../../../runtime/std/index.js'
 import { type ApiObject, type DeleteOptions, isMap, type Json, parseJson, type Status } from '../../../object/index.js'
 import { userInfoOf } from '../../authentication/user.js'
-import type { Attributes, Named } from '../attributes.js'
+import type { AdmissionAttributes, ResourceIdentity } from '../attributes.js'
 import type { Admission } from '../plugin.js'
 
 /** A webhook's response, after validation. */
-export interface Judgement {
+export interface WebhookResponse {
   readonly allowed: boolean
   readonly status: Partial<Status> | undefined
   /** The JSON Patch operations, or undefined if there are none. */
@@ -23,19 +23,29 @@ const versions = ['v1', 'v1beta1']
 /** Returns the first of the webhook's accepted versions that we support. */
 export const reviewVersion = (accepted: readonly string[] = []): string | undefined => accepted.find(version => versions.includes(version))
 
-/** The objects must already be converted to the version of `named`. */
-export function reviewOf(version: string, uid: string, attributes: Attributes, named: Named, object?: ApiObject, old?: ApiObject): object {
-  const request = { uid, ...requestOf(attributes, named), object: object ?? null, oldObject: old ?? null }
+/** The objects must already be converted to the version of `identity`. */
+export function buildAdmissionReview(
+  version: string,
+  uid: string,
+  attributes: AdmissionAttributes,
+  identity: ResourceIdentity,
+  object?: ApiObject,
+  old?: ApiObject
+): object {
+  const request = { uid, ...buildAdmissionRequest(attributes, identity), object: object ?? null, oldObject: old ?? null }
   return { kind: 'AdmissionReview', apiVersion: `${group}/${version}`, request }
 }
 
 /** Builds the AdmissionRequest for the matched version, without its objects. CEL expressions see it as `request`. */
-export function requestOf({ admission, asked, subresource, namespace, name }: Attributes, named: Named): object {
+export function buildAdmissionRequest(
+  { admission, requested, subresource, namespace, name }: AdmissionAttributes,
+  identity: ResourceIdentity
+): object {
   return {
-    kind: named.kind,
-    resource: named.resource,
-    requestKind: asked.kind,
-    requestResource: asked.resource,
+    kind: identity.kind,
+    resource: identity.resource,
+    requestKind: requested.kind,
+    requestResource: requested.resource,
     ...(subresource === '' ? {} : { subResource: subresource, requestSubResource: subresource }),
     ...(name === '' ? {} : { name }),
     ...(namespace === '' ? {} : { namespace }),
@@ -65,19 +75,19 @@ function optionsOf({ operation, call, options }: Admission): DeleteOptions | obj
 
 // The functions below parse responses.
 
-interface Answered {
+interface RawReview {
   readonly kind?: unknown
   readonly apiVersion?: unknown
   readonly response?: Readonly<Record<string, unknown>> | null
 }
 
-const textsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.filter(one => typeof one === 'string') : [])
+const textsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.filter(item => typeof item === 'string') : [])
 
-const invalid = (why: string): string => `received invalid webhook response: ${why}`
+const invalid = (reason: string): string => `received invalid webhook response: ${reason}`
 
 /** Returns an error message if the body is not a valid response to the request. */
-export function judgementOf(body: unknown, version: string, uid: string, mutates: boolean): Judgement | string {
-  const { kind, apiVersion, response } = (isMap(body) ? body : {}) as Answered
+export function parseWebhookResponse(body: unknown, version: string, uid: string, mutates: boolean): WebhookResponse | string {
+  const { kind, apiVersion, response } = (isMap(body) ? body : {}) as RawReview
   if (!isMap(response)) return invalid('webhook response was absent')
   const { allowed, patch, patchType, status, warnings, auditAnnotations } = response
   if (allowed !== undefined && allowed !== null && typeof allowed !== 'boolean') {
@@ -90,8 +100,8 @@ export function judgementOf(body: unknown, version: string, uid: string, mutates
       const got = `${String(apiVersion ?? '')}, Kind=${String(kind ?? '')}`
       return invalid(`expected webhook response of ${group}/v1, Kind=AdmissionReview, got ${got}`)
     }
-    const fault = patchFault(isPatched, patchType ?? undefined, mutates)
-    if (fault !== undefined) return invalid(fault)
+    const problem = checkPatchFields(isPatched, patchType ?? undefined, mutates)
+    if (problem !== undefined) return invalid(problem)
   }
   const operations = mutates && isPatched && allowed === true ? operationsOf(patch) : []
   if (typeof operations === 'string') return `received undecodable patch in webhook response: ${operations}`
@@ -101,7 +111,9 @@ export function judgementOf(body: unknown, version: string, uid: string, mutates
     patch: operations.length === 0 ? undefined : operations,
     warnings: textsOf(warnings),
     annotations: Object.fromEntries(
-      Object.entries(isMap(auditAnnotations) ? auditAnnotations : {}).filter((one): one is [string, string] => typeof one[1] === 'string')
+      Object.entries(isMap(auditAnnotations) ? auditAnnotations : {}).filter(
+        (item): item is [string, string] => typeof item[1] === 'string'
+      )
     )
   }
 }
@@ -117,7 +129,7 @@ function operationsOf(patch: string): Json[] | string {
   }
 }
 
-function patchFault(isPatched: boolean, type: unknown, mutates: boolean): string | undefined {
+function checkPatchFields(isPatched: boolean, type: unknown, mutates: boolean): string | undefined {
   if (!mutates) {
     if (isPatched) return 'validating webhook may not return response.patch'
     return type === undefined ? undefined : 'validating webhook may not return response.patchType'

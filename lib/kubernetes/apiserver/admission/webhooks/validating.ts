@@ -2,39 +2,45 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { validatingWebhookConfigurationKind } from '../../../kinds/index.js'
-import { type Attributes, attributesOf } from '../attributes.js'
-import type { Plugin, PluginContext } from '../plugin.js'
-import { ask, hooksOf, type Invocation, invocationOf, mayBeAsked, shownTo } from './calling.js'
+import { type AdmissionAttributes, attributesOf } from '../attributes.js'
+import type { AdmissionPlugin, PluginContext } from '../plugin.js'
+import { convertObjects, hooksOf, invocationOf, invokeWebhook, isSubjectToWebhooks, type WebhookInvocation } from './calling.js'
 
-export const validatingWebhooks: Plugin = {
+export const validatingWebhooks: AdmissionPlugin = {
   name: 'ValidatingAdmissionWebhook',
   handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'], resources: ['**'] }],
   validate(context, admission) {
     const hooks = hooksOf(context, validatingWebhookConfigurationKind)
     if (hooks.length === 0) return undefined
     const attributes = attributesOf(admission)
-    return mayBeAsked(attributes) ? askAll(context, attributes, hooks) : undefined
+    return isSubjectToWebhooks(attributes) ? invokeConcurrently(context, attributes, hooks) : undefined
   }
 }
 
-function* askAll(context: PluginContext, attributes: Attributes, hooks: ReturnType<typeof hooksOf>): Flow<void> {
-  const invocations: Invocation[] = []
+function* invokeConcurrently(context: PluginContext, attributes: AdmissionAttributes, hooks: ReturnType<typeof hooksOf>): Flow<void> {
+  const invocations: WebhookInvocation[] = []
   for (const hook of hooks) {
     const invocation = yield* invocationOf(context, attributes, hook)
     if (invocation !== undefined) invocations.push(invocation)
   }
-  const { audited } = attributes.admission.call
+  const { auditRecord } = attributes.admission.call
   if (invocations.length === 0) return
-  const refusals: unknown[] = []
-  const asking = function* (invocation: Invocation): Flow<void> {
+  const rejections: unknown[] = []
+  const invoke = function* (invocation: WebhookInvocation): Flow<void> {
     try {
-      const said = yield* ask(context, attributes, invocation, yield* shownTo(context, attributes, invocation.named), false)
+      const response = yield* invokeWebhook(
+        context,
+        attributes,
+        invocation,
+        yield* convertObjects(context, attributes, invocation.identity),
+        false
+      )
       const key = `failed-open.validating.webhook.admission.k8s.io/round_0_index_${hooks.indexOf(invocation.hook)}`
-      if (said === undefined) audited?.annotate(key, invocation.hook.webhook.name ?? '')
+      if (response === undefined) auditRecord?.annotate(key, invocation.hook.webhook.name ?? '')
     } catch (error) {
-      refusals.push(error)
+      rejections.push(error)
     }
   }
-  yield* context.joins.all(invocations.map(asking))
-  if (refusals.length > 0) throw refusals[0]
+  yield* context.joins.all(invocations.map(invoke))
+  if (rejections.length > 0) throw rejections[0]
 }

@@ -4,11 +4,11 @@
 import { cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
 import type { ServerContext } from '../../context/context.js'
-import { getConfigured } from '../../remote/configured.js'
+import { getFromConfiguredServer } from '../../remote/configured.js'
 import { parseUrl } from '../../remote/url.js'
 import type { IssuerSettings } from '../configuration.js'
 
-interface Key {
+interface Jwk {
   readonly kid?: string
   readonly use?: string
   readonly [field: string]: unknown
@@ -26,16 +26,16 @@ type Context = Pick<ServerContext, 'port' | 'nowMs' | 'log'>
 const timeoutMs = 5_000
 const readTimeoutMs = 10_000
 /** Refreshes are rate-limited, because any client can send tokens with made-up keys. */
-const readAgainMs = 10_000
+const refreshIntervalMsMin = 10_000
 const waitMs = 20
 const decoder = new TextDecoder()
 
-export class Issuer {
+export class OidcIssuer {
   readonly #ctx: Context
   readonly #settings: IssuerSettings
-  #keys: readonly Key[] = []
-  #readMs = Number.NEGATIVE_INFINITY
-  #isReading = false
+  #keys: readonly Jwk[] = []
+  #lastRefreshMs = Number.NEGATIVE_INFINITY
+  #isRefreshing = false
 
   constructor(ctx: Context, settings: IssuerSettings) {
     this.#ctx = ctx
@@ -45,53 +45,53 @@ export class Issuer {
   *hasSigned(parts: TokenParts): Flow<boolean> {
     if (!this.#settings.algorithms.includes(parts.algorithm)) return false
     if (yield* this.#isSigned(parts)) return true
-    while (this.#isReading) yield* sleep('real', waitMs)
-    if (this.#ctx.nowMs - this.#readMs >= readAgainMs) yield* this.#read()
+    while (this.#isRefreshing) yield* sleep('real', waitMs)
+    if (this.#ctx.nowMs - this.#lastRefreshMs >= refreshIntervalMsMin) yield* this.#refreshKeys()
     return yield* this.#isSigned(parts)
   }
 
   *#isSigned({ text, signature, algorithm, keyId }: TokenParts): Flow<boolean> {
     for (const jwk of this.#keys) {
       if (keyId !== undefined && jwk.kid !== keyId) continue
-      const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'isSignedBy', { jwk, algorithm, text, signature })
-      if (answer.ok && answer.value) return true
+      const result = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'isSignedBy', { jwk, algorithm, text, signature })
+      if (result.ok && result.value) return true
     }
     return false
   }
 
-  *#read(): Flow<void> {
-    this.#isReading = true
-    this.#readMs = this.#ctx.nowMs
+  *#refreshKeys(): Flow<void> {
+    this.#isRefreshing = true
+    this.#lastRefreshMs = this.#ctx.nowMs
     try {
-      const found = yield* this.#found()
-      if (typeof found === 'string') this.#ctx.log('keys of an issuer of tokens not read', { issuer: this.#settings.url, why: found })
-      else this.#keys = found
+      const keys = yield* this.#fetchKeys()
+      if (typeof keys === 'string') this.#ctx.log('keys of an issuer of tokens not read', { issuer: this.#settings.url, why: keys })
+      else this.#keys = keys
     } finally {
-      this.#isReading = false
+      this.#isRefreshing = false
     }
   }
 
   /** Returns the provider's signing keys, or an error message. */
-  *#found(): Flow<readonly Key[] | string> {
+  *#fetchKeys(): Flow<readonly Jwk[] | string> {
     const { url, discoveryUrl } = this.#settings
-    const own = yield* this.#json(discoveryUrl || `${url.replace(/\/$/, '')}/.well-known/openid-configuration`)
-    if (typeof own === 'string') return own
-    if (own.issuer !== url) return `it says to be ${JSON.stringify(own.issuer)}`
-    if (typeof own.jwks_uri !== 'string') return 'it does not say where its keys are'
-    const set = yield* this.#json(own.jwks_uri)
+    const discovery = yield* this.#fetchJson(discoveryUrl || `${url.replace(/\/$/, '')}/.well-known/openid-configuration`)
+    if (typeof discovery === 'string') return discovery
+    if (discovery.issuer !== url) return `it says to be ${JSON.stringify(discovery.issuer)}`
+    if (typeof discovery.jwks_uri !== 'string') return 'it does not say where its keys are'
+    const set = yield* this.#fetchJson(discovery.jwks_uri)
     if (typeof set === 'string') return set
-    return Array.isArray(set.keys) ? (set.keys as Key[]).filter(({ use = 'sig' }) => use === 'sig') : 'it has no keys'
+    return Array.isArray(set.keys) ? (set.keys as Jwk[]).filter(({ use = 'sig' }) => use === 'sig') : 'it has no keys'
   }
 
-  *#json(url: string): Flow<Readonly<Record<string, unknown>> | string> {
-    const place = parseUrl(url)
-    if (place?.scheme !== 'https') return `${JSON.stringify(url)} is no https URL`
-    const trust = { serverName: place.host, caPem: this.#settings.caPem }
-    const said = yield* getConfigured(this.#ctx, { ...place, trust }, readTimeoutMs)
-    if (typeof said === 'string') return said
-    if (said.status !== 200) return `${url} answers ${said.status}`
+  *#fetchJson(url: string): Flow<Readonly<Record<string, unknown>> | string> {
+    const parsedUrl = parseUrl(url)
+    if (parsedUrl?.scheme !== 'https') return `${JSON.stringify(url)} is no https URL`
+    const trust = { serverName: parsedUrl.host, caPem: this.#settings.caPem }
+    const response = yield* getFromConfiguredServer(this.#ctx, { ...parsedUrl, trust }, readTimeoutMs)
+    if (typeof response === 'string') return response
+    if (response.status !== 200) return `${url} answers ${response.status}`
     try {
-      return JSON.parse(decoder.decode(said.body)) as Readonly<Record<string, unknown>>
+      return JSON.parse(decoder.decode(response.body)) as Readonly<Record<string, unknown>>
     } catch {
       return `${url} answers no JSON`
     }

@@ -9,12 +9,12 @@ import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import type { ServerContext } from '../../context/context.js'
 
 const timeoutMs = 5_000
-const knownMax = 4096
+const verifiedTokensMax = 4096
 
 export class SigningKey {
   readonly #ctx: ServerContext
   readonly #keyPem: string
-  readonly #known = new Set<string>()
+  readonly #verifiedTokens = new Set<string>()
   #public: PublicKey | undefined
 
   constructor(ctx: ServerContext, keyPem: string) {
@@ -25,25 +25,25 @@ export class SigningKey {
   /** Returns undefined if the key is unusable. */
   *publicKey(): Flow<PublicKey | undefined> {
     if (this.#public !== undefined) return this.#public
-    const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'publicKey', { keyPem: this.#keyPem })
-    if (answer.ok) this.#public = answer.value
+    const result = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'publicKey', { keyPem: this.#keyPem })
+    if (result.ok) this.#public = result.value
     return this.#public
   }
 
   /** Returns the text followed by a dot and its signature. */
-  *signed(text: string): Flow<string | undefined> {
-    const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'sign', { keyPem: this.#keyPem, text })
-    return answer.ok ? `${text}.${answer.value}` : undefined
+  *sign(text: string): Flow<string | undefined> {
+    const result = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'sign', { keyPem: this.#keyPem, text })
+    return result.ok ? `${text}.${result.value}` : undefined
   }
 
-  *isGenuine(token: string): Flow<boolean> {
-    if (this.#known.has(token)) return true
-    const at = token.lastIndexOf('.')
-    const order = { keyPem: this.#keyPem, text: token.slice(0, at), signature: token.slice(at + 1) }
-    const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'isSigned', order)
-    if (!answer.ok || !answer.value) return false
-    if (this.#known.size >= knownMax) this.#known.clear()
-    this.#known.add(token)
+  *hasValidSignature(token: string): Flow<boolean> {
+    if (this.#verifiedTokens.has(token)) return true
+    const lastDot = token.lastIndexOf('.')
+    const request = { keyPem: this.#keyPem, text: token.slice(0, lastDot), signature: token.slice(lastDot + 1) }
+    const result = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'isSigned', request)
+    if (!result.ok || !result.value) return false
+    if (this.#verifiedTokens.size >= verifiedTokensMax) this.#verifiedTokens.clear()
+    this.#verifiedTokens.add(token)
     return true
   }
 }

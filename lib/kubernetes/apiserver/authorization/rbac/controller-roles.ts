@@ -2,14 +2,14 @@
 // plugin/pkg/auth/authorizer/rbac/bootstrappolicy/controller_policy.go. Each entry becomes a ClusterRole
 // `system:controller:NAME`, bound to the service account NAME in kube-system.
 
-import { before, events, type RoleRows, rule, when } from './role-rows.js'
+import { before, events, type RulesByRole, rule, when } from './role-rows.js'
 
 const discovery = 'discovery.k8s.io'
 const certificates = 'certificates.k8s.io'
 const networking = 'networking.k8s.io'
 const admission = 'admissionregistration.k8s.io'
 
-export const controllerRows: RoleRows = {
+export const controllerRoleRules: RulesByRole = {
   'attachdetach-controller': [
     rule('list watch', 'core', 'persistentvolumes persistentvolumeclaims'),
     rule('read', 'core', 'nodes'),

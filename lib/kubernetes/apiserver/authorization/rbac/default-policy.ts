@@ -6,11 +6,11 @@
 import { defaultGates, type Gates } from '../../../gates/index.js'
 import { type Binding, type ClusterRole, type PolicyRule, type Role, rbacGroup, type Subject } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
-import { controllerRows } from './controller-roles.js'
-import { aggregatedRows, clusterRoleRows, roleRows } from './default-roles.js'
-import { events, type RoleRows, rule, rulesWith, when } from './role-rows.js'
+import { controllerRoleRules } from './controller-roles.js'
+import { aggregatedRoleRules, clusterRoleRules, namespacedRoleRules } from './default-roles.js'
+import { enabledRules, events, type RulesByRole, rule, when } from './role-rows.js'
 
-export interface Policy {
+export interface RbacPolicy {
   readonly clusterRoles: readonly ClusterRole[]
   readonly clusterRoleBindings: readonly Binding[]
   readonly roles: readonly Role[]
@@ -21,7 +21,7 @@ export interface Policy {
  * Setting this annotation to `false` excludes a role or binding from reconciliation at startup (upstream's
  * AutoUpdateAnnotationKey).
  */
-export const autoUpdate = 'rbac.authorization.kubernetes.io/autoupdate'
+export const autoUpdateAnnotation = 'rbac.authorization.kubernetes.io/autoupdate'
 const bootstrapping = { 'kubernetes.io/bootstrapping': 'rbac-defaults' }
 const version = `${rbacGroup}/v1`
 
@@ -29,7 +29,7 @@ const user = (name: string): Subject => ({ apiGroup: rbacGroup, kind: 'User', na
 const group = (name: string): Subject => ({ apiGroup: rbacGroup, kind: 'Group', name })
 const account = (name: string): Subject => ({ kind: 'ServiceAccount', name, namespace: 'kube-system' })
 const controllerPrefix = 'system:controller:'
-const ownPrefix = 'kabuki:controller:'
+const kabukiPrefix = 'kabuki:controller:'
 
 /** The subjects of each ClusterRole. Each binding has the same name as its role. */
 const clusterSubjects: Readonly<Record<string, readonly Subject[]>> = {
@@ -69,13 +69,13 @@ const subjects: readonly (readonly [role: string, subjects: readonly Subject[], 
 const aggregationLabel = (name: string): string => `rbac.authorization.k8s.io/aggregate-to-${name}`
 
 /** The permissions that kabuki's controllers need in addition to their upstream roles. */
-const ownRows: RoleRows = {
+const kabukiControllerRules: RulesByRole = {
   // These controllers each replace several upstream ones. The first also maintains Endpoints, and the second also
   // protects volumes and their classes.
-  'endpointslice-controller': controllerRows['endpoint-controller'] ?? [],
+  'endpointslice-controller': controllerRoleRules['endpoint-controller'] ?? [],
   'pvc-protection-controller': [
-    ...(controllerRows['pv-protection-controller'] ?? []),
-    ...(controllerRows['volumeattributesclass-protection-controller'] ?? [])
+    ...(controllerRoleRules['pv-protection-controller'] ?? []),
+    ...(controllerRoleRules['volumeattributesclass-protection-controller'] ?? [])
   ],
   // Upstream's controllers do not need these rules, because they share the watches of the controller manager, which may
   // list everything.
@@ -88,7 +88,7 @@ const ownRows: RoleRows = {
   // This controller needs its own watches too, and also publishes the cluster's CA.
   'service-account-controller': [
     rule('list watch', 'core', 'namespaces serviceaccounts configmaps'),
-    ...(controllerRows['root-ca-cert-publisher'] ?? [])
+    ...(controllerRoleRules['root-ca-cert-publisher'] ?? [])
   ],
   // Upstream, the next two controllers are add-ons with their own roles.
   'networkpolicy-controller': [
@@ -119,19 +119,19 @@ const ownRows: RoleRows = {
 
 /** Whether the service account of this name is bound to a controller's roles. */
 export const hasController = (name: string): boolean =>
-  Object.hasOwn(controllerRows, name) ||
-  Object.hasOwn(ownRows, name) ||
-  subjects.some(([, all]) => all.some(one => one.kind === 'ServiceAccount' && one.name === name))
+  Object.hasOwn(controllerRoleRules, name) ||
+  Object.hasOwn(kabukiControllerRules, name) ||
+  subjects.some(([, all]) => all.some(subject => subject.kind === 'ServiceAccount' && subject.name === name))
 
 /** Whether a role or binding belongs to a controller. */
-export const isOfController = ({ metadata: { name = '' } }: ApiObject): boolean =>
-  name.startsWith(controllerPrefix) || name.startsWith(ownPrefix)
+export const isControllerRole = ({ metadata: { name = '' } }: ApiObject): boolean =>
+  name.startsWith(controllerPrefix) || name.startsWith(kabukiPrefix)
 
-const known = new WeakMap<Gates, Policy>()
+const policyCache = new WeakMap<Gates, RbacPolicy>()
 
-export function defaultPolicy(gates = defaultGates): Policy {
-  const policy = known.get(gates) ?? makePolicy(gates)
-  known.set(gates, policy)
+export function defaultPolicy(gates = defaultGates): RbacPolicy {
+  const policy = policyCache.get(gates) ?? makePolicy(gates)
+  policyCache.set(gates, policy)
   return policy
 }
 
@@ -139,34 +139,34 @@ export function defaultPolicy(gates = defaultGates): Policy {
  * Returns the policy for a standalone API server. Without controllers, aggregated roles have no rules and kabuki's
  * controller roles are not needed.
  */
-export function plainPolicy(gates: Gates): Policy {
+export function standalonePolicy(gates: Gates): RbacPolicy {
   const { clusterRoles, clusterRoleBindings, ...rest } = defaultPolicy(gates)
-  const isUpstreams = ({ metadata: { name = '' } }: ApiObject): boolean => !name.startsWith(ownPrefix)
-  const emptied = ({ rules: _, ...role }: ClusterRole): ClusterRole => role
+  const isFromUpstream = ({ metadata: { name = '' } }: ApiObject): boolean => !name.startsWith(kabukiPrefix)
+  const withoutRules = ({ rules: _, ...role }: ClusterRole): ClusterRole => role
   return {
     ...rest,
-    clusterRoles: clusterRoles.filter(isUpstreams).map(role => (role.aggregationRule === undefined ? role : emptied(role))),
-    clusterRoleBindings: clusterRoleBindings.filter(isUpstreams)
+    clusterRoles: clusterRoles.filter(isFromUpstream).map(role => (role.aggregationRule === undefined ? role : withoutRules(role))),
+    clusterRoleBindings: clusterRoleBindings.filter(isFromUpstream)
   }
 }
 
-function makePolicy(gates: Gates): Policy {
+function makePolicy(gates: Gates): RbacPolicy {
   // A role is omitted if all its rules depend on disabled feature gates.
-  const rolesOf = (rows: RoleRows) =>
+  const rolesOf = (rows: RulesByRole) =>
     Object.entries(rows)
-      .map(([name, rules]) => [name, rulesWith(gates, rules)] as const)
+      .map(([name, rules]) => [name, enabledRules(gates, rules)] as const)
       .filter(([, rules]) => rules.length > 0)
-  const general = new Map(rolesOf(clusterRoleRows))
-  const controllers = rolesOf(controllerRows).map(([name, rules]) => [`${controllerPrefix}${name}`, rules, account(name)] as const)
-  const own = rolesOf(ownRows).map(([name, rules]) => [`${ownPrefix}${name}`, rules, account(name)] as const)
+  const general = new Map(rolesOf(clusterRoleRules))
+  const controllers = rolesOf(controllerRoleRules).map(([name, rules]) => [`${controllerPrefix}${name}`, rules, account(name)] as const)
+  const kabukiRoles = rolesOf(kabukiControllerRules).map(([name, rules]) => [`${kabukiPrefix}${name}`, rules, account(name)] as const)
   return {
-    clusterRoles: clusterRoles(gates, [...general, ...controllers, ...own]),
+    clusterRoles: clusterRoles(gates, [...general, ...controllers, ...kabukiRoles]),
     clusterRoleBindings: [
-      ...Object.entries(clusterSubjects).flatMap(([name, who]) => (general.has(name) ? binding('ClusterRole', name, who) : [])),
-      ...[...controllers, ...own].map(([name, , who]) => binding('ClusterRole', name, [who]))
+      ...Object.entries(clusterSubjects).flatMap(([name, boundTo]) => (general.has(name) ? binding('ClusterRole', name, boundTo) : [])),
+      ...[...controllers, ...kabukiRoles].map(([name, , boundTo]) => binding('ClusterRole', name, [boundTo]))
     ],
-    roles: rolesOf(roleRows).map(([path, rules]) => ({ ...headOf('Role', path), rules: [...rules] })),
-    roleBindings: subjects.map(([path, who, name]) => binding('Role', path, who, name))
+    roles: rolesOf(namespacedRoleRules).map(([path, rules]) => ({ ...baseObjectOf('Role', path), rules: [...rules] })),
+    roleBindings: subjects.map(([path, boundTo, name]) => binding('Role', path, boundTo, name))
   }
 }
 
@@ -174,32 +174,34 @@ function clusterRoles(
   gates: Gates,
   rows: readonly (readonly [name: string, rules: readonly PolicyRule[], ...rest: unknown[]])[]
 ): ClusterRole[] {
-  const gatherers = new Map(Object.keys(aggregatedRows).map(name => [`system:aggregate-to-${name}`, name]))
-  const plain = rows.map(([name, rules]): ClusterRole => ({ ...headOf('ClusterRole', name, gatherers.get(name)), rules: [...rules] }))
-  const gathering = Object.entries(aggregatedRows).map(
-    ([name, { rules, gatheredBy }]): ClusterRole => ({
-      ...headOf('ClusterRole', name, gatheredBy),
+  const aggregationTargets = new Map(Object.keys(aggregatedRoleRules).map(name => [`system:aggregate-to-${name}`, name]))
+  const plain = rows.map(
+    ([name, rules]): ClusterRole => ({ ...baseObjectOf('ClusterRole', name, aggregationTargets.get(name)), rules: [...rules] })
+  )
+  const aggregated = Object.entries(aggregatedRoleRules).map(
+    ([name, { rules, aggregatesTo }]): ClusterRole => ({
+      ...baseObjectOf('ClusterRole', name, aggregatesTo),
       aggregationRule: { clusterRoleSelectors: [{ matchLabels: { [aggregationLabel(name)]: 'true' } }] },
-      rules: rulesWith(gates, rules)
+      rules: enabledRules(gates, rules)
     })
   )
-  return [...plain, ...gathering]
+  return [...plain, ...aggregated]
 }
 
-function headOf(kind: string, path: string, gatheredBy?: string): Role {
+function baseObjectOf(kind: string, path: string, aggregatesTo?: string): Role {
   const [name = '', namespace] = path.split('/').reverse()
-  const labels = gatheredBy === undefined ? bootstrapping : { ...bootstrapping, [aggregationLabel(gatheredBy)]: 'true' }
-  const metadata = { name, ...(namespace === undefined ? {} : { namespace }), labels, annotations: { [autoUpdate]: 'true' } }
+  const labels = aggregatesTo === undefined ? bootstrapping : { ...bootstrapping, [aggregationLabel(aggregatesTo)]: 'true' }
+  const metadata = { name, ...(namespace === undefined ? {} : { namespace }), labels, annotations: { [autoUpdateAnnotation]: 'true' } }
   return { apiVersion: version, kind, metadata }
 }
 
-function binding(kind: 'Role' | 'ClusterRole', role: string, who: readonly Subject[], named?: string): Binding {
-  const head = headOf(`${kind}Binding`, role)
-  const { name = '' } = head.metadata
+function binding(kind: 'Role' | 'ClusterRole', role: string, boundTo: readonly Subject[], bindingName?: string): Binding {
+  const base = baseObjectOf(`${kind}Binding`, role)
+  const { name = '' } = base.metadata
   return {
-    ...head,
-    metadata: { ...head.metadata, name: named ?? name },
+    ...base,
+    metadata: { ...base.metadata, name: bindingName ?? name },
     roleRef: { apiGroup: rbacGroup, kind, name },
-    ...(who.length === 0 ? {} : { subjects: [...who] })
+    ...(boundTo.length === 0 ? {} : { subjects: [...boundTo] })
   }
 }

@@ -1,7 +1,7 @@
 // Lists upstream's default ClusterRoles and Roles (plugin/pkg/auth/authorizer/rbac/bootstrappolicy: policy.go,
 // namespace_policy.go). The controllers' roles are in `controller-roles.ts`.
 
-import { before, events, paths, type RoleRows, type RuleRow, rule, when } from './role-rows.js'
+import { before, events, type GatedRule, paths, type RulesByRole, rule, when } from './role-rows.js'
 
 const health = '/healthz /livez /readyz'
 const certificates = 'certificates.k8s.io'
@@ -9,7 +9,7 @@ const requests = 'certificatesigningrequests'
 const approvers = 'system:certificates.k8s.io'
 const reviews = [rule('create', 'authentication.k8s.io', 'tokenreviews'), rule('create', 'authorization.k8s.io', 'subjectaccessreviews')]
 
-const onEvents = (verbs: string): RuleRow[] => [
+const eventRules = (verbs: string): GatedRule[] => [
   ...before('1.35', rule(verbs, 'core', 'events')),
   ...when('1.35', rule(verbs, 'core events.k8s.io', 'events'))
 ]
@@ -22,7 +22,7 @@ const node = [
   rule('create read', 'core', 'nodes'),
   rule('update patch', 'core', 'nodes/status'),
   rule('update patch', 'core', 'nodes'),
-  ...onEvents('create update patch'),
+  ...eventRules('create update patch'),
   rule('read', 'core', 'pods'),
   rule('create delete', 'core', 'pods'),
   rule('update patch', 'core', 'pods/status'),
@@ -99,7 +99,7 @@ const edit = [
     'replicationcontrollers replicationcontrollers/scale serviceaccounts services services/proxy persistentvolumeclaims configmaps secrets'
   ),
   rule('create', 'core', 'serviceaccounts/token'),
-  ...onEvents('write'),
+  ...eventRules('write'),
   rule(
     'write',
     'apps',
@@ -130,7 +130,7 @@ const view = [
     'limitranges resourcequotas bindings pods/status resourcequotas/status namespaces/status replicationcontrollers/status pods/log'
   ),
   rule('read', 'core', 'namespaces'),
-  ...onEvents('read'),
+  ...eventRules('read'),
   rule('read', 'discovery.k8s.io', 'endpointslices'),
   rule(
     'read',
@@ -156,15 +156,15 @@ const admin = [
 
 /**
  * The initial rules of the aggregated ClusterRoles, in the order in which the aggregation controller would write them.
- * `gatheredBy` is the role that this one is aggregated into.
+ * `aggregatesTo` is the role that this one is aggregated into.
  */
-export const aggregatedRows: Readonly<Record<string, { readonly rules: readonly RuleRow[]; readonly gatheredBy?: string }>> = {
-  view: { rules: view, gatheredBy: 'edit' },
-  edit: { rules: [...edit, ...view], gatheredBy: 'admin' },
+export const aggregatedRoleRules: Readonly<Record<string, { readonly rules: readonly GatedRule[]; readonly aggregatesTo?: string }>> = {
+  view: { rules: view, aggregatesTo: 'edit' },
+  edit: { rules: [...edit, ...view], aggregatesTo: 'admin' },
   admin: { rules: [...edit, ...view, ...admin] }
 }
 
-export const clusterRoleRows: RoleRows = {
+export const clusterRoleRules: RulesByRole = {
   'cluster-admin': [rule('*', '*', '*'), paths('*', '*')],
   'system:discovery': [paths('get', `${health} /version /version/ /openapi /openapi/* /api /api/* /apis /apis/*`)],
   'system:monitoring': [
@@ -229,21 +229,21 @@ export const clusterRoleRows: RoleRows = {
   'system:kube-scheduler': scheduler
 }
 
-const electing = ['leases', 'leasecandidates'].map(resource => rule('read create update', 'coordination.k8s.io', resource))
+const leaderElectionRules = ['leases', 'leasecandidates'].map(resource => rule('read create update', 'coordination.k8s.io', resource))
 
 /** Namespaced roles, keyed like `kube-system/token-cleaner`. */
-export const roleRows: RoleRows = {
+export const namespacedRoleRules: RulesByRole = {
   'kube-system/extension-apiserver-authentication-reader': [rule('read', 'core', 'configmaps', 'extension-apiserver-authentication')],
   'kube-system/system:controller:bootstrap-signer': [rule('read', 'core', 'secrets')],
   'kube-system/system:controller:cloud-provider': [rule('create read', 'core', 'configmaps')],
   'kube-system/system:controller:token-cleaner': [rule('read delete', 'core', 'secrets'), events],
   'kube-system/system::leader-locking-kube-controller-manager': [
     ...before('1.35', rule('watch', 'core', 'configmaps'), rule('get update', 'core', 'configmaps', 'kube-controller-manager')),
-    ...electing
+    ...leaderElectionRules
   ],
   'kube-system/system::leader-locking-kube-scheduler': [
     ...before('1.35', rule('watch', 'core', 'configmaps'), rule('get update', 'core', 'configmaps', 'kube-scheduler')),
-    ...electing
+    ...leaderElectionRules
   ],
   'kube-public/system:controller:bootstrap-signer': [
     rule('read', 'core', 'configmaps'),

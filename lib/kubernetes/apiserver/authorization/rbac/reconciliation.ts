@@ -3,54 +3,54 @@
 
 import type { Binding, ClusterRole, PolicyRule, Role, Subject } from '../../../kinds/index.js'
 import { type ApiObject, deepEqual, type LabelSelector } from '../../../object/index.js'
-import { autoUpdate } from './default-policy.js'
-import { uncovered } from './rule-match.js'
+import { autoUpdateAnnotation } from './default-policy.js'
+import { findUncoveredRules } from './rule-match.js'
 
 /** Undefined means that no write is needed. `replace` deletes and recreates a binding, because its roleRef is immutable. */
-export type Correction = { readonly how: 'update' | 'replace'; readonly object: ApiObject } | undefined
+export type RbacCorrection = { readonly operation: 'update' | 'replace'; readonly object: ApiObject } | undefined
 
-export function correctedRole(existing: Role | ClusterRole, expected: Role | ClusterRole): Correction {
+export function reconcileRole(existing: Role | ClusterRole, expected: Role | ClusterRole): RbacCorrection {
   if (isProtected(existing)) return undefined
-  const object: ClusterRole = { ...existing, metadata: labelled(existing, expected) }
+  const object: ClusterRole = { ...existing, metadata: mergeMetadata(existing, expected) }
   object.rules = withMissing(existing.rules ?? [], expected.rules ?? [])
   const selectors = expectedSelectors(existing, expected)
   if (selectors === undefined) delete object.aggregationRule
   else object.aggregationRule = { clusterRoleSelectors: selectors }
-  return deepEqual(object, { ...existing, rules: existing.rules ?? [] }) ? undefined : { how: 'update', object }
+  return deepEqual(object, { ...existing, rules: existing.rules ?? [] }) ? undefined : { operation: 'update', object }
 }
 
-export function correctedBinding(existing: Binding, expected: Binding): Correction {
+export function reconcileBinding(existing: Binding, expected: Binding): RbacCorrection {
   if (isProtected(existing)) return undefined
-  if (!deepEqual(existing.roleRef, expected.roleRef)) return { how: 'replace', object: expected }
+  if (!deepEqual(existing.roleRef, expected.roleRef)) return { operation: 'replace', object: expected }
   const subjects = existing.subjects ?? []
-  const missing = (expected.subjects ?? []).filter(one => !subjects.some(known => isSame(known, one)))
+  const missing = (expected.subjects ?? []).filter(item => !subjects.some(current => isSameSubject(current, item)))
   const object = {
     ...existing,
-    metadata: labelled(existing, expected),
+    metadata: mergeMetadata(existing, expected),
     ...(missing.length === 0 ? {} : { subjects: [...subjects, ...missing] })
   }
-  return deepEqual(object, existing) ? undefined : { how: 'update', object }
+  return deepEqual(object, existing) ? undefined : { operation: 'update', object }
 }
 
-const isProtected = ({ metadata }: ApiObject): boolean => metadata.annotations?.[autoUpdate] === 'false'
+const isProtected = ({ metadata }: ApiObject): boolean => metadata.annotations?.[autoUpdateAnnotation] === 'false'
 
-const isSame = (a: Subject, b: Subject): boolean =>
+const isSameSubject = (a: Subject, b: Subject): boolean =>
   a.kind === b.kind && a.name === b.name && (a.namespace ?? '') === (b.namespace ?? '') && (a.apiGroup ?? '') === (b.apiGroup ?? '')
 
 /** Existing labels and annotations take precedence over the default ones. */
-const labelled = ({ metadata }: ApiObject, { metadata: { labels, annotations } }: ApiObject): ApiObject['metadata'] => ({
+const mergeMetadata = ({ metadata }: ApiObject, { metadata: { labels, annotations } }: ApiObject): ApiObject['metadata'] => ({
   ...metadata,
   labels: { ...labels, ...metadata.labels },
   annotations: { ...annotations, ...metadata.annotations }
 })
 
 function withMissing(rules: PolicyRule[], expected: PolicyRule[]): PolicyRule[] {
-  return deepEqual(rules, expected) ? rules : [...rules, ...uncovered(rules, expected)]
+  return deepEqual(rules, expected) ? rules : [...rules, ...findUncoveredRules(rules, expected)]
 }
 
 function expectedSelectors(existing: ClusterRole, expected: ClusterRole): LabelSelector[] | undefined {
   if (expected.aggregationRule === undefined) return undefined
-  const known = existing.aggregationRule?.clusterRoleSelectors ?? []
-  const wanted = expected.aggregationRule.clusterRoleSelectors ?? []
-  return [...known, ...wanted.filter(one => !known.some(other => deepEqual(other, one)))]
+  const current = existing.aggregationRule?.clusterRoleSelectors ?? []
+  const desired = expected.aggregationRule.clusterRoleSelectors ?? []
+  return [...current, ...desired.filter(item => !current.some(other => deepEqual(other, item)))]
 }

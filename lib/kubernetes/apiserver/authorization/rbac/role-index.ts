@@ -6,7 +6,7 @@
 // Until the default roles are in the store, their built-in definitions apply, so that no component waits for them when
 // a cluster starts.
 
-import { addTo } from '../../../../runtime/std/index.js'
+import { addToMultimap } from '../../../../runtime/std/index.js'
 import type { Gates } from '../../../gates/index.js'
 import {
   type Binding,
@@ -24,38 +24,38 @@ import {
 import type { ApiObject } from '../../../object/index.js'
 import { serviceAccount, type User } from '../../authentication/user.js'
 import type { Cacher, WatchCache } from '../../storage/watch-cache/watch-cache.js'
-import { type Attributes, allowed, type Verdict } from '../authorizer.js'
+import { type AuthorizationAttributes, type AuthorizationVerdict, allowed } from '../authorizer.js'
 import { defaultPolicy } from './default-policy.js'
 import { allowsObject, allowsPath } from './rule-match.js'
 
 /** This role is written in the last batch, so its presence means that all default roles are stored. */
-const lastDefault = 'cluster-admin'
+const bootstrapMarkerRole = 'cluster-admin'
 const roleKinds: readonly Kind[] = [clusterRoleKind, roleKind]
 const bindingKinds: readonly Kind[] = [clusterRoleBindingKind, roleBindingKind]
-const followed = [...roleKinds, ...bindingKinds]
+const watchedKinds = [...roleKinds, ...bindingKinds]
 
 /** One of a subject's rules, and the verdict for requests that match it. */
 interface Grant {
   readonly rule: PolicyRule
-  readonly verdict: Verdict
+  readonly verdict: AuthorizationVerdict
 }
 
 /** All permissions of one subject in one scope. */
 interface Grants {
   readonly all: readonly Grant[]
   readonly byResource: ReadonlyMap<string, readonly Grant[]>
-  readonly onPaths: readonly Grant[]
+  readonly nonResource: readonly Grant[]
   /** An error message for each bound role that does not exist. */
   readonly missing: readonly string[]
 }
 
 /** The subjects that have bindings in one namespace, or cluster-wide under the key ''. */
 interface Scope {
-  readonly users: Map<string, Bound>
-  readonly groups: Map<string, Bound>
+  readonly users: Map<string, SubjectEntry>
+  readonly groups: Map<string, SubjectEntry>
 }
 
-interface Bound {
+interface SubjectEntry {
   bindings: readonly { readonly binding: Binding; readonly subject: Subject }[]
   grants?: Grants | undefined // This is computed on first use.
 }
@@ -67,17 +67,17 @@ export class RoleIndex {
   readonly #bindings = new Map<string, Binding>()
   readonly #scopes = new Map<string, Scope>()
   /** The subjects bound to each role. Their cached grants are invalidated when the role changes. */
-  readonly #holders = new Map<string, Set<Bound>>()
+  readonly #subjectsByRole = new Map<string, Set<SubjectEntry>>()
   /** The revision up to which each kind is indexed. This is empty until the default roles are in the store. */
-  readonly #known = new Map<Kind, number>()
-  readonly #changed = new Set<Kind>(followed)
+  readonly #syncedRevisions = new Map<Kind, number>()
+  readonly #changed = new Set<Kind>(watchedKinds)
 
   readonly gates: Gates | undefined
 
   constructor(cache: WatchCache, gates?: Gates) {
     this.gates = gates
     this.#cache = cache
-    for (const kind of followed) cache.follow(kind, () => this.#changed.add(kind))
+    for (const kind of watchedKinds) cache.subscribe(kind, () => this.#changed.add(kind))
   }
 
   /** Applies pending changes before a lookup. Doing this lazily batches the changes, and avoids work while there are no lookups. */
@@ -85,37 +85,37 @@ export class RoleIndex {
     if (this.#changed.size === 0) return
     const changed = [...this.#changed]
     this.#changed.clear()
-    if (!changed.every(kind => this.#follow(kind))) this.#readAll()
+    if (!changed.every(kind => this.#applyEvents(kind))) this.#rebuild()
   }
 
   /** Returns false if the events since the last sync are not available. */
-  #follow(kind: Kind): boolean {
+  #applyEvents(kind: Kind): boolean {
     const cacher = this.#cache.cacherOf(kind) as Cacher | undefined // This is undefined if the kind is no longer served.
-    const known = this.#known.get(kind)
-    const events = known === undefined ? undefined : cacher?.eventsSince(known)
+    const syncedRevision = this.#syncedRevisions.get(kind)
+    const events = syncedRevision === undefined ? undefined : cacher?.eventsSince(syncedRevision)
     if (cacher === undefined || events === undefined) return false
     for (const { type, entry } of events)
       this.#set(kind, entry.key.slice(cacher.prefix.length), type === 'DELETED' ? undefined : entry.object())
-    this.#known.set(kind, cacher.lastRevision)
+    this.#syncedRevisions.set(kind, cacher.lastRevision)
     return true
   }
 
-  #readAll(): void {
-    for (const map of [this.#roles, this.#bindings, this.#scopes, this.#holders]) map.clear()
-    const cachers = followed.flatMap(kind => {
+  #rebuild(): void {
+    for (const map of [this.#roles, this.#bindings, this.#scopes, this.#subjectsByRole]) map.clear()
+    const cachers = watchedKinds.flatMap(kind => {
       const cacher = this.#cache.cacherOf(kind) as Cacher | undefined
       return cacher === undefined ? [] : [{ kind, cacher }]
     })
-    const isSettled =
-      this.#known.size > 0 ||
-      cachers.some(({ kind, cacher }) => kind === clusterRoleKind && cacher.get(cacher.prefix + lastDefault) !== undefined)
-    if (!isSettled) this.#addDefaults()
+    const areDefaultsStored =
+      this.#syncedRevisions.size > 0 ||
+      cachers.some(({ kind, cacher }) => kind === clusterRoleKind && cacher.get(cacher.prefix + bootstrapMarkerRole) !== undefined)
+    if (!areDefaultsStored) this.#addDefaults()
     for (const { kind, cacher } of cachers) {
       cacher.visit(cacher.prefix, '', entry => {
         this.#set(kind, entry.key.slice(cacher.prefix.length), entry.object())
         return true
       })
-      if (isSettled) this.#known.set(kind, cacher.lastRevision)
+      if (areDefaultsStored) this.#syncedRevisions.set(kind, cacher.lastRevision)
     }
   }
 
@@ -129,7 +129,7 @@ export class RoleIndex {
     if (roleKinds.includes(kind)) {
       if (object === undefined) this.#roles.delete(name)
       else this.#roles.set(name, object)
-      for (const bound of this.#holders.get(name) ?? []) bound.grants = undefined
+      for (const subjectEntry of this.#subjectsByRole.get(name) ?? []) subjectEntry.grants = undefined
       return
     }
     const old = this.#bindings.get(name)
@@ -144,44 +144,47 @@ export class RoleIndex {
   }
 
   #bind(binding: Binding, subject: Subject): void {
-    const { bounds, name } = this.#placeOf(binding, subject)
-    const bound = bounds.get(name) ?? { bindings: [] }
-    bounds.set(name, bound)
-    bound.bindings = [...bound.bindings, { binding, subject }]
-    bound.grants = undefined
+    const { subjects, name } = this.#locateSubject(binding, subject)
+    const subjectEntry = subjects.get(name) ?? { bindings: [] }
+    subjects.set(name, subjectEntry)
+    subjectEntry.bindings = [...subjectEntry.bindings, { binding, subject }]
+    subjectEntry.grants = undefined
     const role = roleOf(binding)
-    const holders = this.#holders.get(role) ?? new Set()
-    this.#holders.set(role, holders.add(bound))
+    const boundSubjects = this.#subjectsByRole.get(role) ?? new Set()
+    this.#subjectsByRole.set(role, boundSubjects.add(subjectEntry))
   }
 
   #unbind(binding: Binding, subject: Subject): void {
-    const { bounds, name } = this.#placeOf(binding, subject)
-    const bound = bounds.get(name)
-    if (bound === undefined) return
-    bound.bindings = bound.bindings.filter(one => one.binding !== binding)
-    bound.grants = undefined
-    if (bound.bindings.length === 0) bounds.delete(name)
+    const { subjects, name } = this.#locateSubject(binding, subject)
+    const subjectEntry = subjects.get(name)
+    if (subjectEntry === undefined) return
+    subjectEntry.bindings = subjectEntry.bindings.filter(item => item.binding !== binding)
+    subjectEntry.grants = undefined
+    if (subjectEntry.bindings.length === 0) subjects.delete(name)
     const role = roleOf(binding)
-    if (bound.bindings.some(one => roleOf(one.binding) === role)) return
-    const holders = this.#holders.get(role)
-    holders?.delete(bound)
-    if (holders?.size === 0) this.#holders.delete(role)
+    if (subjectEntry.bindings.some(item => roleOf(item.binding) === role)) return
+    const boundSubjects = this.#subjectsByRole.get(role)
+    boundSubjects?.delete(subjectEntry)
+    if (boundSubjects?.size === 0) this.#subjectsByRole.delete(role)
   }
 
-  #placeOf({ metadata: { namespace = '' } }: Binding, subject: Subject): { readonly bounds: Map<string, Bound>; readonly name: string } {
+  #locateSubject(
+    { metadata: { namespace = '' } }: Binding,
+    subject: Subject
+  ): { readonly subjects: Map<string, SubjectEntry>; readonly name: string } {
     const scope = this.#scopes.get(namespace) ?? { users: new Map(), groups: new Map() }
     this.#scopes.set(namespace, scope)
     const name = subject.kind === 'ServiceAccount' ? serviceAccount(subject.namespace || namespace, subject.name).name : subject.name
-    return { bounds: subject.kind === 'Group' ? scope.groups : scope.users, name }
+    return { subjects: subject.kind === 'Group' ? scope.groups : scope.users, name }
   }
 
   /** Returns the verdict of the first rule that allows the request. Otherwise returns errors for the bound roles that do not exist. */
-  decide(user: User, attributes: Attributes): Verdict | { readonly missing: readonly string[] } {
+  decide(user: User, attributes: AuthorizationAttributes): AuthorizationVerdict | { readonly missing: readonly string[] } {
     const missing: string[] = []
     for (const grants of this.#grantsOf(user, attributes.namespace)) {
-      const grant = granting(grants, attributes)
+      const grant = findGrant(grants, attributes)
       if (grant !== undefined) return grant.verdict
-      for (const one of grants.missing) missing.push(one)
+      for (const item of grants.missing) missing.push(item)
     }
     return { missing }
   }
@@ -191,12 +194,12 @@ export class RoleIndex {
   }
 
   /** Returns the rules of the role that a binding in the namespace refers to, or undefined if the role does not exist. */
-  rulesBehind(roleRef: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
+  rulesOfRole(roleRef: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
     this.#catchUp()
-    return this.#rulesBehind(roleRef, namespace)
+    return this.#rulesOfRole(roleRef, namespace)
   }
 
-  #rulesBehind(roleRef: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
+  #rulesOfRole(roleRef: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
     const role = this.#roles.get(roleName(roleRef, namespace))
     return role && (role.rules ?? [])
   }
@@ -205,37 +208,37 @@ export class RoleIndex {
     this.#catchUp()
     for (const scope of [this.#scopes.get(''), namespace === '' ? undefined : this.#scopes.get(namespace)]) {
       if (scope === undefined) continue
-      const own = scope.users.get(name)
-      if (own !== undefined) yield this.#granted(own)
+      const userEntry = scope.users.get(name)
+      if (userEntry !== undefined) yield this.#cachedGrants(userEntry)
       for (const group of groups) {
-        const shared = scope.groups.get(group)
-        if (shared !== undefined) yield this.#granted(shared)
+        const groupEntry = scope.groups.get(group)
+        if (groupEntry !== undefined) yield this.#cachedGrants(groupEntry)
       }
     }
   }
 
-  #granted(bound: Bound): Grants {
-    bound.grants ??= this.#put(bound)
-    return bound.grants
+  #cachedGrants(subjectEntry: SubjectEntry): Grants {
+    subjectEntry.grants ??= this.#buildGrants(subjectEntry)
+    return subjectEntry.grants
   }
 
-  #put({ bindings }: Bound): Grants {
+  #buildGrants({ bindings }: SubjectEntry): Grants {
     const all: Grant[] = []
     const byResource = new Map<string, Grant[]>()
     const missing: string[] = []
     for (const { binding, subject } of bindings) {
       const { roleRef, metadata } = binding
-      const rules = this.#rulesBehind(roleRef, metadata.namespace ?? '')
+      const rules = this.#rulesOfRole(roleRef, metadata.namespace ?? '')
       if (rules === undefined)
         missing.push(`${roleRef.kind.toLowerCase()}.rbac.authorization.k8s.io ${JSON.stringify(roleRef.name)} not found`)
       const verdict = { ...allowed, reason: `RBAC: allowed by ${describe(binding, subject)}` }
       for (const rule of rules ?? []) {
         const grant = { rule, verdict }
         all.push(grant)
-        for (const resource of new Set(rule.resources)) addTo(byResource, resource, grant)
+        for (const resource of new Set(rule.resources)) addToMultimap(byResource, resource, grant)
       }
     }
-    return { all, byResource, onPaths: all.filter(({ rule }) => (rule.nonResourceURLs ?? []).length > 0), missing }
+    return { all, byResource, nonResource: all.filter(({ rule }) => (rule.nonResourceURLs ?? []).length > 0), missing }
   }
 }
 
@@ -243,9 +246,9 @@ const nameOf = ({ metadata: { namespace, name = '' } }: ApiObject): string => (n
 const roleName = ({ kind, name }: RoleRef, namespace: string): string => (kind === 'Role' ? `${namespace}/${name}` : name)
 const roleOf = ({ roleRef, metadata: { namespace = '' } }: Binding): string => roleName(roleRef, namespace)
 
-function granting({ byResource, onPaths }: Grants, attributes: Attributes): Grant | undefined {
+function findGrant({ byResource, nonResource }: Grants, attributes: AuthorizationAttributes): Grant | undefined {
   const { path, verb, resource, subresource } = attributes
-  if (path !== undefined) return onPaths.find(({ rule }) => allowsPath(rule, verb, path))
+  if (path !== undefined) return nonResource.find(({ rule }) => allowsPath(rule, verb, path))
   const allows = ({ rule }: Grant): boolean => allowsObject(rule, attributes)
   return (
     byResource.get(subresource === '' ? resource : `${resource}/${subresource}`)?.find(allows) ??
@@ -257,6 +260,6 @@ function granting({ byResource, onPaths }: Grants, attributes: Attributes): Gran
 /** Describes a binding in upstream's format, such as `RoleBinding "name/namespace" of Role "a" to User "b"`. */
 function describe({ kind, metadata: { name, namespace }, roleRef }: Binding, subject: Subject): string {
   const binding = `${kind} ${JSON.stringify(namespace === undefined ? name : `${name}/${namespace}`)}`
-  const who = subject.kind === 'ServiceAccount' ? `${subject.name}/${subject.namespace ?? namespace ?? ''}` : subject.name
-  return `${binding} of ${roleRef.kind} ${JSON.stringify(roleRef.name)} to ${subject.kind} ${JSON.stringify(who)}`
+  const subjectName = subject.kind === 'ServiceAccount' ? `${subject.name}/${subject.namespace ?? namespace ?? ''}` : subject.name
+  return `${binding} of ${roleRef.kind} ${JSON.stringify(roleRef.name)} to ${subject.kind} ${JSON.stringify(subjectName)}`
 }

@@ -1,30 +1,32 @@
 // Checks whether a rule allows a request, and whether one set of rules covers another (upstream's component-helpers/auth/rbac).
 
 import type { PolicyRule } from '../../../kinds/index.js'
-import type { Attributes } from '../authorizer.js'
+import type { AuthorizationAttributes } from '../authorizer.js'
 
 type ReadonlyRule = { readonly [Name in keyof PolicyRule]: readonly string[] }
 
 const none: readonly string[] = []
-const has = (list: readonly string[], one: string): boolean => list.includes('*') || list.includes(one)
+const includesOrWildcard = (list: readonly string[], value: string): boolean => list.includes('*') || list.includes(value)
 
 /** Expects a rule that already matches the request's resource, by name or by wildcard. */
 export function allowsObject(
   { verbs = none, apiGroups = none, resourceNames = none }: ReadonlyRule,
-  { verb, group, name }: Attributes
+  { verb, group, name }: AuthorizationAttributes
 ): boolean {
-  return has(verbs, verb) && has(apiGroups, group) && (resourceNames.length === 0 || resourceNames.includes(name))
+  return (
+    includesOrWildcard(verbs, verb) && includesOrWildcard(apiGroups, group) && (resourceNames.length === 0 || resourceNames.includes(name))
+  )
 }
 
 export const allowsPath = ({ verbs = none, nonResourceURLs = none }: ReadonlyRule, verb: string, path: string): boolean =>
-  has(verbs, verb) && nonResourceURLs.some(url => coversUrl(url, path))
+  includesOrWildcard(verbs, verb) && nonResourceURLs.some(url => coversUrl(url, path))
 
 export const coversUrl = (url: string, path: string): boolean =>
   url === path || (url.endsWith('*') && path.startsWith(url.replace(/(?<!\*)\*+$/, '')))
 
 /** Returns the permissions in `rules` that `owned` does not grant, as rules with one verb and one resource each. */
-export function uncovered(owned: readonly PolicyRule[], rules: readonly PolicyRule[]): PolicyRule[] {
-  return rules.flatMap(broken).filter(part => !owned.some(rule => covers(rule, part)))
+export function findUncoveredRules(owned: readonly PolicyRule[], rules: readonly PolicyRule[]): PolicyRule[] {
+  return rules.flatMap(breakDownRule).filter(part => !owned.some(rule => covers(rule, part)))
 }
 
 /** Estimates how many single-permission rules these expand to. Four short lists can expand to billions. */
@@ -34,7 +36,7 @@ export const combinationsOf = (rules: readonly PolicyRule[]): number =>
     return sum + pairs + verbs.length * (pairs * Math.max(1, resourceNames.length) + nonResourceURLs.length)
   }, 0)
 
-function broken({ verbs = [], apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] }: PolicyRule): PolicyRule[] {
+function breakDownRule({ verbs = [], apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] }: PolicyRule): PolicyRule[] {
   const parts: PolicyRule[] = []
   for (const group of apiGroups) {
     for (const resource of resources) {
@@ -51,14 +53,14 @@ function broken({ verbs = [], apiGroups = [], resources = [], resourceNames = []
 
 /** The second rule must have at most one value in each list. */
 function covers(rule: PolicyRule, { verbs, apiGroups, resources, resourceNames, nonResourceURLs }: PolicyRule): boolean {
-  if (!has(rule.verbs ?? none, verbs?.[0] ?? '')) return false
+  if (!includesOrWildcard(rule.verbs ?? none, verbs?.[0] ?? '')) return false
   const [url] = nonResourceURLs ?? none
-  if (url !== undefined) return rule.nonResourceURLs?.some(own => coversUrl(own, url)) === true
-  if (!has(rule.apiGroups ?? none, apiGroups?.[0] ?? '')) return false
+  if (url !== undefined) return rule.nonResourceURLs?.some(pattern => coversUrl(pattern, url)) === true
+  if (!includesOrWildcard(rule.apiGroups ?? none, apiGroups?.[0] ?? '')) return false
   const [resource = ''] = resources ?? none
   const slash = resource.indexOf('/')
   const owned = rule.resources ?? none
-  if (!has(owned, resource) && (slash < 0 || !owned.includes(`*${resource.slice(slash)}`))) return false
+  if (!includesOrWildcard(owned, resource) && (slash < 0 || !owned.includes(`*${resource.slice(slash)}`))) return false
   const [name] = resourceNames ?? none
   const names = rule.resourceNames ?? none
   return names.length === 0 || (name !== undefined && names.includes(name))
@@ -69,14 +71,14 @@ function covers(rule: PolicyRule, { verbs, apiGroups, resources, resourceNames, 
  * Resources:["deployments"], Verbs:["get" "list"]}`.
  */
 export function describeRules(parts: readonly PolicyRule[]): string {
-  const whole = new Map<string, PolicyRule>()
+  const merged = new Map<string, PolicyRule>()
   for (const part of parts) {
     const key = JSON.stringify(part.nonResourceURLs === undefined ? [part.apiGroups, part.resources, part.resourceNames] : part)
-    const known = whole.get(key)
-    if (known === undefined) whole.set(key, { ...part, verbs: [...(part.verbs ?? none)] })
-    else if (part.nonResourceURLs === undefined) known.verbs?.push(...(part.verbs ?? none))
+    const existing = merged.get(key)
+    if (existing === undefined) merged.set(key, { ...part, verbs: [...(part.verbs ?? none)] })
+    else if (part.nonResourceURLs === undefined) existing.verbs?.push(...(part.verbs ?? none))
   }
-  const texts = new Set([...whole.values()].map(describe))
+  const texts = new Set([...merged.values()].map(describe))
   return [...texts].sort().join('\n')
 }
 

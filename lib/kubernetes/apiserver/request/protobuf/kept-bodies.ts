@@ -3,21 +3,21 @@
 // An encoding is released when the watch cache drops its object. The cache is bounded by keeping two generations. When
 // the young one is full, the old one is discarded.
 
-import type { Entry } from '../../storage/watch-cache/entry.js'
+import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 
-const halfBytesMax = 16 << 20
+const generationBytesMax = 16 << 20
 
-export class KeptBodies {
-  #young = new WeakMap<Entry, Uint8Array>()
-  #old = new WeakMap<Entry, Uint8Array>()
+export class ProtobufEncodingCache {
+  #young = new WeakMap<CacheEntry, Uint8Array>()
+  #old = new WeakMap<CacheEntry, Uint8Array>()
   #youngBytes = 0
 
-  get(entry: Entry): Uint8Array | undefined {
+  get(entry: CacheEntry): Uint8Array | undefined {
     return this.#young.get(entry) ?? this.#old.get(entry)
   }
 
-  keep(entry: Entry, body: Uint8Array): Uint8Array {
-    if (this.#youngBytes > halfBytesMax) {
+  insert(entry: CacheEntry, body: Uint8Array): Uint8Array {
+    if (this.#youngBytes > generationBytesMax) {
       this.#old = this.#young
       this.#young = new WeakMap()
       this.#youngBytes = 0

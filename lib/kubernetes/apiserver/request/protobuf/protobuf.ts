@@ -7,52 +7,54 @@
 
 import { resourcesPort } from '../../../../io/resources/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
-import { Reader, WireFault, Writer } from '../../../../runtime/protobuf/index.js'
+import { ProtobufReader, ProtobufWriter, WireFormatError } from '../../../../runtime/protobuf/index.js'
 import { assert } from '../../../../runtime/std/index.js'
-import { type Gates, resourceOf, versionOf } from '../../../gates/index.js'
+import { type Gates, versionedResourceName, versionOf } from '../../../gates/index.js'
 import { errors, type Json, type ListMeta } from '../../../object/index.js'
 import type { ServerContext } from '../../context/context.js'
-import type { Entry } from '../../storage/watch-cache/entry.js'
-import { fewer, type Pieces } from '../list-pieces.js'
-import { KeptBodies } from './kept-bodies.js'
-import { type Message, MessageTable, type WireMessages } from './messages.js'
+import type { CacheEntry } from '../../storage/watch-cache/entry.js'
+import { type BodyChunks, coalesceBuffers } from '../list-pieces.js'
+import { ProtobufEncodingCache } from './kept-bodies.js'
+import { type MessageDescriptor, MessageTable, type WireMessages } from './messages.js'
 import { readMessage, readText } from './reading.js'
-import { endField, writeMessage } from './writing.js'
+import { writeLengthAndTag, writeMessage } from './writing.js'
 
 const magic = Uint8Array.of(0x6b, 0x38, 0x73, 0x00)
 const frameHeadBytes = 4
 const resourceTimeoutMs = 5_000
 // The field numbers of runtime.Unknown, its TypeMeta, and metav1.WatchEvent.
-const unknown = { typeMeta: 1, raw: 2, contentEncoding: 3, contentType: 4 }
-const typeMeta = { apiVersion: 1, kind: 2 }
-const watchEvent = { type: 1, object: 2 }
+const unknownFieldNumbers = { typeMeta: 1, raw: 2, contentEncoding: 3, contentType: 4 }
+const typeMetaFieldNumbers = { apiVersion: 1, kind: 2 }
+const watchEventFieldNumbers = { type: 1, object: 2 }
 
 /** The codec is loaded on first use, because many clients use only JSON. */
-export function* loadProtobuf(ctx: Pick<ServerContext, 'port'>, gates: Gates): Flow<ProtobufForm> {
-  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: resourceOf(versionOf(gates), 'protobuf.json') })
+export function* loadProtobuf(ctx: Pick<ServerContext, 'port'>, gates: Gates): Flow<ProtobufCodec> {
+  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', {
+    name: versionedResourceName(versionOf(gates), 'protobuf.json')
+  })
   if (!file.ok) throw errors.internalError(file.error.detail)
-  return new ProtobufForm(JSON.parse(new TextDecoder().decode(file.value)))
+  return new ProtobufCodec(JSON.parse(new TextDecoder().decode(file.value)))
 }
 
-export interface Named {
+export interface KindAndVersion {
   readonly apiVersion: string
   readonly kind: string
 }
 
 /** All fields of a list except its items. */
-export interface ListHead extends Named {
+export interface ListHeader extends KindAndVersion {
   readonly metadata: ListMeta
 }
 
 type JsonObject = Readonly<Record<string, unknown>>
 
 /** The chunk size of a list. It can be large, because building a chunk only copies bytes. */
-const pieceBytesMax = 4 << 20
+const chunkBytesMax = 4 << 20
 
-export class ProtobufForm {
+export class ProtobufCodec {
   readonly #messages: MessageTable
-  readonly #writer = new Writer()
-  readonly #kept = new KeptBodies()
+  readonly #writer = new ProtobufWriter()
+  readonly #cache = new ProtobufEncodingCache()
 
   constructor(messages: WireMessages) {
     this.#messages = new MessageTable(messages)
@@ -63,93 +65,95 @@ export class ProtobufForm {
     if (!magic.every((byte, index) => body[index] === byte))
       throw errors.badRequest('provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]')
     try {
-      const { apiVersion, kind, raw } = readEnvelope(new Reader(body.subarray(magic.length)))
+      const { apiVersion, kind, raw } = readEnvelope(new ProtobufReader(body.subarray(magic.length)))
       const message = this.#messages.ofKind(apiVersion, kind)
       if (message === undefined)
         throw errors.badRequest(`no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)}`)
-      return { apiVersion, kind, ...readMessage(new Reader(raw), message, raw.length) }
+      return { apiVersion, kind, ...readMessage(new ProtobufReader(raw), message, raw.length) }
     } catch (error) {
-      if (error instanceof WireFault) throw errors.badRequest(`the body is not a valid protobuf message: ${error.message}`)
+      if (error instanceof WireFormatError) throw errors.badRequest(`the body is not a valid protobuf message: ${error.message}`)
       throw error
     }
   }
 
   /** Decodes a body into JSON text, encoded as UTF-8. */
-  jsonOf = (body: Uint8Array): Uint8Array => new TextEncoder().encode(JSON.stringify(this.read(body)))
+  toJsonBytes = (body: Uint8Array): Uint8Array => new TextEncoder().encode(JSON.stringify(this.read(body)))
 
-  has({ apiVersion, kind }: Named): boolean {
+  has({ apiVersion, kind }: KindAndVersion): boolean {
     return this.#messages.ofKind(apiVersion, kind) !== undefined
   }
 
   /** Encodes an object with its envelope. Returns undefined if its kind has no protobuf encoding. */
   write(object: object): Uint8Array | undefined {
-    const { apiVersion = '', kind = '' } = object as Partial<Named>
+    const { apiVersion = '', kind = '' } = object as Partial<KindAndVersion>
     const message = this.#messages.ofKind(apiVersion, kind)
     if (message === undefined) return undefined
-    return this.#written(0, () => this.#envelope({ apiVersion, kind }, () => writeMessage(this.#writer, message, object as JsonObject)))
+    return this.#capture(0, () =>
+      this.#writeEnvelope({ apiVersion, kind }, () => writeMessage(this.#writer, message, object as JsonObject))
+    )
   }
 
   /** Encodes an object without the envelope that names its kind, as it appears in a list. */
   body(object: object): Uint8Array {
-    const message = this.#message(object as Named)
-    return this.#written(0, () => writeMessage(this.#writer, message, object as JsonObject))
+    const message = this.#message(object as KindAndVersion)
+    return this.#capture(0, () => writeMessage(this.#writer, message, object as JsonObject))
   }
 
   /** Encodes a stored object that is returned unchanged, and caches the result. */
-  bodyOf(entry: Entry): Uint8Array {
-    return this.#kept.get(entry) ?? this.#kept.keep(entry, this.body(entry.object()))
+  encodeEntry(entry: CacheEntry): Uint8Array {
+    return this.#cache.get(entry) ?? this.#cache.insert(entry, this.body(entry.object()))
   }
 
-  isKept(entry: Entry): boolean {
-    return this.#kept.get(entry) !== undefined
+  isCached(entry: CacheEntry): boolean {
+    return this.#cache.get(entry) !== undefined
   }
 
   /** Encodes a watch event as a length-prefixed frame. */
-  event(type: string, named: Named, body: Uint8Array): Uint8Array {
-    const frame = this.#written(frameHeadBytes, () => {
+  event(type: string, objectType: KindAndVersion, body: Uint8Array): Uint8Array {
+    const frame = this.#capture(frameHeadBytes, () => {
       const writer = this.#writer
-      this.#envelope(named, () => writer.raw(body))
-      endField(writer, 1, 0) // RawExtension.raw
-      endField(writer, watchEvent.object, 0)
-      this.#text(watchEvent.type, type)
+      this.#writeEnvelope(objectType, () => writer.raw(body))
+      writeLengthAndTag(writer, 1, 0) // RawExtension.raw
+      writeLengthAndTag(writer, watchEventFieldNumbers.object, 0)
+      this.#writeString(watchEventFieldNumbers.type, type)
     })
     new DataView(frame.buffer).setUint32(0, frame.length - frameHeadBytes)
     return frame
   }
 
   /** Encodes a list in chunks, and returns the last chunk. `lengths` holds the encoded size of each item. */
-  *list(head: ListHead, lengths: readonly number[], bodyAt: (index: number) => Uint8Array): Pieces {
+  *list(head: ListHeader, lengths: readonly number[], bodyAt: (index: number) => Uint8Array): BodyChunks {
     const message = this.#message(head)
     const items = message.fields.find(({ name }) => name === 'items')
     assert(items !== undefined, 'a list has no items', { kind: head.kind })
-    const itemHeads = lengths.map(length => this.#written(0, () => endField(this.#writer, items.number, -length)))
+    const itemHeads = lengths.map(length => this.#capture(0, () => writeLengthAndTag(this.#writer, items.number, -length)))
     const itemsBytes = lengths.reduce((sum, length, index) => sum + length + (itemHeads[index] as Uint8Array).length, 0)
-    const opening = this.#written(0, () => {
+    const opening = this.#capture(0, () => {
       writeMessage(this.#writer, message, { metadata: head.metadata })
-      this.#open(head, -itemsBytes)
+      this.#writeEnvelopePrefix(head, -itemsBytes)
     })
-    let parts = [opening]
+    let buffers = [opening]
     let bytes = 0
     for (const [index, itemHead] of itemHeads.entries()) {
       const body = bodyAt(index)
-      parts.push(itemHead, body)
+      buffers.push(itemHead, body)
       bytes += body.length
-      if (bytes < pieceBytesMax) continue
-      yield fewer(parts)
-      parts = []
+      if (bytes < chunkBytesMax) continue
+      yield coalesceBuffers(buffers)
+      buffers = []
       bytes = 0
     }
-    parts.push(this.#written(0, () => this.#close()))
-    return fewer(parts)
+    buffers.push(this.#capture(0, () => this.#writeEnvelopeSuffix()))
+    return coalesceBuffers(buffers)
   }
 
-  #message(named: Named): Message {
-    const message = this.#messages.ofKind(named.apiVersion, named.kind)
-    if (message === undefined) throw new Error(`${named.apiVersion} ${named.kind} has no form in protobuf`)
+  #message(objectType: KindAndVersion): MessageDescriptor {
+    const message = this.#messages.ofKind(objectType.apiVersion, objectType.kind)
+    if (message === undefined) throw new Error(`${objectType.apiVersion} ${objectType.kind} has no form in protobuf`)
     return message
   }
 
-  #written(reserve: number, write: () => void): Uint8Array {
+  #capture(reserve: number, write: () => void): Uint8Array {
     try {
       write()
       return this.#writer.take(reserve)
@@ -160,54 +164,54 @@ export class ProtobufForm {
   }
 
   /** The suffix is written first, because the writer fills its buffer backwards. */
-  #envelope(named: Named, write: () => void): void {
-    this.#close()
+  #writeEnvelope(objectType: KindAndVersion, write: () => void): void {
+    this.#writeEnvelopeSuffix()
     const before = this.#writer.length
     write()
-    this.#open(named, before)
+    this.#writeEnvelopePrefix(objectType, before)
   }
 
   /** Writes the envelope fields that follow the object. */
-  #close(): void {
-    this.#text(unknown.contentType, '')
-    this.#text(unknown.contentEncoding, '')
+  #writeEnvelopeSuffix(): void {
+    this.#writeString(unknownFieldNumbers.contentType, '')
+    this.#writeString(unknownFieldNumbers.contentEncoding, '')
   }
 
-  /** Writes the envelope fields that precede the object. `objectBefore` is the writer's length before the object was written. */
-  #open({ kind, apiVersion }: Named, objectBefore: number): void {
+  /** Writes the envelope fields that precede the object. `lengthBeforeObject` is the writer's length before the object was written. */
+  #writeEnvelopePrefix({ kind, apiVersion }: KindAndVersion, lengthBeforeObject: number): void {
     const writer = this.#writer
-    endField(writer, unknown.raw, objectBefore)
+    writeLengthAndTag(writer, unknownFieldNumbers.raw, lengthBeforeObject)
     const before = writer.length
-    this.#text(typeMeta.kind, kind)
-    this.#text(typeMeta.apiVersion, apiVersion) // This is empty for the APIVersions kind.
-    endField(writer, unknown.typeMeta, before)
+    this.#writeString(typeMetaFieldNumbers.kind, kind)
+    this.#writeString(typeMetaFieldNumbers.apiVersion, apiVersion) // This is empty for the APIVersions kind.
+    writeLengthAndTag(writer, unknownFieldNumbers.typeMeta, before)
     writer.raw(magic)
   }
 
-  #text(number: number, text: string): void {
+  #writeString(number: number, text: string): void {
     const before = this.#writer.length
     this.#writer.text(text)
-    endField(this.#writer, number, before)
+    writeLengthAndTag(this.#writer, number, before)
   }
 }
 
-function readEnvelope(reader: Reader): Named & { readonly raw: Uint8Array } {
+function readEnvelope(reader: ProtobufReader): KindAndVersion & { readonly raw: Uint8Array } {
   let apiVersion = ''
   let kind = ''
   let raw = new Uint8Array(0)
   const { end } = reader
-  while (reader.at < end) {
+  while (reader.offset < end) {
     const tag = reader.uint32()
-    if (tag === unknown.raw * 8 + 2) {
-      const rawEnd = reader.delimited()
-      raw = reader.bytes.slice(reader.at, rawEnd)
-      reader.at = rawEnd
-    } else if (tag === unknown.typeMeta * 8 + 2) {
-      const inner = reader.delimited()
-      while (reader.at < inner) {
+    if (tag === unknownFieldNumbers.raw * 8 + 2) {
+      const rawEnd = reader.readDelimitedEnd()
+      raw = reader.bytes.slice(reader.offset, rawEnd)
+      reader.offset = rawEnd
+    } else if (tag === unknownFieldNumbers.typeMeta * 8 + 2) {
+      const inner = reader.readDelimitedEnd()
+      while (reader.offset < inner) {
         const innerTag = reader.uint32()
-        if (innerTag === typeMeta.apiVersion * 8 + 2) apiVersion = readText(reader)
-        else if (innerTag === typeMeta.kind * 8 + 2) kind = readText(reader)
+        if (innerTag === typeMetaFieldNumbers.apiVersion * 8 + 2) apiVersion = readText(reader)
+        else if (innerTag === typeMetaFieldNumbers.kind * 8 + 2) kind = readText(reader)
         else reader.skip(innerTag & 7)
       }
     } else reader.skip(tag & 7)

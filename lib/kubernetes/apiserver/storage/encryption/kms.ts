@@ -15,13 +15,13 @@ import type { ServerContext } from '../../context/context.js'
 import { makeUid } from '../../resources/uid.js'
 import {
   type EncryptedKey,
-  type Envelope,
-  encryptedKeyFault,
   envelopeCiphers,
-  envelopes,
-  keyIdFault,
-  type ServiceStatus,
-  seedType
+  type KmsEnvelope,
+  type KmsStatus,
+  kmsCodec,
+  seedSourceType,
+  validateEncryptedKey,
+  validateKeyId
 } from './kms-envelope.js'
 
 /** A KMS plugin's settings from the encryption configuration. */
@@ -32,39 +32,39 @@ export interface KmsSettings {
   readonly timeoutMs: number
 }
 
-export interface WritingKey extends EncryptedKey {
+export interface WriteKey extends EncryptedKey {
   /** The plaintext data key, in base64. */
   readonly secret: string
 }
 
-const lookEveryMs = 60_000
-const lookAgainMs = 10_000
-const writesWithoutMs = 180_000
+const healthyPollIntervalMs = 60_000
+const unhealthyPollIntervalMs = 10_000
+const writeKeyTtlMs = 180_000
 /** How long the result of a health check is cached for `/healthz`. */
-const healthyMs = 20_000
-const unhealthyMs = 3_000
-const keysKnownMax = 4096
+const healthyCacheMs = 20_000
+const unhealthyCacheMs = 3_000
+const cachedKeysMax = 4096
 const graceMs = 1_000 // Extra time, so that the gRPC port reports the timeout first.
 const waitMs = 20
 const versions = ['v2', 'v2beta1']
-const noAnswer = 'rpc error: code = DeadlineExceeded desc = context deadline exceeded'
-const isAway = /code = (?:Unavailable|DeadlineExceeded) /
+const deadlineExceededMessage = 'rpc error: code = DeadlineExceeded desc = context deadline exceeded'
+const unavailablePattern = /code = (?:Unavailable|DeadlineExceeded) /
 
 export type KmsContext = Pick<ServerContext, 'port' | 'nowMs' | 'clusterMs' | 'random' | 'log'>
 
 export class KmsPlugin {
   readonly settings: KmsSettings
   readonly #ctx: KmsContext
-  #writing: WritingKey | undefined
-  #writesUntilMs = 0
+  #writeKey: WriteKey | undefined
+  #writeKeyExpiresMs = 0
   #version = ''
   /** Decrypted data keys, indexed by their encrypted form. */
   readonly #keys = new Map<string, string>()
-  #fault: string | undefined = ''
-  #lookedMs = Number.NEGATIVE_INFINITY
-  #isLooking = false
+  #healthError: string | undefined = ''
+  #lastCheckMs = Number.NEGATIVE_INFINITY
+  #isChecking = false
   /** True if a decryption failed because the plugin was unavailable. */
-  #isMissed = false
+  #hasMissedDecrypt = false
   #isClosed = false
 
   constructor(ctx: KmsContext, settings: KmsSettings) {
@@ -74,7 +74,7 @@ export class KmsPlugin {
 
   /** The ID of the KMS key that is used for writes, or an empty string if there is none yet. */
   get keyId(): string {
-    return this.#writing?.keyId ?? ''
+    return this.#writeKey?.keyId ?? ''
   }
 
   close(): void {
@@ -82,129 +82,131 @@ export class KmsPlugin {
   }
 
   /**
-   * Polls the plugin's health until this client is closed. It calls `recovered` when the plugin is healthy again after
-   * a decryption found it unavailable.
+   * Polls the plugin's health until this client is closed. It calls `onRecovered` when the plugin is healthy again
+   * after a decryption found it unavailable.
    */
-  *follow(recovered: () => void): Flow<void> {
-    for (let before: string | undefined = ''; !this.#isClosed; ) {
-      const fault = yield* this.look()
+  *pollHealth(onRecovered: () => void): Flow<void> {
+    for (let previousProblem: string | undefined = ''; !this.#isClosed; ) {
+      const problem = yield* this.checkHealth()
       if (this.#isClosed) return
-      if (fault !== undefined && fault !== before) this.#ctx.log('key management service failed', { name: this.settings.name, why: fault })
-      if (fault === undefined && this.#isMissed) {
-        this.#isMissed = false
-        recovered()
+      if (problem !== undefined && problem !== previousProblem)
+        this.#ctx.log('key management service failed', { name: this.settings.name, why: problem })
+      if (problem === undefined && this.#hasMissedDecrypt) {
+        this.#hasMissedDecrypt = false
+        onRecovered()
       }
-      before = fault
-      yield* sleep('real', fault === undefined ? lookEveryMs : lookAgainMs)
+      previousProblem = problem
+      yield* sleep('real', problem === undefined ? healthyPollIntervalMs : unhealthyPollIntervalMs)
     }
   }
 
   /** Returns an error message, or undefined if the plugin is healthy. A recent result is reused. */
-  *look(): Flow<string | undefined> {
-    while (this.#isLooking) yield* sleep('real', waitMs)
-    if (this.#ctx.nowMs - this.#lookedMs < (this.#fault === undefined ? healthyMs : unhealthyMs)) return this.#fault
-    this.#isLooking = true
+  *checkHealth(): Flow<string | undefined> {
+    while (this.#isChecking) yield* sleep('real', waitMs)
+    if (this.#ctx.nowMs - this.#lastCheckMs < (this.#healthError === undefined ? healthyCacheMs : unhealthyCacheMs))
+      return this.#healthError
+    this.#isChecking = true
     try {
-      this.#fault = yield* this.#faultNow()
+      this.#healthError = yield* this.#probe()
     } finally {
-      this.#isLooking = false
-      this.#lookedMs = this.#ctx.nowMs
+      this.#isChecking = false
+      this.#lastCheckMs = this.#ctx.nowMs
     }
-    return this.#fault
+    return this.#healthError
   }
 
-  *#faultNow(): Flow<string | undefined> {
+  *#probe(): Flow<string | undefined> {
     const { name } = this.settings
-    const status = yield* this.#call<ServiceStatus>('Status', {})
+    const status = yield* this.#call<KmsStatus>('Status', {})
     if (typeof status === 'string')
       return `failed to perform status section of the healthz check for KMS Provider ${name}, error: ${status}`
     const { healthz, version, keyId } = status
-    const faults = healthz === 'ok' ? [] : [`got unexpected healthz status: ${healthz}`]
-    if (!versions.includes(version)) faults.push(`expected KMSv2 API version v2, got ${version}`)
+    const problems = healthz === 'ok' ? [] : [`got unexpected healthz status: ${healthz}`]
+    if (!versions.includes(version)) problems.push(`expected KMSv2 API version v2, got ${version}`)
     else if (this.#version !== '' && this.#version !== version)
-      faults.push(`KMSv2 API version should not change after the initial status response version ${this.#version}, got ${version}`)
-    if (faults.length === 0) this.#version = version
-    const unnamed = keyIdFault(keyId)
-    if (unnamed !== '') faults.push(`got invalid KMSv2 KeyID hash ${JSON.stringify(hashOf(keyId))}: ${unnamed}`)
-    else faults.push(...(yield* this.#renew(keyId)))
-    if (faults.length === 0) return undefined
-    return `kmsv2 Provider ${name} is not healthy, error: ${faults.length === 1 ? faults[0] : `[${faults.join(', ')}]`}`
+      problems.push(`KMSv2 API version should not change after the initial status response version ${this.#version}, got ${version}`)
+    if (problems.length === 0) this.#version = version
+    const keyIdError = validateKeyId(keyId)
+    if (keyIdError !== '') problems.push(`got invalid KMSv2 KeyID hash ${JSON.stringify(hashOf(keyId))}: ${keyIdError}`)
+    else problems.push(...(yield* this.#renewWriteKey(keyId)))
+    if (problems.length === 0) return undefined
+    return `kmsv2 Provider ${name} is not healthy, error: ${problems.length === 1 ? problems[0] : `[${problems.join(', ')}]`}`
   }
 
   /** Extends the validity of the write key, and first generates a new one if the plugin's key ID has changed. Returns any errors. */
-  *#renew(keyId: string): Flow<readonly string[]> {
-    const untilMs = this.#ctx.nowMs + writesWithoutMs
-    if (this.#writing?.keyId !== keyId) {
-      const made = yield* this.#made()
-      const why = typeof made === 'string' ? made : made.keyId === keyId ? '' : 'it encrypts by another key than it says'
-      if (why !== '' || typeof made === 'string')
-        return [`failed to rotate DEK, errGen=${why}, statusKeyIDHash=${JSON.stringify(hashOf(keyId))}`]
-      this.#writing = made
-      this.#remember(nameOf(seedType, made.ciphertext, made.keyId), made.secret)
+  *#renewWriteKey(keyId: string): Flow<readonly string[]> {
+    const untilMs = this.#ctx.nowMs + writeKeyTtlMs
+    if (this.#writeKey?.keyId !== keyId) {
+      const generated = yield* this.#generateWriteKey()
+      const reason = typeof generated === 'string' ? generated : generated.keyId === keyId ? '' : 'it encrypts by another key than it says'
+      if (reason !== '' || typeof generated === 'string')
+        return [`failed to rotate DEK, errGen=${reason}, statusKeyIDHash=${JSON.stringify(hashOf(keyId))}`]
+      this.#writeKey = generated
+      this.#cacheKey(cacheKeyOf(seedSourceType, generated.ciphertext, generated.keyId), generated.secret)
     }
-    this.#writesUntilMs = untilMs
+    this.#writeKeyExpiresMs = untilMs
     return []
   }
 
-  *#made(): Flow<WritingKey | string> {
+  *#generateWriteKey(): Flow<WriteKey | string> {
     const key = yield* ask(this.#ctx.port(cryptoPort), this.settings.timeoutMs, 'key')
     if (!key.ok) return key.error.detail
     const plaintext = decodeBase64(key.value)
     const encrypted = yield* this.#call<EncryptedKey>('Encrypt', { plaintext, uid: makeUid(this.#ctx) })
     if (typeof encrypted === 'string') return `failed to encrypt DEK, error: ${encrypted}`
-    return encryptedKeyFault(encrypted) || { ...encrypted, secret: key.value }
+    return validateEncryptedKey(encrypted) || { ...encrypted, secret: key.value }
   }
 
   /** Returns the data key for encrypting objects, or an error message if there is no valid key. */
-  *writing(): Flow<WritingKey | string> {
-    if (this.#writing === undefined) yield* this.look()
-    if (this.#writing === undefined) return 'got unexpected nil transformer'
-    if (this.#ctx.nowMs <= this.#writesUntilMs) return this.#writing
+  *getWriteKey(): Flow<WriteKey | string> {
+    if (this.#writeKey === undefined) yield* this.checkHealth()
+    if (this.#writeKey === undefined) return 'got unexpected nil transformer'
+    if (this.#ctx.nowMs <= this.#writeKeyExpiresMs) return this.#writeKey
     const { nowMs, clusterMs } = this.#ctx
-    const [untilText, nowText] = [formatTime(clusterMs - nowMs + this.#writesUntilMs), formatTime(clusterMs)]
+    const [untilText, nowText] = [formatTime(clusterMs - nowMs + this.#writeKeyExpiresMs), formatTime(clusterMs)]
     return `encryptedDEKSource with keyID hash ${JSON.stringify(hashOf(this.keyId))} expired at ${untilText} (current time is ${nowText})`
   }
 
   /** Returns the cipher and data key that decrypt the envelope, or an error message. */
-  *opening(envelope: Envelope): Flow<{ readonly cipher: Cipher; readonly secret: string } | string> {
+  *getReadKey(envelope: KmsEnvelope): Flow<{ readonly cipher: Cipher; readonly secret: string } | string> {
     const { keyID: keyId, encryptedDEKSource: ciphertext, annotations, encryptedDEKSourceType: type } = envelope
     const cipher = envelopeCiphers[type] as Cipher
-    const name = dataKeyOf(envelope)
-    const known = this.#keys.get(name)
-    if (known !== undefined) return { cipher, secret: known }
-    const answer = yield* this.#call<{ plaintext: Uint8Array }>('Decrypt', { ciphertext, uid: makeUid(this.#ctx), keyId, annotations })
-    if (typeof answer === 'string') {
-      this.#isMissed ||= isAway.test(answer)
-      return `failed to decrypt DEK, error: ${answer}`
+    const name = dataKeyIdOf(envelope)
+    const cached = this.#keys.get(name)
+    if (cached !== undefined) return { cipher, secret: cached }
+    const response = yield* this.#call<{ plaintext: Uint8Array }>('Decrypt', { ciphertext, uid: makeUid(this.#ctx), keyId, annotations })
+    if (typeof response === 'string') {
+      this.#hasMissedDecrypt ||= unavailablePattern.test(response)
+      return `failed to decrypt DEK, error: ${response}`
     }
-    const secret = encodeBase64(answer.plaintext)
-    this.#remember(name, secret)
+    const secret = encodeBase64(response.plaintext)
+    this.#cacheKey(name, secret)
     return { cipher, secret }
   }
 
-  #remember(name: string, secret: string): void {
+  #cacheKey(name: string, secret: string): void {
     const [oldest] = this.#keys.keys()
-    if (this.#keys.size >= keysKnownMax && oldest !== undefined) this.#keys.delete(oldest)
+    if (this.#keys.size >= cachedKeysMax && oldest !== undefined) this.#keys.delete(oldest)
     this.#keys.set(name, secret)
   }
 
   *#call<T>(method: 'Status' | 'Encrypt' | 'Decrypt', request: object): Flow<T | string> {
     const { socket, timeoutMs } = this.settings
-    const message = envelopes.encode(`${method}Request`, request)
+    const message = kmsCodec.encode(`${method}Request`, request)
     const call = { socket, method: `/v2.KeyManagementService/${method}`, message, timeoutMs }
-    const answer = yield* ask(this.#ctx.port(localGrpcPort), timeoutMs + graceMs, 'call', call)
-    if (!answer.ok) return answer.error.code === 'rpc' ? answer.error.detail : noAnswer
+    const response = yield* ask(this.#ctx.port(localGrpcPort), timeoutMs + graceMs, 'call', call)
+    if (!response.ok) return response.error.code === 'rpc' ? response.error.detail : deadlineExceededMessage
     try {
-      return envelopes.decode<T>(`${method}Response`, answer.value)
+      return kmsCodec.decode<T>(`${method}Response`, response.value)
     } catch {
       return 'rpc error: code = Internal desc = grpc: failed to unmarshal the received message'
     }
   }
 }
 
-export const dataKeyOf = ({ encryptedDEKSourceType: type, encryptedDEKSource, keyID }: Envelope): string =>
-  nameOf(type, encryptedDEKSource, keyID)
+export const dataKeyIdOf = ({ encryptedDEKSourceType: type, encryptedDEKSource, keyID }: KmsEnvelope): string =>
+  cacheKeyOf(type, encryptedDEKSource, keyID)
 
-const nameOf = (type: number, ciphertext: Uint8Array, keyId: string): string => `${type} ${encodeBase64(ciphertext)} ${keyId}`
+const cacheKeyOf = (type: number, ciphertext: Uint8Array, keyId: string): string => `${type} ${encodeBase64(ciphertext)} ${keyId}`
 
 const hashOf = (text: string): string => (text === '' ? '' : `sha256:${hexOf(sha256(text))}`)

@@ -5,12 +5,12 @@ import { type ApiObject, everyMap, JsonWriter, type MapIndex, mapsOf, type Objec
 
 const writer = new JsonWriter()
 
-/** `head` is the JSON up to the first field of `metadata`. The object's resource version is omitted. */
-export function encoded(head: Uint8Array, object: ApiObject, maps: MapIndex | undefined): Uint8Array {
+/** `prefix` is the JSON up to the first field of `metadata`. The object's resource version is omitted. */
+export function encodeForStorage(prefix: Uint8Array, object: ApiObject, maps: MapIndex | undefined): Uint8Array {
   const { metadata } = object
-  const ofMetadata = maps?.fields.get('metadata')
-  writer.begin(head)
-  for (const name in metadata) if (name !== 'resourceVersion') writer.member(name, metadata[name as keyof ObjectMeta], ofMetadata)
+  const metadataMaps = maps?.fields.get('metadata')
+  writer.start(prefix)
+  for (const name in metadata) if (name !== 'resourceVersion') writer.member(name, metadata[name as keyof ObjectMeta], metadataMaps)
   writer.close()
   for (const name in object) {
     if (name !== 'kind' && name !== 'apiVersion' && name !== 'metadata') writer.member(name, object[name as keyof ApiObject], maps)

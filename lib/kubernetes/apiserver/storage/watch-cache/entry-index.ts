@@ -1,9 +1,9 @@
 // Indexes the objects under one key prefix by the value of one label or field. Objects with the same value are sorted by key.
 
-import { addTo, firstPlace, getOwn } from '../../../../runtime/std/index.js'
-import type { Entry } from './entry.js'
+import { addToMultimap, binarySearch, getOwn } from '../../../../runtime/std/index.js'
+import type { CacheEntry } from './entry.js'
 
-export interface Indexed {
+export interface IndexSpec {
   readonly prefix: string
   readonly of: 'label' | 'field'
   readonly name: string
@@ -12,50 +12,51 @@ export interface Indexed {
 export class EntryIndex {
   /** The revision whose state the index reflects. */
   revision = 0
-  readonly #by: Indexed
-  readonly #entries = new Map<string, Entry[]>()
+  readonly #spec: IndexSpec
+  readonly #entries = new Map<string, CacheEntry[]>()
 
-  constructor(by: Indexed) {
-    this.#by = by
+  constructor(spec: IndexSpec) {
+    this.#spec = spec
   }
 
-  isBy({ prefix, of, name }: Indexed): boolean {
-    return this.#by.prefix === prefix && this.#by.of === of && this.#by.name === name
+  matchesSpec({ prefix, of, name }: IndexSpec): boolean {
+    return this.#spec.prefix === prefix && this.#spec.of === of && this.#spec.name === name
   }
 
   /** Visits the entries that have the value, starting at key `from`, until the callback returns false. */
-  visit(value: string, from: string, visit: (entry: Entry) => boolean | undefined): void {
+  visit(value: string, from: string, visit: (entry: CacheEntry) => boolean | undefined): void {
     const entries = this.#entries.get(value) ?? []
-    for (let at = placeOf(entries, from); at < entries.length; at++) if (visit(entries[at] as Entry) === false) return
+    for (let at = lowerBound(entries, from); at < entries.length; at++) if (visit(entries[at] as CacheEntry) === false) return
   }
 
   /** Adds an entry while the index is being built. Entries must be added in key order. */
-  add(entry: Entry): void {
+  add(entry: CacheEntry): void {
     const value = this.#valueOf(entry)
-    if (value !== undefined) addTo(this.#entries, value, entry)
+    if (value !== undefined) addToMultimap(this.#entries, value, entry)
   }
 
-  apply({ type, entry, prev }: { readonly type: string; readonly entry: Entry; readonly prev: Entry | undefined }): void {
+  apply({ type, entry, prev }: { readonly type: string; readonly entry: CacheEntry; readonly prev: CacheEntry | undefined }): void {
     const { key } = entry
-    if (!key.startsWith(this.#by.prefix)) return
+    if (!key.startsWith(this.#spec.prefix)) return
     const old = prev && this.#valueOf(prev)
     const value = type === 'DELETED' ? undefined : this.#valueOf(entry)
     if (old !== undefined && old !== value) {
-      const entries = this.#entries.get(old) as Entry[]
-      entries.splice(placeOf(entries, key), 1)
+      const entries = this.#entries.get(old) as CacheEntry[]
+      entries.splice(lowerBound(entries, key), 1)
       if (entries.length === 0) this.#entries.delete(old)
     }
     if (value === undefined) return
     const entries = this.#entries.get(value) ?? []
-    entries.splice(placeOf(entries, key), old === value ? 1 : 0, entry)
+    entries.splice(lowerBound(entries, key), old === value ? 1 : 0, entry)
     this.#entries.set(value, entries)
   }
 
-  #valueOf(entry: Entry): string | undefined {
-    const { of, name } = this.#by
+  #valueOf(entry: CacheEntry): string | undefined {
+    const { of, name } = this.#spec
     if (of === 'field') return entry.field(name)
     return getOwn(entry.labels, name)
   }
 }
 
-const placeOf = (entries: readonly Entry[], key: string): number => firstPlace(entries.length, at => (entries[at] as Entry).key >= key)
+const lowerBound = (entries: readonly CacheEntry[], key: string): number =>
+  binarySearch(entries.length, at => (entries[at] as CacheEntry).key >= key)

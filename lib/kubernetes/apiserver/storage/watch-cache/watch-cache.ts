@@ -12,11 +12,11 @@ import type { StoreEvent, StoreKeyValue, StoreWatchBatch } from '../../../../sto
 import type { Kind } from '../../../kinds/index.js'
 import type { Schemas } from '../../../object/index.js'
 import { type Catalogue, prefixOf, type Resource, registryRoot } from '../../resources/catalogue.js'
-import { Entry, EntryFormat } from './entry.js'
-import { EntryIndex, type Indexed } from './entry-index.js'
+import { CacheEntry, EntryFormat } from './entry.js'
+import { EntryIndex, type IndexSpec } from './entry-index.js'
 
 const BTree = sortedBtree.default
-type Tree = InstanceType<typeof BTree<string, Entry>>
+type Tree = InstanceType<typeof BTree<string, CacheEntry>>
 
 export const historyEventsMax = 1024
 /** A byte limit is needed because a CRD can be a megabyte in size and be patched repeatedly. */
@@ -31,8 +31,8 @@ const rangesPrefix = `${registryRoot}ranges/`
 export interface CacheEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
   /** The new state of the object. For a deletion it is the last state, with the revision of the deletion. */
-  readonly entry: Entry
-  readonly prev: Entry | undefined
+  readonly entry: CacheEntry
+  readonly prev: CacheEntry | undefined
   readonly revision: number
 }
 
@@ -46,7 +46,7 @@ export class Cacher {
    */
   lastRevision = 0
   /** Every event after this revision is in the history. */
-  since = 0
+  historyStartRevision = 0
   /** The total size of the cached objects in memory. */
   bytes = 0
   /** The revision of the snapshot, if this cacher is a copy made by `asOf`. */
@@ -67,11 +67,11 @@ export class Cacher {
     this.format = format
   }
 
-  get(key: string): Entry | undefined {
+  get(key: string): CacheEntry | undefined {
     return this.#entries.get(key)
   }
 
-  get entries(): Iterable<Entry> {
+  get entries(): Iterable<CacheEntry> {
     return this.#entries.values()
   }
 
@@ -83,9 +83,9 @@ export class Cacher {
    * Returns the entry for a stored object, reusing the cached entry if possible. Returns undefined if the value is not
    * an object of this kind.
    */
-  entryOf({ key, value, modRevision }: StoredObject): Entry | undefined {
-    const known = this.#entries.get(key)
-    return known?.revision === modRevision ? known : this.format.decode(key, value, modRevision)
+  entryOf({ key, value, modRevision }: StoredObject): CacheEntry | undefined {
+    const existing = this.#entries.get(key)
+    return existing?.revision === modRevision ? existing : this.format.decode(key, value, modRevision)
   }
 
   get size(): number {
@@ -93,7 +93,7 @@ export class Cacher {
   }
 
   /** Visits the entries under `prefix` in key order, starting at `from`, until the callback returns false. */
-  visit(prefix: string, from: string, visit: (entry: Entry) => boolean | undefined): void {
+  visit(prefix: string, from: string, visit: (entry: CacheEntry) => boolean | undefined): void {
     this.#entries.forRange(from > prefix ? from : prefix, prefixEnd(prefix), false, (_key, entry) =>
       visit(entry) === false ? { break: true } : undefined
     )
@@ -103,19 +103,19 @@ export class Cacher {
    * Like `visit`, but only for entries whose label or field has the given value. The first call for a label or field
    * scans the whole prefix to build an index.
    */
-  visitWith(by: Indexed, value: string, from: string, visit: (entry: Entry) => boolean | undefined): void {
-    const known = this.#indexes.find(index => index.isBy(by))
-    const index = known ?? new EntryIndex(by)
-    if (known === undefined) this.visit(by.prefix, '', entry => void index.add(entry))
-    else for (const event of this.eventsSince(known.revision) ?? []) index.apply(event)
+  visitIndexed(spec: IndexSpec, value: string, from: string, visit: (entry: CacheEntry) => boolean | undefined): void {
+    const existing = this.#indexes.find(index => index.matchesSpec(spec))
+    const index = existing ?? new EntryIndex(spec)
+    if (existing === undefined) this.visit(spec.prefix, '', entry => void index.add(entry))
+    else for (const event of this.eventsSince(existing.revision) ?? []) index.apply(event)
     index.revision = this.lastRevision
     this.#indexes = [...this.#indexes.filter(other => other !== index), index].slice(-indexesMax)
     index.visit(value, from, visit)
   }
 
-  /** Returns whether `visitWith` can run without a full scan. */
-  hasIndex(by: Indexed): boolean {
-    return this.#indexes.some(index => index.isBy(by))
+  /** Returns whether `visitIndexed` can run without a full scan. */
+  hasIndex(spec: IndexSpec): boolean {
+    return this.#indexes.some(index => index.matchesSpec(spec))
   }
 
   count(prefix: string, from: string): number {
@@ -124,7 +124,7 @@ export class Cacher {
 
   /** Returns the events after the revision, or undefined if some of them are no longer in the history. */
   eventsSince(revision: number): readonly CacheEvent[] | undefined {
-    if (revision < this.since) return undefined
+    if (revision < this.historyStartRevision) return undefined
     const history = this.#history
     let low = this.#first
     let high = history.length
@@ -148,9 +148,9 @@ export class Cacher {
     return older
   }
 
-  load(object: Kept): void {
+  load(object: CachedObject): void {
     this.#indexes = []
-    const entry = object instanceof Entry ? object.in(this.format) : this.entryOf(object)?.settle()
+    const entry = object instanceof CacheEntry ? object.withFormat(this.format) : this.entryOf(object)?.packIfLarge()
     if (entry !== undefined) this.#put(entry.key, entry)
   }
 
@@ -162,7 +162,7 @@ export class Cacher {
     this.#first = 0
     this.#historyBytes = 0
     this.#indexes = []
-    this.since = revision
+    this.historyStartRevision = revision
     this.lastRevision = revision
   }
 
@@ -170,26 +170,26 @@ export class Cacher {
     const { key, modRevision: revision } = kv
     const prev = this.#entries.get(key)
     // An object also counts as deleted if it is overwritten with a value that is not of this kind.
-    const entry = type === 'delete' ? undefined : this.format.decode(key, kv.value, revision)?.settle()
+    const entry = type === 'delete' ? undefined : this.format.decode(key, kv.value, revision)?.packIfLarge()
     if (entry === undefined) {
       if (prev === undefined) return undefined
       this.#entries.delete(key)
-      this.bytes -= prev.keptBytes
-      return this.#remember({ type: 'DELETED', entry: prev.at(revision).settle(), prev, revision })
+      this.bytes -= prev.sizeBytes
+      return this.#recordEvent({ type: 'DELETED', entry: prev.atRevision(revision).packIfLarge(), prev, revision })
     }
     this.#put(key, entry, prev)
-    return this.#remember({ type: prev === undefined ? 'ADDED' : 'MODIFIED', entry, prev, revision })
+    return this.#recordEvent({ type: prev === undefined ? 'ADDED' : 'MODIFIED', entry, prev, revision })
   }
 
-  #put(key: string, entry: Entry, prev = this.#entries.get(key)): void {
+  #put(key: string, entry: CacheEntry, prev = this.#entries.get(key)): void {
     this.#entries.set(key, entry)
-    this.bytes += entry.keptBytes - (prev?.keptBytes ?? 0)
+    this.bytes += entry.sizeBytes - (prev?.sizeBytes ?? 0)
   }
 
-  #remember(event: CacheEvent): CacheEvent {
+  #recordEvent(event: CacheEvent): CacheEvent {
     this.lastRevision = event.revision
     this.#history.push(event)
-    this.#historyBytes += event.entry.keptBytes
+    this.#historyBytes += event.entry.sizeBytes
     this.trimHistory(historyBytesMax)
     return event
   }
@@ -200,10 +200,10 @@ export class Cacher {
       if (count <= historyEventsMax && this.#historyBytes <= bytesMax) break
       const oldest = this.#history[this.#first] as CacheEvent
       this.#history[this.#first++] = undefined
-      this.#historyBytes -= oldest.entry.keptBytes
-      this.since = oldest.revision
+      this.#historyBytes -= oldest.entry.sizeBytes
+      this.historyStartRevision = oldest.revision
     }
-    while (this.#indexes.length > 0 && (this.#indexes[0] as EntryIndex).revision < this.since) this.#indexes.shift()
+    while (this.#indexes.length > 0 && (this.#indexes[0] as EntryIndex).revision < this.historyStartRevision) this.#indexes.shift()
     if (this.#first > Math.min(historyEventsMax, this.#history.length / 2)) {
       this.#history = this.#history.slice(this.#first)
       this.#first = 0
@@ -213,26 +213,26 @@ export class Cacher {
 
 type StoredObject = Pick<StoreKeyValue, 'key' | 'value' | 'modRevision'>
 /** An object in its cached form. It is an entry if it belongs to a served kind, and otherwise the stored value. */
-export type Kept = Entry | StoredObject
+export type CachedObject = CacheEntry | StoredObject
 
 export class WatchCache {
   /** This is 0 until the cache has been loaded. */
   revision = 0
   /** The keys under `/registry/ranges/`, which represent allocated IP addresses and ports. */
-  readonly taken = new Set<string>()
+  readonly allocatedKeys = new Set<string>()
   readonly #byName = new Map<string, Cacher>()
-  readonly #unclaimed = new Map<string, Kept>()
-  readonly #followers = new Map<string, ((cacher: Cacher) => void)[]>()
+  readonly #unclaimed = new Map<string, CachedObject>()
+  readonly #listeners = new Map<string, ((cacher: Cacher) => void)[]>()
   #uncheckedBytes = 0
   readonly #schemas: Schemas
 
   constructor(catalogue: Catalogue) {
     this.#schemas = catalogue.schemas
     this.#claim(catalogue.all)
-    catalogue.follow(({ added, removed }) => {
+    catalogue.subscribe(({ added, removed }) => {
       this.#claim(added)
-      const needed = new Set(catalogue.all.map(({ stored }) => stored.storedUnder))
-      for (const { stored } of removed) if (!needed.has(stored.storedUnder)) this.#release(stored)
+      const needed = new Set(catalogue.all.map(({ stored }) => stored.storagePrefix))
+      for (const { stored } of removed) if (!needed.has(stored.storagePrefix)) this.#release(stored)
     })
   }
 
@@ -241,55 +241,55 @@ export class WatchCache {
   }
 
   cacherOf(kind: Kind): Cacher {
-    return this.#byName.get(kind.storedUnder) as Cacher
+    return this.#byName.get(kind.storagePrefix) as Cacher
   }
 
   /**
    * Registers an internal listener, which is called when the kind's objects are loaded or changed. It runs after the
    * API watchers have been notified, and may modify the catalogue.
    */
-  follow(kind: Kind, follower: (cacher: Cacher) => void): void {
-    this.#followers.set(kind.storedUnder, [...(this.#followers.get(kind.storedUnder) ?? []), follower])
+  subscribe(kind: Kind, listener: (cacher: Cacher) => void): void {
+    this.#listeners.set(kind.storagePrefix, [...(this.#listeners.get(kind.storagePrefix) ?? []), listener])
   }
 
-  tellFollowers(changed: Iterable<Cacher>): void {
-    if (this.#followers.size === 0) return
-    for (const cacher of [...changed]) for (const follower of this.#followers.get(cacher.format.kind.storedUnder) ?? []) follower(cacher)
+  notifyListeners(changed: Iterable<Cacher>): void {
+    if (this.#listeners.size === 0) return
+    for (const cacher of [...changed]) for (const listener of this.#listeners.get(cacher.format.kind.storagePrefix) ?? []) listener(cacher)
   }
 
   #claim(resources: readonly Resource[]): void {
     for (const { stored } of resources) {
-      const known = this.#byName.get(stored.storedUnder)
-      if (known?.format.kind === stored) continue
+      const existing = this.#byName.get(stored.storagePrefix)
+      if (existing?.format.kind === stored) continue
       const cacher = new Cacher(stored, new EntryFormat(stored, this.#schemas))
       cacher.reset(this.revision)
       // The kind's version or schema has changed. Its objects are loaded into the new cacher, and its watches must restart.
-      for (const entry of known?.entries ?? []) cacher.load(entry)
-      for (const [key, one] of this.#unclaimed) {
+      for (const entry of existing?.entries ?? []) cacher.load(entry)
+      for (const [key, object] of this.#unclaimed) {
         if (!key.startsWith(cacher.prefix)) continue
-        cacher.load(one)
+        cacher.load(object)
         this.#unclaimed.delete(key)
       }
-      this.#byName.set(stored.storedUnder, cacher)
+      this.#byName.set(stored.storagePrefix, cacher)
     }
   }
 
   #release(kind: Kind): void {
-    for (const one of this.#byName.get(kind.storedUnder)?.entries ?? []) this.#unclaimed.set(one.key, one)
-    this.#byName.delete(kind.storedUnder)
+    for (const object of this.#byName.get(kind.storagePrefix)?.entries ?? []) this.#unclaimed.set(object.key, object)
+    this.#byName.delete(kind.storagePrefix)
   }
 
   /** Converts a stored object for `reset`, without modifying the cache. */
-  kept(kv: StoredObject): Kept {
-    return this.#cacherOfKey(kv.key)?.entryOf(kv)?.settle() ?? copyOf(kv)
+  toCachedObject(kv: StoredObject): CachedObject {
+    return this.#cacherOfKey(kv.key)?.entryOf(kv)?.packIfLarge() ?? copyOf(kv)
   }
 
-  reset(objects: readonly Kept[], revision: number): void {
+  reset(objects: readonly CachedObject[], revision: number): void {
     for (const cacher of this.cachers) cacher.reset(revision)
-    this.taken.clear()
+    this.allocatedKeys.clear()
     this.#unclaimed.clear()
     for (const object of objects) {
-      if (object.key.startsWith(rangesPrefix)) this.taken.add(object.key)
+      if (object.key.startsWith(rangesPrefix)) this.allocatedKeys.add(object.key)
       else {
         const cacher = this.#cacherOfKey(object.key)
         if (cacher !== undefined) cacher.load(object)
@@ -300,32 +300,32 @@ export class WatchCache {
   }
 
   /** Applies a batch of store events. It skips those already applied, because a stream may be reopened at an earlier revision. */
-  apply(batch: StoreWatchBatch, changed: (cacher: Cacher, event: CacheEvent) => void): void {
-    const known = this.revision
-    for (const stored of batch.events) {
-      if (stored.kv.modRevision <= known) continue
-      if (stored.kv.key.startsWith(rangesPrefix)) {
-        if (stored.type === 'put') this.taken.add(stored.kv.key)
-        else this.taken.delete(stored.kv.key)
+  apply(batch: StoreWatchBatch, onChange: (cacher: Cacher, event: CacheEvent) => void): void {
+    const appliedRevision = this.revision
+    for (const storeEvent of batch.events) {
+      if (storeEvent.kv.modRevision <= appliedRevision) continue
+      if (storeEvent.kv.key.startsWith(rangesPrefix)) {
+        if (storeEvent.type === 'put') this.allocatedKeys.add(storeEvent.kv.key)
+        else this.allocatedKeys.delete(storeEvent.kv.key)
         continue
       }
-      const cacher = this.#cacherOfKey(stored.kv.key)
+      const cacher = this.#cacherOfKey(storeEvent.kv.key)
       if (cacher === undefined) {
-        if (stored.type === 'delete') this.#unclaimed.delete(stored.kv.key)
-        else if (stored.kv.key.startsWith(registryRoot)) this.#unclaimed.set(stored.kv.key, copyOf(stored.kv))
+        if (storeEvent.type === 'delete') this.#unclaimed.delete(storeEvent.kv.key)
+        else if (storeEvent.kv.key.startsWith(registryRoot)) this.#unclaimed.set(storeEvent.kv.key, copyOf(storeEvent.kv))
         continue
       }
-      const event = cacher.apply(stored)
+      const event = cacher.apply(storeEvent)
       if (event === undefined) continue
-      changed(cacher, event)
-      this.#uncheckedBytes += event.entry.keptBytes
+      onChange(cacher, event)
+      this.#uncheckedBytes += event.entry.sizeBytes
     }
-    if (this.#uncheckedBytes >= historyCheckBytes) this.#boundHistories()
-    if (batch.revision > known) this.revision = batch.revision
+    if (this.#uncheckedBytes >= historyCheckBytes) this.#trimHistories()
+    if (batch.revision > appliedRevision) this.revision = batch.revision
   }
 
   /** Trims the largest histories first, so that kinds with small objects keep theirs. */
-  #boundHistories(): void {
+  #trimHistories(): void {
     this.#uncheckedBytes = 0
     const cachers = [...this.cachers].sort((a, b) => b.historyBytes - a.historyBytes)
     let excess = cachers.reduce((sum, { historyBytes }) => sum + historyBytes, 0) - allHistoryBytesMax
@@ -340,12 +340,12 @@ export class WatchCache {
   #cacherOfKey(key: string): Cacher | undefined {
     if (!key.startsWith(registryRoot)) return undefined
     const start = registryRoot.length
-    const one = key.indexOf('/', start)
-    if (one < 0) return undefined
-    const cacher = this.#byName.get(key.slice(start, one))
+    const firstSlash = key.indexOf('/', start)
+    if (firstSlash < 0) return undefined
+    const cacher = this.#byName.get(key.slice(start, firstSlash))
     if (cacher !== undefined) return cacher
-    const two = key.indexOf('/', one + 1)
-    return two < 0 ? undefined : this.#byName.get(key.slice(start, two))
+    const secondSlash = key.indexOf('/', firstSlash + 1)
+    return secondSlash < 0 ? undefined : this.#byName.get(key.slice(start, secondSlash))
   }
 }
 
@@ -355,4 +355,4 @@ const copyOf = ({ key, value, modRevision }: StoredObject): StoredObject => ({ k
 /** Returns the exclusive upper bound of the keys that start with `prefix`, which must end with '/'. */
 export const prefixEnd = (prefix: string): string => `${prefix.slice(0, -1)}0`
 
-const emptyTree = (): Tree => new BTree<string, Entry>(undefined, (a, b) => (a < b ? -1 : a > b ? 1 : 0))
+const emptyTree = (): Tree => new BTree<string, CacheEntry>(undefined, (a, b) => (a < b ? -1 : a > b ? 1 : 0))

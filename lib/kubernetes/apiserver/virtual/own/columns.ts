@@ -1,12 +1,12 @@
 // Defines the table columns that `kubectl get` prints for actors and faults.
 
-import type { OwnPlural } from '../../../names/index.js'
+import type { KabukiPlural } from '../../../names/index.js'
 import { type ApiObject, age, ageColumn, column, nameColumn, type TableCell, type TableSource, wideColumn } from '../../../object/index.js'
-import type { OwnObject } from './protocol.js'
+import type { KabukiObject } from './protocol.js'
 
 const targetsShownMax = 3
 
-export function tableOf(plural: OwnPlural): TableSource<OwnObject & ApiObject> {
+export function tableOf(plural: KabukiPlural): TableSource<KabukiObject & ApiObject> {
   if (plural === 'actors') {
     return {
       columns: [
@@ -37,7 +37,7 @@ export function tableOf(plural: OwnPlural): TableSource<OwnObject & ApiObject> {
       [
         metadata.name,
         spec.action,
-        someOf((status.targets ?? []) as readonly string[]),
+        formatTargets((status.targets ?? []) as readonly string[]),
         status.state,
         String(status.hits ?? '<none>'),
         age(metadata.creationTimestamp, nowMs),
@@ -46,7 +46,7 @@ export function tableOf(plural: OwnPlural): TableSource<OwnObject & ApiObject> {
   }
 }
 
-function someOf(names: readonly string[]): string {
+function formatTargets(names: readonly string[]): string {
   const more = names.length > targetsShownMax ? ` + ${names.length - targetsShownMax} more...` : ''
   return names.length === 0 ? '<none>' : `${names.slice(0, targetsShownMax).join(',')}${more}`
 }

@@ -1,9 +1,9 @@
 // Defines the messages of the control method `objects`, which an API server calls on the main thread to access actors and faults.
 
-import type { OwnPlural } from '../../../names/index.js'
+import type { KabukiPlural } from '../../../names/index.js'
 import type { ObjectMeta } from '../../../object/index.js'
 
-export interface OwnObject {
+export interface KabukiObject {
   readonly metadata: ObjectMeta
   readonly spec?: Readonly<Record<string, unknown>>
   readonly status?: Readonly<Record<string, unknown>>
@@ -13,29 +13,29 @@ export interface OwnObject {
  * `through` is the address of the API server that sends the request. A fault that targets this server starts only after
  * the server has responded.
  */
-export type OwnRequest = { readonly plural: OwnPlural } & (
+export type KabukiApiRequest = { readonly plural: KabukiPlural } & (
   | { readonly verb: 'list'; readonly name?: string }
   | { readonly verb: 'watch'; readonly since: number }
-  | { readonly verb: 'create' | 'update' | 'delete'; readonly object: OwnObject; readonly isDryRun: boolean; readonly through: string }
+  | { readonly verb: 'create' | 'update' | 'delete'; readonly object: KabukiObject; readonly isDryRun: boolean; readonly through: string }
 )
 
-export interface OwnChange {
+export interface KabukiObjectChange {
   /** This is absent if the object was created. */
-  readonly before?: OwnObject
+  readonly before?: KabukiObject
   /** This is absent if the object was deleted. */
-  readonly after?: OwnObject
+  readonly after?: KabukiObject
   readonly revision: number
 }
 
-export interface OwnAnswer {
+export interface KabukiApiResponse {
   readonly revision: number
   /** A write returns exactly one object. */
-  readonly items?: readonly OwnObject[]
-  readonly changes?: readonly OwnChange[]
-  readonly refusal?: OwnRefusal
+  readonly items?: readonly KabukiObject[]
+  readonly changes?: readonly KabukiObjectChange[]
+  readonly refusal?: KabukiApiRejection
 }
 
-export interface OwnRefusal {
+export interface KabukiApiRejection {
   readonly reason: 'NotFound' | 'AlreadyExists' | 'Conflict' | 'Invalid' | 'Expired'
   readonly message?: string
   /** For `Invalid`: the path from the object to the field. */

@@ -16,76 +16,80 @@ import {
   type TableColumn,
   writeJson
 } from '../../../object/index.js'
-import { defineKind, keepStatus, nothingButStatus, scaleSubresource, statusSubresource } from '../../definition.js'
+import { defineKind, keepStatus, scaleSubresource, specAndMetadataFields, statusSubresource } from '../../definition.js'
 import type { ConversionWebhook, Kind } from '../../kind.js'
-import { type CustomResourceDefinition, type DefinitionColumn, type DefinitionVersion, servedVersions } from '../definition.js'
+import { type CrdColumn, type CrdVersion, type CustomResourceDefinition, servedVersions } from '../definition.js'
 import type { JsonSchema } from '../json-schema.js'
-import { decodeBy, fillIn, fillInSent, readBy } from './decoding.js'
+import { applyDefaults, applyDefaultsWithLimit, convertToVersion, decodeCustomObject } from './decoding.js'
 import { finalizerWarnings } from './finalizer-warnings.js'
-import { ObjectRules } from './object-rules.js'
+import { CustomResourceValidator } from './object-rules.js'
 import type { ObjectSchema } from './object-schema.js'
-import { scaleAt } from './scaling.js'
+import { createScaleMapping } from './scaling.js'
 
 type CustomObject = ApiObject & { status?: unknown }
 
-/** `read` reloads the full CRD on demand, because it is too large to retain. */
+/** `readDefinition` reloads the full CRD on demand, because it is too large to retain. */
 export function customKinds(
   definition: CustomResourceDefinition,
-  read: () => CustomResourceDefinition,
+  readDefinition: () => CustomResourceDefinition,
   gates = defaultGates
 ): readonly Kind[] {
   const { versions = [], conversion } = definition.spec
   const storage = versions.find(version => version.storage === true)
   if (storage === undefined) return []
   const served = servedVersions(definition)
-  const stored = kindOf(definition, storage, read, gates)
+  const stored = buildKind(definition, storage, readDefinition, gates)
   // Every stored object was written with this exact schema, so it can be served without conversion.
   if (definition.metadata.generation === 1 && versions.length === 1) return served.length === 0 ? [] : [stored.kind]
   const webhook = conversion?.strategy === 'Webhook' ? (conversion.webhook ?? {}) : undefined
-  return served.map(version => viewOf(stored, version === storage ? stored : kindOf(definition, version, read, gates), webhook))
+  return served.map(version =>
+    buildView(stored, version === storage ? stored : buildKind(definition, version, readDefinition, gates), webhook)
+  )
 }
 
 /** This is a separate function because a closure retains its enclosing scope, which in the caller includes the large CRD. */
-function viewOf(stored: Made, { kind, schema }: Made, webhook: ConversionWebhook | undefined): Kind {
+function buildView(stored: KindWithSchema, { kind, schema }: KindWithSchema, webhook: ConversionWebhook | undefined): Kind {
   const apiVersion = `${kind.group}/${kind.version}`
-  const storedAs = `${kind.group}/${stored.kind.version}`
+  const storageApiVersion = `${kind.group}/${stored.kind.version}`
   return {
     ...kind,
     viewOf: {
       kind: stored.kind,
-      toStored: object => (apiVersion === storedAs ? object : readBy(stored.schema(), storedAs, object, 'as it is')),
+      toStored: object =>
+        apiVersion === storageApiVersion ? object : convertToVersion(stored.schema(), storageApiVersion, object, 'as it is'),
       fromStored: object => {
         // Apply the defaults of the storage version first, because they carry over into the converted object.
-        if (object.apiVersion === storedAs && apiVersion !== storedAs) fillIn(object, stored.schema())
-        return readBy(schema(), apiVersion, object, 'filled in')
+        if (object.apiVersion === storageApiVersion && apiVersion !== storageApiVersion) applyDefaults(object, stored.schema())
+        return convertToVersion(schema(), apiVersion, object, 'filled in')
       },
       ...(webhook !== undefined && { webhook })
     }
   }
 }
 
-interface Made {
+interface KindWithSchema {
   readonly kind: Kind
   readonly schema: () => ObjectSchema
 }
 
-function kindOf(
+function buildKind(
   definition: CustomResourceDefinition,
-  version: DefinitionVersion,
-  read: () => CustomResourceDefinition,
+  version: CrdVersion,
+  readDefinition: () => CustomResourceDefinition,
   gates: Gates
-): Made {
+): KindWithSchema {
   const { spec, status, metadata } = definition
   const { plural = '', singular = '', kind = '', listKind = '', shortNames = [], categories = [] } = status?.acceptedNames ?? {}
   const { group = '' } = spec
   // The closures below live as long as the kind. They must not capture `version`, because its schema is large.
   const { name: versionName } = version
-  const stated = (): JsonSchema | undefined => read().spec.versions?.find(({ name }) => name === versionName)?.schema?.openAPIV3Schema
+  const readJsonSchema = (): JsonSchema | undefined =>
+    readDefinition().spec.versions?.find(({ name }) => name === versionName)?.schema?.openAPIV3Schema
   const hasStatus = version.subresources?.status !== undefined
-  const scale = version.subresources?.scale === undefined ? undefined : scaleAt(version.subresources.scale)
-  const rules = new ObjectRules(stated, scale, gates)
-  const schema = (): ObjectSchema => rules.schema
-  const made = defineKind<CustomObject>({
+  const scale = version.subresources?.scale === undefined ? undefined : createScaleMapping(version.subresources.scale)
+  const validator = new CustomResourceValidator(readJsonSchema, scale, gates)
+  const schema = (): ObjectSchema => validator.schema
+  const customKind = defineKind<CustomObject>({
     gates,
     group,
     version: version.name,
@@ -98,36 +102,36 @@ function kindOf(
     namespaced: spec.scope === 'Namespaced',
     schemaName: `${group.split('.').reverse().join('.')}.${version.name}.${kind}`,
     schema,
-    openApi: () => stated() as Readonly<Record<string, unknown>> | undefined,
-    edition: `${metadata.uid} ${metadata.generation}`,
-    decoder: ofMetadata => object => decodeBy(schema(), ofMetadata, object),
-    storedUnder: `${group}/${plural}`,
+    openApi: () => readJsonSchema() as Readonly<Record<string, unknown>> | undefined,
+    schemaFingerprint: `${metadata.uid} ${metadata.generation}`,
+    decoder: metadataDecoder => object => decodeCustomObject(schema(), metadataDecoder, object),
+    storagePrefix: `${group}/${plural}`,
     verbs: ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'], // The verbs are in upstream's order.
     subresources: [...(hasStatus ? [statusSubresource(kind)] : []), ...(scale === undefined ? [] : [scaleSubresource])],
-    defaults: object => fillInSent(object, schema()),
+    defaults: object => applyDefaultsWithLimit(object, schema()),
     prepareForCreate: object => {
       if (hasStatus) delete object.status
     },
     prepareForUpdate: hasStatus ? keepStatus : () => undefined,
-    prepareForStatusUpdate: keepAllButTheStatus,
-    ...(gates.has('CRDStatusOwnership') && { statusResets: nothingButStatus }),
+    prepareForStatusUpdate: prepareCustomStatusUpdate,
+    ...(gates.has('CRDStatusOwnership') && { statusResetFields: specAndMetadataFields }),
     generationChanged: (object, old) => !deepEqual({ ...object, metadata: undefined }, { ...old, metadata: undefined }),
-    validateNew: object => rules.faults(object),
-    validateUpdate: (object, old) => rules.updateFaults(object, old),
-    validateStatusUpdate: (object, old) => rules.statusFaults(object, old),
-    anyFinalizer: true,
-    warnings: (object, old) => [...finalizerWarnings(object, old), ...rules.warnings(object)],
+    validateNew: object => validator.validateCreate(object),
+    validateUpdate: (object, old) => validator.validateUpdate(object, old),
+    validateStatusUpdate: (object, old) => validator.validateStatusUpdate(object, old),
+    allowsUnqualifiedFinalizers: true,
+    warnings: (object, old) => [...finalizerWarnings(object, old), ...validator.warnings(object)],
     ...(version.deprecated === true ? { deprecation: version.deprecationWarning ?? deprecationOf(definition, version.name) } : {}),
     allowUnconditionalUpdate: false,
-    ...selectable(version),
-    ...printed(version.additionalPrinterColumns ?? []),
+    ...selectableFieldsOf(version),
+    ...tableColumnsOf(version.additionalPrinterColumns ?? []),
     ...(scale === undefined ? {} : { scale })
   })
-  return { kind: made, schema }
+  return { kind: customKind, schema }
 }
 
 /** Unlike with built-in kinds, a status update of a custom resource cannot change any metadata. */
-function keepAllButTheStatus(object: CustomObject, old: CustomObject): void {
+function prepareCustomStatusUpdate(object: CustomObject, old: CustomObject): void {
   const { status, metadata } = object
   const { resourceVersion, managedFields } = metadata
   replaceMembers(object, old)
@@ -140,7 +144,7 @@ function keepAllButTheStatus(object: CustomObject, old: CustomObject): void {
   else object.status = status
 }
 
-function selectable({ selectableFields = [] }: DefinitionVersion): Pick<Kind, 'selectableFields' | 'fields'> {
+function selectableFieldsOf({ selectableFields = [] }: CrdVersion): Pick<Kind, 'selectableFields' | 'fields'> {
   const paths = selectableFields.map(({ jsonPath = '' }) => ({ name: jsonPath.replace(/^\./, ''), path: parseJsonPath(jsonPath) }))
   return {
     selectableFields: paths.map(({ name }) => name),
@@ -150,15 +154,17 @@ function selectable({ selectableFields = [] }: DefinitionVersion): Pick<Kind, 's
 
 /** The warning recommends the newest served version that is not deprecated (upstream's `defaultDeprecationWarning`). */
 function deprecationOf({ spec: { group, names, versions = [] } }: CustomResourceDefinition, version: string): string {
-  const newer = versions.filter(one => one.served === true && one.deprecated !== true && byAge(one.name, version) > 0)
-  const [best] = newer.map(({ name }) => name).sort((a, b) => byAge(b, a))
-  const old = `${group}/${version} ${names?.kind} is deprecated`
-  return best === undefined ? old : `${old}; use ${group}/${best} ${names?.kind}`
+  const newer = versions.filter(
+    candidate => candidate.served === true && candidate.deprecated !== true && compareVersionPriority(candidate.name, version) > 0
+  )
+  const [best] = newer.map(({ name }) => name).sort((a, b) => compareVersionPriority(b, a))
+  const notice = `${group}/${version} ${names?.kind} is deprecated`
+  return best === undefined ? notice : `${notice}; use ${group}/${best} ${names?.kind}`
 }
 
 const stages = ['alpha', 'beta', '']
 
-function byAge(a: string, b: string): number {
+function compareVersionPriority(a: string, b: string): number {
   const rankOf = (version: string): number => {
     const [, major, stage = '', minor = '0'] = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(version) ?? []
     return major === undefined ? -1 : stages.indexOf(stage) * 1e12 + Number(major) * 1e6 + Number(minor)
@@ -166,14 +172,14 @@ function byAge(a: string, b: string): number {
   return rankOf(a) - rankOf(b)
 }
 
-function printed(given: readonly DefinitionColumn[]): Pick<Kind, 'columns' | 'cells'> {
-  if (given.length === 0) {
+function tableColumnsOf(printerColumns: readonly CrdColumn[]): Pick<Kind, 'columns' | 'cells'> {
+  if (printerColumns.length === 0) {
     return {
       columns: [nameColumn, { ...ageColumn, type: 'date' }],
       cells: ({ metadata }, nowMs) => [metadata.name ?? '', age(metadata.creationTimestamp, nowMs)]
     }
   }
-  const columns = given.map(({ name = '', type = 'string', format = '', description, priority = 0, jsonPath = '' }) => ({
+  const columns = printerColumns.map(({ name = '', type = 'string', format = '', description, priority = 0, jsonPath = '' }) => ({
     column: {
       name,
       type: type as TableColumn['type'],

@@ -2,15 +2,15 @@
 // Other formats are ignored.
 
 import { parseGoDuration } from '../../../../runtime/std/index.js'
-import { byteLength, dns1123LabelFaults, dns1123SubdomainFaults, parseTime } from '../../../object/index.js'
+import { byteLength, dns1123LabelErrors, dns1123SubdomainErrors, parseTime } from '../../../object/index.js'
 import { isCidr, isIPv4, isIPv6 } from '../../validation.js'
 
 type Check = (text: string) => boolean
 
 const matching =
-  (form: RegExp): Check =>
+  (pattern: RegExp): Check =>
   text =>
-    form.test(text)
+    pattern.test(text)
 
 /** `version` and `variant` match the first hex digit of the third and fourth group. */
 const uuid = (version = '[0-9a-f]', variant = '[0-9a-f]'): Check =>
@@ -19,7 +19,7 @@ const uuid = (version = '[0-9a-f]', variant = '[0-9a-f]'): Check =>
 const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 const time = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d+)?(?:[Zz]|[+-]\d\d:?\d\d)$/
 // The pattern is not anchored, because upstream accepts a duration anywhere in the string.
-const wordyDuration = /\d\s*(?:(?:ns|us|µs|ms|s|m|h|hr|d|w|wk)(?![A-Za-zµ])|nano|micro|milli|sec|min|hour|day|week)/i
+const verboseDurationPattern = /\d\s*(?:(?:ns|us|µs|ms|s|m|h|hr|d|w|wk)(?![A-Za-zµ])|nano|micro|milli|sec|min|hour|day|week)/i
 // As in upstream's pattern, a hostname with a single label may have a dash only as its second character.
 const hostName =
   /^(?:[\p{L}\p{S}0-9](?:-?[\p{L}\p{S}0-9]{0,62})?|(?:[\p{L}\p{S}0-9](?:[\p{L}\p{S}0-9-]{0,61}[\p{L}\p{S}0-9])?\.)+\p{L}{2,63})$/u
@@ -52,7 +52,7 @@ const checks: Readonly<Record<string, Check>> = {
   creditcard: text => creditCard.test(text.replace(/\D/g, '')),
   date: isDate,
   datetime: text => time.test(text) && parseTime(text) !== undefined,
-  duration: text => parseGoDuration(text) !== undefined || wordyDuration.test(text),
+  duration: text => parseGoDuration(text) !== undefined || verboseDurationPattern.test(text),
   email: matching(/^(?:[^<>@]*<)?[^\s<>@]+@[^\s<>@]+>?$/),
   hexcolor: matching(/^#?(?:[0-9a-f]{3}|[0-9a-f]{6})$/i),
   hostname: text => byteLength(text) <= 255 && hostName.test(text) && text.split('.').every(label => byteLength(label) <= 63),
@@ -61,8 +61,8 @@ const checks: Readonly<Record<string, Check>> = {
   isbn: text => isIsbn(text, 10) || isIsbn(text, 13),
   isbn10: text => isIsbn(text, 10),
   isbn13: text => isIsbn(text, 13),
-  k8slongname: text => dns1123SubdomainFaults(text).length === 0,
-  k8sshortname: text => dns1123LabelFaults(text).length === 0,
+  k8slongname: text => dns1123SubdomainErrors(text).length === 0,
+  k8sshortname: text => dns1123LabelErrors(text).length === 0,
   mac: matching(/^(?:[0-9a-f]{2}([:-])(?:[0-9a-f]{2}\1){4}(?:(?:[0-9a-f]{2}\1){2})?[0-9a-f]{2}|[0-9a-f]{4}\.[0-9a-f]{4}\.[0-9a-f]{4})$/i),
   password: () => true,
   rgbcolor: matching(/^rgb\(\s*\d{1,3}\s*,\s*\d{1,3}\s*,\s*\d{1,3}\s*\)$/),
@@ -74,7 +74,7 @@ const checks: Readonly<Record<string, Check>> = {
   uuid5: uuid('5', '[89ab]')
 }
 
-const ofNumbers: Readonly<Record<string, readonly string[]>> = { integer: ['int32', 'int64'], number: ['float', 'double'] }
+const numberFormats: Readonly<Record<string, readonly string[]>> = { integer: ['int32', 'int64'], number: ['float', 'double'] }
 
 const checkOf = (format: string): Check | undefined => {
   const name = format.replaceAll('-', '')
@@ -84,10 +84,10 @@ const checkOf = (format: string): Check | undefined => {
 /** Returns whether upstream recognizes the format for this type. */
 export function isKnownFormat(format: string, type = ''): boolean {
   if (type === '' || type === 'string') return checkOf(format) !== undefined
-  return Object.hasOwn(ofNumbers, type) && (ofNumbers[type] as readonly string[]).includes(format)
+  return Object.hasOwn(numberFormats, type) && (numberFormats[type] as readonly string[]).includes(format)
 }
 
-export const isOfFormat = (text: string, format: string): boolean => checkOf(format)?.(text) ?? true
+export const matchesFormat = (text: string, format: string): boolean => checkOf(format)?.(text) ?? true
 
 /** Returns whether the number fits into the Go type for this format. */
 export function isInRange(value: number | bigint, type: string | undefined, format: string): boolean {

@@ -3,120 +3,121 @@
 import { type ObjectRules as Expressions, objectCostMax, rulesOf } from '../../../cel/index.js'
 import type { Gates } from '../../../gates/index.js'
 import { type ApiObject, type FieldError, field } from '../../../object/index.js'
-import { type JsonSchema, partsOf } from '../json-schema.js'
-import { type ObjectSchema, objectSchemaOf } from './object-schema.js'
-import { embeddedFaults, identityFaults } from './part-validation.js'
+import { type JsonSchema, subschemasOf } from '../json-schema.js'
+import { compileRootSchema, type ObjectSchema } from './object-schema.js'
+import { validateEmbeddedObjects, validateListUniqueness } from './part-validation.js'
 import type { CustomScale } from './scaling.js'
-import { unrelated, valueFaults } from './value-validation.js'
+import { uncorrelated, validateValue } from './value-validation.js'
 
 type WithStatus = ApiObject & { readonly status?: unknown }
 
-interface Compiled {
+interface CompiledSchema {
   readonly schema: ObjectSchema
   /** The CEL rules, or undefined if the schema has none. */
   readonly expressions: Expressions | undefined
 }
 
 /** CEL rules are skipped after these errors, because the rules may depend on values that are missing or invalid. */
-const blocking: readonly FieldError['reason'][] = [
+const blockingReasons: readonly FieldError['reason'][] = [
   'FieldValueNotSupported',
   'FieldValueRequired',
   'FieldValueTooLong',
   'FieldValueTooMany',
   'FieldValueTypeInvalid'
 ]
-const unasked = 'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation'
+const rulesSkippedMessage =
+  'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation'
 
-export class ObjectRules {
-  readonly #read: () => JsonSchema | undefined
+export class CustomResourceValidator {
+  readonly #readJsonSchema: () => JsonSchema | undefined
   readonly #gates: Gates
   readonly #scale: CustomScale | undefined
   /** Rule violations on values that an update did not change. They are reported as warnings and do not reject the write. */
-  readonly #tolerated = new WeakMap<ApiObject, readonly string[]>()
-  #compiled: Compiled | undefined
+  readonly #ratchetedWarnings = new WeakMap<ApiObject, readonly string[]>()
+  #compiled: CompiledSchema | undefined
 
-  /** `read` returns the schema from the CRD. It is called once, on first use. */
-  constructor(read: () => JsonSchema | undefined, scale: CustomScale | undefined, gates: Gates) {
+  /** `readJsonSchema` returns the schema from the CRD. It is called once, on first use. */
+  constructor(readJsonSchema: () => JsonSchema | undefined, scale: CustomScale | undefined, gates: Gates) {
     this.#gates = gates
-    this.#read = read
+    this.#readJsonSchema = readJsonSchema
     this.#scale = scale
   }
 
   get schema(): ObjectSchema {
-    return this.#all.schema
+    return this.#compiledSchema.schema
   }
 
-  get #all(): Compiled {
+  get #compiledSchema(): CompiledSchema {
     if (this.#compiled === undefined) {
-      const stated = this.#read()
-      const schema = objectSchemaOf(stated)
-      if (stated !== undefined) forgetTexts(stated)
-      this.#compiled = { schema, expressions: stated === undefined ? undefined : rulesOf(stated, this.#gates) }
+      const jsonSchema = this.#readJsonSchema()
+      const schema = compileRootSchema(jsonSchema)
+      if (jsonSchema !== undefined) removeDescriptions(jsonSchema)
+      this.#compiled = { schema, expressions: jsonSchema === undefined ? undefined : rulesOf(jsonSchema, this.#gates) }
     }
     return this.#compiled
   }
 
-  faults(object: ApiObject): readonly FieldError[] {
+  validateCreate(object: ApiObject): readonly FieldError[] {
     const { schema } = this
-    const faults = [
-      ...valueFaults(object, schema, '', unrelated, this.#gates),
-      ...(this.#scale?.faults(object, true) ?? []),
-      ...embeddedFaults(object, schema, this.#gates),
-      ...identityFaults(object, schema)
+    const errors = [
+      ...validateValue(object, schema, '', uncorrelated, this.#gates),
+      ...(this.#scale?.validate(object, true) ?? []),
+      ...validateEmbeddedObjects(object, schema, this.#gates),
+      ...validateListUniqueness(object, schema)
     ]
-    return this.#withRules(faults, object, undefined)
+    return this.#appendCelErrors(errors, object, undefined)
   }
 
   /** Values that the update did not change are not validated against the schema again (validation ratcheting). */
-  updateFaults(object: ApiObject, old: ApiObject): readonly FieldError[] {
+  validateUpdate(object: ApiObject, old: ApiObject): readonly FieldError[] {
     const { schema } = this
-    const faults = [
-      ...valueFaults(object, schema, '', old, this.#gates),
-      ...(this.#scale?.faults(object, true) ?? []),
-      ...embeddedFaults(object, schema, this.#gates),
-      ...newIdentityFaults(object, old, schema)
+    const errors = [
+      ...validateValue(object, schema, '', old, this.#gates),
+      ...(this.#scale?.validate(object, true) ?? []),
+      ...validateEmbeddedObjects(object, schema, this.#gates),
+      ...newDuplicateErrors(object, old, schema)
     ]
-    return this.#withRules(faults, object, old)
+    return this.#appendCelErrors(errors, object, old)
   }
 
-  statusFaults(object: WithStatus, old: WithStatus): readonly FieldError[] {
+  validateStatusUpdate(object: WithStatus, old: WithStatus): readonly FieldError[] {
     const { schema } = this
-    const ofStatus = schema.properties?.status
+    const statusSchema = schema.properties?.status
     const { status } = object
-    const faults = [
-      ...(ofStatus === undefined || status === undefined
+    const errors = [
+      ...(statusSchema === undefined || status === undefined
         ? []
-        : valueFaults(status, ofStatus, 'status', old.status ?? unrelated, this.#gates)),
-      ...(this.#scale?.faults(object, false) ?? []),
-      ...newIdentityFaults(object, old, schema)
+        : validateValue(status, statusSchema, 'status', old.status ?? uncorrelated, this.#gates)),
+      ...(this.#scale?.validate(object, false) ?? []),
+      ...newDuplicateErrors(object, old, schema)
     ]
-    return this.#withRules(faults, object, old)
+    return this.#appendCelErrors(errors, object, old)
   }
 
   /** Returns the warnings for an object that passed validation. */
   warnings(object: ApiObject): readonly string[] {
-    return this.#tolerated.get(object) ?? none
+    return this.#ratchetedWarnings.get(object) ?? noWarnings
   }
 
-  #withRules(faults: readonly FieldError[], object: ApiObject, old: ApiObject | undefined): readonly FieldError[] {
-    const { expressions } = this.#all
-    if (expressions === undefined) return faults
-    if (faults.some(({ reason }) => blocking.includes(reason))) return [...faults, field.invalid('', null, unasked)]
-    const answer = expressions.evaluate({ object, old, budget: objectCostMax })
-    if (answer.warnings.length > 0) this.#tolerated.set(object, answer.warnings.map(field.fieldErrorText))
-    return [...faults, ...answer.faults]
+  #appendCelErrors(errors: readonly FieldError[], object: ApiObject, old: ApiObject | undefined): readonly FieldError[] {
+    const { expressions } = this.#compiledSchema
+    if (expressions === undefined) return errors
+    if (errors.some(({ reason }) => blockingReasons.includes(reason))) return [...errors, field.invalid('', null, rulesSkippedMessage)]
+    const result = expressions.evaluate({ object, old, budget: objectCostMax })
+    if (result.warnings.length > 0) this.#ratchetedWarnings.set(object, result.warnings.map(field.fieldErrorText))
+    return [...errors, ...result.errors]
   }
 }
 
-const none: readonly string[] = []
+const noWarnings: readonly string[] = []
 
 /** CEL rules retain their schema, so descriptions are removed to save memory. */
-function forgetTexts(schema: JsonSchema): void {
+function removeDescriptions(schema: JsonSchema): void {
   delete schema.description
-  for (const [, part] of partsOf(schema)) forgetTexts(part)
+  for (const [, subschema] of subschemasOf(schema)) removeDescriptions(subschema)
 }
 
-function newIdentityFaults(object: ApiObject, old: ApiObject, schema: ObjectSchema): readonly FieldError[] {
-  const faults = identityFaults(object, schema)
-  return faults.length === 0 || identityFaults(old, schema).length > 0 ? [] : faults
+function newDuplicateErrors(object: ApiObject, old: ApiObject, schema: ObjectSchema): readonly FieldError[] {
+  const errors = validateListUniqueness(object, schema)
+  return errors.length === 0 || validateListUniqueness(old, schema).length > 0 ? [] : errors
 }

@@ -2,7 +2,7 @@
 // server-side apply reads it just like the schemas of built-in kinds.
 
 import type { Schema } from '../../../object/index.js'
-import { itemsOf, type JsonSchema, valuesOf } from '../json-schema.js'
+import { itemSchemaOf, type JsonSchema, mapValueSchemaOf } from '../json-schema.js'
 
 export interface ObjectSchema extends Schema {
   readonly properties?: Readonly<Record<string, ObjectSchema>>
@@ -23,10 +23,10 @@ export interface ObjectSchema extends Schema {
   /** For a root or embedded object: the CRD's constraints on names. The rest of the metadata follows the standard schema. */
   readonly ofMetadata?: ObjectSchema
   /** The constraints on the value itself, other than its type and the schemas of its children. */
-  readonly rules?: ValueRules
+  readonly rules?: ValueConstraints
 }
 
-export type ValueRules = Pick<
+export type ValueConstraints = Pick<
   JsonSchema,
   | 'enum'
   | 'exclusiveMaximum'
@@ -48,7 +48,7 @@ export type ValueRules = Pick<
   readonly not?: ObjectSchema
 }
 
-const ruleNames = [
+const constraintKeywords = [
   'exclusiveMaximum',
   'exclusiveMinimum',
   'maximum',
@@ -64,52 +64,52 @@ const ruleNames = [
 ] as const
 
 const objectMeta: ObjectSchema = { ref: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' }
-const text: ObjectSchema = { type: 'string' }
-const header = { apiVersion: text, kind: text, metadata: objectMeta }
+const stringSchema: ObjectSchema = { type: 'string' }
+const metaProperties = { apiVersion: stringSchema, kind: stringSchema, metadata: objectMeta }
 /** The schema for `additionalProperties: true`. */
-const anything: ObjectSchema = { nullable: true }
+const anyValueSchema: ObjectSchema = { nullable: true }
 
 /** Builds the root schema. apiVersion, kind and metadata are standard, whatever the CRD says about them. */
-export function objectSchemaOf(schema: JsonSchema | undefined): ObjectSchema {
-  const root = schemaOf(schema ?? { type: 'object', 'x-kubernetes-preserve-unknown-fields': true })
+export function compileRootSchema(schema: JsonSchema | undefined): ObjectSchema {
+  const root = compileSchema(schema ?? { type: 'object', 'x-kubernetes-preserve-unknown-fields': true })
   return {
     ...root,
     type: 'object',
-    properties: { ...root.properties, ...header },
-    ...ofMetadataIn(schema)
+    properties: { ...root.properties, ...metaProperties },
+    ...metadataSchemaOf(schema)
   }
 }
 
-function ofMetadataIn(schema: JsonSchema | undefined): Pick<ObjectSchema, 'ofMetadata'> {
-  const ofMetadata = schema?.properties?.metadata
-  return ofMetadata?.properties === undefined ? {} : { ofMetadata: schemaOf(ofMetadata) }
+function metadataSchemaOf(schema: JsonSchema | undefined): Pick<ObjectSchema, 'ofMetadata'> {
+  const metadataSchema = schema?.properties?.metadata
+  return metadataSchema?.properties === undefined ? {} : { ofMetadata: compileSchema(metadataSchema) }
 }
 
-export function schemaOf(json: JsonSchema): ObjectSchema {
+export function compileSchema(json: JsonSchema): ObjectSchema {
   const isEmbedded = json['x-kubernetes-embedded-resource'] === true
-  const items = itemsOf(json)
-  const values = valuesOf(json)
-  const own: ObjectSchema = {
+  const items = itemSchemaOf(json)
+  const values = mapValueSchemaOf(json)
+  const compiled: ObjectSchema = {
     ...(json.properties === undefined && !isEmbedded ? {} : { properties: propertiesOf(json, isEmbedded) }),
-    ...(json.additionalProperties === true ? { additionalProperties: anything } : {}),
-    ...(values === undefined ? {} : { additionalProperties: schemaOf(values) }),
+    ...(json.additionalProperties === true ? { additionalProperties: anyValueSchema } : {}),
+    ...(values === undefined ? {} : { additionalProperties: compileSchema(values) }),
     ...(json.additionalProperties === false ? { isClosed: true } : {}),
-    ...(items === undefined ? {} : { items: schemaOf(items) }),
+    ...(items === undefined ? {} : { items: compileSchema(items) }),
     ...(json.type === undefined || json.type === '' ? {} : { type: json.type as Exclude<Schema['type'], undefined> }),
     ...(json.format === undefined ? {} : { format: json.format }),
     ...(json.required === undefined ? {} : { required: json.required }),
     ...(json.nullable === true ? { nullable: true } : {}),
     ...(json.default === undefined || json.default === null ? {} : { default: json.default }),
-    ...(isEmbedded ? { isEmbedded, ...ofMetadataIn(json) } : {}),
+    ...(isEmbedded ? { isEmbedded, ...metadataSchemaOf(json) } : {}),
     ...extensionsOf(json)
   }
-  const rules = rulesOf(json)
-  return { ...own, ...summaryOf(own), ...(rules === undefined ? {} : { rules }) }
+  const rules = constraintsOf(json)
+  return { ...compiled, ...subtreeFlagsOf(compiled), ...(rules === undefined ? {} : { rules }) }
 }
 
 function propertiesOf({ properties = {} }: JsonSchema, isEmbedded: boolean): Record<string, ObjectSchema> {
-  const found = Object.fromEntries(Object.entries(properties).map(([name, part]) => [name, schemaOf(part)]))
-  return isEmbedded ? { ...header, ...found, metadata: objectMeta } : found
+  const compiledProperties = Object.fromEntries(Object.entries(properties).map(([name, subschema]) => [name, compileSchema(subschema)]))
+  return isEmbedded ? { ...metaProperties, ...compiledProperties, metadata: objectMeta } : compiledProperties
 }
 
 function extensionsOf(json: JsonSchema): Schema {
@@ -125,25 +125,27 @@ function extensionsOf(json: JsonSchema): Schema {
   }
 }
 
-function rulesOf(json: JsonSchema): ValueRules | undefined {
+function constraintsOf(json: JsonSchema): ValueConstraints | undefined {
   const rules: Record<string, unknown> = {}
-  for (const name of ruleNames) if (json[name] !== undefined) rules[name] = json[name]
+  for (const name of constraintKeywords) if (json[name] !== undefined) rules[name] = json[name]
   if (json.enum !== undefined && json.enum.length > 0) rules.enum = json.enum
   for (const name of ['allOf', 'anyOf', 'oneOf'] as const) {
-    const parts = json[name]
-    if (parts !== undefined && parts.length > 0) rules[name] = parts.map(schemaOf)
+    const subschemas = json[name]
+    if (subschemas !== undefined && subschemas.length > 0) rules[name] = subschemas.map(compileSchema)
   }
-  if (json.not !== undefined) rules.not = schemaOf(json.not)
-  return Object.keys(rules).length === 0 ? undefined : (rules as ValueRules)
+  if (json.not !== undefined) rules.not = compileSchema(json.not)
+  return Object.keys(rules).length === 0 ? undefined : (rules as ValueConstraints)
 }
 
 /** Computes flags that summarize the subtree, so that traversals can skip subtrees with nothing to do. */
-function summaryOf(schema: ObjectSchema): ObjectSchema {
-  const parts = [...Object.values(schema.properties ?? {}), schema.additionalProperties, schema.items].filter(part => part !== undefined)
-  const has = (name: 'hasDefaults' | 'hasIdentities' | 'hasEmbedded'): boolean => parts.some(part => part[name] === true)
+function subtreeFlagsOf(schema: ObjectSchema): ObjectSchema {
+  const subschemas = [...Object.values(schema.properties ?? {}), schema.additionalProperties, schema.items].filter(
+    subschema => subschema !== undefined
+  )
+  const has = (name: 'hasDefaults' | 'hasIdentities' | 'hasEmbedded'): boolean => subschemas.some(subschema => subschema[name] === true)
   const isAssociative = schema.listType === 'set' || schema.listType === 'map'
   return {
-    ...(has('hasDefaults') || parts.some(part => part.default !== undefined) ? { hasDefaults: true } : {}),
+    ...(has('hasDefaults') || subschemas.some(subschema => subschema.default !== undefined) ? { hasDefaults: true } : {}),
     ...(has('hasIdentities') || isAssociative ? { hasIdentities: true } : {}),
     ...(has('hasEmbedded') || schema.isEmbedded === true ? { hasEmbedded: true } : {})
   }

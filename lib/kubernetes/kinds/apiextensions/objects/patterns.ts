@@ -1,16 +1,16 @@
 // Evaluates the `pattern` keyword with Go's regular expression semantics. Patterns come from users, so matching must
 // take linear time for any pattern.
 
-import { compileProgram, Programs } from '../../../cel/index.js'
+import { compileRegex, RegexCache } from '../../../cel/index.js'
 
-const programs = new Programs(32 << 20)
+const regexCache = new RegexCache(32 << 20)
 
 /**
  * Returns Go's error message if the pattern is invalid. The compiled pattern is not cached, because a CRD may have
  * thousands of patterns and no objects.
  */
-export function patternFault(text: string): string | undefined {
-  const program = compileProgram(text)
+export function validatePattern(text: string): string | undefined {
+  const program = compileRegex(text)
   return typeof program === 'string' ? program : undefined
 }
 
@@ -19,6 +19,6 @@ export function patternFault(text: string): string | undefined {
  * already rejects it.
  */
 export function matchesPattern(text: string, pattern: string): boolean {
-  const program = programs.get(pattern)
+  const program = regexCache.get(pattern)
   return typeof program === 'string' || program.test(text)
 }

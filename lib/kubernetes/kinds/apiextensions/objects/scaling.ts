@@ -3,22 +3,22 @@
 import { getOwn } from '../../../../runtime/std/index.js'
 import { type ApiObject, type FieldError, field, goType, isMap, setOwn } from '../../../object/index.js'
 import type { ScaleMapping } from '../../kind.js'
-import type { DefinitionScale } from '../definition.js'
+import type { CrdScale } from '../definition.js'
 
 export interface CustomScale extends ScaleMapping {
   readonly path: readonly string[]
-  /** Validates the replica counts and the selector. The count in the spec is checked only if `ofSpec` is true. */
-  faults(object: ApiObject, ofSpec: boolean): readonly FieldError[]
+  /** Validates the replica counts and the selector. The count in the spec is checked only if `includesSpec` is true. */
+  validate(object: ApiObject, includesSpec: boolean): readonly FieldError[]
 }
 
 const replicasMax = 2 ** 31 - 1
 
-export function scaleAt({ specReplicasPath = '', statusReplicasPath = '', labelSelectorPath = '' }: DefinitionScale): CustomScale {
-  const path = partsOf(specReplicasPath)
-  const statusPath = partsOf(statusReplicasPath)
-  const selectorPath = labelSelectorPath === '' ? undefined : partsOf(labelSelectorPath)
-  const numberAt = (object: ApiObject, parts: readonly string[]): number | undefined => {
-    const found = valueAt(object, parts)
+export function createScaleMapping({ specReplicasPath = '', statusReplicasPath = '', labelSelectorPath = '' }: CrdScale): CustomScale {
+  const path = splitPath(specReplicasPath)
+  const statusPath = splitPath(statusReplicasPath)
+  const selectorPath = labelSelectorPath === '' ? undefined : splitPath(labelSelectorPath)
+  const numberAt = (object: ApiObject, segments: readonly string[]): number | undefined => {
+    const found = valueAt(object, segments)
     return typeof found === 'number' ? found : undefined
   }
   return {
@@ -27,22 +27,22 @@ export function scaleAt({ specReplicasPath = '', statusReplicasPath = '', labelS
     statusReplicas: object => numberAt(object, statusPath) ?? 0,
     selector: object => String((selectorPath === undefined ? undefined : valueAt(object, selectorPath)) ?? ''),
     setReplicas: (object, replicas) => {
-      let part = object as unknown as Record<string, unknown>
+      let parent = object as unknown as Record<string, unknown>
       for (const name of path.slice(0, -1)) {
-        if (!isMap(getOwn(part, name))) setOwn(part, name, {})
-        part = part[name] as Record<string, unknown>
+        if (!isMap(getOwn(parent, name))) setOwn(parent, name, {})
+        parent = parent[name] as Record<string, unknown>
       }
-      setOwn(part, path.at(-1) ?? '', replicas)
+      setOwn(parent, path.at(-1) ?? '', replicas)
     },
-    faults: (object, ofSpec) => [
-      ...(ofSpec ? countFaults(object, specReplicasPath, path) : []),
-      ...countFaults(object, statusReplicasPath, statusPath),
-      ...(selectorPath === undefined ? [] : selectorFaults(object, labelSelectorPath, selectorPath))
+    validate: (object, includesSpec) => [
+      ...(includesSpec ? validateReplicas(object, specReplicasPath, path) : []),
+      ...validateReplicas(object, statusReplicasPath, statusPath),
+      ...(selectorPath === undefined ? [] : validateSelector(object, labelSelectorPath, selectorPath))
     ]
   }
 }
 
-const partsOf = (path: string): readonly string[] => path.replace(/^\./, '').split('.')
+const splitPath = (path: string): readonly string[] => path.replace(/^\./, '').split('.')
 
 function valueAt(object: ApiObject, path: readonly string[]): unknown {
   let value: unknown = object
@@ -50,18 +50,18 @@ function valueAt(object: ApiObject, path: readonly string[]): unknown {
   return value
 }
 
-const wrongType = (path: readonly string[], value: unknown, wanted: string): string =>
-  `.${path.join('.')} accessor error: ${typeof value === 'object' ? JSON.stringify(value) : value} is of the type ${goType(value)}, expected ${wanted}`
+const typeErrorMessage = (path: readonly string[], value: unknown, expected: string): string =>
+  `.${path.join('.')} accessor error: ${typeof value === 'object' ? JSON.stringify(value) : value} is of the type ${goType(value)}, expected ${expected}`
 
-function countFaults(object: ApiObject, stated: string, path: readonly string[]): readonly FieldError[] {
+function validateReplicas(object: ApiObject, jsonPath: string, path: readonly string[]): readonly FieldError[] {
   const value = valueAt(object, path)
   if (value === undefined) return []
-  if (typeof value !== 'number' || !Number.isInteger(value)) return [field.invalid(stated, 0, wrongType(path, value, 'int64'))]
-  if (value < 0) return [field.invalid(stated, value, 'should be a non-negative integer')]
-  return value > replicasMax ? [field.invalid(stated, value, `should be less than or equal to ${replicasMax}`)] : []
+  if (typeof value !== 'number' || !Number.isInteger(value)) return [field.invalid(jsonPath, 0, typeErrorMessage(path, value, 'int64'))]
+  if (value < 0) return [field.invalid(jsonPath, value, 'should be a non-negative integer')]
+  return value > replicasMax ? [field.invalid(jsonPath, value, `should be less than or equal to ${replicasMax}`)] : []
 }
 
-function selectorFaults(object: ApiObject, stated: string, path: readonly string[]): readonly FieldError[] {
+function validateSelector(object: ApiObject, jsonPath: string, path: readonly string[]): readonly FieldError[] {
   const value = valueAt(object, path)
-  return value === undefined || typeof value === 'string' ? [] : [field.invalid(stated, '', wrongType(path, value, 'string'))]
+  return value === undefined || typeof value === 'string' ? [] : [field.invalid(jsonPath, '', typeErrorMessage(path, value, 'string'))]
 }

@@ -2,19 +2,19 @@
 // Resource Allocation.
 
 import {
-  dns1123LabelFaults,
-  dns1123SubdomainFaults,
+  dns1123LabelErrors,
+  dns1123SubdomainErrors,
   formatQuantity,
   type LabelSelector,
   labelName,
   parseQuantity
 } from '../../../object/index.js'
-import type { Faults } from '../../faults.js'
+import type { FieldValidator } from '../../faults.js'
 import type { PodSpec } from '../pod-spec.js'
 
 const accessModes = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod']
 export const volumeModes = ['Block', 'Filesystem']
-const alone = 'ReadWriteOncePod'
+const exclusiveMode = 'ReadWriteOncePod'
 
 interface ClaimSpec {
   readonly accessModes?: readonly string[]
@@ -35,33 +35,33 @@ export interface DataSource {
 }
 
 /** Validates the spec of a PersistentVolumeClaim. */
-export function checkClaimSpec(faults: Faults, given: object): void {
-  const spec = given as ClaimSpec
+export function checkClaimSpec(validator: FieldValidator, input: object): void {
+  const spec = input as ClaimSpec
   const modes = spec.accessModes ?? []
-  if (modes.length === 0) faults.required('accessModes', 'at least 1 access mode is required')
-  faults.labelSelector('selector', spec.selector)
-  checkAccessModes(faults, modes)
+  if (modes.length === 0) validator.required('accessModes', 'at least 1 access mode is required')
+  validator.labelSelector('selector', spec.selector)
+  checkAccessModes(validator, modes)
   const storage = spec.resources?.requests?.storage
-  if (storage === undefined) faults.required('resources[storage]')
+  if (storage === undefined) validator.required('resources[storage]')
   else {
     const parsed = parseQuantity(storage)
-    if (!parsed.ok) faults.invalid('resources[storage]', storage, parsed.fault)
+    if (!parsed.ok) validator.invalid('resources[storage]', storage, parsed.fault)
     else if (parsed.quantity.nano <= 0n) {
-      faults.invalid('resources[storage]', formatQuantity(parsed.quantity), 'must be greater than zero')
+      validator.invalid('resources[storage]', formatQuantity(parsed.quantity), 'must be greater than zero')
     }
   }
-  faults.matchGiven('storageClassName', spec.storageClassName, dns1123SubdomainFaults)
-  faults.oneOfGiven('volumeMode', spec.volumeMode, volumeModes)
-  faults.within('dataSource', spec.dataSource, checkDataSource)
-  faults.within('dataSourceRef', spec.dataSourceRef, checkDataSource)
-  if (spec.dataSource !== undefined && spec.dataSourceRef !== undefined) checkSameSource(faults, spec.dataSource, spec.dataSourceRef)
-  faults.matchGiven('volumeAttributesClassName', spec.volumeAttributesClassName, dns1123SubdomainFaults)
+  validator.matchIfSet('storageClassName', spec.storageClassName, dns1123SubdomainErrors)
+  validator.oneOfIfSet('volumeMode', spec.volumeMode, volumeModes)
+  validator.within('dataSource', spec.dataSource, checkDataSource)
+  validator.within('dataSourceRef', spec.dataSourceRef, checkDataSource)
+  if (spec.dataSource !== undefined && spec.dataSourceRef !== undefined) checkSameSource(validator, spec.dataSource, spec.dataSourceRef)
+  validator.matchIfSet('volumeAttributesClassName', spec.volumeAttributesClassName, dns1123SubdomainErrors)
 }
 
-export function checkAccessModes(faults: Faults, modes: readonly string[]): void {
-  for (const mode of modes) if (!accessModes.includes(mode)) faults.notSupported('accessModes', mode, accessModes)
-  if (modes.includes(alone) && modes.some(mode => mode !== alone && accessModes.includes(mode))) {
-    faults.forbidden('accessModes', 'may not use ReadWriteOncePod with other access modes')
+export function checkAccessModes(validator: FieldValidator, modes: readonly string[]): void {
+  for (const mode of modes) if (!accessModes.includes(mode)) validator.notSupported('accessModes', mode, accessModes)
+  if (modes.includes(exclusiveMode) && modes.some(mode => mode !== exclusiveMode && accessModes.includes(mode))) {
+    validator.forbidden('accessModes', 'may not use ReadWriteOncePod with other access modes')
   }
 }
 
@@ -69,46 +69,46 @@ export function checkAccessModes(faults: Faults, modes: readonly string[]): void
  * `dataSource` and its more general successor `dataSourceRef` must agree. Upstream passes a path as the invalid value,
  * which prints as `{}`.
  */
-function checkSameSource(faults: Faults, source: DataSource, reference: DataSource): void {
-  if (reference.namespace) return faults.invalid('', {}, 'may not be specified when dataSourceRef.namespace is specified')
+function checkSameSource(validator: FieldValidator, source: DataSource, reference: DataSource): void {
+  if (reference.namespace) return validator.invalid('', {}, 'may not be specified when dataSourceRef.namespace is specified')
   const isSame = source.apiGroup === reference.apiGroup && source.kind === reference.kind && source.name === reference.name
-  if (!isSame) faults.invalid('', {}, 'must match dataSourceRef')
+  if (!isSame) validator.invalid('', {}, 'must match dataSourceRef')
 }
 
-function checkDataSource(faults: Faults, { name, kind, apiGroup = '', namespace }: DataSource): void {
-  faults.needs('name', name)
-  faults.needs('kind', kind)
+function checkDataSource(validator: FieldValidator, { name, kind, apiGroup = '', namespace }: DataSource): void {
+  validator.requireNonEmpty('name', name)
+  validator.requireNonEmpty('kind', kind)
   if (apiGroup === '' && kind !== 'PersistentVolumeClaim') {
-    faults.invalid('', kind ?? '', "must be 'PersistentVolumeClaim' when referencing the default apiGroup")
+    validator.invalid('', kind ?? '', "must be 'PersistentVolumeClaim' when referencing the default apiGroup")
   }
-  faults.matchGiven('apiGroup', apiGroup, dns1123SubdomainFaults)
-  if (namespace) for (const fault of labelName(namespace, false)) faults.invalid('namespace', namespace, fault)
+  validator.matchIfSet('apiGroup', apiGroup, dns1123SubdomainErrors)
+  if (namespace) for (const message of labelName(namespace, false)) validator.invalid('namespace', namespace, message)
 }
 
 /** Each entry must refer to either an existing ResourceClaim or a template. Returns the names of the entries. */
-export function checkResourceClaims(faults: Faults, claims: PodSpec['resourceClaims']): ReadonlySet<string> | undefined {
+export function checkResourceClaims(validator: FieldValidator, claims: PodSpec['resourceClaims']): ReadonlySet<string> | undefined {
   if (claims === undefined) return undefined
   const names = new Set<string>()
-  faults.each('resourceClaims', claims, (_faults, claim) => {
+  validator.each('resourceClaims', claims, (_validator, claim) => {
     const { name = '', resourceClaimName, resourceClaimTemplateName } = claim
-    if (name === '') faults.required('name')
-    else if (names.has(name)) faults.duplicate('name', name)
-    else faults.match('name', name, dns1123LabelFaults)
+    if (name === '') validator.required('name')
+    else if (names.has(name)) validator.duplicate('name', name)
+    else validator.match('name', name, dns1123LabelErrors)
     if (name !== '') names.add(name)
     // Upstream's error messages print its internal type, with Go field names.
-    const shown = {
+    const displayed = {
       Name: name,
       ResourceClaimName: resourceClaimName ?? null,
       ResourceClaimTemplateName: resourceClaimTemplateName ?? null
     }
     if (resourceClaimName !== undefined && resourceClaimTemplateName !== undefined) {
-      faults.invalid('', shown, 'at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified')
+      validator.invalid('', displayed, 'at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified')
     } else if (resourceClaimName === undefined && resourceClaimTemplateName === undefined) {
-      faults.invalid('', shown, 'must specify one of: `resourceClaimName`, `resourceClaimTemplateName`')
+      validator.invalid('', displayed, 'must specify one of: `resourceClaimName`, `resourceClaimTemplateName`')
     }
-    if (resourceClaimName !== undefined) faults.match('resourceClaimName', resourceClaimName, dns1123SubdomainFaults)
+    if (resourceClaimName !== undefined) validator.match('resourceClaimName', resourceClaimName, dns1123SubdomainErrors)
     if (resourceClaimTemplateName !== undefined)
-      faults.match('resourceClaimTemplateName', resourceClaimTemplateName, dns1123SubdomainFaults)
+      validator.match('resourceClaimTemplateName', resourceClaimTemplateName, dns1123SubdomainErrors)
   })
   return names
 }

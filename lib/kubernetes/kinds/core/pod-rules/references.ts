@@ -1,8 +1,8 @@
 // Validates the references from which environment variables and volume files get their values. They can refer to pod
 // fields, container resources, and keys of ConfigMaps and Secrets.
 
-import { configKeyFaults, dns1123SubdomainFaults, formatQuantity, parseQuantity, qualifiedNameFaults } from '../../../object/index.js'
-import type { Faults } from '../../faults.js'
+import { configKeyErrors, dns1123SubdomainErrors, formatQuantity, parseQuantity, qualifiedNameErrors } from '../../../object/index.js'
+import type { FieldValidator } from '../../faults.js'
 
 interface FieldReference {
   readonly apiVersion?: string
@@ -53,25 +53,29 @@ export const environmentFields = [
 export const volumeFields = ['metadata.annotations', 'metadata.labels', 'metadata.name', 'metadata.namespace', 'metadata.uid']
 
 /** Matches a path such as `metadata.labels['app']`. */
-const subscripted = /^(.+?)\['(.*)'\]$/s
+const subscriptPattern = /^(.+?)\['(.*)'\]$/s
 
-export function checkFieldReference(faults: Faults, { apiVersion, fieldPath }: FieldReference, supported: readonly string[]): void {
-  if (!apiVersion) return faults.required('apiVersion')
-  if (!fieldPath) return faults.required('fieldPath')
-  const refuse = (why: string): void => faults.invalid('fieldPath', fieldPath, `error converting fieldPath: ${why}`)
-  if (apiVersion !== 'v1') return refuse(`unsupported pod version: ${apiVersion}`)
+export function checkFieldReference(
+  validator: FieldValidator,
+  { apiVersion, fieldPath }: FieldReference,
+  supported: readonly string[]
+): void {
+  if (!apiVersion) return validator.required('apiVersion')
+  if (!fieldPath) return validator.required('fieldPath')
+  const reject = (reason: string): void => validator.invalid('fieldPath', fieldPath, `error converting fieldPath: ${reason}`)
+  if (apiVersion !== 'v1') return reject(`unsupported pod version: ${apiVersion}`)
   if (supported.includes(fieldPath)) return
-  const [, path, key] = subscripted.exec(fieldPath) ?? []
+  const [, path, key] = subscriptPattern.exec(fieldPath) ?? []
   if (path !== undefined && key !== undefined) {
-    if (path === 'metadata.annotations') faults.match('', key.toLowerCase(), qualifiedNameFaults)
-    else if (path === 'metadata.labels') faults.match('', key, qualifiedNameFaults)
-    else refuse(`field label does not support subscript: ${fieldPath}`)
+    if (path === 'metadata.annotations') validator.match('', key.toLowerCase(), qualifiedNameErrors)
+    else if (path === 'metadata.labels') validator.match('', key, qualifiedNameErrors)
+    else reject(`field label does not support subscript: ${fieldPath}`)
     return
   }
   // `spec.host` is a legacy alias of `spec.nodeName`.
-  const known = fieldPath === 'spec.host' ? 'spec.nodeName' : fieldPath
-  if (!knownFields.has(known)) refuse(`field label not supported: ${fieldPath}`)
-  else if (!supported.includes(known)) faults.notSupported('fieldPath', known, supported)
+  const normalized = fieldPath === 'spec.host' ? 'spec.nodeName' : fieldPath
+  if (!knownFields.has(normalized)) reject(`field label not supported: ${fieldPath}`)
+  else if (!supported.includes(normalized)) validator.notSupported('fieldPath', normalized, supported)
 }
 
 const resources = [
@@ -85,20 +89,20 @@ const resources = [
 const hugePages = /^(?:limits|requests)\.hugepages-/
 
 /** If `inVolume` is true, `containerName` is required, because a volume does not belong to one container. */
-export function checkResourceReference(faults: Faults, reference: ResourceReference, inVolume: boolean): void {
+export function checkResourceReference(validator: FieldValidator, reference: ResourceReference, inVolume: boolean): void {
   const { containerName, resource = '', divisor } = reference
-  if (inVolume && !containerName) faults.required('containerName')
-  else if (resource === '') faults.required('resource')
-  else if (!resources.includes(resource) && !hugePages.test(resource)) faults.notSupported('resource', resource, resources)
-  if (divisor !== undefined && divisor !== '0') checkDivisor(faults, resource, divisor)
+  if (inVolume && !containerName) validator.required('containerName')
+  else if (resource === '') validator.required('resource')
+  else if (!resources.includes(resource) && !hugePages.test(resource)) validator.notSupported('resource', resource, resources)
+  if (divisor !== undefined && divisor !== '0') checkDivisor(validator, resource, divisor)
 }
 
 const sizeDivisors = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei']
 const cpuDivisors = ['1m', '1']
 
-function checkDivisor(faults: Faults, resource: string, divisor: string): void {
+function checkDivisor(validator: FieldValidator, resource: string, divisor: string): void {
   const kind = resource.slice(resource.indexOf('.') + 1)
-  const [supported, what] =
+  const [supported, label] =
     kind === 'cpu'
       ? [cpuDivisors, 'cpu']
       : kind === 'memory'
@@ -106,14 +110,14 @@ function checkDivisor(faults: Faults, resource: string, divisor: string): void {
         : kind === 'ephemeral-storage'
           ? [sizeDivisors, 'local ephemeral storage']
           : [sizeDivisors, 'hugepages']
-  if (what === 'hugepages' && !hugePages.test(resource)) return
+  if (label === 'hugepages' && !hugePages.test(resource)) return
   const parsed = parseQuantity(divisor)
   if (parsed.ok && supported.includes(formatQuantity(parsed.quantity))) return
-  const listed = what === 'cpu' ? '1m and 1' : supported.join(', ')
-  faults.invalid('divisor', resource, `only divisor's values ${listed} are supported with the ${what} resource`)
+  const listed = label === 'cpu' ? '1m and 1' : supported.join(', ')
+  validator.invalid('divisor', resource, `only divisor's values ${listed} are supported with the ${label} resource`)
 }
 
-export function checkKeyReference(faults: Faults, { key, name = '' }: KeyReference): void {
-  faults.match('name', name, dns1123SubdomainFaults)
-  faults.matchNeeded('key', key, configKeyFaults)
+export function checkKeyReference(validator: FieldValidator, { key, name = '' }: KeyReference): void {
+  validator.match('name', name, dns1123SubdomainErrors)
+  validator.matchRequired('key', key, configKeyErrors)
 }

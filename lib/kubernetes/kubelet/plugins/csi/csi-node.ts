@@ -4,13 +4,13 @@ import type { Flow } from '../../../../runtime/actor/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
 import { type ApiClient, isAlreadyExists, isNotFound, resources } from '../../../client/index.js'
 import type { CSINodeDriver, Node } from '../../../kinds/index.js'
-import type { NodeInfo } from './messages.js'
+import type { CsiNodeInfo } from './messages.js'
 
 const idsAnnotation = 'csi.volume.kubernetes.io/nodeid'
 const triesMax = 8
 const countMax = 2 ** 31 - 1
 
-export class CsiNodeEntry {
+export class CsiNodeInfoWriter {
   readonly #client: ApiClient
   readonly #node: string
   readonly #isCountMutable: boolean
@@ -22,34 +22,34 @@ export class CsiNodeEntry {
   }
 
   /** Returns an error message, or an empty string on success. */
-  *install(driver: string, { nodeId, maxVolumesPerNode, accessibleTopology }: NodeInfo): Flow<string> {
+  *install(driver: string, { nodeId, maxVolumesPerNode, accessibleTopology }: CsiNodeInfo): Flow<string> {
     if (nodeId === '') return 'error adding CSI driver node info: driverNodeID must not be empty'
     const topology = Object.fromEntries((accessibleTopology?.segments ?? []).map(({ key, value }) => [key, value]))
-    const fault = yield* this.#tellNode(driver, nodeId, topology)
-    if (fault !== '') return `error updating Node object with CSI driver node info: ${fault}`
+    const nodeError = yield* this.#updateNode(driver, nodeId, topology)
+    if (nodeError !== '') return `error updating Node object with CSI driver node info: ${nodeError}`
     const entry: CSINodeDriver = {
       name: driver,
       nodeID: nodeId,
       topologyKeys: Object.keys(topology).sort(),
       ...(maxVolumesPerNode > 0 && { allocatable: { count: Math.min(maxVolumesPerNode, countMax) } })
     }
-    const why = yield* this.#write(driver, entry)
-    return why === '' ? '' : `error updating CSINode object with CSI driver node info: ${why}`
+    const error = yield* this.#updateCsiNode(driver, entry)
+    return error === '' ? '' : `error updating CSINode object with CSI driver node info: ${error}`
   }
 
   *uninstall(driver: string): Flow<void> {
-    yield* this.#write(driver, undefined)
-    yield* this.#tellNode(driver, undefined, {})
+    yield* this.#updateCsiNode(driver, undefined)
+    yield* this.#updateNode(driver, undefined, {})
   }
 
-  *#tellNode(driver: string, id: string | undefined, topology: Readonly<Record<string, string>>): Flow<string> {
+  *#updateNode(driver: string, id: string | undefined, topology: Readonly<Record<string, string>>): Flow<string> {
     const found = yield* this.#client.get(resources.nodes, { name: this.#node })
     if (!found.ok) return found.error.message
     const { labels = {} } = found.value.metadata
     for (const [key, value] of Object.entries(topology)) {
-      const is = getOwn(labels, key) ?? value
-      if (is !== value)
-        return `detected topology value collision: driver reported "${key}":"${value}" but existing label is "${key}":"${is}"`
+      const existing = getOwn(labels, key) ?? value
+      if (existing !== value)
+        return `detected topology value collision: driver reported "${key}":"${value}" but existing label is "${key}":"${existing}"`
     }
     const { [driver]: _old, ...others } = idsOf(found.value)
     const ids = id === undefined ? others : { ...others, [driver]: id }
@@ -62,24 +62,24 @@ export class CsiNodeEntry {
    * A driver's entry is immutable, except for its volume count since 1.35. An entry that differs is therefore removed
    * first and then added again.
    */
-  *#write(driver: string, entry: CSINodeDriver | undefined): Flow<string> {
-    let why = ''
+  *#updateCsiNode(driver: string, entry: CSINodeDriver | undefined): Flow<string> {
+    let error = ''
     for (let tries = 0; tries < triesMax; tries++) {
       const found = yield* this.#client.get(resources.csiNodes, { name: this.#node })
       if (!found.ok && !isNotFound(found)) return found.error.message
       const old = found.ok ? (found.value.spec.drivers ?? []) : []
-      const known = old.find(({ name }) => name === driver)
-      if (entry === undefined ? known === undefined : known !== undefined && isSame(known, entry)) return ''
-      const drivers = old.filter(one => one !== known)
-      if (entry !== undefined && (known === undefined || (this.#isCountMutable && isSame(uncounted(known), uncounted(entry)))))
+      const existing = old.find(({ name }) => name === driver)
+      if (entry === undefined ? existing === undefined : existing !== undefined && isSame(existing, entry)) return ''
+      const drivers = old.filter(candidate => candidate !== existing)
+      if (entry !== undefined && (existing === undefined || (this.#isCountMutable && isSame(withoutCount(existing), withoutCount(entry)))))
         drivers.push(entry)
       const written = found.ok
         ? yield* this.#client.update(resources.csiNodes, { ...found.value, spec: { drivers } })
         : yield* this.#create(drivers)
       if (!written.ok && written.error.reason !== 'Conflict' && !isAlreadyExists(written)) return written.error.message
-      why = written.ok ? '' : written.error.message
+      error = written.ok ? '' : written.error.message
     }
-    return why
+    return error
   }
 
   *#create(drivers: CSINodeDriver[]) {
@@ -90,12 +90,12 @@ export class CsiNodeEntry {
   }
 }
 
-const uncounted = ({ allocatable: _, ...entry }: CSINodeDriver): CSINodeDriver => entry
+const withoutCount = ({ allocatable: _, ...entry }: CSINodeDriver): CSINodeDriver => entry
 
 function isSame(a: CSINodeDriver, b: CSINodeDriver): boolean {
-  const plain = ({ nodeID, allocatable, topologyKeys = [] }: CSINodeDriver): string =>
+  const fingerprint = ({ nodeID, allocatable, topologyKeys = [] }: CSINodeDriver): string =>
     JSON.stringify([nodeID, allocatable?.count ?? 0, [...topologyKeys].sort()])
-  return plain(a) === plain(b)
+  return fingerprint(a) === fingerprint(b)
 }
 
 function idsOf({ metadata }: Node): Readonly<Record<string, string>> {

@@ -1,22 +1,22 @@
 // The messages that a kubelet exchanges with a CSI driver's node service (csi.v1.Node).
 // https://github.com/container-storage-interface/spec/blob/master/spec.md
 
-import { Codec, type WireField } from '../../../../runtime/protobuf/index.js'
-import { type Messages, part, parts, text } from '../wire-fields.js'
+import { ProtobufCodec, type WireField } from '../../../../runtime/protobuf/index.js'
+import { type MessageSchemas, messageField, repeatedMessageField, stringField } from '../wire-fields.js'
 
 /** Protobuf encodes a map as a list of entries. */
-export type Entries = readonly { readonly key: string; readonly value: string }[]
+export type MapEntries = readonly { readonly key: string; readonly value: string }[]
 
-export const entriesOf = (map: Readonly<Record<string, string>> = {}): Entries =>
+export const entriesOf = (map: Readonly<Record<string, string>> = {}): MapEntries =>
   Object.entries(map).map(([key, value]) => ({ key, value }))
 
-export interface NodeInfo {
+export interface CsiNodeInfo {
   readonly nodeId: string
   readonly maxVolumesPerNode: number
-  readonly accessibleTopology?: { readonly segments: Entries }
+  readonly accessibleTopology?: { readonly segments: MapEntries }
 }
 
-export interface NodeAbilities {
+export interface CsiNodeCapabilities {
   readonly capabilities: readonly { readonly rpc?: { readonly type: number } }[]
 }
 
@@ -25,59 +25,59 @@ export interface VolumeStats {
 }
 
 /** The enum values with which a driver reports its node capabilities. */
-export const abilities = { stage: 1, stats: 2, expand: 3, severalWriters: 5, mountGroup: 6 } as const
+export const nodeCapabilities = { stage: 1, stats: 2, expand: 3, singleNodeMultiWriter: 5, mountGroup: 6 } as const
 
-const size = (number: number, name: string): WireField => [number, name, 'int64', 0]
+const int64Field = (number: number, name: string): WireField => [number, name, 'int64', 0]
 
-const messages: Messages = {
+const messages: MessageSchemas = {
   Nothing: [],
-  Entry: [text(1, 'key'), text(2, 'value')],
-  Topology: [parts(1, 'segments', 'Entry')],
-  Info: [text(1, 'nodeId'), size(2, 'maxVolumesPerNode'), part(3, 'accessibleTopology', 'Topology')],
+  Entry: [stringField(1, 'key'), stringField(2, 'value')],
+  Topology: [repeatedMessageField(1, 'segments', 'Entry')],
+  Info: [stringField(1, 'nodeId'), int64Field(2, 'maxVolumesPerNode'), messageField(3, 'accessibleTopology', 'Topology')],
   Rpc: [[1, 'type', 'enum', 0]],
-  Ability: [part(1, 'rpc', 'Rpc')],
-  Abilities: [parts(1, 'capabilities', 'Ability')],
-  Mount: [text(1, 'fsType'), text(2, 'mountFlags', 1), text(3, 'volumeMountGroup')],
+  Ability: [messageField(1, 'rpc', 'Rpc')],
+  Abilities: [repeatedMessageField(1, 'capabilities', 'Ability')],
+  Mount: [stringField(1, 'fsType'), stringField(2, 'mountFlags', 1), stringField(3, 'volumeMountGroup')],
   Mode: [[1, 'mode', 'enum', 0]],
-  Capability: [part(1, 'block', 'Nothing'), part(2, 'mount', 'Mount'), part(3, 'accessMode', 'Mode')],
+  Capability: [messageField(1, 'block', 'Nothing'), messageField(2, 'mount', 'Mount'), messageField(3, 'accessMode', 'Mode')],
   Stage: [
-    text(1, 'volumeId'),
-    parts(2, 'publishContext', 'Entry'),
-    text(3, 'stagingTargetPath'),
-    part(4, 'volumeCapability', 'Capability'),
-    parts(5, 'secrets', 'Entry'),
-    parts(6, 'volumeContext', 'Entry')
+    stringField(1, 'volumeId'),
+    repeatedMessageField(2, 'publishContext', 'Entry'),
+    stringField(3, 'stagingTargetPath'),
+    messageField(4, 'volumeCapability', 'Capability'),
+    repeatedMessageField(5, 'secrets', 'Entry'),
+    repeatedMessageField(6, 'volumeContext', 'Entry')
   ],
-  Unstage: [text(1, 'volumeId'), text(2, 'stagingTargetPath')],
+  Unstage: [stringField(1, 'volumeId'), stringField(2, 'stagingTargetPath')],
   Publish: [
-    text(1, 'volumeId'),
-    parts(2, 'publishContext', 'Entry'),
-    text(3, 'stagingTargetPath'),
-    text(4, 'targetPath'),
-    part(5, 'volumeCapability', 'Capability'),
+    stringField(1, 'volumeId'),
+    repeatedMessageField(2, 'publishContext', 'Entry'),
+    stringField(3, 'stagingTargetPath'),
+    stringField(4, 'targetPath'),
+    messageField(5, 'volumeCapability', 'Capability'),
     [6, 'readonly', 'bool', 0],
-    parts(7, 'secrets', 'Entry'),
-    parts(8, 'volumeContext', 'Entry')
+    repeatedMessageField(7, 'secrets', 'Entry'),
+    repeatedMessageField(8, 'volumeContext', 'Entry')
   ],
-  Unpublish: [text(1, 'volumeId'), text(2, 'targetPath')],
-  Measure: [text(1, 'volumeId'), text(2, 'volumePath'), text(3, 'stagingTargetPath')],
-  Usage: [size(1, 'available'), size(2, 'total'), size(3, 'used'), [4, 'unit', 'enum', 0]],
-  Stats: [parts(1, 'usage', 'Usage')],
-  Range: [size(1, 'requiredBytes'), size(2, 'limitBytes')],
+  Unpublish: [stringField(1, 'volumeId'), stringField(2, 'targetPath')],
+  Measure: [stringField(1, 'volumeId'), stringField(2, 'volumePath'), stringField(3, 'stagingTargetPath')],
+  Usage: [int64Field(1, 'available'), int64Field(2, 'total'), int64Field(3, 'used'), [4, 'unit', 'enum', 0]],
+  Stats: [repeatedMessageField(1, 'usage', 'Usage')],
+  Range: [int64Field(1, 'requiredBytes'), int64Field(2, 'limitBytes')],
   Expand: [
-    text(1, 'volumeId'),
-    text(2, 'volumePath'),
-    part(3, 'capacityRange', 'Range'),
-    text(4, 'stagingTargetPath'),
-    part(5, 'volumeCapability', 'Capability'),
-    parts(6, 'secrets', 'Entry')
+    stringField(1, 'volumeId'),
+    stringField(2, 'volumePath'),
+    messageField(3, 'capacityRange', 'Range'),
+    stringField(4, 'stagingTargetPath'),
+    messageField(5, 'volumeCapability', 'Capability'),
+    repeatedMessageField(6, 'secrets', 'Entry')
   ],
-  Expanded: [size(1, 'capacityBytes')]
+  Expanded: [int64Field(1, 'capacityBytes')]
 }
 
-export const csiCodec = new Codec({ messages }, { isKey: () => false })
+export const csiCodec = new ProtobufCodec({ messages }, { isKey: () => false })
 
-const method = (name: string, request: string, answer = 'Nothing') => ({ path: `/csi.v1.Node/Node${name}`, request, answer })
+const method = (name: string, request: string, response = 'Nothing') => ({ path: `/csi.v1.Node/Node${name}`, request, response })
 export const csiMethods = {
   info: method('GetInfo', 'Nothing', 'Info'),
   abilities: method('GetCapabilities', 'Nothing', 'Abilities'),

@@ -1,16 +1,16 @@
 // Periodically asks CSI drivers how many volumes the node can have. The period is `nodeAllocatableUpdatePeriodSeconds`
 // of each CSIDriver (upstream's csi_node_updater.go).
 
-import { type Flow, type Running, sleep } from '../../../../runtime/actor/index.js'
+import { type Flow, type FlowHandle, sleep } from '../../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, resources } from '../../../client/index.js'
 
 /** The longest time until a change of the period is noticed. */
-const lookMs = 30_000
+const pollMs = 30_000
 
 export class VolumeLimits {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
-  readonly #running = new Map<string, Running>() // Keyed by driver name.
+  readonly #flows = new Map<string, FlowHandle>() // Keyed by driver name.
 
   constructor(ctx: ClientContext, client: ApiClient) {
     this.#ctx = ctx
@@ -19,21 +19,21 @@ export class VolumeLimits {
 
   start(driver: string, refresh: () => Flow<unknown>): void {
     this.stop(driver)
-    this.#running.set(driver, this.#ctx.run(this.#repeat(driver, refresh)))
+    this.#flows.set(driver, this.#ctx.run(this.#repeat(driver, refresh)))
   }
 
   stop(driver: string): void {
-    this.#running.get(driver)?.cancel()
-    this.#running.delete(driver)
+    this.#flows.get(driver)?.cancel()
+    this.#flows.delete(driver)
   }
 
   *#repeat(name: string, refresh: () => Flow<unknown>): Flow<void> {
     for (let lastMs = this.#ctx.nowMs; ; ) {
       const found = yield* this.#client.get(resources.csiDrivers, { name })
       const seconds = found.ok ? found.value.spec.nodeAllocatableUpdatePeriodSeconds : undefined
-      const leftMs = lastMs + (seconds ?? Number.POSITIVE_INFINITY) * 1000 - this.#ctx.nowMs
-      yield* sleep('real', Math.max(0, Math.min(leftMs, lookMs)))
-      if (leftMs > lookMs) continue
+      const remainingMs = lastMs + (seconds ?? Number.POSITIVE_INFINITY) * 1000 - this.#ctx.nowMs
+      yield* sleep('real', Math.max(0, Math.min(remainingMs, pollMs)))
+      if (remainingMs > pollMs) continue
       yield* refresh()
       lastMs = this.#ctx.nowMs
     }

@@ -1,18 +1,18 @@
 // Pure functions that derive the parameters of CSI calls from a pod's volume, like upstream's csi_mounter.go and csi_client.go.
 
 import type { CSIDriver, PersistentVolume, Pod, SecretReference, Volume } from '../../../kinds/index.js'
-import { hashName } from '../../../volumes/index.js'
-import { abilities } from './messages.js'
+import { hashedCsiName } from '../../../volumes/index.js'
+import { nodeCapabilities } from './messages.js'
 
 /** A volume of a pod that is provided by a CSI driver. */
-export interface WantedVolume {
+export interface CsiPodVolume {
   readonly pod: Pod
   readonly volume: Volume
   /** The PersistentVolume that the claim is bound to. It is undefined for an inline ephemeral volume. */
   readonly persistent: PersistentVolume | undefined
 }
 
-export interface VolumeOrder {
+export interface CsiVolumeSpec {
   readonly driver: string
   readonly handle: string
   readonly name: string // The name of the PersistentVolume or of the pod's volume.
@@ -27,7 +27,7 @@ export interface VolumeOrder {
   readonly publishSecret: SecretReference | undefined
 }
 
-interface OwnVolume {
+interface InlineVolumeSource {
   readonly driver?: string
   readonly fsType?: string
   readonly readOnly?: boolean
@@ -35,23 +35,23 @@ interface OwnVolume {
   readonly nodePublishSecretRef?: { readonly name?: string }
 }
 
-export function orderOf({ pod, volume, persistent }: WantedVolume): VolumeOrder {
+export function csiVolumeSpecOf({ pod, volume, persistent }: CsiPodVolume): CsiVolumeSpec {
   if (persistent === undefined) {
-    const own = (volume.csi ?? {}) as OwnVolume
+    const inline = (volume.csi ?? {}) as InlineVolumeSource
     const { namespace = '', uid = '' } = pod.metadata
     return {
-      driver: own.driver ?? '',
-      handle: hashName(uid, volume.name),
+      driver: inline.driver ?? '',
+      handle: hashedCsiName(uid, volume.name),
       name: volume.name,
       isPersistent: false,
-      isReadOnly: own.readOnly === true,
+      isReadOnly: inline.readOnly === true,
       isBlock: false,
-      fsType: own.fsType ?? '',
+      fsType: inline.fsType ?? '',
       accessModes: ['ReadWriteOnce'],
       mountOptions: [],
-      attributes: own.volumeAttributes ?? {},
+      attributes: inline.volumeAttributes ?? {},
       stageSecret: undefined,
-      publishSecret: own.nodePublishSecretRef && { namespace, name: own.nodePublishSecretRef.name ?? '' }
+      publishSecret: inline.nodePublishSecretRef && { namespace, name: inline.nodePublishSecretRef.name ?? '' }
     }
   }
   const { csi = {}, accessModes = [], mountOptions = [] } = persistent.spec
@@ -72,24 +72,28 @@ export function orderOf({ pod, volume, persistent }: WantedVolume): VolumeOrder 
 }
 
 /** Returns an error message if the CSIDriver object does not allow the volume's lifecycle mode. */
-export function modeFault({ driver, isPersistent }: VolumeOrder, its: CSIDriver | undefined): string | undefined {
+export function validateLifecycleMode({ driver, isPersistent }: CsiVolumeSpec, csiDriver: CSIDriver | undefined): string | undefined {
   const mode = isPersistent ? 'Persistent' : 'Ephemeral'
-  const refused = (why: string): string => `volume mode "${mode}" not supported by driver ${driver} (${why})`
-  if (its === undefined) return isPersistent ? undefined : refused('no CSIDriver object')
-  const { volumeLifecycleModes: modes = [] } = its.spec
-  return modes.includes(mode) ? undefined : refused(`only supports [${modes.map(one => JSON.stringify(one)).join(' ')}]`)
+  const formatError = (detail: string): string => `volume mode "${mode}" not supported by driver ${driver} (${detail})`
+  if (csiDriver === undefined) return isPersistent ? undefined : formatError('no CSIDriver object')
+  const { volumeLifecycleModes: modes = [] } = csiDriver.spec
+  return modes.includes(mode)
+    ? undefined
+    : formatError(`only supports [${modes.map(supportedMode => JSON.stringify(supportedMode)).join(' ')}]`)
 }
 
-const plainModes: Readonly<Record<string, number>> = { ReadWriteOnce: 1, ReadOnlyMany: 3, ReadWriteMany: 5, ReadWriteOncePod: 1 }
-const exactModes = { ...plainModes, ReadWriteOnce: 7, ReadWriteOncePod: 6 }
+const legacyAccessModes: Readonly<Record<string, number>> = { ReadWriteOnce: 1, ReadOnlyMany: 3, ReadWriteMany: 5, ReadWriteOncePod: 1 }
+const multiWriterAccessModes = { ...legacyAccessModes, ReadWriteOnce: 7, ReadWriteOncePod: 6 }
 
 export function capabilityOf(
-  { accessModes, fsType, mountOptions, isBlock }: VolumeOrder,
-  can: ReadonlySet<number>,
+  { accessModes, fsType, mountOptions, isBlock }: CsiVolumeSpec,
+  supported: ReadonlySet<number>,
   group: number | undefined
 ): object {
-  const modes: Readonly<Record<string, number>> = can.has(abilities.severalWriters) ? exactModes : plainModes
-  const volumeMountGroup = can.has(abilities.mountGroup) && group !== undefined ? String(group) : ''
+  const modes: Readonly<Record<string, number>> = supported.has(nodeCapabilities.singleNodeMultiWriter)
+    ? multiWriterAccessModes
+    : legacyAccessModes
+  const volumeMountGroup = supported.has(nodeCapabilities.mountGroup) && group !== undefined ? String(group) : ''
   return {
     ...(isBlock ? { block: {} } : { mount: { fsType, mountFlags: mountOptions, volumeMountGroup } }),
     accessMode: { mode: modes[accessModes[0] ?? 'ReadWriteOnce'] ?? 0 }
@@ -97,17 +101,17 @@ export function capabilityOf(
 }
 
 /** Returns the pod information that is passed to a driver whose CSIDriver sets `podInfoOnMount`. */
-export function podFacts({ metadata, spec }: Pod, { isPersistent }: VolumeOrder): Record<string, string> {
+export function podInfoAttributes({ metadata, spec }: Pod, { isPersistent }: CsiVolumeSpec): Record<string, string> {
   const { name = '', namespace = '', uid = '' } = metadata
-  const facts = { 'pod.name': name, 'pod.namespace': namespace, 'pod.uid': uid, 'serviceAccount.name': spec.serviceAccountName ?? '' }
-  const all = { ...facts, ephemeral: String(!isPersistent) }
+  const podInfo = { 'pod.name': name, 'pod.namespace': namespace, 'pod.uid': uid, 'serviceAccount.name': spec.serviceAccountName ?? '' }
+  const all = { ...podInfo, ephemeral: String(!isPersistent) }
   return Object.fromEntries(Object.entries(all).map(([key, value]) => [`csi.storage.k8s.io/${key}`, value]))
 }
 
 /** Returns whether the kubelet, and not the driver, must apply the pod's `fsGroup` to the volume's files. */
-export function isGivenToGroup(order: VolumeOrder, its: CSIDriver | undefined, can: ReadonlySet<number>): boolean {
-  const policy = its?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType'
-  if (order.isBlock || can.has(abilities.mountGroup) || policy === 'None' || order.isReadOnly) return false
+export function shouldApplyFsGroup(spec: CsiVolumeSpec, csiDriver: CSIDriver | undefined, supported: ReadonlySet<number>): boolean {
+  const policy = csiDriver?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType'
+  if (spec.isBlock || supported.has(nodeCapabilities.mountGroup) || policy === 'None' || spec.isReadOnly) return false
   if (policy === 'File') return true
-  return order.fsType !== '' && order.accessModes.some(mode => mode === 'ReadWriteOnce' || mode === 'ReadWriteOncePod')
+  return spec.fsType !== '' && spec.accessModes.some(mode => mode === 'ReadWriteOnce' || mode === 'ReadWriteOncePod')
 }

@@ -7,25 +7,25 @@ import type { FoldersProtocol } from '../../../../io/folders/index.js'
 import { frameOf, type GrpcCall, type GrpcProtocol, grpcCodes } from '../../../../io/grpc/index.js'
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import type { TextFilesProtocol } from '../../../../io/text-files/index.js'
-import { ask, type Flow, open, type Ref, type Running, sleep } from '../../../../runtime/actor/index.js'
+import { ask, type Flow, type FlowHandle, open, type Ref, sleep } from '../../../../runtime/actor/index.js'
 import { setOwn } from '../../../../runtime/std/index.js'
 import type { ClientContext } from '../../../client/index.js'
-import { isClaimed } from '../../../devices/index.js'
+import { isProvidedByClaim } from '../../../devices/index.js'
 import type { Container, Pod } from '../../../kinds/index.js'
-import { objectsInAll } from '../../static-pods/manifests.js'
-import { PluginCalls } from '../calls.js'
+import { parseManifests } from '../../static-pods/manifests.js'
+import { PluginClient } from '../calls.js'
 import { cdiEnvironment } from '../cdi.js'
-import type { Plugin, PluginHandler } from '../registry.js'
+import type { KubeletPlugin, PluginHandler } from '../registry.js'
 import {
-  type DeviceGifts,
+  type ContainerAllocateResponse,
   type DeviceList,
   deviceCodec,
   deviceMethods,
   type PluginOptions,
-  type Registration,
+  type RegisterRequest,
   registerPath
 } from './messages.js'
-import { DevicePool, type Given } from './pool.js'
+import { type DeviceAllocation, DevicePool } from './pool.js'
 
 export interface DevicePluginsOptions {
   readonly ctx: ClientContext
@@ -35,38 +35,38 @@ export interface DevicePluginsOptions {
   readonly files: Ref<TextFilesProtocol>
   readonly root: string
   /** Called when the node's status needs to be updated. */
-  readonly changed: () => void
+  readonly onStatusChange: () => void
   /** Called when device health may have changed, which affects the status of pods. */
-  readonly healthChanged: () => void
+  readonly onHealthChange: () => void
 }
 
-interface Connected {
+interface PluginConnection {
   readonly socket: string
   readonly options: PluginOptions | undefined
-  readonly run: Running
+  readonly run: FlowHandle
 }
 
 const version = 'v1beta1'
 const callTimeoutMs = 30_000 // This matches upstream's timeout for PreStartContainer.
 const portTimeoutMs = 10_000
-const busyLookMs = 10
+const lockPollMs = 10
 const messageBytesMax = 1 << 20
-const forgetMs = 300_000 // As in upstream, the devices of a disconnected plugin are removed after this time.
+const reconnectGraceMs = 300_000 // As in upstream, the devices of a disconnected plugin are removed after this time.
 const resourceName = /^(?!.*kubernetes\.io\/)(?!requests\.)[a-z0-9.-]+\/[A-Za-z0-9][A-Za-z0-9._-]*$/
 
 export class DevicePlugins implements PluginHandler {
   readonly type = 'DevicePlugin'
   readonly #options: DevicePluginsOptions
-  readonly #calls: PluginCalls
-  readonly #plugins = new Map<string, Connected>() // Keyed by resource name.
-  /** For each resource, the flow that removes its devices `forgetMs` after its plugin last disconnected. */
-  readonly #forgetting = new Map<string, Running>()
+  readonly #rpc: PluginClient
+  readonly #plugins = new Map<string, PluginConnection>() // Keyed by resource name.
+  /** For each resource, the flow that removes its devices `reconnectGraceMs` after its plugin last disconnected. */
+  readonly #expiryFlows = new Map<string, FlowHandle>()
   #pool = new DevicePool()
   #isBusy = false
 
   constructor(options: DevicePluginsOptions) {
     this.#options = options
-    this.#calls = new PluginCalls(options.local, deviceCodec)
+    this.#rpc = new PluginClient(options.local, deviceCodec)
   }
 
   get counts(): DevicePool['counts'] {
@@ -96,53 +96,53 @@ export class DevicePlugins implements PluginHandler {
     if (!listened.ok) ctx.log('device plugins cannot register', { why: listened.error.detail })
   }
 
-  called({ id, message }: GrpcCall): void {
+  handleCall({ id, message }: GrpcCall): void {
     const { server, ctx, root } = this.#options
     const {
-      version: its,
+      version: pluginVersion,
       endpoint,
       resourceName: resource,
       options
-    } = deviceCodec.decode<Registration>('Register', message ?? new Uint8Array())
-    const fault = faultOf(its, resource)
-    if (fault !== '') return ctx.tell(server, 'finish', { id, code: grpcCodes.unknown, text: fault })
+    } = deviceCodec.decode<RegisterRequest>('Register', message ?? new Uint8Array())
+    const error = validateRegistration(pluginVersion, resource)
+    if (error !== '') return ctx.tell(server, 'finish', { id, code: grpcCodes.unknown, text: error })
     this.#connect(resource, `${root}/device-plugins/${endpoint}`, options)
     ctx.tell(server, 'respond', { id, frame: frameOf([]) })
   }
 
-  *register({ name, endpoint }: Plugin, versions: readonly string[]): Flow<string> {
-    const fault = faultOf(versions.includes(version) ? version : (versions[0] ?? ''), name)
-    if (fault !== '') return fault
-    const options = yield* this.#calls.ask<PluginOptions>(endpoint, deviceMethods.options, {}, callTimeoutMs)
+  *register({ name, endpoint }: KubeletPlugin, versions: readonly string[]): Flow<string> {
+    const error = validateRegistration(versions.includes(version) ? version : (versions[0] ?? ''), name)
+    if (error !== '') return error
+    const options = yield* this.#rpc.invoke<PluginOptions>(endpoint, deviceMethods.options, {}, callTimeoutMs)
     if (!options.ok) return options.error.detail
     this.#connect(name, endpoint, options.value)
     return ''
   }
 
-  gone({ name }: Plugin): undefined {
+  deregister({ name }: KubeletPlugin): undefined {
     this.#plugins.get(name)?.run.cancel()
-    this.#lost(name)
+    this.#handleDisconnect(name)
   }
 
   #connect(resource: string, socket: string, options: PluginOptions | undefined): void {
     this.#plugins.get(resource)?.run.cancel()
     this.#options.ctx.log('device plugin registered', { resource, socket })
-    this.#plugins.set(resource, { socket, options, run: this.#options.ctx.run(this.#follow(resource, socket)) })
+    this.#plugins.set(resource, { socket, options, run: this.#options.ctx.run(this.#listAndWatch(resource, socket)) })
   }
 
-  *#follow(resource: string, socket: string): Flow<void> {
+  *#listAndWatch(resource: string, socket: string): Flow<void> {
     const call = { socket, method: deviceMethods.list.path, message: new Uint8Array() }
     const opened = yield* open(this.#options.local, portTimeoutMs, 'follow', call)
-    if (!opened.ok) return this.#lost(resource)
+    if (!opened.ok) return this.#handleDisconnect(resource)
     const source = opened.value
     try {
       for (;;) {
         const batch = yield* source.next()
-        if (batch.kind === 'end' || batch.kind === 'failed') return this.#lost(resource)
+        if (batch.kind === 'end' || batch.kind === 'failed') return this.#handleDisconnect(resource)
         if (batch.kind !== 'items') continue
         for (const item of batch.items) {
           const { devices } = deviceCodec.decode<DeviceList>('Devices', item)
-          this.#set(resource, new Map(devices.map(({ ID, health }) => [ID, health === 'Healthy'])))
+          this.#setDevices(resource, new Map(devices.map(({ ID, health }) => [ID, health === 'Healthy'])))
         }
       }
     } finally {
@@ -151,30 +151,30 @@ export class DevicePlugins implements PluginHandler {
   }
 
   /** Marks the devices of a disconnected plugin as unhealthy. They are kept for a while, because the plugin may reconnect. */
-  #lost(resource: string): void {
+  #handleDisconnect(resource: string): void {
     const { ctx } = this.#options
     ctx.log('device plugin gone', { resource })
     this.#plugins.delete(resource)
-    this.#set(resource, new Map([...(this.#pool.devices.get(resource)?.keys() ?? [])].map(id => [id, false])))
+    this.#setDevices(resource, new Map([...(this.#pool.devices.get(resource)?.keys() ?? [])].map(id => [id, false])))
     const forget = function* (this: DevicePlugins): Flow<void> {
-      yield* sleep('real', forgetMs)
-      if (!this.#plugins.has(resource)) this.#set(resource, new Map())
+      yield* sleep('real', reconnectGraceMs)
+      if (!this.#plugins.has(resource)) this.#setDevices(resource, new Map())
     }
-    this.#forgetting.get(resource)?.cancel()
-    this.#forgetting.set(resource, ctx.run(forget.call(this)))
+    this.#expiryFlows.get(resource)?.cancel()
+    this.#expiryFlows.set(resource, ctx.run(forget.call(this)))
   }
 
-  #set(resource: string, devices: ReadonlyMap<string, boolean>): void {
+  #setDevices(resource: string, devices: ReadonlyMap<string, boolean>): void {
     this.#pool.devices.set(resource, devices)
     this.#save()
-    this.#options.changed()
-    this.#options.healthChanged()
+    this.#options.onStatusChange()
+    this.#options.onHealthChange()
   }
 
   // Pods ---------------------------------------------------------------------------------------------------
 
-  of(pod: Pod, container: string): readonly Given[] {
-    return this.#pool.of(pod, container)
+  allocationsOf(pod: Pod, container: string): readonly DeviceAllocation[] {
+    return this.#pool.allocationsOf(pod, container)
   }
 
   isHealthy(resource: string, device: string): boolean {
@@ -185,29 +185,33 @@ export class DevicePlugins implements PluginHandler {
   allocatable(): readonly { readonly resourceName: string; readonly deviceIds: readonly string[] }[] {
     return [...this.#pool.devices].map(([resourceName, devices]) => ({
       resourceName,
-      deviceIds: [...devices].flatMap(([id, isWell]) => (isWell ? [id] : []))
+      deviceIds: [...devices].flatMap(([id, isHealthy]) => (isHealthy ? [id] : []))
     }))
   }
 
-  wants({ spec }: Pod): boolean {
-    return [...(spec.initContainers ?? []), ...spec.containers].some(container => this.#pool.wanted(container).length > 0)
+  needsDevices({ spec }: Pod): boolean {
+    return [...(spec.initContainers ?? []), ...spec.containers].some(container => this.#pool.requestedBy(container).length > 0)
   }
 
   /** Allocates the pod's devices. Returns upstream's error message if that fails. */
   *allocate(pod: Pod): Flow<string | undefined> {
-    while (this.#isBusy) yield* sleep('real', busyLookMs)
+    while (this.#isBusy) yield* sleep('real', lockPollMs)
     this.#isBusy = true
     try {
       const { initContainers = [], containers } = pod.spec
       const reusable = new Map<string, readonly string[]>() // Devices of init containers that will have exited.
       for (const container of [...initContainers, ...containers]) {
-        const isOver = initContainers.includes(container) && container.restartPolicy !== 'Always'
-        for (const [resource, count] of this.#pool.wanted(container)) {
-          if (isClaimed(pod, resource) || this.#pool.of(pod, container.name).some(one => one.resource === resource)) continue
-          const given = yield* this.#give(pod, container.name, resource, count, reusable.get(resource) ?? [])
-          if (typeof given === 'string') return given
-          const others = (reusable.get(resource) ?? []).filter(id => !given.devices.includes(id))
-          reusable.set(resource, isOver ? [...others, ...given.devices] : others)
+        const runsToCompletion = initContainers.includes(container) && container.restartPolicy !== 'Always'
+        for (const [resource, count] of this.#pool.requestedBy(container)) {
+          if (
+            isProvidedByClaim(pod, resource) ||
+            this.#pool.allocationsOf(pod, container.name).some(existing => existing.resource === resource)
+          )
+            continue
+          const allocation = yield* this.#allocateResource(pod, container.name, resource, count, reusable.get(resource) ?? [])
+          if (typeof allocation === 'string') return allocation
+          const others = (reusable.get(resource) ?? []).filter(id => !allocation.devices.includes(id))
+          reusable.set(resource, runsToCompletion ? [...others, ...allocation.devices] : others)
         }
       }
       return undefined
@@ -217,62 +221,75 @@ export class DevicePlugins implements PluginHandler {
     }
   }
 
-  *#give(pod: Pod, container: string, resource: string, count: number, reusable: readonly string[]): Flow<Given | string> {
-    const choice = this.#pool.choice(resource, count, reusable)
+  *#allocateResource(
+    pod: Pod,
+    container: string,
+    resource: string,
+    count: number,
+    reusable: readonly string[]
+  ): Flow<DeviceAllocation | string> {
+    const choice = this.#pool.candidates(resource, count, reusable)
     if (typeof choice === 'string') return choice
     const plugin = this.#plugins.get(resource)
     if (plugin === undefined) return `cannot allocate unregistered device ${resource}`
-    const { free, first } = choice
-    const isOpen = first.length < count && free.length > count - first.length
+    const { free, required } = choice
+    const hasChoice = required.length < count && free.length > count - required.length
     const preferred =
-      isOpen && plugin.options?.getPreferredAllocationAvailable === true ? yield* this.#prefer(plugin, free, first, count) : []
+      hasChoice && plugin.options?.getPreferredAllocationAvailable === true
+        ? yield* this.#fetchPreferred(plugin, free, required, count)
+        : []
     if (typeof preferred === 'string') return preferred
-    const order = [...first, ...preferred.filter(id => free.includes(id)), ...free]
+    const order = [...required, ...preferred.filter(id => free.includes(id)), ...free]
     const devices = [...new Set(order)].slice(0, count)
-    const asked = { containerRequests: [{ devicesIds: devices }] }
-    const answer = yield* this.#calls.ask<{ containerResponses: readonly DeviceGifts[] }>(
+    const request = { containerRequests: [{ devicesIds: devices }] }
+    const response = yield* this.#rpc.invoke<{ containerResponses: readonly ContainerAllocateResponse[] }>(
       plugin.socket,
       deviceMethods.allocate,
-      asked,
+      request,
       callTimeoutMs
     )
-    if (!answer.ok) return answer.error.detail
-    const [gifts] = answer.value.containerResponses
-    if (gifts === undefined) return 'no containers return in allocation response'
-    const given: Given = { pod: pod.metadata.uid ?? '', container, resource, devices, gifts }
-    this.#pool.given = [...this.#pool.given, given]
-    return given
+    if (!response.ok) return response.error.detail
+    const [containerResponse] = response.value.containerResponses
+    if (containerResponse === undefined) return 'no containers return in allocation response'
+    const allocation: DeviceAllocation = { pod: pod.metadata.uid ?? '', container, resource, devices, gifts: containerResponse }
+    this.#pool.given = [...this.#pool.given, allocation]
+    return allocation
   }
 
-  *#prefer({ socket }: Connected, free: readonly string[], first: readonly string[], count: number): Flow<readonly string[] | string> {
-    const one = { availableDeviceIDs: [...first, ...free], mustIncludeDeviceIDs: first, allocationSize: count }
+  *#fetchPreferred(
+    { socket }: PluginConnection,
+    free: readonly string[],
+    required: readonly string[],
+    count: number
+  ): Flow<readonly string[] | string> {
+    const request = { availableDeviceIDs: [...required, ...free], mustIncludeDeviceIDs: required, allocationSize: count }
     type Choices = { readonly containerResponses: readonly { readonly deviceIDs: readonly string[] }[] }
-    const answer = yield* this.#calls.ask<Choices>(socket, deviceMethods.prefer, { containerRequests: [one] }, callTimeoutMs)
-    return answer.ok ? (answer.value.containerResponses[0]?.deviceIDs ?? []) : answer.error.detail
+    const response = yield* this.#rpc.invoke<Choices>(socket, deviceMethods.prefer, { containerRequests: [request] }, callTimeoutMs)
+    return response.ok ? (response.value.containerResponses[0]?.deviceIDs ?? []) : response.error.detail
   }
 
   /** Returns the environment variables for the devices of a starting container, or an error message if it cannot start. */
   *environment(pod: Pod, { name }: Container): Flow<Record<string, string> | string> {
     const env: Record<string, string> = {}
     const cdi: string[] = []
-    for (const { resource, devices, gifts } of this.#pool.of(pod, name)) {
+    for (const { resource, devices, gifts: containerResponse } of this.#pool.allocationsOf(pod, name)) {
       const plugin = this.#plugins.get(resource)
       if (plugin?.options?.preStartRequired === true) {
-        const ready = yield* this.#calls.ask(plugin.socket, deviceMethods.preStart, { devicesIds: devices }, callTimeoutMs)
+        const ready = yield* this.#rpc.invoke(plugin.socket, deviceMethods.preStart, { devicesIds: devices }, callTimeoutMs)
         if (!ready.ok) return `device plugin PreStartContainer rpc failed with err: ${ready.error.detail}`
       }
-      for (const { key, value } of gifts.envs) setOwn(env, key, value)
-      cdi.push(...gifts.cdiDevices.map(device => device.name))
+      for (const { key, value } of containerResponse.envs) setOwn(env, key, value)
+      cdi.push(...containerResponse.cdiDevices.map(device => device.name))
     }
     if (cdi.length === 0) return env
     const files = yield* ask(this.#options.files, portTimeoutMs, 'read', { directory: `${this.#options.root}/cdi` })
-    const described = cdiEnvironment(cdi, files.ok ? objectsInAll(files.value) : [])
-    return typeof described === 'string' ? described : { ...env, ...described }
+    const cdiEnv = cdiEnvironment(cdi, files.ok ? parseManifests(files.value) : [])
+    return typeof cdiEnv === 'string' ? cdiEnv : { ...env, ...cdiEnv }
   }
 
   /** Returns the host directories and files that must be mounted for the container's devices. */
-  mounts(pod: Pod, container: string): DeviceGifts['mounts'] {
-    return this.#pool.of(pod, container).flatMap(({ gifts }) => gifts.mounts)
+  mounts(pod: Pod, container: string): ContainerAllocateResponse['mounts'] {
+    return this.#pool.allocationsOf(pod, container).flatMap(({ gifts: containerResponse }) => containerResponse.mounts)
   }
 
   /** Releases the devices of a pod that has terminated or was deleted. */
@@ -281,7 +298,7 @@ export class DevicePlugins implements PluginHandler {
   }
 
   /** Releases the devices of all pods that are not in `pods`. */
-  keep(pods: ReadonlySet<string>): void {
+  retainPods(pods: ReadonlySet<string>): void {
     for (const { pod } of this.#pool.given) if (!pods.has(pod)) this.release(pod)
   }
 
@@ -294,7 +311,8 @@ export class DevicePlugins implements PluginHandler {
   }
 }
 
-function faultOf(its: string, resource: string): string {
-  if (its !== version) return `requested API version "${its}" is not supported by kubelet. Supported version is ["${version}"]`
+function validateRegistration(pluginVersion: string, resource: string): string {
+  if (pluginVersion !== version)
+    return `requested API version "${pluginVersion}" is not supported by kubelet. Supported version is ["${version}"]`
   return resourceName.test(resource) ? '' : `the ResourceName "${resource}" is invalid`
 }

@@ -3,7 +3,7 @@
 // A report is valid until its timeout expires or its stream ends. After that, the device's health is unknown.
 
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
-import { type Flow, open, type Ref, type Running, sleep } from '../../../../runtime/actor/index.js'
+import { type Flow, type FlowHandle, open, type Ref, sleep } from '../../../../runtime/actor/index.js'
 import type { ClientContext } from '../../../client/index.js'
 import type { Gates } from '../../../gates/index.js'
 import { byteLength } from '../../../object/index.js'
@@ -13,7 +13,7 @@ export interface DriverHealthOptions {
   readonly ctx: ClientContext
   readonly local: Ref<LocalGrpcProtocol>
   readonly gates: Gates
-  readonly healthChanged: () => void
+  readonly onHealthChange: () => void
 }
 
 interface Health {
@@ -25,30 +25,30 @@ interface Health {
 type Reports = Map<string, { readonly state: Health; readonly untilMs: number }>
 
 const services = ['v1.DRAResourceHealth', 'v1alpha1.DRAResourceHealth']
-const healths = ['Unknown', 'Healthy', 'Unhealthy']
+const healthNames = ['Unknown', 'Healthy', 'Unhealthy']
 const defaultTimeoutSeconds = 30
 const retryMs = 5_000
-const expiryLookMs = 1_000
+const expiryPollMs = 1_000
 const devicesMax = 10_000 // This limit applies to each driver.
 const messageBytesMax = 1024
 
 export class DriverHealth {
   readonly #options: DriverHealthOptions
-  readonly #drivers = new Map<string, { readonly reports: Reports; readonly run: Running }>()
+  readonly #drivers = new Map<string, { readonly reports: Reports; readonly run: FlowHandle }>()
 
   constructor(options: DriverHealthOptions) {
     this.#options = options
   }
 
-  of(driver: string, pool: string, device: string): Health {
+  healthOf(driver: string, pool: string, device: string): Health {
     return this.#drivers.get(driver)?.reports.get(`${pool}/${device}`)?.state ?? { health: 'Unknown' }
   }
 
   /** Starts watching a driver's health reports. `offered` lists the services that the driver registered with. */
-  follow(driver: string, socket: string, offered: readonly string[]): void {
+  watch(driver: string, socket: string, offered: readonly string[]): void {
     const { ctx, gates } = this.#options
     this.forget(driver)
-    const service = gates.has('DRAAdvertisedHealthService') ? services.find(one => offered.includes(one)) : services.at(-1)
+    const service = gates.has('DRAAdvertisedHealthService') ? services.find(name => offered.includes(name)) : services.at(-1)
     if (service === undefined || !gates.has('ResourceHealthStatus')) return
     const reports: Reports = new Map()
     this.#drivers.set(driver, { reports, run: ctx.run(this.#watch(socket, `/${service}/NodeWatchResources`, reports)) })
@@ -56,7 +56,7 @@ export class DriverHealth {
 
   forget(driver: string): void {
     this.#drivers.get(driver)?.run.cancel()
-    if (this.#drivers.delete(driver)) this.#options.healthChanged()
+    if (this.#drivers.delete(driver)) this.#options.onHealthChange()
   }
 
   *#watch(socket: string, method: string, reports: Reports): Flow<void> {
@@ -69,7 +69,7 @@ export class DriverHealth {
         for (;;) {
           const batch = yield* opened.value.next()
           if (batch.kind === 'end' || batch.kind === 'failed') break
-          if (batch.kind === 'items') for (const item of batch.items) this.#note(reports, driverCodec.decode('HealthReport', item))
+          if (batch.kind === 'items') for (const item of batch.items) this.#record(reports, driverCodec.decode('HealthReport', item))
         }
       } catch (error) {
         ctx.log('health report is unreadable', { socket, why: String(error) })
@@ -77,44 +77,44 @@ export class DriverHealth {
         expiry.cancel()
         opened.value.close()
       }
-      this.#drop(reports, Infinity)
+      this.#dropExpired(reports, Infinity)
     }
   }
 
-  #note(reports: Reports, { devices }: HealthReport): void {
-    const { ctx, gates, healthChanged } = this.#options
+  #record(reports: Reports, { devices }: HealthReport): void {
+    const { ctx, gates, onHealthChange } = this.#options
     let isChanged = false
     for (const { device, health, timeoutSeconds, message } of devices) {
       const key = `${device?.poolName}/${device?.deviceName}`
       const old = reports.get(key)?.state
       if (old === undefined && reports.size >= devicesMax) continue
       const state: Health = {
-        health: healths[health] ?? 'Unknown',
-        ...(message && gates.has('ResourceHealthStatusMessage') && { message: shortened(message) })
+        health: healthNames[health] ?? 'Unknown',
+        ...(message && gates.has('ResourceHealthStatusMessage') && { message: truncate(message) })
       }
       reports.set(key, { state, untilMs: ctx.nowMs + (timeoutSeconds > 0 ? timeoutSeconds : defaultTimeoutSeconds) * 1000 })
       isChanged ||= old?.health !== state.health || old.message !== state.message
     }
-    if (isChanged) healthChanged()
+    if (isChanged) onHealthChange()
   }
 
   *#expire(reports: Reports): Flow<void> {
-    for (; ; yield* sleep('real', expiryLookMs)) this.#drop(reports, this.#options.ctx.nowMs)
+    for (; ; yield* sleep('real', expiryPollMs)) this.#dropExpired(reports, this.#options.ctx.nowMs)
   }
 
-  #drop(reports: Reports, nowMs: number): void {
+  #dropExpired(reports: Reports, nowMs: number): void {
     const before = reports.size
     for (const [key, { untilMs }] of reports) if (untilMs < nowMs) reports.delete(key)
-    if (reports.size < before) this.#options.healthChanged()
+    if (reports.size < before) this.#options.onHealthChange()
   }
 }
 
-function shortened(message: string): string {
+function truncate(message: string): string {
   if (byteLength(message) <= messageBytesMax) return message
-  let kept = ''
+  let prefix = ''
   for (const character of message) {
-    if (byteLength(`${kept}${character}...`) > messageBytesMax) break
-    kept += character
+    if (byteLength(`${prefix}${character}...`) > messageBytesMax) break
+    prefix += character
   }
-  return `${kept}...`
+  return `${prefix}...`
 }

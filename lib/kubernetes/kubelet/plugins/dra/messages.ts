@@ -1,7 +1,7 @@
 // The messages with which a driver registers with the kubelet (pluginregistration/v1) and prepares devices (dra/v1).
 
-import { Codec } from '../../../../runtime/protobuf/index.js'
-import { type Messages, part, parts, text } from '../wire-fields.js'
+import { ProtobufCodec } from '../../../../runtime/protobuf/index.js'
+import { type MessageSchemas, messageField, repeatedMessageField, stringField } from '../wire-fields.js'
 
 export interface PluginInfo {
   readonly type: string // One of `DRAPlugin`, `CSIPlugin` and `DevicePlugin`.
@@ -24,7 +24,7 @@ export interface ClaimName {
 }
 
 /** A protobuf map, encoded as a list of entries. If a claim is missing, the driver skipped it. */
-export interface ClaimAnswers {
+export interface ClaimResponses {
   readonly claims: readonly {
     readonly key: string
     readonly value?: { readonly devices?: readonly PreparedDevice[]; readonly error: string }
@@ -40,35 +40,35 @@ export interface HealthReport {
   }[]
 }
 
-const messages: Messages = {
+const messages: MessageSchemas = {
   Nothing: [],
-  PluginInfo: [text(1, 'type'), text(2, 'name'), text(3, 'endpoint'), text(4, 'supportedVersions', 1)],
-  RegistrationStatus: [[1, 'pluginRegistered', 'bool', 0], text(2, 'error')],
-  Claim: [text(1, 'namespace'), text(2, 'uid'), text(3, 'name')],
-  Claims: [parts(1, 'claims', 'Claim')],
-  Device: [text(1, 'requestNames', 1), text(2, 'poolName'), text(3, 'deviceName'), text(4, 'cdiDeviceIds', 1)],
-  Prepared: [parts(1, 'devices', 'Device'), text(2, 'error')],
-  PreparedOf: [text(1, 'key'), part(2, 'value', 'Prepared')],
-  PreparedClaims: [parts(1, 'claims', 'PreparedOf')],
-  DeviceName: [text(1, 'poolName'), text(2, 'deviceName')],
-  Health: [part(1, 'device', 'DeviceName'), [2, 'health', 'enum', 0], [4, 'timeoutSeconds', 'int64', 0], text(5, 'message')],
-  HealthReport: [parts(1, 'devices', 'Health')],
-  Unprepared: [text(1, 'error')],
-  UnpreparedOf: [text(1, 'key'), part(2, 'value', 'Unprepared')],
-  UnpreparedClaims: [parts(1, 'claims', 'UnpreparedOf')]
+  PluginInfo: [stringField(1, 'type'), stringField(2, 'name'), stringField(3, 'endpoint'), stringField(4, 'supportedVersions', 1)],
+  RegistrationStatus: [[1, 'pluginRegistered', 'bool', 0], stringField(2, 'error')],
+  Claim: [stringField(1, 'namespace'), stringField(2, 'uid'), stringField(3, 'name')],
+  Claims: [repeatedMessageField(1, 'claims', 'Claim')],
+  Device: [stringField(1, 'requestNames', 1), stringField(2, 'poolName'), stringField(3, 'deviceName'), stringField(4, 'cdiDeviceIds', 1)],
+  Prepared: [repeatedMessageField(1, 'devices', 'Device'), stringField(2, 'error')],
+  PreparedOf: [stringField(1, 'key'), messageField(2, 'value', 'Prepared')],
+  PreparedClaims: [repeatedMessageField(1, 'claims', 'PreparedOf')],
+  DeviceName: [stringField(1, 'poolName'), stringField(2, 'deviceName')],
+  Health: [messageField(1, 'device', 'DeviceName'), [2, 'health', 'enum', 0], [4, 'timeoutSeconds', 'int64', 0], stringField(5, 'message')],
+  HealthReport: [repeatedMessageField(1, 'devices', 'Health')],
+  Unprepared: [stringField(1, 'error')],
+  UnpreparedOf: [stringField(1, 'key'), messageField(2, 'value', 'Unprepared')],
+  UnpreparedClaims: [repeatedMessageField(1, 'claims', 'UnpreparedOf')]
 }
 
-export const driverCodec = new Codec({ messages }, { isKey: () => false })
+export const driverCodec = new ProtobufCodec({ messages }, { isKey: () => false })
 
 const registration = '/pluginregistration.Registration'
 const packages = '/k8s.io.kubelet.pkg.apis.dra'
 const plugin = `${packages}.v1.DRAPlugin`
 /** The path, request message and response message of each method. */
 export const driverMethods = {
-  info: { path: `${registration}/GetInfo`, request: 'Nothing', answer: 'PluginInfo' },
-  notify: { path: `${registration}/NotifyRegistrationStatus`, request: 'RegistrationStatus', answer: 'Nothing' },
-  prepare: { path: `${plugin}/NodePrepareResources`, request: 'Claims', answer: 'PreparedClaims' },
-  unprepare: { path: `${plugin}/NodeUnprepareResources`, request: 'Claims', answer: 'UnpreparedClaims' }
+  info: { path: `${registration}/GetInfo`, request: 'Nothing', response: 'PluginInfo' },
+  notify: { path: `${registration}/NotifyRegistrationStatus`, request: 'RegistrationStatus', response: 'Nothing' },
+  prepare: { path: `${plugin}/NodePrepareResources`, request: 'Claims', response: 'PreparedClaims' },
+  unprepare: { path: `${plugin}/NodeUnprepareResources`, request: 'Claims', response: 'UnpreparedClaims' }
 } as const
 
 /** A driver must offer one of these services, which use the same messages. The first is preferred. */

@@ -6,37 +6,42 @@
 
 import { createHash, timingSafeEqual } from 'node:crypto'
 
-export function isPassword(password: string, hash: string): boolean {
+export function verifyPassword(password: string, hash: string): boolean {
   const [, salt] = /^\$apr1\$([^$]{0,8})\$/.exec(hash) ?? []
   if (salt !== undefined) return isSame(apr1(password, salt), hash)
   if (hash.startsWith('{SHA}')) return isSame(`{SHA}${createHash('sha1').update(password).digest('base64')}`, hash)
   return !hash.startsWith('$') && isSame(password, hash.replace(/^\{PLAIN\}/, ''))
 }
 
-function isSame(one: string, other: string): boolean {
-  const [a, b] = [Buffer.from(one), Buffer.from(other)]
+function isSame(text: string, other: string): boolean {
+  const [a, b] = [Buffer.from(text), Buffer.from(other)]
   return a.length === b.length && timingSafeEqual(a, b)
 }
 
 const md5 = (...parts: readonly (string | Buffer)[]): Buffer => parts.reduce((hash, part) => hash.update(part), createHash('md5')).digest()
-const letters = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
+const alphabet = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 const rounds = 1000
 
 /** Implements apr_md5_encode of the Apache Portable Runtime. */
 function apr1(password: string, salt: string): string {
-  const word = Buffer.from(password)
-  const mixed = md5(word, salt, word)
-  const first: Buffer[] = [word, Buffer.from(`$apr1$${salt}`)]
-  for (let left = word.length; left > 0; left -= 16) first.push(mixed.subarray(0, Math.min(16, left)))
-  for (let bits = word.length; bits > 0; bits >>= 1) first.push((bits & 1) === 1 ? Buffer.from([0]) : word.subarray(0, 1))
+  const passwordBytes = Buffer.from(password)
+  const mixed = md5(passwordBytes, salt, passwordBytes)
+  const first: Buffer[] = [passwordBytes, Buffer.from(`$apr1$${salt}`)]
+  for (let remaining = passwordBytes.length; remaining > 0; remaining -= 16) first.push(mixed.subarray(0, Math.min(16, remaining)))
+  for (let bits = passwordBytes.length; bits > 0; bits >>= 1) first.push((bits & 1) === 1 ? Buffer.from([0]) : passwordBytes.subarray(0, 1))
   let last = md5(...first)
   for (let round = 0; round < rounds; round++) {
     const isOdd = (round & 1) === 1
-    last = md5(isOdd ? word : last, round % 3 === 0 ? '' : salt, round % 7 === 0 ? '' : word, isOdd ? last : word)
+    last = md5(
+      isOdd ? passwordBytes : last,
+      round % 3 === 0 ? '' : salt,
+      round % 7 === 0 ? '' : passwordBytes,
+      isOdd ? last : passwordBytes
+    )
   }
   let text = ''
-  const spell = (value: number, length: number): void => {
-    for (let left = length, rest = value; left > 0; left--, rest >>= 6) text += letters[rest & 63]
+  const appendBase64 = (value: number, length: number): void => {
+    for (let remaining = length, rest = value; remaining > 0; remaining--, rest >>= 6) text += alphabet[rest & 63]
   }
   for (const [a, b, c] of [
     [0, 6, 12],
@@ -45,8 +50,8 @@ function apr1(password: string, salt: string): string {
     [3, 9, 15],
     [4, 10, 5]
   ] as const)
-    spell((byte(last, a) << 16) | (byte(last, b) << 8) | byte(last, c), 4)
-  spell(byte(last, 11), 2)
+    appendBase64((byte(last, a) << 16) | (byte(last, b) << 8) | byte(last, c), 4)
+  appendBase64(byte(last, 11), 2)
   return `$apr1$${salt}$${text}`
 }
 

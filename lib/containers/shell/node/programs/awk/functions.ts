@@ -2,26 +2,26 @@
 
 import { lowerCase, upperCase } from '../../system/bytes.js'
 import { spawn } from '../../system/executables.js'
-import { Failure, unsupported } from '../../system/failures.js'
+import { ProgramError, unsupported } from '../../system/failures.js'
 import { formatTime } from '../date.js'
-import type { Expression } from './parser.js'
-import { type AwkState, numberOf, type Value } from './state.js'
+import type { AwkExpression } from './parser.js'
+import { type AwkState, type AwkValue, numberOf } from './state.js'
 
-export interface Place {
-  get(): Value
-  set(value: Value): void
+export interface AwkLvalue {
+  get(): AwkValue
+  set(value: AwkValue): void
 }
 
 interface Evaluator {
-  values(args: readonly Expression[]): Promise<Value[]>
-  text(expression: Expression): Promise<string>
+  values(args: readonly AwkExpression[]): Promise<AwkValue[]>
+  text(expression: AwkExpression): Promise<string>
   /** Evaluates an expression as the source text of a regular expression. */
-  source(expression: Expression): Promise<string>
+  regexSource(expression: AwkExpression): Promise<string>
   /** Resolves an assignment target. The default is the whole record, `$0`. */
-  place(expression: Expression | undefined): Promise<Place>
+  lvalue(expression: AwkExpression | undefined): Promise<AwkLvalue>
 }
 
-const ofNumbers: Readonly<Record<string, (one: number, other: number) => number>> = {
+const mathFunctions: Readonly<Record<string, (a: number, b: number) => number>> = {
   ...{ int: Math.trunc, sqrt: Math.sqrt, exp: Math.exp, log: Math.log, sin: Math.sin, cos: Math.cos, atan2: Math.atan2 }
 }
 
@@ -40,57 +40,57 @@ export class AwkFunctions {
    * Calls a built-in function. Functions that take a regular expression, an array or an lvalue are handled here,
    * because they need unevaluated arguments.
    */
-  async call(name: string, args: readonly Expression[]): Promise<Value> {
+  async call(name: string, args: readonly AwkExpression[]): Promise<AwkValue> {
     const state = this.#state
     const [first, second, third] = args
     if (name === 'length' && first?.kind === 'variable' && state.cell(first.name).elements.size > 0)
       return state.cell(first.name).elements.size
-    if (!/^(split|g?sub|match)$/.test(name)) return this.#function(name, await this.#evaluator.values(args))
-    if (first === undefined || second === undefined) throw new Failure(`too few arguments to ${name}`, 2)
+    if (!/^(split|g?sub|match)$/.test(name)) return this.#callWithValues(name, await this.#evaluator.values(args))
+    if (first === undefined || second === undefined) throw new ProgramError(`too few arguments to ${name}`, 2)
     if (name === 'match') {
       if (third !== undefined) throw unsupported('the third argument of match')
-      const [text, source] = [await this.#evaluator.text(first), await this.#evaluator.source(second)]
+      const [text, source] = [await this.#evaluator.text(first), await this.#evaluator.regexSource(second)]
       const { start = -1, end = -2 } = state.regex(source).find(text) ?? {}
       state.set('RSTART', start + 1)
       state.set('RLENGTH', end - start)
       return start + 1
     }
     if (name === 'split') {
-      if (second.kind !== 'variable') throw new Failure('the second argument of split is no array', 2)
+      if (second.kind !== 'variable') throw new ProgramError('the second argument of split is no array', 2)
       const fields = state.split(
         await this.#evaluator.text(first),
-        third ? await this.#evaluator.source(third) : state.text(state.get('FS')),
+        third ? await this.#evaluator.regexSource(third) : state.text(state.get('FS')),
         third?.kind === 'regex'
       )
       state.remove(state.cell(second.name))
       for (const [at, input] of fields.entries()) state.store(state.element(state.cell(second.name), String(at + 1)), { input })
       return fields.length
     }
-    const [regex, template, place] = [
-      state.regex(await this.#evaluator.source(first)),
+    const [regex, template, lvalue] = [
+      state.regex(await this.#evaluator.regexSource(first)),
       await this.#evaluator.text(second),
-      await this.#evaluator.place(third)
+      await this.#evaluator.lvalue(third)
     ]
-    const text = state.text(place.get())
+    const text = state.text(lvalue.get())
     let [result, from, count] = ['', 0, 0]
-    for (const { start, end, groups } of regex.all(text)) {
+    for (const { start, end, groups } of regex.findAll(text)) {
       result += text.slice(from, start) + template.replace(/\\([\\&])|&/g, (_, char?: string) => char ?? groups[0] ?? '')
       from = end
-      state.process.afford(result.length + ++count * 64)
+      state.process.checkMemory(result.length + ++count * 64)
       if (name === 'sub') break
-      await state.process.breathe()
+      await state.process.yieldCpu()
     }
-    if (count > 0) place.set(result + text.slice(from))
+    if (count > 0) lvalue.set(result + text.slice(from))
     return count
   }
 
-  async #function(name: string, values: readonly Value[]): Promise<Value> {
+  async #callWithValues(name: string, values: readonly AwkValue[]): Promise<AwkValue> {
     const [state, process] = [this.#state, this.#state.process]
     const [text = state.text(state.field(0)), other = ''] = values.map(value => state.text(value))
     const [first, second, third = Number.POSITIVE_INFINITY] = values.map(numberOf)
     const nowSeconds = Math.floor(process.host.clusterMs() / 1000)
     const start = Math.max(1, Math.trunc(second ?? 1)) - 1
-    const functions: Readonly<Record<string, () => Value | Promise<Value>>> = {
+    const functions: Readonly<Record<string, () => AwkValue | Promise<AwkValue>>> = {
       length: () => text.length,
       substr: () => text.slice(start, start + Math.max(0, Math.trunc(third))),
       index: () => text.indexOf(other) + 1,
@@ -107,13 +107,13 @@ export class AwkFunctions {
         return this.#random / 2 ** 32
       },
       srand: () => {
-        const before = this.#seed
+        const previousSeed = this.#seed
         this.#seed = first ?? nowSeconds
         this.#random = this.#seed >>> 0
-        return before
+        return previousSeed
       }
     }
-    const value = Object.hasOwn(functions, name) ? functions[name]?.() : ofNumbers[name]?.(first ?? 0, second ?? 0)
+    const value = Object.hasOwn(functions, name) ? functions[name]?.() : mathFunctions[name]?.(first ?? 0, second ?? 0)
     if (value === undefined) throw unsupported(`the function ${name}`)
     return value
   }

@@ -1,53 +1,53 @@
 // The state of a running awk program: its variables and arrays, the current record and its fields, and its open files and commands.
 
-import { detached } from '../../system/bytes.js'
+import { copyString } from '../../system/bytes.js'
 import { spawn } from '../../system/executables.js'
-import { Failure, unsupported } from '../../system/failures.js'
-import { conversionForm, conversionOf, formatFloat, formatInteger, formatText } from '../../system/formats.js'
-import { type Process, stringBytes } from '../../system/process.js'
+import { ProgramError, unsupported } from '../../system/failures.js'
+import { conversionPattern, formatFloat, formatInteger, formatText, parseConversion } from '../../system/formats.js'
+import { type Process, stringOverheadBytes } from '../../system/process.js'
 import { readLine } from '../../system/readers.js'
 import { Regex, withControlEscapes } from '../../system/regex.js'
 import { Pipe, type Stream } from '../../system/streams.js'
 
 /** A string from the input is treated as a number if it looks like one. An unset variable is also numeric. */
-export type Value = string | number | { readonly input: string }
+export type AwkValue = string | number | { readonly input: string }
 
 /** A variable is used either as a scalar or as an array. */
-export interface Variable {
-  value: Value
-  readonly elements: Map<string, Variable>
+export interface AwkVariable {
+  value: AwkValue
+  readonly elements: Map<string, AwkVariable>
 }
 
-export const unset: Value = { input: '' }
+export const unsetValue: AwkValue = { input: '' }
 const regexesMax = 256
 const fieldsMax = 32_767
-const cellBytes = 8 * stringBytes
+const cellBytes = 8 * stringOverheadBytes
 
-export const numberOf = (value: Value): number =>
+export const numberOf = (value: AwkValue): number =>
   typeof value === 'number'
     ? value
     : Number(/^\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?/.exec(typeof value === 'string' ? value : value.input)?.[0] ?? 0)
-export const isNumeric = (value: Value): boolean =>
+export const isNumeric = (value: AwkValue): boolean =>
   typeof value === 'number' ||
-  value === unset ||
+  value === unsetValue ||
   (typeof value === 'object' && /^\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?\s*$/.test(value.input))
-export const isTrue = (value: Value): boolean =>
+export const isTrue = (value: AwkValue): boolean =>
   isNumeric(value) ? numberOf(value) !== 0 : (typeof value === 'object' ? value.input : value) !== ''
-const bytesOf = (value: Value): number => (typeof value === 'number' ? 0 : typeof value === 'string' ? value.length : value.input.length)
+const bytesOf = (value: AwkValue): number => (typeof value === 'number' ? 0 : typeof value === 'string' ? value.length : value.input.length)
 
 export class AwkState {
   readonly process: Process
   /** The parameters of the current function. */
-  locals: ReadonlyMap<string, Variable> = new Map()
-  readonly #globals = new Map<string, Variable>()
+  locals: ReadonlyMap<string, AwkVariable> = new Map()
+  readonly #globals = new Map<string, AwkVariable>()
   readonly #regexes = new Map<string, Regex>()
-  readonly #open = new Map<string, { readonly stream: Stream; readonly child?: Process }>()
+  readonly #openStreams = new Map<string, { readonly stream: Stream; readonly child?: Process }>()
   #record = ''
   #fields: string[] = []
 
   constructor(process: Process) {
     this.process = process
-    const given = {
+    const defaults = {
       FS: ' ',
       OFS: ' ',
       ORS: '\n',
@@ -60,65 +60,65 @@ export class AwkState {
       RSTART: 0,
       RLENGTH: -1
     }
-    for (const [name, value] of Object.entries(given)) this.set(name, value)
+    for (const [name, value] of Object.entries(defaults)) this.set(name, value)
     for (const [name, input] of process.env) this.store(this.element(this.cell('ENVIRON'), name), { input })
   }
 
-  cell(name: string): Variable {
-    const known = this.locals.get(name) ?? this.#globals.get(name)
-    if (known !== undefined) return known
-    const made = { value: unset, elements: new Map() }
-    this.#globals.set(name, made)
-    return made
+  cell(name: string): AwkVariable {
+    const existing = this.locals.get(name) ?? this.#globals.get(name)
+    if (existing !== undefined) return existing
+    const created = { value: unsetValue, elements: new Map() }
+    this.#globals.set(name, created)
+    return created
   }
 
-  element({ elements }: Variable, key: string): Variable {
-    const known = elements.get(key)
-    if (known !== undefined) return known
-    this.process.charge(key.length + cellBytes)
-    const made = { value: unset, elements: new Map() }
-    elements.set(detached(key), made)
-    return made
+  element({ elements }: AwkVariable, key: string): AwkVariable {
+    const existing = elements.get(key)
+    if (existing !== undefined) return existing
+    this.process.chargeMemory(key.length + cellBytes)
+    const created = { value: unsetValue, elements: new Map() }
+    elements.set(copyString(key), created)
+    return created
   }
 
   /** Removes one element, or all elements if there is no key. */
-  remove({ elements }: Variable, key?: string): void {
-    for (const one of key === undefined ? [...elements.keys()] : [key]) {
-      const old = elements.get(one)
-      if (old !== undefined) this.process.charge(-one.length - cellBytes - bytesOf(old.value))
-      elements.delete(one)
+  remove({ elements }: AwkVariable, key?: string): void {
+    for (const elementKey of key === undefined ? [...elements.keys()] : [key]) {
+      const old = elements.get(elementKey)
+      if (old !== undefined) this.process.chargeMemory(-elementKey.length - cellBytes - bytesOf(old.value))
+      elements.delete(elementKey)
     }
   }
 
-  store(cell: Variable, value: Value): void {
-    this.process.charge(bytesOf(value) - bytesOf(cell.value))
-    cell.value = typeof value === 'string' ? detached(value) : value
+  store(cell: AwkVariable, value: AwkValue): void {
+    this.process.chargeMemory(bytesOf(value) - bytesOf(cell.value))
+    cell.value = typeof value === 'string' ? copyString(value) : value
   }
 
-  get(name: string): Value {
+  get(name: string): AwkValue {
     return name === 'NF' ? this.#fields.length : this.cell(name).value
   }
 
-  set(name: string, value: Value): void {
-    if (name === 'NF') this.#rebuild(numberOf(value))
+  set(name: string, value: AwkValue): void {
+    if (name === 'NF') this.#rebuildRecord(numberOf(value))
     else this.store(this.cell(name), value)
   }
 
-  text(value: Value, format = 'CONVFMT'): string {
+  text(value: AwkValue, format = 'CONVFMT'): string {
     if (typeof value !== 'number') return typeof value === 'string' ? value : value.input
     return Number.isInteger(value) && Math.abs(value) < 1e18 ? String(value) : this.format(String(this.get(format)), [value])
   }
 
-  format(format: string, args: readonly Value[]): string {
+  format(format: string, args: readonly AwkValue[]): string {
     let [text, at] = ['', 0]
     for (let rest = format; ; ) {
-      const found = conversionForm.exec(rest)
+      const found = conversionPattern.exec(rest)
       if (found === null) return text + rest
-      const conversion = conversionOf(found, () => numberOf(args[at++] ?? 0))
+      const conversion = parseConversion(found, () => numberOf(args[at++] ?? 0))
       const { letter } = conversion
       const value = letter === '%' ? '' : (args[at++] ?? '')
       const number = numberOf(value)
-      this.process.afford(text.length + conversion.width + (conversion.precision ?? 0))
+      this.process.checkMemory(text.length + conversion.width + (conversion.precision ?? 0))
       text += rest.slice(0, found.index)
       rest = rest.slice(found.index + found[0].length)
       if (letter === '%') text += '%'
@@ -134,21 +134,23 @@ export class AwkState {
   regex(source: string): Regex {
     if (this.#regexes.size >= regexesMax) this.#regexes.clear()
     // Unlike POSIX's other programs, awk reads a backslash in brackets as an escape.
-    const plain = (): string =>
-      withControlEscapes(source).replace(/\\.|\[\^?\]?(?:\[:\w+:\]|\\.|[^\]])*\]/gs, part => (part.startsWith('[') ? bracket(part) : part))
-    const regex = this.#regexes.get(source) ?? new Regex(plain(), 'extended')
+    const toPosix = (): string =>
+      withControlEscapes(source).replace(/\\.|\[\^?\]?(?:\[:\w+:\]|\\.|[^\]])*\]/gs, part =>
+        part.startsWith('[') ? unescapeBracket(part) : part
+      )
+    const regex = this.#regexes.get(source) ?? new Regex(toPosix(), 'extended')
     this.#regexes.set(source, regex)
     return regex
   }
 
   split(text: string, separator: string, isRegex = false): string[] {
     if (text === '') return []
-    this.process.afford(text.length * 16)
+    this.process.checkMemory(text.length * 16)
     if (separator === ' ' && !isRegex) return text.match(/[^ \t\n]+/g) ?? []
     if (separator.length <= 1 && !isRegex) return text.split(separator)
     const fields: string[] = []
     let from = 0
-    for (const { start, end } of this.regex(separator).all(text)) {
+    for (const { start, end } of this.regex(separator).findAll(text)) {
       if (end === start) continue
       fields.push(text.slice(from, start))
       from = end
@@ -156,8 +158,8 @@ export class AwkState {
     return [...fields, text.slice(from)]
   }
 
-  field(index: number): Value {
-    if (index < 0) throw new Failure('access to a negative field', 2)
+  field(index: number): AwkValue {
+    if (index < 0) throw new ProgramError('access to a negative field', 2)
     return { input: index === 0 ? this.#record : (this.#fields[index - 1] ?? '') }
   }
 
@@ -167,16 +169,16 @@ export class AwkState {
       this.#fields = this.split(text, this.text(this.get('FS')))
       return
     }
-    this.#rebuild(Math.max(index, this.#fields.length))
+    this.#rebuildRecord(Math.max(index, this.#fields.length))
     this.#fields[index - 1] = text
-    this.#rebuild(this.#fields.length)
+    this.#rebuildRecord(this.#fields.length)
   }
 
-  #rebuild(length: number): void {
-    if (!(length >= 0 && length <= fieldsMax)) throw new Failure(`a record may have ${fieldsMax} fields`, 2)
+  #rebuildRecord(length: number): void {
+    if (!(length >= 0 && length <= fieldsMax)) throw new ProgramError(`a record may have ${fieldsMax} fields`, 2)
     this.#fields = Array.from({ length }, (_, at) => this.#fields[at] ?? '')
     this.#record = this.#fields.join(this.text(this.get('OFS')))
-    this.process.afford(this.#record.length)
+    this.process.checkMemory(this.#record.length)
   }
 
   async readRecord(stream: Stream): Promise<string | undefined> {
@@ -187,33 +189,33 @@ export class AwkState {
   }
 
   /** Returns the stream for the file or command of a redirection, and opens it on first use. */
-  async stream(name: string, how: 'read' | 'write' | 'append' | 'from' | 'to'): Promise<Stream> {
+  async stream(name: string, mode: 'read' | 'write' | 'append' | 'from' | 'to'): Promise<Stream> {
     const { process } = this
-    let open = this.#open.get(name)
-    if (open === undefined && (how === 'from' || how === 'to')) {
+    let open = this.#openStreams.get(name)
+    if (open === undefined && (mode === 'from' || mode === 'to')) {
       const pipe = new Pipe()
-      const stream = (how === 'from' ? pipe.reader() : pipe.writer()).hold()
+      const stream = (mode === 'from' ? pipe.reader() : pipe.writer()).retain()
       open = {
         stream,
         child: spawn(process, ['/bin/sh', '-c', name], child =>
-          child.setFile(how === 'from' ? 1 : 0, how === 'from' ? pipe.writer() : pipe.reader())
+          child.setFile(mode === 'from' ? 1 : 0, mode === 'from' ? pipe.writer() : pipe.reader())
         )
       }
     }
-    open ??= { stream: name === '-' ? process.file(how === 'read' ? 0 : 1).hold() : await process.open(name, how as 'read') }
-    this.#open.set(name, open)
+    open ??= { stream: name === '-' ? process.file(mode === 'read' ? 0 : 1).retain() : await process.open(name, mode as 'read') }
+    this.#openStreams.set(name, open)
     return open.stream
   }
 
   async close(name: string): Promise<number> {
-    const open = this.#open.get(name)
-    this.#open.delete(name)
+    const open = this.#openStreams.get(name)
+    this.#openStreams.delete(name)
     open?.stream.release()
     return open === undefined ? -1 : ((await open.child?.exited) ?? 0)
   }
 
   async closeAll(): Promise<void> {
-    await Promise.all([...this.#open.keys()].map(name => this.close(name)))
+    await Promise.all([...this.#openStreams.keys()].map(name => this.close(name)))
   }
 }
 
@@ -221,7 +223,7 @@ export class AwkState {
  * Removes the backslashes from a bracket expression. To stay literal, an escaped `]` moves to the front and an escaped
  * `-` to the end.
  */
-function bracket(source: string): string {
+function unescapeBracket(source: string): string {
   const head = source.startsWith('[^') ? '[^' : '['
   const inside = source.slice(head.length, -1).replace(/\\(.)/gs, (_, char: string) => (char === ']' || char === '-' ? '' : char))
   return `${head}${source.includes('\\]') ? ']' : ''}${inside}${source.includes('\\-') ? '-' : ''}]`

@@ -1,27 +1,27 @@
 // Programs that print information about files: ls, stat and du.
 
 import type { FileStat } from '../../../../filesystem/index.js'
-import { asLines, encoded, unescaped } from '../../system/bytes.js'
-import { reasonOf, unsupported } from '../../system/failures.js'
-import { type Options, parseOptions } from '../../system/options.js'
+import { expandEscapes, joinLines, toByteString } from '../../system/bytes.js'
+import { strerror, unsupported } from '../../system/failures.js'
+import { type ParsedOptions, parseOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
-import { eachOperand } from '../../system/readers.js'
+import { forEachOperand } from '../../system/readers.js'
 import { formatTime } from '../date.js'
-import { modeText, namesOf, typeLetter } from './modes.js'
-import { below, type Entry, walkAll } from './walk.js'
+import { formatMode, readAccountNames, typeLetter } from './modes.js'
+import { joinPath, type WalkEntry, walkAll } from './walk.js'
 
 const blockBytes = 4096
 const halfYearMs = 182 * 86_400_000
 
-interface Listed {
+interface ListingEntry {
   readonly name: string
   readonly path: string
   readonly stat: FileStat
 }
 
-const takenBytes = ({ size, isSymbolicLink }: FileStat): number => (isSymbolicLink ? 0 : Math.ceil(size / blockBytes) * blockBytes)
+const allocatedBytes = ({ size, isSymbolicLink }: FileStat): number => (isSymbolicLink ? 0 : Math.ceil(size / blockBytes) * blockBytes)
 
-function sizeText(bytes: number): string {
+function formatHumanSize(bytes: number): string {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10))
   const size = bytes / 1024 ** power
   return power === 0 ? String(bytes) : `${size < 10 ? (Math.ceil(size * 10) / 10).toFixed(1) : Math.ceil(size)}${' KMGT'[power]}`
@@ -34,48 +34,48 @@ const ls: Program = async (process, args) => {
   )
   if (options.value('color') === 'always') throw unsupported('option --color=always')
   const names = options.operands.length > 0 ? options.operands : ['.']
-  const found: Listed[] = []
+  const found: ListingEntry[] = []
   const follows = options.has('L', 'H') || !options.has('l', 'n', 'd', 'F')
-  let code = await eachOperand(process, names, async name => {
+  let code = await forEachOperand(process, names, async name => {
     const stat = (follows ? await process.stat(name) : undefined) ?? (await process.fs.lstat(process.path(name)))
     found.push({ name, path: name, stat })
   })
-  const isOpened = ({ stat }: Listed): boolean => stat.isDirectory && !options.has('d')
-  const all = sorted(found, options)
-  let isFirst = all.every(isOpened)
+  const shouldListContents = ({ stat }: ListingEntry): boolean => stat.isDirectory && !options.has('d')
+  const all = sortEntries(found, options)
+  let isFirst = all.every(shouldListContents)
   await process.print(
-    await rowsOf(
+    await formatRows(
       process,
       options,
-      all.filter(one => !isOpened(one))
+      all.filter(entry => !shouldListContents(entry))
     )
   )
-  const open = async (folder: string): Promise<void> => {
-    const entries = sorted(await entriesOf(process, options, folder), options)
-    const total = entries.reduce((sum, { stat }) => sum + takenBytes(stat), 0)
+  const listFolder = async (folder: string): Promise<void> => {
+    const entries = sortEntries(await entriesOf(process, options, folder), options)
+    const total = entries.reduce((sum, { stat }) => sum + allocatedBytes(stat), 0)
     if (names.length > 1 || options.has('R')) await process.print(`${isFirst ? '' : '\n'}${folder}:\n`)
     isFirst = false
-    if (options.has('l', 'n')) await process.print(`total ${options.has('h') ? sizeText(total) : total / 1024}\n`)
-    await process.print(await rowsOf(process, options, entries))
-    if (options.has('R')) await openAll(entries.filter(({ name, stat }) => stat.isDirectory && !/^\.\.?$/.test(name)))
+    if (options.has('l', 'n')) await process.print(`total ${options.has('h') ? formatHumanSize(total) : total / 1024}\n`)
+    await process.print(await formatRows(process, options, entries))
+    if (options.has('R')) await listFolders(entries.filter(({ name, stat }) => stat.isDirectory && !/^\.\.?$/.test(name)))
   }
-  const openAll = async (folders: readonly Listed[]): Promise<void> => {
+  const listFolders = async (folders: readonly ListingEntry[]): Promise<void> => {
     for (const { path } of folders) {
-      await open(path).catch(async error => {
-        await process.complain(`can't open '${path}': ${reasonOf(error)}`)
+      await listFolder(path).catch(async error => {
+        await process.printError(`can't open '${path}': ${strerror(error)}`)
         code = 1
       })
     }
   }
-  await openAll(all.filter(isOpened))
+  await listFolders(all.filter(shouldListContents))
   return code && !process.isBusyBox ? 2 : code
 }
 
-async function entriesOf(process: Process, options: Options, folder: string): Promise<Listed[]> {
+async function entriesOf(process: Process, options: ParsedOptions, folder: string): Promise<ListingEntry[]> {
   const names = (await process.list(folder)).filter(name => options.has('a', 'A') || !name.startsWith('.'))
-  const entries: Listed[] = []
+  const entries: ListingEntry[] = []
   for (const name of options.last('a', 'A') === 'a' ? ['.', '..', ...names] : names) {
-    const path = below(folder, name)
+    const path = joinPath(folder, name)
     entries.push({
       name,
       path,
@@ -85,36 +85,37 @@ async function entriesOf(process: Process, options: Options, folder: string): Pr
   return entries
 }
 
-function sorted(entries: readonly Listed[], options: Options): Listed[] {
+function sortEntries(entries: readonly ListingEntry[], options: ParsedOptions): ListingEntry[] {
   const by = options.last('t', 'S')
-  const weight = ({ stat }: Listed): number => (by === 't' ? stat.mtime.getTime() : by === 'S' ? stat.size : 0)
-  const all = entries.toSorted((one, other) => weight(other) - weight(one) || (one.name < other.name ? -1 : 1))
+  const sortKey = ({ stat }: ListingEntry): number => (by === 't' ? stat.mtime.getTime() : by === 'S' ? stat.size : 0)
+  const all = entries.toSorted((a, b) => sortKey(b) - sortKey(a) || (a.name < b.name ? -1 : 1))
   return options.has('r') ? all.reverse() : all
 }
 
-async function rowsOf(process: Process, options: Options, entries: readonly Listed[]): Promise<string> {
+async function formatRows(process: Process, options: ParsedOptions, entries: readonly ListingEntry[]): Promise<string> {
   const isLong = options.has('l', 'n')
-  const [users, groups] = options.has('l') && !options.has('n') ? [await namesOf(process, 'user'), await namesOf(process, 'group')] : []
+  const [users, groups] =
+    options.has('l') && !options.has('n') ? [await readAccountNames(process, 'user'), await readAccountNames(process, 'group')] : []
   const rows: string[][] = []
   for (const { name, path, stat } of entries) {
-    const sign = { d: '/', l: isLong ? '' : '@', p: '|', s: '=', f: stat.mode & 0o111 ? '*' : '' }[typeLetter(stat)] ?? ''
-    const to = isLong && stat.isSymbolicLink ? ` -> ${encoded(await process.fs.readlink(process.path(path)))}` : ''
+    const indicator = { d: '/', l: isLong ? '' : '@', p: '|', s: '=', f: stat.mode & 0o111 ? '*' : '' }[typeLetter(stat)] ?? ''
+    const to = isLong && stat.isSymbolicLink ? ` -> ${toByteString(await process.fs.readlink(process.path(path)))}` : ''
     const device = { 'block device': '259, 0', 'character device': '1, 3' }[stat.special as string]
     const atMs = stat.mtime.getTime()
-    const facts = (): string[] => [
-      ...[modeText(stat), String(stat.links), users?.get(stat.uid) ?? String(stat.uid), groups?.get(stat.gid) ?? String(stat.gid)],
-      device ?? (options.has('h') ? sizeText(stat.size) : String(stat.size)),
+    const longColumns = (): string[] => [
+      ...[formatMode(stat), String(stat.links), users?.get(stat.uid) ?? String(stat.uid), groups?.get(stat.gid) ?? String(stat.gid)],
+      device ?? (options.has('h') ? formatHumanSize(stat.size) : String(stat.size)),
       formatTime(process.host.clusterMs() - atMs > halfYearMs ? '%b %e  %Y' : '%b %e %H:%M', atMs)
     ]
-    const shown = name + (options.has('F') || (options.has('p') && sign === '/') ? sign : '') + to
-    rows.push([...(options.has('i') ? [String(stat.inode)] : []), ...(isLong ? facts() : []), shown])
+    const displayName = name + (options.has('F') || (options.has('p') && indicator === '/') ? indicator : '') + to
+    rows.push([...(options.has('i') ? [String(stat.inode)] : []), ...(isLong ? longColumns() : []), displayName])
   }
-  const widths = rows[0]?.map((_, at) => rows.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0)) ?? []
+  const widths = rows[0]?.map((_, at) => rows.reduce((max, row) => Math.max(max, row[at]?.length ?? 0), 0)) ?? []
   const cell = (text: string, at: number): string => {
     const fromEnd = widths.length - 1 - at
     return fromEnd === 0 ? text : fromEnd === 3 || fromEnd === 4 ? text.padEnd(widths[at] ?? 0) : text.padStart(widths[at] ?? 0)
   }
-  return asLines(rows.map(row => row.map(cell).join(' ')))
+  return joinLines(rows.map(row => row.map(cell).join(' ')))
 }
 
 const kindNames: Readonly<Record<string, string>> = {
@@ -128,28 +129,28 @@ const filesystemNames: Readonly<Record<string, string>> = { overlay: 'overlayfs'
 
 const stat: Program = async (process, args) => {
   const options = parseOptions(args, 'L|dereference c|format= printf= f|file-system')
-  const exact = options.value('printf')
+  const printfFormat = options.value('printf')
   const format =
-    exact === undefined
+    printfFormat === undefined
       ? `${options.value('c') ?? (options.has('f') ? '  File: "%n"\n  Type: %T' : statFormat)}\n`
-      : unescaped(exact, 'format')
-  const [users, groups] = [await namesOf(process, 'user'), await namesOf(process, 'group')]
-  const tell = async (name: string): Promise<void> => {
+      : expandEscapes(printfFormat, 'format')
+  const [users, groups] = [await readAccountNames(process, 'user'), await readAccountNames(process, 'group')]
+  const printStat = async (name: string): Promise<void> => {
     const path = process.path(name)
     const found = await (options.has('L', 'f') ? process.fs.stat(path) : process.fs.lstat(path))
-    const [atMs, letter, type = ''] = [found.mtime.getTime(), typeLetter(found), process.fs.spotOf(path)?.mount.filesystem.type]
+    const [atMs, letter, type = ''] = [found.mtime.getTime(), typeLetter(found), process.fs.locate(path)?.mount.filesystem.type]
     const [seconds, time] = [Math.floor(atMs / 1000), formatTime('%F %T.%N %z', atMs)]
-    const ofFile = {
+    const fileValues = {
       ...{
         a: (found.mode & 0o7777).toString(8),
-        A: modeText(found),
+        A: formatMode(found),
         f: ((typeBits[letter] ?? 0) | found.mode).toString(16),
         h: found.links
       },
       ...{ u: found.uid, U: users.get(found.uid) ?? 'UNKNOWN', g: found.gid, G: groups.get(found.gid) ?? 'UNKNOWN', i: found.inode },
       ...{
         s: found.size,
-        b: takenBytes(found) / 512,
+        b: allocatedBytes(found) / 512,
         B: 512,
         o: blockBytes,
         X: seconds,
@@ -159,47 +160,47 @@ const stat: Program = async (process, args) => {
         y: time,
         z: time
       },
-      N: found.isSymbolicLink ? `'${name}' -> '${encoded(await process.fs.readlink(path))}'` : `'${name}'`,
+      N: found.isSymbolicLink ? `'${name}' -> '${toByteString(await process.fs.readlink(path))}'` : `'${name}'`,
       F: found.isFile && found.size === 0 ? 'regular empty file' : (kindNames[letter] ?? '')
     }
-    const facts: Readonly<Record<string, string | number>> = {
+    const values: Readonly<Record<string, string | number>> = {
       n: name,
       '%': '%',
-      ...(options.has('f') ? { T: filesystemNames[type] ?? type } : ofFile)
+      ...(options.has('f') ? { T: filesystemNames[type] ?? type } : fileValues)
     }
-    await process.print(filled(format, facts))
+    await process.print(expandFormat(format, values))
   }
-  return eachOperand(process, options.expect(1), tell, name => `can't stat '${name}'`)
+  return forEachOperand(process, options.expectOperands(1), printStat, name => `can't stat '${name}'`)
 }
 
 /** Replaces the `%x` directives in a format of stat or `find -printf` with their values. */
-export const filled = (format: string, facts: Readonly<Record<string, string | number>>): string =>
+export const expandFormat = (format: string, values: Readonly<Record<string, string | number>>): string =>
   format.replace(/%([-0]?)(\d{0,3})(T.|.)/gs, (all, flag: string, width: string, letter: string) => {
-    const fact = facts[letter] ?? (letter.length > 1 && facts.T !== undefined ? `${facts.T}${letter.charAt(1)}` : undefined)
-    if (fact === undefined) throw unsupported(`the conversion ${all}`)
-    return flag === '-' ? String(fact).padEnd(Number(width)) : String(fact).padStart(Number(width), flag || ' ')
+    const value = values[letter] ?? (letter.length > 1 && values.T !== undefined ? `${values.T}${letter.charAt(1)}` : undefined)
+    if (value === undefined) throw unsupported(`the conversion ${all}`)
+    return flag === '-' ? String(value).padEnd(Number(width)) : String(value).padStart(Number(width), flag || ' ')
   })
 
 const du: Program = async (process, args) => {
   const options = parseOptions(args, 's|summarize a|all c|total k m h|human-readable b|bytes apparent-size d|max-depth= L|dereference')
   const depthMax = options.has('s') ? 0 : (options.number('d') ?? Number.POSITIVE_INFINITY)
   const unit = options.last('k', 'm', 'h', 'b') ?? 'k'
-  const tell = (bytes: number, path: string): Promise<void> =>
-    process.print(`${unit === 'h' ? sizeText(bytes) : Math.ceil(bytes / ({ k: 1024, m: 2 ** 20 }[unit] ?? 1))}\t${path}\n`)
+  const printUsage = (bytes: number, path: string): Promise<void> =>
+    process.print(`${unit === 'h' ? formatHumanSize(bytes) : Math.ceil(bytes / ({ k: 1024, m: 2 ** 20 }[unit] ?? 1))}\t${path}\n`)
   const sums = [0] // The grand total, then one for each directory being walked.
   const seen = new Set<unknown>()
-  const after = async ({ path, stat, depth }: Entry): Promise<void> => {
-    const own = stat.links > 1 && seen.has(stat.identity) ? 0 : options.has('b', 'apparent-size') ? stat.size : takenBytes(stat)
+  const after = async ({ path, stat, depth }: WalkEntry): Promise<void> => {
+    const entryBytes = stat.links > 1 && seen.has(stat.identity) ? 0 : options.has('b', 'apparent-size') ? stat.size : allocatedBytes(stat)
     if (stat.links > 1) seen.add(stat.identity)
-    const bytes = own + (sums.splice(depth + 1)[0] ?? 0)
+    const bytes = entryBytes + (sums.splice(depth + 1)[0] ?? 0)
     sums[depth] = (sums[depth] ?? 0) + bytes
-    if (depth <= depthMax && (stat.isDirectory || depth === 0 || options.has('a'))) await tell(bytes, path)
+    if (depth <= depthMax && (stat.isDirectory || depth === 0 || options.has('a'))) await printUsage(bytes, path)
   }
   const code = await walkAll(process, options.operands.length > 0 ? options.operands : ['.'], {
-    follows: options.has('L') ? 'all' : 'none',
+    followLinks: options.has('L') ? 'all' : 'none',
     after
   })
-  if (options.has('c')) await tell(sums[0] ?? 0, 'total')
+  if (options.has('c')) await printUsage(sums[0] ?? 0, 'total')
   return code
 }
 

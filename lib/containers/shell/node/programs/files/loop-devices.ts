@@ -1,64 +1,67 @@
 // Implements losetup, which exposes a file as a block device, and mkfs, which creates a filesystem on a file or a device.
 
-import { type FileNode, type FileTree, type FileView, format, root } from '../../../../filesystem/index.js'
-import type { Options } from '../../system/options.js'
+import { type FileNode, type FileTree, type FileView, makeFilesystem, rootOwner } from '../../../../filesystem/index.js'
+import type { ParsedOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
-import { mayMount } from '../launchers.js'
-import { done, failed, pathOf, type Report, reporting } from '../reports.js'
+import { canMount } from '../launchers.js'
+import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../reports.js'
 
 const loopsMax = 64
-const types = ['ext4', 'ext3', 'ext2', 'xfs', 'vfat', 'btrfs']
+const filesystemTypes = ['ext4', 'ext3', 'ext2', 'xfs', 'vfat', 'btrfs']
 
 export const loopPrograms: Readonly<Record<string, Program>> = {
-  losetup: reporting('a|all f|find show d|detach c|set-capacity', losetup),
-  mkfs: reporting('t|type= F f q', (process, options) => mkfs(process, options.value('t') ?? 'ext2', options)),
-  ...Object.fromEntries(types.map(type => [`mkfs.${type}`, reporting('F f q', (process, options) => mkfs(process, type, options))]))
+  losetup: bufferedProgram('a|all f|find show d|detach c|set-capacity', losetup),
+  mkfs: bufferedProgram('t|type= F f q', (process, options) => mkfs(process, options.value('t') ?? 'ext2', options)),
+  ...Object.fromEntries(
+    filesystemTypes.map(type => [`mkfs.${type}`, bufferedProgram('F f q', (process, options) => mkfs(process, type, options))])
+  )
 }
 
 /** `mkfs [-t TYPE] DEVICE` */
-function mkfs(process: Process, type: string, options: Options): Report {
-  if (!types.includes(type)) return failed(`mkfs: failed to execute mkfs.${type}: No such file or directory`)
-  const device = options.expect(1, 1)[0]
-  const spot = process.fs.spotOf(pathOf(process, device))
-  if (spot?.node.kind !== 'file') return failed(`mkfs.${type}: ${device}: No such file or directory`)
-  format(spot.node, type, spot.mount.tree.nowMs)
-  return done()
+function mkfs(process: Process, type: string, options: ParsedOptions): ProgramOutput {
+  if (!filesystemTypes.includes(type)) return errorResult(`mkfs: failed to execute mkfs.${type}: No such file or directory`)
+  const device = options.expectOperands(1, 1)[0]
+  const location = process.fs.locate(absolutePathOf(process, device))
+  if (location?.node.kind !== 'file') return errorResult(`mkfs.${type}: ${device}: No such file or directory`)
+  makeFilesystem(location.node, type, location.mount.tree.nowMs)
+  return stdoutResult()
 }
 
-interface Loop {
+interface LoopDevice {
   readonly device: string
   readonly node: FileNode
   readonly path: string // The backing file.
 }
 
 /** `losetup [-a]`, `losetup -f [--show] [FILE]`, `losetup DEVICE FILE`, `losetup -d|-c DEVICE…` */
-async function losetup(process: Process, options: Options): Promise<Report> {
-  const [files, rest] = [process.fs, options.operands]
-  const loops = loopsIn(files)
-  if (rest.length === 0 && !options.has('f')) return done(tableOf(loops))
-  if (!(await mayMount(process))) return failed('losetup: cannot find an unused loop device: Permission denied')
-  const free = Array.from({ length: loopsMax }, (_, i) => `/dev/loop${i}`).find(device => files.spotOf(device) === undefined)
+async function losetup(process: Process, options: ParsedOptions): Promise<ProgramOutput> {
+  const [files, operands] = [process.fs, options.operands]
+  const loops = listLoopDevices(files)
+  if (operands.length === 0 && !options.has('f')) return stdoutResult(formatLoopTable(loops))
+  if (!(await canMount(process))) return errorResult('losetup: cannot find an unused loop device: Permission denied')
+  const free = Array.from({ length: loopsMax }, (_, i) => `/dev/loop${i}`).find(device => files.locate(device) === undefined)
   if (options.has('d') || options.has('c')) {
-    const missing = rest.find(device => !loops.some(loop => loop.device === device))
+    const missing = operands.find(device => !loops.some(loop => loop.device === device))
     if (missing !== undefined)
-      return failed(`losetup: ${missing}: ${options.has('d') ? 'detach failed' : 'set capacity failed'}: No such device or address`)
-    if (options.has('d')) for (const device of rest) await files.rm(device)
-    return done() // `-c` has nothing to do, because a loop device always has the size of its file.
+      return errorResult(`losetup: ${missing}: ${options.has('d') ? 'detach failed' : 'set capacity failed'}: No such device or address`)
+    if (options.has('d')) for (const device of operands) await files.rm(device)
+    return stdoutResult() // `-c` has nothing to do, because a loop device always has the size of its file.
   }
-  const [device = free, file] = options.has('f') ? [free, ...rest] : rest
-  if (device === undefined) return failed('losetup: cannot find an unused loop device')
-  if (file === undefined) return options.has('f') ? done(`${device}\n`) : done(tableOf(loops.filter(loop => loop.device === device)))
-  const [found, dev] = [files.spotOf(pathOf(process, file)), files.spotOf('/dev')]
+  const [device = free, file] = options.has('f') ? [free, ...operands] : operands
+  if (device === undefined) return errorResult('losetup: cannot find an unused loop device')
+  if (file === undefined)
+    return options.has('f') ? stdoutResult(`${device}\n`) : stdoutResult(formatLoopTable(loops.filter(loop => loop.device === device)))
+  const [found, dev] = [files.locate(absolutePathOf(process, file)), files.locate('/dev')]
   if (found?.node.kind !== 'file' || dev?.node.kind !== 'directory')
-    return failed(`losetup: ${file}: failed to set up loop device: No such file or directory`)
-  const node = loopOver(found.node, found.mount.tree, pathOf(process, file))
+    return errorResult(`losetup: ${file}: failed to set up loop device: No such file or directory`)
+  const node = createLoopDevice(found.node, found.mount.tree, absolutePathOf(process, file))
   dev.mount.tree.enter(dev.node, device.slice('/dev/'.length), node)
-  return done(options.has('show') ? `${device}\n` : '')
+  return stdoutResult(options.has('show') ? `${device}\n` : '')
 }
 
-function loopOver(file: FileNode, tree: FileTree, path: string): FileNode {
+function createLoopDevice(file: FileNode, tree: FileTree, path: string): FileNode {
   return {
-    ...tree.newFile(root, 0o660),
+    ...tree.newFile(rootOwner, 0o660),
     special: 'block device',
     behind: { file, tree, path },
     get deviceBytes(): number {
@@ -67,15 +70,15 @@ function loopOver(file: FileNode, tree: FileTree, path: string): FileNode {
   }
 }
 
-function loopsIn(files: FileView): readonly Loop[] {
-  const dev = files.spotOf('/dev')?.node
+function listLoopDevices(files: FileView): readonly LoopDevice[] {
+  const dev = files.locate('/dev')?.node
   if (dev?.kind !== 'directory') return []
   return [...dev.entries].flatMap(([name, node]) =>
     node.kind === 'file' && node.behind !== undefined ? [{ device: `/dev/${name}`, node, path: node.behind.path }] : []
   )
 }
 
-function tableOf(loops: readonly Loop[]): string {
+function formatLoopTable(loops: readonly LoopDevice[]): string {
   if (loops.length === 0) return ''
   const lines = loops.map(
     ({ device, path }) => `${device.padEnd(10)} ${'0'.padStart(9)} ${'0'.padStart(6)} ${'0'.padStart(9)}  0 ${path} 0 512\n`

@@ -1,15 +1,25 @@
 // Implements curl(1) for HTTP/1.1, with curl's exit codes. It has no progress meter.
 
-import { baseName, decoded, fromBuffer, unescaped } from '../../system/bytes.js'
-import { codeOf, Failure, reasonOf, trying, unsupported } from '../../system/failures.js'
-import { type Options, parseOptions } from '../../system/options.js'
+import { baseName, expandEscapes, fromBuffer, fromByteString } from '../../system/bytes.js'
+import { errorCodeOf, ProgramError, strerror, unsupported, withErrorContext } from '../../system/failures.js'
+import { type ParsedOptions, parseOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
 import { readFile } from '../../system/readers.js'
 import { dirName, makeDirectories } from '../files/files.js'
-import { type Answer, basicAuthorization, headerLines, portOf, type Request, request, statusLine, urlOf, withHeaders } from './http.js'
+import {
+  basicAuthorization,
+  type HttpClientRequest,
+  type HttpClientResponse,
+  headerLines,
+  parseUrl,
+  portOf,
+  request,
+  statusLine,
+  withHeaders
+} from './http.js'
 
 // The options on the last line are accepted and ignored, because they make no difference here.
-const declared =
+const optionSpec =
   's|silent S|show-error f|fail fail-with-body L|location i|include I|head v|verbose k|insecure G|get O|remote-name create-dirs ' +
   'X|request= H|header= d|data|data-ascii= data-raw= data-binary= data-urlencode= json= T|upload-file= o|output= D|dump-header= ' +
   'u|user= A|user-agent= e|referer= b|cookie= w|write-out= m|max-time= connect-timeout= max-redirs= url= resolve= interface= ' +
@@ -21,43 +31,43 @@ const timeoutDefaultMs = 300_000
  * Behind a Service, a slow connection cannot be distinguished from a slow response. `--connect-timeout` therefore
  * limits the whole request, but to no less than this.
  */
-const answerMsLeast = 15_000
+const responseTimeoutMsMin = 15_000
 const delayMsMax = 600_000
-const passingStatuses = [408, 429, 500, 502, 503, 504]
+const transientStatuses = [408, 429, 500, 502, 503, 504]
 
-interface Outcome {
-  readonly answers: readonly Answer[]
+interface TransferResult {
+  readonly responses: readonly HttpClientResponse[]
   readonly code: number
   readonly message: string
 }
 
 export const curl: Program = async (process, args) => {
-  const options = parseOptions(args, declared)
+  const options = parseOptions(args, optionSpec)
   if (options.has('V')) return process.print("curl 8.14.1 (kabuki's simulated shell)\nProtocols: http https\n")
   const addresses = [...options.values('url'), ...options.operands]
-  if (addresses.length === 0) throw new Failure('no URL specified', 2)
-  const own = options.value('interface')
-  if (own !== undefined && ![process.host.run.podIp ?? '127.0.0.1', 'eth0'].includes(own))
-    throw new Failure(`(45) Could not bind to '${own}'`, 45)
+  if (addresses.length === 0) throw new ProgramError('no URL specified', 2)
+  const interfaceName = options.value('interface')
+  if (interfaceName !== undefined && ![process.host.run.podIp ?? '127.0.0.1', 'eth0'].includes(interfaceName))
+    throw new ProgramError(`(45) Could not bind to '${interfaceName}'`, 45)
   const data = await dataOf(process, options)
-  const asked = await requestOf(process, options, options.has('G') ? undefined : data)
+  const httpRequest = await requestOf(process, options, options.has('G') ? undefined : data)
   let code = 0
   for (const [at, address] of addresses.entries()) {
     if (!options.has('g') && /\{.*,.*\}|\[\w+-\w+\]/.test(address)) throw unsupported('a list or range in a URL')
-    const url = urlOf(options.has('G') && data !== undefined ? `${address}${address.includes('?') ? '&' : '?'}${data}` : address)
+    const url = parseUrl(options.has('G') && data !== undefined ? `${address}${address.includes('?') ? '&' : '?'}${data}` : address)
     const startedMs = performance.now()
-    const outcome = await withRetries(process, options, () => attempt(process, options, url, asked))
-    await deliver(process, options, outcome, options.values('o')[at] ?? (options.has('O') ? baseName(url.pathname) : '-'))
-    if (outcome.code !== 0 && (!options.has('s') || options.has('S'))) await process.complain(`(${outcome.code}) ${outcome.message}`)
-    await process.print(writtenOut(options.value('w') ?? '', url, outcome, performance.now() - startedMs))
+    const outcome = await withRetries(process, options, () => attempt(process, options, url, httpRequest))
+    await writeResponse(process, options, outcome, options.values('o')[at] ?? (options.has('O') ? baseName(url.pathname) : '-'))
+    if (outcome.code !== 0 && (!options.has('s') || options.has('S'))) await process.printError(`(${outcome.code}) ${outcome.message}`)
+    await process.print(formatWriteOut(options.value('w') ?? '', url, outcome, performance.now() - startedMs))
     code = outcome.code
   }
   return code
 }
 
-async function dataOf(process: Process, options: Options): Promise<string | undefined> {
+async function dataOf(process: Process, options: ParsedOptions): Promise<string | undefined> {
   const parts: string[] = []
-  for (const [name, value] of options.given) {
+  for (const [name, value] of options.entries) {
     if (name === 'T') return readFile(process, value, 26)
     if (name === 'data-urlencode') {
       const [, key = '', sign, rest = value] = /^([^=@]*)([=@])(.*)$/s.exec(value) ?? []
@@ -75,34 +85,34 @@ async function dataOf(process: Process, options: Options): Promise<string | unde
   return parts.length === 0 ? undefined : parts.join('&')
 }
 
-async function requestOf(process: Process, options: Options, body: string | undefined): Promise<Request> {
-  const pem = async (name: string | undefined, code: number) => name && decoded(await readFile(process, name, code))
-  const [certPem, account, json] = [
+async function requestOf(process: Process, options: ParsedOptions, body: string | undefined): Promise<HttpClientRequest> {
+  const pem = async (name: string | undefined, code: number) => name && fromByteString(await readFile(process, name, code))
+  const [certPem, credentials, json] = [
     await pem(options.value('E'), 58),
     options.value('u'),
     options.has('json') ? 'application/json' : undefined
   ]
   if (options.value('b')?.includes('=') === false) throw unsupported('a file of cookies')
-  const usual = {
+  const defaultHeaders = {
     ...{
       'user-agent': options.value('A') ?? 'curl/8.14.1',
       accept: json ?? '*/*',
       referer: options.value('e') ?? '',
       cookie: options.value('b') ?? ''
     },
-    authorization: account === undefined ? '' : basicAuthorization(account),
+    authorization: credentials === undefined ? '' : basicAuthorization(credentials),
     'content-type': body === undefined || options.has('T') ? '' : (json ?? 'application/x-www-form-urlencoded')
   }
   const connectTimeoutMs = (options.number('connect-timeout') ?? 0) * 1000 || timeoutDefaultMs
   return {
     method: options.value('X') ?? (options.has('I') ? 'HEAD' : options.has('T') ? 'PUT' : body === undefined ? 'GET' : 'POST'),
-    headers: withHeaders(usual, options.values('H')),
+    headers: withHeaders(defaultHeaders, options.values('H')),
     body,
     trust: {
       ...(!options.has('k') && { caPem: (await pem(options.value('cacert') ?? process.env.get('CURL_CA_BUNDLE'), 77)) ?? '' }),
       ...(certPem && { client: { certPem, keyPem: (await pem(options.value('key'), 58)) ?? certPem } })
     },
-    timeoutMs: (options.number('m') ?? 0) * 1000 || Math.max(connectTimeoutMs, answerMsLeast),
+    timeoutMs: (options.number('m') ?? 0) * 1000 || Math.max(connectTimeoutMs, responseTimeoutMsMin),
     connectTimeoutMs,
     redirectsMax: options.has('L') ? (options.number('max-redirs') ?? 50) : 0,
     hostOf: (host, port) =>
@@ -113,62 +123,66 @@ async function requestOf(process: Process, options: Options, body: string | unde
   }
 }
 
-async function attempt(process: Process, options: Options, url: URL, asked: Request): Promise<Outcome> {
-  const connecting = (to: URL): Promise<void> => {
+async function attempt(process: Process, options: ParsedOptions, url: URL, httpRequest: HttpClientRequest): Promise<TransferResult> {
+  const onConnecting = (to: URL): Promise<void> => {
     const lines = [
-      `${asked.method} ${to.pathname}${to.search} HTTP/1.1`,
-      ...headerLines({ status: 0, body: new Uint8Array(0), headers: { host: to.host, ...asked.headers } })
+      `${httpRequest.method} ${to.pathname}${to.search} HTTP/1.1`,
+      ...headerLines({ status: 0, body: new Uint8Array(0), headers: { host: to.host, ...httpRequest.headers } })
     ]
     return process.warn(
       options.has('v') ? `*   Trying ${to.hostname}:${portOf(to)}...\n${[...lines, ''].map(line => `> ${line}\r\n`).join('')}` : ''
     )
   }
   try {
-    const answers = await request(process, url, { ...asked, connecting })
-    const { status = 0 } = answers.at(-1) ?? {}
+    const responses = await request(process, url, { ...httpRequest, connecting: onConnecting })
+    const { status = 0 } = responses.at(-1) ?? {}
     const code = status >= 400 && options.has('f', 'fail-with-body') ? 22 : 0
-    return { answers, code, message: `The requested URL returned error: ${status}` }
+    return { responses, code, message: `The requested URL returned error: ${status}` }
   } catch (error) {
-    const reason = reasonOf(error)
-    const known: Readonly<Record<string, readonly [number, string]>> = {
+    const reason = strerror(error)
+    const errorsByCode: Readonly<Record<string, readonly [number, string]>> = {
       ENOTFOUND: [6, `Could not resolve host: ${url.hostname}`],
       EAI_AGAIN: [6, `Could not resolve host: ${url.hostname}`],
       ETIMEDOUT: [28, 'Connection timed out'],
       EPROTO: [35, 'TLS connect error: wrong version number'],
       ECONNRESET: /hang up/.test((error as Error).message) ? [52, 'Empty reply from server'] : [56, `Recv failure: ${reason}`],
-      redirects: [47, `Maximum (${asked.redirectsMax}) redirects followed`],
+      redirects: [47, `Maximum (${httpRequest.redirectsMax}) redirects followed`],
       untrusted: [60, `SSL certificate problem: ${(error as Error).message}`]
     }
     const refused = [7, `Failed to connect to ${url.hostname} port ${portOf(url)}: Could not connect to server`] as const
     const [code, message] =
-      known[codeOf(error) ?? ''] ?? (/^E(CONNREFUSED|HOSTUNREACH|NETUNREACH|INVAL)$/.test(codeOf(error) ?? '') ? refused : [56, reason])
-    return { answers: [], code, message }
+      errorsByCode[errorCodeOf(error) ?? ''] ??
+      (/^E(CONNREFUSED|HOSTUNREACH|NETUNREACH|INVAL)$/.test(errorCodeOf(error) ?? '') ? refused : [56, reason])
+    return { responses: [], code, message }
   }
 }
 
-async function withRetries(process: Process, options: Options, once: () => Promise<Outcome>): Promise<Outcome> {
-  const untilMs = process.host.clusterMs() + ((options.number('retry-max-time') ?? 0) * 1000 || Number.POSITIVE_INFINITY)
+async function withRetries(process: Process, options: ParsedOptions, transfer: () => Promise<TransferResult>): Promise<TransferResult> {
+  const deadlineMs = process.host.clusterMs() + ((options.number('retry-max-time') ?? 0) * 1000 || Number.POSITIVE_INFINITY)
   for (let tries = 0; ; tries++) {
-    const outcome = await once()
-    const { code, answers } = outcome
-    const mayPass =
-      [6, 28].includes(code) || passingStatuses.includes(answers.at(-1)?.status ?? 0) || (code === 7 && options.has('retry-connrefused'))
-    const isWorthIt = mayPass || (code !== 0 && options.has('retry-all-errors'))
-    if (!isWorthIt || tries >= (options.number('retry') ?? 0) || process.host.clusterMs() >= untilMs) return outcome
+    const outcome = await transfer()
+    const { code, responses } = outcome
+    const isTransient =
+      [6, 28].includes(code) ||
+      transientStatuses.includes(responses.at(-1)?.status ?? 0) ||
+      (code === 7 && options.has('retry-connrefused'))
+    const shouldRetry = isTransient || (code !== 0 && options.has('retry-all-errors'))
+    if (!shouldRetry || tries >= (options.number('retry') ?? 0) || process.host.clusterMs() >= deadlineMs) return outcome
     await process.sleep((options.number('retry-delay') ?? 0) * 1000 || Math.min(1000 * 2 ** tries, delayMsMax))
   }
 }
 
-async function deliver(process: Process, options: Options, { answers, code }: Outcome, file: string): Promise<void> {
-  const last = answers.at(-1)
+async function writeResponse(process: Process, options: ParsedOptions, { responses, code }: TransferResult, file: string): Promise<void> {
+  const last = responses.at(-1)
   if (last === undefined) return
-  const heads = answers.flatMap(answer => [statusLine(answer), ...headerLines(answer), '']).map(line => `${line}\r\n`)
+  const heads = responses.flatMap(response => [statusLine(response), ...headerLines(response), '']).map(line => `${line}\r\n`)
   const write = async (name: string, text: string): Promise<void> => {
     if (name === '-') return process.print(text)
-    if (options.has('create-dirs')) await trying('(23) Failed to create the directories', makeDirectories(process, dirName(name)), 23)
-    await trying(
+    if (options.has('create-dirs'))
+      await withErrorContext('(23) Failed to create the directories', makeDirectories(process, dirName(name)), 23)
+    await withErrorContext(
       `(23) Failed to open the file ${name}`,
-      process.using(name, 'write', stream => process.write(stream, text)),
+      process.withFile(name, 'write', stream => process.write(stream, text)),
       23
     )
   }
@@ -179,23 +193,23 @@ async function deliver(process: Process, options: Options, { answers, code }: Ou
     await write(file, (options.has('i', 'I') ? heads.join('') : '') + (isFailed || options.has('I') ? '' : fromBuffer(last.body)))
 }
 
-function writtenOut(format: string, url: URL, { answers, code }: Outcome, tookMs: number): string {
-  const last = answers.at(-1)
+function formatWriteOut(format: string, url: URL, { responses, code }: TransferResult, elapsedMs: number): string {
+  const last = responses.at(-1)
   const status = String(last?.status ?? 0).padStart(3, '0')
   const location = last?.headers.location
-  const facts: Readonly<Record<string, string | number>> = {
+  const variables: Readonly<Record<string, string | number>> = {
     ...{
       http_code: status,
       response_code: status,
       exitcode: code,
-      time_total: (tookMs / 1000).toFixed(6),
+      time_total: (elapsedMs / 1000).toFixed(6),
       size_download: last?.body.length ?? 0
     },
     ...{ url_effective: (last?.url ?? url).href, content_type: last?.headers['content-type'] ?? '', remote_ip: last?.address ?? '' },
-    ...{ num_redirects: Math.max(0, answers.length - 1), redirect_url: location === undefined ? '' : new URL(location, last?.url).href }
+    ...{ num_redirects: Math.max(0, responses.length - 1), redirect_url: location === undefined ? '' : new URL(location, last?.url).href }
   }
-  return unescaped(format, 'echo').replace(/%\{(\w+)\}/g, (all, name: string) => {
-    if (!Object.hasOwn(facts, name)) throw unsupported(`the variable ${all}`)
-    return String(facts[name])
+  return expandEscapes(format, 'echo').replace(/%\{(\w+)\}/g, (all, name: string) => {
+    if (!Object.hasOwn(variables, name)) throw unsupported(`the variable ${all}`)
+    return String(variables[name])
   })
 }

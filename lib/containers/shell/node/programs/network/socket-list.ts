@@ -1,30 +1,30 @@
 // Implements ss and netstat. They list the ports on which any container of the pod listens. Established connections are not tracked.
 
-import type { Options } from '../../system/options.js'
+import type { ParsedOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
-import { done, type Report, reporting } from '../reports.js'
+import { bufferedProgram, type ProgramOutput, stdoutResult } from '../reports.js'
 
-const declared = 't|tcp u|udp l|listening a|all n|numeric p|processes|programs 4 6'
+const optionSpec = 't|tcp u|udp l|listening a|all n|numeric p|processes|programs 4 6'
 
 export const socketListPrograms: Readonly<Record<string, Program>> = {
-  netstat: reporting(declared, (process, options) => done(netstat(served(process, options)))),
-  ss: reporting(`${declared} H|no-header`, (process, options) => ss(served(process, options), options))
+  netstat: bufferedProgram(optionSpec, (process, options) => stdoutResult(netstat(listeningPorts(process, options)))),
+  ss: bufferedProgram(`${optionSpec} H|no-header`, (process, options) => ss(listeningPorts(process, options), options))
 }
 
-interface Served {
+interface ListeningPort {
   readonly transport: 'TCP' | 'UDP'
   readonly port: number
 }
 
 /** Returns the listening ports for the transports selected by `-t` and `-u`, or for both by default. */
-function served({ host }: Process, options: Options): readonly Served[] {
+function listeningPorts({ host }: Process, options: ParsedOptions): readonly ListeningPort[] {
   const [network, podIp] = [host.network, host.run.podIp]
   const ports = podIp === undefined ? [] : network.addresses.portsOf(podIp)
-  const asked = [...(options.has('t') ? ['TCP'] : []), ...(options.has('u') ? ['UDP'] : [])]
-  return ports.filter(({ transport }) => asked.length === 0 || asked.includes(transport))
+  const transports = [...(options.has('t') ? ['TCP'] : []), ...(options.has('u') ? ['UDP'] : [])]
+  return ports.filter(({ transport }) => transports.length === 0 || transports.includes(transport))
 }
 
-const table = (widths: readonly number[], rows: readonly (readonly string[])[]): string =>
+const formatTable = (widths: readonly number[], rows: readonly (readonly string[])[]): string =>
   rows
     .map(
       cells =>
@@ -35,36 +35,36 @@ const table = (widths: readonly number[], rows: readonly (readonly string[])[]):
     )
     .join('')
 
-function netstat(ports: readonly Served[]): string {
+function netstat(ports: readonly ListeningPort[]): string {
   const head = ['Proto', 'Recv-Q', 'Send-Q', 'Local Address', 'Foreign Address', 'State']
   const rows = ports.map(({ transport, port }) => {
     return [transport.toLowerCase(), '0', '0', `0.0.0.0:${port}`, '0.0.0.0:*', transport === 'TCP' ? 'LISTEN' : '']
   })
-  return `Active Internet connections (only servers)\n${table([6, 7, 7, 24, 24], [head, ...rows])}`
+  return `Active Internet connections (only servers)\n${formatTable([6, 7, 7, 24, 24], [head, ...rows])}`
 }
 
 /**
  * Without `-l` or `-a`, ss lists only established connections, so there are no rows. The Netid column is omitted if
  * only one transport is selected.
  */
-function ss(ports: readonly Served[], options: Options): Report {
-  const filter = filterOf(options.operands.join(' '))
+function ss(ports: readonly ListeningPort[], options: ParsedOptions): ProgramOutput {
+  const filter = parsePortFilter(options.operands.join(' '))
   if (filter === undefined) return { stdout: '', stderr: 'ss: only ports can be filtered here: sport = :80\n', exitCode: 1 }
-  const isOfOne = options.has('t') !== options.has('u')
-  const isAsked = options.has('l') || options.has('a')
+  const isSingleTransport = options.has('t') !== options.has('u')
+  const includesListening = options.has('l') || options.has('a')
   const head = ['Netid', 'State', 'Recv-Q', 'Send-Q', 'Local Address:Port', 'Peer Address:Port', 'Process']
-  const rows = (isAsked ? ports.filter(({ port }) => filter(port)) : []).map(({ transport, port }) => {
+  const rows = (includesListening ? ports.filter(({ port }) => filter(port)) : []).map(({ transport, port }) => {
     return [transport.toLowerCase(), transport === 'TCP' ? 'LISTEN' : 'UNCONN', '0', '0', `0.0.0.0:${port}`, '0.0.0.0:*', '']
   })
-  const shown = options.has('H') ? rows : [head, ...rows]
+  const lines = options.has('H') ? rows : [head, ...rows]
   const widths = [6, 7, 7, 7, 22, 22]
-  return done(
-    isOfOne
-      ? table(
+  return stdoutResult(
+    isSingleTransport
+      ? formatTable(
           widths.slice(1),
-          shown.map(cells => cells.slice(1))
+          lines.map(cells => cells.slice(1))
         )
-      : table(widths, shown)
+      : formatTable(widths, lines)
   )
 }
 
@@ -72,7 +72,7 @@ function ss(ports: readonly Served[], options: Options): Report {
  * Parses a filter such as `sport = :80 or sport = :443`. The `dport` of a listening socket is 0. Returns undefined for
  * an unsupported filter.
  */
-function filterOf(text: string): ((port: number) => boolean) | undefined {
+function parsePortFilter(text: string): ((port: number) => boolean) | undefined {
   if (text.trim() === '') return () => true
   const choices = text.replace(/[()]/g, ' ').split(/\s(?:or|\|\|?)\s/)
   const terms = choices.map(choice =>
@@ -82,8 +82,8 @@ function filterOf(text: string): ((port: number) => boolean) | undefined {
   return port =>
     terms.some(all =>
       all.every(term => {
-        const [, side, operator = '=', wanted] = term as RegExpExecArray
-        return (Number(wanted) === (side === 's' ? port : 0)) !== /^[!n]/.test(operator)
+        const [, side, operator = '=', portText] = term as RegExpExecArray
+        return (Number(portText) === (side === 's' ? port : 0)) !== /^[!n]/.test(operator)
       })
     )
 }

@@ -1,8 +1,8 @@
 // Programs that generate output from their arguments: echo, printf, yes and seq.
 
-import { quotedIfNeeded, unescaped } from '../../system/bytes.js'
-import { Failure, unsupported } from '../../system/failures.js'
-import { type Conversion, conversionForm, conversionOf, formatFloat, formatInteger, formatText } from '../../system/formats.js'
+import { expandEscapes, quoteIfNeeded } from '../../system/bytes.js'
+import { ProgramError, unsupported } from '../../system/failures.js'
+import { conversionPattern, formatFloat, formatInteger, formatText, type PrintfConversion, parseConversion } from '../../system/formats.js'
 import { parseOptions } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
 import { formatTime } from '../date.js'
@@ -11,51 +11,51 @@ const batchBytes = 8192
 
 export const echo: Program = (process, args) => {
   const first = args.findIndex(arg => !/^-[neE]+$/.test(arg))
-  const letters = (first < 0 ? args : args.slice(0, first)).join('')
-  const text = (first < 0 ? '' : args.slice(first).join(' ')) + (letters.includes('n') ? '' : '\n')
-  return process.print(/e[^E]*$/.test(letters) ? unescaped(beforeStop(text), 'echo') : text)
+  const flags = (first < 0 ? args : args.slice(0, first)).join('')
+  const text = (first < 0 ? '' : args.slice(first).join(' ')) + (flags.includes('n') ? '' : '\n')
+  return process.print(/e[^E]*$/.test(flags) ? expandEscapes(truncateAtStopEscape(text), 'echo') : text)
 }
 
 /** `\c` ends the output. */
-function beforeStop(text: string): string {
+function truncateAtStopEscape(text: string): string {
   for (const { 0: pair, index } of text.matchAll(/\\./gs)) if (pair === '\\c') return text.slice(0, index)
   return text
 }
 
 /** Returns the output and exit code of printf. The format is reused until all arguments are consumed. */
-export async function formatted(process: Process, [format = '', ...args]: readonly string[]): Promise<{ text: string; code: number }> {
+export async function formatPrintf(process: Process, [format = '', ...args]: readonly string[]): Promise<{ text: string; code: number }> {
   let [text, code, at] = ['', 0, 0]
   const next = (): string => args[at++] ?? ''
   do {
     const before = at
     for (let rest = format; rest !== ''; ) {
-      const found = conversionForm.exec(rest)
-      text += unescaped(rest.slice(0, found?.index), 'format')
+      const found = conversionPattern.exec(rest)
+      text += expandEscapes(rest.slice(0, found?.index), 'format')
       if (found === null) break
       rest = rest.slice(found.index + found[0].length)
-      const conversion = conversionOf(found, () => Number(next()) || 0)
-      process.afford(text.length + conversion.width + (conversion.precision ?? 0))
+      const conversion = parseConversion(found, () => Number(next()) || 0)
+      process.checkMemory(text.length + conversion.width + (conversion.precision ?? 0))
       const arg = conversion.letter === '%' ? '' : next()
       const converted = convert(process, conversion, arg)
       if (converted === undefined) await process.warn(`printf: ${arg}: invalid number\n`)
       if (converted === undefined) code = 1
       text += converted ?? convert(process, conversion, '')
-      if (conversion.letter === 'b' && beforeStop(arg) !== arg) return { text, code }
+      if (conversion.letter === 'b' && truncateAtStopEscape(arg) !== arg) return { text, code }
     }
     if (at === before) break
-    await process.breathe()
+    await process.yieldCpu()
   } while (at < args.length)
   return { text, code }
 }
 
 /** Formats one argument. Returns undefined if a numeric conversion gets an invalid number. */
-function convert(process: Process, conversion: Conversion, arg: string): string | undefined {
+function convert(process: Process, conversion: PrintfConversion, arg: string): string | undefined {
   const { letter } = conversion
   const number = /^['"]./s.test(arg) ? String(arg.charCodeAt(1)) : arg.trim() || '0'
   if (letter === '%') return '%'
   if (letter === 's' || letter === 'c') return formatText(conversion, letter === 'c' ? arg.charAt(0) : arg)
-  if (letter === 'b') return formatText(conversion, unescaped(beforeStop(arg), 'argument'))
-  if (letter === 'q') return formatText(conversion, /^[ -~]+$/.test(arg) ? arg.replace(/[^\w@%+=:./-]/g, '\\$&') : quotedIfNeeded(arg))
+  if (letter === 'b') return formatText(conversion, expandEscapes(truncateAtStopEscape(arg), 'argument'))
+  if (letter === 'q') return formatText(conversion, /^[ -~]+$/.test(arg) ? arg.replace(/[^\w@%+=:./-]/g, '\\$&') : quoteIfNeeded(arg))
   if (letter.endsWith(')T')) {
     const atMs = arg === '' || arg === '-1' ? process.host.clusterMs() : Number(arg) * 1000
     return Number.isNaN(atMs) ? undefined : formatText(conversion, formatTime(letter.slice(1, -2), atMs, process.env.get('TZ')))
@@ -67,7 +67,7 @@ function convert(process: Process, conversion: Conversion, arg: string): string 
 }
 
 const printf: Program = async (process, args) => {
-  const { text, code } = await formatted(process, parseOptions(args[0] === '--' ? args : ['--', ...args], '').expect(1))
+  const { text, code } = await formatPrintf(process, parseOptions(args[0] === '--' ? args : ['--', ...args], '').expectOperands(1))
   await process.print(text)
   return code
 }
@@ -81,14 +81,14 @@ const seq: Program = async (process, args) => {
   const first = args.findIndex((arg, at) => /^-?[\d.]/.test(arg) && !/^-[sf]$/.test(args[at - 1] ?? ''))
   const options = parseOptions(first < 0 ? args : args.toSpliced(first, 0, '--'), 'w|equal-width s|separator= f|format=')
   const operands = options.operands.filter(operand => operand !== '--')
-  const strange = operands.find(operand => !/^[-+]?(\d+\.?\d*|\.\d+)$/.test(operand))
-  if (strange !== undefined || operands.length === 0 || operands.length > 3) throw new Failure(`invalid argument '${strange ?? ''}'`)
+  const invalid = operands.find(operand => !/^[-+]?(\d+\.?\d*|\.\d+)$/.test(operand))
+  if (invalid !== undefined || operands.length === 0 || operands.length > 3) throw new ProgramError(`invalid argument '${invalid ?? ''}'`)
   const [from = '1', step = '1', to = ''] = [
     operands.length > 1 ? operands[0] : '1',
     operands.length > 2 ? operands[1] : '1',
     operands.at(-1)
   ]
-  if (Number(step) === 0) throw new Failure(`invalid Zero increment value: '${step}'`)
+  if (Number(step) === 0) throw new ProgramError(`invalid Zero increment value: '${step}'`)
   const precision = Math.max(...[from, step].map(text => text.split('.')[1]?.length ?? 0))
   const width = options.has('w') ? Math.max(...[from, to].map(text => Math.max(text.length, Number(text).toFixed(precision).length))) : 0
   const format = options.value('f')
@@ -96,9 +96,9 @@ const seq: Program = async (process, args) => {
   let text = ''
   for (let at = 0; at < count; at++) {
     const value = Number(from) + at * Number(step)
-    const plain = (): string =>
+    const formatDefault = (): string =>
       width + precision === 0 ? String(value) : formatFloat({ flags: '0', width, precision, letter: 'f' }, value)
-    text += format === undefined ? plain() : (await formatted(process, [format, String(value)])).text
+    text += format === undefined ? formatDefault() : (await formatPrintf(process, [format, String(value)])).text
     text += at === count - 1 ? '\n' : (options.value('s') ?? '\n')
     if (text.length < batchBytes) continue
     await process.print(text)
